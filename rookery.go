@@ -74,13 +74,13 @@ func Open(o Options) (*Node, error) {
 // config parses the settings. Dir determines the location of the data, and overrides the
 // corresponding entry of Settings.
 func (o Options) config() (config.Config, error) {
-	where, value := "DataDir", o.Dir
+	locationKey, value := "DataDir", o.Dir
 	if o.Dir == "" {
-		where, value = "RunInMemory", "true"
+		locationKey, value = "RunInMemory", "true"
 	}
-	settings := map[string]string{where: value}
+	settings := map[string]string{locationKey: value}
 	for key, value := range o.Settings {
-		if !strings.EqualFold(key, where) {
+		if !strings.EqualFold(key, locationKey) {
 			settings[key] = value
 		}
 	}
@@ -106,12 +106,12 @@ func (n *Node) StoreWith(ctx context.Context, c client.Config) (*client.Store, e
 	n.mu.Lock()
 	n.stores = append(n.stores, store)
 	n.mu.Unlock()
-	return store, ensure(ctx, store, c.Database)
+	return store, ensureDatabase(ctx, store, c.Database)
 }
 
 // ensureDatabase creates the database if it does not exist. It is not an error if another caller
 // creates it concurrently.
-func ensure(ctx context.Context, store *client.Store, database string) error {
+func ensureDatabase(ctx context.Context, store *client.Store, database string) error {
 	if database == "" {
 		return nil
 	}

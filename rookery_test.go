@@ -46,7 +46,7 @@ func Example() {
 }
 
 // Saved documents survive a restart, and only one node at a time can open the directory.
-func TestOpen_KeepsWhatIsInItsDirectory(t *testing.T) {
+func TestOpen_PersistsDataInDir(t *testing.T) {
 	o := rookery.Options{Dir: t.TempDir()}
 	node := open(t, o)
 	store, err := node.Store(t.Context(), "shop")
@@ -78,7 +78,7 @@ func TestOpen_RefusesUnknownSettings(t *testing.T) {
 
 // An embedding program may pass the master key as a setting, because its settings are not visible
 // outside the process and the environment is not read.
-func TestOpen_TakesAMasterKey(t *testing.T) {
+func TestOpen_AcceptsMasterKey(t *testing.T) {
 	node, err := rookery.Open(rookery.Options{Settings: map[string]string{
 		"Master.Key": base64.StdEncoding.EncodeToString(make([]byte, 32)), "Security.UnsecuredEncryption.Allowed": "true",
 	}})
@@ -86,17 +86,17 @@ func TestOpen_TakesAMasterKey(t *testing.T) {
 	defer func() { must(t, node.Close()) }()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodPut, "http://node/admin/databases?name=secret", strings.NewReader(`{"Encrypted":true}`))
 	must(t, err)
-	answer, err := node.HTTPClient().Do(request)
+	resp, err := node.HTTPClient().Do(request)
 	must(t, err)
-	defer func() { must(t, answer.Body.Close()) }()
-	if answer.StatusCode != http.StatusCreated {
-		body, _ := io.ReadAll(answer.Body)
-		t.Errorf("got %d %s", answer.StatusCode, body)
+	defer func() { must(t, resp.Body.Close()) }()
+	if resp.StatusCode != http.StatusCreated {
+		body, _ := io.ReadAll(resp.Body)
+		t.Errorf("got %d %s", resp.StatusCode, body)
 	}
 }
 
 // Concurrent requests with large request and response bodies must not deadlock the in-memory pipe.
-func TestNode_ServesManyAtOnce(t *testing.T) {
+func TestNode_ServesConcurrentRequests(t *testing.T) {
 	store := rookerytest.New(t)
 	large := fmt.Sprintf("%0200000d", 7)
 	var all sync.WaitGroup
@@ -114,7 +114,7 @@ func TestNode_ServesManyAtOnce(t *testing.T) {
 }
 
 // The in-memory pipe supports connections that are upgraded from HTTP.
-func TestNode_SpeaksWebSocket(t *testing.T) {
+func TestNode_SupportsWebSocket(t *testing.T) {
 	node := rookerytest.Node(t)
 	store := rookerytest.Open(t, node, client.Config{})
 	conn, resp, err := websocket.Dial(t.Context(), "http://any.invalid/databases/test/changes", &websocket.DialOptions{HTTPClient: node.HTTPClient()})

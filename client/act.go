@@ -9,22 +9,22 @@ import (
 // A deferredCommand is a command that the caller requested explicitly, such as a counter increment,
 // rather than by modifying a tracked value. SaveChanges sends deferred commands after the
 // documents, in the order in which they were queued.
-type act struct {
-	id      string   // document ID
-	body    any      // encoded as the command's JSON; a pointer if later calls may extend it
-	content *content // content of the attachment to put, or nil
-	writes  bool     // the command always creates a new version of the document
-	value   bool     // the command changes a compare-exchange value, whose key is id
+type deferredCommand struct {
+	id                string             // document ID
+	body              any                // encoded as the command's JSON; a pointer if later calls may extend it
+	content           *attachmentContent // content of the attachment to put, or nil
+	writesDocument    bool               // the command always creates a new version of the document
+	isCompareExchange bool               // the command changes a compare-exchange value, whose key is id
 }
 
 // checkDeferred returns an error if a deferred command is not allowed in the session's transaction
 // mode.
-func (s *Session) checkActs() error {
-	for _, a := range s.acts {
+func (s *Session) checkDeferred() error {
+	for _, a := range s.deferred {
 		switch {
-		case a.value && !s.options.ClusterWide:
+		case a.isCompareExchange && !s.options.ClusterWide:
 			return &UsageError{"value " + a.id, "compare-exchange values are saved by a session that is ClusterWide"}
-		case !a.value && s.options.ClusterWide:
+		case !a.isCompareExchange && s.options.ClusterWide:
 			return &UsageError{"what belongs to document " + a.id, "a session that is ClusterWide saves documents and compare-exchange values only"}
 		}
 	}
@@ -32,21 +32,21 @@ func (s *Session) checkActs() error {
 }
 
 // deferCommand queues a command for the next SaveChanges.
-func (s *Session) actLater(a *act) error {
+func (s *Session) deferCommand(a *deferredCommand) error {
 	if s.completedByServer(a.id) {
 		return &UsageError{"id " + a.id, "name a document by its whole id: one that the server completes has none before it is saved"}
 	}
-	s.acts = append(s.acts, a)
+	s.deferred = append(s.deferred, a)
 	return nil
 }
 
 // lastDeferred returns the body of the last deferred command if it has type T and refers to the
 // document id, and nil otherwise. Callers use it to merge consecutive operations into one command.
-func lastAct[T any](s *Session, id string) *T {
-	if len(s.acts) == 0 {
+func lastDeferred[T any](s *Session, id string) *T {
+	if len(s.deferred) == 0 {
 		return nil
 	}
-	last := s.acts[len(s.acts)-1]
+	last := s.deferred[len(s.deferred)-1]
 	body, ok := last.body.(*T)
 	if !ok || last.id != id {
 		return nil
@@ -55,24 +55,24 @@ func lastAct[T any](s *Session, id string) *T {
 }
 
 // deferredCommands encodes the deferred commands. puts holds the document puts of the same batch.
-func (s *Session) actCommands(puts []command) ([]command, error) {
+func (s *Session) deferredCommands(puts []command) ([]command, error) {
 	checked := map[*entity]bool{}
 	for _, p := range puts {
 		checked[p.entity] = true
 	}
 	lastPatch := map[*entity]*patchCommand{} // each document's last patch, whose result updates the tracked value
-	for _, a := range s.acts {
-		e := s.entityOfAct(a)
+	for _, a := range s.deferred {
+		e := s.entityOfDeferred(a)
 		if p, ok := a.body.(*patchCommand); ok && e != nil {
 			lastPatch[e] = p
 		}
-		if a.writes || lastPatch[e] != nil {
+		if a.writesDocument || lastPatch[e] != nil {
 			checked[e] = true // by versionChecks, or the patch returns the whole document
 		}
 	}
-	commands := make([]command, 0, len(s.acts))
-	for _, a := range s.acts {
-		e := s.entityOfAct(a)
+	commands := make([]command, 0, len(s.deferred))
+	for _, a := range s.deferred {
+		e := s.entityOfDeferred(a)
 		if p, ok := a.body.(*patchCommand); ok {
 			p.ReturnDocument = e != nil && lastPatch[e] == p
 		}
@@ -80,15 +80,15 @@ func (s *Session) actCommands(puts []command) ([]command, error) {
 		if err != nil {
 			return nil, &UsageError{"document " + a.id, err.Error()}
 		}
-		commands = append(commands, command{json: text, entity: e, act: a, checked: checked[e]})
+		commands = append(commands, command{json: text, entity: e, deferred: a, checked: checked[e]})
 	}
 	return commands, nil
 }
 
 // entityOfDeferred returns the tracked document that a refers to. It returns nil if the document is
 // not tracked or is marked for deletion.
-func (s *Session) entityOfAct(a *act) *entity {
-	if e := s.byID[idKey(a.id)]; e != nil && !e.deleted && !a.value {
+func (s *Session) entityOfDeferred(a *deferredCommand) *entity {
+	if e := s.byID[idKey(a.id)]; e != nil && !e.deleted && !a.isCompareExchange {
 		return e
 	}
 	return nil
@@ -99,32 +99,32 @@ func (s *Session) entityOfAct(a *act) *entity {
 //
 // After the save, the session adopts the new change vectors of these documents. Without the check,
 // its next save could then overwrite a change that another client made in between.
-func (s *Session) guards(commands []command) []readDocument {
+func (s *Session) versionChecks(commands []command) []readDocument {
 	seen := map[*entity]bool{}
 	for _, c := range commands {
-		if c.entity != nil && c.act == nil {
+		if c.entity != nil && c.deferred == nil {
 			seen[c.entity] = true // a put or delete carries its own check
 		}
 	}
-	var guards []readDocument
+	var checks []readDocument
 	for _, c := range commands {
-		if c.act == nil || !c.act.writes || c.entity == nil || seen[c.entity] || s.options.LastWriteWins {
+		if c.deferred == nil || !c.deferred.writesDocument || c.entity == nil || seen[c.entity] || s.options.LastWriteWins {
 			continue
 		}
 		seen[c.entity] = true
-		guards = append(guards, readDocument{ID: c.entity.id, ChangeVector: &c.entity.changeVector})
+		checks = append(checks, readDocument{ID: c.entity.id, ChangeVector: &c.entity.changeVector})
 	}
-	return guards
+	return checks
 }
 
 // applyDeferredResult updates the tracked document, if any, with the result of a deferred command.
-func (s *Session) savedAct(c command, r batchResult) error {
+func (s *Session) applyDeferredResult(c command, r batchResult) error {
 	e := c.entity
 	if e == nil {
 		return nil
 	}
 	if len(r.ModifiedDocument) > 0 && string(r.ModifiedDocument) != "null" {
-		return s.refill(e, r.ModifiedDocument, r.PatchedVector)
+		return s.reloadFromJSON(e, r.ModifiedDocument, r.PatchedVector)
 	}
 	// A counter or time series command writes the document only when it creates or removes a
 	// counter or series. The session may adopt the new change vector only if no other client has
@@ -132,18 +132,18 @@ func (s *Session) savedAct(c command, r batchResult) error {
 	// the session's version. Otherwise the session keeps the old change vector, so that a later
 	// save fails instead of overwriting the other write.
 	if r.DocumentChangeVector != "" && (c.checked || r.PreviousDocumentChangeVector == e.changeVector) {
-		e.moveOn(r.DocumentChangeVector)
+		e.setChangeVector(r.DocumentChangeVector)
 	}
 	return nil
 }
 
-func (e *entity) moveOn(changeVector string) {
+func (e *entity) setChangeVector(changeVector string) {
 	e.changeVector = changeVector
 	e.metadata[metaChangeVector] = changeVector
 }
 
 // reloadFromJSON replaces the contents of the tracked value with a newer version of the document.
-func (s *Session) refill(e *entity, text json.RawMessage, changeVector string) error {
+func (s *Session) reloadFromJSON(e *entity, text json.RawMessage, changeVector string) error {
 	d, err := parseDocument(text)
 	if err != nil {
 		return &DecodeError{e.id, err}
@@ -155,5 +155,5 @@ func (s *Session) refill(e *entity, text json.RawMessage, changeVector string) e
 		changeVector = d.changeVector
 	}
 	d.changeVector = changeVector
-	return s.renew(e, &d)
+	return s.reload(e, &d)
 }

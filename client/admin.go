@@ -26,7 +26,7 @@ func (s *Store) CreateDatabase(ctx context.Context, name string, o DatabaseOptio
 	if err != nil {
 		return &UsageError{"DatabaseOptions", err.Error()}
 	}
-	return s.decide(ctx, &call{
+	return s.sendClusterCommand(ctx, &call{
 		method: http.MethodPut, path: "/admin/databases", body: body,
 		query: url.Values{"name": {name}, "replicationFactor": {strconv.Itoa(max(o.ReplicationFactor, 1))}},
 	})
@@ -42,7 +42,7 @@ func (s *Store) DeleteDatabase(ctx context.Context, name string) error {
 	if err != nil {
 		return &UsageError{"the name of a database", err.Error()}
 	}
-	err = s.decide(ctx, &call{method: http.MethodDelete, path: "/admin/databases", body: body, query: url.Values{}})
+	err = s.sendClusterCommand(ctx, &call{method: http.MethodDelete, path: "/admin/databases", body: body, query: url.Values{}})
 	if is[*DatabaseMissingError](err) {
 		return nil
 	}
@@ -51,8 +51,8 @@ func (s *Store) DeleteDatabase(ctx context.Context, name string) error {
 
 // sendClusterCommand sends a request that changes the cluster's state. The request carries a unique
 // ID, so it takes effect once no matter how often it is sent.
-func (s *Store) decide(ctx context.Context, c *call) error {
-	c.serverWide, c.effect = true, repeatable
+func (s *Store) sendClusterCommand(ctx context.Context, c *call) error {
+	c.serverWide, c.effect = true, idempotent
 	c.query.Set("raft-request-id", requestID())
 	a, err := s.do(ctx, c)
 	if err != nil {
@@ -62,7 +62,7 @@ func (s *Store) decide(ctx context.Context, c *call) error {
 	if err := json.Unmarshal(a.body, &done); err != nil {
 		return &AnswerError{a.url, err}
 	}
-	s.noteRaftIndex(done.RaftCommandIndex)
+	s.observeRaftIndex(done.RaftCommandIndex)
 	return nil
 }
 
@@ -75,7 +75,7 @@ func requestID() string {
 
 // Databases returns the sorted names of all databases.
 func (s *Store) Databases(ctx context.Context) ([]string, error) {
-	a, err := s.do(ctx, &call{method: http.MethodGet, path: "/databases", query: url.Values{"namesOnly": {"true"}}, serverWide: true, effect: reads})
+	a, err := s.do(ctx, &call{method: http.MethodGet, path: "/databases", query: url.Values{"namesOnly": {"true"}}, serverWide: true, effect: readOnly})
 	if err != nil {
 		return nil, err
 	}
@@ -108,17 +108,17 @@ type Size struct {
 // not match the other counts if documents are written concurrently.
 func (s *Store) Stats(ctx context.Context) (Stats, error) {
 	var stats Stats
-	if err := s.figures(ctx, "/stats", &stats); err != nil {
+	if err := s.getJSON(ctx, "/stats", &stats); err != nil {
 		return Stats{}, err
 	}
 	var collections struct{ Collections map[string]int64 }
-	err := s.figures(ctx, "/collections/stats", &collections)
+	err := s.getJSON(ctx, "/collections/stats", &collections)
 	stats.Collections = collections.Collections
 	return stats, err
 }
 
 // getJSON sends a GET request to the database and decodes the response into into.
-func (s *Store) figures(ctx context.Context, path string, into any) error {
+func (s *Store) getJSON(ctx context.Context, path string, into any) error {
 	a, err := s.get(ctx, path)
 	if err != nil {
 		return err

@@ -42,20 +42,20 @@ type attachmentCommand struct {
 // implements [io.Seeker], as files do.
 func (a Attachments) Put(name string, in io.Reader, contentType string) error {
 	c := &attachmentCommand{Type: "AttachmentPUT", ID: a.id, Name: name, ContentType: contentType}
-	return a.session.actLater(&act{id: a.id, body: c, content: newContent(in), writes: true})
+	return a.session.deferCommand(&deferredCommand{id: a.id, body: c, content: newContent(in), writesDocument: true})
 }
 
 // Delete queues the deletion of the named attachment. It is not an error if the attachment does not
 // exist.
 func (a Attachments) Delete(name string) error {
-	return a.session.actLater(&act{id: a.id, body: &attachmentCommand{Type: "AttachmentDELETE", ID: a.id, Name: name}, writes: true})
+	return a.session.deferCommand(&deferredCommand{id: a.id, body: &attachmentCommand{Type: "AttachmentDELETE", ID: a.id, Name: name}, writesDocument: true})
 }
 
 // Copy queues a command that copies the named attachment to the document toID, under the name
 // toName. The destination may be the same document. The server stores the content only once.
 func (a Attachments) Copy(name, toID, toName string) error {
 	c := &attachmentCommand{Type: "AttachmentCOPY", ID: a.id, Name: name, DestinationID: toID, DestinationName: toName}
-	return a.session.actLater(&act{id: toID, body: c, writes: true})
+	return a.session.deferCommand(&deferredCommand{id: toID, body: c, writesDocument: true})
 }
 
 // Move queues commands that move the named attachment to the document toID, under the name toName.
@@ -131,32 +131,32 @@ func OfRevision(changeVector string) AttachmentOption {
 // unsaved changes of the session. Size is the size of the whole attachment, even if [FromByte]
 // selects a part of it.
 func (a Attachments) Get(ctx context.Context, name string, options ...AttachmentOption) (found *Attachment, ok bool, err error) {
-	c := &call{method: http.MethodGet, path: "/attachments", query: url.Values{"id": {a.id}, "name": {name}}, effect: reads, stream: true}
+	c := &call{method: http.MethodGet, path: "/attachments", query: url.Values{"id": {a.id}, "name": {name}}, effect: readOnly, stream: true}
 	for _, o := range options {
 		o.applyAttachment(c)
 	}
-	answer, err := a.session.ask(ctx, c)
+	resp, err := a.session.readExtension(ctx, c)
 	if err != nil {
 		return nil, false, err
 	}
-	if !answer.found() {
-		return nil, false, whyMissing(answer)
+	if !resp.found() {
+		return nil, false, closeNotFound(resp)
 	}
-	size, err := strconv.ParseInt(answer.header.Get("Attachment-Size"), 10, 64)
+	size, err := strconv.ParseInt(resp.header.Get("Attachment-Size"), 10, 64)
 	if err != nil {
-		_ = answer.stream.Close()
-		return nil, false, &AnswerError{answer.url, fmt.Errorf("header Attachment-Size: %w", err)}
+		_ = resp.stream.Close()
+		return nil, false, &AnswerError{resp.url, fmt.Errorf("header Attachment-Size: %w", err)}
 	}
 	return &Attachment{
-		ReadCloser:        answer.stream,
-		ChangeVector:      strings.Trim(answer.header.Get("ETag"), `"`),
-		AttachmentDetails: AttachmentDetails{Name: name, ContentType: answer.header.Get("Content-Type"), Hash: answer.header.Get("Attachment-Hash"), Size: size},
+		ReadCloser:        resp.stream,
+		ChangeVector:      strings.Trim(resp.header.Get("ETag"), `"`),
+		AttachmentDetails: AttachmentDetails{Name: name, ContentType: resp.header.Get("Content-Type"), Hash: resp.header.Get("Attachment-Hash"), Size: size},
 	}, true, nil
 }
 
 // closeNotFound closes a streamed response with status 404. It returns nil if the response means
 // that the item does not exist, and an error if the node does not support the route.
-func whyMissing(a *answer) error {
+func closeNotFound(a *response) error {
 	defer func() { _ = a.stream.Close() }()
 	text, err := io.ReadAll(io.LimitReader(a.stream, errorBytesMax))
 	if err != nil {

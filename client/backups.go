@@ -78,7 +78,7 @@ func (s *Store) Backups() Backups { return Backups{s} }
 // Create starts a one-time full backup. The returned operation completes when the backup files have
 // been verified.
 func (b Backups) Create(ctx context.Context, backup Backup) (*Operation, error) {
-	return b.store.begin(ctx, &call{method: http.MethodPost, path: "/admin/backup", body: mustJSON(backup.body())})
+	return b.store.startOperation(ctx, &call{method: http.MethodPost, path: "/admin/backup", body: mustJSON(backup.body())})
 }
 
 // Schedule creates a backup schedule, or replaces one if s.ID is not zero. It returns the ID of the
@@ -86,8 +86,8 @@ func (b Backups) Create(ctx context.Context, backup Backup) (*Operation, error) 
 func (b Backups) Schedule(ctx context.Context, s BackupSchedule) (id int64, err error) {
 	query := url.Values{"raft-request-id": {requestID()}}
 	var done struct{ TaskID, RaftCommandIndex int64 }
-	_, err = b.store.decode(ctx, &call{method: http.MethodPost, path: "/admin/periodic-backup", query: query, body: mustJSON(s.body()), effect: repeatable}, &done)
-	b.store.noteRaftIndex(done.RaftCommandIndex)
+	_, err = b.store.doJSON(ctx, &call{method: http.MethodPost, path: "/admin/periodic-backup", query: query, body: mustJSON(s.body()), effect: idempotent}, &done)
+	b.store.observeRaftIndex(done.RaftCommandIndex)
 	return done.TaskID, err
 }
 
@@ -95,8 +95,8 @@ func (b Backups) Schedule(ctx context.Context, s BackupSchedule) (id int64, err 
 func (b Backups) Delete(ctx context.Context, id int64) error {
 	query := url.Values{"id": {strconv.FormatInt(id, 10)}, "type": {"Backup"}, "raft-request-id": {requestID()}}
 	var done struct{ RaftCommandIndex int64 }
-	_, err := b.store.decode(ctx, &call{method: http.MethodDelete, path: "/admin/tasks", query: query, effect: repeatable}, &done)
-	b.store.noteRaftIndex(done.RaftCommandIndex)
+	_, err := b.store.doJSON(ctx, &call{method: http.MethodDelete, path: "/admin/tasks", query: query, effect: idempotent}, &done)
+	b.store.observeRaftIndex(done.RaftCommandIndex)
 	return err
 }
 
@@ -104,19 +104,19 @@ func (b Backups) Delete(ctx context.Context, id int64) error {
 // true.
 func (b Backups) Run(ctx context.Context, id int64, full bool) (*Operation, error) {
 	query := url.Values{"taskId": {strconv.FormatInt(id, 10)}, "isFullBackup": {strconv.FormatBool(full)}}
-	return b.store.begin(ctx, &call{method: http.MethodPost, path: "/admin/backup/database", query: query})
+	return b.store.startOperation(ctx, &call{method: http.MethodPost, path: "/admin/backup/database", query: query})
 }
 
 // Drill starts a restore drill, which tests the newest backup of the given schedule by restoring it
 // to a temporary location.
 func (b Backups) Drill(ctx context.Context, id int64) (*Operation, error) {
-	return b.store.begin(ctx, &call{method: http.MethodPost, path: "/admin/backups/drill", query: url.Values{"taskId": {strconv.FormatInt(id, 10)}}})
+	return b.store.startOperation(ctx, &call{method: http.MethodPost, path: "/admin/backups/drill", query: url.Values{"taskId": {strconv.FormatInt(id, 10)}}})
 }
 
 // Status returns the state of all schedules, and warnings about problems that need attention.
 func (b Backups) Status(ctx context.Context) (BackupStatus, error) {
 	var status BackupStatus
-	_, err := b.store.decode(ctx, &call{method: http.MethodGet, path: "/admin/backups", effect: reads}, &status)
+	_, err := b.store.doJSON(ctx, &call{method: http.MethodGet, path: "/admin/backups", effect: readOnly}, &status)
 	return status, err
 }
 
@@ -147,11 +147,11 @@ func (s *Store) Restore(ctx context.Context, r Restore) (*Operation, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.begin(ctx, &call{method: http.MethodPost, path: "/admin/restore/database", body: mustJSON(body), serverWide: true})
+	return s.startOperation(ctx, &call{method: http.MethodPost, path: "/admin/restore/database", body: mustJSON(body), serverWide: true})
 }
 
 // ResumeTasks resumes all tasks that were paused when the store's database was restored.
 func (b Backups) ResumeTasks(ctx context.Context) error {
-	_, err := b.store.decode(ctx, &call{method: http.MethodPost, path: "/admin/restore/resume-tasks", effect: repeatable}, new(json.RawMessage))
+	_, err := b.store.doJSON(ctx, &call{method: http.MethodPost, path: "/admin/restore/resume-tasks", effect: idempotent}, new(json.RawMessage))
 	return err
 }

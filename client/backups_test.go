@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-func TestBackups_AreScheduledAndRestored(t *testing.T) {
+func TestBackups_ScheduleAndRestore(t *testing.T) {
 	ctx, node := t.Context(), rookerytest.Node(t)
 	store := rookerytest.Open(t, node, client.Config{})
 	wait := func(o *client.Operation, err error) {

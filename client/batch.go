@@ -18,7 +18,7 @@ type Batch[T any] struct {
 	Node  string     // tag of the node that sent the batch
 
 	raw      *rawBatch
-	from     *connection
+	conn     *connection
 	includes func() (map[string]json.RawMessage, error) // by idKey; JSON null marks a missing document
 	counters func() (map[string][]*counterInclude, error)
 	series   func() (map[string]map[string][]seriesInclude, error)
@@ -31,25 +31,25 @@ type counterInclude struct {
 
 type seriesInclude struct{ Entries []seriesEntry }
 
-func newBatch[T any](from *connection, raw *rawBatch) *Batch[T] {
+func newBatch[T any](conn *connection, raw *rawBatch) *Batch[T] {
 	return &Batch[T]{
-		Items: decodeItems[T](from.store, raw.items), Node: from.node.tag, raw: raw, from: from,
-		includes: byDocument[json.RawMessage](from, raw.includes),
-		counters: byDocument[[]*counterInclude](from, raw.counters),
-		series:   byDocument[map[string][]seriesInclude](from, raw.series),
+		Items: decodeItems[T](conn.store, raw.items), Node: conn.node.tag, raw: raw, conn: conn,
+		includes: lazyByDocument[json.RawMessage](conn, raw.includes),
+		counters: lazyByDocument[[]*counterInclude](conn, raw.counters),
+		series:   lazyByDocument[map[string][]seriesInclude](conn, raw.series),
 	}
 }
 
 // lazyByDocument returns a function that decodes text, a JSON object keyed by document ID, on its
 // first call. The keys of the result are normalized with idKey.
-func byDocument[V any](from *connection, text []byte) func() (map[string]V, error) {
+func lazyByDocument[V any](conn *connection, text []byte) func() (map[string]V, error) {
 	return sync.OnceValues(func() (map[string]V, error) {
 		if text == nil {
 			return nil, nil
 		}
 		var byID map[string]V
 		if err := json.Unmarshal(text, &byID); err != nil {
-			return nil, &AnswerError{from.url, err}
+			return nil, &AnswerError{conn.url, err}
 		}
 		byKey := make(map[string]V, len(byID))
 		for id, value := range byID {
@@ -74,10 +74,10 @@ func (b *Batch[T]) SessionWith(o SessionOptions, items ...*Item[T]) (*Session, e
 	if err != nil {
 		return nil, err
 	}
-	s := b.from.store.SessionWith(o)
-	s.home, s.held = b.from.node.url, heldDocuments{texts: includes, taken: map[string]bool{}}
+	s := b.conn.store.SessionWith(o)
+	s.pinnedNode, s.batchIncludes = b.conn.node.url, sharedIncludes{texts: includes, consumed: map[string]bool{}}
 	for _, item := range items {
-		if _, tracked := s.byID[idKey(item.ID)]; tracked || !item.stored || o.Untracked {
+		if _, tracked := s.byID[idKey(item.ID)]; tracked || !item.trackable || o.Untracked {
 			continue
 		}
 		if err := trackItem(s, item); err != nil {
@@ -100,7 +100,7 @@ func trackItem[T any](s *Session, item *Item[T]) error {
 		return err
 	}
 	e := &entity{id: d.id, doc: delivered, changeVector: d.changeVector, metadata: d.metadata}
-	if err := e.remember(d.text); err != nil {
+	if err := e.setBaseline(d.text); err != nil {
 		return err
 	}
 	if item.Doc != nil {
@@ -112,28 +112,28 @@ func trackItem[T any](s *Session, item *Item[T]) error {
 
 // sharedIncludes holds the included documents of a subscription batch. All sessions of the batch
 // share the JSON, so that opening a session for each item does not copy the includes each time.
-type heldDocuments struct {
+type sharedIncludes struct {
 	texts map[string]json.RawMessage // by idKey; shared and read-only
 	// consumed marks the includes that this session has used or made outdated. After Evict, they
 	// are loaded from the server.
-	taken map[string]bool
+	consumed map[string]bool
 }
 
 // useSharedInclude copies the document id, if the session's batch includes it, into the session's
 // own included documents.
-func (s *Session) takeHeld(id string) {
+func (s *Session) useSharedInclude(id string) {
 	key := idKey(id)
-	text, ok := s.held.texts[key]
-	if !ok || s.held.taken[key] {
+	text, ok := s.batchIncludes.texts[key]
+	if !ok || s.batchIncludes.consumed[key] {
 		return
 	}
-	s.held.taken[key] = true
+	s.batchIncludes.consumed[key] = true
 	if _, known := s.included[key]; known {
 		return
 	}
 	// otherwise a load goes to the server, which reports the problem
 	if d, err := parseOrNull(text); err == nil && (d == nil || d.metadata["@conflict"] == nil) {
-		s.keep(id, d)
+		s.cacheDocument(id, d)
 	}
 }
 
@@ -175,7 +175,7 @@ func (b *Batch[T]) Extend(ctx context.Context, by time.Duration) error {
 	if by <= 0 {
 		return &UsageError{"Extend by " + by.String(), "pass a positive duration"}
 	}
-	return b.from.post(ctx, "/subscriptions/extend", url.Values{"batch": {b.raw.id}, "by": {timeSpan(by)}}, nil)
+	return b.conn.post(ctx, "/subscriptions/extend", url.Values{"batch": {b.raw.id}, "by": {timeSpan(by)}}, nil)
 }
 
 // acknowledgement returns the request body that lists the failed items, or nil if no item has

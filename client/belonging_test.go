@@ -18,7 +18,7 @@ import (
 )
 
 // readAttachment returns the content of an attachment, or "(none)" if it does not exist.
-func content(tb testing.TB, s *client.Session, id, name string, options ...client.AttachmentOption) string {
+func readAttachment(tb testing.TB, s *client.Session, id, name string, options ...client.AttachmentOption) string {
 	tb.Helper()
 	a, ok, err := s.Attachments(id).Get(tb.Context(), name, options...)
 	must(tb, err)
@@ -45,11 +45,11 @@ func TestAttachments_SavedWithTheirDocument(t *testing.T) {
 	must(t, s.Store(t.Context(), &user{Name: "Ada"}, "users/1"))
 	must(t, s.Store(t.Context(), &user{Name: "Eve"}, "users/2"))
 	large := strings.Repeat("0123456789abcdef", 200_000)
-	mine := s.Attachments("users/1")
-	must(t, mine.Put("photo.png", strings.NewReader(large), "image/png"))
-	must(t, mine.Put("note", io.MultiReader(strings.NewReader("a note")), ""))
-	must(t, mine.Copy("note", "users/2", "copied"))
-	must(t, mine.Move("note", "users/2", "moved"))
+	attachments := s.Attachments("users/1")
+	must(t, attachments.Put("photo.png", strings.NewReader(large), "image/png"))
+	must(t, attachments.Put("note", io.MultiReader(strings.NewReader("a note")), ""))
+	must(t, attachments.Copy("note", "users/2", "copied"))
+	must(t, attachments.Move("note", "users/2", "moved"))
 	must(t, s.SaveChanges(t.Context()))
 
 	a, ok, err := s.Attachments("USERS/1").Get(t.Context(), "photo.png")
@@ -59,25 +59,25 @@ func TestAttachments_SavedWithTheirDocument(t *testing.T) {
 	if !ok || string(got) != large || a.Size != int64(len(large)) || a.ContentType != "image/png" || a.ChangeVector == "" || a.Hash == "" {
 		t.Errorf("got %d bytes, ok %v, details %+v", len(got), ok, a.AttachmentDetails)
 	}
-	want(t, content(t, s, "users/1", "photo.png", client.FromByte(3, 4)), "3456")
-	want(t, content(t, s, "users/1", "photo.png", client.FromByte(int64(len(large))-2, 0)), "ef")
-	want(t, content(t, s, "users/1", "note"), "(none)")
-	want(t, content(t, s, "users/2", "copied"), "a note")
-	want(t, content(t, s, "users/2", "moved"), "a note")
-	want(t, content(t, s, "users/3", "x"), "(none)")
+	want(t, readAttachment(t, s, "users/1", "photo.png", client.FromByte(3, 4)), "3456")
+	want(t, readAttachment(t, s, "users/1", "photo.png", client.FromByte(int64(len(large))-2, 0)), "ef")
+	want(t, readAttachment(t, s, "users/1", "note"), "(none)")
+	want(t, readAttachment(t, s, "users/2", "copied"), "a note")
+	want(t, readAttachment(t, s, "users/2", "moved"), "a note")
+	want(t, readAttachment(t, s, "users/3", "x"), "(none)")
 
 	other := store.Session()
 	u := load[user](t, other, "users/2")
-	about, err := other.Metadata(u)
+	metadata, err := other.Metadata(u)
 	must(t, err)
-	if list := about.Attachments(); len(list) != 2 || list[0].Name != "copied" || list[0].Size != 6 {
+	if list := metadata.Attachments(); len(list) != 2 || list[0].Name != "copied" || list[0].Size != 6 {
 		t.Errorf("metadata lists %+v", list)
 	}
 }
 
 // After adding an attachment to a tracked document, a session can still modify and save the
 // document. A session with a stale version of the document cannot add an attachment.
-func TestAttachments_MoveTheVersionOn(t *testing.T) {
+func TestAttachments_AdvanceChangeVector(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s, slow := store.Session(), store.Session()
@@ -93,7 +93,7 @@ func TestAttachments_MoveTheVersionOn(t *testing.T) {
 
 	must(t, slow.Attachments("users/1").Put("a", strings.NewReader("2"), ""))
 	wantAs[*client.ConcurrencyError](t, slow.SaveChanges(t.Context()))
-	want(t, content(t, s, "users/1", "a"), "(none)")
+	want(t, readAttachment(t, s, "users/1", "a"), "(none)")
 }
 
 // badReader returns errBad instead of io.EOF.
@@ -119,7 +119,7 @@ func TestAttachments_Fail(t *testing.T) {
 	wantAs[*client.DocumentMissingError](t, s.SaveChanges(t.Context()))
 	put(t, store, map[string]any{"users/2": &user{Name: "Eve"}})
 	must(t, s.SaveChanges(t.Context()))
-	want(t, content(t, s, "users/2", "a"), "again")
+	want(t, readAttachment(t, s, "users/2", "a"), "again")
 
 	must(t, s.Attachments("users/3").Put("a", io.MultiReader(strings.NewReader("x")), ""))
 	wantAs[*client.DocumentMissingError](t, s.SaveChanges(t.Context()))
@@ -130,7 +130,7 @@ func TestAttachments_Fail(t *testing.T) {
 	if err := s.SaveChanges(t.Context()); !errors.Is(err, errBad) {
 		t.Errorf("got error %v, want the reader's error", err)
 	}
-	want(t, content(t, s, "users/1", "a"), "(none)")
+	want(t, readAttachment(t, s, "users/1", "a"), "(none)")
 	s.Clear()
 
 	must(t, s.Attachments("users/1").Copy("none", "users/2", "b"))
@@ -169,7 +169,7 @@ func TestCounters_AddUp(t *testing.T) {
 
 // Incrementing a counter of a loaded document must not let the session overwrite a concurrent
 // change to that document.
-func TestCounters_OverwriteNothing(t *testing.T) {
+func TestCounters_DoNotMaskConcurrentWrites(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
@@ -179,12 +179,12 @@ func TestCounters_OverwriteNothing(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 	u.Age = 36
 	wantAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
-	want(t, raw(t, store, "users/1")["Name"], any("Lovelace"))
+	want(t, loadRaw(t, store, "users/1")["Name"], any("Lovelace"))
 }
 
 // Creating or removing a counter or time series writes the document. A session that had the latest
 // version adopts the new one, so it can still save the document.
-func TestSession_FollowsWhatBelongsToItsDocuments(t *testing.T) {
+func TestSession_TracksVersionAcrossExtensionWrites(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
@@ -233,8 +233,8 @@ func TestPatch(t *testing.T) {
 	must(t, s.Patch("users/3", "throw 1"))
 	must(t, s.SaveChanges(t.Context()))
 	want(t, *u, user{ID: "users/1", Name: "Ada L.", Age: 37, Address: address{City: "London"}, Company: "companies/1"})
-	want(t, raw(t, store, "users/1")["Address"], any(map[string]any{"City": "London", "Visits": 2.0}))
-	want(t, raw(t, store, "users/2")["Name"], any("Eve"))
+	want(t, loadRaw(t, store, "users/1")["Address"], any(map[string]any{"City": "London", "Visits": 2.0}))
+	want(t, loadRaw(t, store, "users/2")["Name"], any("Eve"))
 	u.Age++
 	must(t, s.SaveChanges(t.Context()))
 

@@ -17,9 +17,9 @@ import (
 
 type object = map[string]any
 
-var fresh = client.WaitForNonStale(time.Minute)
+var nonStale = client.WaitForNonStale(time.Minute)
 
-func TestBuilder_WritesClausesInTheOrderOfRQL(t *testing.T) {
+func TestBuilder_WritesClausesInRQLOrder(t *testing.T) {
 	price := rql.Field("Price")
 	q := rql.From("Teas").Offset(5).Limit(10).Include("Maker").Select(rql.ID(), price.As("Cost")).OrderBy(price.Descending(), rql.Field("Name")).
 		Where(rql.Or(price.Between(1, 2), rql.Not(rql.Field("Tags[]").In("a", "b")))).Where(rql.Field("Name").Search("green"))
@@ -35,7 +35,7 @@ func TestBuilder_WritesClausesInTheOrderOfRQL(t *testing.T) {
 	}
 }
 
-func TestBuilder_StaysAsItIsWhenExtended(t *testing.T) {
+func TestBuilder_IsImmutable(t *testing.T) {
 	base := rql.From("A")
 	for _, name := range []string{"a", "b", "c"} { // after three appends, a slice has spare capacity
 		base = base.GroupBy(name).Where(rql.Field(name).Exists()).OrderBy(rql.Field(name)).Select(rql.Field(name)).Include(name)
@@ -50,7 +50,7 @@ func TestBuilder_StaysAsItIsWhenExtended(t *testing.T) {
 	}
 }
 
-func teas(t *testing.T) *client.Store {
+func newTeaStore(t *testing.T) *client.Store {
 	t.Helper()
 	store := rookerytest.New(t)
 	s := store.Session()
@@ -69,14 +69,14 @@ func teas(t *testing.T) *client.Store {
 	return store
 }
 
-func TestBuilder_AnswersAsWrittenQueriesDo(t *testing.T) {
-	store := teas(t)
+func TestBuilder_MatchesHandwrittenQueries(t *testing.T) {
+	store := newTeaStore(t)
 	must(t, store.PutIndexes(t.Context(), client.Index{Name: "Teas/ByName", Maps: []string{"from t in docs.Teas select new { t.Name }"}}))
 	f := func(results int, written string, built rql.Builder) {
 		t.Helper()
-		want, err := client.All(client.Query[object](t.Context(), store.Session(), written, fresh))
+		want, err := client.All(client.Query[object](t.Context(), store.Session(), written, nonStale))
 		must(t, err)
-		got, err := client.All(rql.Query[object](t.Context(), store.Session(), built, fresh))
+		got, err := client.All(rql.Query[object](t.Context(), store.Session(), built, nonStale))
 		must(t, err)
 		if diff := cmp.Diff(want, got); diff != "" || len(got) != results {
 			t.Errorf("%s: %d results, want %d\n%s", built, len(got), results, diff)
@@ -130,8 +130,8 @@ func TestBuilder_AnswersAsWrittenQueriesDo(t *testing.T) {
 			Select(rql.Key().As("Country"), rql.Count().As("Teas"), rql.Sum("Price").As("Total")))
 }
 
-func TestBuilder_RunsOnEveryRoad(t *testing.T) {
-	s, ctx := teas(t).Session(), t.Context()
+func TestBuilder_WorksWithQueryStreamAndCount(t *testing.T) {
+	s, ctx := newTeaStore(t).Session(), t.Context()
 	q := rql.From("Teas").Where(rql.ID().In("teas/1", "teas/2"))
 	_, err := client.All(rql.Query[object](ctx, s, q.Include("Maker")))
 	must(t, err)
@@ -155,7 +155,7 @@ func TestBuilder_RunsOnEveryRoad(t *testing.T) {
 	}
 }
 
-func TestBuilder_NamesAndValuesStayText(t *testing.T) {
+func TestBuilder_EscapesNamesAndValues(t *testing.T) {
 	store := rookerytest.New(t)
 	s := store.Session()
 	const collection = "Ann's teas"
@@ -168,7 +168,7 @@ func TestBuilder_NamesAndValuesStayText(t *testing.T) {
 	must(t, s.Store(t.Context(), &odd, "odd", client.InCollection(collection)))
 	must(t, s.Store(t.Context(), &object{"b": 1}, "other", client.InCollection(collection)))
 	must(t, s.SaveChanges(t.Context()))
-	got, err := client.All(rql.Query[object](t.Context(), s, rql.From(collection).Where(conditions...).Select(columns...), fresh))
+	got, err := client.All(rql.Query[object](t.Context(), s, rql.From(collection).Where(conditions...).Select(columns...), nonStale))
 	must(t, err)
 	if len(got) != 1 || slices.ContainsFunc(names, func(name string) bool { return (*got[0])[name] != name }) {
 		t.Errorf("got %d results: %v", len(got), got)
@@ -182,7 +182,7 @@ func TestBuilder_FindsNamesWithDots(t *testing.T) {
 	}
 	must(t, s.SaveChanges(t.Context()))
 	q := rql.From("Parts").Where(rql.Property("No.").Equal(1), rql.Field("d.x").Equal(1)).Select(rql.Property("v", "1.2").As("V"))
-	got, err := client.All(rql.Query[object](t.Context(), s, q, fresh))
+	got, err := client.All(rql.Query[object](t.Context(), s, q, nonStale))
 	must(t, err)
 	if len(got) != 1 || (*got[0])["V"] != "b" {
 		t.Errorf("%s: got %v", q, got)

@@ -33,15 +33,15 @@ type BulkInsert struct {
 	count int // number of commands written
 	err   error
 
-	over   chan struct{} // closed when the request has finished
-	answer error         // result of the request; valid once done is closed
+	done       chan struct{} // closed when the request has finished
+	requestErr error         // result of the request; valid once done is closed
 }
 
 // BulkInsert starts a bulk insert. The caller must finish it with [BulkInsert.Close]; canceling ctx
 // aborts it. Several bulk inserts may run concurrently.
 func (s *Store) BulkInsert(ctx context.Context) *BulkInsert {
 	in, pipe := io.Pipe()
-	b := &BulkInsert{store: s, out: bufio.NewWriterSize(pipe, insertBufferBytes), pipe: pipe, over: make(chan struct{})}
+	b := &BulkInsert{store: s, out: bufio.NewWriterSize(pipe, insertBufferBytes), pipe: pipe, done: make(chan struct{})}
 	send := func(stop context.Context) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
@@ -49,20 +49,20 @@ func (s *Store) BulkInsert(ctx context.Context) *BulkInsert {
 		// Even after cancellation, net/http waits for its read of the request body to return. That
 		// read blocks until the caller writes, so close the pipe to unblock it.
 		defer context.AfterFunc(ctx, func() { _ = in.Close() })()
-		_, err := s.do(ctx, &call{method: http.MethodPost, path: "/bulk_insert", effect: once, upload: insertUpload(in)})
+		_, err := s.do(ctx, &call{method: http.MethodPost, path: "/bulk_insert", effect: nonIdempotent, upload: insertUpload(in)})
 		switch {
 		case stop.Err() != nil:
 			err = ErrClosed
 		case err != nil && ctx.Err() != nil: // the transport may have seen the closed pipe before the cancellation
 			err = ctx.Err()
 		}
-		b.answer = err
-		close(b.over)
+		b.requestErr = err
+		close(b.done)
 		_ = in.Close() // unblocks a pending write
 	}
 	if !s.tasks.start(send) {
-		b.answer = ErrClosed
-		close(b.over)
+		b.requestErr = ErrClosed
+		close(b.done)
 		_ = in.Close()
 	}
 	return b
@@ -71,18 +71,18 @@ func (s *Store) BulkInsert(ctx context.Context) *BulkInsert {
 // insertUpload returns the request body that streams the commands. The body cannot be replayed, so
 // the request can move to another node only until the first read.
 func insertUpload(in *io.PipeReader) *upload {
-	var begun atomic.Bool
+	var started atomic.Bool
 	abort := func() {
-		if begun.Load() {
+		if started.Load() {
 			_ = in.Close() // never fails
 		}
 	}
 	return &upload{contentType: "application/json", abort: abort, open: func() (io.Reader, error) {
-		if begun.Load() {
+		if started.Load() {
 			return nil, &UsageError{"a bulk insert that has begun", "write it again: what was sent is gone"}
 		}
 		return readerFunc(func(p []byte) (int, error) {
-			begun.Store(true)
+			started.Store(true)
 			return in.Read(p)
 		}), nil
 	}}
@@ -185,10 +185,10 @@ func (b *BulkInsert) PutAttachment(id string, a AttachmentDetails, in io.Reader)
 	if err != nil {
 		return err
 	}
-	content := &borrowed{in: in}
+	content := &borrowedReader{in: in}
 	if n, err := io.CopyN(b.out, content, a.Size); err != nil {
-		if unread := content.giveBack(); unread != nil {
-			err = &ContentError{unread}
+		if readErr := content.release(); readErr != nil {
+			err = &ContentError{readErr}
 		} else if errors.Is(err, io.EOF) {
 			err = &ContentError{fmt.Errorf("%d bytes instead of %d", n, a.Size)}
 		}
@@ -227,12 +227,12 @@ func (b *BulkInsert) Close() error {
 		return err
 	}
 	_ = b.pipe.Close() // never fails
-	<-b.over
+	<-b.done
 	b.err = errInsertClosed
-	if b.answer != nil {
-		b.err = b.answer
+	if b.requestErr != nil {
+		b.err = b.requestErr
 	}
-	return b.answer
+	return b.requestErr
 }
 
 // errInsertClosed is returned by writes after Close.
@@ -270,10 +270,10 @@ func (b *BulkInsert) fail(err error) error {
 	if !errors.Is(err, io.ErrClosedPipe) {
 		_ = b.pipe.CloseWithError(err) // never fails
 	}
-	<-b.over
+	<-b.done
 	b.err = err
-	if b.answer != nil && !is[*ContentError](err) {
-		b.err = b.answer
+	if b.requestErr != nil && !is[*ContentError](err) {
+		b.err = b.requestErr
 	}
 	return b.err
 }

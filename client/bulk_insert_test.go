@@ -20,8 +20,8 @@ func TestBulkInsert(t *testing.T) {
 	for i := range count {
 		must(t, b.Store(t.Context(), &user{Name: strings.Repeat("x", 100), Age: i}, fmt.Sprintf("users/%d", i)))
 	}
-	made := &user{Name: "Ada"}
-	must(t, b.Store(t.Context(), made, ""))
+	generated := &user{Name: "Ada"}
+	must(t, b.Store(t.Context(), generated, ""))
 	must(t, b.Store(t.Context(), &map[string]any{"a": "<b>", "@metadata": map[string]any{"@collection": "Things"}}, "things/1"))
 	photo := strings.Repeat("photo", 50_000)
 	must(t, b.PutAttachment("users/7", client.AttachmentDetails{Name: "p", ContentType: "image/png", Size: int64(len(photo))}, strings.NewReader(photo+"more")))
@@ -29,15 +29,15 @@ func TestBulkInsert(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	must(t, b.AppendEntries("users/7", "HR", client.Entry{At: at, Values: []float64{1, 2}, Tag: "x"}, client.Entry{At: at.Add(time.Second), Values: []float64{3}}))
 	must(t, errors.Join(b.Close(), b.Close()))
-	wantAs[*client.UsageError](t, b.Store(t.Context(), made, ""))
+	wantAs[*client.UsageError](t, b.Store(t.Context(), generated, ""))
 
 	s := store.Session()
 	n, err := client.Count(t.Context(), s, "from Users")
 	must(t, err)
 	want(t, n, count+1)
-	want(t, load[user](t, s, made.ID).Name, "Ada")
-	want(t, raw(t, store, "things/1")["a"], any("<b>"))
-	want(t, content(t, s, "users/7", "p"), photo)
+	want(t, load[user](t, s, generated.ID).Name, "Ada")
+	want(t, loadRaw(t, store, "things/1")["a"], any("<b>"))
+	want(t, readAttachment(t, s, "users/7", "p"), photo)
 	likes, _, err := s.Counters("users/7").Get(t.Context(), "likes")
 	must(t, err)
 	want(t, likes, 5)
@@ -59,7 +59,7 @@ func TestBulkInsert_Fails(t *testing.T) {
 	}
 	wantAs[*client.DocumentMissingError](t, err)
 	wantAs[*client.DocumentMissingError](t, b.Close())
-	want(t, raw(t, store, "users/1")["Name"], any("Ada"))
+	want(t, loadRaw(t, store, "users/1")["Name"], any("Ada"))
 
 	b = store.BulkInsert(t.Context())
 	must(t, b.Increment("users/none", "likes", 1))
@@ -74,7 +74,7 @@ func TestBulkInsert_Fails(t *testing.T) {
 
 // A bulk insert is aborted when its context is canceled or its store is closed, even while the
 // request is waiting for more data.
-func TestBulkInsert_EndsBeforeItsClose(t *testing.T) {
+func TestBulkInsert_AbortsOnCancelOrStoreClose(t *testing.T) {
 	for _, waits := range []bool{false, true} {
 		store := rookerytest.New(t)
 		begin := func(ctx context.Context) *client.BulkInsert {

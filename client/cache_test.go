@@ -10,12 +10,12 @@ import (
 )
 
 // notModifiedCounter is an http.RoundTripper that counts 304 responses.
-type watcher struct {
+type notModifiedCounter struct {
 	mu          sync.Mutex
 	notModified int
 }
 
-func (w *watcher) RoundTrip(req *http.Request) (*http.Response, error) {
+func (w *notModifiedCounter) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := http.DefaultTransport.RoundTrip(req)
 	if err == nil && resp.StatusCode == http.StatusNotModified {
 		w.mu.Lock()
@@ -26,9 +26,9 @@ func (w *watcher) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 // Unchanged data is not transferred again, and changed data is never served from the cache.
-func TestCache_AsksAndIsNeverStale(t *testing.T) {
+func TestCache_RevalidatesAndIsNeverStale(t *testing.T) {
 	for bytes, want := range map[int64]int{0: 5, -1: 0} {
-		w := &watcher{}
+		w := &notModifiedCounter{}
 		node := rookerytest.Node(t)
 		store := rookerytest.Open(t, node, client.Config{
 			URLs: []string{rookerytest.URL(t, node)}, CacheBytes: bytes, HTTPClient: &http.Client{Transport: w},

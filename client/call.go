@@ -13,11 +13,11 @@ import (
 type effect int
 
 const (
-	reads      effect = iota // no effect; may always be retried on any node
-	repeatable               // takes effect once, or is harmless to repeat
+	readOnly   effect = iota // no effect; may always be retried on any node
+	idempotent               // takes effect once, or is harmless to repeat
 	// A nonIdempotent request may take effect twice. It is retried only if it cannot have arrived,
 	// or if it has a write ID.
-	once
+	nonIdempotent
 )
 
 // A call describes a request independently of the node that receives it.
@@ -45,12 +45,12 @@ type call struct {
 
 // canFailOver reports whether c may be sent to another node even though the first node may have
 // received it.
-func (c *call) canMove() bool {
-	return c.node == "" && (c.effect != once || c.write != nil) && (c.upload == nil || c.upload.rewinds)
+func (c *call) canFailOver() bool {
+	return c.node == "" && (c.effect != nonIdempotent || c.write != nil) && (c.upload == nil || c.upload.rewindable)
 }
 
 // A response is a node's successful response to a call. For reads, 404 and 304 count as successful.
-type answer struct {
+type response struct {
 	status int
 	header http.Header
 	body   []byte        // read-only, because the cache may share it
@@ -59,7 +59,7 @@ type answer struct {
 	node   string // URL of the node that responded
 }
 
-func (a *answer) found() bool { return a.status != http.StatusNotFound }
+func (a *response) found() bool { return a.status != http.StatusNotFound }
 
 // url returns the URL of c on node n.
 func (c *call) url(n node) string {

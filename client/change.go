@@ -34,7 +34,7 @@ type DocumentChange struct {
 
 // HasChanges reports whether the session has unsaved changes.
 func (s *Session) HasChanges() (bool, error) {
-	if len(s.deletes)+len(s.acts) > 0 {
+	if len(s.deletes)+len(s.deferred) > 0 {
 		return true, nil
 	}
 	for _, e := range s.entities {
@@ -75,7 +75,7 @@ func (s *Session) WhatChanged() ([]DocumentChange, error) {
 	for _, d := range s.deletes {
 		changes = append(changes, DocumentChange{ID: d.id, Kind: Removed})
 	}
-	for _, a := range s.acts {
+	for _, a := range s.deferred {
 		changes = append(changes, DocumentChange{ID: a.id, Kind: Changed})
 	}
 	return changes, nil
@@ -83,25 +83,25 @@ func (s *Session) WhatChanged() ([]DocumentChange, error) {
 
 // changed reports whether e must be included in the next save.
 func (e *entity) changed() (bool, error) {
-	if e.fresh || e.deleted {
+	if e.isNew || e.deleted {
 		return true, nil
 	}
-	text, about, err := e.now()
+	text, metadata, err := e.marshal()
 	if err != nil {
 		return false, err
 	}
-	return !bytes.Equal(text, e.before) || !bytes.Equal(about, e.metadataBefore), nil
+	return !bytes.Equal(text, e.baseline) || !bytes.Equal(metadata, e.metadataBaseline), nil
 }
 
 // marshal returns the current value and metadata of e as JSON.
-func (e *entity) now() (text, about []byte, err error) {
+func (e *entity) marshal() (text, metadata []byte, err error) {
 	if text, err = jsonedit.Marshal(e.doc); err != nil {
 		return nil, nil, &DecodeError{e.id, err}
 	}
-	if about, err = e.metadata.sent(); err != nil {
+	if metadata, err = e.metadata.marshalForSave(); err != nil {
 		return nil, nil, &DecodeError{e.id, err}
 	}
-	return text, about, nil
+	return text, metadata, nil
 }
 
 // change returns the unsaved change to e. Its Kind is empty if there is none.
@@ -111,18 +111,18 @@ func (e *entity) change() (DocumentChange, error) {
 	case e.deleted:
 		c.Kind = Removed
 		return c, nil
-	case e.fresh:
+	case e.isNew:
 		c.Kind = Added
 		return c, nil
 	}
-	text, about, err := e.now()
+	text, metadata, err := e.marshal()
 	if err != nil {
 		return c, err
 	}
-	if c.Fields, err = appendFields(nil, "", e.before, text); err != nil {
+	if c.Fields, err = appendFields(nil, "", e.baseline, text); err != nil {
 		return c, err
 	}
-	if c.Fields, err = appendFields(c.Fields, metaKey, e.metadataBefore, about); err != nil {
+	if c.Fields, err = appendFields(c.Fields, metaKey, e.metadataBaseline, metadata); err != nil {
 		return c, err
 	}
 	if len(c.Fields) > 0 {

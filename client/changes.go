@@ -94,11 +94,11 @@ func (s *Store) Changes(ctx context.Context, watches ...Watch) iter.Seq2[Change,
 		}
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)
-		if !s.endWithStore(ctx.Done(), cancel) {
+		if !s.cancelOnClose(ctx.Done(), cancel) {
 			yield(Change{}, ErrClosed)
 			return
 		}
-		if err := s.follow(ctx, watches, func(c Change) bool { return yield(c, nil) }); !errors.Is(err, errStopped) {
+		if err := s.followChanges(ctx, watches, func(c Change) bool { return yield(c, nil) }); !errors.Is(err, errStopped) {
 			yield(Change{}, err)
 		}
 	}
@@ -106,30 +106,30 @@ func (s *Store) Changes(ctx context.Context, watches ...Watch) iter.Seq2[Change,
 
 // followChanges passes changes to emit, reconnecting as needed. It returns errStopped when emit
 // returns false.
-func (s *Store) follow(ctx context.Context, watches []Watch, tell func(Change) bool) error {
-	wait, everWatched := reconnectFirst, false
+func (s *Store) followChanges(ctx context.Context, watches []Watch, emit func(Change) bool) error {
+	wait, everWatched := reconnectDelayMin, false
 	for {
-		watched, err := s.listen(ctx, watches, tell)
+		watched, err := s.listen(ctx, watches, emit)
 		if watched {
-			wait, everWatched = reconnectFirst, true
+			wait, everWatched = reconnectDelayMin, true
 		}
 		switch {
 		case errors.Is(err, errStopped):
 			return err
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case !everWatched || !mayPass(err):
+		case !everWatched || !isTransient(err):
 			return err
 		}
 		if err := sleep(ctx, wait); err != nil {
 			return context.Cause(ctx)
 		}
-		wait = min(2*wait, reconnectLast)
+		wait = min(2*wait, reconnectDelayMax)
 	}
 }
 
 // isTransient reports whether reconnecting may resolve err.
-func mayPass(err error) bool {
+func isTransient(err error) bool {
 	if e, ok := errors.AsType[*socketClosedError](err); ok {
 		return !e.isPolicyViolation()
 	}
@@ -138,7 +138,7 @@ func mayPass(err error) bool {
 
 // listen opens one connection and passes changes to emit until it ends. watched reports whether the
 // server confirmed all watches.
-func (s *Store) listen(ctx context.Context, watches []Watch, tell func(Change) bool) (watched bool, err error) {
+func (s *Store) listen(ctx context.Context, watches []Watch, emit func(Change) bool) (watched bool, err error) {
 	conn, err := s.dialSocket(ctx, "/changes")
 	if err != nil {
 		return false, err
@@ -155,7 +155,7 @@ func (s *Store) listen(ctx context.Context, watches []Watch, tell func(Change) b
 		if err != nil {
 			return watched, err
 		}
-		var list []notice
+		var list []notification
 		if err := json.Unmarshal(text, &list); err != nil {
 			return watched, &AnswerError{conn.url, err}
 		}
@@ -168,7 +168,7 @@ func (s *Store) listen(ctx context.Context, watches []Watch, tell func(Change) b
 			}
 			// Changes that arrive before the last confirmation are dropped. A caller that reloads
 			// its data on Watching sees their effect anyway.
-			if ok && watched && !tell(c) {
+			if ok && watched && !emit(c) {
 				return true, errStopped
 			}
 		}
@@ -185,7 +185,7 @@ func (w Watch) message(id int) []byte {
 }
 
 // A notification is one element of a message from the server.
-type notice struct {
+type notification struct {
 	Type  string // such as "DocumentChange" or "Confirm"
 	Value struct {
 		Type, ID, DocumentID, CollectionName, ChangeVector, Name string
@@ -195,7 +195,7 @@ type notice struct {
 }
 
 // change converts n to a Change. ok is false if n does not describe a write.
-func (n *notice) change() (c Change, ok bool) {
+func (n *notification) change() (c Change, ok bool) {
 	of, ok := strings.CutSuffix(n.Type, "Change")
 	v := &n.Value
 	c = Change{

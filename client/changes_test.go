@@ -15,12 +15,12 @@ import (
 
 // socketRecorder is an http.RoundTripper that records the latest WebSocket, so that a test can
 // break it.
-type cutter struct {
+type socketRecorder struct {
 	http.RoundTripper
 	socket io.Closer
 }
 
-func (c *cutter) RoundTrip(req *http.Request) (*http.Response, error) {
+func (c *socketRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := c.RoundTripper.RoundTrip(req)
 	if err == nil && resp.StatusCode == http.StatusSwitchingProtocols {
 		c.socket = resp.Body
@@ -29,12 +29,12 @@ func (c *cutter) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 // changeReader pulls changes from a Changes iterator.
-type reader struct {
+type changeReader struct {
 	t    *testing.T
 	next func() (client.Change, error, bool) // from iter.Pull2
 }
 
-func (w reader) want(want client.Change) {
+func (w changeReader) want(want client.Change) {
 	w.t.Helper()
 	got, err, ok := w.next()
 	if err != nil || !ok {
@@ -53,12 +53,12 @@ func (w reader) want(want client.Change) {
 // Watching.
 func TestChanges(t *testing.T) {
 	node := rookerytest.Node(t)
-	way := &cutter{RoundTripper: node.HTTPClient().Transport}
+	transport := &socketRecorder{RoundTripper: node.HTTPClient().Transport}
 	store := rookerytest.Open(t, node, client.Config{})
-	other := rookerytest.Open(t, node, client.Config{URLs: []string{"http://rookery.invalid"}, HTTPClient: &http.Client{Transport: way}})
+	other := rookerytest.Open(t, node, client.Config{URLs: []string{"http://rookery.invalid"}, HTTPClient: &http.Client{Transport: transport}})
 	next, stop := iter.Pull2(other.Changes(t.Context(), client.Documents("users/"), client.Collection("Companies"), client.CountersOf("users/1"), client.TimeSeriesOf("")))
 	defer stop()
-	w := reader{t, next}
+	w := changeReader{t, next}
 	w.want(client.Change{Type: client.Watching})
 	put(t, store, map[string]any{"things/1": &map[string]any{}})
 	put(t, store, map[string]any{"users/1": &user{}})
@@ -66,7 +66,7 @@ func TestChanges(t *testing.T) {
 	put(t, store, map[string]any{"c/1": &company{}})
 	w.want(client.Change{Type: client.DocumentPut, ID: "c/1", Collection: "companies"})
 
-	_ = way.socket.Close()
+	_ = transport.socket.Close()
 	w.want(client.Change{Type: client.Watching})
 	s := store.Session()
 	must(t, errors.Join(s.DeleteID("c/1"), s.SaveChanges(t.Context())))
@@ -107,10 +107,10 @@ func TestChanges(t *testing.T) {
 func TestChanges_End(t *testing.T) {
 	node := rookerytest.Node(t)
 	store := rookerytest.Open(t, node, client.Config{})
-	run := func(ctx context.Context, begun func()) (last error) {
+	run := func(ctx context.Context, onWatching func()) (last error) {
 		for change, err := range store.Changes(ctx, client.Documents("")) {
 			if last = err; err == nil && change.Type == client.Watching {
-				begun()
+				onWatching()
 			}
 		}
 		return last

@@ -22,21 +22,21 @@ func TestValues(t *testing.T) {
 	if !ok || first.Index == 0 || first.Value != "users/1" {
 		t.Errorf("got %+v, %v", first, ok)
 	}
-	now, ok, err := client.PutValue(t.Context(), store, client.Value[string]{Key: "email/ada", Value: "users/2"})
+	current, ok, err := client.PutValue(t.Context(), store, client.Value[string]{Key: "email/ada", Value: "users/2"})
 	must(t, err)
 	want(t, ok, false)
-	want(t, now, first)
-	now.Value = "users/3"
-	now, ok, err = client.PutValue(t.Context(), store, now)
+	want(t, current, first)
+	current.Value = "users/3"
+	current, ok, err = client.PutValue(t.Context(), store, current)
 	must(t, err)
 	want(t, ok, true)
 	all, err := client.All(client.Values[string](t.Context(), store, "email/"))
 	must(t, err)
-	want(t, all, []client.Value[string]{now})
+	want(t, all, []client.Value[string]{current})
 	_, ok, err = client.DeleteValue[string](t.Context(), store, "email/ada", first.Index)
 	must(t, err)
 	want(t, ok, false)
-	_, ok, err = client.DeleteValue[string](t.Context(), store, "email/ada", now.Index)
+	_, ok, err = client.DeleteValue[string](t.Context(), store, "email/ada", current.Index)
 	must(t, err)
 	want(t, ok, true)
 }
@@ -59,7 +59,7 @@ func TestSession_ClusterWide(t *testing.T) {
 	must(t, one.SaveChanges(t.Context()))
 	must(t, two.PutValue("other", 1, 0))
 	wantAs[*client.ConcurrencyError](t, two.SaveChanges(t.Context()))
-	want(t, raw(t, store, "users/1")["Age"], any(1.0))
+	want(t, loadRaw(t, store, "users/1")["Age"], any(1.0))
 	_, ok, err := client.LoadValue[int](t.Context(), store, "other")
 	must(t, err)
 	want(t, ok, false)
@@ -100,7 +100,7 @@ func TestOperation(t *testing.T) {
 	if !strings.Contains(string(result), "BytesAfter") {
 		t.Errorf("result %s", result)
 	}
-	want(t, raw(t, store, "users/1")["Name"], any("Ada"))
+	want(t, loadRaw(t, store, "users/1")["Name"], any("Ada"))
 
 	// an in-memory database has no files to compact
 	o, err = rookerytest.New(t).Compact(t.Context(), rookerytest.Database)

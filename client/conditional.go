@@ -19,17 +19,17 @@ type Version[T any] struct {
 // LoadIfChanged loads the document with the given ID only if its change vector differs from
 // changeVector. The session does not track the result.
 func LoadIfChanged[T any](ctx context.Context, s *Session, id, changeVector string) (Version[T], error) {
-	if err := s.spend(); err != nil {
+	if err := s.countRequest(); err != nil {
 		return Version[T]{}, err
 	}
 	c := s.loadCall([]string{id}, nil)
 	c.cacheable, c.ifNoneMatch = false, changeVector
-	a, err := s.send(ctx, c)
+	a, err := s.read(ctx, c)
 	if err != nil {
 		return Version[T]{}, err
 	}
 	if a.status == http.StatusNotModified {
-		s.saw(id, changeVector)
+		s.recordRead(id, changeVector)
 		return Version[T]{ChangeVector: changeVector}, nil
 	}
 	found, err := s.parseLoad([]string{id}, a)
@@ -50,14 +50,14 @@ func (s *Session) Exists(ctx context.Context, id string) (bool, error) {
 	if id == "" {
 		return false, nil
 	}
-	if err := s.spend(); err != nil {
+	if err := s.countRequest(); err != nil {
 		return false, err
 	}
-	a, err := s.send(ctx, &call{method: http.MethodHead, path: "/docs", query: url.Values{"id": {id}}, effect: reads})
+	a, err := s.read(ctx, &call{method: http.MethodHead, path: "/docs", query: url.Values{"id": {id}}, effect: readOnly})
 	if err != nil {
 		return false, err
 	}
-	s.saw(id, strings.Trim(a.header.Get("ETag"), `"`))
+	s.recordRead(id, strings.Trim(a.header.Get("ETag"), `"`))
 	return a.found(), nil
 }
 
@@ -69,7 +69,7 @@ func (s *Session) Refresh(ctx context.Context, doc any) (ok bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if e.fresh {
+	if e.isNew {
 		return false, &UsageError{"a document that was never saved", "there is nothing to read yet"}
 	}
 	found, err := s.fetch(ctx, []string{e.id}, nil)
@@ -81,18 +81,18 @@ func (s *Session) Refresh(ctx context.Context, doc any) (ok bool, err error) {
 		s.untrack(e)
 		return false, nil
 	}
-	return true, s.renew(e, d)
+	return true, s.reload(e, d)
 }
 
 // reload replaces the contents of the tracked value with d, and makes d the baseline for change
 // detection.
-func (s *Session) renew(e *entity, d *rawDocument) error {
+func (s *Session) reload(e *entity, d *rawDocument) error {
 	if err := clearValue(e.doc); err != nil {
 		return err
 	}
 	if err := json.Unmarshal(d.text, e.doc); err != nil {
 		return &DecodeError{e.id, err}
 	}
-	e.id, e.changeVector, e.metadata, e.deleted, e.fresh, e.expected = d.id, d.changeVector, d.metadata, false, false, nil
-	return errors.Join(s.store.config.Conventions.setID(e.doc, d.id), e.remember(d.text))
+	e.id, e.changeVector, e.metadata, e.deleted, e.isNew, e.expected = d.id, d.changeVector, d.metadata, false, false, nil
+	return errors.Join(s.store.config.Conventions.setID(e.doc, d.id), e.setBaseline(d.text))
 }

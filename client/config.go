@@ -77,7 +77,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.URLs[i] = strings.TrimRight(text, "/")
 	}
 	if c.HTTPClient == nil {
-		c.HTTPClient = ownHTTPClient(c.TLS)
+		c.HTTPClient = newHTTPClient(c.TLS)
 	}
 	if c.FailoverTimeout == 0 {
 		c.FailoverTimeout = failoverTimeoutDefault
@@ -102,7 +102,7 @@ func isTLS(url string) bool { return len(url) >= 8 && strings.EqualFold(url[:8],
 
 // newHTTPClient returns the client that a store uses if Config.HTTPClient is nil. It does not
 // follow redirects, so that documents and credentials are sent only to the nodes of the topology.
-func ownHTTPClient(config *tls.Config) *http.Client {
+func newHTTPClient(config *tls.Config) *http.Client {
 	transport := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: idleConnsPerNode, ForceAttemptHTTP2: true,
 	}

@@ -65,8 +65,8 @@ func plural(name string) string {
 			return base + irregular[1]
 		}
 	}
-	for _, hiss := range [...]string{"s", "x", "z", "ch", "sh"} {
-		if strings.HasSuffix(name, hiss) {
+	for _, sibilant := range [...]string{"s", "x", "z", "ch", "sh"} {
+		if strings.HasSuffix(name, sibilant) {
 			return name + "es"
 		}
 	}

@@ -34,7 +34,7 @@ func TestIDPrefix(t *testing.T) {
 	}
 }
 
-func TestConfig_RefusesWhatMakesNoSense(t *testing.T) {
+func TestConfig_RejectsInvalidValues(t *testing.T) {
 	for _, urls := range [][]string{nil, {""}, {"localhost:8080"}, {"ftp://a"}, {"http://"}} {
 		_, err := client.Open(t.Context(), client.Config{URLs: urls, Database: "x"})
 		wantAs[*client.UsageError](t, err)

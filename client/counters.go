@@ -42,30 +42,30 @@ type counterOperation struct {
 // Increment queues a command that adds delta to the named counter on the next
 // [Session.SaveChanges]. A counter that does not exist starts at 0.
 func (c Counters) Increment(name string, delta int64) error {
-	return c.later(counterOperation{"Increment", name, delta})
+	return c.enqueue(counterOperation{"Increment", name, delta})
 }
 
 // Delete queues the deletion of the named counter for the next [Session.SaveChanges]. It is not an
 // error if the counter does not exist.
-func (c Counters) Delete(name string) error { return c.later(counterOperation{"Delete", name, 0}) }
+func (c Counters) Delete(name string) error { return c.enqueue(counterOperation{"Delete", name, 0}) }
 
-func (c Counters) later(op counterOperation) error {
-	if last := lastAct[countersCommand](c.session, c.id); last != nil {
+func (c Counters) enqueue(op counterOperation) error {
+	if last := lastDeferred[countersCommand](c.session, c.id); last != nil {
 		last.Counters.Operations = append(last.Counters.Operations, op)
 		return nil
 	}
-	return c.session.actLater(&act{id: c.id, body: &countersCommand{"Counters", c.id, counterOperations{c.id, []counterOperation{op}}}})
+	return c.session.deferCommand(&deferredCommand{id: c.id, body: &countersCommand{"Counters", c.id, counterOperations{c.id, []counterOperation{op}}}})
 }
 
 // IncrementNow adds delta to the named counter immediately, without waiting for SaveChanges, and
 // returns the new value.
 func (c Counters) IncrementNow(ctx context.Context, name string, delta int64) (int64, error) {
-	if err := c.session.spend(); err != nil {
+	if err := c.session.countRequest(); err != nil {
 		return 0, err
 	}
-	increment := &act{id: c.id, body: &countersCommand{"Counters", c.id, counterOperations{c.id, []counterOperation{{"Increment", name, delta}}}}}
-	one := command{json: mustJSON(increment.body), entity: c.session.entityOfAct(increment), act: increment}
-	a, err := c.session.write(ctx, &call{method: http.MethodPost, path: "/bulk_docs", body: batchBody([]command{one}, nil), effect: once})
+	increment := &deferredCommand{id: c.id, body: &countersCommand{"Counters", c.id, counterOperations{c.id, []counterOperation{{"Increment", name, delta}}}}}
+	cmd := command{json: mustJSON(increment.body), entity: c.session.entityOfDeferred(increment), deferred: increment}
+	a, err := c.session.write(ctx, &call{method: http.MethodPost, path: "/bulk_docs", body: batchBody([]command{cmd}, nil), effect: nonIdempotent})
 	if err != nil {
 		return 0, err
 	}
@@ -73,11 +73,11 @@ func (c Counters) IncrementNow(ctx context.Context, name string, delta int64) (i
 	if err := json.Unmarshal(a.body, &body); err != nil || len(body.Results) != 1 {
 		return 0, &AnswerError{a.url, cmp.Or(err, errOneResult)}
 	}
-	values, err := counterValues(&answer{url: a.url, body: body.Results[0].CountersDetail})
+	values, err := counterValues(&response{url: a.url, body: body.Results[0].CountersDetail})
 	if err != nil {
 		return 0, err
 	}
-	return values[strings.ToLower(name)], c.session.savedAct(one, body.Results[0])
+	return values[strings.ToLower(name)], c.session.applyDeferredResult(cmd, body.Results[0])
 }
 
 var errOneResult = errors.New("one command must have one result")
@@ -85,21 +85,21 @@ var errOneResult = errors.New("one command must have one result")
 // Get fetches the value of the named counter from the server. If the counter does not exist, ok is
 // false.
 func (c Counters) Get(ctx context.Context, name string) (value int64, ok bool, err error) {
-	values, err := c.ask(ctx, name)
+	values, err := c.fetch(ctx, name)
 	value, ok = values[strings.ToLower(name)]
 	return value, ok, err
 }
 
 // All fetches the values of all counters of the document. Counter names are case-insensitive, and
 // the keys of the map are in lower case.
-func (c Counters) All(ctx context.Context) (map[string]int64, error) { return c.ask(ctx) }
+func (c Counters) All(ctx context.Context) (map[string]int64, error) { return c.fetch(ctx) }
 
-func (c Counters) ask(ctx context.Context, names ...string) (map[string]int64, error) {
+func (c Counters) fetch(ctx context.Context, names ...string) (map[string]int64, error) {
 	q := url.Values{"docId": {c.id}}
 	if len(names) > 0 {
 		q["counter"] = names
 	}
-	a, err := c.session.ask(ctx, &call{method: http.MethodGet, path: "/counters", query: q, effect: reads})
+	a, err := c.session.readExtension(ctx, &call{method: http.MethodGet, path: "/counters", query: q, effect: readOnly})
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func (c Counters) ask(ctx context.Context, names ...string) (map[string]int64, e
 
 // counterValues decodes a response that lists counters. The list has null for a counter that does
 // not exist.
-func counterValues(a *answer) (map[string]int64, error) {
+func counterValues(a *response) (map[string]int64, error) {
 	var body struct {
 		Counters []*struct {
 			CounterName string

@@ -38,43 +38,43 @@ func (s Subscriptions) DeadLetters(ctx context.Context, name string, q DeadLette
 		TotalResults int64
 		Results      []DeadLetter
 	}
-	err = s.ask(ctx, &call{method: http.MethodGet, path: "/subscriptions/dead-letters", query: query, effect: reads}, &body)
+	err = s.doJSON(ctx, &call{method: http.MethodGet, path: "/subscriptions/dead-letters", query: query, effect: readOnly}, &body)
 	return body.Results, body.TotalResults, err
 }
 
 // Retry redelivers the dead letters with the given document IDs, using the current version of each
 // document. It returns the number of dead letters found.
 func (s Subscriptions) Retry(ctx context.Context, name string, ids ...string) (int64, error) {
-	return s.changeDeadLetters(ctx, "retry", name, deadLetterChoice{IDs: ids})
+	return s.changeDeadLetters(ctx, "retry", name, deadLetterSelection{IDs: ids})
 }
 
 // RetryAll is like [Subscriptions.Retry] but redelivers all dead letters of the subscription.
 func (s Subscriptions) RetryAll(ctx context.Context, name string) (int64, error) {
-	return s.changeDeadLetters(ctx, "retry", name, deadLetterChoice{All: true})
+	return s.changeDeadLetters(ctx, "retry", name, deadLetterSelection{All: true})
 }
 
 // Discard removes the dead letters with the given document IDs, and returns the number found. The
 // documents themselves are not deleted.
 func (s Subscriptions) Discard(ctx context.Context, name string, ids ...string) (int64, error) {
-	return s.changeDeadLetters(ctx, "discard", name, deadLetterChoice{IDs: ids})
+	return s.changeDeadLetters(ctx, "discard", name, deadLetterSelection{IDs: ids})
 }
 
 // DiscardAll is like [Subscriptions.Discard] but removes all dead letters of the subscription.
 func (s Subscriptions) DiscardAll(ctx context.Context, name string) (int64, error) {
-	return s.changeDeadLetters(ctx, "discard", name, deadLetterChoice{All: true})
+	return s.changeDeadLetters(ctx, "discard", name, deadLetterSelection{All: true})
 }
 
-type deadLetterChoice struct {
+type deadLetterSelection struct {
 	IDs []string `json:"Ids,omitempty"`
 	All bool     `json:",omitempty"`
 }
 
-func (s Subscriptions) changeDeadLetters(ctx context.Context, verb, name string, which deadLetterChoice) (int64, error) {
-	if !which.All && len(which.IDs) == 0 {
+func (s Subscriptions) changeDeadLetters(ctx context.Context, verb, name string, selection deadLetterSelection) (int64, error) {
+	if !selection.All && len(selection.IDs) == 0 {
 		return 0, nil
 	}
 	var body struct{ Count int64 }
-	c := &call{method: http.MethodPost, path: "/subscriptions/dead-letters/" + verb, query: url.Values{"name": {name}}, body: mustJSON(which), effect: repeatable}
-	err := s.ask(ctx, c, &body)
+	c := &call{method: http.MethodPost, path: "/subscriptions/dead-letters/" + verb, query: url.Values{"name": {name}}, body: mustJSON(selection), effect: idempotent}
+	err := s.doJSON(ctx, c, &body)
 	return body.Count, err
 }

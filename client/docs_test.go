@@ -16,7 +16,7 @@ import (
 
 // The code blocks in docs/client.md parse as Go, and the names that they use from this package
 // exist.
-func TestDocs_NameWhatIsThere(t *testing.T) {
+func TestDocs_ReferToExistingNames(t *testing.T) {
 	text, err := os.ReadFile("../docs/client.md")
 	must(t, err)
 	exported := exportedNames(t)

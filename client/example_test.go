@@ -138,12 +138,12 @@ func ExampleStore_Transact() {
 			return nil
 		})
 	}
-	answers := make(chan error, 2)
+	results := make(chan error, 2)
 	for _, id := range []string{"doctors/alice", "doctors/bob"} {
-		go func() { answers <- goHome(id) }()
+		go func() { results <- goHome(id) }()
 	}
-	fmt.Println(<-answers)
-	fmt.Println(<-answers)
+	fmt.Println(<-results)
+	fmt.Println(<-results)
 	// Unordered output:
 	// <nil>
 	// somebody has to stay

@@ -23,48 +23,48 @@ const protocolVersion = "5.4.0"
 //
 // Every request of a Session or Store takes this path: do chooses a node (nodes.go), watchedAttempt
 // watches that node for silence (silence.go), and attempt consults the cache and sends the request.
-func (s *Store) do(ctx context.Context, c *call) (*answer, error) {
+func (s *Store) do(ctx context.Context, c *call) (*response, error) {
 	if s.tasks.isClosed() {
 		return nil, ErrClosed
 	}
 	if !c.serverWide {
-		if err := s.needTopology(ctx); err != nil {
+		if err := s.ensureTopology(ctx); err != nil {
 			return nil, err
 		}
 	}
-	var asked []string
-	var full error // error from the first node whose disk was full
+	var tried []string
+	var diskFullErr error // error from the first node whose disk was full
 	down := &NodesDownError{}
 	for {
 		if err := ctx.Err(); err != nil {
 			return nil, err // checked before sending, so this attempt has written nothing
 		}
 		if c.write != nil && c.write.expired() {
-			return nil, c.write.doubt
+			return nil, c.write.uncertain
 		}
-		n, ok := s.nodes.next(c.route, asked)
+		n, ok := s.nodes.next(c.route, tried)
 		if c.node != "" {
-			n, ok = node{url: c.node, name: s.config.Database}, len(asked) == 0
+			n, ok = node{url: c.node, name: s.config.Database}, len(tried) == 0
 		}
-		if !ok && full != nil {
-			return nil, full
+		if !ok && diskFullErr != nil {
+			return nil, diskFullErr
 		}
 		if !ok {
 			return nil, down
 		}
-		asked = append(asked, n.url)
+		tried = append(tried, n.url)
 		a, err := s.watchedAttempt(ctx, n, c)
 		if err == nil {
-			s.nodes.recover(n.url)
+			s.nodes.markHealthy(n.url)
 			return a, nil
 		}
 		if c.upload != nil && len(down.Failures) > 0 && is[*UsageError](err) {
 			return nil, down // the previous attempt consumed the body, which cannot be replayed
 		}
-		if s.movesFromFullDisk(c, err) {
+		if s.canRetryDiskFull(c, err) {
 			s.nodeFailed(n)
-			full = cmp.Or(full, err)
-		} else if err := s.judge(ctx, n, c, err); err != nil {
+			diskFullErr = cmp.Or(diskFullErr, err)
+		} else if err := s.handleFailure(ctx, n, c, err); err != nil {
 			return nil, err
 		}
 		down.Failures = append(down.Failures, NodeFailure{n.url, err})
@@ -73,7 +73,7 @@ func (s *Store) do(ctx context.Context, c *call) (*answer, error) {
 
 // roundTrip sends req with the store's HTTP client. If c has an upload, roundTrip uses it as the
 // request body, and guarantees that it is no longer read after roundTrip returns.
-func (s *Store) withBody(req *http.Request, c *call) (*http.Response, error) {
+func (s *Store) roundTrip(req *http.Request, c *call) (*http.Response, error) {
 	if c.noRedirect {
 		direct := *s.config.HTTPClient
 		direct.CheckRedirect = followNoRedirect
@@ -87,19 +87,19 @@ func (s *Store) withBody(req *http.Request, c *call) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	body := &borrowed{in: in, abort: u.abort}
+	body := &borrowedReader{in: in, abort: u.abort}
 	req.Body, req.ContentLength = body, -1
 	req.Header.Set("Content-Type", u.contentType)
 	resp, err := s.config.HTTPClient.Do(req)
-	if unread := body.giveBack(); err != nil && unread != nil {
-		return nil, &ContentError{unread} // the server got an incomplete body, so it applies nothing
+	if readErr := body.release(); err != nil && readErr != nil {
+		return nil, &ContentError{readErr} // the server got an incomplete body, so it applies nothing
 	}
 	return resp, err
 }
 
 // handleFailure handles a failed attempt to send c to n. It returns nil if the next node should be
 // tried, and otherwise the error for the caller.
-func (s *Store) judge(ctx context.Context, n node, c *call, err error) error {
+func (s *Store) handleFailure(ctx context.Context, n node, c *call, err error) error {
 	status := 0
 	if e, ok := errors.AsType[*ServerError](err); ok {
 		status = e.Status
@@ -109,19 +109,19 @@ func (s *Store) judge(ctx context.Context, n node, c *call, err error) error {
 		return s.refreshTopology(ctx)
 	case status == http.StatusTooEarly:
 		return nil
-	case status != 0 && !nodeIsDown(status), is[*DatabaseMissingError](err), is[*AnswerError](err), isCallers(err):
+	case status != 0 && !nodeIsDown(status), is[*DatabaseMissingError](err), is[*AnswerError](err), isCallerError(err):
 		if c.write != nil && !is[*loginError](err) {
-			c.write.noteFinal(n, err)
+			c.write.recordFinalError(n, err)
 		}
 		return err
 	case ctx.Err() == nil:
 		s.nodeFailed(n)
 	}
-	if c.effect == once && mayHaveArrived(status, err) {
+	if c.effect == nonIdempotent && mayHaveArrived(status, err) {
 		if c.write == nil {
 			return &UncertainError{URL: n.url, Err: err}
 		}
-		c.write.mayBeOn(n, err)
+		c.write.recordUncertain(n, err)
 	}
 	return ctx.Err()
 }
@@ -129,14 +129,14 @@ func (s *Store) judge(ctx context.Context, n node, c *call, err error) error {
 // canRetryDiskFull reports whether a node rejected c for lack of disk space and c can be sent to
 // another node. The retry is safe because a rejected write has changed nothing, and a cluster
 // command has a request ID.
-func (s *Store) movesFromFullDisk(c *call, err error) bool {
+func (s *Store) canRetryDiskFull(c *call, err error) bool {
 	e, ok := errors.AsType[*ServerError](err)
-	return ok && e.Class() == "DiskFullException" && c.node == "" && (c.upload == nil || c.upload.rewinds) && len(s.nodes.topology().nodes) > 1
+	return ok && e.Class() == "DiskFullException" && c.node == "" && (c.upload == nil || c.upload.rewindable) && len(s.nodes.topology().nodes) > 1
 }
 
 // isCallerError reports whether err occurred before anything was sent, or came from a reader that
 // the caller supplied.
-func isCallers(err error) bool { return is[*UsageError](err) || is[*ContentError](err) }
+func isCallerError(err error) bool { return is[*UsageError](err) || is[*ContentError](err) }
 
 // nodeIsDown reports whether an HTTP status indicates a problem with the node rather than with the
 // request.
@@ -173,16 +173,16 @@ func is[E error](err error) bool {
 
 // attempt sends c to one node, using the cache if c is cacheable. The status of a returned response
 // is below 300, or, for a read, 304 or 404.
-func (s *Store) attempt(ctx context.Context, n node, c *call) (*answer, error) {
+func (s *Store) attempt(ctx context.Context, n node, c *call) (*response, error) {
 	address := c.url(n)
 	req, err := s.newRequest(ctx, c, address)
 	if err != nil {
 		return nil, err
 	}
-	var kept httpcache.Entry
+	var cached httpcache.Entry
 	if c.cacheable {
-		if kept, _ = s.cache.Get(c.cacheKey(address)); kept.ETag != "" {
-			req.Header.Set("If-None-Match", kept.ETag)
+		if cached, _ = s.cache.Get(c.cacheKey(address)); cached.ETag != "" {
+			req.Header.Set("If-None-Match", cached.ETag)
 		}
 	}
 	resp, err := s.send(req, c) //nolint:bodyclose // read closes it, or whoever reads the stream
@@ -190,10 +190,10 @@ func (s *Store) attempt(ctx context.Context, n node, c *call) (*answer, error) {
 		return nil, err
 	}
 	if resp.Header.Get(diskHeader) == "" {
-		s.probes.hear(n.url)
+		s.probes.recordResponse(n.url)
 	}
-	s.noteHeaders(resp.Header)
-	a, err := s.read(c, n, address, resp)
+	s.handleHeaders(resp.Header)
+	a, err := s.readResponse(c, n, address, resp)
 	if err != nil {
 		return nil, err
 	}
@@ -201,7 +201,7 @@ func (s *Store) attempt(ctx context.Context, n node, c *call) (*answer, error) {
 		return a, nil
 	}
 	if a.status == http.StatusNotModified {
-		a.status, a.body = http.StatusOK, kept.Body
+		a.status, a.body = http.StatusOK, cached.Body
 		return a, nil
 	}
 	if etag := a.header.Get("ETag"); etag != "" && a.found() {
@@ -243,7 +243,7 @@ func (s *Store) newRequest(ctx context.Context, c *call, address string) (*http.
 	if !c.serverWide {
 		req.Header.Set("Topology-Etag", `"`+strconv.FormatInt(s.nodes.topology().etag, 10)+`"`)
 	}
-	if c.effect == reads {
+	if c.effect == readOnly {
 		// This header allows net/http to retry the request if a reused connection turns out to be
 		// closed. A header with a nil value is not sent.
 		req.Header["Idempotency-Key"] = nil
@@ -252,7 +252,7 @@ func (s *Store) newRequest(ctx context.Context, c *call, address string) (*http.
 }
 
 // handleHeaders acts on the headers that any response may carry.
-func (s *Store) noteHeaders(h http.Header) {
+func (s *Store) handleHeaders(h http.Header) {
 	if h.Get("Refresh-Topology") != "" {
 		s.refreshInBackground()
 	}
@@ -260,16 +260,16 @@ func (s *Store) noteHeaders(h http.Header) {
 
 // readResponse converts resp to a response or a typed error. It closes the body unless the body is
 // returned as a stream.
-func (s *Store) read(c *call, n node, address string, resp *http.Response) (*answer, error) {
-	a := &answer{status: resp.StatusCode, header: resp.Header, url: address, node: n.url}
-	lookup := c.effect == reads && (a.status == http.StatusNotFound || a.status == http.StatusNotModified)
+func (s *Store) readResponse(c *call, n node, address string, resp *http.Response) (*response, error) {
+	a := &response{status: resp.StatusCode, header: resp.Header, url: address, node: n.url}
+	lookup := c.effect == readOnly && (a.status == http.StatusNotFound || a.status == http.StatusNotModified)
 	failed := a.status >= 300 && !lookup
 	if c.stream && !failed {
 		a.stream = resp.Body
 		return a, nil
 	}
 	defer func() { _ = resp.Body.Close() }()
-	limit := int64(answerBytesMax)
+	limit := int64(responseBytesMax)
 	if failed {
 		limit = errorBytesMax
 	}
@@ -281,7 +281,7 @@ func (s *Store) read(c *call, n node, address string, resp *http.Response) (*ans
 		return nil, err
 	case int64(len(body)) > limit:
 		return nil, &AnswerError{address, fmt.Errorf("more than %d bytes: stream it instead", limit)}
-	case !a.found() && saysWhy(body):
+	case !a.found() && hasErrorClass(body):
 		return nil, serverError(a.status, a.header, body, address, n.tag)
 	}
 	a.body = body
@@ -290,19 +290,19 @@ func (s *Store) read(c *call, n node, address string, resp *http.Response) (*ans
 
 // hasErrorClass reports whether body names an error class. That distinguishes a 404 that is an
 // error, such as for an unknown route, from a 404 that means that the item does not exist.
-func saysWhy(body []byte) bool {
+func hasErrorClass(body []byte) bool {
 	e, ok := parseErrorBody(body)
 	return ok && e.class != ""
 }
 
 // preallocBytesMax limits the memory that is allocated up front based on Content-Length.
-const trustedBytesMax = 1 << 20
+const preallocBytesMax = 1 << 20
 
 // readAll reads at most limit+1 bytes of the body.
 func readAll(resp *http.Response, limit int64) ([]byte, error) {
 	var out bytes.Buffer
 	if n := resp.ContentLength; n > 0 {
-		out.Grow(int(min(n, trustedBytesMax)) + bytes.MinRead)
+		out.Grow(int(min(n, preallocBytesMax)) + bytes.MinRead)
 	}
 	_, err := out.ReadFrom(io.LimitReader(resp.Body, limit+1))
 	return out.Bytes(), err

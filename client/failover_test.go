@@ -22,20 +22,20 @@ import (
 
 // fakeCluster is an http.RoundTripper that simulates nodes with names such as a, b and c. Tests use
 // it under synctest, so they do not wait in real time.
-type fleet struct {
-	mu    sync.Mutex
-	log   []string                                               // requests, such as "a GET /docs"
-	etag  int                                                    // topology etag
-	nodes []string                                               // nodes in the topology
-	play  map[string]func(*http.Request) outcome                 // by node; nil for a healthy node
-	extra func(node string, req *http.Request, resp http.Header) // adds headers to responses
+type fakeCluster struct {
+	mu         sync.Mutex
+	log        []string                                               // requests, such as "a GET /docs"
+	etag       int                                                    // topology etag
+	nodes      []string                                               // nodes in the topology
+	handlers   map[string]func(*http.Request) outcome                 // by node; nil for a healthy node
+	addHeaders func(node string, req *http.Request, resp http.Header) // adds headers to responses
 }
 
-func newFleet(nodes ...string) *fleet {
-	return &fleet{etag: 1, nodes: nodes, play: map[string]func(*http.Request) outcome{}}
+func newFakeCluster(nodes ...string) *fakeCluster {
+	return &fakeCluster{etag: 1, nodes: nodes, handlers: map[string]func(*http.Request) outcome{}}
 }
 
-func (f *fleet) open(tb testing.TB, c client.Config) *client.Store {
+func (f *fakeCluster) open(tb testing.TB, c client.Config) *client.Store {
 	tb.Helper()
 	c.URLs, c.Database = []string{"http://" + f.nodes[0]}, "shop"
 	c.HTTPClient = &http.Client{Transport: f}
@@ -44,15 +44,15 @@ func (f *fleet) open(tb testing.TB, c client.Config) *client.Store {
 	return store
 }
 
-func (f *fleet) RoundTrip(req *http.Request) (*http.Response, error) {
+func (f *fakeCluster) RoundTrip(req *http.Request) (*http.Response, error) {
 	path := strings.TrimPrefix(req.URL.Path, "/databases/shop")
 	f.mu.Lock()
 	f.log = append(f.log, fmt.Sprintf("%s %s %s", req.URL.Host, req.Method, path))
-	play, extra := f.play[req.URL.Host], f.extra
+	handler, addHeaders := f.handlers[req.URL.Host], f.addHeaders
 	topology := f.topologyLocked()
 	f.mu.Unlock()
-	if play != nil {
-		o := play(req)
+	if handler != nil {
+		o := handler(req)
 		if o.err != nil {
 			return nil, o.err
 		}
@@ -68,13 +68,13 @@ func (f *fleet) RoundTrip(req *http.Request) (*http.Response, error) {
 		body = `{"Results":[{"@id":"users/1","@change-vector":"A:1-x"}]}`
 	}
 	resp := reply(200, body)
-	if extra != nil {
-		extra(req.URL.Host, req, resp.Header)
+	if addHeaders != nil {
+		addHeaders(req.URL.Host, req, resp.Header)
 	}
 	return resp, nil
 }
 
-func (f *fleet) topologyLocked() string {
+func (f *fakeCluster) topologyLocked() string {
 	var list []string
 	for _, n := range f.nodes {
 		list = append(list, fmt.Sprintf(`{"Url":"http://%s","Database":"shop","ClusterTag":%q,"ServerRole":"Member"}`, n, strings.ToUpper(n)))
@@ -93,14 +93,14 @@ func reply(status int, body string) *http.Response {
 	return &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body)), ContentLength: int64(len(body))}
 }
 
-func (f *fleet) set(node string, play func(*http.Request) outcome) {
+func (f *fakeCluster) set(node string, handler func(*http.Request) outcome) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.play[node] = play
+	f.handlers[node] = handler
 }
 
 // takeLog returns the requests made since the last call.
-func (f *fleet) take() []string {
+func (f *fakeCluster) takeLog() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	log := f.log
@@ -136,10 +136,10 @@ func write(ctx context.Context, store *client.Store) error {
 }
 
 // The first of two nodes fails in various ways, during a read and during a write.
-func TestFailover_OnlyWhereItIsSafe(t *testing.T) {
+func TestFailover_RetriesOnlyWhenSafe(t *testing.T) {
 	const next, uncertain, fails = "next", "uncertain", "fails"
 	for name, c := range map[string]struct {
-		play        func(*http.Request) outcome
+		handler     func(*http.Request) outcome
 		read, write string
 	}{
 		"connection refused": {refused, next, next},
@@ -157,12 +157,12 @@ func TestFailover_OnlyWhereItIsSafe(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				for what, want := range map[string]string{"read": c.read, "write": c.write} {
-					f := newFleet("a", "b")
+					f := newFakeCluster("a", "b")
 					store := f.open(t, client.Config{})
-					f.take()
-					f.set("a", c.play)
-					act := map[string]func(context.Context, *client.Store) error{"read": read, "write": write}[what]
-					err := act(t.Context(), store)
+					f.takeLog()
+					f.set("a", c.handler)
+					op := map[string]func(context.Context, *client.Store) error{"read": read, "write": write}[what]
+					err := op(t.Context(), store)
 					got := fails
 					switch _, ok := errors.AsType[*client.UncertainError](err); {
 					case ok:
@@ -170,7 +170,7 @@ func TestFailover_OnlyWhereItIsSafe(t *testing.T) {
 					case err == nil:
 						got = next
 					}
-					asked := len(slices.DeleteFunc(f.take(), func(s string) bool { return !strings.HasPrefix(s, "b ") }))
+					asked := len(slices.DeleteFunc(f.takeLog(), func(s string) bool { return !strings.HasPrefix(s, "b ") }))
 					if got != want || (asked == 1) != (want == next) {
 						t.Errorf("%s: %s (%v), %d requests to b, want %s", what, got, err, asked, want)
 					}
@@ -183,11 +183,11 @@ func TestFailover_OnlyWhereItIsSafe(t *testing.T) {
 
 func TestFailover_AllNodesDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFleet("a", "b")
+		f := newFakeCluster("a", "b")
 		store := f.open(t, client.Config{})
 		f.set("a", refused)
 		f.set("b", status(503, "Database.DatabaseDisabledException"))
-		e := typed[*client.NodesDownError](t, read(t.Context(), store))
+		e := errorAs[*client.NodesDownError](t, read(t.Context(), store))
 		if len(e.Failures) != 2 || e.Failures[0].URL != "http://a" || e.Failures[1].URL != "http://b" {
 			t.Errorf("failures %v", e.Failures)
 		}
@@ -203,22 +203,22 @@ func TestFailover_AllNodesDown(t *testing.T) {
 }
 
 // A failed node gets no requests until its health check succeeds.
-func TestHealth_FailedNodeComesBack(t *testing.T) {
+func TestHealth_FailedNodeRecovers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFleet("a", "b")
+		f := newFakeCluster("a", "b")
 		store := f.open(t, client.Config{})
 		f.set("a", refused)
 		must(t, read(t.Context(), store))
-		f.take()
+		f.takeLog()
 		must(t, read(t.Context(), store))
-		if diff := cmp.Diff(f.take(), []string{"b GET /docs"}); diff != "" {
+		if diff := cmp.Diff(f.takeLog(), []string{"b GET /docs"}); diff != "" {
 			t.Errorf("while a is down (-got +want):\n%s", diff)
 		}
 		for range 3 {
 			<-time.After(5 * time.Second)
 		}
 		synctest.Wait()
-		checks := f.take()
+		checks := f.takeLog()
 		// after 0.1, 0.3, 0.7, 1.5, 3.1, 6.3, 11.3 seconds
 		if want := slices.Repeat([]string{"a GET /healthcheck"}, 7); !slices.Equal(checks, want) {
 			t.Errorf("in 15 seconds %v, want %v", checks, want)
@@ -226,37 +226,37 @@ func TestHealth_FailedNodeComesBack(t *testing.T) {
 		f.set("a", nil)
 		<-time.After(5 * time.Second)
 		synctest.Wait()
-		f.take()
+		f.takeLog()
 		must(t, read(t.Context(), store))
-		if diff := cmp.Diff(f.take(), []string{"a GET /docs"}); diff != "" {
+		if diff := cmp.Diff(f.takeLog(), []string{"a GET /docs"}); diff != "" {
 			t.Errorf("a is back (-got +want):\n%s", diff)
 		}
 		<-time.After(time.Minute)
-		if log := f.take(); len(log) > 0 {
+		if log := f.takeLog(); len(log) > 0 {
 			t.Errorf("unexpected requests after recovery: %v", log)
 		}
 		must(t, store.Close(t.Context()))
 	})
 }
 
-func TestTopology_RefreshedWhenTheServerSaysSo(t *testing.T) {
+func TestTopology_RefreshedOnServerRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFleet("a", "b")
+		f := newFakeCluster("a", "b")
 		store := f.open(t, client.Config{})
 		f.mu.Lock()
 		f.etag, f.nodes = 2, []string{"b", "c"}
-		f.extra = func(_ string, req *http.Request, h http.Header) {
+		f.addHeaders = func(_ string, req *http.Request, h http.Header) {
 			if req.Header.Get("Topology-Etag") == `"1"` {
 				h.Set("Refresh-Topology", "true")
 			}
 		}
 		f.mu.Unlock()
-		f.take()
+		f.takeLog()
 		must(t, read(t.Context(), store))
 		synctest.Wait()
 		must(t, read(t.Context(), store))
 		synctest.Wait()
-		if diff := cmp.Diff(f.take(), []string{"a GET /docs", "a GET /topology", "b GET /docs"}); diff != "" {
+		if diff := cmp.Diff(f.takeLog(), []string{"a GET /docs", "a GET /topology", "b GET /docs"}); diff != "" {
 			t.Errorf("requests (-got +want):\n%s", diff)
 		}
 		must(t, store.Close(t.Context()))
@@ -264,9 +264,9 @@ func TestTopology_RefreshedWhenTheServerSaysSo(t *testing.T) {
 }
 
 // Status 410 means that the database has moved. The refreshed topology has its new node.
-func TestTopology_RefreshedWhenTheDatabaseHasGone(t *testing.T) {
+func TestTopology_RefreshedWhenDatabaseMoves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFleet("a")
+		f := newFakeCluster("a")
 		store := f.open(t, client.Config{})
 		f.mu.Lock()
 		f.etag, f.nodes = 2, []string{"c"}
@@ -278,9 +278,9 @@ func TestTopology_RefreshedWhenTheDatabaseHasGone(t *testing.T) {
 			}
 			return outcome{status: http.StatusGone}
 		})
-		f.take()
+		f.takeLog()
 		must(t, write(t.Context(), store))
-		if diff := cmp.Diff(f.take(), []string{"a POST /bulk_docs", "a GET /topology", "c POST /bulk_docs"}); diff != "" {
+		if diff := cmp.Diff(f.takeLog(), []string{"a POST /bulk_docs", "a GET /topology", "c POST /bulk_docs"}); diff != "" {
 			t.Errorf("requests (-got +want):\n%s", diff)
 		}
 		must(t, store.Close(t.Context()))
@@ -289,15 +289,15 @@ func TestTopology_RefreshedWhenTheDatabaseHasGone(t *testing.T) {
 
 func TestReadBalance_RoundRobinOverSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFleet("a", "b", "c")
+		f := newFakeCluster("a", "b", "c")
 		store := f.open(t, client.Config{ReadBalance: client.RoundRobin})
-		f.take()
+		f.takeLog()
 		for range 4 {
 			must(t, read(t.Context(), store))
 		}
 		must(t, write(t.Context(), store))
 		want := []string{"a GET /docs", "b GET /docs", "c GET /docs", "a GET /docs", "a POST /bulk_docs"}
-		if diff := cmp.Diff(f.take(), want); diff != "" {
+		if diff := cmp.Diff(f.takeLog(), want); diff != "" {
 			t.Errorf("requests (-got +want):\n%s", diff)
 		}
 		must(t, store.Close(t.Context()))
@@ -305,23 +305,23 @@ func TestReadBalance_RoundRobinOverSessions(t *testing.T) {
 }
 
 // A client configured with HTTPS URLs does not use nodes that have plain HTTP URLs.
-func TestTopology_DoesNotLeaveTLS(t *testing.T) {
+func TestTopology_DoesNotDowngradeTLS(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFleet("a")
+		f := newFakeCluster("a")
 		_, err := client.Open(t.Context(), client.Config{URLs: []string{"https://a"}, Database: "shop", HTTPClient: &http.Client{Transport: f}})
 		wantAs[*client.AnswerError](t, err)
 	})
 }
 
-func TestContext_EndsARequest(t *testing.T) {
+func TestContext_CancelsRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFleet("a", "b")
+		f := newFakeCluster("a", "b")
 		store := f.open(t, client.Config{FailoverTimeout: time.Minute})
 		f.set("a", func(req *http.Request) outcome {
 			<-req.Context().Done()
 			return outcome{err: req.Context().Err()}
 		})
-		f.take()
+		f.takeLog()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := read(ctx, store); !errors.Is(err, context.DeadlineExceeded) {
@@ -337,7 +337,7 @@ func TestContext_EndsARequest(t *testing.T) {
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("write: %v", err)
 		}
-		for _, line := range f.take() {
+		for _, line := range f.takeLog() {
 			if !strings.HasPrefix(line, "a ") {
 				t.Errorf("sent %s after the context was done", line)
 			}
@@ -346,23 +346,23 @@ func TestContext_EndsARequest(t *testing.T) {
 	})
 }
 
-func TestAnswers_ThatMakeNoSense(t *testing.T) {
+func TestResponses_Malformed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFleet("a")
+		f := newFakeCluster("a")
 		store := f.open(t, client.Config{})
 		for _, body := range []string{"", "<html>", `{"Results":[]}`, `{"Results":[3]}`, `[]`} {
 			f.set("a", func(*http.Request) outcome { return outcome{status: 200, body: body} })
 			wantAs[*client.AnswerError](t, read(t.Context(), store))
 		}
 		f.set("a", func(*http.Request) outcome { return outcome{status: 500, body: "<html>Bad things"} })
-		if e := typed[*client.ServerError](t, read(t.Context(), store)); e.Message != "<html>Bad things" || e.Status != 500 {
+		if e := errorAs[*client.ServerError](t, read(t.Context(), store)); e.Message != "<html>Bad things" || e.Status != 500 {
 			t.Errorf("error %+v", e)
 		}
 		// A truncated stream is distinguished from a complete one.
 		for _, body := range []string{`{"Results":[{"Name":"Ada"}`, `{"Results":[{"Name":"Ada"}],"TotalResults"`, `{"Results":[{"Name":"Ada"}]`} {
 			f.set("a", func(*http.Request) outcome { return outcome{status: 200, body: body} })
 			rows, err := client.All(client.Stream[user](t.Context(), store.Session(), "from Users"))
-			if e := typed[*client.AnswerError](t, err); !errors.Is(e, io.ErrUnexpectedEOF) || len(rows) != 1 {
+			if e := errorAs[*client.AnswerError](t, err); !errors.Is(e, io.ErrUnexpectedEOF) || len(rows) != 1 {
 				t.Errorf("%s: %v after %d rows", body, err, len(rows))
 			}
 		}
@@ -374,13 +374,13 @@ func TestAnswers_ThatMakeNoSense(t *testing.T) {
 // Each error class of the server maps to its own type, and each type wraps a *ServerError.
 func TestErrors_HaveTypes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFleet("a")
+		f := newFakeCluster("a")
 		store := f.open(t, client.Config{})
 		check := func(class string, is func(error) bool) {
 			t.Helper()
 			f.set("a", status(400, class))
 			err := read(t.Context(), store)
-			if e := typed[*client.ServerError](t, err); !is(err) || e.Message != "no" || e.Node != "A" || !strings.Contains(e.URL, "/docs?id=users%2F1") {
+			if e := errorAs[*client.ServerError](t, err); !is(err) || e.Message != "no" || e.Node != "A" || !strings.Contains(e.URL, "/docs?id=users%2F1") {
 				t.Errorf("%s: %T %+v", class, err, e)
 			}
 		}

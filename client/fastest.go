@@ -11,7 +11,7 @@ type speedTest struct {
 	mu      sync.Mutex // guards the fields below
 	winner  string     // URL of the fastest node; empty before the first test or if none responded
 	at      time.Time
-	version int // nodes.version when the test started
+	version int // nodeSelector.version when the test started
 	running bool
 }
 
@@ -21,9 +21,9 @@ func (s *Store) fastestNode() string {
 	version, t := s.nodes.version(), &s.speed
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.running && (t.version != version || time.Since(t.at) >= speedTestEvery) {
+	if !t.running && (t.version != version || time.Since(t.at) >= speedTestInterval) {
 		t.running = s.tasks.start(func(ctx context.Context) {
-			winner := s.race(ctx)
+			winner := s.runSpeedTest(ctx)
 			t.mu.Lock()
 			defer t.mu.Unlock()
 			t.winner, t.at, t.version, t.running = winner, time.Now(), version, false
@@ -34,7 +34,7 @@ func (s *Store) fastestNode() string {
 
 // runSpeedTest returns the URL of the member with the fastest health check. It takes the best of
 // several checks for each node, because the first may include connection setup.
-func (s *Store) race(ctx context.Context) (winner string) {
+func (s *Store) runSpeedTest(ctx context.Context) (winner string) {
 	ctx, cancel := context.WithTimeout(ctx, speedTestMax)
 	defer cancel()
 	var mu sync.Mutex // guards winner and best
@@ -46,11 +46,11 @@ func (s *Store) race(ctx context.Context) (winner string) {
 		}
 		racers.Go(func() {
 			for range speedTestRounds {
-				begun := time.Now()
-				if !s.isWell(ctx, n) {
+				start := time.Now()
+				if !s.isHealthy(ctx, n) {
 					return
 				}
-				took := time.Since(begun)
+				took := time.Since(start)
 				mu.Lock()
 				if winner == "" || took < best {
 					winner, best = n.url, took

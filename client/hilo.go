@@ -17,7 +17,7 @@ import (
 type hilo struct {
 	// sem is a semaphore of capacity 1 that guards the fields below. It stays held during requests
 	// to the server.
-	turn chan struct{}
+	sem chan struct{}
 	hiloRange
 	last int64 // last number used; equal to High when the range is exhausted
 }
@@ -35,11 +35,11 @@ type hiloRange struct {
 func (s *Store) nextID(ctx context.Context, collection string) (string, error) {
 	h := s.hiloOf(s.config.Conventions.IDPrefix(collection))
 	select {
-	case h.turn <- struct{}{}:
+	case h.sem <- struct{}{}:
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
-	defer func() { <-h.turn }()
+	defer func() { <-h.sem }()
 	if h.last >= h.High {
 		if err := s.nextRange(ctx, s.config.Conventions.IDPrefix(collection), h); err != nil {
 			return "", err
@@ -54,7 +54,7 @@ func (s *Store) hiloOf(prefix string) *hilo {
 	defer s.hiloMu.Unlock()
 	h, ok := s.hilo[prefix]
 	if !ok {
-		h = &hilo{turn: make(chan struct{}, 1)}
+		h = &hilo{sem: make(chan struct{}, 1)}
 		s.hilo[prefix] = h
 	}
 	return h
@@ -64,7 +64,7 @@ func (s *Store) hiloOf(prefix string) *hilo {
 // in the numbers.
 func (s *Store) nextRange(ctx context.Context, prefix string, h *hilo) error {
 	a, err := s.do(ctx, &call{
-		method: http.MethodGet, path: "/hilo/next", effect: repeatable,
+		method: http.MethodGet, path: "/hilo/next", effect: idempotent,
 		query: url.Values{
 			"tag": {prefix}, "lastBatchSize": {strconv.FormatInt(h.LastSize, 10)}, "lastRangeAt": {h.LastRangeAt},
 			"identityPartsSeparator": {s.config.Conventions.IDSeparator}, "lastMax": {strconv.FormatInt(h.High, 10)},
@@ -86,7 +86,7 @@ func (s *Store) nextRange(ctx context.Context, prefix string, h *hilo) error {
 
 // releaseRanges returns the unused part of each range to the server. It waits for running calls of
 // nextID.
-func (s *Store) returnIDs(ctx context.Context) error {
+func (s *Store) releaseRanges(ctx context.Context) error {
 	s.hiloMu.Lock()
 	all := s.hilo
 	s.hilo = map[string]*hilo{}
@@ -94,19 +94,19 @@ func (s *Store) returnIDs(ctx context.Context) error {
 	var errs []error
 	for prefix, h := range all {
 		select {
-		case h.turn <- struct{}{}:
+		case h.sem <- struct{}{}:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 		if h.last < h.High {
 			_, err := s.do(ctx, &call{
-				method: http.MethodPut, path: "/hilo/return", effect: repeatable,
+				method: http.MethodPut, path: "/hilo/return", effect: idempotent,
 				query: url.Values{"tag": {prefix}, "end": {strconv.FormatInt(h.High, 10)}, "last": {strconv.FormatInt(h.last, 10)}},
 			})
 			errs = append(errs, err)
 			h.last = h.High
 		}
-		<-h.turn
+		<-h.sem
 	}
 	return errors.Join(errs...)
 }

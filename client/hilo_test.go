@@ -11,7 +11,7 @@ import (
 )
 
 // Concurrent goroutines on two stores never get the same ID.
-func TestHiLo_IdsAreUnique(t *testing.T) {
+func TestHiLo_IDsAreUnique(t *testing.T) {
 	node := rookerytest.Node(t)
 	stores := []*client.Store{rookerytest.Open(t, node, client.Config{}), rookerytest.Open(t, node, client.Config{})}
 	var mu sync.Mutex
@@ -42,7 +42,7 @@ func TestHiLo_IdsAreUnique(t *testing.T) {
 }
 
 // Close returns the unused part of the range, so the next store continues without a gap.
-func TestHiLo_CloseReturnsTheRest(t *testing.T) {
+func TestHiLo_CloseReturnsUnusedRange(t *testing.T) {
 	node := rookerytest.Node(t)
 	for i := 1; i <= 3; i++ {
 		store := rookerytest.Open(t, node, client.Config{})

@@ -43,7 +43,7 @@ func (s *Store) PutIndexes(ctx context.Context, indexes ...Index) error {
 	if err != nil {
 		return &UsageError{"Index", err.Error()}
 	}
-	a, err := s.do(ctx, &call{method: http.MethodPut, path: "/admin/indexes", query: url.Values{"raft-request-id": {requestID()}}, body: body, effect: repeatable})
+	a, err := s.do(ctx, &call{method: http.MethodPut, path: "/admin/indexes", query: url.Values{"raft-request-id": {requestID()}}, body: body, effect: idempotent})
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (s *Store) PutIndexes(ctx context.Context, indexes ...Index) error {
 		return &AnswerError{a.url, err}
 	}
 	for _, r := range done.Results {
-		s.noteRaftIndex(r.RaftCommandIndex)
+		s.observeRaftIndex(r.RaftCommandIndex)
 	}
 	return nil
 }

@@ -30,8 +30,8 @@ type Item[T any] struct {
 	// JSON is the item as the server sent it, including its @metadata.
 	JSON json.RawMessage
 
-	stored  bool // the item is a stored document, not a projection or a revision
-	failure *failure
+	trackable bool // the item is a stored document, not a projection or a revision
+	failure   *failure
 }
 
 // failure is the entry for a failed item in an acknowledgement.
@@ -96,7 +96,7 @@ func (r *rawItem) scan(s *jsonedit.Scanner, line []byte) {
 	if s.Err() != nil {
 		return
 	}
-	begin, members, ofPair := s.Off()-1, 0, 0
+	begin, members, pairMembers := s.Off()-1, 0, 0
 	for {
 		before := s.Off()
 		name, ok := s.Next()
@@ -113,12 +113,12 @@ func (r *rawItem) scan(s *jsonedit.Scanner, line []byte) {
 			}
 			continue
 		case "Previous", "Current":
-			ofPair++
+			pairMembers++
 		}
 		members++
 		s.Value()
 	}
-	r.text, r.pair = line[begin:s.Off():s.Off()], members == 2 && ofPair == 2
+	r.text, r.pair = line[begin:s.Off():s.Off()], members == 2 && pairMembers == 2
 }
 
 func (r *rawItem) scanMetadata(s *jsonedit.Scanner) {
@@ -143,7 +143,7 @@ var errItemWithoutID = errors.New("an item has no @id")
 
 // parseDryRunResult parses one result of /subscriptions/try, which is either an item or the error
 // for a document.
-func (r *rawItem) parseTried(text []byte) error {
+func (r *rawItem) parseDryRunResult(text []byte) error {
 	s := jsonedit.Scan(text)
 	if r.scan(&s, text); s.Err() != nil || r.id != "" {
 		return s.Err()
@@ -169,7 +169,7 @@ func decodeItems[T any](s *Store, raw []rawItem) []*Item[T] {
 	decodePart := func(part int) {
 		var scratch []byte
 		for i := len(raw) * part / parts; i < len(raw)*(part+1)/parts; i++ {
-			scratch = items[i].fill(s, &raw[i], scratch[:0])
+			scratch = items[i].decode(s, &raw[i], scratch[:0])
 			pointers[i] = &items[i]
 		}
 	}
@@ -183,7 +183,7 @@ func decodeItems[T any](s *Store, raw []rawItem) []*Item[T] {
 }
 
 // decode fills i from r. It returns the scratch buffer for reuse with the next item.
-func (i *Item[T]) fill(s *Store, r *rawItem, scratch []byte) []byte {
+func (i *Item[T]) decode(s *Store, r *rawItem, scratch []byte) []byte {
 	*i = Item[T]{ID: r.id, ChangeVector: r.changeVector, Deleted: r.deleted, Try: max(r.try, 1), JSON: r.text}
 	if r.exception != "" {
 		i.Err = &ScriptError{&ServerError{Message: r.exception}}
@@ -200,7 +200,7 @@ func (i *Item[T]) fill(s *Store, r *rawItem, scratch []byte) []byte {
 		i.Err = decodeItem(s.config.Conventions, scratch, doc, r.id)
 	}
 	if i.Err == nil {
-		i.Doc, i.stored = doc, !r.projection && !r.pair
+		i.Doc, i.trackable = doc, !r.projection && !r.pair
 	}
 	return scratch
 }

@@ -21,7 +21,7 @@ import (
 type KeyTransport struct {
 	do     sender
 	now    func() time.Time
-	tokens atomic.Pointer[tokens] // tokens for the current key
+	tokens atomic.Pointer[tokenCache] // tokens for the current key
 }
 
 type sender func(*http.Request) (*http.Response, error)
@@ -53,7 +53,7 @@ func (t *KeyTransport) UseKey(text string) error {
 	if !ok {
 		return &UsageError{"the API key is incomplete or has a typo", "copy the whole key, which begins with rk1-"}
 	}
-	t.tokens.Store(&tokens{key: key, do: t.do, now: func() time.Time { return t.now() }, byOrigin: map[string]*nodeToken{}})
+	t.tokens.Store(&tokenCache{key: key, do: t.do, now: func() time.Time { return t.now() }, byOrigin: map[string]*nodeToken{}})
 	return nil
 }
 
@@ -103,7 +103,7 @@ func (t *KeyTransport) token(ctx context.Context, u *url.URL, refused string) (s
 
 // send sends req with a token. A request with a rejected token has not been executed, so send
 // repeats it with a new token if canResend is true.
-func (t *KeyTransport) send(req *http.Request, do sender, repeatable bool) (*http.Response, error) {
+func (t *KeyTransport) send(req *http.Request, do sender, canResend bool) (*http.Response, error) {
 	refused := ""
 	for attempt := 1; ; attempt++ {
 		token, err := t.token(req.Context(), req.URL, refused)
@@ -118,10 +118,10 @@ func (t *KeyTransport) send(req *http.Request, do sender, repeatable bool) (*htt
 			}
 		}
 		resp, err := do(next)
-		if err != nil || !refusesToken(resp) {
+		if err != nil || !isTokenRejected(resp) {
 			return resp, err
 		}
-		if !repeatable || attempt == tokenAttemptsMax {
+		if !canResend || attempt == tokenAttemptsMax {
 			t.tokens.Load().drop(req.URL.Scheme+"://"+req.URL.Host, token)
 			return resp, nil
 		}
@@ -131,7 +131,7 @@ func (t *KeyTransport) send(req *http.Request, do sender, repeatable bool) (*htt
 
 // isTokenRejected reports whether resp calls for a new login. If it reads the body, it replaces it
 // with an in-memory copy, which does not need to be closed.
-func refusesToken(resp *http.Response) bool {
+func isTokenRejected(resp *http.Response) bool {
 	if resp.StatusCode != http.StatusForbidden {
 		return false
 	}
@@ -154,7 +154,7 @@ func (e *loginError) Unwrap() error { return e.err }
 // without one: they need no token, and must not wait for a login.
 func (s *Store) send(req *http.Request, c *call) (*http.Response, error) {
 	if s.keys == nil || c.probe {
-		return s.withBody(req, c)
+		return s.roundTrip(req, c)
 	}
-	return s.keys.send(req, func(req *http.Request) (*http.Response, error) { return s.withBody(req, c) }, c.upload == nil || c.upload.rewinds)
+	return s.keys.send(req, func(req *http.Request) (*http.Response, error) { return s.roundTrip(req, c) }, c.upload == nil || c.upload.rewindable)
 }

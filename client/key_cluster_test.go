@@ -15,8 +15,8 @@ func TestKey_IsValidAndRevokedOnAllNodes(t *testing.T) {
 	a.Want(a.Admin, 201, "PUT", "/admin/databases?name=Shop&replicationFactor=3", `{"DatabaseName":"Shop"}`)
 	c.CatchUp(a)
 	var key struct{ ID, Key string }
-	made := a.Want(a.Admin, 201, "POST", "/admin/api-keys", `{"Account":"shop","Name":"one","SecurityClearance":"ValidUser","Permissions":{"Shop":"Read"}}`)
-	if err := json.Unmarshal([]byte(made), &key); err != nil {
+	created := a.Want(a.Admin, 201, "POST", "/admin/api-keys", `{"Account":"shop","Name":"one","SecurityClearance":"ValidUser","Permissions":{"Shop":"Read"}}`)
+	if err := json.Unmarshal([]byte(created), &key); err != nil {
 		t.Fatal(err)
 	}
 	store, err := client.Open(t.Context(), client.Config{URLs: []string{c.URL}, Database: "Shop", Key: key.Key, TLS: c.TLS(nil)})

@@ -22,46 +22,46 @@ import (
 
 // interceptor is an http.RoundTripper that presents one secured node as the two nodes a and b, and
 // lets a test intercept the requests.
-type fronts struct {
-	node *nodetest.Node
-	real *http.Transport
+type interceptor struct {
+	node      *nodetest.Node
+	transport *http.Transport
 
-	mu     sync.Mutex // guards the fields below
-	log    []string
-	wire   bytes.Buffer // all requests, as an eavesdropper would see them without TLS
-	meddle func(*http.Request) (*http.Response, error)
+	mu        sync.Mutex // guards the fields below
+	log       []string
+	wire      bytes.Buffer // all requests, as an eavesdropper would see them without TLS
+	intercept func(*http.Request) (*http.Response, error)
 }
 
-func (f *fronts) RoundTrip(req *http.Request) (*http.Response, error) {
+func (f *interceptor) RoundTrip(req *http.Request) (*http.Response, error) {
 	req = req.Clone(req.Context())
 	dump, _ := httputil.DumpRequest(req, req.GetBody != nil)
 	f.mu.Lock()
 	f.log = append(f.log, req.URL.Host+" "+strings.TrimPrefix(req.URL.Path, "/databases/shop"))
 	f.wire.Write(dump)
-	meddle := f.meddle
+	intercept := f.intercept
 	f.mu.Unlock()
-	if meddle != nil {
-		if resp, err := meddle(req); resp != nil || err != nil {
+	if intercept != nil {
+		if resp, err := intercept(req); resp != nil || err != nil {
 			return resp, err
 		}
 	}
 	if req.URL.Path == "/topology" {
-		return reply(200, strings.ReplaceAll(newFleet("a", "b").topologyLocked(), "http:", "https:")), nil
+		return reply(200, strings.ReplaceAll(newFakeCluster("a", "b").topologyLocked(), "http:", "https:")), nil
 	}
 	req.Header.Del("Topology-Etag") // otherwise the node would request a topology refresh
 	req.URL.Scheme, req.URL.Host = "https", strings.TrimPrefix(f.node.URL, "https://")
-	return f.real.RoundTrip(req)
+	return f.transport.RoundTrip(req)
 }
 
-func (f *fronts) set(meddle func(*http.Request) (*http.Response, error)) {
+func (f *interceptor) set(intercept func(*http.Request) (*http.Response, error)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.meddle = meddle
+	f.intercept = intercept
 }
 
 // want checks the requests made since the last call, ignoring background health checks. The pattern
 // "*" matches any requests.
-func (f *fronts) want(t *testing.T, requests string) {
+func (f *interceptor) want(t *testing.T, requests string) {
 	t.Helper()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -71,7 +71,7 @@ func (f *fronts) want(t *testing.T, requests string) {
 	}
 }
 
-func (f *fronts) open(t *testing.T, url, key string) (*client.Store, error) {
+func (f *interceptor) open(t *testing.T, url, key string) (*client.Store, error) {
 	t.Helper()
 	store, err := client.Open(t.Context(), client.Config{URLs: []string{url}, Database: "shop", Key: key, HTTPClient: &http.Client{Transport: f}, FailoverTimeout: -1})
 	if err == nil {
@@ -80,7 +80,7 @@ func (f *fronts) open(t *testing.T, url, key string) (*client.Store, error) {
 	return store, err
 }
 
-func (f *fronts) newKey(t *testing.T) (key string, revoke func()) {
+func (f *interceptor) newKey(t *testing.T) (key string, revoke func()) {
 	t.Helper()
 	var created struct{ ID, Key string }
 	body := f.node.Want(f.node.Admin, 201, "POST", "/admin/api-keys", `{"Account":"shop","SecurityClearance":"ValidUser","Permissions":{"shop":"ReadWrite"}}`)
@@ -89,14 +89,14 @@ func (f *fronts) newKey(t *testing.T) (key string, revoke func()) {
 }
 
 // openWithClock returns a store with a new key, and a function that moves its clock forward.
-func (f *fronts) openWithClock(t *testing.T) (*client.Store, func(time.Duration)) {
+func (f *interceptor) openWithClock(t *testing.T) (*client.Store, func(time.Duration)) {
 	t.Helper()
 	key, _ := f.newKey(t)
 	store, err := f.open(t, "https://a", key)
 	must(t, err)
-	var ahead atomic.Int64
-	client.SetKeyClock(store, func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) })
-	return store, func(d time.Duration) { ahead.Add(int64(d)) }
+	var offset atomic.Int64
+	client.SetKeyClock(store, func() time.Time { return time.Now().Add(time.Duration(offset.Load())) })
+	return store, func(d time.Duration) { offset.Add(int64(d)) }
 }
 
 // underLoad calls step repeatedly during concurrent reads and writes, none of which may fail.
@@ -144,8 +144,8 @@ func TestKey(t *testing.T) {
 	n.Want(n.Admin, 201, "PUT", "/databases/shop/docs?id=users/1", `{"Name":"Ada","@metadata":{"@collection":"Users"}}`)
 	transport := &http.Transport{TLSClientConfig: n.TLS(nil), MaxIdleConnsPerHost: 16}
 	defer transport.CloseIdleConnections()
-	run := func(name string, test func(*testing.T, *fronts)) {
-		t.Run(name, func(t *testing.T) { test(t, &fronts{node: n, real: transport}) })
+	run := func(name string, test func(*testing.T, *interceptor)) {
+		t.Run(name, func(t *testing.T) { test(t, &interceptor{node: n, transport: transport}) })
 	}
 	run("one round trip after the first login", keyRoundTrips)
 	run("a refused token is replaced", keyRefusedToken)
@@ -156,18 +156,18 @@ func TestKey(t *testing.T) {
 	run("streams", keyStreams)
 }
 
-func keyRoundTrips(t *testing.T, f *fronts) { //nolint:thelper // a test
-	store, pass := f.openWithClock(t)
+func keyRoundTrips(t *testing.T, f *interceptor) { //nolint:thelper // a test
+	store, advanceClock := f.openWithClock(t)
 	f.want(t, "a /.well-known/rookery-login, a /login, a /topology")
-	pass(10 * time.Minute)
+	advanceClock(10 * time.Minute)
 	must(t, read(t.Context(), store))
 	f.want(t, "a /docs")
-	pass(11 * time.Minute)
+	advanceClock(11 * time.Minute)
 	must(t, read(t.Context(), store))
 	f.want(t, "a /login, a /docs")
 
 	// Simulate a restart, after which the node no longer has the public key that the client knows.
-	pass(time.Hour)
+	advanceClock(time.Hour)
 	f.set(func(req *http.Request) (*http.Response, error) {
 		f.set(nil)
 		req.Body = io.NopCloser(bytes.NewReader(make([]byte, req.ContentLength)))
@@ -176,7 +176,7 @@ func keyRoundTrips(t *testing.T, f *fronts) { //nolint:thelper // a test
 	must(t, read(t.Context(), store))
 	f.want(t, "a /login, a /login, a /docs")
 
-	pass(21 * time.Minute)
+	advanceClock(21 * time.Minute)
 	f.set(func(req *http.Request) (*http.Response, error) {
 		if req.URL.Path == "/login" {
 			return reply(500, ""), nil
@@ -187,7 +187,7 @@ func keyRoundTrips(t *testing.T, f *fronts) { //nolint:thelper // a test
 	f.want(t, "a /login, a /docs") // the old token is still valid
 }
 
-func keyRefusedToken(t *testing.T, f *fronts) { //nolint:thelper // a test
+func keyRefusedToken(t *testing.T, f *interceptor) { //nolint:thelper // a test
 	store, _ := f.openWithClock(t)
 	f.want(t, "*")
 	f.set(func(req *http.Request) (*http.Response, error) {
@@ -204,15 +204,15 @@ func keyRefusedToken(t *testing.T, f *fronts) { //nolint:thelper // a test
 	f.want(t, "a /docs") // a new token would not help
 }
 
-func keyRenewal(t *testing.T, f *fronts) { //nolint:thelper // a test
-	store, pass := f.openWithClock(t)
-	underLoad(t, store, func() { pass(21 * time.Minute) })
+func keyRenewal(t *testing.T, f *interceptor) { //nolint:thelper // a test
+	store, advanceClock := f.openWithClock(t)
+	underLoad(t, store, func() { advanceClock(21 * time.Minute) })
 	if logins := strings.Count(f.wire.String(), "POST /login"); logins < 2 || logins > 6 {
 		t.Errorf("%d logins for five renewals", logins)
 	}
 }
 
-func keyRotation(t *testing.T, f *fronts) { //nolint:thelper // a test
+func keyRotation(t *testing.T, f *interceptor) { //nolint:thelper // a test
 	key, revoke := f.newKey(t)
 	store, err := f.open(t, "https://a", key)
 	must(t, err)
@@ -245,10 +245,10 @@ func keyRotation(t *testing.T, f *fronts) { //nolint:thelper // a test
 	}
 }
 
-func keyFailover(t *testing.T, f *fronts) { //nolint:thelper // a test
-	store, pass := f.openWithClock(t)
+func keyFailover(t *testing.T, f *interceptor) { //nolint:thelper // a test
+	store, advanceClock := f.openWithClock(t)
 	f.want(t, "*")
-	pass(time.Hour)
+	advanceClock(time.Hour)
 	f.set(func(req *http.Request) (*http.Response, error) {
 		if req.URL.Host == "a" {
 			return nil, broken(req).err
@@ -262,10 +262,10 @@ func keyFailover(t *testing.T, f *fronts) { //nolint:thelper // a test
 	}
 }
 
-func keyImpostors(t *testing.T, f *fronts) { //nolint:thelper // a test
+func keyImpostors(t *testing.T, f *interceptor) { //nolint:thelper // a test
 	key, _ := f.newKey(t)
 	for url, code := range map[string]string{"https://relay": "api-key-wrong-host", "http://a": "api-key-over-http"} {
-		if _, err := f.open(t, url, key); !strings.Contains(typed[*client.AuthorizationError](t, err).Message, code) {
+		if _, err := f.open(t, url, key); !strings.Contains(errorAs[*client.AuthorizationError](t, err).Message, code) {
 			t.Errorf("%s: %v", url, err)
 		}
 	}
@@ -283,7 +283,7 @@ func keyImpostors(t *testing.T, f *fronts) { //nolint:thelper // a test
 	}
 }
 
-func keyStreams(t *testing.T, f *fronts) { //nolint:thelper // a test
+func keyStreams(t *testing.T, f *interceptor) { //nolint:thelper // a test
 	key, revoke := f.newKey(t)
 	store, err := client.Open(t.Context(), client.Config{URLs: []string{f.node.URL}, Database: "shop", Key: key, TLS: f.node.TLS(nil)})
 	must(t, err)

@@ -12,15 +12,15 @@ import (
 // [Session.Lazily], add to it with [LazyLoad] and [LazyQuery], and then call [LazyBatch.Send].
 type LazyBatch struct {
 	session *Session
-	waiting []*lazyCall
+	pending []*lazyCall
 }
 
 // A lazyCall is one request of a LazyBatch, with the function that handles its response.
 type lazyCall struct {
-	call *call               // nil if the session already has all the documents
-	take func(*answer) error // called with nil if call is nil
-	done bool
-	err  error
+	call   *call                 // nil if the session already has all the documents
+	handle func(*response) error // called with nil if call is nil
+	done   bool
+	err    error
 }
 
 // A Lazy is a result that becomes available when its [LazyBatch] has been sent.
@@ -45,24 +45,24 @@ func LazyLoad[T any](b *LazyBatch, ids []string, options ...LoadOption) *Lazy[ma
 	s := b.session
 	settings := s.loadSettings(options)
 	l := &Lazy[map[string]*T]{call: &lazyCall{}}
-	b.waiting = append(b.waiting, l.call)
-	asked := s.unknown(ids)
+	b.pending = append(b.pending, l.call)
+	toFetch := s.idsToFetch(ids)
 	if settings.untracked {
-		asked = distinct(ids)
+		toFetch = distinct(ids)
 	}
-	if len(asked) > 0 {
-		l.call.call = s.loadCall(asked, settings.include)
+	if len(toFetch) > 0 {
+		l.call.call = s.loadCall(toFetch, settings.include)
 	}
-	l.call.take = func(a *answer) error {
-		found := fetched{}
+	l.call.handle = func(a *response) error {
+		found := fetchResult{}
 		if a != nil {
 			var err error
-			if found, err = s.parseLoad(asked, a); err != nil {
+			if found, err = s.parseLoad(toFetch, a); err != nil {
 				return err
 			}
 		}
 		var err error
-		l.value, err = handOut[T](s, ids, found, settings)
+		l.value, err = loadResult[T](s, ids, found, settings)
 		return err
 	}
 	return l
@@ -74,13 +74,13 @@ func LazyQuery[T any](b *LazyBatch, rql string, options ...QueryOption) *Lazy[[]
 	settings := s.querySettings(rql, options)
 	l := &Lazy[[]*T]{}
 	c, err := queryCall(settings)
-	l.call = &lazyCall{call: c, err: err, done: err != nil, take: func(a *answer) error {
-		rows, err := s.queryAnswer(settings, a)
+	l.call = &lazyCall{call: c, err: err, done: err != nil, handle: func(a *response) error {
+		rows, err := s.parseQueryResponse(settings, a)
 		if err != nil {
 			return err
 		}
 		for _, d := range rows {
-			doc, err := row[T](s, d, settings.untracked)
+			doc, err := resultValue[T](s, d, settings.untracked)
 			if err != nil {
 				return err
 			}
@@ -91,7 +91,7 @@ func LazyQuery[T any](b *LazyBatch, rql string, options ...QueryOption) *Lazy[[]
 		return nil
 	}}
 	if err == nil {
-		b.waiting = append(b.waiting, l.call)
+		b.pending = append(b.pending, l.call)
 	}
 	return l
 }
@@ -111,52 +111,52 @@ type lazyRequest struct {
 // errors of individual loads and queries are returned by their [Lazy.Value] methods.
 func (b *LazyBatch) Send(ctx context.Context) error {
 	var sent []*lazyCall
-	for _, l := range b.waiting {
+	for _, l := range b.pending {
 		if l.call != nil {
 			sent = append(sent, l)
 		}
 	}
-	answers, err := b.session.multiGet(ctx, sent)
+	responses, err := b.session.multiGet(ctx, sent)
 	if err != nil {
 		return err
 	}
 	for i, l := range sent {
-		l.finish(answers[i])
+		l.finish(responses[i])
 	}
-	for _, l := range b.waiting {
+	for _, l := range b.pending {
 		if !l.done {
-			l.done, l.err = true, l.take(nil) // no request was needed
+			l.done, l.err = true, l.handle(nil) // no request was needed
 		}
 	}
-	b.waiting = nil
+	b.pending = nil
 	return nil
 }
 
 // lazyResponse is one entry in the response to POST /multi_get.
-type lazyAnswer struct {
+type lazyResponse struct {
 	Result     json.RawMessage
 	StatusCode int
 	url        string
 }
 
-func (l *lazyCall) finish(a lazyAnswer) {
+func (l *lazyCall) finish(a lazyResponse) {
 	l.done = true
-	if a.StatusCode >= 400 && (a.StatusCode != http.StatusNotFound || saysWhy(a.Result)) {
+	if a.StatusCode >= 400 && (a.StatusCode != http.StatusNotFound || hasErrorClass(a.Result)) {
 		l.err = serverError(a.StatusCode, nil, a.Result, a.url, "")
 		return
 	}
-	l.err = l.take(&answer{status: a.StatusCode, body: a.Result, url: a.url})
+	l.err = l.handle(&response{status: a.StatusCode, body: a.Result, url: a.url})
 }
 
 // multiGet sends calls in a single request. It sends nothing if calls is empty.
-func (s *Session) multiGet(ctx context.Context, calls []*lazyCall) ([]lazyAnswer, error) {
+func (s *Session) multiGet(ctx context.Context, calls []*lazyCall) ([]lazyResponse, error) {
 	if len(calls) == 0 {
 		return nil, nil
 	}
 	if len(calls) > lazyCountMax {
 		return nil, &UsageError{fmt.Sprintf("a batch of %d", len(calls)), fmt.Sprintf("send %d at most", lazyCountMax)}
 	}
-	if err := s.spend(); err != nil {
+	if err := s.countRequest(); err != nil {
 		return nil, err
 	}
 	requests := make([]lazyRequest, len(calls))
@@ -170,15 +170,15 @@ func (s *Session) multiGet(ctx context.Context, calls []*lazyCall) ([]lazyAnswer
 	if err != nil {
 		return nil, &UsageError{"a lazy request", err.Error()}
 	}
-	a, err := s.send(ctx, &call{method: http.MethodPost, path: "/multi_get", body: body, effect: reads})
+	a, err := s.read(ctx, &call{method: http.MethodPost, path: "/multi_get", body: body, effect: readOnly})
 	if err != nil {
 		return nil, err
 	}
 	return parseMultiGet(a, len(calls))
 }
 
-func parseMultiGet(a *answer, count int) ([]lazyAnswer, error) {
-	var found struct{ Results []lazyAnswer }
+func parseMultiGet(a *response, count int) ([]lazyResponse, error) {
+	var found struct{ Results []lazyResponse }
 	if err := json.NewDecoder(bytes.NewReader(a.body)).Decode(&found); err != nil {
 		return nil, &AnswerError{a.url, err}
 	}

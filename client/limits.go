@@ -9,7 +9,7 @@ const (
 
 	// responseBytesMax limits a response that is read into memory. The server accepts bodies of up
 	// to 512 MiB. Larger results must be streamed.
-	answerBytesMax = 1 << 30
+	responseBytesMax = 1 << 30
 
 	// errorBytesMax limits how much of an error response is read.
 	errorBytesMax = 1 << 20
@@ -35,9 +35,9 @@ const (
 	// The health of a failed node is first checked after healthCheckDelayMin. The delay then
 	// doubles up to healthCheckDelayMax, so that a restart is noticed quickly but a node that stays
 	// down is not flooded.
-	healthCheckFirst   = 100 * time.Millisecond
-	healthCheckLast    = 5 * time.Second
-	healthCheckTimeout = 5 * time.Second
+	healthCheckDelayMin = 100 * time.Millisecond
+	healthCheckDelayMax = 5 * time.Second
+	healthCheckTimeout  = 5 * time.Second
 
 	// failoverTimeoutDefault keeps the interruption after the loss of a host under one second. A
 	// false alarm costs one retry.
@@ -49,9 +49,9 @@ const (
 
 	// With FastestNode, a speed test times speedTestRounds health checks of each member. It takes
 	// at most speedTestMax, and is repeated after speedTestInterval.
-	speedTestRounds = 3
-	speedTestMax    = 2 * time.Second
-	speedTestEvery  = time.Minute
+	speedTestRounds   = 3
+	speedTestMax      = 2 * time.Second
+	speedTestInterval = time.Minute
 
 	// snapshotSeconds is how long the server holds the snapshot of a SnapshotSession. It is the
 	// server's maximum.
@@ -61,19 +61,19 @@ const (
 	// backoff before the second attempt is at most twice transactBackoffMin, and that bound doubles
 	// up to transactBackoffMax. The backoffs total about three seconds at most.
 	transactAttemptsMax = 20
-	transactPauseFirst  = time.Millisecond
-	transactPauseLast   = 300 * time.Millisecond
+	transactBackoffMin  = time.Millisecond
+	transactBackoffMax  = 300 * time.Millisecond
 
 	// releaseRangesTimeout limits how long Close tries to return unused HiLo ranges. Losing them
 	// only leaves gaps in the IDs.
-	returnTimeout = 5 * time.Second
+	releaseRangesTimeout = 5 * time.Second
 
 	// Changes reconnects after reconnectDelayMin, doubling the delay up to reconnectDelayMax. The
 	// server sends a ping every five seconds, so a connection that has been silent for silenceMax
 	// is dead.
-	reconnectFirst = 50 * time.Millisecond
-	reconnectLast  = 5 * time.Second
-	silenceMax     = 20 * time.Second
+	reconnectDelayMin = 50 * time.Millisecond
+	reconnectDelayMax = 5 * time.Second
+	silenceMax        = 20 * time.Second
 
 	// socketMessageBytesMax limits one WebSocket message. Servers batch changes only briefly, and
 	// disconnect a client that has 8 MiB pending.
@@ -81,8 +81,8 @@ const (
 
 	// The state of an operation is polled after operationPollMin, and the interval then doubles up
 	// to operationPollMax.
-	operationAskFirst = 10 * time.Millisecond
-	operationAskLast  = time.Second
+	operationPollMin = 10 * time.Millisecond
+	operationPollMax = time.Second
 
 	// insertBufferBytes is the size of a bulk insert's write buffer. It is large enough to amortize
 	// the cost of a write over many documents.
@@ -121,20 +121,20 @@ const (
 	workerConnectTimeout = 15 * time.Second
 	// The server sends a heartbeat every second. If none arrives for heartbeatTimeout, the worker
 	// probes the node.
-	heartbeatLate = 1250 * time.Millisecond
+	heartbeatTimeout = 1250 * time.Millisecond
 	// silentNodeBackoff is how long a worker avoids a node that was silent. The other nodes keep
 	// redirecting to it until they notice the failure too.
-	silentSkip = 2 * time.Second
+	silentNodeBackoff = 2 * time.Second
 	// staleConnectionMax is how long the server may take to notice that a worker's previous
 	// connection is gone. Until then, it rejects the worker's new connection because the
 	// subscription is in use.
-	ghostMax = 10 * time.Second
+	staleConnectionMax = 10 * time.Second
 	// lastAckTimeout is how long a worker keeps trying to acknowledge a handled batch after its
 	// context is done.
 	lastAckTimeout = 5 * time.Second
 	// closeReasonTimeout is how long a worker waits, after a rejected acknowledgement, for the last
 	// line of the stream, which gives the reason.
-	closingWait = 200 * time.Millisecond
+	closeReasonTimeout = 200 * time.Millisecond
 
 	// A worker reads its stream into buffers that the items retain. The buffers grow from
 	// chunkBytesMin to chunkBytesMax, so an idle worker needs little memory.

@@ -61,18 +61,18 @@ func Load[T any](ctx context.Context, s *Session, id string, options ...LoadOpti
 // entry is nil if the document does not exist.
 func LoadMany[T any](ctx context.Context, s *Session, ids []string, options ...LoadOption) (map[string]*T, error) {
 	settings := s.loadSettings(options)
-	asked := s.unknown(ids)
+	toFetch := s.idsToFetch(ids)
 	if settings.untracked {
-		asked = distinct(ids)
+		toFetch = distinct(ids)
 	}
-	found := fetched{}
-	if len(asked) > 0 {
+	found := fetchResult{}
+	if len(toFetch) > 0 {
 		var err error
-		if found, err = s.fetch(ctx, asked, settings.include); err != nil {
+		if found, err = s.fetch(ctx, toFetch, settings.include); err != nil {
 			return nil, err
 		}
 	}
-	return handOut[T](s, ids, found, settings)
+	return loadResult[T](s, ids, found, settings)
 }
 
 func (s *Session) loadSettings(options []LoadOption) loadSettings {
@@ -85,7 +85,7 @@ func (s *Session) loadSettings(options []LoadOption) loadSettings {
 
 // loadResult builds the result of a load of ids from the fetched documents and, unless the load is
 // untracked, from the documents that the session already has.
-func handOut[T any](s *Session, ids []string, found fetched, settings loadSettings) (map[string]*T, error) {
+func loadResult[T any](s *Session, ids []string, found fetchResult, settings loadSettings) (map[string]*T, error) {
 	docs := make(map[string]*T, len(ids))
 	for _, id := range ids {
 		docs[id] = nil
@@ -93,9 +93,9 @@ func handOut[T any](s *Session, ids []string, found fetched, settings loadSettin
 	if settings.untracked {
 		return docs, decodeFound(s, docs, found)
 	}
-	s.receive(found)
+	s.cacheFetched(found)
 	for id := range docs {
-		doc, err := known[T](s, id)
+		doc, err := loadFromSession[T](s, id)
 		if err != nil {
 			return nil, err
 		}
@@ -105,7 +105,7 @@ func handOut[T any](s *Session, ids []string, found fetched, settings loadSettin
 }
 
 // decodeFound decodes the fetched documents into docs, without tracking them.
-func decodeFound[T any](s *Session, docs map[string]*T, found fetched) error {
+func decodeFound[T any](s *Session, docs map[string]*T, found fetchResult) error {
 	for i, d := range found.results {
 		if d == nil {
 			continue
@@ -114,7 +114,7 @@ func decodeFound[T any](s *Session, docs map[string]*T, found fetched) error {
 		if err != nil {
 			return err
 		}
-		docs[found.asked[i]] = doc
+		docs[found.ids[i]] = doc
 	}
 	return nil
 }
@@ -133,11 +133,11 @@ func distinct(ids []string) []string {
 }
 
 // idsToFetch returns the IDs in ids that the session knows nothing about, without duplicates.
-func (s *Session) unknown(ids []string) []string {
+func (s *Session) idsToFetch(ids []string) []string {
 	var list []string
 	seen := map[string]bool{}
 	for _, id := range ids {
-		s.takeHeld(id)
+		s.useSharedInclude(id)
 		key := idKey(id)
 		_, tracked := s.byID[key]
 		_, included := s.included[key]
@@ -150,27 +150,27 @@ func (s *Session) unknown(ids []string) []string {
 }
 
 // A fetchResult holds the undecoded documents of a response to a load.
-type fetched struct {
-	asked    []string
+type fetchResult struct {
+	ids      []string
 	results  []*rawDocument // parallel to ids; nil for a missing document
 	includes []*rawDocument
 }
 
 // fetch requests documents by ID from the server.
-func (s *Session) fetch(ctx context.Context, ids, include []string) (fetched, error) {
-	if err := s.spend(); err != nil {
-		return fetched{}, err
+func (s *Session) fetch(ctx context.Context, ids, include []string) (fetchResult, error) {
+	if err := s.countRequest(); err != nil {
+		return fetchResult{}, err
 	}
-	a, err := s.send(ctx, s.loadCall(ids, include))
+	a, err := s.read(ctx, s.loadCall(ids, include))
 	if err != nil {
-		return fetched{}, err
+		return fetchResult{}, err
 	}
 	return s.parseLoad(ids, a)
 }
 
 // loadCall returns the request that loads documents by ID. A long list of IDs is sent in the body.
 func (s *Session) loadCall(ids, include []string) *call {
-	c := &call{method: http.MethodGet, path: "/docs", query: url.Values{}, effect: reads, cacheable: !s.options.ClusterWide}
+	c := &call{method: http.MethodGet, path: "/docs", query: url.Values{}, effect: readOnly, cacheable: !s.options.ClusterWide}
 	if s.options.ClusterWide {
 		c.query.Set("txMode", clusterWide) // makes the change vectors include the atomic guards
 	}
@@ -197,16 +197,16 @@ func (s *Session) loadCall(ids, include []string) *call {
 
 // parseLoad parses the response to loadCall, and adds the documents to the read set of a snapshot
 // session.
-func (s *Session) parseLoad(ids []string, a *answer) (fetched, error) {
+func (s *Session) parseLoad(ids []string, a *response) (fetchResult, error) {
 	found, err := parseLoad(ids, a)
 	if err == nil {
-		s.sawLoaded(found)
+		s.recordLoad(found)
 	}
 	return found, err
 }
 
-func parseLoad(ids []string, a *answer) (fetched, error) {
-	found := fetched{asked: ids, results: make([]*rawDocument, len(ids))}
+func parseLoad(ids []string, a *response) (fetchResult, error) {
+	found := fetchResult{ids: ids, results: make([]*rawDocument, len(ids))}
 	if !a.found() {
 		return found, nil
 	}
@@ -217,27 +217,27 @@ func parseLoad(ids []string, a *answer) (fetched, error) {
 	if len(results) != len(ids) {
 		return found, &AnswerError{a.url, errResultCount}
 	}
-	return fetched{asked: ids, results: results, includes: includes}, nil
+	return fetchResult{ids: ids, results: results, includes: includes}, nil
 }
 
 // cacheFetched caches the fetched documents in the session until they are decoded.
-func (s *Session) receive(found fetched) {
-	for i, id := range found.asked {
-		s.keep(id, found.results[i])
+func (s *Session) cacheFetched(found fetchResult) {
+	for i, id := range found.ids {
+		s.cacheDocument(id, found.results[i])
 	}
-	s.keepIncludes(found.includes)
+	s.cacheIncludes(found.includes)
 }
 
-func (s *Session) keepIncludes(includes []*rawDocument) {
+func (s *Session) cacheIncludes(includes []*rawDocument) {
 	for _, d := range includes {
-		s.keep(d.id, d)
+		s.cacheDocument(d.id, d)
 	}
 }
 
 // cacheDocument caches d in the session, or, if d is nil, the fact that the document does not
 // exist. It does nothing if the document is tracked, because the tracked value may have unsaved
 // changes.
-func (s *Session) keep(id string, d *rawDocument) {
+func (s *Session) cacheDocument(id string, d *rawDocument) {
 	if _, tracked := s.byID[idKey(id)]; !tracked {
 		s.included[idKey(id)] = d
 	}
@@ -245,20 +245,20 @@ func (s *Session) keep(id string, d *rawDocument) {
 
 // loadFromSession returns a document that the session tracks or has cached. It returns nil if the
 // document does not exist or is marked for deletion.
-func known[T any](s *Session, id string) (*T, error) {
+func loadFromSession[T any](s *Session, id string) (*T, error) {
 	key := idKey(id)
 	if e, ok := s.byID[key]; ok {
-		return tracked[T](e)
+		return trackedValue[T](e)
 	}
 	d := s.included[key]
 	if d == nil {
 		return nil, nil
 	}
-	return adopt[T](s, d)
+	return decodeAndTrack[T](s, d)
 }
 
 // trackedValue returns the tracked value of e as a *T, or nil if e is marked for deletion.
-func tracked[T any](e *entity) (*T, error) {
+func trackedValue[T any](e *entity) (*T, error) {
 	if e.deleted {
 		return nil, nil
 	}
@@ -270,13 +270,13 @@ func tracked[T any](e *entity) (*T, error) {
 }
 
 // decodeAndTrack decodes d into a new value and starts tracking it.
-func adopt[T any](s *Session, d *rawDocument) (*T, error) {
+func decodeAndTrack[T any](s *Session, d *rawDocument) (*T, error) {
 	doc, err := decode[T](s, d)
 	if err != nil {
 		return nil, err
 	}
 	e := &entity{id: d.id, doc: doc, changeVector: d.changeVector, metadata: d.metadata}
-	if err := e.remember(d.text); err != nil {
+	if err := e.setBaseline(d.text); err != nil {
 		return nil, err
 	}
 	s.track(e)

@@ -33,10 +33,10 @@ type Lock struct {
 	value lockValue
 	fence int64
 
-	held context.Context //nolint:containedctx // it is what a lock hands out
-	end  context.CancelCauseFunc
+	ctx    context.Context //nolint:containedctx // it is what a lock hands out
+	cancel context.CancelCauseFunc
 
-	turn  chan struct{} // semaphore held while the value is being changed; guards index
+	sem   chan struct{} // semaphore held while the value is being changed; guards index
 	index int64         // last known index of the compare-exchange value
 
 	mu      sync.Mutex // guards the fields below
@@ -83,7 +83,7 @@ func (s *Store) TryLock(ctx context.Context, name string, o LockOptions) (l *Loc
 	return l, l != nil, err
 }
 
-func (s *Store) acquire(ctx context.Context, name string, o LockOptions, waits bool) (*Lock, error) {
+func (s *Store) acquire(ctx context.Context, name string, o LockOptions, wait bool) (*Lock, error) {
 	lease := cmp.Or(o.Lease, lockLeaseDefault)
 	if name == "" || lease < lockLeaseMin {
 		return nil, &UsageError{"lock " + name, "it needs a name, and a lease of at least " + lockLeaseMin.String()}
@@ -92,29 +92,29 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, waits b
 	var seen int64      // index of the holder's value
 	var since time.Time // when seen was first observed, which is after the holder sent it
 	for {
-		now, exists, err := LoadValue[lockValue](ctx, s, lockPrefix+name)
+		current, exists, err := LoadValue[lockValue](ctx, s, lockPrefix+name)
 		switch {
 		case err != nil:
 			return nil, err
-		case exists && now.Value.LeaseInMs <= 0:
+		case exists && current.Value.LeaseInMs <= 0:
 			return nil, &UsageError{"lock " + name, "the compare-exchange value " + lockPrefix + name + " is no lock: delete it, or use another name"}
-		case exists && now.Index > seen: // a lower index comes from a lagging node
-			if seen != 0 && !waits {
+		case exists && current.Index > seen: // a lower index comes from a lagging node
+			if seen != 0 && !wait {
 				return nil, nil
 			}
-			seen, since = now.Index, time.Now()
-		case !exists || now.Index == seen && time.Since(since) >= now.Value.lease():
+			seen, since = current.Index, time.Now()
+		case !exists || current.Index == seen && time.Since(since) >= current.Value.lease():
 			sent := time.Now()
-			got, ok, err := PutValue(ctx, s, Value[lockValue]{Key: lockPrefix + name, Index: now.Index, Value: own})
-			if err != nil || !ok && !waits && got.Index > 0 { // another process won the race
+			got, ok, err := PutValue(ctx, s, Value[lockValue]{Key: lockPrefix + name, Index: current.Index, Value: own})
+			if err != nil || !ok && !wait && got.Index > 0 { // another process won the race
 				return nil, err
 			}
 			if ok {
-				return s.hold(name, got, sent)
+				return s.newLock(name, got, sent)
 			}
 			continue
 		}
-		if err := sleep(ctx, min(max(now.Value.lease(), lockLeaseMin)/10, lockPollMax)); err != nil {
+		if err := sleep(ctx, min(max(current.Value.lease(), lockLeaseMin)/10, lockPollMax)); err != nil {
 			return nil, err
 		}
 	}
@@ -122,11 +122,11 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, waits b
 
 // newLock returns a Lock for a value that was just stored, and starts renewing it. sent is when the
 // request to store it was sent.
-func (s *Store) hold(name string, stored Value[lockValue], sent time.Time) (*Lock, error) {
-	l := &Lock{store: s, name: name, value: stored.Value, fence: stored.Index, index: stored.Index, turn: make(chan struct{}, 1)}
-	l.held, l.end = context.WithCancelCause(context.Background())
+func (s *Store) newLock(name string, stored Value[lockValue], sent time.Time) (*Lock, error) {
+	l := &Lock{store: s, name: name, value: stored.Value, fence: stored.Index, index: stored.Index, sem: make(chan struct{}, 1)}
+	l.ctx, l.cancel = context.WithCancelCause(context.Background())
 	l.extend(sent)
-	if !s.tasks.start(l.keep) {
+	if !s.tasks.start(l.renewLoop) {
 		l.expiry.Stop()
 		return nil, ErrClosed
 	}
@@ -140,24 +140,24 @@ func (l *Lock) Fence() int64 { return l.fence }
 
 // Context returns a context that is canceled when the lock is released or lost, before another
 // process can take it over. The cause of the cancellation is a [*LockLostError].
-func (l *Lock) Context() context.Context { return l.held }
+func (l *Lock) Context() context.Context { return l.ctx }
 
 // Err returns nil if the lock is still held, and a [*LockLostError] otherwise. Unlike
 // [Lock.Context], it checks the clock, so it is accurate even immediately after the process resumes
 // from a pause.
 func (l *Lock) Err() error {
 	l.mu.Lock()
-	over := !time.Now().Before(l.expires)
+	expired := !time.Now().Before(l.expires)
 	l.mu.Unlock()
-	if over {
+	if expired {
 		l.expire()
 	}
-	return context.Cause(l.held)
+	return context.Cause(l.ctx)
 }
 
 func (l *Lock) expire() { l.lose("it was not renewed in time") }
 
-func (l *Lock) lose(why string) { l.end(&LockLostError{Name: l.name, Why: why}) }
+func (l *Lock) lose(reason string) { l.cancel(&LockLostError{Name: l.name, Why: reason}) }
 
 // extend restarts the lease from sent, the time at which a successful request was sent. It gives up
 // the last tenth of the lease to allow for clock drift.
@@ -172,21 +172,21 @@ func (l *Lock) extend(sent time.Time) {
 }
 
 // renewLoop renews the lock until it is released or lost, or the store is closed.
-func (l *Lock) keep(store context.Context) {
-	defer context.AfterFunc(store, func() { l.lose("the store is closed") })()
-	for pause := l.value.lease() / 3; sleep(l.held, pause) == nil; {
+func (l *Lock) renewLoop(storeCtx context.Context) {
+	defer context.AfterFunc(storeCtx, func() { l.lose("the store is closed") })()
+	for pause := l.value.lease() / 3; sleep(l.ctx, pause) == nil; {
 		pause = l.value.lease() / 3
-		if err := l.inTurn(l.held, l.renew); err != nil {
+		if err := l.withSemaphore(l.ctx, l.renew); err != nil {
 			pause = l.value.lease() / 20
 		}
 	}
 }
 
 // withSemaphore calls change with l.sem held, which serializes this process's changes to the value.
-func (l *Lock) inTurn(ctx context.Context, change func(context.Context) error) error {
+func (l *Lock) withSemaphore(ctx context.Context, change func(context.Context) error) error {
 	select {
-	case l.turn <- struct{}{}:
-		defer func() { <-l.turn }()
+	case l.sem <- struct{}{}:
+		defer func() { <-l.sem }()
 		return change(ctx)
 	case <-ctx.Done():
 		return ctx.Err()
@@ -197,18 +197,18 @@ func (l *Lock) inTurn(ctx context.Context, change func(context.Context) error) e
 func (l *Lock) renew(ctx context.Context) error {
 	for l.Err() == nil {
 		sent := time.Now()
-		now, ok, err := PutValue(ctx, l.store, Value[lockValue]{Key: lockPrefix + l.name, Index: l.index, Value: l.value})
+		current, ok, err := PutValue(ctx, l.store, Value[lockValue]{Key: lockPrefix + l.name, Index: l.index, Value: l.value})
 		switch {
 		case err != nil:
 			return err
-		case now.Value.Token != l.value.Token:
+		case current.Value.Token != l.value.Token:
 			l.lose("it was taken over or deleted")
 		case ok:
-			l.index = now.Index
+			l.index = current.Index
 			l.extend(sent)
 			return nil
 		default: // the index was advanced by one of our own requests whose response was lost
-			l.index = now.Index
+			l.index = current.Index
 		}
 	}
 	return l.Err()
@@ -223,14 +223,14 @@ func (l *Lock) SaveChanges(ctx context.Context, s *Session) error {
 	if !s.options.ClusterWide || s.store != l.store {
 		return &UsageError{"saving under lock " + l.name, "use a session of the lock's store that is ClusterWide"}
 	}
-	return l.inTurn(ctx, func(ctx context.Context) error {
+	return l.withSemaphore(ctx, func(ctx context.Context) error {
 		for l.Err() == nil {
 			used := l.index
 			err := l.saveAt(ctx, s)
 			if !is[*ConcurrencyError](err) {
 				return err
 			}
-			if moved, why := l.hasMoved(ctx, used); why != nil || !moved {
+			if moved, resyncErr := l.resyncIndex(ctx, used); resyncErr != nil || !moved {
 				return cmp.Or(l.Err(), err)
 			}
 		}
@@ -242,12 +242,12 @@ func (l *Lock) SaveChanges(ctx context.Context, s *Session) error {
 // still has l.index. It does not extend the lease, because the response may belong to an earlier
 // attempt.
 func (l *Lock) saveAt(ctx context.Context, s *Session) error {
-	before := s.acts
+	before := s.deferred
 	if err := s.PutValue(lockPrefix+l.name, l.value, l.index); err != nil {
 		return err
 	}
 	if err := s.SaveChanges(ctx); err != nil {
-		s.acts = before
+		s.deferred = before
 		return err
 	}
 	l.index = s.transactionIndex
@@ -257,16 +257,16 @@ func (l *Lock) saveAt(ctx context.Context, s *Session) error {
 // resyncIndex updates l.index after a save with the index used has failed with a concurrency error.
 // It reports whether the value still belongs to this holder but had another index, in which case
 // the save should be retried. It finds out by renewing the lock, because a read may be stale.
-func (l *Lock) hasMoved(ctx context.Context, used int64) (bool, error) {
-	now, ok, err := PutValue(ctx, l.store, Value[lockValue]{Key: lockPrefix + l.name, Index: used, Value: l.value})
+func (l *Lock) resyncIndex(ctx context.Context, used int64) (bool, error) {
+	current, ok, err := PutValue(ctx, l.store, Value[lockValue]{Key: lockPrefix + l.name, Index: used, Value: l.value})
 	if err != nil {
 		return false, err
 	}
-	if now.Value.Token != l.value.Token {
+	if current.Value.Token != l.value.Token {
 		l.lose("it was taken over or deleted")
 		return false, l.Err()
 	}
-	l.index = now.Index
+	l.index = current.Index
 	return !ok, nil
 }
 
@@ -275,13 +275,13 @@ func (l *Lock) hasMoved(ctx context.Context, used int64) (bool, error) {
 // be called more than once.
 func (l *Lock) Release(ctx context.Context) error {
 	l.lose("it was released")
-	return l.inTurn(ctx, func(ctx context.Context) error {
+	return l.withSemaphore(ctx, func(ctx context.Context) error {
 		for {
-			now, ok, err := DeleteValue[lockValue](ctx, l.store, lockPrefix+l.name, l.index)
-			if err != nil || ok || now.Value.Token != l.value.Token {
+			current, ok, err := DeleteValue[lockValue](ctx, l.store, lockPrefix+l.name, l.index)
+			if err != nil || ok || current.Value.Token != l.value.Token {
 				return err
 			}
-			l.index = now.Index
+			l.index = current.Index
 		}
 	})
 }

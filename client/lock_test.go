@@ -22,8 +22,8 @@ type process struct {
 	*client.Store
 	next http.RoundTripper
 
-	frozen atomic.Pointer[chan struct{}] // if set, requests block until the channel is closed
-	deaf   atomic.Bool                   // writes reach the server, but their responses are lost
+	frozen        atomic.Pointer[chan struct{}] // if set, requests block until the channel is closed
+	dropResponses atomic.Bool                   // writes reach the server, but their responses are lost
 }
 
 func (p *process) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -32,7 +32,7 @@ func (p *process) RoundTrip(r *http.Request) (*http.Response, error) {
 		r = r.WithContext(context.WithoutCancel(r.Context()))
 	}
 	resp, err := p.next.RoundTrip(r)
-	if err == nil && r.Method != http.MethodGet && p.deaf.Load() {
+	if err == nil && r.Method != http.MethodGet && p.dropResponses.Load() {
 		return nil, errors.Join(errors.New("connection reset"), resp.Body.Close())
 	}
 	return resp, err
@@ -137,23 +137,23 @@ func TestLock_RefusesAFrozenHolder(t *testing.T) {
 }
 
 // A request whose response is lost changes the index without the holder's knowledge.
-func TestLock_OutlivesLostAnswers(t *testing.T) {
+func TestLock_SurvivesLostResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		one, _ := startProcesses(t)
 		l := one.mustLock(t)
-		one.deaf.Store(true)
+		one.dropResponses.Store(true)
 		<-time.After(lease / 2)
-		one.deaf.Store(false)
+		one.dropResponses.Store(false)
 		must(t, one.write(t.Context(), l, "users/1"))
-		one.deaf.Store(true)
+		one.dropResponses.Store(true)
 		<-time.After(lease / 4)
-		one.deaf.Store(false)
+		one.dropResponses.Store(false)
 		<-time.After(3 * lease)
 		must(t, l.Err())
 	})
 }
 
-func TestLock_IsLostWithItsValue(t *testing.T) {
+func TestLock_IsLostWhenValueIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		one, two := startProcesses(t)
 		l := one.mustLock(t)
@@ -169,7 +169,7 @@ func TestLock_IsLostWithItsValue(t *testing.T) {
 	})
 }
 
-func TestLock_IsTakenInTurns(t *testing.T) {
+func TestLock_IsMutuallyExclusive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		one, two := startProcesses(t)
 		var holders, fence atomic.Int64

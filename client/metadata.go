@@ -48,10 +48,10 @@ func parseDocument(text json.RawMessage) (rawDocument, error) {
 	if err != nil {
 		return rawDocument{}, err
 	}
-	members, about := members.Without(metaKey)
+	members, metadata := members.Without(metaKey)
 	d := rawDocument{text: members.Append(make([]byte, 0, len(text))), metadata: Metadata{}}
-	if about != nil {
-		dec := json.NewDecoder(bytes.NewReader(about))
+	if metadata != nil {
+		dec := json.NewDecoder(bytes.NewReader(metadata))
 		dec.UseNumber()
 		if err := dec.Decode(&d.metadata); err != nil {
 			return rawDocument{}, err
@@ -74,12 +74,12 @@ func (m Metadata) Collection() string { return m.text(metaCollection) }
 
 // marshalForSave returns the JSON of the metadata that is sent to the server. Properties are sorted
 // by name, so equal JSON means unchanged metadata.
-func (m Metadata) sent() ([]byte, error) {
-	own := maps.Clone(m)
+func (m Metadata) marshalForSave() ([]byte, error) {
+	writable := maps.Clone(m)
 	for _, name := range serverOwned {
-		delete(own, name)
+		delete(writable, name)
 	}
-	return jsonedit.Marshal(own)
+	return jsonedit.Marshal(writable)
 }
 
 // sameID reports whether a and b identify the same document. IDs are case-insensitive.

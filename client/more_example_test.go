@@ -82,11 +82,11 @@ func ExamplePoints() {
 	s, closeAll := openWith(ctx, "Nancy")
 	defer closeAll()
 
-	way := s.TimeSeries("employees/1", "Way")
+	route := s.TimeSeries("employees/1", "Way")
 	noon := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	check(client.AppendPoints(way, client.Point[Place]{At: noon, Value: Place{47.6, -122.3}}))
+	check(client.AppendPoints(route, client.Point[Place]{At: noon, Value: Place{47.6, -122.3}}))
 	check(s.SaveChanges(ctx))
-	for p, err := range client.Points[Place](ctx, way, time.Time{}, time.Time{}) {
+	for p, err := range client.Points[Place](ctx, route, time.Time{}, time.Time{}) {
 		check(err)
 		fmt.Println(p.Value.Latitude, p.Value.Longitude)
 	}

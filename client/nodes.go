@@ -26,9 +26,9 @@ type topology struct {
 // A route determines which healthy member a request tries first. The zero value uses the order of
 // the topology.
 type route struct {
-	prefer string // URL of the member to try first
-	key    string // otherwise, the member that this key hashes to
-	turn   int    // otherwise, the member at this index, modulo their number
+	prefer   string // URL of the member to try first
+	key      string // otherwise, the member that this key hashes to
+	rotation int    // otherwise, the member at this index, modulo their number
 }
 
 // order sorts members by preference, in place.
@@ -43,8 +43,8 @@ func (r route) order(members []node) {
 			x, y := sha256.Sum256([]byte(a.tag+"/"+r.key)), sha256.Sum256([]byte(b.tag+"/"+r.key))
 			return bytes.Compare(x[:], y[:])
 		})
-	} else if turn := r.turn % len(members); turn > 0 {
-		copy(members, slices.Concat(members[turn:], members[:turn]))
+	} else if offset := r.rotation % len(members); offset > 0 {
+		copy(members, slices.Concat(members[offset:], members[:offset]))
 	}
 	if i := slices.IndexFunc(members, func(n node) bool { return n.url == r.prefer }); i > 0 {
 		copy(members, slices.Concat(members[i:i+1], members[:i]))
@@ -53,39 +53,41 @@ func (r route) order(members []node) {
 
 // A nodeSelector tracks the topology and the nodes that have failed. It is safe for concurrent use,
 // and never holds its mutex while blocking.
-type nodes struct {
+type nodeSelector struct {
 	mu      sync.Mutex // guards the fields below
-	now     topology
+	current topology
 	failed  map[string]bool // by URL
 	changes int             // counts changes to current and failed
 }
 
-func newNodes(t topology) *nodes { return &nodes{now: t, failed: map[string]bool{}} }
+func newNodeSelector(t topology) *nodeSelector {
+	return &nodeSelector{current: t, failed: map[string]bool{}}
+}
 
 // topology returns the current topology.
-func (n *nodes) topology() topology {
+func (n *nodeSelector) topology() topology {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.now
+	return n.current
 }
 
 // update replaces the current topology with t if t is newer.
-func (n *nodes) learn(t topology) {
+func (n *nodeSelector) update(t topology) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if t.etag > n.now.etag {
-		n.now = t
+	if t.etag > n.current.etag {
+		n.current = t
 		n.changes++
 	}
 }
 
 // next returns the next node to try, skipping the URLs in tried. Healthy members come first, then
 // other healthy nodes, and finally failed nodes, because they may have recovered.
-func (n *nodes) next(r route, asked []string) (node, bool) {
+func (n *nodeSelector) next(r route, tried []string) (node, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var ranks [3][]node
-	for _, candidate := range n.now.nodes {
+	for _, candidate := range n.current.nodes {
 		rank := 0
 		switch {
 		case n.failed[candidate.url]:
@@ -97,7 +99,7 @@ func (n *nodes) next(r route, asked []string) (node, bool) {
 	}
 	r.order(ranks[0])
 	for _, candidate := range slices.Concat(ranks[0], ranks[1], ranks[2]) {
-		if !slices.Contains(asked, candidate.url) {
+		if !slices.Contains(tried, candidate.url) {
 			return candidate, true
 		}
 	}
@@ -106,19 +108,19 @@ func (n *nodes) next(r route, asked []string) (node, bool) {
 
 // markFailed records that a node has failed. It reports whether the node was considered healthy
 // until now.
-func (n *nodes) fail(url string) bool {
+func (n *nodeSelector) markFailed(url string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	news := !n.failed[url]
-	if news {
+	changed := !n.failed[url]
+	if changed {
 		n.failed[url] = true
 		n.changes++
 	}
-	return news
+	return changed
 }
 
 // markHealthy records that a node is responding.
-func (n *nodes) recover(url string) {
+func (n *nodeSelector) markHealthy(url string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.failed[url] {
@@ -128,14 +130,14 @@ func (n *nodes) recover(url string) {
 }
 
 // version returns a number that changes whenever the topology changes or a node fails or recovers.
-func (n *nodes) version() int {
+func (n *nodeSelector) version() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.changes
 }
 
 // isFailed reports whether a node has failed and has not responded since.
-func (n *nodes) isFailed(url string) bool {
+func (n *nodeSelector) isFailed(url string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.failed[url]

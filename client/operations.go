@@ -35,7 +35,7 @@ type OperationState struct {
 func (o *Operation) States(ctx context.Context) iter.Seq2[OperationState, error] {
 	return func(yield func(OperationState, error) bool) {
 		var last []byte
-		for wait := operationAskFirst; ; wait = min(2*wait, operationAskLast) {
+		for wait := operationPollMin; ; wait = min(2*wait, operationPollMax) {
 			state, text, err := o.state(ctx)
 			changed := !bytes.Equal(text, last)
 			last = text
@@ -70,7 +70,7 @@ func (o *Operation) Kill(ctx context.Context) error {
 	if o.serverWide {
 		path = "/admin" + path
 	}
-	_, err := o.store.do(ctx, o.call(http.MethodPost, path, repeatable))
+	_, err := o.store.do(ctx, o.call(http.MethodPost, path, idempotent))
 	return err
 }
 
@@ -80,7 +80,7 @@ func (o *Operation) call(method, path string, e effect) *call {
 
 // state fetches the current state. text is the whole response body.
 func (o *Operation) state(ctx context.Context) (state OperationState, text []byte, err error) {
-	a, err := o.store.do(ctx, o.call(http.MethodGet, "/operations/state", reads))
+	a, err := o.store.do(ctx, o.call(http.MethodGet, "/operations/state", readOnly))
 	if err != nil {
 		return state, nil, err
 	}
@@ -106,23 +106,23 @@ func (s *Store) Compact(ctx context.Context, database string) (*Operation, error
 		Documents    bool
 		Indexes      []string
 	}{database, true, []string{}})
-	return s.begin(ctx, &call{method: http.MethodPost, path: "/admin/compact", body: body, serverWide: true})
+	return s.startOperation(ctx, &call{method: http.MethodPost, path: "/admin/compact", body: body, serverWide: true})
 }
 
 // startOperation sends a request that starts an operation.
-func (s *Store) begin(ctx context.Context, c *call) (*Operation, error) {
-	c.effect = once
-	var begun struct{ OperationID int64 }
-	node, err := s.decode(ctx, c, &begun)
+func (s *Store) startOperation(ctx context.Context, c *call) (*Operation, error) {
+	c.effect = nonIdempotent
+	var started struct{ OperationID int64 }
+	node, err := s.doJSON(ctx, c, &started)
 	if err != nil {
 		return nil, err
 	}
-	return &Operation{store: s, node: node, id: begun.OperationID, serverWide: c.serverWide}, nil
+	return &Operation{store: s, node: node, id: started.OperationID, serverWide: c.serverWide}, nil
 }
 
 // doJSON sends c, decodes the response into into, and returns the URL of the node that responded.
 // It treats status 404 as an error.
-func (s *Store) decode(ctx context.Context, c *call, into any) (node string, err error) {
+func (s *Store) doJSON(ctx context.Context, c *call, into any) (node string, err error) {
 	a, err := s.do(ctx, c)
 	switch {
 	case err != nil:

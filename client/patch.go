@@ -61,7 +61,7 @@ type patchCommand struct {
 // If the session tracks the document, SaveChanges updates the tracked value with the result of the
 // patch.
 func (s *Session) Patch(id, script string, options ...PatchOption) error {
-	return s.actLater(&act{id: id, body: &patchCommand{Type: "PATCH", ID: id, patch: newPatch(script, options)}})
+	return s.deferCommand(&deferredCommand{id: id, body: &patchCommand{Type: "PATCH", ID: id, patch: newPatch(script, options)}})
 }
 
 // incrementScript adds args.by to the number at args.path. A missing value counts as 0.
@@ -98,14 +98,14 @@ const (
 // PatchNow is like [Session.Patch] but runs the script immediately, and returns the resulting
 // document.
 func PatchNow[T any](ctx context.Context, s *Session, id, script string, options ...PatchOption) (Patched[T], error) {
-	if err := s.spend(); err != nil {
+	if err := s.countRequest(); err != nil {
 		return Patched[T]{}, err
 	}
 	body, err := json.Marshal(newPatch(script, options))
 	if err != nil {
 		return Patched[T]{}, &UsageError{"a parameter of a patch", err.Error()}
 	}
-	a, err := s.write(ctx, &call{method: http.MethodPatch, path: "/docs", query: url.Values{"id": {id}}, body: body, effect: once})
+	a, err := s.write(ctx, &call{method: http.MethodPatch, path: "/docs", query: url.Values{"id": {id}}, body: body, effect: nonIdempotent})
 	if err != nil {
 		return Patched[T]{}, err
 	}

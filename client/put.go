@@ -62,16 +62,16 @@ func (s *Session) Store(ctx context.Context, doc any, id string, options ...Stor
 		return e.storeAgain(id)
 	}
 	o := s.storeSettings(options)
-	e := &entity{doc: doc, fresh: true, expected: o.expected, metadata: Metadata{}}
+	e := &entity{doc: doc, isNew: true, expected: o.expected, metadata: Metadata{}}
 	if name := s.collectionOf(doc, o); name != "" {
 		e.metadata[metaCollection] = name
 	}
 	if id == "" && !o.serverID {
-		if id, err = s.makeID(ctx, e.metadata.Collection()); err != nil {
+		if id, err = s.generateID(ctx, e.metadata.Collection()); err != nil {
 			return err
 		}
 	}
-	if err := s.mayTake(id); err != nil {
+	if err := s.checkIDAvailable(id); err != nil {
 		return err
 	}
 	e.id = id
@@ -132,7 +132,7 @@ func (s *Session) collectionOf(doc any, o storeSettings) string {
 // generateID generates the ID of a document that has none. It occasionally requests a new HiLo
 // range. That request does not count toward MaxRequests, because ranges are shared by all sessions
 // of the store.
-func (s *Session) makeID(ctx context.Context, collection string) (string, error) {
+func (s *Session) generateID(ctx context.Context, collection string) (string, error) {
 	if collection == "" {
 		return "", &UsageError{"a document without collection and id", "give an id, ServerID or InCollection"}
 	}
@@ -141,7 +141,7 @@ func (s *Session) makeID(ctx context.Context, collection string) (string, error)
 
 // checkIDAvailable returns an error if the session already tracks or deletes a document with this
 // ID.
-func (s *Session) mayTake(id string) error {
+func (s *Session) checkIDAvailable(id string) error {
 	if e, ok := s.byID[idKey(id)]; ok {
 		return &UsageError{"document " + id, fmt.Sprintf("this session has it as another value (%T): change that one", e.doc)}
 	}
@@ -160,7 +160,7 @@ func (s *Session) Delete(doc any) error {
 	if err != nil {
 		return err
 	}
-	if e.fresh {
+	if e.isNew {
 		s.untrack(e) // never saved, so there is nothing to delete on the server
 		return nil
 	}

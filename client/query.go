@@ -143,7 +143,7 @@ func Query[T any](ctx context.Context, s *Session, rql string, options ...QueryO
 			return
 		}
 		for _, d := range rows {
-			doc, err := row[T](s, d, settings.untracked)
+			doc, err := resultValue[T](s, d, settings.untracked)
 			if err == nil && doc == nil {
 				continue // marked for deletion in this session
 			}
@@ -156,14 +156,14 @@ func Query[T any](ctx context.Context, s *Session, rql string, options ...QueryO
 
 // resultValue returns the Go value for one query result. It returns the tracked value if there is
 // one, and nil if that is marked for deletion.
-func row[T any](s *Session, d *rawDocument, untracked bool) (*T, error) {
+func resultValue[T any](s *Session, d *rawDocument, untracked bool) (*T, error) {
 	if untracked || d.projection || d.id == "" {
 		return decode[T](s, d)
 	}
 	if e, ok := s.byID[idKey(d.id)]; ok {
-		return tracked[T](e)
+		return trackedValue[T](e)
 	}
-	return adopt[T](s, d)
+	return decodeAndTrack[T](s, d)
 }
 
 func (s *Session) querySettings(rql string, options []QueryOption) querySettings {
@@ -176,18 +176,18 @@ func (s *Session) querySettings(rql string, options []QueryOption) querySettings
 
 // query sends a query and returns its undecoded results.
 func (s *Session) query(ctx context.Context, settings querySettings) ([]*rawDocument, error) {
-	if err := s.spend(); err != nil {
+	if err := s.countRequest(); err != nil {
 		return nil, err
 	}
 	c, err := queryCall(settings)
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.send(ctx, c)
+	a, err := s.read(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	return s.queryAnswer(settings, a)
+	return s.parseQueryResponse(settings, a)
 }
 
 // queryCall returns the request for a query. It is read-only although its method is POST.
@@ -196,12 +196,12 @@ func queryCall(settings querySettings) (*call, error) {
 	if err != nil {
 		return nil, &UsageError{"a parameter of the query", err.Error()}
 	}
-	return &call{method: http.MethodPost, path: "/queries", body: body, effect: reads, cacheable: true}, nil
+	return &call{method: http.MethodPost, path: "/queries", body: body, effect: readOnly, cacheable: true}, nil
 }
 
 // parseQueryResponse parses the response to queryCall. It fills in the statistics and warnings,
 // updates the read set, and caches the included documents in the session.
-func (s *Session) queryAnswer(settings querySettings, a *answer) ([]*rawDocument, error) {
+func (s *Session) parseQueryResponse(settings querySettings, a *response) ([]*rawDocument, error) {
 	if !a.found() {
 		return nil, &IndexMissingError{&ServerError{Status: a.status, Message: "the query names an index that is not there", URL: a.url}}
 	}
@@ -232,13 +232,13 @@ func (s *Session) queryAnswer(settings querySettings, a *answer) ([]*rawDocument
 			return nil, &AnswerError{a.url, errors.New("a result that is null")}
 		}
 	}
-	if err := s.sawQuery(settings.body.Query, stats.IndexName); err != nil {
+	if err := s.recordQuery(settings.body.Query, stats.IndexName); err != nil {
 		return nil, err
 	}
-	s.sawAll(rows)
-	s.sawAll(includes)
+	s.recordReads(rows)
+	s.recordReads(includes)
 	if !settings.untracked {
-		s.keepIncludes(includes)
+		s.cacheIncludes(includes)
 	}
 	return rows, nil
 }

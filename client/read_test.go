@@ -14,7 +14,7 @@ import (
 
 // newUserStore returns a store with the documents users/1 to users/n, which all refer to
 // companies/1.
-func people(tb testing.TB, n int) *client.Store {
+func newUserStore(tb testing.TB, n int) *client.Store {
 	tb.Helper()
 	store := rookerytest.New(tb)
 	docs := map[string]any{"companies/1": &company{Name: "Acme"}}
@@ -37,7 +37,7 @@ func ids(tb testing.TB, rows iter.Seq2[*user, error]) []string {
 }
 
 func TestLoadMany_OneRequestAndNilForMissing(t *testing.T) {
-	store := people(t, 3)
+	store := newUserStore(t, 3)
 	s := store.Session()
 	first := load[user](t, s, "users/1")
 	docs, err := client.LoadMany[user](t.Context(), s, []string{"users/1", "users/2", "Users/2", "users/nobody", ""})
@@ -55,7 +55,7 @@ func TestLoadMany_OneRequestAndNilForMissing(t *testing.T) {
 }
 
 func TestLoadMany_LongListsGoIntoTheBody(t *testing.T) {
-	store := people(t, 2)
+	store := newUserStore(t, 2)
 	list := []string{"users/1", "users/2"}
 	for i := range 100 {
 		list = append(list, fmt.Sprintf("nothing/%d/%s", i, strings.Repeat("ü&?", 10)))
@@ -68,7 +68,7 @@ func TestLoadMany_LongListsGoIntoTheBody(t *testing.T) {
 }
 
 func TestInclude_SavesARequest(t *testing.T) {
-	store := people(t, 1)
+	store := newUserStore(t, 1)
 	s := store.Session()
 	u, _, err := client.Load[user](t.Context(), s, "users/1", client.Include("Company"))
 	must(t, err)
@@ -85,8 +85,8 @@ func TestInclude_SavesARequest(t *testing.T) {
 	}
 }
 
-func TestLoad_UntrackedIsForgotten(t *testing.T) {
-	store := people(t, 1)
+func TestLoad_UntrackedIsNotTracked(t *testing.T) {
+	store := newUserStore(t, 1)
 	for _, s := range []*client.Session{store.Session(), store.SessionWith(client.SessionOptions{Untracked: true})} {
 		a, _, err := client.Load[user](t.Context(), s, "users/1", client.Untracked())
 		must(t, err)
@@ -103,7 +103,7 @@ func TestLoad_UntrackedIsForgotten(t *testing.T) {
 }
 
 func TestQuery(t *testing.T) {
-	store := people(t, 5)
+	store := newUserStore(t, 5)
 	s := store.Session()
 	tracked := load[user](t, s, "users/3")
 	var stats client.QueryStats
@@ -139,7 +139,7 @@ func TestQuery(t *testing.T) {
 	}
 
 	_, err = client.All(client.Query[user](t.Context(), s, "from Users where"))
-	if e := typed[*client.QueryError](t, err); !strings.Contains(e.Message, "line 1") {
+	if e := errorAs[*client.QueryError](t, err); !strings.Contains(e.Message, "line 1") {
 		t.Errorf("message %q", e.Message)
 	}
 	_, err = client.All(client.Query[user](t.Context(), s, "from Users where id() = $p", client.Param("p", func() {})))
@@ -147,7 +147,7 @@ func TestQuery(t *testing.T) {
 }
 
 func TestLoadStartingWith(t *testing.T) {
-	store := people(t, 12)
+	store := newUserStore(t, 12)
 	f := func(q client.PrefixQuery, want ...string) {
 		t.Helper()
 		s := store.Session()
@@ -171,8 +171,8 @@ func TestLoadStartingWith(t *testing.T) {
 	wantAs[*client.UsageError](t, err)
 }
 
-func TestStream_ComesOneByOneAndUntracked(t *testing.T) {
-	store := people(t, 300)
+func TestStream_YieldsUntrackedResults(t *testing.T) {
+	store := newUserStore(t, 300)
 	s := store.Session()
 	if n := len(ids(t, client.Stream[user](t.Context(), s, "from Users"))); n != 300 {
 		t.Errorf("%d rows, want 300", n)
@@ -193,7 +193,7 @@ func TestStream_ComesOneByOneAndUntracked(t *testing.T) {
 }
 
 func TestLazily_OneRequestForAll(t *testing.T) {
-	store := people(t, 3)
+	store := newUserStore(t, 3)
 	s := store.Session()
 	load[user](t, s, "users/1")
 	batch := s.Lazily()
@@ -229,7 +229,7 @@ func TestLazily_OneRequestForAll(t *testing.T) {
 }
 
 func TestLoadIfChanged(t *testing.T) {
-	store := people(t, 1)
+	store := newUserStore(t, 1)
 	s := store.Session()
 	v, err := client.LoadIfChanged[user](t.Context(), s, "users/1", "A:0-x")
 	must(t, err)
@@ -268,7 +268,7 @@ func TestAdmin(t *testing.T) {
 	}
 	must(t, store.DeleteDatabase(t.Context(), rookerytest.Database))
 	_, err = store.Stats(t.Context())
-	if e := typed[*client.DatabaseMissingError](t, err); e.Database != rookerytest.Database {
+	if e := errorAs[*client.DatabaseMissingError](t, err); e.Database != rookerytest.Database {
 		t.Errorf("database %q", e.Database)
 	}
 	must(t, store.DeleteDatabase(t.Context(), "Second"))

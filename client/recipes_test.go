@@ -16,7 +16,7 @@ import (
 )
 
 // The tests in this file run code from docs/client.md. This test checks that the two copies match.
-func TestRecipes_AreThoseOfTheManual(t *testing.T) {
+func TestRecipes_MatchManual(t *testing.T) {
 	words := func(name string) string {
 		text, err := os.ReadFile(name)
 		must(t, err)
@@ -92,7 +92,7 @@ func TestRecipe_ReplaceADocument(t *testing.T) {
 		err = s.SaveChanges(ctx)
 	}
 	must(t, err)
-	if got := raw(t, store, "employees/1-A"); got["Name"] != "Nancy" || got["Room"] != nil {
+	if got := loadRaw(t, store, "employees/1-A"); got["Name"] != "Nancy" || got["Room"] != nil {
 		t.Errorf("got %v", got)
 	}
 }
@@ -115,7 +115,7 @@ func TestRecipe_BuildAQueryAndDefineAnIndex(t *testing.T) {
 	})
 	regulars := rql.FromIndex("Orders/ByCompany").Where(rql.Field("Count").Greater(1))
 	must(t, err)
-	totals, err := client.All(rql.Query[Order](ctx, s, regulars, fresh))
+	totals, err := client.All(rql.Query[Order](ctx, s, regulars, nonStale))
 	if err != nil || len(totals) != 1 || totals[0].Freight != 50 {
 		t.Errorf("from the index: got %v, %v", totals, err)
 	}

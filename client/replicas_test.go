@@ -18,7 +18,7 @@ func TestSession_Replicas(t *testing.T) {
 		return s.SaveChanges(t.Context())
 	}
 	must(t, save(client.SessionOptions{Replicas: client.Majority, ReplicasTimeout: 26*time.Hour + 1500*time.Millisecond}))
-	if err := save(client.SessionOptions{Replicas: 1}); !strings.Contains(typed[*client.TimeoutError](t, err).Error(), "nothing was written") {
+	if err := save(client.SessionOptions{Replicas: 1}); !strings.Contains(errorAs[*client.TimeoutError](t, err).Error(), "nothing was written") {
 		t.Errorf("got %v", err)
 	}
 }

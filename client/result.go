@@ -10,7 +10,7 @@ var errResultCount = errors.New("not one result for each id")
 
 // parseResults parses the results and the included documents of a response. A null result becomes
 // nil.
-func parseResults(a *answer) (results, includes []*rawDocument, err error) {
+func parseResults(a *response) (results, includes []*rawDocument, err error) {
 	var body struct {
 		Results  []json.RawMessage
 		Includes map[string]json.RawMessage

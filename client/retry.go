@@ -22,12 +22,12 @@ const (
 // response to each such write as a receipt, and answers a retry from the receipt instead of
 // applying the write again.
 type writeID struct {
-	writer string
-	number uint64
-	begun  time.Time
+	writer  string
+	number  uint64
+	started time.Time
 
-	tried []string        // tags of the nodes that may have applied the write
-	doubt *UncertainError // error from the first of those nodes; nil if there is none
+	tried     []string        // tags of the nodes that may have applied the write
+	uncertain *UncertainError // error from the first of those nodes; nil if there is none
 }
 
 func (w *writeID) setHeaders(h http.Header) {
@@ -38,9 +38,9 @@ func (w *writeID) setHeaders(h http.Header) {
 }
 
 // recordUncertain records an attempt on n that failed but may have been applied.
-func (w *writeID) mayBeOn(n node, err error) {
-	if w.doubt == nil {
-		w.doubt = &UncertainError{URL: n.url, Err: err}
+func (w *writeID) recordUncertain(n node, err error) {
+	if w.uncertain == nil {
+		w.uncertain = &UncertainError{URL: n.url, Err: err}
 	}
 	if !slices.Contains(w.tried, n.tag) {
 		w.tried = append(w.tried, n.tag)
@@ -48,15 +48,15 @@ func (w *writeID) mayBeOn(n node, err error) {
 }
 
 // recordFinalError records an error from n after which no other node is tried.
-func (w *writeID) noteFinal(n node, err error) {
+func (w *writeID) recordFinalError(n node, err error) {
 	switch {
 	case is[*TimeoutError](err), is[*AnswerError](err):
 		// for example, the write committed but timed out waiting for replicas
-		w.mayBeOn(n, err)
+		w.recordUncertain(n, err)
 	case is[*ConcurrencyError](err), is[*ScriptError](err):
 		// the node executed the write, so it has no receipt of an earlier attempt
 		if w.tried = slices.DeleteFunc(w.tried, func(tag string) bool { return tag == n.tag }); len(w.tried) == 0 {
-			w.doubt = nil
+			w.uncertain = nil
 		}
 	}
 }
@@ -64,19 +64,19 @@ func (w *writeID) noteFinal(n node, err error) {
 // expired reports whether the nodes may have dropped the receipt of an earlier attempt. It uses the
 // wall clock, which advances while the machine is suspended.
 func (w *writeID) expired() bool {
-	return w.doubt != nil && time.Since(w.begun.Round(0)) > retryWindow
+	return w.uncertain != nil && time.Since(w.started.Round(0)) > retryWindow
 }
 
 // wrapError returns the error to report for a write that failed with err after an earlier attempt
 // may have been applied. A rejection then no longer proves that nothing was written: the write
 // itself may have caused a *ConcurrencyError, on which Transact would run it again. wrapError turns
 // such errors into an *UncertainError.
-func (w *writeID) explain(err error) error {
+func (w *writeID) wrapError(err error) error {
 	// these errors do not imply that nothing was written
 	if is[*UncertainError](err) || !is[*NodesDownError](err) && (is[*TimeoutError](err) || is[*AnswerError](err)) {
 		return err
 	}
-	return &UncertainError{URL: w.doubt.URL, Err: &retryError{first: w.doubt.Err, last: err}}
+	return &UncertainError{URL: w.uncertain.URL, Err: &retryError{first: w.uncertain.Err, last: err}}
 }
 
 // retryError holds the reason why the first attempt of a write got no response, and the error of
@@ -87,7 +87,7 @@ func (e *retryError) Error() string { return e.first.Error() + "; retried: " + e
 
 // Unwrap omits the error of the retry if its type would suggest that nothing was written.
 func (e *retryError) Unwrap() []error {
-	if is[*ServerError](e.last) || is[*NodesDownError](e.last) || isCallers(e.last) {
+	if is[*ServerError](e.last) || is[*NodesDownError](e.last) || isCallerError(e.last) {
 		return []error{e.first}
 	}
 	return []error{e.first, e.last}
@@ -95,24 +95,24 @@ func (e *retryError) Unwrap() []error {
 
 // A writerPool allocates write IDs. The server keeps one receipt for each writer, so writers are
 // reused; the pool grows only to the number of concurrent writes.
-type writers struct {
+type writerPool struct {
 	mu   sync.Mutex // guards idle
 	idle []*writeID
 }
 
-func (p *writers) take() *writeID {
+func (p *writerPool) get() *writeID {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.idle) == 0 {
-		return &writeID{writer: requestID(), number: 1, begun: time.Now()}
+		return &writeID{writer: requestID(), number: 1, started: time.Now()}
 	}
 	w := p.idle[len(p.idle)-1]
 	p.idle = p.idle[:len(p.idle)-1]
-	*w = writeID{writer: w.writer, number: w.number + 1, begun: time.Now()}
+	*w = writeID{writer: w.writer, number: w.number + 1, started: time.Now()}
 	return w
 }
 
-func (p *writers) give(w *writeID) {
+func (p *writerPool) put(w *writeID) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.idle = append(p.idle, w)
@@ -128,8 +128,8 @@ type pendingSave struct {
 
 // assignWriteID makes c retryable by giving it a write ID, provided that the database has more than
 // one node and the nodes recognize write IDs.
-func (s *Store) retryable(c *call) {
+func (s *Store) assignWriteID(c *call) {
 	if t := s.nodes.topology(); c.write == nil && t.retryableWrites && len(t.nodes) > 1 {
-		c.write = s.writers.take()
+		c.write = s.writers.get()
 	}
 }

@@ -30,9 +30,9 @@ func Revisions[T any](ctx context.Context, s *Session, id string) iter.Seq2[Revi
 		c := revisionCall("id", id)
 		c.query.Set("pageSize", strconv.Itoa(math.MaxInt32))
 		c.stream = true
-		a, err := s.ask(ctx, c)
+		a, err := s.readExtension(ctx, c)
 		if err == nil && !a.found() {
-			if err = whyMissing(a); err == nil {
+			if err = closeNotFound(a); err == nil {
 				return
 			}
 		}
@@ -41,7 +41,7 @@ func Revisions[T any](ctx context.Context, s *Session, id string) iter.Seq2[Revi
 			return
 		}
 		defer func() { _ = a.stream.Close() }()
-		for d, err := range streamed(a, "Results", parseDocument) {
+		for d, err := range streamArray(a, "Results", parseDocument) {
 			var r Revision[T]
 			if err == nil {
 				r, err = revision[T](s, &d)
@@ -68,11 +68,11 @@ func RevisionAt[T any](ctx context.Context, s *Session, changeVector string) (r 
 }
 
 func revisionCall(name, value string) *call {
-	return &call{method: http.MethodGet, path: "/revisions", query: url.Values{name: {value}}, effect: reads}
+	return &call{method: http.MethodGet, path: "/revisions", query: url.Values{name: {value}}, effect: readOnly}
 }
 
 func oneRevision[T any](ctx context.Context, s *Session, c *call) (r Revision[T], ok bool, err error) {
-	a, err := s.ask(ctx, c)
+	a, err := s.readExtension(ctx, c)
 	if err != nil || !a.found() {
 		return r, false, err
 	}
@@ -105,7 +105,7 @@ type revisionCommand struct {
 // revisions configuration. The revision includes the changes that the same [Session.SaveChanges]
 // makes to the document.
 func (s *Session) KeepRevision(id string) error {
-	return s.actLater(&act{id: id, body: &revisionCommand{"ForceRevisionCreation", id}, writes: true})
+	return s.deferCommand(&deferredCommand{id: id, body: &revisionCommand{"ForceRevisionCreation", id}, writesDocument: true})
 }
 
 // A RevisionsPolicy specifies which revisions the server keeps. The zero value keeps all revisions.
@@ -125,7 +125,7 @@ func (s *Store) ConfigureRevisions(ctx context.Context, all *RevisionsPolicy, co
 		Default     *RevisionsPolicy
 		Collections map[string]RevisionsPolicy
 	}{all, collections})
-	a, err := s.do(ctx, &call{method: http.MethodPost, path: "/admin/revisions/config", body: body, effect: repeatable})
+	a, err := s.do(ctx, &call{method: http.MethodPost, path: "/admin/revisions/config", body: body, effect: idempotent})
 	if err != nil {
 		return err
 	}
@@ -133,6 +133,6 @@ func (s *Store) ConfigureRevisions(ctx context.Context, all *RevisionsPolicy, co
 	if err := json.Unmarshal(a.body, &done); err != nil {
 		return &AnswerError{a.url, err}
 	}
-	s.noteRaftIndex(done.RaftCommandIndex)
+	s.observeRaftIndex(done.RaftCommandIndex)
 	return nil
 }

@@ -8,38 +8,38 @@ import (
 
 // do sends a request on behalf of the session. It tries the session's preferred node first, and
 // accepts only nodes that have the session's writes.
-func (s *Session) do(ctx context.Context, c *call) (*answer, error) {
+func (s *Session) do(ctx context.Context, c *call) (*response, error) {
 	c.after = s.position
-	c.route = route{key: s.options.RoutingKey, prefer: s.home}
-	if c.effect == reads && s.home == "" && c.route.key == "" {
-		c.route = s.reads
+	c.route = route{key: s.options.RoutingKey, prefer: s.pinnedNode}
+	if c.effect == readOnly && s.pinnedNode == "" && c.route.key == "" {
+		c.route = s.readRoute
 	}
 	return s.store.do(ctx, c)
 }
 
 // write sends a write that must be applied at most once. On return, c.write is non-nil only if the
 // write failed and may have been applied.
-func (s *Session) write(ctx context.Context, c *call) (*answer, error) {
-	if err := s.store.needTopology(ctx); err != nil {
+func (s *Session) write(ctx context.Context, c *call) (*response, error) {
+	if err := s.store.ensureTopology(ctx); err != nil {
 		return nil, err
 	}
-	if c.effect == once {
-		s.store.retryable(c)
+	if c.effect == nonIdempotent {
+		s.store.assignWriteID(c)
 	}
 	a, err := s.do(ctx, c)
 	if w := c.write; w != nil {
 		// retry: the receipt may have replicated by now, or the node may have recovered
-		if w.doubt != nil && is[*NodesDownError](err) {
+		if w.uncertain != nil && is[*NodesDownError](err) {
 			a, err = s.do(ctx, c)
 		}
-		if err != nil && w.doubt != nil {
-			return nil, w.explain(err)
+		if err != nil && w.uncertain != nil {
+			return nil, w.wrapError(err)
 		}
 		c.write = nil
-		s.store.writers.give(w)
+		s.store.writers.put(w)
 	}
 	if err == nil {
-		s.home, s.position = a.node, advance(s.position, a.header.Get(positionHeader))
+		s.pinnedNode, s.position = a.node, advancePosition(s.position, a.header.Get(positionHeader))
 	}
 	return a, err
 }
@@ -53,7 +53,7 @@ func (s *Session) Position() string { return s.position }
 
 // advancePosition adds an entry such as "A:7-ID" to a position, replacing an older entry for the
 // same replica.
-func advance(position, entry string) string {
+func advancePosition(position, entry string) string {
 	_, replica, ok := strings.Cut(entry, "-")
 	if !ok {
 		return position
@@ -74,7 +74,7 @@ func advance(position, entry string) string {
 func (s *Store) readRoute() route {
 	switch s.config.ReadBalance {
 	case RoundRobin:
-		return route{turn: int(s.sessions.Add(1)-1) & turnMask}
+		return route{rotation: int(s.sessions.Add(1)-1) & rotationMask}
 	case FastestNode:
 		return route{prefer: s.fastestNode()}
 	default:
@@ -83,4 +83,4 @@ func (s *Store) readRoute() route {
 }
 
 // rotationMask keeps route.rotation non-negative on platforms where int has 32 bits.
-const turnMask = 1<<30 - 1
+const rotationMask = 1<<30 - 1

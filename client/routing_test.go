@@ -33,8 +33,8 @@ func delayed(suffix string, d time.Duration) func(*http.Request) outcome {
 }
 
 // served returns the nodes that received loads and saves since the last call.
-func (f *fleet) served() (nodes string) {
-	for _, line := range f.take() {
+func (f *fakeCluster) served() (nodes string) {
+	for _, line := range f.takeLog() {
 		if strings.HasSuffix(line, "docs") {
 			nodes += line[:1]
 		}
@@ -42,15 +42,15 @@ func (f *fleet) served() (nodes string) {
 	return nodes
 }
 
-func threeNodes(t *testing.T, c client.Config) (*fleet, *client.Store) {
+func threeNodes(t *testing.T, c client.Config) (*fakeCluster, *client.Store) {
 	t.Helper()
-	f := newFleet("a", "b", "c")
+	f := newFakeCluster("a", "b", "c")
 	store := f.open(t, c)
 	t.Cleanup(func() { must(t, store.Close(t.Context())) })
 	return f, store
 }
 
-func TestSilence_OnlyASilentNodeIsLeft(t *testing.T) {
+func TestSilence_FailsOverOnlyFromSilentNode(t *testing.T) {
 	for name, c := range map[string]struct {
 		a, others func(*http.Request) outcome
 		timeout   time.Duration
@@ -70,9 +70,9 @@ func TestSilence_OnlyASilentNodeIsLeft(t *testing.T) {
 				f.set("a", c.a)
 				f.set("b", c.others)
 				f.set("c", c.others)
-				begun := time.Now()
+				start := time.Now()
 				must(t, read(t.Context(), store))
-				if got, took := f.served(), time.Since(begun); got != c.want || took != c.took {
+				if got, took := f.served(), time.Since(start); got != c.want || took != c.took {
 					t.Errorf("asked %q in %v, want %q in %v", got, took, c.want, c.took)
 				}
 			})
@@ -95,14 +95,14 @@ func TestSilence_RequestsShareAProbe(t *testing.T) {
 		}
 		readers.Wait()
 		must(t, errors.Join(errs...))
-		if probes := slices.DeleteFunc(f.take(), func(s string) bool { return s != "a GET /build/version" }); len(probes) != 1 {
+		if probes := slices.DeleteFunc(f.takeLog(), func(s string) bool { return s != "a GET /build/version" }); len(probes) != 1 {
 			t.Errorf("%d probes, want 1", len(probes))
 		}
 	})
 }
 
 // The fake nodes do not recognize write IDs, so a save cannot fail over.
-func TestSilence_AWriteThatCannotMoveWaitsLonger(t *testing.T) {
+func TestSilence_NonRetryableWriteWaitsLonger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, store := threeNodes(t, client.Config{})
 		f.set("a", delayed("", 15*time.Second))
@@ -137,7 +137,7 @@ func TestReadBalance_FollowsTheFastestNode(t *testing.T) {
 func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, store := threeNodes(t, client.Config{ReadBalance: client.RoundRobin})
-		homes := func() (all string) {
+		tenantNodes := func() (all string) {
 			for i := range 90 {
 				s := store.SessionWith(client.SessionOptions{RoutingKey: fmt.Sprint("tenant ", i)})
 				u, _, err := client.Load[user](t.Context(), s, "users/1")
@@ -152,21 +152,21 @@ func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
 			}
 			return all
 		}
-		before := homes()
+		before := tenantNodes()
 		for _, n := range f.nodes {
 			if strings.Count(before, n) < 15 {
 				t.Errorf("node %s has few tenants: %s", n, before)
 			}
 		}
 		f.set("b", refused)
-		for i, n := range homes() {
+		for i, n := range tenantNodes() {
 			if before[i] != 'b' && n != rune(before[i]) {
 				t.Errorf("tenant %d moved from %c, which is healthy", i, before[i])
 			}
 		}
 		f.set("b", nil)
 		<-time.After(time.Minute)
-		if after := homes(); after != before {
+		if after := tenantNodes(); after != before {
 			t.Errorf("tenants are on %s, want them back on %s", after, before)
 		}
 	})

@@ -23,8 +23,8 @@ type command struct {
 	text    []byte  // the document as sent, without @metadata; nil for a deletion
 	deleted bool
 
-	act     *act // set unless the command puts or deletes a document
-	checked bool // for a deferred command: the batch checks the version of entity
+	deferred *deferredCommand // set unless the command puts or deletes a document
+	checked  bool             // for a deferred command: the batch checks the version of entity
 }
 
 // batchResult is the server's result for one command.
@@ -55,13 +55,13 @@ func (s *Session) SaveChanges(ctx context.Context) error {
 	if err != nil || len(commands) == 0 {
 		return err
 	}
-	if err := s.checkActs(); err != nil {
+	if err := s.checkDeferred(); err != nil {
 		return err
 	}
-	if s.snapshot != nil && s.snapshot.over {
+	if s.snapshot != nil && s.snapshot.ended {
 		return &UsageError{"a second SaveChanges, or one after End", "a SnapshotSession is one transaction: begin another one"}
 	}
-	if err := s.spend(); err != nil {
+	if err := s.countRequest(); err != nil {
 		return err
 	}
 	a, err := s.sendBatch(ctx, commands)
@@ -79,20 +79,20 @@ func (s *Session) SaveChanges(ctx context.Context) error {
 	if len(body.Results) != len(commands) {
 		return &AnswerError{a.url, fmt.Errorf("%d results for %d commands", len(body.Results), len(commands))}
 	}
-	s.store.noteRaftIndex(body.TransactionIndex)
+	s.store.observeRaftIndex(body.TransactionIndex)
 	s.transactionIndex = body.TransactionIndex
-	return s.saved(commands, body.Results)
+	return s.applyResults(commands, body.Results)
 }
 
 // sendBatch sends commands. If the previous save failed with the same commands, sendBatch reuses
 // its ID.
-func (s *Session) sendBatch(ctx context.Context, commands []command) (*answer, error) {
-	body := batchBody(commands, s.readSet(s.guards(commands)))
+func (s *Session) sendBatch(ctx context.Context, commands []command) (*response, error) {
+	body := batchBody(commands, s.readSet(s.versionChecks(commands)))
 	last := s.pending
 	if last != (pendingSave{}) && last.sum != sha256.Sum256(body) {
 		last = pendingSave{}
 	}
-	c, err := s.batch(commands, body, last)
+	c, err := s.batchCall(commands, body, last)
 	if err != nil {
 		return nil, err
 	}
@@ -105,29 +105,29 @@ func (s *Session) sendBatch(ctx context.Context, commands []command) (*answer, e
 }
 
 // batchCall returns the request that executes commands.
-func (s *Session) batch(commands []command, body []byte, last pendingSave) (c *call, err error) {
-	c = &call{method: http.MethodPost, path: "/bulk_docs", query: s.options.waits(), body: body, effect: once, write: last.write}
+func (s *Session) batchCall(commands []command, body []byte, last pendingSave) (c *call, err error) {
+	c = &call{method: http.MethodPost, path: "/bulk_docs", query: s.options.waitParams(), body: body, effect: nonIdempotent, write: last.write}
 	if s.options.ClusterWide {
 		c.body = append(slices.Clip(body[:len(body)-1]), `,"TransactionMode":"`+clusterWide+`"}`...)
-		c.effect = repeatable
+		c.effect = idempotent
 		c.query.Set("raft-request-id", cmp.Or(last.requestID, requestID()))
 		return c, nil
 	}
-	var contents []*content
+	var contents []*attachmentContent
 	for _, command := range commands {
-		if command.act != nil && command.act.content != nil {
-			contents = append(contents, command.act.content)
+		if command.deferred != nil && command.deferred.content != nil {
+			contents = append(contents, command.deferred.content)
 		}
 	}
 	if len(contents) > 0 {
-		c.upload, err = formOf(c.body, contents)
+		c.upload, err = newMultipartUpload(c.body, contents)
 		c.body = nil
 	}
 	return c, err
 }
 
 // waitParams returns the query parameters that make a save wait for indexes and replicas.
-func (o *SessionOptions) waits() url.Values {
+func (o *SessionOptions) waitParams() url.Values {
 	query := url.Values{}
 	if o.WaitForIndexes > 0 {
 		query.Set("waitForIndexesTimeout", timeSpan(o.WaitForIndexes))
@@ -168,21 +168,21 @@ func (s *Session) commands() ([]command, error) {
 			return nil, err
 		}
 		if changed {
-			put, err := s.put(e)
+			put, err := s.putCommand(e)
 			if err != nil {
 				return nil, err
 			}
 			puts = append(puts, put)
 		}
 	}
-	acts, err := s.actCommands(puts)
-	return slices.Concat(deletes, puts, acts), err
+	deferred, err := s.deferredCommands(puts)
+	return slices.Concat(deletes, puts, deferred), err
 }
 
 // expectedChangeVector returns the change vector that the server must find for e, or nil if any
 // version is acceptable.
-func (s *Session) expected(e *entity) *string {
-	if e.fresh || e.expected != nil {
+func (s *Session) expectedChangeVector(e *entity) *string {
+	if e.isNew || e.expected != nil {
 		return e.expected
 	}
 	if s.options.LastWriteWins {
@@ -195,7 +195,7 @@ func (s *Session) expected(e *entity) *string {
 // transaction, the server checks the atomic guard of the version that the session has seen.
 func (s *Session) appendVersion(out []byte, e *entity) []byte {
 	if !s.options.ClusterWide {
-		return appendExpected(out, s.expected(e))
+		return appendExpected(out, s.expectedChangeVector(e))
 	}
 	seen := e.changeVector
 	if e.expected != nil && *e.expected != "" {
@@ -225,13 +225,13 @@ func appendExpected(out []byte, expected *string) []byte {
 
 // putCommand returns the command that saves e. It merges the changes into the original JSON, so
 // that properties unknown to the Go type are preserved.
-func (s *Session) put(e *entity) (command, error) {
-	text, about, err := e.now()
+func (s *Session) putCommand(e *entity) (command, error) {
+	text, metadata, err := e.marshal()
 	if err != nil {
 		return command{}, err
 	}
 	if e.original != nil {
-		text, err = jsonedit.Overlay(e.original, e.before, text)
+		text, err = jsonedit.Overlay(e.original, e.baseline, text)
 	}
 	if err != nil {
 		return command{}, &DecodeError{e.id, err}
@@ -243,7 +243,7 @@ func (s *Session) put(e *entity) (command, error) {
 	members, _ = members.Without(metaKey)
 	out := jsonedit.AppendString([]byte(`{"Type":"PUT","Id":`), e.id)
 	out = append(s.appendVersion(out, e), `,"Document":`...)
-	out = append(members, jsonedit.Member{Name: metaKey, Value: about}).Append(out)
+	out = append(members, jsonedit.Member{Name: metaKey, Value: metadata}).Append(out)
 	return command{json: append(out, '}'), entity: e, text: text}, nil
 }
 
@@ -263,19 +263,19 @@ func batchBody(commands []command, readSet []byte) []byte {
 }
 
 // applyResults updates the session with the results of a successful batch.
-func (s *Session) saved(commands []command, results []batchResult) error {
-	s.deletes, s.acts = nil, nil
+func (s *Session) applyResults(commands []command, results []batchResult) error {
+	s.deletes, s.deferred = nil, nil
 	for i, c := range commands {
 		switch {
-		case c.act != nil:
-			if err := s.savedAct(c, results[i]); err != nil {
+		case c.deferred != nil:
+			if err := s.applyDeferredResult(c, results[i]); err != nil {
 				return err
 			}
 		case c.deleted && c.entity != nil:
 			s.untrack(c.entity)
 			s.included[idKey(c.entity.id)] = nil
 		case !c.deleted:
-			if err := s.savedPut(c, results[i]); err != nil {
+			if err := s.applyPutResult(c, results[i]); err != nil {
 				return err
 			}
 		}
@@ -283,7 +283,7 @@ func (s *Session) saved(commands []command, results []batchResult) error {
 	return nil
 }
 
-func (s *Session) savedPut(c command, r batchResult) error {
+func (s *Session) applyPutResult(c command, r batchResult) error {
 	e := c.entity
 	if s.completedByServer(e.id) {
 		e.id = r.ID
@@ -292,7 +292,7 @@ func (s *Session) savedPut(c command, r batchResult) error {
 			return err
 		}
 	}
-	e.fresh, e.expected, e.changeVector = false, nil, r.ChangeVector
+	e.isNew, e.expected, e.changeVector = false, nil, r.ChangeVector
 	for name, value := range map[string]string{
 		metaID: e.id, metaChangeVector: r.ChangeVector, metaCollection: r.Collection, metaLastModified: r.LastModified,
 	} {
@@ -300,5 +300,5 @@ func (s *Session) savedPut(c command, r batchResult) error {
 			e.metadata[name] = value
 		}
 	}
-	return e.remember(c.text)
+	return e.setBaseline(c.text)
 }

@@ -52,16 +52,16 @@ func parseErrorBody(text []byte) (body errorBody, ok bool) {
 func serverError(status int, header http.Header, text []byte, url, node string) error {
 	body, ok := parseErrorBody(text)
 	if !ok {
-		body.message = plainText(text)
+		body.message = bodyExcerpt(text)
 	}
 	e := &ServerError{Status: status, Type: body.class, Message: body.message, URL: url, Node: node}
 	if database := header.Get("Database-Missing"); database != "" {
 		return &DatabaseMissingError{ServerError: e, Database: database}
 	}
 	if status == http.StatusTemporaryRedirect {
-		return &movedError{e, header.Get("Location")}
+		return &redirectError{e, header.Get("Location")}
 	}
-	if typed := byClass(e, body); typed != nil {
+	if typed := errorForClass(e, body); typed != nil {
 		return typed
 	}
 	switch status {
@@ -77,7 +77,7 @@ func serverError(status int, header http.Header, text []byte, url, node string) 
 
 // errorForClass returns the typed error for the class of e, or nil if the class has no type of its
 // own.
-func byClass(e *ServerError, body errorBody) error {
+func errorForClass(e *ServerError, body errorBody) error {
 	switch e.Class() {
 	case "ConcurrencyException", "ClusterTransactionConcurrencyException":
 		return concurrencyError(e, body)
@@ -110,7 +110,7 @@ func byClass(e *ServerError, body errorBody) error {
 	case "AuthorizationException", "AuthenticationException", "SecurityException":
 		return &AuthorizationError{e}
 	}
-	return bySubscriptionClass(e)
+	return subscriptionErrorForClass(e)
 }
 
 func concurrencyError(e *ServerError, body errorBody) error {
@@ -118,10 +118,10 @@ func concurrencyError(e *ServerError, body errorBody) error {
 }
 
 // bodyExcerpt returns the beginning of a body that is not JSON, for use in an error message.
-func plainText(text []byte) string {
-	const shown = 200
-	s := strings.ToValidUTF8(strings.TrimSpace(string(text[:min(len(text), shown)])), "?")
-	if len(text) > shown {
+func bodyExcerpt(text []byte) string {
+	const excerptBytesMax = 200
+	s := strings.ToValidUTF8(strings.TrimSpace(string(text[:min(len(text), excerptBytesMax)])), "?")
+	if len(text) > excerptBytesMax {
 		s += "…"
 	}
 	return s

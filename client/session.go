@@ -20,21 +20,21 @@ type Session struct {
 	options  SessionOptions
 	requests int
 
-	reads    route  // selects the node for reads while pinnedNode is empty
-	home     string // URL of the node that accepted the last write or holds the snapshot
-	position string // covers the session's writes; see Position
-	pending  pendingSave
+	readRoute  route  // selects the node for reads while pinnedNode is empty
+	pinnedNode string // URL of the node that accepted the last write or holds the snapshot
+	position   string // covers the session's writes; see Position
+	pending    pendingSave
 
 	transactionIndex int64 // Raft index of the last cluster-wide save
 
-	entities []*entity               // tracked documents, in the order in which they were added
-	byID     map[string]*entity      // by idKey; omits documents whose ID the server will complete
-	byDoc    map[any]*entity         // by pointer
-	included map[string]*rawDocument // fetched but not yet decoded, by idKey; nil if known to be missing
-	held     heldDocuments           // set if the session was opened on a subscription batch
-	deletes  []deletion              // deletions of untracked documents
-	acts     []*act                  // in the order in which they were queued
-	snapshot *snapshot               // nil if each read sees the latest state
+	entities      []*entity               // tracked documents, in the order in which they were added
+	byID          map[string]*entity      // by idKey; omits documents whose ID the server will complete
+	byDoc         map[any]*entity         // by pointer
+	included      map[string]*rawDocument // fetched but not yet decoded, by idKey; nil if known to be missing
+	batchIncludes sharedIncludes          // set if the session was opened on a subscription batch
+	deletes       []deletion              // deletions of untracked documents
+	deferred      []*deferredCommand      // in the order in which they were queued
+	snapshot      *snapshot               // nil if each read sees the latest state
 }
 
 // An entity is a document that the session tracks.
@@ -42,14 +42,14 @@ type entity struct {
 	id           string // incomplete until the save if the server completes it
 	doc          any    // pointer that was returned to the caller or passed to Store
 	changeVector string // empty if the document was never saved
-	fresh        bool   // the document was never saved
+	isNew        bool   // the document was never saved
 	deleted      bool
 	expected     *string // if not nil, overrides the change vector that a save expects
 
-	original       []byte // JSON as loaded or last saved, without @metadata; nil if isNew
-	before         []byte // encoding of doc at that time; nil if isNew
-	metadata       Metadata
-	metadataBefore []byte
+	original         []byte // JSON as loaded or last saved, without @metadata; nil if isNew
+	baseline         []byte // encoding of doc at that time; nil if isNew
+	metadata         Metadata
+	metadataBaseline []byte
 }
 
 // A deletion is a pending deletion of a document that the session does not track.
@@ -60,8 +60,8 @@ type deletion struct {
 
 // Clear stops tracking all documents, and discards all unsaved changes and queued commands.
 func (s *Session) Clear() {
-	s.entities, s.deletes, s.acts = nil, nil, nil
-	s.pending, s.held = pendingSave{}, heldDocuments{}
+	s.entities, s.deletes, s.deferred = nil, nil, nil
+	s.pending, s.batchIncludes = pendingSave{}, sharedIncludes{}
 	s.byID, s.byDoc = map[string]*entity{}, map[any]*entity{}
 	s.included = map[string]*rawDocument{}
 }
@@ -71,7 +71,7 @@ func (s *Session) Requests() int { return s.requests }
 
 // countRequest counts a request, or returns a *RequestLimitError if the session has reached its
 // limit.
-func (s *Session) spend() error {
+func (s *Session) countRequest() error {
 	if limit := s.options.MaxRequests; limit >= 0 && s.requests >= limit {
 		return &RequestLimitError{Max: limit}
 	}
@@ -144,8 +144,8 @@ func (s *Session) Evict(doc any) error {
 
 func (s *Session) untrack(e *entity) {
 	delete(s.byDoc, e.doc)
-	if s.held.taken != nil {
-		s.held.taken[idKey(e.id)] = true
+	if s.batchIncludes.consumed != nil {
+		s.batchIncludes.consumed[idKey(e.id)] = true
 	}
 	if s.byID[idKey(e.id)] == e {
 		delete(s.byID, idKey(e.id))
@@ -176,15 +176,15 @@ func (s *Session) completedByServer(id string) bool {
 
 // setBaseline records the current state of e as the state on the server, against which changes are
 // detected. text is the JSON that the server has.
-func (e *entity) remember(text []byte) error {
+func (e *entity) setBaseline(text []byte) error {
 	before, err := jsonedit.Marshal(e.doc)
 	if err != nil {
 		return &DecodeError{e.id, err}
 	}
-	about, err := e.metadata.sent()
+	metadata, err := e.metadata.marshalForSave()
 	if err != nil {
 		return &DecodeError{e.id, err}
 	}
-	e.original, e.before, e.metadataBefore = text, before, about
+	e.original, e.baseline, e.metadataBaseline = text, before, metadata
 	return nil
 }

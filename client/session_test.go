@@ -36,11 +36,11 @@ func must(tb testing.TB, err error) {
 // wantAs fails the test unless err matches the type E.
 func wantAs[E error](tb testing.TB, err error) {
 	tb.Helper()
-	_ = typed[E](tb, err)
+	_ = errorAs[E](tb, err)
 }
 
 // errorAs returns err as an E, and fails the test if it does not match that type.
-func typed[E error](tb testing.TB, err error) E {
+func errorAs[E error](tb testing.TB, err error) E {
 	tb.Helper()
 	e, ok := errors.AsType[E](err)
 	if !ok {
@@ -61,7 +61,7 @@ func put(tb testing.TB, store *client.Store, docs map[string]any) {
 }
 
 // loadRaw returns a stored document with all its properties.
-func raw(tb testing.TB, store *client.Store, id string) map[string]any {
+func loadRaw(tb testing.TB, store *client.Store, id string) map[string]any {
 	tb.Helper()
 	doc, ok, err := client.Load[map[string]any](tb.Context(), store.Session(), id, client.Untracked())
 	must(tb, err)
@@ -108,7 +108,7 @@ func TestSession_StoresLoadsChangesDeletes(t *testing.T) {
 	if s.Requests() != 2 {
 		t.Errorf("%d requests, want 2: one load, one save", s.Requests())
 	}
-	if got := raw(t, store, "users/1-A")["Age"]; got != 37.0 {
+	if got := loadRaw(t, store, "users/1-A")["Age"]; got != 37.0 {
 		t.Errorf("Age = %v, want 37", got)
 	}
 
@@ -122,7 +122,7 @@ func TestSession_StoresLoadsChangesDeletes(t *testing.T) {
 	}
 }
 
-func TestSaveChanges_KeepsMembersThatTheTypeDoesNotKnow(t *testing.T) {
+func TestSaveChanges_PreservesUnknownProperties(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/7": &map[string]any{
 		"name": "Ada", "Extra": []int{1, 2}, "Address": map[string]any{"City": "London", "Zip": "N1"},
@@ -134,33 +134,33 @@ func TestSaveChanges_KeepsMembersThatTheTypeDoesNotKnow(t *testing.T) {
 	want := map[string]any{
 		"name": "Grace", "Extra": []any{1.0, 2.0}, "Age": 0.0, "Address": map[string]any{"City": "Arlington", "Zip": "N1"},
 	}
-	if diff := cmp.Diff(raw(t, store, "users/7"), want); diff != "" {
+	if diff := cmp.Diff(loadRaw(t, store, "users/7"), want); diff != "" {
 		t.Errorf("stored (-got +want):\n%s", diff)
 	}
 	// A second save in the same session preserves them too.
 	u.Age = 85
 	must(t, s.SaveChanges(t.Context()))
 	want["Age"] = 85.0
-	if diff := cmp.Diff(raw(t, store, "users/7"), want); diff != "" {
+	if diff := cmp.Diff(loadRaw(t, store, "users/7"), want); diff != "" {
 		t.Errorf("stored again (-got +want):\n%s", diff)
 	}
 }
 
-func TestSaveChanges_RefusesWhatOthersHaveChanged(t *testing.T) {
+func TestSaveChanges_RejectsConcurrentChanges(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
 	s := store.Session()
 	ada, grace := load[user](t, s, "users/1"), load[user](t, s, "users/2")
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada Lovelace"}})
 	ada.Age, grace.Age = 36, 85
-	e := typed[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
+	e := errorAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 	seen, err := s.ChangeVector(ada)
 	must(t, err)
 	if e.ID != "users/1" || e.Expected != seen || e.Actual == seen || e.Actual == "" || e.Status != 409 || e.Node != "A" {
 		t.Errorf("error %+v of %+v", e, e.ServerError)
 	}
 	wantAs[*client.ServerError](t, e)
-	if got := raw(t, store, "users/2")["Age"]; got != 0.0 {
+	if got := loadRaw(t, store, "users/2")["Age"]; got != 0.0 {
 		t.Errorf("the batch was partly applied: Age = %v", got)
 	}
 
@@ -184,7 +184,7 @@ func TestSaveChanges_RefusesWhatOthersHaveChanged(t *testing.T) {
 	wantAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 }
 
-func TestStore_OptionsSayWhatMayBeOverwritten(t *testing.T) {
+func TestStore_ConcurrencyOptions(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
@@ -211,7 +211,7 @@ func TestStore_OptionsSayWhatMayBeOverwritten(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 }
 
-func TestStore_Ids(t *testing.T) {
+func TestStore_IDs(t *testing.T) {
 	store := rookerytest.New(t)
 	s := store.Session()
 	numbered, guid, own, tagged := &user{}, &user{}, &company{}, &user{ID: "users/ada"}
@@ -238,7 +238,7 @@ func TestStore_Ids(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 }
 
-func TestSession_RefusesWhatMakesNoSense(t *testing.T) {
+func TestSession_RejectsInvalidUsage(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()
@@ -286,7 +286,7 @@ func TestSession_RequestLimit(t *testing.T) {
 		must(t, err)
 	}
 	_, err := s.Exists(t.Context(), "x")
-	if e := typed[*client.RequestLimitError](t, err); e.Max != 2 {
+	if e := errorAs[*client.RequestLimitError](t, err); e.Max != 2 {
 		t.Errorf("limit %d", e.Max)
 	}
 	s = store.SessionWith(client.SessionOptions{MaxRequests: -1})
@@ -336,7 +336,7 @@ func TestWhatChanged(t *testing.T) {
 	if changed, err := s.HasChanges(); changed || err != nil {
 		t.Errorf("after saving: %v, %v", changed, err)
 	}
-	stored := raw(t, store, "users/1")
+	stored := loadRaw(t, store, "users/1")
 	if _, there := stored["Company"]; there {
 		t.Errorf("Company is still there: %v", stored)
 	}
@@ -348,7 +348,7 @@ func TestWhatChanged(t *testing.T) {
 	}
 }
 
-func TestEvict_ForgetsChanges(t *testing.T) {
+func TestEvict_DiscardsChanges(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
 	s := store.Session()

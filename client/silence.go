@@ -22,16 +22,16 @@ var errSilent = errors.New("the node or its disk does not respond, while other n
 
 // watchedAttempt is like attempt but fails with errSilent if n turns out to be silent. A request
 // that cannot fail over is given at least silenceMax.
-func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*answer, error) {
-	if !s.failsOver() {
+func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*response, error) {
+	if !s.failoverEnabled() {
 		return s.attempt(ctx, n, c)
 	}
 	watched, cancel := context.WithCancelCause(ctx)
-	patience := time.Duration(0)
-	if !c.canMove() {
-		patience = silenceMax
+	silenceMin := time.Duration(0)
+	if !c.canFailOver() {
+		silenceMin = silenceMax
 	}
-	stop := s.watchSilence(n, patience, cancel)
+	stop := s.watchSilence(n, silenceMin, cancel)
 	a, err := s.attempt(watched, n, c)
 	stop()
 	if err == nil && a.stream != nil {
@@ -50,7 +50,7 @@ func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*answer, e
 }
 
 // failoverEnabled reports whether requests are moved from a silent node to another node.
-func (s *Store) failsOver() bool {
+func (s *Store) failoverEnabled() bool {
 	return s.config.FailoverTimeout >= 0 && len(s.nodes.topology().nodes) > 1
 }
 
@@ -76,20 +76,20 @@ func (w *watchedStream) Write(p []byte) (int, error) {
 
 // watchSilence calls cancel once n has been silent for FailoverTimeout, and for at least
 // silenceMin. It starts no goroutine if stop is called soon, so fast requests stay cheap.
-func (s *Store) watchSilence(n node, patience time.Duration, cancel context.CancelCauseFunc) (stop func()) {
-	every, alive, over := max(s.config.FailoverTimeout, patience)/4, time.Now(), make(chan struct{})
-	timer := time.AfterFunc(every, func() {
+func (s *Store) watchSilence(n node, silenceMin time.Duration, cancel context.CancelCauseFunc) (stop func()) {
+	interval, alive, done := max(s.config.FailoverTimeout, silenceMin)/4, time.Now(), make(chan struct{})
+	timer := time.AfterFunc(interval, func() {
 		s.tasks.start(func(ctx context.Context) {
 			for {
 				if !s.isSilent(ctx, n) {
 					alive = time.Now()
-				} else if time.Since(alive) >= patience {
+				} else if time.Since(alive) >= silenceMin {
 					cancel(errSilent)
 					return
 				}
 				select {
-				case <-time.After(every):
-				case <-over:
+				case <-time.After(interval):
+				case <-done:
 					return
 				case <-ctx.Done():
 					return
@@ -99,35 +99,35 @@ func (s *Store) watchSilence(n node, patience time.Duration, cancel context.Canc
 	})
 	return sync.OnceFunc(func() {
 		timer.Stop()
-		close(over)
+		close(done)
 	})
 }
 
 // probeState holds the time of the last response and the last probe of each node, by URL.
-type probes struct {
-	mu    sync.Mutex // guards the fields below
-	heard map[string]time.Time
-	last  map[string]*verdict
+type probeState struct {
+	mu           sync.Mutex // guards the fields below
+	lastResponse map[string]time.Time
+	last         map[string]*probeResult
 }
 
 // probeResult is the outcome of a probe.
-type verdict struct {
+type probeResult struct {
 	done   chan struct{} // closed when the fields below are set
 	silent bool
 	at     time.Time
 }
 
 // recordResponse records that a node has responded to any request.
-func (p *probes) hear(url string) {
+func (p *probeState) recordResponse(url string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.heard[url] = time.Now()
+	p.lastResponse[url] = time.Now()
 }
 
-func (p *probes) heardSince(url string, t time.Time) bool {
+func (p *probeState) respondedSince(url string, t time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.heard[url].After(t)
+	return p.lastResponse[url].After(t)
 }
 
 // isSilent reports whether n is silent. It probes n unless n has just responded. Concurrent callers
@@ -135,17 +135,17 @@ func (p *probes) heardSince(url string, t time.Time) bool {
 // sent just before the probe ended do not have to wait for another one.
 func (s *Store) isSilent(ctx context.Context, n node) bool {
 	p, recently := &s.probes, time.Now().Add(-s.config.FailoverTimeout/2)
-	if p.heardSince(n.url, time.Now().Add(-s.config.FailoverTimeout/8)) {
+	if p.respondedSince(n.url, time.Now().Add(-s.config.FailoverTimeout/8)) {
 		return false
 	}
 	p.mu.Lock()
 	v := p.last[n.url]
-	if v != nil && (v.at.IsZero() || v.silent && v.at.After(recently) && v.at.After(p.heard[n.url])) {
+	if v != nil && (v.at.IsZero() || v.silent && v.at.After(recently) && v.at.After(p.lastResponse[n.url])) {
 		p.mu.Unlock()
 		<-v.done
 		return v.silent
 	}
-	v = &verdict{done: make(chan struct{})}
+	v = &probeResult{done: make(chan struct{})}
 	p.last[n.url] = v
 	p.mu.Unlock()
 	defer close(v.done)
@@ -159,12 +159,12 @@ func (s *Store) isSilent(ctx context.Context, n node) bool {
 // probe sends a liveness probe to all nodes. It returns true if another node responds and suspect
 // does not.
 func (s *Store) probe(ctx context.Context, suspect node) bool {
-	var asking sync.WaitGroup
-	defer asking.Wait()
+	var wg sync.WaitGroup
+	defer wg.Wait()
 	ctx, cancel := context.WithTimeout(ctx, healthCheckTimeout+s.config.FailoverTimeout)
 	defer cancel()
-	begun := time.Now()
-	asking.Go(func() {
+	start := time.Now()
+	wg.Go(func() {
 		if s.responds(ctx, suspect) {
 			cancel()
 		}
@@ -173,16 +173,16 @@ func (s *Store) probe(ctx context.Context, suspect node) bool {
 	witness := make(chan time.Duration, len(others)) // buffered for all senders; only the first value is read
 	for _, n := range others {
 		if n.url != suspect.url {
-			asking.Go(func() {
+			wg.Go(func() {
 				if s.responds(ctx, n) {
-					witness <- time.Since(begun)
+					witness <- time.Since(start)
 				}
 			})
 		}
 	}
 	select {
 	case took := <-witness:
-		return sleep(ctx, max(s.config.FailoverTimeout*3/4, 4*took)-took) == nil && !s.probes.heardSince(suspect.url, begun)
+		return sleep(ctx, max(s.config.FailoverTimeout*3/4, 4*took)-took) == nil && !s.probes.respondedSince(suspect.url, start)
 	case <-ctx.Done():
 		return false
 	}
@@ -191,6 +191,6 @@ func (s *Store) probe(ctx context.Context, suspect node) bool {
 // responds reports whether n sends any response to a request that needs neither a database nor the
 // cluster.
 func (s *Store) responds(ctx context.Context, n node) bool {
-	a, err := s.attempt(ctx, n, &call{method: http.MethodGet, path: "/build/version", serverWide: true, effect: reads, probe: true})
+	a, err := s.attempt(ctx, n, &call{method: http.MethodGet, path: "/build/version", serverWide: true, effect: readOnly, probe: true})
 	return err == nil && a.header.Get(diskHeader) == "" || is[*ServerError](err)
 }

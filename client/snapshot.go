@@ -22,7 +22,7 @@ const allDocuments = "@all_docs"
 type snapshot struct {
 	token string
 	state string // the server's identifier for the database state
-	over  bool   // the session has been saved or ended
+	ended bool   // the session has been saved or ended
 
 	documents   map[string]readDocument // by idKey
 	prefixes    map[string]bool
@@ -50,20 +50,20 @@ type readDocument struct {
 func (s *Store) SnapshotSession(ctx context.Context) (*Session, error) {
 	session := s.SessionWith(SessionOptions{})
 	session.options.LastWriteWins = false
-	if err := session.spend(); err != nil {
+	if err := session.countRequest(); err != nil {
 		return nil, err
 	}
-	a, err := s.do(ctx, &call{method: http.MethodPost, path: "/snapshots", query: url.Values{"seconds": {snapshotSeconds}}, effect: repeatable})
+	a, err := s.do(ctx, &call{method: http.MethodPost, path: "/snapshots", query: url.Values{"seconds": {snapshotSeconds}}, effect: idempotent})
 	if err != nil {
 		return nil, err
 	}
-	var begun struct{ Token, State string }
-	if err := json.Unmarshal(a.body, &begun); err != nil {
+	var opened struct{ Token, State string }
+	if err := json.Unmarshal(a.body, &opened); err != nil {
 		return nil, &AnswerError{a.url, err}
 	}
-	session.home = a.node // the snapshot exists only on this node
+	session.pinnedNode = a.node // the snapshot exists only on this node
 	session.snapshot = &snapshot{
-		token: begun.Token, state: begun.State,
+		token: opened.Token, state: opened.State,
 		documents: map[string]readDocument{}, prefixes: map[string]bool{}, collections: map[string]bool{},
 	}
 	return session, nil
@@ -72,21 +72,21 @@ func (s *Store) SnapshotSession(ctx context.Context) (*Session, error) {
 // End releases the snapshot of a session created by [Store.SnapshotSession]. It does not wait for
 // the server. For other sessions, End does nothing.
 func (s *Session) End() {
-	if s.snapshot == nil || s.snapshot.over {
+	if s.snapshot == nil || s.snapshot.ended {
 		return
 	}
-	s.snapshot.over = true
-	token, home := s.snapshot.token, s.home
+	s.snapshot.ended = true
+	token, home := s.snapshot.token, s.pinnedNode
 	s.store.tasks.start(func(ctx context.Context) {
 		// If this fails, the snapshot expires on its own.
-		_, _ = s.store.do(ctx, &call{method: http.MethodDelete, path: "/snapshots", effect: repeatable, snapshot: token, node: home})
+		_, _ = s.store.do(ctx, &call{method: http.MethodDelete, path: "/snapshots", effect: idempotent, snapshot: token, node: home})
 	})
 }
 
 // read sends a read request, against the session's snapshot if it has one.
-func (s *Session) send(ctx context.Context, c *call) (*answer, error) {
+func (s *Session) read(ctx context.Context, c *call) (*response, error) {
 	if s.snapshot != nil {
-		if s.snapshot.over {
+		if s.snapshot.ended {
 			return nil, &UsageError{"a read after SaveChanges or End", "begin another SnapshotSession"}
 		}
 		c.snapshot = s.snapshot.token
@@ -96,19 +96,19 @@ func (s *Session) send(ctx context.Context, c *call) (*answer, error) {
 
 // readExtension counts and sends a read of attachments, counters, time series or revisions.
 // Snapshot sessions may not make such reads, because a save can validate only documents.
-func (s *Session) ask(ctx context.Context, c *call) (*answer, error) {
+func (s *Session) readExtension(ctx context.Context, c *call) (*response, error) {
 	if s.snapshot != nil {
 		return nil, &UsageError{"GET " + c.path + " in a SnapshotSession", "read it in another session: a save checks documents only"}
 	}
-	if err := s.spend(); err != nil {
+	if err := s.countRequest(); err != nil {
 		return nil, err
 	}
-	return s.send(ctx, c)
+	return s.read(ctx, c)
 }
 
 // recordRead adds a document to the read set. changeVector is empty if the document did not exist.
 // recordRead does nothing unless the session has a snapshot.
-func (s *Session) saw(id, changeVector string) {
+func (s *Session) recordRead(id, changeVector string) {
 	if s.snapshot == nil || id == "" {
 		return
 	}
@@ -119,26 +119,26 @@ func (s *Session) saw(id, changeVector string) {
 	s.snapshot.documents[idKey(id)] = d
 }
 
-func (s *Session) sawAll(documents []*rawDocument) {
+func (s *Session) recordReads(documents []*rawDocument) {
 	for _, d := range documents {
 		if d != nil && !d.projection {
-			s.saw(d.id, d.changeVector)
+			s.recordRead(d.id, d.changeVector)
 		}
 	}
 }
 
 // recordLoad adds the result of a load by ID to the read set.
-func (s *Session) sawLoaded(found fetched) {
-	for i, id := range found.asked {
+func (s *Session) recordLoad(found fetchResult) {
+	for i, id := range found.ids {
 		if found.results[i] == nil {
-			s.saw(id, "")
+			s.recordRead(id, "")
 		}
 	}
-	s.sawAll(found.results)
-	s.sawAll(found.includes)
+	s.recordReads(found.results)
+	s.recordReads(found.includes)
 }
 
-func (s *Session) sawPrefix(prefix string) {
+func (s *Session) recordPrefix(prefix string) {
 	if s.snapshot != nil {
 		s.snapshot.prefixes[prefix] = true
 	}
@@ -147,33 +147,33 @@ func (s *Session) sawPrefix(prefix string) {
 // These patterns classify a query by its text and its index. The first two may also match inside a
 // string literal, which only makes the session more conservative than necessary.
 var (
-	loadsOthers   = regexp.MustCompile(`(?i)\bload\b`)
-	readsBesides  = regexp.MustCompile(`(?i)\b(cmpxchg|counter|counterRaw|counters|timeseries)\s*\(`)
-	automaticName = regexp.MustCompile(`^Auto/(.*?)/By`)
+	loadPattern            = regexp.MustCompile(`(?i)\bload\b`)
+	nonDocumentReadPattern = regexp.MustCompile(`(?i)\b(cmpxchg|counter|counterRaw|counters|timeseries)\s*\(`)
+	autoIndexPattern       = regexp.MustCompile(`^Auto/(.*?)/By`)
 )
 
 // recordQuery adds to the read set the collections that a query could have matched or loaded
 // documents from. It infers them from the text of the query and the name of the index that served
 // it.
-func (s *Session) sawQuery(rql, index string) error {
+func (s *Session) recordQuery(rql, index string) error {
 	if s.snapshot == nil {
 		return nil
 	}
-	if found := readsBesides.FindString(rql); found != "" {
+	if found := nonDocumentReadPattern.FindString(rql); found != "" {
 		return &UsageError{"a query with " + found + "…) in a SnapshotSession", "read it in another session: a save checks documents only"}
 	}
-	name, whole := strings.CutPrefix(index, "collection/")
-	if found := automaticName.FindStringSubmatch(index); found != nil {
-		name, whole = found[1], true
+	name, isCollection := strings.CutPrefix(index, "collection/")
+	if found := autoIndexPattern.FindStringSubmatch(index); found != nil {
+		name, isCollection = found[1], true
 		// the name is ambiguous, so assume all collections
 		if name == "AllDocs" || strings.Count(index, "/By") > 1 {
 			name = allDocuments
 		}
 	}
 	switch {
-	case index == "AllDocs" || whole && loadsOthers.MatchString(rql) || strings.HasPrefix(index, "Auto/") && !whole:
+	case index == "AllDocs" || isCollection && loadPattern.MatchString(rql) || strings.HasPrefix(index, "Auto/") && !isCollection:
 		name = allDocuments
-	case !whole:
+	case !isCollection:
 		return &UsageError{"a query of the index " + index + " in a SnapshotSession", "a save cannot check what it was made of: query a collection"}
 	}
 	s.snapshot.collections[name] = true
@@ -183,17 +183,17 @@ func (s *Session) sawQuery(rql, index string) error {
 // readSet returns the JSON of the read set that the server validates with a save, or nil if there
 // is nothing to validate. It consists of versionChecks or, in a snapshot session, of everything
 // that was read.
-func (s *Session) readSet(guards []readDocument) []byte {
+func (s *Session) readSet(versionChecks []readDocument) []byte {
 	set := struct {
 		State                 string `json:",omitempty"`
 		Documents             []readDocument
 		Prefixes, Collections []string
-	}{Documents: guards}
+	}{Documents: versionChecks}
 	switch {
 	case s.snapshot != nil: // the snapshot's read set includes versionChecks
 		set.State, set.Documents = s.snapshot.state, slices.Collect(maps.Values(s.snapshot.documents))
 		set.Prefixes, set.Collections = slices.Collect(maps.Keys(s.snapshot.prefixes)), slices.Collect(maps.Keys(s.snapshot.collections))
-	case len(guards) == 0:
+	case len(versionChecks) == 0:
 		return nil
 	}
 	text, err := json.Marshal(set)

@@ -22,7 +22,7 @@ func snapshotSession(tb testing.TB, store *client.Store) *client.Session {
 
 // For every way of reading a document, or of finding it missing, a concurrent change makes the save
 // fail, and the error lists what changed.
-func TestSnapshotSession_ChecksAllThatWasRead(t *testing.T) {
+func TestSnapshotSession_ValidatesEveryKindOfRead(t *testing.T) {
 	read := map[string]func(ctx context.Context, s *client.Session) error{
 		"load": func(ctx context.Context, s *client.Session) error {
 			_, _, err := client.Load[user](ctx, s, "users/1")
@@ -30,7 +30,7 @@ func TestSnapshotSession_ChecksAllThatWasRead(t *testing.T) {
 		},
 		"load of a missing one": func(ctx context.Context, s *client.Session) error {
 			_, ok, err := client.Load[user](ctx, s, "users/3")
-			return errors.Join(err, unless(!ok, "users/3 is there"))
+			return errors.Join(err, errorUnless(!ok, "users/3 is there"))
 		},
 		"untracked load": func(ctx context.Context, s *client.Session) error {
 			_, _, err := client.Load[user](ctx, s, "users/1", client.Untracked())
@@ -56,7 +56,7 @@ func TestSnapshotSession_ChecksAllThatWasRead(t *testing.T) {
 		},
 		"query by a field": func(ctx context.Context, s *client.Session) error {
 			all, err := client.All(client.Query[user](ctx, s, "from Users where Name = 'Ada'"))
-			return errors.Join(err, unless(len(all) == 1, fmt.Sprint(len(all))))
+			return errors.Join(err, errorUnless(len(all) == 1, fmt.Sprint(len(all))))
 		},
 		"query that loads others": func(ctx context.Context, s *client.Session) error {
 			_, err := client.All(client.Query[user](ctx, s, "from Users as u load u.Company as c select c.Name"))
@@ -64,7 +64,7 @@ func TestSnapshotSession_ChecksAllThatWasRead(t *testing.T) {
 		},
 		"count": func(ctx context.Context, s *client.Session) error {
 			n, err := client.Count(ctx, s, "from Users")
-			return errors.Join(err, unless(n == 2, fmt.Sprint(n)))
+			return errors.Join(err, errorUnless(n == 2, fmt.Sprint(n)))
 		},
 		"query of everything": func(ctx context.Context, s *client.Session) error {
 			_, err := client.Count(ctx, s, "from @all_docs")
@@ -84,11 +84,11 @@ func TestSnapshotSession_ChecksAllThatWasRead(t *testing.T) {
 		},
 		"existence": func(ctx context.Context, s *client.Session) error {
 			ok, err := s.Exists(ctx, "users/1")
-			return errors.Join(err, unless(ok, "users/1 is missing"))
+			return errors.Join(err, errorUnless(ok, "users/1 is missing"))
 		},
 		"missing": func(ctx context.Context, s *client.Session) error {
 			ok, err := s.Exists(ctx, "users/3")
-			return errors.Join(err, unless(!ok, "users/3 is there"))
+			return errors.Join(err, errorUnless(!ok, "users/3 is there"))
 		},
 	}
 	for name, read := range read {
@@ -112,7 +112,7 @@ func TestSnapshotSession_ChecksAllThatWasRead(t *testing.T) {
 					must(t, err)
 					continue
 				}
-				if e := typed[*client.ConcurrencyError](t, err); len(e.Moved) == 0 {
+				if e := errorAs[*client.ConcurrencyError](t, err); len(e.Moved) == 0 {
 					t.Errorf("%v: Moved is empty", e)
 				}
 			}
@@ -120,7 +120,7 @@ func TestSnapshotSession_ChecksAllThatWasRead(t *testing.T) {
 	}
 }
 
-func unless(ok bool, text string) error {
+func errorUnless(ok bool, text string) error {
 	if ok {
 		return nil
 	}
@@ -139,7 +139,7 @@ func TestSnapshotSession_IsOneTransaction(t *testing.T) {
 	}
 	must(t, s.SaveChanges(t.Context())) // without changes, the read set is not validated
 	load[user](t, s, "users/2").Name = "Grace H."
-	e := typed[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
+	e := errorAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 	if !slices.Equal(e.Moved, []string{"users/1"}) || e.ID != "users/1" {
 		t.Errorf("moved: %v, first %q", e.Moved, e.ID)
 	}
@@ -157,7 +157,7 @@ func TestSnapshotSession_IsOneTransaction(t *testing.T) {
 
 // After the server has released a snapshot, reads fail, but documents that were read earlier can
 // still be saved.
-func TestSnapshotSession_Over(t *testing.T) {
+func TestSnapshotSession_Expired(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
 	s := snapshotSession(t, store)
@@ -170,13 +170,13 @@ func TestSnapshotSession_Over(t *testing.T) {
 
 // Concurrent withdrawals lose no updates, and an invariant over two accounts holds even though each
 // transaction writes only one of them.
-func TestTransact_KeepsRules(t *testing.T) {
+func TestTransact_PreventsWriteSkew(t *testing.T) {
 	type account struct{ Balance int }
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"a": &account{100}, "b": &account{100}})
-	var people sync.WaitGroup
+	var workers sync.WaitGroup
 	for p := range 4 {
-		people.Go(func() {
+		workers.Go(func() {
 			for range 10 {
 				err := store.Transact(t.Context(), func(s *client.Session) error {
 					both, err := client.LoadMany[account](t.Context(), s, []string{"a", "b"})
@@ -194,14 +194,14 @@ func TestTransact_KeepsRules(t *testing.T) {
 			}
 		})
 	}
-	people.Wait()
+	workers.Wait()
 	s := store.Session()
 	if a, b := load[account](t, s, "a"), load[account](t, s, "b"); a.Balance+b.Balance != 0 {
 		t.Errorf("balances are %d and %d, want a sum of 0", a.Balance, b.Balance)
 	}
 }
 
-func TestTransact_EndsWithTheErrorOfTheWork(t *testing.T) {
+func TestTransact_StopsOnErrorOrAfterLastAttempt(t *testing.T) {
 	store := rookerytest.New(t)
 	wrong, runs := errors.New("wrong"), 0
 	err := store.Transact(t.Context(), func(s *client.Session) error {

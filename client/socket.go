@@ -88,7 +88,7 @@ type handshake struct {
 }
 
 func (h *handshake) RoundTrip(req *http.Request) (*http.Response, error) {
-	c := &call{method: http.MethodGet, path: h.path, effect: reads, stream: true, header: req.Header}
+	c := &call{method: http.MethodGet, path: h.path, effect: readOnly, stream: true, header: req.Header}
 	a, err := h.store.do(req.Context(), c)
 	if err != nil {
 		h.err = err

@@ -15,13 +15,13 @@ import (
 // goroutines. A program should open one Store for each database and reuse it.
 type Store struct {
 	config Config
-	nodes  *nodes
+	nodes  *nodeSelector
 	cache  *httpcache.Cache
-	tasks  *tasks
+	tasks  *goroutineGroup
 	keys   *KeyTransport // nil if Config.Key is empty
 
-	writers writers
-	probes  probes
+	writers writerPool
+	probes  probeState
 	speed   speedTest
 
 	raftIndex  atomic.Int64  // highest Raft index that the store has seen
@@ -48,8 +48,8 @@ func Open(ctx context.Context, c Config) (*Store, error) {
 			return nil, err
 		}
 	}
-	s := &Store{config: c, keys: keys, nodes: newNodes(given(c)), cache: httpcache.New(c.CacheBytes), tasks: newTasks(), hilo: map[string]*hilo{}}
-	s.probes.heard, s.probes.last = map[string]time.Time{}, map[string]*verdict{}
+	s := &Store{config: c, keys: keys, nodes: newNodeSelector(seedTopology(c)), cache: httpcache.New(c.CacheBytes), tasks: newGoroutineGroup(), hilo: map[string]*hilo{}}
+	s.probes.lastResponse, s.probes.last = map[string]time.Time{}, map[string]*probeResult{}
 	if c.Database == "" {
 		return s, nil
 	}
@@ -67,9 +67,9 @@ func (s *Store) Close(ctx context.Context) error {
 	if s.tasks.isClosed() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, returnTimeout)
+	ctx, cancel := context.WithTimeout(ctx, releaseRangesTimeout)
 	defer cancel()
-	err := s.returnIDs(ctx)
+	err := s.releaseRanges(ctx)
 	if s.tasks.close() {
 		s.config.HTTPClient.CloseIdleConnections()
 	}
@@ -122,14 +122,14 @@ func (s *Store) SessionWith(o SessionOptions) *Session {
 		o.MaxRequests = s.config.MaxRequests
 	}
 	o.LastWriteWins = o.LastWriteWins || s.config.LastWriteWins
-	session := &Session{store: s, options: o, reads: s.readRoute(), position: o.After}
+	session := &Session{store: s, options: o, readRoute: s.readRoute(), position: o.After}
 	session.Clear()
 	return session
 }
 
 // observeRaftIndex records the Raft index of a cluster command. Later requests carry the highest
 // such index, so that the node that serves them has applied the command too.
-func (s *Store) noteRaftIndex(index int64) {
+func (s *Store) observeRaftIndex(index int64) {
 	for {
 		known := s.raftIndex.Load()
 		if index <= known || s.raftIndex.CompareAndSwap(known, index) {
@@ -139,6 +139,6 @@ func (s *Store) noteRaftIndex(index int64) {
 }
 
 // get sends a GET request for a path below the database.
-func (s *Store) get(ctx context.Context, path string) (*answer, error) {
-	return s.do(ctx, &call{method: http.MethodGet, path: path, effect: reads})
+func (s *Store) get(ctx context.Context, path string) (*response, error) {
+	return s.do(ctx, &call{method: http.MethodGet, path: path, effect: readOnly})
 }

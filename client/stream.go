@@ -59,7 +59,7 @@ func LoadStartingWith[T any](ctx context.Context, s *Session, q PrefixQuery) ite
 			return
 		}
 		for _, d := range rows {
-			doc, err := row[T](s, d, q.Untracked || s.options.Untracked)
+			doc, err := resultValue[T](s, d, q.Untracked || s.options.Untracked)
 			if err == nil && doc == nil {
 				continue // marked for deletion in this session
 			}
@@ -79,7 +79,7 @@ func StreamStartingWith[T any](ctx context.Context, s *Session, q PrefixQuery) i
 			yield(nil, err)
 			return
 		}
-		s.sawPrefix(q.Prefix)
+		s.recordPrefix(q.Prefix)
 		stream(ctx, s, c, yield)
 	}
 }
@@ -89,15 +89,15 @@ func (s *Session) startingWith(ctx context.Context, q PrefixQuery) ([]*rawDocume
 	if err != nil {
 		return nil, err
 	}
-	if err := s.spend(); err != nil {
+	if err := s.countRequest(); err != nil {
 		return nil, err
 	}
 	c.cacheable = true
-	a, err := s.send(ctx, c)
+	a, err := s.read(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	s.sawPrefix(q.Prefix)
+	s.recordPrefix(q.Prefix)
 	rows, _, err := parseResults(a)
 	for _, d := range rows {
 		if d == nil {
@@ -125,17 +125,17 @@ func (q PrefixQuery) call() (*call, error) {
 	if q.Start > 0 {
 		v.Set("start", strconv.Itoa(q.Start))
 	}
-	return &call{method: http.MethodGet, path: "/docs", query: v, effect: reads}, nil
+	return &call{method: http.MethodGet, path: "/docs", query: v, effect: readOnly}, nil
 }
 
 // stream sends c and yields the documents of the response as they arrive.
 func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, error) bool) {
-	if err := s.spend(); err != nil {
+	if err := s.countRequest(); err != nil {
 		yield(nil, err)
 		return
 	}
 	c.stream, c.cacheable = true, false
-	a, err := s.send(ctx, c)
+	a, err := s.read(ctx, c)
 	if err != nil {
 		yield(nil, err)
 		return
@@ -145,7 +145,7 @@ func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, erro
 		yield(nil, &IndexMissingError{&ServerError{Status: a.status, Message: "the query names an index that is not there", URL: a.url}})
 		return
 	}
-	for d, err := range streamed(a, "Results", parseDocument) {
+	for d, err := range streamArray(a, "Results", parseDocument) {
 		if err != nil {
 			yield(nil, err)
 			return
@@ -159,9 +159,9 @@ func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, erro
 
 // streamArray yields the parsed elements of the array in the property member of a streamed
 // response. It reads the rest of the response too, in order to detect a truncated one.
-func streamed[T any](a *answer, member string, parse func(json.RawMessage) (T, error)) iter.Seq2[T, error] {
+func streamArray[T any](a *response, member string, parse func(json.RawMessage) (T, error)) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		err := eachItem(json.NewDecoder(a.stream), member, func(text json.RawMessage) error {
+		err := forEachInProperty(json.NewDecoder(a.stream), member, func(text json.RawMessage) error {
 			item, err := parse(text)
 			if err == nil && !yield(item, nil) {
 				err = errStopped
@@ -180,7 +180,7 @@ var errStopped = errors.New("stopped")
 
 // forEachInProperty reads a JSON object from dec, and calls fn for each element of the array in the
 // property member. It stops at the first error.
-func eachItem(dec *json.Decoder, member string, take func(json.RawMessage) error) error {
+func forEachInProperty(dec *json.Decoder, member string, fn func(json.RawMessage) error) error {
 	if err := expect(dec, json.Delim('{')); err != nil {
 		return err
 	}
@@ -192,11 +192,11 @@ func eachItem(dec *json.Decoder, member string, take func(json.RawMessage) error
 		if name != member {
 			var skipped json.RawMessage
 			if err := dec.Decode(&skipped); err != nil {
-				return complete(err)
+				return unexpectedEOF(err)
 			}
 			continue
 		}
-		if err := eachOf(dec, take); err != nil {
+		if err := forEachElement(dec, fn); err != nil {
 			return err
 		}
 	}
@@ -204,16 +204,16 @@ func eachItem(dec *json.Decoder, member string, take func(json.RawMessage) error
 }
 
 // forEachElement reads a JSON array from dec, and calls fn for each element.
-func eachOf(dec *json.Decoder, take func(json.RawMessage) error) error {
+func forEachElement(dec *json.Decoder, fn func(json.RawMessage) error) error {
 	if err := expect(dec, json.Delim('[')); err != nil {
 		return err
 	}
 	for dec.More() {
 		var text json.RawMessage
 		if err := dec.Decode(&text); err != nil {
-			return complete(err)
+			return unexpectedEOF(err)
 		}
-		if err := take(text); err != nil {
+		if err := fn(text); err != nil {
 			return err
 		}
 	}
@@ -223,7 +223,7 @@ func eachOf(dec *json.Decoder, take func(json.RawMessage) error) error {
 func expect(dec *json.Decoder, want json.Delim) error {
 	got, err := dec.Token()
 	if err != nil {
-		return complete(err)
+		return unexpectedEOF(err)
 	}
 	if got != want {
 		return fmt.Errorf("want %v, have %v", want, got)
@@ -232,7 +232,7 @@ func expect(dec *json.Decoder, want json.Delim) error {
 }
 
 // unexpectedEOF converts io.EOF, which here means a truncated response, to io.ErrUnexpectedEOF.
-func complete(err error) error {
+func unexpectedEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}

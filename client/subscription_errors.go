@@ -29,16 +29,16 @@ type BatchExpiredError struct{ *ServerError }
 func (e *BatchExpiredError) Unwrap() error { return e.ServerError }
 
 // redirectError is a response that redirects a worker to another node.
-type movedError struct {
+type redirectError struct {
 	*ServerError
 
-	to string // untrusted; used only to choose among the nodes of the topology
+	location string // untrusted; used only to choose among the nodes of the topology
 }
 
-func (e *movedError) Unwrap() error { return e.ServerError }
+func (e *redirectError) Unwrap() error { return e.ServerError }
 
 // subscriptionErrorForClass is like errorForClass, for the error classes of subscriptions.
-func bySubscriptionClass(e *ServerError) error {
+func subscriptionErrorForClass(e *ServerError) error {
 	switch e.Class() {
 	case "SubscriptionDoesNotExistException":
 		return &SubscriptionMissingError{e}

@@ -72,7 +72,7 @@ func (s Subscriptions) Statuses(ctx context.Context) ([]SubscriptionStatus, erro
 
 func (s Subscriptions) statuses(ctx context.Context, query url.Values) ([]SubscriptionStatus, error) {
 	var body struct{ Results []SubscriptionStatus }
-	err := s.ask(ctx, &call{method: http.MethodGet, path: "/subscriptions/status", query: query, effect: reads}, &body)
+	err := s.doJSON(ctx, &call{method: http.MethodGet, path: "/subscriptions/status", query: query, effect: readOnly}, &body)
 	return body.Results, err
 }
 
@@ -89,7 +89,7 @@ type Trial[T any] struct {
 //
 // TrySubscription does not create a subscription. It uses only d.Query, d.From and d.Deletes.
 func TrySubscription[T any](ctx context.Context, s *Store, d Subscription, limit int, ids ...string) (Trial[T], error) {
-	c := &call{method: http.MethodPost, path: "/subscriptions/try", query: url.Values{}, effect: reads, body: mustJSON(struct {
+	c := &call{method: http.MethodPost, path: "/subscriptions/try", query: url.Values{}, effect: readOnly, body: mustJSON(struct {
 		Query        string
 		ChangeVector string   `json:",omitempty"`
 		IDs          []string `json:"Ids,omitempty"`
@@ -103,12 +103,12 @@ func TrySubscription[T any](ctx context.Context, s *Store, d Subscription, limit
 		Scanned  int64
 		Complete bool
 	}
-	if err := s.Subscriptions().ask(ctx, c, &body); err != nil {
+	if err := s.Subscriptions().doJSON(ctx, c, &body); err != nil {
 		return Trial[T]{}, err
 	}
 	raw := make([]rawItem, len(body.Results))
 	for i, text := range body.Results {
-		if err := raw[i].parseTried(text); err != nil {
+		if err := raw[i].parseDryRunResult(text); err != nil {
 			return Trial[T]{}, &AnswerError{c.path, err}
 		}
 	}

@@ -85,7 +85,7 @@ func (s Subscriptions) Create(ctx context.Context, d Subscription) (name string,
 	if d.Webhook == nil {
 		body.Webhook = nil
 	}
-	return s.decide(ctx, http.MethodPut, "/subscriptions", url.Values{}, mustJSON(body))
+	return s.sendClusterCommand(ctx, http.MethodPut, "/subscriptions", url.Values{}, mustJSON(body))
 }
 
 // Update replaces the definition of the subscription named d.Name. The subscription keeps its
@@ -106,7 +106,7 @@ func (s Subscriptions) update(ctx context.Context, body definitionBody) error {
 	if body.Name == "" {
 		return errNoSubscriptionName()
 	}
-	_, err := s.decide(ctx, http.MethodPost, "/subscriptions/update", url.Values{}, mustJSON(body))
+	_, err := s.sendClusterCommand(ctx, http.MethodPost, "/subscriptions/update", url.Values{}, mustJSON(body))
 	return err
 }
 
@@ -117,7 +117,7 @@ func errNoSubscriptionName() error {
 // Delete deletes the named subscription and its dead letters, and disconnects its workers. It
 // returns nil if the subscription does not exist.
 func (s Subscriptions) Delete(ctx context.Context, name string) error {
-	_, err := s.decide(ctx, http.MethodDelete, "/subscriptions", url.Values{"taskName": {name}}, nil)
+	_, err := s.sendClusterCommand(ctx, http.MethodDelete, "/subscriptions", url.Values{"taskName": {name}}, nil)
 	if is[*SubscriptionMissingError](err) {
 		return nil
 	}
@@ -137,7 +137,7 @@ func (s Subscriptions) Enable(ctx context.Context, name string) error {
 
 func (s Subscriptions) setDisabled(ctx context.Context, name string, disabled bool) error {
 	query := url.Values{"type": {"Subscription"}, "taskName": {name}, "disable": {strconv.FormatBool(disabled)}}
-	_, err := s.decide(ctx, http.MethodPost, "/admin/tasks/state", query, nil)
+	_, err := s.sendClusterCommand(ctx, http.MethodPost, "/admin/tasks/state", query, nil)
 	return err
 }
 
@@ -152,13 +152,13 @@ func (s Subscriptions) Drop(ctx context.Context, name, workerID string) error {
 	if workerID != "" {
 		query.Set("workerId", workerID)
 	}
-	return s.ask(ctx, &call{method: http.MethodPost, path: "/subscriptions/drop", query: query, effect: repeatable}, nil)
+	return s.doJSON(ctx, &call{method: http.MethodPost, path: "/subscriptions/drop", query: query, effect: idempotent}, nil)
 }
 
 // State returns the definition and the progress of the named subscription.
 func (s Subscriptions) State(ctx context.Context, name string) (SubscriptionState, error) {
 	var body stateBody
-	err := s.ask(ctx, &call{method: http.MethodGet, path: "/subscriptions/state", query: url.Values{"name": {name}}, effect: reads}, &body)
+	err := s.doJSON(ctx, &call{method: http.MethodGet, path: "/subscriptions/state", query: url.Values{"name": {name}}, effect: readOnly}, &body)
 	return body.state(), err
 }
 
@@ -168,7 +168,7 @@ func (s Subscriptions) List(ctx context.Context) ([]SubscriptionState, error) {
 	for {
 		var page struct{ Results []stateBody }
 		query := url.Values{"start": {strconv.Itoa(len(list))}, "pageSize": {strconv.Itoa(subscriptionsPerPage)}}
-		if err := s.ask(ctx, &call{method: http.MethodGet, path: "/subscriptions", query: query, effect: reads}, &page); err != nil {
+		if err := s.doJSON(ctx, &call{method: http.MethodGet, path: "/subscriptions", query: query, effect: readOnly}, &page); err != nil {
 			return nil, err
 		}
 		for _, body := range page.Results {
@@ -182,19 +182,19 @@ func (s Subscriptions) List(ctx context.Context) ([]SubscriptionState, error) {
 
 // sendClusterCommand sends a change that goes through the Raft log, and returns the subscription
 // name from the response.
-func (s Subscriptions) decide(ctx context.Context, method, path string, query url.Values, body []byte) (name string, err error) {
+func (s Subscriptions) sendClusterCommand(ctx context.Context, method, path string, query url.Values, body []byte) (name string, err error) {
 	query.Set("raft-request-id", requestID())
 	var done struct {
 		Name             string
 		RaftCommandIndex int64
 	}
-	err = s.ask(ctx, &call{method: method, path: path, query: query, body: body, effect: repeatable}, &done)
-	s.store.noteRaftIndex(done.RaftCommandIndex)
+	err = s.doJSON(ctx, &call{method: method, path: path, query: query, body: body, effect: idempotent}, &done)
+	s.store.observeRaftIndex(done.RaftCommandIndex)
 	return done.Name, err
 }
 
 // doJSON sends c and decodes the response body, if there is one, into into.
-func (s Subscriptions) ask(ctx context.Context, c *call, into any) error {
+func (s Subscriptions) doJSON(ctx context.Context, c *call, into any) error {
 	a, err := s.store.do(ctx, c)
 	if e, ok := err.(*ServerError); ok && e.Status == http.StatusNotModified { //nolint:errorlint // only the response itself: an update that changes nothing
 		return nil

@@ -25,11 +25,11 @@ func storeMembers(t *testing.T, store *client.Store, names ...string) {
 
 // catchUp consumes and returns the items that a subscription currently has. If onBatch is not nil,
 // it is called for each batch.
-func catchUp[T any](t *testing.T, store *client.Store, name string, see func(*client.Batch[T])) (items []*client.Item[T]) {
+func catchUp[T any](t *testing.T, store *client.Store, name string, onBatch func(*client.Batch[T])) (items []*client.Item[T]) {
 	t.Helper()
 	must(t, client.Consume(t.Context(), store, name, client.WorkerOptions{CloseWhenNoDocsLeft: true}, func(_ context.Context, b *client.Batch[T]) error {
-		if items = append(items, b.Items...); see != nil {
-			see(b)
+		if items = append(items, b.Items...); onBatch != nil {
+			onBatch(b)
 		}
 		return nil
 	}))
@@ -47,7 +47,7 @@ func wantItems[T any](t *testing.T, items []*client.Item[T], want ...string) {
 	}
 }
 
-func TestSubscriptions_AreManaged(t *testing.T) {
+func TestSubscriptions_Lifecycle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store, ctx := rookerytest.New(t), t.Context()
 		subs := store.Subscriptions()
@@ -104,7 +104,7 @@ func TestSubscriptions_AreManaged(t *testing.T) {
 	})
 }
 
-func TestConsume_IsEndedByOthers(t *testing.T) {
+func TestConsume_StopsWhenReplacedDroppedOrDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store, ctx := rookerytest.New(t), t.Context()
 		subs := store.Subscriptions()
@@ -149,10 +149,10 @@ func TestConsume_FailsItemsAndExtends(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		var got []string
-		begun := time.Now()
+		start := time.Now()
 		err = client.Consume(ctx, store, name, client.WorkerOptions{}, func(ctx context.Context, b *client.Batch[member]) error {
 			for _, item := range b.Items {
-				if got = append(got, fmt.Sprint(item.ID, " ", item.Try, " ", time.Since(begun).Truncate(10*time.Second))); item.Doc.Name == "bo" {
+				if got = append(got, fmt.Sprint(item.ID, " ", item.Try, " ", time.Since(start).Truncate(10*time.Second))); item.Doc.Name == "bo" {
 					item.RetryAfter(20*time.Second, errors.New("no stock"))
 				}
 			}

@@ -6,7 +6,7 @@ import (
 )
 
 // A goroutineGroup owns the background goroutines of a store.
-type tasks struct {
+type goroutineGroup struct {
 	run  func(work func(context.Context)) // starts work with a context that stop cancels
 	stop context.CancelFunc
 
@@ -15,16 +15,16 @@ type tasks struct {
 	wg     sync.WaitGroup
 }
 
-func newTasks() *tasks {
+func newGoroutineGroup() *goroutineGroup {
 	ctx, cancel := context.WithCancel(context.Background())
-	t := &tasks{stop: cancel}
+	t := &goroutineGroup{stop: cancel}
 	t.run = func(work func(context.Context)) { t.wg.Go(func() { work(ctx) }) }
 	return t
 }
 
 // start runs work in a new goroutine and returns true, unless close has been called. work must
 // return soon after its context is canceled.
-func (t *tasks) start(work func(context.Context)) bool {
+func (t *goroutineGroup) start(work func(context.Context)) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed {
@@ -34,14 +34,14 @@ func (t *tasks) start(work func(context.Context)) bool {
 	return true
 }
 
-func (t *tasks) isClosed() bool {
+func (t *goroutineGroup) isClosed() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.closed
 }
 
 // close cancels all goroutines and waits for them. It reports whether this was the first call.
-func (t *tasks) close() bool {
+func (t *goroutineGroup) close() bool {
 	t.mu.Lock()
 	first := !t.closed
 	t.closed = true

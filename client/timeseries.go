@@ -145,13 +145,13 @@ func bound(t time.Time) *time.Time {
 // necessary. The server applies the deletes of a command first, so a delete that follows an append
 // or increment needs a new command.
 func (ts TimeSeries) command(forDelete bool) (*seriesCommand, error) {
-	last := lastAct[seriesCommand](ts.session, ts.id)
+	last := lastDeferred[seriesCommand](ts.session, ts.id)
 	if last != nil && last.TimeSeries.Name == ts.name && (!forDelete || len(last.TimeSeries.Appends)+len(last.TimeSeries.Increments) == 0) {
 		return last, nil
 	}
 	c := &seriesCommand{Type: "TimeSeries", ID: ts.id}
 	c.TimeSeries.Name = ts.name
-	return c, ts.session.actLater(&act{id: ts.id, body: c})
+	return c, ts.session.deferCommand(&deferredCommand{id: ts.id, body: c})
 }
 
 // Range returns an iterator over the entries between from and to, inclusive, in chronological
@@ -167,9 +167,9 @@ func (ts TimeSeries) Range(ctx context.Context, from, to time.Time) iter.Seq2[En
 				q.Set(name, at.UTC().Format(dateFormat))
 			}
 		}
-		a, err := ts.session.ask(ctx, &call{method: http.MethodGet, path: "/timeseries", query: q, effect: reads, stream: true})
+		a, err := ts.session.readExtension(ctx, &call{method: http.MethodGet, path: "/timeseries", query: q, effect: readOnly, stream: true})
 		if err == nil && !a.found() {
-			if err = whyMissing(a); err == nil {
+			if err = closeNotFound(a); err == nil {
 				return
 			}
 		}
@@ -178,7 +178,7 @@ func (ts TimeSeries) Range(ctx context.Context, from, to time.Time) iter.Seq2[En
 			return
 		}
 		defer func() { _ = a.stream.Close() }()
-		for w, err := range streamed(a, "Entries", parseEntry) {
+		for w, err := range streamArray(a, "Entries", parseEntry) {
 			if !yield(w, err) || err != nil {
 				return
 			}

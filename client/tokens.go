@@ -16,7 +16,7 @@ import (
 // A tokenCache holds the tokens for one API key. It logs in to each node separately, because a node
 // must prove its identity before it receives a request, and so that a silent node does not delay
 // requests to the others.
-type tokens struct {
+type tokenCache struct {
 	key *login.Key
 	do  sender
 	now func() time.Time
@@ -28,19 +28,19 @@ type tokens struct {
 type nodeToken struct {
 	text             string
 	renewAt, expires time.Time
-	serverKey        []byte  // the node's public key; saves a round trip on later logins
-	login            *flight // login in progress, or nil
+	serverKey        []byte        // the node's public key; saves a round trip on later logins
+	login            *pendingLogin // login in progress, or nil
 }
 
 // A pendingLogin is a login in progress, which other requests can wait for.
-type flight struct {
+type pendingLogin struct {
 	done chan struct{}
 	err  error // also nil if the caller that started the login gave up; a waiter then retries
 }
 
 // get returns a token for origin, replacing the token refused if it is not empty. Only one caller
 // at a time logs in. The others keep using the old token while it is valid, and otherwise wait.
-func (t *tokens) get(ctx context.Context, origin, refused string) (string, error) {
+func (t *tokenCache) get(ctx context.Context, origin, refused string) (string, error) {
 	t.drop(origin, refused)
 	for {
 		t.mu.Lock()
@@ -53,7 +53,7 @@ func (t *tokens) get(ctx context.Context, origin, refused string) (string, error
 		valid := now.Before(old.expires)
 		usable := valid && (now.Before(old.renewAt) || old.login != nil)
 		if !usable && old.login == nil {
-			n.login = &flight{done: make(chan struct{})}
+			n.login = &pendingLogin{done: make(chan struct{})}
 		}
 		t.mu.Unlock()
 
@@ -75,7 +75,7 @@ func (t *tokens) get(ctx context.Context, origin, refused string) (string, error
 }
 
 // drop invalidates a token that a node has rejected.
-func (t *tokens) drop(origin, refused string) {
+func (t *tokenCache) drop(origin, refused string) {
 	if refused == "" {
 		return
 	}
@@ -88,12 +88,12 @@ func (t *tokens) drop(origin, refused string) {
 
 // renew logs in and completes n.login. If the login fails while the old token is still valid, renew
 // returns the old token.
-func (t *tokens) renew(ctx context.Context, origin string, n *nodeToken, serverKey []byte, hasOld bool) (string, error) {
-	patience := loginTimeout
+func (t *tokenCache) renew(ctx context.Context, origin string, n *nodeToken, serverKey []byte, hasOld bool) (string, error) {
+	timeout := loginTimeout
 	if hasOld {
-		patience = renewTimeout
+		timeout = renewTimeout
 	}
-	limited, cancel := context.WithTimeout(ctx, patience)
+	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	next, err := t.logIn(limited, origin, serverKey)
 
@@ -117,11 +117,11 @@ func (t *tokens) renew(ctx context.Context, origin string, n *nodeToken, serverK
 
 // logIn runs the login protocol with the node at origin. That takes one round trip if serverKey is
 // still the node's public key, and two otherwise.
-func (t *tokens) logIn(ctx context.Context, origin string, serverKey []byte) (nodeToken, error) {
+func (t *tokenCache) logIn(ctx context.Context, origin string, serverKey []byte) (nodeToken, error) {
 	const keyPath, loginPath = "/.well-known/rookery-login", "/login?origin="
-	broke := false
+	retried := false
 	for range loginAttemptsMax {
-		method, address, begun := http.MethodGet, origin+keyPath, t.now()
+		method, address, start := http.MethodGet, origin+keyPath, t.now()
 		attempt := &login.Attempt{}
 		if serverKey != nil {
 			var err error
@@ -130,11 +130,11 @@ func (t *tokens) logIn(ctx context.Context, origin string, serverKey []byte) (no
 			}
 			method, address = http.MethodPost, origin+loginPath+url.QueryEscape(origin)
 		}
-		status, body, err := t.ask(ctx, method, address, attempt.Request)
-		if err != nil && status == 0 && !broke && ctx.Err() == nil {
+		status, body, err := t.send(ctx, method, address, attempt.Request)
+		if err != nil && status == 0 && !retried && ctx.Err() == nil {
 			// A reused connection may have been closed. Start over once: net/http does not retry a
 			// POST, and the server would reject a replay of the same message.
-			broke = true
+			retried = true
 			continue
 		}
 		if err != nil {
@@ -145,20 +145,20 @@ func (t *tokens) logIn(ctx context.Context, origin string, serverKey []byte) (no
 			if err != nil {
 				return nodeToken{}, &AnswerError{origin, err}
 			}
-			return nodeToken{text: text, renewAt: begun.Add(lifetime * 2 / 3), expires: begun.Add(lifetime - lifetime/30), serverKey: serverKey}, nil
+			return nodeToken{text: text, renewAt: start.Add(lifetime * 2 / 3), expires: start.Add(lifetime - lifetime/30), serverKey: serverKey}, nil
 		}
-		var shown struct{ PublicKey []byte }
-		if json.Unmarshal(body, &shown) != nil || len(shown.PublicKey) == 0 {
+		var keyResponse struct{ PublicKey []byte }
+		if json.Unmarshal(body, &keyResponse) != nil || len(keyResponse.PublicKey) == 0 {
 			return nodeToken{}, &AnswerError{address, errors.New("it has no public key for logins")}
 		}
-		serverKey = shown.PublicKey
+		serverKey = keyResponse.PublicKey
 	}
 	return nodeToken{}, &AnswerError{origin, errors.New("the server's public key keeps changing: give each node its own address, without a load balancer")}
 }
 
 // send sends one request of the login protocol. It returns an error unless the status is 200, or
 // 421 with the node's new public key in the body.
-func (t *tokens) ask(ctx context.Context, method, address string, message []byte) (status int, body []byte, err error) {
+func (t *tokenCache) send(ctx context.Context, method, address string, message []byte) (status int, body []byte, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
 	if err != nil {
 		return 0, nil, err

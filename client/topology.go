@@ -21,7 +21,7 @@ type topologyBody struct {
 
 // seedTopology returns the topology that is used until a node has sent one. It consists of the
 // configured URLs.
-func given(c Config) topology {
+func seedTopology(c Config) topology {
 	t := topology{}
 	for _, u := range c.URLs {
 		t.nodes = append(t.nodes, node{url: u, name: c.Database, role: "Member"})
@@ -31,7 +31,7 @@ func given(c Config) topology {
 
 // ensureTopology fetches the topology unless it is already known. It may be unknown because the
 // database did not exist when the store was opened.
-func (s *Store) needTopology(ctx context.Context) error {
+func (s *Store) ensureTopology(ctx context.Context) error {
 	if s.config.Database == "" {
 		return &UsageError{"Config.Database is empty", "documents are in a database: name one"}
 	}
@@ -45,16 +45,16 @@ func (s *Store) needTopology(ctx context.Context) error {
 // It uses the first response, even if that says that the database does not exist.
 func (s *Store) refreshTopology(ctx context.Context) error {
 	down := &NodesDownError{}
-	var asked []string
+	var tried []string
 	known := s.nodes.topology().nodes
-	for _, n := range append(slices.Clip(known), given(s.config).nodes...) {
-		if contains(asked, n.url) {
+	for _, n := range append(slices.Clip(known), seedTopology(s.config).nodes...) {
+		if containsFold(tried, n.url) {
 			continue
 		}
-		asked = append(asked, n.url)
-		t, err := s.askTopology(ctx, n)
+		tried = append(tried, n.url)
+		t, err := s.fetchTopology(ctx, n)
 		if err == nil {
-			s.nodes.learn(t)
+			s.nodes.update(t)
 			return nil
 		}
 		if is[*DatabaseMissingError](err) || is[*AuthorizationError](err) || ctx.Err() != nil {
@@ -66,7 +66,7 @@ func (s *Store) refreshTopology(ctx context.Context) error {
 }
 
 // containsFold reports whether urls contains url, ignoring case.
-func contains(urls []string, url string) bool {
+func containsFold(urls []string, url string) bool {
 	for _, u := range urls {
 		if strings.EqualFold(u, url) {
 			return true
@@ -76,10 +76,10 @@ func contains(urls []string, url string) bool {
 }
 
 // fetchTopology fetches the topology from one node.
-func (s *Store) askTopology(ctx context.Context, n node) (topology, error) {
+func (s *Store) fetchTopology(ctx context.Context, n node) (topology, error) {
 	ctx, cancel := context.WithTimeout(ctx, topologyTimeout)
 	defer cancel()
-	c := &call{method: http.MethodGet, path: "/topology", query: url.Values{"name": {s.config.Database}}, serverWide: true, effect: reads}
+	c := &call{method: http.MethodGet, path: "/topology", query: url.Values{"name": {s.config.Database}}, serverWide: true, effect: readOnly}
 	a, err := s.watchedAttempt(ctx, n, c)
 	if err != nil {
 		return topology{}, err
@@ -118,7 +118,7 @@ func (s *Store) refreshInBackground() {
 
 // nodeFailed marks n as failed, and checks its health in the background until it recovers.
 func (s *Store) nodeFailed(n node) {
-	if s.nodes.fail(n.url) {
+	if s.nodes.markFailed(n.url) {
 		s.tasks.start(func(ctx context.Context) { s.watchHealth(ctx, n) })
 	}
 }
@@ -126,7 +126,7 @@ func (s *Store) nodeFailed(n node) {
 // watchHealth checks the health of n with exponential backoff. It returns when n is healthy, has
 // left the topology, or has served some other request.
 func (s *Store) watchHealth(ctx context.Context, n node) {
-	pause := healthCheckFirst
+	pause := healthCheckDelayMin
 	timer := time.NewTimer(pause)
 	defer timer.Stop()
 	for {
@@ -139,18 +139,18 @@ func (s *Store) watchHealth(ctx context.Context, n node) {
 			return
 		}
 		removed := !slices.ContainsFunc(s.nodes.topology().nodes, func(m node) bool { return m.url == n.url })
-		if removed || s.isWell(ctx, n) {
-			s.nodes.recover(n.url)
+		if removed || s.isHealthy(ctx, n) {
+			s.nodes.markHealthy(n.url)
 			return
 		}
-		pause = min(2*pause, healthCheckLast)
+		pause = min(2*pause, healthCheckDelayMax)
 		timer.Reset(pause)
 	}
 }
 
-func (s *Store) isWell(ctx context.Context, n node) bool {
+func (s *Store) isHealthy(ctx context.Context, n node) bool {
 	ctx, cancel := context.WithTimeout(ctx, healthCheckTimeout)
 	defer cancel()
-	a, err := s.attempt(ctx, n, &call{method: http.MethodGet, path: "/healthcheck", effect: reads})
+	a, err := s.attempt(ctx, n, &call{method: http.MethodGet, path: "/healthcheck", effect: readOnly})
 	return err == nil && a.found()
 }

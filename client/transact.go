@@ -24,13 +24,13 @@ import (
 func (s *Store) Transact(ctx context.Context, work func(*Session) error) error {
 	for attempt := 1; ; attempt++ {
 		err := s.transactOnce(ctx, work)
-		if !wantsRetry(err) {
+		if !shouldRetry(err) {
 			return err
 		}
 		if attempt == transactAttemptsMax {
 			return fmt.Errorf("transaction tried %d times: %w", attempt, err)
 		}
-		if err := pause(ctx, attempt); err != nil {
+		if err := backOff(ctx, attempt); err != nil {
 			return err
 		}
 	}
@@ -49,7 +49,7 @@ func (s *Store) transactOnce(ctx context.Context, work func(*Session) error) err
 }
 
 // shouldRetry reports whether another attempt at the transaction may succeed after err.
-func wantsRetry(err error) bool {
+func shouldRetry(err error) bool {
 	if e, ok := errors.AsType[*ServerError](err); ok && e.Status == http.StatusTooManyRequests {
 		return true
 	}
@@ -58,8 +58,8 @@ func wantsRetry(err error) bool {
 
 // backOff sleeps for a time that grows with attempt. The time is random, so that conflicting
 // transactions do not collide again.
-func pause(ctx context.Context, attempt int) error {
-	return sleep(ctx, rand.N(min(transactPauseFirst<<attempt, transactPauseLast)))
+func backOff(ctx context.Context, attempt int) error {
+	return sleep(ctx, rand.N(min(transactBackoffMin<<attempt, transactBackoffMax)))
 }
 
 // sleep waits for d. It returns ctx.Err() if ctx is done first.

@@ -15,27 +15,27 @@ import (
 type upload struct {
 	contentType string
 	// returns the body from its start; fails if it was consumed and cannot be rewound
-	open    func() (io.Reader, error)
-	abort   func() // unblocks a pending read; nil if reads return on their own
-	rewinds bool   // open may be called more than once
+	open       func() (io.Reader, error)
+	abort      func() // unblocks a pending read; nil if reads return on their own
+	rewindable bool   // open may be called more than once
 }
 
 // A borrowedReader lends the caller's reader to the HTTP transport for one attempt. The transport
 // may keep reading the request body after the response has arrived; release prevents that.
-type borrowed struct {
+type borrowedReader struct {
 	abort func()
 	mu    sync.Mutex // guards in, and is held during reads
 	in    io.Reader  // nil after release
 	err   error      // error from reading in, other than io.EOF
 }
 
-var errGivenBack = errors.New("the request is over")
+var errReaderReleased = errors.New("the request is over")
 
-func (b *borrowed) Read(p []byte) (int, error) {
+func (b *borrowedReader) Read(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.in == nil {
-		return 0, errGivenBack
+		return 0, errReaderReleased
 	}
 	n, err := b.in.Read(p)
 	if err != nil && err != io.EOF { // a wrapped io.EOF counts as a failure
@@ -45,11 +45,11 @@ func (b *borrowed) Read(p []byte) (int, error) {
 }
 
 // Close does nothing. The underlying reader belongs to the caller and stays open.
-func (b *borrowed) Close() error { return nil }
+func (b *borrowedReader) Close() error { return nil }
 
 // release waits for any read in progress, and makes later reads fail. It returns the error of the
 // caller's reader, if any.
-func (b *borrowed) giveBack() error {
+func (b *borrowedReader) release() error {
 	if b.abort != nil {
 		b.abort()
 	}
@@ -60,14 +60,14 @@ func (b *borrowed) giveBack() error {
 }
 
 // attachmentContent is the content of an attachment, which is read when the session is saved.
-type content struct {
+type attachmentContent struct {
 	in    io.Reader
 	start int64 // initial offset of in, or -1 if in cannot seek
 	used  bool
 }
 
-func newContent(in io.Reader) *content {
-	c := &content{in: in, start: -1}
+func newContent(in io.Reader) *attachmentContent {
+	c := &attachmentContent{in: in, start: -1}
 	if seeker, ok := in.(io.Seeker); ok {
 		if at, err := seeker.Seek(0, io.SeekCurrent); err == nil {
 			c.start = at
@@ -77,7 +77,7 @@ func newContent(in io.Reader) *content {
 }
 
 // open returns the reader, positioned at the start of the content.
-func (c *content) open() (io.Reader, error) {
+func (c *attachmentContent) open() (io.Reader, error) {
 	if !c.used {
 		c.used = true
 		return c.in, nil
@@ -92,7 +92,7 @@ func (c *content) open() (io.Reader, error) {
 
 // newMultipartUpload returns the body of a batch with attachments. It is a multipart form (RFC
 // 7578) with one part for the commands, followed by one part for each attachment.
-func formOf(batch []byte, contents []*content) (*upload, error) {
+func newMultipartUpload(batch []byte, contents []*attachmentContent) (*upload, error) {
 	var text bytes.Buffer
 	form := multipart.NewWriter(&text)
 	part := func(name string) error { // writes the header of a part; the content is spliced in later
@@ -103,26 +103,26 @@ func formOf(batch []byte, contents []*content) (*upload, error) {
 		return nil, err
 	}
 	_, _ = text.Write(batch) // writes to a bytes.Buffer cannot fail
-	between := make([][]byte, 0, len(contents))
+	prefixes := make([][]byte, 0, len(contents))
 	for range contents {
 		if err := part("content"); err != nil {
 			return nil, err
 		}
-		between = append(between, bytes.Clone(text.Bytes()))
+		prefixes = append(prefixes, bytes.Clone(text.Bytes()))
 		text.Reset()
 	}
 	if err := form.Close(); err != nil {
 		return nil, err
 	}
-	rewinds := !slices.ContainsFunc(contents, func(c *content) bool { return c.start < 0 })
-	return &upload{contentType: form.FormDataContentType(), rewinds: rewinds, open: func() (io.Reader, error) {
+	rewindable := !slices.ContainsFunc(contents, func(c *attachmentContent) bool { return c.start < 0 })
+	return &upload{contentType: form.FormDataContentType(), rewindable: rewindable, open: func() (io.Reader, error) {
 		var all []io.Reader
 		for i, c := range contents {
 			in, err := c.open()
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, bytes.NewReader(between[i]), in)
+			all = append(all, bytes.NewReader(prefixes[i]), in)
 		}
 		return io.MultiReader(append(all, bytes.NewReader(text.Bytes()))...), nil
 	}}, nil

@@ -55,9 +55,9 @@ func Values[T any](ctx context.Context, s *Store, prefix string) iter.Seq2[Value
 
 func values[T any](ctx context.Context, s *Store, q url.Values) iter.Seq2[Value[T], error] {
 	return func(yield func(Value[T], error) bool) {
-		a, err := s.do(ctx, &call{method: http.MethodGet, path: "/cmpxchg", query: q, effect: reads, stream: true})
+		a, err := s.do(ctx, &call{method: http.MethodGet, path: "/cmpxchg", query: q, effect: readOnly, stream: true})
 		if err == nil && !a.found() {
-			if err = whyMissing(a); err == nil {
+			if err = closeNotFound(a); err == nil {
 				return
 			}
 		}
@@ -67,7 +67,7 @@ func values[T any](ctx context.Context, s *Store, q url.Values) iter.Seq2[Value[
 		}
 		defer func() { _ = a.stream.Close() }()
 		parse := func(text json.RawMessage) (w wireValue, err error) { return w, json.Unmarshal(text, &w) }
-		for w, err := range streamed(a, "Results", parse) {
+		for w, err := range streamArray(a, "Results", parse) {
 			var v Value[T]
 			if err == nil {
 				v, err = valueOf[T](w)
@@ -84,26 +84,26 @@ func values[T any](ctx context.Context, s *Store, q url.Values) iter.Seq2[Value[
 //
 // The ok result reports whether v was stored. In either case, current is the value that the key has
 // after the call, so the caller can use it to retry.
-func PutValue[T any](ctx context.Context, s *Store, v Value[T]) (now Value[T], ok bool, err error) {
+func PutValue[T any](ctx context.Context, s *Store, v Value[T]) (current Value[T], ok bool, err error) {
 	body, err := json.Marshal(struct{ Object T }{v.Value})
 	if err != nil {
-		return now, false, &UsageError{"value " + v.Key, err.Error()}
+		return current, false, &UsageError{"value " + v.Key, err.Error()}
 	}
 	return changeValue[T](ctx, s, http.MethodPut, v.Key, v.Index, body)
 }
 
 // DeleteValue deletes the compare-exchange value with the given key if it has the given index. The
 // ok result reports whether it did. If ok is false, current is the existing value.
-func DeleteValue[T any](ctx context.Context, s *Store, key string, index int64) (now Value[T], ok bool, err error) {
+func DeleteValue[T any](ctx context.Context, s *Store, key string, index int64) (current Value[T], ok bool, err error) {
 	return changeValue[T](ctx, s, http.MethodDelete, key, index, nil)
 }
 
-func changeValue[T any](ctx context.Context, s *Store, method, key string, index int64, body []byte) (now Value[T], ok bool, err error) {
+func changeValue[T any](ctx context.Context, s *Store, method, key string, index int64, body []byte) (current Value[T], ok bool, err error) {
 	// the request ID makes retries idempotent
 	q := url.Values{"key": {key}, "index": {strconv.FormatInt(index, 10)}, "raft-request-id": {requestID()}}
-	a, err := s.do(ctx, &call{method: method, path: "/cmpxchg", query: q, body: body, effect: repeatable})
+	a, err := s.do(ctx, &call{method: method, path: "/cmpxchg", query: q, body: body, effect: idempotent})
 	if err != nil {
-		return now, false, err
+		return current, false, err
 	}
 	var out struct {
 		wireValue
@@ -111,12 +111,12 @@ func changeValue[T any](ctx context.Context, s *Store, method, key string, index
 		Successful bool
 	}
 	if err := json.Unmarshal(a.body, &out); err != nil {
-		return now, false, &AnswerError{a.url, err}
+		return current, false, &AnswerError{a.url, err}
 	}
-	s.noteRaftIndex(out.Index)
+	s.observeRaftIndex(out.Index)
 	out.Key = key
-	now, err = valueOf[T](out.wireValue)
-	return now, out.Successful, err
+	current, err = valueOf[T](out.wireValue)
+	return current, out.Successful, err
 }
 
 // valueCommand is a batch command that changes a compare-exchange value.
@@ -133,12 +133,12 @@ type valueCommand struct {
 // [SessionOptions.ClusterWide].
 func (s *Session) PutValue(key string, value any, index int64) error {
 	c := &valueCommand{"CompareExchangePUT", key, index, struct{ Object any }{value}}
-	return s.actLater(&act{id: key, body: c, value: true})
+	return s.deferCommand(&deferredCommand{id: key, body: c, isCompareExchange: true})
 }
 
 // DeleteValue queues the deletion of a compare-exchange value as part of the next
 // [Session.SaveChanges], on the condition that the value has the given index. The session must have
 // been opened with [SessionOptions.ClusterWide].
 func (s *Session) DeleteValue(key string, index int64) error {
-	return s.actLater(&act{id: key, body: &valueCommand{Type: "CompareExchangeDELETE", ID: key, Index: index}, value: true})
+	return s.deferCommand(&deferredCommand{id: key, body: &valueCommand{Type: "CompareExchangeDELETE", ID: key, Index: index}, isCompareExchange: true})
 }

@@ -68,13 +68,13 @@ func Consume[T any](ctx context.Context, s *Store, name string, o WorkerOptions,
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	if !s.endWithStore(ctx.Done(), cancel) {
+	if !s.cancelOnClose(ctx.Done(), cancel) {
 		return ErrClosed
 	}
 	o.ID = cmp.Or(o.ID, requestID()[:12])
-	w := &worker{store: s, name: name, options: o, silent: map[string]time.Time{}}
-	w.handle = func(ctx context.Context, from *connection, raw *rawBatch) ([]byte, error) {
-		b := newBatch[T](from, raw)
+	w := &worker{store: s, name: name, options: o, silentSince: map[string]time.Time{}}
+	w.handle = func(ctx context.Context, conn *connection, raw *rawBatch) ([]byte, error) {
+		b := newBatch[T](conn, raw)
 		items := slices.Clone(b.Items) // the handler may reorder or filter its slice
 		if err := handle(ctx, b); err != nil {
 			return nil, err
@@ -86,7 +86,7 @@ func Consume[T any](ctx context.Context, s *Store, name string, o WorkerOptions,
 
 // cancelOnClose arranges for cancel to be called with ErrClosed if the store is closed before done
 // is. It returns false if the store is already closed.
-func (s *Store) endWithStore(done <-chan struct{}, cancel context.CancelCauseFunc) bool {
+func (s *Store) cancelOnClose(done <-chan struct{}, cancel context.CancelCauseFunc) bool {
 	return s.tasks.start(func(stop context.Context) {
 		select {
 		case <-stop.Done():
@@ -104,10 +104,10 @@ type worker struct {
 	handle  func(context.Context, *connection, *rawBatch) (acknowledgement []byte, err error)
 
 	owner       string               // URL of the node to try first
-	last        string               // URL of the previous connection's node, until that is tried again
+	lastNode    string               // URL of the previous connection's node, until that is tried again
 	lostAt      time.Time            // when the previous connection was lost; zero if there was none
 	confirmedAt time.Time            // when the last acknowledgement was confirmed
-	silent      map[string]time.Time // when each node was last found to be silent, by URL
+	silentSince map[string]time.Time // when each node was last found to be silent, by URL
 }
 
 // handlerError marks an error as returned by the handler. The handler's error may wrap any error of
@@ -120,7 +120,7 @@ var errNoDocsLeft = errors.New("no documents are left")
 
 func (w *worker) run(ctx context.Context) error {
 	for pause := time.Duration(0); ; {
-		c, err := w.search(ctx)
+		c, err := w.findOwner(ctx)
 		if err != nil {
 			return err
 		}
@@ -138,11 +138,11 @@ func (w *worker) run(ctx context.Context) error {
 			return nil
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case endsWorker(err):
+		case isFatal(err):
 			return err
 		}
-		w.last, w.lostAt = c.node.url, time.Now()
-		w.noteFailure(c.node, err)
+		w.lastNode, w.lostAt = c.node.url, time.Now()
+		w.recordFailure(c.node, err)
 		w.report(fmt.Errorf("connection to %s: %w", c.node.url, err))
 		// otherwise connections keep failing, so keep backing off
 		if time.Since(connectedAt) > workerPauseMax || !w.confirmedAt.Before(connectedAt) {
@@ -209,18 +209,18 @@ func (w *worker) deliver(ctx context.Context, c *connection, raw *rawBatch) erro
 
 // isFatal reports whether err must stop the worker, because reconnecting would fail in the same
 // way.
-func endsWorker(err error) bool {
-	if is[*NodesDownError](err) || is[*movedError](err) {
+func isFatal(err error) bool {
+	if is[*NodesDownError](err) || is[*redirectError](err) {
 		return false
 	}
 	e, ok := errors.AsType[*ServerError](err)
 	switch {
 	case !ok:
-		return is[*AnswerError](err) || isCallers(err) || errors.Is(err, ErrClosed)
+		return is[*AnswerError](err) || isCallerError(err) || errors.Is(err, ErrClosed)
 	case is[*DatabaseMissingError](err), is[*UnsupportedError](err), is[*AuthorizationError](err):
 		return true
 	case nodeIsDown(e.Status), e.Status == http.StatusGone, e.Status == http.StatusTooEarly, e.Status == http.StatusTooManyRequests:
 		return false
 	}
-	return bySubscriptionClass(e) != nil || e.Status < http.StatusInternalServerError
+	return subscriptionErrorForClass(e) != nil || e.Status < http.StatusInternalServerError
 }

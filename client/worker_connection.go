@@ -45,7 +45,7 @@ func (c *connection) start(ctx context.Context, body io.ReadCloser) {
 		c.cancel(nil)
 		_ = body.Close()
 	})
-	c.running.Go(func() { c.watch(ctx) })
+	c.running.Go(func() { c.watchHeartbeats(ctx) })
 }
 
 func (c *connection) close() {
@@ -72,9 +72,9 @@ func (c *connection) read(lines *lineReader) error {
 			return &AnswerError{c.url, err}
 		}
 		if err != nil {
-			return complete(err)
+			return unexpectedEOF(err)
 		}
-		batch, err := parser.take(line)
+		batch, err := parser.parseLine(line)
 		if err != nil {
 			return err
 		}
@@ -90,9 +90,9 @@ func (c *connection) read(lines *lineReader) error {
 
 // watchHeartbeats cancels the stream when heartbeats stop arriving. It does so quickly if other
 // nodes respond while this one does not, and after silenceMax in any case.
-func (c *connection) watch(ctx context.Context) {
+func (c *connection) watchHeartbeats(ctx context.Context) {
 	const checks = 5
-	ticker := time.NewTicker(heartbeatLate / checks)
+	ticker := time.NewTicker(heartbeatTimeout / checks)
 	defer ticker.Stop()
 	// Count ticks rather than elapsed time: a process that resumes from a pause has unread
 	// heartbeats waiting.
@@ -106,9 +106,9 @@ func (c *connection) watch(ctx context.Context) {
 			reads, missed = c.reads.Load(), 0
 		}
 		switch {
-		case missed >= checks && c.store.failsOver() && c.store.isSilent(ctx, c.node) && c.reads.Load() == reads:
+		case missed >= checks && c.store.failoverEnabled() && c.store.isSilent(ctx, c.node) && c.reads.Load() == reads:
 			c.cancel(errSilent)
-		case missed >= int(checks*silenceMax/heartbeatLate):
+		case missed >= int(checks*silenceMax/heartbeatTimeout):
 			c.cancel(errNoHeartbeat)
 		}
 	}
@@ -147,7 +147,7 @@ func (c *connection) acknowledge(ctx context.Context, batch string, body []byte)
 	}
 	wait := time.Duration(0)
 	if is[*ServerError](err) { // the last line of the stream says whether the worker may reconnect
-		wait = closingWait
+		wait = closeReasonTimeout
 	}
 	select {
 	case <-c.ended:
@@ -166,7 +166,7 @@ func (c *connection) post(ctx context.Context, path string, query url.Values, bo
 	defer c.store.watchOwner(c.node, 0, cancel)()
 	query.Set("name", c.name)
 	_, err := c.store.attempt(ctx, c.node, &call{
-		method: http.MethodPost, path: path, query: query, body: body, effect: repeatable, noRedirect: true,
+		method: http.MethodPost, path: path, query: query, body: body, effect: idempotent, noRedirect: true,
 		header: http.Header{"Idempotency-Key": nil}, // lets net/http retry if a reused connection was closed
 	})
 	if conflict, ok := errors.AsType[*ConcurrencyError](err); ok {

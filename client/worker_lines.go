@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
 )
 
-var errLineTooLong = fmt.Errorf("a line has more than %d bytes", answerBytesMax/2)
+var errLineTooLong = fmt.Errorf("a line has more than %d bytes", responseBytesMax/2)
 
 // A lineReader splits a stream into lines. It never overwrites a line that it has returned, so
 // items can refer to their lines without copying them.
@@ -40,7 +40,7 @@ func (r *lineReader) next() ([]byte, error) {
 		switch {
 		case r.err != nil:
 			return nil, r.err
-		case len(r.rest) >= answerBytesMax/2:
+		case len(r.rest) >= responseBytesMax/2:
 			return nil, errLineTooLong
 		case len(r.rest) == cap(r.rest):
 			r.size = min(max(2*r.size, chunkBytesMin), chunkBytesMax)
@@ -70,7 +70,7 @@ type batchParser struct {
 
 // parseLine parses one line, and returns a batch if the line completes one. For the line that
 // closes the stream, it returns the reason as an error.
-func (p *batchParser) take(line []byte) (*rawBatch, error) {
+func (p *batchParser) parseLine(line []byte) (*rawBatch, error) {
 	if len(bytes.TrimSpace(line)) == 0 {
 		return nil, nil
 	}
@@ -90,7 +90,7 @@ func (p *batchParser) take(line []byte) (*rawBatch, error) {
 			p.batch = rawBatch{id: s.Text()}
 		case "Size":
 			size, _ := strconv.Atoi(string(s.Value()))
-			p.batch.items = make([]rawItem, 0, min(max(size, 0), trustedItemsMax))
+			p.batch.items = make([]rawItem, 0, min(max(size, 0), preallocItemsMax))
 		case "Includes":
 			p.batch.includes = s.Value()
 		case "CounterIncludes":
@@ -101,7 +101,7 @@ func (p *batchParser) take(line []byte) (*rawBatch, error) {
 			ends = true
 			s.Value()
 		case "Closed":
-			return nil, p.closed(line)
+			return nil, p.closeError(line)
 		default:
 			s.Value()
 		}
@@ -111,7 +111,7 @@ func (p *batchParser) take(line []byte) (*rawBatch, error) {
 
 // preallocItemsMax limits the number of items that are allocated up front based on the Size of a
 // batch.
-const trustedItemsMax = 1 << 14
+const preallocItemsMax = 1 << 14
 
 func (p *batchParser) finishLine(item *rawItem, ends bool, err error) (*rawBatch, error) {
 	switch {
@@ -134,7 +134,7 @@ func (p *batchParser) finishLine(item *rawItem, ends bool, err error) (*rawBatch
 }
 
 // closeError returns the error that the last line of a stream describes.
-func (p *batchParser) closed(line []byte) error {
+func (p *batchParser) closeError(line []byte) error {
 	var last struct {
 		Closed, Type, URL        string
 		CanReconnect, NoDocsLeft bool
@@ -143,11 +143,11 @@ func (p *batchParser) closed(line []byte) error {
 		return &AnswerError{p.url, err}
 	}
 	e := &ServerError{Status: http.StatusOK, Type: last.Type, Message: last.Closed, URL: p.url, Node: p.node}
-	switch typed := byClass(e, errorBody{}); {
+	switch typed := errorForClass(e, errorBody{}); {
 	case last.NoDocsLeft:
 		return errNoDocsLeft
 	case last.CanReconnect:
-		return &movedError{e, last.URL}
+		return &redirectError{e, last.URL}
 	case typed != nil:
 		return typed
 	}

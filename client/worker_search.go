@@ -15,16 +15,16 @@ var errConnectTimeout = errors.New("the node has not accepted the worker in time
 
 // findOwner tries all nodes repeatedly until the node that owns the subscription accepts the
 // worker.
-func (w *worker) search(ctx context.Context) (*connection, error) {
-	begun, reported := time.Now(), time.Now()
+func (w *worker) findOwner(ctx context.Context) (*connection, error) {
+	start, reported := time.Now(), time.Now()
 	for {
-		c, err := w.round(ctx)
+		c, err := w.tryNodes(ctx)
 		switch limit := w.options.GiveUpAfter; {
 		case err == nil:
 			return c, nil
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
-		case endsWorker(err), limit > 0 && time.Since(begun) >= limit:
+		case isFatal(err), limit > 0 && time.Since(start) >= limit:
 			return nil, err
 		}
 		if time.Since(reported) >= workerPauseMax { // a normal failover takes less time, and is not reported
@@ -32,7 +32,7 @@ func (w *worker) search(ctx context.Context) (*connection, error) {
 			w.store.refreshInBackground()
 			w.report(err)
 		}
-		if sleep(ctx, min(max(time.Since(begun)/10, workerPauseMin), workerPauseMax)) != nil {
+		if sleep(ctx, min(max(time.Since(start)/10, workerPauseMin), workerPauseMax)) != nil {
 			return nil, context.Cause(ctx)
 		}
 	}
@@ -40,47 +40,47 @@ func (w *worker) search(ctx context.Context) (*connection, error) {
 
 // tryNodes tries each node once, starting with the presumed owner. It continues after a node
 // redirects to a dead owner, because that node may be cut off from the others.
-func (w *worker) round(ctx context.Context) (*connection, error) {
-	if err := w.store.needTopology(ctx); err != nil {
+func (w *worker) tryNodes(ctx context.Context) (*connection, error) {
+	if err := w.store.ensureTopology(ctx); err != nil {
 		return nil, err
 	}
 	down := &NodesDownError{}
-	var asked []string
-	for address, at := range w.silent {
-		if time.Since(at) < silentSkip {
-			asked, down.Failures = append(asked, address), append(down.Failures, NodeFailure{address, errSilent})
+	var tried []string
+	for address, at := range w.silentSince {
+		if time.Since(at) < silentNodeBackoff {
+			tried, down.Failures = append(tried, address), append(down.Failures, NodeFailure{address, errSilent})
 		}
 	}
 	for ctx.Err() == nil {
-		n, ok := w.store.nodes.next(route{prefer: w.owner}, asked)
+		n, ok := w.store.nodes.next(route{prefer: w.owner}, tried)
 		if !ok {
 			break
 		}
-		asked = append(asked, n.url)
+		tried = append(tried, n.url)
 		c, err := w.connect(ctx, n)
 		if err == nil {
 			w.owner = n.url
-			w.store.nodes.recover(n.url)
+			w.store.nodes.markHealthy(n.url)
 			return c, nil
 		}
-		ownGhost := is[*SubscriptionInUseError](err) && !w.lostAt.IsZero() && time.Since(w.lostAt) < ghostMax
-		if ctx.Err() != nil || endsWorker(err) && !ownGhost {
+		ownStaleConnection := is[*SubscriptionInUseError](err) && !w.lostAt.IsZero() && time.Since(w.lostAt) < staleConnectionMax
+		if ctx.Err() != nil || isFatal(err) && !ownStaleConnection {
 			return nil, err
 		}
-		w.noteFailure(n, err)
+		w.recordFailure(n, err)
 		down.Failures = append(down.Failures, NodeFailure{n.url, err})
 	}
 	return nil, down
 }
 
 // recordFailure uses an error from n to update the choice of the next node.
-func (w *worker) noteFailure(n node, err error) {
-	if moved, ok := errors.AsType[*movedError](err); ok {
-		w.follow(moved.to)
+func (w *worker) recordFailure(n node, err error) {
+	if moved, ok := errors.AsType[*redirectError](err); ok {
+		w.followRedirect(moved.location)
 		return
 	}
 	if errors.Is(err, errSilent) {
-		w.silent[n.url] = time.Now()
+		w.silentSince[n.url] = time.Now()
 	}
 	if errors.Is(err, errConnectTimeout) { // the node may have accepted the worker just as the timeout expired
 		w.lostAt = time.Now()
@@ -93,7 +93,7 @@ func (w *worker) noteFailure(n node, err error) {
 
 // followRedirect makes the topology node that address belongs to the presumed owner. Addresses
 // outside the topology are never contacted, so they never receive credentials.
-func (w *worker) follow(address string) {
+func (w *worker) followRedirect(address string) {
 	if address == "" {
 		return
 	}
@@ -111,19 +111,19 @@ func (w *worker) follow(address string) {
 func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
 	streaming, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
-	patience, timeout := time.Duration(0), workerConnectTimeout
+	silenceMin, timeout := time.Duration(0), workerConnectTimeout
 	if w.options.Strategy == WaitForFree { // a standby may wait for days, so use no timeout and fewer probes
-		patience, timeout = silentSkip, math.MaxInt64
+		silenceMin, timeout = silentNodeBackoff, math.MaxInt64
 	}
 	// If the previous node is cut off from the others, it keeps workers waiting in the hope of
 	// rejoining, so give up on it quickly.
-	if n.url == w.last && w.store.failsOver() {
-		w.last, timeout = "", w.store.config.FailoverTimeout
+	if n.url == w.lastNode && w.store.failoverEnabled() {
+		w.lastNode, timeout = "", w.store.config.FailoverTimeout
 	}
 	defer time.AfterFunc(timeout, func() { cancel(errConnectTimeout) }).Stop()
-	defer w.store.watchOwner(n, patience, cancel)()
+	defer w.store.watchOwner(n, silenceMin, cancel)()
 	a, err := w.store.attempt(streaming, n, &call{
-		method: http.MethodPost, path: "/subscriptions/stream", query: w.query(), effect: repeatable, stream: true, noRedirect: true,
+		method: http.MethodPost, path: "/subscriptions/stream", query: w.query(), effect: idempotent, stream: true, noRedirect: true,
 		header: http.Header{"Accept-Encoding": {"identity"}},
 	})
 	if err != nil {
@@ -154,9 +154,9 @@ func (w *worker) query() url.Values {
 }
 
 // watchOwner is like watchSilence but does nothing if failover is disabled.
-func (s *Store) watchOwner(n node, patience time.Duration, cancel context.CancelCauseFunc) (stop func()) {
-	if !s.failsOver() {
+func (s *Store) watchOwner(n node, silenceMin time.Duration, cancel context.CancelCauseFunc) (stop func()) {
+	if !s.failoverEnabled() {
 		return func() {}
 	}
-	return s.watchSilence(n, patience, cancel)
+	return s.watchSilence(n, silenceMin, cancel)
 }

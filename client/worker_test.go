@@ -24,7 +24,7 @@ import (
 
 // fakeSubscriptionNodes simulates the nodes a, b and c that serve a subscription. The HTTP client
 // of its store follows redirects, as Go's default client does.
-type feedNodes struct {
+type fakeSubscriptionNodes struct {
 	// stream responds to the nth stream request, counting from 1.
 	stream func(n int, req *http.Request) (*http.Response, error)
 	ack    func(batch string) *http.Response // if nil, acknowledgements succeed
@@ -35,7 +35,7 @@ type feedNodes struct {
 	log     []string
 }
 
-func (f *feedNodes) open(tb testing.TB) *client.Store {
+func (f *fakeSubscriptionNodes) open(tb testing.TB) *client.Store {
 	tb.Helper()
 	store, err := client.Open(tb.Context(), client.Config{URLs: []string{"http://a"}, Database: "shop", HTTPClient: &http.Client{Transport: f}})
 	must(tb, err)
@@ -43,7 +43,7 @@ func (f *feedNodes) open(tb testing.TB) *client.Store {
 	return store
 }
 
-func (f *feedNodes) RoundTrip(req *http.Request) (*http.Response, error) {
+func (f *fakeSubscriptionNodes) RoundTrip(req *http.Request) (*http.Response, error) {
 	route, body := path.Base(req.URL.Path), []byte{}
 	if req.Body != nil {
 		body, _ = io.ReadAll(req.Body)
@@ -76,7 +76,7 @@ func (f *feedNodes) RoundTrip(req *http.Request) (*http.Response, error) {
 	return reply(204, ""), nil
 }
 
-func (f *feedNodes) wantLog(t *testing.T, want ...string) {
+func (f *fakeSubscriptionNodes) wantLog(t *testing.T, want ...string) {
 	t.Helper()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -145,7 +145,7 @@ func acceptAll(context.Context, *client.Batch[member]) error { return nil }
 func TestConsume_DecodesItemsAndFailsSome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		long := strings.Repeat("x", 300<<10)
-		f := &feedNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
+		f := &fakeSubscriptionNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
 			return streamOf(req, heartbeat, batchOf("1",
 				itemOf("m/1"),
 				`{"Try":3,"New":[1],"Item":{"@metadata":{"@id":"m/\"2\u00e4"},"Name":"`+long+`","In":{"@metadata":{"@id":"other"}}}}`,
@@ -183,7 +183,7 @@ func TestConsume_KeepsItemsValid(t *testing.T) {
 		for i := range 600 {
 			lines = append(lines, fmt.Sprintf(`{"Item":{"N":%d,"@metadata":{"@id":"m/%[1]d"},"After":1}}`, i))
 		}
-		f := &feedNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
+		f := &fakeSubscriptionNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
 			return streamOf(req, batchOf("1", lines[:301]...), batchOf("2", lines[301:]...), noDocsLeft)
 		}}
 		var items []*client.Item[json.RawMessage]
@@ -204,7 +204,7 @@ func TestConsume_EndsWithTypedErrors(t *testing.T) {
 	f := func(want string, stream func(*http.Request) (*http.Response, error)) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
-			nodes := &feedNodes{stream: func(_ int, req *http.Request) (*http.Response, error) { return stream(req) }}
+			nodes := &fakeSubscriptionNodes{stream: func(_ int, req *http.Request) (*http.Response, error) { return stream(req) }}
 			err := client.Consume(t.Context(), nodes.open(t), "s", client.WorkerOptions{GiveUpAfter: time.Minute}, acceptAll)
 			if got := fmt.Sprintf("%T", err); got != "*client."+want || nodes.streams > 1 != (want == "NodesDownError") {
 				t.Errorf("got %s (%v) after %d requests, want %s", got, err, nodes.streams, want)
@@ -234,7 +234,7 @@ func TestConsume_EndsWithTypedErrors(t *testing.T) {
 
 func TestConsume_FollowsTheOwnerWithinTheTopology(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &feedNodes{stream: func(n int, req *http.Request) (*http.Response, error) {
+		f := &fakeSubscriptionNodes{stream: func(n int, req *http.Request) (*http.Response, error) {
 			switch n {
 			case 1:
 				return redirectTo("c")
@@ -258,7 +258,7 @@ func TestConsume_FindsTheNewOwnerSoon(t *testing.T) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			var lost time.Time
-			nodes := &feedNodes{}
+			nodes := &fakeSubscriptionNodes{}
 			nodes.stream = func(n int, req *http.Request) (*http.Response, error) {
 				switch {
 				case n == 1:
@@ -289,9 +289,9 @@ func TestConsume_FindsTheNewOwnerSoon(t *testing.T) {
 	f(true, 2*time.Second, heartbeat)                          // vanished while idle
 }
 
-func TestConsume_LosesItsConnection(t *testing.T) {
+func TestConsume_ReconnectsAfterLostConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &feedNodes{stream: func(n int, req *http.Request) (*http.Response, error) {
+		f := &fakeSubscriptionNodes{stream: func(n int, req *http.Request) (*http.Response, error) {
 			switch {
 			case n == 1:
 				return streamOf(req, batchOf("1", itemOf("m/1")), "")
@@ -315,9 +315,9 @@ func TestConsume_LosesItsConnection(t *testing.T) {
 	})
 }
 
-func TestConsume_GoesOnAfterAnExpiredBatch(t *testing.T) {
+func TestConsume_ContinuesAfterExpiredBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &feedNodes{ack: func(string) *http.Response { return refusal(409, "BatchExpiredException") }}
+		f := &fakeSubscriptionNodes{ack: func(string) *http.Response { return refusal(409, "BatchExpiredException") }}
 		f.stream = func(_ int, req *http.Request) (*http.Response, error) {
 			return streamOf(req, batchOf("1", itemOf("m/1")), batchOf("2", itemOf("m/2")), noDocsLeft)
 		}
@@ -339,7 +339,7 @@ func TestConsume_Ends(t *testing.T) {
 	f := func(handle func(ctx context.Context, store *client.Store, cancel func()) error, want error, wantLog ...string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
-			nodes := &feedNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
+			nodes := &fakeSubscriptionNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
 				return streamOf(req, batchOf("1", itemOf("m/1")))
 			}}
 			ctx, cancel := context.WithCancel(t.Context())
@@ -357,9 +357,9 @@ func TestConsume_Ends(t *testing.T) {
 	f(func(ctx context.Context, s *client.Store, _ func()) error { return s.Close(ctx) }, client.ErrClosed, "a stream", "a ack 1")
 }
 
-func TestBatch_OpensSessionsThatHoldItsDocuments(t *testing.T) {
+func TestBatch_SessionTracksItemsAndIncludes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &feedNodes{stream: func(n int, req *http.Request) (*http.Response, error) {
+		f := &fakeSubscriptionNodes{stream: func(n int, req *http.Request) (*http.Response, error) {
 			if n == 1 {
 				return redirectTo("b")
 			}
@@ -417,7 +417,7 @@ func benchmarkConsume[T any](b *testing.B, batch string, count int) {
 	in, out := io.Pipe()
 	text, stop := []byte(batch), errors.New("enough")
 	send := func() { go func() { _, _ = out.Write(text) }() }
-	f := &feedNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
+	f := &fakeSubscriptionNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
 		context.AfterFunc(req.Context(), func() { _ = out.Close() })
 		return &http.Response{StatusCode: 200, Body: in}, nil
 	}}

@@ -19,7 +19,7 @@ type file struct {
 }
 
 // withPrefix returns a copy of files with prefix prepended to each name.
-func below(prefix string, files []file) []file {
+func withPrefix(prefix string, files []file) []file {
 	files = slices.Clone(files)
 	for i := range files {
 		files[i].name = prefix + files[i].name
@@ -45,13 +45,13 @@ func withDirectories(files []file) []file {
 
 // tarOf returns a tar archive of files. They are owned by root, unless owners maps their name to a
 // user ID.
-func tarOf(files []file, at time.Time, owners map[string]int) []byte {
+func tarOf(files []file, modTime time.Time, owners map[string]int) []byte {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
 	for _, f := range slices.SortedFunc(slices.Values(files), func(a, b file) int { return strings.Compare(a.name, b.name) }) {
 		// Use the GNU format, because dpkg does not read PAX headers. The writer recognizes
 		// directories by their trailing slash.
-		must(w.WriteHeader(&tar.Header{Name: f.name, Mode: f.mode, Size: int64(len(f.data)), ModTime: at, Uid: owners[f.name], Gid: owners[f.name], Format: tar.FormatGNU}))
+		must(w.WriteHeader(&tar.Header{Name: f.name, Mode: f.mode, Size: int64(len(f.data)), ModTime: modTime, Uid: owners[f.name], Gid: owners[f.name], Format: tar.FormatGNU}))
 		_, err := w.Write(f.data)
 		must(err)
 	}
@@ -70,10 +70,10 @@ func gzipOf(data []byte, level int) []byte {
 }
 
 // arOf returns an ar archive, with the files in the given order. See deb(5).
-func arOf(at time.Time, files ...file) []byte {
+func arOf(modTime time.Time, files ...file) []byte {
 	out := []byte("!<arch>\n")
 	for _, f := range files {
-		out = fmt.Appendf(out, "%-16s%-12d%-6d%-6d%-8o%-10d`\n%s", f.name, at.Unix(), 0, 0, 0o100000|f.mode, len(f.data), f.data)
+		out = fmt.Appendf(out, "%-16s%-12d%-6d%-6d%-8o%-10d`\n%s", f.name, modTime.Unix(), 0, 0, 0o100000|f.mode, len(f.data), f.data)
 		if len(out)%2 == 1 {
 			out = append(out, '\n')
 		}

@@ -20,7 +20,7 @@ var (
 )
 
 // systemdUnit returns the systemd unit for a binary that is installed in prefix/bin.
-func unit(prefix string) []byte {
+func systemdUnit(prefix string) []byte {
 	return bytes.Replace(service, []byte("ExecStart=/usr/"), []byte("ExecStart="+prefix+"/"), 1)
 }
 
@@ -52,7 +52,7 @@ func (b build) installation(prefix, zshDir string) ([]file, error) {
 		files = append(files, file{name, 0o644, script})
 	}
 	if b.os == "linux" {
-		files = append(files, file{"lib/systemd/system/rookery.service", 0o644, unit(prefix)}, file{"lib/sysusers.d/rookery.conf", 0o644, sysusers},
+		files = append(files, file{"lib/systemd/system/rookery.service", 0o644, systemdUnit(prefix)}, file{"lib/sysusers.d/rookery.conf", 0o644, sysusers},
 			file{"share/doc/rookery/rookery.env", 0o644, environment})
 	}
 	pages, err := b.manPages()
@@ -83,5 +83,5 @@ func (b build) manPages() (pages []file, err error) {
 // entries, so that unpacking does not change the permissions of existing directories.
 func tarFile(b build) (file, error) {
 	files, err := b.installation("/usr/local", "site-functions")
-	return file{b.name() + ".tar.gz", 0o644, gzipOf(tarOf(below(b.name()+"/", files), b.time, nil), gzip.DefaultCompression)}, err
+	return file{b.name() + ".tar.gz", 0o644, gzipOf(tarOf(withPrefix(b.name()+"/", files), b.time, nil), gzip.DefaultCompression)}, err
 }

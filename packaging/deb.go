@@ -54,7 +54,7 @@ func debianPackage(b build) (file, error) {
 		return file{}, err
 	}
 	changelog := fmt.Appendf(nil, "rookery (%s) unstable; urgency=medium\n\n  * Built from Rookery %s.\n\n -- %s  %s\n", version, b.version, b.maintainer, b.time.Format(time.RFC1123Z))
-	files = append(below("usr/", files), file{"usr/share/doc/rookery/changelog.gz", 0o644, gzipOf(changelog, gzip.BestCompression)})
+	files = append(withPrefix("usr/", files), file{"usr/share/doc/rookery/changelog.gz", 0o644, gzipOf(changelog, gzip.BestCompression)})
 	var sums []string
 	var kib int
 	for _, f := range files {
@@ -76,7 +76,7 @@ func debianPackage(b build) (file, error) {
 		meta = append(meta, file{name, 0o755, script})
 	}
 	member := func(name string, files []file) file {
-		files = append(below("./", withDirectories(files)), file{name: "./", mode: 0o755})
+		files = append(withPrefix("./", withDirectories(files)), file{name: "./", mode: 0o755})
 		return file{name, 0o644, gzipOf(tarOf(files, b.time, nil), gzip.DefaultCompression)}
 	}
 	deb := arOf(b.time, file{"debian-binary", 0o644, []byte("2.0\n")}, member("control.tar.gz", meta), member("data.tar.gz", files))

@@ -99,10 +99,10 @@ func (b build) rootFileSystem() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := append(below("usr/", program),
+	files := append(withPrefix("usr/", program),
 		file{"etc/passwd", 0o644, fmt.Appendf(nil, "root:x:0:0::/:/sbin/nologin\nrookery:x:%d:%[1]d::%s:/sbin/nologin\n", imageUser, dataDir)},
 		file{"etc/group", 0o644, fmt.Appendf(nil, "root:x:0:\nrookery:x:%d:\n", imageUser)},
-		file{"etc/ssl/certs/ca-certificates.crt", 0o644, authorities()},
+		file{"etc/ssl/certs/ca-certificates.crt", 0o644, rootCertificates()},
 		file{name: "tmp/", mode: 0o1777},
 	)
 	owners := map[string]int{}
@@ -115,7 +115,7 @@ func (b build) rootFileSystem() ([]byte, error) {
 
 // rootCertificates returns Mozilla's root certificates in the version that go.mod pins, regardless
 // of what the build machine trusts.
-func authorities() []byte {
+func rootCertificates() []byte {
 	text := []byte("# Root certificates of Mozilla's NSS, under the Mozilla Public License 2.0: https://mozilla.org/MPL/2.0/\n")
 	for root := range bundle.Roots() {
 		if root.Constraint == nil { // PEM cannot express that a root is distrusted after a date

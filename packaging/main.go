@@ -54,7 +54,7 @@ func main() {
 
 func run(b build, format, out string) error {
 	if format == "systemd" {
-		return write(out, file{"rookery.service", 0o644, unit("/usr/local")}, file{"rookery.conf", 0o644, sysusers}, file{"rookery.env", 0o600, environment})
+		return write(out, file{"rookery.service", 0o644, systemdUnit("/usr/local")}, file{"rookery.conf", 0o644, sysusers}, file{"rookery.env", 0o600, environment})
 	}
 	pack, ok := formats[format]
 	if !ok {
@@ -74,7 +74,7 @@ func run(b build, format, out string) error {
 }
 
 // versionPattern matches versions that are valid both in a file name and in a Debian package.
-var versionForm = regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-z.+-]*$`)
+var versionPattern = regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-z.+-]*$`)
 
 // inspect reads the target platform and the version from the binaries, so that a package cannot be
 // mislabeled.
@@ -91,7 +91,7 @@ func (b *build) inspect() (err error) {
 		}
 	}
 	version, err := output(b.sources, b.host, "--version")
-	if b.version = strings.TrimSpace(string(version)); err == nil && !versionForm.MatchString(b.version) {
+	if b.version = strings.TrimSpace(string(version)); err == nil && !versionPattern.MatchString(b.version) {
 		err = fmt.Errorf("the version %q cannot name a package: use letters, digits, and . + -", b.version)
 	}
 	return err

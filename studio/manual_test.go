@@ -32,13 +32,13 @@ func TestManual_HasHelpForEveryView(t *testing.T) {
 	if err := json.Unmarshal(fetch(contentsName).Body.Bytes(), &pages); err != nil {
 		t.Fatal(err)
 	}
-	places, notInAnchor := map[string]bool{}, regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+	anchors, notInAnchor := map[string]bool{}, regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 	for _, p := range pages {
-		if places[p.Path] = true; len(p.Headings) == 0 {
+		if anchors[p.Path] = true; len(p.Headings) == 0 {
 			t.Errorf("docs/%s has no title", p.Path)
 		}
 		for _, heading := range p.Headings {
-			places[p.Path+"#"+strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")] = true
+			anchors[p.Path+"#"+strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")] = true
 		}
 	}
 	source, err := os.ReadFile("ui/src/views.ts")
@@ -50,7 +50,7 @@ func TestManual_HasHelpForEveryView(t *testing.T) {
 		t.Errorf("%d of %d views name their help", len(helps), views)
 	}
 	for _, help := range helps {
-		if !places[string(help[1])] {
+		if !anchors[string(help[1])] {
 			t.Errorf("views.ts names %s, which is not in docs", help[1])
 		}
 	}

@@ -23,17 +23,17 @@ const Path = "/studio/"
 
 // contentSecurityPolicy allows the Studio to load resources from, and connect to, its own server
 // only. A script embedded in a document therefore cannot run.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
 //go:embed all:dist
 var dist embed.FS
 
 // An asset is a file that is ready to be served.
 type asset struct {
-	kind    string
-	etag    string
-	plain   []byte
-	gzipped []byte // nil if compression does not make it smaller
+	contentType string
+	etag        string
+	plain       []byte
+	gzipped     []byte // nil if compression does not make it smaller
 }
 
 // Handler returns a handler that serves the Studio and the pages of the manual under Path. It is
@@ -76,35 +76,35 @@ func read(files fs.FS, name string) []byte {
 	return text
 }
 
-func newAsset(kind string, text []byte) asset {
+func newAsset(contentType string, text []byte) asset {
 	sum := sha256.Sum256(text)
-	a := asset{kind: kind, etag: `"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`, plain: text}
-	var short bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&short, gzip.BestCompression)
+	a := asset{contentType: contentType, etag: `"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`, plain: text}
+	var compressed bytes.Buffer
+	w, _ := gzip.NewWriterLevel(&compressed, gzip.BestCompression)
 	_, _ = w.Write(text) // writing to a buffer cannot fail
 	_ = w.Close()
-	if short.Len() < len(text) {
-		a.gzipped = short.Bytes()
+	if compressed.Len() < len(text) {
+		a.gzipped = compressed.Bytes()
 	}
 	return a
 }
 
 func serve(w http.ResponseWriter, r *http.Request, assets map[string]func() asset) {
-	head := w.Header()
-	head.Set("Content-Security-Policy", policy)
-	head.Set("X-Content-Type-Options", "nosniff")
-	head.Set("Referrer-Policy", "no-referrer")
+	header := w.Header()
+	header.Set("Content-Security-Policy", contentSecurityPolicy)
+	header.Set("X-Content-Type-Options", "nosniff")
+	header.Set("Referrer-Policy", "no-referrer")
 	// a page that opens the Studio gets no handle to its window
-	head.Set("Cross-Origin-Opener-Policy", "same-origin")
-	head.Set("Cross-Origin-Resource-Policy", "same-origin")
+	header.Set("Cross-Origin-Opener-Policy", "same-origin")
+	header.Set("Cross-Origin-Resource-Policy", "same-origin")
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
-		head.Set("Allow", "GET, HEAD")
+		header.Set("Allow", "GET, HEAD")
 		http.Error(w, "the Studio is only read", http.StatusMethodNotAllowed)
 		return
 	}
-	name, below := strings.CutPrefix(r.URL.Path, Path)
-	if !below { // relative URLs in the page need the trailing slash
-		head.Set("Location", "studio/") // relative, because http.Redirect would drop a proxy's path prefix
+	name, found := strings.CutPrefix(r.URL.Path, Path)
+	if !found { // relative URLs in the page need the trailing slash
+		header.Set("Location", "studio/") // relative, because http.Redirect would drop a proxy's path prefix
 		w.WriteHeader(http.StatusFound)
 		return
 	}
@@ -120,13 +120,13 @@ func serve(w http.ResponseWriter, r *http.Request, assets map[string]func() asse
 }
 
 func send(w http.ResponseWriter, r *http.Request, name string, a asset) {
-	head := w.Header()
-	head.Set("Content-Type", a.kind)
-	head.Set("ETag", a.etag)
-	head.Set("Vary", "Accept-Encoding")
-	head.Set("Cache-Control", "no-cache")
+	header := w.Header()
+	header.Set("Content-Type", a.contentType)
+	header.Set("ETag", a.etag)
+	header.Set("Vary", "Accept-Encoding")
+	header.Set("Cache-Control", "no-cache")
 	if strings.HasPrefix(name, "assets/") { // these file names contain a content hash
-		head.Set("Cache-Control", "public, max-age=31536000, immutable")
+		header.Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
 	if r.Header.Get("If-None-Match") == a.etag {
 		w.WriteHeader(http.StatusNotModified)
@@ -134,10 +134,10 @@ func send(w http.ResponseWriter, r *http.Request, name string, a asset) {
 	}
 	body := a.plain
 	if a.gzipped != nil && strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
-		head.Set("Content-Encoding", "gzip")
+		header.Set("Content-Encoding", "gzip")
 		body = a.gzipped
 	}
-	head.Set("Content-Length", strconv.Itoa(len(body)))
+	header.Set("Content-Length", strconv.Itoa(len(body)))
 	if r.Method == http.MethodGet {
 		_, _ = w.Write(body) // fails only if the client has disconnected
 	}

@@ -26,7 +26,7 @@ func get(t *testing.T, method, path string, header ...string) *httptest.Response
 	return w
 }
 
-func TestHandler_SendsFilesOfTheBinary(t *testing.T) {
+func TestHandler_ServesEmbeddedFiles(t *testing.T) {
 	page := get(t, "GET", "/studio/", "Accept-Encoding", "gzip")
 	if page.Code != http.StatusOK || page.Header().Get("Content-Type") != "text/html; charset=utf-8" || page.Header().Get("Content-Encoding") != "gzip" {
 		t.Fatalf("the page came as %d %v", page.Code, page.Header())
@@ -52,7 +52,7 @@ func TestHandler_SendsFilesOfTheBinary(t *testing.T) {
 	}
 }
 
-func TestHandler_KeepsOtherOriginsOut(t *testing.T) {
+func TestHandler_SetsSecurityHeaders(t *testing.T) {
 	for _, path := range []string{"/studio", "/studio/", "/studio/assets/a-1.js", "/studio/nothing"} {
 		head := get(t, "GET", path).Header()
 		for _, c := range [][2]string{
@@ -70,7 +70,7 @@ func TestHandler_KeepsOtherOriginsOut(t *testing.T) {
 	}
 }
 
-func TestHandler_RefusesWhatIsNotThere(t *testing.T) {
+func TestHandler_RejectsUnknownPathsAndMethods(t *testing.T) {
 	for _, c := range []struct {
 		method, path string
 		want         int

@@ -13,20 +13,20 @@ import (
 // back, so it is a lower bound on the cost of a durable PUT.
 type appender struct {
 	journal *os.File
-	turn    sync.Mutex // held by the goroutine that writes a group; guards off
+	writeMu sync.Mutex // held by the goroutine that writes a group; guards off
 	off     int64
 
-	mu     sync.Mutex   // guards the fields below
-	next   *appendGroup // collects appends while the previous group is being written
-	buffer []byte       // buffer for the group after next
+	mu    sync.Mutex   // guards the fields below
+	next  *appendGroup // collects appends while the previous group is being written
+	spare []byte       // buffer for the group after next
 }
 
 // appendGroup holds the appends that share one write.
 type appendGroup struct {
-	begun  bool          // a caller has joined, and will write the group
-	buffer []byte        // aligned for direct I/O
-	done   chan struct{} // closed when the group is durable or err is set
-	err    error
+	hasLeader bool          // a caller has joined, and will write the group
+	buffer    []byte        // aligned for direct I/O
+	done      chan struct{} // closed when the group is durable or err is set
+	err       error
 }
 
 func newAppender(dir string) (*appender, error) {
@@ -41,7 +41,7 @@ func newAppender(dir string) (*appender, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &appender{journal: f, next: newAppendGroup(alignedBuffer(limitBufferBytes)), buffer: alignedBuffer(limitBufferBytes)}, nil
+	return &appender{journal: f, next: newAppendGroup(alignedBuffer(limitBufferBytes)), spare: alignedBuffer(limitBufferBytes)}, nil
 }
 
 func newAppendGroup(buffer []byte) *appendGroup {
@@ -50,27 +50,27 @@ func newAppendGroup(buffer []byte) *appendGroup {
 
 // append returns once data is durable. The first caller to join a group is its leader: it writes
 // the group as soon as the previous group has been written, while the other callers wait.
-func (a *appender) append(text []byte) error {
+func (a *appender) append(data []byte) error {
 	a.mu.Lock()
 	g := a.next
-	if len(g.buffer)+len(text) > limitBufferBytes {
+	if len(g.buffer)+len(data) > limitBufferBytes {
 		a.mu.Unlock()
 		return fmt.Errorf("more than %d bytes at once", limitBufferBytes)
 	}
-	others := g.begun
-	g.begun, g.buffer = true, append(g.buffer, text...)
+	isFollower := g.hasLeader
+	g.hasLeader, g.buffer = true, append(g.buffer, data...)
 	a.mu.Unlock()
-	if others {
+	if isFollower {
 		<-g.done
 		return g.err
 	}
 
-	a.turn.Lock()
+	a.writeMu.Lock()
 	a.mu.Lock()
-	a.next, a.buffer = newAppendGroup(a.buffer), g.buffer
+	a.next, a.spare = newAppendGroup(a.spare), g.buffer
 	a.mu.Unlock()
 	g.err = a.write(g.buffer)
-	a.turn.Unlock()
+	a.writeMu.Unlock()
 	close(g.done)
 	return g.err
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // The data is in the file when append returns, even with many concurrent callers.
-func TestAppender_ReturnsWhenTheTextIsInTheFile(t *testing.T) {
+func TestAppender_WritesDataBeforeReturning(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes half a gigabyte")
 	}
@@ -28,7 +28,7 @@ func TestAppender_ReturnsWhenTheTextIsInTheFile(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				if file := head(t, dir+"/journal"); !bytes.Contains(file, text) {
+				if file := readJournalHead(t, dir+"/journal"); !bytes.Contains(file, text) {
 					t.Errorf("%s was acknowledged, but is not in the file", text)
 				}
 			}
@@ -41,7 +41,7 @@ func TestAppender_ReturnsWhenTheTextIsInTheFile(t *testing.T) {
 }
 
 // readJournalHead reads the part of the journal that the test can write to: 800 blocks.
-func head(t *testing.T, name string) []byte {
+func readJournalHead(t *testing.T, name string) []byte {
 	t.Helper()
 	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_CLOEXEC, 0)
 	if err != nil {

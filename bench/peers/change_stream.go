@@ -20,11 +20,11 @@ import (
 // which change streams require.
 type changeStream struct {
 	replicaSet
-	texts workload.Orders
-	start bson.Raw // position before the first order
+	texts       workload.Orders
+	resumeToken bson.Raw // position before the first order
 }
 
-const changeStreamTime = 5 * time.Minute // for one Load or Read
+const changeStreamTimeout = 5 * time.Minute // for one Load or Read
 
 func openChangeStream(dir string, orders workload.Orders) (workload.Feed, error) {
 	s := &changeStream{texts: orders}
@@ -35,14 +35,14 @@ func openChangeStream(dir string, orders workload.Orders) (workload.Feed, error)
 }
 
 func (s *changeStream) Load(count uint64) error {
-	ctx, cancel := context.WithTimeout(context.Background(), changeStreamTime)
+	ctx, cancel := context.WithTimeout(context.Background(), changeStreamTimeout)
 	defer cancel()
 	orders := s.collection("majority")
 	stream, err := orders.Watch(ctx, mongo.Pipeline{})
 	if err != nil {
 		return err
 	}
-	s.start = stream.ResumeToken()
+	s.resumeToken = stream.ResumeToken()
 	if err := stream.Close(ctx); err != nil {
 		return err
 	}
@@ -66,9 +66,9 @@ func (s *changeStream) Load(count uint64) error {
 // Read consumes events in batches. Unlike a Rookery worker, it does not save its position after
 // each batch.
 func (s *changeStream) Read(count uint64, decode bool, each func(no string)) error {
-	ctx, cancel := context.WithTimeout(context.Background(), changeStreamTime)
+	ctx, cancel := context.WithTimeout(context.Background(), changeStreamTimeout)
 	defer cancel()
-	stream, err := s.collection("majority").Watch(ctx, mongo.Pipeline{}, options.ChangeStream().SetResumeAfter(s.start).SetBatchSize(workload.FeedBatch))
+	stream, err := s.collection("majority").Watch(ctx, mongo.Pipeline{}, options.ChangeStream().SetResumeAfter(s.resumeToken).SetBatchSize(workload.FeedBatch))
 	if err != nil {
 		return err
 	}

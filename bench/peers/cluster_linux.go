@@ -23,21 +23,21 @@ import (
 )
 
 const (
-	clusterStartTime = 2 * time.Minute // includes the replay of the log after a crash
-	clusterStopTime  = time.Minute
-	startEvery       = 10 * time.Millisecond // each readiness probe makes the server fork a process
+	clusterStartTimeout = 2 * time.Minute // includes the replay of the log after a crash
+	clusterStopTimeout  = time.Minute
+	readyPollInterval   = 10 * time.Millisecond // each readiness probe makes the server fork a process
 )
 
 // cluster is a PostgreSQL server and its data directory (a "database cluster" in PostgreSQL's
 // terms).
 type cluster struct {
-	bin     string // directory of the PostgreSQL binaries
-	dir     string
-	port    int
-	as      *syscall.SysProcAttr // selects the user that the server runs as
-	cmd     *exec.Cmd
-	ended   chan struct{} // closed when cmd has exited
-	started time.Duration
+	bin         string // directory of the PostgreSQL binaries
+	dir         string
+	port        int
+	procAttr    *syscall.SysProcAttr // selects the user that the server runs as
+	cmd         *exec.Cmd
+	exited      chan struct{} // closed when cmd has exited
+	startupTime time.Duration
 }
 
 // settings returns a configuration that follows the PostgreSQL manual's advice for a nearly
@@ -62,16 +62,16 @@ func (cl *cluster) settings() []string {
 // newCluster initializes a cluster in dir and starts it. PostgreSQL refuses to run as root, so
 // under root the server runs as the user "postgres", which the distribution's package creates.
 func newCluster(dir string) (*cluster, error) {
-	cl := &cluster{dir: dir, as: &syscall.SysProcAttr{}}
+	cl := &cluster{dir: dir, procAttr: &syscall.SysProcAttr{}}
 	var err error
-	if cl.bin, err = postgresFolder(); err != nil {
+	if cl.bin, err = postgresBinDir(); err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
 	if os.Getuid() == 0 {
-		if err := cl.leaveRoot(); err != nil {
+		if err := cl.usePostgresUser(); err != nil {
 			return nil, err
 		}
 	}
@@ -86,7 +86,7 @@ func newCluster(dir string) (*cluster, error) {
 }
 
 // postgresBinDir returns the binary directory of the newest installed PostgreSQL.
-func postgresFolder() (string, error) {
+func postgresBinDir() (string, error) {
 	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 {
 		// 9.6 before 15 before 17
 		slices.SortFunc(found, func(a, b string) int { return len(a) - len(b) + strings.Compare(a, b) })
@@ -97,14 +97,14 @@ func postgresFolder() (string, error) {
 		name, err = filepath.EvalSymlinks(name)
 	}
 	if err != nil {
-		return "", &missingError{notes: "PostgreSQL is not on this machine; to install it: apt-get install postgresql"}
+		return "", &missingError{message: "PostgreSQL is not on this machine; to install it: apt-get install postgresql"}
 	}
 	return filepath.Dir(name), nil
 }
 
 // usePostgresUser makes the server run as the user "postgres". That user gets ownership of the data
 // directory, and permission to traverse its parent.
-func (cl *cluster) leaveRoot() error {
+func (cl *cluster) usePostgresUser() error {
 	u, err := user.Lookup("postgres")
 	if err != nil {
 		return err
@@ -117,13 +117,13 @@ func (cl *cluster) leaveRoot() error {
 	if err != nil {
 		return err
 	}
-	cl.as.Credential = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
+	cl.procAttr.Credential = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
 	return errors.Join(os.Chown(cl.dir, int(uid), int(gid)), os.Chmod(filepath.Dir(cl.dir), 0o711))
 }
 
 func (cl *cluster) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(cl.bin, name), args...)
-	cmd.Dir, cmd.SysProcAttr = cl.dir, cl.as
+	cmd.Dir, cmd.SysProcAttr = cl.dir, cl.procAttr
 	cmd.Env = append(os.Environ(), "LC_ALL=C")
 	return cmd
 }
@@ -143,9 +143,9 @@ func (cl *cluster) start() error {
 	for _, setting := range cl.settings() {
 		args = append(args, "-c", setting)
 	}
-	var notes bytes.Buffer // read only after the server has exited
-	cl.cmd, cl.ended = cl.command("postgres", args...), make(chan struct{})
-	cl.cmd.Stderr = &notes
+	var stderr bytes.Buffer // read only after the server has exited
+	cl.cmd, cl.exited = cl.command("postgres", args...), make(chan struct{})
+	cl.cmd.Stderr = &stderr
 	began := time.Now()
 	if err := cl.cmd.Start(); err != nil {
 		return err
@@ -153,22 +153,22 @@ func (cl *cluster) start() error {
 	go func(cmd *exec.Cmd, ended chan struct{}) {
 		_ = cmd.Wait() // stderr has the reason for the exit
 		close(ended)
-	}(cl.cmd, cl.ended)
-	clock := time.NewTicker(startEvery)
-	defer clock.Stop()
+	}(cl.cmd, cl.exited)
+	ticker := time.NewTicker(readyPollInterval)
+	defer ticker.Stop()
 	for {
 		conn, err := cl.dial()
 		if err == nil {
-			cl.started = time.Since(began)
+			cl.startupTime = time.Since(began)
 			return conn.Close(context.Background())
 		}
-		if time.Since(began) > clusterStartTime {
+		if time.Since(began) > clusterStartTimeout {
 			return errors.Join(fmt.Errorf("postgres does not take connections: %w", err), cl.Close())
 		}
 		select {
-		case <-cl.ended:
-			return fmt.Errorf("postgres ended: %s", notes.String())
-		case <-clock.C:
+		case <-cl.exited:
+			return fmt.Errorf("postgres ended: %s", stderr.String())
+		case <-ticker.C:
 		}
 	}
 }
@@ -178,7 +178,7 @@ func (cl *cluster) dial() (*pgconn.PgConn, error) {
 }
 
 // Started returns how long the server took to accept connections. It does not include initdb.
-func (cl *cluster) Started() time.Duration { return cl.started }
+func (cl *cluster) Started() time.Duration { return cl.startupTime }
 
 // Memory returns the private memory of all server processes plus their shared memory.
 func (cl *cluster) Memory() (int64, bool) {
@@ -217,11 +217,11 @@ func (cl *cluster) Close() error { return cl.crash() }
 func (cl *cluster) crash() error {
 	_ = cl.cmd.Process.Signal(syscall.SIGQUIT) // the process may have exited already
 	select {
-	case <-cl.ended:
+	case <-cl.exited:
 		return nil
-	case <-time.After(clusterStopTime):
+	case <-time.After(clusterStopTimeout):
 		_ = cl.cmd.Process.Kill()
-		<-cl.ended
+		<-cl.exited
 		return errors.New("postgres did not end when asked to, and was killed")
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 // backgroundLoadMax is the fraction of the CPU that other processes may use during a round before
 // the round counts as disturbed. See usableRounds.
-const foreignMax = 0.25
+const backgroundLoadMax = 0.25
 
 // subject is a system under comparison, with the command that runs one round on it.
 type subject struct {
@@ -44,9 +44,9 @@ func mainWorkloads() []string {
 
 // measurement is the result of one workload on one subject in one round.
 type measurement struct {
-	kind    string
-	result  workload.Result
-	foreign float64 // fraction of the CPU that other processes used during the round
+	kind           string
+	result         workload.Result
+	backgroundLoad float64 // fraction of the CPU that other processes used during the round
 }
 
 // compare runs every subject once per round, rotating their order from round to round, and prints
@@ -116,11 +116,11 @@ func compare(args []string) error {
 			all = append(all, got...)
 		}
 	}
-	figures, verdicts := medians(all), judge(all)
-	if err := errors.Join(report(figures, verdicts, config.JSON), failed); err != nil || *history == "" {
+	results, verdicts := medians(all), evaluateGoals(all)
+	if err := errors.Join(report(results, verdicts, config.JSON), failed); err != nil || *history == "" {
 		return err
 	}
-	return compareWithHistory(os.Stderr, *history, *tolerance, *record, figures, verdicts)
+	return compareWithHistory(os.Stderr, *history, *tolerance, *record, results, verdicts)
 }
 
 // round runs the subject's command for one round and parses the results that it prints.
@@ -133,22 +133,22 @@ func (s subject) round(c *workload.Config) ([]measurement, error) {
 		args = append(args, "-only", only)
 	}
 	cmd := exec.Command(s.command[0], args...)
-	var out, notes bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &notes
+	var out, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &stderr
 	before, began := busyTime(), time.Now()
 	if err := cmd.Run(); err != nil {
 		if cmd.ProcessState != nil && cmd.ProcessState.ExitCode() == exitMissing {
-			return nil, &missingError{notes: notes.String()}
+			return nil, &missingError{message: stderr.String()}
 		}
-		return nil, fmt.Errorf("%w: %s", err, notes.String())
+		return nil, fmt.Errorf("%w: %s", err, stderr.String())
 	}
 	own := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	foreign := foreignShare(busyTime()-before, own, time.Since(began))
-	fmt.Fprintf(os.Stderr, "%s %s: %.0f s, others used %.0f %% of the machine\n", s.kind, s.name, time.Since(began).Seconds(), 100*foreign)
+	backgroundLoad := backgroundLoadOf(busyTime()-before, own, time.Since(began))
+	fmt.Fprintf(os.Stderr, "%s %s: %.0f s, others used %.0f %% of the machine\n", s.kind, s.name, time.Since(began).Seconds(), 100*backgroundLoad)
 
 	var got []measurement
 	for lines := json.NewDecoder(&out); lines.More(); {
-		m := measurement{kind: s.kind, foreign: foreign}
+		m := measurement{kind: s.kind, backgroundLoad: backgroundLoad}
 		if err := lines.Decode(&m.result); err != nil {
 			return nil, fmt.Errorf("read figures: %w", err)
 		}
@@ -171,14 +171,14 @@ func (s subject) only(wanted []string) string {
 
 // usableRounds returns the values that a workload measured on a subject. It drops the rounds that
 // background load disturbed, provided that at least two undisturbed rounds remain.
-func clean(all []measurement, kind, name, subject string) []float64 {
+func usableRounds(all []measurement, kind, name, subject string) []float64 {
 	var every, quiet []float64
 	for _, m := range all {
 		if m.kind != kind || m.result.Name != name || m.result.Subject != subject {
 			continue
 		}
 		every = append(every, m.result.Rounds...)
-		if m.foreign <= foreignMax {
+		if m.backgroundLoad <= backgroundLoadMax {
 			quiet = append(quiet, m.result.Rounds...)
 		}
 	}
@@ -199,7 +199,7 @@ func medians(all []measurement) (list []workload.Result) {
 		}
 		seen[k] = true
 		r := m.result
-		r.Rounds = clean(all, k.kind, k.name, k.subject)
+		r.Rounds = usableRounds(all, k.kind, k.name, k.subject)
 		r.Value = workload.Median(r.Rounds)
 		r.Kind = m.kind
 		list = append(list, r)
@@ -208,13 +208,13 @@ func medians(all []measurement) (list []workload.Result) {
 }
 
 // report prints the results of all subjects, and how Rookery's ratios compare with the goals.
-func report(list []workload.Result, verdicts []verdict, asJSON bool) error {
+func report(list []workload.Result, verdicts []goalResult, asJSON bool) error {
 	if asJSON {
-		return errors.Join(workload.Print(os.Stdout, list, true), printVerdictsJSON(os.Stdout, verdicts))
+		return errors.Join(workload.Print(os.Stdout, list, true), printGoalResultsJSON(os.Stdout, verdicts))
 	}
 	list = slices.SortedStableFunc(slices.Values(list), func(a, b workload.Result) int { return strings.Compare(a.Kind+a.Name, b.Kind+b.Name) })
 	if err := workload.Print(os.Stdout, list, false); err != nil {
 		return err
 	}
-	return printVerdicts(os.Stdout, verdicts)
+	return printGoalResults(os.Stdout, verdicts)
 }

@@ -28,26 +28,26 @@ func openEtcd(dir string, _ workload.Orders) (workload.Cluster, error) {
 }
 
 func (c *etcdCluster) open(dir string) error {
-	at, err := freeAddresses(6)
+	addrs, err := freeAddresses(6)
 	if err != nil {
 		return err
 	}
 	for i := range 3 {
-		clients, peers := "http://"+at[i], "http://"+at[3+i]
+		clients, peers := "http://"+addrs[i], "http://"+addrs[3+i]
 		if err := c.start(fmt.Sprint(dir, "/", i), "etcd", "--name", fmt.Sprint("m", i),
 			"--listen-client-urls", clients, "--advertise-client-urls", clients, "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers,
-			"--initial-cluster", fmt.Sprintf("m0=http://%s,m1=http://%s,m2=http://%s", at[3], at[4], at[5]),
+			"--initial-cluster", fmt.Sprintf("m0=http://%s,m1=http://%s,m2=http://%s", addrs[3], addrs[4], addrs[5]),
 		); err != nil {
 			return err
 		}
 	}
-	if c.client, err = etcd.New(etcd.Config{Endpoints: at[:3]}); err != nil {
+	if c.client, err = etcd.New(etcd.Config{Endpoints: addrs[:3]}); err != nil {
 		return err
 	}
-	return workload.Until("etcd has a leader", func() bool {
+	return workload.WaitUntil("etcd has a leader", func() bool {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
-		for _, address := range at[:3] {
+		for _, address := range addrs[:3] {
 			if s, err := c.client.Status(ctx, address); err == nil && s.Leader == s.Header.MemberId {
 				c.client.SetEndpoints(address)
 				return true

@@ -67,7 +67,7 @@ var goals = []goal{
 	{label: "N6", kind: "http", name: workload.HTTPBulk4, peer: "mongodb", atLeast: 3},
 	{label: "N7", kind: "http", name: workload.HTTPIndex1M, peer: "postgres", atLeast: 0.6},
 	{label: "N8", kind: "http", name: workload.HTTPPatchAll, peer: "postgres", atLeast: 2},
-	{kind: "http", name: workload.HTTPPutRevised, other: workload.HTTPPut32},
+	{kind: "http", name: workload.HTTPPutRevisions, other: workload.HTTPPut32},
 	{label: "H1", kind: "http", name: workload.HTTPPut32, peer: "postgres", atLeast: 1.5},
 	{label: "H1", kind: "http", name: workload.HTTPPut32, peer: "mariadb", atLeast: 1.2},
 	{label: "H2", kind: "http", name: workload.HTTPGet32, peer: "postgres", atLeast: 1.1},
@@ -88,7 +88,7 @@ var goals = []goal{
 	{label: "H9", kind: "http", name: workload.ServerDisk, peer: "postgres", atMost: 1.0},
 	{label: "H11", kind: "http", name: workload.ServerStart, atMost: 100},
 	{label: "H11", kind: "http", name: workload.Restart, atMost: 2000},
-	{label: "H13", kind: "http", name: workload.HTTPPutAll, other: workload.HTTPPut32, atLeast: 0.6},
+	{label: "H13", kind: "http", name: workload.HTTPPutIndexed, other: workload.HTTPPut32, atLeast: 0.6},
 	{label: "H13", kind: "http", name: workload.HTTPFresh, atMost: 100},
 	{label: "C1", kind: "cluster", name: workload.KillGap, atMost: 100},
 	{label: "C1", kind: "cluster", name: workload.KillErrors, zero: true},
@@ -120,22 +120,22 @@ var goals = []goal{
 	{label: "B3", kind: "backups", name: workload.BackupP99Log, other: workload.BackupP99Alone, atMost: 1.2},
 	{kind: "etl", name: workload.ETLPostgres, other: workload.ETLCopy},
 	{kind: "etl", name: workload.ETLPostgresJS, other: workload.ETLCopy},
-	{kind: "etl", name: workload.ETLPostgresOld, other: workload.ETLCopy},
+	{kind: "etl", name: workload.ETLPostgresReplace, other: workload.ETLCopy},
 	{kind: "etl", name: workload.ETLRookery, other: workload.ETLBulk},
 	{kind: "etl", name: workload.ETLP99Running, other: workload.ETLControl + workload.ETLP99Running},
 	{kind: "etl", name: workload.ETLP99CatchUp, other: workload.ETLControl + workload.ETLP99CatchUp},
-	{kind: "etl", name: workload.ETLP99Absent, other: workload.ETLControl + workload.ETLP99Absent},
+	{kind: "etl", name: workload.ETLP99Outage, other: workload.ETLControl + workload.ETLP99Outage},
 }
 
 // unavailablePeers lists the peers that this program cannot run: two libraries that would need cgo,
 // and a server that only one goal refers to.
-var absent = []string{"lmdb", "rocksdb", "mariadb"}
+var unavailablePeers = []string{"lmdb", "rocksdb", "mariadb"}
 
 // zeroThreshold is the value below which an average counts as zero.
-const zeroBelow = 0.01
+const zeroThreshold = 0.01
 
 // goalResult is the outcome of one goal.
-type verdict struct {
+type goalResult struct {
 	Goal    string  `json:"goal,omitempty"`
 	Kind    string  `json:"kind"`
 	Name    string  `json:"name"`
@@ -147,27 +147,27 @@ type verdict struct {
 
 // evaluateGoals compares the measurements with the goals. It omits a goal if either side was not
 // measured, except that goals against unavailablePeers are listed as such.
-func judge(all []measurement) []verdict {
-	var list []verdict
+func evaluateGoals(all []measurement) []goalResult {
+	var list []goalResult
 	for _, g := range goals {
-		v := verdict{Goal: g.label, Kind: g.kind, Name: g.name, Against: g.peer, Wanted: g.wanted()}
-		ours := clean(all, g.kind, g.name, "rookery")
+		v := goalResult{Goal: g.label, Kind: g.kind, Name: g.name, Against: g.peer, Wanted: g.bound()}
+		ours := usableRounds(all, g.kind, g.name, "rookery")
 		if len(ours) == 0 {
 			continue
 		}
 		v.Figure = workload.Median(ours)
-		if slices.Contains(absent, g.peer) {
+		if slices.Contains(unavailablePeers, g.peer) {
 			v.Figure, v.Verdict = 0, "not on this machine"
-		} else if against, name, subject := g.against(); against != "" {
+		} else if against, name, subject := g.baseline(); against != "" {
 			v.Against = against
-			theirs := workload.Median(clean(all, g.kind, name, subject))
+			theirs := workload.Median(usableRounds(all, g.kind, name, subject))
 			if theirs == 0 {
 				continue
 			}
 			v.Figure /= theirs
 		}
 		if v.Verdict == "" {
-			v.Verdict = g.judge(v.Figure)
+			v.Verdict = g.evaluate(v.Figure)
 		}
 		list = append(list, v)
 	}
@@ -176,7 +176,7 @@ func judge(all []measurement) []verdict {
 
 // baseline returns the divisor of the goal's ratio: its display name, its workload and its subject.
 // All are empty for a goal that bounds an absolute value.
-func (g goal) against() (what, name, subject string) {
+func (g goal) baseline() (what, name, subject string) {
 	switch {
 	case g.other != "":
 		return "own " + g.other, g.other, "rookery"
@@ -187,7 +187,7 @@ func (g goal) against() (what, name, subject string) {
 }
 
 // bound formats the goal's bound, such as ">= 1.25". It returns "" if there is none.
-func (g goal) wanted() string {
+func (g goal) bound() string {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 	switch {
 	case g.zero:
@@ -202,11 +202,11 @@ func (g goal) wanted() string {
 }
 
 // evaluate returns "reached" or "missed" for a measured value, or "" if the goal has no bound.
-func (g goal) judge(figure float64) string {
+func (g goal) evaluate(figure float64) string {
 	switch {
-	case g.wanted() == "":
+	case g.bound() == "":
 		return ""
-	case g.zero && figure >= zeroBelow, g.atLeast > 0 && figure < g.atLeast, g.atMost > 0 && figure > g.atMost:
+	case g.zero && figure >= zeroThreshold, g.atLeast > 0 && figure < g.atLeast, g.atMost > 0 && figure > g.atMost:
 		return "missed"
 	default:
 		return "reached"
@@ -214,12 +214,12 @@ func (g goal) judge(figure float64) string {
 }
 
 // printGoalResults prints a table with one row per goal.
-func printVerdicts(w io.Writer, list []verdict) error {
+func printGoalResults(w io.Writer, list []goalResult) error {
 	fmt.Fprintln(w)
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(table, "goal\trookery\tagainst\tfigure\twanted\t\t")
 	for _, v := range list {
-		figure := workload.Figure(v.Figure)
+		figure := workload.FormatNumber(v.Figure)
 		if v.Figure == 0 && v.Verdict != "reached" {
 			figure = ""
 		}
@@ -230,7 +230,7 @@ func printVerdicts(w io.Writer, list []verdict) error {
 
 // printGoalResultsJSON prints one JSON object per goal. The objects follow the workload results in
 // the output.
-func printVerdictsJSON(w io.Writer, list []verdict) error {
+func printGoalResultsJSON(w io.Writer, list []goalResult) error {
 	e := json.NewEncoder(w)
 	for _, v := range list {
 		if err := e.Encode(v); err != nil {

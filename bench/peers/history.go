@@ -21,18 +21,18 @@ import (
 const historyColumns = "date\tcommit\tworkload\tsubject\tmedian\tunit"
 
 // historyEntry is one result of an earlier run.
-type past struct {
+type historyEntry struct {
 	run string // date and commit
 	measurement
 }
 
 // readHistory parses the format that appendHistory writes.
-func readHistory(text string) ([]past, error) {
+func readHistory(text string) ([]historyEntry, error) {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	if lines[0] != historyColumns {
 		return nil, fmt.Errorf("history: line 1 does not name the columns %q", historyColumns)
 	}
-	var list []past
+	var list []historyEntry
 	for i, line := range lines[1:] {
 		cells := strings.Split(line, "\t")
 		if len(cells) != 6 {
@@ -44,14 +44,14 @@ func readHistory(text string) ([]past, error) {
 			return nil, fmt.Errorf("history: line %d: %q is no figure of a workload", i+2, line)
 		}
 		r := workload.Result{Subject: cells[3], Name: name, Value: median, Unit: cells[5], Rounds: []float64{median}}
-		list = append(list, past{run: cells[0] + " " + cells[1], measurement: measurement{kind: kind, result: r}})
+		list = append(list, historyEntry{run: cells[0] + " " + cells[1], measurement: measurement{kind: kind, result: r}})
 	}
 	return list, nil
 }
 
 // appendHistory appends one line to dst for each result of a run of commit.
-func appendHistory(dst []byte, day time.Time, commit string, figures []workload.Result) []byte {
-	for _, r := range figures {
+func appendHistory(dst []byte, day time.Time, commit string, results []workload.Result) []byte {
+	for _, r := range results {
 		dst = fmt.Appendf(dst, "%s\t%s\t%s %s\t%s\t%.4g\t%s\n", day.Format(time.DateOnly), commit, r.Kind, r.Name, r.Subject, r.Value, cmp.Or(r.Unit, "count"))
 	}
 	return dst
@@ -59,21 +59,21 @@ func appendHistory(dst []byte, day time.Time, commit string, figures []workload.
 
 // drift compares a ratio of the current run with its most recently recorded value.
 type drift struct {
-	verdict // from the current run
+	goalResult // from the current run
 
-	last float64
-	run  string  // the run that recorded previous
-	lost float64 // fraction by which the ratio got worse; negative if it improved
+	previous   float64
+	run        string  // the run that recorded previous
+	regression float64 // fraction by which the ratio got worse; negative if it improved
 }
 
 // drifts compares each ratio of the current run with its newest value in the history. It skips
 // absolute values, which depend on the machine as much as on Rookery.
-func drifts(history []past, now []verdict) []drift {
+func drifts(history []historyEntry, current []goalResult) []drift {
 	type ratio struct{ kind, name, against string }
 	last := map[ratio]drift{}
 	for len(history) > 0 {
 		run := history[0].run
-		end := slices.IndexFunc(history, func(p past) bool { return p.run != run })
+		end := slices.IndexFunc(history, func(p historyEntry) bool { return p.run != run })
 		if end < 0 {
 			end = len(history)
 		}
@@ -82,19 +82,19 @@ func drifts(history []past, now []verdict) []drift {
 			all = append(all, p.measurement)
 		}
 		history = history[end:]
-		for _, v := range judge(all) {
-			last[ratio{v.Kind, v.Name, v.Against}] = drift{last: v.Figure, run: run}
+		for _, v := range evaluateGoals(all) {
+			last[ratio{v.Kind, v.Name, v.Against}] = drift{previous: v.Figure, run: run}
 		}
 	}
 	var list []drift
-	for _, v := range now {
+	for _, v := range current {
 		d := last[ratio{v.Kind, v.Name, v.Against}]
-		if v.Against == "" || v.Figure == 0 || d.last == 0 {
+		if v.Against == "" || v.Figure == 0 || d.previous == 0 {
 			continue
 		}
-		d.verdict = v
-		if d.lost = 1 - v.Figure/d.last; strings.HasPrefix(v.Wanted, "<=") { // lower is better
-			d.lost = 1 - d.last/v.Figure
+		d.goalResult = v
+		if d.regression = 1 - v.Figure/d.previous; strings.HasPrefix(v.Wanted, "<=") { // lower is better
+			d.regression = 1 - d.previous/v.Figure
 		}
 		list = append(list, d)
 	}
@@ -102,12 +102,12 @@ func drifts(history []past, now []verdict) []drift {
 }
 
 // regressionError lists the ratios that got worse by more than the tolerance.
-type worseError struct {
+type regressionError struct {
 	ratios    []string
 	tolerance float64
 }
 
-func (e *worseError) Error() string {
+func (e *regressionError) Error() string {
 	return fmt.Sprintf("worse than the last recorded ratio by more than %.0f%%: %s", 100*e.tolerance, strings.Join(e.ratios, ", "))
 }
 
@@ -117,14 +117,14 @@ func printDrifts(w io.Writer, list []drift, tolerance float64) error {
 	fmt.Fprintln(w)
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(table, "rookery\tagainst\tratio\tlast\tof\t\t")
-	worse := &worseError{tolerance: tolerance}
+	worse := &regressionError{tolerance: tolerance}
 	for _, d := range list {
 		result := "kept"
-		if d.lost > tolerance {
+		if d.regression > tolerance {
 			result = "worse"
 			worse.ratios = append(worse.ratios, fmt.Sprintf("%s %s against %s", d.Kind, d.Name, d.Against))
 		}
-		fmt.Fprintf(table, "%s %s\t%s\t%.3g\t%.3g\t%s\t%s\t\n", d.Kind, d.Name, d.Against, d.Figure, d.last, d.run, result)
+		fmt.Fprintf(table, "%s %s\t%s\t%.3g\t%.3g\t%s\t%s\t\n", d.Kind, d.Name, d.Against, d.Figure, d.previous, d.run, result)
 	}
 	if err := table.Flush(); err != nil {
 		return err
@@ -137,7 +137,7 @@ func printDrifts(w io.Writer, list []drift, tolerance float64) error {
 
 // compareWithHistory prints how the ratios of the current run compare with the history in file. If
 // commit is not empty, it also appends the run's medians to the file under that commit.
-func compareWithHistory(w io.Writer, file string, tolerance float64, commit string, figures []workload.Result, now []verdict) error {
+func compareWithHistory(w io.Writer, file string, tolerance float64, commit string, results []workload.Result, current []goalResult) error {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return fmt.Errorf("read the history: %w", err)
@@ -150,9 +150,9 @@ func compareWithHistory(w io.Writer, file string, tolerance float64, commit stri
 		if !bytes.HasSuffix(text, []byte("\n")) {
 			text = append(text, '\n')
 		}
-		if err := os.WriteFile(file, appendHistory(text, time.Now(), commit, figures), 0o644); err != nil {
+		if err := os.WriteFile(file, appendHistory(text, time.Now(), commit, results), 0o644); err != nil {
 			return fmt.Errorf("write the history: %w", err)
 		}
 	}
-	return printDrifts(w, drifts(history, now), tolerance)
+	return printDrifts(w, drifts(history, current), tolerance)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // sampleHistory has two runs. The second one, on a slower machine, did not measure PostgreSQL.
-const madeUp = historyColumns + `
+const sampleHistory = historyColumns + `
 2026-01-01	aaaaaaa	http put/32	rookery	3000	1/s
 2026-01-01	aaaaaaa	http put/32	postgres	1000	1/s
 2026-01-01	aaaaaaa	http put/32	durable	4000	1/s
@@ -24,22 +24,22 @@ const madeUp = historyColumns + `
 2026-02-01	bbbbbbb	http put/32	durable	2	relative
 `
 
-func figureOf(subject, name string, value float64) measurement {
+func httpMeasurement(subject, name string, value float64) measurement {
 	return measurement{kind: "http", result: workload.Result{Subject: subject, Name: name, Rounds: []float64{value}}}
 }
 
 // Each ratio is compared with the newest run that has it, regardless of the machine. Absolute
 // values are not compared.
 func TestDrifts(t *testing.T) {
-	history, err := readHistory(madeUp)
+	history, err := readHistory(sampleHistory)
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := func(now []measurement, tolerance float64, wantWorse ...string) {
+	f := func(current []measurement, tolerance float64, wantWorse ...string) {
 		t.Helper()
-		err := printDrifts(&strings.Builder{}, drifts(history, judge(now)), tolerance)
+		err := printDrifts(&strings.Builder{}, drifts(history, evaluateGoals(current)), tolerance)
 		var got []string
-		if worse, ok := errors.AsType[*worseError](err); ok {
+		if worse, ok := errors.AsType[*regressionError](err); ok {
 			got = worse.ratios
 		} else if err != nil {
 			t.Error(err)
@@ -49,17 +49,17 @@ func TestDrifts(t *testing.T) {
 		}
 	}
 	put := func(rookery, postgres, durable float64) []measurement {
-		return []measurement{figureOf("rookery", workload.HTTPPut32, rookery), figureOf("postgres", workload.HTTPPut32, postgres), figureOf("durable", workload.HTTPPut32, durable)}
+		return []measurement{httpMeasurement("rookery", workload.HTTPPut32, rookery), httpMeasurement("postgres", workload.HTTPPut32, postgres), httpMeasurement("durable", workload.HTTPPut32, durable)}
 	}
 	f(put(300, 100, 600), 0.1)                                 // ratios 3 and 0.5, unchanged
 	f(put(300, 125, 600), 0.3)                                 // 2.4 instead of 3
 	f(put(300, 125, 600), 0.1, "http put/32 against postgres") // the same, with a lower tolerance
 	// 0.3 instead of 0.5, which superseded 0.75
 	f(put(300, 50, 1000), 0.3, "http put/32 against durable")
-	f([]measurement{figureOf("rookery", workload.HTTPPatch100, 9)}, 0.1) // an absolute value
+	f([]measurement{httpMeasurement("rookery", workload.HTTPPatch100, 9)}, 0.1) // an absolute value
 
 	disk := func(rookery float64) []measurement { // lower is better
-		return []measurement{figureOf("rookery", workload.ServerDisk, rookery), figureOf("postgres", workload.ServerDisk, 100)}
+		return []measurement{httpMeasurement("rookery", workload.ServerDisk, rookery), httpMeasurement("postgres", workload.ServerDisk, 100)}
 	}
 	f(disk(10), 0.1)
 	f(disk(80), 0.3, "http disk against postgres")
@@ -68,12 +68,12 @@ func TestDrifts(t *testing.T) {
 // A recorded run becomes the baseline for the next run.
 func TestCompareWithHistory_Records(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "history.tsv")
-	if err := os.WriteFile(file, []byte(madeUp), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(sampleHistory), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	run := func(rookery float64, commit string) error {
-		all := []measurement{figureOf("rookery", workload.HTTPPut32, rookery), figureOf("postgres", workload.HTTPPut32, 100)}
-		return compareWithHistory(&strings.Builder{}, file, 0.3, commit, medians(all), judge(all))
+		all := []measurement{httpMeasurement("rookery", workload.HTTPPut32, rookery), httpMeasurement("postgres", workload.HTTPPut32, 100)}
+		return compareWithHistory(&strings.Builder{}, file, 0.3, commit, medians(all), evaluateGoals(all))
 	}
 	if err := run(100, ""); err == nil {
 		t.Error("a ratio of 1 instead of 3 was not reported as worse")
@@ -86,7 +86,7 @@ func TestCompareWithHistory_Records(t *testing.T) {
 	}
 }
 
-func TestReadHistory_Refuses(t *testing.T) {
+func TestReadHistory_RejectsMalformedLines(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
 		if _, err := readHistory(text); err == nil || !strings.Contains(err.Error(), want) {
@@ -100,7 +100,7 @@ func TestReadHistory_Refuses(t *testing.T) {
 }
 
 // The history file in the repository parses, and its runs are sorted by date.
-func TestHistory_OfTheRepository(t *testing.T) {
+func TestHistory_CommittedFileIsValid(t *testing.T) {
 	text, err := os.ReadFile("../history.tsv")
 	if err != nil {
 		t.Fatal(err)
@@ -109,8 +109,8 @@ func TestHistory_OfTheRepository(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	date := func(p past) string { return p.run[:len(time.DateOnly)] }
-	if !slices.IsSortedFunc(history, func(a, b past) int { return strings.Compare(date(a), date(b)) }) {
+	date := func(p historyEntry) string { return p.run[:len(time.DateOnly)] }
+	if !slices.IsSortedFunc(history, func(a, b historyEntry) int { return strings.Compare(date(a), date(b)) }) {
 		t.Error("runs are not in the order of their dates")
 	}
 }

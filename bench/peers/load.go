@@ -10,7 +10,7 @@ import (
 )
 
 // clockTick is the time unit of /proc/stat on every Linux that Go supports.
-const tick = 10 * time.Millisecond
+const clockTick = 10 * time.Millisecond
 
 // busyTime returns the CPU time used since boot, summed over all cores. It returns 0 if the system
 // does not report it.
@@ -34,7 +34,7 @@ func busyTime() time.Duration {
 		if err != nil {
 			return 0
 		}
-		busy += time.Duration(n) * tick
+		busy += time.Duration(n) * clockTick
 	}
 	return busy
 }
@@ -42,7 +42,7 @@ func busyTime() time.Duration {
 // backgroundLoadOf returns the fraction of the machine's CPU, from 0 to 1, that other processes
 // used during elapsed. busy is the CPU time of all processes, and own is the benchmark's part of
 // it.
-func foreignShare(busy, own, elapsed time.Duration) float64 {
+func backgroundLoadOf(busy, own, elapsed time.Duration) float64 {
 	whole := elapsed * time.Duration(runtime.NumCPU())
 	return min(1, max(0, float64(busy-own)/float64(whole)))
 }

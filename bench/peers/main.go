@@ -51,9 +51,9 @@ func main() {
 const exitMissing = 3
 
 // missingError reports that a subject is not installed, and how to install it.
-type missingError struct{ notes string }
+type missingError struct{ message string }
 
-func (e *missingError) Error() string { return strings.TrimSpace(e.notes) }
+func (e *missingError) Error() string { return strings.TrimSpace(e.message) }
 
 func run(args []string) error {
 	if len(args) == 0 {

@@ -46,12 +46,12 @@ func openMongoDB(dir string, orders workload.Orders) (workload.Cluster, error) {
 }
 
 func (s *replicaSet) open(dir string, count int) error {
-	at, err := freeAddresses(count)
+	addrs, err := freeAddresses(count)
 	if err != nil {
 		return err
 	}
 	var list bson.A
-	for i, address := range at {
+	for i, address := range addrs {
 		host, port, _ := strings.Cut(address, ":")
 		if err := s.start(fmt.Sprint(dir, "/", i), "mongod", "--dbpath", ".", "--bind_ip", host, "--port", port, "--replSet", "bench", "--wiredTigerCacheSizeGB", "2", "--nounixsocket"); err != nil {
 			return err
@@ -59,17 +59,17 @@ func (s *replicaSet) open(dir string, count int) error {
 		list = append(list, bson.M{"_id": i, "host": address})
 	}
 	ctx := context.Background()
-	first, err := mongo.Connect(options.Client().SetHosts(at[:1]).SetDirect(true))
+	first, err := mongo.Connect(options.Client().SetHosts(addrs[:1]).SetDirect(true))
 	if err != nil {
 		return err
 	}
 	defer first.Disconnect(ctx)
-	if err := workload.Until("the replica set is initiated", func() bool {
+	if err := workload.WaitUntil("the replica set is initiated", func() bool {
 		return first.Database("admin").RunCommand(ctx, bson.M{"replSetInitiate": bson.M{"_id": "bench", "members": list}}).Err() == nil
 	}); err != nil {
 		return err
 	}
-	if s.client, err = mongo.Connect(options.Client().SetHosts(at).SetReplicaSet("bench").SetMinPoolSize(32)); err != nil {
+	if s.client, err = mongo.Connect(options.Client().SetHosts(addrs).SetReplicaSet("bench").SetMinPoolSize(32)); err != nil {
 		return err
 	}
 	return s.Settle()

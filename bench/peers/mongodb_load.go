@@ -23,13 +23,13 @@ func openStandalone(dir string, orders workload.Orders) (workload.Database, erro
 	if err != nil {
 		return nil, err
 	}
-	at, err := freeAddresses(1)
+	addrs, err := freeAddresses(1)
 	if err != nil {
 		return nil, err
 	}
-	host, port, _ := strings.Cut(at[0], ":")
+	host, port, _ := strings.Cut(addrs[0], ":")
 	if err = s.start(dir, "mongod", "--dbpath", ".", "--bind_ip", host, "--port", port, "--nounixsocket"); err == nil {
-		s.client, err = mongo.Connect(options.Client().SetHosts(at).SetDirect(true))
+		s.client, err = mongo.Connect(options.Client().SetHosts(addrs).SetDirect(true))
 	}
 	if err == nil {
 		err = s.Settle() // waits for the server, and creates the collection
@@ -40,13 +40,13 @@ func openStandalone(dir string, orders workload.Orders) (workload.Database, erro
 	return standalone{s}, nil
 }
 
-func (s standalone) Connect() (workload.Conn, error) { return &loader{of: s.replicaSet}, nil }
+func (s standalone) Connect() (workload.Conn, error) { return &loader{set: s.replicaSet}, nil }
 
 // loader is a workload.Conn that supports only loadWorkloads. Methods other than Load and Close
 // panic.
 type loader struct {
 	workload.Conn
-	of *replicaSet
+	set *replicaSet
 }
 
 func (l *loader) Close() {}
@@ -55,11 +55,11 @@ func (l *loader) Close() {}
 func (l *loader) Load(first, count uint64) error {
 	var batch []any
 	for i := first; i < first+count; i++ {
-		batch = append(batch, withID(l.of.orders[i%uint64(len(l.of.orders))], i))
+		batch = append(batch, withID(l.set.orders[i%uint64(len(l.set.orders))], i))
 		if len(batch) < copyRows && i+1 < first+count {
 			continue
 		}
-		if _, err := l.of.collection(1).InsertMany(context.Background(), batch, options.InsertMany().SetOrdered(false)); err != nil {
+		if _, err := l.set.collection(1).InsertMany(context.Background(), batch, options.InsertMany().SetOrdered(false)); err != nil {
 			return err
 		}
 		batch = batch[:0]

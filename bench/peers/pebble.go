@@ -28,7 +28,7 @@ func openPebble(dir string) (workload.Engine, error) {
 		Cache:              cache,
 		MemTableSize:       pebbleMemTableBytes,
 		FormatMajorVersion: pebble.FormatNewest,
-		Logger:             quiet{},
+		Logger:             quietLogger{},
 	})
 	if err != nil {
 		cache.Unref()
@@ -40,7 +40,7 @@ func openPebble(dir string) (workload.Engine, error) {
 func (e *pebbleEngine) Commit(rows []workload.Row) error {
 	b := e.db.NewBatch()
 	defer b.Close()
-	if err := set(b, rows); err != nil {
+	if err := setRows(b, rows); err != nil {
 		return err
 	}
 	return b.Commit(pebble.Sync)
@@ -48,9 +48,9 @@ func (e *pebbleEngine) Commit(rows []workload.Row) error {
 
 // CommitPipelined leaves it to Pebble's commit pipeline to decide how many batches share a write of
 // the log.
-func (e *pebbleEngine) CommitAhead(puts workload.Puts) (wait func() error, err error) {
+func (e *pebbleEngine) CommitPipelined(puts workload.PutQueue) (wait func() error, err error) {
 	b := e.db.NewBatch()
-	err = set(b, puts.Take(math.MaxInt))
+	err = setRows(b, puts.Take(math.MaxInt))
 	if err == nil {
 		err = e.db.ApplyNoSyncWait(b, pebble.Sync)
 	}
@@ -64,7 +64,7 @@ func (e *pebbleEngine) CommitAhead(puts workload.Puts) (wait func() error, err e
 	}, nil
 }
 
-func set(b *pebble.Batch, rows []workload.Row) error {
+func setRows(b *pebble.Batch, rows []workload.Row) error {
 	for _, row := range rows {
 		if err := b.Set(row.Key, row.Value, nil); err != nil {
 			return err
@@ -108,12 +108,12 @@ func (e *pebbleEngine) Close() error {
 }
 
 // quietLogger discards Pebble's informational messages, but keeps errors and fatal errors.
-type quiet struct{}
+type quietLogger struct{}
 
-func (quiet) Infof(string, ...any) {}
+func (quietLogger) Infof(string, ...any) {}
 
-func (quiet) Errorf(format string, args ...any) {
+func (quietLogger) Errorf(format string, args ...any) {
 	fmt.Fprintf(os.Stderr, "pebble: "+format+"\n", args...)
 }
 
-func (quiet) Fatalf(format string, args ...any) { panic(fmt.Sprintf("pebble: "+format, args...)) }
+func (quietLogger) Fatalf(format string, args ...any) { panic(fmt.Sprintf("pebble: "+format, args...)) }

@@ -58,13 +58,13 @@ func TestEngines_StoreFindAndScan(t *testing.T) {
 	}
 }
 
-func TestClean_SetsDisturbedRoundsAsideWhileTwoAreLeft(t *testing.T) {
-	one := func(value, foreign float64) measurement {
-		return measurement{kind: "engine", foreign: foreign, result: workload.Result{Subject: "rookery", Name: workload.Put1, Rounds: []float64{value}}}
+func TestUsableRounds_DropsDisturbedRoundsIfTwoRemain(t *testing.T) {
+	one := func(value, backgroundLoad float64) measurement {
+		return measurement{kind: "engine", backgroundLoad: backgroundLoad, result: workload.Result{Subject: "rookery", Name: workload.Put1, Rounds: []float64{value}}}
 	}
 	f := func(all []measurement, want ...float64) {
 		t.Helper()
-		if got := clean(all, "engine", workload.Put1, "rookery"); !slices.Equal(got, want) {
+		if got := usableRounds(all, "engine", workload.Put1, "rookery"); !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}
 	}
@@ -74,7 +74,7 @@ func TestClean_SetsDisturbedRoundsAsideWhileTwoAreLeft(t *testing.T) {
 	f(nil)
 }
 
-func TestOnly_KeepsTheNamesOfOneKind(t *testing.T) {
+func TestOnly_FiltersByKind(t *testing.T) {
 	f := func(kind, want string, names ...string) {
 		t.Helper()
 		if got := (subject{kind: kind}).only(names); got != want {
@@ -86,21 +86,21 @@ func TestOnly_KeepsTheNamesOfOneKind(t *testing.T) {
 	f("http", "put/1,get/1", workload.Put1, workload.HTTPGet1, workload.Bulk)
 }
 
-func TestJudge_SaysWhatIsReached(t *testing.T) {
+func TestEvaluateGoals_ReportsReachedAndMissed(t *testing.T) {
 	one := func(subject, name string, value float64) measurement {
 		return measurement{kind: "engine", result: workload.Result{Subject: subject, Name: name, Rounds: []float64{value}}}
 	}
 	onServer := func(name string, value float64) measurement {
 		return measurement{kind: "http", result: workload.Result{Subject: "rookery", Name: name, Rounds: []float64{value}}}
 	}
-	got := judge([]measurement{
+	got := evaluateGoals([]measurement{
 		one("rookery", workload.Put64, 100), one("limit", workload.Put64, 200), one("bbolt", workload.Put64, 20),
 		one("rookery", workload.Memory, 300), one("pebble", workload.Memory, 290),
 		one("rookery", workload.OpenAllocs, 0.001), one("rookery", workload.Open1, 120),
 		one("pebble", workload.Scan, 5), // Rookery's side was not measured
 		onServer(workload.HTTPBulk1, 400), onServer(workload.HTTPBatch100, 300),
 	})
-	want := []verdict{
+	want := []goalResult{
 		{Goal: "E2", Kind: "engine", Name: workload.Put64, Against: "limit", Figure: 0.5, Wanted: ">= 0.55", Verdict: "missed"},
 		{Goal: "E2", Kind: "engine", Name: workload.Put64, Against: "bbolt", Figure: 5, Wanted: ">= 5", Verdict: "reached"},
 		{Goal: "E2", Kind: "engine", Name: workload.Put64, Against: "rocksdb", Wanted: ">= 1.25", Verdict: "not on this machine"},
@@ -114,10 +114,10 @@ func TestJudge_SaysWhatIsReached(t *testing.T) {
 	}
 }
 
-func TestForeignShare(t *testing.T) {
+func TestBackgroundLoadOf(t *testing.T) {
 	f := func(busy, own, elapsed time.Duration, low, high float64) {
 		t.Helper()
-		if got := foreignShare(busy, own, elapsed); got < low || got > high {
+		if got := backgroundLoadOf(busy, own, elapsed); got < low || got > high {
 			t.Errorf("busy %v, own %v in %v: got %v, want %v to %v", busy, own, elapsed, got, low, high)
 		}
 	}
@@ -126,7 +126,7 @@ func TestForeignShare(t *testing.T) {
 	f(time.Hour, 0, time.Second, 1, 1)
 }
 
-func TestBleve_FindsWhatItIndexed(t *testing.T) {
+func TestBleve_FindsIndexedTexts(t *testing.T) {
 	_, err := workload.RunText(&workload.Config{Dir: t.TempDir(), Short: true}, "bleve", openBleve)
 	if err != nil {
 		t.Fatal(err)

@@ -71,7 +71,7 @@ func (db *postgres) PatchAll() error {
 }
 
 // WaitForIndexes does nothing, because PostgreSQL updates indexes together with the table.
-func (db *postgres) Fresh() error { return nil }
+func (db *postgres) WaitForIndexes() error { return nil }
 
 // Disk returns the disk usage after a checkpoint, which releases the log files that are no longer
 // needed.
@@ -166,7 +166,7 @@ func (c *postgresConn) rows(statement string, params ...[]byte) error {
 }
 
 // GetIfChanged is a plain Get, because PostgreSQL has no conditional reads.
-func (c *postgresConn) GetAgain(order uint64) error { return c.Get(order) }
+func (c *postgresConn) GetIfChanged(order uint64) error { return c.Get(order) }
 
 func (c *postgresConn) Put(order uint64) error {
 	c.id, c.body = appendID(c.id[:0], order), c.orders(c.body[:0], order)

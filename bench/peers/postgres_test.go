@@ -11,7 +11,7 @@ import (
 )
 
 // smallOrder appends a short JSON document that contains its order number.
-func fewOrders(dst []byte, order uint64) []byte {
+func smallOrder(dst []byte, order uint64) []byte {
 	return append(appendID(append(dst, `{"Freight":1,"id":"`...), order), `"}`...)
 }
 
@@ -25,7 +25,7 @@ func TestPostgres_StoresAndFinds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer os.RemoveAll(dir)
-	opened, err := openPostgres(dir+"/cluster", fewOrders)
+	opened, err := openPostgres(dir+"/cluster", smallOrder)
 	if _, missing := errors.AsType[*missingError](err); missing {
 		t.Skip(err)
 	}
@@ -76,7 +76,7 @@ func TestPostgres_StoresAndFinds(t *testing.T) {
 	}
 }
 
-func TestSubject_OnlyAsksForWhatItCanDo(t *testing.T) {
+func TestSubject_OnlySelectsSupportedWorkloads(t *testing.T) {
 	f := func(want string, wanted ...string) {
 		t.Helper()
 		s := subject{kind: "http", workloads: []string{workload.HTTPGet1, workload.HTTPPut1}}

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	answerBytes = 1024
-	bodyBytes   = 64 << 10 // maximum size of a durable PUT; other bodies are read in pieces and discarded
+	responseBytes = 1024
+	bodyBytes     = 64 << 10 // maximum size of a durable PUT; other bodies are read in pieces and discarded
 )
 
 // durableFlag makes PUTs durable.
@@ -28,7 +28,7 @@ func serve(args []string) error {
 	if err != nil {
 		return err
 	}
-	s := bareServer{answer: []byte(strings.Repeat("x", answerBytes)), buffers: sync.Pool{New: func() any { return new([bodyBytes]byte) }}}
+	s := bareServer{response: []byte(strings.Repeat("x", responseBytes)), buffers: sync.Pool{New: func() any { return new([bodyBytes]byte) }}}
 	if slices.Contains(args, durableFlag) {
 		if s.journal, err = newAppender(dataDir(args)); err != nil {
 			return err
@@ -49,23 +49,23 @@ func dataDir(args []string) string {
 }
 
 type bareServer struct {
-	answer  []byte
-	buffers sync.Pool // holds *[bodyBytes]byte
-	journal *appender // nil without --durable
+	response []byte
+	buffers  sync.Pool // holds *[bodyBytes]byte
+	journal  *appender // nil without --durable
 }
 
 func (s *bareServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodGet {
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(s.answer)
+		_, _ = w.Write(s.response)
 		return
 	}
 	buffer := s.buffers.Get().(*[bodyBytes]byte)
 	defer s.buffers.Put(buffer)
 	n, err := io.ReadFull(r.Body, buffer[:])
-	whole := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+	complete := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 	if s.journal != nil && r.Method == http.MethodPut {
-		if !whole {
+		if !complete {
 			w.WriteHeader(http.StatusRequestEntityTooLarge)
 			return
 		}

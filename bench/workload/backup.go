@@ -47,7 +47,7 @@ type Dumper interface {
 // RunBackups measures backups and restores. For each round, it calls open to create a database in a
 // new directory.
 func RunBackups(c *Config, subject string, open func(dir string, orders Orders) (Dumper, error)) ([]Result, error) {
-	dir, err := c.begin(backupWorkloads())
+	dir, err := c.prepare(backupWorkloads())
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func RunBackups(c *Config, subject string, open func(dir string, orders Orders) 
 func distinctOrder(dst []byte, order uint64) []byte {
 	start := len(dst)
 	dst = append(dst, newTemplate(rand.New(rand.NewPCG(seed, order)), orderBytes)...)
-	putMark(dst[start+markOff:], order)
+	putNumber(dst[start+numberOffset:], order)
 	return dst
 }
 
@@ -96,16 +96,16 @@ func (r *backupRound) run(db Dumper) error {
 		return err
 	}
 	<-time.After(r.config.span()) // wait until the load is flushed and the database counts as idle
-	if err := r.dumps(db); err != nil {
+	if err := r.logicalBackups(db); err != nil {
 		return err
 	}
-	if s, ok := db.(*snapshotter); ok {
+	if s, ok := db.(*backupDatabase); ok {
 		return r.snapshots(s)
 	}
 	return nil
 }
 
-func (r *backupRound) dumps(db Dumper) error {
+func (r *backupRound) logicalBackups(db Dumper) error {
 	if !r.config.wants(BackupLogical, RestoreLogical, SizeLogical) {
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 
 // snapshots runs the workloads that only Rookery supports. It compares snapshots with a copy of the
 // data file, and measures their effect on clients.
-func (r *backupRound) snapshots(s *snapshotter) error {
+func (r *backupRound) snapshots(s *backupDatabase) error {
 	if !r.config.wantsOtherThan(BackupLogical, RestoreLogical, SizeLogical) {
 		return nil
 	}
@@ -31,7 +31,7 @@ func (r *backupRound) snapshots(s *snapshotter) error {
 	if !r.config.wants(BackupP99Alone, BackupP99During, BackupP99Log, BackupBusy) {
 		return nil
 	}
-	return r.beside(s)
+	return r.clientLatency(s)
 }
 
 // copyFile copies a file as cp does, and syncs the copy.
@@ -54,7 +54,7 @@ func copyFile(from, to string) error {
 
 // clientLatency measures the latency of clients in four phases: without a backup, during a
 // snapshot, without a backup again, and during log shipping.
-func (r *backupRound) beside(s *snapshotter) error {
+func (r *backupRound) clientLatency(s *backupDatabase) error {
 	clients, span := &steadyClients{count: r.count}, r.config.span()
 	for range steadyConns {
 		conn, err := s.Connect()
@@ -75,9 +75,9 @@ func (r *backupRound) beside(s *snapshotter) error {
 	for _, step := range []func() error{
 		func() error { return clients.serve(span, &latencies{}) },
 		func() error { return clients.serve(2*span, &before) },
-		func() error { return clients.during(snapshot, &during) },
+		func() error { return clients.runDuring(snapshot, &during) },
 		func() error { return clients.serve(2*span, &after) },
-		func() error { return s.shipLog(filepath.Join(r.dir, "log")) },
+		func() error { return s.startLogShipping(filepath.Join(r.dir, "log")) },
 		func() error { syncDisks(); return clients.serve(4*span, &shipping) },
 		func() error { return s.awaitShipped(time.Now().Add(-span)) },
 	} {

@@ -19,7 +19,7 @@ const (
 	CatchUpIdle      = "catch-up/idle" // the same, without clients
 )
 
-const fedName = "fed"
+const catchUpDatabase = "fed"
 
 // RunCatchUp measures how filling a new replica affects the clients of its mentor. It runs three
 // nodes of s.Bin.
@@ -27,14 +27,14 @@ func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
 	}
-	dir, err := c.begin([]string{CatchUpP99Before, CatchUpP99During, CatchUpP99Ratio, CatchUpBusy, CatchUpIdle})
+	dir, err := c.prepare([]string{CatchUpP99Before, CatchUpP99During, CatchUpP99Ratio, CatchUpBusy, CatchUpIdle})
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
 	all := results{subject: subject}
 	for round := range c.Rounds {
-		n := &nodes{server: s, dir: fmt.Sprint(dir, "/", round), orders: newDocuments(orderBytes).appendTo}
+		n := &httpCluster{server: s, dir: fmt.Sprint(dir, "/", round), orders: newDocuments(orderBytes).appendTo}
 		r := &catchUpRound{config: c, nodes: n, steadyClients: steadyClients{count: c.bulkCount() / 40}}
 		if err = n.start(); err == nil {
 			err = r.run(&all)
@@ -50,7 +50,7 @@ func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 // C gets the new replica.
 type catchUpRound struct {
 	config *Config
-	nodes  *nodes
+	nodes  *httpCluster
 	steadyClients
 }
 
@@ -62,14 +62,14 @@ func (r *catchUpRound) run(all *results) error {
 	if err := errors.Join(r.serve(r.config.span(), &latencies{}), r.serve(2*r.config.span(), &without)); err != nil {
 		return err
 	}
-	busy, err := r.fill(func() error { return r.serve(r.config.span()/12, &with) })
-	if err := errors.Join(err, r.drop()); err != nil {
+	busy, err := r.addReplica(func() error { return r.serve(r.config.span()/12, &with) })
+	if err := errors.Join(err, r.removeReplica()); err != nil {
 		return err
 	}
 	if err := r.serve(2*r.config.span(), &without); err != nil {
 		return err
 	}
-	idle, err := r.fill(func() error { <-time.After(20 * time.Millisecond); return nil })
+	idle, err := r.addReplica(func() error { <-time.After(20 * time.Millisecond); return nil })
 	if err != nil {
 		return err
 	}
@@ -82,11 +82,11 @@ func (r *catchUpRound) run(all *results) error {
 }
 
 func (r *catchUpRound) load() error {
-	if err := r.nodes.on(0, fedName).createOn(`"A","B"`); err != nil {
+	if err := r.nodes.databaseOn(0, catchUpDatabase).createOn(`"A","B"`); err != nil {
 		return err
 	}
 	for range steadyConns {
-		c, err := r.nodes.connect(0, fedName)
+		c, err := r.nodes.connect(0, catchUpDatabase)
 		if err != nil {
 			return err
 		}
@@ -95,26 +95,26 @@ func (r *catchUpRound) load() error {
 	if err := r.conns[0].Load(1, r.count); err != nil {
 		return err
 	}
-	return Until("node B has the orders", func() bool { return r.hasAll(1) })
+	return WaitUntil("node B has the orders", func() bool { return r.hasAll(1) })
 }
 
 // hasAll reports whether a node has as many orders as were loaded. The clients' puts only overwrite
 // existing orders.
 func (r *catchUpRound) hasAll(node int) bool {
 	var stats struct{ CountOfDocuments uint64 }
-	return r.nodes.on(node, fedName).json("GET", "/collections/stats", "", &stats) == nil && stats.CountOfDocuments >= r.count
+	return r.nodes.databaseOn(node, catchUpDatabase).doJSON("GET", "/collections/stats", "", &stats) == nil && stats.CountOfDocuments >= r.count
 }
 
 // addReplica adds a replica on C with A as its mentor, and calls meanwhile repeatedly until the
 // replica has all orders. It returns how long that took.
-func (r *catchUpRound) fill(meanwhile func() error) (time.Duration, error) {
+func (r *catchUpRound) addReplica(meanwhile func() error) (time.Duration, error) {
 	began := time.Now()
-	err := r.nodes.on(2, fedName).admin("PUT", "/admin/databases/node?node=C&mentor=A&name="+fedName, nil)
+	err := r.nodes.databaseOn(2, catchUpDatabase).admin("PUT", "/admin/databases/node?node=C&mentor=A&name="+catchUpDatabase, nil)
 	for err == nil {
 		if err = meanwhile(); r.hasAll(2) {
 			break
 		}
-		if time.Since(began) > answerTime {
+		if time.Since(began) > requestTimeout {
 			err = errors.New("waited in vain until node C has the orders")
 		}
 	}
@@ -122,16 +122,16 @@ func (r *catchUpRound) fill(meanwhile func() error) (time.Duration, error) {
 }
 
 // removeReplica deletes the replica on C.
-func (r *catchUpRound) drop() error {
-	first := r.nodes.on(0, fedName)
-	if err := first.admin("DELETE", "/admin/databases", []byte(`{"DatabaseNames":["`+fedName+`"],"HardDelete":true,"FromNodes":["C"]}`)); err != nil {
+func (r *catchUpRound) removeReplica() error {
+	first := r.nodes.databaseOn(0, catchUpDatabase)
+	if err := first.admin("DELETE", "/admin/databases", []byte(`{"DatabaseNames":["`+catchUpDatabase+`"],"HardDelete":true,"FromNodes":["C"]}`)); err != nil {
 		return err
 	}
-	return Until("node C has deleted its replica", func() bool {
+	return WaitUntil("node C has deleted its replica", func() bool {
 		var status struct {
 			Databases []struct{ Leaving []string }
 		}
-		err := (&httpDatabase{host: first.host}).json("GET", "/admin/cluster/status", "", &status)
+		err := (&httpDatabase{host: first.host}).doJSON("GET", "/admin/cluster/status", "", &status)
 		return err == nil && !slices.ContainsFunc(status.Databases, func(d struct{ Leaving []string }) bool { return len(d.Leaving) > 0 })
 	})
 }

@@ -13,25 +13,25 @@ import (
 )
 
 const (
-	dialTime   = 10 * time.Second
-	answerTime = 2 * time.Minute // for one administrative request
+	dialTimeout    = 10 * time.Second
+	requestTimeout = 2 * time.Minute // for one administrative request
 	// deadline of a connection, so that a hung server fails the run instead of blocking it
-	lifeTime = 10 * time.Minute
+	connLifetime = 10 * time.Minute
 )
 
 // client is a minimal HTTP/1.1 client for one connection, designed to take little CPU from a server
 // on the same machine. It sends each request with one write, keeps almost no response headers, and
 // discards response bodies. It is not suitable for general use.
 type client struct {
-	conn  net.Conn
-	in    *bufio.Reader
-	host  string
-	out   []byte
-	match string // sent as If-None-Match, unless empty
-	tag   []byte // from the last response that had an ETag header
+	conn        net.Conn
+	in          *bufio.Reader
+	host        string
+	out         []byte
+	ifNoneMatch string // sent as If-None-Match, unless empty
+	etag        []byte // from the last response that had an ETag header
 
-	header   []byte // an additional request header line, without CRLF
-	position []byte // Rookery-Position of the last retryable write
+	extraHeader []byte // an additional request header line, without CRLF
+	position    []byte // Rookery-Position of the last retryable write
 }
 
 // hostOf returns the host:port of an http URL.
@@ -44,18 +44,18 @@ func hostOf(address string) (string, error) {
 }
 
 func dial(host string) (*client, error) {
-	conn, err := net.DialTimeout("tcp", host, dialTime)
+	conn, err := net.DialTimeout("tcp", host, dialTimeout)
 	if err != nil {
 		return nil, err
 	}
-	if err := conn.SetDeadline(time.Now().Add(lifeTime)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(connLifetime)); err != nil {
 		return nil, err
 	}
 	return &client{conn: conn, in: bufio.NewReaderSize(conn, 16<<10), host: host}, nil
 }
 
 // startTLS switches the client to TLS. Call it before the first request.
-func (c *client) secure(settings *tls.Config) *tls.Conn {
+func (c *client) startTLS(settings *tls.Config) *tls.Conn {
 	conn := tls.Client(c.conn, settings)
 	c.conn = conn
 	c.in.Reset(conn)
@@ -66,39 +66,39 @@ func (c *client) close() { c.conn.Close() }
 
 // do sends a request for base + path + id, and returns the response status.
 func (c *client) do(method, base, path string, id uint64, body []byte) (int, error) {
-	c.begin(method)
+	c.startRequest(method)
 	c.out = append(append(c.out, base...), path...)
 	c.out = strconv.AppendUint(c.out, id, 10)
-	return c.finish(body)
+	return c.finishRequest(body)
 }
 
 // expect sends a request, and returns an error unless the response status is 2xx.
 func (c *client) expect(method, target string, body []byte) error {
-	if err := c.conn.SetDeadline(time.Now().Add(answerTime)); err != nil {
+	if err := c.conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
 		return err
 	}
-	c.begin(method)
+	c.startRequest(method)
 	c.out = append(c.out, target...)
-	status, err := c.finish(body)
+	status, err := c.finishRequest(body)
 	if err == nil && status/100 != 2 {
 		err = fmt.Errorf("%s %s: status %d", method, target, status)
 	}
 	return err
 }
 
-func (c *client) begin(method string) {
+func (c *client) startRequest(method string) {
 	c.out = append(append(c.out[:0], method...), ' ')
 }
 
 // finishRequest completes the request whose method and target are in c.out, sends it, and reads the
 // whole response. It returns the status.
-func (c *client) finish(body []byte) (int, error) {
+func (c *client) finishRequest(body []byte) (int, error) {
 	c.out = append(append(c.out, " HTTP/1.1\r\nHost: "...), c.host...)
-	if c.match != "" {
-		c.out = append(append(c.out, "\r\nIf-None-Match: "...), c.match...)
+	if c.ifNoneMatch != "" {
+		c.out = append(append(c.out, "\r\nIf-None-Match: "...), c.ifNoneMatch...)
 	}
-	if len(c.header) > 0 {
-		c.out = append(append(c.out, "\r\n"...), c.header...)
+	if len(c.extraHeader) > 0 {
+		c.out = append(append(c.out, "\r\n"...), c.extraHeader...)
 	}
 	if body != nil {
 		c.out = append(c.out, "\r\nContent-Type: application/json\r\nContent-Length: "...)
@@ -108,14 +108,14 @@ func (c *client) finish(body []byte) (int, error) {
 	if _, err := c.conn.Write(c.out); err != nil {
 		return 0, err
 	}
-	return c.answer()
+	return c.readResponse()
 }
 
 // stream sends a request with a chunked body, calling part for each chunk until it returns false.
 // It returns an error unless the response status is 2xx. The server may close the connection
 // afterwards.
 func (c *client) stream(method, target string, part func(dst []byte) (_ []byte, more bool)) error {
-	c.begin(method)
+	c.startRequest(method)
 	c.out = append(append(c.out, target...), " HTTP/1.1\r\nHost: "...)
 	c.out = append(append(c.out, c.host...), "\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n"...)
 	var body []byte
@@ -130,7 +130,7 @@ func (c *client) stream(method, target string, part func(dst []byte) (_ []byte, 
 			return fmt.Errorf("%s %s: %w", method, target, err)
 		}
 	}
-	status, err := c.answer()
+	status, err := c.readResponse()
 	if err == nil && status/100 != 2 {
 		err = fmt.Errorf("%s %s: status %d", method, target, status)
 	}
@@ -138,7 +138,7 @@ func (c *client) stream(method, target string, part func(dst []byte) (_ []byte, 
 }
 
 // readResponse reads the status line, the headers and the body, and returns the status.
-func (c *client) answer() (int, error) {
+func (c *client) readResponse() (int, error) {
 	line, err := c.in.ReadSlice('\n')
 	if err != nil {
 		return 0, err
@@ -150,12 +150,12 @@ func (c *client) answer() (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("status %.3q: %w", line[9:12], err)
 	}
-	length, chunked, err := c.headers()
+	length, chunked, err := c.readHeaders()
 	switch {
 	case err != nil:
 		return 0, err
 	case chunked:
-		err = c.dropChunks()
+		err = c.discardChunks()
 	case status == 204 || status == 304:
 	case length < 0:
 		err = errors.New("answer says neither its length nor that it comes in chunks")
@@ -167,7 +167,7 @@ func (c *client) answer() (int, error) {
 
 // readHeaders reads the response headers, including the empty line after them. length is -1 if
 // there is no Content-Length.
-func (c *client) headers() (length int, chunked bool, err error) {
+func (c *client) readHeaders() (length int, chunked bool, err error) {
 	length = -1
 	for {
 		line, err := c.in.ReadSlice('\n')
@@ -185,7 +185,7 @@ func (c *client) headers() (length int, chunked bool, err error) {
 				return 0, false, fmt.Errorf("content length: %w", err)
 			}
 		case bytes.EqualFold(name, []byte("ETag")):
-			c.tag = append(c.tag[:0], bytes.TrimSpace(value)...)
+			c.etag = append(c.etag[:0], bytes.TrimSpace(value)...)
 		case bytes.EqualFold(name, []byte("Rookery-Position")):
 			c.position = append(c.position[:0], bytes.TrimSpace(value)...)
 		case bytes.EqualFold(name, []byte("Transfer-Encoding")):
@@ -195,7 +195,7 @@ func (c *client) headers() (length int, chunked bool, err error) {
 }
 
 // discardChunks reads and discards a chunked body (RFC 9112, section 7.1).
-func (c *client) dropChunks() error {
+func (c *client) discardChunks() error {
 	for {
 		line, err := c.in.ReadSlice('\n')
 		if err != nil {

@@ -55,7 +55,7 @@ type Cluster interface {
 
 // RunCluster measures a cluster. For each round, it calls open to start one in a new directory.
 func RunCluster(c *Config, subject string, open func(dir string, orders Orders) (Cluster, error)) ([]Result, error) {
-	dir, err := c.begin(clusterWorkloads())
+	dir, err := c.prepare(clusterWorkloads())
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func (r *clusterRound) run() error {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}
 	}
-	if own, ok := r.cluster.(*nodes); ok {
+	if own, ok := r.cluster.(*httpCluster); ok {
 		return r.faults(own)
 	}
 	return nil

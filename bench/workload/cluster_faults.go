@@ -14,16 +14,16 @@ import (
 	goclient "github.com/rookerydb/rookery/client"
 )
 
-const aloneName = "alone" // name of a database that is on one node only
+const unreplicatedName = "alone" // name of a database that is on one node only
 
 // faults measures replication, and how slow, killed or paused nodes affect clients.
-func (r *clusterRound) faults(n *nodes) error {
-	if err := n.on(0, aloneName).createOn(`"A"`); err != nil {
+func (r *clusterRound) faults(n *httpCluster) error {
+	if err := n.databaseOn(0, unreplicatedName).createOn(`"A"`); err != nil {
 		return err
 	}
 	for _, w := range []struct {
 		names []string
-		run   func(*nodes) error
+		run   func(*httpCluster) error
 	}{
 		{[]string{PutSlowMember}, r.slowMember},
 		{[]string{LagMedian, LagP99, FloorMedian, FloorP99}, r.lag},
@@ -44,7 +44,7 @@ func (r *clusterRound) faults(n *nodes) error {
 	return nil
 }
 
-func (r *clusterRound) slowMember(n *nodes) error {
+func (r *clusterRound) slowMember(n *httpCluster) error {
 	var done atomic.Bool
 	slowed := make(chan error, 1)
 	go func() {
@@ -61,26 +61,26 @@ func (r *clusterRound) slowMember(n *nodes) error {
 
 // lag measures the replication lag and its baseline. It alternates between the two, so that both
 // see the same disk conditions.
-func (r *clusterRound) lag(n *nodes) error {
+func (r *clusterRound) lag(n *httpCluster) error {
 	const idle = 2 * time.Millisecond
 	source, err1 := n.connect(0, replicatedName)
 	replica, err2 := n.connect(1, replicatedName)
-	alone, err3 := n.connect(0, aloneName)
+	unreplicated, err3 := n.connect(0, unreplicatedName)
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
 	<-time.After(r.config.span()) // wait until nothing is left to relay
 	var lags, floors []time.Duration
-	for begun := time.Now(); time.Since(begun) < 2*r.config.span(); <-time.After(idle) {
+	for began := time.Now(); time.Since(began) < 2*r.config.span(); <-time.After(idle) {
 		order := r.next.Add(1)
 		err := source.save(order, "")
 		from := time.Now()
-		replica.header = append([]byte("Rookery-After: "), source.position...)
+		replica.extraHeader = append([]byte("Rookery-After: "), source.position...)
 		err = errors.Join(err, replica.Get(order))
 		lags = append(lags, time.Since(from))
 		<-time.After(idle)
 		from = time.Now()
-		if err := errors.Join(err, alone.Put(order), alone.Get(order)); err != nil {
+		if err := errors.Join(err, unreplicated.Put(order), unreplicated.Get(order)); err != nil {
 			return err
 		}
 		floors = append(floors, time.Since(from))
@@ -96,7 +96,7 @@ func (r *clusterRound) percentiles(median, p99 string, times []time.Duration) {
 	r.all.add(p99, "µs", float64(times[len(times)*99/100].Microseconds()))
 }
 
-func (r *clusterRound) catchUp(n *nodes) error {
+func (r *clusterRound) catchUp(n *httpCluster) error {
 	count := r.config.bulkCount() / 5
 	first := r.next.Add(count) - count + 1
 	load := func(name string) error {
@@ -108,44 +108,44 @@ func (r *clusterRound) catchUp(n *nodes) error {
 	}
 	n.processes[2].stop()
 	<-time.After(r.config.span()) // let the disk go idle before each of the two measurements
-	begun := time.Now()
-	if err := load(aloneName); err != nil {
+	began := time.Now()
+	if err := load(unreplicatedName); err != nil {
 		return err
 	}
-	r.all.add(BulkAlone, "1/s", float64(count)/time.Since(begun).Seconds())
-	if err := errors.Join(load(replicatedName), n.equal(0, 1)); err != nil {
+	r.all.add(BulkAlone, "1/s", float64(count)/time.Since(began).Seconds())
+	if err := errors.Join(load(replicatedName), n.awaitSameCount(0, 1)); err != nil {
 		return err
 	}
 	<-time.After(r.config.span())
 	if err := n.restart(2); err != nil {
 		return err
 	}
-	begun = time.Now()
-	err := n.equal(0, 2)
-	r.all.add(CatchUp, "1/s", float64(count)/time.Since(begun).Seconds())
+	began = time.Now()
+	err := n.awaitSameCount(0, 2)
+	r.all.add(CatchUp, "1/s", float64(count)/time.Since(began).Seconds())
 	return err
 }
 
 // outage is long enough for an election, and for clients to give up on an unresponsive node.
 const outage = 1500 * time.Millisecond
 
-func (r *clusterRound) kills(n *nodes) error {
-	return r.gaps(n, KillGap, KillErrors, func(p *process) error {
+func (r *clusterRound) kills(n *httpCluster) error {
+	return r.measureFailover(n, KillGap, KillErrors, func(p *process) error {
 		p.kill()
 		<-time.After(outage)
 		return nil
 	}, n.restart)
 }
 
-func (r *clusterRound) freezes(n *nodes) error {
-	return r.gaps(n, StopGap, StopErrors, func(p *process) error { return p.freeze(outage) }, func(int) error { return nil })
+func (r *clusterRound) freezes(n *httpCluster) error {
+	return r.measureFailover(n, StopGap, StopErrors, func(p *process) error { return p.freeze(outage) }, func(int) error { return nil })
 }
 
 // measureFailover fails each node in turn while clients use all nodes. It records the longest
 // request and the number of errors.
-func (r *clusterRound) gaps(n *nodes, gapName, errorsName string, fail func(*process) error, heal func(node int) error) error {
+func (r *clusterRound) measureFailover(n *httpCluster, gapName, errorsName string, fail func(*process) error, heal func(node int) error) error {
 	const clients = 12
-	var seen observations
+	var stats requestStats
 	for node, p := range n.processes {
 		var done atomic.Bool
 		var running sync.WaitGroup
@@ -153,8 +153,8 @@ func (r *clusterRound) gaps(n *nodes, gapName, errorsName string, fail func(*pro
 			running.Go(func() {
 				for o := (goclient.SessionOptions{RoutingKey: fmt.Sprint(i)}); !done.Load(); {
 					order := r.next.Add(1)
-					seen.time(func() error { return n.saveOrder(o, order) })
-					seen.time(func() error {
+					stats.record(func() error { return n.saveOrder(o, order) })
+					stats.record(func() error {
 						_, _, err := goclient.Load[json.RawMessage](context.Background(), n.store.SessionWith(o), fmt.Sprint("orders/", order))
 						return err
 					})
@@ -170,22 +170,22 @@ func (r *clusterRound) gaps(n *nodes, gapName, errorsName string, fail func(*pro
 		}
 		<-time.After(outage) // wait for the client's next health check to find the node
 	}
-	r.all.add(gapName, "ms", milliseconds(seen.longest))
-	r.all.add(errorsName, "", float64(seen.failed))
+	r.all.add(gapName, "ms", milliseconds(stats.longest))
+	r.all.add(errorsName, "", float64(stats.failed))
 	return nil
 }
 
 // requestStats holds the longest latency and the number of failures that clients have observed.
-type observations struct {
+type requestStats struct {
 	mu      sync.Mutex // guards the fields below
 	longest time.Duration
 	failed  int
 }
 
-func (o *observations) time(request func() error) {
-	begun := time.Now()
+func (o *requestStats) record(request func() error) {
+	began := time.Now()
 	err := request()
-	took := time.Since(begun)
+	took := time.Since(began)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.longest = max(o.longest, took); err != nil {

@@ -22,12 +22,12 @@ func RunHTTPCluster(c *Config, subject string, s Server) ([]Result, error) {
 		return nil, errors.New("give -bin of the program to start")
 	}
 	return RunCluster(c, subject, func(dir string, orders Orders) (Cluster, error) {
-		n := &nodes{server: s, dir: dir, orders: orders}
+		n := &httpCluster{server: s, dir: dir, orders: orders}
 		if err := n.start(); err != nil {
 			return nil, errors.Join(err, n.Close())
 		}
 		if subject == "go-client" {
-			return sessions{n}, nil
+			return sessionCluster{n}, nil
 		}
 		return n, nil
 	})
@@ -35,7 +35,7 @@ func RunHTTPCluster(c *Config, subject string, s Server) ([]Result, error) {
 
 // httpCluster is a Rookery cluster with a database that is replicated to all nodes. The first node
 // is the leader.
-type nodes struct {
+type httpCluster struct {
 	server    Server
 	dir       string
 	orders    Orders
@@ -44,7 +44,7 @@ type nodes struct {
 	store     *goclient.Store
 }
 
-func (n *nodes) start() (err error) {
+func (n *httpCluster) start() (err error) {
 	var join []string
 	for i := range 3 {
 		p, err := n.startNode(i, join...)
@@ -54,12 +54,12 @@ func (n *nodes) start() (err error) {
 		n.processes = append(n.processes, p)
 		join = []string{"--join", n.processes[0].url}
 	}
-	first := n.on(0, replicatedName)
-	if err := Until("all nodes vote", func() bool {
-		var answer struct {
+	first := n.databaseOn(0, replicatedName)
+	if err := WaitUntil("all nodes vote", func() bool {
+		var response struct {
 			Topology struct{ Members map[string]string }
 		}
-		return (&httpDatabase{host: first.host}).json("GET", "/cluster/topology", "", &answer) == nil && len(answer.Topology.Members) == 3
+		return (&httpDatabase{host: first.host}).doJSON("GET", "/cluster/topology", "", &response) == nil && len(response.Topology.Members) == 3
 	}); err != nil {
 		return err
 	}
@@ -70,12 +70,12 @@ func (n *nodes) start() (err error) {
 	return errors.Join(err, n.Settle())
 }
 
-func (n *nodes) startNode(i int, args ...string) (*process, error) {
+func (n *httpCluster) startNode(i int, args ...string) (*process, error) {
 	return startServer(Server{Bin: n.server.Bin, Args: slices.Concat(n.server.Args, args)}, fmt.Sprint(n.dir, "/", i))
 }
 
 // restart starts a stopped node at its previous address.
-func (n *nodes) restart(i int) error {
+func (n *httpCluster) restart(i int) error {
 	p, err := n.startNode(i, "--ServerUrl="+n.processes[i].url)
 	if err == nil {
 		n.processes[i] = p
@@ -84,7 +84,7 @@ func (n *nodes) restart(i int) error {
 }
 
 // databaseOn returns a handle that accesses the named database through node i.
-func (n *nodes) on(i int, name string) *httpDatabase {
+func (n *httpCluster) databaseOn(i int, name string) *httpDatabase {
 	return &httpDatabase{host: strings.TrimPrefix(n.processes[i].url, "http://"), name: name, base: "/databases/" + name, orders: n.orders}
 }
 
@@ -93,8 +93,8 @@ func (d *httpDatabase) createOn(tags string) error {
 }
 
 // connect returns a connection to node i, which is closed together with the cluster.
-func (n *nodes) connect(i int, name string) (*httpConn, error) {
-	db := n.on(i, name)
+func (n *httpCluster) connect(i int, name string) (*httpConn, error) {
+	db := n.databaseOn(i, name)
 	c, err := dial(db.host)
 	if err != nil {
 		return nil, err
@@ -104,7 +104,7 @@ func (n *nodes) connect(i int, name string) (*httpConn, error) {
 }
 
 // Writer returns a client that sends retryable writes, as the peers' drivers do.
-func (n *nodes) Writer(workload string) (func(uint64) error, error) {
+func (n *httpCluster) Writer(workload string) (func(uint64) error, error) {
 	c, err := n.connect(0, replicatedName)
 	switch {
 	case err != nil:
@@ -122,20 +122,20 @@ func (n *nodes) Writer(workload string) (func(uint64) error, error) {
 
 // save stores an order with a retryable write. Order numbers must increase on each connection.
 func (c *httpConn) save(order uint64, query string) error {
-	c.header = fmt.Appendf(c.header[:0], "Rookery-Write-Id: %p/%d", c, order)
+	c.extraHeader = fmt.Appendf(c.extraHeader[:0], "Rookery-Write-Id: %p/%d", c, order)
 	c.body = append(c.appendPut(append(c.body[:0], `{"Commands":[`...), order, false), `]}`...)
-	defer func() { c.header = c.header[:0] }()
+	defer func() { c.extraHeader = c.extraHeader[:0] }()
 	return c.expect("POST", c.db.base+"/bulk_docs"+query, c.body)
 }
 
-func (n *nodes) Settle() error { return n.equal(0, 1, 2) }
+func (n *httpCluster) Settle() error { return n.awaitSameCount(0, 1, 2) }
 
 // awaitSameCount waits until the given nodes have the same number of orders.
-func (n *nodes) equal(some ...int) error {
-	return Until("the nodes have the same orders", func() bool {
-		counts := make([]struct{ CountOfDocuments int }, len(some))
-		for i, node := range some {
-			if n.on(node, replicatedName).json("GET", "/collections/stats", "", &counts[i]) != nil {
+func (n *httpCluster) awaitSameCount(indexes ...int) error {
+	return WaitUntil("the nodes have the same orders", func() bool {
+		counts := make([]struct{ CountOfDocuments int }, len(indexes))
+		for i, node := range indexes {
+			if n.databaseOn(node, replicatedName).doJSON("GET", "/collections/stats", "", &counts[i]) != nil {
 				return false
 			}
 		}
@@ -143,7 +143,7 @@ func (n *nodes) equal(some ...int) error {
 	})
 }
 
-func (n *nodes) Close() (err error) {
+func (n *httpCluster) Close() (err error) {
 	if n.store != nil {
 		err = n.store.Close(context.Background())
 	}
@@ -158,9 +158,9 @@ func (n *nodes) Close() (err error) {
 
 // WaitUntil polls cond until it returns true, for at most two minutes. what describes the condition
 // in the error.
-func Until(what string, is func() bool) error {
-	for begun := time.Now(); !is(); <-time.After(pollTime) {
-		if time.Since(begun) > answerTime {
+func WaitUntil(what string, cond func() bool) error {
+	for began := time.Now(); !cond(); <-time.After(pollInterval) {
+		if time.Since(began) > requestTimeout {
 			return fmt.Errorf("waited in vain until %s", what)
 		}
 	}
@@ -168,9 +168,9 @@ func Until(what string, is func() bool) error {
 }
 
 // sessionCluster accesses the cluster through the Go client, as an application would.
-type sessions struct{ *nodes }
+type sessionCluster struct{ *httpCluster }
 
-func (s sessions) Writer(workload string) (func(uint64) error, error) {
+func (s sessionCluster) Writer(workload string) (func(uint64) error, error) {
 	switch workload {
 	case PutLocal:
 		return func(order uint64) error { return s.saveOrder(goclient.SessionOptions{}, order) }, nil
@@ -188,7 +188,7 @@ func (s sessions) Writer(workload string) (func(uint64) error, error) {
 	}, nil
 }
 
-func (n *nodes) saveOrder(o goclient.SessionOptions, order uint64) error {
+func (n *httpCluster) saveOrder(o goclient.SessionOptions, order uint64) error {
 	ctx, s, doc := context.Background(), n.store.SessionWith(o), json.RawMessage(n.orders(nil, order))
 	return errors.Join(s.Store(ctx, &doc, "orders/"+strconv.FormatUint(order, 10), goclient.InCollection("Orders")), s.SaveChanges(ctx))
 }

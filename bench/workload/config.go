@@ -17,8 +17,8 @@ type Config struct {
 	Only   []string // names of workloads; empty means all
 	Rounds int      // number of times that each workload is measured; 0 means 3, or 1 with Short
 
-	moment time.Duration // replaces the default span if positive; for tests and short runs
-	quiet  bool          // do not print the description of the machine
+	spanOverride time.Duration // replaces the default span if positive; for tests and short runs
+	quiet        bool          // do not print the description of the machine
 }
 
 // Flags defines the flags that all benchmark commands share. Parsing set fills in the returned
@@ -65,8 +65,8 @@ func (c *Config) wantsOtherThan(names ...string) bool {
 // span returns how long a time-bounded workload is measured, not counting the warm-up.
 func (c *Config) span() time.Duration {
 	switch {
-	case c.moment > 0:
-		return c.moment
+	case c.spanOverride > 0:
+		return c.spanOverride
 	case c.Short:
 		return time.Second
 	}
@@ -75,7 +75,7 @@ func (c *Config) span() time.Duration {
 
 // idleTime returns how long a server is left idle before its memory is measured. It is long enough
 // for a server to release unused memory.
-func (c *Config) rest() time.Duration {
+func (c *Config) idleTime() time.Duration {
 	if c.Short {
 		return c.span()
 	}
@@ -88,7 +88,7 @@ func (c *Config) warmUp() time.Duration { return c.span() / 5 }
 // prepare creates a temporary data directory on the disk to measure, and prints a description of
 // the machine. It rejects workloads that are not in known, and in-memory file systems, on which
 // nothing is durable.
-func (c *Config) begin(known []string) (dir string, err error) {
+func (c *Config) prepare(known []string) (dir string, err error) {
 	if err := c.validate(known); err != nil {
 		return "", err
 	}

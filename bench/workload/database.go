@@ -23,7 +23,7 @@ type Conn interface {
 	Get(order uint64) error
 	// GetIfChanged is a conditional read of an order whose current version the client has cached.
 	// The only response that it expects is "not modified".
-	GetAgain(order uint64) error
+	GetIfChanged(order uint64) error
 	// Put stores a new order.
 	Put(order uint64) error
 	// Batch stores count new orders, numbered from first, in one transaction.
@@ -40,7 +40,7 @@ type Conn interface {
 }
 
 // IndexedDatabase is a Database that can query orders by field.
-type Indexed interface {
+type IndexedDatabase interface {
 	Database
 	// Index creates an index on a field of the orders, in the way that takes a user the least
 	// effort, and waits until all orders are indexed.
@@ -51,25 +51,25 @@ type Indexed interface {
 	// until it has finished.
 	PatchAll() error
 	// WaitForIndexes waits until every index includes all stored orders.
-	Fresh() error
+	WaitForIndexes() error
 }
 
 // ScriptedDatabase is an IndexedDatabase whose indexes can be defined as programs.
-type Scripted interface {
-	Indexed
+type ScriptedDatabase interface {
+	IndexedDatabase
 	// DefineAs creates an index on a field from a program in the given language, and waits until
 	// all orders are indexed.
 	DefineAs(language Language, field string) error
 }
 
 // VersionedDatabase is a Database that can keep every revision of an order.
-type Revising interface {
+type VersionedDatabase interface {
 	Database
-	KeepRevisions() error
+	EnableRevisions() error
 }
 
 // ReplicatedDatabase is a Database with followers.
-type Followed interface {
+type ReplicatedDatabase interface {
 	Database
 	// Settle waits until the followers have all orders, so that a workload does not slow down the
 	// next one. The times of bulk loads and patches by query include this wait.
@@ -86,7 +86,7 @@ const (
 )
 
 // LocalDatabase is a Database whose server the benchmark started on an empty directory.
-type Local interface {
+type LocalDatabase interface {
 	Database
 	// Started returns how long the server took to become ready.
 	Started() time.Duration
@@ -105,33 +105,33 @@ type Orders func(dst []byte, order uint64) []byte
 
 // Names of the server workloads, in the order in which a round runs them.
 const (
-	ServerStart    = "start"         // milliseconds until a server that starts on an empty directory is ready
-	MemoryIdle     = "memory/idle"   // memory in megabytes at that point, with an empty database
-	HTTPBulk1      = "bulk/1"        // orders per second in a bulk load by one client
-	HTTPBulk4      = "bulk/4"        // the same with four clients
-	HTTPGet1       = "get/1"         // reads by ID per second, by one client
-	HTTPGet32      = "get/32"        // the same with 32 clients
-	HTTPGet304     = "get/304"       // get/32 with conditional reads of unchanged orders
-	HTTPPut1       = "put/1"         // durable puts of new orders per second, by one client
-	HTTPPut32      = "put/32"        // the same with 32 clients
-	HTTPPut128     = "put/128"       // the same with 128 clients
-	HTTPBatch100   = "batch/100"     // orders per second that one client stores in transactions of 100
-	HTTPPatch100   = "patch/100"     // orders per second that one client patches in transactions of 100
-	HTTPP99        = "p99/half"      // p99 latency of puts in milliseconds, at half of the peak rate
-	HTTPStall      = "stall/half"    // maximum latency of the same puts
-	MemoryMost     = "memory"        // highest memory in megabytes at the end of any workload
-	MemoryAfter    = "memory/after"  // memory in megabytes 20 seconds after the workloads above
-	HTTPPatchAll   = "patch/all"     // orders per second that one statement patches, with 200,000 orders
-	HTTPIndex      = "index"         // orders per second while a new index is built over all orders stored so far
-	HTTPFind1      = "find/1"        // queries per second for the first 25 orders of a company, by one client
-	HTTPFind32     = "find/32"       // the same with 32 clients
-	HTTPGroup      = "group"         // milliseconds to query the number of orders per company
-	HTTPPutAll     = "put/indexed"   // put/32 with three indexes, one of them map-reduce
-	HTTPFresh      = "fresh"         // milliseconds from the last of these puts until all indexes are up to date
-	HTTPPutRevised = "put/revisions" // put/32 into a new database with revisions enabled
-	HTTPBulk1M     = "bulk/1m"       // orders per second while one client loads a million orders
-	ServerDisk     = "disk"          // disk usage in megabytes after that load
-	HTTPGet1M      = "get/1m"        // get/32 with a million orders
+	ServerStart      = "start"         // milliseconds until a server that starts on an empty directory is ready
+	MemoryIdle       = "memory/idle"   // memory in megabytes at that point, with an empty database
+	HTTPBulk1        = "bulk/1"        // orders per second in a bulk load by one client
+	HTTPBulk4        = "bulk/4"        // the same with four clients
+	HTTPGet1         = "get/1"         // reads by ID per second, by one client
+	HTTPGet32        = "get/32"        // the same with 32 clients
+	HTTPGet304       = "get/304"       // get/32 with conditional reads of unchanged orders
+	HTTPPut1         = "put/1"         // durable puts of new orders per second, by one client
+	HTTPPut32        = "put/32"        // the same with 32 clients
+	HTTPPut128       = "put/128"       // the same with 128 clients
+	HTTPBatch100     = "batch/100"     // orders per second that one client stores in transactions of 100
+	HTTPPatch100     = "patch/100"     // orders per second that one client patches in transactions of 100
+	HTTPP99          = "p99/half"      // p99 latency of puts in milliseconds, at half of the peak rate
+	HTTPStall        = "stall/half"    // maximum latency of the same puts
+	MemoryPeak       = "memory"        // highest memory in megabytes at the end of any workload
+	MemoryAfter      = "memory/after"  // memory in megabytes 20 seconds after the workloads above
+	HTTPPatchAll     = "patch/all"     // orders per second that one statement patches, with 200,000 orders
+	HTTPIndex        = "index"         // orders per second while a new index is built over all orders stored so far
+	HTTPFind1        = "find/1"        // queries per second for the first 25 orders of a company, by one client
+	HTTPFind32       = "find/32"       // the same with 32 clients
+	HTTPGroup        = "group"         // milliseconds to query the number of orders per company
+	HTTPPutIndexed   = "put/indexed"   // put/32 with three indexes, one of them map-reduce
+	HTTPFresh        = "fresh"         // milliseconds from the last of these puts until all indexes are up to date
+	HTTPPutRevisions = "put/revisions" // put/32 into a new database with revisions enabled
+	HTTPBulk1M       = "bulk/1m"       // orders per second while one client loads a million orders
+	ServerDisk       = "disk"          // disk usage in megabytes after that load
+	HTTPGet1M        = "get/1m"        // get/32 with a million orders
 	// milliseconds from a start after a crash until an order is read, with a million orders
 	Restart       = "restart"
 	HTTPIndex1M   = "index/1m"   // orders per second while a new index is built over a million orders
@@ -141,13 +141,13 @@ const (
 )
 
 // millionWorkloads lists the workloads that run on a million orders.
-var ofMillion = []string{HTTPBulk1M, ServerDisk, HTTPGet1M, Restart, HTTPIndex1M, HTTPIndexLINQ, HTTPIndexJS, HTTPGroup1M}
+var millionWorkloads = []string{HTTPBulk1M, ServerDisk, HTTPGet1M, Restart, HTTPIndex1M, HTTPIndexLINQ, HTTPIndexJS, HTTPGroup1M}
 
 func databaseWorkloads() []string {
 	return []string{
 		ServerStart, MemoryIdle, HTTPBulk1, HTTPBulk4, HTTPGet1, HTTPGet32, HTTPGet304, HTTPPut1, HTTPPut32, HTTPPut128,
-		HTTPBatch100, HTTPPatch100, HTTPP99, HTTPStall, MemoryMost, MemoryAfter, HTTPPatchAll, HTTPIndex, HTTPFind1, HTTPFind32, HTTPGroup, HTTPPutAll, HTTPFresh,
-		HTTPPutRevised, HTTPBulk1M, ServerDisk, HTTPGet1M, Restart, HTTPIndex1M, HTTPIndexLINQ, HTTPIndexJS, HTTPGroup1M,
+		HTTPBatch100, HTTPPatch100, HTTPP99, HTTPStall, MemoryPeak, MemoryAfter, HTTPPatchAll, HTTPIndex, HTTPFind1, HTTPFind32, HTTPGroup, HTTPPutIndexed, HTTPFresh,
+		HTTPPutRevisions, HTTPBulk1M, ServerDisk, HTTPGet1M, Restart, HTTPIndex1M, HTTPIndexLINQ, HTTPIndexJS, HTTPGroup1M,
 	}
 }
 
@@ -179,7 +179,7 @@ func IsWorkload(kind, name string) bool {
 // Each round uses three new databases: one is loaded, read and written, one keeps revisions, and
 // one receives a million orders.
 func RunDatabase(c *Config, subject string, open func(dir string, orders Orders) (Database, error)) ([]Result, error) {
-	dir, err := c.begin(databaseWorkloads())
+	dir, err := c.prepare(databaseWorkloads())
 	if err != nil {
 		return nil, err
 	}
@@ -193,16 +193,16 @@ func RunDatabase(c *Config, subject string, open func(dir string, orders Orders)
 			wanted bool
 			run    func(*databaseRound) error
 		}{
-			{"round-%d", c.wantsOtherThan(slices.Concat(ofMillion, []string{HTTPPutRevised})...), (*databaseRound).run},
-			{"round-%d-revisions", c.wants(HTTPPutRevised), (*databaseRound).revised},
-			{"round-%d-million", c.wants(ofMillion...), (*databaseRound).million},
+			{"round-%d", c.wantsOtherThan(slices.Concat(millionWorkloads, []string{HTTPPutRevisions})...), (*databaseRound).run},
+			{"round-%d-revisions", c.wants(HTTPPutRevisions), (*databaseRound).putsWithRevisions},
+			{"round-%d-million", c.wants(millionWorkloads...), (*databaseRound).million},
 		} {
 			if !part.wanted {
 				continue
 			}
 			data := filepath.Join(dir, fmt.Sprintf(part.name, n+1))
 			r := &databaseRound{config: c, results: &all}
-			if err := r.on(func() (Database, error) { return open(data, orders) }, part.run); err != nil {
+			if err := r.withDatabase(func() (Database, error) { return open(data, orders) }, part.run); err != nil {
 				return nil, fmt.Errorf("%s, round %d: %w", subject, n+1, err)
 			}
 			if err := os.RemoveAll(data); err != nil {

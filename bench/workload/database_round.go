@@ -10,40 +10,40 @@ import (
 )
 
 const (
-	batchCount = 100 // orders per transaction in batch/100 and patch/100
-	knownCount = 64  // orders that each client of get/304 has cached
+	batchCount  = 100 // orders per transaction in batch/100 and patch/100
+	cachedCount = 64  // orders that each client of get/304 has cached
 )
 
 // databaseRound is one pass over the workloads on one database.
 type databaseRound struct {
-	config     *Config
-	results    *results
-	db         Database
-	local      Local         // db if the benchmark started its server, otherwise nil
-	loaded     uint64        // the workloads read the stored orders 0 to loaded-1
-	next       atomic.Uint64 // number of the next new order
-	putsMost   float64       // highest rate of puts measured so far
-	memoryMost int64
+	config          *Config
+	results         *results
+	db              Database
+	local           LocalDatabase // db if the benchmark started its server, otherwise nil
+	loaded          uint64        // the workloads read the stored orders 0 to loaded-1
+	next            atomic.Uint64 // number of the next new order
+	peakPutRate     float64       // highest rate of puts measured so far
+	peakMemoryBytes int64
 }
 
 // withDatabase opens a database, calls run, and closes the database.
-func (r *databaseRound) on(open func() (Database, error), run func(*databaseRound) error) (err error) {
+func (r *databaseRound) withDatabase(open func() (Database, error), run func(*databaseRound) error) (err error) {
 	if r.db, err = open(); err != nil {
 		return err
 	}
 	defer func() {
-		if closed := r.db.Close(); err == nil {
-			err = closed
+		if closeErr := r.db.Close(); err == nil {
+			err = closeErr
 		}
 	}()
-	r.local, _ = r.db.(Local)
+	r.local, _ = r.db.(LocalDatabase)
 	return run(r)
 }
 
 // run runs the workloads of the round's first database, which need neither revisions nor a million
 // orders.
 func (r *databaseRound) run() error {
-	for _, step := range []func() error{r.idle, r.bulk, r.requests, r.half, r.memory, r.patchAll, r.indexes} {
+	for _, step := range []func() error{r.idle, r.bulk, r.requests, r.latencyAtHalfLoad, r.memory, r.patchAll, r.indexes} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -96,7 +96,7 @@ func (r *databaseRound) load(clients int, count uint64) (float64, error) {
 	part := count / uint64(clients)
 	first := r.next.Load()
 	var took time.Duration
-	err := r.with(clients, func(conns []Conn) error {
+	err := r.withConns(clients, func(conns []Conn) error {
 		var all sync.WaitGroup
 		failures := make([]error, clients)
 		began := time.Now()
@@ -136,7 +136,7 @@ func (r *databaseRound) requests() error {
 	}{
 		{HTTPGet1, 1, 1, r.newGet},
 		{HTTPGet32, 32, 1, r.newGet},
-		{HTTPGet304, 32, 1, r.newGetAgain},
+		{HTTPGet304, 32, 1, r.newGetIfChanged},
 		{HTTPPut1, 1, 1, r.newPut},
 		{HTTPPut32, 32, 1, r.newPut},
 		{HTTPPut128, 128, 1, r.newPut},
@@ -152,7 +152,7 @@ func (r *databaseRound) requests() error {
 		}
 		r.add(w.name, "1/s", rate)
 		if w.name == HTTPPut32 || w.name == HTTPPut128 {
-			r.putsMost = max(r.putsMost, rate)
+			r.peakPutRate = max(r.peakPutRate, rate)
 		}
 	}
 	return nil
@@ -161,7 +161,7 @@ func (r *databaseRound) requests() error {
 // rate returns the throughput in orders per second of the given number of clients, each with its
 // own connection.
 func (r *databaseRound) rate(clients, ops int, newStep func(c Conn, g int) func() error) (rate float64, err error) {
-	err = r.with(clients, func(conns []Conn) (err error) {
+	err = r.withConns(clients, func(conns []Conn) (err error) {
 		rate, err = measure(r.config, clients, func(g int) (func() error, int) { return newStep(conns[g], g), ops }, nil)
 		return err
 	})
@@ -170,7 +170,7 @@ func (r *databaseRound) rate(clients, ops int, newStep func(c Conn, g int) func(
 
 // withConns opens one connection per client, calls do, and closes the connections. It samples the
 // server's memory while they are still open.
-func (r *databaseRound) with(clients int, do func(conns []Conn) error) error {
+func (r *databaseRound) withConns(clients int, do func(conns []Conn) error) error {
 	if err := r.settle(); err != nil {
 		return err
 	}
@@ -186,52 +186,52 @@ func (r *databaseRound) with(clients int, do func(conns []Conn) error) error {
 	if err := do(conns); err != nil {
 		return err
 	}
-	if r.local != nil && r.config.wants(MemoryMost) {
+	if r.local != nil && r.config.wants(MemoryPeak) {
 		bytes, _ := r.local.Memory()
-		r.memoryMost = max(r.memoryMost, bytes)
+		r.peakMemoryBytes = max(r.peakMemoryBytes, bytes)
 	}
 	return nil
 }
 
 func (r *databaseRound) settle() error {
-	if db, ok := r.db.(Followed); ok {
+	if db, ok := r.db.(ReplicatedDatabase); ok {
 		return db.Settle()
 	}
 	return nil
 }
 
 // putsWithRevisions measures puts that also create a revision.
-func (r *databaseRound) revised() error {
-	db, ok := r.db.(Revising)
+func (r *databaseRound) putsWithRevisions() error {
+	db, ok := r.db.(VersionedDatabase)
 	if !ok {
 		return nil
 	}
-	if err := db.KeepRevisions(); err != nil {
-		return fmt.Errorf("%s: %w", HTTPPutRevised, err)
+	if err := db.EnableRevisions(); err != nil {
+		return fmt.Errorf("%s: %w", HTTPPutRevisions, err)
 	}
 	rate, err := r.rate(32, 1, r.newPut)
 	if err != nil {
-		return fmt.Errorf("%s: %w", HTTPPutRevised, err)
+		return fmt.Errorf("%s: %w", HTTPPutRevisions, err)
 	}
-	r.add(HTTPPutRevised, "1/s", rate)
+	r.add(HTTPPutRevisions, "1/s", rate)
 	return nil
 }
 
 // newGet returns a step that reads a random stored order.
 func (r *databaseRound) newGet(c Conn, g int) func() error {
-	chance := rand.New(rand.NewPCG(seed, uint64(g)))
-	return func() error { return c.Get(chance.Uint64N(r.loaded)) }
+	rng := rand.New(rand.NewPCG(seed, uint64(g)))
+	return func() error { return c.Get(rng.Uint64N(r.loaded)) }
 }
 
 // newGetIfChanged returns a step that reads one of a small set of orders. After the first read of
 // an order, the client has it cached.
-func (r *databaseRound) newGetAgain(c Conn, g int) func() error {
-	chance := rand.New(rand.NewPCG(seed, uint64(g)))
-	known := make([]uint64, knownCount)
-	for i := range known {
-		known[i] = chance.Uint64N(r.loaded)
+func (r *databaseRound) newGetIfChanged(c Conn, g int) func() error {
+	rng := rand.New(rand.NewPCG(seed, uint64(g)))
+	cached := make([]uint64, cachedCount)
+	for i := range cached {
+		cached[i] = rng.Uint64N(r.loaded)
 	}
-	return func() error { return c.GetAgain(known[chance.IntN(knownCount)]) }
+	return func() error { return c.GetIfChanged(cached[rng.IntN(cachedCount)]) }
 }
 
 // newPut returns a step that stores one new order.
@@ -246,10 +246,10 @@ func (r *databaseRound) newBatch(c Conn, _ int) func() error {
 
 // newPatch returns a step that patches batchCount stored orders in one transaction.
 func (r *databaseRound) newPatch(c Conn, g int) func() error {
-	chance := rand.New(rand.NewPCG(seed, uint64(g)))
+	rng := rand.New(rand.NewPCG(seed, uint64(g)))
 	orders := make([]uint64, batchCount)
 	return func() error {
-		from := chance.Uint64N(r.loaded)
+		from := rng.Uint64N(r.loaded)
 		for i := range orders { // evenly spaced, without duplicates
 			orders[i] = (from + uint64(i)*(r.loaded/batchCount)) % r.loaded
 		}
@@ -260,14 +260,14 @@ func (r *databaseRound) newPatch(c Conn, g int) func() error {
 // memory records the peak memory of the server, and its memory once the clients have disconnected
 // and it has had time to release some.
 func (r *databaseRound) memory() error {
-	if r.local == nil || !r.config.wants(MemoryMost, MemoryAfter) {
+	if r.local == nil || !r.config.wants(MemoryPeak, MemoryAfter) {
 		return nil
 	}
-	if r.memoryMost > 0 {
-		r.add(MemoryMost, "MB", float64(r.memoryMost)/1e6)
+	if r.peakMemoryBytes > 0 {
+		r.add(MemoryPeak, "MB", float64(r.peakMemoryBytes)/1e6)
 	}
 	if r.config.wants(MemoryAfter) {
-		<-time.After(r.config.rest())
+		<-time.After(r.config.idleTime())
 		if bytes, ok := r.local.Memory(); ok {
 			r.add(MemoryAfter, "MB", float64(bytes)/1e6)
 		}

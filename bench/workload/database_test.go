@@ -50,9 +50,9 @@ func (d *memoryDatabase) DefineAs(Language, string) error { return nil }
 
 func (d *memoryDatabase) PatchAll() error { return nil }
 
-func (d *memoryDatabase) KeepRevisions() error { return nil }
+func (d *memoryDatabase) EnableRevisions() error { return nil }
 
-func (d *memoryDatabase) Fresh() error { return nil }
+func (d *memoryDatabase) WaitForIndexes() error { return nil }
 
 type memoryConn struct {
 	d     *memoryDatabase
@@ -63,7 +63,7 @@ func (c *memoryConn) Close() { c.d.open.Add(-1) }
 
 func (c *memoryConn) Get(order uint64) error { return c.Patch([]uint64{order}) }
 
-func (c *memoryConn) GetAgain(order uint64) error { return c.Get(order) }
+func (c *memoryConn) GetIfChanged(order uint64) error { return c.Get(order) }
 
 func (c *memoryConn) Put(order uint64) error { return c.Load(order, 1) }
 
@@ -102,12 +102,12 @@ func (c *memoryConn) Load(first, count uint64) error {
 
 // The database grows to the requested size, and every size has its results.
 func TestRunGrowth_MeasuresEachSize(t *testing.T) {
-	c := &Config{Dir: t.TempDir(), Short: true, moment: 5 * time.Millisecond}
+	c := &Config{Dir: t.TempDir(), Short: true, spanOverride: 5 * time.Millisecond}
 	if kind := fileSystem(c.Dir); kind == "tmpfs" {
 		t.Skip("temporary folder is in memory")
 	}
 	d := &memoryDatabase{t: t, orders: map[uint64]bool{}}
-	got, err := RunGrowth(c, "memory", Growth{Fewest: 5000, Most: 120_000}, func(string, Orders) (Database, error) { return d, nil })
+	got, err := RunGrowth(c, "memory", Growth{From: 5000, To: 120_000}, func(string, Orders) (Database, error) { return d, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,14 +122,14 @@ func TestRunGrowth_MeasuresEachSize(t *testing.T) {
 	if diff := cmp.Diff(names, want); diff != "" || len(d.orders) < 120_000 || !d.closed {
 		t.Errorf("%d orders, closed %v; results (-got +want):\n%s", len(d.orders), d.closed, diff)
 	}
-	if _, err := RunGrowth(c, "memory", Growth{Fewest: 10, Most: 10}, nil); err == nil {
+	if _, err := RunGrowth(c, "memory", Growth{From: 10, To: 10}, nil); err == nil {
 		t.Error("a database grew from 10 to 10 orders")
 	}
 }
 
 // Every workload runs, and requests only orders that exist.
 func TestRunDatabase_MeasuresEverything(t *testing.T) {
-	c := &Config{Dir: t.TempDir(), Short: true, moment: 50 * time.Millisecond}
+	c := &Config{Dir: t.TempDir(), Short: true, spanOverride: 50 * time.Millisecond}
 	if kind := fileSystem(c.Dir); kind == "tmpfs" {
 		t.Skip("temporary folder is in memory")
 	}
@@ -159,7 +159,7 @@ func TestRunDatabase_MeasuresEverything(t *testing.T) {
 }
 
 // One slow response adds to the latency of all requests that became due meanwhile.
-func TestOpenLoop_CountsFromWhenAStepWasDue(t *testing.T) {
+func TestOpenLoop_MeasuresLatencyFromDueTime(t *testing.T) {
 	const span, stall = 200 * time.Millisecond, 100 * time.Millisecond
 	var steps atomic.Int64
 	times, err := openLoop(span, 1000, 1, func(int) func() error {
@@ -184,15 +184,15 @@ func TestOpenLoop_CountsFromWhenAStepWasDue(t *testing.T) {
 	}
 }
 
-func TestOpenLoop_EndsWithAnError(t *testing.T) {
+func TestOpenLoop_ReturnsStepError(t *testing.T) {
 	refused := errors.New("refused")
 	if _, err := openLoop(time.Second, 1000, 2, func(int) func() error { return func() error { return refused } }); !errors.Is(err, refused) {
 		t.Errorf("got %v, want %v", err, refused)
 	}
 }
 
-func TestClient_StreamsABodyInParts(t *testing.T) {
-	c, seen := echo(t, func(w http.ResponseWriter, r *http.Request) {
+func TestClient_StreamsChunkedBody(t *testing.T) {
+	c, seen := newRecordingServer(t, func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/bad") {
 			w.WriteHeader(http.StatusBadRequest)
 		}
@@ -216,8 +216,8 @@ func TestClient_StreamsABodyInParts(t *testing.T) {
 	}
 }
 
-func TestHTTPConn_AsksAgainWithTheTagItGot(t *testing.T) {
-	c, _ := echo(t, func(w http.ResponseWriter, r *http.Request) {
+func TestHTTPConn_SendsCachedETag(t *testing.T) {
+	c, _ := newRecordingServer(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("ETag", `"`+r.URL.RawQuery+`"`)
 		if r.Header.Get("If-None-Match") == `"`+r.URL.RawQuery+`"` {
 			w.WriteHeader(http.StatusNotModified)
@@ -225,10 +225,10 @@ func TestHTTPConn_AsksAgainWithTheTagItGot(t *testing.T) {
 		}
 		_, _ = io.WriteString(w, "{}")
 	})
-	conn := &httpConn{client: c, db: &httpDatabase{base: "/databases/a"}, known: map[uint64]string{}}
+	conn := &httpConn{client: c, db: &httpDatabase{base: "/databases/a"}, etags: map[uint64]string{}}
 	// GetIfChanged fails unless it gets 200 the first time, and 304 afterwards
 	for _, order := range []uint64{1, 2, 1, 2, 1} {
-		if err := conn.GetAgain(order); err != nil {
+		if err := conn.GetIfChanged(order); err != nil {
 			t.Fatal(err)
 		}
 	}

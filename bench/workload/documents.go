@@ -13,8 +13,8 @@ const (
 	orderBytes    = 1024
 	seed          = 20260101
 	templateCount = 512 // number of distinct documents, which are used in rotation
-	markOff       = 7   // offset of a document's number, right after {"No":"
-	markBytes     = 16
+	numberOffset  = 7   // offset of a document's number, right after {"No":"
+	numberBytes   = 16
 )
 
 // appendKey appends the key of document i. Keys look random, but are unique and the same in every
@@ -62,13 +62,13 @@ func newDocuments(size int) *documents {
 func (d *documents) appendTo(dst []byte, i uint64) []byte {
 	start := len(dst)
 	dst = append(dst, d.templates[i%templateCount]...)
-	putMark(dst[start+markOff:], i)
+	putNumber(dst[start+numberOffset:], i)
 	return dst
 }
 
 // putNumber writes i to dst as 16 hexadecimal digits.
-func putMark(dst []byte, i uint64) {
-	for k := markBytes - 1; k >= 0; k-- {
+func putNumber(dst []byte, i uint64) {
+	for k := numberBytes - 1; k >= 0; k-- {
 		dst[k] = "0123456789abcdef"[i&15]
 		i >>= 4
 	}
@@ -76,9 +76,9 @@ func putMark(dst []byte, i uint64) {
 
 // isDocument reports whether text is document i. It checks only the embedded number.
 func isDocument(text []byte, i uint64) bool {
-	var mark [markBytes]byte
-	putMark(mark[:], i)
-	return len(text) >= markOff+markBytes && string(text[markOff:markOff+markBytes]) == string(mark[:])
+	var number [numberBytes]byte
+	putNumber(number[:], i)
+	return len(text) >= numberOffset+numberBytes && string(text[numberOffset:numberOffset+numberBytes]) == string(number[:])
 }
 
 // newTemplate generates an order of size bytes: a few fields, as many order lines as fit, and a

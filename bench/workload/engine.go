@@ -27,36 +27,36 @@ type Engine interface {
 
 // PipelinedEngine is an Engine that can run the next commit while the previous one is being
 // written.
-type AheadEngine interface {
+type PipelinedEngine interface {
 	Engine
 	// CommitPipelined commits rows from puts, calling Take at least once. It returns before the
 	// rows are durable; wait blocks until they are. It is called by one goroutine at a time,
 	// possibly again before the previous wait has been called, and it blocks while too many commits
 	// are in flight.
-	CommitAhead(puts Puts) (wait func() error, err error)
+	CommitPipelined(puts PutQueue) (wait func() error, err error)
 }
 
 // PutQueue is the queue of puts whose writers are waiting for a commit.
-type Puts interface {
+type PutQueue interface {
 	// Take moves up to count rows into the current commit and returns them. It returns none if the
 	// queue is empty. The rows are valid until the next call.
 	Take(count int) []Row
 	// Pending returns the number of puts in the queue.
-	Waiting() int
+	Pending() int
 	// Await blocks until a put is pending or ready returns true. It calls ready again whenever a
 	// commit has become durable.
 	Await(ready func() bool)
 }
 
 // ReadOpener is implemented by engines for which the cost of a read transaction can be measured.
-type Opener interface {
+type ReadOpener interface {
 	// OpenRead opens a read transaction and closes it.
 	OpenRead() error
 }
 
 // DataFileLister is implemented by engines that keep their data and their journals in separate
 // files.
-type Separate interface {
+type DataFileLister interface {
 	// DataFiles returns the paths of the data files.
 	DataFiles() []string
 }
@@ -119,7 +119,7 @@ func engineWorkloads() []string {
 // Each round uses a new directory, in which it loads, reads, scans and then puts. The data is
 // removed afterwards.
 func RunEngine(c *Config, subject string, open func(dir string) (Engine, error)) (_ []Result, err error) {
-	dir, err := c.begin(engineWorkloads())
+	dir, err := c.prepare(engineWorkloads())
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func RunEngine(c *Config, subject string, open func(dir string) (Engine, error))
 
 	all := results{subject: subject}
 	for n := range c.Rounds {
-		r := &round{config: c, open: open, documents: newDocuments(documentBytes), results: &all}
+		r := &engineRound{config: c, open: open, documents: newDocuments(documentBytes), results: &all}
 		data := filepath.Join(dir, fmt.Sprintf("round-%d", n+1))
 		if err := r.run(data); err != nil {
 			return nil, fmt.Errorf("%s, round %d: %w", subject, n+1, err)
@@ -140,7 +140,7 @@ func RunEngine(c *Config, subject string, open func(dir string) (Engine, error))
 }
 
 // engineRound is one pass over the workloads on one engine.
-type round struct {
+type engineRound struct {
 	config    *Config
 	open      func(dir string) (Engine, error)
 	engine    Engine
@@ -152,10 +152,10 @@ type round struct {
 
 // run runs every selected workload once, in subdirectories of dir. Most workloads share one
 // database; bulk/ascending and recovery each get their own.
-func (r *round) run(dir string) error {
+func (r *engineRound) run(dir string) error {
 	if r.config.wantsOtherThan(BulkInOrder, Recovery) {
-		peak := watchMemory()
-		err := r.on(filepath.Join(dir, "random"), r.bulk, r.disk, r.opens, r.reads, r.scan, r.check, r.puts)
+		peak := startMemorySampler()
+		err := r.withEngine(filepath.Join(dir, "random"), r.bulk, r.disk, r.opens, r.reads, r.scan, r.check, r.puts)
 		if bytes, ok := peak.stop(); ok && err == nil {
 			r.add(Memory, "MB", float64(bytes)/1e6)
 		}
@@ -164,18 +164,18 @@ func (r *round) run(dir string) error {
 		}
 	}
 	if r.config.wants(BulkInOrder) {
-		if err := r.on(filepath.Join(dir, "ascending"), r.bulkInOrder); err != nil {
+		if err := r.withEngine(filepath.Join(dir, "ascending"), r.bulkInOrder); err != nil {
 			return err
 		}
 	}
 	if r.config.wants(Recovery) {
-		return r.on(filepath.Join(dir, "recovery"), r.recovery)
+		return r.withEngine(filepath.Join(dir, "recovery"), r.recovery)
 	}
 	return nil
 }
 
 // withEngine opens an engine in dir, runs the steps, and closes the engine.
-func (r *round) on(dir string, steps ...func() error) (err error) {
+func (r *engineRound) withEngine(dir string, steps ...func() error) (err error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
@@ -184,8 +184,8 @@ func (r *round) on(dir string, steps ...func() error) (err error) {
 	}
 	r.dir, r.loaded = dir, 0
 	defer func() {
-		if closed := r.engine.Close(); err == nil && closed != nil {
-			err = fmt.Errorf("close: %w", closed)
+		if closeErr := r.engine.Close(); err == nil && closeErr != nil {
+			err = fmt.Errorf("close: %w", closeErr)
 		}
 	}()
 	for _, step := range steps {
@@ -197,7 +197,7 @@ func (r *round) on(dir string, steps ...func() error) (err error) {
 }
 
 // add records a result if its workload is selected.
-func (r *round) add(name, unit string, value float64) {
+func (r *engineRound) add(name, unit string, value float64) {
 	if r.config.wants(name) {
 		r.results.add(name, unit, value)
 	}

@@ -13,26 +13,28 @@ import (
 // Names of the ETL workloads. Rates are in orders per second, measured from the creation of the
 // task until the destination has all orders.
 const (
-	ETLBulk        = "bulk"         // a bulk insert into the source
-	ETLRookery     = "to/rookery"   // to a database on another server, without a script
-	ETLP99Alone    = "p99/without"  // p99 latency in microseconds at 1,000 puts per second
-	ETLP99Running  = "p99/running"  // the same, while a task with a script sends each put
-	ETLP99CatchUp  = "p99/catch-up" // the same, while the task sends all existing orders
-	ETLP99Absent   = "p99/absent"   // the same, while the task's destination is down
-	ETLControl     = "control/"     // prefix for the previous three: the same phase on a server without a task
-	ETLCopy        = "copy"         // one COPY of pregenerated rows for all orders
-	ETLPostgres    = "to/postgres"  // without a script
-	ETLPostgresJS  = "to/postgres/script"
-	ETLPostgresOld = "to/postgres/replace" // without a script, when all rows already exist
+	ETLBulk            = "bulk"         // a bulk insert into the source
+	ETLRookery         = "to/rookery"   // to a database on another server, without a script
+	ETLP99Alone        = "p99/without"  // p99 latency in microseconds at 1,000 puts per second
+	ETLP99Running      = "p99/running"  // the same, while a task with a script sends each put
+	ETLP99CatchUp      = "p99/catch-up" // the same, while the task sends all existing orders
+	ETLP99Outage       = "p99/absent"   // the same, while the task's destination is down
+	ETLControl         = "control/"     // prefix for the previous three: the same phase on a server without a task
+	ETLCopy            = "copy"         // one COPY of pregenerated rows for all orders
+	ETLPostgres        = "to/postgres"  // without a script
+	ETLPostgresJS      = "to/postgres/script"
+	ETLPostgresReplace = "to/postgres/replace" // without a script, when all rows already exist
 )
 
 // ETLToRookery returns the workloads that RunETL measures.
 func ETLToRookery() []string {
-	return []string{ETLBulk, ETLRookery, ETLP99Alone, ETLP99Running, ETLP99CatchUp, ETLP99Absent, ETLControl + ETLP99Running, ETLControl + ETLP99CatchUp, ETLControl + ETLP99Absent}
+	return []string{ETLBulk, ETLRookery, ETLP99Alone, ETLP99Running, ETLP99CatchUp, ETLP99Outage, ETLControl + ETLP99Running, ETLControl + ETLP99CatchUp, ETLControl + ETLP99Outage}
 }
 
 // ETLToPostgres returns the workloads that RunETLToWarehouse measures.
-func ETLToPostgres() []string { return []string{ETLCopy, ETLPostgres, ETLPostgresJS, ETLPostgresOld} }
+func ETLToPostgres() []string {
+	return []string{ETLCopy, ETLPostgres, ETLPostgresJS, ETLPostgresReplace}
+}
 
 func etlWorkloads() []string { return slices.Concat(ETLToRookery(), ETLToPostgres()) }
 
@@ -43,7 +45,7 @@ const etlScript = `loadToOrders({No: this.No, Company: this.Company.trim(), Empl
 // RunETL measures ETL from s.Bin to a second server.
 func RunETL(c *Config, subject string, s Server) ([]Result, error) {
 	list, err := runETL(c, subject, s, ETLToRookery(), (*etlRound).toRookery)
-	if err != nil || !c.wants(ETLControl+ETLP99Running, ETLControl+ETLP99CatchUp, ETLControl+ETLP99Absent) {
+	if err != nil || !c.wants(ETLControl+ETLP99Running, ETLControl+ETLP99CatchUp, ETLControl+ETLP99Outage) {
 		return list, err
 	}
 	// Repeat the run without a task, as a control. The source's own flushes and syncs vary from
@@ -56,14 +58,14 @@ func RunETL(c *Config, subject string, s Server) ([]Result, error) {
 }
 
 type etlRound struct {
-	config  *Config
-	results *results
-	server  Server
-	dir     string
-	count   uint64 // number of orders
-	source  *localHTTPDatabase
-	loaded  time.Duration // duration of the bulk insert
-	tasks   int
+	config   *Config
+	results  *results
+	server   Server
+	dir      string
+	count    uint64 // number of orders
+	source   *localHTTPDatabase
+	loadTime time.Duration // duration of the bulk insert
+	tasks    int
 
 	isControl bool // measure the clients without a task
 }
@@ -72,7 +74,7 @@ func runETL(c *Config, subject string, s Server, known []string, measure func(*e
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
 	}
-	dir, err := c.begin(known)
+	dir, err := c.prepare(known)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +89,7 @@ func runETL(c *Config, subject string, s Server, known []string, measure func(*e
 		if r.source, err = startHTTPDatabase(s, r.dir+"-source", distinctOrder); err != nil {
 			return nil, err
 		}
-		if err = r.fill(); err == nil {
+		if err = r.loadSource(); err == nil {
 			err = measure(r)
 		}
 		if err := errors.Join(err, r.source.Close(), os.RemoveAll(r.source.dir), os.RemoveAll(r.dir)); err != nil {
@@ -99,7 +101,7 @@ func runETL(c *Config, subject string, s Server, known []string, measure func(*e
 
 // loadSource loads the orders into the source database. It generates them first, so that generating
 // them is not timed as part of the bulk insert.
-func (r *etlRound) fill() error {
+func (r *etlRound) loadSource() error {
 	texts := make([]byte, 0, r.count*orderBytes)
 	for order := range r.count {
 		texts = distinctOrder(texts, order+1)
@@ -114,7 +116,7 @@ func (r *etlRound) fill() error {
 	defer conn.Close()
 	began := time.Now()
 	err = conn.Load(1, r.count)
-	r.loaded = time.Since(began)
+	r.loadTime = time.Since(began)
 	<-time.After(r.config.span()) // wait until the load is flushed and the database counts as idle
 	return err
 }
@@ -131,16 +133,16 @@ func (r *etlRound) rate(name string, work func() error) error {
 
 // createTask creates a connection string with the JSON properties in connection, and an ETL task
 // that uses it. It returns a function that deletes the task.
-func (r *etlRound) define(kind, connection, script, more string) (remove func() error, _ error) {
+func (r *etlRound) createTask(kind, connection, script, more string) (remove func() error, _ error) {
 	r.tasks++
 	name := fmt.Sprint("task-", r.tasks)
-	if err := r.source.json("PUT", "/admin/connection-strings", fmt.Sprintf(`{"Name":%q,"Type":%q,%s}`, name, kind, connection), &struct{}{}); err != nil {
+	if err := r.source.doJSON("PUT", "/admin/connection-strings", fmt.Sprintf(`{"Name":%q,"Type":%q,%s}`, name, kind, connection), &struct{}{}); err != nil {
 		return nil, err
 	}
 	var task struct {
 		ID int64 `json:"TaskId"`
 	}
-	err := r.source.json("PUT", "/admin/etl", fmt.Sprintf(`{"Name":%q,"EtlType":%q,"ConnectionStringName":%[1]q,"Transforms":[{"Name":"orders","Collections":["Orders"],"Script":%[3]q}]%s}`,
+	err := r.source.doJSON("PUT", "/admin/etl", fmt.Sprintf(`{"Name":%q,"EtlType":%q,"ConnectionStringName":%[1]q,"Transforms":[{"Name":"orders","Collections":["Orders"],"Script":%[3]q}]%s}`,
 		name, kind, script, more), &task)
 	return func() error {
 		return r.source.admin("DELETE", fmt.Sprintf("%s/admin/tasks?id=%d&type=%sEtl", r.source.base, task.ID, kind), nil)
@@ -150,32 +152,32 @@ func (r *etlRound) define(kind, connection, script, more string) (remove func() 
 // sendTo creates an ETL task to another Rookery database, and waits until that database has all
 // orders.
 func (r *etlRound) sendTo(to *httpDatabase, script string) (remove func() error, _ error) {
-	remove, err := r.define("Raven", fmt.Sprintf(`"Database":%q,"TopologyDiscoveryUrls":["http://%s"]`, to.name, to.host), script, "")
+	remove, err := r.createTask("Raven", fmt.Sprintf(`"Database":%q,"TopologyDiscoveryUrls":["http://%s"]`, to.name, to.host), script, "")
 	if err != nil {
 		return nil, err
 	}
-	return remove, r.until("the destination has all orders", func() bool {
+	return remove, r.waitUntil("the destination has all orders", func() bool {
 		var stats struct{ Collections struct{ Orders uint64 } }
-		return to.json("GET", "/collections/stats", "", &stats) == nil && stats.Collections.Orders == r.count
+		return to.doJSON("GET", "/collections/stats", "", &stats) == nil && stats.Collections.Orders == r.count
 	})
 }
 
 // waitUntil is like WaitUntil, but adds the status of the ETL tasks to its error.
-func (r *etlRound) until(what string, is func() bool) error {
-	err := Until(what, is)
+func (r *etlRound) waitUntil(what string, cond func() bool) error {
+	err := WaitUntil(what, cond)
 	var stats struct {
 		Results []struct {
 			Transforms []struct{ Status, Reason string }
 		}
 	}
-	if err != nil && r.source.json("GET", "/etl/stats", "", &stats) == nil {
+	if err != nil && r.source.doJSON("GET", "/etl/stats", "", &stats) == nil {
 		return fmt.Errorf("%w: %v", err, stats.Results)
 	}
 	return err
 }
 
 func (r *etlRound) toRookery() error {
-	r.results.add(ETLBulk, "1/s", float64(r.count)/r.loaded.Seconds())
+	r.results.add(ETLBulk, "1/s", float64(r.count)/r.loadTime.Seconds())
 	to, err := startHTTPDatabase(r.server, r.dir, nil)
 	if err != nil {
 		return err
@@ -197,12 +199,12 @@ func (r *etlRound) toRookery() error {
 	if !r.config.wantsOtherThan(ETLBulk, ETLRookery) {
 		return nil
 	}
-	return r.beside(to.process)
+	return r.clientLatency(to.process)
 }
 
 // clientLatency measures the latency of puts in four phases: without a task, while a task catches
 // up, while it is up to date, and while its destination is down.
-func (r *etlRound) beside(destination *process) error {
+func (r *etlRound) clientLatency(destination *process) error {
 	to, err := newHTTPDatabase(destination.url, nil)
 	if err != nil {
 		return err
@@ -223,7 +225,7 @@ func (r *etlRound) beside(destination *process) error {
 		clients.conns = append(clients.conns, conn)
 	}
 	syncDisks()
-	var without, catchUp, running, absent latencies
+	var without, catchUp, running, outage latencies
 	var remove func() error
 	send := func() (err error) {
 		remove, err = r.sendTo(to, etlScript)
@@ -237,10 +239,10 @@ func (r *etlRound) beside(destination *process) error {
 	for _, step := range []func() error{
 		func() error { return clients.serve(span/2, &latencies{}) },
 		func() error { return clients.serve(period, &without) },
-		func() error { return clients.during(send, &catchUp) },
+		func() error { return clients.runDuring(send, &catchUp) },
 		func() error { syncDisks(); return clients.serve(span/2, &latencies{}) },
 		func() error { return clients.serve(period, &running) },
-		func() error { destination.kill(); syncDisks(); return clients.serve(period, &absent) },
+		func() error { destination.kill(); syncDisks(); return clients.serve(period, &outage) },
 		func() error { return remove() },
 	} {
 		if err := step(); err != nil {
@@ -250,6 +252,6 @@ func (r *etlRound) beside(destination *process) error {
 	r.results.add(ETLP99Alone, "µs", float64(without.percentile(99).Microseconds()))
 	r.results.add(prefix+ETLP99Running, "µs", float64(running.percentile(99).Microseconds()))
 	r.results.add(prefix+ETLP99CatchUp, "µs", float64(catchUp.percentile(99).Microseconds()))
-	r.results.add(prefix+ETLP99Absent, "µs", float64(absent.percentile(99).Microseconds()))
+	r.results.add(prefix+ETLP99Outage, "µs", float64(outage.percentile(99).Microseconds()))
 	return nil
 }

@@ -40,12 +40,12 @@ func (r *etlRound) toWarehouse(w Warehouse) error {
 	remove := func() error { return nil }
 	task := func(script string) func() error {
 		return func() (err error) {
-			remove, err = r.define("Sql", fmt.Sprintf(`"FactoryName":"Npgsql","ConnectionString":%q`, w.ConnectionString()), script,
+			remove, err = r.createTask("Sql", fmt.Sprintf(`"FactoryName":"Npgsql","ConnectionString":%q`, w.ConnectionString()), script,
 				`,"QuoteTables":false,"SqlTables":[{"TableName":"orders","DocumentIdColumn":"id"}]`)
 			if err != nil {
 				return err
 			}
-			return r.until("PostgreSQL has the last order", func() bool {
+			return r.waitUntil("PostgreSQL has the last order", func() bool {
 				rows, _ := w.Run(fmt.Sprintf("select from orders where id = 'orders/%d'", r.count))
 				return rows == 1
 			})
@@ -55,12 +55,12 @@ func (r *etlRound) toWarehouse(w Warehouse) error {
 	for _, m := range []struct {
 		name string
 		work func() error
-	}{{ETLCopy, copyAll}, {ETLPostgres, task("")}, {ETLPostgresJS, task(etlScript)}, {ETLPostgresOld, task("")}} {
+	}{{ETLCopy, copyAll}, {ETLPostgres, task("")}, {ETLPostgresJS, task(etlScript)}, {ETLPostgresReplace, task("")}} {
 		if !r.config.wants(m.name) {
 			continue
 		}
 		_, err := w.Run(emptyOrders)
-		if err == nil && m.name == ETLPostgresOld { // preload all rows but the last, whose arrival marks the end
+		if err == nil && m.name == ETLPostgresReplace { // preload all rows but the last, whose arrival marks the end
 			err = copyAll()
 			_, failed := w.Run(fmt.Sprintf("delete from orders where id = 'orders/%d'", r.count))
 			err = errors.Join(err, failed)

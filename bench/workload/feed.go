@@ -46,7 +46,7 @@ type Order struct {
 // RunFeed measures read/raw and read/decoded. For each round, it calls open to start a server in a
 // new directory.
 func RunFeed(c *Config, subject string, open func(dir string, orders Orders) (Feed, error)) ([]Result, error) {
-	dir, err := c.begin([]string{ReadRaw, ReadDecoded})
+	dir, err := c.prepare([]string{ReadRaw, ReadDecoded})
 	if err != nil {
 		return nil, err
 	}

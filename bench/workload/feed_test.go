@@ -18,7 +18,7 @@ func (f listFeed) Read(_ uint64, _ bool, each func(string)) error {
 	return nil
 }
 
-func TestReadTenths_WantsEachOrderOnceInItsPlace(t *testing.T) {
+func TestReadTenths_RequiresEachOrderOnceInSequence(t *testing.T) {
 	if marks, err := readTenths(listFeed{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}, 10, false); err != nil || marks[10].Before(marks[0]) {
 		t.Errorf("all orders: %v, %v", marks, err)
 	}

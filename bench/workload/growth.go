@@ -10,30 +10,30 @@ import (
 
 // Growth is the range of database sizes, in orders, at which requests are measured. The size starts
 // at From and grows tenfold at each step, up to To.
-type Growth struct{ Fewest, Most uint64 }
+type Growth struct{ From, To uint64 }
 
 // sizes returns the number of orders at each measurement, in ascending order.
 func (g Growth) sizes() (all []uint64) {
-	for n := g.Fewest; n < g.Most; n *= 10 {
+	for n := g.From; n < g.To; n *= 10 {
 		all = append(all, n)
 	}
-	return append(all, g.Most)
+	return append(all, g.To)
 }
 
 // growthBatchOrders is the maximum number of orders in one bulk insert of RunGrowth.
-const loadedAtOnce = 1_000_000
+const growthBatchOrders = 1_000_000
 
 // growthWorkloads lists the workloads that are measured at each size.
-var growing = []string{HTTPPut32, HTTPGet32, HTTPFind32}
+var growthWorkloads = []string{HTTPPut32, HTTPGet32, HTTPFind32}
 
 // RunGrowth measures puts, reads and queries by 32 clients as a database grows. It also reports how
 // much of each rate remains: "get/32 kept" is the rate at the largest size divided by the rate at
 // the smallest. Each round uses a new database.
 func RunGrowth(c *Config, subject string, growth Growth, open func(dir string, orders Orders) (Database, error)) ([]Result, error) {
-	if growth.Fewest == 0 || growth.Most <= growth.Fewest {
-		return nil, fmt.Errorf("a database cannot grow from %d to %d orders", growth.Fewest, growth.Most)
+	if growth.From == 0 || growth.To <= growth.From {
+		return nil, fmt.Errorf("a database cannot grow from %d to %d orders", growth.From, growth.To)
 	}
-	dir, err := c.begin(growing)
+	dir, err := c.prepare(growthWorkloads)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func RunGrowth(c *Config, subject string, growth Growth, open func(dir string, o
 	for n := range c.Rounds {
 		data := filepath.Join(dir, fmt.Sprintf("round-%d", n+1))
 		r := &databaseRound{config: c, results: &all}
-		err := r.on(func() (Database, error) { return open(data, orders) }, func(r *databaseRound) error { return r.grow(growth.sizes()) })
+		err := r.withDatabase(func() (Database, error) { return open(data, orders) }, func(r *databaseRound) error { return r.grow(growth.sizes()) })
 		if err != nil {
 			return nil, fmt.Errorf("%s, round %d: %w", subject, n+1, err)
 		}
@@ -58,7 +58,7 @@ func RunGrowth(c *Config, subject string, growth Growth, open func(dir string, o
 // grow measures the workloads at each size. The queries use an index that is created at the first
 // size, and updated from then on.
 func (r *databaseRound) grow(sizes []uint64) error {
-	db, ok := r.db.(Indexed)
+	db, ok := r.db.(IndexedDatabase)
 	if !ok {
 		return fmt.Errorf("this database finds nothing by its fields")
 	}
@@ -71,7 +71,7 @@ func (r *databaseRound) grow(sizes []uint64) error {
 			return fmt.Errorf("index: %w", err)
 		}
 		for i, newStep := range []func(Conn, int) func() error{r.newPut, r.newGet, r.newFind} {
-			name := growing[i]
+			name := growthWorkloads[i]
 			if !r.config.wants(name) {
 				continue
 			}
@@ -79,7 +79,7 @@ func (r *databaseRound) grow(sizes []uint64) error {
 			if err != nil {
 				return fmt.Errorf("%s among %d orders: %w", name, size, err)
 			}
-			r.results.add(name+" of "+short(size), "1/s", rate)
+			r.results.add(name+" of "+abbreviate(size), "1/s", rate)
 			if size == sizes[0] {
 				first[name] = rate
 			} else if size == sizes[len(sizes)-1] {
@@ -97,18 +97,18 @@ func (r *databaseRound) grow(sizes []uint64) error {
 func (r *databaseRound) loadUpTo(size uint64) error {
 	for r.next.Load() < size {
 		began := time.Now()
-		rate, err := r.load(1, min(size-r.next.Load(), loadedAtOnce))
+		rate, err := r.load(1, min(size-r.next.Load(), growthBatchOrders))
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(os.Stderr, "%d orders, the last ones at %s a second, in %s\n", r.loaded, Figure(rate), time.Since(began).Round(time.Second))
+		fmt.Fprintf(os.Stderr, "%d orders, the last ones at %s a second, in %s\n", r.loaded, FormatNumber(rate), time.Since(began).Round(time.Second))
 	}
 	r.loaded = r.next.Load()
 	return nil
 }
 
 // abbreviate formats 10000000 as "10m", and 5000 as "5k".
-func short(n uint64) string {
+func abbreviate(n uint64) string {
 	text := fmt.Sprint(n)
 	text = strings.TrimSuffix(text, "000000")
 	if len(text) < len(fmt.Sprint(n)) {

@@ -14,7 +14,7 @@ import (
 )
 
 // pollInterval is the interval at which the state of an operation is polled.
-const pollTime = 10 * time.Millisecond
+const pollInterval = 10 * time.Millisecond
 
 // Server selects the server that RunHTTP measures: either a running server, or a program to start
 // for each round.
@@ -62,21 +62,21 @@ func (s Server) open(dir string, orders Orders) (Database, error) {
 	case s.URL != "":
 		return newHTTPDatabase(s.URL, orders)
 	case s.Followers:
-		return startFollowed(s, dir, orders)
+		return startWithFollowers(s, dir, orders)
 	}
 	return startHTTPDatabase(s, dir, orders)
 }
 
 // httpDatabase is a database on a running server.
 type httpDatabase struct {
-	host   string // host:port
-	base   string // URL path of the database
-	name   string
-	orders Orders
-	tls    *tls.Config  // nil for plain HTTP
-	web    *http.Client // used by doJSON with TLS; created on first use
+	host       string // host:port
+	base       string // URL path of the database
+	name       string
+	orders     Orders
+	tls        *tls.Config  // nil for plain HTTP
+	httpClient *http.Client // used by doJSON with TLS; created on first use
 
-	defined []string // one query for each user-defined index
+	indexQueries []string // one query for each user-defined index
 }
 
 func newHTTPDatabase(address string, orders Orders) (*httpDatabase, error) {
@@ -86,7 +86,7 @@ func newHTTPDatabase(address string, orders Orders) (*httpDatabase, error) {
 // createDatabase is like newHTTPDatabase, but takes credentials for a secured server. They may be
 // nil.
 func createDatabase(address string, credentials *tls.Config, orders Orders) (*httpDatabase, error) {
-	host, err := hostWith(address, credentials)
+	host, err := hostOfServer(address, credentials)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func (d *httpDatabase) Close() error {
 }
 
 // hostOfServer is like hostOf, but also accepts an https URL if there are credentials.
-func hostWith(address string, credentials *tls.Config) (string, error) {
+func hostOfServer(address string, credentials *tls.Config) (string, error) {
 	if credentials != nil {
 		address = strings.Replace(address, "https://", "http://", 1)
 	}
@@ -111,7 +111,7 @@ func hostWith(address string, credentials *tls.Config) (string, error) {
 func (d *httpDatabase) dial() (*client, error) {
 	c, err := dial(d.host)
 	if err == nil && d.tls != nil {
-		err = c.secure(d.tls).Handshake()
+		err = c.startTLS(d.tls).Handshake()
 	}
 	return c, err
 }
@@ -131,17 +131,17 @@ func (d *httpDatabase) Connect() (Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &httpConn{client: c, db: d, known: map[uint64]string{}}, nil
+	return &httpConn{client: c, db: d, etags: map[uint64]string{}}, nil
 }
 
 // Index runs a query that makes the server create an auto-index on field.
 func (d *httpDatabase) Index(field string) error {
-	return d.ask("from Orders where " + field + " = 'nobody' limit 1")
+	return d.queryNonStale("from Orders where " + field + " = 'nobody' limit 1")
 }
 
 // mapTemplates holds, for each language, a format string for the map of an index on one field. Its
 // argument is the name of the field.
-var maps = map[Language]string{
+var mapTemplates = map[Language]string{
 	LINQ:       "from o in docs.Orders select new { o.%[1]s }",
 	JavaScript: "map('Orders', o => ({ %[1]s: o.%[1]s }))",
 }
@@ -151,27 +151,27 @@ func (d *httpDatabase) Define(field string) error { return d.DefineAs(LINQ, fiel
 // DefineAs puts an index definition in the form that the official clients send.
 func (d *httpDatabase) DefineAs(language Language, field string) error {
 	name := "Orders/By" + field + "/" + string(language)
-	definition := fmt.Appendf(nil, `{"Indexes":[{"Name":%q,"Maps":[%q]}]}`, name, fmt.Sprintf(maps[language], field))
+	definition := fmt.Appendf(nil, `{"Indexes":[{"Name":%q,"Maps":[%q]}]}`, name, fmt.Sprintf(mapTemplates[language], field))
 	if err := d.admin("PUT", d.base+"/admin/indexes", definition); err != nil {
 		return err
 	}
 	query := "from index '" + name + "' where " + field + " = 'nobody' limit 1"
-	d.defined = append(d.defined, query)
-	return d.ask(query)
+	d.indexQueries = append(d.indexQueries, query)
+	return d.queryNonStale(query)
 }
 
-func (d *httpDatabase) KeepRevisions() error {
+func (d *httpDatabase) EnableRevisions() error {
 	return d.admin("POST", d.base+"/admin/revisions/config", []byte(`{"Default":{"Disabled":false}}`))
 }
 
 func (d *httpDatabase) PatchAll() error {
-	return d.operate("PATCH", "/queries", `{"Query":{"Query":"from Orders update { this.Freight += 1 }"}}`)
+	return d.runOperation("PATCH", "/queries", `{"Query":{"Query":"from Orders update { this.Freight += 1 }"}}`)
 }
 
 // runOperation starts an operation, and polls its state until it has finished.
-func (d *httpDatabase) operate(method, path, body string) error {
-	var begun struct{ OperationId int64 } //nolint:revive // as the protocol has it
-	if err := d.json(method, path, body, &begun); err != nil {
+func (d *httpDatabase) runOperation(method, path, body string) error {
+	var started struct{ OperationId int64 } //nolint:revive // as the protocol has it
+	if err := d.doJSON(method, path, body, &started); err != nil {
 		return err
 	}
 	for {
@@ -179,14 +179,14 @@ func (d *httpDatabase) operate(method, path, body string) error {
 			Status string
 			Result json.RawMessage
 		}
-		if err := d.json("GET", fmt.Sprintf("/operations/state?id=%d", begun.OperationId), "", &operation); err != nil {
+		if err := d.doJSON("GET", fmt.Sprintf("/operations/state?id=%d", started.OperationId), "", &operation); err != nil {
 			return err
 		}
 		switch operation.Status {
 		case "Completed":
 			return nil
 		case "InProgress":
-			<-time.After(pollTime)
+			<-time.After(pollInterval)
 		default:
 			return fmt.Errorf("the operation is %s: %s", operation.Status, operation.Result)
 		}
@@ -195,22 +195,22 @@ func (d *httpDatabase) operate(method, path, body string) error {
 
 // doJSON sends a request and decodes the response into result. It is for requests whose latency is
 // not measured.
-func (d *httpDatabase) json(method, path, body string, answer any) error {
-	ctx, cancel := context.WithTimeout(context.Background(), answerTime)
+func (d *httpDatabase) doJSON(method, path, body string, result any) error {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	scheme, web := "http://", http.DefaultClient
+	scheme, httpClient := "http://", http.DefaultClient
 	if d.tls != nil {
 		scheme = "https://"
-		if d.web == nil {
-			d.web = &http.Client{Transport: &http.Transport{TLSClientConfig: d.tls}}
+		if d.httpClient == nil {
+			d.httpClient = &http.Client{Transport: &http.Transport{TLSClientConfig: d.tls}}
 		}
-		web = d.web
+		httpClient = d.httpClient
 	}
 	request, err := http.NewRequestWithContext(ctx, method, scheme+d.host+d.base+path, strings.NewReader(body))
 	if err != nil {
 		return err
 	}
-	response, err := web.Do(request)
+	response, err := httpClient.Do(request)
 	if err != nil {
 		return err
 	}
@@ -218,12 +218,12 @@ func (d *httpDatabase) json(method, path, body string, answer any) error {
 	if response.StatusCode/100 != 2 {
 		return fmt.Errorf("%s %s: %s", method, path, response.Status)
 	}
-	return json.NewDecoder(response.Body).Decode(answer)
+	return json.NewDecoder(response.Body).Decode(result)
 }
 
-func (d *httpDatabase) Fresh() error {
-	for _, query := range append(d.defined, "from Orders where Company = 'nobody' limit 1", groupQuery+" limit 1") {
-		if err := d.ask(query); err != nil {
+func (d *httpDatabase) WaitForIndexes() error {
+	for _, query := range append(d.indexQueries, "from Orders where Company = 'nobody' limit 1", groupQuery+" limit 1") {
+		if err := d.queryNonStale(query); err != nil {
 			return err
 		}
 	}
@@ -234,17 +234,17 @@ func (d *httpDatabase) Fresh() error {
 const groupQuery = "from Orders group by Company select key() as Company, count() as Count"
 
 // queryNonStale runs a query that waits for non-stale results.
-func (d *httpDatabase) ask(query string) error {
+func (d *httpDatabase) queryNonStale(query string) error {
 	return d.admin("POST", d.base+"/queries", fmt.Appendf(nil, `{"Query":%q,"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:10:00"}`, query))
 }
 
 // localHTTPDatabase is a database on a server that was started for it.
 type localHTTPDatabase struct {
 	*httpDatabase
-	server  Server
-	dir     string
-	process *process
-	started time.Duration
+	server      Server
+	dir         string
+	process     *process
+	startupTime time.Duration
 }
 
 func startHTTPDatabase(s Server, dir string, orders Orders) (*localHTTPDatabase, error) {
@@ -256,10 +256,10 @@ func startHTTPDatabase(s Server, dir string, orders Orders) (*localHTTPDatabase,
 	if err != nil {
 		return nil, err
 	}
-	d := &localHTTPDatabase{server: s, dir: dir, process: p, started: time.Since(began)}
+	d := &localHTTPDatabase{server: s, dir: dir, process: p, startupTime: time.Since(began)}
 	var credentials *tls.Config
 	if s.Secured {
-		credentials, err = credentialsIn(dir)
+		credentials, err = loadAdminCredentials(dir)
 	}
 	if err == nil {
 		d.httpDatabase, err = createDatabase(p.url, credentials, orders)
@@ -271,7 +271,7 @@ func startHTTPDatabase(s Server, dir string, orders Orders) (*localHTTPDatabase,
 	return d, nil
 }
 
-func (d *localHTTPDatabase) Started() time.Duration { return d.started }
+func (d *localHTTPDatabase) Started() time.Duration { return d.startupTime }
 
 func (d *localHTTPDatabase) Memory() (int64, bool) { return MemoryOf(d.process.cmd.Process.Pid) }
 
@@ -285,7 +285,7 @@ func (d *localHTTPDatabase) Restart() (time.Duration, error) {
 		return 0, err
 	}
 	d.process = p
-	if d.host, err = hostWith(p.url, d.tls); err != nil {
+	if d.host, err = hostOfServer(p.url, d.tls); err != nil {
 		return 0, err
 	}
 	c, err := d.Connect()

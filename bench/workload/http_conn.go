@@ -8,27 +8,27 @@ import (
 // httpConn is a Conn that speaks Rookery's protocol.
 type httpConn struct {
 	*client
-	db    *httpDatabase
-	body  []byte
-	text  []byte            // scratch space for the JSON of an order
-	known map[uint64]string // ETags of the orders that the client has cached
+	db       *httpDatabase
+	body     []byte
+	orderBuf []byte            // scratch space for the JSON of an order
+	etags    map[uint64]string // ETags of the orders that the client has cached
 }
 
 func (c *httpConn) Close() { c.close() }
 
 func (c *httpConn) Get(order uint64) error {
-	c.match = ""
+	c.ifNoneMatch = ""
 	return c.document("GET", order, nil, 200)
 }
 
-func (c *httpConn) GetAgain(order uint64) error {
-	tag, ok := c.known[order]
+func (c *httpConn) GetIfChanged(order uint64) error {
+	tag, ok := c.etags[order]
 	if !ok {
 		err := c.Get(order)
-		c.known[order] = string(c.tag)
+		c.etags[order] = string(c.etag)
 		return err
 	}
-	c.match = tag
+	c.ifNoneMatch = tag
 	return c.document("GET", order, nil, 304)
 }
 
@@ -70,8 +70,8 @@ func (c *httpConn) Patch(orders []uint64) error {
 }
 
 func (c *httpConn) Find(order uint64) error {
-	c.text = c.db.orders(c.text[:0], order)
-	c.body = append(append(append(c.body[:0], `{"Query":"from 'Orders' where Company = $p0 limit $p1, $p2","QueryParameters":{"p0":"`...), CompanyOf(c.text)...), `","p1":0,"p2":25}}`...)
+	c.orderBuf = c.db.orders(c.orderBuf[:0], order)
+	c.body = append(append(append(c.body[:0], `{"Query":"from 'Orders' where Company = $p0 limit $p1, $p2","QueryParameters":{"p0":"`...), CompanyOf(c.orderBuf)...), `","p1":0,"p2":25}}`...)
 	return c.expect("POST", c.db.base+"/queries", c.body)
 }
 
@@ -81,13 +81,13 @@ func (c *httpConn) Group() error {
 
 // Load sends one bulk insert, after which the server closes the connection.
 func (c *httpConn) Load(first, count uint64) error {
-	const atOnce = 256 << 10
+	const chunkBytes = 256 << 10
 	i := first
 	return c.stream("POST", c.db.base+"/bulk_insert", func(part []byte) (_ []byte, more bool) {
 		if i == first {
 			part = append(part, '[')
 		}
-		for ; i < first+count && len(part) < atOnce; i++ {
+		for ; i < first+count && len(part) < chunkBytes; i++ {
 			part = c.appendPut(part, i, i > first)
 		}
 		if i < first+count {

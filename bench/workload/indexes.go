@@ -21,11 +21,11 @@ func CompanyOf(order []byte) []byte {
 
 // indexes measures queries by field, the group query, and puts while indexes are being updated.
 func (r *databaseRound) indexes() error {
-	db, ok := r.db.(Indexed)
-	if !ok || !r.config.wants(HTTPIndex, HTTPFind1, HTTPFind32, HTTPGroup, HTTPPutAll, HTTPFresh) {
+	db, ok := r.db.(IndexedDatabase)
+	if !ok || !r.config.wants(HTTPIndex, HTTPFind1, HTTPFind32, HTTPGroup, HTTPPutIndexed, HTTPFresh) {
 		return nil
 	}
-	if err := r.whole(HTTPIndex, func() error { return db.Index("Company") }); err != nil {
+	if err := r.timeAllOrders(HTTPIndex, func() error { return db.Index("Company") }); err != nil {
 		return err
 	}
 	for _, w := range []struct {
@@ -44,7 +44,7 @@ func (r *databaseRound) indexes() error {
 	if err := r.group(HTTPGroup); err != nil {
 		return err
 	}
-	if !r.config.wants(HTTPPutAll, HTTPFresh) {
+	if !r.config.wants(HTTPPutIndexed, HTTPFresh) {
 		return nil
 	}
 	if err := db.Define("Freight"); err != nil {
@@ -52,11 +52,11 @@ func (r *databaseRound) indexes() error {
 	}
 	rate, err := r.rate(32, 1, r.newPut)
 	if err != nil {
-		return fmt.Errorf("%s: %w", HTTPPutAll, err)
+		return fmt.Errorf("%s: %w", HTTPPutIndexed, err)
 	}
-	r.add(HTTPPutAll, "1/s", rate)
+	r.add(HTTPPutIndexed, "1/s", rate)
 	began := time.Now()
-	if err := db.Fresh(); err != nil {
+	if err := db.WaitForIndexes(); err != nil {
 		return fmt.Errorf("%s: %w", HTTPFresh, err)
 	}
 	r.add(HTTPFresh, "ms", milliseconds(time.Since(began)))
@@ -66,15 +66,15 @@ func (r *databaseRound) indexes() error {
 // patchAll measures one statement that patches all orders. It runs before any index exists, so that
 // no indexing is measured.
 func (r *databaseRound) patchAll() error {
-	db, ok := r.db.(Indexed)
+	db, ok := r.db.(IndexedDatabase)
 	if !ok || !r.config.wants(HTTPPatchAll) {
 		return nil
 	}
-	return r.whole(HTTPPatchAll, db.PatchAll)
+	return r.timeAllOrders(HTTPPatchAll, db.PatchAll)
 }
 
 // timeAllOrders times do, which processes every order, and records its rate.
-func (r *databaseRound) whole(name string, do func() error) error {
+func (r *databaseRound) timeAllOrders(name string, do func() error) error {
 	if err := r.settle(); err != nil {
 		return err
 	}
@@ -87,8 +87,8 @@ func (r *databaseRound) whole(name string, do func() error) error {
 }
 
 // scriptedIndexes measures how fast indexes in C# and JavaScript are built over a million orders.
-func (r *databaseRound) scripted() error {
-	db, ok := r.db.(Scripted)
+func (r *databaseRound) scriptedIndexes() error {
+	db, ok := r.db.(ScriptedDatabase)
 	if !ok {
 		return nil
 	}
@@ -99,7 +99,7 @@ func (r *databaseRound) scripted() error {
 		if !r.config.wants(w.name) {
 			continue
 		}
-		if err := r.whole(w.name, func() error { return db.DefineAs(w.language, "Employee") }); err != nil {
+		if err := r.timeAllOrders(w.name, func() error { return db.DefineAs(w.language, "Employee") }); err != nil {
 			return err
 		}
 	}
@@ -108,17 +108,17 @@ func (r *databaseRound) scripted() error {
 
 // newFind returns a step that picks a random order, and queries the orders of its company.
 func (r *databaseRound) newFind(c Conn, g int) func() error {
-	chance := rand.New(rand.NewPCG(seed, uint64(g)))
-	return func() error { return c.Find(chance.Uint64N(r.loaded)) }
+	rng := rand.New(rand.NewPCG(seed, uint64(g)))
+	return func() error { return c.Find(rng.Uint64N(r.loaded)) }
 }
 
 // group measures the latency of the group query. The first run is not timed, since it may make the
 // server build an index.
 func (r *databaseRound) group(name string) error {
-	if !r.config.wants(name, HTTPPutAll) {
+	if !r.config.wants(name, HTTPPutIndexed) {
 		return nil
 	}
-	return r.with(1, func(conns []Conn) error {
+	return r.withConns(1, func(conns []Conn) error {
 		best := time.Duration(0)
 		for i := range groupRounds + 1 {
 			began := time.Now()
@@ -136,16 +136,16 @@ func (r *databaseRound) group(name string) error {
 
 // millionIndexed measures index builds and the group query on a million orders.
 func (r *databaseRound) millionIndexed() error {
-	db, ok := r.db.(Indexed)
+	db, ok := r.db.(IndexedDatabase)
 	if !ok {
 		return nil
 	}
 	if r.config.wants(HTTPIndex1M) {
-		if err := r.whole(HTTPIndex1M, func() error { return db.Index("Company") }); err != nil {
+		if err := r.timeAllOrders(HTTPIndex1M, func() error { return db.Index("Company") }); err != nil {
 			return err
 		}
 	}
-	if err := r.scripted(); err != nil {
+	if err := r.scriptedIndexes(); err != nil {
 		return err
 	}
 	if r.config.wants(HTTPGroup1M) {

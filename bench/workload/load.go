@@ -17,7 +17,7 @@ func (c *Config) bulkCount() uint64 {
 }
 
 // bulk loads the database. It always runs, because the other workloads need the documents.
-func (r *round) bulk() error {
+func (r *engineRound) bulk() error {
 	before, counted := bytesToDisk()
 	began := time.Now()
 	if err := r.load(r.config.bulkCount(), r.engine.Commit, appendKey); err != nil {
@@ -37,13 +37,13 @@ func (r *round) bulk() error {
 }
 
 // dataBytes returns the total size of the loaded keys and documents.
-func (r *round) dataBytes() float64 { return float64(r.loaded) * (keyBytes + documentBytes) }
+func (r *engineRound) dataBytes() float64 { return float64(r.loaded) * (keyBytes + documentBytes) }
 
 // disk measures the disk space that the files occupy, relative to dataBytes.
-func (r *round) disk() error {
+func (r *engineRound) disk() error {
 	all := []string{r.dir}
 	data := all
-	if e, ok := r.engine.(Separate); ok {
+	if e, ok := r.engine.(DataFileLister); ok {
 		data = e.DataFiles()
 	}
 	for _, w := range []struct {
@@ -64,7 +64,7 @@ func (r *round) disk() error {
 }
 
 // bulkInOrder is like bulk, but with ascending keys.
-func (r *round) bulkInOrder() error {
+func (r *engineRound) bulkInOrder() error {
 	began := time.Now()
 	if err := r.load(r.config.bulkCount(), r.engine.Commit, appendAscendingKey); err != nil {
 		return err
@@ -74,7 +74,7 @@ func (r *round) bulkInOrder() error {
 }
 
 // load commits batches of documents until count documents are stored.
-func (r *round) load(count uint64, commit func([]Row) error, appendKey func([]byte, uint64) []byte) error {
+func (r *engineRound) load(count uint64, commit func([]Row) error, appendKey func([]byte, uint64) []byte) error {
 	rows := make([]Row, bulkBatch)
 	for r.loaded < count {
 		for i := range rows {
@@ -90,7 +90,7 @@ func (r *round) load(count uint64, commit func([]Row) error, appendKey func([]by
 }
 
 // scan reads all rows in key order, repeatedly, for at least a third of the usual span.
-func (r *round) scan() error {
+func (r *engineRound) scan() error {
 	if !r.config.wants(Scan) {
 		return nil
 	}

@@ -8,20 +8,20 @@ import (
 )
 
 // latencyAtHalfLoad measures the latency of puts that arrive at half of the server's peak rate.
-func (r *databaseRound) half() error {
+func (r *databaseRound) latencyAtHalfLoad() error {
 	if !r.config.wants(HTTPP99, HTTPStall) {
 		return nil
 	}
 	const clients = 128
-	if r.putsMost == 0 { // no earlier workload has measured the peak rate
+	if r.peakPutRate == 0 { // no earlier workload has measured the peak rate
 		rate, err := r.rate(clients, 1, r.newPut)
 		if err != nil {
 			return err
 		}
-		r.putsMost = rate
+		r.peakPutRate = rate
 	}
-	return r.with(clients, func(conns []Conn) error {
-		times, err := openLoop(5*r.config.span(), r.putsMost/2, clients, func(g int) func() error { return r.newPut(conns[g], g) })
+	return r.withConns(clients, func(conns []Conn) error {
+		times, err := openLoop(5*r.config.span(), r.peakPutRate/2, clients, func(g int) func() error { return r.newPut(conns[g], g) })
 		if err != nil {
 			return fmt.Errorf("%s: %w", HTTPP99, err)
 		}
@@ -39,7 +39,7 @@ func (r *databaseRound) half() error {
 func openLoop(span time.Duration, rate float64, goroutines int, newStep func(g int) func() error) (*latencies, error) {
 	var all sync.WaitGroup
 	var count atomic.Int64
-	times := &latencies{of: make([][]time.Duration, goroutines)}
+	times := &latencies{byGoroutine: make([][]time.Duration, goroutines)}
 	failures := make([]error, goroutines)
 	began := time.Now()
 	for g := range goroutines {

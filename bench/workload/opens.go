@@ -6,8 +6,8 @@ import (
 )
 
 // opens measures the cost of a read transaction, if the engine is a ReadOpener.
-func (r *round) opens() error {
-	o, ok := r.engine.(Opener)
+func (r *engineRound) opens() error {
+	o, ok := r.engine.(ReadOpener)
 	if !ok || !r.config.wants(Open1, Open64, OpenAllocs) {
 		return nil
 	}
@@ -39,7 +39,7 @@ func (r *round) opens() error {
 // opensPerCheck is the number of transactions between two reads of the clock.
 const opensPerCheck = 256
 
-func openMany(o Opener) error {
+func openMany(o ReadOpener) error {
 	for range opensPerCheck {
 		if err := o.OpenRead(); err != nil {
 			return err

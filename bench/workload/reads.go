@@ -9,7 +9,7 @@ import (
 )
 
 // reads measures point reads by one and by eight goroutines.
-func (r *round) reads() error {
+func (r *engineRound) reads() error {
 	for _, w := range []struct {
 		name       string
 		goroutines int
@@ -27,19 +27,19 @@ func (r *round) reads() error {
 }
 
 // readRate returns the total reads per second of the given number of goroutines.
-func (r *round) readRate(goroutines int) (float64, error) {
+func (r *engineRound) readRate(goroutines int) (float64, error) {
 	return measure(r.config, goroutines, func(g int) (func() error, int) {
-		chance := rand.New(rand.NewPCG(seed, uint64(g)))
+		rng := rand.New(rand.NewPCG(seed, uint64(g)))
 		key := make([]byte, 0, keyBytes)
 		return func() error {
 			for range readsPerCheck {
-				i := chance.Uint64N(r.loaded)
+				i := rng.Uint64N(r.loaded)
 				key = appendKey(key[:0], i)
-				right := false
-				if err := r.engine.Get(key, func(value []byte) { right = isDocument(value, i) }); err != nil {
+				correct := false
+				if err := r.engine.Get(key, func(value []byte) { correct = isDocument(value, i) }); err != nil {
 					return err
 				}
-				if !right {
+				if !correct {
 					return fmt.Errorf("document %d is missing or wrong", i)
 				}
 			}
@@ -63,7 +63,7 @@ func measure(c *Config, goroutines int, newStep func(g int) (step func() error, 
 	counts := make([]int, goroutines)
 	failures := make([]error, goroutines)
 	if latencies != nil {
-		latencies.of = make([][]time.Duration, goroutines)
+		latencies.byGoroutine = make([][]time.Duration, goroutines)
 	}
 	from := time.Now().Add(c.warmUp())
 	until := from.Add(c.span())
@@ -95,17 +95,17 @@ func measure(c *Config, goroutines int, newStep func(g int) (step func() error, 
 }
 
 // latencies holds the durations of steps, by goroutine.
-type latencies struct{ of [][]time.Duration }
+type latencies struct{ byGoroutine [][]time.Duration }
 
 func (l *latencies) add(g int, took time.Duration) {
 	if l != nil {
-		l.of[g] = append(l.of[g], took)
+		l.byGoroutine[g] = append(l.byGoroutine[g], took)
 	}
 }
 
 // percentile returns the p-th percentile of all durations, or 0 if there are none.
 func (l *latencies) percentile(p int) time.Duration {
-	all := slices.Concat(l.of...)
+	all := slices.Concat(l.byGoroutine...)
 	if len(all) == 0 {
 		return 0
 	}

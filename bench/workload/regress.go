@@ -14,13 +14,13 @@ import (
 // consecutive measurements.
 
 // regressWorkloads has one throughput workload for each hot path.
-var regressWorkloads = []string{HTTPBulk1, HTTPGet32, HTTPPut1, HTTPPut32, HTTPPatchAll, HTTPIndex, HTTPFind32, HTTPPutRevised}
+var regressWorkloads = []string{HTTPBulk1, HTTPGet32, HTTPPut1, HTTPPut32, HTTPPatchAll, HTTPIndex, HTTPFind32, HTTPPutRevisions}
 
 const (
 	pairsMin = 4 // fewer pairs give no useful estimate of the noise
 	// slowdownMin is the smallest slowdown that is reported, however significant it is. Two builds
 	// of the same source can differ by this much, because of code layout.
-	slowerMin = 0.03
+	slowdownMin = 0.03
 )
 
 // Change compares the rate of a workload in the new build with its rate in the base build.
@@ -32,7 +32,7 @@ type Change struct {
 }
 
 // Slower reports whether the rate has dropped by more than the noise.
-func (c Change) Slower() bool { return c.High < 1 && c.Ratio < 1-slowerMin }
+func (c Change) Slower() bool { return c.High < 1 && c.Ratio < 1-slowdownMin }
 
 // RunRegress measures s and base alternately, for about length in total. The order within a pair
 // changes from one pair to the next.
@@ -42,18 +42,18 @@ func RunRegress(c *Config, s, base Server, length time.Duration) ([]Change, erro
 	if len(brief.Only) == 0 {
 		brief.Only = regressWorkloads
 	}
-	if brief.moment == 0 {
-		brief.moment = time.Second
+	if brief.spanOverride == 0 {
+		brief.spanOverride = time.Second
 	}
-	return comparePairs(length, time.Now, func(ofBase bool) ([]Result, error) {
-		if ofBase {
+	return comparePairs(length, time.Now, func(isBase bool) ([]Result, error) {
+		if isBase {
 			return RunHTTP(&brief, "base", base)
 		}
 		return RunHTTP(&brief, "new", s)
 	})
 }
 
-func comparePairs(length time.Duration, now func() time.Time, run func(ofBase bool) ([]Result, error)) ([]Change, error) {
+func comparePairs(length time.Duration, now func() time.Time, run func(isBase bool) ([]Result, error)) ([]Change, error) {
 	var ratios results
 	began := now()
 	for pair := 0; pair < pairsMin || now().Sub(began)*time.Duration(pair+1)/time.Duration(pair) <= length; pair++ {
@@ -106,7 +106,7 @@ func PrintChanges(w io.Writer, changes []Change) error {
 		switch {
 		case c.Slower():
 			verdict, slower = "SLOWER", append(slower, c.Name)
-		case c.Low > 1 && c.Ratio > 1+slowerMin:
+		case c.Low > 1 && c.Ratio > 1+slowdownMin:
 			verdict = "faster"
 		}
 		fmt.Fprintf(table, "%s\t%.2f\t%.2f to %.2f\t%d\t%s\t\n", c.Name, c.Ratio, c.Low, c.High, c.Pairs, verdict)

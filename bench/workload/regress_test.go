@@ -8,19 +8,19 @@ import (
 )
 
 // The simulated machine doubles its speed during the run, and each result has 10% of noise.
-func TestComparePairs_TellsASlowdownFromNoiseAndDrift(t *testing.T) {
-	chance, clock, runs := rand.New(rand.NewPCG(seed, 1)), time.Unix(0, 0), 0
-	changes, err := comparePairs(5*time.Minute, func() time.Time { return clock }, func(ofBase bool) ([]Result, error) {
+func TestComparePairs_DistinguishesSlowdownFromNoiseAndDrift(t *testing.T) {
+	rng, clock, runs := rand.New(rand.NewPCG(seed, 1)), time.Unix(0, 0), 0
+	changes, err := comparePairs(5*time.Minute, func() time.Time { return clock }, func(isBase bool) ([]Result, error) {
 		clock, runs = clock.Add(12*time.Second), runs+1
 		var list results
 		for _, w := range []struct {
 			name  string
 			share float64
 		}{{"same", 1}, {"slower", 0.8}, {"faster", 1.3}} {
-			if ofBase {
+			if isBase {
 				w.share = 1
 			}
-			list.add(w.name, "1/s", w.share*(1+float64(runs)/24)*(0.9+chance.Float64()/5))
+			list.add(w.name, "1/s", w.share*(1+float64(runs)/24)*(0.9+rng.Float64()/5))
 		}
 		return list.list, nil
 	})

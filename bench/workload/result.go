@@ -66,14 +66,14 @@ func Print(w io.Writer, list []Result, asJSON bool) error {
 	fmt.Fprintln(table, "subject\tworkload\tmedian\tmin\tmax\tunit\t")
 	for _, r := range list {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t\n",
-			r.Subject, strings.TrimSpace(r.Kind+" "+r.Name), Figure(r.Value), Figure(slices.Min(r.Rounds)), Figure(slices.Max(r.Rounds)), r.Unit)
+			r.Subject, strings.TrimSpace(r.Kind+" "+r.Name), FormatNumber(r.Value), FormatNumber(slices.Min(r.Rounds)), FormatNumber(slices.Max(r.Rounds)), r.Unit)
 	}
 	return table.Flush()
 }
 
 // FormatNumber formats v for display: 1234567 becomes "1,234,567", and numbers below 100 keep
 // decimals.
-func Figure(v float64) string {
+func FormatNumber(v float64) string {
 	if v < 10 {
 		return fmt.Sprintf("%.2f", v)
 	}

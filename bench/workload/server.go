@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	startTime = 30 * time.Second // for a server to print its address
-	stopTime  = 20 * time.Second // for a server to exit
+	startTimeout = 30 * time.Second // for a server to print its address
+	stopTimeout  = 20 * time.Second // for a server to exit
 )
 
 // process is a server that the benchmark started.
@@ -54,7 +54,7 @@ func startServer(s Server, dir string) (*process, error) {
 		return p, nil
 	case <-p.done:
 		return nil, fmt.Errorf("%s ended before it said its address: %w", s.Bin, p.err)
-	case <-time.After(startTime):
+	case <-time.After(startTimeout):
 		p.stop()
 		return nil, errors.New("the server did not say its address")
 	}
@@ -71,7 +71,7 @@ func (p *process) stop() {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	select {
 	case <-p.done:
-	case <-time.After(stopTime):
+	case <-time.After(stopTimeout):
 		fmt.Fprintln(os.Stderr, "the server did not end on SIGTERM and is killed")
 		p.kill()
 	}

@@ -18,7 +18,7 @@ var securedArgs = []string{"--ServerUrl=https://127.0.0.1:0"}
 
 // loadAdminCredentials returns the TLS configuration of the first administrator of the secured
 // server whose data directory is dir.
-func credentialsIn(dir string) (*tls.Config, error) {
+func loadAdminCredentials(dir string) (*tls.Config, error) {
 	text, err := os.ReadFile(filepath.Join(dir, "certificates", "admin.pem"))
 	if err != nil {
 		return nil, err
@@ -31,31 +31,31 @@ func credentialsIn(dir string) (*tls.Config, error) {
 
 // replicatedDatabase is a database that is replicated to three nodes. Clients use only the first
 // node, and do not wait for the others.
-type followed struct {
+type replicatedDatabase struct {
 	*httpDatabase
-	nodes *nodes
+	cluster *httpCluster
 }
 
-func startFollowed(s Server, dir string, orders Orders) (Database, error) {
-	n := &nodes{server: s, dir: dir, orders: orders}
+func startWithFollowers(s Server, dir string, orders Orders) (Database, error) {
+	n := &httpCluster{server: s, dir: dir, orders: orders}
 	if err := n.start(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
-	return &followed{httpDatabase: n.on(0, replicatedName), nodes: n}, nil
+	return &replicatedDatabase{httpDatabase: n.databaseOn(0, replicatedName), cluster: n}, nil
 }
 
 // settlePause keeps the polling of Settle below 20 requests per second. From that rate on, a mentor
 // throttles the catch-up of a follower that is far behind, and any node may be the mentor.
 const settlePause = 90 * time.Millisecond
 
-func (f *followed) Settle() error {
+func (f *replicatedDatabase) Settle() error {
 	first, err := lastEtagOf(f.httpDatabase)
 	if err != nil {
 		return err
 	}
-	return Until("the followers have all writes", func() bool {
-		b, _ := lastEtagOf(f.nodes.on(1, replicatedName))
-		c, _ := lastEtagOf(f.nodes.on(2, replicatedName))
+	return WaitUntil("the followers have all writes", func() bool {
+		b, _ := lastEtagOf(f.cluster.databaseOn(1, replicatedName))
+		c, _ := lastEtagOf(f.cluster.databaseOn(2, replicatedName))
 		if b == first && c == first {
 			return true
 		}
@@ -68,10 +68,10 @@ func (f *followed) Settle() error {
 // because no order is written twice between two calls of Settle.
 func lastEtagOf(d *httpDatabase) (string, error) {
 	var stats struct{ DatabaseChangeVector string }
-	err := d.json("GET", "/stats", "", &stats)
+	err := d.doJSON("GET", "/stats", "", &stats)
 	_, entry, _ := strings.Cut(stats.DatabaseChangeVector, ":")
 	etag, _, _ := strings.Cut(entry, "-")
 	return etag, err
 }
 
-func (f *followed) Close() error { return f.nodes.Close() }
+func (f *replicatedDatabase) Close() error { return f.cluster.Close() }

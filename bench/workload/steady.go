@@ -22,7 +22,7 @@ type steadyClients struct {
 	onlyPuts bool
 }
 
-// run generates load for span, and adds the latencies to times.
+// serve generates load for span, and adds the latencies to times.
 func (c *steadyClients) serve(span time.Duration, times *latencies) error {
 	more, err := openLoop(span, steadyRequests, len(c.conns), func(g int) func() error {
 		return func() error {
@@ -34,12 +34,12 @@ func (c *steadyClients) serve(span time.Duration, times *latencies) error {
 			return c.conns[g].Batch(order, 1)
 		}
 	})
-	times.of = slices.Concat(times.of, more.of)
+	times.byGoroutine = slices.Concat(times.byGoroutine, more.byGoroutine)
 	return err
 }
 
 // runDuring calls work, and generates load until it returns.
-func (c *steadyClients) during(work func() error, times *latencies) (err error) {
+func (c *steadyClients) runDuring(work func() error, times *latencies) (err error) {
 	done := make(chan error, 1)
 	go func() { done <- work() }()
 	for err == nil && len(done) == 0 {

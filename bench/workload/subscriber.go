@@ -17,11 +17,11 @@ import (
 // subscriber is a Feed that consists of a server with one database, and a Go client store for the
 // workers.
 type subscriber struct {
-	config *Config
-	all    *results
-	db     *localHTTPDatabase
-	store  *goclient.Store
-	made   int // number of subscriptions so far
+	config  *Config
+	all     *results
+	db      *localHTTPDatabase
+	store   *goclient.Store
+	created int // number of subscriptions so far
 }
 
 // rawOrder is a batch item whose JSON is not decoded.
@@ -29,10 +29,10 @@ type rawOrder = *goclient.Item[json.RawMessage]
 
 // noOf returns the field No, which is the first field of every order.
 func noOf(o rawOrder) string {
-	if len(o.JSON) < markOff+markBytes {
+	if len(o.JSON) < numberOffset+numberBytes {
 		return ""
 	}
-	return string(o.JSON[markOff : markOff+markBytes])
+	return string(o.JSON[numberOffset : numberOffset+numberBytes])
 }
 
 func startSubscriber(c *Config, server Server, dir string, all *results) (*subscriber, error) {
@@ -70,10 +70,10 @@ func (s *subscriber) Load(count uint64) error {
 // subscribe creates a subscription that delivers the orders from the beginning, and returns its
 // name. where is appended to its query.
 func (s *subscriber) subscribe(where string) (string, error) {
-	ctx, cancel := inTime()
+	ctx, cancel := newTimeoutContext()
 	defer cancel()
-	s.made++
-	return s.store.Subscriptions().Create(ctx, goclient.Subscription{Name: "orders-" + strconv.Itoa(s.made), Query: "from Orders" + where})
+	s.created++
+	return s.store.Subscriptions().Create(ctx, goclient.Subscription{Name: "orders-" + strconv.Itoa(s.created), Query: "from Orders" + where})
 }
 
 func (s *subscriber) Read(_ uint64, decode bool, each func(no string)) error {
@@ -88,7 +88,7 @@ func (s *subscriber) Read(_ uint64, decode bool, each func(no string)) error {
 }
 
 func readAll[T any](store *goclient.Store, name string, each func(*goclient.Item[T])) error {
-	ctx, cancel := inTime()
+	ctx, cancel := newTimeoutContext()
 	defer cancel()
 	return goclient.Consume(ctx, store, name, goclient.WorkerOptions{MaxDocs: FeedBatch, CloseWhenNoDocsLeft: true}, func(_ context.Context, b *goclient.Batch[T]) error {
 		for _, item := range b.Items {
@@ -105,7 +105,7 @@ func readAll[T any](store *goclient.Store, name string, each func(*goclient.Item
 type workers struct {
 	running sync.WaitGroup
 	stop    context.CancelCauseFunc
-	ended   <-chan struct{} // closed when a worker has failed
+	failed  <-chan struct{} // closed when a worker has failed
 	cause   func() error
 }
 
@@ -113,7 +113,7 @@ type workers struct {
 // is repeated, the workers use the concurrent strategy.
 func (s *subscriber) startWorkers(names []string, handle func([]rawOrder)) (*workers, error) {
 	ctx, stop := context.WithCancelCause(context.Background())
-	w := &workers{stop: stop, ended: ctx.Done(), cause: func() error { return context.Cause(ctx) }}
+	w := &workers{stop: stop, failed: ctx.Done(), cause: func() error { return context.Cause(ctx) }}
 	var connected atomic.Uint64
 	o := goclient.WorkerOptions{
 		MaxDocs:   FeedBatch,
@@ -139,14 +139,14 @@ func (s *subscriber) startWorkers(names []string, handle func([]rawOrder)) (*wor
 
 // await waits until count has reached want.
 func (w *workers) await(count *atomic.Uint64, want uint64) error {
-	tick, late := time.NewTicker(pollTime), time.After(answerTime)
+	tick, timeout := time.NewTicker(pollInterval), time.After(requestTimeout)
 	defer tick.Stop()
 	for count.Load() < want {
 		select {
 		case <-tick.C:
-		case <-w.ended:
+		case <-w.failed:
 			return fmt.Errorf("a worker failed: %w", w.cause())
-		case <-late:
+		case <-timeout:
 			return fmt.Errorf("waited in vain for the workers, at %d of %d", count.Load(), want)
 		}
 	}
@@ -155,14 +155,14 @@ func (w *workers) await(count *atomic.Uint64, want uint64) error {
 
 // finish stops the workers. If err is nil, it first waits until they have received want orders, and
 // returns an error if they received more.
-func (w *workers) finish(failed error, got *atomic.Uint64, want uint64) error {
-	if failed == nil {
-		failed = w.await(got, want)
+func (w *workers) finish(err error, got *atomic.Uint64, want uint64) error {
+	if err == nil {
+		err = w.await(got, want)
 	}
 	w.stop(nil)
 	w.running.Wait()
-	if failed == nil && got.Load() != want {
+	if err == nil && got.Load() != want {
 		return fmt.Errorf("the workers got %d orders, want %d", got.Load(), want)
 	}
-	return failed
+	return err
 }

@@ -43,10 +43,10 @@ type subscriptionPart struct {
 var subscriptionParts = []subscriptionPart{
 	{[]string{CommitMedian, CommitP99, WriteMedian, WriteP99}, (*subscriber).latency},
 	{[]string{ReadRaw, ReadDecoded}, func(s *subscriber) error { return measureReads(s.config, s, s.all) }},
-	{[]string{Workers1, Workers4}, (*subscriber).competing},
-	{[]string{PutWithout, MemoryWithout, MemoryWithoutBusy}, (*subscriber).without},
+	{[]string{Workers1, Workers4}, (*subscriber).concurrentWorkers},
+	{[]string{PutWithout, MemoryWithout, MemoryWithoutBusy}, (*subscriber).withoutSubscriptions},
 	{[]string{PutMany, MemoryMany}, (*subscriber).manyWithoutWorkers},
-	{[]string{PutManyWorkers, MemoryManyWorkers, MemoryManyBusy, BehindMany}, (*subscriber).manyWithWorkers},
+	{[]string{PutManyWorkers, MemoryManyWorkers, MemoryManyBusy, LagMany}, (*subscriber).manyWithWorkers},
 	{[]string{FanOut}, (*subscriber).fanOut},
 	{[]string{Backlog, BacklogSteady}, (*subscriber).backlog},
 }
@@ -64,7 +64,7 @@ func RunSubscriptions(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
 	}
-	dir, err := c.begin(subscriptionWorkloads())
+	dir, err := c.prepare(subscriptionWorkloads())
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func RunSubscriptions(c *Config, subject string, s Server) ([]Result, error) {
 func (s *subscriber) latency() error {
 	warm := uint64(s.config.warmUp().Seconds() * latencyPutRate)
 	count := warm + uint64(max(1, 2*s.config.span().Seconds()*latencyPutRate))
-	sent, answered, handled := make([]time.Time, count+1), make([]time.Time, count+1), make([]time.Time, count+1)
+	sent, acked, handled := make([]time.Time, count+1), make([]time.Time, count+1), make([]time.Time, count+1)
 	name, err := s.subscribe("")
 	if err != nil {
 		return err
@@ -115,20 +115,20 @@ func (s *subscriber) latency() error {
 			<-tick.C
 			sent[i] = time.Now()
 			err = c.Put(i)
-			answered[i] = time.Now()
+			acked[i] = time.Now()
 		}
 		return err
 	})
 	if err := workers.finish(err, &got, count); err != nil {
 		return err
 	}
-	s.addDelays(CommitMedian, CommitP99, answered[warm+1:], handled[warm+1:])
+	s.addDelays(CommitMedian, CommitP99, acked[warm+1:], handled[warm+1:])
 	s.addDelays(WriteMedian, WriteP99, sent[warm+1:], handled[warm+1:])
 	return nil
 }
 
 func (s *subscriber) addDelays(median, p99 string, from, until []time.Time) {
-	delays := latencies{of: make([][]time.Duration, 1)}
+	delays := latencies{byGoroutine: make([][]time.Duration, 1)}
 	for i := range from {
 		delays.add(0, max(0, until[i].Sub(from[i])))
 	}
@@ -137,7 +137,7 @@ func (s *subscriber) addDelays(median, p99 string, from, until []time.Time) {
 }
 
 // concurrentWorkers delivers the same orders first to one slow worker, and then to four.
-func (s *subscriber) competing() error {
+func (s *subscriber) concurrentWorkers() error {
 	count := max(10, uint64(s.config.span()/handlerWait)*3/2)
 	if err := s.Load(count); err != nil {
 		return err
@@ -201,6 +201,6 @@ func (s *subscriber) backlog() error {
 }
 
 // newTimeoutContext returns a context that expires after requestTimeout.
-func inTime() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(context.Background(), answerTime)
+func newTimeoutContext() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.Background(), requestTimeout)
 }

@@ -15,7 +15,7 @@ const (
 	// match it
 	PutManyWorkers = "put/200-workers"
 	// milliseconds from the last of these puts until the workers have received all their orders
-	BehindMany = "behind/200"
+	LagMany = "behind/200"
 
 	MemoryWithout     = "memory/0" // server memory in megabytes before the puts
 	MemoryMany        = "memory/200"
@@ -32,7 +32,7 @@ const (
 	employeeCount     = 100 // see newTemplate
 )
 
-func (s *subscriber) without() error {
+func (s *subscriber) withoutSubscriptions() error {
 	s.addMemory(MemoryWithout)
 	_, err := s.puts(PutWithout)
 	s.addMemory(MemoryWithoutBusy)
@@ -66,7 +66,7 @@ func (s *subscriber) manyWithWorkers() error {
 	if err == nil {
 		err = workers.await(&got, want)
 	}
-	s.all.add(BehindMany, "ms", milliseconds(time.Since(ended)))
+	s.all.add(LagMany, "ms", milliseconds(time.Since(ended)))
 	return workers.finish(err, &got, want)
 }
 

@@ -33,7 +33,7 @@ func textWorkloads() []string { return []string{TextIndex, TextSearch} }
 const (
 	vocabulary = 30_000 // number of distinct words
 	textWords  = 100    // words per text
-	askedWords = 2      // words per query
+	queryWords = 2      // words per query
 )
 
 // Texts generates texts whose word frequencies follow a Zipf distribution, as in natural language.
@@ -42,11 +42,11 @@ type Texts struct{ words []string }
 
 func newTexts() *Texts {
 	t := &Texts{}
-	chance := rand.New(rand.NewPCG(seed, vocabulary))
+	rng := rand.New(rand.NewPCG(seed, vocabulary))
 	for range vocabulary {
-		word := make([]byte, 3+chance.IntN(8))
+		word := make([]byte, 3+rng.IntN(8))
 		for i := range word {
-			word[i] = byte('a' + chance.IntN(26))
+			word[i] = byte('a' + rng.IntN(26))
 		}
 		t.words = append(t.words, string(word))
 	}
@@ -57,10 +57,10 @@ func newTexts() *Texts {
 func (t *Texts) Text(i uint64) string { return strings.Join(t.pick(i, textWords), " ") }
 
 func (t *Texts) pick(i uint64, count int) []string {
-	chance := rand.NewZipf(rand.New(rand.NewPCG(seed, i)), 1.1, 4, vocabulary-1)
+	rng := rand.NewZipf(rand.New(rand.NewPCG(seed, i)), 1.1, 4, vocabulary-1)
 	words := make([]string, count)
 	for k := range words {
-		words[k] = t.words[chance.Uint64()]
+		words[k] = t.words[rng.Uint64()]
 	}
 	return words
 }
@@ -68,7 +68,7 @@ func (t *Texts) pick(i uint64, count int) []string {
 // RunText measures full-text search, and returns a Result for each workload. For each round, it
 // calls open to create a database in a new directory.
 func RunText(c *Config, subject string, open func(dir string, texts *Texts) (TextDatabase, error)) ([]Result, error) {
-	dir, err := c.begin(textWorkloads())
+	dir, err := c.prepare(textWorkloads())
 	if err != nil {
 		return nil, err
 	}
@@ -83,8 +83,8 @@ func RunText(c *Config, subject string, open func(dir string, texts *Texts) (Tex
 			return nil, fmt.Errorf("%s: %w", subject, err)
 		}
 		err = textRound(c, &all, db, texts)
-		if closed := db.Close(); err == nil {
-			err = closed
+		if closeErr := db.Close(); err == nil {
+			err = closeErr
 		}
 		if err == nil {
 			err = os.RemoveAll(data)
@@ -112,11 +112,11 @@ func textRound(c *Config, all *results, db TextDatabase, texts *Texts) error {
 	if !c.wants(TextSearch) {
 		return nil
 	}
-	question := uint64(0)
+	queries := uint64(0)
 	rate, err := measure(c, 1, func(int) (func() error, int) {
 		return func() error { // each query is the first words of a text, so it always has a match
-			question++
-			return db.Search(strings.Join(texts.pick(question%count, askedWords), " "))
+			queries++
+			return db.Search(strings.Join(texts.pick(queries%count, queryWords), " "))
 		}, 1
 	}, nil)
 	if err != nil {
@@ -167,7 +167,7 @@ func (d *httpTexts) Index() error {
 	if err := db.admin("PUT", db.base+"/admin/indexes", []byte(definition)); err != nil {
 		return err
 	}
-	return db.ask("from index 'Texts' where search(Text, 'nothing') limit 1")
+	return db.queryNonStale("from index 'Texts' where search(Text, 'nothing') limit 1")
 }
 
 func (d *httpTexts) Search(words string) error {

@@ -29,7 +29,7 @@ func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
 	}
-	dir, err := c.begin([]string{HTTPGet32, HTTPPut32, HandshakeFull, HandshakeResumed})
+	dir, err := c.prepare([]string{HTTPGet32, HTTPPut32, HandshakeFull, HandshakeResumed})
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 	if r.db, err = newHTTPDatabase(plain, newDocuments(orderBytes).appendTo); err != nil {
 		return nil, err
 	}
-	if r.tls, err = credentialsIn(dir); err == nil {
+	if r.tls, err = loadAdminCredentials(dir); err == nil {
 		err = r.load()
 	}
 	for n := 0; n < c.Rounds && err == nil; n++ {
@@ -90,7 +90,7 @@ func (r *tlsRound) connect(settings *tls.Config) (Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.secure(settings)
+	c.startTLS(settings)
 	return &httpConn{client: c, db: r.db}, nil
 }
 
@@ -99,10 +99,10 @@ func (r *tlsRound) compare(name string, round int, step func(Conn) error) (err e
 	if !r.config.wants(name) {
 		return nil
 	}
-	ways := [2]func() (Conn, error){r.db.Connect, func() (Conn, error) { return r.connect(r.tls) }}
+	dialers := [2]func() (Conn, error){r.db.Connect, func() (Conn, error) { return r.connect(r.tls) }}
 	var rates [2]float64
-	for _, way := range []int{round % 2, 1 - round%2} {
-		if rates[way], err = r.rate(ways[way], step); err != nil {
+	for _, i := range []int{round % 2, 1 - round%2} {
+		if rates[i], err = r.rate(dialers[i], step); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}

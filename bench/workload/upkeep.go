@@ -7,7 +7,7 @@ import (
 )
 
 // check measures how fast the engine verifies its contents, if it is a Checker.
-func (r *round) check() error {
+func (r *engineRound) check() error {
 	e, ok := r.engine.(Checker)
 	if !ok || !r.config.wants(Check) {
 		return nil
@@ -22,7 +22,7 @@ func (r *round) check() error {
 }
 
 // recovery measures how fast the engine replays its journal, if it is a Recoverer.
-func (r *round) recovery() error {
+func (r *engineRound) recovery() error {
 	e, ok := r.engine.(Recoverer)
 	if !ok {
 		return nil

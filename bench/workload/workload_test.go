@@ -22,10 +22,10 @@ import (
 
 // memoryEngine is a minimal in-memory Engine. It is not durable.
 type memoryEngine struct {
-	mu      sync.RWMutex // guards the fields below
-	rows    map[string][]byte
-	commits int
-	failing error
+	mu        sync.RWMutex // guards the fields below
+	rows      map[string][]byte
+	commits   int
+	commitErr error
 }
 
 func (e *memoryEngine) Commit(rows []Row) error {
@@ -35,7 +35,7 @@ func (e *memoryEngine) Commit(rows []Row) error {
 	for _, row := range rows {
 		e.rows[string(row.Key)] = bytes.Clone(row.Value)
 	}
-	return e.failing
+	return e.commitErr
 }
 
 func (e *memoryEngine) Get(key []byte, found func([]byte)) error {
@@ -56,7 +56,7 @@ func (e *memoryEngine) Settle() error { return nil }
 
 func (e *memoryEngine) Close() error { return nil }
 
-func TestDocuments_AreJSONOfTheSizeAskedFor(t *testing.T) {
+func TestDocuments_AreValidJSONOfRequestedSize(t *testing.T) {
 	for _, size := range []int{documentBytes, orderBytes} {
 		d := newDocuments(size)
 		for i := range uint64(templateCount) {
@@ -71,7 +71,7 @@ func TestDocuments_AreJSONOfTheSizeAskedFor(t *testing.T) {
 	}
 }
 
-func TestAppendKey_GivesEachDocumentItsOwnKey(t *testing.T) {
+func TestAppendKey_IsUnique(t *testing.T) {
 	seen := map[string]bool{}
 	for i := range uint64(100_000) {
 		key := appendKey(nil, i)
@@ -84,63 +84,63 @@ func TestAppendKey_GivesEachDocumentItsOwnKey(t *testing.T) {
 
 // pipelinedEngine is a memoryEngine with pipelined commits. It takes a few rows at a time, so that
 // puts can arrive while a commit waits.
-type aheadEngine struct {
+type pipelinedEngine struct {
 	*memoryEngine
-	before *atomic.Bool // whether the previous commit is durable
+	prevDurable *atomic.Bool // whether the previous commit is durable
 }
 
-func (e *aheadEngine) CommitAhead(puts Puts) (func() error, error) {
-	before, own := e.before, &atomic.Bool{}
+func (e *pipelinedEngine) CommitPipelined(puts PutQueue) (func() error, error) {
+	prevDurable, durable := e.prevDurable, &atomic.Bool{}
 	var rows []Row
 	for {
 		taken := puts.Take(3)
 		for _, row := range taken {
 			rows = append(rows, Row{Key: bytes.Clone(row.Key)})
 		}
-		if len(taken) == 0 && (before == nil || before.Load()) {
+		if len(taken) == 0 && (prevDurable == nil || prevDurable.Load()) {
 			break
 		}
 		if len(taken) == 0 {
-			puts.Await(before.Load)
+			puts.Await(prevDurable.Load)
 		}
 	}
-	e.before = own
+	e.prevDurable = durable
 	return func() error {
-		defer own.Store(true)
+		defer durable.Store(true)
 		return e.Commit(rows)
 	}, nil
 }
 
-func TestJoiner_JoinsTheRowsOfManyWriters(t *testing.T) {
-	for _, ahead := range []bool{false, true} {
+func TestGroupCommitter_CommitsRowsOfManyWriters(t *testing.T) {
+	for _, pipelined := range []bool{false, true} {
 		e := &memoryEngine{rows: map[string][]byte{}}
 		var engine Engine = e
-		if ahead {
-			engine = &aheadEngine{memoryEngine: e}
+		if pipelined {
+			engine = &pipelinedEngine{memoryEngine: e}
 		}
-		join(t, engine, 32, func(w int, commit func([]Row) error) {
+		runWriters(t, engine, 32, func(w int, commit func([]Row) error) {
 			for i := range 50 {
 				if err := commit([]Row{{Key: fmt.Appendf(nil, "%d/%d", w, i)}}); err != nil {
 					t.Error(err)
 				}
 				e.mu.RLock()
 				if _, ok := e.rows[fmt.Sprintf("%d/%d", w, i)]; !ok {
-					t.Errorf("pipelined %v: row %d/%d was acknowledged, but is not there", ahead, w, i)
+					t.Errorf("pipelined %v: row %d/%d was acknowledged, but is not there", pipelined, w, i)
 				}
 				e.mu.RUnlock()
 			}
 		})
 		if got, want := len(e.rows), 32*50; got != want {
-			t.Errorf("pipelined %v: rows: got %d, want %d", ahead, got, want)
+			t.Errorf("pipelined %v: rows: got %d, want %d", pipelined, got, want)
 		}
 	}
 }
 
-func TestJoiner_TellsAllWritersOfAGroupWhatFailed(t *testing.T) {
-	e := &memoryEngine{rows: map[string][]byte{}, failing: errors.New("disk is gone")}
-	for _, engine := range []Engine{e, &aheadEngine{memoryEngine: e}} {
-		join(t, engine, 8, func(w int, commit func([]Row) error) {
-			if err := commit([]Row{{Key: []byte{byte(w)}}}); !errors.Is(err, e.failing) {
+func TestGroupCommitter_ReturnsErrorToAllWriters(t *testing.T) {
+	e := &memoryEngine{rows: map[string][]byte{}, commitErr: errors.New("disk is gone")}
+	for _, engine := range []Engine{e, &pipelinedEngine{memoryEngine: e}} {
+		runWriters(t, engine, 8, func(w int, commit func([]Row) error) {
+			if err := commit([]Row{{Key: []byte{byte(w)}}}); !errors.Is(err, e.commitErr) {
 				t.Errorf("%T: writer %d: got %v", engine, w, err)
 			}
 		})
@@ -148,29 +148,29 @@ func TestJoiner_TellsAllWritersOfAGroupWhatFailed(t *testing.T) {
 }
 
 // runWriters runs the given number of concurrent writers on one groupCommitter.
-func join(t *testing.T, e Engine, writers int, write func(w int, commit func([]Row) error)) {
+func runWriters(t *testing.T, e Engine, writers int, write func(w int, commit func([]Row) error)) {
 	t.Helper()
-	j := newJoiner(e)
+	gc := newGroupCommitter(e)
 	var running, writing sync.WaitGroup
-	for range j.runners(writers) {
-		running.Go(j.run)
+	for range gc.runners(writers) {
+		running.Go(gc.run)
 	}
 	for w := range writers {
-		writing.Go(func() { write(w, j.commitOf()) })
+		writing.Go(func() { write(w, gc.newCommitFunc()) })
 	}
 	writing.Wait()
-	j.close()
+	gc.close()
 	running.Wait()
 }
 
 // fullEngine is a memoryEngine that also implements ReadOpener, Checker and Recoverer.
-type sayingEngine struct{ memoryEngine }
+type fullEngine struct{ memoryEngine }
 
-func (e *sayingEngine) OpenRead() error { return nil }
+func (e *fullEngine) OpenRead() error { return nil }
 
-func (e *sayingEngine) Check() (int64, error) { return 1 << 20, nil }
+func (e *fullEngine) Check() (int64, error) { return 1 << 20, nil }
 
-func (e *sayingEngine) Recover(_ string, fill func(func([]Row) error) error) (int64, time.Duration, error) {
+func (e *fullEngine) Recover(_ string, fill func(func([]Row) error) error) (int64, time.Duration, error) {
 	return 1 << 20, time.Second, fill(e.Commit)
 }
 
@@ -199,7 +199,7 @@ func runShort(t *testing.T, e Engine, wanted ...string) []string {
 	return names
 }
 
-func TestRunEngine_MeasuresWhatWasAskedFor(t *testing.T) {
+func TestRunEngine_RunsSelectedWorkloads(t *testing.T) {
 	f := func(wanted ...string) {
 		t.Helper()
 		got := runShort(t, &memoryEngine{rows: map[string][]byte{}}, wanted...)
@@ -218,7 +218,7 @@ func TestRunEngine_MeasuresEverything(t *testing.T) {
 	if _, ok := anonymousBytes(); !ok {
 		t.Skip("the system does not report disk writes and memory usage")
 	}
-	got := runShort(t, &sayingEngine{memoryEngine{rows: map[string][]byte{}}})
+	got := runShort(t, &fullEngine{memoryEngine{rows: map[string][]byte{}}})
 	slices.Sort(got)
 	slices.Sort(want)
 	if diff := cmp.Diff(got, want); diff != "" {
@@ -227,7 +227,7 @@ func TestRunEngine_MeasuresEverything(t *testing.T) {
 }
 
 func TestLatencies_Percentile(t *testing.T) {
-	l := latencies{of: make([][]time.Duration, 2)}
+	l := latencies{byGoroutine: make([][]time.Duration, 2)}
 	if got := l.percentile(99); got != 0 {
 		t.Errorf("without samples: got %v, want 0", got)
 	}
@@ -274,7 +274,7 @@ func TestRunEngine_RefusesUnknownWorkloads(t *testing.T) {
 	}
 }
 
-func TestPrint_WritesOneObjectALine(t *testing.T) {
+func TestPrint_WritesJSONLines(t *testing.T) {
 	var out strings.Builder
 	r := results{subject: "rookery"}
 	for _, v := range []float64{120, 123.4, 130} {
@@ -302,10 +302,10 @@ func TestMedian(t *testing.T) {
 	f(2, 9, 1, 2)
 }
 
-func TestFigure(t *testing.T) {
+func TestFormatNumber(t *testing.T) {
 	f := func(v float64, want string) {
 		t.Helper()
-		if got := Figure(v); got != want {
+		if got := FormatNumber(v); got != want {
 			t.Errorf("%v: got %s, want %s", v, got, want)
 		}
 	}
@@ -318,13 +318,13 @@ func TestFigure(t *testing.T) {
 
 // newRecordingServer starts a server with handler. It returns a client for the server, and the list
 // in which the server records its requests.
-func echo(t *testing.T, answer http.HandlerFunc) (*client, *[]string) {
+func newRecordingServer(t *testing.T, handler http.HandlerFunc) (*client, *[]string) {
 	t.Helper()
 	var seen []string // written by the only connection's goroutine, before the response that the test waits for
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		seen = append(seen, r.Method+" "+r.RequestURI+" "+string(body))
-		answer(w, r)
+		handler(w, r)
 	}))
 	t.Cleanup(server.Close)
 	host, err := hostOf(server.URL)
@@ -339,8 +339,8 @@ func echo(t *testing.T, answer http.HandlerFunc) (*client, *[]string) {
 	return c, &seen
 }
 
-func TestClient_StaysInStepOverOneConnection(t *testing.T) {
-	c, seen := echo(t, func(w http.ResponseWriter, r *http.Request) {
+func TestClient_ReusesConnectionAcrossResponseKinds(t *testing.T) {
+	c, seen := newRecordingServer(t, func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/chunks"):
 			for range 3 {
@@ -375,7 +375,7 @@ func TestClient_StaysInStepOverOneConnection(t *testing.T) {
 }
 
 func TestClient_ExpectFailsOnErrorStatus(t *testing.T) {
-	c, _ := echo(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusServiceUnavailable) })
+	c, _ := newRecordingServer(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusServiceUnavailable) })
 	err := c.expect("POST", "/databases/a/bulk_docs", []byte("{}"))
 	if want := "POST /databases/a/bulk_docs: status 503"; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)

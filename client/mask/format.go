@@ -11,7 +11,7 @@ const (
 	tagOff    = 0
 	idOff     = 16
 	padTo     = 16   // most IDs have at most 15 bytes, and so mask to the same length
-	padBegins = 0x80 // the last such byte marks the end of the ID (ISO/IEC 7816-4)
+	padMarker = 0x80 // the last such byte marks the end of the ID (ISO/IEC 7816-4)
 
 	// idBytesMax is the length of the longest ID that the server accepts.
 	idBytesMax = 512

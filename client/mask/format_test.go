@@ -8,7 +8,7 @@ import (
 )
 
 // TestFormat_MatchesDocumentation checks docs/format/masked-id.md against the code.
-func TestFormat_PageShowsTheBytes(t *testing.T) {
+func TestFormat_MatchesDocumentation(t *testing.T) {
 	page, err := os.ReadFile("../../docs/format/masked-id.md")
 	if err != nil {
 		t.Fatal(err)
@@ -27,7 +27,7 @@ func TestFormat_PageShowsTheBytes(t *testing.T) {
 	}
 	for _, line := range []string{
 		fmt.Sprintf("| %d | %d | synthetic IV", tagOff, idOff-tagOff),
-		fmt.Sprintf("| %d | %d·n | the id, the byte %#x, zeros up to a multiple of %d", idOff, padTo, padBegins, padTo),
+		fmt.Sprintf("| %d | %d·n | the id, the byte %#x, zeros up to a multiple of %d", idOff, padTo, padMarker, padTo),
 		fmt.Sprintf("| %d to %d bytes | %d | %d |", 1, padTo-1, idOff+padTo, width(idOff+padTo)),
 		fmt.Sprintf("| %d to %d bytes | %d | %d |", padTo, 2*padTo-1, idOff+2*padTo, width(idOff+2*padTo)),
 		fmt.Sprintf("| %d to %d bytes | %d | %d |", 2*padTo, 3*padTo-1, idOff+3*padTo, width(idOff+3*padTo)),

@@ -137,14 +137,14 @@ func (k ringKey) associated() []byte { return binary.BigEndian.AppendUint32(nil,
 func pad(id string) []byte {
 	padded := make([]byte, (len(id)/padTo+1)*padTo)
 	copy(padded, id)
-	padded[len(id)] = padBegins
+	padded[len(id)] = padMarker
 	return padded
 }
 
 // unpad is the inverse of pad. It runs on authenticated data, so only a holder of the key can
 // produce invalid padding.
 func unpad(padded []byte) (string, bool) {
-	end := bytes.LastIndexByte(padded, padBegins)
+	end := bytes.LastIndexByte(padded, padMarker)
 	if end <= 0 || end > idBytesMax || len(padded)-end > padTo || len(bytes.Trim(padded[end+1:], "\x00")) > 0 {
 		return "", false
 	}

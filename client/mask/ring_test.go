@@ -19,8 +19,8 @@ const alphabet = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 // key returns a deterministic key for the given version.
 func key(version uint32) mask.Key {
 	secret := make([]byte, mask.SecretBytes)
-	chance := rand.NewChaCha8([32]byte{byte(version), byte(version >> 8)})
-	_, _ = chance.Read(secret)
+	random := rand.NewChaCha8([32]byte{byte(version), byte(version >> 8)})
+	_, _ = random.Read(secret)
 	return mask.Key{Version: version, Secret: secret}
 }
 
@@ -97,7 +97,7 @@ func TestUnmask_RefusesEveryChangedCharacter(t *testing.T) {
 // For 20,000 consecutive IDs, the masked strings ascend about as often as they descend, the first
 // character is independent of the position in the sequence, and neighbors share no more characters
 // than random strings would.
-func TestMask_ShowsNoOrder(t *testing.T) {
+func TestMask_HidesOrder(t *testing.T) {
 	const n = 20_000
 	r := ring(t, 1)
 	ascents, shared := 0, 0
@@ -124,9 +124,9 @@ func TestMask_ShowsNoOrder(t *testing.T) {
 	if d := math.Abs(float64(ascents) - n/2); d > 6*math.Sqrt(n/12.0) {
 		t.Errorf("%d of %d neighbours ascend", ascents, n)
 	}
-	places := float64(n * 42)
-	if d := math.Abs(float64(shared) - places/58); d > 6*math.Sqrt(places/58) {
-		t.Errorf("neighbours share %d of %.0f characters, want about %.0f", shared, places, places/58)
+	positions := float64(n * 42)
+	if d := math.Abs(float64(shared) - positions/58); d > 6*math.Sqrt(positions/58) {
+		t.Errorf("neighbours share %d of %.0f characters, want about %.0f", shared, positions, positions/58)
 	}
 	for c, h := range halves {
 		if total := float64(h[0] + h[1]); math.Abs(float64(h[0]-h[1])) > 6*math.Sqrt(total) {
@@ -137,7 +137,7 @@ func TestMask_ShowsNoOrder(t *testing.T) {
 
 // Masked IDs of different collections have the same length, and no prefix that reveals the
 // collection.
-func TestMask_KindsLookAlike(t *testing.T) {
+func TestMask_HidesCollection(t *testing.T) {
 	r := ring(t, 1)
 	for _, kind := range []string{"users/%d-A", "companies/%d-A", "o/%d", "Carts/%d-BC"} {
 		first := map[byte]int{}

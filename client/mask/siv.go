@@ -71,7 +71,7 @@ func (s *siv) s2v(plaintext []byte, associated [][]byte) [aes.BlockSize]byte {
 	} else {
 		d = double(d)
 		t = make([]byte, aes.BlockSize)
-		t[copy(t, plaintext)] = padBegins
+		t[copy(t, plaintext)] = padMarker
 		subtle.XORBytes(t, t, d[:])
 	}
 	return s.mac.sum(t)
@@ -101,7 +101,7 @@ func (m *cmac) sum(message []byte) [aes.BlockSize]byte {
 	}
 	last, key := [aes.BlockSize]byte{}, m.k1
 	if n := copy(last[:], message); n < aes.BlockSize {
-		last[n] = padBegins
+		last[n] = padMarker
 		key = m.k2
 	}
 	subtle.XORBytes(x[:], x[:], last[:])

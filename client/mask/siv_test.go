@@ -17,7 +17,7 @@ func unhex(tb testing.TB, text string) []byte {
 }
 
 // The test vectors are from RFC 5297, appendix A.
-func TestSIV_VectorsOfRFC5297(t *testing.T) {
+func TestSIV_RFC5297Vectors(t *testing.T) {
 	f := func(key, plaintext, want string, associated ...string) {
 		t.Helper()
 		s, err := newSIV(unhex(t, key))
@@ -70,7 +70,7 @@ func TestSIV_RefusesEveryFlippedBit(t *testing.T) {
 }
 
 // The test vectors are from RFC 4493, section 4.
-func TestCMAC_VectorsOfRFC4493(t *testing.T) {
+func TestCMAC_RFC4493Vectors(t *testing.T) {
 	s, err := newSIV(append(unhex(t, "2b7e151628aed2a6abf7158809cf4f3c"), make([]byte, 16)...))
 	if err != nil {
 		t.Fatal(err)
@@ -87,7 +87,7 @@ func TestCMAC_VectorsOfRFC4493(t *testing.T) {
 	}
 }
 
-func TestBase58_WidthsTellLengths(t *testing.T) {
+func TestBase58_WidthDeterminesLength(t *testing.T) {
 	seen := map[int]bool{}
 	for n := range maskedBytesMax + 1 {
 		if seen[width(n)] {

@@ -22,10 +22,10 @@ func And(conditions ...Condition) Condition { return combine("and", "true", cond
 // holds.
 func Or(conditions ...Condition) Condition { return combine("or", "false", conditions) }
 
-func combine(operator, ofNone string, terms []Condition) Condition {
+func combine(operator, ifEmpty string, terms []Condition) Condition {
 	switch len(terms) {
 	case 0:
-		return Condition{test: text(ofNone)}
+		return Condition{test: text(ifEmpty)}
 	case 1:
 		return terms[0]
 	}
@@ -33,12 +33,12 @@ func combine(operator, ofNone string, terms []Condition) Condition {
 }
 
 // Not returns the negation of c.
-func Not(c Condition) Condition { return Condition{test: call("not ", c.whole)} }
+func Not(c Condition) Condition { return Condition{test: call("not ", c.writeStandalone)} }
 
 // Exact returns a condition like c in which string comparisons are case-sensitive.
-func Exact(c Condition) Condition { return Condition{test: call("exact", c.whole)} }
+func Exact(c Condition) Condition { return Condition{test: call("exact", c.writeStandalone)} }
 
-func (c Condition) whole(w *writer) { c.write(w, "") }
+func (c Condition) writeStandalone(w *writer) { c.write(w, "") }
 
 // write writes c as an operand of the operator outer, which is empty at the top level. It omits the
 // parentheses if the operators are equal, so a chain that was built in a loop does not nest.
@@ -89,13 +89,13 @@ func (e Expression) Between(low, high any) Condition {
 
 // In returns a condition that holds if e equals any of the values. With no values, it never holds.
 // A value that is a slice is expanded to its elements.
-func (e Expression) In(values ...any) Condition { return e.among(" in (", values) }
+func (e Expression) In(values ...any) Condition { return e.membership(" in (", values) }
 
 // AllIn returns a condition that holds if e is an array that contains all of the values. A value
 // that is a slice is expanded to its elements.
-func (e Expression) AllIn(values ...any) Condition { return e.among(" all in (", values) }
+func (e Expression) AllIn(values ...any) Condition { return e.membership(" all in (", values) }
 
-func (e Expression) among(operator string, values []any) Condition {
+func (e Expression) membership(operator string, values []any) Condition {
 	values = slices.Clone(values)
 	return Condition{test: func(w *writer) {
 		w.write(join(e.fragment, text(operator)))

@@ -12,7 +12,7 @@ type Expression struct{ fragment fragment }
 // Field returns the field at the given path, such as "Name", "ShipTo.City" or "Lines[].Product".
 // The names are those in the JSON document, and are case-sensitive. For a name that contains a dot,
 // use [Property].
-func Field(path string) Expression { return Expression{join(notID(path), quoted(path))} }
+func Field(path string) Expression { return Expression{join(rejectIDField(path), quoted(path))} }
 
 // Property is like [Field] but takes the path as a list of names, each of which is used literally:
 //
@@ -23,7 +23,7 @@ func Property(names ...string) Expression {
 		if len(names) == 0 {
 			w.fail("Property without a name", "name the field")
 		}
-		w.write(notID(strings.Join(names, ".")))
+		w.write(rejectIDField(strings.Join(names, ".")))
 		w.needsAlias = true
 		w.text.WriteString(alias)
 		for _, name := range names {
@@ -39,7 +39,7 @@ const alias = "@document"
 
 // rejectIDField fails the query if path is "id()". Indexes store the document ID under that name,
 // so the server would use the ID instead of the field.
-func notID(path string) fragment {
+func rejectIDField(path string) fragment {
 	return func(w *writer) {
 		if path == "id()" {
 			w.fail(`a field named "id()" in a query`, "use ID() for the document ID; a field of that name cannot be queried")

@@ -34,7 +34,7 @@ const (
 
 // options returns the storage options that a server would use on a machine of this size.
 func options(dir string) storage.Options {
-	profile := memory.ProfileOf(memory.Look(os.DirFS("/")).Limit().Bytes)
+	profile := memory.ProfileOf(memory.Detect(os.DirFS("/")).Limit().Bytes)
 	return storage.Options{
 		FlushAboveBytes:   profile.FlushAboveBytes,
 		MaxUnflushedBytes: profile.MaxUnflushedBytes,
@@ -96,29 +96,29 @@ func (e *engine) Commit(rows []workload.Row) error {
 
 // CommitPipelined keeps taking rows while the previous commit is being written, since this commit
 // could not be written yet anyway. Once the previous commit is done, it continues only until it has
-// rowsMin rows and at least half of the waiting puts, or until the queue is empty. Package database
+// docFreqMin rows and at least half of the waiting puts, or until the queue is empty. Package database
 // uses the same policy.
-func (e *engine) CommitAhead(puts workload.Puts) (wait func() error, err error) {
-	const atOnce, enough = 16, 32
+func (e *engine) CommitPipelined(puts workload.PutQueue) (wait func() error, err error) {
+	const takeCount, rowsMin = 16, 32
 	tx, err := e.env.Write()
 	if err != nil {
 		return nil, err
 	}
 	defer tx.Rollback() // does nothing after CommitAsync
-	before := tx.Base()
-	for n := 0; n < enough || n < puts.Waiting() || !before.Done(); {
-		rows := puts.Take(atOnce)
+	prev := tx.Base()
+	for n := 0; n < rowsMin || n < puts.Pending() || !prev.Done(); {
+		rows := puts.Take(takeCount)
 		if err := e.put(tx, rows); err != nil {
 			return nil, err
 		}
 		if n += len(rows); len(rows) > 0 {
 			continue
 		}
-		if before.Done() {
+		if prev.Done() {
 			break
 		}
 		tx.Prepare()
-		puts.Await(before.Done)
+		puts.Await(prev.Done)
 	}
 	commit, err := tx.CommitAsync()
 	return commit.Wait, err

@@ -130,8 +130,8 @@ func runGrowth(args []string) error {
 	config, server, subject := workload.Flags(flags), &workload.Server{}, ""
 	serverFlags(flags, server, &subject)
 	var growth workload.Growth
-	flags.Uint64Var(&growth.Fewest, "from", 100_000, "documents at the first measurement; each takes about 1.3 KB of memory and disk")
-	flags.Uint64Var(&growth.Most, "to", 10_000_000, "documents at the last one; those between have ten times as many each")
+	flags.Uint64Var(&growth.From, "from", 100_000, "documents at the first measurement; each takes about 1.3 KB of memory and disk")
+	flags.Uint64Var(&growth.To, "to", 10_000_000, "documents at the last one; those between have ten times as many each")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}

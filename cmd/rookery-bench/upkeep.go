@@ -62,10 +62,10 @@ func (e *engine) Recover(dir string, fill func(commit func([]workload.Row) error
 	}
 	opts.Dir, opts.ReadOnly = after, true
 	began := time.Now()
-	again, err := open(opts)
+	recovered, err := open(opts)
 	took := time.Since(began)
 	if err != nil {
 		return 0, 0, fmt.Errorf("open after the crash: %w", err)
 	}
-	return again.env.Stats().RecoveredBytes, took, again.Close()
+	return recovered.env.Stats().RecoveredBytes, took, recovered.Close()
 }

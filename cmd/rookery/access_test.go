@@ -24,9 +24,9 @@ func TestCommands_DeclareTheirAccess(t *testing.T) {
 		Routes []struct{ Method, Path, Needs string }
 	}
 	clitest.Must(t, cli.GetJSON(t.Context(), n.URL+"/debug/routes", &served))
-	needs := map[string]string{}
+	permissions := map[string]string{}
 	for _, r := range served.Routes {
-		needs[r.Method+" "+r.Path] = r.Needs
+		permissions[r.Method+" "+r.Path] = r.Needs
 	}
 
 	for todo := []*cobra.Command{newRootCommand()}; len(todo) > 0; todo = slices.Concat(todo[1:], todo[0].Commands()) {
@@ -39,8 +39,8 @@ func TestCommands_DeclareTheirAccess(t *testing.T) {
 		case !declared:
 			t.Errorf("rookery %s does not declare its access: use cli.Requires, cli.UsesFiles or cli.UsesNoData", path)
 		case a.Route == "":
-		case needs[a.Route] != a.Permission:
-			t.Errorf("rookery %s declares %q, and %s needs %q", path, a.Permission, a.Route, needs[a.Route])
+		case permissions[a.Route] != a.Permission:
+			t.Errorf("rookery %s declares %q, and %s needs %q", path, a.Permission, a.Route, permissions[a.Route])
 		case cmd.Flag("cert") == nil:
 			t.Errorf("rookery %s calls the API, and takes no credentials: use cli.WithCredentials", path)
 		}

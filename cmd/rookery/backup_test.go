@@ -54,12 +54,12 @@ func TestBackup_CreatesAndRestores(t *testing.T) {
 	f(`no backup schedule "often": it has rare`, "backup", "enable", address, "often")
 	f("Schedule deleted", "backup", "delete", address, "rare")
 
-	f(damageLargest(t, folder), "restore", node+"/damaged", folder)
+	f(corruptLargestFile(t, folder), "restore", node+"/damaged", folder)
 }
 
 // corruptLargestFile changes one byte of the largest ".part" file under dir, and returns the base
 // name of that file.
-func damageLargest(t *testing.T, dir string) string {
+func corruptLargestFile(t *testing.T, dir string) string {
 	t.Helper()
 	var name string
 	var content []byte

@@ -32,29 +32,29 @@ const canary = "CaNaRy-7f3a"
 
 // findCanary searches data for the canary in plain text, hex and base64, and also inside ZIP and
 // gzip content. It returns a quoted excerpt around the match, or "" if there is none.
-func canaryIn(data []byte) string {
-	forms := []string{canary, hex.EncodeToString([]byte(canary))}
+func findCanary(data []byte) string {
+	encodings := []string{canary, hex.EncodeToString([]byte(canary))}
 	for shift := range 3 { // The base64 encoding depends on the offset modulo 3.
-		forms = append(forms, base64.StdEncoding.EncodeToString([]byte(canary[shift:]))[:12])
+		encodings = append(encodings, base64.StdEncoding.EncodeToString([]byte(canary[shift:]))[:12])
 	}
-	for _, form := range forms {
-		if i := bytes.Index(data, []byte(form)); i >= 0 {
+	for _, encoded := range encodings {
+		if i := bytes.Index(data, []byte(encoded)); i >= 0 {
 			return fmt.Sprintf("%q", data[max(0, i-100):min(len(data), i+50)])
 		}
 	}
-	var packed []io.Reader
+	var compressed []io.Reader
 	if archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data))); err == nil {
 		for _, f := range archive.File {
 			if r, err := f.Open(); err == nil {
-				packed = append(packed, r)
+				compressed = append(compressed, r)
 			}
 		}
 	} else if r, err := gzip.NewReader(bytes.NewReader(data)); err == nil {
-		packed = append(packed, r)
+		compressed = append(compressed, r)
 	}
-	for _, r := range packed {
-		inside, _ := io.ReadAll(r)
-		if found := canaryIn(inside); found != "" {
+	for _, r := range compressed {
+		content, _ := io.ReadAll(r)
+		if found := findCanary(content); found != "" {
 			return found
 		}
 	}
@@ -63,26 +63,26 @@ func canaryIn(data []byte) string {
 
 // securedFixture is a secured node, with helpers that run commands and send requests with its
 // administrator's certificate. The helpers search all output for the canary.
-type securedRun struct {
+type securedFixture struct {
 	*launch.Node
 	t        *testing.T
 	dir, pem string
 	settings []string
 }
 
-func (s *securedRun) search(where string, data []byte) {
+func (s *securedFixture) assertNoCanary(where string, data []byte) {
 	s.t.Helper()
-	if found := canaryIn(data); found != "" {
+	if found := findCanary(data); found != "" {
 		s.t.Errorf("%s leaks a secret: %s", where, found)
 	}
 }
 
 // start starts the node, which logs at debug level to a file in its data directory.
-func (s *securedRun) start() {
+func (s *securedFixture) start() {
 	s.t.Helper()
 	cfg, warnings, err := config.Parse(s.settings, []string{"ROOKERY_License=" + canary}, nil)
 	clitest.Must(s.t, err)
-	s.search("the warnings", fmt.Append(nil, warnings))
+	s.assertNoCanary("the warnings", fmt.Append(nil, warnings))
 	out, err := os.OpenFile(filepath.Join(s.dir, "server.log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	clitest.Must(s.t, err)
 	s.t.Cleanup(func() { _ = out.Close() })
@@ -91,7 +91,7 @@ func (s *securedRun) start() {
 }
 
 // run runs a command, and fails the test unless its output or error contains want.
-func (s *securedRun) run(stdin, want string, args ...string) {
+func (s *securedFixture) run(stdin, want string, args ...string) {
 	s.t.Helper()
 	var out bytes.Buffer
 	root := newRootCommand()
@@ -103,24 +103,24 @@ func (s *securedRun) run(stdin, want string, args ...string) {
 	if fmt.Fprint(&out, "error: ", err); !strings.Contains(out.String(), want) {
 		s.t.Errorf("%v: got %q, want %q", args[:2], out.String(), want)
 	}
-	s.search(fmt.Sprint("the output of ", args[:2]), out.Bytes())
+	s.assertNoCanary(fmt.Sprint("the output of ", args[:2]), out.Bytes())
 }
 
 const noError = "error: <nil>"
 
 // request sends a request, and searches the response and the error message for the canary.
-func (s *securedRun) ask(ctx context.Context, succeeds bool, method, path, body string) {
+func (s *securedFixture) request(ctx context.Context, wantSuccess bool, method, path, body string) {
 	s.t.Helper()
-	answer, err := cli.Call(ctx, method, s.URL+path, body)
-	if (err == nil) != succeeds {
+	response, err := cli.Call(ctx, method, s.URL+path, body)
+	if (err == nil) != wantSuccess {
 		s.t.Errorf("%s %s: %v", method, path, err)
 	}
-	s.search("the response to "+method+" "+path, answer)
-	s.search("the error of "+method+" "+path, fmt.Append(nil, err))
+	s.assertNoCanary("the response to "+method+" "+path, response)
+	s.assertNoCanary("the error of "+method+" "+path, fmt.Append(nil, err))
 }
 
 func TestSecrets_AppearNowhere(t *testing.T) {
-	s := &securedRun{t: t, dir: t.TempDir()}
+	s := &securedFixture{t: t, dir: t.TempDir()}
 	s.pem = filepath.Join(s.dir, "certificates", "admin.pem")
 	t.Setenv("ROOKERY_CERT", s.pem)
 	s.settings = []string{
@@ -152,21 +152,21 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 	s.run("", "backup/s3", "secret", "list", s.URL)
 
 	key := base64.StdEncoding.EncodeToString([]byte(strings.Repeat(canary, 3)[:32]))
-	s.ask(ctx, false, "POST", "/admin/secrets?name=Safe", key+"!")
-	s.ask(ctx, true, "POST", "/admin/secrets?name=Safe", key)
-	s.ask(ctx, true, "PUT", "/admin/databases?name=Safe", `{"Encrypted":true}`)
-	s.ask(ctx, true, "PUT", "/databases/Safe/docs?id=a", `{}`)
-	s.ask(ctx, false, "GET", `/databases/Safe/smuggler/export?options={"EncryptionKey":"`+canary+`"}`, "")
-	s.ask(ctx, false, "PUT", "/admin/certificates?password="+canary, `{"Password":"`+canary)
+	s.request(ctx, false, "POST", "/admin/secrets?name=Safe", key+"!")
+	s.request(ctx, true, "POST", "/admin/secrets?name=Safe", key)
+	s.request(ctx, true, "PUT", "/admin/databases?name=Safe", `{"Encrypted":true}`)
+	s.request(ctx, true, "PUT", "/databases/Safe/docs?id=a", `{}`)
+	s.request(ctx, false, "GET", `/databases/Safe/smuggler/export?options={"EncryptionKey":"`+canary+`"}`, "")
+	s.request(ctx, false, "PUT", "/admin/certificates?password="+canary, `{"Password":"`+canary)
 
-	pfx, err := nodetest.Stranger(t, time.Now()).PFX(canary)
+	pfx, err := nodetest.ForeignCertificate(t, time.Now()).PFX(canary)
 	clitest.Must(t, err)
 	upload := `{"Name":"app","SecurityClearance":"Operator","Certificate":"` + base64.StdEncoding.EncodeToString(pfx) + `","Password":"` + canary
-	s.ask(ctx, true, "PUT", "/admin/certificates", upload+`"}`)
-	s.ask(ctx, false, "PUT", "/admin/certificates", upload+`-wrong"}`)
-	s.ask(ctx, false, "PUT", "/admin/certificates", `[{"Password":"`+canary+`"}]`)
+	s.request(ctx, true, "PUT", "/admin/certificates", upload+`"}`)
+	s.request(ctx, false, "PUT", "/admin/certificates", upload+`-wrong"}`)
+	s.request(ctx, false, "PUT", "/admin/certificates", `[{"Password":"`+canary+`"}]`)
 	if !testing.Short() {
-		s.ask(ctx, true, "POST", "/admin/certificates", `{"Name":"new","SecurityClearance":"Operator","Password":"`+canary+`"}`)
+		s.request(ctx, true, "POST", "/admin/certificates", `{"Name":"new","SecurityClearance":"Operator","Password":"`+canary+`"}`)
 	}
 
 	// Search the response of every GET route that needs no further parameters. These routes include
@@ -177,13 +177,13 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 	clitest.Must(t, cli.GetJSON(ctx, s.URL+"/debug/routes", &served))
 	for _, r := range served.Routes {
 		if r.Method == "GET" {
-			answer, err := cli.Call(ctx, "GET", s.URL+strings.Replace(r.Path, "{db}", "Safe", 1)+"?name=Safe&compression=none", "")
-			s.search(r.Path, answer)
-			s.search(r.Path, fmt.Append(nil, err))
+			response, err := cli.Call(ctx, "GET", s.URL+strings.Replace(r.Path, "{db}", "Safe", 1)+"?name=Safe&compression=none", "")
+			s.assertNoCanary(r.Path, response)
+			s.assertNoCanary(r.Path, fmt.Append(nil, err))
 		}
 	}
-	s.ask(ctx, true, "GET", "/?last", "")
-	for text := []byte(nil); !bytes.Contains(text, []byte("/?last")); s.search("the traffic watch", text) {
+	s.request(ctx, true, "GET", "/?last", "")
+	for text := []byte(nil); !bytes.Contains(text, []byte("/?last")); s.assertNoCanary("the traffic watch", text) {
 		_, text, err = watch.Read(ctx)
 		clitest.Must(t, err)
 	}
@@ -202,7 +202,7 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 			return err
 		}
 		data, err := os.ReadFile(name)
-		s.search(name, data)
+		s.assertNoCanary(name, data)
 		return err
 	}))
 
@@ -220,13 +220,13 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 	s.run("", "does not match its anchor\nerror: 1 problems found", "audit", "verify", s.URL)
 }
 
-func TestCanary_IsFoundInAnyForm(t *testing.T) {
-	var packed bytes.Buffer
-	archive := zip.NewWriter(&packed)
+func TestFindCanary_FindsEncodedAndCompressedSecret(t *testing.T) {
+	var compressed bytes.Buffer
+	archive := zip.NewWriter(&compressed)
 	w, err := archive.Create("a")
 	clitest.Must(t, err)
 	fmt.Fprint(w, strings.Repeat("x", 100), base64.StdEncoding.EncodeToString([]byte("a"+canary+"bc")), strings.Repeat("x", 100))
-	if clitest.Must(t, archive.Close()); canaryIn(packed.Bytes()) == "" {
+	if clitest.Must(t, archive.Close()); findCanary(compressed.Bytes()) == "" {
 		t.Error("not found")
 	}
 }

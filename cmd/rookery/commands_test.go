@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
-func TestDatabase_GuardsWhatCannotBeUndone(t *testing.T) {
+func TestDatabase_GuardsIrreversibleChanges(t *testing.T) {
 	t.Parallel()
 	url := clitest.StartSample(t)
 	f := program.ExpectAt(t, url)
@@ -31,7 +31,7 @@ func TestDatabase_GuardsWhatCannotBeUndone(t *testing.T) {
 	f(0, "No databases", "database list")
 }
 
-func TestConfiguration_ChangesOnlyWhatIsNamed(t *testing.T) {
+func TestConfiguration_ChangesOnlyGivenValues(t *testing.T) {
 	t.Parallel()
 	f := program.ExpectAt(t, clitest.StartSample(t))
 	f(0, "saved", "revision configure", "--keep", "5")
@@ -78,9 +78,9 @@ func TestOperation_CancelsAndKills(t *testing.T) {
 	f(0, "canceled", "operation cancel", id)
 	f(1, "was canceled", "operation wait", id)
 
-	ended := make(chan struct{})
+	done := make(chan struct{})
 	go func() {
-		defer close(ended)
+		defer close(done)
 		f(1, "killed", "query", "from index Names", "--wait", "10m")
 	}()
 	var running struct{ ID json.Number }
@@ -90,7 +90,7 @@ func TestOperation_CancelsAndKills(t *testing.T) {
 		_ = json.Unmarshal([]byte(out), &running) // The output is empty until the query reaches the server.
 	}
 	f(0, "killed", "operation kill-query", running.ID.String())
-	<-ended
+	<-done
 }
 
 func TestIndex_PutsShowsAndRemoves(t *testing.T) {
@@ -103,16 +103,16 @@ func TestIndex_PutsShowsAndRemoves(t *testing.T) {
 			t.Errorf("%q: got %q, notes %q, %v; want %q, notes %q", args, out, notes, err, wantOut, wantNotes)
 		}
 	}
-	refused := func(in, want string, args ...string) {
+	expectError := func(in, want string, args ...string) {
 		t.Helper()
 		if _, _, err := program.Run(t, in, append([]string{"index", args[0], address}, args[1:]...)...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want an error with %q", args, err, want)
 		}
 	}
 	const heavy = "map('Herons', h => { if (h.Weight === 2) throw 'too heavy'; return { Weight: h.Weight }; })"
-	refused(heavy, "--name", "put", "-")
-	refused("{", "unexpected end", "put", "-")
-	refused("from h in docs.Herons select h.", "line 1", "put", "-", "--name", "X")
+	expectError(heavy, "--name", "put", "-")
+	expectError("{", "unexpected end", "put", "-")
+	expectError("from h in docs.Herons select h.", "line 1", "put", "-", "--name", "X")
 	f(heavy, "", "index Herons/ByWeight saved", "put", "-", "--name", "Herons/ByWeight")
 	if _, _, err := program.Run(t, "", "query", address, "from index 'Herons/ByWeight'", "--wait", "15s"); err != nil && !strings.Contains(err.Error(), "in the Error state") {
 		// A third of the documents fail to index, so the index may already be in the Error state,
@@ -131,9 +131,9 @@ func TestIndex_PutsShowsAndRemoves(t *testing.T) {
 		t.Errorf("got %s, want the map as it was written", definition)
 	}
 	f("", "", "index Herons/ByWeight reset", "reset", "Herons/ByWeight")
-	refused("", "None", "delete", "Herons/ByWeight", "None")
+	expectError("", "None", "delete", "Herons/ByWeight", "None")
 	f("", "", "index Herons/ByWeight deleted", "delete", "Herons/ByWeight")
-	refused("", "Herons/ByWeight", "show", "Herons/ByWeight")
+	expectError("", "Herons/ByWeight", "show", "Herons/ByWeight")
 	f("["+definition+"]", "", "index Herons/ByWeight saved", "put", "-")
 }
 

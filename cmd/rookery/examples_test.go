@@ -24,7 +24,7 @@ func allCommands(root *cobra.Command) []*cobra.Command {
 var shellWord = regexp.MustCompile(`"[^"]*"|'[^']*'|[^\s"']+`)
 
 // parseInvocations returns the arguments of each invocation of rookery in a shell command line.
-func callsIn(line string) (calls [][]string) {
+func parseInvocations(line string) (invocations [][]string) {
 	for _, rest := range strings.Split(strings.ReplaceAll(line, "--rookery ", "--rookery="), "rookery ")[1:] {
 		if strings.Contains(line, "$(rookery "+rest) {
 			rest = rest[:strings.LastIndex(rest, ")")]
@@ -38,20 +38,20 @@ func callsIn(line string) (calls [][]string) {
 				words[i] = word[1 : len(word)-1]
 			}
 		}
-		calls = append(calls, words)
+		invocations = append(invocations, words)
 	}
-	return calls
+	return invocations
 }
 
 // validateInvocation finds the command that args invoke, and checks its flags and arguments without
 // running it.
-func accepted(args []string) (*cobra.Command, error) {
+func validateInvocation(args []string) (*cobra.Command, error) {
 	cmd, rest, err := newRootCommand().Find(args) // Use a new command tree, because flags keep their values.
 	switch {
 	case err != nil:
 		return cmd, err
 	case cmd.Name() == "serve":
-		_, _, err = config.Parse(spellOut(rest), nil, nil)
+		_, _, err = config.Parse(expandShortFlags(rest), nil, nil)
 		return cmd, err
 	case cmd.DisableFlagParsing:
 		return cmd, nil
@@ -63,31 +63,31 @@ func accepted(args []string) (*cobra.Command, error) {
 }
 
 // This test only validates the examples. TestExamples_Run in test/e2e runs them.
-func TestExamples_AreValidCalls(t *testing.T) {
+func TestExamples_AreValidInvocations(t *testing.T) {
 	// This map avoids checking a line twice: groups share example lines with their subcommands.
-	called := map[string][]string{}
+	commandsByLine := map[string][]string{}
 	for _, cmd := range allCommands(newRootCommand()) {
-		isShown := cli.IsGroup(cmd) && cmd.Example != ""
+		hasExample := cli.IsGroup(cmd) && cmd.Example != ""
 		for line := range strings.Lines(cmd.Example) {
 			line = strings.TrimSpace(line)
-			if _, seen := called[line]; !seen {
-				for _, args := range callsIn(line) {
-					found, err := accepted(args)
+			if _, seen := commandsByLine[line]; !seen {
+				for _, args := range parseInvocations(line) {
+					found, err := validateInvocation(args)
 					if err != nil {
 						t.Errorf("%s\n%v", line, err)
 					}
-					called[line] = append(called[line], cli.CommandPath(found))
+					commandsByLine[line] = append(commandsByLine[line], cli.CommandPath(found))
 				}
 			}
-			isShown = isShown || slices.Contains(called[line], cli.CommandPath(cmd))
+			hasExample = hasExample || slices.Contains(commandsByLine[line], cli.CommandPath(cmd))
 		}
-		if !isShown {
+		if !hasExample {
 			t.Errorf("%s has no example: add one to it, or to its group", cmd.CommandPath())
 		}
 	}
 }
 
-func TestManPages_ShowTextAsItIs(t *testing.T) {
+func TestManPages_RenderTextLiterally(t *testing.T) {
 	root := &cobra.Command{Use: "rookery", Version: "1"}
 	cmd := &cobra.Command{Use: "get ID…", Short: "Get it", Long: ".csv is\nfine.\n\n  --a=b   a row", Example: `  rookery get 'a\b' -x`, Run: func(*cobra.Command, []string) {}}
 	cmd.Flags().IntP("limit", "l", 7, "at most this `number`")

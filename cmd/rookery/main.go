@@ -17,9 +17,9 @@ import (
 )
 
 func main() {
-	makeRoomForWrites()
+	raiseGOMAXPROCS()
 	root := newRootCommand()
-	root.SetArgs(withServe(os.Args[1:]))
+	root.SetArgs(defaultToServe(os.Args[1:]))
 	if err := root.ExecuteContext(context.Background()); err != nil {
 		fmt.Fprintln(cli.TerminalSafe(os.Stderr), "rookery:", err)
 		os.Exit(cli.ExitCode(err))
@@ -28,7 +28,7 @@ func main() {
 
 // defaultToServe prepends "serve" to args if they start with a setting instead of a command. The
 // test drivers of the clients start the binary with settings only.
-func withServe(args []string) []string {
+func defaultToServe(args []string) []string {
 	if len(args) == 0 || !strings.HasPrefix(args[0], "-") {
 		return args
 	}

@@ -48,27 +48,27 @@ func manName(cmd *cobra.Command) string { return strings.ReplaceAll(cmd.CommandP
 // manPage returns the help of cmd as a man page in roff format.
 func manPage(cmd *cobra.Command) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, ".TH \"%s\" 1 \"\" \"Rookery %s\" \"Rookery Manual\"\n.nh\n.ad l\n", roff(strings.ToUpper(manName(cmd))), roff(cmd.Root().Version))
-	fmt.Fprintf(&b, ".SH NAME\n%s \\- %s\n.SH SYNOPSIS\n", roff(manName(cmd)), roff(cmd.Short))
+	fmt.Fprintf(&b, ".TH \"%s\" 1 \"\" \"Rookery %s\" \"Rookery Manual\"\n.nh\n.ad l\n", escapeRoff(strings.ToUpper(manName(cmd))), escapeRoff(cmd.Root().Version))
+	fmt.Fprintf(&b, ".SH NAME\n%s \\- %s\n.SH SYNOPSIS\n", escapeRoff(manName(cmd)), escapeRoff(cmd.Short))
 	if _, arguments, _ := strings.Cut(cmd.Use, " "); arguments != "" || !cmd.HasAvailableSubCommands() {
-		fmt.Fprintf(&b, "\\fB%s\\fR%s\n.br\n", roff(cmd.CommandPath()), roff(strings.TrimPrefix(cmd.UseLine(), cmd.CommandPath())))
+		fmt.Fprintf(&b, "\\fB%s\\fR%s\n.br\n", escapeRoff(cmd.CommandPath()), escapeRoff(strings.TrimPrefix(cmd.UseLine(), cmd.CommandPath())))
 	}
 	if cmd.HasAvailableSubCommands() {
-		fmt.Fprintf(&b, "\\fB%s\\fR COMMAND\n", roff(cmd.CommandPath()))
+		fmt.Fprintf(&b, "\\fB%s\\fR COMMAND\n", escapeRoff(cmd.CommandPath()))
 	}
 	b.WriteString(".SH DESCRIPTION\n")
-	manText(&b, cmp.Or(cmd.Long, cmd.Short+"."))
-	manCommands(&b, cmd)
-	manFlags(&b, cmd)
+	writeManText(&b, cmp.Or(cmd.Long, cmd.Short+"."))
+	writeManCommands(&b, cmd)
+	writeManFlags(&b, cmd)
 	if cmd.Example != "" {
 		b.WriteString(".SH EXAMPLES\n")
 		// Let roff wrap the examples, because most are wider than a page.
 		for line := range strings.SplitSeq(cmd.Example, "\n") {
-			fmt.Fprintf(&b, ".in +4n\n.ti -4n\n%s\n.in\n", roff(strings.TrimSpace(line)))
+			fmt.Fprintf(&b, ".in +4n\n.ti -4n\n%s\n.in\n", escapeRoff(strings.TrimSpace(line)))
 		}
 	}
 	if cmd.HasParent() {
-		fmt.Fprintf(&b, ".SH SEE ALSO\n\\fB%s\\fR(1)\n", roff(manName(cmd.Parent())))
+		fmt.Fprintf(&b, ".SH SEE ALSO\n\\fB%s\\fR(1)\n", escapeRoff(manName(cmd.Parent())))
 	}
 	return b.String()
 }
@@ -78,44 +78,44 @@ var manRow = regexp.MustCompile(`^\s+(\S.*?)\s{2,}(\S.*)$`)
 
 // writeManText converts a help text to roff. Paragraphs are reflowed to the width of the page.
 // Indented lines remain separate lines, and indented lines with two columns become list items.
-func manText(b *strings.Builder, text string) {
+func writeManText(b *strings.Builder, text string) {
 	for paragraph := range strings.SplitSeq(strings.TrimSpace(text), "\n\n") {
-		flowing := false
+		inParagraph := false
 		for line := range strings.SplitSeq(paragraph, "\n") {
 			indented := strings.TrimLeft(line, " \t") != line
 			switch columns := manRow.FindStringSubmatch(line); {
 			case columns != nil:
-				fmt.Fprintf(b, ".TP\n\\fB%s\\fR\n%s\n", roff(columns[1]), roff(columns[2]))
+				fmt.Fprintf(b, ".TP\n\\fB%s\\fR\n%s\n", escapeRoff(columns[1]), escapeRoff(columns[2]))
 			case indented:
-				fmt.Fprintf(b, ".IP\n%s\n", roff(strings.TrimSpace(line)))
-			case flowing:
-				fmt.Fprintln(b, roff(line))
+				fmt.Fprintf(b, ".IP\n%s\n", escapeRoff(strings.TrimSpace(line)))
+			case inParagraph:
+				fmt.Fprintln(b, escapeRoff(line))
 			default:
-				fmt.Fprintf(b, ".PP\n%s\n", roff(line))
+				fmt.Fprintf(b, ".PP\n%s\n", escapeRoff(line))
 			}
-			flowing = !indented
+			inParagraph = !indented
 		}
 	}
 }
 
-func manCommands(b *strings.Builder, cmd *cobra.Command) {
+func writeManCommands(b *strings.Builder, cmd *cobra.Command) {
 	if !cmd.HasAvailableSubCommands() {
 		return
 	}
 	b.WriteString(".SH COMMANDS\n")
 	for _, group := range append(slices.Clone(cmd.Groups()), &cobra.Group{Title: "Other commands"}) {
 		if len(cmd.Groups()) > 0 {
-			fmt.Fprintf(b, ".SS %s\n", roff(strings.TrimSuffix(group.Title, ":")))
+			fmt.Fprintf(b, ".SS %s\n", escapeRoff(strings.TrimSuffix(group.Title, ":")))
 		}
 		for _, sub := range cmd.Commands() {
 			if sub.IsAvailableCommand() && sub.GroupID == group.ID {
-				fmt.Fprintf(b, ".TP\n\\fB%s\\fR(1)\n%s\n", roff(manName(sub)), roff(sub.Short))
+				fmt.Fprintf(b, ".TP\n\\fB%s\\fR(1)\n%s\n", escapeRoff(manName(sub)), escapeRoff(sub.Short))
 			}
 		}
 	}
 }
 
-func manFlags(b *strings.Builder, cmd *cobra.Command) {
+func writeManFlags(b *strings.Builder, cmd *cobra.Command) {
 	heading := ".SH OPTIONS\n"
 	describe := func(f *pflag.Flag) {
 		if f.Hidden || f.Name == "help" {
@@ -132,7 +132,7 @@ func manFlags(b *strings.Builder, cmd *cobra.Command) {
 		default:
 			usage += " (default " + f.DefValue + ")"
 		}
-		fmt.Fprintf(b, "\\fB%s\\fR \\fI%s\\fR\n%s\n", roff("--"+f.Name), roff(value), roff(usage))
+		fmt.Fprintf(b, "\\fB%s\\fR \\fI%s\\fR\n%s\n", escapeRoff("--"+f.Name), escapeRoff(value), escapeRoff(usage))
 	}
 	cmd.NonInheritedFlags().VisitAll(describe)
 	cmd.InheritedFlags().VisitAll(describe)
@@ -140,7 +140,7 @@ func manFlags(b *strings.Builder, cmd *cobra.Command) {
 
 // escapeRoff escapes a line of text so that roff renders it literally, which lets readers copy
 // examples from the page.
-func roff(text string) string {
+func escapeRoff(text string) string {
 	var b strings.Builder
 	if strings.HasPrefix(text, ".") {
 		b.WriteString(`\&`)

@@ -7,7 +7,7 @@ import (
 
 // extraProcs is the number of goroutines that can block in a synchronous write without delaying
 // other goroutines. Usually there is one such goroutine for each database that is committing.
-const writersAside = 4
+const extraProcs = 4
 
 // raiseGOMAXPROCS raises GOMAXPROCS by extraProcs, unless the operator has set the environment
 // variable GOMAXPROCS.
@@ -22,8 +22,8 @@ const writersAside = 4
 //	         GOMAXPROCS=2     GOMAXPROCS=6
 //	put/32   23,900  27,500   28,900  30,700
 //	get/32   45,300  52,500   67,800  60,600
-func makeRoomForWrites() {
+func raiseGOMAXPROCS() {
 	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + writersAside)
+		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + extraProcs)
 	}
 }

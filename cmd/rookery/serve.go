@@ -49,7 +49,7 @@ override earlier ones. See docs/settings.md for all settings. The most common:
 
 // serve runs a node until a stop is requested (see [launch.Stopper]).
 func serve(cmd *cobra.Command, args []string) error {
-	args = spellOut(args)
+	args = expandShortFlags(args)
 	if err := readToken(args, cmd.InOrStdin()); err != nil {
 		return err
 	}
@@ -74,11 +74,11 @@ func serve(cmd *cobra.Command, args []string) error {
 	// so far.
 	fmt.Fprint(cmd.OutOrStdout(), "Server available on: "+n.URL+"\n")
 	notifyReady(log)
-	if err := invite(cmd.Context(), cmd.OutOrStdout(), n); err != nil {
+	if err := printJoinCommand(cmd.Context(), cmd.OutOrStdout(), n); err != nil {
 		log.Warn("failed to create a join token", "err", err)
 	}
 	if cfg.Cluster.Join != "" {
-		go tellJoined(cmd.OutOrStdout(), n.Server.Cluster())
+		go printWhenJoined(cmd.OutOrStdout(), n.Server.Cluster())
 	}
 	reason, err := stopper.Wait(n)
 	if err != nil {
@@ -90,7 +90,7 @@ func serve(cmd *cobra.Command, args []string) error {
 
 // expandShortFlags rewrites the flags "--secure", "--join URL" and "--token TOKEN" as the
 // equivalent settings.
-func spellOut(args []string) []string {
+func expandShortFlags(args []string) []string {
 	settings := map[string]string{"--join": "--Cluster.Join=", "--token": launch.TokenSetting}
 	var out []string
 	for i := 0; i < len(args); i++ {
@@ -127,9 +127,9 @@ func readToken(args []string, stdin io.Reader) error {
 
 // printJoinCommand creates a join token and prints the command with which other nodes join. It does
 // so only on the first start of a secured cluster.
-func invite(ctx context.Context, out io.Writer, n *launch.Node) error {
+func printJoinCommand(ctx context.Context, out io.Writer, n *launch.Node) error {
 	sec := n.Server.Security()
-	if sec == nil || !sec.Founded() {
+	if sec == nil || !sec.CreatedAuthority() {
 		return nil
 	}
 	_, token, err := sec.NewJoinToken(ctx, security.JoinToken{Name: "first start"}, security.TokenLifetime)
@@ -141,16 +141,16 @@ func invite(ctx context.Context, out io.Writer, n *launch.Node) error {
 
 // printWhenJoined waits until this node is a member of a cluster with other nodes, and prints its
 // tag. It returns early if the node stops.
-func tellJoined(out io.Writer, c *cluster.Cluster) {
+func printWhenJoined(out io.Writer, c *cluster.Cluster) {
 	for {
-		now, changed := c.Changed()
-		if _, isMember := now.NodeByID(c.RaftID()); isMember && len(now.Nodes) > 1 {
+		current, changed := c.Changed()
+		if _, isMember := current.NodeByID(c.RaftID()); isMember && len(current.Nodes) > 1 {
 			fmt.Fprintf(out, "This is node %s of the cluster.\n", c.Tag())
 			return
 		}
 		select {
 		case <-changed:
-		case <-c.Ended():
+		case <-c.Done():
 			return
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 )
 
-func TestUsage_MistakesEndWith2(t *testing.T) {
+func TestUsage_ErrorsExitWithCode2(t *testing.T) {
 	root := newRootCommand()
 	root.SetOut(io.Discard)
 	root.SetErr(io.Discard)
@@ -24,21 +24,21 @@ func TestUsage_MistakesEndWith2(t *testing.T) {
 			}
 		}
 		f("--no-such-flag")
-		needed := strings.Fields(cmd.Use)[1:]
-		needed = slices.DeleteFunc(needed, func(word string) bool { return word[0] == '[' })
-		if len(needed) > 0 && !cmd.DisableFlagParsing {
+		required := strings.Fields(cmd.Use)[1:]
+		required = slices.DeleteFunc(required, func(word string) bool { return word[0] == '[' })
+		if len(required) > 0 && !cmd.DisableFlagParsing {
 			f()
 		}
 		if cmd != root && (cli.IsGroup(cmd) || !strings.Contains(cmd.Use, "…") && !strings.Contains(cmd.Use, "...")) {
 			f(slices.Repeat([]string{"no-such-word"}, 9)...)
 		}
 		if form := cli.URLArgument(cmd); form != "" {
-			f(slices.Repeat([]string{"ftp://127.0.0.1:1/shop"}, max(len(needed), 1))...)
+			f(slices.Repeat([]string{"ftp://127.0.0.1:1/shop"}, max(len(required), 1))...)
 		}
 	}
 }
 
-func TestUsage_SaysWhatWasMeant(t *testing.T) {
+func TestUsage_SuggestsCorrections(t *testing.T) {
 	f := func(text string, args ...string) {
 		t.Helper()
 		program.Expect(t, cli.ExitUsage, text, args...)
@@ -61,7 +61,7 @@ func TestUsage_SaysWhatWasMeant(t *testing.T) {
 	f("is for the whole server", "cluster", "remove", "127.0.0.1:1/databases/shop", "B")
 }
 
-func TestFailure_IsNeverRawContent(t *testing.T) {
+func TestFailure_NeverPrintsRawResponseBody(t *testing.T) {
 	t.Parallel()
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch first, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path[1:], "databases/"), "/"); first {

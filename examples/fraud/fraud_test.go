@@ -67,24 +67,24 @@ func TestProfiles(t *testing.T) {
 		}
 	}
 
-	seen, stolen, caught, wrong := 0, 0, 0, 0
+	seen, stolen, caught, falseAlarms := 0, 0, 0, 0
 	for next := range fraud.Payments(1, 60_000, 100) { // the profiles were built from the first 20,000
 		if seen++; seen <= 20_000 {
 			continue
 		}
-		why := fraud.Judge(want[next.Customer], next)
+		reason := fraud.Judge(want[next.Customer], next)
 		switch {
-		case next.Stolen && why != "":
+		case next.Stolen && reason != "":
 			caught++
 			fallthrough
 		case next.Stolen:
 			stolen++
-		case why != "":
-			wrong++
+		case reason != "":
+			falseAlarms++
 		}
 	}
-	t.Logf("%d of %d thefts caught; %d of 40,000 payments were false alarms", caught, stolen, wrong)
-	if caught*100 < stolen*90 || wrong > 20 {
+	t.Logf("%d of %d thefts caught; %d of 40,000 payments were false alarms", caught, stolen, falseAlarms)
+	if caught*100 < stolen*90 || falseAlarms > 20 {
 		t.Error("too few thefts caught, or too many false alarms")
 	}
 }

@@ -7,20 +7,20 @@ const (
 	countMin = 20
 	// An amount is usual if it is at most this many standard deviations above the mean. The lower
 	// limit applies to payments abroad by customers who rarely pay abroad.
-	spreadsAtHome, spreadsAbroad = 8, 4
+	deviationsAtHome, deviationsAbroad = 8, 4
 )
 
 // Judge returns the reason why a payment should be reviewed before it is made, or "" if the payment
 // fits the customer's profile.
-func Judge(p *Profile, next Payment) (why string) {
+func Judge(p *Profile, next Payment) (reason string) {
 	if p == nil || p.Count < countMin {
 		return ""
 	}
-	spreads := float64(spreadsAtHome)
+	deviations := float64(deviationsAtHome)
 	if next.Country != next.Home && p.Abroad*5 < p.Count {
-		spreads = spreadsAbroad
+		deviations = deviationsAbroad
 	}
-	if next.Amount <= p.Mean()+spreads*p.Spread() {
+	if next.Amount <= p.Mean()+deviations*p.Spread() {
 		return ""
 	}
 	return fmt.Sprintf("%.2f in %s, and %s usually pays %.2f, of %d times %d abroad", next.Amount, next.Country, p.Customer, p.Mean(), p.Count, p.Abroad)

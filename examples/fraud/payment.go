@@ -29,11 +29,11 @@ func Payments(seed uint64, n, customers int) iter.Seq[Payment] {
 		random := rand.New(rand.NewPCG(seed, 1))
 		start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 		for i := range n {
-			who := random.IntN(customers)
-			habit := rand.New(rand.NewPCG(seed, uint64(who)+2)) // same seed for every payment of this customer
+			customer := random.IntN(customers)
+			habit := rand.New(rand.NewPCG(seed, uint64(customer)+2)) // same seed for every payment of this customer
 			usual, home := 5+habit.Float64()*95, countries[habit.IntN(4)]
 			p := Payment{
-				Customer: fmt.Sprintf("customers/%d", who), Country: home, Home: home, At: start.Add(time.Duration(i) * time.Second),
+				Customer: fmt.Sprintf("customers/%d", customer), Country: home, Home: home, At: start.Add(time.Duration(i) * time.Second),
 				Amount: cents(usual * (0.5 + random.Float64())),
 			}
 			switch {

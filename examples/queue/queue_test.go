@@ -27,37 +27,37 @@ var errKilled = errors.New("killed")
 
 // killingTransport simulates a worker that is killed during one of its saves, either before the
 // server receives the save or before the worker receives the response.
-type mortal struct {
+type killingTransport struct {
 	next      http.RoundTripper
-	saves     int // until the kill
+	savesLeft int // until the kill
 	afterSave bool
 	// killedOn holds the payments on which a worker has been killed. Each is used only once,
 	// because repeated failures would make it a dead letter.
-	blamed *sync.Map
+	killedOn *sync.Map
 
-	life context.Context //nolint:containedctx // it stands for the process
+	ctx  context.Context //nolint:containedctx // it stands for the process
 	kill context.CancelFunc
 }
 
-func (m *mortal) RoundTrip(req *http.Request) (*http.Response, error) {
+func (m *killingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	fatal := false
 	if strings.HasSuffix(req.URL.Path, "/bulk_docs") {
-		if m.saves--; m.saves <= 0 {
+		if m.savesLeft--; m.savesLeft <= 0 {
 			body, _ := req.GetBody()
 			text, _ := io.ReadAll(body)
 			// the first command deletes the payment
-			_, again := m.blamed.LoadOrStore(regexp.MustCompile(`payments/[\d-]+`).FindString(string(text)), true)
+			_, again := m.killedOn.LoadOrStore(regexp.MustCompile(`payments/[\d-]+`).FindString(string(text)), true)
 			fatal = !again
 		}
 	}
 	if fatal && !m.afterSave {
 		m.kill()
 	}
-	if m.life.Err() != nil {
+	if m.ctx.Err() != nil {
 		return nil, errKilled
 	}
 	ctx, cut := context.WithCancel(req.Context())
-	context.AfterFunc(m.life, cut)
+	context.AfterFunc(m.ctx, cut)
 	resp, err := m.next.RoundTrip(req.WithContext(ctx))
 	if fatal && err == nil {
 		m.kill()
@@ -124,17 +124,17 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		var kills atomic.Int64
-		var blamed sync.Map
+		var killedOn sync.Map
 		for w := range workers {
 			running.Go(func() {
 				for random := rand.New(rand.NewPCG(seed, uint64(w))); ctx.Err() == nil; kills.Add(1) {
-					m := &mortal{next: node.HTTPClient().Transport, saves: 2 + random.IntN(9), afterSave: random.IntN(2) == 0, blamed: &blamed}
-					m.life, m.kill = context.WithCancel(ctx) //nolint:fatcontext // each worker gets a life of its own
+					m := &killingTransport{next: node.HTTPClient().Transport, savesLeft: 2 + random.IntN(9), afterSave: random.IntN(2) == 0, killedOn: &killedOn}
+					m.ctx, m.kill = context.WithCancel(ctx) //nolint:fatcontext // each worker gets a life of its own
 					store, err := client.Open(ctx, client.Config{URLs: []string{"http://node"}, Database: rookerytest.Database, HTTPClient: &http.Client{Transport: m}})
 					if err == nil {
-						err = errors.Join(queue.Queue{Store: store, Session: session}.Work(m.life), store.Close(ctx))
+						err = errors.Join(queue.Queue{Store: store, Session: session}.Work(m.ctx), store.Close(ctx))
 					}
-					if m.life.Err() == nil {
+					if m.ctx.Err() == nil {
 						t.Errorf("a worker has ended: %v", err)
 						return
 					}
@@ -181,7 +181,7 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 
 // A worker is paused while it holds a payment, loses the payment to another worker, and then
 // resumes.
-func TestQueue_RefusesTheLateWorker(t *testing.T) {
+func TestQueue_LateWorkerDoesNotBookTwice(t *testing.T) {
 	inBothModes(t, func(t *testing.T, session client.SessionOptions) {
 		t.Helper()
 		q := queue.Queue{Store: rookerytest.New(t), Session: session}
@@ -225,12 +225,12 @@ func TestQueue_DelaysAPayment(t *testing.T) {
 }
 
 // failOnceTransport fails the first save.
-type refusesOnce struct {
+type failOnceTransport struct {
 	next    http.RoundTripper
 	refused atomic.Bool
 }
 
-func (r *refusesOnce) RoundTrip(req *http.Request) (*http.Response, error) {
+func (r *failOnceTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if strings.HasSuffix(req.URL.Path, "/bulk_docs") && !r.refused.Swap(true) {
 		return nil, errors.New("refused")
 	}
@@ -245,7 +245,7 @@ func TestQueue_KeepsTheOrderAcrossARetry(t *testing.T) {
 		for _, payment := range want {
 			must(t, q.Send(t.Context(), &queue.Payment{ID: payment, Account: id}, time.Time{}))
 		}
-		network := &http.Client{Transport: &refusesOnce{next: node.HTTPClient().Transport}}
+		network := &http.Client{Transport: &failOnceTransport{next: node.HTTPClient().Transport}}
 		workFor(t, queue.Queue{Store: rookerytest.Open(t, node, client.Config{URLs: []string{"http://node"}, HTTPClient: network})}, 5*time.Second)
 		if got := accountOf(t, q, id).Payments; !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)

@@ -9,13 +9,13 @@ import (
 )
 
 // directRequire matches the direct requirements in go.mod, and captures the module path.
-var direct = regexp.MustCompile(`(?m)^(?:require )?\s*([\w./-]+\.[\w./-]+) v\S+$`)
+var directRequire = regexp.MustCompile(`(?m)^(?:require )?\s*([\w./-]+\.[\w./-]+) v\S+$`)
 
 // documented finds the Go modules that have a row in docs/dependencies.md.
 var documented = regexp.MustCompile("(?m)^\\| `([\\w.-]+\\.[a-z]+/[\\w./-]+)`")
 
 // The dependencies page lists exactly the modules that the code imports.
-func TestDependencies_AreExplained(t *testing.T) {
+func TestDependencies_AreDocumented(t *testing.T) {
 	read := func(name string) string {
 		t.Helper()
 		text, err := os.ReadFile(path.Join(root, name))
@@ -26,7 +26,7 @@ func TestDependencies_AreExplained(t *testing.T) {
 	}
 	explained := read("docs/dependencies.md")
 	required := map[string]bool{}
-	for _, found := range direct.FindAllStringSubmatch(read("go.mod"), -1) {
+	for _, found := range directRequire.FindAllStringSubmatch(read("go.mod"), -1) {
 		required[found[1]] = true
 		if !strings.Contains(explained, "| `"+found[1]+"`") {
 			t.Errorf("go.mod requires %s, but docs/dependencies.md does not list it: add a row with its purpose and alternatives", found[1])

@@ -27,7 +27,7 @@ func anchor(heading string) string {
 
 // brokenReferences returns a message for each file, heading or test that the pages refer to but
 // that does not exist. The exists function must report true for directories as well as files.
-func deadEnds(pages map[string]string, isFile func(name string) bool, tests map[string]bool) (found []string) {
+func brokenReferences(pages map[string]string, exists func(name string) bool, tests map[string]bool) (found []string) {
 	anchors := map[string]bool{}
 	for name, text := range pages {
 		for _, heading := range pageHeading.FindAllStringSubmatch(codeBlock.ReplaceAllString(text, ""), -1) {
@@ -40,17 +40,17 @@ func deadEnds(pages map[string]string, isFile func(name string) bool, tests map[
 			if strings.Contains(link[1], "://") {
 				continue
 			}
-			file, place, inside := strings.Cut(link[1], "#")
+			file, fragment, hasFragment := strings.Cut(link[1], "#")
 			to := path.Join(path.Dir(name), file)
 			if file == "" {
 				to = name
 			}
-			if !isFile(to) || inside && !anchors[to+"#"+place] {
+			if !exists(to) || hasFragment && !anchors[to+"#"+fragment] {
 				found = append(found, fmt.Sprintf("%s links to %s, which does not exist", name, link[1]))
 			}
 		}
 		for _, named := range pagePath.FindAllStringSubmatch(text, -1) {
-			if !isFile(named[1]) {
+			if !exists(named[1]) {
 				found = append(found, fmt.Sprintf("%s names %s, which does not exist", name, named[1]))
 			}
 		}
@@ -64,7 +64,7 @@ func deadEnds(pages map[string]string, isFile func(name string) bool, tests map[
 }
 
 // Links between pages resolve, and the paths and tests that pages cite exist.
-func TestDocs_HaveNoDeadEnds(t *testing.T) {
+func TestDocs_HaveNoBrokenReferences(t *testing.T) {
 	pages, tests := map[string]string{}, map[string]bool{}
 	for _, name := range repositoryFiles(t) {
 		isPage := strings.HasSuffix(name, ".md")
@@ -85,22 +85,22 @@ func TestDocs_HaveNoDeadEnds(t *testing.T) {
 			tests[string(test[1])] = true
 		}
 	}
-	isFile := func(name string) bool {
+	exists := func(name string) bool {
 		_, err := os.Stat(path.Join(root, name))
 		return err == nil
 	}
-	for _, found := range deadEnds(pages, isFile, tests) {
+	for _, found := range brokenReferences(pages, exists, tests) {
 		t.Error(found)
 	}
 }
 
-func TestDocs_FindPlantedDeadEnds(t *testing.T) {
+func TestDocs_DetectsBrokenReferences(t *testing.T) {
 	pages := map[string]string{"docs/b.md": "# B\n\n### `GET /x/{y}`\n```sh\n# no heading\n```\n"}
 	f := func(text string, want int) {
 		t.Helper()
 		pages["docs/a.md"] = text
-		isFile := func(name string) bool { return pages[name] != "" || name == "README.md" }
-		if got := deadEnds(pages, isFile, map[string]bool{"TestX_Y": true}); len(got) != want {
+		exists := func(name string) bool { return pages[name] != "" || name == "README.md" }
+		if got := brokenReferences(pages, exists, map[string]bool{"TestX_Y": true}); len(got) != want {
 			t.Errorf("%q: got %q, want %d", text, got, want)
 		}
 	}

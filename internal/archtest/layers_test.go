@@ -18,57 +18,57 @@ func osFS(dir string) fs.FS { return os.DirFS(dir) }
 
 // importRules holds the rules of layers.txt: for each package, the packages of this module that it
 // may import.
-type layers map[string][]string
+type importRules map[string][]string
 
 // forbiddenDeps holds the "!" rules of layers.txt: for each package, the packages that it must not
 // import, directly or transitively.
-type bans map[string][]string
+type forbiddenDeps map[string][]string
 
 // alwaysAllowed lists the packages that every package may import.
-var free = []string{"internal/base/fault", "internal/base/invariant", "internal/storage/planted"}
+var alwaysAllowed = []string{"internal/base/fault", "internal/base/invariant", "internal/storage/planted"}
 
 // layerOrder lists the directories of internal from the top layer down. A package must not import
 // from a layer above its own.
-var floors = []string{"server", "tasks", "cluster", "database", "query", "documents", "storage", "base"}
+var layerOrder = []string{"server", "tasks", "cluster", "database", "query", "documents", "storage", "base"}
 
 // layerIndex returns the index of pkg's layer in layerOrder, or -1 if pkg is in no layer. Packages
 // outside internal therefore rank above all layers.
-func floor(pkg string) int {
+func layerIndex(pkg string) int {
 	below, internal := strings.CutPrefix(pkg, "internal/")
 	if !internal {
 		return -1
 	}
 	folder, _, _ := strings.Cut(below, "/")
-	return slices.Index(floors, folder)
+	return slices.Index(layerOrder, folder)
 }
 
 // packageDir expands a name from layers.txt to a directory. The file omits the "internal/" prefix
 // for packages that belong to a layer.
-func inFull(name string) string {
+func packageDir(name string) string {
 	folder, _, _ := strings.Cut(name, "/")
-	if slices.Contains(floors, folder) {
+	if slices.Contains(layerOrder, folder) {
 		return "internal/" + name
 	}
 	return name
 }
 
-// climbs returns one sentence for each import that goes from a folder to one above it, and for each
+// upwardImports returns one sentence for each import that goes from a folder to one above it, and for each
 // package outside the folders. No line in layers.txt allows these. The rule also holds for xxxtest
 // packages.
-func climbs(files []sourceFile) []string {
+func upwardImports(files []sourceFile) []string {
 	found := map[string]bool{}
 	for _, f := range files {
 		if !strings.HasPrefix(f.pkg, "internal/") || f.pkg == "internal/archtest" {
 			continue
 		}
-		from := floor(f.pkg)
+		from := layerIndex(f.pkg)
 		if from < 0 {
-			found[fmt.Sprintf("package %s is in no layer: move it into one of the directories %s", f.pkg, strings.Join(floors, ", "))] = true
+			found[fmt.Sprintf("package %s is in no layer: move it into one of the directories %s", f.pkg, strings.Join(layerOrder, ", "))] = true
 			continue
 		}
 		for _, imported := range f.imports() {
 			to, ours := withinModule(imported)
-			if ours && !f.test && floor(to) < from {
+			if ours && !f.test && layerIndex(to) < from {
 				found[fmt.Sprintf("%s imports %s, which is in a higher layer", f.name, to)] = true
 			}
 		}
@@ -78,8 +78,8 @@ func climbs(files []sourceFile) []string {
 
 // parseLayers parses the text of layers.txt. A line is either "package: allowed allowed ..." or
 // "package: !forbidden !forbidden ...", and # starts a comment.
-func parseLayers(text string) (layers, bans, error) {
-	l, banned := layers{}, bans{}
+func parseLayers(text string) (importRules, forbiddenDeps, error) {
+	l, banned := importRules{}, forbiddenDeps{}
 	for i, line := range strings.Split(text, "\n") {
 		line, _, _ = strings.Cut(line, "#")
 		line = strings.TrimSpace(line)
@@ -90,19 +90,19 @@ func parseLayers(text string) (layers, bans, error) {
 		if !ok {
 			return nil, nil, fmt.Errorf("layers.txt line %d: want \"package: imports\", have %q", i+1, line)
 		}
-		name = inFull(name)
+		name = packageDir(name)
 		if strings.HasPrefix(strings.TrimSpace(allowed), "!") {
 			for pkg := range strings.FieldsSeq(allowed) {
-				banned[name] = append(banned[name], inFull(strings.TrimPrefix(pkg, "!")))
+				banned[name] = append(banned[name], packageDir(strings.TrimPrefix(pkg, "!")))
 			}
 			continue
 		}
-		if _, twice := l[name]; twice {
+		if _, duplicate := l[name]; duplicate {
 			return nil, nil, fmt.Errorf("layers.txt line %d: %s is listed twice", i+1, name)
 		}
 		l[name] = []string{}
 		for pkg := range strings.FieldsSeq(allowed) {
-			l[name] = append(l[name], inFull(pkg))
+			l[name] = append(l[name], packageDir(pkg))
 		}
 	}
 	return l, banned, nil
@@ -110,7 +110,7 @@ func parseLayers(text string) (layers, bans, error) {
 
 // violations returns a message for each forbidden package that is reachable through the imports of
 // files. Test files are ignored.
-func (b bans) violations(files []sourceFile) []string {
+func (b forbiddenDeps) violations(files []sourceFile) []string {
 	imports := map[string][]string{}
 	for _, f := range files {
 		for _, imported := range f.imports() {
@@ -121,10 +121,10 @@ func (b bans) violations(files []sourceFile) []string {
 	}
 	var found []string
 	for from, banned := range b {
-		roads := reach(imports, from)
+		chains := transitiveImports(imports, from)
 		for _, pkg := range banned {
-			if road, ok := roads[pkg]; ok {
-				found = append(found, fmt.Sprintf("%s must not reach %s, but does: %s", from, pkg, strings.Join(road, " -> ")))
+			if chain, ok := chains[pkg]; ok {
+				found = append(found, fmt.Sprintf("%s must not reach %s, but does: %s", from, pkg, strings.Join(chain, " -> ")))
 			}
 		}
 	}
@@ -134,28 +134,28 @@ func (b bans) violations(files []sourceFile) []string {
 
 // transitiveImports returns every package that from imports, directly or transitively, each with a
 // shortest import chain that leads to it.
-func reach(imports map[string][]string, from string) map[string][]string {
-	roads := map[string][]string{from: {from}}
+func transitiveImports(imports map[string][]string, from string) map[string][]string {
+	chains := map[string][]string{from: {from}}
 	for next := []string{from}; len(next) > 0; next = next[1:] {
 		for _, to := range imports[next[0]] {
-			if _, known := roads[to]; !known {
-				roads[to] = append(slices.Clone(roads[next[0]]), to)
+			if _, known := chains[to]; !known {
+				chains[to] = append(slices.Clone(chains[next[0]]), to)
 				next = append(next, to)
 			}
 		}
 	}
-	return roads
+	return chains
 }
 
 // allows reports whether package from may import package to. Test files may import more; see
 // allowsTest.
-func (l layers) allows(from, to string, test bool) bool {
-	if slices.Contains(free, to) || from == to || test && allowsTest(from, to) {
+func (l importRules) allows(from, to string, test bool) bool {
+	if slices.Contains(alwaysAllowed, to) || from == to || test && allowsTest(from, to) {
 		return true
 	}
 	for _, allowed := range l[from] {
-		parent, covers := strings.CutSuffix(allowed, "/*")
-		if allowed == to || covers && strings.HasPrefix(to, parent+"/") {
+		parent, wildcard := strings.CutSuffix(allowed, "/*")
+		if allowed == to || wildcard && strings.HasPrefix(to, parent+"/") {
 			return true
 		}
 	}
@@ -176,7 +176,7 @@ func isTestPackage(pkg string) bool {
 
 // violations returns a message for each import or package in files that the rules do not allow, and
 // for each rule that names an unknown package.
-func (l layers) violations(files []sourceFile) []string {
+func (l importRules) violations(files []sourceFile) []string {
 	var found []string
 	packages := map[string]bool{}
 	for _, f := range files {
@@ -201,8 +201,8 @@ func (l layers) violations(files []sourceFile) []string {
 			found = append(found, fmt.Sprintf("layers.txt lists %s, which has no Go files", pkg))
 		}
 		for _, to := range allowed {
-			parent, covers := strings.CutSuffix(to, "/*")
-			if _, listed := l[parent]; !listed && !covers && to != "." {
+			parent, wildcard := strings.CutSuffix(to, "/*")
+			if _, listed := l[parent]; !listed && !wildcard && to != "." {
 				found = append(found, fmt.Sprintf("layers.txt lets %s import %s, which it does not list", pkg, to))
 			}
 		}
@@ -220,7 +220,7 @@ func withinModule(imported string) (string, bool) {
 	return strings.CutPrefix(imported, module+"/")
 }
 
-func readLayers(t *testing.T) (layers, bans) {
+func readLayers(t *testing.T) (importRules, forbiddenDeps) {
 	t.Helper()
 	text, err := os.ReadFile("layers.txt")
 	if err != nil {
@@ -233,30 +233,30 @@ func readLayers(t *testing.T) (layers, bans) {
 	return l, banned
 }
 
-func TestLayers_EveryImportIsInThePlan(t *testing.T) {
+func TestLayers_EveryImportIsAllowed(t *testing.T) {
 	l, banned := readLayers(t)
 	files := parseTree(t, root)
-	for _, v := range slices.Concat(climbs(files), l.violations(files), banned.violations(files)) {
+	for _, v := range slices.Concat(upwardImports(files), l.violations(files), banned.violations(files)) {
 		t.Error(v)
 	}
 }
 
 // The rules in layers.txt must be acyclic. The compiler would only catch a cycle among the imports
 // that are actually used.
-func TestLayers_PlanHasNoCircle(t *testing.T) {
+func TestLayers_RulesHaveNoCycle(t *testing.T) {
 	l, _ := readLayers(t)
 	done := map[string]bool{}
-	var walk func(pkg string, road []string)
-	walk = func(pkg string, road []string) {
-		if slices.Contains(road, pkg) {
-			t.Fatalf("layers.txt has an import cycle: %s", strings.Join(append(road, pkg), " -> "))
+	var walk func(pkg string, chain []string)
+	walk = func(pkg string, chain []string) {
+		if slices.Contains(chain, pkg) {
+			t.Fatalf("layers.txt has an import cycle: %s", strings.Join(append(chain, pkg), " -> "))
 		}
 		if done[pkg] {
 			return
 		}
 		for to := range l {
-			if to != pkg && l.allows(pkg, to, false) && !slices.Contains(free, to) {
-				walk(to, append(slices.Clone(road), pkg))
+			if to != pkg && l.allows(pkg, to, false) && !slices.Contains(alwaysAllowed, to) {
+				walk(to, append(slices.Clone(chain), pkg))
 			}
 		}
 		done[pkg] = true
@@ -268,14 +268,14 @@ func TestLayers_PlanHasNoCircle(t *testing.T) {
 
 // This test runs the checks on source trees with deliberate violations, to prove that they detect
 // them.
-func TestLayers_FindPlantedMistakes(t *testing.T) {
-	f := func(plan string, sources map[string]string, want ...string) {
+func TestLayers_DetectsViolations(t *testing.T) {
+	f := func(rules string, sources map[string]string, want ...string) {
 		t.Helper()
-		l, banned, err := parseLayers(plan)
+		l, banned, err := parseLayers(rules)
 		if err != nil {
 			t.Fatal(err)
 		}
-		files := parseTree(t, plant(t, sources))
+		files := parseTree(t, writeTree(t, sources))
 		got := slices.Concat(l.violations(files), banned.violations(files))
 		if diff := cmp.Diff(got, want); diff != "" {
 			t.Errorf("violations (-got +want):\n%s", diff)
@@ -335,10 +335,10 @@ func TestLayers_FindPlantedMistakes(t *testing.T) {
 	})
 }
 
-func TestFloors_FindPlantedClimbs(t *testing.T) {
+func TestLayers_DetectsUpwardImports(t *testing.T) {
 	f := func(sources map[string]string, want ...string) {
 		t.Helper()
-		if diff := cmp.Diff(climbs(parseTree(t, plant(t, sources))), want); diff != "" {
+		if diff := cmp.Diff(upwardImports(parseTree(t, writeTree(t, sources))), want); diff != "" {
 			t.Errorf("upward imports (-got +want):\n%s", diff)
 		}
 	}
@@ -358,7 +358,7 @@ func TestFloors_FindPlantedClimbs(t *testing.T) {
 	})
 }
 
-func TestParseLayers_RefusesWhatItCannotRead(t *testing.T) {
+func TestParseLayers_RejectsMalformedInput(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
 		_, _, err := parseLayers(text)
@@ -371,7 +371,7 @@ func TestParseLayers_RefusesWhatItCannotRead(t *testing.T) {
 }
 
 // writeTree writes sources to a temporary directory and returns its path.
-func plant(t *testing.T, sources map[string]string) string {
+func writeTree(t *testing.T, sources map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range sources {

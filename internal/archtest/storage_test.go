@@ -13,17 +13,17 @@ import (
 
 // deterministic lists the packages whose behavior a test must be able to reproduce exactly. They
 // get their file system, clock and randomness from the caller.
-var replayable = []string{
+var deterministic = []string{
 	"internal/storage", "internal/documents/docstore", "internal/base/jsondoc", "internal/base/changevector", "internal/base/sortkey",
 	"internal/query/rql", "internal/query", "internal/documents/salvage", "internal/base/vfs/memfs", "internal/base/vfs/errorfs",
 }
 
 // determinismExempt lists subpackages of deterministic packages that may read the clock, because
 // they run scripts or wait for data.
-var driven = []string{"internal/query/index", "internal/query/patch", "internal/query/script"}
+var determinismExempt = []string{"internal/query/index", "internal/query/patch", "internal/query/script"}
 
 // allowedModules lists the only third-party modules that the storage layers may use.
-var outsideModules = []string{"golang.org/x/sys", "golang.org/x/crypto", "github.com/klauspost/compress", "github.com/zeebo/xxh3"}
+var allowedModules = []string{"golang.org/x/sys", "golang.org/x/crypto", "github.com/klauspost/compress", "github.com/zeebo/xxh3"}
 
 // within reports whether pkg is one of roots or a subpackage of one.
 func within(pkg string, roots []string) bool {
@@ -34,7 +34,7 @@ func within(pkg string, roots []string) bool {
 var wallClock = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTicker", "NewTimer"}
 
 // seededRandNames lists the names in math/rand/v2 that do not use the global random source.
-var seededChance = []string{
+var seededRandNames = []string{
 	"Rand", "New", "Source", "PCG", "NewPCG", "ChaCha8", "NewChaCha8", "Zipf", "NewZipf",
 }
 
@@ -43,13 +43,13 @@ var seededChance = []string{
 //
 // Background flushes and syncs are driven by time, so the storage packages may create timers. They
 // may not use the clock in any other way.
-func strayCalls(files []sourceFile) []string {
+func determinismViolations(files []sourceFile) []string {
 	var found []string
 	for _, f := range files {
-		if f.test || isTestPackage(f.pkg) || !within(f.pkg, replayable) || within(f.pkg, driven) {
+		if f.test || isTestPackage(f.pkg) || !within(f.pkg, deterministic) || within(f.pkg, determinismExempt) {
 			continue
 		}
-		found = append(found, strayImports(f)...)
+		found = append(found, forbiddenImports(f)...)
 		names := importNames(f)
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
 			selector, ok := n.(*ast.SelectorExpr)
@@ -60,8 +60,8 @@ func strayCalls(files []sourceFile) []string {
 			if !ok {
 				return true
 			}
-			if mend := mendCall(f.pkg, names[pkg.Name], selector.Sel.Name); mend != "" {
-				found = append(found, fmt.Sprintf("%s: %s.%s: %s", f.line(n.Pos()), pkg.Name, selector.Sel.Name, mend))
+			if fix := suggestFix(f.pkg, names[pkg.Name], selector.Sel.Name); fix != "" {
+				found = append(found, fmt.Sprintf("%s: %s.%s: %s", f.line(n.Pos()), pkg.Name, selector.Sel.Name, fix))
 			}
 			return true
 		})
@@ -71,7 +71,7 @@ func strayCalls(files []sourceFile) []string {
 }
 
 // forbiddenImports returns a message for each package that f must not import at all.
-func strayImports(f sourceFile) []string {
+func forbiddenImports(f sourceFile) []string {
 	var found []string
 	for _, imported := range f.imports() {
 		switch {
@@ -81,8 +81,8 @@ func strayImports(f sourceFile) []string {
 			found = append(found, fmt.Sprintf("%s imports %s: take a *rand.Rand of math/rand/v2 from the caller", f.name, imported))
 		case imported == "net" || strings.HasPrefix(imported, "net/"):
 			found = append(found, fmt.Sprintf("%s imports %s: these layers must not use the network", f.name, imported))
-		case within(f.pkg, []string{"internal/storage", "internal/base/sortkey"}) && isOutside(imported):
-			found = append(found, fmt.Sprintf("%s imports %s: storage layers may only use the standard library and %s", f.name, imported, strings.Join(outsideModules, ", ")))
+		case within(f.pkg, []string{"internal/storage", "internal/base/sortkey"}) && isForbiddenModule(imported):
+			found = append(found, fmt.Sprintf("%s imports %s: storage layers may only use the standard library and %s", f.name, imported, strings.Join(allowedModules, ", ")))
 		}
 	}
 	return found
@@ -90,22 +90,22 @@ func strayImports(f sourceFile) []string {
 
 // isForbiddenModule reports whether imported belongs to a third-party module that is not in
 // allowedModules.
-func isOutside(imported string) bool {
+func isForbiddenModule(imported string) bool {
 	first, _, _ := strings.Cut(imported, "/")
 	_, ours := withinModule(imported)
-	return strings.Contains(first, ".") && !ours && !within(imported, outsideModules)
+	return strings.Contains(first, ".") && !ours && !within(imported, allowedModules)
 }
 
 // suggestFix returns what a file of package from should use instead of pkg.name, or "" if pkg.name
 // is allowed.
-func mendCall(from, pkg, name string) string {
+func suggestFix(from, pkg, name string) string {
 	timers := []string{"AfterFunc", "NewTicker", "NewTimer"}
 	switch {
 	case pkg == "time" && within(from, []string{"internal/storage"}) && from != "internal/storage/table" && slices.Contains(timers, name):
 		return ""
 	case pkg == "time" && slices.Contains(wallClock, name):
 		return "take the time from the clock in Options"
-	case pkg == "math/rand/v2" && !slices.Contains(seededChance, name):
+	case pkg == "math/rand/v2" && !slices.Contains(seededRandNames, name):
 		return "draw from a *rand.Rand that the caller seeded"
 	}
 	return ""
@@ -128,16 +128,16 @@ func importNames(f sourceFile) map[string]string {
 	return names
 }
 
-func TestStorage_TakesFilesTimeAndChanceFromOutside(t *testing.T) {
-	for _, v := range strayCalls(parseTree(t, root)) {
+func TestStorage_UsesInjectedFilesClockAndRandomness(t *testing.T) {
+	for _, v := range determinismViolations(parseTree(t, root)) {
 		t.Error(v)
 	}
 }
 
-func TestStorage_FindPlantedMistakes(t *testing.T) {
+func TestStorage_DetectsDeterminismViolations(t *testing.T) {
 	f := func(name, source string, want ...string) {
 		t.Helper()
-		got := strayCalls(parseTree(t, plant(t, map[string]string{name: source})))
+		got := determinismViolations(parseTree(t, writeTree(t, map[string]string{name: source})))
 		if diff := cmp.Diff(got, want); diff != "" {
 			t.Errorf("%s (-got +want):\n%s", name, diff)
 		}
@@ -161,5 +161,5 @@ func TestStorage_FindPlantedMistakes(t *testing.T) {
 		"internal/storage/table/loop.go:3: time.NewTimer: take the time from the clock in Options")
 	// Third-party modules are restricted.
 	f("internal/storage/z.go", "package storage\nimport (\n_ \"github.com/klauspost/compress/s2\"\n_ \"go.etcd.io/bbolt\"\n)\n",
-		"internal/storage/z.go imports go.etcd.io/bbolt: storage layers may only use the standard library and "+strings.Join(outsideModules, ", "))
+		"internal/storage/z.go imports go.etcd.io/bbolt: storage layers may only use the standard library and "+strings.Join(allowedModules, ", "))
 }

@@ -24,7 +24,7 @@ type sourceFile struct {
 	pkg    string // directory relative to the root, such as "internal/storage"; "." for the root package
 	test   bool   // whether it is a _test.go file
 	syntax *ast.File
-	set    *token.FileSet
+	fset   *token.FileSet
 }
 
 // imports returns the import paths of f.
@@ -38,7 +38,7 @@ func (f sourceFile) imports() []string {
 
 // line formats pos as "file:line".
 func (f sourceFile) line(pos token.Pos) string {
-	return f.name + ":" + strconv.Itoa(f.set.Position(pos).Line)
+	return f.name + ":" + strconv.Itoa(f.fset.Position(pos).Line)
 }
 
 // parseTree parses every Go file of the module rooted at dir. It skips directories with their own
@@ -46,7 +46,7 @@ func (f sourceFile) line(pos token.Pos) string {
 func parseTree(t *testing.T, dir string) []sourceFile {
 	t.Helper()
 	var files []sourceFile
-	set := token.NewFileSet()
+	fset := token.NewFileSet()
 	err := filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -57,17 +57,17 @@ func parseTree(t *testing.T, dir string) []sourceFile {
 		}
 		relative = filepath.ToSlash(relative)
 		if entry.IsDir() {
-			return skipFolder(name, relative)
+			return skipDir(name, relative)
 		}
 		if !strings.HasSuffix(name, ".go") {
 			return nil
 		}
-		syntax, err := parser.ParseFile(set, name, nil, parser.ParseComments|parser.SkipObjectResolution)
+		syntax, err := parser.ParseFile(fset, name, nil, parser.ParseComments|parser.SkipObjectResolution)
 		if err != nil {
 			return err
 		}
 		files = append(files, sourceFile{
-			name: relative, pkg: path.Dir(relative), test: strings.HasSuffix(name, "_test.go"), syntax: syntax, set: set,
+			name: relative, pkg: path.Dir(relative), test: strings.HasSuffix(name, "_test.go"), syntax: syntax, fset: fset,
 		})
 		return nil
 	})
@@ -78,7 +78,7 @@ func parseTree(t *testing.T, dir string) []sourceFile {
 }
 
 // skipDir returns fs.SkipDir for directories that hold no packages of this module.
-func skipFolder(name, relative string) error {
+func skipDir(name, relative string) error {
 	if relative == "." {
 		return nil
 	}

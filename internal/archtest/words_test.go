@@ -13,7 +13,7 @@ import (
 // machineSpecific matches paths and URLs that only make sense on the author's machine: home
 // directories, checkouts and registry hosts. The patterns are concatenated from pieces so that they
 // do not match this file.
-var machine = regexp.MustCompile(strings.Join([]string{
+var machineSpecific = regexp.MustCompile(strings.Join([]string{
 	`(^|[\s"'=(:,` + "`" + `])/(` + `home|` + `root|` + `work)/[\w.]`,
 	`/tmp/` + `[a-z]`,
 	`https?://[\w.-]*(registry` + `\.|proxy\.` + `golang)`,
@@ -21,17 +21,17 @@ var machine = regexp.MustCompile(strings.Join([]string{
 }, "|"))
 
 // machineSpecificLines returns the lines of text that match machineSpecific.
-func mentions(text []byte) []string {
+func machineSpecificLines(text []byte) []string {
 	var found []string
 	for line := range bytes.Lines(text) {
-		if machine.Match(line) {
+		if machineSpecific.Match(line) {
 			found = append(found, strings.TrimSpace(string(line)))
 		}
 	}
 	return found
 }
 
-func TestFiles_NameNoMachine(t *testing.T) {
+func TestFiles_HaveNoMachineSpecificPaths(t *testing.T) {
 	for _, name := range repositoryFiles(t) {
 		text, err := os.ReadFile(path.Join(root, name))
 		if os.IsNotExist(err) {
@@ -43,16 +43,16 @@ func TestFiles_NameNoMachine(t *testing.T) {
 		if isBinary(text) {
 			continue
 		}
-		for _, line := range mentions(text) {
+		for _, line := range machineSpecificLines(text) {
 			t.Errorf("%s has a machine-specific path or URL: %.200s", name, line)
 		}
 	}
 }
 
-func TestFiles_FindPlantedMachines(t *testing.T) {
+func TestFiles_DetectsMachineSpecificPaths(t *testing.T) {
 	f := func(text string, want int) {
 		t.Helper()
-		if got := len(mentions([]byte(text))); got != want {
+		if got := len(machineSpecificLines([]byte(text))); got != want {
 			t.Errorf("%q: got %d findings, want %d", text, got, want)
 		}
 	}

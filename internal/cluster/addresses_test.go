@@ -9,7 +9,7 @@ import (
 )
 
 // restartAt restarts all nodes. addresses maps old addresses to new ones; other nodes keep theirs.
-func (s *several) move(addresses map[string]string) {
+func (s *testCluster) restartAt(addresses map[string]string) {
 	s.t.Helper()
 	for _, n := range s.nodes {
 		s.stop(n)
@@ -23,41 +23,41 @@ func (s *several) move(addresses map[string]string) {
 }
 
 // Nodes that restart at new addresses find each other through a node that has kept its address.
-func TestCluster_FindsNodesThatHaveMoved(t *testing.T) {
-	inBubble(t, func(s *several) {
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
-		s.move(map[string]string{"b": "b2", "c": "c2"})
-		s.decide(s.nodes[2], state.CreateDatabase{Name: "after"})
-		s.wantSame()
+func TestCluster_FindsNodesAtNewAddresses(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.restartAt(map[string]string{"b": "b2", "c": "c2"})
+		s.mustPropose(s.nodes[2], state.CreateDatabase{Name: "after"})
+		s.wantConverged()
 	})
 }
 
 // If all addresses have changed, it is enough to give the other nodes the address of one node.
-func TestMeet_FindsAClusterThatHasMoved(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestHandshakeAddress_ReconnectsAfterAllAddressesChange(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
-		s.move(map[string]string{"a": "a2", "b": "b2", "c": "c2"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.restartAt(map[string]string{"a": "a2", "b": "b2", "c": "c2"})
 		time.Sleep(10 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
 		if lead := s.nodes[0].Leadership(); lead.Leader != "" {
 			t.Fatalf("node %s is the leader, although no node knows the new addresses", lead.Leader)
 		}
 		for _, n := range s.nodes[1:] {
-			if _, err := n.Meet(t.Context(), "a2"); err != nil {
+			if _, err := n.HandshakeAddress(t.Context(), "a2"); err != nil {
 				t.Error(err)
 			}
 		}
-		s.decide(s.nodes[2], state.CreateDatabase{Name: "after"})
-		s.wantSame()
+		s.mustPropose(s.nodes[2], state.CreateDatabase{Name: "after"})
+		s.wantConverged()
 	})
 }
 
 // An operator can set a node's address, even while there is no leader without that node.
-func TestSetAddress_FindsANode(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestSetAddress_WorksWithoutALeader(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
-		s.move(map[string]string{"a": "a2", "b": "b2", "c": "c2"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.restartAt(map[string]string{"a": "a2", "b": "b2", "c": "c2"})
 		if _, err := s.nodes[0].SetAddress(t.Context(), "", "B", "http://b2", "b2"); err != nil {
 			t.Fatal(err)
 		}

@@ -21,12 +21,12 @@ func Check(env *storage.Env) iter.Seq[error] {
 		if err := checkLog(env); err != nil && !yield(err) {
 			return
 		}
-		rows, err := values.Open(env)
+		valueStore, err := values.Open(env)
 		if err != nil {
 			yield(err)
 			return
 		}
-		rows.Reader(values.Encryption{}).Check()(yield)
+		valueStore.Reader(values.Encryption{}).Check()(yield)
 	}
 }
 

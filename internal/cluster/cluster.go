@@ -36,7 +36,7 @@ type Options struct {
 	Network transport.Network
 	// Authenticator checks the credentials of other nodes. Nil means that nodes have no
 	// credentials.
-	Guard transport.Guard
+	Authenticator transport.Authenticator
 	// Settings holds the settings that should be equal on all nodes. EqualAtJoin names the settings
 	// that must be equal for a node to join.
 	Settings    map[string]string
@@ -49,18 +49,18 @@ type Options struct {
 	Services map[string]transport.Service
 	// HeartbeatIdleTimeout is how long a heartbeat connection may be silent before this node
 	// reconnects; 0 means 15 s. A few election timeouts are a good value.
-	PulseSilence time.Duration
+	HeartbeatIdleTimeout time.Duration
 	// DiskStalled, if not nil, reports whether this node's disk is stalled. It must not block. A
 	// node with a stalled disk hands leadership to another node.
-	DiskHangs func() bool
+	DiskStalled func() bool
 	// StallTimeout is how long a leader's Raft loop may be blocked before the node stops reporting
 	// itself as the leader; 0 means forever. It must span many ticks.
-	StalledAfter time.Duration
+	StallTimeout time.Duration
 
 	// OnApplied, if not nil, is called for each command after this node has applied it. After a
 	// restart it is called again for the commands that follow the latest snapshot. It must not
 	// block.
-	Decided func(Decision)
+	OnApplied func(AppliedCommand)
 
 	NodeTag string // tag of a node that has no log yet (default A); afterwards the stored tag is used
 	NodeURL string // URL of such a node; may be empty until a SetNodeURL command
@@ -89,37 +89,37 @@ func (o *Options) setDefaults() {
 type Cluster struct {
 	holds transactionHolds
 
-	options         Options
-	env             *storage.Env
-	store           *raftstore.Store // owned by the Raft loop
-	values          *values.Rows     // owned by the Raft loop
-	rows            *values.Reader
-	identity        atomic.Pointer[raftstore.Identity]
-	address         atomic.Pointer[string] // where other nodes connect to this one
-	encryption      values.Encryption
-	commandBytesMax int
-	now             func() time.Time
-	published       atomic.Pointer[published]
-	lead            atomic.Pointer[leadership]
-	elections       elections
-	machine         *machine            // owned by the Raft loop
-	log             *raft.Log           // owned by the Raft loop
-	endLife         context.CancelFunc  // owned by the Raft loop; stops it for the current log
-	proposals       chan *raft.Proposal // to the Raft loop; if full, Propose blocks until its ctx ends
-	calls           chan func()         // functions for the Raft loop to run; see runOnLoop
-	received        chan []byte         // Raft messages from peers; if full, their connections block
-	endpoint        *transport.Endpoint // nil for a node without a network
-	gossip          gossip
-	heard           heard
-	runs            runs
-	refusals        refusalTracker
-	staging         int64 // owned by the Raft loop; numbers the snapshot being received
+	options          Options
+	env              *storage.Env
+	store            *raftstore.Store // owned by the Raft loop
+	valueStore       *values.Store    // owned by the Raft loop
+	valueReader      *values.Reader
+	identity         atomic.Pointer[raftstore.Identity]
+	address          atomic.Pointer[string] // where other nodes connect to this one
+	encryption       values.Encryption
+	commandBytesMax  int
+	now              func() time.Time
+	published        atomic.Pointer[publishedState]
+	leadership       atomic.Pointer[leaderState]
+	elections        electionTracker
+	machine          *stateMachine       // owned by the Raft loop
+	log              *raft.Log           // owned by the Raft loop
+	endEpoch         context.CancelFunc  // owned by the Raft loop; stops it for the current log
+	proposals        chan *raft.Proposal // to the Raft loop; if full, Propose blocks until its ctx ends
+	calls            chan func()         // functions for the Raft loop to run; see runOnLoop
+	received         chan []byte         // Raft messages from peers; if full, their connections block
+	endpoint         *transport.Endpoint // nil for a node without a network
+	gossip           gossipState
+	contacts         contactTracker
+	incarnations     incarnationTracker
+	refusals         refusalTracker
+	incomingSnapshot int64 // owned by the Raft loop; numbers the snapshot being received
 
 	randMu sync.Mutex
 	rand   *rand.Rand
 
 	stop context.CancelFunc
-	work sync.WaitGroup // all goroutines except the Raft loop
+	wg   sync.WaitGroup // all goroutines except the Raft loop
 	done chan struct{}  // closed when the Raft loop has exited
 	// failed is the error that stopped the Raft loop, or nil if Close stopped it. It is written
 	// before done is closed.
@@ -128,11 +128,11 @@ type Cluster struct {
 }
 
 // publishedState is a State together with the channel that signals its successor.
-type published struct {
-	state *state.State
-	term  uint64        // term of the last log entry applied to state
-	life  int           // log epoch; indexes of different epochs are unrelated (see log_epoch.go)
-	next  chan struct{} // closed when there is a newer State
+type publishedState struct {
+	state   *state.State
+	term    uint64        // term of the last log entry applied to state
+	epoch   int           // log epoch; indexes of different epochs are unrelated (see log_epoch.go)
+	changed chan struct{} // closed when there is a newer State
 }
 
 // Result is the result of applying a command.
@@ -149,13 +149,13 @@ type Result struct {
 }
 
 // pendingProposal is a proposal in flight, with the channel on which its proposer waits.
-type pending struct {
-	ticket uint64
-	term   uint64 // term in which the log accepted it
-	data   []byte
-	begun  atomic.Bool    // set by the log accepting it or the proposer withdrawing it; see claim
-	answer chan Result    // capacity 1, so the Raft loop never blocks on a proposer that has left
-	sealed *values.Sealer // used only by the proposer; nil unless the command was sealed
+type pendingProposal struct {
+	ticket  uint64
+	term    uint64 // term in which the log accepted it
+	data    []byte
+	claimed atomic.Bool    // set by the log accepting it or the proposer withdrawing it; see claim
+	result  chan Result    // capacity 1, so the Raft loop never blocks on a proposer that has left
+	sealer  *values.Sealer // used only by the proposer; nil unless the command was sealed
 }
 
 // Open opens the log in o.Dir, or bootstraps a new single-node cluster. It returns once all entries
@@ -164,21 +164,21 @@ type pending struct {
 // *state.NewerVersionError, and *state.InvalidCommandError for an invalid tag.
 func Open(o Options) (*Cluster, error) {
 	o.setDefaults()
-	env, forgot, err := openEnv(o)
+	env, truncated, err := openEnv(o)
 	if err != nil {
 		return nil, fmt.Errorf("open cluster log: %w", err)
 	}
 	c := &Cluster{
 		options: o, env: env, encryption: o.Encryption, commandBytesMax: o.CommandBytesMax, now: o.Now, rand: o.Rand,
-		proposals: make(chan *raft.Proposal, raft.ProposalsWaiting), calls: make(chan func(), callsWaiting), received: make(chan []byte, messagesWaiting),
+		proposals: make(chan *raft.Proposal, raft.ProposalBatchMax), calls: make(chan func(), queuedCallsMax), received: make(chan []byte, queuedMessagesMax),
 		done: make(chan struct{}),
 	}
 	c.address.Store(new(string))
-	c.lead.Store(&leadership{next: make(chan struct{})})
+	c.leadership.Store(&leaderState{changed: make(chan struct{})})
 	ctx, stop := context.WithCancel(context.Background())
 	c.stop = stop
 	c.close = sync.OnceValue(c.shutDown)
-	if err := c.openLog(ctx, forgot); err != nil {
+	if err := c.openLog(ctx, truncated); err != nil {
 		stop()
 		c.closeEndpoint()
 		return nil, closeAfter(env, fmt.Errorf("open cluster log: %w", err))
@@ -192,22 +192,22 @@ func Open(o Options) (*Cluster, error) {
 		}
 	}()
 	if c.endpoint != nil {
-		c.work.Go(func() { c.keepMembers(ctx) })
-		c.work.Go(func() { c.saveRefusals(ctx, stored) })
+		c.wg.Go(func() { c.reconcileMembers(ctx) })
+		c.wg.Go(func() { c.saveRefusals(ctx, stored) })
 	}
 	return c, nil
 }
 
 // openEnv opens the storage environment of the log. truncated reports whether the journal was
 // corrupt and everything after the corruption was discarded.
-func openEnv(o Options) (env *storage.Env, forgot bool, err error) {
-	of := storage.Options{FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, SlowIOAfter: o.SlowIOAfter, KeptBytesMax: keptBytesMax}
-	env, err = storage.Open(of)
+func openEnv(o Options) (env *storage.Env, truncated bool, err error) {
+	envOptions := storage.Options{FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, SlowIOAfter: o.SlowIOAfter, DeleteReserveBytesMax: reservedBytesMax}
+	env, err = storage.Open(envOptions)
 	if o.IgnoreInvalidJournal && storage.IsInvalidJournal(err) {
-		of.IgnoreInvalidJournal, forgot = true, true
-		env, err = storage.Open(of)
+		envOptions.IgnoreInvalidJournal, truncated = true, true
+		env, err = storage.Open(envOptions)
 	}
-	return env, forgot, err
+	return env, truncated, err
 }
 
 // closeAfter closes env and returns err. An error from Close is dropped, since it adds nothing to
@@ -225,8 +225,8 @@ func (c *Cluster) shutDown() error {
 	c.stop()
 	c.closeEndpoint()
 	<-c.done // wait for the Raft loop first, because it adds goroutines to wg
-	c.work.Wait()
-	c.elections.stopWatch()
+	c.wg.Wait()
+	c.elections.stopStallTimer()
 	return c.env.Close()
 }
 
@@ -248,12 +248,12 @@ func (c *Cluster) Term() uint64 { return c.published.Load().term }
 // Changed returns the latest State and a channel that is closed when there is a newer one.
 func (c *Cluster) Changed() (*state.State, <-chan struct{}) {
 	p := c.published.Load()
-	return p.state, p.next
+	return p.state, p.changed
 }
 
 // Done returns a channel that is closed when the Raft loop has exited, after Close or a failure of
 // the log. The node applies no commands after that.
-func (c *Cluster) Ended() <-chan struct{} { return c.done }
+func (c *Cluster) Done() <-chan struct{} { return c.done }
 
 // Failed returns the error that stopped the Raft loop. It returns nil while the loop runs, and if
 // Close stopped it.
@@ -281,32 +281,32 @@ func (c *Cluster) Stats() Stats {
 
 // publish makes s the latest State and wakes the waiters. Only the Raft loop calls it.
 func (c *Cluster) publish(s *state.State, term uint64) {
-	before := c.published.Load()
-	c.published.Store(&published{state: s, term: term, life: before.life, next: make(chan struct{})})
-	close(before.next)
+	previous := c.published.Load()
+	c.published.Store(&publishedState{state: s, term: term, epoch: previous.epoch, changed: make(chan struct{})})
+	close(previous.changed)
 }
 
 // WaitIndex blocks until this node has applied the log up to index. Errors: the error of ctx,
 // *ClosedError, *FailedError, *MovedError.
 func (c *Cluster) WaitIndex(ctx context.Context, index uint64) error {
-	return c.waitIndexIn(ctx, c.published.Load().life, index)
+	return c.waitIndexInEpoch(ctx, c.published.Load().epoch, index)
 }
 
 // waitIndexInEpoch is WaitIndex for an index of the given log epoch. It returns a *MovedError once
 // that epoch has ended.
-func (c *Cluster) waitIndexIn(ctx context.Context, life int, index uint64) error {
+func (c *Cluster) waitIndexInEpoch(ctx context.Context, epoch int, index uint64) error {
 	for {
-		now := c.published.Load()
-		if now.life != life {
+		current := c.published.Load()
+		if current.epoch != epoch {
 			return &MovedError{}
 		}
-		if now.state.Index >= index {
+		if current.state.Index >= index {
 			return nil
 		}
 		select {
-		case <-now.next:
+		case <-current.changed:
 		case <-c.done:
-			return c.ended()
+			return c.stoppedError()
 		case <-ctx.Done():
 			return fmt.Errorf("wait for cluster index %d: %w", index, ctx.Err())
 		}
@@ -334,13 +334,13 @@ func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
 			return Result{}, err
 		}
 	}
-	ctx, stop := c.untilCutOff(ctx)
+	ctx, stop := c.withMajorityCheck(ctx)
 	defer stop()
 	if err := c.checkVersion(ctx, p.Command); err != nil {
 		return Result{}, err
 	}
-	result, err := c.proposeUntilDone(ctx, p)
-	return result, explainCutOff(ctx, err)
+	result, err := c.proposeWithRetry(ctx, p)
+	return result, explainNoMajority(ctx, err)
 }
 
 // proposeWithRetry calls proposeOnce until it succeeds, ctx ends, or a retry would be unsafe.
@@ -349,31 +349,31 @@ func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
 // retried only in a multi-node cluster, and only if p has a RequestID to deduplicate it. After an
 // uncertain attempt, a later attempt that fails to reach the log must not hide the uncertainty, so
 // the earlier error is returned.
-func (c *Cluster) proposeUntilDone(ctx context.Context, p Proposal) (Result, error) {
-	var before error // error of an earlier attempt; an uncertain one takes precedence
+func (c *Cluster) proposeWithRetry(ctx context.Context, p Proposal) (Result, error) {
+	var lastErr error // error of an earlier attempt; an uncertain one takes precedence
 	for {
 		result, err := c.proposeOnce(ctx, p)
-		_, open := errors.AsType[*UncertainError](before)
-		if _, untried := errors.AsType[*unqueuedError](err); untried && before != nil || open && isUntaken(err) {
-			return result, before
+		_, wasUncertain := errors.AsType[*UncertainError](lastErr)
+		if _, notQueued := errors.AsType[*notQueuedError](err); notQueued && lastErr != nil || wasUncertain && isNotAppended(err) {
+			return result, lastErr
 		}
 		_, noLeader := errors.AsType[*raft.NoLeaderError](err)
 		_, uncertain := errors.AsType[*UncertainError](err)
-		if !noLeader && (!uncertain || p.RequestID == "" && !planted.Is(planted.RepeatUncertain) || c.IsAlone()) || c.awaitLeader(ctx) != nil {
-			if open && noLeader {
-				err = before // "nothing was changed" holds only for this attempt
+		if !noLeader && (!uncertain || p.RequestID == "" && !planted.Is(planted.RepeatUncertain) || c.IsAlone()) || c.awaitLeaderChange(ctx) != nil {
+			if wasUncertain && noLeader {
+				err = lastErr // "nothing was changed" holds only for this attempt
 			}
 			return result, err
 		}
-		if !open || uncertain {
-			before = err
+		if !wasUncertain || uncertain {
+			lastErr = err
 		}
 	}
 }
 
 // isNotAppended reports whether err means that this attempt did not reach the log. That says
 // nothing about earlier attempts.
-func isUntaken(err error) bool {
+func isNotAppended(err error) bool {
 	_, full := errors.AsType[*storage.DiskFullError](err)
 	_, closed := errors.AsType[*ClosedError](err)
 	_, failed := errors.AsType[*FailedError](err)
@@ -381,23 +381,23 @@ func isUntaken(err error) bool {
 }
 
 // notQueuedError reports a proposal that the Raft loop never accepted, because its ctx ended first.
-type unqueuedError struct{ error }
+type notQueuedError struct{ error }
 
-func (e *unqueuedError) Unwrap() error { return e.error }
+func (e *notQueuedError) Unwrap() error { return e.error }
 
 // proposeOnce makes one attempt of Propose.
 func (c *Cluster) proposeOnce(ctx context.Context, p Proposal) (Result, error) {
-	waiting, err := c.prepare(ctx, p)
+	pp, err := c.prepare(ctx, p)
 	if err != nil {
 		return Result{}, err
 	}
-	defer waiting.sealed.Close()
-	result, err := c.await(ctx, p, waiting)
-	if err != nil || waiting.sealed == nil {
+	defer pp.sealer.Close()
+	result, err := c.submit(ctx, p, pp)
+	if err != nil || pp.sealer == nil {
 		return result, cmp.Or(err, result.Err)
 	}
 	opened := values.Result{Outcome: result.Outcome, Err: result.Err}
-	if err := waiting.sealed.OpenResult(&opened, p.Command); err != nil {
+	if err := pp.sealer.OpenResult(&opened, p.Command); err != nil {
 		return Result{}, fmt.Errorf("read the outcome of %s: %w", p.Command.Type(), err)
 	}
 	result.Outcome, result.Err = opened.Outcome, opened.Err
@@ -406,25 +406,25 @@ func (c *Cluster) proposeOnce(ctx context.Context, p Proposal) (Result, error) {
 
 // submit sends pp to the Raft loop and waits for its result. An error means that there is no
 // result; a rejection is in Result.Err.
-func (c *Cluster) await(ctx context.Context, p Proposal, waiting *pending) (Result, error) {
-	unqueued := func() error { return &unqueuedError{fmt.Errorf("propose %s: %w", p.Command.Type(), ctx.Err())} }
+func (c *Cluster) submit(ctx context.Context, p Proposal, pp *pendingProposal) (Result, error) {
+	notQueued := func() error { return &notQueuedError{fmt.Errorf("propose %s: %w", p.Command.Type(), ctx.Err())} }
 	if ctx.Err() != nil {
-		return Result{}, unqueued()
+		return Result{}, notQueued()
 	}
-	proposal := &raft.Proposal{Data: waiting.data, MakesRoom: makesRoom(p.Command), Wanted: waiting.begin, Taken: func(term uint64, err error) { c.machine.taken(waiting, term, err) }}
+	proposal := &raft.Proposal{Data: pp.data, FreesSpace: freesSpace(p.Command), Claim: pp.claim, OnAccepted: func(term uint64, err error) { c.machine.onAccepted(pp, term, err) }}
 	select {
 	case c.proposals <- proposal:
 	case <-c.done:
-		return Result{}, c.ended()
+		return Result{}, c.stoppedError()
 	case <-ctx.Done():
-		return Result{}, unqueued()
+		return Result{}, notQueued()
 	}
-	return c.awaitAnswer(ctx, p, waiting)
+	return c.awaitResult(ctx, p, pp)
 }
 
 // freesSpace reports whether cmd leads to free disk space. Such a command may use the space that is
 // reserved for a full disk.
-func makesRoom(cmd state.Command) bool {
+func freesSpace(cmd state.Command) bool {
 	switch cmd.(type) {
 	case state.DeleteDatabases, state.ConfirmDeletion, state.AbandonRestore:
 		return true
@@ -433,30 +433,30 @@ func makesRoom(cmd state.Command) bool {
 }
 
 // awaitResult waits for the result of a proposal that was sent to the Raft loop.
-func (c *Cluster) awaitAnswer(ctx context.Context, p Proposal, waiting *pending) (Result, error) {
+func (c *Cluster) awaitResult(ctx context.Context, p Proposal, pp *pendingProposal) (Result, error) {
 	var err error
 	select {
-	case result := <-waiting.answer:
-		return named(result, p), nil
+	case result := <-pp.result:
+		return withCommandType(result, p), nil
 	case <-c.done:
-		err = c.ended()
+		err = c.stoppedError()
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
-	return lastWord(p, waiting, err)
+	return abandonProposal(p, pp, err)
 }
 
 // abandonProposal is called when the proposer stops waiting because of err. It withdraws the
 // proposal if the log has not accepted it yet. Otherwise it returns the result if one has arrived,
 // or else an *UncertainError.
-func lastWord(p Proposal, waiting *pending, err error) (Result, error) {
-	if waiting.begin() {
+func abandonProposal(p Proposal, pp *pendingProposal, err error) (Result, error) {
+	if pp.claim() {
 		// withdrawn: the log will skip it
-		return Result{}, &unqueuedError{fmt.Errorf("propose %s: %w", p.Command.Type(), err)}
+		return Result{}, &notQueuedError{fmt.Errorf("propose %s: %w", p.Command.Type(), err)}
 	}
 	select {
-	case result := <-waiting.answer:
-		return named(result, p), nil
+	case result := <-pp.result:
+		return withCommandType(result, p), nil
 	default:
 		return Result{}, &UncertainError{Command: p.Command.Type(), Cause: err}
 	}
@@ -464,19 +464,19 @@ func lastWord(p Proposal, waiting *pending, err error) (Result, error) {
 
 // withCommandType adds p's command type to an *UncertainError from the state machine, which does
 // not know the type.
-func named(r Result, p Proposal) Result {
-	if open, ok := r.Err.(*UncertainError); ok { //nolint:errorlint // the machine's own, not one that a command wraps
-		r.Err = &UncertainError{Command: p.Command.Type(), Cause: open.Cause}
+func withCommandType(r Result, p Proposal) Result {
+	if uncertain, ok := r.Err.(*UncertainError); ok { //nolint:errorlint // the machine's own, not one that a command wraps
+		r.Err = &UncertainError{Command: p.Command.Type(), Cause: uncertain.Cause}
 	}
 	return r
 }
 
 // claim reports whether this is its first call. The log calls it to accept the proposal and the
 // proposer calls it to withdraw the proposal, so exactly one of the two happens.
-func (p *pending) begin() bool { return p.begun.CompareAndSwap(false, true) }
+func (p *pendingProposal) claim() bool { return p.claimed.CompareAndSwap(false, true) }
 
 // stoppedError returns the error for a call after the Raft loop has exited. c.done must be closed.
-func (c *Cluster) ended() error {
+func (c *Cluster) stoppedError() error {
 	if c.failed != nil {
 		return &FailedError{Cause: c.failed}
 	}
@@ -485,7 +485,7 @@ func (c *Cluster) ended() error {
 
 // prepare rejects commands that are invalid in every State, adds the time and random values to p,
 // and seals and encodes it.
-func (c *Cluster) prepare(ctx context.Context, p Proposal) (*pending, error) {
+func (c *Cluster) prepare(ctx context.Context, p Proposal) (*pendingProposal, error) {
 	if len(p.RequestID) > requestIDBytesMax {
 		return nil, &state.InvalidCommandError{Field: "raft-request-id", Why: fmt.Sprintf("is longer than %d bytes", requestIDBytesMax)}
 	}
@@ -501,7 +501,7 @@ func (c *Cluster) prepare(ctx context.Context, p Proposal) (*pending, error) {
 		}
 	}
 	p.At, p.Ticket = c.now().UTC(), c.newTicket()
-	sealed, err := c.seal(ctx, &p)
+	sealer, err := c.seal(ctx, &p)
 	if err != nil {
 		return nil, err
 	}
@@ -512,25 +512,25 @@ func (c *Cluster) prepare(ctx context.Context, p Proposal) (*pending, error) {
 			len(data), c.commandBytesMax)
 	}
 	if err != nil {
-		sealed.Close()
+		sealer.Close()
 		return nil, err
 	}
-	return &pending{ticket: p.Ticket, data: data, answer: make(chan Result, 1), sealed: sealed}, nil
+	return &pendingProposal{ticket: p.Ticket, data: data, result: make(chan Result, 1), sealer: sealer}, nil
 }
 
 // seal encrypts the names and values in p if its command is for an encrypted database. It returns a
 // nil Sealer if there was nothing to seal.
 func (c *Cluster) seal(ctx context.Context, p *Proposal) (*values.Sealer, error) {
-	about, ok := p.Command.(values.Command)
+	cmd, ok := p.Command.(values.Command)
 	if !ok {
 		return nil, nil
 	}
-	d, err := c.State().Find(values.DatabaseOf(about))
+	d, err := c.State().Find(values.DatabaseOf(cmd))
 	if err != nil && len(c.State().Nodes) > 1 { // this node may not know the database yet, and it may be encrypted
 		if err := c.Barrier(ctx); err != nil {
 			return nil, err
 		}
-		d, err = c.State().Find(values.DatabaseOf(about))
+		d, err = c.State().Find(values.DatabaseOf(cmd))
 	}
 	if err != nil {
 		return nil, err
@@ -538,7 +538,7 @@ func (c *Cluster) seal(ctx context.Context, p *Proposal) (*values.Sealer, error)
 	if !d.Encrypted {
 		return nil, nil
 	}
-	sealed, s, err := c.encryption.Seal(d, about)
+	sealed, s, err := c.encryption.Seal(d, cmd)
 	p.Command, p.SealedFor = sealed, d.ID
 	return s, err
 }

@@ -92,7 +92,7 @@ func TestOpen_RefusesABadTag(t *testing.T) {
 	}
 }
 
-func TestPropose_AnswersWhenApplied(t *testing.T) {
+func TestPropose_ReturnsOnceApplied(t *testing.T) {
 	c := open(t, options(memfs.New()))
 	before, changed := c.Changed()
 	r := propose(t, c, state.CreateDatabase{Name: "Shop"})
@@ -114,7 +114,7 @@ func TestPropose_AnswersWhenApplied(t *testing.T) {
 	}
 }
 
-func TestPropose_RefusesBeforeTheLog(t *testing.T) {
+func TestPropose_RejectsInvalidCommandsBeforeAppending(t *testing.T) {
 	o := options(memfs.New())
 	o.CommandBytesMax = 1000
 	c := open(t, o)
@@ -220,7 +220,7 @@ func TestCluster_CompactsItsLog(t *testing.T) {
 	}
 }
 
-func TestCluster_ManyProposersAtOnce(t *testing.T) {
+func TestCluster_ConcurrentProposers(t *testing.T) {
 	o := options(memfs.New())
 	o.SnapshotEvery = 50
 	c := open(t, o)

@@ -4,6 +4,6 @@ package cluster
 // majority. Contact counts as lost after the election timeout, which Raft randomizes to up to twice
 // its length. The channel is closed when the answer may have changed.
 func (c *Cluster) HasLeader() (bool, <-chan struct{}) {
-	now := c.lead.Load()
-	return now.Leader != 0, now.next
+	current := c.leadership.Load()
+	return current.Leader != 0, current.changed
 }

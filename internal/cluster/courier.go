@@ -11,25 +11,25 @@ import (
 
 // snapshotSender sends a snapshot to a follower: first the value store in chunks, then the Raft
 // message that contains the State.
-type courierOf struct {
+type snapshotSender struct {
 	c   *Cluster
 	ctx context.Context //nolint:containedctx // of the raft loop, whose work this is
 }
 
 // SendSnapshot starts the transfer in a new goroutine. It runs on the Raft loop, so the snapshot of
 // the value store that it opens matches the State in message.
-func (k *courierOf) SendSnapshot(to uint64, message []byte) {
-	c := k.c
-	rows, err := c.machine.rows.Snapshot()
-	c.work.Go(func() {
+func (s *snapshotSender) SendSnapshot(to uint64, message []byte) {
+	c := s.c
+	rows, err := c.machine.valueStore.Snapshot()
+	c.wg.Go(func() {
 		if err == nil {
-			err = c.sendSnapshot(k.ctx, to, rows, message)
+			err = c.sendSnapshot(s.ctx, to, rows, message)
 		}
-		if err != nil && k.ctx.Err() == nil {
+		if err != nil && s.ctx.Err() == nil {
 			c.options.Logger.Warn("failed to send a Raft snapshot", "raft_id", to, "err", err)
 		}
 		// fails only on shutdown, when the report is not needed
-		_ = c.call(k.ctx, func() { c.log.SnapshotSent(to, err == nil) })
+		_ = c.runOnLoop(s.ctx, func() { c.log.ReportSnapshot(to, err == nil) })
 	})
 }
 
@@ -40,11 +40,11 @@ func (c *Cluster) sendSnapshot(ctx context.Context, to uint64, rows *values.Snap
 		return err
 	}
 	defer func() { _ = conn.Close() }()
-	for piece, err := range rows.Pieces() {
+	for chunk, err := range rows.Chunks() {
 		if err != nil {
 			return err
 		}
-		if err := conn.Send(pieceKind, piece); err != nil {
+		if err := conn.Send(chunkKind, chunk); err != nil {
 			return err
 		}
 	}
@@ -52,7 +52,7 @@ func (c *Cluster) sendSnapshot(ctx context.Context, to uint64, rows *values.Snap
 		return err
 	}
 	kind, text, err := conn.Receive()
-	if err == nil && kind != answerKind {
+	if err == nil && kind != responseKind {
 		err = fmt.Errorf("it was refused: %s", text)
 	}
 	return err
@@ -61,38 +61,38 @@ func (c *Cluster) sendSnapshot(ctx context.Context, to uint64, rows *values.Snap
 // receiveSnapshot serves snapshotService. If transfers overlap, the newest one wins: a leader that
 // starts another transfer has abandoned the previous one.
 func (c *Cluster) receiveSnapshot(ctx context.Context, conn *transport.Conn) {
-	if err := c.takeSnapshot(ctx, conn); err != nil {
+	if err := c.readSnapshot(ctx, conn); err != nil {
 		c.options.Logger.Warn("failed to receive a Raft snapshot", "from", conn.Peer.Tag, "err", err)
-		_ = conn.Send(refusedKind, []byte(err.Error())) // best effort: the sender may be gone
+		_ = conn.Send(errorKind, []byte(err.Error())) // best effort: the sender may be gone
 		return
 	}
-	if err := conn.Send(answerKind, nil); err == nil {
+	if err := conn.Send(responseKind, nil); err == nil {
 		_, _, _ = conn.Receive() // wait until the sender has read the response and closed
 	}
 }
 
 // readSnapshot stages the chunks from conn in the value store, and then passes the final Raft
 // message to the log. It fails if a newer transfer has started.
-func (c *Cluster) takeSnapshot(ctx context.Context, conn *transport.Conn) error {
-	var mine int64
-	err := c.onLoop(ctx, func() error {
-		c.staging++
-		mine = c.staging
-		return c.machine.rows.DropIncoming()
+func (c *Cluster) readSnapshot(ctx context.Context, conn *transport.Conn) error {
+	var transfer int64
+	err := c.runOnLoopErr(ctx, func() error {
+		c.incomingSnapshot++
+		transfer = c.incomingSnapshot
+		return c.machine.valueStore.DropStaged()
 	})
 	for err == nil {
-		kind, body, failed := conn.Receive()
-		if failed != nil {
-			return failed
+		kind, body, recvErr := conn.Receive()
+		if recvErr != nil {
+			return recvErr
 		}
-		err = c.onLoop(ctx, func() error {
+		err = c.runOnLoopErr(ctx, func() error {
 			switch {
-			case c.staging != mine:
+			case c.incomingSnapshot != transfer:
 				return errors.New("another one has begun")
-			case kind == pieceKind:
-				return c.machine.rows.TakeIncoming(body)
+			case kind == chunkKind:
+				return c.machine.valueStore.StageChunk(body)
 			case kind == endKind:
-				return c.log.Install(body)
+				return c.log.InstallSnapshot(body)
 			}
 			return fmt.Errorf("message of kind %d", kind)
 		})
@@ -104,9 +104,9 @@ func (c *Cluster) takeSnapshot(ctx context.Context, conn *transport.Conn) error 
 }
 
 // runOnLoopErr is runOnLoop for a function that returns an error.
-func (c *Cluster) onLoop(ctx context.Context, f func() error) error {
+func (c *Cluster) runOnLoopErr(ctx context.Context, f func() error) error {
 	result := make(chan error, 1)
-	if err := c.call(ctx, func() { result <- f() }); err != nil {
+	if err := c.runOnLoop(ctx, func() { result <- f() }); err != nil {
 		return err
 	}
 	return <-result

@@ -10,15 +10,15 @@ import (
 // LogRange returns the first and last index of this node's log. Earlier entries have been compacted
 // into a snapshot. Entries after State().Index are not applied yet.
 func (c *Cluster) LogRange(ctx context.Context) (first, last uint64, err error) {
-	known := make(chan [2]uint64, 1)
-	err = c.call(ctx, func() {
+	result := make(chan [2]uint64, 1)
+	err = c.runOnLoop(ctx, func() {
 		index, _ := c.store.FirstIndex() // never fails
-		known <- [2]uint64{index, c.log.LastIndex()}
+		result <- [2]uint64{index, c.log.LastIndex()}
 	})
 	if err != nil {
 		return 0, 0, err
 	}
-	indexes := <-known
+	indexes := <-result
 	return indexes[0], indexes[1], nil
 }
 
@@ -30,7 +30,7 @@ func (c *Cluster) Ping(ctx context.Context, n state.Node) (time.Duration, error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
-	begun := c.now()
-	err := c.endpoint.Greet(ctx, n.ID())
-	return c.now().Sub(begun), err
+	start := c.now()
+	err := c.endpoint.Handshake(ctx, n.ID())
+	return c.now().Sub(start), err
 }

@@ -24,16 +24,16 @@ func (d Difference) String() string {
 // last handshake. The result is sorted by key and tag. A node whose build does not report a setting
 // is ignored for that setting.
 func (c *Cluster) Differences() (list []Difference) {
-	type told struct {
+	type nodeSettings struct {
 		tag      string
 		settings map[string]string
 	}
-	var nodes []told
+	var nodes []nodeSettings
 	for _, n := range c.State().Nodes {
 		if n.ID() == c.RaftID() {
-			nodes = append(nodes, told{n.Tag, c.options.Settings})
-		} else if m, ok := c.met(n); ok {
-			nodes = append(nodes, told{n.Tag, m.Settings})
+			nodes = append(nodes, nodeSettings{n.Tag, c.options.Settings})
+		} else if m, ok := c.peerInfo(n); ok {
+			nodes = append(nodes, nodeSettings{n.Tag, m.Settings})
 		}
 	}
 	if len(nodes) < 2 {
@@ -50,7 +50,7 @@ func (c *Cluster) Differences() (list []Difference) {
 			continue
 		}
 		// the first node wins a tie, so all nodes report the same one
-		common := slices.MaxFunc(nodes, func(a, b told) int { return counts[a.settings[key]] - counts[b.settings[key]] })
+		common := slices.MaxFunc(nodes, func(a, b nodeSettings) int { return counts[a.settings[key]] - counts[b.settings[key]] })
 		for _, n := range nodes {
 			if value, ok := n.settings[key]; ok && value != common.settings[key] {
 				list = append(list, Difference{Key: key, Node: n.tag, Value: value, OtherNode: common.tag, OtherValue: common.settings[key]})
@@ -61,9 +61,9 @@ func (c *Cluster) Differences() (list []Difference) {
 }
 
 // peerInfo returns what node n reported in its last handshake.
-func (c *Cluster) met(n state.Node) (transport.Met, bool) {
+func (c *Cluster) peerInfo(n state.Node) (transport.PeerInfo, bool) {
 	if c.endpoint == nil {
-		return transport.Met{}, false
+		return transport.PeerInfo{}, false
 	}
-	return c.endpoint.Met(n.ID())
+	return c.endpoint.PeerInfo(n.ID())
 }

@@ -11,10 +11,10 @@ import (
 )
 
 // leaderState is the published Raft status, with the channel that signals its next change.
-type leadership struct {
+type leaderState struct {
 	raft.Status
-	since time.Time
-	next  chan struct{} // closed when the status changes
+	since   time.Time
+	changed chan struct{} // closed when the status changes
 }
 
 // Leadership describes the current leader, as this node sees it.
@@ -29,8 +29,8 @@ type Leadership struct {
 
 // Leadership returns this node's view of the leader.
 func (c *Cluster) Leadership() Leadership {
-	now := c.lead.Load()
-	return Leadership{Leader: c.tagOf(now.Leader), Term: now.Term, Role: now.Role, Since: now.since, Former: c.tagOf(now.Former), Reason: now.Reason}
+	current := c.leadership.Load()
+	return Leadership{Leader: c.tagOf(current.Leader), Term: current.Term, Role: current.Role, Since: current.since, Former: c.tagOf(current.Former), Reason: current.Reason}
 }
 
 // tagOf returns the tag of the node with the given Raft ID, or "" if there is none.
@@ -91,96 +91,96 @@ func (c *Cluster) LeaderChanges(after uint64) []LeaderChange {
 // electionTracker records leader changes, and watches this node's Raft loop for stalls. A leader
 // whose loop is blocked on the disk cannot learn that it has been replaced, so a timer makes the
 // node stop reporting itself as the leader.
-type elections struct {
-	mu      sync.Mutex // guards the fields below, and serializes stores to Cluster.leadership
-	changes []LeaderChange
-	seq     uint64
-	own     raft.Status // the last status that the Raft loop reported
-	watch   *time.Timer // fires when a leader's loop is blocked; nil until this node first leads
-	stalled int         // ticks after a stall until raftStatus is trusted again
+type electionTracker struct {
+	mu               sync.Mutex // guards the fields below, and serializes stores to Cluster.leadership
+	changes          []LeaderChange
+	seq              uint64
+	raftStatus       raft.Status // the last status that the Raft loop reported
+	stallTimer       *time.Timer // fires when a leader's loop is blocked; nil until this node first leads
+	stalledTicksLeft int         // ticks after a stall until raftStatus is trusted again
 }
 
 // leadershipChanged publishes a new Raft status. The Raft loop calls it.
-func (c *Cluster) leadershipChanged(now raft.Status) {
+func (c *Cluster) leadershipChanged(status raft.Status) {
 	e := &c.elections
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if shown := c.lead.Load(); shown.Leader == 0 && shown.Reason == raft.Stalled && (now.Reason == raft.NewerTerm || now.Reason == raft.NoMajority) {
-		now.Reason = raft.Stalled // the loop sees only the consequence of the stall
+	if reported := c.leadership.Load(); reported.Leader == 0 && reported.Reason == raft.Stalled && (status.Reason == raft.NewerTerm || status.Reason == raft.NoMajority) {
+		status.Reason = raft.Stalled // the loop sees only the consequence of the stall
 	}
-	e.own, e.stalled = now, 0
-	c.showLeadership(now)
-	c.windWatch()
+	e.raftStatus, e.stalledTicksLeft = status, 0
+	c.publishLeadershipLocked(status)
+	c.resetStallTimerLocked()
 }
 
 // onTick is called by the Raft loop on each tick. It resets the stall timer, republishes the
 // leadership if it has survived a stall, and reports whether the disk is stalled.
-func (c *Cluster) turn() (sick bool) {
+func (c *Cluster) onTick() (diskStalled bool) {
 	e := &c.elections
 	e.mu.Lock()
-	if e.stalled > 0 {
-		if e.stalled--; e.stalled == 0 {
-			again := e.own
-			again.Former, again.Reason = again.Leader, raft.Reconnected
-			c.showLeadership(again)
+	if e.stalledTicksLeft > 0 {
+		if e.stalledTicksLeft--; e.stalledTicksLeft == 0 {
+			restored := e.raftStatus
+			restored.Former, restored.Reason = restored.Leader, raft.Reconnected
+			c.publishLeadershipLocked(restored)
 		}
 	}
-	c.windWatch()
+	c.resetStallTimerLocked()
 	e.mu.Unlock()
-	return c.options.DiskHangs != nil && c.options.DiskHangs()
+	return c.options.DiskStalled != nil && c.options.DiskStalled()
 }
 
-// resetStallTimerLocked restarts the stall timer if this node is the leader. elections.mu must be
+// resetStallTimerLocked restarts the stall timer if this node is the leader. electionTracker.mu must be
 // held.
-func (c *Cluster) windWatch() {
+func (c *Cluster) resetStallTimerLocked() {
 	switch e := &c.elections; {
-	case c.options.StalledAfter == 0 || e.own.Role != raft.Leader:
-	case e.watch == nil:
-		e.watch = time.AfterFunc(c.options.StalledAfter, c.stall)
+	case c.options.StallTimeout == 0 || e.raftStatus.Role != raft.Leader:
+	case e.stallTimer == nil:
+		e.stallTimer = time.AfterFunc(c.options.StallTimeout, c.onStall)
 	default:
-		e.watch.Reset(c.options.StalledAfter)
+		e.stallTimer.Reset(c.options.StallTimeout)
 	}
 }
 
 // onStall runs when the stall timer fires. It reports a leader whose loop is blocked as a follower,
 // unless it is the only voter.
-func (c *Cluster) stall() {
+func (c *Cluster) onStall() {
 	e := &c.elections
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.own.Role != raft.Leader || c.State().Voters() < 2 {
+	if e.raftStatus.Role != raft.Leader || c.State().Voters() < 2 {
 		return
 	}
-	e.stalled = stalledTicks
-	c.showLeadership(raft.Status{Term: e.own.Term, Role: raft.Follower, Former: e.own.Leader, Reason: raft.Stalled})
+	e.stalledTicksLeft = stallRecoveryTicks
+	c.publishLeadershipLocked(raft.Status{Term: e.raftStatus.Term, Role: raft.Follower, Former: e.raftStatus.Leader, Reason: raft.Stalled})
 }
 
-func (e *elections) stopWatch() {
+func (e *electionTracker) stopStallTimer() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.watch != nil {
-		e.watch.Stop()
+	if e.stallTimer != nil {
+		e.stallTimer.Stop()
 	}
 }
 
 // publishLeadershipLocked publishes status, and records a LeaderChange if the leader or its term
-// has changed. elections.mu must be held.
-func (c *Cluster) showLeadership(now raft.Status) {
-	if c.lead.Load().Status == now {
+// has changed. electionTracker.mu must be held.
+func (c *Cluster) publishLeadershipLocked(status raft.Status) {
+	if c.leadership.Load().Status == status {
 		return
 	}
 	at := c.now()
-	before := c.lead.Swap(&leadership{Status: now, since: at, next: make(chan struct{})})
-	close(before.next)
-	if now.Leader == before.Leader && (now.Leader == 0 || now.Term == before.Term) || len(c.State().Nodes) < 2 {
+	previous := c.leadership.Swap(&leaderState{Status: status, since: at, changed: make(chan struct{})})
+	close(previous.changed)
+	if status.Leader == previous.Leader && (status.Leader == 0 || status.Term == previous.Term) || len(c.State().Nodes) < 2 {
 		return
 	}
-	leader := c.tagOf(now.Leader)
-	if now.Leader != 0 && leader == "" {
+	leader := c.tagOf(status.Leader)
+	if status.Leader != 0 && leader == "" {
 		return // this node is still joining, and does not know the other nodes yet
 	}
 	e := &c.elections
 	e.seq++
-	change := LeaderChange{Seq: e.seq, At: at.UTC(), Term: now.Term, Leader: leader, Former: c.tagOf(now.Former), Reason: now.Reason}
+	change := LeaderChange{Seq: e.seq, At: at.UTC(), Term: status.Term, Leader: leader, Former: c.tagOf(status.Former), Reason: status.Reason}
 	e.changes = append(e.changes[max(0, len(e.changes)+1-leaderChangesMax):], change)
 }

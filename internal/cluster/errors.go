@@ -87,10 +87,10 @@ func (e *NoMajorityError) Kind() fault.Kind { return fault.Unavailable }
 func (e *NoMajorityError) Unwrap() error { return e.Cause }
 
 func (e *NoMajorityError) Error() string {
-	who := "node " + strings.Join(e.Silent, ", ") + " is"
+	subject := "node " + strings.Join(e.Silent, ", ") + " is"
 	if len(e.Silent) > 1 {
-		who = "nodes " + strings.Join(e.Silent, ", ") + " are"
+		subject = "nodes " + strings.Join(e.Silent, ", ") + " are"
 	}
 	return fmt.Sprintf("this needs a majority, %d of %d voting nodes, and %s unreachable (%v). If the majority is lost for good, see 'rookery cluster recover --help'",
-		e.Voters/2+1, e.Voters, who, e.Cause)
+		e.Voters/2+1, e.Voters, subject, e.Cause)
 }

@@ -55,13 +55,13 @@ func (c *Cluster) Excluded() error {
 
 // decisiveRefusal returns the refusal that excludes the node with the Raft ID self, if there is
 // one.
-func decisiveRefusal(refusals *raftstore.Refusals, now *state.State, self uint64) (raftstore.Refusal, bool) {
-	if refusals.RaftID != self || refusals.Recoveries != len(now.Recoveries) {
+func decisiveRefusal(refusals *raftstore.Refusals, st *state.State, self uint64) (raftstore.Refusal, bool) {
+	if refusals.RaftID != self || refusals.Recoveries != len(st.Recoveries) {
 		return raftstore.Refusal{}, false
 	}
 	voters := 0
 	for _, r := range refusals.Peers {
-		peer, isMember := now.NodeByID(r.RaftID)
+		peer, isMember := st.NodeByID(r.RaftID)
 		switch {
 		case r.Cause == raftstore.RefusedRemoved:
 			return r, true
@@ -69,7 +69,7 @@ func decisiveRefusal(refusals *raftstore.Refusals, now *state.State, self uint64
 		case r.Cause != raftstore.RefusedOther:
 			return r, true
 		case peer.Role == state.Member:
-			if voters++; voters > now.Voters()/2 {
+			if voters++; voters > st.Voters()/2 {
 				return r, true
 			}
 		}
@@ -101,7 +101,7 @@ func (t *refusalTracker) load(stored raftstore.Refusals) {
 
 // recordHandshake records that peer has refused this node, or has admitted it if refused is nil. It
 // is the callback for transport.Options.OnHandshakeResponse.
-func (c *Cluster) noteAnswer(self, peer uint64, refused *transport.RefusedError) {
+func (c *Cluster) recordHandshake(self, peer uint64, refused *transport.RefusedError) {
 	t := &c.refusals
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -167,17 +167,17 @@ func causeOf(refused *transport.RefusedError) raftstore.RefusalCause {
 
 // recordRemoval excludes this node if the leader notifies it of its removal after its Raft loop has
 // failed. Such a node cannot leave the cluster until it restarts.
-func (c *Cluster) noteRemoval(q joinQuestion) {
-	if !q.Removed || c.Failed() == nil {
+func (c *Cluster) recordRemoval(req joinRequest) {
+	if !req.Removed || c.Failed() == nil {
 		return
 	}
-	now := c.State()
-	if q.ClusterID == now.ClusterID && state.Compare(now.Recoveries, q.Recoveries) == state.Same {
-		c.noteAnswer(q.RaftID, 0, removed(c.Tag()))
+	st := c.State()
+	if req.ClusterID == st.ClusterID && state.CompareRecoveries(st.Recoveries, req.Recoveries) == state.Same {
+		c.recordHandshake(req.RaftID, 0, removedRefusal(c.Tag()))
 	}
 }
 
-func removed(tag string) *transport.RefusedError {
+func removedRefusal(tag string) *transport.RefusedError {
 	return &transport.RefusedError{
 		Reason:  fmt.Sprintf("node %s was removed from the cluster", tag),
 		Remedy:  "add it again if it shall take part",
@@ -222,7 +222,7 @@ func (c *Cluster) saveRefusals(ctx context.Context, saved *raftstore.Refusals) {
 // ended.
 func (c *Cluster) storeRefusals(ctx context.Context, r raftstore.Refusals) error {
 	var err error
-	if c.call(ctx, func() { err = raftstore.SaveRefusals(c.env, r) }) == nil {
+	if c.runOnLoop(ctx, func() { err = raftstore.SaveRefusals(c.env, r) }) == nil {
 		return err
 	}
 	<-c.done // the loop has ended, or ends with ctx
@@ -233,12 +233,12 @@ func (c *Cluster) storeRefusals(ctx context.Context, r raftstore.Refusals) error
 // or nil. Besides the errors of Excluded it returns a *MovedError once the node has left or
 // rejoined the cluster: the database is then about to be closed, and its files are not used again.
 func (c *Cluster) WriteGuard() func() error {
-	membership := c.RaftID()
+	raftID := c.RaftID()
 	return func() error {
 		if err := c.Excluded(); err != nil {
 			return err
 		}
-		if c.RaftID() != membership {
+		if c.RaftID() != raftID {
 			return &MovedError{}
 		}
 		return nil

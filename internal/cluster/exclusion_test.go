@@ -37,10 +37,10 @@ func wantNotExcluded(t *testing.T, nodes ...*node) {
 func TestExcluded_NodesLeftOutOfARecovery(t *testing.T) {
 	for _, remedy := range []string{"rejoin", "discard the recovered node"} {
 		t.Run(remedy, func(t *testing.T) {
-			inBubble(t, func(s *several) {
+			runThreeNodes(t, func(s *testCluster) {
 				t := s.t
 				recovered, leftOut := s.nodes[0], s.nodes[1:]
-				s.decide(recovered, state.CreateDatabase{Name: "db"})
+				s.mustPropose(recovered, state.CreateDatabase{Name: "db"})
 				s.stop(recovered)
 				if _, err := cluster.Recover(options(recovered.disk), true); err != nil {
 					t.Fatal(err)
@@ -80,7 +80,7 @@ func TestExcluded_NodesLeftOutOfARecovery(t *testing.T) {
 }
 
 func TestExcluded_NotByAnotherServerAtAMembersAddress(t *testing.T) {
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		for _, n := range s.nodes[1:] {
 			s.stop(n)
 			n.disk = memfs.New()
@@ -92,9 +92,9 @@ func TestExcluded_NotByAnotherServerAtAMembersAddress(t *testing.T) {
 }
 
 func TestExcluded_RemovedAfterItsLogHasFailed(t *testing.T) {
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		n := s.nodes[2]
-		s.decide(n, state.CreateDatabase{Name: "db"})
+		s.mustPropose(n, state.CreateDatabase{Name: "db"})
 		n.FailLog(s.t.Context())
 		<-n.served
 		port := s.network.Join(n.address) // a real server keeps listening
@@ -112,28 +112,28 @@ func TestExcluded_RemovedAfterItsLogHasFailed(t *testing.T) {
 
 // The nodes are partitioned, so the test supplies all handshake responses that node A gets.
 func TestExcluded_ByCause(t *testing.T) {
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
 		a, b, c := s.nodes[0], s.nodes[1], s.nodes[2]
 		s.network.Cut(a.address)
 		passTime(time.Second)
 
 		expired := &transport.RefusedError{Reason: "certificate expired"}
-		a.NoteAnswer(b.RaftID(), expired)
-		a.NoteAnswer(c.RaftID(), expired)
+		a.RecordHandshake(b.RaftID(), expired)
+		a.RecordHandshake(c.RaftID(), expired)
 		wantNotExcluded(t, a) // the refusals may be transient
 		passTime(6 * time.Second)
-		a.NoteAnswer(b.RaftID(), expired)
+		a.RecordHandshake(b.RaftID(), expired)
 		wantNotExcluded(t, a) // one node may be wrong
-		a.NoteAnswer(c.RaftID(), expired)
+		a.RecordHandshake(c.RaftID(), expired)
 		wantExcluded(t, a, "certificate expired")
 		s.stop(a)
 		s.start(a)
 		wantExcluded(t, a, "certificate expired")
-		a.NoteAnswer(c.RaftID(), nil)
+		a.RecordHandshake(c.RaftID(), nil)
 		wantNotExcluded(t, a)
 
-		a.NoteAnswer(c.RaftID(), &transport.RefusedError{Reason: "older build", Outdated: true})
+		a.RecordHandshake(c.RaftID(), &transport.RefusedError{Reason: "older build", Outdated: true})
 		wantExcluded(t, a, "older build")
 		s.network.Heal(a.address)
 		passTime(5 * time.Second)

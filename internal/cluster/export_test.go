@@ -11,13 +11,13 @@ import (
 )
 
 // Incarnation returns the random number of this node's current incarnation.
-func (c *Cluster) Run() uint32 {
+func (c *Cluster) Incarnation() uint32 {
 	runs := c.identity.Load().Runs
 	return runs[len(runs)-1]
 }
 
 // HasDroppedValues reports whether values of deleted databases are waiting to be purged.
-func (c *Cluster) ValuesGone() (gone bool) {
+func (c *Cluster) HasDroppedValues() (gone bool) {
 	_ = c.env.View(func(tx *storage.ReadTx) error {
 		view, ok := tx.Tree("values-gone")
 		gone = ok && view.Entries() > 0
@@ -38,13 +38,13 @@ func (c *Cluster) ExchangeRows() (n uint64) {
 }
 
 // ProposeRaw proposes p without validating or sealing it, as if another node had prepared it.
-func (c *Cluster) ProposeAsIs(ctx context.Context, p Proposal) (Result, error) {
+func (c *Cluster) ProposeRaw(ctx context.Context, p Proposal) (Result, error) {
 	p.Ticket = c.newTicket()
 	data, err := AppendProposal(nil, p)
 	if err != nil {
 		return Result{}, err
 	}
-	result, err := c.await(ctx, p, &pending{ticket: p.Ticket, data: data, answer: make(chan Result, 1)})
+	result, err := c.submit(ctx, p, &pendingProposal{ticket: p.Ticket, data: data, result: make(chan Result, 1)})
 	return result, errors.Join(err, result.Err)
 }
 
@@ -57,11 +57,11 @@ func (c *Cluster) Sealed(cmd state.Command) (state.Command, error) {
 }
 
 // RecordHandshake records a peer's handshake response as if it had come over the network.
-func (c *Cluster) NoteAnswer(peer uint64, refused *transport.RefusedError) {
-	c.noteAnswer(c.RaftID(), peer, refused)
+func (c *Cluster) RecordHandshake(peer uint64, refused *transport.RefusedError) {
+	c.recordHandshake(c.RaftID(), peer, refused)
 }
 
 // FailLog ends the Raft loop with an error.
 func (c *Cluster) FailLog(ctx context.Context) {
-	_ = c.call(ctx, func() { c.log.Fail(errors.New("failed by the test")) })
+	_ = c.runOnLoop(ctx, func() { c.log.Fail(errors.New("failed by the test")) })
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // randomLetters returns n random letters, which compress poorly.
-func noise(random *rand.Rand, n int) string {
+func randomLetters(random *rand.Rand, n int) string {
 	text := make([]byte, n)
 	for i := range text {
 		text[i] = 'a' + byte(random.IntN(26))
@@ -46,15 +46,15 @@ func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 	}
 	created := 1
 	for size := 300_000; size > 30_000; size /= 2 { // until the preallocated space is used up
-		for try(state.CreateDatabase{Name: fmt.Sprint("db", created), Record: []byte(`{"X":"` + noise(random, size) + `"}`)}) == nil {
+		for try(state.CreateDatabase{Name: fmt.Sprint("db", created), Record: []byte(`{"X":"` + randomLetters(random, size) + `"}`)}) == nil {
 			created++
 		}
 	}
 	for range 2 {
 		for _, cmd := range []state.Command{
-			state.PutSettings{Name: "kept", Settings: []byte(`{"X":"` + noise(random, 300_000) + `"}`)},
-			state.CreateDatabase{Name: "refused", Record: []byte(`{"X":"` + noise(random, 300_000) + `"}`)},
-			newPut(t, "refused", 0, `"`+noise(random, 300_000)+`"`, ""),
+			state.PutSettings{Name: "kept", Settings: []byte(`{"X":"` + randomLetters(random, 300_000) + `"}`)},
+			state.CreateDatabase{Name: "refused", Record: []byte(`{"X":"` + randomLetters(random, 300_000) + `"}`)},
+			newPut(t, "refused", 0, `"`+randomLetters(random, 300_000)+`"`, ""),
 		} {
 			if put, ok := cmd.(values.PutCompareExchange); ok {
 				put.Name = "kept"
@@ -92,7 +92,7 @@ func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 
 // A node that starts on a full disk has applied all committed commands, and accepts new ones once
 // there is space.
-func TestOpen_KnowsAllOnAFullDisk(t *testing.T) {
+func TestOpen_RestoresStateOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	c := open(t, options(disk))
@@ -122,33 +122,33 @@ func TestOpen_KnowsAllOnAFullDisk(t *testing.T) {
 
 // In a multi-node cluster, followers may have an entry that the leader failed to save. The proposer
 // gets an UncertainError at once. The other nodes continue, and the former leader follows them.
-func TestPropose_SaysThatOthersMayHaveIt(t *testing.T) {
+func TestPropose_SignalsUncertaintyWhenLeaderCannotSave(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		leader := s.leader(s.nodes...)
 		leader.disk.SetSizeBytesMax(leader.disk.UsedBytes())
 		// a retry from then on would fail because the database exists
 		space := time.AfterFunc(time.Millisecond, func() { leader.disk.SetSizeBytesMax(0) })
 		defer space.Stop()
-		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + noise(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}
+		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + randomLetters(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}
 		_, err := leader.Propose(t.Context(), cluster.Proposal{Command: large})
 		if !errors.As(err, new(*cluster.UncertainError)) || !errors.As(err, new(*storage.DiskFullError)) {
 			t.Fatalf("got %v, want a *cluster.UncertainError because of the disk", err)
 		}
-		s.decide(s.without(leader)[0], state.CreateDatabase{Name: "other"})
-		s.wantSame()
+		s.mustPropose(s.without(leader)[0], state.CreateDatabase{Name: "other"})
+		s.wantConverged()
 		mustDatabase(t, leader.Cluster, "other")
 	})
 }
 
 // A proposer that stops waiting learns whether the command may still take effect.
-func TestPropose_SaysWhetherItsOutcomeIsOpen(t *testing.T) {
+func TestPropose_SeparatesUncertainFromWithdrawn(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		leader := s.leader(s.nodes...)
 		s.network.Cut(leader.address)
 		ctx, cancel := context.WithCancel(t.Context())
@@ -167,7 +167,7 @@ func TestPropose_SaysWhetherItsOutcomeIsOpen(t *testing.T) {
 			t.Errorf("a command that was withdrawn: %v, want only the context's error", err)
 		}
 		s.network.Heal(leader.address)
-		s.decide(leader, state.CreateDatabase{Name: "later"})
+		s.mustPropose(leader, state.CreateDatabase{Name: "later"})
 		if exists(leader.Cluster, "never") {
 			t.Error("a withdrawn command took effect")
 		}
@@ -178,8 +178,8 @@ func TestPropose_SaysWhetherItsOutcomeIsOpen(t *testing.T) {
 // report that nothing was changed.
 func TestPropose_StaysUncertainWithoutALeader(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+	runThreeNodes(t, func(s *testCluster) {
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		leader := s.leader(s.nodes...)
 		leader.disk.SetSizeBytesMax(leader.disk.UsedBytes())
 		later := time.AfterFunc(time.Millisecond, func() {
@@ -189,7 +189,7 @@ func TestPropose_StaysUncertainWithoutALeader(t *testing.T) {
 		defer later.Stop()
 		ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Second+7*time.Millisecond)
 		defer cancel()
-		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + noise(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}
+		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + randomLetters(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}
 		if _, err := leader.Propose(ctx, cluster.Proposal{Command: large, RequestID: "once"}); !errors.As(err, new(*cluster.UncertainError)) {
 			s.t.Errorf("got %v, want a *cluster.UncertainError", err)
 		}

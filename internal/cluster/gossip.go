@@ -9,22 +9,22 @@ import (
 
 // gossipState holds the latest known status of each node. The first call of PublishStatus creates
 // the table.
-type gossip struct {
+type gossipState struct {
 	mu    sync.Mutex // guards table; not held while messages are posted
 	table *peers.Table
 }
 
 // PeerStatus is the status that a node has gossiped about itself.
-type Told struct {
+type PeerStatus struct {
 	Tag string
-	peers.Told
+	peers.NodeStatus
 }
 
 // PublishStatus runs one round of gossip: it spreads r as this node's status, and requests the
 // statuses of the other nodes. The caller calls it about once per second. It never blocks on the
 // network.
-func (c *Cluster) Tell(r peers.Record) error {
-	text, err := r.Encode()
+func (c *Cluster) PublishStatus(r peers.Record) error {
+	payload, err := r.Encode()
 	if err != nil {
 		return err
 	}
@@ -39,51 +39,51 @@ func (c *Cluster) Tell(r peers.Record) error {
 	if c.gossip.table == nil || c.gossip.table.Self() != self {
 		c.gossip.table = peers.New(self, c.now(), c.newRand())
 	}
-	list := c.gossip.table.Round(c.now(), text, members)
+	messages := c.gossip.table.Round(c.now(), payload, members)
 	c.gossip.mu.Unlock()
 	if c.endpoint == nil {
 		return nil
 	}
-	for _, m := range list {
+	for _, m := range messages {
 		c.endpoint.Post(m.To, transport.Gossip, m.Data) // a later round makes up for a lost message
 	}
 	return nil
 }
 
 // receiveGossip merges a gossip message from another node, and posts the response if there is one.
-func (c *Cluster) hear(from uint64, message []byte) {
+func (c *Cluster) receiveGossip(from uint64, message []byte) {
 	c.gossip.mu.Lock()
 	table := c.gossip.table
-	var answer []byte
+	var response []byte
 	var err error
 	if table != nil {
-		answer, err = table.Receive(c.now(), message)
+		response, err = table.Receive(c.now(), message)
 	}
 	c.gossip.mu.Unlock()
 	if err != nil {
 		c.options.Logger.Debug("ignored an invalid gossip message", "raft_id", from, "err", err)
 		return
 	}
-	if answer != nil {
-		c.endpoint.Post(from, transport.Gossip, answer)
+	if response != nil {
+		c.endpoint.Post(from, transport.Gossip, response)
 	}
 }
 
 // PeerStatuses returns the latest status of each node, including this one, in the order of
 // State.Nodes. Nodes whose status has never arrived are omitted. Use peers.DecodeRecord to decode
 // the payloads.
-func (c *Cluster) Told() (list []Told) {
-	said := map[uint64]peers.Told{}
+func (c *Cluster) PeerStatuses() (list []PeerStatus) {
+	byID := map[uint64]peers.NodeStatus{}
 	c.gossip.mu.Lock()
 	if c.gossip.table != nil {
-		for _, t := range c.gossip.table.Known() {
-			said[t.ID] = t
+		for _, t := range c.gossip.table.Statuses() {
+			byID[t.ID] = t
 		}
 	}
 	c.gossip.mu.Unlock()
 	for _, n := range c.State().Nodes {
-		if t, ok := said[n.ID()]; ok {
-			list = append(list, Told{Tag: n.Tag, Told: t})
+		if t, ok := byID[n.ID()]; ok {
+			list = append(list, PeerStatus{Tag: n.Tag, NodeStatus: t})
 		}
 	}
 	return list

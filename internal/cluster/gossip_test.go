@@ -10,25 +10,25 @@ import (
 
 // statusAges lists the tags of the nodes whose status n knows, each followed by one dot for each
 // second of the status's age.
-func (n *node) told(t *testing.T) string {
+func (n *node) statusAges(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
-	for _, told := range n.Told() {
-		if r, err := peers.DecodeRecord(told.Text); err != nil || r.Version != told.Tag {
-			t.Errorf("status of node %s is %+v, error %v", told.Tag, r, err)
+	for _, status := range n.PeerStatuses() {
+		if r, err := peers.DecodeRecord(status.Payload); err != nil || r.Version != status.Tag {
+			t.Errorf("status of node %s is %+v, error %v", status.Tag, r, err)
 		}
-		b.WriteString(told.Tag + strings.Repeat(".", int(time.Since(told.At)/time.Second)) + " ")
+		b.WriteString(status.Tag + strings.Repeat(".", int(time.Since(status.At)/time.Second)) + " ")
 	}
 	return b.String()
 }
 
-func TestTell(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestPublishStatus_ReachesAllNodes(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		a, b, c := s.nodes[0], s.nodes[1], s.nodes[2]
 		rounds := func(count int, nodes ...*node) {
 			for range count {
 				for _, n := range nodes {
-					if err := n.Tell(peers.Record{Version: n.Tag()}); err != nil {
+					if err := n.PublishStatus(peers.Record{Version: n.Tag()}); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -37,7 +37,7 @@ func TestTell(t *testing.T) {
 		}
 		wants := func(n *node, want string) {
 			t.Helper()
-			if got := n.told(t); got != want {
+			if got := n.statusAges(t); got != want {
 				t.Errorf("node %s knows %q, want %q", n.Tag(), got, want)
 			}
 		}

@@ -9,31 +9,31 @@ import (
 )
 
 // contactTracker records when each other node last sent a Raft message to this one.
-type heard struct {
+type contactTracker struct {
 	mu    sync.Mutex // guards the fields below
-	at    map[uint64]time.Time
+	last  map[uint64]time.Time
 	count map[uint64]uint64 // number of messages, by Raft ID
 }
 
 // recordContact records a Raft message from another node. Empty messages do not count: they only
 // show that the connection works, and a node whose Raft loop is blocked sends them too.
-func (c *Cluster) noteHeard(from uint64, message []byte) {
+func (c *Cluster) recordContact(from uint64, message []byte) {
 	if len(message) == 0 {
 		return
 	}
 	now := c.now()
-	c.heard.mu.Lock()
-	defer c.heard.mu.Unlock()
-	if c.heard.at == nil {
-		c.heard.at = map[uint64]time.Time{}
-		c.heard.count = map[uint64]uint64{}
+	c.contacts.mu.Lock()
+	defer c.contacts.mu.Unlock()
+	if c.contacts.last == nil {
+		c.contacts.last = map[uint64]time.Time{}
+		c.contacts.count = map[uint64]uint64{}
 	}
-	c.heard.at[from] = now
-	c.heard.count[from]++
+	c.contacts.last[from] = now
+	c.contacts.count[from]++
 }
 
 // counts returns how many Raft messages each node has sent to this one, by Raft ID.
-func (h *heard) counts() map[uint64]uint64 {
+func (h *contactTracker) counts() map[uint64]uint64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return maps.Clone(h.count)
@@ -42,20 +42,20 @@ func (h *heard) counts() map[uint64]uint64 {
 // LastContact returns when the node with the given Raft ID last sent a Raft message to this node,
 // or the zero time if it never did. A leader has contact with every node through the responses to
 // its heartbeats.
-func (c *Cluster) LastHeard(id uint64) time.Time {
-	c.heard.mu.Lock()
-	defer c.heard.mu.Unlock()
-	return c.heard.at[id]
+func (c *Cluster) LastContact(id uint64) time.Time {
+	c.contacts.mu.Lock()
+	defer c.contacts.mu.Unlock()
+	return c.contacts.last[id]
 }
 
 // PushStatusToLeader starts a gossip exchange with the leader, so that the leader gets this node's
 // latest status without waiting for regular gossip to reach it.
-func (c *Cluster) TellLeader() {
-	leader := c.lead.Load().Leader
+func (c *Cluster) PushStatusToLeader() {
+	leader := c.leadership.Load().Leader
 	var message []byte
 	c.gossip.mu.Lock()
 	if table := c.gossip.table; table != nil && leader != 0 && leader != table.Self() {
-		message = table.Ask()
+		message = table.DigestMessage()
 	}
 	c.gossip.mu.Unlock()
 	if message != nil && c.endpoint != nil {

@@ -18,10 +18,10 @@ import (
 func (c *Cluster) openState() (*state.State, error) {
 	identity, known := c.store.Identity()
 	if known && !c.store.HasLog() {
-		return newcomer(identity, c.options.NodeURL)
+		return joiningState(identity, c.options.NodeURL)
 	}
 	if c.store.IsEmpty() {
-		if err := c.store.Save(c.alone(c.options.NodeTag, 0, c.options.NodeURL)); err != nil {
+		if err := c.store.Save(c.bootstrapBatch(c.options.NodeTag, 0, c.options.NodeURL)); err != nil {
 			return nil, err
 		}
 	}
@@ -29,61 +29,61 @@ func (c *Cluster) openState() (*state.State, error) {
 	if err != nil {
 		return nil, err
 	}
-	decided, err := state.DecodeState(snap.GetData())
+	st, err := state.DecodeState(snap.GetData())
 	if err != nil {
 		return nil, err
 	}
-	return decided, c.identify(decided)
+	return st, c.ensureIdentity(st)
 }
 
 // joiningState returns the placeholder State of a node that knows only its own identity and the
 // cluster that it has joined.
-func newcomer(id raftstore.Identity, url string) (*state.State, error) {
-	first, err := state.New(id.ClusterID, state.Node{Tag: id.Tag, URL: url, RaftID: id.RaftID, Role: state.Promotable, Instance: id.Instance})
+func joiningState(id raftstore.Identity, url string) (*state.State, error) {
+	initial, err := state.New(id.ClusterID, state.Node{Tag: id.Tag, URL: url, RaftID: id.RaftID, Role: state.Promotable, Instance: id.Instance})
 	if err != nil {
 		return nil, err
 	}
-	first.Recoveries = id.Recoveries
-	return first.At(0), nil
+	initial.Recoveries = id.Recoveries
+	return initial.WithIndex(0), nil
 }
 
 // bootstrapBatch returns the initial contents of the log for a new cluster whose only node is this
 // one. A raftID of 0 means the ID that is derived from the tag.
-func (c *Cluster) alone(tag string, raftID uint64, url string) raftstore.Batch {
+func (c *Cluster) bootstrapBatch(tag string, raftID uint64, url string) raftstore.Batch {
 	c.randMu.Lock()
 	defer c.randMu.Unlock()
 	id := raftstore.Identity{Tag: tag, RaftID: cmp.Or(raftID, state.RaftID(tag)), Instance: state.NewGUID(c.rand)}
-	first, err := state.New(state.NewGUID(c.rand), state.Node{Tag: tag, URL: url, RaftID: raftID})
+	initial, err := state.New(state.NewGUID(c.rand), state.Node{Tag: tag, URL: url, RaftID: raftID})
 	if err != nil {
-		return raftstore.Batch{Also: func(*storage.WriteTx) error { return err }}
+		return raftstore.Batch{InTx: func(*storage.WriteTx) error { return err }}
 	}
 	if raftID != 0 {
-		first.LastTag = tag // raises the snapshot's format version, since older servers would ignore the Raft ID
+		initial.LastTag = tag // raises the snapshot's format version, since older servers would ignore the Raft ID
 	}
 	return raftstore.Batch{
 		Identity: &id,
 		Snapshot: &raftpb.Snapshot{
-			Data: state.AppendState(nil, first),
+			Data: state.AppendState(nil, initial),
 			Metadata: &raftpb.SnapshotMetadata{
-				Index: new(first.Index), Term: new(uint64(1)), ConfState: &raftpb.ConfState{Voters: []uint64{id.RaftID}},
+				Index: new(initial.Index), Term: new(uint64(1)), ConfState: &raftpb.ConfState{Voters: []uint64{id.RaftID}},
 			},
 		},
-		HardState: &raftpb.HardState{Term: new(uint64(1)), Vote: new(uint64(0)), Commit: new(first.Index)},
+		HardState: &raftpb.HardState{Term: new(uint64(1)), Vote: new(uint64(0)), Commit: new(initial.Index)},
 	}
 }
 
 // ensureIdentity makes sure that the store contains this node's complete identity. Older versions
 // wrote single-node clusters without one; this node is then the only node in st.
-func (c *Cluster) identify(decided *state.State) error {
+func (c *Cluster) ensureIdentity(st *state.State) error {
 	id, ok := c.store.Identity()
 	if ok && id.Instance != "" {
 		return nil
 	}
 	if !ok {
-		if len(decided.Nodes) != 1 {
+		if len(st.Nodes) != 1 {
 			return &state.DecodeError{What: "identity of this node", Cause: errors.New("it is missing, and the cluster has several nodes")}
 		}
-		id.Tag = decided.Nodes[0].Tag
+		id.Tag = st.Nodes[0].Tag
 		id.RaftID = state.RaftID(id.Tag)
 	}
 	c.randMu.Lock()

@@ -21,7 +21,7 @@ import (
 )
 
 // deleteIdentity removes the stored identity, as in logs of older versions, and returns it.
-func forgetIdentity(t *testing.T, disk *memfs.FS) (before string) {
+func deleteIdentity(t *testing.T, disk *memfs.FS) (before string) {
 	t.Helper()
 	o := options(disk)
 	env, err := storage.Open(storage.Options{FS: disk, Dir: o.Dir, Now: o.Now, Rand: rand.New(rand.NewPCG(1, 1)), ManualFlush: true})
@@ -48,7 +48,7 @@ func forgetIdentity(t *testing.T, disk *memfs.FS) (before string) {
 }
 
 // A single-node cluster that was written before identities were stored keeps its tag and Raft ID.
-func TestOpen_GivesOldDataItsIdentity(t *testing.T) {
+func TestOpen_AddsIdentityToOldData(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
 	o := options(disk)
@@ -60,7 +60,7 @@ func TestOpen_GivesOldDataItsIdentity(t *testing.T) {
 		if err := c.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if got := forgetIdentity(t, disk); !strings.HasPrefix(got, identity) {
+		if got := deleteIdentity(t, disk); !strings.HasPrefix(got, identity) {
 			t.Errorf("identity %s, want one that begins with %s", got, identity)
 		}
 		c = open(t, options(disk))
@@ -73,7 +73,7 @@ func TestOpen_GivesOldDataItsIdentity(t *testing.T) {
 }
 
 // A node that has joined a cluster may vote in an election and restart before it receives the log.
-func TestOpen_KnowsItsClusterBeforeItsLog(t *testing.T) {
+func TestOpen_JoinedNodeWithoutLog(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
 	env, err := storage.Open(storage.Options{FS: disk, Dir: "System", Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1))})
@@ -100,8 +100,8 @@ func TestOpen_KnowsItsClusterBeforeItsLog(t *testing.T) {
 func TestOpen_RefusesSeveralNodesWithoutIdentity(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
-	clustertest.Found(t, disk, "System", "B", state.Node{Tag: "A"}, state.Node{Tag: "B"})
-	forgetIdentity(t, disk)
+	clustertest.Bootstrap(t, disk, "System", "B", state.Node{Tag: "A"}, state.Node{Tag: "B"})
+	deleteIdentity(t, disk)
 	if _, err := cluster.Open(options(disk)); fault.Of(err) != fault.Corrupt {
 		t.Errorf("got %v, want an error of kind Corrupt", err)
 	}

@@ -13,47 +13,47 @@ import (
 
 // reconcileMembers maintains the membership until ctx ends. The leader adopts and promotes new
 // nodes. A node that has no leader, or is missing from the State, tries to contact the other nodes.
-func (c *Cluster) keepMembers(ctx context.Context) {
-	clock := time.NewTicker(memberStep)
-	defer clock.Stop()
-	k := keeper{c: c, asked: map[uint64]time.Time{}, told: map[uint64]int{}}
+func (c *Cluster) reconcileMembers(ctx context.Context) {
+	ticker := time.NewTicker(reconcileInterval)
+	defer ticker.Stop()
+	r := memberReconciler{c: c, lastAttempt: map[uint64]time.Time{}, removalNotices: map[uint64]int{}}
 	for {
 		select {
-		case <-clock.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
-		k.show(ctx)
+		r.probeLinks(ctx)
 		_, isMember := c.State().Node(c.Tag())
-		switch lead := c.lead.Load(); {
+		switch lead := c.leadership.Load(); {
 		case len(c.State().Nodes) == 1 && len(c.State().Removed) == 0 && c.State().Index > 0:
 		case lead.Role == raft.Leader:
-			k.lead(ctx)
-		case !isMember || lead.Leader == 0 && c.now().Sub(lead.since) > adoptEvery:
-			k.greet(ctx)
+			r.reconcileAsLeader(ctx)
+		case !isMember || lead.Leader == 0 && c.now().Sub(lead.since) > contactInterval:
+			r.findPeers(ctx)
 		}
 	}
 }
 
 // memberReconciler holds the state of reconcileMembers.
-type keeper struct {
-	c     *Cluster
-	asked map[uint64]time.Time // when each node was last contacted, by Raft ID
-	shown time.Time
-	told  map[uint64]int // notices sent to each removed node; removalNoticesMax once one has arrived
+type memberReconciler struct {
+	c              *Cluster
+	lastAttempt    map[uint64]time.Time // when each node was last contacted, by Raft ID
+	lastProbe      time.Time
+	removalNotices map[uint64]int // notices sent to each removed node; removalNoticesMax once one has arrived
 }
 
 // probeLinks sends an empty message to each other node once per contactInterval, so that every node
 // knows which links work, including idle ones. It also closes stale connections, and stops this
 // node if it is a copy.
-func (k *keeper) show(ctx context.Context) {
-	if now := k.c.now(); now.Sub(k.shown) >= adoptEvery {
-		k.shown = now
-		k.stopCopy(ctx)
-		k.c.endpoint.Recheck()
-		for _, n := range k.c.State().Nodes {
-			if n.ID() != k.c.identity.Load().RaftID {
-				k.c.endpoint.Post(n.ID(), transport.Pulse, nil)
+func (r *memberReconciler) probeLinks(ctx context.Context) {
+	if now := r.c.now(); now.Sub(r.lastProbe) >= contactInterval {
+		r.lastProbe = now
+		r.stopIfCopy(ctx)
+		r.c.endpoint.CloseStaleConns()
+		for _, n := range r.c.State().Nodes {
+			if n.ID() != r.c.identity.Load().RaftID {
+				r.c.endpoint.Post(n.ID(), transport.Heartbeat, nil)
 			}
 		}
 	}
@@ -61,30 +61,30 @@ func (k *keeper) show(ctx context.Context) {
 
 // reconcileAsLeader adopts new nodes that have not been reached yet, promotes learners that have
 // caught up to voters, and notifies removed nodes of their removal.
-func (k *keeper) lead(ctx context.Context) {
-	c := k.c
+func (r *memberReconciler) reconcileAsLeader(ctx context.Context) {
+	c := r.c
 	type progress struct {
-		members []raft.Member
+		members []raft.Progress
 		last    uint64
 	}
-	known := make(chan progress, 1)
-	if c.call(ctx, func() { known <- progress{c.log.Members(), c.log.LastIndex()} }) != nil {
+	result := make(chan progress, 1)
+	if c.runOnLoop(ctx, func() { result <- progress{c.log.Followers(), c.log.LastIndex()} }) != nil {
 		return
 	}
-	now := <-known
-	members, last := now.members, now.last
+	current := <-result
+	members, last := current.members, current.last
 	for _, m := range members {
 		node, ok := c.State().NodeByID(m.RaftID)
 		switch {
 		case !ok:
-		case !m.Active && node.Instance != "" && node.Role != state.Member && k.isDue(m.RaftID):
-			if err := k.briefly(ctx, func(ctx context.Context) error { return c.adopt(ctx, node) }); err != nil {
+		case !m.RecentActive && node.Instance != "" && node.Role != state.Member && r.isDue(m.RaftID):
+			if err := r.withShortTimeout(ctx, func(ctx context.Context) error { return c.adopt(ctx, node) }); err != nil {
 				c.options.Logger.Debug("failed to adopt new node", "node", node.Tag, "err", err)
-				k.giveUp(ctx, node, err)
+				r.removeIfRefusing(ctx, node, err)
 			}
-		case m.Active && !m.Votes && node.Role == state.Promotable && m.Matches+catchingUpEntries >= last && m.Matches > 0 && c.State().Voters() < votersMax:
+		case m.RecentActive && !m.IsVoter && node.Role == state.Promotable && m.Match+promotionLagMax >= last && m.Match > 0 && c.State().Voters() < votersMax:
 			promotion := Proposal{Command: state.ChangeRole{Tag: node.Tag, Role: state.Member}}
-			err := k.within(ctx, changeTimeout, func(ctx context.Context) error {
+			err := r.withTimeout(ctx, memberChangeTimeout, func(ctx context.Context) error {
 				_, err := c.proposeChange(ctx, promotion, raft.AddVoter, m.RaftID)
 				return err
 			})
@@ -94,15 +94,15 @@ func (k *keeper) lead(ctx context.Context) {
 		}
 	}
 	for _, n := range c.State().Removed {
-		if k.told[n.ID()] < tellMost && k.isDue(n.ID()) {
-			k.told[n.ID()]++
-			err := k.briefly(ctx, func(ctx context.Context) error {
-				q := c.question()
-				q.RaftID, q.Removed = n.ID(), true
-				return c.tellNode(ctx, n, q)
+		if r.removalNotices[n.ID()] < removalNoticesMax && r.isDue(n.ID()) {
+			r.removalNotices[n.ID()]++
+			err := r.withShortTimeout(ctx, func(ctx context.Context) error {
+				req := c.newJoinRequest()
+				req.RaftID, req.Removed = n.ID(), true
+				return c.sendJoinRequest(ctx, n, req)
 			})
 			if err == nil {
-				k.told[n.ID()] = tellMost
+				r.removalNotices[n.ID()] = removalNoticesMax
 			}
 		}
 	}
@@ -111,14 +111,14 @@ func (k *keeper) lead(ctx context.Context) {
 // removeIfRefusing removes a node that was added but refuses to join, because it has databases or
 // other members by now. If two nodes have added each other, the one with the lower instance ID
 // waits for the other one to give up.
-func (k *keeper) giveUp(ctx context.Context, n state.Node, why error) {
-	c := k.c
-	refused, ok := errors.AsType[*RemoteError](why)
+func (r *memberReconciler) removeIfRefusing(ctx context.Context, n state.Node, cause error) {
+	c := r.c
+	refused, ok := errors.AsType[*RemoteError](cause)
 	if !ok || !refused.Refuses || refused.Forming && c.identity.Load().Instance < n.Instance {
 		return
 	}
-	c.options.Logger.Warn("added node refuses to join, removing it", "node", n.Tag, "err", why)
-	err := k.within(ctx, changeTimeout, func(ctx context.Context) error {
+	c.options.Logger.Warn("added node refuses to join, removing it", "node", n.Tag, "err", cause)
+	err := r.withTimeout(ctx, memberChangeTimeout, func(ctx context.Context) error {
 		_, err := c.proposeChange(ctx, Proposal{Command: state.RemoveNode{Tag: n.Tag}}, raft.Remove, n.ID())
 		return err
 	})
@@ -130,30 +130,30 @@ func (k *keeper) giveUp(ctx context.Context, n state.Node, why error) {
 // IsForming reports whether this node is the first node of a cluster whose other nodes have not
 // arrived yet. Until they do, it may still join another cluster.
 func (c *Cluster) IsForming() bool {
-	now := c.State()
-	own, _ := now.Node(c.Tag())
-	return len(now.Nodes) > 1 && own.Role == state.Member && !slices.ContainsFunc(now.Nodes, func(n state.Node) bool { return n.Tag != own.Tag && n.Role != state.Promotable })
+	st := c.State()
+	self, _ := st.Node(c.Tag())
+	return len(st.Nodes) > 1 && self.Role == state.Member && !slices.ContainsFunc(st.Nodes, func(n state.Node) bool { return n.Tag != self.Tag && n.Role != state.Promotable })
 }
 
 // findPeers performs a handshake with each other node. This announces a new address of this node,
 // and lets a removed node learn of its removal, in which case it leaves the cluster.
-func (k *keeper) greet(ctx context.Context) {
-	c := k.c
-	own := c.identity.Load().RaftID
+func (r *memberReconciler) findPeers(ctx context.Context) {
+	c := r.c
+	self := c.identity.Load().RaftID
 	for _, n := range c.State().Nodes {
-		if n.ID() == own || !k.isDue(n.ID()) {
+		if n.ID() == self || !r.isDue(n.ID()) {
 			continue
 		}
-		err := k.briefly(ctx, func(ctx context.Context) error { return c.endpoint.Greet(ctx, n.ID()) })
+		err := r.withShortTimeout(ctx, func(ctx context.Context) error { return c.endpoint.Handshake(ctx, n.ID()) })
 		// only the peer's refusal counts: this node refuses removed nodes too
 		if refused, ok := errors.AsType[*transport.RefusedError](err); ok && refused.Removed && refused.By != "" {
 			leave := func() error {
-				if c.identity.Load().RaftID != own {
+				if c.identity.Load().RaftID != self {
 					return nil // this node has already left, or has joined again
 				}
 				return c.leave()
 			}
-			if err := c.onLoop(ctx, leave); err != nil {
+			if err := c.runOnLoopErr(ctx, leave); err != nil {
 				c.options.Logger.Error("this node was removed from its cluster, and failed to reset its log", "err", err)
 			}
 			return
@@ -163,21 +163,21 @@ func (k *keeper) greet(ctx context.Context) {
 
 // isDue reports whether the node with the given Raft ID may be contacted again, and records the
 // attempt if so.
-func (k *keeper) isDue(id uint64) bool {
-	now := k.c.now()
-	if now.Sub(k.asked[id]) < adoptEvery {
+func (r *memberReconciler) isDue(id uint64) bool {
+	now := r.c.now()
+	if now.Sub(r.lastAttempt[id]) < contactInterval {
 		return false
 	}
-	k.asked[id] = now
+	r.lastAttempt[id] = now
 	return true
 }
 
-func (k *keeper) briefly(ctx context.Context, f func(context.Context) error) error {
-	return k.within(ctx, adoptEvery, f)
+func (r *memberReconciler) withShortTimeout(ctx context.Context, f func(context.Context) error) error {
+	return r.withTimeout(ctx, contactInterval, f)
 }
 
-func (*keeper) within(ctx context.Context, limit time.Duration, f func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+func (*memberReconciler) withTimeout(ctx context.Context, timeout time.Duration, f func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return f(ctx)
 }

@@ -20,36 +20,36 @@ import (
 // openLog loads this node's identity and latest snapshot, and applies the committed entries after
 // it. It runs at the start of each epoch. truncated reports whether a corrupt end of the log was
 // discarded.
-func (c *Cluster) openLog(ctx context.Context, forgot bool) (err error) {
+func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 	if c.store, err = raftstore.Open(c.env); err != nil {
 		return err
 	}
-	decided, err := c.openState()
+	st, err := c.openState()
 	if err != nil {
 		return err
 	}
-	if err := c.openRows(decided.Index); err != nil {
+	if err := c.openValueStore(st.Index); err != nil {
 		return err
 	}
-	term, err := c.store.Term(decided.Index)
+	term, err := c.store.Term(st.Index)
 	if err != nil {
 		return err
 	}
 	identity, _ := c.store.Identity()
 	c.identity.Store(&identity)
-	c.machine = &machine{rows: c.values, state: decided, publish: c.publish, decided: c.options.Decided}
-	now := &published{state: decided, term: term, next: make(chan struct{})}
-	if before := c.published.Load(); before != nil {
-		now.life = before.life + 1
-		defer close(before.next)
+	c.machine = &stateMachine{valueStore: c.valueStore, state: st, publish: c.publish, onApplied: c.options.OnApplied}
+	current := &publishedState{state: st, term: term, changed: make(chan struct{})}
+	if previous := c.published.Load(); previous != nil {
+		current.epoch = previous.epoch + 1
+		defer close(previous.changed)
 	}
-	c.published.Store(now)
-	seen, err := c.store.Runs()
+	c.published.Store(current)
+	seen, err := c.store.Incarnations()
 	if err != nil {
 		return err
 	}
-	c.runs.seen.Store(&seen)
-	if err := c.beginRun(forgot); err != nil {
+	c.incarnations.seen.Store(&seen)
+	if err := c.startIncarnation(truncated); err != nil {
 		return err
 	}
 	if c.refusals.current.Load() == nil {
@@ -60,25 +60,25 @@ func (c *Cluster) openLog(ctx context.Context, forgot bool) (err error) {
 		c.refusals.load(stored)
 	}
 	c.openEndpoint()
-	var links raft.Transport
-	var courier raft.Courier
+	var raftLinks raft.Transport
+	var sender raft.SnapshotSender
 	if c.endpoint != nil {
-		links, courier = lanes{c}, &courierOf{c, ctx}
+		raftLinks, sender = raftTransport{c}, &snapshotSender{c, ctx}
 	}
 	c.log, err = raft.Open(raft.Options{
-		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: links, Courier: courier, Ticks: c.options.Ticks,
-		Decided: c.values.Applied(), CheckpointEvery: c.options.SnapshotEvery, Start: c.newTicket(), Changed: c.leadershipChanged, Sick: c.turn,
+		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: raftLinks, SnapshotSender: sender, Ticks: c.options.Ticks,
+		DurableIndex: c.valueStore.Applied(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.newTicket(), OnStatusChange: c.leadershipChanged, DiskStalled: c.onTick,
 	})
 	return err
 }
 
 // openValueStore opens the value store, or reloads it at the start of a later epoch.
-func (c *Cluster) openRows(index uint64) (err error) {
-	if c.values != nil {
-		return c.values.Installed(index)
+func (c *Cluster) openValueStore(index uint64) (err error) {
+	if c.valueStore != nil {
+		return c.valueStore.Reload(index)
 	}
-	if c.values, err = values.Open(c.env); err == nil {
-		c.rows = c.values.Reader(c.encryption)
+	if c.valueStore, err = values.Open(c.env); err == nil {
+		c.valueReader = c.valueStore.Reader(c.encryption)
 	}
 	return err
 }
@@ -87,10 +87,10 @@ func (c *Cluster) openRows(index uint64) (err error) {
 // replaced, until ctx ends or the log fails.
 func (c *Cluster) run(ctx context.Context) error {
 	for {
-		life, end := context.WithCancel(ctx)
-		c.endLife = end
-		err := c.log.Run(life, c.proposals, c.calls)
-		end()
+		epochCtx, cancel := context.WithCancel(ctx)
+		c.endEpoch = cancel
+		err := c.log.Run(epochCtx, c.proposals, c.calls)
+		cancel()
 		if err != nil || ctx.Err() != nil {
 			return err
 		}
@@ -102,33 +102,33 @@ func (c *Cluster) run(ctx context.Context) error {
 
 // replaceLog ends the current epoch. In one transaction, it replaces the log with b and clears the
 // value store. Only the Raft loop calls it.
-func (c *Cluster) move(b raftstore.Batch) error {
-	forget := b.Also
-	b.Also = func(tx *storage.WriteTx) error {
-		if forget != nil {
-			if err := forget(tx); err != nil {
+func (c *Cluster) replaceLog(b raftstore.Batch) error {
+	inTx := b.InTx
+	b.InTx = func(tx *storage.WriteTx) error {
+		if inTx != nil {
+			if err := inTx(tx); err != nil {
 				return err
 			}
 		}
-		return c.values.Clear(tx)
+		return c.valueStore.Clear(tx)
 	}
 	if err := c.store.Replace(b); err != nil {
 		return err
 	}
 	// the cluster that this node leaves may still commit them
-	c.machine.dismiss(&UncertainError{Cause: &MovedError{}})
-	c.endLife()
+	c.machine.failAll(&UncertainError{Cause: &MovedError{}})
+	c.endEpoch()
 	return nil
 }
 
 // runOnLoop runs f on the Raft loop and waits for it to return. If ctx ends first, f may still run
 // later.
-func (c *Cluster) call(ctx context.Context, f func()) error {
+func (c *Cluster) runOnLoop(ctx context.Context, f func()) error {
 	done := make(chan struct{})
 	select {
 	case c.calls <- func() { f(); close(done) }:
 	case <-c.done:
-		return c.ended()
+		return c.stoppedError()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -136,7 +136,7 @@ func (c *Cluster) call(ctx context.Context, f func()) error {
 	case <-done:
 		return nil
 	case <-c.done:
-		return c.ended()
+		return c.stoppedError()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -144,14 +144,14 @@ func (c *Cluster) call(ctx context.Context, f func()) error {
 
 // awaitLeaderChange waits until a retry is worthwhile: the leadership has changed, or
 // reconcileInterval has passed. It returns an error if ctx has ended or the Raft loop has exited.
-func (c *Cluster) awaitLeader(ctx context.Context) error {
-	timer := time.NewTimer(memberStep)
+func (c *Cluster) awaitLeaderChange(ctx context.Context) error {
+	timer := time.NewTimer(reconcileInterval)
 	defer timer.Stop()
 	select {
-	case <-c.lead.Load().next:
+	case <-c.leadership.Load().changed:
 	case <-timer.C: // there may already be a leader, which was too busy to accept the request
 	case <-c.done:
-		return c.ended()
+		return c.stoppedError()
 	case <-ctx.Done():
 	}
 	return ctx.Err()
@@ -161,8 +161,8 @@ func (c *Cluster) awaitLeader(ctx context.Context) error {
 // false for a node that was removed but has not been notified yet, and for a node that is waiting
 // for the log of its new cluster.
 func (c *Cluster) IsAlone() bool {
-	now := c.State()
-	return len(now.Nodes) == 1 && now.Nodes[0].ID() == c.identity.Load().RaftID && now.Index > 0
+	st := c.State()
+	return len(st.Nodes) == 1 && st.Nodes[0].ID() == c.identity.Load().RaftID && st.Index > 0
 }
 
 // Barrier blocks until this node has applied every entry that was committed anywhere before the
@@ -173,29 +173,29 @@ func (c *Cluster) Barrier(ctx context.Context) error {
 	if c.endpoint == nil || c.IsAlone() {
 		return nil // a single node publishes each command before it acknowledges it
 	}
-	ctx, stop := c.untilCutOff(ctx)
+	ctx, stop := c.withMajorityCheck(ctx)
 	defer stop()
-	return explainCutOff(ctx, c.awaitReadIndex(ctx))
+	return explainNoMajority(ctx, c.awaitReadIndex(ctx))
 }
 
 // awaitReadIndex obtains the commit index from the leader with a ReadIndex request, and waits until
 // this node has applied it.
 func (c *Cluster) awaitReadIndex(ctx context.Context) error {
-	before := c.published.Load()
-	upto := make(chan uint64, 1)
-	if err := c.call(ctx, func() { c.log.Read(func(index uint64) { upto <- index }) }); err != nil {
+	start := c.published.Load()
+	readIndex := make(chan uint64, 1)
+	if err := c.runOnLoop(ctx, func() { c.log.ReadIndex(func(index uint64) { readIndex <- index }) }); err != nil {
 		return err
 	}
-	for now := before; now.life == before.life; now = c.published.Load() {
+	for current := start; current.epoch == start.epoch; current = c.published.Load() {
 		select {
-		case index := <-upto:
+		case index := <-readIndex:
 			if planted.Is(planted.ReadUnapplied) {
 				return nil
 			}
-			return c.waitIndexIn(ctx, before.life, index)
-		case <-now.next:
+			return c.waitIndexInEpoch(ctx, start.epoch, index)
+		case <-current.changed:
 		case <-c.done:
-			return c.ended()
+			return c.stoppedError()
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 				return fmt.Errorf("%w (%w)", &raft.NoLeaderError{}, ctx.Err())
@@ -209,12 +209,12 @@ func (c *Cluster) awaitReadIndex(ctx context.Context) error {
 // HasPreJoinDatabases reports whether the databases in the data directory date from before this
 // node joined its cluster. They must be moved aside before any database is opened, because a
 // replica that was away from its group does not know what the group has deleted.
-func (c *Cluster) HasFormerDatabases() bool { return c.identity.Load().Former }
+func (c *Cluster) HasPreJoinDatabases() bool { return c.identity.Load().Former }
 
 // MarkPreJoinDatabasesMoved durably records that the databases from before the join have been moved
 // aside.
-func (c *Cluster) FormerDatabasesAside(ctx context.Context) error {
-	return c.onLoop(ctx, func() error {
+func (c *Cluster) MarkPreJoinDatabasesMoved(ctx context.Context) error {
+	return c.runOnLoopErr(ctx, func() error {
 		id := *c.identity.Load()
 		id.Former = false
 		if err := c.store.Save(raftstore.Batch{Identity: &id}); err != nil {

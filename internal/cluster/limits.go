@@ -5,7 +5,7 @@ import "time"
 const (
 	// reservedBytesMax is the space in the log's data file that is reserved for deleting databases
 	// when the disk is full. Each deletion takes a few hundred bytes.
-	keptBytesMax = 256 << 10
+	reservedBytesMax = 256 << 10
 	// requestIDBytesMax limits the length of a request ID. A GUID has 36 bytes.
 	requestIDBytesMax = 256
 	// commandBytesDefault is the default of Options.CommandBytesMax. A larger command would block
@@ -13,23 +13,23 @@ const (
 	commandBytesDefault = 128 << 20
 	// queuedCallsMax and queuedMessagesMax are the capacities of the Raft loop's queues. Senders
 	// block when a queue is full.
-	callsWaiting    = 16
-	messagesWaiting = 1024
+	queuedCallsMax    = 16
+	queuedMessagesMax = 1024
 	// promotionLagMax is how many entries a learner may lag behind and still be promoted to voter.
 	// It catches up on that many in a moment.
-	catchingUpEntries = 1000
+	promotionLagMax = 1000
 	// reconcileInterval is the interval between two checks of the membership. It is also the pause
 	// between retries.
-	memberStep = 100 * time.Millisecond
+	reconcileInterval = 100 * time.Millisecond
 	// contactInterval is the interval between attempts to contact a node that does not respond, and
 	// the timeout of each attempt.
-	adoptEvery = time.Second
+	contactInterval = time.Second
 	// removalNoticesMax is how often the leader tries to notify a removed node. A node that is down
 	// learns of its removal when it comes back and contacts the others.
-	tellMost = 5
+	removalNoticesMax = 5
 	// memberChangeTimeout limits a membership change that another node has forwarded, or that the
 	// reconciler makes.
-	changeTimeout = 15 * time.Second
+	memberChangeTimeout = 15 * time.Second
 	// majorityWait is how long a request waits on a node that is partitioned from the majority. It
 	// is long enough to reconnect when the other nodes have just come back.
 	majorityWait = 3 * time.Second
@@ -43,11 +43,11 @@ const (
 	pingTimeout = 2 * time.Second
 	// loopCallTimeout is how long a status request waits for the Raft loop, which is blocked while
 	// the disk is stalled.
-	loopPatience = time.Second
+	loopCallTimeout = time.Second
 	// stallRecoveryTicks is how many ticks a leader must run after a stall before it reports itself
 	// as the leader again. Within two election timeouts, a leader that was replaced has seen a
 	// newer term or has failed its quorum check.
-	stalledTicks = 21
+	stallRecoveryTicks = 21
 	// leaderChangesMax is how many leader changes are kept for callers of LeaderChanges.
 	leaderChangesMax = 64
 	// votersMax limits the number of voters. More voters make commits slower and hardly safer.

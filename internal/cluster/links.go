@@ -29,22 +29,22 @@ func (c *Cluster) openEndpoint() {
 		return
 	}
 	services := map[string]transport.Service{
-		joinService:     {Open: true, Run: c.answerer(c.answerJoin)},
-		membersService:  {Run: c.answerer(c.answerMembers)},
+		joinService:     {Open: true, Run: c.jsonService(c.handleJoin)},
+		membersService:  {Run: c.jsonService(c.handleMemberChange)},
 		snapshotService: {Run: c.receiveSnapshot},
 	}
 	maps.Copy(services, o.Services)
 	c.endpoint = transport.New(transport.Options{
-		Network: o.Network, Guard: o.Guard, Logger: o.Logger, Now: o.Now, Rand: c.newRand(), Self: c.self, Settings: o.Settings, EqualAtJoin: o.EqualAtJoin, PulseSilence: o.PulseSilence,
-		Addresses: c.addressesOf, Admit: c.admit, Answered: c.noteAnswer, Services: services,
+		Network: o.Network, Authenticator: o.Authenticator, Logger: o.Logger, Now: o.Now, Rand: c.newRand(), Self: c.localIdentity, Settings: o.Settings, EqualAtJoin: o.EqualAtJoin, HeartbeatIdleTimeout: o.HeartbeatIdleTimeout,
+		Addresses: c.addressesOf, Admit: c.admit, OnHandshakeResponse: c.recordHandshake, Services: services,
 		Receive: func(from uint64, message []byte) {
-			c.noteHeard(from, message)
+			c.recordContact(from, message)
 			select {
 			case c.received <- message:
 			case <-c.done:
 			}
 		},
-		Hear: c.hear,
+		ReceiveGossip: c.receiveGossip,
 	})
 }
 
@@ -56,7 +56,7 @@ func (c *Cluster) closeEndpoint() {
 
 // SetListenAddress sets the host and port at which other nodes reach the listener that is passed to
 // Serve.
-func (c *Cluster) TellAddress(address string) { c.address.Store(&address) }
+func (c *Cluster) SetListenAddress(address string) { c.address.Store(&address) }
 
 // Serve accepts connections from other nodes until l is closed, and returns the error that ended
 // it.
@@ -70,11 +70,11 @@ func (c *Cluster) Serve(l net.Listener) error {
 // HandshakeAddress performs a handshake with the node at address and returns its identity. If the
 // node belongs to this cluster, the two exchange the addresses that they know. Otherwise a
 // *transport.RefusedError gives the reason.
-func (c *Cluster) Meet(ctx context.Context, address string) (transport.Identity, error) {
+func (c *Cluster) HandshakeAddress(ctx context.Context, address string) (transport.Identity, error) {
 	if c.endpoint == nil {
 		return transport.Identity{}, errors.New("this node has no network")
 	}
-	return c.endpoint.GreetAddress(ctx, address)
+	return c.endpoint.HandshakeAddress(ctx, address)
 }
 
 // SetAddress sets the addresses of the node with the given tag, for when that node cannot announce
@@ -87,7 +87,7 @@ func (c *Cluster) SetAddress(ctx context.Context, requestID, tag, url, address s
 		return Result{}, &state.NodeMissingError{Tag: tag}
 	}
 	if c.endpoint != nil && node.ID() != c.identity.Load().RaftID {
-		c.endpoint.Learn(node.ID(), address)
+		c.endpoint.LearnAddress(node.ID(), address)
 	}
 	return c.Propose(ctx, Proposal{RequestID: requestID, Command: state.SetNodeURL{Tag: tag, URL: url, Address: address}})
 }
@@ -103,16 +103,16 @@ func (c *Cluster) Dial(ctx context.Context, tag, service string) (*transport.Con
 
 // NextHandshake returns a channel that is closed at the next handshake, in either direction, with
 // the node that has the given tag. It returns nil for an unknown node.
-func (c *Cluster) Arrival(tag string) <-chan struct{} {
+func (c *Cluster) NextHandshake(tag string) <-chan struct{} {
 	node, ok := c.State().Node(tag)
 	if !ok || c.endpoint == nil {
 		return nil
 	}
-	return c.endpoint.Arrival(node.ID())
+	return c.endpoint.NextHandshake(node.ID())
 }
 
 // localIdentity returns the identity that this node presents in handshakes.
-func (c *Cluster) self() transport.Identity {
+func (c *Cluster) localIdentity() transport.Identity {
 	id, s := c.identity.Load(), c.State()
 	node, _ := s.Node(id.Tag)
 	return transport.Identity{
@@ -131,8 +131,8 @@ func (c *Cluster) addressesOf(id uint64) []string {
 // admit decides whether a node of this cluster may connect. It refuses a node that has a different
 // history of recoveries, was removed, runs too old a build, or is a copy of a member.
 func (c *Cluster) admit(from transport.Identity) error {
-	now := c.State()
-	switch state.Compare(from.Recoveries, now.Recoveries) {
+	st := c.State()
+	switch state.CompareRecoveries(from.Recoveries, st.Recoveries) {
 	case state.Same:
 	case state.Behind:
 		return &transport.RefusedError{
@@ -150,55 +150,55 @@ func (c *Cluster) admit(from transport.Identity) error {
 			Remedy: "decide which one goes on, export what you need from the other one, and let that join with an empty data directory",
 		}
 	}
-	for _, n := range now.Removed {
+	for _, n := range st.Removed {
 		if n.ID() == from.RaftID {
-			return removed(n.Tag)
+			return removedRefusal(n.Tag)
 		}
 	}
-	if refused := tooOld(from, now.ClusterVersion()); refused != nil {
+	if refused := checkOutdated(from, st.ClusterVersion()); refused != nil {
 		return refused
 	}
-	return c.checkRun(from)
+	return c.checkIncarnation(from)
 }
 
 // raftTransport carries Raft messages over the lanes of the endpoint.
-type lanes struct{ c *Cluster }
+type raftTransport struct{ c *Cluster }
 
-var _ raft.Transport = lanes{}
+var _ raft.Transport = raftTransport{}
 
-func (l lanes) Send(to uint64, message []byte, urgent bool) bool {
+func (l raftTransport) Send(to uint64, message []byte, urgent bool) bool {
 	lane := transport.Log
 	if urgent {
-		lane = transport.Pulse
+		lane = transport.Heartbeat
 	}
 	return l.c.endpoint.Post(to, lane, message)
 }
 
-func (l lanes) Received() <-chan []byte { return l.c.received }
+func (l raftTransport) Received() <-chan []byte { return l.c.received }
 
 // Message kinds of the services in this package.
 const (
-	askKind = iota + 1
-	answerKind
-	refusedKind
-	pieceKind
+	requestKind = iota + 1
+	responseKind
+	errorKind
+	chunkKind
 	endKind
 )
 
 // jsonService returns a service that reads one JSON request, and sends the response or the error of
 // handle.
-func (c *Cluster) answerer(answer func(ctx context.Context, question []byte) (any, error)) func(context.Context, *transport.Conn) {
+func (c *Cluster) jsonService(handle func(ctx context.Context, request []byte) (any, error)) func(context.Context, *transport.Conn) {
 	return func(ctx context.Context, conn *transport.Conn) {
-		kind, question, err := conn.Receive()
-		if err != nil || kind != askKind {
+		kind, request, err := conn.Receive()
+		if err != nil || kind != requestKind {
 			return
 		}
-		reply, err := answer(ctx, question)
-		kind = answerKind
+		response, err := handle(ctx, request)
+		kind = responseKind
 		if err != nil {
-			kind, reply = refusedKind, remoteErrorOf(err)
+			kind, response = errorKind, remoteErrorOf(err)
 		}
-		text, err := json.Marshal(reply)
+		text, err := json.Marshal(response)
 		if err == nil {
 			err = conn.Send(kind, text)
 		}
@@ -212,28 +212,28 @@ func (c *Cluster) answerer(answer func(ctx context.Context, question []byte) (an
 
 // roundTrip sends a JSON request over conn, decodes the response into response, and closes conn. It
 // returns an error of the other node as a *RemoteError.
-func ask(ctx context.Context, conn *transport.Conn, question, reply any) error {
+func roundTrip(ctx context.Context, conn *transport.Conn, request, response any) error {
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	text, err := json.Marshal(question)
+	text, err := json.Marshal(request)
 	if err != nil {
 		return err
 	}
-	if err := conn.Send(askKind, text); err != nil {
+	if err := conn.Send(requestKind, text); err != nil {
 		return err
 	}
 	kind, text, err := conn.Receive()
 	if err != nil {
 		return errors.Join(ctx.Err(), err)
 	}
-	if kind == refusedKind {
-		refused := &RemoteError{}
-		if err := json.Unmarshal(text, refused); err != nil {
+	if kind == errorKind {
+		remote := &RemoteError{}
+		if err := json.Unmarshal(text, remote); err != nil {
 			return err
 		}
-		return refused
+		return remote
 	}
-	return json.Unmarshal(text, reply)
+	return json.Unmarshal(text, response)
 }
 
 // Peer describes this node's connection to another node.
@@ -252,20 +252,20 @@ func (c *Cluster) Peers(ctx context.Context) (list []Peer) {
 	for _, s := range c.endpoint.Peers() {
 		states[s.RaftID] = s
 	}
-	var members []raft.Member
-	known := make(chan []raft.Member, 1)
-	ctx, cancel := context.WithTimeout(ctx, loopPatience)
+	var members []raft.Progress
+	result := make(chan []raft.Progress, 1)
+	ctx, cancel := context.WithTimeout(ctx, loopCallTimeout)
 	defer cancel()
-	if c.lead.Load().Role == raft.Leader && c.call(ctx, func() { known <- c.log.Members() }) == nil {
-		members = <-known
+	if c.leadership.Load().Role == raft.Leader && c.runOnLoop(ctx, func() { result <- c.log.Followers() }) == nil {
+		members = <-result
 	}
 	for _, n := range c.State().Nodes {
 		if n.ID() == c.identity.Load().RaftID {
 			continue
 		}
 		p := Peer{Tag: n.Tag, PeerState: states[n.ID()]}
-		if i := slices.IndexFunc(members, func(m raft.Member) bool { return m.RaftID == n.ID() }); i >= 0 {
-			p.Matches = members[i].Matches
+		if i := slices.IndexFunc(members, func(m raft.Progress) bool { return m.RaftID == n.ID() }); i >= 0 {
+			p.Matches = members[i].Match
 		}
 		list = append(list, p)
 	}
@@ -281,5 +281,5 @@ func (c *Cluster) StepDown(ctx context.Context) error { return c.HandOver(ctx) }
 
 // Campaign starts an election.
 func (c *Cluster) Campaign(ctx context.Context) error {
-	return c.call(ctx, func() { c.log.Campaign() })
+	return c.runOnLoop(ctx, func() { c.log.Campaign() })
 }

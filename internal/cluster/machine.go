@@ -12,19 +12,19 @@ import (
 )
 
 // stateMachine applies the Raft log to the State and to the value store. The Raft loop owns it.
-type machine struct {
-	rows    *values.Rows
-	state   *state.State
-	publish func(s *state.State, term uint64)
-	done    *applyStep // result of the last Apply, until it is published
-	install *installed // result of the last Install, until it is published
-	waiting []*pending // this node's proposals that the log has accepted, in that order
-	failed  error      // an error in Publish, which the next Apply returns
-	decided func(Decision)
+type stateMachine struct {
+	valueStore *values.Store
+	state      *state.State
+	publish    func(s *state.State, term uint64)
+	applied    *applyBatch        // result of the last Apply, until it is published
+	installed  *installedSnapshot // result of the last Install, until it is published
+	pending    []*pendingProposal // this node's proposals that the log has accepted, in that order
+	publishErr error              // an error in Publish, which the next Apply returns
+	onApplied  func(AppliedCommand)
 }
 
 // AppliedCommand is a command from the log, with the result of applying it.
-type Decision struct {
+type AppliedCommand struct {
 	ClusterID   string
 	Index, Term uint64
 	Ticket      uint64 // identifies the proposal, which takes effect once
@@ -32,127 +32,127 @@ type Decision struct {
 	Err         error // why the command was rejected; nil if it took effect
 }
 
-var _ raft.Machine = (*machine)(nil)
+var _ raft.StateMachine = (*stateMachine)(nil)
 
-func (m *machine) Apply(entries []raft.Entry) (inLog bool, err error) {
-	if m.failed != nil {
-		return false, m.failed
+func (m *stateMachine) Apply(entries []raft.Entry) (logOnly bool, err error) {
+	if m.publishErr != nil {
+		return false, m.publishErr
 	}
-	m.install = nil // discard an Install that failed on a full disk
-	step := &applyStep{rows: m.rows, state: m.state, tells: m.decided != nil}
-	if err := step.run(entries); err != nil {
+	m.installed = nil // discard an Install that failed on a full disk
+	batch := &applyBatch{valueStore: m.valueStore, state: m.state, collect: m.onApplied != nil}
+	if err := batch.run(entries); err != nil {
 		return false, err
 	}
-	m.done = step
-	return step.inLog, nil
+	m.applied = batch
+	return batch.logOnly, nil
 }
 
 // Publish makes the result of the last Apply or Install visible, and delivers the results to the
 // proposers in log order.
-func (m *machine) Publish() {
-	if m.install != nil {
+func (m *stateMachine) Publish() {
+	if m.installed != nil {
 		m.publishInstalled()
 		return
 	}
-	step := m.done
-	m.state, m.done = step.state, nil
-	m.publish(step.state, step.term)
-	for _, a := range step.answers {
-		m.answer(a)
+	batch := m.applied
+	m.state, m.applied = batch.state, nil
+	m.publish(batch.state, batch.term)
+	for _, a := range batch.results {
+		m.deliver(a)
 	}
-	m.giveUp(step.term)
-	for _, d := range step.decisions {
-		m.decided(d)
+	m.failSuperseded(batch.term)
+	for _, d := range batch.commands {
+		m.onApplied(d)
 	}
 }
 
 // installedSnapshot is the State from another node's snapshot.
-type installed struct {
+type installedSnapshot struct {
 	state *state.State
 	term  uint64
 }
 
 // Install replaces the State and the value store. The contents of the value store have already
 // arrived in chunks.
-func (m *machine) Install(tx *storage.WriteTx, snapshot []byte, index, term uint64) error {
-	decided, err := state.DecodeState(snapshot)
+func (m *stateMachine) Install(tx *storage.WriteTx, snapshot []byte, index, term uint64) error {
+	st, err := state.DecodeState(snapshot)
 	if err != nil {
 		return err
 	}
-	m.install = &installed{state: decided.At(index), term: term}
-	return m.rows.Install(tx)
+	m.installed = &installedSnapshot{state: st.WithIndex(index), term: term}
+	return m.valueStore.Install(tx)
 }
 
 // publishInstalled publishes the State of an installed snapshot. This node has not seen the entries
 // that the snapshot covers, so all pending proposals fail with an *UncertainError.
-func (m *machine) publishInstalled() {
-	now := m.install
-	m.state, m.install = now.state, nil
-	if err := m.rows.Installed(now.state.Index); err != nil {
-		m.failed = err
+func (m *stateMachine) publishInstalled() {
+	snap := m.installed
+	m.state, m.installed = snap.state, nil
+	if err := m.valueStore.Reload(snap.state.Index); err != nil {
+		m.publishErr = err
 	}
-	m.publish(now.state, now.term)
-	m.dismiss(&UncertainError{Cause: errLostContact})
+	m.publish(snap.state, snap.term)
+	m.failAll(&UncertainError{Cause: errLostContact})
 }
 
 // FailPending fails all pending proposals with an *UncertainError.
-func (m *machine) Stall(why error) { m.dismiss(&UncertainError{Cause: why}) }
+func (m *stateMachine) FailPending(cause error) { m.failAll(&UncertainError{Cause: cause}) }
 
 // failAll fails all pending proposals with err.
-func (m *machine) dismiss(err error) {
-	for _, p := range m.waiting {
-		p.answer <- Result{Err: err}
+func (m *stateMachine) failAll(err error) {
+	for _, p := range m.pending {
+		p.result <- Result{Err: err}
 	}
-	m.waiting = nil
+	m.pending = nil
 }
 
 // Snapshot encodes the State. The value store is not included, because it is durable by itself.
-func (m *machine) Snapshot() []byte { return state.AppendState(nil, m.state) }
+func (m *stateMachine) Snapshot() []byte { return state.AppendState(nil, m.state) }
 
 // Cleanup purges some of the values of deleted databases.
-func (m *machine) Tidy() (more bool, err error) {
-	if !m.rows.Gone() {
+func (m *stateMachine) Cleanup() (more bool, err error) {
+	if !m.valueStore.HasDropped() {
 		return false, nil
 	}
-	err = m.rows.ClearStep()
+	err = m.valueStore.PurgeStep()
 	return true, err
 }
 
 // onAccepted records that the log has accepted p in term, or fails p with err.
-func (m *machine) taken(p *pending, term uint64, err error) {
+func (m *stateMachine) onAccepted(p *pendingProposal, term uint64, err error) {
 	if err != nil {
-		p.answer <- Result{Err: err}
+		p.result <- Result{Err: err}
 		return
 	}
 	p.term = term
-	m.waiting = append(m.waiting, p)
+	m.pending = append(m.pending, p)
 }
 
 // deliver passes a result to its proposer, if the proposal was made on this node since it started.
 // That is the first pending proposal, unless a new leader has superseded earlier ones.
-func (m *machine) answer(a answer) {
-	i := slices.IndexFunc(m.waiting, func(p *pending) bool { return p.ticket == a.ticket })
+func (m *stateMachine) deliver(a ticketResult) {
+	i := slices.IndexFunc(m.pending, func(p *pendingProposal) bool { return p.ticket == a.ticket })
 	if i < 0 {
 		return
 	}
-	m.waiting[i].answer <- a.result
-	m.waiting = slices.Delete(m.waiting, i, i+1)
+	m.pending[i].result <- a.result
+	m.pending = slices.Delete(m.pending, i, i+1)
 }
 
 // failSuperseded fails the pending proposals from before term, which is the term of the last
 // applied entry. Terms never decrease along the log, so these proposals can never be committed.
-func (m *machine) giveUp(term uint64) {
-	m.waiting = slices.DeleteFunc(m.waiting, func(p *pending) bool {
+func (m *stateMachine) failSuperseded(term uint64) {
+	m.pending = slices.DeleteFunc(m.pending, func(p *pendingProposal) bool {
 		if p.term >= term {
 			return false
 		}
-		p.answer <- Result{Err: &raft.NoLeaderError{Overtaken: true}}
+		p.result <- Result{Err: &raft.NoLeaderError{Overtaken: true}}
 		return true
 	})
 }
 
 // ticketResult is the result of the proposal with a ticket.
-type answer struct {
+type ticketResult struct {
 	ticket uint64
 	result Result
 }
@@ -160,21 +160,21 @@ type answer struct {
 // applyBatch applies a batch of entries. It builds a new State, which the state machine adopts only
 // if the whole batch succeeds. It changes the value store in one transaction, which begins with the
 // first entry that needs it.
-type applyStep struct {
-	rows    *values.Rows // nil: compute only the State
-	state   *state.State
-	term    uint64 // term of the last entry
-	inLog   bool   // a command has changed the State, so it is durable only in the log
-	answers []answer
-	writer  *values.Writer // nil until an entry changes the value store
+type applyBatch struct {
+	valueStore *values.Store // nil: compute only the State
+	state      *state.State
+	term       uint64 // term of the last entry
+	logOnly    bool   // a command has changed the State, so it is durable only in the log
+	results    []ticketResult
+	writer     *values.Writer // nil until an entry changes the value store
 
-	tells     bool // whether to collect commands for Options.OnApplied
-	decisions []Decision
+	collect  bool // whether to collect commands for Options.OnApplied
+	commands []AppliedCommand
 }
 
 // run applies entries and commits the changes to the value store. After an error, nothing has
 // changed.
-func (a *applyStep) run(entries []raft.Entry) error {
+func (a *applyBatch) run(entries []raft.Entry) error {
 	for i := range entries {
 		if err := a.apply(&entries[i]); err != nil {
 			if a.writer != nil {
@@ -186,12 +186,12 @@ func (a *applyStep) run(entries []raft.Entry) error {
 	if a.writer == nil {
 		return nil
 	}
-	return a.rows.Commit(a.writer)
+	return a.valueStore.Commit(a.writer)
 }
 
 // apply applies e and records its result under its ticket. An error means that e cannot be decoded,
 // or that storage has failed.
-func (a *applyStep) apply(e *raft.Entry) error {
+func (a *applyBatch) apply(e *raft.Entry) error {
 	var p Proposal
 	if len(e.Data) > 0 {
 		var err error
@@ -200,44 +200,44 @@ func (a *applyStep) apply(e *raft.Entry) error {
 		}
 	}
 	a.term = e.Term
-	result, err := a.decide(state.Entry{
+	result, err := a.applyCommand(state.Entry{
 		Index: e.Index, Term: e.Term, Command: p.Command, RequestID: p.RequestID, At: p.At, SealedFor: p.SealedFor,
 	})
 	// A retried request returns the result of the first attempt and has no effect. Its
 	// configuration change must be rejected too, or Raft's membership would diverge from the State.
-	e.Refused = e.Members && (result.Err != nil || result.Index != e.Index)
-	if a.tells && p.Command != nil {
-		a.decisions = append(a.decisions, Decision{ClusterID: a.state.ClusterID, Index: e.Index, Term: e.Term, Ticket: p.Ticket, Command: p.Command, Err: result.Err})
+	e.Rejected = e.IsConfChange && (result.Err != nil || result.Index != e.Index)
+	if a.collect && p.Command != nil {
+		a.commands = append(a.commands, AppliedCommand{ClusterID: a.state.ClusterID, Index: e.Index, Term: e.Term, Ticket: p.Ticket, Command: p.Command, Err: result.Err})
 	}
 	if p.Ticket != 0 {
-		a.answers = append(a.answers, answer{ticket: p.Ticket, result: result})
+		a.results = append(a.results, ticketResult{ticket: p.Ticket, result: result})
 	}
 	return err
 }
 
 // applyCommand applies e to the State or to the value store. The value store records its own
 // applied index, so each entry changes it only once, even when the log is replayed.
-func (a *applyStep) decide(e state.Entry) (Result, error) {
-	before, toRows := a.state, a.rows != nil && e.Index > a.rows.Applied() || planted.Is(planted.ApplyTwice)
+func (a *applyBatch) applyCommand(e state.Entry) (Result, error) {
+	before, updateValues := a.state, a.valueStore != nil && e.Index > a.valueStore.Applied() || planted.Is(planted.ApplyTwice)
 	if cmd, ok := e.Command.(values.Command); ok {
-		a.state = before.At(e.Index)
-		if !toRows {
+		a.state = before.WithIndex(e.Index)
+		if !updateValues {
 			return Result{Index: e.Index}, nil
 		}
-		if err := a.needWriter(); err != nil {
+		if err := a.ensureWriter(); err != nil {
 			return Result{}, err
 		}
-		done, err := a.writer.Run(before, cmd, e)
-		return Result{Index: done.Index, Outcome: done.Outcome, Err: done.Err}, err
+		res, err := a.writer.Apply(before, cmd, e)
+		return Result{Index: res.Index, Outcome: res.Outcome, Err: res.Err}, err
 	}
-	next, done := state.Apply(before, e)
-	a.state, a.inLog = next, a.inLog || e.Command != nil
-	result := Result{Index: done.Index, Outcomes: done.Outcomes, Err: done.Err}
-	if !toRows {
+	next, res := state.Apply(before, e)
+	a.state, a.logOnly = next, a.logOnly || e.Command != nil
+	result := Result{Index: res.Index, Outcomes: res.Outcomes, Err: res.Err}
+	if !updateValues {
 		return result, nil
 	}
-	for _, o := range done.Outcomes {
-		if err := a.markGone(e.Index, before, next, o.Name); err != nil {
+	for _, o := range res.Outcomes {
+		if err := a.markDropped(e.Index, before, next, o.Name); err != nil {
 			return Result{}, err
 		}
 	}
@@ -246,20 +246,20 @@ func (a *applyStep) decide(e state.Entry) (Result, error) {
 
 // markDropped schedules the values of the named database for removal, if the database is in before
 // but not in next.
-func (a *applyStep) markGone(index uint64, before, next *state.State, name string) error {
-	id, was := before.DatabaseID(name)
-	if _, is := next.DatabaseID(name); !was || is {
+func (a *applyBatch) markDropped(index uint64, before, next *state.State, name string) error {
+	id, existed := before.DatabaseID(name)
+	if _, exists := next.DatabaseID(name); !existed || exists {
 		return nil
 	}
-	if err := a.needWriter(); err != nil {
+	if err := a.ensureWriter(); err != nil {
 		return err
 	}
-	return a.writer.MarkGone(index, id)
+	return a.writer.MarkDropped(index, id)
 }
 
-func (a *applyStep) needWriter() (err error) {
+func (a *applyBatch) ensureWriter() (err error) {
 	if a.writer == nil {
-		a.writer, err = a.rows.Begin()
+		a.writer, err = a.valueStore.Begin()
 	}
 	return err
 }

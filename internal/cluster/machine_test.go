@@ -14,7 +14,7 @@ import (
 
 // Proposers get their results in log order, so that a simulation of a whole cluster is
 // reproducible.
-func TestMachine_AnswersInTheOrderOfTheLog(t *testing.T) {
+func TestMachine_DeliversResultsInLogOrder(t *testing.T) {
 	env, err := storage.Open(storage.Options{FS: memfs.New(), Dir: "System", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)), ManualFlush: true})
 	if err != nil {
 		t.Fatal(err)
@@ -28,7 +28,7 @@ func TestMachine_AnswersInTheOrderOfTheLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &machine{rows: rows, state: first, publish: func(*state.State, uint64) {}}
+	m := &stateMachine{valueStore: rows, state: first, publish: func(*state.State, uint64) {}}
 	const proposals = 50
 	answers := make(chan Result, proposals)
 	entries := make([]raft.Entry, proposals)
@@ -38,7 +38,7 @@ func TestMachine_AnswersInTheOrderOfTheLog(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		m.taken(&pending{ticket: ticket, answer: answers}, 1, nil)
+		m.onAccepted(&pendingProposal{ticket: ticket, result: answers}, 1, nil)
 		entries[i] = raft.Entry{Index: uint64(i + 2), Term: 1, Data: data}
 	}
 	if _, err := m.Apply(entries); err != nil {
@@ -50,30 +50,30 @@ func TestMachine_AnswersInTheOrderOfTheLog(t *testing.T) {
 			t.Fatalf("got the result of entry %d, want entry %d", got.Index, e.Index)
 		}
 	}
-	if len(m.waiting) > 0 {
-		t.Errorf("%d proposals are still pending after their results were delivered", len(m.waiting))
+	if len(m.pending) > 0 {
+		t.Errorf("%d proposals are still pending after their results were delivered", len(m.pending))
 	}
 }
 
 // A membership change that a client retries has already taken effect. Raft must not apply it again,
 // or it would have a member that the State lacks.
-func TestMachine_ChangesMembersOnceForEachRequest(t *testing.T) {
+func TestMachine_RejectsRetriedConfChange(t *testing.T) {
 	first, err := state.New("c", state.Node{Tag: "A"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	step := &applyStep{state: first}
+	step := &applyBatch{state: first}
 	for i := range 2 {
 		data, err := AppendProposal(nil, Proposal{RequestID: "r", Command: state.AddNode{Address: "b", Instance: "b", RaftID: uint64(100 + i)}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		e := raft.Entry{Index: uint64(2 + i), Term: 1, Data: data, Members: true}
+		e := raft.Entry{Index: uint64(2 + i), Term: 1, Data: data, IsConfChange: true}
 		if err := step.apply(&e); err != nil {
 			t.Fatal(err)
 		}
-		if want := i > 0; e.Refused != want {
-			t.Errorf("request number %d: refused is %v, want %v", i+1, e.Refused, want)
+		if want := i > 0; e.Rejected != want {
+			t.Errorf("request number %d: refused is %v, want %v", i+1, e.Rejected, want)
 		}
 	}
 }

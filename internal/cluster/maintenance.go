@@ -13,14 +13,14 @@ import (
 // OfferLeadership starts a leadership transfer if this node is the leader. The target is the voter
 // with the highest match index among the nodes whose tags eligible accepts. It does not wait for
 // the outcome.
-func (c *Cluster) OfferLead(ctx context.Context, may func(tag string) bool) error {
-	return c.call(ctx, func() {
-		if c.lead.Load().Role != raft.Leader {
+func (c *Cluster) OfferLeadership(ctx context.Context, eligible func(tag string) bool) error {
+	return c.runOnLoop(ctx, func() {
+		if c.leadership.Load().Role != raft.Leader {
 			return
 		}
-		var best raft.Member
-		for _, m := range c.log.Members() {
-			if n, ok := c.State().NodeByID(m.RaftID); ok && m.Votes && m.Matches >= best.Matches && may(n.Tag) {
+		var best raft.Progress
+		for _, m := range c.log.Followers() {
+			if n, ok := c.State().NodeByID(m.RaftID); ok && m.IsVoter && m.Match >= best.Match && eligible(n.Tag) {
 				best = m
 			}
 		}
@@ -34,12 +34,12 @@ func (c *Cluster) OfferLead(ctx context.Context, may func(tag string) bool) erro
 // stay without databases, next to a voter that never returns. It must not take the member's place
 // automatically either, because its data directory may only have failed to mount.
 func (c *Cluster) checkRebuilt(n NewNode, peer transport.Identity) error {
-	now, url := c.State(), cmp.Or(n.URL, peer.URL)
-	if n.Tag != "" || url == "" || now.ClusterVersion() < state.ObserverVersion || now.ReservedFor(url) != "" {
+	st, url := c.State(), cmp.Or(n.URL, peer.URL)
+	if n.Tag != "" || url == "" || st.ClusterVersion() < state.ObserverVersion || st.ReservedFor(url) != "" {
 		return nil
 	}
-	var former string
-	for _, node := range now.Nodes {
+	var memberTag string
+	for _, node := range st.Nodes {
 		if node.Instance == peer.Instance {
 			return nil // it was added already, and does not know that yet
 		}
@@ -47,14 +47,14 @@ func (c *Cluster) checkRebuilt(n NewNode, peer transport.Identity) error {
 			return nil // the nodes share one URL, as behind a load balancer
 		}
 		if node.URL == url {
-			former = node.Tag
+			memberTag = node.Tag
 		}
 	}
-	if former == "" {
+	if memberTag == "" {
 		return nil
 	}
 	return &JoinError{
-		Node: url, Reason: fmt.Sprintf("it has the URL of node %s, but not its data", former),
-		Remedy: fmt.Sprintf("if node %s was rebuilt, run 'rookery node replace URL %[1]s' with the URL of another node; otherwise check its data directory", former),
+		Node: url, Reason: fmt.Sprintf("it has the URL of node %s, but not its data", memberTag),
+		Remedy: fmt.Sprintf("if node %s was rebuilt, run 'rookery node replace URL %[1]s' with the URL of another node; otherwise check its data directory", memberTag),
 	}
 }

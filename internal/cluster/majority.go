@@ -35,24 +35,24 @@ func (c *Cluster) missingMajority() *NoMajorityError {
 // if majorityWait has passed and this node has neither a leader nor connections to a majority. A
 // ctx without a deadline, as background work has, is returned unchanged, so that work keeps
 // waiting.
-func (c *Cluster) untilCutOff(ctx context.Context) (_ context.Context, stop func()) {
+func (c *Cluster) withMajorityCheck(ctx context.Context) (_ context.Context, stop func()) {
 	if _, bounded := ctx.Deadline(); !bounded || c.endpoint == nil || c.IsAlone() {
 		return ctx, func() {}
 	}
-	within, cancel := context.WithCancelCause(ctx)
-	watch := time.AfterFunc(majorityWait, func() {
-		for c.awaitLeader(within) == nil {
-			if missing := c.missingMajority(); missing != nil && c.lead.Load().Leader == 0 {
+	child, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(majorityWait, func() {
+		for c.awaitLeaderChange(child) == nil {
+			if missing := c.missingMajority(); missing != nil && c.leadership.Load().Leader == 0 {
 				cancel(missing)
 			}
 		}
 	})
-	return within, func() { watch.Stop(); cancel(nil) }
+	return child, func() { timer.Stop(); cancel(nil) }
 }
 
 // explainNoMajority wraps the error of a proposal or read in a *NoMajorityError, if
 // withMajorityCheck has canceled ctx. An uncertain outcome stays uncertain.
-func explainCutOff(ctx context.Context, err error) error {
+func explainNoMajority(ctx context.Context, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -61,10 +61,10 @@ func explainCutOff(ctx context.Context, err error) error {
 		return err
 	}
 	e := *missing
-	switch open, uncertain := errors.AsType[*UncertainError](err); {
+	switch uncertainErr, uncertain := errors.AsType[*UncertainError](err); {
 	case uncertain:
-		e.Cause = &UncertainError{Command: open.Command, Cause: errLostContact}
-	case nothingDone(err), errors.Is(err, context.Canceled):
+		e.Cause = &UncertainError{Command: uncertainErr.Command, Cause: errLostContact}
+	case isNoLeader(err), errors.Is(err, context.Canceled):
 		e.Cause = &raft.NoLeaderError{}
 	default:
 		return err // the command's own result arrived just in time

@@ -53,10 +53,10 @@ func (c *Cluster) ChangeMembers(ctx context.Context, change MemberChange) (resul
 	if c.endpoint == nil {
 		return result, &JoinError{Reason: "this node does not connect to others"}
 	}
-	ctx, stop := c.untilCutOff(ctx)
+	ctx, stop := c.withMajorityCheck(ctx)
 	defer stop()
 	for {
-		lead := c.lead.Load()
+		lead := c.leadership.Load()
 		switch {
 		case lead.Role == raft.Leader:
 			result, err = c.changeMembers(ctx, change)
@@ -66,17 +66,17 @@ func (c *Cluster) ChangeMembers(ctx context.Context, change MemberChange) (resul
 			var conn *transport.Conn
 			if conn, err = c.endpoint.Dial(ctx, lead.Leader, membersService); err == nil {
 				result = MemberResult{}
-				err = ask(ctx, conn, change, &result)
+				err = roundTrip(ctx, conn, change, &result)
 			} else {
 				err = errors.Join(&raft.NoLeaderError{}, err)
 			}
 		}
-		if !nothingDone(err) || c.awaitLeader(ctx) != nil {
+		if !isNoLeader(err) || c.awaitLeaderChange(ctx) != nil {
 			if err == nil {
 				err = c.WaitIndex(ctx, result.Index)
 			}
 			if err != nil && ctx.Err() != nil {
-				err = c.blameSilence(err)
+				err = c.explainMissingMajority(err)
 			}
 			return result, err
 		}
@@ -85,7 +85,7 @@ func (c *Cluster) ChangeMembers(ctx context.Context, change MemberChange) (resul
 
 // explainMissingMajority wraps err in a *NoMajorityError that names the unreachable voters, if this
 // node cannot reach a majority.
-func (c *Cluster) blameSilence(err error) error {
+func (c *Cluster) explainMissingMajority(err error) error {
 	e := c.missingMajority()
 	if e == nil {
 		return err
@@ -96,20 +96,20 @@ func (c *Cluster) blameSilence(err error) error {
 
 // isNoLeader reports whether err means that the request did not reach a leader. It had no effect
 // then, and can be retried.
-func nothingDone(err error) bool {
-	_, here := errors.AsType[*raft.NoLeaderError](err)
-	remote, there := errors.AsType[*RemoteError](err)
-	return here || there && remote.NoLeader
+func isNoLeader(err error) bool {
+	_, isLocal := errors.AsType[*raft.NoLeaderError](err)
+	remote, isRemote := errors.AsType[*RemoteError](err)
+	return isLocal || isRemote && remote.NoLeader
 }
 
 // handleMemberChange serves membersService: it makes a change that another node has forwarded to
 // the leader.
-func (c *Cluster) answerMembers(ctx context.Context, question []byte) (any, error) {
+func (c *Cluster) handleMemberChange(ctx context.Context, request []byte) (any, error) {
 	var change MemberChange
-	if err := json.Unmarshal(question, &change); err != nil {
+	if err := json.Unmarshal(request, &change); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, memberChangeTimeout)
 	defer cancel()
 	return c.changeMembers(ctx, change)
 }
@@ -139,7 +139,7 @@ func (c *Cluster) changeMembers(ctx context.Context, change MemberChange) (Membe
 
 // nodeChange is a change of one node that is already a member.
 type nodeChange struct {
-	kind  raft.Change
+	kind  raft.ChangeType
 	tag   string
 	force bool // skip the quorum check
 }
@@ -155,7 +155,7 @@ func (c *Cluster) changeMember(ctx context.Context, p Proposal, change nodeChang
 	if !change.force {
 		quorum = c.newQuorumCheck(kind, tag)
 	}
-	if kind == raft.Remove && c.lead.Load().Leader == node.ID() && c.State().Voters() > 1 {
+	if kind == raft.Remove && c.leadership.Load().Leader == node.ID() && c.State().Voters() > 1 {
 		if err := quorum.wait(ctx); err != nil {
 			return MemberResult{}, err
 		}
@@ -180,21 +180,21 @@ func (c *Cluster) changeMember(ctx context.Context, p Proposal, change nodeChang
 // promotion if it does not. Such a node may never have learned that it was added, and the
 // reconciler does not adopt voters. The cluster would count on a vote that never comes.
 func (c *Cluster) awaitFollower(ctx context.Context, node state.Node) error {
-	clock := time.NewTicker(memberStep)
-	defer clock.Stop()
-	for range pingTimeout / memberStep {
-		known := make(chan []raft.Member, 1)
-		if err := c.call(ctx, func() { known <- c.log.Members() }); err != nil {
+	ticker := time.NewTicker(reconcileInterval)
+	defer ticker.Stop()
+	for range pingTimeout / reconcileInterval {
+		result := make(chan []raft.Progress, 1)
+		if err := c.runOnLoop(ctx, func() { result <- c.log.Followers() }); err != nil {
 			return err
 		}
-		if slices.ContainsFunc(<-known, func(m raft.Member) bool { return m.RaftID == node.ID() && m.Matches > 0 }) {
+		if slices.ContainsFunc(<-result, func(m raft.Progress) bool { return m.RaftID == node.ID() && m.Match > 0 }) {
 			return nil
 		}
-		if c.lead.Load().Role != raft.Leader {
+		if c.leadership.Load().Role != raft.Leader {
 			return &raft.NoLeaderError{}
 		}
 		select {
-		case <-clock.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -204,13 +204,13 @@ func (c *Cluster) awaitFollower(ctx context.Context, node state.Node) error {
 
 // proposeChange is Propose for a command that also changes the Raft configuration. Only one
 // configuration change can be in progress, so it waits for earlier ones.
-func (c *Cluster) proposeChange(ctx context.Context, p Proposal, kind raft.Change, id uint64) (Result, error) {
+func (c *Cluster) proposeChange(ctx context.Context, p Proposal, kind raft.ChangeType, id uint64) (Result, error) {
 	return c.proposeConfChange(ctx, p, confChange{kind: kind, id: id})
 }
 
 // confChange is a change of the Raft configuration.
 type confChange struct {
-	kind   raft.Change
+	kind   raft.ChangeType
 	id     uint64       // the Raft ID of the node
 	quorum *quorumCheck // nil: the change is not checked
 }
@@ -221,27 +221,27 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 		if err := change.quorum.wait(ctx); err != nil {
 			return Result{}, err
 		}
-		waiting, err := c.prepare(ctx, p)
+		pp, err := c.prepare(ctx, p)
 		if err != nil {
 			return Result{}, err
 		}
-		proposal := &raft.Proposal{Data: waiting.data, Wanted: waiting.begin, Taken: func(term uint64, err error) { c.machine.taken(waiting, term, err) }}
+		proposal := &raft.Proposal{Data: pp.data, Claim: pp.claim, OnAccepted: func(term uint64, err error) { c.machine.onAccepted(pp, term, err) }}
 		propose := func() {
 			// Another change may have been applied since the wait. On the Raft loop none can come
 			// between the check and the proposal, so two changes that are only safe one at a time
 			// cannot both pass.
 			if change.quorum.check() == nil {
-				c.log.ProposeChange(proposal, change.kind, change.id)
-			} else if proposal.Wanted() {
-				proposal.Taken(0, &raft.ChangeWaitsError{})
+				c.log.ProposeConfChange(proposal, change.kind, change.id)
+			} else if proposal.Claim() {
+				proposal.OnAccepted(0, &raft.ConfChangePendingError{})
 			}
 		}
-		if err := c.call(ctx, propose); err != nil {
-			return lastWord(p, waiting, err)
+		if err := c.runOnLoop(ctx, propose); err != nil {
+			return abandonProposal(p, pp, err)
 		}
-		result, err := c.awaitAnswer(ctx, p, waiting)
+		result, err := c.awaitResult(ctx, p, pp)
 		err = cmp.Or(err, result.Err)
-		if _, busy := errors.AsType[*raft.ChangeWaitsError](err); !busy || c.awaitLeader(ctx) != nil {
+		if _, busy := errors.AsType[*raft.ConfChangePendingError](err); !busy || c.awaitLeaderChange(ctx) != nil {
 			return result, err
 		}
 	}
@@ -250,17 +250,17 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 // addNode adds a node as a learner, and returns once the node is adopted. The node catches up and
 // is promoted to voter in the background.
 func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberResult, error) {
-	peer, err := c.lookAt(ctx, n.Address)
+	peer, err := c.probeNode(ctx, n.Address)
 	if err != nil {
 		return MemberResult{}, err
 	}
-	now := c.State()
+	st := c.State()
 	// match by Raft ID, because the State has no instance ID for the first node
-	if node, ok := now.NodeByID(peer.RaftID); ok && peer.ClusterID == now.ClusterID {
-		return MemberResult{Index: now.Index, Tag: node.Tag}, nil
+	if node, ok := st.NodeByID(peer.RaftID); ok && peer.ClusterID == st.ClusterID {
+		return MemberResult{Index: st.Index, Tag: node.Tag}, nil
 	}
 	// a new cluster starts at the highest version that both nodes support
-	if err := c.raiseIfAlone(ctx, buildOf(peer).Reach()); err != nil {
+	if err := c.raiseIfAlone(ctx, buildOf(peer).SupportedVersion()); err != nil {
 		return MemberResult{}, err
 	}
 	if err := c.checkNewcomer(peer, n.Address); err != nil {
@@ -290,7 +290,7 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 		return MemberResult{}, errors.Join(refused, err)
 	}
 	node, _ := c.State().Node(tag)
-	return MemberResult{Index: result.Index, Tag: tag}, c.adoptSoon(ctx, node)
+	return MemberResult{Index: result.Index, Tag: tag}, c.adoptWithRetry(ctx, node)
 }
 
 // adoptAgain is addNode for a node that was added earlier but not adopted. It may have restarted at
@@ -302,11 +302,11 @@ func (c *Cluster) adoptAgain(ctx context.Context, tag, url, address string) (Mem
 		}
 	}
 	node, _ := c.State().Node(tag)
-	return MemberResult{Index: c.State().Index, Tag: tag}, c.adoptSoon(ctx, node)
+	return MemberResult{Index: c.State().Index, Tag: tag}, c.adoptWithRetry(ctx, node)
 }
 
 // joinRequest is the request that a cluster sends to a node's joinService.
-type joinQuestion struct {
+type joinRequest struct {
 	ClusterID  string
 	Recoveries []string `json:",omitempty"`
 	RaftID     uint64
@@ -316,16 +316,16 @@ type joinQuestion struct {
 }
 
 // newJoinRequest returns a request that identifies this cluster.
-func (c *Cluster) question() joinQuestion {
-	now := c.State()
-	return joinQuestion{ClusterID: now.ClusterID, Recoveries: now.Recoveries}
+func (c *Cluster) newJoinRequest() joinRequest {
+	st := c.State()
+	return joinRequest{ClusterID: st.ClusterID, Recoveries: st.Recoveries}
 }
 
 // joinResponse is the response to a joinRequest.
-type joinAnswer struct{ Member bool } // whether the node is in the requesting cluster
+type joinResponse struct{ Member bool } // whether the node is in the requesting cluster
 
 // probeNode returns the identity of the node at address, and checks that it can join.
-func (c *Cluster) lookAt(ctx context.Context, address string) (transport.Identity, error) {
+func (c *Cluster) probeNode(ctx context.Context, address string) (transport.Identity, error) {
 	conn, err := c.endpoint.DialAddress(ctx, address, joinService)
 	if err != nil {
 		if refused, ok := errors.AsType[*transport.RefusedError](err); ok {
@@ -336,7 +336,7 @@ func (c *Cluster) lookAt(ctx context.Context, address string) (transport.Identit
 		}
 	}
 	peer := conn.Peer
-	if err := ask(ctx, conn, c.question(), &joinAnswer{}); err != nil {
+	if err := roundTrip(ctx, conn, c.newJoinRequest(), &joinResponse{}); err != nil {
 		return peer, &JoinError{Node: address, Reason: err.Error()}
 	}
 	return peer, nil
@@ -344,15 +344,15 @@ func (c *Cluster) lookAt(ctx context.Context, address string) (transport.Identit
 
 // adoptWithRetry retries adopt for up to contactInterval. The node may have been removed a moment
 // ago, and refuses until it has learned that.
-func (c *Cluster) adoptSoon(ctx context.Context, n state.Node) error {
-	ctx, cancel := context.WithTimeout(ctx, adoptEvery)
+func (c *Cluster) adoptWithRetry(ctx context.Context, n state.Node) error {
+	ctx, cancel := context.WithTimeout(ctx, contactInterval)
 	defer cancel()
 	for {
 		err := c.adopt(ctx, n)
 		if err == nil || ctx.Err() != nil {
 			return err
 		}
-		timer := time.NewTimer(memberStep)
+		timer := time.NewTimer(reconcileInterval)
 		select {
 		case <-timer.C:
 		case <-ctx.Done():
@@ -364,12 +364,12 @@ func (c *Cluster) adoptSoon(ctx context.Context, n state.Node) error {
 
 // adopt instructs a node to join this cluster. It is idempotent.
 func (c *Cluster) adopt(ctx context.Context, n state.Node) error {
-	q := c.question()
-	q.RaftID, q.Tag, q.Adopt = n.ID(), n.Tag, true
-	return c.tellNode(ctx, n, q)
+	req := c.newJoinRequest()
+	req.RaftID, req.Tag, req.Adopt = n.ID(), n.Tag, true
+	return c.sendJoinRequest(ctx, n, req)
 }
 
-func (c *Cluster) tellNode(ctx context.Context, n state.Node, q joinQuestion) error {
+func (c *Cluster) sendJoinRequest(ctx context.Context, n state.Node, req joinRequest) error {
 	conn, err := c.endpoint.DialAddress(ctx, n.Address, joinService)
 	if err != nil { // the node may have announced a newer address
 		conn, err = c.endpoint.Dial(ctx, n.ID(), joinService)
@@ -381,101 +381,101 @@ func (c *Cluster) tellNode(ctx context.Context, n state.Node, q joinQuestion) er
 		_ = conn.Close()
 		return &JoinError{Node: n.Address, Reason: "another node is there now"}
 	}
-	return ask(ctx, conn, q, &joinAnswer{})
+	return roundTrip(ctx, conn, req, &joinResponse{})
 }
 
 // handleJoin serves joinService.
-func (c *Cluster) answerJoin(ctx context.Context, question []byte) (any, error) {
-	var q joinQuestion
-	if err := json.Unmarshal(question, &q); err != nil {
+func (c *Cluster) handleJoin(ctx context.Context, request []byte) (any, error) {
+	var req joinRequest
+	if err := json.Unmarshal(request, &req); err != nil {
 		return nil, err
 	}
-	c.noteRemoval(q)
-	var answer joinAnswer
-	return &answer, c.onLoop(ctx, func() (err error) {
-		answer.Member, err = c.join(q)
+	c.recordRemoval(req)
+	var response joinResponse
+	return &response, c.runOnLoopErr(ctx, func() (err error) {
+		response.Member, err = c.join(req)
 		return err
 	})
 }
 
 // join carries out req on the Raft loop. It reports whether this node is now a member of the
 // requesting cluster.
-func (c *Cluster) join(q joinQuestion) (bool, error) {
-	now, id := c.machine.state, *c.identity.Load()
-	sameCluster, kinship := now.ClusterID == q.ClusterID, state.Compare(now.Recoveries, q.Recoveries)
-	isMember := sameCluster && kinship == state.Same
+func (c *Cluster) join(req joinRequest) (bool, error) {
+	st, id := c.machine.state, *c.identity.Load()
+	sameCluster, order := st.ClusterID == req.ClusterID, state.CompareRecoveries(st.Recoveries, req.Recoveries)
+	isMember := sameCluster && order == state.Same
 	switch {
-	case q.Removed:
-		if isMember && id.RaftID == q.RaftID {
+	case req.Removed:
+		if isMember && id.RaftID == req.RaftID {
 			return false, c.leave()
 		}
 		return false, nil
-	case isMember && q.Adopt && id.RaftID != q.RaftID:
-		if now.Index > 0 {
+	case isMember && req.Adopt && id.RaftID != req.RaftID:
+		if st.Index > 0 {
 			return true, &JoinError{Reason: "it is in the cluster as node " + id.Tag}
 		}
 		// This node was added before, and was removed again before it received any of the log.
 	case isMember:
 		return true, nil
-	case sameCluster && kinship == state.Behind:
+	case sameCluster && order == state.Behind:
 		// it was left out of a recovery: it may rejoin, and its databases are moved aside
 	case sameCluster:
 		return false, &JoinError{
 			Reason: "the cluster was recovered there without this node", Remedy: "let this node join that one, or that one join with an empty data directory",
 		}
-	case len(now.Nodes) > 1:
+	case len(st.Nodes) > 1:
 		return false, &JoinError{Reason: "it is a node of another cluster, which has others", Remedy: "remove it there first", Forming: c.IsForming()}
-	case now.DatabaseCount() > 0:
+	case st.DatabaseCount() > 0:
 		return false, &JoinError{
-			Reason: fmt.Sprintf("it has %d databases, which the cluster knows nothing of", now.DatabaseCount()),
+			Reason: fmt.Sprintf("it has %d databases, which the cluster knows nothing of", st.DatabaseCount()),
 			Remedy: "let the empty node join this one instead, or export the databases, delete them here, and import them later",
 		}
 	}
-	if !q.Adopt {
+	if !req.Adopt {
 		return false, nil
 	}
-	id.Tag, id.RaftID, id.ClusterID, id.Recoveries, id.Former = q.Tag, q.RaftID, q.ClusterID, q.Recoveries, true
-	c.options.Logger.Info("joined a cluster", "cluster", q.ClusterID, "node", q.Tag)
-	return true, c.move(raftstore.Batch{Identity: &id})
+	id.Tag, id.RaftID, id.ClusterID, id.Recoveries, id.Former = req.Tag, req.RaftID, req.ClusterID, req.Recoveries, true
+	c.options.Logger.Info("joined a cluster", "cluster", req.ClusterID, "node", req.Tag)
+	return true, c.replaceLog(raftstore.Batch{Identity: &id})
 }
 
 // leave makes this node a new single-node cluster after its removal. The files of its databases
 // stay on disk, but the new State does not list them.
 func (c *Cluster) leave() error {
 	c.options.Logger.Warn("this node was removed from its cluster, and is alone now", "node", c.Tag())
-	before := c.identity.Load()
+	previous := c.identity.Load()
 	// a new Raft ID, so that messages in flight to the old one are dropped
-	b := c.alone("A", c.newTicket(), c.options.NodeURL)
+	b := c.bootstrapBatch("A", c.newTicket(), c.options.NodeURL)
 	if b.Identity != nil {
-		b.Identity.Instance, b.Identity.Starts, b.Identity.Runs = before.Instance, before.Starts, before.Runs
+		b.Identity.Instance, b.Identity.Starts, b.Identity.Runs = previous.Instance, previous.Starts, previous.Runs
 	}
-	return c.move(b)
+	return c.replaceLog(b)
 }
 
 // HandOver transfers leadership to another voter, for example before a shutdown. It does nothing if
 // this node is not the leader or is the only voter. It returns once this node is no longer the
 // leader, or ctx has ended.
 func (c *Cluster) HandOver(ctx context.Context) error {
-	for c.lead.Load().Role == raft.Leader {
-		known := make(chan bool, 1)
-		err := c.call(ctx, func() {
-			var best raft.Member
-			for _, m := range c.log.Members() {
+	for c.leadership.Load().Role == raft.Leader {
+		hasTarget := make(chan bool, 1)
+		err := c.runOnLoop(ctx, func() {
+			var best raft.Progress
+			for _, m := range c.log.Followers() {
 				// Active followers are preferred, not required: each quorum check marks all of them
 				// inactive until the next heartbeat.
-				if m.Votes && (m.Active && !best.Active || m.Active == best.Active && m.Matches >= best.Matches) {
+				if m.IsVoter && (m.RecentActive && !best.RecentActive || m.RecentActive == best.RecentActive && m.Match >= best.Match) {
 					best = m
 				}
 			}
 			if best.RaftID != 0 {
 				c.log.TransferLeadership(best.RaftID)
 			}
-			known <- best.RaftID != 0
+			hasTarget <- best.RaftID != 0
 		})
-		if err != nil || !<-known {
+		if err != nil || !<-hasTarget {
 			return err
 		}
-		if err := c.awaitLeader(ctx); err != nil {
+		if err := c.awaitLeaderChange(ctx); err != nil {
 			return err
 		}
 	}

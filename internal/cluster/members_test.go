@@ -18,7 +18,7 @@ import (
 )
 
 // change calls ChangeMembers with the timeout of an operator's request.
-func (s *several) change(n *node, c cluster.MemberChange) error {
+func (s *testCluster) change(n *node, c cluster.MemberChange) error {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 15*time.Second+7*time.Millisecond)
 	defer cancel()
 	_, err := n.ChangeMembers(ctx, c)
@@ -29,9 +29,9 @@ func (s *several) change(n *node, c cluster.MemberChange) error {
 // nodes become voters.
 func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		members := slices.Clone(s.nodes)
 		var joins sync.WaitGroup
 		for i, address := range []string{"p", "q", "r", "s", "t", "u"} {
@@ -44,7 +44,7 @@ func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 			})
 		}
 		joins.Wait()
-		s.wantSame()
+		s.wantConverged()
 		if now := s.nodes[8].State(); len(now.Nodes) != 9 || now.Voters() != 7 {
 			t.Errorf("%d of %d nodes vote, want 7 of 9", now.Voters(), len(now.Nodes))
 		}
@@ -53,8 +53,8 @@ func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 
 // With two voters, one cannot remove the other while that one is unreachable. The error explains
 // the remedy.
-func TestChangeMembers_TellsWhoIsSilent(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestChangeMembers_NamesUnreachableVoters(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
 		first := s.leader(s.nodes...)
 		others := s.without(first)
@@ -85,8 +85,8 @@ func TestChangeMembers_TellsWhoIsSilent(t *testing.T) {
 }
 
 // A node that has never responded to the current leader is not promoted to voter.
-func TestChangeMembers_PromotesOnlyWhoFollows(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestChangeMembers_PromotesOnlyReplicatingNodes(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		first := s.leader(s.nodes...)
 		absent := s.without(first)[0]
 		tag := absent.Tag()
@@ -110,7 +110,7 @@ func TestChangeMembers_PromotesOnlyWhoFollows(t *testing.T) {
 
 // The last voter cannot be removed, and the request fails at once.
 func TestChangeMembers_KeepsTheLastVoter(t *testing.T) {
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
 		first := s.leader(s.nodes...)
 		for _, n := range s.without(first) {
@@ -132,9 +132,9 @@ func TestHandOver_LeavesALeader(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	// some phases fall right after a quorum check, when no follower counts as active
 	for phase := range time.Duration(20) {
-		inBubble(t, func(s *several) {
+		runThreeNodes(t, func(s *testCluster) {
 			t := s.t
-			s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+			s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 			before := s.leader(s.nodes...)
 			<-time.After(phase * tick) // virtual time
 			start := time.Now()
@@ -154,7 +154,7 @@ func TestChangeMembers_JoinEachOther(t *testing.T) {
 	for seed := range uint64(6) {
 		cryptotest.SetGlobalRandom(t, seed)
 		synctest.Test(t, func(t *testing.T) {
-			s := &several{t: t}
+			s := &testCluster{t: t}
 			for _, address := range []string{"a", "b", "c"}[:2+seed%2] {
 				s.start(s.add(address, memfs.New()))
 			}
@@ -192,7 +192,7 @@ func TestChangeMembers_JoinEachOther(t *testing.T) {
 
 // Adding an existing member changes nothing. That includes the first node of the cluster.
 func TestChangeMembers_AddsAMemberOnce(t *testing.T) {
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
 		leader := s.leader(s.nodes...)
 		for _, n := range s.without(leader) {
@@ -206,10 +206,10 @@ func TestChangeMembers_AddsAMemberOnce(t *testing.T) {
 
 // A node whose address changes before it has received its new cluster's snapshot is found when it
 // asks to join again.
-func TestChangeMembers_FindsANewcomerThatMoves(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestChangeMembers_FindsJoiningNodeAtNewAddress(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		n := s.add("p", memfs.New())
 		s.start(n)
 		leader := s.leader(s.nodes[:3]...)
@@ -222,6 +222,6 @@ func TestChangeMembers_FindsANewcomerThatMoves(t *testing.T) {
 		if err := s.change(leader, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
 			t.Fatal(err)
 		}
-		s.wantSame()
+		s.wantConverged()
 	})
 }

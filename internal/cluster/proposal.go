@@ -41,12 +41,12 @@ const (
 
 // envelope is the form of a proposal in the log. It is documented in docs/format/raft.md.
 type envelope[C any] struct {
-	heading
+	commandHeader
 	Command C
 }
 
 // commandHeader holds the fields that all commands have.
-type heading struct {
+type commandHeader struct {
 	Type      string
 	Version   int
 	RequestID string `json:",omitempty"`
@@ -57,7 +57,7 @@ type heading struct {
 
 // AppendProposal appends the log encoding of p, which is a JSON object, to dst.
 func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
-	h := heading{Type: p.Command.Type(), Version: plainVersion, RequestID: p.RequestID, At: p.At.UTC(), Ticket: p.Ticket, SealedFor: p.SealedFor}
+	h := commandHeader{Type: p.Command.Type(), Version: plainVersion, RequestID: p.RequestID, At: p.At.UTC(), Ticket: p.Ticket, SealedFor: p.SealedFor}
 	if p.SealedFor != "" {
 		h.Version = sealedVersion
 	}
@@ -79,7 +79,7 @@ func DecodeProposal(data []byte) (Proposal, error) {
 	name, _, _ := bytes.Cut(bytes.TrimPrefix(data, []byte(`{"Type":"`)), []byte(`"`))
 	h, cmd, err := decodeAs(string(name), data)
 	if err != nil || h.Type != string(name) {
-		h = heading{}
+		h = commandHeader{}
 		if err := json.Unmarshal(data, &h); err != nil {
 			return Proposal{}, &state.DecodeError{What: "cluster command", Cause: err}
 		}
@@ -92,22 +92,22 @@ func DecodeProposal(data []byte) (Proposal, error) {
 		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: errors.New("it has no type")}
 	case err != nil:
 		return Proposal{}, err
-	case !state.Writable(h.At):
+	case !state.IsEncodableTime(h.At):
 		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: fmt.Errorf("its time %v has no text in UTC", h.At)}
 	}
 	return Proposal{Command: cmd, RequestID: h.RequestID, At: h.At.UTC(), Ticket: h.Ticket, SealedFor: h.SealedFor}, nil
 }
 
-func decodeAs(name string, data []byte) (heading, state.Command, error) {
-	decode, ok := decoders[name]
+func decodeAs(typeName string, data []byte) (commandHeader, state.Command, error) {
+	decode, ok := decoders[typeName]
 	if !ok {
-		return heading{}, nil, &state.NewerVersionError{What: "cluster command " + name}
+		return commandHeader{}, nil, &state.NewerVersionError{What: "cluster command " + typeName}
 	}
 	return decode(data)
 }
 
 // decoders has a decoder for each command that can appear in the log, by type name.
-var decoders = map[string]func([]byte) (heading, state.Command, error){
+var decoders = map[string]func([]byte) (commandHeader, state.Command, error){
 	state.CreateDatabase{}.Type():         decodeBody[state.CreateDatabase],
 	state.UpdateDatabase{}.Type():         decodeBody[state.UpdateDatabase],
 	state.DeleteDatabases{}.Type():        decodeBody[state.DeleteDatabases],
@@ -170,14 +170,14 @@ var decoders = map[string]func([]byte) (heading, state.Command, error){
 // CommandTypes returns the sorted type names of all commands that can appear in the log.
 func CommandTypes() []string { return slices.Sorted(maps.Keys(decoders)) }
 
-func decodeBody[C state.Command](data []byte) (heading, state.Command, error) {
+func decodeBody[C state.Command](data []byte) (commandHeader, state.Command, error) {
 	var e envelope[*C]
 	err := json.Unmarshal(data, &e)
 	if err == nil && e.Command == nil {
 		err = errors.New("it has no command")
 	}
 	if err != nil {
-		return heading{}, nil, &state.DecodeError{What: "cluster command", Cause: err}
+		return commandHeader{}, nil, &state.DecodeError{What: "cluster command", Cause: err}
 	}
-	return e.heading, *e.Command, nil
+	return e.commandHeader, *e.Command, nil
 }

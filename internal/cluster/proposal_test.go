@@ -26,19 +26,19 @@ const (
 
 var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 
-var everyOption = state.Subscription{ID: 7, Etag: 8, Name: "s", Query: "from Orders where a < 1", SubscriptionOptions: state.SubscriptionOptions{
+var fullSubscription = state.Subscription{ID: 7, Etag: 8, Name: "s", Query: "from Orders where a < 1", SubscriptionOptions: state.SubscriptionOptions{
 	Deletes: true, OrderBy: "Key", VisibilityTimeout: time.Second, Retries: 3, RetryAfter: time.Minute, RetryAfterMax: time.Hour, Delayed: true,
 	Webhook: &state.Webhook{URL: "https://example.com", SecretName: "new", PreviousSecretName: "old", MaxDocs: 2, Timeout: time.Second},
 }}
 
-var everyBackupMember = state.Backup{ID: 7, Etag: 8, Name: "b", CreatedAt: noon, ServerWide: true, ByOperator: true, Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s")}
+var fullBackup = state.Backup{ID: 7, Etag: 8, Name: "b", CreatedAt: noon, ServerWide: true, ByOperator: true, Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s")}
 
-var everyConnectionMember = state.ConnectionString{
+var fullConnectionString = state.ConnectionString{
 	ConnectionName: state.ConnectionName{Type: "Sql", Name: "dw"}, Etag: 8, ByOperator: true, ServerWide: true, Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s"),
 }
 
-var everyOngoingMember = state.OngoingTask{
-	Key: 7, ID: 8, Etag: 9, Kind: state.SQLEtlKind, Name: "e", CreatedAt: noon, ConnectionString: everyConnectionMember.ConnectionName, ServerWide: true,
+var fullOngoingTask = state.OngoingTask{
+	Key: 7, ID: 8, Etag: 9, Kind: state.SQLEtlKind, Name: "e", CreatedAt: noon, ConnectionString: fullConnectionString.ConnectionName, ServerWide: true,
 	Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s"), History: []state.PastDefinition{{Etag: 7, At: noon, Name: "d", ConnectionString: "dw", Definition: json.RawMessage(`{}`)}},
 }
 
@@ -56,25 +56,25 @@ var allCommands = []state.Command{
 	state.PutIndexes{Name: "a", Static: json.RawMessage(`{"I":{"Name":"I"}}`), Automatic: json.RawMessage(`{"Auto/U/Byn":{}}`), Remove: []string{"J"}},
 	state.PutCode{Name: "a", Kind: state.Analyzers, Put: json.RawMessage(`{"N":{"Code":"{}"}}`), Remove: []string{"M"}},
 	state.SetNodeURL{Tag: "A", URL: "http://x"},
-	state.CreateSubscription{Name: "a", DatabaseID: id1, Subscription: everyOption, Paused: true, Assign: state.Assignment{Mentor: "A", Pinned: true}, Progress: []byte("p")},
-	state.UpdateSubscription{Name: "a", DatabaseID: id1, Subscription: everyOption, Paused: new(false), Assign: &state.Assignment{}, Restart: []byte("p")},
+	state.CreateSubscription{Name: "a", DatabaseID: id1, Subscription: fullSubscription, Paused: true, Assign: state.Assignment{Mentor: "A", Pinned: true}, Progress: []byte("p")},
+	state.UpdateSubscription{Name: "a", DatabaseID: id1, Subscription: fullSubscription, Paused: new(false), Assign: &state.Assignment{}, Restart: []byte("p")},
 	state.DeleteSubscription{Name: "a", DatabaseID: id1, ID: 7},
-	state.PutBackup{Name: "a", DatabaseID: id1, Backup: everyBackupMember, Paused: new(true), Assign: &state.Assignment{Mentor: "A"}},
+	state.PutBackup{Name: "a", DatabaseID: id1, Backup: fullBackup, Paused: new(true), Assign: &state.Assignment{Mentor: "A"}},
 	state.DeleteBackup{Name: "a", DatabaseID: id1, ID: 7},
-	state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: everyBackupMember, Paused: true, Assign: state.Assignment{Mentor: "A"}, Excluded: []string{"a"}}},
+	state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: fullBackup, Paused: true, Assign: state.Assignment{Mentor: "A"}, Excluded: []string{"a"}}},
 	state.DeleteServerWideBackup{ID: 7},
-	state.PutOngoingTask{Name: "a", DatabaseID: id1, Task: everyOngoingMember, Paused: new(true), Assign: &state.Assignment{Mentor: "A"}, Copied: true, Progress: []byte("p")},
+	state.PutOngoingTask{Name: "a", DatabaseID: id1, Task: fullOngoingTask, Paused: new(true), Assign: &state.Assignment{Mentor: "A"}, Copied: true, Progress: []byte("p")},
 	state.DeleteOngoingTask{Name: "a", DatabaseID: id1, Key: 7},
-	state.PutConnectionString{Name: "a", DatabaseID: id1, String: everyConnectionMember},
-	state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: everyConnectionMember.ConnectionName},
+	state.PutConnectionString{Name: "a", DatabaseID: id1, String: fullConnectionString},
+	state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: fullConnectionString.ConnectionName},
 	state.PutServerWideReplication{Replication: state.ServerWideReplication{
-		Task: everyOngoingMember, To: everyConnectionMember, Paused: true, Assign: state.Assignment{Mentor: "A"}, Excluded: []string{"a"},
+		Task: fullOngoingTask, To: fullConnectionString, Paused: true, Assign: state.Assignment{Mentor: "A"}, Excluded: []string{"a"},
 	}},
 	state.DeleteServerWideReplication{Key: 7},
 	values.PutCompareExchange{Name: "a", Key: "k", Index: 7, Value: json.RawMessage(`{"Object":1.50}`), Expires: noon},
 	values.DeleteCompareExchange{Name: "a", Key: "k", Index: 7},
 	values.ExpireCompareExchange{Name: "a"},
-	values.NextIdentities{Name: "a", Takes: []values.IdentityTake{{Identity: "users|", Count: 2}}},
+	values.NextIdentities{Name: "a", Takes: []values.IdentityRequest{{Identity: "users|", Count: 2}}},
 	values.SeedIdentity{Name: "a", Identity: "users|", Value: 9, Force: true},
 	values.Transaction{
 		Name: "a", Unguarded: true,
@@ -86,7 +86,7 @@ var allCommands = []state.Command{
 
 // A build cannot decode the entry that raises the cluster to a version it does not know, so it
 // stops there. A build that knows the version can decode the entry.
-func TestProposal_ToRaiseTheVersionStopsOlderBuilds(t *testing.T) {
+func TestProposal_RaiseVersionStopsOlderBuilds(t *testing.T) {
 	for to, want := range map[int]string{state.ObserverVersion: `"Version":1,`, state.SubscriptionsVersion: `"Version":3,`, state.NewestVersion: fmt.Sprintf(`"Version":%d,`, state.NewestVersion)} {
 		text, err := cluster.AppendProposal(nil, cluster.Proposal{Command: state.RaiseVersion{To: to}})
 		if err == nil {

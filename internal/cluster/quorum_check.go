@@ -37,9 +37,9 @@ func (e *UnsafeChangeError) Error() string {
 
 // IsUnsafeChange reports whether err is an *UnsafeChangeError of this node or of the leader.
 func IsUnsafeChange(err error) bool {
-	_, here := errors.AsType[*UnsafeChangeError](err)
-	remote, there := errors.AsType[*RemoteError](err)
-	return here || there && remote.UnsafeChange
+	_, isLocal := errors.AsType[*UnsafeChangeError](err)
+	remote, isRemote := errors.AsType[*RemoteError](err)
+	return isLocal || isRemote && remote.UnsafeChange
 }
 
 // CheckRemoval asks the leader whether the cluster keeps its majority without the node called tag,
@@ -61,14 +61,14 @@ func (c *Cluster) CheckRemoval(ctx context.Context, tag string) error {
 // state of its connections would not do: a node that was killed a moment ago, is paused, or whose
 // Raft loop hangs still looks connected. A nil *quorumCheck allows every change.
 type quorumCheck struct {
-	c      *Cluster
-	kind   raft.Change
-	tag    string
-	before map[uint64]uint64 // the message counts when the check began
+	c             *Cluster
+	kind          raft.ChangeType
+	tag           string
+	initialCounts map[uint64]uint64 // the message counts when the check began
 }
 
-func (c *Cluster) newQuorumCheck(kind raft.Change, tag string) *quorumCheck {
-	return &quorumCheck{c: c, kind: kind, tag: tag, before: c.heard.counts()}
+func (c *Cluster) newQuorumCheck(kind raft.ChangeType, tag string) *quorumCheck {
+	return &quorumCheck{c: c, kind: kind, tag: tag, initialCounts: c.contacts.counts()}
 }
 
 // check returns an *UnsafeChangeError unless enough nodes have responded so far.
@@ -76,15 +76,15 @@ func (q *quorumCheck) check() error {
 	if q == nil {
 		return nil
 	}
-	now := q.c.State()
+	st := q.c.State()
 	promotes := q.kind == raft.AddVoter
-	if node, ok := now.Node(q.tag); !ok || promotes == (node.Role == state.Member) {
+	if node, ok := st.Node(q.tag); !ok || promotes == (node.Role == state.Member) {
 		return nil // the voters stay the same
 	}
-	actions := map[raft.Change]string{raft.AddVoter: "promote", raft.AddLearner: "demote", raft.Remove: "remove"}
+	actions := map[raft.ChangeType]string{raft.AddVoter: "promote", raft.AddLearner: "demote", raft.Remove: "remove"}
 	e := &UnsafeChangeError{Action: actions[q.kind], Tag: q.tag}
-	counts := q.c.heard.counts()
-	for _, n := range now.Nodes {
+	counts := q.c.contacts.counts()
+	for _, n := range st.Nodes {
 		votes := n.Role == state.Member
 		if n.Tag == q.tag {
 			votes = promotes
@@ -93,7 +93,7 @@ func (q *quorumCheck) check() error {
 			continue
 		}
 		e.Voters++
-		if n.ID() != q.c.RaftID() && counts[n.ID()] == q.before[n.ID()] {
+		if n.ID() != q.c.RaftID() && counts[n.ID()] == q.initialCounts[n.ID()] {
 			e.Unreachable = append(e.Unreachable, n.Tag)
 		}
 	}
@@ -114,7 +114,7 @@ func (q *quorumCheck) wait(ctx context.Context) error {
 	}
 	poll := time.NewTicker(heartbeatPoll)
 	defer poll.Stop()
-	timeout := time.NewTimer(max(pingTimeout, q.c.options.PulseSilence))
+	timeout := time.NewTimer(max(pingTimeout, q.c.options.HeartbeatIdleTimeout))
 	defer timeout.Stop()
 	for {
 		select {
@@ -124,7 +124,7 @@ func (q *quorumCheck) wait(ctx context.Context) error {
 		case <-ctx.Done():
 			return q.check()
 		}
-		if q.c.lead.Load().Role != raft.Leader {
+		if q.c.leadership.Load().Role != raft.Leader {
 			return &raft.NoLeaderError{}
 		}
 		if q.check() == nil {

@@ -16,9 +16,9 @@ func changeRole(n *node, role state.Role) cluster.MemberChange {
 }
 
 func TestChangeMembers_KeepsAReachableMajority(t *testing.T) {
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		passTime(time.Second) // both followers acknowledge the entry, not only a majority
 		leader := s.leader(s.nodes...)
 		follower, down := s.without(leader)[0], s.without(leader)[1]
@@ -60,7 +60,7 @@ func TestChangeMembers_KeepsAReachableMajority(t *testing.T) {
 
 // With four of five voters up, one demotion is safe, and so is a second one; a third is not.
 func TestChangeMembers_ChecksConcurrentChangesInTurn(t *testing.T) {
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
 		for _, address := range []string{"d", "e"} {
 			s.start(s.add(address, memfs.New()))
@@ -85,6 +85,6 @@ func TestChangeMembers_ChecksConcurrentChangesInTurn(t *testing.T) {
 		if got := leader.State().Voters(); got != 3 {
 			t.Errorf("got %d voters, want 3", got)
 		}
-		s.decide(leader, state.CreateDatabase{Name: "db"})
+		s.mustPropose(leader, state.CreateDatabase{Name: "db"})
 	})
 }

@@ -34,21 +34,21 @@ type Recovery struct {
 //
 // The whole log is kept, including a tail that may not be committed, because that tail may contain
 // an acknowledged command.
-func Recover(o Options, change bool) (Recovery, error) {
-	env, err := storage.Open(storage.Options{FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, ReadOnly: !change, KeptBytesMax: keptBytesMax})
+func Recover(o Options, commit bool) (Recovery, error) {
+	env, err := storage.Open(storage.Options{FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, ReadOnly: !commit, DeleteReserveBytesMax: reservedBytesMax})
 	if err != nil {
 		return Recovery{}, fmt.Errorf("open cluster log: %w", err)
 	}
-	r := recovery{env: env, at: o.Now().UTC(), step: &applyStep{}}
-	err = r.open(o, change)
+	r := recovery{env: env, at: o.Now().UTC(), batch: &applyBatch{}}
+	err = r.open(o, commit)
 	if err == nil {
-		err = r.readLog()
+		err = r.replayLog()
 	}
 	if err == nil {
-		err = r.goOnAlone(change)
+		err = r.forceNewCluster(commit)
 	}
-	if err != nil && r.step.writer != nil {
-		r.step.writer.Rollback()
+	if err != nil && r.batch.writer != nil {
+		r.batch.writer.Rollback()
 	}
 	return r.plan, errors.Join(err, env.Close())
 }
@@ -57,22 +57,22 @@ func Recover(o Options, change bool) (Recovery, error) {
 type recovery struct {
 	env   *storage.Env
 	store *raftstore.Store
-	rows  *values.Rows
-	name  string // GUID of this recovery
+	rows  *values.Store
+	id    string // GUID of this recovery
 	at    time.Time
-	step  *applyStep // applies the whole log; in a dry run it computes only the State
+	batch *applyBatch // applies the whole log; in a dry run it computes only the State
 	plan  Recovery
 }
 
-func (r *recovery) open(o Options, change bool) (err error) {
+func (r *recovery) open(o Options, commit bool) (err error) {
 	if r.store, err = raftstore.Open(r.env); err != nil {
 		return err
 	}
 	if r.rows, err = values.Open(r.env); err != nil {
 		return err
 	}
-	if change {
-		r.step.rows = r.rows
+	if commit {
+		r.batch.valueStore = r.rows
 	}
 	if !r.store.HasLog() {
 		return &RecoveryError{Why: "the node knows nothing of a cluster yet: it has joined one, and never got its state"}
@@ -81,20 +81,20 @@ func (r *recovery) open(o Options, change bool) (err error) {
 	if err != nil {
 		return err
 	}
-	r.step.state, err = state.DecodeState(snap.GetData())
-	r.name = state.NewGUID(o.Rand)
+	r.batch.state, err = state.DecodeState(snap.GetData())
+	r.id = state.NewGUID(o.Rand)
 	return err
 }
 
 // replayLog applies the whole log to the State. Unless this is a dry run, it also applies the log
 // to the value store, in a transaction that forceNewCluster commits.
-func (r *recovery) readLog() error {
-	for entries, err := range raft.Remaining(r.store, r.step.state.Index+1) {
+func (r *recovery) replayLog() error {
+	for entries, err := range raft.ReadEntries(r.store, r.batch.state.Index+1) {
 		if err != nil {
 			return err
 		}
 		for i := range entries {
-			if err := r.step.apply(&entries[i]); err != nil {
+			if err := r.batch.apply(&entries[i]); err != nil {
 				return fmt.Errorf("apply entry %d: %w", entries[i].Index, err)
 			}
 		}
@@ -104,8 +104,8 @@ func (r *recovery) readLog() error {
 
 // forceNewCluster computes the plan. If commit is true, it also replaces the log with a snapshot in
 // which this node is the only voter.
-func (r *recovery) goOnAlone(change bool) error {
-	before := r.step.state
+func (r *recovery) forceNewCluster(commit bool) error {
+	before := r.batch.state
 	hard, _, _ := r.store.InitialState() // never fails
 	last, _ := r.store.LastIndex()       // never fails
 	term, err := r.store.Term(last)
@@ -121,20 +121,20 @@ func (r *recovery) goOnAlone(change bool) error {
 		return &RecoveryError{Why: "the cluster has no other node: start the server"}
 	}
 	entry := state.Entry{Index: state.IndexAfterRecovery(last), Term: max(hard.GetTerm(), term) + 1, At: r.at}
-	next, outcomes, err := before.Recover(entry, node.Tag, r.name)
+	next, outcomes, err := before.Recover(entry, node.Tag, r.id)
 	if err != nil {
 		return err
 	}
 	r.plan = planOf(before, next, node)
 	r.plan.Term, r.plan.Index, r.plan.Unconfirmed = term, last, last-min(last, max(hard.GetCommit(), r.rows.Applied()))
-	if !change {
+	if !commit {
 		return nil
 	}
-	if err := r.step.needWriter(); err != nil {
+	if err := r.batch.ensureWriter(); err != nil {
 		return err
 	}
 	for _, gone := range outcomes {
-		if err := r.step.markGone(entry.Index, before, next, gone.Name); err != nil {
+		if err := r.batch.markDropped(entry.Index, before, next, gone.Name); err != nil {
 			return err
 		}
 	}
@@ -144,11 +144,11 @@ func (r *recovery) goOnAlone(change bool) error {
 		}},
 		HardState: &raftpb.HardState{Term: &entry.Term, Vote: new(uint64(0)), Commit: &entry.Index},
 	}
-	if err := r.step.writer.Also(func(tx *storage.WriteTx) error { return r.store.SaveIn(tx, batch) }); err != nil {
+	if err := r.batch.writer.WithTx(func(tx *storage.WriteTx) error { return r.store.SaveIn(tx, batch) }); err != nil {
 		return err
 	}
-	writer := r.step.writer
-	r.step.writer = nil // Commit ends the transaction even if it fails
+	writer := r.batch.writer
+	r.batch.writer = nil // Commit ends the transaction even if it fails
 	return r.rows.Commit(writer)
 }
 

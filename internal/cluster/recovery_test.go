@@ -18,12 +18,12 @@ import (
 
 // stopWithUncommittedEntries stops all nodes while the leader has entries that no other node has,
 // and returns that leader.
-func decideForNobody(s *several) *node {
+func stopWithUncommittedEntries(s *testCluster) *node {
 	s.t.Helper()
-	s.decide(s.nodes[0], state.CreateDatabase{Name: "db", ReplicationFactor: 3})
-	last := s.leader(s.nodes...)
-	lost := s.without(last)
-	s.decide(last, state.CreateDatabase{Name: "elsewhere", Prefer: lost[0].Tag()})
+	s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db", ReplicationFactor: 3})
+	survivor := s.leader(s.nodes...)
+	lost := s.without(survivor)
+	s.mustPropose(survivor, state.CreateDatabase{Name: "elsewhere", Prefer: lost[0].Tag()})
 	time.Sleep(time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
 	for _, n := range lost {
 		s.network.Cut(n.address)
@@ -31,48 +31,48 @@ func decideForNobody(s *several) *node {
 	ctx, cancel := context.WithTimeout(s.t.Context(), tick)
 	defer cancel()
 	for _, cmd := range []state.Command{
-		state.CreateDatabase{Name: "unsure", ReplicationFactor: 1, Prefer: last.Tag()},
-		values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}},
+		state.CreateDatabase{Name: "unsure", ReplicationFactor: 1, Prefer: survivor.Tag()},
+		values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}},
 	} {
-		go func() { _, _ = last.Propose(ctx, cluster.Proposal{Command: cmd}) }() // cannot be committed
-		time.Sleep(time.Millisecond)                                             //nolint:forbidigo // in the bubble it is the time of the nodes
+		go func() { _, _ = survivor.Propose(ctx, cluster.Proposal{Command: cmd}) }() // cannot be committed
+		time.Sleep(time.Millisecond)                                                 //nolint:forbidigo // in the bubble it is the time of the nodes
 	}
 	<-ctx.Done()
 	for _, n := range s.nodes {
 		s.stop(n)
 	}
-	return last
+	return survivor
 }
 
 // A recovered node continues as the only node, with its whole log. The other nodes are refused, and
 // can rejoin.
-func TestRecover_GoesOnAlone(t *testing.T) {
+func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		last := decideForNobody(s)
-		lost := s.without(last)
-		tag := last.Tag()
-		plan, err := cluster.Recover(options(last.disk), false)
+		survivor := stopWithUncommittedEntries(s)
+		lost := s.without(survivor)
+		tag := survivor.Tag()
+		plan, err := cluster.Recover(options(survivor.disk), false)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if plan.Node.Tag != tag || len(plan.Lost) != 2 || plan.Unconfirmed < 2 || cmp.Diff(plan.Gone, []string{"elsewhere"}) != "" || cmp.Diff(plan.Shared, []string{"db"}) != "" {
 			t.Errorf("the plan is %+v", plan)
 		}
-		done, err := cluster.Recover(options(last.disk), true)
+		done, err := cluster.Recover(options(survivor.disk), true)
 		if err != nil || cmp.Diff(done, plan) != "" {
 			t.Fatalf("Recover = %+v, %v, want the plan of the dry run", done, err)
 		}
-		s.start(last)
-		s.network.Heal(last.address)
-		s.decide(last, state.CreateDatabase{Name: "after"})
+		s.start(survivor)
+		s.network.Heal(survivor.address)
+		s.mustPropose(survivor, state.CreateDatabase{Name: "after"})
 		for name, want := range map[string]bool{"db": true, "unsure": true, "after": true, "elsewhere": false} {
-			if d, ok := last.State().Database(name); ok != want || ok && len(d.Topology.Nodes()) != 1 {
+			if d, ok := survivor.State().Database(name); ok != want || ok && len(d.Topology.Nodes()) != 1 {
 				t.Errorf("database %q: %v", name, d)
 			}
 		}
-		if got := contents(t, last.Cluster, "db"); got != "users| 1\n" {
+		if got := contents(t, survivor.Cluster, "db"); got != "users| 1\n" {
 			t.Errorf("identities are %q", got)
 		}
 
@@ -87,38 +87,38 @@ func TestRecover_GoesOnAlone(t *testing.T) {
 			}
 		}
 		for _, n := range lost {
-			if _, err := last.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
+			if _, err := survivor.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(tick) //nolint:forbidigo // in the bubble it is the time of the nodes
-			if !n.HasFormerDatabases() {
+			if !n.HasPreJoinDatabases() {
 				t.Errorf("node %s does not report its pre-join databases", n.Tag())
 			}
 		}
-		s.wantSame()
-		if got := last.State().Voters(); got != 3 {
+		s.wantConverged()
+		if got := survivor.State().Voters(); got != 3 {
 			t.Errorf("%d nodes vote, want 3", got)
 		}
 	})
 }
 
 // A power cut during a recovery leaves the node either unchanged or fully recovered.
-func TestRecover_IsOneStep(t *testing.T) {
+func TestRecover_IsAtomic(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		last := decideForNobody(s)
+		survivor := stopWithUncommittedEntries(s)
 		defer func() {
 			for _, n := range s.nodes {
 				s.start(n)
 			}
 		}()
-		plan, err := cluster.Recover(options(last.disk), false)
+		plan, err := cluster.Recover(options(survivor.disk), false)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for op, before := 1, 0; ; op++ {
-			disk := last.disk.AfterCrash(memfs.SyncedOnly, 1, memfs.DieAtOp(op))
+			disk := survivor.disk.AfterCrash(memfs.SyncedOnly, 1, memfs.DieAtOp(op))
 			_, failed := cluster.Recover(options(disk), true)
 			left, err := cluster.Recover(options(disk.AfterCrash(memfs.SyncedOnly, 1)), false)
 			_, IsAlone := errors.AsType[*cluster.RecoveryError](err)
@@ -143,12 +143,12 @@ func TestRecover_IsOneStep(t *testing.T) {
 // The lost nodes may have committed more entries, whose indexes are remembered elsewhere.
 func TestRecover_DoesNotReuseIndexes(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		behind := s.without(s.leader(s.nodes...))[0]
 		s.stop(behind)
 		ahead := s.leader(s.without(behind)...)
 		for _, name := range []string{"a", "b", "c", "d", "e"} {
-			s.decide(ahead, state.CreateDatabase{Name: name})
+			s.mustPropose(ahead, state.CreateDatabase{Name: name})
 		}
 		committed := ahead.State().Index
 		if _, err := cluster.Recover(options(behind.disk), true); err != nil {

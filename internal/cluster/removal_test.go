@@ -13,11 +13,11 @@ import (
 
 // Requests that are pending on a node fail when the node is removed. A pending proposal is not
 // applied to the node's new single-node cluster instead.
-func TestRemoval_AnswersWhoWaits(t *testing.T) {
+func TestRemoval_FailsPendingRequests(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		gone := s.without(s.leader(s.nodes...))[0]
 		s.network.Cut(gone.address)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -53,9 +53,9 @@ func isMoved(err error) bool {
 
 // The leader does not keep dialing a node that was removed while it was down. That would delay all
 // its other membership work.
-func TestRemoval_LeavesTheDeadAlone(t *testing.T) {
+func TestRemoval_StopsDialingDeadNode(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
 		gone := s.without(s.leader(s.nodes...))[0]
 		s.network.Cut(gone.address)
@@ -78,9 +78,9 @@ func TestRemoval_LeavesTheDeadAlone(t *testing.T) {
 
 // A node that was removed from a two-node cluster, and has not been notified yet, does not serve
 // reads as if it were a single-node cluster.
-func TestRemoval_ReadsNothingOld(t *testing.T) {
+func TestRemoval_PreventsStaleReads(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
 		leader := s.leader(s.nodes...)
 		others := s.without(leader)
@@ -112,7 +112,7 @@ func TestRemoval_ReadsNothingOld(t *testing.T) {
 // returns. That includes a node whose snapshot still lists the voters that it has removed since.
 func TestRemoval_LastNodeRestartsWithAllItsCommits(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
 		last := s.leader(s.nodes...)
 		for _, n := range s.without(last) {
@@ -120,7 +120,7 @@ func TestRemoval_LastNodeRestartsWithAllItsCommits(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s.decide(last, state.CreateDatabase{Name: "db"})
+		s.mustPropose(last, state.CreateDatabase{Name: "db"})
 		s.stop(last)
 		s.start(last)
 		mustDatabase(t, last.Cluster, "db")

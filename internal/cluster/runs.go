@@ -28,20 +28,20 @@ import (
 
 // startIncarnation records this start as a new incarnation, if the node can have peers. truncated
 // reports whether the end of the log was discarded.
-func (c *Cluster) beginRun(forgot bool) error {
+func (c *Cluster) startIncarnation(truncated bool) error {
 	id, known := c.store.Identity()
 	// an existing endpoint means a later log epoch, which keeps the connections and therefore the
 	// incarnation
 	if c.options.Network == nil || !known || c.endpoint != nil {
 		return nil
 	}
-	if forgot {
+	if truncated {
 		id.Runs = nil // votes may be lost, so peers must not take this for the node that cast them
 		c.options.Logger.Error("the end of the Raft log is lost, including entries and votes that this node has acknowledged", "remedy", remedyForCopies(id.Tag))
 	}
 	id.Starts++
-	id.Runs = append(slices.Clone(id.Runs[max(0, len(id.Runs)+1-runsMax):]), uint32(c.newTicket()))
-	err := c.store.Save(raftstore.Batch{Identity: &id, Also: func(tx *storage.WriteTx) error { tx.MakesRoom(); return nil }})
+	id.Runs = append(slices.Clone(id.Runs[max(0, len(id.Runs)+1-incarnationsMax):]), uint32(c.newTicket()))
+	err := c.store.Save(raftstore.Batch{Identity: &id, InTx: func(tx *storage.WriteTx) error { tx.UseDeleteReserve(); return nil }})
 	if storage.IsDiskFull(err) {
 		c.options.Logger.Warn("failed to record this start of the node, because the disk is full", "err", err)
 		id.Runs = nil // peers do not check a node without incarnations
@@ -53,54 +53,54 @@ func (c *Cluster) beginRun(forgot bool) error {
 }
 
 // incarnationTracker holds the last known incarnation of each peer. The store has a durable copy.
-type runs struct {
-	seen atomic.Pointer[map[uint64]raftstore.Run]
+type incarnationTracker struct {
+	seen atomic.Pointer[map[uint64]raftstore.Incarnation]
 
-	judging sync.Mutex // serializes checks, and is held until a new incarnation is saved; guards overlap
-	doubt   struct {
-		run   raftstore.Run // an incarnation that appeared while an earlier one was still connected
+	mu      sync.Mutex // serializes checks, and is held until a new incarnation is saved; guards overlap
+	overlap struct {
+		run   raftstore.Incarnation // an incarnation that appeared while an earlier one was still connected
 		since time.Time
 	}
 }
 
 // checkIncarnation refuses a node whose data does not descend from the last incarnation that was
 // seen under its Raft ID. Otherwise it durably records the node's current incarnation.
-func (c *Cluster) checkRun(from transport.Identity) error {
+func (c *Cluster) checkIncarnation(from transport.Identity) error {
 	if len(from.Runs) == 0 {
 		return nil // the node does not track incarnations
 	}
-	now := raftstore.Run{Starts: from.Starts, Number: from.Runs[len(from.Runs)-1]}
-	c.runs.judging.Lock()
-	defer c.runs.judging.Unlock()
-	last, ok := (*c.runs.seen.Load())[from.RaftID]
+	current := raftstore.Incarnation{Starts: from.Starts, Number: from.Runs[len(from.Runs)-1]}
+	c.incarnations.mu.Lock()
+	defer c.incarnations.mu.Unlock()
+	last, ok := (*c.incarnations.seen.Load())[from.RaftID]
 	switch {
-	case ok && last == now:
+	case ok && last == current:
 		return nil
-	case ok && !knowsRun(from, last):
+	case ok && !descendsFrom(from, last):
 		// From this version on, the copy has written in an epoch of its own (ADR 0106). While the
 		// original is connected, the two would share one replication position.
-		refused := copied(from)
+		refused := copyRefusal(from)
 		refused.MayHandOver = c.State().ClusterVersion() >= state.DurabilityVersion && !c.endpoint.IsConnected(from.RaftID, last.Number)
 		return refused
 	case ok && c.endpoint.IsConnected(from.RaftID, last.Number):
-		return c.doubtRun(from, now)
+		return c.refuseOverlap(from, current)
 	case c.Failed() != nil: // This node cannot store the incarnation, but still replicates its databases.
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), adoptEvery)
+	ctx, cancel := context.WithTimeout(context.Background(), contactInterval)
 	defer cancel()
-	return c.onLoop(ctx, func() error {
+	return c.runOnLoopErr(ctx, func() error {
 		if c.machine.state.ClusterID != from.ClusterID {
 			return &MovedError{}
 		}
-		seen := maps.Clone(*c.runs.seen.Load())
-		seen[from.RaftID] = now
-		if err := c.store.SaveRuns(seen); err != nil && !storage.IsDiskFull(err) {
+		seen := maps.Clone(*c.incarnations.seen.Load())
+		seen[from.RaftID] = current
+		if err := c.store.SaveIncarnations(seen); err != nil && !storage.IsDiskFull(err) {
 			return err
 		}
-		c.runs.seen.Store(&seen)
+		c.incarnations.seen.Store(&seen)
 		// earlier processes are gone, even if their connections look alive
-		c.endpoint.EndEarlier(from.RaftID, now.Number)
+		c.endpoint.CloseOlderIncarnations(from.RaftID, current.Number)
 		return nil
 	})
 }
@@ -108,20 +108,20 @@ func (c *Cluster) checkRun(from transport.Identity) error {
 // refuseOverlap refuses a node while an earlier incarnation of it is still connected. If the
 // overlap lasts, the old connection is not a leftover of a dead process, so the new node is refused
 // as a copy.
-func (c *Cluster) doubtRun(from transport.Identity, run raftstore.Run) error {
-	d := &c.runs.doubt
-	if d.run != run {
-		d.run, d.since = run, c.now()
+func (c *Cluster) refuseOverlap(from transport.Identity, incarnation raftstore.Incarnation) error {
+	d := &c.incarnations.overlap
+	if d.run != incarnation {
+		d.run, d.since = incarnation, c.now()
 	}
-	if c.now().Sub(d.since) > max(doubtFor, 3*c.options.PulseSilence) {
-		return copied(from)
+	if c.now().Sub(d.since) > max(overlapGrace, 3*c.options.HeartbeatIdleTimeout) {
+		return copyRefusal(from)
 	}
 	return &transport.RefusedError{
 		Reason: fmt.Sprintf("node %s is connected already, by an earlier start", from.Tag), Remedy: "if it has just been restarted, this passes in a moment",
 	}
 }
 
-func copied(from transport.Identity) *transport.RefusedError {
+func copyRefusal(from transport.Identity) *transport.RefusedError {
 	return &transport.RefusedError{
 		Reason: fmt.Sprintf("the data directory of node %s is a copy, or was restored from an old one: another start of that node is known here", from.Tag), Copied: true,
 		Remedy: "keep one of them, and stop the other one. " + remedyForCopies(from.Tag),
@@ -130,20 +130,20 @@ func copied(from transport.Identity) *transport.RefusedError {
 
 // descendsFrom reports whether the history of node from contains the incarnation seen. If seen is
 // too old to be in the list that the node sends, the node is trusted.
-func knowsRun(from transport.Identity, seen raftstore.Run) bool {
+func descendsFrom(from transport.Identity, seen raftstore.Incarnation) bool {
 	if from.Starts < seen.Starts {
 		return false
 	}
 	ago := from.Starts - seen.Starts
-	return ago >= uint64(len(from.Runs)) && len(from.Runs) >= runsMax || ago < uint64(len(from.Runs)) && from.Runs[len(from.Runs)-1-int(ago)] == seen.Number
+	return ago >= uint64(len(from.Runs)) && len(from.Runs) >= incarnationsMax || ago < uint64(len(from.Runs)) && from.Runs[len(from.Runs)-1-int(ago)] == seen.Number
 }
 
 // stopIfCopy fails the Raft loop if another node refuses this one as a copy.
-func (k *keeper) stopCopy(ctx context.Context) {
-	for _, p := range k.c.endpoint.Peers() {
+func (r *memberReconciler) stopIfCopy(ctx context.Context) {
+	for _, p := range r.c.endpoint.Peers() {
 		if refused, ok := errors.AsType[*transport.RefusedError](p.Err); ok && refused.Copied && refused.By != "" {
 			failure := fault.Errorf(fault.Conflict, "this node does not take part in the cluster: %w", refused)
-			_ = k.c.call(ctx, func() { k.c.log.Fail(failure) }) // fails only if the loop has exited already
+			_ = r.c.runOnLoop(ctx, func() { r.c.log.Fail(failure) }) // fails only if the loop has exited already
 		}
 	}
 }
@@ -154,8 +154,8 @@ func remedyForCopies(tag string) string {
 
 // overlapGrace is the minimum time for which two incarnations of a node must overlap before the
 // later one is treated as a copy.
-const doubtFor = 10 * time.Second
+const overlapGrace = 10 * time.Second
 
 // incarnationsMax is how many incarnations a node lists in a handshake. It is therefore also how
 // often a node can restart between two contacts with a peer and still be verified.
-const runsMax = 64
+const incarnationsMax = 64

@@ -18,7 +18,7 @@ import (
 func wantStopped(t *testing.T, n *node) {
 	t.Helper()
 	select {
-	case <-n.Ended():
+	case <-n.Done():
 		if err := n.Failed(); err == nil || !strings.Contains(err.Error(), "'rookery cluster remove URL ") {
 			t.Errorf("the Raft loop exited with %v", err)
 		}
@@ -33,14 +33,14 @@ func (n *node) image() *memfs.FS { return n.disk.AfterCrash(memfs.SyncedOnly, 1)
 // A copy of a data directory never acts as the original node, whichever of the two starts first.
 func TestCluster_RefusesACopyOfANode(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		last := s.nodes[2]
 		s.stop(last)
 		stopped := last.image()
 		s.start(last)
-		s.decide(last, state.CreateDatabase{Name: "b"})
+		s.mustPropose(last, state.CreateDatabase{Name: "b"})
 		time.Sleep(time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
 		for _, disk := range []*memfs.FS{stopped, last.image()} {
 			copied := &node{address: "x", disk: disk}
@@ -52,8 +52,8 @@ func TestCluster_RefusesACopyOfANode(t *testing.T) {
 			}
 			s.stop(copied)
 		}
-		s.decide(last, state.CreateDatabase{Name: "c"})
-		s.wantSame()
+		s.mustPropose(last, state.CreateDatabase{Name: "c"})
+		s.wantConverged()
 	})
 }
 
@@ -61,9 +61,9 @@ func TestCluster_RefusesACopyOfANode(t *testing.T) {
 // it restarts, until it is removed and joins again.
 func TestCluster_RefusesAnOldCopy(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		last := s.nodes[2]
 		old := last.image()
 		for range 2 {
@@ -87,19 +87,19 @@ func TestCluster_RefusesAnOldCopy(t *testing.T) {
 		if _, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: last.address}}); err != nil {
 			t.Fatal(err)
 		}
-		s.wantSame()
+		s.wantConverged()
 	})
 }
 
 // A node that has lost entries which it acknowledged during its last incarnation fails its Raft
 // loop, and does not crash the process.
-func TestCluster_NoticesThatTheEndOfItsLogIsLost(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestCluster_DetectsLostLogTail(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		last := s.without(s.leader(s.nodes...))[0]
 		old := last.image()
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "confirmed"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "confirmed"})
 		time.Sleep(time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
 		s.stop(last)
 		last.disk = old
@@ -110,10 +110,10 @@ func TestCluster_NoticesThatTheEndOfItsLogIsLost(t *testing.T) {
 
 // corruptJournal returns a copy of image whose log opens only if the end of its journal is
 // discarded.
-func damaged(t *testing.T, left *memfs.FS) *memfs.FS {
+func corruptJournal(t *testing.T, image *memfs.FS) *memfs.FS {
 	t.Helper()
 	for part := range 10 {
-		disk := left.AfterCrash(memfs.SyncedOnly, 1)
+		disk := image.AfterCrash(memfs.SyncedOnly, 1)
 		for _, name := range disk.Files() {
 			if strings.Contains(name, "journals/") {
 				disk.Corrupt(name, func(b []byte) []byte {
@@ -138,18 +138,18 @@ func damaged(t *testing.T, left *memfs.FS) *memfs.FS {
 
 // A node that discards the corrupt end of its log may have lost votes, so its peers treat it as a
 // copy.
-func TestOpen_ForgetsWhoItIsWithADamagedLog(t *testing.T) {
+func TestOpen_TruncatedLogIsTreatedAsCopy(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, func(s *several) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
 		last := s.nodes[2]
 		time.Sleep(3 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
 		for i := range 40 {
-			s.decide(s.nodes[0], state.CreateDatabase{Name: fmt.Sprint("db", i)})
+			s.mustPropose(s.nodes[0], state.CreateDatabase{Name: fmt.Sprint("db", i)})
 		}
 		left := last.image()
 		s.stop(last)
-		last.disk, last.lossy = damaged(t, left), true
+		last.disk, last.ignoreInvalidJournal = corruptJournal(t, left), true
 		s.start(last)
 		wantStopped(t, last)
 	})
@@ -157,20 +157,20 @@ func TestOpen_ForgetsWhoItIsWithADamagedLog(t *testing.T) {
 
 // Joining or leaving a cluster does not start a new incarnation. Otherwise the node's existing
 // connections would make two incarnations overlap, and peers would refuse the later one.
-func TestCluster_JoiningIsNoStart(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestCluster_JoiningKeepsIncarnation(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		first := s.nodes[0]
 		n := s.add("newcomer", memfs.New())
 		s.start(n)
 		joins := cluster.MemberChange{Add: &cluster.NewNode{Address: n.address, Tag: "D"}}
 		for _, change := range []cluster.MemberChange{joins, {Remove: "D"}, joins} {
-			before := n.Run()
+			before := n.Incarnation()
 			if err := s.change(first, change); err != nil {
 				s.t.Fatal(err)
 			}
 			time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
-			if len(n.State().Nodes) == 1 != (change.Add == nil) || n.Run() != before {
-				s.t.Errorf("after %+v: %d nodes, incarnation %d, want %d", change, len(n.State().Nodes), n.Run(), before)
+			if len(n.State().Nodes) == 1 != (change.Add == nil) || n.Incarnation() != before {
+				s.t.Errorf("after %+v: %d nodes, incarnation %d, want %d", change, len(n.State().Nodes), n.Incarnation(), before)
 			}
 		}
 	})
@@ -178,14 +178,14 @@ func TestCluster_JoiningIsNoStart(t *testing.T) {
 
 // The connections of a crashed process are closed as soon as its node is back, without waiting for
 // the idle timeout.
-func TestCluster_EndsConnectionsOfEarlierStarts(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestCluster_ClosesConnectionsOfOlderIncarnations(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		first, last := s.nodes[0], s.nodes[2]
 		conn, err := first.Dial(s.t.Context(), last.Tag(), "members")
 		if err != nil {
 			s.t.Fatal(err)
 		}
-		last.port.Die()
+		last.port.Crash()
 		s.stop(last)
 		s.start(last)
 		began := time.Now()
@@ -196,8 +196,8 @@ func TestCluster_EndsConnectionsOfEarlierStarts(t *testing.T) {
 }
 
 // A dial that hangs because the other node was partitioned is retried when that node makes contact.
-func TestDial_BeginsAnewWhenTheNodeIsBack(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestDial_RetriesWhenTheNodeIsBack(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		first, last := s.nodes[0], s.nodes[2]
 		s.network.Cut(last.address)
 		heal := time.AfterFunc(2*time.Second, func() { s.network.Heal(last.address) })

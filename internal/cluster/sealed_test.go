@@ -34,7 +34,7 @@ func withKey(t failer, o cluster.Options, n byte) cluster.Options {
 	return o
 }
 
-func openWithSecret(t *testing.T, fs vfs.FS) *cluster.Cluster {
+func openWithEncryptedDatabase(t *testing.T, fs vfs.FS) *cluster.Cluster {
 	t.Helper()
 	c := open(t, withKey(t, options(fs), 1))
 	propose(t, c, state.CreateDatabase{Name: "db", Encrypted: true})
@@ -43,11 +43,11 @@ func openWithSecret(t *testing.T, fs vfs.FS) *cluster.Cluster {
 
 // No command or result for an encrypted database leaves plaintext on the disk. With the key,
 // everything is readable, before and after a restart.
-func TestSealed_NothingIsInClear(t *testing.T) {
+func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	const marker = "superman"
 	disk := memfs.New()
-	c := openWithSecret(t, disk)
-	ask := func(cmd state.Command) (cluster.Result, error) {
+	c := openWithEncryptedDatabase(t, disk)
+	submit := func(cmd state.Command) (cluster.Result, error) {
 		return c.Propose(t.Context(), cluster.Proposal{Command: cmd, RequestID: fmt.Sprint(rand.Uint64())})
 	}
 	value := json.RawMessage(`{"Object":"` + marker + `"}`)
@@ -55,25 +55,25 @@ func TestSealed_NothingIsInClear(t *testing.T) {
 		Name: "db", Exchanges: []values.ExchangeWrite{{Key: marker + "/K", Value: value}},
 		Documents: []values.DocumentWrite{document(marker+"/D", 0), {ID: marker + "/gone"}},
 	})
-	_, err := ask(values.Transaction{Name: "db", Documents: []values.DocumentWrite{document(marker+"/d", 0)}})
+	_, err := submit(values.Transaction{Name: "db", Documents: []values.DocumentWrite{document(marker+"/d", 0)}})
 	if conflict, ok := errors.AsType[*values.TransactionConflictError](err); !ok || conflict.ID != marker+"/d" || conflict.Actual != first.Index {
 		t.Errorf("got %v", err)
 	}
-	_, err = ask(values.Transaction{Name: "db", Exchanges: []values.ExchangeWrite{{Key: marker + "/k"}}})
+	_, err = submit(values.Transaction{Name: "db", Exchanges: []values.ExchangeWrite{{Key: marker + "/k"}}})
 	if conflict, ok := errors.AsType[*values.TransactionConflictError](err); !ok || conflict.Key != marker+"/k" {
 		t.Errorf("got %v", err)
 	}
-	was, err := ask(values.PutCompareExchange{Name: "db", Key: marker + "/k", Value: value})
+	was, err := submit(values.PutCompareExchange{Name: "db", Key: marker + "/k", Value: value})
 	if err != nil || was.Exchange.Successful || was.Exchange.Index != first.Index || string(was.Exchange.Value) != string(value) {
 		t.Errorf("got %+v, %v", was.Exchange, err)
 	}
-	if was, err = ask(values.DeleteCompareExchange{Name: "db", Key: marker + "/K", Index: first.Index}); err != nil || string(was.Exchange.Value) != string(value) {
+	if was, err = submit(values.DeleteCompareExchange{Name: "db", Key: marker + "/K", Index: first.Index}); err != nil || string(was.Exchange.Value) != string(value) {
 		t.Errorf("got %+v, %v", was.Exchange, err)
 	}
 	put(t, c, marker+"/Second", 0, "2", `{"a":"`+marker+`"}`)
-	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: marker + "|", Count: 7}}})
+	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: marker + "|", Count: 7}}})
 	propose(t, c, values.SeedIdentity{Name: "db", Identity: strings.ToUpper(marker) + "|", Value: 9})
-	_, err = ask(values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: marker + "|", Count: 0}}})
+	_, err = submit(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: marker + "|", Count: 0}}})
 	if !strings.Contains(fmt.Sprint(err), "Count") {
 		t.Errorf("the command was not validated before it was sealed: %v", err)
 	}
@@ -92,7 +92,7 @@ func TestSealed_NothingIsInClear(t *testing.T) {
 		if err := c.Close(); err != nil {
 			t.Fatal(err)
 		}
-		wantNowhere(t, disk, marker)
+		wantNotOnDisk(t, disk, marker)
 		c = open(t, withKey(t, options(disk), 1))
 	}
 	if err := c.Close(); err != nil {
@@ -122,7 +122,7 @@ func TestSealed_NothingIsInClear(t *testing.T) {
 	}
 }
 
-func wantNowhere(t *testing.T, disk *memfs.FS, words ...string) {
+func wantNotOnDisk(t *testing.T, disk *memfs.FS, words ...string) {
 	t.Helper()
 	for _, name := range disk.Files() {
 		f, err := vfs.ReadFile(disk, name)
@@ -139,8 +139,8 @@ func wantNowhere(t *testing.T, disk *memfs.FS, words ...string) {
 
 // A command that was sealed for a database has no effect on a database that was recreated under the
 // same name. Neither has a plaintext command on an encrypted database.
-func TestSealed_ForAnotherDatabase(t *testing.T) {
-	c := openWithSecret(t, memfs.New())
+func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
+	c := openWithEncryptedDatabase(t, memfs.New())
 	old, _ := c.State().Database("db")
 	propose(t, c, state.DeleteDatabases{Names: []string{"db"}})
 	propose(t, c, state.ConfirmDeletion{Name: "db", DatabaseID: old.ID, Tag: "A"})
@@ -150,7 +150,7 @@ func TestSealed_ForAnotherDatabase(t *testing.T) {
 			if sealedFor == "" && !encrypted {
 				continue // a valid combination
 			}
-			_, err := c.ProposeAsIs(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", ""), SealedFor: sealedFor})
+			_, err := c.ProposeRaw(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", ""), SealedFor: sealedFor})
 			if _, ok := errors.AsType[*state.DatabaseMissingError](err); !ok {
 				t.Errorf("encrypted %v, sealed for %q: got %v", encrypted, sealedFor, err)
 			}
@@ -167,7 +167,7 @@ func TestSealed_ForAnotherDatabase(t *testing.T) {
 // A listing that needs several sorting passes returns every name once, in order.
 func TestSealed_ListsMoreThanOneRun(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	c := openWithSecret(t, memfs.New(memfs.WithoutCrashes()))
+	c := openWithEncryptedDatabase(t, memfs.New(memfs.WithoutCrashes()))
 	const n = values.SealedNamesMax*2 + 100
 	all := make([]string, n)
 	for i := range all {
@@ -199,13 +199,13 @@ func TestSealed_ListsMoreThanOneRun(t *testing.T) {
 // The longest valid keys and IDs are also accepted when sealed, although sealing makes them longer.
 // A longer key is still rejected.
 func TestSealed_LongestNames(t *testing.T) {
-	c := openWithSecret(t, memfs.New())
+	c := openWithEncryptedDatabase(t, memfs.New())
 	key, id := strings.Repeat("k", values.CompareExchangeKeyBytesMax), strings.Repeat("d", values.CompareExchangeKeyBytesMax-len(values.GuardPrefix))
 	propose(t, c, values.Transaction{
 		Name: "db", Documents: []values.DocumentWrite{document(id, 0)},
 		Exchanges: []values.ExchangeWrite{{Key: key, Value: json.RawMessage(`{"Object":1}`), Expires: noon}},
 	})
-	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: key[1:] + "|", Count: 1}}})
+	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: key[1:] + "|", Count: 1}}})
 	if got := contents(t, c, "db"); !strings.Contains(got, id) || !strings.Contains(got, key) || !strings.Contains(got, key[1:]+"|") {
 		t.Errorf("got %s", got)
 	}
@@ -218,8 +218,8 @@ func TestSealed_LongestNames(t *testing.T) {
 
 // A sealed value opens only in its own role and under its own name, so an attacker who can write
 // the log's files cannot swap values.
-func TestSealed_OpensInItsPlaceOnly(t *testing.T) {
-	c := openWithSecret(t, memfs.New())
+func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
+	c := openWithEncryptedDatabase(t, memfs.New())
 	d := mustDatabase(t, c, "db")
 	text := func(cmd values.Transaction) values.Transaction {
 		t.Helper()
@@ -241,7 +241,7 @@ func TestSealed_OpensInItsPlaceOnly(t *testing.T) {
 	}
 	read := func(x values.ExchangeWrite) error {
 		t.Helper()
-		if _, err := c.ProposeAsIs(t.Context(), cluster.Proposal{SealedFor: d.ID, Command: values.Transaction{Name: "db", Exchanges: []values.ExchangeWrite{x}}}); err != nil {
+		if _, err := c.ProposeRaw(t.Context(), cluster.Proposal{SealedFor: d.ID, Command: values.Transaction{Name: "db", Exchanges: []values.ExchangeWrite{x}}}); err != nil {
 			t.Fatal(err)
 		}
 		return c.ViewValues("db", func(v *values.View) error {
@@ -259,7 +259,7 @@ func TestSealed_OpensInItsPlaceOnly(t *testing.T) {
 	if err := read(values.ExchangeWrite{Key: b.Key, Value: a.Value}); fault.Of(err) != fault.Corrupt {
 		t.Errorf("the value of another key: %v", err)
 	}
-	c = openWithSecret(t, memfs.New())
+	c = openWithEncryptedDatabase(t, memfs.New())
 	d = mustDatabase(t, c, "db")
 	sealed = text(values.Transaction{Name: "db", Documents: []values.DocumentWrite{{ID: "a", Document: value}}})
 	if err := read(values.ExchangeWrite{Key: sealed.Documents[0].ID, Value: sealed.Documents[0].Document}); fault.Of(err) != fault.Corrupt {
@@ -268,7 +268,7 @@ func TestSealed_OpensInItsPlaceOnly(t *testing.T) {
 }
 
 // If the source of randomness fails, the command is not sealed and does not enter the log.
-func TestSealed_WithoutChance(t *testing.T) {
+func TestSealed_FailsWithoutRandomness(t *testing.T) {
 	o := withKey(t, options(memfs.New()), 1)
 	o.Encryption.Random = strings.NewReader("")
 	c := open(t, o)

@@ -24,7 +24,7 @@ import (
 
 // testCluster is a multi-node cluster in one process. It runs in a synctest bubble, so time
 // advances only when all nodes are blocked.
-type several struct {
+type testCluster struct {
 	t       *testing.T
 	network clustertest.Network
 	nodes   []*node
@@ -32,13 +32,13 @@ type several struct {
 
 type node struct {
 	*cluster.Cluster
-	address string
-	starts  uint64
-	lossy   bool // sets Options.IgnoreInvalidJournal
-	disk    *memfs.FS
-	ticks   *time.Ticker
-	port    clustertest.Port
-	served  chan struct{}
+	address              string
+	starts               uint64
+	ignoreInvalidJournal bool // sets Options.IgnoreInvalidJournal
+	disk                 *memfs.FS
+	ticks                *time.Ticker
+	port                 clustertest.Port
+	served               chan struct{}
 }
 
 // tick is the Raft tick interval. Ten ticks without a message from the leader start an election.
@@ -46,17 +46,17 @@ const tick = 30 * time.Millisecond
 
 // runThreeNodes runs test against a three-node cluster, once for each of several seeds. The seed
 // determines the randomized election timeouts.
-func inBubble(t *testing.T, test func(s *several)) {
+func runThreeNodes(t *testing.T, test func(s *testCluster)) {
 	t.Helper()
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			cryptotest.SetGlobalRandom(t, seed)
 			synctest.Test(t, func(t *testing.T) {
-				s := &several{t: t}
+				s := &testCluster{t: t}
 				list := []state.Node{{Tag: "A", Address: "a"}, {Tag: "B", Address: "b"}, {Tag: "C", Address: "c"}}
 				for _, n := range list {
 					disk := memfs.New()
-					clustertest.Found(t, disk, "System", n.Tag, list...)
+					clustertest.Bootstrap(t, disk, "System", n.Tag, list...)
 					s.start(s.add(n.Address, disk))
 				}
 				defer func() {
@@ -72,13 +72,13 @@ func inBubble(t *testing.T, test func(s *several)) {
 }
 
 // add adds a node that is not running.
-func (s *several) add(address string, disk *memfs.FS) *node {
+func (s *testCluster) add(address string, disk *memfs.FS) *node {
 	n := &node{address: address, disk: disk}
 	s.nodes = append(s.nodes, n)
 	return n
 }
 
-func (s *several) start(n *node) {
+func (s *testCluster) start(n *node) {
 	s.t.Helper()
 	o := options(n.disk)
 	n.ticks = time.NewTicker(tick)
@@ -86,15 +86,15 @@ func (s *several) start(n *node) {
 	port := s.network.Join(n.address)
 	n.port = port
 	o.Ticks, o.Network, o.Rand, o.SnapshotEvery = n.ticks.C, port, rand.New(rand.NewPCG(uint64(n.address[0]), n.starts)), 5
-	o.Now, o.PulseSilence, o.IgnoreInvalidJournal = time.Now, 10*tick, n.lossy
+	o.Now, o.HeartbeatIdleTimeout, o.IgnoreInvalidJournal = time.Now, 10*tick, n.ignoreInvalidJournal
 	var err error
 	if n.Cluster, err = cluster.Open(o); err != nil {
 		s.t.Fatal(err)
 	}
-	n.TellAddress(n.address)
+	n.SetListenAddress(n.address)
 	n.served = make(chan struct{})
 	go func() {
-		<-n.closing(port)
+		<-n.closeWhenDone(port)
 		close(n.served)
 	}()
 	go func() { _ = n.Serve(port) }()
@@ -102,17 +102,17 @@ func (s *several) start(n *node) {
 
 // closeWhenDone closes port when the node's Raft loop has exited, and then closes the returned
 // channel.
-func (n *node) closing(port interface{ Close() error }) <-chan struct{} {
+func (n *node) closeWhenDone(port interface{ Close() error }) <-chan struct{} {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		<-n.Ended()
+		<-n.Done()
 		_ = port.Close()
 	}()
 	return ended
 }
 
-func (s *several) stop(n *node) {
+func (s *testCluster) stop(n *node) {
 	if err := n.Close(); err != nil {
 		s.t.Error(err)
 	}
@@ -121,7 +121,7 @@ func (s *several) stop(n *node) {
 }
 
 // mustPropose proposes cmd on n, and fails the test on an error.
-func (s *several) decide(n *node, cmd state.Command) {
+func (s *testCluster) mustPropose(n *node, cmd state.Command) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
@@ -131,7 +131,7 @@ func (s *several) decide(n *node, cmd state.Command) {
 }
 
 // leader waits until all of nodes agree on one of them as the leader, and returns it.
-func (s *several) leader(nodes ...*node) *node {
+func (s *testCluster) leader(nodes ...*node) *node {
 	s.t.Helper()
 	for range 1000 {
 		tag := nodes[0].Leadership().Leader
@@ -147,7 +147,7 @@ func (s *several) leader(nodes ...*node) *node {
 
 // wantConverged waits a while, checks that all nodes have the same state and values, and returns
 // them as text.
-func (s *several) wantSame() string {
+func (s *testCluster) wantConverged() string {
 	s.t.Helper()
 	time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
 	want := stateText(s.nodes[0].State()) + contents(s.t, s.nodes[0].Cluster, "db")
@@ -159,29 +159,29 @@ func (s *several) wantSame() string {
 	return want
 }
 
-func (s *several) without(n *node) []*node {
+func (s *testCluster) without(n *node) []*node {
 	return slices.DeleteFunc(slices.Clone(s.nodes), func(other *node) bool { return other == n })
 }
 
-func TestCluster_ThreeNodesLoseOneAndGoOn(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestCluster_SurvivesLossOfLeader(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		next := values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}}
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"}) // whether or not it is the leader
-		s.decide(s.nodes[1], next)
-		s.wantSame()
+		next := values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"}) // whether or not it is the leader
+		s.mustPropose(s.nodes[1], next)
+		s.wantConverged()
 
 		leader := s.leader(s.nodes...)
 		s.stop(leader)
 		s.nodes = s.without(leader)
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "without-one"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "without-one"})
 		for range 12 { // enough entries for several snapshots
-			s.decide(s.nodes[1], next)
+			s.mustPropose(s.nodes[1], next)
 		}
 
 		s.start(leader)
 		s.nodes = append(s.nodes, leader)
-		s.wantSame()
+		s.wantConverged()
 		if got := contents(t, leader.Cluster, "db"); got != "users| 13\n" {
 			t.Errorf("the node that was away has %q", got)
 		}
@@ -191,19 +191,19 @@ func TestCluster_ThreeNodesLoseOneAndGoOn(t *testing.T) {
 
 // A partitioned leader still accepts proposals, which the next leader's entries supersede. Propose
 // retries them, and they take effect once.
-func TestPropose_GoesOnAfterItWasOvertaken(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestPropose_RetriesSupersededEntry(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		old := s.leader(s.nodes...)
 		s.network.Cut(old.address)
 		late := make(chan error, 1)
 		go func() {
-			_, err := old.Propose(t.Context(), cluster.Proposal{Command: values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "late|", Count: 1}}}})
+			_, err := old.Propose(t.Context(), cluster.Proposal{Command: values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "late|", Count: 1}}}})
 			late <- err
 		}()
 		synctest.Wait()
-		s.decide(s.without(old)[0], state.CreateDatabase{Name: "won"})
+		s.mustPropose(s.without(old)[0], state.CreateDatabase{Name: "won"})
 		select {
 		case err := <-late:
 			t.Fatalf("Propose returned during the partition: %v", err)
@@ -213,7 +213,7 @@ func TestPropose_GoesOnAfterItWasOvertaken(t *testing.T) {
 		if err := <-late; err != nil {
 			t.Error(err)
 		}
-		s.wantSame()
+		s.wantConverged()
 		mustDatabase(t, old.Cluster, "won")
 		if got := contents(t, old.Cluster, "db"); got != "late| 1\n" {
 			t.Errorf("identities are %q", got)
@@ -223,8 +223,8 @@ func TestPropose_GoesOnAfterItWasOvertaken(t *testing.T) {
 
 // Without a majority nothing is committed, and a proposer that waits long enough gets the reason.
 func TestPropose_WithoutAMajority(t *testing.T) {
-	inBubble(t, func(s *several) {
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+	runThreeNodes(t, func(s *testCluster) {
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		s.network.Cut("a")
 		s.network.Cut("b")
 		s.network.Cut("c")
@@ -238,7 +238,7 @@ func TestPropose_WithoutAMajority(t *testing.T) {
 		for _, n := range s.nodes {
 			s.network.Heal(n.address)
 		}
-		s.wantSame()
+		s.wantConverged()
 		if _, ok := s.nodes[0].State().Database("never"); ok {
 			s.t.Error("a command that was reported as failed took effect")
 		}
@@ -246,13 +246,13 @@ func TestPropose_WithoutAMajority(t *testing.T) {
 }
 
 // After Barrier, a node sees every command that another node has acknowledged before.
-func TestBarrier_KnowsWhatOthersWereTold(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestBarrier_SeesWritesOfOtherNodes(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
 		for i := range 30 {
 			writer, reader := s.nodes[i%3], s.nodes[(i+1)%3]
-			s.decide(writer, values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "n|", Count: 1}}})
+			s.mustPropose(writer, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "n|", Count: 1}}})
 			if err := reader.Barrier(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -265,19 +265,19 @@ func TestBarrier_KnowsWhatOthersWereTold(t *testing.T) {
 
 // A follower learns of a commit only after the entry is durable. Any State that it has published
 // must survive a power cut, even if no other node is reachable.
-func TestOpen_KnowsWhatItHadShown(t *testing.T) {
+func TestOpen_KeepsPublishedState(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	next := values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}}
+	next := values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
 	for name, last := range map[string]state.Command{"a database": state.CreateDatabase{Name: "last"}, "a value": next} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(s *several) {
+			runThreeNodes(t, func(s *testCluster) {
 				t := s.t
-				s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
-				s.decide(s.nodes[0], last)
+				s.mustPropose(s.nodes[0], state.CreateDatabase{Name: "db"})
+				s.mustPropose(s.nodes[0], last)
 				time.Sleep(tick) //nolint:forbidigo // in the bubble it is the time of the nodes
-				var shown []uint64
+				var published []uint64
 				for _, n := range s.nodes {
-					shown = append(shown, n.State().Index)
+					published = append(published, n.State().Index)
 					s.network.Cut(n.address)
 					left := n.disk.AfterCrash(memfs.SyncedOnly, 1)
 					s.stop(n)
@@ -285,8 +285,8 @@ func TestOpen_KnowsWhatItHadShown(t *testing.T) {
 				}
 				for i, n := range s.nodes {
 					s.start(n)
-					if got := n.State().Index; got < shown[i] {
-						t.Errorf("node %s had published index %d, but restarted at %d", n.Tag(), shown[i], got)
+					if got := n.State().Index; got < published[i] {
+						t.Errorf("node %s had published index %d, but restarted at %d", n.Tag(), published[i], got)
 					}
 				}
 			})
@@ -300,7 +300,7 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			cryptotest.SetGlobalRandom(t, seed)
 			synctest.Test(t, func(t *testing.T) {
-				s := &several{t: t}
+				s := &testCluster{t: t}
 				for _, address := range []string{"a", "b", "c", "d", "e", "f"} {
 					s.start(s.add(address, memfs.New()))
 				}
@@ -310,9 +310,9 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 					}
 				}()
 				first := s.nodes[0]
-				s.decide(first, state.CreateDatabase{Name: "db"})
+				s.mustPropose(first, state.CreateDatabase{Name: "db"})
 				for range 20 { // so that the start of its log is compacted
-					s.decide(first, values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}})
+					s.mustPropose(first, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}})
 				}
 				var joins sync.WaitGroup
 				for _, n := range s.nodes[1:] { // concurrently
@@ -325,13 +325,13 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 					})
 				}
 				joins.Wait()
-				s.wantSame()
+				s.wantConverged()
 				if got := first.State().Voters(); got != 6 {
 					t.Errorf("%d nodes vote, want 6: %+v", got, first.State().Nodes)
 				}
 				last := s.nodes[5]
-				s.decide(last, state.CreateDatabase{Name: "by-the-last"})
-				s.wantSame()
+				s.mustPropose(last, state.CreateDatabase{Name: "by-the-last"})
+				s.wantConverged()
 
 				// Remove the leader through another node.
 				leader := s.leader(s.nodes...)
@@ -343,8 +343,8 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 				if got := leader.State(); len(got.Nodes) != 1 || got.ClusterID == other.State().ClusterID || got.DatabaseCount() != 0 {
 					t.Errorf("the removed node has %d nodes, %d databases, cluster %s", len(got.Nodes), got.DatabaseCount(), got.ClusterID)
 				}
-				s.decide(leader, state.CreateDatabase{Name: "alone"})
-				s.decide(other, state.CreateDatabase{Name: "still-there"})
+				s.mustPropose(leader, state.CreateDatabase{Name: "alone"})
+				s.mustPropose(other, state.CreateDatabase{Name: "still-there"})
 				_, err := other.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: leader.address}})
 				if err == nil || !strings.Contains(err.Error(), "it has 1 databases") {
 					t.Errorf("a node with databases joins: %v", err)

@@ -45,7 +45,7 @@ func pendingOf(t failer, c *cluster.Cluster, name string, after uint64) string {
 
 func TestTransaction_AllOrNothing(t *testing.T) {
 	c := openWithDatabase(t, options(memfs.New()))
-	lost := func(tx values.Transaction, what string) {
+	wantConflict := func(tx values.Transaction, what string) {
 		t.Helper()
 		tx.Name = "db"
 		before, rows := contents(t, c, "db"), pendingOf(t, c, "db", 0)
@@ -66,10 +66,10 @@ func TestTransaction_AllOrNothing(t *testing.T) {
 	if got := contents(t, c, "db"); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
-	lost(values.Transaction{Documents: []values.DocumentWrite{document("new", 0), document("users/1", 0)}}, "users/1")
-	lost(values.Transaction{Documents: []values.DocumentWrite{document("new", 0), {ID: "users/1", Guard: first + 1}}}, "users/1")
-	lost(values.Transaction{Exchanges: []values.ExchangeWrite{{Key: "K", Value: value}}, Documents: []values.DocumentWrite{document("new", 0)}}, "K")
-	lost(values.Transaction{Exchanges: []values.ExchangeWrite{{Key: "new", Value: value}, {Key: "k", Index: 1}}}, "k")
+	wantConflict(values.Transaction{Documents: []values.DocumentWrite{document("new", 0), document("users/1", 0)}}, "users/1")
+	wantConflict(values.Transaction{Documents: []values.DocumentWrite{document("new", 0), {ID: "users/1", Guard: first + 1}}}, "users/1")
+	wantConflict(values.Transaction{Exchanges: []values.ExchangeWrite{{Key: "K", Value: value}}, Documents: []values.DocumentWrite{document("new", 0)}}, "K")
+	wantConflict(values.Transaction{Exchanges: []values.ExchangeWrite{{Key: "new", Value: value}, {Key: "k", Index: 1}}}, "k")
 
 	second := propose(t, c, values.Transaction{
 		Name: "db", Exchanges: []values.ExchangeWrite{{Key: "k", Index: first}}, Documents: []values.DocumentWrite{{ID: "USERS/1", Guard: first}, {ID: "b", AnyGuard: true}},
@@ -135,7 +135,7 @@ func TestTransaction_Refuses(t *testing.T) {
 		values.Transaction{Exchanges: []values.ExchangeWrite{{Key: "rvn-atomic/users/2"}}})
 }
 
-func TestTransaction_RowsGoWhenConfirmed(t *testing.T) {
+func TestTransaction_IsPurgedWhenConfirmed(t *testing.T) {
 	c := openWithDatabase(t, options(memfs.New()))
 	d := mustDatabase(t, c, "db")
 	var last uint64
@@ -161,13 +161,13 @@ func TestTransaction_RowsGoWhenConfirmed(t *testing.T) {
 	}
 }
 
-func TestTransaction_RowsOfADeletedDatabaseGo(t *testing.T) {
+func TestTransaction_IsPurgedWithItsDatabase(t *testing.T) {
 	c := openWithDatabase(t, options(memfs.New()))
 	d := mustDatabase(t, c, "db")
 	propose(t, c, values.Transaction{Name: "db", Unguarded: true, Documents: []values.DocumentWrite{document("a", 0)}})
 	propose(t, c, state.DeleteDatabases{Names: []string{"db"}})
 	index := propose(t, c, state.ConfirmDeletion{Name: "db", DatabaseID: d.ID, Tag: "A"}).Index
-	for c.ValuesGone() { // the Raft loop purges them while it is idle
+	for c.HasDroppedValues() { // the Raft loop purges them while it is idle
 		index = propose(t, c, state.SetNodeURL{Tag: "A", URL: fmt.Sprint("http://", index)}).Index
 	}
 	if first, err := c.DatabasesWithTransactions(); err != nil || len(first) != 0 {
@@ -177,19 +177,19 @@ func TestTransaction_RowsOfADeletedDatabaseGo(t *testing.T) {
 
 // A new replica can become a member while the latest documents are still being replicated to it. It
 // needs the stored transactions to serve cluster-wide sessions.
-func TestTransaction_RowsStayForAReplicaThatIsBeingFilled(t *testing.T) {
-	inBubble(t, func(s *several) {
+func TestTransaction_IsKeptForPromotableReplica(t *testing.T) {
+	runThreeNodes(t, func(s *testCluster) {
 		n := s.nodes[0]
-		s.decide(n, state.CreateDatabase{Name: "db", ReplicationFactor: 1})
+		s.mustPropose(n, state.CreateDatabase{Name: "db", ReplicationFactor: 1})
 		d := mustDatabase(s.t, n.Cluster, "db")
 		member, added := d.Topology.Members[0], "A"
 		if member == added {
 			added = "B"
 		}
-		s.decide(n, state.AddReplica{Name: "db", Tag: added})
-		s.decide(n, values.Transaction{Name: "db", Documents: []values.DocumentWrite{document("x", 0)}})
+		s.mustPropose(n, state.AddReplica{Name: "db", Tag: added})
+		s.mustPropose(n, values.Transaction{Name: "db", Documents: []values.DocumentWrite{document("x", 0)}})
 		for i, tag := range []string{member, added} {
-			s.decide(n, values.ConfirmTransactions{Name: "db", DatabaseID: d.ID, Tag: tag, Index: n.State().Index})
+			s.mustPropose(n, values.ConfirmTransactions{Name: "db", DatabaseID: d.ID, Tag: tag, Index: n.State().Index})
 			if got := strings.Count(pendingOf(s.t, n.Cluster, "db", 0), "\n"); got != 1-i {
 				s.t.Errorf("%d rows are left after %s has confirmed, want %d", got, tag, 1-i)
 			}

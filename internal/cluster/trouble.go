@@ -4,17 +4,17 @@ import "github.com/rookerydb/rookery/internal/cluster/transport"
 
 // UnreachableNodes returns the connection error for each node that this one cannot connect to, by
 // tag. It never blocks.
-func (c *Cluster) Unreached() map[string]error {
+func (c *Cluster) UnreachableNodes() map[string]error {
 	if c.endpoint == nil {
 		return nil
 	}
-	now, unreached := c.State(), map[string]error{}
+	st, unreachable := c.State(), map[string]error{}
 	for _, p := range c.endpoint.Peers() {
-		if n, ok := now.NodeByID(p.RaftID); ok && p.Unreached != nil {
-			unreached[n.Tag] = p.Unreached
+		if n, ok := st.NodeByID(p.RaftID); ok && p.Unreached != nil {
+			unreachable[n.Tag] = p.Unreached
 		}
 	}
-	return unreached
+	return unreachable
 }
 
 // Refusals returns the recent connections that this node has refused and whose Number is greater

@@ -18,7 +18,7 @@ type Upgrade struct {
 	Text           string // a summary for the operator
 	Nodes          []NodeBuild
 
-	reach int // the highest version that all nodes can switch to
+	commonVersion int // the highest version that all nodes can switch to
 }
 
 // UpgradeState says what an operator has to do about an upgrade.
@@ -33,43 +33,43 @@ const (
 
 // Upgrade returns the state of the upgrade, based on each node's last handshake. It never blocks.
 func (c *Cluster) Upgrade() Upgrade {
-	now, self := c.State(), c.self()
-	builds := make([]NodeBuild, len(now.Nodes))
-	for i, n := range now.Nodes {
+	st, self := c.State(), c.localIdentity()
+	builds := make([]NodeBuild, len(st.Nodes))
+	for i, n := range st.Nodes {
 		builds[i].Tag = n.Tag
 		if n.ID() == self.RaftID {
 			builds[i] = buildOf(self)
-		} else if m, ok := c.met(n); ok {
+		} else if m, ok := c.peerInfo(n); ok {
 			builds[i] = buildOf(m.Identity)
 		}
 	}
-	return judgeUpgrade(now.ClusterVersion(), builds)
+	return evaluateUpgrade(st.ClusterVersion(), builds)
 }
 
 // CheckUpgrade is like Upgrade, but contacts each node for its current build. It takes at most two
 // seconds.
-func (c *Cluster) CheckUpgrade(ctx context.Context) Upgrade { return c.askBuilds(ctx, c.State()) }
+func (c *Cluster) CheckUpgrade(ctx context.Context) Upgrade { return c.fetchBuilds(ctx, c.State()) }
 
-func (c *Cluster) askBuilds(ctx context.Context, now *state.State) Upgrade {
+func (c *Cluster) fetchBuilds(ctx context.Context, st *state.State) Upgrade {
 	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
-	self := c.self()
-	builds := make([]NodeBuild, len(now.Nodes))
-	var asking sync.WaitGroup
-	for i, n := range now.Nodes {
+	self := c.localIdentity()
+	builds := make([]NodeBuild, len(st.Nodes))
+	var wg sync.WaitGroup
+	for i, n := range st.Nodes {
 		builds[i].Tag = n.Tag
 		if n.ID() == self.RaftID {
 			builds[i] = buildOf(self)
 		} else if c.endpoint != nil {
-			asking.Go(func() {
+			wg.Go(func() {
 				if peer, err := c.endpoint.Identify(ctx, n.ID()); err == nil {
 					builds[i] = buildOf(peer)
 				}
 			})
 		}
 	}
-	asking.Wait()
-	return judgeUpgrade(now.ClusterVersion(), builds)
+	wg.Wait()
+	return evaluateUpgrade(st.ClusterVersion(), builds)
 }
 
 // FinishUpgrade raises the cluster version to the highest one that all nodes support, provided that
@@ -82,30 +82,30 @@ func (c *Cluster) FinishUpgrade(ctx context.Context, requestID string) (Upgrade,
 	if err := c.Barrier(ctx); err != nil { // so that the list of nodes is current, and the commit follows soon
 		return Upgrade{}, err
 	}
-	now := c.State()
-	u := c.askBuilds(ctx, now)
+	st := c.State()
+	u := c.fetchBuilds(ctx, st)
 	switch {
 	case u.ClusterVersion >= u.NewestVersion:
 		return u, nil
-	case u.reach <= u.ClusterVersion:
+	case u.commonVersion <= u.ClusterVersion:
 		return u, &state.UpgradeError{Why: obstacles(u.Nodes)}
 	}
-	raise := state.RaiseVersion{To: u.reach}
-	for _, n := range now.Nodes {
+	raise := state.RaiseVersion{To: u.commonVersion}
+	for _, n := range st.Nodes {
 		raise.Asked = append(raise.Asked, n.ID())
 	}
 	if _, err := c.Propose(ctx, Proposal{RequestID: requestID, Command: raise}); err != nil {
 		return u, err
 	}
-	return judgeUpgrade(c.State().ClusterVersion(), u.Nodes), nil
+	return evaluateUpgrade(c.State().ClusterVersion(), u.Nodes), nil
 }
 
 // evaluateUpgrade returns the upgrade state of a cluster that is at version and whose nodes run
 // builds.
-func judgeUpgrade(version int, builds []NodeBuild) Upgrade {
-	u := Upgrade{ClusterVersion: version, NewestVersion: version, Nodes: slices.Clone(builds), reach: state.NewestVersion}
+func evaluateUpgrade(version int, builds []NodeBuild) Upgrade {
+	u := Upgrade{ClusterVersion: version, NewestVersion: version, Nodes: slices.Clone(builds), commonVersion: state.NewestVersion}
 	for _, b := range builds {
-		u.NewestVersion, u.reach = max(u.NewestVersion, b.NewestVersion), min(u.reach, b.Reach())
+		u.NewestVersion, u.commonVersion = max(u.NewestVersion, b.NewestVersion), min(u.commonVersion, b.SupportedVersion())
 	}
 	for i := range u.Nodes {
 		u.Nodes[i].Obstacle = ""
@@ -116,11 +116,11 @@ func judgeUpgrade(version int, builds []NodeBuild) Upgrade {
 	switch {
 	case version == u.NewestVersion:
 		u.State, u.Text = UpgradeDone, fmt.Sprintf("The cluster is at version %d, the newest that its nodes know.", version)
-	case len(builds) == 1 && u.reach > version:
-		u.State, u.Text = UpgradeDone, fmt.Sprintf("This server is alone, and switches to cluster version %d when it first needs to.", u.reach)
-	case u.reach > version:
+	case len(builds) == 1 && u.commonVersion > version:
+		u.State, u.Text = UpgradeDone, fmt.Sprintf("This server is alone, and switches to cluster version %d when it first needs to.", u.commonVersion)
+	case u.commonVersion > version:
 		u.State = UpgradeReady
-		u.Text = fmt.Sprintf("All nodes can switch from cluster version %d to %d. Run 'rookery cluster upgrade' to switch on the new features; older builds cannot run afterwards.", version, u.reach)
+		u.Text = fmt.Sprintf("All nodes can switch from cluster version %d to %d. Run 'rookery cluster upgrade' to switch on the new features; older builds cannot run afterwards.", version, u.commonVersion)
 	default:
 		u.State, u.Text = UpgradeWaiting, fmt.Sprintf("The cluster stays at version %d, without the features of version %d. %s", version, u.NewestVersion, obstacles(u.Nodes))
 	}
@@ -134,7 +134,7 @@ func (b NodeBuild) obstacleAt(version int) string {
 		return fmt.Sprintf("Node %s is unreachable: start it, or remove it from the cluster.", b.Tag)
 	case b.NewestVersion <= version:
 		return fmt.Sprintf("Node %s runs an older build: upgrade it.", b.Tag)
-	case b.Reach() <= version:
+	case b.SupportedVersion() <= version:
 		return fmt.Sprintf("Cluster.MaximalAllowedClusterVersion is %d on node %s.", b.AllowedVersion, b.Tag)
 	}
 	return ""

@@ -17,14 +17,14 @@ func TestValuesChanged(t *testing.T) {
 	other, _ := c.State().Database("other")
 	before := c.ValuesChanged(db.ID)
 	written := put(t, c, "a", 0, "1", "").Index
-	if now := c.ValuesChanged(db.ID); now != written || now <= before {
-		t.Errorf("after a put at %d: %d, before it %d", written, now, before)
+	if got := c.ValuesChanged(db.ID); got != written || got <= before {
+		t.Errorf("after a put at %d: %d, before it %d", written, got, before)
 	}
 	deleted := propose(t, c, values.DeleteCompareExchange{Name: "db", Key: "a", Index: written}).Index
-	if now := c.ValuesChanged(db.ID); now != deleted {
-		t.Errorf("after a delete at %d: %d", deleted, now)
+	if got := c.ValuesChanged(db.ID); got != deleted {
+		t.Errorf("after a delete at %d: %d", deleted, got)
 	}
-	if now := c.ValuesChanged(other.ID); now >= written {
-		t.Errorf("the other database changed at %d", now)
+	if got := c.ValuesChanged(other.ID); got >= written {
+		t.Errorf("the other database changed at %d", got)
 	}
 }

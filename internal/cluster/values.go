@@ -15,7 +15,7 @@ func (c *Cluster) ViewValues(name string, read func(*values.View) error) error {
 	if err != nil {
 		return err
 	}
-	return c.rows.View(d, read)
+	return c.valueReader.View(d, read)
 }
 
 // ReadValues is a linearizable ViewValues: read sees everything that was committed anywhere before
@@ -30,30 +30,30 @@ func (c *Cluster) ReadValues(ctx context.Context, name string, read func(*values
 // ValuesChanged returns the index of the entry that last changed a compare-exchange value of the
 // database with the given ID, or a later index. A view that is opened now may not include that
 // entry yet.
-func (c *Cluster) ValuesChanged(id string) uint64 { return c.rows.Changed(id) }
+func (c *Cluster) ValuesChanged(id string) uint64 { return c.valueReader.Changed(id) }
 
 // PendingTransactions calls read with the cluster-wide transactions of d whose index is greater
 // than after, in index order. It sees the entries that this node has applied. The sequence stops at
 // the first error.
 func (c *Cluster) PendingTransactions(d *state.Database, after uint64, read func(iter.Seq2[values.PendingTransaction, error]) error) error {
-	return c.rows.PendingTransactions(d, after, read)
+	return c.valueReader.PendingTransactions(d, after, read)
 }
 
 // DatabasesWithTransactions returns the index of the oldest stored transaction for each database
 // that has any, by database ID.
 func (c *Cluster) DatabasesWithTransactions() (first map[string]uint64, err error) {
-	return c.rows.DatabasesWithTransactions()
+	return c.valueReader.DatabasesWithTransactions()
 }
 
 // HasRequestResult reports whether a result is stored for the values.Command with the given request
 // ID. A retry would return that result.
-func (c *Cluster) KnowsRequest(id string) bool { return c.rows.KnowsRequest(id) }
+func (c *Cluster) HasRequestResult(id string) bool { return c.valueReader.HasRequestResult(id) }
 
 // CheckValues verifies the values of all databases, and yields each inconsistency.
-func (c *Cluster) CheckValues() iter.Seq[error] { return c.rows.Check() }
+func (c *Cluster) CheckValues() iter.Seq[error] { return c.valueReader.Check() }
 
 // RecordValues starts to record the changes of the database with the given ID, as this node applies
 // them. See values.Reader.Record.
-func (c *Cluster) RecordValues(id string, now func() values.Moment) *values.Recorder {
-	return c.rows.Record(id, now)
+func (c *Cluster) RecordValues(id string, now func() values.CommitPoint) *values.Recorder {
+	return c.valueReader.Record(id, now)
 }

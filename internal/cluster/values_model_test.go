@@ -25,7 +25,7 @@ import (
 type valueModel struct {
 	values     map[string]modelValue // by lower-case key
 	identities map[string]modelIdentity
-	answers    map[string]string // by request ID
+	results    map[string]string // by request ID
 	encrypted  bool              // keys then keep the case of their last put, and identities are in lower case
 }
 
@@ -42,7 +42,7 @@ type modelIdentity struct {
 }
 
 func newValueModel() *valueModel {
-	return &valueModel{values: map[string]modelValue{}, identities: map[string]modelIdentity{}, answers: map[string]string{}}
+	return &valueModel{values: map[string]modelValue{}, identities: map[string]modelIdentity{}, results: map[string]string{}}
 }
 
 // contents returns what the function contents should return for a database that matches the model.
@@ -59,24 +59,24 @@ func (m *valueModel) contents() string {
 }
 
 // apply applies a new command at index, and returns the expected result as text.
-func (m *valueModel) do(cmd state.Command, index uint64, at time.Time) string {
+func (m *valueModel) apply(cmd state.Command, index uint64, at time.Time) string {
 	switch c := cmd.(type) {
 	case values.PutCompareExchange:
 		key := strings.ToLower(c.Key)
-		now := m.values[key]
-		if c.Index != now.index {
-			return fmt.Sprint(false, cmp.Or(now.index, index))
+		current := m.values[key]
+		if c.Index != current.index {
+			return fmt.Sprint(false, cmp.Or(current.index, index))
 		}
 		if m.encrypted {
-			now.key = ""
+			current.key = ""
 		}
-		m.values[key] = modelValue{key: cmp.Or(now.key, c.Key), index: index, object: string(c.Value), expires: c.Expires}
+		m.values[key] = modelValue{key: cmp.Or(current.key, c.Key), index: index, object: string(c.Value), expires: c.Expires}
 		return fmt.Sprint(true, index)
 	case values.DeleteCompareExchange:
 		key := strings.ToLower(c.Key)
-		now, exists := m.values[key]
-		if !exists || c.Index != now.index {
-			return fmt.Sprint(false, cmp.Or(now.index, index))
+		current, exists := m.values[key]
+		if !exists || c.Index != current.index {
+			return fmt.Sprint(false, cmp.Or(current.index, index))
 		}
 		delete(m.values, key)
 		return fmt.Sprint(true, index)
@@ -87,26 +87,26 @@ func (m *valueModel) do(cmd state.Command, index uint64, at time.Time) string {
 	case values.NextIdentities:
 		var out []int64
 		for _, take := range c.Takes {
-			now := m.identity(take.Identity)
-			now.last += take.Count
-			m.identities[strings.ToLower(take.Identity)] = now
-			out = append(out, now.last)
+			current := m.identity(take.Identity)
+			current.last += take.Count
+			m.identities[strings.ToLower(take.Identity)] = current
+			out = append(out, current.last)
 		}
 		return fmt.Sprint(out)
 	case values.SeedIdentity:
-		now := m.identity(c.Identity)
-		if now.last = max(now.last, c.Value); c.Force {
-			now.last = c.Value
+		current := m.identity(c.Identity)
+		if current.last = max(current.last, c.Value); c.Force {
+			current.last = c.Value
 		}
-		m.identities[strings.ToLower(c.Identity)] = now
-		return fmt.Sprint([]int64{now.last})
+		m.identities[strings.ToLower(c.Identity)] = current
+		return fmt.Sprint([]int64{current.last})
 	}
 	panic("BUG: a command that the model does not know")
 }
 
 func (m *valueModel) identity(name string) modelIdentity {
-	if now, ok := m.identities[strings.ToLower(name)]; ok {
-		return now
+	if current, ok := m.identities[strings.ToLower(name)]; ok {
+		return current
 	}
 	if m.encrypted {
 		name = strings.ToLower(name)
@@ -135,11 +135,11 @@ func drawValueCommand(t *rapid.T, m *valueModel) state.Command {
 	case 7:
 		return values.SeedIdentity{Name: "db", Identity: identity, Value: rapid.Int64Range(0, 50).Draw(t, "seed"), Force: rapid.Bool().Draw(t, "force")}
 	default:
-		return values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: identity, Count: 2}, {Identity: "users|", Count: 1}}}
+		return values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: identity, Count: 2}, {Identity: "users|", Count: 1}}}
 	}
 }
 
-func answerText(r cluster.Result) string {
+func resultText(r cluster.Result) string {
 	if r.Exchange != nil {
 		return fmt.Sprint(r.Exchange.Successful, r.Exchange.Index)
 	}
@@ -167,14 +167,14 @@ func TestValues_MatchMaps(t *testing.T) {
 		c, m := reopen(), newValueModel()
 		m.encrypted = encrypted
 		defer func() { _ = c.Close() }()
-		ask := func(id string, cmd state.Command) cluster.Result {
+		submit := func(id string, cmd state.Command) cluster.Result {
 			r, err := c.Propose(t.Context(), cluster.Proposal{Command: cmd, RequestID: id})
 			if err != nil {
 				t.Fatalf("%+v: %v", cmd, err)
 			}
 			return r
 		}
-		ask("", state.CreateDatabase{Name: "db", Encrypted: encrypted})
+		submit("", state.CreateDatabase{Name: "db", Encrypted: encrypted})
 		t.Repeat(map[string]func(*rapid.T){
 			"command": func(t *rapid.T) {
 				id := rapid.SampledFrom([]string{"", "r1", "r2", "r3"}).Draw(t, "request")
@@ -182,14 +182,14 @@ func TestValues_MatchMaps(t *testing.T) {
 				if rapid.Bool().Draw(t, "later") {
 					hours.Add(1)
 				}
-				r := ask(id, cmd)
-				if _, repeated := m.answers[id]; repeated && id != "" {
+				r := submit(id, cmd)
+				if _, repeated := m.results[id]; repeated && id != "" {
 					return // the ID may belong to another command; the model only checks that nothing changed
 				}
-				if got, want := answerText(r), m.do(cmd, r.Index, clock()); got != want {
+				if got, want := resultText(r), m.apply(cmd, r.Index, clock()); got != want {
 					t.Fatalf("%+v: got %s, want %s", cmd, got, want)
 				}
-				m.answers[id] = answerText(r)
+				m.results[id] = resultText(r)
 			},
 			"reopen": func(t *rapid.T) {
 				if err := c.Close(); err != nil {
@@ -199,12 +199,12 @@ func TestValues_MatchMaps(t *testing.T) {
 			},
 			"recreate": func(t *rapid.T) {
 				d, _ := c.State().Database("db")
-				ask("", state.DeleteDatabases{Names: []string{"db"}})
-				ask("", state.ConfirmDeletion{Name: "db", DatabaseID: d.ID, Tag: "A"})
-				ask("", state.CreateDatabase{Name: "db", Encrypted: encrypted})
-				answers := m.answers
+				submit("", state.DeleteDatabases{Names: []string{"db"}})
+				submit("", state.ConfirmDeletion{Name: "db", DatabaseID: d.ID, Tag: "A"})
+				submit("", state.CreateDatabase{Name: "db", Encrypted: encrypted})
+				answers := m.results
 				m = newValueModel()
-				m.answers, m.encrypted = answers, encrypted
+				m.results, m.encrypted = answers, encrypted
 			},
 			"": func(t *rapid.T) {
 				if got, want := contents(t, c, "db"), m.contents(); got != want {
@@ -227,7 +227,7 @@ func TestValues_SurvivePowerCuts(t *testing.T) {
 		case 0:
 			return newPut(t, fmt.Sprint("key", i), 0, fmt.Sprint(i), "")
 		case 1:
-			return values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}}
+			return values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
 		default:
 			return state.SetNodeURL{Tag: "A", URL: fmt.Sprint("http://", i)}
 		}

@@ -168,11 +168,11 @@ func TestCompareExchange_Refuses(t *testing.T) {
 	f(fault.TooLarge, newPut(t, "k", 0, `"`+strings.Repeat("x", values.CompareExchangeBytesMax)+`"`, ""))
 	f(fault.Invalid, values.DeleteCompareExchange{Name: "db"})
 	f(fault.NotFound, values.DeleteCompareExchange{Name: "nope", Key: "k"})
-	f(fault.NotFound, values.NextIdentities{Name: "nope", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}})
+	f(fault.NotFound, values.NextIdentities{Name: "nope", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}})
 	f(fault.Invalid, values.NextIdentities{Name: "db"})
-	f(fault.Invalid, values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 0}}})
-	f(fault.Invalid, values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "|", Count: 1}}})
-	f(fault.Invalid, values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users", Count: 1}}})
+	f(fault.Invalid, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 0}}})
+	f(fault.Invalid, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "|", Count: 1}}})
+	f(fault.Invalid, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users", Count: 1}}})
 	f(fault.Invalid, values.SeedIdentity{Name: "db", Identity: "users|", Value: -1})
 	f(fault.Invalid, values.SeedIdentity{Name: "db", Identity: strings.Repeat("u", 512) + "|", Value: 1})
 
@@ -186,11 +186,11 @@ func TestCompareExchange_Refuses(t *testing.T) {
 
 // A command that is rejected only when it is applied shares its storage transaction with other
 // commands, so it must not leave partial changes.
-func TestIdentities_RunOut(t *testing.T) {
+func TestIdentities_RejectOverflow(t *testing.T) {
 	c := openWithDatabase(t, options(memfs.New()))
 	propose(t, c, values.SeedIdentity{Name: "db", Identity: "users|", Value: math.MaxInt64})
 	_, err := c.Propose(t.Context(), cluster.Proposal{Command: values.NextIdentities{
-		Name: "db", Takes: []values.IdentityTake{{Identity: "orders|", Count: 1}, {Identity: "users|", Count: 1}},
+		Name: "db", Takes: []values.IdentityRequest{{Identity: "orders|", Count: 1}, {Identity: "users|", Count: 1}},
 	}})
 	if fault.Of(err) != fault.Invalid || !strings.Contains(err.Error(), "no numbers left") {
 		t.Errorf("err = %v", err)
@@ -208,25 +208,25 @@ func TestIdentities_GiveEachNumberOnce(t *testing.T) {
 			t.Errorf("%+v (-want +got): %s", cmd, d)
 		}
 	}
-	f(values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "Users|", Count: 1}}}, 1)
-	f(values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 3}, {Identity: "orders|", Count: 2}, {Identity: "USERS|", Count: 1}}}, 4, 2, 5)
+	f(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "Users|", Count: 1}}}, 1)
+	f(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 3}, {Identity: "orders|", Count: 2}, {Identity: "USERS|", Count: 1}}}, 4, 2, 5)
 	f(values.SeedIdentity{Name: "db", Identity: "users|", Value: 1990}, 1990)
 	f(values.SeedIdentity{Name: "db", Identity: "users|", Value: 7}, 1990)
-	f(values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}}, 1991)
+	f(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}, 1991)
 	f(values.SeedIdentity{Name: "db", Identity: "users|", Value: 7, Force: true}, 7)
 	f(values.SeedIdentity{Name: "db", Identity: "new|"}, 0)
-	f(values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "new|", Count: 1}}}, 1)
+	f(values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "new|", Count: 1}}}, 1)
 	if got, want := contents(t, c, "db"), "new| 1\norders| 2\nUsers| 7\n"; got != want {
 		t.Errorf("contents %s, want %s", got, want)
 	}
 }
 
-func TestValues_RepeatedRequestActsOnce(t *testing.T) {
+func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	fs := memfs.New()
 	o := options(fs)
 	c := openWithDatabase(t, o)
-	ask := func(id string, cmd state.Command) cluster.Result {
+	submit := func(id string, cmd state.Command) cluster.Result {
 		t.Helper()
 		r, err := c.Propose(t.Context(), cluster.Proposal{Command: cmd, RequestID: id})
 		if err != nil {
@@ -234,11 +234,11 @@ func TestValues_RepeatedRequestActsOnce(t *testing.T) {
 		}
 		return r
 	}
-	next := values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}}
+	next := values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
 	store, clash := newPut(t, "k", 0, `1`, ""), newPut(t, "k", 0, `2`, "")
-	r1, r2, r3 := ask("next", next), ask("put", store), ask("clash", clash)
+	r1, r2, r3 := submit("next", next), submit("put", store), submit("clash", clash)
 	remove := values.DeleteCompareExchange{Name: "db", Key: "k", Index: r2.Index}
-	r4 := ask("delete", remove)
+	r4 := submit("delete", remove)
 	for _, restart := range []bool{false, true} {
 		if restart {
 			if err := c.Close(); err != nil {
@@ -248,7 +248,7 @@ func TestValues_RepeatedRequestActsOnce(t *testing.T) {
 		}
 		f := func(id string, cmd state.Command, want cluster.Result) {
 			t.Helper()
-			if d := cmp.Diff(want, ask(id, cmd)); d != "" {
+			if d := cmp.Diff(want, submit(id, cmd)); d != "" {
 				t.Errorf("repeated %s, restart %v (-want +got):\n%s", id, restart, d)
 			}
 		}
@@ -312,14 +312,14 @@ func TestCompareExchange_Expires(t *testing.T) {
 
 // The values of a deleted database are purged, even if it is recreated at once and the purge takes
 // several steps.
-func TestValues_GoWithTheirDatabase(t *testing.T) {
+func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	const rows = 2500
 	fs := memfs.New()
 	o := options(fs)
 	c := openWithDatabase(t, o)
 	propose(t, c, state.CreateDatabase{Name: "stays"})
-	propose(t, c, values.NextIdentities{Name: "stays", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}})
+	propose(t, c, values.NextIdentities{Name: "stays", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}})
 	old, _ := c.State().Database("db")
 	var wait []chan error
 	for i := range rows {
@@ -335,7 +335,7 @@ func TestValues_GoWithTheirDatabase(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 7}}})
+	propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 7}}})
 	propose(t, c, state.DeleteDatabases{Names: []string{"db"}})
 	if err := c.ViewValues("db", func(*values.View) error { return nil }); fault.Of(err) != fault.NotFound {
 		t.Errorf("values of a database that is being deleted: %v", err)
@@ -349,7 +349,7 @@ func TestValues_GoWithTheirDatabase(t *testing.T) {
 		t.Fatal(err)
 	}
 	c = open(t, o) // resumes the purge
-	for c.ValuesGone() {
+	for c.HasDroppedValues() {
 		propose(t, c, state.SetDisabled{Names: []string{"db"}})
 	}
 	if got := c.ExchangeRows(); got != 0 {
@@ -363,7 +363,7 @@ func TestValues_GoWithTheirDatabase(t *testing.T) {
 
 // A restart replays the log, but does not apply its entries to the value store again, with or
 // without a snapshot.
-func TestValues_RestartActsOnNothingAgain(t *testing.T) {
+func TestValues_AreNotReappliedAfterRestart(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	for _, every := range []int{1, 3, 1000} {
 		o := options(memfs.New())
@@ -371,7 +371,7 @@ func TestValues_RestartActsOnNothingAgain(t *testing.T) {
 		c := openWithDatabase(t, o)
 		first := put(t, c, "k", 0, `1`, "")
 		for range 3 {
-			propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}})
+			propose(t, c, values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}})
 		}
 		put(t, c, "k", first.Index, `2`, "")
 		want := contents(t, c, "db")

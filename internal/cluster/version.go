@@ -24,7 +24,7 @@ func (c *Cluster) checkVersion(ctx context.Context, cmd state.Command) error {
 
 // RequireVersion is checkVersion for any feature that older builds cannot take part in. If the
 // cluster version is too low, it returns a *state.VersionError that names the feature.
-func (c *Cluster) RequireVersion(ctx context.Context, what string, needs int) error {
+func (c *Cluster) RequireVersion(ctx context.Context, feature string, needs int) error {
 	if needs <= c.State().ClusterVersion() {
 		return nil
 	}
@@ -32,7 +32,7 @@ func (c *Cluster) RequireVersion(ctx context.Context, what string, needs int) er
 		return err
 	}
 	if found := c.State().ClusterVersion(); found < needs {
-		return &state.VersionError{Command: what, Needs: needs, Found: found}
+		return &state.VersionError{Command: feature, Needs: needs, Found: found}
 	}
 	return nil
 }
@@ -46,11 +46,11 @@ func (c *Cluster) PreferVersion(ctx context.Context, version int) error {
 // raiseIfAlone raises a single-node cluster to the given version, or as close to it as the node's
 // settings allow.
 func (c *Cluster) raiseIfAlone(ctx context.Context, to int) error {
-	to = min(to, buildOf(c.self()).Reach())
+	to = min(to, buildOf(c.localIdentity()).SupportedVersion())
 	if !c.IsAlone() || c.State().ClusterVersion() >= to {
 		return nil
 	}
-	_, err := c.proposeUntilDone(ctx, Proposal{Command: state.RaiseVersion{To: to, Asked: []uint64{c.RaftID()}}})
+	_, err := c.proposeWithRetry(ctx, Proposal{Command: state.RaiseVersion{To: to, Asked: []uint64{c.RaftID()}}})
 	if _, joined := errors.AsType[*state.UpgradeError](err); joined {
 		return nil // another node has joined in the meantime
 	}
@@ -66,7 +66,7 @@ func (c *Cluster) checkNewcomer(peer transport.Identity, address string) error {
 			Node: address, Reason: fmt.Sprintf("it runs an older build, which only knows cluster version %d, and the cluster is at version %d", b.NewestVersion, version),
 			Remedy: "upgrade that node",
 		}
-	case b.Reach() < version:
+	case b.SupportedVersion() < version:
 		return &JoinError{
 			Node: address, Reason: fmt.Sprintf("Cluster.MaximalAllowedClusterVersion is %d there, and the cluster is at version %d", b.AllowedVersion, version),
 			Remedy: "remove that setting",
@@ -77,13 +77,13 @@ func (c *Cluster) checkNewcomer(peer transport.Identity, address string) error {
 
 // checkOutdated refuses a member that runs a build from before the cluster's version. Such a node
 // rarely gets this far, because it cannot read its own log.
-func tooOld(from transport.Identity, version int) *transport.RefusedError {
-	knows := buildOf(from).NewestVersion
-	if knows >= version {
+func checkOutdated(from transport.Identity, version int) *transport.RefusedError {
+	supported := buildOf(from).NewestVersion
+	if supported >= version {
 		return nil
 	}
 	return &transport.RefusedError{
-		Reason: fmt.Sprintf("node %s runs an older build, which only knows cluster version %d, and the cluster is at version %d", from.Tag, knows, version),
+		Reason: fmt.Sprintf("node %s runs an older build, which only knows cluster version %d, and the cluster is at version %d", from.Tag, supported, version),
 		Remedy: "upgrade that node", Outdated: true,
 	}
 }
@@ -103,6 +103,6 @@ func buildOf(id transport.Identity) NodeBuild {
 
 // SupportedVersion returns the highest cluster version that both the build and the settings of the
 // node allow.
-func (b NodeBuild) Reach() int {
+func (b NodeBuild) SupportedVersion() int {
 	return min(b.NewestVersion, cmp.Or(b.AllowedVersion, b.NewestVersion))
 }

@@ -21,13 +21,13 @@ import (
 )
 
 // signaling wraps a command, and signals when it has run.
-type signalling struct {
+type signaling struct {
 	database.Command
 	ran  chan struct{}
 	once sync.Once // signal only once, even if a rollback makes the command run again
 }
 
-func (s *signalling) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (s *signaling) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	err := s.Command.Run(tx, store)
 	s.once.Do(func() { s.ran <- struct{}{} })
 	return err
@@ -36,7 +36,7 @@ func (s *signalling) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // runPipelined blocks the journal write of the first command, and runs the others one by one while
 // it is blocked. release lets the write finish with the given error or nil, and returns the errors
 // of all commands, the first one first.
-func ahead(t *testing.T, db *database.DB, disk *errorfs.FS, first database.Command, others ...database.Command) (open func(error) []error) {
+func runPipelined(t *testing.T, db *database.DB, disk *errorfs.FS, first database.Command, others ...database.Command) (release func(error) []error) {
 	t.Helper()
 	g := disk.Hold(storagetest.IsJournalWrite)
 	errs := make([]error, 1+len(others))
@@ -45,7 +45,7 @@ func ahead(t *testing.T, db *database.DB, disk *errorfs.FS, first database.Comma
 	<-g.Reached
 	ran := make(chan struct{})
 	for i, cmd := range others {
-		all.Go(func() { errs[i+1] = db.Do(context.Background(), &signalling{Command: cmd, ran: ran}) })
+		all.Go(func() { errs[i+1] = db.Do(context.Background(), &signaling{Command: cmd, ran: ran}) })
 		<-ran
 	}
 	return func(err error) []error {
@@ -66,11 +66,11 @@ func TestDo_RunsTheNextBatchWhileOneIsWritten(t *testing.T) {
 	for i := range 5 {
 		others = append(others, put(fmt.Sprint("b", i), `{}`))
 	}
-	open := ahead(t, db, disk, put("a", `{"v":1}`), others...)
+	release := runPipelined(t, db, disk, put("a", `{"v":1}`), others...)
 	if got := text(t, db, "a"); got != `{"v":0}` || text(t, db, "b0") != "" {
 		t.Errorf("a reader sees %s, which is not durable", got)
 	}
-	for i, err := range open(nil) {
+	for i, err := range release(nil) {
 		if err != nil {
 			t.Errorf("command %d: %v", i, err)
 		}
@@ -84,7 +84,7 @@ func TestDo_RunsTheNextBatchWhileOneIsWritten(t *testing.T) {
 }
 
 // No caller gets a result that depends on a state that never became durable.
-func TestDo_AFailedWriteTakesTheNextBatchWithIt(t *testing.T) {
+func TestDo_FailedWriteFailsNextBatch(t *testing.T) {
 	for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
 		t.Run(cause.Error(), func(t *testing.T) {
 			inner := memfs.New()
@@ -97,10 +97,10 @@ func TestDo_AFailedWriteTakesTheNextBatchWithIt(t *testing.T) {
 			conflict.In.Expected = docstore.At(vector(1))
 			others := []database.Command{
 				put("b", `{}`), conflict, &database.Delete{ID: "a"},
-				&writesThen{id: "c", fail: func() error { return errors.New("guilty") }}, // forces a rollback
+				&writeThenFail{id: "c", fail: func() error { return errors.New("guilty") }}, // forces a rollback
 			}
-			open := ahead(t, db, disk, put("a", `{"v":1}`), others...)
-			for i, err := range open(cause) {
+			release := runPipelined(t, db, disk, put("a", `{"v":1}`), others...)
+			for i, err := range release(cause) {
 				if !errors.Is(err, cause) {
 					t.Errorf("command %d: got %v, want %v", i, err, cause)
 				}
@@ -109,7 +109,7 @@ func TestDo_AFailedWriteTakesTheNextBatchWithIt(t *testing.T) {
 				t.Errorf("got a=%s, want the acknowledged state", got)
 			}
 			_ = db.Close() // reports the failure
-			again := open2(t, inner)
+			again := openSmall(t, inner)
 			if got := text(t, again, "a"); got != `{"v":0}` || text(t, again, "b") != "" {
 				t.Errorf("after reopening: a=%s, want the acknowledged state", got)
 			}
@@ -117,7 +117,7 @@ func TestDo_AFailedWriteTakesTheNextBatchWithIt(t *testing.T) {
 	}
 }
 
-func open2(t *testing.T, disk vfs.FS) *database.DB {
+func openSmall(t *testing.T, disk vfs.FS) *database.DB {
 	t.Helper()
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
@@ -126,10 +126,10 @@ func open2(t *testing.T, disk vfs.FS) *database.DB {
 }
 
 // If a journal cannot be created, both batches fail, and the database remains usable.
-func TestDo_FullDiskTakesTheNextBatchWithIt(t *testing.T) {
+func TestDo_FullDiskFailsNextBatch(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := errorfs.New(memfs.New())
-	db := open2(t, disk)
+	db := openSmall(t, disk)
 	must(t, db.Do(t.Context(), put("a", `{"v":0}`)))
 	g := disk.Hold(func(op errorfs.Op) bool { return op.In(errorfs.Allocate, errorfs.Rename) })
 	var first, second, third error
@@ -138,7 +138,7 @@ func TestDo_FullDiskTakesTheNextBatchWithIt(t *testing.T) {
 	all.Go(func() { first = db.Do(context.Background(), put("a", `{"s":"`+noise(60_000)+`"}`)) })
 	<-g.Reached
 	ran := make(chan struct{}, 1)
-	all.Go(func() { second = db.Do(context.Background(), &signalling{Command: put("b", `{}`), ran: ran}) })
+	all.Go(func() { second = db.Do(context.Background(), &signaling{Command: put("b", `{}`), ran: ran}) })
 	<-ran
 	all.Go(func() { third = db.Do(context.Background(), &waitsThenFails{put("b2", `{}`), g.Open}) })
 	all.Wait()

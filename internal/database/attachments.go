@@ -8,15 +8,15 @@ import (
 
 // PutAttachment attaches a content that was read by Uploads to a document.
 type PutAttachment struct {
-	In  bundle.PutAttachment
-	Of  *Put // if not nil, an earlier put in the same batch that supplies the document ID once it has run
-	Out bundle.Attached
+	In          bundle.PutAttachment
+	DocumentPut *Put // if not nil, an earlier put in the same batch that supplies the document ID once it has run
+	Out         bundle.AttachResult
 }
 
 // Run implements Command.
 func (c *PutAttachment) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	if c.Of != nil {
-		c.In.DocumentID = c.Of.Out.ID
+	if c.DocumentPut != nil {
+		c.In.DocumentID = c.DocumentPut.Out.ID
 	}
 	c.Out, err = store.PutAttachment(tx, c.In)
 	return err
@@ -44,8 +44,8 @@ func (c *DeleteAttachment) SizeBytes() int { return len(c.DocumentID) }
 
 // CopyAttachment copies an attachment to another document or to another name.
 type CopyAttachment struct {
-	In  bundle.TakeAttachment
-	Out bundle.Attached
+	In  bundle.AttachmentTransfer
+	Out bundle.AttachResult
 }
 
 // Run implements Command.
@@ -59,8 +59,8 @@ func (c *CopyAttachment) SizeBytes() int { return len(c.In.DocumentID) }
 
 // MoveAttachment is like CopyAttachment, but removes the source attachment.
 type MoveAttachment struct {
-	In  bundle.TakeAttachment
-	Out bundle.Attached
+	In  bundle.AttachmentTransfer
+	Out bundle.AttachResult
 }
 
 // Run implements Command.

@@ -46,9 +46,9 @@ func TestUpload_SurvivesPowerCut(t *testing.T) {
 
 // yieldingSource is a random source that yields the CPU. It makes any goroutine that starts too
 // early during Open run before the database is fully initialized.
-type givesWay struct{ rand.Source }
+type yieldingSource struct{ rand.Source }
 
-func (s givesWay) Uint64() uint64 {
+func (s yieldingSource) Uint64() uint64 {
 	for range 100 {
 		runtime.Gosched()
 	}
@@ -58,27 +58,27 @@ func (s givesWay) Uint64() uint64 {
 func wantWholeOrNothing(t *testing.T, disk *memfs.FS, content string, acked bool) {
 	t.Helper()
 	o := smallOptions(disk)
-	o.Rand = rand.New(givesWay{rand.NewPCG(1, 2)})
+	o.Rand = rand.New(yieldingSource{rand.NewPCG(1, 2)})
 	db, err := database.Open(o)
 	must(t, err)
 	defer func() { must(t, db.Close()) }()
 	db.WaitCleaned()
-	there := false
+	exists := false
 	must(t, db.View(func(tx *storage.ReadTx) error {
 		for problem := range db.Store().Check(tx) {
 			t.Errorf("check: %v", problem)
 		}
-		_, there, err = db.Store().Attachment(tx, "a", "x")
+		_, exists, err = db.Store().Attachment(tx, "a", "x")
 		chunks, _ := tx.Sections("blob-chunks")
-		if left := db.Store().Blobs().Stats(tx).Loose; left != 0 || !there && chunks.State().Rows != 0 {
+		if left := db.Store().Blobs().Stats(tx).Loose; left != 0 || !exists && chunks.State().Rows != 0 {
 			t.Errorf("%d loose streams and %d chunks are left over", left, chunks.State().Rows)
 		}
 		return err
 	}))
-	if acked && !there {
+	if acked && !exists {
 		t.Error("an acknowledged attachment is lost")
 	}
-	if !there {
+	if !exists {
 		return
 	}
 	r, err := db.OpenContent(sha256.Sum256([]byte(content)))

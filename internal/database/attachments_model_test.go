@@ -27,22 +27,22 @@ import (
 )
 
 // modelAttachment is the model of an attachment.
-type attached struct{ name, contentType, content string }
+type modelAttachment struct{ name, contentType, content string }
 
 // attachedDocument is the model of a document: its attachments by lower-case name, and the
 // attachments of its revisions.
-type holder struct {
+type attachedDocument struct {
 	exists      bool
-	attachments map[string]attached
-	revisions   [][]attached // oldest first
+	attachments map[string]modelAttachment
+	revisions   [][]modelAttachment // oldest first
 }
 
 const revisionsKept = 3
 
 // addRevision adds the revision that a write of the document creates.
-func (h *holder) written() {
-	now := slices.SortedFunc(maps.Values(h.attachments), func(a, b attached) int { return cmp.Compare(strings.ToLower(a.name), strings.ToLower(b.name)) })
-	h.revisions = append(h.revisions, now)
+func (h *attachedDocument) addRevision() {
+	current := slices.SortedFunc(maps.Values(h.attachments), func(a, b modelAttachment) int { return cmp.Compare(strings.ToLower(a.name), strings.ToLower(b.name)) })
+	h.revisions = append(h.revisions, current)
 	h.revisions = h.revisions[max(0, len(h.revisions)-revisionsKept):]
 }
 
@@ -50,15 +50,15 @@ func (h *holder) written() {
 type attachmentMachine struct {
 	disk  *memfs.FS
 	db    *database.DB
-	model map[string]*holder
+	model map[string]*attachedDocument
 }
 
 var attachmentIDs = []string{"users/1", "users/2", "users/3"}
 
 func newAttachmentMachine(t *rapid.T) *attachmentMachine {
-	m := &attachmentMachine{disk: memfs.New(memfs.WithoutCrashes()), model: map[string]*holder{}}
+	m := &attachmentMachine{disk: memfs.New(memfs.WithoutCrashes()), model: map[string]*attachedDocument{}}
 	for _, id := range attachmentIDs {
-		m.model[id] = &holder{attachments: map[string]attached{}}
+		m.model[id] = &attachedDocument{attachments: map[string]modelAttachment{}}
 	}
 	m.open(t)
 	return m
@@ -104,7 +104,7 @@ func (m *attachmentMachine) putDocument(t *rapid.T) {
 	id := drawDocument(t)
 	mustRapid(t, m.db.Do(context.Background(), &database.Put{In: docstore.Put{ID: id, Data: mustDoc(t, `{"@metadata":{"@attachments":[{"Name":"old news"}]}}`)}}))
 	m.model[id].exists = true
-	m.model[id].written()
+	m.model[id].addRevision()
 }
 
 func mustDoc(t rapid.TB, text string) jsondoc.Doc {
@@ -118,8 +118,8 @@ func (m *attachmentMachine) deleteDocument(t *rapid.T) {
 	id := drawDocument(t)
 	mustRapid(t, m.db.Do(context.Background(), &database.Delete{ID: id}))
 	if h := m.model[id]; h.exists {
-		h.exists, h.attachments = false, map[string]attached{}
-		h.written()
+		h.exists, h.attachments = false, map[string]modelAttachment{}
+		h.addRevision()
 	}
 }
 
@@ -139,36 +139,36 @@ func (m *attachmentMachine) put(t *rapid.T) {
 		return
 	}
 	mustRapid(t, err)
-	h.attachments[strings.ToLower(name)] = attached{name, "x/y", content}
-	h.written()
+	h.attachments[strings.ToLower(name)] = modelAttachment{name, "x/y", content}
+	h.addRevision()
 }
 
 func (m *attachmentMachine) abort(t *rapid.T) {
 	uploads := m.db.NewUploads()
 	defer uploads.Close()
 	broken := errors.New("the client went away")
-	_, err := uploads.Read(context.Background(), io.MultiReader(strings.NewReader(drawContent(t)), failing{broken}))
+	_, err := uploads.Read(context.Background(), io.MultiReader(strings.NewReader(drawContent(t)), failingReader{broken}))
 	if !errors.Is(err, broken) {
 		t.Fatalf("a broken stream: got %v", err)
 	}
 }
 
-type failing struct{ err error }
+type failingReader struct{ err error }
 
-func (f failing) Read([]byte) (int, error) { return 0, f.err }
+func (f failingReader) Read([]byte) (int, error) { return 0, f.err }
 
 func (m *attachmentMachine) delete(t *rapid.T) {
 	id, name := drawDocument(t), drawName(t)
 	mustRapid(t, m.db.Do(context.Background(), &database.DeleteAttachment{DocumentID: id, Name: name}))
 	h := m.model[id]
-	if _, there := h.attachments[strings.ToLower(name)]; there {
+	if _, exists := h.attachments[strings.ToLower(name)]; exists {
 		delete(h.attachments, strings.ToLower(name))
-		h.written()
+		h.addRevision()
 	}
 }
 
-func (m *attachmentMachine) take(t *rapid.T, moves bool) {
-	in := bundle.TakeAttachment{DocumentID: drawDocument(t), Name: drawName(t), ToID: drawDocument(t), ToName: drawName(t)}
+func (m *attachmentMachine) transfer(t *rapid.T, moves bool) {
+	in := bundle.AttachmentTransfer{DocumentID: drawDocument(t), Name: drawName(t), ToID: drawDocument(t), ToName: drawName(t)}
 	var err error
 	if moves {
 		err = m.db.Do(context.Background(), &database.MoveAttachment{In: in})
@@ -177,12 +177,12 @@ func (m *attachmentMachine) take(t *rapid.T, moves bool) {
 	}
 	from, to := m.model[in.DocumentID], m.model[in.ToID]
 	key, toKey := strings.ToLower(in.Name), strings.ToLower(in.ToName)
-	a, there := from.attachments[key]
+	a, exists := from.attachments[key]
 	_, taken := to.attachments[toKey]
 	if moves && from == to && key == toKey && in.Name != in.ToName {
 		taken = false // only the casing changes
 	}
-	if !from.exists || !to.exists || !there || taken {
+	if !from.exists || !to.exists || !exists || taken {
 		if err == nil {
 			t.Fatalf("%+v succeeded, want an error", in)
 		}
@@ -192,20 +192,20 @@ func (m *attachmentMachine) take(t *rapid.T, moves bool) {
 	if moves {
 		delete(from.attachments, key)
 		if from != to {
-			from.written()
+			from.addRevision()
 		}
 	}
 	a.name = in.ToName
 	to.attachments[toKey] = a
-	to.written()
+	to.addRevision()
 }
 
-func (m *attachmentMachine) move(t *rapid.T) { m.take(t, true) }
-func (m *attachmentMachine) copy(t *rapid.T) { m.take(t, false) }
+func (m *attachmentMachine) move(t *rapid.T) { m.transfer(t, true) }
+func (m *attachmentMachine) copy(t *rapid.T) { m.transfer(t, false) }
 
 // check compares the lists, contents and counts with the model, and runs the store's consistency
 // check.
-func (m *attachmentMachine) wantSame(t *rapid.T) {
+func (m *attachmentMachine) check(t *rapid.T) {
 	var want attachment.Stats
 	unique := map[string]bool{}
 	for _, h := range m.model {
@@ -233,15 +233,15 @@ func (m *attachmentMachine) wantSame(t *rapid.T) {
 	}))
 }
 
-func (m *attachmentMachine) wantDocument(t *rapid.T, tx *storage.ReadTx, id string, h *holder) {
+func (m *attachmentMachine) wantDocument(t *rapid.T, tx *storage.ReadTx, id string, h *attachedDocument) {
 	doc, ok, err := m.db.Store().Get(tx, id)
 	mustRapid(t, err)
 	if ok != h.exists {
 		t.Fatalf("%s is there: %v", id, ok)
 	}
-	now := holder{attachments: h.attachments}
-	now.written()
-	m.wantList(t, doc.Extensions.Attachments, now.revisions[0])
+	current := attachedDocument{attachments: h.attachments}
+	current.addRevision()
+	m.wantList(t, doc.Extensions.Attachments, current.revisions[0])
 	i := len(h.revisions)
 	for revision, err := range m.db.Store().Revisions(tx, id) {
 		mustRapid(t, err)
@@ -253,7 +253,7 @@ func (m *attachmentMachine) wantDocument(t *rapid.T, tx *storage.ReadTx, id stri
 	}
 }
 
-func (m *attachmentMachine) wantList(t *rapid.T, list []byte, want []attached) {
+func (m *attachmentMachine) wantList(t *rapid.T, list []byte, want []modelAttachment) {
 	t.Helper()
 	got, err := attachment.ParseList(list)
 	mustRapid(t, err)
@@ -301,7 +301,7 @@ func TestAttachments_MatchModel(t *testing.T) {
 		defer func() { mustRapid(t, m.db.Close()) }()
 		t.Repeat(map[string]func(*rapid.T){
 			"put document": m.putDocument, "delete document": m.deleteDocument, "put": m.put, "put again": m.put, "put once more": m.put, "abort": m.abort,
-			"delete": m.delete, "copy": m.copy, "move": m.move, "reopen": m.reopen, "": m.wantSame,
+			"delete": m.delete, "copy": m.copy, "move": m.move, "reopen": m.reopen, "": m.check,
 		})
 		m.wantNothingLeft(t)
 	})

@@ -12,18 +12,18 @@ import (
 // readable etag. It returns at once if such a write exists. A reader of the change feed calls it
 // whenever it has read to the end. It returns the error of ctx, or a *ClosedError.
 func (db *DB) Await(ctx context.Context, after int64) (last int64, err error) {
-	var written <-chan struct{}
+	var committed <-chan struct{}
 	for {
 		if last, err = db.lastEtag(); err != nil || last > after {
 			return last, err
 		}
-		if written == nil {
-			written = db.awaited.next()
+		if committed == nil {
+			committed = db.commitSignal.next()
 			continue // check again, because a commit may have happened before the channel existed
 		}
 		select {
-		case <-written:
-			written = nil
+		case <-committed:
+			committed = nil
 		case <-ctx.Done():
 			return last, ctx.Err()
 		case <-db.closing:
@@ -46,10 +46,10 @@ func (db *DB) lastEtag() (last int64, err error) {
 // No wakeup is lost. A waiter installs the channel and then reads the newest snapshot, while a
 // commit publishes its snapshot and then looks for the channel. At least one of them sees the
 // other.
-type awaited struct{ channel atomic.Pointer[chan struct{}] }
+type commitSignal struct{ channel atomic.Pointer[chan struct{}] }
 
 // next returns a channel that the next call of wake closes.
-func (a *awaited) next() <-chan struct{} {
+func (a *commitSignal) next() <-chan struct{} {
 	for {
 		if c := a.channel.Load(); c != nil {
 			return *c
@@ -62,7 +62,7 @@ func (a *awaited) next() <-chan struct{} {
 }
 
 // wake wakes all waiters. It is called when a commit has become readable.
-func (a *awaited) wake() {
+func (a *commitSignal) wake() {
 	if a.channel.Load() == nil || planted.Is(planted.ForgetWaiter) {
 		return
 	}

@@ -14,11 +14,11 @@ import (
 // whole batch. For a retried batch, the position may belong to the replica that ran the first
 // attempt.
 func (db *DB) PositionOf(b *Batch) changevector.Entry {
-	if b.Once != nil {
-		v, _ := changevector.Parse(b.Once.Out.Position) // a receipt has exactly one entry
+	if b.Idempotency != nil {
+		v, _ := changevector.Parse(b.Idempotency.Out.Position) // a receipt has exactly one entry
 		return v[0]
 	}
-	tag, id := db.store.Owner()
+	tag, id := db.store.LastWriter()
 	return changevector.Entry{Tag: tag, Etag: b.Etag, DatabaseID: id}
 }
 
@@ -26,16 +26,16 @@ func (db *DB) PositionOf(b *Batch) changevector.Entry {
 // a *BehindError.
 func (db *DB) AwaitKnown(ctx context.Context, position changevector.Vector) error {
 	for {
-		written := db.awaited.next() // before reading the snapshot, so that no commit is missed
+		committed := db.commitSignal.next() // before reading the snapshot, so that no commit is missed
 		var known changevector.Vector
 		if err := db.View(func(tx *storage.ReadTx) (err error) {
-			known, err = db.store.Known(tx)
+			known, err = db.store.KnownVector(tx)
 			return err
 		}); err != nil || docstore.Contains(known, position) {
 			return err
 		}
 		select {
-		case <-written:
+		case <-committed:
 		case <-ctx.Done():
 			return &BehindError{Wanted: position, Known: known}
 		case <-db.closing:

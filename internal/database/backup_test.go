@@ -43,12 +43,12 @@ func copyDirectory(t *testing.T, from, to vfs.FS, dir string) {
 // withUsersIndexed opens the database with an index of users, runs the commands, and purges all
 // tombstones. It returns the number of index entries and the ID of the index's environment, which
 // changes when the index is rebuilt.
-func withUsersIndexed(t *testing.T, o database.Options, commands ...database.Command) (rows int, files string) {
+func withUsersIndexed(t *testing.T, o database.Options, commands ...database.Command) (rows int, envID string) {
 	t.Helper()
 	db, err := database.Open(o)
 	must(t, err)
 	defer db.Close()
-	must(t, db.Indexes().Follow([]byte(`{"A":{"Name":"A","Maps":["from u in docs.Users select new { u.N }"]}}`), nil))
+	must(t, db.Indexes().ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from u in docs.Users select new { u.N }"]}}`), nil))
 	x, err := db.Indexes().Index("A")
 	must(t, err)
 	for _, c := range commands {
@@ -62,29 +62,29 @@ func withUsersIndexed(t *testing.T, o database.Options, commands ...database.Com
 			return err
 		})))
 	}
-	r, err := x.Read()
+	r, err := x.OpenSnapshot()
 	must(t, err)
 	defer r.Close()
-	found, err := r.Rows.Search(t.Context(), inverted.Request{Query: inverted.All{}})
+	found, err := r.Reader.Search(t.Context(), inverted.Request{Query: inverted.All{}})
 	must(t, err)
 	return found.Total, db.Environments()[1].Env().Identity().ID
 }
 
 func TestIndex_OlderFilesAreRebuiltOnlyIfTheyMissedADelete(t *testing.T) {
-	disk, aside := memfs.New(), memfs.New()
+	disk, saved := memfs.New(), memfs.New()
 	o := optionsOn(disk)
 	indexes := database.IndexDir(o.Dir, "")
 	withUsersIndexed(t, o, put("users/0", someUser), &database.Delete{ID: "users/0"})
 	must(t, disk.RemoveAll(indexes)) // so that the next index starts after a tombstone was purged
 	_, first := withUsersIndexed(t, o, put("users/1", someUser), put("users/2", someUser))
-	copyDirectory(t, disk, aside, indexes)
+	copyDirectory(t, disk, saved, indexes)
 	withUsersIndexed(t, o, put("users/3", someUser), put("orders/1", `{"@metadata":{"@collection":"Orders"}}`), &database.Delete{ID: "orders/1"})
-	copyDirectory(t, aside, disk, indexes)
-	if rows, files := withUsersIndexed(t, o); rows != 3 || files != first {
-		t.Errorf("after a delete in another collection: %d rows, want 3; rebuilt: %v", rows, files != first)
+	copyDirectory(t, saved, disk, indexes)
+	if rows, envID := withUsersIndexed(t, o); rows != 3 || envID != first {
+		t.Errorf("after a delete in another collection: %d rows, want 3; rebuilt: %v", rows, envID != first)
 	}
 	withUsersIndexed(t, o, &database.Delete{ID: "users/2"})
-	copyDirectory(t, aside, disk, indexes)
+	copyDirectory(t, saved, disk, indexes)
 	if rows, _ := withUsersIndexed(t, o); rows != 2 {
 		t.Errorf("after a delete of a user: %d rows, want 2", rows)
 	}
@@ -96,8 +96,8 @@ func TestAdoptIndexes_KeepsThemUnderANewDatabaseID(t *testing.T) {
 	o.DatabaseID = "BBBBBBBBBBBBBBBBBBBBBA"
 	must(t, database.AdoptIndexes(o))
 	second := put("users/2", someUser)
-	if rows, files := withUsersIndexed(t, o, second); rows != 2 || files != first {
-		t.Errorf("%d rows, want 2; rebuilt: %v", rows, files != first)
+	if rows, envID := withUsersIndexed(t, o, second); rows != 2 || envID != first {
+		t.Errorf("%d rows, want 2; rebuilt: %v", rows, envID != first)
 	}
 }
 

@@ -12,30 +12,30 @@ import (
 
 // batch holds the commands that one committer commits together.
 type batch struct {
-	db        *DB
-	commands  []*pending
-	sizeBytes int // the total size of the commands' documents
-	waited    int // the length of the queue when the batch started
+	db            *DB
+	commands      []*pending
+	sizeBytes     int // the total size of the commands' documents
+	queuedAtStart int // the length of the queue when the batch started
 	// the commit that the batch started on; the outcomes are valid only if it becomes durable
 	base *storage.Pending
 
-	touched  []string         // the collections that the batch wrote to
-	written  []changes.Change // the change events of the commands, recorded only while there are subscribers
-	recorder *recorder        // nil if no recording was active when the batch started
-	place    uint64           // the batch's sequence number in the recording
+	touched      []string         // the collections that the batch wrote to
+	events       []changes.Change // the change events of the commands, recorded only while there are subscribers
+	recorder     *recorder        // nil if no recording was active when the batch started
+	recordingSeq uint64           // the batch's sequence number in the recording
 
-	compressed []*compression.Session // the compression sessions of the committed transactions
+	sessions []*compression.Session // the compression sessions of the committed transactions
 }
 
 // run runs the commands in one transaction, and returns the commit for the caller to wait on. If a
 // command fails after changing something, it keeps its error, and the others run again without it.
 func (b *batch) run() (*storage.Pending, error) {
-	for range dropCountMax {
-		commit, dropped, err := b.try()
-		if err != nil && b.refuseGrowth(err) {
+	for range rollbackCountMax {
+		commit, rolledBack, err := b.try()
+		if err != nil && b.rejectGrowth(err) {
 			continue
 		}
-		if err != nil || !dropped {
+		if err != nil || !rolledBack {
 			return commit, err
 		}
 	}
@@ -45,20 +45,20 @@ func (b *batch) run() (*storage.Pending, error) {
 // try runs the commands that have not failed yet, and those that arrive while the previous commit
 // is being written. If a command fails after changing something, try commits nothing and reports
 // rolledBack.
-func (b *batch) try() (commit *storage.Pending, dropped bool, err error) {
-	b.written = b.written[:0]
+func (b *batch) try() (commit *storage.Pending, rolledBack bool, err error) {
+	b.events = b.events[:0]
 	tx, err := b.begin()
 	if err != nil {
 		return nil, false, err
 	}
 	for i := 0; i < len(b.commands) || b.grow(tx); i++ {
-		if guilty := b.runIn(tx, b.commands[i]); guilty {
+		if mustRollBack := b.runIn(tx, b.commands[i]); mustRollBack {
 			tx.Rollback()
 			return nil, true, nil
 		}
 	}
-	if b.makesRoom() {
-		tx.MakesRoom()
+	if b.onlyDeletes() {
+		tx.UseDeleteReserve()
 	}
 	commit, err = tx.CommitAsync()
 	b.keepSession(tx)
@@ -86,15 +86,15 @@ func (b *batch) begin() (*storage.WriteTx, error) {
 
 // runIn runs p in tx, unless p has already failed. It reports whether p failed in a way that
 // requires a rollback.
-func (b *batch) runIn(tx *storage.WriteTx, p *pending) (guilty bool) {
+func (b *batch) runIn(tx *storage.WriteTx, p *pending) (mustRollBack bool) {
 	if p.err != nil {
 		return false
 	}
 	before := tx.Changes()
 	p.tx = tx.ID()
-	noted := b.noteWrites()
+	eventCount := b.recordEvents()
 	if p.err = b.db.runPending(tx, p); p.err != nil {
-		b.written = b.written[:noted]
+		b.events = b.events[:eventCount]
 	}
 	return p.err != nil && (tx.Changes() != before || isPanic(p.err)) && !planted.Is(planted.KeepRefused)
 }
@@ -104,9 +104,9 @@ func (b *batch) runIn(tx *storage.WriteTx, p *pending) (guilty bool) {
 // also takes new arrivals, because this batch would have to wait for that commit anyway.
 func (b *batch) grow(tx *storage.WriteTx) bool {
 	q, before := b.db.queue, tx.Base()
-	for b.hasRoom() {
+	for b.hasCapacity() {
 		done := before.Done()
-		if done && (len(b.commands) >= b.waited || b.isWorthAWrite()) {
+		if done && (len(b.commands) >= b.queuedAtStart || b.isWorthWriting()) {
 			return false
 		}
 		if q.takeMore(b, !done) {
@@ -117,7 +117,7 @@ func (b *batch) grow(tx *storage.WriteTx) bool {
 		}
 		tx.Prepare()
 		if !before.Done() {
-			<-q.bell
+			<-q.wakeup
 		}
 	}
 	return false
@@ -126,34 +126,34 @@ func (b *batch) grow(tx *storage.WriteTx) bool {
 // isWorthWriting reports whether the batch is large enough that the disk should not wait for more.
 // That is the case if it has many bytes, or many commands and at least as many as remain queued.
 // The remaining ones form the next batch while this one is written.
-func (b *batch) isWorthAWrite() bool {
+func (b *batch) isWorthWriting() bool {
 	n := len(b.commands)
-	return b.sizeBytes >= worthBytes || n >= worthCount && n >= b.db.queue.count()
+	return b.sizeBytes >= worthWritingBytes || n >= worthWritingCount && n >= b.db.queue.count()
 }
 
-func (b *batch) hasRoom() bool {
-	return len(b.commands) < batchCountMax && b.sizeBytes < min(b.db.queue.bytesMax, enoughBytes)
+func (b *batch) hasCapacity() bool {
+	return len(b.commands) < batchCountMax && b.sizeBytes < min(b.db.queue.bytesMax, mergeBytesMax)
 }
 
 // runOneByOne runs each command that has not failed yet in its own transaction.
 func (b *batch) runOneByOne() error {
-	b.written = b.written[:0]
+	b.events = b.events[:0]
 	for _, p := range b.commands {
 		tx, err := b.begin()
 		if err != nil {
 			return err
 		}
-		noted := len(b.written)
-		if guilty := b.runIn(tx, p); guilty {
+		eventCount := len(b.events)
+		if mustRollBack := b.runIn(tx, p); mustRollBack {
 			tx.Rollback()
 			continue
 		}
-		if makesRoom(p.cmd) {
-			tx.MakesRoom()
+		if onlyDeletes(p.cmd) {
+			tx.UseDeleteReserve()
 		}
 		if err := tx.Commit(); err != nil && p.err == nil {
 			p.err = fmt.Errorf("commit a command: %w", err)
-			b.written = b.written[:noted]
+			b.events = b.events[:eventCount]
 		}
 		b.keepSession(tx)
 	}
@@ -163,9 +163,9 @@ func (b *batch) runOneByOne() error {
 // setOutcomes sets the final error of every command, given that the transaction ended with err. If
 // the transaction or its base failed, that error replaces the commands' own, because they were
 // rejected on the basis of a state that never became durable. Only a panic is kept.
-func (b *batch) settle(err error) {
-	if failed := b.base.Wait(); failed != nil {
-		err = b.wrap(failed)
+func (b *batch) setOutcomes(err error) {
+	if baseErr := b.base.Wait(); baseErr != nil {
+		err = b.wrap(baseErr)
 	}
 	for _, p := range b.commands {
 		if err != nil && !isPanic(p.err) {
@@ -187,17 +187,17 @@ func (b *batch) record() {
 			entries = appendRecorded(entries, p, at)
 		}
 	}
-	b.recorder.leave(b.place, entries)
+	b.recorder.leave(b.recordingSeq, entries)
 }
 
 // isHousekeeping reports whether cmd is internal work without a visible effect, which is not
 // recorded.
 func isHousekeeping(cmd Command) bool {
 	switch c := cmd.(type) {
-	case *writeAhead, *cleanContent, *expireReceipts:
+	case *writeUploadPart, *cleanContent, *expireReceipts:
 		return true
 	case *Batch: // a batch that will be resubmitted, a retry that wrote nothing, or a flush of uploads
-		return c.notYet || c.Once != nil && c.Once.Replayed || len(c.Commands) > 0 && isHousekeeping(c.Commands[0])
+		return c.outOfOrder || c.Idempotency != nil && c.Idempotency.Replayed || len(c.Commands) > 0 && isHousekeeping(c.Commands[0])
 	}
 	return false
 }
@@ -205,22 +205,22 @@ func isHousekeeping(cmd Command) bool {
 // keepSession keeps the compression session of tx until the commit is durable or has failed.
 func (b *batch) keepSession(tx *storage.WriteTx) {
 	if s := b.db.store.TakeSession(tx); s != nil {
-		b.compressed = append(b.compressed, s)
+		b.sessions = append(b.sessions, s)
 	}
 }
 
 // commitSessions passes the committed documents to dictionary training. A session detects by itself
 // whether its commit has failed.
-func (b *batch) learn() {
-	for _, s := range b.compressed {
+func (b *batch) commitSessions() {
+	for _, s := range b.sessions {
 		s.Committed()
 	}
 }
 
 // wakeCallers wakes the goroutines that wait for the batch's commands.
-func (b *batch) answer() {
+func (b *batch) wakeCallers() {
 	for _, p := range b.commands {
-		p.wake <- answered
+		p.wake <- signalDone
 	}
 }
 
@@ -236,11 +236,11 @@ func (db *DB) takeBatch() *batch {
 	if !ok {
 		b = &batch{db: db}
 	}
-	b.waited = db.queue.count()
+	b.queuedAtStart = db.queue.count()
 	db.queue.takeMore(b, false)
 	if r := db.recorder.Load(); r != nil {
-		if place, ok := r.enter(); ok {
-			b.recorder, b.place = r, place
+		if seq, ok := r.enter(); ok {
+			b.recorder, b.recordingSeq = r, seq
 		}
 	}
 	return b
@@ -248,11 +248,11 @@ func (db *DB) takeBatch() *batch {
 
 func (db *DB) returnBatch(b *batch) {
 	clear(b.commands)
-	clear(b.written)
-	clear(b.compressed)
-	*b = batch{db: db, commands: b.commands[:0], written: b.written[:0], touched: b.touched[:0], compressed: b.compressed[:0]}
-	if cap(b.written) > writtenKeepMax {
-		b.written = nil
+	clear(b.events)
+	clear(b.sessions)
+	*b = batch{db: db, commands: b.commands[:0], events: b.events[:0], touched: b.touched[:0], sessions: b.sessions[:0]}
+	if cap(b.events) > reusedEventsMax {
+		b.events = nil
 	}
 	db.batches.Put(b)
 }
@@ -261,11 +261,11 @@ func (db *DB) returnBatch(b *batch) {
 // whether there are subscribers. It returns the number of events so far. It runs before each
 // command, because a watch that was confirmed before a command arrived must see that command, even
 // if the batch had already started.
-func (b *batch) noteWrites() int {
-	if b.db.changes.Watched() {
-		b.db.store.NoteChanges(&b.written)
+func (b *batch) recordEvents() int {
+	if b.db.changes.HasSubscribers() {
+		b.db.store.RecordChangesTo(&b.events)
 	} else {
-		b.db.store.NoteChanges(nil)
+		b.db.store.RecordChangesTo(nil)
 	}
-	return len(b.written)
+	return len(b.events)
 }

@@ -19,7 +19,7 @@ type BatchRun struct {
 }
 
 // BatchStats holds the totals of all batches since the database was opened.
-type BatchFigures struct {
+type BatchStats struct {
 	Count, Commands, Refused uint64
 	Bytes                    int64
 	Time, Longest            time.Duration
@@ -32,9 +32,9 @@ type BatchFigures struct {
 type batchLog struct {
 	now func() time.Time
 
-	mu      sync.Mutex   // guards the fields below; never held while a batch runs
-	figures BatchFigures // without Recent
-	recent  []BatchRun   // a ring buffer of batchesKeptMax; the next slot is stats.Count modulo that size
+	mu     sync.Mutex // guards the fields below; never held while a batch runs
+	stats  BatchStats // without Recent
+	recent []BatchRun // a ring buffer of batchesKeptMax; the next slot is stats.Count modulo that size
 }
 
 // add records a batch that ran from start until now. It must be called before the batch's callers
@@ -42,7 +42,7 @@ type batchLog struct {
 func (l *batchLog) add(start time.Time, batch []*pending) BatchRun {
 	b := BatchRun{Start: start.UTC(), Duration: max(0, l.now().Sub(start))}
 	for _, p := range batch {
-		if errors.Is(p.err, errNotYet) {
+		if errors.Is(p.err, errOutOfOrder) {
 			continue // the command will be resubmitted
 		}
 		b.Commands++
@@ -56,9 +56,9 @@ func (l *batchLog) add(start time.Time, batch []*pending) BatchRun {
 	if len(l.recent) < batchesKeptMax {
 		l.recent = append(l.recent, b)
 	} else {
-		l.recent[l.figures.Count%batchesKeptMax] = b
+		l.recent[l.stats.Count%batchesKeptMax] = b
 	}
-	f := &l.figures
+	f := &l.stats
 	f.Count++
 	f.Commands += uint64(b.Commands)
 	f.Refused += uint64(b.Refused)
@@ -71,11 +71,11 @@ func (l *batchLog) add(start time.Time, batch []*pending) BatchRun {
 }
 
 // Batches returns the batch statistics, including the most recent batches.
-func (db *DB) Batches() BatchFigures {
+func (db *DB) Batches() BatchStats {
 	l := &db.batchLog
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	b := l.figures
+	b := l.stats
 	b.Recent = make([]BatchRun, 0, len(l.recent))
 	if len(l.recent) < batchesKeptMax {
 		b.Recent = append(b.Recent, l.recent...)

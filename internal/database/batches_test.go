@@ -14,9 +14,9 @@ import (
 )
 
 // Commands that were queued together form one batch, and rejected ones are counted separately.
-func TestBatches_CountWhatWasMerged(t *testing.T) {
+func TestBatches_CountsMergedCommands(t *testing.T) {
 	db := open(t, memfs.New())
-	queued(t, db, []database.Command{put("a", `{}`), &writesThen{id: "bad", fail: func() error { return errors.New("guilty") }}, put("b", `{}`)})
+	runQueued(t, db, []database.Command{put("a", `{}`), &writeThenFail{id: "bad", fail: func() error { return errors.New("guilty") }}, put("b", `{}`)})
 	b := db.Batches()
 	if len(b.Recent) != 2 { // the blocking command's batch, and the batch of the commands queued behind it
 		t.Fatalf("%+v", b)
@@ -53,7 +53,7 @@ func TestBatches_KeepsTheNewest(t *testing.T) {
 }
 
 // The environment's I/O events reflect the database's commits.
-func TestEnvironments_TellTheirIO(t *testing.T) {
+func TestEnvironments_ReportIO(t *testing.T) {
 	db := open(t, memfs.New())
 	envs := db.Environments()
 	if len(envs) != 1 || envs[0].Name != "documents" || envs[0].Type != "Documents" || envs[0].Dir != "db1" {
@@ -86,14 +86,14 @@ func TestEnvironments_TellTheirIO(t *testing.T) {
 }
 
 // Commands that fail because of a broken disk count as refused.
-func TestBatches_TellsOfThoseThatFailed(t *testing.T) {
+func TestBatches_CountsFailedCommits(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	db, err := database.Open(smallOptions(disk))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	disk.Fail(journalWrites)
+	disk.Fail(failJournalWrites)
 	if err := db.Do(t.Context(), put("a", `{}`)); err == nil {
 		t.Fatal("a write succeeded on a broken disk")
 	}

@@ -12,7 +12,7 @@ import (
 // written, and the disk idle while the next one runs. Begin lets the two overlap.
 
 // PendingBatch is a batch that Begin has submitted.
-type Begun struct {
+type PendingBatch struct {
 	batch *Batch
 	done  chan struct{}
 	err   error
@@ -20,13 +20,13 @@ type Begun struct {
 
 // errOutOfOrder rejects a batch that would be applied without its predecessor. It never reaches a
 // caller.
-var errNotYet = errors.New("the batch before this one is not applied yet")
+var errOutOfOrder = errors.New("the batch before this one is not applied yet")
 
 // Begin is an asynchronous Do. The batch is applied only after the batch after, which may be nil.
 // If after fails, the batch is not applied and fails with the same error. Begin returns at once,
 // and the caller must call Wait.
-func (db *DB) Begin(ctx context.Context, batch *Batch, after *Begun) *Begun {
-	b := &Begun{batch: batch, done: make(chan struct{})}
+func (db *DB) Begin(ctx context.Context, batch *Batch, after *PendingBatch) *PendingBatch {
+	b := &PendingBatch{batch: batch, done: make(chan struct{})}
 	if after != nil {
 		batch.after = after.batch
 	}
@@ -39,7 +39,7 @@ func (db *DB) Begin(ctx context.Context, batch *Batch, after *Begun) *Begun {
 		}()
 		b.err = db.Do(ctx, batch)
 		batch.after = nil // otherwise each batch of a stream would keep all earlier ones in memory
-		if !errors.Is(b.err, errNotYet) {
+		if !errors.Is(b.err, errOutOfOrder) {
 			return
 		}
 		if b.err = after.Wait(); b.err == nil {
@@ -50,16 +50,16 @@ func (db *DB) Begin(ctx context.Context, batch *Batch, after *Begun) *Begun {
 }
 
 // Done returns a channel that is closed when Wait would no longer block.
-func (b *Begun) Done() <-chan struct{} { return b.done }
+func (b *PendingBatch) Done() <-chan struct{} { return b.done }
 
 // Wait waits for the batch and returns the error that Do would have returned.
-func (b *Begun) Wait() error {
+func (b *PendingBatch) Wait() error {
 	<-b.done
 	return b.err
 }
 
 // isOutOfOrder reports whether tx could become durable without the batch that c must follow.
-func (c *Batch) isNotYet(tx *storage.WriteTx) bool {
-	c.notYet = c.after != nil && !tx.Includes(c.after.ranIn)
-	return c.notYet
+func (c *Batch) isOutOfOrder(tx *storage.WriteTx) bool {
+	c.outOfOrder = c.after != nil && !tx.Includes(c.after.ranIn)
+	return c.outOfOrder
 }

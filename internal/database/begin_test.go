@@ -18,13 +18,13 @@ func batchOf(commands ...database.Command) *database.Batch {
 	return &database.Batch{Commands: commands}
 }
 
-func TestBegin_RunsWhileTheOneBeforeIsWritten(t *testing.T) {
+func TestBegin_RunsWhilePreviousBatchIsWritten(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	db := open(t, disk)
 	g, ran := disk.Hold(storagetest.IsJournalWrite), make(chan struct{})
 	first := db.Begin(t.Context(), batchOf(put("a", `{"v":1}`)), nil)
 	<-g.Reached
-	second := db.Begin(t.Context(), batchOf(&signalling{Command: put("a", `{"v":2}`), ran: ran}), first)
+	second := db.Begin(t.Context(), batchOf(&signaling{Command: put("a", `{"v":2}`), ran: ran}), first)
 	<-ran
 	g.Open <- nil
 	must(t, errors.Join(first.Wait(), second.Wait()))
@@ -35,28 +35,28 @@ func TestBegin_RunsWhileTheOneBeforeIsWritten(t *testing.T) {
 
 // All batches are begun at once, so they reach the queue in any order.
 func TestBegin_AppliesInOrderUpToTheFirstRefused(t *testing.T) {
-	const guilty = 30
-	db, errGuilty := open(t, memfs.New(memfs.WithoutCrashes())), errors.New("guilty")
-	var all []*database.Begun
-	var last *database.Begun
+	const failAt = 30
+	db, errRejected := open(t, memfs.New(memfs.WithoutCrashes())), errors.New("guilty")
+	var all []*database.PendingBatch
+	var last *database.PendingBatch
 	for i := range 40 {
 		batch := batchOf(put("last", fmt.Sprintf(`{"v":%d}`, i)))
-		if i == guilty {
-			batch.Commands = append(batch.Commands, &writesThen{id: "bad", fail: func() error { return errGuilty }})
+		if i == failAt {
+			batch.Commands = append(batch.Commands, &writeThenFail{id: "bad", fail: func() error { return errRejected }})
 		}
 		last = db.Begin(t.Context(), batch, last)
 		all = append(all, last)
 	}
 	for i, b := range all {
-		if err := b.Wait(); i < guilty && err != nil || i >= guilty && !errors.Is(err, errGuilty) {
+		if err := b.Wait(); i < failAt && err != nil || i >= failAt && !errors.Is(err, errRejected) {
 			t.Errorf("batch %d: %v", i, err)
 		}
 	}
-	if b := db.Batches(); b.Commands != guilty+1 || b.Refused != 1 {
+	if b := db.Batches(); b.Commands != failAt+1 || b.Refused != 1 {
 		t.Errorf("%d commands are counted, %d as refused", b.Commands, b.Refused)
 	}
 	stats, err := db.Stats()
-	if got := text(t, db, "last"); err != nil || got != `{"v":29}` || stats.Documents.LastEtag != guilty {
+	if got := text(t, db, "last"); err != nil || got != `{"v":29}` || stats.Documents.LastEtag != failAt {
 		t.Errorf("got %s after %d writes: %v", got, stats.Documents.LastEtag, err)
 	}
 }
@@ -66,7 +66,7 @@ func TestBegin_AppliesInOrderUpToTheFirstRefused(t *testing.T) {
 func TestBegin_AppliesNothingBehindAFailedCommit(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := errorfs.New(memfs.New())
-	db := open2(t, disk)
+	db := openSmall(t, disk)
 	must(t, db.Do(t.Context(), put("a", `{}`)))
 	disk.Fail(errorfs.From(0, vfs.ErrNoSpace, errorfs.Allocate, errorfs.Rename))
 	first := db.Begin(t.Context(), batchOf(put("a", `{"s":"`+noise(60_000)+`"}`)), nil) // needs a new journal

@@ -32,7 +32,7 @@ func BenchmarkDo(b *testing.B) {
 			db := openOnDisk(b)
 			var next atomic.Int64
 			var all sync.WaitGroup
-			before, started := db.Env().Stats(), handOvers()
+			before, started := db.Env().Stats(), goroutineSwitches()
 			b.ReportAllocs()
 			b.ResetTimer()
 			for range writers {
@@ -47,12 +47,12 @@ func BenchmarkDo(b *testing.B) {
 			}
 			all.Wait()
 			b.StopTimer()
-			handed := handOvers() - started
+			switches := goroutineSwitches() - started
 			s := db.Env().Stats()
 			commits := float64(s.Commits - before.Commits)
 			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "puts/s")
 			b.ReportMetric(float64(b.N)/commits, "puts/commit")
-			b.ReportMetric(float64(handed)/float64(b.N), "handovers/put")
+			b.ReportMetric(float64(switches)/float64(b.N), "handovers/put")
 			b.ReportMetric(float64(s.CommitsAhead-before.CommitsAhead)/commits, "ahead/commit")
 		})
 	}
@@ -60,7 +60,7 @@ func BenchmarkDo(b *testing.B) {
 
 // goroutineSwitches estimates how often a runnable goroutine has started to run since the program
 // began. The runtime samples one in eight.
-func handOvers() (n uint64) {
+func goroutineSwitches() (n uint64) {
 	const sampled = 8
 	sample := []metrics.Sample{{Name: "/sched/latencies:seconds"}}
 	metrics.Read(sample)
@@ -133,10 +133,10 @@ func BenchmarkDo_Notification(b *testing.B) {
 			for io := db.Environments()[0].IO; b.Loop(); {
 				before := io.Last()
 				must(b, db.Do(ctx, put("a", `{}`)))
-				answered, told := time.Now(), <-woken
+				answered, notified := time.Now(), <-woken
 				events, _ := io.Since(before, iometrics.EventsMax, nil)
 				write := events[slices.IndexFunc(events, func(e iometrics.Event) bool { return e.Kind == iometrics.JournalWrite })]
-				caller, waiter = append(caller, answered.Sub(write.End())), append(waiter, told.Sub(write.End()))
+				caller, waiter = append(caller, answered.Sub(write.End())), append(waiter, notified.Sub(write.End()))
 			}
 			for name, times := range map[string][]time.Duration{"caller": caller, "waiter": waiter} {
 				slices.Sort(times)

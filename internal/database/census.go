@@ -9,22 +9,22 @@ import (
 // ApplyCensus deletes the documents that were deleted elsewhere while this replica was
 // disconnected, using one part of another replica's document list. After the last part, it advances
 // the settled vector.
-type TakeCensus struct {
+type ApplyCensus struct {
 	Part    bundle.Census
 	Settled changevector.Vector
 	Deleted int // the result: the number of documents deleted
 }
 
 // Run implements Command.
-func (c *TakeCensus) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	if c.Deleted, err = store.TakeCensus(tx, &c.Part, c.Settled); err != nil || c.Part.Upto != "" {
+func (c *ApplyCensus) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	if c.Deleted, err = store.ApplyCensus(tx, &c.Part, c.Settled); err != nil || c.Part.Upto != "" {
 		return err
 	}
-	return store.Settle(tx, c.Settled)
+	return store.AdvanceSettled(tx, c.Settled)
 }
 
 // SizeBytes implements Command.
-func (c *TakeCensus) SizeBytes() int { return 0 }
+func (c *ApplyCensus) SizeBytes() int { return 0 }
 
 // RemoveMissing deletes the counters and time series entries that another replica has deleted while
 // this one was disconnected.

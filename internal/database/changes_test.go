@@ -31,13 +31,13 @@ func watchAll(t testing.TB, db *database.DB) *changes.Subscription {
 
 // takeEvents returns the queued document events of s in the form "Put id", followed by the etag if
 // etags is true.
-func told(t testing.TB, s *changes.Subscription, etags bool) (out []string) {
+func takeEvents(t testing.TB, s *changes.Subscription, etags bool) (out []string) {
 	t.Helper()
 	list, err := s.Take(nil)
 	must(t, err)
 	for _, c := range list {
 		if d, ok := c.(changes.Document); ok {
-			line := string(d.Act) + " " + d.ID
+			line := string(d.Type) + " " + d.ID
 			if etags {
 				etag, _, _ := strings.Cut(d.ChangeVector, "-")
 				line += " " + etag
@@ -48,69 +48,69 @@ func told(t testing.TB, s *changes.Subscription, etags bool) (out []string) {
 	return out
 }
 
-func wantTold(t testing.TB, s *changes.Subscription, want ...string) {
+func wantEvents(t testing.TB, s *changes.Subscription, want ...string) {
 	t.Helper()
-	if diff := cmp.Diff(want, told(t, s, false)); diff != "" {
+	if diff := cmp.Diff(want, takeEvents(t, s, false)); diff != "" {
 		t.Errorf("events (-want +got):\n%s", diff)
 	}
 }
 
 // A command that fails after writing rolls back its batch. The other commands run again, and their
 // changes are published only once.
-func TestChanges_WhatWasRefusedIsNotTold(t *testing.T) {
-	for _, guilty := range []int{1, 12} { // twelve exceed the rollback limit, so the commands run one by one
+func TestChanges_OmitRejectedCommands(t *testing.T) {
+	for _, failing := range []int{1, 12} { // twelve exceed the rollback limit, so the commands run one by one
 		db := open(t, memfs.New())
 		s := watchAll(t, db)
 		cmds := []database.Command{put("a", `{}`)}
-		for i := range guilty {
-			cmds = append(cmds, &writesThen{id: fmt.Sprint("bad", i), fail: func() error { return errors.New("guilty") }})
+		for i := range failing {
+			cmds = append(cmds, &writeThenFail{id: fmt.Sprint("bad", i), fail: func() error { return errors.New("guilty") }})
 		}
-		cmds = append(cmds, &writesThen{id: "defect", fail: func() error { panic("defect") }}, put("b", `{}`))
-		queued(t, db, cmds)
+		cmds = append(cmds, &writeThenFail{id: "defect", fail: func() error { panic("defect") }}, put("b", `{}`))
+		runQueued(t, db, cmds)
 		got := map[string]int{}
-		for _, line := range told(t, s, false) {
+		for _, line := range takeEvents(t, s, false) {
 			got[line]++
 		}
 		if diff := cmp.Diff(map[string]int{"Put a": 1, "Put b": 1}, got); diff != "" {
-			t.Errorf("%d failing commands: events (-want +got):\n%s", guilty, diff)
+			t.Errorf("%d failing commands: events (-want +got):\n%s", failing, diff)
 		}
 	}
 }
 
 // Changes are not published while their journal write is pending. They are then published in commit
 // order, before Do returns.
-func TestChanges_AreToldWhenDurable(t *testing.T) {
+func TestChanges_ArePublishedWhenDurable(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	db := open(t, disk)
 	s := watchAll(t, db)
-	open := ahead(t, db, disk, put("a", `{}`), put("b", `{}`), put("c", `{}`))
-	wantTold(t, s)
-	for _, err := range open(nil) {
+	release := runPipelined(t, db, disk, put("a", `{}`), put("b", `{}`), put("c", `{}`))
+	wantEvents(t, s)
+	for _, err := range release(nil) {
 		must(t, err)
 	}
-	wantTold(t, s, "Put a", "Put b", "Put c")
+	wantEvents(t, s, "Put a", "Put b", "Put c")
 }
 
 // The changes of a failed commit are not published, nor are the changes of the batch that ran on
 // top of it.
-func TestChanges_OfAFailedCommitAreNotTold(t *testing.T) {
+func TestChanges_OmitFailedCommits(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
 	defer db.Close()
 	s := watchAll(t, db)
-	open := ahead(t, db, disk, put("a", `{}`), put("b", `{}`))
-	for i, err := range open(vfs.ErrNoSpace) {
+	release := runPipelined(t, db, disk, put("a", `{}`), put("b", `{}`))
+	for i, err := range release(vfs.ErrNoSpace) {
 		if err == nil {
 			t.Errorf("command %d succeeded, want an error", i)
 		}
 	}
-	wantTold(t, s)
+	wantEvents(t, s)
 }
 
 // Many writers update one document. Each finds that its own change has been published when Do
 // returns. Run this test with the race detector.
-func TestChanges_InTheOrderOfCommits(t *testing.T) {
+func TestChanges_ArePublishedInCommitOrder(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
 	s := watchAll(t, db)
 	const writers, each = 16, 50
@@ -123,7 +123,7 @@ func TestChanges_InTheOrderOfCommits(t *testing.T) {
 				cmd := put("a", `{}`)
 				must(t, db.Do(context.Background(), cmd))
 				mu.Lock()
-				seen = append(seen, told(t, s, true)...)
+				seen = append(seen, takeEvents(t, s, true)...)
 				if n := int64(len(seen)); n < cmd.Out.Etag {
 					t.Errorf("etag %d was acknowledged when only %d changes were published", cmd.Out.Etag, n)
 				}
@@ -143,20 +143,20 @@ func TestChanges_InTheOrderOfCommits(t *testing.T) {
 }
 
 // A subscription that joins while a batch is running sees the commands that arrive afterwards.
-func TestChanges_AWatchInTheMiddleOfABatch(t *testing.T) {
+func TestChanges_WatchStartsDuringBatch(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	db := open(t, disk)
-	open := ahead(t, db, disk, put("a", `{}`), put("b", `{}`)) // b is in a batch that is still growing
+	release := runPipelined(t, db, disk, put("a", `{}`), put("b", `{}`)) // b is in a batch that is still growing
 	s := watchAll(t, db)
 	late := make(chan error, 1)
 	ran := make(chan struct{})
-	go func() { late <- db.Do(context.Background(), &signalling{Command: put("c", `{}`), ran: ran}) }()
+	go func() { late <- db.Do(context.Background(), &signaling{Command: put("c", `{}`), ran: ran}) }()
 	<-ran
-	for _, err := range open(nil) {
+	for _, err := range release(nil) {
 		must(t, err)
 	}
 	must(t, <-late)
-	wantTold(t, s, "Put c")
+	wantEvents(t, s, "Put c")
 }
 
 // A replay publishes the changes of the recorded commands.
@@ -177,7 +177,7 @@ func TestChanges_OfAReplay(t *testing.T) {
 	s := watchAll(t, other)
 	_, err = other.Replay(t.Context(), bytes.NewReader(text))
 	must(t, err)
-	wantTold(t, s, "Put a/1", "Put a/2", "Delete a/1", "Delete a/2")
+	wantEvents(t, s, "Put a/1", "Put a/2", "Delete a/1", "Delete a/2")
 }
 
 // BenchmarkDo_Watched measures in-memory puts by one caller, with varying numbers of subscribers.
@@ -187,7 +187,7 @@ func BenchmarkDo_Watched(b *testing.B) {
 			db := open(b, memfs.New(memfs.WithoutCrashes()))
 			for i := range watchers {
 				s := changes.NewSubscription()
-				must(b, s.Do(changes.Command{Watch: changes.Watch{Kind: changes.ADocument, Name: fmt.Sprint("a", i)}}))
+				must(b, s.Do(changes.Command{Watch: changes.Watch{Kind: changes.SingleDocument, Name: fmt.Sprint("a", i)}}))
 				db.Changes().Join(s)
 			}
 			cmd := put("a", `{"name":"Ada"}`)

@@ -23,9 +23,9 @@ type cleaner struct {
 	mu      sync.Mutex // guards the fields below; never held while a command runs
 	uploads map[blob.Number]*Uploads
 	readers map[blob.Number]int
-	spared  bool // a content was skipped because it has a reader
-	awake   bool // the goroutine is running
-	again   bool // the goroutine must make another pass
+	skipped bool // a content was skipped because it has a reader
+	running bool // the goroutine is running
+	rerun   bool // the goroutine must make another pass
 	closed  bool
 	idle    sync.Cond // signaled when the goroutine exits; uses mu
 
@@ -42,7 +42,7 @@ func (c *cleaner) close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.closed = true
-	for c.awake {
+	for c.running {
 		c.idle.Wait()
 	}
 }
@@ -62,16 +62,16 @@ func (c *cleaner) wake() {
 	if c.closed {
 		return
 	}
-	c.again = true
-	if !c.awake {
-		c.awake = true
+	c.rerun = true
+	if !c.running {
+		c.running = true
 		go c.run()
 	}
 }
 
 // run makes passes until no more are requested.
 func (c *cleaner) run() {
-	for c.more() {
+	for c.shouldRun() {
 		if err := c.clean(); err != nil {
 			if closed := (*ClosedError)(nil); !errors.As(err, &closed) {
 				c.db.options.Logger.Warn("cleanup of unused attachments postponed", "db", c.db.name, "err", err)
@@ -81,14 +81,14 @@ func (c *cleaner) run() {
 }
 
 // shouldRun reports whether another pass is requested. If not, it marks the goroutine as stopped.
-func (c *cleaner) more() bool {
+func (c *cleaner) shouldRun() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.again && !c.closed {
-		c.again = false
+	if c.rerun && !c.closed {
+		c.rerun = false
 		return true
 	}
-	c.awake = false
+	c.running = false
 	c.idle.Broadcast()
 	return false
 }
@@ -97,7 +97,7 @@ func (c *cleaner) more() bool {
 func (c *cleaner) clean() error {
 	var garbage []blob.Number
 	err := c.db.View(func(tx *storage.ReadTx) error {
-		for loose, err := range c.db.store.Blobs().Loose(tx) {
+		for loose, err := range c.db.store.Blobs().LooseStreams(tx) {
 			if err != nil {
 				return err
 			}
@@ -109,7 +109,7 @@ func (c *cleaner) clean() error {
 		return err
 	}
 	for _, n := range c.unused(garbage) {
-		for cmd := (cleanContent{number: n}); !cmd.gone; {
+		for cmd := (cleanContent{number: n}); !cmd.done; {
 			if c.isClosed() {
 				return nil
 			}
@@ -128,7 +128,7 @@ func (c *cleaner) unused(numbers []blob.Number) []blob.Number {
 	kept := numbers[:0]
 	for _, n := range numbers {
 		if c.readers[n] > 0 && !planted.Is(planted.CleanUnderReader) {
-			c.spared = true
+			c.skipped = true
 		} else if c.uploads[n] == nil {
 			kept = append(kept, n)
 		}
@@ -176,8 +176,8 @@ func (c *cleaner) endRead(n blob.Number) {
 	if c.readers[n]--; c.readers[n] == 0 {
 		delete(c.readers, n)
 	}
-	spared := c.spared
-	c.spared = false
+	spared := c.skipped
+	c.skipped = false
 	c.mu.Unlock()
 	if spared {
 		c.wake()
@@ -187,12 +187,12 @@ func (c *cleaner) endRead(n blob.Number) {
 // cleanContent is the command that removes some of the chunks of a loose stream.
 type cleanContent struct {
 	number blob.Number
-	gone   bool
+	done   bool
 }
 
 // Run implements Command.
 func (c *cleanContent) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	_, c.gone, err = store.Blobs().Clean(tx, c.number, cleanChunksMax)
+	_, c.done, err = store.Blobs().Clean(tx, c.number, cleanChunksMax)
 	return err
 }
 
@@ -204,7 +204,7 @@ func (c *cleanContent) SizeBytes() int { return 0 }
 func (db *DB) WaitCleaned() {
 	db.cleaner.mu.Lock()
 	defer db.cleaner.mu.Unlock()
-	for db.cleaner.awake {
+	for db.cleaner.running {
 		db.cleaner.idle.Wait()
 	}
 }

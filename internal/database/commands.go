@@ -11,7 +11,7 @@ import (
 )
 
 // PutResult describes the document that a put has stored.
-type Written struct {
+type PutResult struct {
 	ID           string // as stored, including any part that the server generated
 	Collection   string
 	ChangeVector string
@@ -20,8 +20,8 @@ type Written struct {
 	Flags        docstore.Flags
 }
 
-func written(d docstore.Document) Written {
-	return Written{
+func putResult(d docstore.Document) PutResult {
+	return PutResult{
 		ID: d.ID, Collection: d.Collection, ChangeVector: d.ChangeVector,
 		Etag: d.Etag, LastModified: d.LastModified, Flags: d.Flags,
 	}
@@ -31,7 +31,7 @@ func written(d docstore.Document) Written {
 type Put struct {
 	In       docstore.Put
 	Identity bool // In.ID ends with an identity value that the cluster has just issued
-	Out      Written
+	Out      PutResult
 }
 
 // Run implements Command.
@@ -40,7 +40,7 @@ func (c *Put) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err != nil {
 		return err
 	}
-	c.Out = written(doc)
+	c.Out = putResult(doc)
 	return nil
 }
 
@@ -54,14 +54,14 @@ type Delete struct {
 	// Automatic indicates that the server decided on the delete; see
 	// docstore.Store.DeleteAutomatically.
 	Automatic bool
-	Out       Deleted
+	Out       DeleteResult
 
 	// output is set for a delete by an index; see docstore.Store.DeleteOutput.
-	output *index.Made
+	output *index.OutputDocument
 }
 
 // DeleteResult is the result of a delete.
-type Deleted struct {
+type DeleteResult struct {
 	Existed      bool
 	ChangeVector string // the change vector of the tombstone; empty if there was nothing to delete
 }
@@ -72,7 +72,7 @@ func (c *Delete) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err != nil {
 		return err
 	}
-	c.Out = Deleted{Existed: existed, ChangeVector: tombstone.ChangeVector}
+	c.Out = DeleteResult{Existed: existed, ChangeVector: tombstone.ChangeVector}
 	return nil
 }
 
@@ -94,7 +94,7 @@ func (c *Delete) SizeBytes() int { return len(c.ID) }
 // configuration.
 type SaveRevision struct {
 	ID    string
-	Out   Written
+	Out   PutResult
 	Saved bool // false if that revision already existed
 }
 
@@ -104,7 +104,7 @@ func (c *SaveRevision) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err != nil {
 		return err
 	}
-	c.Out, c.Saved = written(doc), saved
+	c.Out, c.Saved = putResult(doc), saved
 	return nil
 }
 
@@ -129,25 +129,25 @@ func (c *DeletePrefix) SizeBytes() int { return len(c.Prefix) }
 
 // Batch runs its commands in order, atomically. Each command sees the effects of the earlier ones.
 type Batch struct {
-	Reads    ReadSet // must be unchanged before the first command runs
-	Commands []Command
-	Once     *Once // if nil, the batch is applied each time it is submitted
-	Failed   int   // the index of the rejected command, if a command caused the batch to fail
-	Etag     int64 // the database's last etag after the commands have run
+	Reads       ReadSet // must be unchanged before the first command runs
+	Commands    []Command
+	Idempotency *Idempotency // if nil, the batch is applied each time it is submitted
+	Failed      int          // the index of the rejected command, if a command caused the batch to fail
+	Etag        int64        // the database's last etag after the commands have run
 
 	// These fields order the batches of Begin (begin.go). The committer owns them.
-	after  *Batch
-	ranIn  *storage.WriteTx // the transaction of the last run, if it succeeded
-	notYet bool
+	after      *Batch
+	ranIn      *storage.WriteTx // the transaction of the last run, if it succeeded
+	outOfOrder bool
 }
 
 // Run checks the read set and runs the commands. It returns the first error.
 func (c *Batch) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	switch c.ranIn = nil; {
-	case c.isNotYet(tx):
-		err = errNotYet
-	case c.Once != nil:
-		err = c.Once.run(tx, store, c)
+	case c.isOutOfOrder(tx):
+		err = errOutOfOrder
+	case c.Idempotency != nil:
+		err = c.Idempotency.run(tx, store, c)
 	default:
 		err = c.runCommands(tx, store)
 	}

@@ -14,9 +14,9 @@ type CompactionStage string
 
 // The stages, in order.
 const (
-	CompactionCopies CompactionStage = "copying" // the original is unchanged during this stage and the next
-	CompactionChecks CompactionStage = "checking the copy"
-	CompactionSwaps  CompactionStage = "putting the copy in place"
+	CompactionCopying  CompactionStage = "copying" // the original is unchanged during this stage and the next
+	CompactionChecking CompactionStage = "checking the copy"
+	CompactionSwapping CompactionStage = "putting the copy in place"
 )
 
 // CompactionProgress describes the progress of a compaction.
@@ -40,10 +40,10 @@ type CompactionProgress struct {
 func Compact(ctx context.Context, o Options, report func(CompactionProgress)) (storage.CompactionResult, error) {
 	result, err := compactIn(ctx, o.environment(), false, report)
 	if isDiskFull(err) {
-		frugal := o.environment()
-		frugal.MaxUnflushedBytes, frugal.JournalBytesMax = frugalUnflushedBytes, frugalJournalBytes
-		if again, failed := compactIn(ctx, frugal, true, report); failed == nil || ctx.Err() != nil {
-			result, err = again, failed
+		lowSpace := o.environment()
+		lowSpace.MaxUnflushedBytes, lowSpace.JournalBytesMax = lowSpaceUnflushedBytes, lowSpaceJournalBytes
+		if retryResult, retryErr := compactIn(ctx, lowSpace, true, report); retryErr == nil || ctx.Err() != nil {
+			result, err = retryResult, retryErr
 		}
 	}
 	if err != nil {
@@ -52,13 +52,13 @@ func Compact(ctx context.Context, o Options, report func(CompactionProgress)) (s
 	return result, nil
 }
 
-func compactIn(ctx context.Context, o storage.Options, makeRoom bool, report func(CompactionProgress)) (result storage.CompactionResult, err error) {
+func compactIn(ctx context.Context, o storage.Options, freeSpace bool, report func(CompactionProgress)) (result storage.CompactionResult, err error) {
 	c, err := storage.BeginCompaction(o)
 	if err != nil {
 		return result, err
 	}
-	if makeRoom {
-		err = c.MakeRoom()
+	if freeSpace {
+		err = c.DiscardFreePages()
 	}
 	if err == nil {
 		result, err = compact(ctx, c, report)
@@ -67,10 +67,10 @@ func compactIn(ctx context.Context, o storage.Options, makeRoom bool, report fun
 }
 
 func compact(ctx context.Context, c *storage.Compaction, report func(CompactionProgress)) (storage.CompactionResult, error) {
-	at := CompactionProgress{Stage: CompactionCopies, BytesBefore: c.BytesBefore()}
-	tell := func() {
+	status := CompactionProgress{Stage: CompactionCopying, BytesBefore: c.BytesBefore()}
+	notify := func() {
 		if report != nil {
-			report(at)
+			report(status)
 		}
 	}
 	for progress, err := range storage.Copy(c.Source(), c.Target(), bundle.CopyParts()) {
@@ -80,18 +80,18 @@ func compact(ctx context.Context, c *storage.Compaction, report func(CompactionP
 		if err != nil {
 			return storage.CompactionResult{}, err
 		}
-		at.CopyProgress = progress
-		tell()
+		status.CopyProgress = progress
+		notify()
 	}
-	at.Stage = CompactionChecks
-	tell()
+	status.Stage = CompactionChecking
+	notify()
 	if err := c.Seal(ctx.Err); err != nil {
 		return storage.CompactionResult{}, err
 	}
 	if err := ctx.Err(); err != nil {
 		return storage.CompactionResult{}, err
 	}
-	at.Stage = CompactionSwaps
-	tell()
+	status.Stage = CompactionSwapping
+	notify()
 	return c.Swap()
 }

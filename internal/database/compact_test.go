@@ -29,7 +29,7 @@ func manyBatches(fsys vfs.FS) database.Options {
 
 // fillDatabase creates a database from seed, with free space left by deleted and replaced
 // documents, and returns a model of its contents.
-func filled(t testing.TB, fsys vfs.FS, seed uint64, commands int) *model {
+func fillDatabase(t testing.TB, fsys vfs.FS, seed uint64, commands int) *model {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 4))
 	db, err := database.Open(smallOptions(fsys))
@@ -53,20 +53,20 @@ func (s *step) checkOn(t testing.TB, db *database.DB) {
 
 // wantIntact opens the database, and checks that it matches want, is consistent, and accepts writes
 // that survive a power cut.
-func wantSame(t *testing.T, name string, disk *memfs.FS, want *model) {
+func wantIntact(t *testing.T, name string, disk *memfs.FS, want *model) {
 	t.Helper()
 	db, err := database.Open(smallOptions(disk))
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}
-	if _, err := disk.Stat("db1/compact.dropped"); err == nil || stateOf(disk) != "neither" {
-		t.Fatalf("%s: opening left files of the compaction, state %s", name, stateOf(disk))
+	if _, err := disk.Stat("db1/compact.dropped"); err == nil || compactionState(disk) != "neither" {
+		t.Fatalf("%s: opening left files of the compaction, state %s", name, compactionState(disk))
 	}
 	found := read(t, db)
 	if !found.equal(want) {
 		t.Fatalf("%s: the database changed (-found +want):\n%s", name, clip(cmp.Diff(found, want, cmp.AllowUnexported(model{}, entry{}))))
 	}
-	wantSound(t, name, db, want)
+	wantConsistent(t, name, db, want)
 	must(t, db.Do(t.Context(), putCommand("after/1", `{"n":1}`, docstore.Any())))
 	cut := disk.AfterCrash(memfs.SyncedOnly, 0)
 	must(t, db.Close())
@@ -80,7 +80,7 @@ func wantSame(t *testing.T, name string, disk *memfs.FS, want *model) {
 	must(t, db.Close())
 }
 
-func TestCompact_KeepsAllAndGivesBackSpace(t *testing.T) {
+func TestCompact_PreservesDataAndFreesSpace(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	seeds := uint64(6)
 	if testing.Short() {
@@ -88,7 +88,7 @@ func TestCompact_KeepsAllAndGivesBackSpace(t *testing.T) {
 	}
 	for seed := range seeds {
 		disk := memfs.New()
-		want := filled(t, disk, seed, 400)
+		want := fillDatabase(t, disk, seed, 400)
 		var steps []database.CompactionProgress
 		result, err := database.Compact(t.Context(), manyBatches(disk), func(p database.CompactionProgress) { steps = append(steps, p) })
 		must(t, err)
@@ -101,7 +101,7 @@ func TestCompact_KeepsAllAndGivesBackSpace(t *testing.T) {
 		if diff := cmp.Diff(names, []string{"data", "header.one", "header.two", "journals", "lock"}); diff != "" {
 			t.Errorf("seed %d: files left (-got +want):\n%s", seed, diff)
 		}
-		wantSame(t, fmt.Sprint("seed ", seed), disk, want)
+		wantIntact(t, fmt.Sprint("seed ", seed), disk, want)
 	}
 }
 
@@ -111,26 +111,26 @@ func wantProgress(t *testing.T, steps []database.CompactionProgress) {
 	if len(steps) < 5 {
 		t.Fatalf("only %d steps were reported", len(steps))
 	}
-	order := []database.CompactionStage{database.CompactionCopies, database.CompactionChecks, database.CompactionSwaps}
+	order := []database.CompactionStage{database.CompactionCopying, database.CompactionChecking, database.CompactionSwapping}
 	for i := 1; i < len(steps); i++ {
 		if slices.Index(order, steps[i].Stage) < slices.Index(order, steps[i-1].Stage) || steps[i].Entries < steps[i-1].Entries {
 			t.Errorf("step %d is %+v after %+v", i, steps[i], steps[i-1])
 		}
 	}
-	if last := steps[len(steps)-1]; last.Entries != last.Total || last.Total == 0 || last.Stage != database.CompactionSwaps {
+	if last := steps[len(steps)-1]; last.Entries != last.Total || last.Total == 0 || last.Stage != database.CompactionSwapping {
 		t.Errorf("the last step is %+v", last)
 	}
 }
 
-func TestCompact_StoppedLeavesTheOriginal(t *testing.T) {
+func TestCompact_CancelLeavesTheOriginal(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	for stopAt := 1; ; stopAt++ {
 		disk := memfs.New()
-		want := filled(t, disk, 1, 60)
+		want := fillDatabase(t, disk, 1, 60)
 		ctx, cancel := context.WithCancel(t.Context())
 		n := 0
 		_, err := database.Compact(ctx, manyBatches(disk), func(p database.CompactionProgress) {
-			if n++; n == stopAt && p.Stage != database.CompactionSwaps {
+			if n++; n == stopAt && p.Stage != database.CompactionSwapping {
 				cancel()
 			}
 		})
@@ -144,7 +144,7 @@ func TestCompact_StoppedLeavesTheOriginal(t *testing.T) {
 		if names, _ := disk.List("db1"); slices.Contains(names, "compact") || slices.Contains(names, "swap") {
 			t.Fatalf("stopped at step %d: left %q", stopAt, names)
 		}
-		wantSame(t, fmt.Sprint("stopped at step ", stopAt), disk, want)
+		wantIntact(t, fmt.Sprint("stopped at step ", stopAt), disk, want)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 	found := map[string]int{}
 	for seed := range seeds {
 		plain := memfs.New()
-		want := filled(t, plain, seed, 40)
+		want := fillDatabase(t, plain, seed, 40)
 		disk := plain.AfterCrash(memfs.AllWritten, 0, memfs.Record())
 		_, err := database.Compact(t.Context(), manyBatches(disk), nil)
 		must(t, err)
@@ -167,14 +167,14 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 		for op := range disk.OpCount() + 1 {
 			for i := range perOp {
 				mode := memfs.CrashModes()[(op+i)%4]
-				chance := random.Uint64()
-				name := fmt.Sprintf("seed %d, operation %d, %v %#x", seed, op, mode, chance)
-				left := disk.CrashAt(op, mode, chance)
-				found[stateOf(left)]++
+				crashSeed := random.Uint64()
+				name := fmt.Sprintf("seed %d, operation %d, %v %#x", seed, op, mode, crashSeed)
+				image := disk.CrashAt(op, mode, crashSeed)
+				found[compactionState(image)]++
 				if random.IntN(4) == 0 {
-					left = cutAgain(t, name, left, random)
+					image = cutAgain(t, name, image, random)
 				}
-				wantSame(t, name, left, want)
+				wantIntact(t, name, image, want)
 				if t.Failed() {
 					return
 				}
@@ -190,7 +190,7 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 }
 
 // compactionState infers how far a compaction got from the files that it left.
-func stateOf(disk *memfs.FS) string {
+func compactionState(disk *memfs.FS) string {
 	has := func(name string) bool {
 		_, err := disk.Stat("db1/" + name)
 		return err == nil
@@ -207,16 +207,16 @@ func stateOf(disk *memfs.FS) string {
 }
 
 // cutAgain cuts the power while the database is being opened, and returns the resulting disk image.
-func cutAgain(t *testing.T, name string, left *memfs.FS, random *rand.Rand) *memfs.FS {
+func cutAgain(t *testing.T, name string, image *memfs.FS, random *rand.Rand) *memfs.FS {
 	t.Helper()
-	whole := left.AfterCrash(memfs.AllWritten, 0)
+	whole := image.AfterCrash(memfs.AllWritten, 0)
 	db, err := database.Open(smallOptions(whole))
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}
 	ops := whole.OpCount()
 	must(t, db.Close())
-	dying := left.AfterCrash(memfs.AllWritten, 0, memfs.DieAtOp(random.IntN(ops)))
+	dying := image.AfterCrash(memfs.AllWritten, 0, memfs.DieAtOp(random.IntN(ops)))
 	if _, err := database.Open(smallOptions(dying)); err == nil {
 		t.Fatalf("%s: opened without power", name)
 	}
@@ -232,7 +232,7 @@ func TestCompact_AnySingleOperationMayFail(t *testing.T) {
 		step, cuts = 7, 1
 	}
 	start := memfs.New()
-	want := filled(t, start, 3, 30)
+	want := fillDatabase(t, start, 3, 30)
 	counting := errorfs.New(start.AfterCrash(memfs.AllWritten, 0))
 	_, err := database.Compact(t.Context(), manyBatches(counting), nil)
 	must(t, err)
@@ -247,18 +247,18 @@ func TestCompact_AnySingleOperationMayFail(t *testing.T) {
 			switch {
 			case err == nil:
 				outcomes["no effect"]++
-			case stateOf(inner) == "neither":
+			case compactionState(inner) == "neither":
 				outcomes["cleaned up"]++
 			default:
-				outcomes["left "+stateOf(inner)]++
+				outcomes["left "+compactionState(inner)]++
 			}
 			// A power cut may lose what a failed operation left behind. The database must recover
 			// in both cases.
 			for i := range cuts {
 				mode := memfs.CrashModes()[(uint64(n)+i)%4]
-				wantSame(t, fmt.Sprintf("%s, then a power cut, %v %d", name, mode, i), inner.AfterCrash(mode, i), want)
+				wantIntact(t, fmt.Sprintf("%s, then a power cut, %v %d", name, mode, i), inner.AfterCrash(mode, i), want)
 			}
-			wantSame(t, name, inner, want)
+			wantIntact(t, name, inner, want)
 			if t.Failed() {
 				return
 			}
@@ -274,12 +274,12 @@ func TestCompact_AnySingleOperationMayFail(t *testing.T) {
 func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
-	filled(t, disk, 1, 20)
+	fillDatabase(t, disk, 1, 20)
 	_, err := database.Compact(t.Context(), manyBatches(disk), nil)
 	must(t, err)
 	stale := -1
 	for op := range disk.OpCount() { // find the first image with a marker and a complete copy
-		if stateOf(disk.CrashAt(op, memfs.SyncedOnly, 0)) == "marked" {
+		if compactionState(disk.CrashAt(op, memfs.SyncedOnly, 0)) == "marked" {
 			stale = op
 			break
 		}
@@ -287,50 +287,50 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	if stale < 0 {
 		t.Fatal("no image has the marker")
 	}
-	left := disk.CrashAt(stale, memfs.SyncedOnly, 0)
+	image := disk.CrashAt(stale, memfs.SyncedOnly, 0)
 	hidden := []string{"swap", "compact"}
 	for _, name := range hidden { // hide the files, as if the next open had removed them
-		must(t, left.Rename("db1/"+name, name))
+		must(t, image.Rename("db1/"+name, name))
 	}
-	db, err := database.Open(smallOptions(left))
+	db, err := database.Open(smallOptions(image))
 	must(t, err)
 	must(t, db.Do(t.Context(), putCommand("written/1", `{"n":1}`, docstore.Any())))
 	want := read(t, db)
 	must(t, db.Close())
 	for _, name := range hidden {
-		must(t, left.Rename(name, "db1/"+name))
+		must(t, image.Rename(name, "db1/"+name))
 	}
-	recorded := left.AfterCrash(memfs.AllWritten, 0, memfs.Record())
+	recorded := image.AfterCrash(memfs.AllWritten, 0, memfs.Record())
 	db, err = database.Open(smallOptions(recorded))
 	must(t, err)
 	must(t, db.Close())
-	chances := uint64(12)
+	crashSeeds := uint64(12)
 	if testing.Short() {
-		chances = 2
+		crashSeeds = 2
 	}
 	for op := range recorded.OpCount() + 1 { // dropping the marker may be interrupted too
-		for chance := range chances {
-			name := fmt.Sprintf("dropping cut off at operation %d, chance %d", op, chance)
-			wantSame(t, name, recorded.CrashAt(op, memfs.RandomSubset, chance), want)
+		for crashSeed := range crashSeeds {
+			name := fmt.Sprintf("dropping cut off at operation %d, chance %d", op, crashSeed)
+			wantIntact(t, name, recorded.CrashAt(op, memfs.RandomSubset, crashSeed), want)
 		}
 	}
 }
 
-func TestCompact_ReadOnlyOpenSaysWhatToDo(t *testing.T) {
+func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
-	filled(t, disk, 1, 20)
+	fillDatabase(t, disk, 1, 20)
 	_, err := database.Compact(t.Context(), manyBatches(disk), nil)
 	must(t, err)
 	seen := map[string]bool{}
 	for op := range disk.OpCount() {
-		left := disk.CrashAt(op, memfs.AllWritten, 0)
-		state := stateOf(left)
-		if _, err := left.Stat("db1/data"); err != nil || seen[state] {
+		image := disk.CrashAt(op, memfs.AllWritten, 0)
+		state := compactionState(image)
+		if _, err := image.Stat("db1/data"); err != nil || seen[state] {
 			continue
 		}
 		seen[state] = true
-		env, err := storage.Open(storage.Options{FS: left, Dir: "db1", Now: smallOptions(left).Now, ReadOnly: true})
+		env, err := storage.Open(storage.Options{FS: image, Dir: "db1", Now: smallOptions(image).Now, ReadOnly: true})
 		_, pending := errors.AsType[*storage.SwapPendingError](err)
 		if wantPending := state == "marked" || state == "moving"; pending != wantPending || !pending && err != nil {
 			t.Errorf("%s: %v", state, err)

@@ -15,13 +15,13 @@ import (
 // BenchmarkCompression_Disk loads 100,000 orders of 1.1 KB, 500 per command, and compacts the
 // database. The metric MB is the size of all files afterwards. Run it with -benchtime 1x.
 func BenchmarkCompression_Disk(b *testing.B) {
-	for _, packs := range []bool{false, true} {
-		b.Run(fmt.Sprint("compressed=", packs), func(b *testing.B) {
+	for _, compress := range []bool{false, true} {
+		b.Run(fmt.Sprint("compressed=", compress), func(b *testing.B) {
 			for range b.N {
 				o := smallOptions(vfs.OS())
 				o.Dir, o.Storage = b.TempDir(), database.StorageOptions{}
 				start := time.Now()
-				loadOrders(b, o, packs, 100_000)
+				loadOrders(b, o, compress, 100_000)
 				b.ReportMetric(time.Since(start).Seconds(), "s-load")
 				result, err := database.Compact(b.Context(), o, nil)
 				must(b, err)
@@ -31,11 +31,11 @@ func BenchmarkCompression_Disk(b *testing.B) {
 	}
 }
 
-func loadOrders(b *testing.B, o database.Options, packs bool, n int) {
+func loadOrders(b *testing.B, o database.Options, compress bool, n int) {
 	b.Helper()
 	db, err := database.Open(o)
 	must(b, err)
-	db.Store().SetCompressionPolicy(&docstore.CompressionPolicy{All: packs})
+	db.Store().SetCompressionPolicy(&docstore.CompressionPolicy{All: compress})
 	orders := compressiontest.NewOrders(1)
 	for i := 0; i < n; {
 		var batch database.Batch

@@ -16,7 +16,7 @@ import (
 )
 
 // compressedDB is a database of compressed orders, with the expected text of each by ID.
-type packed struct {
+type compressedDB struct {
 	*database.DB
 	orders *compressiontest.Orders
 	texts  map[string]string
@@ -24,17 +24,17 @@ type packed struct {
 	states []map[string]string // the expected texts after each number of commands
 }
 
-func openPacked(t *testing.T, o database.Options) *packed {
+func openCompressed(t *testing.T, o database.Options) *compressedDB {
 	t.Helper()
 	o.TrainAfterDocuments = 64
 	db, err := database.Open(o)
 	must(t, err)
 	db.Store().SetCompressionPolicy(&docstore.CompressionPolicy{All: true, Revisions: true})
-	return &packed{DB: db, orders: compressiontest.NewOrders(1), texts: map[string]string{}, states: []map[string]string{{}}}
+	return &compressedDB{DB: db, orders: compressiontest.NewOrders(1), texts: map[string]string{}, states: []map[string]string{{}}}
 }
 
 // write puts 16 orders in one command, cycling through 200 IDs.
-func (p *packed) write(t *testing.T) {
+func (p *compressedDB) write(t *testing.T) {
 	t.Helper()
 	var batch database.Batch
 	for range 16 {
@@ -49,11 +49,11 @@ func (p *packed) write(t *testing.T) {
 
 // writeUntilTrained writes until background training has registered the given number of
 // dictionaries, and then a little longer.
-func (p *packed) learn(t *testing.T, dictionaries uint64) {
+func (p *compressedDB) writeUntilTrained(t *testing.T, dictionaries uint64) {
 	t.Helper()
 	for known := uint64(0); known < dictionaries; {
 		p.write(t)
-		known = p.newest(t)
+		known = p.newestDictionary(t)
 	}
 	for range 13 {
 		p.write(t)
@@ -61,7 +61,7 @@ func (p *packed) learn(t *testing.T, dictionaries uint64) {
 }
 
 // newestDictionary returns the ID of the newest registered dictionary, or 0 if there is none.
-func (p *packed) newest(t *testing.T) (id uint64) {
+func (p *compressedDB) newestDictionary(t *testing.T) (id uint64) {
 	t.Helper()
 	must(t, p.View(func(tx *storage.ReadTx) error {
 		tree, _ := tx.FixedTree("compression.values")
@@ -96,11 +96,11 @@ func wantTexts(t *testing.T, name string, db *database.DB, texts map[string]stri
 func TestCompression_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
-	p := openPacked(t, smallOptions(disk))
-	p.learn(t, 1)
+	p := openCompressed(t, smallOptions(disk))
+	p.writeUntilTrained(t, 1)
 	must(t, p.Env().Flush())
 	p.orders.Era = 1
-	p.learn(t, 2)
+	p.writeUntilTrained(t, 2)
 	must(t, p.Env().Sync())
 	must(t, p.Close())
 	wantTexts(t, "before any cut", reopened(t, disk).DB, p.texts)
@@ -120,16 +120,16 @@ func TestCompression_SurvivesPowerCut(t *testing.T) {
 		if t.Failed() {
 			t.FailNow()
 		}
-		compressed += int(db.newest(t))
+		compressed += int(db.newestDictionary(t))
 	}
 	if compressed == 0 {
 		t.Error("no image had a dictionary")
 	}
 }
 
-func reopened(t *testing.T, disk *memfs.FS) *packed {
+func reopened(t *testing.T, disk *memfs.FS) *compressedDB {
 	t.Helper()
-	p := openPacked(t, smallOptions(disk))
+	p := openCompressed(t, smallOptions(disk))
 	t.Cleanup(func() { must(t, p.Close()) })
 	return p
 }
@@ -145,14 +145,14 @@ func TestCompact_KeepsCompressedDocuments(t *testing.T) {
 		if encrypted {
 			o.Encryption = storagetest.Encryption(0, 1)
 		}
-		p := openPacked(t, o)
-		p.learn(t, 1)
+		p := openCompressed(t, o)
+		p.writeUntilTrained(t, 1)
 		must(t, p.Close())
 		_, err := database.Compact(t.Context(), o, nil)
 		must(t, err)
 		name := fmt.Sprint("encrypted ", encrypted)
 		for range 2 {
-			again := openPacked(t, o)
+			again := openCompressed(t, o)
 			wantTexts(t, name, again.DB, p.texts)
 			again.texts, again.orders = p.texts, p.orders
 			again.write(t)

@@ -20,10 +20,10 @@ type Consumer struct {
 	db   *DB
 	name string
 
-	mu       sync.Mutex // guards the fields below
-	position int64
-	why      string // why the consumer makes no progress; empty if it does
-	overdue  bool   // see SetOverdue
+	mu          sync.Mutex // guards the fields below
+	position    int64
+	stallReason string // why the consumer makes no progress; empty if it does
+	overdue     bool   // see SetOverdue
 }
 
 // consumers tracks the running consumers. bundle.Store.Consumers lists all registered ones.
@@ -32,17 +32,17 @@ type consumers struct {
 	running map[string]*Consumer
 }
 
-// Follow begins to run the consumer with that name, which says what it is for: replication/…,
+// OpenConsumer begins to run the consumer with that name, which says what it is for: replication/…,
 // subscriptions/…. One that is not registered is from now on: it begins at etag 0, with all there
 // is. It goes on where it was after a restart, and is there until Unfollow.
 //
 // fault.Invalid, fault.Conflict, and those of Do.
-func (db *DB) Follow(ctx context.Context, name string) (*Consumer, error) {
+func (db *DB) OpenConsumer(ctx context.Context, name string) (*Consumer, error) {
 	c := &Consumer{db: db, name: name}
 	if !db.consumers.add(c) {
 		return nil, fault.Errorf(fault.Conflict, "consumer %q of the change feed is already running", name)
 	}
-	cmd := follow{name: name}
+	cmd := registerConsumer{name: name}
 	if err := db.Do(ctx, &cmd); err != nil {
 		c.Close()
 		return nil, err
@@ -54,14 +54,14 @@ func (db *DB) Follow(ctx context.Context, name string) (*Consumer, error) {
 // RemoveConsumer unregisters a consumer, so that the tombstones that only it needed can be purged.
 // It succeeds even if the consumer does not exist. A running consumer learns of its removal from
 // Acknowledge.
-func (db *DB) Unfollow(ctx context.Context, name string) error {
-	return db.Do(ctx, &unfollow{name: name})
+func (db *DB) RemoveConsumer(ctx context.Context, name string) error {
+	return db.Do(ctx, &unregisterConsumer{name: name})
 }
 
 // RemoveConsumers unregisters the consumers with the given name prefix for which shouldRemove
 // returns true. shouldRemove receives the name, and the number of deletion markers that are kept
 // for that consumer.
-func (db *DB) UnfollowAll(ctx context.Context, prefix string, goes func(name string, heldBack int64) bool) error {
+func (db *DB) RemoveConsumers(ctx context.Context, prefix string, shouldRemove func(name string, heldBack int64) bool) error {
 	var all Batch
 	err := db.View(func(tx *storage.ReadTx) error {
 		for c, err := range db.store.Consumers(tx) {
@@ -71,12 +71,12 @@ func (db *DB) UnfollowAll(ctx context.Context, prefix string, goes func(name str
 			if !strings.HasPrefix(c.Name, prefix) {
 				continue
 			}
-			held, err := db.store.CountTraces(tx, c.Position)
+			held, err := db.store.CountDeletionMarkers(tx, c.Position)
 			if err != nil {
 				return err
 			}
-			if goes(c.Name, held) {
-				all.Commands = append(all.Commands, &unfollow{name: c.Name})
+			if shouldRemove(c.Name, held) {
+				all.Commands = append(all.Commands, &unregisterConsumer{name: c.Name})
 			}
 		}
 		return nil
@@ -100,12 +100,12 @@ func (c *Consumer) Position() int64 {
 // one.
 //
 // It returns a *bundle.MissingConsumerError after RemoveConsumer, or an error from Do.
-func (c *Consumer) Take(ctx context.Context, upto int64, with ...Command) error {
-	take := takeIn{name: c.name, upto: upto}
-	if err := c.db.Do(ctx, &Batch{Commands: append(slices.Clip(with), &take), Failed: -1}); err != nil {
+func (c *Consumer) Acknowledge(ctx context.Context, upto int64, with ...Command) error {
+	ack := advanceConsumer{name: c.name, upto: upto}
+	if err := c.db.Do(ctx, &Batch{Commands: append(slices.Clip(with), &ack), Failed: -1}); err != nil {
 		return err
 	}
-	c.advance(take.position)
+	c.advance(ack.position)
 	return nil
 }
 
@@ -117,10 +117,10 @@ func (c *Consumer) advance(position int64) {
 
 // SetStallReason records why the consumer makes no progress, such as "disk full", for operators who
 // investigate retained tombstones. An empty reason means that it is making progress.
-func (c *Consumer) Stand(why string) {
+func (c *Consumer) SetStallReason(reason string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.why = why
+	c.stallReason = reason
 }
 
 // HeldBack returns the number of tombstones that are kept for the consumer.
@@ -135,7 +135,7 @@ func (c *Consumer) HeldBack() (n int64, err error) {
 // SetOverdue sets whether tombstones may be purged before the consumer has seen them. It is for a
 // consumer that has been disconnected for too long, and will learn of the deletes in another way.
 // Deleted ranges of time series are still kept.
-func (c *Consumer) Abandon(overdue bool) {
+func (c *Consumer) SetOverdue(overdue bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.overdue = overdue
@@ -153,8 +153,8 @@ func (c *Consumer) isOverdue() bool {
 func (c *Consumer) status() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.why != "" {
-		return c.why
+	if c.stallReason != "" {
+		return c.stallReason
 	}
 	return "Running"
 }
@@ -211,7 +211,7 @@ func (db *DB) Consumers() (list []ConsumerState, err error) {
 			if list[i].Overdue {
 				continue
 			}
-			if list[i].HeldBack, err = db.store.CountTraces(tx, list[i].Position); err != nil {
+			if list[i].HeldBack, err = db.store.CountDeletionMarkers(tx, list[i].Position); err != nil {
 				return err
 			}
 		}
@@ -230,7 +230,7 @@ func (db *DB) consumersIn(tx *storage.ReadTx) (list []ConsumerState, err error) 
 		list = append(list, ConsumerState{Name: "indexes", Status: "Starting"})
 	}
 	for _, f := range followers {
-		list = append(list, ConsumerState{Name: "indexes/" + f.Name, Position: f.Upto, Status: f.Status})
+		list = append(list, ConsumerState{Name: "indexes/" + f.Name, Position: f.Etag, Status: f.Status})
 	}
 	for c, err := range db.store.Consumers(tx) {
 		if err != nil {
@@ -243,8 +243,8 @@ func (db *DB) consumersIn(tx *storage.ReadTx) (list []ConsumerState, err error) 
 }
 
 // purgeLimits returns the etags up to which no consumer needs deletion markers.
-func (db *DB) takenIn(tx *storage.ReadTx) (bundle.Upto, error) {
-	upto := bundle.UptoEtag(math.MaxInt64)
+func (db *DB) purgeLimits(tx *storage.ReadTx) (bundle.PurgeLimits, error) {
+	upto := bundle.PurgeLimitsAt(math.MaxInt64)
 	list, err := db.consumersIn(tx)
 	for _, c := range list {
 		if planted.Is(planted.ForgetEarly) {
@@ -259,42 +259,42 @@ func (db *DB) takenIn(tx *storage.ReadTx) (bundle.Upto, error) {
 }
 
 // registerConsumer is the command that registers a consumer.
-type follow struct {
+type registerConsumer struct {
 	name     string
 	position int64
 }
 
 // Run implements Command.
-func (c *follow) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.position, err = store.Follow(tx, c.name)
+func (c *registerConsumer) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	c.position, err = store.RegisterConsumer(tx, c.name)
 	return err
 }
 
 // SizeBytes implements Command.
-func (c *follow) SizeBytes() int { return len(c.name) }
+func (c *registerConsumer) SizeBytes() int { return len(c.name) }
 
 // advanceConsumer is the command that advances a consumer's position.
-type takeIn struct {
+type advanceConsumer struct {
 	name           string
 	upto, position int64
 }
 
 // Run implements Command.
-func (c *takeIn) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.position, err = store.TakeIn(tx, c.name, c.upto)
+func (c *advanceConsumer) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	c.position, err = store.AdvanceConsumer(tx, c.name, c.upto)
 	return err
 }
 
 // SizeBytes implements Command.
-func (c *takeIn) SizeBytes() int { return len(c.name) }
+func (c *advanceConsumer) SizeBytes() int { return len(c.name) }
 
 // unregisterConsumer is the command that removes a consumer.
-type unfollow struct{ name string }
+type unregisterConsumer struct{ name string }
 
 // Run implements Command.
-func (c *unfollow) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return store.Unfollow(tx, c.name)
+func (c *unregisterConsumer) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.UnregisterConsumer(tx, c.name)
 }
 
 // SizeBytes implements Command.
-func (c *unfollow) SizeBytes() int { return len(c.name) }
+func (c *unregisterConsumer) SizeBytes() int { return len(c.name) }

@@ -22,10 +22,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-func openFollowed(t *testing.T) *databasetest.DB {
+func openWithoutIndexes(t *testing.T) *databasetest.DB {
 	t.Helper()
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
-	must(t, db.Indexes().Follow(nil, nil))
+	must(t, db.Indexes().ApplyDefinitions(nil, nil))
 	return db
 }
 
@@ -41,7 +41,7 @@ func wantConsumers(t *testing.T, db *databasetest.DB, want ...database.ConsumerS
 // A consumer holds back the tombstones that it has not acknowledged until it is removed, whether it
 // is running or not.
 func TestFollow_HoldsBackTombstones(t *testing.T) {
-	db := openFollowed(t)
+	db := openWithoutIndexes(t)
 	defer func() { db.MustClose() }()
 	clean := func(want int) {
 		t.Helper()
@@ -49,16 +49,16 @@ func TestFollow_HoldsBackTombstones(t *testing.T) {
 			t.Errorf("%d tombstones were removed, want %d; %v", got, want, err)
 		}
 	}
-	c, err := db.Follow(t.Context(), "etl/a")
+	c, err := db.OpenConsumer(t.Context(), "etl/a")
 	must(t, err)
 	for _, id := range []string{"users/1", "users/2", "users/3"} { // etags 1 to 6
 		db.MustPut(id, `{}`)
 		db.MustDo(&database.Delete{ID: id})
 	}
 	clean(0)
-	must(t, c.Take(t.Context(), 3))
-	must(t, c.Take(t.Context(), 1)) // the position never decreases
-	c.Stand("disk full")
+	must(t, c.Acknowledge(t.Context(), 3))
+	must(t, c.Acknowledge(t.Context(), 1)) // the position never decreases
+	c.SetStallReason("disk full")
 	wantConsumers(t, db, database.ConsumerState{Name: "etl/a", Position: 3, HeldBack: 2, Status: "disk full"})
 	clean(1)
 	c.Close()
@@ -66,22 +66,22 @@ func TestFollow_HoldsBackTombstones(t *testing.T) {
 
 	db.MustReopen()
 	wantConsumers(t, db, database.ConsumerState{Name: "indexes", HeldBack: 2, Status: "Starting"}, database.ConsumerState{Name: "etl/a", Position: 3, HeldBack: 2, Status: "Not running"})
-	must(t, db.Indexes().Follow(nil, nil))
+	must(t, db.Indexes().ApplyDefinitions(nil, nil))
 	clean(0)
-	c, err = db.Follow(t.Context(), "etl/a")
+	c, err = db.OpenConsumer(t.Context(), "etl/a")
 	must(t, err)
 	if c.Position() != 3 {
 		t.Errorf("got position %d, want 3", c.Position())
 	}
-	must(t, c.Take(t.Context(), 1<<40)) // beyond the last etag
+	must(t, c.Acknowledge(t.Context(), 1<<40)) // beyond the last etag
 	wantConsumers(t, db, database.ConsumerState{Name: "etl/a", Position: 6, Status: "Running"})
 	db.MustPut("users/4", `{}`)
 	db.MustDo(&database.Delete{ID: "users/4"})
 	clean(2)
-	must(t, db.Unfollow(t.Context(), "etl/a"))
-	must(t, db.Unfollow(t.Context(), "etl/a"))
+	must(t, db.RemoveConsumer(t.Context(), "etl/a"))
+	must(t, db.RemoveConsumer(t.Context(), "etl/a"))
 	clean(1)
-	if err := c.Take(t.Context(), 8); fault.Of(err) != fault.NotFound {
+	if err := c.Acknowledge(t.Context(), 8); fault.Of(err) != fault.NotFound {
 		t.Errorf("a removed consumer: got %v", err)
 	}
 	db.MustView(func(*storage.ReadTx) error { return nil })
@@ -89,9 +89,9 @@ func TestFollow_HoldsBackTombstones(t *testing.T) {
 
 // Deleted ranges of time series are held back like tombstones.
 func TestFollow_HoldsBackDeletedRanges(t *testing.T) {
-	db := openFollowed(t)
+	db := openWithoutIndexes(t)
 	defer db.MustClose()
-	c, err := db.Follow(t.Context(), "backup")
+	c, err := db.OpenConsumer(t.Context(), "backup")
 	must(t, err)
 	db.MustPut("users/1", `{}`)
 	db.MustDo(&database.ChangeSeries{In: bundle.SeriesChange{ID: "users/1", Name: "HR", Appends: []timeseries.Entry{{At: 1, Values: []float64{1}}, {At: 2, Values: []float64{1}}}}})
@@ -104,24 +104,24 @@ func TestFollow_HoldsBackDeletedRanges(t *testing.T) {
 		if s.Series.DeletedRanges != want {
 			t.Errorf("%d deleted ranges are left, want %d", s.Series.DeletedRanges, want)
 		}
-		must(t, c.Take(t.Context(), 1000))
+		must(t, c.Acknowledge(t.Context(), 1000))
 	}
 }
 
 func TestFollow_Refuses(t *testing.T) {
-	db := openFollowed(t)
+	db := openWithoutIndexes(t)
 	defer db.MustClose()
-	c, err := db.Follow(t.Context(), "a")
+	c, err := db.OpenConsumer(t.Context(), "a")
 	must(t, err)
-	if _, err := db.Follow(t.Context(), "a"); fault.Of(err) != fault.Conflict {
+	if _, err := db.OpenConsumer(t.Context(), "a"); fault.Of(err) != fault.Conflict {
 		t.Errorf("a second consumer with the same name: got %v", err)
 	}
 	c.Close()
 	c.Close()
-	_, err = db.Follow(t.Context(), "a")
+	_, err = db.OpenConsumer(t.Context(), "a")
 	must(t, err)
 	for _, name := range []string{"", strings.Repeat("x", bundle.ConsumerNameBytesMax+1)} {
-		if _, err := db.Follow(t.Context(), name); fault.Of(err) != fault.Invalid {
+		if _, err := db.OpenConsumer(t.Context(), name); fault.Of(err) != fault.Invalid {
 			t.Errorf("a name of %d bytes: got %v", len(name), err)
 		}
 	}
@@ -131,18 +131,18 @@ func TestFollow_Refuses(t *testing.T) {
 }
 
 // A consumer's commands are committed if and only if its position is.
-func TestTake_WritesWithOthers(t *testing.T) {
-	db := openFollowed(t)
+func TestAcknowledge_CommitsWithCommands(t *testing.T) {
+	db := openWithoutIndexes(t)
 	defer db.MustClose()
-	c, err := db.Follow(t.Context(), "a")
+	c, err := db.OpenConsumer(t.Context(), "a")
 	must(t, err)
 	db.MustPut("users/1", `{}`)
 	refused := &database.ChangeCounters{ID: "nobody", Ops: nil}
-	err = c.Take(t.Context(), 1, &database.Delete{ID: "users/1"}, refused)
+	err = c.Acknowledge(t.Context(), 1, &database.Delete{ID: "users/1"}, refused)
 	if _, ok := errors.AsType[*docstore.MissingDocumentError](err); !ok || c.Position() != 0 {
 		t.Errorf("got %v, and position %d", err, c.Position())
 	}
-	must(t, c.Take(t.Context(), 1, &database.Delete{ID: "users/1"}))
+	must(t, c.Acknowledge(t.Context(), 1, &database.Delete{ID: "users/1"}))
 	wantConsumers(t, db, database.ConsumerState{Name: "a", Position: 1, HeldBack: 1, Status: "Running"})
 }
 
@@ -162,11 +162,11 @@ func TestCrash_KeepsPositions(t *testing.T) {
 		acked = append(acked, disk.OpCount())
 	}
 	var c *database.Consumer
-	step(func() (err error) { c, err = db.Follow(t.Context(), "a"); return err })
+	step(func() (err error) { c, err = db.OpenConsumer(t.Context(), "a"); return err })
 	for i := range 6 {
 		put := &database.Put{In: docstore.Put{ID: fmt.Sprint("users/", i), Data: mustDoc(t, `{}`)}}
 		must(t, db.Do(t.Context(), put))
-		step(func() error { return c.Take(t.Context(), int64(i+1)) })
+		step(func() error { return c.Acknowledge(t.Context(), int64(i+1)) })
 		if i == 3 {
 			must(t, db.Env().Flush())
 			must(t, db.Env().Sync())
@@ -174,7 +174,7 @@ func TestCrash_KeepsPositions(t *testing.T) {
 	}
 	must(t, db.Close())
 	for op := range disk.OpCount() {
-		answered, started := answeredAndBegun(acked, begun, op)
+		answered, started := ackedAndStarted(acked, begun, op)
 		db, err := database.Open(smallOptions(disk.CrashAt(op, memfs.CrashModes()[op%len(memfs.CrashModes())], uint64(op))))
 		must(t, err)
 		list, err := db.Consumers()
@@ -197,16 +197,16 @@ func TestCompact_KeepsPositions(t *testing.T) {
 	db, err := database.Open(o)
 	must(t, err)
 	must(t, db.Do(t.Context(), &database.Put{In: docstore.Put{ID: "users/1", Data: mustDoc(t, `{}`)}}))
-	c, err := db.Follow(t.Context(), "a")
+	c, err := db.OpenConsumer(t.Context(), "a")
 	must(t, err)
-	must(t, c.Take(t.Context(), 1))
+	must(t, c.Acknowledge(t.Context(), 1))
 	must(t, db.Close())
 	_, err = database.Compact(t.Context(), o, nil)
 	must(t, err)
 	db, err = database.Open(o)
 	must(t, err)
 	defer db.Close()
-	c, err = db.Follow(t.Context(), "a")
+	c, err = db.OpenConsumer(t.Context(), "a")
 	must(t, err)
 	if c.Position() != 1 {
 		t.Errorf("it is at %d, want 1", c.Position())
@@ -215,7 +215,7 @@ func TestCompact_KeepsPositions(t *testing.T) {
 
 // A waiter is woken before Do returns. Without waiters, a commit leaves no channel behind.
 func TestAwait_WakesWithTheCommit(t *testing.T) {
-	db := openFollowed(t)
+	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	db.MustPut("users/1", `{}`)
 	if last, err := db.Await(t.Context(), 0); last != 1 || err != nil {
@@ -243,7 +243,7 @@ func TestAwait_WakesWithTheCommit(t *testing.T) {
 
 // Close wakes the waiters with an error.
 func TestAwait_EndsWithTheDatabase(t *testing.T) {
-	db := openFollowed(t)
+	db := openWithoutIndexes(t)
 	ended := make(chan error)
 	go func() {
 		_, err := db.Await(context.Background(), 0)
@@ -258,7 +258,7 @@ func TestAwait_EndsWithTheDatabase(t *testing.T) {
 // TestFollow_ManyAtOnce runs consumers alongside writers, tombstone cleanup and status queries.
 // Each consumer must see the last version of every document, or its tombstone.
 func TestFollow_ManyAtOnce(t *testing.T) {
-	db := openFollowed(t)
+	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	const writers, writes, consumers = 3, 60, 4
 	last, data := int64(writers*writes), mustDoc(t, `{}`)
@@ -278,19 +278,19 @@ func TestFollow_ManyAtOnce(t *testing.T) {
 		})
 	}
 	for i := range consumers {
-		c, err := db.Follow(t.Context(), fmt.Sprint("consumer ", i))
+		c, err := db.OpenConsumer(t.Context(), fmt.Sprint("consumer ", i))
 		must(t, err)
 		all.Go(func() {
 			defer c.Close()
-			there := map[string]bool{}
+			existing := map[string]bool{}
 			for c.Position() < last {
-				if err := takeBatch(db.DB, c, there, 1+7*i); err != nil {
+				if err := consumeBatch(db.DB, c, existing, 1+7*i); err != nil {
 					t.Error(err)
 					return
 				}
 			}
-			if len(there) > 0 {
-				t.Errorf("%s missed the deletes of %v", fmt.Sprint("consumer ", i), there)
+			if len(existing) > 0 {
+				t.Errorf("%s missed the deletes of %v", fmt.Sprint("consumer ", i), existing)
 			}
 		})
 	}
@@ -316,7 +316,7 @@ func TestFollow_ManyAtOnce(t *testing.T) {
 }
 
 // consumeBatch waits for changes, reads up to limit of them, and acknowledges them.
-func takeBatch(db *database.DB, c *database.Consumer, there map[string]bool, most int) error {
+func consumeBatch(db *database.DB, c *database.Consumer, existing map[string]bool, limit int) error {
 	if _, err := db.Await(context.Background(), c.Position()); err != nil {
 		return err
 	}
@@ -331,11 +331,11 @@ func takeBatch(db *database.DB, c *database.Consumer, there map[string]bool, mos
 				return err
 			}
 			if id := string(change.Row.Field(0)); change.Kind == bundle.Documents {
-				there[id] = true
+				existing[id] = true
 			} else {
-				delete(there, id)
+				delete(existing, id)
 			}
-			if n++; n == most {
+			if n++; n == limit {
 				upto = change.Etag
 				return nil
 			}
@@ -345,23 +345,23 @@ func takeBatch(db *database.DB, c *database.Consumer, there map[string]bool, mos
 	if err != nil {
 		return err
 	}
-	return c.Take(context.Background(), upto)
+	return c.Acknowledge(context.Background(), upto)
 }
 
 // Indexes are listed first, sorted by name, with their status.
 func TestConsumers_ListsIndexes(t *testing.T) {
-	db := openFollowed(t)
+	db := openWithoutIndexes(t)
 	defer db.MustClose()
 	db.MustPut("users/1", `{"N":1,"@metadata":{"@collection":"Users"}}`)
 	definition := func(name, state string) string {
 		return fmt.Sprintf(`%q:{"Name":%q,"State":%q,"Maps":["from u in docs.Users select new { u.N }"]}`, name, name, state)
 	}
-	must(t, db.Indexes().Follow([]byte(`{`+definition("B", "Disabled")+`,`+definition("A", "Normal")+`}`), nil))
+	must(t, db.Indexes().ApplyDefinitions([]byte(`{`+definition("B", "Disabled")+`,`+definition("A", "Normal")+`}`), nil))
 	x, err := db.Indexes().Index("A")
 	must(t, err)
 	must(t, x.Wait(t.Context()))
 	x.Pause()
-	_, err = db.Follow(t.Context(), "a")
+	_, err = db.OpenConsumer(t.Context(), "a")
 	must(t, err)
 	db.MustDo(&database.Delete{ID: "users/1"})
 	wantConsumers(

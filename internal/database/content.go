@@ -11,23 +11,23 @@ import (
 // which would retain memory and journals; instead it copies each chunk from the newest state. The
 // content is kept until Close, even if its last attachment is deleted. A ContentReader is not safe
 // for concurrent use.
-type Content struct {
-	db    *DB
-	view  func(func(tx *storage.ReadTx) error) error // opens the snapshot that chunks are copied from
-	blob  blob.Blob
-	off   int64
-	chunk []byte // a copy of the chunk at chunkIndex
-	place int64  // -1 if no chunk is loaded
-	err   error
+type ContentReader struct {
+	db         *DB
+	view       func(func(tx *storage.ReadTx) error) error // opens the snapshot that chunks are copied from
+	blob       blob.Blob
+	off        int64
+	chunk      []byte // a copy of the chunk at chunkIndex
+	chunkIndex int64  // -1 if no chunk is loaded
+	err        error
 }
 
 // OpenContent returns a reader for a content. The caller must close it. OpenContent returns a
 // *blob.MissingError if the content does not exist.
-func (db *DB) OpenContent(h blob.Hash) (*Content, error) {
+func (db *DB) OpenContent(h blob.Hash) (*ContentReader, error) {
 	// Check the staged uploads first. One that is attached meanwhile is stored as a blob before its
 	// upload ends, so it cannot be missed.
 	if b, ok := db.cleaner.beginReadUpload(h); ok {
-		return &Content{db: db, view: db.View, blob: b, place: -1}, nil
+		return &ContentReader{db: db, view: db.View, blob: b, chunkIndex: -1}, nil
 	}
 	for {
 		b, err := db.lookUpContent(h, db.View)
@@ -35,8 +35,8 @@ func (db *DB) OpenContent(h blob.Hash) (*Content, error) {
 			return nil, err
 		}
 		db.cleaner.beginRead(b.Number)
-		if now, err := db.lookUpContent(h, db.View); err == nil && now.Number == b.Number {
-			return &Content{db: db, view: db.View, blob: b, place: -1}, nil
+		if current, err := db.lookUpContent(h, db.View); err == nil && current.Number == b.Number {
+			return &ContentReader{db: db, view: db.View, blob: b, chunkIndex: -1}, nil
 		}
 		db.cleaner.endRead(b.Number) // the content was just removed, and may have been stored again
 	}
@@ -54,19 +54,19 @@ func (db *DB) lookUpContent(h blob.Hash, view func(func(tx *storage.ReadTx) erro
 }
 
 // Close releases the content.
-func (c *Content) Close() { c.db.cleaner.endRead(c.blob.Number) }
+func (c *ContentReader) Close() { c.db.cleaner.endRead(c.blob.Number) }
 
 // Err returns the error of the last chunk that Read loaded, if any. It is for callers that pass c
 // to code that discards read errors.
-func (c *Content) Err() error { return c.err }
+func (c *ContentReader) Err() error { return c.err }
 
 // Read reads from the current chunk, loading it first if necessary.
-func (c *Content) Read(p []byte) (int, error) {
+func (c *ContentReader) Read(p []byte) (int, error) {
 	if c.off >= c.blob.Length {
 		return 0, io.EOF
 	}
-	if place := c.off / blob.ChunkBytes; place != c.place {
-		if c.err = c.load(place); c.err != nil {
+	if index := c.off / blob.ChunkBytes; index != c.chunkIndex {
+		if c.err = c.load(index); c.err != nil {
 			return 0, c.err
 		}
 	}
@@ -76,18 +76,18 @@ func (c *Content) Read(p []byte) (int, error) {
 }
 
 // load copies the chunk with the given index.
-func (c *Content) load(place int64) error {
+func (c *ContentReader) load(index int64) error {
 	return c.view(func(tx *storage.ReadTx) error {
-		chunk, err := c.db.store.Blobs().Chunk(tx, c.blob, place)
+		chunk, err := c.db.store.Blobs().Chunk(tx, c.blob, index)
 		if err == nil {
-			c.chunk, c.place = append(c.chunk[:0], chunk...), place
+			c.chunk, c.chunkIndex = append(c.chunk[:0], chunk...), index
 		}
 		return err
 	})
 }
 
 // Seek sets the offset of the next read. Seeking past the end is allowed; Read then returns io.EOF.
-func (c *Content) Seek(offset int64, whence int) (_ int64, err error) {
+func (c *ContentReader) Seek(offset int64, whence int) (_ int64, err error) {
 	c.off, err = c.blob.SeekFrom(c.off, offset, whence)
 	return c.off, err
 }

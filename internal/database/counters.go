@@ -13,7 +13,7 @@ import (
 type ChangeCounters struct {
 	ID  string
 	Ops []counter.Op
-	Out bundle.CountersChanged
+	Out bundle.CountersResult
 }
 
 // Run implements Command.
@@ -47,18 +47,18 @@ func counterFields(c *ChangeCounters) (recording.Kind, [][]byte) {
 }
 
 // decodeCounters reverses counterFields.
-func countersOf(fields [][]byte) (Command, error) {
+func decodeCounters(fields [][]byte) (Command, error) {
 	const nameOff = 9
 	if len(fields) == 0 {
 		return nil, &recording.DecodeError{Reason: "counters of no document"}
 	}
 	c := &ChangeCounters{ID: string(fields[0]), Ops: make([]counter.Op, 0, len(fields)-1)}
 	for _, f := range fields[1:] {
-		if len(f) < nameOff || counter.Act(f[0]) >= counter.Merge {
+		if len(f) < nameOff || counter.OpKind(f[0]) >= counter.Merge {
 			return nil, &recording.DecodeError{Reason: "an act on a counter that cannot be run again"}
 		}
 		c.Ops = append(c.Ops, counter.Op{
-			Act: counter.Act(f[0]), Value: int64(binary.BigEndian.Uint64(f[1:])), Name: string(f[nameOff:]),
+			Act: counter.OpKind(f[0]), Value: int64(binary.BigEndian.Uint64(f[1:])), Name: string(f[nameOff:]),
 		})
 	}
 	return c, nil

@@ -21,8 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-func count(id string, act counter.Act, name string, value int64) *database.ChangeCounters {
-	return &database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: act, Name: name, Value: value}}}
+func counterCommand(id string, kind counter.OpKind, name string, value int64) *database.ChangeCounters {
+	return &database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: kind, Name: name, Value: value}}}
 }
 
 // totals reads the counters of all documents.
@@ -66,10 +66,10 @@ func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 	for range commands {
 		state := maps.Clone(states[len(states)-1])
 		id, name, value := ids[random.IntN(len(ids))], fmt.Sprintf("counter with a long name %02d", random.IntN(90)), random.Int64N(1000)
-		cmd := count(id, counter.Increment, name, value)
+		cmd := counterCommand(id, counter.Increment, name, value)
 		state[id+" "+name] += value
 		if random.IntN(5) == 0 {
-			cmd = count(id, counter.Delete, name, 0)
+			cmd = counterCommand(id, counter.Delete, name, 0)
 			delete(state, id+" "+name)
 		}
 		must(t, db.Do(t.Context(), cmd))
@@ -106,23 +106,23 @@ func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 }
 
 // Replaying a recording produces the same counters.
-func TestReplay_CountsAgain(t *testing.T) {
+func TestReplay_ReproducesCounters(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	db := open(t, disk)
 	must(t, db.StartRecording("first.rec"))
 	must(t, db.Do(t.Context(), put("users/1", `{}`)))
-	must(t, db.Do(t.Context(), count("users/1", counter.Increment, "likes", -3)))
+	must(t, db.Do(t.Context(), counterCommand("users/1", counter.Increment, "likes", -3)))
 	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{
-		count("users/1", counter.Put, "a/b", 1<<40), count("users/1", counter.Increment, "gone", 3), count("users/1", counter.Delete, "gone", 0),
-		count("users/1", counter.Get, "likes", 0),
+		counterCommand("users/1", counter.Put, "a/b", 1<<40), counterCommand("users/1", counter.Increment, "gone", 3), counterCommand("users/1", counter.Delete, "gone", 0),
+		counterCommand("users/1", counter.Get, "likes", 0),
 	}}))
-	if err := db.Do(t.Context(), count("users/2", counter.Increment, "likes", 1)); err == nil {
+	if err := db.Do(t.Context(), counterCommand("users/2", counter.Increment, "likes", 1)); err == nil {
 		t.Error("a counter without a document was made")
 	}
 	must(t, db.StopRecording())
 	other := open(t, memfs.New())
-	_, err := other.Replay(t.Context(), bytes.NewReader(fileOf(t, disk)))
+	_, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, disk)))
 	must(t, err)
 	if got, want := totals(t, other), totals(t, db); !maps.Equal(got, want) || len(want) != 2 {
 		t.Errorf("got %v, want %v", got, want)
@@ -164,7 +164,7 @@ func BenchmarkChangeCounters(b *testing.B) {
 					callers.Go(func() {
 						for i := next.Add(1); i <= int64(b.N); i = next.Add(1) {
 							n := int(i * 7919)
-							cmd := count(fmt.Sprintf("users/%d", n%shape.documents), counter.Increment, fmt.Sprintf("counter %d", n%shape.counters), 1)
+							cmd := counterCommand(fmt.Sprintf("users/%d", n%shape.documents), counter.Increment, fmt.Sprintf("counter %d", n%shape.counters), 1)
 							if err := db.Do(context.Background(), cmd); err != nil {
 								b.Error(err)
 							}

@@ -59,11 +59,11 @@ func record(t *testing.T, seed uint64, commands int) *history {
 	for len(h.acked) < commands {
 		switch random.IntN(8) {
 		case 0, 1:
-			h.together(t, db, random, 2+random.IntN(6))
+			h.runMerged(t, db, random, 2+random.IntN(6))
 		case 2, 3:
-			h.ahead(t, db, random, 1+random.IntN(4))
+			h.runPipelined(t, db, random, 1+random.IntN(4))
 		default:
-			h.alone(t, db, random)
+			h.runAlone(t, db, random)
 		}
 		switch n := random.IntN(40); {
 		case n < 6:
@@ -85,7 +85,7 @@ func record(t *testing.T, seed uint64, commands int) *history {
 
 func (h *history) last() *model { return h.states[len(h.states)-1] }
 
-func (h *history) alone(t *testing.T, db *database.DB, random *rand.Rand) {
+func (h *history) runAlone(t *testing.T, db *database.DB, random *rand.Rand) {
 	t.Helper()
 	s := h.last().next(random)
 	h.began = append(h.began, h.disk.OpCount())
@@ -97,7 +97,7 @@ func (h *history) alone(t *testing.T, db *database.DB, random *rand.Rand) {
 
 // runMerged queues n commands in order while the committer is blocked, so that they share a
 // transaction.
-func (h *history) together(t *testing.T, db *database.DB, random *rand.Rand, n int) {
+func (h *history) runMerged(t *testing.T, db *database.DB, random *rand.Rand, n int) {
 	t.Helper()
 	b := newBlocker()
 	held := make(chan error, 1)
@@ -126,7 +126,7 @@ func (h *history) together(t *testing.T, db *database.DB, random *rand.Rand, n i
 }
 
 // runPipelined runs a put, and n commands on top of it while it is being written.
-func (h *history) ahead(t *testing.T, db *database.DB, random *rand.Rand, n int) {
+func (h *history) runPipelined(t *testing.T, db *database.DB, random *rand.Rand, n int) {
 	t.Helper()
 	steps := []step{h.last().nextPut(h.last().clone(), random)}
 	h.states = append(h.states, steps[0].after)
@@ -138,8 +138,8 @@ func (h *history) ahead(t *testing.T, db *database.DB, random *rand.Rand, n int)
 	for range steps {
 		h.began = append(h.began, h.disk.OpCount())
 	}
-	open := ahead(t, db, h.faults, steps[0].cmd, others...)
-	for i, err := range open(nil) {
+	release := runPipelined(t, db, h.faults, steps[0].cmd, others...)
+	for i, err := range release(nil) {
 		steps[i].check(t, err)
 		h.acked = append(h.acked, h.disk.OpCount())
 	}
@@ -170,13 +170,13 @@ func (h *history) addStats(db *database.DB) {
 // allowed returns the valid states after a power cut at operation op. They include all acknowledged
 // commands, and possibly later ones that had started.
 func (h *history) allowed(op int) []*model {
-	answered, begun := answeredAndBegun(h.acked, h.began, op)
+	answered, begun := ackedAndStarted(h.acked, h.began, op)
 	return h.states[answered : begun+1]
 }
 
 // ackedAndStarted returns how many commands were acknowledged before operation op, and how many had
 // started.
-func answeredAndBegun(acked, began []int, op int) (answered, begun int) {
+func ackedAndStarted(acked, began []int, op int) (answered, begun int) {
 	for i := range acked {
 		if acked[i] <= op {
 			answered = i + 1
@@ -189,17 +189,17 @@ func answeredAndBegun(acked, began []int, op int) (answered, begun int) {
 }
 
 // crashCoverage counts the rare situations that a run of crash images must cover to be meaningful.
-type rare struct {
-	recycled, rotated, grown, headers, merged, ahead       int
-	inFlightKept, inFlightLost, replayed, diedAgain, fresh int
+type crashCoverage struct {
+	recycled, rotated, grown, headers, merged, pipelined    int
+	inFlightKept, inFlightLost, replayed, secondCuts, fresh int
 }
 
-func (r *rare) want(t *testing.T) {
+func (r *crashCoverage) want(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]int{
 		"journal recycled": r.recycled, "journal rotated": r.rotated, "data file grown": r.grown, "header written": r.headers,
-		"commands merged": r.merged, "commit ahead of another": r.ahead, "command in flight kept": r.inFlightKept, "command in flight lost": r.inFlightLost,
-		"records replayed": r.replayed, "second power cut": r.diedAgain, "cut before the first command": r.fresh,
+		"commands merged": r.merged, "commit ahead of another": r.pipelined, "command in flight kept": r.inFlightKept, "command in flight lost": r.inFlightLost,
+		"records replayed": r.replayed, "second power cut": r.secondCuts, "cut before the first command": r.fresh,
 	} {
 		t.Logf("%s: %d", name, n)
 		if n == 0 {
@@ -217,10 +217,10 @@ func TestDo_SurvivesPowerCut(t *testing.T) {
 	if testing.Short() {
 		images = 200
 	}
-	images = max(images, int(numberFrom("ROOKERY_CRASH_IMAGES", 0))/10)
-	seed := numberFrom("ROOKERY_CRASH_SEED", 1)
+	images = max(images, int(envNumber("ROOKERY_CRASH_IMAGES", 0))/10)
+	seed := envNumber("ROOKERY_CRASH_SEED", 1)
 	const commands = 150
-	var seen rare
+	var seen crashCoverage
 	done := 0
 	for ; done < images; seed++ {
 		h := record(t, seed, commands)
@@ -228,7 +228,7 @@ func TestDo_SurvivesPowerCut(t *testing.T) {
 		seen.rotated += int(h.stats.Journals.Rotations)
 		seen.grown += int(h.stats.FilesGrown)
 		seen.headers += int(h.stats.Syncs)
-		seen.ahead += int(h.stats.CommitsAhead)
+		seen.pipelined += int(h.stats.CommitsAhead)
 		seen.merged += h.merged
 		n := min(images-done, 1000)
 		h.crash(t, seed, n, &seen)
@@ -239,25 +239,25 @@ func TestDo_SurvivesPowerCut(t *testing.T) {
 }
 
 // envNumber returns the number in an environment variable, or fallback.
-func numberFrom(variable string, otherwise uint64) uint64 {
+func envNumber(variable string, fallback uint64) uint64 {
 	if n, err := strconv.ParseUint(os.Getenv(variable), 10, 64); err == nil {
 		return n
 	}
-	return otherwise
+	return fallback
 }
 
 // crash recovers from the given number of images, spread evenly over the operations and crash
 // modes.
-func (h *history) crash(t *testing.T, seed uint64, images int, seen *rare) {
+func (h *history) crash(t *testing.T, seed uint64, images int, seen *crashCoverage) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 2))
 	ops, modes := h.disk.OpCount()+1, memfs.CrashModes()
 	for i := range images {
 		op := i * ops / images
 		mode := modes[i%len(modes)]
-		chance := random.Uint64()
-		name := fmt.Sprintf("seed %d, operation %d, %v %#x", seed, op, mode, chance)
-		h.recover(t, name, h.disk.CrashAt(op, mode, chance), op, seen)
+		crashSeed := random.Uint64()
+		name := fmt.Sprintf("seed %d, operation %d, %v %#x", seed, op, mode, crashSeed)
+		h.recover(t, name, h.disk.CrashAt(op, mode, crashSeed), op, seen)
 		if t.Failed() {
 			t.FailNow()
 		}
@@ -266,9 +266,9 @@ func (h *history) crash(t *testing.T, seed uint64, images int, seen *rare) {
 
 // recover opens a crash image. The database must be in an allowed state, be consistent, and accept
 // new writes that survive a second power cut.
-func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, seen *rare) {
+func (h *history) recover(t *testing.T, name string, image *memfs.FS, op int, seen *crashCoverage) {
 	t.Helper()
-	db, err := database.Open(smallOptions(left))
+	db, err := database.Open(smallOptions(image))
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}
@@ -279,8 +279,8 @@ func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, see
 		t.Fatalf("%s: %d states are allowed; found an impossible state, or lost an acknowledged command (-found +acknowledged):\n%s",
 			name, len(allowed), clip(cmp.Diff(found, allowed[0], cmp.AllowUnexported(model{}, entry{}))))
 	}
-	wantSound(t, name, db, found)
-	seen.note(db, allowed, at)
+	wantConsistent(t, name, db, found)
+	seen.add(db, allowed, at)
 
 	found.hiLo = allowed[at].hiLo
 	last := found.etag
@@ -292,22 +292,22 @@ func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, see
 	// cut the power before Close; Close is still needed, or thousands of databases would stay in
 	// memory
 	if op%2 == 0 {
-		left = left.AfterCrash(memfs.SyncedOnly, 0)
-		seen.diedAgain++
+		image = image.AfterCrash(memfs.SyncedOnly, 0)
+		seen.secondCuts++
 	}
 	must(t, db.Close())
-	db, err = database.Open(smallOptions(left))
+	db, err = database.Open(smallOptions(image))
 	if err != nil {
 		t.Fatalf("%s: open again: %v", name, err)
 	}
 	if again := read(t, db); !again.equal(found) {
 		t.Fatalf("%s: writes after the recovery are lost", name)
 	}
-	wantSound(t, name, db, found)
+	wantConsistent(t, name, db, found)
 	must(t, db.Close())
 }
 
-func (r *rare) note(db *database.DB, allowed []*model, at int) {
+func (r *crashCoverage) add(db *database.DB, allowed []*model, at int) {
 	if db.Env().Stats().RecoveredRecords > 0 {
 		r.replayed++
 	}
@@ -362,7 +362,7 @@ func read(t *testing.T, db *database.DB) *model {
 }
 
 // wantConsistent checks pages, tables and documents, and compares the stored counts with the model.
-func wantSound(t *testing.T, name string, db *database.DB, m *model) {
+func wantConsistent(t *testing.T, name string, db *database.DB, m *model) {
 	t.Helper()
 	must(t, db.View(func(tx *storage.ReadTx) error {
 		for problem := range storage.Check(tx) {

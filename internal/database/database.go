@@ -38,7 +38,7 @@ type Options struct {
 	// BatchBytesMax limits the size of the documents in one transaction. A higher limit makes
 	// journal records larger and uses more memory. The default is 16 MiB.
 	BatchBytesMax int
-	Values        index.Values // the database's compare-exchange values, for indexes; may be nil
+	Values        index.CompareExchangeSource // the database's compare-exchange values, for indexes; may be nil
 	// Scripts runs patches. The caller owns it, and closes it after the database. If it is nil,
 	// scripted patches are rejected.
 	Scripts *script.Engine
@@ -84,21 +84,21 @@ type StorageOptions struct {
 func (o *Options) environment() storage.Options {
 	return storage.Options{
 		FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, Encryption: o.Encryption,
-		CompressAboveBytes:   o.Storage.CompressAboveBytes,
-		SyncEvery:            o.Storage.SyncEvery,
-		SlowIOAfter:          o.Storage.SlowIOAfter,
-		NoMapping:            o.Storage.NoMapping,
-		IgnoreInvalidJournal: o.Storage.IgnoreInvalidJournal,
-		JournalBytesMin:      o.Storage.JournalBytesMin,
-		JournalBytesMax:      o.Storage.JournalBytesMax,
-		FlushAboveBytes:      o.Storage.FlushAboveBytes,
-		MaxUnflushedBytes:    o.Storage.MaxUnflushedBytes,
-		PoolBytesMax:         o.Storage.PoolBytesMax,
-		TxPageBytesMax:       o.Storage.TxPageBytesMax,
-		PulseBytes:           o.Storage.PulseBytes,
-		HeldLogBytesMax:      o.Storage.HeldLogBytesMax,
-		ManualFlush:          o.Storage.ManualFlush,
-		KeptBytesMax:         keptBytesMax,
+		CompressAboveBytes:    o.Storage.CompressAboveBytes,
+		SyncEvery:             o.Storage.SyncEvery,
+		SlowIOAfter:           o.Storage.SlowIOAfter,
+		NoMapping:             o.Storage.NoMapping,
+		IgnoreInvalidJournal:  o.Storage.IgnoreInvalidJournal,
+		JournalBytesMin:       o.Storage.JournalBytesMin,
+		JournalBytesMax:       o.Storage.JournalBytesMax,
+		FlushAboveBytes:       o.Storage.FlushAboveBytes,
+		MaxUnflushedBytes:     o.Storage.MaxUnflushedBytes,
+		PoolBytesMax:          o.Storage.PoolBytesMax,
+		TxPageBytesMax:        o.Storage.TxPageBytesMax,
+		PulseBytes:            o.Storage.PulseBytes,
+		HeldLogBytesMax:       o.Storage.HeldLogBytesMax,
+		ManualFlush:           o.Storage.ManualFlush,
+		DeleteReserveBytesMax: reservedBytesMax,
 	}
 }
 
@@ -139,11 +139,11 @@ type DB struct {
 	closing  chan struct{}
 	close    func() // closes closing, once
 
-	refused   atomic.Pointer[refusal] // nil if storage accepted the last write
-	awaited   awaited
-	written   awaitedCollections
-	consumers consumers
-	replicas  atomic.Pointer[Replicas] // nil until SetReplicas
+	lastRefusal       atomic.Pointer[refusal] // nil if storage accepted the last write
+	commitSignal      commitSignal
+	collectionSignals collectionSignals
+	consumers         consumers
+	replicas          atomic.Pointer[Replicas] // nil until SetReplicas
 
 	changes  changes.Hub
 	outbox   outbox
@@ -177,9 +177,9 @@ func open(o Options, environment storage.Options) (*DB, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open database %q: %w", o.Name, err)
 	}
-	packing := o.compression(env)
-	packing.ReadOnly = environment.ReadOnly
-	packer, err := compression.Open(packing)
+	compressionOptions := o.compression(env)
+	compressionOptions.ReadOnly = environment.ReadOnly
+	compressor, err := compression.Open(compressionOptions)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open database %q: %w", o.Name, err), env.Close())
 	}
@@ -188,12 +188,12 @@ func open(o Options, environment storage.Options) (*DB, error) {
 		options: o, closing: closing, close: sync.OnceFunc(func() { close(closing) }), batchLog: batchLog{now: o.Now},
 		name: o.Name,
 		id:   o.DatabaseID, group: cmp.Or(o.GroupID, o.DatabaseID),
-		env: env, compression: packer,
-		store: bundle.New(bundle.Options{NodeTag: o.NodeTag, DatabaseID: o.DatabaseID, Now: o.Now, Rand: o.Rand, Compression: packer}),
+		env: env, compression: compressor,
+		store: bundle.New(bundle.Options{NodeTag: o.NodeTag, DatabaseID: o.DatabaseID, Now: o.Now, Rand: o.Rand, Compression: compressor}),
 		queue: newWriteQueue(o.Name, cmp.Or(o.BatchBytesMax, batchBytesMax)),
 	}
 	if err := env.View(func(tx *storage.ReadTx) error { return db.store.ResumeEpoch(tx) }); err != nil {
-		return nil, errors.Join(fmt.Errorf("open database %q: %w", o.Name, err), packer.Close(), env.Close())
+		return nil, errors.Join(fmt.Errorf("open database %q: %w", o.Name, err), compressor.Close(), env.Close())
 	}
 	db.patches = patch.Runner{Engine: o.Scripts, Store: db.store, Limits: o.ScriptLimits, Now: o.Now}
 	db.indexes = index.Open(o.indexes(db))

@@ -14,69 +14,69 @@ import (
 // already committed and which can no longer be rejected. It applies each transaction only once,
 // because the store records the log index together with the documents. Transactions must therefore
 // be applied in index order.
-type Decided struct {
-	Decision docstore.Decision // identifies the transaction; Run sets Nth for each document
-	Writes   []DecidedWrite
+type ApplyClusterTx struct {
+	Tx     docstore.ClusterTx // identifies the transaction; Run sets Nth for each document
+	Writes []ClusterTxWrite
 
 	written bool // false if the transaction had already been applied
 }
 
 // ClusterTxWrite is the put or delete of one document in a cluster-wide transaction.
-type DecidedWrite struct {
+type ClusterTxWrite struct {
 	ID         string
 	Data       jsondoc.Doc // nil deletes the document
 	SaveBefore bool        // as in docstore.Put
-	Base       *string     // as in docstore.Decision
+	Base       *string     // as in docstore.ClusterTx
 }
 
 // Run implements Command.
-func (c *Decided) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	last, err := store.LastDecision(tx, c.Decision.ID)
-	c.written = last < c.Decision.Index || planted.Is(planted.DecideTwice)
+func (c *ApplyClusterTx) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	last, err := store.LastClusterTx(tx, c.Tx.ID)
+	c.written = last < c.Tx.Index || planted.Is(planted.DecideTwice)
 	if err != nil || !c.written {
 		return err
 	}
-	at := c.Decision
+	clusterTx := c.Tx
 	// Replication may have delivered the whole transaction already, followed by deletes of its
 	// documents whose tombstones have been purged. Writing the documents again would bring them
 	// back.
-	replicated, err := store.Known(tx)
+	replicated, err := store.KnownVector(tx)
 	if err != nil {
 		return err
 	}
-	if replicated.Etag(docstore.DecisionTag, at.ID) >= at.Index {
+	if replicated.Etag(docstore.ClusterTxTag, clusterTx.ID) >= clusterTx.Index {
 		c.written = false
-		return store.SetLastDecision(tx, at)
+		return store.SetLastClusterTx(tx, clusterTx)
 	}
 	known := make([]bool, len(c.Writes))
 	for i, w := range c.Writes {
-		if known[i], err = store.KnowsDecision(tx, w.ID, at); err != nil {
+		if known[i], err = store.HasClusterTx(tx, w.ID, clusterTx); err != nil {
 			return err
 		}
 	}
 	for i, w := range c.Writes {
-		if at.Nth = i; known[i] {
+		if clusterTx.Nth = i; known[i] {
 			continue
 		}
-		if err := w.run(tx, store, at); err != nil {
+		if err := w.run(tx, store, clusterTx); err != nil {
 			return err
 		}
 	}
-	return store.SetLastDecision(tx, at)
+	return store.SetLastClusterTx(tx, clusterTx)
 }
 
 // run writes the document. If an ordinary write has meanwhile put it into another collection, run
 // deletes that document first.
-func (w *DecidedWrite) run(tx *storage.WriteTx, store *bundle.Store, at docstore.Decision) error {
-	at.Base = w.Base
+func (w *ClusterTxWrite) run(tx *storage.WriteTx, store *bundle.Store, clusterTx docstore.ClusterTx) error {
+	clusterTx.Base = w.Base
 	if w.Data == nil {
-		_, _, err := store.DeleteDecided(tx, w.ID, at)
+		_, _, err := store.DeleteInClusterTx(tx, w.ID, clusterTx)
 		return err
 	}
-	put := docstore.Put{ID: w.ID, Data: w.Data, SaveBefore: w.SaveBefore, Decision: at, Separator: docstore.NoSeparator}
+	put := docstore.Put{ID: w.ID, Data: w.Data, SaveBefore: w.SaveBefore, ClusterTx: clusterTx, Separator: docstore.NoSeparator}
 	_, err := store.Put(tx, put)
 	if _, moved := errors.AsType[*docstore.CollectionMismatchError](err); moved {
-		if _, _, err = store.DeleteDecided(tx, w.ID, at); err == nil {
+		if _, _, err = store.DeleteInClusterTx(tx, w.ID, clusterTx); err == nil {
 			_, err = store.Put(tx, put)
 		}
 	}
@@ -84,7 +84,7 @@ func (w *DecidedWrite) run(tx *storage.WriteTx, store *bundle.Store, at docstore
 }
 
 // SizeBytes implements Command.
-func (c *Decided) SizeBytes() int {
+func (c *ApplyClusterTx) SizeBytes() int {
 	n := 0
 	for i := range c.Writes {
 		n += len(c.Writes[i].Data) + len(c.Writes[i].ID)
@@ -93,14 +93,14 @@ func (c *Decided) SizeBytes() int {
 }
 
 // eachCommand yields ordinary commands that reproduce the effect of c in another database.
-func (c *Decided) singles(yield func(Command) bool) bool {
+func (c *ApplyClusterTx) eachCommand(yield func(Command) bool) bool {
 	if !c.written {
 		return true
 	}
 	for _, w := range c.Writes {
 		var cmd Command = &Delete{ID: w.ID}
 		if w.Data != nil {
-			cmd = &Put{In: docstore.Put{ID: w.ID, Data: w.Data, Separator: docstore.NoSeparator}, Out: Written{ID: w.ID}}
+			cmd = &Put{In: docstore.Put{ID: w.ID, Data: w.Data, Separator: docstore.NoSeparator}, Out: PutResult{ID: w.ID}}
 		}
 		if !yield(cmd) {
 			return false
@@ -110,10 +110,10 @@ func (c *Decided) singles(yield func(Command) bool) bool {
 }
 
 // LastClusterTx returns the index of the last cluster-wide transaction that the database has
-// applied, or 0 if there is none. id is the ID field of docstore.Decision.
-func (db *DB) LastDecision(id string) (index int64, err error) {
+// applied, or 0 if there is none. id is the ID field of docstore.ClusterTx.
+func (db *DB) LastClusterTx(id string) (index int64, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
-		index, err = db.store.LastDecision(tx, id)
+		index, err = db.store.LastClusterTx(tx, id)
 		return err
 	})
 	return index, err

@@ -14,16 +14,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-const decisionID = "decisionsdecisionsdeci"
+const clusterTxID = "decisionsdecisionsdeci"
 
 // newClusterTx returns the transaction with the given index. Each write is "id=document", or "id="
 // for a delete.
-func newDecided(t testing.TB, index int64, writes ...string) *database.Decided {
+func newClusterTx(t testing.TB, index int64, writes ...string) *database.ApplyClusterTx {
 	t.Helper()
-	c := &database.Decided{Decision: docstore.Decision{Index: index, ID: decisionID, At: time.Unix(1_800_000_000, 0).UTC()}}
+	c := &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: index, ID: clusterTxID, At: time.Unix(1_800_000_000, 0).UTC()}}
 	for _, text := range writes {
 		id, document, _ := strings.Cut(text, "=")
-		w := database.DecidedWrite{ID: id}
+		w := database.ClusterTxWrite{ID: id}
 		if document != "" {
 			var err error
 			w.Data, err = jsondoc.Parse([]byte(document))
@@ -35,7 +35,7 @@ func newDecided(t testing.TB, index int64, writes ...string) *database.Decided {
 }
 
 // describeDocuments returns the ID, flags, change vector and body of each document, in ID order.
-func show(t testing.TB, db *database.DB) string {
+func describeDocuments(t testing.TB, db *database.DB) string {
 	t.Helper()
 	var b strings.Builder
 	must(t, db.View(func(tx *storage.ReadTx) error {
@@ -46,7 +46,7 @@ func show(t testing.TB, db *database.DB) string {
 			if err != nil {
 				return err
 			}
-			vector := strings.NewReplacer(decisionID, "c", databaseID, "db").Replace(d.ChangeVector)
+			vector := strings.NewReplacer(clusterTxID, "c", databaseID, "db").Replace(d.ChangeVector)
 			fmt.Fprintf(&b, "%s [%s] [%s] %s\n", d.ID, d.Flags, vector, d.Data.Text())
 		}
 		return nil
@@ -54,7 +54,7 @@ func show(t testing.TB, db *database.DB) string {
 	return b.String()
 }
 
-func TestDecided_ActsOnceAndIsTheSameOnAllNodes(t *testing.T) {
+func TestApplyClusterTx_IsIdempotentAndDeterministic(t *testing.T) {
 	db, err := database.Open(smallOptions(memfs.New()))
 	must(t, err)
 	defer func() { must(t, db.Close()) }()
@@ -64,14 +64,14 @@ func TestDecided_ActsOnceAndIsTheSameOnAllNodes(t *testing.T) {
 	}
 	want := func(want string) {
 		t.Helper()
-		if got := show(t, db); got != want {
+		if got := describeDocuments(t, db); got != want {
 			t.Errorf("got\n%swant\n%s", got, want)
 		}
 	}
-	do(newDecided(t, 7, `a={"n":1}`, `b/={"n":2}`)) // in an ordinary put, the ID "b/" would be completed
+	do(newClusterTx(t, 7, `a={"n":1}`, `b/={"n":2}`)) // in an ordinary put, the ID "b/" would be completed
 	want("a [FromClusterTransaction] [RAFT:7-c] {\"n\":1}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
-	do(newDecided(t, 7, `a={"n":3}`))
-	do(newDecided(t, 6, `a={"n":4}`))
+	do(newClusterTx(t, 7, `a={"n":3}`))
+	do(newClusterTx(t, 6, `a={"n":4}`))
 	want("a [FromClusterTransaction] [RAFT:7-c] {\"n\":1}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
 
 	// An ordinary write keeps the entry that orders it after the transaction.
@@ -82,15 +82,15 @@ func TestDecided_ActsOnceAndIsTheSameOnAllNodes(t *testing.T) {
 	want("a [] [A:4-db, RAFT:7-c] {\"n\":5,\"@metadata\":{\"@collection\":\"Users\"}}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
 
 	// A transaction replaces that document, although it is in another collection.
-	do(&database.Batch{Commands: []database.Command{newDecided(t, 8, `a={"n":6}`), newDecided(t, 9, `b/=`, `c=`)}})
+	do(&database.Batch{Commands: []database.Command{newClusterTx(t, 8, `a={"n":6}`), newClusterTx(t, 9, `b/=`, `c=`)}})
 	want("a [FromClusterTransaction] [A:4-db, RAFT:8-c] {\"n\":6}\n")
-	if last, err := db.LastDecision(decisionID); last != 9 || err != nil {
+	if last, err := db.LastClusterTx(clusterTxID); last != 9 || err != nil {
 		t.Errorf("LastClusterTx() = %d, %v, want 9", last, err)
 	}
 
 	// The last index from another cluster must not suppress the transactions of this one.
-	other := newDecided(t, 2, `a={"n":7}`)
-	other.Decision.ID = databaseID
+	other := newClusterTx(t, 2, `a={"n":7}`)
+	other.Tx.ID = databaseID
 	do(other)
 	want("a [FromClusterTransaction] [A:4-db, RAFT:2-db, RAFT:8-c] {\"n\":7}\n")
 }

@@ -76,7 +76,7 @@ func (e *RecordingStoppedError) Unwrap() error { return e.Err }
 
 // ReplayError reports a replay that was stopped by an error.
 type ReplayError struct {
-	Done Replayed // the progress before the error
+	Done ReplayResult // the progress before the error
 	Err  error
 }
 

@@ -17,7 +17,7 @@ import (
 var errDisk = errors.New("input/output error")
 
 // failJournalWrites makes every write to a journal fail.
-func journalWrites(op errorfs.Op) error {
+func failJournalWrites(op errorfs.Op) error {
 	if op.In(errorfs.WriteAt) && strings.Contains(op.Name, "journal") {
 		return errDisk
 	}
@@ -26,15 +26,15 @@ func journalWrites(op errorfs.Op) error {
 
 // A failed journal write stops all writes permanently, because the journal's content is now
 // unknown. Reads continue, and reopening the database recovers all acknowledged writes.
-func TestDo_FailedJournalEndsWritesAlone(t *testing.T) {
+func TestDo_JournalFailureStopsOnlyWrites(t *testing.T) {
 	disk := memfs.New()
 	failing := errorfs.New(disk)
 	db, err := database.Open(smallOptions(failing))
 	must(t, err)
 	must(t, db.Do(t.Context(), put("a", `{"v":1}`)))
-	failing.Fail(journalWrites)
+	failing.Fail(failJournalWrites)
 	cmds := []database.Command{put("a", `{"v":2}`), put("b", `{}`), &database.Delete{ID: "a"}}
-	for i, err := range queued(t, db, cmds) {
+	for i, err := range runQueued(t, db, cmds) {
 		wantFailed(t, fmt.Sprint("queued command ", i), err)
 	}
 	failing.Fail(nil) // too late: the database does not retry
@@ -65,7 +65,7 @@ func wantFailed(t *testing.T, what string, err error) {
 }
 
 // A full disk only rejects writes. They succeed again each time space becomes available.
-func TestDo_FullDiskIsAPassingTrouble(t *testing.T) {
+func TestDo_RecoversFromFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
 	db, err := database.Open(smallOptions(disk))

@@ -9,43 +9,43 @@ import (
 
 // purgeBatchMax limits the tombstones that one transaction purges, so that other writes wait only a
 // few milliseconds.
-const forgottenMax = 1024
+const purgeBatchMax = 1024
 
-// PurgeTombstones removes the deletion markers within Limits. See bundle.Store.Forget.
-type Forget struct {
-	Upto bundle.Upto
-	Most int // the maximum number of markers of each kind
-	Out  bundle.Traces
+// PurgeTombstones removes the deletion markers within Limits. See bundle.Store.PurgeTombstones.
+type PurgeTombstones struct {
+	Limits   bundle.PurgeLimits
+	BatchMax int // the maximum number of markers of each kind
+	Out      bundle.PurgeCounts
 }
 
 // Run implements Command.
-func (c *Forget) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.Out, err = store.Forget(tx, c.Upto, c.Most)
+func (c *PurgeTombstones) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	c.Out, err = store.PurgeTombstones(tx, c.Limits, c.BatchMax)
 	return err
 }
 
 // SizeBytes implements Command.
-func (c *Forget) SizeBytes() int { return 0 }
+func (c *PurgeTombstones) SizeBytes() int { return 0 }
 
 // CleanTombstones purges the deletion markers up to the given etag that all consumers have
 // acknowledged. For tombstones it ignores overdue consumers. It returns the number of document
 // tombstones removed, and stops early if ctx ends.
 func (db *DB) CleanTombstones(ctx context.Context, upto int64) (removed int, err error) {
 	for {
-		var some bool
-		var limits bundle.Upto
+		var purgeable bool
+		var limits bundle.PurgeLimits
 		if err := db.View(func(tx *storage.ReadTx) error {
-			taken, err := db.takenIn(tx)
+			consumed, err := db.purgeLimits(tx)
 			if err != nil {
 				return err
 			}
-			limits = bundle.Upto{Tombstones: min(upto, taken.Tombstones), Ranges: min(upto, taken.Ranges)}
-			some, err = db.store.HasTraces(tx, limits)
+			limits = bundle.PurgeLimits{Tombstones: min(upto, consumed.Tombstones), Ranges: min(upto, consumed.Ranges)}
+			purgeable, err = db.store.HasPurgeable(tx, limits)
 			return err
-		}); err != nil || !some {
+		}); err != nil || !purgeable {
 			return removed, err
 		}
-		cmd := Forget{Upto: limits, Most: forgottenMax}
+		cmd := PurgeTombstones{Limits: limits, BatchMax: purgeBatchMax}
 		if err := db.Do(ctx, &cmd); err != nil {
 			return removed, err
 		}

@@ -24,7 +24,7 @@ func TestCleanTombstones_WaitsForIndexes(t *testing.T) {
 	db.MustPut("users/2", `{"N":1,"@metadata":{"@collection":"Users"}}`)
 	db.MustDo(&database.Delete{ID: "users/2"})
 	clean(0) // the index definitions are not known yet
-	must(t, db.Indexes().Follow([]byte(`{"A":{"Name":"A","Maps":["from u in docs.Users select new { u.N }"]}}`), nil))
+	must(t, db.Indexes().ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from u in docs.Users select new { u.N }"]}}`), nil))
 	x, err := db.Indexes().Index("A")
 	must(t, err)
 	must(t, x.Wait(t.Context()))
@@ -35,17 +35,17 @@ func TestCleanTombstones_WaitsForIndexes(t *testing.T) {
 	x.Resume()
 	must(t, x.Wait(t.Context()))
 	clean(1)
-	reading, err := x.Read()
+	snapshot, err := x.OpenSnapshot()
 	must(t, err)
-	defer reading.Close()
-	if found, err := reading.Rows.Search(context.Background(), inverted.Request{Query: inverted.All{}}); err != nil || found.Total != 0 {
+	defer snapshot.Close()
+	if found, err := snapshot.Reader.Search(context.Background(), inverted.Request{Query: inverted.All{}}); err != nil || found.Total != 0 {
 		t.Errorf("the index has %d rows, %v", found.Total, err)
 	}
 }
 
 // An index holds back only the tombstones of its own collections. Others are purged while it is
 // paused or disabled, even after a restart.
-func TestCleanTombstones_OfOtherCollections(t *testing.T) {
+func TestCleanTombstones_IgnoresIndexesOfOtherCollections(t *testing.T) {
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer func() { db.MustClose() }()
 	clean := func(want int) {
@@ -59,9 +59,9 @@ func TestCleanTombstones_OfOtherCollections(t *testing.T) {
 	}
 	follow := func(state string) {
 		t.Helper()
-		must(t, db.Indexes().Follow([]byte(`{"A":{"Name":"A","State":"`+state+`","Maps":["from u in docs.Users select new { u.N }"]}}`), nil))
+		must(t, db.Indexes().ApplyDefinitions([]byte(`{"A":{"Name":"A","State":"`+state+`","Maps":["from u in docs.Users select new { u.N }"]}}`), nil))
 	}
-	comeAndGo := func(id string) {
+	putAndDelete := func(id string) {
 		t.Helper()
 		db.MustPut(id, `{"@metadata":{"@collection":"Sessions"}}`)
 		db.MustDo(&database.Delete{ID: id})
@@ -71,14 +71,14 @@ func TestCleanTombstones_OfOtherCollections(t *testing.T) {
 	must(t, err)
 	must(t, x.Wait(t.Context()))
 	x.Pause() // waits for any running batch, which would hold back all later tombstones
-	comeAndGo("sessions/1")
+	putAndDelete("sessions/1")
 	clean(1)
 	db.MustReopen()
 	follow("Disabled")
-	comeAndGo("sessions/2")
+	putAndDelete("sessions/2")
 	clean(1)
 	db.MustDo(&database.Delete{ID: "users/1"})
-	comeAndGo("sessions/3")
+	putAndDelete("sessions/3")
 	clean(0) // purging stops at one etag, and the user was deleted first
 	follow("Normal")
 	x, err = db.Indexes().Index("A")

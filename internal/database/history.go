@@ -60,9 +60,9 @@ func (c *RevertTo) SizeBytes() int { return 0 }
 // those that match Filter, or those that the configuration does not keep.
 type RemoveRevisions struct {
 	IDs     []string
-	Enforce *docstore.Enforce // if not nil, enforce the configuration and ignore Filter
-	States  docstore.States
-	Most    int
+	Enforce *docstore.EnforceOptions // if not nil, enforce the configuration and ignore Filter
+	Filter  docstore.RevisionFilter
+	Limit   int
 	Removed int // the result; if it equals Limit, more may remain
 }
 
@@ -70,18 +70,18 @@ type RemoveRevisions struct {
 func (c *RemoveRevisions) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	c.Removed = 0
 	for _, id := range c.IDs {
-		left := c.Most - c.Removed
-		if left == 0 {
+		remaining := c.Limit - c.Removed
+		if remaining == 0 {
 			return nil
 		}
 		var n int
 		var err error
 		if c.Enforce != nil {
 			e := *c.Enforce
-			e.Most = left
+			e.Limit = remaining
 			n, err = store.EnforcePolicy(tx, id, e)
 		} else {
-			n, err = store.DeleteRevisions(tx, id, c.States, left)
+			n, err = store.DeleteRevisions(tx, id, c.Filter, remaining)
 		}
 		if err != nil {
 			return err

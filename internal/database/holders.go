@@ -14,7 +14,7 @@ import (
 
 // SnapshotHolder describes a reader that holds an old snapshot. The journals of all later commits
 // must be retained until it ends.
-type Holder struct {
+type SnapshotHolder struct {
 	What      string       // such as "GET /databases/shop/streams/docs"
 	Since     time.Time    // when the reader started
 	State     storage.TxID // the last transaction that the snapshot includes
@@ -24,20 +24,20 @@ type Holder struct {
 // SnapshotHold tracks the snapshot of one reader. The request that reads owns it, and registers it
 // only when it starts to wait for its client, because until then the hold is brief. The zero value
 // is ready to use.
-type Holding struct {
-	db     *DB
-	tx     *storage.ReadTx // nil outside ViewHeld
-	holder Holder
-	place  int64 // the journal offset of the snapshot
-	end    func()
-	shown  bool
-	over   atomic.Int64 // the retained bytes at the time the reader was aborted; 0 if it was not
+type SnapshotHold struct {
+	db            *DB
+	tx            *storage.ReadTx // nil outside ViewHeld
+	holder        SnapshotHolder
+	journalOffset int64 // the journal offset of the snapshot
+	abort         func()
+	registered    bool
+	abortedBytes  atomic.Int64 // the retained bytes at the time the reader was aborted; 0 if it was not
 }
 
 // ViewHeld is like View for a reader that may take long, and tracks the snapshot in h. If token is
 // not empty, it reads that leased snapshot, like ViewLease.
-func (db *DB) ViewBy(h *Holding, token string, fn func(tx *storage.ReadTx) error) error {
-	tx, err := db.readBy(token)
+func (db *DB) ViewHeld(h *SnapshotHold, token string, fn func(tx *storage.ReadTx) error) error {
+	tx, err := db.beginRead(token)
 	if err != nil {
 		return err
 	}
@@ -46,11 +46,11 @@ func (db *DB) ViewBy(h *Holding, token string, fn func(tx *storage.ReadTx) error
 		return db.View(fn)
 	}
 	h.db, h.tx = db, tx
-	defer h.hide()
+	defer h.release()
 	return fn(tx)
 }
 
-func (db *DB) readBy(token string) (*storage.ReadTx, error) {
+func (db *DB) beginRead(token string) (*storage.ReadTx, error) {
 	if token == "" {
 		return db.env.Read()
 	}
@@ -60,29 +60,29 @@ func (db *DB) readBy(token string) (*storage.ReadTx, error) {
 // Register lists the reader in Holders until its ViewHeld returns. abort is called if the reader
 // retains too many journals. It must not block, and must make the reader return soon, whatever it
 // is waiting for. Err then returns the reason.
-func (h *Holding) Show(what string, since time.Time, end func()) {
-	if h.tx == nil || h.shown { // no snapshot is held, or it is already registered
+func (h *SnapshotHold) Register(what string, since time.Time, abort func()) {
+	if h.tx == nil || h.registered { // no snapshot is held, or it is already registered
 		return
 	}
-	h.shown, h.end = true, end
-	h.holder, h.place = Holder{What: what, Since: since, State: h.tx.ID()}, h.tx.Place()
+	h.registered, h.abort = true, abort
+	h.holder, h.journalOffset = SnapshotHolder{What: what, Since: since, State: h.tx.ID()}, h.tx.JournalOffset()
 	h.db.holders.add(h)
 }
 
 // IsRegistered reports whether the reader is listed in Holders.
-func (h *Holding) IsShown() bool { return h.shown }
+func (h *SnapshotHold) IsRegistered() bool { return h.registered }
 
-func (h *Holding) hide() {
-	if h.shown {
+func (h *SnapshotHold) release() {
+	if h.registered {
 		h.db.holders.remove(h)
-		h.shown = false
+		h.registered = false
 	}
 	h.tx = nil
 }
 
 // Err is an error of kind fault.Unavailable when the reader was ended, else nil.
-func (h *Holding) Err() error {
-	if held := h.over.Load(); held > 0 {
+func (h *SnapshotHold) Err() error {
+	if held := h.abortedBytes.Load(); held > 0 {
 		return fault.Errorf(fault.Unavailable,
 			"the response was ended: while the client read it, its snapshot held back %d bytes of journals, and "+
 				"the limit is %d bytes, or less on a full disk (Storage.MaxHeldBackInMb)",
@@ -95,63 +95,63 @@ func (h *Holding) Err() error {
 type holders struct {
 	count atomic.Int32 // len(list)
 	mu    sync.Mutex   // guards list; held while a reader is aborted
-	list  []*Holding
+	list  []*SnapshotHold
 }
 
-func (hs *holders) add(h *Holding) {
+func (hs *holders) add(h *SnapshotHold) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	hs.list = append(hs.list, h)
 	hs.count.Store(int32(len(hs.list)))
 }
 
-func (hs *holders) remove(h *Holding) {
+func (hs *holders) remove(h *SnapshotHold) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
-	hs.list = slices.DeleteFunc(hs.list, func(other *Holding) bool { return other == h })
+	hs.list = slices.DeleteFunc(hs.list, func(other *SnapshotHold) bool { return other == h })
 	hs.count.Store(int32(len(hs.list)))
 }
 
 // Holders returns the long-lived snapshots, oldest first: those of requests with slow clients, and
 // leased ones.
-func (db *DB) Holders() []Holder {
-	var list []Holder
+func (db *DB) Holders() []SnapshotHolder {
+	var list []SnapshotHolder
 	db.holders.mu.Lock()
 	for _, h := range db.holders.list {
-		one := h.holder
-		one.HeldBytes = db.env.HeldBack(h.place)
-		list = append(list, one)
+		holder := h.holder
+		holder.HeldBytes = db.env.RetainedBytes(h.journalOffset)
+		list = append(list, holder)
 	}
 	db.holders.mu.Unlock()
 	db.leases.mu.Lock()
 	for _, l := range db.leases.byToken {
-		list = append(list, Holder{What: l.what, Since: l.begun, State: l.tx.ID(), HeldBytes: db.env.HeldBack(l.tx.Place())})
+		list = append(list, SnapshotHolder{What: l.description, Since: l.started, State: l.tx.ID(), HeldBytes: db.env.RetainedBytes(l.tx.JournalOffset())})
 	}
 	db.leases.mu.Unlock()
-	slices.SortFunc(list, func(a, b Holder) int { return cmp.Or(cmp.Compare(a.State, b.State), a.Since.Compare(b.Since)) })
+	slices.SortFunc(list, func(a, b SnapshotHolder) int { return cmp.Or(cmp.Compare(a.State, b.State), a.Since.Compare(b.Since)) })
 	return list
 }
 
 // heldBackMax returns the journal bytes that one reader may retain. The limit is lower if the disk
 // is nearly full.
 func (db *DB) heldBackMax() int64 {
-	if db.env.IsShort() {
-		return db.options.Storage.HeldBackBytesMax / heldBackPartWhenShort
+	if db.env.JournalSpaceLow() {
+		return db.options.Storage.HeldBackBytesMax / lowSpaceHeldBackDivisor
 	}
 	return db.options.Storage.HeldBackBytesMax
 }
 
 // abortHolders aborts the readers that retain too many journals.
-func (db *DB) endHolders() {
+func (db *DB) abortHolders() {
 	if db.holders.count.Load() == 0 {
 		return
 	}
-	most := db.heldBackMax()
+	limit := db.heldBackMax()
 	db.holders.mu.Lock()
 	defer db.holders.mu.Unlock()
 	for _, h := range db.holders.list {
-		if held := db.env.HeldBack(h.place); held > most && h.over.CompareAndSwap(0, held) {
-			h.end()
+		if held := db.env.RetainedBytes(h.journalOffset); held > limit && h.abortedBytes.CompareAndSwap(0, held) {
+			h.abort()
 		}
 	}
 }

@@ -17,7 +17,7 @@ const IndexesDirName = "Indexes"
 func (o *Options) indexes(db *DB) index.Options {
 	return index.Options{
 		Database: o.Name, DatabaseID: o.DatabaseID, FS: o.FS, Dir: path.Join(o.Dir, IndexesDirName), Now: o.Now, Logger: o.Logger,
-		Rand: rand.New(rand.NewPCG(o.Rand.Uint64(), o.Rand.Uint64())), Documents: db, Changes: &db.changes, Encryption: o.Encryption, Scripts: o.Scripts, Maker: maker{db}, Values: o.Values,
+		Rand: rand.New(rand.NewPCG(o.Rand.Uint64(), o.Rand.Uint64())), Documents: db, Changes: &db.changes, Encryption: o.Encryption, Scripts: o.Scripts, OutputWriter: reduceOutputWriter{db}, Values: o.Values,
 		BatchBytesMax: o.BatchBytesMax,
 		Storage: index.StorageOptions{
 			CompressAboveBytes: o.Storage.CompressAboveBytes, SyncEvery: o.Storage.SyncEvery, SlowIOAfter: o.Storage.SlowIOAfter, NoMapping: o.Storage.NoMapping,
@@ -26,39 +26,39 @@ func (o *Options) indexes(db *DB) index.Options {
 	}
 }
 
-// Indexes returns the indexes of the database. The set is empty until index.Set.Follow supplies the
+// Indexes returns the indexes of the database. The set is empty until index.Set.ApplyDefinitions supplies the
 // definitions.
 func (db *DB) Indexes() *index.Set { return db.indexes }
 
 // reduceOutputWriter stores the documents that map-reduce indexes produce from their reduce
 // results.
-type maker struct{ db *DB }
+type reduceOutputWriter struct{ db *DB }
 
 // The output documents are written in one batch. If one is rejected, its Err is set, and the batch
 // is retried without it.
-func (m maker) Make(ctx context.Context, made []index.Made) error {
-	left := make([]*index.Made, 0, len(made))
-	for i := range made {
-		left = append(left, &made[i])
+func (m reduceOutputWriter) WriteOutput(ctx context.Context, outputs []index.OutputDocument) error {
+	remaining := make([]*index.OutputDocument, 0, len(outputs))
+	for i := range outputs {
+		remaining = append(remaining, &outputs[i])
 	}
-	for len(left) > 0 {
-		all := Batch{Commands: make([]Command, 0, len(left)), Failed: -1}
-		for _, d := range left {
-			all.Commands = append(all.Commands, commandOfMade(d))
+	for len(remaining) > 0 {
+		all := Batch{Commands: make([]Command, 0, len(remaining)), Failed: -1}
+		for _, d := range remaining {
+			all.Commands = append(all.Commands, outputCommand(d))
 		}
 		err := m.db.Do(ctx, &all)
 		if err == nil || all.Failed < 0 || ctx.Err() != nil {
 			return err
 		}
-		left[all.Failed].Err = err
-		left = slices.Delete(left, all.Failed, all.Failed+1)
+		remaining[all.Failed].Err = err
+		remaining = slices.Delete(remaining, all.Failed, all.Failed+1)
 	}
 	return nil
 }
 
-func commandOfMade(d *index.Made) Command {
+func outputCommand(d *index.OutputDocument) Command {
 	if d.Data == nil {
 		return &Delete{ID: d.ID, output: d}
 	}
-	return &Put{In: docstore.Put{ID: d.ID, Data: d.Data, Made: true, SkipUnchanged: true}}
+	return &Put{In: docstore.Put{ID: d.ID, Data: d.Data, IndexOutput: true, SkipUnchanged: true}}
 }

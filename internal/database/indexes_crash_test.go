@@ -25,13 +25,13 @@ import (
 // definitionSteps returns three successive sets of index definitions: an auto-index, then a wider
 // one together with a static index that loads other documents, and then a changed version of that
 // static index.
-func records(t testing.TB) []func(*index.Set) error {
+func definitionSteps(t testing.TB) []func(*index.Set) error {
 	t.Helper()
 	empty := open(t, memfs.New()).Indexes()
-	need := func(paths ...string) *index.Automatic {
-		n := index.Need{Collection: "Users"}
+	need := func(paths ...string) *index.AutoDefinition {
+		n := index.Requirements{Collection: "Users"}
 		for _, path := range paths {
-			n.Fields = append(n.Fields, index.NeedField{Path: path})
+			n.Fields = append(n.Fields, index.RequiredField{Path: path})
 		}
 		_, a := empty.Find(n)
 		return a
@@ -43,11 +43,15 @@ func records(t testing.TB) []func(*index.Set) error {
 		return text
 	}
 	narrow, wide := need("name"), need("name", "city")
-	_, groups := empty.Find(index.Need{Collection: "Users", GroupBy: []index.NeedKey{{Path: "name"}}})
+	_, groups := empty.Find(index.Requirements{Collection: "Users", GroupBy: []index.GroupKey{{Path: "name"}}})
 	return []func(*index.Set) error{
-		func(s *index.Set) error { return s.Follow(nil, automaticOf(t, narrow)) },
-		func(s *index.Set) error { return s.Follow(static(""), automaticOf(t, narrow, wide, groups)) },
-		func(s *index.Set) error { return s.Follow(static(", more = 1"), automaticOf(t, wide, groups)) },
+		func(s *index.Set) error { return s.ApplyDefinitions(nil, autoIndexesJSON(t, narrow)) },
+		func(s *index.Set) error {
+			return s.ApplyDefinitions(static(""), autoIndexesJSON(t, narrow, wide, groups))
+		},
+		func(s *index.Set) error {
+			return s.ApplyDefinitions(static(", more = 1"), autoIndexesJSON(t, wide, groups))
+		},
 	}
 }
 
@@ -86,32 +90,32 @@ func wantIndexed(t testing.TB, name string, db *database.DB) {
 	t.Helper()
 	for _, x := range db.Indexes().All() {
 		err := x.Wait(t.Context())
-		var r *index.Reading
+		var r *index.Snapshot
 		if err == nil {
-			r, err = x.Read()
+			r, err = x.OpenSnapshot()
 		}
 		if _, removed := errors.AsType[*index.RemovedError](err); removed { // the index has been replaced
 			wantIndexed(t, name, db)
 			return
 		}
 		must(t, err)
-		if r.HasGroups() {
+		if r.IsMapReduce() {
 			wantGrouped(t, name, db, r)
 			r.Close()
 			continue
 		}
 		for _, field := range []string{"name", "city"} {
-			if known, err := r.Rows.Field(field); err != nil || known == nil {
+			if known, err := r.Reader.Field(field); err != nil || known == nil {
 				continue
 			}
 			got := map[string][]string{}
-			for term, err := range r.Rows.Terms(t.Context(), field, "") {
+			for term, err := range r.Reader.Terms(t.Context(), field, "") {
 				must(t, err)
 				if term.Text != inverted.NullText {
 					got[term.Text] = hits(t, r, field, term.Text)
 				}
 			}
-			if diff := cmp.Diff(indexed(t, db, field, x.Name() == "ByCity"), got); diff != "" {
+			if diff := cmp.Diff(expectedTerms(t, db, field, x.Name() == "ByCity"), got); diff != "" {
 				t.Errorf("%s: index %s, field %s (-documents +index):\n%s", name, x.Definition().Name, field, diff)
 			}
 		}
@@ -121,12 +125,12 @@ func wantIndexed(t testing.TB, name string, db *database.DB) {
 
 // wantGrouped compares the reduce results of an index with the number of documents that have each
 // name.
-func wantGrouped(t testing.TB, name string, db *database.DB, r *index.Reading) {
+func wantGrouped(t testing.TB, name string, db *database.DB, r *index.Snapshot) {
 	t.Helper()
 	got, want := map[string]int64{}, map[string]int64{}
-	found, err := r.Rows.Search(t.Context(), inverted.Request{Query: inverted.All{}})
+	found, err := r.Reader.Search(t.Context(), inverted.Request{Query: inverted.All{}})
 	must(t, err)
-	result := r.Results()
+	result := r.ResultFinder()
 	for hit, err := range found.Hits() {
 		must(t, err)
 		row, ok, err := result(hit.ID)
@@ -155,11 +159,11 @@ func wantGrouped(t testing.TB, name string, db *database.DB, r *index.Reading) {
 	}
 }
 
-func hits(t testing.TB, r *index.Reading, field, text string) (ids []string) {
+func hits(t testing.TB, r *index.Snapshot, field, text string) (ids []string) {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(`"` + text + `"`))
 	must(t, err)
-	result, err := r.Rows.Search(t.Context(), inverted.Request{Query: inverted.Equal{Field: field, Value: doc.Root()}})
+	result, err := r.Reader.Search(t.Context(), inverted.Request{Query: inverted.Equal{Field: field, Value: doc.Root()}})
 	must(t, err)
 	for hit, err := range result.Hits() {
 		must(t, err)
@@ -171,7 +175,7 @@ func hits(t testing.TB, r *index.Reading, field, text string) (ids []string) {
 
 // expectedTerms returns the expected terms of a field with their document IDs, by scanning the
 // documents. If loadCities is true, the terms are the names of the referenced cities.
-func indexed(t testing.TB, db *database.DB, field string, names bool) map[string][]string {
+func expectedTerms(t testing.TB, db *database.DB, field string, loadCities bool) map[string][]string {
 	t.Helper()
 	want := map[string][]string{}
 	must(t, db.View(func(tx *storage.ReadTx) error {
@@ -180,7 +184,7 @@ func indexed(t testing.TB, db *database.DB, field string, names bool) map[string
 				return err
 			}
 			v, ok := d.Data.Root().Field(field)
-			if ok && names {
+			if ok && loadCities {
 				city, found, err := db.Store().Get(tx, v.Str())
 				if err != nil || !found {
 					continue
@@ -207,9 +211,9 @@ func TestIndexes_SurvivePowerCut(t *testing.T) {
 	if !testing.Short() {
 		images = 300
 	}
-	images = max(images, int(numberFrom("ROOKERY_CRASH_IMAGES", 0))/50)
-	seed := numberFrom("ROOKERY_CRASH_SEED", 1)
-	all := records(t)
+	images = max(images, int(envNumber("ROOKERY_CRASH_IMAGES", 0))/50)
+	seed := envNumber("ROOKERY_CRASH_SEED", 1)
+	all := definitionSteps(t)
 	disk := memfs.New(memfs.Record())
 	random := rand.New(rand.NewPCG(seed, 1))
 	db, err := database.Open(smallOptions(disk))

@@ -17,15 +17,15 @@ import (
 
 // An index that is not stale reflects every write that was acknowledged earlier. After a wait, that
 // always holds.
-func TestIndexes_FreshnessMissesNoAnsweredWrite(t *testing.T) {
+func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 	rounds := 300
 	if !testing.Short() {
 		rounds = 3000
 	}
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
-	x, _ := provide(t, db, index.Need{Collection: "Users", Fields: []index.NeedField{{Path: "v"}}})
+	x, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
 	const writers = 4
-	var answered [writers]atomic.Int64 // the lowest value that each writer's document can have
+	var acked [writers]atomic.Int64 // the lowest value that each writer's document can have
 	var done atomic.Bool
 	var running sync.WaitGroup
 	for w := range writers {
@@ -36,13 +36,13 @@ func TestIndexes_FreshnessMissesNoAnsweredWrite(t *testing.T) {
 					if err := db.Do(t.Context(), &database.Delete{ID: id}); err != nil {
 						t.Error(err)
 					}
-					answered[w].Store(v)
+					acked[w].Store(v)
 					continue
 				}
 				if err := db.Do(t.Context(), put(id, fmt.Sprintf(`{"v":%d,"@metadata":{"@collection":"Users"}}`, v*writers+int64(w)))); err != nil {
 					t.Error(err)
 				}
-				answered[w].Store(v)
+				acked[w].Store(v)
 			}
 		})
 	}
@@ -50,7 +50,7 @@ func TestIndexes_FreshnessMissesNoAnsweredWrite(t *testing.T) {
 	for range rounds {
 		before := [writers]int64{}
 		for w := range before {
-			before[w] = answered[w].Load()
+			before[w] = acked[w].Load()
 		}
 		if fresh%2 == 0 {
 			must(t, x.Wait(t.Context()))
@@ -74,9 +74,9 @@ func TestIndexes_FreshnessMissesNoAnsweredWrite(t *testing.T) {
 }
 
 // A caller that waits after its write always finds that write in the index.
-func TestIndexes_WaitHasWhatWasWritten(t *testing.T) {
+func TestIndexes_WaitSeesOwnWrite(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
-	x, _ := provide(t, db, index.Need{Collection: "Users", Fields: []index.NeedField{{Path: "v"}}})
+	x, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
 	for v := range 300 {
 		if v%3 == 2 {
 			must(t, db.Do(t.Context(), &database.Delete{ID: "users/1"}))
@@ -96,7 +96,7 @@ func TestIndexes_WaitHasWhatWasWritten(t *testing.T) {
 // Every change in its collection makes a paused index stale, and nothing else does.
 func TestIndexes_StaleAfterEachChange(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
-	x, _ := provide(t, db, index.Need{Collection: "Users", Fields: []index.NeedField{{Path: "v"}}})
+	x, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
 	f := func(want bool, commands ...database.Command) {
 		t.Helper()
 		x.Resume()
@@ -122,11 +122,11 @@ func TestIndexes_StaleAfterEachChange(t *testing.T) {
 // valuesIn returns the indexed value of each writer.
 func valuesIn(t testing.TB, x *index.Index, writers int64) []int64 {
 	t.Helper()
-	r, err := x.Read()
+	r, err := x.OpenSnapshot()
 	must(t, err)
 	defer r.Close()
 	values := make([]int64, writers)
-	for term, err := range r.Rows.Terms(t.Context(), "v", "") {
+	for term, err := range r.Reader.Terms(t.Context(), "v", "") {
 		must(t, err)
 		n, err := strconv.ParseInt(term.Text, 10, 64)
 		must(t, err)
@@ -138,7 +138,7 @@ func valuesIn(t testing.TB, x *index.Index, writers int64) []int64 {
 // wantSameIfFresh compares the index with the documents, unless the index is stale.
 func wantSameIfFresh(t testing.TB, db *database.DB, x *index.Index) (fresh bool) {
 	t.Helper()
-	r, err := x.Read()
+	r, err := x.OpenSnapshot()
 	must(t, err)
 	defer r.Close()
 	must(t, db.View(func(tx *storage.ReadTx) error {
@@ -148,7 +148,7 @@ func wantSameIfFresh(t testing.TB, db *database.DB, x *index.Index) (fresh bool)
 		}
 		fresh = true
 		got, want := map[string]int{}, map[string]int{}
-		for term, err := range r.Rows.Terms(t.Context(), "v", "") {
+		for term, err := range r.Reader.Terms(t.Context(), "v", "") {
 			must(t, err)
 			got[term.Text] = term.Rows
 		}

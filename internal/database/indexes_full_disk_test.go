@@ -17,7 +17,7 @@ import (
 
 // An index that hit a full disk or the limit of open files resumes without a reset once the
 // condition ends, whether it was being created or writing.
-func TestIndexes_GoOnAfterAFullDisk(t *testing.T) {
+func TestIndexes_ResumeAfterFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	for _, cause := range []error{vfs.ErrNoSpace, vfs.ErrExhausted} {
 		synctest.Test(t, func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestIndexes_GoOnAfterAFullDisk(t *testing.T) {
 					return nil
 				})
 			}
-			need := index.Need{Collection: "users", Fields: []index.NeedField{{Path: "name"}}}
+			need := index.Requirements{Collection: "users", Fields: []index.RequiredField{{Path: "name"}}}
 			var want []string
 			wantFound := func(what string) {
 				t.Helper()
@@ -47,8 +47,8 @@ func TestIndexes_GoOnAfterAFullDisk(t *testing.T) {
 			want = append(want, "users/0")
 			store("users/0")
 			full()
-			x, _ := provide(t, db, need)
-			if _, err := x.Read(); !vfs.Passes(err) || strings.Contains(err.Error(), "reset") {
+			x, _ := ensureAutoIndex(t, db, need)
+			if _, err := x.OpenSnapshot(); !vfs.IsTransient(err) || strings.Contains(err.Error(), "reset") {
 				t.Errorf("an index that could not be created: %v, want a transient error", err)
 			}
 			time.Sleep(time.Minute) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing

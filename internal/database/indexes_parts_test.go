@@ -25,7 +25,7 @@ import (
 
 // extensionIndexes defines indexes over counters and time series: for all names or a single one,
 // with loaded documents, and with a reduce.
-const partsRecord = `{
+const extensionIndexes = `{
 	"Likes": {"Name":"Likes","Maps":["from c in counters.Users.Likes select new { row = c.DocumentId + \" \" + c.Name + \" \" + c.Value }"]},
 	"Counters": {"Name":"Counters","Maps":["from c in counters select new { row = c.DocumentId + \" \" + c.Name + \" \" + c.Value + \" \" + LoadDocument(\"cities/1\", \"Cities\").name }"]},
 	"Counted": {"Name":"Counted","Maps":["from c in counters.Users select new { c.Name, c.Value }"],
@@ -38,7 +38,7 @@ const partsRecord = `{
 
 // nextExtensionCommand returns a write to counters, time series, their documents, or the document
 // that the maps load.
-func nextPartsCommand(t *testing.T, random *rand.Rand, n int) database.Command {
+func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Command {
 	t.Helper()
 	id := fmt.Sprintf("users/%d", random.IntN(3))
 	switch random.IntN(12) {
@@ -84,7 +84,7 @@ func TestIndexes_OverPartsMatchDocuments(t *testing.T) {
 	if !testing.Short() {
 		seeds = 16
 	}
-	first := numberFrom("ROOKERY_SEED", 1)
+	first := envNumber("ROOKERY_SEED", 1)
 	for seed := first; seed < first+seeds; seed++ {
 		random := rand.New(rand.NewPCG(seed, 1))
 		disk := memfs.New(memfs.WithoutCrashes())
@@ -98,17 +98,17 @@ func TestIndexes_OverPartsMatchDocuments(t *testing.T) {
 			}
 			db, err := database.Open(o)
 			must(t, err)
-			must(t, db.Indexes().Follow([]byte(partsRecord), nil))
+			must(t, db.Indexes().ApplyDefinitions([]byte(extensionIndexes), nil))
 			return db
 		}
 		db := reopen(nil)
 		for n := range 120 {
-			err := db.Do(t.Context(), nextPartsCommand(t, random, n))
+			err := db.Do(t.Context(), nextExtensionCommand(t, random, n))
 			if err != nil && !isOtherCollection(err) && !strings.Contains(err.Error(), "missing") && !strings.Contains(err.Error(), "conflict") && !strings.Contains(err.Error(), "cannot have counters") {
 				t.Fatal(err)
 			}
 			if n%12 == 11 {
-				wantParts(t, fmt.Sprintf("seed %d, after %d writes", seed, n+1), db)
+				wantExtensionEntries(t, fmt.Sprintf("seed %d, after %d writes", seed, n+1), db)
 			}
 			if n == 60 {
 				db = reopen(db)
@@ -122,12 +122,12 @@ func TestIndexes_OverPartsMatchDocuments(t *testing.T) {
 }
 
 // wantExtensionEntries compares the entries of all indexes with the documents.
-func wantParts(t *testing.T, name string, db *database.DB) {
+func wantExtensionEntries(t *testing.T, name string, db *database.DB) {
 	t.Helper()
-	want := partsOf(t, db)
+	want := expectedEntries(t, db)
 	for _, x := range db.Indexes().All() {
 		must(t, x.Wait(t.Context()))
-		r, err := x.Read()
+		r, err := x.OpenSnapshot()
 		must(t, err)
 		must(t, db.View(func(tx *storage.ReadTx) error {
 			if stale, err := r.IsStale(tx); err != nil || stale {
@@ -136,17 +136,17 @@ func wantParts(t *testing.T, name string, db *database.DB) {
 			return nil
 		}))
 		var got []string
-		found, err := r.Rows.Search(t.Context(), inverted.Request{Query: inverted.All{}, Repeated: true})
+		found, err := r.Reader.Search(t.Context(), inverted.Request{Query: inverted.All{}, KeepDuplicates: true})
 		must(t, err)
 		for hit, err := range found.Hits() {
 			must(t, err)
-			if !r.HasGroups() {
-				row, _, err := r.Rows.Stored(hit.Row, "row")
+			if !r.IsMapReduce() {
+				row, _, err := r.Reader.Stored(hit.Row, "row")
 				must(t, err)
 				got = append(got, row.Str())
 				continue
 			}
-			row, _, err := r.Results()(hit.ID)
+			row, _, err := r.ResultFinder()(hit.ID)
 			must(t, err)
 			got = append(got, string(row.AppendJSON(nil)))
 		}
@@ -160,7 +160,7 @@ func wantParts(t *testing.T, name string, db *database.DB) {
 }
 
 // expectedEntries returns the entries that the indexes in extensionIndexes must have.
-func partsOf(t *testing.T, db *database.DB) map[string][]string {
+func expectedEntries(t *testing.T, db *database.DB) map[string][]string {
 	t.Helper()
 	rows := map[string][]string{}
 	add := func(index, format string, args ...any) {
@@ -245,7 +245,7 @@ func TestIndexes_MapOnlyWhatHasChanged(t *testing.T) {
 	}
 	must(t, db.Do(t.Context(), series(0, 5000)))
 	must(t, db.Do(t.Context(), count("a", "b", "c", "d")))
-	must(t, db.Indexes().Follow([]byte(partsRecord), nil))
+	must(t, db.Indexes().ApplyDefinitions([]byte(extensionIndexes), nil))
 	f := func(name string, cmd database.Command, want int64) {
 		t.Helper()
 		x, err := db.Indexes().Index(name)

@@ -23,7 +23,7 @@ import (
 )
 
 // autoIndexesJSON returns the auto-index property of a database record with the given indexes.
-func automaticOf(t testing.TB, list ...*index.Automatic) []byte {
+func autoIndexesJSON(t testing.TB, list ...*index.AutoDefinition) []byte {
 	t.Helper()
 	members := map[string]json.RawMessage{}
 	for _, a := range list {
@@ -36,13 +36,13 @@ func automaticOf(t testing.TB, list ...*index.Automatic) []byte {
 
 // ensureAutoIndex returns the auto-index that satisfies n, and creates it as a server would if
 // there is none.
-func provide(t testing.TB, db *database.DB, n index.Need, others ...*index.Automatic) (*index.Index, *index.Automatic) {
+func ensureAutoIndex(t testing.TB, db *database.DB, n index.Requirements, others ...*index.AutoDefinition) (*index.Index, *index.AutoDefinition) {
 	t.Helper()
 	x, missing := db.Indexes().Find(n)
 	if x != nil {
 		return x, nil
 	}
-	must(t, db.Indexes().Follow(nil, automaticOf(t, append(others, missing)...)))
+	must(t, db.Indexes().ApplyDefinitions(nil, autoIndexesJSON(t, append(others, missing)...)))
 	x, _ = db.Indexes().Find(n)
 	if x == nil {
 		t.Fatalf("no index for %+v", n)
@@ -54,7 +54,7 @@ func provide(t testing.TB, db *database.DB, n index.Need, others ...*index.Autom
 // stale.
 func find(t testing.TB, db *database.DB, x *index.Index, field, value string) (ids []string, stale bool) {
 	t.Helper()
-	r, err := x.Read()
+	r, err := x.OpenSnapshot()
 	must(t, err)
 	defer r.Close()
 	must(t, db.View(func(tx *storage.ReadTx) (err error) {
@@ -63,7 +63,7 @@ func find(t testing.TB, db *database.DB, x *index.Index, field, value string) (i
 	}))
 	doc, err := jsondoc.Parse([]byte(value))
 	must(t, err)
-	result, err := r.Rows.Search(t.Context(), inverted.Request{Query: inverted.Equal{Field: field, Value: doc.Root()}})
+	result, err := r.Reader.Search(t.Context(), inverted.Request{Query: inverted.Equal{Field: field, Value: doc.Root()}})
 	must(t, err)
 	for hit, err := range result.Hits() {
 		must(t, err)
@@ -84,7 +84,7 @@ func findFresh(t testing.TB, db *database.DB, x *index.Index, field, value strin
 	return ids
 }
 
-func TestIndexes_FollowWhatIsWritten(t *testing.T) {
+func TestIndexes_ReflectWrites(t *testing.T) {
 	disk := memfs.New()
 	db := open(t, disk)
 	users := `"@metadata":{"@collection":"Users"}`
@@ -95,7 +95,7 @@ func TestIndexes_FollowWhatIsWritten(t *testing.T) {
 	do(put("users/1", `{"name":"Ada","tags":["a","b"],`+users+`}`))
 	do(put("users/2", `{"name":"Bob",`+users+`}`))
 	do(put("other/1", `{"name":"Ada"}`))
-	byName, made := provide(t, db, index.Need{Collection: "users", Fields: []index.NeedField{{Path: "name"}, {Path: "tags[]"}}})
+	byName, created := ensureAutoIndex(t, db, index.Requirements{Collection: "users", Fields: []index.RequiredField{{Path: "name"}, {Path: "tags[]"}}})
 	f := func(field, value string, want ...string) {
 		t.Helper()
 		if diff := cmp.Diff(want, findFresh(t, db, byName, field, value)); diff != "" {
@@ -115,8 +115,8 @@ func TestIndexes_FollowWhatIsWritten(t *testing.T) {
 	do(put("users/3", `{"name":"Ada",`+users+`}`))
 	must(t, db.Close())
 	db = open(t, disk)
-	must(t, db.Indexes().Follow(nil, automaticOf(t, made)))
-	byName, missing := db.Indexes().Find(index.Need{Collection: "Users", Fields: []index.NeedField{{Path: "name"}}})
+	must(t, db.Indexes().ApplyDefinitions(nil, autoIndexesJSON(t, created)))
+	byName, missing := db.Indexes().Find(index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "name"}}})
 	if missing != nil {
 		t.Fatalf("want the index of before, not %s", missing.Name)
 	}
@@ -125,7 +125,7 @@ func TestIndexes_FollowWhatIsWritten(t *testing.T) {
 
 func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
 	db := open(t, memfs.New())
-	x, _ := provide(t, db, index.Need{Collection: "users", Fields: []index.NeedField{{Path: "name"}}})
+	x, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "users", Fields: []index.RequiredField{{Path: "name"}}})
 	must(t, x.Wait(t.Context()))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -137,7 +137,7 @@ func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
 	if _, stale := find(t, db, x, "name", `"ada"`); !stale {
 		t.Error("a paused index is not stale after a write")
 	}
-	must(t, db.Indexes().Follow(nil, nil))
+	must(t, db.Indexes().ApplyDefinitions(nil, nil))
 	if _, ok := errors.AsType[*index.RemovedError](x.Wait(t.Context())); !ok {
 		t.Error("Wait did not fail after the index was removed")
 	}
@@ -152,8 +152,8 @@ func TestIndexes_IdleAndObsolete(t *testing.T) {
 	db, err := database.Open(o)
 	must(t, err)
 	defer func() { must(t, db.Close()) }()
-	byName, made := provide(t, db, index.Need{Collection: "Users", Fields: []index.NeedField{{Path: "name"}}})
-	byTotal, _ := provide(t, db, index.Need{Collection: "Orders", Fields: []index.NeedField{{Path: "total"}}}, made)
+	byName, created := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "name"}}})
+	byTotal, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Orders", Fields: []index.RequiredField{{Path: "total"}}}, created)
 	want := func(state index.State, obsolete ...string) {
 		t.Helper()
 		must(t, byTotal.Wait(t.Context()))
@@ -184,11 +184,11 @@ func TestIndexes_DamagedOneFailsAlone(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	db := open(t, disk)
 	must(t, db.Do(t.Context(), put("users/1", `{"name":"Ada","@metadata":{"@collection":"Users"}}`)))
-	need := func(collection string) index.Need {
-		return index.Need{Collection: collection, Fields: []index.NeedField{{Path: "name"}}}
+	need := func(collection string) index.Requirements {
+		return index.Requirements{Collection: collection, Fields: []index.RequiredField{{Path: "name"}}}
 	}
-	_, users := provide(t, db, need("Users"))
-	_, others := provide(t, db, need("Others"), users)
+	_, users := ensureAutoIndex(t, db, need("Users"))
+	_, others := ensureAutoIndex(t, db, need("Others"), users)
 	x, _ := db.Indexes().Find(need("Users"))
 	findFresh(t, db, x, "name", `"ada"`)
 	must(t, db.Close())
@@ -198,10 +198,10 @@ func TestIndexes_DamagedOneFailsAlone(t *testing.T) {
 		}
 	}
 	db = open(t, disk)
-	must(t, db.Indexes().Follow(nil, automaticOf(t, users, others)))
+	must(t, db.Indexes().ApplyDefinitions(nil, autoIndexesJSON(t, users, others)))
 	x, err := db.Indexes().Index(users.Name)
 	must(t, err)
-	if _, err := x.Read(); !isFaulty(err) {
+	if _, err := x.OpenSnapshot(); !isFaulty(err) {
 		t.Errorf("read of a damaged index: %v", err)
 	}
 	if err := x.Wait(t.Context()); !isFaulty(err) {
@@ -236,7 +236,7 @@ func TestIndexes_OverCounters(t *testing.T) {
 	}
 	must(t, db.Do(t.Context(), user))
 	add("Likes", 2)
-	must(t, db.Indexes().Follow([]byte(`{"C":{"Name":"C","Maps":["from c in counters.Users select new { c.Value, c.Name }"]}}`), nil))
+	must(t, db.Indexes().ApplyDefinitions([]byte(`{"C":{"Name":"C","Maps":["from c in counters.Users select new { c.Value, c.Name }"]}}`), nil))
 	x, err := db.Indexes().Index("C")
 	must(t, err)
 	f := func(value string, want int) {

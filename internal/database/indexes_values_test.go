@@ -18,54 +18,54 @@ import (
 )
 
 // fakeValues holds compare-exchange values without a cluster.
-type values struct {
+type fakeValues struct {
 	mu  sync.Mutex
-	all map[string]exchanged // copy-on-write
+	all map[string]exchangeValue // copy-on-write
 	at  uint64
 }
 
-type exchanged struct {
+type exchangeValue struct {
 	object jsondoc.Doc
 	index  uint64
 }
 
-func (v *values) set(key string, object jsondoc.Doc) {
+func (v *fakeValues) set(key string, object jsondoc.Doc) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.at++
-	all := map[string]exchanged{}
+	all := map[string]exchangeValue{}
 	maps.Copy(all, v.all)
 	if delete(all, key); object != nil {
-		all[key] = exchanged{object, v.at}
+		all[key] = exchangeValue{object, v.at}
 	}
 	v.all = all
 }
 
-func (v *values) Changed() uint64 {
+func (v *fakeValues) LastChange() uint64 {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.at
 }
 
-func (v *values) View(fn func(index.Exchange) error) error {
+func (v *fakeValues) View(fn func(index.CompareExchangeSnapshot) error) error {
 	v.mu.Lock()
-	now := values{all: v.all, at: v.at}
+	snapshot := fakeValues{all: v.all, at: v.at}
 	v.mu.Unlock()
-	return fn(&now)
+	return fn(&snapshot)
 }
 
-func (v *values) Index() (uint64, error) { return v.at, nil }
+func (v *fakeValues) Index() (uint64, error) { return v.at, nil }
 
-func (v *values) Get(key string) (jsondoc.Doc, uint64, bool, error) {
+func (v *fakeValues) Get(key string) (jsondoc.Doc, uint64, bool, error) {
 	x, ok := v.all[key]
 	return x.object, x.index, ok, nil
 }
 
 // After any history, index entries that load compare-exchange values reflect the current values.
 func TestIndexes_FollowCompareExchange(t *testing.T) {
-	seed := numberFrom("ROOKERY_SEED", 1)
+	seed := envNumber("ROOKERY_SEED", 1)
 	random := rand.New(rand.NewPCG(seed, 2))
-	v := &values{}
+	v := &fakeValues{}
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
 	o.Values, o.BatchBytesMax = v, 1<<9 // the documents that refer to a value are mapped over several batches
 	const record = `{"X":{"Name":"X","Fields":{"row":{"Storage":"Yes"}},
@@ -78,36 +78,36 @@ func TestIndexes_FollowCompareExchange(t *testing.T) {
 		var err error
 		db, err = database.Open(o)
 		must(t, err)
-		must(t, db.Indexes().Follow([]byte(record), nil))
+		must(t, db.Indexes().ApplyDefinitions([]byte(record), nil))
 	}
 	reopen()
 	defer func() { must(t, db.Close()) }()
-	keys, looks := []string{"a", "ab", "b"}, map[string]string{}
+	keys, keyOfUser := []string{"a", "ab", "b"}, map[string]string{}
 	for n := range 300 {
 		key := keys[random.IntN(len(keys))]
 		switch random.IntN(6) {
 		case 0:
 			v.set(key, nil)
-			db.Indexes().RingValues()
+			db.Indexes().NotifyCompareExchange()
 		case 1, 2:
 			city, err := jsondoc.Parse(fmt.Appendf(nil, `{"city":"c%d"}`, n))
 			must(t, err)
 			v.set(key, city)
-			db.Indexes().RingValues()
+			db.Indexes().NotifyCompareExchange()
 		case 3:
 			if random.IntN(8) == 0 {
 				reopen()
 			}
 		default:
 			id := fmt.Sprintf("users/%d", random.IntN(40))
-			looks[id] = key
+			keyOfUser[id] = key
 			must(t, db.Do(t.Context(), put(id, fmt.Sprintf(`{"key":%q,"@metadata":{"@collection":"Users"}}`, key))))
 		}
 		if n%7 != 0 {
 			continue
 		}
 		var want []string
-		for id, key := range looks {
+		for id, key := range keyOfUser {
 			city := "none"
 			if x, ok := v.all[key]; ok {
 				field, _ := x.object.Root().Field("city")
@@ -128,14 +128,14 @@ func storedRows(t *testing.T, db *database.DB, name string) (rows []string) {
 	x, err := db.Indexes().Index(name)
 	must(t, err)
 	must(t, x.Wait(t.Context()))
-	r, err := x.Read()
+	r, err := x.OpenSnapshot()
 	must(t, err)
 	defer r.Close()
-	found, err := r.Rows.Search(t.Context(), inverted.Request{Query: inverted.All{}, Repeated: true})
+	found, err := r.Reader.Search(t.Context(), inverted.Request{Query: inverted.All{}, KeepDuplicates: true})
 	must(t, err)
 	for hit, err := range found.Hits() {
 		must(t, err)
-		row, _, err := r.Rows.Stored(hit.Row, "row")
+		row, _, err := r.Reader.Stored(hit.Row, "row")
 		must(t, err)
 		rows = append(rows, row.Str())
 	}

@@ -39,26 +39,26 @@ type leases struct {
 type lease struct {
 	Lease
 
-	what  string // shown in Holders
-	begun time.Time
-	tx    *storage.ReadTx // pins the state; readers use their own transactions from Again
+	description string // shown in Holders
+	started     time.Time
+	tx          *storage.ReadTx // pins the state; readers use their own transactions from Again
 }
 
 // BeginLease leases the newest committed state for the given duration, capped at LeaseMax.
 //
 // It returns a *LeasesError if there are too many leases, a *ClosedError, or an error from reading
 // the state.
-func (db *DB) BeginLease(length time.Duration) (Lease, error) {
-	return db.beginLease("snapshot of a client", min(length, LeaseMax))
+func (db *DB) BeginLease(duration time.Duration) (Lease, error) {
+	return db.beginLease("snapshot of a client", min(duration, LeaseMax))
 }
 
-func (db *DB) beginLease(what string, length time.Duration) (Lease, error) {
+func (db *DB) beginLease(description string, duration time.Duration) (Lease, error) {
 	now := db.options.Now()
 	tx, err := db.env.Read()
 	if err != nil {
 		return Lease{}, err
 	}
-	l := &lease{what: what, begun: now, tx: tx, Lease: Lease{Token: rand.Text(), Expires: now.Add(length)}}
+	l := &lease{description: description, started: now, tx: tx, Lease: Lease{Token: rand.Text(), Expires: now.Add(duration)}}
 	if l.State, err = db.stateOf(tx); err == nil {
 		err = db.leases.add(db.name, l, now)
 	}
@@ -72,7 +72,7 @@ func (db *DB) beginLease(what string, length time.Duration) (Lease, error) {
 // stateOf returns the state that tx sees. It reads in a separate transaction, so that tx holds
 // neither pages nor keys.
 func (db *DB) stateOf(tx *storage.ReadTx) (State, error) {
-	reader := tx.Again()
+	reader := tx.Clone()
 	defer reader.Close()
 	stats, err := db.store.Stats(reader)
 	return State{Etag: stats.LastEtag, ChangeVector: stats.ChangeVector}, err
@@ -97,7 +97,7 @@ func (ls *leases) add(name string, l *lease, now time.Time) error {
 
 // RenewLease makes a lease expire the given duration from now, but no later than LeaseMax after it
 // began. It returns a *LeaseOverError if the lease has ended.
-func (db *DB) RenewLease(token string, length time.Duration) (Lease, error) {
+func (db *DB) RenewLease(token string, duration time.Duration) (Lease, error) {
 	now := db.options.Now()
 	db.leases.mu.Lock()
 	defer db.leases.mu.Unlock()
@@ -105,7 +105,7 @@ func (db *DB) RenewLease(token string, length time.Duration) (Lease, error) {
 	if err != nil {
 		return Lease{}, err
 	}
-	l.Expires = now.Add(min(length, l.begun.Add(LeaseMax).Sub(now)))
+	l.Expires = now.Add(min(duration, l.started.Add(LeaseMax).Sub(now)))
 	return l.Lease, nil
 }
 
@@ -124,7 +124,7 @@ func (db *DB) EndLease(token string) error {
 // ViewLease is like View on a leased snapshot, and may be called concurrently. If the lease has
 // ended, it returns a *LeaseOverError; it never reads another state instead.
 func (db *DB) ViewLease(token string, fn func(tx *storage.ReadTx) error) error {
-	return db.ViewBy(new(Holding), token, fn)
+	return db.ViewHeld(new(SnapshotHold), token, fn)
 }
 
 func (ls *leases) read(token string, now time.Time) (*storage.ReadTx, error) {
@@ -134,7 +134,7 @@ func (ls *leases) read(token string, now time.Time) (*storage.ReadTx, error) {
 	if err != nil {
 		return nil, err
 	}
-	return l.tx.Again(), nil
+	return l.tx.Clone(), nil
 }
 
 func (ls *leases) findLocked(token string, now time.Time) (*lease, error) {
@@ -146,9 +146,9 @@ func (ls *leases) findLocked(token string, now time.Time) (*lease, error) {
 }
 
 // dropLocked ends the leases for which shouldDrop returns true.
-func (ls *leases) dropLocked(over func(*lease) bool) {
+func (ls *leases) dropLocked(shouldDrop func(*lease) bool) {
 	for token, l := range ls.byToken {
-		if over(l) {
+		if shouldDrop(l) {
 			delete(ls.byToken, token)
 			l.tx.Close()
 		}
@@ -159,15 +159,17 @@ func (ls *leases) dropLocked(over func(*lease) bool) {
 // ExpireSnapshots ends the leases that have expired or that retain too many journals, and aborts
 // other readers that retain too many. If the memory for page versions runs low, it ends all leases,
 // so that a slow reader never causes a write to be rejected. Every write batch calls it.
-func (db *DB) YieldLeases() {
-	db.endHolders()
+func (db *DB) ExpireSnapshots() {
+	db.abortHolders()
 	if db.leases.count.Load() == 0 {
 		return
 	}
-	now, tight, most := db.options.Now(), db.env.MemoryIsTight(), db.heldBackMax()
+	now, tight, limit := db.options.Now(), db.env.MemoryIsTight(), db.heldBackMax()
 	db.leases.mu.Lock()
 	defer db.leases.mu.Unlock()
-	db.leases.dropLocked(func(l *lease) bool { return tight || !now.Before(l.Expires) || db.env.HeldBack(l.tx.Place()) > most })
+	db.leases.dropLocked(func(l *lease) bool {
+		return tight || !now.Before(l.Expires) || db.env.RetainedBytes(l.tx.JournalOffset()) > limit
+	})
 }
 
 // MemoryIsTight reports whether old snapshots take up much of the memory for page versions. Slow

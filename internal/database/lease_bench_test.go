@@ -68,7 +68,7 @@ func BenchmarkDo_Leases(b *testing.B) {
 
 // holdLeases begins a lease at once and then at the interval every. It returns the peak memory of
 // page versions.
-func holdLeases(b *testing.B, db *database.DB, every time.Duration, stop chan struct{}) (most int64) {
+func holdLeases(b *testing.B, db *database.DB, every time.Duration, stop chan struct{}) (peak int64) {
 	b.Helper()
 	clock := time.NewTicker(100 * time.Millisecond)
 	defer clock.Stop()
@@ -80,11 +80,11 @@ func holdLeases(b *testing.B, db *database.DB, every time.Duration, stop chan st
 				b.Error(err)
 			}
 		}
-		most = max(most, db.StorageStats().HeldBytes)
+		peak = max(peak, db.StorageStats().HeldBytes)
 		select {
 		case <-clock.C:
 		case <-stop:
-			return most
+			return peak
 		}
 	}
 }

@@ -47,7 +47,7 @@ func openAt(t testing.TB, now *time.Time, change func(*database.Options)) *datab
 }
 
 // The next write releases an expired lease.
-func TestLease_ExpiresByTheClockOfTheDatabase(t *testing.T) {
+func TestLease_ExpiresByDatabaseClock(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	db := openAt(t, &now, nil)
 	must(t, db.Do(t.Context(), put("a", `{"v":1}`)))

@@ -12,8 +12,8 @@ const (
 	scriptsTimeMax = 30 * time.Second
 	// total time in the writer, which blocks all other writes; enough for a thousand typical
 	// patches
-	urgentTimeMax   = 50 * time.Millisecond
-	planAttemptsMax = 4 // attempts to plan one command before a slow script is rejected
+	writerScriptsTimeMax = 50 * time.Millisecond
+	planAttemptsMax      = 4 // attempts to plan one command before a slow script is rejected
 )
 
 // Bounds of the write queue. They keep memory and latency of one batch in hand; passing the count
@@ -24,27 +24,27 @@ const (
 	batchBytesMax = 16 << 20 // the default for Options.BatchBytesMax, which keeps journal records small
 	takeCountMax  = 16       // commands taken from the queue at once, so that a batch can end between takes
 	// commands that justify a journal write of their own, if no more than that remain queued
-	worthCount = 32
-	worthBytes = 1 << 20 // bytes of documents that justify a journal write of their own
+	worthWritingCount = 32
+	worthWritingBytes = 1 << 20 // bytes of documents that justify a journal write of their own
 	// a batch this large takes no more commands: merging would save nothing, add latency, and
 	// outgrow the pooled buffers
-	enoughBytes  = 4 << 20
-	dropCountMax = 8 // rollbacks in one batch before its commands run one by one
+	mergeBytesMax    = 4 << 20
+	rollbackCountMax = 8 // rollbacks in one batch before its commands run one by one
 
 	// reservedBytesMax is the disk space reserved for deletes: 4 MiB for the pages that the
 	// tombstones of a large database may take at once, plus the pages that point to them.
-	keptBytesMax = 4<<20 + 512<<10
+	reservedBytesMax = 4<<20 + 512<<10
 
 	// A compaction on a full disk commits and syncs the copy in small steps, so that it needs few
 	// journals. Documents of many MiB may be too large for these limits.
-	frugalUnflushedBytes = 64 << 20
-	frugalJournalBytes   = 1 << 20
+	lowSpaceUnflushedBytes = 64 << 20
+	lowSpaceJournalBytes   = 1 << 20
 
 	// heldBackBytesMax is the default of StorageOptions.HeldBackBytesMax. It is about what journals
 	// take anyway under a heavy write load. On a full disk, the limit is divided by
 	// lowSpaceHeldBackDivisor.
-	heldBackBytesMax      = 512 << 20
-	heldBackPartWhenShort = 16
+	heldBackBytesMax        = 512 << 20
+	lowSpaceHeldBackDivisor = 16
 
 	// batchesKeptMax is the number of recent batches that are listed individually: a quarter of a
 	// second's worth at the highest rate, at 56 bytes each.
@@ -56,7 +56,7 @@ const (
 	stallsMax     = 10
 	stallsKeptFor = 10 * time.Minute
 
-	writtenKeepMax = 8192 // the largest capacity of a change event slice that a batch passes on for reuse
+	reusedEventsMax = 8192 // the largest capacity of a change event slice that a batch passes on for reuse
 
 	recordingNameMax     = 200       // in bytes, so that every file system accepts the name
 	recordingBufferBytes = 256 << 10 // a recording is written to its file in pieces of this size
@@ -78,10 +78,10 @@ const (
 	prefixChangesMax = 4096
 	// uploadPartBytes is the part of an upload that one transaction writes. It is enough to reach
 	// disk speed, and is also the memory that an upload uses.
-	pieceBytes = 4 * bundle.ChunkBytes
+	uploadPartBytes = 4 * bundle.ChunkBytes
 	// uploadBufferBytesMax limits the upload data that one request keeps in memory until its
 	// command runs. The rest is written in advance.
-	heldBytesMax = 8 << 20
+	uploadBufferBytesMax = 8 << 20
 	// stagedBytesMin is the size from which a content is staged. A smaller one delays later writes
 	// no longer than a full replication batch does.
 	stagedBytesMin = 2 << 20

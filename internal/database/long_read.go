@@ -27,7 +27,7 @@ func (db *DB) BeginLongRead() (*LongRead, error) {
 // read a limited amount and resume from a key in the next call.
 func (l *LongRead) View(fn func(tx *storage.ReadTx) error) error {
 	err := l.db.ViewLease(l.token, fn)
-	if over := (*LeaseOverError)(nil); !errors.As(err, &over) {
+	if leaseErr := (*LeaseOverError)(nil); !errors.As(err, &leaseErr) {
 		return err
 	}
 	next, err := l.db.beginLease("export", longReadMax)
@@ -41,13 +41,13 @@ func (l *LongRead) View(fn func(tx *storage.ReadTx) error) error {
 
 // OpenContent returns a reader for a content in the snapshot. The caller must close it. OpenContent
 // returns a *blob.MissingError if the snapshot has no such content.
-func (l *LongRead) OpenContent(h blob.Hash) (*Content, error) {
+func (l *LongRead) OpenContent(h blob.Hash) (*ContentReader, error) {
 	b, err := l.db.lookUpContent(h, l.View)
 	if err != nil {
 		return nil, err
 	}
 	l.db.cleaner.beginRead(b.Number) // this usually preserves the content if the read must move to a newer snapshot
-	return &Content{db: l.db, view: l.View, blob: b, place: -1}, nil
+	return &ContentReader{db: l.db, view: l.View, blob: b, chunkIndex: -1}, nil
 }
 
 // Close releases the snapshot.

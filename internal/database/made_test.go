@@ -11,7 +11,7 @@ import (
 )
 
 // Reduce results become documents, which other indexes can index. These documents get no revisions.
-func TestIndexes_MakeDocuments(t *testing.T) {
+func TestIndexes_OutputReduceToCollection(t *testing.T) {
 	db := open(t, memfs.New())
 	policies, err := docstore.ParseRevisionPolicies([]byte(`{"Default":{}}`))
 	must(t, err)
@@ -22,7 +22,7 @@ func TestIndexes_MakeDocuments(t *testing.T) {
 			"Maps":["from o in docs.` + from + ` select new { Day = o.Day, Month = o.Month, N = o.N }"],
 			"Reduce":"from r in results group r by r.` + by + ` into g select new { Day = g.Max(x => x.Day), Month = g.Max(x => x.Month), N = g.Sum(x => x.N) }"}`
 	}
-	must(t, db.Indexes().Follow([]byte("{"+definition("A", "Sales", "Day", "Days")+","+definition("B", "Days", "Month", "Months")+"}"), nil))
+	must(t, db.Indexes().ApplyDefinitions([]byte("{"+definition("A", "Sales", "Day", "Days")+","+definition("B", "Days", "Month", "Months")+"}"), nil))
 	sale := func(id, text string) {
 		must(t, db.Do(t.Context(), put(id, `{`+text+`,"@metadata":{"@collection":"Sales"}}`)))
 	}

@@ -12,13 +12,13 @@ import (
 // because of other commands in their batch.
 
 // onlyDeletes reports whether cmd only deletes data.
-func makesRoom(cmd Command) bool {
+func onlyDeletes(cmd Command) bool {
 	switch c := cmd.(type) {
-	case *Delete, *DeletePrefix, *DeleteAttachment, *RemoveRevisions, *Forget, *unfollow, *expireReceipts, *cleanContent:
+	case *Delete, *DeletePrefix, *DeleteAttachment, *RemoveRevisions, *PurgeTombstones, *unregisterConsumer, *expireReceipts, *cleanContent:
 		return true
 	case *Batch:
-		for _, one := range c.Commands {
-			if !makesRoom(one) {
+		for _, sub := range c.Commands {
+			if !onlyDeletes(sub) {
 				return false
 			}
 		}
@@ -31,7 +31,7 @@ func makesRoom(cmd Command) bool {
 // because a sync may have freed journals meanwhile.
 func (db *DB) commit(ctx context.Context, cmd Command) error {
 	err := db.commitOnce(ctx, cmd)
-	if err != nil && isDiskFull(err) && makesRoom(cmd) {
+	if err != nil && isDiskFull(err) && onlyDeletes(cmd) {
 		return db.commitOnce(ctx, cmd)
 	}
 	return err
@@ -43,9 +43,9 @@ func isDiskFull(err error) bool {
 }
 
 // onlyDeletes reports whether all commands of the batch that have not failed only delete data.
-func (b *batch) makesRoom() bool {
+func (b *batch) onlyDeletes() bool {
 	for _, p := range b.commands {
-		if p.err == nil && !makesRoom(p.cmd) {
+		if p.err == nil && !onlyDeletes(p.cmd) {
 			return false
 		}
 	}
@@ -55,18 +55,18 @@ func (b *batch) makesRoom() bool {
 // rejectGrowth handles a batch that failed because the disk is full. If the batch has both deletes
 // and other commands, it fails the others with err and returns true, so that the deletes run again
 // without them.
-func (b *batch) refuseGrowth(err error) (others bool) {
+func (b *batch) rejectGrowth(err error) (retry bool) {
 	if !isDiskFull(err) || b.base.Wait() != nil {
 		return false
 	}
 	for _, p := range b.commands {
-		others = others || p.err == nil && makesRoom(p.cmd)
+		retry = retry || p.err == nil && onlyDeletes(p.cmd)
 	}
-	if !others || b.makesRoom() {
+	if !retry || b.onlyDeletes() {
 		return false
 	}
 	for _, p := range b.commands {
-		if p.err == nil && !makesRoom(p.cmd) {
+		if p.err == nil && !onlyDeletes(p.cmd) {
 			p.err = err
 		}
 	}

@@ -22,15 +22,15 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 	db, err := database.Open(options)
 	must(t, err)
 	defer db.Close()
-	settle := func() {
+	flushAndSync := func() {
 		t.Helper()
 		must(t, db.Env().Flush())
 		must(t, db.Env().Sync())
 	}
-	chance := rand.New(rand.NewPCG(3, 4))
+	random := rand.New(rand.NewPCG(3, 4))
 	letters := make([]byte, 3000) // random, so that they do not compress to less than a tombstone
 	for i := range letters {
-		letters[i] = 'a' + byte(chance.IntN(26))
+		letters[i] = 'a' + byte(random.IntN(26))
 	}
 	text := `{"s":"` + string(letters) + `"}`
 	fill := func() (stored int) {
@@ -39,7 +39,7 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 			err := db.Do(t.Context(), put(fmt.Sprint("doc/", stored), text))
 			switch _, full := errors.AsType[*storage.DiskFullError](err); {
 			case full: // out of pages, or of journals, which a sync frees
-				settle()
+				flushAndSync()
 				refused++
 			case err != nil:
 				t.Fatal(err)
@@ -52,17 +52,17 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 	}
 	for range 30 { // until there are journals to recycle
 		must(t, db.Do(t.Context(), put("warm", text)))
-		settle()
+		flushAndSync()
 	}
 	disk.SetSizeBytesMax(disk.UsedBytes() + 1<<20)
 	stored := fill()
 	for i := range stored {
-		settle()
-		answers := queuedBy(t, db, db.DoOnce, []database.Command{put(fmt.Sprint("more/", i), text), &database.Delete{ID: fmt.Sprint("doc/", i)}})
-		if answers[1] != nil {
-			t.Fatalf("delete %d of %d: %v", i, stored, answers[1])
+		flushAndSync()
+		errs := runQueuedWith(t, db, db.DoOnce, []database.Command{put(fmt.Sprint("more/", i), text), &database.Delete{ID: fmt.Sprint("doc/", i)}})
+		if errs[1] != nil {
+			t.Fatalf("delete %d of %d: %v", i, stored, errs[1])
 		}
-		if answers[0] == nil {
+		if errs[0] == nil {
 			must(t, db.Do(t.Context(), &database.Delete{ID: fmt.Sprint("more/", i)}))
 		}
 	}

@@ -17,7 +17,7 @@ import (
 
 // Idempotency makes a Batch take effect at most once, however often and to whichever node it is
 // sent. See ADR 0060.
-type Once struct {
+type Idempotency struct {
 	ID    receipt.ID
 	Tried []string // the tags of the nodes that may already have run the batch
 	// Respond builds the response to store from the results of the commands. It runs in the writer.
@@ -30,7 +30,7 @@ type Once struct {
 
 // run runs batch unless it has a receipt. Besides the errors of batch: fault.Invalid,
 // *UnsafeRetryError.
-func (o *Once) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error {
+func (o *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error {
 	last, ok, err := store.Receipts().Get(tx, o.ID.Writer)
 	if err != nil {
 		return err
@@ -60,51 +60,51 @@ func (o *Once) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error
 }
 
 // checkRetry rejects a batch that would take effect twice if another node has also run it.
-func (o *Once) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batch) (err error) {
-	self, _ := store.Owner()
-	r := retry{others: slices.DeleteFunc(slices.Clone(o.Tried), func(tag string) bool { return tag == self })}
-	if len(r.others) == 0 {
+func (o *Idempotency) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batch) (err error) {
+	self, _ := store.LastWriter()
+	r := retryCheck{otherNodes: slices.DeleteFunc(slices.Clone(o.Tried), func(tag string) bool { return tag == self })}
+	if len(r.otherNodes) == 0 {
 		return nil
 	}
-	if r.known, err = store.Known(tx); err != nil {
+	if r.known, err = store.KnownVector(tx); err != nil {
 		return err
 	}
-	if why := r.hazard(batch); why != "" {
-		return &UnsafeRetryError{ID: o.ID, Nodes: r.others, Why: why}
+	if reason := r.hazard(batch); reason != "" {
+		return &UnsafeRetryError{ID: o.ID, Nodes: r.otherNodes, Why: reason}
 	}
 	return nil
 }
 
 // retryCheck holds what this replica knows about the other nodes that may have run a write.
-type retry struct {
-	others []string
-	known  changevector.Vector
+type retryCheck struct {
+	otherNodes []string
+	known      changevector.Vector
 }
 
 // hazard returns the reason why two runs of cmd on different replicas would not merge into one, or
 // "" if they would. cmd must have run.
-func (r *retry) hazard(cmd Command) string {
+func (r *retryCheck) hazard(cmd Command) string {
 	switch c := cmd.(type) {
 	case *Batch:
-		for _, one := range c.Commands {
-			if why := r.hazard(one); why != "" {
-				return why
+		for _, sub := range c.Commands {
+			if reason := r.hazard(sub); reason != "" {
+				return reason
 			}
 		}
 	case *Put:
 		if c.In.ID == "" || c.Identity || !strings.EqualFold(c.In.ID, c.Out.ID) {
 			return "it generates a document ID"
 		}
-		return r.overtaken(c.Out.ChangeVector)
+		return r.checkOvertaken(c.Out.ChangeVector)
 	case *Delete:
-		return r.overtaken(c.Out.ChangeVector)
+		return r.checkOvertaken(c.Out.ChangeVector)
 	case *Patch:
 		for w := range c.plan.Writes() {
 			if !isOwnDocument(w, c.In.ID) {
 				return "its script writes more than its own document"
 			}
 		}
-		return r.overtaken(c.Out.ChangeVector)
+		return r.checkOvertaken(c.Out.ChangeVector)
 	case *ChangeCounters:
 		if slices.ContainsFunc(c.Ops, func(op counter.Op) bool { return op.Act == counter.Increment || op.Act == counter.Put }) {
 			return "it changes a counter"
@@ -121,12 +121,12 @@ func (r *retry) hazard(cmd Command) string {
 }
 
 func isOwnDocument(w *patch.Write, id string) bool {
-	return w.OfDocument() && strings.EqualFold(w.ID, id)
+	return w.IsDocument() && strings.EqualFold(w.ID, id)
 }
 
 // checkOvertaken detects a document that includes a change by one of the other nodes that arrived
 // through a third node. That change may be this very write, ahead of its receipt.
-func (r *retry) overtaken(vector string) string {
+func (r *retryCheck) checkOvertaken(vector string) string {
 	v, err := changevector.Parse(vector)
 	if err != nil || slices.ContainsFunc(v, r.lacks) {
 		return "its document has a newer change from there"
@@ -134,8 +134,8 @@ func (r *retry) overtaken(vector string) string {
 	return ""
 }
 
-func (r *retry) lacks(e changevector.Entry) bool {
-	if !slices.Contains(r.others, e.Tag) {
+func (r *retryCheck) lacks(e changevector.Entry) bool {
+	if !slices.Contains(r.otherNodes, e.Tag) {
 		return false
 	}
 	if r.known.Latest(e.Tag, e.DatabaseID).Etag > 0 {

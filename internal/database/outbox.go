@@ -19,60 +19,60 @@ type outbox struct {
 	// serializes publishing, to preserve the order; acquired before mu, and never by the committer
 	publishing sync.Mutex
 
-	mu      sync.Mutex // guards the fields below; held only briefly
-	letters []letter   // in commit order
-	taken   uint64     // the number of notifications that have left the queue
+	mu        sync.Mutex           // guards the fields below; held only briefly
+	queue     []commitNotification // in commit order
+	published uint64               // the number of notifications that have left the queue
 }
 
 // commitNotification holds the change events of one commit.
-type letter struct {
+type commitNotification struct {
 	commit *storage.Pending // nil if the commit is already durable
 	list   []changes.Change
 }
 
 // put queues the events of the transactions that end with commit, and returns their sequence
 // number. It returns 0 if there are no events.
-func (o *outbox) put(commit *storage.Pending, written []changes.Change) (place uint64) {
-	if len(written) == 0 {
+func (o *outbox) put(commit *storage.Pending, events []changes.Change) (seq uint64) {
+	if len(events) == 0 {
 		return 0
 	}
-	l := letter{commit: commit, list: slices.Clone(written)}
+	l := commitNotification{commit: commit, list: slices.Clone(events)}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.letters = append(o.letters, l)
-	return o.taken + uint64(len(o.letters))
+	o.queue = append(o.queue, l)
+	return o.published + uint64(len(o.queue))
 }
 
 // publish publishes the notifications up to the given sequence number. Their commits must have
 // finished.
-func (o *outbox) publish(to *changes.Hub, place uint64) {
-	if place == 0 {
+func (o *outbox) publish(hub *changes.Hub, seq uint64) {
+	if seq == 0 {
 		return
 	}
 	o.publishing.Lock()
 	defer o.publishing.Unlock()
 	for {
-		l, ok := o.take(place)
+		l, ok := o.take(seq)
 		if !ok {
 			return
 		}
 		if l.commit.Wait() == nil { // the events of a failed commit are discarded
-			to.Publish(l.list)
+			hub.Publish(l.list)
 		}
 	}
 }
 
 // take removes the first notification from the queue, if its sequence number is at most last.
-func (o *outbox) take(last uint64) (letter, bool) {
+func (o *outbox) take(last uint64) (commitNotification, bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.taken >= last {
-		return letter{}, false
+	if o.published >= last {
+		return commitNotification{}, false
 	}
-	first := o.letters[0]
-	n := copy(o.letters, o.letters[1:])
-	o.letters[n] = letter{}
-	o.letters = o.letters[:n]
-	o.taken++
+	first := o.queue[0]
+	n := copy(o.queue, o.queue[1:])
+	o.queue[n] = commitNotification{}
+	o.queue = o.queue[:n]
+	o.published++
 	return first, true
 }

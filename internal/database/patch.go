@@ -20,20 +20,20 @@ type Patch struct {
 	Out patch.Outcome
 
 	runner  *patch.Runner
-	plan    *patch.Plan // made in advance, or by the writer if there was no valid plan
-	refused error       // why planning in advance failed
-	urgent  *patch.Turn // the time budget in the writer, shared by all patches of one command
+	plan    *patch.Plan      // made in advance, or by the writer if there was no valid plan
+	planErr error            // why planning in advance failed
+	urgent  *patch.PlanState // the time budget in the writer, shared by all patches of one command
 }
 
 // planner is a command that has work to do before the writer's turn.
 type planner interface {
 	// makePlan does that work on the newest snapshots. ahead is the command's time budget for it,
 	// and urgent is the budget that the command will have in the writer.
-	makePlan(ctx context.Context, db *DB, ahead, urgent *patch.Turn) error
+	makePlan(ctx context.Context, db *DB, ahead, urgent *patch.PlanState) error
 }
 
 // asPlanner returns cmd as a planner if it has scripts to run.
-func plansAhead(cmd Command) (planner, bool) {
+func asPlanner(cmd Command) (planner, bool) {
 	p, ok := cmd.(planner)
 	if b, isBatch := cmd.(*Batch); isBatch {
 		ok = b.hasPlanners()
@@ -46,8 +46,8 @@ func plansAhead(cmd Command) (planner, bool) {
 // returns here and is planned again.
 func (db *DB) doPlanned(ctx context.Context, cmd Command, p planner) error {
 	for attempt := 1; ; attempt++ {
-		ahead := patch.Turn{Left: scriptsTimeMax}
-		urgent := patch.Turn{Left: urgentTimeMax, Urgent: true}
+		ahead := patch.PlanState{TimeLeft: scriptsTimeMax}
+		urgent := patch.PlanState{TimeLeft: writerScriptsTimeMax, Urgent: true}
 		if err := p.makePlan(ctx, db, &ahead, &urgent); err != nil {
 			return err
 		}
@@ -63,30 +63,30 @@ func isSlow(err error) bool {
 	return ok
 }
 
-func (c *Patch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.Turn) error {
+func (c *Patch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.PlanState) error {
 	c.runner, c.urgent = &db.patches, urgent
 	c.plan = nil
-	c.refused = db.View(func(tx *storage.ReadTx) error {
+	c.planErr = db.View(func(tx *storage.ReadTx) error {
 		plan, err := c.runner.Plan(ctx, tx, &c.In, ahead)
 		if err == nil {
 			c.plan = plan
 		}
 		return err
 	})
-	if c.refused != nil {
-		return c.refused
+	if c.planErr != nil {
+		return c.planErr
 	}
 	for w := range c.plan.Writes() {
-		if w.OfDocument() {
-			ahead.Writes(w.ID, w.Data)
+		if w.IsDocument() {
+			ahead.RecordWrite(w.ID, w.Data)
 		}
 	}
 	return nil
 }
 
 // DryRunPatch sets c.Out to what the patch would do, without writing anything.
-func (db *DB) Test(ctx context.Context, c *Patch) error {
-	if err := c.makePlan(ctx, db, &patch.Turn{Left: scriptsTimeMax}, nil); err != nil {
+func (db *DB) DryRunPatch(ctx context.Context, c *Patch) error {
+	if err := c.makePlan(ctx, db, &patch.PlanState{TimeLeft: scriptsTimeMax}, nil); err != nil {
 		return err
 	}
 	c.Out = c.plan.Outcome()
@@ -95,13 +95,13 @@ func (db *DB) Test(ctx context.Context, c *Patch) error {
 
 // Run applies the patch. It must be called through Do, which prepares the patch.
 func (c *Patch) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	var holds bool
+	var valid bool
 	var err error
 	if c.plan != nil {
-		holds, err = c.plan.Holds(tx, store)
+		valid, err = c.plan.IsValid(tx, store)
 	}
-	if err == nil && !holds {
-		err = c.planAgain(tx)
+	if err == nil && !valid {
+		err = c.replan(tx)
 	}
 	if err != nil {
 		return err
@@ -111,11 +111,11 @@ func (c *Patch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 // replan runs the script on the current state in the writer, which blocks all other writes.
-func (c *Patch) planAgain(tx *storage.WriteTx) error {
+func (c *Patch) replan(tx *storage.WriteTx) error {
 	plan, err := c.runner.Plan(context.Background(), tx, &c.In, c.urgent)
-	if err != nil && c.urgent.Left <= 0 {
-		if c.refused != nil {
-			return c.refused
+	if err != nil && c.urgent.TimeLeft <= 0 {
+		if c.planErr != nil {
+			return c.planErr
 		}
 		return &SlowPatchError{ID: c.In.ID}
 	}
@@ -136,7 +136,7 @@ func (c *Patch) SizeBytes() int {
 // hasPlanners reports whether any command in the batch is a planner.
 func (c *Batch) hasPlanners() bool {
 	for _, cmd := range c.Commands {
-		if _, ok := plansAhead(cmd); ok {
+		if _, ok := asPlanner(cmd); ok {
 			return true
 		}
 	}
@@ -146,15 +146,15 @@ func (c *Batch) hasPlanners() bool {
 // makePlan plans each command in turn, taking the known writes of earlier commands into account.
 // The writer handles the rest. Most planning errors are also left to the writer, because an earlier
 // command may change what the script reads, or be rejected first.
-func (c *Batch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.Turn) error {
+func (c *Batch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.PlanState) error {
 	for _, cmd := range c.Commands {
 		switch cmd := cmd.(type) {
 		case *Put:
-			ahead.Writes(cmd.In.ID, cmd.In.Data)
+			ahead.RecordWrite(cmd.In.ID, cmd.In.Data)
 		case *Delete:
-			ahead.Writes(cmd.ID, nil)
+			ahead.RecordWrite(cmd.ID, nil)
 		case planner:
-			if err := cmd.makePlan(ctx, db, ahead, urgent); ctx.Err() != nil || isHopeless(err) {
+			if err := cmd.makePlan(ctx, db, ahead, urgent); ctx.Err() != nil || isPermanentScriptError(err) {
 				return err
 			}
 		}
@@ -164,7 +164,7 @@ func (c *Batch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.Turn)
 
 // isPermanentScriptError reports whether a script fails regardless of what it reads, or has
 // exceeded the time or memory that the writer would give it.
-func isHopeless(err error) bool {
+func isPermanentScriptError(err error) bool {
 	_, isParse := errors.AsType[*script.ParseError](err)
 	_, isLimit := errors.AsType[*script.LimitError](err)
 	return isParse || isLimit
@@ -178,7 +178,7 @@ func (e *SlowPatchError) Kind() fault.Kind { return fault.Timeout }
 
 func (e *SlowPatchError) Error() string {
 	return fmt.Sprintf("patch of document %s: other writes keep changing what the script reads, so the scripts of this request are limited to %s in total: "+
-		"make the script faster", e.ID, urgentTimeMax)
+		"make the script faster", e.ID, writerScriptsTimeMax)
 }
 
 // Scripts returns the database's script engine, which may be nil, and the limits for its scripts.

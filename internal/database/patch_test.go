@@ -92,7 +92,7 @@ func TestPatch_LosesNoUpdate(t *testing.T) {
 // slowScript runs for far longer than the writer allows, but takes few steps.
 const slowScript = `/(a*)*\1b/.test('a'.repeat(29)); this.v++`
 
-func TestPatch_SlowOnesDoNotHoldUpTheWriter(t *testing.T) {
+func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{Steps: 100_000_000, Time: 200 * time.Millisecond})
 	if err := db.Do(t.Context(), put("a", `{"v":0}`)); err != nil {
 		t.Fatal(err)
@@ -124,7 +124,7 @@ func TestPatch_SlowOnesDoNotHoldUpTheWriter(t *testing.T) {
 
 // In a batch, the state that a script sees during planning may differ by its turn in the writer.
 // Only a failure in the writer rejects it.
-func TestPatch_IsRefusedForWhatIsSoInItsTurn(t *testing.T) {
+func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
 	must(t, db.Do(t.Context(), put("a", `{"v":0}`)))
 	deleted := patchOf("a", `throw new Error('a is there')`)
@@ -151,7 +151,7 @@ func TestPatch_IsRefusedForWhatIsSoInItsTurn(t *testing.T) {
 	}
 }
 
-func TestPatch_IsRecordedAsWhatItWrote(t *testing.T) {
+func TestPatch_IsRecordedAsItsWrites(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	db := openScripted(t, disk, script.Limits{})
 	if err := db.StartRecording("first.rec"); err != nil {
@@ -169,7 +169,7 @@ func TestPatch_IsRecordedAsWhatItWrote(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
-	if done, err := other.Replay(t.Context(), bytes.NewReader(fileOf(t, disk))); err != nil || done.Skipped > 0 {
+	if done, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, disk))); err != nil || done.Skipped > 0 {
 		t.Fatalf("%+v, %v", done, err)
 	}
 	for _, id := range []string{"a", "b", "x/0000000000000000002-A"} {

@@ -82,13 +82,13 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 	if err != nil {
 		return err
 	}
-	lost := r.Since > last // the database was replaced by an older copy, which never had the state that was read
+	rolledBack := r.Since > last // the database was replaced by an older copy, which never had the state that was read
 	for _, prefix := range r.Prefixes {
 		changed, err := store.PrefixChanged(tx, prefix, r.Since, prefixChangesMax)
 		if err != nil {
 			return err
 		}
-		if changed || lost {
+		if changed || rolledBack {
 			moved.Prefixes = append(moved.Prefixes, prefix)
 		}
 	}
@@ -97,7 +97,7 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 		if err != nil {
 			return err
 		}
-		if changed || lost {
+		if changed || rolledBack {
 			moved.Collections = append(moved.Collections, name)
 		}
 	}

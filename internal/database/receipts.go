@@ -34,7 +34,7 @@ type expireReceipts struct {
 
 // Run implements Command.
 func (c *expireReceipts) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.count, err = store.Receipts().Expire(tx, c.now, forgottenMax)
+	c.count, err = store.Receipts().Expire(tx, c.now, purgeBatchMax)
 	return err
 }
 

@@ -21,7 +21,7 @@ import (
 )
 
 // recordingsDirName is the subdirectory of a database that holds its recordings.
-const recordingsName = "recordings"
+const recordingsDirName = "recordings"
 
 // StartRecording writes every later command and its outcome to a new file, until StopRecording or
 // Close. name is a file name without directories, made of letters, digits, '.', '_' and '-'.
@@ -51,9 +51,9 @@ func (db *DB) StartRecording(name string) error {
 }
 
 func isRecordingName(name string) bool {
-	const others = "._-"
+	const punctuation = "._-"
 	for _, c := range []byte(name) {
-		if (c < '0' || c > '9') && (c|0x20 < 'a' || c|0x20 > 'z') && strings.IndexByte(others, c) < 0 {
+		if (c < '0' || c > '9') && (c|0x20 < 'a' || c|0x20 > 'z') && strings.IndexByte(punctuation, c) < 0 {
 			return false
 		}
 	}
@@ -61,18 +61,18 @@ func isRecordingName(name string) bool {
 }
 
 func (db *DB) newRecorder(name string) (*recorder, error) {
-	dir := path.Join(db.options.Dir, recordingsName)
+	dir := path.Join(db.options.Dir, recordingsDirName)
 	if err := db.options.FS.MkdirAll(dir); err != nil {
-		return nil, fmt.Errorf("make the directory of recordings: %w", diskFull(err))
+		return nil, fmt.Errorf("make the directory of recordings: %w", wrapDiskFull(err))
 	}
-	r := &recorder{db: db, name: path.Join(dir, name), early: map[uint64][]byte{}}
+	r := &recorder{db: db, name: path.Join(dir, name), outOfOrder: map[uint64][]byte{}}
 	r.idle.L = &r.mu
 	file, err := db.options.FS.Open(r.name, vfs.Write|vfs.Create|vfs.Exclusive)
 	if errors.Is(err, fs.ErrExist) {
 		return nil, &RecordingStateError{Why: fmt.Sprintf("there is a recording called %q", name)}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("make recording %q: %w", name, diskFull(err))
+		return nil, fmt.Errorf("make recording %q: %w", name, wrapDiskFull(err))
 	}
 	r.file = file
 	r.buf = recording.AppendHeader(nil, recording.Header{DatabaseID: db.id, Started: db.options.Now()})
@@ -107,20 +107,20 @@ type recorder struct {
 	name string
 	file vfs.File
 
-	mu      sync.Mutex // guards the fields below; held while the file is written, which blocks only other batches
-	idle    sync.Cond  // signaled when a batch leaves; uses mu
-	entered uint64     // the number of batches that have entered
-	left    uint64     // the number of batches whose entries are in buf or in the file
-	early   map[uint64][]byte
-	buf     []byte // to be written at off
-	off     int64
-	stopped bool
-	err     error // the error that stopped the recording
+	mu         sync.Mutex // guards the fields below; held while the file is written, which blocks only other batches
+	idle       sync.Cond  // signaled when a batch leaves; uses mu
+	entered    uint64     // the number of batches that have entered
+	left       uint64     // the number of batches whose entries are in buf or in the file
+	outOfOrder map[uint64][]byte
+	buf        []byte // to be written at off
+	off        int64
+	stopped    bool
+	err        error // the error that stopped the recording
 }
 
 // enter returns the sequence number for a batch. It returns false if the recording has just been
 // stopped.
-func (r *recorder) enter() (place uint64, ok bool) {
+func (r *recorder) enter() (seq uint64, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.stopped {
@@ -132,16 +132,16 @@ func (r *recorder) enter() (place uint64, ok bool) {
 
 // leave submits the entries of the batch with the given sequence number. They are appended once all
 // earlier batches have left.
-func (r *recorder) leave(place uint64, entries []byte) {
+func (r *recorder) leave(seq uint64, entries []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.early[place] = entries
+	r.outOfOrder[seq] = entries
 	for {
-		next, ok := r.early[r.left]
+		next, ok := r.outOfOrder[r.left]
 		if !ok {
 			return
 		}
-		delete(r.early, r.left)
+		delete(r.outOfOrder, r.left)
 		r.left++
 		r.idle.Broadcast()
 		if r.err == nil {
@@ -173,7 +173,7 @@ func (r *recorder) endLocked(err error) {
 	if err == nil || r.err != nil {
 		return
 	}
-	r.err = &RecordingStoppedError{File: r.name, Err: diskFull(err)}
+	r.err = &RecordingStoppedError{File: r.name, Err: wrapDiskFull(err)}
 	r.db.options.Logger.Warn("recording of commands stopped", "db", r.db.name, "file", r.name, "err", err)
 }
 
@@ -196,7 +196,7 @@ func (r *recorder) stop() error {
 	return r.err
 }
 
-func diskFull(err error) error {
+func wrapDiskFull(err error) error {
 	if errors.Is(err, vfs.ErrNoSpace) {
 		return &storage.DiskFullError{Err: err}
 	}
@@ -209,13 +209,13 @@ func appendRecorded(dst []byte, p *pending, at time.Time) []byte {
 	if p.err != nil {
 		e.Fault = fault.Of(p.err)
 	}
-	e.Kind, e.Fields = fieldsOf(p.cmd)
+	e.Kind, e.Fields = encodeCommand(p.cmd)
 	return recording.AppendEntry(dst, e)
 }
 
 // encodeCommand returns the kind and the fields that represent cmd in a recording; see
 // recording.Kind.
-func fieldsOf(cmd Command) (recording.Kind, [][]byte) {
+func encodeCommand(cmd Command) (recording.Kind, [][]byte) {
 	switch c := cmd.(type) {
 	case *Put:
 		return recording.Put, [][]byte{
@@ -225,16 +225,16 @@ func fieldsOf(cmd Command) (recording.Kind, [][]byte) {
 		return recording.Delete, [][]byte{[]byte(c.ID), []byte(c.Expected.String())}
 	case *DeletePrefix:
 		return recording.DeletePrefix, [][]byte{[]byte(c.Prefix)}
-	case *Batch, *Patch, *Decided, *MeetSchedule:
+	case *Batch, *Patch, *ApplyClusterTx, *ApplySchedule:
 		var fields [][]byte
-		for cmd := range singles(cmd) {
-			kind, parts := fieldsOf(cmd)
+		for cmd := range simpleCommands(cmd) {
+			kind, parts := encodeCommand(cmd)
 			fields = append(fields, recording.AppendFields([]byte{byte(kind)}, parts))
 		}
 		return recording.Batch, fields
 	case *Restore:
-		put := Put{In: c.In.Put, Out: Written{ID: c.In.Put.ID}}
-		return fieldsOf(&put)
+		put := Put{In: c.In.Put, Out: PutResult{ID: c.In.Put.ID}}
+		return encodeCommand(&put)
 	case *RestoreCounters:
 		return counterFields(&ChangeCounters{ID: c.ID, Ops: c.Ops})
 	case *NextHiLo:
@@ -246,7 +246,7 @@ func fieldsOf(cmd Command) (recording.Kind, [][]byte) {
 	case *ReturnHiLo:
 		return recording.ReturnHiLo, [][]byte{[]byte(c.Tag), numberField(c.Last), numberField(c.End)}
 	case *ChangeSeries:
-		return recording.ChangeSeries, fieldsOfSeries(&c.In)
+		return recording.ChangeSeries, seriesFields(&c.In)
 	case *CopySeries:
 		return recording.CopySeries, [][]byte{
 			[]byte(c.In.ID), []byte(c.In.Name), []byte(c.In.TargetID), []byte(c.In.TargetName),
@@ -259,15 +259,15 @@ func fieldsOf(cmd Command) (recording.Kind, [][]byte) {
 // simpleCommands yields the simple commands that cmd consists of, expanding batches, cluster-wide
 // transactions and schedules. A patch expands to the writes of its script, because running the
 // script again would depend on the clock and on the cluster's state.
-func singles(cmd Command) iter.Seq[Command] {
-	return func(yield func(Command) bool) { eachSingle(cmd, yield) }
+func simpleCommands(cmd Command) iter.Seq[Command] {
+	return func(yield func(Command) bool) { eachSimpleCommand(cmd, yield) }
 }
 
-func eachSingle(cmd Command, yield func(Command) bool) bool {
+func eachSimpleCommand(cmd Command, yield func(Command) bool) bool {
 	switch c := cmd.(type) {
 	case *Batch:
 		for _, cmd := range c.Commands {
-			if !eachSingle(cmd, yield) {
+			if !eachSimpleCommand(cmd, yield) {
 				return false
 			}
 		}
@@ -282,9 +282,9 @@ func eachSingle(cmd Command, yield func(Command) bool) bool {
 			}
 		}
 		return true
-	case *Decided:
-		return c.singles(yield)
-	case *MeetSchedule:
+	case *ApplyClusterTx:
+		return c.eachCommand(yield)
+	case *ApplySchedule:
 		for _, cmd := range c.writes {
 			if !yield(cmd) {
 				return false
@@ -302,14 +302,14 @@ func commandOfWrite(w *patch.Write) Command {
 		return &ChangeCounters{ID: w.ID, Ops: []counter.Op{*w.Counter}}
 	case w.Series != nil:
 		return &ChangeSeries{In: *w.Series}
-	case w.Detach != "":
-		return &DeleteAttachment{DocumentID: w.ID, Name: w.Detach}
-	case w.Attach != nil:
-		return &CopyAttachment{In: *w.Attach}
+	case w.DeleteAttachment != "":
+		return &DeleteAttachment{DocumentID: w.ID, Name: w.DeleteAttachment}
+	case w.CopyAttachment != nil:
+		return &CopyAttachment{In: *w.CopyAttachment}
 	case w.Data == nil:
 		return &Delete{ID: w.ID}
 	}
-	return &Put{In: docstore.Put{ID: w.ID, Data: w.Data, Separator: '/'}, Out: Written{ID: w.ID}}
+	return &Put{In: docstore.Put{ID: w.ID, Data: w.Data, Separator: '/'}, Out: PutResult{ID: w.ID}}
 }
 
 func numberField(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }

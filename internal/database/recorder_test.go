@@ -28,7 +28,7 @@ import (
 
 const recordingFile = "db1/recordings/first.rec"
 
-func fileOf(t *testing.T, disk vfs.FS) []byte {
+func readRecording(t *testing.T, disk vfs.FS) []byte {
 	t.Helper()
 	b, err := vfs.ReadFile(disk, recordingFile)
 	must(t, err)
@@ -59,24 +59,24 @@ func TestReplay_GivesEqualDocuments(t *testing.T) {
 		h := &history{disk: memfs.New(), states: []*model{newModel()}}
 		h.faults = errorfs.New(h.disk)
 		random := rand.New(rand.NewPCG(seed, 8))
-		db := open2(t, h.faults)
+		db := openSmall(t, h.faults)
 		must(t, db.StartRecording("first.rec"))
 		for range 120 {
 			if random.IntN(3) == 0 {
-				h.together(t, db, random, 2+random.IntN(6))
+				h.runMerged(t, db, random, 2+random.IntN(6))
 			} else {
-				h.alone(t, db, random)
+				h.runAlone(t, db, random)
 			}
 		}
 		must(t, db.StopRecording())
 		want := h.last()
-		h.alone(t, db, random) // not recorded
+		h.runAlone(t, db, random) // not recorded
 
 		opts := smallOptions(memfs.New())
 		opts.DatabaseID = "abcdefghijklmnopqrstuv"
 		other, err := database.Open(opts)
 		must(t, err)
-		done, err := other.Replay(t.Context(), bytes.NewReader(fileOf(t, h.disk)))
+		done, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, h.disk)))
 		must(t, err)
 		if done.Commands == 0 || done.Transactions == 0 || done.Transactions >= done.Commands || done.Skipped == 0 || done.CutShort {
 			t.Errorf("seed %d: %+v: too little to prove anything", seed, done)
@@ -91,7 +91,7 @@ func TestReplay_GivesEqualDocuments(t *testing.T) {
 }
 
 // A replay must reuse generated IDs, because a random ID cannot be generated again.
-func TestReplay_TakesOverIdsThatWereMade(t *testing.T) {
+func TestReplay_ReusesGeneratedIDs(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	db := open(t, disk)
@@ -104,7 +104,7 @@ func TestReplay_TakesOverIdsThatWereMade(t *testing.T) {
 	other, err := database.Open(opts)
 	must(t, err)
 	defer other.Close()
-	if _, err := other.Replay(t.Context(), bytes.NewReader(fileOf(t, disk))); err != nil {
+	if _, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, disk))); err != nil {
 		t.Fatal(err)
 	}
 	if text(t, other, guid.Out.ID) != `{"v":1}` || text(t, other, numbered.Out.ID) != `{"v":2}` {
@@ -113,9 +113,9 @@ func TestReplay_TakesOverIdsThatWereMade(t *testing.T) {
 }
 
 // A recording lists every command with its outcome, in transaction order.
-func TestRecording_TellsWhatHappened(t *testing.T) {
+func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
 	disk := memfs.New()
-	db := open2(t, disk)
+	db := openSmall(t, disk)
 	must(t, db.Do(t.Context(), put("before", `{}`)))
 	must(t, db.StartRecording("first.rec"))
 	must(t, db.Do(t.Context(), put("a", `{"v":1}`)))
@@ -128,7 +128,7 @@ func TestRecording_TellsWhatHappened(t *testing.T) {
 	must(t, db.Do(t.Context(), &counted{Command: put("c", `{}`)})) // a command type that cannot be recorded
 	must(t, db.StopRecording())
 
-	r, err := recording.NewReader(bytes.NewReader(fileOf(t, disk)))
+	r, err := recording.NewReader(bytes.NewReader(readRecording(t, disk)))
 	must(t, err)
 	if h := r.Header(); h.DatabaseID != databaseID || h.Started.IsZero() {
 		t.Errorf("header %+v", h)
@@ -222,7 +222,7 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 		t.Errorf("logged %d times, want once:\n%s", n, log.String())
 	}
 	other := open(t, memfs.New())
-	done, err := other.Replay(t.Context(), bytes.NewReader(fileOf(t, inner)))
+	done, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, inner)))
 	if err != nil || !done.CutShort || done.Commands == 0 || done.Commands >= commands {
 		t.Errorf("replay of what was written: %+v, %v", done, err)
 	}
@@ -230,7 +230,7 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 
 // A recording has every acknowledged command of concurrent writers, even if it is stopped during
 // further writes.
-func TestRecording_HoldsAllThatWasAnswered(t *testing.T) {
+func TestRecording_IncludesAllAcknowledgedCommands(t *testing.T) {
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 	// simulate a slow disk, so that batches overlap
 	disk.Fail(func(errorfs.Op) error { runtime.Gosched(); return nil })
@@ -258,7 +258,7 @@ func TestRecording_HoldsAllThatWasAnswered(t *testing.T) {
 	})
 	must(t, db.StopRecording())
 	more.Wait()
-	r, err := recording.NewReader(bytes.NewReader(fileOf(t, disk)))
+	r, err := recording.NewReader(bytes.NewReader(readRecording(t, disk)))
 	must(t, err)
 	n, last := 0, uint64(0)
 	for e, err := r.Next(); err == nil; e, err = r.Next() {
@@ -275,7 +275,7 @@ func TestRecording_HoldsAllThatWasAnswered(t *testing.T) {
 }
 
 // A batch that started before StopRecording is part of the recording.
-func TestStopRecording_WaitsForWhatRuns(t *testing.T) {
+func TestStopRecording_WaitsForRunningBatch(t *testing.T) {
 	disk := memfs.New()
 	db := open(t, disk)
 	must(t, db.StartRecording("first.rec"))
@@ -291,7 +291,7 @@ func TestStopRecording_WaitsForWhatRuns(t *testing.T) {
 	close(b.release)
 	must(t, <-held)
 	must(t, <-stopped)
-	r, err := recording.NewReader(bytes.NewReader(fileOf(t, disk)))
+	r, err := recording.NewReader(bytes.NewReader(readRecording(t, disk)))
 	must(t, err)
 	if _, err := r.Next(); err != nil {
 		t.Errorf("the command that ran when the recording ended is not in it: %v", err)
@@ -302,7 +302,7 @@ func TestStopRecording_WaitsForWhatRuns(t *testing.T) {
 }
 
 // Replay rejects invalid input, and reports how far it got.
-func TestReplay_RefusesWhatIsNoRecording(t *testing.T) {
+func TestReplay_RejectsInvalidRecordings(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	db := open(t, disk)
@@ -310,7 +310,7 @@ func TestReplay_RefusesWhatIsNoRecording(t *testing.T) {
 	must(t, db.Do(t.Context(), put("a", `{"v":1}`)))
 	must(t, db.Do(t.Context(), put("b", `{"v":1}`)))
 	must(t, db.StopRecording())
-	whole := fileOf(t, disk)
+	whole := readRecording(t, disk)
 	flipped := bytes.Clone(whole)
 	flipped[len(flipped)-1]++
 	for name, b := range map[string][]byte{"nothing": nil, "text": []byte("{}"), "a flipped bit": flipped} {

@@ -9,7 +9,7 @@ import (
 
 // refusalValidFor is how long a refused write is taken to predict later ones. It is limited,
 // because a smaller write may still fit.
-const refusalCounts = 10 * time.Second
+const refusalValidFor = 10 * time.Second
 
 // refusal records that storage refused the last write.
 type refusal struct {
@@ -23,45 +23,45 @@ func (db *DB) CanWrite() error {
 	if err := db.env.CanWrite(); err != nil {
 		return err
 	}
-	last := db.refused.Load()
+	last := db.lastRefusal.Load()
 	if last == nil {
 		return nil
 	}
-	if db.options.Now().Sub(last.at) < refusalCounts {
+	if db.options.Now().Sub(last.at) < refusalValidFor {
 		return last.err
 	}
-	if err := db.env.MakeRoom(); err != nil {
+	if err := db.env.RetryAllocation(); err != nil {
 		return err
 	}
-	if _, old := errors.AsType[*storage.ReaderTooOldError](last.err); old && db.env.MemoryIsTight() {
+	if _, readerTooOld := errors.AsType[*storage.ReaderTooOldError](last.err); readerTooOld && db.env.MemoryIsTight() {
 		return last.err
 	}
-	db.refused.CompareAndSwap(last, nil)
+	db.lastRefusal.CompareAndSwap(last, nil)
 	return nil
 }
 
 // LastRefusal returns the error of the last write if it failed for lack of disk space or memory,
 // and nil otherwise. Unlike CanWrite it does no I/O, and does not know whether space has become
 // available since.
-func (db *DB) Refused() error {
-	if last := db.refused.Load(); last != nil {
+func (db *DB) LastRefusal() error {
+	if last := db.lastRefusal.Load(); last != nil {
 		return last.err
 	}
 	return nil
 }
 
 // recordRefusal records whether storage refused the last write, whose result was err.
-func (db *DB) noteRefusal(err error) {
+func (db *DB) recordRefusal(err error) {
 	if err == nil {
-		if db.refused.Load() != nil {
-			db.refused.Store(nil)
+		if db.lastRefusal.Load() != nil {
+			db.lastRefusal.Store(nil)
 		}
 		return
 	}
 	_, full := errors.AsType[*storage.DiskFullError](err)
-	_, old := errors.AsType[*storage.ReaderTooOldError](err)
-	if full || old {
-		db.refused.Store(&refusal{err: err, at: db.options.Now()})
+	_, readerTooOld := errors.AsType[*storage.ReaderTooOldError](err)
+	if full || readerTooOld {
+		db.lastRefusal.Store(&refusal{err: err, at: db.options.Now()})
 	}
 }
 
@@ -73,7 +73,7 @@ func (db *DB) checkGuard(cmd Command) error {
 		return nil
 	}
 	switch cmd.(type) {
-	case *follow, *takeIn, *unfollow, *cleanContent, *expireReceipts, *TrackDates, *Forget, *Settle, *Decided:
+	case *registerConsumer, *advanceConsumer, *unregisterConsumer, *cleanContent, *expireReceipts, *TrackDates, *PurgeTombstones, *AdvanceSettled, *ApplyClusterTx:
 		return nil
 	}
 	return db.options.WriteGuard()

@@ -14,7 +14,7 @@ import (
 )
 
 // ReplayResult describes what a replay did.
-type Replayed struct {
+type ReplayResult struct {
 	Commands     int  // the commands that were run
 	Transactions int  // the transactions that they were recorded in, and run in again
 	Skipped      int  // the commands that had been rejected, or whose kind cannot be replayed
@@ -28,11 +28,11 @@ type Replayed struct {
 //
 // A *ReplayError reports how far the replay got. The commands that ran before the error remain
 // committed.
-func (db *DB) Replay(ctx context.Context, from io.Reader) (Replayed, error) {
-	p := player{db: db}
+func (db *DB) Replay(ctx context.Context, from io.Reader) (ReplayResult, error) {
+	p := replayer{db: db}
 	reader, err := recording.NewReader(from)
 	if err != nil {
-		return p.done, err
+		return p.result, err
 	}
 	for err == nil {
 		var e recording.Entry
@@ -41,27 +41,27 @@ func (db *DB) Replay(ctx context.Context, from io.Reader) (Replayed, error) {
 		}
 	}
 	if cut := (*recording.CutShortError)(nil); errors.As(err, &cut) {
-		p.done.CutShort, err = true, io.EOF
+		p.result.CutShort, err = true, io.EOF
 	}
 	if errors.Is(err, io.EOF) {
 		err = p.flush(ctx)
 	}
 	if err != nil {
-		err = &ReplayError{Done: p.done, Err: err}
+		err = &ReplayError{Done: p.result, Err: err}
 	}
-	return p.done, err
+	return p.result, err
 }
 
 // replayer collects the commands of one recorded transaction and runs them together.
-type player struct {
-	db    *DB
-	batch Batch
-	tx    uint64
-	done  Replayed
+type replayer struct {
+	db     *DB
+	batch  Batch
+	tx     uint64
+	result ReplayResult
 }
 
 // play adds the command of e. If e starts a new transaction, it first runs the collected commands.
-func (p *player) play(ctx context.Context, e recording.Entry) error {
+func (p *replayer) play(ctx context.Context, e recording.Entry) error {
 	if e.Tx != p.tx {
 		if err := p.flush(ctx); err != nil {
 			return err
@@ -69,10 +69,10 @@ func (p *player) play(ctx context.Context, e recording.Entry) error {
 		p.tx = e.Tx
 	}
 	if !e.Committed || e.Kind == recording.Other {
-		p.done.Skipped++
+		p.result.Skipped++
 		return nil
 	}
-	cmd, err := p.commandOf(e.Kind, e.Fields, e.At)
+	cmd, err := p.decodeCommand(e.Kind, e.Fields, e.At)
 	if err != nil {
 		return err
 	}
@@ -80,22 +80,22 @@ func (p *player) play(ctx context.Context, e recording.Entry) error {
 	return nil
 }
 
-func (p *player) flush(ctx context.Context) error {
+func (p *replayer) flush(ctx context.Context) error {
 	if len(p.batch.Commands) == 0 {
 		return nil
 	}
 	if err := p.db.Do(ctx, &p.batch); err != nil {
 		return err
 	}
-	p.done.Commands += len(p.batch.Commands)
-	p.done.Transactions++
+	p.result.Commands += len(p.batch.Commands)
+	p.result.Transactions++
 	p.batch = Batch{}
 	return nil
 }
 
 // decodeCommand reverses encodeCommand. at is the time when the command completed. The result does
 // not point into fields.
-func (p *player) commandOf(kind recording.Kind, fields [][]byte, at time.Time) (Command, error) {
+func (p *replayer) decodeCommand(kind recording.Kind, fields [][]byte, at time.Time) (Command, error) {
 	f := fieldReader{fields: fields}
 	var cmd Command
 	switch kind {
@@ -112,9 +112,9 @@ func (p *player) commandOf(kind recording.Kind, fields [][]byte, at time.Time) (
 	case recording.DeletePrefix:
 		cmd = &DeletePrefix{Prefix: string(f.next())}
 	case recording.Counters:
-		return countersOf(fields)
+		return decodeCounters(fields)
 	case recording.Batch:
-		return p.batchOf(fields, at)
+		return p.decodeBatch(fields, at)
 	case recording.NextHiLo:
 		c := &NextHiLo{In: docstore.HiLoRequest{Tag: string(f.next()), LastSize: f.number()}}
 		// preserve the age of the last range, which determines the size of the next
@@ -128,15 +128,15 @@ func (p *player) commandOf(kind recording.Kind, fields [][]byte, at time.Time) (
 		cmd = &ReturnHiLo{Tag: string(f.next()), Last: f.number(), End: f.number()}
 	case recording.ChangeSeries:
 		var err error
-		if cmd, err = seriesOf(&f); err != nil {
+		if cmd, err = decodeChangeSeries(&f); err != nil {
 			return nil, err
 		}
 	case recording.CopySeries:
-		cmd = seriesCopyOf(&f)
+		cmd = decodeCopySeries(&f)
 	default:
 		return nil, &recording.DecodeError{Reason: "a command that cannot be run again"}
 	}
-	if !f.whole() {
+	if !f.isComplete() {
 		return nil, &recording.DecodeError{Reason: "a command with too few or too many fields"}
 	}
 	return cmd, nil
@@ -144,21 +144,21 @@ func (p *player) commandOf(kind recording.Kind, fields [][]byte, at time.Time) (
 
 // decodeBatch decodes a batch, which cannot contain other batches. It skips and counts the commands
 // that cannot be replayed.
-func (p *player) batchOf(fields [][]byte, at time.Time) (Command, error) {
+func (p *replayer) decodeBatch(fields [][]byte, at time.Time) (Command, error) {
 	b := &Batch{Commands: make([]Command, 0, len(fields))}
 	for _, field := range fields {
 		if len(field) == 0 || recording.Kind(field[0]) == recording.Batch {
 			return nil, &recording.DecodeError{Reason: "a batch with something that is no single command"}
 		}
 		if recording.Kind(field[0]) == recording.Other {
-			p.done.Skipped++
+			p.result.Skipped++
 			continue
 		}
 		parts, err := recording.DecodeFields(field[1:])
 		if err != nil {
 			return nil, err
 		}
-		cmd, err := p.commandOf(recording.Kind(field[0]), parts, at)
+		cmd, err := p.decodeCommand(recording.Kind(field[0]), parts, at)
 		if err != nil {
 			return nil, err
 		}
@@ -169,13 +169,13 @@ func (p *player) batchOf(fields [][]byte, at time.Time) (Command, error) {
 
 // fieldReader returns fields one at a time, and records whether any were missing or malformed.
 type fieldReader struct {
-	fields [][]byte
-	short  bool
+	fields    [][]byte
+	malformed bool
 }
 
 func (f *fieldReader) next() []byte {
 	if len(f.fields) == 0 {
-		f.short = true
+		f.malformed = true
 		return nil
 	}
 	field := f.fields[0]
@@ -186,10 +186,10 @@ func (f *fieldReader) next() []byte {
 func (f *fieldReader) number() int64 {
 	field := f.next()
 	if len(field) != 8 {
-		f.short = true
+		f.malformed = true
 		return 0
 	}
 	return int64(binary.BigEndian.Uint64(field))
 }
 
-func (f *fieldReader) whole() bool { return !f.short && len(f.fields) == 0 }
+func (f *fieldReader) isComplete() bool { return !f.malformed && len(f.fields) == 0 }

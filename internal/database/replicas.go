@@ -144,7 +144,7 @@ func (db *DB) throttle(ctx context.Context) error {
 // writesOf describes a committed command whose etags were recorded.
 func (db *DB) writesOf(p *pending) Writes {
 	w := Writes{Etag: p.etagAfter, HasNoOp: p.etagAfter == p.etagBefore}
-	if b, ok := p.cmd.(*Batch); ok && b.Once != nil && b.Once.Replayed {
+	if b, ok := p.cmd.(*Batch); ok && b.Idempotency != nil && b.Idempotency.Replayed {
 		w.Replayed = changevector.Vector{db.PositionOf(b)}
 	}
 	return w

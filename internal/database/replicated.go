@@ -15,12 +15,12 @@ import (
 //
 // It fails with a *blob.MissingError, and stores nothing, if a content is neither stored nor
 // uploaded. That happens if the content was removed after the receiver had checked for it.
-type Replicated struct {
+type ReplicationBatch struct {
 	Source   string          // the ID of the sending replica
 	From, To bundle.Position // positions in the sender's change feed; From is the To of the previous batch
 	Items    []bundle.Item
-	Contents bundle.Contents    // the attachment contents that were uploaded in advance
-	Lost     map[blob.Hash]bool // contents that the sender no longer has; the items are stored without them
+	Contents bundle.ContentLookup // the attachment contents that were uploaded in advance
+	Lost     map[blob.Hash]bool   // contents that the sender no longer has; the items are stored without them
 
 	// Known is the part of the sender's known vector that this replica also has after the batch.
 	// Settled is the sender's settled vector.
@@ -28,7 +28,7 @@ type Replicated struct {
 
 	// External replaces Items for a batch from a database outside the group. Such batches need not
 	// be consecutive, and carry no known or settled vector.
-	Foreign *bundle.Foreign
+	External *bundle.ExternalBatch
 
 	Out           changevector.Vector // the result: this replica's known vector after the batch
 	Repeated      int                 // the result: the number of items that this replica already had
@@ -36,31 +36,31 @@ type Replicated struct {
 }
 
 // allItems returns the items of the batch, whether it is external or not.
-func (c *Replicated) changes() []bundle.Item {
-	if c.Foreign == nil {
+func (c *ReplicationBatch) allItems() []bundle.Item {
+	if c.External == nil {
 		return c.Items
 	}
-	items := make([]bundle.Item, len(c.Foreign.Arrivals))
+	items := make([]bundle.Item, len(c.External.Items))
 	for i := range items {
-		items[i] = c.Foreign.Arrivals[i].Item
+		items[i] = c.External.Items[i].Item
 	}
 	return items
 }
 
 // Run implements Command.
-func (c *Replicated) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	at, err := store.PositionOf(tx, c.Source)
+func (c *ReplicationBatch) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	position, err := store.PositionOf(tx, c.Source)
 	if err != nil {
 		return err
 	}
-	if at != c.From && c.Foreign == nil {
+	if position != c.From && c.External == nil {
 		return fault.Errorf(fault.Conflict, "a batch of replica %s begins at %+v, and the one before ended at %+v",
-			c.Source, c.From, at)
+			c.Source, c.From, position)
 	}
-	if err := store.Settle(tx, c.Settled); err != nil {
+	if err := store.AdvanceSettled(tx, c.Settled); err != nil {
 		return err
 	}
-	settled, err := store.Settled(tx)
+	settled, err := store.SettledVector(tx)
 	if err != nil {
 		return err
 	}
@@ -72,15 +72,15 @@ func (c *Replicated) Run(tx *storage.WriteTx, store *bundle.Store) error {
 			return err
 		}
 	}
-	if err := store.Learn(tx, c.Known); err != nil {
+	if err := store.AdvanceKnown(tx, c.Known); err != nil {
 		return err
 	}
-	c.Out, err = store.Known(tx)
+	c.Out, err = store.KnownVector(tx)
 	return err
 }
 
-func (c *Replicated) apply(tx *storage.WriteTx, store *bundle.Store, settled changevector.Vector) error {
-	held, missing, err := store.HoldContents(tx, c.changes(), c.Contents)
+func (c *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settled changevector.Vector) error {
+	held, missing, err := store.RetainContents(tx, c.allItems(), c.Contents)
 	if err != nil {
 		return err
 	}
@@ -89,8 +89,8 @@ func (c *Replicated) apply(tx *storage.WriteTx, store *bundle.Store, settled cha
 			return &blob.MissingError{Hash: a.Hash}
 		}
 	}
-	if c.Foreign != nil {
-		if err := store.Receive(tx, c.Foreign); err != nil {
+	if c.External != nil {
+		if err := store.Receive(tx, c.External); err != nil {
 			return err
 		}
 	}
@@ -117,12 +117,12 @@ func (c *Replicated) apply(tx *storage.WriteTx, store *bundle.Store, settled cha
 }
 
 // SizeBytes implements Command.
-func (c *Replicated) SizeBytes() (n int) {
+func (c *ReplicationBatch) SizeBytes() (n int) {
 	for i := range c.Items {
 		n += sizeOf(&c.Items[i])
 	}
-	for i := 0; c.Foreign != nil && i < len(c.Foreign.Arrivals); i++ {
-		n += sizeOf(&c.Foreign.Arrivals[i].Item)
+	for i := 0; c.External != nil && i < len(c.External.Items); i++ {
+		n += sizeOf(&c.External.Items[i].Item)
 	}
 	return n
 }
@@ -130,24 +130,24 @@ func (c *Replicated) SizeBytes() (n int) {
 func sizeOf(item *bundle.Item) int { return len(item.Data) + len(item.Row) }
 
 // AdvanceSettled records that every replica has the writes in Vector.
-type Settle struct{ Vector changevector.Vector }
+type AdvanceSettled struct{ Vector changevector.Vector }
 
 // Run implements Command.
-func (c *Settle) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return store.Settle(tx, c.Vector)
+func (c *AdvanceSettled) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.AdvanceSettled(tx, c.Vector)
 }
 
 // SizeBytes implements Command.
-func (c *Settle) SizeBytes() int { return 0 }
+func (c *AdvanceSettled) SizeBytes() int { return 0 }
 
 // AdvanceKnown records that this replica has every write in Vector, or a later version of the same
 // item.
-type Learn struct{ Vector changevector.Vector }
+type AdvanceKnown struct{ Vector changevector.Vector }
 
 // Run implements Command.
-func (c *Learn) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return store.Learn(tx, c.Vector)
+func (c *AdvanceKnown) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.AdvanceKnown(tx, c.Vector)
 }
 
 // SizeBytes implements Command.
-func (c *Learn) SizeBytes() int { return 0 }
+func (c *AdvanceKnown) SizeBytes() int { return 0 }

@@ -18,7 +18,7 @@ import (
 
 // Restore stores an imported document with its attachments.
 type Restore struct {
-	In      bundle.Restored
+	In      bundle.RestoredDocument
 	Compare bool // compare the document with the existing one, and set Found
 	// KeepOthers applies if Compare is set. It prevents replacing a document in another collection
 	// (a *docstore.CollectionMismatchError), or one whose ID differs in case.
@@ -41,18 +41,18 @@ const (
 
 // Run implements Command.
 func (c *Restore) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	if older, err := c.givesWay(tx, store); err != nil || older {
+	if older, err := c.isOlderHiLo(tx, store); err != nil || older {
 		return err
 	}
-	there, err := c.find(tx, store)
+	existing, err := c.find(tx, store)
 	if err != nil {
 		return err
 	}
-	if c.Missing, err = store.Restore(tx, c.In); err != nil || c.Found != FoundOther || there.Etag == 0 {
+	if c.Missing, err = store.Restore(tx, c.In); err != nil || c.Found != FoundOther || existing.Etag == 0 {
 		return err
 	}
-	now, _, err := store.Get(tx, c.In.Put.ID)
-	if now.Etag == there.Etag {
+	current, _, err := store.Get(tx, c.In.Put.ID)
+	if current.Etag == existing.Etag {
 		c.Found = FoundSame
 	}
 	return err
@@ -60,9 +60,9 @@ func (c *Restore) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 
 // DryRun sets Found without writing. It compares the fields and the metadata of the documents, not
 // their extensions.
-func (c *Restore) Foresee(tx storage.Tx, store *bundle.Store) error {
-	there, err := c.find(tx, store)
-	if c.Found == FoundOther && there.Etag != 0 && bytes.Equal(there.Data, c.In.Put.Data) {
+func (c *Restore) DryRun(tx storage.Tx, store *bundle.Store) error {
+	existing, err := c.find(tx, store)
+	if c.Found == FoundOther && existing.Etag != 0 && bytes.Equal(existing.Data, c.In.Put.Data) {
 		c.Found = FoundSame
 	}
 	return err
@@ -74,41 +74,41 @@ func (c *Restore) find(tx storage.Tx, store *bundle.Store) (docstore.Document, e
 	if c.Found = FoundNothing; !c.Compare {
 		return docstore.Document{}, nil
 	}
-	there, ok, err := store.Get(tx, c.In.Put.ID)
+	existing, ok, err := store.Get(tx, c.In.Put.ID)
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
 		c.Found = FoundOther
 		return docstore.Document{}, nil
 	}
 	if err != nil || !ok {
-		return there, err
+		return existing, err
 	}
 	given, _ := c.In.Put.Data.Root().Path("@metadata.@collection")
 	switch collection := cmp.Or(given.Str(), docstore.EmptyCollection); {
-	case c.KeepOthers && there.ID != c.In.Put.ID: // in the source of the import, these are two different keys
-		return there, &docstore.InvalidIDError{ID: c.In.Put.ID, Why: "IDs are case-insensitive, and " + strconv.Quote(there.ID) + " already exists; take the IDs from another field"}
-	case strings.EqualFold(there.Collection, collection):
+	case c.KeepOthers && existing.ID != c.In.Put.ID: // in the source of the import, these are two different keys
+		return existing, &docstore.InvalidIDError{ID: c.In.Put.ID, Why: "IDs are case-insensitive, and " + strconv.Quote(existing.ID) + " already exists; take the IDs from another field"}
+	case strings.EqualFold(existing.Collection, collection):
 		c.Found = FoundOther
-	case c.KeepOthers && there.Collection != docstore.EmptyCollection:
-		return there, &docstore.CollectionMismatchError{ID: there.ID, Existing: there.Collection, Given: collection}
-	case there.Collection == docstore.EmptyCollection: // the document only gains the collection that it lacked
+	case c.KeepOthers && existing.Collection != docstore.EmptyCollection:
+		return existing, &docstore.CollectionMismatchError{ID: existing.ID, Existing: existing.Collection, Given: collection}
+	case existing.Collection == docstore.EmptyCollection: // the document only gains the collection that it lacked
 		c.Found = FoundOther
 	default:
 		c.Found = FoundElsewhere
 	}
-	return there, nil
+	return existing, nil
 }
 
 // isOlderHiLo reports whether the imported document is a HiLo document whose Max does not exceed
 // the stored one's. It must be skipped, so that no ID is issued twice.
-func (c *Restore) givesWay(tx *storage.WriteTx, store *bundle.Store) (bool, error) {
+func (c *Restore) isOlderHiLo(tx *storage.WriteTx, store *bundle.Store) (bool, error) {
 	if collection, _ := c.In.Put.Data.Root().Path("@metadata.@collection"); collection.Str() != docstore.HiLoCollection {
 		return false, nil
 	}
-	there, ok, err := store.Get(tx, c.In.Put.ID)
+	existing, ok, err := store.Get(tx, c.In.Put.ID)
 	if err != nil || !ok {
 		return false, err
 	}
-	ours, _ := there.Data.Root().Field("Max")
+	ours, _ := existing.Data.Root().Field("Max")
 	theirs, _ := c.In.Put.Data.Root().Field("Max")
 	a, ok1 := ours.Int64()
 	b, ok2 := theirs.Int64()
@@ -121,7 +121,7 @@ func (c *Restore) SizeBytes() int { return len(c.In.Put.Data) }
 // RestoreRevision stores an imported revision.
 type RestoreRevision struct {
 	In       docstore.RestoredRevision
-	Contents bundle.Contents
+	Contents bundle.ContentLookup
 	Stored   bool // false if the revision already existed
 	Missing  []bundle.Attachment
 }
@@ -156,7 +156,7 @@ type RestoreCounters struct {
 
 // Run implements Command.
 func (c *RestoreCounters) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.InConflict, err = unlessInConflict(store.Quietly(func() error {
+	c.InConflict, err = splitInConflict(store.WithRestoreMode(func() error {
 		_, err := store.ChangeCounters(tx, c.ID, c.Ops)
 		return err
 	}))
@@ -165,7 +165,7 @@ func (c *RestoreCounters) Run(tx *storage.WriteTx, store *bundle.Store) (err err
 
 // splitInConflict returns true and no error if err is a *docstore.InConflictError. Otherwise it
 // returns false and err.
-func unlessInConflict(err error) (bool, error) {
+func splitInConflict(err error) (bool, error) {
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
 		return true, nil
 	}
@@ -185,7 +185,7 @@ type RestoreSeries struct {
 
 // Run implements Command.
 func (c *RestoreSeries) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.InConflict, err = unlessInConflict(store.Quietly(func() error { return store.RestoreSeries(tx, c.ID, c.Name, c.Entries) }))
+	c.InConflict, err = splitInConflict(store.WithRestoreMode(func() error { return store.RestoreSeries(tx, c.ID, c.Name, c.Entries) }))
 	return err
 }
 
@@ -204,7 +204,7 @@ type RestoreDeletedRange struct {
 
 // Run implements Command.
 func (c *RestoreDeletedRange) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.InConflict, err = unlessInConflict(store.Quietly(func() error { return store.RestoreDeletedRange(tx, c.ID, c.Name, c.Range) }))
+	c.InConflict, err = splitInConflict(store.WithRestoreMode(func() error { return store.RestoreDeletedRange(tx, c.ID, c.Name, c.Range) }))
 	return err
 }
 

@@ -10,63 +10,63 @@ import (
 )
 
 // ApplySchedule expires or refreshes the documents that are due on a schedule.
-type MeetSchedule struct {
-	On   docstore.Schedule
-	Now  time.Time
-	Most int // the maximum number of documents to process
-	Done int // the result: the number of documents processed
+type ApplySchedule struct {
+	Schedule docstore.Schedule
+	Now      time.Time
+	Limit    int // the maximum number of documents to process
+	Done     int // the result: the number of documents processed
 
 	writes []Command // equivalent ordinary commands, for recordings
 }
 
 // Run implements Command.
-func (c *MeetSchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	ids := make([]string, 0, c.Most) // collect the IDs first, because a write invalidates the cursor
-	for id, err := range store.Due(tx, c.On, c.Now) {
+func (c *ApplySchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	ids := make([]string, 0, c.Limit) // collect the IDs first, because a write invalidates the cursor
+	for id, err := range store.Due(tx, c.Schedule, c.Now) {
 		if err != nil {
 			return err
 		}
-		if len(ids) == c.Most {
+		if len(ids) == c.Limit {
 			break
 		}
 		ids = append(ids, id)
 	}
 	c.Done, c.writes = len(ids), make([]Command, 0, len(ids))
 	for _, id := range ids {
-		if c.On == docstore.Expiration {
+		if c.Schedule == docstore.Expiration {
 			if _, _, err := store.DeleteAutomatically(tx, id, docstore.Any()); err != nil {
 				return err
 			}
 			c.writes = append(c.writes, &Delete{ID: id})
 			continue
 		}
-		d, touched, err := store.Touch(tx, id, c.On)
+		d, touched, err := store.Touch(tx, id, c.Schedule)
 		if err != nil {
 			return err
 		}
 		if touched {
 			// the next write reuses the buffer
 			put := docstore.Put{ID: d.ID, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator}
-			c.writes = append(c.writes, &Put{In: put, Out: Written{ID: d.ID}})
+			c.writes = append(c.writes, &Put{In: put, Out: PutResult{ID: d.ID}})
 		}
 	}
 	return nil
 }
 
 // SizeBytes implements Command.
-func (c *MeetSchedule) SizeBytes() int { return 0 }
+func (c *ApplySchedule) SizeBytes() int { return 0 }
 
 // TrackDates adds documents that an older release has stored to the schedule indexes.
 type TrackDates struct {
 	After int64 // the etag to start after
-	Most  int   // the maximum number of documents to examine
+	Limit int   // the maximum number of documents to examine
 	Last  int64 // the result: the etag of the last document examined
 	Done  bool  // the result: no documents remain
 }
 
 // Run implements Command.
 func (c *TrackDates) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.Last, c.Done, err = store.TrackDates(tx, c.After, c.Most)
+	c.Last, c.Done, err = store.TrackDates(tx, c.After, c.Limit)
 	return err
 }
 

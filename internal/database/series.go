@@ -13,7 +13,7 @@ import (
 // ChangeSeries changes one time series of a document.
 type ChangeSeries struct {
 	In  bundle.SeriesChange
-	Out bundle.SeriesChanged
+	Out bundle.SeriesResult
 }
 
 // Run implements Command.
@@ -31,7 +31,7 @@ func (c *ChangeSeries) SizeBytes() int {
 // CopySeries merges entries of one time series into another.
 type CopySeries struct {
 	In  bundle.SeriesCopy
-	Out bundle.SeriesChanged
+	Out bundle.SeriesResult
 }
 
 // Run implements Command.
@@ -62,7 +62,7 @@ func (c *ApplySeriesPolicies) Run(tx *storage.WriteTx, store *bundle.Store) (err
 func (c *ApplySeriesPolicies) SizeBytes() int { return len(c.ID) }
 
 // seriesFields encodes a ChangeSeries for a recording; see recording.Kind.
-func fieldsOfSeries(in *bundle.SeriesChange) [][]byte {
+func seriesFields(in *bundle.SeriesChange) [][]byte {
 	var deletes []byte
 	for _, r := range in.Deletes {
 		deletes = append(append(deletes, numberField(int64(r.From))...), numberField(int64(r.To))...)
@@ -107,7 +107,7 @@ func decodeEntries(src []byte) (entries []timeseries.Entry, err error) {
 }
 
 // decodeChangeSeries decodes a recorded ChangeSeries.
-func seriesOf(f *fieldReader) (Command, error) {
+func decodeChangeSeries(f *fieldReader) (Command, error) {
 	c := &ChangeSeries{In: bundle.SeriesChange{ID: string(f.next()), Name: string(f.next())}}
 	const rangeBytes = 16
 	deletes := f.next()
@@ -126,7 +126,7 @@ func seriesRange(src []byte) bundle.SeriesRange {
 }
 
 // decodeCopySeries decodes a recorded CopySeries.
-func seriesCopyOf(f *fieldReader) Command {
+func decodeCopySeries(f *fieldReader) Command {
 	return &CopySeries{In: bundle.SeriesCopy{
 		ID: string(f.next()), Name: string(f.next()), TargetID: string(f.next()), TargetName: string(f.next()),
 		Range: bundle.SeriesRange{From: timeseries.Instant(f.number()), To: timeseries.Instant(f.number())},

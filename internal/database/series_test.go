@@ -55,7 +55,7 @@ func nextSeriesCommand(t *testing.T, random *rand.Rand) database.Command {
 }
 
 // dumpSeries returns all time series as text, and runs the store's consistency check.
-func seriesOf(t *testing.T, name string, db *database.DB) string {
+func dumpSeries(t *testing.T, name string, db *database.DB) string {
 	t.Helper()
 	var text strings.Builder
 	must(t, db.View(func(tx *storage.ReadTx) error {
@@ -90,13 +90,13 @@ func TestSeries_SurvivePowerCut(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
-	states, answered := []string{""}, []int{0}
+	states, acked := []string{""}, []int{0}
 	for range 80 {
 		err := db.Do(t.Context(), nextSeriesCommand(t, random))
 		if err != nil && !strings.Contains(err.Error(), "does not exist") {
 			t.Fatal(err)
 		}
-		states, answered = append(states, seriesOf(t, "before", db)), append(answered, disk.OpCount())
+		states, acked = append(states, dumpSeries(t, "before", db)), append(acked, disk.OpCount())
 		if random.IntN(10) == 0 {
 			must(t, db.Env().Flush())
 			must(t, db.Env().Sync())
@@ -110,8 +110,8 @@ func TestSeries_SurvivePowerCut(t *testing.T) {
 		name := fmt.Sprintf("operation %d, %v", op, modes[i%len(modes)])
 		db, err := database.Open(smallOptions(disk.CrashAt(op, modes[i%len(modes)], uint64(i))))
 		must(t, err)
-		last, _ := slices.BinarySearch(answered, op+1)
-		if got := seriesOf(t, name, db); got != states[last-1] && (last == len(states) || got != states[last]) {
+		last, _ := slices.BinarySearch(acked, op+1)
+		if got := dumpSeries(t, name, db); got != states[last-1] && (last == len(states) || got != states[last]) {
 			t.Fatalf("%s: found an impossible state:\n%s\nacknowledged:\n%s", name, got, states[last-1])
 		}
 		must(t, db.Close())
@@ -123,7 +123,7 @@ func TestSeries_AreReplayedAndCompacted(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	random := rand.New(rand.NewPCG(7, 8))
-	db := open2(t, disk)
+	db := openSmall(t, disk)
 	must(t, db.StartRecording("first.rec"))
 	for range 150 {
 		cmd := nextSeriesCommand(t, random)
@@ -135,21 +135,21 @@ func TestSeries_AreReplayedAndCompacted(t *testing.T) {
 		}
 	}
 	must(t, db.StopRecording())
-	want := seriesOf(t, "original", db)
+	want := dumpSeries(t, "original", db)
 	must(t, db.Close())
 
-	again := open2(t, memfs.New())
-	_, err := again.Replay(t.Context(), strings.NewReader(string(fileOf(t, disk))))
+	again := openSmall(t, memfs.New())
+	_, err := again.Replay(t.Context(), strings.NewReader(string(readRecording(t, disk))))
 	must(t, err)
-	if got := seriesOf(t, "replayed", again); got != want {
+	if got := dumpSeries(t, "replayed", again); got != want {
 		t.Errorf("replayed:\n%s\nwant:\n%s", got, want)
 	}
 	must(t, again.Close())
 
 	_, err = database.Compact(t.Context(), smallOptions(disk), nil)
 	must(t, err)
-	db = open2(t, disk)
-	if got := seriesOf(t, "compacted", db); got != want {
+	db = openSmall(t, disk)
+	if got := dumpSeries(t, "compacted", db); got != want {
 		t.Errorf("compacted:\n%s\nwant:\n%s", got, want)
 	}
 	must(t, db.Close())

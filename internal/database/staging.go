@@ -15,7 +15,7 @@ func (u *Uploads) Stage(ctx context.Context, c *bundle.Content) error {
 	if replicas == nil || c.Length < stagedBytesMin {
 		return nil
 	}
-	if err := u.Settle(ctx, []*bundle.Content{c}); err != nil {
+	if err := u.Flush(ctx, []*bundle.Content{c}); err != nil {
 		return err
 	}
 	u.db.cleaner.publishUpload(u, blob.Blob{Hash: c.Hash, Length: c.Length, Number: c.Number})

@@ -54,49 +54,49 @@ func (db *DB) Stalls() []Stall {
 
 // recordStall records a batch if it is among the slowest. throttled reports whether storage applied
 // backpressure to it.
-func (db *DB) noteStall(run BatchRun, throttled bool) {
-	if run.Duration < stallMin || !db.stalls.hasRoom(run) {
+func (db *DB) recordStall(run BatchRun, throttled bool) {
+	if run.Duration < stallMin || !db.stalls.qualifies(run) {
 		return
 	}
 	end := run.Start.Add(run.Duration)
-	seen := evidence{throttled: throttled, own: db.env.IO().During(run.Start, end), collected: collectedBetween(run.Start, end)}
+	trace := stallTrace{throttled: throttled, documentsIO: db.env.IO().During(run.Start, end), collected: collectedBetween(run.Start, end)}
 	for _, env := range db.Environments()[1:] {
 		spent := env.IO.During(run.Start, end)
-		if busy := spent[iometrics.JournalWrite] + spent[iometrics.JournalFill] + spent[iometrics.DataWrite] + spent[iometrics.Sync]; busy > seen.indexBusy {
-			seen.index, seen.indexBusy = env.Name, busy
+		if busy := spent[iometrics.JournalWrite] + spent[iometrics.JournalFill] + spent[iometrics.DataWrite] + spent[iometrics.Sync]; busy > trace.indexBusy {
+			trace.index, trace.indexBusy = env.Name, busy
 		}
 	}
-	s := Stall{BatchRun: run, Cause: seen.causeOf(run)}
+	s := Stall{BatchRun: run, Cause: trace.causeOf(run)}
 	if s.Cause == CauseIndex {
-		s.Index = seen.index
+		s.Index = trace.index
 	}
 	db.stalls.add(s)
 }
 
 // stallTrace holds the activity that was observed during a stall.
-type evidence struct {
+type stallTrace struct {
 	throttled, collected bool
-	own                  iometrics.Spent // the I/O time of the documents' environment
-	index                string          // the index that used the disk most
+	documentsIO          iometrics.BusyTime // the I/O time of the documents' environment
+	index                string             // the index that used the disk most
 	indexBusy            time.Duration
 }
 
-func (e *evidence) causeOf(run BatchRun) Cause {
+func (e *stallTrace) causeOf(run BatchRun) Cause {
 	half := run.Duration / 2
-	waitedForDisk := e.own[iometrics.JournalWrite] >= half
-	beside, busy := e.busiest()
+	waitedForDisk := e.documentsIO[iometrics.JournalWrite] >= half
+	busiestCause, busy := e.busiest()
 	switch {
 	case e.throttled:
 		return CauseBackpressure
-	case e.own[iometrics.DataGrow] >= half:
+	case e.documentsIO[iometrics.DataGrow] >= half:
 		return CauseFileGrowth
 	case waitedForDisk && busy >= half/2:
-		return beside
-	case run.Bytes >= worthBytes:
+		return busiestCause
+	case run.Bytes >= worthWritingBytes:
 		return CauseLarge
 	case waitedForDisk:
 		return CauseDisk
-	case e.own[iometrics.JournalFill] >= half: // the commit had no journal file to write to
+	case e.documentsIO[iometrics.JournalFill] >= half: // the commit had no journal file to write to
 		return CauseNewJournal
 	case e.collected:
 		return CauseCollector
@@ -105,14 +105,14 @@ func (e *evidence) causeOf(run BatchRun) Cause {
 }
 
 // busiest returns the activity, other than journal writes, that used the disk most.
-func (e *evidence) busiest() (cause Cause, busy time.Duration) {
+func (e *stallTrace) busiest() (cause Cause, busy time.Duration) {
 	for _, other := range [...]struct {
 		cause Cause
 		busy  time.Duration
 	}{
-		{CauseFlush, e.own[iometrics.DataWrite]},
-		{CauseSync, e.own[iometrics.Sync] + e.own[iometrics.HeaderWrite]},
-		{CauseNewJournal, e.own[iometrics.JournalFill]},
+		{CauseFlush, e.documentsIO[iometrics.DataWrite]},
+		{CauseSync, e.documentsIO[iometrics.Sync] + e.documentsIO[iometrics.HeaderWrite]},
+		{CauseNewJournal, e.documentsIO[iometrics.JournalFill]},
 		{CauseIndex, e.indexBusy},
 	} {
 		if other.busy > busy {
@@ -129,7 +129,7 @@ func collectedBetween(start, end time.Time) bool {
 	return slices.ContainsFunc(stats.PauseEnd, func(at time.Time) bool { return at.After(start) && at.Before(end) })
 }
 
-func (l *stallLog) hasRoom(run BatchRun) bool {
+func (l *stallLog) qualifies(run BatchRun) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.expire(run.Start)

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-func TestStalls_NameWhatWentOn(t *testing.T) {
+func TestStalls_ReportTheirCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var journal, data atomic.Int64 // the latency of a write or sync
 		o := smallOptions(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: func(name string, _ int) error {
@@ -28,11 +28,11 @@ func TestStalls_NameWhatWentOn(t *testing.T) {
 		db, err := database.Open(o)
 		must(t, err)
 		defer db.Close()
-		f := func(want database.Cause, took time.Duration, cmd database.Command, beside func() error) {
+		f := func(want database.Cause, took time.Duration, cmd database.Command, background func() error) {
 			t.Helper()
 			data.Store(int64(took + time.Second))
 			done := make(chan error, 1)
-			go func() { done <- beside() }()
+			go func() { done <- background() }()
 			synctest.Wait()
 			must(t, db.Do(t.Context(), cmd))
 			must(t, <-done)
@@ -51,7 +51,7 @@ func TestStalls_NameWhatWentOn(t *testing.T) {
 		f(database.CauseFlush, slow(30*time.Millisecond), put("c", `{}`), db.Env().Flush)
 		f(database.CauseSync, slow(40*time.Millisecond), put("d", `{}`), db.Env().Sync)
 		slow(0)
-		f(database.CauseProcessor, 50*time.Millisecond, &writesThen{id: "e", fail: func() error { <-time.After(50 * time.Millisecond); return nil }}, nothing)
+		f(database.CauseProcessor, 50*time.Millisecond, &writeThenFail{id: "e", fail: func() error { <-time.After(50 * time.Millisecond); return nil }}, nothing)
 
 		slow(15 * time.Millisecond)
 		for range 20 {

@@ -20,9 +20,9 @@ import (
 //
 // An Uploads is not safe for concurrent use.
 type Uploads struct {
-	db        *DB
-	heldBytes int           // the size of the content tails that are buffered until their command runs
-	numbers   []blob.Number // the streams written in advance
+	db            *DB
+	bufferedBytes int           // the size of the content tails that are buffered until their command runs
+	numbers       []blob.Number // the streams written in advance
 }
 
 // NewUploads returns an empty Uploads. The caller must close it after the command that attaches the
@@ -39,13 +39,13 @@ func (u *Uploads) Close() {
 
 // Upload receives one content through Write calls, for callers that cannot block in Uploads.Read.
 type Upload struct {
-	upload
-	piece []byte // up to uploadPartBytes that are not written yet
+	uploadState
+	part []byte // up to uploadPartBytes that are not written yet
 }
 
 // Begin starts the upload of another content.
 func (u *Uploads) Begin() *Upload {
-	return &Upload{upload: upload{uploads: u, hash: sha256.New()}}
+	return &Upload{uploadState: uploadState{uploads: u, hash: sha256.New()}}
 }
 
 // Write appends p to the content. The errors are the same as for Do.
@@ -53,30 +53,30 @@ func (r *Upload) Write(ctx context.Context, p []byte) error {
 	r.hash.Write(p)
 	r.content.Length += int64(len(p))
 	for len(p) > 0 {
-		if len(r.piece) == pieceBytes {
-			if err := r.writeAhead(ctx, r.piece); err != nil {
+		if len(r.part) == uploadPartBytes {
+			if err := r.writePart(ctx, r.part); err != nil {
 				return err
 			}
-			r.piece = r.piece[:0]
+			r.part = r.part[:0]
 		}
-		n := min(len(p), pieceBytes-len(r.piece))
-		r.piece, p = append(r.piece, p[:n]...), p[n:]
+		n := min(len(p), uploadPartBytes-len(r.part))
+		r.part, p = append(r.part, p[:n]...), p[n:]
 	}
 	return nil
 }
 
 // Finish ends the upload and returns the content, part of which may still be in memory.
 func (r *Upload) Finish(ctx context.Context) (bundle.Content, error) {
-	return r.finish(ctx, r.piece)
+	return r.finish(ctx, r.part)
 }
 
 // Flush writes the buffered parts of the given contents in one transaction, so that many short
 // contents cost only one write.
-func (u *Uploads) Settle(ctx context.Context, contents []*bundle.Content) error {
+func (u *Uploads) Flush(ctx context.Context, contents []*bundle.Content) error {
 	var batch Batch
 	for _, c := range contents {
 		if c.Number == 0 || len(c.Rest) > 0 {
-			batch.Commands = append(batch.Commands, &writeAhead{cleaner: &u.db.cleaner, uploads: u, content: *c, piece: c.Rest})
+			batch.Commands = append(batch.Commands, &writeUploadPart{cleaner: &u.db.cleaner, uploads: u, content: *c, part: c.Rest})
 		}
 	}
 	if len(batch.Commands) == 0 {
@@ -88,8 +88,8 @@ func (u *Uploads) Settle(ctx context.Context, contents []*bundle.Content) error 
 	i := 0
 	for _, c := range contents {
 		if c.Number == 0 || len(c.Rest) > 0 {
-			done, _ := batch.Commands[i].(*writeAhead)
-			u.heldBytes -= len(c.Rest)
+			done, _ := batch.Commands[i].(*writeUploadPart)
+			u.bufferedBytes -= len(c.Rest)
 			*c = done.out
 			c.Rest = nil
 			i++
@@ -99,29 +99,29 @@ func (u *Uploads) Settle(ctx context.Context, contents []*bundle.Content) error 
 }
 
 // partPool holds the buffers that uploads are read into.
-var pieces = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
+var partPool = sync.Pool{New: func() any { return new([uploadPartBytes]byte) }}
 
 // Read reads a content to its end, and stages it. It returns the errors of from unchanged, and the
 // errors of Do.
 func (u *Uploads) Read(ctx context.Context, from io.Reader) (bundle.Content, error) {
-	piece, _ := pieces.Get().(*[pieceBytes]byte)
-	defer pieces.Put(piece)
-	r := upload{uploads: u, hash: sha256.New()}
+	part, _ := partPool.Get().(*[uploadPartBytes]byte)
+	defer partPool.Put(part)
+	r := uploadState{uploads: u, hash: sha256.New()}
 	for {
-		n, ended, err := fill(piece[:], from)
+		n, eof, err := fill(part[:], from)
 		if err != nil {
 			return bundle.Content{}, err
 		}
-		r.hash.Write(piece[:n])
+		r.hash.Write(part[:n])
 		r.content.Length += int64(n)
-		if ended {
-			content, err := r.finish(ctx, piece[:n])
+		if eof {
+			content, err := r.finish(ctx, part[:n])
 			if err == nil {
 				err = u.Stage(ctx, &content)
 			}
 			return content, err
 		}
-		if err := r.writeAhead(ctx, piece[:n]); err != nil {
+		if err := r.writePart(ctx, part[:n]); err != nil {
 			return bundle.Content{}, err
 		}
 	}
@@ -129,7 +129,7 @@ func (u *Uploads) Read(ctx context.Context, from io.Reader) (bundle.Content, err
 
 // fill reads until p is full or from reaches EOF. Unlike io.ReadFull, it distinguishes a normal end
 // from a truncated stream.
-func fill(p []byte, from io.Reader) (n int, ended bool, err error) {
+func fill(p []byte, from io.Reader) (n int, eof bool, err error) {
 	for n < len(p) {
 		read, err := from.Read(p[n:])
 		n += read
@@ -144,14 +144,14 @@ func fill(p []byte, from io.Reader) (n int, ended bool, err error) {
 }
 
 // uploadState holds the state of one content that is being uploaded.
-type upload struct {
+type uploadState struct {
 	uploads *Uploads
 	hash    hash.Hash
 	content bundle.Content
 }
 
-func (r *upload) writeAhead(ctx context.Context, piece []byte) error {
-	cmd := writeAhead{cleaner: &r.uploads.db.cleaner, uploads: r.uploads, content: r.content, piece: piece}
+func (r *uploadState) writePart(ctx context.Context, part []byte) error {
+	cmd := writeUploadPart{cleaner: &r.uploads.db.cleaner, uploads: r.uploads, content: r.content, part: part}
 	db := r.uploads.db
 	if err := db.Do(db.untracked(ctx), &cmd); err != nil {
 		return err
@@ -162,33 +162,33 @@ func (r *upload) writeAhead(ctx context.Context, piece []byte) error {
 
 // finish buffers the tail of the content for the command that attaches it. If other contents have
 // used up the buffer limit, it writes the tail instead.
-func (r *upload) finish(ctx context.Context, rest []byte) (bundle.Content, error) {
+func (r *uploadState) finish(ctx context.Context, rest []byte) (bundle.Content, error) {
 	r.hash.Sum(r.content.Hash[:0])
-	if r.uploads.heldBytes+len(rest) > heldBytesMax {
-		err := r.writeAhead(ctx, rest)
+	if r.uploads.bufferedBytes+len(rest) > uploadBufferBytesMax {
+		err := r.writePart(ctx, rest)
 		return r.content, err
 	}
-	r.uploads.heldBytes += len(rest)
+	r.uploads.bufferedBytes += len(rest)
 	r.content.Rest = bytes.Clone(rest)
 	return r.content, nil
 }
 
 // writeUploadPart is the command that stores one part of an upload.
-type writeAhead struct {
+type writeUploadPart struct {
 	cleaner *cleaner
 	uploads *Uploads
 	content bundle.Content // the state before this part
-	piece   []byte
+	part    []byte
 	out     bundle.Content
 }
 
 // Run implements Command.
-func (c *writeAhead) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	if c.out, err = store.WriteAhead(tx, c.content, c.piece); err == nil && c.content.Number == 0 {
+func (c *writeUploadPart) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	if c.out, err = store.WriteChunks(tx, c.content, c.part); err == nil && c.content.Number == 0 {
 		c.cleaner.beginUpload(c.uploads, c.out.Number)
 	}
 	return err
 }
 
 // SizeBytes implements Command.
-func (c *writeAhead) SizeBytes() int { return len(c.piece) }
+func (c *writeUploadPart) SizeBytes() int { return len(c.part) }

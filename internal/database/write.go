@@ -35,7 +35,7 @@ func (db *DB) Do(ctx context.Context, cmd Command) error {
 	if err := db.throttle(ctx); err != nil {
 		return err
 	}
-	if p, ok := plansAhead(cmd); ok {
+	if p, ok := asPlanner(cmd); ok {
 		return db.doPlanned(ctx, cmd, p)
 	}
 	return db.commit(ctx, cmd)
@@ -73,7 +73,7 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	}
 	p.cmd = nil
 	db.pendings.Put(p)
-	db.noteRefusal(err)
+	db.recordRefusal(err)
 	return err
 }
 
@@ -82,16 +82,16 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 // The next committer runs its batch on top of this one while this one is being written.
 func (db *DB) commitBatch() {
 	start, throttles := db.batchLog.now(), db.env.Throttles()
-	db.YieldLeases()
+	db.ExpireSnapshots()
 	b := db.takeBatch()
 	commit, err := b.run()
-	var place uint64
+	var seq uint64
 	if err == nil {
-		place = db.outbox.put(commit, b.written)
+		seq = db.outbox.put(commit, b.events)
 	}
 	if planted.Is(planted.TellEarly) {
-		db.changes.Publish(b.written)
-		place = 0
+		db.changes.Publish(b.events)
+		seq = 0
 	}
 	released := db.store.TakeReleased()
 	b.touched = db.store.TakeTouched(b.touched[:0])
@@ -103,17 +103,17 @@ func (db *DB) commitBatch() {
 		db.cleaner.wake()
 	}
 	if err == nil {
-		db.indexes.Ring(b.touched)
-		db.written.wake(b.touched)
+		db.indexes.Notify(b.touched)
+		db.collectionSignals.wake(b.touched)
 	}
-	db.awaited.wake()
-	b.settle(err)
+	db.commitSignal.wake()
+	b.setOutcomes(err)
 	b.record()
-	db.queue.written()
-	db.noteStall(db.batchLog.add(start, b.commands), db.env.Throttles() != throttles)
-	db.outbox.publish(&db.changes, place)
-	b.answer()
-	b.learn()
+	db.queue.finishWrite()
+	db.recordStall(db.batchLog.add(start, b.commands), db.env.Throttles() != throttles)
+	db.outbox.publish(&db.changes, seq)
+	b.wakeCallers()
+	b.commitSessions()
 	db.returnBatch(b)
 }
 

@@ -13,8 +13,8 @@ import (
 type signal uint8
 
 const (
-	answered signal = iota // the command has completed, and its outcome is in pending.err
-	lead                   // the command is first in the queue, and its caller must commit the next batch
+	signalDone   signal = iota // the command has completed, and its outcome is in pending.err
+	signalCommit               // the command is first in the queue, and its caller must commit the next batch
 )
 
 // pending is a command in the queue.
@@ -37,25 +37,25 @@ type writeQueue struct {
 
 	// wakeup wakes a committer whose batch can still grow, when a command arrives or the previous
 	// write ends. It has capacity 1, so that signals coalesce.
-	bell chan struct{}
+	wakeup chan struct{}
 
-	mu      sync.Mutex // guards the fields below
-	waiting []*pending
-	led     bool // a caller is the committer, or has been signaled to become it
-	growing bool // the committer is waiting on wakeup
-	writing int  // the number of batches that have run and are not written yet
-	closed  bool
-	idle    sync.Cond // signaled when writing decreases; uses mu
+	mu           sync.Mutex // guards the fields below
+	waiting      []*pending
+	hasCommitter bool // a caller is the committer, or has been signaled to become it
+	growing      bool // the committer is waiting on wakeup
+	writing      int  // the number of batches that have run and are not written yet
+	closed       bool
+	idle         sync.Cond // signaled when writing decreases; uses mu
 }
 
 func newWriteQueue(name string, bytesMax int) *writeQueue {
-	q := &writeQueue{name: name, bytesMax: bytesMax, bell: make(chan struct{}, 1)}
+	q := &writeQueue{name: name, bytesMax: bytesMax, wakeup: make(chan struct{}, 1)}
 	q.idle.L = &q.mu
 	return q
 }
 
 // add queues p. It returns true if the caller must commit the next batch.
-func (q *writeQueue) add(p *pending) (leads bool, err error) {
+func (q *writeQueue) add(p *pending) (isCommitter bool, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.closed {
@@ -68,27 +68,27 @@ func (q *writeQueue) add(p *pending) (leads bool, err error) {
 	q.waiting = append(q.waiting, p)
 	if q.growing {
 		q.growing = false
-		q.ring()
+		q.wakeCommitter()
 	}
-	if q.led {
+	if q.hasCommitter {
 		return false, nil
 	}
-	q.led = true
+	q.hasCommitter = true
 	return true, nil
 }
 
 // wait blocks until p has completed (false) or its caller must commit the next batch (true). If ctx
 // ends while p is still queued, wait withdraws it. Once p is in a batch, it can no longer be
 // canceled, so wait waits for its outcome.
-func (q *writeQueue) wait(ctx context.Context, p *pending) (leads bool, err error) {
+func (q *writeQueue) wait(ctx context.Context, p *pending) (isCommitter bool, err error) {
 	select {
 	case s := <-p.wake:
-		return s == lead, nil
+		return s == signalCommit, nil
 	case <-ctx.Done():
 		if q.withdraw(p) {
 			return false, ctx.Err()
 		}
-		return <-p.wake == lead, nil
+		return <-p.wake == signalCommit, nil
 	}
 }
 
@@ -116,7 +116,7 @@ func (q *writeQueue) takeMore(b *batch, await bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	n := 0
-	for n < min(len(q.waiting), takeCountMax) && (len(b.commands) == 0 || b.hasRoom()) {
+	for n < min(len(q.waiting), takeCountMax) && (len(b.commands) == 0 || b.hasCapacity()) {
 		size := q.waiting[n].cmd.SizeBytes()
 		if len(b.commands) > 0 && b.sizeBytes+size > q.bytesMax {
 			b.sizeBytes = q.bytesMax // mark the batch as full
@@ -140,16 +140,16 @@ func (q *writeQueue) handOver() {
 	defer q.mu.Unlock()
 	q.writing++
 	if len(q.waiting) > 0 {
-		q.waiting[0].wake <- lead
+		q.waiting[0].wake <- signalCommit
 		return
 	}
-	q.led = false
+	q.hasCommitter = false
 }
 
 // finishWrite records that an earlier committer's batch has been written or has failed, so a batch
 // that has been growing meanwhile must close. It yields the CPU, so that this next batch starts its
 // write before any caller is woken.
-func (q *writeQueue) written() {
+func (q *writeQueue) finishWrite() {
 	if q.endGrowing() {
 		runtime.Gosched()
 	}
@@ -160,14 +160,14 @@ func (q *writeQueue) endGrowing() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.writing--
-	q.ring()
+	q.wakeCommitter()
 	q.idle.Broadcast()
 	return q.growing
 }
 
-func (q *writeQueue) ring() {
+func (q *writeQueue) wakeCommitter() {
 	select {
-	case q.bell <- struct{}{}:
+	case q.wakeup <- struct{}{}:
 	default:
 	}
 }
@@ -184,7 +184,7 @@ func (q *writeQueue) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.closed = true
-	for q.led || q.writing > 0 {
+	for q.hasCommitter || q.writing > 0 {
 		q.idle.Wait()
 	}
 }

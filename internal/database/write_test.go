@@ -105,13 +105,13 @@ func (b *blocker) Run(*storage.WriteTx, *bundle.Store) error {
 func (b *blocker) SizeBytes() int { return 0 }
 
 // writeThenFail is a command that writes a document and then fails.
-type writesThen struct {
+type writeThenFail struct {
 	id   string
 	fail func() error
 	runs int
 }
 
-func (w *writesThen) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (w *writeThenFail) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	w.runs++
 	if err := put(w.id, `{"bad":true}`).Run(tx, store); err != nil {
 		return err
@@ -119,17 +119,17 @@ func (w *writesThen) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return w.fail()
 }
 
-func (w *writesThen) SizeBytes() int { return 10 }
+func (w *writeThenFail) SizeBytes() int { return 10 }
 
 // runQueued starts all commands while the committer is blocked, so that they share one batch, and
 // returns their errors.
-func queued(t *testing.T, db *database.DB, cmds []database.Command) []error {
+func runQueued(t *testing.T, db *database.DB, cmds []database.Command) []error {
 	t.Helper()
-	return queuedBy(t, db, db.Do, cmds)
+	return runQueuedWith(t, db, db.Do, cmds)
 }
 
 // runQueuedWith is like runQueued, but runs the commands with do.
-func queuedBy(t *testing.T, db *database.DB, do func(context.Context, database.Command) error, cmds []database.Command) []error {
+func runQueuedWith(t *testing.T, db *database.DB, do func(context.Context, database.Command) error, cmds []database.Command) []error {
 	t.Helper()
 	b := newBlocker()
 	held := make(chan error, 1)
@@ -177,7 +177,7 @@ func TestDo_MergesWaitingCommandsIntoOneTransaction(t *testing.T) {
 	for i := range 64 {
 		cmds = append(cmds, put(fmt.Sprintf("doc/%d", i), `{}`))
 	}
-	for i, err := range queued(t, db, cmds) {
+	for i, err := range runQueued(t, db, cmds) {
 		if err != nil {
 			t.Errorf("put %d: %v", i, err)
 		}
@@ -195,8 +195,8 @@ func TestDo_MergesWaitingCommandsIntoOneTransaction(t *testing.T) {
 	}
 }
 
-func TestDo_FailsTheGuiltyCommandAlone(t *testing.T) {
-	guilty := errors.New("guilty")
+func TestDo_FailingCommandDoesNotAffectOthers(t *testing.T) {
+	errFailed := errors.New("guilty")
 	f := func(name string, fail func() error, check func(error) bool) {
 		t.Run(name, func(t *testing.T) {
 			db := open(t, memfs.New())
@@ -206,9 +206,9 @@ func TestDo_FailsTheGuiltyCommandAlone(t *testing.T) {
 			}
 			bad := map[int]bool{0: true, 7: true, 19: true}
 			for i := range bad {
-				cmds[i] = &writesThen{id: fmt.Sprintf("bad/%d", i), fail: fail}
+				cmds[i] = &writeThenFail{id: fmt.Sprintf("bad/%d", i), fail: fail}
 			}
-			for i, err := range queued(t, db, cmds) {
+			for i, err := range runQueued(t, db, cmds) {
 				if bad[i] != check(err) || (!bad[i] && err != nil) {
 					t.Errorf("command %d: %v", i, err)
 				}
@@ -224,7 +224,7 @@ func TestDo_FailsTheGuiltyCommandAlone(t *testing.T) {
 			}
 		})
 	}
-	f("error after a change", func() error { return guilty }, func(err error) bool { return errors.Is(err, guilty) })
+	f("error after a change", func() error { return errFailed }, func(err error) bool { return errors.Is(err, errFailed) })
 	f("panic", func() error { panic("defect") }, func(err error) bool {
 		var p *database.PanicError
 		return errors.As(err, &p)
@@ -233,19 +233,19 @@ func TestDo_FailsTheGuiltyCommandAlone(t *testing.T) {
 
 // If more commands fail than a batch allows rollbacks, the rest run one by one, and each still gets
 // its own outcome.
-func TestDo_ManyGuiltyCommands(t *testing.T) {
+func TestDo_ManyFailingCommands(t *testing.T) {
 	db := open(t, memfs.New())
-	guilty := errors.New("guilty")
+	errFailed := errors.New("guilty")
 	var cmds []database.Command
 	for i := range 40 {
 		if i%2 == 0 {
-			cmds = append(cmds, &writesThen{id: "bad", fail: func() error { return guilty }})
+			cmds = append(cmds, &writeThenFail{id: "bad", fail: func() error { return errFailed }})
 		} else {
 			cmds = append(cmds, put(fmt.Sprintf("doc/%d", i), `{}`))
 		}
 	}
-	for i, err := range queued(t, db, cmds) {
-		if (i%2 == 0) != errors.Is(err, guilty) {
+	for i, err := range runQueued(t, db, cmds) {
+		if (i%2 == 0) != errors.Is(err, errFailed) {
 			t.Errorf("command %d: %v", i, err)
 		}
 	}
@@ -263,7 +263,7 @@ func TestDo_RefusedCommandDoesNotDropItsBatch(t *testing.T) {
 	refused := put("x", `{}`)
 	refused.In.Expected = docstore.At("A:1-0123456789012345678901")
 	first := &counted{Command: put("a", `{}`)}
-	errs := queued(t, db, []database.Command{first, refused})
+	errs := runQueued(t, db, []database.Command{first, refused})
 	var conflict *docstore.ConflictError
 	if errs[0] != nil || !errors.As(errs[1], &conflict) {
 		t.Fatalf("errors %v", errs)
@@ -310,7 +310,7 @@ func TestDo_WithdrawsAWaitingCommandWhenItsContextEnds(t *testing.T) {
 	}
 }
 
-func TestClose_AnswersWhatWaits(t *testing.T) {
+func TestClose_CompletesQueuedCommands(t *testing.T) {
 	db := open(t, memfs.New())
 	b := newBlocker()
 	held := make(chan error, 1)
@@ -357,7 +357,7 @@ func TestDo_ConcurrentWritersLoseNothing(t *testing.T) {
 }
 
 // Queued commands are split into transactions of the configured size.
-func TestDo_KeepsBatchesWithinTheirBytes(t *testing.T) {
+func TestDo_RespectsBatchBytesMax(t *testing.T) {
 	o := smallOptions(memfs.New())
 	o.BatchBytesMax = 2500
 	db, err := database.Open(o)
@@ -369,7 +369,7 @@ func TestDo_KeepsBatchesWithinTheirBytes(t *testing.T) {
 	for i := range 6 {
 		cmds = append(cmds, put(fmt.Sprint("a", i), `{"s":"`+strings.Repeat("x", 1000)+`"}`))
 	}
-	for _, err := range queued(t, db, cmds) {
+	for _, err := range runQueued(t, db, cmds) {
 		if err != nil {
 			t.Error(err)
 		}

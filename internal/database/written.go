@@ -10,19 +10,19 @@ import (
 // NextWrite returns a channel that is closed when the next commit that writes to a collection
 // becomes readable. The name is case-insensitive, and an empty name means any collection. Call it
 // before reading a snapshot, so that no commit is missed.
-func (db *DB) Written(collection string) <-chan struct{} {
-	return db.written.next(string(docstore.Folded(collection)))
+func (db *DB) NextWrite(collection string) <-chan struct{} {
+	return db.collectionSignals.next(string(docstore.Folded(collection)))
 }
 
 // collectionSignals wakes the goroutines that wait for the next commit to a collection.
-type awaitedCollections struct {
+type collectionSignals struct {
 	used atomic.Bool // set by the first waiter; until then, commits take no lock
 
 	mu       sync.Mutex // guards channels
 	channels map[string]chan struct{}
 }
 
-func (w *awaitedCollections) next(folded string) <-chan struct{} {
+func (w *collectionSignals) next(folded string) <-chan struct{} {
 	w.used.Store(true)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -39,7 +39,7 @@ func (w *awaitedCollections) next(folded string) <-chan struct{} {
 
 // wake wakes the waiters of the touched collections. It is called when a commit has become
 // readable. An empty name in touched means all collections.
-func (w *awaitedCollections) wake(touched []string) {
+func (w *collectionSignals) wake(touched []string) {
 	if len(touched) == 0 || !w.used.Load() {
 		return
 	}
@@ -56,7 +56,7 @@ func (w *awaitedCollections) wake(touched []string) {
 	}
 }
 
-func (w *awaitedCollections) close(folded string) {
+func (w *collectionSignals) close(folded string) {
 	if c := w.channels[folded]; c != nil {
 		close(c)
 		delete(w.channels, folded)

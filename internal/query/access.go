@@ -23,13 +23,13 @@ const (
 
 // accessPath describes how a query without an index finds its documents. ids has no duplicates,
 // ignoring case.
-type access struct {
+type accessPath struct {
 	kind   accessKind
 	ids    []string
 	prefix string
 }
 
-func (a access) String() string {
+func (a accessPath) String() string {
 	switch a.kind {
 	case accessIDs:
 		return "ids " + strings.Join(a.ids, " ")
@@ -44,24 +44,24 @@ func (a access) String() string {
 
 // planWhere chooses the access path for a condition that isStoreCondition has accepted. c may be
 // nil.
-func (b *planner) planWhere(c rql.Condition) access {
+func (b *planner) planWhere(c rql.Condition) accessPath {
 	switch c := c.(type) {
 	case *rql.Compare:
 		return b.byIDs([]jsondoc.Value{b.value(c.Right)})
 	case *rql.In:
 		return b.byIDs(b.list(c.List))
 	case *rql.Match:
-		return access{kind: accessPrefix, prefix: b.sought(c)}
+		return accessPath{kind: accessPrefix, prefix: b.matchText(c)}
 	case *rql.Constant:
 		if !c.Value {
-			return access{kind: accessNone}
+			return accessPath{kind: accessNone}
 		}
 	}
-	return access{}
+	return accessPath{}
 }
 
 // isStoreCondition reports whether the document store can evaluate c without an index.
-func (b *planner) isDirect(c rql.Condition) bool {
+func (b *planner) isStoreCondition(c rql.Condition) bool {
 	var operand rql.Value
 	switch c := c.(type) {
 	case *rql.Constant:
@@ -85,10 +85,10 @@ func (b *planner) isDirect(c rql.Condition) bool {
 
 // byIDs returns an access path for the strings among values. No other kind of value can equal an
 // ID, and the = operator does not look inside arrays.
-func (b *planner) byIDs(values []jsondoc.Value) access {
-	ids := distinct(onlyTexts(values))
+func (b *planner) byIDs(values []jsondoc.Value) accessPath {
+	ids := distinctIDs(stringsOf(values))
 	if len(ids) == 0 {
-		return access{kind: accessNone}
+		return accessPath{kind: accessNone}
 	}
-	return access{kind: accessIDs, ids: ids}
+	return accessPath{kind: accessIDs, ids: ids}
 }

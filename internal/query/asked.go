@@ -13,7 +13,7 @@ import (
 )
 
 // queriedField is a field that a query uses in an explicitly named index.
-type asked struct {
+type queriedField struct {
 	rql.Pos
 
 	name     string
@@ -23,7 +23,7 @@ type asked struct {
 // checkFields rejects fields that the index cannot have. Such a field is usually a typo, which an
 // empty result would hide. A field that any index entry has ever had is accepted, regardless of the
 // definition. For a facet, an unknown field produces a hint instead of an error.
-func (x *Index) checkFields(all []asked) (hints []schema.Hint, err error) {
+func (x *Index) checkFields(all []queriedField) (hints []schema.Hint, err error) {
 	if x.Fields == nil {
 		return nil, nil
 	}
@@ -31,7 +31,7 @@ func (x *Index) checkFields(all []asked) (hints []schema.Hint, err error) {
 		if strings.HasPrefix(f.name, "@") || f.name == inverted.FieldID {
 			continue
 		}
-		found, err := x.Rows.Field(f.name)
+		found, err := x.Reader.Field(f.name)
 		if err != nil {
 			return nil, fmt.Errorf("look for field %s: %w", f.name, err)
 		}
@@ -41,16 +41,16 @@ func (x *Index) checkFields(all []asked) (hints []schema.Hint, err error) {
 		if found != nil || slices.Contains(x.Fields, f.name) {
 			continue
 		}
-		meant := spelling.Meant(f.name, x.Fields...)
+		suggestion := spelling.Suggest(f.name, x.Fields...)
 		if f.optional {
 			if len(hints) < schema.HintsMax {
-				hints = append(hints, schema.NewHint(schema.UnknownField, f.name, meant, fmt.Sprintf("The index %s has no field %q.", x.Name, f.name)))
+				hints = append(hints, schema.NewHint(schema.UnknownField, f.name, suggestion, fmt.Sprintf("The index %s has no field %q.", x.Name, f.name)))
 			}
 			continue
 		}
 		instead := "available fields: " + strings.Join(x.Fields, ", ")
-		if meant != "" {
-			instead = "did you mean " + meant + "? Available fields: " + strings.Join(x.Fields, ", ")
+		if suggestion != "" {
+			instead = "did you mean " + suggestion + "? Available fields: " + strings.Join(x.Fields, ", ")
 		}
 		return nil, &InvalidError{Pos: f.Pos, What: fmt.Sprintf("index %s has no field %s", x.Name, f.name), Instead: instead}
 	}

@@ -14,7 +14,7 @@ func BenchmarkRun(b *testing.B) {
 	d := newDatabase(b)
 	defer d.close(b)
 	for i := range 1000 {
-		d.put(b, stored{id: fmt.Sprintf("users/%d-A", i), collection: "Users", refs: []string{"users/7-A"}})
+		d.put(b, modelDoc{id: fmt.Sprintf("users/%d-A", i), collection: "Users", refs: []string{"users/7-A"}})
 	}
 	for _, q := range []struct{ name, text string }{
 		{"id", "from Users where id() = 'users/500-A'"},
@@ -75,7 +75,7 @@ func BenchmarkProject(b *testing.B) {
 				b.Fatal(err)
 			}
 			err = d.env.View(func(tx *storage.ReadTx) error {
-				r, err := p.Run(context.Background(), tx, d.world(), wholePage)
+				r, err := p.Run(context.Background(), tx, d.queryDatabase(), wholePage)
 				if err != nil {
 					return err
 				}
@@ -102,7 +102,7 @@ func BenchmarkProject(b *testing.B) {
 
 // The cost of an index query depends on the size of the page, not on the number of matches.
 func BenchmarkRun_OnIndex(b *testing.B) {
-	x := newIndexed(b)
+	x := newIndexedDatabase(b)
 	for i := range 10_000 {
 		x.write(b, fmt.Sprintf("shops/%d", i), fmt.Sprintf(`{"city":"city %d","size":%d,"note":"a shop like many"}`, i%100, i))
 	}

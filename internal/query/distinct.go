@@ -11,7 +11,7 @@ import (
 )
 
 // distinctSet remembers the rows that select distinct has accepted. The zero value is an empty set.
-type seen struct {
+type distinctSet struct {
 	hashes map[xxh3.Uint128]bool
 	parser jsondoc.Parser
 	text   []byte // the current row as JSON
@@ -21,13 +21,13 @@ type seen struct {
 
 // isDistinct reports whether no earlier row had the same column values. Values are compared like
 // group by keys, so 7 equals 7.0.
-func (r *Result) isNew(row *Row) (bool, error) {
+func (r *Result) isDistinct(row *Row) (bool, error) {
 	p := &r.projector
 	if err := p.moveTo(r, row); err != nil {
 		return false, err
 	}
-	s := &p.seen
-	text, err := p.appendMembers(append(s.text[:0], '{'), r.plan.selection)
+	s := &p.distinct
+	text, err := p.appendColumns(append(s.text[:0], '{'), r.plan.selection)
 	if err != nil {
 		return false, err
 	}
@@ -36,7 +36,7 @@ func (r *Result) isNew(row *Row) (bool, error) {
 }
 
 // add adds the row in s.text to the set and reports whether it is new.
-func (s *seen) add() (bool, error) {
+func (s *distinctSet) add() (bool, error) {
 	var err error
 	if s.row, err = s.parser.Append(s.row[:0], s.text); err != nil {
 		return false, err

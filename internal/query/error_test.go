@@ -13,7 +13,7 @@ import (
 )
 
 // corrupt overwrites every value of a tree with garbage.
-func (d *database) damage(t *testing.T, tree string) {
+func (d *database) corrupt(t *testing.T, tree string) {
 	t.Helper()
 	d.update(t, func(tx *storage.WriteTx) error {
 		w, err := tx.WriteTree(tree)
@@ -40,19 +40,19 @@ func (d *database) damage(t *testing.T, tree string) {
 
 // Unreadable data must produce an error of kind Corrupt from the step that reads it, never a
 // shorter result.
-func TestRun_ReportsDamage(t *testing.T) {
+func TestRun_ReportsCorruption(t *testing.T) {
 	f := func(tree, text, wantStep string) {
 		t.Helper()
 		d := newDatabase(t)
 		defer d.close(t)
-		d.put(t, stored{id: "users/1-A", collection: "Users", refs: []string{"users/1-A"}})
-		d.put(t, stored{id: "users/2-A", collection: "Users", refs: []string{"users/1-A"}})
-		d.damage(t, tree)
+		d.put(t, modelDoc{id: "users/1-A", collection: "Users", refs: []string{"users/1-A"}})
+		d.put(t, modelDoc{id: "users/2-A", collection: "Users", refs: []string{"users/1-A"}})
+		d.corrupt(t, tree)
 		p, err := plan(t, text, "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		step, err := d.steps(p)
+		step, err := d.runUntilError(p)
 		if step != wantStep || fault.Of(err) != fault.Corrupt {
 			t.Errorf("%s damaged, %s: got %v of kind %v from %s, want one of kind corrupt from %s", tree, text, err, fault.Of(err), step, wantStep)
 		}
@@ -69,7 +69,7 @@ func TestRun_ReportsDamage(t *testing.T) {
 }
 
 // runUntilError runs the plan and returns the name of the step that failed.
-func (d *database) steps(p *query.Plan) (step string, err error) {
+func (d *database) runUntilError(p *query.Plan) (step string, err error) {
 	err = d.env.View(func(tx *storage.ReadTx) error {
 		step = "Run"
 		r, err := p.Run(context.Background(), tx, query.Database{Store: d.store}, wholePage)
@@ -89,17 +89,17 @@ func (d *database) steps(p *query.Plan) (step string, err error) {
 	return step, err
 }
 
-func TestRows_BoundsWhatIsSortedInMemory(t *testing.T) {
+func TestRows_LimitsInMemorySort(t *testing.T) {
 	d := newDatabase(t)
 	defer d.close(t)
 	for _, id := range []string{"a", "b", "c"} {
-		d.put(t, stored{id: id, collection: "Users"})
+		d.put(t, modelDoc{id: id, collection: "Users"})
 	}
 	p, err := plan(t, "from Users order by id() desc", "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := func(most int, wantIDs string, wantErr error) {
+	f := func(limit int, wantIDs string, wantErr error) {
 		t.Helper()
 		var ids []string
 		err := d.env.View(func(tx *storage.ReadTx) error {
@@ -107,7 +107,7 @@ func TestRows_BoundsWhatIsSortedInMemory(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			for doc, err := range r.MatchesDown(most) {
+			for doc, err := range r.ByIDDesc(limit) {
 				if err != nil {
 					return err
 				}
@@ -115,14 +115,14 @@ func TestRows_BoundsWhatIsSortedInMemory(t *testing.T) {
 			}
 			return nil
 		})
-		var e *query.TooManyError
+		var e *query.TooManyIDsError
 		if got := strings.Join(ids, ""); got != wantIDs || errors.As(err, &e) != (wantErr != nil) {
-			t.Errorf("at most %d: got %q and %v, want %q and %v", most, got, err, wantIDs, wantErr)
+			t.Errorf("at most %d: got %q and %v, want %q and %v", limit, got, err, wantIDs, wantErr)
 		}
 		if wantErr != nil && (err.Error() != wantErr.Error() || fault.Of(err) != fault.TooLarge) {
-			t.Errorf("at most %d: got %v of kind %v, want %v", most, err, fault.Of(err), wantErr)
+			t.Errorf("at most %d: got %v of kind %v, want %v", limit, err, fault.Of(err), wantErr)
 		}
 	}
 	f(3, "cba", nil)
-	f(2, "", &query.TooManyError{Max: 2})
+	f(2, "", &query.TooManyIDsError{Max: 2})
 }

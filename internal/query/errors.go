@@ -20,7 +20,7 @@ type SorterError struct {
 func (e *SorterError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *SorterError) Error() string {
-	return fmt.Sprintf("%s: sorter '%s' does not exist; create it, or order by a field as string, long, double or alphaNumeric", e.Place(), e.Name)
+	return fmt.Sprintf("%s: sorter '%s' does not exist; create it, or order by a field as string, long, double or alphaNumeric", e.LineColumn(), e.Name)
 }
 
 // ParameterError reports a query parameter that has no value, or whose value is invalid where it is
@@ -28,10 +28,10 @@ func (e *SorterError) Error() string {
 type ParameterError = condition.ParameterError
 
 // TooManyIDsError reports a result that would have to be sorted in memory but is too large.
-type TooManyError struct{ Max int }
+type TooManyIDsError struct{ Max int }
 
-func (e *TooManyError) Kind() fault.Kind { return fault.TooLarge }
+func (e *TooManyIDsError) Kind() fault.Kind { return fault.TooLarge }
 
-func (e *TooManyError) Error() string {
+func (e *TooManyIDsError) Error() string {
 	return fmt.Sprintf("more than %d ids to order by id() desc: narrow the query with startsWith(id(), …), or order ascending", e.Max)
 }

@@ -22,8 +22,8 @@ type sourceState struct {
 }
 
 // readsRelated reports whether the result contains data other than the documents of the source.
-func (p *Plan) readsOthers() bool {
-	return p.includes != nil || len(p.loads) > 0 || p.selection != nil && p.selection.related
+func (p *Plan) readsRelated() bool {
+	return p.includes != nil || len(p.loads) > 0 || p.selection != nil && p.selection.readsRelated
 }
 
 // sourceState reads the document count and the last etag of the source. Related documents may be in
@@ -31,25 +31,25 @@ func (p *Plan) readsOthers() bool {
 // advance.
 func (p *Plan) sourceState(tx storage.Tx, db *Database) (state sourceState, err error) {
 	store := db.Store.Documents()
-	_, state.replica = db.Store.Owner()
+	_, state.replica = db.Store.LastWriter()
 	if p.volatile { // the same data gives a different result at a different time
 		state.values = uint64(db.Now.UnixNano())
 	}
-	if p.exchange && db.Values != nil {
+	if p.readsCompareExchange && db.Values != nil {
 		values, err := db.Values.State()
 		if err != nil {
 			return state, err
 		}
 		state.values += values
 	}
-	if p.all || p.index != "" || p.readsOthers() {
+	if p.allDocs || p.index != "" || p.readsRelated() {
 		stats, err := store.Stats(tx)
 		if err != nil {
 			return state, err
 		}
 		state.documents, state.lastEtag = stats.Documents, stats.LastEtag
 	}
-	if !p.all && p.index == "" {
+	if !p.allDocs && p.index == "" {
 		documents, lastEtag, err := store.CollectionState(tx, p.collection)
 		if err != nil {
 			return state, err
@@ -61,14 +61,14 @@ func (p *Plan) sourceState(tx storage.Tx, db *Database) (state sourceState, err 
 
 // queryHash hashes the query, its parameters, and the external values that were bound into the
 // plan, such as compare-exchange values.
-func identity(q *rql.Query, params jsondoc.Doc, exchanged []byte) uint64 {
+func queryHash(q *rql.Query, params jsondoc.Doc, external []byte) uint64 {
 	h := fnv.New64a()
 	h.Write([]byte(q.String()))
 	h.Write([]byte{0})
 	if len(params) > 0 {
 		h.Write(params.Text())
 	}
-	h.Write(exchanged)
+	h.Write(external)
 	return h.Sum64()
 }
 
@@ -76,7 +76,7 @@ func identity(q *rql.Query, params jsondoc.Doc, exchanged []byte) uint64 {
 // the source and of the index.
 func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
 	b := append(make([]byte, 0, 160), s.replica...)
-	for _, n := range [...]uint64{p.identity, uint64(s.documents), uint64(s.lastEtag), s.values, uint64(page.Start), uint64(page.Size)} {
+	for _, n := range [...]uint64{p.hash, uint64(s.documents), uint64(s.lastEtag), s.values, uint64(page.Start), uint64(page.Size)} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
 	if index != nil {
@@ -84,7 +84,7 @@ func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
 		b = append(b, index.Name...)
 		b = strconv.AppendBool(b, index.Stale)
 		b = strconv.AppendBool(b, index.Temporary)
-		b = strconv.AppendBool(b, page.Repeated)
+		b = strconv.AppendBool(b, page.KeepDuplicates)
 		b = strconv.AppendBool(b, page.Entries)
 	}
 	h := fnv.New64a()

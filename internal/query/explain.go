@@ -7,13 +7,13 @@ import (
 )
 
 // scoreClause is a clause of the condition that contributes to the score.
-type scorePart struct {
-	text string
-	of   func(row uint64) (float64, error)
+type scoreClause struct {
+	text  string
+	score func(row uint64) (float64, error)
 }
 
 // scoreClauses splits q into the clauses whose scores are summed: the operands of and and or.
-func (r *Result) partsOf(found *inverted.Result, q inverted.Query) (all []scorePart, err error) {
+func (r *Result) scoreClauses(found *inverted.Result, q inverted.Query) (all []scoreClause, err error) {
 	var terms []inverted.Query
 	switch q := q.(type) {
 	case inverted.And:
@@ -29,7 +29,7 @@ func (r *Result) partsOf(found *inverted.Result, q inverted.Query) (all []scoreP
 	}
 	if len(terms) > 1 {
 		for _, term := range terms {
-			parts, err := r.partsOf(found, term)
+			parts, err := r.scoreClauses(found, term)
 			if err != nil {
 				return nil, err
 			}
@@ -37,32 +37,32 @@ func (r *Result) partsOf(found *inverted.Result, q inverted.Query) (all []scoreP
 		}
 		return all, nil
 	}
-	settled, err := r.settled(q)
+	rewritten, err := r.rewrite(q)
 	if err != nil {
 		return nil, err
 	}
-	of, err := found.Part(settled)
-	if of == nil || err != nil {
+	score, err := found.ClauseScorer(rewritten)
+	if score == nil || err != nil {
 		return nil, err
 	}
-	return []scorePart{{conditionText(q), of}}, nil
+	return []scoreClause{{formatCondition(q), score}}, nil
 }
 
 // explain returns the explanation of a row's score: the total first, then the contribution of each
 // clause.
 func (r *Result) explain(row *Row) ([]string, error) {
-	why := []string{fmt.Sprintf("%v = relevance score for %s (BM25, multiplied by boosts)", row.Score, conditionText(r.plan.lookup.query))}
-	if len(r.parts) < 2 {
-		return why, nil
+	lines := []string{fmt.Sprintf("%v = relevance score for %s (BM25, multiplied by boosts)", row.Score, formatCondition(r.plan.lookup.query))}
+	if len(r.clauses) < 2 {
+		return lines, nil
 	}
-	for _, part := range r.parts {
-		score, err := part.of(row.hit)
+	for _, part := range r.clauses {
+		score, err := part.score(row.indexRow)
 		if err != nil {
 			return nil, err
 		}
 		if score != 0 {
-			why = append(why, fmt.Sprintf("%v from %s", score, part.text))
+			lines = append(lines, fmt.Sprintf("%v from %s", score, part.text))
 		}
 	}
-	return why, nil
+	return lines, nil
 }

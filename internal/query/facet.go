@@ -13,95 +13,95 @@ import (
 
 // allResultsFacet is the name by which clients know a facet without a field, and also its only
 // value.
-const allMatches = "@AllResults"
+const allResultsFacet = "@AllResults"
 
 // facet counts the matches by the values of a field, or by ranges.
 type facet struct {
-	name   string
-	field  string // empty for a range facet, and for a facet over all matches
-	ranges []facetRange
-	sums   []string // the fields whose numbers are aggregated
-	shown  []facetValue
+	name             string
+	field            string // empty for a range facet, and for a facet over all matches
+	ranges           []facetRange
+	aggregatedFields []string // the fields whose numbers are aggregated
+	aggregations     []facetAggregation
 
-	order     string // ValueAsc, ValueDesc, CountAsc or CountDesc
-	start     int
-	most      int
-	remaining bool // list the terms that fall after the page
+	order            string // ValueAsc, ValueDesc, CountAsc or CountDesc
+	start            int
+	pageSize         int
+	includeRemaining bool // list the terms that fall after the page
 }
 
 // facetRange is one of the ranges of a facet.
 type facetRange struct {
 	text  string // the range as RQL, with parameter values substituted
-	holds inverted.Query
+	query inverted.Query
 }
 
 // facetAggregation describes the aggregates of one numeric field that are reported for each facet
 // value. Several aggregate functions can share a name.
-type facetValue struct {
-	name                         string // empty if the facet has no aggregations
-	sum                          int    // index into facet.aggregatedFields
-	total, least, greatest, mean bool   // the aggregates to report
+type facetAggregation struct {
+	name                                   string // empty if the facet has no aggregations
+	fieldIndex                             int    // index into facet.aggregatedFields
+	wantSum, wantMin, wantMax, wantAverage bool   // the aggregates to report
 }
 
 // facets translates facet(…) into one facet, or into all the facets of a setup document.
 func (t *translator) facets(f *rql.Facet, alias string) []summary {
 	if f.Setup != nil {
-		return t.facetsOfSetup(f)
+		return t.facetsFromSetup(f)
 	}
 	var o options
 	if f.Options != nil {
 		o = t.options(f.Options)
 	}
-	made := t.newFacet(o, f.Pos)
+	result := t.newFacet(o, f.Pos)
 	for _, c := range f.Ranges {
-		made.ranges = append(made.ranges, facetRange{text: t.withValues(c), holds: t.condition(c)})
-		if made.name == "" {
-			made.name = fieldOfRange(c)
+		result.ranges = append(result.ranges, facetRange{text: t.formatRange(c), query: t.condition(c)})
+		if result.name == "" {
+			result.name = fieldOfRange(c)
 		}
 	}
 	if f.Field != nil {
-		made.field, made.name = t.field(f.Field, index.Plain), t.includePath(f.Field)
+		result.field, result.name = t.field(f.Field, index.Plain), t.includePath(f.Field)
 	}
 	for _, a := range f.Aggregations {
-		made.add(a.Func, t.field(a.Path, index.Plain), a.Alias)
+		result.addAggregation(a.Func, t.field(a.Path, index.Plain), a.Alias)
 	}
-	made.finish(alias)
-	return []summary{made}
+	result.finish(alias)
+	return []summary{result}
 }
 
 func (t *translator) newFacet(o options, at rql.Pos) *facet {
-	f := &facet{order: o.text("TermSortMode", "ValueAsc"), start: o.whole("Start", 0), most: o.whole("PageSize", allRows), remaining: o.is("IncludeRemainingTerms")}
+	f := &facet{order: o.text("TermSortMode", "ValueAsc"), start: o.integer("Start", 0), pageSize: o.integer("PageSize", allRows), includeRemaining: o.boolean("IncludeRemainingTerms")}
 	if !slices.Contains([]string{"ValueAsc", "ValueDesc", "CountAsc", "CountDesc"}, f.order) {
-		t.wrong(at, fmt.Sprintf("TermSortMode is %q", f.order), "it can be ValueAsc, ValueDesc, CountAsc or CountDesc")
+		t.reject(at, fmt.Sprintf("TermSortMode is %q", f.order), "it can be ValueAsc, ValueDesc, CountAsc or CountDesc")
 	}
 	return f
 }
 
 // addAggregation requests an aggregate function over a numeric field, reported under name.
-func (f *facet) add(function, field, name string) {
+func (f *facet) addAggregation(function, field, name string) {
 	if name == "" {
 		name = field
 	}
-	sum := slices.Index(f.sums, field)
+	sum := slices.Index(f.aggregatedFields, field)
 	if sum < 0 {
-		sum = len(f.sums)
-		f.sums = append(f.sums, field)
+		sum = len(f.aggregatedFields)
+		f.aggregatedFields = append(f.aggregatedFields, field)
 	}
-	i := slices.IndexFunc(f.shown, func(v facetValue) bool { return v.name == name && v.sum == sum })
+	i := slices.IndexFunc(f.aggregations, func(v facetAggregation) bool { return v.name == name && v.fieldIndex == sum })
 	if i < 0 {
-		i = len(f.shown)
-		f.shown = append(f.shown, facetValue{name: name, sum: sum})
+		i = len(f.aggregations)
+		f.aggregations = append(f.aggregations, facetAggregation{name: name, fieldIndex: sum})
 	}
-	v := &f.shown[i]
+	v := &f.aggregations[i]
 	switch function {
 	case "sum":
-		v.total = true
+		v.wantSum = true
 	case "min":
-		v.least = true
+		v.wantMin = true
 	case "max":
-		v.greatest = true
+		v.wantMax = true
 	case "avg":
-		v.mean = true
+		v.wantAverage = true
 	}
 }
 
@@ -112,10 +112,10 @@ func (f *facet) finish(alias string) {
 	case alias != "":
 		f.name = alias
 	case f.name == "":
-		f.name = allMatches
+		f.name = allResultsFacet
 	}
-	if len(f.shown) == 0 {
-		f.shown = []facetValue{{}}
+	if len(f.aggregations) == 0 {
+		f.aggregations = []facetAggregation{{}}
 	}
 }
 
@@ -133,7 +133,7 @@ func fieldOfRange(c rql.Condition) string {
 }
 
 // formatRange formats a range condition with its parameters replaced by their values.
-func (t *translator) withValues(c rql.Condition) string {
+func (t *translator) formatRange(c rql.Condition) string {
 	value := func(v rql.Value) rql.Value {
 		if _, ok := v.(*rql.Param); !ok {
 			return v
@@ -148,7 +148,7 @@ func (t *translator) withValues(c rql.Condition) string {
 	case *rql.And:
 		texts := make([]string, len(c.Terms))
 		for i, term := range c.Terms {
-			texts[i] = t.withValues(term)
+			texts[i] = t.formatRange(term)
 		}
 		return strings.Join(texts, " and ")
 	case *rql.Compare:

@@ -11,7 +11,7 @@ import (
 )
 
 // facetBucket is a facet value with the count and aggregates of the matches that have it.
-type counted struct {
+type facetBucket struct {
 	text string
 	inverted.Bucket
 }
@@ -21,25 +21,25 @@ func (f *facet) appendJSON(dst []byte, r *Result, found *inverted.Result) ([]byt
 	if err != nil {
 		return dst, err
 	}
-	r.referTo(f.field, all)
+	r.includeFacetTerms(f.field, all)
 	page := all[min(f.start, len(all)):]
-	rest := page[min(f.most, len(page)):]
+	rest := page[min(f.pageSize, len(page)):]
 	page = page[:len(page)-len(rest)]
 	dst = jsondoc.AppendString(append(dst, `{"Name":`...), f.name)
 	dst = append(dst, `,"Values":[`...)
 	for i, v := range page {
-		for j := range f.shown {
+		for j := range f.aggregations {
 			if i+j > 0 {
 				dst = append(dst, ',')
 			}
-			dst = f.shown[j].appendJSON(dst, &v)
+			dst = f.aggregations[j].appendJSON(dst, &v)
 		}
 	}
 	dst = append(dst, `],"RemainingTerms":[`...)
 	hits := 0
 	for i, v := range rest {
 		hits += v.Rows
-		if !f.remaining {
+		if !f.includeRemaining {
 			continue
 		}
 		if i > 0 {
@@ -54,22 +54,22 @@ func (f *facet) appendJSON(dst []byte, r *Result, found *inverted.Result) ([]byt
 
 // count returns the buckets of the facet. Ranges are in query order, and terms in the order that
 // the options specify.
-func (f *facet) count(found *inverted.Result) ([]counted, error) {
+func (f *facet) count(found *inverted.Result) ([]facetBucket, error) {
 	if f.field == "" {
 		return f.countRanges(found)
 	}
-	buckets, err := found.Buckets(f.field, f.sums...)
+	buckets, err := found.Buckets(f.field, f.aggregatedFields...)
 	if err != nil {
 		return nil, err
 	}
-	all := make([]counted, len(buckets))
+	all := make([]facetBucket, len(buckets))
 	for i, b := range buckets {
-		all[i] = counted{b.Text, b}
+		all[i] = facetBucket{b.Text, b}
 		if b.Null {
 			all[i].text = noUpperBound
 		}
 	}
-	slices.SortStableFunc(all, func(a, b counted) int {
+	slices.SortStableFunc(all, func(a, b facetBucket) int {
 		byText := strings.Compare(a.text, b.text)
 		switch f.order {
 		case "ValueDesc":
@@ -84,25 +84,25 @@ func (f *facet) count(found *inverted.Result) ([]counted, error) {
 	return all, nil
 }
 
-func (f *facet) countRanges(found *inverted.Result) ([]counted, error) {
+func (f *facet) countRanges(found *inverted.Result) ([]facetBucket, error) {
 	ranges := f.ranges
 	if len(ranges) == 0 {
-		ranges = []facetRange{{allMatches, inverted.All{}}}
+		ranges = []facetRange{{allResultsFacet, inverted.All{}}}
 	}
-	all := make([]counted, len(ranges))
+	all := make([]facetBucket, len(ranges))
 	for i, one := range ranges {
-		b, err := found.Bucket(one.holds, f.sums...)
+		b, err := found.Bucket(one.query, f.aggregatedFields...)
 		if err != nil {
 			return nil, err
 		}
-		all[i] = counted{one.text, b}
+		all[i] = facetBucket{one.text, b}
 	}
 	return all, nil
 }
 
 // includeFacetTerms treats the terms of a facet as document IDs and includes those documents, if
 // the include clause names the facet's field.
-func (r *Result) referTo(field string, all []counted) {
+func (r *Result) includeFacetTerms(field string, all []facetBucket) {
 	in := r.plan.includes
 	if in == nil || field == "" {
 		return
@@ -118,7 +118,7 @@ func (r *Result) referTo(field string, all []counted) {
 }
 
 // appendJSON appends the count and the aggregates of one bucket.
-func (s *facetValue) appendJSON(dst []byte, v *counted) []byte {
+func (s *facetAggregation) appendJSON(dst []byte, v *facetBucket) []byte {
 	dst = append(dst, `{"Name":`...)
 	if s.name == "" {
 		dst = append(dst, "null"...)
@@ -127,14 +127,14 @@ func (s *facetValue) appendJSON(dst []byte, v *counted) []byte {
 	}
 	dst = jsondoc.AppendString(append(dst, `,"Range":`...), v.text)
 	dst = strconv.AppendInt(append(dst, `,"Count":`...), int64(v.Rows), 10)
-	var sum inverted.Sum
-	if s.sum < len(v.Sums) {
-		sum = v.Sums[s.sum]
+	var sum inverted.Aggregate
+	if s.fieldIndex < len(v.Aggregates) {
+		sum = v.Aggregates[s.fieldIndex]
 	}
-	dst = appendAggregate(dst, "Sum", s.total, sum.Total)
-	dst = appendAggregate(dst, "Min", s.least && sum.Count > 0, sum.Least)
-	dst = appendAggregate(dst, "Max", s.greatest && sum.Count > 0, sum.Greatest)
-	dst = appendAggregate(dst, "Average", s.mean && sum.Count > 0, sum.Mean())
+	dst = appendAggregate(dst, "Sum", s.wantSum, sum.Total)
+	dst = appendAggregate(dst, "Min", s.wantMin && sum.Count > 0, sum.Min)
+	dst = appendAggregate(dst, "Max", s.wantMax && sum.Count > 0, sum.Max)
+	dst = appendAggregate(dst, "Average", s.wantAverage && sum.Count > 0, sum.Mean())
 	return append(dst, '}')
 }
 

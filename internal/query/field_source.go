@@ -58,28 +58,28 @@ func (e *MissingFieldError) Error() string {
 
 // keepDuplicatesIfStored makes the query return every matching index entry, rather than one per
 // document, if it selects a stored field. Only then can the rows of one document differ.
-func (r *Result) showRepeated() error {
+func (r *Result) keepDuplicatesIfStored() error {
 	sel := r.plan.selection
 	if sel == nil || r.page.Fields >= FromDocument {
 		return nil
 	}
 	for i := range sel.columns {
 		f, ok := sel.columns[i].value.(*field)
-		if !ok || f.of > 0 {
+		if !ok || f.source > 0 {
 			continue
 		}
-		known, err := r.db.Index.Rows.Field(f.text())
+		known, err := r.db.Index.Reader.Field(f.text())
 		if err != nil {
 			return fmt.Errorf("look for field %s: %w", f.text(), err)
 		}
-		r.page.Repeated = r.page.Repeated || known != nil && known.Options.Stored
+		r.page.KeepDuplicates = r.page.KeepDuplicates || known != nil && known.Options.Stored
 	}
 	return nil
 }
 
 func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
-	if f.of > 0 {
-		dst, ok := p.loaded[f.of-1].append(dst, f.appendIn)
+	if f.source > 0 {
+		dst, ok := p.loaded[f.source-1].append(dst, f.appendIn)
 		return dst, ok, nil
 	}
 	source := p.r.page.Fields

@@ -18,7 +18,7 @@ func (s storedFields) Field(name string) (jsondoc.Value, bool, error) {
 	return v, ok, nil
 }
 
-func TestSelect_TakesFieldsFromWhereTheRequestWants(t *testing.T) {
+func TestSelect_HonorsFieldSource(t *testing.T) {
 	d := newShop(t)
 	stored, err := jsondoc.Parse([]byte(`{"Freight":1,"Computed":2}`))
 	if err != nil {
@@ -35,7 +35,7 @@ func TestSelect_TakesFieldsFromWhereTheRequestWants(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = d.env.View(func(tx *storage.ReadTx) error {
-			r, err := p.Run(context.Background(), tx, d.world(), page)
+			r, err := p.Run(context.Background(), tx, d.queryDatabase(), page)
 			if err != nil {
 				return err
 			}
@@ -48,7 +48,7 @@ func TestSelect_TakesFieldsFromWhereTheRequestWants(t *testing.T) {
 				if err != nil {
 					return err
 				}
-				if got := bare(t, string(text)); got != want {
+				if got := withoutMetadata(t, string(text)); got != want {
 					t.Errorf("%s, %s: got %s, want %s", behavior, fields, got, want)
 				}
 			}

@@ -12,11 +12,11 @@ import (
 
 // filter is the plan of the filter and filter_limit clauses.
 type filter struct {
-	text  rql.Condition // nil if there is only a filter_limit
+	cond  rql.Condition // nil if there is only a filter_limit
 	scope condition.Scope
 	tests []*program // programs for the conditions that call declared functions; parallel to calls
 	calls []*rql.Test
-	most  int // maximum number of matches to scan
+	limit int // maximum number of matches to scan
 }
 
 // planFilter returns nil if the query has neither filter nor filter_limit.
@@ -24,16 +24,16 @@ func (b *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
 	if c == nil && limit == nil {
 		return nil
 	}
-	f := &filter{scope: condition.Scope{Alias: b.alias, Params: b.params.doc}, most: b.count(limit, allRows)}
-	f.text = b.withTests(c, f)
+	f := &filter{scope: condition.Scope{Alias: b.alias, Params: b.params.doc}, limit: b.count(limit, allRows)}
+	f.cond = b.extractScriptTests(c, f)
 	scope := f.scope
-	scope.Call = func(t *rql.Test) (condition.Caller, error) {
+	scope.Call = func(t *rql.Test) (condition.CallFunc, error) {
 		if !slices.Contains(f.calls, t) {
 			f.addTest(b, t, b.expression(t.Call))
 		}
 		return nil, nil
 	}
-	if _, err := condition.New(f.text, scope); err != nil {
+	if _, err := condition.New(f.cond, scope); err != nil {
 		b.fail(err)
 	}
 	return f
@@ -47,16 +47,16 @@ func (f *filter) addTest(b *planner, t *rql.Test, expression string) {
 // extractScriptTests returns c with a script test in place of each comparison on the result of a
 // declared function, such as total(o) > 5. Package condition can only compare fields, so the script
 // has to do the comparison.
-func (b *planner) withTests(c rql.Condition, f *filter) rql.Condition {
+func (b *planner) extractScriptTests(c rql.Condition, f *filter) rql.Condition {
 	switch c := c.(type) {
 	case *rql.And:
-		return &rql.And{Pos: c.Pos, Terms: b.termsWithTests(c.Terms, f)}
+		return &rql.And{Pos: c.Pos, Terms: b.extractScriptTestsFromTerms(c.Terms, f)}
 	case *rql.Or:
-		return &rql.Or{Pos: c.Pos, Terms: b.termsWithTests(c.Terms, f)}
+		return &rql.Or{Pos: c.Pos, Terms: b.extractScriptTestsFromTerms(c.Terms, f)}
 	case *rql.Not:
-		return &rql.Not{Pos: c.Pos, Term: b.withTests(c.Term, f)}
+		return &rql.Not{Pos: c.Pos, Term: b.extractScriptTests(c.Term, f)}
 	case *rql.Exact:
-		return &rql.Exact{Pos: c.Pos, Term: b.withTests(c.Term, f)}
+		return &rql.Exact{Pos: c.Pos, Term: b.extractScriptTests(c.Term, f)}
 	case *rql.ScriptTest:
 		test := &rql.Test{Pos: c.Pos}
 		f.calls, f.tests = append(f.calls, test), append(f.tests, b.scriptTest(&c.Script))
@@ -71,10 +71,10 @@ func (b *planner) withTests(c rql.Condition, f *filter) rql.Condition {
 	return c
 }
 
-func (b *planner) termsWithTests(terms []rql.Condition, f *filter) []rql.Condition {
+func (b *planner) extractScriptTestsFromTerms(terms []rql.Condition, f *filter) []rql.Condition {
 	list := make([]rql.Condition, len(terms))
 	for i, t := range terms {
-		list[i] = b.withTests(t, f)
+		list[i] = b.extractScriptTests(t, f)
 	}
 	return list
 }
@@ -87,7 +87,7 @@ var scriptOperators = [...]string{
 // r's projector.
 func (f *filter) condition(r *Result) (*condition.Condition, error) {
 	scope := f.scope
-	scope.Call = func(t *rql.Test) (condition.Caller, error) {
+	scope.Call = func(t *rql.Test) (condition.CallFunc, error) {
 		source := f.tests[slices.Index(f.calls, t)]
 		compiled, err := r.db.compile(source)
 		return func(string, jsondoc.Doc) (bool, error) {
@@ -95,20 +95,20 @@ func (f *filter) condition(r *Result) (*condition.Condition, error) {
 			return string(text) == "true", err
 		}, err
 	}
-	return condition.New(f.text, scope)
+	return condition.New(f.cond, scope)
 }
 
 // filteredMatches records which matches are in the result when that can only be decided by reading
 // them: for filter and select distinct. All matches are scanned once to compute the total. The
 // outcome is recorded so that reading the page, which is only part of them, need not evaluate them
 // again.
-type sifted struct {
+type filteredMatches struct {
 	kept    []uint64 // bitmap with one bit per match
 	scanned int      // number of matches scanned
 	total   int64    // number of matches kept
 }
 
-func (s *sifted) keep(i int) {
+func (s *filteredMatches) keep(i int) {
 	for i>>6 >= len(s.kept) {
 		s.kept = append(s.kept, 0)
 	}
@@ -116,36 +116,36 @@ func (s *sifted) keep(i int) {
 	s.total++
 }
 
-func (s *sifted) has(i int) bool { return i>>6 < len(s.kept) && s.kept[i>>6]&(1<<(i&63)) != 0 }
+func (s *filteredMatches) has(i int) bool { return i>>6 < len(s.kept) && s.kept[i>>6]&(1<<(i&63)) != 0 }
 
 // applyFilter scans the matches if the query has a filter clause or select distinct.
-func (r *Result) sift() error {
+func (r *Result) applyFilter() error {
 	f, distinct := r.plan.filter, r.plan.selection != nil && r.plan.selection.distinct
 	if f == nil && !distinct {
 		return nil
 	}
-	var holds *condition.Condition
+	var cond *condition.Condition
 	if f != nil {
 		var err error
-		if holds, err = f.condition(r); err != nil {
+		if cond, err = f.condition(r); err != nil {
 			return err
 		}
 	}
-	s := &sifted{}
+	s := &filteredMatches{}
 	for row, err := range r.candidates() {
 		if err != nil {
 			return err
 		}
-		if f != nil && s.scanned == f.most {
+		if f != nil && s.scanned == f.limit {
 			break
 		}
 		s.scanned++
-		ok, err := r.passes(holds, &row)
+		ok, err := r.passes(cond, &row)
 		if err != nil {
 			return fmt.Errorf("filter %s: %w", row.Document.ID, err)
 		}
 		if ok && distinct {
-			ok, err = r.isNew(&row)
+			ok, err = r.isDistinct(&row)
 		}
 		if err != nil {
 			return err
@@ -154,7 +154,7 @@ func (r *Result) sift() error {
 			s.keep(s.scanned - 1)
 		}
 	}
-	r.sifted, r.Total = s, s.total
+	r.filtered, r.Total = s, s.total
 	if f != nil {
 		r.Scanned = int64(s.scanned)
 	}

@@ -7,7 +7,7 @@ import "strings"
 func fold(s string) string { return strings.ToLower(s) }
 
 // distinctIDs removes duplicates from ids in place, ignoring case and preserving order.
-func distinct(ids []string) []string {
+func distinctIDs(ids []string) []string {
 	seen := make(map[string]bool, len(ids))
 	out := ids[:0]
 	for _, id := range ids {

@@ -27,7 +27,7 @@ func FuzzRows(f *testing.F) {
 	} {
 		f.Add(text)
 	}
-	d := hearts(f)
+	d := newHeartRateDatabase(f)
 	params, err := jsondoc.Parse([]byte(`{"p":"2024-01-01","n":3,"list":["a",1,null]}`))
 	if err != nil {
 		f.Fatal(err)
@@ -41,7 +41,7 @@ func FuzzRows(f *testing.F) {
 		if err != nil || p.NeedsIndex() {
 			return
 		}
-		db := d.world()
+		db := d.queryDatabase()
 		db.Limits = script.Limits{Time: 100 * time.Millisecond}
 		err = d.env.View(func(tx *storage.ReadTx) error {
 			r, err := p.Run(context.Background(), tx, db, query.Page{Size: 5})

@@ -12,13 +12,13 @@ import (
 
 // groupAliases holds the aliases that select gives to keys and aggregates. The where and order by
 // clauses may use them.
-type groupNames map[string]rql.Value
+type groupAliases map[string]rql.Value
 
-func (b *planner) groupNames(q *rql.Query) groupNames {
+func (b *planner) groupAliases(q *rql.Query) groupAliases {
 	if len(q.GroupBy) == 0 || q.Select == nil {
 		return nil
 	}
-	names := make(groupNames)
+	names := make(groupAliases)
 	for _, item := range q.Select.Items {
 		if v, ok := item.Value.(rql.Value); ok && item.Alias != "" {
 			names[item.Alias] = v
@@ -27,13 +27,13 @@ func (b *planner) groupNames(q *rql.Query) groupNames {
 	return names
 }
 
-func (t *translator) grouped() bool { return t.need != nil && len(t.need.GroupBy) > 0 }
+func (t *translator) grouped() bool { return t.requirements != nil && len(t.requirements.GroupBy) > 0 }
 
 // planGroups records the group by keys and the aggregates of the select clause as index
 // requirements.
 func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 	for _, k := range keys {
-		t.need.GroupBy = append(t.need.GroupBy, index.NeedKey{Path: t.includePath(k.Path), Array: k.Array})
+		t.requirements.GroupBy = append(t.requirements.GroupBy, index.GroupKey{Path: t.includePath(k.Path), Array: k.Array})
 	}
 	if !t.grouped() || s == nil {
 		return
@@ -56,24 +56,24 @@ func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 func (t *translator) aggregate(c *rql.Call) string {
 	switch {
 	case !t.grouped():
-		t.wrong(c.Pos, c.Name+"() requires a group by clause", "add group by, or use the field names of a map-reduce index")
+		t.reject(c.Pos, c.Name+"() requires a group by clause", "add group by, or use the field names of a map-reduce index")
 	case c.Name == "count":
-		return t.want(index.NeedField{Kind: index.Count})
+		return t.require(index.RequiredField{Kind: index.Count})
 	case c.Name == "sum":
 		if path, ok := c.Args[0].(*rql.Path); ok {
-			return t.want(index.NeedField{Kind: index.Sum, Path: t.includePath(path)})
+			return t.require(index.RequiredField{Kind: index.Sum, Path: t.includePath(path)})
 		}
-	case len(t.need.GroupBy) > 1:
-		t.wrong(c.Pos, "key() of several keys has no order and no value to compare with", "name one of the keys")
+	case len(t.requirements.GroupBy) > 1:
+		t.reject(c.Pos, "key() of several keys has no order and no value to compare with", "name one of the keys")
 	default:
-		return t.need.GroupBy[0].Name()
+		return t.requirements.GroupBy[0].Name()
 	}
 	return ""
 }
 
 // isAggregate reports whether the named field of a reduce result is a count or a sum.
 func (t *translator) isAggregate(name string) bool {
-	return t.grouped() && slices.ContainsFunc(t.need.Fields, func(f index.NeedField) bool {
+	return t.grouped() && slices.ContainsFunc(t.requirements.Fields, func(f index.RequiredField) bool {
 		return (f.Kind == index.Count || f.Kind == index.Sum) && f.Name() == name
 	})
 }
@@ -82,7 +82,7 @@ func (t *translator) isAggregate(name string) bool {
 // be a key, a select alias or an aggregated field.
 func (t *translator) groupField(p *rql.Path) string {
 	path := t.includePath(p)
-	for _, k := range t.need.GroupBy {
+	for _, k := range t.requirements.GroupBy {
 		if k.Path == path {
 			return k.Name()
 		}
@@ -90,15 +90,15 @@ func (t *translator) groupField(p *rql.Path) string {
 	if c, ok := t.groups[path].(*rql.Call); ok && (c.Name == "count" || c.Name == "sum" || c.Name == "key") {
 		return t.aggregate(c)
 	}
-	for _, f := range t.need.Fields {
+	for _, f := range t.requirements.Fields {
 		if f.Kind == index.Sum && f.Path == path {
 			return f.Name()
 		}
 	}
 	if strings.EqualFold(path, "count") {
-		return t.want(index.NeedField{Kind: index.Count})
+		return t.require(index.RequiredField{Kind: index.Count})
 	}
-	t.wrong(p.Pos, fmt.Sprintf("%s is neither a group by key nor an aggregate", p.Text()), "with group by, you can use its keys, count() and sum(field)")
+	t.reject(p.Pos, fmt.Sprintf("%s is neither a group by key nor an aggregate", p.Text()), "with group by, you can use its keys, count() and sum(field)")
 	return ""
 }
 
@@ -130,14 +130,14 @@ func (t *translator) column(v rql.Selected) (value columnValue, name string) {
 	case rql.Value:
 		return t.constant(v), rql.FormatValue(v)
 	}
-	t.wrong(v.Position(), "with group by, you cannot select document fields", "select keys, key(), count() and sum(field)")
+	t.reject(v.Position(), "with group by, you cannot select document fields", "select keys, key(), count() and sum(field)")
 	return nil, ""
 }
 
 // keyColumn returns the column for key(). If there are several keys, its value is an object with
 // one field per key.
 func (t *translator) keyColumn() (value columnValue, name string) {
-	keys := t.need.GroupBy
+	keys := t.requirements.GroupBy
 	if len(keys) == 1 {
 		return groupValue{keys[0].Name()}, keys[0].Path
 	}

@@ -12,56 +12,56 @@ import (
 )
 
 // includePlan is the plan of the include clause, apart from its searchExtras.
-type inclusion struct {
+type includePlan struct {
 	documents []reference
-	counters  []counterInclusion
-	series    []seriesInclusion
+	counters  []counterInclude
+	series    []seriesInclude
 	exchange  []field // paths to the keys of compare-exchange values
-	revisions []revisionInclusion
+	revisions []revisionInclude
 	// groupErr is the error to return if the rows are reduce results. It is set if an item includes
 	// data of the row's own document, and is nil otherwise.
-	own *InvalidError
+	groupErr *InvalidError
 }
 
 // reference is a path to document IDs, or to parts of IDs.
 type reference struct {
 	field
 
-	made docstore.Reference // builds an ID from a value; its Path is the field
+	pattern docstore.Reference // builds an ID from a value; its Path is the field
 }
 
 func (b *planner) reference(p *rql.Path) reference {
 	if len(p.Segments) != 1 || !p.Segments[0].Quoted {
 		return reference{field: b.field(p)}
 	}
-	made := docstore.ParseReference(p.Segments[0].Name)
-	path := &rql.Path{Pos: p.Pos, Segments: []rql.Segment{{Name: made.Path, Quoted: true}}}
-	return reference{b.field(path), made}
+	pattern := docstore.ParseReference(p.Segments[0].Name)
+	path := &rql.Path{Pos: p.Pos, Segments: []rql.Segment{{Name: pattern.Path, Quoted: true}}}
+	return reference{b.field(path), pattern}
 }
 
-func (b *planner) planIncludes(items []rql.Include) *inclusion {
+func (b *planner) planIncludes(items []rql.Include) *includePlan {
 	if len(items) == 0 {
 		return nil
 	}
-	in := &inclusion{}
+	in := &includePlan{}
 	for _, item := range items {
 		switch x := item.(type) {
 		case *rql.IncludePath:
 			in.documents = append(in.documents, b.reference(x.Path))
 		case *rql.IncludeCounters:
 			in.counters = append(in.counters, b.includeCounters(x))
-			in.belongs(x.Source == nil, x.Pos, "counters()")
+			in.requireDocument(x.Source == nil, x.Pos, "counters()")
 		case *rql.IncludeTimeSeries:
 			in.series = append(in.series, b.includeSeries(x))
-			in.belongs(x.Source == nil, x.Pos, "timeseries()")
+			in.requireDocument(x.Source == nil, x.Pos, "timeseries()")
 		case *rql.IncludeCompareExchange:
 			in.exchange = append(in.exchange, b.field(x.Path))
-			b.exchange = true
+			b.readsCompareExchange = true
 		case *rql.IncludeRevisions:
 			in.revisions = append(in.revisions, b.includeRevisions(x)...)
-			in.belongs(slices.ContainsFunc(in.revisions, func(r revisionInclusion) bool { return r.before != "" }), x.Pos, "revisions() with a date")
+			in.requireDocument(slices.ContainsFunc(in.revisions, func(r revisionInclude) bool { return r.before != "" }), x.Pos, "revisions() with a date")
 		default:
-			b.planTold(item)
+			b.planSearchExtra(item)
 		}
 	}
 	return in
@@ -69,9 +69,9 @@ func (b *planner) planIncludes(items []rql.Include) *inclusion {
 
 // requireDocument records, if ofRow is set, that an item includes data of the row's own document
 // and so cannot apply to reduce results.
-func (in *inclusion) belongs(own bool, at rql.Pos, what string) {
-	if own && in.own == nil {
-		in.own = &InvalidError{
+func (in *includePlan) requireDocument(ofRow bool, at rql.Pos, what string) {
+	if ofRow && in.groupErr == nil {
+		in.groupErr = &InvalidError{
 			Pos: at, What: what + " cannot be included: the results are groups, not documents", Instead: "name a field that refers to a document: counters(Company, 'likes')",
 		}
 	}
@@ -87,11 +87,11 @@ type includeSet struct {
 	revisions []IncludedRevision
 	// counterIndex maps a document ID to its position in counters. hasSeries is the set of the
 	// ranges in series.
-	countersAt map[string]int
-	hasSeries  map[IncludedSeries]bool
+	counterIndex map[string]int
+	hasSeries    map[IncludedSeries]bool
 	// unresolved holds the paths at which the current row's document has no value. They may refer
 	// to fields of the projection instead.
-	missed []*reference
+	unresolved []*reference
 }
 
 func (s *includeSet) addID(id string) {
@@ -107,7 +107,7 @@ func (s *includeSet) addID(id string) {
 }
 
 // truncateIDs removes all but the first n IDs.
-func (s *includeSet) dropIDs(n int) {
+func (s *includeSet) truncateIDs(n int) {
 	for _, id := range s.ids[n:] {
 		delete(s.seen, fold(id))
 	}
@@ -122,7 +122,7 @@ func (s *includeSet) addKey(key string) {
 }
 
 // collectIncludes adds everything that a row of the page refers to to r.included.
-func (r *Result) gather(row *Row) error {
+func (r *Result) collectIncludes(row *Row) error {
 	in := r.plan.includes
 	if in == nil {
 		return nil
@@ -135,59 +135,59 @@ func (r *Result) gather(row *Row) error {
 		return fault.Errorf(fault.TooLarge, "the results include more than %d documents: use paging, or remove include",
 			includedMax)
 	}
-	r.included.missed = r.included.missed[:0]
+	r.included.unresolved = r.included.unresolved[:0]
 	for i := range in.documents {
 		if f := &in.documents[i]; len(f.steps) == 0 { // an alias from the load clause
-			p.references(&f.field, r.included.addID)
-		} else if !p.ids(f, r.included.addID) {
-			r.included.missed = append(r.included.missed, f)
+			p.eachReference(&f.field, r.included.addID)
+		} else if !p.eachID(f, r.included.addID) {
+			r.included.unresolved = append(r.included.unresolved, f)
 		}
 	}
 	for i := range in.exchange {
-		p.texts(&in.exchange[i], r.included.addKey)
+		p.eachString(&in.exchange[i], r.included.addKey)
 	}
 	for i := range in.counters {
-		p.references(in.counters[i].of, func(id string) { r.included.addCounters(id, in.counters[i].names) })
+		p.eachReference(in.counters[i].owner, func(id string) { r.included.addCounters(id, in.counters[i].names) })
 	}
-	if err := p.gatherSeries(in.series); err != nil {
+	if err := p.collectSeries(in.series); err != nil {
 		return err
 	}
-	return p.gatherRevisions(in.revisions)
+	return p.collectRevisions(in.revisions)
 }
 
 // eachID calls fn with each ID that f produces. It reports whether the path has any values.
-func (p *projector) ids(f *reference, fn func(id string)) bool {
-	some := false
+func (p *projector) eachID(f *reference, fn func(id string)) bool {
+	found := false
 	p.each(&f.field, func(v jsondoc.Value) bool {
-		some = true
-		fn(f.made.ID(v))
+		found = true
+		fn(f.pattern.ID(v))
 		return true
 	})
-	return some
+	return found
 }
 
 // eachString calls fn with each string at f. It reports whether the path has any values.
-func (p *projector) texts(f *field, fn func(string)) bool {
-	some := false
+func (p *projector) eachString(f *field, fn func(string)) bool {
+	found := false
 	p.each(f, func(v jsondoc.Value) bool {
-		if some = true; v.Kind() == jsondoc.String {
+		if found = true; v.Kind() == jsondoc.String {
 			fn(v.Str())
 		}
 		return true
 	})
-	return some
+	return found
 }
 
 // eachReference calls fn with each document ID that f denotes. f is an alias, a path to IDs, or nil
 // for the row itself.
-func (p *projector) references(f *field, fn func(id string)) {
+func (p *projector) eachReference(f *field, fn func(id string)) {
 	switch {
 	case f == nil:
 		if p.row.IsDocument() {
 			fn(p.row.Document.ID)
 		}
 	case len(f.steps) > 0:
-		p.texts(f, fn)
+		p.eachString(f, fn)
 	default:
 		if id := p.reference(f); id != "" {
 			fn(id)
@@ -197,17 +197,17 @@ func (p *projector) references(f *field, fn func(id string)) {
 
 // collectProjectedIncludes looks for IDs in the JSON of a projected row, at the paths where the
 // row's document has no value.
-func (r *Result) gatherProjected(text []byte) error {
-	if r.plan.includes == nil || len(r.included.missed) == 0 {
+func (r *Result) collectProjectedIncludes(text []byte) error {
+	if r.plan.includes == nil || len(r.included.unresolved) == 0 {
 		return nil
 	}
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
 		return fmt.Errorf("read a projected row: %w", err)
 	}
-	for _, f := range r.included.missed {
+	for _, f := range r.included.unresolved {
 		f.eachIn(doc.Root(), func(v jsondoc.Value) bool {
-			r.included.addID(f.made.ID(v))
+			r.included.addID(f.pattern.ID(v))
 			return true
 		})
 	}

@@ -10,18 +10,18 @@ import (
 
 // FlushFunc is called repeatedly with the output appended so far, and returns the buffer to
 // continue appending to. It lets the caller send long output in pieces, or abort with an error.
-type Drain func(text []byte) ([]byte, error)
+type FlushFunc func(text []byte) ([]byte, error)
 
 // AppendCounters appends the included counters as an object that maps each document ID to its
 // counters. A missing counter is null.
-func (r *Result) AppendCounters(dst []byte, drain Drain) (_ []byte, err error) {
+func (r *Result) AppendCounters(dst []byte, flush FlushFunc) (_ []byte, err error) {
 	dst = append(dst, '{')
 	for i, in := range r.included.counters {
-		dst = append(appendLabel(dst, i, in.ID), '[')
+		dst = append(appendPropertyName(dst, i, in.ID), '[')
 		if dst, err = r.db.Store.AppendCounters(dst, r.tx, in.ID, in.Names, false); err != nil {
 			return dst, err
 		}
-		if dst, err = drain(append(dst, ']')); err != nil {
+		if dst, err = flush(append(dst, ']')); err != nil {
 			return dst, err
 		}
 	}
@@ -33,7 +33,7 @@ func (r *Result) AppendCounters(dst []byte, drain Drain) (_ []byte, err error) {
 func (r *Result) AppendCounterNames(dst []byte) []byte {
 	dst = append(dst, '{')
 	for i, in := range r.included.counters {
-		dst = append(appendLabel(dst, i, in.ID), '[')
+		dst = append(appendPropertyName(dst, i, in.ID), '[')
 		for j, name := range in.Names {
 			dst = jsondoc.AppendString(appendComma(dst, j), name)
 		}
@@ -44,14 +44,14 @@ func (r *Result) AppendCounterNames(dst []byte) []byte {
 
 // AppendSeries appends the included time series as an object that maps each document ID to series
 // names, and each name to its ranges.
-func (r *Result) AppendSeries(dst []byte, drain Drain) (_ []byte, err error) {
+func (r *Result) AppendSeries(dst []byte, flush FlushFunc) (_ []byte, err error) {
 	dst = append(dst, '{')
 	for i, ofDocument := range groupSeries(r.included.series, func(s IncludedSeries) string { return s.ID }) {
-		dst = append(appendLabel(dst, i, ofDocument[0].ID), '{')
-		for j, ranges := range groupSeries(ofDocument, func(s IncludedSeries) string { return timeseries.Identity(s.Name) }) {
-			dst = append(appendLabel(dst, j, ranges[0].Name), '[')
+		dst = append(appendPropertyName(dst, i, ofDocument[0].ID), '{')
+		for j, ranges := range groupSeries(ofDocument, func(s IncludedSeries) string { return timeseries.FoldName(s.Name) }) {
+			dst = append(appendPropertyName(dst, j, ranges[0].Name), '[')
 			for k, part := range ranges {
-				if dst, err = r.appendIncludedRange(appendComma(dst, k), part, drain); err != nil {
+				if dst, err = r.appendIncludedRange(appendComma(dst, k), part, flush); err != nil {
 					return dst, err
 				}
 			}
@@ -62,7 +62,7 @@ func (r *Result) AppendSeries(dst []byte, drain Drain) (_ []byte, err error) {
 	return append(dst, '}'), nil
 }
 
-func (r *Result) appendIncludedRange(dst []byte, part IncludedSeries, drain Drain) ([]byte, error) {
+func (r *Result) appendIncludedRange(dst []byte, part IncludedSeries, flush FlushFunc) ([]byte, error) {
 	view, _, ok, err := r.db.Store.Series(r.tx, part.ID, part.Name)
 	if err != nil {
 		return dst, err
@@ -75,7 +75,7 @@ func (r *Result) appendIncludedRange(dst []byte, part IncludedSeries, drain Drai
 				return dst, err
 			}
 			dst = bundle.AppendSeriesEntry(append(appendComma(dst, count), '{'), e, isRollup)
-			if dst, err = drain(append(dst, '}')); err != nil {
+			if dst, err = flush(append(dst, '}')); err != nil {
 				return dst, err
 			}
 			count++
@@ -86,13 +86,13 @@ func (r *Result) appendIncludedRange(dst []byte, part IncludedSeries, drain Drai
 
 // groupSeries groups the ranges by key. The groups are in order of first appearance.
 func groupSeries(list []IncludedSeries, keyOf func(IncludedSeries) string) (groups [][]IncludedSeries) {
-	places := map[string]int{}
+	positions := map[string]int{}
 	for _, part := range list {
 		key := keyOf(part)
-		at, there := places[key]
-		if !there {
+		at, ok := positions[key]
+		if !ok {
 			at = len(groups)
-			places[key], groups = at, append(groups, nil)
+			positions[key], groups = at, append(groups, nil)
 		}
 		groups[at] = append(groups[at], part)
 	}
@@ -108,6 +108,6 @@ func appendComma(dst []byte, i int) []byte {
 }
 
 // appendPropertyName appends the separator, the name and the colon for property i of an object.
-func appendLabel(dst []byte, i int, name string) []byte {
+func appendPropertyName(dst []byte, i int, name string) []byte {
 	return append(jsondoc.AppendString(appendComma(dst, i), name), ':')
 }

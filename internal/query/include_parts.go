@@ -12,8 +12,8 @@ import (
 )
 
 // counterInclude is a counters(…) item of the include clause.
-type counterInclusion struct {
-	of    *field // nil means the row's document
+type counterInclude struct {
+	owner *field // nil means the row's document
 	names []string
 }
 
@@ -23,11 +23,11 @@ type IncludedCounters struct {
 	Names []string // empty means all counters
 }
 
-func (b *planner) includeCounters(x *rql.IncludeCounters) counterInclusion {
-	return counterInclusion{b.source(x.Source), b.namesOf(x.Names)}
+func (b *planner) includeCounters(x *rql.IncludeCounters) counterInclude {
+	return counterInclude{b.optionalField(x.Source), b.stringArgs(x.Names)}
 }
 
-func (b *planner) source(p *rql.Path) *field {
+func (b *planner) optionalField(p *rql.Path) *field {
 	if p == nil {
 		return nil
 	}
@@ -36,11 +36,11 @@ func (b *planner) source(p *rql.Path) *field {
 }
 
 // stringArgs returns the strings among values, including the items of array parameters.
-func (b *planner) namesOf(values []rql.Value) []string {
+func (b *planner) stringArgs(values []rql.Value) []string {
 	var names []string
 	for _, v := range values {
 		if p, ok := v.(*rql.Param); ok {
-			value, err := b.params.of(p)
+			value, err := b.params.get(p)
 			if err != nil {
 				b.fail(err)
 			}
@@ -58,12 +58,12 @@ func (b *planner) namesOf(values []rql.Value) []string {
 }
 
 func (s *includeSet) addCounters(id string, names []string) {
-	i, there := s.countersAt[id]
-	if !there {
-		if s.countersAt == nil {
-			s.countersAt = map[string]int{}
+	i, ok := s.counterIndex[id]
+	if !ok {
+		if s.counterIndex == nil {
+			s.counterIndex = map[string]int{}
 		}
-		s.countersAt[id] = len(s.counters)
+		s.counterIndex[id] = len(s.counters)
 		s.counters = append(s.counters, IncludedCounters{id, names})
 		return
 	}
@@ -85,8 +85,8 @@ func (s *includeSet) addCounters(id string, names []string) {
 const allSeries = "@all_timeseries"
 
 // seriesInclude is a timeseries(…) item of the include clause.
-type seriesInclusion struct {
-	of       *field // nil means the row's document
+type seriesInclude struct {
+	owner    *field // nil means the row's document
 	name     string
 	kind     rql.RangeKind
 	from, to timeseries.Instant
@@ -101,12 +101,12 @@ type IncludedSeries struct {
 	From, To timeseries.Instant
 }
 
-func (b *planner) includeSeries(x *rql.IncludeTimeSeries) seriesInclusion {
-	in := seriesInclusion{of: b.source(x.Source), kind: x.Range.Kind, from: timeseries.InstantMin, to: timeseries.InstantMax}
+func (b *planner) includeSeries(x *rql.IncludeTimeSeries) seriesInclude {
+	in := seriesInclude{owner: b.optionalField(x.Source), kind: x.Range.Kind, from: timeseries.InstantMin, to: timeseries.InstantMax}
 	if p, ok := x.Name.(*rql.Path); ok {
 		in.name = p.Text()
 	} else {
-		in.name = b.textValue(x.Name).text
+		in.name = b.stringOperand(x.Name).text
 	}
 	switch x.Range.Kind {
 	case rql.RangeBetween:
@@ -117,7 +117,7 @@ func (b *planner) includeSeries(x *rql.IncludeTimeSeries) seriesInclusion {
 			in.length = rql.Span{Count: in.count, Unit: b.unit(x.Range.Unit)}
 		}
 		if in.count < 1 {
-			b.wrong(x.Range.Count.Position(), "first and last count from 1", "")
+			b.reject(x.Range.Count.Position(), "first and last count from 1", "")
 		}
 	case rql.RangeAll:
 	}
@@ -126,21 +126,21 @@ func (b *planner) includeSeries(x *rql.IncludeTimeSeries) seriesInclusion {
 
 // unit parses the name of a time unit as clients write it, such as 'Month'.
 func (b *planner) unit(v rql.Value) rql.TimeUnit {
-	text := strings.ToLower(b.textValue(v).text)
+	text := strings.ToLower(b.stringOperand(v).text)
 	for u := rql.Millisecond; u <= rql.Year; u++ {
 		if text == u.String() || text == u.String()+"s" {
 			return u
 		}
 	}
-	b.wrong(v.Position(), "unknown unit of time "+rql.FormatValue(v), "the units are Millisecond, Second, Minute, Hour, Day, Month, Quarter and Year")
+	b.reject(v.Position(), "unknown unit of time "+rql.FormatValue(v), "the units are Millisecond, Second, Minute, Hour, Day, Month, Quarter and Year")
 	return 0
 }
 
-func (p *projector) gatherSeries(list []seriesInclusion) error {
+func (p *projector) collectSeries(list []seriesInclude) error {
 	for i := range list {
 		in := &list[i]
 		var ids []string
-		p.references(in.of, func(id string) { ids = append(ids, id) })
+		p.eachReference(in.owner, func(id string) { ids = append(ids, id) })
 		for _, id := range ids {
 			if err := p.addSeries(id, in); err != nil {
 				return err
@@ -150,7 +150,7 @@ func (p *projector) gatherSeries(list []seriesInclusion) error {
 	return nil
 }
 
-func (p *projector) addSeries(id string, in *seriesInclusion) error {
+func (p *projector) addSeries(id string, in *seriesInclude) error {
 	if in.name != allSeries {
 		return p.addSeriesRange(id, in.name, in)
 	}
@@ -167,7 +167,7 @@ func (p *projector) addSeries(id string, in *seriesInclusion) error {
 
 // addSeriesRange includes one range of a series. For first and last, it resolves the requested
 // count or duration to an end or start time.
-func (p *projector) addSeriesRange(id, name string, in *seriesInclusion) error {
+func (p *projector) addSeriesRange(id, name string, in *seriesInclude) error {
 	part := IncludedSeries{ID: id, Name: name, From: in.from, To: in.to}
 	if in.kind == rql.RangeFirst || in.kind == rql.RangeLast {
 		view, record, ok, err := p.r.db.Store.Series(p.r.tx, id, name)
@@ -176,11 +176,11 @@ func (p *projector) addSeriesRange(id, name string, in *seriesInclusion) error {
 			return err
 		case !ok:
 		case in.kind == rql.RangeLast && in.length.Count > 0:
-			part.From = away(record.End, in.length, false)
+			part.From = addSpan(record.End, in.length, false)
 		case in.kind == rql.RangeLast:
-			part.From, _, err = view.SinceLast(in.count)
+			part.From, _, err = view.StartOfLastN(in.count)
 		case in.length.Count > 0:
-			part.To = away(record.Start, in.length, true)
+			part.To = addSpan(record.Start, in.length, true)
 		default:
 			for e, failed := range view.Page(part.From, part.To, in.count-1, 1) {
 				part.To, err = e.At, failed
@@ -201,10 +201,10 @@ func (p *projector) addSeriesRange(id, name string, in *seriesInclusion) error {
 
 // revisionInclude is one argument of revisions(…): a path to change vectors, a change vector, or a
 // date.
-type revisionInclusion struct {
-	at     *field
-	vector string
-	before string
+type revisionInclude struct {
+	path         *field
+	changeVector string
+	before       string
 }
 
 // IncludedRevision is a revision that is included in a result.
@@ -215,32 +215,32 @@ type IncludedRevision struct {
 
 // includeRevisions plans revisions(…). Clients quote paths, so a string is treated as a path unless
 // it is a date or a change vector.
-func (b *planner) includeRevisions(x *rql.IncludeRevisions) []revisionInclusion {
-	var list []revisionInclusion
+func (b *planner) includeRevisions(x *rql.IncludeRevisions) []revisionInclude {
+	var list []revisionInclude
 	for _, arg := range x.Args {
 		if path, ok := arg.(*rql.Path); ok {
-			list = append(list, revisionInclusion{at: b.source(path)})
+			list = append(list, revisionInclude{path: b.optionalField(path)})
 			continue
 		}
-		for _, text := range b.namesOf([]rql.Value{arg}) {
+		for _, text := range b.stringArgs([]rql.Value{arg}) {
 			_, err := instant.ParseDate(text)
 			switch {
 			case err == nil:
-				list = append(list, revisionInclusion{before: text})
+				list = append(list, revisionInclude{before: text})
 			case strings.Contains(text, ":"):
-				list = append(list, revisionInclusion{vector: text})
+				list = append(list, revisionInclude{changeVector: text})
 			case text == "" || text[0]-'0' <= 9:
-				b.wrong(arg.Position(), quoted(text)+" is neither a date nor a change vector, nor a path to one", "write a date as '2024-03-01T10:00:00Z'")
+				b.reject(arg.Position(), quoted(text)+" is neither a date nor a change vector, nor a path to one", "write a date as '2024-03-01T10:00:00Z'")
 			default:
 				path := &rql.Path{Pos: arg.Position(), Segments: []rql.Segment{{Name: text, Quoted: true}}}
-				list = append(list, revisionInclusion{at: b.source(path)})
+				list = append(list, revisionInclude{path: b.optionalField(path)})
 			}
 		}
 	}
 	return list
 }
 
-func (p *projector) gatherRevisions(list []revisionInclusion) error {
+func (p *projector) collectRevisions(list []revisionInclude) error {
 	for i := range list {
 		in := &list[i]
 		var vectors []string
@@ -249,10 +249,10 @@ func (p *projector) gatherRevisions(list []revisionInclusion) error {
 			if err := p.addRevisionBefore(in.before); err != nil {
 				return err
 			}
-		case in.at != nil:
-			p.texts(in.at, func(text string) { vectors = append(vectors, text) })
+		case in.path != nil:
+			p.eachString(in.path, func(text string) { vectors = append(vectors, text) })
 		default:
-			vectors = append(vectors, in.vector)
+			vectors = append(vectors, in.changeVector)
 		}
 		for _, vector := range vectors {
 			doc, ok, err := p.r.store.RevisionAt(p.r.tx, vector)

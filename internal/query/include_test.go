@@ -15,14 +15,14 @@ import (
 )
 
 // runIncludes reads all rows of a query and returns what they include.
-func (d *database) come(t testing.TB, text, params string) (ids []string, in query.Included) {
+func (d *database) runIncludes(t testing.TB, text, params string) (ids []string, in query.Included) {
 	t.Helper()
 	p, err := plan(t, text, params)
 	if err != nil {
 		t.Fatal(err)
 	}
 	err = d.env.View(func(tx *storage.ReadTx) error {
-		r, err := p.Run(context.Background(), tx, d.world(), wholePage)
+		r, err := p.Run(context.Background(), tx, d.queryDatabase(), wholePage)
 		if err != nil {
 			return err
 		}
@@ -51,7 +51,7 @@ func TestIncludes_Documents(t *testing.T) {
 	d := newShop(t)
 	f := func(text string, want ...string) {
 		t.Helper()
-		if ids, _ := d.come(t, text, ""); !gocmp.Equal(ids, want) {
+		if ids, _ := d.runIncludes(t, text, ""); !gocmp.Equal(ids, want) {
 			t.Errorf("%s: included %q, want %q", text, ids, want)
 		}
 	}
@@ -65,15 +65,15 @@ func TestIncludes_Documents(t *testing.T) {
 	f("declare function f(o) { o.Lines.forEach(l => include(l.Product)); return 1 } from Orders as o where id() = 'orders/1' select f(o) as n", "products/1", "products/2")
 }
 
-func TestIncludes_Parts(t *testing.T) {
-	d := hearts(t)
+func TestIncludes_Extensions(t *testing.T) {
+	d := newHeartRateDatabase(t)
 	d.update(t, func(tx *storage.WriteTx) error {
 		_, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Act: counter.Increment, Value: 3}})
 		return err
 	})
 	f := func(include, params string, want query.Included) {
 		t.Helper()
-		if _, in := d.come(t, "from People as p where id() = 'people/1' include "+include, params); !gocmp.Equal(in, want) {
+		if _, in := d.runIncludes(t, "from People as p where id() = 'people/1' include "+include, params); !gocmp.Equal(in, want) {
 			t.Errorf("%s\n%s", include, gocmp.Diff(want, in))
 		}
 	}
@@ -106,7 +106,7 @@ func TestIncludes_Parts(t *testing.T) {
 // The etag must cover document extensions, because a document does not change when the value of one
 // of its counters does.
 func TestIncludes_Etag(t *testing.T) {
-	d := hearts(t)
+	d := newHeartRateDatabase(t)
 	add := func() {
 		d.update(t, func(tx *storage.WriteTx) error {
 			_, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Act: counter.Increment, Value: 1}})
@@ -141,13 +141,13 @@ func TestIncludes_Etag(t *testing.T) {
 
 // A script that reads the clock gives a different result later, so clients must not reuse the
 // cached one.
-func TestRun_EtagOfWhatTheTimeChanges(t *testing.T) {
+func TestRun_EtagOfTimeDependentQuery(t *testing.T) {
 	d := newShop(t)
 	f := func(text string, changes bool) {
 		t.Helper()
-		d.late = 0
+		d.clockOffset = 0
 		before := etagOf(t, d, text)
-		d.late = time.Hour
+		d.clockOffset = time.Hour
 		if after := etagOf(t, d, text); (before != after) != changes {
 			t.Errorf("%s: etags %d and %d an hour later", text, before, after)
 		}

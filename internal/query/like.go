@@ -18,19 +18,19 @@ import (
 // moreLikeThisQuery matches rows that share terms with a base document. Choosing the terms requires
 // index statistics, so Result.rewrite replaces it with a primitive query at search time. It embeds
 // inverted.All only so that it can be part of a query tree until then.
-type moreLike struct {
+type moreLikeThisQuery struct {
 	inverted.All
-	base   inverted.Query // finds the base document; nil if the query supplies the document
-	given  jsondoc.Value
-	fields []string // empty means all fields
+	base     inverted.Query // finds the base document; nil if the query supplies the document
+	document jsondoc.Value
+	fields   []string // empty means all fields
 
-	timesMin, rowsMin, rowsMax int
-	rowsPercentMax             int
-	lengthMin, lengthMax       int // in characters
-	wordsMax                   int
-	boost                      float64 // 0 gives all terms the same weight
-	stopWords                  string  // ID of a document with stop words; empty for none
-	pos                        rql.Pos
+	termFreqMin, docFreqMin, docFreqMax int
+	docFreqPercentMax                   int
+	lengthMin, lengthMax                int // in characters
+	termsMax                            int
+	boost                               float64 // 0 gives all terms the same weight
+	stopWordsID                         string  // ID of a document with stop words; empty for none
+	pos                                 rql.Pos
 }
 
 func (t *translator) moreLikeThis(c *rql.MoreLikeThis) inverted.Query {
@@ -38,68 +38,68 @@ func (t *translator) moreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 	if c.Options != nil {
 		o = t.options(c.Options)
 	}
-	m := moreLike{
-		timesMin: o.whole("MinimumTermFrequency", 2), rowsMin: o.whole("MinimumDocumentFrequency", 5),
-		rowsMax: o.whole("MaximumDocumentFrequency", math.MaxInt), rowsPercentMax: o.whole("MaximumDocumentFrequencyPercentage", 100),
-		lengthMin: o.whole("MinimumWordLength", 0), lengthMax: cmp.Or(o.whole("MaximumWordLength", 0), math.MaxInt),
-		wordsMax: o.whole("MaximumQueryTerms", 25), stopWords: o.text("StopWordsDocumentId", ""), pos: c.Pos,
+	m := moreLikeThisQuery{
+		termFreqMin: o.integer("MinimumTermFrequency", 2), docFreqMin: o.integer("MinimumDocumentFrequency", 5),
+		docFreqMax: o.integer("MaximumDocumentFrequency", math.MaxInt), docFreqPercentMax: o.integer("MaximumDocumentFrequencyPercentage", 100),
+		lengthMin: o.integer("MinimumWordLength", 0), lengthMax: cmp.Or(o.integer("MaximumWordLength", 0), math.MaxInt),
+		termsMax: o.integer("MaximumQueryTerms", 25), stopWordsID: o.text("StopWordsDocumentId", ""), pos: c.Pos,
 	}
-	if o.is("Boost") {
+	if o.boolean("Boost") {
 		m.boost = o.number("BoostFactor", 1)
 	}
-	for _, field := range o.texts("Fields") {
-		if t.need != nil {
-			field = t.want(index.NeedField{Kind: index.Search, Path: field})
+	for _, field := range o.stringList("Fields") {
+		if t.requirements != nil {
+			field = t.require(index.RequiredField{Kind: index.Search, Path: field})
 		}
 		m.fields = append(m.fields, field)
 	}
-	if t.need != nil && len(m.fields) == 0 {
-		t.wrong(c.Pos, "moreLikeThis does not know which fields to compare", `name them in the options, {"Fields": ["Title", "Body"]}, or query an index`)
+	if t.requirements != nil && len(m.fields) == 0 {
+		t.reject(c.Pos, "moreLikeThis does not know which fields to compare", `name them in the options, {"Fields": ["Title", "Body"]}, or query an index`)
 	}
 	if c.Document == nil {
 		m.base = t.condition(c.Term)
 		return m
 	}
-	m.given = t.value(c.Document)
-	if m.given.Kind() == jsondoc.String { // clients send the document as a JSON string
-		doc, err := jsondoc.Parse([]byte(m.given.Str()))
+	m.document = t.value(c.Document)
+	if m.document.Kind() == jsondoc.String { // clients send the document as a JSON string
+		doc, err := jsondoc.Parse([]byte(m.document.Str()))
 		if err != nil {
-			t.wrong(c.Document.Pos, "the document cannot be read: "+err.Error(), "")
+			t.reject(c.Document.Pos, "the document cannot be read: "+err.Error(), "")
 		}
-		m.given = doc.Root()
+		m.document = doc.Root()
 	}
 	return m
 }
 
 // rewrite replaces the parts of q that depend on the contents of the index with primitive queries,
 // like Lucene's Query.rewrite.
-func (r *Result) settled(q inverted.Query) (_ inverted.Query, err error) {
+func (r *Result) rewrite(q inverted.Query) (_ inverted.Query, err error) {
 	switch q := q.(type) {
-	case moreLike:
-		return r.wordsLike(&q)
-	case phrase:
-		return r.settledPhrase(&q)
+	case moreLikeThisQuery:
+		return r.rewriteMoreLikeThis(&q)
+	case phraseQuery:
+		return r.rewritePhrase(&q)
 	case inverted.And:
-		q.Terms, err = r.allSettled(q.Terms)
+		q.Terms, err = r.rewriteAll(q.Terms)
 		return q, err
 	case inverted.Or:
-		q.Terms, err = r.allSettled(q.Terms)
+		q.Terms, err = r.rewriteAll(q.Terms)
 		return q, err
 	case inverted.Not:
-		q.Term, err = r.settled(q.Term)
+		q.Term, err = r.rewrite(q.Term)
 		return q, err
 	case inverted.Boost:
-		q.Term, err = r.settled(q.Term)
+		q.Term, err = r.rewrite(q.Term)
 		return q, err
 	}
 	return q, nil
 }
 
-func (r *Result) allSettled(terms []inverted.Query) ([]inverted.Query, error) {
+func (r *Result) rewriteAll(terms []inverted.Query) ([]inverted.Query, error) {
 	terms = slices.Clone(terms)
 	for i := range terms {
 		var err error
-		if terms[i], err = r.settled(terms[i]); err != nil {
+		if terms[i], err = r.rewrite(terms[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -108,17 +108,17 @@ func (r *Result) allSettled(terms []inverted.Query) ([]inverted.Query, error) {
 
 // weightedTerm is a term of the base document with its TF-IDF weight. The weight is high if the
 // term is frequent in that document and rare in others (Spärck Jones, 1972).
-type tellingWord struct {
+type weightedTerm struct {
 	field, text string
-	full        bool // the field is a full-text field
+	analyzed    bool // the field is a full-text field
 	weight      float64
 }
 
 // rewriteMoreLikeThis returns a query for the terms of the base document that have the highest
 // weights.
-func (r *Result) wordsLike(m *moreLike) (inverted.Query, error) {
-	rows := r.db.Index.Rows
-	id, err := r.baseOf(m)
+func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, error) {
+	reader := r.db.Index.Reader
+	id, err := r.baseDocumentID(m)
 	if err != nil || m.base != nil && id == "" {
 		return inverted.None{}, err
 	}
@@ -128,7 +128,7 @@ func (r *Result) wordsLike(m *moreLike) (inverted.Query, error) {
 	}
 	fields := m.fields
 	if len(fields) == 0 {
-		all, err := rows.Fields()
+		all, err := reader.Fields()
 		if err != nil {
 			return nil, err
 		}
@@ -136,59 +136,59 @@ func (r *Result) wordsLike(m *moreLike) (inverted.Query, error) {
 			fields = append(fields, f.Name)
 		}
 	}
-	var telling []tellingWord
+	var terms []weightedTerm
 	for _, field := range fields {
-		words, err := wordsOf(rows, m, id, field)
+		words, err := baseTerms(reader, m, id, field)
 		if err != nil {
 			return nil, err
 		}
-		f, err := rows.Field(field)
+		f, err := reader.Field(field)
 		if err != nil {
 			return nil, err
 		}
 		for _, w := range words {
-			if m.tells(&w, rows.Rows()) && !stop[w.Text] {
-				telling = append(telling, tellingWord{field, w.Text, f.Options.Indexing == entry.Search, float64(w.Times) * math.Log(1+float64(rows.Rows())/float64(w.Rows))})
+			if m.accepts(&w, reader.RowCount()) && !stop[w.Text] {
+				terms = append(terms, weightedTerm{field, w.Text, f.Options.Indexing == entry.Search, float64(w.TermFreq) * math.Log(1+float64(reader.RowCount())/float64(w.DocFreq))})
 			}
 		}
 	}
-	slices.SortStableFunc(telling, func(a, b tellingWord) int { return cmp.Compare(b.weight, a.weight) })
-	telling = telling[:min(len(telling), m.wordsMax)]
-	if len(telling) == 0 {
+	slices.SortStableFunc(terms, func(a, b weightedTerm) int { return cmp.Compare(b.weight, a.weight) })
+	terms = terms[:min(len(terms), m.termsMax)]
+	if len(terms) == 0 {
 		return inverted.None{}, nil
 	}
-	any := inverted.Or{Terms: make([]inverted.Query, len(telling))}
-	for i, w := range telling {
-		if w.full {
-			any.Terms[i] = inverted.Search{Field: w.field, Text: w.text}
+	anyTerm := inverted.Or{Terms: make([]inverted.Query, len(terms))}
+	for i, w := range terms {
+		if w.analyzed {
+			anyTerm.Terms[i] = inverted.Search{Field: w.field, Text: w.text}
 		} else {
-			any.Terms[i] = inverted.Equal{Field: w.field, Value: textOf(w.text)}
+			anyTerm.Terms[i] = inverted.Equal{Field: w.field, Value: stringValue(w.text)}
 		}
 		if m.boost > 0 {
-			any.Terms[i] = inverted.Boost{Term: any.Terms[i], Factor: m.boost * w.weight / telling[0].weight}
+			anyTerm.Terms[i] = inverted.Boost{Term: anyTerm.Terms[i], Factor: m.boost * w.weight / terms[0].weight}
 		}
 	}
 	if id == "" {
-		return any, nil
+		return anyTerm, nil
 	}
-	return inverted.And{Terms: []inverted.Query{any, inverted.Not{Term: inverted.IDs{IDs: []string{id}}}}}, nil
+	return inverted.And{Terms: []inverted.Query{anyTerm, inverted.Not{Term: inverted.IDs{IDs: []string{id}}}}}, nil
 }
 
 // accepts reports whether a term satisfies the frequency and length limits of m. rowCount is the
 // number of rows in the index.
-func (m *moreLike) tells(w *inverted.Word, all int) bool {
+func (m *moreLikeThisQuery) accepts(w *inverted.TermStats, rowCount int) bool {
 	length := utf8.RuneCountInString(w.Text)
-	return w.Times >= m.timesMin && w.Rows >= max(m.rowsMin, 1) && w.Rows <= m.rowsMax && w.Rows*100 <= all*m.rowsPercentMax &&
+	return w.TermFreq >= m.termFreqMin && w.DocFreq >= max(m.docFreqMin, 1) && w.DocFreq <= m.docFreqMax && w.DocFreq*100 <= rowCount*m.docFreqPercentMax &&
 		length >= m.lengthMin && length <= m.lengthMax
 }
 
 // baseDocumentID returns the ID of the base document. It returns "" if the query supplies the
 // document, or if no document matches.
-func (r *Result) baseOf(m *moreLike) (string, error) {
+func (r *Result) baseDocumentID(m *moreLikeThisQuery) (string, error) {
 	if m.base == nil {
 		return "", nil
 	}
-	found, err := r.db.Index.Rows.Search(r.ctx, inverted.Request{Query: m.base})
+	found, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{Query: m.base})
 	if err != nil {
 		return "", err
 	}
@@ -200,20 +200,20 @@ func (r *Result) baseOf(m *moreLike) (string, error) {
 
 // baseTerms returns the terms of one field of the base document. They come from the index, or from
 // the document that the query supplies, whose field names are matched case-insensitively.
-func wordsOf(rows *inverted.Reader, m *moreLike, id, field string) ([]inverted.Word, error) {
+func baseTerms(reader *inverted.Reader, m *moreLikeThisQuery, id, field string) ([]inverted.TermStats, error) {
 	if m.base != nil {
-		return rows.WordsOf(id, field)
+		return reader.DocumentTerms(id, field)
 	}
 	name := strings.TrimSuffix(strings.TrimPrefix(field, "search("), ")")
-	found := textAt(m.given, name)
+	found := textAt(m.document, name)
 	if found == "" { // an index often exposes a nested field as a top-level field
-		found = textBelow(m.given, name)
+		found = nestedTextAt(m.document, name)
 	}
-	return rows.WordsIn(field, found)
+	return reader.AnalyzeText(field, found)
 }
 
 // nestedTextAt returns the text at path in the objects nested in v, at any depth.
-func textBelow(v jsondoc.Value, path string) string {
+func nestedTextAt(v jsondoc.Value, path string) string {
 	if v.Kind() != jsondoc.Object && v.Kind() != jsondoc.Array {
 		return ""
 	}
@@ -223,7 +223,7 @@ func textBelow(v jsondoc.Value, path string) string {
 		if item.Kind() == jsondoc.Object {
 			lines = append(lines, textAt(item, path))
 		}
-		lines = append(lines, textBelow(item, path))
+		lines = append(lines, nestedTextAt(item, path))
 	}
 	return strings.Trim(strings.Join(lines, "\n"), "\n")
 }
@@ -246,27 +246,27 @@ func textAt(v jsondoc.Value, path string) string {
 		return string(v.Raw())
 	}
 	name, rest := jsondoc.CutPath(path)
-	next, _ := options{v}.member(name)
+	next, _ := options{v}.get(name)
 	return textAt(next, rest)
 }
 
 // stopWords loads the stop words document of m, which has the form {"StopWords": ["a", "the"]}.
-func (r *Result) stopWords(m *moreLike) (map[string]bool, error) {
-	if m.stopWords == "" {
+func (r *Result) stopWords(m *moreLikeThisQuery) (map[string]bool, error) {
+	if m.stopWordsID == "" {
 		return nil, nil
 	}
-	doc, ok, err := r.store.Get(r.tx, m.stopWords)
+	doc, ok, err := r.store.Get(r.tx, m.stopWordsID)
 	if err != nil {
 		return nil, err
 	}
 	if !ok {
 		return nil, &InvalidError{
-			Pos: m.pos, What: fmt.Sprintf("the stop words document %q does not exist", m.stopWords),
+			Pos: m.pos, What: fmt.Sprintf("the stop words document %q does not exist", m.stopWordsID),
 			Instead: `create it, {"StopWords": ["a", "the"]}, or remove StopWordsDocumentId`,
 		}
 	}
 	words := map[string]bool{}
-	for _, w := range (options{doc.Data.Root()}).texts("StopWords") {
+	for _, w := range (options{doc.Data.Root()}).stringList("StopWords") {
 		words[fold(w)] = true
 	}
 	return words, nil

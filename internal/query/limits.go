@@ -10,18 +10,18 @@ const fieldsMax = 200
 
 // relatedCacheMax limits the number of related documents that a query caches to avoid repeated
 // lookups.
-const relatedMax = 1024
+const relatedCacheMax = 1024
 
 // relatedCacheBytesMax limits the total size of the cached related documents, for each running
 // query.
-const relatedBytesMax = 16 << 20
+const relatedCacheBytesMax = 16 << 20
 
 // distinctMax limits the number of distinct rows that select distinct tracks: about 64 MiB.
 const distinctMax = 1 << 20
 
 // stepCreditRuns is the number of script runs whose step budget a query may spend in advance. It
 // allows some rows to have long arrays, as long as most do not.
-const stepsAhead = 100
+const stepCreditRuns = 100
 
 // seriesRowsMax limits the number of time series entries or buckets in one row: about 64 MiB of
 // JSON.
@@ -38,4 +38,4 @@ const batchIncludedBytesMax = 16 << 20
 // checkedCallsMax limits the number of functions called by a subscription's conditions whose
 // existence is checked when the subscription is created. Further unknown functions fail on the
 // first document.
-const calledMax = 64
+const checkedCallsMax = 64

@@ -13,7 +13,7 @@ import (
 // documents whose IDs are at the path.
 type loadItem struct {
 	from  field
-	given *jsondoc.Value // the IDs, if they come from a parameter; otherwise nil
+	ids   *jsondoc.Value // the IDs, if they come from a parameter; otherwise nil
 	alias string
 	array bool
 }
@@ -23,17 +23,17 @@ func (b *planner) planLoad(items []rql.LoadItem) []loadItem {
 		load := loadItem{alias: item.Alias, array: item.Array}
 		if item.ID != nil {
 			ids := b.value(item.ID)
-			load.given = &ids
+			load.ids = &ids
 		} else {
 			load.from = b.field(item.Path)
 		}
 		for _, l := range b.loads {
 			if l.alias == item.Alias {
-				b.wrong(item.Pos, "a second alias "+quoted(item.Alias), "each loaded document needs its own alias")
+				b.reject(item.Pos, "a second alias "+quoted(item.Alias), "each loaded document needs its own alias")
 			}
 		}
 		if item.Alias == b.alias {
-			b.wrong(item.Pos, quoted(item.Alias)+" is the alias of from already", "each loaded document needs its own alias")
+			b.reject(item.Pos, quoted(item.Alias)+" is the alias of from already", "each loaded document needs its own alias")
 		}
 		b.loads = append(b.loads, load)
 	}
@@ -43,16 +43,16 @@ func (b *planner) planLoad(items []rql.LoadItem) []loadItem {
 // isLoaded reports whether p starts with an alias from the load clause.
 func (b *planner) isLoaded(p *rql.Path) bool {
 	f := b.field(p)
-	return f.of > 0
+	return f.source > 0
 }
 
 // loadedDocs holds the documents that one item of the load clause found for a row.
-type loaded struct {
+type loadedDocs struct {
 	docs  []docstore.Document
 	array bool
 }
 
-func (l *loaded) first() *docstore.Document {
+func (l *loadedDocs) first() *docstore.Document {
 	if len(l.docs) == 0 {
 		return nil
 	}
@@ -61,7 +61,7 @@ func (l *loaded) first() *docstore.Document {
 
 // append appends the output of each for the documents: an array for an alias with [], otherwise the
 // value for the single document.
-func (l *loaded) append(dst []byte, each func([]byte, *docstore.Document) ([]byte, bool)) ([]byte, bool) {
+func (l *loadedDocs) append(dst []byte, each func([]byte, *docstore.Document) ([]byte, bool)) ([]byte, bool) {
 	if !l.array {
 		if len(l.docs) == 0 {
 			return dst, false
@@ -89,24 +89,24 @@ func (p *projector) load() error {
 		return nil
 	}
 	if p.loaded == nil {
-		p.loaded = make([]loaded, len(items))
+		p.loaded = make([]loadedDocs, len(items))
 	}
 	for i := range items {
 		l := &p.loaded[i]
 		l.docs, l.array = l.docs[:0], items[i].array
-		var failed error
+		var loadErr error
 		items[i].each(p, func(v jsondoc.Value) bool {
 			if v.Kind() != jsondoc.String {
 				return true
 			}
 			var doc *docstore.Document
-			if doc, failed = p.r.read(v.Str()); doc != nil {
+			if doc, loadErr = p.r.loadRelated(v.Str()); doc != nil {
 				l.docs = append(l.docs, *doc)
 			}
-			return failed == nil && (items[i].array || doc == nil)
+			return loadErr == nil && (items[i].array || doc == nil)
 		})
-		if failed != nil {
-			return failed
+		if loadErr != nil {
+			return loadErr
 		}
 	}
 	return nil
@@ -114,8 +114,8 @@ func (p *projector) load() error {
 
 // each calls fn with each ID until fn returns false.
 func (l *loadItem) each(p *projector, fn func(id jsondoc.Value) bool) {
-	if l.given != nil {
-		eachBelow(*l.given, nil, fn)
+	if l.ids != nil {
+		eachBelow(*l.ids, nil, fn)
 		return
 	}
 	p.each(&l.from, fn)
@@ -123,7 +123,7 @@ func (l *loadItem) each(p *projector, fn func(id jsondoc.Value) bool) {
 
 // loadRelated returns the document with the given ID, or nil. Consecutive rows often refer to the
 // same documents, so it caches them.
-func (r *Result) read(id string) (*docstore.Document, error) {
+func (r *Result) loadRelated(id string) (*docstore.Document, error) {
 	if doc, ok := r.related[id]; ok {
 		return doc, nil
 	}
@@ -138,7 +138,7 @@ func (r *Result) read(id string) (*docstore.Document, error) {
 	if ok {
 		found = &doc
 	}
-	if r.related == nil || len(r.related) >= relatedMax || r.relatedBytes >= relatedBytesMax {
+	if r.related == nil || len(r.related) >= relatedCacheMax || r.relatedBytes >= relatedCacheBytesMax {
 		r.related, r.relatedBytes = make(map[string]*docstore.Document), 0
 	}
 	r.related[id] = found

@@ -15,9 +15,9 @@ type lookup struct {
 	query inverted.Query
 	order []inverted.Order
 	// sorters holds the custom sorters of the inverted.ByKey orderings, by position in order.
-	sorters map[int]sorter
-	need    *index.Need // what an auto-index must provide; nil if the query names its index
-	asked   []asked     // the fields that the named index must have
+	sorters      map[int]sorter
+	requirements *index.Requirements // what an auto-index must provide; nil if the query names its index
+	queried      []queriedField      // the fields that the named index must have
 	// summaries holds the facets and suggestions of the select clause. If there are any, they are
 	// the only rows of the result, and order does not apply.
 	summaries []summary
@@ -26,39 +26,39 @@ type lookup struct {
 // planLookup translates the where and order by clauses into an index query, and collects the fields
 // that they use.
 func (b *planner) planLookup(q *rql.Query) *lookup {
-	t := &translator{planner: b, groups: b.groupNames(q)}
+	t := &translator{planner: b, groups: b.groupAliases(q)}
 	b.lookup = t
-	t.automatic = q.From.Kind == rql.Index && strings.HasPrefix(strings.ToLower(q.From.Name), strings.ToLower(index.AutoPrefix)) && !strings.Contains(q.From.Name, "ReducedBy")
+	t.namesAutoIndex = q.From.Kind == rql.Index && strings.HasPrefix(strings.ToLower(q.From.Name), strings.ToLower(index.AutoPrefix)) && !strings.Contains(q.From.Name, "ReducedBy")
 	if q.From.Kind != rql.Index {
-		t.need = &index.Need{Collection: q.From.Name}
+		t.requirements = &index.Requirements{Collection: q.From.Name}
 		t.planGroups(q.GroupBy, q.Select)
 		if t.grouped() {
 			b.group = t
 		}
 	} else if len(q.GroupBy) > 0 {
-		b.wrong(q.GroupBy[0].Path.Pos, "group by does not work on an index", "group in the reduce of the index, or query the collection: from Orders group by Company")
+		b.reject(q.GroupBy[0].Path.Pos, "group by does not work on an index", "group in the reduce of the index, or query the collection: from Orders group by Company")
 	}
-	l := &lookup{query: inverted.All{}, need: t.need}
+	l := &lookup{query: inverted.All{}, requirements: t.requirements}
 	if q.Where != nil {
 		l.query = t.condition(q.Where)
 	}
 	if l.summaries = t.planSummaries(q); l.summaries == nil {
 		l.order, l.sorters = t.orderings(q.OrderBy), t.sorters
 	}
-	l.asked = t.asked
+	l.queried = t.queried
 	return l
 }
 
 // translator translates RQL conditions and orderings into those of package inverted.
 type translator struct {
 	*planner
-	need   *index.Need
-	asked  []asked
-	groups groupNames
-	exact  bool // inside exact(…)
+	requirements *index.Requirements
+	queried      []queriedField
+	groups       groupAliases
+	exact        bool // inside exact(…)
 	// namesAutoIndex is set if the query names an auto-index without group by. Such an index has a
 	// separate field for each way in which a path is queried.
-	automatic bool
+	namesAutoIndex bool
 
 	sorters map[int]sorter
 }
@@ -67,7 +67,7 @@ type translator struct {
 func (t *translator) operand(v rql.Value) string {
 	switch v := v.(type) {
 	case *rql.Path:
-		return t.field(v, t.plain())
+		return t.field(v, t.comparisonKind())
 	case *rql.Call:
 		t.checkBuiltIn(v)
 		switch v.Name {
@@ -77,15 +77,15 @@ func (t *translator) operand(v rql.Value) string {
 		case "key", "count", "sum":
 			return t.aggregate(v)
 		}
-		t.wrong(v.Pos, v.Name+"() cannot be compared with", "it is a value: put it on the right side of the operator")
+		t.reject(v.Pos, v.Name+"() cannot be compared with", "it is a value: put it on the right side of the operator")
 	default:
-		t.wrong(v.Position(), "a condition starts with a field, not with "+rql.FormatValue(v), "swap the two sides")
+		t.reject(v.Position(), "a condition starts with a field, not with "+rql.FormatValue(v), "swap the two sides")
 	}
 	return ""
 }
 
 // comparisonKind returns the kind of field that a comparison uses.
-func (t *translator) plain() index.FieldKind {
+func (t *translator) comparisonKind() index.FieldKind {
 	if t.exact {
 		return index.Exact
 	}
@@ -95,7 +95,7 @@ func (t *translator) plain() index.FieldKind {
 // checkBuiltIn rejects functions that the query declares, because an index cannot evaluate them.
 func (t *translator) checkBuiltIn(c *rql.Call) {
 	if t.declared(c) != nil {
-		t.wrong(c.Pos, fmt.Sprintf("the function %s() is not supported in index queries", c.Name), "use it in a filter clause, or compute its value in an index")
+		t.reject(c.Pos, fmt.Sprintf("the function %s() is not supported in index queries", c.Name), "use it in a filter clause, or compute its value in an index")
 	}
 }
 
@@ -103,9 +103,9 @@ func (t *translator) checkBuiltIn(c *rql.Call) {
 func (t *translator) checkID(c *rql.Call) {
 	switch {
 	case !t.isID(c):
-		t.wrong(c.Args[0].Position(), fmt.Sprintf("%s is not the alias of from", rql.FormatValue(c.Args[0])), "id() is the id of the document itself")
+		t.reject(c.Args[0].Position(), fmt.Sprintf("%s is not the alias of from", rql.FormatValue(c.Args[0])), "id() is the id of the document itself")
 	case t.grouped():
-		t.wrong(c.Pos, "group by results have no ID", "each result combines several documents")
+		t.reject(c.Pos, "group by results have no ID", "each result combines several documents")
 	}
 }
 
@@ -114,32 +114,32 @@ func (t *translator) field(p *rql.Path, kind index.FieldKind) string {
 	path := t.includePath(p)
 	switch {
 	case t.isAlias(p):
-		t.wrong(p.Pos, path+" is the whole document", "name one of its fields: "+path+".Name")
+		t.reject(p.Pos, path+" is the whole document", "name one of its fields: "+path+".Name")
 		return path
-	case t.need == nil:
-		if t.automatic {
-			path = index.NeedField{Kind: kind, Path: path}.Name()
+	case t.requirements == nil:
+		if t.namesAutoIndex {
+			path = index.RequiredField{Kind: kind, Path: path}.Name()
 		}
-		t.asked = append(t.asked, asked{Pos: p.Pos, name: path})
+		t.queried = append(t.queried, queriedField{Pos: p.Pos, name: path})
 		return path
 	case t.grouped():
 		return t.groupField(p)
 	}
-	return t.want(index.NeedField{Kind: kind, Path: path})
+	return t.require(index.RequiredField{Kind: kind, Path: path})
 }
 
 // require adds f to the index requirements, unless it is already there, and returns its name.
-func (t *translator) want(f index.NeedField) string {
+func (t *translator) require(f index.RequiredField) string {
 	name := f.Name()
-	for i := range t.need.Fields {
-		if have := &t.need.Fields[i]; have.Name() == name {
+	for i := range t.requirements.Fields {
+		if have := &t.requirements.Fields[i]; have.Name() == name {
 			have.Positions = have.Positions || f.Positions
 			have.Suggestions = have.Suggestions || f.Suggestions
 			return name
 		}
 	}
 	switch {
-	case len(t.need.Fields) == fieldsMax:
+	case len(t.requirements.Fields) == fieldsMax:
 		t.fail(fault.Errorf(fault.TooLarge,
 			"the query uses more than %d fields, which exceeds the limits of an auto-index", fieldsMax))
 	case len(name) > inverted.FieldNameBytesMax:
@@ -147,7 +147,7 @@ func (t *translator) want(f index.NeedField) string {
 			"the query uses a field whose name has %d bytes, more than %d, which exceeds the limits of an auto-index",
 			len(name), inverted.FieldNameBytesMax))
 	default:
-		t.need.Fields = append(t.need.Fields, f)
+		t.requirements.Fields = append(t.requirements.Fields, f)
 	}
 	return name
 }

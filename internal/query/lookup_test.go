@@ -10,7 +10,7 @@ import (
 )
 
 // planChecker returns a function that plans a query and checks the String of the plan.
-func planned(t *testing.T) func(text, params, want string) {
+func planChecker(t *testing.T) func(text, params, want string) {
 	t.Helper()
 	return func(text, params, want string) {
 		t.Helper()
@@ -26,7 +26,7 @@ func planned(t *testing.T) func(text, params, want string) {
 }
 
 func TestNewPlan_Conditions(t *testing.T) {
-	plans := planned(t)
+	plans := planChecker(t)
 	f := func(where, params, wantFields, want string) {
 		t.Helper()
 		plans("from Orders as o where "+where, params, "an index for Orders"+wantFields+": "+want)
@@ -64,7 +64,7 @@ func TestNewPlan_Conditions(t *testing.T) {
 }
 
 func TestNewPlan_Searches(t *testing.T) {
-	plans := planned(t)
+	plans := planChecker(t)
 	f := func(where, params, wantFields, want string) {
 		t.Helper()
 		plans("from Posts where "+where, params, "an index for Posts"+wantFields+": "+want)
@@ -80,7 +80,7 @@ func TestNewPlan_Searches(t *testing.T) {
 }
 
 func TestNewPlan_Lucene(t *testing.T) {
-	plans := planned(t)
+	plans := planChecker(t)
 	f := func(text, want string) {
 		t.Helper()
 		plans("from Posts where lucene(T, $t)", `{"t":`+strconv.Quote(text)+`}`, "an index for Posts by T: "+want)
@@ -96,8 +96,8 @@ func TestNewPlan_Lucene(t *testing.T) {
 	f(`tre~ tree~0.8 a\*b *`, `((T is 0.5 like "tre" or T is 0.8 like "tree" or T = "a*b" or T exists))`)
 }
 
-func TestNewPlan_Places(t *testing.T) {
-	plans := planned(t)
+func TestNewPlan_Spatial(t *testing.T) {
+	plans := planChecker(t)
 	f := func(where, wantField, want string) {
 		t.Helper()
 		plans("from Shops where "+where, "", "an index for Shops by "+wantField+": "+want)
@@ -108,7 +108,7 @@ func TestNewPlan_Places(t *testing.T) {
 }
 
 func TestNewPlan_Orders(t *testing.T) {
-	plans := planned(t)
+	plans := planChecker(t)
 	f := func(order, params, wantFields, want string) {
 		t.Helper()
 		plans("from Orders order by "+order, params, "an index for Orders"+wantFields+": all, by "+want)
@@ -126,12 +126,12 @@ func TestNewPlan_Orders(t *testing.T) {
 }
 
 func TestNewPlan_Times(t *testing.T) {
-	f := planned(t) // the clock is at its zero value
+	f := planChecker(t) // the clock is at its zero value
 	f("from Orders where A = today() and B = now().Year", "", `an index for Orders by A and B: (A = "0001-01-01T00:00:00.0000000Z" and B = 1)`)
 }
 
 func TestNewPlan_Groups(t *testing.T) {
-	f := planned(t)
+	f := planChecker(t)
 	f("from Orders group by Company", "", "an index for Orders in groups of Company: all")
 	f("from Orders group by Company where count() > 5 order by count() desc, sum(Total) as long select key() as C, count() as N, sum(Lines[].Q)", "",
 		"an index for Orders by Count and sum(Lines[].Q) and sum(Total) in groups of Company: Count in (5, …], by Count as double desc, then sum(Total) as long")
@@ -142,7 +142,7 @@ func TestNewPlan_Groups(t *testing.T) {
 
 // A query that names its index uses the field names of that index, and needs no auto-index.
 func TestNewPlan_NamedIndexes(t *testing.T) {
-	f := planned(t)
+	f := planChecker(t)
 	f("from index 'Orders/ByTotal'", "", "index Orders/ByTotal: all")
 	f("from index 'Orders/ByTotal' as o where o.Total > 5 and search(Name, 'x') and exact(A = 'B') order by Total", "",
 		`index Orders/ByTotal: (Total in (5, …] and Name has a word of "x" and A = "B"), by Total`)

@@ -13,7 +13,7 @@ import (
 // luceneParser parses the text of lucene(field, text) in the syntax of Lucene's classic query
 // parser (lucene.apache.org, queryparsersyntax): terms, "phrases", wild*cards, [a TO b], fuzzy~0.7,
 // boosts^2, AND, OR, NOT, +, - and parentheses. All clauses apply to the one field.
-type lucene struct {
+type luceneParser struct {
 	t     *translator
 	field string
 	at    rql.Pos
@@ -22,37 +22,37 @@ type lucene struct {
 }
 
 func (t *translator) lucene(field string, c *rql.Match) inverted.Query {
-	p := &lucene{t: t, field: field, at: c.Text.Position(), text: strings.TrimSpace(t.sought(c))}
+	p := &luceneParser{t: t, field: field, at: c.Text.Position(), text: strings.TrimSpace(t.matchText(c))}
 	if p.text == "" {
 		return inverted.None{}
 	}
 	q := p.clauses()
 	if p.text != "" {
-		p.wrong("there is a ) too many")
+		p.reject("there is a ) too many")
 	}
 	return q
 }
 
-func (p *lucene) wrong(what string) {
-	p.t.wrong(p.at, "the text of lucene() cannot be read: "+what, "its syntax is that of Lucene; search(), startsWith() and fuzzy() do the same in words")
+func (p *luceneParser) reject(what string) {
+	p.t.reject(p.at, "the text of lucene() cannot be read: "+what, "its syntax is that of Lucene; search(), startsWith() and fuzzy() do the same in words")
 	p.text = ""
 }
 
 // clauses parses up to a closing parenthesis or the end of the text. Clauses without AND, + or -
 // are optional (Lucene's SHOULD). AND makes both of its operands required (MUST).
-func (p *lucene) clauses() inverted.Query {
+func (p *luceneParser) clauses() inverted.Query {
 	if p.depth++; p.depth > rql.DepthMax {
-		p.wrong("it nests too deep")
+		p.reject("it nests too deep")
 	}
 	defer func() { p.depth-- }()
-	var needed, wanted []inverted.Query
+	var must, should []inverted.Query
 	and := false
-	for p.skip(); p.text != "" && p.text[0] != ')'; p.skip() {
+	for p.skipSpace(); p.text != "" && p.text[0] != ')'; p.skipSpace() {
 		switch {
 		case p.accept("AND ") || p.accept("&&"):
-			if len(wanted) > 0 { // the left operand becomes required
-				needed = append(needed, wanted[len(wanted)-1])
-				wanted = wanted[:len(wanted)-1]
+			if len(should) > 0 { // the left operand becomes required
+				must = append(must, should[len(should)-1])
+				should = should[:len(should)-1]
 			}
 			and = true
 			continue
@@ -60,21 +60,21 @@ func (p *lucene) clauses() inverted.Query {
 			and = false
 			continue
 		case p.accept("NOT ") || p.accept("!") || p.accept("-"):
-			needed = append(needed, inverted.Not{Term: p.clause()})
+			must = append(must, inverted.Not{Term: p.clause()})
 		case p.accept("+") || and:
-			needed = append(needed, p.clause())
+			must = append(must, p.clause())
 		default:
-			wanted = append(wanted, p.clause())
+			should = append(should, p.clause())
 		}
 		and = false
 	}
 	switch {
-	case len(needed) == 0 && len(wanted) == 1:
-		return wanted[0]
-	case len(wanted) > 0 && !anyPositive(needed):
-		needed = append(needed, inverted.Or{Terms: wanted})
+	case len(must) == 0 && len(should) == 1:
+		return should[0]
+	case len(should) > 0 && !anyPositive(must):
+		must = append(must, inverted.Or{Terms: should})
 	}
-	return inverted.And{Terms: needed}
+	return inverted.And{Terms: must}
 }
 
 // anyPositive reports whether terms has a clause that is not a negation. If it has none, at least
@@ -88,40 +88,40 @@ func anyPositive(terms []inverted.Query) bool {
 	return false
 }
 
-func (p *lucene) skip() { p.text = strings.TrimLeft(p.text, " \t\r\n") }
+func (p *luceneParser) skipSpace() { p.text = strings.TrimLeft(p.text, " \t\r\n") }
 
-func (p *lucene) accept(s string) bool {
+func (p *luceneParser) accept(s string) bool {
 	rest, ok := strings.CutPrefix(p.text, s)
 	p.text = rest
 	return ok
 }
 
 // clause parses one clause and its boost.
-func (p *lucene) clause() (q inverted.Query) {
-	p.skip()
+func (p *luceneParser) clause() (q inverted.Query) {
+	p.skipSpace()
 	switch {
 	case p.accept("("):
 		q = p.clauses()
 		if !p.accept(")") {
-			p.wrong("a ) is missing")
+			p.reject("a ) is missing")
 		}
 	case p.accept(`"`):
-		q = phrase{field: p.field, text: p.quoted(), distance: int(p.suffix('~', 0))}
+		q = phraseQuery{field: p.field, text: p.quoted(), distance: int(p.numberSuffix('~', 0))}
 	case p.accept("["):
-		q = p.span("]", false)
+		q = p.rangeClause("]", false)
 	case p.accept("{"):
-		q = p.span("}", true)
+		q = p.rangeClause("}", true)
 	default:
-		q = p.word()
+		q = p.termClause()
 	}
-	if factor := p.suffix('^', 1); factor != 1 {
+	if factor := p.numberSuffix('^', 1); factor != 1 {
 		q = inverted.Boost{Term: q, Factor: factor}
 	}
 	return q
 }
 
 // quoted parses up to and including the closing quote.
-func (p *lucene) quoted() string {
+func (p *luceneParser) quoted() string {
 	var words strings.Builder
 	for i := 0; i < len(p.text); i++ {
 		switch c := p.text[i]; {
@@ -135,15 +135,15 @@ func (p *lucene) quoted() string {
 			words.WriteByte(c)
 		}
 	}
-	p.wrong("a quote is not closed")
+	p.reject("a quote is not closed")
 	return ""
 }
 
 // numberSuffix parses sign followed by a number. It returns fallback if the text does not start
 // with sign.
-func (p *lucene) suffix(sign byte, otherwise float64) float64 {
+func (p *luceneParser) numberSuffix(sign byte, fallback float64) float64 {
 	if p.text == "" || p.text[0] != sign {
-		return otherwise
+		return fallback
 	}
 	end := 1
 	for end < len(p.text) && (p.text[end] >= '0' && p.text[end] <= '9' || p.text[end] == '.') {
@@ -152,25 +152,25 @@ func (p *lucene) suffix(sign byte, otherwise float64) float64 {
 	n, err := strconv.ParseFloat(p.text[1:end], 64)
 	p.text = p.text[end:]
 	if err != nil && end > 1 {
-		p.wrong(fmt.Sprintf("a number is needed behind %c", sign))
+		p.reject(fmt.Sprintf("a number is needed behind %c", sign))
 	}
 	return n
 }
 
 // rangeClause parses "a TO b" and the closing bracket. An asterisk is an open end.
-func (p *lucene) span(closing string, open bool) inverted.Query {
+func (p *luceneParser) rangeClause(closing string, open bool) inverted.Query {
 	inside, rest, ok := strings.Cut(p.text, closing)
 	low, high, both := strings.Cut(inside, " TO ")
 	if p.text = rest; !ok || !both {
-		p.wrong("a range is written [a TO b]")
+		p.reject("a range is written [a TO b]")
 	}
 	r := inverted.Range{Field: p.field, LowOpen: open, HighOpen: open}
 	if low = strings.Trim(low, ` "`); low != noLowerBound {
-		v := textOf(low)
+		v := stringValue(low)
 		r.Low = &v
 	}
 	if high = strings.Trim(high, ` "`); high != noLowerBound && high != noUpperBound {
-		v := textOf(high)
+		v := stringValue(high)
 		r.High = &v
 	}
 	if r.Low == nil && r.High == nil {
@@ -180,7 +180,7 @@ func (p *lucene) span(closing string, open bool) inverted.Query {
 }
 
 // termClause parses a term, which may contain wildcards or be followed by ~.
-func (p *lucene) word() inverted.Query {
+func (p *luceneParser) termClause() inverted.Query {
 	var w, pattern strings.Builder
 	wild := false
 	i := 0
@@ -189,18 +189,18 @@ func (p *lucene) word() inverted.Query {
 		case c == '\\' && i+1 < len(p.text):
 			i++
 			w.WriteByte(p.text[i])
-			pattern.WriteString(quotedSign(p.text[i]))
+			pattern.WriteString(quoteRegexByte(p.text[i]))
 		case c == '*' || c == '?':
 			wild = true
 			pattern.WriteString(map[byte]string{'*': ".*", '?': "."}[c])
 		default:
 			w.WriteByte(c)
-			pattern.WriteString(quotedSign(c))
+			pattern.WriteString(quoteRegexByte(c))
 		}
 	}
 	word := p.text[:i]
 	if p.text = p.text[i:]; i == 0 {
-		p.wrong("a word is missing")
+		p.reject("a word is missing")
 	}
 	switch {
 	case word == "*" || word == "*:*":
@@ -216,17 +216,17 @@ func (p *lucene) word() inverted.Query {
 	case wild:
 		return inverted.Match{Field: p.field, Pattern: inverted.Regex, Text: p.t.pattern("^"+pattern.String()+"$", p.at)}
 	case p.text != "" && p.text[0] == '~':
-		similarity := p.suffix('~', 0)
+		similarity := p.numberSuffix('~', 0)
 		if similarity == 0 {
 			similarity = 0.5
 		}
-		return inverted.Similar{Field: p.field, Text: w.String(), Similarity: min(similarity, 1)}
+		return inverted.Fuzzy{Field: p.field, Text: w.String(), Similarity: min(similarity, 1)}
 	}
-	return inverted.Equal{Field: p.field, Value: textOf(w.String())}
+	return inverted.Equal{Field: p.field, Value: stringValue(w.String())}
 }
 
 // quoteRegexByte escapes c for use in a regular expression.
-func quotedSign(c byte) string {
+func quoteRegexByte(c byte) string {
 	if strings.IndexByte(`\.+*?()|[]{}^$`, c) >= 0 {
 		return `\` + string(rune(c))
 	}
@@ -237,20 +237,20 @@ func quotedSign(c byte) string {
 // nonzero distance, the words may be in any order, with at most distance other words among them.
 // Only the index knows whether the field is analyzed, so Result.rewrite replaces the query at
 // search time.
-type phrase struct {
+type phraseQuery struct {
 	inverted.All
 	field, text string
 	distance    int
 }
 
-func (r *Result) settledPhrase(p *phrase) (inverted.Query, error) {
-	f, err := r.db.Index.Rows.Field(p.field)
+func (r *Result) rewritePhrase(p *phraseQuery) (inverted.Query, error) {
+	f, err := r.db.Index.Reader.Field(p.field)
 	if err != nil || f == nil || f.Options.Indexing != entry.Search {
-		return inverted.Equal{Field: p.field, Value: textOf(p.text)}, err
+		return inverted.Equal{Field: p.field, Value: stringValue(p.text)}, err
 	}
 	words := strings.NewReplacer(`"`, " ", "*", " ").Replace(p.text) // these characters are special in search()
 	if p.distance == 0 {
 		return inverted.Search{Field: p.field, Text: `"` + words + `"`}, nil
 	}
-	return inverted.Near{Search: inverted.Search{Field: p.field, Text: words, Every: true}, Distance: p.distance}, nil
+	return inverted.Proximity{Search: inverted.Search{Field: p.field, Text: words, AllWords: true}, Distance: p.distance}, nil
 }

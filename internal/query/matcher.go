@@ -19,9 +19,9 @@ import (
 // It is a Plan without the stage that finds rows: the where clause becomes its filter, and load,
 // select and include work as in queries.
 type Matcher struct {
-	plan  Plan
-	holds *condition.Condition // the where clause, if it has no JavaScript; shared by all batches
-	key   *field               // the ordering key; nil if there is none
+	plan Plan
+	cond *condition.Condition // the where clause, if it has no JavaScript; shared by all batches
+	key  *field               // the ordering key; nil if there is none
 }
 
 // MatcherOptions configures a Matcher.
@@ -48,13 +48,13 @@ func NewMatcher(text string, o MatcherOptions) (*Matcher, error) {
 	m.plan.includes = b.planIncludes(s.Include)
 	m.plan.series = b.series
 	if f := m.plan.filter; f != nil && len(f.tests) == 0 && b.err == nil {
-		m.holds, b.err = condition.New(f.text, f.scope)
+		m.cond, b.err = condition.New(f.cond, f.scope)
 	}
 	if b.err == nil && o.Scripts != nil {
-		b.err = m.checkScripts(&Database{Scripts: o.Scripts}, b.called)
+		b.err = m.checkScripts(&Database{Scripts: o.Scripts}, b.calledNames)
 	}
 	if b.err != nil {
-		return nil, rql.Show(b.err, text)
+		return nil, rql.WithExcerpt(b.err, text)
 	}
 	if m.key, err = b.planKey(o.OrderBy); err != nil {
 		return nil, err
@@ -92,9 +92,9 @@ func (b *planner) planKey(text string) (*field, error) {
 	if b.revisions && len(f.steps) > 1 && f.steps[0].name == "Current" {
 		f.steps = f.steps[1:]
 	}
-	if f.of > 0 || len(f.steps) == 0 {
+	if f.source > 0 || len(f.steps) == 0 {
 		err := &InvalidError{Pos: path.Pos, What: "the ordering key must be a field of the document itself", Instead: "write a path such as Customer or ShipTo.City"}
-		return nil, fmt.Errorf("option OrderBy: %w", rql.Show(err, text))
+		return nil, fmt.Errorf("option OrderBy: %w", rql.WithExcerpt(err, text))
 	}
 	return &f, nil
 }
@@ -110,8 +110,8 @@ func (m *Matcher) HasIncludes() bool { return m.plan.includes != nil }
 
 // CoversCollection reports whether documents of the collection belong to the subscription.
 // @all_docs excludes the HiLo documents.
-func (m *Matcher) Covers(collection string) bool {
-	if m.plan.all {
+func (m *Matcher) CoversCollection(collection string) bool {
+	if m.plan.allDocs {
 		return !strings.EqualFold(collection, docstore.HiLoCollection)
 	}
 	return strings.EqualFold(collection, m.plan.collection) || fold(collection) == fold(m.plan.collection)
@@ -141,9 +141,9 @@ func (m *Matcher) Key(doc *docstore.Document) string {
 
 // isDocumentError reports whether err is specific to one document: it would recur for that document
 // but not for others. Errors of the server and of the query are not.
-func isDocumentsFault(err error) bool {
+func isDocumentError(err error) bool {
 	return isA[*script.ScriptError](err) || isA[*script.LimitError](err) || isA[*script.ResultError](err) || isA[*script.EngineError](err) ||
-		!isA[*script.ParseError](err) && !isA[*ScriptsMissingError](err) && isRefusal(err)
+		!isA[*script.ParseError](err) && !isA[*ScriptsMissingError](err) && isRejection(err)
 }
 
 func isA[E error](err error) bool {
@@ -151,7 +151,7 @@ func isA[E error](err error) bool {
 	return ok
 }
 
-func isRefusal(err error) bool {
+func isRejection(err error) bool {
 	kind := fault.Of(err)
 	return kind == fault.Invalid || kind == fault.TooLarge
 }

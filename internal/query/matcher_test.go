@@ -20,11 +20,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-var subscribed = []string{"users/1", "users/2", "users/3", "orders/1", "orders/2", "orders/3", "people/1", "people/2", "Raven/Hilo/users"}
+var subscribedIDs = []string{"users/1", "users/2", "users/3", "orders/1", "orders/2", "orders/3", "people/1", "people/2", "Raven/Hilo/users"}
 
-func newSubscribed(t testing.TB) *database {
+func newSubscriptionDatabase(t testing.TB) *database {
 	t.Helper()
-	d := hearts(t)
+	d := newHeartRateDatabase(t)
 	d.putText(t, "users/1", `{"Name":"Ann","Age":31,"Done":true,"Tags":["a","b"],"Boss":"users/2","@metadata":{"@collection":"Users","seen":1}}`)
 	d.putText(t, "users/2", `{"Name":"Al 🐦","Age":17,"Done":false,"Tags":[],"Boss":null,"@metadata":{"@collection":"Users"}}`)
 	d.putText(t, "users/3", `{"Name":"Bob","Age":45,"@metadata":{"@collection":"Users"}}`)
@@ -78,11 +78,11 @@ func (d *database) inView(t testing.TB, fn func(tx *storage.ReadTx) error) {
 // match passes each document to m, each in its own snapshot.
 func (d *database) match(t testing.TB, m *query.Matcher) (b batch) {
 	t.Helper()
-	var matches *query.Matches
-	for _, id := range subscribed {
+	var matches *query.MatchBatch
+	for _, id := range subscribedIDs {
 		d.inView(t, func(tx *storage.ReadTx) error {
 			if matches == nil {
-				matches = m.Begin(t.Context(), tx, d.world())
+				matches = m.Begin(t.Context(), tx, d.queryDatabase())
 			}
 			matches.Resume(tx)
 			doc, _, err := d.store.Get(tx, id)
@@ -103,7 +103,7 @@ func (d *database) match(t testing.TB, m *query.Matcher) (b batch) {
 }
 
 // conditionCases pairs queries with the numbers of the users that they match.
-var conditions = [][2]string{
+var conditionCases = [][2]string{
 	{"from 'Users' as doc", "123"},
 	{"from users", "123"},
 	{"from Users (Revisions = false);", "123"},
@@ -149,8 +149,8 @@ var conditions = [][2]string{
 }
 
 func TestMatcher_Conditions(t *testing.T) {
-	d := newSubscribed(t)
-	for _, c := range conditions {
+	d := newSubscriptionDatabase(t)
+	for _, c := range conditionCases {
 		b := d.match(t, d.matcher(t, c[0]))
 		got := strings.ReplaceAll(strings.Join(b.ids, ""), "users/", "")
 		if failed := strings.Join(b.exceptions, ""); got != c[1] || failed != "" {
@@ -160,18 +160,18 @@ func TestMatcher_Conditions(t *testing.T) {
 }
 
 func TestMatcher_NeedsNoEngineForRQL(t *testing.T) {
-	d := newSubscribed(t)
+	d := newSubscriptionDatabase(t)
 	d.scripts = nil
 	b := d.match(t, d.matcher(t, "from Users as u where u.Age > 20 and Done != true select { Who: u.Name } include Boss"))
-	if len(b.items) != 1 || bare(t, b.items[0]) != `{"Who":"Bob"}` {
+	if len(b.items) != 1 || withoutMetadata(t, b.items[0]) != `{"Who":"Bob"}` {
 		t.Errorf("items %q", b.items)
 	}
 }
 
-func TestMatcher_AllDocumentsButHiLo(t *testing.T) {
-	d := newSubscribed(t)
+func TestMatcher_AllDocsExcludesHiLo(t *testing.T) {
+	d := newSubscriptionDatabase(t)
 	m := d.matcher(t, "from @all_docs")
-	if diff := gocmp.Diff(d.match(t, m).ids, subscribed[:len(subscribed)-1]); diff != "" || m.Collection() != "" {
+	if diff := gocmp.Diff(d.match(t, m).ids, subscribedIDs[:len(subscribedIDs)-1]); diff != "" || m.Collection() != "" {
 		t.Errorf("collection %q\n%s", m.Collection(), diff)
 	}
 	if got := d.match(t, d.matcher(t, "from @hilo")).ids; len(got) != 1 {
@@ -180,7 +180,7 @@ func TestMatcher_AllDocumentsButHiLo(t *testing.T) {
 }
 
 func TestMatcher_Projections(t *testing.T) {
-	d := newSubscribed(t)
+	d := newSubscriptionDatabase(t)
 	f := func(text string, want ...string) {
 		t.Helper()
 		var got []string
@@ -188,7 +188,7 @@ func TestMatcher_Projections(t *testing.T) {
 			if !strings.Contains(item, `"@projection":true`) || !strings.Contains(item, `"@collection":"`) {
 				t.Errorf("%s: metadata of %s", text, item)
 			}
-			got = append(got, bare(t, item))
+			got = append(got, withoutMetadata(t, item))
 		}
 		if diff := gocmp.Diff(got, want); diff != "" {
 			t.Errorf("%s\n%s", text, diff)
@@ -203,14 +203,14 @@ func TestMatcher_Projections(t *testing.T) {
 	f("declare function f(d) { if (d.Age == 17) return { a: 1 }; if (d.Done) return null } from Users as d select f(d)", `{"a":1}`)
 }
 
-func TestMatcher_ScriptErrorIsOneDocuments(t *testing.T) {
-	d := newSubscribed(t)
+func TestMatcher_ScriptErrorAffectsOneDocument(t *testing.T) {
+	d := newSubscriptionDatabase(t)
 	f := func(body, want string) {
 		t.Helper()
 		declared := "declare function f(d) {\n if (d.Age == 17) { " + body + " }\n for (let i = 0; i < 4000; i++); return { a: 1 } } from Users as d "
 		for _, text := range []string{declared + "where f(d) include Boss", declared + "select f(d)"} {
 			b := d.match(t, d.matcher(t, text))
-			if len(b.ids) != 3 || b.exceptions[0] != "" || !strings.Contains(b.exceptions[1], want) || b.exceptions[2] != "" || bare(t, b.items[1]) != "{}" {
+			if len(b.ids) != 3 || b.exceptions[0] != "" || !strings.Contains(b.exceptions[1], want) || b.exceptions[2] != "" || withoutMetadata(t, b.items[1]) != "{}" {
 				t.Errorf("%s: items %q, exceptions %q", text, b.items, b.exceptions)
 			}
 		}
@@ -220,13 +220,13 @@ func TestMatcher_ScriptErrorIsOneDocuments(t *testing.T) {
 	f("put('a', {})", "put() is not offered")
 }
 
-func TestMatcher_EndedContextIsNoDocumentsFault(t *testing.T) {
-	d := newSubscribed(t)
+func TestMatcher_CanceledContextIsNotADocumentError(t *testing.T) {
+	d := newSubscriptionDatabase(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	d.inView(t, func(tx *storage.ReadTx) error {
 		doc, _, err := d.store.Get(tx, "users/1")
-		item, m, failed := d.matcher(t, "from Users where Age + 1").Begin(ctx, tx, d.world()).Append(nil, &doc)
+		item, m, failed := d.matcher(t, "from Users where Age + 1").Begin(ctx, tx, d.queryDatabase()).Append(nil, &doc)
 		if !errors.Is(failed, context.Canceled) || m.OK || item != nil {
 			t.Errorf("got %s, %+v, %v", item, m, failed)
 		}
@@ -250,7 +250,7 @@ func includedIDs(t testing.TB, text []byte) (ids []string) {
 }
 
 func TestMatcher_IncludesDocuments(t *testing.T) {
-	d := newSubscribed(t)
+	d := newSubscriptionDatabase(t)
 	f := func(text string, want ...string) {
 		t.Helper()
 		if diff := gocmp.Diff(includedIDs(t, d.match(t, d.matcher(t, text)).includes.Documents), want); diff != "" {
@@ -265,7 +265,7 @@ func TestMatcher_IncludesDocuments(t *testing.T) {
 }
 
 func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
-	d := newSubscribed(t)
+	d := newSubscriptionDatabase(t)
 	var likes string
 	d.update(t, func(tx *storage.WriteTx) error {
 		if _, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Act: counter.Increment, Value: 3}}); err != nil {
@@ -295,11 +295,11 @@ func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
 	f("timeseries('@all_timeseries', '2024-03-01T12:01:00.0000000Z', null)", "", "", last("12:01")+"}")
 }
 
-func TestMatcher_LeavesOutTooManyIncludes(t *testing.T) {
+func TestMatcher_OmitsOversizedIncludes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes 200,000 entries")
 	}
-	d := newSubscribed(t)
+	d := newSubscriptionDatabase(t)
 	entries := make([]timeseries.Entry, 200_000)
 	for i := range entries {
 		entries[i] = timeseries.Entry{At: timeseries.Instant(i), Values: []float64{1}, Tag: "a tag that takes room"}
@@ -313,9 +313,9 @@ func TestMatcher_LeavesOutTooManyIncludes(t *testing.T) {
 	}
 }
 
-func revision(t testing.TB, n int, members string, flags docstore.Flags) *docstore.Document {
+func revision(t testing.TB, n int, fields string, flags docstore.Flags) *docstore.Document {
 	t.Helper()
-	data, err := jsondoc.Parse([]byte(`{` + members + `"@metadata":{"@collection":"Users"}}`))
+	data, err := jsondoc.Parse([]byte(`{` + fields + `"@metadata":{"@collection":"Users"}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -323,7 +323,7 @@ func revision(t testing.TB, n int, members string, flags docstore.Flags) *docsto
 }
 
 func TestMatcher_Revisions(t *testing.T) {
-	d := newSubscribed(t)
+	d := newSubscriptionDatabase(t)
 	history := []*docstore.Document{
 		nil, revision(t, 1, `"Age":1,"Boss":"users/2",`, 0), revision(t, 2, `"Age":2,"Boss":"users/3",`, 0), revision(t, 3, `"Age":2,`, 0),
 		revision(t, 4, ``, docstore.DeleteRevision), revision(t, 5, `"Age":5,`, 0),
@@ -332,7 +332,7 @@ func TestMatcher_Revisions(t *testing.T) {
 		t.Helper()
 		m := d.matcher(t, "from 'Users' (Revisions = true) "+rest)
 		d.inView(t, func(tx *storage.ReadTx) (err error) {
-			matches := m.Begin(t.Context(), tx, d.world())
+			matches := m.Begin(t.Context(), tx, d.queryDatabase())
 			for i := 1; i < len(history) && err == nil; i++ {
 				item, match, failed := matches.AppendRevision([]byte("before"), history[i-1], history[i])
 				b.add(t, "users/1", item, match)
@@ -351,7 +351,7 @@ func TestMatcher_Revisions(t *testing.T) {
 	all := run("as doc").items
 	text := func(i int) string { return string(history[i].AppendJSON(nil)) }
 	for i, want := range []string{text(1) + `,"Previous":null`, text(2) + `,"Previous":` + text(1), text(3) + `,"Previous":` + text(2), `null,"Previous":` + text(3), text(5) + `,"Previous":null`} {
-		if got := bare(t, all[i]); got != `{"Current":`+want+`}` {
+		if got := withoutMetadata(t, all[i]); got != `{"Current":`+want+`}` {
 			t.Errorf("item %d is %s", i, got)
 		}
 	}
@@ -366,7 +366,7 @@ func TestMatcher_Revisions(t *testing.T) {
 	f("where Previous.Age != Current.Age", all[0], all[1], all[3], all[4])
 	f("where Current = null", all[3])
 	f("as d where id(d.Previous) == id(d) && getMetadata(d.Previous)['@change-vector'] < getMetadata(d)['@change-vector'] && load(id(d)).Age == 31", all[1:4]...)
-	if got := bare(t, run("as d select { From: d.Previous.Age, To: d.Current.Age }").items[1]); got != `{"From":1,"To":2}` {
+	if got := withoutMetadata(t, run("as d select { From: d.Previous.Age, To: d.Current.Age }").items[1]); got != `{"From":1,"To":2}` {
 		t.Errorf("projected %s", got)
 	}
 	if got := includedIDs(t, run("as d where d.Current.Boss = 'users/3' include d.Current.Boss, d.Previous.Boss").includes.Documents); len(got) != 2 {
@@ -405,7 +405,7 @@ func TestMatcher_Key(t *testing.T) {
 
 // rejectionCases pairs invalid queries with a part of the expected message. A ‸ marks the position
 // of the error.
-var refusals = [][2]string{
+var rejectionCases = [][2]string{
 	{"from Users ‸order by Name", "set the option OrderBy"},
 	{"from Users as u where !u.Done ‸order by Name", "cannot use order by"},
 	{"from Users ‸group by Name", "map-reduce"},
@@ -443,14 +443,14 @@ var refusals = [][2]string{
 	{"from Users as u select { a: ‸; }", "unexpected token"},
 }
 
-func TestNewMatcher_Refuses(t *testing.T) {
+func TestNewMatcher_RejectsInvalidQueries(t *testing.T) {
 	d := newShop(t)
-	for _, c := range refusals {
+	for _, c := range rejectionCases {
 		before, after, _ := strings.Cut(c[0], "‸")
 		_, err := query.NewMatcher(before+after, query.MatcherOptions{Scripts: d.scripts})
-		place := fmt.Sprintf("line 1, column %d:", len(before)+1)
-		if fault.Of(err) != fault.Invalid || !strings.Contains(err.Error(), c[1]) || !strings.Contains(err.Error(), place) {
-			t.Errorf("%s: want %q at %s, got %v", c[0], c[1], place, err)
+		position := fmt.Sprintf("line 1, column %d:", len(before)+1)
+		if fault.Of(err) != fault.Invalid || !strings.Contains(err.Error(), c[1]) || !strings.Contains(err.Error(), position) {
+			t.Errorf("%s: want %q at %s, got %v", c[0], c[1], position, err)
 		}
 	}
 	for _, text := range []string{
@@ -462,11 +462,11 @@ func TestNewMatcher_Refuses(t *testing.T) {
 	}
 }
 
-func TestMatches_PlainDocumentAllocatesNothing(t *testing.T) {
-	d := newSubscribed(t)
+func TestMatchBatch_PassThroughDoesNotAllocate(t *testing.T) {
+	d := newSubscriptionDatabase(t)
 	d.inView(t, func(tx *storage.ReadTx) error {
 		doc, _, err := d.store.Get(tx, "users/1")
-		matches, buf := d.matcher(t, "from users").Begin(t.Context(), tx, d.world()), make([]byte, 0, 1024)
+		matches, buf := d.matcher(t, "from users").Begin(t.Context(), tx, d.queryDatabase()), make([]byte, 0, 1024)
 		if n := testing.AllocsPerRun(10, func() { _, _, _ = matches.Append(buf, &doc) }); n > 0 {
 			t.Errorf("%v allocations", n)
 		}
@@ -477,12 +477,12 @@ func TestMatches_PlainDocumentAllocatesNothing(t *testing.T) {
 // FuzzMatcher checks that a query is either rejected as a user error, or produces valid items for
 // every document without an error.
 func FuzzMatcher(f *testing.F) {
-	for i, c := range append(conditions[:len(conditions):len(conditions)], refusals...) {
+	for i, c := range append(conditionCases[:len(conditionCases):len(conditionCases)], rejectionCases...) {
 		if !testing.Short() || i%8 == 0 {
 			f.Add(strings.ReplaceAll(c[0], "‸", ""))
 		}
 	}
-	d := newSubscribed(f)
+	d := newSubscriptionDatabase(f)
 	f.Fuzz(func(t *testing.T, text string) {
 		m, err := query.NewMatcher(text, query.MatcherOptions{Scripts: d.scripts})
 		if err != nil {
@@ -499,12 +499,12 @@ func FuzzMatcher(f *testing.F) {
 }
 
 func BenchmarkMatches(b *testing.B) {
-	d := newSubscribed(b)
+	d := newSubscriptionDatabase(b)
 	doc := revision(b, 1, `"Name":"Ann","Age":31,"Text":"`+strings.Repeat("x", 1000)+`",`, 0)
 	for _, c := range [][2]string{{"plain", ""}, {"rql", "where Age > 1"}, {"script", "where u.Name.startsWith('A')"}, {"projection", "select { N: u.Name }"}} {
 		b.Run(c[0], func(b *testing.B) {
 			d.inView(b, func(tx *storage.ReadTx) (err error) {
-				matches := d.matcher(b, "from Users as u "+c[1]).Begin(b.Context(), tx, d.world())
+				matches := d.matcher(b, "from Users as u "+c[1]).Begin(b.Context(), tx, d.queryDatabase())
 				var buf []byte
 				b.ReportAllocs()
 				for b.Loop() {

@@ -78,15 +78,15 @@ func (b *planner) freeNames(s *rql.Script) (names []string) {
 	bindsFunctions := slices.ContainsFunc(tokens, func(t javascript.Token) bool { return t.Is("{") || t.Is("=>") })
 	for i, t := range tokens {
 		member := i > 0 && (tokens[i-1].Is(".") || tokens[i-1].Is("?."))
-		if t.Kind != javascript.Name || !t.EndsValue || member || seen[t.Text] || !isName(t.Text) || b.isBound(t.Text) {
+		if t.Kind != javascript.Name || !t.EndsValue || member || seen[t.Text] || !isIdentifier(t.Text) || b.isBound(t.Text) {
 			continue
 		}
 		seen[t.Text] = true
 		switch called := i+1 < len(tokens) && tokens[i+1].Is("("); {
 		case !called:
 			names = append(names, t.Text)
-		case !bindsFunctions && len(b.called) < calledMax:
-			b.called = append(b.called, rql.Script{Pos: advance(s.Pos, s.Text[:t.Off]), Text: t.Text})
+		case !bindsFunctions && len(b.calledNames) < checkedCallsMax:
+			b.calledNames = append(b.calledNames, rql.Script{Pos: advance(s.Pos, s.Text[:t.Off]), Text: t.Text})
 		}
 	}
 	return names
@@ -94,15 +94,15 @@ func (b *planner) freeNames(s *rql.Script) (names []string) {
 
 // reservedNames cannot be variables, or are already defined in every program. Keywords that are
 // followed by a value are not listed, because the scanner recognizes them.
-var takenNames = strings.Fields(`args arguments async break continue debugger enum eval export false finally getMetadata globalThis id implements import interface
+var reservedNames = strings.Fields(`args arguments async break continue debugger enum eval export false finally getMetadata globalThis id implements import interface
 	load null package private protected public static super this true try undefined`)
 
 func (b *planner) isBound(name string) bool {
-	return slices.Contains(takenNames, name) || b.isGiven(name)
+	return slices.Contains(reservedNames, name) || b.isDeclaredName(name)
 }
 
 // isDeclaredName reports whether the query defines name as an alias or a function.
-func (b *planner) isGiven(name string) bool {
+func (b *planner) isDeclaredName(name string) bool {
 	return name == b.alias || slices.ContainsFunc(b.loads, func(l loadItem) bool { return l.alias == name }) ||
 		slices.ContainsFunc(b.declarations, func(d rql.Declaration) bool { return d.Name == name })
 }
@@ -110,10 +110,10 @@ func (b *planner) isGiven(name string) bool {
 // bindRevisions makes id() and getMetadata() accept Previous and Current, which the script engine
 // sees as ordinary nested objects.
 func (b *planner) bindRevisions(t *scriptText) {
-	if !b.isGiven("id") {
+	if !b.isDeclaredName("id") {
 		t.add(`const id=d=>globalThis.id(d)??d?.["@metadata"]?.["@id"]??null;`)
 	}
-	if !b.isGiven("getMetadata") {
+	if !b.isDeclaredName("getMetadata") {
 		t.add(`const getMetadata=d=>typeof d=="string"||globalThis.id(d)?globalThis.getMetadata(d):d?.["@metadata"];`)
 	}
 }

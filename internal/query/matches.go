@@ -13,11 +13,11 @@ import (
 
 // MatchBatch builds the items of one subscription batch and collects their includes. It is not safe
 // for concurrent use.
-type Matches struct {
+type MatchBatch struct {
 	matcher *Matcher
 	r       Result
 	row     Row
-	holds   *condition.Condition
+	cond    *condition.Condition
 	ready   bool   // the scripts have been compiled
 	pair    []byte // buffer for the JSON of a pair of revisions
 }
@@ -29,62 +29,62 @@ type Match struct {
 }
 
 // Begin starts a batch that reads from tx.
-func (m *Matcher) Begin(ctx context.Context, tx storage.Tx, db Database) *Matches {
-	return &Matches{matcher: m, holds: m.holds, r: Result{plan: &m.plan, ctx: ctx, tx: tx, db: db, store: db.Store.Documents(), background: true}}
+func (m *Matcher) Begin(ctx context.Context, tx storage.Tx, db Database) *MatchBatch {
+	return &MatchBatch{matcher: m, cond: m.cond, r: Result{plan: &m.plan, ctx: ctx, tx: tx, db: db, store: db.Store.Documents(), background: true}}
 }
 
 // Resume continues the batch in a later snapshot.
-func (b *Matches) Resume(tx storage.Tx) {
+func (b *MatchBatch) Resume(tx storage.Tx) {
 	b.r.tx, b.r.related = tx, nil
 }
 
 // Append appends the item for doc if doc matches. Errors specific to one document are reported in
 // the Match, never as the error result. On error, dst is returned unchanged.
-func (b *Matches) Append(dst []byte, doc *docstore.Document) ([]byte, Match, error) {
-	if !b.matcher.Covers(doc.Collection) {
+func (b *MatchBatch) Append(dst []byte, doc *docstore.Document) ([]byte, Match, error) {
+	if !b.matcher.CoversCollection(doc.Collection) {
 		return dst, Match{}, nil
 	}
-	if b.isPlain() {
+	if b.isPassThrough() {
 		return doc.AppendJSON(dst), Match{OK: true}, nil
 	}
 	b.row.Document = *doc
 	item, ok, err := b.appendRow(dst)
 	if err != nil {
-		return b.failed(dst, doc, err)
+		return b.appendFailure(dst, doc, err)
 	}
 	return item, Match{OK: ok}, nil
 }
 
 // isPassThrough reports whether every document is sent unchanged.
-func (b *Matches) isPlain() bool {
+func (b *MatchBatch) isPassThrough() bool {
 	p := b.r.plan
 	return p.filter == nil && p.selection == nil && p.includes == nil
 }
 
 // AppendRevision is like Append for a revision and its predecessor, which may be nil. A delete
 // revision is written as null.
-func (b *Matches) AppendRevision(dst []byte, previous, current *docstore.Document) ([]byte, Match, error) {
-	if !b.matcher.Covers(current.Collection) {
+func (b *MatchBatch) AppendRevision(dst []byte, previous, current *docstore.Document) ([]byte, Match, error) {
+	if !b.matcher.CoversCollection(current.Collection) {
 		return dst, Match{}, nil
 	}
 	b.pair = appendRevision(append(b.pair[:0], `{"Current":`...), current)
 	b.pair = appendRevision(append(b.pair, `,"Previous":`...), previous)
-	if b.isPlain() {
+	if b.isPassThrough() {
 		dst = append(dst, b.pair...)
 		brace := len(dst)
 		dst = current.AppendMetadataOnly(dst)
 		dst[brace] = ','
 		return dst, Match{OK: true}, nil
 	}
-	if own, ok := current.Data.Root().Field(metadataName); ok {
-		b.pair = own.AppendJSON(append(b.pair, `,"@metadata":`...))
+	if metadata, ok := current.Data.Root().Field(metadataName); ok {
+		b.pair = metadata.AppendJSON(append(b.pair, `,"@metadata":`...))
 	}
 	b.pair = append(b.pair, '}')
 	pair := *current
 	var err error
 	// the pair may be too large or too deep for one document
 	if pair.Data, err = jsondoc.Parse(b.pair); err != nil {
-		return b.failed(dst, current, err)
+		return b.appendFailure(dst, current, err)
 	}
 	return b.Append(dst, &pair)
 }
@@ -107,38 +107,38 @@ func AppendDeleted(dst []byte, t *docstore.Tombstone) []byte {
 }
 
 // appendRow filters and projects b.row. Only a document that produces an item adds to the includes.
-func (b *Matches) appendRow(dst []byte) (item []byte, ok bool, err error) {
+func (b *MatchBatch) appendRow(dst []byte) (item []byte, ok bool, err error) {
 	if err := b.prepare(); err != nil {
 		return dst, false, err
 	}
 	r, included := &b.r, len(b.r.included.ids)
 	defer func() {
 		if !ok {
-			r.included.dropIDs(included)
+			r.included.truncateIDs(included)
 		}
 	}()
-	if ok, err := r.passes(b.holds, &b.row); !ok {
+	if ok, err := r.passes(b.cond, &b.row); !ok {
 		return dst, false, err
 	}
-	r.included.missed = nil // left over from the previous row
-	if item, err = r.AppendRow(dst, &b.row); err != nil || r.projector.nothing {
+	r.included.unresolved = nil // left over from the previous row
+	if item, err = r.AppendRow(dst, &b.row); err != nil || r.projector.returnedNull {
 		return dst, false, err
 	}
 	if included > includedMax { // workers load the missing documents themselves
 		return item, true, nil
 	}
-	if err = r.gather(&b.row); err == nil && r.plan.selection != nil {
-		err = r.gatherProjected(item[len(dst):])
+	if err = r.collectIncludes(&b.row); err == nil && r.plan.selection != nil {
+		err = r.collectProjectedIncludes(item[len(dst):])
 	}
 	return item, err == nil, err
 }
 
-func (b *Matches) prepare() (err error) {
+func (b *MatchBatch) prepare() (err error) {
 	if b.ready {
 		return nil
 	}
-	if f := b.r.plan.filter; f != nil && b.matcher.holds == nil {
-		b.holds, err = f.condition(&b.r)
+	if f := b.r.plan.filter; f != nil && b.matcher.cond == nil {
+		b.cond, err = f.condition(&b.r)
 	}
 	if err == nil {
 		err = b.r.compile()
@@ -148,8 +148,8 @@ func (b *Matches) prepare() (err error) {
 }
 
 // appendFailure appends a metadata-only item if err is specific to doc. Otherwise it returns err.
-func (b *Matches) failed(dst []byte, doc *docstore.Document, err error) ([]byte, Match, error) {
-	if b.r.ctx.Err() != nil || !isDocumentsFault(err) {
+func (b *MatchBatch) appendFailure(dst []byte, doc *docstore.Document, err error) ([]byte, Match, error) {
+	if b.r.ctx.Err() != nil || !isDocumentError(err) {
 		return dst, Match{}, err
 	}
 	return doc.AppendMetadataOnly(dst), Match{OK: true, Exception: err.Error()}, nil
@@ -170,13 +170,13 @@ var errBatchFull = errors.New("too much is included")
 // beyond batchIncludedBytesMax, and omits all counters or all time series if they exceed that
 // limit. A client session loads what is missing, whereas an error would stop the subscription
 // permanently.
-func (b *Matches) Includes() (in BatchIncludes, err error) {
+func (b *MatchBatch) Includes() (in BatchIncludes, err error) {
 	r := &b.r
 	if in.Documents, err = b.includedDocuments(); err != nil {
 		return in, err
 	}
 	if len(r.included.counters) > 0 {
-		if in.Counters, err = withinBound(r.AppendCounters); err != nil {
+		if in.Counters, err = appendWithinLimit(r.AppendCounters); err != nil {
 			return in, err
 		}
 	}
@@ -184,20 +184,20 @@ func (b *Matches) Includes() (in BatchIncludes, err error) {
 		in.CounterNames = r.AppendCounterNames(nil)
 	}
 	if len(r.included.series) > 0 {
-		in.TimeSeries, err = withinBound(r.AppendSeries)
+		in.TimeSeries, err = appendWithinLimit(r.AppendSeries)
 	}
 	return in, err
 }
 
-func (b *Matches) includedDocuments() ([]byte, error) {
+func (b *MatchBatch) includedDocuments() ([]byte, error) {
 	var text []byte
 	for _, id := range b.r.included.ids {
-		doc, err := b.r.read(id)
+		doc, err := b.r.loadRelated(id)
 		if err != nil {
 			return nil, err
 		}
 		if doc != nil {
-			text = doc.AppendJSON(appendLabel(text, 1, doc.ID))
+			text = doc.AppendJSON(appendPropertyName(text, 1, doc.ID))
 		}
 		if len(text) > batchIncludedBytesMax {
 			break
@@ -211,7 +211,7 @@ func (b *Matches) includedDocuments() ([]byte, error) {
 }
 
 // appendWithinLimit returns the output of write, or nil if it exceeds batchIncludedBytesMax.
-func withinBound(write func([]byte, Drain) ([]byte, error)) ([]byte, error) {
+func appendWithinLimit(write func([]byte, FlushFunc) ([]byte, error)) ([]byte, error) {
 	text, err := write(nil, func(text []byte) ([]byte, error) {
 		if len(text) > batchIncludedBytesMax {
 			return nil, errBatchFull

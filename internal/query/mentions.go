@@ -16,7 +16,7 @@ func (p *Plan) Collection() string { return p.collection }
 
 // fieldMention is a document field that a query refers to, in one of the forms that a plan uses.
 // Converting it to a path string allocates and is rarely needed.
-type named struct {
+type fieldMention struct {
 	indexed string
 	field   *field
 	plain   *plainField
@@ -25,34 +25,34 @@ type named struct {
 
 // eachMention calls fn for each field of the collection that the plan refers to. It does not cover
 // fields that scripts read, or fields of loaded documents.
-func (p *Plan) eachNamed(fn func(named)) {
-	if need := p.Need(); need != nil {
-		need.EachPath(func(path string) { fn(named{indexed: path}) })
-		if len(need.GroupBy) > 0 { // the other clauses refer to reduce results
+func (p *Plan) eachMention(fn func(fieldMention)) {
+	if requirements := p.Requirements(); requirements != nil {
+		requirements.EachPath(func(path string) { fn(fieldMention{indexed: path}) })
+		if len(requirements.GroupBy) > 0 { // the other clauses refer to reduce results
 			return
 		}
 	}
-	own := func(f *field) {
-		if f != nil && f.of == 0 && len(f.steps) > 0 {
-			fn(named{field: f})
+	visit := func(f *field) {
+		if f != nil && f.source == 0 && len(f.steps) > 0 {
+			fn(fieldMention{field: f})
 		}
 	}
 	for i := range p.loads {
-		own(&p.loads[i].from)
+		visit(&p.loads[i].from)
 	}
 	if p.filter != nil {
-		eachFiltered(p.filter.text, fn)
+		eachFilterMention(p.filter.cond, fn)
 	}
 	if p.selection != nil {
 		for i := range p.selection.columns {
 			switch v := p.selection.columns[i].value.(type) {
 			case *field:
-				own(v)
+				visit(v)
 			case *counterValue:
-				own(&v.of)
+				visit(&v.owner)
 			case *plainField:
 				if v.of == 0 {
-					fn(named{plain: v})
+					fn(fieldMention{plain: v})
 				}
 			}
 		}
@@ -60,14 +60,14 @@ func (p *Plan) eachNamed(fn func(named)) {
 	if in := p.includes; in != nil {
 		for i := range in.documents {
 			if f := &in.documents[i].field; !p.mayBeSelected(f) {
-				own(f)
+				visit(f)
 			}
 		}
 		for i := range in.exchange {
-			own(&in.exchange[i])
+			visit(&in.exchange[i])
 		}
 		for i := range in.counters {
-			own(in.counters[i].of)
+			visit(in.counters[i].owner)
 		}
 	}
 }
@@ -80,21 +80,21 @@ func (p *Plan) mayBeSelected(f *field) bool {
 }
 
 // eachFilterMention calls fn for each path in a filter condition.
-func eachFiltered(c rql.Condition, fn func(named)) {
+func eachFilterMention(c rql.Condition, fn func(fieldMention)) {
 	var operand rql.Value
 	switch c := c.(type) {
 	case *rql.And:
 		for _, term := range c.Terms {
-			eachFiltered(term, fn)
+			eachFilterMention(term, fn)
 		}
 	case *rql.Or:
 		for _, term := range c.Terms {
-			eachFiltered(term, fn)
+			eachFilterMention(term, fn)
 		}
 	case *rql.Not:
-		eachFiltered(c.Term, fn)
+		eachFilterMention(c.Term, fn)
 	case *rql.Exact:
-		eachFiltered(c.Term, fn)
+		eachFilterMention(c.Term, fn)
 	case *rql.Compare:
 		operand = c.Left
 	case *rql.Between:
@@ -109,23 +109,23 @@ func eachFiltered(c rql.Condition, fn func(named)) {
 		operand = c.Field
 	}
 	if path, ok := operand.(*rql.Path); ok {
-		fn(named{filter: path})
+		fn(fieldMention{filter: path})
 	}
 }
 
 var namesSeed = maphash.MakeSeed()
 
-// NamesHash returns a hash of the collection and the mentioned fields, for schema.Names. It does
+// NamesHash returns a hash of the collection and the mentioned fields, for schema.QueryFields. It does
 // not allocate.
 func (p *Plan) NamesHash() uint64 {
 	sum := uint64(0)
 	add := func(name string) { sum = sum*1099511628211 + maphash.String(namesSeed, name) }
 	add(p.collection)
-	p.eachNamed(func(n named) {
+	p.eachMention(func(n fieldMention) {
 		add(n.indexed)
 		switch {
 		case n.field != nil:
-			add(n.field.whole)
+			add(n.field.literalName)
 			for _, s := range n.field.steps {
 				add(s.name)
 			}
@@ -146,21 +146,21 @@ func (p *Plan) NamesHash() uint64 {
 	return sum
 }
 
-// Mentions returns the fields that the query refers to, for schema.Names. It omits metadata fields,
+// Mentions returns the fields that the query refers to, for schema.QueryFields. It omits metadata fields,
 // because the server adds some that stored documents do not have.
 func (p *Plan) Mentions() (list []schema.Mention) {
-	p.eachNamed(func(n named) {
+	p.eachMention(func(n fieldMention) {
 		m := schema.Mention{Path: n.indexed, Indexed: n.indexed != ""}
 		switch {
 		case n.field != nil:
 			m.Path = n.field.path()
-			if n.field.whole != "" {
-				m.Or = schema.QuoteName(n.field.whole)
+			if n.field.literalName != "" {
+				m.AltPath = schema.QuoteName(n.field.literalName)
 			}
 		case n.plain != nil:
 			m.Path = strings.Join(n.plain.names, ".")
 		case n.filter != nil:
-			m.Path = n.filter.Below(p.filter.scope.Alias)
+			m.Path = n.filter.WithoutAlias(p.filter.scope.Alias)
 			first, _ := jsondoc.CutPath(m.Path)
 			if slices.ContainsFunc(p.loads, func(l loadItem) bool { return l.alias == first }) {
 				return

@@ -35,7 +35,7 @@ func (t *translator) orderings(items []rql.OrderItem) []inverted.Order {
 	return all
 }
 
-var orderTypes = [...]inverted.By{inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble, inverted.ByAlphaNumeric}
+var orderTypes = [...]inverted.SortType{inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble, inverted.ByAlphaNumeric}
 
 // orderByCall translates an ordering by a function. Counts and sums are sorted as numbers unless
 // the query specifies a type.
@@ -45,7 +45,7 @@ func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, as rql.OrderTyp
 		t.checkID(c)
 		o.By = inverted.ByID
 		if as > rql.OrderString {
-			t.wrong(c.Pos, "IDs are always sorted as strings", "leave out the type")
+			t.reject(c.Pos, "IDs are always sorted as strings", "leave out the type")
 		}
 	case "score":
 		o.By = inverted.ByScore
@@ -54,7 +54,7 @@ func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, as rql.OrderTyp
 		if len(c.Args) > 0 {
 			o.Seed, _ = t.text(c.Args[0])
 		}
-		t.chance = t.chance || o.Seed == ""
+		t.volatile = t.volatile || o.Seed == ""
 	case "key":
 		o.Field = t.aggregate(c)
 	case "count", "sum":
@@ -64,7 +64,7 @@ func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, as rql.OrderTyp
 		}
 	case "custom":
 		if as != rql.OrderUnstated {
-			t.wrong(c.Pos, "custom() has an order of its own", "leave out the type")
+			t.reject(c.Pos, "custom() has an order of its own", "leave out the type")
 		}
 	default:
 		t.orderByDistance(o, c)

@@ -11,16 +11,18 @@ import (
 
 // keepsDuplicates reports whether the result has one row per index entry rather than one per
 // document.
-func (r *Result) repeated() bool { return r.page.Repeated || r.db.Index.Parts && !r.page.Documents }
+func (r *Result) keepsDuplicates() bool {
+	return r.page.KeepDuplicates || r.db.Index.OnExtensions && !r.page.Documents
+}
 
 // returnsStoredRows reports whether rows are built from the stored fields of the index.
-func (r *Result) ownRows() bool {
-	return r.plan.selection == nil && r.db.Index != nil && r.db.Index.Parts && !r.page.Documents
+func (r *Result) returnsStoredRows() bool {
+	return r.plan.selection == nil && r.db.Index != nil && r.db.Index.OnExtensions && !r.page.Documents
 }
 
 // appendStoredRow appends the stored fields of a row as a JSON object.
-func (r *Result) appendOwn(dst []byte, row *Row) ([]byte, error) {
-	names, err := r.ownFields()
+func (r *Result) appendStoredRow(dst []byte, row *Row) ([]byte, error) {
+	names, err := r.storedRowFields()
 	if err != nil {
 		return dst, err
 	}
@@ -40,25 +42,25 @@ func (r *Result) appendOwn(dst []byte, row *Row) ([]byte, error) {
 		}
 	}
 	dst = append(p.appendMetadata(dst), '}')
-	return dst, r.gatherProjected(dst[start:])
+	return dst, r.collectProjectedIncludes(dst[start:])
 }
 
 // storedRowFields returns the fields that entries of the index can have, in the order of its
 // definition.
-func (r *Result) ownFields() ([]string, error) {
-	if r.own != nil {
-		return r.own, nil
+func (r *Result) storedRowFields() ([]string, error) {
+	if r.storedRowNames != nil {
+		return r.storedRowNames, nil
 	}
-	if r.own = r.db.Index.Fields; r.own != nil {
-		return r.own, nil
+	if r.storedRowNames = r.db.Index.Fields; r.storedRowNames != nil {
+		return r.storedRowNames, nil
 	}
-	fields, err := r.db.Index.Rows.Fields()
+	fields, err := r.db.Index.Reader.Fields()
 	if err != nil {
 		return nil, fmt.Errorf("read the fields of index %q: %w", r.IndexName, err)
 	}
-	r.own = make([]string, len(fields))
+	r.storedRowNames = make([]string, len(fields))
 	for i, f := range fields {
-		r.own[i] = f.Name
+		r.storedRowNames[i] = f.Name
 	}
-	return r.own, nil
+	return r.storedRowNames, nil
 }

@@ -11,16 +11,16 @@ import (
 
 // Clients send the page in the request, in a limit clause, or in both. The offset applies once, and
 // the smaller size wins.
-func TestRun_PageOfRequestAndQuery(t *testing.T) {
+func TestRun_CombinesRequestPageAndLimitClause(t *testing.T) {
 	d := newDatabase(t)
 	defer d.close(t)
 	for _, id := range []string{"a", "b", "c", "d", "e", "f"} {
-		d.put(t, stored{id: id, collection: "Letters"})
+		d.put(t, modelDoc{id: id, collection: "Letters"})
 	}
 	f := func(text, params string, start, size int, want ...string) {
 		t.Helper()
 		got, _ := d.run(t, text, params, query.Page{Start: start, Size: size})
-		if diff := cmp.Diff(answer{IDs: want, Total: 6, Index: "collection/Letters"}, got); diff != "" {
+		if diff := cmp.Diff(outcome{IDs: want, Total: 6, Index: "collection/Letters"}, got); diff != "" {
 			t.Errorf("%s, start %d, size %d\n-want +got:\n%s", text, start, size, diff)
 		}
 	}

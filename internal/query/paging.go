@@ -11,37 +11,37 @@ import (
 // maximum number to return, and where to read fields from. A Size of zero returns no rows;
 // math.MaxInt returns all of them.
 type Page struct {
-	Start, Size int
-	Fields      FieldSource
-	Entries     bool // return the index entry of each match instead of its document
-	Repeated    bool // return every matching index entry of a document, not only the first
-	Documents   bool // return documents even from an index on counters or time series
+	Start, Size    int
+	Fields         FieldSource
+	Entries        bool // return the index entry of each match instead of its document
+	KeepDuplicates bool // return every matching index entry of a document, not only the first
+	Documents      bool // return documents even from an index on counters or time series
 }
 
 // limitClause is the plan of the limit clause. Clients that write a limit clause also send the same
 // page in the request, so the offset must not be applied twice. The smaller of the two sizes
 // applies.
-type limits struct {
-	given  bool // the query has a limit clause, so the start of the request is ignored
-	offset int
-	size   int // math.MaxInt if not specified
+type limitClause struct {
+	present bool // the query has a limit clause, so the start of the request is ignored
+	offset  int
+	size    int // math.MaxInt if not specified
 }
 
-func (l limits) page(asked Page) Page {
-	start := asked.Start
-	if l.given {
+func (l limitClause) page(requested Page) Page {
+	start := requested.Start
+	if l.present {
 		start = l.offset
 	}
-	asked.Start, asked.Size = start, min(l.size, asked.Size)
-	return asked
+	requested.Start, requested.Size = start, min(l.size, requested.Size)
+	return requested
 }
 
-func (b *planner) planLimit(l *rql.Limit) limits {
-	all := limits{size: math.MaxInt}
+func (b *planner) planLimit(l *rql.Limit) limitClause {
+	all := limitClause{size: math.MaxInt}
 	if l == nil {
 		return all
 	}
-	all.given = true
+	all.present = true
 	all.offset = b.count(l.Offset, 0)
 	all.size = b.count(l.Size, math.MaxInt)
 	return all
@@ -55,7 +55,7 @@ func (b *planner) count(v rql.Value, fallback int) int {
 		n, _ := v.Int64() // validated by the parser
 		return int(n)
 	case *rql.Param:
-		value, err := b.params.of(v)
+		value, err := b.params.get(v)
 		if err != nil {
 			b.fail(err)
 			return fallback

@@ -9,7 +9,7 @@ import (
 type parameters struct{ doc jsondoc.Doc }
 
 // get returns the value of the parameter p, or a *ParameterError if it has none.
-func (ps parameters) of(p *rql.Param) (jsondoc.Value, error) {
+func (ps parameters) get(p *rql.Param) (jsondoc.Value, error) {
 	if len(ps.doc) > 0 {
 		if v, ok := ps.doc.Root().Field(p.Name); ok {
 			return v, nil

@@ -12,46 +12,46 @@ import (
 
 // Plan is an executable query: its parameters are bound and all of its clauses are validated.
 type Plan struct {
-	all        bool    // from @all_docs
-	collection string  // as written in the query; case-insensitive
-	index      string  // the name in "from index"; otherwise empty
-	lookup     *lookup // the index query; nil if the document store finds the rows by access and order
-	access     access
-	order      order
-	limits     limits
-	includes   *inclusion // nil without an include clause
-	loads      []loadItem
-	filter     *filter
-	selection  *selection         // nil if rows are returned unchanged
-	series     map[string]*series // declared time series that scripts may call
-	exchange   bool               // the query reads compare-exchange values
-	volatile   bool               // the result depends on the time or on random numbers
-	told       *told              // highlights, explanations and timings; nil if none are requested
-	revisions  bool               // for a subscription whose rows are pairs of revisions
-	params     jsondoc.Doc
-	identity   uint64 // hash of the query and its parameters, for the etag
+	allDocs              bool    // from @all_docs
+	collection           string  // as written in the query; case-insensitive
+	index                string  // the name in "from index"; otherwise empty
+	lookup               *lookup // the index query; nil if the document store finds the rows by access and order
+	access               accessPath
+	order                rowOrder
+	limit                limitClause
+	includes             *includePlan // nil without an include clause
+	loads                []loadItem
+	filter               *filter
+	selection            *selection             // nil if rows are returned unchanged
+	series               map[string]*seriesPlan // declared time series that scripts may call
+	readsCompareExchange bool                   // the query reads compare-exchange values
+	volatile             bool                   // the result depends on the time or on random numbers
+	extras               *searchExtras          // highlights, explanations and timings; nil if none are requested
+	revisions            bool                   // for a subscription whose rows are pairs of revisions
+	params               jsondoc.Doc
+	hash                 uint64 // hash of the query and its parameters, for the etag
 }
 
 // rowOrder is the order of the rows of a query that uses no index.
-type order uint8
+type rowOrder uint8
 
 const (
-	orderStored order = iota // the natural order of the access path
-	orderIDUp
-	orderIDDown
+	orderStored rowOrder = iota // the natural order of the access path
+	orderIDAsc
+	orderIDDesc
 )
 
 // NewPlan plans q. params is a JSON object with the values of the query parameters, or nil.
 //
 // The error is an *InvalidError, a *ParameterError, or another error type of this package.
 func NewPlan(q *rql.Query, params jsondoc.Doc) (*Plan, error) {
-	return NewPlanWith(q, params, Outside{})
+	return NewPlanWith(q, params, PlanEnv{})
 }
 
 // PlanEnv gives the planner access to data outside the query.
-type Outside struct {
+type PlanEnv struct {
 	// for comparisons with cmpxchg(); nil means there are no values
-	Values   Values
+	Values   CompareExchangeValues
 	Document func(id string) (jsondoc.Doc, bool, error) // loads facet setup documents; nil means there are none
 	// finds sorters for order by custom(…); nil means there are none
 	Sorter func(name string) (code string, ok bool)
@@ -59,9 +59,9 @@ type Outside struct {
 }
 
 // NewPlanWith is like NewPlan for queries that may depend on the data in env.
-func NewPlanWith(q *rql.Query, params jsondoc.Doc, outside Outside) (*Plan, error) {
-	b := planner{outside: outside, params: parameters{params}, alias: q.From.Alias, declarations: q.Declarations, scripts: scriptsOf(q)}
-	b.refuseClauses(q)
+func NewPlanWith(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Plan, error) {
+	b := planner{env: env, params: parameters{params}, alias: q.From.Alias, declarations: q.Declarations, scripts: scriptsOf(q)}
+	b.rejectUnsupported(q)
 	p := &Plan{params: params}
 	b.planFrom(&q.From, p)
 	p.loads = b.planLoad(q.Load)
@@ -76,40 +76,40 @@ func NewPlanWith(q *rql.Query, params jsondoc.Doc, outside Outside) (*Plan, erro
 		p.selection = b.planSelect(q.Select)
 	}
 	p.includes = b.planIncludes(q.Include)
-	p.told = b.told
-	p.limits = b.planLimit(q.Limit)
-	p.exchange, p.series = b.exchange, b.series
-	p.volatile = b.chance || b.mentions("Date()") || b.mentions("Date.now") || b.mentions("Math.random")
+	p.extras = b.extras
+	p.limit = b.planLimit(q.Limit)
+	p.readsCompareExchange, p.series = b.readsCompareExchange, b.series
+	p.volatile = b.volatile || b.scriptsContain("Date()") || b.scriptsContain("Date.now") || b.scriptsContain("Math.random")
 	if b.err != nil {
 		return nil, b.err
 	}
-	p.identity = identity(q, params, b.exchanged)
+	p.hash = queryHash(q, params, b.externalValues)
 	return p, nil
 }
 
 // planner holds the state shared by all steps of planning. It keeps only the first error.
 type planner struct {
-	outside Outside
-	params  parameters
-	alias   string
-	loads   []loadItem
-	group   *translator // set for a query with group by
+	env    PlanEnv
+	params parameters
+	alias  string
+	loads  []loadItem
+	group  *translator // set for a query with group by
 	// declarations holds the functions and time series that the query declares, scripts holds all
 	// of its JavaScript, and calls holds the calls of declared functions in select.
-	declarations []rql.Declaration
-	scripts      []*rql.Script
-	calls        []*rql.Call
-	series       map[string]*series // declared time series that have been planned, by name
-	tagTests     int                // number of conditions on time series tags so far
-	exchange     bool               // set by any clause that reads compare-exchange values
-	told         *told
-	lookup       *translator  // set for a query that needs an index
-	chance       bool         // set by any clause whose result differs between runs
-	exchanged    []byte       // values from env that were bound into the plan
-	related      bool         // set by any clause that reads more than the row's document
-	revisions    bool         // see Plan.revisions
-	called       []rql.Script // functions that JavaScript conditions call and the query does not declare
-	err          error
+	declarations         []rql.Declaration
+	scripts              []*rql.Script
+	calls                []*rql.Call
+	series               map[string]*seriesPlan // declared time series that have been planned, by name
+	tagTests             int                    // number of conditions on time series tags so far
+	readsCompareExchange bool                   // set by any clause that reads compare-exchange values
+	extras               *searchExtras
+	lookup               *translator  // set for a query that needs an index
+	volatile             bool         // set by any clause whose result differs between runs
+	externalValues       []byte       // values from env that were bound into the plan
+	readsRelated         bool         // set by any clause that reads more than the row's document
+	revisions            bool         // see Plan.revisions
+	calledNames          []rql.Script // functions that JavaScript conditions call and the query does not declare
+	err                  error
 }
 
 func (b *planner) fail(err error) {
@@ -119,22 +119,22 @@ func (b *planner) fail(err error) {
 }
 
 // reject records an *InvalidError that says what is wrong and what to write instead.
-func (b *planner) wrong(at rql.Pos, what, instead string) {
+func (b *planner) reject(at rql.Pos, what, instead string) {
 	b.fail(&InvalidError{Pos: at, What: what, Instead: instead})
 }
 
 // rejectUnsupported rejects clauses that a query cannot have at all.
-func (b *planner) refuseClauses(q *rql.Query) {
+func (b *planner) rejectUnsupported(q *rql.Query) {
 	if q.Update != nil {
-		b.wrong(q.Update.Pos, "a query cannot change documents", "to run the update clause, send the query with PATCH instead of POST")
+		b.reject(q.Update.Pos, "a query cannot change documents", "to run the update clause, send the query with PATCH instead of POST")
 	}
 }
 
 func (b *planner) planFrom(f *rql.From, p *Plan) {
 	if f.Filter != nil {
-		b.wrong(f.Filter.Position(), "parentheses after the collection are only for subscriptions", "in a query, put conditions after where")
+		b.reject(f.Filter.Position(), "parentheses after the collection are only for subscriptions", "in a query, put conditions after where")
 	}
-	p.all = f.Kind == rql.AllDocs
+	p.allDocs = f.Kind == rql.AllDocs
 	if f.Kind == rql.Index {
 		p.index = f.Name
 	} else {
@@ -144,11 +144,11 @@ func (b *planner) planFrom(f *rql.From, p *Plan) {
 
 // needsIndex reports whether the document store cannot evaluate q without an index.
 func (b *planner) needsIndex(q *rql.Query) bool {
-	return q.From.Kind == rql.Index || len(q.GroupBy) > 0 || q.Where != nil && !b.isDirect(q.Where) || !b.isDirectOrder(q.OrderBy) || hasSummaries(q.Select)
+	return q.From.Kind == rql.Index || len(q.GroupBy) > 0 || q.Where != nil && !b.isStoreCondition(q.Where) || !b.isStoreOrder(q.OrderBy) || hasSummaries(q.Select)
 }
 
 // isStoreOrder reports whether the document store can produce the order: either none, or by ID.
-func (b *planner) isDirectOrder(items []rql.OrderItem) bool {
+func (b *planner) isStoreOrder(items []rql.OrderItem) bool {
 	if len(items) != 1 {
 		return len(items) == 0
 	}
@@ -157,14 +157,14 @@ func (b *planner) isDirectOrder(items []rql.OrderItem) bool {
 }
 
 // planOrder plans an order by clause that isStoreOrder has accepted.
-func (b *planner) planOrder(items []rql.OrderItem) order {
+func (b *planner) planOrder(items []rql.OrderItem) rowOrder {
 	switch {
 	case len(items) == 0:
 		return orderStored
 	case items[0].Desc:
-		return orderIDDown
+		return orderIDDesc
 	}
-	return orderIDUp
+	return orderIDAsc
 }
 
 func (b *planner) isAlias(v rql.Selected) bool {
@@ -182,11 +182,11 @@ func (p *Plan) Index() string { return p.index }
 
 // Requirements returns what an index must provide to serve the query. It returns nil if the query
 // names its index or needs none.
-func (p *Plan) Need() *index.Need {
+func (p *Plan) Requirements() *index.Requirements {
 	if p.lookup == nil {
 		return nil
 	}
-	return p.lookup.need
+	return p.lookup.requirements
 }
 
 // NeedsIndex reports whether Run must be given an index.
@@ -195,7 +195,7 @@ func (p *Plan) NeedsIndex() bool { return p.lookup != nil }
 // IndexName returns the index name that is reported to clients for a query without an index:
 // "AllDocs", or "collection/Orders" with the collection as written in the query.
 func (p *Plan) IndexName() string {
-	if p.all {
+	if p.allDocs {
 		return "AllDocs"
 	}
 	return "collection/" + p.collection
@@ -211,16 +211,16 @@ func (p *Plan) String() string {
 	case p.lookup == nil:
 		s.WriteString(p.IndexName() + ": " + p.access.String())
 		s.WriteString([...]string{"", ", by id", ", by id descending"}[p.order])
-	case p.lookup.need != nil:
-		s.WriteString("an index for " + needText(p.lookup.need) + ": " + p.lookup.String())
+	case p.lookup.requirements != nil:
+		s.WriteString("an index for " + formatRequirements(p.lookup.requirements) + ": " + p.lookup.String())
 	default:
 		s.WriteString("index " + p.index + ": " + p.lookup.String())
 	}
-	if p.limits.given {
-		s.WriteString(", from " + strconv.Itoa(p.limits.offset))
+	if p.limit.present {
+		s.WriteString(", from " + strconv.Itoa(p.limit.offset))
 	}
-	if p.limits.size < allRows {
-		s.WriteString(", at most " + strconv.Itoa(p.limits.size))
+	if p.limit.size < allRows {
+		s.WriteString(", at most " + strconv.Itoa(p.limit.size))
 	}
 	if p.includes != nil {
 		for i := range p.includes.documents {

@@ -13,17 +13,17 @@ import (
 // String describes the index query in one line, for debugging and tests.
 func (l *lookup) String() string {
 	var w strings.Builder
-	w.WriteString(conditionText(l.query))
-	between := ", by "
+	w.WriteString(formatCondition(l.query))
+	separator := ", by "
 	for _, o := range l.order {
-		w.WriteString(between + orderText(o))
-		between = ", then "
+		w.WriteString(separator + formatOrder(o))
+		separator = ", then "
 	}
 	return w.String()
 }
 
 // formatRequirements describes the required index, for example "Orders by Total and search(Name)".
-func needText(n *index.Need) string {
+func formatRequirements(n *index.Requirements) string {
 	collection := n.Collection
 	if collection == "" {
 		collection = "all documents"
@@ -54,22 +54,22 @@ func needText(n *index.Need) string {
 }
 
 // formatCondition formats a condition, fully parenthesized.
-func conditionText(q inverted.Query) string {
+func formatCondition(q inverted.Query) string {
 	switch q := q.(type) {
 	case inverted.All:
 		return "all"
 	case inverted.None:
 		return "none"
 	case inverted.And:
-		return termsText(q.Terms, " and ", "all")
+		return formatTerms(q.Terms, " and ", "all")
 	case inverted.Or:
-		return termsText(q.Terms, " or ", "none")
+		return formatTerms(q.Terms, " or ", "none")
 	case inverted.Not:
-		return "not " + conditionText(q.Term)
+		return "not " + formatCondition(q.Term)
 	case inverted.Equal:
 		return q.Field + " = " + string(q.Value.Raw())
 	case inverted.Range:
-		return rangeText(q)
+		return formatRange(q)
 	case inverted.Exists:
 		return q.Field + " exists"
 	case inverted.Match:
@@ -77,54 +77,54 @@ func conditionText(q inverted.Query) string {
 	case inverted.IDs:
 		return "ids " + strings.Join(q.IDs, " ")
 	}
-	return scoredText(q)
+	return formatSearchCondition(q)
 }
 
-func scoredText(q inverted.Query) string {
+func formatSearchCondition(q inverted.Query) string {
 	switch q := q.(type) {
 	case inverted.Search:
 		words := " has a word of "
-		if q.Every {
+		if q.AllWords {
 			words = " has all words of "
 		}
 		return q.Field + words + strconv.Quote(q.Text)
-	case inverted.Near:
-		return fmt.Sprintf("%s within %d words", conditionText(q.Search), q.Distance)
-	case inverted.Similar:
+	case inverted.Proximity:
+		return fmt.Sprintf("%s within %d words", formatCondition(q.Search), q.Distance)
+	case inverted.Fuzzy:
 		return fmt.Sprintf("%s is %v like %q", q.Field, q.Similarity, q.Text)
 	case inverted.Intersect:
-		return termsText(q.Terms, " beside ", "all")
+		return formatTerms(q.Terms, " beside ", "all")
 	case inverted.Spatial:
 		shape := q.WKT
 		if shape == "" {
 			shape = fmt.Sprintf("%v around %v %v", q.Radius, q.Latitude, q.Longitude)
 		}
 		return q.Field + [...]string{" within ", " contains ", " intersects ", " disjoint from "}[q.Relation] + shape + [...]string{"", " (km)", " (miles)"}[q.Unit]
-	case phrase:
+	case phraseQuery:
 		return fmt.Sprintf("%s has the phrase %q", q.field, q.text)
-	case moreLike:
+	case moreLikeThisQuery:
 		if q.base == nil {
 			return "like a document of the query"
 		}
-		return "like " + conditionText(q.base)
+		return "like " + formatCondition(q.base)
 	case inverted.Boost:
-		return fmt.Sprintf("%v times %s", q.Factor, conditionText(q.Term))
+		return fmt.Sprintf("%v times %s", q.Factor, formatCondition(q.Term))
 	}
 	return fmt.Sprintf("%T", q)
 }
 
-func termsText(terms []inverted.Query, between, nothing string) string {
+func formatTerms(terms []inverted.Query, separator, empty string) string {
 	if len(terms) == 0 {
-		return nothing
+		return empty
 	}
 	texts := make([]string, len(terms))
 	for i, q := range terms {
-		texts[i] = conditionText(q)
+		texts[i] = formatCondition(q)
 	}
-	return "(" + strings.Join(texts, between) + ")"
+	return "(" + strings.Join(texts, separator) + ")"
 }
 
-func rangeText(r inverted.Range) string {
+func formatRange(r inverted.Range) string {
 	end := func(v *jsondoc.Value) string {
 		if v == nil {
 			return "…"
@@ -141,7 +141,7 @@ func rangeText(r inverted.Range) string {
 	return r.Field + " in " + left + end(r.Low) + ", " + end(r.High) + right
 }
 
-func orderText(o inverted.Order) string {
+func formatOrder(o inverted.Order) string {
 	s := o.Field
 	switch o.By {
 	case inverted.ByValue:

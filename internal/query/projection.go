@@ -12,26 +12,26 @@ import (
 type projector struct {
 	r      *Result
 	row    *Row
-	loaded []loaded // one for each item of the load clause
+	loaded []loadedDocs // one for each item of the load clause
 
-	computed jsondoc.Doc    // results of the declared functions for the current row; nil until first needed
-	metadata jsondoc.Value  // metadata that the projection added to the row
-	nothing  bool           // the program that builds the whole row returned null or undefined
-	more     []script.Value // reusable buffer for program arguments
-	host     host
-	inner    []byte // buffer for a column that is the whole row
-	seen     seen   // the rows seen by select distinct
+	computed     jsondoc.Doc    // results of the declared functions for the current row; nil until first needed
+	metadata     jsondoc.Value  // metadata that the projection added to the row
+	returnedNull bool           // the program that builds the whole row returned null or undefined
+	scriptArgs   []script.Value // reusable buffer for program arguments
+	host         scriptHost
+	flatBuf      []byte      // buffer for a column that is the whole row
+	distinct     distinctSet // the rows seen by select distinct
 }
 
 // AppendRow appends the JSON of a row that Rows yielded, with the select clause applied.
 func (r *Result) AppendRow(dst []byte, row *Row) ([]byte, error) {
-	if row.Made != nil {
-		return append(dst, row.Made...), nil
+	if row.Encoded != nil {
+		return append(dst, row.Encoded...), nil
 	}
 	sel := r.plan.selection
 	switch {
-	case sel == nil && r.ownRows():
-		return r.appendOwn(dst, row)
+	case sel == nil && r.returnsStoredRows():
+		return r.appendStoredRow(dst, row)
 	case sel == nil:
 		return row.AppendJSON(dst), nil
 	}
@@ -40,22 +40,22 @@ func (r *Result) AppendRow(dst []byte, row *Row) ([]byte, error) {
 		return dst, err
 	}
 	start := len(dst)
-	dst, err := p.appendMembers(append(dst, '{'), sel)
+	dst, err := p.appendColumns(append(dst, '{'), sel)
 	if err != nil {
 		return dst[:start], err
 	}
 	dst = append(p.appendMetadata(dst), '}')
-	return dst, r.gatherProjected(dst[start:])
+	return dst, r.collectProjectedIncludes(dst[start:])
 }
 
 // moveTo makes row the current row and runs the load clause for it.
 func (p *projector) moveTo(r *Result, row *Row) error {
-	p.r, p.row, p.computed, p.metadata, p.nothing = r, row, nil, jsondoc.Value{}, false
+	p.r, p.row, p.computed, p.metadata, p.returnedNull = r, row, nil, jsondoc.Value{}, false
 	return p.load()
 }
 
 // appendColumns appends the columns as JSON properties, each followed by a comma.
-func (p *projector) appendMembers(dst []byte, sel *selection) ([]byte, error) {
+func (p *projector) appendColumns(dst []byte, sel *selection) ([]byte, error) {
 	if sel.metadata {
 		p.metadata, _ = p.row.Document.Data.Root().Field(metadataName)
 	}
@@ -63,9 +63,9 @@ func (p *projector) appendMembers(dst []byte, sel *selection) ([]byte, error) {
 		return p.appendObject(dst, sel)
 	}
 	if sel.flat {
-		text, _, err := sel.columns[0].value.append(p.inner[:0], p)
-		p.inner = text
-		return appendInner(dst, text), err
+		text, _, err := sel.columns[0].value.append(p.flatBuf[:0], p)
+		p.flatBuf = text
+		return appendProperties(dst, text), err
 	}
 	for i := range sel.columns {
 		c := &sel.columns[i]
@@ -109,25 +109,25 @@ func (p *projector) appendMetadata(dst []byte) []byte {
 			dst = v.AppendJSON(append(jsondoc.AppendString(append(dst, ','), name), ':'))
 		}
 	}
-	return append(p.row.appendSearch(dst), '}')
+	return append(p.row.appendSearchMetadata(dst), '}')
 }
 
 // document returns the row's document if source is 0, and otherwise the document that load item
 // source-1 found. It returns nil if there is none.
-func (p *projector) document(of int) *docstore.Document {
-	if of == 0 {
+func (p *projector) document(source int) *docstore.Document {
+	if source == 0 {
 		return &p.row.Document
 	}
-	return p.loaded[of-1].first()
+	return p.loaded[source-1].first()
 }
 
 // wholeDocument is a column that holds the row's document (0) or a loaded document, numbered like
 // field.source.
 type wholeDocument int
 
-func (of wholeDocument) append(dst []byte, p *projector) ([]byte, bool, error) {
-	if of > 0 {
-		dst, ok := p.loaded[of-1].append(dst, func(dst []byte, doc *docstore.Document) ([]byte, bool) { return doc.AppendJSON(dst), true })
+func (source wholeDocument) append(dst []byte, p *projector) ([]byte, bool, error) {
+	if source > 0 {
+		dst, ok := p.loaded[source-1].append(dst, func(dst []byte, doc *docstore.Document) ([]byte, bool) { return doc.AppendJSON(dst), true })
 		return dst, ok, nil
 	}
 	if !p.row.IsDocument() {

@@ -15,19 +15,19 @@ import (
 
 // scriptHost is the database as the scripts of a query see it. Scripts can read data and add
 // includes, but cannot write.
-type host struct{ p *projector }
+type scriptHost struct{ p *projector }
 
 // Call runs the host function with the given name.
-func (h *host) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
+func (h *scriptHost) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	r := h.p.r
-	text := textArgument(args, 0)
+	text := stringArgument(args, 0)
 	switch name {
 	case "load":
 		return h.load(text)
 	case "getMetadata", "lastModified":
-		return h.describe(name, text)
+		return h.metadata(name, text)
 	case "counter", "counterRaw":
-		return h.counter(name, text, textArgument(args, 1))
+		return h.counter(name, text, stringArgument(args, 1))
 	case "cmpxchg":
 		if r.db.Values == nil {
 			break
@@ -38,10 +38,10 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 		}
 		return script.Value{Doc: doc}, err
 	case "include":
-		h.each(args, r.included.addID)
+		h.eachString(args, r.included.addID)
 		return script.Value{}, nil
 	case "includes.cmpxchg":
-		h.each(args, r.included.addKey)
+		h.eachString(args, r.included.addKey)
 		return script.Value{}, nil
 	case "timeseries.get":
 		from, err := instantArgument(name, args, 2, timeseries.InstantMin)
@@ -52,17 +52,17 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 		if err != nil {
 			return script.Value{}, err
 		}
-		return parsed(patch.SeriesEntries(r.tx, r.db.Store, text, textArgument(args, 1), from, to))
+		return parseScriptValue(patch.SeriesEntries(r.tx, r.db.Store, text, stringArgument(args, 1), from, to))
 	case "declaredTimeSeries":
 		return h.series(args)
 	case "timeseries.getStats":
-		return parsed(patch.SeriesStats(r.tx, r.db.Store, text, textArgument(args, 1)))
+		return parseScriptValue(patch.SeriesStats(r.tx, r.db.Store, text, stringArgument(args, 1)))
 	}
-	return script.Value{}, &script.NotOfferedError{Name: name}
+	return script.Value{}, &script.UnavailableFunctionError{Name: name}
 }
 
 // eachString calls fn with each string among args, including the items of arrays.
-func (h *host) each(args []script.Value, fn func(string)) {
+func (h *scriptHost) eachString(args []script.Value, fn func(string)) {
 	for _, arg := range args {
 		if arg.Doc != nil {
 			eachBelow(arg.Doc.Root(), nil, func(v jsondoc.Value) bool {
@@ -77,10 +77,10 @@ func (h *host) each(args []script.Value, fn func(string)) {
 
 // load returns a document, or null. A value that is not an ID also gives null, so that
 // load(o.Company) needs no check.
-func (h *host) load(id string) (script.Value, error) {
+func (h *scriptHost) load(id string) (script.Value, error) {
 	read := h.document
 	if id != "" && h.p.r.plan.revisions { // the row has a document's ID, but is a pair of revisions
-		read = h.p.r.read
+		read = h.p.r.loadRelated
 	}
 	doc, err := read(id)
 	if doc == nil {
@@ -91,23 +91,23 @@ func (h *host) load(id string) (script.Value, error) {
 
 // document returns the document with the given ID, or nil. Scripts most often ask for the row's own
 // document, which needs no lookup.
-func (h *host) document(id string) (*docstore.Document, error) {
+func (h *scriptHost) document(id string) (*docstore.Document, error) {
 	if id == "" {
 		return nil, nil
 	}
 	if row := &h.p.row.Document; row.ID == id {
 		return row, nil
 	}
-	return h.p.r.read(id)
+	return h.p.r.loadRelated(id)
 }
 
-func (h *host) describe(what, id string) (script.Value, error) {
+func (h *scriptHost) metadata(function, id string) (script.Value, error) {
 	doc, err := h.document(id)
 	switch {
 	case doc == nil:
 		return script.Value{Doc: jsonNull}, err
-	case what == "lastModified":
-		return parsed(strconv.AppendInt(nil, doc.LastModified.UnixMilli(), 10), nil)
+	case function == "lastModified":
+		return parseScriptValue(strconv.AppendInt(nil, doc.LastModified.UnixMilli(), 10), nil)
 	}
 	all, err := jsondoc.Parse(doc.AppendNamedMetadata(nil))
 	if err != nil {
@@ -117,30 +117,30 @@ func (h *host) describe(what, id string) (script.Value, error) {
 }
 
 // counter returns the total of a counter or, for counterRaw, the contribution of each replica.
-func (h *host) counter(what, id, name string) (script.Value, error) {
+func (h *scriptHost) counter(function, id, name string) (script.Value, error) {
 	found, ok, err := h.p.r.db.Store.Counter(h.p.r.tx, id, name)
 	switch {
 	case err != nil || !ok:
 		return script.Value{Doc: jsonNull}, err
-	case what == "counter":
-		return parsed(strconv.AppendInt(nil, found.Total, 10), nil)
+	case function == "counter":
+		return parseScriptValue(strconv.AppendInt(nil, found.Total, 10), nil)
 	}
 	text := []byte{'{'}
-	for copyID, value := range found.Parts.Of {
+	for replicaID, value := range found.Parts.ByReplica {
 		if len(text) > 1 {
 			text = append(text, ',')
 		}
-		text = strconv.AppendInt(append(jsondoc.AppendString(text, copyID), ':'), value, 10)
+		text = strconv.AppendInt(append(jsondoc.AppendString(text, replicaID), ':'), value, 10)
 	}
-	return parsed(append(text, '}'), nil)
+	return parseScriptValue(append(text, '}'), nil)
 }
 
 // series runs a declared time series. args holds its name and then its arguments, with IDs in place
 // of documents.
-func (h *host) series(args []script.Value) (script.Value, error) {
-	s := h.p.r.plan.series[textArgument(args, 0)]
+func (h *scriptHost) series(args []script.Value) (script.Value, error) {
+	s := h.p.r.plan.series[stringArgument(args, 0)]
 	if s == nil {
-		return script.Value{}, &script.NotOfferedError{Name: "declaredTimeSeries"}
+		return script.Value{}, &script.UnavailableFunctionError{Name: "declaredTimeSeries"}
 	}
 	values := make([]jsondoc.Doc, len(args)-1)
 	for i, arg := range args[1:] {
@@ -148,10 +148,10 @@ func (h *host) series(args []script.Value) (script.Value, error) {
 			values[i] = jsonNull
 		}
 	}
-	return parsed(h.p.appendSeries(nil, s, values))
+	return parseScriptValue(h.p.appendSeries(nil, s, values))
 }
 
-func textArgument(args []script.Value, i int) string {
+func stringArgument(args []script.Value, i int) string {
 	if i >= len(args) || args[i].Doc == nil {
 		return ""
 	}
@@ -160,16 +160,16 @@ func textArgument(args []script.Value, i int) string {
 
 // instantArgument parses argument i as a date or as Unix milliseconds. It returns fallback if the
 // argument is omitted.
-func instantArgument(function string, args []script.Value, i int, open timeseries.Instant) (timeseries.Instant, error) {
+func instantArgument(function string, args []script.Value, i int, fallback timeseries.Instant) (timeseries.Instant, error) {
 	if i >= len(args) || args[i].Doc == nil {
-		return open, nil
+		return fallback, nil
 	}
-	return instantOf(function, args[i].Doc.Root(), open)
+	return instantOf(function, args[i].Doc.Root(), fallback)
 }
 
-func instantOf(function string, v jsondoc.Value, open timeseries.Instant) (timeseries.Instant, error) {
+func instantOf(function string, v jsondoc.Value, fallback timeseries.Instant) (timeseries.Instant, error) {
 	if v.IsNull() {
-		return open, nil
+		return fallback, nil
 	}
 	if ms, ok := v.Int64(); ok {
 		return timeseries.Instant(ms), nil
@@ -182,7 +182,7 @@ func instantOf(function string, v jsondoc.Value, open timeseries.Instant) (times
 }
 
 // parseScriptValue converts JSON text to a script value. If err is not nil, it returns err instead.
-func parsed(text []byte, err error) (script.Value, error) {
+func parseScriptValue(text []byte, err error) (script.Value, error) {
 	if err != nil {
 		return script.Value{}, err
 	}

@@ -22,13 +22,13 @@ func drawJSON(t *rapid.T, depth int) string {
 		}
 		return "[" + strings.Join(items, ",") + "]"
 	case 7, 9:
-		var members []string
+		var fields []string
 		for _, name := range []string{"a", "b", "length", "toString"} {
 			if rapid.Bool().Draw(t, name) {
-				members = append(members, fmt.Sprintf("%q:%s", name, drawJSON(t, depth-1)))
+				fields = append(fields, fmt.Sprintf("%q:%s", name, drawJSON(t, depth-1)))
 			}
 		}
-		return "{" + strings.Join(members, ",") + "}"
+		return "{" + strings.Join(fields, ",") + "}"
 	}
 	return rapid.SampledFrom([]string{"null", "true", "0", "1.5", "9007199254740993", `"text"`, `"é\n"`, `""`}).Draw(t, "scalar")
 }
@@ -36,23 +36,23 @@ func drawJSON(t *rapid.T, depth int) string {
 // An object of plain fields takes the fast path, and parentheses around each field force the same
 // projection through the script engine. Numbers are drawn in their shortest form, which is how the
 // engine writes a number that is not nested in a copied value.
-func TestSelect_PlainObjectsAreWhatTheEngineMakes(t *testing.T) {
+func TestSelect_PlainObjectFastPathMatchesEngine(t *testing.T) {
 	d := newShop(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		d.putText(t, "things/1", `{"a":`+drawJSON(rt, 3)+`,"b":`+drawJSON(rt, 2)+`,"to":"things/1","@metadata":{"@collection":"Things"}}`)
-		var plain, strange []string
+		var plain, parenthesized []string
 		for i := range rapid.IntRange(1, 4).Draw(rt, "members") {
 			names := rapid.SliceOfN(rapid.SampledFrom([]string{"a", "b", "length", "c"}), 1, 4).Draw(rt, "path")
 			path := rapid.SampledFrom([]string{"o", "l"}).Draw(rt, "alias") + "." + strings.Join(names, ".")
 			plain = append(plain, fmt.Sprintf("m%d: %s", i, path))
-			strange = append(strange, fmt.Sprintf("m%d: (%s)", i, path))
+			parenthesized = append(parenthesized, fmt.Sprintf("m%d: (%s)", i, path))
 		}
 		const from = "from Things as o load o.to as l select "
-		got, err := d.ask(t, from+"{ "+strings.Join(plain, ", ")+" }", "")
+		got, err := d.queryJSON(t, from+"{ "+strings.Join(plain, ", ")+" }", "")
 		if err != nil {
 			rt.Fatal(err)
 		}
-		want, err := d.ask(t, from+"{ "+strings.Join(strange, ", ")+" }", "")
+		want, err := d.queryJSON(t, from+"{ "+strings.Join(parenthesized, ", ")+" }", "")
 		if err != nil {
 			rt.Fatal(err)
 		}

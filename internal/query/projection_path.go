@@ -11,11 +11,11 @@ import (
 // field is a path in a select, load or include clause: the document that it starts from, and the
 // steps from there.
 type field struct {
-	of    int // 0 for the row; n for the documents of the nth load item
-	steps []step
+	source int // 0 for the row; n for the documents of the nth load item
+	steps  []step
 	// literalName is set for a quoted name that could also be a path. Clients quote both whole
 	// paths and names that contain dots, so a field with exactly this name takes precedence.
-	whole string
+	literalName string
 }
 
 // step is one segment of a path.
@@ -29,8 +29,8 @@ type step struct {
 func (b *planner) field(p *rql.Path) field {
 	segments := p.Segments
 	if len(segments) == 1 && segments[0].Quoted && strings.ContainsAny(segments[0].Name, ".[") {
-		f := b.below(pathSteps(segments[0].Name))
-		f.whole = segments[0].Name
+		f := b.stripAlias(pathSteps(segments[0].Name))
+		f.literalName = segments[0].Name
 		return f
 	}
 	steps := make([]step, len(segments))
@@ -40,17 +40,17 @@ func (b *planner) field(p *rql.Path) field {
 	if segments[0].Quoted {
 		return field{steps: steps}
 	}
-	return b.below(steps)
+	return b.stripAlias(steps)
 }
 
 // stripAlias returns the field for steps, removing the first step if it is an alias.
-func (b *planner) below(steps []step) field {
+func (b *planner) stripAlias(steps []step) field {
 	if b.alias != "" && steps[0].name == b.alias {
 		return field{steps: steps[1:]}
 	}
 	for i, l := range b.loads {
 		if steps[0].name == l.alias {
-			return field{of: i + 1, steps: steps[1:]}
+			return field{source: i + 1, steps: steps[1:]}
 		}
 	}
 	return field{steps: steps}
@@ -167,8 +167,8 @@ func appendBelow(dst []byte, v jsondoc.Value, steps []step) []byte {
 // appendTo appends the value of the field in v and reports whether there is one. It tries
 // literalName before the path.
 func (f *field) appendTo(dst []byte, v jsondoc.Value) ([]byte, bool) {
-	if f.whole != "" {
-		if found, ok := v.Field(f.whole); ok {
+	if f.literalName != "" {
+		if found, ok := v.Field(f.literalName); ok {
 			return found.AppendJSON(dst), true
 		}
 	}
@@ -189,20 +189,20 @@ func (p *projector) find(f *field) (found jsondoc.Value, ok bool) {
 
 // each calls fn with each value of the field, flattening arrays, until fn returns false.
 func (p *projector) each(f *field, fn func(jsondoc.Value) bool) {
-	if f.of == 0 {
+	if f.source == 0 {
 		f.eachIn(p.row.Document.Data.Root(), fn)
 		return
 	}
-	for i := range p.loaded[f.of-1].docs {
-		if !f.eachIn(p.loaded[f.of-1].docs[i].Data.Root(), fn) {
+	for i := range p.loaded[f.source-1].docs {
+		if !f.eachIn(p.loaded[f.source-1].docs[i].Data.Root(), fn) {
 			return
 		}
 	}
 }
 
 func (f *field) eachIn(v jsondoc.Value, fn func(jsondoc.Value) bool) bool {
-	if f.whole != "" {
-		if found, ok := v.Field(f.whole); ok {
+	if f.literalName != "" {
+		if found, ok := v.Field(f.literalName); ok {
 			return eachBelow(found, nil, fn)
 		}
 	}
@@ -239,7 +239,7 @@ func (p *projector) reference(f *field) string {
 		v, _ := p.find(f)
 		return v.Str()
 	}
-	if doc := p.document(f.of); doc != nil {
+	if doc := p.document(f.source); doc != nil {
 		return doc.ID
 	}
 	return ""
@@ -247,4 +247,4 @@ func (p *projector) reference(f *field) string {
 
 // includePath returns p relative to the document, without the alias, in the syntax of
 // jsondoc.Value.Walk.
-func (b *planner) includePath(p *rql.Path) string { return p.Below(b.alias) }
+func (b *planner) includePath(p *rql.Path) string { return p.WithoutAlias(b.alias) }

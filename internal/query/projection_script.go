@@ -35,9 +35,9 @@ func (db *Database) compile(p *program) (*script.Program, error) {
 		return nil, &ScriptsMissingError{}
 	}
 	compiled, err := db.Scripts.Compile(p.tolerant.text.String(), script.Function)
-	if _, strange := errors.AsType[*script.ParseError](err); strange {
+	if _, isParseErr := errors.AsType[*script.ParseError](err); isParseErr {
 		compiled, err = db.Scripts.Compile(p.strict.text.String(), script.Function)
-		err = p.strict.inQuery(err)
+		err = p.strict.relocateError(err)
 	}
 	return compiled, err
 }
@@ -46,21 +46,21 @@ func (db *Database) compile(p *program) (*script.Program, error) {
 func (p *projector) run(source *program, compiled *script.Program) ([]byte, error) {
 	r := p.r
 	in := script.Input{
-		Document: p.row.Document.Data, ID: p.row.Document.ID, Args: r.plan.params, More: p.more[:0],
-		Host: &p.host, Now: r.db.Now, Seed: uint64(p.row.Document.Etag), Nulls: true,
+		Document: p.row.Document.Data, ID: p.row.Document.ID, Args: r.plan.params, ExtraArgs: p.scriptArgs[:0],
+		Host: &p.host, Now: r.db.Now, Seed: uint64(p.row.Document.Etag), UndefinedAsNull: true,
 	}
 	p.host.p = p
 	for i := range p.loaded {
-		in.More = append(in.More, p.loaded[i].argument())
+		in.ExtraArgs = append(in.ExtraArgs, p.loaded[i].argument())
 	}
-	p.more = in.More
+	p.scriptArgs = in.ExtraArgs
 	result, err := r.runScript(compiled, in)
 	if err != nil {
 		text := &source.tolerant
 		if compiled.Source() != text.text.String() {
 			text = &source.strict
 		}
-		return nil, text.inQuery(err)
+		return nil, text.relocateError(err)
 	}
 	return result.Returned, nil
 }
@@ -73,7 +73,7 @@ func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Re
 		return r.db.Scripts.Run(r.ctx, compiled, in)
 	}
 	r.runs++
-	in.Limits.Steps = int(min((r.runs+stepsAhead)*int64(in.Limits.Steps)-r.steps, math.MaxInt32/2))
+	in.Limits.Steps = int(min((r.runs+stepCreditRuns)*int64(in.Limits.Steps)-r.steps, math.MaxInt32/2))
 	result, err := r.db.Scripts.Run(r.ctx, compiled, in)
 	r.steps += int64(result.Steps)
 	return result, err
@@ -81,7 +81,7 @@ func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Re
 
 // argument returns the loaded document as a program argument. For an alias with [], it returns the
 // IDs, and the program loads the documents itself.
-func (l *loaded) argument() script.Value {
+func (l *loadedDocs) argument() script.Value {
 	if l.array {
 		ids := []byte{'['}
 		for i := range l.docs {
@@ -105,13 +105,13 @@ func (p *projector) appendObject(dst []byte, sel *selection) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
-	p.nothing = text == nil || string(text) == "null"
+	p.returnedNull = text == nil || string(text) == "null"
 	switch {
 	case len(text) > 0 && text[0] == '{':
 		if !bytes.Contains(text, []byte(`"`+metadataName+`":`)) {
-			return appendInner(dst, text), nil
+			return appendProperties(dst, text), nil
 		}
-		return p.withoutMetadata(dst, text)
+		return p.appendWithoutMetadata(dst, text)
 	case len(sel.columns) == 0:
 		return dst, nil
 	case text == nil:
@@ -122,7 +122,7 @@ func (p *projector) appendObject(dst []byte, sel *selection) ([]byte, error) {
 
 // appendWithoutMetadata appends the properties of an object except @metadata, which it saves to be
 // merged into the row's metadata.
-func (p *projector) withoutMetadata(dst, text []byte) ([]byte, error) {
+func (p *projector) appendWithoutMetadata(dst, text []byte) ([]byte, error) {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
 		return dst, err
@@ -138,7 +138,7 @@ func (p *projector) withoutMetadata(dst, text []byte) ([]byte, error) {
 }
 
 // appendProperties appends the text between the braces of a non-empty object, followed by a comma.
-func appendInner(dst, object []byte) []byte {
+func appendProperties(dst, object []byte) []byte {
 	if len(object) == len("{}") {
 		return dst
 	}

@@ -50,7 +50,7 @@ func TestSelect_JavaScript(t *testing.T) {
 // override the metadata that the server sets.
 func TestSelect_JavaScriptMetadata(t *testing.T) {
 	d := newShop(t)
-	rows, err := d.ask(t, "declare function all(o) { o.Lines = 1; return o } from Orders as o where id() = 'orders/1' select all(o)", "")
+	rows, err := d.queryJSON(t, "declare function all(o) { o.Lines = 1; return o } from Orders as o where id() = 'orders/1' select all(o)", "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestSelect_JavaScriptErrors(t *testing.T) {
 	d := newShop(t)
 	f := func(text, want string) {
 		t.Helper()
-		_, err := d.ask(t, text, "")
+		_, err := d.queryJSON(t, text, "")
 		if err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s\n got %v\nwant %s", text, err, want)
 		}
@@ -79,11 +79,11 @@ func TestSelect_JavaScriptErrors(t *testing.T) {
 }
 
 // One row may take many steps as long as not all rows do, and no script may run forever.
-func TestSelect_ScriptsShareTheirSteps(t *testing.T) {
+func TestSelect_ScriptsShareStepBudget(t *testing.T) {
 	d := newShop(t)
 	f := func(rounds, want string) {
 		t.Helper()
-		rows, err := d.ask(t, "declare function count(o) { const most = "+rounds+"; let n = 0; while (n < most) n++; return n } from Orders as o select { n: count(o) }", "")
+		rows, err := d.queryJSON(t, "declare function count(o) { const most = "+rounds+"; let n = 0; while (n < most) n++; return n } from Orders as o select { n: count(o) }", "")
 		if got := fmt.Sprint(len(rows), " rows, ", err); !strings.HasPrefix(got, want) {
 			t.Errorf("%s rounds: got %s, want %s", rounds, got, want)
 		}

@@ -14,10 +14,10 @@ import (
 
 // seriesReader reads one time series for one row.
 type seriesReader struct {
-	r       *Result
-	s       *series
-	answers map[tagAnswer]bool // cached results of conditions on tags
-	keys    map[string]string  // cached group keys, by tag
+	r          *Result
+	s          *seriesPlan
+	tagResults map[tagResultKey]bool // cached results of conditions on tags
+	keys       map[string]string     // cached group keys, by tag
 }
 
 // SeriesTooLongError reports more time series entries or buckets than one row can hold.
@@ -34,11 +34,11 @@ func (e *SeriesTooLongError) Error() string {
 
 // appendSeries appends the result of a time series query for the current row. args holds the
 // arguments of a declared time series, with IDs in place of documents.
-func (p *projector) appendSeries(dst []byte, s *series, args []jsondoc.Doc) ([]byte, error) {
+func (p *projector) appendSeries(dst []byte, s *seriesPlan, args []jsondoc.Doc) ([]byte, error) {
 	id := ""
 	if i := s.from.argument; i >= 0 && i < len(args) {
 		id = args[i].Root().Str()
-	} else if doc := p.document(s.from.of); i < 0 && doc != nil {
+	} else if doc := p.document(s.from.source); i < 0 && doc != nil {
 		id = doc.ID
 	}
 	var view timeseries.View
@@ -54,22 +54,22 @@ func (p *projector) appendSeries(dst []byte, s *series, args []jsondoc.Doc) ([]b
 		return append(dst, `{"Count":0,"Results":[]}`...), nil
 	}
 	reader := &seriesReader{r: p.r, s: s}
-	entries := shifted(reader.entries(view.Range(from, to)), s.shift)
+	entries := shifted(reader.entries(view.Range(from, to)), s.offset)
 	if s.raw {
 		return reader.appendRaw(dst, id, entries)
 	}
-	return reader.appendBuckets(dst, id, timeseries.Aggregate(timeseries.Samples(entries, timeseries.IsRollup(s.name)), s.question))
+	return reader.appendBuckets(dst, id, timeseries.Aggregate(timeseries.Samples(entries, timeseries.IsRollup(s.name)), s.query))
 }
 
 // shifted adds a UTC offset to the time of each entry, so that days and other frames follow local
 // time.
-func shifted(entries iter.Seq2[timeseries.Entry, error], ahead timeseries.Instant) iter.Seq2[timeseries.Entry, error] {
-	if ahead == 0 {
+func shifted(entries iter.Seq2[timeseries.Entry, error], offset timeseries.Instant) iter.Seq2[timeseries.Entry, error] {
+	if offset == 0 {
 		return entries
 	}
 	return func(yield func(timeseries.Entry, error) bool) {
 		for e, err := range entries {
-			if e.At += ahead; !yield(e, err) {
+			if e.At += offset; !yield(e, err) {
 				return
 			}
 		}
@@ -78,7 +78,7 @@ func shifted(entries iter.Seq2[timeseries.Entry, error], ahead timeseries.Instan
 
 // seriesRange opens the series and resolves the range to read. The last and first ranges are
 // relative to the ends of the series.
-func (p *projector) seriesRange(id string, s *series, args []jsondoc.Doc) (view timeseries.View, from, to timeseries.Instant, ok bool, err error) {
+func (p *projector) seriesRange(id string, s *seriesPlan, args []jsondoc.Doc) (view timeseries.View, from, to timeseries.Instant, ok bool, err error) {
 	view, record, ok, err := p.r.db.Store.Series(p.r.tx, id, s.name)
 	if err != nil || !ok {
 		return view, 0, 0, false, err
@@ -86,13 +86,13 @@ func (p *projector) seriesRange(id string, s *series, args []jsondoc.Doc) (view 
 	from, to = timeseries.InstantMin, timeseries.InstantMax
 	switch s.span.kind {
 	case rql.RangeBetween:
-		if from, err = p.seriesEnd(&s.span.from, args, from); err == nil {
-			to, err = p.seriesEnd(&s.span.to, args, to)
+		if from, err = p.resolveSeriesBound(&s.span.from, args, from); err == nil {
+			to, err = p.resolveSeriesBound(&s.span.to, args, to)
 		}
 	case rql.RangeLast:
-		from = away(record.End, s.span.length, false)
+		from = addSpan(record.End, s.span.length, false)
 	case rql.RangeFirst:
-		to = away(record.Start, s.span.length, true)
+		to = addSpan(record.Start, s.span.length, true)
 	case rql.RangeAll:
 	}
 	return view, from, to, true, err
@@ -100,11 +100,11 @@ func (p *projector) seriesRange(id string, s *series, args []jsondoc.Doc) (view 
 
 // resolveSeriesBound returns the instant of a bound for the current row, or fallback if there is
 // none.
-func (p *projector) seriesEnd(b *seriesBound, args []jsondoc.Doc, open timeseries.Instant) (timeseries.Instant, error) {
+func (p *projector) resolveSeriesBound(b *seriesBound, args []jsondoc.Doc, fallback timeseries.Instant) (timeseries.Instant, error) {
 	var v jsondoc.Value
 	switch {
 	case b.argument >= len(args):
-		return open, nil
+		return fallback, nil
 	case b.argument < 0 && b.field == nil:
 		return b.at, nil
 	case b.argument < 0:
@@ -114,16 +114,16 @@ func (p *projector) seriesEnd(b *seriesBound, args []jsondoc.Doc, open timeserie
 	default:
 		doc, ok, err := p.r.store.Get(p.r.tx, args[b.argument].Root().Str())
 		if err != nil || !ok {
-			return open, err
+			return fallback, err
 		}
 		b.field.eachIn(doc.Data.Root(), func(found jsondoc.Value) bool { v = found; return false })
 	}
-	return instantOf("timeseries", v, open)
+	return instantOf("timeseries", v, fallback)
 }
 
 // entries yields the entries that satisfy the where clause, with the group key in place of the tag.
 func (p *seriesReader) entries(all iter.Seq2[timeseries.Entry, error]) iter.Seq2[timeseries.Entry, error] {
-	if p.s.where == nil && p.s.by == nil {
+	if p.s.where == nil && p.s.groupBy == nil {
 		return all
 	}
 	return func(yield func(timeseries.Entry, error) bool) {
@@ -132,7 +132,7 @@ func (p *seriesReader) entries(all iter.Seq2[timeseries.Entry, error]) iter.Seq2
 			if err == nil && p.s.where != nil {
 				ok, err = p.s.where(p, &e)
 			}
-			if err == nil && ok && p.s.by != nil {
+			if err == nil && ok && p.s.groupBy != nil {
 				e.Tag, err = p.key(e.Tag)
 			}
 			if (ok || err != nil) && !yield(e, err) || err != nil {
@@ -148,20 +148,20 @@ func (p *seriesReader) key(tag string) (string, error) {
 	if key, ok := p.keys[tag]; ok || tag == "" {
 		return key, nil
 	}
-	doc, err := p.r.read(tag)
+	doc, err := p.r.loadRelated(tag)
 	if err != nil {
 		return "", err
 	}
 	key := ""
 	if doc != nil {
-		eachBelow(doc.Data.Root(), p.s.by, func(v jsondoc.Value) bool {
+		eachBelow(doc.Data.Root(), p.s.groupBy, func(v jsondoc.Value) bool {
 			if key = v.Str(); v.Kind() != jsondoc.String {
 				key = string(v.Raw())
 			}
 			return false
 		})
 	}
-	if p.keys == nil || len(p.keys) >= relatedMax {
+	if p.keys == nil || len(p.keys) >= relatedCacheMax {
 		p.keys = map[string]string{}
 	}
 	p.keys[tag] = key
@@ -182,7 +182,7 @@ func (p *seriesReader) appendRaw(dst []byte, id string, entries iter.Seq2[timese
 		n++
 		dst = appendInstant(append(dst, `{"Timestamp":`...), e.At)
 		dst = appendTag(append(dst, `,"Tag":`...), e.Tag)
-		dst = appendValues(append(dst, `,"Values":`...), e.Values, p.s.question.Scale)
+		dst = appendValues(append(dst, `,"Values":`...), e.Values, p.s.query.Scale)
 		dst = strconv.AppendBool(append(dst, `,"IsRollup":`...), rollup)
 		dst = append(dst, '}')
 	}
@@ -216,7 +216,7 @@ func (p *seriesReader) appendBucket(dst []byte, b *timeseries.Bucket) []byte {
 		dst = strconv.AppendInt(comma(dst, i), int64(n), 10)
 	}
 	dst = append(dst, ']')
-	for i, m := range p.s.question.Measures {
+	for i, m := range p.s.query.Measures {
 		dst = appendValues(append(append(append(dst, `,"`...), measureNames[m.Kind]...), `":`...), b.Results[i], 1)
 	}
 	return append(dst, '}')

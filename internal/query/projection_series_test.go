@@ -12,7 +12,7 @@ import (
 
 // newHeartRateDatabase returns a database with two patients. The first has eight measurements, one
 // every 20 minutes from 09:50, taken alternately by two watches.
-func hearts(t testing.TB) *database {
+func newHeartRateDatabase(t testing.TB) *database {
 	t.Helper()
 	d := newShop(t)
 	d.putText(t, "people/1", `{"Name":"Ann","Doctor":"people/2","@metadata":{"@collection":"People"}}`)
@@ -33,7 +33,7 @@ func hearts(t testing.TB) *database {
 }
 
 func TestSelect_TimeSeries(t *testing.T) {
-	d := hearts(t)
+	d := newHeartRateDatabase(t)
 	f := func(series, want string) {
 		t.Helper()
 		d.wantRows(t, "from People as p where id() = 'people/1' select timeseries("+series+") as s, p.Name",
@@ -72,7 +72,7 @@ func TestSelect_TimeSeries(t *testing.T) {
 }
 
 func TestSelect_DeclaredTimeSeries(t *testing.T) {
-	d := hearts(t)
+	d := newHeartRateDatabase(t)
 	const one = `{"Results":[{"From":"2024-03-01T09:50:00.0000000Z","To":"2024-03-01T12:10:00.0000000Z","Key":null,"Count":[8,8],"Max":[67,7]}],"Count":8}`
 	const most = "declare timeseries most(p) { from p.HeartRate select max() } "
 	d.wantRows(t, most+"from People as p where id() = 'people/1' select most(p) as m", "", `{"m":`+one+`}`)
@@ -89,7 +89,7 @@ func TestSelect_DeclaredTimeSeries(t *testing.T) {
 // The ends of a range may be fields of the row, of a loaded document, or of a document passed to a
 // declared time series.
 func TestSelect_TimeSeriesBetweenFields(t *testing.T) {
-	d := hearts(t)
+	d := newHeartRateDatabase(t)
 	f := func(declare, series, want string) {
 		t.Helper()
 		d.wantRows(t, declare+"from People as p where id() = 'people/1' load p.Doctor as d select "+series+" as s", "", `{"s":`+want+`}`)
@@ -100,7 +100,7 @@ func TestSelect_TimeSeriesBetweenFields(t *testing.T) {
 	f("declare timeseries since(a, b) { from a.HeartRate between b.Since and b.Gone select count() } ", "since(p, d)", fmt.Sprintf(bucket, "11:50", "12:10", 2))
 }
 
-func TestSelect_TimeSeriesRefused(t *testing.T) {
+func TestSelect_RejectsInvalidTimeSeries(t *testing.T) {
 	f := func(series, want string) {
 		t.Helper()
 		if _, err := plan(t, "from People select timeseries("+series+")", ""); err == nil || err.Error() != want {

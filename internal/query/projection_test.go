@@ -33,7 +33,7 @@ func newShop(t testing.TB) *database {
 	t.Cleanup(func() { d.close(t) })
 	d.scripts = script.New(script.Options{RuntimesMax: 1})
 	t.Cleanup(d.scripts.Close)
-	d.values = values{"best": `{"id":"orders/1","by":{"name":"Ann"}}`, "other": `5`}
+	d.values = compareExchangeValues{"best": `{"id":"orders/1","by":{"name":"Ann"}}`, "other": `5`}
 	for _, id := range []string{"companies/1", "companies/2", "products/1", "products/2", "orders/1", "orders/2", "orders/3"} {
 		d.putText(t, id, shop[id])
 	}
@@ -53,14 +53,14 @@ func (d *database) putText(t testing.TB, id, text string) {
 }
 
 // queryJSON runs a query and returns its rows as clients receive them.
-func (d *database) ask(t testing.TB, text, params string) (rows []string, err error) {
+func (d *database) queryJSON(t testing.TB, text, params string) (rows []string, err error) {
 	t.Helper()
 	p, err := plan(t, text, params)
 	if err != nil {
 		return nil, err
 	}
 	err = d.env.View(func(tx *storage.ReadTx) error {
-		r, err := p.Run(context.Background(), tx, d.world(), wholePage)
+		r, err := p.Run(context.Background(), tx, d.queryDatabase(), wholePage)
 		if err != nil {
 			return err
 		}
@@ -82,17 +82,17 @@ func (d *database) ask(t testing.TB, text, params string) (rows []string, err er
 	return rows, err
 }
 
-func (d *database) world() query.Database {
+func (d *database) queryDatabase() query.Database {
 	return query.Database{
-		Store: d.store, Scripts: d.scripts, Values: d.values, Now: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC).Add(d.late),
+		Store: d.store, Scripts: d.scripts, Values: d.values, Now: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC).Add(d.clockOffset),
 		Limits: script.Limits{Time: time.Minute}, // the step limit stops scripts, even on slow machines
 	}
 }
 
 // compareExchangeValues is a fake that maps keys to JSON values.
-type values map[string]string
+type compareExchangeValues map[string]string
 
-func (v values) CompareExchange(key string) (jsondoc.Doc, bool, error) {
+func (v compareExchangeValues) CompareExchange(key string) (jsondoc.Doc, bool, error) {
 	text, ok := v[key]
 	if !ok {
 		return nil, false, nil
@@ -101,10 +101,10 @@ func (v values) CompareExchange(key string) (jsondoc.Doc, bool, error) {
 	return doc, true, err
 }
 
-func (v values) State() (uint64, error) { return uint64(len(v)), nil }
+func (v compareExchangeValues) State() (uint64, error) { return uint64(len(v)), nil }
 
 // withoutMetadata returns a row without its @metadata property.
-func bare(t testing.TB, row string) string {
+func withoutMetadata(t testing.TB, row string) string {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(row))
 	if err == nil {
@@ -119,13 +119,13 @@ func bare(t testing.TB, row string) string {
 // wantRows runs a query and checks its rows, ignoring their metadata.
 func (d *database) wantRows(t testing.TB, text, params string, want ...string) {
 	t.Helper()
-	rows, err := d.ask(t, text, params)
+	rows, err := d.queryJSON(t, text, params)
 	if err != nil {
 		t.Errorf("%s: %v", text, err)
 		return
 	}
 	for i := range rows {
-		rows[i] = bare(t, rows[i])
+		rows[i] = withoutMetadata(t, rows[i])
 	}
 	if len(rows) != len(want) {
 		t.Errorf("%s: %d rows, want %d: %s", text, len(rows), len(want), rows)
@@ -183,7 +183,7 @@ func TestSelect(t *testing.T) {
 
 func TestSelect_Metadata(t *testing.T) {
 	d := newShop(t)
-	rows, err := d.ask(t, "from Orders where id() = 'orders/2' select Freight", "")
+	rows, err := d.queryJSON(t, "from Orders where id() = 'orders/2' select Freight", "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,7 +194,7 @@ func TestSelect_Metadata(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := row.Metadata
-	if rows, err := d.ask(t, "from Orders where id() = 'orders/1' select @metadata, Freight", ""); err != nil || !strings.HasPrefix(rows[0], `{"Freight":32.380,"@metadata":{`) ||
+	if rows, err := d.queryJSON(t, "from Orders where id() = 'orders/1' select @metadata, Freight", ""); err != nil || !strings.HasPrefix(rows[0], `{"Freight":32.380,"@metadata":{`) ||
 		!strings.Contains(rows[0], `,"seen":true}}`) {
 		t.Errorf("got %s, %v", rows, err)
 	}
@@ -203,7 +203,7 @@ func TestSelect_Metadata(t *testing.T) {
 	}
 }
 
-func TestSelect_Refused(t *testing.T) {
+func TestSelect_RejectsInvalidClauses(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
 		if _, err := plan(t, text, ""); err == nil || err.Error() != want {
@@ -217,7 +217,7 @@ func TestSelect_Refused(t *testing.T) {
 	f("from Orders select $p", "line 1, column 20: parameter $p has no value")
 }
 
-func TestRun_CountsWhatFilterLeaves(t *testing.T) {
+func TestRun_TotalCountsFilteredRows(t *testing.T) {
 	d := newShop(t)
 	f := func(text string, total, scanned int64) {
 		t.Helper()
@@ -226,7 +226,7 @@ func TestRun_CountsWhatFilterLeaves(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = d.env.View(func(tx *storage.ReadTx) error {
-			r, err := p.Run(context.Background(), tx, d.world(), wholePage)
+			r, err := p.Run(context.Background(), tx, d.queryDatabase(), wholePage)
 			if err == nil && (r.Total != total || r.Scanned != scanned) {
 				t.Errorf("%s: %d rows of %d, want %d of %d", text, r.Total, r.Scanned, total, scanned)
 			}

@@ -19,12 +19,12 @@ type bounds struct {
 }
 
 func (t *translator) between(c *rql.Between) inverted.Query {
-	return t.within(t.operand(c.Operand), bounds{low: c.Low, high: c.High})
+	return t.rangeQuery(t.operand(c.Operand), bounds{low: c.Low, high: c.High})
 }
 
 // rangeQuery returns a query for the values within b. Both ends must be numbers or both strings,
 // because values of different kinds are not ordered.
-func (t *translator) within(field string, b bounds) inverted.Query {
+func (t *translator) rangeQuery(field string, b bounds) inverted.Query {
 	r := inverted.Range{Field: field, LowOpen: b.lowOpen, HighOpen: b.highOpen}
 	r.Low = t.bound(b.low, noLowerBound)
 	r.High = t.bound(b.high, noUpperBound)
@@ -32,7 +32,7 @@ func (t *translator) within(field string, b bounds) inverted.Query {
 	case r.Low == nil && r.High == nil: // an unbounded range only requires that the field exists
 		return exists(field)
 	case r.Low != nil && r.High != nil && r.Low.Kind() != r.High.Kind():
-		t.wrong(b.high.Position(), "a range cannot begin with a "+kindName(r.Low)+" and end with a "+kindName(r.High), "give both bounds in one kind")
+		t.reject(b.high.Position(), "a range cannot begin with a "+kindName(r.Low)+" and end with a "+kindName(r.High), "give both bounds in one kind")
 	}
 	return r
 }
@@ -45,7 +45,7 @@ func kindName(v *jsondoc.Value) string {
 }
 
 // bound returns one end of a range, or nil if that end is unbounded.
-func (t *translator) bound(v rql.Value, open string) *jsondoc.Value {
+func (t *translator) bound(v rql.Value, unbounded string) *jsondoc.Value {
 	if v == nil {
 		return nil
 	}
@@ -56,15 +56,15 @@ func (t *translator) bound(v rql.Value, open string) *jsondoc.Value {
 	case jsondoc.Number:
 		return &value
 	case jsondoc.String:
-		if value.Str() == open {
+		if value.Str() == unbounded {
 			return nil
 		}
 		return &value
 	case jsondoc.Bool:
-		text := textOf(string(value.Raw())) // booleans are ordered as strings
+		text := stringValue(string(value.Raw())) // booleans are ordered as strings
 		return &text
 	case jsondoc.Array, jsondoc.Object:
 	}
-	t.wrong(v.Position(), "an "+value.Kind().String()+" is neither less nor greater than anything", "compare with a number or a text")
+	t.reject(v.Position(), "an "+value.Kind().String()+" is neither less nor greater than anything", "compare with a number or a text")
 	return nil
 }

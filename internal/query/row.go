@@ -13,16 +13,16 @@ import (
 // Database holds everything that a query reads other than its transaction.
 type Database struct {
 	Store   *bundle.Store
-	Scripts *script.Engine // if nil, queries with JavaScript are rejected
-	Limits  script.Limits  // script limits for one row
-	Values  Values         // nil means there are no values
-	Now     time.Time      // the current time, as scripts see it
-	Index   *Index         // set for plans that need an index; otherwise nil
+	Scripts *script.Engine        // if nil, queries with JavaScript are rejected
+	Limits  script.Limits         // script limits for one row
+	Values  CompareExchangeValues // nil means there are no values
+	Now     time.Time             // the current time, as scripts see it
+	Index   *Index                // set for plans that need an index; otherwise nil
 }
 
 // CompareExchangeValues gives access to the compare-exchange values of a database, which the
 // cluster stores.
-type Values interface {
+type CompareExchangeValues interface {
 	// CompareExchange returns the value for key, or false if there is none.
 	CompareExchange(key string) (jsondoc.Doc, bool, error)
 	// State returns a number that changes whenever a value may have changed.
@@ -34,19 +34,19 @@ type Row struct {
 	// Document is the matching document. For a reduce result, only Data is set, and holds the
 	// result.
 	Document docstore.Document
-	Indexed  bool   // an index found the row, rather than the document store
-	Stored   Stored // the stored fields of the index entry; nil if there are none
+	Indexed  bool         // an index found the row, rather than the document store
+	Stored   StoredFields // the stored fields of the index entry; nil if there are none
 	Scored   bool
 	Score    float64  // the relevance score, if Scored is set
 	Spatial  *Spatial // set if the result is ordered by distance
-	Made     []byte   // the final JSON of a facet, a suggestion or a raw index entry; otherwise nil
+	Encoded  []byte   // the final JSON of a facet, a suggestion or a raw index entry; otherwise nil
 
-	hit uint64 // the row number in the index
+	indexRow uint64 // the row number in the index
 }
 
 // StoredFields gives access to the fields that an index stores with an entry, which can be read
 // without loading the document.
-type Stored interface {
+type StoredFields interface {
 	// Field returns a stored value, or false if the index stores no such field for this entry.
 	Field(name string) (jsondoc.Value, bool, error)
 }
@@ -54,7 +54,7 @@ type Stored interface {
 // Spatial holds the distance and location of a row, as reported in its metadata.
 type Spatial struct {
 	Distance, Latitude, Longitude float64
-	Placed                        bool // the coordinates are known; false if a static index computed them
+	HasLocation                   bool // the coordinates are known; false if a static index computed them
 }
 
 // IsDocument reports whether the row is a document rather than a reduce result.
@@ -62,7 +62,7 @@ func (r *Row) IsDocument() bool { return r.Document.ID != "" }
 
 // appendSearchMetadata appends the score and the spatial data as metadata properties, each preceded
 // by a comma.
-func (r *Row) appendSearch(dst []byte) []byte {
+func (r *Row) appendSearchMetadata(dst []byte) []byte {
 	if r.Scored && r.Score == 1 { // fast path: the score of every row in a query without full-text search
 		dst = append(dst, `,"@index-score":1`...)
 	} else if r.Scored {
@@ -70,7 +70,7 @@ func (r *Row) appendSearch(dst []byte) []byte {
 	}
 	if s := r.Spatial; s != nil {
 		dst = strconv.AppendFloat(append(dst, `,"@spatial":{"Distance":`...), s.Distance, 'f', -1, 64)
-		if s.Placed {
+		if s.HasLocation {
 			dst = strconv.AppendFloat(append(dst, `,"Latitude":`...), s.Latitude, 'f', -1, 64)
 			dst = strconv.AppendFloat(append(dst, `,"Longitude":`...), s.Longitude, 'f', -1, 64)
 		}
@@ -81,9 +81,9 @@ func (r *Row) appendSearch(dst []byte) []byte {
 
 // AppendJSON appends the whole row in the form that clients read.
 func (r *Row) AppendJSON(dst []byte) []byte {
-	var buf [searchBytes]byte
+	var buf [searchMetadataBytes]byte
 	if r.IsDocument() {
-		return r.Document.AppendJSONWith(dst, r.appendSearch(buf[:0]))
+		return r.Document.AppendJSONWith(dst, r.appendSearchMetadata(buf[:0]))
 	}
 	text := r.Document.Data.Text()
 	dst = append(dst, text[:len(text)-1]...)
@@ -91,18 +91,18 @@ func (r *Row) AppendJSON(dst []byte) []byte {
 		dst = append(dst, ',')
 	}
 	dst = append(dst, `"@metadata":{"@projection":true`...)
-	return append(r.appendSearch(dst), "}}"...)
+	return append(r.appendSearchMetadata(dst), "}}"...)
 }
 
 // AppendMetadataOnly is like AppendJSON, but omits everything except the metadata.
 func (r *Row) AppendMetadataOnly(dst []byte) []byte {
-	var buf [searchBytes]byte
+	var buf [searchMetadataBytes]byte
 	if r.IsDocument() {
-		return r.Document.AppendMetadataOnlyWith(dst, r.appendSearch(buf[:0]))
+		return r.Document.AppendMetadataOnlyWith(dst, r.appendSearchMetadata(buf[:0]))
 	}
 	dst = append(dst, `{"@metadata":{"@projection":true`...)
-	return append(r.appendSearch(dst), "}}"...)
+	return append(r.appendSearchMetadata(dst), "}}"...)
 }
 
 // searchMetadataBytes is large enough for the usual output of appendSearchMetadata.
-const searchBytes = 160
+const searchMetadataBytes = 160

@@ -2,10 +2,10 @@ package query
 
 // IsWholeDocument reports whether AppendRow appends row as the stored document, with the output of
 // AppendSearchMetadata added to its metadata.
-func (r *Result) IsWhole(row *Row) bool {
-	return row.Made == nil && r.plan.selection == nil && row.IsDocument()
+func (r *Result) IsWholeDocument(row *Row) bool {
+	return row.Encoded == nil && r.plan.selection == nil && row.IsDocument()
 }
 
 // AppendSearchMetadata appends the score and the spatial data as metadata properties, each preceded
 // by a comma.
-func (r *Row) AppendSearch(dst []byte) []byte { return r.appendSearch(dst) }
+func (r *Row) AppendSearchMetadata(dst []byte) []byte { return r.appendSearchMetadata(dst) }

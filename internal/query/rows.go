@@ -20,7 +20,7 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 			return
 		}
 		for _, text := range r.summaries {
-			if !yield(Row{Made: text}, nil) {
+			if !yield(Row{Encoded: text}, nil) {
 				return
 			}
 		}
@@ -28,13 +28,13 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 			return
 		}
 		skip, left := r.page.Start, r.page.Size
-		if r.sifted != nil {
-			if left = min(left, int(r.sifted.total)-skip); left <= 0 {
+		if r.filtered != nil {
+			if left = min(left, int(r.filtered.total)-skip); left <= 0 {
 				return
 			}
 		}
-		if r.plan.lookup != nil && r.sifted == nil {
-			r.hitPage(yield)
+		if r.plan.lookup != nil && r.filtered == nil {
+			r.yieldIndexPage(yield)
 			return
 		}
 		at := -1
@@ -43,14 +43,14 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 				yield(Row{}, err)
 				return
 			}
-			if at++; r.sifted != nil && !r.sifted.has(at) {
+			if at++; r.filtered != nil && !r.filtered.has(at) {
 				continue
 			}
 			if skip > 0 {
 				skip--
 				continue
 			}
-			if err := r.note(&row); err != nil {
+			if err := r.collectExtras(&row); err != nil {
 				yield(Row{}, err)
 				return
 			}
@@ -68,7 +68,7 @@ func (r *Result) candidates() iter.Seq2[Row, error] {
 		return r.hits()
 	}
 	return func(yield func(Row, error) bool) {
-		for doc, err := range r.matches() {
+		for doc, err := range r.storeMatches() {
 			if err == nil {
 				err = r.ctx.Err()
 			}
@@ -80,25 +80,25 @@ func (r *Result) candidates() iter.Seq2[Row, error] {
 }
 
 // storeMatches yields all matching documents of a plan without an index, in result order.
-func (r *Result) matches() iter.Seq2[docstore.Document, error] {
+func (r *Result) storeMatches() iter.Seq2[docstore.Document, error] {
 	p := r.plan
 	switch {
 	case p.access.kind == accessNone:
 		return func(func(docstore.Document, error) bool) {}
 	case p.access.kind == accessIDs:
-		return each(r.found)
-	case p.order == orderIDDown:
-		return r.byIDDown(sortedIDsMax)
-	case p.access.kind == accessPrefix, p.order == orderIDUp:
+		return seqOf(r.found)
+	case p.order == orderIDDesc:
+		return r.byIDDesc(sortedIDsMax)
+	case p.access.kind == accessPrefix, p.order == orderIDAsc:
 		return r.byID()
-	case p.all:
+	case p.allDocs:
 		return r.store.Since(r.tx, 0, 0)
 	default:
 		return r.store.InCollection(r.tx, p.collection, 0)
 	}
 }
 
-func each(docs []docstore.Document) iter.Seq2[docstore.Document, error] {
+func seqOf(docs []docstore.Document) iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		for _, doc := range docs {
 			if !yield(doc, nil) {
@@ -129,12 +129,12 @@ func (r *Result) byID() iter.Seq2[docstore.Document, error] {
 // byIDDesc is like byID in descending order. The store only scans IDs in ascending order, so
 // byIDDesc first collects the IDs, failing if there are more than limit, and then reads the
 // documents.
-func (r *Result) byIDDown(most int) iter.Seq2[docstore.Document, error] {
+func (r *Result) byIDDesc(limit int) iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		var ids []string
 		for doc, err := range r.byID() {
-			if err == nil && len(ids) == most {
-				err = &TooManyError{Max: most}
+			if err == nil && len(ids) == limit {
+				err = &TooManyIDsError{Max: limit}
 			}
 			if err != nil {
 				yield(docstore.Document{}, err)

@@ -26,23 +26,23 @@ type Result struct {
 	IndexedAt time.Time
 	Hints     []schema.Hint // warnings about names that are probably misspelled; see AddHints
 
-	searched *inverted.Result // the search that computed Total, until Rows consumes it
+	pendingSearch *inverted.Result // the search that computed Total, until Rows consumes it
 	// highlights holds the fragments for each highlight of the query, and explanations holds the
 	// score explanations. Both have one element per row.
-	highlighted [][]keyed
-	explained   []keyed
-	parts       []scorePart // the scoring clauses of the condition, if explanations are requested
-	own         []string    // cached result of storedRowFields
-	summaries   [][]byte    // the rows of a facet or suggestion query
-	plan        *Plan
-	ctx         context.Context //nolint:containedctx // ends scripts with the request: a result is read in the call it was made in
-	tx          storage.Tx
-	db          Database
-	store       *docstore.Store
-	page        Page
-	found       []docstore.Document // the documents for accessIDs, in result order
-	included    includeSet
-	sifted      *sifted // nil if every match is in the result
+	highlights     [][]keyedTexts
+	explanations   []keyedTexts
+	clauses        []scoreClause // the scoring clauses of the condition, if explanations are requested
+	storedRowNames []string      // cached result of storedRowFields
+	summaries      [][]byte      // the rows of a facet or suggestion query
+	plan           *Plan
+	ctx            context.Context //nolint:containedctx // ends scripts with the request: a result is read in the call it was made in
+	tx             storage.Tx
+	db             Database
+	store          *docstore.Store
+	page           Page
+	found          []docstore.Document // the documents for accessIDs, in result order
+	included       includeSet
+	filtered       *filteredMatches // nil if every match is in the result
 
 	program   *script.Program // the compiled program of the select clause; nil if there is none
 	projector projector
@@ -64,19 +64,19 @@ type Result struct {
 // cannot have.
 func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (*Result, error) {
 	store := db.Store.Documents()
-	r := &Result{IndexName: p.IndexName(), plan: p, ctx: ctx, tx: tx, db: db, store: store, page: p.limits.page(page)}
-	if p.told != nil {
-		r.highlighted = make([][]keyed, len(p.told.highlights))
+	r := &Result{IndexName: p.IndexName(), plan: p, ctx: ctx, tx: tx, db: db, store: store, page: p.limit.page(page)}
+	if p.extras != nil {
+		r.highlights = make([][]keyedTexts, len(p.extras.highlights))
 	}
 	if p.lookup != nil && db.Index != nil {
 		var err error
-		if r.Hints, err = db.Index.checkFields(p.lookup.asked); err != nil {
+		if r.Hints, err = db.Index.checkFields(p.lookup.queried); err != nil {
 			return nil, err
 		}
-		if in := p.includes; in != nil && in.own != nil && db.Index.Group != nil {
-			return nil, in.own
+		if in := p.includes; in != nil && in.groupErr != nil && db.Index.Group != nil {
+			return nil, in.groupErr
 		}
-		if err := r.showRepeated(); err != nil {
+		if err := r.keepDuplicatesIfStored(); err != nil {
 			return nil, err
 		}
 	}
@@ -89,25 +89,27 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 	}
 	r.Etag = p.etag(source, r.page, db.Index)
 	if p.lookup != nil && p.lookup.summaries != nil {
-		return r, r.sumUp()
+		return r, r.computeSummaries()
 	}
 	if err := r.compile(); err != nil {
 		return nil, err
 	}
-	return r, r.sift()
+	return r, r.applyFilter()
 }
 
 // PageCount returns the number of matches on the requested page.
-func (r *Result) OnPage() int64 { return max(0, min(r.Total-int64(r.page.Start), int64(r.page.Size))) }
+func (r *Result) PageCount() int64 {
+	return max(0, min(r.Total-int64(r.page.Start), int64(r.page.Size)))
+}
 
 // count returns the number of matches. sourceCount is the number of documents in the source.
-func (r *Result) count(all int64) (int64, error) {
+func (r *Result) count(sourceCount int64) (int64, error) {
 	if r.plan.lookup != nil {
 		return r.countInIndex()
 	}
 	switch r.plan.access.kind {
 	case accessAll:
-		return all, nil
+		return sourceCount, nil
 	case accessIDs:
 		if err := r.findIDs(); err != nil {
 			return 0, fmt.Errorf("find documents of %s: %w", r.IndexName, err)
@@ -125,9 +127,9 @@ func (r *Result) count(all int64) (int64, error) {
 func (r *Result) findIDs() error {
 	ids := r.plan.access.ids
 	switch r.plan.order {
-	case orderIDUp:
+	case orderIDAsc:
 		ids = sortedIDs(ids, 1)
-	case orderIDDown:
+	case orderIDDesc:
 		ids = sortedIDs(ids, -1)
 	case orderStored: // sorted below, once the etags are known
 	}
@@ -159,5 +161,5 @@ func (r *Result) countPrefix() (int64, error) {
 
 // inSource reports whether doc belongs to the source that the from clause names.
 func (p *Plan) inSource(doc *docstore.Document) bool {
-	return p.all || doc.Collection == p.collection || fold(doc.Collection) == fold(p.collection)
+	return p.allDocs || doc.Collection == p.collection || fold(doc.Collection) == fold(p.collection)
 }

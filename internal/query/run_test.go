@@ -28,15 +28,15 @@ import (
 type database struct {
 	env   *storage.Env
 	store *bundle.Store
-	docs  []stored
+	docs  []modelDoc
 
-	scripts *script.Engine
-	values  values
-	late    time.Duration // added to the clock that queries see
+	scripts     *script.Engine
+	values      compareExchangeValues
+	clockOffset time.Duration // added to the clock that queries see
 }
 
 // modelDoc is a document in the naive model.
-type stored struct {
+type modelDoc struct {
 	id, collection string
 	refs           []string // the array of IDs in the refs field
 }
@@ -58,7 +58,7 @@ func (d *database) close(t rapid.TB) {
 }
 
 // put creates or overwrites the document.
-func (d *database) put(t rapid.TB, doc stored) {
+func (d *database) put(t rapid.TB, doc modelDoc) {
 	var text strings.Builder
 	text.WriteString(`{"refs":[`)
 	for i, ref := range doc.refs {
@@ -111,11 +111,11 @@ func (d *database) update(t rapid.TB, fn func(*storage.WriteTx) error) {
 }
 
 func (d *database) find(id string) int {
-	return slices.IndexFunc(d.docs, func(s stored) bool { return strings.EqualFold(s.id, id) })
+	return slices.IndexFunc(d.docs, func(s modelDoc) bool { return strings.EqualFold(s.id, id) })
 }
 
 // outcome is the observable result of a query.
-type answer struct {
+type outcome struct {
 	IDs      []string
 	Included []string
 	Total    int64
@@ -124,17 +124,17 @@ type answer struct {
 
 // run parses, plans and runs a query twice, checks that both runs agree, and returns the result and
 // its etag.
-func (d *database) run(t rapid.TB, text, params string, page query.Page) (answer, int64) {
+func (d *database) run(t rapid.TB, text, params string, page query.Page) (outcome, int64) {
 	t.Helper()
 	p, err := plan(t, text, params)
 	if err != nil {
 		t.Fatalf("%s: %v", text, err)
 	}
-	var first, second answer
+	var first, second outcome
 	var etag int64
-	for _, a := range []*answer{&first, &second} {
+	for _, a := range []*outcome{&first, &second} {
 		err := d.env.View(func(tx *storage.ReadTx) error {
-			r, err := p.Run(context.Background(), tx, d.world(), page)
+			r, err := p.Run(context.Background(), tx, d.queryDatabase(), page)
 			if err != nil {
 				return err
 			}
@@ -155,8 +155,8 @@ func (d *database) run(t rapid.TB, text, params string, page query.Page) (answer
 	return first, etag
 }
 
-func read(r *query.Result) (answer, error) {
-	a := answer{Total: r.Total, Index: r.IndexName}
+func read(r *query.Result) (outcome, error) {
+	a := outcome{Total: r.Total, Index: r.IndexName}
 	for row, err := range r.Rows() {
 		if err != nil {
 			return a, err
@@ -175,7 +175,7 @@ var wholePage = query.Page{Size: math.MaxInt}
 // The naive evaluator.
 
 // querySpec is a query in structured form, which the naive evaluator can run on the model.
-type question struct {
+type querySpec struct {
 	source        string // empty means @all_docs
 	ids           []string
 	prefix        string
@@ -186,7 +186,7 @@ type question struct {
 	page          query.Page
 }
 
-func (q question) text() string {
+func (q querySpec) text() string {
 	var b strings.Builder
 	b.WriteString("from @all_docs")
 	if q.source != "" {
@@ -216,7 +216,7 @@ func (q question) text() string {
 	return b.String()
 }
 
-func (q question) params() string {
+func (q querySpec) params() string {
 	b := []byte(`{"ids":[`)
 	for i, id := range q.ids {
 		if i > 0 {
@@ -230,9 +230,9 @@ func (q question) params() string {
 }
 
 // naive evaluates q by scanning every document.
-func (d *database) naive(q question) answer {
+func (d *database) naive(q querySpec) outcome {
 	matches := q.filter(d.docs)
-	a := answer{Total: int64(len(matches)), Index: "AllDocs"}
+	a := outcome{Total: int64(len(matches)), Index: "AllDocs"}
 	if q.source != "" {
 		a.Index = "collection/" + q.source
 	}
@@ -263,8 +263,8 @@ func (d *database) naive(q question) answer {
 	return a
 }
 
-func (q question) filter(docs []stored) []stored {
-	var out []stored
+func (q querySpec) filter(docs []modelDoc) []modelDoc {
+	var out []modelDoc
 	for _, doc := range docs {
 		if q.source != "" && !strings.EqualFold(doc.collection, q.source) {
 			continue
@@ -281,10 +281,10 @@ func (q question) filter(docs []stored) []stored {
 		}
 		out = append(out, doc)
 	}
-	byID := func(a, b stored) int { return cmp.Compare(strings.ToLower(a.id), strings.ToLower(b.id)) }
+	byID := func(a, b modelDoc) int { return cmp.Compare(strings.ToLower(a.id), strings.ToLower(b.id)) }
 	switch {
 	case q.order == "down":
-		slices.SortFunc(out, func(a, b stored) int { return byID(b, a) })
+		slices.SortFunc(out, func(a, b modelDoc) int { return byID(b, a) })
 	case q.order == "up", q.kind == "prefix":
 		slices.SortFunc(out, byID)
 	}
@@ -308,16 +308,16 @@ func anyCase(t *rapid.T, s string) string {
 	return s
 }
 
-func drawIDs(t *rapid.T, least int) []string {
-	ids := rapid.SliceOfN(rapid.SampledFrom(append([]string{"missing", ""}, someIDs...)), least, 5).Draw(t, "ids")
+func drawIDs(t *rapid.T, minLen int) []string {
+	ids := rapid.SliceOfN(rapid.SampledFrom(append([]string{"missing", ""}, someIDs...)), minLen, 5).Draw(t, "ids")
 	for i := range ids {
 		ids[i] = anyCase(t, ids[i])
 	}
 	return ids
 }
 
-func drawQuestion(t *rapid.T) question {
-	q := question{
+func drawQuerySpec(t *rapid.T) querySpec {
+	q := querySpec{
 		source:  rapid.SampledFrom([]string{"", "Users", "Orders", "@empty", "Nothing", "uSERS"}).Draw(t, "source"),
 		kind:    rapid.SampledFrom([]string{"", "ids", "prefix", "true"}).Draw(t, "kind"),
 		order:   rapid.SampledFrom([]string{"", "up", "down"}).Draw(t, "order"),
@@ -343,10 +343,10 @@ func TestRun_MatchesNaive(t *testing.T) {
 		d := newDatabase(rt)
 		defer d.close(rt)
 		for range rapid.IntRange(0, 20).Draw(rt, "writes") {
-			d.step(rt)
+			d.randomWrite(rt)
 		}
 		for range rapid.IntRange(1, 8).Draw(rt, "questions") {
-			q := drawQuestion(rt)
+			q := drawQuerySpec(rt)
 			got, _ := d.run(rt, q.text(), q.params(), q.page)
 			if diff := gocmp.Diff(d.naive(q), got); diff != "" {
 				rt.Fatalf("%s with %s, page %+v\n-naive +got:\n%s", q.text(), q.params(), q.page, diff)
@@ -356,7 +356,7 @@ func TestRun_MatchesNaive(t *testing.T) {
 }
 
 // randomWrite writes or deletes one document.
-func (d *database) step(t *rapid.T) {
+func (d *database) randomWrite(t *rapid.T) {
 	id := rapid.SampledFrom(someIDs).Draw(t, "id")
 	if rapid.IntRange(0, 3).Draw(t, "step") == 0 {
 		d.delete(t, anyCase(t, id))
@@ -366,38 +366,38 @@ func (d *database) step(t *rapid.T) {
 	if i := d.find(id); i >= 0 {
 		collection = d.docs[i].collection // a document cannot change its collection
 	}
-	d.put(t, stored{id: anyCase(t, id), collection: collection, refs: drawIDs(t, 0)})
+	d.put(t, modelDoc{id: anyCase(t, id), collection: collection, refs: drawIDs(t, 0)})
 }
 
 // The etag is stable while nothing is written, and changes whenever the result changes.
-func TestRun_EtagFollowsTheAnswer(t *testing.T) {
+func TestRun_EtagChangesWithResult(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		d := newDatabase(rt)
 		defer d.close(rt)
-		questions := []question{drawQuestion(rt), drawQuestion(rt), drawQuestion(rt)}
-		answers := make([]map[int64]string, len(questions)) // by etag
+		queries := []querySpec{drawQuerySpec(rt), drawQuerySpec(rt), drawQuerySpec(rt)}
+		results := make([]map[int64]string, len(queries)) // by etag
 		for range rapid.IntRange(1, 15).Draw(rt, "writes") {
-			d.step(rt)
-			for i, q := range questions {
+			d.randomWrite(rt)
+			for i, q := range queries {
 				got, etag := d.run(rt, q.text(), q.params(), q.page)
-				state := fmt.Sprint(got, d.versions(rt, append(got.IDs, got.Included...)))
-				if answers[i] == nil {
-					answers[i] = map[int64]string{}
+				state := fmt.Sprint(got, d.changeVectors(rt, append(got.IDs, got.Included...)))
+				if results[i] == nil {
+					results[i] = map[int64]string{}
 				}
-				if before, ok := answers[i][etag]; ok && before != state {
+				if before, ok := results[i][etag]; ok && before != state {
 					rt.Fatalf("%s: etag %d for two different results:\n%s\n%s", q.text(), etag, before, state)
 				}
-				answers[i][etag] = state
+				results[i][etag] = state
 			}
 		}
 	})
 }
 
 // The etag covers the query, its parameters and the page.
-func TestRun_EtagTellsQuestionsApart(t *testing.T) {
+func TestRun_EtagDistinguishesQueries(t *testing.T) {
 	d := newDatabase(t)
 	defer d.close(t)
-	d.put(t, stored{id: "a", collection: "Users"})
+	d.put(t, modelDoc{id: "a", collection: "Users"})
 	seen := map[int64]string{}
 	f := func(text, params string, page query.Page) {
 		t.Helper()
@@ -418,7 +418,7 @@ func TestRun_EtagTellsQuestionsApart(t *testing.T) {
 }
 
 // changeVectors returns the change vectors of the documents.
-func (d *database) versions(t rapid.TB, ids []string) []string {
+func (d *database) changeVectors(t rapid.TB, ids []string) []string {
 	t.Helper()
 	var all []string
 	err := d.env.View(func(tx *storage.ReadTx) error {

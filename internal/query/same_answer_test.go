@@ -24,13 +24,13 @@ import (
 // TestSameAnswer_IndexAndScan runs random queries on an index and on a scan of all documents,
 // before and after documents change and the index is reopened. Both must find the same documents,
 // in a valid order. "make answers" runs more queries.
-func TestSameAnswer_ByIndexAndByLook(t *testing.T) {
+func TestSameAnswer_IndexAndScan(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
-	asked := 0
-	defer func() { t.Logf("%d queries", asked) }()
+	queryCount := 0
+	defer func() { t.Logf("%d queries", queryCount) }()
 	rapid.Check(t, func(t *rapid.T) {
-		l := newLibrary(t)
+		l := newIndexFixture(t)
 		defer l.close(t)
 		if rapid.IntRange(0, 299).Draw(t, "many") == 299 {
 			l.copies = 400 // posting lists become bitmaps with several blocks, which use other code paths
@@ -41,33 +41,33 @@ func TestSameAnswer_ByIndexAndByLook(t *testing.T) {
 				l.close(t)
 				l.open(t)
 			}
-			for range questionsARound {
-				l.ask(t, l.shelf.Question(t))
-				asked++
+			for range queriesPerRound {
+				l.checkQuery(t, l.docs.DrawQuery(t))
+				queryCount++
 			}
 		}
 	})
 }
 
-const questionsARound = 25
+const queriesPerRound = 25
 
 // indexFixture holds documents and one index with every field that a generated query can need.
-type library struct {
-	shelf  querytest.Shelf
+type indexFixture struct {
+	docs   querytest.Model
 	copies int // number of documents that share the same content
 	disk   *memfs.FS
 	env    *storage.Env
 	w      *inverted.Writer
 }
 
-func newLibrary(t rapid.TB) *library {
+func newIndexFixture(t rapid.TB) *indexFixture {
 	t.Helper()
-	l := &library{shelf: querytest.Shelf{}, copies: 1, disk: memfs.New(memfs.WithoutCrashes())}
+	l := &indexFixture{docs: querytest.Model{}, copies: 1, disk: memfs.New(memfs.WithoutCrashes())}
 	l.open(t)
 	return l
 }
 
-func (l *library) open(t rapid.TB) {
+func (l *indexFixture) open(t rapid.TB) {
 	t.Helper()
 	var err error
 	l.env, err = storage.Open(storage.Options{
@@ -87,15 +87,15 @@ func (l *library) open(t rapid.TB) {
 	})
 }
 
-func allFields() []index.NeedField {
-	var all []index.NeedField
+func allFields() []index.RequiredField {
+	var all []index.RequiredField
 	for _, path := range querytest.Paths() {
-		all = append(all, index.NeedField{Path: path}, index.NeedField{Kind: index.Exact, Path: path}, index.NeedField{Kind: index.Search, Path: path, Positions: true})
+		all = append(all, index.RequiredField{Path: path}, index.RequiredField{Kind: index.Exact, Path: path}, index.RequiredField{Kind: index.Search, Path: path, Positions: true})
 	}
 	return all
 }
 
-func (l *library) close(t rapid.TB) {
+func (l *indexFixture) close(t rapid.TB) {
 	t.Helper()
 	l.view(t, func(tx storage.Tx) error {
 		for err := range inverted.Check(tx) {
@@ -108,7 +108,7 @@ func (l *library) close(t rapid.TB) {
 	}
 }
 
-func (l *library) view(t rapid.TB, fn func(storage.Tx) error) {
+func (l *indexFixture) view(t rapid.TB, fn func(storage.Tx) error) {
 	t.Helper()
 	if err := l.env.View(func(tx *storage.ReadTx) error { return fn(tx) }); err != nil {
 		t.Fatal(err)
@@ -116,14 +116,14 @@ func (l *library) view(t rapid.TB, fn func(storage.Tx) error) {
 }
 
 // change writes and deletes some documents, in one batch.
-func (l *library) change(t *rapid.T) {
+func (l *indexFixture) change(t *rapid.T) {
 	t.Helper()
 	for range rapid.IntRange(1, 8).Draw(t, "changes") {
 		first := rapid.IntRange(1, 12).Draw(t, "id")
-		_, there := l.shelf[idOf(first)]
+		_, exists := l.docs[idOf(first)]
 		var doc jsondoc.Doc
-		if !there || rapid.IntRange(0, 3).Draw(t, "delete") < 3 {
-			doc = querytest.Document(t)
+		if !exists || rapid.IntRange(0, 3).Draw(t, "delete") < 3 {
+			doc = querytest.DrawDocument(t)
 		}
 		row := entryOf(doc)
 		for i := range l.copies {
@@ -138,14 +138,14 @@ func (l *library) change(t *rapid.T) {
 func idOf(n int) string { return "things/" + strconv.Itoa(n) }
 
 // write puts a document, or deletes it if doc is nil.
-func (l *library) write(t rapid.TB, id string, doc jsondoc.Doc, row entry.Entry) {
+func (l *indexFixture) write(t rapid.TB, id string, doc jsondoc.Doc, row entry.Entry) {
 	t.Helper()
 	var err error
 	if doc == nil {
-		delete(l.shelf, id)
+		delete(l.docs, id)
 		err = l.w.Delete(id)
 	} else {
-		l.shelf[id] = doc
+		l.docs[id] = doc
 		err = l.w.Put(id, []entry.Entry{row})
 	}
 	if err != nil {
@@ -175,9 +175,9 @@ func entryOf(doc jsondoc.Doc) entry.Entry {
 }
 
 // checkQuery runs a query on the index and checks the result against the documents.
-func (l *library) ask(t rapid.TB, q querytest.Question) {
+func (l *indexFixture) checkQuery(t rapid.TB, q querytest.Query) {
 	t.Helper()
-	plan, err := query.NewPlan(q.Query, q.Params)
+	plan, err := query.NewPlan(q.Parsed, q.Params)
 	if err != nil {
 		t.Fatalf("%s with %s: %v", q.Text, q.Params.Text(), err)
 	}
@@ -206,5 +206,5 @@ func (l *library) ask(t rapid.TB, q querytest.Question) {
 		}
 		return nil
 	})
-	l.shelf.Check(t, q, ids)
+	l.docs.Check(t, q, ids)
 }

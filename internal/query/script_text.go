@@ -15,12 +15,12 @@ import (
 // binds it to a row. It keeps a source map, so that errors can be reported at their position in the
 // query.
 type scriptText struct {
-	text   strings.Builder
-	pieces []piece
+	text  strings.Builder
+	spans []sourceSpan
 }
 
 // sourceSpan is a part of the program that was copied from the query.
-type piece struct {
+type sourceSpan struct {
 	off    int // offset in the program
 	script *rql.Script
 	from   int // offset in the script
@@ -47,7 +47,7 @@ func (t *scriptText) addScript(s *rql.Script, tolerant bool) {
 }
 
 func (t *scriptText) copy(s *rql.Script, from, to int) {
-	t.pieces = append(t.pieces, piece{t.text.Len(), s, from})
+	t.spans = append(t.spans, sourceSpan{t.text.Len(), s, from})
 	t.add(s.Text[from:to])
 }
 
@@ -65,7 +65,7 @@ func advance(p rql.Pos, text string) rql.Pos {
 
 // queryPosition maps a line and column of the program to a position in the query and the script at
 // that position. The script is nil for generated code.
-func (t *scriptText) place(line, col int) (rql.Pos, *rql.Script) {
+func (t *scriptText) queryPosition(line, col int) (rql.Pos, *rql.Script) {
 	text, off := t.text.String(), 0
 	for ; line > 1; line-- {
 		i := strings.IndexByte(text[off:], '\n')
@@ -78,7 +78,7 @@ func (t *scriptText) place(line, col int) (rql.Pos, *rql.Script) {
 		_, n := utf8.DecodeRuneInString(text[off:])
 		off += n
 	}
-	for _, p := range slices.Backward(t.pieces) {
+	for _, p := range slices.Backward(t.spans) {
 		if p.off > off {
 			continue
 		}
@@ -92,18 +92,18 @@ func (t *scriptText) place(line, col int) (rql.Pos, *rql.Script) {
 }
 
 // relocateError returns a script error with its position translated to the query.
-func (t *scriptText) inQuery(err error) error {
+func (t *scriptText) relocateError(err error) error {
 	if e, ok := errors.AsType[*script.ScriptError](err); ok {
-		moved := *e
-		moved.Line, moved.Stack = 0, ""
-		if at, s := t.place(e.Line, e.Col); s != nil && e.Line > 0 {
-			moved.Line, moved.Col, moved.Source = at.Line, at.Col, linesOf(s)
+		relocated := *e
+		relocated.Line, relocated.Stack = 0, ""
+		if at, s := t.queryPosition(e.Line, e.Col); s != nil && e.Line > 0 {
+			relocated.Line, relocated.Col, relocated.Source = at.Line, at.Col, paddedSource(s)
 		}
-		return &moved
+		return &relocated
 	}
 	if e, ok := errors.AsType[*script.ParseError](err); ok {
-		if at, s := t.place(e.Line, e.Col); s != nil {
-			return &script.ParseError{Line: at.Line, Col: at.Col, Msg: e.Msg, Source: linesOf(s)}
+		if at, s := t.queryPosition(e.Line, e.Col); s != nil {
+			return &script.ParseError{Line: at.Line, Col: at.Col, Msg: e.Msg, Source: paddedSource(s)}
 		}
 	}
 	return err
@@ -111,13 +111,13 @@ func (t *scriptText) inQuery(err error) error {
 
 // paddedSource returns the text of s, padded so that it has the same line and column as in the
 // query.
-func linesOf(s *rql.Script) string {
+func paddedSource(s *rql.Script) string {
 	return strings.Repeat("\n", s.Line-1) + strings.Repeat(" ", s.Col-1) + s.Text
 }
 
 // isIdentifier reports whether s can be a JavaScript variable name. Aliases and parameters that
 // contain punctuation cannot.
-func isName(s string) bool {
+func isIdentifier(s string) bool {
 	for i := range len(s) {
 		c := s[i]
 		if c != '_' && c != '$' && c < 0x80 && (c|0x20 < 'a' || c|0x20 > 'z') && (i == 0 || c < '0' || c > '9') {
@@ -156,9 +156,9 @@ func (b *planner) pathExpression(p *rql.Path) string {
 	f := b.field(p)
 	var w strings.Builder
 	w.WriteString("this")
-	if f.of > 0 {
+	if f.source > 0 {
 		w.Reset()
-		w.WriteString("arguments[" + string(appendNumber(nil, float64(f.of))) + "]")
+		w.WriteString("arguments[" + string(appendNumber(nil, float64(f.source))) + "]")
 	}
 	for _, s := range f.steps {
 		w.WriteString("?.[" + string(jsondoc.AppendString(nil, s.name)) + "]")

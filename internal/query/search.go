@@ -16,7 +16,7 @@ import (
 // the index is never ahead of them.
 type Index struct {
 	Name      string
-	Rows      *inverted.Reader
+	Reader    *inverted.Reader
 	IndexedAt time.Time // time of the last change to the index
 	Etag      int64     // changes whenever the entries may have changed
 	Temporary bool      // only this node has the index; responses report this
@@ -25,7 +25,7 @@ type Index struct {
 
 	// OnExtensions is set for an index on counters or time series, which has many entries per
 	// document. Queries return those entries; see stored_rows.go.
-	Parts bool
+	OnExtensions bool
 
 	// Group returns the reduce result with the name that a hit gives as its ID. It is nil if the
 	// entries refer to documents.
@@ -44,43 +44,43 @@ func (r *Result) countInIndex() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	r.searched = found
+	r.pendingSearch = found
 	return int64(found.Total), nil
 }
 
 // search runs the index query. A search result can be read only once, so the first call after
 // countInIndex takes over its result, and later calls search again.
 func (r *Result) search() (*inverted.Result, error) {
-	if found := r.searched; found != nil {
-		r.searched = nil
+	if found := r.pendingSearch; found != nil {
+		r.pendingSearch = nil
 		return found, nil
 	}
 	l := r.plan.lookup
-	q, err := r.settled(l.query)
+	q, err := r.rewrite(l.query)
 	if err != nil {
 		return nil, err
 	}
-	order, err := r.sorted(l)
+	order, err := r.orderWithSorters(l)
 	if err != nil {
 		return nil, err
 	}
-	found, err := r.db.Index.Rows.Search(r.ctx, inverted.Request{Query: q, Order: r.seeded(order), Repeated: r.repeated(), Likely: r.likely()})
+	found, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{Query: q, Order: r.withRandomSeeds(order), KeepDuplicates: r.keepsDuplicates(), ExpectedHits: r.expectedHits()})
 	if err != nil {
-		return nil, r.askFailed(err)
+		return nil, r.wrapIndexError(err)
 	}
-	if r.plan.told != nil && r.plan.told.explanations && r.parts == nil {
-		r.parts, err = r.partsOf(found, l.query)
+	if r.plan.extras != nil && r.plan.extras.explanations && r.clauses == nil {
+		r.clauses, err = r.scoreClauses(found, l.query)
 	}
 	return found, err
 }
 
 // expectedHits returns the number of hits needed to reach the end of the page, or math.MaxInt for
 // all hits.
-func (r *Result) likely() int { return r.page.Start + min(r.page.Size, math.MaxInt-r.page.Start) }
+func (r *Result) expectedHits() int { return r.page.Start + min(r.page.Size, math.MaxInt-r.page.Start) }
 
 // withRandomSeeds gives each unseeded random() ordering a seed that differs between runs but is
 // constant within one result.
-func (r *Result) seeded(all []inverted.Order) []inverted.Order {
+func (r *Result) withRandomSeeds(all []inverted.Order) []inverted.Order {
 	if !r.plan.volatile {
 		return all
 	}
@@ -103,7 +103,7 @@ func (r *Result) hits() iter.Seq2[Row, error] {
 		}
 		for hit, err := range found.Hits() {
 			if err != nil {
-				yield(Row{}, r.askFailed(err))
+				yield(Row{}, r.wrapIndexError(err))
 				return
 			}
 			var row Row
@@ -119,8 +119,8 @@ func (r *Result) hits() iter.Seq2[Row, error] {
 }
 
 // indexEntryJSON returns the terms that the index has for a hit, as a JSON object.
-func (r *Result) entryOf(hit *inverted.Hit) ([]byte, error) {
-	values, err := r.db.Index.Rows.Values(hit.Row)
+func (r *Result) indexEntryJSON(hit *inverted.Hit) ([]byte, error) {
+	values, err := r.db.Index.Reader.RowTerms(hit.Row)
 	if err != nil {
 		return nil, err
 	}
@@ -145,23 +145,23 @@ func (r *Result) entryOf(hit *inverted.Hit) ([]byte, error) {
 }
 
 // collectExtras records the highlights, the explanation and the includes for a row of the page.
-func (r *Result) note(row *Row) error {
-	if err := r.tell(row); err != nil {
+func (r *Result) collectExtras(row *Row) error {
+	if err := r.collectSearchExtras(row); err != nil {
 		return err
 	}
-	return r.gather(row)
+	return r.collectIncludes(row)
 }
 
 // readHit fills row, which must be empty, from hit, and calls document to read the document by ID.
 // It returns false if the document no longer exists.
 func (r *Result) readHit(row *Row, hit *inverted.Hit, document func(id string) (docstore.Document, bool, error)) (ok bool, err error) {
 	if err := r.ctx.Err(); err != nil {
-		return false, r.askFailed(err)
+		return false, r.wrapIndexError(err)
 	}
-	row.Stored = storedFields{r.db.Index.Rows, hit.Row}
-	row.Indexed, row.Scored, row.Score, row.hit = true, true, hit.Score, hit.Row
+	row.Stored = storedFields{r.db.Index.Reader, hit.Row}
+	row.Indexed, row.Scored, row.Score, row.indexRow = true, true, hit.Score, hit.Row
 	if r.page.Entries {
-		if row.Made, err = r.entryOf(hit); err != nil || r.plan.filter == nil { // a filter needs the document too
+		if row.Encoded, err = r.indexEntryJSON(hit); err != nil || r.plan.filter == nil { // a filter needs the document too
 			return true, err
 		}
 	}
@@ -183,14 +183,16 @@ func (r *Result) documentOf(id string) (d docstore.Document, ok bool, err error)
 	return r.store.Get(r.tx, id)
 }
 
-func (r *Result) askFailed(err error) error { return fmt.Errorf("ask index %q: %w", r.IndexName, err) }
+func (r *Result) wrapIndexError(err error) error {
+	return fmt.Errorf("ask index %q: %w", r.IndexName, err)
+}
 
 // storedFields reads the stored fields of one index entry.
 type storedFields struct {
-	rows *inverted.Reader
-	row  uint64
+	reader *inverted.Reader
+	row    uint64
 }
 
 func (s storedFields) Field(name string) (jsondoc.Value, bool, error) {
-	return s.rows.Stored(s.row, name)
+	return s.reader.Stored(s.row, name)
 }

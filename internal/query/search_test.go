@@ -23,18 +23,18 @@ import (
 
 // indexedDatabase is a database with an index that has one entry for each item in a document's
 // lines.
-type indexed struct {
+type indexedDatabase struct {
 	*database
-	rows *storage.Env
+	indexEnv *storage.Env
 }
 
-func newIndexed(t testing.TB) *indexed {
+func newIndexedDatabase(t testing.TB) *indexedDatabase {
 	t.Helper()
 	rows, err := storage.Open(storage.Options{FS: memfs.New(), Dir: "index", Now: time.Now, Rand: rand.New(rand.NewPCG(5, 6)), ManualFlush: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := &indexed{newDatabase(t), rows}
+	x := &indexedDatabase{newDatabase(t), rows}
 	t.Cleanup(func() {
 		x.close(t)
 		if err := rows.Close(); err != nil {
@@ -46,7 +46,7 @@ func newIndexed(t testing.TB) *indexed {
 
 // write stores and indexes a document. Each item of lines becomes an entry with the item and the
 // document's other fields.
-func (x *indexed) write(t testing.TB, id, text string) {
+func (x *indexedDatabase) write(t testing.TB, id, text string) {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
@@ -60,7 +60,7 @@ func (x *indexed) write(t testing.TB, id, text string) {
 }
 
 // index adds doc to the index without storing it.
-func (x *indexed) index(t testing.TB, id string, doc jsondoc.Doc) {
+func (x *indexedDatabase) index(t testing.TB, id string, doc jsondoc.Doc) {
 	t.Helper()
 	var fields []entry.Field
 	for name, v := range doc.Root().Fields() {
@@ -75,7 +75,7 @@ func (x *indexed) index(t testing.TB, id string, doc jsondoc.Doc) {
 			entries = append(entries, entry.Entry{Fields: append(slices.Clip(fields), entry.Field{Name: "line", Value: line})})
 		}
 	}
-	err := x.rows.Update(func(tx *storage.WriteTx) error {
+	err := x.indexEnv.Update(func(tx *storage.WriteTx) error {
 		w, err := inverted.NewWriter(tx, map[string]entry.Options{"city": {Stored: true}, "line": {Stored: true}, "body": {Indexing: entry.Search}})
 		if err != nil {
 			return err
@@ -92,14 +92,14 @@ func (x *indexed) index(t testing.TB, id string, doc jsondoc.Doc) {
 
 // queryIDs runs a query on snapshots of the index and the documents, and returns the IDs of its
 // rows.
-func (x *indexed) ask(t *testing.T, text string, page query.Page) (rows []string, r *query.Result) {
+func (x *indexedDatabase) queryIDs(t *testing.T, text string, page query.Page) (rows []string, r *query.Result) {
 	t.Helper()
-	r = x.asked(t, text, "", page, func(_ *query.Result, row *query.Row) { rows = append(rows, row.Document.ID) })
+	r = x.queryEach(t, text, "", page, func(_ *query.Result, row *query.Row) { rows = append(rows, row.Document.ID) })
 	return rows, r
 }
 
 // queryEach runs a query on snapshots of the index and the documents, and calls each for every row.
-func (x *indexed) asked(t *testing.T, text, params string, page query.Page, each func(*query.Result, *query.Row)) (r *query.Result) {
+func (x *indexedDatabase) queryEach(t *testing.T, text, params string, page query.Page, each func(*query.Result, *query.Row)) (r *query.Result) {
 	t.Helper()
 	p, err := plan(t, text, params)
 	if err != nil {
@@ -108,15 +108,15 @@ func (x *indexed) asked(t *testing.T, text, params string, page query.Page, each
 	return x.run(t, p, page, each)
 }
 
-func (x *indexed) run(t testing.TB, p *query.Plan, page query.Page, each func(*query.Result, *query.Row)) (r *query.Result) {
+func (x *indexedDatabase) run(t testing.TB, p *query.Plan, page query.Page, each func(*query.Result, *query.Row)) (r *query.Result) {
 	t.Helper()
-	err := x.rows.View(func(tx *storage.ReadTx) error {
+	err := x.indexEnv.View(func(tx *storage.ReadTx) error {
 		reader, err := inverted.NewReader(tx)
 		if err != nil {
 			return err
 		}
 		return x.env.View(func(documents *storage.ReadTx) error {
-			in := query.Database{Store: x.store, Index: &query.Index{Name: "Shops", Rows: reader, Etag: int64(tx.ID())}}
+			in := query.Database{Store: x.store, Index: &query.Index{Name: "Shops", Reader: reader, Etag: int64(tx.ID())}}
 			if r, err = p.Run(context.Background(), documents, in, page); err != nil {
 				return err
 			}
@@ -135,15 +135,15 @@ func (x *indexed) run(t testing.TB, p *query.Plan, page query.Page, each func(*q
 	return r
 }
 
-func TestRun_ReadsWhatAnIndexFinds(t *testing.T) {
-	x := newIndexed(t)
+func TestRun_ReturnsIndexMatches(t *testing.T) {
+	x := newIndexedDatabase(t)
 	x.write(t, "Shops/1", `{"city":"Ulm","size":7}`)
 	x.write(t, "Shops/2", `{"city":"Bonn","size":30}`)
 	x.write(t, "Shops/3", `{"city":"ulm","size":12}`)
 	x.write(t, "Shops/4", `{"size":1}`)
 	f := func(text string, total int64, want ...string) {
 		t.Helper()
-		got, r := x.ask(t, text, wholePage)
+		got, r := x.queryIDs(t, text, wholePage)
 		if diff := cmp.Diff(want, got); diff != "" || r.Total != total || r.IndexName != "Shops" {
 			t.Errorf("%s: total %d of %s, want %d\n-want +got:\n%s", text, r.Total, r.IndexName, total, diff)
 		}
@@ -156,7 +156,7 @@ func TestRun_ReadsWhatAnIndexFinds(t *testing.T) {
 
 	// A document that was deleted after it was indexed is skipped, and the page continues after it.
 	x.delete(t, "Shops/1")
-	got, r := x.ask(t, "from Shops order by size as long", query.Page{Start: 1, Size: 2})
+	got, r := x.queryIDs(t, "from Shops order by size as long", query.Page{Start: 1, Size: 2})
 	if diff := cmp.Diff([]string{"Shops/3", "Shops/2"}, got); diff != "" || r.Skipped != 1 || r.Total != 4 {
 		t.Errorf("skipped %d of %d\n%s", r.Skipped, r.Total, diff)
 	}
@@ -164,8 +164,8 @@ func TestRun_ReadsWhatAnIndexFinds(t *testing.T) {
 
 // A client starts the next page after the returned and the skipped matches. It then sees each
 // document once, for any page size.
-func TestRun_PagesOverRepeatedDocuments(t *testing.T) {
-	x := newIndexed(t)
+func TestRun_PagingSkipsDuplicateDocuments(t *testing.T) {
+	x := newIndexedDatabase(t)
 	x.write(t, "a", `{"lines":[1,4,9]}`)
 	x.write(t, "b", `{"lines":[2,3]}`)
 	x.write(t, "c", `{"lines":[5]}`)
@@ -173,7 +173,7 @@ func TestRun_PagesOverRepeatedDocuments(t *testing.T) {
 	for size := 1; size < 6; size++ {
 		var all []string
 		for start := 0; start < 9; {
-			rows, r := x.ask(t, "from index X order by line as long", query.Page{Start: start, Size: size})
+			rows, r := x.queryIDs(t, "from index X order by line as long", query.Page{Start: start, Size: size})
 			if r.Total != 9 {
 				t.Fatalf("got a total of %d, want 9", r.Total)
 			}
@@ -186,15 +186,15 @@ func TestRun_PagesOverRepeatedDocuments(t *testing.T) {
 			t.Errorf("pages of %d: got %s, want abcd", size, got)
 		}
 	}
-	rows, r := x.ask(t, "from index X order by line as long", query.Page{Start: 1, Size: 7, Repeated: true})
+	rows, r := x.queryIDs(t, "from index X order by line as long", query.Page{Start: 1, Size: 7, KeepDuplicates: true})
 	if got := strings.Join(rows, ""); got != "bbacddd" || r.Skipped != 0 {
 		t.Errorf("got %s, skipped %d", got, r.Skipped)
 	}
 }
 
 // Paging also works if some matches produce no row, or if a document produces several.
-func TestRun_PagesOfRowsThatAreSifted(t *testing.T) {
-	x := newIndexed(t)
+func TestRun_PagingWithFilterAndDistinct(t *testing.T) {
+	x := newIndexedDatabase(t)
 	x.write(t, "a", `{"lines":[1,4,9],"kind":"x"}`)
 	x.write(t, "b", `{"lines":[2,3],"kind":"y"}`)
 	x.write(t, "c", `{"lines":[5],"kind":"x"}`)
@@ -204,7 +204,7 @@ func TestRun_PagesOfRowsThatAreSifted(t *testing.T) {
 		for size := 1; size < 10; size++ {
 			all := ""
 			for start := 0; ; {
-				rows, r := x.ask(t, text, query.Page{Start: start, Size: size})
+				rows, r := x.queryIDs(t, text, query.Page{Start: start, Size: size})
 				if r.Total != int64(len(want)) {
 					t.Errorf("%s: got a total of %d, want %d", text, r.Total, len(want))
 				}
@@ -227,17 +227,17 @@ func TestRun_PagesOfRowsThatAreSifted(t *testing.T) {
 
 // The clauses of an explanation add up to the score.
 func TestRun_ExplainsScores(t *testing.T) {
-	x := newIndexed(t)
+	x := newIndexedDatabase(t)
 	x.write(t, "a", `{"body":"cats and dogs chase cats","city":"Ulm"}`)
 	x.write(t, "b", `{"body":"my dogs sleep","city":"Bonn"}`)
 	x.write(t, "c", `{"body":"fish swim","city":"Ulm"}`)
 	const text = "from index X where (search(body, 'cats') or (search(body, 'dogs') and city = 'Bonn') or boost(city = 'ulm', 3)) and id() != 'z' include explanations()"
-	r := x.asked(t, text, "", wholePage, func(*query.Result, *query.Row) {})
-	told, err := jsondoc.Parse([]byte(`{"x":0` + string(r.AppendTold(nil)) + `}`))
+	r := x.queryEach(t, text, "", wholePage, func(*query.Result, *query.Row) {})
+	extras, err := jsondoc.Parse([]byte(`{"x":0` + string(r.AppendSearchExtras(nil)) + `}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	explained, _ := told.Root().Field("Explanations")
+	explained, _ := extras.Root().Field("Explanations")
 	for id, parts := range map[string]int{"a": 2, "b": 1, "c": 1} {
 		texts, _ := explained.Field(id)
 		sum := 0.0
@@ -258,10 +258,10 @@ func TestRun_ExplainsScores(t *testing.T) {
 }
 
 func TestRun_EtagFollowsIndexAndDocuments(t *testing.T) {
-	x := newIndexed(t)
+	x := newIndexedDatabase(t)
 	x.write(t, "a", `{"n":1}`)
 	etag := func() int64 {
-		_, r := x.ask(t, "from index X where n = 1", wholePage)
+		_, r := x.queryIDs(t, "from index X where n = 1", wholePage)
 		return r.Etag
 	}
 	first := etag()
@@ -281,7 +281,7 @@ func TestRun_EtagFollowsIndexAndDocuments(t *testing.T) {
 }
 
 func TestRun_MoreLikeThis(t *testing.T) {
-	x := newIndexed(t)
+	x := newIndexedDatabase(t)
 	x.write(t, "a", `{"body":"cats and dogs chase cats"}`)
 	x.write(t, "b", `{"body":"my dogs sleep"}`)
 	x.write(t, "c", `{"body":"cats cats cats"}`)
@@ -290,7 +290,7 @@ func TestRun_MoreLikeThis(t *testing.T) {
 	f := func(want, text, params string) {
 		t.Helper()
 		got := ""
-		x.asked(t, text, params, wholePage, func(_ *query.Result, row *query.Row) { got += row.Document.ID })
+		x.queryEach(t, text, params, wholePage, func(_ *query.Result, row *query.Row) { got += row.Document.ID })
 		if got != want {
 			t.Errorf("%s with %s: got %q, want %q", text, params, got, want)
 		}
@@ -312,14 +312,14 @@ func TestRun_MoreLikeThis(t *testing.T) {
 	f("d", "from index X where moreLikeThis($d, $o)", `{"d":"{\"Text\":[{\"Body\":\"do fish\"},7]}","o":{`+all+`}}`)
 }
 
-func TestRun_TellsWhatItFound(t *testing.T) {
-	x := newIndexed(t)
+func TestRun_Highlights(t *testing.T) {
+	x := newIndexedDatabase(t)
 	x.write(t, "a", `{"body":"The quick brown fox jumps over the lazy dog, and another fox watches from far away"}`)
 	x.write(t, "b", `{"body":["nothing", "a dog"]}`)
 	f := func(text, params, want string) {
 		t.Helper()
-		r := x.asked(t, text, params, wholePage, func(*query.Result, *query.Row) {})
-		if got := string(r.AppendTold(nil)); got != want {
+		r := x.queryEach(t, text, params, wholePage, func(*query.Result, *query.Row) {})
+		if got := string(r.AppendSearchExtras(nil)); got != want {
 			t.Errorf("%s\n got %s\nwant %s", text, got, want)
 		}
 	}

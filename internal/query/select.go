@@ -9,14 +9,14 @@ import (
 
 // selection is the plan of a select clause. A nil selection returns rows unchanged.
 type selection struct {
-	distinct bool
-	related  bool // reads more than the row's document: counters, time series or other documents
-	columns  []column
-	plain    bool     // a plain JavaScript object literal, which never reads stored fields
-	program  *program // computes the columns that call declared functions
-	object   bool     // the program builds the whole row; columns only names a result that is not an object
-	metadata bool     // select @metadata: the row's metadata includes the document's custom metadata
-	flat     bool     // the only column is an object, which becomes the row itself
+	distinct     bool
+	readsRelated bool // reads more than the row's document: counters, time series or other documents
+	columns      []column
+	plain        bool     // a plain JavaScript object literal, which never reads stored fields
+	program      *program // computes the columns that call declared functions
+	object       bool     // the program builds the whole row; columns only names a result that is not an object
+	metadata     bool     // select @metadata: the row's metadata includes the document's custom metadata
+	flat         bool     // the only column is an object, which becomes the row itself
 }
 
 // column is one property of a projected row.
@@ -41,7 +41,7 @@ func (b *planner) planSelect(s *rql.Select) *selection {
 		return nil
 	case s.Object != nil:
 		sel := b.planObject(s.Object)
-		sel.distinct, sel.related = s.Distinct, b.related
+		sel.distinct, sel.readsRelated = s.Distinct, b.readsRelated
 		return sel
 	case s.All || len(s.Items) == 1 && s.Items[0].Alias == "" && b.isAlias(s.Items[0].Value):
 		return nil
@@ -54,7 +54,7 @@ func (b *planner) planSelect(s *rql.Select) *selection {
 	if len(sel.columns) == 1 && s.Items[0].Alias == "" {
 		_, sel.flat = sel.columns[0].value.(*seriesCall)
 	}
-	sel.related = b.related
+	sel.readsRelated = b.readsRelated
 	return sel
 }
 
@@ -72,19 +72,19 @@ func (b *planner) addColumn(sel *selection, item *rql.SelectItem) {
 	case b.err != nil:
 		return
 	case sel.has(name):
-		b.wrong(item.Pos, "a second column "+quoted(name), "rename one of them with as")
+		b.reject(item.Pos, "a second column "+quoted(name), "rename one of them with as")
 	case name == metadataName && isWholeMetadata(value):
 		sel.metadata = true
 		return
 	case name == metadataName:
-		b.wrong(item.Pos, "@metadata is reserved and cannot be a column name", "rename the column with as")
+		b.reject(item.Pos, "@metadata is reserved and cannot be a column name", "rename the column with as")
 	}
 	sel.columns = append(sel.columns, column{name, append(jsondoc.AppendString(nil, name), ':'), value})
 }
 
 func isWholeMetadata(v columnValue) bool {
 	f, ok := v.(*field)
-	return ok && f.of == 0 && f.isMetadata() && len(f.steps) == 1
+	return ok && f.source == 0 && f.isMetadata() && len(f.steps) == 1
 }
 
 // SeriesFields returns the names of the columns that hold time series results. Clients need them in
@@ -132,7 +132,7 @@ func (b *planner) columnOf(item *rql.SelectItem) (value columnValue, name string
 func (b *planner) fieldColumn(p *rql.Path) (value columnValue, name string) {
 	f := b.field(p)
 	if len(f.steps) == 0 {
-		return wholeDocument(f.of), p.Text()
+		return wholeDocument(f.source), p.Text()
 	}
 	return &f, f.text()
 }
@@ -145,17 +145,17 @@ func (b *planner) callColumn(c *rql.Call) (value columnValue, name string) {
 		}
 		path, _ := c.Args[0].(*rql.Path)
 		if f := b.field(path); len(f.steps) == 0 {
-			return documentID(f.of), rql.FormatValue(c)
+			return documentID(f.source), rql.FormatValue(c)
 		}
-		b.wrong(c.Args[0].Position(), "id() works only on documents", "write id() or the alias of from or load in it")
+		b.reject(c.Args[0].Position(), "id() works only on documents", "write id() or the alias of from or load in it")
 	case "counter":
 		return b.counterColumn(c)
 	case "cmpxchg":
-		return b.exchangeColumn(c)
+		return b.compareExchangeColumn(c)
 	}
 	d := b.declared(c)
 	if d == nil {
-		b.wrong(c.Pos, c.Name+"() requires a group by clause", "add group by, or compute the value for each document with select { … }")
+		b.reject(c.Pos, c.Name+"() requires a group by clause", "add group by, or compute the value for each document with select { … }")
 		return nil, ""
 	}
 	if d.TimeSeries != nil {
@@ -191,7 +191,7 @@ func (b *planner) constant(v rql.Value) constant {
 		}
 		return constant("false")
 	case *rql.Param:
-		value, err := b.params.of(v)
+		value, err := b.params.get(v)
 		if err != nil {
 			b.fail(err)
 		}

@@ -13,8 +13,8 @@ func appendNumber(dst []byte, f float64) []byte { return strconv.AppendFloat(dst
 // documentID is the column id(), for the row (0) or a loaded document, numbered like field.source.
 type documentID int
 
-func (of documentID) append(dst []byte, p *projector) ([]byte, bool, error) {
-	doc := p.document(int(of))
+func (source documentID) append(dst []byte, p *projector) ([]byte, bool, error) {
+	doc := p.document(int(source))
 	if doc == nil || doc.ID == "" {
 		return dst, false, nil
 	}
@@ -24,28 +24,28 @@ func (of documentID) append(dst []byte, p *projector) ([]byte, bool, error) {
 // counterValue is the column counter('name') or counter(document, 'name'), which holds the
 // counter's total.
 type counterValue struct {
-	of   field // a document alias, or a field that holds a document ID
-	name textValue
+	owner field // a document alias, or a field that holds a document ID
+	name  stringOperand
 }
 
 func (b *planner) counterColumn(c *rql.Call) (value columnValue, name string) {
 	v := &counterValue{}
-	b.related = true
+	b.readsRelated = true
 	if len(c.Args) > 1 {
 		path, ok := c.Args[0].(*rql.Path)
 		if !ok {
-			b.wrong(c.Args[0].Position(), "the first of two arguments of counter() is a document", "write an alias, or a field with an id")
+			b.reject(c.Args[0].Position(), "the first of two arguments of counter() is a document", "write an alias, or a field with an id")
 			return nil, ""
 		}
-		v.of = b.field(path)
+		v.owner = b.field(path)
 	}
 	last := c.Args[len(c.Args)-1]
-	v.name = b.textValue(last)
-	return v, v.name.label(last)
+	v.name = b.stringOperand(last)
+	return v, v.name.columnName(last)
 }
 
 func (c *counterValue) append(dst []byte, p *projector) ([]byte, bool, error) {
-	id, name := p.reference(&c.of), c.name.in(p)
+	id, name := p.reference(&c.owner), c.name.eval(p)
 	if id == "" || name == "" {
 		return dst, false, nil
 	}
@@ -57,15 +57,15 @@ func (c *counterValue) append(dst []byte, p *projector) ([]byte, bool, error) {
 }
 
 // compareExchangeValue is the column cmpxchg(key).path.
-type exchangeValue struct {
-	key  textValue
+type compareExchangeValue struct {
+	key  stringOperand
 	path []step
 }
 
-func (b *planner) exchangeColumn(c *rql.Call) (value columnValue, name string) {
-	v := &exchangeValue{key: b.textValue(c.Args[0])}
-	b.exchange = true
-	name = v.key.label(c.Args[0])
+func (b *planner) compareExchangeColumn(c *rql.Call) (value columnValue, name string) {
+	v := &compareExchangeValue{key: b.stringOperand(c.Args[0])}
+	b.readsCompareExchange = true
+	name = v.key.columnName(c.Args[0])
 	for _, s := range c.Member {
 		v.path = append(v.path, step{s.Name, s.Array})
 		name = s.Name
@@ -73,8 +73,8 @@ func (b *planner) exchangeColumn(c *rql.Call) (value columnValue, name string) {
 	return v, name
 }
 
-func (e *exchangeValue) append(dst []byte, p *projector) ([]byte, bool, error) {
-	key := e.key.in(p)
+func (e *compareExchangeValue) append(dst []byte, p *projector) ([]byte, bool, error) {
+	key := e.key.eval(p)
 	if key == "" || p.r.db.Values == nil {
 		return dst, false, nil
 	}
@@ -87,33 +87,33 @@ func (e *exchangeValue) append(dst []byte, p *projector) ([]byte, bool, error) {
 }
 
 // stringOperand is a string that is either fixed in the query or read from a field of each row.
-type textValue struct {
+type stringOperand struct {
 	text string
 	from *field
 }
 
-func (b *planner) textValue(v rql.Value) textValue {
+func (b *planner) stringOperand(v rql.Value) stringOperand {
 	switch v := v.(type) {
 	case *rql.StringLit:
-		return textValue{text: v.Text}
+		return stringOperand{text: v.Text}
 	case *rql.Path:
 		f := b.field(v)
-		return textValue{from: &f}
+		return stringOperand{from: &f}
 	case *rql.Param:
-		value, err := b.params.of(v)
+		value, err := b.params.get(v)
 		if err != nil {
 			b.fail(err)
 		} else if value.Kind() != jsondoc.String {
 			b.fail(&ParameterError{Pos: v.Pos, Name: v.Name, Why: "is not a text, as it has to be here"})
 		}
-		return textValue{text: value.Str()}
+		return stringOperand{text: value.Str()}
 	}
-	b.wrong(v.Position(), "a text is needed here, not "+rql.FormatValue(v), "")
-	return textValue{}
+	b.reject(v.Position(), "a text is needed here, not "+rql.FormatValue(v), "")
+	return stringOperand{}
 }
 
 // columnName returns the default name of a column that has t as its argument.
-func (t *textValue) label(written rql.Value) string {
+func (t *stringOperand) columnName(written rql.Value) string {
 	if t.from != nil {
 		return t.from.text()
 	}
@@ -123,7 +123,7 @@ func (t *textValue) label(written rql.Value) string {
 	return t.text
 }
 
-func (t *textValue) in(p *projector) string {
+func (t *stringOperand) eval(p *projector) string {
 	if t.from == nil {
 		return t.text
 	}

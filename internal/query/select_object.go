@@ -13,9 +13,9 @@ import (
 func (b *planner) plainObject(text string) *selection {
 	rest := objectReader(strings.TrimSuffix(strings.TrimPrefix(text, "{"), "}"))
 	sel := &selection{plain: true}
-	for rest.skipBlank(); rest != ""; rest.skipBlank() {
+	for rest.skipSpace(); rest != ""; rest.skipSpace() {
 		name, ok := rest.key()
-		if !ok || name == "__proto__" || sel.has(name) || !rest.sign(':') {
+		if !ok || name == "__proto__" || sel.has(name) || !rest.accept(':') {
 			return nil
 		}
 		f, ok := b.plainMember(rest.path())
@@ -23,7 +23,7 @@ func (b *planner) plainObject(text string) *selection {
 			return nil
 		}
 		sel.columns = append(sel.columns, column{name, append(jsondoc.AppendString(nil, name), ':'), f})
-		if rest.skipBlank(); rest != "" && !rest.sign(',') {
+		if rest.skipSpace(); rest != "" && !rest.accept(',') {
 			return nil
 		}
 	}
@@ -76,10 +76,10 @@ func (f *plainField) append(dst []byte, p *projector) ([]byte, bool, error) {
 // objectReader parses the subset of JavaScript that plainObject accepts.
 type objectReader string
 
-func (r *objectReader) skipBlank() { *r = objectReader(strings.TrimLeft(string(*r), " \t\r\n")) }
+func (r *objectReader) skipSpace() { *r = objectReader(strings.TrimLeft(string(*r), " \t\r\n")) }
 
-func (r *objectReader) sign(c byte) bool {
-	r.skipBlank()
+func (r *objectReader) accept(c byte) bool {
+	r.skipSpace()
 	if *r == "" || (*r)[0] != c {
 		return false
 	}
@@ -88,10 +88,10 @@ func (r *objectReader) sign(c byte) bool {
 }
 
 // identifier consumes an identifier. It returns "" if there is none.
-func (r *objectReader) word() string {
-	r.skipBlank()
+func (r *objectReader) identifier() string {
+	r.skipSpace()
 	i := 0
-	for i < len(*r) && isName(string((*r)[:i+1])) {
+	for i < len(*r) && isIdentifier(string((*r)[:i+1])) {
 		i++
 	}
 	word := string((*r)[:i])
@@ -101,22 +101,22 @@ func (r *objectReader) word() string {
 
 // key consumes an identifier, or a string literal without escapes.
 func (r *objectReader) key() (string, bool) {
-	r.skipBlank()
+	r.skipSpace()
 	for _, quote := range [...]byte{'\'', '"'} {
-		if r.sign(quote) {
+		if r.accept(quote) {
 			name, rest, ok := strings.Cut(string(*r), string(quote))
 			*r = objectReader(rest)
 			return name, ok && !strings.ContainsAny(name, "\\\n")
 		}
 	}
-	word := r.word()
+	word := r.identifier()
 	return word, word != ""
 }
 
 func (r *objectReader) path() []string {
-	names := []string{r.word()}
-	for names[len(names)-1] != "" && r.sign('.') {
-		names = append(names, r.word())
+	names := []string{r.identifier()}
+	for names[len(names)-1] != "" && r.accept('.') {
+		names = append(names, r.identifier())
 	}
 	if names[len(names)-1] == "" {
 		return nil

@@ -35,8 +35,8 @@ func (b *planner) program(end func(t *scriptText, tolerant bool)) *program {
 		}
 		end(t, tolerant)
 	}
-	b.related = true // a script may read anything
-	b.exchange = b.exchange || b.mentions("cmpxchg")
+	b.readsRelated = true // a script may read anything
+	b.readsCompareExchange = b.readsCompareExchange || b.scriptsContain("cmpxchg")
 	return p
 }
 
@@ -44,27 +44,27 @@ func (b *planner) program(end func(t *scriptText, tolerant bool)) *program {
 // script mentions, because compiled programs are cached by their text and parameter lists can be
 // long.
 func (b *planner) bind(t *scriptText) {
-	if isName(b.alias) {
+	if isIdentifier(b.alias) {
 		t.add("const ", b.alias, "=this;")
 	}
 	if b.revisions {
 		b.bindRevisions(t)
 	}
 	for i, l := range b.loads {
-		place := string(appendNumber(nil, float64(i+1)))
+		argIndex := string(appendNumber(nil, float64(i+1)))
 		switch {
-		case !isName(l.alias):
+		case !isIdentifier(l.alias):
 		case l.array:
-			t.add("const ", l.alias, "=load(arguments[", place, "]);")
+			t.add("const ", l.alias, "=load(arguments[", argIndex, "]);")
 		default:
-			t.add("const ", l.alias, "=arguments[", place, "];")
+			t.add("const ", l.alias, "=arguments[", argIndex, "];")
 		}
 	}
 	if len(b.params.doc) == 0 {
 		return
 	}
 	for name := range b.params.doc.Root().Fields() {
-		if isName("$"+name) && b.mentions("$"+name) {
+		if isIdentifier("$"+name) && b.scriptsContain("$"+name) {
 			t.add("const $", name, "=args.", name, ";")
 		}
 	}
@@ -72,7 +72,7 @@ func (b *planner) bind(t *scriptText) {
 }
 
 // scriptsContain reports whether any script of the query contains text.
-func (b *planner) mentions(text string) bool {
+func (b *planner) scriptsContain(text string) bool {
 	for _, s := range b.scripts {
 		if strings.Contains(s.Text, text) {
 			return true

@@ -15,24 +15,24 @@ import (
 
 // seriesPlan is the plan of a query over one time series: the body of timeseries(…) or declare
 // timeseries.
-type series struct {
+type seriesPlan struct {
 	from     seriesSource
 	name     string
 	span     seriesSpan
-	tagged   bool // load Tag as …
-	where    seriesTest
-	question timeseries.Query
+	loadsTag bool // load Tag as …
+	where    seriesPredicate
+	query    timeseries.Query
 	raw      bool // return the raw entries, without aggregation
 	// the group by field in the document that the tag names; if nil, query.ByTag groups by the tag
 	// itself
-	by    []step
-	shift timeseries.Instant // UTC offset added to the reported times
+	groupBy []step
+	offset  timeseries.Instant // UTC offset added to the reported times
 }
 
 // seriesSource identifies the document that owns a series: an alias of the query, or an argument of
 // a declared time series.
 type seriesSource struct {
-	of       int // numbered like field.source
+	source   int // numbered like field.source
 	argument int // index of the argument; -1 for none
 }
 
@@ -52,9 +52,9 @@ type seriesBound struct {
 }
 
 // planSeries plans t. params holds the parameter names of a declared time series.
-func (b *planner) planSeries(t *rql.TimeSeries, params []string) *series {
-	b.related = true
-	s := &series{raw: t.GroupBy == nil && len(t.Select) == 0, tagged: t.TagAlias != ""}
+func (b *planner) planSeries(t *rql.TimeSeries, params []string) *seriesPlan {
+	b.readsRelated = true
+	s := &seriesPlan{raw: t.GroupBy == nil && len(t.Select) == 0, loadsTag: t.TagAlias != ""}
 	b.seriesSource(t.Source, params, s)
 	s.span = seriesSpan{kind: t.Range.Kind, length: t.Range.Span}
 	if t.Range.Kind == rql.RangeBetween {
@@ -62,22 +62,22 @@ func (b *planner) planSeries(t *rql.TimeSeries, params []string) *series {
 		s.span.to = b.seriesBound(t.Range.To, params, timeseries.InstantMax)
 	}
 	s.where = b.seriesWhere(t.Where, t.TagAlias)
-	s.question.Scale = 1
+	s.query.Scale = 1
 	if t.Scale != nil {
-		s.question.Scale, _ = t.Scale.Float64()
+		s.query.Scale, _ = t.Scale.Float64()
 	}
 	if t.Offset != nil {
-		s.shift = b.seriesShift(t.Offset)
+		s.offset = b.seriesOffset(t.Offset)
 	}
 	b.seriesGroup(t, s)
-	s.question.Measures = seriesMeasures(t)
+	s.query.Measures = seriesMeasures(t)
 	return s
 }
 
 // seriesSource resolves the owner of the series that p names. HeartRate belongs to the first
 // argument, if there is one, or else to the row. u.HeartRate belongs to the document that u
 // denotes.
-func (b *planner) seriesSource(p *rql.Path, params []string, s *series) {
+func (b *planner) seriesSource(p *rql.Path, params []string, s *seriesPlan) {
 	s.from.argument = -1
 	s.name = p.Segments[len(p.Segments)-1].Name
 	if len(p.Segments) == 1 {
@@ -93,69 +93,69 @@ func (b *planner) seriesSource(p *rql.Path, params []string, s *series) {
 			return
 		}
 	}
-	if f := b.below([]step{{name: owner}}); len(f.steps) == 0 {
-		s.from.of = f.of
+	if f := b.stripAlias([]step{{name: owner}}); len(f.steps) == 0 {
+		s.from.source = f.source
 		return
 	}
-	b.wrong(p.Pos, quoted(owner)+" is no alias here", "write from HeartRate, or put an alias of from or load before it; names with dots stand in quotes")
+	b.reject(p.Pos, quoted(owner)+" is no alias here", "write from HeartRate, or put an alias of from or load before it; names with dots stand in quotes")
 }
 
-func (b *planner) seriesBound(v rql.Value, params []string, open timeseries.Instant) seriesBound {
+func (b *planner) seriesBound(v rql.Value, params []string, fallback timeseries.Instant) seriesBound {
 	p, ok := v.(*rql.Path)
 	if !ok {
-		return seriesBound{at: b.instant(v, open), argument: -1}
+		return seriesBound{at: b.instant(v, fallback), argument: -1}
 	}
 	owner := p.Segments[0].Name
 	if i := slices.Index(params, owner); i >= 0 {
 		bound := seriesBound{argument: i}
 		if len(p.Segments) > 1 {
-			bound.field = &field{steps: pathSteps(p.Below(owner))}
+			bound.field = &field{steps: pathSteps(p.WithoutAlias(owner))}
 		}
 		return bound
 	}
-	if f := b.field(p); len(f.steps) > 0 && len(b.below([]step{{name: owner}}).steps) == 0 {
+	if f := b.field(p); len(f.steps) > 0 && len(b.stripAlias([]step{{name: owner}}).steps) == 0 {
 		return seriesBound{argument: -1, field: &f}
 	}
-	return seriesBound{at: b.instant(v, open), argument: -1}
+	return seriesBound{at: b.instant(v, fallback), argument: -1}
 }
 
 // instant parses a date literal or parameter. It returns fallback for null.
-func (b *planner) instant(v rql.Value, open timeseries.Instant) timeseries.Instant {
+func (b *planner) instant(v rql.Value, fallback timeseries.Instant) timeseries.Instant {
 	text := ""
 	switch v := v.(type) {
 	case *rql.NullLit:
-		return open
+		return fallback
 	case *rql.StringLit:
 		text = v.Text
 	case *rql.Param:
-		value, err := b.params.of(v)
+		value, err := b.params.get(v)
 		if err != nil {
 			b.fail(err)
-			return open
+			return fallback
 		}
 		if value.IsNull() {
-			return open
+			return fallback
 		}
 		text = value.Str()
 	}
 	at, err := instant.ParseDate(text)
 	if err != nil {
-		b.wrong(v.Position(), rql.FormatValue(v)+" is no date", "write one as '2024-03-01T10:00:00Z'")
-		return open
+		b.reject(v.Position(), rql.FormatValue(v)+" is no date", "write one as '2024-03-01T10:00:00Z'")
+		return fallback
 	}
 	return timeseries.InstantOf(at)
 }
 
 // seriesOffset parses a UTC offset such as '03:00' or '-05:30:00'.
-func (b *planner) seriesShift(v rql.Value) timeseries.Instant {
-	text := b.textValue(v).text
+func (b *planner) seriesOffset(v rql.Value) timeseries.Instant {
+	text := b.stringOperand(v).text
 	bare, negative := strings.CutPrefix(strings.TrimPrefix(text, "+"), "-")
 	if strings.Count(bare, ":") == 1 {
 		bare += ":00"
 	}
 	shift, ok := timespan.Parse(bare)
 	if !ok && strings.Trim(bare, "0:") != "" && b.err == nil {
-		b.wrong(v.Position(), quoted(text)+" is no offset of time", "write hours and minutes: '03:00'")
+		b.reject(v.Position(), quoted(text)+" is no offset of time", "write hours and minutes: '03:00'")
 	}
 	if negative {
 		shift = -shift
@@ -163,43 +163,43 @@ func (b *planner) seriesShift(v rql.Value) timeseries.Instant {
 	return timeseries.Instant(shift / time.Millisecond)
 }
 
-func (b *planner) seriesGroup(t *rql.TimeSeries, s *series) {
+func (b *planner) seriesGroup(t *rql.TimeSeries, s *seriesPlan) {
 	g := t.GroupBy
 	if g == nil {
 		return
 	}
-	s.question.Frame = seriesFrame(g.Span)
+	s.query.Frame = seriesFrame(g.Span)
 	// both enums have the order none, linear, nearest, last, next
-	s.question.Fill = timeseries.Fill(g.Interpolation)
+	s.query.Fill = timeseries.Fill(g.Interpolation)
 	if g.By == nil {
 		return
 	}
-	s.question.ByTag = true
+	s.query.ByTag = true
 	names := g.By.Segments
 	switch {
 	case len(names) == 1 && strings.EqualFold(names[0].Name, "tag"):
 	case t.TagAlias != "" && len(names) > 1 && names[0].Name == t.TagAlias:
 		for _, n := range names[1:] {
-			s.by = append(s.by, step{n.Name, n.Array})
+			s.groupBy = append(s.groupBy, step{n.Name, n.Array})
 		}
 	default:
-		b.wrong(g.By.Pos, "entries cannot be grouped by "+g.By.Text(), "group by the tag, or by a member of its document after load Tag as …")
+		b.reject(g.By.Pos, "entries cannot be grouped by "+g.By.Text(), "group by the tag, or by a member of its document after load Tag as …")
 	}
 }
 
-var millisOf = [...]int64{rql.Millisecond: 1, rql.Second: 1000, rql.Minute: 60_000, rql.Hour: 3_600_000, rql.Day: 86_400_000}
+var millisPerUnit = [...]int64{rql.Millisecond: 1, rql.Second: 1000, rql.Minute: 60_000, rql.Hour: 3_600_000, rql.Day: 86_400_000}
 
-var monthsOf = [...]int{rql.Month: 1, rql.Quarter: 3, rql.Year: 12}
+var monthsPerUnit = [...]int{rql.Month: 1, rql.Quarter: 3, rql.Year: 12}
 
 func seriesFrame(s rql.Span) timeseries.Frame {
 	if s.Unit >= rql.Month {
-		return timeseries.Frame{Months: s.Count * monthsOf[s.Unit]}
+		return timeseries.Frame{Months: s.Count * monthsPerUnit[s.Unit]}
 	}
-	return timeseries.Frame{Millis: int64(s.Count) * millisOf[s.Unit]}
+	return timeseries.Frame{Millis: int64(s.Count) * millisPerUnit[s.Unit]}
 }
 
 // addSpan returns the instant that is s after at if after is set, and s before at otherwise.
-func away(at timeseries.Instant, s rql.Span, after bool) timeseries.Instant {
+func addSpan(at timeseries.Instant, s rql.Span, after bool) timeseries.Instant {
 	frame := seriesFrame(s)
 	if after {
 		frame.Millis, frame.Months = -frame.Millis, -frame.Months
@@ -212,7 +212,7 @@ func away(at timeseries.Instant, s rql.Span, after bool) timeseries.Instant {
 }
 
 // measureKinds maps the aggregate functions of RQL to those of package timeseries.
-var measureOf = [...]timeseries.MeasureKind{
+var measureKinds = [...]timeseries.MeasureKind{
 	rql.TimeMin: timeseries.Min, rql.TimeMax: timeseries.Max, rql.TimeSum: timeseries.Total, rql.TimeAverage: timeseries.Average,
 	rql.TimeFirst: timeseries.First, rql.TimeLast: timeseries.Last, rql.TimeCount: timeseries.Count, rql.TimeSlope: timeseries.Slope,
 	rql.TimeStandardDeviation: timeseries.StandardDeviation, rql.TimePercentile: timeseries.Percentile,
@@ -233,7 +233,7 @@ func seriesMeasures(t *rql.TimeSeries) []timeseries.Measure {
 	}
 	var list []timeseries.Measure
 	for _, a := range t.Select {
-		m := timeseries.Measure{Kind: measureOf[a.Func]}
+		m := timeseries.Measure{Kind: measureKinds[a.Func]}
 		if a.Percentile != nil {
 			m.Percent, _ = a.Percentile.Float64()
 		}
@@ -247,33 +247,33 @@ func seriesMeasures(t *rql.TimeSeries) []timeseries.Measure {
 // seriesCall is a column that holds a time series result: timeseries(…), or a call of a declared
 // time series with its arguments.
 type seriesCall struct {
-	series *series
-	args   []field
-	fixed  []constant // parallel to args; set for the arguments that are constants
+	series    *seriesPlan
+	args      []field
+	constants []constant // parallel to args; set for the arguments that are constants
 }
 
 func (b *planner) seriesCall(c *rql.Call, d *rql.Declaration) *seriesCall {
 	call := &seriesCall{series: b.declaredSeries(d)}
 	if len(c.Args) > len(d.Params) {
-		b.wrong(c.Args[len(d.Params)].Position(), d.Name+"() takes fewer arguments", "")
+		b.reject(c.Args[len(d.Params)].Position(), d.Name+"() takes fewer arguments", "")
 	}
 	for _, arg := range c.Args {
 		if path, ok := arg.(*rql.Path); ok {
-			call.args, call.fixed = append(call.args, b.field(path)), append(call.fixed, nil)
+			call.args, call.constants = append(call.args, b.field(path)), append(call.constants, nil)
 			continue
 		}
-		call.args, call.fixed = append(call.args, field{}), append(call.fixed, b.constant(arg))
+		call.args, call.constants = append(call.args, field{}), append(call.constants, b.constant(arg))
 	}
 	return call
 }
 
 // declaredSeries plans a declared time series once.
-func (b *planner) declaredSeries(d *rql.Declaration) *series {
+func (b *planner) declaredSeries(d *rql.Declaration) *seriesPlan {
 	if s, ok := b.series[d.Name]; ok {
 		return s
 	}
 	if b.series == nil {
-		b.series = map[string]*series{}
+		b.series = map[string]*seriesPlan{}
 	}
 	s := b.planSeries(d.TimeSeries, d.Params)
 	b.series[d.Name] = s
@@ -283,7 +283,7 @@ func (b *planner) declaredSeries(d *rql.Declaration) *series {
 func (c *seriesCall) append(dst []byte, p *projector) ([]byte, bool, error) {
 	args := make([]jsondoc.Doc, len(c.args))
 	for i := range args {
-		text := []byte(c.fixed[i])
+		text := []byte(c.constants[i])
 		if text == nil {
 			text = []byte("null")
 			if f := &c.args[i]; len(f.steps) == 0 {

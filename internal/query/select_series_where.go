@@ -10,19 +10,19 @@ import (
 )
 
 // seriesPredicate reports whether an entry matches. A nil predicate matches all entries.
-type seriesTest func(p *seriesReader, e *timeseries.Entry) (bool, error)
+type seriesPredicate func(p *seriesReader, e *timeseries.Entry) (bool, error)
 
 // seriesWhere plans the where clause of a time series query. Conditions on values and times become
 // numeric comparisons. Conditions on the tag or its document are evaluated by package condition,
 // once per tag.
-func (b *planner) seriesWhere(c rql.Condition, tagAlias string) seriesTest {
+func (b *planner) seriesWhere(c rql.Condition, tagAlias string) seriesPredicate {
 	switch c := c.(type) {
 	case nil:
 		return nil
 	case *rql.And:
-		return every(b.seriesTerms(c.Terms, tagAlias), true)
+		return combinePredicates(b.seriesTerms(c.Terms, tagAlias), true)
 	case *rql.Or:
-		return every(b.seriesTerms(c.Terms, tagAlias), false)
+		return combinePredicates(b.seriesTerms(c.Terms, tagAlias), false)
 	case *rql.Not:
 		term := b.seriesWhere(c.Term, tagAlias)
 		return func(p *seriesReader, e *timeseries.Entry) (bool, error) {
@@ -34,7 +34,7 @@ func (b *planner) seriesWhere(c rql.Condition, tagAlias string) seriesTest {
 	}
 	path := operandOf(c)
 	if path == nil {
-		b.wrong(c.Position(), rql.FormatCondition(c)+" cannot be asked of entries", seriesFields)
+		b.reject(c.Position(), rql.FormatCondition(c)+" cannot be asked of entries", seriesFieldsHint)
 		return nil
 	}
 	first := path.Segments[0]
@@ -55,14 +55,14 @@ func (b *planner) seriesWhere(c rql.Condition, tagAlias string) seriesTest {
 	case strings.EqualFold(first.Name, "timestamp") && len(path.Segments) == 1:
 		return b.timeTest(c)
 	}
-	b.wrong(path.Pos, "entries have no "+path.Text(), seriesFields)
+	b.reject(path.Pos, "entries have no "+path.Text(), seriesFieldsHint)
 	return nil
 }
 
-const seriesFields = "there are Value, Values[n], Tag, Timestamp, and the document of the tag after load Tag as …"
+const seriesFieldsHint = "there are Value, Values[n], Tag, Timestamp, and the document of the tag after load Tag as …"
 
-func (b *planner) seriesTerms(terms []rql.Condition, tagAlias string) []seriesTest {
-	tests := make([]seriesTest, len(terms))
+func (b *planner) seriesTerms(terms []rql.Condition, tagAlias string) []seriesPredicate {
+	tests := make([]seriesPredicate, len(terms))
 	for i, t := range terms {
 		tests[i] = b.seriesWhere(t, tagAlias)
 	}
@@ -71,7 +71,7 @@ func (b *planner) seriesTerms(terms []rql.Condition, tagAlias string) []seriesTe
 
 // combinePredicates returns the conjunction of tests if all is set, and their disjunction
 // otherwise.
-func every(tests []seriesTest, all bool) seriesTest {
+func combinePredicates(tests []seriesPredicate, all bool) seriesPredicate {
 	return func(p *seriesReader, e *timeseries.Entry) (bool, error) {
 		for _, test := range tests {
 			if ok, err := test(p, e); err != nil || ok != all {
@@ -105,36 +105,36 @@ func operandOf(c rql.Condition) *rql.Path {
 
 // tagTest returns a predicate that evaluates c on the tag, presented as a field named Tag, or on
 // the document that the tag names.
-func (b *planner) tagTest(c rql.Condition, alias string, ofDocument bool) seriesTest {
-	holds, err := condition.New(c, condition.Scope{Alias: alias, Params: b.params.doc})
+func (b *planner) tagTest(c rql.Condition, alias string, ofDocument bool) seriesPredicate {
+	cond, err := condition.New(c, condition.Scope{Alias: alias, Params: b.params.doc})
 	if err != nil {
 		b.fail(err)
 		return nil
 	}
-	place := b.tagTests
+	condIndex := b.tagTests
 	b.tagTests++
 	return func(p *seriesReader, e *timeseries.Entry) (bool, error) {
-		key := tagAnswer{e.Tag, place}
-		if ok, known := p.answers[key]; known {
+		key := tagResultKey{e.Tag, condIndex}
+		if ok, known := p.tagResults[key]; known {
 			return ok, nil
 		}
 		doc, id, err := p.tagDocument(e.Tag, ofDocument)
 		if err != nil {
 			return false, err
 		}
-		ok, err := holds.Holds(id, doc)
-		if p.answers == nil || len(p.answers) >= relatedMax {
-			p.answers = map[tagAnswer]bool{}
+		ok, err := cond.Holds(id, doc)
+		if p.tagResults == nil || len(p.tagResults) >= relatedCacheMax {
+			p.tagResults = map[tagResultKey]bool{}
 		}
-		p.answers[key] = ok
+		p.tagResults[key] = ok
 		return ok, err
 	}
 }
 
 // tagResultKey identifies the cached result of one condition for one tag.
-type tagAnswer struct {
-	tag   string
-	place int
+type tagResultKey struct {
+	tag       string
+	condIndex int
 }
 
 // tagDocument returns the document that a tag condition is evaluated on: {"Tag": …}, or, if
@@ -142,7 +142,7 @@ type tagAnswer struct {
 func (p *seriesReader) tagDocument(tag string, ofDocument bool) (doc jsondoc.Doc, id string, err error) {
 	text := []byte("{}")
 	if ofDocument {
-		found, err := p.r.read(tag)
+		found, err := p.r.loadRelated(tag)
 		if err != nil {
 			return nil, "", err
 		}
@@ -159,14 +159,14 @@ func (p *seriesReader) tagDocument(tag string, ofDocument bool) (doc jsondoc.Doc
 }
 
 // numberTest returns a predicate that compares one value of each entry.
-func (b *planner) numberTest(c rql.Condition, of func(*timeseries.Entry) (float64, bool)) seriesTest {
-	holds := b.rangeTest(c, func(v rql.Value) float64 {
+func (b *planner) numberTest(c rql.Condition, valueOf func(*timeseries.Entry) (float64, bool)) seriesPredicate {
+	matches := b.rangeTest(c, func(v rql.Value) float64 {
 		switch v := v.(type) {
 		case *rql.NumberLit:
 			f, _ := v.Float64()
 			return f
 		case *rql.Param:
-			value, err := b.params.of(v)
+			value, err := b.params.get(v)
 			if err != nil {
 				b.fail(err)
 				return 0
@@ -175,20 +175,20 @@ func (b *planner) numberTest(c rql.Condition, of func(*timeseries.Entry) (float6
 				return f
 			}
 		}
-		b.wrong(v.Position(), "values of a time series are compared with numbers, not with "+rql.FormatValue(v), "")
+		b.reject(v.Position(), "values of a time series are compared with numbers, not with "+rql.FormatValue(v), "")
 		return 0
 	})
 	return func(_ *seriesReader, e *timeseries.Entry) (bool, error) {
-		v, ok := of(e)
-		return ok && holds(v), nil
+		v, ok := valueOf(e)
+		return ok && matches(v), nil
 	}
 }
 
 // timeTest returns a predicate that compares the time of each entry. A float64 holds Unix
 // milliseconds exactly for about 285,000 years.
-func (b *planner) timeTest(c rql.Condition) seriesTest {
-	holds := b.rangeTest(c, func(v rql.Value) float64 { return float64(b.instant(v, 0)) })
-	return func(_ *seriesReader, e *timeseries.Entry) (bool, error) { return holds(float64(e.At)), nil }
+func (b *planner) timeTest(c rql.Condition) seriesPredicate {
+	matches := b.rangeTest(c, func(v rql.Value) float64 { return float64(b.instant(v, 0)) })
+	return func(_ *seriesReader, e *timeseries.Entry) (bool, error) { return matches(float64(e.At)), nil }
 }
 
 // rangeTest converts c to a predicate on numbers. number evaluates the operands of c.
@@ -222,6 +222,6 @@ func (b *planner) rangeTest(c rql.Condition, number func(rql.Value) float64) fun
 			return func(v float64) bool { return list[v] }
 		}
 	}
-	b.wrong(c.Position(), rql.FormatCondition(c)+" cannot be asked of values and times", "compare them, or use between or in")
+	b.reject(c.Position(), rql.FormatCondition(c)+" cannot be asked of values and times", "compare them, or use between or in")
 	return nil
 }

@@ -37,26 +37,26 @@ func (e *SorterCodeError) Error() string { return fmt.Sprintf("sorter %q: %v", e
 
 // csharpClassPattern recognizes the C# classes that clients written for other servers send as
 // sorters. In JavaScript, no colon follows a class name.
-var classText = regexp.MustCompile(`\bclass\s+\w+\s*:`)
+var csharpClassPattern = regexp.MustCompile(`\bclass\s+\w+\s*:`)
 
-const sorterForm = "a sorter is a JavaScript function that turns a field value into a sort key, such as size => ['s', 'm', 'l'].indexOf(size)"
+const sorterHint = "a sorter is a JavaScript function that turns a field value into a sort key, such as size => ['s', 'm', 'l'].indexOf(size)"
 
 // CheckSorter returns an error if code is not a valid sorter: a *SorterCodeError or a
 // *ScriptsMissingError.
 func CheckSorter(ctx context.Context, engine *script.Engine, name, code string) error {
-	if classText.MatchString(code) {
-		return &SorterCodeError{name, errors.New("sorters in C# are not supported: " + sorterForm)}
+	if csharpClassPattern.MatchString(code) {
+		return &SorterCodeError{name, errors.New("sorters in C# are not supported: " + sorterHint)}
 	}
 	if _, err := compileSorter(engine, name, code); err != nil {
 		return err
 	}
-	test := wrapped{engine: engine, name: name}
+	test := compiledSorter{engine: engine, name: name}
 	if err := test.compile("return typeof (\n", asExpression(code), "\n) === 'function'", script.Function); err != nil {
 		return err
 	}
 	text, err := test.run(func(p *script.Program, in script.Input) (script.Result, error) { return engine.Run(ctx, p, in) }, script.Input{})
 	if err == nil && string(text) != "true" {
-		err = &SorterCodeError{name, errors.New("this is not a function: " + sorterForm)}
+		err = &SorterCodeError{name, errors.New("this is not a function: " + sorterHint)}
 	}
 	return err
 }
@@ -64,37 +64,37 @@ func CheckSorter(ctx context.Context, engine *script.Engine, name, code string) 
 // asExpression strips trailing semicolons and white space from code.
 func asExpression(code string) string { return strings.TrimRight(code, "; \t\r\n") }
 
-func compileSorter(engine *script.Engine, name, code string) (*wrapped, error) {
-	w := &wrapped{engine: engine, name: name}
-	return w, w.compile("return (\n", asExpression(code), "\n)", script.Maker)
+func compileSorter(engine *script.Engine, name, code string) (*compiledSorter, error) {
+	w := &compiledSorter{engine: engine, name: name}
+	return w, w.compile("return (\n", asExpression(code), "\n)", script.Factory)
 }
 
 // compiledSorter is the code of a sorter wrapped in a program. Errors are reported at their
 // position in the sorter's code.
-type wrapped struct {
+type compiledSorter struct {
 	engine  *script.Engine
 	name    string
 	text    scriptText
 	program *script.Program
 }
 
-func (w *wrapped) compile(before, code, behind string, kind script.Kind) (err error) {
+func (w *compiledSorter) compile(before, code, after string, kind script.Kind) (err error) {
 	if w.engine == nil {
 		return &ScriptsMissingError{}
 	}
 	w.text.add(before)
 	w.text.addScript(&rql.Script{Pos: rql.Pos{Line: 1, Col: 1}, Text: code}, false)
-	w.text.add(behind)
+	w.text.add(after)
 	if w.program, err = w.engine.Compile(w.text.text.String(), kind); err != nil {
-		return &SorterCodeError{w.name, w.text.inQuery(err)}
+		return &SorterCodeError{w.name, w.text.relocateError(err)}
 	}
 	return nil
 }
 
-func (w *wrapped) run(run func(*script.Program, script.Input) (script.Result, error), in script.Input) ([]byte, error) {
+func (w *compiledSorter) run(run func(*script.Program, script.Input) (script.Result, error), in script.Input) ([]byte, error) {
 	result, err := run(w.program, in)
 	if err != nil {
-		return nil, &SorterCodeError{w.name, w.text.inQuery(err)}
+		return nil, &SorterCodeError{w.name, w.text.relocateError(err)}
 	}
 	return result.Returned, nil
 }
@@ -108,8 +108,8 @@ func (t *translator) orderBySorter(o *inverted.Order, c *rql.Call, i int) {
 	name, _ := t.text(c.Args[1])
 	var code string
 	var ok bool
-	if t.outside.Sorter != nil {
-		code, ok = t.outside.Sorter(name)
+	if t.env.Sorter != nil {
+		code, ok = t.env.Sorter(name)
 	}
 	if !ok {
 		t.fail(&SorterError{c.Args[1].Position(), name})
@@ -119,11 +119,11 @@ func (t *translator) orderBySorter(o *inverted.Order, c *rql.Call, i int) {
 		t.sorters = map[int]sorter{}
 	}
 	t.sorters[i] = sorter{name, code}
-	t.exchanged = append(t.exchanged, code...)
+	t.externalValues = append(t.externalValues, code...)
 }
 
 // orderWithSorters returns the orderings of l with their sorters compiled into key functions.
-func (r *Result) sorted(l *lookup) ([]inverted.Order, error) {
+func (r *Result) orderWithSorters(l *lookup) ([]inverted.Order, error) {
 	if len(l.sorters) == 0 {
 		return l.order, nil
 	}
@@ -134,21 +134,21 @@ func (r *Result) sorted(l *lookup) ([]inverted.Order, error) {
 		if err != nil {
 			return nil, err
 		}
-		all[i].Key = r.keyOf(compiled)
+		all[i].Key = r.sortKeyFunc(compiled)
 	}
 	return all, nil
 }
 
 // sortKeyCacheMax limits the number of values whose sort keys are cached. There are usually far
 // fewer distinct values than rows.
-const keysMax = 1 << 14
+const sortKeyCacheMax = 1 << 14
 
 // sortKeyFunc returns the key function for the index. It runs the sorter on a value and encodes the
 // result as bytes that sort in the same order.
-func (r *Result) keyOf(sorter *wrapped) inverted.KeyOf {
-	known := map[string][]byte{}
+func (r *Result) sortKeyFunc(sorter *compiledSorter) inverted.SortKeyFunc {
+	cache := map[string][]byte{}
 	return func(dst, value []byte) ([]byte, error) {
-		if key, ok := known[string(value)]; ok {
+		if key, ok := cache[string(value)]; ok {
 			return append(dst, key...), nil
 		}
 		args, err := jsondoc.Parse(value)
@@ -159,18 +159,18 @@ func (r *Result) keyOf(sorter *wrapped) inverted.KeyOf {
 		if err != nil {
 			return dst, err
 		}
-		made := jsonNull
+		result := jsonNull
 		if text != nil {
-			if made, err = jsondoc.Parse(text); err != nil {
+			if result, err = jsondoc.Parse(text); err != nil {
 				return dst, err
 			}
 		}
 		from := len(dst)
-		if dst, err = appendSortKey(dst, made.Root()); err != nil {
+		if dst, err = appendSortKey(dst, result.Root()); err != nil {
 			return dst, &SorterCodeError{sorter.name, err}
 		}
-		if len(known) < keysMax {
-			known[string(value)] = bytes.Clone(dst[from:])
+		if len(cache) < sortKeyCacheMax {
+			cache[string(value)] = bytes.Clone(dst[from:])
 		}
 		return dst, nil
 	}
@@ -184,7 +184,7 @@ const (
 	keyFalse
 	keyTrue
 	keyNumber
-	keyText
+	keyString
 	keyArray
 )
 
@@ -201,7 +201,7 @@ func appendSortKey(dst []byte, v jsondoc.Value) ([]byte, error) {
 		n, _ := v.Float64()
 		return sortkey.AppendFloat64(append(dst, keyNumber), n), nil
 	case jsondoc.String:
-		return sortkey.AppendString(append(dst, keyText), v.Str()), nil
+		return sortkey.AppendString(append(dst, keyString), v.Str()), nil
 	case jsondoc.Array:
 		dst = append(dst, keyArray)
 		for item := range v.Items() {

@@ -18,7 +18,7 @@ var spatialRelations = [...]inverted.Relation{inverted.Within, inverted.Contains
 // spatial translates spatial.within(field, shape) and the related functions. The error tolerance of
 // the query is validated but not used, because shapes are compared exactly.
 func (t *translator) spatial(c *rql.Spatial) inverted.Query {
-	q := inverted.Spatial{Field: t.place(c.Field), Relation: spatialRelations[c.Func]}
+	q := inverted.Spatial{Field: t.spatialField(c.Field), Relation: spatialRelations[c.Func]}
 	args := c.Shape.Args
 	if c.Error != nil {
 		t.number(c.Error, "an error from 0 to 1", 0, 1)
@@ -39,7 +39,7 @@ func (t *translator) spatial(c *rql.Spatial) inverted.Query {
 // coordinates reads a point. Auto-indexes use geographic coordinates; a static index may use a
 // Cartesian plane, whose coordinates are not limited to degrees.
 func (t *translator) coordinates(args []rql.Value) (latitude, longitude float64) {
-	if t.need == nil {
+	if t.requirements == nil {
 		return t.number(args[0], "a latitude", -math.MaxFloat64, math.MaxFloat64), t.number(args[1], "a longitude", -math.MaxFloat64, math.MaxFloat64)
 	}
 	return t.number(args[0], "a latitude from -90 to 90", -90, 90), t.number(args[1], "a longitude from -180 to 180", -180, 180)
@@ -54,10 +54,10 @@ func (t *translator) unit(args []rql.Value) inverted.Unit {
 	case "miles":
 		return inverted.Miles
 	case "kilometers", "kilometres":
-		return inverted.Kilometres
+		return inverted.Kilometers
 	}
 	if given {
-		t.wrong(args[0].Position(), fmt.Sprintf("%q is no unit", text), "the units are 'Kilometers' and 'Miles'")
+		t.reject(args[0].Position(), fmt.Sprintf("%q is no unit", text), "the units are 'Kilometers' and 'Miles'")
 	}
 	return inverted.UnitOfField
 }
@@ -69,7 +69,7 @@ func (t *translator) wkt(v rql.Value) string {
 		text = "ENVELOPE(" + sides[0] + "," + sides[2] + "," + sides[3] + "," + sides[1] + ")"
 	}
 	if _, err := geo.Parse(text); err != nil && t.err == nil {
-		t.wrong(v.Position(), "invalid shape: "+err.Error(), "write it like POINT(lng lat) or POLYGON((…))")
+		t.reject(v.Position(), "invalid shape: "+err.Error(), "write it like POINT(lng lat) or POLYGON((…))")
 	}
 	return text
 }
@@ -80,22 +80,22 @@ func isNumber(s string) bool {
 }
 
 // spatialField returns the index field name of a spatial field.
-func (t *translator) place(v rql.Value) string {
+func (t *translator) spatialField(v rql.Value) string {
 	switch v := v.(type) {
 	case *rql.Path:
-		if t.need != nil {
-			t.wrong(v.Pos, fmt.Sprintf("%s is not a spatial field", v.Text()), "write spatial.point(latitude, longitude) or spatial.wkt(field), or query an index with a spatial field")
+		if t.requirements != nil {
+			t.reject(v.Pos, fmt.Sprintf("%s is not a spatial field", v.Text()), "write spatial.point(latitude, longitude) or spatial.wkt(field), or query an index with a spatial field")
 		}
 		return t.includePath(v)
 	case *rql.Call:
-		f := index.NeedField{Kind: index.WKT, Path: t.pathOf(v.Args[0])}
+		f := index.RequiredField{Kind: index.WKT, Path: t.pathOf(v.Args[0])}
 		if v.Name == "spatial.point" {
 			f.Kind, f.Longitude = index.Point, t.pathOf(v.Args[1])
 		}
-		if t.need == nil {
+		if t.requirements == nil {
 			return f.Name()
 		}
-		return t.want(f)
+		return t.require(f)
 	}
 	return ""
 }
@@ -111,7 +111,7 @@ func (t *translator) pathOf(v rql.Value) string {
 // measured from its center.
 func (t *translator) orderByDistance(o *inverted.Order, c *rql.Call) {
 	o.By = inverted.ByDistance
-	o.Field = t.place(c.Args[0])
+	o.Field = t.spatialField(c.Args[0])
 	shape, ok := c.Args[1].(*rql.Call)
 	if !ok {
 		return
@@ -144,9 +144,9 @@ func (l *lookup) distanceOf(hit *inverted.Hit, row *Row) *Spatial {
 			return nil
 		}
 		s := &Spatial{Distance: hit.Distance}
-		if l.need != nil {
-			s.Placed = true
-			s.Latitude, s.Longitude = l.placeOf(o.Field, row.Document.Data)
+		if l.requirements != nil {
+			s.HasLocation = true
+			s.Latitude, s.Longitude = l.locationOf(o.Field, row.Document.Data)
 		}
 		return s
 	}
@@ -155,8 +155,8 @@ func (l *lookup) distanceOf(hit *inverted.Hit, row *Row) *Spatial {
 
 // locationOf reads the location of an auto-index field from doc: either two numbers or a WKT
 // string.
-func (l *lookup) placeOf(field string, doc jsondoc.Doc) (latitude, longitude float64) {
-	for _, f := range l.need.Fields {
+func (l *lookup) locationOf(field string, doc jsondoc.Doc) (latitude, longitude float64) {
+	for _, f := range l.requirements.Fields {
 		if f.Name() != field {
 			continue
 		}

@@ -12,70 +12,70 @@ import (
 
 // suggestion requests the terms of a field that are spelled similarly to the given words.
 type suggestion struct {
-	name  string
-	field string
-	at    rql.Pos
-	words []string
-	like  inverted.Likeness
-	named bool // the query names its index, whose definition must enable suggestions for the field
+	name       string
+	field      string
+	at         rql.Pos
+	words      []string
+	fuzzy      inverted.FuzzyOptions
+	namedIndex bool // the query names its index, whose definition must enable suggestions for the field
 }
 
 func (t *translator) suggestion(c *rql.Call, alias string) summary {
-	s := &suggestion{at: c.Pos, name: alias, named: t.need == nil}
+	s := &suggestion{at: c.Pos, name: alias, namedIndex: t.requirements == nil}
 	if path, ok := c.Args[0].(*rql.Path); ok {
 		s.field = t.includePath(path)
-		if t.need != nil {
-			t.want(index.NeedField{Path: s.field, Suggestions: true})
+		if t.requirements != nil {
+			t.require(index.RequiredField{Path: s.field, Suggestions: true})
 		}
 	}
 	if s.name == "" {
 		s.name = s.field
 	}
-	s.words = onlyTexts(t.list(c.Args[1:2]))
+	s.words = stringsOf(t.list(c.Args[1:2]))
 	var o options
 	if len(c.Args) > 2 {
 		o = t.options(c.Args[2])
 	}
-	s.like = inverted.Likeness{
-		Least: o.number("Accuracy", 0.5), Most: o.whole("PageSize", 15), Popular: strings.EqualFold(o.text("SortMode", ""), "Popularity"),
+	s.fuzzy = inverted.FuzzyOptions{
+		SimilarityMin: o.number("Accuracy", 0.5), ResultsMax: o.integer("PageSize", 15), ByFrequency: strings.EqualFold(o.text("SortMode", ""), "Popularity"),
 	}
 	switch strings.ToLower(o.text("Distance", "")) {
 	case "", "none", "default", "levenshtein":
 	case "jarowinkler":
-		s.like.Spelling = inverted.JaroWinkler
+		s.fuzzy.Distance = inverted.JaroWinkler
 	case "ngram":
-		s.like.Spelling = inverted.NGram
+		s.fuzzy.Distance = inverted.NGram
 	default:
-		t.wrong(c.Args[2].Position(), fmt.Sprintf("Distance is %q", o.text("Distance", "")), "it can be Levenshtein, JaroWinkler or NGram")
+		t.reject(c.Args[2].Position(), fmt.Sprintf("Distance is %q", o.text("Distance", "")), "it can be Levenshtein, JaroWinkler or NGram")
 	}
 	return s
 }
 
 func (s *suggestion) appendJSON(dst []byte, r *Result, _ *inverted.Result) ([]byte, error) {
-	rows := r.db.Index.Rows
-	if f, err := rows.Field(s.field); err != nil {
+	reader := r.db.Index.Reader
+	if f, err := reader.Field(s.field); err != nil {
 		return dst, err
-	} else if s.named && f != nil && !f.Options.Suggestions {
+	} else if s.namedIndex && f != nil && !f.Options.Suggestions {
 		return dst, &InvalidError{
 			Pos: s.at, What: fmt.Sprintf("the field %s of index %s has no suggestions", s.field, r.IndexName), Instead: "set Suggestions for it in the definition",
 		}
 	}
 	dst = jsondoc.AppendString(append(dst, `{"Name":`...), s.name)
 	dst = append(dst, `,"Suggestions":[`...)
-	given := map[string]bool{}
+	seen := map[string]bool{}
 	for _, word := range s.words {
-		terms, err := rows.Alike(r.ctx, s.field, word, s.like)
+		terms, err := reader.Suggest(r.ctx, s.field, word, s.fuzzy)
 		if err != nil {
 			return dst, err
 		}
 		for _, term := range terms {
-			if given[term.Text] {
+			if seen[term.Text] {
 				continue
 			}
-			if len(given) > 0 {
+			if len(seen) > 0 {
 				dst = append(dst, ',')
 			}
-			given[term.Text] = true
+			seen[term.Text] = true
 			dst = jsondoc.AppendString(dst, term.Text)
 		}
 	}

@@ -44,17 +44,17 @@ func (t *translator) planSummaries(q *rql.Query) (all []summary) {
 	case !hasSummaries(q.Select):
 		return nil
 	case q.Filter != nil:
-		t.wrong(q.Filter.Position(), "facets and suggestions do not support filter", "put the condition in the where clause")
+		t.reject(q.Filter.Position(), "facets and suggestions do not support filter", "put the condition in the where clause")
 	case t.grouped():
-		t.wrong(q.GroupBy[0].Pos, "facets and suggestions do not support group by", "remove group by")
+		t.reject(q.GroupBy[0].Pos, "facets and suggestions do not support group by", "remove group by")
 	}
 	for _, item := range q.Select.Items {
 		switch v := item.Value.(type) {
 		case *rql.Facet:
-			before := len(t.asked)
+			before := len(t.queried)
 			all = append(all, t.facets(v, item.Alias)...)
-			for i := range t.asked[before:] {
-				t.asked[before+i].optional = true
+			for i := range t.queried[before:] {
+				t.queried[before+i].optional = true
 			}
 			continue
 		case *rql.Call:
@@ -63,15 +63,15 @@ func (t *translator) planSummaries(q *rql.Query) (all []summary) {
 				continue
 			}
 		}
-		t.wrong(item.Pos, "facets and suggestions cannot be combined with other columns", "select the fields in a separate query")
+		t.reject(item.Pos, "facets and suggestions cannot be combined with other columns", "select the fields in a separate query")
 	}
 	return all
 }
 
 // computeSummaries builds the rows of a query with summaries.
-func (r *Result) sumUp() error {
+func (r *Result) computeSummaries() error {
 	for _, s := range r.plan.lookup.summaries {
-		text, err := s.appendJSON(nil, r, r.searched)
+		text, err := s.appendJSON(nil, r, r.pendingSearch)
 		if err != nil {
 			return err
 		}
@@ -94,18 +94,18 @@ func (b *planner) options(v rql.Value) options {
 	if b.err == nil && value.Kind() == jsondoc.String {
 		doc, err := jsondoc.Parse([]byte(value.Str()))
 		if err != nil {
-			b.wrong(v.Position(), "options are an object: "+err.Error(), "give a parameter, or its JSON in quotes")
+			b.reject(v.Position(), "options are an object: "+err.Error(), "give a parameter, or its JSON in quotes")
 			return options{}
 		}
 		value = doc.Root()
 	}
 	if b.err == nil && value.Kind() != jsondoc.Object && !value.IsNull() {
-		b.wrong(v.Position(), "options are an object", "give a parameter, or its JSON in quotes")
+		b.reject(v.Position(), "options are an object", "give a parameter, or its JSON in quotes")
 	}
 	return options{value}
 }
 
-func (o options) member(name string) (jsondoc.Value, bool) {
+func (o options) get(name string) (jsondoc.Value, bool) {
 	for i := range o.v.Len() {
 		key, v := o.v.Entry(i)
 		if strings.EqualFold(key.Str(), name) && !v.IsNull() {
@@ -115,39 +115,39 @@ func (o options) member(name string) (jsondoc.Value, bool) {
 	return jsondoc.Value{}, false
 }
 
-func (o options) text(name, otherwise string) string {
-	if v, ok := o.member(name); ok && v.Kind() == jsondoc.String {
+func (o options) text(name, fallback string) string {
+	if v, ok := o.get(name); ok && v.Kind() == jsondoc.String {
 		return v.Str()
 	}
-	return otherwise
+	return fallback
 }
 
-func (o options) whole(name string, otherwise int) int {
-	if v, ok := o.member(name); ok {
+func (o options) integer(name string, fallback int) int {
+	if v, ok := o.get(name); ok {
 		if n, ok := v.Int64(); ok && n >= 0 {
 			return int(n)
 		}
 	}
-	return otherwise
+	return fallback
 }
 
-func (o options) number(name string, otherwise float64) float64 {
-	if v, ok := o.member(name); ok {
+func (o options) number(name string, fallback float64) float64 {
+	if v, ok := o.get(name); ok {
 		if n, ok := v.Float64(); ok {
 			return n
 		}
 	}
-	return otherwise
+	return fallback
 }
 
-func (o options) is(name string) bool {
-	v, _ := o.member(name)
+func (o options) boolean(name string) bool {
+	v, _ := o.get(name)
 	yes, _ := v.Bool()
 	return yes
 }
 
-func (o options) texts(name string) []string {
-	v, _ := o.member(name)
+func (o options) stringList(name string) []string {
+	v, _ := o.get(name)
 	var all []string
 	for item := range v.Items() {
 		if item.Kind() == jsondoc.String {

@@ -8,10 +8,10 @@ import (
 )
 
 // querySummaries runs a facet or suggestion query and returns its rows as JSON.
-func (x *indexed) told(t *testing.T, text, params string) []string {
+func (x *indexedDatabase) querySummaries(t *testing.T, text, params string) []string {
 	t.Helper()
 	var rows []string
-	x.asked(t, text, params, wholePage, func(r *query.Result, row *query.Row) {
+	x.queryEach(t, text, params, wholePage, func(r *query.Result, row *query.Row) {
 		out, err := r.AppendRow(nil, row)
 		if err != nil {
 			t.Fatal(err)
@@ -22,14 +22,14 @@ func (x *indexed) told(t *testing.T, text, params string) []string {
 }
 
 func TestRun_Facets(t *testing.T) {
-	x := newIndexed(t)
+	x := newIndexedDatabase(t)
 	x.write(t, "a", `{"city":"Ulm","size":7,"n":1}`)
 	x.write(t, "b", `{"city":"Bonn","size":30,"n":2}`)
 	x.write(t, "c", `{"city":"ulm","size":12.5,"n":3}`)
 	x.write(t, "d", `{"size":1,"n":4}`)
 	f := func(text, params string, want ...string) {
 		t.Helper()
-		got := x.told(t, text, params)
+		got := x.querySummaries(t, text, params)
 		if a, b := strings.Join(got, "\n"), strings.Join(want, "\n"); a != b {
 			t.Errorf("%s\n got %s\nwant %s", text, a, b)
 		}
@@ -49,13 +49,13 @@ func TestRun_Facets(t *testing.T) {
 }
 
 func TestRun_Suggestions(t *testing.T) {
-	x := newIndexed(t)
+	x := newIndexedDatabase(t)
 	x.write(t, "a", `{"name":"John"}`)
 	x.write(t, "b", `{"name":"Johan"}`)
 	x.write(t, "c", `{"name":"Wolfgang"}`)
 	f := func(text, params, want string) {
 		t.Helper()
-		if got := strings.Join(x.told(t, text, params), " "); got != want {
+		if got := strings.Join(x.querySummaries(t, text, params), " "); got != want {
 			t.Errorf("%s\n got %s\nwant %s", text, got, want)
 		}
 	}

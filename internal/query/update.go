@@ -18,7 +18,7 @@ type Update struct {
 
 // NewUpdate plans a query with an update clause. It returns the errors of NewPlan, and an
 // *InvalidError if the clause is missing.
-func NewUpdate(q *rql.Query, params jsondoc.Doc, outside Outside) (*Update, error) {
+func NewUpdate(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Update, error) {
 	if q.Update == nil {
 		return nil, &InvalidError{Pos: q.From.Pos, What: "the query has no update clause", Instead: "add update { … } at the end"}
 	}
@@ -27,7 +27,7 @@ func NewUpdate(q *rql.Query, params jsondoc.Doc, outside Outside) (*Update, erro
 	if q.Filter != nil { // the filter may refer to loaded documents and declared functions
 		find.Load, find.Declarations = q.Load, q.Declarations
 	}
-	plan, err := NewPlanWith(&find, params, outside)
+	plan, err := NewPlanWith(&find, params, env)
 	if err != nil {
 		return nil, err
 	}
@@ -41,24 +41,24 @@ func NewUpdate(q *rql.Query, params jsondoc.Doc, outside Outside) (*Update, erro
 			u.text.add("\n")
 		}
 	}
-	b.loadInScript(&u.text, q.Load)
+	b.bindLoads(&u.text, q.Load)
 	u.text.addScript(q.Update, false)
 	u.Script = u.text.text.String()
 	return u, b.err
 }
 
 // RelocateError returns a script error with its position translated to the query.
-func (u *Update) InQuery(err error) error { return u.text.inQuery(err) }
+func (u *Update) RelocateError(err error) error { return u.text.relocateError(err) }
 
 // bindLoads declares a variable for each item of the load clause.
-func (b *planner) loadInScript(t *scriptText, items []rql.LoadItem) {
+func (b *planner) bindLoads(t *scriptText, items []rql.LoadItem) {
 	for _, item := range items {
-		from := b.loadedInScript(item)
+		from := b.loadExpression(item)
 		if !item.Array {
 			from = "[" + from + "].flat()[0]"
 		}
-		if !isName(item.Alias) {
-			b.wrong(item.Pos, item.Alias+" cannot be a variable of a script", "choose letters and digits")
+		if !isIdentifier(item.Alias) {
+			b.reject(item.Pos, item.Alias+" cannot be a variable of a script", "choose letters and digits")
 		}
 		t.add("const ", item.Alias, "=", from, ";\n")
 		b.loads = append(b.loads, loadItem{alias: item.Alias, array: item.Array})
@@ -66,7 +66,7 @@ func (b *planner) loadInScript(t *scriptText, items []rql.LoadItem) {
 }
 
 // loadExpression returns a JavaScript expression that loads the documents of one item.
-func (b *planner) loadedInScript(item rql.LoadItem) string {
+func (b *planner) loadExpression(item rql.LoadItem) string {
 	if item.ID != nil {
 		b.value(item.ID) // fails if the parameter has no value
 		return "[args[" + string(jsondoc.AppendString(nil, item.ID.Name)) + "]].flat().map(id => load(id))"

@@ -16,21 +16,21 @@ import (
 func (b *planner) value(v rql.Value) jsondoc.Value {
 	switch v := v.(type) {
 	case *rql.StringLit:
-		return textOf(v.Text)
+		return stringValue(v.Text)
 	case *rql.NumberLit:
 		return b.numberValue(v)
 	case *rql.BoolLit:
-		return literal(fmt.Sprint(v.Value))
+		return mustParse(fmt.Sprint(v.Value))
 	case *rql.NullLit:
-		return literal("null")
+		return mustParse("null")
 	case *rql.Param:
-		value, err := b.params.of(v)
+		value, err := b.params.get(v)
 		if err != nil {
 			b.fail(err)
 		}
 		return value
 	case *rql.Path:
-		b.wrong(v.Pos, fmt.Sprintf("a condition compares a field with a value, and %s is a field", v.Text()),
+		b.reject(v.Pos, fmt.Sprintf("a condition compares a field with a value, and %s is a field", v.Text()),
 			"put strings in quotes; to compare two fields, use a filter clause, or compute the comparison in an index")
 	case *rql.Call:
 		return b.callValue(v)
@@ -67,10 +67,10 @@ func (b *planner) text(v rql.Value) (string, bool) {
 }
 
 // number evaluates v as a number from low to high, inclusive.
-func (b *planner) number(v rql.Value, want string, least, most float64) float64 {
+func (b *planner) number(v rql.Value, want string, low, high float64) float64 {
 	n, ok := b.value(v).Float64()
-	if b.err == nil && (!ok || n < least || n > most) {
-		b.wrong(v.Position(), fmt.Sprintf("found %s, expected %s", rql.FormatValue(v), want), "")
+	if b.err == nil && (!ok || n < low || n > high) {
+		b.reject(v.Position(), fmt.Sprintf("found %s, expected %s", rql.FormatValue(v), want), "")
 	}
 	return n
 }
@@ -78,7 +78,7 @@ func (b *planner) number(v rql.Value, want string, least, most float64) float64 
 // numberValue converts an RQL number, which may have forms that JSON does not allow: 007, 500_000.
 func (b *planner) numberValue(v *rql.NumberLit) jsondoc.Value {
 	if f, _ := v.Float64(); math.IsInf(f, 0) {
-		b.wrong(v.Pos, "the number "+v.Text+" is out of range", "numbers reach up to 1.7e308")
+		b.reject(v.Pos, "the number "+v.Text+" is out of range", "numbers reach up to 1.7e308")
 		return jsondoc.Value{}
 	}
 	text := strings.ReplaceAll(v.Text, "_", "")
@@ -89,14 +89,14 @@ func (b *planner) numberValue(v *rql.NumberLit) jsondoc.Value {
 	if negative {
 		digits = "-" + digits
 	}
-	return literal(digits)
+	return mustParse(digits)
 }
 
 // stringValue returns s as a JSON value.
-func textOf(s string) jsondoc.Value { return literal(string(jsondoc.AppendString(nil, s))) }
+func stringValue(s string) jsondoc.Value { return mustParse(string(jsondoc.AppendString(nil, s))) }
 
 // mustParse parses JSON text that this package generated.
-func literal(text string) jsondoc.Value {
+func mustParse(text string) jsondoc.Value {
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
 		panic(fmt.Sprintf("BUG: %s is not valid JSON: %v", text, err))
@@ -110,19 +110,19 @@ func (b *planner) callValue(c *rql.Call) jsondoc.Value {
 	switch c.Name {
 	case "cmpxchg":
 	case "now":
-		return b.timeValue(c, b.outside.Now)
+		return b.timeValue(c, b.env.Now)
 	case "today":
-		return b.timeValue(c, b.outside.Now.UTC().Truncate(24*time.Hour))
+		return b.timeValue(c, b.env.Now.UTC().Truncate(24*time.Hour))
 	default:
-		b.wrong(c.Pos, c.Name+"() is a field: put it on the left side of the operator", "a condition compares a field with a value")
+		b.reject(c.Pos, c.Name+"() is a field: put it on the left side of the operator", "a condition compares a field with a value")
 		return jsondoc.Value{}
 	}
-	b.exchange = true
+	b.readsCompareExchange = true
 	key, _ := b.text(c.Args[0])
-	if b.outside.Values == nil || b.err != nil {
-		return literal("null")
+	if b.env.Values == nil || b.err != nil {
+		return mustParse("null")
 	}
-	doc, ok, err := b.outside.Values.CompareExchange(key)
+	doc, ok, err := b.env.Values.CompareExchange(key)
 	if err != nil {
 		b.fail(fmt.Errorf("read the compare-exchange value %q: %w", key, err))
 	}
@@ -133,23 +133,23 @@ func (b *planner) callValue(c *rql.Call) jsondoc.Value {
 		}
 	}
 	if !ok {
-		return literal("null")
+		return mustParse("null")
 	}
-	b.exchanged = append(b.exchanged, value.Raw()...)
+	b.externalValues = append(b.externalValues, value.Raw()...)
 	return value
 }
 
 // timeValue returns at in the date format of documents, or a part of it, as in now().Year.
 func (b *planner) timeValue(c *rql.Call, at time.Time) jsondoc.Value {
-	value := textOf(string(instant.Append(nil, at)))
+	value := stringValue(string(instant.Append(nil, at)))
 	for _, s := range c.Member {
 		part, ok := value.Member(s.Name)
 		if !ok {
-			b.wrong(c.Pos, quoted(s.Name)+" is no part of a date", "write "+c.Name+"().Year, Month, Day or Date")
+			b.reject(c.Pos, quoted(s.Name)+" is no part of a date", "write "+c.Name+"().Year, Month, Day or Date")
 			return part
 		}
 		value = part
 	}
-	b.exchanged = append(b.exchanged, value.Raw()...)
+	b.externalValues = append(b.externalValues, value.Raw()...)
 	return value
 }

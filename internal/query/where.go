@@ -29,7 +29,7 @@ func (t *translator) condition(c rql.Condition) inverted.Query {
 	case *rql.Not:
 		return inverted.Not{Term: t.condition(c.Term)}
 	case *rql.Exact:
-		return t.exactly(c)
+		return t.exactCondition(c)
 	case *rql.Compare:
 		return t.compare(c)
 	case *rql.Between:
@@ -37,17 +37,17 @@ func (t *translator) condition(c rql.Condition) inverted.Query {
 	case *rql.In:
 		return t.in(c)
 	case *rql.Exists:
-		return inverted.Exists{Field: t.field(c.Field, t.plain())}
+		return inverted.Exists{Field: t.field(c.Field, t.comparisonKind())}
 	case *rql.Match:
 		return t.match(c)
 	case *rql.Search:
 		return t.search(c)
 	}
-	return t.special(c)
+	return t.searchCondition(c)
 }
 
 // searchCondition translates the conditions that involve scoring, fuzzy matching or locations.
-func (t *translator) special(c rql.Condition) inverted.Query {
+func (t *translator) searchCondition(c rql.Condition) inverted.Query {
 	switch c := c.(type) {
 	case *rql.Boost:
 		factor := t.number(c.Factor, "a factor from 0", 0, math.MaxFloat64)
@@ -57,10 +57,10 @@ func (t *translator) special(c rql.Condition) inverted.Query {
 	case *rql.Fuzzy:
 		similarity := t.number(c.Factor, "a similarity from 0 to 1", 0, 1)
 		text, _ := t.text(c.Term.Right)
-		if err := condition.TooLong(c.Term.Right, text, "fuzzy", condition.SimilarBytesMax); err != nil {
+		if err := condition.CheckLength(c.Term.Right, text, "fuzzy", condition.FuzzyBytesMax); err != nil {
 			t.fail(err)
 		}
-		return inverted.Similar{Field: t.operand(c.Term.Left), Text: text, Similarity: similarity}
+		return inverted.Fuzzy{Field: t.operand(c.Term.Left), Text: text, Similarity: similarity}
 	case *rql.Proximity:
 		return t.near(c)
 	case *rql.Spatial:
@@ -71,7 +71,7 @@ func (t *translator) special(c rql.Condition) inverted.Query {
 		t.checkBuiltIn(c.Call)
 	default:
 		name, _, _ := strings.Cut(rql.FormatCondition(c), "(")
-		t.wrong(c.Position(), name+"() is not supported in index queries", "")
+		t.reject(c.Position(), name+"() is not supported in index queries", "")
 	}
 	return inverted.None{}
 }
@@ -84,7 +84,7 @@ func (t *translator) conditions(all []rql.Condition) []inverted.Query {
 	return terms
 }
 
-func (t *translator) exactly(c *rql.Exact) inverted.Query {
+func (t *translator) exactCondition(c *rql.Exact) inverted.Query {
 	outer := t.exact
 	t.exact = true
 	defer func() { t.exact = outer }()
@@ -97,11 +97,11 @@ func (t *translator) compare(c *rql.Compare) inverted.Query {
 	case rql.Equal:
 		return t.equal(field, t.value(c.Right))
 	case rql.NotEqual:
-		return different(field, t.equal(field, t.value(c.Right)))
+		return notEqual(field, t.equal(field, t.value(c.Right)))
 	case rql.Greater, rql.GreaterOrEqual:
-		return t.within(field, bounds{low: c.Right, lowOpen: c.Op == rql.Greater})
+		return t.rangeQuery(field, bounds{low: c.Right, lowOpen: c.Op == rql.Greater})
 	default:
-		return t.within(field, bounds{high: c.Right, highOpen: c.Op == rql.Less})
+		return t.rangeQuery(field, bounds{high: c.Right, highOpen: c.Op == rql.Less})
 	}
 }
 
@@ -120,7 +120,7 @@ func (t *translator) equal(field string, v jsondoc.Value) inverted.Query {
 }
 
 // notEqual returns a query that matches if the field exists and equal does not match.
-func different(field string, equal inverted.Query) inverted.Query {
+func notEqual(field string, equal inverted.Query) inverted.Query {
 	if field == inverted.FieldID {
 		return inverted.Not{Term: equal}
 	}
@@ -138,7 +138,7 @@ func (t *translator) in(c *rql.In) inverted.Query {
 	field := t.operand(c.Operand)
 	values := t.list(c.List)
 	if field == inverted.FieldID && !c.All {
-		return inverted.IDs{IDs: distinct(onlyTexts(values))}
+		return inverted.IDs{IDs: distinctIDs(stringsOf(values))}
 	}
 	terms := make([]inverted.Query, len(values))
 	for i, v := range values {
@@ -153,7 +153,7 @@ func (t *translator) in(c *rql.In) inverted.Query {
 	return inverted.Or{Terms: terms}
 }
 
-func onlyTexts(values []jsondoc.Value) []string {
+func stringsOf(values []jsondoc.Value) []string {
 	var texts []string
 	for _, v := range values {
 		if v.Kind() == jsondoc.String {
@@ -164,7 +164,7 @@ func onlyTexts(values []jsondoc.Value) []string {
 }
 
 func (t *translator) match(c *rql.Match) inverted.Query {
-	m := inverted.Match{Field: t.operand(c.Field), Pattern: inverted.Prefix, Text: t.sought(c)}
+	m := inverted.Match{Field: t.operand(c.Field), Pattern: inverted.Prefix, Text: t.matchText(c)}
 	switch c.Func {
 	case rql.Lucene:
 		return t.lucene(m.Field, c)
@@ -179,10 +179,10 @@ func (t *translator) match(c *rql.Match) inverted.Query {
 }
 
 // matchText returns the string argument of startsWith and similar functions.
-func (b *planner) sought(c *rql.Match) string {
+func (b *planner) matchText(c *rql.Match) string {
 	text := b.value(c.Text)
 	if b.err == nil && text.Kind() != jsondoc.String {
-		b.fail(condition.NotText(c.Text, c.Func.String()))
+		b.fail(condition.NotStringError(c.Text, c.Func.String()))
 	}
 	return text.Str()
 }
@@ -190,10 +190,10 @@ func (b *planner) sought(c *rql.Match) string {
 // pattern validates a regular expression and makes it case-insensitive outside exact(…).
 func (t *translator) pattern(text string, at rql.Pos) string {
 	if len(text) > condition.PatternBytesMax {
-		t.wrong(at, fmt.Sprintf("the pattern has more than %d bytes", condition.PatternBytesMax), "")
+		t.reject(at, fmt.Sprintf("the pattern has more than %d bytes", condition.PatternBytesMax), "")
 	}
 	if _, err := regexp.Compile(text); err != nil {
-		t.wrong(at, "invalid pattern: "+strings.TrimPrefix(err.Error(), "error parsing regexp: "), "its syntax is that of RE2, without look-around and references back")
+		t.reject(at, "invalid pattern: "+strings.TrimPrefix(err.Error(), "error parsing regexp: "), "its syntax is that of RE2, without look-around and references back")
 	}
 	if t.exact {
 		return text
@@ -202,7 +202,7 @@ func (t *translator) pattern(text string, at rql.Pos) string {
 }
 
 func (t *translator) search(c *rql.Search) inverted.Query {
-	s := inverted.Search{Field: t.field(c.Field, index.Search), Every: c.Operator == rql.SearchAnd}
+	s := inverted.Search{Field: t.field(c.Field, index.Search), AllWords: c.Operator == rql.SearchAnd}
 	var ok bool
 	if s.Text, ok = t.text(c.Terms); !ok {
 		return inverted.None{}
@@ -217,13 +217,13 @@ func (t *translator) near(c *rql.Proximity) inverted.Query {
 		return inverted.None{}
 	}
 	if strings.Contains(s.Text, "*") {
-		t.wrong(c.Term.Terms.Position(), "proximity() takes whole words", "leave out the *")
+		t.reject(c.Term.Terms.Position(), "proximity() takes whole words", "leave out the *")
 	}
-	if err := condition.TooLong(c.Term.Terms, s.Text, "proximity", condition.NearBytesMax); err != nil {
+	if err := condition.CheckLength(c.Term.Terms, s.Text, "proximity", condition.ProximityBytesMax); err != nil {
 		t.fail(err)
 	}
-	if t.need != nil {
-		t.want(index.NeedField{Kind: index.Search, Path: t.includePath(c.Term.Field), Positions: true})
+	if t.requirements != nil {
+		t.require(index.RequiredField{Kind: index.Search, Path: t.includePath(c.Term.Field), Positions: true})
 	}
-	return inverted.Near{Search: s, Distance: int(distance)}
+	return inverted.Proximity{Search: s, Distance: int(distance)}
 }

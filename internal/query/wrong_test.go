@@ -21,7 +21,7 @@ var update = flag.Bool("update", false, "rewrite testdata/wrong.txt; review the 
 //
 // A line "====" separates cases, and a line "----" separates a query from its message. A line "with
 // {…}" after the query gives its parameters.
-func TestNewPlan_WrongQueries(t *testing.T) {
+func TestNewPlan_ErrorMessages(t *testing.T) {
 	const name = "testdata/wrong.txt"
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -29,12 +29,12 @@ func TestNewPlan_WrongQueries(t *testing.T) {
 	}
 	var blocks []string
 	for block := range strings.SplitSeq(string(data), "====\n") {
-		asked, want, _ := strings.Cut(block, "----\n")
-		got := complaint(t, asked)
+		input, want, _ := strings.Cut(block, "----\n")
+		got := errorMessage(t, input)
 		if diff := cmp.Diff(want, got); diff != "" && !*update {
-			t.Errorf("%s(-want +got):\n%s", asked, diff)
+			t.Errorf("%s(-want +got):\n%s", input, diff)
 		}
-		blocks = append(blocks, asked+"----\n"+got)
+		blocks = append(blocks, input+"----\n"+got)
 	}
 	if !*update {
 		return
@@ -44,9 +44,9 @@ func TestNewPlan_WrongQueries(t *testing.T) {
 	}
 }
 
-func complaint(t *testing.T, asked string) string {
+func errorMessage(t *testing.T, input string) string {
 	t.Helper()
-	text, params, _ := strings.Cut(strings.TrimSuffix(asked, "\n"), "\nwith ")
+	text, params, _ := strings.Cut(strings.TrimSuffix(input, "\n"), "\nwith ")
 	q, err := rql.Parse(text)
 	if err != nil {
 		return err.Error() + "\n"
@@ -60,5 +60,5 @@ func complaint(t *testing.T, asked string) string {
 	if _, err = query.NewPlan(q, doc); err == nil {
 		return "nothing is wrong\n"
 	}
-	return rql.Show(err, text).Error() + "\n"
+	return rql.WithExcerpt(err, text).Error() + "\n"
 }

@@ -36,7 +36,7 @@ func TestOpen_NeedsNoLeader(t *testing.T) {
 		disk := memfs.New()
 		o := options(disk)
 		old := []state.Node{{Tag: "A", URL: "http://a"}, {Tag: "B", URL: "http://b"}, {Tag: "C", URL: "http://c"}}
-		clustertest.Found(t, disk, path.Join(o.Config.DataDir, "System"), "B", old...)
+		clustertest.Bootstrap(t, disk, path.Join(o.Config.DataDir, "System"), "B", old...)
 		o.URL = "http://new"
 		start := time.Now()
 		s := open(t, o)

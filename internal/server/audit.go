@@ -38,29 +38,29 @@ func (s *Server) openAudit(ctx context.Context, o Options) (err error) {
 		options.FS, options.Dir = o.FS, filepath.ToSlash(c.Dir)
 	}
 	if s.security != nil {
-		options.Anchors = sparingAnchors{s.security.AuditAnchors(), s}
+		options.Anchors = diskAwareAnchors{s.security.AuditAnchors(), s}
 	} else if c.Dir == "" {
 		return nil
 	}
 	if s.audit, err = audit.Open(options); err != nil {
 		return fmt.Errorf("%w; Security.AuditLog.FolderPath sets its directory", err)
 	}
-	s.follows.Go(func() { s.audit.Run(ctx) })
+	s.loops.Go(func() { s.audit.Run(ctx) })
 	return nil
 }
 
 // diskAwareAnchors wraps audit.Anchors so that no anchors are stored while the disk is full. They
 // would use up the last free space of the Raft log, which is needed to delete a database.
-type sparingAnchors struct {
+type diskAwareAnchors struct {
 	audit.Anchors
 	s *Server
 }
 
 // Store stores the anchor unless the disk is full. An anchor that advances First is stored in any
 // case, because it allows old audit files to be deleted.
-func (a sparingAnchors) Store(ctx context.Context, next audit.Anchor, version uint64) error {
+func (a diskAwareAnchors) Store(ctx context.Context, next audit.Anchor, version uint64) error {
 	if old, _ := a.Load(); old.First == next.First {
-		if err := a.s.probeRoom(a.s.layout.roomCheck() + ".audit"); errors.Is(err, vfs.ErrNoSpace) {
+		if err := a.s.probeDiskSpace(a.s.layout.spaceCheck() + ".audit"); errors.Is(err, vfs.ErrNoSpace) {
 			return err
 		}
 	}

@@ -22,7 +22,7 @@ import (
 // Cluster.OperationTimeoutInSec. It returns the errors of cluster.Cluster.Propose and of the
 // command.
 func (s *Server) Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error) {
-	ctx, cancel := s.bounded(ctx)
+	ctx, cancel := s.withOperationTimeout(ctx)
 	defer cancel()
 	result, err := s.cluster.Propose(ctx, cluster.Proposal{Command: cmd, RequestID: requestID})
 	if err != nil {
@@ -42,10 +42,10 @@ func (s *Server) Propose(ctx context.Context, requestID string, cmd state.Comman
 func (s *Server) CreateDatabase(ctx context.Context, requestID string, cmd state.CreateDatabase) (cluster.Result, error) {
 	cmd.Prefer = s.NodeTag()
 	var err error
-	if cmd.Encrypted, err = s.mayEncrypt(ctx, cmd.Name, cmd.Record); err != nil {
+	if cmd.Encrypted, err = s.checkEncryption(ctx, cmd.Name, cmd.Record); err != nil {
 		return cluster.Result{}, err
 	}
-	if err := s.checkRoom(cmd.Name); err != nil {
+	if err := s.checkDiskSpace(cmd.Name); err != nil {
 		return cluster.Result{}, err
 	}
 	result, err := s.ongoing.PutRecord(ctx, &state.Database{Name: cmd.Name}, cmd.Record, func(record json.RawMessage) (cluster.Result, error) {
@@ -55,7 +55,7 @@ func (s *Server) CreateDatabase(ctx context.Context, requestID string, cmd state
 	if err != nil {
 		return result, err
 	}
-	if !holds(s.cluster.State(), cmd.Name, s.NodeTag()) {
+	if !hasEnabledReplica(s.cluster.State(), cmd.Name, s.NodeTag()) {
 		return result, nil // the database is on other nodes, or was already deleted
 	}
 	if _, err = s.Database(ctx, cmd.Name); err != nil {
@@ -67,19 +67,19 @@ func (s *Server) CreateDatabase(ctx context.Context, requestID string, cmd state
 // checkDiskSpace returns a *storage.DiskFullError if the disk has no space for a new database. The
 // check precedes the proposal, because a committed database would exist even though it could not be
 // used.
-func (s *Server) checkRoom(name string) error {
-	now := s.cluster.State()
-	if _, exists := now.DatabaseID(name); exists || len(now.Nodes) > 1 {
+func (s *Server) checkDiskSpace(name string) error {
+	st := s.cluster.State()
+	if _, exists := st.DatabaseID(name); exists || len(st.Nodes) > 1 {
 		return nil // The request is a retry or a duplicate, or the database may be placed on another node.
 	}
-	if err := s.probeRoom(s.layout.roomCheck()); errors.Is(err, vfs.ErrNoSpace) {
+	if err := s.probeDiskSpace(s.layout.spaceCheck()); errors.Is(err, vfs.ErrNoSpace) {
 		return &storage.DiskFullError{Err: fmt.Errorf("create database %q: %w", name, err)}
 	}
 	return nil // any other error is reported when the database is opened
 }
 
 // probeDiskSpace allocates a file with the size of a new database, and removes it again.
-func (s *Server) probeRoom(name string) error {
+func (s *Server) probeDiskSpace(name string) error {
 	f, err := s.fs.Open(name, vfs.Write|vfs.Create)
 	if err != nil {
 		return err
@@ -89,8 +89,8 @@ func (s *Server) probeRoom(name string) error {
 
 // hasEnabledReplica reports whether the named database is enabled and has a replica on the node
 // with the given tag.
-func holds(decided *state.State, name, tag string) bool {
-	d, ok := decided.Database(name)
+func hasEnabledReplica(st *state.State, name, tag string) bool {
+	d, ok := st.Database(name)
 	return ok && !d.Disabled && d.Topology.Has(tag)
 }
 
@@ -130,41 +130,41 @@ func (s *Server) DeleteDatabases(
 	if wait <= 0 {
 		wait = s.config.Cluster.OperationTimeout
 	}
-	bounded, cancel := context.WithTimeout(ctx, wait)
+	waitCtx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for _, o := range result.Outcomes {
 		if !o.Done {
 			continue
 		}
-		if err := s.awaitRemoval(bounded, o.Name); err != nil && (bounded.Err() == nil || ctx.Err() != nil) {
+		if err := s.awaitRemoval(waitCtx, o.Name); err != nil && (waitCtx.Err() == nil || ctx.Err() != nil) {
 			return result, []string{s.NodeTag()}, err
 		}
 	}
-	return result, s.awaitOthers(bounded, result.Outcomes), nil
+	return result, s.awaitRemovalOnPeers(waitCtx, result.Outcomes), nil
 }
 
 // awaitRemovalOnPeers waits until no reachable node has a replica left to delete, or until ctx
 // ends. It returns the tags of the nodes that still have one.
-func (s *Server) awaitOthers(ctx context.Context, deleted []state.Outcome) (pending []string) {
-	look := time.NewTicker(peersLookEvery)
-	defer look.Stop()
+func (s *Server) awaitRemovalOnPeers(ctx context.Context, deleted []state.Outcome) (pending []string) {
+	poll := time.NewTicker(peerPollInterval)
+	defer poll.Stop()
 	for {
-		now, changed := s.cluster.Changed()
+		st, changed := s.cluster.Changed()
 		pending = nil
 		for _, o := range deleted {
 			if o.Done {
-				pending = append(pending, now.Deleting(o.Name)...)
+				pending = append(pending, st.DeletingNodes(o.Name)...)
 			}
 		}
 		slices.Sort(pending)
 		pending = slices.Compact(pending)
-		away := s.membership.Unreachable(ctx)
-		if !slices.ContainsFunc(pending, func(tag string) bool { return !away[tag] }) {
+		unreachable := s.membership.Unreachable(ctx)
+		if !slices.ContainsFunc(pending, func(tag string) bool { return !unreachable[tag] }) {
 			return pending
 		}
 		select {
 		case <-changed:
-		case <-look.C: // a node may have become unreachable
+		case <-poll.C: // a node may have become unreachable
 		case <-ctx.Done():
 			return pending
 		}
@@ -174,16 +174,16 @@ func (s *Server) awaitOthers(ctx context.Context, deleted []state.Outcome) (pend
 // awaitRemoval waits until the named database, which is being deleted, has been removed from this
 // node.
 func (s *Server) awaitRemoval(ctx context.Context, name string) error {
-	u, ok := s.replicas.Load().find(name)
-	if !ok || u.Record.Deletion == state.NotDeleting {
+	r, ok := s.replicas.Load().find(name)
+	if !ok || r.Record.Deletion == state.NotDeleting {
 		return nil // already removed, and possibly created again
 	}
 	select {
-	case <-u.settled:
+	case <-r.settled:
 	case <-ctx.Done():
 		return fmt.Errorf("wait for the removal of database %q: %w", name, ctx.Err())
 	}
-	if failed, ok := errors.AsType[*DatabaseEraseError](u.err); ok {
+	if failed, ok := errors.AsType[*DatabaseEraseError](r.err); ok {
 		return failed
 	}
 	return nil
@@ -232,7 +232,7 @@ func (s *Server) PutClientConfiguration(ctx context.Context, requestID string, c
 // AwaitIndex waits until this node has acted on all commands up to the given Raft index. It takes
 // at most Cluster.OperationTimeoutInSec.
 func (s *Server) AwaitIndex(ctx context.Context, index uint64) error {
-	ctx, cancel := s.bounded(ctx)
+	ctx, cancel := s.withOperationTimeout(ctx)
 	defer cancel()
 	_, err := s.awaitReplicaMap(ctx, index)
 	return err
@@ -241,12 +241,12 @@ func (s *Server) AwaitIndex(ctx context.Context, index uint64) error {
 // awaitReplicaMap waits for a replicaMap that reflects the cluster state at index or later.
 func (s *Server) awaitReplicaMap(ctx context.Context, index uint64) (*replicaMap, error) {
 	for {
-		d := s.replicas.Load()
-		if d.index >= index {
-			return d, nil
+		m := s.replicas.Load()
+		if m.index >= index {
+			return m, nil
 		}
 		select {
-		case <-d.next:
+		case <-m.next:
 		case <-s.closing:
 			return nil, &replica.ServerClosedError{}
 		case <-ctx.Done():
@@ -259,7 +259,7 @@ func (s *Server) awaitReplicaMap(ctx context.Context, index uint64) (*replicaMap
 // commands do not open or close databases, so it returns as soon as this node has applied the
 // command.
 func (s *Server) ProposeValues(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error) {
-	ctx, cancel := s.bounded(ctx)
+	ctx, cancel := s.withOperationTimeout(ctx)
 	defer cancel()
 	return s.cluster.Propose(ctx, cluster.Proposal{Command: cmd, RequestID: requestID})
 }

@@ -25,7 +25,7 @@ func (s *Server) Compact(
 	if s.config.RunInMemory {
 		return result, &InMemoryError{Name: name}
 	}
-	err = s.offline(ctx, name, &replica.CompactingError{Name: name}, func(ctx context.Context, o database.Options) (err error) {
+	err = s.runOffline(ctx, name, &replica.CompactingError{Name: name}, func(ctx context.Context, o database.Options) (err error) {
 		result, err = database.Compact(ctx, o, report)
 		return err
 	})

@@ -20,7 +20,7 @@ import (
 )
 
 // putHiLo stores one document, the HiLo document for tag, by allocating a range of IDs.
-func put(t *testing.T, db *database.DB, tag string) {
+func putHiLo(t *testing.T, db *database.DB, tag string) {
 	t.Helper()
 	cmd := &database.NextHiLo{}
 	cmd.In.Tag = tag
@@ -29,7 +29,7 @@ func put(t *testing.T, db *database.DB, tag string) {
 	}
 }
 
-func count(t *testing.T, s *server.Server, name string) int64 {
+func countDocuments(t *testing.T, s *server.Server, name string) int64 {
 	t.Helper()
 	stats, err := mustFind(t, s, name).Stats()
 	if err != nil {
@@ -39,104 +39,104 @@ func count(t *testing.T, s *server.Server, name string) int64 {
 }
 
 // pausedCompaction is a compaction that blocks at its first progress report until finish is called.
-type compaction struct {
-	begun, goOn chan struct{}
-	once        sync.Once
-	err         error
-	result      storage.CompactionResult
-	ended       chan struct{}
+type pausedCompaction struct {
+	started, resume chan struct{}
+	once            sync.Once
+	err             error
+	result          storage.CompactionResult
+	ended           chan struct{}
 }
 
 // startCompaction starts to compact the named database, and returns when the compaction has paused
 // or ended.
-func beginCompaction(ctx context.Context, s *server.Server, name string) *compaction {
-	c := &compaction{begun: make(chan struct{}), goOn: make(chan struct{}), ended: make(chan struct{})}
+func startCompaction(ctx context.Context, s *server.Server, name string) *pausedCompaction {
+	c := &pausedCompaction{started: make(chan struct{}), resume: make(chan struct{}), ended: make(chan struct{})}
 	go func() {
 		defer close(c.ended)
 		c.result, c.err = s.Compact(ctx, name, func(database.CompactionProgress) {
-			c.once.Do(func() { close(c.begun); <-c.goOn })
+			c.once.Do(func() { close(c.started); <-c.resume })
 		})
 	}()
 	select {
-	case <-c.begun:
+	case <-c.started:
 	case <-c.ended:
 	}
 	return c
 }
 
 // finish resumes the compaction, waits for it, and returns its error.
-func (c *compaction) end() error {
-	close(c.goOn)
+func (c *pausedCompaction) finish() error {
+	close(c.resume)
 	<-c.ended
 	return c.err
 }
 
-func TestCompact_ClosesOneDatabaseAndBringsItBack(t *testing.T) {
+func TestCompact_ClosesAndReopensOnlyItsDatabase(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New()))
 	db, other := create(t, s, "Shop"), create(t, s, "Other")
 	for i := range 100 {
-		put(t, db, fmt.Sprint("users", i))
+		putHiLo(t, db, fmt.Sprint("users", i))
 	}
-	c := beginCompaction(t.Context(), s, "SHOP")
+	c := startCompaction(t.Context(), s, "SHOP")
 	_, err := s.Database(t.Context(), "Shop")
 	wantError[*replica.CompactingError](t, err, fault.Unavailable)
 	_, err = s.Compact(t.Context(), "Shop", nil)
 	wantError[*replica.CompactingError](t, err, fault.Unavailable)
-	put(t, other, "users")
+	putHiLo(t, other, "users")
 	create(t, s, "New")
 	if got, want := status(s), "New+ Other+ Shop!"; got != want {
 		t.Errorf("while it is compacted: %s, want %s", got, want)
 	}
-	if err := c.end(); err != nil {
+	if err := c.finish(); err != nil {
 		t.Fatal(err)
 	}
 	if c.result.BytesAfter == 0 || c.result.BytesAfter >= c.result.BytesBefore {
 		t.Errorf("got %+v", c.result)
 	}
-	if n := count(t, s, "Shop"); n != 100 {
+	if n := countDocuments(t, s, "Shop"); n != 100 {
 		t.Errorf("%d documents", n)
 	}
-	put(t, mustFind(t, s, "Shop"), "users")
+	putHiLo(t, mustFind(t, s, "Shop"), "users")
 	if got, want := status(s), "New+ Other+ Shop+"; got != want {
 		t.Errorf("afterwards: %s, want %s", got, want)
 	}
 }
 
-func TestCompact_CancelledBringsTheDatabaseBack(t *testing.T) {
+func TestCompact_ReopensDatabaseAfterCancel(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New()))
-	put(t, create(t, s, "Shop"), "users")
+	putHiLo(t, create(t, s, "Shop"), "users")
 	ctx, cancel := context.WithCancel(t.Context())
-	c := beginCompaction(ctx, s, "Shop")
+	c := startCompaction(ctx, s, "Shop")
 	cancel()
-	if err := c.end(); !errors.Is(err, context.Canceled) {
+	if err := c.finish(); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
-	if n := count(t, s, "Shop"); n != 1 {
+	if n := countDocuments(t, s, "Shop"); n != 1 {
 		t.Errorf("%d documents", n)
 	}
 }
 
 // Deleting or disabling the database, or closing the server, cancels a compaction instead of
 // waiting for it.
-func TestCompact_GivesWayToADecision(t *testing.T) {
+func TestCompact_IsCanceledByDeleteDisableOrClose(t *testing.T) {
 	t.Parallel()
-	f := func(name string, decide func(s *server.Server) error, after string) {
+	f := func(name string, interrupt func(s *server.Server) error, after string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			s := open(t, options(memfs.New()))
 			// No writes here: the write queue keeps channels, which must not leave the synctest
 			// bubble.
 			create(t, s, "Shop")
-			c := beginCompaction(t.Context(), s, "Shop")
-			decided := make(chan error, 1)
-			go func() { decided <- decide(s) }()
+			c := startCompaction(t.Context(), s, "Shop")
+			interrupted := make(chan error, 1)
+			go func() { interrupted <- interrupt(s) }()
 			synctest.Wait() // until the interruption waits for the paused compaction
-			if err := c.end(); !errors.Is(err, context.Canceled) {
+			if err := c.finish(); !errors.Is(err, context.Canceled) {
 				t.Errorf("%s: the compaction ended with %v", name, err)
 			}
-			if err := <-decided; err != nil {
+			if err := <-interrupted; err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
 			synctest.Wait()
@@ -160,11 +160,11 @@ func TestCompact_GivesWayToADecision(t *testing.T) {
 func TestCompact_DisabledDatabase(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New()))
-	put(t, create(t, s, "Shop"), "users")
+	putHiLo(t, create(t, s, "Shop"), "users")
 	if _, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"Shop"}, Disabled: true}); err != nil {
 		t.Fatal(err)
 	}
-	if err := beginCompaction(t.Context(), s, "Shop").end(); err != nil {
+	if err := startCompaction(t.Context(), s, "Shop").finish(); err != nil {
 		t.Fatal(err)
 	}
 	_, err := s.Database(t.Context(), "Shop")
@@ -202,7 +202,7 @@ func TestCompact_WaitsForTheLastReader(t *testing.T) {
 	})
 }
 
-func TestCompact_Refuses(t *testing.T) {
+func TestCompact_RejectsInvalidRequests(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New()))
 	_, err := s.Compact(t.Context(), "None", nil)
@@ -227,11 +227,11 @@ func TestCompact_EncryptedDatabase(t *testing.T) {
 		t.Fatal(err)
 	}
 	const text = "onlyinclear"
-	put(t, mustFind(t, s, "Shop"), text)
+	putHiLo(t, mustFind(t, s, "Shop"), text)
 	if _, err := s.Compact(t.Context(), "Shop", nil); err != nil {
 		t.Fatal(err)
 	}
-	if n := count(t, s, "Shop"); n != 1 {
+	if n := countDocuments(t, s, "Shop"); n != 1 {
 		t.Errorf("%d documents", n)
 	}
 	for _, name := range disk.Files() {

@@ -8,26 +8,26 @@ import (
 
 // update passes a newer record to the replica, which applies it without reopening the database. A
 // database that is still being opened applies the record once it is open.
-func (u *localReplica) follow(s *Server, decided *state.State, record *state.Database) {
-	code := u.code.Swap(decided.CodeEtag) // tracks the analyzers that all databases share
-	upgraded := u.clusterVersion.Swap(int64(decided.ClusterVersion())) != int64(decided.ClusterVersion())
-	if old := u.SwapLatest(record); upgraded || old == nil || old.Etag != record.Etag ||
-		old.SubscriptionsEtag != record.SubscriptionsEtag || code != decided.CodeEtag {
-		u.configure(s)
+func (r *localReplica) update(s *Server, st *state.State, record *state.Database) {
+	oldCodeEtag := r.codeEtag.Swap(st.CodeEtag) // tracks the analyzers that all databases share
+	upgraded := r.clusterVersion.Swap(int64(st.ClusterVersion())) != int64(st.ClusterVersion())
+	if old := r.SwapLatest(record); upgraded || old == nil || old.Etag != record.Etag ||
+		old.SubscriptionsEtag != record.SubscriptionsEtag || oldCodeEtag != st.CodeEtag {
+		r.applyRecordIfSettled(s)
 	}
-	if tasks := u.ongoing.Load(); tasks != nil {
-		tasks.Follow(decided, record)
+	if tasks := r.ongoing.Load(); tasks != nil {
+		tasks.Reconcile(st, record)
 	}
-	u.ringValues()
+	r.notifyValuesChanged()
 }
 
 // notifyValuesChanged wakes the indexes that read compare-exchange values, because some of the
 // values may have changed.
-func (u *localReplica) ringValues() {
+func (r *localReplica) notifyValuesChanged() {
 	select {
-	case <-u.settled:
-		if u.DB != nil {
-			u.DB.Indexes().RingValues()
+	case <-r.settled:
+		if r.DB != nil {
+			r.DB.Indexes().NotifyCompareExchange()
 		}
 	default: // not open yet; indexes check the values when they are opened
 	}
@@ -36,24 +36,24 @@ func (u *localReplica) ringValues() {
 // applyRecordIfSettled calls applyRecord, unless the database is still being opened. It is called
 // both after a new record is stored and after the replica has settled. The two events can race, and
 // whichever comes second applies the record.
-func (u *localReplica) configure(s *Server) {
+func (r *localReplica) applyRecordIfSettled(s *Server) {
 	select {
-	case <-u.settled:
+	case <-r.settled:
 	default:
 		return
 	}
-	u.tell(s)
+	r.applyRecord(s)
 }
 
 // applyRecord configures the database, its replication links and its jobs from the latest record.
 // It does nothing if the database is not open.
-func (u *localReplica) tell(s *Server) {
-	if u.DB == nil {
+func (r *localReplica) applyRecord(s *Server) {
+	if r.DB == nil {
 		return
 	}
-	u.configuring.Lock()
-	defer u.configuring.Unlock()
-	record, store := u.Latest(), u.DB.Store()
+	r.configMu.Lock()
+	defer r.configMu.Unlock()
+	record, store := r.Latest(), r.DB.Store()
 	store.SetOrigins(s.cluster.State().ClusterVersion() >= state.DurabilityVersion)
 	// Invalid properties are only logged. They were stored by another version of the server, or as
 	// part of a whole record.
@@ -77,15 +77,15 @@ func (u *localReplica) tell(s *Server) {
 	} else {
 		store.SetCompressionPolicy(policy)
 	}
-	if err := u.DB.Indexes().TakeAnalyzers(s.cluster.State().Code(record, state.Analyzers)); err != nil {
+	if err := r.DB.Indexes().SetAnalyzers(s.cluster.State().Code(record, state.Analyzers)); err != nil {
 		s.log.Error("failed to apply analyzers", "db", record.Name, "err", err)
 	}
-	if err := u.DB.Indexes().Follow(record.Field("Indexes"), record.Field("AutoIndexes")); err != nil {
+	if err := r.DB.Indexes().ApplyDefinitions(record.Field("Indexes"), record.Field("AutoIndexes")); err != nil {
 		s.log.Error("failed to apply index definitions", "db", record.Name, "err", err)
 	}
-	u.link(s, record)
-	u.feeds.Wake()
-	u.Jobs.Follow(record)
+	r.updateLinks(s, record)
+	r.feeds.Wake()
+	r.Jobs.Reconcile(record)
 }
 
 // revisionPoliciesOf parses the revisions configuration of a record. While the tasks of a restored

@@ -15,7 +15,7 @@ import (
 
 // The revisions configuration is in effect when PutRecordFields returns, after the database is
 // disabled and enabled, and after a restart.
-func TestServer_DatabasesFollowTheirConfiguration(t *testing.T) {
+func TestServer_AppliesRevisionsConfiguration(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
 	s, err := server.Open(options(disk))

@@ -28,7 +28,7 @@ func commandFor[S any](_ S, f func(tx *storage.WriteTx) error) writeFunc[S] { re
 
 // commitXY commits a cluster-wide transaction that writes body to x and y, or deletes them if body
 // is nil, and returns its Raft index. It does not apply the transaction to the database.
-func decideBoth(t *testing.T, s *server.Server, body json.RawMessage) uint64 {
+func commitXY(t *testing.T, s *server.Server, body json.RawMessage) uint64 {
 	t.Helper()
 	result, err := s.ProposeValues(t.Context(), "", values.Transaction{Name: "db", Documents: []values.DocumentWrite{
 		{ID: "x", Document: body, AnyGuard: true}, {ID: "y", Document: body, AnyGuard: true},
@@ -43,46 +43,46 @@ func decideBoth(t *testing.T, s *server.Server, body json.RawMessage) uint64 {
 // transaction at index.
 func replicateX(s *server.Server, db *database.DB, tx *storage.WriteTx, index uint64, body json.RawMessage) error {
 	d, _ := s.Cluster().State().Database("db")
-	at := docstore.Decision{Index: int64(index), ID: d.Topology.ClusterTransactionID, At: d.Topology.Stamp.At}
+	at := docstore.ClusterTx{Index: int64(index), ID: d.Topology.ClusterTransactionID, At: d.Topology.Stamp.At}
 	if body == nil {
-		_, _, err := db.Store().DeleteDecided(tx, "x", at)
+		_, _, err := db.Store().DeleteInClusterTx(tx, "x", at)
 		return err
 	}
 	data, err := jsondoc.Parse(body)
 	if err == nil {
-		_, err = db.Store().Put(tx, docstore.Put{ID: "x", Data: data, Decision: at})
+		_, err = db.Store().Put(tx, docstore.Put{ID: "x", Data: data, ClusterTx: at})
 	}
 	return err
 }
 
 // withReplicationAhead runs request. After the request has read its guards, another transaction
 // writes body to x and y, and only x reaches the database.
-func overtake(t *testing.T, body json.RawMessage, request func(s *server.Server)) {
+func withReplicationAhead(t *testing.T, body json.RawMessage, request func(s *server.Server)) {
 	t.Helper()
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
 	db := create(t, s, "db")
-	if _, err := s.ClusterTx().DatabaseAt(t.Context(), "db", decideBoth(t, s, json.RawMessage(`{"v":1}`))); err != nil {
+	if _, err := s.ClusterTx().DatabaseAt(t.Context(), "db", commitXY(t, s, json.RawMessage(`{"v":1}`))); err != nil {
 		t.Fatal(err)
 	}
 	var running sync.WaitGroup
 	defer running.Wait()
 	err := db.Do(t.Context(), commandFor(db.Store(), func(tx *storage.WriteTx) error {
-		decideBoth(t, s, json.RawMessage(`{"v":2}`))
+		commitXY(t, s, json.RawMessage(`{"v":2}`))
 		running.Go(func() { request(s) })
 		for db.WritesQueued() == 0 && !t.Failed() { // wait until the request is queued to apply that transaction
 			runtime.Gosched()
 		}
-		return replicateX(s, db, tx, decideBoth(t, s, body), body)
+		return replicateX(s, db, tx, commitXY(t, s, body), body)
 	}))
 	if err != nil {
 		t.Error(err)
 	}
 }
 
-func wantDecided(t *testing.T, s *server.Server, x, y string) {
+func wantView(t *testing.T, s *server.Server, x, y string) {
 	t.Helper()
 	got, ids := map[string]string{"x": "", "y": ""}, []string{"x", "y"}
-	err := s.ClusterTx().View(t.Context(), "db", ids, new(database.Holding), func(v clustertx.Snapshot) error {
+	err := s.ClusterTx().View(t.Context(), "db", ids, new(database.SnapshotHold), func(v clustertx.Snapshot) error {
 		for _, id := range ids {
 			if doc, ok, err := v.DB.Store().Get(v.Tx, id); err != nil {
 				return err
@@ -97,16 +97,16 @@ func wantDecided(t *testing.T, s *server.Server, x, y string) {
 	}
 }
 
-func TestViewDecided_ShowsWholeTransactionsWhenReplicationIsAhead(t *testing.T) {
+func TestView_ShowsWholeTransactionsWhenReplicationIsAhead(t *testing.T) {
 	t.Parallel()
 	for _, body := range []json.RawMessage{json.RawMessage(`{"v":3}`), nil} {
-		overtake(t, body, func(s *server.Server) { wantDecided(t, s, string(body), string(body)) })
+		withReplicationAhead(t, body, func(s *server.Server) { wantView(t, s, string(body), string(body)) })
 	}
 }
 
 // After a cluster recovery, a database may contain documents of transactions that the Raft log has
 // lost.
-func TestViewDecided_DoesNotWaitForALostTransaction(t *testing.T) {
+func TestView_DoesNotWaitForALostTransaction(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
 	db := create(t, s, "db")
@@ -114,12 +114,12 @@ func TestViewDecided_DoesNotWaitForALostTransaction(t *testing.T) {
 	if err := db.Do(t.Context(), lost); err != nil {
 		t.Fatal(err)
 	}
-	wantDecided(t, s, `{"v":1}`, "")
+	wantView(t, s, `{"v":1}`, "")
 }
 
 func TestTransact_CreatesADocumentWhoseDeletionIsAheadOfTheLog(t *testing.T) {
 	t.Parallel()
-	overtake(t, nil, func(s *server.Server) {
+	withReplicationAhead(t, nil, func(s *server.Server) {
 		cmd := values.Transaction{Name: "db", Documents: []values.DocumentWrite{{ID: "x", Document: json.RawMessage(`{}`)}}}
 		if _, _, err := s.ClusterTx().Transact(t.Context(), "", cmd, []string{""}); err != nil {
 			t.Error(err)

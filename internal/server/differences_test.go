@@ -26,7 +26,7 @@ import (
 )
 
 // testNode is a node in a synctest bubble that can be restarted with different settings.
-type configured struct {
+type testNode struct {
 	machine *memory.Machine // used at the next start; usually nil
 	*server.Server
 	t       *testing.T
@@ -40,27 +40,27 @@ type configured struct {
 	log bytes.Buffer
 }
 
-func (n *configured) Write(line []byte) (int, error) {
+func (n *testNode) Write(line []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.log.Write(line)
 }
 
-func (n *configured) logged(text string) bool {
+func (n *testNode) logged(text string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return strings.Contains(n.log.String(), text)
 }
 
-func startConfigured(t *testing.T, network *clustertest.Network, host string, settings ...string) *configured {
+func startNode(t *testing.T, network *clustertest.Network, host string, settings ...string) *testNode {
 	t.Helper()
-	n := &configured{t: t, network: network, host: host, disk: memfs.New(memfs.WithoutCrashes()), stop: func() {}}
+	n := &testNode{t: t, network: network, host: host, disk: memfs.New(memfs.WithoutCrashes()), stop: func() {}}
 	t.Cleanup(func() { n.stop() })
 	n.restart(settings...)
 	return n
 }
 
-func (n *configured) restart(settings ...string) {
+func (n *testNode) restart(settings ...string) {
 	n.t.Helper()
 	n.stop()
 	n.starts++
@@ -81,14 +81,14 @@ func (n *configured) restart(settings ...string) {
 	})
 }
 
-func (n *configured) add(other *configured) error {
+func (n *testNode) add(other *testNode) error {
 	_, err := n.Membership().ChangeMembers(n.t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: other.host}})
 	return err
 }
 
 // settingMismatches returns the mismatched settings that n reports, each prefixed with the tag of
 // its node.
-func (n *configured) differing() (list []string) {
+func (n *testNode) settingMismatches() (list []string) {
 	for _, node := range n.Monitor().ClusterOverview().Nodes {
 		for _, p := range node.Record.Problems {
 			if p.Kind == peers.SettingDiffers {
@@ -99,17 +99,17 @@ func (n *configured) differing() (list []string) {
 	return list
 }
 
-func (n *configured) noted(text string) bool {
+func (n *testNode) hasEvent(text string) bool {
 	events, _ := n.Monitor().Events(eventlog.Query{Limit: 1000})
 	return slices.ContainsFunc(events, func(e eventlog.Event) bool { return strings.Contains(e.Text, text) })
 }
 
 // startThreeNodes starts a cluster with the nodes A, B and C.
-func threeConfigured(t *testing.T, settings ...string) (all []*configured) {
+func startThreeNodes(t *testing.T, settings ...string) (all []*testNode) {
 	t.Helper()
 	network := &clustertest.Network{}
 	for _, host := range []string{"a", "b", "c"} {
-		n := startConfigured(t, network, host, settings...)
+		n := startNode(t, network, host, settings...)
 		if all = append(all, n); host != "a" {
 			if err := all[0].add(n); err != nil {
 				t.Fatal(err)
@@ -126,14 +126,14 @@ func TestSettings_MismatchAtJoin(t *testing.T) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			network := &clustertest.Network{}
-			a, b := startConfigured(t, network, "a"), startConfigured(t, network, "b", strings.Fields(settings)...)
+			a, b := startNode(t, network, "a"), startNode(t, network, "b", strings.Fields(settings)...)
 			err := a.add(b)
 			<-time.After(3 * time.Second)
 			if refused != "" {
 				if _, ok := errors.AsType[*cluster.JoinError](err); !ok || !strings.Contains(err.Error(), refused) || !b.logged(refused) {
 					t.Errorf("%s: error %v, want one with %q, also in the log", settings, err, refused)
 				}
-				if now := a.Cluster().State(); len(now.Nodes) != 1 || now.ClusterVersion() != state.FirstVersion {
+				if st := a.Cluster().State(); len(st.Nodes) != 1 || st.ClusterVersion() != state.FirstVersion {
 					t.Errorf("%s: the refused join has changed the cluster", settings)
 				}
 				return
@@ -142,11 +142,11 @@ func TestSettings_MismatchAtJoin(t *testing.T) {
 			if warned != "" {
 				want = []string{"B: " + warned + "."}
 			}
-			for _, n := range []*configured{a, b} {
-				if got := n.differing(); err != nil || !slices.Equal(got, want) {
+			for _, n := range []*testNode{a, b} {
+				if got := n.settingMismatches(); err != nil || !slices.Equal(got, want) {
 					t.Errorf("%s: node %s shows %q, want %q; error %v", settings, n.host, got, want, err)
 				}
-				if key, _, _ := strings.Cut(warned, " "); warned != "" && (!n.noted(warned) || !n.logged("setting="+key+" node=B value=")) {
+				if key, _, _ := strings.Cut(warned, " "); warned != "" && (!n.hasEvent(warned) || !n.logged("setting="+key+" node=B value=")) {
 					t.Errorf("%s: node %s has no event, or no line in its log", settings, n.host)
 				}
 			}
@@ -165,13 +165,13 @@ func TestSettings_MismatchAtJoin(t *testing.T) {
 func TestSettings_ChangeByRollingRestart(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		all := threeConfigured(t)
+		all := startThreeNodes(t)
 		const key = "Cluster.ElectionTimeoutInMs"
 		for i, want := range [][]string{{"A: " + key + " is 1000 on node A and 300 on node B."}, {"C: " + key + " is 300 on node C and 1000 on node A."}, nil} {
 			all[i].restart("--" + key + "=1000")
 			<-time.After(5 * time.Second)
 			for _, n := range all {
-				if got := n.differing(); !slices.Equal(got, want) {
+				if got := n.settingMismatches(); !slices.Equal(got, want) {
 					t.Errorf("after %d restarts node %s shows %q, want %q", i+1, n.host, got, want)
 				}
 				if _, err := n.Propose(t.Context(), "", state.PutClientConfiguration{Configuration: []byte(`{}`)}); err != nil {
@@ -179,7 +179,7 @@ func TestSettings_ChangeByRollingRestart(t *testing.T) {
 				}
 			}
 		}
-		if !all[0].noted(key + " is the same on all nodes again") {
+		if !all[0].hasEvent(key + " is the same on all nodes again") {
 			t.Error("no event reports that the mismatch has ended")
 		}
 	})
@@ -190,12 +190,12 @@ func TestCluster_IdleHasNoElections(t *testing.T) {
 	t.Parallel()
 	const idle = 10 * time.Minute
 	synctest.Test(t, func(t *testing.T) {
-		all := threeConfigured(t)
+		all := startThreeNodes(t)
 		before := all[0].Cluster().Leadership()
 		<-time.After(idle)
 		for _, n := range all {
-			if now := n.Cluster().Leadership(); now.Leader == "" || now.Term != before.Term || time.Since(now.Since) < idle {
-				t.Errorf("node %s sees %+v, and saw %+v before", n.host, now, before)
+			if after := n.Cluster().Leadership(); after.Leader == "" || after.Term != before.Term || time.Since(after.Since) < idle {
+				t.Errorf("node %s sees %+v, and saw %+v before", n.host, after, before)
 			}
 		}
 	})
@@ -205,15 +205,15 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const capped = "--Cluster.MaximalAllowedClusterVersion=1"
-		all := threeConfigured(t, capped)
+		all := startThreeNodes(t, capped)
 		a, b, c := all[0], all[1], all[2]
-		wantRefused := func(why string) {
+		wantRefused := func(reason string) {
 			t.Helper()
 			<-time.After(3 * time.Second)
 			_, err := a.Membership().FinishUpgrade(t.Context(), "")
 			wantError[*state.UpgradeError](t, err, fault.Conflict)
-			if !strings.Contains(fmt.Sprint(err), why) || a.Cluster().State().ClusterVersion() != state.FirstVersion {
-				t.Fatalf("error %v, want one with %q and no change", err, why)
+			if !strings.Contains(fmt.Sprint(err), reason) || a.Cluster().State().ClusterVersion() != state.FirstVersion {
+				t.Fatalf("error %v, want one with %q and no change", err, reason)
 			}
 		}
 		a.restart()
@@ -227,7 +227,7 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 
 		c.restart()
 		<-time.After(3 * time.Second)
-		if u := b.Cluster().Upgrade(); u.State != cluster.UpgradeReady || !b.noted(u.Text) || !b.logged(u.Text) {
+		if u := b.Cluster().Upgrade(); u.State != cluster.UpgradeReady || !b.hasEvent(u.Text) || !b.logged(u.Text) {
 			t.Errorf("upgrade is not ready, or its event or log line is missing: %+v", u)
 		}
 		c.stop() // the version that C last reported is not enough
@@ -242,7 +242,7 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 				t.Errorf("node %s: %+v, error %v", n.host, u, err)
 			}
 		}
-		if err := a.add(startConfigured(t, a.network, "d", capped)); !strings.Contains(fmt.Sprint(err), "MaximalAllowedClusterVersion is 1 there") {
+		if err := a.add(startNode(t, a.network, "d", capped)); !strings.Contains(fmt.Sprint(err), "MaximalAllowedClusterVersion is 1 there") {
 			t.Errorf("a node that is capped joins with the error %v", err)
 		}
 	})
@@ -253,7 +253,7 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		all := threeConfigured(t)
+		all := startThreeNodes(t)
 		c := all[2].Cluster()
 		self := transport.Identity{ClusterID: c.State().ClusterID, RaftID: c.RaftID(), Tag: c.Tag(), Instance: c.NodeID()}
 		all[2].stop()
@@ -264,7 +264,7 @@ func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
 		})
 		defer older.Close()
 		const want = "node C runs an older build, which only knows cluster version 1"
-		if _, err := older.GreetAddress(t.Context(), "a"); !strings.Contains(fmt.Sprint(err), want) {
+		if _, err := older.HandshakeAddress(t.Context(), "a"); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("error %v, want one with %q", err, want)
 		}
 	})
@@ -273,7 +273,7 @@ func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
 func TestClusterVersion_RisesWhenASingleServerStartsToReplicate(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		n := startConfigured(t, &clustertest.Network{}, "a")
+		n := startNode(t, &clustertest.Network{}, "a")
 		f := func(kind string, want int) {
 			t.Helper()
 			// The version is raised before the command is refused for its missing database.
@@ -287,10 +287,10 @@ func TestClusterVersion_RisesWhenASingleServerStartsToReplicate(t *testing.T) {
 	})
 }
 
-func TestClusterVersion_OfANodeThatIsAlone(t *testing.T) {
+func TestClusterVersion_RisesOnDemandOnASingleNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		n := startConfigured(t, &clustertest.Network{}, "a", "--Cluster.MaximalAllowedClusterVersion=1")
+		n := startNode(t, &clustertest.Network{}, "a", "--Cluster.MaximalAllowedClusterVersion=1")
 		_, err := n.Propose(t.Context(), "", state.SetAway{Tag: "A"})
 		wantError[*state.VersionError](t, err, fault.Conflict)
 		n.restart()

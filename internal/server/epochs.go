@@ -11,15 +11,15 @@ import (
 
 // epochOptions returns the options with which the replica protects itself against a rollback of its
 // files.
-func (u *localReplica) epochOptions(s *Server) *replication.EpochOptions {
+func (r *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 	return &replication.EpochOptions{
 		Allowed: func() bool { return s.hasVersion(state.DurabilityVersion) },
-		IsNew:   !u.existed,
+		IsNew:   !r.existed,
 		Rand:    s.newRand(),
 
-		Consumed: u.consumed.Load,
+		Consumed: r.consumedEtag.Load,
 		HasUnverifiableReaders: func() bool {
-			return slices.ContainsFunc(u.Latest().Ongoing, func(t state.OngoingTask) bool { return etl.IsKind(t.Kind) })
+			return slices.ContainsFunc(r.Latest().Ongoing, func(t state.OngoingTask) bool { return etl.IsKind(t.Kind) })
 		},
 	}
 }
@@ -27,14 +27,14 @@ func (u *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 // loadConsumedEtag sets r.consumedEtag to the highest etag of this replica that the saved position
 // of any subscription includes. The positions are in the Raft log, so they survive a rollback of
 // the database's files.
-func (u *localReplica) loadConsumed(s *Server) {
-	d, ok := s.cluster.State().Database(u.Record.Name)
-	if !ok || d.ID != u.Record.ID {
+func (r *localReplica) loadConsumedEtag(s *Server) {
+	d, ok := s.cluster.State().Database(r.Record.Name)
+	if !ok || d.ID != r.Record.ID {
 		return
 	}
 	for _, def := range d.Subscriptions {
-		reached := feed.Reached(u.Jobs.SavedPosition(d, def.Task())).Latest(s.NodeTag(), u.DB.ID())
-		u.consumed.Store(max(u.consumed.Load(), reached.Etag))
+		reached := feed.Reached(r.Jobs.SavedPosition(d, def.Task())).Latest(s.NodeTag(), r.DB.ID())
+		r.consumedEtag.Store(max(r.consumedEtag.Load(), reached.Etag))
 	}
 }
 

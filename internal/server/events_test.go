@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
-func TestEvents_TellACrashFromAStop(t *testing.T) {
+func TestEvents_DistinguishCrashFromCleanStop(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New()

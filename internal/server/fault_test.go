@@ -19,7 +19,7 @@ var errDisk = errors.New("disk on fire")
 
 // failWhile returns a rule that fails operations of the given kinds on paths that contain part, as
 // long as on is true.
-func failing(on *atomic.Bool, part string, kinds ...errorfs.Kind) errorfs.Rule {
+func failWhile(on *atomic.Bool, part string, kinds ...errorfs.Kind) errorfs.Rule {
 	return func(op errorfs.Op) error {
 		if on.Load() && op.In(kinds...) && strings.Contains(op.Name, part) {
 			return errDisk
@@ -28,14 +28,14 @@ func failing(on *atomic.Bool, part string, kinds ...errorfs.Kind) errorfs.Rule {
 	}
 }
 
-func TestServer_FilesThatCannotBeErasedGoAtTheNextStart(t *testing.T) {
+func TestServer_RetriesFailedEraseAtNextStart(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []errorfs.Kind{errorfs.RemoveAll, errorfs.SyncDir} {
 		disk := errorfs.New(memfs.New())
 		var on atomic.Bool
 		s := open(t, options(disk))
 		create(t, s, "a")
-		disk.Fail(failing(&on, "Databases", kind))
+		disk.Fail(failWhile(&on, "Databases", kind))
 		on.Store(true)
 		_, pending, err := s.DeleteDatabases(t.Context(), "", state.DeleteDatabases{Names: []string{"a"}, HardDelete: true}, 0)
 		wantError[*server.DatabaseEraseError](t, err, fault.Unavailable)
@@ -47,7 +47,7 @@ func TestServer_FilesThatCannotBeErasedGoAtTheNextStart(t *testing.T) {
 		on.Store(false)
 		mustClose(t, s)
 		s = open(t, options(disk))
-		waitGone(t, s)
+		waitAllDeleted(t, s)
 		if exists(t, disk, "data/Databases/a") {
 			t.Errorf("%v: files are left", kind)
 		}
@@ -73,7 +73,7 @@ func TestOpen_ReportsDiskErrors(t *testing.T) {
 }
 
 // After the Raft log has failed, no more commands are committed, but open databases keep working.
-func TestServer_FailedLogLeavesDatabasesAlone(t *testing.T) {
+func TestServer_FailedLogDoesNotAffectOpenDatabases(t *testing.T) {
 	t.Parallel()
 	disk := errorfs.New(memfs.New())
 	var on atomic.Bool
@@ -83,7 +83,7 @@ func TestServer_FailedLogLeavesDatabasesAlone(t *testing.T) {
 	}
 	defer func() { _ = s.Close() }() // reports the failed log
 	create(t, s, "a")
-	disk.Fail(failing(&on, "System", errorfs.WriteAt, errorfs.Sync))
+	disk.Fail(failWhile(&on, "System", errorfs.WriteAt, errorfs.Sync))
 	on.Store(true)
 	for range 2 { // the first call causes the failure, and the second finds the log failed
 		_, err = s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "b"})

@@ -8,17 +8,17 @@ import (
 
 // newFollower returns a follower that tracks the saved positions of the subscriptions and ETL tasks
 // on the open replica, regardless of which nodes own them.
-func (u *localReplica) newFollower(s *Server) *feed.Follower {
+func (r *localReplica) newFollower(s *Server) *feed.Follower {
 	tasks := func() (list []feed.Task, changed <-chan struct{}, ok bool) {
-		now, changed := s.cluster.Changed()
-		d, ok := now.Database(u.Record.Name)
-		if !ok || d.ID != u.Record.ID {
+		st, changed := s.cluster.Changed()
+		d, ok := st.Database(r.Record.Name)
+		if !ok || d.ID != r.Record.ID {
 			return nil, changed, false
 		}
-		return append(u.subscriptions.FeedTasks(d), u.ongoing.Load().FeedTasks(d)...), changed, true
+		return append(r.subscriptions.FeedTasks(d), r.ongoing.Load().FeedTasks(d)...), changed, true
 	}
 	return feed.NewFollower(feed.FollowerOptions{
-		DB: u.DB, Logger: s.log, Prefixes: []string{subscriptions.ConsumerPrefix, etl.ConsumerPrefix},
+		DB: r.DB, Logger: s.log, Prefixes: []string{subscriptions.ConsumerPrefix, etl.ConsumerPrefix},
 		Tasks: tasks, HeldTombstonesMax: s.config.HeldTombstonesMax,
 	})
 }

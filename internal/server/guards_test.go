@@ -36,9 +36,9 @@ func TestTransact_GuardsDocumentsOfAnotherDatabase(t *testing.T) {
 	db := create(t, s, "db")
 	data, err := jsondoc.Parse([]byte(`{"v":1}`))
 	if err == nil {
-		err = db.Do(t.Context(), &database.Decided{
-			Decision: docstore.Decision{Index: 9000, ID: originalID},
-			Writes:   []database.DecidedWrite{{ID: "x", Data: data}},
+		err = db.Do(t.Context(), &database.ApplyClusterTx{
+			Tx:     docstore.ClusterTx{Index: 9000, ID: originalID},
+			Writes: []database.ClusterTxWrite{{ID: "x", Data: data}},
 		})
 	}
 	if err != nil {
@@ -66,11 +66,11 @@ func TestTransact_RefusesWhenTheDatabaseIsAheadOfTheLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := saveX(t, s, "", `{"v":2}`); !errors.As(err, new(*clustertx.LogBehindError)) {
-		t.Errorf("got %v and documents %v, want a LogBehindError", err, bodies(t, db))
+		t.Errorf("got %v and documents %v, want a LogBehindError", err, documentBodies(t, db))
 	}
 }
 
-func TestSettleTransactions_KeepsRowsWhileABackupHoldsThem(t *testing.T) {
+func TestApplyPending_KeepsTransactionsWhileABackupHoldsThem(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
 	db := create(t, s, "db")

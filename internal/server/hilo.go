@@ -27,13 +27,13 @@ const (
 // replaced by older ones, which lack ranges that were issued under that tag. Until the replica has
 // caught up with a majority, each range therefore gets a random tag of its own.
 func (s *Server) HiLoTag(ctx context.Context, name string) (string, error) {
-	u, err := s.settled(ctx, name)
+	r, err := s.awaitSettled(ctx, name)
 	if err != nil {
 		return "", err
 	}
 	tag := s.NodeTag()
-	peers := slices.DeleteFunc(replica.ConfirmingNodes(&u.Latest().Topology), func(t string) bool { return t == tag })
-	if u.synced.wait(ctx, peers) {
+	peers := slices.DeleteFunc(replica.ConfirmingNodes(&r.Latest().Topology), func(t string) bool { return t == tag })
+	if r.synced.wait(ctx, peers) {
 		return tag, nil
 	}
 	random := s.newRand()

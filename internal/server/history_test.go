@@ -17,10 +17,10 @@ import (
 func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		o, _ := watched(&gauge{available: 400})
+		o, _ := monitoredOptions(&fakeMeminfo{available: 400})
 		s := open(t, o)
 		db := create(t, s, "db")
-		mustSubscribe(t, s, definedAs("orders", "Orders"))
+		mustSubscribe(t, s, subscriptionTo("orders", "Orders"))
 		wantEtags := func(want ...int64) {
 			t.Helper()
 			var got []int64
@@ -35,9 +35,9 @@ func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 				t.Errorf("etags (-got +want):\n%s", diff)
 			}
 		}
-		passSeconds(11)
+		advanceSeconds(11)
 		fill(t, db, "Orders", 3)
-		passSeconds(10)
+		advanceSeconds(10)
 		wantEtags(0, 0, 3, 3)
 
 		w := mustConnect(t, s, "orders", subscription.WorkerOptions{ID: "w", MaxDocs: 2})
@@ -48,7 +48,7 @@ func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		passSeconds(5)
+		advanceSeconds(5)
 		list, owner, err := s.Subscriptions().DeliveryHistory(t.Context(), "db", taskconfig.Ref{Name: "orders"})
 		var got [][2]int64
 		for _, sample := range list {
@@ -60,23 +60,23 @@ func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 	})
 }
 
-func TestHistory_OfASubscriptionComesFromItsOwner(t *testing.T) {
+func TestHistory_FetchesSubscriptionSamplesFromOwner(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		all := threeConfigured(t)
+		all := startThreeNodes(t)
 		a, c := all[0], all[2]
-		c.machine = new(memory.Look(&gauge{available: 400}))
+		c.machine = new(memory.Detect(&fakeMeminfo{available: 400}))
 		c.restart()
-		passSeconds(2)
+		advanceSeconds(2)
 		if _, err := a.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "db", ReplicationFactor: 3}); err != nil {
 			t.Fatal(err)
 		}
-		onC := definedAs("orders", "Orders")
+		onC := subscriptionTo("orders", "Orders")
 		onC.Mentor = new("C")
 		mustSubscribe(t, a.Server, onC)
-		passSeconds(1)
+		advanceSeconds(1)
 		fill(t, mustFind(t, c.Server, "db"), "Orders", 3)
-		passSeconds(5)
+		advanceSeconds(5)
 		list, owner, err := a.Subscriptions().DeliveryHistory(t.Context(), "db", taskconfig.Ref{Name: "orders"})
 		if err != nil || owner != "C" || len(list) == 0 || list[len(list)-1].Value.Lag.Items != 3 || !list[len(list)-1].Value.LagKnown {
 			t.Errorf("node A reports %+v for owner %q: %v", list, owner, err)

@@ -21,11 +21,11 @@ import (
 
 // queryAutoIndex finds or creates the auto-index for the given fields of a collection, waits until
 // it is up to date, and reads from it.
-func ask(t *testing.T, s *server.Server, db *database.DB, collection string, paths ...string) {
+func queryAutoIndex(t *testing.T, s *server.Server, db *database.DB, collection string, paths ...string) {
 	t.Helper()
-	n := index.Need{Collection: collection}
+	n := index.Requirements{Collection: collection}
 	for _, path := range paths {
-		n.Fields = append(n.Fields, index.NeedField{Path: path})
+		n.Fields = append(n.Fields, index.RequiredField{Path: path})
 	}
 	x, missing := db.Indexes().Find(n)
 	if x == nil {
@@ -41,7 +41,7 @@ func ask(t *testing.T, s *server.Server, db *database.DB, collection string, pat
 	if err := x.Wait(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	r, err := x.Read()
+	r, err := x.OpenSnapshot()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,18 +62,18 @@ func wantIndexes(t *testing.T, db *database.DB, want ...string) {
 }
 
 // An auto-index is removed 15 seconds after an index with more fields has superseded it.
-func TestServer_RemovesAutoIndexesThatNobodyNeeds(t *testing.T) {
+func TestServer_RemovesSupersededAutoIndexes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		o := options(memfs.New(memfs.WithoutCrashes()))
 		o.Now = time.Now
 		s := open(t, o)
 		db := create(t, s, "Shop")
-		ask(t, s, db, "Users", "name")
-		ask(t, s, db, "Users", "age")
-		passSeconds(14)
+		queryAutoIndex(t, s, db, "Users", "name")
+		queryAutoIndex(t, s, db, "Users", "age")
+		advanceSeconds(14)
 		wantIndexes(t, db, "Auto/Users/ByageAndname", "Auto/Users/Byname")
-		passSeconds(2)
+		advanceSeconds(2)
 		wantIndexes(t, db, "Auto/Users/ByageAndname")
 		mustClose(t, s)
 	})
@@ -81,12 +81,12 @@ func TestServer_RemovesAutoIndexesThatNobodyNeeds(t *testing.T) {
 
 // The indexes of an encrypted database reveal nothing about its documents, either in the contents
 // or in the names of their files, and they are reopened with the database.
-func TestIndexes_OfEncryptedDatabase(t *testing.T) {
+func TestIndexes_AreEncryptedWithTheirDatabase(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowed...))
+	s := open(t, options(disk, allowEncryption...))
 	db := mustCreateEncrypted(t, s, "Secret")
-	write(t, db, "a")
+	writeMarked(t, db, "a")
 	doc, err := jsondoc.Parse([]byte(`{"sobriquet":"` + marker + `","@metadata":{"@collection":"Spies"}}`))
 	if err != nil {
 		t.Fatal(err)
@@ -94,16 +94,16 @@ func TestIndexes_OfEncryptedDatabase(t *testing.T) {
 	if err := db.Do(t.Context(), &database.Put{In: docstore.Put{ID: "spies/1", Expected: docstore.Any(), Data: doc}}); err != nil {
 		t.Fatal(err)
 	}
-	ask(t, s, db, "Spies", "sobriquet")
+	queryAutoIndex(t, s, db, "Spies", "sobriquet")
 	mustClose(t, s)
-	wantNowhere(t, disk, []byte(marker), []byte(marker[:12]))
+	wantNotOnDisk(t, disk, []byte(marker), []byte(marker[:12]))
 	for _, name := range disk.Files() {
 		if strings.Contains(name, "sobriquet") {
 			t.Errorf("the file name %s reveals a field", name)
 		}
 	}
 	s = open(t, options(disk))
-	x, _ := mustFind(t, s, "Secret").Indexes().Find(index.Need{Collection: "Spies", Fields: []index.NeedField{{Path: "sobriquet"}}})
+	x, _ := mustFind(t, s, "Secret").Indexes().Find(index.Requirements{Collection: "Spies", Fields: []index.RequiredField{{Path: "sobriquet"}}})
 	if x == nil {
 		t.Fatal("the index is gone")
 	}

@@ -24,18 +24,18 @@ import (
 // data is the file system of the databases. disk is the file system of the master key file, if the
 // settings name one.
 func keyringOptions(c config.Config, data, disk vfs.FS, random io.Reader, now func() time.Time) keyring.Options {
-	at := layout{root: c.DataDir}
+	dirs := layout{root: c.DataDir}
 	o := keyring.Options{
-		FS: data, Databases: at.databases(), Random: random, Now: now, Memory: secret.Options{MustLock: c.Encryption.MustLock},
+		FS: data, Databases: dirs.databases(), Random: random, Now: now, Memory: secret.Options{MustLock: c.Encryption.MustLock},
 		Others: []keyring.Database{security.ClusterKey(c.DataDir)},
-		Master: keyring.Master{
-			Path: at.masterKey(), MakeFile: true,
+		Master: keyring.MasterSource{
+			Path: dirs.masterKey(), CreateIfMissing: true,
 			Program: c.Encryption.MasterKeyProgram, Arguments: c.Encryption.MasterKeyArguments, Timeout: c.Encryption.MasterKeyTimeout,
 			Text: c.Encryption.MasterKeyText,
 		},
 	}
-	if named := c.Encryption.MasterKeyPath; named != "" {
-		o.Master.FS, o.Master.Path, o.Master.MakeFile = disk, filepath.ToSlash(named), false
+	if keyPath := c.Encryption.MasterKeyPath; keyPath != "" {
+		o.Master.FS, o.Master.Path, o.Master.CreateIfMissing = disk, filepath.ToSlash(keyPath), false
 	}
 	return o
 }
@@ -44,7 +44,7 @@ func keyringOptions(c config.Config, data, disk vfs.FS, random io.Reader, now fu
 // the directory. It never creates a master key.
 func OpenKeyring(c config.Config, disk vfs.FS, random io.Reader, now func() time.Time) *keyring.Keyring {
 	o := keyringOptions(c, disk, disk, random, now)
-	o.Master.MakeFile = false
+	o.Master.CreateIfMissing = false
 	return keyring.New(o)
 }
 
@@ -65,18 +65,18 @@ func LockKeyring(c config.Config, disk vfs.FS, random io.Reader, now func() time
 
 // KeyringDatabase returns the value that identifies the named database to the keyring, regardless
 // of the database's ID.
-func KeyOf(c config.Config, name string) keyring.Database {
+func KeyringDatabase(c config.Config, name string) keyring.Database {
 	return keyring.Database{Name: name, Dir: layout{root: c.DataDir}.database(name)}
 }
 
 // checkEncryption reports whether record asks for an encrypted database. It returns an
 // *EncryptionRefusedError if the record does, but the database cannot be encrypted.
-func (s *Server) mayEncrypt(ctx context.Context, name string, record json.RawMessage) (bool, error) {
+func (s *Server) checkEncryption(ctx context.Context, name string, record json.RawMessage) (bool, error) {
 	wanted, err := state.WantsEncryption(record)
 	if err != nil || !wanted {
 		return false, err
 	}
-	if err := s.mayHandleKeys(ctx); err != nil {
+	if err := s.checkKeyTransport(ctx); err != nil {
 		return false, &EncryptionRefusedError{Name: name, Cause: err}
 	}
 	if err := s.keys.Ready(ctx); err != nil {
@@ -89,12 +89,12 @@ type overTLSKey struct{}
 
 // WithTLS marks ctx as the context of a request that arrived over TLS, and may therefore carry
 // encryption keys.
-func OverTLS(ctx context.Context) context.Context { return context.WithValue(ctx, overTLSKey{}, true) }
+func WithTLS(ctx context.Context) context.Context { return context.WithValue(ctx, overTLSKey{}, true) }
 
 // checkKeyTransport checks that the request of ctx and its response may carry keys. It returns an
 // *UnsecuredError if the request may have arrived without TLS, unless the settings allow that.
-func (s *Server) mayHandleKeys(ctx context.Context) error {
-	if ctx.Value(overTLSKey{}) == nil && s.config.HasPlainURL() && !s.config.Encryption.Unsecured {
+func (s *Server) checkKeyTransport(ctx context.Context) error {
+	if ctx.Value(overTLSKey{}) == nil && s.config.HasPlainURL() && !s.config.Encryption.AllowWithoutTLS {
 		return &UnsecuredError{HasTLS: s.config.Secured()}
 	}
 	return nil
@@ -107,7 +107,7 @@ func (s *Server) mayHandleKeys(ctx context.Context) error {
 // A database that has no data file yet gets a new key, unless a key was stored for it or other
 // nodes have replicas of it. A database that has a data file but no key is not opened: either its
 // key is lost, or the files belong to an earlier, unencrypted database with the same name.
-func (s *Server) encryption(ctx context.Context, record *state.Database) (*storage.Encryption, error) {
+func (s *Server) loadEncryption(ctx context.Context, record *state.Database) (*storage.Encryption, error) {
 	if !record.Encrypted {
 		return nil, nil
 	}
@@ -132,7 +132,7 @@ func (s *Server) encryption(ctx context.Context, record *state.Database) (*stora
 	if !key.Locked() {
 		s.log.Warn("key not locked in memory", "db", record.Name)
 	}
-	return &storage.Encryption{Key: key, Memory: s.decrypted, Random: s.secrets}, nil
+	return &storage.Encryption{Key: key, Memory: s.pageMemory, Random: s.cryptoRand}, nil
 }
 
 // databaseKey returns the key of an encrypted database, with which the cluster encrypts the data
@@ -140,17 +140,17 @@ func (s *Server) encryption(ctx context.Context, record *state.Database) (*stora
 // for example while the database is being opened, loads the key from its file. If the database is
 // just being created, it waits for that. The caller must not destroy the key; the garbage collector
 // does.
-func (s *Server) keyOf(d *state.Database) (*secret.Sealed, error) {
-	if u, ok := s.replicas.Load().find(d.Name); ok && u.Record.ID == d.ID {
+func (s *Server) databaseKey(d *state.Database) (*secret.Sealed, error) {
+	if r, ok := s.replicas.Load().find(d.Name); ok && r.Record.ID == d.ID {
 		select {
-		case <-u.settled:
-			if u.Key != nil {
-				return u.Key, nil
+		case <-r.settled:
+			if r.Key != nil {
+				return r.Key, nil
 			}
 		default:
 		}
 	}
-	ctx, cancel := s.bounded(context.Background())
+	ctx, cancel := s.withOperationTimeout(context.Background())
 	defer cancel()
 	key, err := s.keys.Load(ctx, keyring.Database{Name: d.Name, ID: d.ID, Dir: s.layout.database(d.Name)})
 	if _, missing := errors.AsType[*keyring.KeyMissingError](err); !missing {
@@ -159,8 +159,8 @@ func (s *Server) keyOf(d *state.Database) (*secret.Sealed, error) {
 	if _, cause := s.awaitReplicaMap(ctx, s.cluster.State().Index); cause != nil {
 		return nil, cause
 	}
-	if u, cause := s.settled(ctx, d.Name); cause == nil && u.Record.ID == d.ID && u.Key != nil {
-		return u.Key, nil
+	if r, cause := s.awaitSettled(ctx, d.Name); cause == nil && r.Record.ID == d.ID && r.Key != nil {
+		return r.Key, nil
 	}
 	return nil, err
 }
@@ -172,7 +172,7 @@ func (s *Server) keyOf(d *state.Database) (*secret.Sealed, error) {
 // StoreKey returns an *EncryptionRefusedError, a *state.InvalidNameError, a
 // *state.DatabaseExistsError, a *keyring.KeyExistsError or a disk error.
 func (s *Server) StoreKey(ctx context.Context, name string, key *[secret.KeyBytes]byte) error {
-	if err := s.mayHandleKeys(ctx); err != nil {
+	if err := s.checkKeyTransport(ctx); err != nil {
 		return &EncryptionRefusedError{Name: name, Cause: err}
 	}
 	if err := state.ValidateName(name); err != nil {
@@ -181,7 +181,7 @@ func (s *Server) StoreKey(ctx context.Context, name string, key *[secret.KeyByte
 	if d, ok := s.cluster.State().Database(name); ok && !s.lacksKey(d) {
 		return &state.DatabaseExistsError{Name: d.Name}
 	}
-	err := s.keys.Store(ctx, KeyOf(s.config, name), key)
+	err := s.keys.Store(ctx, KeyringDatabase(s.config, name), key)
 	if _, unavailable := errors.AsType[*keyring.SourceError](err); unavailable {
 		return &EncryptionRefusedError{Name: name, Cause: err}
 	}
@@ -191,27 +191,27 @@ func (s *Server) StoreKey(ctx context.Context, name string, key *[secret.KeyByte
 // lacksKey reports whether d is an encrypted database with several replicas, and the replica on
 // this node is still waiting for its key.
 func (s *Server) lacksKey(d *state.Database) bool {
-	has, err := s.keys.Has(KeyOf(s.config, d.Name))
+	has, err := s.keys.Has(KeyringDatabase(s.config, d.Name))
 	return err == nil && !has && d.Encrypted && d.Topology.Has(s.NodeTag()) && len(d.Topology.Nodes()) > 1
 }
 
 // NewKey fills key with a new database key from the server's cryptographic random source.
 func (s *Server) NewKey(ctx context.Context, key *[secret.KeyBytes]byte) error {
-	if err := s.mayHandleKeys(ctx); err != nil {
+	if err := s.checkKeyTransport(ctx); err != nil {
 		return err
 	}
-	_, err := io.ReadFull(s.secrets, key[:])
+	_, err := io.ReadFull(s.cryptoRand, key[:])
 	return err
 }
 
 // PageMemoryStats returns statistics of the memory that holds decrypted pages.
-func (s *Server) MemoryOfSecrets() secret.Stats { return s.decrypted.Stats() }
+func (s *Server) PageMemoryStats() secret.Stats { return s.pageMemory.Stats() }
 
 // closeKeys closes the keyring and releases the memory for decrypted pages. The memory is not
 // released if a reader that has outlived its database still holds pages.
-func (s *Server) forgetSecrets() {
+func (s *Server) closeKeys() {
 	s.keys.Close()
-	if s.decrypted.Stats().UsedBytes == 0 {
-		s.decrypted.Close()
+	if s.pageMemory.Stats().UsedBytes == 0 {
+		s.pageMemory.Close()
 	}
 }

@@ -26,7 +26,7 @@ import (
 
 // allowEncryption holds the settings that let a server without TLS create encrypted databases. They
 // also tolerate a failure to lock memory, which some test machines do not permit.
-var allowed = []string{
+var allowEncryption = []string{
 	"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true",
 }
 
@@ -50,9 +50,9 @@ func mustCreateEncrypted(t testing.TB, s *server.Server, name string) *database.
 }
 
 // writeMarked stores a document that contains the marker.
-func write(t *testing.T, db *database.DB, id string) {
+func writeMarked(t *testing.T, db *database.DB, id string) {
 	t.Helper()
-	put(t, db, marker+id)
+	putHiLo(t, db, marker+id)
 }
 
 // wantDocument fails the test unless the document that writeMarked stored for id exists.
@@ -71,7 +71,7 @@ func wantDocument(t *testing.T, db *database.DB, id string) {
 }
 
 // wantNotOnDisk fails the test if any file on the disk contains one of words.
-func wantNowhere(t testing.TB, disk *memfs.FS, words ...[]byte) {
+func wantNotOnDisk(t testing.TB, disk *memfs.FS, words ...[]byte) {
 	t.Helper()
 	for _, name := range disk.Files() {
 		content, err := vfs.ReadFile(disk, name)
@@ -89,22 +89,22 @@ func wantNowhere(t testing.TB, disk *memfs.FS, words ...[]byte) {
 	}
 }
 
-func TestEncrypted_LivesLikeAnyOther(t *testing.T) {
+func TestEncrypted_SupportsFullLifeCycle(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowed...))
+	s := open(t, options(disk, allowEncryption...))
 	db := mustCreateEncrypted(t, s, "Secret")
-	write(t, db, "a")
-	wantNowhere(t, disk, []byte(marker))
+	writeMarked(t, db, "a")
+	wantNotOnDisk(t, disk, []byte(marker))
 	mustClose(t, s)
-	wantNowhere(t, disk, []byte(marker))
+	wantNotOnDisk(t, disk, []byte(marker))
 
 	s = open(t, options(disk)) // an existing database opens without the setting
 	wantDocument(t, mustFind(t, s, "secret"), "a")
 	if record, _ := s.Cluster().State().Database("Secret"); !record.Encrypted {
 		t.Errorf("%+v", record)
 	}
-	write(t, mustFind(t, s, "secret"), "b")
+	writeMarked(t, mustFind(t, s, "secret"), "b")
 	if got := status(s); got != "Secret+" {
 		t.Error(got)
 	}
@@ -125,7 +125,7 @@ func TestEncrypted_LivesLikeAnyOther(t *testing.T) {
 	}
 }
 
-func TestEncrypted_NeedsTLSOrThatSomebodyAcceptsTheRisk(t *testing.T) {
+func TestEncrypted_RequiresTLSOrExplicitOptIn(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New()))
 	err := createEncrypted(t, s, "Secret")
@@ -144,9 +144,9 @@ func TestEncrypted_NeedsTLSOrThatSomebodyAcceptsTheRisk(t *testing.T) {
 }
 
 // A missing master key is reported before the cluster commits anything.
-func TestEncrypted_WithoutAMasterKeyNothingIsMade(t *testing.T) {
+func TestEncrypted_IsNotCreatedWithoutMasterKey(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New(), append(allowed, "--Security.MasterKey.Path=no/such.key")...))
+	s := open(t, options(memfs.New(), append(allowEncryption, "--Security.MasterKey.Path=no/such.key")...))
 	err := createEncrypted(t, s, "Secret")
 	wantError[*server.EncryptionRefusedError](t, err, fault.Invalid)
 	wantError[*keyring.SourceError](t, err, fault.Invalid)
@@ -156,7 +156,7 @@ func TestEncrypted_WithoutAMasterKeyNothingIsMade(t *testing.T) {
 }
 
 // writeMasterKey writes a master key file, and returns the setting that selects it.
-func masterFile(t testing.TB, disk vfs.FS, name string, first byte) string {
+func writeMasterKey(t testing.TB, disk vfs.FS, name string, first byte) string {
 	t.Helper()
 	if err := disk.MkdirAll("keys"); err != nil {
 		t.Fatal(err)
@@ -169,51 +169,51 @@ func masterFile(t testing.TB, disk vfs.FS, name string, first byte) string {
 
 // With the wrong master key, the encrypted database fails to load and reports why, while all other
 // databases keep working. With the right key it loads again.
-func TestEncrypted_WrongMasterKeyHarmsNoOther(t *testing.T) {
+func TestEncrypted_WrongMasterKeyDoesNotAffectOtherDatabases(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	right, wrong := masterFile(t, disk, "right", 1), masterFile(t, disk, "wrong", 2)
-	s := open(t, options(disk, append(allowed, right)...))
-	write(t, mustCreateEncrypted(t, s, "Secret"), "a")
-	write(t, create(t, s, "plain"), "a")
+	right, wrong := writeMasterKey(t, disk, "right", 1), writeMasterKey(t, disk, "wrong", 2)
+	s := open(t, options(disk, append(allowEncryption, right)...))
+	writeMarked(t, mustCreateEncrypted(t, s, "Secret"), "a")
+	writeMarked(t, create(t, s, "plain"), "a")
 	mustClose(t, s)
 
-	s = open(t, options(disk, append(allowed, wrong)...))
+	s = open(t, options(disk, append(allowEncryption, wrong)...))
 	_, err := s.Database(t.Context(), "Secret")
 	wantError[*replica.LoadError](t, err, fault.Unavailable)
 	wantError[*keyring.WrongMasterError](t, err, fault.Unavailable)
 	wantDocument(t, mustFind(t, s, "plain"), "a")
-	write(t, mustCreateEncrypted(t, s, "other"), "a") // new databases can be created under the current master key
+	writeMarked(t, mustCreateEncrypted(t, s, "other"), "a") // new databases can be created under the current master key
 	if got := status(s); got != "other+ plain+ Secret!" {
 		t.Error(got)
 	}
 	mustClose(t, s)
 
-	s = open(t, options(disk, append(allowed, right)...))
+	s = open(t, options(disk, append(allowEncryption, right)...))
 	wantDocument(t, mustFind(t, s, "Secret"), "a")
 	_, err = s.Database(t.Context(), "other")
 	wantError[*keyring.WrongMasterError](t, err, fault.Unavailable)
 }
 
 // Database files whose key is missing are not overwritten by a new database.
-func TestEncrypted_LostKeyFileIsTold(t *testing.T) {
+func TestEncrypted_ReportsMissingKeyFile(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowed...))
-	write(t, mustCreateEncrypted(t, s, "Secret"), "a")
+	s := open(t, options(disk, allowEncryption...))
+	writeMarked(t, mustCreateEncrypted(t, s, "Secret"), "a")
 	mustClose(t, s)
-	kept, err := vfs.ReadFile(disk, "data/Databases/secret/key")
+	keyFile, err := vfs.ReadFile(disk, "data/Databases/secret/key")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := disk.Remove("data/Databases/secret/key"); err != nil {
 		t.Fatal(err)
 	}
-	s = open(t, options(disk, allowed...))
+	s = open(t, options(disk, allowEncryption...))
 	_, err = s.Database(t.Context(), "Secret")
 	wantError[*keyring.KeyMissingError](t, err, fault.Unavailable)
 	mustClose(t, s)
-	if err := vfs.WriteFileDurable(disk, "data/Databases/secret/key", kept); err != nil {
+	if err := vfs.WriteFileDurable(disk, "data/Databases/secret/key", keyFile); err != nil {
 		t.Fatal(err)
 	}
 	wantDocument(t, mustFind(t, open(t, options(disk)), "Secret"), "a")
@@ -223,9 +223,9 @@ func TestEncrypted_LostKeyFileIsTold(t *testing.T) {
 func TestEncrypted_SwappedFilesAreRefused(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowed...))
+	s := open(t, options(disk, allowEncryption...))
 	for _, name := range []string{"one", "two", "three"} {
-		write(t, mustCreateEncrypted(t, s, name), "a")
+		writeMarked(t, mustCreateEncrypted(t, s, name), "a")
 	}
 	mustClose(t, s)
 	copyFile := func(from, to string) {
@@ -249,10 +249,10 @@ func TestEncrypted_SwappedFilesAreRefused(t *testing.T) {
 	wantError[*storage.KeyError](t, err, fault.Unavailable)
 }
 
-func TestStoreKey_IsTheKeyOfTheDatabaseMadeNext(t *testing.T) {
+func TestStoreKey_SetsKeyOfDatabaseCreatedLater(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowed...))
+	s := open(t, options(disk, allowEncryption...))
 	var key [32]byte
 	if err := s.NewKey(t.Context(), &key); err != nil {
 		t.Fatal(err)
@@ -262,10 +262,10 @@ func TestStoreKey_IsTheKeyOfTheDatabaseMadeNext(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantError[*keyring.KeyExistsError](t, s.StoreKey(t.Context(), "secret", new([32]byte)), fault.Conflict)
-	write(t, mustCreateEncrypted(t, s, "Secret"), "a")
+	writeMarked(t, mustCreateEncrypted(t, s, "Secret"), "a")
 	wantError[*state.DatabaseExistsError](t, s.StoreKey(t.Context(), "SECRET", new([32]byte)), fault.Conflict)
 	wantError[*state.InvalidNameError](t, s.StoreKey(t.Context(), "../x", new([32]byte)), fault.Invalid)
-	wantNowhere(t, disk, given[:], []byte(base64.StdEncoding.EncodeToString(given[:])))
+	wantNotOnDisk(t, disk, given[:], []byte(base64.StdEncoding.EncodeToString(given[:])))
 	mustClose(t, s)
 
 	o := options(disk)
@@ -273,7 +273,7 @@ func TestStoreKey_IsTheKeyOfTheDatabaseMadeNext(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sealed, err := k.Load(t.Context(), server.KeyOf(o.Config, "Secret"))
+	sealed, err := k.Load(t.Context(), server.KeyringDatabase(o.Config, "Secret"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -287,7 +287,7 @@ func TestStoreKey_IsTheKeyOfTheDatabaseMadeNext(t *testing.T) {
 	}
 }
 
-func TestLockKeyring_WantsADataDirectoryOfItsOwn(t *testing.T) {
+func TestLockKeyring_RequiresExistingUnusedDataDirectory(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
 	o := options(disk)
@@ -306,32 +306,32 @@ func TestLockKeyring_WantsADataDirectoryOfItsOwn(t *testing.T) {
 // and no database loses its key.
 func TestEncrypted_SurvivesPowerCut(t *testing.T) {
 	t.Parallel()
-	begun := memfs.New()
-	mustClose(t, open(t, options(begun, allowed...)))
+	baseline := memfs.New()
+	mustClose(t, open(t, options(baseline, allowEncryption...)))
 	step := 1
 	if testing.Short() {
 		step = 7
 	}
-	for op := begun.OpCount(); ; op += step {
+	for op := baseline.OpCount(); ; op += step {
 		disk := memfs.New(memfs.DieAtOp(op))
-		s, err := server.Open(options(disk, allowed...))
+		s, err := server.Open(options(disk, allowEncryption...))
 		if err != nil {
 			t.Fatalf("op %d: %v", op, err)
 		}
 		err = createEncrypted(t, s, "Secret")
 		_ = s.Close() // fails because the disk has lost power
 		for _, mode := range memfs.CrashModes() {
-			again := open(t, options(disk.AfterCrash(mode, uint64(op)), allowed...))
-			_, known := again.Cluster().State().Database("Secret")
+			restarted := open(t, options(disk.AfterCrash(mode, uint64(op)), allowEncryption...))
+			_, known := restarted.Cluster().State().Database("Secret")
 			switch {
 			case known:
-				write(t, mustFind(t, again, "Secret"), "a")
+				writeMarked(t, mustFind(t, restarted, "Secret"), "a")
 			case err == nil:
 				t.Errorf("op %d, %v: acknowledged, and gone", op, mode)
 			default:
-				write(t, mustCreateEncrypted(t, again, "Secret"), "a")
+				writeMarked(t, mustCreateEncrypted(t, restarted, "Secret"), "a")
 			}
-			mustClose(t, again)
+			mustClose(t, restarted)
 		}
 		if err == nil {
 			return
@@ -343,24 +343,24 @@ func TestEncrypted_SurvivesPowerCut(t *testing.T) {
 func TestEncrypted_IsCompactedWithItsKey(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowed...))
-	write(t, mustCreateEncrypted(t, s, "Secret"), "a")
+	s := open(t, options(disk, allowEncryption...))
+	writeMarked(t, mustCreateEncrypted(t, s, "Secret"), "a")
 	if _, err := s.Compact(t.Context(), "Secret", func(database.CompactionProgress) {}); err != nil {
 		t.Fatal(err)
 	}
 	wantDocument(t, mustFind(t, s, "Secret"), "a")
 	mustClose(t, s)
-	wantNowhere(t, disk, []byte(marker))
+	wantNotOnDisk(t, disk, []byte(marker))
 	wantDocument(t, mustFind(t, open(t, options(disk)), "Secret"), "a")
 }
 
 // The server releases the memory of decrypted pages once no database uses it.
-func TestEncrypted_MemoryIsGivenBack(t *testing.T) {
-	s := open(t, options(memfs.New(), allowed...))
+func TestEncrypted_ReleasesPageMemory(t *testing.T) {
+	s := open(t, options(memfs.New(), allowEncryption...))
 	db := mustCreateEncrypted(t, s, "Secret")
-	write(t, db, "a")
+	writeMarked(t, db, "a")
 	wantDocument(t, db, "a")
-	if got := s.MemoryOfSecrets(); got.Bytes == 0 {
+	if got := s.PageMemoryStats(); got.Bytes == 0 {
 		t.Errorf("%+v: decrypted pages are not in the page memory", got)
 	}
 	_, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"Secret"}, Disabled: true})
@@ -368,21 +368,21 @@ func TestEncrypted_MemoryIsGivenBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustClose(t, s)
-	if got := s.MemoryOfSecrets(); got.Bytes != 0 {
+	if got := s.PageMemoryStats(); got.Bytes != 0 {
 		t.Errorf("after Close: %+v", got)
 	}
 }
 
 // A command that reaches a new encrypted database before its key exists waits for the key.
-func TestEncrypted_ValuesWhileItIsMade(t *testing.T) {
+func TestEncrypted_ValuesWaitForKeyDuringCreation(t *testing.T) {
 	t.Parallel()
-	s := open(t, options(memfs.New(), allowed...))
+	s := open(t, options(memfs.New(), allowEncryption...))
 	for i := range 20 {
 		name := fmt.Sprint("db", i)
-		made := make(chan error, 1)
-		go func() { made <- createEncrypted(t, s, name) }()
+		created := make(chan error, 1)
+		go func() { created <- createEncrypted(t, s, name) }()
 		for {
-			_, err := s.ProposeValues(t.Context(), "", values.NextIdentities{Name: name, Takes: []values.IdentityTake{{Identity: "a|", Count: 1}}})
+			_, err := s.ProposeValues(t.Context(), "", values.NextIdentities{Name: name, Takes: []values.IdentityRequest{{Identity: "a|", Count: 1}}})
 			if err == nil {
 				break
 			}
@@ -391,7 +391,7 @@ func TestEncrypted_ValuesWhileItIsMade(t *testing.T) {
 			}
 			runtime.Gosched()
 		}
-		if err := <-made; err != nil {
+		if err := <-created; err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -400,42 +400,42 @@ func TestEncrypted_ValuesWhileItIsMade(t *testing.T) {
 // The documents and IDs of cluster-wide transactions, compare-exchange values and identities all
 // pass through the Raft log, which must not contain them in plaintext. With the wrong master key, a
 // committed transaction stays pending; with the right key, it is applied.
-func TestEncrypted_ClusterHoldsNothingInClear(t *testing.T) {
+func TestEncrypted_ClusterStoresNoPlaintext(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowed...))
+	s := open(t, options(disk, allowEncryption...))
 	mustCreateEncrypted(t, s, "db")
-	w, err := load(t.Context(), s, marker+"a")
+	session, err := loadSession(t.Context(), s, marker+"a")
 	if err == nil {
-		_, err = w.save(t.Context(), "", func(string) string { return `{"is":"` + marker + `"}` })
+		_, err = session.save(t.Context(), "", func(string) string { return `{"is":"` + marker + `"}` })
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, cmd := range []state.Command{
 		values.PutCompareExchange{Name: "db", Key: marker, Value: json.RawMessage(`{"Object":"` + marker + `"}`)},
-		values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: marker + "|", Count: 1}}},
+		values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: marker + "|", Count: 1}}},
 	} {
 		if _, err := s.ProposeValues(t.Context(), "", cmd); err != nil {
 			t.Fatal(err)
 		}
 	}
 	// no request applies this one before the restart
-	decided, err := s.ProposeValues(t.Context(), "", values.Transaction{
+	result, err := s.ProposeValues(t.Context(), "", values.Transaction{
 		Name: "db", Documents: []values.DocumentWrite{{ID: marker + "b", Document: json.RawMessage(`{"is":"` + marker + `"}`)}},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	mustClose(t, s)
-	wantNowhere(t, disk, []byte(marker))
+	wantNotOnDisk(t, disk, []byte(marker))
 
 	master, err := vfs.ReadFile(disk, "data/master.key")
 	if err != nil {
 		t.Fatal(err)
 	}
 	s = open(t, options(disk, "--Security.MasterKey.Path=elsewhere"))
-	_, err = s.ClusterTx().DatabaseAt(t.Context(), "db", decided.Index)
+	_, err = s.ClusterTx().DatabaseAt(t.Context(), "db", result.Index)
 	wantError[*replica.LoadError](t, err, fault.Unavailable)
 	if _, err := s.ProposeValues(t.Context(), "", values.PutCompareExchange{Name: "db", Key: marker, Value: json.RawMessage(`{}`)}); err == nil {
 		t.Error("a value of a database without its key was accepted")
@@ -445,9 +445,9 @@ func TestEncrypted_ClusterHoldsNothingInClear(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = open(t, options(disk))
-	if got := bodies(t, mustFind(t, s, "db")); got[marker+"a"] == "" || got[marker+"b"] == "" {
+	if got := documentBodies(t, mustFind(t, s, "db")); got[marker+"a"] == "" || got[marker+"b"] == "" {
 		t.Errorf("documents: %v", got)
 	}
 	mustClose(t, s)
-	wantNowhere(t, disk, []byte(marker))
+	wantNotOnDisk(t, disk, []byte(marker))
 }

@@ -8,27 +8,27 @@ import (
 
 // Names of the files and directories in the data directory.
 const (
-	lockName      = "lock"
-	systemName    = "System"    // storage environment of the Raft log and cluster state
-	databasesName = "Databases" // contains one directory for each database
-	formerName    = "Former"    // files of deleted replicas, and from before a join
-	masterKeyName = "master.key"
-	probeName     = "probe" // written to check that the disk responds
-	eventsName    = "events"
-	roomCheckName = "room.new" // temporary file that checks whether a database fits
+	lockName       = "lock"
+	systemName     = "System"    // storage environment of the Raft log and cluster state
+	databasesName  = "Databases" // contains one directory for each database
+	formerName     = "Former"    // files of deleted replicas, and from before a join
+	masterKeyName  = "master.key"
+	probeName      = "probe" // written to check that the disk responds
+	eventsName     = "events"
+	spaceCheckName = "room.new" // temporary file that checks whether a database fits
 )
 
 // layout computes the paths of files in the data directory.
 type layout struct{ root string }
 
-func (l layout) lock() string      { return path.Join(l.root, lockName) }
-func (l layout) system() string    { return path.Join(l.root, systemName) }
-func (l layout) databases() string { return path.Join(l.root, databasesName) }
-func (l layout) former() string    { return path.Join(l.root, formerName) }
-func (l layout) masterKey() string { return path.Join(l.root, masterKeyName) }
-func (l layout) probe() string     { return path.Join(l.root, probeName) }
-func (l layout) events() string    { return path.Join(l.root, eventsName) }
-func (l layout) roomCheck() string { return path.Join(l.root, roomCheckName) }
+func (l layout) lock() string       { return path.Join(l.root, lockName) }
+func (l layout) system() string     { return path.Join(l.root, systemName) }
+func (l layout) databases() string  { return path.Join(l.root, databasesName) }
+func (l layout) former() string     { return path.Join(l.root, formerName) }
+func (l layout) masterKey() string  { return path.Join(l.root, masterKeyName) }
+func (l layout) probe() string      { return path.Join(l.root, probeName) }
+func (l layout) events() string     { return path.Join(l.root, eventsName) }
+func (l layout) spaceCheck() string { return path.Join(l.root, spaceCheckName) }
 
 // database returns the directory of the named database.
 func (l layout) database(name string) string { return path.Join(l.databases(), replica.DirName(name)) }

@@ -8,11 +8,11 @@ const (
 
 	// retryInterval is how often the server retries after a transient failure, for example to open
 	// a database when the disk is full or an earlier reader still has its files open.
-	retryEvery = 2 * time.Second
+	retryInterval = 2 * time.Second
 
 	// unlockRetryInterval is how often offline work checks whether the last reader of a closed
 	// database has finished. A new replica requests its encryption key at the same interval.
-	unlockRetryEvery = 50 * time.Millisecond
+	unlockRetryInterval = 50 * time.Millisecond
 
 	// unlockRetriesMax limits the wait for the last reader to two minutes. No request should read
 	// for longer.
@@ -20,17 +20,17 @@ const (
 
 	// heartbeatIdleElections is the number of election timeouts without a message from another node
 	// after which the server reconnects to that node.
-	pulseSilence = 3
+	heartbeatIdleElections = 3
 
 	// handoverPollInterval is how often a leaving replica checks whether another replica has all of
 	// its changes. It is short because that is usually the case at once.
-	handOverLookEvery = 20 * time.Millisecond
+	handoverPollInterval = 20 * time.Millisecond
 
 	// peerPollInterval is how often a caller that waits for other nodes checks whether they are
 	// reachable.
-	peersLookEvery = 200 * time.Millisecond
+	peerPollInterval = 200 * time.Millisecond
 
 	// keyWaitMax is how long a new replica of an encrypted database waits for its key. After that,
 	// it reports that the key is missing and retries later.
-	keyWait = 5 * time.Second
+	keyWaitMax = 5 * time.Second
 )

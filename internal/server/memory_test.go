@@ -18,18 +18,18 @@ import (
 )
 
 // fakeMeminfo is a file system whose proc/meminfo reports the available memory that a test has set.
-type gauge struct {
+type fakeMeminfo struct {
 	mu        sync.Mutex // guards available
 	available int64      // in MiB
 }
 
-func (g *gauge) set(mib int64) {
+func (g *fakeMeminfo) set(mib int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.available = mib
 }
 
-func (g *gauge) Open(name string) (fs.File, error) {
+func (g *fakeMeminfo) Open(name string) (fs.File, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	text := fmt.Sprintf("MemTotal: %d kB\nMemAvailable: %d kB\n", 512<<10, g.available<<10)
@@ -38,23 +38,23 @@ func (g *gauge) Open(name string) (fs.File, error) {
 
 // monitoredOptions returns the options of a server on a machine with 512 MiB, whose available
 // memory g reports. It also returns the buffer that receives the server's log.
-func watched(g *gauge) (server.Options, *bytes.Buffer) {
+func monitoredOptions(g *fakeMeminfo) (server.Options, *bytes.Buffer) {
 	o, text := options(memfs.New(), "--Memory.GiveBackAfterIdleInSec=3"), &bytes.Buffer{}
-	machine := memory.Look(g)
+	machine := memory.Detect(g)
 	o.Machine, o.Now = &machine, time.Now
 	o.Logger = slog.New(slog.NewTextHandler(text, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	return o, text
 }
 
-func passSeconds(n int) {
+func advanceSeconds(n int) {
 	time.Sleep(time.Duration(n) * time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
 	synctest.Wait()
 }
 
-func TestServer_SaysWhenMemoryIsLow(t *testing.T) {
+func TestServer_ReportsLowMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &gauge{available: 400}
-		o, text := watched(g)
+		g := &fakeMeminfo{available: 400}
+		o, text := monitoredOptions(g)
 		s := open(t, o)
 		create(t, s, "Shop")
 		want := func(severity memory.Severity, changes int) {
@@ -64,22 +64,22 @@ func TestServer_SaysWhenMemoryIsLow(t *testing.T) {
 				t.Errorf("status %+v, want %v after %d changes", got, severity, changes)
 			}
 		}
-		passSeconds(2)
+		advanceSeconds(2)
 		want(memory.Normal, 0)
-		given := s.Monitor().MemoryStatus().GivenBack
+		releases := s.Monitor().MemoryStatus().GivenBack
 		g.set(30)
-		passSeconds(1)
+		advanceSeconds(1)
 		want(memory.Low, 1)
-		if got := s.Monitor().MemoryStatus(); got.GivenBack != given+1 || got.AvailableBytes != 30<<20 {
-			t.Errorf("status %+v, want one more release of memory than %d", got, given)
+		if got := s.Monitor().MemoryStatus(); got.GivenBack != releases+1 || got.AvailableBytes != 30<<20 {
+			t.Errorf("status %+v, want one more release of memory than %d", got, releases)
 		}
 		g.set(10)
-		passSeconds(1)
+		advanceSeconds(1)
 		want(memory.ExtremelyLow, 2)
 		g.set(400)
-		passSeconds(1)
+		advanceSeconds(1)
 		want(memory.ExtremelyLow, 2)
-		passSeconds(3)
+		advanceSeconds(3)
 		want(memory.Normal, 3)
 		for _, line := range []string{"memory is low", `severity="extremely low"`, "no longer low"} {
 			if !strings.Contains(text.String(), line) {
@@ -89,11 +89,11 @@ func TestServer_SaysWhenMemoryIsLow(t *testing.T) {
 	})
 }
 
-func TestServer_RemembersHowItStood(t *testing.T) {
+func TestServer_RecordsProcessSamples(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o, _ := watched(&gauge{available: 400})
+		o, _ := monitoredOptions(&fakeMeminfo{available: 400})
 		s := open(t, o)
-		passSeconds(12)
+		advanceSeconds(12)
 		list := s.Monitor().ProcessSamples()
 		if len(list) != 3 {
 			t.Fatalf("%d samples in 12 seconds, want 3", len(list))
@@ -109,20 +109,20 @@ func TestServer_RemembersHowItStood(t *testing.T) {
 	})
 }
 
-func TestServer_GivesMemoryBackOnceAfterAPeak(t *testing.T) {
+func TestServer_ReleasesMemoryOnceAfterAPeak(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o, _ := watched(&gauge{available: 400})
+		o, _ := monitoredOptions(&fakeMeminfo{available: 400})
 		s := open(t, o)
-		passSeconds(30) // the memory that Open allocated has been released by then
+		advanceSeconds(30) // the memory that Open allocated has been released by then
 		before := s.Monitor().MemoryStatus().GivenBack
 		for range 4 {
 			peak = make([]byte, 16<<20)
-			passSeconds(1)
+			advanceSeconds(1)
 		}
 		if got := s.Monitor().MemoryStatus().GivenBack; got != before {
 			t.Errorf("memory released %d times during the load", got-before)
 		}
-		passSeconds(30)
+		advanceSeconds(30)
 		if got := s.Monitor().MemoryStatus().GivenBack; got != before+1 {
 			t.Errorf("memory released %d times after the load, want once", got-before)
 		}
@@ -131,8 +131,8 @@ func TestServer_GivesMemoryBackOnceAfterAPeak(t *testing.T) {
 
 var peak []byte
 
-func TestServer_FollowsTheMachine(t *testing.T) {
-	o, _ := watched(&gauge{available: 400})
+func TestServer_DerivesMemoryProfileFromMachine(t *testing.T) {
+	o, _ := monitoredOptions(&fakeMeminfo{available: 400})
 	small := open(t, o)
 	if got, want := small.Monitor().MemoryProfile(), memory.ProfileOf(512<<20); got != want {
 		t.Errorf("profile %+v, want %+v", got, want)
@@ -152,7 +152,7 @@ func TestServer_FollowsTheMachine(t *testing.T) {
 	}
 }
 
-func TestServer_ReportsWhatDatabasesHold(t *testing.T) {
+func TestServer_ReportsMemoryPerDatabase(t *testing.T) {
 	s := open(t, options(memfs.New()))
 	create(t, s, "Shop")
 	create(t, s, "lower")

@@ -17,12 +17,12 @@ import (
 // canceled if the desired state of the database changes, for example because the database is
 // deleted.
 type offlineWork struct {
-	name   string
-	reason error // the error that Database returns while the work runs
-	run    func(ctx context.Context, o database.Options) error
-	cancel context.CancelFunc
-	done   chan error // receives the result once; capacity 1
-	taken  bool       // whether the database was found; used only by the reconcile loop
+	name    string
+	reason  error // the error that Database returns while the work runs
+	run     func(ctx context.Context, o database.Options) error
+	cancel  context.CancelFunc
+	done    chan error // receives the result once; capacity 1
+	matched bool       // whether the database was found; used only by the reconcile loop
 }
 
 // runOffline closes the named database on this node, runs work on it, and returns the error of work
@@ -32,38 +32,38 @@ type offlineWork struct {
 // If work cannot start, runOffline returns a *state.DatabaseMissingError, a *state.RestoringError,
 // a *replica.ServerClosedError, or the reason of other offline work that is running on the
 // database.
-func (s *Server) offline(ctx context.Context, name string, reason error, work func(ctx context.Context, o database.Options) error) error {
+func (s *Server) runOffline(ctx context.Context, name string, reason error, work func(ctx context.Context, o database.Options) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	w := &offlineWork{name: name, reason: reason, cancel: cancel, done: make(chan error, 1)}
-	w.run = func(localReplica context.Context, o database.Options) error {
-		defer context.AfterFunc(localReplica, cancel)() // cancel the work when the server closes
+	w.run = func(replicaCtx context.Context, o database.Options) error {
+		defer context.AfterFunc(replicaCtx, cancel)() // cancel the work when the server closes
 		return work(ctx, o)
 	}
 	select {
-	case s.offlineWanted <- w:
+	case s.offlineRequests <- w:
 	case <-s.closing:
 		return &replica.ServerClosedError{}
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 	err := <-w.done
-	s.awaitReturn(ctx, w)
+	s.awaitReopen(ctx, w)
 	return err
 }
 
 // awaitReopen waits until the localReplica that ran w has been replaced, and its successor has
 // settled.
-func (s *Server) awaitReturn(ctx context.Context, w *offlineWork) {
+func (s *Server) awaitReopen(ctx context.Context, w *offlineWork) {
 	for {
-		d := s.replicas.Load()
-		if u, ok := d.find(w.name); !ok || u.offline != w {
+		m := s.replicas.Load()
+		if r, ok := m.find(w.name); !ok || r.offline != w {
 			// a failure to reopen is reported to the callers of the database
 			_, _ = s.Database(context.WithoutCancel(ctx), w.name)
 			return
 		}
 		select {
-		case <-d.next:
+		case <-m.next:
 		case <-s.closing:
 			return
 		}
@@ -72,47 +72,47 @@ func (s *Server) awaitReturn(ctx context.Context, w *offlineWork) {
 
 // check returns an error if w cannot run on the database of record. r is the current localReplica
 // of the database, or nil.
-func (w *offlineWork) refusal(record *state.Database, u *localReplica) error {
+func (w *offlineWork) check(record *state.Database, r *localReplica) error {
 	switch {
 	case record.Deletion != state.NotDeleting:
 		return &state.DatabaseMissingError{Name: w.name}
 	case record.IsRestoring():
 		return &state.RestoringError{Name: record.Name}
-	case u != nil && u.offline != nil && !u.hasEnded():
-		return u.offline.reason
+	case r != nil && r.offline != nil && !r.hasEnded():
+		return r.offline.reason
 	}
 	return nil
 }
 
 // newOfflineReplica returns a localReplica that runs w after prev has ended. It is settled from the
 // start, so that callers get w.reason immediately.
-func newOfflineReplica(record *state.Database, before *localReplica, w *offlineWork) *localReplica {
-	u := newLocalReplica(record, before)
-	u.offline, u.err = w, w.reason
-	close(u.settled)
-	return u
+func newOfflineReplica(record *state.Database, prev *localReplica, w *offlineWork) *localReplica {
+	r := newLocalReplica(record, prev)
+	r.offline, r.err = w, w.reason
+	close(r.settled)
+	return r
 }
 
 // runOfflineWork runs r.offline and sends the result to its done channel.
-func (u *localReplica) workOffline(ctx context.Context, s *Server) {
-	o, err := s.databaseOptions(ctx, u.Record)
+func (r *localReplica) runOfflineWork(ctx context.Context, s *Server) {
+	o, err := s.databaseOptions(ctx, r.Record)
 	if err == nil {
 		defer o.DestroyKey()
 		err = ctx.Err()
 	}
 	if err == nil {
-		err = s.onceUnlocked(ctx, u.offline, o)
+		err = s.runWhenUnlocked(ctx, r.offline, o)
 	}
-	u.offline.done <- err
+	r.offline.done <- err
 }
 
 // needsReopen reports whether r has finished its offline work, so that the database must be opened
 // again.
-func (u *localReplica) isBack() bool { return u.offline != nil && u.hasEnded() }
+func (r *localReplica) needsReopen() bool { return r.offline != nil && r.hasEnded() }
 
-func (u *localReplica) hasEnded() bool {
+func (r *localReplica) hasEnded() bool {
 	select {
-	case <-u.ended:
+	case <-r.ended:
 		return true
 	default:
 		return false
@@ -121,8 +121,8 @@ func (u *localReplica) hasEnded() bool {
 
 // runWhenUnlocked runs w, and retries while readers of the closed database still hold the lock on
 // its files.
-func (s *Server) onceUnlocked(ctx context.Context, w *offlineWork, o database.Options) error {
-	retry := time.NewTicker(unlockRetryEvery)
+func (s *Server) runWhenUnlocked(ctx context.Context, w *offlineWork, o database.Options) error {
+	retry := time.NewTicker(unlockRetryInterval)
 	defer retry.Stop()
 	for range unlockRetriesMax {
 		err := w.run(ctx, o)
@@ -139,9 +139,9 @@ func (s *Server) onceUnlocked(ctx context.Context, w *offlineWork, o database.Op
 }
 
 // wakeReconciler wakes the reconcile loop. It never blocks; pending wakeups are coalesced.
-func (s *Server) ring() {
+func (s *Server) wakeReconciler() {
 	select {
-	case s.bell <- struct{}{}:
+	case s.reconcileWakeup <- struct{}{}:
 	default:
 	}
 }

@@ -26,15 +26,15 @@ func TestClusterOverview_FullDisk(t *testing.T) {
 		o.Now = time.Now
 		s := open(t, o)
 		db := create(t, s, "Shop")
-		wait := func(what string, is func(monitor.NodeOverview) bool) {
+		wait := func(what string, cond func(monitor.NodeOverview) bool) {
 			t.Helper()
 			for deadline := time.Now().Add(time.Minute); ; <-time.After(20 * time.Millisecond) {
-				now := s.Monitor().ClusterOverview()
-				if len(now.Nodes) == 1 && now.Nodes[0].Responds && is(now.Nodes[0]) {
+				overview := s.Monitor().ClusterOverview()
+				if len(overview.Nodes) == 1 && overview.Nodes[0].Responsive && cond(overview.Nodes[0]) {
 					return
 				}
 				if time.Now().After(deadline) {
-					t.Fatalf("timed out waiting until %s: %+v", what, now.Nodes)
+					t.Fatalf("timed out waiting until %s: %+v", what, overview.Nodes)
 				}
 			}
 		}

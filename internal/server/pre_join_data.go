@@ -18,31 +18,31 @@ import (
 
 // formerDirLayout is the time layout for the subdirectories of DataDir/Former, each of which is
 // named after the time when its files were moved there.
-const formerTime = "2006-01-02T15-04-05.000"
+const formerDirLayout = "2006-01-02T15-04-05.000"
 
 // movePreJoinDataAside closes all databases and moves their files aside, if they date from before
 // this node joined its cluster. It retries until it succeeds or the server closes. It reports
 // whether there was anything to do.
-func (s *Server) putFormerAside(ctx context.Context) bool {
-	if !s.cluster.HasFormerDatabases() || ctx.Err() != nil {
+func (s *Server) movePreJoinDataAside(ctx context.Context) bool {
+	if !s.cluster.HasPreJoinDatabases() || ctx.Err() != nil {
 		return false
 	}
-	s.follow(ctx, &state.State{}, nil)
-	for _, u := range s.replicas.Load().forgotten {
-		<-u.closed
+	s.applyState(ctx, &state.State{}, nil)
+	for _, r := range s.replicas.Load().dropped {
+		<-r.closed
 	}
-	retry := time.NewTicker(retryEvery)
+	retry := time.NewTicker(retryInterval)
 	defer retry.Stop()
-	for said := false; ; {
-		err := s.moveFormer()
+	for logged := false; ; {
+		err := s.moveAllDatabasesAside()
 		if err == nil {
-			err = s.cluster.FormerDatabasesAside(ctx)
+			err = s.cluster.MarkPreJoinDatabasesMoved(ctx)
 		}
 		if err == nil || ctx.Err() != nil {
 			return true
 		}
-		if !said {
-			said = true
+		if !logged {
+			logged = true
 			s.log.Error("failed to move aside database files from before the join, databases stay closed", "err", err)
 		}
 		select {
@@ -55,7 +55,7 @@ func (s *Server) putFormerAside(ctx context.Context) bool {
 
 // moveAllDatabasesAside moves the directories of all databases into a new subdirectory of
 // DataDir/Former. It is safe to call again after a failure.
-func (s *Server) moveFormer() error {
+func (s *Server) moveAllDatabasesAside() error {
 	names, err := s.fs.List(s.layout.databases())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("look for databases: %w", err)
@@ -63,7 +63,7 @@ func (s *Server) moveFormer() error {
 	if len(names) == 0 {
 		return nil
 	}
-	to := path.Join(s.layout.former(), s.now().UTC().Format(formerTime))
+	to := path.Join(s.layout.former(), s.now().UTC().Format(formerDirLayout))
 	if err := s.fs.MkdirAll(to); err != nil {
 		return fmt.Errorf("put databases aside: %w", err)
 	}

@@ -27,7 +27,7 @@ import (
 const (
 	// catchUpLagMax is how far a replica may lag behind its mentor and still count as up to date.
 	// It allows for one round of relayed changes and one indexing batch.
-	currentWithin = 5 * time.Second
+	catchUpLagMax = 5 * time.Second
 	// positionService is the name of the service between nodes that returns the position of a
 	// replica. The request is the ID and the name of a database, separated by a space. The response
 	// is a change vector that covers everything that the node has of that database.
@@ -36,50 +36,50 @@ const (
 
 // Message kinds of positionService.
 const (
-	positionWanted = iota + 1
-	positionFound
+	positionRequest = iota + 1
+	positionResponse
 )
 
 // catchUpProgress records how far a replica has caught up. id is the database ID, and stamp
 // identifies the version of the topology for which the result is valid. dataAsOf and indexesAsOf
 // are the times at which the replica requested the latest mentor positions that its data and its
 // indexes have reached.
-type progress struct {
-	id            string
-	stamp         uint64
-	data, indexes time.Time
+type catchUpProgress struct {
+	id                    string
+	stamp                 uint64
+	dataAsOf, indexesAsOf time.Time
 }
 
 // status returns the progress as it is reported to the leader at the given time.
-func (p *progress) told(now time.Time) peers.CatchUp {
-	return peers.CatchUp{ID: p.id, Stamp: p.stamp, Data: now.Sub(p.data) < currentWithin, Indexes: now.Sub(p.indexes) < currentWithin}
+func (p *catchUpProgress) status(now time.Time) peers.CatchUp {
+	return peers.CatchUp{ID: p.id, Stamp: p.stamp, Data: now.Sub(p.dataAsOf) < catchUpLagMax, Indexes: now.Sub(p.indexesAsOf) < catchUpLagMax}
 }
 
 // runCatchUpChecks periodically runs checkCaughtUp for each promotable and rehab on this node,
 // until ctx ends.
-func (s *Server) followCatchUps(ctx context.Context) {
+func (s *Server) runCatchUpChecks(ctx context.Context) {
 	tick := time.NewTicker(s.config.Cluster.Observer.CheckEvery)
 	defer tick.Stop()
 	for {
-		d := s.replicas.Load()
-		var again <-chan time.Time
-		for key, u := range d.units {
+		m := s.replicas.Load()
+		var recheck <-chan time.Time
+		for key, r := range m.byName {
 			// The map may hold a replica under two spellings of its name.
-			if key != state.Key(u.Record.Name) || !u.isCatchingUp(s) {
+			if key != state.Key(r.Record.Name) || !r.isCatchingUp(s) {
 				continue
 			}
-			if again = tick.C; u.status().Loaded && u.checking.CompareAndSwap(false, true) {
-				s.units.Go(func() {
-					defer u.checking.Store(false)
-					if err := u.checkCurrent(ctx, s); err != nil && ctx.Err() == nil {
-						s.log.Debug("replica has not caught up yet", "db", u.Record.Name, "err", err)
+			if recheck = tick.C; r.status().Loaded && r.checking.CompareAndSwap(false, true) {
+				s.replicaWork.Go(func() {
+					defer r.checking.Store(false)
+					if err := r.checkCaughtUp(ctx, s); err != nil && ctx.Err() == nil {
+						s.log.Debug("replica has not caught up yet", "db", r.Record.Name, "err", err)
 					}
 				})
 			}
 		}
 		select {
-		case <-d.next:
-		case <-again:
+		case <-m.next:
+		case <-recheck:
 		case <-ctx.Done():
 			return
 		}
@@ -87,57 +87,57 @@ func (s *Server) followCatchUps(ctx context.Context) {
 }
 
 // isCatchingUp reports whether the replica is waiting for the observer to promote it.
-func (u *localReplica) isCatchingUp(s *Server) bool {
-	record, tag := u.Latest(), s.NodeTag()
+func (r *localReplica) isCatchingUp(s *Server) bool {
+	record, tag := r.Latest(), s.NodeTag()
 	return s.cluster.State().ClusterVersion() >= state.ObserverVersion && record.Deletion == state.NotDeleting && !record.Disabled &&
 		(slices.Contains(record.Topology.Promotables, tag) || slices.Contains(record.Topology.Rehabs, tag))
 }
 
 // checkCaughtUp makes one attempt to reach the current position of the mentor, and records how far
 // the replica got.
-func (u *localReplica) checkCurrent(ctx context.Context, s *Server) error {
-	record, began := u.Latest(), s.now()
-	ctx, cancel := context.WithTimeout(ctx, currentWithin)
+func (r *localReplica) checkCaughtUp(ctx context.Context, s *Server) error {
+	record, start := r.Latest(), s.now()
+	ctx, cancel := context.WithTimeout(ctx, catchUpLagMax)
 	defer cancel()
-	p := progress{id: record.ID, stamp: record.Topology.Stamp.Index}
-	if before := u.progress.Load(); before != nil && before.stamp == p.stamp {
-		p = *before
+	p := catchUpProgress{id: record.ID, stamp: record.Topology.Stamp.Index}
+	if prev := r.progress.Load(); prev != nil && prev.stamp == p.stamp {
+		p = *prev
 	}
-	u.noteProgress(s, p)
+	r.recordProgress(s, p)
 	// afterwards the database has all indexes that the record defines
 	if _, err := s.awaitReplicaMap(ctx, record.Etag); err != nil {
 		return err
 	}
-	position, err := s.positionOf(ctx, s.cluster.State().Mentor(record, s.NodeTag()), record)
+	position, err := s.fetchPosition(ctx, s.cluster.State().Mentor(record, s.NodeTag()), record)
 	if err != nil {
 		return fmt.Errorf("ask the mentor: %w", err)
 	}
-	if err := u.DB.AwaitKnown(ctx, position); err != nil {
+	if err := r.DB.AwaitKnown(ctx, position); err != nil {
 		return err
 	}
-	if err := u.clusterTx.ApplyUpTo(ctx, s.cluster.State().Index); err != nil {
+	if err := r.clusterTx.ApplyUpTo(ctx, s.cluster.State().Index); err != nil {
 		return err
 	}
-	p.data = began
-	u.noteProgress(s, p)
-	for _, x := range u.DB.Indexes().All() {
-		if x.Status() == "Disabled" {
+	p.dataAsOf = start
+	r.recordProgress(s, p)
+	for _, idx := range r.DB.Indexes().All() {
+		if idx.Status() == "Disabled" {
 			continue
 		}
 		// Skip an index that has failed or was deleted: it will never be up to date.
-		if err := x.Wait(ctx); err != nil && ctx.Err() != nil {
-			return fmt.Errorf("wait for index %q: %w", x.Name(), err)
+		if err := idx.Wait(ctx); err != nil && ctx.Err() != nil {
+			return fmt.Errorf("wait for index %q: %w", idx.Name(), err)
 		}
 	}
-	p.indexes = began
-	u.noteProgress(s, p)
+	p.indexesAsOf = start
+	r.recordProgress(s, p)
 	return nil
 }
 
 // recordProgress stores p, and notifies the leader immediately if the reported status has changed.
-func (u *localReplica) noteProgress(s *Server, p progress) {
+func (r *localReplica) recordProgress(s *Server, p catchUpProgress) {
 	now := s.now()
-	if before := u.progress.Swap(&p); before == nil || before.told(now) != p.told(now) {
+	if prev := r.progress.Swap(&p); prev == nil || prev.status(now) != p.status(now) {
 		s.monitor.ReportNow()
 	}
 }
@@ -146,9 +146,9 @@ func (u *localReplica) noteProgress(s *Server, p progress) {
 // have caught up come first.
 func (s *Server) catchUps() (list []peers.CatchUp) {
 	now := s.now()
-	for key, u := range s.replicas.Load().units {
-		if p := u.progress.Load(); p != nil && key == state.Key(u.Record.Name) && u.isCatchingUp(s) {
-			list = append(list, p.told(now))
+	for key, r := range s.replicas.Load().byName {
+		if p := r.progress.Load(); p != nil && key == state.Key(r.Record.Name) && r.isCatchingUp(s) {
+			list = append(list, p.status(now))
 		}
 	}
 	rank := func(c peers.CatchUp) int {
@@ -162,21 +162,21 @@ func (s *Server) catchUps() (list []peers.CatchUp) {
 }
 
 // fetchPosition requests the position of a database's replica from the node with the given tag.
-func (s *Server) positionOf(ctx context.Context, tag string, record *state.Database) (changevector.Vector, error) {
+func (s *Server) fetchPosition(ctx context.Context, tag string, record *state.Database) (changevector.Vector, error) {
 	conn, err := s.cluster.Dial(ctx, tag, positionService)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	if err := conn.Send(positionWanted, []byte(record.ID+" "+record.Name)); err != nil {
+	if err := conn.Send(positionRequest, []byte(record.ID+" "+record.Name)); err != nil {
 		return nil, err
 	}
 	kind, text, err := conn.Receive()
 	if err != nil {
 		return nil, err
 	}
-	if kind != positionFound {
+	if kind != positionResponse {
 		return nil, fmt.Errorf("node %s sent a message of kind %d", tag, kind)
 	}
 	return changevector.Parse(string(text))
@@ -186,19 +186,19 @@ func (s *Server) positionOf(ctx context.Context, tag string, record *state.Datab
 // it closes the connection without a response.
 func (s *Server) sendPosition(ctx context.Context, conn *transport.Conn) {
 	kind, body, err := conn.Receive()
-	if err != nil || kind != positionWanted {
+	if err != nil || kind != positionRequest {
 		return
 	}
 	id, name, _ := strings.Cut(string(body), " ")
-	ctx, cancel := context.WithTimeout(ctx, currentWithin)
+	ctx, cancel := context.WithTimeout(ctx, catchUpLagMax)
 	defer cancel()
-	u, err := s.copyOf(ctx, name, id)
+	r, err := s.awaitOpenReplica(ctx, name, id)
 	if err != nil {
 		return
 	}
 	var known changevector.Vector
-	err = u.DB.View(func(tx *storage.ReadTx) (err error) { known, err = u.DB.Store().Known(tx); return err })
-	if err == nil && conn.Send(positionFound, known.AppendText(nil)) == nil {
+	err = r.DB.View(func(tx *storage.ReadTx) (err error) { known, err = r.DB.Store().KnownVector(tx); return err })
+	if err == nil && conn.Send(positionResponse, known.AppendText(nil)) == nil {
 		_, _, _ = conn.Receive() // wait until the peer has read the response and closes
 	}
 }
@@ -206,17 +206,17 @@ func (s *Server) sendPosition(ctx context.Context, conn *transport.Conn) {
 // promoteWithoutObserver proposes to make this node's promotable a member, once it has received
 // everything that the member from had. It does so only in a cluster whose version predates the
 // observer.
-func (u *localReplica) filled(s *Server, from replication.Member) {
+func (r *localReplica) promoteWithoutObserver(s *Server, from replication.Member) {
 	if s.cluster.State().ClusterVersion() >= state.ObserverVersion {
 		return
 	}
-	record, tag := u.Latest(), s.NodeTag()
-	if !slices.Contains(record.Topology.Promotables, tag) || !slices.Contains(record.Topology.Members, from.Tag) || !u.promoting.CompareAndSwap(false, true) {
+	record, tag := r.Latest(), s.NodeTag()
+	if !slices.Contains(record.Topology.Promotables, tag) || !slices.Contains(record.Topology.Members, from.Tag) || !r.promoting.CompareAndSwap(false, true) {
 		return
 	}
-	s.units.Go(func() {
-		defer u.promoting.Store(false)
-		ctx, cancel := s.bounded(s.running)
+	s.replicaWork.Go(func() {
+		defer r.promoting.Store(false)
+		ctx, cancel := s.withOperationTimeout(s.ctx)
 		defer cancel()
 		_, err := s.cluster.Propose(ctx, cluster.Proposal{Command: state.PromoteReplica{Name: record.Name, Tag: tag}})
 		if _, missing := errors.AsType[*state.NodeMissingError](err); err != nil && !missing && ctx.Err() == nil {

@@ -11,39 +11,39 @@ import (
 // reconcile keeps the local replicas in line with the cluster state until ctx ends. While it runs,
 // it is the only goroutine that publishes replicaMaps.
 func (s *Server) reconcile(ctx context.Context) {
-	retry := time.NewTicker(retryEvery)
+	retry := time.NewTicker(retryInterval)
 	defer retry.Stop()
 	var work *offlineWork
-	for again := true; again; {
-		decided, changed := s.cluster.Changed()
-		for s.putFormerAside(ctx) { // A state that was read before the move may predate the new cluster.
-			decided, changed = s.cluster.Changed()
+	for running := true; running; {
+		st, changed := s.cluster.Changed()
+		for s.movePreJoinDataAside(ctx) { // A state that was read before the move may predate the new cluster.
+			st, changed = s.cluster.Changed()
 		}
-		s.follow(ctx, decided, work)
-		work, again = s.awaitReason(ctx, decided, changed, retry.C)
+		s.applyState(ctx, st, work)
+		work, running = s.awaitTrigger(ctx, st, changed, retry.C)
 	}
 }
 
 // awaitTrigger waits until there is a reason to reconcile again: the cluster state has changed
 // since applied, a replica that failed can be retried, or offline work was requested or has ended.
 // It returns the requested offline work, if any. The boolean result is false if ctx has ended.
-func (s *Server) awaitReason(ctx context.Context, followed *state.State, changed <-chan struct{}, retry <-chan time.Time) (*offlineWork, bool) {
+func (s *Server) awaitTrigger(ctx context.Context, applied *state.State, changed <-chan struct{}, retry <-chan time.Time) (*offlineWork, bool) {
 	for {
 		select {
 		case <-changed:
-			var now *state.State
-			if now, changed = s.cluster.Changed(); !now.SameOwnersAs(followed) || !now.OnlyProgressSince(followed.Index) {
+			var latest *state.State
+			if latest, changed = s.cluster.Changed(); !latest.SameOwnersAs(applied) || !latest.OnlyProgressSince(applied.Index) {
 				return nil, true
 			}
-			s.passOver(now.Index)
-		case <-s.bell:
+			s.advanceIndex(latest.Index)
+		case <-s.reconcileWakeup:
 			return nil, true
-		case work := <-s.offlineWanted:
+		case work := <-s.offlineRequests:
 			return work, true
 		case <-retry:
-			s.decrypted.Shrink()
-			for _, u := range s.replicas.Load().units {
-				if u.mayWorkLater() {
+			s.pageMemory.Shrink()
+			for _, r := range s.replicas.Load().byName {
+				if r.isRetryable() {
 					return nil, true
 				}
 			}
@@ -55,43 +55,43 @@ func (s *Server) awaitReason(ctx context.Context, followed *state.State, changed
 
 // advanceIndex republishes the current replicaMap with a later index. It is used for states in
 // which only the progress of tasks has changed, which no localReplica depends on.
-func (s *Server) passOver(index uint64) {
-	before := s.replicas.Load()
-	s.replicas.Store(&replicaMap{index: index, units: before.units, forgotten: before.forgotten, next: make(chan struct{})})
-	close(before.next)
+func (s *Server) advanceIndex(index uint64) {
+	prev := s.replicas.Load()
+	s.replicas.Store(&replicaMap{index: index, byName: prev.byName, dropped: prev.dropped, next: make(chan struct{})})
+	close(prev.next)
 }
 
 // applyState publishes the replicaMap for the cluster state st. It starts a localReplica for each
 // database whose desired state has changed, and one for work, which may be nil. From then on
 // callers see the databases as st describes them, while the databases that are no longer needed are
 // closed in the background.
-func (s *Server) follow(ctx context.Context, decided *state.State, work *offlineWork) {
-	before := s.replicas.Load()
-	next := &replicaMap{index: decided.Index, units: make(map[string]*localReplica, len(before.units)), next: make(chan struct{})}
+func (s *Server) applyState(ctx context.Context, st *state.State, work *offlineWork) {
+	prev := s.replicas.Load()
+	next := &replicaMap{index: st.Index, byName: make(map[string]*localReplica, len(prev.byName)), next: make(chan struct{})}
 	var started []*localReplica
-	for record := range decided.AllDatabases() {
-		record, ok := record.On(s.cluster.Tag())
+	for record := range st.AllDatabases() {
+		record, ok := record.ForNode(s.cluster.Tag())
 		if !ok {
 			continue
 		}
 		key := state.Key(record.Name)
-		u, isNew := nextReplica(record, cmp.Or(before.units[key], before.forgotten[key]), work)
+		r, isNew := nextReplica(record, cmp.Or(prev.byName[key], prev.dropped[key]), work)
 		if isNew {
-			u.existed = before.units == nil
-			started = append(started, u)
+			r.existed = prev.byName == nil
+			started = append(started, r)
 		} else {
-			u.follow(s, decided, record)
+			r.update(s, st, record)
 		}
-		next.units[state.Key(record.Name)] = u
-		next.units[record.Name] = u
+		next.byName[state.Key(record.Name)] = r
+		next.byName[record.Name] = r
 	}
-	s.forget(before, next)
+	s.closeDropped(prev, next)
 	s.replicas.Store(next)
-	close(before.next)
-	for _, u := range started {
-		s.units.Go(func() { u.run(ctx, s) })
+	close(prev.next)
+	for _, r := range started {
+		s.replicaWork.Go(func() { r.run(ctx, s) })
 	}
-	if work != nil && !work.taken {
+	if work != nil && !work.matched {
 		work.done <- &state.DatabaseMissingError{Name: work.name}
 	}
 }
@@ -100,21 +100,21 @@ func (s *Server) follow(ctx context.Context, decided *state.State, work *offline
 // them in next.dropped until they are closed. Usually this node has already deleted them. However,
 // a node that was down for a long time, or was removed from the cluster, only learns that they are
 // gone. Their files are kept.
-func (s *Server) forget(before, next *replicaMap) {
-	for _, units := range []map[string]*localReplica{before.units, before.forgotten} {
-		for name, u := range units {
-			if key := state.Key(u.Record.Name); name != key || next.units[key] != nil || u.isClosed() {
+func (s *Server) closeDropped(prev, next *replicaMap) {
+	for _, replicas := range []map[string]*localReplica{prev.byName, prev.dropped} {
+		for name, r := range replicas {
+			if key := state.Key(r.Record.Name); name != key || next.byName[key] != nil || r.isClosed() {
 				continue
 			}
-			if next.forgotten == nil {
-				next.forgotten = map[string]*localReplica{}
+			if next.dropped == nil {
+				next.dropped = map[string]*localReplica{}
 			}
-			next.forgotten[name] = u
-			if !u.forgotten {
-				u.forgotten = true
-				s.units.Go(func() {
-					<-u.ended
-					u.closeDatabase(s)
+			next.dropped[name] = r
+			if !r.dropped {
+				r.dropped = true
+				s.replicaWork.Go(func() {
+					<-r.ended
+					r.closeDatabase(s)
 				})
 			}
 		}
@@ -124,17 +124,17 @@ func (s *Server) forget(before, next *replicaMap) {
 // nextReplica returns the localReplica for record, given the current one, r, which may be nil. It
 // returns r itself if nothing has to change. If work is for this database, nextReplica either
 // returns a localReplica that runs it, or sends an error to work.done.
-func nextReplica(record *state.Database, u *localReplica, work *offlineWork) (next *localReplica, isNew bool) {
+func nextReplica(record *state.Database, r *localReplica, work *offlineWork) (next *localReplica, isNew bool) {
 	if work != nil && state.Key(work.name) == state.Key(record.Name) {
-		work.taken = true
-		err := work.refusal(record, u)
+		work.matched = true
+		err := work.check(record, r)
 		if err == nil {
-			return newOfflineReplica(record, u, work), true
+			return newOfflineReplica(record, r, work), true
 		}
 		work.done <- err
 	}
-	if u == nil || u.forgotten || desiredStateOf(u.Record) != desiredStateOf(record) || u.mayWorkLater() || u.isBack() {
-		return newLocalReplica(record, u), true
+	if r == nil || r.dropped || desiredStateOf(r.Record) != desiredStateOf(record) || r.isRetryable() || r.needsReopen() {
+		return newLocalReplica(record, r), true
 	}
-	return u, false
+	return r, false
 }

@@ -8,20 +8,20 @@ import (
 
 // A database disappears from the node's cluster state without a deletion, and then reappears with
 // the same record.
-func TestNextReplica_ReopensForgottenDatabase(t *testing.T) {
+func TestNextReplica_ReopensDroppedDatabase(t *testing.T) {
 	t.Parallel()
 	record := &state.Database{Name: "db", ID: "id"}
-	u := newLocalReplica(record, nil)
-	close(u.settled)
-	close(u.ended)
-	if _, isNew := nextReplica(record, u, nil); isNew {
+	r := newLocalReplica(record, nil)
+	close(r.settled)
+	close(r.ended)
+	if _, isNew := nextReplica(record, r, nil); isNew {
 		t.Fatal("the same record opens the database again")
 	}
 	var s Server
 	next := &replicaMap{}
-	s.forget(&replicaMap{units: map[string]*localReplica{"db": u}}, next)
-	s.units.Wait()
-	if _, isNew := nextReplica(record, next.forgotten["db"], nil); !isNew {
+	s.closeDropped(&replicaMap{byName: map[string]*localReplica{"db": r}}, next)
+	s.replicaWork.Wait()
+	if _, isNew := nextReplica(record, next.dropped["db"], nil); !isNew {
 		t.Error("callers get the database that was closed")
 	}
 }

@@ -35,9 +35,9 @@ type localReplica struct {
 
 	// prev is the previous localReplica of the database, or nil. This one waits for it to end, and
 	// closes its database.
-	before *localReplica
+	prev *localReplica
 
-	again   bool         // prev failed at the same work and has logged the error
+	isRetry bool         // prev failed at the same work and has logged the error
 	offline *offlineWork // work to run on the closed database instead; usually nil
 	settled chan struct{}
 	// ended is closed when the next localReplica may start. That is after settled is closed, which
@@ -54,30 +54,30 @@ type localReplica struct {
 	monitor       *monitor.Replica
 	feeds         *feed.Follower
 
-	code        atomic.Uint64 // CodeEtag of the last applied cluster state
-	configuring sync.Mutex    // serializes applyRecord
+	codeEtag atomic.Uint64 // CodeEtag of the last applied cluster state
+	configMu sync.Mutex    // serializes applyRecord
 
 	clusterVersion atomic.Int64 // cluster version of the last applied state
 
-	promoting atomic.Bool              // a PromoteReplica proposal is in flight
-	checking  atomic.Bool              // checkCaughtUp is running
-	progress  atomic.Pointer[progress] // result of checkCaughtUp; nil if it has never run
+	promoting atomic.Bool                     // a PromoteReplica proposal is in flight
+	checking  atomic.Bool                     // checkCaughtUp is running
+	progress  atomic.Pointer[catchUpProgress] // result of checkCaughtUp; nil if it has never run
 
-	handing atomic.Pointer[openCopy] // set while a leaving replica hands over its writes
+	handover atomic.Pointer[linkedDB] // set while a leaving replica hands over its writes
 
 	synced initialSync
 
-	consumed atomic.Int64 // see loadConsumedEtag
+	consumedEtag atomic.Int64 // see loadConsumedEtag
 
 	// existed is true if the replica was on this node when the server started, or has been open
 	// since then.
 	existed bool
 
-	unread bool // the replica could not be opened to hand over its writes
+	unreadable bool // the replica could not be opened to hand over its writes
 
 	// dropped is true if the database is closed or being closed because it is no longer in the
 	// cluster state. Only the goroutine that publishes replicaMaps uses it.
-	forgotten bool
+	dropped bool
 
 	closing atomic.Bool
 	closed  chan struct{} // closed when closeOnce has finished
@@ -96,28 +96,28 @@ func desiredStateOf(d *state.Database) desiredState {
 	return desiredState{id: d.ID, disabled: d.Disabled, deletion: d.Deletion, restoring: d.IsRestoring()}
 }
 
-func newLocalReplica(record *state.Database, before *localReplica) *localReplica {
-	u := &localReplica{
+func newLocalReplica(record *state.Database, prev *localReplica) *localReplica {
+	r := &localReplica{
 		Replica: replica.Replica{Record: record},
-		before:  before,
-		again:   before != nil && before.mayWorkLater() && desiredStateOf(before.Record) == desiredStateOf(record),
+		prev:    prev,
+		isRetry: prev != nil && prev.isRetryable() && desiredStateOf(prev.Record) == desiredStateOf(record),
 		settled: make(chan struct{}),
 		ended:   make(chan struct{}),
 		closed:  make(chan struct{}),
 	}
-	u.SwapLatest(record)
-	return u
+	r.SwapLatest(record)
+	return r
 }
 
 // isRetryable reports whether r has failed to open or delete its database because of a transient
 // error.
-func (u *localReplica) mayWorkLater() bool {
+func (r *localReplica) isRetryable() bool {
 	select {
-	case <-u.settled:
-		if failed, ok := errors.AsType[*DatabaseEraseError](u.err); ok {
+	case <-r.settled:
+		if failed, ok := errors.AsType[*DatabaseEraseError](r.err); ok {
 			return fault.Of(failed.Cause) == fault.Unavailable
 		}
-		failed, ok := errors.AsType[*replica.LoadError](u.err)
+		failed, ok := errors.AsType[*replica.LoadError](r.err)
 		return ok && fault.Of(failed.Cause) == fault.Unavailable
 	default:
 		return false
@@ -126,105 +126,105 @@ func (u *localReplica) mayWorkLater() bool {
 
 // run closes the predecessor's database, and then reaches the desired state or runs the offline
 // work. If ctx ends first, it leaves the database closed and unchanged.
-func (u *localReplica) run(ctx context.Context, s *Server) {
-	u.closeBefore(s)
-	if u.offline != nil {
-		u.workOffline(ctx, s)
-		close(u.ended)
-		s.ring()
+func (r *localReplica) run(ctx context.Context, s *Server) {
+	r.closePrevious(s)
+	if r.offline != nil {
+		r.runOfflineWork(ctx, s)
+		close(r.ended)
+		s.wakeReconciler()
 		return
 	}
-	u.reach(ctx, s)
-	u.tell(s) // configure the database before any caller can write to it
-	if u.DB != nil {
-		u.clusterTx.CatchUp(ctx)
+	r.reachDesiredState(ctx, s)
+	r.applyRecord(s) // configure the database before any caller can write to it
+	if r.DB != nil {
+		r.clusterTx.CatchUp(ctx)
 	}
-	close(u.settled)
-	u.configure(s) // apply a record that arrived before the replica settled
-	close(u.ended)
+	close(r.settled)
+	r.applyRecordIfSettled(s) // apply a record that arrived before the replica settled
+	close(r.ended)
 }
 
 // reachDesiredState opens or deletes the database, or leaves it closed, as the record requires. It
 // sets either r.DB or r.err.
-func (u *localReplica) reach(ctx context.Context, s *Server) {
+func (r *localReplica) reachDesiredState(ctx context.Context, s *Server) {
 	switch {
 	case ctx.Err() != nil:
-		u.err = &replica.ServerClosedError{}
-	case u.Record.Deletion != state.NotDeleting:
-		u.err = &state.DatabaseMissingError{Name: u.Record.Name}
-		s.backups.StopRestore(u.Record.ID)
-		if err := u.remove(ctx, s); err != nil && ctx.Err() == nil {
-			u.err = &DatabaseEraseError{Name: u.Record.Name, Cause: err}
-			if !u.again {
-				s.log.Error("failed to delete database files", "db", u.Record.Name, "err", err)
+		r.err = &replica.ServerClosedError{}
+	case r.Record.Deletion != state.NotDeleting:
+		r.err = &state.DatabaseMissingError{Name: r.Record.Name}
+		s.backups.StopRestore(r.Record.ID)
+		if err := r.remove(ctx, s); err != nil && ctx.Err() == nil {
+			r.err = &DatabaseEraseError{Name: r.Record.Name, Cause: err}
+			if !r.isRetry {
+				s.log.Error("failed to delete database files", "db", r.Record.Name, "err", err)
 			}
 		}
-	case u.Record.IsRestoring():
-		u.err = &state.RestoringError{Name: u.Record.Name}
-		s.units.Go(func() { s.backups.WatchRestore(ctx, u.Record) })
-	case u.Record.Disabled:
-		u.err = &replica.DisabledError{Name: u.Record.Name}
+	case r.Record.IsRestoring():
+		r.err = &state.RestoringError{Name: r.Record.Name}
+		s.replicaWork.Go(func() { s.backups.WatchRestore(ctx, r.Record) })
+	case r.Record.Disabled:
+		r.err = &replica.DisabledError{Name: r.Record.Name}
 	default:
-		u.open(ctx, s)
+		r.open(ctx, s)
 	}
 }
 
 // closePrevious waits for the previous localReplica to end, and closes its database.
-func (u *localReplica) closeBefore(s *Server) {
-	if u.before == nil {
+func (r *localReplica) closePrevious(s *Server) {
+	if r.prev == nil {
 		return
 	}
-	if work := u.before.offline; work != nil {
+	if work := r.prev.offline; work != nil {
 		work.cancel() // if the work is still running, the desired state has changed
 	}
-	<-u.before.ended
-	u.before.closeDatabase(s)
-	u.existed = u.before.Record.ID == u.Record.ID && (u.before.existed || u.before.DB != nil)
-	u.before = nil // let the garbage collector free the chain of predecessors
+	<-r.prev.ended
+	r.prev.closeDatabase(s)
+	r.existed = r.prev.Record.ID == r.Record.ID && (r.prev.existed || r.prev.DB != nil)
+	r.prev = nil // let the garbage collector free the chain of predecessors
 }
 
 // closeDatabase calls closeOnce and logs its error. r must be settled.
-func (u *localReplica) closeDatabase(s *Server) {
-	if err := u.closeOpen(); err != nil {
-		s.log.Error("database not closed cleanly", "db", u.Record.Name, "err", err)
+func (r *localReplica) closeDatabase(s *Server) {
+	if err := r.closeOnce(); err != nil {
+		s.log.Error("database not closed cleanly", "db", r.Record.Name, "err", err)
 	}
 }
 
 // closeOnce closes the replication links, jobs and services that use the database, and then the
 // database itself, if it is open. r must be settled. Only the first call closes anything; later
 // calls wait for it and return nil.
-func (u *localReplica) closeOpen() error {
-	if u.closing.Swap(true) {
-		<-u.closed
+func (r *localReplica) closeOnce() error {
+	if r.closing.Swap(true) {
+		<-r.closed
 		return nil
 	}
-	defer close(u.closed)
-	if u.DB == nil {
+	defer close(r.closed)
+	if r.DB == nil {
 		return nil
 	}
-	u.ongoing.Load().Close()
-	u.Links.Close()
-	u.feeds.Close()
-	u.subscriptions.Close()
-	u.Jobs.Close()
-	u.backups.Close()
-	return u.DB.Close()
+	r.ongoing.Load().Close()
+	r.Links.Close()
+	r.feeds.Close()
+	r.subscriptions.Close()
+	r.Jobs.Close()
+	r.backups.Close()
+	return r.DB.Close()
 }
 
 // isSettled reports whether u has reached its desired state or has failed to, so that its fields
 // may be read.
-func (u *localReplica) isSettled() bool {
+func (r *localReplica) isSettled() bool {
 	select {
-	case <-u.settled:
+	case <-r.settled:
 		return true
 	default:
 		return false
 	}
 }
 
-func (u *localReplica) isClosed() bool {
+func (r *localReplica) isClosed() bool {
 	select {
-	case <-u.closed:
+	case <-r.closed:
 		return true
 	default:
 		return false
@@ -233,41 +233,41 @@ func (u *localReplica) isClosed() bool {
 
 // open opens the database and creates its replication links, service state and jobs. It first waits
 // for a free slot, because only a limited number of databases are opened at a time.
-func (u *localReplica) open(ctx context.Context, s *Server) {
+func (r *localReplica) open(ctx context.Context, s *Server) {
 	select {
-	case s.loads <- struct{}{}:
+	case s.loadSlots <- struct{}{}:
 	case <-ctx.Done():
-		u.err = &replica.ServerClosedError{}
+		r.err = &replica.ServerClosedError{}
 		return
 	}
-	defer func() { <-s.loads }()
-	db, err := u.openDatabase(ctx, s)
+	defer func() { <-s.loadSlots }()
+	db, err := r.openDatabase(ctx, s)
 	if err != nil {
-		u.err = &replica.LoadError{Name: u.Record.Name, Cause: err}
-		if !u.again {
-			s.log.Error("failed to load database", "db", u.Record.Name, "err", u.err)
+		r.err = &replica.LoadError{Name: r.Record.Name, Cause: err}
+		if !r.isRetry {
+			s.log.Error("failed to load database", "db", r.Record.Name, "err", r.err)
 		}
 		return
 	}
-	u.DB = db
-	u.Links = replication.New(replication.Options{
-		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: u.ExternalKeys(), Dial: s.cluster.Dial, Arrival: s.cluster.Arrival, HeldTombstonesMax: s.config.HeldTombstonesMax, Filled: func(from replication.Member) { u.synced.add(from.Tag); u.filled(s, from) },
-		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return u.mentoring(s, tag) },
-		Epochs: u.epochOptions(s), IsExcluded: func() bool { return s.cluster.Excluded() != nil },
+	r.DB = db
+	r.Links = replication.New(replication.Options{
+		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: r.ExternalKeys(), Dial: s.cluster.Dial, Reachable: s.cluster.NextHandshake, HeldTombstonesMax: s.config.HeldTombstonesMax, OnCaughtUp: func(from replication.Member) { r.synced.add(from.Tag); r.promoteWithoutObserver(s, from) },
+		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return r.mentoring(s, tag) },
+		Epochs: r.epochOptions(s), IsExcluded: func() bool { return s.cluster.Excluded() != nil },
 	})
-	u.clusterTx = s.clusterTx.NewReplica(&u.Replica)
-	u.subscriptions = s.subscriptions.NewReplica(&u.Replica)
-	u.backups = s.backups.NewReplica(&u.Replica)
-	u.ongoing.Store(s.ongoing.NewReplica(&u.Replica))
-	u.monitor = s.monitor.NewReplica(&u.Replica, u.subscriptions.Sample)
-	u.Jobs = u.newJobs(s)
-	u.loadConsumed(s)
-	u.feeds = u.newFollower(s)
+	r.clusterTx = s.clusterTx.NewReplica(&r.Replica)
+	r.subscriptions = s.subscriptions.NewReplica(&r.Replica)
+	r.backups = s.backups.NewReplica(&r.Replica)
+	r.ongoing.Store(s.ongoing.NewReplica(&r.Replica))
+	r.monitor = s.monitor.NewReplica(&r.Replica, r.subscriptions.Sample)
+	r.Jobs = r.newJobs(s)
+	r.loadConsumedEtag(s)
+	r.feeds = r.newFollower(s)
 }
 
 // openDatabase opens the database, with its key if it is encrypted.
-func (u *localReplica) openDatabase(ctx context.Context, s *Server) (*database.DB, error) {
-	o, err := s.databaseOptions(ctx, u.Record)
+func (r *localReplica) openDatabase(ctx context.Context, s *Server) (*database.DB, error) {
+	o, err := s.databaseOptions(ctx, r.Record)
 	if err != nil {
 		return nil, err
 	}
@@ -277,7 +277,7 @@ func (u *localReplica) openDatabase(ctx context.Context, s *Server) (*database.D
 		return nil, err
 	}
 	if o.Encryption != nil {
-		u.Key = o.Encryption.Key
+		r.Key = o.Encryption.Key
 	}
 	return db, nil
 }
@@ -285,11 +285,11 @@ func (u *localReplica) openDatabase(ctx context.Context, s *Server) (*database.D
 // databaseOptions returns the options with which this node opens the database of record. A caller
 // that does not open a database with them must call their DestroyKey method.
 func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (database.Options, error) {
-	encryption, err := s.encryption(ctx, record)
+	encryption, err := s.loadEncryption(ctx, record)
 	if err != nil {
 		return database.Options{}, err
 	}
-	c, err := s.config.OfDatabase(record.Settings)
+	c, err := s.config.ForDatabase(record.Settings)
 	// Clients can store invalid settings as part of a whole record. That must not prevent the
 	// database from opening.
 	if err != nil {
@@ -305,8 +305,8 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 		WriteGuard: s.cluster.WriteGuard(),
 		Storage: database.StorageOptions{
 			CompressAboveBytes:   c.Storage.CompressAboveBytes,
-			SyncEvery:            c.Storage.SyncEvery,
-			SlowIOAfter:          c.Storage.SlowIOAfter,
+			SyncEvery:            c.Storage.SyncInterval,
+			SlowIOAfter:          c.Storage.SlowIOThreshold,
 			NoMapping:            c.Storage.NoMapping,
 			FlushAboveBytes:      s.profile.FlushAboveBytes,
 			MaxUnflushedBytes:    s.profile.MaxUnflushedBytes,
@@ -314,7 +314,7 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 			TxPageBytesMax:       s.profile.TxPageBytesMax,
 			PulseBytes:           s.profile.PulseBytes,
 			IgnoreInvalidJournal: c.Storage.IgnoreInvalidJournal,
-			HeldBackBytesMax:     c.Storage.HeldBackBytesMax,
+			HeldBackBytesMax:     c.Storage.RetainedBytesMax,
 			HeldLogBytesMax:      s.config.Backup.HeldLogBytesMax,
 			JournalBytesMin:      s.sizes.JournalBytesMin,
 			JournalBytesMax:      s.sizes.JournalBytesMax,
@@ -325,26 +325,26 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 // remove deletes this node's replica. It hands over the writes that other replicas lack, durably
 // erases the files if the record asks for that, and proposes ConfirmDeletion, retrying while the
 // cluster is unavailable. It is safe to repeat after a crash at any point.
-func (u *localReplica) remove(ctx context.Context, s *Server) error {
-	if err := u.handOver(ctx, s); err != nil {
+func (r *localReplica) remove(ctx context.Context, s *Server) error {
+	if err := r.handOver(ctx, s); err != nil {
 		return err
 	}
 	var err error
-	switch leaving, _ := u.Record.Topology.Leaves(s.NodeTag()); {
-	case u.Record.Deletion == state.HardDelete && !(u.unread && leaving.Replaced):
+	switch leaving, _ := r.Record.Topology.LeavingReplica(s.NodeTag()); {
+	case r.Record.Deletion == state.HardDelete && !(r.unreadable && leaving.Replaced):
 		// Only a user, not the observer, may discard writes that were not handed over.
-		err = s.erase(u.Record.Name)
-	case u.isLeaving(s):
-		err = s.putAside(u.Record.Name)
+		err = s.erase(r.Record.Name)
+	case r.isLeaving(s):
+		err = s.moveReplicaAside(r.Record.Name)
 	}
 	if err != nil {
 		return err
 	}
-	retry := time.NewTicker(retryEvery)
+	retry := time.NewTicker(retryInterval)
 	defer retry.Stop()
 	for {
 		_, err := s.cluster.Propose(ctx, cluster.Proposal{Command: state.ConfirmDeletion{
-			Name: u.Record.Name, DatabaseID: u.Record.ID, Tag: s.cluster.Tag(),
+			Name: r.Record.Name, DatabaseID: r.Record.ID, Tag: s.cluster.Tag(),
 		}})
 		if _, closed := errors.AsType[*cluster.ClosedError](err); closed || ctx.Err() != nil {
 			return nil // the server is stopping; the next start repeats the removal
@@ -360,16 +360,16 @@ func (u *localReplica) remove(ctx context.Context, s *Server) error {
 }
 
 // status returns the status of the database. It never waits.
-func (u *localReplica) status() DatabaseStatus {
-	st := DatabaseStatus{Name: u.Record.Name, Disabled: u.Record.Disabled}
+func (r *localReplica) status() DatabaseStatus {
+	st := DatabaseStatus{Name: r.Record.Name, Disabled: r.Record.Disabled}
 	select {
-	case <-u.settled:
-		st.Loaded = u.DB != nil
-		if !st.Loaded && !st.Disabled && !u.Record.IsRestoring() {
-			st.Err = u.err
+	case <-r.settled:
+		st.Loaded = r.DB != nil
+		if !st.Loaded && !st.Disabled && !r.Record.IsRestoring() {
+			st.Err = r.err
 		}
 		if st.Loaded {
-			st.Err = u.DB.Failed()
+			st.Err = r.DB.Failed()
 		}
 	default:
 	}

@@ -19,20 +19,20 @@ type replicaMap struct {
 	index uint64 // Raft index of the cluster state
 	// byName holds each replica both under the name with which its database was created and under
 	// state.Key of that name, so that the usual spelling is found without lower-casing it.
-	units map[string]*localReplica
+	byName map[string]*localReplica
 	// dropped holds the replicas of databases that are no longer in the cluster state, by
 	// state.Key, until they are closed.
-	forgotten map[string]*localReplica
-	next      chan struct{} // closed when a newer replicaMap is published
+	dropped map[string]*localReplica
+	next    chan struct{} // closed when a newer replicaMap is published
 }
 
 // find returns the localReplica of the named database. Names are case-insensitive.
-func (d *replicaMap) find(name string) (*localReplica, bool) {
-	u, ok := d.units[name]
+func (m *replicaMap) find(name string) (*localReplica, bool) {
+	r, ok := m.byName[name]
 	if !ok {
-		u, ok = d.units[state.Key(name)]
+		r, ok = m.byName[state.Key(name)]
 	}
-	return u, ok
+	return r, ok
 }
 
 // Database returns the open database with the given name, which is case-insensitive. If the
@@ -42,60 +42,60 @@ func (d *replicaMap) find(name string) (*localReplica, bool) {
 // The errors include *state.DatabaseMissingError, *replica.DisabledError, *replica.LoadError,
 // *replica.ServerClosedError, and the error of ctx.
 func (s *Server) Database(ctx context.Context, name string) (*database.DB, error) {
-	u, err := s.settled(ctx, name)
+	r, err := s.awaitSettled(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	return u.DB, u.err
+	return r.DB, r.err
 }
 
 // Jobs returns the state of the named database's background jobs on this node. It returns the same
 // errors as Database.
 func (s *Server) Jobs(ctx context.Context, name string) ([]job.State, error) {
-	u, err := s.settled(ctx, name)
+	r, err := s.awaitSettled(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	if u.err != nil {
-		return nil, u.err
+	if r.err != nil {
+		return nil, r.err
 	}
-	return u.Jobs.States(), nil
+	return r.Jobs.States(), nil
 }
 
 // awaitSettled returns the localReplica of the named database once it has settled. The database is
 // not necessarily open: the caller must check the err field.
-func (s *Server) settled(ctx context.Context, name string) (*localReplica, error) {
-	u, ok := s.replicas.Load().find(name)
+func (s *Server) awaitSettled(ctx context.Context, name string) (*localReplica, error) {
+	r, ok := s.replicas.Load().find(name)
 	if !ok {
-		return nil, s.missing(name)
+		return nil, s.missingError(name)
 	}
-	if u.Record.Deletion != state.NotDeleting {
+	if r.Record.Deletion != state.NotDeleting {
 		// Deleting this replica may take long, so refer the caller to the other replicas at once.
-		if err := s.elsewhere(name); err != nil {
+		if err := s.elsewhereError(name); err != nil {
 			return nil, err
 		}
 	}
 	select {
-	case <-u.settled:
-		return u, nil
+	case <-r.settled:
+		return r, nil
 	default:
 	}
 	select {
-	case <-u.settled:
-		return u, nil
+	case <-r.settled:
+		return r, nil
 	case <-ctx.Done():
 		return nil, fmt.Errorf("wait for database %q: %w", name, ctx.Err())
 	}
 }
 
 // missingError returns the error for a database that is not in the replicaMap.
-func (s *Server) missing(name string) error {
+func (s *Server) missingError(name string) error {
 	select {
 	case <-s.closing:
 		return &replica.ServerClosedError{}
 	default:
 	}
-	if err := s.elsewhere(name); err != nil {
+	if err := s.elsewhereError(name); err != nil {
 		return err
 	}
 	return &state.DatabaseMissingError{Name: name}
@@ -114,10 +114,10 @@ type DatabaseStatus struct {
 // Databases returns the status of every database that this node should have, sorted by name.
 func (s *Server) Databases() []DatabaseStatus {
 	var list []DatabaseStatus
-	for name, u := range s.replicas.Load().units {
+	for name, r := range s.replicas.Load().byName {
 		// The map may hold a replica under two spellings of its name.
-		if name == u.Record.Name && u.Record.Deletion == state.NotDeleting {
-			list = append(list, u.status())
+		if name == r.Record.Name && r.Record.Deletion == state.NotDeleting {
+			list = append(list, r.status())
 		}
 	}
 	slices.SortFunc(list, func(a, b DatabaseStatus) int {
@@ -128,7 +128,7 @@ func (s *Server) Databases() []DatabaseStatus {
 
 // elsewhereError returns a *replica.ElsewhereError if the named database exists, but this node is
 // not in its topology. Otherwise it returns nil.
-func (s *Server) elsewhere(name string) error {
+func (s *Server) elsewhereError(name string) error {
 	if d, ok := s.cluster.State().Database(name); ok && !d.Topology.Has(s.NodeTag()) {
 		return &replica.ElsewhereError{Name: d.Name, Nodes: d.Topology.Members}
 	}
@@ -137,11 +137,11 @@ func (s *Server) elsewhere(name string) error {
 
 // settled yields each replica that has reached its desired state or has failed to, in no particular
 // order.
-func (d *replicaMap) settled() iter.Seq[*localReplica] {
+func (m *replicaMap) settled() iter.Seq[*localReplica] {
 	return func(yield func(*localReplica) bool) {
-		for key, u := range d.units {
+		for key, r := range m.byName {
 			// The map may also hold a replica under the original spelling of its name.
-			if key == state.Key(u.Record.Name) && u.isSettled() && !yield(u) {
+			if key == state.Key(r.Record.Name) && r.isSettled() && !yield(r) {
 				return
 			}
 		}
@@ -150,20 +150,20 @@ func (d *replicaMap) settled() iter.Seq[*localReplica] {
 
 // findOpenReplica returns the replica of the database with the given name and ID, or nil if it is
 // not open. It never waits.
-func (s *Server) openReplica(name, id string) *localReplica {
-	u, ok := s.replicas.Load().find(name)
-	if !ok || u.Record.ID != id || !u.isSettled() || u.DB == nil || u.isClosed() {
+func (s *Server) findOpenReplica(name, id string) *localReplica {
+	r, ok := s.replicas.Load().find(name)
+	if !ok || r.Record.ID != id || !r.isSettled() || r.DB == nil || r.isClosed() {
 		return nil
 	}
-	return u
+	return r
 }
 
 // OpenDatabases returns the databases that are open at the moment, in no particular order.
 func (s *Server) OpenDatabases() []*database.DB {
 	var open []*database.DB
-	for u := range s.replicas.Load().settled() {
-		if u.DB != nil {
-			open = append(open, u.DB)
+	for r := range s.replicas.Load().settled() {
+		if r.DB != nil {
+			open = append(open, r.DB)
 		}
 	}
 	return open

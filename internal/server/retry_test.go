@@ -18,7 +18,7 @@ import (
 
 // A database that failed to open because the disk was full opens by itself once there is space,
 // without another request or a restart.
-func TestServer_OpensADatabaseWhenThereIsRoomAgain(t *testing.T) {
+func TestServer_RetriesOpenAfterDiskFull(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := errorfs.New(memfs.New())
@@ -53,7 +53,7 @@ func TestServer_OpensADatabaseWhenThereIsRoomAgain(t *testing.T) {
 
 // A database for which the disk has no space is refused immediately, and does not appear when space
 // becomes available.
-func TestCreateDatabase_RefusedOnAFullDiskIsNotThereLater(t *testing.T) {
+func TestCreateDatabase_CreatesNothingOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New()
@@ -72,7 +72,7 @@ func TestCreateDatabase_RefusedOnAFullDiskIsNotThereLater(t *testing.T) {
 }
 
 // A database that is disabled and enabled during a long read opens when the read has ended.
-func TestServer_OpensADatabaseWhenItsLastReaderHasGone(t *testing.T) {
+func TestServer_RetriesOpenAfterLastReaderEnds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, options(memfs.New()))

@@ -14,7 +14,7 @@ func (s *Server) Security() *security.Service { return s.security }
 
 // clusterNetwork returns the network over which the cluster reaches other nodes. On a secured node
 // it uses mutual TLS, and comes with an authenticator; otherwise it is plain itself.
-func (s *Server) networkOf(plain transport.Network, peers *security.Peers) (transport.Network, transport.Guard) {
+func (s *Server) clusterNetwork(plain transport.Network, peers *security.Peers) (transport.Network, transport.Authenticator) {
 	if plain == nil || !s.config.Secured() {
 		return plain, nil
 	}
@@ -23,9 +23,9 @@ func (s *Server) networkOf(plain transport.Network, peers *security.Peers) (tran
 
 // openSecurity opens the security service on a node with TLS, and starts its loops. It fails if the
 // settings would accidentally serve the data of a secured cluster without authentication.
-func (s *Server) secure(ctx context.Context, o Options, peers *security.Peers) (err error) {
+func (s *Server) openSecurity(ctx context.Context, o Options, peers *security.Peers) (err error) {
 	if s.cluster.State().Secured() {
-		if err := s.config.CheckPlainIsMeant(); err != nil {
+		if err := s.config.CheckPlainHTTPAllowed(); err != nil {
 			return err
 		}
 		if !s.config.Secured() && !s.cluster.IsAlone() && security.HasAuthority(s.cluster.State()) {
@@ -39,8 +39,8 @@ func (s *Server) secure(ctx context.Context, o Options, peers *security.Peers) (
 		Config: s.config, FS: s.fs, Disk: o.FS, Cluster: s.cluster, Peers: peers, Keys: s.keys, Hosts: o.Hosts, Now: s.now, Logger: s.log,
 	})
 	if err == nil {
-		s.follows.Go(func() { s.security.Run(ctx) })
-		s.follows.Go(func() { s.security.RunKeyUse(ctx) })
+		s.loops.Go(func() { s.security.Run(ctx) })
+		s.loops.Go(func() { s.security.RunKeyUse(ctx) })
 	}
 	return err
 }

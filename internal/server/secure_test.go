@@ -30,11 +30,11 @@ func TestSecure_RenewsTheCertificateWithoutARestart(t *testing.T) {
 		for _, c := range []struct{ after, wantLeft int64 }{{59, 31}, {61, 90}} {
 			days.Store(c.after)
 			<-time.After(2 * time.Minute)
-			shown, err := s.Security().ServerCertificate(nil)
+			cert, err := s.Security().ServerCertificate(nil)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if left := int64(shown.Leaf.NotAfter.Sub(now()).Hours()/24 + 0.5); left != c.wantLeft {
+			if left := int64(cert.Leaf.NotAfter.Sub(now()).Hours()/24 + 0.5); left != c.wantLeft {
 				t.Errorf("after %d days the certificate has %d left, want %d", c.after, left, c.wantLeft)
 			}
 		}

@@ -51,7 +51,7 @@ type Options struct {
 	Logger  *slog.Logger
 	Version string // product version that the server reports
 	// CryptoRand is the source of keys and nonces. Nil, as in production, means crypto/rand.
-	Secrets io.Reader
+	CryptoRand io.Reader
 	// Machine describes the resources that this process may use. Cache sizes and limits are derived
 	// from it. If it is nil, the server uses the sizes for a large machine and does not monitor
 	// memory.
@@ -73,7 +73,7 @@ type Options struct {
 	Consumers consume.Drivers
 	// OnApplied, if not nil, is called with each committed cluster command as this node applies it.
 	// It must not block.
-	Decided func(cluster.Decision)
+	OnApplied func(cluster.AppliedCommand)
 	// Sizes is zero in production. Tests set small values so that journal files are rotated and
 	// Raft snapshots are taken within a short run.
 	Sizes Sizes
@@ -108,8 +108,8 @@ type Server struct {
 	keys       *keyring.Keyring
 	security   *security.Service // nil without TLS
 	audit      *audit.Log        // may be nil
-	decrypted  *secret.Arena     // memory for decrypted pages
-	secrets    io.Reader
+	pageMemory *secret.Arena     // memory for decrypted pages
+	cryptoRand io.Reader
 	scripts    *script.Engine // shared by all databases
 	executor   *executor.Executor
 	pacer      *replication.Pacer
@@ -124,25 +124,25 @@ type Server struct {
 	ongoing       *ongoing.Service
 	monitor       *monitor.Service
 	replicas      atomic.Pointer[replicaMap]
-	loads         chan struct{} // semaphore with one element for each database that is being opened
+	loadSlots     chan struct{} // semaphore with one element for each database that is being opened
 
 	// offlineRequests passes work to the reconcile loop. It is unbuffered, so that no request is
 	// left in it when the loop exits.
-	offlineWanted chan *offlineWork
+	offlineRequests chan *offlineWork
 	// reconcileWakeup signals that offline work has ended and its database must be reopened. Its
 	// capacity is 1.
-	bell chan struct{}
+	reconcileWakeup chan struct{}
 
 	randMu sync.Mutex
 	rand   *mathrand.Rand
 
-	running context.Context    //nolint:containedctx // ends when Close begins, with what the server does by itself
+	ctx     context.Context    //nolint:containedctx // ends when Close begins, with what the server does by itself
 	closing <-chan struct{}    // closed when Close begins
 	stop    context.CancelFunc // cancels ctx, which stops the goroutines below
-	follows sync.WaitGroup     // the background loops of the server and its services
+	loops   sync.WaitGroup     // the background loops of the server and its services
 	// replicaWork tracks the goroutines that work on individual replicas.
-	units sync.WaitGroup
-	close func() error // calls shutDown once
+	replicaWork sync.WaitGroup
+	close       func() error // calls shutDown once
 
 	stopping  <-chan struct{}
 	beginStop context.CancelFunc
@@ -157,8 +157,8 @@ type Server struct {
 func Open(o Options) (*Server, error) {
 	s := &Server{
 		config: o.Config, fs: o.FS, now: o.Now, log: o.Logger, version: o.Version, startedAt: o.Now(), rand: o.Rand,
-		layout: layout{root: o.Config.DataDir}, profile: profileOf(o), sizes: o.Sizes, loads: make(chan struct{}, o.Config.ConcurrentLoads),
-		offlineWanted: make(chan *offlineWork), bell: make(chan struct{}, 1), servicesReady: make(chan struct{}),
+		layout: layout{root: o.Config.DataDir}, profile: profileOf(o), sizes: o.Sizes, loadSlots: make(chan struct{}, o.Config.ConcurrentLoads),
+		offlineRequests: make(chan *offlineWork), reconcileWakeup: make(chan struct{}, 1), servicesReady: make(chan struct{}),
 	}
 	if o.Config.RunInMemory {
 		s.fs = memfs.New(memfs.WithoutCrashes())
@@ -167,17 +167,17 @@ func Open(o Options) (*Server, error) {
 	s.fs = s.disk.FS()
 	s.pacer = replication.NewPacer(o.Now, s.requests.Load)
 	s.operations = operation.New(operation.Options{Now: o.Now, Logger: o.Logger})
-	if s.secrets = o.Secrets; s.secrets == nil {
-		s.secrets = rand.Reader
+	if s.cryptoRand = o.CryptoRand; s.cryptoRand == nil {
+		s.cryptoRand = rand.Reader
 	}
-	s.keys = keyring.New(keyringOptions(o.Config, s.fs, o.FS, s.secrets, o.Now))
-	s.decrypted = secret.NewArena(secret.Options{})
+	s.keys = keyring.New(keyringOptions(o.Config, s.fs, o.FS, s.cryptoRand, o.Now))
+	s.pageMemory = secret.NewArena(secret.Options{})
 	s.scripts = script.New(script.Options{ProgramsMax: o.Config.Patching.ProgramsMax, Now: o.Now})
 	s.executor = executor.New(executor.Options{Node: s, Now: o.Now})
 	ctx, stop := context.WithCancel(context.Background())
-	s.running, s.closing, s.stop = ctx, ctx.Done(), stop
-	streams, beginStop := context.WithCancel(ctx)
-	s.stopping, s.beginStop = streams.Done(), beginStop
+	s.ctx, s.closing, s.stop = ctx, ctx.Done(), stop
+	streamsCtx, beginStop := context.WithCancel(ctx)
+	s.stopping, s.beginStop = streamsCtx.Done(), beginStop
 	s.close = sync.OnceValue(s.shutDown)
 	s.replicas.Store(&replicaMap{next: make(chan struct{})})
 	if err := s.start(ctx, o); err != nil {
@@ -194,26 +194,26 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	}
 	s.ticker = time.NewTicker(s.config.Cluster.ElectionTimeout / ticksPerElection)
 	peers := security.NewPeers(o.Network)
-	network, guard := s.networkOf(o.Network, peers)
-	compared, equalAtJoin := s.config.Compared()
+	network, authenticator := s.clusterNetwork(o.Network, peers)
+	compared, equalAtJoin := s.config.ComparedSettings()
 	var err error
 	s.cluster, err = cluster.Open(cluster.Options{
-		FS: s.fs, Dir: s.layout.system(), Now: s.now, Rand: s.newRand(), Logger: s.log, Ticks: s.ticker.C, NodeURL: o.URL, Network: network, Guard: guard, Services: s.peerServices(),
+		FS: s.fs, Dir: s.layout.system(), Now: s.now, Rand: s.newRand(), Logger: s.log, Ticks: s.ticker.C, NodeURL: o.URL, Network: network, Authenticator: authenticator, Services: s.peerServices(),
 		Settings: compared, EqualAtJoin: equalAtJoin, Build: s.version, VersionMax: s.config.Cluster.VersionMax,
-		PulseSilence:    pulseSilence * s.config.Cluster.ElectionTimeout,
-		CommandBytesMax: s.config.Cluster.CommandBytesMax, IgnoreInvalidJournal: s.config.Storage.IgnoreInvalidJournal,
-		SlowIOAfter:   s.config.Storage.SlowIOAfter,
-		Encryption:    values.Encryption{Key: s.keyOf, Random: s.secrets},
+		HeartbeatIdleTimeout: heartbeatIdleElections * s.config.Cluster.ElectionTimeout,
+		CommandBytesMax:      s.config.Cluster.CommandBytesMax, IgnoreInvalidJournal: s.config.Storage.IgnoreInvalidJournal,
+		SlowIOAfter:   s.config.Storage.SlowIOThreshold,
+		Encryption:    values.Encryption{Key: s.databaseKey, Random: s.cryptoRand},
 		SnapshotEvery: s.sizes.SnapshotEvery,
-		Decided:       o.Decided,
-		DiskHangs:     s.disk.StalledRecently, StalledAfter: s.disk.StallAfter(),
+		OnApplied:     o.OnApplied,
+		DiskStalled:   s.disk.StalledRecently, StallTimeout: s.disk.StallAfter(),
 	})
 	if err != nil {
 		return fmt.Errorf("open the state of the cluster: %w%s", err, replica.RecoveryHint(err))
 	}
 	s.events = eventlog.Open(eventlog.Options{FS: s.fs, Path: s.layout.events(), Now: s.now, Logger: s.log})
 	monitor.RecordStart(s.events, s.NodeTag(), s.version)
-	if err := s.secure(ctx, o, peers); err != nil {
+	if err := s.openSecurity(ctx, o, peers); err != nil {
 		return err
 	}
 	if err := s.openAudit(ctx, o); err != nil {
@@ -222,14 +222,14 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	s.newServices(o)
 	s.backups.RemoveTempFiles()
 	s.membership.Announce(o.URL, "")
-	if !s.cluster.HasFormerDatabases() { // Otherwise reconcile first moves the old database files aside.
-		s.follow(ctx, s.cluster.State(), nil)
+	if !s.cluster.HasPreJoinDatabases() { // Otherwise reconcile first moves the old database files aside.
+		s.applyState(ctx, s.cluster.State(), nil)
 	}
 
 	// These loops run until Close, which waits for them before it closes the databases.
 	loops := []func(context.Context){
 		s.reconcile,
-		s.followCatchUps,
+		s.runCatchUpChecks,
 		s.clusterTx.RunExpiration,
 		s.clusterTx.RunApplier,
 		s.membership.RunDrain,
@@ -244,7 +244,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		loops = append(loops, s.monitor.MemoryLoop(), s.monitor.RunHistory)
 	}
 	for _, loop := range loops {
-		s.follows.Go(func() { loop(ctx) })
+		s.loops.Go(func() { loop(ctx) })
 	}
 	return nil
 }
@@ -271,14 +271,14 @@ func (s *Server) Close() error { return s.close() }
 func (s *Server) shutDown() error {
 	s.stop()
 	s.operations.Close()
-	s.follows.Wait()
-	s.units.Wait()
+	s.loops.Wait()
+	s.replicaWork.Wait()
 	err := s.closeAudit()
 	last := s.replicas.Swap(&replicaMap{next: make(chan struct{})})
 	close(last.next)
-	for name, u := range last.units {
-		if name == state.Key(u.Record.Name) { // The map may hold a replica under two spellings of its name.
-			err = errors.Join(err, u.closeOpen())
+	for name, r := range last.byName {
+		if name == state.Key(r.Record.Name) { // The map may hold a replica under two spellings of its name.
+			err = errors.Join(err, r.closeOnce())
 		}
 	}
 	s.scripts.Close()
@@ -292,7 +292,7 @@ func (s *Server) shutDown() error {
 	if s.ticker != nil {
 		s.ticker.Stop()
 	}
-	s.forgetSecrets()
+	s.closeKeys()
 	if s.lock != nil {
 		err = errors.Join(err, s.lock.Close())
 	}
@@ -345,7 +345,7 @@ func (s *Server) Closing() <-chan struct{} { return s.closing }
 
 // withOperationTimeout returns a context that ends after Cluster.OperationTimeoutInSec, the timeout
 // of a cluster command.
-func (s *Server) bounded(ctx context.Context) (context.Context, context.CancelFunc) {
+func (s *Server) withOperationTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 }
 

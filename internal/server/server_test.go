@@ -154,7 +154,7 @@ func TestServer_RepeatedRequestCreatesOnce(t *testing.T) {
 	}
 }
 
-func TestServer_RestartOpensWhatWasThere(t *testing.T) {
+func TestServer_RestartReopensDatabases(t *testing.T) {
 	t.Parallel()
 	fs := memfs.New()
 	s := open(t, options(fs))
@@ -185,7 +185,7 @@ func TestServer_RestartOpensWhatWasThere(t *testing.T) {
 	}
 }
 
-func TestServer_DisabledDatabaseAnswersNobody(t *testing.T) {
+func TestServer_DisabledDatabaseRejectsCallers(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New()))
 	db := create(t, s, "a")
@@ -293,9 +293,9 @@ func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 
 // wantDeletionDone opens a server on the disk that a power cut has left. It checks that the
 // database, which the test was creating and deleting, is either intact or completely gone.
-func wantDeletionDone(t *testing.T, where string, left vfs.FS, created, deleted bool) {
+func wantDeletionDone(t *testing.T, where string, disk vfs.FS, created, deleted bool) {
 	t.Helper()
-	s, err := server.Open(options(left))
+	s, err := server.Open(options(disk))
 	if err != nil {
 		t.Fatalf("%s: %v", where, err)
 	}
@@ -308,8 +308,8 @@ func wantDeletionDone(t *testing.T, where string, left vfs.FS, created, deleted 
 	case err != nil && !missing:
 		t.Errorf("%s: created %v: %v", where, created, err)
 	case missing:
-		waitGone(t, s)
-		if exists(t, left, "data/Databases/a") {
+		waitAllDeleted(t, s)
+		if exists(t, disk, "data/Databases/a") {
 			t.Errorf("%s: files of a deleted database are left", where)
 		}
 	}
@@ -317,12 +317,12 @@ func wantDeletionDone(t *testing.T, where string, left vfs.FS, created, deleted 
 
 // waitAllDeleted waits until the cluster state has no databases left, including any that are being
 // deleted.
-func waitGone(t *testing.T, s *server.Server) {
+func waitAllDeleted(t *testing.T, s *server.Server) {
 	t.Helper()
 	for {
-		decided, changed := s.Cluster().Changed()
+		st, changed := s.Cluster().Changed()
 		left := 0
-		for range decided.AllDatabases() {
+		for range st.AllDatabases() {
 			left++
 		}
 		if left == 0 {
@@ -332,7 +332,7 @@ func waitGone(t *testing.T, s *server.Server) {
 	}
 }
 
-func TestServer_FaultyDatabaseLeavesOthersAlone(t *testing.T) {
+func TestServer_CorruptDatabaseDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	fs := memfs.New(memfs.WithoutCrashes())
 	s := open(t, options(fs))
@@ -415,7 +415,7 @@ func TestServer_ContextBoundsTheWait(t *testing.T) {
 	}
 }
 
-func TestServer_ManyAtOnce(t *testing.T) {
+func TestServer_ConcurrentCreateDisableAndDelete(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
 	var wg sync.WaitGroup
@@ -547,7 +547,7 @@ func BenchmarkOpen_Empty(b *testing.B) {
 }
 
 // The error for a damaged journal names the setting with which the database can be opened anyway.
-func TestDatabase_NamesTheWayOutOfADamagedJournal(t *testing.T) {
+func TestDatabase_SuggestsSettingForDamagedJournal(t *testing.T) {
 	t.Parallel()
 	const setting = "Storage.Dangerous.IgnoreInvalidJournalErrors"
 	fs := memfs.New()

@@ -52,7 +52,7 @@ func (s *Server) newServices(o Options) {
 		Secrets: s, Connect: o.OpenTarget, Policy: s.config.Outgoing,
 	}
 	s.taskConfig = taskconfig.New(taskconfig.Options{
-		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Targets: targets, Random: s.secrets,
+		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Targets: targets, Random: s.cryptoRand,
 	})
 	s.clusterTx = clustertx.New(clustertx.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Now: s.now, Logger: s.log,
@@ -67,9 +67,9 @@ func (s *Server) newServices(o Options) {
 	})
 	s.membership = membership.New(membership.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
-		Replicas:     newReplicaSource(s, func(r *localReplica) *replica.Replica { return &r.Replica }),
-		Events:       s.events,
-		PulseSilence: pulseSilence * s.config.Cluster.ElectionTimeout,
+		Replicas:             newReplicaSource(s, func(r *localReplica) *replica.Replica { return &r.Replica }),
+		Events:               s.events,
+		HeartbeatIdleTimeout: heartbeatIdleElections * s.config.Cluster.ElectionTimeout,
 	})
 	s.backups = backups.New(backups.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
@@ -79,12 +79,12 @@ func (s *Server) newServices(o Options) {
 		FS:           s.fs,
 		DatabasesDir: s.layout.databases(),
 		Keyring:      s.keys,
-		PageMemory:   s.decrypted,
+		PageMemory:   s.pageMemory,
 		Profile:      s.profile,
 		Executor:     s.executor,
 		Operations:   s.operations,
 		Events:       s.events,
-		Random:       s.secrets,
+		Random:       s.cryptoRand,
 	})
 	s.ongoing = ongoing.New(ongoing.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
@@ -105,7 +105,7 @@ func (s *Server) newServices(o Options) {
 		Disk:         s.disk,
 		Machine:      o.Machine,
 		Profile:      s.profile,
-		PageMemory:   s.decrypted,
+		PageMemory:   s.pageMemory,
 		ReportAgeMax: s.membership.ObserverOptions().ReportAgeMax(),
 		Version:      s.version,
 		StartedAt:    s.startedAt,
@@ -154,9 +154,9 @@ func (s *Server) peerServices() map[string]transport.Service {
 // services may call to the exported methods of Server. The interfaces document them.
 type serviceNode struct{ *Server }
 
-func (n serviceNode) Context() context.Context { return n.running }
+func (n serviceNode) Context() context.Context { return n.ctx }
 
-func (n serviceNode) Go(work func(context.Context)) { n.follows.Go(func() { work(n.running) }) }
+func (n serviceNode) Go(work func(context.Context)) { n.loops.Go(func() { work(n.ctx) }) }
 
 func (n serviceNode) NewRand() *rand.Rand { return n.newRand() }
 
@@ -166,7 +166,7 @@ func (n serviceNode) Requests() uint64 { return n.requests.Load() }
 
 func (n serviceNode) CatchUps() []peers.CatchUp { return n.catchUps() }
 
-func (n serviceNode) DatabaseKey(d *state.Database) (*secret.Sealed, error) { return n.keyOf(d) }
+func (n serviceNode) DatabaseKey(d *state.Database) (*secret.Sealed, error) { return n.databaseKey(d) }
 
 func (n serviceNode) DatabaseOptions(ctx context.Context, record *state.Database) (database.Options, error) {
 	return n.databaseOptions(ctx, record)
@@ -177,7 +177,7 @@ func (n serviceNode) DatabaseAt(ctx context.Context, name string, index uint64) 
 }
 
 func (n serviceNode) CheckEncryption(ctx context.Context, name string) error {
-	_, err := n.mayEncrypt(ctx, name, json.RawMessage(`{"Encrypted":true}`))
+	_, err := n.checkEncryption(ctx, name, json.RawMessage(`{"Encrypted":true}`))
 	return err
 }
 
@@ -186,7 +186,7 @@ func (n serviceNode) AwaitRemoval(ctx context.Context, name string) error {
 }
 
 func (n serviceNode) AwaitLoad(ctx context.Context, name string) error {
-	_, err := n.settled(ctx, name)
+	_, err := n.awaitSettled(ctx, name)
 	return err
 }
 
@@ -211,7 +211,7 @@ func newReplicaSource[T any](s *Server, part func(*localReplica) *T) replica.Sou
 }
 
 func (src *replicaSource[T]) Await(ctx context.Context, name string) (*T, error) {
-	r, err := src.server.settled(ctx, name)
+	r, err := src.server.awaitSettled(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -222,7 +222,7 @@ func (src *replicaSource[T]) Await(ctx context.Context, name string) (*T, error)
 }
 
 func (src *replicaSource[T]) Find(name, id string) *T {
-	if r := src.server.openReplica(name, id); r != nil {
+	if r := src.server.findOpenReplica(name, id); r != nil {
 		return src.part(r)
 	}
 	return nil

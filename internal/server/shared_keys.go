@@ -24,7 +24,7 @@ const keyService = "database key"
 
 // Message kinds of keyService.
 const (
-	keyWanted  = iota + 1 // request: the database's ID and name, separated by a space
+	keyRequest = iota + 1 // request: the database's ID and name, separated by a space
 	keyFound              // response: the key
 	keyNone               // response: the node has neither a key nor data
 	keyUnknown            // response: the node does not know yet
@@ -33,16 +33,16 @@ const (
 // sharedKey fetches the key of a database from another node and stores it. If all other replicas
 // confirm that they have no key, the member with the lowest tag creates it.
 func (s *Server) sharedKey(ctx context.Context, record *state.Database, db keyring.Database) (*secret.Sealed, error) {
-	byHand := fmt.Errorf("store it on this node too (POST /admin/secrets?name=%s): %w", record.Name, &keyring.KeyMissingError{Name: record.Name})
+	manualHint := fmt.Errorf("store it on this node too (POST /admin/secrets?name=%s): %w", record.Name, &keyring.KeyMissingError{Name: record.Name})
 	if s.security == nil {
-		return nil, fmt.Errorf("replicas of an encrypted database need the same key, so %w", byHand)
+		return nil, fmt.Errorf("replicas of an encrypted database need the same key, so %w", manualHint)
 	}
-	asking, cancel := context.WithTimeout(ctx, keyWait)
+	waitCtx, cancel := context.WithTimeout(ctx, keyWaitMax)
 	defer cancel()
-	again := time.NewTicker(unlockRetryEvery)
-	defer again.Stop()
+	retry := time.NewTicker(unlockRetryInterval)
+	defer retry.Stop()
 	for {
-		key, unsure := s.askForKey(asking, record)
+		key, unknown := s.requestKeyFromPeers(waitCtx, record)
 		members := record.Topology.Members
 		switch {
 		case key != nil:
@@ -51,54 +51,54 @@ func (s *Server) sharedKey(ctx context.Context, record *state.Database, db keyri
 				return nil, err
 			}
 			return s.keys.Load(ctx, db)
-		case len(unsure) == 0 && len(members) > 0 && slices.Min(members) == s.NodeTag():
+		case len(unknown) == 0 && len(members) > 0 && slices.Min(members) == s.NodeTag():
 			return s.keys.Create(ctx, db)
 		}
 		select {
-		case <-again.C:
-		case <-asking.Done():
+		case <-retry.C:
+		case <-waitCtx.Done():
 			others := slices.DeleteFunc(slices.Clone(record.Topology.Nodes()), func(tag string) bool { return tag == s.NodeTag() })
-			return nil, fmt.Errorf("no other replica has sent its key yet, so start node %s, or %w", strings.Join(others, ", "), byHand)
+			return nil, fmt.Errorf("no other replica has sent its key yet, so start node %s, or %w", strings.Join(others, ", "), manualHint)
 		}
 	}
 }
 
 // requestKeyFromPeers requests the key from all other replicas concurrently. key is nil if none of
 // them sent it. unknown lists the nodes that may have a key but have not sent it.
-func (s *Server) askForKey(ctx context.Context, record *state.Database) (key *[secret.KeyBytes]byte, unsure []string) {
-	ctx, found := context.WithCancel(ctx)
-	defer found()
+func (s *Server) requestKeyFromPeers(ctx context.Context, record *state.Database) (key *[secret.KeyBytes]byte, unknown []string) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	var mu sync.Mutex
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, node := range s.cluster.State().Nodes {
-		if _, leaves := record.Topology.Leaves(node.Tag); node.Tag == s.NodeTag() || !leaves && !record.Topology.Has(node.Tag) {
+		if _, leaving := record.Topology.LeavingReplica(node.Tag); node.Tag == s.NodeTag() || !leaving && !record.Topology.Has(node.Tag) {
 			continue
 		}
-		asking.Go(func() {
-			kind, body := s.askNodeForKey(ctx, node.Tag, record)
+		wg.Go(func() {
+			kind, body := s.requestKeyFromNode(ctx, node.Tag, record)
 			defer clear(body)
 			mu.Lock()
 			defer mu.Unlock()
 			if kind == keyFound && len(body) == secret.KeyBytes && key == nil {
 				key = new([secret.KeyBytes]byte(body))
-				found()
+				cancel()
 			} else if kind != keyNone {
-				unsure = append(unsure, node.Tag)
+				unknown = append(unknown, node.Tag)
 			}
 		})
 	}
-	asking.Wait()
-	return key, unsure
+	wg.Wait()
+	return key, unknown
 }
 
-func (s *Server) askNodeForKey(ctx context.Context, tag string, record *state.Database) (kind byte, body []byte) {
+func (s *Server) requestKeyFromNode(ctx context.Context, tag string, record *state.Database) (kind byte, body []byte) {
 	conn, err := s.cluster.Dial(ctx, tag, keyService)
 	if err != nil {
 		return keyUnknown, nil
 	}
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	if err = conn.Send(keyWanted, []byte(record.ID+" "+record.Name)); err == nil {
+	if err = conn.Send(keyRequest, []byte(record.ID+" "+record.Name)); err == nil {
 		kind, body, err = conn.Receive()
 	}
 	if err != nil {
@@ -110,11 +110,11 @@ func (s *Server) askNodeForKey(ctx context.Context, tag string, record *state.Da
 // sendKey handles a connection to keyService.
 func (s *Server) sendKey(ctx context.Context, conn *transport.Conn) {
 	kind, body, err := conn.Receive()
-	if err != nil || kind != keyWanted || !s.config.Secured() {
+	if err != nil || kind != keyRequest || !s.config.Secured() {
 		return
 	}
 	id, name, _ := strings.Cut(string(body), " ")
-	kind, body = s.keyFor(ctx, conn.Peer.RaftID, id, name)
+	kind, body = s.keyForPeer(ctx, conn.Peer.RaftID, id, name)
 	defer clear(body)
 	if conn.Send(kind, body) == nil {
 		_, _, _ = conn.Receive() // wait until the peer has read the response and closes
@@ -123,10 +123,10 @@ func (s *Server) sendKey(ctx context.Context, conn *transport.Conn) {
 
 // keyForPeer returns the response to a key request from the node with the given Raft ID. Only a
 // node in the topology of the database gets the key.
-func (s *Server) keyFor(ctx context.Context, raftID uint64, id, name string) (kind byte, key []byte) {
-	now := s.cluster.State()
-	node, isMember := now.NodeByID(raftID)
-	for d := range now.AllDatabases() {
+func (s *Server) keyForPeer(ctx context.Context, raftID uint64, id, name string) (kind byte, key []byte) {
+	st := s.cluster.State()
+	node, isMember := st.NodeByID(raftID)
+	for d := range st.AllDatabases() {
 		if !isMember || d.ID != id || d.Name != name || !d.Encrypted || !d.Topology.Has(node.Tag) {
 			continue
 		}

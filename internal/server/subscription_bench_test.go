@@ -22,11 +22,11 @@ func BenchmarkAcknowledge(b *testing.B) {
 			each := (b.N + c.active - 1) / c.active
 			fill(b, create(b, s, "db"), "Orders", each)
 			for i := range c.idle {
-				mustSubscribe(b, s, definedAs(fmt.Sprint("idle", i), "Orders"))
+				mustSubscribe(b, s, subscriptionTo(fmt.Sprint("idle", i), "Orders"))
 			}
 			workers := make([]*subscription.Worker, c.active)
 			for i := range workers {
-				workers[i] = mustConnect(b, s, mustSubscribe(b, s, definedAs("", "Orders")).Name, subscription.WorkerOptions{MaxDocs: 1})
+				workers[i] = mustConnect(b, s, mustSubscribe(b, s, subscriptionTo("", "Orders")).Name, subscription.WorkerOptions{MaxDocs: 1})
 			}
 			first := s.Cluster().State().Index
 			var working sync.WaitGroup

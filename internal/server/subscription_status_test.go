@@ -23,7 +23,7 @@ import (
 )
 
 // subscriptionTo returns the definition of a subscription to a collection.
-func definedAs(name, collection string) subscriptions.Change {
+func subscriptionTo(name, collection string) subscriptions.Change {
 	return subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Define: func(def state.Subscription) (state.Subscription, error) {
 		def.Query = "from " + collection
 		return def, nil
@@ -81,12 +81,12 @@ func statusOf(t *testing.T, s *server.Server, name string) subscriptions.LiveSta
 func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		all := threeConfigured(t)
+		all := startThreeNodes(t)
 		a, b, c := all[0], all[1], all[2]
 		if _, err := a.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "db", ReplicationFactor: 3}); err != nil {
 			t.Fatal(err)
 		}
-		onC := definedAs("s0", "Orders")
+		onC := subscriptionTo("s0", "Orders")
 		onC.Mentor = new("C")
 		mustSubscribe(t, a.Server, onC)
 		<-time.After(time.Second)
@@ -103,7 +103,7 @@ func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := statusOf(t, b.Server, "S0")
-		if len(got.Served.Workers) != 1 || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 || got.Status.ShownPosition() == "" || got.Status.Progress.ConnectedAt.IsZero() {
+		if len(got.OwnerStatus.Workers) != 1 || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 || got.Status.DisplayPosition() == "" || got.Status.Progress.ConnectedAt.IsZero() {
 			t.Errorf("node B reports %+v with the lag %+v", got, got.Status.Lag)
 		}
 		if err := b.Subscriptions().DropWorkers(t.Context(), "db", taskconfig.Ref{Name: "s0"}, "w"); err != nil {
@@ -116,29 +116,29 @@ func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 
 		<-time.After(3 * time.Second)
 		c.stop()
-		if got := statusOf(t, a.Server, "s0"); got.Unreached == nil && got.Status.Owner.Tag == "C" || got.Status.Lag == nil {
+		if got := statusOf(t, a.Server, "s0"); got.OwnerErr == nil && got.Status.Owner.Tag == "C" || got.Status.Lag == nil {
 			t.Errorf("without the owner: %+v", got)
 		}
 		<-time.After(5 * time.Second)
-		if got := statusOf(t, a.Server, "s0"); !got.Served.Running || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 {
+		if got := statusOf(t, a.Server, "s0"); !got.OwnerStatus.Running || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 {
 			t.Errorf("after the failover: %+v", got)
 		}
 	})
 }
 
-func TestSubscriptions_ThatMoveTogetherAreOneEvent(t *testing.T) {
+func TestSubscriptions_CoalesceFailoverEvents(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts its own cluster")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		all := threeConfigured(t)
+		all := startThreeNodes(t)
 		a := all[0]
 		if _, err := a.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "db", Record: []byte(`{"Topology":{"Members":["A","C"]}}`)}); err != nil {
 			t.Fatal(err)
 		}
 		for i := range 40 {
-			onC := definedAs(fmt.Sprint("s", i), "Orders")
+			onC := subscriptionTo(fmt.Sprint("s", i), "Orders")
 			onC.Mentor = new("C")
 			mustSubscribe(t, a.Server, onC)
 		}
@@ -162,19 +162,19 @@ func TestSubscriptions_NeedClusterVersion3(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New(), "--Cluster.MaximalAllowedClusterVersion=2"))
 	create(t, s, "db")
-	_, err := s.Subscriptions().Create(t.Context(), "", "db", definedAs("a", "Orders"))
+	_, err := s.Subscriptions().Create(t.Context(), "", "db", subscriptionTo("a", "Orders"))
 	wantError[*state.VersionError](t, err, fault.Conflict)
 }
 
 // The saved position in an encrypted database is encrypted too, and can still be read after the
 // subscription is renamed and the server is restarted.
-func TestSubscription_KeepsASealedPosition(t *testing.T) {
+func TestSubscription_KeepsEncryptedPosition(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	s := open(t, options(disk, allowed...))
+	s := open(t, options(disk, allowEncryption...))
 	db := mustCreateEncrypted(t, s, "db")
 	fill(t, db, "Orders", 3)
-	c := definedAs("a", "Orders")
+	c := subscriptionTo("a", "Orders")
 	c.From = new("LastDocument")
 	c.ID = mustSubscribe(t, s, c).ID
 	c.Name, c.From = "b", nil
@@ -182,8 +182,8 @@ func TestSubscription_KeepsASealedPosition(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustClose(t, s)
-	got := statusOf(t, open(t, options(disk, allowed...)), "b")
-	if got.Status.ShownPosition() == "" || got.Status.Lag.Items != 0 || strings.Contains(string(got.Status.Task.Progress), "Position") {
+	got := statusOf(t, open(t, options(disk, allowEncryption...)), "b")
+	if got.Status.DisplayPosition() == "" || got.Status.Lag.Items != 0 || strings.Contains(string(got.Status.Task.Progress), "Position") {
 		t.Errorf("got %+v with the lag %+v", got, got.Status.Lag)
 	}
 }

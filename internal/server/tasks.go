@@ -14,19 +14,19 @@ import (
 )
 
 // newJobs returns the background jobs of the database that r has opened.
-func (u *localReplica) newJobs(s *Server) *job.Set {
+func (r *localReplica) newJobs(s *Server) *job.Set {
 	return job.New(job.Options{
-		DB:                   u.DB,
-		DatabaseID:           u.Record.ID,
-		Cluster:              s.cluster,
-		FirstLive:            func() string { return u.firstLive(s.NodeTag()) },
-		Keys:                 u.ExternalKeys(),
-		Random:               s.secrets,
-		ElectionTimeout:      s.config.Cluster.ElectionTimeout,
-		CleanTombstonesEvery: s.config.CleanTombstonesEvery,
-		Now:                  s.now,
-		Logger:               s.log,
-	}, serviceJobs(u.subscriptions, u.backups, u.ongoing.Load())...)
+		DB:                       r.DB,
+		DatabaseID:               r.Record.ID,
+		Cluster:                  s.cluster,
+		FirstLive:                func() string { return r.firstReachableMember(s.NodeTag()) },
+		Keys:                     r.ExternalKeys(),
+		Random:                   s.cryptoRand,
+		ElectionTimeout:          s.config.Cluster.ElectionTimeout,
+		TombstoneCleanupInterval: s.config.TombstoneCleanupInterval,
+		Now:                      s.now,
+		Logger:                   s.log,
+	}, serviceJobs(r.subscriptions, r.backups, r.ongoing.Load())...)
 }
 
 // serviceJobs returns the jobs that the services add to the built-in ones, in the order in which
@@ -36,18 +36,18 @@ func serviceJobs(s *subscriptions.Replica, b *backups.Replica, o *ongoing.Replic
 }
 
 // savedTasks returns the tasks of a database that is not open on this node.
-func savedTasks(now *state.State, d *state.Database) []job.TaskStatus {
-	return job.Tasks(now, d, serviceJobs(nil, nil, nil)...)
+func savedTasks(st *state.State, d *state.Database) []job.TaskStatus {
+	return job.Tasks(st, d, serviceJobs(nil, nil, nil)...)
 }
 
 // firstReachableMember returns the tag of the first member that this node, whose tag is self, can
 // reach. At cluster version 1 that member owns all tasks, and nodes with older builds make the same
 // choice. During a network partition, several nodes may each consider themselves the first.
-func (u *localReplica) firstLive(own string) string {
-	links := u.Links.States()
-	for _, tag := range u.Latest().Topology.Members {
+func (r *localReplica) firstReachableMember(self string) string {
+	links := r.Links.States()
+	for _, tag := range r.Latest().Topology.Members {
 		isDown := slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && !l.Connected && l.Err != nil })
-		if tag == own || !isDown {
+		if tag == self || !isDown {
 			return tag
 		}
 	}
@@ -56,12 +56,12 @@ func (u *localReplica) firstLive(own string) string {
 
 // Tasks returns the status of all tasks of a database. It never waits, and does not need a replica
 // on this node.
-func (s *Server) Tasks(now *state.State, d *state.Database) []job.TaskStatus {
-	u := s.openReplica(d.Name, d.ID)
-	if u == nil {
-		return savedTasks(now, d)
+func (s *Server) Tasks(st *state.State, d *state.Database) []job.TaskStatus {
+	r := s.findOpenReplica(d.Name, d.ID)
+	if r == nil {
+		return savedTasks(st, d)
 	}
-	list, withLag := u.Jobs.Tasks(now, d), u.LagCounter(s.now)
+	list, withLag := r.Jobs.Tasks(st, d), r.LagCounter(s.now)
 	for i := range list {
 		list[i] = withLag(list[i])
 	}
@@ -71,17 +71,17 @@ func (s *Server) Tasks(now *state.State, d *state.Database) []job.TaskStatus {
 // Task returns the status of one task. It returns a *state.DatabaseMissingError or a
 // *job.TaskMissingError if the database or the task does not exist.
 func (s *Server) Task(database, name string) (job.TaskStatus, error) {
-	now := s.cluster.State()
-	d, err := now.Find(database)
+	st := s.cluster.State()
+	d, err := st.Find(database)
 	if err != nil {
 		return job.TaskStatus{}, err
 	}
-	u := s.openReplica(d.Name, d.ID)
-	if u == nil {
-		return job.Find(savedTasks(now, d), name)
+	r := s.findOpenReplica(d.Name, d.ID)
+	if r == nil {
+		return job.Find(savedTasks(st, d), name)
 	}
-	t, err := job.Find(u.Jobs.Tasks(now, d), name)
-	return u.Jobs.WithLag(t), err
+	t, err := job.Find(r.Jobs.Tasks(st, d), name)
+	return r.Jobs.WithLag(t), err
 }
 
 // TaskChange describes an operator's change to a task. A zero field leaves that property unchanged.
@@ -94,12 +94,12 @@ type TaskChange struct {
 // ChangeTask commits a change to a task. It returns the errors of Database, Task and Propose, or a
 // *job.PointError.
 func (s *Server) ChangeTask(ctx context.Context, requestID, database, name string, change TaskChange) (cluster.Result, error) {
-	u, err := s.settled(ctx, database)
+	r, err := s.awaitSettled(ctx, database)
 	if err != nil {
 		return cluster.Result{}, err
 	}
-	if u.err != nil {
-		return cluster.Result{}, u.err
+	if r.err != nil {
+		return cluster.Result{}, r.err
 	}
 	t, err := s.Task(database, name)
 	if err != nil {
@@ -107,12 +107,12 @@ func (s *Server) ChangeTask(ctx context.Context, requestID, database, name strin
 	}
 	// Check this before proposing, so that an invalid request does not raise the cluster version of
 	// a single node.
-	if to := change.Assign; to != nil && to.Mentor != "" && !u.Latest().Topology.Has(to.Mentor) {
-		return cluster.Result{}, &state.NodeMissingError{Tag: to.Mentor, Database: u.Record.Name}
+	if to := change.Assign; to != nil && to.Mentor != "" && !r.Latest().Topology.Has(to.Mentor) {
+		return cluster.Result{}, &state.NodeMissingError{Tag: to.Mentor, Database: r.Record.Name}
 	}
-	cmd := state.ChangeTask{Name: u.Record.Name, DatabaseID: u.Record.ID, Task: t.Task.TaskName, Paused: change.Paused, Assign: change.Assign}
+	cmd := state.ChangeTask{Name: r.Record.Name, DatabaseID: r.Record.ID, Task: t.Task.TaskName, Paused: change.Paused, Assign: change.Assign}
 	if change.RestartFrom != "" {
-		if cmd.Restart, err = u.Jobs.Restart(t, change.RestartFrom); err != nil {
+		if cmd.Restart, err = r.Jobs.Restart(t, change.RestartFrom); err != nil {
 			return cluster.Result{}, err
 		}
 	}

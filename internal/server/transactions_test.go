@@ -30,7 +30,7 @@ import (
 
 // clusterSession simulates a cluster-wide session, which loads documents, changes them and saves
 // them.
-type wide struct {
+type clusterSession struct {
 	s    *server.Server
 	cmd  values.Transaction
 	seen []string
@@ -38,8 +38,8 @@ type wide struct {
 }
 
 // loadSession loads documents as a cluster-wide session does: it reads the guards first.
-func load(ctx context.Context, s *server.Server, ids ...string) (*wide, error) {
-	w := &wide{s: s, cmd: values.Transaction{Name: "db"}, read: map[string]string{}}
+func loadSession(ctx context.Context, s *server.Server, ids ...string) (*clusterSession, error) {
+	sess := &clusterSession{s: s, cmd: values.Transaction{Name: "db"}, read: map[string]string{}}
 	guards, err := s.ClusterTx().Guards("db", ids)
 	if err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func load(ctx context.Context, s *server.Server, ids ...string) (*wide, error) {
 	if err != nil {
 		return nil, err
 	}
-	return w, db.View(func(tx *storage.ReadTx) error {
+	return sess, db.View(func(tx *storage.ReadTx) error {
 		for _, id := range ids {
 			doc, ok, err := db.Store().Get(tx, id)
 			if err != nil {
@@ -57,13 +57,13 @@ func load(ctx context.Context, s *server.Server, ids ...string) (*wide, error) {
 			vector := ""
 			if ok {
 				vector = guards.Vector(id, doc.ChangeVector)
-				w.read[id] = string(doc.Data.Text())
+				sess.read[id] = string(doc.Data.Text())
 			} else {
-				_, vector, _ = guards.OfMissing(id)
-				w.read[id] = ""
+				_, vector, _ = guards.ForMissing(id)
+				sess.read[id] = ""
 			}
-			w.cmd.Documents = append(w.cmd.Documents, values.DocumentWrite{ID: id})
-			w.seen = append(w.seen, vector)
+			sess.cmd.Documents = append(sess.cmd.Documents, values.DocumentWrite{ID: id})
+			sess.seen = append(sess.seen, vector)
 		}
 		return nil
 	})
@@ -71,18 +71,18 @@ func load(ctx context.Context, s *server.Server, ids ...string) (*wide, error) {
 
 // save writes the text that body returns for each loaded document, or deletes the document if the
 // text is empty. It returns the Raft index of the transaction.
-func (w *wide) save(ctx context.Context, requestID string, body func(id string) string) (uint64, error) {
-	for i := range w.cmd.Documents {
-		w.cmd.Documents[i].Document = nil
-		if text := body(w.cmd.Documents[i].ID); text != "" {
-			w.cmd.Documents[i].Document = json.RawMessage(text)
+func (sess *clusterSession) save(ctx context.Context, requestID string, body func(id string) string) (uint64, error) {
+	for i := range sess.cmd.Documents {
+		sess.cmd.Documents[i].Document = nil
+		if text := body(sess.cmd.Documents[i].ID); text != "" {
+			sess.cmd.Documents[i].Document = json.RawMessage(text)
 		}
 	}
-	result, _, err := w.s.ClusterTx().Transact(ctx, requestID, w.cmd, w.seen)
+	result, _, err := sess.s.ClusterTx().Transact(ctx, requestID, sess.cmd, sess.seen)
 	return result.Index, err
 }
 
-func bodies(t testing.TB, db *database.DB) map[string]string {
+func documentBodies(t testing.TB, db *database.DB) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	err := db.View(func(tx *storage.ReadTx) error {
@@ -104,7 +104,7 @@ func bodies(t testing.TB, db *database.DB) map[string]string {
 }
 
 // committedTx is an acknowledged transaction, recorded for the comparison with a serial execution.
-type committed struct {
+type committedTx struct {
 	index, after  uint64 // its Raft index, and the highest index acknowledged before it began
 	read, written map[string]string
 }
@@ -118,7 +118,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
 	db := create(t, s, "db")
 	var mu sync.Mutex // guards the variables below
-	var history []committed
+	var history []committedTx
 	var newest uint64
 	conflicts := 0
 	var wg sync.WaitGroup
@@ -131,24 +131,24 @@ func TestTransactions_AreSerializable(t *testing.T) {
 				mu.Unlock()
 				ids := []string{"a", "b", "c", "d"}
 				random.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
-				w, err := load(t.Context(), s, ids[:1+random.IntN(3)]...)
+				sess, err := loadSession(t.Context(), s, ids[:1+random.IntN(3)]...)
 				if err != nil {
 					t.Error(err)
 					return
 				}
 				written := map[string]string{}
-				for id, text := range w.read {
+				for id, text := range sess.read {
 					written[id] = ""
 					// Never delete a missing document, because such a delete checks no guard.
 					if text == "" || random.IntN(5) > 0 {
 						written[id] = fmt.Sprintf(`{"by":"%d/%d"}`, n, round)
 					}
 				}
-				index, err := w.save(t.Context(), "", func(id string) string { return written[id] })
+				index, err := sess.save(t.Context(), "", func(id string) string { return written[id] })
 				mu.Lock()
 				switch {
 				case err == nil:
-					history, newest = append(history, committed{index: index, after: after, read: w.read, written: written}), max(newest, index)
+					history, newest = append(history, committedTx{index: index, after: after, read: sess.read, written: written}), max(newest, index)
 				case fault.Of(err) == fault.Conflict:
 					conflicts++
 				default:
@@ -162,7 +162,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	slices.SortFunc(history, func(a, b committed) int { return cmp.Compare(a.index, b.index) })
+	slices.SortFunc(history, func(a, b committedTx) int { return cmp.Compare(a.index, b.index) })
 	model := map[string]string{}
 	for _, c := range history {
 		if c.index <= c.after {
@@ -176,7 +176,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 		maps.Copy(model, c.written)
 	}
 	maps.DeleteFunc(model, func(_, text string) bool { return text == "" })
-	if got := bodies(t, db); !maps.Equal(got, model) {
+	if got := documentBodies(t, db); !maps.Equal(got, model) {
 		t.Errorf("documents are %v, want %v", got, model)
 	}
 	t.Logf("%d transactions, %d conflicts", len(history), conflicts)
@@ -210,7 +210,7 @@ func TestTransactions_SurvivePowerCuts(t *testing.T) {
 		stride = 7
 	}
 	t.Run("clear", func(t *testing.T) { transactionsSurvivePowerCuts(t, stride, `{}`) })
-	t.Run("encrypted", func(t *testing.T) { transactionsSurvivePowerCuts(t, 7, `{"Encrypted":true}`, allowed...) })
+	t.Run("encrypted", func(t *testing.T) { transactionsSurvivePowerCuts(t, 7, `{"Encrypted":true}`, allowEncryption...) })
 }
 
 // transactionsSurvivePowerCuts runs a workload on a database with the given record, and cuts the
@@ -231,11 +231,11 @@ func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, setti
 			return 0
 		}
 		for i := 1; i <= steps; i++ {
-			w, err := load(ctx, s, "a", "b", "c")
+			sess, err := loadSession(ctx, s, "a", "b", "c")
 			if err != nil {
 				return acked
 			}
-			if _, err := w.save(ctx, fmt.Sprint("r", i), func(string) string { return fmt.Sprintf(`{"n":%d}`, i) }); err != nil {
+			if _, err := sess.save(ctx, fmt.Sprint("r", i), func(string) string { return fmt.Sprintf(`{"n":%d}`, i) }); err != nil {
 				return acked
 			}
 			acked++
@@ -266,7 +266,7 @@ func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, setti
 	if n := work(counting); n != 2*steps {
 		t.Fatalf("the run without a cut stopped after %d steps", n)
 	}
-	images, between := 0, 0
+	images, unacknowledged := 0, 0
 	for op := 0; op < counting.OpCount(); op += stride {
 		disk := memfs.New(memfs.DieAtOp(op))
 		acked := work(disk)
@@ -283,36 +283,36 @@ func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, setti
 			case err != nil:
 				t.Errorf("%s: %v", name, err)
 			default:
-				if got := fmt.Sprint(bodies(t, db)); got != stateOf(acked) && got != stateOf(acked+1) {
+				if got := fmt.Sprint(documentBodies(t, db)); got != stateOf(acked) && got != stateOf(acked+1) {
 					t.Errorf("%s: found %s, want %s or %s", name, got, stateOf(acked), stateOf(acked+1))
 				} else if got != stateOf(acked) && acked%2 == 0 {
-					between++
+					unacknowledged++
 				}
-				repeatLast(t, s, name, acked)
+				retryLastTransaction(t, s, name, acked)
 			}
 			mustClose(t, s)
 		}
 	}
-	t.Logf("%d crash images, %d of them with an unacknowledged transaction", images, between)
-	if between == 0 {
+	t.Logf("%d crash images, %d of them with an unacknowledged transaction", images, unacknowledged)
+	if unacknowledged == 0 {
 		t.Error("no power cut fell between a commit and its acknowledgment")
 	}
 }
 
 // retryLastTransaction repeats the request of the last acknowledged transaction, and checks that
 // this changes nothing.
-func repeatLast(t *testing.T, s *server.Server, name string, acked int) {
+func retryLastTransaction(t *testing.T, s *server.Server, name string, acked int) {
 	t.Helper()
 	if acked == 0 {
 		return
 	}
 	db := mustFind(t, s, "db")
-	before := fmt.Sprint(bodies(t, db))
-	w, err := load(t.Context(), s, "a", "b", "c")
+	before := fmt.Sprint(documentBodies(t, db))
+	sess, err := loadSession(t.Context(), s, "a", "b", "c")
 	if err == nil {
-		_, err = w.save(t.Context(), fmt.Sprint("r", (acked+1)/2), func(string) string { return `{"again":true}` })
+		_, err = sess.save(t.Context(), fmt.Sprint("r", (acked+1)/2), func(string) string { return `{"again":true}` })
 	}
-	if after := fmt.Sprint(bodies(t, db)); err != nil || before != after {
+	if after := fmt.Sprint(documentBodies(t, db)); err != nil || before != after {
 		t.Errorf("%s: after repeating the last request: got %s, want %s: %v", name, after, before, err)
 	}
 }
@@ -325,7 +325,7 @@ func TestTransactions_WaitForAClosedDatabase(t *testing.T) {
 		transactionsWaitForAClosedDatabase(t, s)
 	})
 	t.Run("encrypted", func(t *testing.T) {
-		s := open(t, options(memfs.New(), allowed...))
+		s := open(t, options(memfs.New(), allowEncryption...))
 		mustCreateEncrypted(t, s, "db")
 		transactionsWaitForAClosedDatabase(t, s)
 	})
@@ -350,7 +350,7 @@ func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
 	_, err = s.ClusterTx().DatabaseAt(t.Context(), "db", result.Index)
 	wantError[*replica.DisabledError](t, err, fault.Unavailable)
 	disable(false)
-	if got := bodies(t, mustFind(t, s, "db")); got["a"] != `{"n":1}` {
+	if got := documentBodies(t, mustFind(t, s, "db")); got["a"] != `{"n":1}` {
 		t.Errorf("documents of the opened database: %v", got)
 	}
 
@@ -372,39 +372,39 @@ func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
 			t.Fatal(err)
 		}
 		find(result.Index)
-		if got := bodies(t, mustFind(t, s, "db")); got[id] != `{}` {
+		if got := documentBodies(t, mustFind(t, s, "db")); got[id] != `{}` {
 			t.Errorf("documents: %v", got)
 		}
 	}
 }
 
-func TestTransactions_OrdinaryWritesAreSeen(t *testing.T) {
+func TestTransactions_ConflictWithOrdinaryWrites(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New()))
 	db := create(t, s, "db")
-	save := func(w *wide, err error, text string) error {
+	save := func(sess *clusterSession, err error, text string) error {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = w.save(t.Context(), "", func(string) string { return text })
+		_, err = sess.save(t.Context(), "", func(string) string { return text })
 		return err
 	}
-	w, err := load(t.Context(), s, "a")
-	if err := save(w, err, `{"n":1}`); err != nil {
+	sess, err := loadSession(t.Context(), s, "a")
+	if err := save(sess, err, `{"n":1}`); err != nil {
 		t.Fatal(err)
 	}
-	stale, err := load(t.Context(), s, "a")
+	stale, err := loadSession(t.Context(), s, "a")
 	if err := putOrdinary(t.Context(), db, "a", `{"n":2}`); err != nil {
 		t.Fatal(err)
 	}
 	wantError[*clustertx.StaleDocumentError](t, save(stale, err, `{"n":3}`), fault.Conflict)
-	w, err = load(t.Context(), s, "a")
-	if err := save(w, err, `{"n":4}`); err != nil {
+	sess, err = loadSession(t.Context(), s, "a")
+	if err := save(sess, err, `{"n":4}`); err != nil {
 		t.Error(err)
 	}
-	w.seen[0] = "nonsense"
-	wantError[*clustertx.StaleDocumentError](t, save(w, nil, `{"n":5}`), fault.Conflict)
+	sess.seen[0] = "nonsense"
+	wantError[*clustertx.StaleDocumentError](t, save(sess, nil, `{"n":5}`), fault.Conflict)
 
 	// A guard that a user has changed directly does not lock the document forever.
 	guard := func(key string) (index uint64) {
@@ -422,11 +422,11 @@ func TestTransactions_OrdinaryWritesAreSeen(t *testing.T) {
 	if _, err := s.ProposeValues(t.Context(), "", cmd); err != nil {
 		t.Fatal(err)
 	}
-	w, err = load(t.Context(), s, "a")
-	if err := save(w, err, `{"n":6}`); err != nil || guard("rvn-atomic/a") == 0 {
+	sess, err = loadSession(t.Context(), s, "a")
+	if err := save(sess, err, `{"n":6}`); err != nil || guard("rvn-atomic/a") == 0 {
 		t.Errorf("after the guard was deleted: %v", err)
 	}
-	if got := bodies(t, db)["a"]; !strings.Contains(got, "6") {
+	if got := documentBodies(t, db)["a"]; !strings.Contains(got, "6") {
 		t.Errorf("the document is %s", got)
 	}
 }
@@ -438,24 +438,24 @@ func TestTransactions_BesideOrdinaryWrites(t *testing.T) {
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
 	db := create(t, s, "db")
 	for i := range 200 {
-		w, err := load(t.Context(), s, "a", "b")
+		sess, err := loadSession(t.Context(), s, "a", "b")
 		if err != nil {
 			t.Fatal(err)
 		}
-		ordinary, decided := fmt.Sprintf(`{"ordinary":%d}`, i), fmt.Sprintf(`{"decided":%d}`, i)
+		ordinary, transactional := fmt.Sprintf(`{"ordinary":%d}`, i), fmt.Sprintf(`{"decided":%d}`, i)
 		written := make(chan error, 1)
 		go func() { written <- putOrdinary(t.Context(), db, "a", ordinary) }()
-		before := w.read["b"]
-		_, err = w.save(t.Context(), "", func(string) string { return decided })
+		before := sess.read["b"]
+		_, err = sess.save(t.Context(), "", func(string) string { return transactional })
 		if err := <-written; err != nil {
 			t.Fatal(err)
 		}
-		got := bodies(t, db)
+		got := documentBodies(t, db)
 		if _, refused := errors.AsType[*clustertx.StaleDocumentError](err); refused {
 			if got["a"] != ordinary || got["b"] != before {
 				t.Fatalf("round %d: refused, but documents are %v", i, got)
 			}
-		} else if err != nil || got["b"] != decided || got["a"] != decided && got["a"] != ordinary {
+		} else if err != nil || got["b"] != transactional || got["a"] != transactional && got["a"] != ordinary {
 			t.Fatalf("round %d: error %v, documents %v", i, err, got)
 		}
 	}

@@ -18,8 +18,8 @@ import (
 func quorumOf(node config.Config, record *state.Database, self string) replication.Quorum {
 	c := node.Consistency
 	if len(record.Settings) > 0 {
-		own, _ := node.OfDatabase(record.Settings) // invalid values are logged when the database loads
-		c = own.Consistency
+		dbConfig, _ := node.ForDatabase(record.Settings) // invalid values are logged when the database loads
+		c = dbConfig.Consistency
 	}
 	t := &record.Topology
 	tags := replica.ConfirmingNodes(t)
@@ -27,7 +27,7 @@ func quorumOf(node config.Config, record *state.Database, self string) replicati
 	if c.Majority {
 		tags = t.Nodes()
 		for _, tag := range t.Promotables {
-			if !isStandIn(t, tag) {
+			if !isReplacement(t, tag) {
 				size++
 			}
 		}
@@ -42,7 +42,7 @@ func quorumOf(node config.Config, record *state.Database, self string) replicati
 
 // isReplacement reports whether the replica on the node with the given tag is going to replace
 // another replica in the group.
-func isStandIn(t *state.Topology, tag string) bool {
+func isReplacement(t *state.Topology, tag string) bool {
 	if t.Has(t.Replacements[tag]) {
 		return true
 	}

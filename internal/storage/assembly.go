@@ -38,7 +38,7 @@ func NewAssembly(fsys vfs.FS, dir string) (*Assembly, error) {
 		a.lock, err = fsys.Lock(a.opts.path(lockName))
 	}
 	if err == nil {
-		if err = a.begin(); err != nil {
+		if err = a.createFiles(); err != nil {
 			err = errors.Join(err, a.lock.Close())
 		}
 	}
@@ -48,8 +48,8 @@ func NewAssembly(fsys vfs.FS, dir string) (*Assembly, error) {
 	return a, nil
 }
 
-func (a *Assembly) begin() error {
-	found, err := there(a.opts.FS, a.opts.path(dataName))
+func (a *Assembly) createFiles() error {
+	found, err := fileExists(a.opts.FS, a.opts.path(dataName))
 	if found {
 		return fmt.Errorf("the directory has one already: %w", fs.ErrExist)
 	}
@@ -101,7 +101,7 @@ func (a *Assembly) AddRecord(record []byte) error {
 // It returns a *CorruptError if the header is corrupt or the records do not follow it, and a
 // *NewerFormatError if the format is too new.
 func (a *Assembly) Finish(header []byte) error {
-	h, err := decodeExported(header)
+	h, err := decodeExportedHeader(header)
 	if err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (a *Assembly) closeData() error {
 
 // Abort removes the files written so far, on a best-effort basis; the next assembly in the
 // directory removes the rest. Abort does nothing after a successful Finish.
-func (a *Assembly) Abandon() {
+func (a *Assembly) Abort() {
 	if a.lock == nil {
 		return
 	}

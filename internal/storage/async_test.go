@@ -35,7 +35,7 @@ func putIn(t testing.TB, tx *storage.WriteTx, key, value string) {
 	must(t, tree.Put([]byte(key), []byte(value)))
 }
 
-func getNow(t testing.TB, env *storage.Env, key string) (value string) {
+func getLatest(t testing.TB, env *storage.Env, key string) (value string) {
 	t.Helper()
 	must(t, env.View(func(tx *storage.ReadTx) error {
 		value = get(t, tx, key)
@@ -44,7 +44,7 @@ func getNow(t testing.TB, env *storage.Env, key string) (value string) {
 	return value
 }
 
-func TestCommitAsync_OnlyTheNextTransactionRunsAhead(t *testing.T) {
+func TestCommitAsync_OnlyNextWriterSeesPendingCommit(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	env := storagetest.Open(t, disk)
 	must(t, put(env, "a", "0"))
@@ -68,11 +68,11 @@ func TestCommitAsync_OnlyTheNextTransactionRunsAhead(t *testing.T) {
 	}
 	g.Open <- nil
 	must(t, <-done)
-	if got := getNow(t, env, "a"); got != "1" {
+	if got := getLatest(t, env, "a"); got != "1" {
 		t.Errorf("after the first commit a reader sees %q, want 1", got)
 	}
 	must(t, tx.Commit())
-	if got, before := getNow(t, env, "a"), get(t, old, "a"); got != "2" || before != "0" {
+	if got, before := getLatest(t, env, "a"), get(t, old, "a"); got != "2" || before != "0" {
 		t.Errorf("readers see %q and, before, %q, want 2 and 0", got, before)
 	}
 	if s := env.Stats(); s.CommitsAhead != 1 {
@@ -81,7 +81,7 @@ func TestCommitAsync_OnlyTheNextTransactionRunsAhead(t *testing.T) {
 }
 
 // A committer that never calls Wait must not block operations that depend on its commit.
-func TestCommitAsync_IsWrittenByWhoeverNeedsIt(t *testing.T) {
+func TestCommitAsync_IsWrittenByDependentOperation(t *testing.T) {
 	for name, need := range map[string]func(*storage.Env) error{
 		"commit":       func(env *storage.Env) error { return put(env, "b", "1") },
 		"empty commit": func(env *storage.Env) error { return env.Update(func(*storage.WriteTx) error { return nil }) },
@@ -108,7 +108,7 @@ func TestCommitAsync_IsWrittenByWhoeverNeedsIt(t *testing.T) {
 			}
 			must(t, p.Wait())
 			must(t, env.Close())
-			if got := getNow(t, storagetest.Open(t, disk), "a"); got != "1" {
+			if got := getLatest(t, storagetest.Open(t, disk), "a"); got != "1" {
 				t.Errorf("after reopening the value is %q, want 1", got)
 			}
 		})
@@ -117,7 +117,7 @@ func TestCommitAsync_IsWrittenByWhoeverNeedsIt(t *testing.T) {
 
 // A failed commit must fail the transaction that builds on it, whatever that transaction does and
 // however far it has progressed.
-func TestCommitAsync_AFailureTakesTheNextOneWithIt(t *testing.T) {
+func TestCommitAsync_FailurePropagatesToNextTransaction(t *testing.T) {
 	next := map[string]func(tx *storage.WriteTx) error{
 		"changes": func(tx *storage.WriteTx) error { putIn(t, tx, "a", "2"); return nil },
 		"many changes": func(tx *storage.WriteTx) error {
@@ -134,14 +134,14 @@ func TestCommitAsync_AFailureTakesTheNextOneWithIt(t *testing.T) {
 			// whether the commit fails before the next transaction begins
 			for _, before := range []bool{false, true} {
 				t.Run(fmt.Sprintf("%s/%v/early=%v", name, cause, before), func(t *testing.T) {
-					failNext(t, change, cause, before)
+					testFailurePropagates(t, change, cause, before)
 				})
 			}
 		}
 	}
 }
 
-func failNext(t *testing.T, change func(*storage.WriteTx) error, cause error, early bool) {
+func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, cause error, early bool) {
 	t.Helper()
 	inner := memfs.New(memfs.WithoutCrashes())
 	disk := errorfs.New(inner)
@@ -153,7 +153,7 @@ func failNext(t *testing.T, change func(*storage.WriteTx) error, cause error, ea
 	if _, err := tx.WriteTree("other"); err != nil {
 		t.Fatal(err)
 	}
-	putIn(t, tx, "long", noise(80_000)) // needs a new journal file
+	putIn(t, tx, "long", randomString(80_000)) // needs a new journal file
 	p, err := tx.CommitAsync()
 	must(t, err)
 	if errors.Is(cause, vfs.ErrNoSpace) {
@@ -177,7 +177,7 @@ func failNext(t *testing.T, change func(*storage.WriteTx) error, cause error, ea
 	if !early && !errors.Is(failed, err) {
 		t.Errorf("the next commit gave %v, want the same as the one before: %v", failed, err)
 	}
-	if got := getNow(t, env, "a"); got != "0" && (!early || got != "2") {
+	if got := getLatest(t, env, "a"); got != "0" && (!early || got != "2") {
 		t.Errorf("a reader sees %q", got)
 	}
 	disk.Fail(nil)
@@ -194,7 +194,7 @@ func failNext(t *testing.T, change func(*storage.WriteTx) error, cause error, ea
 		t.Errorf("%d bytes of versions are held, %d are in use", held, unflushed)
 	}
 	must(t, put(env, "c", "1"))
-	if a, c := getNow(t, env, "a"), getNow(t, env, "c"); c != "1" || a == "1" {
+	if a, c := getLatest(t, env, "a"), getLatest(t, env, "c"); c != "1" || a == "1" {
 		t.Errorf("after space was freed a is %q, c is %q", a, c)
 	}
 }
@@ -214,17 +214,17 @@ func TestCommitAsync_IsRefusedWhenTheDiskFailedMeanwhile(t *testing.T) {
 	if _, ok := errors.AsType[*storage.FailedError](p.Wait()); !ok {
 		t.Errorf("the commit gave %v, want *FailedError", p.Wait())
 	}
-	if got := getNow(t, env, "a"); got != "0" {
+	if got := getLatest(t, env, "a"); got != "0" {
 		t.Errorf("a reader sees %q, which was refused", got)
 	}
 	_ = env.Close() // reports the failure
-	if got := getNow(t, storagetest.Open(t, inner), "a"); got != "0" {
+	if got := getLatest(t, storagetest.Open(t, inner), "a"); got != "0" {
 		t.Errorf("after reopening the value is %q, which was refused", got)
 	}
 }
 
 // randomString returns n bytes of incompressible data.
-func noise(n int) string {
+func randomString(n int) string {
 	random := rand.New(rand.NewPCG(1, uint64(n)))
 	b := make([]byte, n)
 	for i := range b {
@@ -245,21 +245,21 @@ func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
 	opts.FlushAboveBytes, opts.SyncAboveBytes = 64<<10, 256<<10
 	opts.FlushEvery, opts.SyncEvery = time.Millisecond, 3*time.Millisecond
 	env := storagetest.OpenWith(t, opts)
-	var answered atomic.Int64
+	var acked atomic.Int64
 	var all sync.WaitGroup
 	for w := range writers {
 		all.Go(func() {
 			random := rand.New(rand.NewPCG(uint64(w), 5))
 			for range each {
-				n, err := addOne(env, random)
+				n, err := incrementCounter(env, random)
 				if err != nil {
 					t.Error(err)
 					return
 				}
-				before := answered.Load()
-				answered.CompareAndSwap(before, max(before, n))
+				before := acked.Load()
+				acked.CompareAndSwap(before, max(before, n))
 				must(t, env.View(func(tx *storage.ReadTx) error {
-					if got := counter(t, tx); got < max(n, before) {
+					if got := readCounter(t, tx); got < max(n, before) {
 						t.Errorf("a reader sees %d, after %d and %d were confirmed", got, n, before)
 					}
 					return nil
@@ -269,7 +269,7 @@ func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
 	}
 	all.Wait()
 	must(t, env.View(func(tx *storage.ReadTx) error {
-		if got := counter(t, tx); got != writers*each {
+		if got := readCounter(t, tx); got != writers*each {
 			t.Errorf("counted %d, want %d", got, writers*each)
 		}
 		return nil
@@ -283,7 +283,7 @@ var errRefused = errors.New("refused")
 
 // incrementCounter increments the counter and returns its new value. Sometimes it rolls back a
 // first attempt.
-func addOne(env *storage.Env, random *rand.Rand) (n int64, err error) {
+func incrementCounter(env *storage.Env, random *rand.Rand) (n int64, err error) {
 	for refuse := random.IntN(4) == 0; ; refuse = false {
 		err := env.Update(func(tx *storage.WriteTx) error {
 			tree, err := tx.WriteTree("tree")
@@ -309,7 +309,7 @@ func addOne(env *storage.Env, random *rand.Rand) (n int64, err error) {
 	}
 }
 
-func counter(t *testing.T, tx storage.Tx) int64 {
+func readCounter(t *testing.T, tx storage.Tx) int64 {
 	t.Helper()
 	tree, _ := tx.Tree("tree")
 	value, _, err := tree.Get([]byte("counter"))

@@ -18,18 +18,18 @@ type background struct {
 	running sync.WaitGroup
 
 	// Notification channels. Each has a capacity of one, so repeated notifications coalesce.
-	flushBell, syncBell, journalBell chan struct{}
-	dueBell                          chan struct{} // requests a paced flush; flushCh requests an immediate one
-	hurryBell                        chan struct{} // interrupts the pause of a paced flush
+	flushCh, syncCh, journalCh chan struct{}
+	flushDueCh                 chan struct{} // requests a paced flush; flushCh requests an immediate one
+	hurryCh                    chan struct{} // interrupts the pause of a paced flush
 
-	putOffAt atomic.Int64 // time of the last warnDeferred message, in Unix nanoseconds
+	lastWarning atomic.Int64 // time of the last warnDeferred message, in Unix nanoseconds
 }
 
 // startBackground starts the goroutines, unless Options.ManualFlush or Options.ReadOnly is set.
 func (e *Env) startBackground() {
 	b := &e.background
-	b.flushBell, b.syncBell, b.journalBell = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1)
-	b.dueBell, b.hurryBell = make(chan struct{}, 1), make(chan struct{}, 1)
+	b.flushCh, b.syncCh, b.journalCh = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1)
+	b.flushDueCh, b.hurryCh = make(chan struct{}, 1), make(chan struct{}, 1)
 	if e.opts.ManualFlush || e.opts.ReadOnly {
 		return
 	}
@@ -49,9 +49,9 @@ func (b *background) stop() {
 }
 
 // notify sends on ch without blocking.
-func ring(bell chan struct{}) {
+func notify(ch chan struct{}) {
 	select {
-	case bell <- struct{}{}:
+	case ch <- struct{}{}:
 	default:
 	}
 }
@@ -60,33 +60,33 @@ func ring(bell chan struct{}) {
 // for them.
 func (e *Env) wakeAfterCommit(snap *snapshot) {
 	if e.flushIsDue(snap) {
-		ring(e.background.dueBell)
+		notify(e.background.flushDueCh)
 	}
-	if e.log.WantsNext() {
-		ring(e.background.journalBell)
+	if e.log.NeedsPrepare() {
+		notify(e.background.journalCh)
 	}
 }
 
 func (e *Env) flushIsDue(snap *snapshot) bool {
-	return snap.tableBytes > e.opts.FlushAboveBytes || snap.volume-e.flushed.Load().volume > e.opts.SyncAboveBytes/2
+	return snap.tableBytes > e.opts.FlushAboveBytes || snap.journalOffset-e.flushed.Load().journalOffset > e.opts.SyncAboveBytes/2
 }
 
 // runFlusher flushes when notified, and after FlushEvery has passed without a commit.
 func (e *Env) runFlusher() {
-	clock := time.NewTicker(e.opts.FlushEvery)
-	defer clock.Stop()
+	ticker := time.NewTicker(e.opts.FlushEvery)
+	defer ticker.Stop()
 	var lastTx TxID
 	for {
-		spread := false
+		paced := false
 		select {
 		case <-e.background.quit:
 			return
-		case <-e.background.flushBell:
-		case <-e.background.dueBell:
-			if spread = true; !e.flushIsDue(e.chain.current.Load()) {
+		case <-e.background.flushCh:
+		case <-e.background.flushDueCh:
+			if paced = true; !e.flushIsDue(e.chain.current.Load()) {
 				continue // stale notification, sent during the previous flush
 			}
-		case <-clock.C:
+		case <-ticker.C:
 			e.chain.reap()
 			idle := e.chain.current.Load().tx == lastTx
 			lastTx = e.chain.current.Load().tx
@@ -95,42 +95,42 @@ func (e *Env) runFlusher() {
 			}
 			e.pool.shrink()
 		}
-		e.flushInBackground(spread)
+		e.flushInBackground(paced)
 	}
 }
 
-func (e *Env) flushInBackground(spread bool) {
-	if e.beWritable() != nil {
+func (e *Env) flushInBackground(paced bool) {
+	if e.ensureWritable() != nil {
 		return // the next writer gets the error
 	}
-	if err := e.flushPaced(spread); err != nil {
-		e.logUnlessFailed("flush", err)
+	if err := e.flushPaced(paced); err != nil {
+		e.warnDeferred("flush", err)
 		return
 	}
-	if e.flushed.Load().volume-e.synced.Load().volume > e.opts.SyncAboveBytes/2 || e.journalsShort.Load() {
-		ring(e.background.syncBell)
+	if e.flushed.Load().journalOffset-e.synced.Load().journalOffset > e.opts.SyncAboveBytes/2 || e.journalSpaceLow.Load() {
+		notify(e.background.syncCh)
 	}
 }
 
 // runSyncer syncs when notified, and every SyncEvery.
 func (e *Env) runSyncer() {
-	clock := time.NewTicker(e.opts.SyncEvery)
-	defer clock.Stop()
+	ticker := time.NewTicker(e.opts.SyncEvery)
+	defer ticker.Stop()
 	for {
 		select {
 		case <-e.background.quit:
 			return
-		case <-e.background.syncBell:
-		case <-clock.C:
+		case <-e.background.syncCh:
+		case <-ticker.C:
 		}
 		if !e.writable.Load() {
 			continue
 		}
 		before := e.synced.Load()
 		if err := e.sync(); err != nil {
-			e.logUnlessFailed("sync", err)
-		} else if e.journalsShort.Load() && e.synced.Load() != before { // otherwise no journal was freed for reuse
-			ring(e.background.journalBell)
+			e.warnDeferred("sync", err)
+		} else if e.journalSpaceLow.Load() && e.synced.Load() != before { // otherwise no journal was freed for reuse
+			notify(e.background.journalCh)
 		}
 	}
 }
@@ -141,21 +141,21 @@ func (e *Env) runPreparer() {
 		select {
 		case <-e.background.quit:
 			return
-		case <-e.background.journalBell:
+		case <-e.background.journalCh:
 		}
 		if err := e.prepareJournal(); err != nil {
-			e.logUnlessFailed("next journal", err)
+			e.warnDeferred("next journal", err)
 		}
 	}
 }
 
 // warnDeferred logs a background error that will be retried, at most once per slowLogEvery. It
 // ignores a *FailedError, which Env.fail has already logged.
-func (e *Env) logUnlessFailed(what string, err error) {
-	now, last := e.opts.Now().UnixNano(), e.background.putOffAt.Load()
+func (e *Env) warnDeferred(what string, err error) {
+	now, last := e.opts.Now().UnixNano(), e.background.lastWarning.Load()
 	if _, ok := errors.AsType[*FailedError](err); ok || last != 0 && now-last < int64(slowLogEvery) {
 		return
 	}
-	e.background.putOffAt.Store(now)
+	e.background.lastWarning.Store(now)
 	e.opts.Logger.Warn("background write failed and will be retried", "what", what, "dir", e.opts.Dir, "kind", fault.Of(err).String(), "err", err)
 }

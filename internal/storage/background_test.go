@@ -14,7 +14,7 @@ import (
 
 // Without further commits, the changes are first flushed and later synced. The test runs in virtual
 // time.
-func TestBackground_WritesBackWhatIsIdle(t *testing.T) {
+func TestBackground_FlushesAndSyncsWhenIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
 		opts.ManualFlush = false
@@ -39,7 +39,7 @@ func TestBackground_WritesBackWhatIsIdle(t *testing.T) {
 }
 
 // A flush that failed on a full disk is retried automatically once space is available.
-func TestBackground_GoesOnAfterAFullDisk(t *testing.T) {
+func TestBackground_RetriesFlushAfterFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 		opts := storagetest.Options(disk)

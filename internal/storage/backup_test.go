@@ -17,7 +17,7 @@ import (
 )
 
 // backupFixture is an environment under a random workload, together with a backup of it.
-type backedUp struct {
+type backupFixture struct {
 	t       *testing.T
 	random  *rand.Rand
 	disk    *memfs.FS
@@ -46,9 +46,9 @@ var exportKinds = map[string]func(*storage.Options){
 	"encrypted":  func(o *storage.Options) { o.Encryption = storagetest.Encryption(crypt.Preferred(), 1) },
 }
 
-func newBackedUp(t *testing.T, seed uint64, disk *memfs.FS, change func(*storage.Options)) *backedUp {
+func newBackupFixture(t *testing.T, seed uint64, disk *memfs.FS, change func(*storage.Options)) *backupFixture {
 	t.Helper()
-	b := &backedUp{
+	b := &backupFixture{
 		t: t, random: rand.New(rand.NewPCG(seed, 7)), disk: disk, opts: storagetest.Options(disk),
 		work: storagetest.NewWorkload(seed), digests: map[storage.TxID]uint64{},
 	}
@@ -59,7 +59,7 @@ func newBackedUp(t *testing.T, seed uint64, disk *memfs.FS, change func(*storage
 	return b
 }
 
-func (b *backedUp) open() {
+func (b *backupFixture) open() {
 	b.t.Helper()
 	var err error
 	b.opts.FS = b.disk
@@ -68,7 +68,7 @@ func (b *backedUp) open() {
 }
 
 // restart closes the environment, or simulates a power cut, and reopens it.
-func (b *backedUp) restart(crash bool) {
+func (b *backupFixture) restart(crash bool) {
 	b.t.Helper()
 	if modes := memfs.CrashModes(); crash {
 		b.disk = b.disk.AfterCrash(modes[b.random.IntN(len(modes))], b.random.Uint64())
@@ -78,7 +78,7 @@ func (b *backedUp) restart(crash bool) {
 }
 
 // write makes the given number of commits, with random flushes and syncs in between.
-func (b *backedUp) write(commits int) {
+func (b *backupFixture) write(commits int) {
 	b.t.Helper()
 	for range commits {
 		must(b.t, b.work.Commit(b.env))
@@ -93,18 +93,18 @@ func (b *backedUp) write(commits int) {
 }
 
 // export adds an export to the backup chain, with commits between its reads.
-func (b *backedUp) export() {
+func (b *backupFixture) export() {
 	b.t.Helper()
-	if b.header != nil && !b.env.Continues(b.start) {
+	if b.header != nil && !b.env.DescendsFrom(b.start) {
 		b.t.Fatalf("the environment does not descend from its export at transaction %d", b.start.Tx)
 	}
 	x, err := b.env.Export()
 	must(b.t, err)
 	defer x.Close()
-	b.read(x)
+	b.readExport(x)
 }
 
-func (b *backedUp) read(x *storage.Export) {
+func (b *backupFixture) readExport(x *storage.Export) {
 	b.t.Helper()
 	for {
 		no, pages, err := x.Next(b.start.Tx, make([]byte, 0, b.random.IntN(12)*page.SizeBytes))
@@ -123,13 +123,13 @@ func (b *backedUp) read(x *storage.Export) {
 	b.header, b.start, b.shipped, b.log = x.Header(), x.Start(), x.Start(), nil
 	for r, err := range x.Tail() {
 		must(b.t, err)
-		b.take(r)
+		b.addRecord(r)
 	}
 	_, err := b.env.HoldLog("log", b.shipped)
 	must(b.t, err)
 }
 
-func (b *backedUp) take(r storage.LogRecord) {
+func (b *backupFixture) addRecord(r storage.LogRecord) {
 	b.t.Helper()
 	if r.Tx != b.shipped.Tx+1 || r.Prev != b.shipped.Hash || !r.Time.Equal(b.opts.Now()) {
 		b.t.Fatalf("record %+v follows %+v", r.LogPoint, b.shipped)
@@ -138,14 +138,14 @@ func (b *backedUp) take(r storage.LogRecord) {
 }
 
 // ship reads the new log records, and advances the hold to a random one of them.
-func (b *backedUp) ship() {
+func (b *backupFixture) ship() {
 	b.t.Helper()
 	hold, err := b.env.HoldLog("log", b.shipped)
 	must(b.t, err)
 	points := []storage.LogPoint{b.shipped}
 	for r, err := range hold.Records() {
 		must(b.t, err)
-		b.take(r)
+		b.addRecord(r)
 		points = append(points, r.LogPoint)
 	}
 	must(b.t, hold.Advance(points[b.random.IntN(len(points))]))
@@ -155,12 +155,12 @@ func (b *backedUp) ship() {
 }
 
 // assemble builds an environment on disk from the chain and the given number of log records.
-func (b *backedUp) assemble(disk vfs.FS, records int) error {
+func (b *backupFixture) assemble(disk vfs.FS, records int) error {
 	a, err := storage.NewAssembly(disk, storagetest.Dir)
 	if err != nil {
 		return err
 	}
-	defer a.Abandon()
+	defer a.Abort()
 	for _, p := range b.pages {
 		if err := a.WritePages(p.no, p.bytes); err != nil {
 			return err
@@ -175,7 +175,7 @@ func (b *backedUp) assemble(disk vfs.FS, records int) error {
 }
 
 // wantRestored opens the assembled environment, checks its contents, and writes to it.
-func (b *backedUp) wantRestored(disk vfs.FS, records int) {
+func (b *backupFixture) wantRestored(disk vfs.FS, records int) {
 	b.t.Helper()
 	opts := b.opts
 	opts.FS = disk
@@ -203,7 +203,7 @@ func (b *backedUp) wantRestored(disk vfs.FS, records int) {
 	storagetest.Check(b.t, env)
 }
 
-func (b *backedUp) restore(records int) {
+func (b *backupFixture) restore(records int) {
 	b.t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
 	must(b.t, b.assemble(disk, records))
@@ -218,7 +218,7 @@ func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 	for kind, change := range exportKinds {
 		for seed := range seeds {
 			t.Run(fmt.Sprintf("%s/seed=%d", kind, seed), func(t *testing.T) {
-				b := newBackedUp(t, seed*3+uint64(len(kind)%3), memfs.New(), change)
+				b := newBackupFixture(t, seed*3+uint64(len(kind)%3), memfs.New(), change)
 				b.write(b.random.IntN(30 + 20*int(seed)))
 				for range 3 {
 					b.export()
@@ -241,8 +241,8 @@ func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 // Pages that were modified and then freed during the export are missing from the copy, so recovery
 // applies their changes to zeros. If it encrypted them in that state, all would be sealed as page
 // 0, with the same key and nonce.
-func TestRecovery_EncryptsNoPageWithoutItsHeader(t *testing.T) {
-	b := newBackedUp(t, 0, memfs.New(), exportKinds["encrypted"])
+func TestRecovery_DoesNotEncryptPagesWithoutHeader(t *testing.T) {
+	b := newBackupFixture(t, 0, memfs.New(), exportKinds["encrypted"])
 	fill := func(value byte) func(*storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error {
 			tree, err := tx.WriteTree("passing")
@@ -260,7 +260,7 @@ func TestRecovery_EncryptsNoPageWithoutItsHeader(t *testing.T) {
 	must(t, b.env.Update(func(tx *storage.WriteTx) error { return tx.Drop("passing") }))
 	must(t, b.env.Flush())
 	b.quiet = true
-	b.read(x)
+	b.readExport(x)
 	b.opts.FS, b.opts.MaxUnflushedBytes = memfs.New(), 64<<10
 	must(t, b.assemble(b.opts.FS, len(b.log)))
 	storagetest.OpenWith(t, b.opts)

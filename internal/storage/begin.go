@@ -15,9 +15,9 @@ import (
 
 // tryInitWritable makes a freshly recovered environment writable if possible. It logs a transient
 // error, such as a full disk, and returns nil.
-func (e *Env) beginWhenOpened() error {
-	err := e.begin()
-	if err == nil || e.Failed() != nil || !vfs.Passes(err) {
+func (e *Env) tryInitWritable() error {
+	err := e.initWritable()
+	if err == nil || e.Failed() != nil || !vfs.IsTransient(err) {
 		return err
 	}
 	e.opts.Logger.Warn("environment is readable, but not yet writable", "dir", e.opts.Dir, "err", err)
@@ -26,39 +26,39 @@ func (e *Env) beginWhenOpened() error {
 
 // ensureWritable makes the environment writable unless it already is. It may return a
 // *DiskFullError, *FailedError or *ClosedError.
-func (e *Env) beWritable() error {
+func (e *Env) ensureWritable() error {
 	if e.writable.Load() {
 		return nil
 	}
-	e.beginning.Lock()
-	defer e.beginning.Unlock()
+	e.initMu.Lock()
+	defer e.initMu.Unlock()
 	if e.isClosed() {
 		return &ClosedError{Dir: e.opts.Dir}
 	}
 	if err := e.Failed(); err != nil || e.writable.Load() {
 		return err
 	}
-	if err := e.begin(); err != nil {
-		return e.failUnlessPassing(err)
+	if err := e.initWritable(); err != nil {
+		return e.failUnlessTransient(err)
 	}
 	e.opts.Logger.Info("environment is writable again", "dir", e.opts.Dir)
 	return nil
 }
 
 func (e *Env) isClosed() bool {
-	e.turn.Lock()
-	defer e.turn.Unlock()
+	e.writerMu.Lock()
+	defer e.writerMu.Unlock()
 	return e.closed
 }
 
 // initWritable creates a new log and brings the data file and the headers up to the recovered
 // state. After a transient error it may be called again, and resumes where it stopped.
-func (e *Env) begin() (err error) {
+func (e *Env) initWritable() (err error) {
 	if e.log == nil {
 		if e.log, err = e.createLog(); err != nil {
 			e.log = nil
 			if write, ok := errors.AsType[*journal.WriteError](err); ok {
-				return forGood(write)
+				return asPermanent(write)
 			}
 			return err
 		}
@@ -66,14 +66,14 @@ func (e *Env) begin() (err error) {
 	if err := e.flush(); err != nil {
 		return err
 	}
-	upTo := e.chain.current.Load().mark
+	upTo := e.chain.current.Load().commitState
 	upTo.end = e.log.End()
 	e.flushed.Store(&upTo) // needed even if there was nothing to flush
 	if err := e.sync(); err != nil {
 		return err
 	}
 	if e.data.crypto != nil {
-		e.data.crypto.images.recovered()
+		e.data.crypto.images.finishRecovery()
 	}
 	e.writable.Store(true)
 	return nil
@@ -82,13 +82,13 @@ func (e *Env) begin() (err error) {
 // createLog creates a log that continues from the recovered state.
 func (e *Env) createLog() (*journal.Log, error) {
 	opts, prev := e.journalOptions(e.id), e.chain.current.Load().hash
-	opts.Replayed = e.replayed
+	opts.Replayed = e.lastReplayedJournal
 	log, err := journal.Create(opts, prev)
-	if errors.Is(err, vfs.ErrNoSpace) && e.holds.giveWayBeforeLog() {
+	if errors.Is(err, vfs.ErrNoSpace) && e.holds.reclaimWithoutLog() {
 		log, err = journal.Create(opts, prev)
 	}
 	if err == nil {
-		e.holds.useLog(log)
+		e.holds.setLog(log)
 	}
 	return log, err
 }

@@ -113,7 +113,7 @@ func BenchmarkCommit_Recorded(b *testing.B) {
 			for i := range envs {
 				opts := storage.Options{FS: vfs.OS(), Dir: b.TempDir(), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2))}
 				if i == 1 {
-					opts = storage.Unrecorded(opts)
+					opts = storage.Unmetered(opts)
 				}
 				env, err := storage.Open(opts)
 				must(b, err)
@@ -125,7 +125,7 @@ func BenchmarkCommit_Recorded(b *testing.B) {
 			for b.Loop() {
 				first = 1 - first
 				for _, which := range []int{first, 1 - first} {
-					begun := time.Now()
+					start := time.Now()
 					must(b, envs[which].Update(func(tx *storage.WriteTx) error {
 						for k := range uint64(batch) {
 							if err := putRow(tx, n+k, texts.row(n+k)); err != nil {
@@ -134,7 +134,7 @@ func BenchmarkCommit_Recorded(b *testing.B) {
 						}
 						return nil
 					}))
-					took[which] = append(took[which], time.Since(begun))
+					took[which] = append(took[which], time.Since(start))
 				}
 				n += uint64(batch)
 			}
@@ -315,13 +315,13 @@ func BenchmarkRecover(b *testing.B) {
 			return nil
 		}))
 	}
-	left := disk.AfterCrash(memfs.SyncedOnly, 0, memfs.WithoutCrashes())
-	opts.FS, opts.ReadOnly = left, true
+	crashed := disk.AfterCrash(memfs.SyncedOnly, 0, memfs.WithoutCrashes())
+	opts.FS, opts.ReadOnly = crashed, true
 	b.SetBytes(env.Stats().JournaledBytes)
 	for b.Loop() {
-		again, err := storage.Open(opts)
+		reopened, err := storage.Open(opts)
 		must(b, err)
-		must(b, again.Close())
+		must(b, reopened.Close())
 	}
 	must(b, env.Close())
 }

@@ -14,24 +14,24 @@ const pageBytes = page.SizeBytes
 // committed, its bytes are immutable until the buffer is released. The page's MAC field is zero:
 // checksums are added when the page is written to the data file.
 type buffer struct {
-	no    page.No
-	data  []byte // a whole number of pages
-	tx    TxID   // transaction that wrote this version
-	born  TxID   // transaction that created the page; 0 if the page came from the data file
-	birth uint64 // number of the first snapshot that contains this version
-	owner owner  // the transaction that may modify the buffer in place
+	no            page.No
+	data          []byte  // a whole number of pages
+	tx            TxID    // transaction that wrote this version
+	createdTx     TxID    // transaction that created the page; 0 if the page came from the data file
+	firstSnapshot uint64  // number of the first snapshot that contains this version
+	owner         ownerID // the transaction that may modify the buffer in place
 
-	before []byte // until commit: the previous version, or nil for a new page
-	hash   uint64 // during recovery: the page hash from its last journal record
-	early  span   // until commit: the pre-encoded change; empty if the page was modified since
-	gone   bool   // until commit: the transaction has freed the page again
+	prevData []byte // until commit: the previous version, or nil for a new page
+	hash     uint64 // during recovery: the page hash from its last journal record
+	encoded  span   // until commit: the pre-encoded change; empty if the page was modified since
+	freed    bool   // until commit: the transaction has freed the page again
 }
 
 func (b *buffer) pages() int { return len(b.data) / pageBytes }
 
 // bufferPool keeps released single-page buffers for reuse, and counts the memory of all buffers in
 // use.
-type pool struct {
+type bufferPool struct {
 	heldBytes atomic.Int64
 	bytesMax  int64      // limit on the total size of free; set by Open
 	secret    pageMemory // if encrypted, the source of all page memory, which is then never pooled; otherwise nil
@@ -54,14 +54,14 @@ func poison(data []byte) {
 
 // get returns a buffer for page no with undefined contents. It fails only if secret memory cannot
 // be allocated.
-func (p *pool) take(no page.No, pages int) (*buffer, error) {
-	b, _, err := p.takeMemory(no, pages)
+func (p *bufferPool) get(no page.No, pages int) (*buffer, error) {
+	b, _, err := p.alloc(no, pages)
 	return b, err
 }
 
 // getZeroed is like get, but zeroes the buffer.
-func (p *pool) takeZero(no page.No, pages int) (*buffer, error) {
-	b, fresh, err := p.takeMemory(no, pages)
+func (p *bufferPool) getZeroed(no page.No, pages int) (*buffer, error) {
+	b, fresh, err := p.alloc(no, pages)
 	if err == nil && !fresh {
 		clear(b.data)
 	}
@@ -69,16 +69,16 @@ func (p *pool) takeZero(no page.No, pages int) (*buffer, error) {
 }
 
 // alloc is like get, and also reports whether the memory is freshly allocated and therefore zero.
-func (p *pool) takeMemory(no page.No, pages int) (b *buffer, fresh bool, err error) {
+func (p *bufferPool) alloc(no page.No, pages int) (b *buffer, fresh bool, err error) {
 	switch {
 	case p.secret != nil:
 		var data []byte
-		if data, err = p.secret.take(pages * pageBytes); err != nil {
+		if data, err = p.secret.alloc(pages * pageBytes); err != nil {
 			return nil, false, err
 		}
 		b = &buffer{data: data}
 	case pages == 1:
-		b = p.takeFree()
+		b = p.popFree()
 	}
 	if b == nil {
 		b, fresh = &buffer{data: make([]byte, pages*pageBytes)}, true
@@ -88,7 +88,7 @@ func (p *pool) takeMemory(no page.No, pages int) (b *buffer, fresh bool, err err
 	return b, fresh, nil
 }
 
-func (p *pool) takeFree() *buffer {
+func (p *bufferPool) popFree() *buffer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	n := len(p.free)
@@ -102,7 +102,7 @@ func (p *pool) takeFree() *buffer {
 }
 
 // release returns buffers to the pool. They must be unreachable from every transaction.
-func (p *pool) release(buffers []*buffer) {
+func (p *bufferPool) release(buffers []*buffer) {
 	if len(buffers) == 0 {
 		return
 	}
@@ -114,7 +114,7 @@ func (p *pool) release(buffers []*buffer) {
 	p.heldBytes.Add(-bytes)
 	if p.secret != nil {
 		for _, b := range buffers {
-			p.secret.give(b.data)
+			p.secret.free(b.data)
 			b.data = nil
 		}
 		return
@@ -131,7 +131,7 @@ func (p *pool) release(buffers []*buffer) {
 
 // shrink leaves half of the free buffers to the garbage collector. The flusher calls it while the
 // environment is idle.
-func (p *pool) shrink() {
+func (p *bufferPool) shrink() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	keep := len(p.free) / 2

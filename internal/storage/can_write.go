@@ -6,17 +6,17 @@ func (e *Env) CanWrite() error {
 	if err := e.Failed(); err != nil {
 		return err
 	}
-	return e.beWritable()
+	return e.ensureWritable()
 }
 
 // RetryAllocation tries to allocate the data file space and the journal that a commit was denied on
 // a full disk, so that they are available to the next commit. It returns the same errors as
 // CanWrite.
-func (e *Env) MakeRoom() error {
+func (e *Env) RetryAllocation() error {
 	if err := e.data.allocate(e.refusedPages.Load()); err != nil {
-		return e.failUnlessPassing(err)
+		return e.failUnlessTransient(err)
 	}
-	if !e.journalsShort.Load() {
+	if !e.journalSpaceLow.Load() {
 		return nil
 	}
 	return e.prepareJournal()

@@ -42,12 +42,12 @@ type structureState struct {
 	sections section.State
 }
 
-const badCatalogValue = damage("the catalog has a value that makes no sense")
+const errBadCatalogValue = corruption("the catalog has a value that makes no sense")
 
 // decodeStructure decodes a catalog value.
 func decodeStructure(value []byte) (s structureState, err error) {
 	if len(value) == 0 {
-		return s, badCatalogValue
+		return s, errBadCatalogValue
 	}
 	s.kind = structureKind(value[0])
 	var rest []byte
@@ -59,10 +59,10 @@ func decodeStructure(value []byte) (s structureState, err error) {
 	case kindSections:
 		s.sections, rest, err = section.DecodeState(value[1:])
 	default:
-		return s, badCatalogValue
+		return s, errBadCatalogValue
 	}
 	if err == nil && len(rest) > 0 {
-		err = badCatalogValue
+		err = errBadCatalogValue
 	}
 	return s, err
 }
@@ -81,7 +81,7 @@ func appendStructure(dst []byte, s structureState) []byte {
 }
 
 // lookupStructure looks up name in the catalog. found is false if there is no such structure.
-func structureOf(catalog btree.View, name string) (s structureState, found bool, err error) {
+func lookupStructure(catalog btree.View, name string) (s structureState, found bool, err error) {
 	var key [NameBytesMax]byte
 	if len(name) == 0 || len(name) > NameBytesMax {
 		return s, false, nil
@@ -98,18 +98,18 @@ func structureOf(catalog btree.View, name string) (s structureState, found bool,
 
 // errReader returns the same error for every page. It backs the view of a structure whose catalog
 // lookup failed, which defers the error to the first use of the view.
-type damagedReader struct{ err error }
+type errReader struct{ err error }
 
-func (r damagedReader) Page(PageNo) ([]byte, error) { return nil, r.err }
+func (r errReader) Page(PageNo) ([]byte, error) { return nil, r.err }
 
 // errViewState describes a non-empty tree, so that the first access to the view reaches its
 // errReader.
-var damagedState = btree.State{Root: 1, Depth: 1}
+var errViewState = btree.State{Root: 1, Depth: 1}
 
 func treeIn(tx Tx, name string) (btree.View, bool) {
 	s, err := tx.structure(name)
 	if err != nil {
-		return btree.NewView(damagedReader{err}, damagedState), true
+		return btree.NewView(errReader{err}, errViewState), true
 	}
 	if s == nil || s.kind != kindTree {
 		return btree.View{}, false
@@ -120,7 +120,7 @@ func treeIn(tx Tx, name string) (btree.View, bool) {
 func fixedTreeIn(tx Tx, name string) (btree.FixedView, bool) {
 	s, err := tx.structure(name)
 	if err != nil {
-		return btree.NewFixedView(damagedReader{err}, btree.FixedState{State: damagedState}), true
+		return btree.NewFixedView(errReader{err}, btree.FixedState{State: errViewState}), true
 	}
 	if s == nil || s.kind != kindFixed {
 		return btree.FixedView{}, false
@@ -131,7 +131,7 @@ func fixedTreeIn(tx Tx, name string) (btree.FixedView, bool) {
 func sectionsIn(tx Tx, name string) (section.View, bool) {
 	s, err := tx.structure(name)
 	if err != nil {
-		return section.NewView(damagedReader{err}, section.State{First: 1, Active: 1, Sections: 1}), true
+		return section.NewView(errReader{err}, section.State{First: 1, Active: 1, Sections: 1}), true
 	}
 	if s == nil || s.kind != kindSections {
 		return section.View{}, false

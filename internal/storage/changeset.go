@@ -14,15 +14,15 @@ import (
 
 // A changeSet holds the changes of one transaction until it commits or rolls back.
 type changeSet struct {
-	dirty     []*buffer  // page versions in creation order, including versions freed since
-	freed     []freedRun // runs of the base snapshot that the transaction freed
-	bytes     int64      // total size of dirty
-	payload   []byte     // payload of the journal record, valid once encoded is set
-	described bool
-	frames    frames // pages that the transaction read from the data file
+	dirty   []*buffer  // page versions in creation order, including versions freed since
+	freed   []freedRun // runs of the base snapshot that the transaction freed
+	bytes   int64      // total size of dirty
+	payload []byte     // payload of the journal record, valid once encoded is set
+	encoded bool
+	frames  frameCache // pages that the transaction read from the data file
 
-	early    []byte // page changes that were encoded ahead of the commit; see prepare
-	prepared int    // number of elements of dirty that prepare has processed
+	preEncoded []byte // page changes that were encoded ahead of the commit; see prepare
+	prepared   int    // number of elements of dirty that prepare has processed
 }
 
 type freedRun struct {
@@ -31,26 +31,26 @@ type freedRun struct {
 }
 
 // encode builds the payload of the journal record: first the freed runs, then the page changes.
-func (c *changeSet) describe() {
-	if c.described {
+func (c *changeSet) encode() {
+	if c.encoded {
 		return
 	}
-	if c.isSecret() {
-		c.makeRoom()
+	if c.isEncrypted() {
+		c.reservePayload()
 	} else {
-		c.payload = slices.Grow(c.payload, newBytes(c.dirty))
+		c.payload = slices.Grow(c.payload, newPageBytes(c.dirty))
 	}
 	for _, f := range c.freed {
 		c.payload = journal.AppendFree(c.payload, uint64(f.no), f.pages)
 	}
-	early := c.early // read before the helper goroutine starts, which may extend or reallocate the slice
-	beside, wait := c.describeBeside()
+	preEncoded := c.preEncoded // read before the helper goroutine starts, which may extend or reallocate the slice
+	asyncFrom, wait := c.encodeHalfAsync()
 	for i, b := range c.dirty {
-		if i == beside {
+		if i == asyncFrom {
 			wait()
-			early = c.early
+			preEncoded = c.preEncoded
 		}
-		if b.gone {
+		if b.freed {
 			continue
 		}
 		// checked here because Assert would allocate its arguments
@@ -59,34 +59,34 @@ func (c *changeSet) describe() {
 				b.no, b.pages(), page.Number(b.data), page.RunLen(b.data))
 		}
 		from := len(c.payload)
-		if b.early.bytes == 0 {
+		if b.encoded.bytes == 0 {
 			c.payload = b.appendChange(c.payload)
 			continue
 		}
-		c.payload = append(c.payload, early[b.early.at:b.early.at+b.early.bytes]...)
+		c.payload = append(c.payload, preEncoded[b.encoded.at:b.encoded.at+b.encoded.bytes]...)
 		if invariant.Enabled {
-			now := b.appendChange(nil)
-			invariant.Assert(bytes.Equal(now, c.payload[from:]), "page %d was modified without Copy after its change was encoded", b.no)
+			current := b.appendChange(nil)
+			invariant.Assert(bytes.Equal(current, c.payload[from:]), "page %d was modified without Copy after its change was encoded", b.no)
 		}
 	}
-	c.described = true
+	c.encoded = true
 }
 
 // encodeHalfAsync encodes the second half of a large change set in another goroutine. It returns
 // the index in c.dirty at which that half starts. The caller must call wait before it accesses any
 // buffer from that index on.
-func (c *changeSet) describeBeside() (from int, wait func()) {
-	if len(c.dirty)-c.prepared < manyPages() || c.isSecret() {
+func (c *changeSet) encodeHalfAsync() (from int, wait func()) {
+	if len(c.dirty)-c.prepared < parallelPagesMin() || c.isEncrypted() {
 		return len(c.dirty), nil
 	}
 	from = c.prepared + (len(c.dirty)-c.prepared)/2
 	half := c.dirty[from:]
 	var done sync.WaitGroup
 	done.Go(func() {
-		c.early = slices.Grow(c.early, newBytes(half))
+		c.preEncoded = slices.Grow(c.preEncoded, newPageBytes(half))
 		for _, b := range half {
-			if !b.gone {
-				c.encodeEarly(b)
+			if !b.freed {
+				c.preEncode(b)
 			}
 		}
 	})
@@ -96,9 +96,9 @@ func (c *changeSet) describeBeside() (from int, wait func()) {
 // newPageBytes returns the total size of the pages that have no previous version. Most new pages
 // are full, so this approximates the payload size. Without that estimate, a payload that grows to
 // megabytes would be copied five times.
-func newBytes(versions []*buffer) (n int) {
+func newPageBytes(versions []*buffer) (n int) {
 	for _, b := range versions {
-		if b.before == nil && !b.gone {
+		if b.prevData == nil && !b.freed {
 			n += len(b.data)
 		}
 	}
@@ -107,12 +107,12 @@ func newBytes(versions []*buffer) (n int) {
 
 // appendChange appends the encoded difference between b and its previous version to dst.
 func (b *buffer) appendChange(dst []byte) []byte {
-	return journal.AppendPage(dst, uint64(b.no), xxh3.Hash(b.data), b.before, b.data)
+	return journal.AppendPage(dst, uint64(b.no), xxh3.Hash(b.data), b.prevData, b.data)
 }
 
 // parallelPagesMin returns the number of changed pages that justifies a second goroutine: about 300
 // µs of work. It is lower in builds with invariants, so that tests exercise that path often.
-func manyPages() int {
+func parallelPagesMin() int {
 	if invariant.Enabled {
 		return 4
 	}
@@ -122,7 +122,7 @@ func manyPages() int {
 // preEncodePagesMin returns how many new page versions must accumulate before prepare encodes them.
 // The newest versions, such as the page that receives new rows, are the most likely to change
 // again. The number is lower in builds with invariants.
-func someVersions() int {
+func preEncodePagesMin() int {
 	if invariant.Enabled {
 		return 1
 	}
@@ -132,57 +132,59 @@ func someVersions() int {
 // prepare encodes, ahead of the commit, the changes of pages that may already be final. If such a
 // page is modified again, encode encodes it again.
 func (c *changeSet) prepare() {
-	if len(c.dirty)-c.prepared < someVersions() {
+	if len(c.dirty)-c.prepared < preEncodePagesMin() {
 		return
 	}
-	if c.early == nil {
-		c.early = make([]byte, 0, earlyBytes)
+	if c.preEncoded == nil {
+		c.preEncoded = make([]byte, 0, preEncodeBytesMax)
 	}
 	for ; c.prepared < len(c.dirty); c.prepared++ {
 		b := c.dirty[c.prepared]
-		if b.gone {
+		if b.freed {
 			continue
 		}
-		if cap(c.early)-len(c.early) < journal.PageChangeBytesMax(len(b.data)) {
+		if cap(c.preEncoded)-len(c.preEncoded) < journal.PageChangeBytesMax(len(b.data)) {
 			return // growing the slice would leave a copy of page data in the old array
 		}
-		c.encodeEarly(b)
+		c.preEncode(b)
 	}
 }
 
-func (c *changeSet) encodeEarly(b *buffer) {
-	at := len(c.early)
-	c.early = b.appendChange(c.early)
-	b.early = span{at, len(c.early) - at}
+func (c *changeSet) preEncode(b *buffer) {
+	at := len(c.preEncoded)
+	c.preEncoded = b.appendChange(c.preEncoded)
+	b.encoded = span{at, len(c.preEncoded) - at}
 }
 
 // preEncodeBytesMax limits what prepare encodes, to the changes of a few hundred pages.
-const earlyBytes = 256 << 10
+const preEncodeBytesMax = 256 << 10
 
 // A span is a range of changeSet.preEncoded.
 type span struct{ at, bytes int }
 
 // reservePayload makes the payload large enough for the worst case. It is used for encrypted
 // environments, where growing the slice would leave plaintext behind in the old array.
-func (c *changeSet) makeRoom() {
-	room := len(c.freed) * 2 * binary.MaxVarintLen64
+func (c *changeSet) reservePayload() {
+	size := len(c.freed) * 2 * binary.MaxVarintLen64
 	for _, b := range c.dirty {
-		room += journal.PageChangeBytesMax(len(b.data))
+		size += journal.PageChangeBytesMax(len(b.data))
 	}
-	if room > cap(c.payload) {
+	if size > cap(c.payload) {
 		clear(c.payload[:cap(c.payload)])
-		c.payload = make([]byte, 0, room)
+		c.payload = make([]byte, 0, size)
 	}
 }
 
-func (c *changeSet) isSecret() bool { return c.frames.from != nil && c.frames.from.vault != nil }
+func (c *changeSet) isEncrypted() bool {
+	return c.frames.source != nil && c.frames.source.keyCache != nil
+}
 
 // freeze makes the versions immutable. It returns the versions that the transaction freed again,
 // which are not in the page table.
-func (c *changeSet) seal() (dead []*buffer) {
+func (c *changeSet) freeze() (dead []*buffer) {
 	for _, b := range c.dirty {
-		b.before = nil
-		if b.gone {
+		b.prevData = nil
+		if b.freed {
 			dead = append(dead, b)
 		}
 	}
@@ -196,15 +198,15 @@ func (c *changeSet) empty() bool { return len(c.dirty) == 0 && len(c.freed) == 0
 // them large.
 func (c *changeSet) reset() {
 	const keep = 1 << 14
-	c.frames.drop()
-	if c.isSecret() {
+	c.frames.reset()
+	if c.isEncrypted() {
 		clear(c.payload)
-		clear(c.early)
+		clear(c.preEncoded)
 	}
 	clear(c.dirty)
-	c.dirty, c.freed, c.payload, c.bytes, c.described = c.dirty[:0], c.freed[:0], c.payload[:0], 0, false
-	c.early, c.prepared = c.early[:0], 0
-	if cap(c.dirty) > keep || cap(c.freed) > keep || max(cap(c.payload), cap(c.early)) > keep*pageBytes/16 {
-		c.dirty, c.freed, c.payload, c.early = nil, nil, nil, nil
+	c.dirty, c.freed, c.payload, c.bytes, c.encoded = c.dirty[:0], c.freed[:0], c.payload[:0], 0, false
+	c.preEncoded, c.prepared = c.preEncoded[:0], 0
+	if cap(c.dirty) > keep || cap(c.freed) > keep || max(cap(c.payload), cap(c.preEncoded)) > keep*pageBytes/16 {
+		c.dirty, c.freed, c.payload, c.preEncoded = nil, nil, nil, nil
 	}
 }

@@ -33,92 +33,92 @@ func (p Problem) Unwrap() error { return p.Err }
 // one structure, and that no other page is marked as in use.
 //
 // Check reads all used pages of the data file, and needs one bit of memory per page.
-func Check(tx Tx) iter.Seq[Problem] { return checkThrough(tx, tx.distrustful()) }
+func Check(tx Tx) iter.Seq[Problem] { return checkWith(tx, tx.verifyingPages()) }
 
 // checkWith is like Check, but reads through pages, which must verify each page on every access.
-func checkThrough(tx Tx, pages btree.Reader) iter.Seq[Problem] {
+func checkWith(tx Tx, pages btree.Reader) iter.Seq[Problem] {
 	return func(yield func(Problem) bool) {
-		if err := tx.settle(); err != nil {
+		if err := tx.updateCatalog(); err != nil {
 			yield(Problem{Err: err})
 			return
 		}
 		c := &checker{tx: tx, pages: pages, next: tx.nextPage(), yield: yield}
 		c.reached = make([]uint64, c.next/64+1)
-		c.structures()
-		c.freeSpace()
+		c.checkStructures()
+		c.checkFreeSpace()
 	}
 }
 
 // checker holds the state of one run of Check.
 type checker struct {
-	tx      Tx
-	pages   btree.Reader // verifies each page on every access
-	next    PageNo
-	reached []uint64 // bitmap of the pages that belong to a structure
-	yield   func(Problem) bool
-	found   int
-	stopped bool // the caller has stopped iterating, or problemsMax was reached
-	name    string
+	tx       Tx
+	pages    btree.Reader // verifies each page on every access
+	next     PageNo
+	reached  []uint64 // bitmap of the pages that belong to a structure
+	yield    func(Problem) bool
+	problems int
+	stopped  bool // the caller has stopped iterating, or problemsMax was reached
+	name     string
 }
 
-func (c *checker) problem(err error) {
+func (c *checker) report(err error) {
 	if c.stopped {
 		return
 	}
-	c.found++
-	c.stopped = !c.yield(Problem{Name: c.name, Err: err}) || c.found >= problemsMax
+	c.problems++
+	c.stopped = !c.yield(Problem{Name: c.name, Err: err}) || c.problems >= problemsMax
 }
 
-func (c *checker) problemf(format string, args ...any) { c.problem(fmt.Errorf(format, args...)) }
+func (c *checker) reportf(format string, args ...any) { c.report(fmt.Errorf(format, args...)) }
 
-func (c *checker) all(problems iter.Seq[error]) {
+func (c *checker) reportAll(problems iter.Seq[error]) {
 	for err := range problems {
-		if c.problem(err); c.stopped {
+		if c.report(err); c.stopped {
 			return
 		}
 	}
 }
 
 // checkStructures checks the catalog and every structure in it.
-func (c *checker) structures() {
+func (c *checker) checkStructures() {
 	catalog := btree.NewView(c.pages, c.tx.catalogView().State())
-	c.all(btree.Check(catalog, c.reach))
+	c.reportAll(btree.Check(catalog, c.markReached))
 	cursor := catalog.Cursor()
 	for ok := cursor.First(); ok && !c.stopped; ok = cursor.Next() {
 		c.name = string(cursor.Key())
 		s, err := decodeStructure(cursor.Value())
 		if err != nil {
-			c.problem(err)
+			c.report(err)
 			continue
 		}
-		c.structure(s)
+		c.checkStructure(s)
 	}
 	c.name = ""
 	if err := cursor.Err(); err != nil {
-		c.problem(err)
+		c.report(err)
 	}
 }
 
-func (c *checker) structure(s structureState) {
+func (c *checker) checkStructure(s structureState) {
 	switch s.kind {
 	case kindTree:
-		c.all(btree.Check(btree.NewView(c.pages, s.tree), c.reach))
+		c.reportAll(btree.Check(btree.NewView(c.pages, s.tree), c.markReached))
 	case kindFixed:
-		c.all(btree.CheckFixed(btree.NewFixedView(c.pages, s.fixed), c.reach))
+		c.reportAll(btree.CheckFixed(btree.NewFixedView(c.pages, s.fixed), c.markReached))
 	case kindSections:
-		c.all(section.Check(section.NewView(c.pages, s.sections), c.reach))
+		c.reportAll(section.Check(section.NewView(c.pages, s.sections), c.markReached))
 	}
 }
 
 // markReached records that a run of pages belongs to the structure being checked.
-func (c *checker) reach(no page.No, pages int) {
+func (c *checker) markReached(no page.No, pages int) {
 	if no < freespace.FirstPage || no >= c.next || PageNo(pages) > c.next-no {
-		c.problemf("pages %d to %d lie outside of the file, which has %d", no, no+PageNo(pages)-1, c.next)
+		c.reportf("pages %d to %d lie outside of the file, which has %d", no, no+PageNo(pages)-1, c.next)
 		return
 	}
 	for i := no; i < no+PageNo(pages); i++ {
 		if c.isReached(i) {
-			c.problemf("page %d belongs to something else too", i)
+			c.reportf("page %d belongs to something else too", i)
 		}
 		c.reached[i/64] |= 1 << (i % 64)
 	}
@@ -127,37 +127,37 @@ func (c *checker) reach(no page.No, pages int) {
 func (c *checker) isReached(no PageNo) bool { return c.reached[no/64]&(1<<(no%64)) != 0 }
 
 // checkFreeSpace compares the free space bitmap with the pages that were reached.
-func (c *checker) freeSpace() {
+func (c *checker) checkFreeSpace() {
 	view := freespace.View{Pages: c.pages, Next: c.next}
 	for no := range view.BitmapPages() {
-		c.reach(no, 1)
+		c.markReached(no, 1)
 	}
 	expect := freespace.FirstPage // the first page not yet accounted for
 	for run, err := range view.FreeRuns() {
 		if err != nil {
-			c.problem(err)
+			c.report(err)
 			return
 		}
-		c.busy(expect, run.No)
+		c.checkLeaks(expect, run.No)
 		for no := run.No; no < run.No+PageNo(run.Pages); no++ {
 			if c.isReached(no) {
-				c.problemf("page %d is in use, but marked as free", no)
+				c.reportf("page %d is in use, but marked as free", no)
 			}
 		}
 		expect = run.No + PageNo(run.Pages)
 	}
-	c.busy(expect, c.next)
+	c.checkLeaks(expect, c.next)
 }
 
 // checkLeaks reports the unreachable pages in [from, to), all of which are marked as in use. It
 // reports nothing after an earlier problem, because the pages below a corrupt page are unknown.
-func (c *checker) busy(from, to PageNo) {
-	if c.found > 0 {
+func (c *checker) checkLeaks(from, to PageNo) {
+	if c.problems > 0 {
 		return
 	}
 	for no := from; no < to && !c.stopped; no++ {
 		if !c.isReached(no) {
-			c.problemf("page %d is marked as busy, but nothing leads to it", no)
+			c.reportf("page %d is marked as busy, but nothing leads to it", no)
 		}
 	}
 }
@@ -165,19 +165,19 @@ func (c *checker) busy(from, to PageNo) {
 // verifyingReader reads a snapshot and verifies each page of the data file on every access, even if
 // it was verified before. It implements page.Scope, so walks can release the pages that they have
 // visited.
-type freshReader struct{ tx *ReadTx }
+type verifyingReader struct{ tx *ReadTx }
 
-func (r freshReader) Page(no PageNo) ([]byte, error) {
+func (r verifyingReader) Page(no PageNo) ([]byte, error) {
 	snap := r.tx.snap
 	if b := snap.table.get(no); b != nil {
 		return b.data, nil
 	}
-	if err := snap.file.verifyAnew(no); err != nil {
+	if err := snap.file.reverify(no); err != nil {
 		return nil, err
 	}
 	return snap.file.page(no, snap.tx, &r.tx.frames)
 }
 
-func (r freshReader) Mark() int { return r.tx.frames.mark() }
+func (r verifyingReader) Mark() int { return r.tx.frames.mark() }
 
-func (r freshReader) Release(mark int) { r.tx.frames.release(mark) }
+func (r verifyingReader) Release(mark int) { r.tx.frames.release(mark) }

@@ -41,29 +41,29 @@ func (tx *WriteTx) CommitAsync() (*Pending, error) {
 	if w.err != nil {
 		return nil, w.err
 	}
-	before := w.pending
+	prev := w.pending
 	if w.empty() {
-		tx.committed, tx.commit = true, before
+		tx.committed, tx.commit = true, prev
 		w.end()
 		tx.end()
-		return before, nil // the state that the transaction read may not be durable yet
+		return prev, nil // the state that the transaction read may not be durable yet
 	}
 	if err := w.env.Failed(); err != nil { // the environment may have failed since the transaction began
 		return nil, err
 	}
-	if err := w.describeEarly(); err != nil {
+	if err := w.encodeEarly(); err != nil {
 		return nil, err
 	}
-	if err := before.Wait(); err != nil && !planted.Is(planted.BuildOnFailed) {
+	if err := prev.Wait(); err != nil && !planted.Is(planted.BuildOnFailed) {
 		return nil, err
 	}
 	if err := w.allocate(); err != nil {
 		return nil, err
 	}
-	if before != nil {
-		w.env.counts.ahead.Add(1)
+	if prev != nil {
+		w.env.counts.pipelined.Add(1)
 	}
-	p := w.pend()
+	p := w.makePending()
 	tx.committed, tx.commit = true, p
 	w.end()
 	tx.end()
@@ -74,12 +74,12 @@ func (tx *WriteTx) CommitAsync() (*Pending, error) {
 // previous commit is still being written, the writer would otherwise be idle. If the payload might
 // exceed the record size limit, the error must surface before another transaction builds on this
 // one.
-func (w *writer) describeEarly() error {
+func (w *writer) encodeEarly() error {
 	const mayExceed = journal.PayloadBytesMax / 2 // a payload is less than twice the size of its pages
 	if w.pending.Done() && w.bytes < mayExceed {
 		return nil
 	}
-	w.describe()
+	w.encode()
 	if n := len(w.payload); n > journal.PayloadBytesMax {
 		return &journal.TooLargeError{Bytes: n}
 	}

@@ -28,11 +28,11 @@ import (
 // The copy gets a new environment ID. Its journals can therefore never be mistaken for the
 // original's, and an encrypted environment never reuses a derived key for different data.
 type Compaction struct {
-	opts           Options // options of the original
-	lock           io.Closer
-	source, target *Env // nil when closed
-	before         int64
-	sealed, moving bool
+	opts                Options // options of the original
+	lock                io.Closer
+	source, target      *Env // nil when closed
+	bytesBefore         int64
+	sealed, swapStarted bool
 }
 
 // CompactionResult describes the outcome of a compaction.
@@ -54,7 +54,7 @@ func BeginCompaction(opts Options) (*Compaction, error) {
 	if opts.ReadOnly {
 		return nil, &ReadOnlyError{Dir: opts.Dir}
 	}
-	if found, err := there(opts.FS, opts.path(dataName)); err != nil || !found {
+	if found, err := fileExists(opts.FS, opts.path(dataName)); err != nil || !found {
 		return nil, errors.Join(err, &MissingError{Dir: opts.Dir})
 	}
 	lock, err := opts.FS.Lock(opts.path(lockName))
@@ -70,16 +70,16 @@ func BeginCompaction(opts Options) (*Compaction, error) {
 }
 
 func (c *Compaction) open() (err error) {
-	if c.source, err = openLocked(c.opts, keptLock{}); err != nil {
+	if c.source, err = openLocked(c.opts, borrowedLock{}); err != nil {
 		return err
 	}
-	if c.before, err = envBytes(&c.opts); err != nil {
+	if c.bytesBefore, err = envBytes(&c.opts); err != nil {
 		return err
 	}
-	if c.target, err = Open(c.targetOptions()); !vfs.Passes(err) {
+	if c.target, err = Open(c.targetOptions()); !vfs.IsTransient(err) {
 		return err
 	}
-	if err := errors.Join(c.MakeRoom(), dropCompact(&c.opts)); err != nil {
+	if err := errors.Join(c.DiscardFreePages(), dropCompact(&c.opts)); err != nil {
 		return err
 	}
 	c.target, err = Open(c.targetOptions())
@@ -87,10 +87,10 @@ func (c *Compaction) open() (err error) {
 }
 
 // borrowedLock is a no-op lock for an environment whose directory lock is owned by the Compaction.
-type keptLock struct{}
+type borrowedLock struct{}
 
 // Close does nothing.
-func (keptLock) Close() error { return nil }
+func (borrowedLock) Close() error { return nil }
 
 func (c *Compaction) targetOptions() Options {
 	opts := c.opts
@@ -106,7 +106,7 @@ func (c *Compaction) Source() *Env { return c.source }
 func (c *Compaction) Target() *Env { return c.target }
 
 // BytesBefore returns the total size of the original's files.
-func (c *Compaction) BytesBefore() int64 { return c.before }
+func (c *Compaction) BytesBefore() int64 { return c.bytesBefore }
 
 // Seal finishes the copy: it makes the copy durable, reopens it as after a restart, checks all of
 // it, and truncates it to the size that it needs. Seal calls stop before each page and returns its
@@ -160,23 +160,23 @@ func checkAll(env *Env, stop func() error) error {
 	}
 	defer tx.Close()
 	var stopped error
-	pages := stoppable{pages: tx.distrustful(), stop: func() error { stopped = stop(); return stopped }}
-	for problem := range checkThrough(tx, pages) {
+	pages := stoppableReader{pages: tx.verifyingPages(), stop: func() error { stopped = stop(); return stopped }}
+	for problem := range checkWith(tx, pages) {
 		if stopped != nil {
 			return stopped
 		}
-		return &CopyError{Name: problem.Name, Why: problem.Err.Error()}
+		return &CopyError{Name: problem.Name, Reason: problem.Err.Error()}
 	}
 	return stopped
 }
 
 // stoppableReader calls stop before it reads each page.
-type stoppable struct {
+type stoppableReader struct {
 	pages btree.Reader
 	stop  func() error
 }
 
-func (s stoppable) Page(no PageNo) ([]byte, error) {
+func (s stoppableReader) Page(no PageNo) ([]byte, error) {
 	if err := s.stop(); err != nil {
 		return nil, err
 	}
@@ -184,7 +184,7 @@ func (s stoppable) Page(no PageNo) ([]byte, error) {
 }
 
 // Mark forwards to the underlying reader if that is a page.Scope.
-func (s stoppable) Mark() int {
+func (s stoppableReader) Mark() int {
 	if scope, ok := s.pages.(page.Scope); ok {
 		return scope.Mark()
 	}
@@ -192,7 +192,7 @@ func (s stoppable) Mark() int {
 }
 
 // Release forwards to the underlying reader if that is a page.Scope.
-func (s stoppable) Release(mark int) {
+func (s stoppableReader) Release(mark int) {
 	if scope, ok := s.pages.(page.Scope); ok {
 		scope.Release(mark)
 	}
@@ -213,7 +213,7 @@ func (c *Compaction) trim(pages int64) error {
 	if err := removeImages(&opts); err != nil {
 		return err
 	}
-	if err := cut(opts.FS, opts.path(dataName), pages*pageBytes); err != nil {
+	if err := truncateFile(opts.FS, opts.path(dataName), pages*pageBytes); err != nil {
 		return fmt.Errorf("cut data file: %w", err)
 	}
 	for _, dir := range []string{opts.journalDir(), opts.Dir, c.opts.Dir} {
@@ -225,7 +225,7 @@ func (c *Compaction) trim(pages int64) error {
 }
 
 // truncateFile durably truncates the file to length, if it is longer.
-func cut(fsys vfs.FS, name string, length int64) (err error) {
+func truncateFile(fsys vfs.FS, name string, length int64) (err error) {
 	f, err := fsys.Open(name, vfs.Write)
 	if err != nil {
 		return err
@@ -246,15 +246,15 @@ func cut(fsys vfs.FS, name string, length int64) (err error) {
 // If Swap fails, the next Open settles on either the original or the copy. Both hold the same data.
 func (c *Compaction) Swap() (CompactionResult, error) {
 	invariant.Assert(c.sealed && c.source != nil, "compaction swapped before it was sealed, or after it was closed")
-	unshipped := c.source.holds.waitedFor()
-	marker, err := c.marker()
+	unshipped := c.source.holds.maxLag()
+	marker, err := c.closeSource()
 	if err != nil {
 		return CompactionResult{}, err
 	}
 	if err := writeSwap(&c.opts, marker); err != nil {
 		return CompactionResult{}, fmt.Errorf("mark the compacted environment as complete: %w", asDiskFull(err))
 	}
-	c.moving = true
+	c.swapStarted = true
 	if unshipped > 0 {
 		c.opts.Logger.Warn("compaction removed log that was not backed up yet; the next full backup covers it", "dir", c.opts.Dir, "commits", unshipped)
 	}
@@ -262,11 +262,11 @@ func (c *Compaction) Swap() (CompactionResult, error) {
 		return CompactionResult{}, fmt.Errorf("%w; the next open goes on with it", asDiskFull(err))
 	}
 	after, err := envBytes(&c.opts)
-	return CompactionResult{BytesBefore: c.before, BytesAfter: after, UnshippedCommits: unshipped}, err
+	return CompactionResult{BytesBefore: c.bytesBefore, BytesAfter: after, UnshippedCommits: unshipped}, err
 }
 
 // closeSource closes the original and returns the swap marker that identifies both environments.
-func (c *Compaction) marker() (m swapMarker, err error) {
+func (c *Compaction) closeSource() (m swapMarker, err error) {
 	if n := c.source.chain.readerCount(); n > 0 {
 		invariant.Assert(false, "%d read transactions are still open on the source during the swap", n)
 	}
@@ -299,7 +299,7 @@ func (c *Compaction) Close() error {
 	if c.source != nil {
 		err = errors.Join(err, c.source.Close())
 	}
-	if !c.moving {
+	if !c.swapStarted {
 		err = errors.Join(err, dropCopy(&c.opts))
 	}
 	err = errors.Join(err, c.lock.Close())

@@ -19,13 +19,13 @@ import (
 )
 
 // treeParts returns the parts for the two self-contained trees that these tests use.
-func trees() []storage.Part {
+func treeParts() []storage.Part {
 	return []storage.Part{storage.TreePart("tree"), storage.FixedTreePart("fixed")}
 }
 
 // fillFragmented inserts n entries into both trees in random order and then deletes every third
 // one, which leaves the pages half full.
-func shuffled(t *testing.T, disk *memfs.FS, n int, seed uint64) {
+func fillFragmented(t *testing.T, disk *memfs.FS, n int, seed uint64) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 1))
 	env, err := storage.Open(storagetest.Options(disk))
@@ -128,9 +128,9 @@ func digestIn(t *testing.T, disk *memfs.FS) uint64 {
 func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
-	shuffled(t, disk, 20_000, 1)
+	fillFragmented(t, disk, 20_000, 1)
 	before := digestIn(t, disk)
-	result, err := compact(smallBatches(disk), trees())
+	result, err := compact(smallBatches(disk), treeParts())
 	must(t, err)
 	if after := digestIn(t, disk); after != before {
 		t.Error("the copy's entries differ from the original's")
@@ -154,7 +154,7 @@ func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
 	}))
 }
 
-func TestCompaction_KeepsAnything(t *testing.T) {
+func TestCompaction_PreservesArbitraryEntries(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		disk := memfs.New(memfs.WithoutCrashes())
@@ -175,7 +175,7 @@ func TestCompaction_KeepsAnything(t *testing.T) {
 		if err := errors.Join(err, env.Close()); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := compact(smallBatches(disk), trees()); err != nil {
+		if _, err := compact(smallBatches(disk), treeParts()); err != nil {
 			t.Fatal(err)
 		}
 		wantEntries(t, disk, want)
@@ -211,8 +211,8 @@ func wantEntries(t *rapid.T, disk *memfs.FS, want map[string][]byte) {
 func TestCompaction_OrderOfOperations(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
-	shuffled(t, disk, 10, 1)
-	_, err := compact(smallBatches(disk), trees())
+	fillFragmented(t, disk, 10, 1)
+	_, err := compact(smallBatches(disk), treeParts())
 	must(t, err)
 	var got []string
 	for _, op := range disk.Ops() {
@@ -239,10 +239,10 @@ func TestCompaction_OrderOfOperations(t *testing.T) {
 	}
 }
 
-func TestCopy_Refuses(t *testing.T) {
+func TestCopy_RejectsMissingOrWrongPart(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
-	shuffled(t, disk, 10, 1)
-	_, err := compact(smallBatches(disk), trees()[:1])
+	fillFragmented(t, disk, 10, 1)
+	_, err := compact(smallBatches(disk), treeParts()[:1])
 	if unknown, ok := errors.AsType[*storage.UnknownStructureError](err); !ok || unknown.Name != "fixed" {
 		t.Errorf("a structure without a part: %v", err)
 	}
@@ -250,28 +250,28 @@ func TestCopy_Refuses(t *testing.T) {
 	if _, ok := errors.AsType[*storage.CopyError](err); !ok {
 		t.Errorf("a part for another kind of structure: %v", err)
 	}
-	_, err = compact(smallBatches(disk), append(trees(), storage.TreePart("not there")))
+	_, err = compact(smallBatches(disk), append(treeParts(), storage.TreePart("not there")))
 	must(t, err)
 }
 
 func TestCompaction_SealCanBeStopped(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
-	shuffled(t, disk, 2000, 1)
+	fillFragmented(t, disk, 2000, 1)
 	before := digestIn(t, disk)
 	c, err := storage.BeginCompaction(smallBatches(disk))
 	must(t, err)
-	for _, err := range storage.Copy(c.Source(), c.Target(), trees()) {
+	for _, err := range storage.Copy(c.Source(), c.Target(), treeParts()) {
 		must(t, err)
 	}
-	enough, asked := errors.New("enough"), 0
+	errStop, calls := errors.New("enough"), 0
 	err = c.Seal(func() error {
-		if asked++; asked > 3 {
-			return enough
+		if calls++; calls > 3 {
+			return errStop
 		}
 		return nil
 	})
-	if !errors.Is(err, enough) {
+	if !errors.Is(err, errStop) {
 		t.Errorf("got %v", err)
 	}
 	must(t, c.Close())
@@ -288,7 +288,7 @@ func TestCompaction_SealCanBeStopped(t *testing.T) {
 func TestCompaction_DamageIsNotCopied(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
-	shuffled(t, disk, 2000, 1)
+	fillFragmented(t, disk, 2000, 1)
 	leaf := uint64(0)
 	env, err := storage.Open(storagetest.Options(disk))
 	must(t, err)
@@ -299,7 +299,7 @@ func TestCompaction_DamageIsNotCopied(t *testing.T) {
 	}))
 	must(t, env.Close())
 	disk.Corrupt("env/data", func(b []byte) []byte { b[leaf*8192+4000] ^= 8; return b })
-	_, err = compact(smallBatches(disk), trees())
+	_, err = compact(smallBatches(disk), treeParts())
 	if _, ok := errors.AsType[*storage.CorruptError](err); !ok {
 		t.Errorf("got %v", err)
 	}
@@ -317,20 +317,20 @@ func TestCompaction_SurvivesPowerCut(t *testing.T) {
 		perOp = 1
 	}
 	plain := memfs.New()
-	shuffled(t, plain, 300, 1)
+	fillFragmented(t, plain, 300, 1)
 	want := digestIn(t, plain)
 	disk := plain.AfterCrash(memfs.AllWritten, 0, memfs.Record())
-	_, err := compact(smallBatches(disk), trees())
+	_, err := compact(smallBatches(disk), treeParts())
 	must(t, err)
 	random := rand.New(rand.NewPCG(1, 5))
 	for op := range disk.OpCount() + 1 {
 		for range perOp {
 			mode, chance := memfs.CrashModes()[random.IntN(4)], random.Uint64()
-			left := disk.CrashAt(op, mode, chance)
-			if got := digestIn(t, left); got != want {
+			crashed := disk.CrashAt(op, mode, chance)
+			if got := digestIn(t, crashed); got != want {
 				t.Fatalf("operation %d, %v %#x: the environment has changed", op, mode, chance)
 			}
-			names, err := left.List("env")
+			names, err := crashed.List("env")
 			must(t, err)
 			if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "compact") || name == "swap" }) {
 				t.Fatalf("operation %d, %v %#x: opening left %q", op, mode, chance, names)
@@ -346,11 +346,11 @@ func TestCompaction_SurvivesPowerCut(t *testing.T) {
 func TestCompaction_NeedsLittleMemory(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
-	shuffled(t, disk, 20_000, 1)
+	fillFragmented(t, disk, 20_000, 1)
 	want := digestIn(t, disk)
 	opts := storagetest.Options(disk)
 	opts.NoMapping, opts.TxPageBytesMax, opts.TxCacheBytes = true, 512<<10, 64<<10
-	_, err := compact(opts, trees())
+	_, err := compact(opts, treeParts())
 	must(t, err)
 	if digestIn(t, disk) != want {
 		t.Error("the copy's entries differ from the original's")
@@ -364,7 +364,7 @@ func TestCompaction_NeedsLittleMemory(t *testing.T) {
 }
 
 // The copy is encrypted under the same key. It has a new ID, and therefore its own page keys.
-func TestCompaction_OfEncryptedIsEncrypted(t *testing.T) {
+func TestCompaction_PreservesEncryption(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	const text = "a text that no file may hold as it is"
 	for _, a := range algorithms {
@@ -380,7 +380,7 @@ func TestCompaction_OfEncryptedIsEncrypted(t *testing.T) {
 			return tree.Put([]byte("key"), []byte(text))
 		}))
 		must(t, env.Close())
-		_, err = compact(opts, trees())
+		_, err = compact(opts, treeParts())
 		must(t, err)
 		wantAbsent(t, disk, text)
 		names, err := disk.List("env")

@@ -39,8 +39,8 @@ func (b *Batch) Count() { b.count++ }
 // many pages in memory. Every batch copies at least one entry.
 func (b *Batch) Full() bool {
 	opts := &b.To.w.env.opts
-	return b.To.changedBytes() >= opts.MaxUnflushedBytes/copyBatchPart ||
-		b.From.HeldBytes() >= opts.TxPageBytesMax/copyHeldPart || b.To.w.frames.heldBytes() >= opts.TxPageBytesMax/copyHeldPart
+	return b.To.changedBytes() >= opts.MaxUnflushedBytes/copyBatchDivisor ||
+		b.From.HeldBytes() >= opts.TxPageBytesMax/copyPinnedDivisor || b.To.w.frames.pinnedBytes() >= opts.TxPageBytesMax/copyPinnedDivisor
 }
 
 // changedBytes returns the memory used by the page versions that the transaction has created.
@@ -72,7 +72,7 @@ func Copy(from, to *Env, parts []Part) iter.Seq2[CopyProgress, error] {
 		for _, p := range c.parts {
 			for done := false; !done; {
 				var err error
-				if done, err = c.batch(p); err != nil {
+				if done, err = c.copyBatch(p); err != nil {
 					yield(c.progress, fmt.Errorf("copy %q: %w", c.progress.Structure, err))
 					return
 				}
@@ -104,10 +104,10 @@ func (c *copier) plan() error {
 	}
 	defer tx.Close()
 	c.tx = tx.ID()
-	there := map[string]bool{}
+	existing := map[string]bool{}
 	for name, s := range structuresIn(tx, &err) {
-		there[name] = true
-		if !claimed(c.parts, name) {
+		existing[name] = true
+		if !hasPartFor(c.parts, name) {
 			return &UnknownStructureError{Name: name, StructureKind: s.kind.String()}
 		}
 	}
@@ -116,7 +116,7 @@ func (c *copier) plan() error {
 	}
 	var wanted []Part
 	for _, p := range c.parts {
-		if hasAny(p.Names(), there) {
+		if hasAny(p.Names(), existing) {
 			wanted = append(wanted, p)
 			c.progress.Total += p.Entries(tx)
 		}
@@ -125,7 +125,7 @@ func (c *copier) plan() error {
 	return nil
 }
 
-func claimed(parts []Part, name string) bool {
+func hasPartFor(parts []Part, name string) bool {
 	for _, p := range parts {
 		if slices.Contains(p.Names(), name) {
 			return true
@@ -134,9 +134,9 @@ func claimed(parts []Part, name string) bool {
 	return false
 }
 
-func hasAny(names []string, there map[string]bool) bool {
+func hasAny(names []string, existing map[string]bool) bool {
 	for _, name := range names {
-		if there[name] {
+		if existing[name] {
 			return true
 		}
 	}
@@ -163,7 +163,7 @@ func structuresIn(tx Tx, err *error) iter.Seq2[string, structureState] {
 }
 
 // copyBatch copies and commits one batch of p.
-func (c *copier) batch(p Part) (done bool, err error) {
+func (c *copier) copyBatch(p Part) (done bool, err error) {
 	c.progress.Structure = p.Names()[0]
 	from, err := c.from.Read()
 	if err != nil {
@@ -171,7 +171,7 @@ func (c *copier) batch(p Part) (done bool, err error) {
 	}
 	defer from.Close()
 	if from.ID() != c.tx {
-		return false, &CopyError{Name: c.progress.Structure, Why: "somebody wrote to the original meanwhile"}
+		return false, &CopyError{Name: c.progress.Structure, Reason: "somebody wrote to the original meanwhile"}
 	}
 	var size int64
 	err = c.to.Update(func(to *WriteTx) error {
@@ -187,14 +187,14 @@ func (c *copier) batch(p Part) (done bool, err error) {
 		return false, err
 	}
 	c.progress.Bytes = int64(c.to.chain.current.Load().nextPage) * pageBytes
-	return done, c.settle(size)
+	return done, c.maybeFlush(size)
 }
 
 // maybeFlush flushes and syncs the copy periodically, so that memory and journals do not grow with
 // its size.
-func (c *copier) settle(committed int64) error {
+func (c *copier) maybeFlush(committed int64) error {
 	c.unsynced += committed
-	if c.unsynced < c.to.opts.MaxUnflushedBytes/copySyncPart {
+	if c.unsynced < c.to.opts.MaxUnflushedBytes/copySyncDivisor {
 		return nil
 	}
 	c.unsynced = 0
@@ -218,14 +218,14 @@ func (c *copier) compare() error {
 	}
 	defer to.Close()
 	for name, want := range structuresIn(from, &err) {
-		got, lookErr := to.structure(name)
+		got, lookupErr := to.structure(name)
 		switch {
-		case lookErr != nil:
-			return lookErr
+		case lookupErr != nil:
+			return lookupErr
 		case got == nil || got.kind != want.kind:
-			return &CopyError{Name: name, Why: "it is missing"}
+			return &CopyError{Name: name, Reason: "it is missing"}
 		case got.entries() != want.entries() || got.fixed.ValueBytes != want.fixed.ValueBytes:
-			return &CopyError{Name: name, Why: fmt.Sprintf("it has %d entries, the original says %d", got.entries(), want.entries())}
+			return &CopyError{Name: name, Reason: fmt.Sprintf("it has %d entries, the original says %d", got.entries(), want.entries())}
 		}
 	}
 	return err

@@ -26,7 +26,7 @@ func (p *treePart) Copy(b *Batch) (done bool, err error) {
 	}
 	from, found := b.From.Tree(p.name)
 	if !found {
-		return false, &CopyError{Name: p.name, Why: "the original is no tree"}
+		return false, &CopyError{Name: p.name, Reason: "the original is no tree"}
 	}
 	c := from.Cursor()
 	for ok := p.resume(&c); ok; ok = c.Next() {
@@ -58,9 +58,9 @@ func (p *treePart) resume(c *btree.Cursor) bool {
 func FixedTreePart(name string) Part { return &fixedTreePart{name: name} }
 
 type fixedTreePart struct {
-	name  string
-	begun bool
-	last  uint64 // the last key copied; valid if started is set
+	name    string
+	started bool
+	last    uint64 // the last key copied; valid if started is set
 }
 
 func (p *fixedTreePart) Names() []string { return []string{p.name} }
@@ -73,7 +73,7 @@ func (p *fixedTreePart) Entries(from Tx) uint64 {
 func (p *fixedTreePart) Copy(b *Batch) (done bool, err error) {
 	from, found := b.From.FixedTree(p.name)
 	if !found {
-		return false, &CopyError{Name: p.name, Why: "the original is no fixed-size tree"}
+		return false, &CopyError{Name: p.name, Reason: "the original is no fixed-size tree"}
 	}
 	to, err := b.To.WriteFixedTree(p.name, int(from.State().ValueBytes))
 	if err != nil {
@@ -86,7 +86,7 @@ func (p *fixedTreePart) Copy(b *Batch) (done bool, err error) {
 		}
 		b.Count()
 		if b.Full() {
-			p.begun, p.last = true, c.Key()
+			p.started, p.last = true, c.Key()
 			return false, nil
 		}
 	}
@@ -94,7 +94,7 @@ func (p *fixedTreePart) Copy(b *Batch) (done bool, err error) {
 }
 
 func (p *fixedTreePart) resume(c *btree.FixedCursor) bool {
-	if !p.begun {
+	if !p.started {
 		return c.First()
 	}
 	return c.Seek(p.last) && c.Next()

@@ -17,7 +17,7 @@ import (
 // TestCommit_SurvivesPowerCutDuringFlushAndSync cuts the power while the background goroutines run.
 // The file operations of commits, flushes and syncs then interleave in ways that a recorded run
 // never produces.
-func TestCommit_SurvivesPowerCutBesideFlushAndSync(t *testing.T) {
+func TestCommit_SurvivesPowerCutDuringFlushAndSync(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 400
 	if testing.Short() {
@@ -34,7 +34,7 @@ func TestCommit_SurvivesPowerCutBesideFlushAndSync(t *testing.T) {
 	w := storagetest.NewWorkload(77)
 	digests := []uint64{w.Digest()} // appended to before acked is raised; read only while no commit runs
 	var acked atomic.Int64
-	var cuts []cut
+	var cuts []crashImage
 	for i := range images {
 		stop := make(chan struct{})
 		done := make(chan error, 1)
@@ -42,7 +42,7 @@ func TestCommit_SurvivesPowerCutBesideFlushAndSync(t *testing.T) {
 		for target := acked.Load() + int64(1+i%3); acked.Load() < target && len(done) == 0; {
 			runtime.Gosched()
 		}
-		c := cut{from: acked.Load(), name: fmt.Sprintf("image %d, %v", i, memfs.CrashModes()[i%4])}
+		c := crashImage{from: acked.Load(), name: fmt.Sprintf("image %d, %v", i, memfs.CrashModes()[i%4])}
 		c.disk = disk.AfterCrash(memfs.CrashModes()[i%4], uint64(i))
 		// one commit may be in flight, and a flush may have written the pipelined one after it
 		c.to = acked.Load() + 2
@@ -65,7 +65,7 @@ func TestCommit_SurvivesPowerCutBesideFlushAndSync(t *testing.T) {
 
 // crashImage is the disk after a power cut, with the range of commits that may be the last one on
 // it.
-type cut struct {
+type crashImage struct {
 	name     string
 	disk     *memfs.FS
 	from, to int64
@@ -73,14 +73,14 @@ type cut struct {
 
 // commitUntil makes pipelined commits until stop is closed.
 func commitUntil(stop chan struct{}, env *storage.Env, w *storagetest.Workload, digests *[]uint64, acked *atomic.Int64) error {
-	var before *storage.Pending
+	var prev *storage.Pending
 	for {
 		p, err := w.CommitAsync(env)
 		if err != nil {
 			return err
 		}
 		*digests = append(*digests, w.Digest())
-		if err := before.Wait(); err != nil {
+		if err := prev.Wait(); err != nil {
 			return err
 		}
 		// all but the last; an empty commit has nothing to wait for, but counts too
@@ -92,11 +92,11 @@ func commitUntil(stop chan struct{}, env *storage.Env, w *storagetest.Workload, 
 			return err
 		default:
 		}
-		before = p
+		prev = p
 	}
 }
 
-func (c cut) recover(t *testing.T, digests []uint64) {
+func (c crashImage) recover(t *testing.T, digests []uint64) {
 	t.Helper()
 	env, err := storage.Open(storagetest.Options(c.disk))
 	if err != nil {

@@ -27,7 +27,7 @@ type history struct {
 }
 
 // recordHistory runs commits with flushes, syncs and reopens in between, all determined by seed.
-func record(t *testing.T, seed uint64, commits int) *history {
+func recordHistory(t *testing.T, seed uint64, commits int) *history {
 	t.Helper()
 	h := &history{disk: memfs.New(memfs.Record())}
 	random := rand.New(rand.NewPCG(seed, 1))
@@ -107,11 +107,11 @@ func (h *history) allowed(op int) []uint64 {
 }
 
 // crashCoverage counts the rare events that a run must exercise in order to be meaningful.
-type rare struct {
+type crashCoverage struct {
 	storage.Stats
 	depth int
 
-	inFlightKept, inFlightLost, replayed, diedAgain, spilled int
+	inFlightKept, inFlightLost, replayed, crashedInRecovery, spilled int
 }
 
 func TestCommit_SurvivesPowerCut(t *testing.T) {
@@ -128,7 +128,7 @@ func TestCommit_SurvivesPowerCut(t *testing.T) {
 		seed = n
 	}
 	const commits = 200
-	var seen rare // totals over all histories
+	var seen crashCoverage // totals over all histories
 	var mu sync.Mutex
 	var done atomic.Int64
 	t.Run("history", func(t *testing.T) {
@@ -137,8 +137,8 @@ func TestCommit_SurvivesPowerCut(t *testing.T) {
 			begun += n
 			t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 				t.Parallel()
-				h := record(t, seed, commits)
-				own := rare{Stats: h.stats, depth: h.depth}
+				h := recordHistory(t, seed, commits)
+				own := crashCoverage{Stats: h.stats, depth: h.depth}
 				done.Add(int64(h.crash(t, seed, n, &own)))
 				mu.Lock()
 				defer mu.Unlock()
@@ -150,28 +150,28 @@ func TestCommit_SurvivesPowerCut(t *testing.T) {
 	seen.want(t)
 }
 
-func (r *rare) add(one *rare) {
-	r.Journals.Recycled += one.Journals.Recycled
-	r.Journals.Rotations += one.Journals.Rotations
-	r.FilesGrown += one.FilesGrown
-	r.Syncs += one.Syncs
-	r.CommitsAhead += one.CommitsAhead
-	r.depth = max(r.depth, one.depth)
-	r.inFlightKept += one.inFlightKept
-	r.inFlightLost += one.inFlightLost
-	r.replayed += one.replayed
-	r.diedAgain += one.diedAgain
-	r.spilled += one.spilled
+func (r *crashCoverage) add(other *crashCoverage) {
+	r.Journals.Recycled += other.Journals.Recycled
+	r.Journals.Rotations += other.Journals.Rotations
+	r.FilesGrown += other.FilesGrown
+	r.Syncs += other.Syncs
+	r.CommitsAhead += other.CommitsAhead
+	r.depth = max(r.depth, other.depth)
+	r.inFlightKept += other.inFlightKept
+	r.inFlightLost += other.inFlightLost
+	r.replayed += other.replayed
+	r.crashedInRecovery += other.crashedInRecovery
+	r.spilled += other.spilled
 }
 
-func (r *rare) want(t *testing.T) {
+func (r *crashCoverage) want(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]int{
 		"journal recycled": int(r.Journals.Recycled), "journal rotated": int(r.Journals.Rotations),
 		"pipelined commit": int(r.CommitsAhead),
 		"data file grown":  int(r.FilesGrown), "header written": int(r.Syncs), "root split": r.depth - 1,
 		"transaction in flight kept": r.inFlightKept, "transaction in flight lost": r.inFlightLost, "records replayed": r.replayed,
-		"power cut in recovery": r.diedAgain, "recovery spilled pages": r.spilled,
+		"power cut in recovery": r.crashedInRecovery, "recovery spilled pages": r.spilled,
 	} {
 		t.Logf("%s: %d", name, n)
 		if n == 0 {
@@ -182,7 +182,7 @@ func (r *rare) want(t *testing.T) {
 
 // crash recovers from the given number of crash images, spread evenly over the operations and crash
 // modes.
-func (h *history) crash(t *testing.T, seed uint64, images int, seen *rare) int {
+func (h *history) crash(t *testing.T, seed uint64, images int, seen *crashCoverage) int {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 2))
 	ops, modes := h.disk.OpCount()+1, memfs.CrashModes()
@@ -191,11 +191,11 @@ func (h *history) crash(t *testing.T, seed uint64, images int, seen *rare) int {
 		mode := modes[i%len(modes)]
 		chance := random.Uint64()
 		name := fmt.Sprintf("seed %d, operation %d, %v %#x", seed, op, mode, chance)
-		left := h.disk.CrashAt(op, mode, chance)
+		crashed := h.disk.CrashAt(op, mode, chance)
 		if i%8 == 3 {
-			left = h.crashAgain(t, name, left, random, seen)
+			crashed = h.crashAgain(t, name, crashed, random, seen)
 		}
-		h.recover(t, name, left, op, seen)
+		h.recover(t, name, crashed, op, seen)
 		if t.Failed() {
 			t.FailNow()
 		}
@@ -204,32 +204,32 @@ func (h *history) crash(t *testing.T, seed uint64, images int, seen *rare) int {
 }
 
 // crashAgain cuts the power during recovery, and returns the resulting disk.
-func (h *history) crashAgain(t *testing.T, name string, left *memfs.FS, random *rand.Rand, seen *rare) *memfs.FS {
+func (h *history) crashAgain(t *testing.T, name string, crashed *memfs.FS, random *rand.Rand, seen *crashCoverage) *memfs.FS {
 	t.Helper()
-	whole := left.AfterCrash(memfs.AllWritten, 0)
+	whole := crashed.AfterCrash(memfs.AllWritten, 0)
 	env, err := storage.Open(storagetest.Options(whole))
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}
 	ops := whole.OpCount()
 	must(t, env.Close())
-	dying := left.AfterCrash(memfs.AllWritten, 0, memfs.DieAtOp(random.IntN(ops)))
+	dying := crashed.AfterCrash(memfs.AllWritten, 0, memfs.DieAtOp(random.IntN(ops)))
 	if _, err := storage.Open(recoveryOptions(dying, random.IntN(3))); err == nil {
 		t.Fatalf("%s: recovery succeeded despite the power cut", name)
 	}
-	seen.diedAgain++
+	seen.crashedInRecovery++
 	modes := memfs.CrashModes()
 	return dying.AfterCrash(modes[random.IntN(len(modes))], random.Uint64())
 }
 
 // recover opens the image twice. Both times, the environment must be in an allowed state and pass
 // Check.
-func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, seen *rare) {
+func (h *history) recover(t *testing.T, name string, crashed *memfs.FS, op int, seen *crashCoverage) {
 	t.Helper()
 	allowed := h.allowed(op)
 	var first uint64
 	for i := range 2 {
-		env, err := storage.Open(recoveryOptions(left, op))
+		env, err := storage.Open(recoveryOptions(crashed, op))
 		if err != nil {
 			t.Fatalf("%s: open %d: %v", name, i, err)
 		}
@@ -240,13 +240,13 @@ func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, see
 		}
 		if i == 0 {
 			first = digest
-			seen.note(env, allowed, digest)
+			seen.record(env, allowed, digest)
 		} else if digest != first {
 			t.Fatalf("%s: the second recovery found another state", name)
 		}
 		storagetest.Check(t, env)
 		if i == 0 && op%2 == 0 {
-			left = left.AfterCrash(memfs.SyncedOnly, 0) // crash instead of closing
+			crashed = crashed.AfterCrash(memfs.SyncedOnly, 0) // crash instead of closing
 			continue
 		}
 		if err := env.Close(); err != nil {
@@ -256,15 +256,15 @@ func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, see
 }
 
 // recoveryOptions gives every third recovery so little memory that it has to spill pages.
-func recoveryOptions(left *memfs.FS, op int) storage.Options {
-	opts := storagetest.Options(left)
+func recoveryOptions(crashed *memfs.FS, op int) storage.Options {
+	opts := storagetest.Options(crashed)
 	if op%3 == 0 {
 		opts.MaxUnflushedBytes = 128 << 10
 	}
 	return opts
 }
 
-func (r *rare) note(env *storage.Env, allowed []uint64, digest uint64) {
+func (r *crashCoverage) record(env *storage.Env, allowed []uint64, digest uint64) {
 	if env.Stats().RecoveredRecords > 0 {
 		r.replayed++
 	}

@@ -22,7 +22,7 @@ const firstTx TxID = 1
 // step. Until then there is no environment, and the next Open starts over on whatever a crash has
 // left.
 func (e *Env) create() error {
-	if err := e.refuseLostData(); err != nil {
+	if err := e.checkDataFileNotLost(); err != nil {
 		return err
 	}
 	invariant.Assert(e.opts.Rand != nil, "storage.Options needs Rand to create an environment")
@@ -34,16 +34,16 @@ func (e *Env) create() error {
 	if err != nil {
 		return err
 	}
-	first := mark{tx: firstTx, end: log.End()}
+	first := commitState{tx: firstTx, end: log.End()}
 	if err := log.Close(); err != nil {
 		return err
 	}
-	h := header{version: plainVersion, env: id, mark: first}
+	h := header{version: plainVersion, env: id, commitState: first}
 	if e.opts.Encryption != nil {
 		h.version, h.algorithm = FormatVersion, cmp.Or(e.opts.Encryption.Algorithm, crypt.Preferred())
-		e.vault = newVault(e.opts.Encryption, h.algorithm, id)
+		e.keyCache = newKeyCache(e.opts.Encryption, h.algorithm, id)
 	}
-	data, err := e.firstPages(&h.mark)
+	data, err := e.initialPages(&h.commitState)
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (e *Env) create() error {
 
 // checkDataFileNotLost returns an error if the headers show that the environment was in use
 // although its data file is missing. Creating a new data file would hide that loss.
-func (e *Env) refuseLostData() error {
+func (e *Env) checkDataFileNotLost() error {
 	h, err := openHeaders(&e.opts, 0)
 	if err != nil {
 		if _, ok := errors.AsType[*NewerFormatError](err); ok {
@@ -75,7 +75,7 @@ func (e *Env) refuseLostData() error {
 func (e *Env) createFiles(h header, data []byte) error {
 	for i, name := range headerNames {
 		h.sequence = uint64(i + 1)
-		if err := vfs.WriteFileDurable(e.opts.FS, e.opts.path(name), appendSigned(nil, h, e.vault)); err != nil {
+		if err := vfs.WriteFileDurable(e.opts.FS, e.opts.path(name), appendSignedHeader(nil, h, e.keyCache)); err != nil {
 			return err
 		}
 	}
@@ -83,7 +83,7 @@ func (e *Env) createFiles(h header, data []byte) error {
 }
 
 // initialPages returns the contents of an empty environment's data file, and sets m.nextPage.
-func (e *Env) firstPages(m *mark) ([]byte, error) {
+func (e *Env) initialPages(m *commitState) ([]byte, error) {
 	pages := seedPages{}
 	space, err := freespace.Create(pages)
 	if err != nil {
@@ -93,7 +93,7 @@ func (e *Env) firstPages(m *mark) ([]byte, error) {
 	data := make([]byte, growPagesMin*pageBytes)
 	for no, p := range pages {
 		page.SetTx(p, uint64(m.tx))
-		if err := e.sealFirst(p); err != nil {
+		if err := e.sealInitialPage(p); err != nil {
 			return nil, err
 		}
 		copy(data[no*pageBytes:], p)
@@ -102,17 +102,17 @@ func (e *Env) firstPages(m *mark) ([]byte, error) {
 }
 
 // sealInitialPage checksums or encrypts a page of a new environment.
-func (e *Env) sealFirst(p []byte) error {
-	if e.vault == nil {
+func (e *Env) sealInitialPage(p []byte) error {
+	if e.keyCache == nil {
 		page.Seal(p)
 		return nil
 	}
-	nonce, err := e.vault.Nonce()
+	nonce, err := e.keyCache.Nonce()
 	if err != nil {
 		return err
 	}
-	defer e.vault.close()
-	e.vault.open().SealPage(p, nonce)
+	defer e.keyCache.release()
+	e.keyCache.acquire().SealPage(p, nonce)
 	return nil
 }
 

@@ -20,7 +20,7 @@ import (
 )
 
 // damageTarget is an environment whose files the test corrupts.
-type patient struct {
+type damageTarget struct {
 	kind      string
 	disk      *memfs.FS
 	digests   []uint64        // all its states; the newest header records commit 40 or a later one
@@ -28,10 +28,10 @@ type patient struct {
 }
 
 // damageTargets lists the kinds of environments. Some are captured at a given step of a compaction.
-var patients = []struct {
+var damageTargets = []struct {
 	kind      string
 	algorithm crypt.Algorithm
-	taken     func(disk *memfs.FS) bool // reports whether the compaction is at that step; nil for no compaction
+	reached   func(disk *memfs.FS) bool // reports whether the compaction is at that step; nil for no compaction
 }{
 	{"plain", 0, nil},
 	{"AES-GCM", crypt.AESGCM, nil},
@@ -56,15 +56,15 @@ func isMoving(disk *memfs.FS) bool {
 
 // newDamageTarget creates the environment with the given number. Consecutive numbers cycle through
 // the kinds.
-func newPatient(t *testing.T, number uint64) patient {
+func newDamageTarget(t *testing.T, number uint64) damageTarget {
 	t.Helper()
-	kind := patients[number%uint64(len(patients))]
-	p := patient{kind: kind.kind, algorithm: kind.algorithm}
+	kind := damageTargets[number%uint64(len(damageTargets))]
+	p := damageTarget{kind: kind.kind, algorithm: kind.algorithm}
 	disk := memfs.New()
 	opts := p.options(disk)
-	p.disk, p.digests = writtenWith(t, opts, disk, number)
-	if kind.taken != nil {
-		p.compact(t, kind.taken)
+	p.disk, p.digests = crashedDiskWith(t, opts, disk, number)
+	if kind.reached != nil {
+		p.compact(t, kind.reached)
 	}
 	p.close(opts)
 	return p
@@ -72,7 +72,7 @@ func newPatient(t *testing.T, number uint64) patient {
 
 // compact runs a compaction, and keeps the crash image of the first operation at which reached is
 // true.
-func (p *patient) compact(t *testing.T, taken func(*memfs.FS) bool) {
+func (p *damageTarget) compact(t *testing.T, reached func(*memfs.FS) bool) {
 	t.Helper()
 	disk := p.disk.AfterCrash(memfs.AllWritten, 0, memfs.Record())
 	opts := p.options(disk)
@@ -82,14 +82,14 @@ func (p *patient) compact(t *testing.T, taken func(*memfs.FS) bool) {
 	p.close(opts)
 	p.digests = p.digests[len(p.digests)-1:] // the copy has only the last state
 	for op := range disk.OpCount() {
-		if p.disk = disk.CrashAt(op, memfs.AllWritten, 0); taken(p.disk) {
+		if p.disk = disk.CrashAt(op, memfs.AllWritten, 0); reached(p.disk) {
 			return
 		}
 	}
 	t.Fatal("the compaction never reached the wanted state")
 }
 
-func (p *patient) options(disk vfs.FS) storage.Options {
+func (p *damageTarget) options(disk vfs.FS) storage.Options {
 	if p.algorithm != 0 {
 		return encrypted(disk, p.algorithm)
 	}
@@ -97,7 +97,7 @@ func (p *patient) options(disk vfs.FS) storage.Options {
 }
 
 // close releases the memory used for encryption. The environment must be closed first.
-func (*patient) close(opts storage.Options) {
+func (*damageTarget) close(opts storage.Options) {
 	if opts.Encryption != nil {
 		opts.Encryption.Memory.Close()
 	}
@@ -114,28 +114,28 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 	if testing.Short() {
 		faults = 600
 	}
-	faults = numberOr("ROOKERY_DAMAGE_FAULTS", faults)
-	perPatient := min(200, faults/len(patients))
-	random := rand.New(rand.NewPCG(11, uint64(numberOr("ROOKERY_DAMAGE_SEED", 12))))
-	hows, files := map[string]int{}, map[string]int{}
-	var p patient
+	faults = envInt("ROOKERY_DAMAGE_FAULTS", faults)
+	perTarget := min(200, faults/len(damageTargets))
+	random := rand.New(rand.NewPCG(11, uint64(envInt("ROOKERY_DAMAGE_SEED", 12))))
+	byKind, files := map[string]int{}, map[string]int{}
+	var p damageTarget
 	for i := range faults {
-		if i%perPatient == 0 {
-			p = newPatient(t, uint64(i/perPatient))
+		if i%perTarget == 0 {
+			p = newDamageTarget(t, uint64(i/perTarget))
 		}
-		left := p.disk.AfterCrash(memfs.SyncedOnly, 0)
-		f := drawDamage(left, random)
-		f.inflict(left)
-		outcome := p.wantTruth(t, left, f)
+		crashed := p.disk.AfterCrash(memfs.SyncedOnly, 0)
+		f := randomDamage(crashed, random)
+		f.apply(crashed)
+		outcome := p.classify(t, crashed, f)
 		if outcome == "wrong" || t.Failed() {
 			t.Fatalf("fault %d, %s: %v was neither found nor harmless", i, p.kind, f)
 		}
-		hows[f.how+": "+outcome]++
+		byKind[f.kind+": "+outcome]++
 		files[f.kindOfFile()+": "+outcome]++
 	}
-	t.Logf("%d faults: %v\nof %v", faults, hows, files)
-	for _, how := range damages {
-		if hows[how+": found"] == 0 {
+	t.Logf("%d faults: %v\nof %v", faults, byKind, files)
+	for _, how := range damageKinds {
+		if byKind[how+": found"] == 0 {
 			t.Errorf("no %s was ever found", how)
 		}
 	}
@@ -150,19 +150,19 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 }
 
 // damageKinds lists the ways in which a file can be corrupted.
-var damages = []string{"flip", "zero", "misdirect", "stray", "tear", "cut", "exchange"}
+var damageKinds = []string{"flip", "zero", "misdirect", "stray", "tear", "cut", "exchange"}
 
 // injectedDamage describes one corruption.
-type harm struct {
-	how         string
+type injectedDamage struct {
+	kind        string
 	file, other string // other is the source of a stray page, or the file to exchange with
 	at, from    uint32 // offsets, taken modulo the file length
 	bit         int
 }
 
-func drawDamage(disk *memfs.FS, random *rand.Rand) harm {
+func randomDamage(disk *memfs.FS, random *rand.Rand) injectedDamage {
 	files := slices.DeleteFunc(disk.Files(), func(name string) bool { return path.Base(name) == "lock" })
-	h := harm{how: damages[random.IntN(len(damages))], at: random.Uint32(), from: random.Uint32(), bit: random.IntN(8)}
+	h := injectedDamage{kind: damageKinds[random.IntN(len(damageKinds))], at: random.Uint32(), from: random.Uint32(), bit: random.IntN(8)}
 	h.file, h.other = files[random.IntN(len(files))], files[random.IntN(len(files))]
 	if random.IntN(3) == 0 {
 		h.file = files[0] // the data file of the environment or of its compacted copy
@@ -171,7 +171,7 @@ func drawDamage(disk *memfs.FS, random *rand.Rand) harm {
 }
 
 // kindOfFile classifies the damaged file h.file.
-func (h harm) kindOfFile() string {
+func (h injectedDamage) kindOfFile() string {
 	switch base := path.Base(h.file); {
 	case strings.Contains(h.file, "/compact/"):
 		return "copy"
@@ -193,58 +193,58 @@ func (h harm) kindOfFile() string {
 // lostCommitsMax returns how many of the last commits the damage may lose undetected if it hits
 // their records. That is as many as one bit or one page can affect, or any number if a journal was
 // truncated or exchanged. The loss of a record in the middle of the log is always detected.
-func (h harm) tailLost() int {
-	exchanged := h.how == "exchange"
+func (h injectedDamage) lostCommitsMax() int {
+	exchanged := h.kind == "exchange"
 	switch {
 	case !strings.Contains(h.file, "journal") && !(exchanged && strings.Contains(h.other, "journal")):
 		return 0
-	case exchanged || h.how == "cut":
+	case exchanged || h.kind == "cut":
 		return 20 // the number of commits after the last sync
-	case h.how == "flip":
+	case h.kind == "flip":
 		return 1
 	default:
 		return page.SizeBytes / 4096 // 4096 is the minimum size of a record
 	}
 }
 
-func (h harm) String() string {
-	return fmt.Sprintf("%s of %s at %d (from %d of %s)", h.how, h.file, h.at, h.from, h.other)
+func (h injectedDamage) String() string {
+	return fmt.Sprintf("%s of %s at %d (from %d of %s)", h.kind, h.file, h.at, h.from, h.other)
 }
 
 // apply corrupts the files on disk.
-func (h harm) inflict(disk *memfs.FS) {
+func (h injectedDamage) apply(disk *memfs.FS) {
 	var other []byte
 	disk.Corrupt(h.other, func(b []byte) []byte { other = bytes.Clone(b); return b })
 	disk.Corrupt(h.file, func(b []byte) []byte {
 		old := bytes.Clone(b)
-		if h.how == "exchange" {
+		if h.kind == "exchange" {
 			b = other
 		} else if len(b) > 0 {
-			b = h.change(b, other)
+			b = h.corrupt(b, other)
 		}
 		other = old
 		return b
 	})
-	if h.how == "exchange" && h.file != h.other {
+	if h.kind == "exchange" && h.file != h.other {
 		disk.Corrupt(h.other, func([]byte) []byte { return other })
 	}
 }
 
 // corrupt returns b with the damage applied.
-func (h harm) change(b, other []byte) []byte {
-	at := place(h.at, len(b))
+func (h injectedDamage) corrupt(b, other []byte) []byte {
+	at := offsetIn(h.at, len(b))
 	start := at / page.SizeBytes * page.SizeBytes
 	end := min(start+page.SizeBytes, len(b))
-	switch h.how {
+	switch h.kind {
 	case "flip":
 		b[at] ^= 1 << h.bit
 	case "zero":
 		clear(b[start:end])
 	case "misdirect":
-		copy(b[start:end], b[place(h.from, len(b))/page.SizeBytes*page.SizeBytes:])
+		copy(b[start:end], b[offsetIn(h.from, len(b))/page.SizeBytes*page.SizeBytes:])
 	case "stray":
 		if len(other) > 0 {
-			copy(b[start:end], other[place(h.from, len(other))/page.SizeBytes*page.SizeBytes:])
+			copy(b[start:end], other[offsetIn(h.from, len(other))/page.SizeBytes*page.SizeBytes:])
 		}
 	case "tear":
 		junk := rand.New(rand.NewPCG(uint64(h.at), uint64(h.from)))
@@ -259,10 +259,10 @@ func (h harm) change(b, other []byte) []byte {
 
 // offsetIn reduces a random number to [0, n). It uses uint64 because a 32-bit int cannot hold every
 // uint32.
-func place(drawn uint32, n int) int { return int(uint64(drawn) % uint64(n)) }
+func offsetIn(drawn uint32, n int) int { return int(uint64(drawn) % uint64(n)) }
 
 // classify opens the damaged environment, reads all of it, and returns the outcome.
-func (p *patient) wantTruth(t *testing.T, disk *memfs.FS, h harm) (outcome string) {
+func (p *damageTarget) classify(t *testing.T, disk *memfs.FS, h injectedDamage) (outcome string) {
 	t.Helper()
 	opts := p.options(disk)
 	defer p.close(opts)
@@ -286,7 +286,7 @@ func (p *patient) wantTruth(t *testing.T, disk *memfs.FS, h harm) (outcome strin
 	if got == p.digests[len(p.digests)-1] {
 		return "harmless"
 	}
-	if last := len(p.digests); slices.Contains(p.digests[max(0, last-1-h.tailLost()):], got) {
+	if last := len(p.digests); slices.Contains(p.digests[max(0, last-1-h.lostCommitsMax()):], got) {
 		return "tail lost"
 	}
 	return "wrong"

@@ -26,14 +26,14 @@ const (
 
 // crashedDisk returns a disk with an environment whose last commits are only in the journals, and
 // the digests of all its states.
-func written(t *testing.T, seed uint64) (*memfs.FS, []uint64) {
+func crashedDisk(t *testing.T, seed uint64) (*memfs.FS, []uint64) {
 	t.Helper()
 	disk := memfs.New()
-	return writtenWith(t, storagetest.Options(disk), disk, seed)
+	return crashedDiskWith(t, storagetest.Options(disk), disk, seed)
 }
 
 // crashedDiskWith is like crashedDisk, with the given options, whose FS must be disk.
-func writtenWith(t *testing.T, opts storage.Options, disk *memfs.FS, seed uint64) (*memfs.FS, []uint64) {
+func crashedDiskWith(t *testing.T, opts storage.Options, disk *memfs.FS, seed uint64) (*memfs.FS, []uint64) {
 	t.Helper()
 	w := storagetest.NewWorkload(seed)
 	env, err := storage.Open(opts)
@@ -47,9 +47,9 @@ func writtenWith(t *testing.T, opts storage.Options, disk *memfs.FS, seed uint64
 			must(t, env.Sync())
 		}
 	}
-	left := disk.AfterCrash(memfs.SyncedOnly, 0)
+	crashed := disk.AfterCrash(memfs.SyncedOnly, 0)
 	must(t, env.Close())
-	return left, digests
+	return crashed, digests
 }
 
 func TestOpen_UsesTheOtherHeader(t *testing.T) {
@@ -58,7 +58,7 @@ func TestOpen_UsesTheOtherHeader(t *testing.T) {
 		for how, change := range map[string]func([]byte) []byte{
 			"flip": flip, "cut": func(b []byte) []byte { return b[:100] }, "empty": func([]byte) []byte { return nil },
 		} {
-			disk, digests := written(t, 3)
+			disk, digests := crashedDisk(t, 3)
 			disk.Corrupt(file, change)
 			env := storagetest.Open(t, disk)
 			if got := digestOf(t, env); got != digests[len(digests)-1] {
@@ -67,7 +67,7 @@ func TestOpen_UsesTheOtherHeader(t *testing.T) {
 			must(t, env.Close())
 		}
 	}
-	disk, _ := written(t, 3)
+	disk, _ := crashedDisk(t, 3)
 	disk.Corrupt(headerOne, flip)
 	disk.Corrupt(headerTwo, flip)
 	var corrupt *storage.CorruptError
@@ -77,19 +77,19 @@ func TestOpen_UsesTheOtherHeader(t *testing.T) {
 }
 
 func TestOpen_LeavesANewerFormatAlone(t *testing.T) {
-	disk, _ := written(t, 4)
+	disk, _ := crashedDisk(t, 4)
 	disk.Corrupt(headerTwo, func(b []byte) []byte {
 		binary.LittleEndian.PutUint32(b[8:], storage.FormatVersion+1)
 		binary.LittleEndian.PutUint64(b[len(b)-8:], xxh3.Hash(b[:len(b)-8]))
 		return b
 	})
-	before := contents(t, disk)
+	before := fingerprintFiles(t, disk)
 	var newer *storage.NewerFormatError
 	_, err := storage.Open(storagetest.Options(disk))
 	if !errors.As(err, &newer) || newer.Found != storage.FormatVersion+1 {
 		t.Fatalf("got %v, want *NewerFormatError", err)
 	}
-	if contents(t, disk) != before {
+	if fingerprintFiles(t, disk) != before {
 		t.Error("files were changed")
 	}
 }
@@ -97,7 +97,7 @@ func TestOpen_LeavesANewerFormatAlone(t *testing.T) {
 // Commits by a newer release are in records that this release cannot read. Recovery must not
 // mistake them for the end of the log.
 func TestOpen_LeavesANewerJournalAlone(t *testing.T) {
-	disk, _ := written(t, 4)
+	disk, _ := crashedDisk(t, 4)
 	last, at, newest := "", 0, uint64(0)
 	for _, name := range journalsOf(t, disk) {
 		b, err := vfs.ReadFile(disk, name)
@@ -113,7 +113,7 @@ func TestOpen_LeavesANewerJournalAlone(t *testing.T) {
 		b[at+8]++ // a newer version may compute the hash differently
 		return b
 	})
-	before := contents(t, disk)
+	before := fingerprintFiles(t, disk)
 	for _, ignore := range []bool{false, true} {
 		opts := storagetest.Options(disk)
 		opts.IgnoreInvalidJournal = ignore
@@ -122,7 +122,7 @@ func TestOpen_LeavesANewerJournalAlone(t *testing.T) {
 		if !ok || newer.Found != journal.Version+1 || newer.Readable != journal.Version {
 			t.Fatalf("ignoring invalid journals %v: got %v, want *NewerFormatError with both versions", ignore, err)
 		}
-		if contents(t, disk) != before {
+		if fingerprintFiles(t, disk) != before {
 			t.Error("files were changed")
 		}
 	}
@@ -132,7 +132,7 @@ func TestOpen_LeavesANewerJournalAlone(t *testing.T) {
 }
 
 // fingerprintFiles returns the name, size and hash of every file except the lock.
-func contents(t *testing.T, disk *memfs.FS) string {
+func fingerprintFiles(t *testing.T, disk *memfs.FS) string {
 	t.Helper()
 	var all strings.Builder
 	for _, name := range disk.Files() {
@@ -146,8 +146,8 @@ func contents(t *testing.T, disk *memfs.FS) string {
 	return all.String()
 }
 
-func TestOpen_NoticesThatTheDataFileIsGone(t *testing.T) {
-	disk, _ := written(t, 5)
+func TestOpen_DetectsMissingDataFile(t *testing.T) {
+	disk, _ := crashedDisk(t, 5)
 	must(t, disk.Remove(dataFile))
 	var corrupt *storage.CorruptError
 	if _, err := storage.Open(storagetest.Options(disk)); !errors.As(err, &corrupt) {
@@ -155,8 +155,8 @@ func TestOpen_NoticesThatTheDataFileIsGone(t *testing.T) {
 	}
 }
 
-func TestOpen_IgnoresAnInvalidJournalWhenTold(t *testing.T) {
-	disk, digests := written(t, 6)
+func TestOpen_IgnoreInvalidJournalOption(t *testing.T) {
+	disk, digests := crashedDisk(t, 6)
 	journals, err := disk.List(storagetest.Dir + "/journals")
 	must(t, err)
 	second := journals[1] // the first journal is the one that the header points to; spares sort last
@@ -177,7 +177,7 @@ func TestOpen_IgnoresAnInvalidJournalWhenTold(t *testing.T) {
 	storagetest.Open(t, disk) // the option is no longer needed
 }
 
-func TestRead_OfADamagedPageRefusesWritesFromThenOn(t *testing.T) {
+func TestRead_CorruptPageFailsEnvironment(t *testing.T) {
 	disk, w := memfs.New(), storagetest.NewWorkload(8)
 	env, err := storage.Open(storagetest.Options(disk))
 	must(t, err)

@@ -20,15 +20,15 @@ type dataFile struct {
 	mapped bool        // whether views are memory mappings
 	crypto *pageCrypto // nil unless pages are encrypted
 
-	sealed  []byte // the current batch: sealed pages that are not yet written
-	runs    []sealedRun
-	written int64 // bytes written since Open
-	short   bool  // the disk was too full to extend an image file
-	mixed   bool  // the last flush failed, so the file may hold only some of its pages
+	sealed        []byte // the current batch: sealed pages that are not yet written
+	runs          []sealedRun
+	written       int64 // bytes written since Open
+	imageSpaceLow bool  // the disk was too full to extend an image file
+	partialFlush  bool  // the last flush failed, so the file may hold only some of its pages
 
-	allocating sync.Mutex   // held while the file grows, which commits trigger too
-	allocated  atomic.Int64 // pages allocated on disk
-	grown      atomic.Int64 // number of times that the file has grown
+	allocMu   sync.Mutex   // held while the file grows, which commits trigger too
+	allocated atomic.Int64 // pages allocated on disk
+	growCount atomic.Int64 // number of times that the file has grown
 }
 
 // A sealedRun is a range of adjacent pages in dataFile.sealed.
@@ -52,7 +52,7 @@ func openDataFile(file vfs.File, pages page.No, mapped bool) (*dataFile, error) 
 	if d.view, err = newFileView(d.file, d.pages, nil, mapped); err != nil {
 		return nil, fmt.Errorf("map data file: %w", err)
 	}
-	d.file.users.Add(1)
+	d.file.refs.Add(1)
 	return d, nil
 }
 
@@ -65,22 +65,22 @@ func (d *dataFile) reserve(pages page.No) error {
 	if err := d.allocate(int64(pages)); err != nil {
 		return err
 	}
-	return d.show()
+	return d.refreshView()
 }
 
 // refreshView creates a view of the whole file if the file has grown since the last view was
 // created. The old view might not reflect writes made after the file grew.
-func (d *dataFile) show() error {
-	long := d.allocated.Load()
-	if long == d.pages {
+func (d *dataFile) refreshView() error {
+	pages := d.allocated.Load()
+	if pages == d.pages {
 		return nil
 	}
-	view, err := newFileView(d.file, long, d.view, d.mapped)
+	view, err := newFileView(d.file, pages, d.view, d.mapped)
 	if err != nil {
 		return fmt.Errorf("map data file: %w", err)
 	}
-	d.view.drop()
-	d.view, d.pages = view, long
+	d.view.release()
+	d.view, d.pages = view, pages
 	return nil
 }
 
@@ -88,8 +88,8 @@ func (d *dataFile) show() error {
 // growPagesMax pages. If the disk is too full for that, it allocates only what is needed. It may be
 // called concurrently with a flush.
 func (d *dataFile) allocate(need int64) error {
-	d.allocating.Lock()
-	defer d.allocating.Unlock()
+	d.allocMu.Lock()
+	defer d.allocMu.Unlock()
 	have := d.allocated.Load()
 	if need <= have {
 		return nil
@@ -107,15 +107,15 @@ func (d *dataFile) extend(have, pages int64) error {
 		return fmt.Errorf("extend data file to %d pages: %w", pages, err)
 	}
 	d.allocated.Store(pages)
-	d.grown.Add(1)
+	d.growCount.Add(1)
 	return nil
 }
 
 // put adds a sealed copy of b to the batch, which the next writeBatch writes at the latest. Pages
 // must be added in ascending order.
 func (d *dataFile) put(b *buffer) error {
-	if len(d.sealed)+len(b.data) > d.sealedBytesMax() {
-		if err := d.finish(); err != nil {
+	if len(d.sealed)+len(b.data) > d.batchBytesMax() {
+		if err := d.writeBatch(); err != nil {
 			return err
 		}
 	}
@@ -156,10 +156,10 @@ func (r sealedRun) end() page.No { return r.no + page.No((r.to-r.from)/pageBytes
 
 // batchBytesMax returns how many bytes are batched before they are written. Encrypted batches are
 // larger, because each one costs a sync.
-func (d *dataFile) sealedBytesMax() int {
+func (d *dataFile) batchBytesMax() int {
 	switch {
-	case d.short:
-		return shortBytesMax
+	case d.imageSpaceLow:
+		return lowSpaceBatchBytesMax
 	case d.crypto != nil:
 		return imagesBytesMax
 	}
@@ -168,7 +168,7 @@ func (d *dataFile) sealedBytesMax() int {
 
 // writeBatch writes the pages that put has batched. An encrypted page that is torn by a power cut
 // is lost entirely, so its image is first made durable in a separate file.
-func (d *dataFile) finish() error {
+func (d *dataFile) writeBatch() error {
 	if len(d.runs) == 0 {
 		return nil
 	}
@@ -181,8 +181,8 @@ func (d *dataFile) finish() error {
 		}
 	}
 	d.written += int64(len(d.sealed))
-	d.abandon()
-	if cap(d.sealed) > 2*d.sealedBytesMax() {
+	d.resetBatch()
+	if cap(d.sealed) > 2*d.batchBytesMax() {
 		d.sealed = nil // do not retain a large buffer because of one large value
 	}
 	return nil
@@ -199,22 +199,22 @@ func (d *dataFile) writeImages() error {
 	if !errors.Is(err, vfs.ErrNoSpace) {
 		return err
 	}
-	d.short = true
-	if !d.crypto.images.canBeginAnew() {
+	d.imageSpaceLow = true
+	if !d.crypto.images.canRewind() {
 		return err
 	}
 	if err := d.sync(); err != nil {
-		return forGood(err)
+		return asPermanent(err)
 	}
-	d.crypto.images.beginAnew()
+	d.crypto.images.rewind()
 	return d.crypto.writeImages(d.sealed)
 }
 
 // resetBatch discards the batch, after it was written or after an error.
-func (d *dataFile) abandon() {
+func (d *dataFile) resetBatch() {
 	d.sealed, d.runs = d.sealed[:0], d.runs[:0]
 	if d.crypto != nil {
-		d.crypto.abandon()
+		d.crypto.resetBatch()
 	}
 }
 
@@ -228,7 +228,7 @@ func (d *dataFile) sync() error {
 
 // close releases the file. Views that still have readers remain valid.
 func (d *dataFile) close() error {
-	d.view.drop()
+	d.view.release()
 	err := d.file.release()
 	if d.crypto != nil {
 		err = errors.Join(err, d.crypto.images.close())

@@ -11,15 +11,15 @@ import (
 
 // hugeFile fakes a data file of any size. It tracks its length, but stores no data.
 type hugeFile struct {
-	vfs.File // nil, because no other method is called
-	bytes    int64
-	room     int64 // the length at which the disk is full
-	asked    []int64
+	vfs.File  // nil, because no other method is called
+	bytes     int64
+	sizeMax   int64 // the length at which the disk is full
+	requested []int64
 }
 
 func (f *hugeFile) Allocate(off, length int64) error {
-	f.asked = append(f.asked, off+length)
-	if off+length > f.room {
+	f.requested = append(f.requested, off+length)
+	if off+length > f.sizeMax {
 		return fmt.Errorf("allocate: %w", vfs.ErrNoSpace)
 	}
 	f.bytes = max(f.bytes, off+length)
@@ -28,9 +28,9 @@ func (f *hugeFile) Allocate(off, length int64) error {
 
 // grow reserves need pages in a file of the given number of pages, on a disk with space for
 // pagesMax. It returns the new number of pages.
-func grow(t *testing.T, pages, need, room int64) (int64, error) {
+func grow(t *testing.T, pages, need, pagesMax int64) (int64, error) {
 	t.Helper()
-	f := &hugeFile{bytes: pages * pageBytes, room: room * pageBytes}
+	f := &hugeFile{bytes: pages * pageBytes, sizeMax: pagesMax * pageBytes}
 	d := &dataFile{file: &sharedFile{File: f}, pages: pages}
 	d.allocated.Store(pages)
 	var err error
@@ -38,7 +38,7 @@ func grow(t *testing.T, pages, need, room int64) (int64, error) {
 	if d.view, err = newFileView(d.file, pages, nil, false); err != nil {
 		t.Fatal(err)
 	}
-	d.file.users.Add(1)
+	d.file.refs.Add(1)
 	err = d.reserve(page.No(need))
 	if d.pages*pageBytes != f.bytes {
 		t.Errorf("dataFile counts %d pages, but the file has %d bytes", d.pages, f.bytes)
@@ -47,13 +47,13 @@ func grow(t *testing.T, pages, need, room int64) (int64, error) {
 }
 
 func TestDataFile_DoublesToAGibibyteThenGrowsByOne(t *testing.T) {
-	const gib, endless = growPagesMax, 1 << 40
+	const gib, unlimited = growPagesMax, 1 << 40
 	if gib*pageBytes != 1<<30 {
 		t.Errorf("a step is %d bytes", gib*pageBytes)
 	}
 	f := func(pages, need, want int64) {
 		t.Helper()
-		got, err := grow(t, pages, need, endless)
+		got, err := grow(t, pages, need, unlimited)
 		if err != nil || got != want {
 			t.Errorf("%d pages, %d needed: grew to %d, %v; want %d", pages, need, got, err, want)
 		}
@@ -71,7 +71,7 @@ func TestDataFile_DoublesToAGibibyteThenGrowsByOne(t *testing.T) {
 	f(2*gib, 5*gib, 5*gib) // one huge value
 }
 
-func TestDataFile_TakesWhatIsNeededOfAFullDisk(t *testing.T) {
+func TestDataFile_GrowsMinimallyOnFullDisk(t *testing.T) {
 	got, err := grow(t, 100, 101, 150)
 	if err != nil || got != 101 {
 		t.Errorf("room for less than double: %d pages, %v", got, err)

@@ -29,7 +29,7 @@ func (e *Env) DumpPage(w io.Writer, no PageNo) error {
 			_, err = fmt.Fprintf(w, "page %d: free\n", no)
 			return err
 		}
-		head, err := tx.pageHead(no)
+		head, err := tx.readPageHeader(no)
 		if err != nil {
 			return err
 		}
@@ -39,26 +39,26 @@ func (e *Env) DumpPage(w io.Writer, no PageNo) error {
 }
 
 // pageHeader describes the header of a page, or of the overflow run that contains the page.
-type pageHead struct {
+type pageHeader struct {
 	first     PageNo // the page that holds the header
 	bytes     [page.HeaderBytes]byte
-	journaled bool // this version is not in the data file yet
+	unflushed bool // this version is not in the data file yet
 	encrypted bool
-	damage    error // why verification failed; nil if it passed
+	verifyErr error // why verification failed; nil if it passed
 }
 
-func (tx *ReadTx) pageHead(no PageNo) (h pageHead, err error) {
-	if b := tx.journaled(no); b != nil {
-		h = pageHead{first: b.no, journaled: true}
+func (tx *ReadTx) readPageHeader(no PageNo) (h pageHeader, err error) {
+	if b := tx.unflushedVersion(no); b != nil {
+		h = pageHeader{first: b.no, unflushed: true}
 		copy(h.bytes[:], b.data)
 		return h, nil
 	}
-	h = pageHead{first: no, encrypted: tx.env.vault != nil}
+	h = pageHeader{first: no, encrypted: tx.env.keyCache != nil}
 	if err := tx.snap.file.read(h.bytes[:], no); err != nil {
 		return h, err
 	}
 	if page.Number(h.bytes[:]) != no {
-		if h.first, err = tx.runAround(no); err != nil {
+		if h.first, err = tx.findRunStart(no); err != nil {
 			return h, err
 		}
 		if err := tx.snap.file.read(h.bytes[:], h.first); err != nil {
@@ -67,13 +67,13 @@ func (tx *ReadTx) pageHead(no PageNo) (h pageHead, err error) {
 	}
 	mark := tx.frames.mark()
 	defer tx.frames.release(mark)
-	_, h.damage = tx.snap.file.page(h.first, tx.snap.tx, &tx.frames)
+	_, h.verifyErr = tx.snap.file.page(h.first, tx.snap.tx, &tx.frames)
 	return h, nil
 }
 
 // unflushedVersion returns the unflushed page version or overflow run that contains page no. It
 // returns nil if the data file has the current version.
-func (tx *ReadTx) journaled(no PageNo) *buffer {
+func (tx *ReadTx) unflushedVersion(no PageNo) *buffer {
 	for first := no; first >= freespace.FirstPage && no-first < page.RunPagesMax; first-- {
 		if b := tx.snap.table.get(first); b != nil {
 			if first+PageNo(b.pages()) > no {
@@ -87,7 +87,7 @@ func (tx *ReadTx) journaled(no PageNo) *buffer {
 
 // findRunStart returns the first page of the overflow run in the data file that contains page no,
 // or no itself if there is none. Only the first page of a run has a header with its own number.
-func (tx *ReadTx) runAround(no PageNo) (PageNo, error) {
+func (tx *ReadTx) findRunStart(no PageNo) (PageNo, error) {
 	var head [page.HeaderBytes]byte
 	for first := no - 1; first >= freespace.FirstPage && no-first < page.RunPagesMax; first-- {
 		if err := tx.snap.file.read(head[:], first); err != nil {
@@ -104,7 +104,7 @@ func (tx *ReadTx) runAround(no PageNo) (PageNo, error) {
 }
 
 // text formats the header, with the field names and order of docs/format/page.md.
-func (h *pageHead) text(no PageNo) string {
+func (h *pageHeader) text(no PageNo) string {
 	p := h.bytes[:]
 	if h.first != no {
 		return fmt.Sprintf("page %d: in the overflow run that starts at page %d\n", no, h.first)
@@ -124,28 +124,28 @@ func (h *pageHead) text(no PageNo) string {
 	line("transaction", fmt.Sprint(page.Tx(p)))
 	line("owner", fmt.Sprint(page.Owner(p)))
 	switch {
-	case h.journaled:
+	case h.unflushed:
 		line("checksum", "none yet: this version is only in the journals")
 	case h.encrypted:
-		line("MAC", fmt.Sprintf("%x, %s", page.MAC(p), h.verdict()))
+		line("MAC", fmt.Sprintf("%x, %s", page.MAC(p), h.status()))
 		line("nonce", fmt.Sprintf("%x", page.Nonce(p)))
 	default:
-		line("checksum", fmt.Sprintf("%016x, %s", page.StoredChecksum(p), h.verdict()))
+		line("checksum", fmt.Sprintf("%016x, %s", page.StoredChecksum(p), h.status()))
 	}
 	return text
 }
 
 // status describes the result of verifying the page.
-func (h *pageHead) verdict() string {
+func (h *pageHeader) status() string {
 	var sum *page.ChecksumError
 	var tag *crypt.TamperError
 	switch {
-	case h.damage == nil:
+	case h.verifyErr == nil:
 		return "valid"
-	case errors.As(h.damage, &sum) && sum.Reason == page.BadChecksum:
+	case errors.As(h.verifyErr, &sum) && sum.Reason == page.BadChecksum:
 		return fmt.Sprintf("does not match: the page has %016x", sum.Got)
-	case errors.As(h.damage, &tag) && tag.Reason == crypt.BadTag:
+	case errors.As(h.verifyErr, &tag) && tag.Reason == crypt.BadTag:
 		return "does not match the page"
 	}
-	return fmt.Sprintf("invalid: %v", h.damage)
+	return fmt.Sprintf("invalid: %v", h.verifyErr)
 }

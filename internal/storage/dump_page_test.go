@@ -14,7 +14,7 @@ import (
 
 // dumpedPages returns the output of DumpPage for every page, and its error for the first page past
 // the end.
-func dumpedPages(env *storage.Env) (pages []string, beyond error) {
+func dumpedPages(env *storage.Env) (pages []string, endErr error) {
 	for no := storage.PageNo(0); ; no++ {
 		var text strings.Builder
 		if err := env.DumpPage(&text, no); err != nil {
@@ -25,7 +25,7 @@ func dumpedPages(env *storage.Env) (pages []string, beyond error) {
 }
 
 // reopenedPages opens the environment read-only and returns its dumpedPages.
-func reopenedPages(t *testing.T, opts storage.Options) (pages []string, beyond error) {
+func reopenedPages(t *testing.T, opts storage.Options) (pages []string, endErr error) {
 	t.Helper()
 	opts.ReadOnly = true
 	env, err := storage.Open(opts)
@@ -61,9 +61,9 @@ func TestDumpPage_ShowsHeaders(t *testing.T) {
 		must(t, put(env, "key", "value"))
 		must(t, env.Close())
 
-		pages, beyond := reopenedPages(t, opts(disk))
-		if want := fmt.Sprintf("page %d is beyond the end", len(pages)); beyond == nil || !strings.Contains(beyond.Error(), want) {
-			t.Errorf("past the last page: got %v, want %q", beyond, want)
+		pages, endErr := reopenedPages(t, opts(disk))
+		if want := fmt.Sprintf("page %d is beyond the end", len(pages)); endErr == nil || !strings.Contains(endErr.Error(), want) {
+			t.Errorf("past the last page: got %v, want %q", endErr, want)
 		}
 		all := strings.Join(pages, "")
 		if strings.Contains(all, "match") || strings.Contains(all, "invalid") {
@@ -102,7 +102,7 @@ func TestDumpPage_ShowsHeaders(t *testing.T) {
 }
 
 // An unflushed page has no checksum yet, and a freed page is shown without its header.
-func TestDumpPage_TellsWherePagesAre(t *testing.T) {
+func TestDumpPage_ShowsUnflushedAndFreePages(t *testing.T) {
 	opts := encrypted(memfs.New(), crypt.AESGCM)
 	env := storagetest.OpenWith(t, opts)
 	must(t, put(env, "large", strings.Repeat("x", 3*page.SizeBytes)))

@@ -28,7 +28,7 @@ func encrypted(disk vfs.FS, a crypt.Algorithm) storage.Options {
 }
 
 // No file of the environment may contain plaintext at any time.
-func TestEncrypted_NoFileHasTheText(t *testing.T) {
+func TestEncrypted_NoFileContainsPlaintext(t *testing.T) {
 	const marker = "Quoth the rook, for evermore"
 	for _, a := range algorithms {
 		disk := memfs.New()
@@ -69,7 +69,7 @@ func wantAbsent(t *testing.T, disk *memfs.FS, marker string) {
 
 // Each mismatch between the key and the files has its own error message, and leaves the files
 // unchanged.
-func TestEncrypted_AsksForItsKey(t *testing.T) {
+func TestEncrypted_RejectsKeyMismatch(t *testing.T) {
 	f := func(created, opened *storage.Encryption, want string) {
 		t.Helper()
 		disk := memfs.New(memfs.Record())
@@ -116,7 +116,7 @@ func otherKey(t *testing.T) *storage.Encryption {
 
 // For each page, the test flips a bit, substitutes another page, substitutes an older version, and
 // truncates the file there. Reads must then return either the correct data or an error.
-func TestEncrypted_FindsEveryTamperedPlace(t *testing.T) {
+func TestEncrypted_DetectsTampering(t *testing.T) {
 	const seed = 11
 	for _, a := range algorithms {
 		disk := memfs.New()
@@ -133,18 +133,18 @@ func TestEncrypted_FindsEveryTamperedPlace(t *testing.T) {
 			must(t, w.Commit(env))
 		}
 		must(t, env.Close())
-		sound := fileBytes(t, disk, dataFile)
+		intact := fileBytes(t, disk, dataFile)
 		random := rand.New(rand.NewPCG(seed, 1))
 		step := page.SizeBytes
 		if testing.Short() {
 			step *= 7
 		}
 		found, changes := 0, 0
-		for at := 0; at < len(sound); at += step {
-			for _, changed := range tamper(random, at, sound, older) {
+		for at := 0; at < len(intact); at += step {
+			for _, changed := range tamper(random, at, intact, older) {
 				disk.Corrupt(dataFile, func([]byte) []byte { return changed })
 				changes++
-				if !readsRight(t, disk, a, w.Digest()) {
+				if !readsCorrectly(t, disk, a, w.Digest()) {
 					found++
 				}
 			}
@@ -163,16 +163,16 @@ func fileBytes(t *testing.T, disk *memfs.FS, name string) []byte {
 }
 
 // tamper returns variants of the intact file, each with one change to the page at offset at.
-func tamper(random *rand.Rand, at int, sound, older []byte) [][]byte {
+func tamper(random *rand.Rand, at int, intact, older []byte) [][]byte {
 	with := func(p []byte) []byte {
-		b := bytes.Clone(sound)
+		b := bytes.Clone(intact)
 		copy(b[at:at+page.SizeBytes], p)
 		return b
 	}
-	flipped := bytes.Clone(sound[at : at+page.SizeBytes])
+	flipped := bytes.Clone(intact[at : at+page.SizeBytes])
 	flipped[random.IntN(len(flipped))] ^= 1 << random.IntN(8)
-	other := random.IntN(len(sound)/page.SizeBytes) * page.SizeBytes
-	files := [][]byte{with(flipped), with(sound[other:]), bytes.Clone(sound[:at+random.IntN(page.SizeBytes)])}
+	other := random.IntN(len(intact)/page.SizeBytes) * page.SizeBytes
+	files := [][]byte{with(flipped), with(intact[other:]), bytes.Clone(intact[:at+random.IntN(page.SizeBytes)])}
 	if at < len(older) {
 		files = append(files, with(older[at:]))
 	}
@@ -182,7 +182,7 @@ func tamper(random *rand.Rand, at int, sound, older []byte) [][]byte {
 // readsCorrectly opens the environment read-only and reports whether all data was read correctly.
 // Wrong data without an error fails the test. An older version of a page can go undetected if the
 // structures remain consistent, because it is indistinguishable from a lost write.
-func readsRight(t *testing.T, disk *memfs.FS, a crypt.Algorithm, want uint64) bool {
+func readsCorrectly(t *testing.T, disk *memfs.FS, a crypt.Algorithm, want uint64) bool {
 	t.Helper()
 	opts := encrypted(disk, a)
 	opts.ReadOnly = true
@@ -208,7 +208,7 @@ func readsRight(t *testing.T, disk *memfs.FS, a crypt.Algorithm, want uint64) bo
 }
 
 // While the environment is idle, the key is sealed and no page memory is in use.
-func TestEncrypted_NoKeyIsOpenAtRest(t *testing.T) {
+func TestEncrypted_WipesKeysWhenIdle(t *testing.T) {
 	opts := encrypted(memfs.New(), crypt.AESGCM)
 	env := storagetest.OpenWith(t, opts)
 	must(t, put(env, "key", "value"))
@@ -231,33 +231,33 @@ func TestEncrypted_NoKeyIsOpenAtRest(t *testing.T) {
 }
 
 // Unseal returns the plaintext only for unmodified input with the same associated data.
-func TestSealer_GivesBackWhatWasSealed(t *testing.T) {
+func TestSealer_RoundTripsAndDetectsTampering(t *testing.T) {
 	env := storagetest.OpenWith(t, encrypted(memfs.New(), crypt.AESGCM))
 	s, isEncrypted := env.Sealer()
 	if !isEncrypted {
 		t.Fatal("no sealer")
 	}
-	plain, bound := []byte("dictionary"), []byte("dictionaries.one")
-	sealed, err := s.Seal([]byte("before"), plain, bound)
+	plain, associated := []byte("dictionary"), []byte("dictionaries.one")
+	sealed, err := s.Seal([]byte("before"), plain, associated)
 	must(t, err)
 	if bytes.Contains(sealed, plain) {
 		t.Error("the sealed data contains the plaintext")
 	}
 	sealed = sealed[len("before"):]
-	if got, err := s.Unseal([]byte("a "), sealed, bound); err != nil || string(got) != "a dictionary" {
+	if got, err := s.Unseal([]byte("a "), sealed, associated); err != nil || string(got) != "a dictionary" {
 		t.Errorf("got %q, %v", got, err)
 	}
-	refused := func(sealed, bound []byte) {
+	refused := func(sealed, associated []byte) {
 		t.Helper()
-		if got, err := s.Unseal(nil, sealed, bound); err == nil || len(got) > 0 {
+		if got, err := s.Unseal(nil, sealed, associated); err == nil || len(got) > 0 {
 			t.Errorf("got %q, %v", got, err)
 		}
 	}
 	for i := range sealed {
 		changed := bytes.Clone(sealed)
 		changed[i] ^= 1
-		refused(changed, bound)
-		refused(sealed[:i], bound)
+		refused(changed, associated)
+		refused(sealed[:i], associated)
 	}
 	refused(sealed, []byte("dictionaries.two"))
 }

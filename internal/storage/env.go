@@ -18,44 +18,44 @@ type Env struct {
 	opts  Options
 	id    journal.EnvID
 	lock  io.Closer
-	chain chain
-	pool  pool
+	chain snapshotChain
+	pool  bufferPool
 	frameSource
-	readers sync.Pool // idle *ReadTx values
-	io      *iometrics.Recorder
+	readTxPool sync.Pool // idle *ReadTx values
+	io         *iometrics.Recorder
 
 	failure atomic.Pointer[FailedError] // the first permanent failure, after which nothing is written
 
-	beginning sync.Mutex  // held during initWritable; see writable.go
-	writable  atomic.Bool // set when initWritable has succeeded; until then only reads work
-	replayed  uint64      // number of the last journal in which recovery found records
+	initMu              sync.Mutex  // held during initWritable; see writable.go
+	writable            atomic.Bool // set when initWritable has succeeded; until then only reads work
+	lastReplayedJournal uint64      // number of the last journal in which recovery found records
 
 	// the writer lock: held from Write to CommitAsync or Rollback, and to publish a flush
-	turn                sync.Mutex
+	writerMu            sync.Mutex
 	log                 *journal.Log // until writable is set, only the holder of initMu may use it
 	writer              writer
-	writing, committing openWrite
-	owners              owner
+	writing, committing writeStatus
+	lastOwner           ownerID
 	closed              bool
 
 	filesClosed, unlocked atomic.Bool // the last steps of Close; see unlockIfUnused
 
-	flushTurn   sync.Mutex   // held while pages are written to the data file
-	flushWanted atomic.Int32 // number of goroutines waiting for flushMu; see lockFlush
-	data        *dataFile
-	flushed     atomic.Pointer[mark] // the last state written to the data file, possibly not durable yet
+	flushMu      sync.Mutex   // held while pages are written to the data file
+	flushWaiters atomic.Int32 // number of goroutines waiting for flushMu; see lockFlush
+	data         *dataFile
+	flushed      atomic.Pointer[commitState] // the last state written to the data file, possibly not durable yet
 
-	syncTurn sync.Mutex // held while the data file is synced and the headers are written
-	headers  *headers
-	vault    *vault               // nil unless encrypted
-	synced   atomic.Pointer[mark] // the state in the newest header
+	syncMu   sync.Mutex // held while the data file is synced and the headers are written
+	headers  *headerFiles
+	keyCache *keyCache                   // nil unless encrypted
+	synced   atomic.Pointer[commitState] // the state in the newest header
 
-	holds holds
+	holds holdRegistry
 
-	refusedPages  atomic.Int64 // data file length in pages that the last commit refused on a full disk asked for
-	journalsShort atomic.Bool  // the disk was too full for a journal: flush and sync promptly to recycle old ones
+	refusedPages    atomic.Int64 // data file length in pages that the last commit refused on a full disk asked for
+	journalSpaceLow atomic.Bool  // the disk was too full for a journal: flush and sync promptly to recycle old ones
 
-	counts     counts
+	counts     counters
 	background background
 	watchdog   watchdog
 }
@@ -81,7 +81,7 @@ func (e *Env) fail(err error) error {
 	if e.failure.CompareAndSwap(nil, f) {
 		e.opts.Logger.Error("storage environment failed", "dir", e.opts.Dir, "err", err)
 		if tx, err := e.Read(); err == nil {
-			tx.snap.file.forgetVerified() // older mappings share these bits, so they are reset too
+			tx.snap.file.clearAllVerified() // older mappings share these bits, so they are reset too
 			tx.Close()
 		}
 	}
@@ -90,8 +90,8 @@ func (e *Env) fail(err error) error {
 
 // failUnlessTransient converts a write error for callers. A transient error, such as a full disk,
 // becomes a *DiskFullError; any other error fails the environment.
-func (e *Env) failUnlessPassing(err error) error {
-	if err == nil || e.Failed() == nil && vfs.Passes(err) {
+func (e *Env) failUnlessTransient(err error) error {
+	if err == nil || e.Failed() == nil && vfs.IsTransient(err) {
 		return asDiskFull(err)
 	}
 	return e.fail(err)
@@ -99,7 +99,7 @@ func (e *Env) failUnlessPassing(err error) error {
 
 // failIfCorrupt fails the environment if the read error err reports corruption, because further
 // writes could only spread it. It returns err.
-func (e *Env) sawDamage(err error) error {
+func (e *Env) failIfCorrupt(err error) error {
 	if fault.Of(err) == fault.Corrupt && e.failure.Load() == nil {
 		_ = e.fail(err) // the reader gets the original error
 	}
@@ -114,23 +114,23 @@ func (e *Env) sawDamage(err error) error {
 // Committed data is safe whatever Close returns: anything that it could not flush is in the
 // journals.
 func (e *Env) Close() error {
-	e.turn.Lock()
+	e.writerMu.Lock()
 	if e.closed {
-		e.turn.Unlock()
+		e.writerMu.Unlock()
 		return nil
 	}
 	e.closed = true
-	e.writer.finish()
-	e.turn.Unlock()
+	e.writer.waitPending()
+	e.writerMu.Unlock()
 
 	e.background.stop()
-	e.beginning.Lock() // waits for a running initWritable; none can start later
-	defer e.beginning.Unlock()
-	err := e.settle()
-	e.flushTurn.Lock() // before the chain is closed, because a flush that publishes would reopen it
-	defer e.flushTurn.Unlock()
-	e.syncTurn.Lock()
-	defer e.syncTurn.Unlock()
+	e.initMu.Lock() // waits for a running initWritable; none can start later
+	defer e.initMu.Unlock()
+	err := e.flushAndSync()
+	e.flushMu.Lock() // before the chain is closed, because a flush that publishes would reopen it
+	defer e.flushMu.Unlock()
+	e.syncMu.Lock()
+	defer e.syncMu.Unlock()
 	e.holds.close()
 	e.chain.close()
 	if e.log != nil {
@@ -139,13 +139,13 @@ func (e *Env) Close() error {
 	err = errors.Join(err, e.data.close(), e.headers.close())
 	e.filesClosed.Store(true)
 	e.watchdog.stop()
-	return errors.Join(err, e.releaseUnread())
+	return errors.Join(err, e.unlockIfUnused())
 }
 
 // unlockIfUnused releases the snapshots of a closed environment that have no readers, and unlocks
 // the directory once the last reader is gone. Unlocking earlier would let the next Open overwrite
 // pages that these readers still read from the data file.
-func (e *Env) releaseUnread() error {
+func (e *Env) unlockIfUnused() error {
 	e.chain.reap()
 	if !e.filesClosed.Load() || e.chain.readerCount() > 0 || !e.unlocked.CompareAndSwap(false, true) {
 		return nil
@@ -155,7 +155,7 @@ func (e *Env) releaseUnread() error {
 
 // flushAndSync writes as much to the data file as open readers allow, so that the next Open has
 // nothing to replay.
-func (e *Env) settle() error {
+func (e *Env) flushAndSync() error {
 	if !e.writable.Load() || e.Failed() != nil {
 		return nil
 	}

@@ -54,17 +54,17 @@ func IsDiskFull(err error) bool {
 
 // permanentError hides the wrapped error from errors.Is, so that it is not treated as transient. A
 // failed sync is permanent even if the cause was a full disk.
-type noRetry struct{ err error }
+type permanentError struct{ err error }
 
 // asPermanent returns err in a form that is not treated as transient.
-func forGood(err error) error {
-	if vfs.Passes(err) {
-		return noRetry{err}
+func asPermanent(err error) error {
+	if vfs.IsTransient(err) {
+		return permanentError{err}
 	}
 	return err
 }
 
-func (e noRetry) Error() string { return e.err.Error() }
+func (e permanentError) Error() string { return e.err.Error() }
 
 // ReaderTooOldError reports that a write was refused because the page versions retained for old
 // readers exceed Options.MaxUnflushedBytes. Writes succeed again once these readers close.
@@ -179,10 +179,10 @@ func (e *UnknownStructureError) Error() string {
 }
 
 // CopyError reports that a copy differs from the original.
-type CopyError struct{ Name, Why string }
+type CopyError struct{ Name, Reason string }
 
 // Kind returns fault.Corrupt: either the original is inconsistent, or the copy was written
 // incorrectly.
 func (*CopyError) Kind() fault.Kind { return fault.Corrupt }
 
-func (e *CopyError) Error() string { return fmt.Sprintf("copy of %q: %s", e.Name, e.Why) }
+func (e *CopyError) Error() string { return fmt.Sprintf("copy of %q: %s", e.Name, e.Reason) }

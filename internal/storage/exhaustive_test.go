@@ -17,23 +17,23 @@ import (
 
 // shortRun runs a short sequence of actions on a small environment, and records the expected
 // states.
-type brief struct {
-	t      *testing.T
-	disk   *memfs.FS
-	env    *storage.Env
-	states []string // states[n] is the contents after n commits
-	began  []int    // for each commit, the disk operation at which it began
-	acked  []int    // for each commit, the disk operation before which it was confirmed
-	last   int      // the disk operation at which the last action began
+type shortRun struct {
+	t            *testing.T
+	disk         *memfs.FS
+	env          *storage.Env
+	states       []string // states[n] is the contents after n commits
+	began        []int    // for each commit, the disk operation at which it began
+	acked        []int    // for each commit, the disk operation before which it was confirmed
+	lastActionOp int      // the disk operation at which the last action began
 }
 
 // actions are the steps that sequences are built from.
-var acts = []struct {
+var actions = []struct {
 	name string
-	do   func(*brief)
+	do   func(*shortRun)
 }{
-	{"put", func(b *brief) { b.put("t", "short", fmt.Sprint("value ", len(b.states))) }},
-	{"delete", func(b *brief) {
+	{"put", func(b *shortRun) { b.put("t", "short", fmt.Sprint("value ", len(b.states))) }},
+	{"delete", func(b *shortRun) {
 		b.commit(func(tx *storage.WriteTx) error {
 			tree, err := tx.WriteTree("t")
 			if err != nil {
@@ -43,18 +43,18 @@ var acts = []struct {
 			return err
 		})
 	}},
-	{"create", func(b *brief) { b.put("new", "key", strings.Repeat("n", 3000)) }},
-	{"drop", func(b *brief) {
+	{"create", func(b *shortRun) { b.put("new", "key", strings.Repeat("n", 3000)) }},
+	{"drop", func(b *shortRun) {
 		b.commit(func(tx *storage.WriteTx) error { return errors.Join(tx.Drop("old"), tx.Drop("new")) })
 	}},
-	{"flush", func(b *brief) { must(b.t, b.env.Flush()) }},
-	{"sync", func(b *brief) { must(b.t, b.env.Sync()) }},
-	{"rotate", (*brief).rotate},
-	{"compact", (*brief).compact},
-	{"reopen", func(b *brief) { must(b.t, b.env.Close()); b.open() }},
+	{"flush", func(b *shortRun) { must(b.t, b.env.Flush()) }},
+	{"sync", func(b *shortRun) { must(b.t, b.env.Sync()) }},
+	{"rotate", (*shortRun).rotate},
+	{"compact", (*shortRun).compact},
+	{"reopen", func(b *shortRun) { must(b.t, b.env.Close()); b.open() }},
 }
 
-func (b *brief) put(structure, key, value string) {
+func (b *shortRun) put(structure, key, value string) {
 	b.commit(func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree(structure)
 		if err != nil {
@@ -65,7 +65,7 @@ func (b *brief) put(structure, key, value string) {
 }
 
 // rotate commits records until a journal is full.
-func (b *brief) rotate() {
+func (b *shortRun) rotate() {
 	for before := b.env.Stats().Journals.Rotations; b.env.Stats().Journals.Rotations == before; {
 		noise := make([]byte, 12<<10)
 		for random, i := rand.New(rand.NewPCG(1, uint64(len(b.states)))), 0; i < len(noise); i++ {
@@ -76,32 +76,32 @@ func (b *brief) rotate() {
 }
 
 // shortRunOptions returns options under which a journal holds only a few records.
-func briefOptions(disk *memfs.FS) storage.Options {
+func shortRunOptions(disk *memfs.FS) storage.Options {
 	opts := storagetest.Options(disk)
 	opts.JournalBytesMax = 24 << 10
 	return opts
 }
 
-func (b *brief) compact() {
+func (b *shortRun) compact() {
 	must(b.t, b.env.Close())
 	var parts []storage.Part
 	for _, name := range []string{"t", "old", "new"} {
 		parts = append(parts, storage.TreePart(name))
 	}
-	opts := briefOptions(b.disk)
+	opts := shortRunOptions(b.disk)
 	opts.MaxUnflushedBytes = 16 << 20
 	_, err := compact(opts, parts)
 	must(b.t, err)
 	b.open()
 }
 
-func (b *brief) open() {
-	env, err := storage.Open(briefOptions(b.disk))
+func (b *shortRun) open() {
+	env, err := storage.Open(shortRunOptions(b.disk))
 	must(b.t, err)
 	b.env = env
 }
 
-func (b *brief) commit(change func(*storage.WriteTx) error) {
+func (b *shortRun) commit(change func(*storage.WriteTx) error) {
 	b.began = append(b.began, b.disk.OpCount())
 	must(b.t, b.env.Update(change))
 	b.acked = append(b.acked, b.disk.OpCount())
@@ -134,21 +134,21 @@ func entriesOf(t *testing.T, env *storage.Env) string {
 }
 
 // playSequence runs a sequence on a copy of start, and closes the environment.
-func playBrief(t *testing.T, start *memfs.FS, sequence []int) *brief {
+func playSequence(t *testing.T, start *memfs.FS, sequence []int) *shortRun {
 	t.Helper()
-	b := &brief{t: t, disk: start.AfterCrash(memfs.AllWritten, 0, memfs.Record())}
+	b := &shortRun{t: t, disk: start.AfterCrash(memfs.AllWritten, 0, memfs.Record())}
 	b.open()
 	b.states = []string{entriesOf(t, b.env)}
-	for _, act := range sequence {
-		b.last = b.disk.OpCount()
-		acts[act].do(b)
+	for _, action := range sequence {
+		b.lastActionOp = b.disk.OpCount()
+		actions[action].do(b)
 	}
 	must(t, b.env.Close())
 	return b
 }
 
 // allowed returns the states that recovery may find after a power cut at operation op.
-func (b *brief) allowed(op int) []string {
+func (b *shortRun) allowed(op int) []string {
 	from, to := 0, 0
 	for i := range b.acked {
 		if b.acked[i] <= op {
@@ -167,15 +167,15 @@ func (b *brief) allowed(op int) []string {
 func TestShortSequences_SurvivePowerCut(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
-	start := briefStart(t)
-	length := numberOr("ROOKERY_SEQUENCE_LENGTH", 2)
+	start := initialDisk(t)
+	length := envInt("ROOKERY_SEQUENCE_LENGTH", 2)
 	images, replayed := 0, 0
 	for n := 1; n <= length; n++ {
-		for number := range power(len(acts), n) {
+		for number := range power(len(actions), n) {
 			if testing.Short() && n > 1 && number%17 != 0 {
 				continue
 			}
-			i, r := playBrief(t, start, digits(number, n)).cutEverywhere(sequenceName(digits(number, n)))
+			i, r := playSequence(t, start, sequenceOf(number, n)).cutEverywhere(sequenceName(sequenceOf(number, n)))
 			images, replayed = images+i, replayed+r
 		}
 	}
@@ -187,9 +187,9 @@ func TestShortSequences_SurvivePowerCut(t *testing.T) {
 
 // initialDisk returns a disk with an environment that has two fully flushed trees and a spare
 // journal.
-func briefStart(t *testing.T) *memfs.FS {
+func initialDisk(t *testing.T) *memfs.FS {
 	t.Helper()
-	b := &brief{t: t, disk: memfs.New()}
+	b := &shortRun{t: t, disk: memfs.New()}
 	b.open()
 	for i := range 4 {
 		b.put("t", "short", fmt.Sprint("first ", i))
@@ -211,33 +211,33 @@ func power(base, exponent int) int {
 }
 
 // sequenceOf returns the n action indexes of the sequence with the given number.
-func digits(number, n int) []int {
+func sequenceOf(number, n int) []int {
 	sequence := make([]int, n)
 	for i := range sequence {
-		sequence[i] = number % len(acts)
-		number /= len(acts)
+		sequence[i] = number % len(actions)
+		number /= len(actions)
 	}
 	return sequence
 }
 
 func sequenceName(sequence []int) string {
 	names := make([]string, len(sequence))
-	for i, act := range sequence {
-		names[i] = acts[act].name
+	for i, action := range sequence {
+		names[i] = actions[action].name
 	}
 	return strings.Join(names, ", ")
 }
 
-func (b *brief) cutEverywhere(name string) (images, replayed int) {
-	for op := b.last; op <= b.disk.OpCount(); op++ {
+func (b *shortRun) cutEverywhere(name string) (images, replayed int) {
+	for op := b.lastActionOp; op <= b.disk.OpCount(); op++ {
 		for _, mode := range memfs.CrashModes() {
-			chances := uint64(2)
+			seeds := uint64(2)
 			if mode == memfs.SyncedOnly || mode == memfs.AllWritten {
-				chances = 1 // these modes are deterministic
+				seeds = 1 // these modes are deterministic
 			}
-			for chance := range chances {
-				at := fmt.Sprintf("%s: operation %d, %v %d", name, op, mode, chance)
-				replayed += b.recover(at, b.disk.CrashAt(op, mode, uint64(op)*2+chance), b.allowed(op))
+			for seed := range seeds {
+				at := fmt.Sprintf("%s: operation %d, %v %d", name, op, mode, seed)
+				replayed += b.recover(at, b.disk.CrashAt(op, mode, uint64(op)*2+seed), b.allowed(op))
 				images++
 			}
 		}
@@ -246,9 +246,9 @@ func (b *brief) cutEverywhere(name string) (images, replayed int) {
 }
 
 // recover opens an image twice, the second time after another power cut.
-func (b *brief) recover(at string, left *memfs.FS, allowed []string) (replayed int) {
+func (b *shortRun) recover(at string, crashed *memfs.FS, allowed []string) (replayed int) {
 	for i := range 2 {
-		env, err := storage.Open(briefOptions(left))
+		env, err := storage.Open(shortRunOptions(crashed))
 		if err != nil {
 			b.t.Fatalf("%s: open %d: %v", at, i, err)
 		}
@@ -258,13 +258,13 @@ func (b *brief) recover(at string, left *memfs.FS, allowed []string) (replayed i
 		}
 		allowed = []string{found}
 		storagetest.Check(b.t, env)
-		if names, _ := left.List("env"); slices.ContainsFunc(names, isOfCompaction) {
+		if names, _ := crashed.List("env"); slices.ContainsFunc(names, isCompactionFile) {
 			b.t.Fatalf("%s: opening left %q", at, names)
 		}
 		if env.Stats().RecoveredRecords > 0 {
 			replayed = 1
 		}
-		left = left.AfterCrash(memfs.SyncedOnly, 0)
+		crashed = crashed.AfterCrash(memfs.SyncedOnly, 0)
 		must(b.t, env.Close())
 	}
 	if b.t.Failed() {
@@ -273,4 +273,4 @@ func (b *brief) recover(at string, left *memfs.FS, allowed []string) (replayed i
 	return replayed
 }
 
-func isOfCompaction(name string) bool { return strings.HasPrefix(name, "compact") || name == "swap" }
+func isCompactionFile(name string) bool { return strings.HasPrefix(name, "compact") || name == "swap" }

@@ -30,19 +30,19 @@ type Export struct {
 	hold   *LogHold
 	file   vfs.File // a separate handle, opened so that it does not pollute the page cache
 
-	next      PageNo
-	window    []byte // read-ahead buffer with the pages from windowStart on
-	windowNo  PageNo
-	bitmap    bitmapPage // the bitmap page that covers next, as of any time since the start
-	section   extent     // the last section that the scan has entered
-	readBytes int64
+	next        PageNo
+	window      []byte // read-ahead buffer with the pages from windowStart on
+	windowStart PageNo
+	bitmap      bitmapPage // the bitmap page that covers next, as of any time since the start
+	section     extent     // the last section that the scan has entered
+	readBytes   int64
 }
 
 // Export starts a copy, and retains the log from the copy's start until Export.Close. It flushes
 // and syncs first, and returns the errors of Flush and Sync, except that a full disk only makes the
 // tail longer.
 func (e *Env) Export() (*Export, error) {
-	if err := e.unlessClosed(e.Failed); err != nil {
+	if err := e.runIfWritable(e.Failed); err != nil {
 		return nil, err
 	}
 	for _, act := range []func() error{e.Flush, e.Sync} {
@@ -55,20 +55,20 @@ func (e *Env) Export() (*Export, error) {
 		return nil, fmt.Errorf("open data file to copy it: %w", err)
 	}
 	x := &Export{env: e, file: file, next: freespace.FirstPage}
-	e.syncTurn.Lock()
+	e.syncMu.Lock()
 	x.header = e.headers.current()
 	x.hold = e.holds.add(x.header.start())
-	e.syncTurn.Unlock()
-	e.holds.noteStart(heldPoint{x.header.tx, x.header.hash})
+	e.syncMu.Unlock()
+	e.holds.recordExportStart(exportStart{x.header.tx, x.header.hash})
 	return x, nil
 }
 
 // Header returns the encoded header to pass to Assembly.Finish.
 func (x *Export) Header() []byte {
 	if planted.Is(planted.LateHeader) {
-		return appendSigned(nil, x.env.headers.current(), x.env.vault)
+		return appendSignedHeader(nil, x.env.headers.current(), x.env.keyCache)
 	}
-	return appendSigned(nil, x.header, x.env.vault)
+	return appendSignedHeader(nil, x.header, x.env.keyCache)
 }
 
 // Start returns the commit that the header describes. Its Tx is the since argument for the next
@@ -111,19 +111,19 @@ func (x *Export) Next(since TxID, buf []byte) (no PageNo, pages []byte, err erro
 	if planted.Is(planted.SinceHigh) && since > 0 {
 		since++
 	}
-	if err := x.env.unlessEnded(); err != nil {
+	if err := x.env.checkUsable(); err != nil {
 		return 0, nil, err
 	}
-	if v := x.env.vault; v != nil { // derive the keys once rather than for each page
-		v.open()
-		defer v.close()
+	if v := x.env.keyCache; v != nil { // derive the keys once rather than for each page
+		v.acquire()
+		defer v.release()
 	}
 	pages = buf[:0]
 	for from := x.next; x.next < x.Pages(); {
 		if len(pages) == 0 && x.next-from >= exportWindowBytes/pageBytes {
 			return x.next, nil, nil
 		}
-		p, span, err := x.look()
+		p, span, err := x.nextRun()
 		wanted := p != nil && TxID(page.Tx(p)) > since
 		switch {
 		case len(pages) > 0 && (err != nil || !wanted || span > 1):
@@ -151,7 +151,7 @@ func (x *Export) Next(since TxID, buf []byte) (no PageNo, pages []byte, err erro
 
 // checkUsable returns an error if the environment is closed or has failed, in which case the data
 // file can no longer be trusted to be this environment's. It takes no lock.
-func (e *Env) unlessEnded() error {
+func (e *Env) checkUsable() error {
 	if e.chain.current.Load() == nil {
 		return &ClosedError{Dir: e.opts.Dir}
 	}
@@ -160,10 +160,10 @@ func (e *Env) unlessEnded() error {
 
 // nextRun returns the verified page or overflow run at x.next, or nil if it need not be copied, and
 // the number of pages to advance by.
-func (x *Export) look() (p []byte, span PageNo, err error) {
+func (x *Export) nextRun() (p []byte, span PageNo, err error) {
 	no := x.next
 	if x.bitmap.no != bitmapOf(no) {
-		if err := x.whileStill(func() error { return x.readBitmap(no) }); err != nil {
+		if err := x.withFlushPaused(func() error { return x.readBitmap(no) }); err != nil {
 			return nil, 0, err
 		}
 	}
@@ -178,33 +178,33 @@ func (x *Export) look() (p []byte, span PageNo, err error) {
 	} else if _, damaged := errors.AsType[*CorruptError](err); !damaged {
 		return nil, 0, err
 	}
-	err = x.whileStill(func() (err error) { p, span, err = x.examine(no); return err })
+	err = x.withFlushPaused(func() (err error) { p, span, err = x.recheck(no); return err })
 	return p, span, err
 }
 
 // read returns the page or overflow run at no, without verifying it. If the window does not contain
 // the page, read refills it with up to windowBytes.
 func (x *Export) read(no PageNo, windowBytes int) ([]byte, error) {
-	if no < x.windowNo || no-x.windowNo >= PageNo(len(x.window)/pageBytes) {
+	if no < x.windowStart || no-x.windowStart >= PageNo(len(x.window)/pageBytes) {
 		if err := x.fill(no, int(min(PageNo(windowBytes/pageBytes), max(x.Pages(), no+1)-no))); err != nil {
 			return nil, err
 		}
 	}
-	p := x.window[(no-x.windowNo)*pageBytes:]
-	pages := runAt(p, no)
+	p := x.window[(no-x.windowStart)*pageBytes:]
+	pages := runLenAt(p, no)
 	if pages*pageBytes > len(p) {
 		if err := x.fill(no, pages); err != nil {
 			return nil, err
 		}
 		p = x.window
-		pages = min(pages, runAt(p, no)) // the page may have changed between the two reads
+		pages = min(pages, runLenAt(p, no)) // the page may have changed between the two reads
 	}
 	return p[:pages*pageBytes], nil
 }
 
 // runLenAt returns the length in pages of the run that starts with p, or 1 if p's header is
 // implausible for page no.
-func runAt(p []byte, no PageNo) int {
+func runLenAt(p []byte, no PageNo) int {
 	if page.Number(p) != no || page.OverflowBytes(p) > page.OverflowBytesMax {
 		return 1
 	}
@@ -219,7 +219,7 @@ func (x *Export) fill(no PageNo, pages int) error {
 	if cap(x.window) < size || cap(x.window) > max(size, 4*exportWindowBytes) {
 		x.window = make([]byte, size)
 	}
-	x.window, x.windowNo = x.window[:size], no
+	x.window, x.windowStart = x.window[:size], no
 	n, err := x.file.ReadAt(x.window, int64(no)*pageBytes)
 	clear(x.window[n:])
 	x.readBytes += int64(n)
@@ -233,25 +233,25 @@ func (x *Export) fill(no PageNo, pages int) error {
 // verify returns a *CorruptError unless p is an intact page no. If p is a section header, verify
 // records the section in x.section.
 func (x *Export) verify(p []byte, no PageNo) error {
-	return x.open(p, no, func(plain []byte) {
-		if page.KindOf(plain) == page.SectionHeader && !x.section.has(no) {
+	return x.withPlaintext(p, no, func(plain []byte) {
+		if page.KindOf(plain) == page.SectionHeader && !x.section.contains(no) {
 			x.section = extentOf(plain, no)
 		}
 	})
 }
 
 // withPlaintext verifies p, decrypts it if necessary, and calls use with the plaintext.
-func (x *Export) open(p []byte, no PageNo, use func(plain []byte)) (err error) {
+func (x *Export) withPlaintext(p []byte, no PageNo, use func(plain []byte)) (err error) {
 	plain := p
-	if v := x.env.vault; v == nil {
+	if v := x.env.keyCache; v == nil {
 		err = page.Verify(p, no)
 	} else {
-		if plain, err = x.env.memory.take(len(p)); err != nil {
+		if plain, err = x.env.memory.alloc(len(p)); err != nil {
 			return err
 		}
-		defer x.env.memory.give(plain)
-		defer v.close()
-		err = v.open().OpenPage(plain, p, no)
+		defer x.env.memory.free(plain)
+		defer v.release()
+		err = v.acquire().OpenPage(plain, p, no)
 	}
 	if err != nil {
 		return corruptPage(no, err)

@@ -17,21 +17,21 @@ import (
 
 // withFlushPaused calls fn while the data file holds exactly one committed state. Flushes block
 // until fn returns.
-func (x *Export) whileStill(fn func() error) error {
+func (x *Export) withFlushPaused(fn func() error) error {
 	e := x.env
-	e.takeFlushTurn()
-	if e.data.mixed {
-		e.flushTurn.Unlock()
+	e.lockFlush()
+	if e.data.partialFlush {
+		e.flushMu.Unlock()
 		if err := e.Flush(); err != nil {
 			return err
 		}
-		e.takeFlushTurn()
+		e.lockFlush()
 	}
-	defer e.flushTurn.Unlock()
-	if err := e.unlessEnded(); err != nil {
+	defer e.flushMu.Unlock()
+	if err := e.checkUsable(); err != nil {
 		return err
 	}
-	if e.data.mixed {
+	if e.data.partialFlush {
 		return &DiskFullError{Err: fmt.Errorf("the data file waits for room: %w", vfs.ErrNoSpace)}
 	}
 	x.window = x.window[:0] // the window may predate the last flush
@@ -39,7 +39,7 @@ func (x *Export) whileStill(fn func() error) error {
 }
 
 // recheck is like nextRun, for a page that failed verification. Flushes must be paused.
-func (x *Export) examine(no PageNo) (p []byte, span PageNo, err error) {
+func (x *Export) recheck(no PageNo) (p []byte, span PageNo, err error) {
 	if err := x.readBitmap(no); err != nil || x.bitmap.isFree(no) {
 		return nil, 1, err
 	}
@@ -47,21 +47,21 @@ func (x *Export) examine(no PageNo) (p []byte, span PageNo, err error) {
 		return nil, 0, err
 	}
 	err = x.verify(p, no)
-	damage, damaged := errors.AsType[*CorruptError](err)
+	corruptErr, damaged := errors.AsType[*CorruptError](err)
 	if !damaged {
 		return p, PageNo(len(p) / pageBytes), err
 	}
 	owner, err := x.extentAt(x.section.no) // usually the page belongs to the section that the scan is in
-	if err == nil && !owner.has(no) {
+	if err == nil && !owner.contains(no) {
 		owner, err = x.ownerOf(no)
 	}
 	switch {
 	case err != nil:
 		return nil, 0, err
-	case !owner.has(no):
-		return nil, 0, corruptPage(no, fmt.Errorf("it is in use: %w", damage.Err))
-	case no <= owner.no+owner.made:
-		return nil, 0, corruptPage(no, fmt.Errorf("it is in use by the section at page %d: %w", owner.no, damage.Err))
+	case !owner.contains(no):
+		return nil, 0, corruptPage(no, fmt.Errorf("it is in use: %w", corruptErr.Err))
+	case no <= owner.no+owner.created:
+		return nil, 0, corruptPage(no, fmt.Errorf("it is in use by the section at page %d: %w", owner.no, corruptErr.Err))
 	}
 	return nil, owner.no + owner.pages - no, nil
 }
@@ -75,9 +75,9 @@ func (x *Export) ownerOf(no PageNo) (extent, error) {
 		if err != nil {
 			return extent{}, err
 		}
-		if found.has(no) {
+		if found.contains(no) {
 			outer, err := x.ownerOf(at)
-			if !outer.has(at) {
+			if !outer.contains(at) {
 				return found, err
 			}
 			return outer, err
@@ -100,7 +100,7 @@ func (x *Export) extentAt(at PageNo) (found extent, err error) {
 	if err != nil {
 		return extent{}, err
 	}
-	err = x.open(p, at, func(plain []byte) { found = extentOf(plain, at) })
+	err = x.withPlaintext(p, at, func(plain []byte) { found = extentOf(plain, at) })
 	if _, damaged := errors.AsType[*CorruptError](err); damaged {
 		return extent{}, nil
 	}
@@ -109,16 +109,16 @@ func (x *Export) extentAt(at PageNo) (found extent, err error) {
 
 // An extent is the page range of an overflow run or a section. For a section, created is the number
 // of pages after the first that have been initialized as individual pages.
-type extent struct{ no, pages, made PageNo }
+type extent struct{ no, pages, created PageNo }
 
 // contains reports whether no is one of the extent's pages after the first.
-func (e extent) has(no PageNo) bool { return e.no < no && no < e.no+e.pages }
+func (e extent) contains(no PageNo) bool { return e.no < no && no < e.no+e.pages }
 
 // extentOf returns the extent of the plaintext page or run p.
 func extentOf(p []byte, no PageNo) extent {
 	if page.KindOf(p) == page.SectionHeader {
-		if pages, made, err := section.ReadHeader(p, no); err == nil {
-			return extent{no: no, pages: PageNo(pages), made: PageNo(made)}
+		if pages, created, err := section.ReadHeader(p, no); err == nil {
+			return extent{no: no, pages: PageNo(pages), created: PageNo(created)}
 		}
 	}
 	return extent{no: no, pages: PageNo(len(p) / pageBytes)}
@@ -147,5 +147,5 @@ func (x *Export) readBitmap(no PageNo) error {
 	if err != nil {
 		return err
 	}
-	return x.open(p, at, func(plain []byte) { x.bitmap = bitmapPage{no: at, data: append(x.bitmap.data[:0], plain...)} })
+	return x.withPlaintext(p, at, func(plain []byte) { x.bitmap = bitmapPage{no: at, data: append(x.bitmap.data[:0], plain...)} })
 }

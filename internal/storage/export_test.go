@@ -2,14 +2,14 @@ package storage
 
 // KeysOpen reports whether the derived keys are in memory.
 func (e *Env) KeysOpen() bool {
-	e.vault.mu.Lock()
-	defer e.vault.mu.Unlock()
-	return e.vault.keys != nil
+	e.keyCache.mu.Lock()
+	defer e.keyCache.mu.Unlock()
+	return e.keyCache.keys != nil
 }
 
 // Unmetered returns o with I/O metering disabled.
-func Unrecorded(o Options) Options {
-	o.unrecorded = true
+func Unmetered(o Options) Options {
+	o.unmetered = true
 	return o
 }
 

@@ -51,7 +51,7 @@ func TestCommit_IsRefusedWhenASyncFailedMeanwhile(t *testing.T) {
 
 // A failed background sync of the journal directory may have lost a journal's directory entry, and
 // a later successful sync does not prove otherwise.
-func TestPrepare_FailureIsForGood(t *testing.T) {
+func TestPrepare_FailureIsPermanent(t *testing.T) {
 	for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
 		synctest.Test(t, func(t *testing.T) {
 			disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
@@ -69,7 +69,7 @@ func TestPrepare_FailureIsForGood(t *testing.T) {
 }
 
 // A spare journal whose rename failed on a full disk remains available.
-func TestCommit_TriesAgainWithASpareThatAFullDiskRefused(t *testing.T) {
+func TestCommit_KeepsSpareJournalAfterFullDisk(t *testing.T) {
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 	env := storagetest.Open(t, disk)
 	spares := env.Stats().Journals.Spares
@@ -89,7 +89,7 @@ func TestCommit_TriesAgainWithASpareThatAFullDiskRefused(t *testing.T) {
 
 // A used journal that cannot be renamed on a full disk is retired by a later sync. Nothing else
 // depends on it.
-func TestSync_GoesOnWhenAFullDiskKeepsAJournal(t *testing.T) {
+func TestSync_RetriesRetiringJournalAfterFullDisk(t *testing.T) {
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 	env := storagetest.Open(t, disk)
 	for i := range 5 {
@@ -113,7 +113,7 @@ func TestSync_GoesOnWhenAFullDiskKeepsAJournal(t *testing.T) {
 }
 
 // The next Open must not overwrite pages that an open reader still reads from the data file.
-func TestClose_KeepsTheDirectoryUntilTheLastReader(t *testing.T) {
+func TestClose_HoldsLockUntilLastReaderCloses(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	env, err := storage.Open(storagetest.Options(disk))
 	must(t, err)
@@ -137,15 +137,15 @@ func TestClose_KeepsTheDirectoryUntilTheLastReader(t *testing.T) {
 }
 
 // Here all commits are only in the journals, and the headers still record the first transaction.
-func TestOpen_NoticesThatADataFileNeverSyncedIsGone(t *testing.T) {
+func TestOpen_DetectsMissingDataFileBeforeFirstSync(t *testing.T) {
 	disk := memfs.New()
 	env, err := storage.Open(storagetest.Options(disk))
 	must(t, err)
 	must(t, put(env, "key", "value"))
-	left := disk.AfterCrash(memfs.SyncedOnly, 0)
+	crashed := disk.AfterCrash(memfs.SyncedOnly, 0)
 	must(t, env.Close())
-	must(t, left.Remove(dataFile))
-	_, err = storage.Open(storagetest.Options(left))
+	must(t, crashed.Remove(dataFile))
+	_, err = storage.Open(storagetest.Options(crashed))
 	if _, ok := errors.AsType[*storage.CorruptError](err); !ok {
 		t.Errorf("got %v, want *CorruptError", err)
 	}
@@ -165,7 +165,7 @@ func journalsOf(t *testing.T, disk vfs.FS) (names []string) {
 
 // flushedPastHeader returns a disk whose data file has pages that are newer than the header and
 // than some journals.
-func flushedBehindTheHeader(t *testing.T) *memfs.FS {
+func flushedPastHeader(t *testing.T) *memfs.FS {
 	t.Helper()
 	disk := memfs.New()
 	env, err := storage.Open(storagetest.Options(disk))
@@ -178,9 +178,9 @@ func flushedBehindTheHeader(t *testing.T) *memfs.FS {
 		}
 	}
 	must(t, env.Flush())
-	left := disk.AfterCrash(memfs.AllWritten, 0)
+	crashed := disk.AfterCrash(memfs.AllWritten, 0)
 	must(t, env.Close())
-	return left
+	return crashed
 }
 
 // The data file contains changes from transactions after the damaged record, so some pages match no
@@ -194,7 +194,7 @@ func TestOpen_IgnoresJournalsWhenPagesAreNewer(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			disk := flushedBehindTheHeader(t)
+			disk := flushedPastHeader(t)
 			damage(disk, journalsOf(t, disk))
 			opts := storagetest.Options(disk)
 			if _, err := storage.Open(opts); err == nil {
@@ -216,7 +216,7 @@ func TestOpen_IgnoresJournalsWhenPagesAreNewer(t *testing.T) {
 
 // After a failure the disk is no longer trusted, so even pages that were verified before are
 // verified again.
-func TestFail_VerifiesPagesAnew(t *testing.T) {
+func TestFail_ReverifiesPages(t *testing.T) {
 	inner := memfs.New(memfs.WithoutCrashes())
 	disk := errorfs.New(inner)
 	opts := storagetest.Options(disk)

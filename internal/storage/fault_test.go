@@ -21,25 +21,25 @@ var errDisk = errors.New("input/output error")
 // runScript runs a workload with flushes, syncs and one reopen, until the first error. It returns
 // the environment, or nil if that is no longer open. It stores the states up to the last confirmed
 // commit in digests.
-func script(opts storage.Options, seed uint64, commits int, w *storagetest.Workload, digests *[]uint64) (*storage.Env, error) {
+func runScript(opts storage.Options, seed uint64, commits int, w *storagetest.Workload, digests *[]uint64) (*storage.Env, error) {
 	random := rand.New(rand.NewPCG(seed, 3))
 	*digests = []uint64{w.Digest()}
 	env, err := storage.Open(opts)
 	if err != nil {
 		return nil, err
 	}
-	var ahead confirmation
+	var pending pendingCommit
 	for i := range commits {
 		p, err := w.CommitAsync(env)
-		if failed := ahead.wait(digests); failed != nil {
+		if failed := pending.wait(digests); failed != nil {
 			return env, sameError(failed, err)
 		}
 		if err != nil {
 			return env, err
 		}
-		ahead = confirmation{p, w.Digest()}
+		pending = pendingCommit{p, w.Digest()}
 		if random.IntN(3) == 0 { // otherwise the next commit is pipelined
-			err = ahead.wait(digests)
+			err = pending.wait(digests)
 		}
 		if err == nil && random.IntN(6) == 0 {
 			err = env.Flush()
@@ -48,17 +48,17 @@ func script(opts storage.Options, seed uint64, commits int, w *storagetest.Workl
 			err = env.Sync()
 		}
 		if err != nil {
-			_ = ahead.wait(digests) // a failed flush may still have written the commit
+			_ = pending.wait(digests) // a failed flush may still have written the commit
 			return env, err
 		}
-		if ahead.p.Done() { // a flush wrote the commit; if that failed, the next commit would not build on it
-			if err := ahead.wait(digests); err != nil {
+		if pending.p.Done() { // a flush wrote the commit; if that failed, the next commit would not build on it
+			if err := pending.wait(digests); err != nil {
 				return env, err
 			}
 		}
 		if i == commits/2 {
 			err := env.Close()
-			if failed := ahead.wait(digests); failed != nil || err != nil {
+			if failed := pending.wait(digests); failed != nil || err != nil {
 				return nil, errors.Join(failed, err)
 			}
 			if env, err = storage.Open(opts); err != nil {
@@ -66,20 +66,20 @@ func script(opts storage.Options, seed uint64, commits int, w *storagetest.Workl
 			}
 		}
 	}
-	if err := ahead.wait(digests); err != nil {
+	if err := pending.wait(digests); err != nil {
 		return env, err
 	}
 	return nil, env.Close()
 }
 
 // pendingCommit is a commit to wait for, and the digest of the state after it.
-type confirmation struct {
+type pendingCommit struct {
 	p      *storage.Pending
 	digest uint64
 }
 
 // wait waits for the commit and, if it succeeds, appends its state to digests.
-func (c *confirmation) wait(digests *[]uint64) error {
+func (c *pendingCommit) wait(digests *[]uint64) error {
 	err := c.p.Wait()
 	if err == nil && c.p != nil {
 		*digests = append(*digests, c.digest)
@@ -112,7 +112,7 @@ func TestFault_AnySingleOperationMayFail(t *testing.T) {
 	for seed := range uint64(scripts) {
 		var digests []uint64
 		counting := errorfs.New(memfs.New(memfs.WithoutCrashes()))
-		_, err := script(storagetest.Options(counting), seed, 30, storagetest.NewWorkload(seed), &digests)
+		_, err := runScript(storagetest.Options(counting), seed, 30, storagetest.NewWorkload(seed), &digests)
 		must(t, err)
 		for n := 0; n < counting.OpCount(); n += step {
 			for _, cause := range []error{errDisk, vfs.ErrNoSpace, &errorfs.PartialError{Bytes: 4096, Err: errDisk}} {
@@ -135,7 +135,7 @@ func failOnce(t *testing.T, seed uint64, n int, cause error, want []uint64, seen
 	w := storagetest.NewWorkload(seed)
 	var digests []uint64
 	name := fmt.Sprintf("seed %d, operation %d: %v", seed, n, cause)
-	env, err := script(storagetest.Options(disk), seed, 30, w, &digests)
+	env, err := runScript(storagetest.Options(disk), seed, 30, w, &digests)
 	var full *storage.DiskFullError
 	var failed *storage.FailedError
 	switch {
@@ -212,7 +212,7 @@ func wantAfterReopen(t *testing.T, name string, disk vfs.FS, digests []uint64, a
 	}
 }
 
-func TestOpen_RefusesASecondOne(t *testing.T) {
+func TestOpen_FailsIfAlreadyOpen(t *testing.T) {
 	disk := memfs.New()
 	storagetest.Open(t, disk)
 	_, err := storage.Open(storagetest.Options(disk))
@@ -222,7 +222,7 @@ func TestOpen_RefusesASecondOne(t *testing.T) {
 	}
 }
 
-func TestClose_RefusesWhatComesAfter(t *testing.T) {
+func TestClose_RejectsLaterCalls(t *testing.T) {
 	env := storagetest.Open(t, memfs.New())
 	reader, err := env.Read()
 	must(t, err)
@@ -250,9 +250,9 @@ func TestOpen_ReadOnlyChangesNothing(t *testing.T) {
 		must(t, w.Commit(env))
 	}
 	// nothing was flushed, so all commits are only in the journals
-	left := disk.AfterCrash(memfs.SyncedOnly, 0, memfs.Record())
-	ops := left.OpCount()
-	opts := storagetest.Options(left)
+	crashed := disk.AfterCrash(memfs.SyncedOnly, 0, memfs.Record())
+	ops := crashed.OpCount()
+	opts := storagetest.Options(crashed)
 	opts.ReadOnly = true
 	readOnly := storagetest.OpenWith(t, opts)
 	if got := digestOf(t, readOnly); got != w.Digest() {
@@ -266,7 +266,7 @@ func TestOpen_ReadOnlyChangesNothing(t *testing.T) {
 		}
 	}
 	must(t, readOnly.Close())
-	for _, op := range left.Ops()[ops:] {
+	for _, op := range crashed.Ops()[ops:] {
 		if op.Kind != memfs.Lock && op.Kind != memfs.Create {
 			t.Errorf("unexpected file operation: %v", op)
 		}
@@ -274,7 +274,7 @@ func TestOpen_ReadOnlyChangesNothing(t *testing.T) {
 	must(t, env.Close())
 }
 
-func TestCommit_GoesOnWhenSpaceIsBack(t *testing.T) {
+func TestCommit_ResumesWhenSpaceIsFreed(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	env := storagetest.Open(t, disk)
 	must(t, put(env, "before", "1"))
@@ -301,7 +301,7 @@ func TestCommit_GoesOnWhenSpaceIsBack(t *testing.T) {
 
 // A sync frees journals for reuse, so a full disk blocks updates of existing data only until the
 // next sync.
-func TestCommit_LivesOnUsedJournalsWhenTheDiskIsFull(t *testing.T) {
+func TestCommit_RecyclesJournalsWhenDiskIsFull(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	env := storagetest.Open(t, disk)
 	for range 3 { // until flushes have created all their files
@@ -329,7 +329,7 @@ func TestCommit_LivesOnUsedJournalsWhenTheDiskIsFull(t *testing.T) {
 
 // Committed pages always have space in the data file. A full disk therefore fails commits, but
 // never a flush.
-func TestFlush_NeedsNoRoom(t *testing.T) {
+func TestFlush_NeedsNoFreeSpace(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	opts := storagetest.Options(disk)
 	opts.JournalBytesMin, opts.MaxUnflushedBytes = 64<<20, 512<<10

@@ -28,7 +28,7 @@ type fileView struct {
 	region   vfs.Mapping // nil if pages are read into frames
 	bytes    []byte
 	verified []*verifiedBits
-	users    atomic.Int64 // references from the dataFile and from snapshots
+	refs     atomic.Int64 // references from the dataFile and from snapshots
 }
 
 // verifiedPages is the number of pages that one block of verified bits covers: 512 MiB of the file.
@@ -39,25 +39,25 @@ type verifiedBits [verifiedPages / 64]atomic.Uint64
 
 // newFileView returns a view of the first pages of file, with one reference. prev is the view that
 // it replaces, or nil.
-func newFileView(file *sharedFile, pages int64, before *fileView, mapped bool) (*fileView, error) {
+func newFileView(file *sharedFile, pages int64, prev *fileView, mapped bool) (*fileView, error) {
 	v := &fileView{file: file, pages: pages}
-	v.users.Store(1)
+	v.refs.Store(1)
 	if mapped {
-		if err := v.mapFile(before); err != nil {
+		if err := v.mapFile(prev); err != nil {
 			return nil, err
 		}
 	}
-	file.users.Add(1)
+	file.refs.Add(1)
 	return v, nil
 }
 
-func (v *fileView) mapFile(before *fileView) (err error) {
+func (v *fileView) mapFile(prev *fileView) (err error) {
 	if v.region, err = v.file.Map(v.pages * pageBytes); err != nil {
 		return err
 	}
 	v.bytes = v.region.Bytes()
-	if before != nil {
-		v.verified = append(v.verified, before.verified...)
+	if prev != nil {
+		v.verified = append(v.verified, prev.verified...)
 	}
 	for int64(len(v.verified))*verifiedPages < v.pages {
 		v.verified = append(v.verified, new(verifiedBits))
@@ -68,7 +68,7 @@ func (v *fileView) mapFile(before *fileView) (err error) {
 // page returns page no, or the whole overflow run that starts there, from the data file. Without a
 // mapping, the page is read into f. It returns a *CorruptError if the page fails verification or
 // was written after transaction newest.
-func (v *fileView) page(no page.No, newest TxID, f *frames) ([]byte, error) {
+func (v *fileView) page(no page.No, newest TxID, f *frameCache) ([]byte, error) {
 	if uint64(no) >= uint64(v.pages) {
 		return nil, corruptPage(no, fmt.Errorf("the file has %d pages", v.pages))
 	}
@@ -90,7 +90,7 @@ func (v *fileView) page(no page.No, newest TxID, f *frames) ([]byte, error) {
 }
 
 // reverify verifies page no in the mapping, even if it was verified before.
-func (v *fileView) verifyAnew(no page.No) error {
+func (v *fileView) reverify(no page.No) error {
 	if v.region == nil || uint64(no) >= uint64(v.pages) {
 		return nil // frames are verified whenever they are loaded
 	}
@@ -145,7 +145,7 @@ func (v *fileView) clearVerified(no page.No, pages int) {
 }
 
 // clearAllVerified forces the next reader of every page to verify it.
-func (v *fileView) forgetVerified() {
+func (v *fileView) clearAllVerified() {
 	for _, block := range v.verified {
 		for i := range block {
 			block[i].Store(0)
@@ -155,8 +155,8 @@ func (v *fileView) forgetVerified() {
 
 // release drops one reference, and closes the view with the last one. Errors are ignored, because
 // the view was only read and callers could not act on them.
-func (v *fileView) drop() {
-	if v.users.Add(-1) > 0 {
+func (v *fileView) release() {
+	if v.refs.Add(-1) > 0 {
 		return
 	}
 	if v.region != nil {
@@ -169,12 +169,12 @@ func (v *fileView) drop() {
 // after the environment is closed, for as long as they have readers.
 type sharedFile struct {
 	vfs.File
-	users atomic.Int64 // references from views and from the dataFile
+	refs atomic.Int64 // references from views and from the dataFile
 }
 
 // release drops one reference, and closes the file with the last one.
 func (s *sharedFile) release() error {
-	if s.users.Add(-1) > 0 {
+	if s.refs.Add(-1) > 0 {
 		return nil
 	}
 	return s.Close()

@@ -15,25 +15,25 @@ import (
 //
 // If the file cannot grow, Flush returns a *DiskFullError; nothing is lost, and the call may be
 // retried. It may also return a *FailedError or *ClosedError.
-func (e *Env) Flush() error { return e.unlessClosed(e.flush) }
+func (e *Env) Flush() error { return e.runIfWritable(e.flush) }
 
 // Sync makes the flushed pages durable, and frees the journals that recovery no longer needs.
 //
 // It returns a *DiskFullError if a journal could not be freed, which only wastes space. It may also
 // return a *FailedError or *ClosedError.
-func (e *Env) Sync() error { return e.unlessClosed(e.sync) }
+func (e *Env) Sync() error { return e.runIfWritable(e.sync) }
 
-func (e *Env) unlessClosed(act func() error) error {
+func (e *Env) runIfWritable(fn func() error) error {
 	if e.opts.ReadOnly {
 		return &ReadOnlyError{Dir: e.opts.Dir}
 	}
 	if e.isClosed() {
 		return &ClosedError{Dir: e.opts.Dir}
 	}
-	if err := e.beWritable(); err != nil {
+	if err := e.ensureWritable(); err != nil {
 		return err
 	}
-	return act()
+	return fn()
 }
 
 // flush implements Flush in four steps. It chooses a snapshot that no reader is older than, writes
@@ -46,9 +46,9 @@ func (e *Env) unlessClosed(act func() error) error {
 func (e *Env) flush() error { return e.flushPaced(false) }
 
 // flushPaced is like flush, but spreads the writes over time if paced is set; see pace.go.
-func (e *Env) flushPaced(spread bool) error {
-	e.takeFlushTurn()
-	defer e.flushTurn.Unlock()
+func (e *Env) flushPaced(paced bool) error {
+	e.lockFlush()
+	defer e.flushMu.Unlock()
 	if err := e.Failed(); err != nil {
 		return err
 	}
@@ -63,34 +63,34 @@ func (e *Env) flushPaced(spread bool) error {
 	if snap.tx <= e.flushed.Load().tx {
 		return nil
 	}
-	started, already := e.opts.Now(), e.data.written
+	started, writtenBefore := e.opts.Now(), e.data.written
 	op := e.io.Begin(iometrics.Flush, dataName, snap.tableBytes)
-	e.data.short = e.data.short && !e.data.crypto.images.hasRoom()
-	short := e.data.short
+	e.data.imageSpaceLow = e.data.imageSpaceLow && !e.data.crypto.images.hasSpace()
+	spaceWasLow := e.data.imageSpaceLow
 	var pace *pacer
-	if spread {
+	if paced {
 		pace = e.newPacer(snap)
 	}
 	written, err := e.writePages(snap, pace)
-	if err != nil && e.data.short && !short {
+	if err != nil && e.data.imageSpaceLow && !spaceWasLow {
 		written, err = e.writePages(snap, nil) // retry with smaller batches
 	}
-	op.DoneBytes(e.data.written-already, err)
-	e.data.mixed = err != nil
+	op.DoneBytes(e.data.written-writtenBefore, err)
+	e.data.partialFlush = err != nil
 	if err != nil {
-		return e.failUnlessPassing(err)
+		return e.failUnlessTransient(err)
 	}
 	e.publishFlushed(written)
-	upTo := snap.mark // copied, so that the snapshot does not stay reachable
+	upTo := snap.commitState // copied, so that the snapshot does not stay reachable
 	e.flushed.Store(&upTo)
-	e.counts.flushed(written, e.opts.Now().Sub(started))
+	e.counts.recordFlush(written, e.opts.Now().Sub(started))
 	return nil
 }
 
 // writePages writes the page versions of snap that are newer than the last flush to the data file,
 // and returns them.
 func (e *Env) writePages(snap *snapshot, pace *pacer) (written []*buffer, err error) {
-	defer e.data.abandon()
+	defer e.data.resetBatch()
 	err = e.data.reserve(snap.nextPage)
 	if err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func (e *Env) writePages(snap *snapshot, pace *pacer) (written []*buffer, err er
 		}
 		defer c.end()
 	}
-	begun, seen := e.data.written, e.data.written
+	start, seen := e.data.written, e.data.written
 	for b := range snap.table.all() {
 		if b.tx <= last {
 			continue // already written by an earlier flush, which published after snap was created
@@ -113,34 +113,34 @@ func (e *Env) writePages(snap *snapshot, pace *pacer) (written []*buffer, err er
 		written = append(written, b)
 		if e.data.written != seen {
 			seen = e.data.written
-			pace.rest(seen - begun)
+			pace.pause(seen - start)
 		}
 	}
-	if err := e.data.finish(); err != nil {
+	if err := e.data.writeBatch(); err != nil {
 		return nil, err
 	}
-	return written, e.data.show() // a commit may have grown the file in the meantime
+	return written, e.data.refreshView() // a commit may have grown the file in the meantime
 }
 
 // publishFlushed publishes a snapshot that reads the written pages from the data file, except for
 // pages that have been modified since.
 func (e *Env) publishFlushed(written []*buffer) {
-	e.turn.Lock()
-	defer e.turn.Unlock()
-	e.writer.finish()
+	e.writerMu.Lock()
+	defer e.writerMu.Unlock()
+	e.writer.waitPending()
 	current := e.chain.current.Load()
 	if current == nil {
 		return // the environment is closed
 	}
-	e.owners++
+	e.lastOwner++
 	next := &snapshot{
-		mark: current.mark, number: current.number + 1,
+		commitState: current.commitState, number: current.number + 1,
 		table: current.table, tableBytes: current.tableBytes, file: e.data.view,
 	}
 	var garbage []*buffer
 	for _, b := range written {
 		if next.table.get(b.no) == b {
-			next.table.remove(e.owners, b.no)
+			next.table.remove(e.lastOwner, b.no)
 			next.tableBytes -= int64(len(b.data))
 			garbage = append(garbage, b)
 		}
@@ -151,14 +151,14 @@ func (e *Env) publishFlushed(written []*buffer) {
 // sync implements Sync. It syncs the data file, writes the two headers one after the other, and
 // then retires the journals that precede them.
 func (e *Env) sync() error {
-	e.syncTurn.Lock()
-	defer e.syncTurn.Unlock()
+	e.syncMu.Lock()
+	defer e.syncMu.Unlock()
 	if err := e.Failed(); err != nil {
 		return err
 	}
 	upTo := e.flushed.Load()
 	if last := e.synced.Load(); upTo.tx == last.tx && upTo.end == last.end {
-		return e.failUnlessPassing(e.holds.retireReleased())
+		return e.failUnlessTransient(e.holds.retireReleased())
 	}
 	started := e.opts.Now()
 	if err := e.data.sync(); err != nil {
@@ -169,7 +169,7 @@ func (e *Env) sync() error {
 			break
 		}
 		if err := e.headers.write(*upTo); err != nil {
-			return e.failUnlessPassing(err)
+			return e.failUnlessTransient(err)
 		}
 	}
 	first := e.headers.firstJournal()
@@ -178,9 +178,9 @@ func (e *Env) sync() error {
 	}
 	err := e.holds.retire(first, upTo)
 	e.synced.Store(upTo) // only now, because commits that wait for a sync also wait for the journal space
-	e.counts.synced(e.opts.Now().Sub(started))
+	e.counts.recordSync(e.opts.Now().Sub(started))
 	if err != nil {
-		return e.failUnlessPassing(err) // harmless: the next sync tries again
+		return e.failUnlessTransient(err) // harmless: the next sync tries again
 	}
 	return nil
 }
@@ -193,8 +193,8 @@ func (e *Env) Throttles() uint64 { return e.counts.throttles.Load() }
 // their memory limit, it flushes them, and returns an error if that does not help. It also calls
 // catchUp, which flushes and syncs if the background goroutines have fallen far behind or the disk
 // is too full for another journal.
-func (e *Env) relieve() error {
-	if err := e.beWritable(); err != nil {
+func (e *Env) throttleWrite() error {
+	if err := e.ensureWritable(); err != nil {
 		return err
 	}
 	if err := e.catchUp(); err != nil {
@@ -204,7 +204,7 @@ func (e *Env) relieve() error {
 		return nil
 	}
 	e.counts.throttles.Add(1)
-	e.finishPending()
+	e.waitPending()
 	e.chain.reap()
 	if err := e.Flush(); err != nil {
 		return err
@@ -228,13 +228,13 @@ func (e *Env) relieve() error {
 func (e *Env) catchUp() error {
 	snap := e.chain.current.Load()
 	if e.opts.ManualFlush || snap == nil || e.Failed() != nil ||
-		snap.volume-e.synced.Load().volume <= 4*e.opts.SyncAboveBytes && !e.journalsShort.Load() {
+		snap.journalOffset-e.synced.Load().journalOffset <= 4*e.opts.SyncAboveBytes && !e.journalSpaceLow.Load() {
 		return nil
 	}
 	e.counts.throttles.Add(1)
-	for _, act := range []func() error{e.Flush, e.Sync, e.prepareJournal} {
+	for _, op := range []func() error{e.Flush, e.Sync, e.prepareJournal} {
 		var full *DiskFullError
-		if err := act(); err != nil && !errors.As(err, &full) {
+		if err := op(); err != nil && !errors.As(err, &full) {
 			return err
 		}
 	}
@@ -246,11 +246,11 @@ func (e *Env) commitError(err error) error {
 	if _, ok := errors.AsType[*journal.TooLargeError](err); ok {
 		return err
 	}
-	if _, ok := errors.AsType[*journal.WriteError](err); ok || !vfs.Passes(err) {
+	if _, ok := errors.AsType[*journal.WriteError](err); ok || !vfs.IsTransient(err) {
 		return e.fail(err)
 	}
-	e.journalsShort.Store(true)
-	ring(e.background.flushBell)
+	e.journalSpaceLow.Store(true)
+	notify(e.background.flushCh)
 	return &DiskFullError{Err: err}
 }
 
@@ -261,13 +261,13 @@ func (e *Env) prepareJournal() error {
 	if err := e.log.Prepare(); err != nil {
 		return e.commitError(err)
 	}
-	e.journalsShort.Store(false)
+	e.journalSpaceLow.Store(false)
 	return nil
 }
 
 // oldestReaderAge returns the time since the oldest snapshot with readers was superseded by a newer
 // commit. It returns false if no old snapshot has readers.
-func (c *chain) oldestReaderAge(now time.Time) (time.Duration, bool) {
+func (c *snapshotChain) oldestReaderAge(now time.Time) (time.Duration, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for s := c.oldest; s != nil && s.newer != nil; s = s.newer {

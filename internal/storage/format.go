@@ -55,12 +55,12 @@ const (
 	timeOff      = 128              // i64, commit time of the transaction in Unix nanoseconds; 0 if unknown
 	algorithmOff = headerBytes - 40 // u8, crypt.Algorithm, or 0 if not encrypted
 	headerMACOff = headerBytes - 24 // 16 bytes, crypt.Keys.HeaderMAC of all preceding bytes; zero if not encrypted
-	checkOff     = headerBytes - 8  // u64, XXH3-64 of all preceding bytes
+	checksumOff  = headerBytes - 8  // u64, XXH3-64 of all preceding bytes
 )
 
 // header is a decoded header file.
 type header struct {
-	mark
+	commitState
 	version  uint32
 	env      journal.EnvID
 	sequence uint64
@@ -70,7 +70,7 @@ type header struct {
 }
 
 // appendSignedHeader is like appendHeader, but also computes the MAC if v is not nil.
-func appendSigned(dst []byte, h header, v *vault) []byte {
+func appendSignedHeader(dst []byte, h header, v *keyCache) []byte {
 	if v != nil {
 		h.mac = v.headerMAC(appendHeader(nil, h)[:headerMACOff])
 	}
@@ -96,43 +96,43 @@ func appendHeader(dst []byte, h header) []byte {
 	binary.LittleEndian.PutUint64(b[timeOff:], uint64(h.time))
 	b[algorithmOff] = uint8(h.algorithm)
 	copy(b[headerMACOff:], h.mac[:])
-	binary.LittleEndian.PutUint64(b[checkOff:], xxh3.Hash(b[:checkOff]))
+	binary.LittleEndian.PutUint64(b[checksumOff:], xxh3.Hash(b[:checksumOff]))
 	return dst
 }
 
 // corruption is an error that explains why stored bytes are invalid.
-type damage string
+type corruption string
 
-func (d damage) Error() string { return string(d) }
+func (d corruption) Error() string { return string(d) }
 
 // decodeHeader is the inverse of appendHeader. It returns a corruption error, or a
 // *NewerFormatError whose Dir is not set.
 func decodeHeader(b []byte) (header, error) {
 	if len(b) != headerBytes {
-		return header{}, damage("not the length of a header")
+		return header{}, corruption("not the length of a header")
 	}
 	if binary.LittleEndian.Uint64(b[magicOff:]) != headerMagic {
-		return header{}, damage("not a header")
+		return header{}, corruption("not a header")
 	}
-	if xxh3.Hash(b[:checkOff]) != binary.LittleEndian.Uint64(b[checkOff:]) {
-		return header{}, damage("the checksum does not agree")
+	if xxh3.Hash(b[:checksumOff]) != binary.LittleEndian.Uint64(b[checksumOff:]) {
+		return header{}, corruption("the checksum does not agree")
 	}
 	version := binary.LittleEndian.Uint32(b[versionOff:])
 	if version > FormatVersion {
 		return header{}, &NewerFormatError{Found: version, Readable: FormatVersion}
 	}
 	if binary.LittleEndian.Uint32(b[pageSizeOff:]) != pageBytes || version == 0 {
-		return header{}, damage("not a format that ever was")
+		return header{}, corruption("not a format that ever was")
 	}
 	catalog, _, err := btree.DecodeState(b[catalogOff:])
 	if err != nil {
-		return header{}, damage("the state of the catalog makes no sense")
+		return header{}, corruption("the state of the catalog makes no sense")
 	}
 	h := header{
 		version:  version,
 		env:      journal.EnvID(b[envOff : envOff+16]),
 		sequence: binary.LittleEndian.Uint64(b[sequenceOff:]),
-		mark: mark{
+		commitState: commitState{
 			tx:       TxID(binary.LittleEndian.Uint64(b[txOff:])),
 			nextPage: page.No(binary.LittleEndian.Uint64(b[nextPageOff:])),
 			end: journal.Position{
@@ -144,10 +144,10 @@ func decodeHeader(b []byte) (header, error) {
 			time:    int64(binary.LittleEndian.Uint64(b[timeOff:])),
 		},
 		algorithm: crypt.Algorithm(b[algorithmOff]),
-		mac:       [crypt.TagBytes]byte(b[headerMACOff:checkOff]),
+		mac:       [crypt.TagBytes]byte(b[headerMACOff:checksumOff]),
 	}
 	if (h.algorithm != 0) != (version > plainVersion) {
-		return header{}, damage("the version does not agree with the encryption")
+		return header{}, corruption("the version does not agree with the encryption")
 	}
 	return h, nil
 }

@@ -18,7 +18,7 @@ import (
 // sampleHeader is a header whose fields have distinct, nonzero values.
 var sampleHeader = header{
 	version: FormatVersion, env: journal.EnvID{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}, sequence: 0x1112131415161718,
-	mark: mark{
+	commitState: commitState{
 		tx: 0x2122232425262728, nextPage: 0x3132333435363738, hash: 0x4142434445464748,
 		end:     journal.Position{Journal: 0x5152535455565758, Off: 0x6162636465666768},
 		catalog: btree.State{Root: 0x7172737475767778, Depth: 3, Entries: 4, LeafPages: 5, BranchPages: 6, OverflowPages: 7},
@@ -66,7 +66,7 @@ func FuzzDecodeHeader(f *testing.F) {
 func TestFormat_AgreesWithTheDocuments(t *testing.T) {
 	f := func(file string, want []string) {
 		t.Helper()
-		if diff := cmp.Diff(want, documented(t, file)); diff != "" {
+		if diff := cmp.Diff(want, documentedOffsets(t, file)); diff != "" {
 			t.Errorf("%s: code (-) and document (+) differ:\n%s", file, diff)
 		}
 	}
@@ -79,13 +79,13 @@ func TestFormat_AgreesWithTheDocuments(t *testing.T) {
 		row(magicOff, 8, "magic"), row(versionOff, 4, "version"), row(pageSizeOff, 4, "bytes"), row(envOff, 16, "id"),
 		row(sequenceOff, 8, "sequence"), row(txOff, 8, "transaction"), row(nextPageOff, 8, "next"),
 		row(journalOff, 8, "journal"), row(offsetOff, 8, "offset"), row(hashOff, 8, "hash"),
-		row(catalogOff, btree.StateBytes, "state"), row(timeOff, 8, "time"), row(algorithmOff, 1, "algorithm"), row(headerMACOff, 16, "mac"), row(checkOff, 8, "checksum"),
+		row(catalogOff, btree.StateBytes, "state"), row(timeOff, 8, "time"), row(algorithmOff, 1, "algorithm"), row(headerMACOff, 16, "mac"), row(checksumOff, 8, "checksum"),
 	})
 }
 
 // documentedOffsets returns the rows of the offset table in a format document. Each has the offset,
 // the size, and the first word of the field's description.
-func documented(t *testing.T, file string) []string {
+func documentedOffsets(t *testing.T, file string) []string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/format/" + file)
 	if err != nil {
@@ -113,31 +113,31 @@ func documented(t *testing.T, file string) []string {
 func TestTable_MatchesMap(t *testing.T) {
 	random := rand.New(rand.NewPCG(31, 32))
 	type version struct {
-		table table
+		table pageTable
 		model map[page.No]*buffer
 	}
-	now := version{model: map[page.No]*buffer{}}
+	current := version{model: map[page.No]*buffer{}}
 	var kept []version
-	for by := owner(1); by < 60; by++ {
+	for owner := ownerID(1); owner < 60; owner++ {
 		model := map[page.No]*buffer{}
-		maps.Copy(model, now.model)
-		now.model = model
+		maps.Copy(model, current.model)
+		current.model = model
 		for range 50 {
 			no := page.No(random.Uint64N(1 << (random.UintN(30) + 1)))
 			if random.IntN(3) == 0 {
-				if got, want := now.table.remove(by, no), model[no]; got != want {
+				if got, want := current.table.remove(owner, no), model[no]; got != want {
 					t.Fatalf("remove of %d returned %p, want %p", no, got, want)
 				}
 				delete(model, no)
 				continue
 			}
 			b := &buffer{no: no}
-			if got, want := now.table.set(by, b), model[no]; got != want {
+			if got, want := current.table.set(owner, b), model[no]; got != want {
 				t.Fatalf("set of %d returned %p, want %p", no, got, want)
 			}
 			model[no] = b
 		}
-		kept = append(kept, now)
+		kept = append(kept, current)
 	}
 	for i, v := range kept {
 		last, count := page.No(0), 0
@@ -152,10 +152,10 @@ func TestTable_MatchesMap(t *testing.T) {
 			t.Fatalf("version %d: %d pages, want %d", i, count, len(v.model))
 		}
 	}
-	for no := range now.model {
-		now.table.remove(100, no)
+	for no := range current.model {
+		current.table.remove(100, no)
 	}
-	if now.table.root != nil {
+	if current.table.root != nil {
 		t.Error("an empty table still has nodes, which readers would have to search")
 	}
 }

@@ -17,8 +17,8 @@ import (
 // A page that has been returned to a caller is pinned, so its bytes remain valid. Pinned pages form
 // a stack, which lets a tree walk unpin everything that it visited below a node; see release.
 // Unpinned pages stay in an LRU cache.
-type frames struct {
-	from *frameSource
+type frameCache struct {
+	source *frameSource
 
 	mu     sync.Mutex // guards the fields below
 	byPage map[PageNo]*frame
@@ -26,26 +26,26 @@ type frames struct {
 	bytes  int64    // total size of all frames, pinned or not
 	// lru is the sentinel of a circular list of the unpinned frames. lru.next is the most recently
 	// used frame, and lru.prev the least recently used.
-	cached      frame
+	lru         frame
 	cachedBytes int64
 	keys        *crypt.Keys // acquired with the first page and released by reset; nil if not encrypted
 }
 
 // A frame holds one page or one overflow run.
 type frame struct {
-	no           PageNo
-	data         []byte
-	held         bool
-	next, before *frame
+	no         PageNo
+	data       []byte
+	pinned     bool
+	next, prev *frame
 }
 
 // frameSource holds what all frame caches of an environment share.
 type frameSource struct {
 	memory      pageMemory
-	vault       *vault // nil unless encrypted
-	bytesMax    int64  // limit on pinned bytes per transaction
-	cachedBytes int64  // limit on unpinned, cached bytes per transaction
-	counts      *counts
+	keyCache    *keyCache // nil unless encrypted
+	bytesMax    int64     // limit on pinned bytes per transaction
+	cachedBytes int64     // limit on unpinned, cached bytes per transaction
+	counts      *counters
 }
 
 // PagesHeldError reports that a transaction has reached its limit of pinned pages. It can continue
@@ -59,7 +59,7 @@ func (e *PagesHeldError) Error() string {
 }
 
 // page returns page no of v, or the overflow run that starts there; see fileView.page.
-func (f *frames) page(v *fileView, no PageNo, newest TxID) ([]byte, error) {
+func (f *frameCache) page(v *fileView, no PageNo, newest TxID) ([]byte, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	fr := f.byPage[no]
@@ -69,18 +69,18 @@ func (f *frames) page(v *fileView, no PageNo, newest TxID) ([]byte, error) {
 			return nil, err
 		}
 	}
-	f.hold(fr)
+	f.pin(fr)
 	return fr.data, nil
 }
 
 // load reads a page that is not in the cache, and adds it.
-func (f *frames) load(v *fileView, no PageNo, newest TxID) (*frame, error) {
+func (f *frameCache) load(v *fileView, no PageNo, newest TxID) (*frame, error) {
 	data, err := f.read(v, no)
 	if err != nil {
 		return nil, err
 	}
 	if err := checkAge(data, no, newest); err != nil {
-		f.from.memory.give(data)
+		f.source.memory.free(data)
 		return nil, err
 	}
 	fr := &frame{no: no, data: data}
@@ -89,13 +89,13 @@ func (f *frames) load(v *fileView, no PageNo, newest TxID) (*frame, error) {
 	}
 	f.byPage[no] = fr
 	f.bytes += int64(len(data))
-	f.from.counts.framesRead.Add(1)
+	f.source.counts.framesRead.Add(1)
 	return fr, nil
 }
 
 // read reads and verifies page no. The caller must return the memory to f.source.
-func (f *frames) read(v *fileView, no PageNo) ([]byte, error) {
-	data, err := f.take(pageBytes)
+func (f *frameCache) read(v *fileView, no PageNo) ([]byte, error) {
+	data, err := f.alloc(pageBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -105,27 +105,27 @@ func (f *frames) read(v *fileView, no PageNo) ([]byte, error) {
 		}
 	}
 	if err != nil {
-		f.from.memory.give(data)
+		f.source.memory.free(data)
 		return nil, err
 	}
 	return data, nil
 }
 
 // verify checks that data is an intact page no, and decrypts it in place if it is encrypted.
-func (f *frames) verify(data []byte, no PageNo) error {
-	v := f.from.vault
+func (f *frameCache) verify(data []byte, no PageNo) error {
+	v := f.source.keyCache
 	if v == nil {
 		return page.Verify(data, no)
 	}
 	if f.keys == nil {
-		f.keys = v.open()
+		f.keys = v.acquire()
 	}
 	return f.keys.OpenPage(data, data, no)
 }
 
 // fill reads page no into data. If the page starts an overflow run, fill frees data and returns a
 // larger buffer with the whole run.
-func (f *frames) fill(data []byte, v *fileView, no PageNo) ([]byte, error) {
+func (f *frameCache) fill(data []byte, v *fileView, no PageNo) ([]byte, error) {
 	if err := v.read(data, no); err != nil {
 		return data, err
 	}
@@ -139,109 +139,109 @@ func (f *frames) fill(data []byte, v *fileView, no PageNo) ([]byte, error) {
 	if int64(n) > v.pages-int64(no) {
 		return data, corruptPage(no, fmt.Errorf("a run of %d pages, the file has %d", n, v.pages))
 	}
-	run, err := f.take(n * pageBytes)
+	run, err := f.alloc(n * pageBytes)
 	if err != nil {
 		return data, err
 	}
 	copy(run, data)
-	f.from.memory.give(data)
+	f.source.memory.free(data)
 	return run, v.read(run[pageBytes:], no+1)
 }
 
 // alloc returns n bytes of memory, after evicting cached pages to make space for them.
-func (f *frames) take(n int) ([]byte, error) {
-	if held := f.bytes - f.cachedBytes; held+int64(n) > f.from.bytesMax {
+func (f *frameCache) alloc(n int) ([]byte, error) {
+	if held := f.bytes - f.cachedBytes; held+int64(n) > f.source.bytesMax {
 		return nil, &PagesHeldError{Bytes: held}
 	}
-	f.trim(f.from.cachedBytes - int64(n))
-	return f.from.memory.take(n)
+	f.evict(f.source.cachedBytes - int64(n))
+	return f.source.memory.alloc(n)
 }
 
 // pin pushes fr onto the stack, unless it is already pinned.
-func (f *frames) hold(fr *frame) {
-	if fr.held {
+func (f *frameCache) pin(fr *frame) {
+	if fr.pinned {
 		return
 	}
 	if fr.next != nil {
 		f.unlink(fr)
 	}
-	fr.held = true
+	fr.pinned = true
 	f.stack = append(f.stack, fr)
 }
 
 // mark returns the height of the stack of pinned pages, for a later call to release.
-func (f *frames) mark() int {
+func (f *frameCache) mark() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return len(f.stack)
 }
 
 // release unpins the pages that were pinned since mark was taken. Their bytes become invalid.
-func (f *frames) release(mark int) {
+func (f *frameCache) release(mark int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	invariant.Assert(mark <= len(f.stack), "release mark is above the stack of pinned pages")
 	for i, fr := range f.stack[mark:] {
-		fr.held = false
+		fr.pinned = false
 		f.link(fr)
 		f.stack[mark+i] = nil
 	}
 	f.stack = f.stack[:mark]
-	f.trim(f.from.cachedBytes)
+	f.evict(f.source.cachedBytes)
 }
 
 // pinnedBytes returns the total size of the pinned pages.
-func (f *frames) heldBytes() int64 {
+func (f *frameCache) pinnedBytes() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.bytes - f.cachedBytes
 }
 
 // evict frees unpinned pages, least recently used first, until at most budget bytes of them remain.
-func (f *frames) trim(budget int64) {
+func (f *frameCache) evict(budget int64) {
 	for f.cachedBytes > max(budget, 0) {
-		last := f.cached.before
+		last := f.lru.prev
 		f.unlink(last)
 		delete(f.byPage, last.no)
 		f.bytes -= int64(len(last.data))
-		f.from.memory.give(last.data)
+		f.source.memory.free(last.data)
 	}
 }
 
-func (f *frames) link(fr *frame) {
-	head := &f.cached
+func (f *frameCache) link(fr *frame) {
+	head := &f.lru
 	if head.next == nil {
-		head.next, head.before = head, head
+		head.next, head.prev = head, head
 	}
-	fr.before, fr.next = head, head.next
-	fr.before.next, fr.next.before = fr, fr
+	fr.prev, fr.next = head, head.next
+	fr.prev.next, fr.next.prev = fr, fr
 	f.cachedBytes += int64(len(fr.data))
 }
 
-func (f *frames) unlink(fr *frame) {
-	fr.before.next, fr.next.before = fr.next, fr.before
-	fr.next, fr.before = nil, nil
+func (f *frameCache) unlink(fr *frame) {
+	fr.prev.next, fr.next.prev = fr.next, fr.prev
+	fr.next, fr.prev = nil, nil
 	f.cachedBytes -= int64(len(fr.data))
 }
 
 // reset frees all frames, which invalidates their bytes. The cache can then be reused.
-func (f *frames) drop() {
+func (f *frameCache) reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.keys != nil {
 		f.keys = nil
-		f.from.vault.close()
+		f.source.keyCache.release()
 	}
 	if f.bytes == 0 {
 		return
 	}
 	for _, fr := range f.byPage {
-		f.from.memory.give(fr.data)
+		f.source.memory.free(fr.data)
 	}
 	clear(f.byPage)
 	clear(f.stack)
 	f.stack, f.bytes, f.cachedBytes = f.stack[:0], 0, 0
-	f.cached = frame{}
+	f.lru = frame{}
 	if cap(f.stack) > framesKeptMax {
 		f.stack, f.byPage = nil, nil
 	}

@@ -16,8 +16,8 @@ import (
 // After a crash, committed data is readable even if the disk is completely full. Writes resume as
 // soon as space is available.
 func TestOpen_ReadsOnAFullDisk(t *testing.T) {
-	disk, digests := written(t, 7)
-	spare := func() { // an earlier release, or a user, may have left no spare journals
+	disk, digests := crashedDisk(t, 7)
+	removeSpares := func() { // an earlier release, or a user, may have left no spare journals
 		names, err := disk.List(storagetest.Dir + "/journals")
 		must(t, err)
 		for _, name := range names {
@@ -26,7 +26,7 @@ func TestOpen_ReadsOnAFullDisk(t *testing.T) {
 			}
 		}
 	}
-	spare()
+	removeSpares()
 	disk.SetSizeBytesMax(disk.UsedBytes())
 	env := storagetest.Open(t, disk)
 	last := digests[len(digests)-1]
@@ -34,8 +34,8 @@ func TestOpen_ReadsOnAFullDisk(t *testing.T) {
 		if got := digestOf(t, env); got != last {
 			t.Fatal("the state differs from the last confirmed commit")
 		}
-		for what, act := range map[string]func() error{"write": func() error { return put(env, "key", "value") }, "flush": env.Flush, "sync": env.Sync} {
-			if err := act(); !isDiskFull(err) {
+		for what, op := range map[string]func() error{"write": func() error { return put(env, "key", "value") }, "flush": env.Flush, "sync": env.Sync} {
+			if err := op(); !isDiskFull(err) {
 				t.Errorf("%s: got %v, want *DiskFullError", what, err)
 			}
 		}
@@ -59,7 +59,7 @@ func isDiskFull(err error) bool {
 
 // A server that restarts on a full disk needs no additional space, not even for writes that do not
 // grow the data.
-func TestOpen_NeedsNoRoom(t *testing.T) {
+func TestOpen_NeedsNoFreeSpace(t *testing.T) {
 	disk := memfs.New()
 	env, err := storage.Open(storagetest.Options(disk))
 	must(t, err)
@@ -72,10 +72,10 @@ func TestOpen_NeedsNoRoom(t *testing.T) {
 		env, err := storage.Open(storagetest.Options(disk))
 		must(t, err)
 		must(t, put(env, "key 7", "other"))
-		left := disk.AfterCrash(memfs.SyncedOnly, 0)
+		crashed := disk.AfterCrash(memfs.SyncedOnly, 0)
 		must(t, env.Close())
-		left.SetSizeBytesMax(left.UsedBytes())
-		disk = left
+		crashed.SetSizeBytesMax(crashed.UsedBytes())
+		disk = crashed
 	}
 }
 
@@ -84,9 +84,9 @@ func TestOpen_NeedsNoRoom(t *testing.T) {
 func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	opts := storagetest.Options(disk)
-	opts.KeptBytesMax = 1 << 20
+	opts.DeleteReserveBytesMax = 1 << 20
 	env := storagetest.OpenWith(t, opts)
-	settle := func() {
+	flushAndSync := func() {
 		t.Helper()
 		must(t, env.Flush())
 		must(t, env.Sync())
@@ -100,7 +100,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err != nil { // either a journal is needed, or the disk is really full
-				settle()
+				flushAndSync()
 				count--
 				tries++
 				continue
@@ -111,29 +111,29 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	}
 	for range 300 {
 		must(t, put(env, "warm", value))
-		settle()
+		flushAndSync()
 	}
 	disk.SetSizeBytesMax(disk.UsedBytes() + 2<<20)
 	first := fill()
 	if first < 500 {
 		t.Fatalf("full after %d writes", first)
 	}
-	update := func(makesRoom bool, i int) error {
+	update := func(useReserve bool, i int) error {
 		return env.Update(func(tx *storage.WriteTx) error {
-			if makesRoom {
-				tx.MakesRoom()
+			if useReserve {
+				tx.UseDeleteReserve()
 			}
-			graves, err := tx.WriteTree("tombstones")
+			tombstones, err := tx.WriteTree("tombstones")
 			must(t, err)
 			// needs new pages before any are freed
-			return graves.Put([]byte(fmt.Sprintf("grave %05d", i)), []byte(value[:1000]))
+			return tombstones.Put([]byte(fmt.Sprintf("grave %05d", i)), []byte(value[:1000]))
 		})
 	}
 	refused := 0
 	for i := range 20 {
 		if err := update(false, i); isDiskFull(err) {
 			refused++
-			settle()
+			flushAndSync()
 		}
 	}
 	if refused == 0 {
@@ -141,14 +141,14 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	}
 	for i := range 20 {
 		if err := update(true, i); err != nil {
-			settle() // there may have been no space for a journal
+			flushAndSync() // there may have been no space for a journal
 			must(t, update(true, i))
 		}
 	}
 	for i := range first {
 		remove := func() error {
 			return env.Update(func(tx *storage.WriteTx) error {
-				tx.MakesRoom()
+				tx.UseDeleteReserve()
 				tree, err := tx.WriteTree("tree")
 				must(t, err)
 				_, err = tree.Delete([]byte(fmt.Sprintf("key %05d", i)))
@@ -156,7 +156,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 			})
 		}
 		if err := remove(); err != nil {
-			settle()
+			flushAndSync()
 			must(t, remove())
 		}
 	}
@@ -167,7 +167,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 
 // Running out of file descriptors or memory fails only the commit, whichever file operation it
 // hits.
-func TestCommit_GoesOnAfterAShortage(t *testing.T) {
+func TestCommit_ResumesAfterResourceExhaustion(t *testing.T) {
 	for _, kind := range []errorfs.Kind{errorfs.Open, errorfs.Rename, errorfs.SyncDir, errorfs.Allocate, errorfs.Map} {
 		disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 		env := storagetest.Open(t, disk)
@@ -189,8 +189,8 @@ func TestCommit_GoesOnAfterAShortage(t *testing.T) {
 				disk.Fail(nil)
 			}
 		}
-		neverAsked := kind == errorfs.Map && (storagetest.Encrypted || storage.MappingForbidden)
-		if refused != 20 && !neverAsked {
+		neverCalled := kind == errorfs.Map && (storagetest.Encrypted || storage.MappingForbidden)
+		if refused != 20 && !neverCalled {
 			t.Errorf("%v: %d commits refused, want 20", kind, refused)
 		}
 		must(t, put(env, "key", "value"))

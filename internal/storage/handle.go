@@ -19,7 +19,7 @@ type handle struct {
 	sections *section.Sections
 }
 
-func (h *handle) isNothing() bool { return h.kind == 0 }
+func (h *handle) isMissing() bool { return h.kind == 0 }
 
 // WriteTree opens the tree called name to be changed; created when missing. It is valid until the
 // transaction ends.
@@ -42,8 +42,8 @@ func (tx *WriteTx) WriteFixedTree(name string, valueBytes int) (*btree.FixedTree
 	if valueBytes < 0 || valueBytes > btree.FixedValueBytesMax {
 		return nil, &btree.ValueSizeError{Bytes: valueBytes, Want: btree.FixedValueBytesMax}
 	}
-	fresh := structureState{kind: kindFixed, fixed: btree.FixedState{ValueBytes: uint8(valueBytes)}}
-	h, err := tx.w.open(name, fresh)
+	initial := structureState{kind: kindFixed, fixed: btree.FixedState{ValueBytes: uint8(valueBytes)}}
+	h, err := tx.w.open(name, initial)
 	if err != nil {
 		return nil, err
 	}
@@ -66,14 +66,14 @@ func (tx *WriteTx) WriteSections(name string) (*section.Sections, error) {
 // Drop deletes the named structure and frees all its pages. It succeeds even if the structure does
 // not exist.
 func (tx *WriteTx) Drop(name string) error {
-	if err := tx.settle(); err != nil {
+	if err := tx.updateCatalog(); err != nil {
 		return err
 	}
 	s, err := tx.structure(name)
 	if err != nil || s == nil {
-		return tx.w.stick(err)
+		return tx.w.setErr(err)
 	}
-	return tx.w.stick(tx.w.dropStructure(name, *s))
+	return tx.w.setErr(tx.w.dropStructure(name, *s))
 }
 
 func (w *writer) dropStructure(name string, s structureState) (err error) {
@@ -88,30 +88,30 @@ func (w *writer) dropStructure(name string, s structureState) (err error) {
 	if err != nil {
 		return err
 	}
-	w.forget(name)
+	w.dropHandle(name)
 	_, err = w.catalog.Delete([]byte(name))
 	return err
 }
 
 // open returns the handle for name, creating it on first use. initial is the state to use if the
 // catalog has no such structure.
-func (w *writer) open(name string, fresh structureState) (*handle, error) {
+func (w *writer) open(name string, initial structureState) (*handle, error) {
 	if len(name) == 0 || len(name) > NameBytesMax {
 		return nil, &NameError{Bytes: len(name)}
 	}
-	h := w.find(name)
-	if h != nil && h.isNothing() {
-		w.forget(name)
+	h := w.findHandle(name)
+	if h != nil && h.isMissing() {
+		w.dropHandle(name)
 		h = nil
 	}
 	if h == nil {
 		var err error
-		if h, err = w.openStored(name, fresh); err != nil {
+		if h, err = w.openStored(name, initial); err != nil {
 			return nil, err
 		}
 	}
-	if h.kind != fresh.kind {
-		return nil, fault.Errorf(fault.Conflict, "%q is a %s, not a %s", name, h.kind.String(), fresh.kind.String())
+	if h.kind != initial.kind {
+		return nil, fault.Errorf(fault.Conflict, "%q is a %s, not a %s", name, h.kind.String(), initial.kind.String())
 	}
 	return h, nil
 }
@@ -120,25 +120,25 @@ func (w *writer) open(name string, fresh structureState) (*handle, error) {
 // exist. This caches the catalog lookup, which would otherwise cost as much as finding each row.
 // Missing structures get a handle too. lookup returns nil if the cache is full or the catalog is
 // corrupt.
-func (w *writer) look(name string) *handle {
-	h := w.find(name)
+func (w *writer) lookup(name string) *handle {
+	h := w.findHandle(name)
 	if h != nil || len(w.handles) >= handlesKeptMax || len(name) == 0 || len(name) > NameBytesMax {
 		return h
 	}
-	s, found, err := structureOf(w.catalog.View(), name)
+	s, found, err := lookupStructure(w.catalog.View(), name)
 	if err != nil {
 		return nil
 	}
 	return w.addHandle(name, s, found)
 }
 
-func (w *writer) openStored(name string, fresh structureState) (*handle, error) {
-	s, found, err := structureOf(w.catalog.View(), name)
+func (w *writer) openStored(name string, initial structureState) (*handle, error) {
+	s, found, err := lookupStructure(w.catalog.View(), name)
 	if err != nil {
-		return nil, w.stick(err)
+		return nil, w.setErr(err)
 	}
 	if !found {
-		s = fresh
+		s = initial
 	}
 	return w.addHandle(name, s, found), nil
 }
@@ -164,7 +164,7 @@ func (w *writer) addHandle(name string, s structureState, stored bool) *handle {
 
 // findHandle returns the handle for name, or nil. Transactions open only a few structures, so a
 // linear search is cheaper than a map.
-func (w *writer) find(name string) *handle {
+func (w *writer) findHandle(name string) *handle {
 	for _, h := range w.handles {
 		if h.name == name {
 			return h
@@ -173,7 +173,7 @@ func (w *writer) find(name string) *handle {
 	return nil
 }
 
-func (w *writer) forget(name string) {
+func (w *writer) dropHandle(name string) {
 	for i, h := range w.handles {
 		if h.name == name {
 			w.handles = append(w.handles[:i], w.handles[i+1:]...)
@@ -185,16 +185,16 @@ func (w *writer) forget(name string) {
 // storeHandles writes the states that have changed to the catalog.
 func (w *writer) storeHandles() error {
 	for _, h := range w.handles {
-		if h.isNothing() {
+		if h.isMissing() {
 			continue
 		}
-		w.entry = appendStructure(append(w.entry[:0], h.name...), h.state())
-		key, value := w.entry[:len(h.name)], w.entry[len(h.name):]
+		w.entryBuf = appendStructure(append(w.entryBuf[:0], h.name...), h.state())
+		key, value := w.entryBuf[:len(h.name)], w.entryBuf[len(h.name):]
 		if bytes.Equal(value, h.stored) {
 			continue
 		}
 		if err := w.catalog.Put(key, value); err != nil {
-			return w.stick(err)
+			return w.setErr(err)
 		}
 		h.stored = append(h.stored[:0], value...)
 	}

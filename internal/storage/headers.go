@@ -11,24 +11,24 @@ import (
 
 // headerFiles manages the two header files. Each records the state that the data file holds. After
 // a crash between the two writes, the older header still records the previous state.
-type headers struct {
-	files  [2]vfs.File
-	valid  [2]bool
-	last   [2]header
-	raw    [2][headerBytes]byte // file contents at Open
-	newest int                  // index of the newest valid header
-	vault  *vault               // nil unless encrypted
+type headerFiles struct {
+	files    [2]vfs.File
+	valid    [2]bool
+	last     [2]header
+	raw      [2][headerBytes]byte // file contents at Open
+	newest   int                  // index of the newest valid header
+	keyCache *keyCache            // nil unless encrypted
 }
 
 // openHeaders reads both header files. If one is missing or corrupt, the other is used, and the
 // next write repairs it.
-func openHeaders(opts *Options, mode vfs.Mode) (*headers, error) {
-	h := &headers{}
+func openHeaders(opts *Options, mode vfs.Mode) (*headerFiles, error) {
+	h := &headerFiles{}
 	var problems error
 	for i, name := range headerNames {
 		if err := h.read(i, opts, mode); err != nil {
 			var newer *NewerFormatError
-			var bad damage
+			var bad corruption
 			switch {
 			case errors.As(err, &newer):
 				newer.Dir = opts.Dir
@@ -55,8 +55,8 @@ func openHeaders(opts *Options, mode vfs.Mode) (*headers, error) {
 
 // authenticate verifies the headers' MACs with the keys in v, and marks a header that fails as
 // invalid. If both fail, either the key is wrong or both headers were tampered with.
-func (h *headers) unlock(dir string, v *vault) error {
-	h.vault = v
+func (h *headerFiles) authenticate(dir string, v *keyCache) error {
+	h.keyCache = v
 	for i := range h.files {
 		h.valid[i] = h.valid[i] && h.last[i].mac == v.headerMAC(h.raw[i][:headerMACOff])
 	}
@@ -69,7 +69,7 @@ func (h *headers) unlock(dir string, v *vault) error {
 	return nil
 }
 
-func (h *headers) read(i int, opts *Options, mode vfs.Mode) error {
+func (h *headerFiles) read(i int, opts *Options, mode vfs.Mode) error {
 	file, err := opts.FS.Open(opts.path(headerNames[i]), mode)
 	if err != nil {
 		return err
@@ -80,7 +80,7 @@ func (h *headers) read(i int, opts *Options, mode vfs.Mode) error {
 		return err
 	}
 	if size != headerBytes {
-		return damage(fmt.Sprintf("%d bytes long", size))
+		return corruption(fmt.Sprintf("%d bytes long", size))
 	}
 	if _, err := file.ReadAt(h.raw[i][:], 0); err != nil {
 		return err
@@ -91,17 +91,17 @@ func (h *headers) read(i int, opts *Options, mode vfs.Mode) error {
 }
 
 // current returns the newest valid header.
-func (h *headers) current() header { return h.last[h.newest] }
+func (h *headerFiles) current() header { return h.last[h.newest] }
 
 // write durably writes m to the older header file. After a transient error, the newer header
 // remains current and the call may be retried.
-func (h *headers) write(m mark) error {
+func (h *headerFiles) write(m commitState) error {
 	next := h.current()
-	next.mark = m
+	next.commitState = m
 	next.sequence++
 	i := 1 - h.newest
 	b := vfs.AlignedBytes(headerBytes)
-	if _, err := h.files[i].WriteAt(appendSigned(b[:0], next, h.vault), 0); err != nil {
+	if _, err := h.files[i].WriteAt(appendSignedHeader(b[:0], next, h.keyCache), 0); err != nil {
 		return fmt.Errorf("write %s: %w", headerNames[i], err)
 	}
 	if planted.Is(planted.SkipHeaderSync) {
@@ -109,14 +109,14 @@ func (h *headers) write(m mark) error {
 		return nil
 	}
 	if err := h.files[i].Sync(); err != nil {
-		return fmt.Errorf("sync %s: %w", headerNames[i], forGood(err))
+		return fmt.Errorf("sync %s: %w", headerNames[i], asPermanent(err))
 	}
 	h.last[i], h.valid[i], h.newest = next, true, i
 	return nil
 }
 
 // firstJournal returns the number of the lowest journal that recovery from either header may read.
-func (h *headers) firstJournal() uint64 {
+func (h *headerFiles) firstJournal() uint64 {
 	first := h.current().end.Journal
 	if other := 1 - h.newest; h.valid[other] {
 		first = min(first, h.last[other].end.Journal)
@@ -124,7 +124,7 @@ func (h *headers) firstJournal() uint64 {
 	return first
 }
 
-func (h *headers) close() error {
+func (h *headerFiles) close() error {
 	var err error
 	for _, f := range h.files {
 		if f != nil {

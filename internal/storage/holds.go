@@ -17,26 +17,26 @@ import (
 //
 // The holds file stores the names of the holds, but not their journal positions. After Open, a hold
 // therefore retains all existing journals, and in exchange advancing a hold never costs a write.
-type holds struct {
-	env  *Env
-	fs   vfs.FS // the environment's file system, without the reclaimingFS wrapper
-	disk vfs.FS // the file system that was passed to Open
+type holdRegistry struct {
+	env   *Env
+	fs    vfs.FS // the environment's file system, without the reclaimingFS wrapper
+	rawFS vfs.FS // the file system that was passed to Open
 
 	// guards the fields below; held while journals are retired, and acquired after all other Env
 	// locks
-	mu     sync.Mutex
-	log    *journal.Log
-	all    []*LogHold
-	starts []heldPoint // start points of past exports, oldest first
-	needed uint64      // the first journal that recovery may read
-	behind bool        // journals before firstNeeded may still exist because of a hold
-	closed bool
+	mu           sync.Mutex
+	log          *journal.Log
+	all          []*LogHold
+	exportStarts []exportStart // start points of past exports, oldest first
+	firstNeeded  uint64        // the first journal that recovery may read
+	hasRetained  bool          // journals before firstNeeded may still exist because of a hold
+	closed       bool
 }
 
 // load reads the holds file after recovery has reached transaction last. If the file does not
 // belong to the recovered history, load removes it.
-func (h *holds) load(last TxID, needed uint64, lostCommits bool) error {
-	h.needed = needed
+func (h *holdRegistry) load(last TxID, needed uint64, lostCommits bool) error {
+	h.firstNeeded = needed
 	b, err := vfs.ReadFile(h.fs, h.env.opts.path(holdsName))
 	if errors.Is(err, fs.ErrNotExist) || planted.Is(planted.ForgetHolds) {
 		return nil
@@ -53,7 +53,7 @@ func (h *holds) load(last TxID, needed uint64, lostCommits bool) error {
 		for _, held := range file.holds {
 			h.all = append(h.all, &LogHold{holds: h, name: held.name, at: journal.Start{Tx: uint64(held.tx)}})
 		}
-		h.starts = file.starts
+		h.exportStarts = file.starts
 		return nil
 	}
 	if err := h.fs.Remove(h.env.opts.path(holdsName)); err != nil {
@@ -63,14 +63,14 @@ func (h *holds) load(last TxID, needed uint64, lostCommits bool) error {
 }
 
 // saveLocked durably writes the holds file.
-func (h *holds) saveLocked() error {
+func (h *holdRegistry) saveLocked() error {
 	if h.closed {
 		return &ClosedError{Dir: h.env.opts.Dir}
 	}
-	file := holdsFile{env: h.env.id, last: h.env.chain.current.Load().tx, starts: h.starts}
+	file := holdsFile{env: h.env.id, last: h.env.chain.current.Load().tx, starts: h.exportStarts}
 	for _, hold := range h.all {
 		if hold.name != "" {
-			file.holds = append(file.holds, heldName{hold.name, TxID(hold.at.Tx)})
+			file.holds = append(file.holds, savedHold{hold.name, TxID(hold.at.Tx)})
 		}
 	}
 	return asDiskFull(vfs.WriteFileDurable(h.fs, h.env.opts.path(holdsName), appendHolds(nil, file)))
@@ -78,14 +78,14 @@ func (h *holds) saveLocked() error {
 
 // saveOrWarnLocked saves changes whose loss is tolerable, and only logs a failure. At worst, a hold
 // retains too much after the next Open, or the next backup is a full one.
-func (h *holds) saveOrWarnLocked() {
+func (h *holdRegistry) saveOrWarnLocked() {
 	if err := h.saveLocked(); err != nil {
 		h.env.opts.Logger.Warn("failed to save backup state", "dir", h.env.opts.Dir, "err", err)
 	}
 }
 
 // close saves the progress of the named holds, so that a compaction can report unshipped commits.
-func (h *holds) close() {
+func (h *holdRegistry) close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.env.Failed() == nil && slices.ContainsFunc(h.all, func(hold *LogHold) bool { return hold.name != "" }) {
@@ -94,14 +94,14 @@ func (h *holds) close() {
 	h.closed = true
 }
 
-func (h *holds) useLog(log *journal.Log) {
+func (h *holdRegistry) setLog(log *journal.Log) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.log = log
 }
 
 // add creates an unnamed hold, which is not persisted.
-func (h *holds) add(at journal.Start) *LogHold {
+func (h *holdRegistry) add(at journal.Start) *LogHold {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	hold := &LogHold{holds: h, at: at}
@@ -111,15 +111,15 @@ func (h *holds) add(at journal.Start) *LogHold {
 
 // persist names hold, moves it to at, and makes it durable. It replaces any other hold with that
 // name.
-func (h *holds) name(hold *LogHold, name string, at journal.Start) error {
+func (h *holdRegistry) persist(hold *LogHold, name string, at journal.Start) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	// revive a hold that was revoked while it retained everything, if it needs none of the lost
 	// journals
-	if hold.at = at; hold.ended != "" && at.Journal >= h.needed {
-		hold.ended, h.all = "", append(h.all, hold)
+	if hold.at = at; hold.endReason != "" && at.Journal >= h.firstNeeded {
+		hold.endReason, h.all = "", append(h.all, hold)
 	}
-	if err := hold.endedLocked(); err != nil {
+	if err := hold.errLocked(); err != nil {
 		return err
 	}
 	replaced := h.endLocked("another hold took its place", func(other *LogHold) bool { return other.name == name })
@@ -134,23 +134,23 @@ func (h *holds) name(hold *LogHold, name string, at journal.Start) error {
 }
 
 // recordExportStart remembers the start point of an export; see Env.DescendsFrom.
-func (h *holds) noteStart(start heldPoint) {
+func (h *holdRegistry) recordExportStart(start exportStart) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if slices.Contains(h.starts, start) {
+	if slices.Contains(h.exportStarts, start) {
 		return
 	}
-	h.starts = append(h.starts[max(0, len(h.starts)+1-exportStartsMax):], start)
+	h.exportStarts = append(h.exportStarts[max(0, len(h.exportStarts)+1-exportStartsMax):], start)
 	h.saveOrWarnLocked()
 }
 
 // endLocked ends the matching holds for the given reason, and returns the named ones among them.
-func (h *holds) endLocked(why string, match func(*LogHold) bool) (named []*LogHold) {
+func (h *holdRegistry) endLocked(reason string, match func(*LogHold) bool) (named []*LogHold) {
 	h.all = slices.DeleteFunc(h.all, func(hold *LogHold) bool {
 		if !match(hold) {
 			return false
 		}
-		if hold.ended = why; hold.name != "" {
+		if hold.endReason = reason; hold.name != "" {
 			named = append(named, hold)
 		}
 		return true
@@ -158,7 +158,7 @@ func (h *holds) endLocked(why string, match func(*LogHold) bool) (named []*LogHo
 	return named
 }
 
-func (h *holds) release(match func(*LogHold) bool) error {
+func (h *holdRegistry) release(match func(*LogHold) bool) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(h.endLocked("the hold was released", match)) == 0 {
@@ -168,7 +168,7 @@ func (h *holds) release(match func(*LogHold) bool) error {
 }
 
 // maxLag returns the number of commits by which the slowest hold trails the log.
-func (h *holds) waitedFor() (commits uint64) {
+func (h *holdRegistry) maxLag() (commits uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, hold := range h.all {
@@ -179,10 +179,10 @@ func (h *holds) waitedFor() (commits uint64) {
 
 // retire retires the journals before needed that no hold retains. Both headers must durably record
 // the state synced.
-func (h *holds) retire(needed uint64, synced *mark) error {
+func (h *holdRegistry) retire(needed uint64, synced *commitState) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.needed = needed
+	h.firstNeeded = needed
 	for _, hold := range h.all {
 		// a caught-up hold needs nothing before the header, even if a restart has started new files
 		if hold.at.Tx == uint64(synced.tx) {
@@ -193,49 +193,49 @@ func (h *holds) retire(needed uint64, synced *mark) error {
 }
 
 // retireReleased retires the journals that were held at the last sync and have been released since.
-func (h *holds) retireReleased() error {
+func (h *holdRegistry) retireReleased() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !h.behind || h.closed {
+	if !h.hasRetained || h.closed {
 		return nil
 	}
 	return h.retireLocked()
 }
 
-func (h *holds) retireLocked() error {
+func (h *holdRegistry) retireLocked() error {
 	if len(h.all) > 0 {
-		h.boundLocked()
+		h.enforceLimitLocked()
 	}
-	first := h.needed
+	first := h.firstNeeded
 	for _, hold := range h.all {
 		if !planted.Is(planted.IgnoreHolds) {
 			first = min(first, hold.at.Journal)
 		}
 	}
-	h.behind = first < h.needed
+	h.hasRetained = first < h.firstNeeded
 	return h.log.Retire(first)
 }
 
 // retainedBytesLocked returns the size of the journals that hold needs but recovery does not.
-func (h *holds) keptLocked(hold *LogHold) int64 {
-	return h.log.BytesBetween(journal.Position{Journal: hold.at.Journal}, journal.Position{Journal: h.needed})
+func (h *holdRegistry) retainedBytesLocked(hold *LogHold) int64 {
+	return h.log.BytesBetween(journal.Position{Journal: hold.at.Journal}, journal.Position{Journal: h.firstNeeded})
 }
 
 // enforceLimitLocked revokes holds that retain more than Options.HeldLogBytesMax or too large a
 // share of the available disk space.
-func (h *holds) boundLocked() {
-	bound := h.env.opts.HeldLogBytesMax
-	free, known := vfs.FreeBytes(h.disk, h.env.opts.Dir)
+func (h *holdRegistry) enforceLimitLocked() {
+	limit := h.env.opts.HeldLogBytesMax
+	free, known := vfs.FreeBytes(h.rawFS, h.env.opts.Dir)
 	ended := h.endLocked("more of it waited than may be kept", func(hold *LogHold) bool {
-		kept := h.keptLocked(hold)
-		return kept > bound || known && kept > (kept+free)/heldRoomPart
+		retained := h.retainedBytesLocked(hold)
+		return retained > limit || known && retained > (retained+free)/heldSpaceDivisor
 	})
-	h.gaveWayLocked(ended)
+	h.reportRevokedLocked(ended)
 }
 
-func (h *holds) gaveWayLocked(ended []*LogHold) {
+func (h *holdRegistry) reportRevokedLocked(ended []*LogHold) {
 	for _, hold := range ended {
-		h.env.opts.Logger.Warn("log removed before it was backed up", "dir", h.env.opts.Dir, "hold", hold.name, "reason", hold.ended)
+		h.env.opts.Logger.Warn("log removed before it was backed up", "dir", h.env.opts.Dir, "hold", hold.name, "reason", hold.endReason)
 	}
 	if len(ended) > 0 {
 		_ = h.saveLocked() // if the disk is still full, the hold returns at the next Open and is revoked again
@@ -246,29 +246,29 @@ const reasonDiskFull = "it was removed because the disk was full"
 
 // reclaim revokes the holds that retain journals, and deletes the journals that only holds needed.
 // It reports whether that freed any space.
-func (h *holds) giveWay() bool {
+func (h *holdRegistry) reclaim() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.log == nil || h.closed || !h.behind && len(h.all) == 0 || h.keptLocked(&LogHold{}) == 0 {
+	if h.log == nil || h.closed || !h.hasRetained && len(h.all) == 0 || h.retainedBytesLocked(&LogHold{}) == 0 {
 		return false
 	}
-	ended := h.endLocked(reasonDiskFull, func(hold *LogHold) bool { return h.keptLocked(hold) > 0 })
-	err := h.log.Remove(h.needed)
-	h.gaveWayLocked(ended)
+	ended := h.endLocked(reasonDiskFull, func(hold *LogHold) bool { return h.retainedBytesLocked(hold) > 0 })
+	err := h.log.Remove(h.firstNeeded)
+	h.reportRevokedLocked(ended)
 	return err == nil
 }
 
 // reclaimWithoutLog is like reclaim, for the case that the new log could not be created after
 // recovery.
-func (h *holds) giveWayBeforeLog() bool {
+func (h *holdRegistry) reclaimWithoutLog() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(h.all) == 0 {
 		return false
 	}
-	removed, err := journal.RemoveBefore(h.fs, h.env.opts.journalDir(), h.needed)
+	removed, err := journal.RemoveBefore(h.fs, h.env.opts.journalDir(), h.firstNeeded)
 	if removed > 0 {
-		h.gaveWayLocked(h.endLocked(reasonDiskFull, func(*LogHold) bool { return true }))
+		h.reportRevokedLocked(h.endLocked(reasonDiskFull, func(*LogHold) bool { return true }))
 	}
 	return removed > 0 && err == nil
 }
@@ -276,38 +276,38 @@ func (h *holds) giveWayBeforeLog() bool {
 // reclaimingFS wraps an environment's file system. When an operation fails because the disk is
 // full, it reclaims the space retained by holds and retries. Code that writes the environment's
 // files can therefore ignore holds.
-type yieldingFS struct {
+type reclaimingFS struct {
 	vfs.FS
-	holds *holds
+	holds *holdRegistry
 }
 
-func (y yieldingFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
+func (y reclaimingFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	f, err := y.FS.Open(name, mode)
-	if errors.Is(err, vfs.ErrNoSpace) && y.holds.giveWay() {
+	if errors.Is(err, vfs.ErrNoSpace) && y.holds.reclaim() {
 		f, err = y.FS.Open(name, mode)
 	}
 	if err != nil || mode&vfs.Write == 0 {
 		return f, err
 	}
-	return &yieldingFile{File: f, holds: y.holds}, nil
+	return &reclaimingFile{File: f, holds: y.holds}, nil
 }
 
-type yieldingFile struct {
+type reclaimingFile struct {
 	vfs.File
-	holds *holds
+	holds *holdRegistry
 }
 
-func (f *yieldingFile) WriteAt(p []byte, off int64) (int, error) {
+func (f *reclaimingFile) WriteAt(p []byte, off int64) (int, error) {
 	n, err := f.File.WriteAt(p, off)
-	if errors.Is(err, vfs.ErrNoSpace) && f.holds.giveWay() {
+	if errors.Is(err, vfs.ErrNoSpace) && f.holds.reclaim() {
 		return f.File.WriteAt(p, off)
 	}
 	return n, err
 }
 
-func (f *yieldingFile) Allocate(off, length int64) error {
+func (f *reclaimingFile) Allocate(off, length int64) error {
 	err := f.File.Allocate(off, length)
-	if errors.Is(err, vfs.ErrNoSpace) && f.holds.giveWay() {
+	if errors.Is(err, vfs.ErrNoSpace) && f.holds.reclaim() {
 		return f.File.Allocate(off, length)
 	}
 	return err

@@ -17,22 +17,22 @@ import (
 //	u64       XXH3-64 of all preceding bytes
 const holdsMagic uint64 = 0x31646c686b6f6f72
 
-const holdsHeadBytes = 8 + 16 + 8 + 4
+const holdsHeaderBytes = 8 + 16 + 8 + 4
 
 // holdsFile is a decoded holds file.
 type holdsFile struct {
 	env    journal.EnvID
 	last   TxID
-	starts []heldPoint
-	holds  []heldName
+	starts []exportStart
+	holds  []savedHold
 }
 
-type heldPoint struct {
+type exportStart struct {
 	tx   TxID
 	hash uint64
 }
 
-type heldName struct {
+type savedHold struct {
 	name string
 	tx   TxID // the hold had advanced at least this far
 }
@@ -53,23 +53,23 @@ func appendHolds(dst []byte, f holdsFile) []byte {
 // decodeHolds is the inverse of appendHolds. Its errors have type corruption.
 func decodeHolds(b []byte) (holdsFile, error) {
 	le, end := binary.LittleEndian, len(b)-8
-	if end < holdsHeadBytes || le.Uint64(b) != holdsMagic || le.Uint64(b[end:]) != xxh3.Hash(b[:end]) {
-		return holdsFile{}, damage("not a file of holds")
+	if end < holdsHeaderBytes || le.Uint64(b) != holdsMagic || le.Uint64(b[end:]) != xxh3.Hash(b[:end]) {
+		return holdsFile{}, corruption("not a file of holds")
 	}
 	f := holdsFile{env: journal.EnvID(b[8:24]), last: TxID(le.Uint64(b[24:]))}
-	starts, rest := le.Uint32(b[32:]), b[holdsHeadBytes:end]
+	starts, rest := le.Uint32(b[32:]), b[holdsHeaderBytes:end]
 	for ; starts > 0 && len(rest) >= 16; starts, rest = starts-1, rest[16:] {
-		f.starts = append(f.starts, heldPoint{TxID(le.Uint64(rest)), le.Uint64(rest[8:])})
+		f.starts = append(f.starts, exportStart{TxID(le.Uint64(rest)), le.Uint64(rest[8:])})
 	}
 	for len(rest) >= 10 {
 		n := 10 + int(le.Uint16(rest[8:]))
 		if n > len(rest) {
 			break
 		}
-		f.holds, rest = append(f.holds, heldName{string(rest[10:n]), TxID(le.Uint64(rest))}), rest[n:]
+		f.holds, rest = append(f.holds, savedHold{string(rest[10:n]), TxID(le.Uint64(rest))}), rest[n:]
 	}
 	if starts > 0 || len(rest) > 0 {
-		return holdsFile{}, damage("it ends early")
+		return holdsFile{}, corruption("it ends early")
 	}
 	return f, nil
 }

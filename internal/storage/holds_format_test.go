@@ -9,7 +9,7 @@ import (
 )
 
 func FuzzDecodeHolds(f *testing.F) {
-	whole := appendHolds(nil, holdsFile{last: 9, starts: []heldPoint{{7, 8}}, holds: []heldName{{"12/s3", 5}}})
+	whole := appendHolds(nil, holdsFile{last: 9, starts: []exportStart{{7, 8}}, holds: []savedHold{{"12/s3", 5}}})
 	f.Add(whole[:len(whole)-8])
 	f.Fuzz(func(t *testing.T, body []byte) {
 		b := binary.LittleEndian.AppendUint64(bytes.Clone(body), xxh3.Hash(body))

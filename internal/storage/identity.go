@@ -25,8 +25,8 @@ const backupDir = "backup"
 // Identity returns the environment's identity, which does not change while it is open.
 func (e *Env) Identity() Identity {
 	h := header{version: plainVersion, env: e.id}
-	if e.vault != nil {
-		h.version, h.algorithm = FormatVersion, e.vault.algorithm
+	if e.keyCache != nil {
+		h.version, h.algorithm = FormatVersion, e.keyCache.algorithm
 	}
 	return h.identity()
 }
@@ -49,7 +49,7 @@ func (i Identity) Check() error {
 	return nil
 }
 
-func decodeExported(b []byte) (header, error) {
+func decodeExportedHeader(b []byte) (header, error) {
 	h, err := decodeHeader(b)
 	if newer, ok := errors.AsType[*NewerFormatError](err); ok {
 		newer.Dir = backupDir

@@ -48,20 +48,20 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	out, err := child.StdoutPipe()
 	must(t, err)
 	must(t, child.Start())
-	_, err = fmt.Fprintf(in, "%s\n", hex.EncodeToString(masked(append(bytes.Clone(marker), key...))))
+	_, err = fmt.Fprintf(in, "%s\n", hex.EncodeToString(xorMask(append(bytes.Clone(marker), key...))))
 	must(t, err)
 
 	lines := bufio.NewScanner(out)
-	said := waitFor(lines, "busy")
-	if hits := inMemory(t, child.Process.Pid, marker); said != "" || hits == 0 {
-		t.Errorf("found the marker %d times while a transaction is open, want at least once: %s", hits, said)
+	output := waitFor(lines, "busy")
+	if hits := countInMemory(t, child.Process.Pid, marker); output != "" || hits == 0 {
+		t.Errorf("found the marker %d times while a transaction is open, want at least once: %s", hits, output)
 	}
 	_, err = fmt.Fprintln(in, "go on")
 	must(t, err)
-	said = waitFor(lines, "idle")
+	output = waitFor(lines, "idle")
 	for name, what := range map[string][]byte{"text": marker, "key": key} {
-		if hits := inMemory(t, child.Process.Pid, what); said != "" || hits > 0 {
-			t.Errorf("%d memory locations of the idle process contain the %s: %s", hits, name, said)
+		if hits := countInMemory(t, child.Process.Pid, what); output != "" || hits > 0 {
+			t.Errorf("%d memory locations of the idle process contain the %s: %s", hits, name, output)
 		}
 	}
 	must(t, in.Close())
@@ -74,7 +74,7 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 
 // waitFor reads lines until one equals want, and returns "". If there is no such line, it returns
 // the output that it read.
-func waitFor(lines *bufio.Scanner, want string) (said string) {
+func waitFor(lines *bufio.Scanner, want string) (output string) {
 	var all []string
 	for lines.Scan() {
 		if lines.Text() == want {
@@ -85,7 +85,7 @@ func waitFor(lines *bufio.Scanner, want string) (said string) {
 	return "ended after " + strings.Join(all, "\n")
 }
 
-func masked(b []byte) []byte {
+func xorMask(b []byte) []byte {
 	for i := range b {
 		b[i] ^= idleMask
 	}
@@ -103,7 +103,7 @@ func idleChild(t *testing.T, dir string) {
 	must(t, err)
 	marker := given[:24] // stays masked
 	key := [secret.KeyBytes]byte(given[24:])
-	masked(key[:])
+	xorMask(key[:])
 	sealed, err := secret.Seal(&key, rand.Reader, secret.Options{})
 	must(t, err)
 	env, err := storage.Open(storage.Options{
@@ -158,7 +158,7 @@ func idleChild(t *testing.T, dir string) {
 }
 
 // countInMemory counts the occurrences of pattern in the writable memory of process pid.
-func inMemory(t *testing.T, pid int, what []byte) (hits int) {
+func countInMemory(t *testing.T, pid int, pattern []byte) (hits int) {
 	t.Helper()
 	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
 	must(t, err)
@@ -168,14 +168,14 @@ func inMemory(t *testing.T, pid int, what []byte) (hits int) {
 	read := int64(0)
 	for line := range strings.Lines(string(maps)) {
 		var from, to int64
-		var rights string
-		if n, _ := fmt.Sscanf(line, "%x-%x %s", &from, &to, &rights); n != 3 || !strings.HasPrefix(rights, "rw") {
+		var perms string
+		if n, _ := fmt.Sscanf(line, "%x-%x %s", &from, &to, &perms); n != 3 || !strings.HasPrefix(perms, "rw") {
 			continue
 		}
 		b := make([]byte, to-from)
 		n, _ := mem.ReadAt(b, from) // regions that were never touched cannot be read
 		read += int64(n)
-		hits += bytes.Count(b[:n], what)
+		hits += bytes.Count(b[:n], pattern)
 	}
 	if read < 1<<20 {
 		t.Fatalf("only %d bytes of the process could be read", read)

@@ -32,11 +32,11 @@ const (
 	imagesEnvOff   = 16 // 16 bytes, environment ID
 	imagesTxOff    = 32 // u64, the transaction whose state the flush writes
 	// u64, hash of the previous batch in the file, or 0; exposes stale batches in a reused file
-	imagesPrevOff   = 40
-	imagesBytesOff  = 48 // u64, total size of the images
-	imagesCountOff  = 56 // u32, number of images
-	imagesHeadBytes = 64
-	imageEntryBytes = 12 // u64 page number, u32 page count
+	imagesPrevOff     = 40
+	imagesBytesOff    = 48 // u64, total size of the images
+	imagesCountOff    = 56 // u32, number of images
+	imagesHeaderBytes = 64
+	imageEntryBytes   = 12 // u64 page number, u32 page count
 )
 
 // An image locates the copy of one page or overflow run, either in dataFile.sealed or in an image
@@ -51,7 +51,7 @@ type image struct {
 // imageStore manages the two image files. Batches are appended to the current file, which is
 // rewound once all its pages are durable in the data file. While they are not, a flush switches to
 // the other file if that one is free.
-type images struct {
+type imageStore struct {
 	opts    *Options
 	env     journal.EnvID
 	tx      TxID // the transaction being flushed
@@ -70,8 +70,8 @@ type imageFile struct {
 }
 
 // openImages opens the existing image files and indexes their images for recovery.
-func openImages(opts *Options, env journal.EnvID) (*images, error) {
-	s := &images{opts: opts, env: env, found: map[page.No]image{}}
+func openImages(opts *Options, env journal.EnvID) (*imageStore, error) {
+	s := &imageStore{opts: opts, env: env, found: map[page.No]image{}}
 	mode := vfs.Write
 	if opts.ReadOnly {
 		mode = 0
@@ -94,11 +94,11 @@ func openImages(opts *Options, env journal.EnvID) (*images, error) {
 
 // keepForRecovery is an imageFile.upTo that prevents images from being overwritten before recovery
 // is complete.
-const neverFree = ^TxID(0)
+const keepForRecovery = ^TxID(0)
 
 // finishRecovery frees both files. It is called once the recovered state is durable in the data
 // file.
-func (s *images) recovered() {
+func (s *imageStore) finishRecovery() {
 	s.found = nil
 	for i := range s.files {
 		s.files[i].reset()
@@ -111,7 +111,7 @@ func (f *imageFile) reset() { f.off, f.prev = 0, 0 }
 
 // begin chooses the file for a flush up to transaction upTo. The data file is durable up to
 // transaction synced.
-func (s *images) begin(synced, upTo TxID) {
+func (s *imageStore) begin(synced, upTo TxID) {
 	other := 1 - s.current
 	switch {
 	case s.files[s.current].upTo <= synced:
@@ -127,27 +127,27 @@ func (s *images) begin(synced, upTo TxID) {
 // canRewind reports whether the current file holds only images written since recovery. These are
 // obsolete once the data file is synced, so the file can be rewound if the disk is too full to
 // extend it.
-func (s *images) canBeginAnew() bool {
+func (s *imageStore) canRewind() bool {
 	f := &s.files[s.current]
-	return f.off > 0 && f.upTo != neverFree
+	return f.off > 0 && f.upTo != keepForRecovery
 }
 
-func (s *images) beginAnew() { s.files[s.current].reset() }
+func (s *imageStore) rewind() { s.files[s.current].reset() }
 
 // hasSpace reports whether the current file can be extended to the size of the largest batch. It
 // allocates that space.
-func (s *images) hasRoom() bool {
+func (s *imageStore) hasSpace() bool {
 	f := s.files[s.current].file
 	return f != nil && f.Allocate(0, imagesBytesMax+pageBytes) == nil
 }
 
 // write durably appends a batch. entries locates the images in sealed.
-func (s *images) write(of []image, sealed []byte) error {
+func (s *imageStore) write(entries []image, sealed []byte) error {
 	f := &s.files[s.current]
 	if err := s.create(f); err != nil {
 		return err
 	}
-	s.batch = s.appendBatch(s.batch[:0], f.prev, of, sealed)
+	s.batch = s.appendBatch(s.batch[:0], f.prev, entries, sealed)
 	if err := f.file.Allocate(f.off, int64(len(s.batch))); err != nil {
 		return fmt.Errorf("extend %s: %w", imageNames[s.current], err)
 	}
@@ -155,7 +155,7 @@ func (s *images) write(of []image, sealed []byte) error {
 		return fmt.Errorf("write %s: %w", imageNames[s.current], err)
 	}
 	if err := f.file.Sync(); err != nil {
-		return fmt.Errorf("sync %s: %w", imageNames[s.current], noRetry{err})
+		return fmt.Errorf("sync %s: %w", imageNames[s.current], permanentError{err})
 	}
 	f.off += int64(len(s.batch))
 	f.prev = binary.LittleEndian.Uint64(s.batch[imagesHashOff:])
@@ -167,7 +167,7 @@ func (s *images) write(of []image, sealed []byte) error {
 
 // create creates the image files if f does not exist. It creates both, because the disk may be full
 // by the time that the second one is needed.
-func (s *images) create(f *imageFile) error {
+func (s *imageStore) create(f *imageFile) error {
 	if f.file != nil {
 		return nil
 	}
@@ -180,22 +180,22 @@ func (s *images) create(f *imageFile) error {
 			return fmt.Errorf("create %s: %w", name, err)
 		}
 		s.files[i].file = file
-		if err := file.Allocate(0, imagesKeptBytes); err != nil {
+		if err := file.Allocate(0, imageFileBytesMin); err != nil {
 			return fmt.Errorf("extend %s: %w", name, err)
 		}
 		if err := file.Sync(); err != nil {
-			return fmt.Errorf("sync %s: %w", name, forGood(err))
+			return fmt.Errorf("sync %s: %w", name, asPermanent(err))
 		}
 	}
 	if err := s.opts.FS.SyncDir(s.opts.Dir); err != nil {
-		return fmt.Errorf("sync directory: %w", noRetry{err})
+		return fmt.Errorf("sync directory: %w", permanentError{err})
 	}
 	return nil
 }
 
 // appendBatch appends an encoded batch, whose size is a whole number of pages, to dst.
-func (s *images) appendBatch(dst []byte, prev uint64, of []image, sealed []byte) []byte {
-	head := imagesHead(len(of))
+func (s *imageStore) appendBatch(dst []byte, prev uint64, entries []image, sealed []byte) []byte {
+	head := imagesDataOff(len(entries))
 	base := len(dst)
 	dst = append(dst, make([]byte, head)...)
 	b := dst[base:]
@@ -203,13 +203,13 @@ func (s *images) appendBatch(dst []byte, prev uint64, of []image, sealed []byte)
 	copy(b[imagesEnvOff:], s.env[:])
 	binary.LittleEndian.PutUint64(b[imagesTxOff:], uint64(s.tx))
 	binary.LittleEndian.PutUint64(b[imagesPrevOff:], prev)
-	binary.LittleEndian.PutUint32(b[imagesCountOff:], uint32(len(of)))
-	for i, m := range of {
-		entry := b[imagesHeadBytes+i*imageEntryBytes:]
+	binary.LittleEndian.PutUint32(b[imagesCountOff:], uint32(len(entries)))
+	for i, m := range entries {
+		entry := b[imagesHeaderBytes+i*imageEntryBytes:]
 		binary.LittleEndian.PutUint64(entry, uint64(m.no))
 		binary.LittleEndian.PutUint32(entry[8:], uint32(m.pages))
 	}
-	for _, m := range of {
+	for _, m := range entries {
 		dst = append(dst, sealed[m.at:m.at+int64(m.pages)*pageBytes]...)
 	}
 	b = dst[base:] // append may have reallocated dst
@@ -219,12 +219,12 @@ func (s *images) appendBatch(dst []byte, prev uint64, of []image, sealed []byte)
 }
 
 // imagesDataOff returns the offset of the first image in a batch of count images.
-func imagesHead(count int) int {
-	return (imagesHeadBytes + count*imageEntryBytes + pageBytes - 1) / pageBytes * pageBytes
+func imagesDataOff(count int) int {
+	return (imagesHeaderBytes + count*imageEntryBytes + pageBytes - 1) / pageBytes * pageBytes
 }
 
 // scan indexes the images in both files. Images in later batches supersede earlier ones.
-func (s *images) scan() error {
+func (s *imageStore) scan() error {
 	newest := map[page.No]TxID{}
 	for i := range s.files {
 		if s.files[i].file == nil {
@@ -239,7 +239,7 @@ func (s *images) scan() error {
 
 // scanFile indexes the images in file i that are not older than the ones already indexed, and
 // positions the file after its last valid batch.
-func (s *images) scanFile(i int, newest map[page.No]TxID) error {
+func (s *imageStore) scanFile(i int, newest map[page.No]TxID) error {
 	f := &s.files[i]
 	size, err := f.file.Size()
 	if err != nil {
@@ -263,7 +263,7 @@ func (s *images) scanFile(i int, newest map[page.No]TxID) error {
 			s.tx, s.current = b.tx, i
 		}
 		f.off += b.bytes
-		f.prev, f.upTo = b.hash, neverFree
+		f.prev, f.upTo = b.hash, keepForRecovery
 	}
 }
 
@@ -277,8 +277,8 @@ type imageBatch struct {
 
 // readBatch reads the batch at off. If there is no valid batch, it returns the zero imageBatch and
 // no error. It returns a *NewerFormatError for a batch in a newer format.
-func (s *images) readBatch(f vfs.File, off, size int64) (imageBatch, error) {
-	var head [imagesHeadBytes]byte
+func (s *imageStore) readBatch(f vfs.File, off, size int64) (imageBatch, error) {
+	var head [imagesHeaderBytes]byte
 	if size-off < pageBytes {
 		return imageBatch{}, nil
 	}
@@ -286,12 +286,12 @@ func (s *images) readBatch(f vfs.File, off, size int64) (imageBatch, error) {
 		return imageBatch{}, err
 	}
 	magic := binary.LittleEndian.Uint64(head[:])
-	later := magic>>56 > imagesVersion && magic>>56 <= '9' && (magic^imagesMagic)<<8 == 0
-	if magic != imagesMagic && !later || !later && journal.EnvID(head[imagesEnvOff:imagesEnvOff+16]) != s.env {
+	newerVersion := magic>>56 > imagesVersion && magic>>56 <= '9' && (magic^imagesMagic)<<8 == 0
+	if magic != imagesMagic && !newerVersion || !newerVersion && journal.EnvID(head[imagesEnvOff:imagesEnvOff+16]) != s.env {
 		return imageBatch{}, nil
 	}
-	batch, err := s.readWhole(f, head[:], off, size)
-	if !later || err != nil {
+	batch, err := s.readBatchBody(f, head[:], off, size)
+	if !newerVersion || err != nil {
 		return batch, err
 	}
 	if batch.bytes > 0 { // the batch is valid in the current format, so only its magic is corrupt
@@ -301,13 +301,13 @@ func (s *images) readBatch(f vfs.File, off, size int64) (imageBatch, error) {
 }
 
 // readBatchBody reads and decodes the whole batch whose header is head.
-func (s *images) readWhole(f vfs.File, head []byte, off, size int64) (imageBatch, error) {
+func (s *imageStore) readBatchBody(f vfs.File, head []byte, off, size int64) (imageBatch, error) {
 	count := binary.LittleEndian.Uint32(head[imagesCountOff:])
 	bytes := binary.LittleEndian.Uint64(head[imagesBytesOff:])
-	if uint64(count)*pageBytes > bytes || bytes > uint64(size-off) || int64(imagesHead(int(count))) > size-off-int64(bytes) {
+	if uint64(count)*pageBytes > bytes || bytes > uint64(size-off) || int64(imagesDataOff(int(count))) > size-off-int64(bytes) {
 		return imageBatch{}, nil
 	}
-	whole := make([]byte, imagesHead(int(count))+int(bytes))
+	whole := make([]byte, imagesDataOff(int(count))+int(bytes))
 	if _, err := f.ReadAt(whole, off); err != nil {
 		return imageBatch{}, err
 	}
@@ -324,9 +324,9 @@ func decodeBatch(b []byte, count int) imageBatch {
 		tx: TxID(binary.LittleEndian.Uint64(b[imagesTxOff:])), bytes: int64(len(b)),
 		hash: binary.LittleEndian.Uint64(b[imagesHashOff:]), prev: binary.LittleEndian.Uint64(b[imagesPrevOff:]),
 	}
-	at := int64(imagesHead(count))
+	at := int64(imagesDataOff(count))
 	for i := range count {
-		entry := b[imagesHeadBytes+i*imageEntryBytes:]
+		entry := b[imagesHeaderBytes+i*imageEntryBytes:]
 		pages := binary.LittleEndian.Uint32(entry[8:])
 		batch.images = append(batch.images, image{no: page.No(binary.LittleEndian.Uint64(entry)), pages: int(pages), at: at})
 		at += int64(pages) * pageBytes
@@ -338,7 +338,7 @@ func decodeBatch(b []byte, count int) imageBatch {
 }
 
 // read fills p with the image that recovery found of page no.
-func (s *images) read(p []byte, no page.No) (found bool, err error) {
+func (s *imageStore) read(p []byte, no page.No) (found bool, err error) {
 	m, found := s.found[no]
 	if !found || m.pages*pageBytes != len(p) {
 		return false, nil
@@ -349,7 +349,7 @@ func (s *images) read(p []byte, no page.No) (found bool, err error) {
 	return true, nil
 }
 
-func (s *images) close() error {
+func (s *imageStore) close() error {
 	var err error
 	for _, f := range s.files {
 		if f.file != nil {

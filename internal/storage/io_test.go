@@ -31,14 +31,14 @@ func eventsOf(env *storage.Env, after uint64) string {
 }
 
 // Creating, committing, flushing and syncing record exactly these events.
-func TestIO_OfAKnownLoad(t *testing.T) {
+func TestIO_RecordsExpectedEvents(t *testing.T) {
 	storagetest.PlainOnly(t, "encrypted environments also write page images")
 	opts := storagetest.Options(memfs.New())
 	env := storagetest.OpenWith(t, opts)
-	f := func(what string, act func() error, want string) {
+	f := func(what string, op func() error, want string) {
 		t.Helper()
 		last := env.IO().Last()
-		must(t, act())
+		must(t, op())
 		if diff := cmp.Diff(strings.TrimPrefix(want, "\n"), eventsOf(env, last)); diff != "" {
 			t.Errorf("%s: %s", what, diff)
 		}
@@ -88,7 +88,7 @@ Sync header.two 0
 
 // The event totals must match both the environment's own statistics and the operations that the
 // disk saw.
-func TestIO_SumsAreThoseOfStats(t *testing.T) {
+func TestIO_TotalsMatchStats(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	opts := storagetest.Options(disk)
 	w := storagetest.NewWorkload(3)
@@ -176,9 +176,9 @@ func TestIO_RecordsRecovery(t *testing.T) {
 		must(t, put(env, fmt.Sprintf("key %d", i), "value"))
 	}
 	opts.FS = disk.AfterCrash(memfs.SyncedOnly, 0)
-	again := storagetest.OpenWith(t, opts)
-	if got := eventsOf(again, 0); !strings.Contains(got, fmt.Sprintf("Recovery journals %d\n", again.Stats().RecoveredBytes)) ||
-		again.Stats().RecoveredBytes == 0 {
-		t.Errorf("%d bytes recovered; events are\n%s", again.Stats().RecoveredBytes, got)
+	reopened := storagetest.OpenWith(t, opts)
+	if got := eventsOf(reopened, 0); !strings.Contains(got, fmt.Sprintf("Recovery journals %d\n", reopened.Stats().RecoveredBytes)) ||
+		reopened.Stats().RecoveredBytes == 0 {
+		t.Errorf("%d bytes recovered; events are\n%s", reopened.Stats().RecoveredBytes, got)
 	}
 }

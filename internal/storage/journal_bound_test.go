@@ -22,10 +22,10 @@ func journalsMax(opts storage.Options) int64 {
 // totals.
 type hotSet struct {
 	env     *storage.Env
-	bound   int64
-	most    int64
+	limit   int64
+	peak    int64
 	commits int
-	before  *storage.Pending
+	prev    *storage.Pending
 }
 
 // commit makes one pipelined commit and checks the size of the journals.
@@ -41,28 +41,28 @@ func (h *hotSet) commit(t *testing.T, keys int) {
 	}
 	p, err := tx.CommitAsync()
 	must(t, err)
-	must(t, h.before.Wait())
-	h.before = p
+	must(t, h.prev.Wait())
+	h.prev = p
 	h.commits++
-	h.look(t)
+	h.checkJournals(t)
 }
 
-func (h *hotSet) look(t *testing.T) {
+func (h *hotSet) checkJournals(t *testing.T) {
 	t.Helper()
 	j := h.env.Stats().Journals
-	h.most = max(h.most, j.Bytes+j.SpareBytes)
-	if h.most > h.bound {
-		t.Fatalf("after %d commits the journals take %d bytes, want at most %d: %+v", h.commits, h.most, h.bound, j)
+	h.peak = max(h.peak, j.Bytes+j.SpareBytes)
+	if h.peak > h.limit {
+		t.Fatalf("after %d commits the journals take %d bytes, want at most %d: %+v", h.commits, h.peak, h.limit, j)
 	}
 }
 
 // wantCoverage fails the test if the run was too short to be meaningful.
-func (h *hotSet) want(t *testing.T) {
+func (h *hotSet) wantCoverage(t *testing.T) {
 	t.Helper()
-	must(t, h.before.Wait())
+	must(t, h.prev.Wait())
 	s := h.env.Stats()
-	t.Logf("%d commits, %d bytes journaled; at most %d bytes of journals, bound %d", h.commits, s.JournaledBytes, h.most, h.bound)
-	if s.JournaledBytes < 2*h.bound || s.Journals.Recycled == 0 {
+	t.Logf("%d commits, %d bytes journaled; at most %d bytes of journals, bound %d", h.commits, s.JournaledBytes, h.peak, h.limit)
+	if s.JournaledBytes < 2*h.limit || s.Journals.Recycled == 0 {
 		t.Errorf("%d bytes journaled, %d journals recycled: too little to prove anything", s.JournaledBytes, s.Journals.Recycled)
 	}
 }
@@ -84,11 +84,11 @@ func TestJournals_StayBoundedUnderAHotSet(t *testing.T) {
 		commits = 3000
 	}
 	opts := hotSetOptions(memfs.New(memfs.WithoutCrashes()))
-	h := &hotSet{env: storagetest.OpenWith(t, opts), bound: journalsMax(opts)}
+	h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalsMax(opts)}
 	for range commits {
 		h.commit(t, 3)
 	}
-	h.want(t)
+	h.wantCoverage(t)
 }
 
 // TestJournals_StayBoundedOnARealDisk repeats the previous test with real sync latencies.
@@ -98,24 +98,24 @@ func TestJournals_StayBoundedOnARealDisk(t *testing.T) {
 	}
 	opts := hotSetOptions(vfs.OS())
 	opts.Dir = t.TempDir()
-	h := &hotSet{env: storagetest.OpenWith(t, opts), bound: journalsMax(opts)}
+	h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalsMax(opts)}
 	for range 3000 {
 		h.commit(t, 3)
 	}
-	h.want(t)
+	h.wantCoverage(t)
 }
 
 // A long-running reader blocks the flush of any page that it might read from the data file.
 // Journals then grow by the amount committed, and shrink again once the reader closes.
-func TestJournals_GrowWithALongReaderByWhatIsCommitted(t *testing.T) {
+func TestJournals_GrowOnlyByCommitsDuringLongReader(t *testing.T) {
 	commits := 10_000
 	if testing.Short() {
 		commits = 1500
 	}
 	opts := hotSetOptions(memfs.New(memfs.WithoutCrashes()))
-	h := &hotSet{env: storagetest.OpenWith(t, opts), bound: journalsMax(opts)}
+	h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalsMax(opts)}
 	for range 2 {
-		h.bound, h.most = journalsMax(opts), 0
+		h.limit, h.peak = journalsMax(opts), 0
 		for range commits {
 			h.commit(t, 3)
 		}
@@ -123,11 +123,11 @@ func TestJournals_GrowWithALongReaderByWhatIsCommitted(t *testing.T) {
 		must(t, err)
 		value, start := get(t, old, "1"), h.env.Stats().JournaledBytes
 		for range commits {
-			h.bound = journalsMax(opts) + h.env.Stats().JournaledBytes - start + 4096
+			h.limit = journalsMax(opts) + h.env.Stats().JournaledBytes - start + 4096
 			h.commit(t, 3)
 		}
-		if h.most < journalsMax(opts) {
-			t.Errorf("at most %d bytes of journals: the reader held nothing back", h.most)
+		if h.peak < journalsMax(opts) {
+			t.Errorf("at most %d bytes of journals: the reader held nothing back", h.peak)
 		}
 		if got := get(t, old, "1"); got != value {
 			t.Errorf("the reader sees %q, want %q", got, value)
@@ -136,30 +136,30 @@ func TestJournals_GrowWithALongReaderByWhatIsCommitted(t *testing.T) {
 		for range commits {
 			h.commit(t, 3) // the first commits flush and sync the backlog
 		}
-		h.bound, h.most = journalsMax(opts), 0
+		h.limit, h.peak = journalsMax(opts), 0
 		for range commits {
 			h.commit(t, 3)
 		}
 	}
-	h.want(t)
+	h.wantCoverage(t)
 }
 
 // The test makes a hundred updates per second to the same pages for half an hour. That never
 // triggers a flush by memory, and never leaves an idle period that would trigger one.
 func TestJournals_StayBoundedUnderASteadyTrickle(t *testing.T) {
-	span := 30 * time.Minute
+	duration := 30 * time.Minute
 	if testing.Short() {
-		span = 2 * time.Minute
+		duration = 2 * time.Minute
 	}
 	synctest.Test(t, func(t *testing.T) {
 		opts := hotSetOptions(memfs.New(memfs.WithoutCrashes()))
 		opts.FlushEvery, opts.SyncEvery, opts.Now = 0, 0, time.Now // the defaults
-		h := &hotSet{env: storagetest.OpenWith(t, opts), bound: journalsMax(opts)}
-		for began := time.Now(); time.Since(began) < span; {
+		h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalsMax(opts)}
+		for began := time.Now(); time.Since(began) < duration; {
 			h.commit(t, 8)
 			time.Sleep(10 * time.Millisecond) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
 		}
-		h.want(t)
+		h.wantCoverage(t)
 		must(t, h.env.Close())
 	})
 }

@@ -78,13 +78,13 @@ func TestRead_AllocatesNothingOnceWarm(t *testing.T) {
 
 // A write transaction caches its catalog lookups, including misses. Creating or dropping a
 // structure must update that cache.
-func TestWrite_FindsWhatItLookedUpBefore(t *testing.T) {
+func TestWrite_InvalidatesCachedLookups(t *testing.T) {
 	env := storagetest.Open(t, memfs.New())
-	want := func(tx storage.Tx, there bool) {
+	want := func(tx storage.Tx, exists bool) {
 		t.Helper()
 		for range 2 {
-			if _, ok := tx.Tree("tree"); ok != there {
-				t.Errorf("transaction %d finds a tree: %v, want %v", tx.ID(), ok, there)
+			if _, ok := tx.Tree("tree"); ok != exists {
+				t.Errorf("transaction %d finds a tree: %v, want %v", tx.ID(), ok, exists)
 			}
 			if _, ok := tx.FixedTree("tree"); ok {
 				t.Errorf("transaction %d finds the tree as a fixed-size tree", tx.ID())

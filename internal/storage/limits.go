@@ -16,11 +16,11 @@ const (
 	runBytesMax = 1 << 20
 	// flushGrowthDivisor sets the deadline of a paced flush: it must finish before new changes
 	// reach the flush threshold divided by this number. Pacing costs that much extra memory.
-	flushGrowthPart = 4
+	flushGrowthDivisor = 4
 	// flushPauseMax limits the total time for which a paced flush pauses, in steps of
 	// flushPauseStep. It is far below Options.OldReaderAfter, because the flush holds a snapshot.
-	flushRestMax  = 5 * time.Second
-	flushRestStep = 4 * time.Millisecond
+	flushPauseMax  = 5 * time.Second
+	flushPauseStep = 4 * time.Millisecond
 	// growPagesMin is the size of a new data file in pages: 256 KiB, so that small environments
 	// stay small.
 	growPagesMin = 32
@@ -30,8 +30,8 @@ const (
 	// The space reserved for deleting transactions is the data file size divided by
 	// deleteReserveDivisor, capped by Options.DeleteReserveBytesMax. deleteReservePagesMin is its
 	// minimum: 256 KiB, enough for the first tombstones.
-	keptPagesPart = 8
-	keptPagesMin  = 32
+	deleteReserveDivisor  = 8
+	deleteReservePagesMin = 32
 	// poolBytesMax is the default of Options.PoolBytesMax.
 	poolBytesMax = 64 << 20
 	// framesKeptMax is the largest capacity, in entries, that a frameCache keeps for the next
@@ -42,8 +42,8 @@ const (
 	imagesBytesMax = 8 << 20
 	// imageFileBytesMin is the preallocated size of an image file. It lets a flush proceed on a
 	// full disk, in batches of lowSpaceBatchBytesMax.
-	imagesKeptBytes = 256 << 10
-	shortBytesMax   = imagesKeptBytes / 2
+	imageFileBytesMin     = 256 << 10
+	lowSpaceBatchBytesMax = imageFileBytesMin / 2
 	// txPageBytesMax is the default of Options.TxPageBytesMax.
 	txPageBytesMax = 256 << 20 >> (2 * (64 - strconv.IntSize) / 32)
 	// pulseBytes is the default of Options.PulseBytes.
@@ -53,13 +53,13 @@ const (
 	replayBytesMax = 256 << 20
 	// copyBatchDivisor limits one transaction of Copy to about MaxUnflushedBytes divided by it, 4
 	// MiB by default. Commits are then cheap, and the copy can be stopped between them.
-	copyBatchPart = 256
+	copyBatchDivisor = 256
 	// copyPinnedDivisor ends a transaction of Copy when either side has pinned TxPageBytesMax
 	// divided by it.
-	copyHeldPart = 4
+	copyPinnedDivisor = 4
 	// copySyncDivisor makes Copy flush and sync after MaxUnflushedBytes divided by it, 64 MiB by
 	// default.
-	copySyncPart = 16
+	copySyncDivisor = 16
 	// smallTxPages is the approximate number of pages changed by a transaction that stores one
 	// document.
 	smallTxPages = 8
@@ -74,7 +74,7 @@ const (
 	exportStartsMax = 1024
 	// heldSpaceDivisor limits a hold to the available disk space divided by it. Other environments
 	// on the same disk cannot revoke the hold when they run out of space.
-	heldRoomPart = 4
+	heldSpaceDivisor = 4
 	// problemsMax limits the number of problems that Check yields.
 	problemsMax = 1000
 )

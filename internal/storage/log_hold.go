@@ -13,13 +13,13 @@ import (
 // Options.HeldLogBytesMax, so a backup never causes a database to refuse writes. A LogHold is safe
 // for concurrent use.
 type LogHold struct {
-	holds *holds
+	holds *holdRegistry
 	name  string // empty for the hold of an Export, which is not persisted
 
 	// The fields below are guarded by holdRegistry.mu.
-	at     journal.Start    // its Position is at or before the next record
-	recent [2]journal.Start // positions after the last two records read, so that Advance need not reread them
-	ended  string           // why the hold has ended; empty while it is active
+	at        journal.Start    // its Position is at or before the next record
+	recent    [2]journal.Start // positions after the last two records read, so that Advance need not reread them
+	endReason string           // why the hold has ended; empty while it is active
 }
 
 // HoldLog retains the log after the given point until the hold is advanced or released, even across
@@ -34,13 +34,13 @@ func (e *Env) HoldLog(name string, after LogPoint) (*LogHold, error) {
 	if len(name) == 0 || len(name) > NameBytesMax {
 		return nil, &NameError{Bytes: len(name)}
 	}
-	if err := e.unlessClosed(e.Failed); err != nil {
+	if err := e.runIfWritable(e.Failed); err != nil {
 		return nil, err
 	}
 	hold := e.holds.add(journal.Start{}) // retains all journals during the search
 	at, err := e.findInLog(after)
 	if err == nil {
-		err = e.holds.name(hold, name, at)
+		err = e.holds.persist(hold, name, at)
 	}
 	if err != nil {
 		return nil, errors.Join(err, hold.Release())
@@ -65,10 +65,10 @@ func (e *Env) findInLog(p LogPoint) (journal.Start, error) {
 		}
 		at = f.At()
 	}
-	return at, checkAt(at, p)
+	return at, checkSameHistory(at, p)
 }
 
-func checkAt(at journal.Start, p LogPoint) error {
+func checkSameHistory(at journal.Start, p LogPoint) error {
 	if at.Tx != uint64(p.Tx) || at.Hash != p.Hash {
 		return &LogGoneError{After: p, Diverged: true, Reason: "the database has another history, as after older files were put back"}
 	}
@@ -115,7 +115,7 @@ func (h *LogHold) Records() iter.Seq2[LogRecord, error] {
 		for f.At().Tx < uint64(last) {
 			header, record, err := f.Next()
 			if err != nil {
-				yield(LogRecord{}, h.explain(f.At(), err))
+				yield(LogRecord{}, h.readError(f.At(), err))
 				return
 			}
 			h.holds.mu.Lock()
@@ -134,18 +134,18 @@ func (h *LogHold) follow() (f *journal.Follower, last TxID, err error) {
 	defer h.holds.mu.Unlock()
 	e := h.holds.env
 	snap := e.chain.current.Load()
-	if err := h.endedLocked(); err != nil {
+	if err := h.errLocked(); err != nil {
 		return nil, 0, err
 	}
 	return journal.Follow(e.journalOptions(e.id), h.at, snap.end), snap.tx, nil
 }
 
-func (h *LogHold) endedLocked() error {
+func (h *LogHold) errLocked() error {
 	switch {
 	case h.holds.closed:
 		return &ClosedError{Dir: h.holds.env.opts.Dir}
-	case h.ended != "":
-		return &LogGoneError{After: pointAt(h.at), Reason: h.ended}
+	case h.endReason != "":
+		return &LogGoneError{After: pointAt(h.at), Reason: h.endReason}
 	}
 	return nil
 }
@@ -154,10 +154,10 @@ func pointAt(at journal.Start) LogPoint { return LogPoint{Tx: TxID(at.Tx), Hash:
 
 // readError converts err, the error from reading the record after at, into the error for the
 // caller.
-func (h *LogHold) explain(at journal.Start, err error) error {
+func (h *LogHold) readError(at journal.Start, err error) error {
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()
-	if ended := h.endedLocked(); ended != nil {
+	if ended := h.errLocked(); ended != nil {
 		return ended
 	}
 	if errors.Is(err, journal.ErrNoSuccessor) {
@@ -177,14 +177,14 @@ func (h *LogHold) Advance(to LogPoint) error {
 	if uint64(to.Tx) < f.At().Tx {
 		return nil
 	}
-	at, known := h.recall(to.Tx)
+	at, known := h.findRecent(to.Tx)
 	if !known {
 		if err := f.Skip(uint64(min(to.Tx, last))); err != nil {
-			return h.explain(f.At(), err)
+			return h.readError(f.At(), err)
 		}
 		at = f.At()
 	}
-	if err := checkAt(at, to); err != nil {
+	if err := checkSameHistory(at, to); err != nil {
 		return err
 	}
 	h.holds.mu.Lock()
@@ -192,10 +192,10 @@ func (h *LogHold) Advance(to LogPoint) error {
 	if at.Tx > h.at.Tx {
 		h.at = at
 	}
-	return h.endedLocked()
+	return h.errLocked()
 }
 
-func (h *LogHold) recall(tx TxID) (journal.Start, bool) {
+func (h *LogHold) findRecent(tx TxID) (journal.Start, bool) {
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()
 	for _, at := range h.recent {
@@ -212,7 +212,7 @@ func (h *LogHold) HeldBytes() int64 {
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()
 	last := h.holds.env.chain.current.Load()
-	if h.endedLocked() != nil || h.at.Tx == uint64(last.tx) {
+	if h.errLocked() != nil || h.at.Tx == uint64(last.tx) {
 		return 0
 	}
 	return h.holds.log.BytesBetween(h.at.Position, last.end)
@@ -221,8 +221,8 @@ func (h *LogHold) HeldBytes() int64 {
 // DescendsFrom reports whether the environment's history is known to include start, the start point
 // of an earlier export. Only then do the pages newer than start form a valid incremental backup: if
 // older files were restored in the meantime, the same IDs denote different transactions.
-func (e *Env) Continues(start LogPoint) bool {
+func (e *Env) DescendsFrom(start LogPoint) bool {
 	e.holds.mu.Lock()
 	defer e.holds.mu.Unlock()
-	return slices.Contains(e.holds.starts, heldPoint{start.Tx, start.Hash})
+	return slices.Contains(e.holds.exportStarts, exportStart{start.Tx, start.Hash})
 }

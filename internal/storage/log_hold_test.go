@@ -15,9 +15,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-func asItIs(*storage.Options) {}
+func defaultOptions(*storage.Options) {}
 
-func (b *backedUp) hold(name string) *storage.LogHold {
+func (b *backupFixture) hold(name string) *storage.LogHold {
 	b.t.Helper()
 	b.shipped = b.env.LastCommit()
 	hold, err := b.env.HoldLog(name, b.shipped)
@@ -26,7 +26,7 @@ func (b *backedUp) hold(name string) *storage.LogHold {
 }
 
 // journalsAfterSync flushes and syncs, and returns the number of journals still in use.
-func (b *backedUp) settledJournals() int {
+func (b *backupFixture) journalsAfterSync() int {
 	b.t.Helper()
 	must(b.t, errors.Join(b.env.Flush(), b.env.Sync()))
 	return b.env.Stats().Journals.Files
@@ -45,53 +45,53 @@ func readError(hold *storage.LogHold) (err error) {
 	return err
 }
 
-func TestLogHold_EndsAndJournalsGo(t *testing.T) {
-	for how, end := range map[string]func(*backedUp, *storage.LogHold) error{
-		"advanced": func(b *backedUp, h *storage.LogHold) error { return h.Advance(b.env.LastCommit()) },
-		"released": func(_ *backedUp, h *storage.LogHold) error { return h.Release() },
-		"released after a crash": func(b *backedUp, _ *storage.LogHold) error {
+func TestLogHold_ReleaseRetiresJournals(t *testing.T) {
+	for how, end := range map[string]func(*backupFixture, *storage.LogHold) error{
+		"advanced": func(b *backupFixture, h *storage.LogHold) error { return h.Advance(b.env.LastCommit()) },
+		"released": func(_ *backupFixture, h *storage.LogHold) error { return h.Release() },
+		"released after a crash": func(b *backupFixture, _ *storage.LogHold) error {
 			if b.restart(true); !slices.Equal(b.env.LogHolds(), []string{"a"}) {
 				b.t.Errorf("holds after a crash: %q", b.env.LogHolds())
 			}
 			return b.env.ReleaseLog("a")
 		},
 	} {
-		b := newBackedUp(t, 1, memfs.New(), asItIs)
+		b := newBackupFixture(t, 1, memfs.New(), defaultOptions)
 		hold := b.hold("a")
-		if b.write(12); b.settledJournals() < 3 || hold.HeldBytes() == 0 {
-			t.Fatalf("%d journals with %d bytes are held", b.settledJournals(), hold.HeldBytes())
+		if b.write(12); b.journalsAfterSync() < 3 || hold.HeldBytes() == 0 {
+			t.Fatalf("%d journals with %d bytes are held", b.journalsAfterSync(), hold.HeldBytes())
 		}
 		must(t, end(b, hold))
-		if b.settledJournals() != 1 || hold.HeldBytes() != 0 { // no further commit is needed
-			t.Errorf("%s: %d journals with %d bytes are left", how, b.settledJournals(), hold.HeldBytes())
+		if b.journalsAfterSync() != 1 || hold.HeldBytes() != 0 { // no further commit is needed
+			t.Errorf("%s: %d journals with %d bytes are left", how, b.journalsAfterSync(), hold.HeldBytes())
 		}
 		_, err := b.env.HoldLog("b", b.shipped)
 		wantGone(t, err, false)
 	}
 }
 
-func TestLogHold_GivesWayToItsBound(t *testing.T) {
-	b := newBackedUp(t, 2, memfs.New(), func(o *storage.Options) { o.HeldLogBytesMax = 64 << 10 })
+func TestLogHold_IsRevokedAboveLimit(t *testing.T) {
+	b := newBackupFixture(t, 2, memfs.New(), func(o *storage.Options) { o.HeldLogBytesMax = 64 << 10 })
 	hold := b.hold("a")
 	x, err := b.env.Export()
 	must(t, err)
 	defer x.Close()
-	if b.write(40); b.settledJournals() != 1 {
-		t.Errorf("%d journals are left", b.settledJournals())
+	if b.write(40); b.journalsAfterSync() != 1 {
+		t.Errorf("%d journals are left", b.journalsAfterSync())
 	}
 	wantGone(t, readError(hold), false)
 	for _, err := range x.Tail() {
 		wantGone(t, err, false)
 	}
-	if b.restart(true); len(b.env.LogHolds()) > 0 || !b.env.Continues(x.Start()) {
-		t.Errorf("holds %q; the export is known: %t", b.env.LogHolds(), b.env.Continues(x.Start()))
+	if b.restart(true); len(b.env.LogHolds()) > 0 || !b.env.DescendsFrom(x.Start()) {
+		t.Errorf("holds %q; the export is known: %t", b.env.LogHolds(), b.env.DescendsFrom(x.Start()))
 	}
 }
 
 // The disk has space for the database and the journals between two syncs, but not for all journals.
-func TestLogHold_GivesWayToAFullDisk(t *testing.T) {
+func TestLogHold_IsRevokedOnFullDisk(t *testing.T) {
 	for _, atOpen := range []bool{false, true} {
-		b := newBackedUp(t, 3, memfs.New(), asItIs)
+		b := newBackupFixture(t, 3, memfs.New(), defaultOptions)
 		overwrite := func(times int) {
 			for i := range times {
 				must(t, b.env.Update(func(tx *storage.WriteTx) error {
@@ -101,7 +101,7 @@ func TestLogHold_GivesWayToAFullDisk(t *testing.T) {
 					}
 					return tree.Put([]byte("key"), []byte{byte(i)})
 				}))
-				b.settledJournals()
+				b.journalsAfterSync()
 			}
 		}
 		hold := b.hold("a")
@@ -120,8 +120,8 @@ func TestLogHold_GivesWayToAFullDisk(t *testing.T) {
 	}
 }
 
-func TestHoldLog_KnowsAnotherHistory(t *testing.T) {
-	b := newBackedUp(t, 4, memfs.New(), asItIs)
+func TestHoldLog_DetectsDivergedHistory(t *testing.T) {
+	b := newBackupFixture(t, 4, memfs.New(), defaultOptions)
 	b.hold("a")
 	b.write(3)
 	older := b.disk.AfterCrash(memfs.AllWritten, 1)
@@ -146,7 +146,7 @@ func TestHoldLog_KnowsAnotherHistory(t *testing.T) {
 		}
 		_, err = b.env.HoldLog("a", b.start)
 		wantGone(t, err, true)
-		if b.restart(false); b.env.Continues(b.start) {
+		if b.restart(false); b.env.DescendsFrom(b.start) {
 			t.Errorf("older files claim to descend from a later export; newer holds file: %t", newerFile)
 		}
 		must(t, b.env.Close())
@@ -155,7 +155,7 @@ func TestHoldLog_KnowsAnotherHistory(t *testing.T) {
 
 func TestLogHold_SurvivesAPowerCutAtEachStep(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	b := newBackedUp(t, 5, memfs.New(memfs.Record()), asItIs)
+	b := newBackupFixture(t, 5, memfs.New(memfs.Record()), defaultOptions)
 	b.write(2)
 	b.hold("log")
 	held, first := b.shipped, b.disk.OpCount()
@@ -164,7 +164,7 @@ func TestLogHold_SurvivesAPowerCutAtEachStep(t *testing.T) {
 	b.write(3)
 	must(t, b.env.Close())
 	recorded, modes := b.disk, memfs.CrashModes()
-	for op := first; op < recorded.OpCount(); op += shortly(7, 1) {
+	for op := first; op < recorded.OpCount(); op += ifShort(7, 1) {
 		b.disk, b.shipped = recorded.CrashAt(op, modes[op%len(modes)], uint64(op)), held
 		b.open()
 		b.ship()
@@ -173,16 +173,16 @@ func TestLogHold_SurvivesAPowerCutAtEachStep(t *testing.T) {
 }
 
 // ifShort returns short under -short, and long otherwise.
-func shortly(short, long int) int {
+func ifShort(short, long int) int {
 	if testing.Short() {
 		return short
 	}
 	return long
 }
 
-func TestCompaction_TellsOfUnshippedLog(t *testing.T) {
+func TestCompaction_ReportsUnshippedCommits(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	b := newBackedUp(t, 6, memfs.New(), asItIs)
+	b := newBackupFixture(t, 6, memfs.New(), defaultOptions)
 	b.export()
 	before := b.env.Identity()
 	b.write(4)
@@ -196,15 +196,15 @@ func TestCompaction_TellsOfUnshippedLog(t *testing.T) {
 	must(t, c.Seal(func() error { return nil }))
 	result, err := c.Swap()
 	must(t, errors.Join(err, c.Close()))
-	if b.open(); result.UnshippedCommits != unshipped || len(b.env.LogHolds()) > 0 || b.env.Continues(b.start) || b.env.Identity() == before {
+	if b.open(); result.UnshippedCommits != unshipped || len(b.env.LogHolds()) > 0 || b.env.DescendsFrom(b.start) || b.env.Identity() == before {
 		t.Errorf("%d unshipped commits reported, want %d; holds %q", result.UnshippedCommits, unshipped, b.env.LogHolds())
 	}
 }
 
 // Flushes run in the background here, so the export may read a page while it is being written.
-func TestExport_BesideAWriter(t *testing.T) {
+func TestExport_ConcurrentWithWriter(t *testing.T) {
 	for _, change := range exportKinds {
-		b := newBackedUp(t, 7, memfs.New(memfs.WithoutCrashes()), func(o *storage.Options) {
+		b := newBackupFixture(t, 7, memfs.New(memfs.WithoutCrashes()), func(o *storage.Options) {
 			change(o)
 			o.ManualFlush, o.FlushAboveBytes, o.SyncAboveBytes = false, 16<<10, 64<<10
 		})
@@ -212,7 +212,7 @@ func TestExport_BesideAWriter(t *testing.T) {
 		done := make(chan struct{})
 		writer.Go(func() {
 			defer close(done)
-			for range shortly(20, 600) {
+			for range ifShort(20, 600) {
 				if err := b.work.Commit(b.env); err != nil {
 					t.Error(err)
 					return
@@ -257,15 +257,15 @@ func exportAll(env *storage.Env, from storage.PageNo) (count int, err error) {
 }
 
 // A full Check serves as the oracle for whether a page is in use.
-func TestExport_NamesDamageExactlyWhereCheckDoes(t *testing.T) {
+func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 	for _, kind := range []string{"plain", "encrypted"} {
-		b := newBackedUp(t, 8, memfs.New(), exportKinds[kind])
-		b.write(shortly(25, 150))
+		b := newBackupFixture(t, 8, memfs.New(), exportKinds[kind])
+		b.write(ifShort(25, 150))
 		x, err := b.env.Export()
 		must(t, err)
 		x.Close()
 		unused := 0
-		for no := storage.PageNo(2); no < x.Pages(); no += storage.PageNo(shortly(5, 1)) {
+		for no := storage.PageNo(2); no < x.Pages(); no += storage.PageNo(ifShort(5, 1)) {
 			if _, err := exportAll(b.env, no); err != nil {
 				// starting inside a run or a section must work too
 				t.Fatalf("%s, from page %d on: %v", kind, no, err)
@@ -280,11 +280,11 @@ func TestExport_NamesDamageExactlyWhereCheckDoes(t *testing.T) {
 				}
 				return nil
 			}))
-			damage, named := errors.AsType[*storage.CorruptError](err)
-			if named != (problem != nil) || named && damage.Page > no || b.env.Failed() != nil {
+			damage, reported := errors.AsType[*storage.CorruptError](err)
+			if reported != (problem != nil) || reported && damage.Page > no || b.env.Failed() != nil {
 				t.Fatalf("%s, page %d: the export says %v, the check %v", kind, no, err, problem)
 			}
-			if !named {
+			if !reported {
 				unused++
 			}
 			b.disk.Corrupt(storagetest.Dir+"/data", func(file []byte) []byte { file[int(no)*page.SizeBytes+100]--; return file })
@@ -295,16 +295,16 @@ func TestExport_NamesDamageExactlyWhereCheckDoes(t *testing.T) {
 	}
 }
 
-func TestAssembly_IsWholeOrNothingAfterAPowerCut(t *testing.T) {
+func TestAssembly_IsAtomicAcrossPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	b := newBackedUp(t, 9, memfs.New(), asItIs)
+	b := newBackupFixture(t, 9, memfs.New(), defaultOptions)
 	b.write(6)
 	b.export()
 	b.write(4)
 	b.ship()
 	recorded, modes := memfs.New(memfs.Record()), memfs.CrashModes()
 	must(t, b.assemble(recorded, len(b.log)))
-	for op := recorded.OpCount(); op > 0; op -= shortly(9, 1) {
+	for op := recorded.OpCount(); op > 0; op -= ifShort(9, 1) {
 		disk := recorded.CrashAt(op, modes[op%len(modes)], uint64(op))
 		if _, err := disk.Stat(storagetest.Dir + "/data"); err != nil {
 			if op == recorded.OpCount() {
@@ -316,14 +316,14 @@ func TestAssembly_IsWholeOrNothingAfterAPowerCut(t *testing.T) {
 	}
 }
 
-func TestAssembly_RefusesWhatDoesNotFit(t *testing.T) {
-	b := newBackedUp(t, 10, memfs.New(), asItIs)
+func TestAssembly_RejectsInvalidInput(t *testing.T) {
+	b := newBackupFixture(t, 10, memfs.New(), defaultOptions)
 	b.export()
 	b.write(4)
 	b.ship()
 	log, header := b.log, b.header
 	flipped := func(b []byte) []byte { b = slices.Clone(b); b[len(b)-1]++; return b }
-	for what, spoil := range map[string]func(){
+	for what, corrupt := range map[string]func(){
 		"a first record is missing": func() { b.log = log[1:] },
 		"a later record is missing": func() { b.log = [][]byte{log[0], log[2]} },
 		"a record is damaged":       func() { b.log = [][]byte{flipped(log[0])} },
@@ -331,7 +331,7 @@ func TestAssembly_RefusesWhatDoesNotFit(t *testing.T) {
 		"the header is damaged":     func() { b.header = flipped(header) },
 	} {
 		b.log, b.header = log, header
-		spoil()
+		corrupt()
 		disk := memfs.New()
 		if err := b.assemble(disk, len(b.log)); !errors.As(err, new(*storage.CorruptError)) || disk.UsedBytes() > 0 {
 			t.Errorf("%s: %v; %d bytes are left", what, err, disk.UsedBytes())

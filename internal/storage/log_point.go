@@ -53,10 +53,10 @@ func (e *Env) LastCommit() LogPoint {
 // Point returns the last commit that tx sees.
 func (tx *ReadTx) Point() LogPoint { return tx.snap.point() }
 
-func (m *mark) point() LogPoint { return LogPoint{Tx: m.tx, Hash: m.hash, Time: timeOf(m.time)} }
+func (m *commitState) point() LogPoint { return LogPoint{Tx: m.tx, Hash: m.hash, Time: timeOf(m.time)} }
 
 // start returns the position at which the log continues after m.
-func (m *mark) start() journal.Start {
+func (m *commitState) start() journal.Start {
 	return journal.Start{Position: m.end, Tx: uint64(m.tx), Hash: m.hash}
 }
 
@@ -77,7 +77,7 @@ func asRecordError(err error) error {
 // the commit time. Releases that predate the time field ignore it.
 const recordStateBytes = btree.StateBytes + 8
 
-func appendRecordState(dst []byte, m *mark) []byte {
+func appendRecordState(dst []byte, m *commitState) []byte {
 	return binary.LittleEndian.AppendUint64(btree.AppendState(dst, m.catalog), uint64(m.time))
 }
 

@@ -15,7 +15,7 @@ import (
 //
 // It returns errors from reading the original and from its data file. It does nothing if the file
 // system cannot punch holes.
-func (c *Compaction) MakeRoom() error {
+func (c *Compaction) DiscardFreePages() error {
 	if err := c.source.discardFree(); err != nil {
 		return fmt.Errorf("give back free pages: %w", err)
 	}
@@ -31,8 +31,8 @@ func (e *Env) discardFree() error {
 	}
 	defer tx.Close()
 	next := tx.nextPage()
-	if behind := e.data.allocated.Load() - int64(next); behind > 0 {
-		if err := e.data.file.Discard(int64(next)*pageBytes, behind*pageBytes); err != nil {
+	if unused := e.data.allocated.Load() - int64(next); unused > 0 {
+		if err := e.data.file.Discard(int64(next)*pageBytes, unused*pageBytes); err != nil {
 			return err
 		}
 	}
@@ -65,7 +65,7 @@ func fillHoles(opts *Options) error {
 	if err == nil {
 		err = f.Allocate(0, size)
 	}
-	if vfs.Passes(err) {
+	if vfs.IsTransient(err) {
 		err = nil
 	}
 	return errors.Join(err, f.Close())

@@ -27,19 +27,19 @@ func (m meteredFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	if err != nil || mode&vfs.Write == 0 {
 		return f, err
 	}
-	within := m.within(name)
-	return &meteredFile{File: f, io: m.io, name: within, writes: writeKind(within)}, nil
+	relName := m.relative(name)
+	return &meteredFile{File: f, io: m.io, name: relName, writeKind: writeKind(relName)}, nil
 }
 
 func (m meteredFS) SyncDir(dir string) error {
-	op := m.io.Begin(iometrics.Sync, m.within(dir), 0)
+	op := m.io.Begin(iometrics.Sync, m.relative(dir), 0)
 	err := m.FS.SyncDir(dir)
 	op.Done(err)
 	return err
 }
 
 // relative returns name relative to the environment's directory.
-func (m meteredFS) within(name string) string {
+func (m meteredFS) relative(name string) string {
 	if name == m.dir {
 		return "."
 	}
@@ -66,13 +66,13 @@ func writeKind(name string) iometrics.Kind {
 // meteredFile is an open file of a meteredFS.
 type meteredFile struct {
 	vfs.File
-	io     *iometrics.Recorder
-	name   string
-	writes iometrics.Kind
+	io        *iometrics.Recorder
+	name      string
+	writeKind iometrics.Kind
 }
 
 func (f *meteredFile) WriteAt(p []byte, off int64) (int, error) {
-	op := f.io.Begin(f.writes, f.name, int64(len(p)))
+	op := f.io.Begin(f.writeKind, f.name, int64(len(p)))
 	n, err := f.File.WriteAt(p, off)
 	op.Done(err)
 	return n, err
@@ -80,8 +80,8 @@ func (f *meteredFile) WriteAt(p []byte, off int64) (int, error) {
 
 func (f *meteredFile) Allocate(off, length int64) error {
 	kind, bytes := iometrics.DataGrow, length
-	if f.writes == iometrics.JournalFill { // the bytes are counted when the zeros are written
-		kind, bytes = f.writes, 0
+	if f.writeKind == iometrics.JournalFill { // the bytes are counted when the zeros are written
+		kind, bytes = f.writeKind, 0
 	}
 	op := f.io.Begin(kind, f.name, bytes)
 	err := f.File.Allocate(off, length)

@@ -41,15 +41,15 @@ func Open(opts Options) (*Env, error) {
 // even if it fails.
 func openLocked(opts Options, lock io.Closer) (*Env, error) {
 	e := &Env{opts: opts, lock: lock, io: iometrics.New(iometrics.Options{Now: opts.Now, SlowAfter: opts.SlowIOAfter})}
-	if !opts.unrecorded {
+	if !opts.unmetered {
 		e.opts.FS = newMeteredFS(&opts, e.io)
 	}
-	e.holds.env, e.holds.fs, e.holds.disk = e, e.opts.FS, opts.FS
-	e.opts.FS = yieldingFS{FS: e.opts.FS, holds: &e.holds}
+	e.holds.env, e.holds.fs, e.holds.rawFS = e, e.opts.FS, opts.FS
+	e.opts.FS = reclaimingFS{FS: e.opts.FS, holds: &e.holds}
 	e.startWatchdog()
 	e.pool.bytesMax = opts.PoolBytesMax
 	e.chain.pool, e.chain.now = &e.pool, opts.Now
-	e.readers.New = func() any { return &ReadTx{env: e, frames: frames{from: &e.frameSource}} }
+	e.readTxPool.New = func() any { return &ReadTx{env: e, frames: frameCache{source: &e.frameSource}} }
 	e.frameSource = frameSource{
 		memory: &heapMemory{}, bytesMax: opts.TxPageBytesMax, cachedBytes: opts.TxCacheBytes, counts: &e.counts,
 	}
@@ -58,7 +58,7 @@ func openLocked(opts Options, lock io.Closer) (*Env, error) {
 		e.pool.secret = e.memory
 	}
 	if err := e.open(); err != nil {
-		return nil, errors.Join(fmt.Errorf("open environment %q: %w", opts.Dir, asDiskFull(err)), e.abandon())
+		return nil, errors.Join(fmt.Errorf("open environment %q: %w", opts.Dir, asDiskFull(err)), e.closeAfterFailedOpen())
 	}
 	e.startBackground()
 	return e, nil
@@ -66,7 +66,7 @@ func openLocked(opts Options, lock io.Closer) (*Env, error) {
 
 // open performs the steps of opening. If it fails, closeAfterFailedOpen undoes the completed steps.
 func (e *Env) open() error {
-	if err := settleSwap(&e.opts); err != nil {
+	if err := recoverSwap(&e.opts); err != nil {
 		return err
 	}
 	exists, err := e.exists()
@@ -107,11 +107,11 @@ func (e *Env) openFiles() (err error) {
 	}
 	h := e.headers.current()
 	e.id = h.env
-	if err := e.unlock(h); err != nil {
+	if err := e.loadKeys(h); err != nil {
 		return err
 	}
-	e.flushed.Store(&h.mark)
-	e.synced.Store(&h.mark)
+	e.flushed.Store(&h.commitState)
+	e.synced.Store(&h.commitState)
 	file, err := e.opts.FS.Open(e.opts.path(dataName), dataMode)
 	if err != nil {
 		return err
@@ -119,7 +119,7 @@ func (e *Env) openFiles() (err error) {
 	if e.data, err = openDataFile(file, h.nextPage, !e.opts.NoMapping); err != nil {
 		return errors.Join(err, file.Close())
 	}
-	if e.vault != nil {
+	if e.keyCache != nil {
 		if err := e.openCrypto(); err != nil {
 			return err
 		}
@@ -129,20 +129,20 @@ func (e *Env) openFiles() (err error) {
 
 // loadKeys checks the encryption options against header h, sets up the keys, and verifies them
 // against the headers' MACs.
-func (e *Env) unlock(h header) error {
-	given := e.opts.Encryption
+func (e *Env) loadKeys(h header) error {
+	encryption := e.opts.Encryption
 	switch {
-	case h.algorithm == 0 && given == nil:
+	case h.algorithm == 0 && encryption == nil:
 		return nil
 	case h.algorithm == 0:
 		return &KeyError{Dir: e.opts.Dir, Reason: "a key was given, but the environment is not encrypted"}
-	case given == nil:
+	case encryption == nil:
 		return &KeyError{Dir: e.opts.Dir, Reason: "the environment is encrypted, and no key was given"}
 	case !h.algorithm.Known():
 		return &NewerFormatError{Dir: e.opts.Dir, Found: h.version, Readable: FormatVersion}
 	}
-	e.vault = newVault(given, h.algorithm, h.env)
-	return e.headers.unlock(e.opts.Dir, e.vault)
+	e.keyCache = newKeyCache(encryption, h.algorithm, h.env)
+	return e.headers.authenticate(e.opts.Dir, e.keyCache)
 }
 
 // openCrypto sets up the nonces and image files for encrypted pages.
@@ -151,13 +151,13 @@ func (e *Env) openCrypto() error {
 	if err != nil {
 		return err
 	}
-	e.data.crypto = &pageCrypto{vault: e.vault, nonces: crypt.NewNonces(e.vault.random), images: images}
-	e.frameSource.vault = e.vault
+	e.data.crypto = &pageCrypto{keyCache: e.keyCache, nonces: crypt.NewNonces(e.keyCache.random), images: images}
+	e.frameSource.keyCache = e.keyCache
 	return nil
 }
 
 // closeAfterFailedOpen closes whatever a failed open has left open.
-func (e *Env) abandon() error {
+func (e *Env) closeAfterFailedOpen() error {
 	e.watchdog.stop()
 	e.chain.close()
 	var err error
@@ -177,7 +177,7 @@ func (e *Env) abandon() error {
 func asDiskFull(err error) error {
 	_, full := errors.AsType[*DiskFullError](err)
 	_, failed := errors.AsType[*FailedError](err)
-	if vfs.Passes(err) && !full && !failed {
+	if vfs.IsTransient(err) && !full && !failed {
 		return &DiskFullError{Err: err}
 	}
 	return err

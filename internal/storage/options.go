@@ -63,7 +63,7 @@ type Options struct {
 	// DeleteReserveBytesMax limits the space in the data file that is reserved for deleting
 	// transactions on a full disk; see WriteTx.UseDeleteReserve. Small files reserve less. The
 	// default is 0.
-	KeptBytesMax int64
+	DeleteReserveBytesMax int64
 
 	// HeldLogBytesMax limits the journals that a LogHold may retain beyond what recovery needs. A
 	// hold is also limited to a quarter of the available disk space. With small values, every
@@ -101,7 +101,7 @@ type Options struct {
 	// then left to calls of Flush and Sync.
 	ManualFlush bool
 
-	unrecorded bool // disables I/O metering, for the benchmark that measures its cost
+	unmetered bool // disables I/O metering, for the benchmark that measures its cost
 }
 
 // withDefaults returns o with the defaults filled in. It panics if a required field is missing.

@@ -14,22 +14,22 @@ import (
 func TestOrder_OfOperations(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	env := storagetest.Open(t, disk)
-	var story []string
-	note := func(what string, act func() error) {
+	var trace []string
+	record := func(what string, op func() error) {
 		t.Helper()
 		before := disk.OpCount()
-		must(t, act())
-		story = append(story, what)
+		must(t, op())
+		trace = append(trace, what)
 		for _, op := range disk.Ops()[before:] {
-			story = append(story, "  "+op.String())
+			trace = append(trace, "  "+op.String())
 		}
 	}
-	note("commit", func() error { return put(env, "key", "value") })
-	note("commit again", func() error { return put(env, "other key", "other value") })
-	note("commit with the journal full", func() error { return put(env, "last key", "last value") })
-	note("flush", env.Flush)
-	note("sync", env.Sync)
-	note("sync again", env.Sync)
+	record("commit", func() error { return put(env, "key", "value") })
+	record("commit again", func() error { return put(env, "other key", "other value") })
+	record("commit with the journal full", func() error { return put(env, "last key", "last value") })
+	record("flush", env.Flush)
+	record("sync", env.Sync)
+	record("sync again", env.Sync)
 	imagesAtFlush := ""
 	if storagetest.Encrypted { // only the bitmap page needs an image; the other pages are new
 		imagesAtFlush = `  create env/images.one
@@ -62,7 +62,7 @@ sync
   sync env/header.two
   rename env/journals/0000000000000000002.journal env/journals/spare-2.journal
 sync again`
-	if diff := cmp.Diff(want, strings.Join(story, "\n")); diff != "" {
+	if diff := cmp.Diff(want, strings.Join(trace, "\n")); diff != "" {
 		t.Error(diff)
 	}
 }

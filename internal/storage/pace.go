@@ -9,56 +9,56 @@ import "time"
 
 // A pacer spreads the writes of one flush over time.
 type pacer struct {
-	env          *Env
-	bytes        int64 // upper bound on the bytes that the flush writes
-	held, volume int64 // page version memory and journal offset when the flush started
-	tx           TxID  // the newest commit at the previous check
-	rested       time.Duration
+	env                         *Env
+	bytes                       int64 // upper bound on the bytes that the flush writes
+	startHeldBytes, startOffset int64 // page version memory and journal offset when the flush started
+	lastTx                      TxID  // the newest commit at the previous check
+	paused                      time.Duration
 }
 
-func (e *Env) newPacer(of *snapshot) *pacer {
-	return &pacer{env: e, bytes: of.tableBytes, held: e.pool.heldBytes.Load(), volume: of.volume, tx: of.tx}
+func (e *Env) newPacer(snap *snapshot) *pacer {
+	return &pacer{env: e, bytes: snap.tableBytes, startHeldBytes: e.pool.heldBytes.Load(), startOffset: snap.journalOffset, lastTx: snap.tx}
 }
 
 // pause waits for as long as the flush, having written the given number of bytes, is ahead of
 // schedule, commits keep arriving, and no goroutine is waiting for the flush. A nil pacer never
 // waits.
-func (p *pacer) rest(written int64) {
-	for p != nil && p.mayRest(written) {
-		timer := time.NewTimer(flushRestStep)
+func (p *pacer) pause(written int64) {
+	for p != nil && p.mayPause(written) {
+		timer := time.NewTimer(flushPauseStep)
 		select {
 		case <-timer.C:
-		case <-p.env.background.hurryBell:
+		case <-p.env.background.hurryCh:
 		case <-p.env.background.quit:
 		}
 		timer.Stop()
-		p.rested += flushRestStep
+		p.paused += flushPauseStep
 	}
 }
 
-func (p *pacer) mayRest(written int64) bool {
+func (p *pacer) mayPause(written int64) bool {
 	e := p.env
-	now := e.chain.current.Load()
-	if now == nil || now.tx == p.tx || e.flushWanted.Load() > 0 || len(e.background.flushBell) > 0 || e.MemoryIsTight() {
+	current := e.chain.current.Load()
+	if current == nil || current.tx == p.lastTx || e.flushWaiters.Load() > 0 || len(e.background.flushCh) > 0 || e.MemoryIsTight() {
 		return false
 	}
-	p.tx = now.tx
+	p.lastTx = current.tx
 	due := max(
-		float64(e.pool.heldBytes.Load()-p.held)/float64(e.opts.FlushAboveBytes/flushGrowthPart+1),
-		float64(now.volume-p.volume)/float64(e.opts.SyncAboveBytes/2/flushGrowthPart+1),
-		float64(p.rested)/float64(flushRestMax),
+		float64(e.pool.heldBytes.Load()-p.startHeldBytes)/float64(e.opts.FlushAboveBytes/flushGrowthDivisor+1),
+		float64(current.journalOffset-p.startOffset)/float64(e.opts.SyncAboveBytes/2/flushGrowthDivisor+1),
+		float64(p.paused)/float64(flushPauseMax),
 	)
 	return float64(written) > due*float64(p.bytes)
 }
 
 // lockFlush acquires flushMu. If a paced flush is running, it makes that flush continue without
 // pauses.
-func (e *Env) takeFlushTurn() {
-	if e.flushTurn.TryLock() {
+func (e *Env) lockFlush() {
+	if e.flushMu.TryLock() {
 		return
 	}
-	e.flushWanted.Add(1)
-	ring(e.background.hurryBell)
-	e.flushTurn.Lock()
-	e.flushWanted.Add(-1)
+	e.flushWaiters.Add(1)
+	notify(e.background.hurryCh)
+	e.flushMu.Lock()
+	e.flushWaiters.Add(-1)
 }

@@ -14,21 +14,21 @@ import (
 
 // The flush consists of three writes of 2 ms each. It should pause while small commits keep
 // arriving, but not if commits stop, change a lot, or memory is needed.
-func TestFlush_RestsWhileCommitsComeAndNobodyWaits(t *testing.T) {
-	t.Run("plain", func(t *testing.T) { testRests(t, 1, func() *storage.Encryption { return nil }) })
+func TestFlush_PausesDuringLightWriteLoad(t *testing.T) {
+	t.Run("plain", func(t *testing.T) { testFlushPacing(t, 1, func() *storage.Encryption { return nil }) })
 	t.Run("encrypted", func(t *testing.T) {
 		if testing.Short() {
 			t.Skip("takes 200 MiB, and the short suite has to fit a small machine: see make unit")
 		}
-		testRests(t, 8, func() *storage.Encryption { return storagetest.Encryption(0, 1) })
+		testFlushPacing(t, 8, func() *storage.Encryption { return storagetest.Encryption(0, 1) })
 	})
 }
 
 // testFlushPacing runs the cases for flushes that write mib MiB at a time.
-func testRests(t *testing.T, mib int, encryption func() *storage.Encryption) {
+func testFlushPacing(t *testing.T, mib int, encryption func() *storage.Encryption) {
 	t.Helper()
 	small := func(env *storage.Env, step int) error { return put(env, "small", fmt.Sprint(step)) }
-	f := func(name string, wantRest bool, meanwhile func(env *storage.Env, step int) error) {
+	f := func(name string, wantPause bool, meanwhile func(env *storage.Env, step int) error) {
 		synctest.Test(t, func(t *testing.T) {
 			opts := storagetest.InMemory()
 			opts.ManualFlush, opts.FlushAboveBytes, opts.Encryption = false, int64(3*mib)<<20, encryption()
@@ -53,8 +53,8 @@ func testRests(t *testing.T, mib int, encryption func() *storage.Encryption) {
 				must(t, meanwhile(env.Env, step))
 				<-time.After(time.Millisecond)
 			}
-			if rests := env.Stats().Flushes == before; rests != wantRest {
-				t.Errorf("%s: after 40 ms the flush is under way: %v", name, rests)
+			if paused := env.Stats().Flushes == before; paused != wantPause {
+				t.Errorf("%s: after 40 ms the flush is under way: %v", name, paused)
 			}
 		})
 	}

@@ -9,24 +9,24 @@ import (
 // pageCrypto encrypts pages as they are flushed, and keeps their images until they are durable in
 // the data file. It is owned by the holder of Env.flushMu.
 type pageCrypto struct {
-	vault  *vault
-	nonces *crypt.Nonces
-	images *images
+	keyCache *keyCache
+	nonces   *crypt.Nonces
+	images   *imageStore
 
 	// State of the current flush.
-	keys    *crypt.Keys
-	nonce   [crypt.NonceBytes]byte
-	flushed TxID    // the last transaction written by the previous flush
-	guarded []image // batched pages for which the log may contain only differences
+	keys       *crypt.Keys
+	nonce      [crypt.NonceBytes]byte
+	flushed    TxID    // the last transaction written by the previous flush
+	needImages []image // batched pages for which the log may contain only differences
 }
 
 // begin acquires the keys for flushing up to transaction upTo. After it succeeds, the caller must
 // call end.
 func (c *pageCrypto) begin(flushed, synced, upTo TxID) (err error) {
-	if c.nonce, err = c.nonces.Flush(); err != nil {
+	if c.nonce, err = c.nonces.Next(); err != nil {
 		return err
 	}
-	c.keys = c.vault.open()
+	c.keys = c.keyCache.acquire()
 	c.flushed = flushed
 	c.images.begin(synced, upTo)
 	return nil
@@ -35,7 +35,7 @@ func (c *pageCrypto) begin(flushed, synced, upTo TxID) (err error) {
 func (c *pageCrypto) end() {
 	if c.keys != nil {
 		c.keys = nil
-		c.vault.close()
+		c.keyCache.release()
 	}
 }
 
@@ -44,28 +44,28 @@ func (c *pageCrypto) end() {
 // unreadable, so recovery would have no base to apply the logged differences to.
 func (c *pageCrypto) seal(sealed []byte, at int, b *buffer) {
 	c.keys.SealPage(sealed[at:], c.nonce)
-	if b.born <= c.flushed {
-		c.guarded = append(c.guarded, image{no: b.no, pages: b.pages(), at: int64(at)})
+	if b.createdTx <= c.flushed {
+		c.needImages = append(c.needImages, image{no: b.no, pages: b.pages(), at: int64(at)})
 	}
 }
 
 // writeImages makes the images of the batched pages durable.
 func (c *pageCrypto) writeImages(sealed []byte) error {
-	if len(c.guarded) == 0 || planted.Is(planted.SkipImages) {
+	if len(c.needImages) == 0 || planted.Is(planted.SkipImages) {
 		return nil
 	}
-	return c.images.write(c.guarded, sealed)
+	return c.images.write(c.needImages, sealed)
 }
 
 // resetBatch discards the list of batched pages.
-func (c *pageCrypto) abandon() { c.guarded = c.guarded[:0] }
+func (c *pageCrypto) resetBatch() { c.needImages = c.needImages[:0] }
 
 // open decrypts p, which was read from page no of the data file. If a power cut has torn the page,
 // open uses its image instead. If neither is valid, it zeroes p: either a later record creates the
 // page, or recovery detects the mismatch.
 func (c *pageCrypto) open(p []byte, no page.No) error {
-	keys := c.vault.open()
-	defer c.vault.close()
+	keys := c.keyCache.acquire()
+	defer c.keyCache.release()
 	if page.RunLen(p)*pageBytes == len(p) && keys.OpenPage(p, p, no) == nil {
 		return nil
 	}

@@ -5,14 +5,14 @@ import "sync"
 // pageMemory allocates memory for pages outside the page table. Sizes are whole pages, and the
 // initial contents are undefined.
 type pageMemory interface {
-	take(bytes int) ([]byte, error)
-	give(data []byte)
+	alloc(bytes int) ([]byte, error)
+	free(data []byte)
 }
 
 // heapMemory allocates from the Go heap, and pools single pages.
 type heapMemory struct{ single sync.Pool }
 
-func (m *heapMemory) take(bytes int) ([]byte, error) {
+func (m *heapMemory) alloc(bytes int) ([]byte, error) {
 	if bytes == pageBytes {
 		if p, ok := m.single.Get().(*[pageBytes]byte); ok {
 			return p[:], nil
@@ -21,7 +21,7 @@ func (m *heapMemory) take(bytes int) ([]byte, error) {
 	return make([]byte, bytes), nil
 }
 
-func (m *heapMemory) give(data []byte) {
+func (m *heapMemory) free(data []byte) {
 	poison(data)
 	if len(data) == pageBytes {
 		m.single.Put((*[pageBytes]byte)(data))

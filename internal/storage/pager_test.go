@@ -14,7 +14,7 @@ import (
 
 // newUnmappedEnv returns an unmapped environment with count flushed values of 1 KiB. A transaction
 // may pin held bytes and cache another cached bytes.
-func bigEnv(t *testing.T, count int, held, cached int64) *storage.Env {
+func newUnmappedEnv(t *testing.T, count int, held, cached int64) *storage.Env {
 	t.Helper()
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
 	opts.NoMapping, opts.TxPageBytesMax, opts.TxCacheBytes = true, held, cached
@@ -43,9 +43,9 @@ func valueOf(i int) []byte {
 
 // With ReleasePages, a transaction can scan more than it may pin, and its memory stays within the
 // limit.
-func TestReadTx_ReadsMuchInLittleMemory(t *testing.T) {
+func TestReadTx_ScansInBoundedMemory(t *testing.T) {
 	const count, held, cache = 20_000, 256 << 10, 128 << 10
-	env := bigEnv(t, count, held, cache)
+	env := newUnmappedEnv(t, count, held, cache)
 	err := env.View(func(tx *storage.ReadTx) error {
 		for i := range count {
 			tree, _ := tx.Tree("t") // reads a page of the catalog
@@ -56,7 +56,7 @@ func TestReadTx_ReadsMuchInLittleMemory(t *testing.T) {
 			if tx.HeldBytes() > held {
 				return fmt.Errorf("%d bytes held, bound is %d", tx.HeldBytes(), held)
 			}
-			tx.Forget()
+			tx.ReleasePages()
 			if tx.HeldBytes() != 0 {
 				return fmt.Errorf("%d bytes held after ReleasePages", tx.HeldBytes())
 			}
@@ -73,8 +73,8 @@ func TestReadTx_ReadsMuchInLittleMemory(t *testing.T) {
 
 // Without ReleasePages, a long scan ends with an error, and the bytes returned earlier remain
 // valid.
-func TestReadTx_RefusesToHoldTooMuch(t *testing.T) {
-	env := bigEnv(t, 3000, 256<<10, 0)
+func TestReadTx_EnforcesPinnedPageLimit(t *testing.T) {
+	env := newUnmappedEnv(t, 3000, 256<<10, 0)
 	err := env.View(func(tx *storage.ReadTx) error {
 		tree, _ := tx.Tree("t")
 		var seen [][]byte
@@ -100,6 +100,6 @@ func TestReadTx_RefusesToHoldTooMuch(t *testing.T) {
 
 // Check walks a file of any size within the memory limit of one transaction.
 func TestCheck_NeedsLittleMemory(t *testing.T) {
-	env := bigEnv(t, 20_000, 512<<10, 64<<10)
+	env := newUnmappedEnv(t, 20_000, 512<<10, 64<<10)
 	storagetest.Check(t, env)
 }

@@ -21,7 +21,7 @@ type Pending struct {
 	done atomic.Bool // set once err is final
 
 	// Until done is set, the fields below belong to the goroutine that writes the record.
-	set     *changeSet
+	changes *changeSet
 	snap    *snapshot // complete except for the record's position
 	garbage []*buffer // page versions that snap supersedes
 	err     error
@@ -49,15 +49,15 @@ func (p *Pending) write() {
 	defer func() {
 		e.committing.end()
 		if !finished { // after a panic it is unknown what was published, so never reuse the buffers
-			p.set.dirty, p.err = nil, e.fail(errPanicked)
+			p.changes.dirty, p.err = nil, e.fail(errPanicked)
 		}
 		p.done.Store(true)
-		if p.err != nil && e.turn.TryLock() { // otherwise the current or next holder of the lock retires it
-			e.writer.retire()
-			e.turn.Unlock()
+		if p.err != nil && e.writerMu.TryLock() { // otherwise the current or next holder of the lock retires it
+			e.writer.retirePending()
+			e.writerMu.Unlock()
 		}
 	}()
-	written, err := p.journal()
+	written, err := p.appendRecord()
 	if err != nil {
 		p.err = err
 	} else {
@@ -68,17 +68,17 @@ func (p *Pending) write() {
 }
 
 // appendRecord encodes the changes and appends them to the log.
-func (p *Pending) journal() (journal.Appended, error) {
+func (p *Pending) appendRecord() (journal.AppendResult, error) {
 	e := p.env
-	p.set.describe()
+	p.changes.encode()
 	if err := e.Failed(); err != nil { // the environment may have failed since the transaction began
-		return journal.Appended{}, err
+		return journal.AppendResult{}, err
 	}
 	var state [recordStateBytes]byte
 	p.snap.time = e.opts.Now().UnixNano()
 	written, err := e.log.Append(journal.Header{
-		Tx: uint64(p.snap.tx), NextPage: uint64(p.snap.nextPage), State: appendRecordState(state[:0], &p.snap.mark),
-	}, p.set.payload)
+		Tx: uint64(p.snap.tx), NextPage: uint64(p.snap.nextPage), State: appendRecordState(state[:0], &p.snap.commitState),
+	}, p.changes.payload)
 	if err != nil {
 		return written, e.commitError(err)
 	}
@@ -88,28 +88,28 @@ func (p *Pending) journal() (journal.Appended, error) {
 }
 
 // publish makes the committed state the current snapshot.
-func (p *Pending) publish(written journal.Appended) {
+func (p *Pending) publish(written journal.AppendResult) {
 	e, snap := p.env, p.snap
 	snap.end, snap.hash = written.End, written.Hash
-	snap.volume = e.chain.current.Load().volume + int64(max(written.Bytes, len(p.set.payload)))
-	dead := p.set.seal()
+	snap.journalOffset = e.chain.current.Load().journalOffset + int64(max(written.Bytes, len(p.changes.payload)))
+	dead := p.changes.freeze()
 	e.chain.publish(snap, p.garbage)
 	e.pool.release(dead)
-	p.set.reset()
+	p.changes.reset()
 	e.wakeAfterCommit(snap)
 }
 
 // makePending turns the transaction's changes into the pending commit, on which the next
 // transaction builds. There is at most one, so the previous commit must be done.
-func (w *writer) pend() *Pending {
-	w.retire()
-	w.env.committing.take(&w.env.writing)
-	w.ahead = &snapshot{
-		mark:   mark{tx: w.id, nextPage: w.space.NextPage(), catalog: w.catalog.State()},
-		number: w.base.number + 1,
-		table:  w.table, tableBytes: w.tableBytes, file: w.base.file,
+func (w *writer) makePending() *Pending {
+	w.retirePending()
+	w.env.committing.copyFrom(&w.env.writing)
+	w.pendingSnap = &snapshot{
+		commitState: commitState{tx: w.id, nextPage: w.space.NextPage(), catalog: w.catalog.State()},
+		number:      w.base.number + 1,
+		table:       w.table, tableBytes: w.tableBytes, file: w.base.file,
 	}
-	w.pending = &Pending{env: w.env, set: w.changeSet, snap: w.ahead, garbage: w.garbage}
+	w.pending = &Pending{env: w.env, changes: w.changeSet, snap: w.pendingSnap, garbage: w.garbage}
 	if w.changeSet == &w.sets[0] {
 		w.changeSet = &w.sets[1]
 	} else {
@@ -121,28 +121,28 @@ func (w *writer) pend() *Pending {
 // retirePending clears the pending commit if it is done. If the commit failed, retirePending also
 // releases its buffers and drops the cached state derived from it; no transaction may then be open
 // on top of it.
-func (w *writer) retire() {
+func (w *writer) retirePending() {
 	p := w.pending
 	if p == nil || !p.Done() {
 		return
 	}
 	if p.err != nil {
-		w.env.pool.release(p.set.dirty)
-		p.set.reset()
-		w.forgetStructures()
+		w.env.pool.release(p.changes.dirty)
+		p.changes.reset()
+		w.dropCaches()
 	}
-	w.pending, w.ahead = nil, nil
+	w.pending, w.pendingSnap = nil, nil
 }
 
 // waitPending waits for the pending commit, if any. It ignores the commit's error, which the
 // committer receives.
-func (w *writer) finish() {
+func (w *writer) waitPending() {
 	_ = w.pending.Wait()
-	w.retire()
+	w.retirePending()
 }
 
-func (e *Env) finishPending() {
-	e.turn.Lock()
-	defer e.turn.Unlock()
-	e.writer.finish()
+func (e *Env) waitPending() {
+	e.writerMu.Lock()
+	defer e.writerMu.Unlock()
+	e.writer.waitPending()
 }

@@ -11,14 +11,14 @@ func (tx *ReadTx) Renew() error {
 	e, old := tx.env, tx.snap
 	next := e.chain.acquire()
 	if next == nil {
-		_ = e.releaseUnread() // the brief reference taken by acquire may have kept Close from unlocking
+		_ = e.unlockIfUnused() // the brief reference taken by acquire may have kept Close from unlocking
 		return &ClosedError{Dir: e.opts.Dir}
 	}
 	tx.snap = next
 	if e.opts.NoMapping {
-		tx.frames.drop()
+		tx.frames.reset()
 	}
-	e.leave(old)
+	e.releaseSnapshot(old)
 	return nil
 }
 
@@ -26,9 +26,9 @@ func (tx *ReadTx) Renew() error {
 func (tx *ReadTx) PulseBytes() int64 { return tx.env.opts.PulseBytes }
 
 // releaseSnapshot removes one reader from snap.
-func (e *Env) leave(snap *snapshot) {
+func (e *Env) releaseSnapshot(snap *snapshot) {
 	if snap.readers.Add(-1) == 0 && e.chain.current.Load() == nil {
 		// the environment was closed earlier, so there is no caller to report an unlock error to
-		_ = e.releaseUnread()
+		_ = e.unlockIfUnused()
 	}
 }

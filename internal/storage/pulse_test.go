@@ -52,14 +52,14 @@ func TestRenew_MovesToTheNewestState(t *testing.T) {
 
 // Several readers renew while pages are allocated, freed and flushed. Every snapshot that they see
 // must be consistent.
-func TestRenew_IsSafeBesideWriters(t *testing.T) {
+func TestRenew_IsSafeWithConcurrentWriter(t *testing.T) {
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
 	opts.ManualFlush = false
 	opts.FlushAboveBytes, opts.SyncAboveBytes = 64<<10, 256<<10
 	opts.FlushEvery, opts.SyncEvery = time.Millisecond, 3*time.Millisecond
 	env := storagetest.OpenWith(t, opts)
 	random := rand.New(rand.NewPCG(3, 4))
-	if _, err := addOne(env, random); err != nil {
+	if _, err := incrementCounter(env, random); err != nil {
 		t.Fatal(err)
 	}
 	stop := make(chan struct{})
@@ -70,11 +70,11 @@ func TestRenew_IsSafeBesideWriters(t *testing.T) {
 			must(t, err)
 			defer tx.Close()
 			for last := int64(0); ; {
-				now := counter(t, tx)
-				if now < last {
-					t.Errorf("a reader moved from %d back to %d", last, now)
+				current := readCounter(t, tx)
+				if current < last {
+					t.Errorf("a reader moved from %d back to %d", last, current)
 				}
-				last = now
+				last = current
 				select {
 				case <-stop:
 					return
@@ -85,7 +85,7 @@ func TestRenew_IsSafeBesideWriters(t *testing.T) {
 		})
 	}
 	for range 1500 {
-		if _, err := addOne(env, random); err != nil {
+		if _, err := incrementCounter(env, random); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -148,7 +148,7 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 // An old reader is logged once. So is high memory use, along with the reader that causes it.
 func TestOldReader_IsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var log logText
+		var log logBuffer
 		opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
 		opts.Logger = slog.New(slog.NewTextHandler(&log, nil))
 		opts.ManualFlush, opts.Now, opts.MaxUnflushedBytes = false, time.Now, 1<<20

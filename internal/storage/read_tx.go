@@ -17,7 +17,7 @@ import (
 type ReadTx struct {
 	env    *Env
 	snap   *snapshot
-	frames frames // pages read into memory; unused if the file is mapped
+	frames frameCache // pages read into memory; unused if the file is mapped
 }
 
 // Read opens a read transaction on the newest snapshot. It takes no lock and does not allocate.
@@ -26,16 +26,16 @@ type ReadTx struct {
 func (e *Env) Read() (*ReadTx, error) {
 	snap := e.chain.acquire()
 	if snap == nil {
-		_ = e.releaseUnread() // the brief reference taken by acquire may have kept Close from unlocking
+		_ = e.unlockIfUnused() // the brief reference taken by acquire may have kept Close from unlocking
 		return nil, &ClosedError{Dir: e.opts.Dir}
 	}
 	// the order matters: only the writer may normally read pendingSnap
-	if planted.Is(planted.ShowEarly) && e.writer.ahead != nil {
+	if planted.Is(planted.ShowEarly) && e.writer.pendingSnap != nil {
 		snap.readers.Add(-1)
-		snap = e.writer.ahead
+		snap = e.writer.pendingSnap
 		snap.readers.Add(1)
 	}
-	tx := e.readers.Get().(*ReadTx)
+	tx := e.readTxPool.Get().(*ReadTx)
 	tx.snap = snap
 	return tx, nil
 }
@@ -55,8 +55,8 @@ func (e *Env) View(fn func(*ReadTx) error) error {
 //
 // This lets one transaction keep a snapshot alive for others: as long as it reads nothing itself,
 // it pins no pages and holds no encryption keys.
-func (tx *ReadTx) Again() *ReadTx {
-	other := tx.env.readers.Get().(*ReadTx)
+func (tx *ReadTx) Clone() *ReadTx {
+	other := tx.env.readTxPool.Get().(*ReadTx)
 	other.snap = tx.snap
 	other.snap.readers.Add(1) // safe, because tx keeps the snapshot alive
 	return other
@@ -69,10 +69,10 @@ func (tx *ReadTx) Close() {
 	e := tx.env
 	tx.snap = nil
 	if e.opts.NoMapping {
-		tx.frames.drop()
+		tx.frames.reset()
 	}
-	e.readers.Put(tx)
-	e.leave(snap)
+	e.readTxPool.Put(tx)
+	e.releaseSnapshot(snap)
 }
 
 // ID returns the ID of the last write transaction that tx sees.
@@ -86,7 +86,7 @@ func (tx *ReadTx) Page(no PageNo) ([]byte, error) {
 	}
 	p, err := tx.snap.file.page(no, tx.snap.tx, &tx.frames)
 	if err != nil {
-		return nil, tx.env.sawDamage(err)
+		return nil, tx.env.failIfCorrupt(err)
 	}
 	return p, nil
 }
@@ -94,11 +94,11 @@ func (tx *ReadTx) Page(no PageNo) ([]byte, error) {
 // ReleasePages unpins all pages that tx has read. It invalidates all byte slices and cursors
 // obtained from tx, as if the transaction had been reopened on the same snapshot. A scan over more
 // than Options.TxPageBytesMax must call it periodically. It does nothing if the file is mapped.
-func (tx *ReadTx) Forget() { tx.frames.release(0) }
+func (tx *ReadTx) ReleasePages() { tx.frames.release(0) }
 
 // HeldBytes returns the size of the pages that tx has pinned, or 0 if the file is mapped. See
 // ReleasePages.
-func (tx *ReadTx) HeldBytes() int64 { return tx.frames.heldBytes() }
+func (tx *ReadTx) HeldBytes() int64 { return tx.frames.pinnedBytes() }
 
 // Tree returns the named tree; see Tx.
 func (tx *ReadTx) Tree(name string) (btree.View, bool) { return treeIn(tx, name) }
@@ -112,12 +112,12 @@ func (tx *ReadTx) Sections(name string) (section.View, bool) { return sectionsIn
 // Names yields the names of all structures; see Tx.
 func (tx *ReadTx) Names() iter.Seq[string] { return namesIn(tx) }
 
-func (tx *ReadTx) settle() error { return nil }
+func (tx *ReadTx) updateCatalog() error { return nil }
 
 func (tx *ReadTx) catalogView() btree.View { return btree.NewView(tx, tx.snap.catalog) }
 
 func (tx *ReadTx) pageReader() btree.Reader { return tx }
 
-func (tx *ReadTx) distrustful() btree.Reader { return freshReader{tx} }
+func (tx *ReadTx) verifyingPages() btree.Reader { return verifyingReader{tx} }
 
 func (tx *ReadTx) nextPage() PageNo { return tx.snap.nextPage }

@@ -159,7 +159,7 @@ func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 					return
 				}
 				for range 1 + i*2 { // some readers stay open for several scans
-					if got := sum(tx); got != accounts*start {
+					if got := sumAccounts(tx); got != accounts*start {
 						t.Errorf("reader %d, transaction %d: sum %d, want %d", i, n, got, accounts*start)
 						stop.Store(true)
 					}
@@ -171,7 +171,7 @@ func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 	random := rand.New(rand.NewPCG(21, 22))
 	enough := func() bool { s := env.Stats(); return s.Flushes >= 10 && s.Syncs >= 5 }
 	for i := 0; !stop.Load() && i < movesMax && (i < movesMin || !enough()); i++ {
-		must(t, move(env, random))
+		must(t, transfer(env, random))
 	}
 	stop.Store(true)
 	readers.Wait()
@@ -182,7 +182,7 @@ func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 
 func amount(n uint64) []byte { return binary.BigEndian.AppendUint64(make([]byte, 40, 48), n) }
 
-func move(env *storage.Env, random *rand.Rand) error {
+func transfer(env *storage.Env, random *rand.Rand) error {
 	return env.Update(func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteFixedTree("accounts", 48)
 		if err != nil {
@@ -205,7 +205,7 @@ func move(env *storage.Env, random *rand.Rand) error {
 	})
 }
 
-func sum(tx storage.Tx) (total uint64) {
+func sumAccounts(tx storage.Tx) (total uint64) {
 	tree, _ := tx.FixedTree("accounts")
 	c := tree.Cursor()
 	for ok := c.First(); ok; ok = c.Next() {
@@ -216,7 +216,7 @@ func sum(tx storage.Tx) (total uint64) {
 
 // A rollback must discard the transaction's free space hints, because the pages that it allocated
 // are free again.
-func TestRollback_GivesBackFreePages(t *testing.T) {
+func TestRollback_RestoresFreePages(t *testing.T) {
 	env := storagetest.Open(t, memfs.New(memfs.WithoutCrashes()))
 	refused := errors.New("refused")
 	change := func(value int, result error) error {
@@ -244,17 +244,17 @@ func TestRollback_GivesBackFreePages(t *testing.T) {
 }
 
 // One transaction can keep a snapshot alive for its clones without holding the encryption keys.
-func TestAgain_ReadsTheSameState(t *testing.T) {
+func TestClone_ReadsSameSnapshot(t *testing.T) {
 	for _, opts := range []storage.Options{storagetest.Options(memfs.New()), encrypted(memfs.New(), crypt.AESGCM)} {
 		env := storagetest.OpenWith(t, opts)
 		must(t, put(env, "a", "1"))
 		must(t, env.Flush())
-		keeper, err := env.Read()
+		original, err := env.Read()
 		must(t, err)
 		must(t, put(env, "a", "2"))
 		must(t, env.Flush())
 		for range 2 {
-			reader := keeper.Again()
+			reader := original.Clone()
 			if got := get(t, reader, "a"); got != "1" {
 				t.Errorf("read %q, want 1", got)
 			}
@@ -263,8 +263,8 @@ func TestAgain_ReadsTheSameState(t *testing.T) {
 				t.Error("keys are in memory although no transaction is reading")
 			}
 		}
-		last := keeper.Again()
-		keeper.Close()
+		last := original.Clone()
+		original.Close()
 		must(t, put(env, "a", "3"))
 		if got := get(t, last, "a"); got != "1" {
 			t.Errorf("read %q after the original was closed, want 1", got)

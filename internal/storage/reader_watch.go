@@ -5,24 +5,24 @@ import "time"
 // readerMonitor logs long-running readers. It warns once for each snapshot that still has readers
 // Options.OldReaderAfter after it was superseded. It also warns when page versions exceed half of
 // their memory limit, and not again until they have dropped below a quarter.
-type readerWatch struct {
-	env    *Env
-	warned TxID // the newest transaction whose readers were logged
-	tight  bool // the memory warning has been logged
+type readerMonitor struct {
+	env          *Env
+	warnedTx     TxID // the newest transaction whose readers were logged
+	warnedMemory bool // the memory warning has been logged
 }
 
 // check logs any new warnings. The watchdog calls it periodically.
-func (w *readerWatch) look() {
-	oldest := w.old()
-	held, bound := w.env.pool.heldBytes.Load(), w.env.opts.MaxUnflushedBytes
+func (w *readerMonitor) check() {
+	oldest := w.logOldReaders()
+	held, limit := w.env.pool.heldBytes.Load(), w.env.opts.MaxUnflushedBytes
 	switch {
-	case w.env.MemoryIsTight() && !w.tight:
-		w.tight = true
-		w.env.opts.Logger.Warn("page versions fill half of their memory", "dir", w.env.opts.Dir, "held_bytes", held, "bound_bytes", bound,
+	case w.env.MemoryIsTight() && !w.warnedMemory:
+		w.warnedMemory = true
+		w.env.opts.Logger.Warn("page versions fill half of their memory", "dir", w.env.opts.Dir, "held_bytes", held, "bound_bytes", limit,
 			"unflushed_bytes", w.env.unflushedBytes(), "tx", uint64(oldest.ID), "readers", oldest.Count,
 			"age", oldest.ReplacedAge.String(), "pages_held", oldest.PagesHeld)
-	case held < bound/4:
-		w.tight = false
+	case held < limit/4:
+		w.warnedMemory = false
 	}
 }
 
@@ -33,15 +33,15 @@ func (e *Env) MemoryIsTight() bool { return e.pool.heldBytes.Load() > e.opts.Max
 
 // logOldReaders logs the readers that have become old. It returns the readers of the oldest
 // snapshot, or the zero Transaction if no superseded snapshot has readers.
-func (w *readerWatch) old() (oldest Transaction) {
+func (w *readerMonitor) logOldReaders() (oldest Transaction) {
 	for _, tx := range w.env.chain.appendReaders(nil, w.env.opts.Now()) {
 		if tx.ReplacedAge > oldest.ReplacedAge {
 			oldest = tx // the first match, as later snapshots were superseded later
 		}
-		if limit := w.env.opts.OldReaderAfter; limit < 0 || tx.ReplacedAge < max(limit, time.Nanosecond) || tx.ID <= w.warned {
+		if limit := w.env.opts.OldReaderAfter; limit < 0 || tx.ReplacedAge < max(limit, time.Nanosecond) || tx.ID <= w.warnedTx {
 			continue
 		}
-		w.warned = tx.ID
+		w.warnedTx = tx.ID
 		w.env.opts.Logger.Warn("old reader holds page versions and journals", "dir", w.env.opts.Dir, "tx", uint64(tx.ID),
 			"readers", tx.Count, "age", tx.ReplacedAge.String(), "pages_held", tx.PagesHeld,
 			"held_bytes", w.env.pool.heldBytes.Load(), "bound_bytes", w.env.opts.MaxUnflushedBytes)

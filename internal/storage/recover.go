@@ -13,7 +13,7 @@ import (
 )
 
 // recoverOwner owns the page table during recovery.
-const recoverOwner owner = 1
+const recoverOwner ownerID = 1
 
 // recover replays the log on top of the state in the newest header, verifies the resulting pages,
 // and publishes the first snapshot.
@@ -23,17 +23,17 @@ const recoverOwner owner = 1
 // differs between these versions is overwritten by some record, so replay always produces the same
 // page. The hash in the page's last record confirms the result.
 func (e *Env) recover() (err error) {
-	if e.vault != nil { // derive the keys once rather than for each page
-		e.vault.open()
-		defer e.vault.close()
+	if e.keyCache != nil { // derive the keys once rather than for each page
+		e.keyCache.acquire()
+		defer e.keyCache.release()
 	}
-	r := &recovery{env: e, mark: e.headers.current().mark, proofs: map[PageNo]proof{}}
+	r := &recovery{env: e, state: e.headers.current().commitState, spilled: map[PageNo]pageChecksum{}}
 	defer func() {
 		if err != nil {
-			r.giveBack()
+			r.releasePages()
 		}
 	}()
-	m := r.mark
+	m := r.state
 	op := e.io.Begin(iometrics.Recovery, journalDirName, 0)
 	end, err := journal.Replay(e.journalOptions(e.id), journal.Start{Position: m.end, Tx: uint64(m.tx), Hash: m.hash}, r.apply)
 	op.DoneBytes(end.Bytes, err)
@@ -43,30 +43,30 @@ func (e *Env) recover() (err error) {
 	if err != nil {
 		return asCorrupt(err)
 	}
-	if err := r.prove(); err != nil {
+	if err := r.verify(); err != nil {
 		if end.Ignored == nil {
 			return err
 		}
 		e.opts.Logger.Warn("ignored pages that are newer than the journal", "dir", e.opts.Dir, "err", err)
 	}
-	e.counts.recoveredRecords, e.counts.recoverBytes = int64(end.Records), end.Bytes
-	e.owners = recoverOwner
+	e.counts.recoveredRecords, e.counts.recoveredBytes = int64(end.Records), end.Bytes
+	e.lastOwner = recoverOwner
 	if end.Ignored != nil {
 		e.opts.Logger.Warn("ignored invalid journal", "dir", e.opts.Dir, "err", end.Ignored)
-		r.mark.tx = max(r.mark.tx, TxID(end.TxSeen)) // so that no page appears to come from a future transaction
+		r.state.tx = max(r.state.tx, TxID(end.TxSeen)) // so that no page appears to come from a future transaction
 	}
-	r.mark.end = end.Position
+	r.state.end = end.Position
 	r.publish()
 	if e.opts.ReadOnly {
 		return nil
 	}
-	if err := e.holds.load(r.mark.tx, e.headers.firstJournal(), end.Ignored != nil); err != nil {
+	if err := e.holds.load(r.state.tx, e.headers.firstJournal(), end.Ignored != nil); err != nil {
 		return err
 	}
-	if e.replayed = end.Journal; end.Ignored != nil {
-		e.replayed = 0 // later journals contain records too
+	if e.lastReplayedJournal = end.Journal; end.Ignored != nil {
+		e.lastReplayedJournal = 0 // later journals contain records too
 	}
-	return e.beginWhenOpened()
+	return e.tryInitWritable()
 }
 
 func (e *Env) journalOptions(id journal.EnvID) journal.Options {
@@ -83,10 +83,10 @@ func (e *Env) journalOptions(id journal.EnvID) journal.Options {
 
 // recordCipher returns the cipher for journal records, or nil if the environment is not encrypted.
 func (e *Env) recordCipher() journal.Cipher {
-	if e.vault == nil {
+	if e.keyCache == nil {
 		return nil
 	}
-	return e.vault
+	return e.keyCache
 }
 
 // asCorrupt wraps errors about the contents of a journal in a *CorruptError, and returns other
@@ -109,16 +109,16 @@ func IsInvalidJournal(err error) bool {
 
 // recovery holds the state that journal records are applied to.
 type recovery struct {
-	env        *Env
-	mark       mark
-	table      table
-	tableBytes int64
-	noRoom     bool             // a spill failed with a transient error, so all pages stay in memory
-	proofs     map[PageNo]proof // expected checksums of the pages that spill has written to the data file
+	env           *Env
+	state         commitState
+	table         pageTable
+	tableBytes    int64
+	spillDisabled bool                    // a spill failed with a transient error, so all pages stay in memory
+	spilled       map[PageNo]pageChecksum // expected checksums of the pages that spill has written to the data file
 }
 
 // pageChecksum is the hash and length of a page or overflow run, according to its last record.
-type proof struct {
+type pageChecksum struct {
 	hash  uint64
 	pages int
 }
@@ -129,27 +129,27 @@ func (r *recovery) apply(record journal.Record) error {
 	if err != nil {
 		return &journal.DecodeError{Reason: "the state of the catalog makes no sense"}
 	}
-	r.mark = mark{
+	r.state = commitState{
 		tx: TxID(record.Tx), nextPage: PageNo(record.NextPage), catalog: catalog, hash: record.Hash, time: commitTime(record.State),
-		volume: r.mark.volume + int64(max(record.Bytes, len(record.Payload))),
+		journalOffset: r.state.journalOffset + int64(max(record.Bytes, len(record.Payload))),
 	}
 	for payload := record.Payload; len(payload) > 0; {
 		var c journal.Change
 		if c, payload, err = journal.DecodeChange(payload); err != nil {
 			return err
 		}
-		if err := r.change(c); err != nil {
+		if err := r.applyChange(c); err != nil {
 			return err
 		}
 	}
-	if r.tableBytes <= min(replayBytesMax, r.env.opts.MaxUnflushedBytes) || r.env.opts.ReadOnly || r.noRoom {
+	if r.tableBytes <= min(replayBytesMax, r.env.opts.MaxUnflushedBytes) || r.env.opts.ReadOnly || r.spillDisabled {
 		return nil
 	}
-	if err := r.spill(); vfs.Passes(err) {
-		r.noRoom = true // better to exceed the memory limit than to fail to open
-		r.env.data.abandon()
+	if err := r.spill(); vfs.IsTransient(err) {
+		r.spillDisabled = true // better to exceed the memory limit than to fail to open
+		r.env.data.resetBatch()
 		for b := range r.table.all() {
-			delete(r.proofs, b.no)
+			delete(r.spilled, b.no)
 		}
 	} else if err != nil {
 		return err
@@ -157,24 +157,24 @@ func (r *recovery) apply(record journal.Record) error {
 	return nil
 }
 
-func (r *recovery) change(c journal.Change) (err error) {
-	if c.Page == 0 || c.Page >= uint64(r.mark.nextPage) || uint64(c.Pages) > uint64(r.mark.nextPage)-c.Page {
+func (r *recovery) applyChange(c journal.Change) (err error) {
+	if c.Page == 0 || c.Page >= uint64(r.state.nextPage) || uint64(c.Pages) > uint64(r.state.nextPage)-c.Page {
 		return &journal.DecodeError{Reason: fmt.Sprintf("page %d lies outside of the file", c.Page)}
 	}
 	no := PageNo(c.Page)
 	if c.Kind == journal.Free {
 		for i := range PageNo(c.Pages) {
-			delete(r.proofs, no+i)
+			delete(r.spilled, no+i)
 			r.drop(r.table.remove(recoverOwner, no+i))
 		}
 		return nil
 	}
-	delete(r.proofs, no)
+	delete(r.spilled, no)
 	b := r.table.get(no)
 	switch {
 	case c.Kind == journal.New:
-		if b, err = r.env.pool.takeZero(no, c.Pages); err == nil {
-			b.born = r.mark.tx
+		if b, err = r.env.pool.getZeroed(no, c.Pages); err == nil {
+			b.createdTx = r.state.tx
 		}
 	case b == nil:
 		b, err = r.load(no, c.Pages)
@@ -190,7 +190,7 @@ func (r *recovery) change(c journal.Change) (err error) {
 		}
 		return err
 	}
-	b.tx, b.hash, b.owner = r.mark.tx, c.Hash, recoverOwner
+	b.tx, b.hash, b.owner = r.state.tx, c.Hash, recoverOwner
 	if old := r.table.set(recoverOwner, b); old != b {
 		r.tableBytes += int64(len(b.data))
 		r.drop(old)
@@ -208,7 +208,7 @@ func (r *recovery) drop(old *buffer) {
 // load reads a page from the data file without verifying it. Anything that the file lacks reads as
 // zero.
 func (r *recovery) load(no PageNo, pages int) (*buffer, error) {
-	b, err := r.env.pool.takeZero(no, pages)
+	b, err := r.env.pool.getZeroed(no, pages)
 	if err != nil {
 		return nil, err
 	}
@@ -222,12 +222,12 @@ func (r *recovery) load(no PageNo, pages int) (*buffer, error) {
 // spill writes the recovered pages to the data file to limit memory use. Later records may modify
 // them again.
 func (r *recovery) spill() error {
-	if err := r.env.data.reserve(r.mark.nextPage); err != nil {
+	if err := r.env.data.reserve(r.state.nextPage); err != nil {
 		return err
 	}
 	if c := r.env.data.crypto; c != nil {
 		header := r.env.headers.current().tx
-		if err := c.begin(header, header, r.mark.tx); err != nil {
+		if err := c.begin(header, header, r.state.tx); err != nil {
 			return err
 		}
 		defer c.end()
@@ -241,27 +241,27 @@ func (r *recovery) spill() error {
 				return err
 			}
 		}
-		r.proofs[b.no] = proof{b.hash, b.pages()}
+		r.spilled[b.no] = pageChecksum{b.hash, b.pages()}
 		written = append(written, b)
 	}
-	if err := r.env.data.finish(); err != nil {
+	if err := r.env.data.writeBatch(); err != nil {
 		return err
 	}
 	r.env.pool.release(written)
-	r.table, r.tableBytes = table{}, 0
+	r.table, r.tableBytes = pageTable{}, 0
 	r.env.counts.spills++
 	return nil
 }
 
 // verify compares each recovered page with the hash in its last record. This also detects
 // corruption in parts of the page that no record touched.
-func (r *recovery) prove() error {
+func (r *recovery) verify() error {
 	for b := range r.table.all() {
 		if xxh3.Hash(b.data) != b.hash {
-			return corruptPage(b.no, errNotAsRecorded)
+			return corruptPage(b.no, errRecoveredHashMismatch)
 		}
 	}
-	for no, want := range r.proofs {
+	for no, want := range r.spilled {
 		b, err := r.load(no, want.pages)
 		if err != nil {
 			return err
@@ -269,29 +269,29 @@ func (r *recovery) prove() error {
 		same := xxh3.Hash(b.data) == want.hash
 		r.env.pool.release([]*buffer{b})
 		if !same {
-			return corruptPage(no, errNotAsRecorded)
+			return corruptPage(no, errRecoveredHashMismatch)
 		}
 	}
 	return nil
 }
 
-const errNotAsRecorded = damage("after recovery it is not what its last journal record says")
+const errRecoveredHashMismatch = corruption("after recovery it is not what its last journal record says")
 
 // publish publishes the recovered state as the first snapshot, which takes ownership of the pages.
 func (r *recovery) publish() {
 	r.env.chain.publish(&snapshot{
-		mark: r.mark, table: r.table, tableBytes: r.tableBytes, file: r.env.data.view,
+		commitState: r.state, table: r.table, tableBytes: r.tableBytes, file: r.env.data.view,
 	}, nil)
-	r.table, r.tableBytes = table{}, 0
+	r.table, r.tableBytes = pageTable{}, 0
 }
 
 // releasePages releases the pages of a failed recovery. The memory of decrypted pages is not
 // garbage collected, so their plaintext would otherwise remain.
-func (r *recovery) giveBack() {
+func (r *recovery) releasePages() {
 	var pages []*buffer
 	for b := range r.table.all() {
 		pages = append(pages, b)
 	}
 	r.env.pool.release(pages)
-	r.table, r.tableBytes = table{}, 0
+	r.table, r.tableBytes = pageTable{}, 0
 }

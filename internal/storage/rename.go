@@ -8,26 +8,26 @@ func (tx *WriteTx) Rename(from, to string) error {
 	if len(to) == 0 || len(to) > NameBytesMax {
 		return &NameError{Bytes: len(to)}
 	}
-	if err := tx.settle(); err != nil {
+	if err := tx.updateCatalog(); err != nil {
 		return err
 	}
 	s, err := tx.structure(from)
 	if err != nil || s == nil {
-		return tx.w.stick(err)
+		return tx.w.setErr(err)
 	}
 	taken, err := tx.structure(to)
 	if err != nil {
-		return tx.w.stick(err)
+		return tx.w.setErr(err)
 	}
 	if taken != nil {
 		return &NameTakenError{Name: to}
 	}
-	tx.w.forget(from)
-	tx.w.forget(to)
+	tx.w.dropHandle(from)
+	tx.w.dropHandle(to)
 	if _, err := tx.w.catalog.Delete([]byte(from)); err != nil {
-		return tx.w.stick(err)
+		return tx.w.setErr(err)
 	}
-	return tx.w.stick(tx.w.catalog.Put([]byte(to), appendStructure(nil, *s)))
+	return tx.w.setErr(tx.w.catalog.Put([]byte(to), appendStructure(nil, *s)))
 }
 
 // NameTakenError reports that the new name in a Rename belongs to another structure.

@@ -92,18 +92,18 @@ func (e *Env) Report(details bool, stop func() error) (r Report, err error) {
 }
 
 func (r *Report) addStructures(tx *ReadTx, details bool, stop func() error) (err error) {
-	pages := tx.distrustful() // this reader lets walks unpin pages as they go
+	pages := tx.verifyingPages() // this reader lets walks unpin pages as they go
 	if stop != nil {
-		pages = stoppable{pages: pages, stop: stop}
+		pages = stoppableReader{pages: pages, stop: stop}
 	}
 	add := func(name string, s structureState) error {
-		one := reportOf(name, s)
+		report := reportOf(name, s)
 		if details {
-			if err := one.measure(pages, s); err != nil {
+			if err := report.measure(pages, s); err != nil {
 				return err
 			}
 		}
-		r.Structures = append(r.Structures, one)
+		r.Structures = append(r.Structures, report)
 		return nil
 	}
 	if err := add("", structureState{kind: kindTree, tree: tx.catalogView().State()}); err != nil {
@@ -179,14 +179,14 @@ func (r *Report) addFiles(opts *Options) error {
 	if err != nil {
 		return err
 	}
-	r.Journals = filesOf(opts.FS, opts.journalDir(), names)
-	r.Images = filesOf(opts.FS, opts.Dir, imageNames[:])
+	r.Journals = statFiles(opts.FS, opts.journalDir(), names)
+	r.Images = statFiles(opts.FS, opts.Dir, imageNames[:])
 	return nil
 }
 
 // statFiles returns the sizes of the named files. It skips files that do not exist or were just
 // removed.
-func filesOf(fsys vfs.FS, dir string, names []string) (list []FileReport) {
+func statFiles(fsys vfs.FS, dir string, names []string) (list []FileReport) {
 	for _, name := range names {
 		if info, err := fsys.Stat(path.Join(dir, name)); err == nil {
 			list = append(list, FileReport{Name: name, Bytes: info.SizeBytes})

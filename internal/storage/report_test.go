@@ -30,7 +30,7 @@ func wantSums(t *testing.T, disk *memfs.FS, r storage.Report) {
 	}
 }
 
-func TestReport_SumsAreTheFiles(t *testing.T) {
+func TestReport_TotalsMatchFileSizes(t *testing.T) {
 	for seed := range uint64(4) {
 		disk := memfs.New(memfs.WithoutCrashes())
 		env := storagetest.Open(t, disk)
@@ -109,11 +109,11 @@ func TestReport_Details(t *testing.T) {
 	r, err := env.Report(true, nil)
 	must(t, err)
 	wantSums(t, disk, r)
-	by := map[string]storage.StructureReport{}
+	byName := map[string]storage.StructureReport{}
 	for _, s := range r.Structures {
-		by[s.Name] = s
+		byName[s.Name] = s
 	}
-	tree, fixed, rows := by["tree"], by["fixed"], by["rows"]
+	tree, fixed, rows := byName["tree"], byName["fixed"], byName["rows"]
 	// The leaf has a header, a slot, and an entry with a 12-byte reference. The overflow run has a
 	// header and the value.
 	if want := int64(64+2+4+1+12) + 64 + 10_000; tree.UsedBytes != want || tree.LeafPages != 1 || tree.OverflowPages != 2 || tree.Bytes != 3*8192 {
@@ -129,23 +129,23 @@ func TestReport_Details(t *testing.T) {
 	if sum := u.RowBytes + u.DeadBytes + u.FreeBytes + u.UnmadeBytes + u.OtherBytes; sum != 10*8192 {
 		t.Errorf("rows: the parts have %d bytes of %d", sum, 10*8192)
 	}
-	if rows.Density <= 0 || rows.Density >= 1 || by[""].Kind != "tree" || by[""].Entries != 3 {
-		t.Errorf("density %f, catalog %+v", rows.Density, by[""])
+	if rows.Density <= 0 || rows.Density >= 1 || byName[""].Kind != "tree" || byName[""].Entries != 3 {
+		t.Errorf("density %f, catalog %+v", rows.Density, byName[""])
 	}
 }
 
 func TestReport_CanBeStopped(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
-	shuffled(t, disk, 1000, 1)
+	fillFragmented(t, disk, 1000, 1)
 	env := storagetest.Open(t, disk)
-	enough, asked := errors.New("enough"), 0
+	errStop, calls := errors.New("enough"), 0
 	_, err := env.Report(true, func() error {
-		if asked++; asked > 2 {
-			return enough
+		if calls++; calls > 2 {
+			return errStop
 		}
 		return nil
 	})
-	if !errors.Is(err, enough) {
+	if !errors.Is(err, errStop) {
 		t.Errorf("got %v", err)
 	}
 	must(t, env.Close())

@@ -35,7 +35,7 @@ func (v *variant) String() string {
 
 // randomVariant returns the variant with the given number. The way of reading pages cycles with the
 // number; the other options are pseudo-random.
-func drawVariant(number uint64) *variant {
+func randomVariant(number uint64) *variant {
 	random := rand.New(rand.NewPCG(number, 21))
 	v := &variant{Options: storagetest.Options(nil), async: random.IntN(2) == 0}
 	v.Encryption = nil
@@ -69,14 +69,14 @@ func drawVariant(number uint64) *variant {
 func oneOf[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
 
 // variantCoverage counts the events that the runs must exercise in order to be meaningful.
-type sameSeen struct {
-	ahead, rolledBack, refused, reopened, cut, compacted, oldRead, renewed, flushed, synced, recycled, replayed, spilled atomic.Int64
+type variantCoverage struct {
+	pipelined, rolledBack, refused, reopened, cut, compacted, oldRead, renewed, flushed, synced, recycled, replayed, spilled atomic.Int64
 }
 
-func (s *sameSeen) want(t *testing.T) {
+func (s *variantCoverage) want(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]*atomic.Int64{
-		"pipelined commit": &s.ahead, "transaction rolled back": &s.rolledBack, "write refused because of a reader": &s.refused,
+		"pipelined commit": &s.pipelined, "transaction rolled back": &s.rolledBack, "write refused because of a reader": &s.refused,
 		"reopened": &s.reopened, "power cut": &s.cut, "compacted": &s.compacted, "old state read": &s.oldRead, "reader renewed": &s.renewed,
 		"flushed": &s.flushed, "synced": &s.synced, "journal recycled": &s.recycled, "records replayed": &s.replayed,
 		"recovery spilled pages": &s.spilled,
@@ -95,20 +95,20 @@ func TestOptions_GiveTheSameAnswer(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
 	const variants = 8 // option variants per history
-	runs, steps := numberOr("ROOKERY_SAME_ANSWER_RUNS", 40), 2000
+	runs, steps := envInt("ROOKERY_SAME_ANSWER_RUNS", 40), 2000
 	if testing.Short() {
 		runs, steps = 16, 300
 	}
-	seed := uint64(numberOr("ROOKERY_SAME_ANSWER_SEED", 1))
-	var seen sameSeen
+	seed := uint64(envInt("ROOKERY_SAME_ANSWER_SEED", 1))
+	var seen variantCoverage
 	t.Run("history", func(t *testing.T) {
 		for i := range uint64(max(1, runs/variants)) {
 			t.Run(fmt.Sprint("seed=", seed+i), func(t *testing.T) {
 				t.Parallel()
 				answers := map[int]uint64{}
 				for number := range uint64(variants) {
-					v := drawVariant((seed+i)*variants + number)
-					r := &sameRun{variant: v, t: t, seed: seed + i, answers: answers, seen: &seen}
+					v := randomVariant((seed+i)*variants + number)
+					r := &variantRun{variant: v, t: t, seed: seed + i, digests: answers, seen: &seen}
 					r.play(steps)
 				}
 			})
@@ -117,15 +117,15 @@ func TestOptions_GiveTheSameAnswer(t *testing.T) {
 	seen.want(t)
 }
 
-func numberOr(name string, otherwise int) int {
+func envInt(name string, fallback int) int {
 	if n, err := strconv.Atoi(os.Getenv(name)); err == nil {
 		return n
 	}
-	return otherwise
+	return fallback
 }
 
 // variantRun runs one history under one variant.
-type sameRun struct {
+type variantRun struct {
 	*variant
 	t       *testing.T
 	seed    uint64
@@ -135,8 +135,8 @@ type sameRun struct {
 	w       *storagetest.Workload
 	pending []*storage.Pending // commits that have not been waited for
 	readers []oldReader
-	answers map[int]uint64 // state by number of commits, shared by all variants of the history
-	seen    *sameSeen
+	digests map[int]uint64 // state by number of commits, shared by all variants of the history
+	seen    *variantCoverage
 }
 
 // oldReader is a long-running read transaction and the digest that it first saw.
@@ -145,22 +145,22 @@ type oldReader struct {
 	digest uint64
 }
 
-func (r *sameRun) play(steps int) {
+func (r *variantRun) play(steps int) {
 	r.t.Helper()
 	r.disk, r.w = memfs.New(), storagetest.NewWorkload(r.seed)
 	r.open()
 	for r.step = range steps {
 		// independent of how the variant affected earlier steps
 		random := rand.New(rand.NewPCG(r.seed, uint64(r.step)))
-		r.act(random.IntN(1000), random)
+		r.runStep(random.IntN(1000), random)
 		if r.t.Failed() {
 			r.fail("the check")
 		}
 	}
 	r.closeAll()
 	r.open()
-	r.look()
-	if r.answers[r.w.Commits()] != r.w.Digest() {
+	r.verify()
+	if r.digests[r.w.Commits()] != r.w.Digest() {
 		r.fail("the final state differs from the workload's model")
 	}
 	r.closeAll()
@@ -169,12 +169,12 @@ func (r *sameRun) play(steps int) {
 	}
 }
 
-func (r *sameRun) act(n int, random *rand.Rand) {
+func (r *variantRun) runStep(n int, random *rand.Rand) {
 	switch {
 	case n < 640:
 		r.commit(random)
 		if n%8 == 0 {
-			r.look()
+			r.verify()
 		}
 	case n < 700:
 		r.write(func() error { return r.w.RollBack(r.env, random.Uint64()) })
@@ -188,28 +188,28 @@ func (r *sameRun) act(n int, random *rand.Rand) {
 	case n < 900:
 		r.beginReader(random)
 	case n < 960:
-		r.readAgain(random)
+		r.recheckReaders(random)
 	case n < 975:
 		r.reopen()
 	case n < 985:
-		r.cut(random)
+		r.powerCut(random)
 	case n < 988:
 		r.compact()
 	}
 	if n >= 640 {
-		r.look()
+		r.verify()
 	}
 }
 
-func (r *sameRun) options() storage.Options {
+func (r *variantRun) options() storage.Options {
 	opts := r.Options
 	opts.FS = r.disk
 	return opts
 }
 
-func (r *sameRun) open() { r.openWith(r.options()) }
+func (r *variantRun) open() { r.openWith(r.options()) }
 
-func (r *sameRun) openWith(opts storage.Options) {
+func (r *variantRun) openWith(opts storage.Options) {
 	env, err := storage.Open(opts)
 	r.must(err)
 	r.env = env
@@ -219,7 +219,7 @@ func (r *sameRun) openWith(opts storage.Options) {
 	r.seen.spilled.Add(int64(env.Stats().RecoverySpills))
 }
 
-func (r *sameRun) commit(random *rand.Rand) {
+func (r *variantRun) commit(random *rand.Rand) {
 	r.write(func() error {
 		p, err := r.w.CommitAsync(r.env)
 		if err == nil {
@@ -227,8 +227,8 @@ func (r *sameRun) commit(random *rand.Rand) {
 		}
 		return err
 	})
-	if _, known := r.answers[r.w.Commits()]; !known {
-		r.answers[r.w.Commits()] = r.w.Digest()
+	if _, known := r.digests[r.w.Commits()]; !known {
+		r.digests[r.w.Commits()] = r.w.Digest()
 	}
 	if !r.async || random.IntN(2) == 0 {
 		r.wait()
@@ -237,7 +237,7 @@ func (r *sameRun) commit(random *rand.Rand) {
 
 // write calls do, which needs a write transaction. If old readers block it, write closes them and
 // retries.
-func (r *sameRun) write(do func() error) {
+func (r *variantRun) write(do func() error) {
 	err := do()
 	if _, old := errors.AsType[*storage.ReaderTooOldError](err); old {
 		r.seen.refused.Add(1)
@@ -247,7 +247,7 @@ func (r *sameRun) write(do func() error) {
 	r.must(err)
 }
 
-func (r *sameRun) wait() {
+func (r *variantRun) wait() {
 	for _, p := range r.pending {
 		r.must(p.Wait())
 	}
@@ -255,9 +255,9 @@ func (r *sameRun) wait() {
 }
 
 // verify waits for pending commits, and compares the state with the result under other options.
-func (r *sameRun) look() {
+func (r *variantRun) verify() {
 	r.wait()
-	if digestOf(r.t, r.env) != r.answer(r.w.Commits()) {
+	if digestOf(r.t, r.env) != r.digestAfter(r.w.Commits()) {
 		r.fail("the state differs from the expected one for this number of commits")
 	}
 	if r.step%4 == 0 {
@@ -265,15 +265,15 @@ func (r *sameRun) look() {
 	}
 }
 
-func (r *sameRun) answer(commits int) uint64 {
+func (r *variantRun) digestAfter(commits int) uint64 {
 	if commits == 0 {
 		return storagetest.NewWorkload(r.seed).Digest()
 	}
-	return r.answers[commits]
+	return r.digests[commits]
 }
 
 // beginReader opens a reader. It must see the last confirmed commit or one of the pending ones.
-func (r *sameRun) beginReader(random *rand.Rand) {
+func (r *variantRun) beginReader(random *rand.Rand) {
 	if len(r.readers) >= 3 {
 		r.readers[0].tx.Close()
 		r.readers = slices.Delete(r.readers, 0, 1)
@@ -282,7 +282,7 @@ func (r *sameRun) beginReader(random *rand.Rand) {
 	tx, err := r.env.Read()
 	r.must(err)
 	digest := r.digestIn(tx)
-	for commits := r.w.Commits() - waiting; digest != r.answer(commits); commits++ {
+	for commits := r.w.Commits() - waiting; digest != r.digestAfter(commits); commits++ {
 		if commits == r.w.Commits() {
 			r.fail("a new reader sees an unknown or outdated state")
 		}
@@ -290,7 +290,7 @@ func (r *sameRun) beginReader(random *rand.Rand) {
 	if random.IntN(8) == 0 {
 		r.wait()
 		r.must(tx.Renew())
-		digest = r.answer(r.w.Commits())
+		digest = r.digestAfter(r.w.Commits())
 		r.seen.renewed.Add(1)
 	}
 	r.readers = append(r.readers, oldReader{tx, digest})
@@ -298,12 +298,12 @@ func (r *sameRun) beginReader(random *rand.Rand) {
 
 // recheckReaders checks that the snapshots of open readers have not changed, and sometimes closes a
 // reader.
-func (r *sameRun) readAgain(random *rand.Rand) {
+func (r *variantRun) recheckReaders(random *rand.Rand) {
 	for _, old := range r.readers {
 		if r.digestIn(old.tx) != old.digest {
 			r.fail("an old state has changed")
 		}
-		if old.digest != r.answer(r.w.Commits()) {
+		if old.digest != r.digestAfter(r.w.Commits()) {
 			r.seen.oldRead.Add(1)
 		}
 	}
@@ -314,32 +314,32 @@ func (r *sameRun) readAgain(random *rand.Rand) {
 	}
 }
 
-func (r *sameRun) digestIn(tx *storage.ReadTx) uint64 {
+func (r *variantRun) digestIn(tx *storage.ReadTx) uint64 {
 	digest, err := storagetest.DigestOf(tx)
 	r.must(err)
-	tx.Forget()
+	tx.ReleasePages()
 	return digest
 }
 
-func (r *sameRun) endReaders() {
+func (r *variantRun) endReaders() {
 	for _, old := range r.readers {
 		old.tx.Close()
 	}
 	r.readers = nil
 }
 
-func (r *sameRun) closeAll() {
+func (r *variantRun) closeAll() {
 	r.wait()
 	r.endReaders()
 	s := r.env.Stats()
-	r.seen.ahead.Add(int64(s.CommitsAhead))
+	r.seen.pipelined.Add(int64(s.CommitsAhead))
 	r.seen.flushed.Add(int64(s.Flushes))
 	r.seen.synced.Add(int64(s.Syncs))
 	r.seen.recycled.Add(int64(s.Journals.Recycled))
 	r.must(r.env.Close())
 }
 
-func (r *sameRun) reopen() {
+func (r *variantRun) reopen() {
 	r.closeAll()
 	r.open()
 	r.seen.reopened.Add(1)
@@ -347,41 +347,41 @@ func (r *sameRun) reopen() {
 
 // powerCut waits for all commits, cuts the power, and continues on the resulting disk. Half of the
 // recoveries run with little memory.
-func (r *sameRun) cut(random *rand.Rand) {
+func (r *variantRun) powerCut(random *rand.Rand) {
 	r.wait()
-	left := r.disk.AfterCrash(oneOf(random, memfs.CrashModes()...), random.Uint64())
+	crashed := r.disk.AfterCrash(oneOf(random, memfs.CrashModes()...), random.Uint64())
 	r.closeAll()
-	r.disk = left
+	r.disk = crashed
 	if random.IntN(2) == 0 {
 		opts := r.options()
 		opts.MaxUnflushedBytes = 64 << 10
 		r.openWith(opts)
-		r.look()
+		r.verify()
 		r.must(r.env.Close())
 	}
 	r.open()
 	r.seen.cut.Add(1)
 }
 
-func (r *sameRun) compact() {
+func (r *variantRun) compact() {
 	r.closeAll()
 	opts := r.options()
 	opts.MaxUnflushedBytes = max(opts.MaxUnflushedBytes, 16<<20)
 	_, err := compact(opts, storagetest.Parts())
 	r.must(err)
 	r.open()
-	r.must(r.w.Moved(r.env))
+	r.must(r.w.ReloadRowIDs(r.env))
 	r.seen.compacted.Add(1)
 }
 
-func (r *sameRun) must(err error) {
+func (r *variantRun) must(err error) {
 	r.t.Helper()
 	if err != nil {
 		r.fail(err.Error())
 	}
 }
 
-func (r *sameRun) fail(why string) {
+func (r *variantRun) fail(reason string) {
 	r.t.Helper()
-	r.t.Fatalf("ROOKERY_SAME_ANSWER_SEED=%d, step %d, under %v: %s", r.seed, r.step, r.variant, why)
+	r.t.Fatalf("ROOKERY_SAME_ANSWER_SEED=%d, step %d, under %v: %s", r.seed, r.step, r.variant, reason)
 }

@@ -21,7 +21,7 @@ import (
 type slowDisk struct {
 	t   *testing.T
 	env *storage.Env
-	log *logText
+	log *logBuffer
 
 	mu    sync.Mutex
 	delay func(name string, bytes int) (time.Duration, error) // nil means no delay
@@ -32,7 +32,7 @@ type slowDisk struct {
 func onSlowDisk(t *testing.T, scenario func(d *slowDisk)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		d := &slowDisk{t: t, log: &logText{}}
+		d := &slowDisk{t: t, log: &logBuffer{}}
 		opts := storagetest.Options(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: d.wait})
 		opts.Now, opts.ManualFlush, opts.FlushEvery, opts.SyncEvery = time.Now, false, 24*time.Hour, 24*time.Hour
 		opts.Logger = slog.New(slog.NewTextHandler(d.log, nil))
@@ -49,32 +49,32 @@ func (d *slowDisk) wait(name string, bytes int) error {
 	if delay == nil {
 		return nil
 	}
-	takes, err := delay(path.Base(name), bytes)
-	time.Sleep(takes) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+	latency, err := delay(path.Base(name), bytes)
+	time.Sleep(latency) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
 	return err
 }
 
 // delayFiles makes the writes, or the syncs if syncs is set, of files whose names contain part take
 // latency and then return err.
-func (d *slowDisk) takes(part string, syncs bool, takes time.Duration, err error) {
-	d.become(func(name string, bytes int) (time.Duration, error) {
+func (d *slowDisk) delayFiles(part string, syncs bool, latency time.Duration, err error) {
+	d.setDelay(func(name string, bytes int) (time.Duration, error) {
 		if strings.Contains(name, part) && syncs == (bytes == 0) {
-			return takes, err
+			return latency, err
 		}
 		return 0, nil
 	})
 }
 
-func (d *slowDisk) become(delay func(name string, bytes int) (time.Duration, error)) {
+func (d *slowDisk) setDelay(delay func(name string, bytes int) (time.Duration, error)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.delay = delay
 }
 
 // startBlocked runs op in a goroutine and checks that it blocks. The channel delivers its result.
-func (d *slowDisk) begin(act func() error) <-chan error {
+func (d *slowDisk) startBlocked(op func() error) <-chan error {
 	done := make(chan error, 1)
-	go func() { done <- act() }()
+	go func() { done <- op() }()
 	synctest.Wait()
 	select {
 	case err := <-done:
@@ -85,7 +85,7 @@ func (d *slowDisk) begin(act func() error) <-chan error {
 }
 
 // advance advances the virtual clock and waits until all goroutines are idle.
-func (d *slowDisk) pass(t time.Duration) {
+func (d *slowDisk) advance(t time.Duration) {
 	time.Sleep(t) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
 	synctest.Wait()
 }
@@ -132,18 +132,18 @@ func (d *slowDisk) wantSlow(count uint64) {
 }
 
 // logBuffer collects log output. It is safe for concurrent use.
-type logText struct {
+type logBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (l *logText) Write(p []byte) (int, error) {
+func (l *logBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(p)
 }
 
-func (l *logText) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.String()
@@ -153,24 +153,24 @@ func (l *logText) String() string {
 // the disk recovers.
 func TestSlowDisk_HangingJournalWrite(t *testing.T) {
 	onSlowDisk(t, func(d *slowDisk) {
-		d.takes(".journal", false, 30*time.Second, nil)
-		commit := d.begin(func() error { return put(d.env, "key", "late") })
+		d.delayFiles(".journal", false, 30*time.Second, nil)
+		commit := d.startBlocked(func() error { return put(d.env, "key", "late") })
 		d.wantReads()
 		d.wantSlow(0)
-		d.pass(5 * time.Second)
+		d.advance(5 * time.Second)
 		d.wantLogged(1, "disk operation hangs", "kind=JournalWrite", "file=journals/0000000000000000002.journal", "bytes=4096", "duration=")
 		d.wantSlow(1)
 		if running := d.env.IO().Running(); len(running) != 1 || !running[0].Slow || running[0].Kind != iometrics.JournalWrite {
 			t.Errorf("running: %+v", running)
 		}
 		d.wantReads()
-		d.pass(26 * time.Second)
+		d.advance(26 * time.Second)
 		must(t, <-commit)
 		d.wantSlow(1)
 		d.wantLogged(1, "slow disk operation", "kind=JournalWrite", "duration=30s", "count=1")
-		d.become(nil)
+		d.setDelay(nil)
 		must(t, put(d.env, "key", "quick"))
-		d.pass(time.Hour)
+		d.advance(time.Hour)
 		d.wantLogged(2, "disk operation")
 		d.wantSlow(1)
 	})
@@ -180,9 +180,9 @@ func TestSlowDisk_HangingJournalWrite(t *testing.T) {
 func TestSlowDisk_SlowSync(t *testing.T) {
 	onSlowDisk(t, func(d *slowDisk) {
 		must(t, d.env.Flush())
-		d.takes("data", true, 10*time.Second, nil)
-		sync := d.begin(d.env.Sync)
-		d.pass(5 * time.Second)
+		d.delayFiles("data", true, 10*time.Second, nil)
+		sync := d.startBlocked(d.env.Sync)
+		d.advance(5 * time.Second)
 		d.wantLogged(1, "disk operation hangs", "kind=Sync", "file=data")
 		d.wantReads()
 		before := time.Now()
@@ -190,7 +190,7 @@ func TestSlowDisk_SlowSync(t *testing.T) {
 		if waited := time.Since(before); waited != 0 {
 			t.Errorf("a commit waited for %v", waited)
 		}
-		d.pass(6 * time.Second)
+		d.advance(6 * time.Second)
 		must(t, <-sync)
 		d.wantSlow(1)
 	})
@@ -201,16 +201,16 @@ func TestSlowDisk_SlowFlush(t *testing.T) {
 	storagetest.PlainOnly(t, "encrypted environments also write page images")
 	onSlowDisk(t, func(d *slowDisk) {
 		must(t, put(d.env, "large", strings.Repeat("x", 3<<20)))
-		d.takes("data", false, 4*time.Second, nil)
-		flush := d.begin(d.env.Flush)
-		d.pass(3 * time.Second)
+		d.delayFiles("data", false, 4*time.Second, nil)
+		flush := d.startBlocked(d.env.Flush)
+		d.advance(3 * time.Second)
 		d.wantLogged(1, "disk operation hangs", "kind=DataWrite", "file=data")
 		d.wantReads()
 		must(t, put(d.env, "key", "beside the flush"))
-		d.pass(time.Minute)
+		d.advance(time.Minute)
 		must(t, <-flush)
 		d.wantReads()
-		d.pass(2 * time.Minute)
+		d.advance(2 * time.Minute)
 		slow := d.env.Stats().SlowIO
 		if slow < 2 {
 			t.Errorf("%d slow operations", slow)
@@ -223,7 +223,7 @@ func TestSlowDisk_SlowFlush(t *testing.T) {
 // Everything works on a uniformly slow disk, and single small writes do not count as slow.
 func TestSlowDisk_OneMegabyteASecond(t *testing.T) {
 	onSlowDisk(t, func(d *slowDisk) {
-		d.become(func(_ string, bytes int) (time.Duration, error) {
+		d.setDelay(func(_ string, bytes int) (time.Duration, error) {
 			return 20*time.Millisecond + time.Duration(bytes)*time.Second/1_000_000, nil
 		})
 		began := time.Now()
@@ -235,7 +235,7 @@ func TestSlowDisk_OneMegabyteASecond(t *testing.T) {
 		for i := range 4 {
 			must(t, put(d.env, fmt.Sprintf("large %d", i), incompressible(1<<20)))
 		}
-		d.pass(2 * time.Second)
+		d.advance(2 * time.Second)
 		if d.env.Stats().SlowIO == 0 {
 			t.Error("a megabyte took longer than a second, and was not counted")
 		}
@@ -246,7 +246,7 @@ func TestSlowDisk_OneMegabyteASecond(t *testing.T) {
 			t.Errorf("%d bytes in %v: the disk was not slow", s.JournaledBytes+s.FlushedBytes, took)
 		}
 		d.wantLogged(1, "slow disk operation", "kind=JournalWrite")
-		d.become(nil)
+		d.setDelay(nil)
 		must(t, put(d.env, "key", "value"))
 	})
 }
@@ -256,11 +256,11 @@ func TestSlowDisk_OneMegabyteASecond(t *testing.T) {
 func TestSlowDisk_HangsThenFails(t *testing.T) {
 	onSlowDisk(t, func(d *slowDisk) {
 		must(t, d.env.Flush())
-		d.takes("data", true, 20*time.Second, errDisk)
-		sync := d.begin(d.env.Sync)
-		d.pass(5 * time.Second)
+		d.delayFiles("data", true, 20*time.Second, errDisk)
+		sync := d.startBlocked(d.env.Sync)
+		d.advance(5 * time.Second)
 		d.wantLogged(1, "disk operation hangs", "kind=Sync", "file=data")
-		d.pass(16 * time.Second)
+		d.advance(16 * time.Second)
 		var failed *storage.FailedError
 		if err := <-sync; !errors.As(err, &failed) {
 			t.Errorf("sync: %v", err)
@@ -275,21 +275,21 @@ func TestSlowDisk_HangsThenFails(t *testing.T) {
 // The watchdog is already running while the environment is being opened.
 func TestSlowDisk_WhileOpening(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &slowDisk{t: t, log: &logText{}}
-		d.takes("making.new", false, 10*time.Second, nil)
+		d := &slowDisk{t: t, log: &logBuffer{}}
+		d.delayFiles("making.new", false, 10*time.Second, nil)
 		opts := storagetest.Options(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: d.wait})
 		opts.Now, opts.ManualFlush = time.Now, false
 		opts.Logger = slog.New(slog.NewTextHandler(d.log, nil))
-		opened := d.begin(func() error {
+		opened := d.startBlocked(func() error {
 			env, err := storage.Open(opts)
 			if err != nil {
 				return err
 			}
 			return env.Close()
 		})
-		d.pass(3 * time.Second)
+		d.advance(3 * time.Second)
 		d.wantLogged(1, "disk operation hangs", "kind=JournalFill", "file=journals/making.new", "bytes=8192")
-		d.pass(time.Hour)
+		d.advance(time.Hour)
 		must(t, <-opened)
 	})
 }

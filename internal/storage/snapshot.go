@@ -17,7 +17,7 @@ type TxID uint64
 
 // commitState describes the environment after a commit, and the position at which the log
 // continues. A header file stores one.
-type mark struct {
+type commitState struct {
 	tx       TxID
 	nextPage page.No // number of pages that the data file needs
 	catalog  btree.State
@@ -25,20 +25,20 @@ type mark struct {
 	hash     uint64           // hash of the commit's record
 	time     int64            // commit time in Unix nanoseconds; 0 if written by an older release
 	// uncompressed bytes journaled since Open, a measure of recovery work; not stored in the header
-	volume int64
+	journalOffset int64
 }
 
 // A snapshot is the state of the environment after a transaction, shared by any number of readers.
 // Apart from readers, catalogCache and the fields guarded by the chain, it is immutable.
 type snapshot struct {
-	mark
+	commitState
 	// sequence number, which flushes also advance; assigned on creation, because
 	// buffer.firstSnapshot refers to it
-	number     uint64
-	table      table
-	tableBytes int64 // total size of the versions in table
-	file       *fileView
-	known      atomic.Pointer[known] // nil until the first lookup
+	number       uint64
+	table        pageTable
+	tableBytes   int64 // total size of the versions in table
+	file         *fileView
+	catalogCache atomic.Pointer[catalogCache] // nil until the first lookup
 
 	_       [64]byte // keeps the readers counter off the cache lines that readers only load
 	readers atomic.Int64
@@ -53,9 +53,9 @@ type snapshot struct {
 
 // snapshotChain is the list of live snapshots: the current one, and older ones that still have
 // readers.
-type chain struct {
+type snapshotChain struct {
 	current atomic.Pointer[snapshot] // nil when closed
-	pool    *pool
+	pool    *bufferPool
 	now     func() time.Time
 
 	mu     sync.Mutex
@@ -69,7 +69,7 @@ type chain struct {
 // still current. If it is, a goroutine that replaces it later is certain to see the reader. If it
 // is not, the snapshot may already have been reaped, so acquire retries without having touched its
 // pages.
-func (c *chain) acquire() *snapshot {
+func (c *snapshotChain) acquire() *snapshot {
 	for {
 		s := c.current.Load()
 		if s == nil {
@@ -85,7 +85,7 @@ func (c *chain) acquire() *snapshot {
 
 // acquireOldest adds a reader to the oldest snapshot that has readers, or else to the current one,
 // and returns it.
-func (c *chain) acquireOldest() *snapshot {
+func (c *snapshotChain) acquireOldest() *snapshot {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for s := c.oldest; s != nil; s = s.newer {
@@ -99,19 +99,19 @@ func (c *chain) acquireOldest() *snapshot {
 
 // publish makes s the current snapshot. garbage lists the page versions that the previous snapshot
 // contains and s does not.
-func (c *chain) publish(s *snapshot, garbage []*buffer) {
+func (c *snapshotChain) publish(s *snapshot, garbage []*buffer) {
 	now := c.now()
 	c.mu.Lock()
-	before := c.current.Load()
+	prev := c.current.Load()
 	s.garbage, s.publishedAt = garbage, now
-	s.file.users.Add(1)
-	s.older = before
-	if before != nil {
-		if s.number != before.number+1 { // checked here because Assert would allocate its arguments
-			invariant.Assert(false, "snapshot %d follows %d: a pending snapshot was overtaken", s.number, before.number)
+	s.file.refs.Add(1)
+	s.older = prev
+	if prev != nil {
+		if s.number != prev.number+1 { // checked here because Assert would allocate its arguments
+			invariant.Assert(false, "snapshot %d follows %d: a pending snapshot was overtaken", s.number, prev.number)
 		}
-		before.newer = s
-		for old := before; old != nil && old.tx == before.tx && s.tx > before.tx; old = old.older {
+		prev.newer = s
+		for old := prev; old != nil && old.tx == prev.tx && s.tx > prev.tx; old = old.older {
 			old.replacedAt = now
 		}
 	} else {
@@ -120,38 +120,38 @@ func (c *chain) publish(s *snapshot, garbage []*buffer) {
 	c.current.Store(s)
 	dead := c.reapLocked()
 	c.mu.Unlock()
-	dead.bury(c.pool)
+	dead.release(c.pool)
 }
 
 // reap releases the snapshots and page versions that no reader needs any more. publish reaps too.
-func (c *chain) reap() {
+func (c *snapshotChain) reap() {
 	c.mu.Lock()
 	dead := c.reapLocked()
 	c.mu.Unlock()
-	dead.bury(c.pool)
+	dead.release(c.pool)
 }
 
 // close makes acquire fail. Snapshots that still have readers are released by a later call to reap.
-func (c *chain) close() {
+func (c *snapshotChain) close() {
 	c.current.Store(nil)
 	c.reap()
 }
 
 // reapList collects the buffers and views to release once the lock is dropped.
-type remains struct {
+type reapList struct {
 	buffers []*buffer
 	views   []*fileView
 }
 
-func (r remains) bury(p *pool) {
+func (r reapList) release(p *bufferPool) {
 	p.release(r.buffers)
 	for _, v := range r.views {
-		v.drop()
+		v.release()
 	}
 }
 
-func (c *chain) reapLocked() remains {
-	var dead remains
+func (c *snapshotChain) reapLocked() reapList {
+	var dead reapList
 	current := c.current.Load()
 	for s := c.oldest; s != nil; s = s.newer {
 		if s != current && s.readers.Load() == 0 {
@@ -168,7 +168,7 @@ func (c *chain) reapLocked() remains {
 // A version in that list is dead if it was created after s's predecessor, because no older snapshot
 // contains it either. The rest stays with the successor, which also inherits the garbage of s. A
 // long-running reader therefore retains only the versions that it can read, not all versions since.
-func (c *chain) removeLocked(s *snapshot, dead *remains) {
+func (c *snapshotChain) removeLocked(s *snapshot, dead *reapList) {
 	dead.views = append(dead.views, s.file)
 	older, newer := s.older, s.newer
 	if older != nil {
@@ -196,7 +196,7 @@ func (c *chain) removeLocked(s *snapshot, dead *remains) {
 	}
 	kept := s.garbage
 	for _, b := range newer.garbage {
-		if b.birth > older.number || planted.Is(planted.FreeTooEarly) {
+		if b.firstSnapshot > older.number || planted.Is(planted.FreeTooEarly) {
 			dead.buffers = append(dead.buffers, b)
 		} else {
 			kept = append(kept, b)

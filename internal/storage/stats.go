@@ -35,18 +35,18 @@ type Stats struct {
 }
 
 // counters holds the running totals behind Stats.
-type counts struct {
-	commits, ahead, flushes, syncs atomic.Uint64
-	throttles                      atomic.Uint64
-	journaledBytes                 atomic.Int64
-	flushedBytes, flushedPages     atomic.Int64
-	flushTime, syncTime            atomic.Int64
-	recoveredRecords, recoverBytes int64 // set by Open, like spills
-	spills                         int
-	framesRead                     atomic.Int64
+type counters struct {
+	commits, pipelined, flushes, syncs atomic.Uint64
+	throttles                          atomic.Uint64
+	journaledBytes                     atomic.Int64
+	flushedBytes, flushedPages         atomic.Int64
+	flushTime, syncTime                atomic.Int64
+	recoveredRecords, recoveredBytes   int64 // set by Open, like spills
+	spills                             int
+	framesRead                         atomic.Int64
 }
 
-func (c *counts) flushed(written []*buffer, took time.Duration) {
+func (c *counters) recordFlush(written []*buffer, took time.Duration) {
 	c.flushes.Add(1)
 	c.flushTime.Add(int64(took))
 	for _, b := range written {
@@ -55,7 +55,7 @@ func (c *counts) flushed(written []*buffer, took time.Duration) {
 	}
 }
 
-func (c *counts) synced(took time.Duration) {
+func (c *counters) recordSync(took time.Duration) {
 	c.syncs.Add(1)
 	c.syncTime.Add(int64(took))
 }
@@ -66,26 +66,26 @@ func (e *Env) Stats() Stats {
 	c := &e.counts
 	s := Stats{
 		HeldBytes: e.pool.heldBytes.Load(),
-		DataBytes: e.data.allocated.Load() * pageBytes, FilesGrown: uint64(e.data.grown.Load()), SlowIO: e.io.SlowCount(),
-		Commits: c.commits.Load(), CommitsAhead: c.ahead.Load(), Flushes: c.flushes.Load(), Syncs: c.syncs.Load(),
+		DataBytes: e.data.allocated.Load() * pageBytes, FilesGrown: uint64(e.data.growCount.Load()), SlowIO: e.io.SlowCount(),
+		Commits: c.commits.Load(), CommitsAhead: c.pipelined.Load(), Flushes: c.flushes.Load(), Syncs: c.syncs.Load(),
 		JournaledBytes: c.journaledBytes.Load(), FlushedBytes: c.flushedBytes.Load(), FlushedPages: c.flushedPages.Load(),
 		FlushTime: time.Duration(c.flushTime.Load()), SyncTime: time.Duration(c.syncTime.Load()),
 		FramesRead:       c.framesRead.Load(),
-		RecoveredRecords: int(c.recoveredRecords), RecoveredBytes: c.recoverBytes, RecoverySpills: c.spills,
+		RecoveredRecords: int(c.recoveredRecords), RecoveredBytes: c.recoveredBytes, RecoverySpills: c.spills,
 	}
 	if e.writable.Load() {
 		s.Journals = e.log.Stats()
 	}
 	if snap := e.chain.current.Load(); snap != nil {
 		s.Tx, s.UsedPages, s.UnflushedBytes = snap.tx, uint64(snap.nextPage), snap.tableBytes
-		s.UnsyncedBytes = snap.volume - e.synced.Load().volume
+		s.UnsyncedBytes = snap.journalOffset - e.synced.Load().journalOffset
 	}
 	s.Readers = e.chain.readerCount()
 	s.OldestReaderAge, _ = e.chain.oldestReaderAge(e.opts.Now())
 	return s
 }
 
-func (c *chain) readerCount() (n int64) {
+func (c *snapshotChain) readerCount() (n int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for s := c.oldest; s != nil; s = s.newer {

@@ -18,28 +18,28 @@ import (
 // recoverSwap leaves exactly one environment in the directory. It finishes a swap whose marker
 // exists, and removes the leftovers of a compaction that has no marker. The caller must hold the
 // directory lock. It returns a *SwapPendingError if there is a marker and opts.ReadOnly is set.
-func settleSwap(opts *Options) error {
+func recoverSwap(opts *Options) error {
 	marker, found, err := readSwap(opts)
 	if opts.ReadOnly {
-		if found || isDamage(err) {
+		if found || isCorruption(err) {
 			return &SwapPendingError{Dir: opts.Dir}
 		}
 		return err
 	}
-	if err != nil && !isDamage(err) {
+	if err != nil && !isCorruption(err) {
 		return err
 	}
-	copied, lookErr := lookAtCompact(opts)
+	state, stateErr := findCopyState(opts)
 	switch {
-	case lookErr != nil:
-		return lookErr
-	case copied == beingMoved && err != nil:
+	case stateErr != nil:
+		return stateErr
+	case state == copyMoving && err != nil:
 		return &CorruptError{File: swapName, Err: err}
-	case copied == beingMoved && found:
+	case state == copyMoving && found:
 		return finishSwap(opts, marker)
-	case copied == complete && found:
-		return finishSwapIfStands(opts, marker)
-	case copied != gone:
+	case state == copyComplete && found:
+		return finishSwapIfValid(opts, marker)
+	case state != copyAbsent:
 		return dropCopy(opts)
 	}
 	return dropCompact(opts)
@@ -49,29 +49,29 @@ func settleSwap(opts *Options) error {
 type copyState uint8
 
 const (
-	gone       copyState = iota // there is no compact directory: everything was moved or discarded
-	complete                    // the data file, which moves first, is still in compact
-	beingMoved                  // the data file was moved, but other files may remain
+	copyAbsent   copyState = iota // there is no compact directory: everything was moved or discarded
+	copyComplete                  // the data file, which moves first, is still in compact
+	copyMoving                    // the data file was moved, but other files may remain
 )
 
-func lookAtCompact(opts *Options) (copyState, error) {
-	if found, err := there(opts.FS, opts.compactPath("")); err != nil || !found {
-		return gone, err
+func findCopyState(opts *Options) (copyState, error) {
+	if found, err := fileExists(opts.FS, opts.compactPath("")); err != nil || !found {
+		return copyAbsent, err
 	}
-	found, err := there(opts.FS, opts.compactPath(dataName))
+	found, err := fileExists(opts.FS, opts.compactPath(dataName))
 	if err != nil || !found {
-		return beingMoved, err
+		return copyMoving, err
 	}
-	return complete, nil
+	return copyComplete, nil
 }
 
 // finishSwapIfValid swaps in a complete copy, or discards it if the marker is stale.
-func finishSwapIfStands(opts *Options, m swapMarker) error {
-	stands, err := swapStands(opts, m)
+func finishSwapIfValid(opts *Options, m swapMarker) error {
+	valid, err := markerIsValid(opts, m)
 	if err != nil {
 		return err
 	}
-	if !stands {
+	if !valid {
 		opts.Logger.Warn("discarded compaction because the environment was opened after it was copied", "dir", opts.Dir)
 		return dropCopy(opts)
 	}
@@ -95,15 +95,15 @@ func readSwap(opts *Options) (marker swapMarker, found bool, err error) {
 	return marker, err == nil, err
 }
 
-func isDamage(err error) bool {
-	_, ok := errors.AsType[damage](err)
+func isCorruption(err error) bool {
+	_, ok := errors.AsType[corruption](err)
 	return ok
 }
 
 // markerIsValid reports whether the marker names the two environments that are present, and the old
 // one is unchanged since it was copied. No file may have been moved yet. If the headers of either
 // are corrupt, it reports false, because keeping the old environment is then the safe choice.
-func swapStands(opts *Options, m swapMarker) (bool, error) {
+func markerIsValid(opts *Options, m swapMarker) (bool, error) {
 	old, oldErr := headerOf(*opts, opts.Dir)
 	replacement, newErr := headerOf(*opts, opts.compactPath(""))
 	for _, err := range []error{oldErr, newErr} {
@@ -146,7 +146,7 @@ func finishSwap(opts *Options, m swapMarker) error {
 func moveFiles(opts *Options) error {
 	for _, name := range [...]string{dataName, headerNames[0], headerNames[1]} {
 		from := opts.compactPath(name)
-		if found, err := there(opts.FS, from); err != nil || !found {
+		if found, err := fileExists(opts.FS, from); err != nil || !found {
 			if err != nil {
 				return err
 			}
@@ -163,7 +163,7 @@ func moveFiles(opts *Options) error {
 // not be distinguished in one directory.
 func moveJournals(opts *Options) error {
 	from := opts.compactPath(journalDirName)
-	if found, err := there(opts.FS, from); err != nil || !found {
+	if found, err := fileExists(opts.FS, from); err != nil || !found {
 		return err
 	}
 	if err := opts.FS.RemoveAll(opts.journalDir()); err != nil {
@@ -176,7 +176,7 @@ func moveJournals(opts *Options) error {
 // flush.
 func removeImages(opts *Options) error {
 	for _, name := range imageNames {
-		if found, err := there(opts.FS, opts.path(name)); err != nil || !found {
+		if found, err := fileExists(opts.FS, opts.path(name)); err != nil || !found {
 			if err != nil {
 				return err
 			}
@@ -208,12 +208,12 @@ func dropCopy(opts *Options) error {
 // first. Otherwise a crash could leave the marker next to a half-deleted copy, which would look
 // like a half-moved one.
 func dropCompact(opts *Options) error {
-	marked, err := there(opts.FS, opts.path(swapName))
+	marked, err := fileExists(opts.FS, opts.path(swapName))
 	if err == nil && marked {
 		err = opts.FS.Remove(opts.path(swapName))
 	}
 	if err == nil {
-		err = giveUpCompact(opts)
+		err = removeCompactDir(opts)
 	}
 	if err != nil {
 		return fmt.Errorf("remove what a compaction left: %w", err)
@@ -221,8 +221,8 @@ func dropCompact(opts *Options) error {
 	return nil
 }
 
-func giveUpCompact(opts *Options) error {
-	dropped, err := there(opts.FS, opts.path(droppedDirName))
+func removeCompactDir(opts *Options) error {
+	dropped, err := fileExists(opts.FS, opts.path(droppedDirName))
 	if err != nil {
 		return err
 	}
@@ -231,7 +231,7 @@ func giveUpCompact(opts *Options) error {
 			return err
 		}
 	}
-	found, err := there(opts.FS, opts.compactPath(""))
+	found, err := fileExists(opts.FS, opts.compactPath(""))
 	if err != nil || !found {
 		return err
 	}
@@ -261,7 +261,7 @@ func writeSwap(opts *Options, m swapMarker) error {
 	return vfs.WriteFileDurable(opts.FS, opts.path(swapName), appendSwap(nil, m))
 }
 
-func there(fsys vfs.FS, name string) (bool, error) {
+func fileExists(fsys vfs.FS, name string) (bool, error) {
 	_, err := fsys.Stat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
@@ -276,7 +276,7 @@ func (o *Options) compactPath(name string) string { return path.Join(o.Dir, comp
 func envBytes(opts *Options) (int64, error) {
 	names := []string{opts.path(dataName), opts.path(headerNames[0]), opts.path(headerNames[1])}
 	for _, name := range imageNames {
-		if found, err := there(opts.FS, opts.path(name)); err != nil {
+		if found, err := fileExists(opts.FS, opts.path(name)); err != nil {
 			return 0, err
 		} else if found {
 			names = append(names, opts.path(name))

@@ -29,7 +29,7 @@ const (
 	swapOldOff      = 16 // 16 bytes, ID of the original environment
 	swapNewOff      = 32 // 16 bytes, ID of the replacement
 	swapSequenceOff = 48 // u64, sequence of the old environment's newest header
-	swapCheckOff    = 56 // u64, XXH3-64 of all preceding bytes
+	swapChecksumOff = 56 // u64, XXH3-64 of all preceding bytes
 
 	swapBytes = 64
 )
@@ -53,7 +53,7 @@ func appendSwap(dst []byte, m swapMarker) []byte {
 	copy(b[swapOldOff:], m.old[:])
 	copy(b[swapNewOff:], m.new[:])
 	binary.LittleEndian.PutUint64(b[swapSequenceOff:], m.sequence)
-	binary.LittleEndian.PutUint64(b[swapCheckOff:], xxh3.Hash(b[:swapCheckOff]))
+	binary.LittleEndian.PutUint64(b[swapChecksumOff:], xxh3.Hash(b[:swapChecksumOff]))
 	return dst
 }
 
@@ -62,11 +62,11 @@ func appendSwap(dst []byte, m swapMarker) []byte {
 func decodeSwap(b []byte) (swapMarker, error) {
 	switch {
 	case len(b) != swapBytes:
-		return swapMarker{}, damage("not the length of a marker")
+		return swapMarker{}, corruption("not the length of a marker")
 	case binary.LittleEndian.Uint64(b[swapMagicOff:]) != swapMagic:
-		return swapMarker{}, damage("not a marker")
-	case xxh3.Hash(b[:swapCheckOff]) != binary.LittleEndian.Uint64(b[swapCheckOff:]):
-		return swapMarker{}, damage("the checksum does not agree")
+		return swapMarker{}, corruption("not a marker")
+	case xxh3.Hash(b[:swapChecksumOff]) != binary.LittleEndian.Uint64(b[swapChecksumOff:]):
+		return swapMarker{}, corruption("the checksum does not agree")
 	}
 	if version := binary.LittleEndian.Uint32(b[swapVersionOff:]); version > swapVersion {
 		return swapMarker{}, &NewerFormatError{Part: "compaction marker", Found: version, Readable: swapVersion}

@@ -60,7 +60,7 @@ func TestSwapMarker_AsDocumented(t *testing.T) {
 		{swapOldOff, 16, "id of the environment that is replaced"},
 		{swapNewOff, 16, "id of the environment that replaces it"},
 		{swapSequenceOff, 8, "sequence of the newest header of the one that is replaced"},
-		{swapCheckOff, 8, "checksum: XXH3-64 of all before it"},
+		{swapChecksumOff, 8, "checksum: XXH3-64 of all before it"},
 	} {
 		if line := fmt.Sprintf("| %d | %d | %s |", row.off, row.bytes, row.what); !strings.Contains(string(page), line) {
 			t.Errorf("swap.md lacks the line %s", line)

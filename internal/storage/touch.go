@@ -9,19 +9,19 @@ func (tx *ReadTx) InMemory() bool { return tx.snap.file.region != nil }
 // Prefetch loads the given page locations into the CPU cache; see page.Prefetcher. The loop is kept
 // short so that the CPU issues all loads before the first one completes. It verifies nothing; Page
 // does that.
-func (tx *ReadTx) Touch(at []page.Spot) (seen uint64) {
+func (tx *ReadTx) Prefetch(locations []page.Location) (sink uint64) {
 	mapped, versions := tx.snap.file.bytes, tx.snap.table
-	for _, s := range at {
+	for _, s := range locations {
 		if versions.root != nil {
 			if b := versions.get(s.Page); b != nil {
-				seen += uint64(b.data[0]) + uint64(b.data[s.Off%pageBytes])
+				sink += uint64(b.data[0]) + uint64(b.data[s.Off%pageBytes])
 				continue
 			}
 		}
 		if s.Page < PageNo(len(mapped)/pageBytes) {
 			p := (*[pageBytes]byte)(mapped[s.Page*pageBytes:])
-			seen += uint64(p[0]) + uint64(p[s.Off%pageBytes])
+			sink += uint64(p[0]) + uint64(p[s.Off%pageBytes])
 		}
 	}
-	return seen
+	return sink
 }

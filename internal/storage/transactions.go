@@ -44,43 +44,43 @@ type Transaction struct {
 func (e *Env) Transactions() []Transaction {
 	now := e.opts.Now()
 	var list []Transaction
-	if tx, ok := e.writing.look(Writing, now); ok {
+	if tx, ok := e.writing.load(Writing, now); ok {
 		list = append(list, tx)
 	}
-	if tx, ok := e.committing.look(Committing, now); ok {
+	if tx, ok := e.committing.load(Committing, now); ok {
 		list = append(list, tx)
 	}
 	return e.chain.appendReaders(list, now)
 }
 
 // writeStatus publishes the progress of a write transaction to other goroutines.
-type openWrite struct {
-	tx    atomic.Uint64 // 0 if there is no transaction
-	since atomic.Int64  // Unix nanoseconds
-	pages atomic.Int64
+type writeStatus struct {
+	tx        atomic.Uint64 // 0 if there is no transaction
+	startedAt atomic.Int64  // Unix nanoseconds
+	pages     atomic.Int64
 }
 
-func (w *openWrite) begin(id TxID, now time.Time) {
+func (w *writeStatus) begin(id TxID, now time.Time) {
 	w.pages.Store(0)
-	w.since.Store(now.UnixNano())
+	w.startedAt.Store(now.UnixNano())
 	w.tx.Store(uint64(id))
 }
 
 // copyFrom makes w describe the same transaction as from.
-func (w *openWrite) take(from *openWrite) {
+func (w *writeStatus) copyFrom(from *writeStatus) {
 	w.pages.Store(from.pages.Load())
-	w.since.Store(from.since.Load())
+	w.startedAt.Store(from.startedAt.Load())
 	w.tx.Store(from.tx.Load())
 }
 
-func (w *openWrite) end() { w.tx.Store(0) }
+func (w *writeStatus) end() { w.tx.Store(0) }
 
-func (w *openWrite) look(kind TxKind, now time.Time) (Transaction, bool) {
+func (w *writeStatus) load(kind TxKind, now time.Time) (Transaction, bool) {
 	id := w.tx.Load()
 	if id == 0 {
 		return Transaction{}, false
 	}
-	age := max(0, time.Duration(now.UnixNano()-w.since.Load()))
+	age := max(0, time.Duration(now.UnixNano()-w.startedAt.Load()))
 	return Transaction{Kind: kind, ID: TxID(id), Count: 1, OldestAge: age, PagesHeld: int(w.pages.Load())}, true
 }
 
@@ -95,7 +95,7 @@ func (s *snapshot) replacedAge(now time.Time) time.Duration {
 }
 
 // appendReaders appends a Transaction for each snapshot that has readers.
-func (c *chain) appendReaders(list []Transaction, now time.Time) []Transaction {
+func (c *snapshotChain) appendReaders(list []Transaction, now time.Time) []Transaction {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	newest := c.current.Load() // nil when closed
@@ -108,7 +108,7 @@ func (c *chain) appendReaders(list []Transaction, now time.Time) []Transaction {
 		if s.newer != nil {
 			tx.ReplacedAge, tx.PagesHeld = s.replacedAge(now), len(s.newer.garbage)
 			if newest != nil {
-				tx.HeldBytes = newest.volume - s.volume
+				tx.HeldBytes = newest.journalOffset - s.journalOffset
 			}
 		}
 		list = append(list, tx)

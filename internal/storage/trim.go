@@ -4,12 +4,12 @@ package storage
 // flush. It returns immediately. Trim is meant for when memory is low or the process is idle,
 // because the next transactions have to allocate their buffers again.
 func (e *Env) Trim() {
-	e.pool.empty()
-	ring(e.background.flushBell)
+	e.pool.drain()
+	notify(e.background.flushCh)
 }
 
 // drain drops all free buffers.
-func (p *pool) empty() {
+func (p *bufferPool) drain() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.free = nil

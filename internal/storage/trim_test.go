@@ -35,7 +35,7 @@ func putPages(t *testing.T, env *storage.Env, keys int) {
 	must(t, tx.Commit())
 }
 
-func TestTrim_WritesChangedPagesAndKeepsNone(t *testing.T) {
+func TestTrim_FlushesAndEmptiesPool(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := openInBubble(t, func(*storage.Options) {})
 		putPages(t, env, 500)
@@ -56,7 +56,7 @@ func TestTrim_WritesChangedPagesAndKeepsNone(t *testing.T) {
 	})
 }
 
-func TestPool_KeepsWithinItsBound(t *testing.T) {
+func TestPool_StaysWithinLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := openInBubble(t, func(o *storage.Options) { o.PoolBytesMax = 256 << 10 })
 		for range 3 {

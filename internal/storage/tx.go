@@ -28,10 +28,10 @@ type Tx interface {
 	// corrupt; Check reports the details.
 	Names() iter.Seq[string]
 
-	settle() error // makes catalogView reflect the transaction's changes
+	updateCatalog() error // makes catalogView reflect the transaction's changes
 	catalogView() btree.View
 	structure(name string) (*structureState, error) // returns nil if the structure does not exist
 	pageReader() btree.Reader
-	distrustful() btree.Reader // returns a reader that verifies each page of the file on every access
+	verifyingPages() btree.Reader // returns a reader that verifies each page of the file on every access
 	nextPage() PageNo
 }

@@ -44,63 +44,63 @@ func (w *watchdog) stop() {
 }
 
 func (e *Env) runWatchdog() {
-	clock := time.NewTicker(watchEvery)
-	defer clock.Stop()
-	log, readers := slowLog{env: e, watch: e.io.Watch()}, readerWatch{env: e}
+	ticker := time.NewTicker(watchEvery)
+	defer ticker.Stop()
+	log, readers := slowIOLogger{env: e, watch: e.io.Watch()}, readerMonitor{env: e}
 	for {
 		select {
 		case <-e.watchdog.quit:
-			log.look()
+			log.check()
 			return
-		case <-clock.C:
-			log.look()
-			readers.look()
+		case <-ticker.C:
+			log.check()
+			readers.check()
 		}
 	}
 }
 
 // slowIOLogger logs slow operations. Completed ones are logged at most once per slowLogEvery for
 // each kind; a hanging operation is always logged.
-type slowLog struct {
+type slowIOLogger struct {
 	env   *Env
 	watch *iometrics.Watch
-	kinds map[iometrics.Kind]*slowKind
+	kinds map[iometrics.Kind]*slowOps
 }
 
 // slowOps aggregates the slow operations of one kind that have not been logged yet.
-type slowKind struct {
+type slowOps struct {
 	loggedAt time.Time
 	longest  iometrics.Event
 	count    int
 }
 
-func (l *slowLog) look() {
-	hanging, ended := l.watch.Look()
+func (l *slowIOLogger) check() {
+	hanging, ended := l.watch.Poll()
 	now := l.env.opts.Now()
 	for _, op := range hanging {
 		l.env.opts.Logger.Warn("disk operation hangs", "dir", l.env.opts.Dir, "kind", op.Kind.String(), "file", op.File,
 			"duration", now.Sub(op.Start).String(), "bytes", op.Bytes)
 	}
 	for _, e := range ended {
-		l.note(e)
+		l.add(e)
 	}
 	for _, kind := range iometrics.Kinds() {
 		if k := l.kinds[kind]; k != nil && k.count > 0 && (k.loggedAt.IsZero() || now.Sub(k.loggedAt) >= slowLogEvery) {
 			l.env.opts.Logger.Warn("slow disk operation", "dir", l.env.opts.Dir, "kind", kind.String(), "file", k.longest.File,
 				"duration", k.longest.Duration.String(), "bytes", k.longest.Bytes, "count", k.count)
-			*k = slowKind{loggedAt: now}
+			*k = slowOps{loggedAt: now}
 		}
 	}
 }
 
 // add counts e toward the next message for its kind, which shows the longest operation.
-func (l *slowLog) note(e iometrics.Event) {
+func (l *slowIOLogger) add(e iometrics.Event) {
 	if l.kinds == nil {
-		l.kinds = map[iometrics.Kind]*slowKind{}
+		l.kinds = map[iometrics.Kind]*slowOps{}
 	}
 	k := l.kinds[e.Kind]
 	if k == nil {
-		k = &slowKind{}
+		k = &slowOps{}
 		l.kinds[e.Kind] = k
 	}
 	k.count++

@@ -30,16 +30,16 @@ func (e *Env) Write() (*WriteTx, error) {
 	if e.opts.ReadOnly {
 		return nil, &ReadOnlyError{Dir: e.opts.Dir}
 	}
-	if err := e.relieve(); err != nil {
+	if err := e.throttleWrite(); err != nil {
 		return nil, err
 	}
-	e.turn.Lock()
+	e.writerMu.Lock()
 	if e.closed {
-		e.turn.Unlock()
+		e.writerMu.Unlock()
 		return nil, &ClosedError{Dir: e.opts.Dir}
 	}
 	if err := e.Failed(); err != nil {
-		e.turn.Unlock()
+		e.writerMu.Unlock()
 		return nil, err
 	}
 	e.writer.begin(e)
@@ -49,7 +49,7 @@ func (e *Env) Write() (*WriteTx, error) {
 
 // UseDeleteReserve declares that the transaction deletes data. On a full disk, it may then use the
 // part of the data file that is reserved for deletions; see Options.DeleteReserveBytesMax.
-func (tx *WriteTx) MakesRoom() { tx.w.makesRoom = true }
+func (tx *WriteTx) UseDeleteReserve() { tx.w.useDeleteReserve = true }
 
 // Update calls fn with a write transaction. It commits the transaction if fn returns nil, and rolls
 // it back otherwise.
@@ -97,14 +97,14 @@ func (tx *WriteTx) Rollback() {
 	if tx.w == nil {
 		return
 	}
-	tx.w.drop()
+	tx.w.rollback()
 	tx.end()
 }
 
 // end releases the writer lock.
 func (tx *WriteTx) end() {
 	tx.w.env.writing.end()
-	turn := &tx.w.env.turn
+	turn := &tx.w.env.writerMu
 	tx.w = nil
 	turn.Unlock()
 }
@@ -118,7 +118,7 @@ func (tx *WriteTx) Changes() uint64 { return tx.w.changes }
 
 // Tree returns the current state of the named tree; see Tx.
 func (tx *WriteTx) Tree(name string) (btree.View, bool) {
-	if h := tx.w.look(name); h != nil {
+	if h := tx.w.lookup(name); h != nil {
 		return h.treeView()
 	}
 	return treeIn(tx, name)
@@ -128,7 +128,7 @@ func (tx *WriteTx) Tree(name string) (btree.View, bool) {
 // It returns nil if no handle is available. A lookup through the handle remembers its path, which
 // speeds up a following change to the same key.
 func (tx *WriteTx) OpenTree(name string) *btree.Tree {
-	if h := tx.w.look(name); h != nil {
+	if h := tx.w.lookup(name); h != nil {
 		return h.tree
 	}
 	return nil
@@ -136,7 +136,7 @@ func (tx *WriteTx) OpenTree(name string) *btree.Tree {
 
 // FixedTree returns the current state of the named fixed-size tree; see Tx.
 func (tx *WriteTx) FixedTree(name string) (btree.FixedView, bool) {
-	if h := tx.w.look(name); h != nil {
+	if h := tx.w.lookup(name); h != nil {
 		return h.fixedView()
 	}
 	return fixedTreeIn(tx, name)
@@ -144,7 +144,7 @@ func (tx *WriteTx) FixedTree(name string) (btree.FixedView, bool) {
 
 // Sections returns the current state of the named section set; see Tx.
 func (tx *WriteTx) Sections(name string) (section.View, bool) {
-	if h := tx.w.look(name); h != nil {
+	if h := tx.w.lookup(name); h != nil {
 		return h.sectionsView()
 	}
 	return sectionsIn(tx, name)
@@ -152,18 +152,18 @@ func (tx *WriteTx) Sections(name string) (section.View, bool) {
 
 // Names yields the names of all structures; see Tx.
 func (tx *WriteTx) Names() iter.Seq[string] {
-	_ = tx.settle() // the error is sticky, so Commit reports it
+	_ = tx.updateCatalog() // the error is sticky, so Commit reports it
 	return namesIn(tx)
 }
 
-func (tx *WriteTx) settle() error { return tx.w.storeHandles() }
+func (tx *WriteTx) updateCatalog() error { return tx.w.storeHandles() }
 
 // catalogView returns the catalog as of the last updateCatalog. The handles of open structures may
 // have newer states.
 func (tx *WriteTx) catalogView() btree.View { return tx.w.catalog.View() }
 
 func (tx *WriteTx) structure(name string) (*structureState, error) {
-	s, found, err := structureOf(tx.catalogView(), name)
+	s, found, err := lookupStructure(tx.catalogView(), name)
 	if err != nil || !found {
 		return nil, err
 	}
@@ -172,6 +172,6 @@ func (tx *WriteTx) structure(name string) (*structureState, error) {
 
 func (tx *WriteTx) pageReader() btree.Reader { return tx.w }
 
-func (tx *WriteTx) distrustful() btree.Reader { return tx.w }
+func (tx *WriteTx) verifyingPages() btree.Reader { return tx.w }
 
 func (tx *WriteTx) nextPage() PageNo { return tx.w.space.NextPage() }

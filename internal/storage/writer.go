@@ -21,24 +21,24 @@ type writer struct {
 	base *snapshot // the newest state: the pending commit's snapshot, or else the current one
 	id   TxID
 
-	pending *Pending  // the last commit, until retirePending has seen its outcome
-	ahead   *snapshot // the snapshot of pending
+	pending     *Pending  // the last commit, until retirePending has seen its outcome
+	pendingSnap *snapshot // the snapshot of pending
 
-	owner      owner
-	table      table // base's table plus this transaction's versions
+	owner      ownerID
+	table      pageTable // base's table plus this transaction's versions
 	tableBytes int64
 	space      *freespace.Space
 	hints      freespace.Hints
 	catalog    *btree.Tree // nil if it must be reopened
 	handles    []*handle
-	entry      []byte // scratch buffer for encoding a catalog entry
+	entryBuf   []byte // scratch buffer for encoding a catalog entry
 
-	*changeSet              // points into sets
-	sets       [2]changeSet // one for this transaction and one for the pending commit
-	garbage    []*buffer    // versions of base that this transaction has replaced or freed
-	changes    uint64       // number of mutating page operations, over all transactions
-	err        error        // the first error of a page operation
-	makesRoom  bool         // see WriteTx.UseDeleteReserve
+	*changeSet                    // points into sets
+	sets             [2]changeSet // one for this transaction and one for the pending commit
+	garbage          []*buffer    // versions of base that this transaction has replaced or freed
+	changes          uint64       // number of mutating page operations, over all transactions
+	err              error        // the first error of a page operation
+	useDeleteReserve bool         // see WriteTx.UseDeleteReserve
 }
 
 // begin starts a transaction on the newest state, which may not be durable yet. The caller must
@@ -48,15 +48,15 @@ func (w *writer) begin(e *Env) {
 	if w.changeSet == nil {
 		w.changeSet = &w.sets[0]
 	}
-	w.retire()
-	base := w.ahead
+	w.retirePending()
+	base := w.pendingSnap
 	if base == nil {
 		base = e.chain.current.Load()
 	}
-	e.owners++
-	w.frames.from = &e.frameSource
-	w.base, w.id, w.owner = base, base.tx+1, e.owners
-	w.table, w.tableBytes, w.err, w.makesRoom = base.table, base.tableBytes, nil, false
+	e.lastOwner++
+	w.frames.source = &e.frameSource
+	w.base, w.id, w.owner = base, base.tx+1, e.lastOwner
+	w.table, w.tableBytes, w.err, w.useDeleteReserve = base.table, base.tableBytes, nil, false
 	w.space = freespace.New(w, base.nextPage, &w.hints)
 	if w.catalog == nil {
 		w.catalog = btree.New(w, base.catalog)
@@ -65,24 +65,24 @@ func (w *writer) begin(e *Env) {
 
 // end clears the per-transaction state.
 func (w *writer) end() {
-	w.base, w.space, w.table, w.garbage = nil, nil, table{}, nil
+	w.base, w.space, w.table, w.garbage = nil, nil, pageTable{}, nil
 	if len(w.handles) > handlesKeptMax {
 		w.handles = nil
 	}
 	w.reset()
-	w.retire()
+	w.retirePending()
 }
 
 // rollback discards all changes.
-func (w *writer) drop() {
+func (w *writer) rollback() {
 	w.env.pool.release(w.dirty)
-	w.forgetStructures()
+	w.dropCaches()
 	w.end()
 }
 
 // dropCaches drops the free space hints and open structures, which may reflect a state that will
 // never be committed.
-func (w *writer) forgetStructures() {
+func (w *writer) dropCaches() {
 	if !planted.Is(planted.KeepHints) {
 		w.hints.Drop()
 	}
@@ -100,7 +100,7 @@ func (w *writer) Page(no PageNo) ([]byte, error) {
 	}
 	p, err := w.base.file.page(no, w.base.tx, &w.frames)
 	if err != nil {
-		return nil, w.stick(w.env.sawDamage(err))
+		return nil, w.setErr(w.env.failIfCorrupt(err))
 	}
 	return p, nil
 }
@@ -123,7 +123,7 @@ func (w *writer) Alloc(pages int) (PageNo, []byte, error) {
 func (w *writer) AllocRun(pages int) (PageNo, error) {
 	w.changes++
 	no, err := w.space.Alloc(pages, 0)
-	return no, w.stick(err)
+	return no, w.setErr(err)
 }
 
 // Create initializes page no, which is zero except for its transaction ID. The page must be an
@@ -143,14 +143,14 @@ func (w *writer) Create(no PageNo) ([]byte, error) {
 // create creates the first, zeroed version of a page or overflow run.
 func (w *writer) create(no PageNo, pages int) (*buffer, error) {
 	w.changes++
-	b, err := w.env.pool.takeZero(no, pages)
+	b, err := w.env.pool.getZeroed(no, pages)
 	if err != nil {
-		return nil, w.stick(err)
+		return nil, w.setErr(err)
 	}
 	page.SetTx(b.data, uint64(w.id))
-	b.born = w.id
+	b.createdTx = w.id
 	w.put(b)
-	return b, w.bound()
+	return b, w.checkSize()
 }
 
 // Copy returns a writable version of page no, or of the overflow run that starts there. It copies
@@ -160,48 +160,48 @@ func (w *writer) Copy(no PageNo) ([]byte, error) {
 	old := w.table.get(no)
 	if old != nil && old.owner == w.owner {
 		if !planted.Is(planted.KeepEarly) {
-			old.early = span{}
+			old.encoded = span{}
 		}
 		return old.data, nil
 	}
-	before, err := w.Page(no)
+	prevData, err := w.Page(no)
 	if err != nil {
 		return nil, err
 	}
-	b, err := w.env.pool.take(no, len(before)/pageBytes)
+	b, err := w.env.pool.get(no, len(prevData)/pageBytes)
 	if err != nil {
-		return nil, w.stick(err)
+		return nil, w.setErr(err)
 	}
-	copy(b.data, before)
+	copy(b.data, prevData)
 	clear(page.MAC(b.data))
 	if old != nil {
-		b.born = old.born
+		b.createdTx = old.createdTx
 	}
 	page.SetTx(b.data, uint64(w.id))
-	b.before = before
+	b.prevData = prevData
 	w.put(b)
-	return b.data, w.bound()
+	return b.data, w.checkSize()
 }
 
 // put makes b this transaction's version of its page.
 func (w *writer) put(b *buffer) {
-	b.owner, b.tx, b.birth = w.owner, w.id, w.base.number+1
+	b.owner, b.tx, b.firstSnapshot = w.owner, w.id, w.base.number+1
 	w.dirty = append(w.dirty, b)
 	w.bytes += int64(len(b.data))
 	w.env.writing.pages.Store(int64(len(w.dirty)))
 	w.tableBytes += int64(len(b.data))
-	w.leave(w.table.set(w.owner, b))
+	w.supersede(w.table.set(w.owner, b))
 }
 
 // supersede accounts for a version that was just removed from the transaction's page table. old may
 // be nil.
-func (w *writer) leave(old *buffer) {
+func (w *writer) supersede(old *buffer) {
 	if old == nil {
 		return
 	}
 	w.tableBytes -= int64(len(old.data))
 	if old.owner == w.owner {
-		old.gone = true // not released yet: callers may read its bytes until the transaction ends
+		old.freed = true // not released yet: callers may read its bytes until the transaction ends
 		return
 	}
 	if w.garbage == nil {
@@ -211,9 +211,9 @@ func (w *writer) leave(old *buffer) {
 }
 
 // checkSize fails the transaction if its changes exceed Options.MaxUnflushedBytes.
-func (w *writer) bound() error {
+func (w *writer) checkSize() error {
 	if changed := w.tableBytes - w.base.tableBytes; changed > w.env.opts.MaxUnflushedBytes {
-		return w.stick(fault.Errorf(fault.TooLarge, "transaction changed %d bytes of pages, more than the bound", changed))
+		return w.setErr(fault.Errorf(fault.TooLarge, "transaction changed %d bytes of pages, more than the bound", changed))
 	}
 	return nil
 }
@@ -226,18 +226,18 @@ func (w *writer) allocate() error {
 	if next == w.base.nextPage {
 		return nil
 	}
-	need := int64(next) + min(max(int64(next)/keptPagesPart, keptPagesMin), w.env.opts.KeptBytesMax/pageBytes)
+	need := int64(next) + min(max(int64(next)/deleteReserveDivisor, deleteReservePagesMin), w.env.opts.DeleteReserveBytesMax/pageBytes)
 	if need <= data.allocated.Load() {
 		return nil
 	}
 	err := data.allocate(need)
-	if vfs.Passes(err) && w.makesRoom && int64(next) <= data.allocated.Load() {
+	if vfs.IsTransient(err) && w.useDeleteReserve && int64(next) <= data.allocated.Load() {
 		return nil
 	}
 	if err != nil {
 		w.env.refusedPages.Store(need)
 	}
-	return w.env.failUnlessPassing(err)
+	return w.env.failUnlessTransient(err)
 }
 
 // Free frees page no, or the overflow run that starts there; see btree.Pages.
@@ -249,26 +249,26 @@ func (w *writer) Free(no PageNo) error {
 	}
 	pages := len(p) / pageBytes
 	old := w.table.remove(w.owner, no)
-	if old == nil || old.owner != w.owner || old.before != nil {
+	if old == nil || old.owner != w.owner || old.prevData != nil {
 		w.freed = append(w.freed, freedRun{no, pages})
 	}
-	w.leave(old)
-	return w.stick(w.space.Free(no, pages))
+	w.supersede(old)
+	return w.setErr(w.space.Free(no, pages))
 }
 
 // FreeRun frees the pages of an AllocRun, whether or not they were initialized; see section.Pages.
 func (w *writer) FreeRun(first PageNo, pages int) error {
 	w.changes++
 	for no := first; no < first+PageNo(pages); no++ {
-		w.leave(w.table.remove(w.owner, no))
+		w.supersede(w.table.remove(w.owner, no))
 	}
 	w.freed = append(w.freed, freedRun{first, pages})
-	return w.stick(w.space.Free(first, pages))
+	return w.setErr(w.space.Free(first, pages))
 }
 
 // setErr records the transaction's first error, so that a caller that ignores it cannot commit a
 // partial change. It returns err.
-func (w *writer) stick(err error) error {
+func (w *writer) setErr(err error) error {
 	if err != nil && w.err == nil {
 		w.err = err
 	}

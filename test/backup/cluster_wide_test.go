@@ -22,15 +22,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 )
 
-func putCommand(id, seen string) object {
-	return object{"Type": "PUT", "Id": id, "OriginalChangeVector": seen, "Document": object{"@metadata": object{"@collection": "Items"}}}
+func putCommand(id, changeVector string) object {
+	return object{"Type": "PUT", "Id": id, "OriginalChangeVector": changeVector, "Document": object{"@metadata": object{"@collection": "Items"}}}
 }
 
-func deleteCommand(id, seen string) object {
-	return object{"Type": "DELETE", "Id": id, "OriginalChangeVector": seen}
+func deleteCommand(id, changeVector string) object {
+	return object{"Type": "DELETE", "Id": id, "OriginalChangeVector": changeVector}
 }
 
-func exchangeCommand(key string, index uint64, value int) object {
+func compareExchangeCommand(key string, index uint64, value int) object {
 	return object{"Type": "CompareExchangePUT", "Id": key, "Index": index, "Document": object{"Object": value}}
 }
 
@@ -68,24 +68,24 @@ func (n *testNode) createGuarded(database string) {
 func (n *testNode) backUpOnce(database, kind, folder string) {
 	n.t.Helper()
 	request := object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}
-	n.completed(database, n.ok("POST", "/databases/"+database+"/admin/backup", request))
+	n.awaitCompleted(database, n.ok("POST", "/databases/"+database+"/admin/backup", request))
 }
 
 // wantGuarded checks that the documents from createGuarded have working atomic guards.
 func (n *testNode) wantGuarded(database string) {
 	n.t.Helper()
-	wantParts(n.t, n.ok("GET", "/databases/"+database+"/cmpxchg?startsWith="+values.GuardPrefix, nil), "items/1", "items/2")
+	wantContains(n.t, n.ok("GET", "/databases/"+database+"/cmpxchg?startsWith="+values.GuardPrefix, nil), "items/1", "items/2")
 	n.transact(http.StatusConflict, database, putCommand("items/1", ""))
 
-	seen := n.changeVector(database, "items/1&txMode=ClusterWide")
-	n.transact(http.StatusCreated, database, deleteCommand("items/1", seen))
-	n.transact(http.StatusConflict, database, putCommand("items/1", seen))
+	loaded := n.changeVector(database, "items/1&txMode=ClusterWide")
+	n.transact(http.StatusCreated, database, deleteCommand("items/1", loaded))
+	n.transact(http.StatusConflict, database, putCommand("items/1", loaded))
 
-	seen = n.changeVector(database, "items/2") // as a query would return it, without the guard's entry
-	n.transact(http.StatusCreated, database, putCommand("items/2", seen))
-	n.transact(http.StatusConflict, database, putCommand("items/2", seen))
+	loaded = n.changeVector(database, "items/2") // as a query would return it, without the guard's entry
+	n.transact(http.StatusCreated, database, putCommand("items/2", loaded))
+	n.transact(http.StatusConflict, database, putCommand("items/2", loaded))
 	n.transact(http.StatusCreated, database, deleteCommand("items/2", n.changeVector(database, "items/2")))
-	n.transact(http.StatusConflict, database, putCommand("items/2", seen))
+	n.transact(http.StatusConflict, database, putCommand("items/2", loaded))
 }
 
 func TestRestore_KeepsAtomicGuards(t *testing.T) {
@@ -95,7 +95,7 @@ func TestRestore_KeepsAtomicGuards(t *testing.T) {
 			from, to := startNode(t), startNode(t)
 			from.create("Busy", 1, nil)
 			for i := range 50 { // makes this cluster's Raft log longer than the other one's
-				from.transact(http.StatusCreated, "Busy", exchangeCommand(fmt.Sprint("keys/", i), 0, i))
+				from.transact(http.StatusCreated, "Busy", compareExchangeCommand(fmt.Sprint("keys/", i), 0, i))
 			}
 			from.createGuarded("Shop")
 			first, second := t.TempDir(), t.TempDir()
@@ -115,7 +115,7 @@ func TestRestoreDocuments_KeepsAtomicGuards(t *testing.T) {
 	n.createGuarded("Shop")
 	n.backUpOnce("Shop", "Snapshot", folder)
 	n.transact(http.StatusCreated, "Shop", deleteCommand("items/1", ""), deleteCommand("items/2", ""))
-	n.completed("", n.ok("POST", documentsPath, object{"BackupLocation": folder, "Collection": "Items", "Into": "Shop"}))
+	n.awaitCompleted("", n.ok("POST", documentsPath, object{"BackupLocation": folder, "Collection": "Items", "Into": "Shop"}))
 	n.wantGuarded("Shop")
 }
 
@@ -133,7 +133,7 @@ func TestImport_KeepsAtomicGuards(t *testing.T) {
 	folder := t.TempDir()
 	n.backUpOnce("First", "Snapshot", folder)
 	n.create("Documents", 1, nil)
-	n.completed("", n.ok("POST", documentsPath, object{"BackupLocation": folder, "Collection": "Items", "Into": "Documents"}))
+	n.awaitCompleted("", n.ok("POST", documentsPath, object{"BackupLocation": folder, "Collection": "Items", "Into": "Documents"}))
 	n.wantGuarded("Documents")
 	n.wantGuarded("First")
 	n.wantGuarded("Second")
@@ -156,7 +156,7 @@ func (n *testNode) importDump(database, dump string) {
 }
 
 // Each transaction adds a document and a compare-exchange value, and overwrites a shared value.
-func TestRestore_ToAnyPointKeepsTransactionsWhole(t *testing.T) {
+func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		t.Run(fmt.Sprint("encrypted=", encrypted), func(t *testing.T) {
 			t.Parallel()
@@ -184,7 +184,7 @@ func TestRestore_ToAnyPointKeepsTransactionsWhole(t *testing.T) {
 			for i := range 6 {
 				n.ok("PUT", "/databases/Shop/docs?id=orders%7C", object{})
 				index = n.transact(http.StatusCreated, "Shop",
-					putCommand(fmt.Sprint("users/", i), ""), exchangeCommand(fmt.Sprint("emails/", i), 0, i), exchangeCommand("count", index, i))
+					putCommand(fmt.Sprint("users/", i), ""), compareExchangeCommand(fmt.Sprint("emails/", i), 0, i), compareExchangeCommand("count", index, i))
 				point := object{"Transaction": n.db("Shop").Env().LastCommit().Tx}
 				if i%2 == 0 {
 					point = object{"PointInTime": time.Now().UTC()}
@@ -242,13 +242,13 @@ func TestRecover_GuardsDocumentsOfLostTransactions(t *testing.T) {
 	n.create("Shop", 3, nil)
 	n.transact(http.StatusCreated, "Shop", putCommand("items/1", ""))
 	stale := n.changeVector("Shop", "items/1")
-	now := n.Server.Cluster().State()
-	record, _ := now.Database("Shop")
-	lost := docstore.Decision{Index: int64(now.Index) + 100, ID: record.Topology.ClusterTransactionID, At: time.Now()}
+	state := n.Server.Cluster().State()
+	record, _ := state.Database("Shop")
+	lost := docstore.ClusterTx{Index: int64(state.Index) + 100, ID: record.Topology.ClusterTransactionID, At: time.Now()}
 	data, err := jsondoc.Parse([]byte(`{"Lost":true,"@metadata":{"@collection":"Items"}}`))
 	must(t, err)
 	for _, id := range []string{"items/1", "items/2"} {
-		must(t, n.db("Shop").Do(t.Context(), &database.Put{In: docstore.Put{ID: id, Data: data, Decision: lost}}))
+		must(t, n.db("Shop").Do(t.Context(), &database.Put{In: docstore.Put{ID: id, Data: data, ClusterTx: lost}}))
 	}
 	for _, node := range nodes {
 		node.kill()

@@ -29,11 +29,11 @@ func shopWithBackup(n *testNode, kind string, encrypted bool) (source object) {
 	n.ok("PUT", "/databases/Shop/attachments?id=users/1&name=notes", strings.Repeat("long notes ", 300_000))
 	n.ok("POST", "/databases/Shop/counters", `{"Documents":[{"DocumentId":"users/1","Operations":[{"Type":"Increment","CounterName":"likes","Delta":7}]}]}`)
 	n.ok("POST", "/databases/Shop/timeseries?docId=users/1", `{"Name":"Pulse","Appends":[{"Timestamp":"2030-01-01T00:00:00.000Z","Values":[61.5]}]}`)
-	n.completed("Shop", n.ok("POST", "/databases/Shop/admin/backup", definition))
+	n.awaitCompleted("Shop", n.ok("POST", "/databases/Shop/admin/backup", definition))
 	return source
 }
 
-func withMembers(source, more object) object {
+func withProperties(source, more object) object {
 	all := maps.Clone(source)
 	maps.Copy(all, more)
 	return all
@@ -54,30 +54,30 @@ func TestRestoreDocuments(t *testing.T) {
 				preview := decode[struct {
 					Total     int
 					Documents []struct{ Backup, Current *named }
-				}](t, n.ok("POST", documentsPath, withMembers(source, object{"Ids": []string{"users/1", "users/2", "users/9"}, "Into": "Shop", "Preview": true})))
+				}](t, n.ok("POST", documentsPath, withProperties(source, object{"Ids": []string{"users/1", "users/2", "users/9"}, "Into": "Shop", "Preview": true})))
 				const want = `{"Total":2,"Documents":[{"Backup":{"Name":"Ada"},"Current":null},{"Backup":{"Name":"Grace"},"Current":{"Name":"Later"}},{"Backup":null,"Current":null}]}`
 				if got, _ := json.Marshal(preview); string(got) != want {
 					t.Errorf("preview %s", got)
 				}
-				wantParts(t, n.ok("POST", documentsPath, withMembers(source, object{"Collection": "users", "Preview": true})), `"Total":2`, "Ada", "Grace")
+				wantContains(t, n.ok("POST", documentsPath, withProperties(source, object{"Collection": "users", "Preview": true})), `"Total":2`, "Ada", "Grace")
 
 				run := func(more object) string {
 					more["Into"] = "Shop"
-					return n.completed("", n.ok("POST", documentsPath, withMembers(source, more)))
+					return n.awaitCompleted("", n.ok("POST", documentsPath, withProperties(source, more)))
 				}
-				wantParts(t, run(object{"Collection": "Users", "OnlyMissing": true}), `"Restored":1`, `"Kept":1`)
-				wantParts(t, n.ok("GET", "/databases/Shop/counters?docId=users/1", nil), `"TotalValue":7`)
-				wantParts(t, n.ok("GET", "/databases/Shop/timeseries?docId=users/1&name=Pulse", nil), "61.5")
+				wantContains(t, run(object{"Collection": "Users", "OnlyMissing": true}), `"Restored":1`, `"Kept":1`)
+				wantContains(t, n.ok("GET", "/databases/Shop/counters?docId=users/1", nil), `"TotalValue":7`)
+				wantContains(t, n.ok("GET", "/databases/Shop/timeseries?docId=users/1&name=Pulse", nil), "61.5")
 				if notes := n.ok("GET", "/databases/Shop/attachments?id=users/1&name=notes", nil); notes != strings.Repeat("long notes ", 300_000) {
 					t.Errorf("the attachment has %d bytes", len(notes))
 				}
-				wantParts(t, run(object{"Ids": []string{"users/1", "users/2", "users/9"}}), `"Restored":1`, `"Unchanged":1`, `"NotFound":["users/9"]`)
-				wantParts(t, n.ok("GET", "/databases/Shop/docs?id=users/2", nil), "Grace")
-				wantParts(t, n.ok("GET", "/databases/Shop/revisions?id=users/2", nil), "Later")
+				wantContains(t, run(object{"Ids": []string{"users/1", "users/2", "users/9"}}), `"Restored":1`, `"Unchanged":1`, `"NotFound":["users/9"]`)
+				wantContains(t, n.ok("GET", "/databases/Shop/docs?id=users/2", nil), "Grace")
+				wantContains(t, n.ok("GET", "/databases/Shop/revisions?id=users/2", nil), "Later")
 
 				if encrypted {
 					n.create("Plain", 1, nil)
-					n.refused(400, "POST", documentsPath, withMembers(source, object{"Collection": "Users", "Into": "Plain"}), "in clear")
+					n.wantRefused(400, "POST", documentsPath, withProperties(source, object{"Collection": "Users", "Into": "Plain"}), "in clear")
 				}
 				if left, _ := filepath.Glob(filepath.Join(n.dir, "BackupTemp", "browse-*")); len(left) > 0 {
 					t.Errorf("temporary files are left: %q", left)
@@ -104,50 +104,50 @@ func TestRestoreDocuments_FromAPointInTheLog(t *testing.T) {
 	s.change()
 	n.ok("PUT", "/databases/Shop/docs?id=note", object{"Text": "mistake"})
 	awaitShipped(uint64(n.db("Shop").Env().LastCommit().Tx))
-	wantParts(t, n.ok("POST", documentsPath, withMembers(source, object{"Transaction": point.Tx, "Preview": true})), `"Backup":{"Text":"wanted"`, `"Current":{"Text":"mistake"`)
-	result := decode[restored](t, n.completed("", n.ok("POST", documentsPath, withMembers(source, object{"PointInTime": point.Time}))))
+	wantContains(t, n.ok("POST", documentsPath, withProperties(source, object{"Transaction": point.Tx, "Preview": true})), `"Backup":{"Text":"wanted"`, `"Current":{"Text":"mistake"`)
+	result := decode[restoreResult](t, n.awaitCompleted("", n.ok("POST", documentsPath, withProperties(source, object{"PointInTime": point.Time}))))
 	if !result.Time.Equal(point.Time) || result.Transaction < uint64(point.Tx) {
 		t.Errorf("got %+v, want %+v", result, point)
 	}
-	wantParts(t, n.ok("GET", "/databases/Shop/docs?id=note", nil), "wanted")
+	wantContains(t, n.ok("GET", "/databases/Shop/docs?id=note", nil), "wanted")
 }
 
-func TestRestoreDocuments_Refusals(t *testing.T) {
+func TestRestoreDocuments_RejectsInvalidRequests(t *testing.T) {
 	n := startNode(t)
 	source := shopWithBackup(n, "Snapshot", false)
-	n.refused(400, "POST", documentsPath, withMembers(source, object{"Into": "Shop"}), "either Ids")
-	n.refused(400, "POST", documentsPath, withMembers(source, object{"Ids": []string{"a"}}), "Into is missing")
-	n.refused(400, "POST", documentsPath, withMembers(source, object{"Ids": []string{"a", ""}, "Into": "Shop"}), "Ids[1]")
-	n.refused(400, "POST", documentsPath, withMembers(source, object{"Ids": []string{"a"}, "Into": "Shop", "Previw": true}), "Previw")
-	n.refused(503, "POST", documentsPath, withMembers(source, object{"Ids": []string{"a"}, "Into": "Other"}), "Other")
+	n.wantRefused(400, "POST", documentsPath, withProperties(source, object{"Into": "Shop"}), "either Ids")
+	n.wantRefused(400, "POST", documentsPath, withProperties(source, object{"Ids": []string{"a"}}), "Into is missing")
+	n.wantRefused(400, "POST", documentsPath, withProperties(source, object{"Ids": []string{"a", ""}, "Into": "Shop"}), "Ids[1]")
+	n.wantRefused(400, "POST", documentsPath, withProperties(source, object{"Ids": []string{"a"}, "Into": "Shop", "Previw": true}), "Previw")
+	n.wantRefused(503, "POST", documentsPath, withProperties(source, object{"Ids": []string{"a"}, "Into": "Other"}), "Other")
 	failure := func(collection string) string {
-		state := n.awaitOperation("", n.ok("POST", documentsPath, withMembers(source, object{"Collection": collection, "Into": "Shop"})))
+		state := n.awaitOperation("", n.ok("POST", documentsPath, withProperties(source, object{"Collection": collection, "Into": "Shop"})))
 		return state.Status + string(state.Result)
 	}
-	wantParts(t, failure("Usres"), "Faulted", "no documents in collection")
+	wantContains(t, failure("Usres"), "Faulted", "no documents in collection")
 	parts, _ := filepath.Glob(filepath.Join(source["BackupLocation"].(string), "*", "*", "*.part"))
 	file, err := os.ReadFile(parts[0])
 	must(t, err)
 	file[100]++
 	must(t, os.WriteFile(parts[0], file, 0o600))
-	wantParts(t, failure("Users"), "Faulted", filepath.Base(parts[0]))
+	wantContains(t, failure("Users"), "Faulted", filepath.Base(parts[0]))
 }
 
-func TestRestore_AnswersReadsByIDWhileItCopies(t *testing.T) {
+func TestRestore_ServesReadsByIDWhileCopying(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		disk := gatedDisk{vfs.OS(), make(chan struct{}), make(chan struct{})}
-		goOn := sync.OnceFunc(func() { close(disk.proceed) })
+		resume := sync.OnceFunc(func() { close(disk.proceed) })
 		n := startNodeOn(t, disk, t.TempDir())
-		defer goOn()
-		begun := n.ok("POST", "/admin/restore/database", withMembers(shopWithBackup(n, "Snapshot", encrypted), object{"DatabaseName": "Copy"}))
+		defer resume()
+		started := n.ok("POST", "/admin/restore/database", withProperties(shopWithBackup(n, "Snapshot", encrypted), object{"DatabaseName": "Copy"}))
 		<-disk.reached
 		early := n.ok("GET", "/databases/Copy/docs?id=users/1&id=users/9&id=users/2", nil)
-		wantParts(t, early, "Ada", "null", "Grace")
-		n.refused(404, "GET", "/databases/Copy/docs?id=users/9", nil)
-		n.refused(503, "GET", "/databases/Copy/docs?id=users/1&include=Friend", nil)
-		n.refused(503, "PUT", "/databases/Copy/docs?id=users/3", "{}")
-		goOn()
-		n.completed("", begun)
+		wantContains(t, early, "Ada", "null", "Grace")
+		n.wantRefused(404, "GET", "/databases/Copy/docs?id=users/9", nil)
+		n.wantRefused(503, "GET", "/databases/Copy/docs?id=users/1&include=Friend", nil)
+		n.wantRefused(503, "PUT", "/databases/Copy/docs?id=users/3", "{}")
+		resume()
+		n.awaitCompleted("", started)
 		if late := n.ok("GET", "/databases/Copy/docs?id=users/1&id=users/9&id=users/2", nil); late != early {
 			t.Errorf("during the restore: %s\nafter it: %s", early, late)
 		}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestRestore_SubscriptionsGoOnFromTheirPositions(t *testing.T) {
+func TestRestore_SubscriptionsResumeFromTheirPositions(t *testing.T) {
 	n := startNode(t)
 	for _, encrypted := range []bool{false, true} {
 		shop := fmt.Sprint("shop-", encrypted)
@@ -22,7 +22,7 @@ func TestRestore_SubscriptionsGoOnFromTheirPositions(t *testing.T) {
 		for _, kind := range []string{"Backup", "Snapshot"} {
 			folder, copied := t.TempDir(), shop+"-"+kind
 			key := object{"EncryptionMode": "UseProvidedKey", "Key": "c3Vic2NyaXB0aW9ucy1nby1vbi0zMi1ieXRlcy1rZXk="}
-			n.completed(shop, n.ok("POST", "/databases/"+shop+"/admin/backup", object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}, "BackupEncryptionSettings": key}))
+			n.awaitCompleted(shop, n.ok("POST", "/databases/"+shop+"/admin/backup", object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}, "BackupEncryptionSettings": key}))
 			n.restore(copied, folder, object{"BackupEncryptionSettings": key})
 			n.ok("POST", "/databases/"+copied+"/admin/restore/resume-tasks", nil)
 			put(copied, 6)

@@ -24,7 +24,7 @@ import (
 )
 
 // waitTimeout bounds every wait for an expected event. It allows for a very busy machine.
-const patience = 90 * time.Second
+const waitTimeout = 90 * time.Second
 
 // object is a JSON object in a request.
 type object = map[string]any
@@ -56,7 +56,7 @@ func startNodeOn(t testing.TB, disk vfs.FS, dir string, settings ...string) *tes
 	must(t, err)
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must(t, err)
-	log := &logText{}
+	log := &logBuffer{}
 	n := &testNode{t: t, url: "http://" + l.Addr().String(), dir: dir, http: &http.Transport{}, log: log.String}
 	n.Node, err = node.Start(node.Options{
 		Config: cfg, Logger: slog.New(slog.NewTextHandler(log, nil)), Version: "test", URL: n.url, Listeners: []net.Listener{l}, FS: disk,
@@ -68,7 +68,7 @@ func startNodeOn(t testing.TB, disk vfs.FS, dir string, settings ...string) *tes
 			t.Errorf("close the node: %v", err)
 		}
 	})
-	t.Cleanup(n.end)
+	t.Cleanup(n.cleanup)
 	return n
 }
 
@@ -80,7 +80,7 @@ func startCluster(t testing.TB, count int, settings ...string) []*testNode {
 	first := nodetest.Start(t, t.TempDir(), settings...)
 	all, token := []*nodetest.Node{first}, first.Token("{}")
 	for range count - 1 {
-		all = append(all, first.Invite(t.TempDir(), token, nil, settings...))
+		all = append(all, first.StartJoining(t.TempDir(), token, nil, settings...))
 	}
 	var nodes []*testNode
 	for _, one := range all {
@@ -89,13 +89,13 @@ func startCluster(t testing.TB, count int, settings ...string) []*testNode {
 			Node: one.Node, t: t, url: one.URL, dir: one.Dir, http: &http.Transport{TLSClientConfig: one.TLS(one.Admin)}, kill: one.Close,
 			log: func() string { return one.Log.Await(t, "") },
 		}
-		t.Cleanup(n.end)
+		t.Cleanup(n.cleanup)
 		nodes = append(nodes, n)
 	}
 	return nodes
 }
 
-func (n *testNode) end() {
+func (n *testNode) cleanup() {
 	n.http.CloseIdleConnections()
 	if n.kill(); n.t.Failed() {
 		text := n.log()
@@ -111,16 +111,16 @@ func skipIfShort(t testing.TB) {
 }
 
 // try sends a request. body is nil, a string, or a value to encode as JSON.
-func (n *testNode) try(method, path string, body any) (status int, answer string, err error) {
-	text, isText := body.(string)
-	if !isText && body != nil {
+func (n *testNode) try(method, path string, body any) (status int, response string, err error) {
+	text, isString := body.(string)
+	if !isString && body != nil {
 		b, err := json.Marshal(body)
 		if err != nil {
 			return 0, "", err
 		}
 		text = string(b)
 	}
-	ctx, cancel := context.WithTimeout(n.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(n.t.Context(), waitTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, n.url+path, strings.NewReader(text))
 	if err != nil {
@@ -138,22 +138,22 @@ func (n *testNode) try(method, path string, body any) (status int, answer string
 // ok sends a request that must succeed, and returns the response body.
 func (n *testNode) ok(method, path string, body any) string {
 	n.t.Helper()
-	status, answer, err := n.try(method, path, body)
+	status, response, err := n.try(method, path, body)
 	if err != nil || status >= 300 {
-		n.t.Fatalf("%s %s: %d %s %v", method, path, status, answer, err)
+		n.t.Fatalf("%s %s: %d %s %v", method, path, status, response, err)
 	}
-	return answer
+	return response
 }
 
 // wantRefused sends a request, and checks that the response has the given status and contains all
 // parts.
-func (n *testNode) refused(status int, method, path string, body any, parts ...string) {
+func (n *testNode) wantRefused(status int, method, path string, body any, parts ...string) {
 	n.t.Helper()
-	got, answer, err := n.try(method, path, body)
+	got, response, err := n.try(method, path, body)
 	if err != nil || got != status {
-		n.t.Fatalf("%s %s: got %d %s %v, want %d", method, path, got, answer, err, status)
+		n.t.Fatalf("%s %s: got %d %s %v, want %d", method, path, got, response, err, status)
 	}
-	wantParts(n.t, answer, parts...)
+	wantContains(n.t, response, parts...)
 }
 
 // create creates a database. record holds additional properties of its record, and may be nil.
@@ -182,9 +182,9 @@ type operationState struct {
 
 // awaitOperation waits for the operation whose ID is in response, and returns its final state.
 // database is empty for a server-wide operation.
-func (n *testNode) awaitOperation(database, answer string) (state operationState) {
+func (n *testNode) awaitOperation(database, response string) (state operationState) {
 	n.t.Helper()
-	path := fmt.Sprint("/operations/state?id=", decode[struct{ OperationID int64 }](n.t, answer).OperationID)
+	path := fmt.Sprint("/operations/state?id=", decode[struct{ OperationID int64 }](n.t, response).OperationID)
 	if database != "" {
 		path = "/databases/" + database + path
 	}
@@ -197,9 +197,9 @@ func (n *testNode) awaitOperation(database, answer string) (state operationState
 
 // awaitCompleted is like awaitOperation, but requires the operation to succeed, and returns its
 // result.
-func (n *testNode) completed(database, answer string) string {
+func (n *testNode) awaitCompleted(database, response string) string {
 	n.t.Helper()
-	state := n.awaitOperation(database, answer)
+	state := n.awaitOperation(database, response)
 	if state.Status != "Completed" {
 		n.t.Fatalf("the operation is %s: %s", state.Status, state.Result)
 	}
@@ -207,7 +207,7 @@ func (n *testNode) completed(database, answer string) string {
 }
 
 // restoreResult is the result of a restore operation.
-type restored struct {
+type restoreResult struct {
 	DatabaseID, Kind, SourceDatabase, Timeline, LastFileName string
 	Transaction                                              uint64
 	Time                                                     time.Time
@@ -217,9 +217,9 @@ type restored struct {
 
 // restore restores the backup in folder as the database name. more holds additional request
 // properties, and may be nil.
-func (n *testNode) restore(name, folder string, more object) restored {
+func (n *testNode) restore(name, folder string, more object) restoreResult {
 	n.t.Helper()
-	return decode[restored](n.t, n.completed("", n.ok("POST", "/admin/restore/database", restoreRequest(name, folder, more))))
+	return decode[restoreResult](n.t, n.awaitCompleted("", n.ok("POST", "/admin/restore/database", restoreRequest(name, folder, more))))
 }
 
 func restoreRequest(name, folder string, more object) object {
@@ -229,14 +229,14 @@ func restoreRequest(name, folder string, more object) object {
 }
 
 // await polls cond until it returns true. It fails the test after waitTimeout.
-func await(t testing.TB, what string, isTrue func() bool) {
+func await(t testing.TB, what string, cond func() bool) {
 	t.Helper()
-	look, limit := time.NewTicker(5*time.Millisecond), time.After(patience)
-	defer look.Stop()
-	for !isTrue() {
+	ticker, timeout := time.NewTicker(5*time.Millisecond), time.After(waitTimeout)
+	defer ticker.Stop()
+	for !cond() {
 		select {
-		case <-look.C:
-		case <-limit:
+		case <-ticker.C:
+		case <-timeout:
 			t.Fatalf("timed out waiting until %s", what)
 		}
 	}
@@ -244,11 +244,11 @@ func await(t testing.TB, what string, isTrue func() bool) {
 
 // intFromEnv returns the integer in an environment variable, or fallback if there is none. Such
 // variables scale up a test.
-func countFrom(variable string, otherwise int) int {
+func intFromEnv(variable string, fallback int) int {
 	if n, err := strconv.Atoi(os.Getenv(variable)); err == nil {
 		return n
 	}
-	return otherwise
+	return fallback
 }
 
 func decode[T any](t testing.TB, text string) (v T) {
@@ -259,7 +259,7 @@ func decode[T any](t testing.TB, text string) (v T) {
 	return v
 }
 
-func wantParts(t testing.TB, text string, parts ...string) {
+func wantContains(t testing.TB, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if !strings.Contains(text, part) {
@@ -276,18 +276,18 @@ func must(t testing.TB, err error) {
 }
 
 // logBuffer collects the log of a node.
-type logText struct {
+type logBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (l *logText) Write(line []byte) (int, error) {
+func (l *logBuffer) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(line)
 }
 
-func (l *logText) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.String()

@@ -26,14 +26,14 @@ import (
 // that it leaves nothing behind.
 func (n *testNode) restoreFails(name, folder string, more object, parts ...string) {
 	n.t.Helper()
-	status, answer, err := n.try("POST", restoreRoute, restoreRequest(name, folder, more))
+	status, response, err := n.try("POST", restoreRoute, restoreRequest(name, folder, more))
 	if must(n.t, err); status == http.StatusAccepted {
-		ended := n.awaitOperation("", answer)
-		if answer = string(ended.Result); ended.Status != "Faulted" {
-			n.t.Fatalf("the restore is %s, though it should fail with %q: %s", ended.Status, parts, answer)
+		state := n.awaitOperation("", response)
+		if response = string(state.Result); state.Status != "Faulted" {
+			n.t.Fatalf("the restore is %s, though it should fail with %q: %s", state.Status, parts, response)
 		}
 	}
-	wantParts(n.t, answer, parts...)
+	wantContains(n.t, response, parts...)
 	n.wantNoTrace(name)
 }
 
@@ -43,20 +43,20 @@ func TestRestore_NamesADamagedFile(t *testing.T) {
 			t.Parallel()
 			n := startNode(t)
 			s := newShop(n, "Shop", t.TempDir(), kind, nil, object{"SnapshotSettings": object{"ExcludeIndexes": true}})
-			s.chain()
-			for _, name := range filesBelow(t, s.folder) {
+			s.backUpChain()
+			for _, name := range listFiles(t, s.folder) {
 				if !needsFile(t, n, s.folder, name) {
 					continue
 				}
-				whole, err := os.ReadFile(name)
+				intact, err := os.ReadFile(name)
 				must(t, err)
-				flipped := append([]byte(nil), whole...)
-				flipped[len(whole)/2] ^= 4
-				for _, damaged := range [][]byte{flipped, whole[:len(whole)-1], whole[:len(whole)/2]} {
+				flipped := append([]byte(nil), intact...)
+				flipped[len(intact)/2] ^= 4
+				for _, damaged := range [][]byte{flipped, intact[:len(intact)-1], intact[:len(intact)/2]} {
 					must(t, os.WriteFile(name, damaged, 0o600))
 					n.restoreFails("Copy", s.folder, nil, filepath.Base(name))
 				}
-				must(t, os.WriteFile(name, whole, 0o600))
+				must(t, os.WriteFile(name, intact, 0o600))
 			}
 			n.restore("Copy", s.folder, nil)
 			backuptest.Equal(t, n.contents("Copy"), n.contents("Shop"))
@@ -90,14 +90,14 @@ func TestRestore_RebuildsADamagedIndex(t *testing.T) {
 	defer b.Close()
 	part := b.Catalog.Backups[0].Indexes[0].Parts[0]
 	must(t, os.WriteFile(filepath.Join(s.folder, part.Name), make([]byte, part.Size), 0o600))
-	wantParts(t, strings.Join(n.restore("Copy", s.folder, nil).Notes, " "), "rebuilt", part.Name)
+	wantContains(t, strings.Join(n.restore("Copy", s.folder, nil).Notes, " "), "rebuilt", part.Name)
 	backuptest.Equal(t, backuptest.IndexDigest(t, n.db("Copy")), want)
 	if log := n.log(); strings.Contains(log, "index belongs to other data") {
 		t.Errorf("the other index was not kept:\n%s", log)
 	}
 }
 
-func TestRestore_RefusesBeforeTheFirstByte(t *testing.T) {
+func TestRestore_ValidatesBeforeWriting(t *testing.T) {
 	t.Parallel()
 	root, key := t.TempDir(), keyOfByte(1)
 	n := startNode(t, "--Backup.LocalRootPath="+root)
@@ -108,7 +108,7 @@ func TestRestore_RefusesBeforeTheFirstByte(t *testing.T) {
 	f := func(n *testNode, status int, more object, parts ...string) {
 		t.Helper()
 		request := merged(restoreRequest("Copy", "shop", object{"BackupEncryptionSettings": object{"Key": key}}), more)
-		n.refused(status, "POST", restoreRoute, request, parts...)
+		n.wantRefused(status, "POST", restoreRoute, request, parts...)
 		n.wantNoTrace("Copy")
 	}
 	f(n, http.StatusConflict, object{"DatabaseName": "shop"}, "already exists")
@@ -169,23 +169,23 @@ func TestRestore_IsCanceledOrDeleted(t *testing.T) {
 				defer proceed()
 				s := newShop(n, "Shop", t.TempDir(), kind, nil, nil)
 				s.backUp(true)
-				begun := n.ok("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
-				id := decode[struct{ OperationID int64 }](t, begun).OperationID
+				started := n.ok("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
+				id := decode[struct{ OperationID int64 }](t, started).OperationID
 				<-disk.reached
-				wantParts(t, n.ok("GET", "/admin/databases?name=Copy", nil), `"DatabaseState":"RestoreInProgress"`)
-				wantParts(t, n.ok("GET", fmt.Sprint("/operations/state?id=", id), nil), `"Stage":"Copying"`)
-				n.refused(http.StatusServiceUnavailable, "GET", "/databases/Copy/docs?startsWith=word", nil, "is being restored")
-				n.refused(http.StatusServiceUnavailable, "PUT", "/databases/Copy/cmpxchg?key=a&index=0", object{"Object": 1}, "is being restored")
-				n.refused(http.StatusConflict, "POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
-				wantParts(t, string(n.awaitOperation("", n.ok("POST", "/admin/compact", object{"DatabaseName": "Copy", "Documents": true})).Result), "is being restored")
+				wantContains(t, n.ok("GET", "/admin/databases?name=Copy", nil), `"DatabaseState":"RestoreInProgress"`)
+				wantContains(t, n.ok("GET", fmt.Sprint("/operations/state?id=", id), nil), `"Stage":"Copying"`)
+				n.wantRefused(http.StatusServiceUnavailable, "GET", "/databases/Copy/docs?startsWith=word", nil, "is being restored")
+				n.wantRefused(http.StatusServiceUnavailable, "PUT", "/databases/Copy/cmpxchg?key=a&index=0", object{"Object": 1}, "is being restored")
+				n.wantRefused(http.StatusConflict, "POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
+				wantContains(t, string(n.awaitOperation("", n.ok("POST", "/admin/compact", object{"DatabaseName": "Copy", "Documents": true})).Result), "is being restored")
 				if how == "cancel" {
 					n.ok("POST", fmt.Sprint("/admin/operations/kill?id=", id), nil)
 				} else {
 					n.ok("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Copy"}, "HardDelete": false, "TimeToWaitForConfirmation": 1})
 				}
 				proceed()
-				if ended := n.awaitOperation("", begun); ended.Status == "Completed" || how == "cancel" && ended.Status != "Canceled" {
-					t.Errorf("the restore is %s: %s", ended.Status, ended.Result)
+				if state := n.awaitOperation("", started); state.Status == "Completed" || how == "cancel" && state.Status != "Canceled" {
+					t.Errorf("the restore is %s: %s", state.Status, state.Result)
 				}
 				n.wantNoTrace("Copy")
 				n.restore("Copy", s.folder, nil)
@@ -199,7 +199,7 @@ func TestRestore_IsCanceledOrDeleted(t *testing.T) {
 // covers every file operation. After each cut, the database is either complete, or deleted with all
 // its files.
 func TestRestore_PowerCuts(t *testing.T) {
-	seed := uint64(countFrom("SEED", int(time.Now().UnixNano()%1e9)))
+	seed := uint64(intFromEnv("SEED", int(time.Now().UnixNano()%1e9)))
 	for name, c := range map[string]struct {
 		kind string
 		more object
@@ -210,39 +210,39 @@ func TestRestore_PowerCuts(t *testing.T) {
 			disk, rng := memfs.New(memfs.Record()), rand.New(rand.NewPCG(seed, 0))
 			n := startNodeOn(t, disk, "/data")
 			s := newShop(n, "Shop", "/backups", c.kind, nil, nil)
-			s.chain()
+			s.backUpChain()
 			want := n.contents("Shop")
 			n.ok("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Shop"}, "HardDelete": true})
 			first := disk.OpCount()
 			n.restore("Copy", "/backups", c.more)
 			last := disk.OpCount()
 			n.kill()
-			step, whole := max(1, (last-first)/countFrom("ROOKERY_RESTORE_CUTS", 24)), 0
+			step, completed := max(1, (last-first)/intFromEnv("ROOKERY_RESTORE_CUTS", 24)), 0
 			cuts := []int{last}
 			for op := first + rng.IntN(step); op < last; op += step {
 				cuts = append(cuts, op)
 			}
 			for _, op := range cuts {
 				modes := memfs.CrashModes()
-				left := disk.CrashAt(op, modes[rng.IntN(len(modes))], rng.Uint64())
-				after, finished := startNodeOn(t, left, "/data"), false
+				crashed := disk.CrashAt(op, modes[rng.IntN(len(modes))], rng.Uint64())
+				after, finished := startNodeOn(t, crashed, "/data"), false
 				await(t, fmt.Sprintf("the restore that was cut at operation %d is complete or deleted", op), func() bool {
-					now := after.Server.Cluster().State()
-					d, lives := now.Database("Copy")
-					_, taken := now.DatabaseID("Copy")
-					finished = lives && !d.IsRestoring()
+					state := after.Server.Cluster().State()
+					d, exists := state.Database("Copy")
+					_, taken := state.DatabaseID("Copy")
+					finished = exists && !d.IsRestoring()
 					return finished || !taken
 				})
-				if _, err := left.Stat(server.DatabaseDir("/data", "Copy")); !finished && (op == last || !errors.Is(err, fs.ErrNotExist)) {
+				if _, err := crashed.Stat(server.DatabaseDir("/data", "Copy")); !finished && (op == last || !errors.Is(err, fs.ErrNotExist)) {
 					t.Fatalf("cut at operation %d of %d: the database is gone, and Stat of its directory returns %v", op, last, err)
 				}
 				if finished {
-					whole++
+					completed++
 					backuptest.Equal(t, after.contents("Copy"), want)
 				}
 				after.kill()
 			}
-			t.Logf("%d cuts in %d operations, %d after the end of the restore", len(cuts), last-first, whole)
+			t.Logf("%d cuts in %d operations, %d after the end of the restore", len(cuts), last-first, completed)
 		})
 	}
 }

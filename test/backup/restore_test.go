@@ -24,7 +24,7 @@ const (
 	restoreRoute = "/admin/restore/database"
 	// plaintextMarker is stored uncompressed in a document of every shop, so that tests can search
 	// files for it.
-	plainWord = "Qz7pVx19LmTa4kEw"
+	plaintextMarker = "Qz7pVx19LmTa4kEw"
 )
 
 var backupKinds = []string{"Snapshot", "Backup"}
@@ -47,7 +47,7 @@ func newShop(n *testNode, name, folder, kind string, record, definition object) 
 	s := &shop{testNode: n, name: name, folder: folder, rng: rand.New(rand.NewPCG(7, uint64(len(name))))}
 	n.create(name, 1, merged(decode[object](n.t, backuptest.Record), record))
 	backuptest.Fill(n.t, n.db(name), s.rng)
-	n.ok("PUT", "/databases/"+name+"/docs?id=word", object{"Word": plainWord})
+	n.ok("PUT", "/databases/"+name+"/docs?id=word", object{"Word": plaintextMarker})
 	s.change()
 	s.task = decode[struct{ TaskID uint64 }](n.t, n.ok("POST", "/databases/"+name+"/admin/periodic-backup", merged(object{
 		"Name": "nightly", "BackupType": kind, "FullBackupFrequency": "0 0 29 2 *", "IncrementalBackupFrequency": "1 0 29 2 *", "SkipDrill": true,
@@ -57,9 +57,9 @@ func newShop(n *testNode, name, folder, kind string, record, definition object) 
 }
 
 func merged(to, more object) object {
-	for member, value := range more {
-		if to[member] = value; value == nil {
-			delete(to, member)
+	for key, value := range more {
+		if to[key] = value; value == nil {
+			delete(to, key)
 		}
 	}
 	return to
@@ -73,11 +73,11 @@ func (s *shop) change() {
 
 func (s *shop) backUp(full bool) {
 	s.t.Helper()
-	s.completed(s.name, s.ok("POST", fmt.Sprintf("/databases/%s/admin/backup/database?taskId=%d&isFullBackup=%t", s.name, s.task, full), nil))
+	s.awaitCompleted(s.name, s.ok("POST", fmt.Sprintf("/databases/%s/admin/backup/database?taskId=%d&isFullBackup=%t", s.name, s.task, full), nil))
 }
 
 // backUpChain takes a full backup, changes the data, and takes an incremental backup.
-func (s *shop) chain() {
+func (s *shop) backUpChain() {
 	s.t.Helper()
 	s.backUp(true)
 	s.change()
@@ -100,12 +100,12 @@ func (n *testNode) wantNoTrace(name string) {
 	if _, taken := n.Server.Cluster().State().DatabaseID(name); taken {
 		n.t.Fatalf("database %q is still there", name)
 	}
-	if left := filesBelow(n.t, server.DatabaseDir(n.dir, name)); len(left) > 0 {
+	if left := listFiles(n.t, server.DatabaseDir(n.dir, name)); len(left) > 0 {
 		n.t.Fatalf("files are left: %v", left)
 	}
 }
 
-func filesBelow(t testing.TB, dir string) (names []string) {
+func listFiles(t testing.TB, dir string) (names []string) {
 	t.Helper()
 	must(t, filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
@@ -119,11 +119,11 @@ func filesBelow(t testing.TB, dir string) (names []string) {
 	return names
 }
 
-func hasPlainWord(t testing.TB, dir string) bool {
+func hasPlaintextMarker(t testing.TB, dir string) bool {
 	t.Helper()
-	return slices.ContainsFunc(filesBelow(t, dir), func(name string) bool {
+	return slices.ContainsFunc(listFiles(t, dir), func(name string) bool {
 		b, _ := os.ReadFile(name) // an open database may have removed the file meanwhile
-		return bytes.Contains(b, []byte(plainWord))
+		return bytes.Contains(b, []byte(plaintextMarker))
 	})
 }
 
@@ -153,7 +153,7 @@ func TestRestore_EachKindAndEncryption(t *testing.T) {
 					definition["BackupEncryptionSettings"] = source.settings
 				}
 				s := newShop(from, "Shop", t.TempDir(), kind, object{"Encrypted": source.encrypted}, definition)
-				s.chain()
+				s.backUpChain()
 				want, indexed := from.contents("Shop"), backuptest.IndexDigest(t, from.db("Shop"))
 				encrypted := map[string]bool{"Same": source.encrypted, "Plain": false, "Rekeyed": true}
 				for name, more := range map[string]object{"Same": {}, "Plain": {"Encrypted": false}, "Rekeyed": {"EncryptionKey": newKey}} {
@@ -174,7 +174,7 @@ func TestRestore_EachKindAndEncryption(t *testing.T) {
 				for name := range encrypted {
 					backuptest.Equal(t, to.contents(name), want)
 					backuptest.Equal(t, backuptest.IndexDigest(t, to.db(name)), indexed)
-					if plain := hasPlainWord(t, server.DatabaseDir(to.dir, name)); plain == encrypted[name] {
+					if plain := hasPlaintextMarker(t, server.DatabaseDir(to.dir, name)); plain == encrypted[name] {
 						t.Errorf("%s: clear text on the disk: %t", name, plain)
 					}
 				}
@@ -214,8 +214,8 @@ func TestRestore_EachWayToNameABackup(t *testing.T) {
 			if all := n.points(object{"BackupLocation": s.folder}); len(all.Databases) != 2 || len(all.List) != 3 {
 				t.Fatalf("points: %+v", all)
 			}
-			wantParts(t, n.ok("POST", "/admin/restore/points?type=Local", object{"FolderPath": s.folder}), `"DatabaseName":"Other"`)
-			n.refused(http.StatusBadRequest, "POST", restoreRoute, restoreRequest("Copy", s.folder, nil), "several databases", "Shop", "Other")
+			wantContains(t, n.ok("POST", "/admin/restore/points?type=Local", object{"FolderPath": s.folder}), `"DatabaseName":"Other"`)
+			n.wantRefused(http.StatusBadRequest, "POST", restoreRoute, restoreRequest("Copy", s.folder, nil), "several databases", "Shop", "Other")
 			full := n.points(object{"BackupLocation": s.folder, "SourceDatabase": "shop"}).List[1]
 			for i, c := range []struct {
 				location string
@@ -263,7 +263,7 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		if got.Transaction == uint64(point.Tx) { // otherwise the clock is too coarse to distinguish two commits
 			backuptest.Equal(t, backuptest.ExactDigest(t, n.db(name)), want)
 		}
-		wantParts(t, n.ok("GET", "/admin/databases?name="+name, nil), `"DatabaseState":"Normal"`, fmt.Sprintf(`"Transaction":%d`, got.Transaction), got.Timeline)
+		wantContains(t, n.ok("GET", "/admin/databases?name="+name, nil), `"DatabaseState":"Normal"`, fmt.Sprintf(`"Transaction":%d`, got.Transaction), got.Timeline)
 	}
 	n.ok("POST", "/databases/ByTx/admin/periodic-backup", object{"Name": "next", "BackupType": "Snapshot", "Continuous": true, "LocalSettings": object{"FolderPath": s.folder}})
 	await(t, "the timeline of the restored database names its parent", func() bool {
@@ -271,7 +271,7 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		_, lines, _ := strings.Cut(n.ok("POST", "/admin/restore/points", object{"BackupLocation": s.folder, "SourceDatabase": "ByTx"}), `"Parent":{`)
 		return strings.Contains(lines, parent)
 	})
-	n.refused(http.StatusNotFound, "POST", restoreRoute, restoreRequest("Late", s.folder, object{"SourceDatabase": "Shop", "Transaction": end + 1000}), "nearest earlier restore point")
+	n.wantRefused(http.StatusNotFound, "POST", restoreRoute, restoreRequest("Late", s.folder, object{"SourceDatabase": "Shop", "Transaction": end + 1000}), "nearest earlier restore point")
 }
 
 func TestRestore_ExportsWithoutManifests(t *testing.T) {
@@ -292,8 +292,8 @@ func TestRestore_ExportsWithoutManifests(t *testing.T) {
 	if got := n.restore("Copy", filepath.Dir(folder), nil); got.SourceDatabase != "Old" || got.LastFileName != filepath.Base(last) {
 		t.Errorf("got %+v", got)
 	}
-	n.refused(http.StatusNotFound, "GET", "/databases/Copy/docs?id=gone", nil)
-	wantParts(t, n.ok("PUT", "/databases/Copy/docs?id=users|", object{}), "users/2")
+	n.wantRefused(http.StatusNotFound, "GET", "/databases/Copy/docs?id=gone", nil)
+	wantContains(t, n.ok("PUT", "/databases/Copy/docs?id=users|", object{}), "users/2")
 	backuptest.Equal(t, backuptest.IndexDigest(t, n.db("Copy")), backuptest.IndexDigest(t, n.db("Old")))
 
 	info, err := os.Stat(last)
@@ -302,8 +302,8 @@ func TestRestore_ExportsWithoutManifests(t *testing.T) {
 	n.restoreFails("Cut", folder, nil, filepath.Base(last))
 
 	s := newShop(n, "Shop", t.TempDir(), "Backup", nil, nil)
-	s.chain()
-	for _, name := range filesBelow(t, s.folder) {
+	s.backUpChain()
+	for _, name := range listFiles(t, s.folder) {
 		if !strings.HasSuffix(name, "-backup") {
 			must(t, os.Remove(name))
 		}
@@ -312,7 +312,7 @@ func TestRestore_ExportsWithoutManifests(t *testing.T) {
 	backuptest.Equal(t, backuptest.Digest(t, n.db("Bare")), backuptest.Digest(t, n.db("Shop")))
 }
 
-func TestRestore_StartsWithItsTasksOff(t *testing.T) {
+func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 	for _, kind := range backupKinds {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
@@ -359,9 +359,9 @@ func TestRestore_StartsWithItsTasksOff(t *testing.T) {
 				t.Errorf("the tasks %v are on, %d of 5 revisions are left, or a value has expired", on, kept)
 			}
 			n.ok("GET", "/databases/Copy/docs?id=expired", nil)
-			wantParts(t, n.ok("GET", "/databases", nil), `"TasksOff":true`)
+			wantContains(t, n.ok("GET", "/databases", nil), `"TasksOff":true`)
 
-			wantParts(t, n.ok("POST", "/databases/Copy/admin/restore/resume-tasks", nil), `"Expiration"`)
+			wantContains(t, n.ok("POST", "/databases/Copy/admin/restore/resume-tasks", nil), `"Expiration"`)
 			n.Server.ClusterTx().ExpireValues(t.Context())
 			if on, kept := running(), revisions(); !slices.Equal(on, wantOff) || kept != 3 || n.contents("Copy")["cluster value expired"] != "" {
 				t.Errorf("the tasks %v are on, %d revisions are kept, or a value has not expired", on, kept)
@@ -378,11 +378,11 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 	t.Parallel()
 	nodes := startCluster(t, 3)
 	a, b := nodes[0], nodes[1]
-	decide := func(n *testNode, database, vector string) (int, string) {
+	putClusterWide := func(n *testNode, database, vector string) (int, string) {
 		put := object{"Type": "PUT", "Id": "decided", "OriginalChangeVector": vector, "Document": object{"At": n.url}}
-		status, answer, err := n.try("POST", "/databases/"+database+"/bulk_docs", object{"TransactionMode": "ClusterWide", "Commands": []object{put}})
+		status, response, err := n.try("POST", "/databases/"+database+"/bulk_docs", object{"TransactionMode": "ClusterWide", "Commands": []object{put}})
 		must(t, err)
-		return status, answer
+		return status, response
 	}
 	vectorOf := func(n *testNode, database, id string) string {
 		type metadata struct {
@@ -397,34 +397,34 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 	for _, kind := range backupKinds {
 		name, key := "Copy"+kind, keyOfByte(9)
 		s := newShop(a, kind, t.TempDir(), kind, nil, nil)
-		if status, answer := decide(a, kind, ""); status >= 300 {
-			t.Fatal(answer)
+		if status, response := putClusterWide(a, kind, ""); status >= 300 {
+			t.Fatal(response)
 		}
-		s.chain()
+		s.backUpChain()
 		b.catchUp(a)
 		b.restore(name, s.folder, object{"ReplicationFactor": 3, "EncryptionKey": key})
 		backuptest.Equal(t, backuptest.Digest(t, b.db(name)), backuptest.Digest(t, a.db(kind)))
-		want := a.replicated(kind)
+		want := a.replicatedContents(kind)
 		for _, n := range nodes {
 			await(t, "all replicas are members", func() bool {
 				d, ok := n.Server.Cluster().State().Database(name)
 				return ok && len(d.Topology.Members) == 3
 			})
-			backuptest.Equal(t, n.replicated(name), want)
+			backuptest.Equal(t, n.replicatedContents(name), want)
 		}
 		equal := func() bool {
-			first := a.replicated(name)
-			return first.Diff(b.replicated(name)) == "" && first.Diff(nodes[2].replicated(name)) == ""
+			first := a.replicatedContents(name)
+			return first.Diff(b.replicatedContents(name)) == "" && first.Diff(nodes[2].replicatedContents(name)) == ""
 		}
 		stats, err := b.db(name).Stats()
 		must(t, err)
 		for i, n := range nodes {
 			n.ok("PUT", "/databases/"+name+"/docs?id=word", object{"Turn": i})
-			seen := vectorOf(n, name, "decided")
-			if status, answer := decide(n, name, seen); status >= 300 {
-				t.Fatalf("a cluster-wide transaction on node %d: %s", i, answer)
+			vector := vectorOf(n, name, "decided")
+			if status, response := putClusterWide(n, name, vector); status >= 300 {
+				t.Fatalf("a cluster-wide transaction on node %d: %s", i, response)
 			}
-			if status, _ := decide(n, name, seen); status != http.StatusConflict {
+			if status, _ := putClusterWide(n, name, vector); status != http.StatusConflict {
 				t.Errorf("a stale cluster-wide transaction got %d", status)
 			}
 			await(t, "the replicas are equal", equal)
@@ -433,14 +433,14 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 		if must(t, err); after.Documents.Conflicts != stats.Documents.Conflicts || after.Documents.Revisions != stats.Documents.Revisions {
 			t.Errorf("new writes were in conflict: before %+v, after %+v", stats.Documents, after.Documents)
 		}
-		wantParts(t, a.ok("GET", "/databases/"+name+"/docs?id=word", nil), `"Turn":2`)
+		wantContains(t, a.ok("GET", "/databases/"+name+"/docs?id=word", nil), `"Turn":2`)
 		// subscriptions and clients rely on this entry to see that the database has the original's
 		// writes
 		if kind == "Snapshot" {
 			wantKnown(t, b, name, a.db(kind).ID())
 		}
 		audit := b.ok("GET", "/admin/audit", nil)
-		if wantParts(t, audit, restoreRoute, name, filepath.Base(filepath.Dir(s.folder))); strings.Contains(audit+b.log(), key) {
+		if wantContains(t, audit, restoreRoute, name, filepath.Base(filepath.Dir(s.folder))); strings.Contains(audit+b.log(), key) {
 			t.Error("the key is in a log")
 		}
 	}
@@ -448,7 +448,7 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 
 // replicatedContents returns the digest of a database without document flags. Each replica derives
 // the flags itself, and they differ for a document whose revisions are from an earlier collection.
-func (n *testNode) replicated(name string) backuptest.Contents {
+func (n *testNode) replicatedContents(name string) backuptest.Contents {
 	n.t.Helper()
 	all := backuptest.Digest(n.t, n.db(name))
 	for key, value := range all {
@@ -460,16 +460,16 @@ func (n *testNode) replicated(name string) backuptest.Contents {
 var documentFlags = regexp.MustCompile(`flags="[^"]*"`)
 
 // catchUp waits until n has applied every Raft entry that other has applied.
-func (n *testNode) catchUp(with *testNode) {
+func (n *testNode) catchUp(other *testNode) {
 	n.t.Helper()
-	must(n.t, n.Server.AwaitIndex(n.t.Context(), with.Server.Cluster().State().Index))
+	must(n.t, n.Server.AwaitIndex(n.t.Context(), other.Server.Cluster().State().Index))
 }
 
 func wantKnown(t *testing.T, n *testNode, database, replicaID string) {
 	t.Helper()
 	must(t, n.db(database).View(func(tx *storage.ReadTx) error {
-		known, err := n.db(database).Store().Known(tx)
-		wantParts(t, known.String(), replicaID)
+		known, err := n.db(database).Store().KnownVector(tx)
+		wantContains(t, known.String(), replicaID)
 		return err
 	}))
 }

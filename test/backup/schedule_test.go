@@ -20,7 +20,7 @@ import (
 )
 
 // rareSchedule is a cron expression that almost never fires: on February 29, if that is a Sunday.
-const hardlyEver = "0 0 29 2 */7"
+const rareSchedule = "0 0 29 2 */7"
 
 // taskState is part of a task's entry in the response of GET /databases/{db}/admin/backups.
 type taskState struct {
@@ -44,7 +44,7 @@ func (n *testNode) taskState(database string, id uint64) taskState {
 	return tasks[slices.IndexFunc(tasks, func(t taskState) bool { return t.TaskID == id })]
 }
 
-func (n *testNode) runNow(database string, id uint64) (answer string) {
+func (n *testNode) runNow(database string, id uint64) (response string) {
 	n.t.Helper()
 	return n.ok("POST", fmt.Sprintf("/databases/%s/admin/backup/database?isFullBackup=true&taskId=%d", database, id), nil)
 }
@@ -57,15 +57,15 @@ func (n *testNode) awaitText(path, text string) {
 
 // startSecuredNode starts a secured node whose clock runs clockOffset nanoseconds ahead. The node
 // joins the cluster of first, or creates a cluster if first is nil.
-func securedOn(t *testing.T, ahead *atomic.Int64, first *nodetest.Node, settings ...string) (*testNode, *nodetest.Node) {
+func startSecuredNode(t *testing.T, clockOffset *atomic.Int64, first *nodetest.Node, settings ...string) (*testNode, *nodetest.Node) {
 	t.Helper()
 	skipIfShort(t)
 	setClock := func(o *node.Options) {
-		o.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+		o.Now = func() time.Time { return time.Now().Add(time.Duration(clockOffset.Load())) }
 	}
 	var one *nodetest.Node
 	if first != nil {
-		one = first.Invite(t.TempDir(), first.Token("{}"), setClock, settings...)
+		one = first.StartJoining(t.TempDir(), first.Token("{}"), setClock, settings...)
 	} else {
 		var err error
 		one, err = nodetest.TryStart(t, t.TempDir(), setClock, settings...)
@@ -75,12 +75,12 @@ func securedOn(t *testing.T, ahead *atomic.Int64, first *nodetest.Node, settings
 		Node: one.Node, t: t, url: one.URL, dir: one.Dir, http: &http.Transport{TLSClientConfig: one.TLS(one.Admin)}, kill: one.Close,
 		log: func() string { return one.Log.Await(t, "") },
 	}
-	t.Cleanup(n.end)
+	t.Cleanup(n.cleanup)
 	return n, one
 }
 
 // wantNoSecret checks that secret occurs neither in the files under dir nor in texts.
-func wantNowhere(t *testing.T, secret, dir string, texts ...string) {
+func wantNoSecret(t *testing.T, secret, dir string, texts ...string) {
 	t.Helper()
 	var forms []string // the secret in base64, at each of the three alignments
 	for i := range 3 {
@@ -102,14 +102,14 @@ func wantNowhere(t *testing.T, secret, dir string, texts ...string) {
 	}
 }
 
-func TestSchedule_GoesOnWhenItsOwnerIsKilled(t *testing.T) {
+func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	t.Parallel()
-	var ahead atomic.Int64 // makes a minute start soon after the kill, unless the machine is busy
-	ahead.Store(int64(time.Until(time.Now().Truncate(time.Minute).Add(2*time.Minute - 8*time.Second))))
-	a, first := securedOn(t, &ahead, nil)
-	b, _ := securedOn(t, &ahead, first)
+	var clockOffset atomic.Int64 // makes a minute start soon after the kill, unless the machine is busy
+	clockOffset.Store(int64(time.Until(time.Now().Truncate(time.Minute).Add(2*time.Minute - 8*time.Second))))
+	a, first := startSecuredNode(t, &clockOffset, nil)
+	b, _ := startSecuredNode(t, &clockOffset, first)
 	first.AwaitVoters(2)
-	c, last := securedOn(t, &ahead, first)
+	c, last := startSecuredNode(t, &clockOffset, first)
 	last.AwaitVoters(3)
 	first.AwaitVoters(3)
 	a.create("shop", 3, nil)
@@ -120,7 +120,7 @@ func TestSchedule_GoesOnWhenItsOwnerIsKilled(t *testing.T) {
 	a.ok("PUT", "/databases/shop/docs?id=before", "{}")
 
 	c.kill()
-	killed := time.Now().Add(time.Duration(ahead.Load()))
+	killed := time.Now().Add(time.Duration(clockOffset.Load()))
 	for _, id := range []uint64{continuous, minutely} {
 		await(t, "another node has made a full backup", func() bool {
 			s := b.taskState("shop", id)
@@ -131,11 +131,11 @@ func TestSchedule_GoesOnWhenItsOwnerIsKilled(t *testing.T) {
 		Databases []struct{ Backups []struct{ Time time.Time } }
 	}
 	seen := map[int64]bool{}
-	for _, made := range decode[points](t, a.ok("POST", "/admin/restore/points", object{"BackupLocation": minutes})).Databases[0].Backups {
-		if minute := made.Time.Unix() / 60; made.Time.After(killed) {
+	for _, backup := range decode[points](t, a.ok("POST", "/admin/restore/points", object{"BackupLocation": minutes})).Databases[0].Backups {
+		if minute := backup.Time.Unix() / 60; backup.Time.After(killed) {
 			// a task that moves again may repeat a backup that it could not record
 			if seen[minute] && strings.Count(a.log()+b.log(), "task claimed") <= 2 {
-				t.Errorf("the minute of %v has two backups", made.Time)
+				t.Errorf("the minute of %v has two backups", backup.Time)
 			}
 			seen[minute] = true
 		}
@@ -162,24 +162,24 @@ func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 	a, b := nodes[0], nodes[1]
 	a.create("shop", 2, nil)
 	slow := func() uint64 {
-		return a.schedule("shop", object{"BackupType": "Snapshot", "FullBackupFrequency": hardlyEver, "MaxBytesPerSec": 1, "MentorNode": "B", "PinToMentorNode": true, "LocalSettings": object{"FolderPath": t.TempDir()}})
+		return a.schedule("shop", object{"BackupType": "Snapshot", "FullBackupFrequency": rareSchedule, "MaxBytesPerSec": 1, "MentorNode": "B", "PinToMentorNode": true, "LocalSettings": object{"FolderPath": t.TempDir()}})
 	}
-	isBeyond := func(id uint64, phase string) func() bool {
+	isPastPhase := func(id uint64, phase string) func() bool {
 		return func() bool { r := a.taskState("shop", id).Running; return r != nil && r.Progress.Phase != phase }
 	}
 	first, second := slow(), slow()
 	running := a.runNow("shop", first)
-	await(t, "the first backup runs", isBeyond(first, "Waiting"))
+	await(t, "the first backup runs", isPastPhase(first, "Waiting"))
 	waiting := b.runNow("shop", second)
-	await(t, "the second has its operation", isBeyond(second, ""))
-	if isBeyond(second, "Waiting")() {
+	await(t, "the second has its operation", isPastPhase(second, ""))
+	if isPastPhase(second, "Waiting")() {
 		t.Error("two backups run at a time")
 	}
 	a.ok("POST", fmt.Sprint("/databases/shop/operations/kill?id=", decode[struct{ OperationID int64 }](t, running).OperationID), nil)
-	await(t, "the second backup runs", isBeyond(second, "Waiting"))
+	await(t, "the second backup runs", isPastPhase(second, "Waiting"))
 	a.ok("POST", fmt.Sprintf("/admin/backup-task/delay?database=shop&taskId=%d&duration=01:00:00", second), nil)
-	for _, answer := range []string{running, waiting} {
-		if state := a.awaitOperation("shop", answer); state.Status != "Canceled" {
+	for _, response := range []string{running, waiting} {
+		if state := a.awaitOperation("shop", response); state.Status != "Canceled" {
 			t.Errorf("the operation is %s: %s", state.Status, state.Result)
 		}
 	}
@@ -188,15 +188,17 @@ func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 	}
 }
 
-func TestSchedule_KeepsAdministratorsOfADatabaseInsideIt(t *testing.T) {
+func TestSchedule_ConfinesDatabaseAdministrators(t *testing.T) {
 	t.Parallel()
 	const put, secret = "/databases/shop/admin/periodic-backup", "canary-of-the-schedule"
 	for _, root := range []string{"", t.TempDir()} {
-		n, secured := securedOn(t, new(atomic.Int64), nil, "--Backup.LocalRootPath="+root, "--Backup.AllowedPrograms=credentials", "--Storage.CompressTxAboveSizeInKb=1024")
+		n, secured := startSecuredNode(t, new(atomic.Int64), nil, "--Backup.LocalRootPath="+root, "--Backup.AllowedPrograms=credentials", "--Storage.CompressTxAboveSizeInKb=1024")
 		n.create("shop", 1, nil)
 		n.create("other", 1, nil)
-		admin := secured.Register(nodetest.Stranger(t, time.Now().Add(-time.Minute)), access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"shop": access.Admin}})
-		with := func(members string) string { return `{"FullBackupFrequency":"` + hardlyEver + `",` + members + "}" }
+		admin := secured.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"shop": access.Admin}})
+		with := func(properties string) string {
+			return `{"FullBackupFrequency":"` + rareSchedule + `",` + properties + "}"
+		}
 		folder := filepath.Join(t.TempDir(), "untouched")
 		anywhere := fmt.Sprintf(`"LocalSettings":{"FolderPath":%q}`, folder)
 		for _, path := range []string{put, "/databases/shop/admin/backup", "/databases/shop/admin/backups/test"} {
@@ -206,7 +208,7 @@ func TestSchedule_KeepsAdministratorsOfADatabaseInsideIt(t *testing.T) {
 			case root == "":
 				secured.Want(admin, http.StatusForbidden, "POST", path, with(anywhere))
 			case strings.HasSuffix(path, "test"):
-				wantParts(t, secured.Want(admin, http.StatusOK, "POST", path, with(anywhere)), "outside Backup.LocalRootPath")
+				wantContains(t, secured.Want(admin, http.StatusOK, "POST", path, with(anywhere)), "outside Backup.LocalRootPath")
 			default:
 				secured.Want(admin, http.StatusBadRequest, "POST", path, with(anywhere))
 			}
@@ -219,23 +221,23 @@ func TestSchedule_KeepsAdministratorsOfADatabaseInsideIt(t *testing.T) {
 
 		// A database administrator may change and run a task with an allowed target, or one that an
 		// operator has defined.
-		who, place := admin, "shop"
+		caller, place := admin, "shop"
 		if root == "" {
-			who, place = secured.Admin, folder
+			caller, place = secured.Admin, folder
 		}
-		id := decode[taskState](t, secured.Want(who, http.StatusCreated, "POST", put,
+		id := decode[taskState](t, secured.Want(caller, http.StatusCreated, "POST", put,
 			with(fmt.Sprintf(`"LocalSettings":{"FolderPath":%q},"SftpSettings":{"Disabled":true,"Host":"one","Password":%q}`, place, secret)))).TaskID
-		shown := secured.Want(admin, http.StatusOK, "GET", fmt.Sprint("/periodic-backup?name=shop&taskId=", id), "")
-		secured.Want(admin, http.StatusBadRequest, "POST", put, strings.Replace(shown, `"one"`, `"two"`, 1))
-		secured.Want(admin, http.StatusCreated, "POST", put, strings.Replace(shown, "29 2", "29 FEB", 1))
-		n.completed("shop", secured.Want(admin, http.StatusOK, "POST", fmt.Sprint("/databases/shop/admin/backup/database?taskId=", id), ""))
+		redacted := secured.Want(admin, http.StatusOK, "GET", fmt.Sprint("/periodic-backup?name=shop&taskId=", id), "")
+		secured.Want(admin, http.StatusBadRequest, "POST", put, strings.Replace(redacted, `"one"`, `"two"`, 1))
+		secured.Want(admin, http.StatusCreated, "POST", put, strings.Replace(redacted, "29 2", "29 FEB", 1))
+		n.awaitCompleted("shop", secured.Want(admin, http.StatusOK, "POST", fmt.Sprint("/databases/shop/admin/backup/database?taskId=", id), ""))
 		audit := n.ok("GET", "/admin/audit", nil)
-		wantParts(t, audit, "periodic-backup", "Target=")
-		wantNowhere(t, secret, filepath.Dir(n.dir), shown, audit, n.log(), n.ok("GET", "/admin/databases?name=shop", nil), n.ok("GET", "/admin/cluster/log", nil))
+		wantContains(t, audit, "periodic-backup", "Target=")
+		wantNoSecret(t, secret, filepath.Dir(n.dir), redacted, audit, n.log(), n.ok("GET", "/admin/databases?name=shop", nil), n.ok("GET", "/admin/cluster/log", nil))
 	}
 }
 
-func TestSchedule_BacksUpAnEncryptedDatabaseInClearOnlyIfAsked(t *testing.T) {
+func TestSchedule_EncryptsBackupOfEncryptedDatabaseByDefault(t *testing.T) {
 	t.Parallel()
 	const secret = "canary-of-the-schedule"
 	n := startNode(t, "--Storage.CompressTxAboveSizeInKb=1024")
@@ -244,20 +246,20 @@ func TestSchedule_BacksUpAnEncryptedDatabaseInClearOnlyIfAsked(t *testing.T) {
 	for _, settings := range []object{nil, {}, {"EncryptionMode": "None"}} {
 		folder := t.TempDir()
 		id := n.schedule("vault", object{
-			"FullBackupFrequency": hardlyEver, "BackupEncryptionSettings": settings, "LocalSettings": object{"FolderPath": folder}, "SftpSettings": object{"Disabled": true, "Password": secret},
+			"FullBackupFrequency": rareSchedule, "BackupEncryptionSettings": settings, "LocalSettings": object{"FolderPath": folder}, "SftpSettings": object{"Disabled": true, "Password": secret},
 		})
-		if result := n.completed("vault", n.runNow("vault", id)); strings.Contains(result, "ravendb-encrypted") != (len(settings) == 0) {
+		if result := n.awaitCompleted("vault", n.runNow("vault", id)); strings.Contains(result, "ravendb-encrypted") != (len(settings) == 0) {
 			t.Errorf("with %v the backup is %s", settings, result)
 		}
-		n.completed("", n.ok("POST", "/admin/restore/database", object{"DatabaseName": fmt.Sprint("copy", id), "FromTask": object{"Database": "vault", "TaskId": id}}))
+		n.awaitCompleted("", n.ok("POST", "/admin/restore/database", object{"DatabaseName": fmt.Sprint("copy", id), "FromTask": object{"Database": "vault", "TaskId": id}}))
 	}
-	wantNowhere(t, secret, n.dir)
+	wantNoSecret(t, secret, n.dir)
 }
 
-func TestSchedule_WarnsAndReleases(t *testing.T) {
+func TestSchedule_WarnsAndReleasesLogHolds(t *testing.T) {
 	t.Parallel()
-	var ahead atomic.Int64
-	n, _ := securedOn(t, &ahead, nil)
+	var clockOffset atomic.Int64
+	n, _ := startSecuredNode(t, &clockOffset, nil)
 	n.create("shop", 1, nil)
 	n.create("bare", 1, nil)
 	blocked := filepath.Join(t.TempDir(), "file")
@@ -266,12 +268,12 @@ func TestSchedule_WarnsAndReleases(t *testing.T) {
 	id := n.schedule("shop", definition)
 	n.ok("PUT", "/databases/shop/docs?id=a", "{}")
 	n.awaitText("/admin/cluster/events", "reports a failed backup in database shop")
-	wantParts(t, n.ok("GET", "/databases", nil), "the log cannot be shipped", "has no backup task")
-	wantParts(t, n.ok("GET", "/databases/shop/tasks/status", nil), "Failing")
+	wantContains(t, n.ok("GET", "/databases", nil), "the log cannot be shipped", "has no backup task")
+	wantContains(t, n.ok("GET", "/databases/shop/tasks/status", nil), "Failing")
 	if strings.Contains(n.log(), "without a recent proven backup") {
 		t.Error("a new database got a warning immediately")
 	}
-	ahead.Store(int64(time.Hour))
+	clockOffset.Store(int64(time.Hour))
 	n.awaitText("/admin/cluster/events", "reports unprotected writes")
 	n.awaitText("/admin/cluster/events", "without a recent proven backup: bare")
 	if log := n.log(); strings.Count(log, `msg="backup problem"`) != 2 || strings.Count(log, "without a recent proven backup") != 1 {

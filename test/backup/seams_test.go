@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 )
 
-func TestRetention_SparesWhatARestoreReads(t *testing.T) {
+func TestRetention_KeepsBackupThatARestoreReads(t *testing.T) {
 	for _, kind := range backupKinds {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
@@ -23,38 +23,38 @@ func TestRetention_SparesWhatARestoreReads(t *testing.T) {
 			s := newShop(n, "Shop", t.TempDir(), kind, nil, object{"RetentionPolicy": object{"MinimumChains": 1}})
 			s.backUp(true)
 			want := n.contents("Shop")
-			begun := n.ok("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
+			started := n.ok("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
 			<-disk.reached
 			s.backUp(true)
 			proceed()
-			n.completed("", begun)
+			n.awaitCompleted("", started)
 			backuptest.Equal(t, n.contents("Copy"), want)
 			s.backUp(false)
-			if left := n.points(object{"BackupLocation": s.folder}).Databases[0].Backups; len(left) > 2 || left[0].FileName == decode[restored](t, n.completed("", begun)).LastFileName {
+			if left := n.points(object{"BackupLocation": s.folder}).Databases[0].Backups; len(left) > 2 || left[0].FileName == decode[restoreResult](t, n.awaitCompleted("", started)).LastFileName {
 				t.Errorf("after the restore there are still %+v", left)
 			}
 		})
 	}
 }
 
-func TestSchedule_IsUnprotectedWhileItsOwnerIsGone(t *testing.T) {
+func TestSchedule_IsUnprotectedWhileOwnerIsDown(t *testing.T) {
 	t.Parallel()
-	var ahead atomic.Int64
-	a, first := securedOn(t, &ahead, nil)
-	b, _ := securedOn(t, &ahead, first)
+	var clockOffset atomic.Int64
+	a, first := startSecuredNode(t, &clockOffset, nil)
+	b, _ := startSecuredNode(t, &clockOffset, first)
 	first.AwaitVoters(2)
 	a.create("shop", 2, nil)
 	a.schedule("shop", object{"BackupType": "Snapshot", "Continuous": true, "SkipDrill": true, "MentorNode": "B", "PinToMentorNode": true, "LocalSettings": object{"FolderPath": t.TempDir()}})
 	await(t, "A knows of the first backup", func() bool {
-		now := a.Server.Cluster().State()
-		d, _ := now.Database("shop")
-		return !a.Server.Backups().SavedStatus(now, d).Tasks[0].Status.LastBackup.IsZero()
+		state := a.Server.Cluster().State()
+		d, _ := state.Database("shop")
+		return !a.Server.Backups().SavedStatus(state, d).Tasks[0].Status.LastBackup.IsZero()
 	})
 	b.kill() // A loses its majority, so B is never marked away, but A still accepts writes
 	a.ok("PUT", "/databases/shop/docs?id=a", "{}")
-	ahead.Store(int64(time.Hour))
+	clockOffset.Store(int64(time.Hour))
 	status := a.ok("GET", "/databases/shop/admin/backups", nil)
-	wantParts(t, status, `"Kind":"Unprotected"`)
+	wantContains(t, status, `"Kind":"Unprotected"`)
 	if sec := decode[struct{ Tasks []taskState }](t, status).Tasks[0].Targets[0].UnprotectedSec; *sec < 3600 {
 		t.Errorf("unprotected for %v seconds", *sec)
 	}
@@ -62,24 +62,24 @@ func TestSchedule_IsUnprotectedWhileItsOwnerIsGone(t *testing.T) {
 
 func TestSchedule_IsNotProvenByABackupThatNeverEnds(t *testing.T) {
 	t.Parallel()
-	var ahead atomic.Int64
-	n, _ := securedOn(t, &ahead, nil, "--Backup.WarnAfterInHrs=1")
+	var clockOffset atomic.Int64
+	n, _ := startSecuredNode(t, &clockOffset, nil, "--Backup.WarnAfterInHrs=1")
 	n.create("shop", 1, nil)
-	definition := object{"BackupType": "Snapshot", "FullBackupFrequency": hardlyEver, "LocalSettings": object{"FolderPath": t.TempDir()}}
+	definition := object{"BackupType": "Snapshot", "FullBackupFrequency": rareSchedule, "LocalSettings": object{"FolderPath": t.TempDir()}}
 	id := n.schedule("shop", definition)
-	n.completed("shop", n.runNow("shop", id))
+	n.awaitCompleted("shop", n.runNow("shop", id))
 	n.schedule("shop", merged(definition, object{"TaskId": id, "MaxBytesPerSec": 1}))
 	n.runNow("shop", id)
 	await(t, "the backup runs", func() bool { return n.taskState("shop", id).Running != nil })
 	for _, hours := range []time.Duration{2, 26} {
-		ahead.Store(int64(hours * time.Hour))
+		clockOffset.Store(int64(hours * time.Hour))
 		if status := n.ok("GET", "/databases/shop/admin/backups", nil); strings.Contains(status, `"NotProven"`) != (hours > 25) {
 			t.Errorf("after %d hours: %s", hours, status)
 		}
 	}
 }
 
-func TestRestore_AnIndexWithAnAnalyzerOfItsOwn(t *testing.T) {
+func TestRestore_IndexWithCustomAnalyzer(t *testing.T) {
 	for _, kind := range backupKinds {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
@@ -100,19 +100,19 @@ func TestRestore_AnIndexWithAnAnalyzerOfItsOwn(t *testing.T) {
 			// gives the restored index work to do as soon as it opens
 			n.ok("POST", "/databases/shop/admin/indexes/stop", nil)
 			n.ok("PUT", "/databases/shop/docs?id=two", note)
-			n.completed("shop", n.ok("POST", "/databases/shop/admin/backup", object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}))
+			n.awaitCompleted("shop", n.ok("POST", "/databases/shop/admin/backup", object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}))
 			n.restore("copy", folder, nil)
 			search("copy", 2)
 		})
 	}
 }
 
-func TestRetention_SparesWhatAnotherNodeReads(t *testing.T) {
+func TestRetention_KeepsBackupThatAnotherNodeReads(t *testing.T) {
 	t.Parallel()
-	var ahead atomic.Int64
-	a, first := securedOn(t, &ahead, nil)
-	b, _ := securedOn(t, &ahead, first)
-	securedOn(t, &ahead, first)
+	var clockOffset atomic.Int64
+	a, first := startSecuredNode(t, &clockOffset, nil)
+	b, _ := startSecuredNode(t, &clockOffset, first)
+	startSecuredNode(t, &clockOffset, first)
 	first.AwaitVoters(3)
 	onA := object{"Topology": object{"Members": []string{"A"}}}
 	s := newShop(a, "Shop", t.TempDir(), "Snapshot", onA, object{"RetentionPolicy": object{"MinimumChains": 1}})
@@ -141,7 +141,7 @@ func TestRetention_SparesWhatAnotherNodeReads(t *testing.T) {
 		node, _ := a.Server.Cluster().State().Node("B")
 		return node.IsAway()
 	})
-	ahead.Store(int64(2 * time.Hour))
+	clockOffset.Store(int64(2 * time.Hour))
 	s.backUp(true)
 	wantBackups("after B has been away for long", 1)
 }

@@ -27,12 +27,12 @@ var (
 
 // movingDB is a database on two of the three nodes, so that its replicas can be replaced.
 // nodes.Database is on all three.
-const moving = "moving"
+const movingDB = "moving"
 
-var databases = []string{nodes.Database, moving}
+var databases = []string{nodes.Database, movingDB}
 
 // shortTimeouts makes the observer replace a replica within a fault that lasts longFault.
-var shortTimes = []string{
+var shortTimeouts = []string{
 	"--Cluster.ReceiveFromWorkerTimeoutInMs=3000", "--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
 	"--Cluster.TimeBeforeMovingToRehabInSec=3", "--Cluster.TimeBeforeAddingReplicaInSec=4",
 }
@@ -62,7 +62,7 @@ func TestChaos(t *testing.T) {
 			os.RemoveAll(dir)
 		}
 	})
-	c := nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: dir, Settings: shortTimes})
+	c := nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: dir, Settings: shortTimeouts})
 	prepare(t, c)
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -78,13 +78,13 @@ func TestChaos(t *testing.T) {
 		}
 	}
 	forceReplacement(t, c)
-	inflict(t, c, rand.New(rand.NewPCG(seed, 0)), time.Duration(*minutesFlag*float64(time.Minute)))
+	injectFaults(t, c, rand.New(rand.NewPCG(seed, 0)), time.Duration(*minutesFlag*float64(time.Minute)))
 	stop()
 
 	for _, db := range databases {
 		checkDatabase(t, c, db, writers[db])
 	}
-	c.Until("each task has exactly one owner", func() error { return checkOwners(t.Context(), c) })
+	c.WaitUntil("each task has exactly one owner", func() error { return checkOwners(t.Context(), c) })
 	logDecisions(t, c)
 }
 
@@ -94,10 +94,10 @@ func prepare(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
 	do := func(request string, body any) {
 		t.Helper()
-		c.Until(request, func() error { return c.Do(t.Context(), 0, request, body, nil) })
+		c.WaitUntil(request, func() error { return c.Do(t.Context(), 0, request, body, nil) })
 	}
-	do("PUT /admin/databases?raft-request-id=moving&name="+moving, nodes.Object{"DatabaseName": moving, "Topology": nodes.Object{"Members": []string{"A", "B"}}})
-	do("POST /admin/databases/dynamic-node-distribution?enabled=true&name="+moving, nil)
+	do("PUT /admin/databases?raft-request-id=moving&name="+movingDB, nodes.Object{"DatabaseName": movingDB, "Topology": nodes.Object{"Members": []string{"A", "B"}}})
+	do("POST /admin/databases/dynamic-node-distribution?enabled=true&name="+movingDB, nil)
 	for _, db := range databases {
 		do("POST /databases/"+db+"/admin/expiration/config", nodes.Object{"Disabled": false, "DeleteFrequencyInSec": 1})
 		do("PUT /databases/"+db+"/docs?id="+countersID, nodes.Object{})
@@ -109,11 +109,11 @@ func prepare(t *testing.T, c *nodes.Cluster) {
 func forceReplacement(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
 	t.Logf("%s isolate A until C has replaced it", time.Now().Format(clockLayout))
-	c.Until("B has the document of the counters", func() error { return c.Do(t.Context(), 1, "GET /databases/"+moving+"/docs?id="+countersID, nil, nil) })
+	c.WaitUntil("B has the document of the counters", func() error { return c.Do(t.Context(), 1, "GET /databases/"+movingDB+"/docs?id="+countersID, nil, nil) })
 	c.Cut(nodes.Between(0, nodes.Any, nodes.Everything)...)
 	defer c.Heal()
-	c.Until("C has replaced A", func() error {
-		members, err := wholeGroup(t.Context(), c, 1, moving)
+	c.WaitUntil("C has replaced A", func() error {
+		members, err := completeGroup(t.Context(), c, 1, movingDB)
 		if err == nil && slices.Contains(members, "A") {
 			err = fmt.Errorf("the members are %v", members)
 		}
@@ -123,20 +123,20 @@ func forceReplacement(t *testing.T, c *nodes.Cluster) {
 
 // injectFaults injects one fault after another for length, often before the cluster has recovered
 // from the previous one. All faults have ended when it returns.
-func inflict(t *testing.T, c *nodes.Cluster, random *rand.Rand, length time.Duration) {
+func injectFaults(t *testing.T, c *nodes.Cluster, random *rand.Rand, length time.Duration) {
 	t.Helper()
 	for n, began := 0, time.Now(); time.Since(began) < length; n++ {
 		<-time.After(time.Duration(random.IntN(3000)) * time.Millisecond)
-		lasts, breaks := time.Duration(200+random.IntN(3800))*time.Millisecond, random.IntN(3) == 0
+		duration, breaks := time.Duration(200+random.IntN(3800))*time.Millisecond, random.IntN(3) == 0
 		if n%3 == 0 {
-			lasts += longFault
+			duration += longFault
 		}
-		what, end := c.Inflict(nodes.Faults[random.IntN(len(nodes.Faults))], random)
+		what, end := c.Inject(nodes.Faults[random.IntN(len(nodes.Faults))], random)
 		if breaks {
 			what += ", then break all connections,"
 		}
-		t.Logf("%s %s for %v", time.Now().Format(clockLayout), what, lasts)
-		if <-time.After(lasts); breaks {
+		t.Logf("%s %s for %v", time.Now().Format(clockLayout), what, duration)
+		if <-time.After(duration); breaks {
 			c.Break(nodes.Everything)
 		}
 		end()

@@ -15,7 +15,7 @@ import (
 )
 
 // replicaContents holds the data of one replica.
-type contents struct {
+type replicaContents struct {
 	documents map[string]string // the value that the writer stored, by document ID
 	counters  map[string]int
 	digest    string // hash of documents, change vectors and counters
@@ -25,24 +25,24 @@ type contents struct {
 // the acknowledged writes.
 func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer) {
 	t.Helper()
-	var has contents
+	var got replicaContents
 	var members []string
-	c.Until("the replicas of "+db+" are equal and have all acknowledged writes", func() (err error) {
-		if members, err = wholeGroup(t.Context(), c, 0, db); err != nil {
+	c.WaitUntil("the replicas of "+db+" are equal and have all acknowledged writes", func() (err error) {
+		if members, err = completeGroup(t.Context(), c, 0, db); err != nil {
 			return err
 		}
 		for i, tag := range members {
-			next, err := read(t.Context(), c, db, int(tag[0]-'A'))
+			next, err := readReplica(t.Context(), c, db, int(tag[0]-'A'))
 			if err != nil {
 				return fmt.Errorf("node %s: %w", tag, err)
 			}
 			if err := next.check(writers); err != nil {
 				return fmt.Errorf("node %s of %v: %w", tag, members, err)
 			}
-			if i > 0 && next.digest != has.digest {
-				return fmt.Errorf("node %s has %d documents with digest %s, node %s has %d with %s", members[i-1], len(has.documents), has.digest, tag, len(next.documents), next.digest)
+			if i > 0 && next.digest != got.digest {
+				return fmt.Errorf("node %s has %d documents with digest %s, node %s has %d with %s", members[i-1], len(got.documents), got.digest, tag, len(next.documents), next.digest)
 			}
-			has = next
+			got = next
 		}
 		return nil
 	})
@@ -51,11 +51,11 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 		for _, o := range w.documents {
 			counts[o]++
 		}
-		if db == nodes.Database && w.counted == 0 {
+		if db == nodes.Database && w.ackedIncrements == 0 {
 			t.Errorf("too little happened: node %s has acknowledged no increment", nodes.Tag(w.node))
 		}
 	}
-	t.Logf("%s: digest %s on %v; %d acknowledged documents, %d acknowledged deletes, counters %v", db, has.digest, members, counts[stored], counts[deleted], has.counters)
+	t.Logf("%s: digest %s on %v; %d acknowledged documents, %d acknowledged deletes, counters %v", db, got.digest, members, counts[stored], counts[deleted], got.counters)
 	if counts[stored] == 0 || counts[deleted] == 0 {
 		t.Error("too little happened: no write or no delete was acknowledged")
 	}
@@ -63,21 +63,21 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 
 // completeGroup returns the members of a database. It returns an error unless the group has the
 // expected number of members, and no promotables or rehabs.
-func wholeGroup(ctx context.Context, c *nodes.Cluster, asked int, db string) ([]string, error) {
+func completeGroup(ctx context.Context, c *nodes.Cluster, node int, db string) ([]string, error) {
 	var record struct {
 		Topology struct{ Members, Promotables, Rehabs []string }
 	}
-	if err := c.Do(ctx, asked, "GET /admin/databases?name="+db, nil, &record); err != nil {
+	if err := c.Do(ctx, node, "GET /admin/databases?name="+db, nil, &record); err != nil {
 		return nil, err
 	}
-	g, want := record.Topology, map[string]int{nodes.Database: nodes.Count, moving: 2}[db]
+	g, want := record.Topology, map[string]int{nodes.Database: nodes.Count, movingDB: 2}[db]
 	if len(g.Members) != want || len(g.Promotables)+len(g.Rehabs) > 0 {
 		return nil, fmt.Errorf("its group is %+v, want %d members", g, want)
 	}
 	return g.Members, nil
 }
 
-func read(ctx context.Context, c *nodes.Cluster, db string, node int) (contents, error) {
+func readReplica(ctx context.Context, c *nodes.Cluster, db string, node int) (replicaContents, error) {
 	var all struct {
 		Results []struct {
 			Written  string
@@ -94,51 +94,51 @@ func read(ctx context.Context, c *nodes.Cluster, db string, node int) (contents,
 		}
 	}
 	if err := c.Do(ctx, node, "GET /databases/"+db+"/streams/docs", nil, &all); err != nil {
-		return contents{}, err
+		return replicaContents{}, err
 	}
 	if err := c.Do(ctx, node, "GET /databases/"+db+"/counters?docId="+countersID, nil, &counters); err != nil {
-		return contents{}, err
+		return replicaContents{}, err
 	}
-	has := contents{documents: map[string]string{}, counters: map[string]int{}}
+	got := replicaContents{documents: map[string]string{}, counters: map[string]int{}}
 	var lines []string
 	for _, d := range all.Results {
-		has.documents[d.Metadata.ID] = d.Written
+		got.documents[d.Metadata.ID] = d.Written
 		vector := slices.Sorted(strings.SplitSeq(strings.ReplaceAll(d.Metadata.ChangeVector, " ", ""), ","))
 		lines = append(lines, fmt.Sprintln(d.Metadata.ID, d.Written, vector))
 	}
 	for _, counter := range counters.Counters {
-		has.counters[counter.CounterName] = counter.TotalValue
+		got.counters[counter.CounterName] = counter.TotalValue
 	}
 	slices.Sort(lines)
-	has.digest = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, lines, has.counters)))
-	return has, nil
+	got.digest = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, lines, got.counters)))
+	return got, nil
 }
 
 // check compares the replica with the acknowledgments that the writers received.
-func (has contents) check(writers []*writer) error {
-	var wrong []string
+func (r replicaContents) check(writers []*writer) error {
+	var problems []string
 	for _, w := range writers {
 		for id, o := range w.documents {
-			switch written, ok := has.documents[id]; {
+			switch written, ok := r.documents[id]; {
 			case o == stored && !ok:
-				wrong = append(wrong, id+" is lost")
+				problems = append(problems, id+" is lost")
 			case o == deleted && ok:
-				wrong = append(wrong, id+" is back after its delete")
+				problems = append(problems, id+" is back after its delete")
 			case ok && written != id:
-				wrong = append(wrong, id+" has the contents of "+written)
+				problems = append(problems, id+" has the contents of "+written)
 			}
 		}
-		if n := has.counters[nodes.Tag(w.node)]; n < w.counted || n > w.counted+w.doubted {
-			wrong = append(wrong, fmt.Sprintf("counter %s is %d after %d acknowledged increments and %d others", nodes.Tag(w.node), n, w.counted, w.doubted))
+		if n := r.counters[nodes.Tag(w.node)]; n < w.ackedIncrements || n > w.ackedIncrements+w.unackedIncrements {
+			problems = append(problems, fmt.Sprintf("counter %s is %d after %d acknowledged increments and %d others", nodes.Tag(w.node), n, w.ackedIncrements, w.unackedIncrements))
 		}
 	}
-	for id := range has.documents {
+	for id := range r.documents {
 		if strings.HasPrefix(id, expiringPrefix) {
-			wrong = append(wrong, id+" has not expired")
+			problems = append(problems, id+" has not expired")
 		}
 	}
-	if slices.Sort(wrong); len(wrong) > 0 {
-		return fmt.Errorf("%d problems, such as: %s", len(wrong), strings.Join(wrong[:min(len(wrong), 10)], "; "))
+	if slices.Sort(problems); len(problems) > 0 {
+		return fmt.Errorf("%d problems, such as: %s", len(problems), strings.Join(problems[:min(len(problems), 10)], "; "))
 	}
 	return nil
 }

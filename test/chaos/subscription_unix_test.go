@@ -40,7 +40,7 @@ func TestSubscriptionKills(t *testing.T) {
 	}
 	<-joined
 
-	l := &ledger{written: map[string]bool{}, given: map[string]bool{}, confirmed: map[string]bool{}}
+	l := &deliveryLog{written: map[string]bool{}, delivered: map[string]bool{}, confirmed: map[string]bool{}}
 	ctx, cancel := context.WithCancel(t.Context())
 	writing, stopWriting := context.WithCancel(ctx)
 	var writers, worker sync.WaitGroup
@@ -58,7 +58,7 @@ func TestSubscriptionKills(t *testing.T) {
 	var gaps []time.Duration
 	for i := range *killsFlag {
 		owner := nodes.Tag((c.Leader() + i) % nodes.Count) // the leader, every third time
-		c.Until("the subscription is assigned", func() error {
+		c.WaitUntil("the subscription is assigned", func() error {
 			return store.Subscriptions().Update(ctx, client.Subscription{Name: name, Query: "from Orders", MentorNode: owner})
 		})
 		gaps = append(gaps, l.killOwner(t, c, owner))
@@ -70,12 +70,12 @@ func TestSubscriptionKills(t *testing.T) {
 		defer l.mu.Unlock()
 		slices.Sort(gaps)
 		t.Logf("%d kills: the next batch after %v (p50), %v (p90), %v (worst)", len(gaps), gaps[len(gaps)/2], gaps[len(gaps)*9/10], gaps[len(gaps)-1])
-		t.Logf("%d documents written, %d missed, %d repeated before confirmation, %d repeated after it", len(l.written), len(l.missed()), l.repeated, len(l.wrong))
-		if len(l.wrong) > 0 {
-			t.Errorf("confirmed documents were delivered again: %q", l.wrong[:min(len(l.wrong), 20)])
+		t.Logf("%d documents written, %d missed, %d repeated before confirmation, %d repeated after it", len(l.written), len(l.missed()), l.repeated, len(l.repeatedAfterConfirm))
+		if len(l.repeatedAfterConfirm) > 0 {
+			t.Errorf("confirmed documents were delivered again: %q", l.repeatedAfterConfirm[:min(len(l.repeatedAfterConfirm), 20)])
 		}
 	}()
-	c.Until("the worker has all documents", func() error {
+	c.WaitUntil("the worker has all documents", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if missed := l.missed(); len(missed) > 0 {
@@ -87,15 +87,15 @@ func TestSubscriptionKills(t *testing.T) {
 
 // deliveryLog compares the written documents with the documents that a worker receives. Each
 // document is written once.
-type ledger struct {
-	mu        sync.Mutex // guards the fields below
-	written   map[string]bool
-	given     map[string]bool
-	confirmed map[string]bool
-	batch     []string // IDs in the latest batch
-	arrivals  []arrival
-	repeated  int
-	wrong     []string // documents that were delivered again after their confirmation
+type deliveryLog struct {
+	mu                   sync.Mutex // guards the fields below
+	written              map[string]bool
+	delivered            map[string]bool
+	confirmed            map[string]bool
+	batch                []string // IDs in the latest batch
+	arrivals             []arrival
+	repeated             int
+	repeatedAfterConfirm []string // documents that were delivered again after their confirmation
 }
 
 type arrival struct {
@@ -104,7 +104,7 @@ type arrival struct {
 }
 
 // write writes up to 500 documents per second to a node.
-func (l *ledger) write(ctx context.Context, c *nodes.Cluster, node int) {
+func (l *deliveryLog) write(ctx context.Context, c *nodes.Cluster, node int) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for n := 0; ctx.Err() == nil; <-tick.C {
@@ -125,22 +125,22 @@ func (l *ledger) write(ctx context.Context, c *nodes.Cluster, node int) {
 	}
 }
 
-func (l *ledger) handle(_ context.Context, b *client.Batch[json.RawMessage]) error {
+func (l *deliveryLog) handle(_ context.Context, b *client.Batch[json.RawMessage]) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.batch, l.arrivals = nil, append(l.arrivals, arrival{b.Node, time.Now()})
 	for _, item := range b.Items {
 		if l.confirmed[item.ID] {
-			l.wrong = append(l.wrong, item.ID+" from "+b.Node)
-		} else if l.given[item.ID] {
+			l.repeatedAfterConfirm = append(l.repeatedAfterConfirm, item.ID+" from "+b.Node)
+		} else if l.delivered[item.ID] {
 			l.repeated++
 		}
-		l.given[item.ID], l.batch = true, append(l.batch, item.ID)
+		l.delivered[item.ID], l.batch = true, append(l.batch, item.ID)
 	}
 	return nil
 }
 
-func (l *ledger) confirm(int) {
+func (l *deliveryLog) confirm(int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, id := range l.batch {
@@ -148,9 +148,9 @@ func (l *ledger) confirm(int) {
 	}
 }
 
-func (l *ledger) missed() (ids []string) {
+func (l *deliveryLog) missed() (ids []string) {
 	for id := range l.written {
-		if !l.given[id] {
+		if !l.delivered[id] {
 			ids = append(ids, id)
 		}
 	}
@@ -159,8 +159,8 @@ func (l *ledger) missed() (ids []string) {
 
 // awaitBatch waits for the first batch that arrives later than after, from a node for which isFrom
 // returns true.
-func (l *ledger) next(c *nodes.Cluster, after time.Time, isFrom func(node string) bool) (found arrival) {
-	c.Until("a batch arrives", func() error {
+func (l *deliveryLog) awaitBatch(c *nodes.Cluster, after time.Time, isFrom func(node string) bool) (found arrival) {
+	c.WaitUntil("a batch arrives", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		i := slices.IndexFunc(l.arrivals, func(a arrival) bool { return a.at.After(after) && isFrom(a.node) })
@@ -175,20 +175,20 @@ func (l *ledger) next(c *nodes.Cluster, after time.Time, isFrom func(node string
 
 // killOwner kills the owner, and returns the time from the kill until the next batch. Before it
 // returns, it restarts the node and waits for it to rejoin.
-func (l *ledger) killOwner(t *testing.T, c *nodes.Cluster, owner string) time.Duration {
+func (l *deliveryLog) killOwner(t *testing.T, c *nodes.Cluster, owner string) time.Duration {
 	t.Helper()
-	l.next(c, time.Now(), func(node string) bool { return node == owner })
+	l.awaitBatch(c, time.Now(), func(node string) bool { return node == owner })
 	<-time.After(time.Duration(rand.IntN(300)) * time.Millisecond)
 	node, leader, killed := int(owner[0]-'A'), nodes.Tag(c.Leader()), time.Now()
 	c.Kill(node)
-	next := l.next(c, killed, func(node string) bool { return node != owner })
+	next := l.awaitBatch(c, killed, func(node string) bool { return node != owner })
 	gap := next.at.Sub(killed).Round(time.Millisecond)
 	t.Logf("%s killed (the leader was %s): %s took over after %v", owner, leader, next.node, gap)
 	c.Restart(node)
 	// the subscription moves back to its mentor
-	l.next(c, time.Now(), func(node string) bool { return node == owner })
+	l.awaitBatch(c, time.Now(), func(node string) bool { return node == owner })
 	for node := range nodes.Count {
-		c.Until("all replicas are connected", func() error {
+		c.WaitUntil("all replicas are connected", func() error {
 			probe := nodes.Batch(nodes.Put("probes/"+nodes.Tag(node), nodes.Object{}))
 			return c.Do(t.Context(), node, "POST bulk_docs?numberOfReplicasToWaitFor=2&waitForReplicasTimeout=00:00:05&throwOnTimeoutInWaitForReplicas=true", probe, nil)
 		})

@@ -40,11 +40,11 @@ func TestFailoverTimes(t *testing.T) {
 // leader, and the old leader has stepped down.
 func replaceLeader(t *testing.T, c *nodes.Cluster) time.Duration {
 	t.Helper()
-	sick := c.Leader()
-	heal, began := c.HangDisk(sick), time.Now()
-	c.Until("another node leads", func() error {
+	stalled := c.Leader()
+	heal, began := c.StallDisk(stalled), time.Now()
+	c.WaitUntil("another node leads", func() error {
 		for node := range nodes.Count {
-			if leader := c.LeaderOf(node); leader == nodes.Tag(sick) || leader == "" && node != sick {
+			if leader := c.LeaderOf(node); leader == nodes.Tag(stalled) || leader == "" && node != stalled {
 				return fmt.Errorf("node %s knows the leader %q", nodes.Tag(node), leader)
 			}
 		}
@@ -52,7 +52,7 @@ func replaceLeader(t *testing.T, c *nodes.Cluster) time.Duration {
 	})
 	took := time.Since(began)
 	heal()
-	c.Until("the disk counts as healthy", func() error { return c.Do(t.Context(), sick, "GET healthcheck", nil, nil) })
+	c.WaitUntil("the disk counts as healthy", func() error { return c.Do(t.Context(), stalled, "GET healthcheck", nil, nil) })
 	return took
 }
 
@@ -93,7 +93,7 @@ func longestGap(t *testing.T, c *nodes.Cluster) time.Duration {
 		})
 	}
 	<-time.After(500 * time.Millisecond)
-	c.Cut(nodes.Vanished(int(group.Nodes[0].ClusterTag[0] - 'A'))...)
+	c.Cut(nodes.Unreachable(int(group.Nodes[0].ClusterTag[0] - 'A'))...)
 	writing.Wait()
 	c.Heal()
 	<-time.After(time.Second) // let the node catch up

@@ -13,7 +13,7 @@ import (
 const (
 	// writeInterval limits a run of half an hour to roughly 100,000 documents per database, which
 	// the final check holds in memory.
-	writeEvery = 25 * time.Millisecond
+	writeInterval = 25 * time.Millisecond
 	// writeTimeout is how long a writer waits for a paused node.
 	writeTimeout = 2 * time.Second
 	countersID   = "counters"
@@ -37,17 +37,17 @@ type writer struct {
 	db      string
 	node    int
 
-	documents        map[string]outcome
-	counted, doubted int // increments of the writer's counter
+	documents                          map[string]outcome
+	ackedIncrements, unackedIncrements int // increments of the writer's counter
 }
 
 func (w *writer) run(ctx context.Context) {
-	clock := time.NewTicker(writeEvery)
-	defer clock.Stop()
+	ticker := time.NewTicker(writeInterval)
+	defer ticker.Stop()
 	var last struct{ ID, ChangeVector string } // the latest acknowledged document
 	for n := 0; ; n++ {
 		select {
-		case <-clock.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
@@ -64,9 +64,9 @@ func (w *writer) run(ctx context.Context) {
 		case n%10 == 6:
 			increment := nodes.Object{"DocumentId": countersID, "Operations": []nodes.Object{{"Type": "Increment", "CounterName": nodes.Tag(w.node), "Delta": 1}}}
 			if w.send(ctx, nodes.Object{"Type": "Counters", "Id": countersID, "Counters": increment}, nil) {
-				w.counted++
+				w.ackedIncrements++
 			} else {
-				w.doubted++
+				w.unackedIncrements++
 			}
 		case n%10 == 9:
 			w.send(ctx, nodes.Put(expiringPrefix+id, nodes.Object{"@metadata": nodes.Object{"@expires": time.Now().Add(2 * time.Second).UTC().Format(time.RFC3339)}}), nil)

@@ -12,7 +12,7 @@ import (
 
 // awaitTrustedCertificate waits until a client that trusts only the ACME authority accepts the
 // server's certificate for name.
-func awaitPublic(t *testing.T, p *acmetest.Pebble, s *server, name string) {
+func awaitTrustedCertificate(t *testing.T, p *acmetest.Pebble, s *server, name string) {
 	t.Helper()
 	roots := p.Roots()
 	acmetest.Await(t, "a certificate for "+name, func() bool {
@@ -37,9 +37,9 @@ func TestPebble_CommandWritesAFileForTheServer(t *testing.T) {
 		t.Errorf("%d orders, want 1", p.Orders())
 	}
 	s := startServer(t, t.TempDir(), "--ServerUrl=https://127.0.0.1:0", "--Security.Certificate.Path="+filepath.Join(dir, "certificate.pem"))
-	awaitPublic(t, p, s, "db.test")
+	awaitTrustedCertificate(t, p, s, "db.test")
 	order(0, "is valid until", "*.db.test", "--dns-hook", p.Hook.Path, "--dns-hook-args", p.Hook.Arguments)
-	awaitPublic(t, p, s, "a.db.test")
+	awaitTrustedCertificate(t, p, s, "a.db.test")
 	files, _ := filepath.Glob(filepath.Join(dir, "*.*"))
 	for _, file := range append(files, dir) {
 		if info, err := os.Stat(file); err != nil || info.Mode().Perm()&0o077 != 0 {
@@ -53,12 +53,12 @@ func TestPebble_ServerOrdersOnce(t *testing.T) {
 	args := append(p.Arguments("db.test"), "--ServerUrl=https://127.0.0.1:0", "--Security.Certificate.Dns.Exec=", "--Security.Certificate.LetsEncrypt.HttpAddress="+p.HTTPAddress)
 	for range 2 {
 		s := startServer(t, dir, args...)
-		awaitPublic(t, p, s, "db.test")
+		awaitTrustedCertificate(t, p, s, "db.test")
 		if code, out := runToEnd(t, "cert", "server", s.url, "--cert", filepath.Join(dir, "certificates", "admin.pfx")); code != 0 || !strings.Contains(out, "Acme") {
 			t.Errorf("got %d: %s", code, out)
 		}
 		_ = s.cmd.Process.Kill()
-		<-s.ended
+		<-s.exited
 	}
 	if p.Orders() != 1 {
 		t.Errorf("%d orders, want 1", p.Orders())

@@ -13,12 +13,12 @@ func TestCluster_MovesToNewAddresses(t *testing.T) {
 	c := startNodes(t, 3)
 	for _, seed := range []bool{true, false} {
 		for _, s := range c.servers {
-			var told string
-			if err := json.Unmarshal(s.must(t, "GET", "/info/tcp", "").field(t, "NodeAddress"), &told); err != nil {
+			var out string
+			if err := json.Unmarshal(s.must(t, "GET", "/info/tcp", "").field(t, "NodeAddress"), &out); err != nil {
 				t.Fatal(err)
 			}
 			s.kill()
-			occupy(t, told)
+			occupy(t, out)
 		}
 		var more []string
 		for i := range c.servers {
@@ -28,14 +28,14 @@ func TestCluster_MovesToNewAddresses(t *testing.T) {
 			}
 		}
 		if !seed {
-			if code, told := runToEnd(t, "cluster", "move", c.servers[0].url, "B", c.servers[1].url); code != 0 || !strings.Contains(told, "node B moved") {
-				t.Fatalf("exit code %d: %s", code, told)
+			if code, out := runToEnd(t, "cluster", "move", c.servers[0].url, "B", c.servers[1].url); code != 0 || !strings.Contains(out, "node B moved") {
+				t.Fatalf("exit code %d: %s", code, out)
 			}
-			if code, told := runToEnd(t, "cluster", "move", c.servers[1].url, "C", c.servers[2].url); code != 0 {
-				t.Fatalf("exit code %d: %s", code, told)
+			if code, out := runToEnd(t, "cluster", "move", c.servers[1].url, "C", c.servers[2].url); code != 0 {
+				t.Fatalf("exit code %d: %s", code, out)
 			}
 		}
-		c.until("all know the new addresses", func(s *server) bool {
+		c.waitUntil("all know the new addresses", func(s *server) bool {
 			nodes := string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "AllNodes"))
 			for i := range c.servers {
 				if !strings.Contains(nodes, c.servers[i].url) {
@@ -45,7 +45,7 @@ func TestCluster_MovesToNewAddresses(t *testing.T) {
 			return true
 		})
 		c.servers[2].must(t, "PUT", "/databases/Kills/docs?id=docs/1", `{"V":1,"@metadata":{"@collection":"Kills"}}`)
-		c.same()
+		c.awaitConvergence()
 	}
 }
 

@@ -37,7 +37,7 @@ func statusOf(t *testing.T, s *server) (c clusterStatus) {
 
 // isHealthy reports whether the status shows three responsive nodes, each with the given number of
 // documents, and no replication lag.
-func (c *clusterStatus) isWhole(documents int) bool {
+func (c *clusterStatus) isHealthy(documents int) bool {
 	replicas, links := 0, 0
 	for _, n := range c.Nodes {
 		if !n.Responds || n.Load.Memory == 0 {
@@ -69,7 +69,7 @@ func TestCluster_StatusOnEveryNode(t *testing.T) {
 		}
 	}
 	write("before")
-	c.until("each node reports a healthy cluster", func(s *server) bool { got := statusOf(t, s); return got.Leader != "" && got.isWhole(10) })
+	c.waitUntil("each node reports a healthy cluster", func(s *server) bool { got := statusOf(t, s); return got.Leader != "" && got.isHealthy(10) })
 
 	if code, out := runToEnd(t, "cluster", "status", c.servers[2].url, "-o", "table"); code != 0 || !strings.Contains(out, "All replicas are up to date.") {
 		t.Errorf("status: exit code %d\n%s", code, out)
@@ -79,7 +79,7 @@ func TestCluster_StatusOnEveryNode(t *testing.T) {
 	others := c.servers[1:]
 	c.servers = others
 	write("during")
-	c.until("each node knows what A lacks", func(s *server) bool {
+	c.waitUntil("each node knows what A lacks", func(s *server) bool {
 		got := statusOf(t, s)
 		behind := 0
 		for _, l := range got.Databases[0].Links {
@@ -95,7 +95,7 @@ func TestCluster_StatusOnEveryNode(t *testing.T) {
 	}
 
 	c.servers = append([]*server{startServer(t, c.dirs[0])}, others...)
-	c.until("A is back with all documents", func(s *server) bool { got := statusOf(t, s); return got.isWhole(20) })
+	c.waitUntil("A is back with all documents", func(s *server) bool { got := statusOf(t, s); return got.isHealthy(20) })
 	for _, s := range others {
 		if events := fmt.Sprint(statusOf(t, s).Events); !strings.Contains(events, "Node A restarted") {
 			t.Errorf("the events are %s", events)

@@ -14,16 +14,16 @@ import (
 )
 
 // testCluster holds the server processes of a cluster.
-type nodes struct {
+type testCluster struct {
 	t       *testing.T
 	dirs    []string
 	servers []*server
 }
 
 // startNodes starts a cluster of n processes, with the database Kills on all of them.
-func startNodes(t *testing.T, n int) *nodes {
+func startNodes(t *testing.T, n int) *testCluster {
 	t.Helper()
-	c := &nodes{t: t}
+	c := &testCluster{t: t}
 	for i := range n {
 		c.dirs = append(c.dirs, t.TempDir())
 		if i == 0 {
@@ -32,7 +32,7 @@ func startNodes(t *testing.T, n int) *nodes {
 		}
 		c.servers = append(c.servers, startServer(t, c.dirs[i], "--join", c.servers[0].url))
 	}
-	c.until("all vote", func(s *server) bool {
+	c.waitUntil("all vote", func(s *server) bool {
 		return strings.Count(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == n
 	})
 	c.servers[n-1].must(t, "PUT", fmt.Sprintf("/admin/databases?name=Kills&replicationFactor=%d", n), `{"DatabaseName":"Kills"}`)
@@ -40,13 +40,13 @@ func startNodes(t *testing.T, n int) *nodes {
 }
 
 // waitUntil waits until cond is true for every node. It fails the test after a minute.
-func (c *nodes) until(what string, is func(*server) bool) {
+func (c *testCluster) waitUntil(what string, cond func(*server) bool) {
 	c.t.Helper()
 	deadline := time.Now().Add(time.Minute)
 	for _, s := range c.servers {
-		for !is(s) {
+		for !cond(s) {
 			if time.Now().After(deadline) {
-				c.t.Fatalf("timed out waiting until %s:\n%s", what, s.text())
+				c.t.Fatalf("timed out waiting until %s:\n%s", what, s.log())
 			}
 			<-time.After(20 * time.Millisecond)
 		}
@@ -54,15 +54,15 @@ func (c *nodes) until(what string, is func(*server) bool) {
 }
 
 // field returns the JSON value at the given path of property names in the body.
-func (a answer) field(t *testing.T, names ...string) json.RawMessage {
+func (a httpResponse) field(t *testing.T, names ...string) json.RawMessage {
 	t.Helper()
 	text := json.RawMessage(a.body)
 	for _, name := range names {
-		var members map[string]json.RawMessage
-		if err := json.Unmarshal(text, &members); err != nil {
+		var properties map[string]json.RawMessage
+		if err := json.Unmarshal(text, &properties); err != nil {
 			t.Fatalf("no %s in %s: %v", name, a.body, err)
 		}
-		text = members[name]
+		text = properties[name]
 	}
 	return text
 }
@@ -76,7 +76,7 @@ func documents(t *testing.T, s *server) string {
 // awaitConvergence waits until all nodes have the same documents, and returns them. Every attempt
 // reads all nodes again, because a write that was stored but not acknowledged may reach a node at
 // any time.
-func (c *nodes) same() string {
+func (c *testCluster) awaitConvergence() string {
 	c.t.Helper()
 	deadline := time.Now().Add(time.Minute)
 	for {
@@ -89,7 +89,7 @@ func (c *nodes) same() string {
 		}
 		if time.Now().After(deadline) {
 			for i, s := range c.servers {
-				c.t.Logf("node %d has %d documents; its log:\n%s", i, strings.Count(all[i], `"V"`), s.text())
+				c.t.Logf("node %d has %d documents; its log:\n%s", i, strings.Count(all[i], `"V"`), s.log())
 			}
 			c.t.Fatalf("after a minute, nodes differ: %s", firstDifference(all))
 		}
@@ -120,15 +120,15 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 	loops := killLoops(t)
 	const seed = 11
 	t.Logf("seed %d, %d loops", seed, loops)
-	chance := rand.New(rand.NewPCG(seed, 0))
+	rng := rand.New(rand.NewPCG(seed, 0))
 	c := startNodes(t, 3)
 	var mu sync.Mutex
 	acked := map[string]bool{}
 	for loop := range loops {
-		victim := chance.IntN(len(c.servers))
+		victim := rng.IntN(len(c.servers))
 		ctx, cancel := context.WithCancel(t.Context())
 		var writers sync.WaitGroup
-		enough := make(chan struct{}, 1000)
+		progress := make(chan struct{}, 1000)
 		for i, s := range c.servers {
 			writers.Go(func() {
 				for n := 0; ctx.Err() == nil; n++ {
@@ -145,24 +145,24 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 					acked[id] = true
 					mu.Unlock()
 					select {
-					case enough <- struct{}{}:
+					case progress <- struct{}{}:
 					default:
 					}
 				}
 			})
 		}
-		for range 50 + chance.IntN(300) {
-			<-enough
+		for range 50 + rng.IntN(300) {
+			<-progress
 		}
 		c.servers[victim].kill()
 		for range 50 { // the other nodes keep accepting writes
-			<-enough
+			<-progress
 		}
 		cancel()
 		writers.Wait()
 		c.servers[victim] = startServer(t, c.dirs[victim])
 	}
-	first := c.same()
+	first := c.awaitConvergence()
 	for id := range acked {
 		if !strings.Contains(first, `"V":"`+id+`"`) {
 			t.Errorf("%s was acknowledged and is lost", id)
@@ -170,7 +170,7 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 	}
 	for i, s := range c.servers {
 		if code := s.terminate(t); code != 0 {
-			t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.text())
+			t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.log())
 		}
 		if code, out := runToEnd(t, "check", c.dirs[i]); code != 0 {
 			t.Errorf("check after the kills: exit code %d\n%s", code, out)
@@ -192,14 +192,14 @@ func TestCluster_MovesADatabase(t *testing.T) {
 	}
 	tag := "B"
 	a.must(t, "PUT", "/admin/databases/node?name=One&node="+tag, "")
-	c.until("both are members", func(s *server) bool {
+	c.waitUntil("both are members", func(s *server) bool {
 		return string(s.must(t, "GET", "/admin/databases?name=One", "").field(t, "Topology", "Members")) == `["A","B"]`
 	})
 	if got := string(b.must(t, "GET", "/databases/One/stats", "").field(t, "CountOfDocuments")); got != "100" {
 		t.Errorf("the new member has %s documents, want 100", got)
 	}
 	a.must(t, "DELETE", "/admin/databases", `{"DatabaseNames":["One"],"HardDelete":true,"FromNodes":["A"]}`)
-	c.until("only B has it", func(s *server) bool {
+	c.waitUntil("only B has it", func(s *server) bool {
 		return string(s.must(t, "GET", "/admin/databases?name=One", "").field(t, "Topology", "Members")) == `["B"]`
 	})
 	u, err := url.Parse(b.url)
@@ -214,7 +214,7 @@ func TestCluster_MovesADatabase(t *testing.T) {
 // Only one node at a time deletes expired documents. When it fails, another one takes over.
 func TestCluster_OneNodeExpiresDocuments(t *testing.T) {
 	c := startNodes(t, 3)
-	c.until("all are linked", func(s *server) bool {
+	c.waitUntil("all are linked", func(s *server) bool {
 		return strings.Count(string(s.must(t, "GET", "/databases/Kills/debug/replication", "").body), `"Connected":true`) == 2
 	})
 	c.servers[0].must(t, "POST", "/databases/Kills/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":1}`)
@@ -231,7 +231,7 @@ func TestCluster_OneNodeExpiresDocuments(t *testing.T) {
 	}
 	for range 2 {
 		c.servers[0].must(t, "PUT", "/databases/Kills/docs?id=docs/old", `{"@metadata":{"@expires":"2020-01-01T00:00:00.0000000Z"}}`)
-		c.until("the document has expired", func(s *server) bool {
+		c.waitUntil("the document has expired", func(s *server) bool {
 			stats := s.must(t, "GET", "/databases/Kills/stats", "")
 			return string(stats.field(t, "CountOfDocuments")) == "0" && string(stats.field(t, "CountOfTombstones")) != "0"
 		})
@@ -250,7 +250,7 @@ func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 	c := startNodes(t, 3)
 	a, b := c.servers[0], c.servers[1]
 	a.must(t, "PUT", "/admin/databases?name=Two", `{"DatabaseName":"Two","Topology":{"Members":["A","B"]}}`)
-	c.until("both nodes have the first document", func(s *server) bool {
+	c.waitUntil("both nodes have the first document", func(s *server) bool {
 		if s == a {
 			s.must(t, "PUT", "/databases/Two/docs?id=docs/first", `{}`)
 		}
@@ -269,7 +269,7 @@ func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 		t.Errorf("a node that deletes its replica responds to a write with %d %s, %v", got.status, got.body, err)
 	}
 	c.servers = append(c.servers, startServer(t, c.dirs[0]))
-	c.until("B has deleted its replica", func(s *server) bool {
+	c.waitUntil("B has deleted its replica", func(s *server) bool {
 		return string(s.must(t, "GET", "/admin/databases?name=Two", "").field(t, "DeletionInProgress")) == `{}`
 	})
 	if got := string(c.servers[2].must(t, "GET", "/databases/Two/stats", "").field(t, "CountOfDocuments")); got != "51" {
@@ -278,14 +278,14 @@ func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 }
 
 // A node can rejoin right after its removal, even if it has not learned of the removal yet.
-func TestCluster_TakesBackARemovedNodeAtOnce(t *testing.T) {
+func TestCluster_RemovedNodeRejoinsImmediately(t *testing.T) {
 	c := startNodes(t, 3)
 	a, b := c.servers[0], c.servers[1]
 	a.must(t, "DELETE", "/admin/cluster/node?nodeTag=B", "")
 	if got := string(a.must(t, "PUT", "/admin/cluster/node?url="+url.QueryEscape(b.url), "").field(t, "NodeTag")); got != `"D"` {
 		t.Errorf("it is back as node %s, want D", got)
 	}
-	c.until("all vote", func(s *server) bool {
+	c.waitUntil("all vote", func(s *server) bool {
 		return strings.Count(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 3
 	})
 }

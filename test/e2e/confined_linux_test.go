@@ -22,7 +22,7 @@ const (
 	importReaders = 2
 	importBatch   = 500 // documents per request
 	importSize    = 500 // approximate bytes of text per document
-	outOfMemory   = 3 * time.Second
+	oomTimeout    = 3 * time.Second
 )
 
 // A server under a kernel memory limit imports many documents from several clients while others
@@ -45,7 +45,7 @@ func TestServer_ImportsWithinConfinedMemory(t *testing.T) {
 			start := func() *server {
 				return startConfined(t, max(mib, 256)<<20, dir, fmt.Sprintf("--Memory.LimitInMb=%d", mib))
 			}
-			i := &importing{server: start()}
+			i := &importLoad{server: start()}
 			i.server.createDatabase(t, "Import")
 			began := time.Now()
 			i.run(t, documents, nil)
@@ -58,11 +58,11 @@ func TestServer_ImportsWithinConfinedMemory(t *testing.T) {
 			t.Logf("%d documents in %v; %d MiB anonymous, %d MiB resident at the peak with mapped files",
 				i.count(), took.Round(time.Millisecond), anonymous>>20, resident>>20)
 			for round := range rounds {
-				i.run(t, 1<<30, func() { i.takeMemoryAway(t, round) })
+				i.run(t, 1<<30, func() { i.starveMemory(t, round) })
 				i.server = start()
 				i.wantCount(t)
 			}
-			t.Logf("out of memory %d times, killed %d times; %d documents", i.outOfMemory, i.killed, i.count())
+			t.Logf("out of memory %d times, killed %d times; %d documents", i.oomExits, i.killed, i.count())
 		})
 	}
 }
@@ -89,16 +89,16 @@ func (s *server) processBytes(name string) int64 {
 }
 
 // importLoad runs writers that number their batches, and tracks which batches were acknowledged.
-type importing struct {
+type importLoad struct {
 	server *server
 	acked  [importWriters]atomic.Int64 // number of acknowledged batches per writer; batches are numbered from 0
 	peak   atomic.Int64                // highest anonymous memory of the server so far, in bytes
 	// how often the server ran out of memory, and how often it had to be killed
-	outOfMemory, killed int
+	oomExits, killed int
 }
 
 // count returns the number of acknowledged documents.
-func (i *importing) count() int64 {
+func (i *importLoad) count() int64 {
 	var batches int64
 	for w := range i.acked {
 		batches += i.acked[w].Load()
@@ -108,14 +108,14 @@ func (i *importing) count() int64 {
 
 // run runs the writers and readers until the given number of documents is stored. If crash is not
 // nil, run calls it to bring the server down, and the load ends with the server.
-func (i *importing) run(t *testing.T, documents int, end func()) {
+func (i *importLoad) run(t *testing.T, documents int, crash func()) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	var writers, readers sync.WaitGroup
 	for w := range importWriters {
 		writers.Go(func() {
-			for ctx.Err() == nil && i.count() < int64(documents) && i.put(ctx, t, w, end != nil) {
+			for ctx.Err() == nil && i.count() < int64(documents) && i.put(ctx, t, w, crash != nil) {
 			}
 		})
 	}
@@ -128,8 +128,8 @@ func (i *importing) run(t *testing.T, documents int, end func()) {
 			i.peak.Store(max(i.peak.Load(), i.server.processBytes("RssAnon")))
 		}
 	})
-	if end != nil {
-		end()
+	if crash != nil {
+		crash()
 	}
 	writers.Wait()
 	stop()
@@ -138,7 +138,7 @@ func (i *importing) run(t *testing.T, documents int, end func()) {
 
 // put writes the next batch of writer w. It returns false if the write fails, which also fails the
 // test unless the server is gone and crashExpected is set.
-func (i *importing) put(ctx context.Context, t *testing.T, w int, expected bool) bool {
+func (i *importLoad) put(ctx context.Context, t *testing.T, w int, crashExpected bool) bool {
 	t.Helper()
 	number := i.acked[w].Load()
 	var body strings.Builder
@@ -152,11 +152,11 @@ func (i *importing) put(ctx context.Context, t *testing.T, w int, expected bool)
 	}
 	body.WriteString("]}")
 	a, err := i.server.request(ctx, "POST", "/databases/Import/bulk_docs", body.String())
-	if err != nil && expected {
+	if err != nil && crashExpected {
 		return false
 	}
 	if err != nil || a.status != 201 {
-		t.Errorf("bulk_docs: %v, status %d: %.300s\n%s", err, a.status, a.body, tail(i.server.text()))
+		t.Errorf("bulk_docs: %v, status %d: %.300s\n%s", err, a.status, a.body, tail(i.server.log()))
 		return false
 	}
 	i.acked[w].Add(1)
@@ -164,15 +164,15 @@ func (i *importing) put(ctx context.Context, t *testing.T, w int, expected bool)
 }
 
 // read reads acknowledged documents until ctx is canceled or the server exits.
-func (i *importing) read(ctx context.Context, t *testing.T, chance *rand.Rand) {
+func (i *importLoad) read(ctx context.Context, t *testing.T, rng *rand.Rand) {
 	t.Helper()
 	for ctx.Err() == nil {
-		w := chance.IntN(importWriters)
+		w := rng.IntN(importWriters)
 		batches := i.acked[w].Load()
 		if batches == 0 {
 			continue
 		}
-		id := fmt.Sprintf("import/%d-%d-%d", w, chance.Int64N(batches), chance.IntN(importBatch))
+		id := fmt.Sprintf("import/%d-%d-%d", w, rng.Int64N(batches), rng.IntN(importBatch))
 		a, err := i.server.request(ctx, "GET", "/databases/Import/docs?id="+id, "")
 		if err != nil {
 			return
@@ -185,27 +185,27 @@ func (i *importing) read(ctx context.Context, t *testing.T, chance *rand.Rand) {
 
 // starveMemory waits for a few more batches, lowers the server's memory limit below its usage, and
 // waits for it to exit. It kills a server that survives for oomTimeout.
-func (i *importing) takeMemoryAway(t *testing.T, round int) {
+func (i *importLoad) starveMemory(t *testing.T, round int) {
 	t.Helper()
 	for from := i.count(); i.count() < from+int64(4+round%5)*importBatch; time.Sleep(time.Millisecond) {
 		select {
-		case <-i.server.ended:
-			t.Errorf("the server exited unexpectedly:\n%s", tail(i.server.text()))
+		case <-i.server.exited:
+			t.Errorf("the server exited unexpectedly:\n%s", tail(i.server.log()))
 			return
 		case <-t.Context().Done():
 			return
 		default:
 		}
 	}
-	little := unix.Rlimit{Cur: 1 << 20, Max: 1 << 20}
-	if err := unix.Prlimit(i.server.cmd.Process.Pid, syscall.RLIMIT_DATA, &little, nil); err != nil {
+	limit := unix.Rlimit{Cur: 1 << 20, Max: 1 << 20}
+	if err := unix.Prlimit(i.server.cmd.Process.Pid, syscall.RLIMIT_DATA, &limit, nil); err != nil {
 		t.Logf("cannot lower the memory limit: %v", err)
 		i.server.kill()
 	}
 	select {
-	case <-i.server.ended:
-		i.outOfMemory++
-	case <-time.After(outOfMemory):
+	case <-i.server.exited:
+		i.oomExits++
+	case <-time.After(oomTimeout):
 		i.killed++
 		i.server.kill()
 	}
@@ -213,7 +213,7 @@ func (i *importing) takeMemoryAway(t *testing.T, round int) {
 
 // wantCount checks that the last acknowledged batch of each writer is stored, that no batch is
 // partial, and that there are not too many documents.
-func (i *importing) wantCount(t *testing.T) {
+func (i *importLoad) wantCount(t *testing.T) {
 	t.Helper()
 	for w := range i.acked {
 		last := i.acked[w].Load() - 1

@@ -11,27 +11,27 @@ import (
 )
 
 const (
-	smallDiskSize  = "64m"
-	impossibleSize = 128 << 20 // this many random letters compress to five eighths, which still exceeds the disk
-	fillWriters    = 4
-	fillTime       = 60 * time.Second // far longer than filling takes
-	resumeTime     = 5 * time.Second  // from freeing space until the first successful write
-	keptOfARound   = 5                // documents that are kept for all later rounds
-	keptSizeMax    = 4 << 10
-	fillPayloadMax = 256 << 10
-	renewBelow     = 28 << 20 // free space that a round needs at its start
+	smallDiskSize      = "64m"
+	impossibleSize     = 128 << 20 // this many random letters compress to five eighths, which still exceeds the disk
+	fillWriters        = 4
+	fillTimeout        = 60 * time.Second // far longer than filling takes
+	resumeTimeout      = 5 * time.Second  // from freeing space until the first successful write
+	keptPerRound       = 5                // documents that are kept for all later rounds
+	keptSizeMax        = 4 << 10
+	fillPayloadMax     = 256 << 10
+	recreateBelowBytes = 28 << 20 // free space that a round needs at its start
 )
 
 // A full disk makes writes fail, but loses no data. Once there is space again, writes resume
 // without intervention: in the server that saw the disk fill up, in one that was killed and
 // restarted with free space, and in one that was started on the full disk. ROOKERY_DISK_LOOPS sets
 // the number of rounds.
-func TestServer_OutlivesAFullDisk(t *testing.T) {
+func TestServer_SurvivesFullDisk(t *testing.T) {
 	rounds := loops(t, "ROOKERY_DISK_LOOPS", 3)
 	const seed = 11
 	t.Logf("seed %d, %d rounds", seed, rounds)
 	disk := mountSmallDisk(t, smallDiskSize)
-	f := &filling{disk: disk, chance: rand.New(rand.NewPCG(seed, 0)), acked: map[string]string{}, longest: map[string]time.Duration{}}
+	f := &diskFullTest{disk: disk, rng: rand.New(rand.NewPCG(seed, 0)), acked: map[string]string{}, longest: map[string]time.Duration{}}
 	f.server = startServer(t, disk.data())
 	f.server.createDatabase(t, "Full")
 	for round := range rounds {
@@ -45,13 +45,13 @@ func TestServer_OutlivesAFullDisk(t *testing.T) {
 	if code, out := runToEnd(t, "check", disk.data()); code != 0 {
 		t.Errorf("check after %d rounds: exit code %d\n%s", rounds, code, out)
 	}
-	t.Logf("%d writes refused, %d databases recreated; longest time from freeing space to the first write: %v", f.refusals, f.renewed, f.longest)
+	t.Logf("%d writes refused, %d databases recreated; longest time from freeing space to the first write: %v", f.refusals, f.recreated, f.longest)
 }
 
 // diskFullTest repeatedly fills and frees a disk, and tracks the acknowledged writes.
-type filling struct {
+type diskFullTest struct {
 	disk   smallDisk
-	chance *rand.Rand
+	rng    *rand.Rand
 	server *server
 
 	mu        sync.Mutex        // guards the fields below while writers run
@@ -60,53 +60,53 @@ type filling struct {
 	refused   []string          // IDs of this round's writes that got an error response
 	unknown   map[string]string // this round's writes that got no response
 
-	refusals int
-	renewed  int // how often the database was recreated because it had grown
+	refusals  int
+	recreated int // how often the database was recreated because it had grown
 
 	longest map[string]time.Duration // longest time until writes resumed, by scenario
 }
 
 // round fills the disk, runs one of four scenarios, frees the disk, and verifies all documents.
-func (f *filling) round(t *testing.T, round int) {
+func (f *diskFullTest) round(t *testing.T, round int) {
 	t.Helper()
 	f.sizeBytes, f.refused, f.unknown = 0, nil, map[string]string{}
-	f.renew(t)
-	f.disk.leave(t, 1<<20+f.chance.Int64N(6<<20))
+	f.recreateIfGrown(t)
+	f.disk.fillAllBut(t, 1<<20+f.rng.Int64N(6<<20))
 	switch round % 4 {
 	case 0:
 		f.fill(t, round, fillWriters)
 		f.wantAll(t)
 		f.disk.free(t)
-		f.resume(t, round, "the server that saw it full", resumeTime)
+		f.resume(t, round, "the server that saw it full", resumeTimeout)
 	case 1:
 		f.fill(t, round, fillWriters)
 		f.server.kill()
 		f.startOnFullDisk(t)
-		f.resume(t, round, "a server started on the full disk", resumeTime)
+		f.resume(t, round, "a server started on the full disk", resumeTimeout)
 	case 2:
 		f.fill(t, round, 1) // kills the server while the other writers are still active
 		f.startOnFullDisk(t)
-		f.resume(t, round, "a server killed under load and started on the full disk", resumeTime)
+		f.resume(t, round, "a server killed under load and started on the full disk", resumeTimeout)
 	case 3:
 		f.fill(t, round, fillWriters)
 		f.server.kill()
 		f.disk.free(t)
 		f.server = startServer(t, f.disk.data())
-		f.resume(t, round, "a server started with free space", resumeTime)
+		f.resume(t, round, "a server started with free space", resumeTimeout)
 	}
-	f.settle(t)
+	f.resolveUnacked(t)
 	f.wantAll(t)
-	f.forget(t, round)
+	f.deleteRound(t, round)
 }
 
 // recreateIfGrown replaces the database with an empty one if it has grown to fill most of the disk.
 // Its files do not shrink when documents are deleted.
-func (f *filling) renew(t *testing.T) {
+func (f *diskFullTest) recreateIfGrown(t *testing.T) {
 	t.Helper()
-	if f.disk.freeBytes(t) >= renewBelow {
+	if f.disk.freeBytes(t) >= recreateBelowBytes {
 		return
 	}
-	f.renewed++
+	f.recreated++
 	f.server.must(t, "DELETE", "/admin/databases", `{"DatabaseNames":["Full"],"HardDelete":true}`)
 	clear(f.acked)
 	f.server.createDatabase(t, "Full")
@@ -114,11 +114,11 @@ func (f *filling) renew(t *testing.T) {
 
 // startOnFullDisk starts the server on a completely full disk, and checks that documents can be
 // read and deleted. It then frees the disk.
-func (f *filling) startOnFullDisk(t *testing.T) {
+func (f *diskFullTest) startOnFullDisk(t *testing.T) {
 	t.Helper()
 	f.disk.fill(t)
 	f.server = startServer(t, f.disk.data())
-	f.settle(t)
+	f.resolveUnacked(t)
 	f.wantAll(t)
 	for id := range f.acked {
 		f.server.must(t, "DELETE", "/databases/Full/docs?id="+id, "")
@@ -130,16 +130,16 @@ func (f *filling) startOnFullDisk(t *testing.T) {
 
 // fill runs the writers until refused of them have had a write rejected. If refused is less than
 // the number of writers, it then kills the server.
-func (f *filling) fill(t *testing.T, round, refused int) {
+func (f *diskFullTest) fill(t *testing.T, round, refused int) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), fillTime)
+	ctx, cancel := context.WithTimeout(t.Context(), fillTimeout)
 	defer cancel()
 	var writers sync.WaitGroup
 	ended := make(chan struct{}, fillWriters)
 	for w := range fillWriters {
-		chance := rand.New(rand.NewPCG(f.chance.Uint64(), uint64(w)))
+		rng := rand.New(rand.NewPCG(f.rng.Uint64(), uint64(w)))
 		writers.Go(func() {
-			for n := 0; f.put(ctx, t, fmt.Sprintf("full/%d-%d-%d", round, w, n), chance); n++ {
+			for n := 0; f.put(ctx, t, fmt.Sprintf("full/%d-%d-%d", round, w, n), rng); n++ {
 			}
 			ended <- struct{}{}
 		})
@@ -158,9 +158,9 @@ func (f *filling) fill(t *testing.T, round, refused int) {
 
 // put writes one poorly compressible document of random size. It returns false if the write was not
 // acknowledged.
-func (f *filling) put(ctx context.Context, t *testing.T, id string, chance *rand.Rand) bool {
+func (f *diskFullTest) put(ctx context.Context, t *testing.T, id string, rng *rand.Rand) bool {
 	t.Helper()
-	value := randomText(chance, 1<<chance.IntN(19))
+	value := randomText(rng, 1<<rng.IntN(19))
 	a, err := f.server.request(ctx, "PUT", "/databases/Full/docs?id="+id, fmt.Sprintf(`{"V":%q,"@metadata":{"@collection":"Full"}}`, value))
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -168,7 +168,7 @@ func (f *filling) put(ctx context.Context, t *testing.T, id string, chance *rand
 	case err != nil:
 		f.unknown[id] = value
 		if ctx.Err() != nil {
-			t.Errorf("PUT %s: the disk did not become full in %v", id, fillTime)
+			t.Errorf("PUT %s: the disk did not become full in %v", id, fillTimeout)
 		}
 		return false
 	case a.status != 201:
@@ -186,17 +186,17 @@ func (f *filling) put(ctx context.Context, t *testing.T, id string, chance *rand
 }
 
 // randomText returns between size/2 and about size random letters, but at most fillPayloadMax.
-func randomText(chance *rand.Rand, size int) string {
-	b := make([]byte, size/2+chance.IntN(size/2+1)+1)
+func randomText(rng *rand.Rand, size int) string {
+	b := make([]byte, size/2+rng.IntN(size/2+1)+1)
 	for i := range b {
-		b[i] = 'a' + byte(chance.IntN(26))
+		b[i] = 'a' + byte(rng.IntN(26))
 	}
 	return string(b[:min(len(b), fillPayloadMax)])
 }
 
 // wantDiskFull checks that a response is a disk-full error, of the type that clients map to an
 // exception class.
-func wantDiskFull(t *testing.T, what string, a answer) {
+func wantDiskFull(t *testing.T, what string, a httpResponse) {
 	t.Helper()
 	var body struct {
 		Type, Message string
@@ -209,14 +209,14 @@ func wantDiskFull(t *testing.T, what string, a answer) {
 }
 
 // resume retries a write until it succeeds. The caller has just freed space on the disk.
-func (f *filling) resume(t *testing.T, round int, what string, within time.Duration) {
+func (f *diskFullTest) resume(t *testing.T, round int, what string, within time.Duration) {
 	t.Helper()
 	start := time.Now()
 	id, value := fmt.Sprintf("resumed/%d", round), "here"
 	for {
 		a, err := f.server.request(t.Context(), "PUT", "/databases/Full/docs?id="+id, `{"V":"here","@metadata":{"@collection":"Full"}}`)
 		if err != nil {
-			t.Fatalf("round %d, %s: the server is gone: %v\n%s", round, what, err, f.server.text())
+			t.Fatalf("round %d, %s: the server is gone: %v\n%s", round, what, err, f.server.log())
 		}
 		if a.status == 201 {
 			break
@@ -232,7 +232,7 @@ func (f *filling) resume(t *testing.T, round int, what string, within time.Durat
 
 // resolveUnacked checks that each write without a response is either complete or absent, and counts
 // the complete ones as acknowledged. It also checks that rejected writes are absent.
-func (f *filling) settle(t *testing.T) {
+func (f *diskFullTest) resolveUnacked(t *testing.T) {
 	t.Helper()
 	for id, value := range f.unknown {
 		if got, found := loadFrom(t, f.server, "Full", id); found && got != value {
@@ -249,7 +249,7 @@ func (f *filling) settle(t *testing.T) {
 }
 
 // wantAll checks every acknowledged document.
-func (f *filling) wantAll(t *testing.T) {
+func (f *diskFullTest) wantAll(t *testing.T) {
 	t.Helper()
 	for id, value := range f.acked {
 		got, found := loadFrom(t, f.server, "Full", id)
@@ -262,14 +262,14 @@ func (f *filling) wantAll(t *testing.T) {
 }
 
 // deleteRound deletes most documents of a round, to make space for the next one.
-func (f *filling) forget(t *testing.T, round int) {
+func (f *diskFullTest) deleteRound(t *testing.T, round int) {
 	t.Helper()
 	kept, prefix := 0, fmt.Sprintf("full/%d-", round)
 	for id, value := range f.acked {
 		if !strings.HasPrefix(id, prefix) {
 			continue
 		}
-		if kept < keptOfARound && len(value) <= keptSizeMax {
+		if kept < keptPerRound && len(value) <= keptSizeMax {
 			kept++
 			continue
 		}
@@ -280,9 +280,9 @@ func (f *filling) forget(t *testing.T, round int) {
 
 // On a full disk, deleting and compacting free space, even in a server that was started on the full
 // disk.
-func TestServer_MakesRoomOnAFullDisk(t *testing.T) {
+func TestServer_FreesSpaceOnFullDisk(t *testing.T) {
 	disk := mountSmallDisk(t, "24m")
-	f := &filling{disk: disk, chance: rand.New(rand.NewPCG(12, 0)), acked: map[string]string{}, unknown: map[string]string{}}
+	f := &diskFullTest{disk: disk, rng: rand.New(rand.NewPCG(12, 0)), acked: map[string]string{}, unknown: map[string]string{}}
 	f.server = startServer(t, disk.data())
 	f.server.createDatabase(t, "Full")
 	f.fill(t, 0, fillWriters)
@@ -297,21 +297,21 @@ func TestServer_MakesRoomOnAFullDisk(t *testing.T) {
 			delete(f.acked, id)
 		}
 	}
-	var begun struct {
+	var started struct {
 		OperationID int64 `json:"OperationId"`
 	}
-	f.server.must(t, "POST", "/admin/compact", `{"DatabaseName":"Full","Documents":true}`).decode(t, &begun)
-	for deadline := time.Now().Add(fillTime); ; {
-		var now struct {
+	f.server.must(t, "POST", "/admin/compact", `{"DatabaseName":"Full","Documents":true}`).decode(t, &started)
+	for deadline := time.Now().Add(fillTimeout); ; {
+		var state struct {
 			Status string
 			Result struct{ Message string }
 		}
-		f.server.must(t, "GET", fmt.Sprint("/operations/state?id=", begun.OperationID), "").decode(t, &now)
-		if now.Status == "Completed" {
+		f.server.must(t, "GET", fmt.Sprint("/operations/state?id=", started.OperationID), "").decode(t, &state)
+		if state.Status == "Completed" {
 			break
 		}
-		if now.Status != "InProgress" || time.Now().After(deadline) {
-			t.Fatalf("compaction on a full disk: %s: %s", now.Status, now.Result.Message)
+		if state.Status != "InProgress" || time.Now().After(deadline) {
+			t.Fatalf("compaction on a full disk: %s: %s", state.Status, state.Result.Message)
 		}
 		time.Sleep(20 * time.Millisecond)
 	}

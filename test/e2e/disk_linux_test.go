@@ -48,7 +48,7 @@ func (d smallDisk) freeBytes(t *testing.T) int64 {
 }
 
 // fillAllBut grows the ballast until only the given number of bytes is free.
-func (d smallDisk) leave(t *testing.T, bytes int64) {
+func (d smallDisk) fillAllBut(t *testing.T, bytes int64) {
 	t.Helper()
 	file, err := os.Create(d.ballast())
 	if err != nil {

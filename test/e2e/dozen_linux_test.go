@@ -37,12 +37,12 @@ func TestServer_ADozenShareTheMachine(t *testing.T) {
 		if stats.CountOfDocuments != 500 {
 			t.Errorf("server %d: %d documents, want 500", i, stats.CountOfDocuments)
 		}
-		own, peak := s.processBytes("RssAnon"), s.residentPeak()
+		anonymous, peak := s.processBytes("RssAnon"), s.residentPeak()
 		if peak > dozenMiB<<20 {
 			t.Errorf("server %d: %d MiB resident at the peak, %d are allowed", i, peak>>20, dozenMiB)
 		}
-		t.Logf("server %d: %d MiB anonymous, %d MiB resident at the peak", i, own>>20, peak>>20)
-		total += own
+		t.Logf("server %d: %d MiB anonymous, %d MiB resident at the peak", i, anonymous>>20, peak>>20)
+		total += anonymous
 	}
 	t.Logf("all: %d MiB anonymous", total>>20)
 }

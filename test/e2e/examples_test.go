@@ -14,7 +14,7 @@ import (
 )
 
 // skippedExamples maps a substring of each example that this test cannot run to the reason.
-var notRun = map[string]string{
+var skippedExamples = map[string]string{
 	"s3://":                  "needs S3; test/targets has it",
 	"connection-string test": "needs PostgreSQL; TestConnectionString_PutsAndTests runs it",
 	"cert acme":              "needs a certificate authority; the Pebble tests run it",
@@ -22,11 +22,11 @@ var notRun = map[string]string{
 }
 
 // longRunningExample matches the examples that run until they are interrupted.
-var endless = regexp.MustCompile(`^rookery (serve|demo$|demo --nodes|logs follow|logs requests|subscribe )|--follow`)
+var longRunningExample = regexp.MustCompile(`^rookery (serve|demo$|demo --nodes|logs follow|logs requests|subscribe )|--follow`)
 
 // setupScripts holds, by command, the shell commands that create what its examples assume. $D is
 // the URL of the database, and $U the URL of its server.
-var before = map[string]string{
+var setupScripts = map[string]string{
 	"import": `printf 'Sku,Name\n1,Tea\n' > products.csv; echo '{"Freight":1}' > orders.jsonl; rookery export $D shop.ravendbdump`,
 	"document conflict": `rookery database conflict-resolution $D --latest=false; echo '{}' | rookery document put $D users/1 - --collection Users
 		echo '{"BuildVersion":54117,"Conflicts":[{"Id":"users/1","Collection":"Users","ChangeVector":"B:1-1123456789012345678901","LastModified":"2024-01-01T00:00:00.0000000Z",
@@ -47,7 +47,7 @@ var before = map[string]string{
 }
 
 // exampleScript holds the examples of one help text. They run in order, in one shell.
-type story struct {
+type exampleScript struct {
 	path  string
 	lines []string
 }
@@ -56,21 +56,21 @@ var listedCommand = regexp.MustCompile(`(?m)^  ([a-z-]+) +[A-Z]`)
 
 // collectExamples returns the examples of a command and of its subcommands. It omits a help text
 // whose examples only repeat lines of a parent command, which are passed in inherited.
-func storiesOf(t *testing.T, path string, told []string) (all []story) {
+func collectExamples(t *testing.T, path string, inherited []string) (all []exampleScript) {
 	t.Helper()
 	_, help := runToEnd(t, append(strings.Fields(path), "--help")...)
 	_, examples, _ := strings.Cut(help, "\nExamples:\n")
 	examples, _, _ = strings.Cut(examples, "\n\n")
-	s := story{path: path}
+	s := exampleScript{path: path}
 	for line := range strings.Lines(examples) {
 		s.lines = append(s.lines, strings.TrimSpace(line))
 	}
-	if slices.ContainsFunc(s.lines, func(line string) bool { return !slices.Contains(told, line) }) {
+	if slices.ContainsFunc(s.lines, func(line string) bool { return !slices.Contains(inherited, line) }) {
 		all = append(all, s)
 	}
 	_, commands, _ := strings.Cut(strings.Replace(help, examples, "", 1), " [command]\n")
 	for _, found := range listedCommand.FindAllStringSubmatch(commands, -1) {
-		all = append(all, storiesOf(t, strings.TrimSpace(path+" "+found[1]), slices.Concat(told, s.lines))...)
+		all = append(all, collectExamples(t, strings.TrimSpace(path+" "+found[1]), slices.Concat(inherited, s.lines))...)
 	}
 	return all
 }
@@ -83,11 +83,11 @@ func TestExamples_Run(t *testing.T) {
 			t.Skipf("the examples need %s", program)
 		}
 	}
-	stories := append(storiesOf(t, "", nil), storiesOf(t, "man", nil)...)
-	if len(stories) < 40 {
-		t.Fatalf("found the examples of only %d commands", len(stories))
+	scripts := append(collectExamples(t, "", nil), collectExamples(t, "man", nil)...)
+	if len(scripts) < 40 {
+		t.Fatalf("found the examples of only %d commands", len(scripts))
 	}
-	for _, s := range stories {
+	for _, s := range scripts {
 		t.Run(strings.TrimSpace("rookery "+s.path), func(t *testing.T) {
 			t.Parallel()
 			s.run(t)
@@ -95,33 +95,33 @@ func TestExamples_Run(t *testing.T) {
 	}
 }
 
-func (s story) run(t *testing.T) {
+func (s exampleScript) run(t *testing.T) {
 	t.Helper()
 	dir := t.TempDir()
-	url, spare := s.stage(t, dir)
-	places := strings.NewReplacer("--ServerUrl=http://127.0.0.1:8080", "--ServerUrl=http://127.0.0.1:0", "rookery demo", "rookery demo --url http://127.0.0.1:0",
+	url, spare := s.setUp(t, dir)
+	replacer := strings.NewReplacer("--ServerUrl=http://127.0.0.1:8080", "--ServerUrl=http://127.0.0.1:0", "rookery demo", "rookery demo --url http://127.0.0.1:0",
 		"http://127.0.0.1:8080", url, "https://localhost:8080", url, "http://127.0.0.1:8081", spare, " /backups", " "+dir+"/backups")
-	script := "U=" + url + " D=" + url + "/Northwind\n" + before[s.path] + "\nset -x\n"
+	script := "U=" + url + " D=" + url + "/Northwind\n" + setupScripts[s.path] + "\nset -x\n"
 lines:
 	for _, line := range s.lines {
-		for part, why := range notRun {
+		for part, reason := range skippedExamples {
 			if strings.Contains(line, part) {
-				t.Logf("%s: %s", line, why)
+				t.Logf("%s: %s", line, reason)
 				continue lines
 			}
 		}
-		placed := places.Replace(line)
-		if strings.Count(placed, "://") != strings.Count(placed, "://127.0.0.1:") {
+		rewritten := replacer.Replace(line)
+		if strings.Count(rewritten, "://") != strings.Count(rewritten, "://127.0.0.1:") {
 			t.Fatalf("%s: this test has no such server", line)
 		}
-		if endless.MatchString(line) {
-			placed = "timeout 2 " + placed + " || [ $? = 124 ]" // 124 means that it was still running
+		if longRunningExample.MatchString(line) {
+			rewritten = "timeout 2 " + rewritten + " || [ $? = 124 ]" // 124 means that it was still running
 		}
 		if strings.Contains(line, "node replace") {
 			// the command requires a node that the cluster knows to be down
-			placed = "kill -9 " + spare + "; until " + placed + "; do sleep 0.2; done"
+			rewritten = "kill -9 " + spare + "; until " + rewritten + "; do sleep 0.2; done"
 		}
-		script += placed + "\n"
+		script += rewritten + "\n"
 	}
 	binary, _ := rookeryBinary() // cannot fail, since the binary has already printed the help
 	if err := os.Symlink(binary, filepath.Join(dir, "rookery")); err != nil {
@@ -142,7 +142,7 @@ lines:
 
 // setUp starts the servers that the examples need. spare is the URL of a node to add, or the
 // process ID of a node to kill.
-func (s story) stage(t *testing.T, dir string) (url, spare string) {
+func (s exampleScript) setUp(t *testing.T, dir string) (url, spare string) {
 	t.Helper()
 	text, data := strings.Join(s.lines, "\n"), filepath.Join(dir, "data")
 	fill := func(database string, flags ...string) {

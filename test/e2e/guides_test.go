@@ -18,14 +18,14 @@ var update = flag.Bool("update", false, "write into README.md and docs/guides wh
 
 // shellBlock matches a fenced block of shell commands, and the optional block after it that shows
 // their output.
-var fenced = regexp.MustCompile("(?s)```sh\n(.*?)```\n(?:```text\n(.*?)```\n)?")
+var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```\n(?:```text\n(.*?)```\n)?")
 
 // volatileOutput matches output that differs between runs: database IDs, timestamps, durations and
 // Raft indexes.
-var changing = regexp.MustCompile(`A:(\d+)-[\w+/]{22}|\d{4}-\d\d-\d\dT[\d:.]+Z|\b\d+ ms\b|"RaftCommandIndex":\d+`)
+var volatileOutput = regexp.MustCompile(`A:(\d+)-[\w+/]{22}|\d{4}-\d\d-\d\dT[\d:.]+Z|\b\d+ ms\b|"RaftCommandIndex":\d+`)
 
 // blockTimeout is far longer than the commands of one block take.
-const blockTime = time.Minute
+const blockTimeout = time.Minute
 
 // Every command in README.md and in the guides prints the output that is shown there. All of them
 // share one server. README.md runs first, because it needs a new server, and each guide gets a
@@ -42,7 +42,7 @@ func TestGuides_AreTrue(t *testing.T) {
 		t.Fatalf("found no guides: %v", err)
 	}
 	s := startServer(t, t.TempDir())
-	t.Run("README.md", func(t *testing.T) { follow(t, s, "../../README.md") })
+	t.Run("README.md", func(t *testing.T) { runGuide(t, s, "../../README.md") })
 	for _, path := range guides {
 		if filepath.Base(path) == "failover.md" {
 			continue // this guide is a session with the demo, and the demo's tests run it
@@ -51,19 +51,19 @@ func TestGuides_AreTrue(t *testing.T) {
 			s.createDatabase(t, "Northwind")
 			defer s.must(t, "DELETE", "/admin/databases", `{"DatabaseNames":["Northwind"],"HardDelete":true}`)
 			s.must(t, "POST", "/databases/Northwind/studio/sample-data", "")
-			follow(t, s, path)
+			runGuide(t, s, path)
 		})
 	}
 }
 
 // runGuide runs the commands of a Markdown file in order, and compares their output with the file.
-func follow(t *testing.T, s *server, path string) {
+func runGuide(t *testing.T, s *server, path string) {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !fenced.Match(text) && !strings.Contains(string(text), "../examples/") {
+	if !shellBlock.Match(text) && !strings.Contains(string(text), "../examples/") {
 		t.Fatalf("%s has no commands, and no example that has a test of its own", path)
 	}
 	binary, err := rookeryBinary()
@@ -71,12 +71,12 @@ func follow(t *testing.T, s *server, path string) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir() // for the files that the commands create
-	places := strings.NewReplacer("http://127.0.0.1:8080", s.url, "bin/rookery", binary)
-	shown := strings.NewReplacer(s.url, "http://127.0.0.1:8080", binary, "bin/rookery")
-	now := fenced.ReplaceAllStringFunc(string(text), func(block string) string {
-		parts := fenced.FindStringSubmatch(block)
-		commands, want := places.Replace(parts[1]), parts[2]
-		ctx, cancel := context.WithTimeout(t.Context(), blockTime)
+	toActual := strings.NewReplacer("http://127.0.0.1:8080", s.url, "bin/rookery", binary)
+	toDocumented := strings.NewReplacer(s.url, "http://127.0.0.1:8080", binary, "bin/rookery")
+	updated := shellBlock.ReplaceAllStringFunc(string(text), func(block string) string {
+		parts := shellBlock.FindStringSubmatch(block)
+		commands, want := toActual.Replace(parts[1]), parts[2]
+		ctx, cancel := context.WithTimeout(t.Context(), blockTimeout)
 		defer cancel()
 		shell := exec.CommandContext(ctx, "bash", "-eu", "-c", "U="+s.url+"\n"+commands)
 		shell.Dir = dir
@@ -84,8 +84,8 @@ func follow(t *testing.T, s *server, path string) {
 		if err != nil {
 			t.Errorf("%s\n%v\n%s", commands, err, out)
 		}
-		got := shown.Replace(string(out))
-		diff := cmp.Diff(steady(got), steady(want))
+		got := toDocumented.Replace(string(out))
+		diff := cmp.Diff(normalizeOutput(got), normalizeOutput(want))
 		if diff == "" {
 			return block
 		}
@@ -94,15 +94,15 @@ func follow(t *testing.T, s *server, path string) {
 		}
 		return "```sh\n" + parts[1] + "```\n```text\n" + strings.TrimSpace(got) + "\n```\n"
 	})
-	if !*update || now == string(text) {
+	if !*update || updated == string(text) {
 		return
 	}
-	if err := os.WriteFile(path, []byte(now), 0o644); err != nil {
+	if err := os.WriteFile(path, []byte(updated), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // normalizeOutput masks the parts of text that differ between runs.
-func steady(text string) string {
-	return strings.TrimSpace(changing.ReplaceAllString(text, "…$1"))
+func normalizeOutput(text string) string {
+	return strings.TrimSpace(volatileOutput.ReplaceAllString(text, "…$1"))
 }

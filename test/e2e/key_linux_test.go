@@ -24,7 +24,7 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 	// A preemption signal during a copy would save registers, and thus key bytes, in the frame of
 	// the signal handler.
 	t.Setenv("GODEBUG", "asyncpreemptoff=1")
-	s := startServer(t, dir, encrypting...)
+	s := startServer(t, dir, encryptionArgs...)
 	createSecret(t, s, "Secret")
 	wantSecret(t, s, "Secret")
 	// Send a request that uses no keys, to make sure that the previous transaction has ended.
@@ -36,19 +36,19 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 		for form, word := range map[string]string{"raw": string(raw), "base64": text} {
-			if found := inMemoryOf(t, s.cmd.Process.Pid, word); found != "" {
+			if found := findInMemory(t, s.cmd.Process.Pid, word); found != "" {
 				t.Errorf("the %s, %s, is in %s", name, form, found)
 			}
 		}
 	}
-	if inMemoryOf(t, s.cmd.Process.Pid, "DatabaseDoesNotExistException") == "" {
+	if findInMemory(t, s.cmd.Process.Pid, "DatabaseDoesNotExistException") == "" {
 		t.Error("the scan misses a string that is known to be in memory")
 	}
 	stop(t, s)
 }
 
 // findInMemory returns the mapping of process pid that contains word, or "" if there is none.
-func inMemoryOf(t *testing.T, pid int, word string) string {
+func findInMemory(t *testing.T, pid int, word string) string {
 	t.Helper()
 	maps, err := os.Open(fmt.Sprintf("/proc/%d/maps", pid))
 	if err != nil {
@@ -62,8 +62,8 @@ func inMemoryOf(t *testing.T, pid int, word string) string {
 	defer memory.Close()
 	for lines := bufio.NewScanner(maps); lines.Scan(); {
 		var from, to int64
-		var rights string
-		if n, _ := fmt.Sscanf(lines.Text(), "%x-%x %s", &from, &to, &rights); n != 3 || rights[0] != 'r' || to-from > 1<<30 {
+		var perms string
+		if n, _ := fmt.Sscanf(lines.Text(), "%x-%x %s", &from, &to, &perms); n != 3 || perms[0] != 'r' || to-from > 1<<30 {
 			continue
 		}
 		piece := make([]byte, to-from)

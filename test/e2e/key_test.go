@@ -13,7 +13,7 @@ import (
 
 // encryptionArgs allows a server to create encrypted databases although it has no TLS, and the
 // machine may not permit locking memory.
-var encrypting = []string{
+var encryptionArgs = []string{
 	"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true",
 }
 
@@ -31,8 +31,8 @@ func runWith(t *testing.T, input string, env []string, args ...string) (code int
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	late := time.AfterFunc(startTime, func() { _ = cmd.Process.Kill() })
-	defer late.Stop()
+	timer := time.AfterFunc(startTimeout, func() { _ = cmd.Process.Kill() })
+	defer timer.Stop()
 	_ = cmd.Wait()
 	return cmd.ProcessState.ExitCode(), stdout.String(), stderr.String()
 }
@@ -64,7 +64,7 @@ func wantSecret(t *testing.T, s *server, name string) {
 func stop(t *testing.T, s *server) {
 	t.Helper()
 	if code := s.terminate(t); code != 0 {
-		t.Errorf("exit code %d\n%s", code, s.text())
+		t.Errorf("exit code %d\n%s", code, s.log())
 	}
 }
 
@@ -94,21 +94,21 @@ func isKey(text string) bool {
 
 // The key of a database can be printed on request, and storing it again recovers a database whose
 // key file is lost.
-func TestKey_OfADatabaseGoesToASafeAndBack(t *testing.T) {
+func TestKey_PrintAndStoreRoundTrip(t *testing.T) {
 	dir := t.TempDir()
-	s := startServer(t, dir, encrypting...)
+	s := startServer(t, dir, encryptionArgs...)
 	createSecret(t, s, "Secret")
 	data := "--DataDir=" + dir
-	if code, _, said := runWith(t, "", nil, "key", "print", "Secret", "--yes-show", data); code != 1 || !strings.Contains(said, "is in use by another server") {
-		t.Errorf("while a server runs: %d %s", code, said)
+	if code, _, stderr := runWith(t, "", nil, "key", "print", "Secret", "--yes-show", data); code != 1 || !strings.Contains(stderr, "is in use by another server") {
+		t.Errorf("while a server runs: %d %s", code, stderr)
 	}
 	stop(t, s)
 	if found := filesWith(t, dir, []byte(marker)); found != nil {
 		t.Errorf("in the clear in %q", found)
 	}
 
-	if code, out, said := runWith(t, "", nil, "key", "print", "Secret", data); code != 2 || out != "" || !strings.Contains(said, "--yes-show") {
-		t.Errorf("without --yes-show: %d %s%s", code, out, said)
+	if code, out, stderr := runWith(t, "", nil, "key", "print", "Secret", data); code != 2 || out != "" || !strings.Contains(stderr, "--yes-show") {
+		t.Errorf("without --yes-show: %d %s%s", code, out, stderr)
 	}
 	key := mustRun(t, "", nil, "key", "print", "Secret", "--yes-show", data)
 	if !isKey(key) {
@@ -126,8 +126,8 @@ func TestKey_OfADatabaseGoesToASafeAndBack(t *testing.T) {
 	}
 	mustRun(t, key, nil, "key", "store", "Secret", data)
 	other := mustRun(t, "", nil, "key", "generate")
-	if code, _, said := runWith(t, other, nil, "key", "store", "Secret", data); code != 1 || !strings.Contains(said, "already has a key") {
-		t.Errorf("overwriting with another key: %d %s", code, said)
+	if code, _, stderr := runWith(t, other, nil, "key", "store", "Secret", data); code != 1 || !strings.Contains(stderr, "already has a key") {
+		t.Errorf("overwriting with another key: %d %s", code, stderr)
 	}
 	s = startServer(t, dir)
 	wantSecret(t, s, "Secret")
@@ -158,7 +158,7 @@ func TestKey_StoredBeforeItsDatabase(t *testing.T) {
 		t.Fatalf("generated %q", key)
 	}
 	mustRun(t, key, nil, "key", "store", "Secret", data)
-	s := startServer(t, dir, encrypting...)
+	s := startServer(t, dir, encryptionArgs...)
 	createSecret(t, s, "Secret")
 	stop(t, s)
 	if got := mustRun(t, "", nil, "key", "print", "Secret", "--yes-show", data); got != key {
@@ -168,7 +168,7 @@ func TestKey_StoredBeforeItsDatabase(t *testing.T) {
 
 func TestKey_Rotate(t *testing.T) {
 	dir := t.TempDir()
-	s := startServer(t, dir, encrypting...)
+	s := startServer(t, dir, encryptionArgs...)
 	createSecret(t, s, "One")
 	createSecret(t, s, "Two")
 	stop(t, s)
@@ -197,14 +197,14 @@ func TestKey_Rotate(t *testing.T) {
 
 // The master key is rotated from one in the environment to one in a file. During the transition,
 // both keys work.
-func TestKey_RotateWhereOthersKeepTheMasterKey(t *testing.T) {
+func TestKey_RotateExternalMasterKey(t *testing.T) {
 	dir, file := t.TempDir(), filepath.Join(t.TempDir(), "next.key")
 	old, next := strings.TrimSpace(mustRun(t, "", nil, "key", "generate")), mustRun(t, "", nil, "key", "generate")
 	if err := os.WriteFile(file, []byte(next), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("ROOKERY_MASTER_KEY", old)
-	s := startServer(t, dir, encrypting...)
+	s := startServer(t, dir, encryptionArgs...)
 	createSecret(t, s, "Secret")
 	stop(t, s)
 	if found := filesWith(t, dir, []byte(old)); found != nil {
@@ -228,12 +228,12 @@ func TestKey_RotateWhereOthersKeepTheMasterKey(t *testing.T) {
 	s = startServer(t, dir, named)
 	wantSecret(t, s, "Secret")
 	stop(t, s)
-	if code, _, said := runWith(t, "", []string{"ROOKERY_MASTER_KEY=" + old}, "key", "print", "Secret", "--yes-show", data); code == 0 || !strings.Contains(said, "wrapped under master key") {
-		t.Errorf("the old master key: %d %s", code, said)
+	if code, _, stderr := runWith(t, "", []string{"ROOKERY_MASTER_KEY=" + old}, "key", "print", "Secret", "--yes-show", data); code == 0 || !strings.Contains(stderr, "wrapped under master key") {
+		t.Errorf("the old master key: %d %s", code, stderr)
 	}
 }
 
-func TestKey_RefusesCallsThatMakeNoSense(t *testing.T) {
+func TestKey_RejectsInvalidArguments(t *testing.T) {
 	dir := t.TempDir()
 	f := func(args []string, words ...string) {
 		t.Helper()

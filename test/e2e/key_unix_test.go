@@ -11,7 +11,7 @@ import (
 
 // masterKeyProgram writes a shell script that supplies the master key, and returns the setting that
 // selects it.
-func keeper(t *testing.T, script string) string {
+func masterKeyProgram(t *testing.T, script string) string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "keeper")
 	if err := os.WriteFile(name, []byte("#!/bin/sh\n"+script+"\n"), 0o700); err != nil {
@@ -25,9 +25,9 @@ func keeper(t *testing.T, script string) string {
 func TestMasterKey_FromAProgram(t *testing.T) {
 	dir := t.TempDir()
 	key := strings.TrimSpace(mustRun(t, "", nil, "key", "generate"))
-	good := keeper(t, `[ "$1" = production ] && grep -q LoadMasterKey && echo `+key)
+	good := masterKeyProgram(t, `[ "$1" = production ] && grep -q LoadMasterKey && echo `+key)
 	arguments := "--Security.MasterKey.Exec.Arguments=production"
-	s := startServer(t, dir, append([]string{good, arguments}, encrypting...)...)
+	s := startServer(t, dir, append([]string{good, arguments}, encryptionArgs...)...)
 	createSecret(t, s, "Secret")
 	s.createDatabase(t, "Plain")
 	stop(t, s)
@@ -40,7 +40,7 @@ func TestMasterKey_FromAProgram(t *testing.T) {
 
 	f := func(script string, words ...string) {
 		t.Helper()
-		s := startServer(t, dir, keeper(t, script), "--Security.MasterKey.Exec.TimeoutInSec=1")
+		s := startServer(t, dir, masterKeyProgram(t, script), "--Security.MasterKey.Exec.TimeoutInSec=1")
 		s.must(t, "GET", "/databases/Plain/stats", "")
 		a, err := s.request(t.Context(), "GET", "/databases/Secret/docs?id=a", "")
 		if err != nil || a.status != 503 {
@@ -51,7 +51,7 @@ func TestMasterKey_FromAProgram(t *testing.T) {
 				t.Errorf("%s: does not say %q: %s", script, word, a.body)
 			}
 		}
-		if strings.Contains(string(a.body)+s.text(), key) {
+		if strings.Contains(string(a.body)+s.log(), key) {
 			t.Errorf("%s: the key is shown: %s", script, a.body)
 		}
 		stop(t, s)
@@ -67,9 +67,9 @@ func TestMasterKey_FromAProgram(t *testing.T) {
 
 // The server refuses a master key file that other users can read, and does not replace one that is
 // lost.
-func TestMasterKey_ThatOthersMayReadIsRefused(t *testing.T) {
+func TestMasterKey_RejectsReadableOrLostFile(t *testing.T) {
 	dir := t.TempDir()
-	s := startServer(t, dir, encrypting...)
+	s := startServer(t, dir, encryptionArgs...)
 	createSecret(t, s, "Secret")
 	stop(t, s)
 	master := filepath.Join(dir, "master.key")

@@ -11,25 +11,25 @@ import (
 )
 
 // Killing a compaction at any point loses no data, and the next compaction succeeds.
-func TestCompact_KilledLeavesTheDatabaseWhole(t *testing.T) {
+func TestCompact_KilledLeavesDatabaseIntact(t *testing.T) {
 	const seed, batches = 11, 40
-	chance := rand.New(rand.NewPCG(seed, 0))
+	rng := rand.New(rand.NewPCG(seed, 0))
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	s.createDatabase(t, "Shop")
 	for batch := range batches {
-		s.must(t, "POST", "/databases/Shop/bulk_docs", batchOf(batch, chance))
+		s.must(t, "POST", "/databases/Shop/bulk_docs", batchOf(batch, rng))
 	}
-	want := s.must(t, "GET", "/databases/Shop/stats", "").documents(t)
+	want := s.must(t, "GET", "/databases/Shop/stats", "").documentCount(t)
 	if code := s.terminate(t); code != 0 {
 		t.Fatalf("the server ended with %d", code)
 	}
 	left := map[string]int{}
 	for range killLoops(t) {
-		killCompaction(t, dir, time.Duration(chance.IntN(900))*time.Millisecond)
+		killCompaction(t, dir, time.Duration(rng.IntN(900))*time.Millisecond)
 		left[compactionState(filepath.Join(dir, "Databases", "shop"))]++
 		s = startServer(t, dir)
-		if got := s.must(t, "GET", "/databases/Shop/stats", "").documents(t); got != want {
+		if got := s.must(t, "GET", "/databases/Shop/stats", "").documentCount(t); got != want {
 			t.Fatalf("%d documents, %d before (seed %d, %v)", got, want, seed, left)
 		}
 		s.must(t, "PUT", "/databases/Shop/docs?id=users/0-0", `{"again":true}`)
@@ -47,12 +47,12 @@ func TestCompact_KilledLeavesTheDatabaseWhole(t *testing.T) {
 }
 
 // batchOf returns a batch request with 100 poorly compressible documents of about 2 KiB each.
-func batchOf(batch int, chance *rand.Rand) string {
+func batchOf(batch int, rng *rand.Rand) string {
 	var commands []string
 	for i := range 100 {
 		pad := make([]byte, 2000)
 		for j := range pad {
-			pad[j] = byte('a' + chance.IntN(26))
+			pad[j] = byte('a' + rng.IntN(26))
 		}
 		commands = append(commands, fmt.Sprintf(`{"Type":"PUT","Id":"users/%d-%d","Document":{"pad":"%s"}}`, batch, i, pad))
 	}
@@ -88,7 +88,7 @@ func compactionState(dir string) string {
 }
 
 // documentCount returns the number of documents in a statistics response.
-func (a answer) documents(t *testing.T) (n int64) {
+func (a httpResponse) documentCount(t *testing.T) (n int64) {
 	t.Helper()
 	var stats struct{ CountOfDocuments int64 }
 	a.decode(t, &stats)

@@ -44,23 +44,23 @@ func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
 	loops := killLoops(t)
 	const seed = 7
 	t.Logf("seed %d, %d loops", seed, loops)
-	chance := rand.New(rand.NewPCG(seed, 0))
+	rng := rand.New(rand.NewPCG(seed, 0))
 	dir := t.TempDir()
 	h := newHistory()
 
 	s := startServer(t, dir)
 	s.createDatabase(t, "Kills")
 	for loop := range loops {
-		h.writeUntilKilled(t, s, loop, 1+chance.IntN(600))
+		h.writeUntilKilled(t, s, loop, 1+rng.IntN(600))
 		s = startServer(t, dir)
-		h.check(t, s, loop, chance)
+		h.check(t, s, loop, rng)
 		if t.Failed() {
 			return
 		}
 	}
 	h.checkAll(t, s)
 	if code := s.terminate(t); code != 0 {
-		t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.text())
+		t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.log())
 	}
 	if code, out := runToEnd(t, "check", dir); code != 0 {
 		t.Errorf("check after %d kills: exit code %d\n%s", loops, code, out)
@@ -69,15 +69,15 @@ func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
 
 // history records which writes were sent, and which were acknowledged.
 type history struct {
-	mu       sync.Mutex        // guards the maps
-	acked    map[string]string // value of the field V, by document ID; each ID is written once
-	inFlight map[string]string // writes that had no response when the server was killed
-	floor    map[int]int       // last acknowledged number in the pair of documents, by writer
-	ceiling  map[int]int       // last number sent, by writer
+	mu        sync.Mutex        // guards the maps
+	acked     map[string]string // value of the field V, by document ID; each ID is written once
+	inFlight  map[string]string // writes that had no response when the server was killed
+	lastAcked map[int]int       // last acknowledged number in the pair of documents, by writer
+	lastSent  map[int]int       // last number sent, by writer
 }
 
 func newHistory() *history {
-	return &history{acked: map[string]string{}, inFlight: map[string]string{}, floor: map[int]int{}, ceiling: map[int]int{}}
+	return &history{acked: map[string]string{}, inFlight: map[string]string{}, lastAcked: map[int]int{}, lastSent: map[int]int{}}
 }
 
 // writeUntilKilled runs the writers until the given number of writes is acknowledged, and then
@@ -104,7 +104,7 @@ func (h *history) writeUntilKilled(t *testing.T, s *server, loop, writes int) {
 	s.kill()
 	writers.Wait()
 	if got := acked.Load(); got < int64(writes) && !t.Failed() {
-		t.Errorf("loop %d: the server exited unexpectedly after %d writes:\n%s", loop, got, s.text())
+		t.Errorf("loop %d: the server exited unexpectedly after %d writes:\n%s", loop, got, s.log())
 	}
 }
 
@@ -137,8 +137,8 @@ func (h *history) write(ctx context.Context, t *testing.T, s *server, loop, w, n
 func (h *history) writeBatch(ctx context.Context, t *testing.T, s *server, w int) bool {
 	t.Helper()
 	h.mu.Lock()
-	h.ceiling[w]++
-	n := h.ceiling[w]
+	h.lastSent[w]++
+	n := h.lastSent[w]
 	h.mu.Unlock()
 	put := func(side string) string {
 		return fmt.Sprintf(`{"Type":"PUT","Id":"pairs/%d-%s","Document":{"V":"%d","@metadata":{"@collection":"Pairs"}}}`, w, side, n)
@@ -153,7 +153,7 @@ func (h *history) writeBatch(ctx context.Context, t *testing.T, s *server, w int
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.floor[w] = n
+	h.lastAcked[w] = n
 	return true
 }
 
@@ -164,11 +164,11 @@ func (h *history) set(m map[string]string, id, value string) {
 }
 
 // check verifies the documents of this iteration, all pairs, and a sample of older documents.
-func (h *history) check(t *testing.T, s *server, loop int, chance *rand.Rand) {
+func (h *history) check(t *testing.T, s *server, loop int, rng *rand.Rand) {
 	t.Helper()
 	prefix := fmt.Sprintf("kills/%d-", loop)
 	for id, value := range h.acked {
-		if strings.HasPrefix(id, prefix) || chance.IntN(20) == 0 {
+		if strings.HasPrefix(id, prefix) || rng.IntN(20) == 0 {
 			h.wantDocument(t, s, id, value)
 		}
 	}
@@ -210,17 +210,17 @@ func (h *history) wantDocument(t *testing.T, s *server, id, value string) {
 // last one acknowledged and the last one sent.
 func (h *history) checkPairs(t *testing.T, s *server) {
 	t.Helper()
-	for w, sent := range h.ceiling {
+	for w, sent := range h.lastSent {
 		left, found := load(t, s, fmt.Sprintf("pairs/%d-left", w))
 		right, _ := load(t, s, fmt.Sprintf("pairs/%d-right", w))
 		if left != right {
 			t.Errorf("pair of writer %d: a batch is partly applied: left %q, right %q", w, left, right)
 		}
 		n, _ := strconv.Atoi(left)
-		if n < h.floor[w] || n > sent {
-			t.Errorf("pair of writer %d: got %q (found: %v), acknowledged was %d, sent %d", w, left, found, h.floor[w], sent)
+		if n < h.lastAcked[w] || n > sent {
+			t.Errorf("pair of writer %d: got %q (found: %v), acknowledged was %d, sent %d", w, left, found, h.lastAcked[w], sent)
 		}
-		h.floor[w] = n
+		h.lastAcked[w] = n
 	}
 }
 
@@ -235,7 +235,7 @@ func loadFrom(t *testing.T, s *server, database, id string) (string, bool) {
 	t.Helper()
 	a, err := s.request(t.Context(), "GET", "/databases/"+database+"/docs?id="+id, "")
 	if err != nil {
-		t.Fatalf("GET %s: %v\n%s", id, err, s.text())
+		t.Fatalf("GET %s: %v\n%s", id, err, s.log())
 	}
 	if a.status == 404 {
 		return "", false

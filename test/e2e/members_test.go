@@ -9,20 +9,20 @@ import (
 
 // A standalone server with data from an earlier release becomes the first node of a cluster without
 // a restart, and its databases can get replicas.
-func TestCluster_BeginsWithOldDatabases(t *testing.T) {
+func TestCluster_FormsFromServerOfEarlierRelease(t *testing.T) {
 	dir := t.TempDir()
 	if out, err := exec.Command("tar", "-xzf", "../released/testdata/3894add/data.tar.gz", "-C", dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	c := &nodes{t: t, servers: []*server{startServer(t, filepath.Join(dir, "stopped"))}}
+	c := &testCluster{t: t, servers: []*server{startServer(t, filepath.Join(dir, "stopped"))}}
 	first := c.servers[0]
 	want := string(first.must(t, "GET", "/databases/small/stats", "").field(t, "CountOfDocuments"))
 	c.servers = append(c.servers, startServer(t, t.TempDir(), "--join", first.url))
-	c.until("both vote", func(s *server) bool {
+	c.waitUntil("both vote", func(s *server) bool {
 		return strings.Count(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 2
 	})
 	first.must(t, "PUT", "/admin/databases/node?name=small&node=B", "")
-	c.until("both have the database", func(s *server) bool {
+	c.waitUntil("both have the database", func(s *server) bool {
 		return string(s.must(t, "GET", "/admin/databases?name=small", "").field(t, "Topology", "Members")) == `["A","B"]`
 	})
 	if got := string(c.servers[1].must(t, "GET", "/databases/small/stats", "").field(t, "CountOfDocuments")); got != want || got == "0" {
@@ -41,13 +41,13 @@ func TestCluster_HandsOverWhenItsLeaderStops(t *testing.T) {
 	if code := c.servers[i].terminate(t); code != 0 {
 		t.Fatalf("exit code %d", code)
 	}
-	var now []string
+	var leaders []string
 	for n, s := range c.servers {
 		if n != i {
-			now = append(now, leader(s))
+			leaders = append(leaders, leader(s))
 		}
 	}
-	if now[0] == before && now[1] == before { // one of them is the leader; the other may not know that yet
+	if leaders[0] == before && leaders[1] == before { // one of them is the leader; the other may not know that yet
 		t.Errorf("after node %s has ended, all others still report it as the leader", before)
 	}
 }

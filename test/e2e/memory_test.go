@@ -61,7 +61,7 @@ func (s *server) putLarge(t *testing.T, clients, documents int) (peak int64) {
 // The server returns memory to the system soon after a peak: within a minute with the default idle
 // time of 15 seconds, which this test lowers to one second. The statistics account for the memory
 // that remains.
-func TestServer_GivesMemoryBackAfterAPeak(t *testing.T) {
+func TestServer_ReleasesMemoryAfterPeak(t *testing.T) {
 	s := startServer(t, t.TempDir(), "--Memory.GiveBackAfterIdleInSec=1")
 	if s.memory(t).Resident == 0 {
 		t.Skip("this system does not report the memory of a process")
@@ -92,7 +92,7 @@ func TestServer_GivesMemoryBackAfterAPeak(t *testing.T) {
 		before.Anonymous, peak, after.Anonymous, after.Resident, after.Explained)
 }
 
-func TestServer_PlansWithTheMemoryItIsGiven(t *testing.T) {
+func TestServer_DerivesProfileFromMemoryLimit(t *testing.T) {
 	s := startServer(t, t.TempDir(), "--Memory.LimitInMb=128")
 	got := s.memory(t)
 	if got.Limit.Bytes != 128<<20 || got.Limit.Source != "setting" || got.Profile.FlushAbove != 4<<20 || got.Profile.MaxUnflushed != 32<<20 {

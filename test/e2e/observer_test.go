@@ -19,12 +19,12 @@ func TestObserver_ReplacesAKilledNode(t *testing.T) {
 	}})
 	do := func(node int, request string, in any) {
 		t.Helper()
-		c.Until(request, func() error { return c.Do(t.Context(), node, request, in, nil) })
+		c.WaitUntil(request, func() error { return c.Do(t.Context(), node, request, in, nil) })
 	}
 	shows := func(verb string, parts ...string) {
 		t.Helper()
 		args := append(strings.Fields("cluster "+verb), c.PublicURLs()[b])
-		c.Until("rookery "+verb+" shows "+strings.Join(parts, ", "), func() error {
+		c.WaitUntil("rookery "+verb+" shows "+strings.Join(parts, ", "), func() error {
 			out, err := command(t, args...).CombinedOutput()
 			text := strings.Join(strings.Fields(string(out)), " ")
 			if err != nil || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) }) {
@@ -51,7 +51,7 @@ func TestObserver_ReplacesAKilledNode(t *testing.T) {
 		"db: node C promoted to member", "db: node A removed from the group: node C has replaced it")
 
 	c.Restart(a)
-	c.Until("A has deleted its replica", func() error {
+	c.WaitUntil("A has deleted its replica", func() error {
 		var record struct{ DeletionInProgress map[string]string }
 		if err := c.Do(t.Context(), b, "GET /admin/databases?name=db", nil, &record); err != nil || len(record.DeletionInProgress) == 0 {
 			return err

@@ -16,21 +16,21 @@ func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 	for i := range 20 {
 		c.servers[i%3].must(t, "PUT", fmt.Sprint("/databases/Kills/docs?id=docs/", i), fmt.Sprintf(`{"V":%d,"@metadata":{"@collection":"Kills"}}`, i))
 	}
-	before := c.same()
+	before := c.awaitConvergence()
 	for _, s := range c.servers {
 		s.kill()
 	}
-	code, told := runToEnd(t, "cluster", "recover", c.dirs[2])
+	code, out := runToEnd(t, "cluster", "recover", c.dirs[2])
 	for _, want := range []string{"node C, last decision: term ", "nodes that leave the cluster: A http://127.0.0.1:", ", B http://127.0.0.1:", "are lost: There\n", "others only: Kills\n", "nothing was changed"} {
-		if code != 0 || !strings.Contains(strings.ReplaceAll(strings.ReplaceAll(told, "which are lost", "are lost"), "the other nodes only", "others only"), want) {
-			t.Errorf("exit code %d, no %q in\n%s", code, want, told)
+		if code != 0 || !strings.Contains(strings.ReplaceAll(strings.ReplaceAll(out, "which are lost", "are lost"), "the other nodes only", "others only"), want) {
+			t.Errorf("exit code %d, no %q in\n%s", code, want, out)
 		}
 	}
-	if code, told = runToEnd(t, "cluster", "recover", c.dirs[2], "--yes"); code != 0 || !strings.Contains(told, "node C is now the only node") {
-		t.Fatalf("exit code %d:\n%s", code, told)
+	if code, out = runToEnd(t, "cluster", "recover", c.dirs[2], "--yes"); code != 0 || !strings.Contains(out, "node C is now the only node") {
+		t.Fatalf("exit code %d:\n%s", code, out)
 	}
-	if code, told = runToEnd(t, "cluster", "recover", c.dirs[2], "--yes"); code == 0 || !strings.Contains(told, "the cluster has no other node") {
-		t.Errorf("a second time: exit code %d:\n%s", code, told)
+	if code, out = runToEnd(t, "cluster", "recover", c.dirs[2], "--yes"); code == 0 || !strings.Contains(out, "the cluster has no other node") {
+		t.Errorf("a second time: exit code %d:\n%s", code, out)
 	}
 	last := startServer(t, c.dirs[2])
 	if got := documents(t, last); got != before {
@@ -44,16 +44,16 @@ func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 	for i := range 2 {
 		c.servers[i] = startServer(t, c.dirs[i], "--join", last.url)
 	}
-	c.until("all vote", func(s *server) bool {
+	c.waitUntil("all vote", func(s *server) bool {
 		return strings.Count(string(s.must(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 3
 	})
 	for range 2 {
 		last.must(t, "PUT", "/admin/databases/node?name=Kills", "")
 	}
-	c.until("all have the database", func(s *server) bool {
+	c.waitUntil("all have the database", func(s *server) bool {
 		return strings.Count(string(s.must(t, "GET", "/admin/databases?name=Kills", "").field(t, "Topology", "Members")), `"`) == 6
 	})
-	if got := c.same(); !strings.Contains(got, `"alone"`) || strings.Contains(got, `"docs/1"`) {
+	if got := c.awaitConvergence(); !strings.Contains(got, `"alone"`) || strings.Contains(got, `"docs/1"`) {
 		t.Errorf("in the end all have %s", got)
 	}
 	for i := range 2 {

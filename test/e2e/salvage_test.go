@@ -12,7 +12,7 @@ import (
 )
 
 // readSalvagedDump reads a dump file, and returns the JSON of each document by ID.
-func salvaged(t *testing.T, name string) map[string]string {
+func readSalvagedDump(t *testing.T, name string) map[string]string {
 	t.Helper()
 	file, err := os.Open(name)
 	if err != nil {
@@ -44,7 +44,7 @@ func salvaged(t *testing.T, name string) map[string]string {
 
 // fillAndKillServer fills a database and kills the server. It returns the JSON that the server had
 // returned for each document.
-func wreckedServer(t *testing.T, dir string) map[string]string {
+func fillAndKillServer(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	s := startServer(t, dir)
 	s.createDatabase(t, "Wreck")
@@ -73,9 +73,9 @@ func wreckedServer(t *testing.T, dir string) map[string]string {
 
 // With the headers destroyed, salvage recovers every document that a killed server had
 // acknowledged. With pages destroyed, it recovers the documents on the intact pages.
-func TestSalvage_GetsDocumentsOutOfAWreck(t *testing.T) {
+func TestSalvage_RecoversFromDamagedFiles(t *testing.T) {
 	dir, out := t.TempDir(), t.TempDir()
-	want := wreckedServer(t, dir)
+	want := fillAndKillServer(t, dir)
 	env := filepath.Join(dir, "Databases", "wreck")
 
 	f := func(what string, args []string, found string, wantCode, lost int) {
@@ -87,7 +87,7 @@ func TestSalvage_GetsDocumentsOutOfAWreck(t *testing.T) {
 		if code := cmd.ProcessState.ExitCode(); code != wantCode || stdout.Len() > 0 || !strings.Contains(stderr.String(), "documents written") {
 			t.Fatalf("%s: got exit code %d, %q on standard output\n%s", what, code, stdout.String(), stderr.String())
 		}
-		docs := salvaged(t, filepath.Join(found, "documents.ravendbdump"))
+		docs := readSalvagedDump(t, filepath.Join(found, "documents.ravendbdump"))
 		for id, text := range docs {
 			if text != want[id] {
 				t.Errorf("%s: %s is %.200s, the server had %.200s", what, id, text, want[id])
@@ -133,7 +133,7 @@ func destroyPages(t *testing.T, name string) {
 	}
 }
 
-func TestSalvage_RefusesWhatItCannotDo(t *testing.T) {
+func TestSalvage_RejectsInvalidArguments(t *testing.T) {
 	f := func(word string, args ...string) {
 		t.Helper()
 		if code, out := runToEnd(t, append([]string{"salvage"}, args...)...); code != 2 || !strings.Contains(out, word) {

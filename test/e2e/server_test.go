@@ -18,12 +18,12 @@ import (
 )
 
 const (
-	startTime = 15 * time.Second // far longer than a start takes, even while other tests run
-	stopTime  = 20 * time.Second
+	startTimeout = 15 * time.Second // far longer than a start takes, even while other tests run
+	stopTimeout  = 20 * time.Second
 )
 
 // buildDir is the directory of the binary that rookeryBinary built. It is empty if none was built.
-var builtIn string
+var buildDir string
 
 // rookeryBinary returns the path of the program under test. Unless ROOKERY_BIN names one, it builds
 // the program on first use.
@@ -32,10 +32,10 @@ var rookeryBinary = sync.OnceValues(func() (string, error) {
 		return filepath.Abs(named)
 	}
 	var err error
-	if builtIn, err = os.MkdirTemp("", "rookery-e2e-bin-"); err != nil {
+	if buildDir, err = os.MkdirTemp("", "rookery-e2e-bin-"); err != nil {
 		return "", err
 	}
-	built := filepath.Join(builtIn, "rookery")
+	built := filepath.Join(buildDir, "rookery")
 	out, err := exec.Command("go", "build", "-o", built, "github.com/rookerydb/rookery/cmd/rookery").CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("build the binary: %w\n%s", err, out)
@@ -45,7 +45,7 @@ var rookeryBinary = sync.OnceValues(func() (string, error) {
 
 func TestMain(m *testing.M) {
 	code := m.Run()
-	os.RemoveAll(builtIn)
+	os.RemoveAll(buildDir)
 	os.Exit(code)
 }
 
@@ -83,8 +83,8 @@ func runToEnd(t *testing.T, args ...string) (int, string) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	late := time.AfterFunc(startTime, func() { _ = cmd.Process.Kill() })
-	defer late.Stop()
+	timer := time.AfterFunc(startTimeout, func() { _ = cmd.Process.Kill() })
+	defer timer.Stop()
 	_ = cmd.Wait()
 	return cmd.ProcessState.ExitCode(), out.String()
 }
@@ -97,7 +97,7 @@ type server struct {
 	mu     sync.Mutex // guards output
 	output bytes.Buffer
 
-	ended chan struct{} // closed when the process has exited
+	exited chan struct{} // closed when the process has exited
 }
 
 // serveArgs returns the arguments that every server in these tests starts with.
@@ -119,7 +119,7 @@ func startCommand(t *testing.T, cmd *exec.Cmd) *server {
 	t.Helper()
 	s := launch(t, cmd)
 	if s.url == "" {
-		t.Fatalf("the server exited with %d before it printed its address:\n%s", s.cmd.ProcessState.ExitCode(), s.text())
+		t.Fatalf("the server exited with %d before it printed its address:\n%s", s.cmd.ProcessState.ExitCode(), s.log())
 	}
 	return s
 }
@@ -128,7 +128,7 @@ func startCommand(t *testing.T, cmd *exec.Cmd) *server {
 // server's url is empty. The process is killed when the test ends.
 func launch(t *testing.T, cmd *exec.Cmd) *server {
 	t.Helper()
-	s := &server{cmd: cmd, ended: make(chan struct{})}
+	s := &server{cmd: cmd, exited: make(chan struct{})}
 	s.cmd.Stderr = s
 	out, err := s.cmd.StdoutPipe()
 	if err != nil {
@@ -146,14 +146,14 @@ func launch(t *testing.T, cmd *exec.Cmd) *server {
 			}
 		}
 		_ = s.cmd.Wait()
-		close(s.ended)
+		close(s.exited)
 	}()
 	t.Cleanup(s.kill)
 	select {
 	case s.url = <-address:
-	case <-s.ended:
-	case <-time.After(startTime):
-		t.Fatalf("the server did not print its address:\n%s", s.text())
+	case <-s.exited:
+	case <-time.After(startTimeout):
+		t.Fatalf("the server did not print its address:\n%s", s.log())
 	}
 	return s
 }
@@ -165,7 +165,7 @@ func (s *server) Write(p []byte) (int, error) {
 }
 
 // log returns everything that the server has printed so far.
-func (s *server) text() string {
+func (s *server) log() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.output.String()
@@ -174,7 +174,7 @@ func (s *server) text() string {
 // kill kills the process, as in a crash, and waits for it to exit.
 func (s *server) kill() {
 	_ = s.cmd.Process.Kill()
-	<-s.ended
+	<-s.exited
 }
 
 // terminate interrupts the server, waits for it to exit, and returns its exit code.
@@ -184,22 +184,22 @@ func (s *server) terminate(t *testing.T) int {
 		t.Fatal(err)
 	}
 	select {
-	case <-s.ended:
-	case <-time.After(stopTime):
-		t.Fatalf("the server did not exit:\n%s", s.text())
+	case <-s.exited:
+	case <-time.After(stopTimeout):
+		t.Fatalf("the server did not exit:\n%s", s.log())
 	}
 	return s.cmd.ProcessState.ExitCode()
 }
 
 // httpResponse is a response whose body has been read.
-type answer struct {
+type httpResponse struct {
 	status int
 	header http.Header
 	body   []byte
 }
 
 // decode unmarshals the JSON body into to.
-func (a answer) decode(t *testing.T, to any) {
+func (a httpResponse) decode(t *testing.T, to any) {
 	t.Helper()
 	if err := json.Unmarshal(a.body, to); err != nil {
 		t.Fatalf("response with status %d is not the expected JSON: %v\n%s", a.status, err, a.body)
@@ -208,26 +208,26 @@ func (a answer) decode(t *testing.T, to any) {
 
 // request sends one request. It returns an error only if the connection fails, not for an error
 // status.
-func (s *server) request(ctx context.Context, method, path, body string) (answer, error) {
+func (s *server) request(ctx context.Context, method, path, body string) (httpResponse, error) {
 	r, err := http.NewRequestWithContext(ctx, method, s.url+path, strings.NewReader(body))
 	if err != nil {
-		return answer{}, err
+		return httpResponse{}, err
 	}
 	response, err := http.DefaultClient.Do(r)
 	if err != nil {
-		return answer{}, err
+		return httpResponse{}, err
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
-	return answer{response.StatusCode, response.Header, text}, err
+	return httpResponse{response.StatusCode, response.Header, text}, err
 }
 
 // must sends one request, and fails the test unless the response status is 2xx.
-func (s *server) must(t *testing.T, method, path, body string) answer {
+func (s *server) must(t *testing.T, method, path, body string) httpResponse {
 	t.Helper()
 	a, err := s.request(t.Context(), method, path, body)
 	if err != nil {
-		t.Fatalf("%s %s: %v\n%s", method, path, err, s.text())
+		t.Fatalf("%s %s: %v\n%s", method, path, err, s.log())
 	}
 	if a.status/100 != 2 {
 		t.Fatalf("%s %s: status %d: %s", method, path, a.status, a.body)

@@ -18,7 +18,7 @@ import (
 const (
 	throttledBytes = 8 << 10          // bytes per second written to the disk
 	stallingBytes  = 1 << 20          // size of a document that takes many seconds to write at that rate
-	warningTime    = 20 * time.Second // far longer than it takes to report a slow disk
+	warningTimeout = 20 * time.Second // far longer than it takes to report a slow disk
 	cachedReads    = 200              // documents that are read repeatedly
 )
 
@@ -65,7 +65,7 @@ func (g throttle) add(pid int) error {
 // While a write is stalled on the disk, the server still serves reads from memory. It reports the
 // slow disk in the log and as a performance hint, before the write has finished. The write is
 // durable once it is acknowledged.
-func TestServer_AnswersAndWarnsWhileTheDiskIsSlow(t *testing.T) {
+func TestServer_ServesReadsAndWarnsOnSlowDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the real binary")
 	}
@@ -89,7 +89,7 @@ func TestServer_AnswersAndWarnsWhileTheDiskIsSlow(t *testing.T) {
 	lift()
 	took := <-written
 	if len(reads) == 0 || logged == 0 || hinted == 0 {
-		t.Fatalf("%d reads while the disk was slow; reported after %v in the log and %v as a hint\n%s", len(reads), logged, hinted, tail(s.text()))
+		t.Fatalf("%d reads while the disk was slow; reported after %v in the log and %v as a hint\n%s", len(reads), logged, hinted, tail(s.log()))
 	}
 	slices.Sort(reads)
 	t.Logf("writes: %v before, %v on the slow disk; %d cached reads meanwhile, p50 %v, p99 %v; reported after %v in the log, %v as a hint",
@@ -115,9 +115,9 @@ func (s *server) put(t *testing.T, id, value string) {
 // write finishes first.
 func (s *server) readWhileSlow(t *testing.T, stall time.Time, written chan time.Duration) (reads []time.Duration, logged, hinted time.Duration) {
 	t.Helper()
-	for i := 0; (logged == 0 || hinted == 0) && time.Since(stall) < warningTime; i++ {
+	for i := 0; (logged == 0 || hinted == 0) && time.Since(stall) < warningTimeout; i++ {
 		reads = append(reads, timeOf(func() { s.must(t, "GET", fmt.Sprintf("/databases/Peak/docs?id=small/0-0-%d", i%cachedReads), "") }))
-		if logged == 0 && strings.Contains(s.text(), "disk operation hangs") {
+		if logged == 0 && strings.Contains(s.log(), "disk operation hangs") {
 			logged = time.Since(stall)
 		}
 		hints := s.must(t, "GET", "/databases/Peak/debug/performance-hints", "")
@@ -132,8 +132,8 @@ func (s *server) readWhileSlow(t *testing.T, stall time.Time, written chan time.
 	return reads, logged, hinted
 }
 
-func timeOf(act func()) time.Duration {
+func timeOf(fn func()) time.Duration {
 	start := time.Now()
-	act()
+	fn()
 	return time.Since(start).Round(10 * time.Microsecond)
 }

@@ -48,18 +48,18 @@ func TestStart_RefusesASecondServerOnTheSameData(t *testing.T) {
 	startServer(t, dir) // the directory is free again
 }
 
-func TestStart_NamesTheSettingThatWasMeant(t *testing.T) {
+func TestStart_SuggestsSettingForTypo(t *testing.T) {
 	smokeTest(t)
-	f := func(argument, meant string) {
+	f := func(argument, suggestion string) {
 		t.Helper()
-		wantRefusal(t, append(serveArgs(t.TempDir()), argument), strings.TrimLeft(strings.SplitN(argument, "=", 2)[0], "-"), meant)
+		wantRefusal(t, append(serveArgs(t.TempDir()), argument), strings.TrimLeft(strings.SplitN(argument, "=", 2)[0], "-"), suggestion)
 	}
 	f("--DataDirr=x", "DataDir")
 	f("--SererUrl=http://127.0.0.1:0", "ServerUrl")
 	f("--RunInMemry=true", "RunInMemory")
 }
 
-func TestStart_RefusesValuesThatCannotBeMeant(t *testing.T) {
+func TestStart_RejectsInvalidValues(t *testing.T) {
 	smokeTest(t)
 	f := func(argument string) {
 		t.Helper()
@@ -69,7 +69,7 @@ func TestStart_RefusesValuesThatCannotBeMeant(t *testing.T) {
 	f("--ServerUrl=ftp://127.0.0.1:0")
 }
 
-func TestStart_RefusesToBeReachableFromOutsideUnlessToldTwice(t *testing.T) {
+func TestStart_RequiresOptInForUnsecuredPublicAddress(t *testing.T) {
 	smokeTest(t)
 	args := slices.DeleteFunc(serveArgs(t.TempDir()), func(a string) bool { return strings.HasPrefix(a, "--ServerUrl=") })
 	wantRefusal(t, append(args, "--ServerUrl=http://0.0.0.0:0"), "Security.UnsecuredAccessAllowed")
@@ -87,7 +87,7 @@ func TestStart_RefusesDataOfANewerFormat(t *testing.T) {
 	s := startServer(t, dir)
 	s.createDatabase(t, "One")
 	if code := s.terminate(t); code != 0 {
-		t.Fatalf("exit code: got %d\n%s", code, s.text())
+		t.Fatalf("exit code: got %d\n%s", code, s.log())
 	}
 	if n := raiseFormat(t, dir); n < 2 {
 		t.Fatalf("found %d header files below %s, want at least 2", n, dir)
@@ -155,7 +155,7 @@ func walk(t *testing.T, dir string, visit func(name string)) {
 	}
 }
 
-func TestVersion_SaysWhatItIs(t *testing.T) {
+func TestVersion_PrintsNameAndGoVersion(t *testing.T) {
 	smokeTest(t)
 	code, out := runToEnd(t, "version")
 	if code != 0 || !regexp.MustCompile(`(?i)rookery.*go1\.`).MatchString(strings.ReplaceAll(out, "\n", " ")) {
@@ -163,7 +163,7 @@ func TestVersion_SaysWhatItIs(t *testing.T) {
 	}
 }
 
-func TestHealthcheck_SaysWhetherAServerAnswers(t *testing.T) {
+func TestHealthcheck_ReportsWhetherServerResponds(t *testing.T) {
 	smokeTest(t)
 	s := startServer(t, t.TempDir())
 	if code, out := runToEnd(t, "healthcheck", "--url", s.url); code != 0 {

@@ -23,8 +23,8 @@ func TestSubscribe_EndsCleanly(t *testing.T) {
 		for _, interrupt := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, Ctrl-C: %t", query, interrupt), func(t *testing.T) {
 				cmd := command(t, "subscribe", s.url+"/shop", query)
-				var notes strings.Builder
-				cmd.Stderr = &notes
+				var stderr strings.Builder
+				cmd.Stderr = &stderr
 				out, err := cmd.StdoutPipe()
 				if err == nil {
 					err = cmd.Start()
@@ -32,15 +32,15 @@ func TestSubscribe_EndsCleanly(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				defer time.AfterFunc(startTime, func() { _ = cmd.Process.Kill() }).Stop()
+				defer time.AfterFunc(startTimeout, func() { _ = cmd.Process.Kill() }).Stop()
 				line, _ := bufio.NewReader(out).ReadString('\n')
 				if interrupt {
 					_ = cmd.Process.Signal(os.Interrupt)
 				} else {
 					out.Close()
 				}
-				if err := cmd.Wait(); err != nil || notes.Len() > 0 || !strings.Contains(line, `s/1"`) {
-					t.Errorf("got %q, then %v: %s", line, err, &notes)
+				if err := cmd.Wait(); err != nil || stderr.Len() > 0 || !strings.Contains(line, `s/1"`) {
+					t.Errorf("got %q, then %v: %s", line, err, &stderr)
 				}
 				if _, list := runToEnd(t, "subscription", "list", s.url+"/shop"); !strings.HasPrefix(list, "No subscriptions") {
 					t.Errorf("left: %s", list)

@@ -34,35 +34,35 @@ func build32(t *testing.T) string {
 // The 32-bit binary stores and serves documents, and keeps acknowledged writes when it is killed.
 // It and the native binary can read each other's data.
 func TestServer_WorksAs32BitProgram(t *testing.T) {
-	narrow := build32(t)
+	bin32 := build32(t)
 	dir := t.TempDir()
-	start32 := func() *server { return startCommand(t, exec.Command(narrow, serveArgs(dir)...)) }
+	start32 := func() *server { return startCommand(t, exec.Command(bin32, serveArgs(dir)...)) }
 	s := start32()
 	s.createDatabase(t, "Peak")
 	s.putBatch(t, 0, 0, 300)
 	s.must(t, "PUT", "/databases/Peak/docs?id=users/1", `{"V":"Ada","@metadata":{"@collection":"Users"}}`)
-	wantWords32(t, s, 301)
+	wantUserAndCount(t, s, 301)
 	s.kill()
 	s = start32()
-	wantWords32(t, s, 301)
+	wantUserAndCount(t, s, 301)
 	s.kill()
 
 	s = startServer(t, dir)
-	wantWords32(t, s, 301)
+	wantUserAndCount(t, s, 301)
 	s.putBatch(t, 1, 0, 300)
 	s.kill()
 	s = start32()
-	wantWords32(t, s, 601)
+	wantUserAndCount(t, s, 601)
 	if code := s.terminate(t); code != 0 {
-		t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.text())
+		t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.log())
 	}
-	if out, err := exec.Command(narrow, "check", dir).CombinedOutput(); err != nil {
+	if out, err := exec.Command(bin32, "check", dir).CombinedOutput(); err != nil {
 		t.Errorf("check by the 32-bit program: %v\n%s", err, out)
 	}
 }
 
 // wantUserAndCount reads the user by ID and by a query, and checks the total number of documents.
-func wantWords32(t *testing.T, s *server, count int) {
+func wantUserAndCount(t *testing.T, s *server, count int) {
 	t.Helper()
 	if got, _ := loadFrom(t, s, "Peak", "users/1"); got != "Ada" {
 		t.Errorf("users/1: got %q", got)

@@ -24,7 +24,7 @@ func brokerChange(t *testing.T, n int, target, body string) load.Change {
 	return load.Change{ID: fmt.Sprint("orders/", n), ChangeVector: fmt.Sprint("A:", n), Rows: []load.Row{rowOf(t, target, body)}}
 }
 
-func brokerBegin(t *testing.T, driver load.Driver, o load.Options) load.Destination {
+func beginDestination(t *testing.T, driver load.Driver, o load.Options) load.Destination {
 	t.Helper()
 	d, err := driver(o)
 	must(t, err)
@@ -35,7 +35,7 @@ func brokerBegin(t *testing.T, driver load.Driver, o load.Options) load.Destinat
 }
 
 // wantRefused checks that err is a *load.RefusedError whose message contains part, and returns it.
-func brokerRefused(t *testing.T, err error, part string) *load.RefusedError {
+func wantRefused(t *testing.T, err error, part string) *load.RefusedError {
 	t.Helper()
 	refused, ok := errors.AsType[*load.RefusedError](err)
 	if !ok || !strings.Contains(err.Error(), part) {
@@ -46,14 +46,14 @@ func brokerRefused(t *testing.T, err error, part string) *load.RefusedError {
 
 // wantUnavailable checks that err contains part, and is an error after which the task would wait
 // and retry.
-func brokerUnavailable(t *testing.T, err error, part string) {
+func wantUnavailable(t *testing.T, err error, part string) {
 	t.Helper()
 	if _, refused := errors.AsType[*load.RefusedError](err); err == nil || refused || errors.Is(err, load.ErrFenced) || !strings.Contains(err.Error(), part) {
 		t.Fatalf("got %v, want an unavailable destination with %q", err, part)
 	}
 }
 
-func brokerOpen(t *testing.T, driver consume.Driver, o load.Options, stored map[string]consume.Offsets, queues ...string) consume.Consumer {
+func openConsumer(t *testing.T, driver consume.Driver, o load.Options, stored map[string]consume.Offsets, queues ...string) consume.Consumer {
 	t.Helper()
 	c, err := driver(consume.Options{Connection: o.Connection, Queues: queues, Name: "reader", Node: o.Node})
 	must(t, err)
@@ -63,21 +63,21 @@ func brokerOpen(t *testing.T, driver consume.Driver, o load.Options, stored map[
 }
 
 // receiveUntil receives messages up to the one with the ID last, and returns them without markers.
-func brokerReceive(t *testing.T, c consume.Consumer, last string) (all []consume.Message) {
+func receiveUntil(t *testing.T, c consume.Consumer, last string) (all []consume.Message) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), outside.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), outside.WaitTimeout)
 	defer cancel()
 	for len(all) == 0 || all[len(all)-1].ID != last {
 		b, err := c.Receive(ctx)
 		if err != nil {
-			t.Fatalf("after %s: %v", brokerIDs(all), err)
+			t.Fatalf("after %s: %v", messageIDs(all), err)
 		}
 		all = append(all, slices.DeleteFunc(b.Messages, func(m consume.Message) bool { return m.Marker })...)
 	}
 	return all
 }
 
-func brokerIDs(messages []consume.Message) string {
+func messageIDs(messages []consume.Message) string {
 	var ids []string
 	for _, m := range messages {
 		ids = append(ids, m.ID)
@@ -85,11 +85,11 @@ func brokerIDs(messages []consume.Message) string {
 	return strings.Join(ids, " ")
 }
 
-func brokerWant(t *testing.T, c consume.Consumer, ids string) []consume.Message {
+func wantMessages(t *testing.T, c consume.Consumer, ids string) []consume.Message {
 	t.Helper()
-	got := brokerReceive(t, c, ids[strings.LastIndex(ids, " ")+1:])
-	if brokerIDs(got) != ids {
-		t.Fatalf("got the messages %s, want %s", brokerIDs(got), ids)
+	got := receiveUntil(t, c, ids[strings.LastIndex(ids, " ")+1:])
+	if messageIDs(got) != ids {
+		t.Fatalf("got the messages %s, want %s", messageIDs(got), ids)
 	}
 	return got
 }
@@ -107,7 +107,7 @@ type brokerTask struct {
 	Details     struct{ Status, Reason string }
 }
 
-func brokerStatus(t *testing.T, c *nodes.Cluster, node int, name string) (brokerTask, error) {
+func taskStatus(t *testing.T, c *nodes.Cluster, node int, name string) (brokerTask, error) {
 	t.Helper()
 	var got struct{ Tasks []brokerTask }
 	if err := c.Do(t.Context(), node, "GET tasks/status", nil, &got); err != nil {
@@ -119,12 +119,12 @@ func brokerStatus(t *testing.T, c *nodes.Cluster, node int, name string) (broker
 	return brokerTask{}, fmt.Errorf("no owner of %s in %+v", name, got.Tasks)
 }
 
-func brokerAwaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLeast int) (value int) {
+func awaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLeast int) (value int) {
 	t.Helper()
 	outside.Await(t, fmt.Sprint(id, " is ", atLeast), func() error {
 		docs, err := c.Load(t.Context(), node, id)
 		if err == nil && docs[0].Value < atLeast {
-			status, _ := brokerStatus(t, c, node, "in")
+			status, _ := taskStatus(t, c, node, "in")
 			return fmt.Errorf("it is %d, and the sink %+v", docs[0].Value, status)
 		}
 		if err == nil {
@@ -137,7 +137,7 @@ func brokerAwaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLea
 
 // testSinkCountsAcrossKills checks that a sink counts every message once, while first its owner is
 // killed, and then all nodes. publish sends the messages numbered from to to, inclusive.
-func brokerCountsThroughKills(t *testing.T, connectionString nodes.Object, queue string, publish func(from, to int)) {
+func testSinkCountsAcrossKills(t *testing.T, connectionString nodes.Object, queue string, publish func(from, to int)) {
 	t.Helper()
 	const round = 6000
 	c := startNodes(t)
@@ -148,15 +148,15 @@ func brokerCountsThroughKills(t *testing.T, connectionString nodes.Object, queue
 	must(t, c.Do(t.Context(), 0, "PUT admin/queue-sink", sink, nil))
 	for i, killsAll := range []bool{false, true, false} {
 		var owner int
-		c.Until("the sink has an owner", func() error {
-			status, err := brokerStatus(t, c, 0, "in")
+		c.WaitUntil("the sink has an owner", func() error {
+			status, err := taskStatus(t, c, 0, "in")
 			if err == nil {
 				owner = int(status.Owner[0] - 'A')
 			}
 			return err
 		})
 		publish(i*round+1, (i+1)*round)
-		at := brokerAwaitValue(t, c, owner, "count", i*round+500)
+		at := awaitValue(t, c, owner, "count", i*round+500)
 		for node := range nodes.Count {
 			if killsAll || node == owner {
 				c.Kill(node)
@@ -164,19 +164,19 @@ func brokerCountsThroughKills(t *testing.T, connectionString nodes.Object, queue
 		}
 		t.Logf("killed %s (all: %t) after %d of %d messages", nodes.Tag(owner), killsAll, at, (i+1)*round)
 		if !killsAll {
-			brokerAwaitValue(t, c, (owner+1)%nodes.Count, "count", (i+1)*round)
+			awaitValue(t, c, (owner+1)%nodes.Count, "count", (i+1)*round)
 		}
 		for node := range nodes.Count {
 			if killsAll || node == owner {
 				c.Restart(node)
 			}
 		}
-		brokerAwaitValue(t, c, owner, "count", (i+1)*round)
+		awaitValue(t, c, owner, "count", (i+1)*round)
 	}
 	publish(3*round+1, 3*round+1) // any duplicates would arrive before this message
 	for node := range nodes.Count {
-		brokerAwaitValue(t, c, node, "last", 3*round+1)
-		if got := brokerAwaitValue(t, c, node, "count", 0); got != 3*round+1 {
+		awaitValue(t, c, node, "last", 3*round+1)
+		if got := awaitValue(t, c, node, "count", 0); got != 3*round+1 {
 			t.Errorf("node %s has counted %d messages of %d", nodes.Tag(node), got, 3*round+1)
 		}
 	}
@@ -184,7 +184,7 @@ func brokerCountsThroughKills(t *testing.T, connectionString nodes.Object, queue
 
 // testRoundTrip sends documents to a queue by ETL, twice, and checks that a sink counts each of
 // them once as they come back.
-func brokerRoundTrip(t *testing.T, connectionString nodes.Object, queue string) {
+func testRoundTrip(t *testing.T, connectionString nodes.Object, queue string) {
 	t.Helper()
 	c := startNodes(t)
 	connectionString["Name"], connectionString["Type"] = "broker", "Queue"
@@ -202,13 +202,13 @@ func brokerRoundTrip(t *testing.T, connectionString nodes.Object, queue string) 
 	}
 	put(1)
 	put(10)
-	brokerAwaitValue(t, c, 0, "sum", 11)
+	awaitValue(t, c, 0, "sum", 11)
 	must(t, c.Do(t.Context(), 0, "RESET admin/etl?configurationName=out&transformationName=t", nodes.Object{}, nil))
 	put(100)
-	brokerAwaitValue(t, c, 0, "sum", 111)
+	awaitValue(t, c, 0, "sum", 111)
 	must(t, c.Do(t.Context(), 0, "DELETE docs?id=orders/1", nil, nil))
-	brokerAwaitValue(t, c, 0, "deleted", 1)
-	if got := brokerAwaitValue(t, c, 0, "sum", 0); got != 111 {
+	awaitValue(t, c, 0, "deleted", 1)
+	if got := awaitValue(t, c, 0, "sum", 0); got != 111 {
 		t.Errorf("the sum is %d, want 111", got)
 	}
 }

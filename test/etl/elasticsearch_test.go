@@ -59,14 +59,14 @@ func newSearchIndex(t *testing.T) searchIndex {
 	t.Helper()
 	needServers(t)
 	x := searchIndex{t, newName(), outside.NewProxy(t, openSearch.Address(t))}
-	outside.Await(t, "OpenSearch", func() error { return x.ask("GET", "/_cluster/health?wait_for_status=yellow", "", nil) })
+	outside.Await(t, "OpenSearch", func() error { return x.request("GET", "/_cluster/health?wait_for_status=yellow", "", nil) })
 	return x
 }
 
-func (x searchIndex) ask(method, path, body string, into any) error {
+func (x searchIndex) request(method, path, body string, into any) error {
 	request, _ := http.NewRequestWithContext(x.t.Context(), method, "http://"+x.proxy.Server+path, strings.NewReader(body))
 	request.Header.Set("Content-Type", "application/json")
-	response, err := (&http.Client{Transport: outside.OnlyHere().Transport(nil)}).Do(request)
+	response, err := (&http.Client{Transport: outside.LoopbackOnly().Transport(nil)}).Do(request)
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (x searchIndex) change(id string, totals ...string) load.Change {
 	return c
 }
 
-func (x searchIndex) has(want string) error {
+func (x searchIndex) check(want string) error {
 	var found struct {
 		Hits struct {
 			Hits []struct {
@@ -106,7 +106,7 @@ func (x searchIndex) has(want string) error {
 			}
 		}
 	}
-	if err := errors.Join(x.ask("POST", "/"+x.name+"/_refresh", "", nil), x.ask("GET", "/"+x.name+"/_search?size=100", "", &found)); err != nil {
+	if err := errors.Join(x.request("POST", "/"+x.name+"/_refresh", "", nil), x.request("GET", "/"+x.name+"/_search?size=100", "", &found)); err != nil {
 		return err
 	}
 	var got []string
@@ -124,7 +124,7 @@ func TestElasticsearch_ReplacesAndRepeats(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			x := newSearchIndex(t)
 			if mapping != "" {
-				must(t, x.ask("PUT", "/"+x.name, mapping, nil))
+				must(t, x.request("PUT", "/"+x.name, mapping, nil))
 			}
 			d := x.owner()
 			if report := d.Check(t.Context()); !strings.HasPrefix(report.Server, "OpenSearch") || report.Missing != nil {
@@ -133,7 +133,7 @@ func TestElasticsearch_ReplacesAndRepeats(t *testing.T) {
 			must(t, send(t, d, load.Checkpoint{}, x.change("Orders/1", "1", "2", "3"), x.change("orders/2", "4", "5"), x.change("orders/1 2", "6")))
 			for range 2 {
 				must(t, send(t, d, load.Checkpoint{}, x.change("ORDERS/1", "7", "8"), x.change("orders/2")))
-				must(t, x.has("orders/1 2=6 orders/1=7 orders/1=8"))
+				must(t, x.check("orders/1 2=6 orders/1=7 orders/1=8"))
 			}
 		})
 	}
@@ -148,7 +148,7 @@ func TestElasticsearch_FormerOwnerChangesNothing(t *testing.T) {
 			t.Errorf("got %v, want a conflict", err)
 		}
 	}
-	must(t, x.has("orders/1=1 orders/1=2"))
+	must(t, x.check("orders/1=1 orders/1=2"))
 }
 
 func TestElasticsearch_RefusesOneDocument(t *testing.T) {
@@ -159,14 +159,14 @@ func TestElasticsearch_RefusesOneDocument(t *testing.T) {
 	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !refused.Loaded || len(refused.Changes) != 1 || !strings.Contains(fmt.Sprint(refused.Changes[0]), "[Total]") {
 		t.Errorf("got %v, want the first document refused for its Total", err)
 	}
-	must(t, x.has("orders/1=1 orders/2=4"))
+	must(t, x.check("orders/1=1 orders/2=4"))
 }
 
-func TestElasticsearch_GoesOnAfterLostResponseAndOutage(t *testing.T) {
+func TestElasticsearch_ResumesAfterLostResponseAndOutage(t *testing.T) {
 	x := newSearchIndex(t)
 	d := x.owner()
 	must(t, send(t, d, load.Checkpoint{}, x.change("orders/1", "1", "2")))
-	for _, fail := range []func(){func() { x.proxy.Next(outside.Cut{After: "external_gte"}) }, func() { x.proxy.SetDown(true); d.Close() }} {
+	for _, fail := range []func(){func() { x.proxy.SetCut(outside.Cut{After: "external_gte"}) }, func() { x.proxy.SetDown(true); d.Close() }} {
 		fail()
 		if err := send(t, d, load.Checkpoint{}, x.change("orders/1", "3")); err == nil || errors.As(err, new(*load.RefusedError)) {
 			t.Fatalf("got %v, want an error that makes the task wait", err)
@@ -174,22 +174,22 @@ func TestElasticsearch_GoesOnAfterLostResponseAndOutage(t *testing.T) {
 	}
 	x.proxy.SetDown(false)
 	_, err := d.Begin(t.Context(), 1)
-	must(t, errors.Join(err, send(t, d, load.Checkpoint{}, x.change("orders/1", "3")), x.has("orders/1=3")))
+	must(t, errors.Join(err, send(t, d, load.Checkpoint{}, x.change("orders/1", "3")), x.check("orders/1=3")))
 }
 
-func TestElasticsearch_ThroughNodesThatFail(t *testing.T) {
+func TestElasticsearch_SurvivesKilledOwner(t *testing.T) {
 	x, c := newSearchIndex(t), startNodes(t)
-	c.Until("the connection string is put", func() error {
+	c.WaitUntil("the connection string is put", func() error {
 		return c.Do(t.Context(), 0, "PUT admin/connection-strings", nodes.Object{"Name": "dw", "Type": "ElasticSearch", "Nodes": []string{"http://" + x.proxy.Address}}, nil)
 	})
 	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 0, 1, 2), sqlOrderPut("orders/2", 0, 3)), nil))
 	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{"Name": "dw", "ConnectionStringName": "dw", "Transforms": []nodes.Object{
 		{"Name": "orders", "Collections": []string{"Orders"}, "Script": "for (const Total of this.Values) loadTo('" + x.name + "', { Total })"},
 	}}, nil))
-	outside.Await(t, "entries arrive", func() error { return x.has("orders/1=1 orders/1=2 orders/2=3") })
+	outside.Await(t, "entries arrive", func() error { return x.check("orders/1=1 orders/1=2 orders/2=3") })
 
 	owner := sqlTaskOwner(t, c)
 	c.Kill(owner)
 	must(t, c.Do(t.Context(), (owner+1)%nodes.Count, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 0, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
-	outside.Await(t, "another node takes over", func() error { return x.has("orders/1=4") })
+	outside.Await(t, "another node takes over", func() error { return x.check("orders/1=4") })
 }

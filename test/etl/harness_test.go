@@ -52,7 +52,7 @@ func runToEnd(t *testing.T, cmd *exec.Cmd) {
 
 // testNode returns the load.Node that destinations get in these tests.
 func testNode() connection.Node {
-	return connection.Node{Policy: outside.OnlyHere(), Now: time.Now, Logger: slog.New(slog.DiscardHandler)}
+	return connection.Node{Policy: outside.LoopbackOnly(), Now: time.Now, Logger: slog.New(slog.DiscardHandler)}
 }
 
 // startNodes starts a cluster of three processes of the real binary, which may connect only to

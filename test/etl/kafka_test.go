@@ -28,7 +28,7 @@ import (
 )
 
 // startKafka starts a broker with the topic "t", which has one partition.
-func kafkaStart(t *testing.T, more ...kfake.Opt) *kfake.Cluster {
+func startKafka(t *testing.T, more ...kfake.Opt) *kfake.Cluster {
 	t.Helper()
 	needServers(t)
 	broker, err := kfake.NewCluster(append(more, kfake.NumBrokers(1), kfake.SeedTopics(1, "t"))...)
@@ -59,11 +59,11 @@ func kcat(t *testing.T, broker *kfake.Cluster, input string, args ...string) str
 	return string(output)
 }
 
-func TestKafka_SpeaksWithKcat(t *testing.T) {
-	broker := kafkaStart(t)
+func TestKafka_InteroperatesWithKcat(t *testing.T) {
+	broker := startKafka(t)
 	o := kafkaOptions(broker, "compression.type=zstd")
 	o.Definition.Queues = []definition.Queue{{Name: "t", SendDeletes: true}}
-	d := brokerBegin(t, kafka.NewDestination, o)
+	d := beginDestination(t, kafka.NewDestination, o)
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{"a":1}`), load.Change{ID: "orders/2", ChangeVector: "A:2", Deleted: true, Replaces: true}))
 	const want = `orders/1 {"a":1} ce_specversion=1.0,ce_id=A:1,ce_source=/databases/db/etl/out,ce_type=ravendb.etl.put,ce_partitionkey=orders/1,content-type=application/json
 orders/2 NULL ce_specversion=1.0,ce_id=A:2,ce_source=/databases/db/etl/out,ce_type=ravendb.etl.delete,ce_partitionkey=orders/2
@@ -72,17 +72,17 @@ orders/2 NULL ce_specversion=1.0,ce_id=A:2,ce_source=/databases/db/etl/out,ce_ty
 		t.Errorf("kcat has read:\n%s", got)
 	}
 	kcat(t, broker, "k:{}\n", "-P", "-K:", "-H", "message-id=own")
-	if got := brokerWant(t, brokerOpen(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:2 own"); !got[1].Tombstone || got[2].Key != "k" {
+	if got := wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:2 own"); !got[1].Tombstone || got[2].Key != "k" {
 		t.Errorf("got %+v", got)
 	}
 }
 
-func TestKafka_EndsTheOlderProducerButNotForGood(t *testing.T) {
-	o := kafkaOptions(kafkaStart(t))
-	old := brokerBegin(t, kafka.NewDestination, o)
+func TestKafka_FencesOlderProducerUntilItBeginsAgain(t *testing.T) {
+	o := kafkaOptions(startKafka(t))
+	old := beginDestination(t, kafka.NewDestination, o)
 	must(t, send(t, old, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)))
-	owner := brokerBegin(t, kafka.NewDestination, o)
-	brokerUnavailable(t, send(t, old, load.Checkpoint{}, brokerChange(t, 2, "t", `{}`)), "another producer")
+	owner := beginDestination(t, kafka.NewDestination, o)
+	wantUnavailable(t, send(t, old, load.Checkpoint{}, brokerChange(t, 2, "t", `{}`)), "another producer")
 	if report := old.Check(t.Context()); !report.Reachable { // Check does not fence the current producer
 		t.Fatal(report.Error)
 	}
@@ -90,32 +90,32 @@ func TestKafka_EndsTheOlderProducerButNotForGood(t *testing.T) {
 
 	_, err := old.Begin(t.Context(), 1) // the former owner does not know yet that it was replaced
 	must(t, err)
-	brokerUnavailable(t, send(t, owner, load.Checkpoint{}, brokerChange(t, 4, "t", `{}`)), "another producer")
+	wantUnavailable(t, send(t, owner, load.Checkpoint{}, brokerChange(t, 4, "t", `{}`)), "another producer")
 	_, err = owner.Begin(t.Context(), 2)
 	must(t, err)
 	must(t, send(t, owner, load.Checkpoint{}, brokerChange(t, 4, "t", `{}`), brokerChange(t, 5, "t", `{}`)))
-	brokerWant(t, brokerOpen(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:3 A:4 A:5")
+	wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:3 A:4 A:5")
 }
 
-func TestKafka_ShowsNothingOfARefusedBatch(t *testing.T) {
-	broker := kafkaStart(t)
+func TestKafka_RefusedBatchIsInvisible(t *testing.T) {
+	broker := startKafka(t)
 	must(t, broker.CreateTopic("small", 1, map[string]string{"max.message.bytes": "1000"}))
 	o := kafkaOptions(broker)
 	o.Targets = append(o.Targets, "absent")
-	d := brokerBegin(t, kafka.NewDestination, o)
-	_ = brokerRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`), brokerChange(t, 2, "small", `{"a":"`+strings.Repeat("x", 2000)+`"}`)), "max.message.bytes")
-	if r := brokerRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`), brokerChange(t, 4, "computed", `{}`)), "does not exist"); len(r.Changes) != 1 || r.Changes[1] == nil {
+	d := beginDestination(t, kafka.NewDestination, o)
+	_ = wantRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`), brokerChange(t, 2, "small", `{"a":"`+strings.Repeat("x", 2000)+`"}`)), "max.message.bytes")
+	if r := wantRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`), brokerChange(t, 4, "computed", `{}`)), "does not exist"); len(r.Changes) != 1 || r.Changes[1] == nil {
 		t.Errorf("got %+v", r)
 	}
-	brokerUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 5, "absent", `{}`)), `topic "absent" does not exist`)
+	wantUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 5, "absent", `{}`)), `topic "absent" does not exist`)
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 6, "t", `{}`)))
-	brokerWant(t, brokerOpen(t, kafka.NewConsumer, o, nil, "t"), "A:6")
+	wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:6")
 }
 
-func TestKafka_GoesOnAfterALostCommit(t *testing.T) {
-	broker := kafkaStart(t, kfake.AllowAutoTopicCreation(), kfake.DefaultNumPartitions(1))
+func TestKafka_ResumesAfterLostCommit(t *testing.T) {
+	broker := startKafka(t, kfake.AllowAutoTopicCreation(), kfake.DefaultNumPartitions(1))
 	o := kafkaOptions(broker)
-	d := brokerBegin(t, kafka.NewDestination, o)
+	d := beginDestination(t, kafka.NewDestination, o)
 	ctx, cancel := context.WithCancel(t.Context())
 	broker.ControlKey(kmsg.EndTxn.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
 		cancel()
@@ -123,20 +123,20 @@ func TestKafka_GoesOnAfterALostCommit(t *testing.T) {
 	})
 	r, err := d.Render(&load.Batch{Changes: []load.Change{brokerChange(t, 1, "created", `{}`)}})
 	must(t, err)
-	brokerUnavailable(t, d.Load(ctx, r, load.Checkpoint{}), "")
+	wantUnavailable(t, d.Load(ctx, r, load.Checkpoint{}), "")
 	must(t, d.Load(t.Context(), r, load.Checkpoint{}))
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, "created", `{}`)))
-	brokerWant(t, brokerOpen(t, kafka.NewConsumer, o, nil, "created"), "A:1 A:2")
+	wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "created"), "A:1 A:2")
 }
 
-func TestKafka_TellsOfAnOutage(t *testing.T) {
-	broker := kafkaStart(t)
+func TestKafka_ReportsOutage(t *testing.T) {
+	broker := startKafka(t)
 	o := kafkaOptions(broker, "transaction.timeout.ms=5000")
-	d, c := brokerBegin(t, kafka.NewDestination, o), brokerOpen(t, kafka.NewConsumer, o, nil, "t")
+	d, c := beginDestination(t, kafka.NewDestination, o), openConsumer(t, kafka.NewConsumer, o, nil, "t")
 	broker.Close()
-	brokerUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)), "")
+	wantUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)), "")
 	_, err := d.Begin(t.Context(), 1)
-	brokerUnavailable(t, err, "connect to Kafka")
+	wantUnavailable(t, err, "connect to Kafka")
 	outside.Await(t, "the consumer notices", func() error {
 		if _, err := c.Receive(t.Context()); err == nil {
 			return errors.New("it waits for messages")
@@ -145,38 +145,38 @@ func TestKafka_TellsOfAnOutage(t *testing.T) {
 	})
 }
 
-func TestKafka_ConsumerStartsWhereItShould(t *testing.T) {
-	broker := kafkaStart(t)
+func TestKafka_ConsumerStartOffset(t *testing.T) {
+	broker := startKafka(t)
 	produce := func(ids ...string) {
 		for _, id := range ids {
 			kcat(t, broker, "{}\n", "-P", "-H", "message-id="+id)
 		}
 	}
 	open := func(stored consume.Offsets, options ...string) consume.Consumer {
-		return brokerOpen(t, kafka.NewConsumer, kafkaOptions(broker, options...), map[string]consume.Offsets{"t": stored}, "t")
+		return openConsumer(t, kafka.NewConsumer, kafkaOptions(broker, options...), map[string]consume.Offsets{"t": stored}, "t")
 	}
 	produce("a", "b")
 	first := open(consume.Offsets{}, "group.id=g")
-	log := brokerWant(t, first, "a b")[0].Place.Log
+	log := wantMessages(t, first, "a b")[0].Place.Log
 	must(t, first.Acknowledge(t.Context()))
 	latest, restarted := open(consume.Offsets{}, "auto.offset.reset=latest"), open(consume.Offsets{Start: consume.Latest})
 	produce("c")
-	brokerWant(t, latest, "c")
-	brokerWant(t, restarted, "c")
-	brokerWant(t, open(consume.Offsets{}, "group.id=g"), "c")
-	brokerWant(t, open(consume.Offsets{Start: consume.Beginning}, "group.id=g", "auto.offset.reset=latest"), "a b c")
-	brokerWant(t, open(consume.Offsets{Log: log, Next: map[int32]int64{0: 1}}, "group.id=g"), "b c")
-	brokerWant(t, open(consume.Offsets{Log: "another", Next: map[int32]int64{0: 2}}), "a b c")
+	wantMessages(t, latest, "c")
+	wantMessages(t, restarted, "c")
+	wantMessages(t, open(consume.Offsets{}, "group.id=g"), "c")
+	wantMessages(t, open(consume.Offsets{Start: consume.Beginning}, "group.id=g", "auto.offset.reset=latest"), "a b c")
+	wantMessages(t, open(consume.Offsets{Log: log, Next: map[int32]int64{0: 1}}, "group.id=g"), "b c")
+	wantMessages(t, open(consume.Offsets{Log: "another", Next: map[int32]int64{0: 2}}), "a b c")
 
 	beyond := map[string]consume.Offsets{"t": {Log: log, Next: map[int32]int64{0: 9}}}
 	first.Close()
-	brokerUnavailable(t, first.Open(t.Context(), beyond), "has lost records")
+	wantUnavailable(t, first.Open(t.Context(), beyond), "has lost records")
 }
 
 // By default the client library would continue at another offset, and the sink would not report the
 // missing records.
 func TestKafka_ConsumerFailsWhenItsOffsetIsOutOfRange(t *testing.T) {
-	broker := kafkaStart(t)
+	broker := startKafka(t)
 	broker.ControlKey(kmsg.Fetch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		request := r.(*kmsg.FetchRequest)
 		response := request.ResponseKind().(*kmsg.FetchResponse)
@@ -187,17 +187,17 @@ func TestKafka_ConsumerFailsWhenItsOffsetIsOutOfRange(t *testing.T) {
 		}}
 		return response, nil, true
 	})
-	c := brokerOpen(t, kafka.NewConsumer, kafkaOptions(broker), nil, "t")
+	c := openConsumer(t, kafka.NewConsumer, kafkaOptions(broker), nil, "t")
 	_, err := c.Receive(t.Context()) // receives the marker for the start offset
 	must(t, err)
 	_, err = c.Receive(t.Context())
-	brokerUnavailable(t, err, "OFFSET_OUT_OF_RANGE")
+	wantUnavailable(t, err, "OFFSET_OUT_OF_RANGE")
 }
 
 func TestKafka_Check(t *testing.T) {
 	settings, certificate := brokerTLS()
 	mayRead := kfake.ACL{Resource: kmsg.ACLResourceTypeTopic, Name: "t", Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: kmsg.ACLOperationRead, Allow: true}
-	broker := kafkaStart(t, kfake.TLS(settings), kfake.EnableSASL(), kfake.EnableACLs(),
+	broker := startKafka(t, kfake.TLS(settings), kfake.EnableSASL(), kfake.EnableACLs(),
 		kfake.Superuser("SCRAM-SHA-512", "all", "hunter2"), kfake.Superuser("SCRAM-SHA-256", "too", "hunter2"), kfake.User("PLAIN", "reader", "hunter2", mayRead))
 	authority := "ssl.ca.pem=" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}))
 	as := func(mechanism, user string, more ...string) load.Options {
@@ -226,18 +226,18 @@ func TestKafka_Check(t *testing.T) {
 	f(o, "Outgoing.AllowLoopback")
 }
 
-func kafkaString(broker *kfake.Cluster) nodes.Object {
+func kafkaConnectionString(broker *kfake.Cluster) nodes.Object {
 	return nodes.Object{"BrokerType": "Kafka", "KafkaConnectionSettings": nodes.Object{"BootstrapServers": broker.ListenAddrs()[0]}}
 }
 
 // The messages have no IDs, so only their offsets prevent double counting.
-func TestKafka_SinkCountsThroughKills(t *testing.T) {
-	broker := kafkaStart(t)
+func TestKafka_SinkCountsOnceAcrossKills(t *testing.T) {
+	broker := startKafka(t)
 	must(t, broker.CreateTopic("three", 3, nil))
-	producer, err := kgo.NewClient(kgo.SeedBrokers(broker.ListenAddrs()...), kgo.Dialer(outside.OnlyHere().Dial), kgo.DefaultProduceTopic("three"))
+	producer, err := kgo.NewClient(kgo.SeedBrokers(broker.ListenAddrs()...), kgo.Dialer(outside.LoopbackOnly().Dial), kgo.DefaultProduceTopic("three"))
 	must(t, err)
 	defer producer.Close()
-	brokerCountsThroughKills(t, kafkaString(broker), "three", func(from, to int) {
+	testSinkCountsAcrossKills(t, kafkaConnectionString(broker), "three", func(from, to int) {
 		var records []*kgo.Record
 		for n := from; n <= to; n++ {
 			records = append(records, kgo.KeyStringRecord(fmt.Sprint(n), fmt.Sprintf(`{"N":%d}`, n)))
@@ -247,5 +247,5 @@ func TestKafka_SinkCountsThroughKills(t *testing.T) {
 }
 
 func TestKafka_RoundTrip(t *testing.T) {
-	brokerRoundTrip(t, kafkaString(kafkaStart(t)), "t")
+	testRoundTrip(t, kafkaConnectionString(startKafka(t)), "t")
 }

@@ -56,7 +56,7 @@ func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
 func TestParquet_ThroughNodes(t *testing.T) {
 	t.Parallel()
 	c, dir := startNodes(t), t.TempDir()
-	c.Until("the connection string is put", func() error {
+	c.WaitUntil("the connection string is put", func() error {
 		return c.Do(t.Context(), 0, "PUT admin/connection-strings", nodes.Object{"Name": "lake", "Type": "Olap", "LocalSettings": nodes.Object{"FolderPath": dir}}, nil)
 	})
 	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 1997, 1, 2), sqlOrderPut("orders/2", 1998, 3)), nil))

@@ -27,7 +27,7 @@ import (
 
 // epmdServer is Erlang's name server. If RabbitMQ started it, it would keep running after the
 // tests.
-var rabbitNames = outside.Server{Name: "epmd", Command: func(t *testing.T, dir, port string) *exec.Cmd {
+var epmdServer = outside.Server{Name: "epmd", Command: func(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
 	return outside.Unprivileged(t, dir, program(t, "epmd", nil, "-address", "127.0.0.1", "-port", port))
 }}
@@ -44,11 +44,11 @@ var rabbitServer = outside.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Com
 	}
 	free := outside.Listen(t)
 	must(t, free.Close())
-	_, between, _ := net.SplitHostPort(free.Addr().String())
-	_, names, _ := net.SplitHostPort(rabbitNames.Address(t))
+	_, distPort, _ := net.SplitHostPort(free.Addr().String())
+	_, epmdPort, _ := net.SplitHostPort(epmdServer.Address(t))
 	return outside.Unprivileged(t, dir, program(t, "rabbitmq-server", []string{
-		"HOME=" + dir, "ERL_INETRC=" + dir + "/inetrc", "ERL_EPMD_ADDRESS=127.0.0.1", "ERL_EPMD_PORT=" + names, "RABBITMQ_NODENAME=test@localhost",
-		"RABBITMQ_NODE_IP_ADDRESS=127.0.0.1", "RABBITMQ_NODE_PORT=" + port, "RABBITMQ_DIST_PORT=" + between,
+		"HOME=" + dir, "ERL_INETRC=" + dir + "/inetrc", "ERL_EPMD_ADDRESS=127.0.0.1", "ERL_EPMD_PORT=" + epmdPort, "RABBITMQ_NODENAME=test@localhost",
+		"RABBITMQ_NODE_IP_ADDRESS=127.0.0.1", "RABBITMQ_NODE_PORT=" + port, "RABBITMQ_DIST_PORT=" + distPort,
 		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=+sbwt none -kernel inet_dist_use_interface {127,0,0,1}", "RABBITMQ_CONF_ENV_FILE=" + dir + "/none",
 		"RABBITMQ_CONFIG_FILE=" + dir + "/rabbitmq.conf", "RABBITMQ_MNESIA_BASE=" + dir, "RABBITMQ_LOG_BASE=" + dir, "RABBITMQ_ENABLED_PLUGINS_FILE=" + dir + "/plugins",
 	}))
@@ -61,7 +61,9 @@ func rabbitChannel(t *testing.T) (ch *amqp.Channel, address string) {
 	address = rabbitServer.Address(t)
 	var conn *amqp.Connection
 	outside.Await(t, "RabbitMQ responds", func() (err error) {
-		conn, err = amqp.DialConfig("amqp://all:hunter2@"+address, amqp.Config{Dial: func(network, to string) (net.Conn, error) { return outside.OnlyHere().Dial(t.Context(), network, to) }})
+		conn, err = amqp.DialConfig("amqp://all:hunter2@"+address, amqp.Config{Dial: func(network, to string) (net.Conn, error) {
+			return outside.LoopbackOnly().Dial(t.Context(), network, to)
+		}})
 		return err
 	})
 	t.Cleanup(func() { conn.Close() })
@@ -87,7 +89,7 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 	ch, address := rabbitChannel(t)
 	name := newName()
 	o := rabbitOptions("amqp://all:hunter2@"+address, name)
-	d := brokerBegin(t, rabbitmq.NewDestination, o)
+	d := beginDestination(t, rabbitmq.NewDestination, o)
 	for range 2 {
 		must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, name, `{"a":1}`)))
 	}
@@ -98,29 +100,29 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`)))
 
 	// Unacknowledged messages are redelivered.
-	c := brokerOpen(t, rabbitmq.NewConsumer, o, nil, name)
-	brokerWant(t, c, "A:1 A:2")
+	c := openConsumer(t, rabbitmq.NewConsumer, o, nil, name)
+	wantMessages(t, c, "A:1 A:2")
 	c.Close()
 	must(t, c.Open(t.Context(), nil))
-	if m := brokerWant(t, c, "A:1 A:2")[0]; m.Source != o.Source || m.Headers["content-type"] != "application/json" {
+	if m := wantMessages(t, c, "A:1 A:2")[0]; m.Source != o.Source || m.Headers["content-type"] != "application/json" {
 		t.Errorf("got %+v", m)
 	}
 	must(t, c.Acknowledge(t.Context()))
 	c.Close()
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 3, name, `{}`)))
 	must(t, c.Open(t.Context(), nil))
-	brokerWant(t, c, "A:3")
+	wantMessages(t, c, "A:3")
 
 	_, err = ch.QueueDelete(name, false, false, false)
 	must(t, err)
 	_, err = c.Receive(t.Context())
-	brokerUnavailable(t, err, name)
+	wantUnavailable(t, err, name)
 	c.Close()
-	brokerUnavailable(t, c.Open(t.Context(), nil), "does not exist")
+	wantUnavailable(t, c.Open(t.Context(), nil), "does not exist")
 }
 
 // A queue that cannot be read must not make another queue of the script redeliver its messages.
-func TestRabbitMQ_ReturnsNoMessagesBecauseOfAnotherQueue(t *testing.T) {
+func TestRabbitMQ_FailingQueueCausesNoRedelivery(t *testing.T) {
 	ch, address := rabbitChannel(t)
 	stream := rabbitQueue(t, ch, amqp.Table{"x-queue-type": "stream"})
 	exclusive, deleted := rabbitQueue(t, ch, nil), rabbitQueue(t, ch, nil)
@@ -142,7 +144,7 @@ func TestRabbitMQ_ReturnsNoMessagesBecauseOfAnotherQueue(t *testing.T) {
 		c, err := rabbitmq.NewConsumer(consume.Options{Connection: o.Connection, Queues: []string{queue, other}, Node: o.Node})
 		must(t, err)
 		t.Cleanup(c.Close)
-		ctx, cancel := context.WithTimeout(t.Context(), outside.Patience)
+		ctx, cancel := context.WithTimeout(t.Context(), outside.WaitTimeout)
 		t.Cleanup(cancel)
 		err = c.Open(ctx, nil)
 		if other == deleted {
@@ -157,10 +159,10 @@ func TestRabbitMQ_ReturnsNoMessagesBecauseOfAnotherQueue(t *testing.T) {
 				must(t, c.Acknowledge(ctx))
 			}
 		}
-		brokerUnavailable(t, err, want)
+		wantUnavailable(t, err, want)
 		c.Close()
 
-		c = brokerOpen(t, rabbitmq.NewConsumer, o, nil, queue)
+		c = openConsumer(t, rabbitmq.NewConsumer, o, nil, queue)
 		for received < messages {
 			b, err := c.Receive(ctx)
 			if must(t, err); b.Redelivered {
@@ -178,10 +180,10 @@ func TestRabbitMQ_RefusesAStream(t *testing.T) {
 	c, err := rabbitmq.NewConsumer(consume.Options{Connection: o.Connection, Queues: []string{stream}, Node: o.Node})
 	must(t, err)
 	defer c.Close()
-	brokerUnavailable(t, c.Open(t.Context(), nil), "is a stream")
+	wantUnavailable(t, c.Open(t.Context(), nil), "is a stream")
 }
 
-func TestRabbitMQ_RefusesWhatItCannotDeliver(t *testing.T) {
+func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
 	ch, address := rabbitChannel(t)
 	exchange, queue, full := newName(), rabbitQueue(t, ch, nil), rabbitQueue(t, ch, amqp.Table{"x-max-length": 1, "x-overflow": "reject-publish"})
 	must(t, ch.ExchangeDeclare(exchange, "direct", true, false, false, false, nil))
@@ -193,42 +195,42 @@ func TestRabbitMQ_RefusesWhatItCannotDeliver(t *testing.T) {
 	}
 	o := rabbitOptions("amqp://all:hunter2@"+address, exchange, "absent")
 	o.Definition.SkipAutomaticQueueDeclaration = true
-	d := brokerBegin(t, rabbitmq.NewDestination, o)
+	d := beginDestination(t, rabbitmq.NewDestination, o)
 
 	changes := []load.Change{routed(1, exchange, "good", `{}`)}
 	for n := range 2500 { // more than can await their confirms at once
 		changes = append(changes, routed(100+n, exchange, "bad", `{}`))
 	}
-	if r := brokerRefused(t, send(t, d, load.Checkpoint{}, changes...), `no queue for the routing key "bad"`); !r.Loaded || len(r.Changes) != 2500 || r.Changes[0] != nil {
+	if r := wantRefused(t, send(t, d, load.Checkpoint{}, changes...), `no queue for the routing key "bad"`); !r.Loaded || len(r.Changes) != 2500 || r.Changes[0] != nil {
 		t.Errorf("%d are refused, loaded: %t", len(r.Changes), r.Loaded)
 	}
 	large := `{"a":"` + strings.Repeat("x", 100_000) + `"}`
-	if r := brokerRefused(t, send(t, d, load.Checkpoint{}, routed(2, exchange, "good", large), routed(3, exchange, "good", `{}`)), "takes 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
+	if r := wantRefused(t, send(t, d, load.Checkpoint{}, routed(2, exchange, "good", large), routed(3, exchange, "good", `{}`)), "takes 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
 		t.Errorf("got %+v", r)
 	}
-	_ = brokerRefused(t, send(t, d, load.Checkpoint{}, routed(4, "computed", "", `{}`)), `exchange "computed" does not exist`)
-	brokerUnavailable(t, send(t, d, load.Checkpoint{}, routed(5, "absent", "", `{}`)), `exchange "absent" does not exist`)
+	_ = wantRefused(t, send(t, d, load.Checkpoint{}, routed(4, "computed", "", `{}`)), `exchange "computed" does not exist`)
+	wantUnavailable(t, send(t, d, load.Checkpoint{}, routed(5, "absent", "", `{}`)), `exchange "absent" does not exist`)
 	if _, busy := errors.AsType[*load.BusyError](send(t, d, load.Checkpoint{}, routed(6, "", full, `{}`), routed(7, "", full, `{}`))); !busy {
 		t.Error("a full queue is not busy")
 	}
 	must(t, send(t, d, load.Checkpoint{}, routed(8, exchange, "good", `{}`)))
-	brokerWant(t, brokerOpen(t, rabbitmq.NewConsumer, o, nil, queue), "A:1 A:8")
+	wantMessages(t, openConsumer(t, rabbitmq.NewConsumer, o, nil, queue), "A:1 A:8")
 }
 
-func TestRabbitMQ_GoesOnAfterLostConfirmsAndOutages(t *testing.T) {
+func TestRabbitMQ_ResumesAfterLostConfirmsAndOutages(t *testing.T) {
 	_, address := rabbitChannel(t)
 	name, proxy := newName(), outside.NewProxy(t, address)
-	d := brokerBegin(t, rabbitmq.NewDestination, rabbitOptions("amqp://all:hunter2@"+proxy.Address, name))
+	d := beginDestination(t, rabbitmq.NewDestination, rabbitOptions("amqp://all:hunter2@"+proxy.Address, name))
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, name, `{}`)))
-	proxy.Next(outside.Cut{After: "lost confirm"})
-	brokerUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{"a":"lost confirm"}`)), "")
+	proxy.SetCut(outside.Cut{After: "lost confirm"})
+	wantUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{"a":"lost confirm"}`)), "")
 	proxy.SetDown(true)
 	_, err := d.Begin(t.Context(), 1)
-	brokerUnavailable(t, err, "connect to RabbitMQ")
+	wantUnavailable(t, err, "connect to RabbitMQ")
 	proxy.SetDown(false)
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`), brokerChange(t, 3, name, `{}`)))
-	c := brokerOpen(t, rabbitmq.NewConsumer, rabbitOptions("amqp://all:hunter2@"+address), nil, name)
-	if got := brokerIDs(brokerReceive(t, c, "A:3")); got != "A:1 A:2 A:2 A:3" && got != "A:1 A:2 A:3" {
+	c := openConsumer(t, rabbitmq.NewConsumer, rabbitOptions("amqp://all:hunter2@"+address), nil, name)
+	if got := messageIDs(receiveUntil(t, c, "A:3")); got != "A:1 A:2 A:2 A:3" && got != "A:1 A:2 A:3" {
 		t.Errorf("got %s", got)
 	}
 }
@@ -261,11 +263,11 @@ func TestRabbitMQ_Check(t *testing.T) {
 	c, err := rabbitmq.NewConsumer(consume.Options{Connection: rabbitOptions("amqp://none:hunter2@" + address).Connection, Queues: []string{name}, Node: testNode()})
 	must(t, err)
 	defer c.Close()
-	brokerUnavailable(t, c.Open(t.Context(), nil), "give it the read permission")
+	wantUnavailable(t, c.Open(t.Context(), nil), "give it the read permission")
 
 	settings, certificate := brokerTLS()
 	secured := tls.NewListener(outside.Listen(t), settings)
-	go rabbitPassOn(t, secured, address)
+	go proxyTLS(t, secured, address)
 	o = rabbitOptions("amqps://all:hunter2@" + secured.Addr().String())
 	f(o, "unknown authority")
 	o.RootCAs = x509.NewCertPool()
@@ -274,14 +276,14 @@ func TestRabbitMQ_Check(t *testing.T) {
 }
 
 // proxyTLS terminates TLS in front of the server.
-func rabbitPassOn(t *testing.T, from net.Listener, to string) {
+func proxyTLS(t *testing.T, from net.Listener, to string) {
 	t.Helper()
 	for {
 		client, err := from.Accept()
 		if err != nil {
 			return
 		}
-		server, err := outside.OnlyHere().Dial(t.Context(), "tcp", to)
+		server, err := outside.LoopbackOnly().Dial(t.Context(), "tcp", to)
 		if err != nil {
 			return
 		}
@@ -294,14 +296,14 @@ func rabbitPassOn(t *testing.T, from net.Listener, to string) {
 	}
 }
 
-func rabbitString(address string) nodes.Object {
+func rabbitConnectionString(address string) nodes.Object {
 	return nodes.Object{"BrokerType": "RabbitMq", "RabbitMqConnectionSettings": nodes.Object{"ConnectionString": "amqp://all:hunter2@" + address}}
 }
 
-func TestRabbitMQ_SinkCountsThroughKills(t *testing.T) {
+func TestRabbitMQ_SinkCountsOnceAcrossKills(t *testing.T) {
 	ch, address := rabbitChannel(t)
 	queue := rabbitQueue(t, ch, nil)
-	brokerCountsThroughKills(t, rabbitString(address), queue, func(from, to int) {
+	testSinkCountsAcrossKills(t, rabbitConnectionString(address), queue, func(from, to int) {
 		for n := from; n <= to; n++ {
 			must(t, ch.Publish("", queue, false, false, amqp.Publishing{MessageId: fmt.Sprint(n), Body: fmt.Appendf(nil, `{"N":%d}`, n)}))
 		}
@@ -310,5 +312,5 @@ func TestRabbitMQ_SinkCountsThroughKills(t *testing.T) {
 
 func TestRabbitMQ_RoundTrip(t *testing.T) {
 	ch, address := rabbitChannel(t)
-	brokerRoundTrip(t, rabbitString(address), rabbitQueue(t, ch, nil))
+	testRoundTrip(t, rabbitConnectionString(address), rabbitQueue(t, ch, nil))
 }

@@ -31,7 +31,7 @@ func TestSQL_CheckNamesWhatIsMissing(t *testing.T) {
 			}
 			return r
 		}
-		follow := func(texts ...string) {
+		runSuggested := func(texts ...string) {
 			t.Helper()
 			for _, statement := range regexp.MustCompile(`(CREATE|GRANT|ALTER) [^;]*`).FindAllString(strings.Join(texts, " "), -1) {
 				db.run(statement)
@@ -41,21 +41,21 @@ func TestSQL_CheckNamesWhatIsMissing(t *testing.T) {
 		f(db.options("items", "none"), load.Idempotent, "CREATE TABLE", "has no column", "does not exist")
 		o := db.options("orders", "log")
 		r := f(o, load.AtLeastOnce, "CREATE INDEX", "GRANT INSERT", "GRANT DELETE", "GRANT SELECT", "GRANT INSERT")
-		follow(r.Missing...)
+		runSuggested(r.Missing...)
 
 		without := db.owner(1, o)
 		if must(t, without.send("1", sqlChange(t, "1", "orders {}"))); without.resume.Guarantee != load.AtLeastOnce || without.begin() != "" {
 			t.Errorf("without the table, the task begins with %+v", without.resume)
 		}
-		follow(r.Note)
+		runSuggested(r.Note)
 		db.run("GRANT SELECT ON rookery_position TO NAME")
-		follow(f(o, load.ExactlyOnce, "", "GRANT INSERT", "GRANT UPDATE").Missing...)
+		runSuggested(f(o, load.ExactlyOnce, "", "GRANT INSERT", "GRANT UPDATE").Missing...)
 		f(o, load.ExactlyOnce, "")
 		db.want("SELECT id FROM orders", "1")
 		db.want("SELECT task FROM rookery_position")
 		if s == mariaServer {
 			db.run("ALTER TABLE log ENGINE = MyISAM")
-			follow(f(o, load.AtLeastOnce, "MyISAM cannot roll back").Note)
+			runSuggested(f(o, load.AtLeastOnce, "MyISAM cannot roll back").Note)
 			f(o, load.ExactlyOnce, "")
 		}
 	})

@@ -30,9 +30,9 @@ func TestSQL_SurvivesKilledOwners(t *testing.T) {
 			db := s.withTables(t, `CREATE TABLE orders (id varchar(99) PRIMARY KEY, value int CHECK (value >= 0));
 CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES orders (id)); CREATE TABLE log (id varchar(99), value int)`)
 			c := startNodes(t)
-			sqlDefine(t, c, db)
-			stop := sqlWrites(t, c)
-			grows := func() {
+			defineSQLTask(t, c, db)
+			stop := startSQLWrites(t, c)
+			awaitMoreRows := func() {
 				t.Helper()
 				count := func() int {
 					n, _ := strconv.Atoi(db.run("SELECT count(*) FROM log")[0])
@@ -47,7 +47,7 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 				})
 			}
 			for range 2 {
-				grows()
+				awaitMoreRows()
 				owner, term := sqlTaskOwner(t, c), db.run("SELECT term FROM rookery_position")
 				c.Kill(owner)
 				outside.Await(t, "another node takes over", func() error {
@@ -56,11 +56,11 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 					}
 					return nil
 				})
-				grows()
+				awaitMoreRows()
 				c.Restart(owner)
 			}
 			stop()
-			outside.Await(t, "the rows equal the documents", func() error { return sqlCompare(t.Context(), c, db) })
+			outside.Await(t, "the rows equal the documents", func() error { return compareSQLRows(t.Context(), c, db) })
 			t.Logf("%s insert-only rows", db.run("SELECT count(*) FROM log")[0])
 			outside.Await(t, "the refused document is listed", func() error {
 				var list struct{ Results []struct{ ID, Step string } }
@@ -77,10 +77,10 @@ func sqlOrderPut(id string, value int, values ...int) nodes.Object {
 	return nodes.Put(id, nodes.Object{"Value": value, "Values": append([]int{}, values...), "@metadata": nodes.Object{"@collection": "Orders"}})
 }
 
-func sqlDefine(t *testing.T, c *nodes.Cluster, db *sqlDatabase) {
+func defineSQLTask(t *testing.T, c *nodes.Cluster, db *sqlDatabase) {
 	t.Helper()
 	// retried, because the request needs the newest cluster version
-	c.Until("the connection string is put", func() error {
+	c.WaitUntil("the connection string is put", func() error {
 		return c.Do(t.Context(), 0, "PUT admin/connection-strings", nodes.Object{"Name": "dw", "Type": "Sql", "FactoryName": db.factory, "ConnectionString": db.connectionString()}, nil)
 	})
 	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/0", 1), sqlOrderPut("bad/1", -1), sqlOrderPut("orders/1", 1)), nil))
@@ -92,7 +92,7 @@ func sqlDefine(t *testing.T, c *nodes.Cluster, db *sqlDatabase) {
 
 // startSQLWrites writes to all nodes in turn, using separate documents for each node. Failed
 // requests are not retried.
-func sqlWrites(t *testing.T, c *nodes.Cluster) (stop func()) {
+func startSQLWrites(t *testing.T, c *nodes.Cluster) (stop func()) {
 	t.Helper()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
@@ -121,7 +121,7 @@ func sqlWrites(t *testing.T, c *nodes.Cluster) (stop func()) {
 
 func sqlTaskOwner(t *testing.T, c *nodes.Cluster) (owner int) {
 	t.Helper()
-	c.Until("the task has an owner", func() error {
+	c.WaitUntil("the task has an owner", func() error {
 		var stats struct{ Results []struct{ Owner string } }
 		if err := c.Do(t.Context(), 0, "GET etl/stats?name=dw", nil, &stats); err != nil || len(stats.Results) != 1 || stats.Results[0].Owner == "" {
 			return fmt.Errorf("%v, %w", stats, err)
@@ -134,7 +134,7 @@ func sqlTaskOwner(t *testing.T, c *nodes.Cluster) (owner int) {
 
 // compareSQLRows computes the script's rows from the documents of each node, and compares them with
 // the tables.
-func sqlCompare(ctx context.Context, c *nodes.Cluster, db *sqlDatabase) error {
+func compareSQLRows(ctx context.Context, c *nodes.Cluster, db *sqlDatabase) error {
 	got := db.run("SELECT 'orders', id, value FROM orders UNION ALL SELECT 'items', id, value FROM items UNION ALL SELECT 'log', id, value FROM log")
 	slices.Sort(got)
 	for node := range nodes.Count {

@@ -34,27 +34,27 @@ const sqlPassword = "not a; real 'secret"
 // sqlServer describes a test server: PostgreSQL or MariaDB.
 type sqlServer struct {
 	*outside.Server
-	driver        load.Driver
-	factory       string
-	plain, commit string // the SSL Mode that disables TLS, and the bytes of a COMMIT on the wire
+	driver                   load.Driver
+	factory                  string
+	sslModeOff, commitMarker string // the SSL Mode that disables TLS, and the bytes of a COMMIT on the wire
 	// admin connects as the superuser. The function that it returns runs statements, and returns
 	// the rows of the last one, with values separated by "|".
 	admin func(t *testing.T, address, database string) func(text string) ([]string, error)
 	// a database that always exists, and the format string that creates a user from a name and a
 	// password
-	system, account string
+	systemDatabase, createUserSQL string
 }
 
 var (
 	postgresServer = &sqlServer{
 		Server: &outside.Server{Name: "PostgreSQL", Prepare: postgresPrepare, Command: postgresCommand, Signal: os.Interrupt},
-		driver: postgres.New, factory: "Npgsql", plain: "Disable", commit: "COMMIT\x00",
-		admin: postgresAdmin, system: "postgres", account: "CREATE USER %s PASSWORD '%s'",
+		driver: postgres.New, factory: "Npgsql", sslModeOff: "Disable", commitMarker: "COMMIT\x00",
+		admin: postgresAdmin, systemDatabase: "postgres", createUserSQL: "CREATE USER %s PASSWORD '%s'",
 	}
 	mariaServer = &sqlServer{
 		Server: &outside.Server{Name: "MariaDB", Prepare: mariaPrepare, Command: mariaCommand},
-		driver: mysql.New, factory: "MySqlConnector.MySqlConnectorFactory", plain: "None", commit: "COMMIT",
-		admin: mariaAdmin, system: "mysql", account: "CREATE USER %s IDENTIFIED BY '%s'",
+		driver: mysql.New, factory: "MySqlConnector.MySqlConnectorFactory", sslModeOff: "None", commitMarker: "COMMIT",
+		admin: mariaAdmin, systemDatabase: "mysql", createUserSQL: "CREATE USER %s IDENTIFIED BY '%s'",
 	}
 )
 
@@ -71,7 +71,7 @@ func newSQLIdentity() (certificate, key string) {
 }
 
 // writeServerFile writes a file that is owned by the server's user.
-func sqlWrite(t *testing.T, dir, name, text string) {
+func writeServerFile(t *testing.T, dir, name, text string) {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", `umask 077; cat >"$0"`, name)
 	cmd.Stdin = strings.NewReader(text)
@@ -82,9 +82,9 @@ func postgresPrepare(t *testing.T, dir string) {
 	t.Helper()
 	runToEnd(t, outside.Unprivileged(t, dir, program(t, "initdb", nil, "-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync", "-A", "trust")))
 	certificate, key := sqlIdentity()
-	sqlWrite(t, dir, "data/server.crt", certificate)
-	sqlWrite(t, dir, "data/server.key", key)
-	sqlWrite(t, dir, "data/pg_hba.conf", "host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n")
+	writeServerFile(t, dir, "data/server.crt", certificate)
+	writeServerFile(t, dir, "data/server.key", key)
+	writeServerFile(t, dir, "data/pg_hba.conf", "host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n")
 }
 
 func postgresCommand(t *testing.T, dir, port string) *exec.Cmd {
@@ -96,7 +96,7 @@ func postgresAdmin(t *testing.T, address, database string) func(string) ([]strin
 	t.Helper()
 	config, err := pgconn.ParseConfig("postgres://postgres@" + address + "/" + database + "?sslmode=disable&timezone=UTC")
 	must(t, err)
-	config.DialFunc = outside.OnlyHere().Dial
+	config.DialFunc = outside.LoopbackOnly().Dial
 	var conn *pgconn.PgConn
 	outside.Await(t, "PostgreSQL is ready", func() (err error) {
 		conn, err = pgconn.ConnectConfig(t.Context(), config)
@@ -109,13 +109,13 @@ func postgresAdmin(t *testing.T, address, database string) func(string) ([]strin
 			return nil, err
 		}
 		for _, values := range results[len(results)-1].Rows {
-			rows = append(rows, sqlLine(values))
+			rows = append(rows, formatSQLRow(values))
 		}
 		return rows, nil
 	}
 }
 
-func sqlLine(values [][]byte) string {
+func formatSQLRow(values [][]byte) string {
 	texts := make([]string, len(values))
 	for i, v := range values {
 		if texts[i] = string(v); v == nil {
@@ -129,8 +129,8 @@ func mariaPrepare(t *testing.T, dir string) {
 	t.Helper()
 	runToEnd(t, outside.Unprivileged(t, dir, program(t, "mariadb-install-db", nil, "--no-defaults", "--datadir="+dir+"/data", "--auth-root-authentication-method=normal", "--skip-test-db")))
 	certificate, key := sqlIdentity()
-	sqlWrite(t, dir, "server.crt", certificate)
-	sqlWrite(t, dir, "server.key", key)
+	writeServerFile(t, dir, "server.crt", certificate)
+	writeServerFile(t, dir, "server.key", key)
 }
 
 // mariaCommand starts the server with the laxest settings, which an ETL task has to override.
@@ -144,7 +144,7 @@ func mariaCommand(t *testing.T, dir, port string) *exec.Cmd {
 func mariaAdmin(t *testing.T, address, database string) func(string) ([]string, error) {
 	t.Helper()
 	config := mysqldriver.NewConfig()
-	config.User, config.Addr, config.DBName, config.MultiStatements, config.DialFunc = "root", address, database, true, outside.OnlyHere().Dial
+	config.User, config.Addr, config.DBName, config.MultiStatements, config.DialFunc = "root", address, database, true, outside.LoopbackOnly().Dial
 	config.Params = map[string]string{"time_zone": "'+00:00'"}
 	connector, err := mysqldriver.NewConnector(config)
 	must(t, err)
@@ -171,7 +171,7 @@ func mariaAdmin(t *testing.T, address, database string) func(string) ([]string, 
 			if err := rows.Scan(into...); err != nil {
 				return nil, err
 			}
-			all = append(all, sqlLine(values))
+			all = append(all, formatSQLRow(values))
 		}
 		return all, rows.Err()
 	}
@@ -190,9 +190,9 @@ type sqlDatabase struct {
 func (s *sqlServer) newDatabase(t *testing.T) *sqlDatabase {
 	t.Helper()
 	needServers(t)
-	db := &sqlDatabase{sqlServer: s, t: t, name: newName(), proxy: outside.NewProxy(t, s.Address(t)), query: s.admin(t, s.Address(t), s.system)}
+	db := &sqlDatabase{sqlServer: s, t: t, name: newName(), proxy: outside.NewProxy(t, s.Address(t)), query: s.admin(t, s.Address(t), s.systemDatabase)}
 	db.run("CREATE DATABASE " + db.name)
-	db.run(fmt.Sprintf(s.account, db.name, strings.ReplaceAll(sqlPassword, "'", "''")))
+	db.run(fmt.Sprintf(s.createUserSQL, db.name, strings.ReplaceAll(sqlPassword, "'", "''")))
 	db.query = s.admin(t, s.Address(t), db.name)
 	return db
 }
@@ -243,7 +243,7 @@ func (db *sqlDatabase) want(query string, want ...string) {
 
 func (db *sqlDatabase) connectionString() string {
 	host, port, _ := net.SplitHostPort(db.proxy.Address)
-	return fmt.Sprintf("Host=%s;Port=%s;Database=%s;Username=%[3]s;Password=%s;SSL Mode=%s", host, port, db.name, connection.Quote(sqlPassword), db.plain)
+	return fmt.Sprintf("Host=%s;Port=%s;Database=%s;Username=%[3]s;Password=%s;SSL Mode=%s", host, port, db.name, connection.Quote(sqlPassword), db.sslModeOff)
 }
 
 // options returns options that declare tables with the ID column "id". Tables whose names start
@@ -268,14 +268,14 @@ func (db *sqlDatabase) open(o load.Options) load.Destination {
 // sqlOwner acts as an owner of the task, and numbers its batches.
 type sqlOwner struct {
 	load.Destination
-	t      *testing.T
-	at     load.Checkpoint
-	resume load.Resume
+	t          *testing.T
+	checkpoint load.Checkpoint
+	resume     load.Resume
 }
 
 func (db *sqlDatabase) owner(term uint64, o load.Options) *sqlOwner {
 	db.t.Helper()
-	owner := &sqlOwner{Destination: db.open(o), t: db.t, at: load.Checkpoint{Term: term}}
+	owner := &sqlOwner{Destination: db.open(o), t: db.t, checkpoint: load.Checkpoint{Term: term}}
 	owner.begin()
 	return owner
 }
@@ -283,15 +283,15 @@ func (db *sqlDatabase) owner(term uint64, o load.Options) *sqlOwner {
 func (o *sqlOwner) begin() (position string) {
 	o.t.Helper()
 	var err error
-	o.resume, err = o.Begin(o.t.Context(), o.at.Term)
+	o.resume, err = o.Begin(o.t.Context(), o.checkpoint.Term)
 	must(o.t, err)
 	return o.resume.Position
 }
 
 func (o *sqlOwner) send(position string, changes ...load.Change) error {
 	o.t.Helper()
-	o.at.Number, o.at.Position = o.at.Number+1, position
-	return send(o.t, o, o.at, changes...)
+	o.checkpoint.Number, o.checkpoint.Position = o.checkpoint.Number+1, position
+	return send(o.t, o, o.checkpoint, changes...)
 }
 
 // sqlChange returns a change with the given rows, each written as in `orders {"total":1}`.

@@ -30,7 +30,7 @@ func (s *sqlServer) shop(t *testing.T) (*sqlDatabase, load.Options) {
 	return db, db.options("orders", "items", "log")
 }
 
-func sqlWantWait(t *testing.T, err error, text string) {
+func wantRetryable(t *testing.T, err error, text string) {
 	t.Helper()
 	if _, refused := errors.AsType[*load.RefusedError](err); err == nil || refused || errors.Is(err, load.ErrFenced) || !strings.Contains(err.Error(), text) {
 		t.Fatalf("got %T %v, want an error that makes the task wait, with %q", err, err, text)
@@ -69,12 +69,12 @@ func TestSQL_ReplacesRows(t *testing.T) {
 	})
 }
 
-func TestSQL_ShutsOutFormerOwners(t *testing.T) {
+func TestSQL_FencesFormerOwners(t *testing.T) {
 	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.shop(t)
 		a := db.owner(1, o)
 		must(t, a.send("1", sqlOrder(t, "o/1", 1)))
-		sqlWantWait(t, send(t, a, a.at, sqlOrder(t, "o/1", 1)), "rookery_position") // the same batch again
+		wantRetryable(t, send(t, a, a.checkpoint, sqlOrder(t, "o/1", 1)), "rookery_position") // the same batch again
 		must(t, db.owner(2, o).send("2", sqlOrder(t, "o/1", 2)))
 		if err := a.send("old", sqlOrder(t, "o/1", 1)); !errors.Is(err, load.ErrFenced) {
 			t.Errorf("the former owner loads: %v", err)
@@ -88,7 +88,7 @@ func TestSQL_ShutsOutFormerOwners(t *testing.T) {
 }
 
 // Every transform finds that the table rookery_position is missing, and they race to create it.
-func TestSQL_TransformsBeginAtOnce(t *testing.T) {
+func TestSQL_TransformsBeginConcurrently(t *testing.T) {
 	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.shop(t)
 		var all sync.WaitGroup
@@ -124,7 +124,7 @@ func TestSQL_TakesOverFromAFrozenOwner(t *testing.T) {
 			return err
 		})
 		close(thawed)
-		sqlWantWait(t, <-done, "")
+		wantRetryable(t, <-done, "")
 		db.want("SELECT id FROM log")
 	})
 }
@@ -133,20 +133,20 @@ func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
 	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.shop(t)
 		a := db.owner(1, o)
-		db.proxy.Next(outside.Cut{})
+		db.proxy.SetCut(outside.Cut{})
 		must(t, a.send("0", sqlOrder(t, "o/1", 0)))
-		turns, _ := db.proxy.Next(outside.Cut{After: s.commit})
-		sqlWantWait(t, a.send("1", sqlOrder(t, "o/1", 1)), "commit")
+		turns, _ := db.proxy.SetCut(outside.Cut{After: s.commitMarker})
+		wantRetryable(t, a.send("1", sqlOrder(t, "o/1", 1)), "commit")
 		if got := a.begin(); got != "1" {
 			t.Fatalf("after a commit whose response was lost, the position is %q", got)
 		}
 		want := []string{"0", "1"}
 		for turn := range turns {
 			position, change := fmt.Sprint(2+turn), sqlOrder(t, "o/1", 2+turn)
-			db.proxy.Next(outside.Cut{Turn: turn + 1})
+			db.proxy.SetCut(outside.Cut{Turn: turn + 1})
 			if err := a.send(position, change); err != nil {
-				sqlWantWait(t, err, "")
-				if db.proxy.Next(outside.Cut{}); a.begin() != position {
+				wantRetryable(t, err, "")
+				if db.proxy.SetCut(outside.Cut{}); a.begin() != position {
 					must(t, a.send(position, change))
 				}
 			}
@@ -156,7 +156,7 @@ func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
 	})
 }
 
-func TestSQL_WaitsForWhatIsNoDocumentsFault(t *testing.T) {
+func TestSQL_RetriesErrorsNotCausedByDocuments(t *testing.T) {
 	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.shop(t)
 		a, order := db.owner(1, o), sqlOrder(t, "o/1", 1)
@@ -164,20 +164,20 @@ func TestSQL_WaitsForWhatIsNoDocumentsFault(t *testing.T) {
 		db.proxy.SetDown(false)
 		must(t, a.send("1")) // an idle connection was dropped
 		db.proxy.SetDown(true)
-		sqlWantWait(t, a.send("2", order), "connect to 127.0.0.1")
+		wantRetryable(t, a.send("2", order), "connect to 127.0.0.1")
 		db.proxy.SetDown(false)
 		a.begin()
 		db.proxy.SetDown(true)
 		db.proxy.SetDown(false)
 		db.run("UPDATE rookery_position SET position = 'older'")
-		sqlWantWait(t, a.send("2", order), "has changed since the last batch")
+		wantRetryable(t, a.send("2", order), "has changed since the last batch")
 		db.run("UPDATE rookery_position SET position = '1'")
 
 		f := func(breaks, repairs, text string) {
 			t.Helper()
 			a.begin()
 			db.run(breaks)
-			sqlWantWait(t, a.send("2", order), text)
+			wantRetryable(t, a.send("2", order), text)
 			db.run(repairs)
 		}
 		f("ALTER TABLE log RENAME TO gone", "ALTER TABLE gone RENAME TO log", "does not exist")
@@ -186,13 +186,13 @@ func TestSQL_WaitsForWhatIsNoDocumentsFault(t *testing.T) {
 			f("REVOKE INSERT ON log FROM NAME", "GRANT INSERT ON log TO NAME", "permission denied")
 		}
 		o.Definition.CommandTimeout = new(1)
-		hasty := db.open(o)
+		shortTimeout := db.open(o)
 		outside.Await(t, "the task begins", func() error {
-			_, err := hasty.Begin(t.Context(), 1)
+			_, err := shortTimeout.Begin(t.Context(), 1)
 			return err
 		})
 		db.run(s.either("BEGIN; LOCK TABLE log", "LOCK TABLES log WRITE"))
-		if err := send(t, hasty, load.Checkpoint{Term: 1, Number: 1}, order); !errors.As(err, new(*load.BusyError)) {
+		if err := send(t, shortTimeout, load.Checkpoint{Term: 1, Number: 1}, order); !errors.As(err, new(*load.BusyError)) {
 			t.Errorf("blocked by a lock: %v", err)
 		}
 		db.run(s.either("ROLLBACK", "UNLOCK TABLES"))
@@ -287,10 +287,10 @@ func TestSQL_SendsAttachments(t *testing.T) {
 	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db := s.withTables(t, "CREATE TABLE files (id text, content "+s.either("bytea", "longblob")+")")
 		a := db.owner(1, db.options("files"))
-		f := func(content string, gone error) error {
+		f := func(content string, openErr error) error {
 			c := sqlChange(t, "1", `files {"content":null}`)
 			c.Rows[0].Blobs = map[string]load.Attachment{"content": {Size: int64(len(content)), Open: func() (io.ReadCloser, error) {
-				return io.NopCloser(strings.NewReader(content)), gone
+				return io.NopCloser(strings.NewReader(content)), openErr
 			}}}
 			return a.send("", c)
 		}
@@ -307,7 +307,7 @@ func TestSQL_SendsAttachments(t *testing.T) {
 	})
 }
 
-func TestSQL_ComparesIDsAsDocumentsDo(t *testing.T) {
+func TestSQL_ComparesIDsLikeDocumentIDs(t *testing.T) {
 	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db := s.withTables(t, s.either("CREATE EXTENSION citext; CREATE TABLE v (id citext, n int)", "CREATE TABLE v (id varchar(99), n int, KEY (id))"))
 		a := db.owner(1, db.options("v"))

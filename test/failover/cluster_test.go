@@ -38,11 +38,11 @@ const (
 
 // testCluster is a cluster with the database "shop" on the nodes a, b and c, in that order of
 // preference. It also serves as the client's http.RoundTripper.
-type nodes struct {
+type testCluster struct {
 	t        *testing.T
 	links    clustertest.Network
 	handlers map[string]http.Handler
-	machines map[string]*machine
+	nodes    map[string]*testNode
 	store    *client.Store
 	settings []string // in addition to the settings of all tests
 
@@ -51,7 +51,7 @@ type nodes struct {
 }
 
 // testNode is a server with its disk, which outlives restarts.
-type machine struct {
+type testNode struct {
 	*server.Server
 	disk   *memfs.FS
 	faults *errorfs.FS
@@ -61,19 +61,19 @@ type machine struct {
 
 // newCluster starts a cluster in which every node has the document accounts/1. The test must run in
 // a synctest bubble.
-func newCluster(t *testing.T) *nodes {
+func newCluster(t *testing.T) *testCluster {
 	t.Helper()
-	c := &nodes{t: t, handlers: map[string]http.Handler{}, machines: map[string]*machine{}, faults: map[string]fault{}}
+	c := &testCluster{t: t, handlers: map[string]http.Handler{}, nodes: map[string]*testNode{}, faults: map[string]fault{}}
 	first := c.start(hosts[0])
 	for _, host := range hosts[1:] {
 		c.start(host)
 		_, err := first.Membership().ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host}})
 		must(t, err)
 	}
-	c.settle()
-	c.ask("a", "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop","Topology":{"Members":["A","B","C"]}}`)
-	c.ask("a", "PUT", "/databases/shop/docs?id=accounts/1", `{"Balance":0,"@metadata":{"@collection":"Accounts"}}`)
-	c.settle()
+	c.healAndSettle()
+	c.mustDo("a", "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop","Topology":{"Members":["A","B","C"]}}`)
+	c.mustDo("a", "PUT", "/databases/shop/docs?id=accounts/1", `{"Balance":0,"@metadata":{"@collection":"Accounts"}}`)
+	c.healAndSettle()
 	var err error
 	c.store, err = client.Open(t.Context(), client.Config{URLs: []string{"http://c"}, Database: "shop", HTTPClient: &http.Client{Transport: c}})
 	must(t, err)
@@ -81,14 +81,14 @@ func newCluster(t *testing.T) *nodes {
 	return c
 }
 
-func (c *nodes) start(host string) *server.Server {
+func (c *testCluster) start(host string) *server.Server {
 	cfg, _, err := config.Parse(append([]string{"--DataDir=data", "--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"}, c.settings...), nil, nil)
 	must(c.t, err)
 	port, log := c.links.Join(host), slog.New(slog.DiscardHandler)
-	m := c.machines[host]
+	m := c.nodes[host]
 	if m == nil {
-		m = &machine{disk: memfs.New(memfs.WithoutCrashes())}
-		m.faults, c.machines[host] = errorfs.New(m.disk), m
+		m = &testNode{disk: memfs.New(memfs.WithoutCrashes())}
+		m.faults, c.nodes[host] = errorfs.New(m.disk), m
 	}
 	m.starts++
 	s, err := server.Open(server.Options{
@@ -104,22 +104,22 @@ func (c *nodes) start(host string) *server.Server {
 	return s
 }
 
-func (c *nodes) set(host string, f fault) {
+func (c *testCluster) setFault(host string, f fault) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.faults[host] = f
 }
 
 // healAndSettle removes all faults, and gives the nodes and the client time to notice.
-func (c *nodes) settle() {
+func (c *testCluster) healAndSettle() {
 	for _, host := range hosts {
-		c.set(host, healthy)
+		c.setFault(host, healthy)
 	}
 	c.links.HealAll()
 	<-time.After(10 * time.Second)
 }
 
-func (c *nodes) RoundTrip(req *http.Request) (*http.Response, error) {
+func (c *testCluster) RoundTrip(req *http.Request) (*http.Response, error) {
 	host := req.URL.Host
 	c.mu.Lock()
 	f := c.faults[host]
@@ -146,13 +146,13 @@ func (c *nodes) RoundTrip(req *http.Request) (*http.Response, error) {
 		return w.Result(), nil
 	}
 	<-time.After(10 * time.Millisecond)
-	c.set(host, map[fault]fault{crashes: down, resets: healthy}[f])
+	c.setFault(host, map[fault]fault{crashes: down, resets: healthy}[f])
 	return nil, &net.OpError{Op: "read", Err: syscall.ECONNRESET}
 }
 
 // mustDo sends a request directly to a node, bypassing all faults, and returns the response body.
 // It fails the test on an error status.
-func (c *nodes) ask(host, method, path, body string) string {
+func (c *testCluster) mustDo(host, method, path, body string) string {
 	c.t.Helper()
 	w := httptest.NewRecorder()
 	c.handlers[host].ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), method, "http://"+host+path, strings.NewReader(body)))
@@ -164,11 +164,11 @@ func (c *nodes) ask(host, method, path, body string) string {
 
 // wantEverywhere heals the cluster, and checks that every node's response to a GET of path contains
 // want.
-func (c *nodes) wantEverywhere(path, want string) {
+func (c *testCluster) wantEverywhere(path, want string) {
 	c.t.Helper()
-	c.settle()
+	c.healAndSettle()
 	for _, host := range hosts {
-		if got := c.ask(host, "GET", "/databases/shop"+path, ""); !strings.Contains(got, want) {
+		if got := c.mustDo(host, "GET", "/databases/shop"+path, ""); !strings.Contains(got, want) {
 			c.t.Errorf("node %s has %s, want %s", host, got, want)
 		}
 	}

@@ -12,19 +12,19 @@ const (
 	solver = "/admin/replication/conflicts/solver?name=shop"
 )
 
-func (c *nodes) setBalance(host string, n int) {
-	c.ask(host, "PUT", shop+firstAccount, fmt.Sprintf(`{"Balance":%d,"@metadata":{"@collection":"Accounts"}}`, n))
+func (c *testCluster) setBalance(host string, n int) {
+	c.mustDo(host, "PUT", shop+firstAccount, fmt.Sprintf(`{"Balance":%d,"@metadata":{"@collection":"Accounts"}}`, n))
 }
 
 func TestConflict_AScriptMergesThreeVersionsWithAttachments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.ask("a", "POST", solver, `{"ResolveByCollection":{"Accounts":{"Script":"return {Balance: docs.reduce((all, d) => all | d.Balance, 0)};"}}}`)
-		c.settle()
+		c.mustDo("a", "POST", solver, `{"ResolveByCollection":{"Accounts":{"Script":"return {Balance: docs.reduce((all, d) => all | d.Balance, 0)};"}}}`)
+		c.healAndSettle()
 		for i, host := range hosts {
 			c.links.Cut(host)
 			c.setBalance(host, 1<<i)
-			c.ask(host, "PUT", shop+"/attachments?id=accounts/1&name="+host, "from "+host)
+			c.mustDo(host, "PUT", shop+"/attachments?id=accounts/1&name="+host, "from "+host)
 		}
 		c.wantEverywhere(firstAccount, `"Balance":7,`)
 		c.wantEverywhere(firstAccount, `"@collection":"Accounts"`)
@@ -34,17 +34,17 @@ func TestConflict_AScriptMergesThreeVersionsWithAttachments(t *testing.T) {
 	})
 }
 
-func TestConflict_ADeleteThatIsOverruledTakesNoAttachment(t *testing.T) {
+func TestConflict_OverruledDeleteKeepsAttachments(t *testing.T) {
 	for _, resolver := range hosts {
 		synctest.Test(t, func(t *testing.T) {
 			const photo = "/attachments?id=accounts/1&name=photo"
 			c := newCluster(t)
-			c.ask("a", "POST", solver, `{"ResolveToLatest":false}`)
-			c.ask("a", "PUT", shop+photo, "smile")
-			c.settle()
+			c.mustDo("a", "POST", solver, `{"ResolveToLatest":false}`)
+			c.mustDo("a", "PUT", shop+photo, "smile")
+			c.healAndSettle()
 			c.links.Cut("a")
 			c.setBalance("b", 1)
-			c.ask("a", "DELETE", shop+firstAccount, "")
+			c.mustDo("a", "DELETE", shop+firstAccount, "")
 			c.wantEverywhere("/replication/conflicts", `"TotalResults":2`)
 			c.setBalance(resolver, 2)
 			c.wantEverywhere(photo, "smile")
@@ -52,7 +52,7 @@ func TestConflict_ADeleteThatIsOverruledTakesNoAttachment(t *testing.T) {
 	}
 }
 
-func TestConflict_AStormLeavesABoundedNumberOfRevisions(t *testing.T) {
+func TestConflict_RevisionsAreBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes more than a thousand conflicts")
 	}

@@ -13,13 +13,13 @@ import (
 )
 
 // isolate cuts a node off from the others, and gives all nodes time to notice.
-func (c *nodes) isolate(host string) {
+func (c *testCluster) isolate(host string) {
 	c.links.Cut(host)
 	<-time.After(30 * time.Second)
 }
 
 // wantResponse sends a request, and checks the response status and that the body contains text.
-func (c *nodes) wantResponse(host, request, body string, status int, text string) {
+func (c *testCluster) wantResponse(host, request, body string, status int, text string) {
 	c.t.Helper()
 	method, path, _ := strings.Cut(request, " ")
 	w := httptest.NewRecorder()
@@ -29,15 +29,15 @@ func (c *nodes) wantResponse(host, request, body string, status int, text string
 	}
 }
 
-func TestCutOff_QueriesScanAndSaySo(t *testing.T) {
+func TestCutOff_QueriesScanAndWarn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		f := func(want, wantWarnings int) {
 			t.Helper()
 			var warnings []string
-			begun := time.Now()
+			began := time.Now()
 			all, err := client.All(client.Query[account](t.Context(), c.store.Session(), "from Accounts where Balance >= 0", client.Warnings(&warnings)))
-			if took := time.Since(begun); err != nil || len(all) != want || len(warnings) != wantWarnings || took >= time.Second {
+			if took := time.Since(began); err != nil || len(all) != want || len(warnings) != wantWarnings || took >= time.Second {
 				t.Errorf("%d results after %v with warnings %q, %v; want %d at once with %d", len(all), took, warnings, err, want, wantWarnings)
 			}
 		}
@@ -50,15 +50,15 @@ func TestCutOff_QueriesScanAndSaySo(t *testing.T) {
 	})
 }
 
-func TestCutOff_RefusesWhatNeedsTheCluster(t *testing.T) {
+func TestCutOff_RefusesRequestsThatNeedAQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.isolate("a")
 		f := func(request, body string) {
 			t.Helper()
-			begun := time.Now()
+			began := time.Now()
 			c.wantResponse("a", request, body, http.StatusServiceUnavailable, "nodes B, C are unreachable")
-			if took := time.Since(begun); took > 4*time.Second {
+			if took := time.Since(began); took > 4*time.Second {
 				t.Errorf("%s was refused after %v", request, took)
 			}
 		}
@@ -80,11 +80,11 @@ func TestCutOff_CachedQueriesDoNotMatchOnAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.isolate("a")
-		c.ask("a", "PUT", "/databases/shop/docs?id=accounts/1", `{"Balance":1,"@metadata":{"@collection":"Accounts"}}`)
-		c.ask("b", "PUT", "/databases/shop/docs?id=accounts/1", `{"Balance":2,"@metadata":{"@collection":"Accounts"}}`)
+		c.mustDo("a", "PUT", "/databases/shop/docs?id=accounts/1", `{"Balance":1,"@metadata":{"@collection":"Accounts"}}`)
+		c.mustDo("b", "PUT", "/databases/shop/docs?id=accounts/1", `{"Balance":2,"@metadata":{"@collection":"Accounts"}}`)
 		etag := func(host string) int64 {
 			var result struct{ ResultEtag int64 }
-			must(t, json.Unmarshal([]byte(c.ask(host, "POST", "/databases/shop/queries", `{"Query":"from Accounts"}`)), &result))
+			must(t, json.Unmarshal([]byte(c.mustDo(host, "POST", "/databases/shop/queries", `{"Query":"from Accounts"}`)), &result))
 			return result.ResultEtag
 		}
 		if first, again, other := etag("a"), etag("a"), etag("b"); first != again || first == other {

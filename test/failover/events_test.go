@@ -12,15 +12,15 @@ import (
 )
 
 // logged returns the texts of a node's events that contain part, oldest first.
-func (c *nodes) logged(host, part string) (texts []string) {
-	list, _ := c.machines[host].Monitor().Events(eventlog.Query{Text: part, OldestFirst: true})
+func (c *testCluster) logged(host, part string) (texts []string) {
+	list, _ := c.nodes[host].Monitor().Events(eventlog.Query{Text: part, OldestFirst: true})
 	for _, e := range list {
 		texts = append(texts, e.Text)
 	}
 	return texts
 }
 
-func (c *nodes) wantLogged(host, part string, times int) {
+func (c *testCluster) wantLogged(host, part string, times int) {
 	c.t.Helper()
 	if got := len(c.logged(host, part)); got != times {
 		c.t.Errorf("node %s has logged %q %d times, want %d:\n%s", host, part, got, times, strings.Join(c.logged(host, ""), "\n"))
@@ -28,10 +28,10 @@ func (c *nodes) wantLogged(host, part string, times int) {
 }
 
 // wantCuts checks which links a node reports as cut, each written as in "B>C".
-func (c *nodes) wantCuts(host string, want ...string) {
+func (c *testCluster) wantCuts(host string, want ...string) {
 	c.t.Helper()
 	var got []string
-	for _, n := range c.machines[host].Monitor().ClusterOverview().Nodes {
+	for _, n := range c.nodes[host].Monitor().ClusterOverview().Nodes {
 		for _, to := range n.Record.Unreached {
 			got = append(got, n.Tag+">"+to)
 		}
@@ -41,11 +41,11 @@ func (c *nodes) wantCuts(host string, want ...string) {
 	}
 }
 
-func TestEvents_TellTheStoryOnEveryNode(t *testing.T) {
-	synctest.Test(sameElections(t), func(t *testing.T) {
+func TestEvents_AreLoggedOnEveryNode(t *testing.T) {
+	synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 		c := newCluster(t)
-		c.ask("a", "POST", "/databases/shop/admin/expiration/config", `{"Disabled":false}`)
-		c.ask("a", "POST", "/databases/shop/admin/tasks/assign?name=Expiration&node=C", "")
+		c.mustDo("a", "POST", "/databases/shop/admin/expiration/config", `{"Disabled":false}`)
+		c.mustDo("a", "POST", "/databases/shop/admin/tasks/assign?name=Expiration&node=C", "")
 		<-time.After(time.Second)
 
 		// Two followers lose contact with each other, which only gossip reveals.
@@ -53,7 +53,7 @@ func TestEvents_TellTheStoryOnEveryNode(t *testing.T) {
 		c.links.CutLink("c", "b")
 		<-time.After(25 * time.Second)
 		c.wantCuts("a", "B>C", "C>B")
-		c.settle()
+		c.healAndSettle()
 		c.wantCuts("a")
 		for _, host := range hosts {
 			c.wantLogged(host, "Node B cannot connect to node C", 1)
@@ -62,16 +62,16 @@ func TestEvents_TellTheStoryOnEveryNode(t *testing.T) {
 
 		// A stopped node is reported as away, not as a cut link. After its restart, it logs what
 		// was committed meanwhile, exactly once.
-		c.machines["c"].stop()
+		c.nodes["c"].stop()
 		<-time.After(10 * time.Second)
 		c.wantCuts("a")
 		c.start("c")
-		c.settle()
+		c.healAndSettle()
 		c.wantLogged("a", "cannot connect", 2)
 		c.wantLogged("a", "task Expiration moved from node C to node", 1)
-		c.machines["b"].stop()
+		c.nodes["b"].stop()
 		c.start("b")
-		c.settle()
+		c.healAndSettle()
 		for _, host := range hosts {
 			c.wantLogged(host, "Node C is away", 1)
 			c.wantLogged(host, "Node C is back", 1)
@@ -80,7 +80,7 @@ func TestEvents_TellTheStoryOnEveryNode(t *testing.T) {
 		// Elections happen faster than a node polls for changes.
 		first := c.leadership("a").Term
 		for range 3 {
-			must(t, c.machines["a"].Membership().Reelect(t.Context()))
+			must(t, c.nodes["a"].Membership().Reelect(t.Context()))
 			<-time.After(50 * time.Millisecond)
 		}
 		<-time.After(2 * time.Second)
@@ -91,11 +91,11 @@ func TestEvents_TellTheStoryOnEveryNode(t *testing.T) {
 		c.wantLogged("c", "does not respond", 0)
 
 		// A node is removed while it is down.
-		c.machines["c"].stop()
+		c.nodes["c"].stop()
 		<-time.After(10 * time.Second)
-		c.ask("a", "DELETE", "/admin/cluster/node?nodeTag=C", "")
+		c.mustDo("a", "DELETE", "/admin/cluster/node?nodeTag=C", "")
 		c.start("c")
-		c.settle()
+		c.healAndSettle()
 		c.wantLogged("a", "Node C left the cluster", 1)
 		if len(c.logged("a", "was refused: node C was removed"))+len(c.logged("b", "was refused: node C was removed")) == 0 {
 			t.Errorf("no refusal is among %q", c.logged("a", ""))

@@ -20,21 +20,21 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		restart := func(disk *memfs.FS) {
-			m := c.machines["a"]
+			m := c.nodes["a"]
 			m.stop()
 			m.disk, m.faults = disk, errorfs.New(disk)
 			c.start("a")
 		}
-		c.machines["a"].stop()
-		oldCopy := copyDisk(t, c.machines["a"].disk)
-		restart(c.machines["a"].disk)
-		c.settle()
+		c.nodes["a"].stop()
+		oldCopy := copyDisk(t, c.nodes["a"].disk)
+		restart(c.nodes["a"].disk)
+		c.healAndSettle()
 
 		c.links.Cut("a")
 		restart(oldCopy)
 		// succeeds, because the node cannot know yet that it is excluded
-		c.ask("a", "PUT", "/databases/shop/docs?id=early", `{}`)
-		c.settle()
+		c.mustDo("a", "PUT", "/databases/shop/docs?id=early", `{}`)
+		c.healAndSettle()
 
 		const reason = "its cluster refuses it"
 		wantExcluded := func() {
@@ -47,12 +47,12 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 			} {
 				c.wantResponse("a", request, "{}", http.StatusServiceUnavailable, reason)
 			}
-			db, err := c.machines["a"].Database(t.Context(), "shop")
+			db, err := c.nodes["a"].Database(t.Context(), "shop")
 			must(t, err)
 			if err := db.Do(t.Context(), &database.Delete{}); !is[*cluster.ExcludedError](err) {
 				t.Errorf("a write that bypasses HTTP returns %v", err)
 			}
-			c.ask("a", "GET", "/databases/shop/docs?id=early", "")
+			c.mustDo("a", "GET", "/databases/shop/docs?id=early", "")
 			c.wantResponse("a", "GET /databases/shop/smuggler/export", "", http.StatusOK, "")
 		}
 		wantExcluded()
@@ -70,16 +70,16 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 		restart(oldCopy)
 		wantExcluded()
 
-		c.settle()
-		c.ask("b", "DELETE", "/admin/cluster/node?nodeTag=A", "")
+		c.healAndSettle()
+		c.mustDo("b", "DELETE", "/admin/cluster/node?nodeTag=A", "")
 		restart(oldCopy)
 		<-time.After(5 * time.Second)
-		_, err := c.machines["b"].Membership().ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: "a", Tag: "A"}})
+		_, err := c.nodes["b"].Membership().ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: "a", Tag: "A"}})
 		must(t, err)
-		c.ask("b", "PUT", "/admin/databases/node?name=shop&node=A", "")
-		c.settle()
-		c.ask("a", "GET", "/databases/shop/healthcheck", "")
-		c.ask("a", "PUT", "/databases/shop/docs?id=rejoined", `{}`)
+		c.mustDo("b", "PUT", "/admin/databases/node?name=shop&node=A", "")
+		c.healAndSettle()
+		c.mustDo("a", "GET", "/databases/shop/healthcheck", "")
+		c.mustDo("a", "PUT", "/databases/shop/docs?id=rejoined", `{}`)
 		c.wantEverywhere("/docs?id=rejoined", "rejoined")
 	})
 }

@@ -17,10 +17,10 @@ type hiLoRange struct {
 type issuedIDs map[string]bool
 
 // next requests a range from a node, and fails the test if any of its IDs was issued before.
-func (ids issuedIDs) next(c *nodes, host string) hiLoRange {
+func (ids issuedIDs) next(c *testCluster, host string) hiLoRange {
 	c.t.Helper()
 	var r hiLoRange
-	must(c.t, json.Unmarshal([]byte(c.ask(host, "GET", "/databases/shop/hilo/next?tag=orders", "")), &r))
+	must(c.t, json.Unmarshal([]byte(c.mustDo(host, "GET", "/databases/shop/hilo/next?tag=orders", "")), &r))
 	for n := r.Low; n <= r.High; n++ {
 		id := fmt.Sprintf("orders/%d-%s", n, r.ServerTag)
 		if ids[id] {
@@ -41,11 +41,11 @@ func TestHiLo_ReturnedRangeRepeatsNoID(t *testing.T) {
 			t.Fatalf("got ranges %+v and %+v, want the same numbers", first, second)
 		}
 		// The client of node A fails over to node B, and closes.
-		c.ask("b", "PUT", "/databases/shop/hilo/return?tag=orders&last=1&end=32", "")
+		c.mustDo("b", "PUT", "/databases/shop/hilo/return?tag=orders&last=1&end=32", "")
 		ids.next(c, "b")
-		c.settle()
-		c.ask("b", "PUT", "/databases/shop/hilo/return?tag=orders&last=33&end=64", "")
-		c.settle()
+		c.healAndSettle()
+		c.mustDo("b", "PUT", "/databases/shop/hilo/return?tag=orders&last=33&end=64", "")
+		c.healAndSettle()
 		for _, host := range hosts {
 			ids.next(c, host)
 		}
@@ -56,9 +56,9 @@ func TestHiLo_LostReplicaRepeatsNoID(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, ids := newCluster(t), issuedIDs{}
-		m := c.machines["c"]
+		m := c.nodes["c"]
 		ids.next(c, "c")
-		c.settle()
+		c.healAndSettle()
 
 		// Roll the node's replica back to the oldest possible state.
 		m.stop()
@@ -75,8 +75,8 @@ func TestHiLo_RestartedNodeUsesItsTagAfterCatchingUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, ids := newCluster(t), issuedIDs{}
 		ids.next(c, "c")
-		c.machines["a"].stop()
-		c.machines["c"].stop()
+		c.nodes["a"].stop()
+		c.nodes["c"].stop()
 		c.start("c")
 		if got := ids.next(c, "c").ServerTag; got != "C" {
 			t.Errorf("got tag %q with a majority, want C", got)

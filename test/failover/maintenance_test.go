@@ -18,9 +18,9 @@ import (
 
 // wantDrain requests the drain status of node tag from host. It checks whether the node is safe to
 // stop, and that the response contains texts.
-func (c *nodes) wantDrain(host, tag string, safe bool, texts ...string) {
+func (c *testCluster) wantDrain(host, tag string, safe bool, texts ...string) {
 	c.t.Helper()
-	body := c.ask(host, "GET", "/admin/cluster/drain?nodeTag="+tag, "")
+	body := c.mustDo(host, "GET", "/admin/cluster/drain?nodeTag="+tag, "")
 	var p membership.DrainProgress
 	must(c.t, json.Unmarshal([]byte(body), &p))
 	if p.SafeToStop != safe || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
@@ -28,7 +28,7 @@ func (c *nodes) wantDrain(host, tag string, safe bool, texts ...string) {
 	}
 }
 
-func (c *nodes) wantMembers(name, want string) {
+func (c *testCluster) wantMembers(name, want string) {
 	c.t.Helper()
 	if got := strings.Join(c.members(name), ""); got != want {
 		c.t.Errorf("the members of %s are %s, want %s", name, got, want)
@@ -38,33 +38,33 @@ func (c *nodes) wantMembers(name, want string) {
 func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.ask("a", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["A"]}}`)
-		c.ask("a", "POST", "/databases/shop/admin/expiration/config", `{"Disabled":false}`)
-		c.settle()
-		c.ask("b", "POST", "/admin/cluster/drain?nodeTag=A", "")
-		c.settle()
+		c.mustDo("a", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["A"]}}`)
+		c.mustDo("a", "POST", "/databases/shop/admin/expiration/config", `{"Disabled":false}`)
+		c.healAndSettle()
+		c.mustDo("b", "POST", "/admin/cluster/drain?nodeTag=A", "")
+		c.healAndSettle()
 		c.wantResponse("a", "GET /admin/cluster/log", "", http.StatusOK, `"Role":"Follower"`)
 		c.wantMembers("shop", "BCA")
 		c.wantDrain("b", "A", true, `{"Name":"shop","State":"Replicated"}`, `{"Name":"solo","State":"OnlyHere"}`)
 
-		c.ask("a", "POST", "/admin/cluster/timeout", "") // makes A win an election
-		c.settle()
+		c.mustDo("a", "POST", "/admin/cluster/timeout", "") // makes A win an election
+		c.healAndSettle()
 		c.wantResponse("a", "GET /admin/cluster/log", "", http.StatusOK, `"Role":"Follower"`)
 
-		c.ask("a", "PUT", "/databases/shop/docs?id=late", `{}`)
+		c.mustDo("a", "PUT", "/databases/shop/docs?id=late", `{}`)
 		synctest.Wait()
 		c.wantDrain("c", "A", false, "clients still write")
-		c.settle()
+		c.healAndSettle()
 		c.links.Cut("c")
-		c.ask("a", "PUT", "/databases/shop/docs?id=later", `{}`)
+		c.mustDo("a", "PUT", "/databases/shop/docs?id=later", `{}`)
 		c.wantDrain("a", "A", false)
 		<-time.After(10 * time.Second)
 		c.wantDrain("a", "A", false, "lose its majority; unreachable or draining: C")
-		c.settle()
+		c.healAndSettle()
 		<-time.After(time.Minute) // wait until the observer trusts C again
 		c.wantDrain("c", "A", true)
 
-		c.ask("a", "POST", "/admin/cluster/drain?nodeTag=B", "")
+		c.mustDo("a", "POST", "/admin/cluster/drain?nodeTag=B", "")
 		c.wantResponse("a", "POST /admin/cluster/drain?nodeTag=C", "", http.StatusConflict, "no other node is in service")
 		c.wantResponse("a", "DELETE /admin/cluster/drain?nodeTag=A", "", http.StatusOK, `"Draining":false`)
 		c.wantResponse("a", "POST /admin/cluster/drain?nodeTag=Z", "", http.StatusBadRequest, "has no node")
@@ -74,47 +74,47 @@ func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 func TestDrain_MovesReplicas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.ask("a", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["A"]}}`)
-		c.ask("a", "PUT", "/admin/databases?name=two", `{"DatabaseName":"two","Topology":{"Members":["A","B"]}}`)
-		c.ask("a", "PUT", "/databases/solo/docs?id=kept", `{}`)
-		c.ask("a", "POST", "/admin/databases/disable", `{"DatabaseNames":["two"]}`)
+		c.mustDo("a", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["A"]}}`)
+		c.mustDo("a", "PUT", "/admin/databases?name=two", `{"DatabaseName":"two","Topology":{"Members":["A","B"]}}`)
+		c.mustDo("a", "PUT", "/databases/solo/docs?id=kept", `{}`)
+		c.mustDo("a", "POST", "/admin/databases/disable", `{"DatabaseNames":["two"]}`)
 		c.wantResponse("a", "POST /admin/cluster/drain?nodeTag=A&moveReplicas=true", "", http.StatusOK, `"SafeToStop":false`)
-		c.settle()
+		c.healAndSettle()
 		c.wantDrain("b", "A", false, "until you enable it")
-		c.ask("a", "POST", "/admin/databases/enable", `{"DatabaseNames":["two"]}`)
-		c.settle()
+		c.mustDo("a", "POST", "/admin/databases/enable", `{"DatabaseNames":["two"]}`)
+		c.healAndSettle()
 		c.wantDrain("b", "A", true, `"Databases":[]`)
 		c.wantMembers("shop", "BC")
 		c.wantMembers("two", "BC")
 		c.wantMembers("solo", "C")
-		c.ask("c", "GET", "/databases/solo/docs?id=kept", "")
+		c.mustDo("c", "GET", "/databases/solo/docs?id=kept", "")
 	})
 }
 
 // rebuild stops a node, and starts an empty one at its address. The returned function asks the
 // cluster to add the new node, as --join does.
-func (c *nodes) rebuild(host string) (join func() error) {
-	m := c.machines[host]
+func (c *testCluster) rebuild(host string) (join func() error) {
+	m := c.nodes[host]
 	m.stop()
 	m.disk = memfs.New(memfs.WithoutCrashes())
 	m.faults = errorfs.New(m.disk)
 	c.start(host)
 	return func() error {
-		_, err := c.machines["b"].Membership().ChangeMembers(c.t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host, URL: "http://" + host}})
+		_, err := c.nodes["b"].Membership().ChangeMembers(c.t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host, URL: "http://" + host}})
 		return err
 	}
 }
 
-func TestReplace_FillsARebuiltNodeAgainAndAgain(t *testing.T) {
+func TestReplace_RefillsRebuiltNodeRepeatedly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.wantResponse("b", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusConflict, "it is running")
-		c.ask("a", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["A"]}}`)
-		written, gone := 1, `"RemovedDatabases":["solo"]`
+		c.mustDo("a", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["A"]}}`)
+		written, wantRemoved := 1, `"RemovedDatabases":["solo"]`
 		write := func(host string, n int) {
 			for range n {
-				c.ask(host, "PUT", "/databases/shop/docs?id=users/", `{}`)
-				c.ask(host, "PUT", "/databases/shop/docs?id=accounts/1", fmt.Sprintf(`{"Balance":%d,"@metadata":{"@collection":"Accounts"}}`, written))
+				c.mustDo(host, "PUT", "/databases/shop/docs?id=users/", `{}`)
+				c.mustDo(host, "PUT", "/databases/shop/docs?id=accounts/1", fmt.Sprintf(`{"Balance":%d,"@metadata":{"@collection":"Accounts"}}`, written))
 				written++
 			}
 		}
@@ -129,23 +129,23 @@ func TestReplace_FillsARebuiltNodeAgainAndAgain(t *testing.T) {
 			if err := join(); err == nil || !strings.Contains(err.Error(), "rookery node replace URL A") {
 				t.Fatalf("an empty node at the URL of A got %v", err)
 			}
-			c.wantResponse("c", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusOK, gone)
+			c.wantResponse("c", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusOK, wantRemoved)
 			c.wantResponse("c", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusOK, `"NodeTag":"A"`)
 			must(t, join())
-			for gone = `"RemovedDatabases":[]`; isFilled && !slices.Contains(c.members("shop"), "A") && written < 100; <-time.After(500 * time.Millisecond) {
+			for wantRemoved = `"RemovedDatabases":[]`; isFilled && !slices.Contains(c.members("shop"), "A") && written < 100; <-time.After(500 * time.Millisecond) {
 				write("b", 1)
 			}
 		}
 		write("a", 8)
 		c.wantEverywhere("/collections/stats", fmt.Sprintf(`"CountOfDocuments":%d`, written))
 		c.wantEverywhere("/docs?id=accounts/1", fmt.Sprintf(`"Balance":%d`, written-1))
-		if now := c.machines["a"].Cluster().State(); now.Voters() != 3 || len(now.Nodes) != 3 || len(c.members("shop")) != 3 {
-			t.Errorf("the nodes are %+v, and the members %v", now.Nodes, c.members("shop"))
+		if got := c.nodes["a"].Cluster().State(); got.Voters() != 3 || len(got.Nodes) != 3 || len(c.members("shop")) != 3 {
+			t.Errorf("the nodes are %+v, and the members %v", got.Nodes, c.members("shop"))
 		}
 	})
 }
 
-func (c *nodes) members(name string) []string {
-	d, _ := c.machines["b"].Cluster().State().Database(name)
+func (c *testCluster) members(name string) []string {
+	d, _ := c.nodes["b"].Cluster().State().Database(name)
 	return d.Topology.Members
 }

@@ -11,27 +11,27 @@ import (
 func TestRemoveNode_WaitsForItsWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.ask("a", "PUT", "/admin/databases?name=two", `{"DatabaseName":"two","Topology":{"Members":["B","C"]}}`)
-		c.ask("a", "POST", "/admin/databases/set-lock", `{"DatabaseNames":["two"],"Mode":"PreventDeletesError"}`)
-		c.settle()
+		c.mustDo("a", "PUT", "/admin/databases?name=two", `{"DatabaseName":"two","Topology":{"Members":["B","C"]}}`)
+		c.mustDo("a", "POST", "/admin/databases/set-lock", `{"DatabaseNames":["two"],"Mode":"PreventDeletesError"}`)
+		c.healAndSettle()
 		c.links.CutLink("b", "c")
 		c.links.CutLink("c", "b")
-		c.ask("c", "PUT", "/databases/two/docs?id=last", `{}`)
+		c.mustDo("c", "PUT", "/databases/two/docs?id=last", `{}`)
 		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=C", "", http.StatusConflict, "still handing over two")
 		c.links.HealAll()
 		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=C", "", http.StatusOK, `"RemovedDatabases":[]}`)
-		c.ask("b", "GET", "/databases/two/docs?id=last", "")
+		c.mustDo("b", "GET", "/databases/two/docs?id=last", "")
 	})
 }
 
-func TestRemoveNode_SaysWhatMayBeLost(t *testing.T) {
+func TestRemoveNode_ReportsPossibleDataLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.ask("a", "PUT", "/admin/databases?name=two", `{"DatabaseName":"two","Topology":{"Members":["B","C"]}}`)
+		c.mustDo("a", "PUT", "/admin/databases?name=two", `{"DatabaseName":"two","Topology":{"Members":["B","C"]}}`)
 		c.isolate("c")
 		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=B&force=true", "", http.StatusConflict, "no other member")
 		// the refused request has not removed B's replica
-		c.ask("b", "GET", "/databases/shop/docs?id=accounts/1", "")
+		c.mustDo("b", "GET", "/databases/shop/docs?id=accounts/1", "")
 		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=C", "", http.StatusOK, "any writes to shop, two that it had not replicated are lost")
 	})
 }
@@ -40,8 +40,8 @@ func TestReelect_ReachesTheLeaderFromAFollower(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.wantResponse("a", "GET /admin/cluster/log", "", http.StatusOK, `"Role":"Leader"`)
-		c.ask("b", "POST", "/admin/cluster/reelect", "")
-		c.settle()
+		c.mustDo("b", "POST", "/admin/cluster/reelect", "")
+		c.healAndSettle()
 		c.wantResponse("a", "GET /admin/cluster/log", "", http.StatusOK, `"Role":"Follower"`)
 	})
 }
@@ -55,22 +55,22 @@ func TestMembers_RefuseToLoseTheMajority(t *testing.T) {
 			c.wantResponse("b", request, "", http.StatusConflict, "UnsafeMembershipChangeException")
 		}
 		// the refused requests have not removed B's replica
-		c.ask("b", "GET", "/databases/shop/docs?id=accounts/1", "")
-		c.ask("a", "PUT", "/databases/shop/cmpxchg?key=k&index=0", `{"Object":1}`)
-		c.ask("a", "POST", "/admin/cluster/demote?nodeTag=B&force=true", "")
+		c.mustDo("b", "GET", "/databases/shop/docs?id=accounts/1", "")
+		c.mustDo("a", "PUT", "/databases/shop/cmpxchg?key=k&index=0", `{"Object":1}`)
+		c.mustDo("a", "POST", "/admin/cluster/demote?nodeTag=B&force=true", "")
 	})
 }
 
 func TestStatus_ShowsDatabasesWithOneReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.ask("a", "PUT", "/admin/databases?name=single", "")
-		c.ask("a", "PUT", "/admin/databases?name=two", `{"Topology":{"ReplicationFactor":2}}`)
+		c.mustDo("a", "PUT", "/admin/databases?name=single", "")
+		c.mustDo("a", "PUT", "/admin/databases?name=two", `{"Topology":{"ReplicationFactor":2}}`)
 		for _, path := range []string{"/databases", "/admin/cluster/status"} {
 			var got struct {
 				Databases []struct{ SurvivesNodeLoss bool }
 			}
-			must(t, json.Unmarshal([]byte(c.ask("a", "GET", path, "")), &got))
+			must(t, json.Unmarshal([]byte(c.mustDo("a", "GET", path, "")), &got))
 			if got, want := fmt.Sprint(got.Databases), "[{true} {false} {true}]"; got != want {
 				t.Errorf("%s: shop, single and two survive: %s, want %s", path, got, want)
 			}

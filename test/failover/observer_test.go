@@ -19,17 +19,17 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-var shortTimes = []string{
+var shortTimeouts = []string{
 	"--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
 	"--Cluster.TimeBeforeMovingToRehabInSec=2", "--Cluster.TimeBeforeAddingReplicaInSec=4",
 }
 
 // runObserverTest runs a test on three nodes. B and C have the database "shop", with an index and
 // dynamic node distribution.
-func observed(t *testing.T, settings []string, test func(c *nodes)) {
+func runObserverTest(t *testing.T, settings []string, test func(c *testCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c := &nodes{t: t, handlers: map[string]http.Handler{}, machines: map[string]*machine{}, faults: map[string]fault{}, settings: settings}
+		c := &testCluster{t: t, handlers: map[string]http.Handler{}, nodes: map[string]*testNode{}, faults: map[string]fault{}, settings: settings}
 		first := c.start("a")
 		for _, host := range hosts[1:] {
 			c.start(host)
@@ -37,40 +37,40 @@ func observed(t *testing.T, settings []string, test func(c *nodes)) {
 			must(t, err)
 		}
 		<-time.After(2 * time.Second)
-		c.ask("b", "PUT", "/admin/databases?name=shop", `{"Topology":{"Members":["B","C"]}}`)
-		c.ask("b", "POST", "/admin/databases/dynamic-node-distribution?name=shop&enable=true", "")
-		c.ask("b", "PUT", "/databases/shop/indexes", `{"Indexes":[{"Name":"I","Maps":["from a in docs.Accounts select new { a.Balance }"]}]}`)
+		c.mustDo("b", "PUT", "/admin/databases?name=shop", `{"Topology":{"Members":["B","C"]}}`)
+		c.mustDo("b", "POST", "/admin/databases/dynamic-node-distribution?name=shop&enable=true", "")
+		c.mustDo("b", "PUT", "/databases/shop/indexes", `{"Indexes":[{"Name":"I","Maps":["from a in docs.Accounts select new { a.Balance }"]}]}`)
 		c.putOn("b", "accounts/1")
 		<-time.After(time.Second)
 		test(c)
 	})
 }
 
-func (c *nodes) putOn(host, id string) {
+func (c *testCluster) putOn(host, id string) {
 	c.t.Helper()
-	c.ask(host, "PUT", "/databases/shop/docs?id="+id, `{"Balance":0,"@metadata":{"@collection":"Accounts"}}`)
+	c.mustDo(host, "PUT", "/databases/shop/docs?id="+id, `{"Balance":0,"@metadata":{"@collection":"Accounts"}}`)
 }
 
 // stopWithUnreplicatedWrite isolates a node, gives it one write that no other node has, and stops
 // it.
-func (c *nodes) halt(host string) {
+func (c *testCluster) stopWithUnreplicatedWrite(host string) {
 	c.t.Helper()
 	c.links.Cut(host)
 	c.putOn(host, "only/"+host)
-	c.set(host, down)
-	c.machines[host].stop()
+	c.setFault(host, down)
+	c.nodes[host].stop()
 }
 
-func (c *nodes) revive(host string) {
+func (c *testCluster) revive(host string) {
 	c.links.Heal(host)
 	c.start(host)
-	c.set(host, healthy)
+	c.setFault(host, healthy)
 }
 
 // group formats the database group as node A sees it: the members, followed by promotables (+),
 // rehabs (~) and leaving replicas (-).
-func (c *nodes) group() string {
-	d, _ := c.machines["a"].Cluster().State().Database("shop")
+func (c *testCluster) group() string {
+	d, _ := c.nodes["a"].Cluster().State().Database("shop")
 	text := strings.Join(d.Topology.Members, "")
 	for _, tag := range d.Topology.Promotables {
 		text += " +" + tag
@@ -84,22 +84,22 @@ func (c *nodes) group() string {
 	return text
 }
 
-func (c *nodes) awaitGroup(want string) {
+func (c *testCluster) awaitGroup(want string) {
 	c.t.Helper()
-	for limit := time.After(time.Minute); ; {
-		_, changed := c.machines["a"].Cluster().Changed()
+	for timeout := time.After(time.Minute); ; {
+		_, changed := c.nodes["a"].Cluster().Changed()
 		if c.group() == want {
 			return
 		}
 		select {
 		case <-changed:
-		case <-limit:
-			c.t.Fatalf("the group is %q, want %q:\n%s\n%s", c.group(), want, c.decisions("a"), c.ask("a", "GET", "/admin/cluster/maintenance-stats", ""))
+		case <-timeout:
+			c.t.Fatalf("the group is %q, want %q:\n%s\n%s", c.group(), want, c.decisions("a"), c.mustDo("a", "GET", "/admin/cluster/maintenance-stats", ""))
 		}
 	}
 }
 
-func (c *nodes) groupAfter(d time.Duration, want string) {
+func (c *testCluster) wantGroupAfter(d time.Duration, want string) {
 	c.t.Helper()
 	if <-time.After(d); c.group() != want {
 		c.t.Fatalf("the group is %q, want %q: %s", c.group(), want, c.decisions("a"))
@@ -107,21 +107,21 @@ func (c *nodes) groupAfter(d time.Duration, want string) {
 }
 
 // decisions returns the observer's decisions about the database, oldest first.
-func (c *nodes) decisions(host string) string {
-	var told struct {
+func (c *testCluster) decisions(host string) string {
+	var response struct {
 		ObserverLog []struct{ Action, Node string }
 	}
-	must(c.t, json.Unmarshal([]byte(c.ask(host, "GET", "/admin/cluster/observer/decisions?database=shop", "")), &told))
+	must(c.t, json.Unmarshal([]byte(c.mustDo(host, "GET", "/admin/cluster/observer/decisions?database=shop", "")), &response))
 	var list []string
-	for _, d := range slices.Backward(told.ObserverLog) {
+	for _, d := range slices.Backward(response.ObserverLog) {
 		list = append(list, d.Action+" "+d.Node)
 	}
 	return strings.Join(list, ", ")
 }
 
-func (c *nodes) wantIn(host, path string, parts ...string) {
+func (c *testCluster) wantContains(host, path string, parts ...string) {
 	c.t.Helper()
-	got := c.ask(host, "GET", path, "")
+	got := c.mustDo(host, "GET", path, "")
 	for _, part := range parts {
 		if !strings.Contains(got, part) {
 			c.t.Errorf("%s on %s lacks %s: %s", path, host, part, got)
@@ -129,21 +129,21 @@ func (c *nodes) wantIn(host, path string, parts ...string) {
 	}
 }
 
-func (c *nodes) hasFiles(host string) bool {
-	_, err := c.machines[host].disk.Stat("data/Databases/shop")
+func (c *testCluster) hasFiles(host string) bool {
+	_, err := c.nodes[host].disk.Stat("data/Databases/shop")
 	return err == nil
 }
 
 // keepWriting starts a client that creates five accounts per second. stop stops it, and returns the
 // total number of accounts.
-func (c *nodes) keepWriting() (stop func() int) {
+func (c *testCluster) keepWriting() (stop func() int) {
 	store, err := client.Open(c.t.Context(), client.Config{URLs: []string{"http://a"}, Database: "shop", HTTPClient: &http.Client{Transport: c}})
 	must(c.t, err)
-	enough, count := make(chan struct{}), make(chan int, 1)
+	quit, count := make(chan struct{}), make(chan int, 1)
 	go func() {
 		for n := 1; ; n++ {
 			select {
-			case <-enough:
+			case <-quit:
 				count <- n
 				return
 			case <-c.t.Context().Done():
@@ -157,33 +157,33 @@ func (c *nodes) keepWriting() (stop func() int) {
 		}
 	}()
 	c.t.Cleanup(func() { must(c.t, store.Close(c.t.Context())) })
-	return func() int { close(enough); return <-count }
+	return func() int { close(quit); return <-count }
 }
 
 // A node is lost and replaced while a client writes. When it returns, it hands over its
 // unreplicated writes, and deletes its replica.
 func TestObserver_ReplacesALostNode(t *testing.T) {
-	observed(t, shortTimes, func(c *nodes) {
+	runObserverTest(t, shortTimeouts, func(c *testCluster) {
 		for range 200 { // more etags than a new replica will have
 			c.putOn("b", "accounts/1")
 		}
 		stop := c.keepWriting()
 		<-time.After(500 * time.Millisecond)
-		c.halt("b")
+		c.stopWithUnreplicatedWrite("b")
 		c.awaitGroup("CB")
 		c.awaitGroup("C ~B")
-		c.wantIn("a", "/topology?name=shop", `"ClusterTag":"C","ServerRole":"Member"},{`, `"ClusterTag":"B","ServerRole":"Rehab"`)
-		c.wantIn("a", "/admin/databases?name=shop", `"Rehabs":["B"]`, `"DemotionReasons":{"B":"it has not responded for `, `"DynamicNodesDistribution":true`)
+		c.wantContains("a", "/topology?name=shop", `"ClusterTag":"C","ServerRole":"Member"},{`, `"ClusterTag":"B","ServerRole":"Rehab"`)
+		c.wantContains("a", "/admin/databases?name=shop", `"Rehabs":["B"]`, `"DemotionReasons":{"B":"it has not responded for `, `"DynamicNodesDistribution":true`)
 		c.awaitGroup("C +A ~B")
-		c.wantIn("a", "/admin/cluster/status", `{"Node":"A","Role":"Promotable","Mentor":"C","Replaces":"B"`)
+		c.wantContains("a", "/admin/cluster/status", `{"Node":"A","Role":"Promotable","Mentor":"C","Replaces":"B"`)
 		c.awaitGroup("CA -B")
 		c.revive("b")
 		c.awaitGroup("CA")
 		written := stop()
 		<-time.After(3 * time.Second)
 		for _, host := range []string{"a", "c"} {
-			c.wantIn(host, "/databases/shop/stats", fmt.Sprintf(`"CountOfDocuments":%d,`, written+1))
-			c.wantIn(host, "/databases/shop/docs?id=only/b")
+			c.wantContains(host, "/databases/shop/stats", fmt.Sprintf(`"CountOfDocuments":%d,`, written+1))
+			c.wantContains(host, "/databases/shop/docs?id=only/b")
 		}
 		for _, host := range hosts {
 			if got, want := c.decisions(host), "Rotate B, Rehab B, Replace A, Promote A, Remove B"; got != want {
@@ -196,37 +196,37 @@ func TestObserver_ReplacesALostNode(t *testing.T) {
 
 		// B gets a replica again. Its first writes reuse etags that the other nodes have seen from
 		// its previous replica.
-		c.halt("c")
+		c.stopWithUnreplicatedWrite("c")
 		c.awaitGroup("AB -C")
 		c.putOn("b", "new/b")
 		<-time.After(time.Second)
-		c.wantIn("a", "/databases/shop/docs?id=new/b")
+		c.wantContains("a", "/databases/shop/docs?id=new/b")
 	})
 }
 
 // startReplacementRace stops B, and returns once its replacement A has all documents, but a stale
 // index.
-func (c *nodes) race() {
+func (c *testCluster) startReplacementRace() {
 	c.t.Helper()
-	c.halt("b")
+	c.stopWithUnreplicatedWrite("b")
 	c.awaitGroup("C +A ~B")
-	c.ask("a", "POST", "/admin/cluster/observer/suspend?value=true", "")
-	c.ask("a", "POST", "/databases/shop/admin/indexes/stop", "")
+	c.mustDo("a", "POST", "/admin/cluster/observer/suspend?value=true", "")
+	c.mustDo("a", "POST", "/databases/shop/admin/indexes/stop", "")
 	c.putOn("c", "accounts/2")
 	<-time.After(7 * time.Second)
-	c.ask("a", "POST", "/admin/cluster/observer/suspend?value=false", "")
-	c.groupAfter(2*time.Second, "C +A ~B")
-	c.wantIn("a", "/databases/shop/docs?id=accounts/2")
-	c.wantIn("c", "/admin/cluster/maintenance-stats", `"Role":"Promotable","Status":"IndexNotUpToDate"`, `"B":{"Status":"Away"`)
+	c.mustDo("a", "POST", "/admin/cluster/observer/suspend?value=false", "")
+	c.wantGroupAfter(2*time.Second, "C +A ~B")
+	c.wantContains("a", "/databases/shop/docs?id=accounts/2")
+	c.wantContains("c", "/admin/cluster/maintenance-stats", `"Role":"Promotable","Status":"IndexNotUpToDate"`, `"B":{"Status":"Away"`)
 }
 
 func TestObserver_TheReturningNodeWins(t *testing.T) {
-	observed(t, shortTimes, func(c *nodes) {
-		c.race()
+	runObserverTest(t, shortTimeouts, func(c *testCluster) {
+		c.startReplacementRace()
 		c.revive("b")
 		c.awaitGroup("CB")
-		c.wantIn("b", "/databases/shop/docs?id=accounts/2")
-		c.wantIn("c", "/databases/shop/docs?id=only/b")
+		c.wantContains("b", "/databases/shop/docs?id=accounts/2")
+		c.wantContains("c", "/databases/shop/docs?id=only/b")
 		if c.hasFiles("a") {
 			c.t.Error("the replacement has kept its files")
 		}
@@ -234,32 +234,32 @@ func TestObserver_TheReturningNodeWins(t *testing.T) {
 }
 
 func TestObserver_TheReplacementWins(t *testing.T) {
-	observed(t, append(slices.Clip(shortTimes), "--Cluster.HardDeleteOnReplacement=false"), func(c *nodes) {
-		c.race()
+	runObserverTest(t, append(slices.Clip(shortTimeouts), "--Cluster.HardDeleteOnReplacement=false"), func(c *testCluster) {
+		c.startReplacementRace()
 		c.revive("b")
-		c.ask("b", "POST", "/databases/shop/admin/indexes/stop", "")
+		c.mustDo("b", "POST", "/databases/shop/admin/indexes/stop", "")
 		c.putOn("c", "accounts/3")
-		c.ask("a", "POST", "/databases/shop/admin/indexes/start", "")
+		c.mustDo("a", "POST", "/databases/shop/admin/indexes/start", "")
 		c.awaitGroup("CA")
-		c.wantIn("a", "/databases/shop/queries?query=from+index+I", `"IsStale":false`, `"TotalResults":4,`)
-		if _, err := c.machines["b"].disk.Stat("data/Former"); err != nil || c.hasFiles("b") {
+		c.wantContains("a", "/databases/shop/queries?query=from+index+I", `"IsStale":false`, `"TotalResults":4,`)
+		if _, err := c.nodes["b"].disk.Stat("data/Former"); err != nil || c.hasFiles("b") {
 			c.t.Errorf("the files of B were not put aside: %v", err)
 		}
 	})
 }
 
 // The observer never deletes files that could not be read.
-func TestObserver_KeepsWhatCannotBeRead(t *testing.T) {
-	observed(t, shortTimes, func(c *nodes) {
-		c.halt("b")
+func TestObserver_KeepsFilesOfUnreadableReplica(t *testing.T) {
+	runObserverTest(t, shortTimeouts, func(c *testCluster) {
+		c.stopWithUnreplicatedWrite("b")
 		for _, name := range []string{"header.one", "header.two"} {
-			must(c.t, c.machines["b"].disk.Remove("data/Databases/shop/"+name))
+			must(c.t, c.nodes["b"].disk.Remove("data/Databases/shop/"+name))
 		}
 		c.revive("b")
 		c.awaitGroup("C ~B")
-		c.wantIn("a", "/admin/cluster/observer/decisions", "it has accepted no writes for ")
+		c.wantContains("a", "/admin/cluster/observer/decisions", "it has accepted no writes for ")
 		c.awaitGroup("CA")
-		if _, err := c.machines["b"].disk.Stat("data/Former"); err != nil {
+		if _, err := c.nodes["b"].disk.Stat("data/Former"); err != nil {
 			c.t.Errorf("the files of B were not put aside: %v", err)
 		}
 	})
@@ -267,18 +267,18 @@ func TestObserver_KeepsWhatCannotBeRead(t *testing.T) {
 
 // A replica that is removed while its disk is full is deleted once there is space again, without a
 // restart.
-func TestObserver_ALeavingReplicaOutlastsAFullDisk(t *testing.T) {
-	observed(t, nil, func(c *nodes) {
-		faults := c.machines["a"].faults
+func TestObserver_DeletesLeavingReplicaAfterFullDisk(t *testing.T) {
+	runObserverTest(t, nil, func(c *testCluster) {
+		faults := c.nodes["a"].faults
 		faults.Fail(func(op errorfs.Op) error {
-			if op.In(errorfs.Changing()...) && strings.Contains(op.Name, "shop/data") {
+			if op.In(errorfs.MutatingKinds()...) && strings.Contains(op.Name, "shop/data") {
 				return vfs.ErrNoSpace
 			}
 			return nil
 		})
-		c.ask("a", "PUT", "/admin/databases/node?name=shop&node=A", "")
+		c.mustDo("a", "PUT", "/admin/databases/node?name=shop&node=A", "")
 		<-time.After(time.Second)
-		_, err := c.machines["b"].Propose(c.t.Context(), "", state.DeleteDatabases{Names: []string{"shop"}, FromNodes: []string{"A"}, HardDelete: true})
+		_, err := c.nodes["b"].Propose(c.t.Context(), "", state.DeleteDatabases{Names: []string{"shop"}, FromNodes: []string{"A"}, HardDelete: true})
 		must(c.t, err)
 		<-time.After(5 * time.Second)
 		c.awaitGroup("BC -A")
@@ -289,12 +289,12 @@ func TestObserver_ALeavingReplicaOutlastsAFullDisk(t *testing.T) {
 
 // A replica is promoted even though, under constant writes, it is never completely up to date.
 func TestObserver_PromotesUnderLoad(t *testing.T) {
-	observed(t, nil, func(c *nodes) {
+	runObserverTest(t, nil, func(c *testCluster) {
 		for i := 0; c.group() != "BCA"; i++ {
 			switch i {
 			case 120:
-				c.ask("a", "PUT", "/admin/databases/node?name=shop&node=A&mentor=C", "")
-				c.wantIn("a", "/admin/databases?name=shop", `"PredefinedMentors":{"A":"C"}`)
+				c.mustDo("a", "PUT", "/admin/databases/node?name=shop&node=A&mentor=C", "")
+				c.wantContains("a", "/admin/databases?name=shop", `"PredefinedMentors":{"A":"C"}`)
 			case 420:
 				c.t.Fatalf("the group is %q", c.group())
 			}
@@ -306,8 +306,8 @@ func TestObserver_PromotesUnderLoad(t *testing.T) {
 
 // The size of a majority does not shrink when members move to rehab.
 func TestObserver_RehabsCountForAMajority(t *testing.T) {
-	observed(t, shortTimes[:3], func(c *nodes) {
-		c.halt("b")
+	runObserverTest(t, shortTimeouts[:3], func(c *testCluster) {
+		c.stopWithUnreplicatedWrite("b")
 		c.awaitGroup("C ~B")
 		<-time.After(time.Second) // wait until C has applied the change too
 		w := httptest.NewRecorder()
@@ -325,16 +325,16 @@ func TestObserver_DefaultTimes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("twenty virtual minutes take some seconds")
 	}
-	observed(t, nil, func(c *nodes) {
+	runObserverTest(t, nil, func(c *testCluster) {
 		pause := func(d time.Duration, during, after string) {
 			c.t.Helper()
-			c.ask("a", "POST", "/admin/databases/reorder?name=shop", `{"MembersOrder":["B","C"]}`)
+			c.mustDo("a", "POST", "/admin/databases/reorder?name=shop", `{"MembersOrder":["B","C"]}`)
 			c.links.Cut("b")
-			c.groupAfter(d, during)
-			c.wantIn("a", "/admin/cluster/maintenance-stats", `"B":{"Status":"Away"`)
+			c.wantGroupAfter(d, during)
+			c.wantContains("a", "/admin/cluster/maintenance-stats", `"B":{"Status":"Away"`)
 			c.links.Heal("b")
-			c.groupAfter(15*time.Second, after)
-			c.wantIn("a", "/admin/cluster/maintenance-stats", `"B":{"Status":"Ok"`)
+			c.wantGroupAfter(15*time.Second, after)
+			c.wantContains("a", "/admin/cluster/maintenance-stats", `"B":{"Status":"Ok"`)
 		}
 		pause(4*time.Second, "BC", "BC")
 		pause(20*time.Second, "CB", "CB")

@@ -49,30 +49,30 @@ func TestReplication_OfEachPairOfFeatures(t *testing.T) {
 	}
 }
 
-func (c *nodes) usePair(pair ...feature) {
+func (c *testCluster) usePair(pair ...feature) {
 	const db = "/databases/pair"
 	record := `{"DatabaseName":"pair"` + pair[0].record + pair[1].record + "}"
 	for _, host := range hosts {
 		if strings.Contains(record, "Encrypted") {
-			c.ask(host, "POST", "/admin/secrets?name=pair", strings.Repeat("abc", 14)+"A=")
+			c.mustDo(host, "POST", "/admin/secrets?name=pair", strings.Repeat("abc", 14)+"A=")
 		}
 	}
-	c.ask("a", "PUT", "/admin/databases?name=pair&replicationFactor=3", record)
+	c.mustDo("a", "PUT", "/admin/databases?name=pair&replicationFactor=3", record)
 	put := func(host, value string) {
-		c.ask(host, "PUT", db+"/docs?id=a", `{"V":"`+value+`","Text":"`+strings.Repeat(host, 4000)+`","@metadata":{"@collection":"Docs"}}`)
+		c.mustDo(host, "PUT", db+"/docs?id=a", `{"V":"`+value+`","Text":"`+strings.Repeat(host, 4000)+`","@metadata":{"@collection":"Docs"}}`)
 	}
 	put("a", "first")
-	c.settle()
+	c.healAndSettle()
 	c.links.Cut("a")
 	for i, f := range pair {
 		if put(hosts[i], "last"); f.method != "" {
-			c.ask(hosts[i], f.method, db+f.path, f.body)
+			c.mustDo(hosts[i], f.method, db+f.path, f.body)
 		}
 	}
-	c.settle()
+	c.healAndSettle()
 	for _, host := range hosts {
-		for _, f := range append(pair, feature{read: "/docs?id=a", want: c.ask("a", "GET", db+"/docs?id=a", "")}) {
-			if got := c.ask(host, "GET", db+f.read, ""); !strings.Contains(got, f.want) {
+		for _, f := range append(pair, feature{read: "/docs?id=a", want: c.mustDo("a", "GET", db+"/docs?id=a", "")}) {
+			if got := c.mustDo(host, "GET", db+f.read, ""); !strings.Contains(got, f.want) {
 				c.t.Errorf("%s on node %s: %.300s, want %.300s", f.read, host, got, f.want)
 			}
 		}

@@ -13,14 +13,14 @@ func TestReplica_HandsOverAttachments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.isolate("c")
-		c.ask("c", "PUT", "/databases/shop/attachments?id=accounts/1&name=note", "only on C")
-		c.ask("a", "DELETE", "/admin/databases", dropC)
-		c.settle()
-		if got := c.ask("a", "GET", "/databases/shop/attachments?id=accounts/1&name=note", ""); got != "only on C" {
+		c.mustDo("c", "PUT", "/databases/shop/attachments?id=accounts/1&name=note", "only on C")
+		c.mustDo("a", "DELETE", "/admin/databases", dropC)
+		c.healAndSettle()
+		if got := c.mustDo("a", "GET", "/databases/shop/attachments?id=accounts/1&name=note", ""); got != "only on C" {
 			t.Errorf("the attachment is %q", got)
 		}
 		// would be refused if the old replica still existed
-		c.ask("a", "PUT", "/admin/databases/node?name=shop&node=C", "")
+		c.mustDo("a", "PUT", "/admin/databases/node?name=shop&node=C", "")
 	})
 }
 
@@ -29,16 +29,16 @@ func TestReplica_AddedAgainLosesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		for i := range 20 {
-			c.ask("c", "PUT", "/databases/shop/docs?id=hot", fmt.Sprintf(`{"N":%d}`, i))
+			c.mustDo("c", "PUT", "/databases/shop/docs?id=hot", fmt.Sprintf(`{"N":%d}`, i))
 		}
-		first := c.ask("c", "PUT", "/databases/shop/docs?id=users/", `{"Name":"first"}`)
-		c.settle()
-		c.ask("a", "DELETE", "/admin/databases", dropC)
-		c.settle()
-		c.ask("a", "PUT", "/admin/databases/node?name=shop&node=C", "")
-		c.settle()
+		first := c.mustDo("c", "PUT", "/databases/shop/docs?id=users/", `{"Name":"first"}`)
+		c.healAndSettle()
+		c.mustDo("a", "DELETE", "/admin/databases", dropC)
+		c.healAndSettle()
+		c.mustDo("a", "PUT", "/admin/databases/node?name=shop&node=C", "")
+		c.healAndSettle()
 		for range 25 {
-			if got := c.ask("c", "PUT", "/databases/shop/docs?id=users/", `{}`); strings.Split(got, ",")[0] == strings.Split(first, ",")[0] {
+			if got := c.mustDo("c", "PUT", "/databases/shop/docs?id=users/", `{}`); strings.Split(got, ",")[0] == strings.Split(first, ",")[0] {
 				t.Fatalf("an ID is generated again: %s", got)
 			}
 		}

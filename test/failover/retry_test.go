@@ -61,7 +61,7 @@ func TestRetry_OfAReplicatedWriteGetsItsResponse(t *testing.T) {
 				c := newCluster(t)
 				s := c.store.SessionWith(client.SessionOptions{Replicas: 2})
 				must(t, w.change(t.Context(), s))
-				c.set("a", crashes)
+				c.setFault("a", crashes)
 				must(t, s.SaveChanges(t.Context()))
 				if !strings.HasPrefix(s.Position(), "A:") {
 					t.Errorf("position %q, want that of the first attempt", s.Position())
@@ -72,7 +72,7 @@ func TestRetry_OfAReplicatedWriteGetsItsResponse(t *testing.T) {
 	}
 }
 
-func TestRetry_OfAWriteThatOnlyItsNodeHas(t *testing.T) {
+func TestRetry_OfAnUnreplicatedWrite(t *testing.T) {
 	tiertest.Medium(t)
 	for name, w := range writes {
 		t.Run(name, func(t *testing.T) {
@@ -81,13 +81,13 @@ func TestRetry_OfAWriteThatOnlyItsNodeHas(t *testing.T) {
 				s := c.store.Session()
 				must(t, w.change(t.Context(), s))
 				c.links.Cut("a")
-				c.set("a", crashes)
+				c.setFault("a", crashes)
 				if err := s.SaveChanges(t.Context()); w.merges {
 					must(t, err)
 				} else if !is[*client.UncertainError](err) || !strings.Contains(err.Error(), "may have been applied on node A") {
 					t.Fatalf("got %v, want an uncertain outcome", err)
 				}
-				c.settle()
+				c.healAndSettle()
 				must(t, s.SaveChanges(t.Context()))
 				c.wantEverywhere(w.path, w.want)
 			})
@@ -99,7 +99,7 @@ func TestRetry_ReturnsToANodeWhoseConnectionBroke(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.links.Cut("a")
-		c.set("a", resets)
+		c.setFault("a", resets)
 		if n, err := c.store.Session().Counters("accounts/1").IncrementNow(t.Context(), "likes", 1); n != 1 || err != nil {
 			t.Errorf("got %d, %v, want 1", n, err)
 		}
@@ -113,7 +113,7 @@ func TestRetry_LaterWritesWinOverTheFirstAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.links.Cut("a")
-		c.set("a", crashes)
+		c.setFault("a", crashes)
 		for want := 1; want <= 3; want++ {
 			p, err := client.PatchNow[account](t.Context(), c.store.Session(), "accounts/1", "this.Balance++")
 			if must(t, err); p.Doc.Balance != want {
@@ -132,10 +132,10 @@ func TestRetry_OfAWriteThatOvertookItsReceipt(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
 				c.links.CutLink("a", "b")
-				c.set("a", crashes)
-				c.set("c", down)
+				c.setFault("a", crashes)
+				c.setFault("c", down)
 				time.AfterFunc(5*time.Millisecond, func() {
-					c.ask("c", "PATCH", "/databases/shop"+firstAccount, `{"Patch":{"Script":"this.Balance += 10"}}`)
+					c.mustDo("c", "PATCH", "/databases/shop"+firstAccount, `{"Patch":{"Script":"this.Balance += 10"}}`)
 				})
 				err := c.store.Transact(t.Context(), func(s *client.Session) error { return writes[name].change(t.Context(), s) })
 				if !is[*client.UncertainError](err) || is[*client.ConcurrencyError](err) {
@@ -154,12 +154,12 @@ func TestRetry_AfterReplicasWereLate(t *testing.T) {
 		must(t, like(t.Context(), s))
 		c.links.Cut("c")
 		for _, f := range []fault{healthy, down} { // b has the receipt, but must also wait for c
-			c.set("a", f)
+			c.setFault("a", f)
 			if err := s.SaveChanges(t.Context()); !is[*client.TimeoutError](err) {
 				t.Fatalf("got %v, want a timeout", err)
 			}
 		}
-		c.settle()
+		c.healAndSettle()
 		must(t, s.SaveChanges(t.Context()))
 		c.wantEverywhere(likes, `"TotalValue":1`)
 	})
@@ -170,7 +170,7 @@ func TestRetry_OfASilentNodeTakesLessThanASecond(t *testing.T) {
 		c := newCluster(t)
 		s := c.store.Session()
 		must(t, deposit(t.Context(), s))
-		c.set("a", silent)
+		c.setFault("a", silent)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second) // in virtual time
 		defer cancel()
 		must(t, s.SaveChanges(ctx))

@@ -13,8 +13,8 @@ import (
 )
 
 // restartOn restarts a node on the given disk.
-func (c *nodes) restartOn(host string, disk *memfs.FS) {
-	m := c.machines[host]
+func (c *testCluster) restartOn(host string, disk *memfs.FS) {
+	m := c.nodes[host]
 	m.stop()
 	<-time.After(time.Second)
 	m.disk, m.faults = disk, errorfs.New(disk)
@@ -26,29 +26,29 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 	tests := []struct {
 		name string
 		// snapshot returns the disk that node C is rolled back to.
-		snapshot func(c *nodes) *memfs.FS
+		snapshot func(c *testCluster) *memfs.FS
 		// isRefused is set if the cluster refuses the node, which then sends its writes but
 		// receives none.
 		isRefused bool
 	}{
-		{name: "disk snapshot", snapshot: func(c *nodes) *memfs.FS { return copyDisk(c.t, c.machines["c"].disk) }},
-		{name: "missing Databases folder", snapshot: func(c *nodes) *memfs.FS {
-			disk := copyDisk(c.t, c.machines["c"].disk)
+		{name: "disk snapshot", snapshot: func(c *testCluster) *memfs.FS { return copyDisk(c.t, c.nodes["c"].disk) }},
+		{name: "missing Databases folder", snapshot: func(c *testCluster) *memfs.FS {
+			disk := copyDisk(c.t, c.nodes["c"].disk)
 			must(c.t, disk.RemoveAll("data/Databases"))
 			return disk
 		}},
-		{name: "disk snapshot without the latest decision", snapshot: func(c *nodes) *memfs.FS {
-			disk := copyDisk(c.t, c.machines["c"].disk)
-			c.ask("a", "PUT", "/databases/shop/cmpxchg?index=0&key=later", `{"Object":1}`)
+		{name: "disk snapshot without the latest decision", snapshot: func(c *testCluster) *memfs.FS {
+			disk := copyDisk(c.t, c.nodes["c"].disk)
+			c.mustDo("a", "PUT", "/databases/shop/cmpxchg?index=0&key=later", `{"Object":1}`)
 			// node C has to accept this start of B without being able to store it
-			c.restartOn("b", c.machines["b"].disk)
-			c.settle()
+			c.restartOn("b", c.nodes["b"].disk)
+			c.healAndSettle()
 			return disk
 		}},
-		{name: "copy from before the last start", isRefused: true, snapshot: func(c *nodes) *memfs.FS {
-			disk := copyDisk(c.t, c.machines["c"].disk)
-			c.restartOn("c", c.machines["c"].disk)
-			c.settle()
+		{name: "copy from before the last start", isRefused: true, snapshot: func(c *testCluster) *memfs.FS {
+			disk := copyDisk(c.t, c.nodes["c"].disk)
+			c.restartOn("c", c.nodes["c"].disk)
+			c.healAndSettle()
 			return disk
 		}},
 	}
@@ -57,17 +57,17 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
-				c.ask("c", "PUT", "/databases/shop/docs?id=deleted", `{}`)
-				c.settle()
+				c.mustDo("c", "PUT", "/databases/shop/docs?id=deleted", `{}`)
+				c.healAndSettle()
 				disk := tt.snapshot(c)
 				for range 20 {
-					c.ask("c", "PUT", "/databases/shop/docs?id=orders/", `{}`)
+					c.mustDo("c", "PUT", "/databases/shop/docs?id=orders/", `{}`)
 				}
-				c.ask("c", "DELETE", "/databases/shop/docs?id=deleted", "")
-				c.settle()
-				c.settle()
+				c.mustDo("c", "DELETE", "/databases/shop/docs?id=deleted", "")
+				c.healAndSettle()
+				c.healAndSettle()
 				for _, host := range []string{"a", "b"} {
-					db, err := c.machines[host].Database(t.Context(), "shop")
+					db, err := c.nodes[host].Database(t.Context(), "shop")
 					must(t, err)
 					if n, err := db.CleanTombstones(t.Context(), 1<<60); n != 1 || err != nil {
 						t.Fatalf("node %s has removed %d tombstones, want 1: %v", host, n, err)
@@ -77,22 +77,22 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 				c.links.Cut("c")
 				c.restartOn("c", disk)
 				for range afterRollback {
-					c.ask("c", "PUT", "/databases/shop/docs?id=orders/", `{}`)
+					c.mustDo("c", "PUT", "/databases/shop/docs?id=orders/", `{}`)
 				}
-				c.ask("c", "PUT", "/databases/shop/docs?id=album", `{}`)
-				c.ask("c", "PUT", "/databases/shop/attachments?id=album&name=photo", "content")
-				c.settle()
-				c.settle()
+				c.mustDo("c", "PUT", "/databases/shop/docs?id=album", `{}`)
+				c.mustDo("c", "PUT", "/databases/shop/attachments?id=album&name=photo", "content")
+				c.healAndSettle()
+				c.healAndSettle()
 
 				for _, host := range hosts {
 					if host == "c" && tt.isRefused {
 						continue
 					}
-					got := c.ask(host, "GET", "/databases/shop/docs?pageSize=100", "")
+					got := c.mustDo(host, "GET", "/databases/shop/docs?pageSize=100", "")
 					if n := strings.Count(got, `"@id":"orders/`); n != 20+afterRollback || strings.Contains(got, `"deleted"`) {
 						t.Errorf("node %s has %d orders, want %d and no deleted document: %.300s", host, n, 20+afterRollback, got)
 					}
-					if got := c.ask(host, "GET", "/databases/shop/attachments?id=album&name=photo", ""); got != "content" {
+					if got := c.mustDo(host, "GET", "/databases/shop/attachments?id=album&name=photo", ""); got != "content" {
 						t.Errorf("node %s has the attachment %q", host, got)
 					}
 				}
@@ -105,10 +105,10 @@ func TestRestartedNode_KeepsItsChangeVectorEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		for i := range 2 {
-			c.restartOn("c", c.machines["c"].disk)
-			c.settle()
-			got := c.ask("c", "PUT", "/databases/shop/docs?id=doc", `{}`)
-			db, err := c.machines["c"].Database(t.Context(), "shop")
+			c.restartOn("c", c.nodes["c"].disk)
+			c.healAndSettle()
+			got := c.mustDo("c", "PUT", "/databases/shop/docs?id=doc", `{}`)
+			db, err := c.nodes["c"].Database(t.Context(), "shop")
 			must(t, err)
 			if want := fmt.Sprintf(`-%s"`, db.ID()); !strings.Contains(got, want) || strings.Count(got, "C:") != 1 {
 				t.Errorf("after restart %d the response is %s, want one entry with the replica's ID", i+1, got)
@@ -123,26 +123,26 @@ func TestRolledBackReplica_SubscriptionMissesNoNewWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const solo = "/databases/solo"
 		c := newCluster(t)
-		c.ask("c", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["C"]}}`)
-		c.ask("c", "PUT", solo+"/subscriptions", `{"Name":"all","Query":"from @all_docs"}`)
+		c.mustDo("c", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["C"]}}`)
+		c.mustDo("c", "PUT", solo+"/subscriptions", `{"Name":"all","Query":"from @all_docs"}`)
 		writeAndConsume := func(prefix string, count int) int {
 			for i := range count {
-				c.ask("c", "PUT", fmt.Sprint(solo, "/docs?id=", prefix, i), `{}`)
+				c.mustDo("c", "PUT", fmt.Sprint(solo, "/docs?id=", prefix, i), `{}`)
 			}
 			var batch struct {
 				Batch string
 				Items []any
 			}
-			must(t, json.Unmarshal([]byte(c.ask("c", "POST", solo+"/subscriptions/next?name=all&wait=10", "")), &batch))
-			c.ask("c", "POST", solo+"/subscriptions/ack?name=all&batch="+batch.Batch, "")
+			must(t, json.Unmarshal([]byte(c.mustDo("c", "POST", solo+"/subscriptions/next?name=all&wait=10", "")), &batch))
+			c.mustDo("c", "POST", solo+"/subscriptions/ack?name=all&batch="+batch.Batch, "")
 			return len(batch.Items)
 		}
 		writeAndConsume("lost/", 10)
-		c.settle()
-		c.machines["c"].stop()
-		must(t, c.machines["c"].disk.RemoveAll("data/Databases/solo"))
+		c.healAndSettle()
+		c.nodes["c"].stop()
+		must(t, c.nodes["c"].disk.RemoveAll("data/Databases/solo"))
 		c.start("c")
-		c.settle()
+		c.healAndSettle()
 		if got := writeAndConsume("new/", 15); got != 15 {
 			t.Errorf("the worker got %d new documents, want 15", got)
 		}
@@ -155,20 +155,20 @@ func TestRestart_StartsEpochOnlyWithETL(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const solo = "/databases/solo"
 		c := newCluster(t)
-		c.ask("c", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["C"]}}`)
+		c.mustDo("c", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["C"]}}`)
 		entriesAfterRestart := func() int {
-			c.ask("c", "PUT", solo+"/docs?id=doc", `{}`)
-			c.restartOn("c", c.machines["c"].disk)
-			c.settle()
+			c.mustDo("c", "PUT", solo+"/docs?id=doc", `{}`)
+			c.restartOn("c", c.nodes["c"].disk)
+			c.healAndSettle()
 			var put struct{ ChangeVector string }
-			must(t, json.Unmarshal([]byte(c.ask("c", "PUT", solo+"/docs?id=doc", `{}`)), &put))
+			must(t, json.Unmarshal([]byte(c.mustDo("c", "PUT", solo+"/docs?id=doc", `{}`)), &put))
 			return strings.Count(put.ChangeVector, "C:")
 		}
 		if got := entriesAfterRestart(); got != 1 {
 			t.Errorf("without ETL, the change vector has %d entries, want 1", got)
 		}
-		c.ask("c", "PUT", solo+"/admin/connection-strings", `{"Type":"Raven","Name":"to","Database":"d","TopologyDiscoveryUrls":["http://destination.invalid"]}`)
-		c.ask("c", "PUT", solo+"/admin/etl", `{"EtlType":"Raven","Name":"e","ConnectionStringName":"to","Disabled":true,"Transforms":[{"Name":"t","Collections":["Items"]}]}`)
+		c.mustDo("c", "PUT", solo+"/admin/connection-strings", `{"Type":"Raven","Name":"to","Database":"d","TopologyDiscoveryUrls":["http://destination.invalid"]}`)
+		c.mustDo("c", "PUT", solo+"/admin/etl", `{"EtlType":"Raven","Name":"e","ConnectionStringName":"to","Disabled":true,"Transforms":[{"Name":"t","Collections":["Items"]}]}`)
 		if got := entriesAfterRestart(); got != 2 {
 			t.Errorf("with ETL, the change vector has %d entries, want 2", got)
 		}

@@ -24,7 +24,7 @@ func wantCount(t *testing.T, s *client.Session, want int, wantNode string) {
 	}
 }
 
-func saveAccount(t *testing.T, c *nodes) *client.Session {
+func saveAccount(t *testing.T, c *testCluster) *client.Session {
 	t.Helper()
 	s := c.store.Session()
 	must(t, create("accounts/2")(t.Context(), s))
@@ -37,21 +37,21 @@ func TestSession_SkipsANodeThatLacksItsWrites(t *testing.T) {
 		c := newCluster(t)
 		c.links.Cut("b")
 		s := saveAccount(t, c)
-		c.set("a", down)
+		c.setFault("a", down)
 		wantCount(t, s, 2, "C")
 		wantCount(t, c.store.SessionWith(client.SessionOptions{After: s.Position()}), 2, "C")
 		wantCount(t, c.store.Session(), 1, "B")
-		c.settle()
+		c.healAndSettle()
 		wantCount(t, c.store.Session(), 2, "A")
 	})
 }
 
-func TestSession_GetsAnErrorInsteadOfOldData(t *testing.T) {
+func TestSession_GetsAnErrorInsteadOfStaleData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.links.Cut("a")
 		s := saveAccount(t, c)
-		c.set("a", down)
+		c.setFault("a", down)
 		if _, _, err := count(t, s); !is[*client.NodesDownError](err) || !strings.Contains(err.Error(), "has not received the writes") {
 			t.Errorf("got %v, want the reason of each node", err)
 		}
@@ -66,8 +66,8 @@ func TestCache_IsNotPoisonedByAFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.links.Cut("a")
-		c.ask("a", "PATCH", "/databases/shop"+firstAccount, `{"Patch":{"Script":"this.Balance = 1"}}`)
-		c.ask("b", "PATCH", "/databases/shop"+firstAccount, `{"Patch":{"Script":"this.Balance = 2"}}`)
+		c.mustDo("a", "PATCH", "/databases/shop"+firstAccount, `{"Patch":{"Script":"this.Balance = 1"}}`)
+		c.mustDo("b", "PATCH", "/databases/shop"+firstAccount, `{"Patch":{"Script":"this.Balance = 2"}}`)
 		for _, want := range []int{1, 2} {
 			loaded, _, err := client.Load[account](t.Context(), c.store.Session(), "accounts/1")
 			must(t, err)
@@ -75,7 +75,7 @@ func TestCache_IsNotPoisonedByAFailover(t *testing.T) {
 			if must(t, err); loaded.Balance != want || queried.Balance != want {
 				t.Errorf("loaded %d and queried %d, want %d", loaded.Balance, queried.Balance, want)
 			}
-			c.set("a", down)
+			c.setFault("a", down)
 		}
 	})
 }
@@ -84,7 +84,7 @@ func TestTransact_StartsOverOnTheNextNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		must(t, c.store.Transact(t.Context(), func(s *client.Session) error {
-			c.set("a", down)
+			c.setFault("a", down)
 			return deposit(t.Context(), s)
 		}))
 		c.wantEverywhere(firstAccount, `"Balance":1,`)
@@ -97,13 +97,13 @@ func TestCompact_AReplica(t *testing.T) {
 		c := newCluster(t)
 		s := c.store.Session()
 		must(t, like(t.Context(), s))
-		c.set("a", crashes)
-		c.set("b", down)
-		c.set("c", down)
+		c.setFault("a", crashes)
+		c.setFault("b", down)
+		c.setFault("c", down)
 		if err := s.SaveChanges(t.Context()); !is[*client.UncertainError](err) {
 			t.Fatalf("got %v, want an uncertain outcome", err)
 		}
-		c.set("b", healthy)
+		c.setFault("b", healthy)
 		compaction, err := c.store.Compact(t.Context(), "shop")
 		must(t, err)
 		_, err = compaction.Wait(t.Context())

@@ -23,7 +23,7 @@ import (
 
 // withFixedElectionTimeouts seeds the global random source, so that election timeouts are the same
 // in every run. Otherwise a split vote could add another timeout.
-func sameElections(t *testing.T) *testing.T {
+func withFixedElectionTimeouts(t *testing.T) *testing.T {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, 1)
 	return t
@@ -35,10 +35,10 @@ func sameElections(t *testing.T) *testing.T {
 // waits for a mutex. The cluster must therefore be idle when stallWrites is called: a pending
 // flush, or two concurrent commits, would hang the test. For the same reason, test/simulation has
 // no such fault.
-func (c *nodes) hang(host, part string) (heal func()) {
+func (c *testCluster) stallWrites(host, part string) (heal func()) {
 	healed := make(chan error)
-	c.machines[host].faults.Fail(func(op errorfs.Op) error {
-		if op.In(errorfs.Changing()...) && strings.Contains(op.Name, part) {
+	c.nodes[host].faults.Fail(func(op errorfs.Op) error {
+		if op.In(errorfs.MutatingKinds()...) && strings.Contains(op.Name, part) {
 			return &errorfs.WaitError{Until: healed}
 		}
 		return nil
@@ -48,52 +48,52 @@ func (c *nodes) hang(host, part string) (heal func()) {
 	return heal
 }
 
-func (c *nodes) leadership(host string) cluster.Leadership {
-	return c.machines[host].Cluster().Leadership()
+func (c *testCluster) leadership(host string) cluster.Leadership {
+	return c.nodes[host].Cluster().Leadership()
 }
 
 // leaders returns the concatenated names of the nodes that consider themselves the leader.
-func (c *nodes) leaders() string {
+func (c *testCluster) leaders() string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return c.leadership(host).Role != raft.Leader }), "")
 }
 
 // wantReason checks that the latest leader change that a node has seen contains want.
-func (c *nodes) wantReason(host, want string) {
+func (c *testCluster) wantReason(host, want string) {
 	c.t.Helper()
-	changes := c.machines[host].Cluster().LeaderChanges(0)
+	changes := c.nodes[host].Cluster().LeaderChanges(0)
 	if len(changes) == 0 || !strings.Contains(changes[len(changes)-1].String(), want) {
 		c.t.Errorf("node %s has seen %q, want the last to say %q", host, changes, want)
 	}
 }
 
 // propose commits a command to the Raft log through the given node.
-func (c *nodes) decide(host string, within time.Duration) error {
+func (c *testCluster) propose(host string, within time.Duration) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), within)
 	defer cancel()
-	_, err := c.machines[host].Cluster().Propose(ctx, cluster.Proposal{Command: state.SetNodeURL{Tag: "C", URL: "http://c", Address: "c"}})
+	_, err := c.nodes[host].Cluster().Propose(ctx, cluster.Proposal{Command: state.SetNodeURL{Tag: "C", URL: "http://c", Address: "c"}})
 	return err
 }
 
 // save stores a new document with the client, and returns how long that took.
-func (c *nodes) save(id string, document any) (time.Duration, error) {
+func (c *testCluster) save(id string, document any) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
 	defer cancel()
-	begun, s := time.Now(), c.store.Session()
+	began, s := time.Now(), c.store.Session()
 	err := s.Store(ctx, document, id)
 	if err == nil {
 		err = s.SaveChanges(ctx)
 	}
-	return time.Since(begun), err
+	return time.Since(began), err
 }
 
-func TestHangingDisk_OfTheLeaderEndsItsLeadWithinTwoSeconds(t *testing.T) {
-	f := func(name, files, reason string, work func(c *nodes)) {
+func TestDiskStall_LeaderIsReplacedWithinTwoSeconds(t *testing.T) {
+	f := func(name, files, reason string, work func(c *testCluster)) {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(sameElections(t), func(t *testing.T) {
+			synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 				c := newCluster(t)
 				var working sync.WaitGroup
 				defer working.Wait()
-				heal := c.hang("a", files)
+				heal := c.stallWrites("a", files)
 				defer heal()
 				working.Go(func() { work(c) })
 				<-time.After(2 * time.Second)
@@ -103,57 +103,57 @@ func TestHangingDisk_OfTheLeaderEndsItsLeadWithinTwoSeconds(t *testing.T) {
 				}
 				c.wantReason("b", reason)
 				c.wantReason("c", reason)
-				must(t, c.decide(leader, time.Second))
-				if got := c.ask("a", "GET", "/cluster/topology", ""); strings.Contains(got, `"Leader":"A"`) {
+				must(t, c.propose(leader, time.Second))
+				if got := c.mustDo("a", "GET", "/cluster/topology", ""); strings.Contains(got, `"Leader":"A"`) {
 					t.Errorf("the stalled node reports %s", got)
 				}
 				for range 3 {
 					ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-					must(t, c.machines[c.leaders()].Cluster().HandOver(ctx))
-					_ = c.machines["a"].Cluster().Campaign(ctx) // times out if the Raft log is stalled
+					must(t, c.nodes[c.leaders()].Cluster().HandOver(ctx))
+					_ = c.nodes["a"].Cluster().Campaign(ctx) // times out if the Raft log is stalled
 					cancel()
 					if <-time.After(time.Second); strings.Contains(c.leaders(), "a") {
 						t.Fatal("the stalled node is the leader again")
 					}
 				}
 				heal()
-				c.settle()
-				must(t, c.decide("a", time.Second))
-				must(t, c.machines["a"].Monitor().DiskProblem())
+				c.healAndSettle()
+				must(t, c.propose("a", time.Second))
+				must(t, c.nodes["a"].Monitor().DiskProblem())
 			})
 		})
 	}
 	const handedOver = "node A handed over because its disk does not respond"
-	f("idle", "", handedOver, func(*nodes) {})
-	f("log", "System", "node A stopped responding", func(c *nodes) { _ = c.decide("a", time.Second) })
-	f("databases only", "Databases", handedOver, func(c *nodes) { c.ask("a", "PUT", "/databases/shop/docs?id=stuck", `{}`) })
+	f("idle", "", handedOver, func(*testCluster) {})
+	f("log", "System", "node A stopped responding", func(c *testCluster) { _ = c.propose("a", time.Second) })
+	f("databases only", "Databases", handedOver, func(c *testCluster) { c.mustDo("a", "PUT", "/databases/shop/docs?id=stuck", `{}`) })
 }
 
 // A leader with a stalled disk is better than no leader.
-func TestHangingDisks_OfAllNodesLeaveALeader(t *testing.T) {
-	synctest.Test(sameElections(t), func(t *testing.T) {
+func TestDiskStall_OnAllNodesKeepsALeader(t *testing.T) {
+	synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 		c := newCluster(t)
 		var working sync.WaitGroup
 		defer working.Wait()
 		for _, host := range hosts {
-			defer c.hang(host, "Databases")()
-			working.Go(func() { c.ask(host, "PUT", "/databases/shop/docs?id=stuck/"+host, `{}`) })
+			defer c.stallWrites(host, "Databases")()
+			working.Go(func() { c.mustDo(host, "PUT", "/databases/shop/docs?id=stuck/"+host, `{}`) })
 		}
 		term := c.leadership("a").Term
 		<-time.After(10 * time.Second)
 		if got := c.leadership("a"); got.Role != raft.Leader || got.Term != term {
 			t.Errorf("got %+v, want A to remain the leader in term %d", got, term)
 		}
-		must(t, c.decide("b", time.Second))
+		must(t, c.propose("b", time.Second))
 		c.isolate("a")
-		must(t, c.decide("b", 10*time.Second))
+		must(t, c.propose("b", 10*time.Second))
 	})
 }
 
-func TestHangingDisk_SendsTheClientElsewhere(t *testing.T) {
-	synctest.Test(sameElections(t), func(t *testing.T) {
+func TestDiskStall_MakesClientFailOver(t *testing.T) {
+	synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 		c := newCluster(t)
-		heal := c.hang("a", "")
+		heal := c.stallWrites("a", "")
 		for i := range 20 {
 			took, err := c.save(fmt.Sprint("accounts/new/", i), &account{Balance: i})
 			if must(t, err); took > 2*time.Second || i > 0 && took > 100*time.Millisecond {
@@ -172,10 +172,10 @@ func TestHangingDisk_SendsTheClientElsewhere(t *testing.T) {
 type note struct{ Text []byte }
 
 func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
-	synctest.Test(sameElections(t), func(t *testing.T) {
+	synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 		c := newCluster(t)
-		fill := func(host string) { c.machines[host].disk.SetSizeBytesMax(c.machines[host].disk.UsedBytes()) }
-		large := &note{Text: noise(1 << 20)} // more than the free space inside the existing files
+		fill := func(host string) { c.nodes[host].disk.SetSizeBytesMax(c.nodes[host].disk.UsedBytes()) }
+		large := &note{Text: randomBytes(1 << 20)} // more than the free space inside the existing files
 		fill("a")
 		_, err := c.save("notes/1", large)
 		must(t, err)
@@ -184,31 +184,31 @@ func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
 		<-time.After(time.Second)
 		fill("b")
 		fill("c")
-		_, err = c.save("notes/2", &note{Text: noise(4 << 20)})
+		_, err = c.save("notes/2", &note{Text: randomBytes(4 << 20)})
 		if e, ok := errors.AsType[*client.ServerError](err); !ok || e.Class() != "DiskFullException" {
 			t.Errorf("with all disks full: got %v, want DiskFullException", err)
 		}
-		for _, m := range c.machines {
+		for _, m := range c.nodes {
 			m.disk.SetSizeBytesMax(0)
 		}
 		c.wantEverywhere("/docs?id=notes/1&metadataOnly=true", "notes/1")
-		c.ask("a", "PUT", "/databases/shop/docs?id=again", `{}`)
+		c.mustDo("a", "PUT", "/databases/shop/docs?id=again", `{}`)
 		wantCount(t, c.store.Session(), 1, "A")
 	})
 }
 
 func TestFlapping_CausesNoElection(t *testing.T) {
-	f := func(name string, leave func(c *nodes) (back func())) {
+	f := func(name string, leave func(c *testCluster) (back func())) {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(sameElections(t), func(t *testing.T) {
+			synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 				c := newCluster(t)
-				term, lasts := c.leadership("a").Term, 10*time.Minute
+				term, duration := c.leadership("a").Term, 10*time.Minute
 				if testing.Short() {
-					lasts = 20 * time.Second
+					duration = 20 * time.Second
 				}
-				for end := time.Now().Add(lasts); time.Now().Before(end); {
+				for end := time.Now().Add(duration); time.Now().Before(end); {
 					back := leave(c)
-					must(t, c.decide("b", time.Second))
+					must(t, c.propose("b", time.Second))
 					<-time.After(2 * time.Second)
 					back()
 					<-time.After(2 * time.Second)
@@ -221,29 +221,33 @@ func TestFlapping_CausesNoElection(t *testing.T) {
 			})
 		})
 	}
-	f("cut off", func(c *nodes) func() { c.links.Cut("c"); return c.links.HealAll })
-	f("receives nothing", func(c *nodes) func() { c.links.CutLink("", "c"); return c.links.HealAll })
-	f("cut from the leader", func(c *nodes) func() { c.links.CutLink("a", "c"); c.links.CutLink("c", "a"); return c.links.HealAll })
-	f("restarted", func(c *nodes) func() { c.machines["c"].stop(); return func() { c.start("c") } })
+	f("cut off", func(c *testCluster) func() { c.links.Cut("c"); return c.links.HealAll })
+	f("receives nothing", func(c *testCluster) func() { c.links.CutLink("", "c"); return c.links.HealAll })
+	f("cut from the leader", func(c *testCluster) func() {
+		c.links.CutLink("a", "c")
+		c.links.CutLink("c", "a")
+		return c.links.HealAll
+	})
+	f("restarted", func(c *testCluster) func() { c.nodes["c"].stop(); return func() { c.start("c") } })
 }
 
 // When a host becomes unreachable, the client continues within a second, whatever its next request
 // is.
 func TestVanishedHost_CostsAtMostASecond(t *testing.T) {
-	synctest.Test(sameElections(t), func(t *testing.T) {
+	synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 		c := newCluster(t)
 		f := func(what string, do func() error) {
 			t.Helper()
-			c.set("a", silent)
+			c.setFault("a", silent)
 			c.links.Cut("a")
-			begun := time.Now()
+			began := time.Now()
 			for range 3 {
 				must(t, do())
 			}
-			if took := time.Since(begun); took > time.Second {
+			if took := time.Since(began); took > time.Second {
 				t.Errorf("%s took %v", what, took)
 			}
-			c.settle()
+			c.healAndSettle()
 		}
 		n := 0
 		f("compare-exchange on the leader", func() error {
@@ -256,34 +260,34 @@ func TestVanishedHost_CostsAtMostASecond(t *testing.T) {
 	})
 }
 
-func TestLeaderChanges_SayWhy(t *testing.T) {
-	synctest.Test(sameElections(t), func(t *testing.T) {
+func TestLeaderChanges_IncludeReason(t *testing.T) {
+	synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 		c := newCluster(t)
 		c.links.Cut("c")
 		<-time.After(time.Second)
 		c.wantReason("c", "The cluster has no leader: node A stopped responding")
-		c.settle()
+		c.healAndSettle()
 		c.wantReason("c", "contact with node A is back, without an election")
 		c.links.Cut("a")
 		<-time.After(3 * time.Second)
 		c.wantReason("a", "The cluster has no leader: node A stepped down because it cannot reach a majority")
 		c.wantReason("b", ": node A stopped responding")
-		c.settle()
+		c.healAndSettle()
 		leader := c.leaders()
-		must(t, c.machines[leader].Cluster().HandOver(t.Context()))
-		c.settle()
+		must(t, c.nodes[leader].Cluster().HandOver(t.Context()))
+		c.healAndSettle()
 		for _, host := range hosts {
 			c.wantReason(host, fmt.Sprintf("Node %s is the leader in term %d: node %s handed over", strings.ToUpper(c.leaders()), c.leadership(host).Term, strings.ToUpper(leader)))
 		}
-		all := c.machines["a"].Cluster().LeaderChanges(0)
-		if got := c.machines["a"].Cluster().LeaderChanges(all[len(all)-2].Seq); !slices.Equal(got, all[len(all)-1:]) {
+		all := c.nodes["a"].Cluster().LeaderChanges(0)
+		if got := c.nodes["a"].Cluster().LeaderChanges(all[len(all)-2].Seq); !slices.Equal(got, all[len(all)-1:]) {
 			t.Errorf("after the last but one: got %v of %v", got, all)
 		}
 	})
 }
 
 // randomBytes returns n incompressible bytes.
-func noise(n int) []byte {
+func randomBytes(n int) []byte {
 	b := make([]byte, n)
 	_, _ = rand.NewChaCha8([32]byte{byte(n >> 20)}).Read(b) // never fails
 	return b

@@ -15,13 +15,13 @@ const (
 )
 
 // limitLink limits the bandwidth between two nodes in both directions.
-func (c *nodes) limit(a, b string, bytesPerSecond int) {
+func (c *testCluster) limitLink(a, b string, bytesPerSecond int) {
 	c.links.LimitLink(a, b, bytesPerSecond)
 	c.links.LimitLink(b, a, bytesPerSecond)
 }
 
 // timeMajorityWrite returns how long one write on A waits for a majority.
-func (c *nodes) timeMajorityWrite() time.Duration {
+func (c *testCluster) timeMajorityWrite() time.Duration {
 	c.t.Helper()
 	began := time.Now()
 	c.wantAcknowledged("a", saveOnMajority, `{"Commands":[`+putItem+`]}`)
@@ -31,7 +31,7 @@ func (c *nodes) timeMajorityWrite() time.Duration {
 // majorityWritesDuring sends a request to A, and performs majority writes until 15 seconds after
 // its response. It returns the longest latency of those writes, and every state of the database
 // group that it observed.
-func (c *nodes) during(request, body string) (longest time.Duration, groups string) {
+func (c *testCluster) majorityWritesDuring(request, body string) (longest time.Duration, groups string) {
 	c.t.Helper()
 	began := time.Now()
 	done := make(chan struct{})
@@ -71,14 +71,14 @@ func TestSlowLink_LoadKeepsTheMajority(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it writes many documents")
 	}
-	f := func(name, request, body string, prepare func(*nodes)) {
+	f := func(name, request, body string, prepare func(*testCluster)) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
 				prepare(c)
-				c.limit("a", "b", 400_000) // about 4,000 documents per second
-				c.limit("a", "c", 400_000)
-				longest, groups := c.during(request, body)
+				c.limitLink("a", "b", 400_000) // about 4,000 documents per second
+				c.limitLink("a", "c", 400_000)
+				longest, groups := c.majorityWritesDuring(request, body)
 				if longest > 5*time.Second || groups != "[ABC]" {
 					t.Errorf("a majority write took %v, and the group was %s", longest, groups)
 				}
@@ -86,15 +86,15 @@ func TestSlowLink_LoadKeepsTheMajority(t *testing.T) {
 		})
 	}
 	lines := documents(loadCount, `{"@metadata":{"@id":"load/%d","@collection":"Load"}}`, "\n")
-	f("bulk insert", "POST /databases/shop/bulk_insert", bulkInsertBody(loadCount), func(*nodes) {})
-	f("import", "POST /databases/shop/smuggler/import?format=lines", lines, func(*nodes) {})
-	f("delete by query", "DELETE /databases/shop/queries", `{"Query":"from 'Load'"}`, func(c *nodes) {
-		c.ask("a", "POST", "/databases/shop/bulk_insert", bulkInsertBody(loadCount))
-		c.settle()
+	f("bulk insert", "POST /databases/shop/bulk_insert", bulkInsertBody(loadCount), func(*testCluster) {})
+	f("import", "POST /databases/shop/smuggler/import?format=lines", lines, func(*testCluster) {})
+	f("delete by query", "DELETE /databases/shop/queries", `{"Query":"from 'Load'"}`, func(c *testCluster) {
+		c.mustDo("a", "POST", "/databases/shop/bulk_insert", bulkInsertBody(loadCount))
+		c.healAndSettle()
 	})
 }
 
-func TestSlowLink_DemotesNoReplicaThatHasADetour(t *testing.T) {
+func TestSlowLink_KeepsReplicaThatHasAnIndirectPath(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it writes many documents")
 	}
@@ -102,10 +102,10 @@ func TestSlowLink_DemotesNoReplicaThatHasADetour(t *testing.T) {
 		t.Run(from+to, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
-				c.limit("a", "b", 800_000)
-				c.limit("a", "c", 800_000)
-				c.limit(from, to, 20_000)
-				longest, groups := c.during("POST /databases/shop/bulk_insert", bulkInsertBody(loadCount))
+				c.limitLink("a", "b", 800_000)
+				c.limitLink("a", "c", 800_000)
+				c.limitLink(from, to, 20_000)
+				longest, groups := c.majorityWritesDuring("POST /databases/shop/bulk_insert", bulkInsertBody(loadCount))
 				if longest > 5*time.Second || groups != "[ABC]" {
 					t.Errorf("a majority write took %v, and the group was %s", longest, groups)
 				}
@@ -122,42 +122,42 @@ func TestSlowLink_LoadProceedsWithoutReplicas(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it writes many documents")
 	}
-	f := func(name string, limit time.Duration, fail func(*nodes) (heal func())) {
+	f := func(name string, limit time.Duration, fail func(*testCluster) (heal func())) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
 				defer fail(c)()
 				began := time.Now()
-				c.ask("a", "POST", "/databases/shop/bulk_insert", bulkInsertBody(20_000))
+				c.mustDo("a", "POST", "/databases/shop/bulk_insert", bulkInsertBody(20_000))
 				if took := time.Since(began); took > limit {
 					t.Errorf("the load took %v", took)
 				}
 			})
 		})
 	}
-	f("cut off", time.Second, func(c *nodes) func() { c.isolate("a"); return func() {} })
-	f("hanging disks", 31*time.Second, func(c *nodes) func() {
-		healB, healC := c.hang("b", "Databases"), c.hang("c", "Databases")
+	f("cut off", time.Second, func(c *testCluster) func() { c.isolate("a"); return func() {} })
+	f("hanging disks", 31*time.Second, func(c *testCluster) func() {
+		healB, healC := c.stallWrites("b", "Databases"), c.stallWrites("c", "Databases")
 		return func() { healB(); healC() }
 	})
 }
 
-func TestSlowLink_LargeAttachmentHoldsNothingBack(t *testing.T) {
+func TestSlowLink_LargeAttachmentDoesNotBlockWrites(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it copies a large attachment")
 	}
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.limit("a", "b", 500_000)
-		c.limit("a", "c", 400_000)
+		c.limitLink("a", "b", 500_000)
+		c.limitLink("a", "c", 400_000)
 		content := make([]byte, 3<<20+1)
 		_, _ = rand.NewChaCha8([32]byte{}).Read(content) // never fails
 		const path = "/databases/shop/attachments?id=accounts/1&name=large"
-		if longest, _ := c.during("PUT "+path, string(content)); longest > 100*time.Millisecond {
+		if longest, _ := c.majorityWritesDuring("PUT "+path, string(content)); longest > 100*time.Millisecond {
 			t.Errorf("a majority write took %v", longest)
 		}
 		for _, host := range hosts {
-			if c.ask(host, "GET", path, "") != string(content) {
+			if c.mustDo(host, "GET", path, "") != string(content) {
 				t.Errorf("node %s has another content", host)
 			}
 		}

@@ -21,33 +21,33 @@ import (
 
 const expired = `{"@metadata":{"@collection":"Sessions","@expires":"1999-01-01T00:00:00Z"}}`
 
-func (c *nodes) task(host, database, name string) job.TaskStatus {
+func (c *testCluster) task(host, database, name string) job.TaskStatus {
 	c.t.Helper()
-	task, err := c.machines[host].Task(database, name)
+	task, err := c.nodes[host].Task(database, name)
 	must(c.t, err)
 	return task
 }
 
 // wantSameTasks checks that all nodes list the same tasks, and that the list contains want.
-func (c *nodes) wantSameTasks(want string) {
+func (c *testCluster) wantSameTasks(want string) {
 	c.t.Helper()
-	_, first, _ := strings.Cut(c.ask("a", "GET", "/admin/cluster/tasks", ""), `"HasLeader"`)
+	_, first, _ := strings.Cut(c.mustDo("a", "GET", "/admin/cluster/tasks", ""), `"HasLeader"`)
 	for _, host := range hosts {
-		if got := c.ask(host, "GET", "/admin/cluster/tasks", ""); !strings.HasSuffix(got, first) || !strings.Contains(got, want) {
+		if got := c.mustDo(host, "GET", "/admin/cluster/tasks", ""); !strings.HasSuffix(got, first) || !strings.Contains(got, want) {
 			c.t.Errorf("node %s lists\n%s\nand a\n%s\nwant %s in both", host, got, first, want)
 		}
 	}
 }
 
 // With -v, the test logs how long the task had no owner.
-func TestTask_MovesWithTheLossOfItsOwner(t *testing.T) {
+func TestTask_MovesWhenOwnerIsLost(t *testing.T) {
 	for lost, other := range map[string]string{"a": "b", "c": "a"} { // a is the leader
 		synctest.Test(t, func(t *testing.T) {
 			c, tag := newCluster(t), strings.ToUpper(lost)
-			c.ask("a", "POST", shop+"/admin/expiration/config", `{"DeleteFrequencyInSec":1}`)
-			c.ask("a", "POST", shop+"/admin/tasks/assign?name=Expiration&node="+tag, "")
-			c.ask("b", "PUT", shop+"/docs?id=sessions/1", expired)
-			c.settle()
+			c.mustDo("a", "POST", shop+"/admin/expiration/config", `{"DeleteFrequencyInSec":1}`)
+			c.mustDo("a", "POST", shop+"/admin/tasks/assign?name=Expiration&node="+tag, "")
+			c.mustDo("b", "PUT", shop+"/docs?id=sessions/1", expired)
+			c.healAndSettle()
 			c.wantSameTasks(`"Processed":1,`)
 			before := c.task(other, "shop", "Expiration")
 
@@ -57,18 +57,18 @@ func TestTask_MovesWithTheLossOfItsOwner(t *testing.T) {
 				<-time.After(time.Millisecond)
 			}
 			t.Logf("the task of node %s was claimed by another one after %v", tag, time.Since(cut))
-			c.ask(lost, "PUT", shop+"/docs?id=sessions/2", expired)
-			c.ask(other, "PUT", shop+"/docs?id=sessions/3", expired)
+			c.mustDo(lost, "PUT", shop+"/docs?id=sessions/2", expired)
+			c.mustDo(other, "PUT", shop+"/docs?id=sessions/3", expired)
 			<-time.After(10 * time.Second)
-			if now := c.task(other, "shop", "Expiration"); now.State != job.Active || now.Task.Term <= before.Task.Term || now.Progress.Processed != 2 {
-				t.Errorf("without %s, the task is %+v", tag, now)
+			if task := c.task(other, "shop", "Expiration"); task.State != job.Active || task.Task.Term <= before.Task.Term || task.Progress.Processed != 2 {
+				t.Errorf("without %s, the task is %+v", tag, task)
 			}
 			if lag := c.task(lost, "shop", "Expiration").Lag; lag.Items != 1 {
 				t.Errorf("the node that is cut off has %d expired documents, want its own one", lag.Items)
 			}
 
-			c.settle()
-			c.settle()
+			c.healAndSettle()
+			c.healAndSettle()
 			c.wantSameTasks(`"State":"Active","Owner":"` + tag + `","Why":"preferred node","Holder":"` + tag)
 			c.wantSameTasks(`"Processed":3,`)
 		})
@@ -80,16 +80,16 @@ func TestTask_MovesWithTheLossOfItsOwner(t *testing.T) {
 func TestTask_TwoOwnersDoNoHarm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		c.ask("a", "POST", solver, `{"ResolveToLatest":false}`)
-		c.ask("a", "PUT", shop+"/docs?id=sessions/1", expired)
-		c.ask("a", "PUT", shop+"/docs?id=reminders/1", `{"Text":"call","@metadata":{"@refresh":"1999-01-01T00:00:00Z"}}`)
-		c.ask("a", "POST", shop+"/timeseries?docId=accounts/1", `{"Name":"Sales","Appends":[{"Timestamp":"2000-01-01T00:00:00Z","Values":[5]},{"Timestamp":"2000-01-01T00:00:01Z","Values":[7]}]}`)
+		c.mustDo("a", "POST", solver, `{"ResolveToLatest":false}`)
+		c.mustDo("a", "PUT", shop+"/docs?id=sessions/1", expired)
+		c.mustDo("a", "PUT", shop+"/docs?id=reminders/1", `{"Text":"call","@metadata":{"@refresh":"1999-01-01T00:00:00Z"}}`)
+		c.mustDo("a", "POST", shop+"/timeseries?docId=accounts/1", `{"Name":"Sales","Appends":[{"Timestamp":"2000-01-01T00:00:00Z","Values":[5]},{"Timestamp":"2000-01-01T00:00:01Z","Values":[7]}]}`)
 		policies, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Accounts":{"Policies":[{"Name":"ByMinute","AggregationTime":{"Value":60,"Unit":"Second"}}]}}}`))
 		must(t, err)
 		<-time.After(2 * time.Minute)
 		for _, host := range hosts[:2] {
 			c.links.Cut(host)
-			db, err := c.machines[host].Database(t.Context(), "shop")
+			db, err := c.nodes[host].Database(t.Context(), "shop")
 			must(t, err)
 			deleted, err1 := expiry.Apply(t.Context(), db, docstore.Expiration, time.Now(), 0)
 			refreshed, err2 := expiry.Apply(t.Context(), db, docstore.Refresh, time.Now(), 0)
@@ -113,24 +113,24 @@ func TestTask_RestartsConflictResolution(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const name = "ConflictResolution"
 		c := newCluster(t)
-		c.ask("a", "POST", solver, `{"ResolveToLatest":false,"ResolveByCollection":{"Accounts":{"Script":"throw new Error('no idea');"}}}`)
-		c.settle()
+		c.mustDo("a", "POST", solver, `{"ResolveToLatest":false,"ResolveByCollection":{"Accounts":{"Script":"throw new Error('no idea');"}}}`)
+		c.healAndSettle()
 		c.links.Cut("c")
 		c.setBalance("a", 1)
 		c.setBalance("c", 2)
-		c.settle()
-		c.settle()
+		c.healAndSettle()
+		c.healAndSettle()
 		c.wantSameTasks(`no idea`)
 		first := c.task("a", "shop", name)
-		for from, triesAgain := range map[string]bool{first.Progress.Position: false, job.Beginning: true} {
+		for from, wantRetry := range map[string]bool{first.Progress.Position: false, job.Beginning: true} {
 			before := c.task("a", "shop", name).Progress.LastError.At
-			c.ask("b", "POST", shop+"/admin/tasks/restart?name="+name+"&from="+from, "")
-			c.settle()
-			if now := c.task("a", "shop", name); now.Progress.LastError.At.After(before) != triesAgain || now.Lag.Items != 1 {
-				t.Errorf("from %s: got %+v with the lag %+v, want another try: %t", from, now.Progress, now.Lag, triesAgain)
+			c.mustDo("b", "POST", shop+"/admin/tasks/restart?name="+name+"&from="+from, "")
+			c.healAndSettle()
+			if task := c.task("a", "shop", name); task.Progress.LastError.At.After(before) != wantRetry || task.Lag.Items != 1 {
+				t.Errorf("from %s: got %+v with the lag %+v, want another try: %t", from, task.Progress, task.Lag, wantRetry)
 			}
 		}
-		c.ask("a", "POST", solver, `{"ResolveToLatest":false,"ResolveByCollection":{"Accounts":{"Script":"return {Balance: 3};"}}}`)
+		c.mustDo("a", "POST", solver, `{"ResolveToLatest":false,"ResolveByCollection":{"Accounts":{"Script":"return {Balance: 3};"}}}`)
 		c.wantEverywhere(firstAccount, `"Balance":3,`)
 	})
 }
@@ -139,12 +139,12 @@ func TestTask_RestartsConflictResolution(t *testing.T) {
 // raise the cluster version to do so. The saved progress of an encrypted database is encrypted.
 func TestTask_OnASingleNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &nodes{t: t, handlers: map[string]http.Handler{}, machines: map[string]*machine{}}
+		c := &testCluster{t: t, handlers: map[string]http.Handler{}, nodes: map[string]*testNode{}}
 		s := c.start("a")
-		c.ask("a", "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop","Encrypted":true,"Expiration":{"DeleteFrequencyInSec":1}}`)
+		c.mustDo("a", "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop","Encrypted":true,"Expiration":{"DeleteFrequencyInSec":1}}`)
 		expire := func(want int64) {
 			t.Helper()
-			c.ask("a", "PUT", shop+"/docs?id=sessions/1", expired)
+			c.mustDo("a", "PUT", shop+"/docs?id=sessions/1", expired)
 			<-time.After(10 * time.Second)
 			if got := c.task("a", "shop", "Expiration"); got.Progress.Processed != want || got.Lag.Items != 0 {
 				t.Errorf("got %+v, want %d documents deleted", got, want)
@@ -154,13 +154,13 @@ func TestTask_OnASingleNode(t *testing.T) {
 		if got := s.Cluster().State().ClusterVersion(); got != state.FirstVersion {
 			t.Errorf("the version was raised to %d", got)
 		}
-		c.ask("a", "POST", shop+"/admin/tasks/restart?name=Expiration", "")
+		c.mustDo("a", "POST", shop+"/admin/tasks/restart?name=Expiration", "")
 		expire(2)
 		if saved := c.task("a", "shop", "Expiration").Task.Progress; len(saved) == 0 || json.Valid(saved) {
 			t.Errorf("the cluster has the progress %q", saved)
 		}
-		c.machines["a"].faults.Fail(func(op errorfs.Op) error {
-			if op.In(errorfs.Changing()...) && strings.Contains(op.Name, "System") && !op.In(errorfs.Sync) {
+		c.nodes["a"].faults.Fail(func(op errorfs.Op) error {
+			if op.In(errorfs.MutatingKinds()...) && strings.Contains(op.Name, "System") && !op.In(errorfs.Sync) {
 				return vfs.ErrNoSpace
 			}
 			return nil
@@ -171,7 +171,7 @@ func TestTask_OnASingleNode(t *testing.T) {
 		if s.Cluster().State().Index != full {
 			t.Error("the Raft log grew although its disk was full")
 		}
-		c.machines["a"].faults.Fail(func(errorfs.Op) error { return nil })
+		c.nodes["a"].faults.Fail(func(errorfs.Op) error { return nil })
 		<-time.After(10 * time.Second)
 	})
 }

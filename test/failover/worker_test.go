@@ -20,8 +20,8 @@ import (
 
 // pipeCluster connects a client to the nodes by real HTTP over in-memory pipes, so that responses
 // can be streamed.
-type wires struct {
-	*nodes
+type pipeCluster struct {
+	*testCluster
 	pipes map[string]*node.Pipe
 
 	connsMu sync.Mutex // guards conns
@@ -29,41 +29,41 @@ type wires struct {
 }
 
 // faultyConn is a connection that drops all data while its node has the fault silent.
-type wire struct {
+type faultyConn struct {
 	net.Conn
-	lost   func() bool
-	closed chan struct{}
-	close  func()
+	isSilent func() bool
+	closed   chan struct{}
+	close    func()
 }
 
-func (w *wire) Read(p []byte) (int, error) {
+func (w *faultyConn) Read(p []byte) (int, error) {
 	n, err := w.Conn.Read(p)
-	if w.lost() {
+	if w.isSilent() {
 		<-w.closed
 		return 0, net.ErrClosed
 	}
 	return n, err
 }
 
-func (w *wire) Write(p []byte) (int, error) {
-	if w.lost() {
+func (w *faultyConn) Write(p []byte) (int, error) {
+	if w.isSilent() {
 		return len(p), nil
 	}
 	return w.Conn.Write(p)
 }
 
-func (w *wire) Close() error {
+func (w *faultyConn) Close() error {
 	w.close()
 	return w.Conn.Close()
 }
 
-func (c *nodes) connect() (*wires, *client.Store) {
-	w := &wires{nodes: c, pipes: map[string]*node.Pipe{}, conns: map[string][]net.Conn{}}
+func (c *testCluster) connect() (*pipeCluster, *client.Store) {
+	w := &pipeCluster{testCluster: c, pipes: map[string]*node.Pipe{}, conns: map[string][]net.Conn{}}
 	for _, host := range hosts {
 		pipe, web := node.NewPipe(), &http.Server{Handler: c.handlers[host]}
 		w.pipes[host] = pipe
 		go func() { _ = web.Serve(pipe) }()
-		c.t.Cleanup(func() { w.hangUp(host); web.Close() })
+		c.t.Cleanup(func() { w.closeConns(host); web.Close() })
 	}
 	store, err := client.Open(c.t.Context(), client.Config{URLs: []string{"http://c"}, Database: "shop", HTTPClient: &http.Client{Transport: &http.Transport{DialContext: w.dial}}})
 	must(c.t, err)
@@ -71,15 +71,15 @@ func (c *nodes) connect() (*wires, *client.Store) {
 	return w, store
 }
 
-func (w *wires) has(host string, f fault) bool {
+func (w *pipeCluster) hasFault(host string, f fault) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.faults[host] == f
 }
 
-func (w *wires) dial(ctx context.Context, _, address string) (net.Conn, error) {
+func (w *pipeCluster) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	host := strings.TrimSuffix(address, ":80")
-	if w.has(host, down) {
+	if w.hasFault(host, down) {
 		return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 	}
 	conn, err := w.pipes[host].Dial(ctx)
@@ -87,14 +87,14 @@ func (w *wires) dial(ctx context.Context, _, address string) (net.Conn, error) {
 		return nil, err
 	}
 	closed := make(chan struct{})
-	conn = &wire{Conn: conn, lost: func() bool { return w.has(host, silent) }, closed: closed, close: sync.OnceFunc(func() { close(closed) })}
+	conn = &faultyConn{Conn: conn, isSilent: func() bool { return w.hasFault(host, silent) }, closed: closed, close: sync.OnceFunc(func() { close(closed) })}
 	w.connsMu.Lock()
 	defer w.connsMu.Unlock()
 	w.conns[host] = append(w.conns[host], conn)
 	return conn, nil
 }
 
-func (w *wires) hangUp(host string) {
+func (w *pipeCluster) closeConns(host string) {
 	w.connsMu.Lock()
 	defer w.connsMu.Unlock()
 	for _, conn := range w.conns[host] {
@@ -103,15 +103,15 @@ func (w *wires) hangUp(host string) {
 }
 
 // failNode cuts a node off from the others, and applies f to the client's connections.
-func (w *wires) lose(host string, f fault) {
+func (w *pipeCluster) failNode(host string, f fault) {
 	w.links.Cut(host)
-	if w.set(host, f); f == down {
-		w.hangUp(host)
+	if w.setFault(host, f); f == down {
+		w.closeConns(host)
 	}
 }
 
 // With -v, the test logs how long the worker received no batch.
-func TestWorker_FollowsALostOwner(t *testing.T) {
+func TestWorker_FailsOverWhenOwnerIsLost(t *testing.T) {
 	for _, test := range []struct {
 		what, owner string // a is the leader
 		fault       fault
@@ -136,8 +136,8 @@ func TestWorker_FollowsALostOwner(t *testing.T) {
 			options := client.WorkerOptions{OnAcknowledge: func(int) {
 				if lost.IsZero() {
 					lost = time.Now()
-					w.lose(test.owner, test.fault)
-					w.ask("b", "PUT", shop+"/docs?id=accounts/2", `{"@metadata":{"@collection":"Accounts"}}`)
+					w.failNode(test.owner, test.fault)
+					w.mustDo("b", "PUT", shop+"/docs?id=accounts/2", `{"@metadata":{"@collection":"Accounts"}}`)
 				}
 			}}
 			err = client.Consume(ctx, store, name, options, func(_ context.Context, b *client.Batch[account]) error {
@@ -179,18 +179,18 @@ func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
 			w, store := newCluster(t).connect()
 			q := queue.Queue{Store: store, Session: test.session}
 			must(t, q.Create(t.Context()))
-			w.ask("a", "POST", shop+"/subscriptions/update", `{"Name":"payments","MentorNode":"C"}`)
+			w.mustDo("a", "POST", shop+"/subscriptions/update", `{"Name":"payments","MentorNode":"C"}`)
 			s := store.SessionWith(test.session)
 			must(t, errors.Join(s.Store(t.Context(), &queue.Account{}, "accounts/ann"), s.SaveChanges(t.Context())))
 			must(t, q.Send(t.Context(), &queue.Payment{ID: "payments/1", Account: "accounts/ann", Amount: 5}, map[bool]time.Time{true: time.Now().Add(time.Second)}[test.delayed]))
-			w.settle()
+			w.healAndSettle()
 
 			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 			defer cancel()
 			var deliveries []string
 			err := client.Consume(ctx, store, queue.Name, client.WorkerOptions{}, func(_ context.Context, b *client.Batch[queue.Payment]) error {
 				if deliveries = append(deliveries, b.Node); b.Node == "C" {
-					w.lose("c", healthy)
+					w.failNode("c", healthy)
 				}
 				if err := q.Book(ctx, b, b.Items[0]); err != nil {
 					t.Logf("booking of a batch from %s: %v", b.Node, err)
@@ -202,7 +202,7 @@ func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
 			}
 			booked := 0
 			for _, host := range []string{"b", "c"} { // one node on each side of the partition
-				booked += strings.Count(w.ask(host, "GET", shop+"/docs?id=accounts/ann", ""), "payments/1")
+				booked += strings.Count(w.mustDo(host, "GET", shop+"/docs?id=accounts/ann", ""), "payments/1")
 			}
 			if booked != test.want {
 				t.Errorf("%+v: booked %d times, want %d", test.session, booked, test.want)

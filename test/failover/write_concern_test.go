@@ -22,7 +22,7 @@ const (
 
 // send sends a request such as "PUT /path" with pairs of header names and values. If the response
 // has started an operation, send waits for it and returns its final state as the body.
-func (c *nodes) send(host, request, body string, header ...string) (status int, response string) {
+func (c *testCluster) send(host, request, body string, header ...string) (status int, response string) {
 	method, path, _ := strings.Cut(request, " ")
 	r := httptest.NewRequestWithContext(c.t.Context(), method, "http://"+host+path, strings.NewReader(body))
 	for pair := range slices.Chunk(header, 2) {
@@ -39,7 +39,7 @@ func (c *nodes) send(host, request, body string, header ...string) (status int, 
 		scope = "/databases/" + parts[2]
 	}
 	for ; ; <-time.After(100 * time.Millisecond) {
-		state := c.ask(host, "GET", fmt.Sprint(scope, "/operations/state?id=", started.OperationID), "")
+		state := c.mustDo(host, "GET", fmt.Sprint(scope, "/operations/state?id=", started.OperationID), "")
 		switch {
 		case strings.HasPrefix(state, `{"Status":"Completed"`):
 			return http.StatusOK, state
@@ -49,7 +49,7 @@ func (c *nodes) send(host, request, body string, header ...string) (status int, 
 	}
 }
 
-func (c *nodes) wantAcknowledged(host, request, body string, header ...string) {
+func (c *testCluster) wantAcknowledged(host, request, body string, header ...string) {
 	c.t.Helper()
 	if status, response := c.send(host, request, body, header...); status >= 300 {
 		c.t.Errorf("%s on %s: %d %s, want success", request, host, status, response)
@@ -58,7 +58,7 @@ func (c *nodes) wantAcknowledged(host, request, body string, header ...string) {
 
 // wantUnknown checks that a write times out with an unknown outcome. The status must be 500,
 // because after a 503 clients would send the write to the next node.
-func (c *nodes) wantUnknown(host, request, body string, header ...string) {
+func (c *testCluster) wantUnknown(host, request, body string, header ...string) {
 	c.t.Helper()
 	status, response := c.send(host, request, body, header...)
 	isTimeout := status == http.StatusInternalServerError && strings.Contains(response, "RavenTimeoutException")
@@ -161,12 +161,12 @@ const serverRoutePrefixes = `/admin/cluster/ /admin/certificates /admin/join-tok
 // A new route that may write fails this test until it has a sample, or a reason to have none.
 func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &nodes{t: t, handlers: map[string]http.Handler{}, machines: map[string]*machine{}}
+		c := &testCluster{t: t, handlers: map[string]http.Handler{}, nodes: map[string]*testNode{}}
 		c.start("a")
 		var table struct {
 			Routes []struct{ Method, Path, Needs string }
 		}
-		must(t, json.Unmarshal([]byte(c.ask("a", "GET", "/debug/routes", "")), &table))
+		must(t, json.Unmarshal([]byte(c.mustDo("a", "GET", "/debug/routes", "")), &table))
 		unseen := map[string]bool{}
 		for _, s := range writeSamples() {
 			method, path := s.path()
@@ -196,20 +196,20 @@ func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {
 
 // preparePair creates two databases on A and B: one with everything that writeSamples needs, and an
 // empty one. It returns a replacer for the placeholders in the samples.
-func (c *nodes) preparePair(name string) *strings.Replacer {
+func (c *testCluster) preparePair(name string) *strings.Replacer {
 	c.t.Helper()
 	for _, name := range []string{name, name + "-empty"} {
 		record := fmt.Sprintf(`{"DatabaseName":%q,"Topology":{"Members":["A","B"]},"Settings":%s}`, name, majority)
-		c.ask("a", "PUT", "/admin/databases?name="+name, record)
+		c.mustDo("a", "PUT", "/admin/databases?name="+name, record)
 	}
 	db := "/databases/" + name
-	c.ask("a", "POST", db+"/admin/revisions/config", `{"Default":{}}`)
-	c.ask("a", "PUT", db+"/subscriptions", `{"Name":"all","Query":"from Items"}`)
-	c.ask("a", "POST", db+"/admin/transactions/start-recording", `{"File":"r"}`)
+	c.mustDo("a", "POST", db+"/admin/revisions/config", `{"Default":{}}`)
+	c.mustDo("a", "PUT", db+"/subscriptions", `{"Name":"all","Query":"from Items"}`)
+	c.mustDo("a", "POST", db+"/admin/transactions/start-recording", `{"File":"r"}`)
 	var put struct{ ChangeVector string }
-	must(c.t, json.Unmarshal([]byte(c.ask("a", "PUT", db+"/docs?id=items/1", item)), &put))
-	c.ask("a", "POST", db+"/admin/transactions/stop-recording", "")
-	recording, err := vfs.ReadFile(c.machines["a"].disk, "data/Databases/"+name+"/recordings/r")
+	must(c.t, json.Unmarshal([]byte(c.mustDo("a", "PUT", db+"/docs?id=items/1", item)), &put))
+	c.mustDo("a", "POST", db+"/admin/transactions/stop-recording", "")
+	recording, err := vfs.ReadFile(c.nodes["a"].disk, "data/Databases/"+name+"/recordings/r")
 	must(c.t, err)
 	c.wantAcknowledged("a", "POST "+db+"/admin/backup", `{"BackupType":"Snapshot","LocalSettings":{"FolderPath":"/backups/`+name+`"}}`)
 	return strings.NewReplacer("{db}", name, "{vector}", put.ChangeVector, "{recording}", string(recording))
@@ -247,11 +247,11 @@ func TestWriteConcern_CountsRehabsAndReceipts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		const save, batch = "POST /databases/shop/bulk_docs", `{"Commands":[` + putItem + `]}`
-		c.ask("a", "PUT", "/databases/shop/admin/configuration/settings", majority)
+		c.mustDo("a", "PUT", "/databases/shop/admin/configuration/settings", majority)
 		c.links.Cut("c")
-		c.groupAfter(70*time.Second, "AB ~C")
+		c.wantGroupAfter(70*time.Second, "AB ~C")
 		c.wantAcknowledged("a", save, batch, "Rookery-Write-Id", "w/1")
-		c.wantIn("b", "/databases/shop/docs?id=items/2", `"N":1`)
+		c.wantContains("b", "/databases/shop/docs?id=items/2", `"N":1`)
 
 		c.links.Cut("b")
 		c.wantUnknown("a", save, batch, "Rookery-Write-Id", "w/2")
@@ -267,17 +267,17 @@ func TestWriteConcern_CountsRehabsAndReceipts(t *testing.T) {
 
 func TestWriteConcern_DatabaseOverridesTheNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &nodes{t: t, handlers: map[string]http.Handler{}, machines: map[string]*machine{}}
+		c := &testCluster{t: t, handlers: map[string]http.Handler{}, nodes: map[string]*testNode{}}
 		c.settings = []string{"--Consistency.WriteConcern=majority"}
 		c.start("a")
-		c.ask("a", "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop"}`)
-		db, err := c.machines["a"].Database(t.Context(), "shop")
+		c.mustDo("a", "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop"}`)
+		db, err := c.nodes["a"].Database(t.Context(), "shop")
 		must(t, err)
 		if !db.RequiresMajority() {
 			t.Error("the database ignores the setting of the node")
 		}
 		c.wantAcknowledged("a", "PUT /databases/shop/docs?id=a", item) // one replica is its own majority
-		c.ask("a", "PUT", "/databases/shop/admin/configuration/settings", `{"Consistency.WriteConcern":"Local"}`)
+		c.mustDo("a", "PUT", "/databases/shop/admin/configuration/settings", `{"Consistency.WriteConcern":"Local"}`)
 		if db.RequiresMajority() {
 			t.Error("the database ignores its own setting")
 		}

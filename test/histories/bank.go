@@ -6,7 +6,7 @@ package histories
 // acknowledged transfer exactly once.
 func CheckBank(history []Op) []Anomaly {
 	return checkGroups(history, func(ops []Op, found findings) {
-		least, most := balances(ops)
+		low, high := balanceBounds(ops)
 		for _, op := range ops {
 			if len(op.Writes) > 0 {
 				continue
@@ -15,8 +15,8 @@ func CheckBank(history []Op) []Anomaly {
 			for _, account := range sortedKeys(op.Reads) {
 				balance := op.Reads[account]
 				total += balance
-				if op.Final && (balance < least[account] || balance > most[account]) {
-					found.add("wrong balance", "%s is %d on node %s, but its transfers make %d to %d", account, balance, op.Node, least[account], most[account])
+				if op.Final && (balance < low[account] || balance > high[account]) {
+					found.add("wrong balance", "%s is %d on node %s, but its transfers make %d to %d", account, balance, op.Node, low[account], high[account])
 				}
 			}
 			if total != 0 {
@@ -28,18 +28,18 @@ func CheckBank(history []Op) []Anomaly {
 
 // balanceBounds returns the range of valid final balances for each account. The range is a single
 // value unless the outcome of a transfer is unknown.
-func balances(ops []Op) (least, most map[string]int) {
-	least, most = map[string]int{}, map[string]int{}
+func balanceBounds(ops []Op) (low, high map[string]int) {
+	low, high = map[string]int{}, map[string]int{}
 	for _, op := range ops {
 		for account, balance := range op.Writes {
 			change := balance - op.Reads[account]
 			if op.Outcome == OK || op.Outcome == Unknown && change < 0 {
-				least[account] += change
+				low[account] += change
 			}
 			if op.Outcome == OK || op.Outcome == Unknown && change > 0 {
-				most[account] += change
+				high[account] += change
 			}
 		}
 	}
-	return least, most
+	return low, high
 }

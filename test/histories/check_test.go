@@ -78,7 +78,7 @@ func TestCheckRegisters(t *testing.T) {
 	f("unchecked", "x=0 x<1")
 }
 
-func TestCheckRegisters_ExplainsWhatItFinds(t *testing.T) {
+func TestCheckRegisters_ExplainsAnomaly(t *testing.T) {
 	const want = `not linearizable in g
   1. c on A at 2.000000-3.000000, read x=0, write x=1: ok
   the registers are now map[x:1], which does not allow

@@ -17,7 +17,7 @@ type element struct{ Value int }
 
 // openStore returns a Go client that reads from the nodes in turn, and so mostly not from the node
 // that it wrote to.
-func (r *run) openStore() *client.Store {
+func (r *testRun) openStore() *client.Store {
 	store, err := client.Open(r.t.Context(), client.Config{URLs: r.PublicURLs(), Database: nodes.Database, ReadBalance: client.RoundRobin})
 	if err != nil {
 		r.t.Fatal(err)
@@ -30,10 +30,10 @@ func (r *run) openStore() *client.Store {
 // automatically. A save that is applied twice shows up as a duplicate if the server generates the
 // ID, and as a conflict with itself otherwise. If the ID is known, addWithClient then checks that
 // it can read its own write.
-func addWithClient(ctx context.Context, u *user) error {
+func addWithClient(ctx context.Context, u *workloadClient) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	op, value, generated := u.begin(), u.number(), u.random.IntN(2) == 0
+	op, value, generated := u.begin(), u.uniqueNumber(), u.random.IntN(2) == 0
 	op.Node, op.Writes[histories.SetKey] = "any node", value
 	id := u.id(fmt.Sprint(value))
 	if generated {

@@ -109,10 +109,10 @@ func checkGroups(history []Op, check func(ops []Op, found findings)) (anomalies 
 }
 
 // observedValues is the set of values that any operation has read.
-type observed map[int]bool
+type observedValues map[int]bool
 
-func observedIn(ops []Op) observed {
-	seen := observed{}
+func observedIn(ops []Op) observedValues {
+	seen := observedValues{}
 	for _, op := range ops {
 		for _, value := range op.Reads {
 			seen[value] = true
@@ -130,7 +130,7 @@ func observedIn(ops []Op) observed {
 // read. Each value is written only once, and is read before it is overwritten, so the operation
 // took effect exactly if one of its values was read. known is false for an operation that only
 // deletes.
-func (seen observed) settle(op Op) (happened, known bool) {
+func (seen observedValues) tookEffect(op Op) (happened, known bool) {
 	for _, value := range op.Writes {
 		if value != 0 {
 			happened, known = happened || seen[value], true

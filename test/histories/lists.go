@@ -17,7 +17,7 @@ func CheckLists(history []Op) []Anomaly {
 		for i, op := range ops {
 			if op.Outcome == Unknown {
 				op.End, op.Outcome = never, Conflict
-				if happened, _ := seen.settle(op); happened {
+				if happened, _ := seen.tookEffect(op); happened {
 					op.Outcome = OK
 				}
 			}
@@ -35,7 +35,7 @@ func CheckLists(history []Op) []Anomaly {
 			}
 		}
 		for _, a := range isolation.Check(txns) {
-			found.add(string(a.Kind), "%s", strings.Join(a.Why, "; "))
+			found.add(string(a.Kind), "%s", strings.Join(a.Evidence, "; "))
 		}
 	})
 }

@@ -24,7 +24,7 @@ func CheckRegisters(history []Op) []Anomaly {
 		Equal: func(a, b any) bool { return maps.Equal(a.(registers), b.(registers)) },
 	}
 	return checkGroups(history, func(ops []Op, found findings) {
-		ops = settleRegisters(ops)
+		ops = resolveUnknown(ops)
 		calls := make([]porcupine.Operation, len(ops))
 		for i, op := range ops {
 			calls[i] = porcupine.Operation{Input: op, Call: int64(op.Begin), Return: int64(op.End)}
@@ -58,20 +58,20 @@ func (r registers) step(op Op) (possible bool, next registers) {
 
 // resolveUnknown resolves unknown outcomes where possible, because each remaining one can double
 // the search space.
-func settleRegisters(ops []Op) (settled []Op) {
+func resolveUnknown(ops []Op) (resolved []Op) {
 	seen := observedIn(ops)
 	for _, op := range ops {
 		if op.Outcome == Unknown {
 			op.End = never
-			if happened, known := seen.settle(op); happened {
+			if happened, known := seen.tookEffect(op); happened {
 				op.Outcome = OK
 			} else if known {
 				continue
 			}
 		}
-		settled = append(settled, op)
+		resolved = append(resolved, op)
 	}
-	return settled
+	return resolved
 }
 
 // explain reports the end of the longest valid linearization, and the operation that cannot follow

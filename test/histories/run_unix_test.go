@@ -31,7 +31,7 @@ var (
 
 const (
 	// clientsPerWorkload is the number of clients of each workload. One starts on each node.
-	clientsEach = nodes.Count
+	clientsPerWorkload = nodes.Count
 	// writesMin is the number of writes that each workload must get acknowledged after each fault.
 	// A history with little activity proves nothing.
 	writesMin = 20
@@ -41,7 +41,7 @@ const (
 )
 
 // testRun is the state of one run of TestHistories.
-type run struct {
+type testRun struct {
 	*nodes.Cluster
 	t       *testing.T
 	store   *client.Store
@@ -50,12 +50,12 @@ type run struct {
 	numbers atomic.Int64
 	retried atomic.Int64 // requests that were sent to another node because they got no response
 	repeats atomic.Int64 // requests that were sent to another node to compare the responses
-	active  []*recording
+	active  []*workloadRun
 	faults  bytes.Buffer // log of the injected faults, with their times
 }
 
 // workloadRun is a running workload and its recorded history.
-type recording struct {
+type workloadRun struct {
 	workload
 	stop    func() // stops the clients and waits for them
 	steps   atomic.Int64
@@ -70,13 +70,13 @@ func TestHistories(t *testing.T) {
 	if *binaryFlag == "" {
 		t.Skip("no -binary: see make histories")
 	}
-	r := &run{t: t, seed: cmp.Or(*seedFlag, 1+rand.Uint64N(1e9))}
+	r := &testRun{t: t, seed: cmp.Or(*seedFlag, 1+rand.Uint64N(1e9))}
 	t.Logf("seed %d; repeat with: make histories SEED=%d HISTORY_ROUNDS=%d", r.seed, r.seed, *roundsFlag)
 	dir := filepath.Join(cmp.Or(*outFlag, t.ArtifactDir()), fmt.Sprint("seed-", r.seed))
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		t.Fatal(err)
 	}
-	var all []*recording
+	var all []*workloadRun
 	t.Cleanup(func() { r.saveOnFailure(dir, all) })
 	r.Cluster, r.began = nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: dir}), time.Now()
 	r.store = r.openStore()
@@ -89,13 +89,13 @@ func TestHistories(t *testing.T) {
 	random := rand.New(rand.NewPCG(r.seed, 0))
 	for range *roundsFlag {
 		for _, i := range random.Perm(len(nodes.Faults)) {
-			r.inflict(nodes.Faults[i], random)
+			r.injectFault(nodes.Faults[i], random)
 		}
 	}
-	r.finish(func(w *recording) bool { return !w.survivesLoss }, 0, 1, 2)
+	r.finish(func(w *workloadRun) bool { return !w.survivesLoss }, 0, 1, 2)
 	lost := r.Leader()
-	r.lose(lost)
-	r.finish(func(*recording) bool { return true }, (lost+1)%nodes.Count, (lost+2)%nodes.Count)
+	r.loseNode(lost)
+	r.finish(func(*workloadRun) bool { return true }, (lost+1)%nodes.Count, (lost+2)%nodes.Count)
 
 	t.Logf("%d requests were retried on another node, and %d more were repeated there to compare the responses", r.retried.Load(), r.repeats.Load())
 	if r.retried.Load() == 0 || r.repeats.Load() == 0 {
@@ -103,22 +103,22 @@ func TestHistories(t *testing.T) {
 	}
 }
 
-func (r *run) now() time.Duration { return time.Since(r.began) }
+func (r *testRun) now() time.Duration { return time.Since(r.began) }
 
-func (r *run) note(text string) {
+func (r *testRun) logFault(text string) {
 	line := fmt.Sprintf("%7.3f %s", r.now().Seconds(), text)
 	fmt.Fprintln(&r.faults, time.Now().Format(time.StampMilli), line)
 	r.t.Log(line)
 }
 
 // start starts the clients of the nth workload.
-func (r *run) start(w workload, nth int) *recording {
+func (r *testRun) start(w workload, nth int) *workloadRun {
 	ctx, cancel := context.WithCancel(r.t.Context())
 	var clients sync.WaitGroup
-	rec := &recording{workload: w, stop: func() { cancel(); clients.Wait() }}
+	rec := &workloadRun{workload: w, stop: func() { cancel(); clients.Wait() }}
 	r.t.Cleanup(rec.stop)
-	for i := range clientsEach {
-		u := &user{run: r, rec: rec, name: fmt.Sprint("client ", i), node: i, random: rand.New(rand.NewPCG(r.seed, uint64(1+nth*clientsEach+i)))}
+	for i := range clientsPerWorkload {
+		u := &workloadClient{testRun: r, rec: rec, name: fmt.Sprint("client ", i), node: i, random: rand.New(rand.NewPCG(r.seed, uint64(1+nth*clientsPerWorkload+i)))}
 		clients.Go(func() { u.work(ctx) })
 	}
 	return rec
@@ -126,13 +126,13 @@ func (r *run) start(w workload, nth int) *recording {
 
 // injectFault keeps a fault active for a random time, from less than one election to several, and
 // then waits for progress. Most faults hit the leader.
-func (r *run) inflict(f nodes.Fault, random *rand.Rand) {
-	what, end := r.Inflict(f, random)
+func (r *testRun) injectFault(f nodes.Fault, random *rand.Rand) {
+	what, end := r.Inject(f, random)
 	length := time.Duration(200+random.IntN(2800)) * time.Millisecond
-	r.note(what + " for " + length.String())
+	r.logFault(what + " for " + length.String())
 	<-time.After(length)
 	if random.IntN(3) == 0 {
-		r.note("break all connections")
+		r.logFault("break all connections")
 		r.Break(nodes.Everything)
 	}
 	end()
@@ -141,8 +141,8 @@ func (r *run) inflict(f nodes.Fault, random *rand.Rand) {
 
 // loseNode kills a node permanently. It isolates the node first, so that any write that the node
 // acknowledges on its own is lost with it.
-func (r *run) lose(node int) {
-	r.note("isolate " + nodes.Tag(node) + ", then lose it permanently")
+func (r *testRun) loseNode(node int) {
+	r.logFault("isolate " + nodes.Tag(node) + ", then lose it permanently")
 	r.Cut(nodes.Between(node, nodes.Any, nodes.Everything)...)
 	<-time.After(2 * time.Second)
 	r.awaitProgress()
@@ -150,12 +150,12 @@ func (r *run) lose(node int) {
 	r.awaitProgress()
 }
 
-func (r *run) awaitProgress() {
-	before := map[*recording]int64{}
+func (r *testRun) awaitProgress() {
+	before := map[*workloadRun]int64{}
 	for _, w := range r.active {
 		before[w] = w.written.Load()
 	}
-	r.Until("all workloads make progress", func() error {
+	r.WaitUntil("all workloads make progress", func() error {
 		for _, w := range r.active {
 			if n := w.written.Load() - before[w]; n < writesMin {
 				return fmt.Errorf("too little happened: %s has %d new writes, want %d", w.name, n, writesMin)
@@ -167,8 +167,8 @@ func (r *run) awaitProgress() {
 
 // finish stops the selected workloads, reads their final state on the given nodes, and checks their
 // histories.
-func (r *run) finish(which func(*recording) bool, on ...int) {
-	var stopped, rest []*recording
+func (r *testRun) finish(which func(*workloadRun) bool, on ...int) {
+	var stopped, rest []*workloadRun
 	for _, w := range r.active {
 		if which(w) {
 			w.stop()
@@ -192,14 +192,14 @@ func (r *run) finish(which func(*recording) bool, on ...int) {
 
 // check appends the final reads to a history, and checks it. It repeats both steps until the
 // history passes or the workload's convergence time is over.
-func (r *run) check(w *recording, on []int) []histories.Anomaly {
+func (r *testRun) check(w *workloadRun, on []int) []histories.Anomaly {
 	recorded := len(w.history)
-	for deadline := time.Now().Add(w.converges); ; <-time.After(200 * time.Millisecond) {
+	for deadline := time.Now().Add(w.convergeTimeout); ; <-time.After(200 * time.Millisecond) {
 		w.history = w.history[:recorded]
 		for step := int64(0); step <= w.steps.Load(); step += groupSteps {
 			for _, node := range on {
-				u := &user{run: r, rec: w, name: "final reader", node: node, group: w.group(step), final: true}
-				r.Until("the final read succeeds", func() error { return w.read(r.t.Context(), u) })
+				u := &workloadClient{testRun: r, rec: w, name: "final reader", node: node, group: w.group(step), final: true}
+				r.WaitUntil("the final read succeeds", func() error { return w.read(r.t.Context(), u) })
 			}
 		}
 		if found := w.check(w.history); len(found) == 0 || !time.Now().Before(deadline) {
@@ -208,9 +208,11 @@ func (r *run) check(w *recording, on []int) []histories.Anomaly {
 	}
 }
 
-func (w *recording) group(step int64) string { return fmt.Sprintf("%s/%03d", w.name, step/groupSteps) }
+func (w *workloadRun) group(step int64) string {
+	return fmt.Sprintf("%s/%03d", w.name, step/groupSteps)
+}
 
-func (r *run) saveOnFailure(dir string, all []*recording) {
+func (r *testRun) saveOnFailure(dir string, all []*workloadRun) {
 	if !r.t.Failed() {
 		os.RemoveAll(dir)
 		return

@@ -28,24 +28,24 @@ func CheckSet(history []Op) []Anomaly {
 func elements(read Op) []int { return slices.Sorted(slices.Values(read.Lists[SetKey])) }
 
 func checkElements(ops []Op, final Op, found findings) {
-	times := map[int]int{}
+	counts := map[int]int{}
 	for _, element := range final.Lists[SetKey] {
-		times[element]++
+		counts[element]++
 	}
 	for _, op := range ops {
 		element, adds := op.Writes[SetKey]
 		switch {
 		case !adds || op.Outcome == Conflict:
 			continue
-		case times[element] == 0 && op.Outcome == OK:
+		case counts[element] == 0 && op.Outcome == OK:
 			found.add("lost write", "node %s lacks %v", final.Node, op)
-		case times[element] > 1:
-			found.add("duplicate write", "node %s has %d times %v", final.Node, times[element], op)
+		case counts[element] > 1:
+			found.add("duplicate write", "node %s has %d times %v", final.Node, counts[element], op)
 		}
-		delete(times, element)
+		delete(counts, element)
 	}
 	for _, element := range final.Lists[SetKey] {
-		if times[element] > 0 {
+		if counts[element] > 0 {
 			found.add("unexpected element", "node %s has %d, which was refused or never sent", final.Node, element)
 		}
 	}

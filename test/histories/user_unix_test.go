@@ -15,9 +15,9 @@ import (
 )
 
 // workloadClient is one client of a workload. It runs one operation at a time.
-type user struct {
-	*run
-	rec    *recording
+type workloadClient struct {
+	*testRun
+	rec    *workloadRun
 	name   string
 	random *rand.Rand
 	node   int    // receives the next request
@@ -25,33 +25,35 @@ type user struct {
 	final  bool
 }
 
-func (u *user) work(ctx context.Context) {
+func (u *workloadClient) work(ctx context.Context) {
 	for ctx.Err() == nil {
 		u.group = u.rec.group(u.rec.steps.Add(1))
 		if err := u.rec.step(ctx, u); err != nil {
 			if status := nodes.Status(err); status == http.StatusBadRequest || status == http.StatusInternalServerError {
 				u.t.Errorf("%s, %s: no fault explains %v", u.group, u.name, err)
 			}
-			u.move()
+			u.switchNode()
 		}
-		u.maybeMove()
+		u.maybeSwitchNode()
 		<-time.After(time.Duration(u.random.IntN(10_000)) * time.Microsecond)
 	}
 }
 
-func (u *user) move() { u.node = (u.node + 1 + u.random.IntN(nodes.Count-1)) % nodes.Count }
+func (u *workloadClient) switchNode() {
+	u.node = (u.node + 1 + u.random.IntN(nodes.Count-1)) % nodes.Count
+}
 
 // maybeSwitchNode switches to another node one time in ten. If clients switched constantly, they
 // would all end up waiting for the node that is cut off.
-func (u *user) maybeMove() {
+func (u *workloadClient) maybeSwitchNode() {
 	if u.random.IntN(10) == 0 {
-		u.move()
+		u.switchNode()
 	}
 }
 
 // withRequestTimeout returns the context for one request. Some requests wait long enough to get a
 // response from a node that was paused or cut off.
-func (u *user) impatient(ctx context.Context) (context.Context, context.CancelFunc) {
+func (u *workloadClient) withRequestTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	if u.final || u.random.IntN(5) == 0 {
 		return context.WithTimeout(ctx, 4*time.Second)
 	}
@@ -59,25 +61,25 @@ func (u *user) impatient(ctx context.Context) (context.Context, context.CancelFu
 }
 
 // uniqueNumber returns a number that is unique within the run.
-func (u *user) number() int { return int(u.numbers.Add(1)) }
+func (u *workloadClient) uniqueNumber() int { return int(u.numbers.Add(1)) }
 
-func (u *user) id(key string) string { return u.group + "/" + key }
+func (u *workloadClient) id(key string) string { return u.group + "/" + key }
 
 // pick returns n distinct random keys.
-func (u *user) pick(n int) (picked []string) {
+func (u *workloadClient) pick(n int) (picked []string) {
 	for _, i := range u.random.Perm(len(keys))[:n] {
 		picked = append(picked, keys[i])
 	}
 	return picked
 }
 
-func (u *user) begin() histories.Op {
+func (u *workloadClient) begin() histories.Op {
 	return histories.Op{
 		Client: u.name, Group: u.group, Final: u.final, Begin: u.now(), Reads: map[string]int{}, Lists: map[string][]int{}, Writes: map[string]int{},
 	}
 }
 
-func (u *user) record(op histories.Op, outcome histories.Outcome) {
+func (u *workloadClient) record(op histories.Op, outcome histories.Outcome) {
 	if op.End, op.Outcome = u.now(), outcome; op.Node == "" {
 		op.Node = nodes.Tag(u.node)
 	}
@@ -96,21 +98,21 @@ func (u *user) record(op histories.Op, outcome histories.Outcome) {
 // were applied twice, it would conflict with itself, and the checkers would find a write that took
 // effect although it was refused. Some requests are repeated even though they got a response, and
 // must get the same one.
-func (u *user) decide(ctx context.Context, op histories.Op, send func(ctx context.Context, requestID string) (int64, error)) error {
-	requestID := fmt.Sprint("request-", u.number())
+func (u *workloadClient) sendRaftRequest(ctx context.Context, op histories.Op, send func(ctx context.Context, requestID string) (int64, error)) error {
+	requestID := fmt.Sprint("request-", u.uniqueNumber())
 	try := func() (int64, error) {
-		ctx, cancel := u.impatient(ctx)
+		ctx, cancel := u.withRequestTimeout(ctx)
 		defer cancel()
 		return send(ctx, requestID)
 	}
-	u.maybeMove()
+	u.maybeSwitchNode()
 	index, err := try()
 	if errors.Is(err, nodes.ErrDown) {
 		return err
 	}
 	for err != nil && ctx.Err() == nil && u.random.IntN(5) > 0 {
 		u.retried.Add(1)
-		u.move()
+		u.switchNode()
 		index, err = try()
 	}
 	switch {
@@ -125,7 +127,7 @@ func (u *user) decide(ctx context.Context, op histories.Op, send func(ctx contex
 	if u.random.IntN(20) > 0 {
 		return nil
 	}
-	u.move()
+	u.switchNode()
 	again, err := try()
 	if err != nil {
 		return err
@@ -137,8 +139,8 @@ func (u *user) decide(ctx context.Context, op histories.Op, send func(ctx contex
 }
 
 // load reads documents with one request, as a cluster-wide session does.
-func (u *user) load(ctx context.Context, keys []string) ([]nodes.Document, error) {
-	ctx, cancel := u.impatient(ctx)
+func (u *workloadClient) load(ctx context.Context, keys []string) ([]nodes.Document, error) {
+	ctx, cancel := u.withRequestTimeout(ctx)
 	defer cancel()
 	var ids []string
 	for _, key := range keys {
@@ -148,8 +150,8 @@ func (u *user) load(ctx context.Context, keys []string) ([]nodes.Document, error
 }
 
 // save sends a cluster-wide transaction, and records op.
-func (u *user) save(ctx context.Context, op histories.Op, commands []nodes.Object) error {
-	return u.decide(ctx, op, func(ctx context.Context, requestID string) (int64, error) {
+func (u *workloadClient) save(ctx context.Context, op histories.Op, commands []nodes.Object) error {
+	return u.sendRaftRequest(ctx, op, func(ctx context.Context, requestID string) (int64, error) {
 		index, err := u.Transact(ctx, u.node, requestID, commands...)
 		if nodes.Status(err) == http.StatusConflict {
 			return 0, nil

@@ -15,35 +15,37 @@ import (
 
 // workload defines what a group of clients does, and how their history is checked.
 type workload struct {
-	name         string
-	step, read   action // read reads all keys of a group
-	check        func([]histories.Op) []histories.Anomaly
-	survivesLoss bool          // must survive the permanent loss of one node
-	converges    time.Duration // how long final reads may be stale
+	name            string
+	step, read      action // read reads all keys of a group
+	check           func([]histories.Op) []histories.Anomaly
+	survivesLoss    bool          // must survive the permanent loss of one node
+	convergeTimeout time.Duration // how long final reads may be stale
 }
 
-type action func(context.Context, *user) error
+type action func(context.Context, *workloadClient) error
 
-const replicatesWithin = 30 * time.Second
+const replicationTimeout = 30 * time.Second
 
 var workloads = []workload{
 	{name: "list-append", step: mix(readLists, appendToLists), read: readLists, check: histories.CheckLists, survivesLoss: true},
 	{name: "register-documents", step: mix(readDocuments, swapDocuments), read: readDocuments, check: histories.CheckRegisters, survivesLoss: true},
 	{name: "register-compare-exchange", step: mix(readValues, swapValue, swapValues), read: readValues, check: histories.CheckRegisters, survivesLoss: true},
 	{name: "bank", step: mix(readDocuments, transfer), read: readDocuments, check: histories.CheckBank, survivesLoss: true},
-	{name: "set", step: addToSet(""), read: readSet, check: histories.CheckSet, converges: replicatesWithin},
-	{name: "set-go-client", step: addWithClient, read: readSet, check: histories.CheckSet, converges: replicatesWithin},
-	{name: "set-majority", step: addToSet("?numberOfReplicasToWaitFor=majority"), read: readSet, check: histories.CheckSet, converges: replicatesWithin, survivesLoss: true},
+	{name: "set", step: addToSet(""), read: readSet, check: histories.CheckSet, convergeTimeout: replicationTimeout},
+	{name: "set-go-client", step: addWithClient, read: readSet, check: histories.CheckSet, convergeTimeout: replicationTimeout},
+	{name: "set-majority", step: addToSet("?numberOfReplicasToWaitFor=majority"), read: readSet, check: histories.CheckSet, convergeTimeout: replicationTimeout, survivesLoss: true},
 }
 
 // keys are the keys of each group. There are few of them, so that clients contend.
 var keys = []string{"a", "b", "c", "d"}
 
 func mix(actions ...action) action {
-	return func(ctx context.Context, u *user) error { return actions[u.random.IntN(len(actions))](ctx, u) }
+	return func(ctx context.Context, u *workloadClient) error {
+		return actions[u.random.IntN(len(actions))](ctx, u)
+	}
 }
 
-func readLists(ctx context.Context, u *user) error {
+func readLists(ctx context.Context, u *workloadClient) error {
 	op := u.begin()
 	docs, err := u.load(ctx, keys)
 	if err != nil {
@@ -57,7 +59,7 @@ func readLists(ctx context.Context, u *user) error {
 }
 
 // appendToLists writes every list that it reads, which makes a cluster-wide session serializable.
-func appendToLists(ctx context.Context, u *user) error {
+func appendToLists(ctx context.Context, u *workloadClient) error {
 	op, picked := u.begin(), u.pick(1+u.random.IntN(2))
 	docs, err := u.load(ctx, picked)
 	if err != nil {
@@ -65,19 +67,19 @@ func appendToLists(ctx context.Context, u *user) error {
 	}
 	var commands []nodes.Object
 	for i, key := range picked {
-		op.Lists[key], op.Writes[key] = docs[i].Values, u.number()
+		op.Lists[key], op.Writes[key] = docs[i].Values, u.uniqueNumber()
 		commands = append(commands, docs[i].Replace(u.id(key), nodes.Object{"Values": append(slices.Clone(docs[i].Values), op.Writes[key])}))
 	}
 	return u.save(ctx, op, commands)
 }
 
-func readDocuments(ctx context.Context, u *user) error {
+func readDocuments(ctx context.Context, u *workloadClient) error {
 	_, err := u.loadNumbers(ctx, keys)
 	return err
 }
 
 // loadNumbers calls load, and records it as a read.
-func (u *user) loadNumbers(ctx context.Context, keys []string) ([]nodes.Document, error) {
+func (u *workloadClient) loadNumbers(ctx context.Context, keys []string) ([]nodes.Document, error) {
 	op := u.begin()
 	docs, err := u.load(ctx, keys)
 	if err != nil {
@@ -92,14 +94,14 @@ func (u *user) loadNumbers(ctx context.Context, keys []string) ([]nodes.Document
 
 // nextValue returns the value with which to overwrite a register: a new number, or sometimes 0,
 // which deletes it.
-func (u *user) successor(old int) int {
+func (u *workloadClient) nextValue(old int) int {
 	if old != 0 && u.random.IntN(5) == 0 {
 		return 0
 	}
-	return u.number()
+	return u.uniqueNumber()
 }
 
-func swapDocuments(ctx context.Context, u *user) error {
+func swapDocuments(ctx context.Context, u *workloadClient) error {
 	picked := u.pick(1 + u.random.IntN(2))
 	docs, err := u.loadNumbers(ctx, picked)
 	if err != nil {
@@ -108,7 +110,7 @@ func swapDocuments(ctx context.Context, u *user) error {
 	op := u.begin()
 	var commands []nodes.Object
 	for i, key := range picked {
-		op.Reads[key], op.Writes[key] = docs[i].Value, u.successor(docs[i].Value)
+		op.Reads[key], op.Writes[key] = docs[i].Value, u.nextValue(docs[i].Value)
 		var body nodes.Object
 		if op.Writes[key] != 0 {
 			body = nodes.Object{"Value": op.Writes[key]}
@@ -118,7 +120,7 @@ func swapDocuments(ctx context.Context, u *user) error {
 	return u.save(ctx, op, commands)
 }
 
-func transfer(ctx context.Context, u *user) error {
+func transfer(ctx context.Context, u *workloadClient) error {
 	op, accounts, amount := u.begin(), u.pick(2), 1+u.random.IntN(100)
 	docs, err := u.load(ctx, accounts)
 	if err != nil {
@@ -134,28 +136,28 @@ func transfer(ctx context.Context, u *user) error {
 }
 
 // compareExchangeValue is a compare-exchange value, or the response to a change of one.
-type exchange struct {
+type compareExchangeValue struct {
 	Key        string
 	Index      int64
 	Value      struct{ Object int }
 	Successful bool
 }
 
-func readValues(ctx context.Context, u *user) error {
+func readValues(ctx context.Context, u *workloadClient) error {
 	_, err := u.getValues(ctx)
 	return err
 }
 
 // getValues reads and records the compare-exchange values of the group.
-func (u *user) getValues(ctx context.Context) (map[string]exchange, error) {
-	ctx, cancel := u.impatient(ctx)
+func (u *workloadClient) getValues(ctx context.Context) (map[string]compareExchangeValue, error) {
+	ctx, cancel := u.withRequestTimeout(ctx)
 	defer cancel()
 	op := u.begin()
-	var found struct{ Results []exchange }
+	var found struct{ Results []compareExchangeValue }
 	if err := u.Do(ctx, u.node, "GET cmpxchg?startsWith="+u.id(""), nil, &found); err != nil {
 		return nil, err
 	}
-	values := map[string]exchange{}
+	values := map[string]compareExchangeValue{}
 	for _, x := range found.Results {
 		values[x.Key[len(u.id("")):]] = x
 	}
@@ -166,20 +168,20 @@ func (u *user) getValues(ctx context.Context) (map[string]exchange, error) {
 	return values, nil
 }
 
-func swapValue(ctx context.Context, u *user) error {
+func swapValue(ctx context.Context, u *workloadClient) error {
 	values, err := u.getValues(ctx)
 	if err != nil {
 		return err
 	}
 	op, key := u.begin(), u.pick(1)[0]
 	old := values[key]
-	op.Reads[key], op.Writes[key] = old.Value.Object, u.successor(old.Value.Object)
+	op.Reads[key], op.Writes[key] = old.Value.Object, u.nextValue(old.Value.Object)
 	method, body := "PUT", any(nodes.Object{"Object": op.Writes[key]})
 	if op.Writes[key] == 0 {
 		method, body = "DELETE", nil
 	}
-	return u.decide(ctx, op, func(ctx context.Context, requestID string) (int64, error) {
-		var result exchange
+	return u.sendRaftRequest(ctx, op, func(ctx context.Context, requestID string) (int64, error) {
+		var result compareExchangeValue
 		err := u.Do(ctx, u.node, fmt.Sprintf("%s cmpxchg?key=%s&index=%d&raft-request-id=%s", method, u.id(key), old.Index, requestID), body, &result)
 		if !result.Successful {
 			return 0, err
@@ -189,7 +191,7 @@ func swapValue(ctx context.Context, u *user) error {
 }
 
 // swapValues changes two compare-exchange values in one transaction.
-func swapValues(ctx context.Context, u *user) error {
+func swapValues(ctx context.Context, u *workloadClient) error {
 	values, err := u.getValues(ctx)
 	if err != nil {
 		return err
@@ -197,7 +199,7 @@ func swapValues(ctx context.Context, u *user) error {
 	op := u.begin()
 	var commands []nodes.Object
 	for _, key := range u.pick(2) {
-		op.Reads[key], op.Writes[key] = values[key].Value.Object, u.number()
+		op.Reads[key], op.Writes[key] = values[key].Value.Object, u.uniqueNumber()
 		commands = append(commands, nodes.Object{"Type": "CompareExchangePUT", "Id": u.id(key), "Index": values[key].Index, "Document": nodes.Object{"Object": op.Writes[key]}})
 	}
 	return u.save(ctx, op, commands)
@@ -206,10 +208,10 @@ func swapValues(ctx context.Context, u *user) error {
 // addToSet returns an action that stores each element as a separate document, using an ordinary
 // save with the given URL parameters.
 func addToSet(parameters string) action {
-	return func(ctx context.Context, u *user) error {
-		ctx, cancel := u.impatient(ctx)
+	return func(ctx context.Context, u *workloadClient) error {
+		ctx, cancel := u.withRequestTimeout(ctx)
 		defer cancel()
-		op, element := u.begin(), u.number()
+		op, element := u.begin(), u.uniqueNumber()
 		op.Writes[histories.SetKey] = element
 		err := u.Do(ctx, u.node, "POST bulk_docs"+parameters, nodes.Batch(nodes.Put(u.id(fmt.Sprint(element)), nodes.Object{"Value": element})), nil)
 		if err == nil {
@@ -221,8 +223,8 @@ func addToSet(parameters string) action {
 	}
 }
 
-func readSet(ctx context.Context, u *user) error {
-	ctx, cancel := u.impatient(ctx)
+func readSet(ctx context.Context, u *workloadClient) error {
+	ctx, cancel := u.withRequestTimeout(ctx)
 	defer cancel()
 	op := u.begin()
 	var found struct{ Results []nodes.Document }

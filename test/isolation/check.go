@@ -16,7 +16,7 @@ func Check(history []Txn) []Anomaly {
 	c.checkValues()
 	c.findOrders()
 	c.findLostUpdates()
-	c.connect()
+	c.buildGraph()
 	c.findCycles()
 	return c.found
 }
@@ -45,14 +45,14 @@ type edge struct {
 type edgeKind string
 
 const (
-	writeWrite edgeKind = "was overwritten by"
-	writeRead  edgeKind = "was read by"
-	readWrite  edgeKind = "did not see" // anti-dependency: the version that was read was overwritten later
-	inTime     edgeKind = "ended before"
+	writeWrite   edgeKind = "was overwritten by"
+	writeRead    edgeKind = "was read by"
+	readWrite    edgeKind = "did not see" // anti-dependency: the version that was read was overwritten later
+	realTimeEdge edgeKind = "ended before"
 )
 
 func (c *checker) add(kind Kind, format string, args ...any) {
-	c.found = append(c.found, Anomaly{Kind: kind, Why: []string{fmt.Sprintf(format, args...)}})
+	c.found = append(c.found, Anomaly{Kind: kind, Evidence: []string{fmt.Sprintf(format, args...)}})
 }
 
 func (c *checker) findWriters() {
@@ -67,7 +67,7 @@ func (c *checker) findWriters() {
 
 // forEachRead calls fn for each read of a committed transaction. The list excludes the
 // transaction's own appends.
-func (c *checker) reads(fn func(reader int, key string, list []int)) {
+func (c *checker) forEachRead(fn func(reader int, key string, list []int)) {
 	for i, t := range c.txns {
 		if t.Aborted {
 			continue
@@ -86,7 +86,7 @@ func (c *checker) reads(fn func(reader int, key string, list []int)) {
 // checkValues checks every number that was read. It must come from a committed transaction (G1a),
 // and the list must not end in an intermediate write of that transaction (G1b).
 func (c *checker) checkValues() {
-	c.reads(func(reader int, key string, list []int) {
+	c.forEachRead(func(reader int, key string, list []int) {
 		for i, v := range list {
 			w, known := c.writer[element{key, v}]
 			switch {
@@ -104,7 +104,7 @@ func last(list []int) int { return list[len(list)-1] }
 // findOrders uses the longest list of each key as the order of its writes. All other reads must be
 // prefixes of it.
 func (c *checker) findOrders() {
-	c.reads(func(_ int, key string, list []int) {
+	c.forEachRead(func(_ int, key string, list []int) {
 		if len(list) >= len(c.order[key]) {
 			c.order[key] = list
 		}
@@ -117,7 +117,7 @@ func (c *checker) findOrders() {
 func (c *checker) findLostUpdates() {
 	readers := map[string]int{} // by key and version of the list
 	lost := map[string]bool{}
-	c.reads(func(reader int, key string, list []int) {
+	c.forEachRead(func(reader int, key string, list []int) {
 		if isSet(key) || len(c.txns[reader].appended(key)) == 0 {
 			return
 		}
@@ -129,7 +129,7 @@ func (c *checker) findLostUpdates() {
 		readers[version] = reader
 	})
 	contradicts := map[string]bool{}
-	c.reads(func(_ int, key string, list []int) {
+	c.forEachRead(func(_ int, key string, list []int) {
 		if !slices.Equal(list, c.order[key][:min(len(list), len(c.order[key]))]) {
 			contradicts[key] = true
 		}

@@ -77,7 +77,7 @@ func TestCheck_FindsEachAnomaly(t *testing.T) {
 }
 
 // A transaction must see every transaction that ended before it began.
-func TestCheck_KnowsTheTime(t *testing.T) {
+func TestCheck_EnforcesRealTimeOrder(t *testing.T) {
 	f := func(want string, history ...isolation.Txn) {
 		t.Helper()
 		if got := fmt.Sprint(kinds(isolation.Check(history))); got != want {

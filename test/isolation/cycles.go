@@ -6,20 +6,20 @@ import (
 )
 
 // buildGraph adds the dependency edges that follow from the order of each list.
-func (c *checker) connect() {
+func (c *checker) buildGraph() {
 	c.edges = make([][]edge, len(c.txns))
 	for key, order := range c.order {
 		for i := 1; i < len(order); i++ {
-			c.link(c.writer[element{key, order[i-1]}], c.writer[element{key, order[i]}], writeWrite, key)
+			c.addEdge(c.writer[element{key, order[i-1]}], c.writer[element{key, order[i]}], writeWrite, key)
 		}
 	}
-	c.reads(func(reader int, key string, list []int) {
+	c.forEachRead(func(reader int, key string, list []int) {
 		order := c.order[key]
 		if order == nil {
 			return
 		}
 		if len(list) > 0 {
-			c.link(c.writer[element{key, last(list)}], reader, writeRead, key)
+			c.addEdge(c.writer[element{key, last(list)}], reader, writeRead, key)
 		}
 		for _, v := range order[len(list):] {
 			next := c.writer[element{key, v}]
@@ -28,14 +28,14 @@ func (c *checker) connect() {
 			}
 			// otherwise it is an intermediate read, which checkValues has reported
 			if len(list) == 0 || next != c.writer[element{key, last(list)}] {
-				c.link(reader, next, readWrite, key)
+				c.addEdge(reader, next, readWrite, key)
 			}
 			break
 		}
 	})
 }
 
-func (c *checker) link(from, to int, kind edgeKind, key string) {
+func (c *checker) addEdge(from, to int, kind edgeKind, key string) {
 	e := edge{to: to, kind: kind, key: key}
 	if from != to && !slices.Contains(c.edges[from], e) {
 		c.edges[from] = append(c.edges[from], e)
@@ -45,14 +45,14 @@ func (c *checker) link(from, to int, kind edgeKind, key string) {
 // findCycles searches, for each edge, for a path from its target back to its source. It uses as few
 // kinds of edge as possible, since those kinds determine the kind of the anomaly.
 func (c *checker) findCycles() {
-	hopeless := c.hopeless()
+	acyclic := c.findAcyclic()
 	for from := range c.edges {
 		for _, e := range c.edges[from] {
-			if hopeless[from] {
+			if acyclic[from] {
 				continue
 			}
-			if kind, way := c.cycle(from, e); way != nil {
-				c.found = append(c.found, Anomaly{Kind: kind, Why: c.tell(from, append([]edge{e}, way...))})
+			if kind, path := c.classifyCycle(from, e); path != nil {
+				c.found = append(c.found, Anomaly{Kind: kind, Evidence: c.describePath(from, append([]edge{e}, path...))})
 			}
 		}
 	}
@@ -60,77 +60,77 @@ func (c *checker) findCycles() {
 
 // findAcyclic marks the transactions from which no path leads to a cycle, by repeatedly removing
 // those without outgoing edges. In a history without anomalies, it marks all of them.
-func (c *checker) hopeless() []bool {
-	before, ahead := make([][]int, len(c.txns)), make([]int, len(c.txns))
+func (c *checker) findAcyclic() []bool {
+	predecessors, outDegree := make([][]int, len(c.txns)), make([]int, len(c.txns))
 	for i := range c.txns {
-		for _, e := range c.from(i, []edgeKind{writeWrite, writeRead, readWrite, inTime}) {
-			before[e.to] = append(before[e.to], i)
-			ahead[i]++
+		for _, e := range c.edgesFrom(i, []edgeKind{writeWrite, writeRead, readWrite, realTimeEdge}) {
+			predecessors[e.to] = append(predecessors[e.to], i)
+			outDegree[i]++
 		}
 	}
-	hopeless := make([]bool, len(c.txns))
-	var ends []int
-	for i, n := range ahead {
+	acyclic := make([]bool, len(c.txns))
+	var sinks []int
+	for i, n := range outDegree {
 		if n == 0 {
-			ends = append(ends, i)
+			sinks = append(sinks, i)
 		}
 	}
-	for ; len(ends) > 0; ends = ends[1:] {
-		hopeless[ends[0]] = true
-		for _, i := range before[ends[0]] {
-			if ahead[i]--; ahead[i] == 0 {
-				ends = append(ends, i)
+	for ; len(sinks) > 0; sinks = sinks[1:] {
+		acyclic[sinks[0]] = true
+		for _, i := range predecessors[sinks[0]] {
+			if outDegree[i]--; outDegree[i] == 0 {
+				sinks = append(sinks, i)
 			}
 		}
 	}
-	return hopeless
+	return acyclic
 }
 
-func (c *checker) cycle(from int, e edge) (Kind, []edge) {
+func (c *checker) classifyCycle(from int, e edge) (Kind, []edge) {
 	if e.kind != readWrite {
-		if way := c.way(e.to, from, writeWrite); way != nil && e.kind == writeWrite {
-			return DirtyWrite, way
+		if path := c.shortestPath(e.to, from, writeWrite); path != nil && e.kind == writeWrite {
+			return DirtyWrite, path
 		}
-		if way := c.way(e.to, from, writeWrite, writeRead); way != nil {
-			return DirtyRead, way
+		if path := c.shortestPath(e.to, from, writeWrite, writeRead); path != nil {
+			return DirtyRead, path
 		}
-		if way := c.way(e.to, from, writeWrite, writeRead, inTime); way != nil {
-			return RealTime, way
+		if path := c.shortestPath(e.to, from, writeWrite, writeRead, realTimeEdge); path != nil {
+			return RealTime, path
 		}
 		return "", nil // a cycle with an anti-dependency is found when the search starts at that edge
 	}
-	if way := c.way(e.to, from, writeWrite, writeRead, inTime); way != nil {
+	if path := c.shortestPath(e.to, from, writeWrite, writeRead, realTimeEdge); path != nil {
 		switch {
-		case way[0].kind == inTime && len(way) == 1:
-			return RealTime, way
-		case isSet(e.key) && !slices.ContainsFunc(way, func(e edge) bool { return e.kind == writeRead }):
-			return Phantom, way // the transaction wrote based on a query that another write invalidated
-		case len(way) == 1:
-			return FracturedRead, way
+		case path[0].kind == realTimeEdge && len(path) == 1:
+			return RealTime, path
+		case isSet(e.key) && !slices.ContainsFunc(path, func(e edge) bool { return e.kind == writeRead }):
+			return Phantom, path // the transaction wrote based on a query that another write invalidated
+		case len(path) == 1:
+			return FracturedRead, path
 		}
-		return ReadSkew, way
+		return ReadSkew, path
 	}
-	way := c.way(e.to, from, writeWrite, writeRead, inTime, readWrite)
-	if isSet(e.key) || slices.ContainsFunc(way, func(e edge) bool { return e.kind == readWrite && isSet(e.key) }) {
-		return Phantom, way
+	path := c.shortestPath(e.to, from, writeWrite, writeRead, realTimeEdge, readWrite)
+	if isSet(e.key) || slices.ContainsFunc(path, func(e edge) bool { return e.kind == readWrite && isSet(e.key) }) {
+		return Phantom, path
 	}
-	return WriteSkew, way
+	return WriteSkew, path
 }
 
 // shortestPath returns a shortest path that uses only the given kinds of edge, or nil if there is
 // none.
-func (c *checker) way(from, to int, kinds ...edgeKind) []edge {
+func (c *checker) shortestPath(from, to int, kinds ...edgeKind) []edge {
 	// the edge by which each transaction was reached, reversed: its field to is the predecessor
-	came := map[int]edge{from: {}}
+	parent := map[int]edge{from: {}}
 	for queue := []int{from}; len(queue) > 0; queue = queue[1:] {
 		at := queue[0]
-		for _, e := range c.from(at, kinds) {
-			if _, seen := came[e.to]; seen {
+		for _, e := range c.edgesFrom(at, kinds) {
+			if _, seen := parent[e.to]; seen {
 				continue
 			}
-			came[e.to] = edge{to: at, kind: e.kind, key: e.key}
+			parent[e.to] = edge{to: at, kind: e.kind, key: e.key}
 			if e.to == to {
-				return wayBack(came, from, to)
+				return tracePath(parent, from, to)
 			}
 			queue = append(queue, e.to)
 		}
@@ -138,36 +138,36 @@ func (c *checker) way(from, to int, kinds ...edgeKind) []edge {
 	return nil
 }
 
-func wayBack(came map[int]edge, from, to int) (way []edge) {
-	for at := to; at != from; at = came[at].to {
-		way = append(way, edge{to: at, kind: came[at].kind, key: came[at].key})
+func tracePath(parent map[int]edge, from, to int) (path []edge) {
+	for at := to; at != from; at = parent[at].to {
+		path = append(path, edge{to: at, kind: parent[at].kind, key: parent[at].key})
 	}
-	slices.Reverse(way)
-	return way
+	slices.Reverse(path)
+	return path
 }
 
 // edgesFrom returns a transaction's outgoing edges of the given kinds. Real-time edges are computed
 // on demand, because there are too many to store.
-func (c *checker) from(at int, kinds []edgeKind) (list []edge) {
+func (c *checker) edgesFrom(at int, kinds []edgeKind) (list []edge) {
 	for _, e := range c.edges[at] {
 		if slices.Contains(kinds, e.kind) {
 			list = append(list, e)
 		}
 	}
-	if slices.Contains(kinds, inTime) {
+	if slices.Contains(kinds, realTimeEdge) {
 		for i := range c.txns {
 			if !c.txns[i].Aborted && c.txns[i].Begin > c.txns[at].End {
-				list = append(list, edge{to: i, kind: inTime})
+				list = append(list, edge{to: i, kind: realTimeEdge})
 			}
 		}
 	}
 	return list
 }
 
-func (c *checker) tell(from int, way []edge) (why []string) {
-	for _, e := range way {
-		why = append(why, fmt.Sprintf("%s %s %s %s", c.txns[from].Name, e.kind, c.txns[e.to].Name, e.key))
+func (c *checker) describePath(from int, path []edge) (steps []string) {
+	for _, e := range path {
+		steps = append(steps, fmt.Sprintf("%s %s %s %s", c.txns[from].Name, e.kind, c.txns[e.to].Name, e.key))
 		from = e.to
 	}
-	return why
+	return steps
 }

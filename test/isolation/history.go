@@ -53,8 +53,10 @@ const (
 
 // Anomaly is an observation that no serial order of the transactions explains.
 type Anomaly struct {
-	Kind Kind
-	Why  []string // the transactions involved, and the dependency of each on the previous one
+	Kind     Kind
+	Evidence []string // the transactions involved, and the dependency of each on the previous one
 }
 
-func (a Anomaly) String() string { return fmt.Sprintf("%s: %s", a.Kind, strings.Join(a.Why, "; ")) }
+func (a Anomaly) String() string {
+	return fmt.Sprintf("%s: %s", a.Kind, strings.Join(a.Evidence, "; "))
+}

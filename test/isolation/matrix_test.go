@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/test/isolation"
 )
 
-func typed[E error](err error) bool {
+func isError[E error](err error) bool {
 	_, ok := errors.AsType[E](err)
 	return ok
 }
@@ -22,8 +22,8 @@ const set = isolation.SetPrefix + "s"
 
 // scenarios holds, for each anomaly, the interleaving of transactions that causes it if the mode
 // allows it.
-var scenarios = map[isolation.Kind]func(w *world){
-	isolation.DirtyWrite: func(w *world) {
+var scenarios = map[isolation.Kind]func(w *harness){
+	isolation.DirtyWrite: func(w *harness) {
 		a, b := w.begin("A"), w.begin("B")
 		a.append(set, 1)
 		b.append(isolation.SetPrefix+"r", 2)
@@ -32,21 +32,21 @@ var scenarios = map[isolation.Kind]func(w *world){
 		a.commit()
 		b.commit()
 	},
-	isolation.DirtyRead: func(w *world) {
+	isolation.DirtyRead: func(w *harness) {
 		a := w.begin("A")
 		a.append("x", 1)
-		look(w, "B", "x")
+		readInTxn(w, "B", "x")
 		a.append("x", 2)
-		look(w, "C", "x")
+		readInTxn(w, "C", "x")
 		a.commit()
 	},
-	isolation.AbortedRead: func(w *world) {
+	isolation.AbortedRead: func(w *harness) {
 		a := w.begin("A")
 		a.append("x", 1)
-		a.fail()
-		look(w, "B", "x")
+		a.commitFailing()
+		readInTxn(w, "B", "x")
 	},
-	isolation.LostUpdate: func(w *world) {
+	isolation.LostUpdate: func(w *harness) {
 		a, b := w.begin("A"), w.begin("B")
 		a.read("x")
 		b.read("x")
@@ -55,7 +55,7 @@ var scenarios = map[isolation.Kind]func(w *world){
 		a.commit()
 		b.commit()
 	},
-	isolation.FracturedRead: func(w *world) {
+	isolation.FracturedRead: func(w *harness) {
 		a, b := w.begin("A"), w.begin("B")
 		a.read("x")
 		b.append("x", 1)
@@ -64,7 +64,7 @@ var scenarios = map[isolation.Kind]func(w *world){
 		a.read("y")
 		a.commit()
 	},
-	isolation.ReadSkew: func(w *world) {
+	isolation.ReadSkew: func(w *harness) {
 		a, b := w.begin("A"), w.begin("B")
 		a.read("x")
 		b.append("x", 1)
@@ -76,7 +76,7 @@ var scenarios = map[isolation.Kind]func(w *world){
 		a.read("y")
 		a.commit()
 	},
-	isolation.WriteSkew: func(w *world) {
+	isolation.WriteSkew: func(w *harness) {
 		a, b := w.begin("A"), w.begin("B")
 		a.read("x")
 		b.read("y")
@@ -85,7 +85,7 @@ var scenarios = map[isolation.Kind]func(w *world){
 		a.commit()
 		b.commit()
 	},
-	isolation.Phantom: func(w *world) {
+	isolation.Phantom: func(w *harness) {
 		a, b := w.begin("A"), w.begin("B")
 		a.read(set)
 		b.read(set)
@@ -94,17 +94,17 @@ var scenarios = map[isolation.Kind]func(w *world){
 		a.commit()
 		b.commit()
 	},
-	isolation.RealTime: func(w *world) {
+	isolation.RealTime: func(w *harness) {
 		for i := 1; i < 5; i++ {
 			a := w.begin(fmt.Sprint("A", i))
 			a.append("x", i)
 			a.commit()
-			look(w, fmt.Sprint("B", i), "x")
+			readInTxn(w, fmt.Sprint("B", i), "x")
 		}
 	},
 }
 
-func look(w *world, name string, keys ...string) {
+func readInTxn(w *harness, name string, keys ...string) {
 	w.t.Helper()
 	u := w.begin(name)
 	u.read(keys...)
@@ -112,15 +112,15 @@ func look(w *world, name string, keys ...string) {
 }
 
 // check reads all lists one last time, and returns the anomalies in the history.
-func (w *world) check() []isolation.Anomaly {
+func (w *harness) check() []isolation.Anomaly {
 	w.t.Helper()
-	look(w, "last", "x", "y", set, isolation.SetPrefix+"r")
+	readInTxn(w, "last", "x", "y", set, isolation.SetPrefix+"r")
 	return isolation.Check(w.history)
 }
 
 // readMatrix parses the table under a heading of docs/isolation.md. The result says, for each mode
 // and anomaly, whether the anomaly is possible.
-func promises(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
+func readMatrix(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/isolation.md")
 	if err != nil {
@@ -165,23 +165,23 @@ func promises(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 // possible, its scenario must cause it. No scenario may cause an anomaly that is listed as
 // prevented.
 func TestMatrix(t *testing.T) {
-	table := promises(t, "One node")
+	table := readMatrix(t, "One node")
 	for m, row := range table {
 		for kind, possible := range row {
 			t.Run(fmt.Sprintf("%s/%s", m, kind), func(t *testing.T) {
-				w := newWorld(t, m)
+				w := newHarness(t, m)
 				scenarios[kind](w)
 				found := w.check()
 				if possible && !slices.Contains(kinds(found), kind) {
 					t.Errorf("did not happen, although the page calls it possible; found %v", found)
 				}
-				wantPossible(t, found, row)
+				wantOnlyPossible(t, found, row)
 			})
 		}
 	}
 }
 
-func wantPossible(t *testing.T, found []isolation.Anomaly, possible map[isolation.Kind]bool) {
+func wantOnlyPossible(t *testing.T, found []isolation.Anomaly, possible map[isolation.Kind]bool) {
 	t.Helper()
 	for _, a := range found {
 		if !possible[a.Kind] {
@@ -193,15 +193,15 @@ func wantPossible(t *testing.T, found []isolation.Anomaly, possible map[isolatio
 // Concurrent clients that run random transactions cause no anomaly that the table lists as
 // prevented.
 func TestMatrix_ManyClients(t *testing.T) {
-	for m, row := range promises(t, "One node") {
+	for m, row := range readMatrix(t, "One node") {
 		t.Run(string(m), func(t *testing.T) {
-			w := newWorld(t, m)
+			w := newHarness(t, m)
 			var clients sync.WaitGroup
 			for c := range 4 {
-				clients.Go(func() { w.wander(c, 30) })
+				clients.Go(func() { w.runRandomTxns(c, 30) })
 			}
 			clients.Wait()
-			wantPossible(t, w.check(), row)
+			wantOnlyPossible(t, w.check(), row)
 			aborted := 0
 			for _, txn := range w.history {
 				if txn.Aborted {
@@ -217,7 +217,7 @@ func TestMatrix_ManyClients(t *testing.T) {
 }
 
 // runRandomTxns runs random transactions of one to four steps, as client c.
-func (w *world) wander(c, transactions int) {
+func (w *harness) runRandomTxns(c, transactions int) {
 	random := rand.New(rand.NewPCG(7, uint64(c)))
 	keys := []string{"x", "y", set, isolation.SetPrefix + "r"}
 	for i := range transactions {

@@ -16,7 +16,7 @@ import (
 // transact creates a document with a cluster-wide transaction.
 func transact(t *testing.T, c *nodes.Cluster, node int, id string) {
 	t.Helper()
-	c.Until(id+" is saved", func() error {
+	c.WaitUntil(id+" is saved", func() error {
 		_, err := c.Transact(t.Context(), node, "create "+id, nodes.Put(id, nodes.Object{"Value": 1}))
 		return err
 	})
@@ -59,7 +59,7 @@ func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
 	c.Cut(nodes.Between(nodeC, nodes.Any, nodes.Replication)...)
 	for _, r := range reads {
 		var got json.RawMessage
-		c.Until("the read is served", func() error { return c.Do(t.Context(), nodeC, r.request, r.body, &got) })
+		c.WaitUntil("the read is served", func() error { return c.Do(t.Context(), nodeC, r.request, r.body, &got) })
 		if !strings.Contains(string(got), "RAFT:") {
 			t.Errorf("%v misses the transaction: %s", r, got)
 		}
@@ -74,14 +74,14 @@ func TestClusterWide_NeedsACompleteReplica(t *testing.T) {
 	transact(t, c, nodeA, "x")
 	c.Cut(nodes.Between(nodeC, nodes.Any, nodes.Replication)...)
 	mustDo(t, c, nodeC, "PUT /admin/databases/node?node=C&name="+nodes.Database, nil)
-	c.Until("C has loaded the database", func() error { return c.Do(t.Context(), nodeC, "GET stats", nil, nil) })
+	c.WaitUntil("C has loaded the database", func() error { return c.Do(t.Context(), nodeC, "GET stats", nil, nil) })
 	_, err := c.LoadClusterWide(t.Context(), nodeC, "x")
 	wantRefusal(t, "load", err, "still being filled")
 	_, err = c.Transact(t.Context(), nodeC, "", nodes.Put("x", nodes.Object{"Value": 2}))
 	wantRefusal(t, "save", err, "still being filled")
 	c.Heal()
 	var docs []nodes.Document
-	c.Until("C is a member", func() error {
+	c.WaitUntil("C is a member", func() error {
 		docs, err = c.LoadClusterWide(t.Context(), nodeC, "x")
 		return err
 	})
@@ -131,16 +131,16 @@ func TestClusterWide_RetryOnAnotherNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	do(nodeA, "POST bulk_docs?numberOfReplicasToWaitFor=2", nodes.Batch(nodes.Put("x", nodes.Object{"Value": 2})))
-	brief, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+	shortCtx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	if _, err := save(brief, nodeC); nodes.Status(err) == http.StatusConflict {
+	if _, err := save(shortCtx, nodeC); nodes.Status(err) == http.StatusConflict {
 		t.Errorf("a transaction that was applied is reported as refused: %v", err)
 	}
 	c.Heal()
 	if again, err := save(t.Context(), nodeC); again != first || err != nil {
 		t.Errorf("got index %d, %v; want %d", again, err, first)
 	}
-	if now, err := c.LoadClusterWide(t.Context(), nodeC, "x"); err != nil || now[0].Value != 2 {
-		t.Errorf("x is %v, %v; want the later write", now, err)
+	if latest, err := c.LoadClusterWide(t.Context(), nodeC, "x"); err != nil || latest[0].Value != 2 {
+		t.Errorf("x is %v, %v; want the later write", latest, err)
 	}
 }

@@ -18,7 +18,7 @@ import (
 // This checks every cell of the multi-node table in docs/isolation.md. The attempt to cause an
 // anomaly must succeed if and only if the page lists it as possible.
 func TestMatrix_SeveralNodes(t *testing.T) {
-	table := promises(t, "Several nodes")
+	table := readMatrix(t, "Several nodes")
 	if testing.Short() {
 		t.Skip("takes ten seconds: see make histories")
 	}
@@ -31,7 +31,7 @@ func TestMatrix_SeveralNodes(t *testing.T) {
 	for i, m := range slices.Sorted(maps.Keys(table)) {
 		for j, kind := range slices.Sorted(maps.Keys(table[m])) {
 			t.Run(fmt.Sprintf("%s/%s", m, kind), func(t *testing.T) {
-				c := &cell{Cluster: cluster.In(t), t: t, stores: stores, mode: m, collection: fmt.Sprintf("Cell%d%d", i, j)}
+				c := &cell{Cluster: cluster.ForSubtest(t), t: t, stores: stores, mode: m, collection: fmt.Sprintf("Cell%d%d", i, j)}
 				c.reset()
 				if happened, possible := attempts[kind](c), table[m][kind]; happened != possible {
 					t.Errorf("happened: %t, but possible according to the page: %t", happened, possible)
@@ -46,61 +46,61 @@ func TestMatrix_SeveralNodes(t *testing.T) {
 var attempts = map[isolation.Kind]func(c *cell) bool{
 	isolation.DirtyWrite: func(c *cell) bool {
 		c.resolveToHighest()
-		return c.race(c.on(nodeA).set("x", 2).set("y", 1), c.on(nodeB).set("x", 1).set("y", 2)) == [2]int{2, 2}
+		return c.race(c.begin(nodeA).set("x", 2).set("y", 1), c.begin(nodeB).set("x", 1).set("y", 2)) == [2]int{2, 2}
 	},
 	isolation.DirtyRead: func(c *cell) bool {
-		tx := c.on(nodeA).set("x", 1)
+		tx := c.begin(nodeA).set("x", 1)
 		c.converge()
-		return c.look(nodeB)[0] == 1 || c.showsOne(tx.set("x", 2), true)
+		return c.read(nodeB)[0] == 1 || c.seesOne(tx.set("x", 2), true)
 	},
-	isolation.AbortedRead: func(c *cell) bool { return c.showsOne(c.on(nodeA).set("x", 1).doom(), false) },
+	isolation.AbortedRead: func(c *cell) bool { return c.seesOne(c.begin(nodeA).set("x", 1).addFailingWrite(), false) },
 	isolation.LostUpdate: func(c *cell) bool {
-		c.split()
-		a, b := c.on(nodeA).setAbove("x", "x"), c.on(nodeB).setAbove("x", "x")
+		c.cutReplication()
+		a, b := c.begin(nodeA).setAbove("x", "x"), c.begin(nodeB).setAbove("x", "x")
 		a.mustCommit()
 		return b.commit() && c.outcome()[0] == 1
 	},
 	isolation.FracturedRead: func(c *cell) bool {
-		return c.showsYWithoutX(func() { c.on(nodeA).set("x", 1).set("y", 1).mustCommit() })
+		return c.seesYWithoutX(func() { c.begin(nodeA).set("x", 1).set("y", 1).mustCommit() })
 	},
 	isolation.ReadSkew: func(c *cell) bool {
-		return c.showsYWithoutX(func() {
-			c.on(nodeA).set("x", 1).mustCommit()
-			c.on(nodeA).setAbove("y", "x").mustCommit()
+		return c.seesYWithoutX(func() {
+			c.begin(nodeA).set("x", 1).mustCommit()
+			c.begin(nodeA).setAbove("y", "x").mustCommit()
 		})
 	},
 	isolation.WriteSkew: func(c *cell) bool {
-		return c.race(c.on(nodeA).setAbove("x", "y"), c.on(nodeB).setAbove("y", "x")) == [2]int{1, 1}
+		return c.race(c.begin(nodeA).setAbove("x", "y"), c.begin(nodeB).setAbove("y", "x")) == [2]int{1, 1}
 	},
 	isolation.Phantom: func(c *cell) bool {
-		c.race(c.on(nodeA).claim(), c.on(nodeB).claim())
+		c.race(c.begin(nodeA).claim(), c.begin(nodeB).claim())
 		return c.claims(c.stores[nodeC].Session()) == 2
 	},
 	isolation.RealTime: func(c *cell) bool {
 		writer := c.Leader()
 		reader := (writer + 1) % nodes.Count
 		c.Cut(nodes.Between(reader, nodes.Any, nodes.Everything)...)
-		c.on(writer).set("x", 1).mustCommit()
+		c.begin(writer).set("x", 1).mustCommit()
 		if c.mode != clusterSession {
-			return c.look(reader)[0] == 0
+			return c.read(reader)[0] == 0
 		}
 		ctx, cancel := context.WithTimeout(c.t.Context(), 100*time.Millisecond) // the load waits for a majority
 		defer cancel()
-		xy, err := c.tryLook(ctx, reader)
-		c.split()
-		return err == nil && xy[0] == 0 || c.look(reader)[0] == 0
+		xy, err := c.tryRead(ctx, reader)
+		c.cutReplication()
+		return err == nil && xy[0] == 0 || c.read(reader)[0] == 0
 	},
 }
 
 func (c *cell) reset() {
 	c.Heal()
-	c.on(nodeA).set("x", 0).set("y", 0).mustCommit()
+	c.begin(nodeA).set("x", 0).set("y", 0).mustCommit()
 	c.converge()
 }
 
 // race commits two transactions while replication is cut, and returns the final values of x and y.
 func (c *cell) race(first, second *transaction) [2]int {
-	c.split()
+	c.cutReplication()
 	first.mustCommit()
 	second.commit()
 	return c.outcome()
@@ -116,11 +116,11 @@ func (c *cell) resolveToHighest() {
 }
 
 // seesOne reports whether a reader on B sees x = 1, during or after the commit of tx.
-func (c *cell) showsOne(tx *transaction, wantSaved bool) (seen bool) {
+func (c *cell) seesOne(tx *transaction, wantSaved bool) (seen bool) {
 	saved := make(chan bool, 1)
 	go func() { saved <- tx.commit() }()
 	for len(saved) == 0 {
-		seen = c.look(nodeB)[0] == 1 || seen
+		seen = c.read(nodeB)[0] == 1 || seen
 	}
 	if got := <-saved; got != wantSaved {
 		c.t.Errorf("saved: %t, want %t", got, wantSaved)
@@ -130,10 +130,10 @@ func (c *cell) showsOne(tx *transaction, wantSaved bool) (seen bool) {
 
 // seesYWithoutX reports whether a reader on B can see write's change to y without its change to x.
 // write runs on A.
-func (c *cell) showsYWithoutX(write func()) bool {
+func (c *cell) seesYWithoutX(write func()) bool {
 	if c.mode != singleRequest { // first try writing between two loads, as on a single node
-		c.split()
-		reader := c.on(nodeB)
+		c.cutReplication()
+		reader := c.begin(nodeB)
 		defer reader.s.End()
 		x := reader.get("x").Value
 		write()
@@ -146,7 +146,7 @@ func (c *cell) showsYWithoutX(write func()) bool {
 	// Replication sends only the newest version of a document. While B is cut off, x changes again,
 	// after more than one batch of other writes.
 	const batchBytes, pieces = 2 << 20, 8
-	c.split()
+	c.cutReplication()
 	c.Break(nodes.Replication)
 	write()
 	for i := range 2 * pieces {
@@ -154,13 +154,13 @@ func (c *cell) showsYWithoutX(write func()) bool {
 		_, _ = rand.Read(noise)                      // never fails
 		c.must(c.Do(c.t.Context(), nodeA, fmt.Sprint("PUT docs?id=filler/", i), nodes.Object{"Noise": noise}, nil))
 	}
-	c.on(nodeA).set("x", 5).mustCommit()
+	c.begin(nodeA).set("x", 5).mustCommit()
 	c.Cut(append(nodes.Between(nodeC, nodes.Any, nodes.Replication), nodes.Cut{From: nodeA, To: nodeB, Traffic: nodes.Replication, AfterBytes: batchBytes * 11 / 8})...)
-	c.Until("B has the first batch", func() error {
-		if c.look(nodeB)[1] == 0 {
+	c.WaitUntil("B has the first batch", func() error {
+		if c.read(nodeB)[1] == 0 {
 			return errors.New("y has not arrived")
 		}
 		return nil
 	})
-	return c.look(nodeB)[0] == 0
+	return c.read(nodeB)[0] == 0
 }

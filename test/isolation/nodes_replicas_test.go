@@ -40,7 +40,7 @@ func TestReplicas_BecomeMembersWithTheWritesOfAllNodes(t *testing.T) {
 	}
 	c.Cut(nodes.Between(nodeB, nodeC, nodes.Replication)...)
 	mustDo(t, c, nodeC, "PUT /admin/databases/node?node=C&name="+nodes.Database, nil)
-	c.Until("C is a member", func() error {
+	c.WaitUntil("C is a member", func() error {
 		_, err := c.LoadClusterWide(t.Context(), nodeC, "A")
 		return err
 	})

@@ -51,7 +51,9 @@ func (c *cell) must(err error) {
 
 // cutReplication stops replication between all nodes. Raft keeps working, so that cluster-wide
 // sessions can still commit.
-func (c *cell) split() { c.Cut(nodes.Cut{From: nodes.Any, To: nodes.Any, Traffic: nodes.Replication}) }
+func (c *cell) cutReplication() {
+	c.Cut(nodes.Cut{From: nodes.Any, To: nodes.Any, Traffic: nodes.Replication})
+}
 
 // converge heals the network, and waits until all nodes have the writes of A and B.
 func (c *cell) converge() {
@@ -65,12 +67,12 @@ func (c *cell) converge() {
 // outcome returns x and y once A and B agree on them.
 func (c *cell) outcome() (xy [2]int) {
 	c.converge()
-	c.Until("the nodes agree", func() error {
+	c.WaitUntil("the nodes agree", func() error {
 		var err error
-		if xy, err = c.tryLook(c.t.Context(), nodeA); err != nil {
+		if xy, err = c.tryRead(c.t.Context(), nodeA); err != nil {
 			return err
 		}
-		other, err := c.tryLook(c.t.Context(), nodeB)
+		other, err := c.tryRead(c.t.Context(), nodeB)
 		if err == nil && other != xy {
 			err = fmt.Errorf("A has %v, B has %v", xy, other)
 		}
@@ -80,13 +82,13 @@ func (c *cell) outcome() (xy [2]int) {
 }
 
 // read reads x and y in one transaction.
-func (c *cell) look(node int) [2]int {
-	xy, err := c.tryLook(c.t.Context(), node)
+func (c *cell) read(node int) [2]int {
+	xy, err := c.tryRead(c.t.Context(), node)
 	c.must(err)
 	return xy
 }
 
-func (c *cell) tryLook(ctx context.Context, node int) (xy [2]int, err error) {
+func (c *cell) tryRead(ctx context.Context, node int) (xy [2]int, err error) {
 	if c.mode == singleRequest {
 		docs, err := c.Load(ctx, node, c.id("x"), c.id("y"))
 		for i, doc := range docs {
@@ -94,7 +96,7 @@ func (c *cell) tryLook(ctx context.Context, node int) (xy [2]int, err error) {
 		}
 		return xy, err
 	}
-	s := c.on(node).s
+	s := c.begin(node).s
 	defer s.End()
 	for i, key := range []string{"x", "y"} {
 		doc, ok, err := client.Load[item](ctx, s, c.id(key))
@@ -116,7 +118,7 @@ type transaction struct {
 	commands []nodes.Object
 }
 
-func (c *cell) on(node int) *transaction {
+func (c *cell) begin(node int) *transaction {
 	tx := &transaction{cell: c, node: node}
 	switch c.mode {
 	case singleRequest:
@@ -184,7 +186,7 @@ func (c *cell) claims(s *client.Session) (n int) {
 }
 
 // addFailingWrite adds a write of y whose precondition does not hold.
-func (tx *transaction) doom() *transaction {
+func (tx *transaction) addFailingWrite() *transaction {
 	switch tx.mode {
 	case singleRequest:
 		tx.commands = append(tx.commands, nodes.Object{"Type": "DELETE", "Id": tx.id("y"), "ChangeVector": "A:1-none"})
@@ -205,7 +207,7 @@ func (tx *transaction) commit() bool {
 		err = tx.s.SaveChanges(tx.t.Context())
 		tx.s.End()
 	}
-	if err != nil && !typed[*client.ConcurrencyError](err) && nodes.Status(err) != http.StatusConflict {
+	if err != nil && !isError[*client.ConcurrencyError](err) && nodes.Status(err) != http.StatusConflict {
 		tx.t.Error(err)
 	}
 	return err == nil

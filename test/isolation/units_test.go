@@ -17,7 +17,7 @@ import (
 )
 
 // harness is a node with a database, and the history of its clients.
-type world struct {
+type harness struct {
 	t     *testing.T
 	url   string
 	store *client.Store
@@ -46,7 +46,7 @@ type (
 )
 
 // newHarness starts a node that listens on a real socket, as clients would use it.
-func newWorld(t *testing.T, m mode) *world {
+func newHarness(t *testing.T, m mode) *harness {
 	t.Helper()
 	url := rookerytest.URL(t, rookerytest.Node(t))
 	store, err := client.Open(t.Context(), client.Config{URLs: []string{url}, Database: "lists"})
@@ -57,17 +57,17 @@ func newWorld(t *testing.T, m mode) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = store.Close(context.Background()) }) // the test's context is already canceled
-	return &world{t: t, url: url, store: store, mode: m}
+	return &harness{t: t, url: url, store: store, mode: m}
 }
 
-func (w *world) tick() int {
+func (w *harness) tick() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.clock++
 	return w.clock
 }
 
-func (w *world) note(txn isolation.Txn) {
+func (w *harness) record(txn isolation.Txn) {
 	txn.End = w.tick()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -76,16 +76,16 @@ func (w *world) note(txn isolation.Txn) {
 
 // openTxn is a transaction in progress. In the mode singleRequest, each call of read is a separate
 // transaction, and so is commit.
-type unit struct {
-	w    *world
-	s    *client.Session
-	wide *wideSession // used in the mode clusterSession, in which s only runs queries
-	txn  isolation.Txn
+type openTxn struct {
+	w           *harness
+	s           *client.Session
+	clusterWide *clusterWideSession // used in the mode clusterSession, in which s only runs queries
+	txn         isolation.Txn
 }
 
-func (w *world) begin(name string) *unit {
+func (w *harness) begin(name string) *openTxn {
 	w.t.Helper()
-	u := &unit{w: w, wide: w.wide(), txn: isolation.Txn{Name: name, Begin: w.tick()}}
+	u := &openTxn{w: w, clusterWide: w.newClusterWideSession(), txn: isolation.Txn{Name: name, Begin: w.tick()}}
 	switch w.mode {
 	case snapshotSession:
 		var err error
@@ -102,13 +102,13 @@ func (w *world) begin(name string) *unit {
 
 // isSet reports whether a list is stored as one document per element, rather than as a single
 // document. A single request can append to such a list without reading it.
-func (w *world) isSet(key string) bool {
+func (w *harness) isSet(key string) bool {
 	return w.mode == singleRequest || strings.HasPrefix(key, isolation.SetPrefix)
 }
 
 func collection(key string) string { return "List" + strings.ReplaceAll(key, "/", "_") }
 
-func (u *unit) read(keys ...string) {
+func (u *openTxn) read(keys ...string) {
 	u.w.t.Helper()
 	if u.w.mode == singleRequest {
 		u.readAtOnce(keys)
@@ -121,7 +121,7 @@ func (u *unit) read(keys ...string) {
 			u.must(err)
 			op.Read = u.values(u.s, rows)
 		} else if u.w.mode == clusterSession {
-			op.Read = slices.Clone(u.wide.load(key).values)
+			op.Read = slices.Clone(u.clusterWide.load(key).values)
 		} else if doc, ok, err := client.Load[list](u.w.t.Context(), u.s, key); ok {
 			op.Read = slices.Clone(doc.Values)
 		} else {
@@ -132,33 +132,33 @@ func (u *unit) read(keys ...string) {
 }
 
 // readAtOnce reads all keys with one request.
-func (u *unit) readAtOnce(keys []string) {
+func (u *openTxn) readAtOnce(keys []string) {
 	u.w.t.Helper()
 	s := u.w.store.Session()
 	txn := isolation.Txn{Name: u.txn.Name + "'s read of " + strings.Join(keys, " and "), Begin: u.w.tick()}
 	batch := s.Lazily()
-	var answers []*client.Lazy[[]*item]
+	var results []*client.Lazy[[]*item]
 	for _, key := range keys {
-		answers = append(answers, client.LazyQuery[item](batch, "from "+collection(key)))
+		results = append(results, client.LazyQuery[item](batch, "from "+collection(key)))
 	}
 	u.must(batch.Send(u.w.t.Context()))
 	for i, key := range keys {
-		rows, err := answers[i].Value()
+		rows, err := results[i].Value()
 		u.must(err)
 		txn.Ops = append(txn.Ops, isolation.Op{Key: key, Read: u.values(s, rows)})
 	}
-	u.w.note(txn)
+	u.w.record(txn)
 }
 
 // values returns the elements of a set in the order of their writes, which is the order of their
 // etags.
-func (u *unit) values(s *client.Session, rows []*item) (values []int) {
+func (u *openTxn) values(s *client.Session, rows []*item) (values []int) {
 	u.w.t.Helper()
 	etags := map[int]int{}
 	for _, row := range rows {
 		vector, err := s.ChangeVector(row)
 		u.must(err)
-		etags[row.Value], err = strconv.Atoi(ordered.FindStringSubmatch(vector)[1])
+		etags[row.Value], err = strconv.Atoi(writeOrderPattern.FindStringSubmatch(vector)[1])
 		u.must(err)
 		values = append(values, row.Value)
 	}
@@ -168,9 +168,9 @@ func (u *unit) values(s *client.Session, rows []*item) (values []int) {
 
 // writeOrderPattern matches the number in a change vector that grows with each write: the etag, or
 // the Raft index.
-var ordered = regexp.MustCompile(`(?:A|RAFT):(\d+)-`)
+var writeOrderPattern = regexp.MustCompile(`(?:A|RAFT):(\d+)-`)
 
-func (u *unit) append(key string, value int) {
+func (u *openTxn) append(key string, value int) {
 	u.w.t.Helper()
 	if !u.w.isSet(key) && !slices.ContainsFunc(u.txn.Ops, func(op isolation.Op) bool { return op.Key == key }) {
 		u.read(key) // appending to a document requires loading it
@@ -179,11 +179,11 @@ func (u *unit) append(key string, value int) {
 	switch {
 	case u.w.isSet(key) && u.w.mode == clusterSession:
 		metadata := map[string]any{"@collection": collection(key)}
-		u.wide.put(id, nil, map[string]any{"Value": value, "@metadata": metadata})
+		u.clusterWide.put(id, nil, map[string]any{"Value": value, "@metadata": metadata})
 	case u.w.isSet(key):
 		u.must(u.s.Store(u.w.t.Context(), &item{value}, id, client.InCollection(collection(key))))
 	case u.w.mode == clusterSession:
-		doc := u.wide.load(key)
+		doc := u.clusterWide.load(key)
 		doc.values, doc.changed = append(doc.values, value), true
 	default:
 		u.appendTo(key, value)
@@ -191,7 +191,7 @@ func (u *unit) append(key string, value int) {
 	u.txn.Ops = append(u.txn.Ops, isolation.Op{Key: key, Append: value})
 }
 
-func (u *unit) appendTo(id string, value int) {
+func (u *openTxn) appendTo(id string, value int) {
 	u.w.t.Helper()
 	doc, ok, err := client.Load[list](u.w.t.Context(), u.s, id)
 	u.must(err)
@@ -203,34 +203,34 @@ func (u *unit) appendTo(id string, value int) {
 }
 
 // commit saves the transaction, and reports whether it succeeded.
-func (u *unit) commit() bool {
+func (u *openTxn) commit() bool {
 	u.w.t.Helper()
 	if u.w.mode == singleRequest {
 		u.txn.Begin = u.w.tick()
 	}
 	if u.w.mode == clusterSession {
-		u.txn.Aborted = !u.wide.save()
-	} else if err := u.s.SaveChanges(u.w.t.Context()); typed[*client.ConcurrencyError](err) {
+		u.txn.Aborted = !u.clusterWide.save()
+	} else if err := u.s.SaveChanges(u.w.t.Context()); isError[*client.ConcurrencyError](err) {
 		u.txn.Aborted = true
 	} else {
 		u.must(err)
 	}
 	u.s.End()
-	u.w.note(u.txn)
+	u.w.record(u.txn)
 	return !u.txn.Aborted
 }
 
 // commitFailing commits the transaction together with a command that the server rejects.
-func (u *unit) fail() {
+func (u *openTxn) commitFailing() {
 	u.w.t.Helper()
-	u.wide.poison()
+	u.clusterWide.addFailingCommand()
 	u.must(u.s.DeleteID("none", client.ExpectChangeVector("A:1-none")))
 	if u.commit() {
 		u.w.t.Error("a batch with a wrong change vector was saved")
 	}
 }
 
-func (u *unit) must(err error) {
+func (u *openTxn) must(err error) {
 	u.w.t.Helper()
 	if err != nil {
 		u.w.t.Errorf("%s: %v", u.txn.Name, err)

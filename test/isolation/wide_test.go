@@ -9,22 +9,24 @@ import (
 )
 
 // clusterWideSession implements a cluster-wide session over raw HTTP, as the official clients do.
-type wideSession struct {
-	w         *world
-	documents map[string]*wideDocument
+type clusterWideSession struct {
+	w         *harness
+	documents map[string]*clusterWideDocument
 	commands  []map[string]any // in addition to the changed documents
 }
 
-type wideDocument struct {
+type clusterWideDocument struct {
 	vector  *string // nil if the document did not exist
 	values  []int
 	changed bool
 }
 
-func (w *world) wide() *wideSession { return &wideSession{w: w, documents: map[string]*wideDocument{}} }
+func (w *harness) newClusterWideSession() *clusterWideSession {
+	return &clusterWideSession{w: w, documents: map[string]*clusterWideDocument{}}
+}
 
 // do sends a request and returns the response status.
-func (s *wideSession) ask(method, path string, in, out any) int {
+func (s *clusterWideSession) do(method, path string, in, out any) int {
 	s.w.t.Helper()
 	body, err := json.Marshal(in)
 	if err != nil {
@@ -46,7 +48,7 @@ func (s *wideSession) ask(method, path string, in, out any) int {
 	return resp.StatusCode
 }
 
-func (s *wideSession) load(id string) *wideDocument {
+func (s *clusterWideSession) load(id string) *clusterWideDocument {
 	s.w.t.Helper()
 	if d := s.documents[id]; d != nil {
 		return d
@@ -57,8 +59,8 @@ func (s *wideSession) load(id string) *wideDocument {
 			Metadata map[string]any `json:"@metadata"`
 		}
 	}
-	s.ask("GET", "/docs?txMode=ClusterWide&id="+url.QueryEscape(id), nil, &body)
-	d := &wideDocument{}
+	s.do("GET", "/docs?txMode=ClusterWide&id="+url.QueryEscape(id), nil, &body)
+	d := &clusterWideDocument{}
 	if len(body.Results) == 1 && body.Results[0] != nil {
 		vector, _ := body.Results[0].Metadata["@change-vector"].(string)
 		d.vector, d.values = &vector, body.Results[0].Values
@@ -67,17 +69,17 @@ func (s *wideSession) load(id string) *wideDocument {
 	return d
 }
 
-func (s *wideSession) put(id string, vector *string, document any) {
+func (s *clusterWideSession) put(id string, vector *string, document any) {
 	s.commands = append(s.commands, map[string]any{"Type": "PUT", "Id": id, "OriginalChangeVector": vector, "Document": document})
 }
 
 // addFailingCommand makes the next save fail.
-func (s *wideSession) poison() {
+func (s *clusterWideSession) addFailingCommand() {
 	s.commands = append(s.commands, map[string]any{"Type": "CompareExchangePUT", "Id": "none", "Index": 7, "Document": map[string]any{"Object": 1}})
 }
 
 // save sends the changes, and reports whether they were committed.
-func (s *wideSession) save() bool {
+func (s *clusterWideSession) save() bool {
 	s.w.t.Helper()
 	for id, d := range s.documents {
 		if d.changed {
@@ -87,10 +89,10 @@ func (s *wideSession) save() bool {
 	if len(s.commands) == 0 {
 		return true
 	}
-	var answer map[string]any
-	status := s.ask("POST", "/bulk_docs", map[string]any{"TransactionMode": "ClusterWide", "Commands": s.commands}, &answer)
+	var response map[string]any
+	status := s.do("POST", "/bulk_docs", map[string]any{"TransactionMode": "ClusterWide", "Commands": s.commands}, &response)
 	if status != http.StatusCreated && status != http.StatusConflict {
-		s.w.t.Error(fmt.Sprint("status ", status, ": ", answer))
+		s.w.t.Error(fmt.Sprint("status ", status, ": ", response))
 	}
 	return status == http.StatusCreated
 }

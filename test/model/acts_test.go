@@ -21,21 +21,21 @@ import (
 
 // randomSource makes the random choices. It is either a seeded generator, or rapid, which shrinks a
 // failure to the shortest history.
-type chance interface{ IntN(n int) int }
+type randomSource interface{ IntN(n int) int }
 
-type rapidly struct{ *rapid.T }
+type rapidSource struct{ *rapid.T }
 
 // IntN draws an integer in [0, n).
-func (r rapidly) IntN(n int) int { return rapid.IntRange(0, n-1).Draw(r.T, "chance") }
+func (r rapidSource) IntN(n int) int { return rapid.IntRange(0, n-1).Draw(r.T, "chance") }
 
 // action is a command together with its effect on the model. apply is called after the command has
 // run, and may inspect its result. It returns errRefused if the command must have been rejected,
 // and another error if the result is wrong. In both cases its changes to the model are discarded.
-type act struct {
+type action struct {
 	what    string
 	cmd     database.Command
 	uploads []upload
-	apply   func(e *estate) error
+	apply   func(e *dbModel) error
 }
 
 type upload struct {
@@ -47,21 +47,23 @@ var errRefused = errors.New("this must be refused")
 
 // generator draws actions. They do not depend on the database's state, so it uses few IDs to make
 // them interact.
-type author struct {
-	chance
+type generator struct {
+	randomSource
 	scripts bool // the database has a script engine; set by harness.open
 	// the actions will be replayed from a recording, which omits remote versions and time series
 	// policies
-	replayed bool
-	decision int64
-	heard    rumour    // the last remote write that was drawn
-	now      time.Time // the clock for expiration, refresh and time series policies
+	replayed   bool
+	clusterTx  int64
+	lastRemote remoteWrite // the last remote write that was drawn
+	now        time.Time   // the clock for expiration, refresh and time series policies
 }
 
 // newGenerator returns a generator whose clock is at the start time of the test databases.
-func newAuthor(c chance) *author { return &author{chance: c, now: time.Unix(1_700_000_000, 0).UTC()} }
+func newGenerator(c randomSource) *generator {
+	return &generator{randomSource: c, now: time.Unix(1_700_000_000, 0).UTC()}
+}
 
-func (a *author) id() (id, collection string) {
+func (a *generator) id() (id, collection string) {
 	id = pick(a, "users/1", "users/2", "users/11", "orders/1", "Orders/2", "x")
 	switch id[0] {
 	case 'u':
@@ -72,9 +74,9 @@ func (a *author) id() (id, collection string) {
 	return id, "Orders"
 }
 
-func pick[T any](a chance, choices ...T) T { return choices[a.IntN(len(choices))] }
+func pick[T any](a randomSource, choices ...T) T { return choices[a.IntN(len(choices))] }
 
-func (a *author) text(collection string) string {
+func (a *generator) text(collection string) string {
 	pad := pick(a, 0, 3, 60, 60, 900, 9000)
 	text := fmt.Sprintf(`{"n":%d,"pad":"%s"`, a.IntN(1e6), strings.Repeat("lorem ", pad/6))
 	first, dates := fmt.Sprintf(`"@collection":%q`, collection), a.date(docstore.Expiration)+a.date(docstore.Refresh)
@@ -88,24 +90,24 @@ func (a *author) text(collection string) string {
 }
 
 // next draws an action of any kind.
-func (a *author) next() act {
-	a.wait()
+func (a *generator) next() action {
+	a.advanceClock()
 	if a.IntN(5) == 0 {
 		return a.batch()
 	}
 	return a.single()
 }
 
-func (a *author) single() act {
+func (a *generator) single() action {
 	switch n := a.IntN(118); {
 	case n >= 116:
-		return a.forget()
+		return a.purgeTombstones()
 	case n >= 108 && !a.replayed:
 		return a.rollUp()
 	case n >= 104 && !a.replayed:
-		return a.hear()
+		return a.addConflict()
 	case n >= 100:
-		return a.meet()
+		return a.applySchedule()
 	case n < 26:
 		return a.put()
 	case n < 33:
@@ -117,26 +119,26 @@ func (a *author) single() act {
 	case n < 41:
 		return a.hiLo()
 	case n < 44:
-		return a.decided()
+		return a.applyClusterTx()
 	case n < 54:
 		return a.attach()
 	case n < 58:
 		return a.detach()
 	case n < 65:
-		return a.take()
+		return a.transfer()
 	case n < 77:
-		return a.count()
+		return a.changeCounters()
 	case n < 90:
 		return a.changeSeries()
 	case n < 93:
 		return a.copySeries()
 	case n < 95 || !a.scripts:
-		return a.wrong()
+		return a.invalid()
 	}
 	return a.patch()
 }
 
-func (a *author) put() act {
+func (a *generator) put() action {
 	id, collection := a.id()
 	text := a.text(collection)
 	cmd := putCommand(id, text, docstore.Any())
@@ -145,7 +147,7 @@ func (a *author) put() act {
 	if missing {
 		cmd.In.Expected = docstore.Missing()
 	}
-	return act{what: fmt.Sprintf("put %s, missing %v, save %v", id, missing, cmd.In.SaveBefore), cmd: cmd, apply: func(e *estate) error {
+	return action{what: fmt.Sprintf("put %s, missing %v, save %v", id, missing, cmd.In.SaveBefore), cmd: cmd, apply: func(e *dbModel) error {
 		d := e.documents[strings.ToLower(id)]
 		if missing && (d != nil || e.inConflict(id)) || cmd.In.SaveBefore && d == nil && !e.inConflict(id) {
 			return errRefused
@@ -157,10 +159,10 @@ func (a *author) put() act {
 	}}
 }
 
-func (a *author) delete() act {
+func (a *generator) delete() action {
 	id, _ := a.id()
 	cmd := &database.Delete{ID: strings.ToUpper(id)}
-	return act{what: "delete " + id, cmd: cmd, apply: func(e *estate) error {
+	return action{what: "delete " + id, cmd: cmd, apply: func(e *dbModel) error {
 		if existed := e.delete(id); existed != cmd.Out.Existed {
 			return fmt.Errorf("got result %+v", cmd.Out)
 		}
@@ -168,9 +170,9 @@ func (a *author) delete() act {
 	}}
 }
 
-func (a *author) deletePrefix() act {
+func (a *generator) deletePrefix() action {
 	cmd := &database.DeletePrefix{Prefix: pick(a, "users/1", "ORDERS/")}
-	return act{what: "delete all of " + cmd.Prefix, cmd: cmd, apply: func(e *estate) error {
+	return action{what: "delete all of " + cmd.Prefix, cmd: cmd, apply: func(e *dbModel) error {
 		n := 0
 		for _, key := range sorted(e.documents) {
 			if strings.HasPrefix(key, strings.ToLower(cmd.Prefix)) {
@@ -187,34 +189,34 @@ func (a *author) deletePrefix() act {
 
 // purgeTombstones purges all tombstones, and with them the knowledge of remote writes to deleted
 // documents.
-func (a *author) forget() act {
-	cmd := &database.Forget{Upto: bundle.UptoEtag(math.MaxInt64), Most: math.MaxInt}
-	return act{what: "purge tombstones", cmd: cmd, apply: func(e *estate) error {
+func (a *generator) purgeTombstones() action {
+	cmd := &database.PurgeTombstones{Limits: bundle.PurgeLimitsAt(math.MaxInt64), BatchMax: math.MaxInt}
+	return action{what: "purge tombstones", cmd: cmd, apply: func(e *dbModel) error {
 		if n := len(e.tombstones); n != cmd.Out.Tombstones {
 			return fmt.Errorf("%d tombstones were removed, not %d", cmd.Out.Tombstones, n)
 		}
-		e.forgotten = e.forgotten || cmd.Out.Traces != docstore.Traces{}
-		maps.DeleteFunc(e.heard, func(from hearing, _ int) bool { return e.tombstones[from.key] != "" })
+		e.purged = e.purged || cmd.Out.PurgeCounts != docstore.PurgeCounts{}
+		maps.DeleteFunc(e.remoteSeen, func(from remoteKey, _ int) bool { return e.tombstones[from.key] != "" })
 		clear(e.tombstones)
 		return nil
 	}}
 }
 
-func (a *author) saveRevision() act {
+func (a *generator) saveRevision() action {
 	id, _ := a.id()
-	return act{what: "save a revision of " + id, cmd: &database.SaveRevision{ID: id}, apply: func(e *estate) error { return unless(e.saveRevision(id)) }}
+	return action{what: "save a revision of " + id, cmd: &database.SaveRevision{ID: id}, apply: func(e *dbModel) error { return refusedUnless(e.saveRevision(id)) }}
 }
 
-func unless(done bool) error {
+func refusedUnless(done bool) error {
 	if !done {
 		return errRefused
 	}
 	return nil
 }
 
-func (a *author) hiLo() act {
+func (a *generator) hiLo() action {
 	cmd := &database.NextHiLo{In: docstore.HiLoRequest{Tag: "users"}}
-	return act{what: "take a range", cmd: cmd, apply: func(e *estate) error {
+	return action{what: "take a range", cmd: cmd, apply: func(e *dbModel) error {
 		if cmd.Out.Low != e.hiLo+1 {
 			return fmt.Errorf("the range is %+v, want one after %d", cmd.Out, e.hiLo)
 		}
@@ -226,25 +228,25 @@ func (a *author) hiLo() act {
 
 // applyClusterTx draws a cluster-wide transaction. Sometimes it repeats an index, which must be
 // applied only once.
-func (a *author) decided() act {
-	if a.IntN(4) > 0 || a.decision == 0 {
-		a.decision++
+func (a *generator) applyClusterTx() action {
+	if a.IntN(4) > 0 || a.clusterTx == 0 {
+		a.clusterTx++
 	}
-	index := a.decision
-	cmd := &database.Decided{Decision: docstore.Decision{Index: index, ID: "decisions0123456789012", At: time.Unix(1_700_000_000, 0)}}
+	index := a.clusterTx
+	cmd := &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: index, ID: "decisions0123456789012", At: time.Unix(1_700_000_000, 0)}}
 	for range 1 + a.IntN(2) {
 		id, collection := a.id()
-		w := database.DecidedWrite{ID: id}
+		w := database.ClusterTxWrite{ID: id}
 		if a.IntN(3) > 0 {
 			w.Data = putCommand(id, a.text(collection), docstore.Any()).In.Data
 		}
 		cmd.Writes = append(cmd.Writes, w)
 	}
-	return act{what: fmt.Sprint("cluster transaction ", index), cmd: cmd, apply: func(e *estate) error {
-		if index <= e.decision {
+	return action{what: fmt.Sprint("cluster transaction ", index), cmd: cmd, apply: func(e *dbModel) error {
+		if index <= e.clusterTx {
 			return nil
 		}
-		e.decision = index
+		e.clusterTx = index
 		for _, w := range cmd.Writes {
 			if w.Data == nil {
 				e.delete(w.ID)
@@ -261,11 +263,11 @@ func collectionOf(id string) string {
 	return map[byte]string{'u': "Users", 'o': "Orders", 'O': "Orders", 'x': docstore.EmptyCollection}[id[0]]
 }
 
-func (a *author) name() string { return pick(a, "a.png", "A.png", "b", "ß ünï") }
+func (a *generator) name() string { return pick(a, "a.png", "A.png", "b", "ß ünï") }
 
 // content draws from a small set of contents, so that they often repeat. One is too long to be
 // buffered until its command runs.
-func (a *author) content() string {
+func (a *generator) content() string {
 	length := pick(a, 0, 9, 9, 9, 3000, bundle.ChunkBytes+1)
 	if a.IntN(20) == 0 {
 		length = 4*bundle.ChunkBytes + 3
@@ -275,87 +277,87 @@ func (a *author) content() string {
 	return string(b)
 }
 
-func (a *author) attach() act {
+func (a *generator) attach() action {
 	id, _ := a.id()
-	new := attached{name: a.name(), contentType: pick(a, "", "x/y"), content: a.content()}
-	cmd := &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: new.name, ContentType: new.contentType}}
-	return act{what: fmt.Sprintf("attach %s to %s", new.name, id), cmd: cmd, uploads: []upload{{cmd, new.content}}, apply: func(e *estate) error {
+	attachment := attached{name: a.name(), contentType: pick(a, "", "x/y"), content: a.content()}
+	cmd := &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: attachment.name, ContentType: attachment.contentType}}
+	return action{what: fmt.Sprintf("attach %s to %s", attachment.name, id), cmd: cmd, uploads: []upload{{cmd, attachment.content}}, apply: func(e *dbModel) error {
 		key := strings.ToLower(id)
 		if e.documents[key] == nil {
 			return errRefused
 		}
-		e.documents[key].begin()
-		e.documents[key].attachments[strings.ToLower(new.name)] = new
-		e.wrote(key)
+		e.documents[key].beginWrite()
+		e.documents[key].attachments[strings.ToLower(attachment.name)] = attachment
+		e.endWrite(key)
 		return nil
 	}}
 }
 
-func (a *author) detach() act {
+func (a *generator) detach() action {
 	id, _ := a.id()
 	name := a.name()
-	return act{what: fmt.Sprintf("detach %s from %s", name, id), cmd: &database.DeleteAttachment{DocumentID: id, Name: name}, apply: func(e *estate) error {
+	return action{what: fmt.Sprintf("detach %s from %s", name, id), cmd: &database.DeleteAttachment{DocumentID: id, Name: name}, apply: func(e *dbModel) error {
 		key, nameKey := strings.ToLower(id), strings.ToLower(name)
 		d := e.documents[key]
 		if c := e.conflicts[key]; c != nil {
-			_, there := c.owner.attachments[nameKey]
-			return unless(!there)
+			_, exists := c.document.attachments[nameKey]
+			return refusedUnless(!exists)
 		}
 		if d == nil {
 			return nil
 		}
-		if _, there := d.attachments[nameKey]; there {
-			d.begin()
+		if _, exists := d.attachments[nameKey]; exists {
+			d.beginWrite()
 			delete(d.attachments, nameKey)
-			e.wrote(key)
+			e.endWrite(key)
 		}
 		return nil
 	}}
 }
 
 // transfer copies or moves an attachment.
-func (a *author) take() act {
+func (a *generator) transfer() action {
 	from, _ := a.id()
 	to, _ := a.id()
-	in := bundle.TakeAttachment{DocumentID: from, Name: a.name(), ToID: to, ToName: a.name()}
+	in := bundle.AttachmentTransfer{DocumentID: from, Name: a.name(), ToID: to, ToName: a.name()}
 	var cmd database.Command = &database.CopyAttachment{In: in}
 	moves := a.IntN(2) == 0
 	if moves {
 		cmd = &database.MoveAttachment{In: in}
 	}
-	return act{what: fmt.Sprintf("take %+v, move %v", in, moves), cmd: cmd, apply: func(e *estate) error { return e.take(in, moves) }}
+	return action{what: fmt.Sprintf("take %+v, move %v", in, moves), cmd: cmd, apply: func(e *dbModel) error { return e.transfer(in, moves) }}
 }
 
-func (e *estate) take(in bundle.TakeAttachment, moves bool) error {
+func (e *dbModel) transfer(in bundle.AttachmentTransfer, moves bool) error {
 	fromKey, toKey := strings.ToLower(in.DocumentID), strings.ToLower(in.ToID)
 	from, to := e.documents[fromKey], e.documents[toKey]
 	if from == nil || to == nil {
 		return errRefused
 	}
 	key, newKey := strings.ToLower(in.Name), strings.ToLower(in.ToName)
-	one, there := from.attachments[key]
+	one, exists := from.attachments[key]
 	_, taken := to.attachments[newKey]
 	if moves && from == to && key == newKey && in.Name != in.ToName {
 		taken = false // only the casing changes
 	}
-	if !there || taken {
+	if !exists || taken {
 		return errRefused
 	}
-	to.begin()
+	to.beginWrite()
 	if moves {
-		from.begin()
+		from.beginWrite()
 		delete(from.attachments, key)
 		if from != to {
-			e.wrote(fromKey)
+			e.endWrite(fromKey)
 		}
 	}
 	one.name = in.ToName
 	to.attachments[newKey] = one
-	e.wrote(toKey)
+	e.endWrite(toKey)
 	return nil
 }
 
-func (a *author) count() act {
+func (a *generator) changeCounters() action {
 	id, _ := a.id()
 	cmd := &database.ChangeCounters{ID: id}
 	for range 1 + a.IntN(4) {
@@ -364,29 +366,29 @@ func (a *author) count() act {
 			Name: pick(a, "likes", "shares", "a/b"), Value: int64(a.IntN(19) - 9),
 		})
 	}
-	return act{what: fmt.Sprintf("counters of %s: %+v", id, cmd.Ops), cmd: cmd, apply: func(e *estate) error {
+	return action{what: fmt.Sprintf("counters of %s: %+v", id, cmd.Ops), cmd: cmd, apply: func(e *dbModel) error {
 		key := strings.ToLower(id)
 		d := e.documents[key]
 		if d == nil {
 			return errRefused
 		}
-		d.begin()
+		d.beginWrite()
 		before := strings.Join(sorted(d.counters), ",")
 		for i, op := range cmd.Ops {
-			apply(d.counters, op)
+			applyCounterOp(d.counters, op)
 			total, ok := d.counters[op.Name]
 			if out := cmd.Out.Outcomes[i]; out.Exists != ok || ok && out.Total != total {
 				return fmt.Errorf("%+v: got %+v, want %d", op, out, total)
 			}
 		}
 		if before != strings.Join(sorted(d.counters), ",") {
-			e.wrote(key)
+			e.endWrite(key)
 		}
 		return nil
 	}}
 }
 
-func apply(counters map[string]int64, op counter.Op) {
+func applyCounterOp(counters map[string]int64, op counter.Op) {
 	switch op.Act {
 	case counter.Increment:
 		counters[op.Name] += op.Value
@@ -403,9 +405,11 @@ const minute = timeseries.Instant(60_000)
 // expired entries and incomplete intervals.
 const seriesBegin = timeseries.Instant(1_699_984_800_000)
 
-func (a *author) at() timeseries.Instant { return seriesBegin + minute*timeseries.Instant(a.IntN(400)) }
+func (a *generator) at() timeseries.Instant {
+	return seriesBegin + minute*timeseries.Instant(a.IntN(400))
+}
 
-func (a *author) span() bundle.SeriesRange {
+func (a *generator) span() bundle.SeriesRange {
 	if a.IntN(4) == 0 {
 		return bundle.SeriesRange{From: timeseries.InstantMin, To: timeseries.InstantMax}
 	}
@@ -413,7 +417,7 @@ func (a *author) span() bundle.SeriesRange {
 	return bundle.SeriesRange{From: from, To: from + minute*timeseries.Instant(a.IntN(200))}
 }
 
-func (a *author) changeSeries() act {
+func (a *generator) changeSeries() action {
 	id, _ := a.id()
 	cmd := &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: pick(a, "HR", "HRV", "INC:Likes")}}
 	if a.IntN(4) == 0 {
@@ -433,21 +437,21 @@ func (a *author) changeSeries() act {
 	} else {
 		cmd.In.Appends = list
 	}
-	return act{
+	return action{
 		what: fmt.Sprintf("series %s of %s: %d deletes, %d entries", cmd.In.Name, id, len(cmd.In.Deletes), len(list)), cmd: cmd,
-		apply: func(e *estate) error { return e.changeSeries(&cmd.In) },
+		apply: func(e *dbModel) error { return e.changeSeries(&cmd.In) },
 	}
 }
 
-func (e *estate) changeSeries(in *bundle.SeriesChange) error {
+func (e *dbModel) changeSeries(in *bundle.SeriesChange) error {
 	key := strings.ToLower(in.ID)
 	d := e.documents[key]
 	if d == nil {
 		return errRefused
 	}
-	d.begin()
-	s, was := d.series[in.Name]
-	if !was {
+	d.beginWrite()
+	s, existed := d.series[in.Name]
+	if !existed {
 		s = entries{}
 	}
 	for _, r := range in.Deletes {
@@ -467,34 +471,34 @@ func (e *estate) changeSeries(in *bundle.SeriesChange) error {
 		}
 		s[one.At] = []float64{sum}
 	}
-	e.leaveSeries(key, in.Name, s, was)
+	e.storeSeries(key, in.Name, s, existed)
 	return nil
 }
 
 // storeSeries stores a series, or removes it if it is empty. The document is written if the series
 // was created or removed.
-func (e *estate) leaveSeries(key, name string, s entries, was bool) {
+func (e *dbModel) storeSeries(key, name string, s entries, existed bool) {
 	d := e.documents[key]
 	if delete(d.series, name); len(s) > 0 {
 		d.series[name] = s
 	}
-	if was != (len(s) > 0) {
-		e.wrote(key)
+	if existed != (len(s) > 0) {
+		e.endWrite(key)
 	}
 }
 
-func (a *author) copySeries() act {
+func (a *generator) copySeries() action {
 	from, _ := a.id()
 	to, _ := a.id()
 	in := bundle.SeriesCopy{ID: from, Name: "HR", TargetID: to, TargetName: "HRV", Range: a.span()}
-	return act{what: fmt.Sprintf("copy series %+v", in), cmd: &database.CopySeries{In: in}, apply: func(e *estate) error {
+	return action{what: fmt.Sprintf("copy series %+v", in), cmd: &database.CopySeries{In: in}, apply: func(e *dbModel) error {
 		source, target := e.documents[strings.ToLower(from)], e.documents[strings.ToLower(to)]
 		if source == nil || target == nil {
 			return errRefused
 		}
-		target.begin()
-		s, was := target.series["HRV"]
-		if !was {
+		target.beginWrite()
+		s, existed := target.series["HRV"]
+		if !existed {
 			s = entries{}
 		}
 		for at, v := range source.series["HR"] {
@@ -502,51 +506,51 @@ func (a *author) copySeries() act {
 				s[at] = v
 			}
 		}
-		e.leaveSeries(strings.ToLower(to), "HRV", s, was)
+		e.storeSeries(strings.ToLower(to), "HRV", s, existed)
 		return nil
 	}}
 }
 
 // invalid draws a command that is rejected, if possible after it has already changed something.
-func (a *author) wrong() act {
+func (a *generator) invalid() action {
 	id, _ := a.id()
-	always := func(*estate) error { return errRefused }
+	always := func(*dbModel) error { return errRefused }
 	if a.IntN(2) == 0 {
-		return act{what: "a counter without a name", apply: always, cmd: &database.ChangeCounters{ID: id, Ops: []counter.Op{
+		return action{what: "a counter without a name", apply: always, cmd: &database.ChangeCounters{ID: id, Ops: []counter.Op{
 			{Act: counter.Increment, Name: "likes", Value: 1}, {Act: counter.Increment, Value: 1},
 		}}}
 	}
-	return act{what: "an entry without values", apply: always, cmd: &database.ChangeSeries{In: bundle.SeriesChange{
+	return action{what: "an entry without values", apply: always, cmd: &database.ChangeSeries{In: bundle.SeriesChange{
 		ID: id, Name: "HR", Deletes: []bundle.SeriesRange{a.span()}, Appends: []timeseries.Entry{{At: 1}},
 	}}}
 }
 
 // patch draws a script that changes a document or one of its counters.
-func (a *author) patch() act {
+func (a *generator) patch() action {
 	id, _ := a.id()
 	n := a.IntN(1000)
 	cmd := patchOf(id, `this.n = args.n`, fmt.Sprintf(`{"n":%d}`, n))
 	if a.IntN(2) == 0 {
 		cmd.In.Change.Script = `incrementCounter(this, 'likes', args.n + 1)`
-		return act{what: "patch a counter of " + id, cmd: cmd, apply: func(e *estate) error {
+		return action{what: "patch a counter of " + id, cmd: cmd, apply: func(e *dbModel) error {
 			key := strings.ToLower(id)
 			if e.inConflict(id) {
 				return errRefused
 			}
 			if d := e.documents[key]; d != nil {
-				d.begin()
-				_, was := d.counters["likes"]
-				if d.counters["likes"] += int64(n) + 1; !was {
-					e.wrote(key)
+				d.beginWrite()
+				_, existed := d.counters["likes"]
+				if d.counters["likes"] += int64(n) + 1; !existed {
+					e.endWrite(key)
 				}
 			}
 			return nil
 		}}
 	}
-	return act{what: "patch " + id, cmd: cmd, apply: func(e *estate) error {
+	return action{what: "patch " + id, cmd: cmd, apply: func(e *dbModel) error {
 		d := e.documents[strings.ToLower(id)]
 		if d == nil {
-			return unless(!e.inConflict(id))
+			return refusedUnless(!e.inConflict(id))
 		}
 		_, rest, _ := strings.Cut(d.text, ",")
 		if text := fmt.Sprintf(`{"n":%d,%s`, n, rest); text != d.text {
@@ -557,10 +561,10 @@ func (a *author) patch() act {
 }
 
 // batch draws several actions that run as one batch, sometimes with a read set.
-func (a *author) batch() act {
+func (a *generator) batch() action {
 	cmd := &database.Batch{}
-	whole := act{cmd: cmd}
-	var parts []act
+	whole := action{cmd: cmd}
+	var parts []action
 	for range 2 + a.IntN(6) {
 		one := a.single()
 		parts = append(parts, one)
@@ -579,8 +583,8 @@ func (a *author) batch() act {
 		cmd.Reads.Collections = []string{collectionOf(id)}
 	}
 	whole.what = fmt.Sprintf("batch with reads %+v: %s", cmd.Reads, whole.what)
-	whole.apply = func(e *estate) error {
-		if e.moved(reads, id) {
+	whole.apply = func(e *dbModel) error {
+		if e.readSetChanged(reads, id) {
 			return errRefused
 		}
 		for _, one := range parts {
@@ -596,12 +600,12 @@ func (a *author) batch() act {
 // readSetChanged reports whether a batch's read set is violated. The batch claims to have seen
 // nothing under a document ID (reads 0), a prefix (1) or a collection (2). For the last two,
 // deleted documents count too.
-func (e *estate) moved(reads int, id string) bool {
+func (e *dbModel) readSetChanged(reads int, id string) bool {
 	key := strings.ToLower(id)
 	if reads == 0 {
 		return e.documents[key] != nil || e.conflicts[key] != nil
 	}
-	if e.forgotten && reads <= 2 {
+	if e.purged && reads <= 2 {
 		return true
 	}
 	keys := slices.Concat(sorted(e.documents), sorted(e.tombstones), sorted(e.conflicts))

@@ -18,26 +18,26 @@ import (
 
 // imported returns the model of an imported copy. It has no record of deletes, remote writes or
 // cluster-wide transactions.
-func (e *estate) copied() *estate {
+func (e *dbModel) imported() *dbModel {
 	c := e.clone()
-	c.tombstones, c.heard, c.decision, c.forgotten = map[string]string{}, map[hearing]int{}, 0, false
+	c.tombstones, c.remoteSeen, c.clusterTx, c.purged = map[string]string{}, map[remoteKey]int{}, 0, false
 	return c
 }
 
 // migrate exports the database and imports it into a new one with the opposite encryption and
 // compression settings. The history continues in the new database.
-func (l *landlord) move() {
+func (l *harness) migrate() {
 	l.t.Helper()
 	// deletes reach the rollup series with the next pass, and a dump does not carry them
-	l.pass()
+	l.runBackgroundJobs()
 	for _, key := range sorted(l.want.conflicts) { // an import would give the versions new change vectors
 		l.must("resolve a conflict", l.db.Do(context.Background(), &database.Delete{ID: key}))
 		l.want.delete(key)
 	}
-	l.acts = append(l.acts, "migrate")
+	l.actions = append(l.actions, "migrate")
 	old := l.db
-	l.moves++
-	l.options.FS, l.options.DatabaseID = memfs.New(memfs.WithoutCrashes()), fmt.Sprintf("%022d", l.moves)
+	l.migrations++
+	l.options.FS, l.options.DatabaseID = memfs.New(memfs.WithoutCrashes()), fmt.Sprintf("%022d", l.migrations)
 	if l.options.Encryption != nil {
 		l.options.Encryption = nil
 	} else {
@@ -47,14 +47,14 @@ func (l *landlord) move() {
 	db, err := database.Open(l.options)
 	l.must("open a copy", err)
 	db.Store().SetCompressionPolicy(&l.compress)
-	report, err := exportAndImport(old, db, l.author.now)
+	report, err := exportAndImport(old, db, l.gen.now)
 	l.must("copy", err)
 	if report.ProblemCount > 0 {
 		l.must("copy", fmt.Errorf("problems: %+v", report))
 	}
 	l.must("close the original", old.Close())
-	l.db, l.leases, l.want = db, nil, l.want.copied()
-	l.follow()
+	l.db, l.leases, l.want = db, nil, l.want.imported()
+	l.applyPolicies()
 }
 
 // exportAndImport copies one database into another through an export file. The file holds

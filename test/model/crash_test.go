@@ -17,22 +17,22 @@ import (
 )
 
 // recordedRun is a history of actions on all extensions, on a disk that records its operations.
-type chronicle struct {
+type recordedRun struct {
 	name         string
 	options      database.Options // without a disk
 	disk         *memfs.FS
-	states       []*estate // the expected state after each number of actions
-	texts        []string  // the dumps of states
-	began, acked []int     // disk operations, as in history
-	end          author    // the generator after the last action
+	states       []*dbModel // the expected state after each number of actions
+	texts        []string   // the dumps of states
+	began, acked []int      // disk operations, as in history
+	end          generator  // the generator after the last action
 }
 
 // recordRun runs actions drawn from seed. Every third seed uses encryption, and every second one
 // compression.
-func writeChronicle(t *testing.T, seed uint64, acts int) *chronicle {
+func recordRun(t *testing.T, seed uint64, actions int) *recordedRun {
 	t.Helper()
-	c := &chronicle{name: fmt.Sprint("seed ", seed), disk: memfs.New(memfs.Record())}
-	l := &landlord{t: t, author: newAuthor(rand.New(rand.NewPCG(seed, 1))), want: newEstate(), options: estateOptions(c.disk)}
+	c := &recordedRun{name: fmt.Sprint("seed ", seed), disk: memfs.New(memfs.Record())}
+	l := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 1))), want: newDBModel(), options: modelOptions(c.disk)}
 	keep := int64(2)
 	l.want.policy = &docstore.RevisionPolicy{Keep: &keep, PurgeOnDelete: seed%4 == 0}
 	l.compress = docstore.CompressionPolicy{All: seed%2 == 0, Revisions: true}
@@ -41,14 +41,14 @@ func writeChronicle(t *testing.T, seed uint64, acts int) *chronicle {
 	}
 	c.options = l.options
 	l.open()
-	c.note(l)
-	for range acts {
+	c.addState(l)
+	for range actions {
 		c.began = append(c.began, c.disk.OpCount())
-		l.alone(l.author.next())
+		l.runAlone(l.gen.next())
 		c.acked = append(c.acked, c.disk.OpCount())
-		c.note(l)
+		c.addState(l)
 		l.db.WaitCleaned() // so that a seed always produces the same disk operations
-		switch l.author.IntN(10) {
+		switch l.gen.IntN(10) {
 		case 0:
 			must(t, l.db.Env().Flush())
 		case 1:
@@ -57,11 +57,11 @@ func writeChronicle(t *testing.T, seed uint64, acts int) *chronicle {
 		}
 	}
 	must(t, l.db.Close())
-	c.end = *l.author
+	c.end = *l.gen
 	return c
 }
 
-func (c *chronicle) note(l *landlord) {
+func (c *recordedRun) addState(l *harness) {
 	c.states, c.texts = append(c.states, l.want), append(c.texts, l.want.text())
 }
 
@@ -78,7 +78,7 @@ func TestDatabase_SurvivesPowerCut(t *testing.T) {
 	images = max(images, int(numberFrom("ROOKERY_CRASH_IMAGES", 0))/50)
 	seed := numberFrom("ROOKERY_CRASH_SEED", 1)
 	for done := 0; done < images; seed++ {
-		c := writeChronicle(t, seed, 80)
+		c := recordRun(t, seed, 80)
 		n := min(images-done, 100)
 		done += n
 		random, modes, ops := rand.New(rand.NewPCG(seed, 2)), memfs.CrashModes(), c.disk.OpCount()+1
@@ -89,17 +89,17 @@ func TestDatabase_SurvivesPowerCut(t *testing.T) {
 }
 
 // recover opens the disk image after a power cut, and continues the history on it.
-func (c *chronicle) recover(t *testing.T, op int, mode memfs.CrashMode, random *rand.Rand) {
+func (c *recordedRun) recover(t *testing.T, op int, mode memfs.CrashMode, random *rand.Rand) {
 	t.Helper()
-	chance := random.Uint64()
-	name := fmt.Sprintf("%s, operation %d, %v %#x", c.name, op, mode, chance)
-	l := &landlord{t: t, author: newAuthor(random), options: c.options}
-	l.options.FS = c.disk.CrashAt(op, mode, chance)
+	crashSeed := random.Uint64()
+	name := fmt.Sprintf("%s, operation %d, %v %#x", c.name, op, mode, crashSeed)
+	l := &harness{t: t, gen: newGenerator(random), options: c.options}
+	l.options.FS = c.disk.CrashAt(op, mode, crashSeed)
 	answered, begun := answeredAndBegun(c.acked, c.began, op)
 	l.want = c.states[answered]
 	l.open()
 	must(t, l.db.View(func(tx *storage.ReadTx) error {
-		found, err := surveyOf(tx, l.db.Store(), false)
+		found, err := dumpDatabase(tx, l.db.Store(), false)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -111,13 +111,13 @@ func (c *chronicle) recover(t *testing.T, op int, mode memfs.CrashMode, random *
 		wantNoProblems(t, name, l.db, tx)
 		return nil
 	}))
-	l.acts = append(l.acts, name)
-	l.author.decision, l.author.now, l.author.heard = l.want.decision, c.end.now, c.end.heard
-	l.pass() // must finish interrupted work without repeating any
+	l.actions = append(l.actions, name)
+	l.gen.clusterTx, l.gen.now, l.gen.lastRemote = l.want.clusterTx, c.end.now, c.end.lastRemote
+	l.runBackgroundJobs() // must finish interrupted work without repeating any
 	for range 3 {
-		l.alone(l.author.next())
+		l.runAlone(l.gen.next())
 	}
-	l.look()
+	l.check()
 	if op%4 == 0 {
 		l.want = l.want.clone()
 		l.clear()

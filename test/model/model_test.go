@@ -29,24 +29,24 @@ import (
 )
 
 // harness pairs a database with a model of its expected contents.
-type landlord struct {
-	t        rapid.TB
-	author   *author
-	options  database.Options
-	compress docstore.CompressionPolicy
-	db       *database.DB
-	want     *estate
-	leases   []tenancy
-	moves    int
-	acts     []string // descriptions of the recent actions, for failure messages
+type harness struct {
+	t          rapid.TB
+	gen        *generator
+	options    database.Options
+	compress   docstore.CompressionPolicy
+	db         *database.DB
+	want       *dbModel
+	leases     []leasedSnapshot
+	migrations int
+	actions    []string // descriptions of the recent actions, for failure messages
 }
 
 // leasedSnapshot is a lease, and the dump that its snapshot must keep showing.
-type tenancy struct{ token, text string }
+type leasedSnapshot struct{ token, text string }
 
 // modelOptions returns smallOptions with a clock that never repeats, because an import identifies
 // the newest revision by its time.
-func estateOptions(fsys vfs.FS) database.Options {
+func modelOptions(fsys vfs.FS) database.Options {
 	o := smallOptions(fsys)
 	begin, ticks := o.Now(), atomic.Int64{}
 	o.Now = func() time.Time { return begin.Add(time.Duration(ticks.Add(1)) * 100 * time.Nanosecond) }
@@ -54,8 +54,8 @@ func estateOptions(fsys vfs.FS) database.Options {
 }
 
 // drawOptions draws settings that must not affect any result.
-func drawOptions(c chance, engine *script.Engine) (o database.Options, compress docstore.CompressionPolicy) {
-	o = estateOptions(memfs.New(memfs.WithoutCrashes()))
+func drawOptions(c randomSource, engine *script.Engine) (o database.Options, compress docstore.CompressionPolicy) {
+	o = modelOptions(memfs.New(memfs.WithoutCrashes()))
 	o.Scripts, o.TrainAfterDocuments = engine, 64
 	o.Storage.NoMapping = c.IntN(3) == 0
 	o.Storage.JournalBytesMax = int64(pick(c, 16<<10, 64<<10, 1<<20))
@@ -65,34 +65,34 @@ func drawOptions(c chance, engine *script.Engine) (o database.Options, compress 
 	return o, docstore.CompressionPolicy{All: c.IntN(2) == 0, Revisions: c.IntN(2) == 0}
 }
 
-func (l *landlord) open() {
+func (l *harness) open() {
 	l.t.Helper()
 	db, err := database.Open(l.options)
 	l.must("open", err)
-	l.db, l.leases, l.author.scripts = db, nil, l.options.Scripts != nil
+	l.db, l.leases, l.gen.scripts = db, nil, l.options.Scripts != nil
 	db.Store().SetCompressionPolicy(&l.compress)
-	l.follow()
+	l.applyPolicies()
 }
 
 // applyPolicies sets the model's revision policies on the database.
-func (l *landlord) follow() {
+func (l *harness) applyPolicies() {
 	l.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: l.want.policy})
-	if l.db.Store().SetConflictPolicy(nil); l.want.forgetful {
+	if l.db.Store().SetConflictPolicy(nil); l.want.noConflictRevisions {
 		l.db.Store().SetConflictPolicy(&docstore.RevisionPolicy{Disabled: true})
 	}
 }
 
-func (l *landlord) must(what string, err error) {
+func (l *harness) must(what string, err error) {
 	l.t.Helper()
 	if err != nil {
-		l.t.Fatalf("%s: %v, after\n%s", what, err, strings.Join(l.acts[max(0, len(l.acts)-8):], "\n"))
+		l.t.Fatalf("%s: %v, after\n%s", what, err, strings.Join(l.actions[max(0, len(l.actions)-8):], "\n"))
 	}
 }
 
 // prepare logs an action and uploads its contents.
-func (l *landlord) prepare(a act) (done func()) {
+func (l *harness) prepare(a action) (done func()) {
 	l.t.Helper()
-	l.acts = append(l.acts, a.what)
+	l.actions = append(l.actions, a.what)
 	uploads := l.db.NewUploads()
 	for _, u := range a.uploads {
 		content, err := uploads.Read(context.Background(), strings.NewReader(u.content))
@@ -103,7 +103,7 @@ func (l *landlord) prepare(a act) (done func()) {
 }
 
 // applyToModel applies an action that returned err to the model, and checks that the two agree.
-func (l *landlord) settle(a act, err error) {
+func (l *harness) applyToModel(a action, err error) {
 	l.t.Helper()
 	after := l.want.clone()
 	switch wanted := a.apply(after); {
@@ -118,26 +118,26 @@ func (l *landlord) settle(a act, err error) {
 	}
 }
 
-func (l *landlord) alone(a act) {
+func (l *harness) runAlone(a action) {
 	l.t.Helper()
 	defer l.prepare(a)()
-	l.settle(a, l.db.Do(context.Background(), a.cmd))
+	l.applyToModel(a, l.db.Do(context.Background(), a.cmd))
 }
 
 // runMerged runs actions in order in one transaction. An action that is rejected before it is
 // queued is checked against the state before all of them.
-func (l *landlord) together(acts []act) {
+func (l *harness) runMerged(actions []action) {
 	l.t.Helper()
-	errs := make([]error, len(acts))
+	errs := make([]error, len(actions))
 	b, held := newBlocker(), make(chan error, 1)
-	for _, a := range acts {
+	for _, a := range actions {
 		defer l.prepare(a)()
 	}
 	go func() { held <- l.db.Do(context.Background(), b) }()
 	<-b.started
 	var all sync.WaitGroup
 	var refused atomic.Int64 // actions rejected before they were queued
-	for i, a := range acts {
+	for i, a := range actions {
 		before := refused.Load()
 		all.Go(func() {
 			errs[i] = l.db.Do(context.Background(), a.cmd)
@@ -145,23 +145,23 @@ func (l *landlord) together(acts []act) {
 		})
 		l.waitQueued(i+1, &refused)
 		if refused.Load() > before {
-			l.settle(a, errs[i])
-			acts[i].cmd = nil
+			l.applyToModel(a, errs[i])
+			actions[i].cmd = nil
 		}
 	}
 	close(b.release)
 	all.Wait()
 	l.must("hold the writer", <-held)
-	for i, a := range acts {
+	for i, a := range actions {
 		if a.cmd != nil {
-			l.settle(a, errs[i])
+			l.applyToModel(a, errs[i])
 		}
 	}
 }
 
 // waitQueued waits until n commands are queued or rejected. The cleaner must be idle: its command
 // would be counted too, and the actions could be reordered.
-func (l *landlord) waitQueued(n int, refused *atomic.Int64) {
+func (l *harness) waitQueued(n int, refused *atomic.Int64) {
 	l.t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); ; {
 		s, err := l.db.Stats()
@@ -176,19 +176,19 @@ func (l *landlord) waitQueued(n int, refused *atomic.Int64) {
 }
 
 // step performs one random operation on the database.
-func (l *landlord) step() {
+func (l *harness) step() {
 	l.t.Helper()
-	switch n := l.author.IntN(105); {
+	switch n := l.gen.IntN(105); {
 	case n >= 103:
-		l.move()
+		l.migrate()
 	case n >= 100:
-		l.pass()
+		l.runBackgroundJobs()
 	case n < 62:
-		l.alone(l.author.next())
+		l.runAlone(l.gen.next())
 	case n < 72:
 		l.db.WaitCleaned()
-		acts := []act{l.author.next(), l.author.next(), l.author.next()}
-		l.together(acts)
+		actions := []action{l.gen.next(), l.gen.next(), l.gen.next()}
+		l.runMerged(actions)
 	case n < 78:
 		l.must("flush", l.db.Env().Flush())
 	case n < 82:
@@ -207,33 +207,33 @@ func (l *landlord) step() {
 	}
 }
 
-func (l *landlord) setPolicy() {
+func (l *harness) setPolicy() {
 	l.want.policy = nil
-	if l.author.IntN(4) > 0 {
-		l.want.policy = &docstore.RevisionPolicy{PurgeOnDelete: l.author.IntN(3) == 0}
-		if keep := int64(l.author.IntN(4)); keep > 0 {
+	if l.gen.IntN(4) > 0 {
+		l.want.policy = &docstore.RevisionPolicy{PurgeOnDelete: l.gen.IntN(3) == 0}
+		if keep := int64(l.gen.IntN(4)); keep > 0 {
 			l.want.policy.Keep = &keep
 		}
 	}
-	l.want.forgetful = l.author.IntN(4) == 0
-	l.acts = append(l.acts, fmt.Sprintf("revisions %+v, none of conflicts %v", l.want.policy, l.want.forgetful))
-	l.follow()
+	l.want.noConflictRevisions = l.gen.IntN(4) == 0
+	l.actions = append(l.actions, fmt.Sprintf("revisions %+v, none of conflicts %v", l.want.policy, l.want.noConflictRevisions))
+	l.applyPolicies()
 }
 
 // lease leases a snapshot, and ends the oldest lease if there are more than two.
-func (l *landlord) lease() {
+func (l *harness) lease() {
 	l.t.Helper()
 	lease, err := l.db.BeginLease(database.LeaseMax)
 	l.must("lease", err)
-	if l.leases = append(l.leases, tenancy{lease.Token, l.want.text()}); len(l.leases) > 2 {
+	if l.leases = append(l.leases, leasedSnapshot{lease.Token, l.want.text()}); len(l.leases) > 2 {
 		l.must("end lease", l.db.EndLease(l.leases[0].token))
 		l.leases = l.leases[1:]
 	}
 }
 
-func (l *landlord) reopen(between func() error) {
+func (l *harness) reopen(between func() error) {
 	l.t.Helper()
-	l.acts = append(l.acts, "reopen")
+	l.actions = append(l.actions, "reopen")
 	l.must("close", l.db.Close())
 	if between != nil {
 		l.must("compact", between())
@@ -242,23 +242,23 @@ func (l *landlord) reopen(between func() error) {
 }
 
 // check compares the newest state and all leased snapshots with the model.
-func (l *landlord) look() {
+func (l *harness) check() {
 	l.t.Helper()
-	at := "after\n" + strings.Join(l.acts[max(0, len(l.acts)-6):], "\n") + "\n"
+	at := "after\n" + strings.Join(l.actions[max(0, len(l.actions)-6):], "\n") + "\n"
 	l.must("view", l.db.View(func(tx *storage.ReadTx) error {
-		wantEstate(l.t, at, l.db, tx, l.want.text())
+		wantDump(l.t, at, l.db, tx, l.want.text())
 		return nil
 	}))
 	for _, old := range l.leases {
 		l.must("view a lease", l.db.ViewLease(old.token, func(tx *storage.ReadTx) error {
-			wantEstate(l.t, "a leased snapshot, "+at, l.db, tx, old.text)
+			wantDump(l.t, "a leased snapshot, "+at, l.db, tx, old.text)
 			return nil
 		}))
 	}
 }
 
 // clear deletes all documents and revisions, and checks that nothing of them remains.
-func (l *landlord) clear() {
+func (l *harness) clear() {
 	l.t.Helper()
 	l.want.policy = &docstore.RevisionPolicy{PurgeOnDelete: true}
 	l.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{
@@ -283,13 +283,13 @@ func TestDatabase_MatchesModel(t *testing.T) {
 	engine := script.New(script.Options{})
 	defer engine.Close()
 	rapid.Check(t, func(t *rapid.T) {
-		c := rapidly{t}
-		l := &landlord{t: t, author: newAuthor(c), want: newEstate()}
+		c := rapidSource{t}
+		l := &harness{t: t, gen: newGenerator(c), want: newDBModel()}
 		l.options, l.compress = drawOptions(c, engine)
 		l.open()
 		defer func() { l.must("close", l.db.Close()) }()
 		l.setPolicy()
-		t.Repeat(map[string]func(*rapid.T){"step": func(*rapid.T) { l.step() }, "": func(*rapid.T) { l.look() }})
+		t.Repeat(map[string]func(*rapid.T){"step": func(*rapid.T) { l.step() }, "": func(*rapid.T) { l.check() }})
 		l.leases = nil
 		l.clear()
 	})
@@ -303,22 +303,22 @@ func TestDatabase_IsReplayed(t *testing.T) {
 	defer engine.Close()
 	for seed := range uint64(12) {
 		disk := memfs.New(memfs.WithoutCrashes())
-		l := &landlord{t: t, author: newAuthor(rand.New(rand.NewPCG(seed, 9))), want: newEstate(), options: smallOptions(disk)}
-		l.options.Scripts, l.author.replayed = engine, true
+		l := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 9))), want: newDBModel(), options: smallOptions(disk)}
+		l.options.Scripts, l.gen.replayed = engine, true
 		l.open()
 		must(t, l.db.StartRecording("first.rec"))
 		for range 120 {
-			l.alone(l.author.next())
+			l.runAlone(l.gen.next())
 		}
 		must(t, l.db.StopRecording())
 		must(t, l.db.Close())
-		again := &landlord{t: t, author: newAuthor(nil), options: smallOptions(memfs.New(memfs.WithoutCrashes())), want: newEstate()}
+		again := &harness{t: t, gen: newGenerator(nil), options: smallOptions(memfs.New(memfs.WithoutCrashes())), want: newDBModel()}
 		again.open()
 		_, err := again.db.Replay(t.Context(), bytes.NewReader(fileOf(t, disk)))
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if diff := cmp.Diff(replayable(l.want.text()), replayable(again.answer())); diff != "" {
+		if diff := cmp.Diff(replayable(l.want.text()), replayable(again.dump())); diff != "" {
 			t.Fatalf("seed %d (-recorded +replayed):\n%s", seed, clip(diff))
 		}
 		must(t, again.db.Close())

@@ -20,7 +20,7 @@ import (
 )
 
 // dumper writes the contents of a database as text, using the same read methods as requests.
-type survey struct {
+type dumper struct {
 	store    *bundle.Store
 	tx       *storage.ReadTx
 	vectors  bool // include etags and change vectors
@@ -30,8 +30,8 @@ type survey struct {
 
 // dumpDatabase returns the contents in the same form as dbModel.text. If vectors is true, the dump
 // also distinguishes databases that were written differently.
-func surveyOf(tx *storage.ReadTx, store *bundle.Store, vectors bool) (string, error) {
-	s := &survey{store: store, tx: tx, vectors: vectors, contents: map[blob.Hash]bool{}}
+func dumpDatabase(tx *storage.ReadTx, store *bundle.Store, vectors bool) (string, error) {
+	s := &dumper{store: store, tx: tx, vectors: vectors, contents: map[blob.Hash]bool{}}
 	ids := map[string]string{}
 	for d, err := range store.Since(tx, 0, 0) {
 		if err != nil {
@@ -58,13 +58,13 @@ func surveyOf(tx *storage.ReadTx, store *bundle.Store, vectors bool) (string, er
 	return s.text.String(), err
 }
 
-func (s *survey) stamp(what string, etag int64, vector string) {
+func (s *dumper) stamp(what string, etag int64, vector string) {
 	if s.vectors {
 		fmt.Fprintf(&s.text, "%s: %d, %s\n", what, etag, vector)
 	}
 }
 
-func (s *survey) document(id string) error {
+func (s *dumper) document(id string) error {
 	d, ok, err := s.store.Get(s.tx, strings.ToUpper(id))
 	if err != nil || !ok {
 		return fmt.Errorf("it is there: %v, %w", ok, err)
@@ -79,11 +79,11 @@ func (s *survey) document(id string) error {
 	}
 	fmt.Fprintf(&s.text, "document %s in %s, revised %v, saved %v: %s\n", d.ID, d.Collection, d.Flags&docstore.HasRevisions != 0, saved, d.Data.Text())
 	s.stamp("document", d.Etag, d.ChangeVector)
-	return s.parts(id, d.Extensions.Attachments)
+	return s.extensions(id, d.Extensions.Attachments)
 }
 
 // extensions dumps the extensions of a document with the given attachment list.
-func (s *survey) parts(id string, attachments []byte) error {
+func (s *dumper) extensions(id string, attachments []byte) error {
 	list, err := attachment.ParseList(attachments)
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ func (s *survey) parts(id string, attachments []byte) error {
 		if err != nil || !ok || a.Hash != listed.Hash {
 			return fmt.Errorf("attachment %s is there: %v, with hash %s, %w", listed.Name, ok, a.Hash, err)
 		}
-		if err := s.read(a.Hash); err != nil {
+		if err := s.verifyContent(a.Hash); err != nil {
 			return err
 		}
 		fmt.Fprintf(&s.text, "  attachment %s\n", attachmentText(&a))
@@ -114,7 +114,7 @@ func attachmentText(a *attachment.Attachment) string {
 }
 
 // verifyContent reads a content once, and checks its hash.
-func (s *survey) read(h blob.Hash) error {
+func (s *dumper) verifyContent(h blob.Hash) error {
 	if s.contents[h] {
 		return nil
 	}
@@ -133,7 +133,7 @@ func (s *survey) read(h blob.Hash) error {
 	return nil
 }
 
-func (s *survey) series(id string) error {
+func (s *dumper) series(id string) error {
 	for r, err := range s.store.SeriesOf(s.tx, id) {
 		if err != nil {
 			return err
@@ -156,7 +156,7 @@ func (s *survey) series(id string) error {
 }
 
 // revisions dumps the revisions of all documents, including deleted ones.
-func (s *survey) revisions() error {
+func (s *dumper) revisions() error {
 	ids := map[string]bool{}
 	for r, err := range s.store.RevisionsSince(s.tx, 0) {
 		if err != nil {
@@ -177,7 +177,7 @@ func (s *survey) revisions() error {
 	return nil
 }
 
-func (s *survey) revision(key string, r *docstore.Document) error {
+func (s *dumper) revision(key string, r *docstore.Document) error {
 	list, err := attachment.ParseList(r.Extensions.Attachments)
 	if err != nil {
 		return err
@@ -188,7 +188,7 @@ func (s *survey) revision(key string, r *docstore.Document) error {
 		if err != nil || !ok || a.Hash != listed.Hash {
 			return fmt.Errorf("attachment %s is there: %v, with hash %s, %w", listed.Name, ok, a.Hash, err)
 		}
-		if err := s.read(a.Hash); err != nil {
+		if err := s.verifyContent(a.Hash); err != nil {
 			return err
 		}
 		texts = append(texts, attachmentText(&listed))
@@ -198,13 +198,13 @@ func (s *survey) revision(key string, r *docstore.Document) error {
 		deleted = "deleted "
 	}
 	fmt.Fprintf(&s.text, "revision of %s: %s%s", key, deleted,
-		pastText(string(r.Data.Text()), texts, string(r.Extensions.Counters), string(r.Extensions.TimeSeries)))
+		revisionText(string(r.Data.Text()), texts, string(r.Extensions.Counters), string(r.Extensions.TimeSeries)))
 	s.stamp("revision", r.Etag, r.ChangeVector)
 	return nil
 }
 
 // counts dumps the tombstones and the stored counts. documents is the actual number of documents.
-func (s *survey) counts(documents int64, deleted map[string]string) error {
+func (s *dumper) counts(documents int64, deleted map[string]string) error {
 	for _, key := range sorted(deleted) {
 		fmt.Fprintf(&s.text, "tombstone %s\n", deleted[key])
 	}
@@ -237,9 +237,9 @@ func (s *survey) counts(documents int64, deleted map[string]string) error {
 
 // wantDump compares a snapshot with the expected dump, and runs the consistency checks of all
 // stores.
-func wantEstate(t rapid.TB, name string, db *database.DB, tx *storage.ReadTx, want string) {
+func wantDump(t rapid.TB, name string, db *database.DB, tx *storage.ReadTx, want string) {
 	t.Helper()
-	got, err := surveyOf(tx, db.Store(), false)
+	got, err := dumpDatabase(tx, db.Store(), false)
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}
@@ -258,7 +258,7 @@ func wantNoProblems(t rapid.TB, name string, db *database.DB, tx *storage.ReadTx
 
 // persistentTables names the structures that may have entries after all documents and revisions are
 // deleted: deletion markers, counts, state and trained dictionaries.
-var staying = []string{"tombstones", "departures", "collections", "docstore", "compression.", "counters", "timeseries-deleted", "timeseries-notes", "state"}
+var persistentTables = []string{"tombstones", "departures", "collections", "docstore", "compression.", "counters", "timeseries-deleted", "timeseries-notes", "state"}
 
 // wantNothingLeft checks that all structures except persistentTables are empty.
 func wantNothingLeft(t rapid.TB, db *database.DB) {
@@ -268,7 +268,7 @@ func wantNothingLeft(t rapid.TB, db *database.DB) {
 		for name := range tx.Names() {
 			n := entriesOf(tx, name)
 			stays := false
-			for _, part := range staying {
+			for _, part := range persistentTables {
 				stays = stays || strings.Contains(name, part)
 			}
 			if n > 0 && !stays {

@@ -17,8 +17,8 @@ import (
 
 // level is the raw series or one of its rollup series, as a policy defines it.
 type level struct {
-	policy      string // empty for the raw series
-	frame, kept timeseries.Instant
+	policy           string // empty for the raw series
+	frame, retention timeseries.Instant
 }
 
 const hour = 60 * minute
@@ -26,11 +26,11 @@ const hour = 60 * minute
 // levels has the levels of each collection. If the last level has no retention, later levels never
 // have work while the first has none, so a document is written once per series.
 var levels = map[string][]level{
-	"Users":  {{kept: 2 * hour}, {policy: "ByHour", frame: hour, kept: 3 * hour}, {policy: "ByShift", frame: 3 * hour}},
-	"Orders": {{kept: hour}, {policy: "ByTen", frame: 10 * minute, kept: 3 * hour}},
+	"Users":  {{retention: 2 * hour}, {policy: "ByHour", frame: hour, retention: 3 * hour}, {policy: "ByShift", frame: 3 * hour}},
+	"Orders": {{retention: hour}, {policy: "ByTen", frame: 10 * minute, retention: 3 * hour}},
 }
 
-func (l level) of(series string) string {
+func (l level) seriesName(series string) string {
 	if l.policy == "" {
 		return series
 	}
@@ -47,23 +47,23 @@ func seriesPolicies() *timeseries.Configuration {
 	}
 	c := &timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{}}
 	for name, list := range levels {
-		of := &timeseries.CollectionConfiguration{RawPolicy: timeseries.RawPolicy{Name: timeseries.RawPolicyName, RetentionTime: value(list[0].kept)}}
+		config := &timeseries.CollectionConfiguration{RawPolicy: timeseries.RawPolicy{Name: timeseries.RawPolicyName, RetentionTime: value(list[0].retention)}}
 		for _, l := range list[1:] {
-			of.Policies = append(of.Policies, timeseries.Policy{Name: l.policy, AggregationTime: value(l.frame), RetentionTime: value(l.kept)})
+			config.Policies = append(config.Policies, timeseries.Policy{Name: l.policy, AggregationTime: value(l.frame), RetentionTime: value(l.retention)})
 		}
-		c.Collections[name] = of
+		c.Collections[name] = config
 	}
-	if err := c.Tidy(); err != nil {
+	if err := c.Normalize(); err != nil {
 		panic(err)
 	}
 	return c
 }
 
 // rollUp draws the policy work for one series.
-func (a *author) rollUp() act {
+func (a *generator) rollUp() action {
 	id, _ := a.id()
 	cmd := &database.ApplySeriesPolicies{ID: id, Name: pick(a, "HR", "HRV", "INC:Likes"), Policies: seriesPolicies(), Now: timeseries.InstantOf(a.now)}
-	return act{what: fmt.Sprintf("roll up %s of %s at %s", cmd.Name, id, cmd.Now), cmd: cmd, apply: func(e *estate) error {
+	return action{what: fmt.Sprintf("roll up %s of %s at %s", cmd.Name, id, cmd.Now), cmd: cmd, apply: func(e *dbModel) error {
 		if e.rollUp(strings.ToLower(id), cmd.Name, cmd.Now); cmd.More {
 			return errors.New("there is more to do")
 		}
@@ -72,12 +72,12 @@ func (a *author) rollUp() act {
 }
 
 // rollUp applies the policies to one series of the model.
-func (e *estate) rollUp(key, series string, now timeseries.Instant) {
+func (e *dbModel) rollUp(key, series string, now timeseries.Instant) {
 	d := e.documents[key]
 	if d == nil {
 		return
 	}
-	d.begin()
+	d.beginWrite()
 	changed := false // a series was created or removed
 	set := func(name string, s entries) {
 		changed = changed || (len(s) > 0) != (len(d.series[name]) > 0)
@@ -87,24 +87,24 @@ func (e *estate) rollUp(key, series string, now timeseries.Instant) {
 	}
 	list := levels[d.collection]
 	for i, l := range list {
-		name, cutoff := l.of(series), timeseries.InstantMin
-		if l.kept > 0 {
-			cutoff = now - l.kept
+		name, cutoff := l.seriesName(series), timeseries.InstantMin
+		if l.retention > 0 {
+			cutoff = now - l.retention
 		}
-		if i > 0 && l.kept > 0 {
+		if i > 0 && l.retention > 0 {
 			cutoff -= cutoff % l.frame // a frame is kept if any part of it is within the retention
 		}
 		if i+1 < len(list) {
 			next := list[i+1]
 			cutoff = min(cutoff, now-now%next.frame) // the entries of an incomplete frame are kept
-			set(next.of(series), rolledUp(d.series[name], d.series[next.of(series)], next.frame, cutoff, now))
+			set(next.seriesName(series), rolledUp(d.series[name], d.series[next.seriesName(series)], next.frame, cutoff, now))
 		}
 		left := maps.Clone(d.series[name])
 		maps.DeleteFunc(left, func(at timeseries.Instant, _ []float64) bool { return at < cutoff })
 		set(name, left)
 	}
 	if changed {
-		e.wrote(key)
+		e.endWrite(key)
 	}
 }
 
@@ -136,9 +136,9 @@ func rolledUp(from, known entries, frame, cutoff, now timeseries.Instant) entrie
 }
 
 // rollUpAll runs all due time series policies on the model and the database.
-func (l *landlord) rollUpAll() {
+func (l *harness) rollUpAll() {
 	l.t.Helper()
-	now := timeseries.InstantOf(l.author.now)
+	now := timeseries.InstantOf(l.gen.now)
 	for _, key := range sorted(l.want.documents) {
 		series := map[string]bool{}
 		for name := range l.want.documents[key].series {
@@ -149,6 +149,6 @@ func (l *landlord) rollUpAll() {
 			l.want.rollUp(key, name, now)
 		}
 	}
-	_, err := rollup.Apply(context.Background(), l.db, seriesPolicies(), l.author.now)
+	_, err := rollup.Apply(context.Background(), l.db, seriesPolicies(), l.gen.now)
 	l.must("roll up", err)
 }

@@ -26,7 +26,7 @@ func allVariants() (all []variant) {
 	return all
 }
 
-func (v variant) apply(l *landlord) {
+func (v variant) apply(l *harness) {
 	l.options.Encryption, l.options.Storage.NoMapping = nil, v.unmapped
 	if v.encrypted {
 		l.options.Encryption = storagetest.Encryption(0, 1)
@@ -54,35 +54,35 @@ func TestDatabase_GivesTheSameAnswerUnderAllOptions(t *testing.T) {
 	for seed := first; seed < first+uint64(runs/len(variants)); seed++ {
 		var answers []string
 		for number, variant := range variants {
-			l := &landlord{t: t, author: newAuthor(rand.New(rand.NewPCG(seed, 1))), want: newEstate()}
+			l := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 1))), want: newDBModel()}
 			l.options, l.compress = drawOptions(rand.New(rand.NewPCG(seed, 2+uint64(number))), engine)
 			variant.apply(l)
-			l.acts = []string{fmt.Sprintf("ROOKERY_SAME_ANSWER_SEED=%d, %+v", seed, variant)}
+			l.actions = []string{fmt.Sprintf("ROOKERY_SAME_ANSWER_SEED=%d, %+v", seed, variant)}
 			l.open()
 			for step := range steps {
 				l.step()
 				if step%10 != 9 {
 					continue
 				}
-				answer := l.answer()
-				if place := step / 10; number == 0 {
+				answer := l.dump()
+				if checkpoint := step / 10; number == 0 {
 					answers = append(answers, answer)
-				} else if answer != answers[place] {
+				} else if answer != answers[checkpoint] {
 					t.Fatalf("ROOKERY_SAME_ANSWER_SEED=%d, %+v, step %d (-plain +this one):\n%s", seed, variant, step,
-						clip(cmp.Diff(strings.Split(answers[place], "\n"), strings.Split(answer, "\n"))))
+						clip(cmp.Diff(strings.Split(answers[checkpoint], "\n"), strings.Split(answer, "\n"))))
 				}
 			}
-			l.look()
+			l.check()
 			must(t, l.db.Close())
 		}
 	}
 }
 
 // dump returns the complete contents of the newest state.
-func (l *landlord) answer() (text string) {
+func (l *harness) dump() (text string) {
 	l.t.Helper()
 	l.must("view", l.db.View(func(tx *storage.ReadTx) (err error) {
-		text, err = surveyOf(tx, l.db.Store(), true)
+		text, err = dumpDatabase(tx, l.db.Store(), true)
 		return err
 	}))
 	return text

@@ -20,35 +20,35 @@ import (
 var scheduleKeys = map[docstore.Schedule]string{docstore.Expiration: "@expires", docstore.Refresh: "@refresh"}
 
 // advanceClock moves the generator's clock forward.
-func (a *author) wait() {
+func (a *generator) advanceClock() {
 	a.now = a.now.Add(time.Duration(pick(a, 0, 0, 1, 20, 150)) * time.Second)
 }
 
 // date draws a metadata property with a time, or returns "".
-func (a *author) date(on docstore.Schedule) string {
+func (a *generator) date(schedule docstore.Schedule) string {
 	if a.IntN(4) > 0 {
 		return ""
 	}
 	at := a.now.Add(time.Duration(a.IntN(300)-20) * time.Second)
-	return dateMember(on, at.Format(time.RFC3339))
+	return dateProperty(schedule, at.Format(time.RFC3339))
 }
 
-func dateMember(on docstore.Schedule, at string) string {
-	return fmt.Sprintf(`,%q:%q`, scheduleKeys[on], at)
+func dateProperty(schedule docstore.Schedule, at string) string {
+	return fmt.Sprintf(`,%q:%q`, scheduleKeys[schedule], at)
 }
 
 // dateOf returns the text of a document's time for a schedule, or "" if it has none.
-func dateOf(text string, on docstore.Schedule) string {
-	_, rest, _ := strings.Cut(text, dateMember(on, "")[:len(scheduleKeys[on])+5])
+func dateOf(text string, schedule docstore.Schedule) string {
+	_, rest, _ := strings.Cut(text, dateProperty(schedule, "")[:len(scheduleKeys[schedule])+5])
 	at, _, _ := strings.Cut(rest, `"`)
 	return at
 }
 
 // applySchedule draws one batch of an expiration or refresh job.
-func (a *author) meet() act {
-	cmd := &database.MeetSchedule{On: pick(a, docstore.Expiration, docstore.Refresh), Now: a.now, Most: pick(a, 1, 2, 256)}
-	return act{what: fmt.Sprintf("apply %s at %s, at most %d", scheduleKeys[cmd.On], cmd.Now, cmd.Most), cmd: cmd, apply: func(e *estate) error {
-		if n := e.meet(cmd.On, cmd.Now, cmd.Most); n != cmd.Done {
+func (a *generator) applySchedule() action {
+	cmd := &database.ApplySchedule{Schedule: pick(a, docstore.Expiration, docstore.Refresh), Now: a.now, Limit: pick(a, 1, 2, 256)}
+	return action{what: fmt.Sprintf("apply %s at %s, at most %d", scheduleKeys[cmd.Schedule], cmd.Now, cmd.Limit), cmd: cmd, apply: func(e *dbModel) error {
+		if n := e.applySchedule(cmd.Schedule, cmd.Now, cmd.Limit); n != cmd.Done {
 			return fmt.Errorf("it was done for %d documents, not %d", cmd.Done, n)
 		}
 		return nil
@@ -57,23 +57,23 @@ func (a *author) meet() act {
 
 // applySchedule processes up to limit due documents, the longest overdue first, and returns their
 // number.
-func (e *estate) meet(on docstore.Schedule, now time.Time, most int) int {
+func (e *dbModel) applySchedule(schedule docstore.Schedule, now time.Time, limit int) int {
 	var due []string
 	for _, key := range sorted(e.documents) {
-		if at := dateOf(e.documents[key].text, on); at != "" && at <= now.Format(time.RFC3339) {
+		if at := dateOf(e.documents[key].text, schedule); at != "" && at <= now.Format(time.RFC3339) {
 			due = append(due, key)
 		}
 	}
 	slices.SortStableFunc(due, func(a, b string) int {
-		return cmp.Compare(dateOf(e.documents[a].text, on), dateOf(e.documents[b].text, on))
+		return cmp.Compare(dateOf(e.documents[a].text, schedule), dateOf(e.documents[b].text, schedule))
 	})
-	due = due[:min(len(due), most)]
+	due = due[:min(len(due), limit)]
 	for _, key := range due {
 		d := e.documents[key]
-		if on == docstore.Expiration {
+		if schedule == docstore.Expiration {
 			e.delete(key)
 		} else {
-			e.put(d.id, d.collection, strings.Replace(d.text, dateMember(on, dateOf(d.text, on)), "", 1), false)
+			e.put(d.id, d.collection, strings.Replace(d.text, dateProperty(schedule, dateOf(d.text, schedule)), "", 1), false)
 		}
 	}
 	return len(due)
@@ -81,16 +81,16 @@ func (e *estate) meet(on docstore.Schedule, now time.Time, most int) int {
 
 // runBackgroundJobs does all due expiration, refresh and rollup work. Each item must be processed
 // once, whatever ran before.
-func (l *landlord) pass() {
+func (l *harness) runBackgroundJobs() {
 	l.t.Helper()
-	l.acts = append(l.acts, fmt.Sprint("pass at ", l.author.now))
+	l.actions = append(l.actions, fmt.Sprint("pass at ", l.gen.now))
 	l.want = l.want.clone()
-	for _, on := range []docstore.Schedule{docstore.Refresh, docstore.Expiration} {
-		want := int64(l.want.meet(on, l.author.now, len(l.want.documents)))
-		got, err := expiry.Apply(context.Background(), l.db, on, l.author.now, 0)
+	for _, schedule := range []docstore.Schedule{docstore.Refresh, docstore.Expiration} {
+		want := int64(l.want.applySchedule(schedule, l.gen.now, len(l.want.documents)))
+		got, err := expiry.Apply(context.Background(), l.db, schedule, l.gen.now, 0)
 		l.must("apply a schedule", err)
 		if got != want {
-			l.must("apply a schedule", fmt.Errorf("%s was applied to %d documents, want %d", scheduleKeys[on], got, want))
+			l.must("apply a schedule", fmt.Errorf("%s was applied to %d documents, want %d", scheduleKeys[schedule], got, want))
 		}
 	}
 	l.rollUpAll()

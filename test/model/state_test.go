@@ -15,29 +15,29 @@ import (
 // dbModel is the simplest form of what a whole database should hold: documents with their
 // extensions, revisions and tombstones. It does not model etags or change vectors, only which
 // writes create revisions.
-type estate struct {
-	documents  map[string]*owner   // by lower-case ID
-	conflicts  map[string]*dispute // by lower-case ID; such an ID has neither a document nor a tombstone
-	revisions  map[string][]past   // by lower-case ID, oldest first
-	tombstones map[string]string   // the original ID, by lower-case ID
-	heard      map[hearing]int     // the number of the last write seen from each other replica
-	writes     int
-	hiLo       int64
-	decision   int64 // the index of the last cluster-wide transaction
-	policy     *docstore.RevisionPolicy
-	forgotten  bool // tombstones have been purged
-	forgetful  bool // conflicting versions do not become revisions
+type dbModel struct {
+	documents           map[string]*modelDocument  // by lower-case ID
+	conflicts           map[string]*modelConflict  // by lower-case ID; such an ID has neither a document nor a tombstone
+	revisions           map[string][]modelRevision // by lower-case ID, oldest first
+	tombstones          map[string]string          // the original ID, by lower-case ID
+	remoteSeen          map[remoteKey]int          // the number of the last write seen from each other replica
+	writes              int
+	hiLo                int64
+	clusterTx           int64 // the index of the last cluster-wide transaction
+	policy              *docstore.RevisionPolicy
+	purged              bool // tombstones have been purged
+	noConflictRevisions bool // conflicting versions do not become revisions
 }
 
 // modelDocument is a document with its extensions.
-type owner struct {
+type modelDocument struct {
 	id, collection, text string
 	attachments          map[string]attached // by lower-case name
 	counters             map[string]int64
 	series               map[string]entries // by name
 	revised              bool               // the document has the HasRevisions flag
 	version              int                // the number of its last write
-	was                  *past              // the state before the current action
+	before               *modelRevision     // the state before the current action
 }
 
 // entries holds the values of a series by timestamp. A rollup entry has six values. The slices are
@@ -45,23 +45,23 @@ type owner struct {
 type entries map[timeseries.Instant][]float64
 
 // modelRevision is a revision: its dump, and the attachment contents that it holds.
-type past struct {
+type modelRevision struct {
 	text     string
 	contents []string
 	version  int
 }
 
-func newEstate() *estate {
-	return &estate{
-		documents: map[string]*owner{}, conflicts: map[string]*dispute{}, revisions: map[string][]past{}, tombstones: map[string]string{}, heard: map[hearing]int{},
+func newDBModel() *dbModel {
+	return &dbModel{
+		documents: map[string]*modelDocument{}, conflicts: map[string]*modelConflict{}, revisions: map[string][]modelRevision{}, tombstones: map[string]string{}, remoteSeen: map[remoteKey]int{},
 	}
 }
 
 // clone copies everything that the methods modify.
-func (e *estate) clone() *estate {
+func (e *dbModel) clone() *dbModel {
 	c := *e
-	c.documents, c.revisions, c.tombstones = make(map[string]*owner, len(e.documents)), maps.Clone(e.revisions), maps.Clone(e.tombstones)
-	c.conflicts, c.heard = make(map[string]*dispute, len(e.conflicts)), maps.Clone(e.heard)
+	c.documents, c.revisions, c.tombstones = make(map[string]*modelDocument, len(e.documents)), maps.Clone(e.revisions), maps.Clone(e.tombstones)
+	c.conflicts, c.remoteSeen = make(map[string]*modelConflict, len(e.conflicts)), maps.Clone(e.remoteSeen)
 	for key, list := range c.revisions {
 		c.revisions[key] = slices.Clone(list)
 	}
@@ -69,16 +69,16 @@ func (e *estate) clone() *estate {
 		c.documents[key] = d.clone()
 	}
 	for key, d := range e.conflicts {
-		c.conflicts[key] = &dispute{owner: d.owner.clone(), versions: slices.Clone(d.versions)}
+		c.conflicts[key] = &modelConflict{document: d.document.clone(), versions: slices.Clone(d.versions)}
 	}
 	return &c
 }
 
-func newOwner(id, collection string) *owner {
-	return &owner{id: id, collection: collection, attachments: map[string]attached{}, counters: map[string]int64{}, series: map[string]entries{}}
+func newModelDocument(id, collection string) *modelDocument {
+	return &modelDocument{id: id, collection: collection, attachments: map[string]attached{}, counters: map[string]int64{}, series: map[string]entries{}}
 }
 
-func (d *owner) clone() *owner {
+func (d *modelDocument) clone() *modelDocument {
 	c := *d
 	c.attachments, c.counters, c.series = maps.Clone(d.attachments), maps.Clone(d.counters), maps.Clone(d.series)
 	for name, s := range c.series {
@@ -87,7 +87,7 @@ func (d *owner) clone() *owner {
 	return &c
 }
 
-func (e *estate) policyOf(collection string) *docstore.RevisionPolicy {
+func (e *dbModel) policyOf(collection string) *docstore.RevisionPolicy {
 	if collection == docstore.HiLoCollection {
 		return nil
 	}
@@ -95,35 +95,35 @@ func (e *estate) policyOf(collection string) *docstore.RevisionPolicy {
 }
 
 // beginWrite records the state of the document before an action changes it.
-func (d *owner) begin() {
-	was := d.past()
-	d.was = &was
+func (d *modelDocument) beginWrite() {
+	before := d.revision()
+	d.before = &before
 }
 
 // endWrite runs after each write of a document. It saves the previous state as a revision if
 // necessary, and then the new one.
-func (e *estate) wrote(key string) {
+func (e *dbModel) endWrite(key string) {
 	d := e.documents[key]
-	if d.was != nil && e.policyOf(d.collection) != nil && !e.known(key, d.version) {
-		e.revisions[key] = append(e.revisions[key], *d.was)
+	if d.before != nil && e.policyOf(d.collection) != nil && !e.hasRevision(key, d.version) {
+		e.revisions[key] = append(e.revisions[key], *d.before)
 	}
-	d.was = nil
+	d.before = nil
 	e.writes++
 	d.version = e.writes
 	if p := e.policyOf(d.collection); p != nil {
 		d.revised = true
-		e.keep(key)
+		e.addRevision(key)
 		e.purge(key, p)
 	}
 }
 
 // addRevision saves the current state of a document as a revision.
-func (e *estate) keep(key string) {
-	e.revisions[key] = append(e.revisions[key], e.documents[key].past())
+func (e *dbModel) addRevision(key string) {
+	e.revisions[key] = append(e.revisions[key], e.documents[key].revision())
 }
 
-func (d *owner) past() past {
-	r := past{text: d.pastText(), version: d.version}
+func (d *modelDocument) revision() modelRevision {
+	r := modelRevision{text: d.revisionText(), version: d.version}
 	for _, a := range d.attachments {
 		r.contents = append(r.contents, a.content)
 	}
@@ -131,52 +131,52 @@ func (d *owner) past() past {
 }
 
 // hasRevision reports whether the given write of a document has a revision.
-func (e *estate) known(key string, version int) bool {
-	return slices.ContainsFunc(e.revisions[key], func(r past) bool { return r.version == version })
+func (e *dbModel) hasRevision(key string, version int) bool {
+	return slices.ContainsFunc(e.revisions[key], func(r modelRevision) bool { return r.version == version })
 }
 
 // isSaved reports whether the newest revision is the document's current state.
-func (e *estate) saved(key string) bool {
+func (e *dbModel) isSaved(key string) bool {
 	list := e.revisions[key]
 	return len(list) > 0 && list[len(list)-1].version == e.documents[key].version
 }
 
-func (e *estate) purge(key string, p *docstore.RevisionPolicy) {
+func (e *dbModel) purge(key string, p *docstore.RevisionPolicy) {
 	if p.Keep != nil {
 		list := e.revisions[key]
 		e.revisions[key] = list[max(0, len(list)-int(*p.Keep)):]
 	}
 }
 
-func (e *estate) put(id, collection, text string, saveBefore bool) {
+func (e *dbModel) put(id, collection, text string, saveBefore bool) {
 	key := strings.ToLower(id)
-	decided := e.decide(key)
+	resolved := e.resolveConflict(key)
 	d := e.documents[key]
 	if d == nil {
-		d = newOwner(id, collection)
+		d = newModelDocument(id, collection)
 		e.documents[key] = d
 		delete(e.tombstones, key)
-	} else if !decided {
-		d.begin()
-		if saveBefore && !e.saved(key) {
-			e.keep(key)
+	} else if !resolved {
+		d.beginWrite()
+		if saveBefore && !e.isSaved(key) {
+			e.addRevision(key)
 			d.revised = true
 		}
 	}
 	d.text = text
-	e.wrote(key)
+	e.endWrite(key)
 }
 
-func (e *estate) delete(id string) (existed bool) {
+func (e *dbModel) delete(id string) (existed bool) {
 	key := strings.ToLower(id)
-	decided := e.decide(key)
+	resolved := e.resolveConflict(key)
 	d := e.documents[key]
 	if d == nil {
 		return false
 	}
 	p := e.policyOf(d.collection)
-	if p != nil && !p.PurgeOnDelete && !decided && !e.known(key, d.version) {
-		e.keep(key)
+	if p != nil && !p.PurgeOnDelete && !resolved && !e.hasRevision(key, d.version) {
+		e.addRevision(key)
 	}
 	delete(e.documents, key)
 	e.tombstones[key] = d.id
@@ -185,11 +185,11 @@ func (e *estate) delete(id string) (existed bool) {
 	case p != nil && p.PurgeOnDelete:
 		delete(e.revisions, key)
 	case p != nil || d.revised:
-		gone := owner{text: "{}"}
+		deleted := modelDocument{text: "{}"}
 		if d.collection != docstore.EmptyCollection {
-			gone.text = fmt.Sprintf(`{"@metadata":{"@collection":%q}}`, d.collection)
+			deleted.text = fmt.Sprintf(`{"@metadata":{"@collection":%q}}`, d.collection)
 		}
-		e.revisions[key] = append(e.revisions[key], past{text: "deleted " + gone.pastText(), version: e.writes})
+		e.revisions[key] = append(e.revisions[key], modelRevision{text: "deleted " + deleted.revisionText(), version: e.writes})
 		if p != nil {
 			e.purge(key, p)
 		}
@@ -198,7 +198,7 @@ func (e *estate) delete(id string) (existed bool) {
 }
 
 // saveRevision saves a revision on request. It returns false if the document does not exist.
-func (e *estate) saveRevision(id string) bool {
+func (e *dbModel) saveRevision(id string) bool {
 	key := strings.ToLower(id)
 	d := e.documents[key]
 	switch {
@@ -207,9 +207,9 @@ func (e *estate) saveRevision(id string) bool {
 	case !d.revised:
 		e.writes++
 		d.version, d.revised = e.writes, true
-		e.keep(key)
-	case !e.saved(key):
-		e.keep(key)
+		e.addRevision(key)
+	case !e.isSaved(key):
+		e.addRevision(key)
 	}
 	return true
 }
@@ -223,10 +223,10 @@ func sorted[V any](m map[string]V) []string {
 // what it is.
 
 // text returns the dump of the whole model.
-func (e *estate) text() string {
+func (e *dbModel) text() string {
 	var b strings.Builder
 	for _, key := range sorted(e.documents) {
-		b.WriteString(e.documents[key].string(e.saved(key)))
+		b.WriteString(e.documents[key].string(e.isSaved(key)))
 	}
 	for _, key := range sorted(e.conflicts) {
 		b.WriteString(e.conflicts[key].string())
@@ -244,15 +244,15 @@ func (e *estate) text() string {
 }
 
 // string dumps the document. saved reports whether its newest revision is its current state.
-func (d *owner) string(saved bool) string {
+func (d *modelDocument) string(saved bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "document %s in %s, revised %v, saved %v: %s\n", d.id, d.collection, d.revised, saved, d.text)
-	d.writeParts(&b)
+	d.writeExtensions(&b)
 	return b.String()
 }
 
 // writeExtensions dumps the document's extensions.
-func (d *owner) writeParts(b *strings.Builder) {
+func (d *modelDocument) writeExtensions(b *strings.Builder) {
 	for _, name := range sorted(d.attachments) {
 		fmt.Fprintf(b, "  attachment %s\n", d.attachments[name].text())
 	}
@@ -273,7 +273,7 @@ func (a attached) text() string {
 }
 
 // revisionText returns the dump of a revision of the document's current state.
-func (d *owner) pastText() string {
+func (d *modelDocument) revisionText() string {
 	var lists []string
 	for _, name := range sorted(d.attachments) {
 		lists = append(lists, d.attachments[name].text())
@@ -286,7 +286,7 @@ func (d *owner) pastText() string {
 		times := slices.Sorted(maps.Keys(d.series[name]))
 		series = append(series, fmt.Sprintf(`%q:{"Count":%d,"Start":"%s","End":"%s"}`, name, len(times), times[0], times[len(times)-1]))
 	}
-	return pastText(d.text, lists, object(counters), object(series))
+	return revisionText(d.text, lists, object(counters), object(series))
 }
 
 func object(members []string) string {
@@ -296,7 +296,7 @@ func object(members []string) string {
 	return "{" + strings.Join(members, ",") + "}"
 }
 
-func pastText(body string, attachments []string, counters, series string) string {
+func revisionText(body string, attachments []string, counters, series string) string {
 	return fmt.Sprintf("%s, attachments %v, counters %s, series %s\n", body, attachments, counters, series)
 }
 
@@ -305,20 +305,20 @@ type counts struct{ documents, tombstones, conflicts, versions, attachments, con
 
 func (c counts) line() string { return fmt.Sprintf("counts %+v\n", c) }
 
-func (e *estate) counts() counts {
+func (e *dbModel) counts() counts {
 	c := counts{documents: int64(len(e.documents)), tombstones: int64(len(e.tombstones)), conflicts: int64(len(e.conflicts))}
 	unique := map[string]bool{}
-	note := func(d *owner) {
+	add := func(d *modelDocument) {
 		for _, a := range d.attachments {
 			c.attachments++
 			unique[a.content] = true
 		}
 	}
 	for _, d := range e.documents {
-		note(d)
+		add(d)
 	}
 	for _, d := range e.conflicts {
-		note(d.owner)
+		add(d.document)
 		c.versions += int64(len(d.versions))
 	}
 	for _, list := range e.revisions {

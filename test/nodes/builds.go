@@ -17,7 +17,7 @@ func (c *Cluster) Stop(nodes ...int) {
 		select {
 		case <-ended:
 			c.nodes[nodes[i]].running.Store(&instance{})
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			c.t.Fatalf("node %s does not stop", Tag(nodes[i]))
 		}
 	}

@@ -22,7 +22,7 @@ const (
 	// Database is the name of the database that Start creates.
 	Database = "db"
 	// waitTimeout bounds every wait for an expected event. It allows for an overloaded machine.
-	patience = time.Minute
+	waitTimeout = time.Minute
 )
 
 // Options configures how the nodes run.
@@ -40,11 +40,11 @@ type Cluster struct {
 	t       *testing.T
 	options Options
 	http    *http.Client
-	nodes   []machine
+	nodes   []nodeState
 }
 
 // nodeState holds the state of a node that survives its restarts.
-type machine struct {
+type nodeState struct {
 	publicURL, publicTCP string // addresses of the node's proxies
 	settings             []string
 	log                  *os.File
@@ -68,17 +68,17 @@ func Tag(node int) string { return string(rune('A' + node)) }
 func Start(t *testing.T, o Options) *Cluster {
 	t.Helper()
 	dir := t.TempDir()
-	c := &Cluster{network: newNetwork(), t: t, options: o, nodes: make([]machine, Count), http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
+	c := &Cluster{network: newNetwork(), t: t, options: o, nodes: make([]nodeState, Count), http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
 	t.Cleanup(c.close)
 	t.Cleanup(c.http.CloseIdleConnections)
 	for i := range Count {
 		c.prepare(i, dir)
 		c.Restart(i)
 		if i > 0 {
-			c.Until("node "+Tag(i)+" joins", func() error { return c.join(i) })
+			c.WaitUntil("node "+Tag(i)+" joins", func() error { return c.join(i) })
 		}
 	}
-	c.Until("all nodes vote", func() error {
+	c.WaitUntil("all nodes vote", func() error {
 		for i := range Count {
 			if n := len(c.topology(i).Topology.Members); n != Count {
 				return fmt.Errorf("node %s knows %d members", Tag(i), n)
@@ -91,7 +91,7 @@ func Start(t *testing.T, o Options) *Cluster {
 }
 
 // ForSubtest returns a view of the same cluster that reports failures to the subtest t.
-func (c *Cluster) In(t *testing.T) *Cluster {
+func (c *Cluster) ForSubtest(t *testing.T) *Cluster {
 	t.Helper()
 	sub := *c
 	sub.t = t
@@ -143,12 +143,12 @@ func (c *Cluster) createDatabase(replicas int) {
 	for i := range replicas {
 		members = append(members, Tag(i))
 	}
-	c.Until("the database is created", func() error {
+	c.WaitUntil("the database is created", func() error {
 		record := Object{"DatabaseName": Database, "Topology": Object{"Members": members}}
 		return c.Do(c.t.Context(), 0, fmt.Sprintf("PUT /admin/databases?name=%s&replicationFactor=%d&raft-request-id=create", Database, replicas), record, nil)
 	})
 	for i := range replicas {
-		c.Until("the database is loaded", func() error { return c.Do(c.t.Context(), i, "GET stats", nil, nil) })
+		c.WaitUntil("the database is loaded", func() error { return c.Do(c.t.Context(), i, "GET stats", nil, nil) })
 	}
 }
 
@@ -166,7 +166,7 @@ func (c *Cluster) topology(node int) (t topology) {
 // Leader waits until a node considers itself the leader, and returns that node. It must not be
 // called while a node is paused.
 func (c *Cluster) Leader() (leader int) {
-	c.Until("a node leads", func() error {
+	c.WaitUntil("a node leads", func() error {
 		for leader = range Count {
 			if c.topology(leader).Leader == Tag(leader) {
 				return nil
@@ -189,22 +189,22 @@ func (c *Cluster) PublicURLs() (urls []string) {
 func (c *Cluster) Restart(node int) {
 	start := c.startProcess
 	if c.options.Binary == "" {
-		start = c.startInside
+		start = c.startInProcess
 	}
 	c.nodes[node].running.Store(start(&c.nodes[node]))
 }
 
 // Kill stops a node abruptly, if it is running.
 func (c *Cluster) Kill(node int) {
-	if was := c.nodes[node].running.Swap(&instance{}); was.kill != nil {
-		was.kill()
+	if previous := c.nodes[node].running.Swap(&instance{}); previous.kill != nil {
+		previous.kill()
 	}
 }
 
 // StallDisk blocks all disk writes of an in-process node, until heal is called or the test ends.
-func (c *Cluster) HangDisk(node int) (heal func()) {
+func (c *Cluster) StallDisk(node int) (heal func()) {
 	healed := make(chan error)
-	c.nodes[node].disk.Fail(errorfs.From(0, &errorfs.WaitError{Until: healed}, errorfs.Changing()...))
+	c.nodes[node].disk.Fail(errorfs.From(0, &errorfs.WaitError{Until: healed}, errorfs.MutatingKinds()...))
 	heal = sync.OnceFunc(func() { close(healed) })
 	c.t.Cleanup(heal)
 	return heal
@@ -222,15 +222,15 @@ func (c *Cluster) Signal(node int, signal os.Signal) {
 }
 
 // WaitUntil calls try until it returns nil. It fails the test after a minute.
-func (c *Cluster) Until(what string, try func() error) {
+func (c *Cluster) WaitUntil(what string, try func() error) {
 	c.t.Helper()
-	for deadline := time.Now().Add(patience); ; <-time.After(10 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); ; <-time.After(10 * time.Millisecond) {
 		err := try()
 		if err == nil {
 			return
 		}
 		if time.Now().After(deadline) {
-			c.t.Fatalf("waited %v until %s: %v", patience, what, err)
+			c.t.Fatalf("waited %v until %s: %v", waitTimeout, what, err)
 		}
 	}
 }

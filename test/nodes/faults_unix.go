@@ -18,7 +18,7 @@ type Fault struct {
 // Inject starts f. It returns a description of the fault, and a function that ends it. The leader
 // is the victim more often than the other nodes. The numbers drawn from random do not depend on
 // which node is the leader.
-func (c *Cluster) Inflict(f Fault, random *rand.Rand) (what string, end func()) {
+func (c *Cluster) Inject(f Fault, random *rand.Rand) (what string, end func()) {
 	victim := random.IntN(Count)
 	if random.IntN(2) == 0 {
 		victim = c.Leader()

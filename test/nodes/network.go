@@ -26,7 +26,7 @@ const (
 const Any = -1
 
 // notANode identifies the end of a connection that is not a node. Only cuts of Clients affect it.
-const outside = -2
+const notANode = -2
 
 // Cut blocks the bytes that one node sends to another, regardless of which node opened the
 // connection. As with lost packets, neither side is notified, and the bytes arrive after the cut
@@ -44,7 +44,7 @@ func Between(a, b int, traffic Traffic) []Cut {
 
 // Unreachable returns the cuts for a host that has lost power or its network. It responds neither
 // to nodes nor to clients.
-func Vanished(node int) []Cut {
+func Unreachable(node int) []Cut {
 	return append(Between(node, Any, Everything), Between(node, Any, Clients)...)
 }
 
@@ -56,7 +56,7 @@ type flow struct {
 }
 
 func (f *flow) isStoppedBy(c Cut) bool {
-	return (f.from != outside && f.to != outside || c.Traffic == Clients) && (c.From == Any || c.From == f.from) && (c.To == Any || c.To == f.to) &&
+	return (f.from != notANode && f.to != notANode || c.Traffic == Clients) && (c.From == Any || c.From == f.from) && (c.To == Any || c.To == f.to) &&
 		strings.HasPrefix(f.service, string(c.Traffic)) && f.bytes > c.AfterBytes
 }
 
@@ -78,7 +78,7 @@ func newNetwork() *network {
 	return n
 }
 
-func (n *network) change(do func()) {
+func (n *network) update(do func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	do()
@@ -86,7 +86,7 @@ func (n *network) change(do func()) {
 }
 
 // Cut replaces the current cuts of the network.
-func (n *network) Cut(cuts ...Cut) { n.change(func() { n.cuts = cuts }) }
+func (n *network) Cut(cuts ...Cut) { n.update(func() { n.cuts = cuts }) }
 
 // Heal removes all cuts.
 func (n *network) Heal() { n.Cut() }
@@ -94,7 +94,7 @@ func (n *network) Heal() { n.Cut() }
 // Break closes the connections that carry the given traffic. Here, Everything includes the clients
 // of PublicURLs. Bytes that a cut has blocked on these connections are lost.
 func (n *network) Break(traffic Traffic) {
-	n.change(func() {
+	n.update(func() {
 		for conn, service := range n.open {
 			if strings.HasPrefix(service, string(traffic)) {
 				conn.Close()
@@ -106,7 +106,7 @@ func (n *network) Break(traffic Traffic) {
 
 // close waits for all goroutines. The caller must have closed the listeners and stopped the nodes.
 func (n *network) close() {
-	n.change(func() { n.closed = true })
+	n.update(func() { n.closed = true })
 	n.Break(Everything)
 	n.work.Wait()
 }
@@ -114,7 +114,7 @@ func (n *network) close() {
 // serve relays the connections of l to the address that target returns, until l is closed. traffic
 // is Clients for an HTTP listener.
 func (n *network) serve(l net.Listener, node int, traffic Traffic, target func() string) {
-	n.change(func() { n.nodes[l.Addr().String()] = node })
+	n.update(func() { n.nodes[l.Addr().String()] = node })
 	n.work.Go(func() {
 		for {
 			conn, err := l.Accept()
@@ -128,9 +128,9 @@ func (n *network) serve(l net.Listener, node int, traffic Traffic, target func()
 
 func (n *network) relay(caller net.Conn, node int, traffic Traffic, target func() string) {
 	defer caller.Close()
-	hello := greeting{Service: string(traffic)}
-	var begun bytes.Buffer
-	if traffic != Clients && hello.read(io.TeeReader(caller, &begun)) != nil {
+	hello := helloRequest{Service: string(traffic)}
+	var handshake bytes.Buffer
+	if traffic != Clients && hello.read(io.TeeReader(caller, &handshake)) != nil {
 		return
 	}
 	address := target()
@@ -141,8 +141,8 @@ func (n *network) relay(caller net.Conn, node int, traffic Traffic, target func(
 	if err != nil {
 		return
 	}
-	from := outside
-	n.change(func() {
+	from := notANode
+	n.update(func() {
 		if n.closed {
 			caller.Close()
 			return
@@ -156,7 +156,7 @@ func (n *network) relay(caller net.Conn, node int, traffic Traffic, target func(
 		for buf := make([]byte, 32<<10); ; {
 			size, err := src.Read(buf)
 			f.bytes += size
-			if !n.pass(caller, &f) || err != nil {
+			if !n.awaitPassable(caller, &f) || err != nil {
 				break
 			}
 			if _, err := dst.Write(buf[:size]); err != nil {
@@ -165,14 +165,14 @@ func (n *network) relay(caller net.Conn, node int, traffic Traffic, target func(
 		}
 		caller.Close()
 		callee.Close()
-		n.change(func() { delete(n.open, caller) })
+		n.update(func() { delete(n.open, caller) })
 	}
 	n.work.Go(func() { pump(caller, callee, flow{from: node, to: from, service: hello.Service}) })
-	pump(callee, io.MultiReader(&begun, caller), flow{from: from, to: node, service: hello.Service})
+	pump(callee, io.MultiReader(&handshake, caller), flow{from: from, to: node, service: hello.Service})
 }
 
 // awaitPassable waits until no cut blocks f, and reports whether its connection is still open.
-func (n *network) pass(conn net.Conn, f *flow) bool {
+func (n *network) awaitPassable(conn net.Conn, f *flow) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for {
@@ -186,12 +186,12 @@ func (n *network) pass(conn net.Conn, f *flow) bool {
 // helloRequest is the first message of a connection between nodes
 // (docs/format/cluster-connections.md). All nodes share one IP address, so only this message
 // identifies the caller.
-type greeting struct {
+type helloRequest struct {
 	Service string
 	From    struct{ Address string }
 }
 
-func (g *greeting) read(r io.Reader) error {
+func (g *helloRequest) read(r io.Reader) error {
 	const preambleBytes, frameHeadBytes = 8, 12
 	var head [preambleBytes + frameHeadBytes]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {

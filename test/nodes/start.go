@@ -16,7 +16,7 @@ import (
 )
 
 // startInProcess starts a node in the test's process.
-func (c *Cluster) startInside(m *machine) *instance {
+func (c *Cluster) startInProcess(m *nodeState) *instance {
 	cfg, _, err := config.Parse(m.settings, nil, nil)
 	if err != nil {
 		c.t.Fatal(err)
@@ -38,7 +38,7 @@ func (c *Cluster) startInside(m *machine) *instance {
 
 // startProcess starts the binary. It tries three times, because another process may take the chosen
 // ports before the node binds them.
-func (c *Cluster) startProcess(m *machine) *instance {
+func (c *Cluster) startProcess(m *nodeState) *instance {
 	for range 3 {
 		if started := c.tryProcess(m); started != nil {
 			return started
@@ -48,7 +48,7 @@ func (c *Cluster) startProcess(m *machine) *instance {
 	return nil
 }
 
-func (c *Cluster) tryProcess(m *machine) *instance {
+func (c *Cluster) tryProcess(m *nodeState) *instance {
 	clients, peers := c.listen(), c.listen()
 	in := &instance{http: clients.Addr().String(), tcp: peers.Addr().String()}
 	clients.Close()
@@ -63,27 +63,27 @@ func (c *Cluster) tryProcess(m *machine) *instance {
 		c.t.Fatal(err)
 	}
 	ready, ended := make(chan struct{}), make(chan struct{})
-	var wanted atomic.Bool // an exit is a failure while this is set
+	var shouldRun atomic.Bool // an exit is a failure while this is set
 	go func() {
 		defer close(ended)
 		for lines := bufio.NewScanner(out); lines.Scan(); {
 			fmt.Fprintln(m.log, lines.Text())
 			if strings.HasPrefix(lines.Text(), "Server available on: ") {
-				wanted.Store(true)
+				shouldRun.Store(true)
 				close(ready)
 			}
 		}
-		if err := cmd.Wait(); wanted.Load() {
+		if err := cmd.Wait(); shouldRun.Load() {
 			c.t.Errorf("a node exited unexpectedly (%v): see %s", err, m.log.Name())
 		}
 	}()
 	in.process, in.kill = cmd.Process, func() {
-		wanted.Store(false)
+		shouldRun.Store(false)
 		_ = cmd.Process.Kill() // fails if the process has already exited
 		<-ended
 	}
 	in.stop = func() <-chan struct{} {
-		wanted.Store(false)
+		shouldRun.Store(false)
 		_ = cmd.Process.Signal(syscall.SIGTERM) // fails if the process has already exited
 		return ended
 	}
@@ -91,7 +91,7 @@ func (c *Cluster) tryProcess(m *machine) *instance {
 	case <-ready:
 		return in
 	case <-ended:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		in.kill()
 	}
 	return nil

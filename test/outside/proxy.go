@@ -13,7 +13,7 @@ type Proxy struct {
 	Address, Server string
 
 	mu     sync.Mutex
-	plan   Cut
+	cut    Cut
 	done   bool // the cut has been applied
 	turns  int  // how often the direction of traffic has changed, over all connections
 	passed int  // bytes forwarded in both directions
@@ -43,25 +43,25 @@ func NewProxy(t *testing.T, server string) *Proxy {
 			if err != nil {
 				return
 			}
-			upstream, err := OnlyHere().Dial(t.Context(), "tcp", server)
+			upstream, err := LoopbackOnly().Dial(t.Context(), "tcp", server)
 			if err != nil {
 				client.Close()
 				continue
 			}
-			if !p.admit(client) {
+			if !p.register(client) {
 				client.Close()
 				upstream.Close()
 				continue
 			}
-			c := &proxied{client: client}
-			go p.pass(c, client, upstream)
-			go p.pass(c, upstream, client)
+			c := &proxiedConn{client: client}
+			go p.forward(c, client, upstream)
+			go p.forward(c, upstream, client)
 		}
 	}()
 	return p
 }
 
-func (p *Proxy) admit(client net.Conn) bool {
+func (p *Proxy) register(client net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.down {
@@ -82,13 +82,13 @@ func (p *Proxy) SetDown(down bool) {
 	}
 }
 
-type proxied struct {
-	client, speaker net.Conn
-	asked           bool // a request has matched Cut.After
-	broken          bool
+type proxiedConn struct {
+	client, lastSender net.Conn
+	matched            bool // a request has matched Cut.After
+	broken             bool
 }
 
-func (p *Proxy) pass(c *proxied, from, to net.Conn) {
+func (p *Proxy) forward(c *proxiedConn, from, to net.Conn) {
 	defer from.Close()
 	defer to.Close()
 	for buf := make([]byte, 32<<10); ; {
@@ -96,7 +96,7 @@ func (p *Proxy) pass(c *proxied, from, to net.Conn) {
 		if err != nil {
 			return
 		}
-		n, end := p.decide(c, from, buf[:n])
+		n, end := p.applyCut(c, from, buf[:n])
 		if _, err := to.Write(buf[:n]); err != nil || end {
 			return
 		}
@@ -104,36 +104,36 @@ func (p *Proxy) pass(c *proxied, from, to net.Conn) {
 }
 
 // applyCut returns how many bytes of b to forward, and whether to close the connection afterwards.
-func (p *Proxy) decide(c *proxied, from net.Conn, b []byte) (int, bool) {
+func (p *Proxy) applyCut(c *proxiedConn, from net.Conn, b []byte) (int, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if c.broken {
 		return 0, false
 	}
-	if p.passed += len(b); c.speaker != from {
-		c.speaker = from
+	if p.passed += len(b); c.lastSender != from {
+		c.lastSender = from
 		p.turns++
 	}
 	switch {
 	case p.done:
-	case c.asked && from != c.client:
+	case c.matched && from != c.client:
 		p.done, c.broken = true, true
-		return 0, !p.plan.Silently
-	case p.turns == p.plan.Turn, p.plan.Bytes > 0 && p.passed >= p.plan.Bytes:
+		return 0, !p.cut.Silently
+	case p.turns == p.cut.Turn, p.cut.Bytes > 0 && p.passed >= p.cut.Bytes:
 		p.done, c.broken = true, true
-		return len(b) / 2, !p.plan.Silently
-	case p.plan.After != "" && from == c.client && bytes.Contains(b, []byte(p.plan.After)):
-		c.asked = true
+		return len(b) / 2, !p.cut.Silently
+	case p.cut.After != "" && from == c.client && bytes.Contains(b, []byte(p.cut.After)):
+		c.matched = true
 	}
 	return len(b), false
 }
 
 // SetCut replaces the current cut. It returns the number of turns and bytes since the previous
 // call, and resets both.
-func (p *Proxy) Next(plan Cut) (turns, bytes int) {
+func (p *Proxy) SetCut(cut Cut) (turns, bytes int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	turns, bytes = p.turns, p.passed
-	p.plan, p.done, p.turns, p.passed = plan, false, 0, 0
+	p.cut, p.done, p.turns, p.passed = cut, false, 0, 0
 	return turns, bytes
 }

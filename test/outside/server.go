@@ -16,13 +16,13 @@ import (
 )
 
 // WaitTimeout bounds every wait for an expected event. It allows for a very busy machine.
-const Patience = 2 * time.Minute
+const WaitTimeout = 2 * time.Minute
 
 // LoopbackOnly returns the connection policy for all clients in these tests. It resolves no names,
 // and allows only 127.0.0.1.
-func OnlyHere() outgoing.Policy {
-	here, _ := outgoing.ParseRule("127.0.0.1")
-	return outgoing.Policy{AllowLoopback: true, Allowed: []outgoing.Rule{here}, Resolve: func(_ context.Context, host string) ([]netip.Addr, error) {
+func LoopbackOnly() outgoing.Policy {
+	loopback, _ := outgoing.ParseRule("127.0.0.1")
+	return outgoing.Policy{AllowLoopback: true, Allowed: []outgoing.Rule{loopback}, Resolve: func(_ context.Context, host string) ([]netip.Addr, error) {
 		return nil, fmt.Errorf("the test must not look up %s", host)
 	}}
 }
@@ -54,12 +54,12 @@ func (s *Server) Address(t *testing.T) string {
 	s.once.Do(func() {
 		dir, err := os.MkdirTemp("", "rookery-outside-") //nolint:usetesting // it outlives the test that starts the server
 		must(t, err)
-		atEnd(func() { os.RemoveAll(dir) })
+		onStopAll(func() { os.RemoveAll(dir) })
 		if s.Prepare != nil {
 			s.Prepare(t, dir)
 		}
 		address, stop := start(t, s.Signal, func(port string) *exec.Cmd { return s.Command(t, dir, port) })
-		atEnd(func() { stop() })
+		onStopAll(func() { stop() })
 		s.address = address
 	})
 	if s.address == "" {
@@ -68,7 +68,7 @@ func (s *Server) Address(t *testing.T) string {
 	return s.address
 }
 
-func atEnd(stop func()) {
+func onStopAll(stop func()) {
 	running.Lock()
 	defer running.Unlock()
 	running.stops = append(running.stops, stop)
@@ -110,14 +110,14 @@ func start(t *testing.T, signal os.Signal, command func(port string) *exec.Cmd) 
 			if signal != nil && cmd.Process.Signal(signal) == nil {
 				select {
 				case <-ended:
-				case <-time.After(Patience):
+				case <-time.After(WaitTimeout):
 				}
 			}
 			_ = cmd.Process.Kill() // fails if the process has already exited
 			<-ended
 			return output.String()
 		}
-		if listens(t, address, ended) {
+		if awaitListening(t, address, ended) {
 			return address, stop
 		}
 		stop()
@@ -126,16 +126,16 @@ func start(t *testing.T, signal os.Signal, command func(port string) *exec.Cmd) 
 	return "", nil
 }
 
-func listens(t *testing.T, address string, ended <-chan struct{}) bool {
+func awaitListening(t *testing.T, address string, ended <-chan struct{}) bool {
 	t.Helper()
-	for limit := time.After(Patience); ; {
+	for timeout := time.After(WaitTimeout); ; {
 		select {
 		case <-ended:
 			return false
-		case <-limit:
+		case <-timeout:
 			return false
 		case <-time.After(50 * time.Millisecond):
-			if conn, err := OnlyHere().Dial(t.Context(), "tcp", address); err == nil {
+			if conn, err := LoopbackOnly().Dial(t.Context(), "tcp", address); err == nil {
 				return conn.Close() == nil
 			}
 		}
@@ -154,14 +154,14 @@ func Listen(t *testing.T) net.Listener {
 // Await calls try until it returns nil. It fails the test after WaitTimeout.
 func Await(t *testing.T, what string, try func() error) {
 	t.Helper()
-	for limit := time.After(Patience); ; {
+	for timeout := time.After(WaitTimeout); ; {
 		err := try()
 		if err == nil {
 			return
 		}
 		select {
 		case <-time.After(20 * time.Millisecond):
-		case <-limit:
+		case <-timeout:
 			t.Fatalf("timed out waiting until %s: %v", what, err)
 		}
 	}

@@ -15,18 +15,18 @@ func TestPackages_AreReproducible(t *testing.T) {
 	sh(t, t.TempDir(), `umask 077; export TZ=Asia/Tokyo; git clone -q "$1" .; make deb tar image systemd; diff -r bin/packages "$1/bin/packages"`, dir)
 }
 
-func TestPackages_AreMadeForARM(t *testing.T) {
+func TestPackages_BuildForARM(t *testing.T) {
 	dir, _ := checkout(t)
 	out := sh(t, t.TempDir(), `git clone -q "$1" .; make deb tar image GOARCH=arm64 >&2; cd bin/packages
 		dpkg-deb --field *_arm64.deb Architecture; dpkg-deb --extract *.deb deb; go version -m deb/usr/bin/rookery | grep GOARCH
 		tar -xzOf *-linux-arm64.tar.gz --wildcards '*/bin/rookery' | cmp - deb/usr/bin/rookery
 		ln -s *-linux-arm64.oci.tar image.tar; skopeo inspect --config --raw oci-archive:image.tar`, dir)
-	wantIn(t, out, "arm64\n", "GOARCH=arm64", `"architecture":"arm64"`)
+	wantContains(t, out, "arm64\n", "GOARCH=arm64", `"architecture":"arm64"`)
 }
 
 // This is only a dry run. Compiling for other systems takes minutes, and "make cross" covers it.
-func TestTar_IsForTheSystemThatIsNamed(t *testing.T) {
-	wantIn(t, sh(t, "../..", "make --dry-run tar GOOS=darwin GOARCH=arm64"), "GOOS=darwin go build", "bin/darwin-arm64")
+func TestTar_HonorsGOOSAndGOARCH(t *testing.T) {
+	wantContains(t, sh(t, "../..", "make --dry-run tar GOOS=darwin GOARCH=arm64"), "GOOS=darwin go build", "bin/darwin-arm64")
 }
 
 func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
@@ -51,7 +51,9 @@ func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
 		{"go install", fromProxy + `GOBIN=$PWD go install ` + module + `/cmd/rookery@$3; ./rookery version`, "rookery " + version + " "},
 		{"embedded", fromProxy + `go mod init example.com/shop; go mod edit -require ` + module + `@$3; echo "$4" >main.go; go run -mod=mod .`, `"RookeryVersion":"` + version + `"`},
 	} {
-		t.Run(c.name, func(t *testing.T) { wantIn(t, sh(t, t.TempDir(), c.script, dir, proxy, version, embedding), c.want) })
+		t.Run(c.name, func(t *testing.T) {
+			wantContains(t, sh(t, t.TempDir(), c.script, dir, proxy, version, embedding), c.want)
+		})
 	}
 }
 

@@ -12,7 +12,7 @@ const debianUnit = "/usr/lib/systemd/system/rookery.service"
 func install(t *testing.T, root, deb string) {
 	t.Helper()
 	sh(t, root, `cp "$1" rookery.deb`, deb)
-	inside(t, root, "dpkg --install rookery.deb")
+	shInRoot(t, root, "dpkg --install rookery.deb")
 }
 
 func TestDeb_InstallsUpgradesAndLeavesTheData(t *testing.T) {
@@ -21,52 +21,52 @@ func TestDeb_InstallsUpgradesAndLeavesTheData(t *testing.T) {
 	sh(t, dir, `git clone -q . "$1"; cd "$1"; git checkout -q "$2"; make deb; mv bin/packages/rookery_0.3.9_*.deb older.deb`, older, tag)
 	root := newDebian(t)
 	// Install a fake systemctl that only records its arguments.
-	inside(t, root, `mkdir -p /run/systemd/system; printf '#!/bin/sh\necho "$@" >>/asked\n[ "${2-}" != is-enabled ] || echo enabled\n' >/usr/local/bin/systemctl; chmod 755 /usr/local/bin/systemctl`)
-	asked := func() string { return inside(t, root, "cat /asked; : >/asked") }
+	shInRoot(t, root, `mkdir -p /run/systemd/system; printf '#!/bin/sh\necho "$@" >>/asked\n[ "${2-}" != is-enabled ] || echo enabled\n' >/usr/local/bin/systemctl; chmod 755 /usr/local/bin/systemctl`)
+	systemctlCalls := func() string { return shInRoot(t, root, "cat /asked; : >/asked") }
 
 	install(t, root, older+"/older.deb")
-	wantIn(t, asked(), "daemon-reload", "restart rookery.service")
-	wantIn(t, inside(t, root, `dpkg --verify rookery; test -L /etc/systemd/system/multi-user.target.wants/rookery.service; rookery version`), "rookery "+tag+" ")
-	wantIn(t, inside(t, root, `zcat /usr/share/man/man1/rookery-serve.1.gz; cat /usr/share/bash-completion/completions/rookery`), ".SH NAME", "__start_rookery")
-	wantIn(t, inside(t, root, `cat /usr/share/doc/rookery/copyright`), "Apache License", "The Go Authors", "go.etcd.io/raft/v3 v", "modernc.org/libquickjs v", "svelte")
+	wantContains(t, systemctlCalls(), "daemon-reload", "restart rookery.service")
+	wantContains(t, shInRoot(t, root, `dpkg --verify rookery; test -L /etc/systemd/system/multi-user.target.wants/rookery.service; rookery version`), "rookery "+tag+" ")
+	wantContains(t, shInRoot(t, root, `zcat /usr/share/man/man1/rookery-serve.1.gz; cat /usr/share/bash-completion/completions/rookery`), ".SH NAME", "__start_rookery")
+	wantContains(t, shInRoot(t, root, `cat /usr/share/doc/rookery/copyright`), "Apache License", "The Go Authors", "go.etcd.io/raft/v3 v", "modernc.org/libquickjs v", "svelte")
 	stop := readService(t, root, debianUnit).start(t)
-	anybody.work(t, plainShop)
+	plainUser.exercise(t, plainShop)
 	for _, url := range []string{"http://127.0.0.1:8080", "http://[::1]:8080"} {
-		user{url, anybody.http}.wantShop(t)
+		apiUser{url, plainUser.http}.wantShop(t)
 	}
 
-	inside(t, root, "echo ROOKERY_Logs_Mode=Information >>/etc/rookery/rookery.env; rm /etc/systemd/system/multi-user.target.wants/rookery.service")
-	install(t, root, packed(t, "*.deb"))
-	if got := asked(); !strings.Contains(got, "restart rookery.service") || strings.Contains(got, "stop") {
+	shInRoot(t, root, "echo ROOKERY_Logs_Mode=Information >>/etc/rookery/rookery.env; rm /etc/systemd/system/multi-user.target.wants/rookery.service")
+	install(t, root, packageFile(t, "*.deb"))
+	if got := systemctlCalls(); !strings.Contains(got, "restart rookery.service") || strings.Contains(got, "stop") {
 		t.Errorf("an upgrade should restart the server, and not stop it before:\n%s", got)
 	}
-	inside(t, root, `grep -q ^ROOKERY_Logs_Mode /etc/rookery/rookery.env; test ! -L /etc/systemd/system/multi-user.target.wants/rookery.service
+	shInRoot(t, root, `grep -q ^ROOKERY_Logs_Mode /etc/rookery/rookery.env; test ! -L /etc/systemd/system/multi-user.target.wants/rookery.service
 		dpkg --compare-versions "$(dpkg-query --show --showformat='${Version}' rookery)" gt 0.3.9
 		dpkg --compare-versions "$(dpkg-query --show --showformat='${Version}' rookery)" lt 0.3.10`)
 	stop()
 	stop = readService(t, root, debianUnit).start(t)
-	wantIn(t, anybody.want(t, http.StatusOK, "GET", "/build/version", ""), `"RookeryVersion":"`+version+`"`)
+	wantContains(t, plainUser.want(t, http.StatusOK, "GET", "/build/version", ""), `"RookeryVersion":"`+version+`"`)
 	// the Studio shows this version
-	wantIn(t, anybody.want(t, http.StatusOK, "GET", "/", ""), `"Version":"`+version+`"`)
-	anybody.wantShop(t)
+	wantContains(t, plainUser.want(t, http.StatusOK, "GET", "/", ""), `"Version":"`+version+`"`)
+	plainUser.wantShop(t)
 	stop()
 
-	wantIn(t, inside(t, root, "dpkg --purge rookery"), "are kept in /var/lib/rookery")
-	wantIn(t, asked(), "stop rookery.service")
-	if left := inside(t, root, `find /etc /usr /var/lib/systemd -iname '*rookery*'`); left != "" {
+	wantContains(t, shInRoot(t, root, "dpkg --purge rookery"), "are kept in /var/lib/rookery")
+	wantContains(t, systemctlCalls(), "stop rookery.service")
+	if left := shInRoot(t, root, `find /etc /usr /var/lib/systemd -iname '*rookery*'`); left != "" {
 		t.Errorf("left after a purge:\n%s", left)
 	}
-	install(t, root, packed(t, "*.deb"))
+	install(t, root, packageFile(t, "*.deb"))
 	readService(t, root, debianUnit).start(t)
-	anybody.wantShop(t)
+	plainUser.wantShop(t)
 }
 
 func TestTar_InstallsIntoUsrLocal(t *testing.T) {
 	root := newDebian(t)
 	_, version := checkout(t)
 	sh(t, root, `tar -xzf "$1" -C usr/local --strip-components=1; systemd-sysusers --root="$PWD"; cmp "$2" usr/local/lib/systemd/system/rookery.service`,
-		packed(t, "*.tar.gz"), packed(t, "rookery.service"))
-	wantIn(t, inside(t, root, "test -s /usr/local/share/man/man1/rookery.1.gz; rookery version"), version)
+		packageFile(t, "*.tar.gz"), packageFile(t, "rookery.service"))
+	wantContains(t, shInRoot(t, root, "test -s /usr/local/share/man/man1/rookery.1.gz; rookery version"), version)
 	readService(t, root, "/usr/local/lib/systemd/system/rookery.service").start(t)
-	anybody.work(t, plainShop)
+	plainUser.exercise(t, plainShop)
 }

@@ -33,19 +33,19 @@ func unpack(t *testing.T) container {
 		skopeo --insecure-policy copy --quiet docker-archive:image.tar:rookery:latest dir:docker
 		skopeo --insecure-policy copy --quiet oci-archive:image.tar:latest oci:oci:latest
 		umoci unpack --image oci:latest bundle >&2
-		skopeo inspect --config --raw oci-archive:image.tar`, packed(t, "*.oci.tar"))), &c))
+		skopeo inspect --config --raw oci-archive:image.tar`, packageFile(t, "*.oci.tar"))), &c))
 	return c
 }
 
 // command returns a command that runs in the container, with additional environment variables.
 func (c container) command(t *testing.T, args []string, env ...string) *exec.Cmd {
 	t.Helper()
-	var who syscall.Credential
-	if _, err := fmt.Sscanf(c.Config.User, "%d:%d", &who.Uid, &who.Gid); err != nil || who.Uid == 0 {
+	var credential syscall.Credential
+	if _, err := fmt.Sscanf(c.Config.User, "%d:%d", &credential.Uid, &credential.Gid); err != nil || credential.Uid == 0 {
 		t.Fatalf("the user is %q", c.Config.User)
 	}
 	return &exec.Cmd{
-		Path: args[0], Args: args, Dir: c.Config.WorkingDir, Env: slices.Concat(c.Config.Env, env), SysProcAttr: &syscall.SysProcAttr{Chroot: c.root, Credential: &who},
+		Path: args[0], Args: args, Dir: c.Config.WorkingDir, Env: slices.Concat(c.Config.Env, env), SysProcAttr: &syscall.SysProcAttr{Chroot: c.root, Credential: &credential},
 	}
 }
 
@@ -68,7 +68,7 @@ func TestImage_StartsSecuredAndKeepsItsDataInVolumes(t *testing.T) {
 	dataDir := first.root + first.Config.WorkingDir
 	withTLS(t, dataDir, false).want(t, http.StatusForbidden, "GET", "/databases", "")
 	admin := withTLS(t, dataDir, true)
-	admin.work(t, encryptedShop)
+	admin.exercise(t, encryptedShop)
 	stop()
 
 	second := unpack(t)
@@ -80,23 +80,23 @@ func TestImage_StartsSecuredAndKeepsItsDataInVolumes(t *testing.T) {
 	admin.wantShop(t)
 }
 
-func TestImage_ServesWithoutTLSOnlyIfTold(t *testing.T) {
+func TestImage_RequiresOptInForPlainHTTP(t *testing.T) {
 	c := unpack(t)
 	open := []string{"ROOKERY_Setup_Mode=Unsecured", "ROOKERY_ServerUrl=http://0.0.0.0:8080"}
 	out, err := c.command(t, slices.Concat(c.Config.Entrypoint, c.Config.Cmd), open...).CombinedOutput()
 	if err == nil {
 		t.Error("the server was open to all")
 	}
-	wantIn(t, string(out), "Security.UnsecuredAccessAllowed")
+	wantContains(t, string(out), "Security.UnsecuredAccessAllowed")
 	c.run(t, append(open, "ROOKERY_Security_UnsecuredAccessAllowed=PublicNetwork")...)
-	anybody.work(t, plainShop)
+	plainUser.exercise(t, plainShop)
 }
 
-func TestImage_HasAuthoritiesAndLicenses(t *testing.T) {
+func TestImage_HasRootCertificatesAndLicenses(t *testing.T) {
 	root := unpack(t).root
 	text, err := os.ReadFile(root + "/etc/ssl/certs/ca-certificates.crt")
 	if err != nil || !x509.NewCertPool().AppendCertsFromPEM(text) {
 		t.Errorf("no certificates: %v", err)
 	}
-	wantIn(t, sh(t, root, "cat usr/share/doc/rookery/copyright"), "Apache License")
+	wantContains(t, sh(t, root, "cat usr/share/doc/rookery/copyright"), "Apache License")
 }

@@ -23,16 +23,16 @@ const (
 )
 
 var (
-	debian  = os.Getenv("ROOKERY_DEBIAN") // root file system that the tests copy
-	scratch string                        // directory that exists for the whole test run
+	debianRoot = os.Getenv("ROOKERY_DEBIAN") // root file system that the tests copy
+	scratch    string                        // directory that exists for the whole test run
 )
 
 func TestMain(m *testing.M) {
-	if debian == "" {
+	if debianRoot == "" {
 		fmt.Fprintln(os.Stdout, "skipped: run make packages-test")
 		return
 	}
-	err := isolate()
+	err := setUpNetworkNamespace()
 	if err == nil {
 		scratch, err = os.MkdirTemp("", "rookery-packages-")
 	}
@@ -47,7 +47,7 @@ func TestMain(m *testing.M) {
 // setUpNetworkNamespace checks that the network namespace is empty, so that the tests' servers,
 // which use their default addresses, cannot meet other processes. It then brings up the loopback
 // interface.
-func isolate() error {
+func setUpNetworkNamespace() error {
 	if addresses, err := net.InterfaceAddrs(); err != nil || len(addresses) > 0 {
 		return fmt.Errorf("these tests need an empty network namespace, but there are the addresses %v (%w)", addresses, err)
 	}
@@ -85,7 +85,7 @@ func sh(t *testing.T, dir, script string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-func wantIn(t *testing.T, text string, parts ...string) {
+func wantContains(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if !strings.Contains(text, part) {
@@ -113,7 +113,7 @@ func checkout(t *testing.T) (dir, version string) {
 }
 
 // packageFile returns the one file in the checkout's bin/packages that matches pattern.
-func packed(t *testing.T, pattern string) string {
+func packageFile(t *testing.T, pattern string) string {
 	t.Helper()
 	dir, _ := checkout(t)
 	names, err := filepath.Glob(filepath.Join(dir, "bin/packages", pattern))
@@ -127,12 +127,12 @@ func packed(t *testing.T, pattern string) string {
 func newDebian(t *testing.T) string {
 	t.Helper()
 	root := filepath.Join(t.TempDir(), "root")
-	sh(t, "/", `cp -a "$1" "$2"`, debian, root)
+	sh(t, "/", `cp -a "$1" "$2"`, debianRoot, root)
 	return root
 }
 
 // shInRoot is like sh, but runs the script in a chroot.
-func inside(t *testing.T, root, script string, args ...string) string {
+func shInRoot(t *testing.T, root, script string, args ...string) string {
 	t.Helper()
 	return sh(t, "/", `exec chroot "$@"`, append([]string{root, "/usr/bin/env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "bash", "-euc", script, "bash"}, args...)...)
 }

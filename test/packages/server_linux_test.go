@@ -45,16 +45,16 @@ func serve(t *testing.T, cmd *exec.Cmd) (stop func()) {
 }
 
 // apiUser is an HTTP client of the server at localhost:8080.
-type user struct {
+type apiUser struct {
 	url  string
 	http *http.Client
 }
 
-var anybody = user{"http://localhost:8080", &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
+var plainUser = apiUser{"http://localhost:8080", &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
 
 // withTLS returns a client that trusts the server of dataDir. If admin is set, it presents the
 // administrator's certificate, and otherwise none.
-func withTLS(t *testing.T, dataDir string, admin bool) user {
+func withTLS(t *testing.T, dataDir string, admin bool) apiUser {
 	t.Helper()
 	authority, err := os.ReadFile(filepath.Join(dataDir, "certificates/ca.pem"))
 	must(t, err)
@@ -65,11 +65,11 @@ func withTLS(t *testing.T, dataDir string, admin bool) user {
 		must(t, err)
 		settings.Certificates = []tls.Certificate{pair}
 	}
-	return user{"https://localhost:8080", &http.Client{Transport: &http.Transport{TLSClientConfig: settings, DisableKeepAlives: true}}}
+	return apiUser{"https://localhost:8080", &http.Client{Transport: &http.Transport{TLSClientConfig: settings, DisableKeepAlives: true}}}
 }
 
 // want sends a request, checks the response status, and returns the body.
-func (u user) want(t *testing.T, status int, method, path, body string) string {
+func (u apiUser) want(t *testing.T, status int, method, path, body string) string {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, u.url+path, strings.NewReader(body))
 	must(t, err)
@@ -85,7 +85,7 @@ func (u user) want(t *testing.T, status int, method, path, body string) string {
 
 // exercise creates the database Shop, and uses the features that need the most from the operating
 // system: indexes, scripts, time zones, a backup and a compaction.
-func (u user) work(t *testing.T, record string) {
+func (u apiUser) exercise(t *testing.T, record string) {
 	t.Helper()
 	ctx := t.Context()
 	u.want(t, http.StatusCreated, "PUT", "/admin/databases?name=Shop", record)
@@ -106,14 +106,14 @@ func (u user) work(t *testing.T, record string) {
 	_, err = store.Backups().Schedule(ctx, client.BackupSchedule{Backup: client.Backup{Folder: "yearly"}, Name: "yearly", Full: "0 2 1 1 *", TimeZone: "Asia/Tokyo"})
 	must(t, err)
 	wait(store.Compact(ctx, "Shop"))
-	wantIn(t, u.want(t, http.StatusOK, "GET", "/studio/", ""), "<title>")
+	wantContains(t, u.want(t, http.StatusOK, "GET", "/studio/", ""), "<title>")
 	u.want(t, http.StatusOK, "GET", "/admin/debug/memory/stats", "")
 }
 
 // wantShop checks that the data that exercise stored still exists.
-func (u user) wantShop(t *testing.T) {
+func (u apiUser) wantShop(t *testing.T) {
 	t.Helper()
-	wantIn(t, u.want(t, http.StatusOK, "GET", "/databases/Shop/docs?id=orders/1-A", ""), `"Freight"`)
+	wantContains(t, u.want(t, http.StatusOK, "GET", "/databases/Shop/docs?id=orders/1-A", ""), `"Freight"`)
 }
 
 const plainShop, encryptedShop = `{"DatabaseName":"Shop"}`, `{"DatabaseName":"Shop","Encrypted":true}`

@@ -43,7 +43,7 @@ func assignments(t *testing.T, name string) []string {
 func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
 	t.Helper()
 	owner := s.keys["User"][0] + ":" + s.keys["Group"][0]
-	inside(t, s.root, `cd /var/lib; mkdir -p -m "$1" $2; chown "$3" $2`, s.keys["StateDirectoryMode"][0], s.keys["StateDirectory"][0], owner)
+	shInRoot(t, s.root, `cd /var/lib; mkdir -p -m "$1" $2; chown "$3" $2`, s.keys["StateDirectoryMode"][0], s.keys["StateDirectory"][0], owner)
 	// an abstract socket, so it is private to this network namespace
 	manager, err := net.ListenPacket("unixgram", "@rookery-test")
 	must(t, err)
@@ -77,7 +77,7 @@ func systemCalls(t *testing.T, list string) (calls []string) {
 
 func TestUnit_IsValidAndConfined(t *testing.T) {
 	root := t.TempDir()
-	sh(t, root, `dpkg-deb --extract "$1" .; for name in sysinit network-online; do echo '[Unit]' >usr/lib/systemd/system/$name.target; done`, packed(t, "*.deb"))
+	sh(t, root, `dpkg-deb --extract "$1" .; for name in sysinit network-online; do echo '[Unit]' >usr/lib/systemd/system/$name.target; done`, packageFile(t, "*.deb"))
 	if out := sh(t, root, `systemd-analyze verify --man=no --root="$PWD" rookery.service 2>&1`); out != "" {
 		t.Errorf("systemd-analyze verify:\n%s", out)
 	}
@@ -85,15 +85,15 @@ func TestUnit_IsValidAndConfined(t *testing.T) {
 	t.Log(sh(t, root, `systemd-analyze security --offline=true --threshold=15 --root="$PWD" rookery.service | tail -n 1`))
 }
 
-func TestUnit_AllowsAllThatTheServerDoes(t *testing.T) {
+func TestUnit_SandboxAllowsServerSystemCalls(t *testing.T) {
 	root := newDebian(t)
-	install(t, root, packed(t, "*.deb"))
-	inside(t, root, `sed -i 's/^#ROOKERY_Setup_Mode/ROOKERY_Setup_Mode/' /etc/rookery/rookery.env
+	install(t, root, packageFile(t, "*.deb"))
+	shInRoot(t, root, `sed -i 's/^#ROOKERY_Setup_Mode/ROOKERY_Setup_Mode/' /etc/rookery/rookery.env
 		printf '#!/bin/sh\nprintf %%032d 7\n' >/usr/local/bin/master-key; chmod 755 /usr/local/bin/master-key
 		echo ROOKERY_Security_MasterKey_Exec=/usr/local/bin/master-key >>/etc/rookery/rookery.env`)
 	s, trace := readService(t, root, debianUnit), filepath.Join(t.TempDir(), "trace")
 	stop := s.start(t, sh(t, "/", "command -v strace"), "--follow-forks", "--interruptible=never", "--output="+trace)
-	withTLS(t, root+"/var/lib/rookery", true).work(t, encryptedShop)
+	withTLS(t, root+"/var/lib/rookery", true).exercise(t, encryptedShop)
 	stop()
 
 	text, err := os.ReadFile(trace)
@@ -108,14 +108,14 @@ func TestUnit_AllowsAllThatTheServerDoes(t *testing.T) {
 	}
 	used := found(`(?m)^\d+ +(\w+)\(`)
 	t.Logf("%d system calls: %s", len(used), used)
-	wantIn(t, strings.Join(used, " "), "mlock", "execve", "accept4", "fallocate")
+	wantContains(t, strings.Join(used, " "), "mlock", "execve", "accept4", "fallocate")
 	allowed, denied := systemCalls(t, s.keys["SystemCallFilter"][0]), systemCalls(t, strings.TrimPrefix(s.keys["SystemCallFilter"][1], "~"))
 	for _, call := range used {
 		if !slices.Contains(allowed, call) || slices.Contains(denied, call) {
 			t.Errorf("the filter refuses %s", call)
 		}
 	}
-	wantIn(t, s.keys["RestrictAddressFamilies"][0], found(`socket\((AF_\w+)`)...)
+	wantContains(t, s.keys["RestrictAddressFamilies"][0], found(`socket\((AF_\w+)`)...)
 	if writable := found(`(PROT_WRITE\|PROT_EXEC|mprotect\(.*PROT_EXEC)`); writable != nil {
 		t.Errorf("MemoryDenyWriteExecute refuses %s", writable)
 	}

@@ -10,7 +10,7 @@ import (
 
 // recordedResponse is a request to a server on one of the data directories, and the response that a
 // release gave.
-type answer struct {
+type recordedResponse struct {
 	Data   string // "stopped" or "killed"
 	Ask    string // the request, as "METHOD PATH BODY"
 	Status int
@@ -20,7 +20,7 @@ type answer struct {
 // sendRecorded sends a request of the form "METHOD PATH BODY", and returns the status and the
 // comparable part of the response as JSON. There are two pseudo-methods: SUM is a GET whose
 // documents are reduced to a hash, and RUN is a POST of which only the status counts.
-func (s *server) ask(text string) (int, json.RawMessage, error) {
+func (s *server) sendRecorded(text string) (int, json.RawMessage, error) {
 	method, rest, _ := strings.Cut(text, " ")
 	path, body, _ := strings.Cut(rest, " ")
 	verb := method
@@ -45,7 +45,7 @@ func (s *server) ask(text string) (int, json.RawMessage, error) {
 		// these responses contain new change vectors and times
 		return status, json.RawMessage("{}"), nil
 	case method == "SUM":
-		sum, err := sumOf(all)
+		sum, err := hashDocuments(all)
 		return status, sum, err
 	case !isObject && !json.Valid(got):
 		return status, hashed(got), nil
@@ -55,8 +55,8 @@ func (s *server) ask(text string) (int, json.RawMessage, error) {
 
 // hashDocuments returns the number and the hash of the documents in a response. The hash covers all
 // their fields, and the metadata properties that every release has.
-func sumOf(answer object) (json.RawMessage, error) {
-	results, _ := answer.get("Results")
+func hashDocuments(response object) (json.RawMessage, error) {
+	results, _ := response.get("Results")
 	documents, ok := asArray(results)
 	if !ok {
 		return nil, fmt.Errorf("an answer without Results")
@@ -84,15 +84,15 @@ func sumOf(answer object) (json.RawMessage, error) {
 
 // correctedQueries lists substrings of queries that earlier releases answered wrongly: a time
 // series index returned documents instead of its index entries.
-var corrected = []string{"from index 'Users/Steps'"}
+var correctedQueries = []string{"from index 'Users/Steps'"}
 
-func isCorrectedAnswer(a answer) bool {
-	return slices.ContainsFunc(corrected, func(part string) bool { return strings.Contains(a.Ask, part) })
+func isCorrectedResponse(a recordedResponse) bool {
+	return slices.ContainsFunc(correctedQueries, func(part string) bool { return strings.Contains(a.Ask, part) })
 }
 
 // volatileProperties lists the response properties that hold times, rates or sizes, and therefore
 // differ each time the data is opened. They are never removed from documents.
-var passing = strings.Fields(`
+var volatileProperties = strings.Fields(`
 	DurationInMs IndexTimestamp LastQueryTime ResultEtag LastQueryingTime LastIndexingTime MappedPerSecondRate ReducedPerSecondRate
 	SizeOnDisk TempBuffersSizeOnDisk Storage Pager MapAttempts MapSuccesses MapReferenceAttempts MapReferenceSuccesses ReduceAttempts ReduceSuccesses
 	LastProcessedDocumentEtag LastProcessedTombstoneEtag DocumentLag TombstoneLag CountOfTombstones CountOfCompareExchangeTombstones
@@ -101,14 +101,14 @@ var passing = strings.Fields(`
 
 // inlineValueBytesMax is the size up to which a document's field is recorded verbatim. A longer
 // value is recorded as a hash.
-const longest = 1000
+const inlineValueBytesMax = 1000
 
 // normalize returns the part of a response that is recorded. It drops volatile properties, and
 // hashes long fields of documents.
-func keep(raw json.RawMessage) json.RawMessage {
+func normalize(raw json.RawMessage) json.RawMessage {
 	if items, ok := asArray(raw); ok {
 		for i, item := range items {
-			items[i] = keep(item)
+			items[i] = normalize(item)
 		}
 		return arrayText(items)
 	}
@@ -118,15 +118,15 @@ func keep(raw json.RawMessage) json.RawMessage {
 	}
 	if _, ok := all.get("@metadata"); ok {
 		for i, m := range all {
-			if len(m.value) > longest {
+			if len(m.value) > inlineValueBytesMax {
 				all[i].value = hashed(m.value)
 			}
 		}
 		return all.text()
 	}
-	all = slices.DeleteFunc(all, func(m member) bool { return slices.Contains(passing, m.name) })
+	all = slices.DeleteFunc(all, func(m property) bool { return slices.Contains(volatileProperties, m.name) })
 	for i, m := range all {
-		all[i].value = keep(m.value)
+		all[i].value = normalize(m.value)
 	}
 	return all.text()
 }
@@ -134,32 +134,32 @@ func keep(raw json.RawMessage) json.RawMessage {
 // diffResponse describes the first difference between a response and its recording, or returns "".
 // A later release may add properties, except to documents, whose fields are compared byte for byte
 // and in order.
-func differ(where string, want, got json.RawMessage) string {
+func diffResponse(where string, want, got json.RawMessage) string {
 	if isHashed(want) {
 		if !isHashed(got) {
 			got = hashed(got)
 		}
-		return same(where, want, got)
+		return diffBytes(where, want, got)
 	}
 	if wants, ok := asArray(want); ok {
-		return differItems(where, wants, got)
+		return diffArray(where, wants, got)
 	}
 	wants, ok := asObject(want)
 	if !ok {
-		return same(where, want, got)
+		return diffBytes(where, want, got)
 	}
-	now, ok := asObject(got)
+	gotObject, ok := asObject(got)
 	if !ok {
-		return same(where, want, got)
+		return diffBytes(where, want, got)
 	}
 	if _, ok := wants.get("@metadata"); ok {
-		return differDocument(where, wants, now)
+		return diffDocument(where, wants, gotObject)
 	}
 	for _, m := range wants {
-		if slices.Contains(passing, m.name) { // recorded before it was known to be volatile
+		if slices.Contains(volatileProperties, m.name) { // recorded before it was known to be volatile
 			continue
 		}
-		if d := differMember(where, m, now, differ); d != "" {
+		if d := diffProperty(where, m, gotObject, diffResponse); d != "" {
 			return d
 		}
 	}
@@ -168,47 +168,47 @@ func differ(where string, want, got json.RawMessage) string {
 
 // isReplacementIndex reports whether item is a side-by-side index, which a newer version builds
 // while the old index still serves queries.
-func isRebuilt(item json.RawMessage) bool {
+func isReplacementIndex(item json.RawMessage) bool {
 	all, _ := asObject(item)
 	name, _ := all.get("Name")
 	return bytes.HasPrefix(name, []byte(`"ReplacementOf/`))
 }
 
-func differItems(where string, wants []json.RawMessage, got json.RawMessage) string {
-	now, _ := asArray(got)
-	now = slices.DeleteFunc(now, isRebuilt)
-	if len(now) != len(wants) {
-		return fmt.Sprintf("%s: %d items before, %d now", where, len(wants), len(now))
+func diffArray(where string, wants []json.RawMessage, got json.RawMessage) string {
+	items, _ := asArray(got)
+	items = slices.DeleteFunc(items, isReplacementIndex)
+	if len(items) != len(wants) {
+		return fmt.Sprintf("%s: %d items before, %d now", where, len(wants), len(items))
 	}
 	for i := range wants {
-		if d := differ(fmt.Sprintf("%s[%d]", where, i), wants[i], now[i]); d != "" {
+		if d := diffResponse(fmt.Sprintf("%s[%d]", where, i), wants[i], items[i]); d != "" {
 			return d
 		}
 	}
 	return ""
 }
 
-func differDocument(where string, wants, now object) string {
-	if !slices.EqualFunc(wants, now, func(a, b member) bool { return a.name == b.name }) {
-		return same(where, wants.text(), now.text())
+func diffDocument(where string, wants, gotObject object) string {
+	if !slices.EqualFunc(wants, gotObject, func(a, b property) bool { return a.name == b.name }) {
+		return diffBytes(where, wants.text(), gotObject.text())
 	}
 	for _, m := range wants {
-		compare := same
+		compare := diffBytes
 		if m.name == "@metadata" || isHashed(m.value) {
-			compare = differ
+			compare = diffResponse
 		}
-		if d := differMember(where, m, now, compare); d != "" {
+		if d := diffProperty(where, m, gotObject, compare); d != "" {
 			return d
 		}
 	}
 	return ""
 }
 
-func differMember(where string, want member, now object, compare func(where string, want, got json.RawMessage) string) string {
+func diffProperty(where string, want property, gotObject object, compare func(where string, want, got json.RawMessage) string) string {
 	if want.name == "@index-score" { // relevance scores may change between releases
 		return ""
 	}
-	got, ok := now.get(want.name)
+	got, ok := gotObject.get(want.name)
 	// a document without a collection is now returned as it was sent
 	if !ok && want.name == "@collection" && string(want.value) == `"@empty"` {
 		return ""
@@ -219,7 +219,7 @@ func differMember(where string, want member, now object, compare func(where stri
 	return compare(where+"."+want.name, want.value, got)
 }
 
-func same(where string, want, got json.RawMessage) string {
+func diffBytes(where string, want, got json.RawMessage) string {
 	if bytes.Equal(want, got) {
 		return ""
 	}

@@ -26,7 +26,7 @@ var publicPackages = []string{
 }
 
 // apiHeader is the start of the file that writeAPI writes.
-const apiHead = `// Package api uses all that the public packages exported, with its exact type: where something is removed or changed, it does not compile.
+const apiHeader = `// Package api uses all that the public packages exported, with its exact type: where something is removed or changed, it does not compile.
 // It was written when the release was recorded.
 package api
 
@@ -93,11 +93,11 @@ func newAPIWriter() *apiWriter {
 func (w *apiWriter) linef(f string, a ...any) { fmt.Fprintf(&w.body, f+"\n", a...) }
 
 // unnamedResult matches the placeholder that export data uses for a result without a name.
-var unnamed = regexp.MustCompile(`#rv\d+ `)
+var unnamedResult = regexp.MustCompile(`#rv\d+ `)
 
 // name formats a type as code in another package would write it.
 func (w *apiWriter) name(t types.Type) string {
-	return unnamed.ReplaceAllString(types.TypeString(t, func(p *types.Package) string {
+	return unnamedResult.ReplaceAllString(types.TypeString(t, func(p *types.Package) string {
 		if p == w.own {
 			return ""
 		}
@@ -173,7 +173,7 @@ func (w *apiWriter) method(receiver types.Type, m *types.Selection) {
 // source returns the complete, formatted file.
 func (w *apiWriter) source() ([]byte, error) {
 	var text bytes.Buffer
-	text.WriteString(apiHead + "import (\n")
+	text.WriteString(apiHeader + "import (\n")
 	paths := slices.Sorted(maps.Keys(w.imports))
 	for _, path := range paths {
 		if !strings.Contains(path, ".") {

@@ -53,7 +53,7 @@ var backupChanges = [3][]string{{
 }}
 
 // backupReads lists paths, each with the property of its response that a restore must preserve.
-var backupQuestions = [][2]string{
+var backupReads = [][2]string{
 	{"/docs?startsWith=users/", "Results"},
 	{"/revisions?id=users/1", "Results"},
 	{"/revisions?id=users/3", "Results"},
@@ -67,7 +67,7 @@ var backupQuestions = [][2]string{
 }
 
 // instanceProperties lists the properties that differ between a database and its restored copy.
-var ofTheOriginal = []string{"Index", "ChangeVector", "Etag", "SubscriptionId", "RaftCommandIndex", "Disabled", "NodeTag"}
+var instanceProperties = []string{"Index", "ChangeVector", "Etag", "SubscriptionId", "RaftCommandIndex", "Disabled", "NodeTag"}
 
 // RecordBackups writes testdata/backups/NAME.tar.gz, with a backup of each kind made by binary. If
 // binary is empty, it builds one from the checkout.
@@ -175,16 +175,16 @@ func (b *recordedBackup) define(s *server, dir string, continuous bool) error {
 	if b.Key != "" {
 		task["BackupEncryptionSettings"] = map[string]string{"EncryptionMode": "UseProvidedKey", "Key": b.Key}
 	}
-	var made struct{ TaskID int64 }
-	err := s.post("/databases/"+b.Database+"/admin/periodic-backup", task, &made)
-	b.task = made.TaskID
+	var created struct{ TaskID int64 }
+	err := s.post("/databases/"+b.Database+"/admin/periodic-backup", task, &created)
+	b.task = created.TaskID
 	return err
 }
 
 func (b *recordedBackup) run(s *server, full bool) (file string, err error) {
 	var result struct{ LocalBackup struct{ FileName string } }
 	base := "/databases/" + b.Database
-	err = s.operate(base, fmt.Sprintf("%s/admin/backup/database?taskId=%d&isFullBackup=%t", base, b.task, full), nil, &result)
+	err = s.runOperation(base, fmt.Sprintf("%s/admin/backup/database?taskId=%d&isFullBackup=%t", base, b.task, full), nil, &result)
 	return result.LocalBackup.FileName, err
 }
 
@@ -221,9 +221,9 @@ func (s *server) post(path string, body, into any) error {
 
 // runOperation starts an operation, and waits for its result. base is the path of the database, or
 // empty for a server-wide operation.
-func (s *server) operate(base, path string, body, result any) error {
-	var begun struct{ OperationID int64 }
-	if err := s.post(path, body, &begun); err != nil {
+func (s *server) runOperation(base, path string, body, result any) error {
+	var started struct{ OperationID int64 }
+	if err := s.post(path, body, &started); err != nil {
 		return err
 	}
 	var state struct {
@@ -231,7 +231,7 @@ func (s *server) operate(base, path string, body, result any) error {
 		Result json.RawMessage
 	}
 	err := wait(func() bool {
-		return s.read(fmt.Sprint(base, "/operations/state?id=", begun.OperationID), &state) == nil && state.Status != "InProgress"
+		return s.read(fmt.Sprint(base, "/operations/state?id=", started.OperationID), &state) == nil && state.Status != "InProgress"
 	})
 	if err != nil || state.Status != "Completed" {
 		return errors.Join(err, fmt.Errorf("POST %s is %s: %s", path, state.Status, state.Result))
@@ -243,30 +243,30 @@ func (s *server) operate(base, path string, body, result any) error {
 // returned as a string.
 func (s *server) contents(database string) (map[string]json.RawMessage, error) {
 	all := map[string]json.RawMessage{}
-	for _, q := range backupQuestions {
+	for _, q := range backupReads {
 		status, text, err := s.request("GET", "/databases/"+database+q[0], "")
 		if err != nil || status != 200 && status != 404 {
 			return nil, errors.Join(err, fmt.Errorf("GET %s: %d %s", q[0], status, text))
 		}
-		var answer any
+		var response any
 		in := json.NewDecoder(bytes.NewReader(text))
 		switch in.UseNumber(); {
 		case status == 404:
-			answer = "not found"
-		case in.Decode(&answer) != nil:
-			answer = string(text)
+			response = "not found"
+		case in.Decode(&response) != nil:
+			response = string(text)
 		case q[1] != "":
-			members, _ := answer.(map[string]any)
-			answer = members[q[1]]
+			properties, _ := response.(map[string]any)
+			response = properties[q[1]]
 		}
-		list, _ := answer.([]any)
+		list, _ := response.([]any)
 		for _, item := range list {
-			members, _ := item.(map[string]any)
-			for _, name := range ofTheOriginal {
-				delete(members, name)
+			properties, _ := item.(map[string]any)
+			for _, name := range instanceProperties {
+				delete(properties, name)
 			}
 		}
-		if all[q[0]], err = json.Marshal(answer); err != nil {
+		if all[q[0]], err = json.Marshal(response); err != nil {
 			return nil, err
 		}
 	}

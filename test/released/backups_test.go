@@ -29,11 +29,11 @@ func TestReleased_DataOfBackupsIsRestored(t *testing.T) {
 					if b.Key != "" {
 						request["BackupEncryptionSettings"] = map[string]string{"Key": b.Key}
 					}
-					must(t, s.operate("", "/admin/restore/database", request, new(any)))
+					must(t, s.runOperation("", "/admin/restore/database", request, new(any)))
 					got, err := s.contents(name)
 					must(t, err)
 					for path := range want {
-						if why := differ(path, want[path], got[path]); why != "" {
+						if why := diffResponse(path, want[path], got[path]); why != "" {
 							t.Errorf("%s, restored up to %q: %s", b.Folder, point, why)
 						}
 					}

@@ -23,7 +23,7 @@ type call struct {
 const stopCall = "stop"
 
 // shellPrelude defines shell functions, so that calls can be written as users type them.
-const aroundCalls = `curl() { command curl -s -m 60 --noproxy '*' -w '\n%{http_code}' "$@"; }
+const shellPrelude = `curl() { command curl -s -m 60 --noproxy '*' -w '\n%{http_code}' "$@"; }
 rookery() { "$ROOKERY" "$@"; }
 `
 
@@ -44,13 +44,13 @@ func runCalls(binary, dir string, calls []string, done func(call)) error {
 			done(call{Call: text, Answer: json.RawMessage("{}")})
 			continue
 		}
-		shell := exec.Command("sh", "-c", aroundCalls+text)
+		shell := exec.Command("sh", "-c", shellPrelude+text)
 		shell.Env = append(os.Environ(), "U="+s.url, "D="+dir, "ROOKERY="+binary)
 		out, err := shell.Output()
 		if shell.ProcessState == nil {
 			return err
 		}
-		one, err := outcome(text, shell.ProcessState.ExitCode(), strings.TrimRight(string(out), "\n"))
+		one, err := parseOutcome(text, shell.ProcessState.ExitCode(), strings.TrimRight(string(out), "\n"))
 		if err != nil {
 			return err
 		}
@@ -60,13 +60,13 @@ func runCalls(binary, dir string, calls []string, done func(call)) error {
 }
 
 // parseOutcome converts the output of the shell into a call.
-func outcome(text string, exitCode int, printed string) (call, error) {
+func parseOutcome(text string, exitCode int, printed string) (call, error) {
 	if !strings.HasPrefix(text, "curl ") {
-		answer := form(json.RawMessage(printed), formDepth)
-		if string(answer) == textForm {
-			answer = json.RawMessage(quote(printed)) // scripts may parse this output
+		shape := shapeOf(json.RawMessage(printed), shapeDepthMax)
+		if string(shape) == textShape {
+			shape = json.RawMessage(quote(printed)) // scripts may parse this output
 		}
-		return call{text, exitCode, answer}, nil
+		return call{text, exitCode, shape}, nil
 	}
 	end := strings.LastIndex(printed, "\n")
 	status, err := strconv.Atoi(printed[end+1:])
@@ -74,13 +74,13 @@ func outcome(text string, exitCode int, printed string) (call, error) {
 		return call{}, fmt.Errorf("%s: no status in %.200q", text, printed)
 	}
 	body := json.RawMessage(strings.TrimSpace(printed[:end]))
-	answer := form(body, formDepth)
-	if len(answer) > formBytes { // for the description of all routes, keep only paths and methods
-		answer = form(body, 3)
-	} else if momentary.MatchString(text) {
-		answer = form(body, 2)
+	shape := shapeOf(body, shapeDepthMax)
+	if len(shape) > shapeBytesMax { // for the description of all routes, keep only paths and methods
+		shape = shapeOf(body, 3)
+	} else if volatileRoute.MatchString(text) {
+		shape = shapeOf(body, 2)
 	}
-	return call{text, status, answer}, nil
+	return call{text, status, shape}, nil
 }
 
 // isCorrected reports whether a changed status is an intended fix. An unknown route now gives 400,
@@ -90,34 +90,34 @@ func isCorrected(want, got call) bool {
 }
 
 const (
-	formDepth = 6    // nesting depth of a shape
-	formBytes = 5000 // a larger shape is recorded with less depth
-	textForm  = `"text"`
+	shapeDepthMax = 6    // nesting depth of a shape
+	shapeBytesMax = 5000 // a larger shape is recorded with less depth
+	textShape     = `"text"`
 )
 
 var (
-	number = regexp.MustCompile(`^-?[0-9]`)
+	numberStart = regexp.MustCompile(`^-?[0-9]`)
 	// The responses of these routes depend on what the server is doing, so only their top levels
 	// are recorded.
-	momentary = regexp.MustCompile(`/debug/|/admin/stats|/operations`)
-	class     = regexp.MustCompile(`^"[\w.]+Exception"$`)
+	volatileRoute  = regexp.MustCompile(`/debug/|/admin/stats|/operations`)
+	exceptionClass = regexp.MustCompile(`^"[\w.]+Exception"$`)
 )
 
 // shapeOf returns the shape of a response: its properties with their JSON types, down to depth. The
 // first item of an array represents all of them.
-func form(raw json.RawMessage, depth int) json.RawMessage {
+func shapeOf(raw json.RawMessage, depth int) json.RawMessage {
 	if len(raw) == 0 {
 		return json.RawMessage("{}")
 	}
 	if !json.Valid(raw) {
-		return json.RawMessage(textForm)
+		return json.RawMessage(textShape)
 	}
 	if all, ok := asObject(raw); ok {
 		if depth == 0 {
 			return json.RawMessage("{}")
 		}
 		for i, m := range all {
-			all[i].value = form(m.value, depth-1)
+			all[i].value = shapeOf(m.value, depth-1)
 		}
 		return all.text()
 	}
@@ -125,14 +125,14 @@ func form(raw json.RawMessage, depth int) json.RawMessage {
 		if depth == 0 || len(items) == 0 {
 			return json.RawMessage("[]")
 		}
-		return arrayText([]json.RawMessage{form(items[0], depth-1)})
+		return arrayText([]json.RawMessage{shapeOf(items[0], depth-1)})
 	}
 	switch {
-	case class.Match(raw):
+	case exceptionClass.Match(raw):
 		return raw // programs distinguish errors by their class
 	case raw[0] == '"':
 		return json.RawMessage(`"string"`)
-	case number.Match(raw):
+	case numberStart.Match(raw):
 		return json.RawMessage(`"number"`)
 	case raw[0] == 'n':
 		return json.RawMessage("null")
@@ -142,30 +142,30 @@ func form(raw json.RawMessage, depth int) json.RawMessage {
 
 // diffShape describes the first property that is missing from got or has another type, or returns
 // "". A value that was null or an empty array may now have content.
-func lost(where string, want, got json.RawMessage) string {
+func diffShape(where string, want, got json.RawMessage) string {
 	if string(want) == "null" || string(want) == "[]" && len(got) > 0 && got[0] == '[' {
 		return ""
 	}
 	if wants, ok := asObject(want); ok {
-		now, ok := asObject(got)
+		gotShape, ok := asObject(got)
 		if !ok {
-			return same(where, want, got)
+			return diffBytes(where, want, got)
 		}
 		for _, m := range wants {
-			if l := differMember(where, m, now, lost); l != "" {
+			if l := diffProperty(where, m, gotShape, diffShape); l != "" {
 				return l
 			}
 		}
 		return ""
 	}
 	if wants, ok := asArray(want); ok && len(wants) > 0 {
-		if now, _ := asArray(got); len(now) > 0 {
-			return lost(where+"[]", wants[0], now[0])
+		if gotShape, _ := asArray(got); len(gotShape) > 0 {
+			return diffShape(where+"[]", wants[0], gotShape[0])
 		}
 	}
 	// clients use only the last part of the class name
-	if class.Match(want) && class.Match(got) && path.Ext(string(want)) == path.Ext(string(got)) {
+	if exceptionClass.Match(want) && exceptionClass.Match(got) && path.Ext(string(want)) == path.Ext(string(got)) {
 		return ""
 	}
-	return same(where, want, got)
+	return diffBytes(where, want, got)
 }

@@ -8,7 +8,7 @@ import (
 
 // diffChecker returns a function that tests a comparison. Its argument want is a substring of the
 // expected difference, or empty if there should be none.
-func compared(t *testing.T, compare func(where string, want, got json.RawMessage) string) func(before, now, want string) {
+func diffChecker(t *testing.T, compare func(where string, want, got json.RawMessage) string) func(before, now, want string) {
 	t.Helper()
 	return func(before, now, want string) {
 		t.Helper()
@@ -19,8 +19,8 @@ func compared(t *testing.T, compare func(where string, want, got json.RawMessage
 	}
 }
 
-func TestDiffer_FindsWhatChanged(t *testing.T) {
-	f := compared(t, differ)
+func TestDiffResponse_FindsChanges(t *testing.T) {
+	f := diffChecker(t, diffResponse)
 	f(`{"A":1}`, `{"New":2,"A":1}`, "")
 	f(`{"A":1.50}`, `{"A":1.5}`, ".A: 1.50 before, 1.5 now")
 	f(`{"A":{"B":1}}`, `{"A":{}}`, ".A.B is gone")
@@ -37,14 +37,14 @@ func TestDiffer_FindsWhatChanged(t *testing.T) {
 	f(`{"@metadata":{"@collection":"@empty","@id":"a"}}`, `{"@metadata":{"@id":"a"}}`, "")
 	f(`{"@metadata":{"@collection":"Users"}}`, `{"@metadata":{}}`, ".@collection is gone")
 	// Long values are hashed.
-	long := `"` + strings.Repeat("x", longest) + `"`
+	long := `"` + strings.Repeat("x", inlineValueBytesMax) + `"`
 	document := `{"A":` + long + `,"@metadata":{}}`
-	f(string(keep(json.RawMessage(document))), document, "")
-	f(string(keep(json.RawMessage(document))), strings.Replace(document, "x", "y", 1), ".A")
+	f(string(normalize(json.RawMessage(document))), document, "")
+	f(string(normalize(json.RawMessage(document))), strings.Replace(document, "x", "y", 1), ".A")
 }
 
-func TestLost_FindsWhatProgramsMiss(t *testing.T) {
-	f := compared(t, lost)
+func TestDiffShape_FindsIncompatibleChanges(t *testing.T) {
+	f := diffChecker(t, diffShape)
 	f(`{"A":"string"}`, `{"A":"string","New":"number"}`, "")
 	f(`{"A":"string"}`, `{"B":"string"}`, ".A is gone")
 	f(`{"A":"string"}`, `{"A":"number"}`, ".A")

@@ -10,18 +10,18 @@ import (
 
 // The data of every release opens, gives the same responses as before, can be modified, and passes
 // rookery check afterwards.
-func TestReleased_DataOpensWhole(t *testing.T) {
+func TestReleased_DataOpensIntact(t *testing.T) {
 	binary := underTest(t)
 	for _, folder := range releases(t) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
-			all, err := readRecords[answer](filepath.Join(folder, "answers.ndjson"))
+			all, err := readRecords[recordedResponse](filepath.Join(folder, "answers.ndjson"))
 			must(t, err)
 			dir := t.TempDir()
 			must(t, unpack(filepath.Join(folder, "data.tar.gz"), dir))
 			for _, data := range []string{"stopped", "killed"} {
 				t.Run(data, func(t *testing.T) {
-					wants := slices.DeleteFunc(slices.Clone(all), func(a answer) bool { return a.Data != data })
-					compareAnswers(t, binary, filepath.Join(dir, data), wants)
+					wants := slices.DeleteFunc(slices.Clone(all), func(a recordedResponse) bool { return a.Data != data })
+					compareResponses(t, binary, filepath.Join(dir, data), wants)
 				})
 			}
 		})
@@ -34,20 +34,20 @@ const differencesMax = 10
 
 // compareResponses opens a data directory, repeats the recorded requests, and compares the
 // responses.
-func compareAnswers(t *testing.T, binary, dir string, wants []answer) {
+func compareResponses(t *testing.T, binary, dir string, wants []recordedResponse) {
 	t.Helper()
 	s, err := start(binary, dir)
 	must(t, err)
 	defer s.kill()
 	different := 0
 	for i, want := range wants {
-		status, got, err := s.ask(want.Ask)
+		status, got, err := s.sendRecorded(want.Ask)
 		must(t, err)
-		d := differ("", want.Answer, got)
+		d := diffResponse("", want.Answer, got)
 		if status != want.Status {
 			d = fmt.Sprintf("status %d before, %d now: %.300s", want.Status, status, got)
 		}
-		if d == "" || status == want.Status && isCorrectedAnswer(want) {
+		if d == "" || status == want.Status && isCorrectedResponse(want) {
 			continue
 		}
 		t.Errorf("%.300s\n\t%s", want.Ask, d)
@@ -69,10 +69,10 @@ func compareAnswers(t *testing.T, binary, dir string, wants []answer) {
 // A change to a format must come with a recording in that format, so that the next change is tested
 // against it.
 func TestReleased_DataOfEachFormatIsRecorded(t *testing.T) {
-	now, err := listFormats("../../internal")
+	current, err := listFormats("../../internal")
 	must(t, err)
-	if len(now) < 10 {
-		t.Fatalf("found only %q: where are the formats?", now)
+	if len(current) < 10 {
+		t.Fatalf("found only %q: where are the formats?", current)
 	}
 	var recorded []string
 	for _, folder := range releases(t) {
@@ -80,7 +80,7 @@ func TestReleased_DataOfEachFormatIsRecorded(t *testing.T) {
 		must(t, err)
 		recorded = append(recorded, lines...)
 	}
-	for _, line := range unrecorded(now, recorded) {
+	for _, line := range unrecorded(current, recorded) {
 		t.Errorf("no recorded release has data of this format: %s\n"+
 			"Record one, and commit it: go run ./test/released/record NAME\n"+
 			"If only the constant or its package got another name, change the name in test/released/testdata/*/formats.txt instead.", line)

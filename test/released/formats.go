@@ -40,7 +40,7 @@ func formatsIn(pkg string, constants *ast.GenDecl) (lines []string) {
 	for _, spec := range constants.Specs {
 		named := spec.(*ast.ValueSpec)
 		for i, value := range named.Values {
-			if literal, ok := value.(*ast.BasicLit); ok && saysFormat(named.Names[i].Name, literal.Kind) {
+			if literal, ok := value.(*ast.BasicLit); ok && isFormatConstant(named.Names[i].Name, literal.Kind) {
 				lines = append(lines, fmt.Sprintf("%s.%s %s", pkg, named.Names[i].Name, literal.Value))
 			}
 		}
@@ -50,20 +50,20 @@ func formatsIn(pkg string, constants *ast.GenDecl) (lines []string) {
 
 // isFormatConstant reports whether a constant identifies a format. An offset such as "offVersion"
 // does not, nor does the product's version string.
-func saysFormat(name string, kind token.Token) bool {
+func isFormatConstant(name string, kind token.Token) bool {
 	name = strings.ToLower(name)
 	return !strings.HasPrefix(name, "off") && (strings.HasSuffix(name, "magic") || strings.HasSuffix(name, "version") && kind == token.INT)
 }
 
 // unrecorded returns the lines of current for which no release has recorded data. A new name is
 // allowed at its first version.
-func unrecorded(now, recorded []string) (lines []string) {
+func unrecorded(current, recorded []string) (lines []string) {
 	known := map[string]bool{}
 	for _, line := range recorded {
 		name, _, _ := strings.Cut(line, " ")
 		known[name] = true
 	}
-	for _, line := range now {
+	for _, line := range current {
 		name, value, _ := strings.Cut(line, " ")
 		first := !known[name] && (value == "1" || strings.HasSuffix(strings.ToLower(name), "magic"))
 		if !first && !slices.Contains(recorded, line) {

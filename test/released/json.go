@@ -12,9 +12,9 @@ import (
 
 // object is a JSON object that preserves the order of its properties, and their values byte for
 // byte.
-type object []member
+type object []property
 
-type member struct {
+type property struct {
 	name  string
 	value json.RawMessage
 }
@@ -31,7 +31,7 @@ func asObject(raw json.RawMessage) (object, bool) {
 		if err != nil {
 			return nil, false
 		}
-		m := member{name: name.(string)}
+		m := property{name: name.(string)}
 		if decoder.Decode(&m.value) != nil {
 			return nil, false
 		}
@@ -47,7 +47,7 @@ func asArray(raw json.RawMessage) (items []json.RawMessage, ok bool) {
 
 // get returns the value of a property, and whether it exists.
 func (o object) get(name string) (json.RawMessage, bool) {
-	i := slices.IndexFunc(o, func(m member) bool { return m.name == name })
+	i := slices.IndexFunc(o, func(m property) bool { return m.name == name })
 	if i < 0 {
 		return nil, false
 	}

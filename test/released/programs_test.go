@@ -21,7 +21,7 @@ func need(t *testing.T, programs ...string) {
 }
 
 // The calls that users of a release would type still work.
-func TestReleased_CallsAnswerAsBefore(t *testing.T) {
+func TestReleased_CallsRespondAsBefore(t *testing.T) {
 	need(t, "sh", "curl")
 	binary := underTest(t)
 	for _, folder := range releases(t) {
@@ -38,7 +38,7 @@ func TestReleased_CallsAnswerAsBefore(t *testing.T) {
 				done++
 				if got.Status != want.Status && !isCorrected(want, got) {
 					t.Errorf("%s\n\tstatus %d before, %d now", want.Call, want.Status, got.Status)
-				} else if l := lost("", want.Answer, got.Answer); l != "" {
+				} else if l := diffShape("", want.Answer, got.Answer); l != "" {
 					t.Errorf("%s\n\t%s", want.Call, l)
 				}
 			})
@@ -69,7 +69,7 @@ func sampleOf(kind string) []string {
 
 // Each command is run with each of its flags, followed by --help, so that the flags are parsed but
 // nothing is done.
-func TestReleased_CommandsTakeTheirFlags(t *testing.T) {
+func TestReleased_CommandsAcceptTheirFlags(t *testing.T) {
 	binary := underTest(t)
 	for _, folder := range releases(t) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
@@ -142,7 +142,7 @@ func TestReleased_GoPackagesExportTheSame(t *testing.T) {
 
 // runWithServer runs a command in dir while a new server is running. ROOKERY_URL holds the server's
 // address.
-func runBeside(t *testing.T, dir, name string, args ...string) {
+func runWithServer(t *testing.T, dir, name string, args ...string) {
 	t.Helper()
 	s, err := start(underTest(t), t.TempDir())
 	must(t, err)
@@ -156,7 +156,7 @@ func runBeside(t *testing.T, dir, name string, args ...string) {
 }
 
 func TestReleased_GoProgramWorks(t *testing.T) {
-	runBeside(t, ".", "go", "test", "-count=1", "./testdata/program")
+	runWithServer(t, ".", "go", "test", "-count=1", "./testdata/program")
 }
 
 func TestReleased_NodeProgramWorks(t *testing.T) {
@@ -169,7 +169,7 @@ func TestReleased_NodeProgramWorks(t *testing.T) {
 			if _, err := os.Stat(filepath.Join(clients, "node_modules", client)); err != nil {
 				t.Skip("the client is not installed: run npm ci in test/e2e")
 			}
-			runBeside(t, clients, "node", program, client)
+			runWithServer(t, clients, "node", program, client)
 		})
 	}
 }

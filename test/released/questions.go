@@ -23,7 +23,7 @@ func readQueries(testdata string) ([]query, error) {
 func (q query) body() string { return `{"Query":` + quote(q.text) + `,"WaitForNonStaleResults":true}` }
 
 // databasePaths lists the paths that are read from every database, relative to /databases/NAME.
-var ofDatabase = []string{
+var databasePaths = []string{
 	"/stats/detailed", "/collections/stats", "/admin/record", "/configuration/client", "/revisions/config",
 	"/revisions/conflicts/config", "/expiration/config", "/refresh/config", "/documents-compression/config", "/timeseries/config",
 	"/analyzers", "/sorters", "/debug/identities", "/cmpxchg?startsWith=", "/revisions/bin?pageSize=1000", "/indexes?pageSize=100",
@@ -32,7 +32,7 @@ var ofDatabase = []string{
 
 // followUpRequests lists the final requests to each database, in order. They show that the data can
 // be modified as well as read.
-var afterwards = map[string][]string{
+var followUpRequests = map[string][]string{
 	"Shop": {
 		"POST /databases/Shop/identity/next?name=invoices",
 		"GET /databases/Shop/hilo/next?tag=customers",
@@ -62,7 +62,7 @@ var afterwards = map[string][]string{
 
 // listRequests inspects the data of a server, and returns requests that cover everything in each of
 // its databases.
-func questions(s *server, queries []query) ([]string, error) {
+func listRequests(s *server, queries []query) ([]string, error) {
 	all := []string{"GET /databases", "GET /admin/analyzers", "GET /admin/sorters"}
 	var list struct{ Databases []struct{ Name string } }
 	if err := s.read("/databases", &list); err != nil {
@@ -70,18 +70,18 @@ func questions(s *server, queries []query) ([]string, error) {
 	}
 	for _, d := range list.Databases {
 		if d.Name != "Closed" {
-			more, err := ofOne(s, d.Name, queries)
+			more, err := databaseRequests(s, d.Name, queries)
 			if err != nil {
 				return nil, err
 			}
 			all = append(all, more...)
 		}
-		all = append(all, afterwards[d.Name]...)
+		all = append(all, followUpRequests[d.Name]...)
 	}
 	return all, nil
 }
 
-func ofOne(s *server, database string, queries []query) ([]string, error) {
+func databaseRequests(s *server, database string, queries []query) ([]string, error) {
 	base := "/databases/" + database
 	var all []string
 	for _, q := range queries { // queries come first, because they wait for the indexes
@@ -89,10 +89,10 @@ func ofOne(s *server, database string, queries []query) ([]string, error) {
 			all = append(all, "POST "+base+"/queries "+q.body())
 		}
 	}
-	for _, path := range ofDatabase {
+	for _, path := range databasePaths {
 		all = append(all, "GET "+base+path)
 	}
-	documents, err := ofDocuments(s, database)
+	documents, err := requestsForDocuments(s, database)
 	return append(all, documents...), err
 }
 
@@ -107,11 +107,11 @@ type metadata struct {
 
 // sampledDocuments is the number of documents in a large collection that are requested
 // individually. A hash covers the rest.
-const someDocuments = 8
+const sampledDocuments = 8
 
 // requestsForDocuments returns the requests for the documents of a database, and for their
 // extensions.
-func ofDocuments(s *server, database string) ([]string, error) {
+func requestsForDocuments(s *server, database string) ([]string, error) {
 	base := "/databases/" + database
 	everything := base + "/docs?startsWith=&pageSize=100000"
 	var found struct {
@@ -127,8 +127,8 @@ func ofDocuments(s *server, database string) ([]string, error) {
 	for _, document := range found.Results {
 		m := document.Metadata
 		count[m.Collection]++
-		if count[m.Collection] <= someDocuments || database == "Shop" && m.Collection != "Orders" {
-			all = append(all, ofDocument(base, m)...)
+		if count[m.Collection] <= sampledDocuments || database == "Shop" && m.Collection != "Orders" {
+			all = append(all, requestsForDocument(base, m)...)
 		}
 	}
 	if database == "Shop" { // the remains of deleted documents
@@ -137,7 +137,7 @@ func ofDocuments(s *server, database string) ([]string, error) {
 	return all, nil
 }
 
-func ofDocument(base string, m metadata) []string {
+func requestsForDocument(base string, m metadata) []string {
 	id := url.QueryEscape(m.ID)
 	all := []string{"GET " + base + "/docs?id=" + id}
 	flags := strings.Split(m.Flags, ", ")

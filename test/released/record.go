@@ -42,7 +42,7 @@ func Record(root, name string, progress io.Writer) (err error) {
 		{"Go packages", r.api},
 		{"calls", r.calls},
 		{"data", r.data},
-		{"answers", r.answers},
+		{"answers", r.responses},
 	} {
 		fmt.Fprintln(progress, step.what)
 		if err := step.do(); err != nil {
@@ -125,7 +125,7 @@ func (r *recorder) data() error {
 }
 
 // responses opens the data as later releases will, sends all requests, and records the responses.
-func (r *recorder) answers() error {
+func (r *recorder) responses() error {
 	read := filepath.Join(r.temporary, "read")
 	if err := unpack(filepath.Join(r.folder, "data.tar.gz"), read); err != nil {
 		return err
@@ -134,9 +134,9 @@ func (r *recorder) answers() error {
 	if err != nil {
 		return err
 	}
-	var all []answer
+	var all []recordedResponse
 	for _, data := range []string{"stopped", "killed"} {
-		some, err := askAll(r.binary, filepath.Join(read, data), data, queries)
+		some, err := recordResponses(r.binary, filepath.Join(read, data), data, queries)
 		if err != nil {
 			return err
 		}
@@ -145,22 +145,22 @@ func (r *recorder) answers() error {
 	return writeRecords(filepath.Join(r.folder, "answers.ndjson"), all)
 }
 
-func askAll(binary, dir, data string, queries []query) (all []answer, err error) {
+func recordResponses(binary, dir, data string, queries []query) (all []recordedResponse, err error) {
 	s, err := start(binary, dir)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, s.stop()) }()
-	asks, err := questions(s, queries)
+	requests, err := listRequests(s, queries)
 	if err != nil {
 		return nil, err
 	}
-	for _, text := range asks {
-		status, got, err := s.ask(text)
+	for _, text := range requests {
+		status, got, err := s.sendRecorded(text)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", text, err)
 		}
-		all = append(all, answer{Data: data, Ask: text, Status: status, Answer: keep(got)})
+		all = append(all, recordedResponse{Data: data, Ask: text, Status: status, Answer: normalize(got)})
 	}
 	return all, nil
 }

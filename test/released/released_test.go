@@ -11,24 +11,24 @@ import (
 const testdata = "testdata"
 
 // buildDir is the directory in which the binary is built if ROOKERY_BIN is not set.
-var built string
+var buildDir string
 
 // binary returns the path of the program under test, building it on first use if necessary.
 var binary = sync.OnceValues(func() (string, error) {
 	if named := os.Getenv("ROOKERY_BIN"); named != "" {
 		return filepath.Abs(named)
 	}
-	return build(built)
+	return build(buildDir)
 })
 
 func TestMain(m *testing.M) {
 	var err error
-	if built, err = os.MkdirTemp("", "rookery-released-"); err != nil {
+	if buildDir, err = os.MkdirTemp("", "rookery-released-"); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 	code := m.Run()
-	os.RemoveAll(built)
+	os.RemoveAll(buildDir)
 	os.Exit(code)
 }
 

@@ -16,31 +16,31 @@ import (
 
 const (
 	// far longer than a start, a stop or a rollup takes, even while other tests run
-	patience   = time.Minute
-	askedAgain = 100 * time.Millisecond // between two checks for a background event
+	waitTimeout  = time.Minute
+	pollInterval = 100 * time.Millisecond // between two checks for a background event
 )
 
 // encryptionArgs allows encrypted databases without TLS, and on machines where memory cannot be
 // locked.
-var encrypted = []string{"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"}
+var encryptionArgs = []string{"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"}
 
 // server is a running process of the binary under test. It listens on 127.0.0.1.
 type server struct {
 	url    string
 	cmd    *exec.Cmd
 	output bytes.Buffer  // the server's log; read it only after the process has exited
-	ended  chan struct{} // closed when the process has exited
+	exited chan struct{} // closed when the process has exited
 }
 
 // start starts a server on dir, on a free port. The server exits with this process at the latest.
 func start(binary, dir string) (*server, error) {
 	own := []string{"serve", "--ServerUrl=http://127.0.0.1:0", "--DataDir=" + dir, fmt.Sprintf("--Testing.ParentProcessId=%d", os.Getpid())}
-	return serve(exec.Command(binary, append(own, encrypted...)...))
+	return serve(exec.Command(binary, append(own, encryptionArgs...)...))
 }
 
 // serve runs a command that starts a server, and waits until the server prints its address.
 func serve(cmd *exec.Cmd) (*server, error) {
-	s := &server{cmd: cmd, ended: make(chan struct{})}
+	s := &server{cmd: cmd, exited: make(chan struct{})}
 	cmd.Stderr = &s.output
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -57,14 +57,14 @@ func serve(cmd *exec.Cmd) (*server, error) {
 			}
 		}
 		_ = cmd.Wait() // the result is in ProcessState
-		close(s.ended)
+		close(s.exited)
 	}()
 	select {
 	case s.url = <-address:
 		return s, nil
-	case <-s.ended:
+	case <-s.exited:
 		return nil, fmt.Errorf("the server ended before it said its address (%v):\n%s", s.cmd.ProcessState, s.output.String())
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		s.kill()
 		return nil, fmt.Errorf("the server does not say its address:\n%s", s.output.String())
 	}
@@ -76,12 +76,12 @@ func (s *server) stop() error {
 		return err
 	}
 	select {
-	case <-s.ended:
+	case <-s.exited:
 		if !s.cmd.ProcessState.Success() {
 			return fmt.Errorf("the server, asked to stop, ended with %v:\n%s", s.cmd.ProcessState, s.output.String())
 		}
 		return nil
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		s.kill()
 		return fmt.Errorf("the server does not stop:\n%s", s.output.String())
 	}
@@ -90,13 +90,13 @@ func (s *server) stop() error {
 // kill kills the server, as in a crash.
 func (s *server) kill() {
 	_ = s.cmd.Process.Kill()
-	<-s.ended
+	<-s.exited
 }
 
 // request sends a request and reads the whole response. It does not treat an error status as an
 // error.
-func (s *server) request(method, path, body string) (status int, answer []byte, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+func (s *server) request(method, path, body string) (status int, respBody []byte, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, s.url+path, strings.NewReader(body))
 	if err != nil {
@@ -107,58 +107,58 @@ func (s *server) request(method, path, body string) (status int, answer []byte, 
 		return 0, nil, err
 	}
 	defer response.Body.Close()
-	answer, err = io.ReadAll(response.Body)
-	return response.StatusCode, answer, err
+	respBody, err = io.ReadAll(response.Body)
+	return response.StatusCode, respBody, err
 }
 
 // must is like request, but returns an error unless the status is 2xx.
 func (s *server) must(method, path, body string) ([]byte, error) {
-	status, answer, err := s.request(method, path, body)
+	status, respBody, err := s.request(method, path, body)
 	if err == nil && status/100 != 2 {
-		err = fmt.Errorf("status %d: %.600s", status, answer)
+		err = fmt.Errorf("status %d: %.600s", status, respBody)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", method, path, err)
 	}
-	return answer, nil
+	return respBody, nil
 }
 
 // read sends a GET and decodes the response.
 func (s *server) read(path string, into any) error {
-	answer, err := s.must("GET", path, "")
+	respBody, err := s.must("GET", path, "")
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(answer, into)
+	return json.Unmarshal(respBody, into)
 }
 
 // awaitResponse polls path until the response contains all of texts.
-func (s *server) until(path string, texts ...string) error {
-	var answer []byte
+func (s *server) awaitResponse(path string, texts ...string) error {
+	var respBody []byte
 	err := wait(func() bool {
-		_, answer, _ = s.request("GET", path, "")
+		_, respBody, _ = s.request("GET", path, "")
 		for _, text := range texts {
-			if !bytes.Contains(answer, []byte(text)) {
+			if !bytes.Contains(respBody, []byte(text)) {
 				return false
 			}
 		}
 		return true
 	})
 	if err != nil {
-		return fmt.Errorf("GET %s: want %q, last answer %.600s: %w", path, texts, answer, err)
+		return fmt.Errorf("GET %s: want %q, last answer %.600s: %w", path, texts, respBody, err)
 	}
 	return nil
 }
 
 // wait polls done until it returns true. It returns an error after waitTimeout.
 func wait(done func() bool) error {
-	again := time.NewTicker(askedAgain)
-	defer again.Stop()
-	for late := time.After(patience); !done(); {
+	ticker := time.NewTicker(pollInterval)
+	defer ticker.Stop()
+	for timeout := time.After(waitTimeout); !done(); {
 		select {
-		case <-again.C:
-		case <-late:
-			return fmt.Errorf("not within %v", patience)
+		case <-ticker.C:
+		case <-timeout:
+			return fmt.Errorf("not within %v", waitTimeout)
 		}
 	}
 	return nil

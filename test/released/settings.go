@@ -9,7 +9,7 @@ import (
 
 // setting is a line of settings.txt, such as "acts KEY=VALUE". That file describes the format.
 type setting struct {
-	how, key, value string
+	kind, key, value string
 }
 
 func readSettings(file string) ([]setting, error) {
@@ -17,22 +17,22 @@ func readSettings(file string) ([]setting, error) {
 	all := make([]setting, len(lines))
 	for i, line := range lines {
 		s := &all[i]
-		s.how, line, _ = strings.Cut(line, " ")
+		s.kind, line, _ = strings.Cut(line, " ")
 		s.key, s.value, _ = strings.Cut(line, "=")
 	}
 	return all, err
 }
 
 // effectiveSetting is a setting as the server reports it.
-type told struct {
+type effectiveSetting struct {
 	Key, Value, Source, Default string
 	Acts                        bool
 }
 
-func tellSettings(s *server) ([]told, error) {
-	var answer struct{ Settings []told }
-	err := s.read("/admin/configuration/settings", &answer)
-	return answer.Settings, err
+func fetchSettings(s *server) ([]effectiveSetting, error) {
+	var response struct{ Settings []effectiveSetting }
+	err := s.read("/admin/configuration/settings", &response)
+	return response.Settings, err
 }
 
 // missingSettings returns an error that lists the settings of the binary that settings.txt does not
@@ -43,7 +43,7 @@ func missingSettings(binary, testdata, dir string) error {
 		return err
 	}
 	defer s.kill()
-	known, err := tellSettings(s)
+	known, err := fetchSettings(s)
 	if err != nil {
 		return err
 	}

@@ -15,9 +15,9 @@ import (
 
 // settingSources lists the ways to pass settings. Each has the source name that the server reports,
 // and a function that turns settings into environment variables and arguments.
-var ways = []struct {
+var settingSources = []struct {
 	name, source string
-	give         func(t *testing.T, all []setting, dir string) (env, args []string)
+	pass         func(t *testing.T, all []setting, dir string) (env, args []string)
 }{
 	{"file", "File", func(t *testing.T, all []setting, dir string) (env, args []string) {
 		t.Helper()
@@ -59,15 +59,15 @@ var ways = []struct {
 
 // A server starts with all settings of a release, passed in each of the supported ways, and reports
 // the values that it received.
-func TestReleased_SettingsAreTaken(t *testing.T) {
+func TestReleased_SettingsAreAccepted(t *testing.T) {
 	binary := underTest(t)
 	for _, folder := range releases(t) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			all, err := readSettings(filepath.Join(folder, "settings.txt"))
 			must(t, err)
-			isAlone := func(s setting) bool { return s.how == "alone" }
+			isAlone := func(s setting) bool { return s.kind == "alone" }
 			together := slices.DeleteFunc(slices.Clone(all), isAlone)
-			for i, way := range ways {
+			for i, way := range settingSources {
 				t.Run(way.name, func(t *testing.T) {
 					checkSettings(t, binary, i, together)
 				})
@@ -88,7 +88,7 @@ func TestReleased_SettingsAreTaken(t *testing.T) {
 }
 
 // expandPlaceholders fills in the values that differ from run to run.
-func placed(t *testing.T, all []setting, dir string) []setting {
+func expandPlaceholders(t *testing.T, all []setting, dir string) []setting {
 	t.Helper()
 	// a server prints its PublicServerUrl, so both URLs need the same free port
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -105,7 +105,7 @@ func placed(t *testing.T, all []setting, dir string) []setting {
 }
 
 // refusedSetting extracts the name of a setting from an error message.
-var refused = regexp.MustCompile(`setting "?([\w.]+)`)
+var refusedSetting = regexp.MustCompile(`setting "?([\w.]+)`)
 
 // checkSettings starts a server with all settings. If one is rejected, it reports an error, and
 // tries again without that setting.
@@ -113,17 +113,17 @@ func checkSettings(t *testing.T, binary string, way int, all []setting) {
 	t.Helper()
 	dir := t.TempDir()
 	for {
-		given := placed(t, all, dir)
-		env, args := ways[way].give(t, given, dir)
+		given := expandPlaceholders(t, all, dir)
+		env, args := settingSources[way].pass(t, given, dir)
 		cmd := exec.Command(binary, append([]string{"serve"}, args...)...)
 		cmd.Env = append(os.Environ(), env...)
 		s, err := serve(cmd)
 		if err == nil {
 			defer s.kill()
-			now, err := tellSettings(s)
+			effective, err := fetchSettings(s)
 			must(t, err)
 			for _, want := range given {
-				if problem := want.problem(now, ways[way].source); problem != "" {
+				if problem := want.problem(effective, settingSources[way].source); problem != "" {
 					t.Errorf("%s: %s", want.key, problem)
 				}
 			}
@@ -132,7 +132,7 @@ func checkSettings(t *testing.T, binary string, way int, all []setting) {
 		if strings.Contains(err.Error(), "address already in use") {
 			continue // another process took the port
 		}
-		m := refused.FindStringSubmatch(err.Error())
+		m := refusedSetting.FindStringSubmatch(err.Error())
 		bad := slices.IndexFunc(all, func(s setting) bool { return m != nil && strings.EqualFold(s.key, m[1]) })
 		if bad < 0 {
 			t.Fatal(err)
@@ -144,18 +144,18 @@ func checkSettings(t *testing.T, binary string, way int, all []setting) {
 
 // problem describes how the server's report of s differs from the value that was passed, or returns
 // "".
-func (s setting) problem(now []told, source string) string {
+func (s setting) problem(effective []effectiveSetting, source string) string {
 	if s.value == "" {
 		return "" // an empty value counts as not set
 	}
-	i := slices.IndexFunc(now, func(n told) bool { return n.Key == s.key })
+	i := slices.IndexFunc(effective, func(n effectiveSetting) bool { return n.Key == s.key })
 	switch {
 	case i < 0:
 		return "the server does not know it"
-	case s.how == "acts" && !now[i].Acts:
+	case s.kind == "acts" && !effective[i].Acts:
 		return "it has no effect any more"
-	case now[i].Source != source, now[i].Value != s.value && now[i].Value != "***":
-		return fmt.Sprintf("given %q, the server has %q from %s", s.value, now[i].Value, now[i].Source)
+	case effective[i].Source != source, effective[i].Value != s.value && effective[i].Value != "***":
+		return fmt.Sprintf("given %q, the server has %q from %s", s.value, effective[i].Value, effective[i].Source)
 	}
 	return ""
 }

@@ -42,8 +42,8 @@ func writeStopped(binary, dir string, lines []string, queries []query) error {
 		}
 	}
 	if err := errors.Join(
-		s.until("/databases/Shop/timeseries/stats?docId=users/1", `"HeartRate@ByDay","NumberOfEntries":40,`, `"HeartRate@ByMonth","NumberOfEntries":2,`),
-		s.until("/databases/Shop/timeseries/stats?docId=users/2", `"Steps@ByMonth"`, `"INC:Clicks@ByMonth"`),
+		s.awaitResponse("/databases/Shop/timeseries/stats?docId=users/1", `"HeartRate@ByDay","NumberOfEntries":40,`, `"HeartRate@ByMonth","NumberOfEntries":2,`),
+		s.awaitResponse("/databases/Shop/timeseries/stats?docId=users/2", `"Steps@ByMonth"`, `"INC:Clicks@ByMonth"`),
 		runQueries(s, queries, "Shop", "Small", "Secret", "Sample"),
 	); err != nil {
 		return err
@@ -103,9 +103,9 @@ func runQueries(s *server, queries []query, databases ...string) error {
 }
 
 const (
-	writesBefore  = 300                  // acknowledged writes to each database
-	betweenWrites = 5 * time.Millisecond // lets the indexes keep up, and keeps the archive small
-	killedEntries = 150                  // number of documents, which are overwritten repeatedly
+	writesBeforeKill = 300                  // acknowledged writes to each database
+	writeInterval    = 5 * time.Millisecond // lets the indexes keep up, and keeps the archive small
+	killedEntries    = 150                  // number of documents, which are overwritten repeatedly
 )
 
 // writeKilled writes to two databases, one document at a time, and kills the server while the
@@ -131,7 +131,9 @@ func writeKilled(binary, dir string, queries []query) error {
 		}
 		writers.Go(func() { writeEntries(s, name, &acknowledged[i]) }) // runs until the server is gone
 	}
-	enough := func() bool { return acknowledged[0].Load() >= writesBefore && acknowledged[1].Load() >= writesBefore }
+	enough := func() bool {
+		return acknowledged[0].Load() >= writesBeforeKill && acknowledged[1].Load() >= writesBeforeKill
+	}
 	if err := errors.Join(runQueries(s, queries, names...), wait(enough)); err != nil {
 		return err
 	}
@@ -142,7 +144,7 @@ func writeKilled(binary, dir string, queries []query) error {
 
 // writeEntries writes documents and increments their counters until a request fails.
 func writeEntries(s *server, database string, acknowledged *atomic.Int64) {
-	pause := time.NewTicker(betweenWrites)
+	pause := time.NewTicker(writeInterval)
 	defer pause.Stop()
 	for n := int64(0); ; n++ {
 		id := fmt.Sprintf("entries/%d", n%killedEntries)
@@ -178,7 +180,7 @@ func checkAcknowledged(binary, dir string, names []string, acknowledged []atomic
 	defer s.kill()
 	for i, name := range names {
 		last := acknowledged[i].Load() - 1
-		if err := s.until(fmt.Sprintf("/databases/%s/docs?id=entries/%d", name, last%killedEntries), fmt.Sprintf(`"Round":%d`, last/killedEntries)); err != nil {
+		if err := s.awaitResponse(fmt.Sprintf("/databases/%s/docs?id=entries/%d", name, last%killedEntries), fmt.Sprintf(`"Round":%d`, last/killedEntries)); err != nil {
 			return err
 		}
 	}

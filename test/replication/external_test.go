@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-func TestBothWays_MeetWithoutEcho(t *testing.T) {
+func TestBothWays_ConvergeWithoutEcho(t *testing.T) {
 	t.Parallel()
 	a, b := startPlain(t), startPlain(t)
 	toA := outside.NewProxy(t, strings.TrimPrefix(a.url, "http://"))
@@ -25,14 +25,14 @@ func TestBothWays_MeetWithoutEcho(t *testing.T) {
 	b.await(large, "large")
 	b.put("b", "marker")
 	a.await("b", "marker")
-	if _, bytes := toA.Next(outside.Cut{}); bytes > len(noise)/10 {
+	if _, bytes := toA.SetCut(outside.Cut{}); bytes > len(noise)/10 {
 		t.Errorf("%d bytes went back", bytes)
 	}
 	b.run("document", "delete", b.shop, "large")
 	a.await("", "large")
 }
 
-func TestConflicts_EndAlikeOnBothSides(t *testing.T) {
+func TestConflicts_ResolveIdenticallyOnBothSides(t *testing.T) {
 	t.Parallel()
 	a, b := startPlain(t), startPlain(t)
 	a.put("early", "x")
@@ -53,7 +53,7 @@ func TestDelay_HoldsChangesBackUntilItIsRemoved(t *testing.T) {
 	a.put("1", "x")
 	a.run("replication", "add", a.shop, b.shop, "--delay=1d")
 	a.awaitStatus("Connected to", `"Items":1`)
-	b.lacks("x")
+	b.wantAbsent("x")
 	a.run("replication", "add", a.shop, b.shop, "--replace")
 	b.await("1", "x")
 	a.awaitStatus(`"Items":0`)
@@ -77,7 +77,7 @@ func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 	a.awaitStatus("certificates/ca.pem")
 	add(b.shop, ca, "--to-key-file="+b.file("reader.key"))
 	a.awaitStatus("not-permitted")
-	b.lacks("x")
+	b.wantAbsent("x")
 	add(b.shop, ca, "--to-key-file="+b.file("writer.key"))
 	b.await("1", "x")
 
@@ -96,7 +96,7 @@ func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 }
 
 func TestDestination_IsFoundByANodeWithoutAReplica(t *testing.T) {
-	to := group{nodes.Start(t, nodes.Options{Binary: binary(t), Replicas: 1}), t}
+	to := testCluster{nodes.Start(t, nodes.Options{Binary: binary(t), Replicas: 1}), t}
 	from := startPlain(t)
 	from.run("replication", "add", from.shop, to.PublicURLs()[2]+"/"+nodes.Database)
 	from.awaitStatus("Connected to " + to.PublicURLs()[0])
@@ -108,5 +108,5 @@ func TestDestination_NeedsTheClusterVersion(t *testing.T) {
 	from.put("1", "x")
 	from.run("replication", "add", from.shop, to.shop)
 	from.awaitStatus("needs cluster version 5")
-	to.lacks("x")
+	to.wantAbsent("x")
 }

@@ -82,7 +82,7 @@ func TestFirewall_OnlyTheInnerSideConnects(t *testing.T) {
 	outer.run("task", "resume", outer.shop, "to-Shop")
 	outer.put("1", "products/1")
 	outer.awaitStatus("check the firewall")
-	inner.lacks("products/1")
+	inner.wantAbsent("products/1")
 
 	outer.run("replication", "hub", "create", outer.shop, "stores", "--mode=both")
 	grant(outer, inner, "inner")

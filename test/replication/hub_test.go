@@ -27,12 +27,12 @@ func TestFilters_GiveEachSinkItsOwnDocuments(t *testing.T) {
 	grant(hub, one, "one", "--hub-to-sink=products/*", "--sink-to-hub=orders/1-*")
 	grant(hub, two, "two", "--hub-to-sink=Products/*", "--hub-to-sink=orders/2-*")
 	hub.await("one", "orders/1-1")
-	hub.lacks("products/9", "orders/2-1")
+	hub.wantAbsent("products/9", "orders/2-1")
 	hub.put("hub", "products/2")
 	one.await("hub", "products/1", "products/2")
 	two.await("hub", "products/1", "products/2", "orders/2-0")
-	one.lacks("salaries/1", "orders/2-0")
-	two.lacks("salaries/1", "orders/1-1")
+	one.wantAbsent("salaries/1", "orders/2-0")
+	two.wantAbsent("salaries/1", "orders/1-1")
 	if out := one.run("document", "counter", "list", one.shop, "products/1"); !strings.Contains(out, "Likes") {
 		t.Errorf("the counter has not followed its document: %s", out)
 	}
@@ -44,7 +44,7 @@ func TestFilters_GiveEachSinkItsOwnDocuments(t *testing.T) {
 // The five tests below address the objections to a connection that the receiving side opens. See
 // ADR 0102.
 
-func TestObjection_TheHubStaysInControl(t *testing.T) {
+func TestHubAndSink_HubStaysInControl(t *testing.T) {
 	t.Parallel()
 	hub, sink := startPlain(t), startPlain(t)
 	sink.run("replication", "sink", "add", sink.shop, hub.shop, "--hub=stores")
@@ -57,7 +57,7 @@ func TestObjection_TheHubStaysInControl(t *testing.T) {
 	hub.put("1", "paused")
 	hub.run("document", "delete", hub.shop, "x")
 	sink.awaitStatus("is disabled")
-	sink.lacks("paused")
+	sink.wantAbsent("paused")
 	hub.run("task", "resume", hub.shop, "stores")
 	sink.await("1", "paused")
 	sink.await("", "x")
@@ -67,10 +67,10 @@ func TestObjection_TheHubStaysInControl(t *testing.T) {
 	hub.awaitStatus("Sinks connected to node A: 1", `"Items":1`)
 	hub.run("replication", "delete", hub.shop, "stores")
 	sink.awaitStatus("has no hub")
-	sink.lacks("delayed")
+	sink.wantAbsent("delayed")
 }
 
-func TestObjection_ASinkGetsNoOtherRight(t *testing.T) {
+func TestHubAndSink_SinkGetsNoOtherAccess(t *testing.T) {
 	t.Parallel()
 	hub, sink := startSecured(t), startPlain(t)
 	hub.run("replication", "hub", "create", hub.shop, "stores", "--mode=both", "--filter", "--prevent-deletes")
@@ -92,11 +92,11 @@ func TestObjection_ASinkGetsNoOtherRight(t *testing.T) {
 	hub.put("1", "products/1")
 	sink.put("1", "orders/3")
 	sink.awaitStatus(`hub \"stores\" refuses these credentials`)
-	sink.lacks("products/1")
-	hub.lacks("orders/3")
+	sink.wantAbsent("products/1")
+	hub.wantAbsent("orders/3")
 }
 
-func TestObjection_SettingsOfBothSidesOnlyNarrow(t *testing.T) {
+func TestHubAndSink_SettingsOfBothSidesIntersect(t *testing.T) {
 	t.Parallel()
 	hub, sink := startSecured(t), startPlain(t)
 	hub.run("replication", "hub", "create", hub.shop, "stores", "--mode=both", "--filter")
@@ -107,37 +107,37 @@ func TestObjection_SettingsOfBothSidesOnlyNarrow(t *testing.T) {
 	sink.run("replication", "sink", "add", sink.shop, hub.file("one.sink"), "--mode=both", "--hub-to-sink=b/*", "--hub-to-sink=c/*", "--replace")
 	sink.awaitStatus("The hub allows only HubToSink")
 	sink.await("1", "b/1")
-	sink.lacks("a/1", "c/1")
+	sink.wantAbsent("a/1", "c/1")
 
 	// without any change on the sink's side
 	hub.run("replication", "hub", "grant", hub.shop, "stores", "one", "--hub-to-sink=*")
 	sink.await("1", "c/1")
-	sink.lacks("a/1")
+	sink.wantAbsent("a/1")
 }
 
 // testCluster is a cluster of three nodes.
-type group struct {
+type testCluster struct {
 	*nodes.Cluster
 	t *testing.T
 }
 
 // startHubAndSink starts two clusters. The sink is configured only with the address of the hub's
 // node A.
-func startHubAndSink(t *testing.T) (hub, sink group) {
+func startHubAndSink(t *testing.T) (hub, sink testCluster) {
 	t.Helper()
-	o := nodes.Options{Binary: binary(t), Settings: onlyHere}
-	hub, sink = group{nodes.Start(t, o), t}, group{nodes.Start(t, o), t}
+	o := nodes.Options{Binary: binary(t), Settings: loopbackOnlyArgs}
+	hub, sink = testCluster{nodes.Start(t, o), t}, testCluster{nodes.Start(t, o), t}
 	hub.do(0, "PUT admin/tasks/pull-replication/hub", nodes.Object{"Name": "stores", "Mode": "HubToSink,SinkToHub"})
 	sink.addSink("sink", 0, hub.PublicURLs()[0])
 	return hub, sink
 }
 
-func (g group) do(node int, request string, body any) {
+func (g testCluster) do(node int, request string, body any) {
 	g.t.Helper()
-	g.Until(request, func() error { return g.Do(g.t.Context(), node, request, body, nil) })
+	g.WaitUntil(request, func() error { return g.Do(g.t.Context(), node, request, body, nil) })
 }
 
-func (g group) addSink(name string, node int, url string) {
+func (g testCluster) addSink(name string, node int, url string) {
 	g.t.Helper()
 	g.do(0, "PUT admin/connection-strings", nodes.Object{"Name": name, "Type": "Raven", "Database": nodes.Database, "TopologyDiscoveryUrls": []string{url}})
 	g.do(0, "POST admin/tasks/sink-pull-replication?raft-request-id="+name, nodes.Object{"PullReplicationAsSink": nodes.Object{
@@ -145,9 +145,9 @@ func (g group) addSink(name string, node int, url string) {
 	}})
 }
 
-func (g group) await(node int, id string, value int) {
+func (g testCluster) await(node int, id string, value int) {
 	g.t.Helper()
-	g.Until(id+" arrives at node "+nodes.Tag(node), func() error {
+	g.WaitUntil(id+" arrives at node "+nodes.Tag(node), func() error {
 		docs, err := g.Load(g.t.Context(), node, id)
 		if err == nil && docs[0].Value != value {
 			err = fmt.Errorf("it is %d, not %d", docs[0].Value, value)
@@ -157,9 +157,9 @@ func (g group) await(node int, id string, value int) {
 }
 
 // awaitConnected waits until a node reports that a sink task is connected to the hub's node at url.
-func (g group) awaitConnected(node int, task, url string) {
+func (g testCluster) awaitConnected(node int, task, url string) {
 	g.t.Helper()
-	g.Until(task+" is connected to "+url, func() error {
+	g.WaitUntil(task+" is connected to "+url, func() error {
 		var info struct{ DestinationURL, Error string }
 		err := g.Do(g.t.Context(), node, "GET task?type=PullReplicationAsSink&taskName="+task, nil, &info)
 		if err == nil && info.DestinationURL != url {
@@ -169,7 +169,7 @@ func (g group) awaitConnected(node int, task, url string) {
 	})
 }
 
-func TestObjection_BothEndsFailOver(t *testing.T) {
+func TestHubAndSink_BothEndsFailOver(t *testing.T) {
 	hub, sink := startHubAndSink(t)
 	exchange := func(round int) {
 		t.Helper()
@@ -190,14 +190,14 @@ func TestObjection_BothEndsFailOver(t *testing.T) {
 	exchange(4)
 }
 
-func TestObjection_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
+func TestHubAndSink_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 	hub, sink := startHubAndSink(t)
 	sink.addSink("second", 1, hub.PublicURLs()[1]) // simulates a former owner that keeps running
 	sink.awaitConnected(2, "sink", hub.PublicURLs()[0])
 	sink.awaitConnected(2, "second", hub.PublicURLs()[1])
-	var told struct{ OngoingTasks []any }
-	if must(t, hub.Do(t.Context(), 2, "GET tasks/pull-replication/hub?name=stores", nil, &told)); len(told.OngoingTasks) != 2 {
-		t.Errorf("node C reports the sinks %v", told.OngoingTasks)
+	var response struct{ OngoingTasks []any }
+	if must(t, hub.Do(t.Context(), 2, "GET tasks/pull-replication/hub?name=stores", nil, &response)); len(response.OngoingTasks) != 2 {
+		t.Errorf("node C reports the sinks %v", response.OngoingTasks)
 	}
 	hub.do(0, "PUT docs?id=sum", nodes.Object{"Value": 1})
 	for node := range nodes.Count {
@@ -207,7 +207,7 @@ func TestObjection_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 	const writes = 40
 	increment := nodes.Object{"Documents": []nodes.Object{{"DocumentId": "sum", "Operations": []nodes.Object{{"Type": "Increment", "CounterName": "n", "Delta": 1}}}}}
 	var writers sync.WaitGroup
-	for side, g := range []group{hub, sink} {
+	for side, g := range []testCluster{hub, sink} {
 		for node := range nodes.Count {
 			writers.Go(func() {
 				for i := range writes {
@@ -223,7 +223,7 @@ func TestObjection_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 		sink.do(0, "POST admin/tasks/assign?name=sink&node="+node, nil)
 	}
 	writers.Wait()
-	for _, g := range []group{hub, sink} {
+	for _, g := range []testCluster{hub, sink} {
 		for node := range nodes.Count {
 			for writer := range 2 * nodes.Count {
 				g.await(node, fmt.Sprintf("of/%d-%d", writer/nodes.Count, writer%nodes.Count), writes)

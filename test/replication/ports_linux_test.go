@@ -68,14 +68,14 @@ func (s *server) listedPorts() (ports []string) {
 	return ports
 }
 
-func TestPorts_AreThoseOfTheManual(t *testing.T) {
+func TestPorts_MatchTheManual(t *testing.T) {
 	t.Parallel()
 	first := startSecured(t)
 	token := regexp.MustCompile(`rkj1-\S+`).FindString(first.run("cluster", "token", "create", first.url))
-	second := start(t, nil, append(onlyHere, "--ServerUrl=https://127.0.0.1:0", "--join", first.url, "--token", token)...)
+	second := start(t, nil, append(loopbackOnlyArgs, "--ServerUrl=https://127.0.0.1:0", "--join", first.url, "--token", token)...)
 	second.cert = first.cert
 	plain := startPlain(t)
-	other := start(t, nil, append(onlyHere, "--ServerUrl=http://127.0.0.1:0", "--join", plain.url)...)
+	other := start(t, nil, append(loopbackOnlyArgs, "--ServerUrl=http://127.0.0.1:0", "--join", plain.url)...)
 	for _, s := range []*server{first, plain} {
 		outside.Await(t, "the second node gets a replica", func() error {
 			_, err := s.try("", "database", "replica", "add", s.shop, "B")

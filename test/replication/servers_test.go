@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-var onlyHere = []string{"--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1"}
+var loopbackOnlyArgs = []string{"--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1"}
 
 // binary returns the path of the program under test. It skips the test if there is none.
 func binary(t *testing.T) string {
@@ -42,12 +42,12 @@ type server struct {
 
 func startPlain(t *testing.T) *server {
 	t.Helper()
-	return start(t, nil, append(onlyHere, "--ServerUrl=http://127.0.0.1:0")...).withShop()
+	return start(t, nil, append(loopbackOnlyArgs, "--ServerUrl=http://127.0.0.1:0")...).withShop()
 }
 
 func startSecured(t *testing.T, databaseFlags ...string) *server {
 	t.Helper()
-	return start(t, nil, append(onlyHere, "--secure", "--ServerUrl=https://127.0.0.1:0")...).withShop(databaseFlags...)
+	return start(t, nil, append(loopbackOnlyArgs, "--secure", "--ServerUrl=https://127.0.0.1:0")...).withShop(databaseFlags...)
 }
 
 func start(t *testing.T, prefix []string, settings ...string) *server {
@@ -85,7 +85,7 @@ func start(t *testing.T, prefix []string, settings ...string) *server {
 	case s.url = <-urls:
 	case <-ended:
 		t.Fatal("the server has ended")
-	case <-time.After(outside.Patience):
+	case <-time.After(outside.WaitTimeout):
 		t.Fatal("the server does not start")
 	}
 	if s.shop = s.url + "/Shop"; slices.Contains(settings, "--secure") {
@@ -168,7 +168,7 @@ func (s *server) await(value string, ids ...string) {
 
 // wantAbsent checks that the documents do not exist. This is meaningful only after a later change
 // has arrived, or while nothing is connected.
-func (s *server) lacks(ids ...string) {
+func (s *server) wantAbsent(ids ...string) {
 	s.t.Helper()
 	for _, id := range ids {
 		if got := s.value(id); got != "" {

@@ -62,7 +62,7 @@ func freePort(t *testing.T) string {
 func startHidden(t *testing.T) *server {
 	t.Helper()
 	url := "https://127.0.0.1:" + freePort(t)
-	s := start(t, nil, append(onlyHere, "--secure", "--ServerUrl="+url, "--PublicServerUrl=https://127.0.0.2:8080")...)
+	s := start(t, nil, append(loopbackOnlyArgs, "--secure", "--ServerUrl="+url, "--PublicServerUrl=https://127.0.0.2:8080")...)
 	s.url, s.shop = url, url+"/Shop"
 	return s.withShop()
 }

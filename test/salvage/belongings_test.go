@@ -12,35 +12,35 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-func estateShapes(seed uint64, acts int) salvagetest.EstateShape {
-	return salvagetest.EstateShape{Seed: seed, Acts: acts, Encrypted: seed%4 == 1, Compress: seed%4 == 2, Crash: seed%2 == 1}
+func fixtureShape(seed uint64, ops int) salvagetest.FixtureShape {
+	return salvagetest.FixtureShape{Seed: seed, Ops: ops, Encrypted: seed%4 == 1, Compress: seed%4 == 2, Crash: seed%2 == 1}
 }
 
 // salvageFixture runs salvage on a fixture.
-func salvageEstate(t testing.TB, e *salvagetest.Estate, shape salvagetest.EstateShape, change ...func(*salvage.Options)) outcome {
+func salvageFixture(t testing.TB, e *salvagetest.Fixture, shape salvagetest.FixtureShape, change ...func(*salvage.Options)) outcome {
 	t.Helper()
 	if shape.Encrypted {
-		change = append(change, withKey(salvagetest.EstateKey))
+		change = append(change, withKey(salvagetest.FixtureKey))
 	}
 	return run(t, e.Disk, change...)
 }
 
 // Importing the output for an intact database yields the same database, with all extensions.
-func TestRun_SavesWhatBelongsToDocuments(t *testing.T) {
+func TestRun_RecoversExtensions(t *testing.T) {
 	tiertest.Medium(t)
 	for seed := range uint64(count(t, 16, 2)) {
-		shape := estateShapes(seed, 250)
-		e := salvagetest.BuildEstate(t, shape)
-		got := salvageEstate(t, e, shape, func(o *salvage.Options) {
+		shape := fixtureShape(seed, 250)
+		e := salvagetest.BuildFixture(t, shape)
+		got := salvageFixture(t, e, shape, func(o *salvage.Options) {
 			if seed%3 == 0 {
-				o.LedgerRowsMax = 40 // force spilling to temporary files
+				o.ResolverRowsMax = 40 // force spilling to temporary files
 			}
 		})
-		if got.report.Damage() {
+		if got.report.HasDamage() {
 			t.Errorf("seed %d: damage: %+v", seed, got.report)
 		}
 		copied := salvagetest.FactsOf(t, salvagetest.Import(t, e.Disk, out+"/"+salvage.DocumentsName))
-		wantSameFacts(t, slices.Collect(maps.Keys(e.Now)), copied)
+		wantSameFacts(t, slices.Collect(maps.Keys(e.Current)), copied)
 		salvagetest.Import(t, e.Disk, out+"/"+salvage.PossiblyDeletedName)
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
@@ -65,7 +65,7 @@ func wantSameFacts(t testing.TB, want []string, got salvagetest.Facts) {
 
 // From a corrupted database, everything on intact pages is recovered, and the output contains only
 // facts that were once true.
-func TestRun_SavesWhatIsSoundOfBelongings(t *testing.T) {
+func TestRun_RecoversExtensionsOnIntactPages(t *testing.T) {
 	tiertest.Medium(t)
 	saved, lost, whole := map[string]int{}, map[string]int{}, 0
 	// returns a kind that was never recovered or never lost, which the test has not covered yet
@@ -79,14 +79,14 @@ func TestRun_SavesWhatIsSoundOfBelongings(t *testing.T) {
 	}
 	// the page layout, and so the damage, differs from run to run
 	for seed := uint64(0); seed < uint64(count(t, 16, 4)) || unseen() != "" && seed < 100; seed++ {
-		shape := estateShapes(seed%4, 250)
-		e := salvagetest.BuildEstate(t, shape)
-		wrecked := salvagetest.Wreck(e.Disk, seed, []float64{0.2, 0.02, 0.002}[seed%3])
+		shape := fixtureShape(seed%4, 250)
+		e := salvagetest.BuildFixture(t, shape)
+		corrupted := salvagetest.CorruptPages(e.Disk, seed, []float64{0.2, 0.02, 0.002}[seed%3])
 		if seed%5 == 2 && !shape.Encrypted { // an encrypted environment's keys depend on the ID in its headers
 			must(t, e.Disk.Remove(headerOne))
 			must(t, e.Disk.Remove(headerTwo))
 		}
-		got := salvageEstate(t, e, shape)
+		got := salvageFixture(t, e, shape)
 		copied := salvagetest.FactsOf(t, salvagetest.Import(t, e.Disk, out+"/"+salvage.DocumentsName))
 		deleted := salvagetest.FactsOf(t, salvagetest.Import(t, e.Disk, out+"/"+salvage.PossiblyDeletedName))
 		for _, facts := range []salvagetest.Facts{copied, deleted} {
@@ -96,16 +96,16 @@ func TestRun_SavesWhatIsSoundOfBelongings(t *testing.T) {
 				}
 			}
 		}
-		whole += wantNoneResurrected(t, e, copied, wrecked)
-		for fact, pages := range e.Now {
+		whole += wantNoneResurrected(t, e, copied, corrupted)
+		for fact, pages := range e.Current {
 			kind, _, _ := strings.Cut(fact, " ")
-			if _, there := copied[fact]; there {
+			if _, exists := copied[fact]; exists {
 				saved[kind]++
-			} else if lost[kind]++; !slices.ContainsFunc(pages, func(no page.No) bool { return wrecked[no] }) {
+			} else if lost[kind]++; !slices.ContainsFunc(pages, func(no page.No) bool { return corrupted[no] }) {
 				t.Errorf("missing, though its pages %v are sound: %.300s", pages, fact)
 			}
 		}
-		wantLostAttachmentsNamed(t, e, copied, got.report)
+		wantLostAttachmentsReported(t, e, copied, got.report)
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
 		}
@@ -120,19 +120,19 @@ func TestRun_SavesWhatIsSoundOfBelongings(t *testing.T) {
 
 // wantNoneResurrected checks that a document with no corrupted pages has none of its deleted
 // extensions. It returns the number of such documents.
-func wantNoneResurrected(t testing.TB, e *salvagetest.Estate, copied salvagetest.Facts, wrecked map[page.No]bool) int {
+func wantNoneResurrected(t testing.TB, e *salvagetest.Fixture, copied salvagetest.Facts, corrupted map[page.No]bool) int {
 	t.Helper()
 	whole := map[string]bool{}
-	for fact, pages := range e.Now {
+	for fact, pages := range e.Current {
 		if id, ok := salvagetest.DocumentOf(fact); ok {
-			sound := !slices.ContainsFunc(pages, func(no page.No) bool { return wrecked[no] })
+			sound := !slices.ContainsFunc(pages, func(no page.No) bool { return corrupted[no] })
 			before, seen := whole[id]
 			whole[id] = sound && (before || !seen)
 		}
 	}
 	maps.DeleteFunc(whole, func(_ string, sound bool) bool { return !sound })
 	for fact := range copied {
-		if id, ok := salvagetest.DocumentOf(fact); ok && whole[id] && e.Now[fact] == nil && !strings.Contains(fact, ", 0 bytes, ") {
+		if id, ok := salvagetest.DocumentOf(fact); ok && whole[id] && e.Current[fact] == nil && !strings.Contains(fact, ", 0 bytes, ") {
 			t.Errorf("%q is intact, but has an obsolete fact: %.300s", id, fact)
 		}
 	}
@@ -141,14 +141,14 @@ func wantNoneResurrected(t testing.TB, e *salvagetest.Estate, copied salvagetest
 
 // wantLostAttachmentsReported checks that the report lists each lost attachment of a recovered
 // document.
-func wantLostAttachmentsNamed(t testing.TB, e *salvagetest.Estate, copied salvagetest.Facts, report *salvage.Report) {
+func wantLostAttachmentsReported(t testing.TB, e *salvagetest.Fixture, copied salvagetest.Facts, report *salvage.Report) {
 	t.Helper()
-	for fact := range e.Now {
+	for fact := range e.Current {
 		rest, is := strings.CutPrefix(fact, "attachment of ")
 		id, rest, _ := strings.Cut(rest, ": ")
 		name, _, _ := strings.Cut(rest, " (")
 		saved := func(fact string) bool { _, ok := copied[fact]; return ok }
-		if !is || saved(fact) || !slices.ContainsFunc(slices.Collect(maps.Keys(e.Now)), func(f string) bool { return strings.HasPrefix(f, "document "+id+" ") && saved(f) }) {
+		if !is || saved(fact) || !slices.ContainsFunc(slices.Collect(maps.Keys(e.Current)), func(f string) bool { return strings.HasPrefix(f, "document "+id+" ") && saved(f) }) {
 			continue
 		}
 		if !slices.ContainsFunc(report.DamagedValues, func(d salvage.ValueDamage) bool { return d.ID == id && strings.Contains(d.Reason, name) }) {

@@ -29,8 +29,8 @@ func BenchmarkRun(b *testing.B) {
 	for b.Loop() {
 		report, err := salvage.Run(salvage.Options{FS: vfs.OS(), Dir: dir + "/db", Out: dir + "/out", Now: time.Now, Force: true})
 		must(b, err)
-		if report.Damage() || report.Documents.Documents != int64(documents) {
-			b.Fatalf("got %d documents, damage %v, want %d", report.Documents.Documents, report.Damage(), documents)
+		if report.HasDamage() || report.Documents.Documents != int64(documents) {
+			b.Fatalf("got %d documents, damage %v, want %d", report.Documents.Documents, report.HasDamage(), documents)
 		}
 	}
 	var mem runtime.MemStats
@@ -44,15 +44,15 @@ func BenchmarkRun(b *testing.B) {
 func BenchmarkRun_Belongings(b *testing.B) {
 	const documents = 100
 	dir := b.TempDir()
-	salvagetest.BulkEstate(b, vfs.OS(), dir+"/db", documents)
+	salvagetest.BulkFixture(b, vfs.OS(), dir+"/db", documents)
 	info, err := vfs.OS().Stat(dir + "/db/data")
 	must(b, err)
 	b.SetBytes(info.SizeBytes)
 	for b.Loop() {
 		report, err := salvage.Run(salvage.Options{FS: vfs.OS(), Dir: dir + "/db", Out: dir + "/out", Now: time.Now, Force: true})
 		must(b, err)
-		if d := report.Documents; report.Damage() || d.Attachments != documents || d.Counters != 200*documents || d.TimeSeries != documents {
-			b.Fatalf("got %+v, damage %v", d, report.Damage())
+		if d := report.Documents; report.HasDamage() || d.Attachments != documents || d.Counters != 200*documents || d.TimeSeries != documents {
+			b.Fatalf("got %+v, damage %v", d, report.HasDamage())
 		}
 	}
 }

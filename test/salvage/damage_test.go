@@ -44,7 +44,7 @@ func crashShape(seed uint64) salvagetest.Shape {
 func (o outcome) wantAll(t testing.TB, d *salvagetest.Database) {
 	t.Helper()
 	o.wantNothingInvented(t, d)
-	o.wantSound(t, d, nil)
+	o.wantIntactRecovered(t, d, nil)
 	o.wantDeletedGone(t, d, nil)
 }
 
@@ -70,21 +70,21 @@ func TestRun_NeedsNoHeaders(t *testing.T) {
 }
 
 // Either header is enough.
-func TestRun_TakesTheOtherHeader(t *testing.T) {
+func TestRun_NeedsOnlyOneHeader(t *testing.T) {
 	for _, name := range []string{headerOne, headerTwo} {
 		d := salvagetest.Build(t, crashShape(5))
 		d.Disk.Corrupt(name, garble)
 		got := run(t, d.Disk)
 		got.wantAll(t, d)
-		if !got.report.Damage() || len(got.report.Journals.Problems) > 0 {
-			t.Errorf("%s destroyed: damage %v, journals: %v", name, got.report.Damage(), got.report.Journals.Problems)
+		if !got.report.HasDamage() || len(got.report.Journals.Problems) > 0 {
+			t.Errorf("%s destroyed: damage %v, journals: %v", name, got.report.HasDamage(), got.report.Journals.Problems)
 		}
 	}
 }
 
 // Everything is recovered even if all pages without rows are destroyed: trees, catalog, bitmaps and
 // section headers.
-func TestRun_NeedsNothingButRows(t *testing.T) {
+func TestRun_NeedsOnlyRowPages(t *testing.T) {
 	for seed := range uint64(count(t, 10, 4)) {
 		d := salvagetest.Build(t, smallShape(seed))
 		destroyed := 0
@@ -130,7 +130,7 @@ func removeJournals(t testing.TB, disk *memfs.FS) {
 
 // The data file is truncated at a random offset, with or without trailing garbage, or to zero
 // length.
-func TestRun_TakesWhatIsLeftOfTheDataFile(t *testing.T) {
+func TestRun_RecoversTruncatedDataFile(t *testing.T) {
 	tiertest.Medium(t)
 	random := rand.New(rand.NewPCG(3, 4))
 	for i := range count(t, 20, 10) {
@@ -150,11 +150,11 @@ func TestRun_TakesWhatIsLeftOfTheDataFile(t *testing.T) {
 		removeJournals(t, d.Disk) // recycled journals may contain the truncated pages
 		got := run(t, d.Disk)
 		got.wantNothingInvented(t, d)
-		wrecked := map[page.No]bool{}
+		corrupted := map[page.No]bool{}
 		for no := page.No(cut / page.SizeBytes); no < 1<<14; no++ {
-			wrecked[no] = true
+			corrupted[no] = true
 		}
-		got.wantSound(t, d, wrecked)
+		got.wantIntactRecovered(t, d, corrupted)
 		if t.Failed() {
 			t.Fatalf("round %d, cut at %d", i, cut)
 		}
@@ -175,7 +175,7 @@ func TestRun_ReadsJournalsAlone(t *testing.T) {
 		}
 		got := run(t, d.Disk)
 		got.wantAll(t, d)
-		if !got.report.Damage() || got.report.DataBytes != -1 || got.report.Journals.Pages == 0 {
+		if !got.report.HasDamage() || got.report.DataBytes != -1 || got.report.Journals.Pages == 0 {
 			t.Errorf("seed %d: got %+v", seed, got.report.Journals)
 		}
 		if t.Failed() {
@@ -186,7 +186,7 @@ func TestRun_ReadsJournalsAlone(t *testing.T) {
 
 // Damage anywhere in a journal loses only later changes, and the report says that something is
 // missing.
-func TestRun_UsesWhatIsValidOfJournals(t *testing.T) {
+func TestRun_AppliesValidJournalRecords(t *testing.T) {
 	tiertest.Medium(t)
 	random := rand.New(rand.NewPCG(5, 6))
 	outdated, missing := 0, 0
@@ -238,7 +238,7 @@ func damageJournals(t testing.TB, disk *memfs.FS, random *rand.Rand) {
 
 // A gap in the journals is reported, the pages that changed in it are listed, and all earlier
 // writes are recovered.
-func TestRun_KeepsWhatCameBeforeAGap(t *testing.T) {
+func TestRun_RecoversWritesBeforeJournalGap(t *testing.T) {
 	outdated := 0
 	for seed := range uint64(count(t, 10, 5)) {
 		d := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 600, IDs: 400, Crash: true, LogOnly: true})
@@ -276,7 +276,7 @@ func TestRun_KeepsWhatCameBeforeAGap(t *testing.T) {
 // Without headers, the version of a destroyed page in old journals may be outdated, so the page is
 // listed.
 func TestRun_ListsPagesThatMayBeOutdated(t *testing.T) {
-	d, got := wreckOnce(t, 26, 0.1)
+	d, got := corruptAndSalvage(t, 26, 0.1)
 	listed := 0
 	for _, p := range got.report.DamagedPages {
 		if strings.HasPrefix(p.Reason, "perhaps outdated") {
@@ -289,7 +289,7 @@ func TestRun_ListsPagesThatMayBeOutdated(t *testing.T) {
 }
 
 // A header from before the last sync is ignored in favor of the newer one.
-func TestRun_TakesTheNewerHeader(t *testing.T) {
+func TestRun_UsesNewerHeader(t *testing.T) {
 	d := salvagetest.Build(t, smallShape(2))
 	removeJournals(t, d.Disk)
 	for _, name := range []string{headerOne, headerTwo} {
@@ -300,7 +300,7 @@ func TestRun_TakesTheNewerHeader(t *testing.T) {
 			binary.LittleEndian.PutUint64(b[4088:], xxh3.Hash(b[:4088])) // checksum
 			return b
 		})
-		if got := run(t, d.Disk); got.report.Damage() {
+		if got := run(t, d.Disk); got.report.HasDamage() {
 			t.Errorf("with an old %s: damage: %+v", name, got.report.Journals)
 		}
 		must(t, d.Disk.RemoveAll(out))
@@ -310,7 +310,7 @@ func TestRun_TakesTheNewerHeader(t *testing.T) {
 
 // If all journals are lost, pages from later transactions reveal that the end of the log is
 // missing.
-func TestRun_NoticesThatTheEndIsMissing(t *testing.T) {
+func TestRun_ReportsLostJournalTail(t *testing.T) {
 	d := salvagetest.Build(t, smallShape(2))
 	old := salvagetest.Build(t, salvagetest.Shape{Seed: 2, Ops: 60, IDs: 150, Huge: 8})
 	for _, name := range []string{headerOne, headerTwo} { // replace the headers with earlier ones
@@ -325,7 +325,7 @@ func TestRun_NoticesThatTheEndIsMissing(t *testing.T) {
 }
 
 // --ignore-journals reads the data file as it is.
-func TestRun_IgnoresJournalsWhenTold(t *testing.T) {
+func TestRun_IgnoreJournalsOption(t *testing.T) {
 	d := salvagetest.Build(t, crashShape(3))
 	got := run(t, d.Disk, func(o *salvage.Options) { o.IgnoreJournals = true })
 	got.wantNothingInvented(t, d)
@@ -340,12 +340,12 @@ func TestRun_IgnoresJournalsWhenTold(t *testing.T) {
 }
 
 // The journals repair writes that a power cut has torn.
-func TestRun_MendsTornPages(t *testing.T) {
+func TestRun_RepairsTornPages(t *testing.T) {
 	for seed := range uint64(count(t, 12, 3)) {
 		d := salvagetest.BuildTorn(t, crashShape(seed))
 		got := run(t, d.Disk)
 		got.wantAll(t, d)
-		if got.report.Damage() {
+		if got.report.HasDamage() {
 			t.Errorf("damage: %+v, pages %+v, journals %+v", got.report.DamagedPages, got.report.Pages, got.report.Journals)
 		}
 		if t.Failed() {
@@ -355,20 +355,20 @@ func TestRun_MendsTornPages(t *testing.T) {
 }
 
 // The input is only the data file under another name, as fsck leaves it in lost+found.
-func TestRun_TakesADataFileAlone(t *testing.T) {
+func TestRun_AcceptsBareDataFile(t *testing.T) {
 	d := salvagetest.Build(t, smallShape(4))
 	must(t, d.Disk.MkdirAll("lost+found"))
 	must(t, d.Disk.Rename(salvagetest.Data, "lost+found/#1234"))
 	must(t, d.Disk.RemoveAll(salvagetest.Dir))
 	got := run(t, d.Disk, func(o *salvage.Options) { o.Dir = "lost+found/#1234" })
 	got.wantAll(t, d)
-	if got.report.Damage() {
+	if got.report.HasDamage() {
 		t.Errorf("damage: %+v", got.report)
 	}
 }
 
 // The content of a misplaced page was once stored, but may not be the newest version.
-func TestRun_TakesMisplacedPagesAsPossiblyDeleted(t *testing.T) {
+func TestRun_TreatsMisplacedPagesAsPossiblyDeleted(t *testing.T) {
 	d := salvagetest.Build(t, salvagetest.Shape{Seed: 6, Ops: 400, IDs: 150})
 	// shift all pages down by one
 	d.Disk.Corrupt(salvagetest.Data, func(b []byte) []byte { return b[page.SizeBytes:] })

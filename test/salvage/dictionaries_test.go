@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-func TestRun_OpensCompressedBodies(t *testing.T) {
+func TestRun_DecompressesBodies(t *testing.T) {
 	doc, err := jsondoc.Parse([]byte(`{"a":"` + strings.Repeat("compressed ", 200) + `"}`))
 	must(t, err)
 	lost := []byte{0xC1, 3, 70, 1, 2, 3, 4} // compressed with dictionary 3, which does not exist

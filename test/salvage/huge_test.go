@@ -24,7 +24,7 @@ import (
 // This test uses values near the maximum size (an overflow run holds 508 MB), in a sparse file of 9
 // GB, so that offsets exceed 4 GiB. It takes a minute and 2 GB of memory, and runs only with
 // ROOKERY_SALVAGE_HUGE=1.
-func TestRun_TakesHugeValues(t *testing.T) {
+func TestRun_RecoversHugeValues(t *testing.T) {
 	if os.Getenv("ROOKERY_SALVAGE_HUGE") == "" {
 		t.Skip("ROOKERY_SALVAGE_HUGE is not set")
 	}

@@ -24,16 +24,16 @@ func withKey(key [salvage.KeyBytes]byte) func(*salvage.Options) {
 }
 
 // Randomly destroyed pages have the same effect in an encrypted environment as in a plain one.
-func TestRun_OpensEncryptedPages(t *testing.T) {
+func TestRun_DecryptsPages(t *testing.T) {
 	outdated := 0
 	for seed := range uint64(count(t, 10, 6)) {
 		d := salvagetest.Build(t, encryptedShape(seed))
-		wrecked := d.Wreck(seed, []float64{0.01, 0.1, 0.8}[seed%3])
+		corrupted := d.CorruptPages(seed, []float64{0.01, 0.1, 0.8}[seed%3])
 		got := run(t, d.Disk, withKey(databaseKey))
 		outdated += got.report.Journals.Outdated
 		got.wantNothingInvented(t, d)
-		got.wantSound(t, d, wrecked)
-		got.wantDeletedGone(t, d, wrecked)
+		got.wantIntactRecovered(t, d, corrupted)
+		got.wantDeletedGone(t, d, corrupted)
 		if t.Failed() {
 			t.Fatalf("seed %d", seed)
 		}
@@ -45,7 +45,7 @@ func TestRun_OpensEncryptedPages(t *testing.T) {
 
 // Encrypted journals are applied, and torn pages are recovered from their images. Without headers,
 // the records supply the environment ID on which the keys depend.
-func TestRun_OpensEncryptedJournalsAndImages(t *testing.T) {
+func TestRun_DecryptsJournalsAndImages(t *testing.T) {
 	images, applied := 0, 0
 	for seed := range uint64(count(t, 10, 4)) {
 		d := salvagetest.BuildTorn(t, encryptedShape(seed))
@@ -57,7 +57,7 @@ func TestRun_OpensEncryptedJournalsAndImages(t *testing.T) {
 		got := run(t, d.Disk, withKey(databaseKey))
 		got.wantAll(t, d)
 		applied += got.report.Journals.Applied
-		if got.report.Damage() {
+		if got.report.HasDamage() {
 			t.Errorf("damage: %+v, journals %+v", got.report.DamagedPages, got.report.Journals)
 		}
 		must(t, d.Disk.RemoveAll(out))
@@ -75,7 +75,7 @@ func TestRun_OpensEncryptedJournalsAndImages(t *testing.T) {
 
 // A wrong key, a missing key, and a key for unencrypted files each cause a *KeyError, and nothing
 // is written.
-func TestRun_SaysWhatIsWrongWithTheKey(t *testing.T) {
+func TestRun_RejectsWrongOrMissingKey(t *testing.T) {
 	f := func(d *salvagetest.Database, change ...func(*salvage.Options)) {
 		t.Helper()
 		opts := options(d.Disk)

@@ -25,7 +25,7 @@ func bigEndian(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint6
 
 // documentRow returns the row of document d with the given lists of counters and time series, each
 // a JSON array or "".
-func listingDocument(t testing.TB, etag int64, counters, series string) []byte {
+func documentRow(t testing.TB, etag int64, counters, series string) []byte {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(`{}`))
 	must(t, err)
@@ -43,7 +43,7 @@ func listingDocument(t testing.TB, etag int64, counters, series string) []byte {
 
 // counterGroupRow returns a row with the counters of d from the name first on. A negative value
 // marks a deleted counter.
-func group(first string, etag int64, names string, values ...int64) []byte {
+func counterGroupRow(first string, etag int64, names string, values ...int64) []byte {
 	var g countrow.Group
 	for i, name := range strings.Fields(names) {
 		part := countrow.Part{Copy: "A-x", First: 1, Last: 2, Sum: values[i]}
@@ -56,7 +56,7 @@ func group(first string, etag int64, names string, values ...int64) []byte {
 }
 
 // segmentRow returns a segment row of a series of d, with the same value at each of the times.
-func segment(t testing.TB, name string, etag int64, value float64, times ...timeseries.Instant) []byte {
+func segmentRow(t testing.TB, name string, etag int64, value float64, times ...timeseries.Instant) []byte {
 	t.Helper()
 	var b timeseries.Builder
 	b.Reset()
@@ -65,13 +65,13 @@ func segment(t testing.TB, name string, etag int64, value float64, times ...time
 			t.Fatal("the segment is full")
 		}
 	}
-	return row.Append(nil, seriesrow.SegmentKind, seriesrow.AppendPlace(nil, []byte("d"), name),
+	return row.Append(nil, seriesrow.SegmentKind, seriesrow.AppendSeriesKey(nil, []byte("d"), name),
 		timeseries.AppendKey(nil, timeseries.Key{At: times[0]}), bigEndian(etag), []byte("A:1"), b.AppendTo(nil))
 }
 
 // wantExtensions salvages rows, imports the output, and compares the facts of the kind what with
 // want. The report must mention lost.
-func wantBelongings(t *testing.T, what string, rows [][]byte, lost string, want ...string) {
+func wantExtensions(t *testing.T, what string, rows [][]byte, lost string, want ...string) {
 	t.Helper()
 	disk := salvagetest.Raw(t, rows...)
 	report := run(t, disk).report
@@ -94,44 +94,44 @@ func wantBelongings(t *testing.T, what string, rows [][]byte, lost string, want 
 	}
 }
 
-func TestBelongings_NewerGroupHasTheLastWord(t *testing.T) {
+func TestExtensions_NewerCounterGroupWins(t *testing.T) {
 	f := func(lost string, rows [][]byte, want ...string) {
 		t.Helper()
-		wantBelongings(t, "counter", rows, lost, want...)
+		wantExtensions(t, "counter", rows, lost, want...)
 	}
-	listed := listingDocument(t, 20, `["a","M","z"]`, "")
+	listed := documentRow(t, 20, `["a","M","z"]`, "")
 	// The first group is from before it was split, so the second group is newer.
-	f("", [][]byte{listed, group("", 10, "a M z", 1, 1, 1), group("m", 12, "M z", 2, 3)}, "M is 2", "a is 1", "z is 3")
-	f("", [][]byte{listed, group("m", 12, "M z", 2, 3), group("", 15, "a M z", 1, 1, 1)}, "M is 1", "a is 1", "z is 1")
+	f("", [][]byte{listed, counterGroupRow("", 10, "a M z", 1, 1, 1), counterGroupRow("m", 12, "M z", 2, 3)}, "M is 2", "a is 1", "z is 3")
+	f("", [][]byte{listed, counterGroupRow("m", 12, "M z", 2, 3), counterGroupRow("", 15, "a M z", 1, 1, 1)}, "M is 1", "a is 1", "z is 1")
 	// A counter is deleted in the newer group.
-	f("", [][]byte{listed, group("", 10, "a M z", 1, 1, 1), group("m", 12, "M z", -2, 3)}, "a is 1", "z is 3")
+	f("", [][]byte{listed, counterGroupRow("", 10, "a M z", 1, 1, 1), counterGroupRow("m", 12, "M z", -2, 3)}, "a is 1", "z is 3")
 	// An unlisted counter was either deleted before the document was written, or created by a later
 	// version of the document that is lost.
-	f("", [][]byte{listed, group("", 10, "a M old z", 1, 1, 1, 1)}, "M is 1", "a is 1", "z is 1")
-	f("", [][]byte{listed, group("", 30, "a M new z", 1, 1, 1, 1)}, "M is 1", "a is 1", "new is 1", "z is 1")
+	f("", [][]byte{listed, counterGroupRow("", 10, "a M old z", 1, 1, 1, 1)}, "M is 1", "a is 1", "z is 1")
+	f("", [][]byte{listed, counterGroupRow("", 30, "a M new z", 1, 1, 1, 1)}, "M is 1", "a is 1", "new is 1", "z is 1")
 	// Losses are reported.
-	f(`d: its counter "z" is lost`, [][]byte{listed, group("", 10, "a M", 1, 1)}, "M is 1", "a is 1")
-	f("d: it has counters or time series, but no version of the document", [][]byte{group("", 10, "a", 1)})
-	f("", [][]byte{group("", 10, "a", -1)}) // all counters were deleted, and no document lists them
+	f(`d: its counter "z" is lost`, [][]byte{listed, counterGroupRow("", 10, "a M", 1, 1)}, "M is 1", "a is 1")
+	f("d: it has counters or time series, but no version of the document", [][]byte{counterGroupRow("", 10, "a", 1)})
+	f("", [][]byte{counterGroupRow("", 10, "a", -1)}) // all counters were deleted, and no document lists them
 }
 
-func TestBelongings_NewerSegmentHasTheLastWord(t *testing.T) {
+func TestExtensions_NewerSegmentWins(t *testing.T) {
 	f := func(lost string, rows [][]byte, want ...string) {
 		t.Helper()
-		wantBelongings(t, "entry", rows, lost, want...)
+		wantExtensions(t, "entry", rows, lost, want...)
 	}
-	listed := listingDocument(t, 20, "", `["HR"]`)
+	listed := documentRow(t, 20, "", `["HR"]`)
 	one, two := "HR at 1 by  is [1]", "HR at 2 by  is [1]"
-	f("", [][]byte{listed, segment(t, "HR", 10, 1, 1, 2)}, one, two)
+	f("", [][]byte{listed, segmentRow(t, "HR", 10, 1, 1, 2)}, one, two)
 	// The first segment is from before it was split, and an entry of the second was deleted since.
-	f("", [][]byte{listed, segment(t, "HR", 10, 1, 1, 2, 5, 6, 7), segment(t, "HR", 12, 9, 5, 7)}, one, two, "HR at 5 by  is [9]", "HR at 7 by  is [9]")
+	f("", [][]byte{listed, segmentRow(t, "HR", 10, 1, 1, 2, 5, 6, 7), segmentRow(t, "HR", 12, 9, 5, 7)}, one, two, "HR at 5 by  is [9]", "HR at 7 by  is [9]")
 	// The second segment was merged into the first.
-	f("", [][]byte{listed, segment(t, "HR", 12, 1, 1, 2, 5), segment(t, "HR", 10, 9, 2, 3)}, one, two, "HR at 5 by  is [1]")
+	f("", [][]byte{listed, segmentRow(t, "HR", 12, 1, 1, 2, 5), segmentRow(t, "HR", 10, 9, 2, 3)}, one, two, "HR at 5 by  is [1]")
 	// Two versions of one segment.
-	f("", [][]byte{listed, segment(t, "HR", 9, 9, 1, 2, 3), segment(t, "HR", 10, 1, 1, 2)}, one, two)
+	f("", [][]byte{listed, segmentRow(t, "HR", 9, 9, 1, 2, 3), segmentRow(t, "HR", 10, 1, 1, 2)}, one, two)
 	// An unlisted series is either older or newer than the document.
-	f("", [][]byte{listed, segment(t, "HR", 10, 1, 1, 2), segment(t, "old", 10, 1, 1)}, one, two)
-	f("", [][]byte{listed, segment(t, "HR", 10, 1, 1, 2), segment(t, "new", 30, 1, 1)}, one, two, "new at 1 by  is [1]")
+	f("", [][]byte{listed, segmentRow(t, "HR", 10, 1, 1, 2), segmentRow(t, "old", 10, 1, 1)}, one, two)
+	f("", [][]byte{listed, segmentRow(t, "HR", 10, 1, 1, 2), segmentRow(t, "new", 30, 1, 1)}, one, two, "new at 1 by  is [1]")
 	f(`d: its time series "HR" is lost`, [][]byte{listed})
-	f("d: it has counters or time series, but no version of the document", [][]byte{segment(t, "HR", 10, 1, 1, 2)})
+	f("d: it has counters or time series, but no version of the document", [][]byte{segmentRow(t, "HR", 10, 1, 1, 2)})
 }

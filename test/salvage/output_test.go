@@ -18,7 +18,7 @@ import (
 )
 
 // tinyDatabase builds a small database for tests that do not depend on its content.
-func tiny(t testing.TB) *salvagetest.Database {
+func tinyDatabase(t testing.TB) *salvagetest.Database {
 	t.Helper()
 	return salvagetest.Build(t, salvagetest.Shape{Seed: 9, Ops: 60, IDs: 30, Huge: 5, Crash: true})
 }
@@ -36,8 +36,8 @@ func wantError[E error](t *testing.T, opts salvage.Options) {
 	}
 }
 
-func TestRun_RefusesPlaces(t *testing.T) {
-	d := tiny(t)
+func TestRun_RejectsUnusableDirectories(t *testing.T) {
+	d := tinyDatabase(t)
 	must(t, d.Disk.MkdirAll("empty"))
 	must(t, d.Disk.MkdirAll("full"))
 	must(t, vfs.WriteFileDurable(d.Disk, "full/notes", []byte("mine")))
@@ -70,8 +70,8 @@ func TestRun_RefusesPlaces(t *testing.T) {
 
 // The report on disk equals the returned one.
 func TestRun_WritesItsReport(t *testing.T) {
-	d := tiny(t)
-	d.Wreck(3, 0.2)
+	d := tinyDatabase(t)
+	d.CorruptPages(3, 0.2)
 	got := run(t, d.Disk)
 	var stored salvage.Report
 	must(t, json.Unmarshal(read(t, d.Disk, out+"/"+salvage.ReportName), &stored))
@@ -88,17 +88,17 @@ func TestRun_WritesItsReport(t *testing.T) {
 }
 
 // With very low memory limits, the result is exactly the same.
-func TestRun_NeedsLittleMemory(t *testing.T) {
+func TestRun_SpillingDoesNotChangeResult(t *testing.T) {
 	for seed := range uint64(count(t, 6, 2)) {
 		d := salvagetest.Build(t, crashShape(seed))
-		d.Wreck(seed, 0.02)
+		d.CorruptPages(seed, 0.02)
 		if seed%2 == 0 {
 			must(t, d.Disk.Remove(headerOne))
 			must(t, d.Disk.Remove(headerTwo))
 		}
 		want := run(t, d.Disk)
 		must(t, d.Disk.RemoveAll(out))
-		got := run(t, d.Disk, func(o *salvage.Options) { o.OverlayBytesMax, o.LedgerRowsMax = 20_000, 7 })
+		got := run(t, d.Disk, func(o *salvage.Options) { o.OverlayBytesMax, o.ResolverRowsMax = 20_000, 7 })
 		if diff := cmp.Diff(got.report, want.report); diff != "" {
 			t.Errorf("seed %d: reports differ (-little +much):\n%s", seed, diff)
 		}
@@ -112,7 +112,7 @@ func TestRun_NeedsLittleMemory(t *testing.T) {
 }
 
 // Read errors lose only the data in the unreadable blocks.
-func TestRun_GoesOnWhereTheDiskCannotRead(t *testing.T) {
+func TestRun_SkipsUnreadableBlocks(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 8))
 	for range count(t, 20, 5) {
 		d := salvagetest.Build(t, smallShape(random.Uint64()%4))
@@ -139,7 +139,7 @@ func TestRun_GoesOnWhereTheDiskCannotRead(t *testing.T) {
 			deleted: salvagetest.Read(t, d.Disk, out+"/"+salvage.PossiblyDeletedName),
 		}
 		got.wantNothingInvented(t, d)
-		got.wantSound(t, d, bad)
+		got.wantIntactRecovered(t, d, bad)
 		for _, p := range report.DamagedPages {
 			if p.First == p.Last && bad[p.First] && p.Reason != io.ErrNoProgress.Error() && p.Reason != "part of a damaged run" {
 				t.Errorf("page %d cannot be read, the report says %q", p.First, p.Reason)
@@ -151,7 +151,7 @@ func TestRun_GoesOnWhereTheDiskCannotRead(t *testing.T) {
 // Whichever write operation fails, Run returns the error, and leaves no incomplete file under a
 // final name.
 func TestRun_FailsCleanlyWhenItCannotWrite(t *testing.T) {
-	d := tiny(t)
+	d := tinyDatabase(t)
 	whole := run(t, d.Disk)
 	must(t, d.Disk.RemoveAll(out))
 	boom := errors.New("boom")
@@ -159,7 +159,7 @@ func TestRun_FailsCleanlyWhenItCannotWrite(t *testing.T) {
 	for n := 0; ; n++ {
 		disk := errorfs.New(d.Disk)
 		fired := false
-		rule := errorfs.Nth(n, boom, append(errorfs.Changing(), errorfs.Open)...)
+		rule := errorfs.Nth(n, boom, append(errorfs.MutatingKinds(), errorfs.Open)...)
 		disk.Fail(func(op errorfs.Op) error {
 			if !strings.HasPrefix(op.Name, out) { // a failed read of the source is damage, not an error
 				return nil
@@ -169,7 +169,7 @@ func TestRun_FailsCleanlyWhenItCannotWrite(t *testing.T) {
 			return err
 		})
 		opts := options(disk)
-		opts.OverlayBytesMax, opts.LedgerRowsMax = 20_000, 7
+		opts.OverlayBytesMax, opts.ResolverRowsMax = 20_000, 7
 		_, err := salvage.Run(opts)
 		if fired && !errors.Is(err, boom) {
 			t.Errorf("operation %d failed: got error %v", n, err)
@@ -193,7 +193,7 @@ func TestRun_FailsCleanlyWhenItCannotWrite(t *testing.T) {
 }
 
 // A change of the files between the two passes is detected.
-func TestRun_NoticesChangingFiles(t *testing.T) {
+func TestRun_DetectsChangedFiles(t *testing.T) {
 	d := salvagetest.Build(t, smallShape(1))
 	changed := false
 	size := int64(len(read(t, d.Disk, salvagetest.Data)))
@@ -211,8 +211,8 @@ func TestRun_NoticesChangingFiles(t *testing.T) {
 	}
 }
 
-func TestRun_TellsProgress(t *testing.T) {
-	d := tiny(t)
+func TestRun_ReportsProgress(t *testing.T) {
+	d := tinyDatabase(t)
 	last := int64(-1)
 	run(t, d.Disk, func(o *salvage.Options) {
 		o.Progress = func(done, total int64) {

@@ -26,20 +26,20 @@ func onePage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
 }
 
 // journalChange is the change of one page, in its own journal record.
-type change struct {
+type journalChange struct {
 	tx      uint64
 	payload []byte
 }
 
 // newPage returns the change that writes run as a new page, in the run's own transaction.
-func newPage(run []byte) change {
+func newPage(run []byte) journalChange {
 	clear(page.MAC(run))
-	return change{tx: page.Tx(run), payload: journal.AppendPage(nil, uint64(page.Number(run)), xxh3.Hash(run), nil, run)}
+	return journalChange{tx: page.Tx(run), payload: journal.AppendPage(nil, uint64(page.Number(run)), xxh3.Hash(run), nil, run)}
 }
 
 // salvagePages salvages a data file with the given runs, and a journal with the given changes.
 // There are no headers.
-func handMade(t *testing.T, stored [][]byte, log ...change) outcome {
+func salvagePages(t *testing.T, stored [][]byte, log ...journalChange) outcome {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
 	must(t, disk.MkdirAll(journals))
@@ -72,14 +72,14 @@ func longRun(t *testing.T, no page.No, tx uint64, id string) []byte {
 
 // If a page and an overflow run overlap, the newer one wins, whether it is in the data file or in
 // the journal.
-func TestRun_TellsWhatIsNewerInsideOfRuns(t *testing.T) {
-	f := func(what string, stored [][]byte, log []change, documents, deleted string) {
+func TestRun_PrefersNewerPageInsideOverflowRun(t *testing.T) {
+	f := func(what string, stored [][]byte, log []journalChange, documents, deleted string) {
 		t.Helper()
-		got := handMade(t, stored, log...)
+		got := salvagePages(t, stored, log...)
 		got.wantOnly(t, what, documents, deleted)
 	}
 	runs := func(runs ...[]byte) [][]byte { return runs }
-	log := func(changes ...change) []change { return changes }
+	log := func(changes ...journalChange) []journalChange { return changes }
 	inner := func(tx uint64) []byte { return onePage(12, page.Leaf, tx, 0) }
 	a := func() []byte { return longRun(t, 10, 5, "a") }
 	f("run alone", runs(a()), nil, "a", "")
@@ -88,7 +88,7 @@ func TestRun_TellsWhatIsNewerInsideOfRuns(t *testing.T) {
 	f("run in the journal", nil, log(newPage(a())), "a", "")
 	f("run in the journal, older page in the file", runs(inner(3)), log(newPage(a())), "a", "")
 	f("both in the journal", nil, log(newPage(a()), newPage(inner(9))), "", "a")
-	f("the run is free again", nil, log(newPage(a()), change{tx: 6, payload: journal.AppendFree(nil, 10, 4)}), "", "")
+	f("the run is free again", nil, log(newPage(a()), journalChange{tx: 6, payload: journal.AppendFree(nil, 10, 4)}), "", "")
 }
 
 // wantOnly checks that each file holds only the document with the given ID, or none for "".
@@ -107,17 +107,17 @@ func (o outcome) wantOnly(t *testing.T, what, documents, deleted string) {
 
 // If the newest version of a page cannot be rebuilt, an older one is used, and the page is listed.
 func TestRun_ListsOutdatedPages(t *testing.T) {
-	f := func(what string, outdated int, log ...change) {
+	f := func(what string, outdated int, log ...journalChange) {
 		t.Helper()
-		got := handMade(t, nil, log...)
+		got := salvagePages(t, nil, log...)
 		got.wantOnly(t, what, "a", "")
-		if got.report.Journals.Outdated != outdated || got.lists(10) != (outdated > 0) || got.report.Rows.Uncertain != 1 {
+		if got.report.Journals.Outdated != outdated || got.listsDamaged(10) != (outdated > 0) || got.report.Rows.Uncertain != 1 {
 			t.Errorf("%s: got %d pages outdated, %+v, %d rows uncertain", what, got.report.Journals.Outdated, got.report.DamagedPages, got.report.Rows.Uncertain)
 		}
 	}
-	a := func() change { return newPage(longRun(t, 10, 5, "a")) }
-	other := func(tx uint64) change { return newPage(onePage(40, page.Leaf, tx, 0)) }
-	unprovable := change{tx: 6, payload: journal.AppendPage(nil, 10, 1234, make([]byte, 4*page.SizeBytes), make([]byte, 4*page.SizeBytes))}
+	a := func() journalChange { return newPage(longRun(t, 10, 5, "a")) }
+	other := func(tx uint64) journalChange { return newPage(onePage(40, page.Leaf, tx, 0)) }
+	unprovable := journalChange{tx: 6, payload: journal.AppendPage(nil, 10, 1234, make([]byte, 4*page.SizeBytes), make([]byte, 4*page.SizeBytes))}
 	f("no gap", 0, a(), other(6))
 	f("a gap after", 4, a(), other(9)) // transactions 6 to 8 may have changed it
 	f("a gap before", 0, other(2), a(), other(6))

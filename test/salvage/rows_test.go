@@ -27,17 +27,17 @@ func TestRun_CountsUnknownKinds(t *testing.T) {
 	if unknown := got.report.Rows.Unknown; unknown["9"] != (salvage.Count{Count: 2, Bytes: int64(len(long) + 9)}) || unknown["200"].Count != 1 || len(unknown) != 2 {
 		t.Errorf("unknown kinds: got %+v", unknown)
 	}
-	if got.report.Rows.Belongings["attachments"].Count != 1 {
-		t.Errorf("extensions: got %+v", got.report.Rows.Belongings)
+	if got.report.Rows.Extensions["attachments"].Count != 1 {
+		t.Errorf("extensions: got %+v", got.report.Rows.Extensions)
 	}
-	if len(got.documents) != 1 || len(got.deleted) > 0 || got.report.Damage() {
-		t.Errorf("got %v and %v, damage %v", got.documents, got.deleted, got.report.Damage())
+	if len(got.documents) != 1 || len(got.deleted) > 0 || got.report.HasDamage() {
+		t.Errorf("got %v and %v, damage %v", got.documents, got.deleted, got.report.HasDamage())
 	}
 }
 
 // Deleted rows that were never overwritten are found, even in pages that are in use, and are kept
 // apart from live rows.
-func TestRun_TellsDeletedRowsFromOthers(t *testing.T) {
+func TestRun_SeparatesDeletedRows(t *testing.T) {
 	long := `{"t":"` + strings.Repeat("x", 20_000) + `"}`
 	disk := salvagetest.RawDeleted(t, 2,
 		salvagetest.Row(t, "gone/1", 1, `{"n":1}`), salvagetest.Row(t, "gone/long", 2, long), salvagetest.Row(t, "kept/1", 3, `{"n":3}`),
@@ -47,20 +47,20 @@ func TestRun_TellsDeletedRowsFromOthers(t *testing.T) {
 	if len(got.documents) != 2 || got.documents["kept/1"] == "" || got.documents["kept/long"] == "" {
 		t.Errorf("documents: got %.300v", got.documents)
 	}
-	if len(got.deleted) != 2 || got.deleted["gone/1"] == "" || got.deleted["gone/long"] == "" || got.report.Damage() {
-		t.Errorf("possibly deleted: got %.300v, damage %v", got.deleted, got.report.Damage())
+	if len(got.deleted) != 2 || got.deleted["gone/1"] == "" || got.deleted["gone/long"] == "" || got.report.HasDamage() {
+		t.Errorf("possibly deleted: got %.300v, damage %v", got.deleted, got.report.HasDamage())
 	}
 }
 
 // A malformed row with a valid checksum is reported with its ID, and is not written.
-func TestRun_RefusesRowsThatMakeNoSense(t *testing.T) {
+func TestRun_RejectsMalformedRows(t *testing.T) {
 	f := func(want string, change func(fields [][]byte) [][]byte) {
 		t.Helper()
 		doc, err := jsondoc.Parse([]byte(`{"a":1}`))
 		must(t, err)
 		fields := change(salvagetest.Fields("Some/1", 7, doc))
 		got := run(t, salvagetest.Raw(t, row.Append(nil, docrow.DocumentKind, fields...)))
-		if len(got.documents)+len(got.deleted) > 0 || !got.report.Damage() || len(got.report.DamagedValues) != 1 {
+		if len(got.documents)+len(got.deleted) > 0 || !got.report.HasDamage() || len(got.report.DamagedValues) != 1 {
 			t.Fatalf("%s: got %v, %v, %+v", want, got.documents, got.deleted, got.report.DamagedValues)
 		}
 		if d := got.report.DamagedValues[0]; !strings.Contains(d.Reason, want) {
@@ -86,7 +86,7 @@ func TestRun_RefusesRowsThatMakeNoSense(t *testing.T) {
 
 // For a damaged overflow value, the report always lists the pages, and names the document if its ID
 // is readable.
-func TestRun_NamesDamagedLongValues(t *testing.T) {
+func TestRun_ReportsDamagedOverflowValues(t *testing.T) {
 	body := `{"text":"` + strings.Repeat("0123456789", 5000) + `"}`
 	f := func(what, wantID string, at int) {
 		t.Helper()
@@ -108,7 +108,7 @@ func TestRun_NamesDamagedLongValues(t *testing.T) {
 		if v := got.report.DamagedValues[0]; v.ID != wantID || v.Verified || v.Page != run1 {
 			t.Errorf("%s: got %+v, want %q at page %d", what, v, wantID, run1)
 		}
-		if !got.lists(run1) {
+		if !got.listsDamaged(run1) {
 			t.Errorf("%s: page %d is not listed: %+v", what, run1, got.report.DamagedPages)
 		}
 	}

@@ -40,12 +40,12 @@ func run(t testing.TB, disk *memfs.FS, change ...func(*salvage.Options)) outcome
 	for _, c := range change {
 		c(&opts)
 	}
-	before := contents(t, disk)
+	before := sourceDigest(t, disk)
 	report, err := salvage.Run(opts)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if contents(t, disk) != before {
+	if sourceDigest(t, disk) != before {
 		t.Error("a source file was changed")
 	}
 	for _, name := range disk.Files() {
@@ -61,7 +61,7 @@ func run(t testing.TB, disk *memfs.FS, change ...func(*salvage.Options)) outcome
 }
 
 // sourceDigest returns the name, size and hash of all files except the output.
-func contents(t testing.TB, disk *memfs.FS) string {
+func sourceDigest(t testing.TB, disk *memfs.FS) string {
 	t.Helper()
 	var all strings.Builder
 	for _, name := range disk.Files() {
@@ -107,32 +107,32 @@ func (o outcome) wantNothingInvented(t testing.TB, d *salvagetest.Database) {
 // wantIntactRecovered checks that each live document on intact pages was recovered in its newest
 // version, and that the report lists each corrupted page of a document that was not. It returns the
 // number of documents on intact pages.
-func (o outcome) wantSound(t testing.TB, d *salvagetest.Database, wrecked map[page.No]bool) (sound int) {
+func (o outcome) wantIntactRecovered(t testing.TB, d *salvagetest.Database, corrupted map[page.No]bool) (intact int) {
 	t.Helper()
 	for id, live := range d.Live {
 		whole, got := true, o.documents[id]
 		for no := live.First; no <= live.Last; no++ {
-			if !wrecked[no] {
+			if !corrupted[no] {
 				continue
 			}
 			whole = false
-			if got != live.JSON && !o.lists(no) { // otherwise it was recovered from the journals
+			if got != live.JSON && !o.listsDamaged(no) { // otherwise it was recovered from the journals
 				t.Errorf("page %d, which held %q, is destroyed, and the report does not say so", no, id)
 			}
 		}
 		if !whole {
 			continue
 		}
-		sound++
+		intact++
 		if got != live.JSON {
 			t.Errorf("%q, whose pages %d to %d (slot in %d) are sound: got %.100q, want %.100q", id, live.First, live.Last, live.Slot, got, live.JSON)
 		}
 	}
-	return sound
+	return intact
 }
 
 // listsDamaged reports whether the report lists a page as damaged.
-func (o outcome) lists(no page.No) bool {
+func (o outcome) listsDamaged(no page.No) bool {
 	for _, d := range o.report.DamagedPages {
 		if d.First <= no && no <= d.Last {
 			return true
@@ -142,10 +142,10 @@ func (o outcome) lists(no page.No) bool {
 }
 
 // wantDeletedGone checks that IDs with an intact tombstone are not among the live documents.
-func (o outcome) wantDeletedGone(t testing.TB, d *salvagetest.Database, wrecked map[page.No]bool) {
+func (o outcome) wantDeletedGone(t testing.TB, d *salvagetest.Database, corrupted map[page.No]bool) {
 	t.Helper()
 	for id, no := range d.Deleted {
-		if _, there := o.documents[id]; there && !wrecked[no] {
+		if _, exists := o.documents[id]; exists && !corrupted[no] {
 			t.Errorf("%q is deleted, its tombstone is sound, and it is among the documents", id)
 		}
 	}
@@ -165,14 +165,14 @@ func count(t testing.TB, all, short int) int {
 }
 
 // An intact database is recovered completely, and no damage is reported.
-func TestRun_TakesAllOfASoundDatabase(t *testing.T) {
+func TestRun_RecoversIntactDatabase(t *testing.T) {
 	applied := 0
 	for seed := range uint64(count(t, 12, 4)) {
 		crash := seed%2 == 1
 		d := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 300, IDs: 120, Huge: 10, Crash: crash})
 		got := run(t, d.Disk)
 		got.wantNothingInvented(t, d)
-		got.wantSound(t, d, nil)
+		got.wantIntactRecovered(t, d, nil)
 		got.wantDeletedGone(t, d, nil)
 		for id := range got.documents {
 			if _, live := d.Live[id]; !live {
@@ -184,7 +184,7 @@ func TestRun_TakesAllOfASoundDatabase(t *testing.T) {
 				t.Errorf("seed %d: %q is possibly deleted, but there", seed, id)
 			}
 		}
-		if got.report.Damage() {
+		if got.report.HasDamage() {
 			text, _ := json.MarshalIndent(got.report, "", " ")
 			t.Errorf("seed %d: damage in a sound database: %s", seed, text)
 		}
@@ -200,11 +200,11 @@ func TestRun_TakesAllOfASoundDatabase(t *testing.T) {
 
 // With randomly destroyed pages, everything on intact pages is recovered, nothing is invented, and
 // each loss is listed.
-func TestRun_RecoversAllOnSoundPages(t *testing.T) {
+func TestRun_RecoversAllOnIntactPages(t *testing.T) {
 	shares := []float64{0.001, 0.01, 0.1}
 	lost, kept := 0, 0
 	for seed := range uint64(count(t, 50, 10)) {
-		d, got := wreckOnce(t, seed, shares[seed%3])
+		d, got := corruptAndSalvage(t, seed, shares[seed%3])
 		for id, live := range d.Live {
 			if got.documents[id] == live.JSON {
 				kept++
@@ -221,26 +221,26 @@ func TestRun_RecoversAllOnSoundPages(t *testing.T) {
 
 // corruptAndSalvage builds a database from the seed, destroys the given share of its pages and
 // perhaps other files, and checks the result of salvaging it.
-func wreckOnce(t *testing.T, seed uint64, share float64) (*salvagetest.Database, outcome) {
+func corruptAndSalvage(t *testing.T, seed uint64, share float64) (*salvagetest.Database, outcome) {
 	t.Helper()
 	d := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 200 + int(seed%7)*60, IDs: 150, Huge: int(seed%4) * 4})
-	wrecked := d.Wreck(seed, share)
-	wreckBeside(d, seed)
+	corrupted := d.CorruptPages(seed, share)
+	corruptOtherFiles(d, seed)
 	got := run(t, d.Disk)
 	got.wantNothingInvented(t, d)
-	sound := got.wantSound(t, d, wrecked)
-	got.wantDeletedGone(t, d, wrecked)
-	if sound < len(d.Live) && !got.report.Damage() { // the destruction of a free page may go unnoticed
+	intact := got.wantIntactRecovered(t, d, corrupted)
+	got.wantDeletedGone(t, d, corrupted)
+	if intact < len(d.Live) && !got.report.HasDamage() { // the destruction of a free page may go unnoticed
 		t.Errorf("seed %d: the report finds no damage", seed)
 	}
 	if t.Failed() {
-		t.Fatalf("seed %d, share %v, %d pages wrecked", seed, share, len(wrecked))
+		t.Fatalf("seed %d, share %v, %d pages wrecked", seed, share, len(corrupted))
 	}
 	return d, got
 }
 
 // corruptOtherFiles destroys the headers or all journals, depending on the seed.
-func wreckBeside(d *salvagetest.Database, seed uint64) {
+func corruptOtherFiles(d *salvagetest.Database, seed uint64) {
 	for _, name := range d.Disk.Files() {
 		isHeader := strings.Contains(name, "/header.")
 		if isHeader && seed%5 == 1 || strings.Contains(name, "/journals/") && seed%5 == 2 {

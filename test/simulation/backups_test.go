@@ -39,7 +39,7 @@ func administerBackups(c *client) {
 
 // yearlyBackup is never due during a run. Its task is claimed, moved and deleted, but writes no
 // files.
-var yearly = json.RawMessage(`{"FullBackupFrequency":"0 0 1 7 *","LocalSettings":{"FolderPath":"/backups"}}`)
+var yearlyBackup = json.RawMessage(`{"FullBackupFrequency":"0 0 1 7 *","LocalSettings":{"FolderPath":"/backups"}}`)
 
 // scheduleBackup creates, renames, disables or deletes a backup task.
 func scheduleBackup(c *client, _ string) state.Command {
@@ -47,7 +47,7 @@ func scheduleBackup(c *client, _ string) state.Command {
 	if !ok {
 		return nil
 	}
-	b := state.Backup{ByOperator: true, Definition: yearly}
+	b := state.Backup{ByOperator: true, Definition: yearlyBackup}
 	for _, old := range d.Backups {
 		if old.ServerWide {
 			continue
@@ -67,5 +67,5 @@ func scheduleServerWideBackup(c *client, _ string) state.Command {
 		}
 		return state.DeleteServerWideBackup{ID: all[0].ID}
 	}
-	return state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: state.Backup{Name: "all", ByOperator: true, Definition: yearly}, Excluded: []string{"side0"}}}
+	return state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: state.Backup{Name: "all", ByOperator: true, Definition: yearlyBackup}, Excluded: []string{"side0"}}}
 }

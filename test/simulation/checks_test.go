@@ -17,7 +17,7 @@ import (
 )
 
 // convergeTimeout is the time that nodes have to converge once all faults have ended.
-const agreeWithin = 10 * time.Second
+const convergeTimeout = 10 * time.Second
 
 // check verifies the cluster after all faults have ended.
 func (w *world) check(size int) {
@@ -28,31 +28,31 @@ func (w *world) check(size int) {
 	if _, err := l.Propose(ctx, "", state.PutSettings{Name: dbName, Settings: []byte("{}")}); err != nil {
 		w.t.Errorf("the cluster cannot commit a command: %v", err)
 	}
-	w.checkDecisions()
+	w.checkIdentities()
 	w.checkRegisters(ctx, l)
 }
 
 // checkData waits until all replicas are equal, and compares one of them with the model. It returns
 // the process of that replica.
-func (w *world) checkData(size int) *life {
-	w.until("all replicas have converged", agreeWithin, func() string {
-		if why := w.difference(size); why != "" {
-			return why
+func (w *world) checkData(size int) *process {
+	w.waitUntil("all replicas have converged", convergeTimeout, func() string {
+		if problem := w.divergence(size); problem != "" {
+			return problem
 		}
-		for _, n := range w.holders(size) {
-			if why := wrongTotals(n.now().db(w.t.Context())); why != "" {
-				return n.address + ": " + why
+		for _, n := range w.replicaNodes(size) {
+			if problem := wrongTotals(n.current().db(w.t.Context())); problem != "" {
+				return n.address + ": " + problem
 			}
 		}
 		return ""
 	})
-	w.note("all replicas have converged")
-	holders := w.holders(size)
-	l := holders[int(w.seed)%len(holders)].now()
+	w.tracef("all replicas have converged")
+	holders := w.replicaNodes(size)
+	l := holders[int(w.seed)%len(holders)].current()
 	db := l.db(w.t.Context())
 	w.checkOwned(db)
 	err := db.View(func(tx *storage.ReadTx) error {
-		w.checkFacts(reader{db.Store(), tx})
+		w.checkModel(snapshotReader{db.Store(), tx})
 		for c, err := range db.Store().Feed(tx, 0, bundle.Replicated) {
 			if err != nil {
 				return err
@@ -73,11 +73,11 @@ func (w *world) checkData(size int) *life {
 func kindName(k bundle.Kind) string { return fmt.Sprint("kind ", k) }
 
 // divergence describes how the nodes differ, or returns "" if they have converged.
-func (w *world) difference(size int) string {
-	var first, state string
-	holders := w.holders(size)
+func (w *world) divergence(size int) string {
+	var first, firstState string
+	holders := w.replicaNodes(size)
 	for i, n := range holders {
-		l := n.now()
+		l := n.current()
 		if l == nil || l.Server == nil {
 			return n.address + " does not run"
 		}
@@ -89,15 +89,15 @@ func (w *world) difference(size int) string {
 		if db == nil {
 			return n.address + " has not opened the database"
 		}
-		text, now := w.contents(l), stateOf(l)
+		text, currentState := w.contents(l), stateDigest(l)
 		if i == 0 {
-			first, state = text, now
+			first, firstState = text, currentState
 		}
-		if now != state && w.failedLog == nil {
-			return fmt.Sprintf("%s is at %s, %s at %s", holders[0].address, state, n.address, now)
+		if currentState != firstState && w.failedLog == nil {
+			return fmt.Sprintf("%s is at %s, %s at %s", holders[0].address, firstState, n.address, currentState)
 		}
 		if text != first {
-			return fmt.Sprintf("%s and %s have different documents:\n%s\n%s\n%s", holders[0].address, n.address, lineDifference(first, text), knownTo(holders[0].now()), knownTo(l))
+			return fmt.Sprintf("%s and %s have different documents:\n%s\n%s\n%s", holders[0].address, n.address, lineDifference(first, text), describeKnowledge(holders[0].current()), describeKnowledge(l))
 		}
 	}
 	return ""
@@ -105,14 +105,14 @@ func (w *world) difference(size int) string {
 
 // describeKnowledge formats a replica's known and settled change vectors: which writes it has, and
 // what it knows about the other replicas.
-func knownTo(l *life) (text string) {
+func describeKnowledge(l *process) (text string) {
 	db := l.db(context.Background())
 	err := db.View(func(tx *storage.ReadTx) error {
-		known, err := db.Store().Known(tx)
+		known, err := db.Store().KnownVector(tx)
 		if err != nil {
 			return err
 		}
-		settled, err := db.Store().Settled(tx)
+		settled, err := db.Store().SettledVector(tx)
 		text = fmt.Sprintf("%s knows %s, settled is %s", l.node.address, known, settled)
 		return err
 	})
@@ -124,7 +124,7 @@ func knownTo(l *life) (text string) {
 
 // holdsDatabase reports whether the cluster has assigned a replica of the database to n.
 func (w *world) holdsDatabase(n *node) bool {
-	l := w.nodes[0].now()
+	l := w.nodes[0].current()
 	if l == nil || l.Server == nil {
 		return false
 	}
@@ -142,14 +142,14 @@ func lineDifference(a, b string) string {
 	return fmt.Sprintf("%d and %d lines", len(one), len(other))
 }
 
-func stateOf(l *life) string {
+func stateDigest(l *process) string {
 	s := l.Cluster().State()
 	return fmt.Sprintf("%d %x", s.Index, sha256.Sum256(state.AppendState(nil, s)))
 }
 
 // contents returns everything in l's replica of the database, as text that is comparable between
 // nodes.
-func (w *world) contents(l *life) string {
+func (w *world) contents(l *process) string {
 	var b strings.Builder
 	db := l.db(w.t.Context())
 	err := db.View(func(tx *storage.ReadTx) error {
@@ -191,7 +191,7 @@ func (w *world) contents(l *life) string {
 				}
 				fmt.Fprintln(&b, "  counter", c.Name, c.Total, c.Parts)
 			}
-			if err := writeSeries(&b, reader{store, tx}, d.ID); err != nil {
+			if err := writeSeries(&b, snapshotReader{store, tx}, d.ID); err != nil {
 				return err
 			}
 		}
@@ -203,7 +203,7 @@ func (w *world) contents(l *life) string {
 	return b.String()
 }
 
-func writeSeries(to io.Writer, r reader, id string) error {
+func writeSeries(to io.Writer, r snapshotReader, id string) error {
 	series, _, ok, err := r.store.Series(r.tx, id, "heart")
 	if err != nil || !ok {
 		return err
@@ -218,26 +218,26 @@ func writeSeries(to io.Writer, r reader, id string) error {
 }
 
 // checkModel compares the model with the contents of one replica.
-func (w *world) checkFacts(r reader) {
+func (w *world) checkModel(r snapshotReader) {
 	for _, key := range w.model.order {
-		f := w.model.facts[key]
+		f := w.model.items[key]
 		value, ok, err := r.find(key)
 		switch {
 		case err != nil:
 			w.t.Errorf("%s: %v", key, err)
 		case ok && value != f.value:
 			w.t.Errorf("%s is %.50q, want %.50q", key, value, f.value)
-		case ok && f.gone:
+		case ok && f.deleted:
 			w.t.Errorf("%s was deleted, and has reappeared", key)
-		case !ok && f.known && !f.doomed:
+		case !ok && f.acked && !f.deleting:
 			w.t.Errorf("%s was acknowledged, and is lost", key)
 		}
 	}
-	for _, key := range sortedKeys(w.model.sums) {
-		s := w.model.sums[key]
+	for _, key := range sortedKeys(w.model.counters) {
+		s := w.model.counters[key]
 		c, _, err := r.store.Counter(r.tx, key, "likes")
-		if err != nil || c.Total < s.sure+s.low || c.Total > s.sure+s.top {
-			w.t.Errorf("the counter of %s is %d, want %d to %d: %v", key, c.Total, s.sure+s.low, s.sure+s.top, err)
+		if err != nil || c.Total < s.acked+s.unackedDecrements || c.Total > s.acked+s.unackedIncrements {
+			w.t.Errorf("the counter of %s is %d, want %d to %d: %v", key, c.Total, s.acked+s.unackedDecrements, s.acked+s.unackedIncrements, err)
 		}
 	}
 }
@@ -251,12 +251,12 @@ func sortedKeys[V any](m map[string]V) (list []string) {
 }
 
 // snapshotReader looks up the model's items in one snapshot.
-type reader struct {
+type snapshotReader struct {
 	store *bundle.Store
 	tx    *storage.ReadTx
 }
 
-func (r reader) find(key string) (value string, ok bool, err error) {
+func (r snapshotReader) find(key string) (value string, ok bool, err error) {
 	kind, rest, _ := strings.Cut(key, " ")
 	switch kind {
 	case "document":
@@ -281,7 +281,7 @@ func (r reader) find(key string) (value string, ok bool, err error) {
 		if err != nil || !ok {
 			return "", false, err
 		}
-		for e, err := range series.Range(instant(number), instant(number)) {
+		for e, err := range series.Range(entryTime(number), entryTime(number)) {
 			if err != nil {
 				return "", false, err
 			}
@@ -292,9 +292,9 @@ func (r reader) find(key string) (value string, ok bool, err error) {
 }
 
 // checkIdentities checks that the cluster has not issued any identity value twice.
-func (w *world) checkDecisions() {
-	for _, name := range sortedKeys(w.model.given) {
-		for number, times := range w.model.given[name] {
+func (w *world) checkIdentities() {
+	for _, name := range sortedKeys(w.model.identities) {
+		for number, times := range w.model.identities[name] {
 			if times > 1 {
 				w.t.Errorf("%s has issued the value %d to %d clients", name, number, times)
 			}

@@ -11,12 +11,12 @@ import (
 )
 
 // clusterActions lists the client actions that go through the Raft log.
-var decisionActs = []act{
+var clusterActions = []action{
 	{"read values", 8, readValues},
 	{"read registers", 4, readRegisters},
 	{"swap registers", 12, swapRegisters},
 	{"write value", 12, writeValue},
-	{"next identity", 8, takeNumber},
+	{"next identity", 8, nextIdentity},
 	{"maintain", 4, maintain},
 	{"transaction", 3, transact},
 	{"administer", 24, administer},
@@ -24,31 +24,31 @@ var decisionActs = []act{
 	{"change members", 8, changeMembers},
 }
 
-func takeNumber(c *client) error {
-	name := fmt.Sprintf("identity%d|", c.rand.IntN(few))
-	result, err := c.l.ProposeValues(c.ctx, "", values.NextIdentities{Name: dbName, Takes: []values.IdentityTake{{Identity: name, Count: 1}}})
-	if err = c.live(err); err != nil {
+func nextIdentity(c *client) error {
+	name := fmt.Sprintf("identity%d|", c.rand.IntN(sharedCount))
+	result, err := c.l.ProposeValues(c.ctx, "", values.NextIdentities{Name: dbName, Takes: []values.IdentityRequest{{Identity: name, Count: 1}}})
+	if err = c.outcome(err); err != nil {
 		return err
 	}
 	m := &c.w.model
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.given[name] == nil {
-		m.given[name] = map[int64]int{}
+	if m.identities[name] == nil {
+		m.identities[name] = map[int64]int{}
 	}
-	m.given[name][result.Numbers[0]]++
+	m.identities[name][result.Numbers[0]]++
 	return nil
 }
 
 // transact writes a document with a cluster-wide transaction.
 func transact(c *client) error {
 	id := fmt.Sprint("decided/", c.number)
-	f := c.w.model.begin("document "+id, fmt.Sprint(c.number))
+	f := c.w.model.beginWrite("document "+id, fmt.Sprint(c.number))
 	_, _, err := c.l.ClusterTx().Transact(c.ctx, fmt.Sprint("transaction ", c.number), values.Transaction{Name: dbName, Documents: []values.DocumentWrite{{
 		ID: id, Document: json.RawMessage(fmt.Sprintf(`{"v":"%d","@metadata":{"@collection":"Decided"}}`, c.number)),
 	}}}, []string{""})
-	err = c.live(err)
-	c.w.model.settle(f, err)
+	err = c.outcome(err)
+	c.w.model.finishWrite(f, err)
 	return err
 }
 
@@ -127,11 +127,11 @@ func administer(c *client) error {
 	if cmd == nil {
 		return errSkipped
 	}
-	c.about = " " + cmd.Type()
+	c.traceDetail = " " + cmd.Type()
 	_, err := c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
 	administerBackups(c)
 	administerOngoing(c)
-	return c.live(err)
+	return c.outcome(err)
 }
 
 // newDatabase returns the command that creates a database. In every fourth seed, conflicts without
@@ -145,18 +145,18 @@ func (w *world) newDatabase(name string, replicas int) state.CreateDatabase {
 }
 
 // changeMembers adds the spare node, switches it between voter and watcher, or removes it.
-func changeMembers(f *client) error {
+func changeMembers(c *client) error {
 	change := cluster.MemberChange{}
-	tags := tagsOf(f.l)
-	spare := f.w.nodes[len(f.w.nodes)-1]
+	tags := tagsOf(c.l)
+	spare := c.w.nodes[len(c.w.nodes)-1]
 	tag, isMember := tags[spare.address]
 	switch {
-	case isMember && f.w.seed%2 == 0:
+	case isMember && c.w.seed%2 == 0:
 		return errSkipped // it may have a replica, whose unreplicated writes would be lost with it
 	case !isMember:
 		change.Add = &cluster.NewNode{Address: spare.address}
-	case f.rand.IntN(2) == 0:
-		node, _ := f.l.Cluster().State().Node(tag)
+	case c.rand.IntN(2) == 0:
+		node, _ := c.l.Cluster().State().Node(tag)
 		role := state.Member
 		if node.Role == state.Member {
 			role = state.Watcher
@@ -169,16 +169,16 @@ func changeMembers(f *client) error {
 	if err != nil {
 		return err
 	}
-	if tagsOf(f.l)[f.w.nodes[0].address] == "" {
+	if tagsOf(c.l)[c.w.nodes[0].address] == "" {
 		return errSkipped // the client is on the spare node, which is not in the cluster
 	}
-	f.about = " " + string(text)
-	_, err = f.l.Membership().ChangeMembers(f.ctx, change)
-	return f.live(err)
+	c.traceDetail = " " + string(text)
+	_, err = c.l.Membership().ChangeMembers(c.ctx, change)
+	return c.outcome(err)
 }
 
 // tagsOf returns the tag of each cluster member by address, according to l.
-func tagsOf(l *life) map[string]string {
+func tagsOf(l *process) map[string]string {
 	tags := map[string]string{}
 	for _, n := range l.Cluster().State().Nodes {
 		tags[n.Address] = n.Tag

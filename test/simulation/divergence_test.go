@@ -14,7 +14,7 @@ import (
 // document. Every seed therefore has a few short partitions that are timed to do so.
 
 // divergenceActions are mixed into every plan at a fixed rate.
-var divergenceActs = []act{
+var divergenceActions = []action{
 	{name: "race a job", run: raceJob},
 	{name: "extend owned", run: extendOwned},
 	{name: "use HiLo", run: useHiLo},
@@ -38,7 +38,7 @@ func divergenceEvents(seed uint64, p plan, first int) (events []event) {
 		events = append(events, e)
 	}
 	for i := range int(p.length / (3 * time.Second)) {
-		add(event{act: &divergenceActs[i%len(divergenceActs)]}, p.length)
+		add(event{action: &divergenceActions[i%len(divergenceActions)]}, p.length)
 	}
 	for range 2 {
 		add(event{fault: &divergenceFault}, p.length-reconnectTime)
@@ -52,12 +52,12 @@ func divergenceEvents(seed uint64, p plan, first int) (events []event) {
 // afterwards.
 //
 // Other faults may make any of these steps fail, so their errors only go to the trace.
-func diverge(f *trouble) {
+func diverge(f *faultRun) {
 	prefix := fmt.Sprint("items", f.number)
 	founders := f.w.nodes[:len(f.w.nodes)-1]
 	other := founders[(slices.Index(founders, f.n)+1)%len(founders)]
 	updateAll := func(armed bool) {
-		f.as(f.n, func(c *client) {
+		f.runClient(f.n, func(c *client) {
 			for _, t := range triggers {
 				_ = c.updateOwned(t, armed)
 			}
@@ -70,18 +70,18 @@ func diverge(f *trouble) {
 	pause(replicationTime)
 	f.w.network.CutLink(f.n.address, "")
 	updateAll(false)
-	f.as(f.n, useRange)
-	f.as(other, func(c *client) { held, _ = c.takeRange(prefix, 1) })
-	pause(time.Second + f.soon(time.Second))
+	f.runClient(f.n, useRange)
+	f.runClient(other, func(c *client) { held, _ = c.takeRange(prefix, 1) })
+	pause(time.Second + f.randomDuration(time.Second))
 	f.w.network.Heal(f.n.address)
 
-	f.as(f.n, awaitReplicas)
+	f.runClient(f.n, awaitReplicas)
 	if held.high > 0 {
-		f.as(other, func(c *client) { _ = c.returnRange(held) })
+		f.runClient(other, func(c *client) { _ = c.returnRange(held) })
 	}
-	f.as(other, awaitReplicas)
-	f.as(f.n, useRange)
-	f.as(other, useRange)
+	f.runClient(other, awaitReplicas)
+	f.runClient(f.n, useRange)
+	f.runClient(other, useRange)
 }
 
 // awaitReplicas waits up to reconnectTime until the other members have the node's writes.
@@ -95,4 +95,4 @@ func awaitReplicas(c *client) {
 }
 
 // runClient runs a client on a node, unless the node is down.
-func (f *trouble) as(n *node, run func(*client)) { f.w.withClient(n, f.number, f.rand, run) }
+func (f *faultRun) runClient(n *node, run func(*client)) { f.w.withClient(n, f.number, f.rand, run) }

@@ -16,15 +16,15 @@ import (
 )
 
 // sharedCount is the number of documents of each kind that clients share.
-const few = 3
+const sharedCount = 3
 
 // sharedPrefixes lists the ID prefixes of the documents that exist from the start, and that receive
 // extensions and conflicts.
-var shared = []string{"counts/", "series/", "files/", "torn/"}
+var sharedPrefixes = []string{"counts/", "series/", "files/", "torn/"}
 
 // documentActions lists the client actions on documents. Together they produce every kind of item
 // that replicas send each other.
-var documentActs = []act{
+var documentActions = []action{
 	{"put", 30, putOnce},
 	{"overwrite", 15, overwrite},
 	{"merge by script", 8, overwriteMerged},
@@ -35,12 +35,12 @@ var documentActs = []act{
 	{"delete range", 4, deleteEntry},
 	{"attach", 8, attach},
 	{"detach", 4, detach},
-	{"conflict", 2, addVersion},
+	{"conflict", 2, addConflict},
 	{"remove revisions", 3, removeRevisions},
 	{"clean tombstones", 4, cleanTombstones},
 }
 
-func (c *client) text(format string, args ...any) jsondoc.Doc {
+func (c *client) parseDoc(format string, args ...any) jsondoc.Doc {
 	doc, err := jsondoc.Parse(fmt.Appendf(nil, format, args...))
 	if err != nil {
 		panic(err)
@@ -53,7 +53,7 @@ func (c *client) do(cmd database.Command) error {
 	if c.db == nil {
 		return errSkipped
 	}
-	return c.live(c.db.Do(c.ctx, cmd))
+	return c.outcome(c.db.Do(c.ctx, cmd))
 }
 
 // has reports whether the client's node has a document.
@@ -72,15 +72,15 @@ func (c *client) has(id string) (ok bool) {
 func putOnce(c *client) error {
 	id := fmt.Sprint("once/", c.number)
 	value := fmt.Sprint(c.number, strings.Repeat(".", c.rand.IntN(3)*c.rand.IntN(3000)))
-	f := c.w.model.begin("document "+id, value)
-	err := c.do(&database.Put{In: docstore.Put{ID: id, Data: c.text(`{"v":%q,"@metadata":{"@collection":"Once"}}`, value)}})
-	c.w.model.settle(f, err)
+	f := c.w.model.beginWrite("document "+id, value)
+	err := c.do(&database.Put{In: docstore.Put{ID: id, Data: c.parseDoc(`{"v":%q,"@metadata":{"@collection":"Once"}}`, value)}})
+	c.w.model.finishWrite(f, err)
 	return err
 }
 
 // deleteOnce deletes a document that putOnce wrote, if the client's node has it.
 func deleteOnce(c *client) error {
-	key, f := c.w.model.doom(c.rand, "document once/")
+	key, f := c.w.model.pickForDeletion(c.rand, "document once/")
 	id := strings.TrimPrefix(key, "document ")
 	if f == nil || !c.has(id) {
 		return errSkipped
@@ -91,17 +91,17 @@ func deleteOnce(c *client) error {
 // overwrite writes a document that other clients write concurrently.
 func overwrite(c *client) error {
 	return c.do(&database.Put{In: docstore.Put{
-		ID: fmt.Sprint("hot/", c.rand.IntN(few)), Data: c.text(`{"v":%d,"@metadata":{"@collection":"Hot"}}`, c.number),
+		ID: fmt.Sprint("hot/", c.rand.IntN(sharedCount)), Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Hot"}}`, c.number),
 	}})
 }
 
 // overwriteMerged is like overwrite, in a collection whose conflicts are resolved by a script.
 func overwriteMerged(c *client) error {
-	return c.do(&database.Put{In: docstore.Put{ID: "merged/1", Data: c.text(`{"v":%d,"@metadata":{"@collection":"Merged"}}`, c.number)}})
+	return c.do(&database.Put{In: docstore.Put{ID: "merged/1", Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Merged"}}`, c.number)}})
 }
 
 func increment(c *client) error {
-	id, n := fmt.Sprint("counts/", c.rand.IntN(few)), int64(c.rand.IntN(20)-5)
+	id, n := fmt.Sprint("counts/", c.rand.IntN(sharedCount)), int64(c.rand.IntN(20)-5)
 	if !c.has(id) {
 		return errSkipped
 	}
@@ -112,25 +112,25 @@ func increment(c *client) error {
 
 // entryTime returns the timestamp of the time series entry that the action with the given number
 // writes.
-func instant(number int) timeseries.Instant {
+func entryTime(number int) timeseries.Instant {
 	return timeseries.InstantOf(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)) + timeseries.Instant(number)*1000
 }
 
 func appendEntry(c *client) error {
-	id := fmt.Sprint("series/", c.rand.IntN(few))
+	id := fmt.Sprint("series/", c.rand.IntN(sharedCount))
 	if !c.has(id) {
 		return errSkipped
 	}
-	f := c.w.model.begin(fmt.Sprintf("entry %s %d", id, c.number), fmt.Sprint(c.number))
-	entry := timeseries.Entry{At: instant(c.number), Values: []float64{float64(c.number)}}
+	f := c.w.model.beginWrite(fmt.Sprintf("entry %s %d", id, c.number), fmt.Sprint(c.number))
+	entry := timeseries.Entry{At: entryTime(c.number), Values: []float64{float64(c.number)}}
 	err := c.do(&database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "heart", Appends: []timeseries.Entry{entry}}})
-	c.w.model.settle(f, err)
+	c.w.model.finishWrite(f, err)
 	return err
 }
 
 // deleteEntry deletes a time series entry, if the client's node has it.
 func deleteEntry(c *client) error {
-	key, f := c.w.model.doom(c.rand, "entry ")
+	key, f := c.w.model.pickForDeletion(c.rand, "entry ")
 	var id string
 	var number int
 	if f == nil {
@@ -143,7 +143,7 @@ func deleteEntry(c *client) error {
 		return errSkipped
 	}
 	return c.w.model.delete(f, func() error {
-		return c.do(&database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "heart", Deletes: []bundle.SeriesRange{{From: instant(number), To: instant(number)}}}})
+		return c.do(&database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "heart", Deletes: []bundle.SeriesRange{{From: entryTime(number), To: entryTime(number)}}}})
 	})
 }
 
@@ -156,7 +156,7 @@ func (c *client) hasEntry(id string, number int) (ok bool) {
 		if err != nil || !found {
 			return err
 		}
-		for _, err := range series.Range(instant(number), instant(number)) {
+		for _, err := range series.Range(entryTime(number), entryTime(number)) {
 			ok = err == nil
 		}
 		return nil
@@ -169,7 +169,7 @@ func content(number int) string {
 }
 
 func attach(c *client) error {
-	id := fmt.Sprint("files/", c.rand.IntN(few))
+	id := fmt.Sprint("files/", c.rand.IntN(sharedCount))
 	if !c.has(id) {
 		return errSkipped
 	}
@@ -179,14 +179,14 @@ func attach(c *client) error {
 	if err != nil {
 		return err
 	}
-	f := c.w.model.begin(fmt.Sprintf("attachment %s %d", id, c.number), "")
+	f := c.w.model.beginWrite(fmt.Sprintf("attachment %s %d", id, c.number), "")
 	err = c.do(&database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: fmt.Sprint(c.number), ContentType: "text/plain", Content: read}})
-	c.w.model.settle(f, err)
+	c.w.model.finishWrite(f, err)
 	return err
 }
 
 func detach(c *client) error {
-	key, f := c.w.model.doom(c.rand, "attachment ")
+	key, f := c.w.model.pickForDeletion(c.rand, "attachment ")
 	if f == nil || c.db == nil {
 		return errSkipped
 	}
@@ -213,26 +213,26 @@ func cleanTombstones(c *client) error {
 
 // removeRevisions removes some of the revisions that the client's node has of a shared document.
 func removeRevisions(c *client) error {
-	id := fmt.Sprint(shared[c.rand.IntN(len(shared))], c.rand.IntN(few))
-	return c.do(&database.RemoveRevisions{IDs: []string{id}, States: docstore.States{To: time.Now()}, Most: 1 + c.rand.IntN(2)})
+	id := fmt.Sprint(sharedPrefixes[c.rand.IntN(len(sharedPrefixes))], c.rand.IntN(sharedCount))
+	return c.do(&database.RemoveRevisions{IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Now()}, Limit: 1 + c.rand.IntN(2)})
 }
 
 // addConflict adds a conflicting version to a document, as an import from another database does.
-func addVersion(c *client) error {
-	id := fmt.Sprint("torn/", c.rand.IntN(few))
+func addConflict(c *client) error {
+	id := fmt.Sprint("torn/", c.rand.IntN(sharedCount))
 	return c.do(&database.AddConflict{In: docstore.Version{Document: docstore.Document{
 		ID: id, ChangeVector: fmt.Sprintf("Z:1-AAAAAAAAAAAAAAAAA%05d", c.number), LastModified: time.Now(), Collection: "Torn",
-		Data: c.text(`{"v":%d,"@metadata":{"@collection":"Torn"}}`, c.number),
+		Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Torn"}}`, c.number),
 	}}})
 }
 
 // createSharedDocuments writes the documents that clients share.
-func (w *world) prepare() {
-	c := &client{w: w, l: w.nodes[0].now(), ctx: w.t.Context()}
+func (w *world) createSharedDocuments() {
+	c := &client{w: w, l: w.nodes[0].current(), ctx: w.t.Context()}
 	c.db = c.l.db(c.ctx)
-	for _, prefix := range shared {
-		for i := range few {
-			if err := c.do(&database.Put{In: docstore.Put{ID: fmt.Sprint(prefix, i), Data: c.text(`{"@metadata":{"@collection":"Shared"}}`)}}); err != nil {
+	for _, prefix := range sharedPrefixes {
+		for i := range sharedCount {
+			if err := c.do(&database.Put{In: docstore.Put{ID: fmt.Sprint(prefix, i), Data: c.parseDoc(`{"@metadata":{"@collection":"Shared"}}`)}}); err != nil {
 				w.t.Fatal(err)
 			}
 		}

@@ -36,7 +36,7 @@ func TestETLFailovers(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			if o := runSeed(t, "TestETLFailoverSeed", seed); o.failed {
-				t.Errorf("run TestETLFailoverSeed with -seed %d\n%s", seed, complaints(o.text))
+				t.Errorf("run TestETLFailoverSeed with -seed %d\n%s", seed, errorsOf(o.text))
 			}
 		})
 	}
@@ -50,18 +50,18 @@ func TestETLFailoverSeed(t *testing.T) {
 		t.Skip("no -seed")
 	}
 	simulate(t, func(w *world) {
-		w.isPatient = true
-		w.form(3)
-		w.export()
-		pause(joinedAfter)
-		w.network.SetWeather(clustertest.Weather{DelayMax: time.Duration(1+w.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(w.seed, 4)))
+		w.defaultObserver = true
+		w.formCluster(3)
+		w.createETLTask()
+		pause(joinGracePeriod)
+		w.network.SetFaults(clustertest.Faults{DelayMax: time.Duration(1+w.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(w.seed, 4)))
 		for range 10 {
-			w.loseExporter()
+			w.failETLOwner()
 		}
-		w.until("all replicas have converged", agreeWithin, func() string { return w.difference(3) })
-		w.checkExport(w.nodes[0].now())
+		w.waitUntil("all replicas have converged", convergeTimeout, func() string { return w.divergence(3) })
+		w.checkExport(w.nodes[0].current())
 		seen := map[string]bool{}
-		for _, d := range w.exported.Record().Deliveries {
+		for _, d := range w.etlDestination.Record().Deliveries {
 			if version := d.ID + " " + d.ChangeVector; seen[version] {
 				w.t.Errorf("%s is loaded again in term %d", version, d.At.Term)
 			} else {
@@ -73,20 +73,20 @@ func TestETLFailoverSeed(t *testing.T) {
 
 // createETLTask creates an ETL task for the orders. Its destination stores positions, and fails one
 // call in twenty.
-func (w *world) export() {
+func (w *world) createETLTask() {
 	faults := rand.New(rand.NewPCG(w.seed, 9))
-	w.exported.Behave(func(b *loadtest.Behavior) {
+	w.etlDestination.Configure(func(b *loadtest.Behavior) {
 		b.Fenced = true
 		b.Fault = func(*load.Batch) loadtest.Fault {
 			if faults.IntN(20) > 0 {
-				return loadtest.Works
+				return loadtest.NoFault
 			}
 			return []loadtest.Fault{loadtest.Down, loadtest.LostCommit, loadtest.LostCommit, loadtest.Late}[faults.IntN(4)]
 		}
 	})
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
 	defer cancel()
-	l := w.nodes[0].now()
+	l := w.nodes[0].current()
 	to := connection.String{Name: etlTask, Type: connection.Raven, RavenSettings: connection.RavenSettings{Database: "copy", URLs: []string{"https://copy.invalid"}}}
 	_, err := l.Ongoing().PutConnectionString(ctx, "", dbName, to, false)
 	if err == nil {
@@ -99,7 +99,7 @@ func (w *world) export() {
 
 // failETLOwner cuts the power or the network of the task's owner at a random time. It restores the
 // node once another node has loaded a batch.
-func (w *world) loseExporter() {
+func (w *world) failETLOwner() {
 	writing, stop := context.WithCancel(w.t.Context())
 	defer w.clients.Wait()
 	defer stop()
@@ -107,9 +107,9 @@ func (w *world) loseExporter() {
 	pause(time.Duration(300_000+w.rand.IntN(700_000)) * time.Microsecond)
 	var owner *node
 	var term uint64
-	w.until("a node holds the task", agreeWithin, func() string {
+	w.waitUntil("a node holds the task", convergeTimeout, func() string {
 		for _, n := range w.nodes {
-			if t, err := n.now().Task(dbName, etlTask); err == nil && t.Task.Holder == n.now().NodeTag() {
+			if t, err := n.current().Task(dbName, etlTask); err == nil && t.Task.Holder == n.current().NodeTag() {
 				owner, term = n, t.Task.Term
 				return ""
 			}
@@ -117,13 +117,13 @@ func (w *world) loseExporter() {
 		return "none does"
 	})
 	isCut := w.rand.IntN(3) == 0
-	if w.note("the owner %s is lost", owner.address); isCut {
+	if w.tracef("the owner %s is lost", owner.address); isCut {
 		w.network.Cut(owner.address)
 	} else {
 		owner.kill(memfs.CrashModes()[w.rand.IntN(len(memfs.CrashModes()))], w.rand.Uint64())
 	}
-	w.until("another node loads", 4*loadtest.LateBy, func() string {
-		if all := w.exported.Record().Deliveries; len(all) == 0 || all[len(all)-1].At.Term <= term {
+	w.waitUntil("another node loads", 4*loadtest.LateBy, func() string {
+		if all := w.etlDestination.Record().Deliveries; len(all) == 0 || all[len(all)-1].At.Term <= term {
 			return "none has"
 		}
 		return ""
@@ -135,15 +135,15 @@ func (w *world) loseExporter() {
 	}
 	pause(time.Duration(w.rand.IntN(2)*w.rand.IntN(800)) * time.Millisecond) // the task may move back meanwhile
 	stop()
-	w.until("the node is back", regroupWithin, w.notWhole)
+	w.waitUntil("the node is back", regroupTimeout, w.notHealthy)
 }
 
 // checkExport ends the destination's faults. It then checks that the destination gets the final
 // state of each order, and keeps no deleted order.
-func (w *world) checkExport(l *life) {
-	w.exported.Behave(func(b *loadtest.Behavior) { b.Fault = nil })
+func (w *world) checkExport(l *process) {
+	w.etlDestination.Configure(func(b *loadtest.Behavior) { b.Fault = nil })
 	for _, paused := range []bool{true, false} { // pausing and resuming ends the task's backoff
-		w.until("the task is switched", agreeWithin, func() string {
+		w.waitUntil("the task is switched", convergeTimeout, func() string {
 			if _, err := l.ChangeTask(w.t.Context(), "", dbName, etlTask, server.TaskChange{Paused: &paused}); err != nil {
 				return err.Error()
 			}
@@ -151,15 +151,15 @@ func (w *world) checkExport(l *life) {
 		})
 		pause(100 * time.Millisecond)
 	}
-	w.until("the destination has all orders", agreeWithin, func() string { return w.notExported(l) })
+	w.waitUntil("the destination has all orders", convergeTimeout, func() string { return w.exportMismatch(l) })
 	pause(loadtest.LateBy) // late commits must change nothing
-	if why, complaints := w.notExported(l), w.exported.Record().Complaints; why != "" || len(complaints) > 0 {
-		w.t.Errorf("in the end: %s %q", why, complaints)
+	if problem, complaints := w.exportMismatch(l), w.etlDestination.Record().Violations; problem != "" || len(complaints) > 0 {
+		w.t.Errorf("in the end: %s %q", problem, complaints)
 	}
 }
 
-func (w *world) notExported(l *life) string {
-	db, latest := l.db(w.t.Context()), w.exported.Record().Latest("all")
+func (w *world) exportMismatch(l *process) string {
+	db, latest := l.db(w.t.Context()), w.etlDestination.Record().Latest("all")
 	if db == nil {
 		return l.node.address + " has not opened the database"
 	}

@@ -32,7 +32,7 @@ const (
 	// leader: two election timeouts.
 	splitVoteMax = 600 * time.Millisecond
 	// joinGracePeriod is how long the observer tolerates an unresponsive new node.
-	joinedAfter = 6 * time.Second
+	joinGracePeriod = 6 * time.Second
 )
 
 // TestFailoverSeed runs one seed of TestFailovers in this process:
@@ -43,18 +43,18 @@ func TestFailoverSeed(t *testing.T) {
 		t.Skip("no -seed")
 	}
 	simulate(t, func(w *world) {
-		w.isPatient = true
-		w.form(3)
-		w.define("from Orders")
-		pause(joinedAfter)
-		w.network.SetWeather(clustertest.Weather{DelayMax: time.Duration(1+w.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(w.seed, 4)))
-		c := w.consume(checked, 1+2*int(w.seed%2), 25*time.Millisecond, true)
+		w.defaultObserver = true
+		w.formCluster(3)
+		w.createSubscription("from Orders")
+		pause(joinGracePeriod)
+		w.network.SetFaults(clustertest.Faults{DelayMax: time.Duration(1+w.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(w.seed, 4)))
+		c := w.consume(checkedSubscription, 1+2*int(w.seed%2), 25*time.Millisecond, true)
 		defer c.stop()
 		for range failoversPerSeed {
 			w.t.Logf("gap: %v", w.failOver(c))
 		}
-		w.until("all replicas have converged", agreeWithin, func() string { return w.difference(3) })
-		w.until("the workers have all documents", agreeWithin, func() string { return c.missed(w.nodes[0].now(), "Orders") })
+		w.waitUntil("all replicas have converged", convergeTimeout, func() string { return w.divergence(3) })
+		w.waitUntil("the workers have all documents", convergeTimeout, func() string { return c.missed(w.nodes[0].current(), "Orders") })
 		c.stop()
 		w.t.Logf("delivered: %d %d", c.items, c.repeats)
 	})
@@ -65,12 +65,12 @@ func (w *world) writeOrders(ctx context.Context) {
 	r := rand.New(rand.NewPCG(w.seed, uint64(w.orders)<<8|8))
 	for ; ctx.Err() == nil; w.orders++ {
 		pause(time.Duration(r.IntN(60)) * time.Millisecond)
-		c := &client{w: w, l: w.nodes[r.IntN(len(w.nodes))].now(), ctx: ctx}
+		c := &client{w: w, l: w.nodes[r.IntN(len(w.nodes))].current(), ctx: ctx}
 		if c.db = c.l.db(ctx); c.db == nil {
 			continue
 		}
 		id := fmt.Sprint("orders/", 20+w.orders-r.IntN(2)*r.IntN(20))
-		var cmd database.Command = &database.Put{In: docstore.Put{ID: id, Data: c.text(`{"v":%d,"@metadata":{"@collection":"Orders"}}`, w.orders)}}
+		var cmd database.Command = &database.Put{In: docstore.Put{ID: id, Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Orders"}}`, w.orders)}}
 		if r.IntN(10) == 0 {
 			cmd = &database.Delete{ID: id}
 		}
@@ -79,14 +79,14 @@ func (w *world) writeOrders(ctx context.Context) {
 }
 
 // awaitBatch waits for a batch, and returns the process that sent it.
-func (c *consumer) next() *life {
+func (c *consumer) awaitBatch() *process {
 	c.mu.Lock()
 	arrived := c.arrived
 	c.mu.Unlock()
 	select {
 	case <-arrived:
-	case <-time.After(agreeWithin):
-		c.w.t.Fatalf("no batch has come for %v", agreeWithin)
+	case <-time.After(convergeTimeout):
+		c.w.t.Fatalf("no batch has come for %v", convergeTimeout)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -101,10 +101,10 @@ func (w *world) failOver(c *consumer) time.Duration {
 	defer stop()
 	w.clients.Go(func() { w.writeOrders(writing) })
 	pause(time.Duration(w.rand.IntN(300)) * time.Millisecond)
-	owner := c.next()
+	owner := c.awaitBatch()
 	pause(time.Duration(w.rand.IntN(30_000)) * time.Microsecond)
 	n, isCut, lost, term := owner.node, w.rand.IntN(3) == 0, time.Now(), owner.Cluster().Leadership().Term
-	w.note("the owner %s is lost; the leader is %s", n.address, owner.Cluster().Leadership().Leader)
+	w.tracef("the owner %s is lost; the leader is %s", n.address, owner.Cluster().Leadership().Leader)
 	if isCut {
 		w.network.Cut(n.address)
 	} else {
@@ -112,7 +112,7 @@ func (w *world) failOver(c *consumer) time.Duration {
 	}
 	from := owner
 	for from == owner {
-		from = c.next()
+		from = c.awaitBatch()
 	}
 	gap, splitVotes := time.Since(lost), max(from.Cluster().Leadership().Term-term, 1)-1
 	if gap > gapMax+time.Duration(splitVotes)*splitVoteMax {
@@ -126,25 +126,25 @@ func (w *world) failOver(c *consumer) time.Duration {
 	// the subscription may move back meanwhile
 	pause(time.Duration(w.rand.IntN(2)*w.rand.IntN(800)) * time.Millisecond)
 	stop()
-	w.until("the node is back", regroupWithin, w.notWhole)
+	w.waitUntil("the node is back", regroupTimeout, w.notHealthy)
 	return gap
 }
 
 // notHealthy describes why it is not yet safe to fail another node, or returns "".
-func (w *world) notWhole() string {
+func (w *world) notHealthy() string {
 	for _, n := range w.nodes {
-		l := n.now()
-		now := l.Cluster().State()
-		d, _ := now.Database(dbName)
-		if slices.ContainsFunc(now.Nodes, func(n state.Node) bool { return n.IsAway() }) || len(d.Topology.Members) < len(w.nodes) || l.Cluster().Leadership().Leader == "" {
+		l := n.current()
+		view := l.Cluster().State()
+		d, _ := view.Database(dbName)
+		if slices.ContainsFunc(view.Nodes, func(n state.Node) bool { return n.IsAway() }) || len(d.Topology.Members) < len(w.nodes) || l.Cluster().Leadership().Leader == "" {
 			return n.address + " misses a member"
 		}
 	}
 	for _, n := range w.nodes { // a connection that was cut may look alive for seconds
-		ctx, cancel := context.WithTimeout(w.t.Context(), regroupWithin)
+		ctx, cancel := context.WithTimeout(w.t.Context(), regroupTimeout)
 		defer cancel()
-		c := &client{w: w, l: n.now(), ctx: ctx, db: n.now().db(ctx)}
-		err := c.do(&database.Put{In: docstore.Put{ID: "probes/" + n.address, Data: c.text(`{"v":%d}`, w.orders)}})
+		c := &client{w: w, l: n.current(), ctx: ctx, db: n.current().db(ctx)}
+		err := c.do(&database.Put{In: docstore.Put{ID: "probes/" + n.address, Data: c.parseDoc(`{"v":%d}`, w.orders)}})
 		if err == nil {
 			_, err = c.l.Membership().AwaitMembers(ctx, dbName, changevector.Entry{}, len(w.nodes)-1)
 		}
@@ -170,13 +170,13 @@ func TestFailovers(t *testing.T) {
 	var mu sync.Mutex
 	var gaps []time.Duration
 	var items, repeats int
-	places := make(chan struct{}, runtime.GOMAXPROCS(0))
+	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
 	var work sync.WaitGroup
 	for i := range uint64((*failoversFlag + failoversPerSeed - 1) / failoversPerSeed) {
 		seed := *firstFlag + i
-		places <- struct{}{}
+		slots <- struct{}{}
 		work.Go(func() {
-			defer func() { <-places }()
+			defer func() { <-slots }()
 			o := runSeed(t, "TestFailoverSeed", seed)
 			mu.Lock()
 			defer mu.Unlock()
@@ -190,23 +190,23 @@ func TestFailovers(t *testing.T) {
 				items, repeats = items+n, repeats+again
 			}
 			if o.failed {
-				t.Errorf("seed %d fails: run TestFailoverSeed with -seed %d\n%s", seed, seed, complaints(o.text))
+				t.Errorf("seed %d fails: run TestFailoverSeed with -seed %d\n%s", seed, seed, errorsOf(o.text))
 			}
 		})
 	}
 	work.Wait()
 	if slices.Sort(gaps); len(gaps) > 0 {
-		at := func(share float64) time.Duration {
+		percentile := func(share float64) time.Duration {
 			return gaps[int(share*float64(len(gaps)-1))].Round(time.Millisecond)
 		}
 		inTime, _ := slices.BinarySearch(gaps, gapMax+1)
-		t.Logf("%d failovers: the next batch after %v (p50), %v (p99), %v (worst), %d times after more than %v", len(gaps), at(0.5), at(0.99), at(1), len(gaps)-inTime, gapMax)
+		t.Logf("%d failovers: the next batch after %v (p50), %v (p99), %v (worst), %d times after more than %v", len(gaps), percentile(0.5), percentile(0.99), percentile(1), len(gaps)-inTime, gapMax)
 		t.Logf("%d documents delivered, %d of them again as they were not confirmed", items, repeats)
 	}
 }
 
 // errorsOf returns what a seed printed before its trace.
-func complaints(text string) string {
+func errorsOf(text string) string {
 	text = regexp.MustCompile(`(?m)^.*gap: .*\n`).ReplaceAllString(text, "")
 	text, _, _ = strings.Cut(text, " a starts\n")
 	return tail(text)

@@ -35,7 +35,7 @@ func (c *client) takeRange(prefix string, count int64) (hiLoRange, error) {
 		return hiLoRange{}, err
 	}
 	r := hiLoRange{prefix: prefix, last: min(cmd.Out.Low+count-1, cmd.Out.High), high: cmd.Out.High}
-	c.w.note("%s: range %d to %d of %s, used up to %d", c.l.node.address, cmd.Out.Low, r.high, prefix, r.last)
+	c.w.tracef("%s: range %d to %d of %s, used up to %d", c.l.node.address, cmd.Out.Low, r.high, prefix, r.last)
 	var repeated []string
 	for number := cmd.Out.Low; number <= r.last; number++ {
 		if id := fmt.Sprintf("%s/%d-%s", prefix, number, tag); !c.w.model.useID(id) {
@@ -51,7 +51,7 @@ func (c *client) takeRange(prefix string, count int64) (hiLoRange, error) {
 // returnRange returns the unused end of a range to the client's node.
 func (c *client) returnRange(r hiLoRange) error {
 	err := c.do(&database.ReturnHiLo{Tag: r.prefix, Last: r.last, End: r.high})
-	c.w.note("%s: range of %s returned from %d to %d: %v", c.l.node.address, r.prefix, r.last+1, r.high, err)
+	c.w.tracef("%s: range of %s returned from %d to %d: %v", c.l.node.address, r.prefix, r.last+1, r.high, err)
 	return err
 }
 
@@ -73,7 +73,7 @@ func useHiLo(c *client) error {
 	}
 	pause(time.Duration(c.rand.IntN(3000)) * time.Millisecond)
 	if c.rand.IntN(3) == 0 {
-		c.moveOn()
+		c.switchNode()
 		c.db = c.l.db(c.ctx)
 	}
 	return c.returnRange(r)

@@ -31,7 +31,7 @@ func ledgerEntry(n int) string { return fmt.Sprint("ledger/", n) }
 // session runs cluster-wide transactions on one database of one node.
 type session struct {
 	w        *world
-	l        *life
+	l        *process
 	database string
 }
 
@@ -48,7 +48,7 @@ func (s session) load(id string) (version int, vector string) {
 		version, vector = int(n), view.Guards.Vector(id, doc.ChangeVector)
 		return nil
 	}
-	s.w.must("load "+id, s.l.ClusterTx().View(s.w.t.Context(), s.database, []string{id}, new(database.Holding), read))
+	s.w.must("load "+id, s.l.ClusterTx().View(s.w.t.Context(), s.database, []string{id}, new(database.SnapshotHold), read))
 	return version, vector
 }
 
@@ -57,7 +57,7 @@ func (s session) load(id string) (version int, vector string) {
 func (s session) commit(cmd values.Transaction, seen ...string) bool {
 	cmd.Name = s.database
 	_, _, err := s.l.ClusterTx().Transact(s.w.t.Context(), "", cmd, seen)
-	s.w.note("%s: transaction on %s of %s, seen %q: %v", s.l.node.address, cmd.Documents[0].ID, s.database, seen, err)
+	s.w.tracef("%s: transaction on %s of %s, seen %q: %v", s.l.node.address, cmd.Documents[0].ID, s.database, seen, err)
 	if errors.As(err, new(*values.TransactionConflictError)) || errors.As(err, new(*clustertx.StaleDocumentError)) {
 		return false
 	}
@@ -108,10 +108,10 @@ func (s session) hasEntry(n int) (document, value bool) {
 
 // checkAtomic checks that the database has all parts of the first n transactions of the ledger and
 // nothing of the others, for some n of at least minLength.
-func (s session) checkWhole(least int) {
+func (s session) checkAtomic(minLength int) {
 	head, _ := s.load(ledgerHead)
-	if head < least {
-		s.w.violate(splitTransaction, "the ledger of %s ends at %d, want at least %d", s.database, head, least)
+	if head < minLength {
+		s.w.violate(splitTransaction, "the ledger of %s ends at %d, want at least %d", s.database, head, minLength)
 	}
 	for n := 1; n <= s.w.model.ledgerLength; n++ {
 		if document, value := s.hasEntry(n); document != (n <= head) || value != (n <= head) {
@@ -159,11 +159,11 @@ const continuousBackup = `{
 // restoreLedger appends to the ledger under a continuous backup, and restores the database to a
 // random time in between. The copy must have only complete transactions, and working atomic guards.
 func (w *world) restoreLedger(size int) {
-	ctx, holders := w.t.Context(), w.holders(size)
-	anywhere := func() session { return session{w, holders[w.rand.IntN(len(holders))].now(), dbName} }
-	anywhere().appendToLedger()
+	ctx, replicas := w.t.Context(), w.replicaNodes(size)
+	randomSession := func() session { return session{w, replicas[w.rand.IntN(len(replicas))].current(), dbName} }
+	randomSession().appendToLedger()
 
-	l := anywhere().l
+	l := randomSession().l
 	w.must("resume the node", l.Membership().Resume(ctx, "", l.NodeTag()))
 	task, err := definition.Parse(fmt.Appendf(nil, continuousBackup, l.NodeTag()))
 	w.must("parse the backup task", err)
@@ -173,12 +173,12 @@ func (w *world) restoreLedger(size int) {
 	w.awaitBackup(l, ref, time.Time{})
 
 	var point time.Time
-	var least int
+	var minLength int
 	for i, chosen := 0, w.rand.IntN(3); i < 4; i++ {
 		session{w, l, dbName}.appendToLedger()
 		pause(time.Duration(1+w.rand.IntN(200)) * time.Millisecond)
 		if i == chosen {
-			point, least = time.Now().Add(l.node.skew), w.model.ledgerLength
+			point, minLength = time.Now().Add(l.node.skew), w.model.ledgerLength
 			pause(time.Millisecond)
 		}
 	}
@@ -188,7 +188,7 @@ func (w *world) restoreLedger(size int) {
 	source := restore.Source{BackupLocation: "/continuous", PointInTime: point.UTC().Format(time.RFC3339Nano)}
 	id, err := l.Backups().StartRestore(ctx, backups.RestoreRequest{Source: source, DatabaseName: name, SkipIndexes: true})
 	w.must("start the restore", err)
-	w.until("the restore ends", agreeWithin, func() string {
+	w.waitUntil("the restore ends", convergeTimeout, func() string {
 		status, err := l.Operations().Status("", id)
 		w.must("restore", errors.Join(err, status.Err))
 		if status.State == operation.InProgress {
@@ -197,10 +197,10 @@ func (w *world) restoreLedger(size int) {
 		return ""
 	})
 	restored := session{w, l, name}
-	restored.checkWhole(least)
+	restored.checkAtomic(minLength)
 	restored.checkGuards(ledgerHead)
 	restored.checkGuards(ledgerEntry(1))
-	w.log.seen[restorePart]++
+	w.log.seen[restoreStage]++
 
 	_, err = l.Backups().Delete(ctx, dbName, ref, backups.ChangeOptions{ByOperator: true})
 	w.must("delete the backup task", err)
@@ -209,8 +209,8 @@ func (w *world) restoreLedger(size int) {
 }
 
 // awaitBackup waits until a task has a full backup, and can restore to a time after point.
-func (w *world) awaitBackup(l *life, ref taskconfig.Ref, point time.Time) {
-	w.until("the backup is in its target", 2*agreeWithin, func() string {
+func (w *world) awaitBackup(l *process, ref taskconfig.Ref, point time.Time) {
+	w.waitUntil("the backup is in its target", 2*convergeTimeout, func() string {
 		backups, err := l.Backups().Status(w.t.Context(), dbName)
 		w.must("list the backups", err)
 		task, err := backups.Find(ref)
@@ -227,28 +227,28 @@ func (w *world) awaitBackup(l *life, ref taskconfig.Ref, point time.Time) {
 // chooseSurvivor returns the node from which the cluster is recovered, and the number of ledger
 // transactions that its Raft log is certain to have. If there are three replicas, that log lacks
 // the last transactions, although their documents may reach the node by replication.
-func (w *world) chooseSurvivor(holders []*node) (survivor *node, logged int) {
+func (w *world) chooseSurvivor(replicas []*node) (survivor *node, logged int) {
 	survivor = w.failedLog
 	if survivor == nil {
-		survivor = holders[w.rand.IntN(len(holders))]
-		session{w, survivor.now(), dbName}.appendToLedger()
+		survivor = replicas[w.rand.IntN(len(replicas))]
+		session{w, survivor.current(), dbName}.appendToLedger()
 	}
 	logged = w.model.ledgerLength
-	leader := slices.IndexFunc(holders, func(n *node) bool {
-		return n.now().Cluster().Leadership().Leader == n.now().NodeTag()
+	leader := slices.IndexFunc(replicas, func(n *node) bool {
+		return n.current().Cluster().Leadership().Leader == n.current().NodeTag()
 	})
-	if leader < 0 || len(holders) < 3 {
+	if leader < 0 || len(replicas) < 3 {
 		return survivor, logged
 	}
-	if survivor == holders[leader] {
-		survivor = holders[(leader+1)%len(holders)]
-		session{w, survivor.now(), dbName}.load(ledgerHead) // waits for the transaction above
+	if survivor == replicas[leader] {
+		survivor = replicas[(leader+1)%len(replicas)]
+		session{w, survivor.current(), dbName}.load(ledgerHead) // waits for the transaction above
 	}
 	if survivor != w.failedLog {
-		w.network.CutLink(holders[leader].address, survivor.address)
+		w.network.CutLink(replicas[leader].address, survivor.address)
 	}
 	for range 4 + w.rand.IntN(4) {
-		session{w, holders[leader].now(), dbName}.appendToLedger()
+		session{w, replicas[leader].current(), dbName}.appendToLedger()
 	}
 	pause(time.Duration(w.rand.IntN(2000)) * time.Millisecond)
 	return survivor, logged
@@ -256,11 +256,11 @@ func (w *world) chooseSurvivor(holders []*node) (survivor *node, logged int) {
 
 // recoverCluster destroys all nodes but one, and recovers the cluster from that node.
 func (w *world) recoverCluster(size int) {
-	holders := w.holders(size)
-	if len(holders[0].now().Cluster().State().Nodes) < 2 {
+	replicas := w.replicaNodes(size)
+	if len(replicas[0].current().Cluster().State().Nodes) < 2 {
 		return
 	}
-	survivor, logged := w.chooseSurvivor(holders)
+	survivor, logged := w.chooseSurvivor(replicas)
 	for _, n := range w.nodes {
 		n.kill(memfs.CrashModes()[w.rand.IntN(len(memfs.CrashModes()))], w.rand.Uint64())
 	}
@@ -274,11 +274,11 @@ func (w *world) recoverCluster(size int) {
 	}
 	plan, err := server.RecoverCluster(options, true)
 	w.must("recover the cluster", err)
-	w.note("%s is recovered at index %d", survivor.address, plan.Index)
-	w.log.forget()
+	w.tracef("%s is recovered at index %d", survivor.address, plan.Index)
+	w.log.reset()
 	survivor.start()
 
-	s := session{w, survivor.now(), dbName}
+	s := session{w, survivor.current(), dbName}
 	for n := 1; n <= logged; n++ {
 		if document, value := s.hasEntry(n); !document || !value {
 			w.violate(splitTransaction, "of transaction %d, the survivor has: document %t, value %t", n, document, value)
@@ -291,5 +291,5 @@ func (w *world) recoverCluster(size int) {
 	if !s.save(fresh, 1, "") {
 		w.violate(brokenGuard, "%s does not exist, and cannot be created", fresh)
 	}
-	w.log.seen[recoveryPart]++
+	w.log.seen[recoveryStage]++
 }

@@ -15,15 +15,15 @@ func maintain(c *client) (err error) {
 	case len(nodes) == 1:
 		return errSkipped
 	case choice == 0 && spare != "" && !spareStays:
-		c.about = " reserve " + spare
+		c.traceDetail = " reserve " + spare
 		_, err = c.l.Propose(c.ctx, "", state.ReserveTag{Tag: spare})
 	case choice == 1:
 		moves := spareStays && c.rand.IntN(2) == 0
-		c.about = fmt.Sprint(" drain ", tag, " ", moves)
+		c.traceDetail = fmt.Sprint(" drain ", tag, " ", moves)
 		err = c.l.Membership().Drain(c.ctx, "", tag, moves)
 	default:
-		c.about = " resume " + tag
+		c.traceDetail = " resume " + tag
 		err = c.l.Membership().Resume(c.ctx, "", tag)
 	}
-	return c.live(err)
+	return c.outcome(err)
 }

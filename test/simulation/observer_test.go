@@ -12,12 +12,12 @@ import (
 
 // regroupTimeout is the time that database groups have to become complete once all faults have
 // ended. Links are retried after up to 5 s, and a replica may be filled and then deleted.
-const regroupWithin = 30 * time.Second
+const regroupTimeout = 30 * time.Second
 
 // observerSettings returns observer timeouts that are shorter than most faults, unless the world
 // has defaultObserver set.
-func (w *world) observerTimes() []string {
-	if w.isPatient {
+func (w *world) observerSettings() []string {
+	if w.defaultObserver {
 		return []string{"--Cluster.StatsStabilizationTimeInSec=0"}
 	}
 	r := rand.New(rand.NewPCG(w.seed, 6))
@@ -50,14 +50,14 @@ func directObserver(c *client) error {
 		}
 	}
 	cmd := choices[c.rand.IntN(len(choices))]
-	c.about = fmt.Sprint(" ", cmd.Type(), " ", name)
+	c.traceDetail = fmt.Sprint(" ", cmd.Type(), " ", name)
 	_, err := c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
-	return c.live(err)
+	return c.outcome(err)
 }
 
 // replicaNodes returns the nodes that have the checked database. If it may not move, these include
 // the nodes that it was created on.
-func (w *world) holders(size int) (list []*node) {
+func (w *world) replicaNodes(size int) (list []*node) {
 	for i, n := range w.nodes {
 		if w.holdsDatabase(n) || i < size && !w.mayMove(dbName) {
 			list = append(list, n)
@@ -69,24 +69,24 @@ func (w *world) holders(size int) (list []*node) {
 // checkGroups waits until no node is away, and every group has exactly as many members as its
 // replication factor, and no other replicas.
 func (w *world) checkGroups() {
-	l := w.nodes[0].now()
-	w.until("the observer has repaired all groups", regroupWithin, func() string {
+	l := w.nodes[0].current()
+	w.waitUntil("the observer has repaired all groups", regroupTimeout, func() string {
 		ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
 		defer cancel()
 		if err := l.Cluster().Barrier(ctx); err != nil {
 			return err.Error()
 		}
-		now := l.Cluster().State()
-		if now.ObserverSuspended() {
+		view := l.Cluster().State()
+		if view.ObserverSuspended() {
 			_, err := l.Propose(ctx, "", state.SuspendObserver{})
 			return fmt.Sprint("it was suspended: ", err)
 		}
-		for _, n := range now.Nodes {
+		for _, n := range view.Nodes {
 			if n.IsAway() {
 				return n.Tag + " is away"
 			}
 		}
-		for d := range now.Databases() {
+		for d := range view.Databases() {
 			if t := &d.Topology; !d.Disabled && (len(t.Members) != t.ReplicationFactor || len(t.Nodes())+len(t.Leaving) != len(t.Members)) {
 				return fmt.Sprintf("%s is %+v", d.Name, *t)
 			}
@@ -94,7 +94,7 @@ func (w *world) checkGroups() {
 		return ""
 	})
 	for _, d := range l.Cluster().State().Decisions() {
-		w.note("entry %d: %s", d.Index, d.Text())
+		w.tracef("entry %d: %s", d.Index, d.Text())
 		w.log.seen[decisionName(d.Action)]++
 	}
 }

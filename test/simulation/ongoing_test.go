@@ -10,7 +10,7 @@ import (
 
 // unusableConnection needs a driver that no simulated node has. Its task is claimed, fails, moves
 // and is deleted, but sends nothing.
-var nowhere = state.ConnectionString{
+var unusableConnection = state.ConnectionString{
 	ConnectionName: state.ConnectionName{Type: "Sql", Name: "nowhere"},
 	Definition:     json.RawMessage(`{"Name":"nowhere","Type":"Sql","FactoryName":"None","ConnectionString":"Host=nowhere"}`),
 }
@@ -18,9 +18,9 @@ var nowhere = state.ConnectionString{
 // administerOngoing advances the life cycle of an ongoing task, or of a server-wide replication, by
 // a few steps. Other clients take the same steps concurrently.
 func administerOngoing(c *client) {
-	step := nextOfOngoing
+	step := nextOngoingCommand
 	if c.rand.IntN(3) == 0 {
-		step = nextOfServerWide
+		step = nextServerWideCommand
 	}
 	for range 2 + c.rand.IntN(3) {
 		if cmd := step(c); cmd != nil {
@@ -30,23 +30,23 @@ func administerOngoing(c *client) {
 	}
 }
 
-func nextOfOngoing(c *client) state.Command {
+func nextOngoingCommand(c *client) state.Command {
 	d, ok := c.l.Cluster().State().Database(dbName)
 	if !ok {
 		return nil
 	}
-	users, mayEnd := d.UsersOf(nowhere.ConnectionName), c.rand.IntN(3) > 0
-	t := state.OngoingTask{Kind: state.SQLEtlKind, ConnectionString: nowhere.ConnectionName, Definition: json.RawMessage(`{"EtlType":"Sql"}`)}
+	users, mayEnd := d.UsersOf(unusableConnection.ConnectionName), c.rand.IntN(3) > 0
+	t := state.OngoingTask{Kind: state.SQLEtlKind, ConnectionString: unusableConnection.ConnectionName, Definition: json.RawMessage(`{"EtlType":"Sql"}`)}
 	if len(users) > 0 {
 		t, _ = d.OngoingByName(users[0])
 	}
-	switch _, exists := d.ConnectionString(nowhere.ConnectionName); {
+	switch _, exists := d.ConnectionString(unusableConnection.ConnectionName); {
 	case !exists:
-		return state.PutConnectionString{Name: d.Name, DatabaseID: d.ID, String: nowhere}
+		return state.PutConnectionString{Name: d.Name, DatabaseID: d.ID, String: unusableConnection}
 	case t.Key != 0 && mayEnd:
 		return state.DeleteOngoingTask{Name: d.Name, DatabaseID: d.ID, Key: t.Key}
 	case c.rand.IntN(3) == 0: // refused while it is in use
-		return state.DeleteConnectionString{Name: d.Name, DatabaseID: d.ID, String: nowhere.ConnectionName}
+		return state.DeleteConnectionString{Name: d.Name, DatabaseID: d.ID, String: unusableConnection.ConnectionName}
 	}
 	t.Name = fmt.Sprint("etl ", c.number)
 	return state.PutOngoingTask{Name: d.Name, DatabaseID: d.ID, Task: t, Paused: new(c.rand.IntN(4) == 0)}
@@ -54,7 +54,7 @@ func nextOfOngoing(c *client) state.Command {
 
 // nextServerWideCommand creates or deletes a server-wide replication. It is paused, so that no node
 // connects, and it excludes the database whose tombstones the checks count.
-func nextOfServerWide(c *client) state.Command {
+func nextServerWideCommand(c *client) state.Command {
 	if all := c.l.Cluster().State().ServerWideReplications; len(all) > 0 {
 		return state.DeleteServerWideReplication{Key: all[0].Task.Key}
 	}

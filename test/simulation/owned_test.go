@@ -76,7 +76,7 @@ func importConflict(c *client, id string, version int) database.Command {
 		ChangeVector: fmt.Sprintf("Y:1-AAAAAAAAAAAAAAAA%s%05d", c.l.node.address, version),
 		LastModified: time.Now(),
 		Collection:   "Imported",
-		Data:         c.text(`{"v":%d,"imported":true,"@metadata":{"@collection":"Imported"}}`, version),
+		Data:         c.parseDoc(`{"v":%d,"imported":true,"@metadata":{"@collection":"Imported"}}`, version),
 	}}}
 }
 
@@ -156,16 +156,16 @@ func (c *client) updateOwned(t trigger, armed bool) error {
 	defer c.w.model.releaseOwned(d)
 
 	version, err := readVersion(c.db, id)
-	if err = c.live(err); err != nil {
+	if err = c.outcome(err); err != nil {
 		return err
 	}
-	_, replicaID := c.db.Store().Owner()
+	_, replicaID := c.db.Store().LastWriter()
 	replica := fmt.Sprint(replicaID, " ", c.l.node.rollbacks)
 	if replica != d.replica && version != d.attempted {
 		return errSkipped // a new or rolled-back replica has not yet received the updates of its predecessor
 	}
-	if why := d.violation(version); why != "" {
-		c.w.violate(lostUpdate, "%s on its own node: %s", id, why)
+	if problem := d.violation(version); problem != "" {
+		c.w.violate(lostUpdate, "%s on its own node: %s", id, problem)
 	}
 
 	d.replica = replica
@@ -174,7 +174,7 @@ func (c *client) updateOwned(t trigger, armed bool) error {
 	d.mayExpire = d.mayExpire || expires
 	d.mayConflict = d.mayConflict || conflicts
 	err = c.do(c.ownedUpdate(t, d.attempted, armed))
-	c.w.note("%s: %s gets version %d, armed %t: %v", c.l.node.address, id, d.attempted, armed, err)
+	c.w.tracef("%s: %s gets version %d, armed %t: %v", c.l.node.address, id, d.attempted, armed, err)
 	if err == nil {
 		d.acknowledged, d.mayExpire, d.mayConflict = d.attempted, expires, conflicts
 	}
@@ -188,7 +188,7 @@ func (c *client) ownedUpdate(t trigger, version int, armed bool) *database.Batch
 	if armed {
 		metadata = t.metadata
 	}
-	data := c.text(`{"v":%d,"node":%q,"padding":%q,"@metadata":{"@collection":%q%s}}`,
+	data := c.parseDoc(`{"v":%d,"node":%q,"padding":%q,"@metadata":{"@collection":%q%s}}`,
 		version, c.l.node.address, strings.Repeat("padding ", 20), t.collection, metadata)
 	batch := &database.Batch{Commands: []database.Command{&database.Put{In: docstore.Put{ID: id, Data: data}}}}
 	if armed && t.command != nil {
@@ -215,12 +215,12 @@ func extendOwned(c *client) error {
 	if !c.has(id) {
 		return errSkipped
 	}
-	c.about = " " + id
+	c.traceDetail = " " + id
 	switch c.rand.IntN(3) {
 	case 0:
 		return c.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: name, Value: 1}}})
 	case 1:
-		entries := []timeseries.Entry{{At: instant(c.number), Values: []float64{1}}}
+		entries := []timeseries.Entry{{At: entryTime(c.number), Values: []float64{1}}}
 		return c.do(&database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: name, Appends: entries}})
 	}
 	uploads := c.db.NewUploads()
@@ -256,7 +256,7 @@ const totalsIndex = `{"Totals": {
 // startJobs configures the background jobs, and assigns each task to a node other than the
 // preferred one, if there is one.
 func (w *world) startJobs(size int) {
-	ctx, l := w.t.Context(), w.nodes[0].now()
+	ctx, l := w.t.Context(), w.nodes[0].current()
 	_, err := l.PutRecordFields(ctx, "", state.PutRecordFields{Name: dbName, Fields: json.RawMessage(jobsRecord)})
 	w.must("configure the jobs", err)
 	_, err = l.PutIndexes(ctx, "", state.PutIndexes{Name: dbName, Static: json.RawMessage(totalsIndex)})
@@ -278,8 +278,8 @@ func (w *world) checkOwned(db *database.DB) {
 	for _, id := range sortedKeys(w.model.owned) {
 		version, err := readVersion(db, id)
 		w.must("read "+id, err)
-		if why := w.model.owned[id].violation(version); why != "" {
-			w.violate(lostUpdate, "%s: %s", id, why)
+		if problem := w.model.owned[id].violation(version); problem != "" {
+			w.violate(lostUpdate, "%s: %s", id, problem)
 		}
 	}
 }

@@ -20,12 +20,12 @@ type event struct {
 	at     time.Duration
 	number int
 	node   int
-	act    *act
+	action *action
 	fault  *fault
 }
 
 // action is an operation that a client performs.
-type act struct {
+type action struct {
 	name   string
 	weight int
 	run    func(c *client) error
@@ -34,35 +34,35 @@ type act struct {
 // fault is a failure that hits a node. run returns when the fault has ended.
 type fault struct {
 	name string
-	run  func(f *trouble)
+	run  func(f *faultRun)
 }
 
 // plan is the schedule of events that a seed produces.
 type plan struct {
 	size    int
 	length  time.Duration
-	weather clustertest.Weather
+	weather clustertest.Faults
 	skews   []time.Duration // clock skew of each node, including the spare node
 	events  []event
 }
 
-var acts = slices.Concat(documentActs, taskActs, subscriptionActs, decisionActs)
+var actions = slices.Concat(documentActions, taskActions, subscriptionActions, clusterActions)
 
 // newPlan generates the plan of a seed. Each kind of fault is randomly enabled or disabled, and
 // frequent or rare, because runs in which everything happens at once find fewer bugs.
-func draw(seed uint64) plan {
+func newPlan(seed uint64) plan {
 	r := rand.New(rand.NewPCG(seed, 2))
 	p := plan{size: []int{3, 3, 3, 2, 1}[r.IntN(5)], length: time.Duration(15+r.IntN(25)) * time.Second}
 	if r.IntN(2) == 0 {
-		p.weather = clustertest.Weather{DelayMin: time.Duration(r.IntN(10)) * time.Millisecond, Breaks: r.IntN(2) * r.IntN(2000)}
+		p.weather = clustertest.Faults{DelayMin: time.Duration(r.IntN(10)) * time.Millisecond, ResetsPerMillion: r.IntN(2) * r.IntN(2000)}
 		p.weather.DelayMax = p.weather.DelayMin + time.Duration(1+r.IntN(50))*time.Millisecond
 		if r.IntN(2) == 0 {
-			p.weather.Lost, p.weather.Doubled, p.weather.Swapped = r.IntN(50), r.IntN(50), r.IntN(50)
+			p.weather.Dropped, p.weather.Duplicated, p.weather.Reordered = r.IntN(50), r.IntN(50), r.IntN(50)
 		}
 	}
 	total := 0
-	for i := range acts {
-		total += acts[i].weight
+	for i := range actions {
+		total += actions[i].weight
 	}
 	number := 0
 	add := func(e event, gap time.Duration) {
@@ -74,9 +74,9 @@ func draw(seed uint64) plan {
 			e.at, e.number, e.node = at, number, r.IntN(p.size+1)
 			if e.fault == nil {
 				pick := r.IntN(total)
-				for i := range acts {
-					if pick -= acts[i].weight; pick < 0 {
-						e.act = &acts[i]
+				for i := range actions {
+					if pick -= actions[i].weight; pick < 0 {
+						e.action = &actions[i]
 						break
 					}
 				}
@@ -101,49 +101,49 @@ func draw(seed uint64) plan {
 
 // client performs one action on one node.
 type client struct {
-	w      *world
-	l      *life
-	db     *database.DB
-	ctx    context.Context //nolint:containedctx // of the one thing that it does
-	rand   *rand.Rand
-	number int
-	about  string // appended to the action's line in the trace
-	final  bool   // this client reads after all others have finished
+	w           *world
+	l           *process
+	db          *database.DB
+	ctx         context.Context //nolint:containedctx // of the one thing that it does
+	rand        *rand.Rand
+	number      int
+	traceDetail string // appended to the action's line in the trace
+	final       bool   // this client reads after all others have finished
 }
 
-var errPowerless = errors.New("the node lost power during the request")
+var errNodeDied = errors.New("the node lost power during the request")
 
 // outcome returns err, or errNodeDied if the process has died meanwhile. A real client would never
 // have received a response that a node produces after its death.
-func (l *life) live(err error) error {
-	if l.over.Load() {
-		return errPowerless
+func (l *process) outcome(err error) error {
+	if l.dead.Load() {
+		return errNodeDied
 	}
 	return err
 }
 
-func (c *client) live(err error) error { return c.l.live(err) }
+func (c *client) outcome(err error) error { return c.l.outcome(err) }
 
 // runAction runs the client action of an event.
-func (w *world) work(e event) {
+func (w *world) runAction(e event) {
 	n := w.nodes[e.node]
 	w.withClient(n, e.number, rand.New(rand.NewPCG(w.seed, uint64(e.number)<<8|3)), func(c *client) {
-		err := e.act.run(c)
-		w.note("%d %s: %s%s: %v", e.number, n.address, e.act.name, c.about, err)
+		err := e.action.run(c)
+		w.tracef("%d %s: %s%s: %v", e.number, n.address, e.action.name, c.traceDetail, err)
 	})
 }
 
 // perform runs an action that is not in the plan, and waits for it.
-func (w *world) perform(n *node, a *act) {
+func (w *world) perform(n *node, a *action) {
 	const first = 10_000 // above the number of any planned event
 	w.performed++
-	w.work(event{number: first + w.performed, node: slices.Index(w.nodes, n), act: a})
+	w.runAction(event{number: first + w.performed, node: slices.Index(w.nodes, n), action: a})
 }
 
 // withClient calls run with a client of a node, unless the node is down.
 func (w *world) withClient(n *node, number int, r *rand.Rand, run func(*client)) {
-	l := n.now()
-	if l == nil || l.Server == nil || l.over.Load() {
+	l := n.current()
+	if l == nil || l.Server == nil || l.dead.Load() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(w.t.Context(), 10*time.Second)
@@ -154,7 +154,7 @@ func (w *world) withClient(n *node, number int, r *rand.Rand, run func(*client))
 }
 
 // faultRun is one occurrence of a fault on a node.
-type trouble struct {
+type faultRun struct {
 	w      *world
 	n      *node
 	rand   *rand.Rand
@@ -162,36 +162,36 @@ type trouble struct {
 }
 
 // randomDuration returns a random duration below limit.
-func (f *trouble) soon(most time.Duration) time.Duration {
-	return time.Duration(f.rand.Int64N(int64(most)))
+func (f *faultRun) randomDuration(limit time.Duration) time.Duration {
+	return time.Duration(f.rand.Int64N(int64(limit)))
 }
 
 var faults = []fault{
-	{"power cut", func(f *trouble) { f.restart(f.n, true) }},
-	{"power cut of all nodes", func(f *trouble) {
+	{"power cut", func(f *faultRun) { f.restart(f.n, true) }},
+	{"power cut of all nodes", func(f *faultRun) {
 		for _, n := range f.w.nodes {
 			f.w.clients.Go(func() { f.restart(n, true) })
 		}
 	}},
-	{"restart", func(f *trouble) { f.restart(f.n, false) }},
-	{"node cut off", func(f *trouble) {
+	{"restart", func(f *faultRun) { f.restart(f.n, false) }},
+	{"node cut off", func(f *faultRun) {
 		f.w.network.Cut(f.n.address)
-		pause(f.soon(15 * time.Second))
+		pause(f.randomDuration(15 * time.Second))
 		f.w.network.Heal(f.n.address)
 	}},
-	{"link cut in one direction", func(f *trouble) {
+	{"link cut in one direction", func(f *faultRun) {
 		f.w.network.CutLink(f.n.address, f.w.nodes[f.rand.IntN(len(f.w.nodes))].address)
-		pause(f.soon(15 * time.Second))
+		pause(f.randomDuration(15 * time.Second))
 		f.w.network.Heal(f.n.address)
 	}},
-	{"full disk", func(f *trouble) {
+	{"full disk", func(f *faultRun) {
 		disk := f.n.disk
 		disk.SetSizeBytesMax(disk.UsedBytes() + f.rand.Int64N(200<<10))
-		pause(f.soon(10 * time.Second))
+		pause(f.randomDuration(10 * time.Second))
 		disk.SetSizeBytesMax(0)
 	}},
-	{"failing disk", func(f *trouble) {
-		l := f.n.now()
+	{"failing disk", func(f *faultRun) {
+		l := f.n.current()
 		if l == nil {
 			return
 		}
@@ -203,18 +203,18 @@ var faults = []fault{
 			}
 			return nil
 		})
-		pause(f.soon(5 * time.Second))
+		pause(f.randomDuration(5 * time.Second))
 		l.disk.Fail(nil)
 		f.restart(f.n, true)
 	}},
-	{"clock jump", func(f *trouble) {
-		f.n.turn <- struct{}{}
-		f.n.skew += f.soon(2*time.Hour) - time.Hour
-		<-f.n.turn
+	{"clock jump", func(f *faultRun) {
+		f.n.lifecycleLock <- struct{}{}
+		f.n.skew += f.randomDuration(2*time.Hour) - time.Hour
+		<-f.n.lifecycleLock
 		f.restart(f.n, false)
 	}},
-	{"leadership transfer", func(f *trouble) {
-		if l := f.n.now(); l != nil && l.Server != nil {
+	{"leadership transfer", func(f *faultRun) {
+		if l := f.n.current(); l != nil && l.Server != nil {
 			ctx, cancel := context.WithTimeout(f.w.t.Context(), time.Second)
 			defer cancel()
 			l.Membership().TransferLeadership(ctx)
@@ -224,38 +224,38 @@ var faults = []fault{
 
 // restart ends a node's process, by a power cut or cleanly, and starts a new one after a delay.
 // After half of the power cuts, the new process is set to die in the middle of a disk operation.
-func (f *trouble) restart(n *node, powerCut bool) {
-	n.turn <- struct{}{}
-	defer func() { <-n.turn }()
+func (f *faultRun) restart(n *node, powerCut bool) {
+	n.lifecycleLock <- struct{}{}
+	defer func() { <-n.lifecycleLock }()
 	if powerCut {
 		var opts []memfs.Option
-		var next *doom
+		var next *scheduledCrash
 		if f.rand.IntN(2) == 0 {
-			next = &doom{seed: f.rand.Uint64()}
-			opts = []memfs.Option{memfs.DieAtOp(f.rand.IntN(1500)), memfs.OnPowerCut(func() { n.expire(next) })}
+			next = &scheduledCrash{seed: f.rand.Uint64()}
+			opts = []memfs.Option{memfs.DieAtOp(f.rand.IntN(1500)), memfs.OnPowerCut(func() { n.onPowerCut(next) })}
 		}
 		n.kill(memfs.CrashModes()[f.rand.IntN(len(memfs.CrashModes()))], f.rand.Uint64(), opts...)
-		n.doom = next
+		n.crash = next
 	} else {
 		n.stop()
 	}
-	pause(f.soon(5 * time.Second))
+	pause(f.randomDuration(5 * time.Second))
 	n.start()
 }
 
 // onPowerCut is called during the disk operation at which the scheduled crash d happens. It kills
 // the process, and restarts the node later.
-func (n *node) expire(d *doom) {
-	d.struck.Store(true)
-	l := n.now()
-	if l == nil || n.doom != d {
+func (n *node) onPowerCut(d *scheduledCrash) {
+	d.happened.Store(true)
+	l := n.current()
+	if l == nil || n.crash != d {
 		return // the process is exiting, or has exited
 	}
 	l.die()
 	n.w.clients.Go(func() {
-		n.turn <- struct{}{}
-		defer func() { <-n.turn }()
-		if n.now() == l {
+		n.lifecycleLock <- struct{}{}
+		defer func() { <-n.lifecycleLock }()
+		if n.current() == l {
 			n.kill(memfs.CrashModes()[d.seed%uint64(len(memfs.CrashModes()))], d.seed)
 			pause(time.Duration(d.seed % uint64(3*time.Second)))
 			n.start()
@@ -265,17 +265,17 @@ func (n *node) expire(d *doom) {
 
 // run executes all events of p, and waits for them.
 func (w *world) run(p plan) {
-	w.network.SetWeather(p.weather, rand.New(rand.NewPCG(w.seed, 4)))
-	begun := time.Now()
+	w.network.SetFaults(p.weather, rand.New(rand.NewPCG(w.seed, 4)))
+	start := time.Now()
 	for _, e := range p.events {
-		pause(time.Until(begun.Add(e.at)))
+		pause(time.Until(start.Add(e.at)))
 		if e.fault == nil {
-			w.clients.Go(func() { w.work(e) })
+			w.clients.Go(func() { w.runAction(e) })
 			continue
 		}
-		f := &trouble{w: w, n: w.nodes[e.node], number: e.number, rand: rand.New(rand.NewPCG(w.seed, uint64(e.number)<<8|5))}
+		f := &faultRun{w: w, n: w.nodes[e.node], number: e.number, rand: rand.New(rand.NewPCG(w.seed, uint64(e.number)<<8|5))}
 		w.clients.Go(func() {
-			w.note("%d %s: %s", e.number, f.n.address, e.fault.name)
+			w.tracef("%d %s: %s", e.number, f.n.address, e.fault.name)
 			e.fault.run(f)
 		})
 	}
@@ -286,21 +286,21 @@ func (w *world) run(p plan) {
 // scheduled.
 func (w *world) heal() {
 	w.network.HealAll()
-	w.network.SetWeather(clustertest.Weather{}, nil)
+	w.network.SetFaults(clustertest.Faults{}, nil)
 	for _, n := range w.nodes {
 		n.disk.SetSizeBytesMax(0)
-		if l := n.now(); n.doom != nil || l == nil || l.over.Load() {
+		if l := n.current(); n.crash != nil || l == nil || l.dead.Load() {
 			n.kill(memfs.CrashModes()[0], 1)
 			n.start()
 		}
 	}
-	w.note("all faults have ended")
+	w.tracef("all faults have ended")
 }
 
 func (m *model) failDisk(n *node) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.failed[n] = true
+	m.failedDisks[n] = true
 }
 
 func (p plan) String() string {

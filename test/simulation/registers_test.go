@@ -27,8 +27,8 @@ var registerKeys = []string{"register/0", "register/1", "register/2"}
 func (w *world) stamp() time.Duration {
 	w.model.mu.Lock()
 	defer w.model.mu.Unlock()
-	w.model.stamped = max(w.model.stamped+1, time.Since(w.began))
-	return w.model.stamped
+	w.model.lastStamp = max(w.model.lastStamp+1, time.Since(w.began))
+	return w.model.lastStamp
 }
 
 func (c *client) beginOp(group string) histories.Op {
@@ -43,8 +43,8 @@ func (c *client) record(op histories.Op, outcome histories.Outcome) {
 }
 
 // switchNode moves the client to a random node, if that node is running.
-func (c *client) moveOn() {
-	if l := c.w.nodes[c.rand.IntN(len(c.w.nodes))].now(); l != nil && l.Server != nil && !l.over.Load() {
+func (c *client) switchNode() {
+	if l := c.w.nodes[c.rand.IntN(len(c.w.nodes))].current(); l != nil && l.Server != nil && !l.dead.Load() {
 		c.l, c.db = l, nil
 	}
 }
@@ -52,7 +52,7 @@ func (c *client) moveOn() {
 // writeAndRecord sends a write and records it. If the write succeeds, it then reads on another
 // node. Most writes have a request ID, and are retried on a second node if they fail or their
 // response is lost.
-func (c *client) decide(op histories.Op, send func(ctx context.Context, requestID string) (written bool, err error), read func(*client) error) error {
+func (c *client) writeAndRecord(op histories.Op, send func(ctx context.Context, requestID string) (written bool, err error), read func(*client) error) error {
 	requestID := ""
 	if c.rand.IntN(4) > 0 {
 		requestID = fmt.Sprint("register ", c.number)
@@ -60,10 +60,10 @@ func (c *client) decide(op histories.Op, send func(ctx context.Context, requestI
 	first, cancel := context.WithTimeout(c.ctx, 5*time.Second)
 	defer cancel()
 	written, err := send(first, requestID)
-	if err = c.live(err); requestID != "" && (err != nil || c.rand.IntN(4) == 0) {
-		c.moveOn()
+	if err = c.outcome(err); requestID != "" && (err != nil || c.rand.IntN(4) == 0) {
+		c.switchNode()
 		written, err = send(c.ctx, requestID)
-		err = c.live(err)
+		err = c.outcome(err)
 	}
 	switch {
 	case err != nil:
@@ -72,7 +72,7 @@ func (c *client) decide(op histories.Op, send func(ctx context.Context, requestI
 		c.record(op, histories.Conflict)
 	default:
 		c.record(op, histories.OK)
-		c.moveOn()
+		c.switchNode()
 		_ = read(c) // the write has succeeded, whatever the read returns
 	}
 	return err
@@ -86,7 +86,7 @@ func numberIn(value []byte) int {
 
 func readValues(c *client) error {
 	op := c.beginOp(valueRegisters)
-	err := c.live(c.l.ClusterTx().ReadValues(c.ctx, dbName, func(v *values.View) error {
+	err := c.outcome(c.l.ClusterTx().ReadValues(c.ctx, dbName, func(v *values.View) error {
 		for _, key := range registerKeys {
 			found, _, err := v.Get(key)
 			if err != nil {
@@ -107,7 +107,7 @@ func readValues(c *client) error {
 func writeValue(c *client) error {
 	op, key := c.beginOp(valueRegisters), registerKeys[c.rand.IntN(len(registerKeys))]
 	var index uint64
-	err := c.live(c.l.Cluster().ViewValues(dbName, func(v *values.View) error {
+	err := c.outcome(c.l.Cluster().ViewValues(dbName, func(v *values.View) error {
 		found, _, err := v.Get(key)
 		index, op.Reads[key], op.Writes[key] = found.Index, numberIn(found.Value), c.number+1
 		return err
@@ -119,7 +119,7 @@ func writeValue(c *client) error {
 	if err != nil {
 		return err
 	}
-	return c.decide(op, func(ctx context.Context, requestID string) (bool, error) {
+	return c.writeAndRecord(op, func(ctx context.Context, requestID string) (bool, error) {
 		result, err := c.l.ProposeValues(ctx, requestID, cmd)
 		return err == nil && result.Exchange.Successful, err
 	}, readValues)
@@ -133,7 +133,7 @@ func readRegisters(c *client) error {
 // loadRegisters loads the documents as a cluster-wide session does.
 func (c *client) loadRegisters() (numbers map[string]int, vectors map[string]string, err error) {
 	op, vectors := c.beginOp(documentRegisters), map[string]string{}
-	err = c.live(c.l.ClusterTx().View(c.ctx, dbName, registerKeys, new(database.Holding), func(v clustertx.Snapshot) error {
+	err = c.outcome(c.l.ClusterTx().View(c.ctx, dbName, registerKeys, new(database.SnapshotHold), func(v clustertx.Snapshot) error {
 		for _, id := range registerKeys {
 			doc, ok, err := v.DB.Store().Get(v.Tx, id)
 			if err != nil {
@@ -159,7 +159,7 @@ func swapRegisters(c *client) error {
 	}
 	// gives other clients time to interfere
 	pause(time.Duration(c.rand.IntN(2)*c.rand.IntN(3000)) * time.Millisecond)
-	c.moveOn()
+	c.switchNode()
 	op := c.beginOp(documentRegisters)
 	for _, i := range c.rand.Perm(len(registerKeys))[:1+c.rand.IntN(2)] {
 		id := registerKeys[i]
@@ -168,7 +168,7 @@ func swapRegisters(c *client) error {
 			op.Writes[id] = 0
 		}
 	}
-	return c.decide(op, func(ctx context.Context, requestID string) (bool, error) {
+	return c.writeAndRecord(op, func(ctx context.Context, requestID string) (bool, error) {
 		cmd := values.Transaction{Name: dbName}
 		var seen []string
 		for _, id := range sortedKeys(op.Writes) {
@@ -187,13 +187,13 @@ func swapRegisters(c *client) error {
 }
 
 // checkRegisters reads all registers one last time, and checks their history.
-func (w *world) checkRegisters(ctx context.Context, l *life) {
+func (w *world) checkRegisters(ctx context.Context, l *process) {
 	last := &client{w: w, l: l, ctx: ctx, number: -1, final: true}
 	if err := errors.Join(readValues(last), readRegisters(last)); err != nil {
 		w.t.Errorf("the final read of the registers: %v", err)
 	}
 	for _, a := range histories.CheckRegisters(w.model.history) {
 		w.t.Error(a)
-		w.note("%v", a) // also in the trace, because only its end is shown
+		w.tracef("%v", a) // also in the trace, because only its end is shown
 	}
 }

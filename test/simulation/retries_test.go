@@ -12,14 +12,14 @@ import (
 // retryIncrement sends an increment to the client's node, and then again to a random node, as if
 // the response had been lost. It must be counted once.
 func retryIncrement(c *client) error {
-	id, n := fmt.Sprint("counts/", c.rand.IntN(few)), int64(1+c.rand.IntN(1000))
+	id, n := fmt.Sprint("counts/", c.rand.IntN(sharedCount)), int64(1+c.rand.IntN(1000))
 	if !c.has(id) {
 		return errSkipped
 	}
 	batch := func(tried ...string) *database.Batch {
 		return &database.Batch{
 			Commands: []database.Command{&database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: "likes", Value: n}}}},
-			Once: &database.Once{
+			Idempotency: &database.Idempotency{
 				ID: receipt.ID{Writer: fmt.Sprint(c.number), Number: 1}, Tried: tried, Respond: func() ([]byte, error) { return []byte("{}"), nil },
 			},
 		}
@@ -27,9 +27,9 @@ func retryIncrement(c *client) error {
 	return c.w.model.add(id, n, func() error {
 		err := c.do(batch())
 		pause(time.Duration(c.rand.IntN(50)) * time.Millisecond)
-		tag, _ := c.db.Store().Owner()
-		next := c.w.nodes[c.rand.IntN(len(c.w.nodes))].now()
-		if db := next.db(c.ctx); db != nil && next.live(db.Do(c.ctx, batch(tag))) == nil {
+		tag, _ := c.db.Store().LastWriter()
+		next := c.w.nodes[c.rand.IntN(len(c.w.nodes))].current()
+		if db := next.db(c.ctx); db != nil && next.outcome(db.Do(c.ctx, batch(tag))) == nil {
 			return nil
 		}
 		return err

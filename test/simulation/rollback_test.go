@@ -24,7 +24,7 @@ const unreplicatedPrefix = "unreplicated/"
 
 // rollbackActions lists the writes before and after a rollback. Each of them is recorded in the
 // model.
-var rollbackActs = []act{
+var rollbackActions = []action{
 	{name: "put", run: putOnce},
 	{name: "delete", run: deleteOnce},
 	{name: "increment", run: increment},
@@ -40,12 +40,12 @@ var rollbackActs = []act{
 }
 
 // rollbackKind is a way in which a node comes back with older files.
-type oldState string
+type rollbackKind string
 
 const (
-	oldDisk          oldState = "an old snapshot of its disk"
-	oldDatabases     oldState = "an old copy of its folder Databases"
-	missingDatabases oldState = "no folder Databases"
+	oldDisk          rollbackKind = "an old snapshot of its disk"
+	oldDatabases     rollbackKind = "an old copy of its folder Databases"
+	missingDatabases rollbackKind = "no folder Databases"
 )
 
 // rollBack rolls back the files of one node in a healthy cluster. The node then accepts writes
@@ -55,51 +55,51 @@ const (
 // This is a separate stage, not one of the random faults. A node that loses its Raft log uses up
 // the cluster's fault tolerance, so a second fault at the same time may lose committed entries.
 func (w *world) rollBack(size int, workers *consumer) {
-	holders := w.holders(size)
-	if len(holders) < 2 {
+	replicas := w.replicaNodes(size)
+	if len(replicas) < 2 {
 		return
 	}
-	i := w.rand.IntN(len(holders))
-	n, peer := holders[i], holders[(i+1)%len(holders)]
-	old := []oldState{oldDisk, oldDisk, oldDatabases, missingDatabases}[w.rand.IntN(4)]
+	i := w.rand.IntN(len(replicas))
+	n, peer := replicas[i], replicas[(i+1)%len(replicas)]
+	old := []rollbackKind{oldDisk, oldDisk, oldDatabases, missingDatabases}[w.rand.IntN(4)]
 	if old == oldDisk { // the observer's timeouts are so short that it would replace the replica at once
-		_, err := n.now().Propose(w.t.Context(), "", state.SuspendObserver{Suspended: true})
+		_, err := n.current().Propose(w.t.Context(), "", state.SuspendObserver{Suspended: true})
 		w.must("suspend the observer", err)
 	}
 	// Without latency, two nodes that keep rejecting each other's messages would stop virtual time.
-	latency := clustertest.Weather{DelayMin: time.Millisecond, DelayMax: time.Duration(2+w.rand.IntN(20)) * time.Millisecond}
-	w.network.SetWeather(latency, rand.New(rand.NewPCG(w.seed, 12)))
+	latency := clustertest.Faults{DelayMin: time.Millisecond, DelayMax: time.Duration(2+w.rand.IntN(20)) * time.Millisecond}
+	w.network.SetFaults(latency, rand.New(rand.NewPCG(w.seed, 12)))
 
 	snapshot := n.disk.AfterCrash(memfs.AllWritten, 0)
-	w.note("%s: disk snapshot taken", n.address)
-	w.writeAround(n)
-	w.perform(n, &act{name: "transaction", run: transact})
-	w.until("the peers have all writes", agreeWithin, func() string { return w.difference(size) })
+	w.tracef("%s: disk snapshot taken", n.address)
+	w.writeRandomItems(n)
+	w.perform(n, &action{name: "transaction", run: transact})
+	w.waitUntil("the peers have all writes", convergeTimeout, func() string { return w.divergence(size) })
 	if w.rand.IntN(2) == 0 {
-		for _, holder := range holders {
-			w.perform(holder, &act{name: "clean tombstones", run: cleanTombstones})
+		for _, replica := range replicas {
+			w.perform(replica, &action{name: "clean tombstones", run: cleanTombstones})
 		}
 	}
 	w.network.Cut(n.address)
 	for range w.rand.IntN(3) {
-		w.perform(n, &act{name: "put unreplicated", run: putUnreplicated})
+		w.perform(n, &action{name: "put unreplicated", run: putUnreplicated})
 	}
 
 	workers.allowRepeats()
 	n.kill(memfs.AllWritten, 0)
-	n.putBack(old, snapshot)
+	n.restoreOldFiles(old, snapshot)
 	for range 1 + w.rand.IntN(4)/3 {
 		n.kill(memfs.SyncedOnly, 0)
 		n.start()
 		for range 1 + w.rand.IntN(2) { // fewer writes than were rolled back, or more
-			w.writeAround(n)
+			w.writeRandomItems(n)
 		}
 	}
-	w.writeAround(peer)
+	w.writeRandomItems(peer)
 	w.network.Heal(n.address)
 	pause(time.Duration(w.rand.IntN(1000)) * time.Millisecond)
-	w.writeAround(n) // perhaps while it catches up
-	w.log.seen[rollbackPart]++
+	w.writeRandomItems(n) // perhaps while it catches up
+	w.log.seen[rollbackStage]++
 
 	if old == oldDisk && w.hasLogFailed(n) {
 		w.failedLog = n
@@ -113,9 +113,9 @@ func (w *world) rollBack(size int, workers *consumer) {
 }
 
 // restoreOldFiles replaces the files of a stopped node.
-func (n *node) putBack(old oldState, snapshot *memfs.FS) {
+func (n *node) restoreOldFiles(old rollbackKind, snapshot *memfs.FS) {
 	w, folder := n.w, path.Join(dataDir, "Databases")
-	w.note("%s comes back with %s", n.address, old)
+	w.tracef("%s comes back with %s", n.address, old)
 	n.rollbacks++
 	n.skew = n.skewMax // the manual requires a clock that is later than the lost writes
 	if old == oldDisk {
@@ -140,10 +140,10 @@ func (n *node) putBack(old oldState, snapshot *memfs.FS) {
 // hasLogFailed waits until a node follows the cluster's log again, or reports that it cannot
 // because it has lost entries that it had acknowledged. Its databases must replicate in both cases.
 func (w *world) hasLogFailed(n *node) (failed bool) {
-	w.until("the node follows the log, or reports that it cannot", regroupWithin, func() string {
+	w.waitUntil("the node follows the log, or reports that it cannot", regroupTimeout, func() string {
 		ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
 		defer cancel()
-		err := n.now().Cluster().Barrier(ctx)
+		err := n.current().Cluster().Barrier(ctx)
 		if failed = errors.As(err, new(*raft.LibraryError)); err != nil && !failed {
 			return err.Error()
 		}
@@ -153,16 +153,16 @@ func (w *world) hasLogFailed(n *node) (failed bool) {
 }
 
 // writeRandomItems runs a put and about half of the other rollbackActions on a node.
-func (w *world) writeAround(n *node) {
-	for i := range rollbackActs {
+func (w *world) writeRandomItems(n *node) {
+	for i := range rollbackActions {
 		if i == 0 || w.rand.IntN(2) == 0 {
-			w.perform(n, &rollbackActs[i])
+			w.perform(n, &rollbackActions[i])
 		}
 	}
 }
 
 func putUnreplicated(c *client) error {
-	return c.do(&database.Put{In: docstore.Put{ID: fmt.Sprint(unreplicatedPrefix, c.number), Data: c.text(`{}`)}})
+	return c.do(&database.Put{In: docstore.Put{ID: fmt.Sprint(unreplicatedPrefix, c.number), Data: c.parseDoc(`{}`)}})
 }
 
 // mayVanish reports whether a document may disappear without a deletion.

@@ -37,12 +37,12 @@ func TestSeed(t *testing.T) {
 		t.Skip("no -seed")
 	}
 	simulate(t, func(w *world) {
-		p := draw(w.seed)
-		w.note("%v", p)
+		p := newPlan(w.seed)
+		w.tracef("%v", p)
 		w.skews = p.skews
-		w.form(p.size)
+		w.formCluster(p.size)
 		w.addNode().start() // the spare node, which may join later
-		w.prepare()
+		w.createSharedDocuments()
 		w.startJobs(p.size)
 		c := w.subscribe()
 		defer c.stop()
@@ -52,18 +52,18 @@ func TestSeed(t *testing.T) {
 		w.check(p.size)
 		w.checkSubscription(c, p.size)
 
-		w.runStage(restorePart, func() { w.restoreLedger(p.size) })
-		w.runStage(rollbackPart, func() { w.rollBack(p.size, c) })
+		w.runStage(restoreStage, func() { w.restoreLedger(p.size) })
+		w.runStage(rollbackStage, func() { w.rollBack(p.size, c) })
 		c.stop()
-		w.runStage(recoveryPart, func() { w.recoverCluster(p.size) })
+		w.runStage(recoveryStage, func() { w.recoverCluster(p.size) })
 	})
 }
 
 // The stages that follow the random faults.
 const (
-	restorePart  = "restore"
-	rollbackPart = "rollback"
-	recoveryPart = "recovery"
+	restoreStage  = "restore"
+	rollbackStage = "rollback"
+	recoveryStage = "recovery"
 )
 
 // runStage runs a stage, unless -skip-stages names it.
@@ -72,19 +72,19 @@ func (w *world) runStage(name string, run func()) {
 		return
 	}
 	w.stage = name
-	w.note("stage %s begins", name)
+	w.tracef("stage %s begins", name)
 	run()
 }
 
 // simulate runs a scenario in a new world for the seed, and prints the result lines that runSeed
 // parses.
-func simulate(t *testing.T, story func(*world)) {
+func simulate(t *testing.T, scenario func(*world)) {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, *seedFlag)
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, *seedFlag)
 		defer func() {
-			w.end()
+			w.close()
 			if t.Failed() || *tellFlag {
 				t.Log("\n" + strings.Join(w.trace.lines, "\n"))
 			}
@@ -93,24 +93,24 @@ func simulate(t *testing.T, story func(*world)) {
 				t.Log("took part: ", name)
 			}
 		}()
-		story(w)
+		scenario(w)
 	})
 }
 
 // seedResult is the parsed output of the process that ran a seed.
-type outcome struct {
-	virtual, real time.Duration
-	trace         string
-	parts         map[string]bool // committed command types, replicated item kinds, observer decisions and stages
-	failed        bool
-	text          string
+type seedResult struct {
+	virtual, cpuTime time.Duration
+	trace            string
+	covered          map[string]bool // committed command types, replicated item kinds, observer decisions and stages
+	failed           bool
+	text             string
 }
 
-var printed = regexp.MustCompile(`result: virtual=(\S+) trace=(\S+)`)
+var printedResult = regexp.MustCompile(`result: virtual=(\S+) trace=(\S+)`)
 
 // runSeed runs a seed in a new process, because whatever an earlier seed left in memory would
 // change its execution.
-func runSeed(t *testing.T, test string, seed uint64) (o outcome) {
+func runSeed(t *testing.T, test string, seed uint64) (o seedResult) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+test+"$", "-test.v", "-test.timeout=1m", "-seed="+strconv.FormatUint(seed, 10))
 	cmd.Args = append(cmd.Args, "-skip-stages="+*skipFlag)
@@ -118,11 +118,11 @@ func runSeed(t *testing.T, test string, seed uint64) (o outcome) {
 	var text bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &text, &text
 	o.failed = cmd.Run() != nil
-	o.text, o.parts = text.String(), map[string]bool{}
+	o.text, o.covered = text.String(), map[string]bool{}
 	if cmd.ProcessState != nil {
-		o.real = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+		o.cpuTime = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	}
-	found := printed.FindStringSubmatch(o.text)
+	found := printedResult.FindStringSubmatch(o.text)
 	if found == nil {
 		o.failed = true
 		return o
@@ -131,7 +131,7 @@ func runSeed(t *testing.T, test string, seed uint64) (o outcome) {
 	o.trace = found[2]
 	for line := range strings.Lines(o.text) {
 		if _, name, ok := strings.Cut(line, "took part: "); ok {
-			o.parts[strings.TrimSpace(name)] = true
+			o.covered[strings.TrimSpace(name)] = true
 		}
 	}
 	return o
@@ -144,37 +144,37 @@ func TestSimulation(t *testing.T) {
 		t.Skip("no -seeds: see make simulation")
 	}
 	var mu sync.Mutex
-	var virtual, real time.Duration
-	parts := map[string]bool{}
-	places := make(chan struct{}, runtime.GOMAXPROCS(0))
+	var virtual, cpuTime time.Duration
+	covered := map[string]bool{}
+	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
 	var work sync.WaitGroup
 	for i := range uint64(seeds) {
 		seed := *firstFlag + i
-		places <- struct{}{}
+		slots <- struct{}{}
 		if t.Failed() && flag.Lookup("test.failfast").Value.String() == "true" {
 			break
 		}
 		work.Go(func() {
-			defer func() { <-places }()
+			defer func() { <-slots }()
 			o := runSeed(t, "TestSeed", seed)
 			mu.Lock()
 			defer mu.Unlock()
-			virtual, real = virtual+o.virtual, real+o.real
-			maps.Copy(parts, o.parts)
+			virtual, cpuTime = virtual+o.virtual, cpuTime+o.cpuTime
+			maps.Copy(covered, o.covered)
 			if o.failed {
 				t.Errorf("seed %d fails: run TestSeed with -seed %d\n%s", seed, seed, summary(o.text))
 			}
 		})
 	}
 	work.Wait()
-	if seeds >= enoughSeeds && !t.Failed() {
-		for _, part := range wantedParts() {
-			if !parts[part] {
+	if seeds >= coverageSeedsMin && !t.Failed() {
+		for _, part := range wantedCoverage() {
+			if !covered[part] {
 				t.Errorf("no seed covers %s: add a client action that causes it", part)
 			}
 		}
 	}
-	t.Logf("%d seeds, %v of virtual time, %.0f times as fast as the real one on one processor", seeds, virtual, virtual.Seconds()/real.Seconds())
+	t.Logf("%d seeds, %v of virtual time, %.0f times as fast as the real one on one processor", seeds, virtual, virtual.Seconds()/cpuTime.Seconds())
 }
 
 // Running a seed twice produces the same trace.
@@ -189,13 +189,13 @@ func TestRepeats(t *testing.T) {
 }
 
 // coverageSeedsMin is the number of seeds that must suffice to cover everything in wantedCoverage.
-const enoughSeeds = 40
+const coverageSeedsMin = 40
 
 // wantedCoverage lists what the seeds must exercise together: every Raft command, every observer
 // decision, every stage, and every kind of item that replicas send each other.
-func wantedParts() []string {
+func wantedCoverage() []string {
 	list := append(cluster.CommandTypes(), wantedDecisions()...)
-	list = append(list, restorePart, rollbackPart, recoveryPart)
+	list = append(list, restoreStage, rollbackStage, recoveryStage)
 	for k := bundle.Documents; bundle.AllKinds&bundle.KindsOf(k) != 0; k++ {
 		if bundle.Replicated&bundle.KindsOf(k) != 0 {
 			list = append(list, kindName(k))
@@ -216,10 +216,10 @@ func summary(text string) string {
 // tail returns the end of a long text. For a seed that hangs, it returns the goroutines that keep
 // virtual time from advancing.
 func tail(text string) string {
-	if found := undurable.FindAllString(text, -1); found != nil {
+	if found := blockedGoroutine.FindAllString(text, -1); found != nil {
 		text = strings.Join(found, "\n") + "\nVirtual time stands still while these run, or wait for a mutex whose holder waits for time to pass."
 	}
 	return text[max(0, len(text)-6000):]
 }
 
-var undurable = regexp.MustCompile(`(?m)^goroutine \d+ \[[^(\n]*synctest bubble \d+\]:\n(?:.+\n)+`)
+var blockedGoroutine = regexp.MustCompile(`(?m)^goroutine \d+ \[[^(\n]*synctest bubble \d+\]:\n(?:.+\n)+`)

@@ -12,7 +12,7 @@ import (
 )
 
 // taskActions give the tasks work, and move them between nodes.
-var taskActs = []act{
+var taskActions = []action{
 	{"put expiring", 5, putExpiring},
 	{"change task", 4, changeTask},
 }
@@ -21,7 +21,7 @@ var taskActs = []act{
 var taskNames = []string{"Expiration", "ConflictResolution", "Refresh", "TimeSeriesPolicies"}
 
 func putExpiring(c *client) error {
-	return c.do(&database.Put{In: docstore.Put{ID: fmt.Sprint("expiring/", c.number), Data: c.text(`{"@metadata":{"@collection":"Expiring","@expires":"1990-01-01T00:00:00Z"}}`)}})
+	return c.do(&database.Put{In: docstore.Put{ID: fmt.Sprint("expiring/", c.number), Data: c.parseDoc(`{"@metadata":{"@collection":"Expiring","@expires":"1990-01-01T00:00:00Z"}}`)}})
 }
 
 func changeTask(c *client) error {
@@ -35,18 +35,18 @@ func changeTask(c *client) error {
 		change.Assign = &state.Assignment{Mentor: nodes[c.rand.IntN(len(nodes))].Tag, Pinned: c.rand.IntN(4) == 0}
 	}
 	name := taskNames[c.rand.IntN(len(taskNames))]
-	c.about = " " + name
+	c.traceDetail = " " + name
 	_, err := c.l.ChangeTask(c.ctx, "", dbName, name, change)
-	return c.live(err)
+	return c.outcome(err)
 }
 
 // checkTasks resumes all tasks. It then checks that each one runs on exactly one node, that all
 // nodes report that node as its owner, and that no expired document remains.
 func (w *world) checkTasks(size int) {
-	w.until("each task has one owner", 2*agreeWithin, func() string {
+	w.waitUntil("each task has one owner", 2*convergeTimeout, func() string {
 		for _, name := range taskNames {
-			if why := w.taskProblem(size, name); why != "" {
-				return name + ": " + why
+			if problem := w.taskProblem(size, name); problem != "" {
+				return name + ": " + problem
 			}
 		}
 		return ""
@@ -55,8 +55,8 @@ func (w *world) checkTasks(size int) {
 
 func (w *world) taskProblem(size int, name string) string {
 	var owners, running []string
-	for _, n := range w.holders(size) {
-		l := n.now()
+	for _, n := range w.replicaNodes(size) {
+		l := n.current()
 		if l.db(w.t.Context()) == nil {
 			return n.address + " has not opened the database"
 		}

@@ -18,31 +18,31 @@ import (
 
 // consumer runs the workers of one subscription, and records what they receive.
 type consumer struct {
-	w       *world
-	name    string
-	options subscription.WorkerOptions
-	retry   time.Duration // between two connection attempts
+	w             *world
+	name          string
+	options       subscription.WorkerOptions
+	retryInterval time.Duration // between two connection attempts
 	// only one node fails at a time, so every confirmation is durable; otherwise only those of
 	// versions that all replicas had
-	trusts bool
-	stop   func()
+	singleFailure bool
+	stop          func()
 
-	mu        sync.Mutex            // guards the fields below
-	documents map[string]*delivered // by ID
-	lastFrom  *life                 // the process that sent the last batch
-	arrived   chan struct{}         // closed when the next batch arrives
+	mu        sync.Mutex                // guards the fields below
+	documents map[string]*deliveryState // by ID
+	lastFrom  *process                  // the process that sent the last batch
+	arrived   chan struct{}             // closed when the next batch arrives
 	items     int
 	repeats   int  // redeliveries of unconfirmed versions
 	mayRepeat bool // a node was rolled back, so confirmed versions may be delivered again
 }
 
 // deliveryState records what a consumer has received of one document.
-type delivered struct {
-	given     map[string]bool     // by change vector
-	confirmed map[string]bool     // by item JSON, because a replica may rewrite a version with other flags
-	newest    changevector.Vector // change vector of the newest confirmed version
-	last      changevector.Vector // change vector of the last version received
-	isGone    bool                // a delete was received
+type deliveryState struct {
+	received        map[string]bool     // by change vector
+	confirmed       map[string]bool     // by item JSON, because a replica may rewrite a version with other flags
+	newestConfirmed changevector.Vector // change vector of the newest confirmed version
+	lastReceived    changevector.Vector // change vector of the last version received
+	deleteReceived  bool                // a delete was received
 }
 
 type version struct {
@@ -52,9 +52,9 @@ type version struct {
 }
 
 // consume starts workers that follow the owner of a subscription until stop is called.
-func (w *world) consume(name string, workers int, retry time.Duration, trusts bool) *consumer {
+func (w *world) consume(name string, workers int, retry time.Duration, singleFailure bool) *consumer {
 	ctx, cancel := context.WithCancel(w.t.Context())
-	c := &consumer{w: w, name: name, retry: retry, trusts: trusts, documents: map[string]*delivered{}, arrived: make(chan struct{})}
+	c := &consumer{w: w, name: name, retryInterval: retry, singleFailure: singleFailure, documents: map[string]*deliveryState{}, arrived: make(chan struct{})}
 	c.options = subscription.WorkerOptions{Strategy: subscription.WaitForFree, MaxDocs: []int{2, 8, 100}[w.rand.IntN(3)]}
 	if workers > 1 {
 		c.options.Strategy = subscription.Concurrent
@@ -71,21 +71,21 @@ func (w *world) consume(name string, workers int, retry time.Duration, trusts bo
 // follow tries the nodes in turn, and follows redirects to the owner.
 func (c *consumer) follow(ctx context.Context, r *rand.Rand) {
 	for i := 0; ctx.Err() == nil; i++ {
-		l := c.w.nodes[i%len(c.w.nodes)].now()
-		if elsewhere, ok := errors.AsType[*subscription.ElsewhereError](c.work(ctx, l, r)); ok && elsewhere.Tag != "" {
+		l := c.w.nodes[i%len(c.w.nodes)].current()
+		if elsewhere, ok := errors.AsType[*subscription.ElsewhereError](c.consumeFrom(ctx, l, r)); ok && elsewhere.Tag != "" {
 			for _, n := range c.w.nodes {
 				if tagsOf(l)[n.address] == elsewhere.Tag {
-					_ = c.work(ctx, n.now(), r) // the error is in the trace
+					_ = c.consumeFrom(ctx, n.current(), r) // the error is in the trace
 				}
 			}
 		}
-		pause(c.retry)
+		pause(c.retryInterval)
 	}
 }
 
 // consumeFrom receives and acknowledges batches from a node until an error occurs.
-func (c *consumer) work(ctx context.Context, l *life, r *rand.Rand) error {
-	if l == nil || l.Server == nil || l.over.Load() {
+func (c *consumer) consumeFrom(ctx context.Context, l *process, r *rand.Rand) error {
+	if l == nil || l.Server == nil || l.dead.Load() {
 		return errSkipped
 	}
 	connecting, cancel := context.WithTimeout(ctx, time.Second)
@@ -101,24 +101,24 @@ func (c *consumer) work(ctx context.Context, l *life, r *rand.Rand) error {
 	defer worker.Close()
 	for err == nil {
 		var batch *subscription.Batch
-		if batch, err = worker.Next(ctx); l.live(err) != nil {
+		if batch, err = worker.Next(ctx); l.outcome(err) != nil {
 			break
 		}
 		versions := c.receive(l, batch)
 		pause(time.Duration(r.IntN(20)) * time.Millisecond)
-		if err = l.live(worker.Ack(ctx, batch.ID, nil)); err == nil {
+		if err = l.outcome(worker.Ack(ctx, batch.ID, nil)); err == nil {
 			c.confirm(versions)
 		}
 	}
-	c.w.note("a worker of %s leaves %s: %v", c.name, l.node.address, l.live(err))
-	return l.live(err)
+	c.w.tracef("a worker of %s leaves %s: %v", c.name, l.node.address, l.outcome(err))
+	return l.outcome(err)
 }
 
 // receive checks a batch against the versions that were confirmed before it arrived.
-func (c *consumer) receive(l *life, batch *subscription.Batch) (versions []version) {
+func (c *consumer) receive(l *process, batch *subscription.Batch) (versions []version) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var told []string
+	var traceItems []string
 	for _, item := range batch.Items {
 		if strings.HasPrefix(item.ID, "Totals/") {
 			continue // each replica writes its own output documents, so a new owner delivers them again
@@ -130,22 +130,22 @@ func (c *consumer) receive(l *life, batch *subscription.Batch) (versions []versi
 		v := version{id: item.ID, item: string(item.Data), vector: vector, deleted: bytes.Contains(item.Data, []byte(`"@deleted":true`))}
 		d := c.documents[v.id]
 		if d == nil {
-			d = &delivered{given: map[string]bool{}, confirmed: map[string]bool{}}
+			d = &deliveryState{received: map[string]bool{}, confirmed: map[string]bool{}}
 			c.documents[v.id] = d
 		}
 		switch {
 		case c.mayRepeat:
 		case d.confirmed[v.item]:
 			c.w.t.Errorf("%s: %s %s was confirmed, and comes again from %s", c.name, v.id, vector, l.node.address)
-		case changevector.Compare(vector, d.newest) == changevector.Before:
-			c.w.t.Errorf("%s: %s %s comes from %s after %s was confirmed", c.name, v.id, vector, l.node.address, d.newest)
-		case d.given[item.ChangeVector]:
+		case changevector.Compare(vector, d.newestConfirmed) == changevector.Before:
+			c.w.t.Errorf("%s: %s %s comes from %s after %s was confirmed", c.name, v.id, vector, l.node.address, d.newestConfirmed)
+		case d.received[item.ChangeVector]:
 			c.repeats++
 		}
-		d.given[item.ChangeVector], d.last, d.isGone = true, vector, d.isGone || v.deleted
-		versions, told = append(versions, v), append(told, fmt.Sprint(v.id, " ", vector))
+		d.received[item.ChangeVector], d.lastReceived, d.deleteReceived = true, vector, d.deleteReceived || v.deleted
+		versions, traceItems = append(versions, v), append(traceItems, fmt.Sprint(v.id, " ", vector))
 	}
-	c.w.note("%s gets from %s: %s", c.name, l.node.address, strings.Join(told, "; "))
+	c.w.tracef("%s gets from %s: %s", c.name, l.node.address, strings.Join(traceItems, "; "))
 	c.items, c.lastFrom = c.items+len(versions), l
 	close(c.arrived)
 	c.arrived = make(chan struct{})
@@ -161,15 +161,15 @@ func (c *consumer) allowRepeats() {
 
 func (c *consumer) confirm(versions []version) {
 	var everywhere changevector.Vector
-	if !c.trusts {
+	if !c.singleFailure {
 		everywhere = c.w.knownEverywhere()
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, v := range versions {
 		d := c.documents[v.id]
-		if c.trusts || docstore.Contains(everywhere, v.vector) {
-			d.confirmed[v.item], d.newest = true, v.vector
+		if c.singleFailure || docstore.Contains(everywhere, v.vector) {
+			d.confirmed[v.item], d.newestConfirmed = true, v.vector
 		}
 	}
 }
@@ -181,8 +181,8 @@ func (w *world) knownEverywhere() (all changevector.Vector) {
 	defer cancel()
 	first := true
 	for _, n := range w.nodes {
-		l := n.now()
-		if l == nil || l.Server == nil || l.over.Load() {
+		l := n.current()
+		if l == nil || l.Server == nil || l.dead.Load() {
 			return nil
 		}
 		db := l.db(ctx)
@@ -193,9 +193,9 @@ func (w *world) knownEverywhere() (all changevector.Vector) {
 			continue
 		}
 		if err := db.View(func(tx *storage.ReadTx) error {
-			known, err := db.Store().Known(tx)
+			known, err := db.Store().KnownVector(tx)
 			if !first {
-				known = changevector.Least(all, known)
+				known = changevector.Intersect(all, known)
 			}
 			all, first = known, false
 			return err
@@ -208,7 +208,7 @@ func (w *world) knownEverywhere() (all changevector.Vector) {
 
 // missed describes a document of l's replica whose final state the consumer has not received, or
 // returns "". An empty collection means all collections.
-func (c *consumer) missed(l *life, collection string) (why string) {
+func (c *consumer) missed(l *process, collection string) (problem string) {
 	db := l.db(c.w.t.Context())
 	if db == nil {
 		return l.node.address + " has not opened the database"
@@ -227,14 +227,14 @@ func (c *consumer) missed(l *life, collection string) (why string) {
 				continue // HiLo documents are not delivered, and index outputs differ between replicas
 			}
 			vector, err := changevector.Parse(doc.ChangeVector)
-			if d := c.documents[doc.ID]; err != nil || d == nil || !d.given[doc.ChangeVector] {
+			if d := c.documents[doc.ID]; err != nil || d == nil || !d.received[doc.ChangeVector] {
 				return errors.Join(err, fmt.Errorf("%s %s was missed", doc.ID, doc.ChangeVector))
-			} else if changevector.Compare(d.last, vector) == changevector.Before {
-				return fmt.Errorf("the consumer is left with %s %s in the place of %s", doc.ID, d.last, vector)
+			} else if changevector.Compare(d.lastReceived, vector) == changevector.Before {
+				return fmt.Errorf("the consumer is left with %s %s in the place of %s", doc.ID, d.lastReceived, vector)
 			}
 		}
 		for _, id := range sortedKeys(c.documents) {
-			if there, err := db.Store().Exists(tx, docstore.Folded(id)); err != nil || !there && !c.documents[id].isGone && !mayVanish(id) {
+			if exists, err := db.Store().Exists(tx, docstore.Folded(id)); err != nil || !exists && !c.documents[id].deleteReceived && !mayVanish(id) {
 				return errors.Join(err, fmt.Errorf("the delete of %s was missed", id))
 			}
 		}

@@ -45,15 +45,15 @@ type world struct {
 	network clustertest.Network
 	nodes   []*node
 	clients sync.WaitGroup
-	dead    sync.WaitGroup // dead processes whose goroutines are still shutting down
+	closing sync.WaitGroup // dead processes whose goroutines are still shutting down
 	trace   trace
 	model   model
-	log     log
+	log     logChecker
 
-	exported loadtest.Store // the destination of ETL tasks
+	etlDestination loadtest.Store // the destination of ETL tasks
 
-	isPatient bool // keep the observer's default timeouts, so that it demotes and replaces nothing
-	orders    int  // the number of writes that writeOrders has made
+	defaultObserver bool // keep the observer's default timeouts, so that it demotes and replaces nothing
+	orders          int  // the number of writes that writeOrders has made
 
 	skews     []time.Duration // the initial clock skew of each node; nil means none
 	stage     string          // the running stage; empty during the random faults
@@ -77,7 +77,7 @@ func (w *world) violate(i invariant, format string, args ...any) {
 	w.t.Helper()
 	text := fmt.Sprintf("%s%s: %s", w.stagePrefix(), i, fmt.Sprintf(format, args...))
 	w.t.Error(text)
-	w.note("%s", text)
+	w.tracef("%s", text)
 }
 
 // must fails the seed immediately if err is not nil. It is for steps that no fault can disturb.
@@ -102,7 +102,7 @@ type trace struct {
 	lines []string // printed if the seed fails, or with -tell
 }
 
-func (w *world) note(format string, args ...any) {
+func (w *world) tracef(format string, args ...any) {
 	line := fmt.Sprintf("%10.6f ", time.Since(w.began).Seconds()) + fmt.Sprintf(format, args...)
 	w.trace.mu.Lock()
 	defer w.trace.mu.Unlock()
@@ -112,34 +112,34 @@ func (w *world) note(format string, args ...any) {
 
 // node is a simulated machine. Its disk outlives the processes that run on it.
 type node struct {
-	w       *world
-	address string
-	disk    *memfs.FS
-	skew    time.Duration // offset of its clock
-	starts  int
-	turn    chan struct{} // holds an element while a process is being started or stopped; guards the fields above
-	doom    *doom         // the power cut that is scheduled for the current process, or nil
+	w             *world
+	address       string
+	disk          *memfs.FS
+	skew          time.Duration // offset of its clock
+	starts        int
+	lifecycleLock chan struct{}   // holds an element while a process is being started or stopped; guards the fields above
+	crash         *scheduledCrash // the power cut that is scheduled for the current process, or nil
 
 	rollbacks int           // how often its files were rolled back
 	skewMax   time.Duration // the highest skew with which it has started
 
-	mu   sync.Mutex // guards the fields below
-	life *life      // nil while the node is down
+	mu      sync.Mutex // guards the fields below
+	running *process   // nil while the node is down
 }
 
 // scheduledCrash is a power cut that happens in the middle of a future disk operation.
-type doom struct {
-	seed   uint64
-	struck atomic.Bool
+type scheduledCrash struct {
+	seed     uint64
+	happened atomic.Bool
 }
 
 // process is one run of the server on a node, from its start to its end.
-type life struct {
+type process struct {
 	*server.Server
 	node  *node
 	port  clustertest.Port
 	disk  *errorfs.FS
-	over  atomic.Bool
+	dead  atomic.Bool
 	ended chan struct{} // closed when the server is closed
 }
 
@@ -153,7 +153,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 
 // addNode adds a node that is not started yet.
 func (w *world) addNode() *node {
-	n := &node{w: w, address: string(rune('a' + len(w.nodes))), disk: memfs.New(), turn: make(chan struct{}, 1)}
+	n := &node{w: w, address: string(rune('a' + len(w.nodes))), disk: memfs.New(), lifecycleLock: make(chan struct{}, 1)}
 	if len(w.nodes) < len(w.skews) {
 		n.skew = w.skews[len(w.nodes)]
 	}
@@ -162,48 +162,48 @@ func (w *world) addNode() *node {
 }
 
 // current returns the process that runs on n, or nil.
-func (n *node) now() *life {
+func (n *node) current() *process {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.life
+	return n.running
 }
 
 // start starts a process on n's disk. The process may die immediately.
 func (n *node) start() {
 	w := n.w
-	cfg, _, err := config.Parse(append(w.observerTimes(), "--DataDir="+dataDir, "--Security.UnsecuredAccessAllowed=Local", "--Cluster.ElectionTimeoutInMs=300", "--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5"), nil, nil)
+	cfg, _, err := config.Parse(append(w.observerSettings(), "--DataDir="+dataDir, "--Security.UnsecuredAccessAllowed=Local", "--Cluster.ElectionTimeoutInMs=300", "--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5"), nil, nil)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	if n.doom != nil && n.doom.struck.Load() { // the power was cut while the previous process was exiting
-		n.disk, n.doom = n.disk.AfterCrash(memfs.SyncedOnly, n.doom.seed), nil
+	if n.crash != nil && n.crash.happened.Load() { // the power was cut while the previous process was exiting
+		n.disk, n.crash = n.disk.AfterCrash(memfs.SyncedOnly, n.crash.seed), nil
 	}
 	n.starts++
 	if n.starts == 1 || n.skew > n.skewMax {
 		n.skewMax = n.skew
 	}
-	l := &life{node: n, port: w.network.Join(n.address), disk: errorfs.New(n.disk), ended: make(chan struct{})}
-	w.note("%s starts", n.address)
+	l := &process{node: n, port: w.network.Join(n.address), disk: errorfs.New(n.disk), ended: make(chan struct{})}
+	w.tracef("%s starts", n.address)
 	skew := n.skew // fixed for each process, because clock jumps do not affect the monotonic clock
 	n.mu.Lock()
-	n.life = l
+	n.running = l
 	n.mu.Unlock()
 	s, err := server.Open(server.Options{
 		Config: cfg, FS: l.disk, Now: func() time.Time { return time.Now().Add(skew) },
 		Rand: rand.New(rand.NewPCG(w.seed, uint64(n.starts)<<8|uint64(n.address[0]))), Logger: w.logger(n), Version: "simulated",
-		URL: "http://" + n.address, Network: l.port, Decided: func(d cluster.Decision) { w.log.note(w, l, d) },
-		Drivers: load.Drivers{load.Rookery: w.exported.Driver},
+		URL: "http://" + n.address, Network: l.port, OnApplied: func(d cluster.AppliedCommand) { w.log.record(w, l, d) },
+		Drivers: load.Drivers{load.Rookery: w.etlDestination.Driver},
 		Sizes:   server.Sizes{JournalBytesMin: 8 << 10, JournalBytesMax: 64 << 10, SnapshotEvery: 16},
 	})
 	if err != nil {
 		close(l.ended)
 		if storage.IsDiskFull(err) {
-			w.note("%s does not start on a full disk", n.address)
+			w.tracef("%s does not start on a full disk", n.address)
 			pause(time.Second)
 			n.start()
 			return
 		}
-		if !l.over.Load() {
+		if !l.dead.Load() {
 			w.t.Errorf("%s does not start: %v", n.address, err)
 		}
 		return
@@ -216,34 +216,34 @@ func (n *node) start() {
 // kill simulates a power cut. It ends n's process, and leaves the disk in a state that such a cut
 // could produce.
 func (n *node) kill(mode memfs.CrashMode, seed uint64, opts ...memfs.Option) {
-	l := n.now()
+	l := n.current()
 	if l == nil {
 		return
 	}
 	l.die()
-	n.doom = nil
+	n.crash = nil
 	n.disk = n.disk.AfterCrash(mode, seed, opts...)
 	n.mu.Lock()
-	n.life = nil
+	n.running = nil
 	n.mu.Unlock()
-	n.w.note("%s has no power, %s", n.address, mode)
-	n.w.dead.Go(l.close)
+	n.w.tracef("%s has no power, %s", n.address, mode)
+	n.w.closing.Go(l.close)
 }
 
 // die marks the process as dead. Nothing that it does from now on counts.
-func (l *life) die() {
-	l.over.Store(true)
-	l.port.Die()
+func (l *process) die() {
+	l.dead.Store(true)
+	l.port.Crash()
 }
 
 // close stops the goroutines of l.
-func (l *life) close() {
+func (l *process) close() {
 	if l.Server == nil {
 		return
 	}
 	_ = l.port.Close()
 	err := l.Close()
-	if err != nil && !l.over.Load() && !l.node.w.model.diskFailed(l.node) {
+	if err != nil && !l.dead.Load() && !l.node.w.model.diskFailed(l.node) {
 		l.node.w.t.Errorf("%s does not close: %v", l.node.address, err)
 	}
 	close(l.ended)
@@ -251,7 +251,7 @@ func (l *life) close() {
 
 // stop shuts n's process down gracefully.
 func (n *node) stop() {
-	l := n.now()
+	l := n.current()
 	if l == nil || l.Server == nil {
 		return
 	}
@@ -260,13 +260,13 @@ func (n *node) stop() {
 	l.Membership().TransferLeadership(ctx)
 	l.close()
 	n.mu.Lock()
-	n.life = nil
+	n.running = nil
 	n.mu.Unlock()
-	n.w.note("%s has stopped", n.address)
+	n.w.tracef("%s has stopped", n.address)
 }
 
 // db returns l's open replica of the checked database, or nil.
-func (l *life) db(ctx context.Context) *database.DB {
+func (l *process) db(ctx context.Context) *database.DB {
 	if l == nil || l.Server == nil {
 		return nil
 	}
@@ -279,13 +279,13 @@ func (l *life) db(ctx context.Context) *database.DB {
 
 // formCluster starts size nodes, joins them into a cluster, and creates the database on all of
 // them.
-func (w *world) form(size int) {
+func (w *world) formCluster(size int) {
 	for range size {
 		w.addNode().start()
 	}
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
 	defer cancel()
-	first := w.nodes[0].life
+	first := w.nodes[0].running
 	for _, n := range w.nodes[1:] {
 		if _, err := first.Membership().ChangeMembers(ctx, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
 			w.t.Fatalf("%s does not join: %v", n.address, err)
@@ -294,9 +294,9 @@ func (w *world) form(size int) {
 	if _, err := first.CreateDatabase(ctx, "", w.newDatabase(dbName, size)); err != nil {
 		w.t.Fatal(err)
 	}
-	w.until("all have the database", 20*time.Second, func() string {
+	w.waitUntil("all have the database", 20*time.Second, func() string {
 		for _, n := range w.nodes {
-			if n.life.db(ctx) == nil {
+			if n.running.db(ctx) == nil {
 				return n.address + " has none"
 			}
 		}
@@ -306,15 +306,15 @@ func (w *world) form(size int) {
 
 // waitUntil polls missing until it returns "". If that takes longer than limit, it fails the seed
 // with the last result.
-func (w *world) until(what string, limit time.Duration, missing func() string) {
+func (w *world) waitUntil(what string, limit time.Duration, missing func() string) {
 	w.t.Helper()
 	for end := time.Now().Add(limit); ; {
-		why := missing()
-		if why == "" {
+		problem := missing()
+		if problem == "" {
 			return
 		}
 		if time.Now().After(end) {
-			w.t.Fatalf("%stimed out after %v waiting until %s: %s", w.stagePrefix(), limit, what, why)
+			w.t.Fatalf("%stimed out after %v waiting until %s: %s", w.stagePrefix(), limit, what, problem)
 		}
 		pause(100 * time.Millisecond)
 	}
@@ -324,14 +324,14 @@ func (w *world) until(what string, limit time.Duration, missing func() string) {
 func pause(d time.Duration) { time.Sleep(d) } //nolint:forbidigo // of the bubble
 
 // close stops all nodes, and waits for their goroutines.
-func (w *world) end() {
+func (w *world) close() {
 	for _, n := range w.nodes {
-		if l := n.now(); l != nil {
-			l.over.Store(true)
+		if l := n.current(); l != nil {
+			l.dead.Store(true)
 			l.close()
 		}
 	}
-	w.dead.Wait()
+	w.closing.Wait()
 }
 
 // logger returns the logger for a node. It discards everything unless the flag -tell is set.
@@ -339,55 +339,55 @@ func (w *world) logger(n *node) *slog.Logger {
 	if !*tellFlag {
 		return slog.New(slog.DiscardHandler)
 	}
-	return slog.New(logger{w: w, node: n.address, min: slog.LevelDebug})
+	return slog.New(traceHandler{w: w, node: n.address, min: slog.LevelDebug})
 }
 
 // traceHandler is a slog.Handler that writes a node's log to the trace.
-type logger struct {
+type traceHandler struct {
 	w    *world
 	node string
 	min  slog.Level
 	with []slog.Attr
 }
 
-func (h logger) Enabled(_ context.Context, level slog.Level) bool { return level >= h.min }
+func (h traceHandler) Enabled(_ context.Context, level slog.Level) bool { return level >= h.min }
 
-func (h logger) Handle(_ context.Context, r slog.Record) error {
+func (h traceHandler) Handle(_ context.Context, r slog.Record) error {
 	var b strings.Builder
 	r.Attrs(func(a slog.Attr) bool {
 		fmt.Fprintf(&b, " %s=%v", a.Key, a.Value)
 		return true
 	})
-	h.w.note("%s: %s%s", h.node, r.Message, b.String())
+	h.w.tracef("%s: %s%s", h.node, r.Message, b.String())
 	return nil
 }
 
-func (h logger) WithAttrs(list []slog.Attr) slog.Handler {
+func (h traceHandler) WithAttrs(list []slog.Attr) slog.Handler {
 	h.with = append(slices.Clip(h.with), list...)
 	return h
 }
 
-func (h logger) WithGroup(string) slog.Handler { return h }
+func (h traceHandler) WithGroup(string) slog.Handler { return h }
 
 // logChecker verifies that all nodes apply the same Raft log, and that no proposal is applied
 // twice.
-type log struct {
+type logChecker struct {
 	mu      sync.Mutex
-	at      map[uint64]string // the entry at each index
+	entries map[uint64]string // the entry at each index
 	tickets map[uint64]uint64 // the index at which each proposal was applied
 	seen    map[string]int    // coverage counts, such as commands by type
 	cluster string
 }
 
 // record compares an applied entry with what other nodes applied at the same index.
-func (g *log) note(w *world, l *life, d cluster.Decision) {
-	if l.over.Load() {
+func (g *logChecker) record(w *world, l *process, d cluster.AppliedCommand) {
+	if l.dead.Load() {
 		return
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.at == nil {
-		g.at, g.tickets, g.seen, g.cluster = map[uint64]string{}, map[uint64]uint64{}, map[string]int{}, d.ClusterID
+	if g.entries == nil {
+		g.entries, g.tickets, g.seen, g.cluster = map[uint64]string{}, map[uint64]uint64{}, map[string]int{}, d.ClusterID
 	}
 	if d.ClusterID != g.cluster {
 		return // from a node that has not joined yet
@@ -402,10 +402,10 @@ func (g *log) note(w *world, l *life, d cluster.Decision) {
 		d.Err = nil
 	}
 	text := fmt.Sprintf("%d %s %s %v", d.Term, d.Command.Type(), command, d.Err)
-	if before, ok := g.at[d.Index]; ok && before != text {
+	if before, ok := g.entries[d.Index]; ok && before != text {
 		w.t.Errorf("entry %d is\n%s\non %s, and elsewhere\n%s", d.Index, text, l.node.address, before)
 	}
-	g.at[d.Index] = text
+	g.entries[d.Index] = text
 	if before, ok := g.tickets[d.Ticket]; ok && before != d.Index {
 		w.t.Errorf("one %s was applied at entry %d and at %d", d.Command.Type(), before, d.Index)
 	}
@@ -416,10 +416,10 @@ func (g *log) note(w *world, l *life, d cluster.Decision) {
 }
 
 // reset drops the recorded entries, because a recovered cluster may reuse their indexes.
-func (g *log) forget() {
+func (g *logChecker) reset() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	clear(g.at)
+	clear(g.entries)
 	clear(g.tickets)
 }
 

@@ -13,11 +13,11 @@ import (
 )
 
 // withToken returns a copy of d that uses a SAS token instead of the account key.
-func withToken(t *testing.T, d target.Destination, permissions string, lasts time.Duration) target.Destination {
+func withToken(t *testing.T, d target.Destination, permissions string, validFor time.Duration) target.Destination {
 	t.Helper()
 	key, err := container.NewSharedKeyCredential(azureAccount, azureKey)
 	must(t, err)
-	token, err := sas.BlobSignatureValues{ContainerName: d.Azure.StorageContainer, Permissions: permissions, ExpiryTime: time.Now().UTC().Add(lasts)}.SignWithSharedKey(key)
+	token, err := sas.BlobSignatureValues{ContainerName: d.Azure.StorageContainer, Permissions: permissions, ExpiryTime: time.Now().UTC().Add(validFor)}.SignWithSharedKey(key)
 	must(t, err)
 	d.Azure = new(*d.Azure)
 	d.Azure.AccountKey, d.Azure.SasToken = "", "?"+token.Encode()
@@ -27,7 +27,7 @@ func withToken(t *testing.T, d target.Destination, permissions string, lasts tim
 func TestAzure_WorksWithATokenThatCannotDelete(t *testing.T) {
 	o := options()
 	o.PartBytes = azureServer.partBytes
-	to, large := open(t, o, withToken(t, azureServer.place(t), "rcwl", time.Hour)), targettest.Random(1, 300<<10)
+	to, large := open(t, o, withToken(t, azureServer.newDestination(t), "rcwl", time.Hour)), targettest.Random(1, 300<<10)
 	must(t, put(t, to, "large", large))
 	must(t, put(t, to, "large", large))
 	wantError[*target.RefusedError](t, to.Remove(t.Context(), "large"), "permission delete", "lifecycle rule")
@@ -42,7 +42,7 @@ type secretFunc func() string
 func (f secretFunc) Secret(string) (hidden.Value, error) { return hidden.New(f()), nil }
 
 func TestAzure_ReadsItsSecretAgainAfterARefusal(t *testing.T) {
-	d, o := azureServer.place(t), options()
+	d, o := azureServer.newDestination(t), options()
 	token := withToken(t, d, "rl", time.Hour).Azure.SasToken
 	o.Secrets = secretFunc(func() string { return token })
 	d.Azure.AccountKey, d.Azure.SecretName = "", "backup/azure"
@@ -51,8 +51,8 @@ func TestAzure_ReadsItsSecretAgainAfterARefusal(t *testing.T) {
 	must(t, put(t, to, "file", []byte("x")))
 }
 
-func TestAzure_ErrorsSayWhatToDo(t *testing.T) {
-	d := azureServer.place(t)
+func TestAzure_ErrorsAreActionable(t *testing.T) {
+	d := azureServer.newDestination(t)
 	f := func(change func(*target.AzureSettings), want string) {
 		t.Helper()
 		s := *d.Azure

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-var httpClient = sync.OnceValue(func() *http.Client { return &http.Client{Transport: outside.OnlyHere().Transport(nil)} })
+var httpClient = sync.OnceValue(func() *http.Client { return &http.Client{Transport: outside.LoopbackOnly().Transport(nil)} })
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -23,12 +23,12 @@ func must(t *testing.T, err error) {
 }
 
 // await polls cond until it returns true. It fails the test on a timeout.
-func await(t *testing.T, what string, isTrue func() bool) {
+func await(t *testing.T, what string, cond func() bool) {
 	t.Helper()
-	for limit := time.After(outside.Patience); !isTrue(); {
+	for timeout := time.After(outside.WaitTimeout); !cond(); {
 		select {
 		case <-time.After(20 * time.Millisecond):
-		case <-limit:
+		case <-timeout:
 			t.Fatalf("timed out waiting until %s", what)
 		}
 	}

@@ -61,11 +61,11 @@ func (n *node) ok(request string, body any) []byte {
 	resp, err := httpClient().Do(req)
 	must(n.t, err)
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(resp.Body)
+	response, err := io.ReadAll(resp.Body)
 	if err != nil || resp.StatusCode >= 300 {
-		n.t.Fatalf("%s: %d %s %v", request, resp.StatusCode, answer, err)
+		n.t.Fatalf("%s: %d %s %v", request, resp.StatusCode, response, err)
 	}
-	return answer
+	return response
 }
 
 func decode[T any](t *testing.T, text []byte) (v T) {
@@ -76,15 +76,15 @@ func decode[T any](t *testing.T, text []byte) (v T) {
 
 // awaitOperation waits for the operation whose ID is in response, and requires it to succeed. scope
 // is the path of its database, or empty.
-func (n *node) complete(scope string, answer []byte) {
+func (n *node) awaitOperation(scope string, response []byte) {
 	n.t.Helper()
-	id := decode[struct{ OperationID int64 }](n.t, answer).OperationID
+	id := decode[struct{ OperationID int64 }](n.t, response).OperationID
 	await(n.t, "the operation has ended", func() bool {
-		answer = n.ok(fmt.Sprintf("GET %s/operations/state?id=%d", scope, id), nil)
-		return decode[struct{ Status string }](n.t, answer).Status != "InProgress"
+		response = n.ok(fmt.Sprintf("GET %s/operations/state?id=%d", scope, id), nil)
+		return decode[struct{ Status string }](n.t, response).Status != "InProgress"
 	})
-	if decode[struct{ Status string }](n.t, answer).Status != "Completed" {
-		n.t.Fatalf("%s", answer)
+	if decode[struct{ Status string }](n.t, response).Status != "Completed" {
+		n.t.Fatalf("%s", response)
 	}
 }
 
@@ -107,7 +107,7 @@ func (n *node) documents(database string) (all []string) {
 func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
 	for _, kind := range []string{"Snapshot", "Backup"} {
 		t.Run(kind, func(t *testing.T) {
-			s3, azure, sftp := s3Server.place(t).S3, azureServer.place(t).Azure, sftpServer.place(t).SFTP
+			s3, azure, sftp := s3Server.newDestination(t).S3, azureServer.newDestination(t).Azure, sftpServer.newDestination(t).SFTP
 			encryption := object{"EncryptionMode": "UseProvidedKey", "Key": base64.StdEncoding.EncodeToString(targettest.Random(1, 32))}
 			attachment := targettest.Random(2, target.PartBytesDefault+1000)
 			first := startNode(t)
@@ -121,7 +121,7 @@ func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
 
 			second := startNode(t)
 			for name, settings := range (object{"S3": s3, "Azure": azure, "Sftp": sftp}) {
-				second.complete("", second.ok("POST /admin/restore/database", object{"Type": name, "DatabaseName": name, "Settings": settings, "BackupEncryptionSettings": encryption}))
+				second.awaitOperation("", second.ok("POST /admin/restore/database", object{"Type": name, "DatabaseName": name, "Settings": settings, "BackupEncryptionSettings": encryption}))
 				if got := second.documents(name); !slices.Equal(got, want) {
 					t.Errorf("restored from %s: %q, want %q", name, got, want)
 				}
@@ -148,10 +148,10 @@ func (n *node) backUp(definition object, attachment []byte) {
 	n.ok("PUT "+shop+"/attachments?id=users/0&name=film", attachment)
 	id := decode[struct{ TaskID int64 }](n.t, n.ok("POST "+shop+"/admin/periodic-backup", definition)).TaskID
 	run := fmt.Sprintf("POST %s/admin/backup/database?taskId=%d&isFullBackup=", shop, id)
-	n.complete(shop, n.ok(run+"true", nil))
+	n.awaitOperation(shop, n.ok(run+"true", nil))
 	write(10, "second")
 	n.ok("DELETE "+shop+"/docs?id=users/1", nil)
-	n.complete(shop, n.ok(run+"false", nil))
+	n.awaitOperation(shop, n.ok(run+"false", nil))
 	if definition["Continuous"] == true {
 		write(25, "third")
 		written := time.Now()
@@ -167,7 +167,7 @@ func (n *node) backUp(definition object, attachment []byte) {
 }
 
 func TestServer_LocksItsFilesWithASecretThatCannotDelete(t *testing.T) {
-	s3Server.place(t)
+	s3Server.newDestination(t)
 	d, secrets := newBucketWith(t, s3Server.Address(t), minio.MakeBucketOptions{ObjectLocking: true}), t.TempDir()
 	role := assumeRole(t, d, "s3:PutObject", "s3:PutObjectRetention", "s3:GetObject", "s3:ListBucket", "s3:AbortMultipartUpload").S3
 	text, _ := json.Marshal(object{"AwsAccessKey": role.AwsAccessKey, "AwsSecretKey": role.AwsSecretKey, "AwsSessionToken": role.AwsSessionToken})
@@ -190,9 +190,9 @@ func TestServer_LocksItsFilesWithASecretThatCannotDelete(t *testing.T) {
 }
 
 func TestServer_ShowsTheHostKeyWhenATargetIsTested(t *testing.T) {
-	s := sftpServer.place(t).SFTP
+	s := sftpServer.newDestination(t).SFTP
 	s.HostKeyFingerprint = ""
-	if answer := startNode(t).ok("POST /admin/backups/test", object{"SftpSettings": s}); !strings.Contains(fmt.Sprint(decode[any](t, answer)), hostKey.fingerprint()) {
-		t.Errorf("%s", answer)
+	if response := startNode(t).ok("POST /admin/backups/test", object{"SftpSettings": s}); !strings.Contains(fmt.Sprint(decode[any](t, response)), hostKey.fingerprint()) {
+		t.Errorf("%s", response)
 	}
 }

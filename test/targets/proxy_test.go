@@ -16,7 +16,7 @@ func newProxy(t *testing.T, s *server) proxy {
 }
 
 // route returns a copy of d that connects through the proxy.
-func (p proxy) before(d target.Destination) target.Destination {
+func (p proxy) route(d target.Destination) target.Destination {
 	switch {
 	case d.S3 != nil:
 		d.S3 = new(*d.S3)

@@ -35,7 +35,7 @@ func assumeRole(t *testing.T, d target.Destination, actions ...string) target.De
 }
 
 func TestS3_LockedFilesStay(t *testing.T) {
-	plain, o := s3Server.place(t), options()
+	plain, o := s3Server.newDestination(t), options()
 	o.PartBytes = s3Server.partBytes
 	d, until := newBucketWith(t, s3Server.Address(t), minio.MakeBucketOptions{ObjectLocking: true}), time.Now().Add(time.Hour)
 	to, client := open(t, o, d), s3Client(t, s3Server.Address(t))
@@ -64,7 +64,7 @@ func TestS3_LockedFilesStay(t *testing.T) {
 }
 
 func TestS3_WorksWithCredentialsThatCannotDelete(t *testing.T) {
-	d, o := s3Server.place(t), options()
+	d, o := s3Server.newDestination(t), options()
 	o.PartBytes = s3Server.partBytes
 	to, large := open(t, o, assumeRole(t, d, "s3:PutObject", "s3:GetObject", "s3:ListBucket")), targettest.Random(1, 6<<20)
 	must(t, put(t, to, "large", large))
@@ -82,14 +82,14 @@ func TestS3_WorksWithCredentialsThatCannotDelete(t *testing.T) {
 }
 
 func TestS3_RunsTheScriptAgainAfterARefusal(t *testing.T) {
-	d, file := s3Server.place(t), filepath.Join(t.TempDir(), "credentials")
+	d, file := s3Server.newDestination(t), filepath.Join(t.TempDir(), "credentials")
 	provide := func(d target.Destination) {
 		text := fmt.Sprintf(`{"Version":1,"AccessKeyId":%q,"SecretAccessKey":%q,"SessionToken":%q}`, d.S3.AwsAccessKey, d.S3.AwsSecretKey, d.S3.AwsSessionToken)
 		must(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	reader, writer := assumeRole(t, d, "s3:GetObject"), assumeRole(t, d, "s3:*")
 	provide(reader)
-	d.S3.AwsAccessKey, d.S3.AwsSecretKey, d.S3.Script = "", "", &target.Script{Exec: "cat", Arguments: `"` + file + `"`, TimeoutInMs: outside.Patience.Milliseconds()}
+	d.S3.AwsAccessKey, d.S3.AwsSecretKey, d.S3.Script = "", "", &target.Script{Exec: "cat", Arguments: `"` + file + `"`, TimeoutInMs: outside.WaitTimeout.Milliseconds()}
 	o := options()
 	o.Programs = []string{"cat"}
 	to := open(t, o, d)
@@ -99,7 +99,7 @@ func TestS3_RunsTheScriptAgainAfterARefusal(t *testing.T) {
 
 func TestS3_ListsMoreThanOnePage(t *testing.T) {
 	const count = 1004
-	to := open(t, options(), s3Server.place(t))
+	to := open(t, options(), s3Server.newDestination(t))
 	var group sync.WaitGroup
 	for first := range 4 {
 		group.Go(func() {
@@ -116,8 +116,8 @@ func TestS3_ListsMoreThanOnePage(t *testing.T) {
 	}
 }
 
-func TestS3_ErrorsSayWhatToDo(t *testing.T) {
-	d := s3Server.place(t)
+func TestS3_ErrorsAreActionable(t *testing.T) {
+	d := s3Server.newDestination(t)
 	f := func(change func(*target.S3Settings), want string) {
 		t.Helper()
 		s := *d.S3

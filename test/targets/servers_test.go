@@ -33,7 +33,7 @@ const s3User, s3Secret, azureAccount = "rookery", "not-a-real-secret", "rookery"
 var azureKey = base64.StdEncoding.EncodeToString([]byte("not a real key either"))
 
 func options() target.Options {
-	return target.Options{Connect: remote.Connect, Policy: outside.OnlyHere(), Backoff: target.Backoff{First: 5 * time.Millisecond}}
+	return target.Options{Connect: remote.Connect, Policy: outside.LoopbackOnly(), Backoff: target.Backoff{First: 5 * time.Millisecond}}
 }
 
 func open(t *testing.T, o target.Options, d target.Destination) target.Target {
@@ -48,7 +48,7 @@ func open(t *testing.T, o target.Options, d target.Destination) target.Target {
 type server struct {
 	*outside.Server
 	partBytes int64                                                 // smallest part size that the server accepts
-	empty     func(t *testing.T, address string) target.Destination // creates an empty bucket, container or folder
+	create    func(t *testing.T, address string) target.Destination // creates an empty bucket, container or folder
 }
 
 var (
@@ -76,12 +76,12 @@ func eachServer(t *testing.T, test func(t *testing.T, s *server)) {
 
 // newDestination returns an empty destination on the server. It skips the test if the servers are
 // not installed.
-func (s *server) place(t *testing.T) target.Destination {
+func (s *server) newDestination(t *testing.T) target.Destination {
 	t.Helper()
 	if os.Getenv("ROOKERY_TARGETS") == "" || testing.Short() {
 		t.Skip("needs real servers: run make targets")
 	}
-	return s.empty(t, s.Address(t))
+	return s.create(t, s.Address(t))
 }
 
 func program(name string, env []string, args ...string) *exec.Cmd {
@@ -97,7 +97,7 @@ func minioCommand(_ *testing.T, dir, port string) *exec.Cmd {
 
 func s3Client(t *testing.T, address string) *minio.Core {
 	t.Helper()
-	c, err := minio.NewCore(address, &minio.Options{Creds: credentials.NewStaticV4(s3User, s3Secret, ""), Region: "us-east-1", Transport: outside.OnlyHere().Transport(nil)})
+	c, err := minio.NewCore(address, &minio.Options{Creds: credentials.NewStaticV4(s3User, s3Secret, ""), Region: "us-east-1", Transport: outside.LoopbackOnly().Transport(nil)})
 	must(t, err)
 	return c
 }

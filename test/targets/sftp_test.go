@@ -16,7 +16,7 @@ import (
 )
 
 func TestSFTP_SignsInWithKeys(t *testing.T) {
-	d := sftpServer.place(t)
+	d := sftpServer.newDestination(t)
 	try := func(change func(*target.SFTPSettings)) error {
 		s := *d.SFTP
 		change(&s)

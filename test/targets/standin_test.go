@@ -20,21 +20,21 @@ import (
 // newFakeServer starts an HTTP server with handler, and returns S3 and Azure destinations for it.
 // The tests in this file need behavior that the real servers do not have.
 
-func standIn(t *testing.T, handler http.HandlerFunc) (bucket, container target.Destination) {
+func newFakeServer(t *testing.T, handler http.HandlerFunc) (bucket, container target.Destination) {
 	t.Helper()
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
-	return at(server.URL)
+	return destinationsAt(server.URL)
 }
 
-func at(url string) (bucket, container target.Destination) {
+func destinationsAt(url string) (bucket, container target.Destination) {
 	bucket.S3 = &target.S3Settings{CustomServerURL: url, BucketName: "bucket", AwsRegionName: "here", AwsAccessKey: s3User, AwsSecretKey: s3Secret}
 	container.Azure = &target.AzureSettings{CustomServerURL: url, AccountName: azureAccount, StorageContainer: "box", SasToken: "sv=1&sig=hunter2"}
 	return bucket, container
 }
 
-func TestTargets_ConnectByThePolicy(t *testing.T) {
-	bucket, container := standIn(t, func(http.ResponseWriter, *http.Request) { t.Error("a request arrived") })
+func TestTargets_ObeyConnectionPolicy(t *testing.T) {
+	bucket, container := newFakeServer(t, func(http.ResponseWriter, *http.Request) { t.Error("a request arrived") })
 	o := options()
 	o.Policy.AllowLoopback = false
 	for _, d := range []target.Destination{bucket, container, passwordServer(t, new(atomic.Int32))} {
@@ -46,7 +46,7 @@ func TestTargets_TakeNoCredentialsFromTheEnvironment(t *testing.T) {
 	for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "MINIO_ROOT_USER", "AZURE_STORAGE_KEY"} {
 		t.Setenv(name, "ambient")
 	}
-	bucket, container := standIn(t, func(w http.ResponseWriter, r *http.Request) {
+	bucket, container := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(fmt.Sprint(r.URL, r.Header), "ambient") {
 			t.Errorf("%v %v", r.URL, r.Header)
 		}
@@ -61,7 +61,7 @@ func TestTargets_TakeNoCredentialsFromTheEnvironment(t *testing.T) {
 }
 
 func TestTargets_FollowNoRedirectAndQuoteNoPage(t *testing.T) {
-	bucket, container := standIn(t, func(w http.ResponseWriter, r *http.Request) {
+	bucket, container := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/elsewhere" {
 			t.Error("the redirect was followed")
 		}
@@ -80,7 +80,7 @@ func TestTargets_CheckCertificates(t *testing.T) {
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server.StartTLS()
 	defer server.Close()
-	bucket, container := at(server.URL)
+	bucket, container := destinationsAt(server.URL)
 	for _, d := range []target.Destination{bucket, container} {
 		o := options()
 		o.RootCAs = x509.NewCertPool()
@@ -90,9 +90,9 @@ func TestTargets_CheckCertificates(t *testing.T) {
 	}
 }
 
-func TestTargets_SayThatAServerIsUnavailable(t *testing.T) {
+func TestTargets_ReportUnavailableServer(t *testing.T) {
 	var requests atomic.Int32
-	bucket, container := standIn(t, func(w http.ResponseWriter, _ *http.Request) {
+	bucket, container := newFakeServer(t, func(w http.ResponseWriter, _ *http.Request) {
 		if requests.Add(1)%2 == 0 {
 			panic(http.ErrAbortHandler)
 		}
@@ -107,7 +107,7 @@ func TestTargets_SayThatAServerIsUnavailable(t *testing.T) {
 }
 
 func TestGet_RefusesAServerThatIgnoresRanges(t *testing.T) {
-	bucket, container := standIn(t, func(w http.ResponseWriter, _ *http.Request) {
+	bucket, container := newFakeServer(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
 		fmt.Fprint(w, "the whole file")
 	})
@@ -119,7 +119,7 @@ func TestGet_RefusesAServerThatIgnoresRanges(t *testing.T) {
 
 func TestS3_PutsWhereConditionsAreNotImplemented(t *testing.T) {
 	var refused, stored atomic.Int32
-	bucket, _ := standIn(t, func(w http.ResponseWriter, r *http.Request) {
+	bucket, _ := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		switch body, _ := io.ReadAll(r.Body); {
 		case r.Method == http.MethodHead:
 			w.WriteHeader(http.StatusNotFound)
@@ -142,7 +142,7 @@ func TestS3_PutsWhereConditionsAreNotImplemented(t *testing.T) {
 // This needs a fake, because MinIO does not list uploads by prefix, and expires them itself.
 func TestS3_SweepsOnlyOldUploadsOfBackups(t *testing.T) {
 	aborted := make(chan string, 10)
-	bucket, _ := standIn(t, func(w http.ResponseWriter, r *http.Request) {
+	bucket, _ := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		const upload = "<Upload><Key>%s</Key><UploadId>%s</UploadId><Initiated>%d-01-01T00:00:00Z</Initiated></Upload>"
 		switch {
 		case r.Method == http.MethodDelete:
@@ -165,7 +165,7 @@ func TestS3_SweepsOnlyOldUploadsOfBackups(t *testing.T) {
 func TestAzure_LocksAndPages(t *testing.T) {
 	var locks atomic.Int32
 	const until = "Thu, 01 Jan 2099 00:00:00 GMT"
-	_, container := standIn(t, func(w http.ResponseWriter, r *http.Request) {
+	_, container := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		const page = "<EnumerationResults><Blobs><Blob><Name>%s</Name><Properties/></Blob></Blobs><NextMarker>%s</NextMarker></EnumerationResults>"
 		switch query := r.URL.Query(); {
 		case r.Method == http.MethodHead && r.URL.Path == "/box/locked":

@@ -21,20 +21,20 @@ import (
 func TestTargets_Conform(t *testing.T) {
 	eachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
-		s.place(t)
+		s.newDestination(t)
 		for _, partBytes := range []int64{0, s.partBytes} {
 			targettest.Run(t, func(t *testing.T) target.Target {
 				t.Helper()
 				o := options()
 				o.PartBytes = partBytes
-				return open(t, o, s.place(t))
+				return open(t, o, s.newDestination(t))
 			})
 		}
 	})
 }
 
 // runAllOperations puts, gets, lists and removes files, using a small one and one of three parts.
-func story(t *testing.T, s *server, o target.Options, d target.Destination, large []byte) {
+func runAllOperations(t *testing.T, s *server, o target.Options, d target.Destination, large []byte) {
 	t.Helper()
 	o.PartBytes = s.partBytes
 	to := open(t, o, d)
@@ -78,13 +78,13 @@ func wantNoLeftovers(t *testing.T, d target.Destination, name string) {
 	}
 }
 
-func TestTargets_GoOnAfterACutAnywhere(t *testing.T) {
+func TestTargets_ResumeAfterACutAnywhere(t *testing.T) {
 	eachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
-		d := s.place(t)
+		d := s.newDestination(t)
 		p, large := newProxy(t, s), targettest.Random(1, int(2*s.partBytes+2000))
-		story(t, s, options(), p.before(d).Sub("whole"), large)
-		turns, bytes := p.Next(outside.Cut{})
+		runAllOperations(t, s, options(), p.route(d).Sub("whole"), large)
+		turns, bytes := p.SetCut(outside.Cut{})
 		var cuts []outside.Cut
 		for turn := range turns {
 			cuts = append(cuts, outside.Cut{Turn: turn + 1})
@@ -94,51 +94,51 @@ func TestTargets_GoOnAfterACutAnywhere(t *testing.T) {
 		}
 		t.Logf("%d cuts", len(cuts))
 		for i, c := range cuts {
-			p.Next(c)
-			if story(t, s, options(), p.before(d).Sub(fmt.Sprint(i)), large); t.Failed() {
+			p.SetCut(c)
+			if runAllOperations(t, s, options(), p.route(d).Sub(fmt.Sprint(i)), large); t.Failed() {
 				t.Fatalf("with %+v", c)
 			}
 		}
 	})
 }
 
-func TestTargets_SendOnlyOnePartAgain(t *testing.T) {
+func TestTargets_ResendOnlyOnePart(t *testing.T) {
 	eachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
-		d, o := s.place(t), options()
+		d, o := s.newDestination(t), options()
 		o.PartBytes = max(s.partBytes, 1<<20)
 		p, large := newProxy(t, s), targettest.Random(2, int(6*o.PartBytes))
-		p.Next(outside.Cut{Bytes: len(large) * 9 / 10})
-		must(t, put(t, open(t, o, p.before(d)), "large", large))
-		if _, bytes := p.Next(outside.Cut{}); bytes > len(large)*3/2 {
+		p.SetCut(outside.Cut{Bytes: len(large) * 9 / 10})
+		must(t, put(t, open(t, o, p.route(d)), "large", large))
+		if _, bytes := p.SetCut(outside.Cut{}); bytes > len(large)*3/2 {
 			t.Errorf("%d bytes were sent for a file of %d", bytes, len(large))
 		}
 		wantFile(t, open(t, o, d), "large", large)
 	})
 }
 
-func TestTargets_GiveUpAConnectionThatStalls(t *testing.T) {
+func TestTargets_AbandonStalledConnection(t *testing.T) {
 	eachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
-		d, o := s.place(t), options()
-		o.Stall, o.Backoff.Attempts = time.Second, 50 // many attempts, because a busy machine causes stalls too
+		d, o := s.newDestination(t), options()
+		o.StallTimeout, o.Backoff.Attempts = time.Second, 50 // many attempts, because a busy machine causes stalls too
 		p, large := newProxy(t, s), targettest.Random(3, int(2*s.partBytes+2000))
 		// in the first response, the upload and the download
 		for i, c := range []outside.Cut{{Turn: 2}, {Bytes: len(large) / 2}, {Bytes: len(large) * 3 / 2}} {
 			c.Silently = true
-			p.Next(c)
-			story(t, s, o, p.before(d).Sub(fmt.Sprint(i)), large)
+			p.SetCut(c)
+			runAllOperations(t, s, o, p.route(d).Sub(fmt.Sprint(i)), large)
 		}
 	})
 }
 
 // cancelingReader cancels a context when its last byte is read.
-type canceling struct {
+type cancelingReader struct {
 	target.Content
 	cancel func()
 }
 
-func (c canceling) ReadAt(p []byte, off int64) (int, error) {
+func (c cancelingReader) ReadAt(p []byte, off int64) (int, error) {
 	if off+int64(len(p)) >= c.Size {
 		c.cancel()
 	}
@@ -148,11 +148,11 @@ func (c canceling) ReadAt(p []byte, off int64) (int, error) {
 func TestPut_LeavesNothingWhenItIsCanceled(t *testing.T) {
 	eachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
-		d, o := s.place(t), options()
+		d, o := s.newDestination(t), options()
 		o.PartBytes = s.partBytes
 		to, c := open(t, o, d), target.Bytes(targettest.Random(4, int(5*s.partBytes)))
 		ctx, cancel := context.WithCancel(t.Context())
-		c.ReaderAt = canceling{c, cancel}
+		c.ReaderAt = cancelingReader{c, cancel}
 		if err := to.Put(ctx, "large", c, time.Time{}); !errors.Is(err, context.Canceled) {
 			t.Fatal(err)
 		}
@@ -163,10 +163,10 @@ func TestPut_LeavesNothingWhenItIsCanceled(t *testing.T) {
 	})
 }
 
-func TestPut_OneOfTwoLargeRivalsWins(t *testing.T) {
+func TestPut_OneOfTwoConcurrentUploadsWins(t *testing.T) {
 	eachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
-		d, o := s.place(t), options()
+		d, o := s.newDestination(t), options()
 		o.PartBytes = s.partBytes
 		var errs [2]error
 		var group sync.WaitGroup
@@ -186,7 +186,7 @@ func TestPut_OneOfTwoLargeRivalsWins(t *testing.T) {
 func TestGet_ManyReadersAtOnce(t *testing.T) {
 	eachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
-		to, b := open(t, options(), s.place(t)), targettest.Random(5, 30000)
+		to, b := open(t, options(), s.newDestination(t)), targettest.Random(5, 30000)
 		must(t, put(t, to, "file", b))
 		var readers []io.ReadCloser
 		for i := range 30 {
@@ -203,7 +203,7 @@ func TestGet_ManyReadersAtOnce(t *testing.T) {
 }
 
 func TestSweep_RemovesOldTemporaryFilesOverSFTP(t *testing.T) {
-	d := sftpServer.place(t)
+	d := sftpServer.newDestination(t)
 	to := open(t, options(), d)
 	must(t, put(t, to, "chain/file", nil))
 	dir := d.SFTP.RemoteFolderName + "/chain/"

@@ -18,7 +18,7 @@ func (u *upgrade) addReplica(from, to int) (await func()) {
 	name := nodes.Tag(from) + "-to-" + nodes.Tag(to)
 	do := func(node int, request string, in any) {
 		u.t.Helper()
-		u.Until(request, func() error { return u.Do(u.t.Context(), node, request, in, nil) })
+		u.WaitUntil(request, func() error { return u.Do(u.t.Context(), node, request, in, nil) })
 	}
 	do(a, "PUT /admin/databases?raft-request-id=create-"+name+"&name="+name, nodes.Object{"DatabaseName": name, "Topology": nodes.Object{"Members": []string{nodes.Tag(from)}}})
 	do(from, "PUT /databases/"+name+"/docs?id=first", nodes.Object{"Value": 1})
@@ -26,7 +26,7 @@ func (u *upgrade) addReplica(from, to int) (await func()) {
 	do(to, "GET /databases/"+name+"/docs?id=first", nil)
 	return func() {
 		u.t.Helper()
-		u.Until("all nodes know the new member of "+name, func() error {
+		u.WaitUntil("all nodes know the new member of "+name, func() error {
 			var groups []string
 			for node := range nodes.Count {
 				var record struct {

@@ -18,7 +18,7 @@ import (
 )
 
 // writeInterval is the pause between two writes of a writer.
-const writeEvery = 5 * time.Millisecond
+const writeInterval = 5 * time.Millisecond
 
 // load is a set of clients that write continuously, with the writes that were acknowledged.
 type load struct {
@@ -70,7 +70,7 @@ func (l *load) run(ctx context.Context, w *writer, done <-chan struct{}) {
 		select {
 		case <-done:
 			return
-		case <-time.After(writeEvery):
+		case <-time.After(writeInterval):
 		}
 		err := w.write(ctx, n)
 		l.mu.Lock()
@@ -121,10 +121,10 @@ func (l *load) putValue(ctx context.Context, n int) error {
 }
 
 // awaitProgress waits until each writer has had some more writes acknowledged.
-func (l *load) await(c *nodes.Cluster) {
+func (l *load) awaitProgress(c *nodes.Cluster) {
 	const more = 40
 	before := map[*writer]int{}
-	c.Until("all clients write", func() error {
+	c.WaitUntil("all clients write", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		var behind error
@@ -141,7 +141,7 @@ func (l *load) await(c *nodes.Cluster) {
 }
 
 // takeStats describes the longest gap and the failed writes since the last call, and resets both.
-func (l *load) figures() string {
+func (l *load) takeStats() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	worst := slices.MaxFunc(l.writers, func(a, b *writer) int { return int(a.gap - b.gap) })
@@ -163,7 +163,7 @@ func (l *load) figures() string {
 func (l *load) check(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
 	digests := map[string]bool{}
-	c.Until("all nodes have all writes", func() error {
+	c.WaitUntil("all nodes have all writes", func() error {
 		clear(digests)
 		for node := range nodes.Count {
 			digest, err := l.digest(t.Context(), c, node)
@@ -211,10 +211,10 @@ func (l *load) digest(ctx context.Context, c *nodes.Cluster, node int) (string, 
 		hasValues[v.Key] = v.Value.Object
 	}
 	digest := sha256.Sum256(fmt.Append(nil, documents, values))
-	return fmt.Sprintf("%x", digest[:8]), errors.Join(lacks(hasDocuments, l.documents), lacks(hasValues, l.values))
+	return fmt.Sprintf("%x", digest[:8]), errors.Join(checkAcknowledged(hasDocuments, l.documents), checkAcknowledged(hasValues, l.values))
 }
 
-func lacks(has, acknowledged map[string]int) error {
+func checkAcknowledged(has, acknowledged map[string]int) error {
 	for id, want := range acknowledged {
 		if has[id] != want {
 			return fmt.Errorf("%s is %d, and was acknowledged as %d", id, has[id], want)

@@ -49,8 +49,8 @@ func TestUpgrade(t *testing.T) {
 			u.step("opposing: C up, A down", map[int]string{a: old, c: current})
 
 			u.roll("upgrade", current, a, b)
-			u.switchOn()
-			u.refuse(old)
+			u.raiseClusterVersion()
+			u.wantOldBuildRefused(old)
 			u.load.stop()
 			u.load.check(t, u.Cluster)
 		})
@@ -117,12 +117,12 @@ func (u *upgrade) settle(name string) {
 	for node := range nodes.Count {
 		id := fmt.Sprintf("load/step/%d/%d", u.steps, node)
 		ids = append(ids, id)
-		u.Until("node "+nodes.Tag(node)+" takes a write", func() error {
+		u.WaitUntil("node "+nodes.Tag(node)+" takes a write", func() error {
 			return errors.Join(u.saveAsNewClient(node, id+"/client"), u.Do(u.t.Context(), node, "POST bulk_docs", nodes.Batch(nodes.Put(id, nodes.Object{"Value": 1})), nil))
 		})
 	}
 	for node := range nodes.Count {
-		u.Until("node "+nodes.Tag(node)+" has the writes of the others", func() error {
+		u.WaitUntil("node "+nodes.Tag(node)+" has the writes of the others", func() error {
 			found, err := u.Load(u.t.Context(), node, ids...)
 			if i := slices.IndexFunc(found, func(d nodes.Document) bool { return d.Value == 0 }); i >= 0 {
 				return fmt.Errorf("it lacks %s", ids[i])
@@ -130,8 +130,8 @@ func (u *upgrade) settle(name string) {
 			return err
 		})
 	}
-	u.load.await(u.Cluster)
-	u.t.Logf("%-28s %s", name, u.load.figures())
+	u.load.awaitProgress(u.Cluster)
+	u.t.Logf("%-28s %s", name, u.load.takeStats())
 }
 
 // saveAsNewClient stores a document with a client that has just connected to one node. Unlike the
@@ -151,7 +151,7 @@ func (u *upgrade) saveAsNewClient(node int, id string) error {
 // never succeed.
 func (u *upgrade) wantRefused(node int, request, text string) {
 	u.t.Helper()
-	u.Until(request+" is refused", func() error {
+	u.WaitUntil(request+" is refused", func() error {
 		err := u.Do(u.t.Context(), node, request, nil, nil)
 		if err == nil {
 			u.t.Fatalf("%s has succeeded, want %q", request, text)
@@ -164,11 +164,11 @@ func (u *upgrade) wantRefused(node int, request, text string) {
 }
 
 // raiseClusterVersion finishes the upgrade as an operator would.
-func (u *upgrade) switchOn() {
+func (u *upgrade) raiseClusterVersion() {
 	u.t.Helper()
 	command := func(want string, args ...string) {
 		u.t.Helper()
-		u.Until(fmt.Sprintf("%v prints %q", args, want), func() error {
+		u.WaitUntil(fmt.Sprintf("%v prints %q", args, want), func() error {
 			out, err := exec.CommandContext(u.t.Context(), *binaryFlag, slices.Concat([]string{"cluster"}, args, []string{"--output=table"})...).CombinedOutput()
 			if err != nil || !strings.Contains(string(out), want) {
 				return fmt.Errorf("%s%w", out, err)
@@ -185,7 +185,7 @@ func (u *upgrade) switchOn() {
 
 // wantOldBuildRefused checks that the older build can now neither join nor start, and that its
 // attempts do no harm.
-func (u *upgrade) refuse(old string) {
+func (u *upgrade) wantOldBuildRefused(old string) {
 	u.t.Helper()
 	match, stop := serveUntil(u.t, old, `Server available on: (\S+)`, "--DataDir="+u.t.TempDir())
 	defer stop()

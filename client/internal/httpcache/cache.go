@@ -10,7 +10,7 @@ import (
 const entryOverheadBytes = 256
 
 // An entry may use at most 1/entryFraction of the cache. A larger one would evict too many others.
-const shareMax = 8
+const entryFraction = 8
 
 // An Entry is a cached response. Body must not be modified.
 type Entry struct {
@@ -25,22 +25,22 @@ type Cache struct {
 	mu    sync.Mutex // guards the fields below
 	bytes int64
 	byKey map[string]*list.Element
-	used  *list.List // of *item, most recently used first
+	lru   *list.List // of *item, most recently used first
 }
 
-type kept struct {
+type item struct {
 	key   string
 	entry Entry
 }
 
-func (k *kept) size() int64 {
+func (k *item) size() int64 {
 	return int64(len(k.key)+len(k.entry.ETag)+len(k.entry.Body)) + entryOverheadBytes
 }
 
 // New returns a cache that holds at most bytesMax bytes. If bytesMax is not positive, it caches
 // nothing.
 func New(bytesMax int64) *Cache {
-	return &Cache{bytesMax: bytesMax, byKey: map[string]*list.Element{}, used: list.New()}
+	return &Cache{bytesMax: bytesMax, byKey: map[string]*list.Element{}, lru: list.New()}
 }
 
 // Get returns the entry for key, and marks it as recently used.
@@ -51,8 +51,8 @@ func (c *Cache) Get(key string) (Entry, bool) {
 	if !ok {
 		return Entry{}, false
 	}
-	c.used.MoveToFront(e)
-	return e.Value.(*kept).entry, true
+	c.lru.MoveToFront(e)
+	return e.Value.(*item).entry, true
 }
 
 // Put stores entry under key, replacing any previous entry. An entry larger than an eighth of the
@@ -67,14 +67,14 @@ func (c *Cache) Put(key string, entry Entry) {
 	if old, ok := c.byKey[key]; ok {
 		c.removeLocked(old)
 	}
-	k := &kept{key: key, entry: entry}
-	if k.size() > c.bytesMax/shareMax {
+	k := &item{key: key, entry: entry}
+	if k.size() > c.bytesMax/entryFraction {
 		return
 	}
-	c.byKey[key] = c.used.PushFront(k)
+	c.byKey[key] = c.lru.PushFront(k)
 	c.bytes += k.size()
 	for c.bytes > c.bytesMax {
-		c.removeLocked(c.used.Back())
+		c.removeLocked(c.lru.Back())
 	}
 }
 
@@ -92,8 +92,8 @@ func (c *Cache) Stats() Stats {
 }
 
 func (c *Cache) removeLocked(e *list.Element) {
-	k := e.Value.(*kept)
-	c.used.Remove(e)
+	k := e.Value.(*item)
+	c.lru.Remove(e)
 	delete(c.byKey, k.key)
 	c.bytes -= k.size()
 }

@@ -73,7 +73,7 @@ func TestCache_MatchesModel(t *testing.T) {
 	})
 }
 
-func TestCache_OfNothing(t *testing.T) {
+func TestCache_Disabled(t *testing.T) {
 	for _, cache := range []*httpcache.Cache{httpcache.New(0), httpcache.New(-1), {}} {
 		cache.Put("a", httpcache.Entry{ETag: "1"})
 		if _, ok := cache.Get("a"); ok {

@@ -43,16 +43,16 @@ func appendMembers(found []Difference, path string, before, after json.RawMessag
 	for _, m := range old {
 		value := valueOf(current, m.Name)
 		if value == nil {
-			found = append(found, Difference{Path: below(path, m.Name), Old: m.Value})
+			found = append(found, Difference{Path: joinPath(path, m.Name), Old: m.Value})
 			continue
 		}
-		if found, err = appendDifferences(found, below(path, m.Name), m.Value, value); err != nil {
+		if found, err = appendDifferences(found, joinPath(path, m.Name), m.Value, value); err != nil {
 			return nil, err
 		}
 	}
 	for _, m := range current {
 		if old.Find(m.Name) < 0 {
-			found = append(found, Difference{Path: below(path, m.Name), New: m.Value})
+			found = append(found, Difference{Path: joinPath(path, m.Name), New: m.Value})
 		}
 	}
 	return found, nil
@@ -84,7 +84,7 @@ func appendItems(found []Difference, path string, before, after json.RawMessage)
 }
 
 // joinPath returns the path of the member name in the object at path.
-func below(path, name string) string {
+func joinPath(path, name string) string {
 	if path == "" {
 		return name
 	}

@@ -59,7 +59,7 @@ func TestDifferences(t *testing.T) {
 	f(`1`, `2`, `: 1 -> 2`)
 }
 
-func TestErrors_OfTextsThatAreNoObjects(t *testing.T) {
+func TestParseObject_RejectsNonObjects(t *testing.T) {
 	for _, text := range []string{``, `[]`, `{`, `{"a"}`, `{"a":1`, `1`, `{"a":1]`} {
 		if _, err := jsonedit.ParseObject([]byte(text)); err == nil {
 			t.Errorf("%q was read as an object", text)

@@ -35,12 +35,12 @@ func overlay(original, before, after Object) (Object, error) {
 		if after.Find(m.Name) >= 0 {
 			continue
 		}
-		if i := place(result, before, after, m.Name); i >= 0 {
+		if i := findMatch(result, before, after, m.Name); i >= 0 {
 			result = slices.Delete(result, i, i+1)
 		}
 	}
 	for _, m := range after {
-		i := place(result, before, after, m.Name)
+		i := findMatch(result, before, after, m.Name)
 		if i < 0 {
 			result = append(result, m)
 			continue
@@ -69,7 +69,7 @@ func overlayValue(original, before, after json.RawMessage) (json.RawMessage, err
 // findMatch returns the index of the member of original that corresponds to name, or -1. It accepts
 // a match that differs in case, unless before or after has a separate member with that exact
 // spelling.
-func place(original, before, after Object, name string) int {
+func findMatch(original, before, after Object, name string) int {
 	i := original.findFold(name)
 	if i < 0 || original[i].Name == name {
 		return i

@@ -33,9 +33,9 @@ var ErrImpostor = errors.New("the server has not proved that it knows the API ke
 
 // A Key is a parsed API key.
 type Key struct {
-	id     []byte
-	signer ed25519.PrivateKey
-	proof  []byte
+	id       []byte
+	signer   ed25519.PrivateKey
+	proofKey []byte
 }
 
 // ParseKey parses an API key. ok is false if text is malformed or fails its checksum, for example
@@ -51,15 +51,15 @@ func ParseKey(text string) (k *Key, ok bool) {
 	if err1 != nil || err2 != nil || len(id) != 16 || len(seed) != 32 || parts[3] != hex.EncodeToString(sum[:4]) {
 		return nil, false
 	}
-	return &Key{id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proof: mac(seed, []byte("rookery key 1 proof"))}, true
+	return &Key{id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proofKey: mac(seed, []byte("rookery key 1 proof"))}, true
 }
 
 // An Attempt holds the state of one login.
 type Attempt struct {
 	Request []byte // body of POST /login
 
-	key *Key
-	own hpke.PrivateKey // used for this attempt only
+	key       *Key
+	ephemeral hpke.PrivateKey // used for this attempt only
 }
 
 // Begin starts a login to the server at origin (its scheme, host and port). server is the public
@@ -70,28 +70,28 @@ func (k *Key) Begin(server []byte, origin string) (*Attempt, error) {
 	if err != nil {
 		return nil, err
 	}
-	own, err := kem.GenerateKey()
+	ephemeral, err := kem.GenerateKey()
 	if err != nil {
 		return nil, err
 	}
-	sealed, err := hpke.Seal(to, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), k.content(own, server, origin))
+	sealed, err := hpke.Seal(to, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), k.requestPlaintext(ephemeral, server, origin))
 	if err != nil {
 		return nil, err
 	}
 	hint := sha256.Sum256(server)
-	return &Attempt{Request: slices.Concat(hint[:8], sealed), key: k, own: own}, nil
+	return &Attempt{Request: slices.Concat(hint[:8], sealed), key: k, ephemeral: ephemeral}, nil
 }
 
-func (k *Key) content(own hpke.PrivateKey, server []byte, origin string) []byte {
-	fields := slices.Concat(k.id, own.PublicKey().Bytes())
+func (k *Key) requestPlaintext(ephemeral hpke.PrivateKey, server []byte, origin string) []byte {
+	fields := slices.Concat(k.id, ephemeral.PublicKey().Bytes())
 	return append(fields, ed25519.Sign(k.signer, slices.Concat([]byte(requestLabel), server, fields, []byte(origin)))...)
 }
 
 // Finish verifies the server's response, and returns the token and its lifetime. The only possible
 // error is ErrImpostor.
 func (a *Attempt) Finish(response []byte) (token string, lifetime time.Duration, err error) {
-	plain, err := hpke.Open(a.own, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), response)
-	if err != nil || len(plain) < grantBytes || !hmac.Equal(plain[grantBytes:], mac(a.key.proof, a.Request, plain[:grantBytes])) {
+	plain, err := hpke.Open(a.ephemeral, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), response)
+	if err != nil || len(plain) < grantBytes || !hmac.Equal(plain[grantBytes:], mac(a.key.proofKey, a.Request, plain[:grantBytes])) {
 		return "", 0, ErrImpostor
 	}
 	seconds := min(binary.BigEndian.Uint64(plain[tokenBytes:]), uint64(lifetimeMax/time.Second))

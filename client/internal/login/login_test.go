@@ -27,19 +27,19 @@ func private(raw []byte) hpke.PrivateKey { return must(hpke.DHKEM(ecdh.X25519())
 
 // loadVectors returns the server's test vectors, and the corresponding Attempt at the point where
 // its request has been sent.
-func known() (v vectors, a *Attempt) {
+func loadVectors() (v vectors, a *Attempt) {
 	err := json.Unmarshal(must(os.ReadFile("../../../internal/server/login/testdata/vectors.json")), &v)
 	key, _ := ParseKey(v.Key)
-	return must(v, err), &Attempt{Request: v.Request, key: key, own: private(v.ClientPrivate)}
+	return must(v, err), &Attempt{Request: v.Request, key: key, ephemeral: private(v.ClientPrivate)}
 }
 
 func respond(a *Attempt, content []byte) []byte {
-	return must(hpke.Seal(a.own.PublicKey(), hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), content))
+	return must(hpke.Seal(a.ephemeral.PublicKey(), hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), content))
 }
 
 func TestLogin_MatchesKnownAnswers(t *testing.T) {
-	v, a := known()
-	if got := a.key.content(a.own, v.ServerPublic, v.Origin); !bytes.Equal(got, v.RequestContent) {
+	v, a := loadVectors()
+	if got := a.key.requestPlaintext(a.ephemeral, v.ServerPublic, v.Origin); !bytes.Equal(got, v.RequestContent) {
 		t.Errorf("the request has %x, want %x", got, v.RequestContent)
 	}
 	if token, lifetime, err := a.Finish(v.Response); token != v.Token || lifetime != 30*time.Minute {
@@ -47,7 +47,7 @@ func TestLogin_MatchesKnownAnswers(t *testing.T) {
 	}
 	fresh := must(a.key.Begin(v.ServerPublic, v.Origin))
 	content := must(hpke.Open(private(v.ServerPrivate), hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), fresh.Request[8:]))
-	if !bytes.Equal(fresh.Request[:8], v.Request[:8]) || !bytes.Equal(content, a.key.content(fresh.own, v.ServerPublic, v.Origin)) {
+	if !bytes.Equal(fresh.Request[:8], v.Request[:8]) || !bytes.Equal(content, a.key.requestPlaintext(fresh.ephemeral, v.ServerPublic, v.Origin)) {
 		t.Errorf("a new request has %x", content)
 	}
 }
@@ -55,7 +55,7 @@ func TestLogin_MatchesKnownAnswers(t *testing.T) {
 // An impostor can learn the client's ephemeral public key from the request, so it can encrypt
 // arbitrary content to that key.
 func TestFinish_RefusesImpostors(t *testing.T) {
-	v, a := known()
+	v, a := loadVectors()
 	for i := range v.ResponseContent {
 		content := bytes.Clone(v.ResponseContent)
 		content[i] ^= 1
@@ -70,7 +70,7 @@ func TestFinish_RefusesImpostors(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	v, a := known()
+	v, a := loadVectors()
 	for _, seed := range [][]byte{[]byte(v.Key), v.ServerPublic, make([]byte, 32), v.Response, v.ResponseContent, v.ResponseContent[:grantBytes]} {
 		f.Add(seed)
 	}

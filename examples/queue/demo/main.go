@@ -35,7 +35,7 @@ func run(ctx context.Context, out io.Writer) (err error) {
 		return err
 	}
 	q := queue.Queue{Store: store}
-	if err := errors.Join(q.Create(ctx), open(ctx, store, "accounts/ann"), open(ctx, store, "accounts/bob")); err != nil {
+	if err := errors.Join(q.Create(ctx), openAccount(ctx, store, "accounts/ann"), openAccount(ctx, store, "accounts/bob")); err != nil {
 		return err
 	}
 
@@ -53,10 +53,10 @@ func run(ctx context.Context, out io.Writer) (err error) {
 			}
 		})
 	}
-	return tell(ctx, q, out)
+	return demonstrate(ctx, q, out)
 }
 
-func open(ctx context.Context, store *client.Store, id string) error {
+func openAccount(ctx context.Context, store *client.Store, id string) error {
 	s := store.Session()
 	return errors.Join(s.Store(ctx, &queue.Account{}, id), s.SaveChanges(ctx))
 }
@@ -72,7 +72,7 @@ func produce(ctx context.Context, q queue.Queue) error {
 	return nil
 }
 
-func tell(ctx context.Context, q queue.Queue, out io.Writer) error {
+func demonstrate(ctx context.Context, q queue.Queue, out io.Writer) error {
 	if err := errors.Join(awaitBalance(ctx, q, "accounts/ann", 30), awaitBalance(ctx, q, "accounts/bob", 30)); err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func tell(ctx context.Context, q queue.Queue, out io.Writer) error {
 	}
 	fmt.Fprintf(out, "%s is a dead letter after %d tries: %s\n", dead[0].ID, dead[0].Tries, dead[0].Error)
 
-	if err := open(ctx, q.Store, "accounts/cy"); err != nil {
+	if err := openAccount(ctx, q.Store, "accounts/cy"); err != nil {
 		return err
 	}
 	if _, err := q.Store.Subscriptions().Retry(ctx, queue.Name, dead[0].ID); err != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 // The code and the output shown in the guide match queue.go and the demo.
-func TestGuide_ShowsTheSample(t *testing.T) {
+func TestGuide_MatchesCodeAndOutput(t *testing.T) {
 	read := func(name string) string {
 		t.Helper()
 		text, err := os.ReadFile(name)

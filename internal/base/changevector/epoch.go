@@ -98,24 +98,24 @@ func (v Vector) Lower(limit Entry) Vector {
 	}
 	// v only implies this epoch, so list it in place of the newest one.
 	if v.Etag(limit.Tag, limit.DatabaseID) == 0 {
-		newest := v.only(func(e Entry) bool { return sameEpochs(e, limit) })
+		newest := v.filter(func(e Entry) bool { return sameEpochs(e, limit) })
 		dropped := slices.MaxFunc(newest, compareAges)
-		v = v.only(func(e Entry) bool { return e != dropped })
+		v = v.filter(func(e Entry) bool { return e != dropped })
 	}
 	return v.With(limit.Tag, limit.Etag, limit.DatabaseID)
 }
 
 // Compact returns v without the epochs that newer ones imply. The result may be v itself.
 func (v Vector) Compact() Vector {
-	if v.epochsOfOneReplica() <= EpochsMax {
+	if v.maxEpochsPerReplica() <= EpochsMax {
 		return v
 	}
-	return v.only(func(e Entry) bool { return !v.implies(e) })
+	return v.filter(func(e Entry) bool { return !v.implies(e) })
 }
 
 // maxEpochsPerReplica returns the highest number of epochs that v has for any one replica. It may
 // return 0 if that number is below EpochsMax.
-func (v Vector) epochsOfOneReplica() (most int) {
+func (v Vector) maxEpochsPerReplica() (most int) {
 	if len(v) < EpochsMax {
 		return 0
 	}

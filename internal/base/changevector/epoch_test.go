@@ -73,7 +73,7 @@ func TestMerge_IsABoundedJoinWithEpochs(t *testing.T) {
 		if n := len(merged.OfReplica("A", replicaOne)); n > changevector.EpochsMax+1 {
 			t.Fatalf("%v has %d entries of one replica", merged, n)
 		}
-		if least := changevector.Least(a.Compact(), b.Compact()); !containsVector(a, least) || !containsVector(b, least) {
+		if least := changevector.Intersect(a.Compact(), b.Compact()); !containsVector(a, least) || !containsVector(b, least) {
 			t.Fatalf("%v is not in both vectors", least)
 		}
 	})

@@ -17,10 +17,10 @@ type SyntaxError struct {
 }
 
 func (e *SyntaxError) Error() string {
-	const shown = 128 // the text is untrusted and may be huge
+	const excerptBytesMax = 128 // the text is untrusted and may be huge
 	text := e.Text
-	if len(text) > shown {
-		return fmt.Sprintf("change vector %q..., byte %d: %s", text[:shown], e.Off, e.Msg)
+	if len(text) > excerptBytesMax {
+		return fmt.Sprintf("change vector %q..., byte %d: %s", text[:excerptBytesMax], e.Off, e.Msg)
 	}
 	return fmt.Sprintf("change vector %q, byte %d: %s", text, e.Off, e.Msg)
 }

@@ -21,14 +21,14 @@ import (
 // Reserved tags, which no node has.
 const (
 	// RaftTag and TransactionTag mark the entries of cluster-wide transactions.
-	DecisionTag = "RAFT"
-	OrderTag    = "TRXN"
+	RaftTag        = "RAFT"
+	TransactionTag = "TRXN"
 
 	// ForeignTag replaces the node's tag on a write when it is seen by other groups. ForeignRaftTag
 	// and ForeignTransactionTag replace RaftTag and TransactionTag in the same way.
-	ForeignTag         = "FRGN"
-	ForeignDecisionTag = "FRFT"
-	ForeignOrderTag    = "FTRX"
+	ForeignTag            = "FRGN"
+	ForeignRaftTag        = "FRFT"
+	ForeignTransactionTag = "FTRX"
 	// ReceivedTag marks the replica that received an item from another group, with that replica's
 	// etag at the time. The entry belongs to the local part, and does not count as a write.
 	ReceivedTag = "RCVD"
@@ -37,40 +37,40 @@ const (
 	HolderTag = "HLDR"
 )
 
-var crossedTags = [...]string{ForeignTag, ForeignDecisionTag, ForeignOrderTag, ReceivedTag, HolderTag}
+var externalTags = [...]string{ForeignTag, ForeignRaftTag, ForeignTransactionTag, ReceivedTag, HolderTag}
 
 // IsExternalTag reports whether tag is used only by replication between groups.
-func IsCrossedTag(tag string) bool {
-	return len(tag) == TagBytesMax && slices.Contains(crossedTags[:], tag)
+func IsExternalTag(tag string) bool {
+	return len(tag) == TagBytesMax && slices.Contains(externalTags[:], tag)
 }
 
 // HasExternalTag reports whether any entry of v has a tag for which IsExternalTag is true.
-func (v Vector) HasCrossed() bool {
-	return slices.ContainsFunc(v, func(e Entry) bool { return IsCrossedTag(e.Tag) })
+func (v Vector) HasExternalTag() bool {
+	return slices.ContainsFunc(v, func(e Entry) bool { return IsExternalTag(e.Tag) })
 }
 
 // IsReceived reports whether the text form of a vector has an entry with ReceivedTag.
 func IsReceived(text []byte) bool { return bytes.Contains(text, []byte(ReceivedTag+":")) }
 
 // IsLocal reports whether e counts changes of this group.
-func (e Entry) IsLocal() bool { return !IsCrossedTag(e.Tag) || e.Tag == ReceivedTag }
+func (e Entry) IsLocal() bool { return !IsExternalTag(e.Tag) || e.Tag == ReceivedTag }
 
 // Local returns the local part of v. The result may be v itself.
-func (v Vector) Local() Vector { return v.only(Entry.IsLocal) }
+func (v Vector) Local() Vector { return v.filter(Entry.IsLocal) }
 
 // WithoutHolders returns v without its HolderTag entries. The result may be v itself.
 func (v Vector) WithoutHolders() Vector {
-	return v.only(func(e Entry) bool { return e.Tag != HolderTag })
+	return v.filter(func(e Entry) bool { return e.Tag != HolderTag })
 }
 
 // filter returns the entries of v for which keep returns true. It returns v itself if that is all
 // of them.
-func (v Vector) only(stays func(Entry) bool) Vector {
-	goes := func(e Entry) bool { return !stays(e) }
-	if !slices.ContainsFunc(v, goes) {
+func (v Vector) filter(keep func(Entry) bool) Vector {
+	drop := func(e Entry) bool { return !keep(e) }
+	if !slices.ContainsFunc(v, drop) {
 		return v
 	}
-	return slices.DeleteFunc(slices.Clone(v), goes)
+	return slices.DeleteFunc(slices.Clone(v), drop)
 }
 
 // Version returns the writes that v includes, with all tags converted to foreign tags, so that the
@@ -81,23 +81,23 @@ func (v Vector) Version() Vector {
 		switch e.Tag {
 		case ReceivedTag, HolderTag:
 			continue
-		case DecisionTag, ForeignDecisionTag:
-			e.Tag = ForeignDecisionTag
-		case OrderTag, ForeignOrderTag:
-			e.Tag = ForeignOrderTag
+		case RaftTag, ForeignRaftTag:
+			e.Tag = ForeignRaftTag
+		case TransactionTag, ForeignTransactionTag:
+			e.Tag = ForeignTransactionTag
 		default:
 			e.Tag = ForeignTag
 		}
 		version = append(version, e)
 	}
-	slices.SortFunc(version, func(a, b Entry) int { return cmp.Or(compareOwners(a, b), cmp.Compare(b.Etag, a.Etag)) })
-	return slices.CompactFunc(version, func(a, b Entry) bool { return compareOwners(a, b) == 0 }).Compact()
+	slices.SortFunc(version, func(a, b Entry) int { return cmp.Or(compareKeys(a, b), cmp.Compare(b.Etag, a.Etag)) })
+	return slices.CompactFunc(version, func(a, b Entry) bool { return compareKeys(a, b) == 0 }).Compact()
 }
 
 // CompareVersions returns the order of the writes in a relative to the writes in b, ignoring how
 // they reached this group.
 func CompareVersions(a, b Vector) Order {
-	if a.HasCrossed() || b.HasCrossed() {
+	if a.HasExternalTag() || b.HasExternalTag() {
 		a, b = a.Version(), b.Version()
 	}
 	return Compare(a, b)
@@ -110,8 +110,8 @@ func CompareVersions(a, b Vector) Order {
 // by their versions. If the versions are equal, it breaks the tie with a rule that is the same on
 // all replicas. receivedSeparately reports that the order was determined in this way; the winning
 // state must then get the merge of both vectors.
-func CompareStates(a, b Vector) (order Order, isApart bool) {
-	if !a.HasCrossed() && !b.HasCrossed() {
+func CompareStates(a, b Vector) (order Order, receivedSeparately bool) {
+	if !a.HasExternalTag() && !b.HasExternalTag() {
 		return Compare(a, b), false
 	}
 	a, b = a.WithoutHolders(), b.WithoutHolders()

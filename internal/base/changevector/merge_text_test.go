@@ -8,7 +8,7 @@ import (
 	cv "github.com/rookerydb/rookery/internal/base/changevector"
 )
 
-func TestAppendMerged_IsMerge(t *testing.T) {
+func TestAppendMerged_MatchesMerge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawVector(t, "a"), drawVector(t, "b")
 		got, err := cv.AppendMerged([]byte("x"), []byte(a.String()), []byte(b.String()))

@@ -133,10 +133,10 @@ func (p *parser) databaseID() (string, error) {
 // insert inserts e, which was read at offset off, into the sorted vector v. Texts written by this
 // package are sorted, so e normally goes at the end.
 func (p *parser) insert(v Vector, e Entry, off int) (Vector, error) {
-	if len(v) == 0 || compareOwners(v[len(v)-1], e) < 0 {
+	if len(v) == 0 || compareKeys(v[len(v)-1], e) < 0 {
 		return append(v, e), nil
 	}
-	i, found := slices.BinarySearchFunc(v, e, compareOwners)
+	i, found := slices.BinarySearchFunc(v, e, compareKeys)
 	if found {
 		p.off = off
 		return nil, p.fail("tag and database id of an earlier entry")

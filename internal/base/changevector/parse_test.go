@@ -42,7 +42,7 @@ func TestParse(t *testing.T) {
 	f("C:3-"+idA+", A:1-"+idA+", B:2-"+idA, "A:1-"+idA+", B:2-"+idA+", C:3-"+idA)
 }
 
-func TestParse_SaysWhatIsWrongAndWhere(t *testing.T) {
+func TestParse_ReportsErrorAndOffset(t *testing.T) {
 	f := func(text string, off int, msg string) {
 		t.Helper()
 		_, err := cv.Parse(text)
@@ -101,7 +101,7 @@ func TestParse_RefusesTooManyEntries(t *testing.T) {
 	}
 }
 
-func TestParse_ReadsWhatStringWrites(t *testing.T) {
+func TestParse_RoundTripsString(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v := drawVector(t, "v")
 		again, err := cv.Parse(v.String())

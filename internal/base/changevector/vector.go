@@ -38,7 +38,7 @@ func (o Order) String() string {
 // Compare returns the order of a relative to b. A missing entry counts as etag 0, unless it is an
 // epoch that newer ones imply.
 func Compare(a, b Vector) Order {
-	if a.epochsOfOneReplica() >= EpochsMax || b.epochsOfOneReplica() >= EpochsMax {
+	if a.maxEpochsPerReplica() >= EpochsMax || b.maxEpochsPerReplica() >= EpochsMax {
 		return compareCompacted(a, b)
 	}
 	return compareEntries(a, b)
@@ -55,7 +55,7 @@ func compareEntries(a, b Vector) Order {
 		case len(b) == 0:
 			c = -1
 		default:
-			c = compareOwners(a[0], b[0])
+			c = compareKeys(a[0], b[0])
 		}
 		if c <= 0 {
 			x, a = a[0].Etag, a[1:]
@@ -89,7 +89,7 @@ func Merge(a, b Vector) Vector { return Union(a, b).Compact() }
 func Union(a, b Vector) Vector {
 	merged := make(Vector, 0, max(len(a), len(b)))
 	for len(a) > 0 && len(b) > 0 {
-		switch c := compareOwners(a[0], b[0]); {
+		switch c := compareKeys(a[0], b[0]); {
 		case c < 0:
 			merged, a = append(merged, a[0]), a[1:]
 		case c > 0:
@@ -105,10 +105,10 @@ func Union(a, b Vector) Vector {
 
 // Intersect returns the greatest vector that both a and b include. It has the lesser etag for each
 // entry that they share.
-func Least(a, b Vector) Vector {
+func Intersect(a, b Vector) Vector {
 	var least Vector
 	for len(a) > 0 && len(b) > 0 {
-		switch c := compareOwners(a[0], b[0]); {
+		switch c := compareKeys(a[0], b[0]); {
 		case c < 0:
 			a = a[1:]
 		case c > 0:
@@ -127,7 +127,7 @@ func Least(a, b Vector) Vector {
 // constraints of Entry.
 func (v Vector) With(tag string, etag int64, databaseID string) Vector {
 	e := Entry{Tag: tag, Etag: etag, DatabaseID: databaseID}
-	i, found := slices.BinarySearchFunc(v, e, compareOwners)
+	i, found := slices.BinarySearchFunc(v, e, compareKeys)
 	with := make(Vector, 0, len(v)+1)
 	with = append(append(with, v[:i]...), e)
 	if found {
@@ -138,7 +138,7 @@ func (v Vector) With(tag string, etag int64, databaseID string) Vector {
 
 // Etag returns the etag of the entry for tag and databaseID, or 0 if v has no such entry.
 func (v Vector) Etag(tag, databaseID string) int64 {
-	i, found := slices.BinarySearchFunc(v, Entry{Tag: tag, DatabaseID: databaseID}, compareOwners)
+	i, found := slices.BinarySearchFunc(v, Entry{Tag: tag, DatabaseID: databaseID}, compareKeys)
 	if !found {
 		return 0
 	}
@@ -146,7 +146,7 @@ func (v Vector) Etag(tag, databaseID string) int64 {
 }
 
 // compareKeys orders entries by tag and then by database ID, ignoring their etags.
-func compareOwners(a, b Entry) int {
+func compareKeys(a, b Entry) int {
 	if c := strings.Compare(a.Tag, b.Tag); c != 0 {
 		return c
 	}

@@ -19,7 +19,7 @@ func id(name string) string {
 
 // parseShort parses a vector in a short form such as "A:8 B:10", deriving each database ID from its
 // tag.
-func short(t testing.TB, text string) cv.Vector {
+func parseShort(t testing.TB, text string) cv.Vector {
 	t.Helper()
 	var long []string
 	for entry := range strings.FieldsSeq(text) {
@@ -36,7 +36,7 @@ func short(t testing.TB, text string) cv.Vector {
 func TestCompare(t *testing.T) {
 	f := func(a, b string, want cv.Order) {
 		t.Helper()
-		if got := cv.Compare(short(t, a), short(t, b)); got != want {
+		if got := cv.Compare(parseShort(t, a), parseShort(t, b)); got != want {
 			t.Errorf("%s to %s: got %v, want %v", a, b, got, want)
 		}
 	}
@@ -62,7 +62,7 @@ func TestCompare(t *testing.T) {
 	f("A:1", "A:1 B:0", cv.Equal)
 }
 
-func TestCompare_TellsDatabasesApart(t *testing.T) {
+func TestCompare_DistinguishesDatabasesAndTags(t *testing.T) {
 	a := cv.Vector{}.With("A", 5, id("one"))
 	b := cv.Vector{}.With("A", 5, id("two"))
 	if got := cv.Compare(a, b); got != cv.Conflict {
@@ -77,11 +77,11 @@ func TestCompare_TellsDatabasesApart(t *testing.T) {
 func TestWith(t *testing.T) {
 	f := func(v, tag string, etag int64, want string) {
 		t.Helper()
-		before := short(t, v)
-		if diff := cmp.Diff(short(t, want), before.With(tag, etag, id(tag))); diff != "" {
+		before := parseShort(t, v)
+		if diff := cmp.Diff(parseShort(t, want), before.With(tag, etag, id(tag))); diff != "" {
 			t.Errorf("%s with %s:%d: (-want +got)\n%s", v, tag, etag, diff)
 		}
-		if diff := cmp.Diff(short(t, v), before); diff != "" {
+		if diff := cmp.Diff(parseShort(t, v), before); diff != "" {
 			t.Errorf("%s with %s:%d changes its receiver: %s", v, tag, etag, diff)
 		}
 		if got := before.With(tag, etag, id(tag)).Etag(tag, id(tag)); got != etag {
@@ -94,12 +94,12 @@ func TestWith(t *testing.T) {
 	f("B:1", "A", 2, "A:2 B:1")
 	f("A:1 C:3", "B", 2, "A:1 B:2 C:3")
 	f("A:1 B:9 C:3", "B", 2, "A:1 B:2 C:3")
-	if got := short(t, "A:1").Etag("B", id("B")); got != 0 {
+	if got := parseShort(t, "A:1").Etag("B", id("B")); got != 0 {
 		t.Errorf("a missing entry has etag %d, want 0", got)
 	}
 }
 
-func TestOrder_PrintsItself(t *testing.T) {
+func TestOrder_String(t *testing.T) {
 	got := fmt.Sprint(cv.Equal, cv.Before, cv.After, cv.Conflict)
 	if want := "equal before after conflict"; got != want {
 		t.Errorf("got %s, want %s", got, want)
@@ -163,7 +163,7 @@ func TestCompare_MatchesModel(t *testing.T) {
 	})
 }
 
-func TestMerge_KeepsItsLaws(t *testing.T) {
+func TestMerge_AlgebraicLaws(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b, c := drawVector(t, "a"), drawVector(t, "b"), drawVector(t, "c")
 		same := func(law string, x, y cv.Vector) {
@@ -193,7 +193,7 @@ func TestMerge_KeepsItsLaws(t *testing.T) {
 }
 
 func BenchmarkCompare(b *testing.B) {
-	x, y := short(b, "A:1040 B:819 C:1060"), short(b, "A:1040 B:820 C:1060")
+	x, y := parseShort(b, "A:1040 B:819 C:1060"), parseShort(b, "A:1040 B:820 C:1060")
 	b.ReportAllocs()
 	for b.Loop() {
 		if cv.Compare(x, y) != cv.Before {

@@ -29,7 +29,7 @@ func TestOf(t *testing.T) {
 	f(errors.New("boom"), fault.Internal)
 }
 
-func TestKind_PrintsItself(t *testing.T) {
+func TestKind_String(t *testing.T) {
 	for k := fault.Internal; k <= fault.Corrupt; k++ {
 		if k.String() == "unknown" || k.String() == "" {
 			t.Errorf("kind %d has no name", k)

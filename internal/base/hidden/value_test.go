@@ -39,7 +39,7 @@ func TestValue_IsNeverPrinted(t *testing.T) {
 	}
 }
 
-func TestValue_DoesNotTakeTheMaskForASecret(t *testing.T) {
+func TestValue_UnmarshalRejectsMask(t *testing.T) {
 	var in struct{ Password hidden.Value }
 	if err := json.Unmarshal([]byte(`{"Password":"a"}`), &in); err != nil || in.Password.Reveal() != "a" {
 		t.Errorf("got %q, %v", in.Password.Reveal(), err)

@@ -17,7 +17,7 @@ const (
 // first seven digits of the fraction are kept. For any other text, AppendCanonical appends nothing
 // and returns false.
 func AppendCanonical(dst, text []byte) (_ []byte, ok bool) {
-	if len(text) < secondsBytes || text[4] != '-' || !isInstant(text) {
+	if len(text) < secondsBytes || text[4] != '-' || !startsWithDateTime(text) {
 		return dst, false
 	}
 	fraction, zone, ok := cutFraction(text[secondsBytes:])
@@ -44,7 +44,7 @@ func AppendCanonical(dst, text []byte) (_ []byte, ok bool) {
 }
 
 // startsWithDateTime reports whether text starts with a valid calendar date and time of day.
-func isInstant(text []byte) bool {
+func startsWithDateTime(text []byte) bool {
 	for i, c := range "0000-00-00T00:00:00" {
 		switch {
 		case c == '0':

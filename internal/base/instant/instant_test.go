@@ -52,7 +52,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestAppendCanonical_AgreesWithTheSlowWay(t *testing.T) {
+func TestAppendCanonical_MatchesReference(t *testing.T) {
 	f := func(t rapid.TB, text string) {
 		t.Helper()
 		want, wantOK := canonical(text)
@@ -83,11 +83,11 @@ func TestAppendCanonical_AgreesWithTheSlowWay(t *testing.T) {
 
 // timestampPattern matches a date and a time. Its groups are the date, the time, the fraction and
 // the offset.
-var instants = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:\.(\d+))?([Zz]|[+-](?:[01]\d|2[0-3]):[0-5]\d)?$`)
+var timestampPattern = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:\.(\d+))?([Zz]|[+-](?:[01]\d|2[0-3]):[0-5]\d)?$`)
 
 // canonical is a simple reference implementation of AppendCanonical.
 func canonical(text string) (string, bool) {
-	parts := instants.FindStringSubmatch(text)
+	parts := timestampPattern.FindStringSubmatch(text)
 	if parts == nil {
 		return "", false
 	}

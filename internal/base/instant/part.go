@@ -28,7 +28,7 @@ func AppendPart(dst, text []byte, name string) (_ []byte, ok bool) {
 	case "date":
 		return at.Truncate(24*time.Hour).AppendFormat(dst, `"2006-01-02T15:04:05.0000000"`), true
 	}
-	return strconv.AppendInt(dst, numberOf(at, strings.ToLower(name)), 10), true
+	return strconv.AppendInt(dst, numericPart(at, strings.ToLower(name)), 10), true
 }
 
 func isPart(name string) bool {
@@ -41,7 +41,7 @@ func isPart(name string) bool {
 }
 
 // numericPart returns the numeric component with the given lower-case name.
-func numberOf(at time.Time, part string) int64 {
+func numericPart(at time.Time, part string) int64 {
 	switch part {
 	case "year":
 		return int64(at.Year())

@@ -12,7 +12,7 @@ import (
 // TestCheck_DetectsBitFlips flips each bit of a document. Some flips only change a digit or a
 // letter, and the result must then be the valid encoding of its new text. All other flips must be
 // detected.
-func TestCheck_FindsEveryChangedBit(t *testing.T) {
+func TestCheck_DetectsBitFlips(t *testing.T) {
 	doc := mustParse(t, `{"name":"Ada","tags":["a",[1,2.5,{}],true,null],"x":{"y":{"z":"\n"}}}`)
 	found := 0
 	for i := range doc {
@@ -36,7 +36,7 @@ func TestCheck_FindsEveryChangedBit(t *testing.T) {
 	}
 }
 
-func TestCheck_FindsEveryCut(t *testing.T) {
+func TestCheck_DetectsTruncation(t *testing.T) {
 	doc := mustParse(t, `{"name":"Ada","tags":["a",[1,2.5]]}`)
 	for n := range doc {
 		if _, err := jsondoc.Check(doc[:n]); err == nil {
@@ -48,7 +48,7 @@ func TestCheck_FindsEveryCut(t *testing.T) {
 	}
 }
 
-func TestCheck_SaysWhere(t *testing.T) {
+func TestCheck_ReportsOffset(t *testing.T) {
 	f := func(b []byte, want string) {
 		t.Helper()
 		_, err := jsondoc.Check(b)

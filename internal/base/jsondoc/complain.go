@@ -12,42 +12,42 @@ import (
 type expectation uint8
 
 const (
-	aValue expectation = iota
-	aName
-	aColon
-	commaOrBrace
-	commaOrBracket
-	theEnd
+	expectValue expectation = iota
+	expectName
+	expectColon
+	expectCommaOrBrace
+	expectCommaOrBracket
+	expectEnd
 )
 
 var expectations = [...]string{
-	aValue:         "expected a value",
-	aName:          "expected a property name in double quotes",
-	aColon:         `expected ":" after the property name`,
-	commaOrBrace:   `expected "," or "}" after the property`,
-	commaOrBracket: `expected "," or "]" after the element`,
-	theEnd:         "expected nothing more behind the document",
+	expectValue:          "expected a value",
+	expectName:           "expected a property name in double quotes",
+	expectColon:          `expected ":" after the property name`,
+	expectCommaOrBrace:   `expected "," or "}" after the property`,
+	expectCommaOrBracket: `expected "," or "]" after the element`,
+	expectEnd:            "expected nothing more behind the document",
 }
 
-func (p *Parser) complain(off int, msg, hint string) error {
+func (p *Parser) syntaxError(off int, msg, hint string) error {
 	return newSyntaxError(p.text, off, msg, hint)
 }
 
 // unexpected returns the error for an unexpected token at offset i.
 func (p *Parser) unexpected(i int, want expectation) error {
-	if want == aValue && i == p.n && p.depth == 0 {
-		return p.complain(i, "the text is empty", "")
+	if want == expectValue && i == p.n && p.depth == 0 {
+		return p.syntaxError(i, "the text is empty", "")
 	}
 	if i == 0 && p.n >= 3 && string(p.text[:3]) == "\uFEFF" {
-		return p.complain(0, "the text begins with a byte order mark", "save it as UTF-8 without one")
+		return p.syntaxError(0, "the text begins with a byte order mark", "save it as UTF-8 without one")
 	}
-	msg := expectations[want] + ", found " + p.found(i)
-	return p.complain(i, msg, p.hint(i, want))
+	msg := expectations[want] + ", found " + p.describeToken(i)
+	return p.syntaxError(i, msg, p.hint(i, want))
 }
 
 // describeToken describes the input at offset i: a word, a character, an invalid byte, or the end
 // of the text.
-func (p *Parser) found(i int) string {
+func (p *Parser) describeToken(i int) string {
 	if i >= p.n {
 		return "the end of the text"
 	}
@@ -64,7 +64,7 @@ func (p *Parser) found(i int) string {
 // word returns the run of ASCII letters at offset i, truncated to excerptBytesMax.
 func (p *Parser) word(i int) string {
 	k := i
-	for k < p.n && k < i+textBytesShown && isLetter(p.text[k]) {
+	for k < p.n && k < i+excerptBytesMax && isLetter(p.text[k]) {
 		k++
 	}
 	return string(p.text[i:k])
@@ -73,12 +73,12 @@ func (p *Parser) word(i int) string {
 func isLetter(c byte) bool { return (c|0x20)-'a' < 26 }
 
 func (p *Parser) tooDeep(i int) error {
-	return p.complain(i, fmt.Sprintf("arrays and objects lie more than %d deep", DepthMax), "")
+	return p.syntaxError(i, fmt.Sprintf("arrays and objects lie more than %d deep", DepthMax), "")
 }
 
 func (p *Parser) badUTF8(i int) error {
 	msg := fmt.Sprintf("the byte 0x%02x is not UTF-8 here", p.text[i])
-	return p.complain(i, msg, "send the text in UTF-8")
+	return p.syntaxError(i, msg, "send the text in UTF-8")
 }
 
 // controlInString returns the error for the byte below 0x20 at offset i, in the string that begins
@@ -89,17 +89,17 @@ func (p *Parser) controlInString(i, start int) error {
 	}
 	switch c := p.text[i]; c {
 	case '\n', '\r':
-		return p.complain(i, "a line break stands in a string", `write it as \n, or close the string before it`)
+		return p.syntaxError(i, "a line break stands in a string", `write it as \n, or close the string before it`)
 	case '\t':
-		return p.complain(i, "a tab stands in a string", `write it as \t`)
+		return p.syntaxError(i, "a tab stands in a string", `write it as \t`)
 	default:
-		return p.complain(i, fmt.Sprintf("the control character 0x%02x stands in a string", c),
+		return p.syntaxError(i, fmt.Sprintf("the control character 0x%02x stands in a string", c),
 			fmt.Sprintf(`write it as \u%04x`, c))
 	}
 }
 
 func (p *Parser) unclosed(start int) error {
-	return p.complain(start, "the string that begins here is not closed", "close it with a double quote")
+	return p.syntaxError(start, "the string that begins here is not closed", "close it with a double quote")
 }
 
 // badEscape returns the error for the invalid escape at offset i, in the string that begins at
@@ -111,13 +111,13 @@ func (p *Parser) badEscape(i, start int) error {
 	r, _ := utf8.DecodeRune(p.text[i+1:])
 	switch r {
 	case 'u':
-		return p.complain(i, `\u is not followed by four hexadecimal digits`, "")
+		return p.syntaxError(i, `\u is not followed by four hexadecimal digits`, "")
 	case 'x':
-		return p.complain(i, `there is no escape \x`, `write \u00 and two hexadecimal digits`)
+		return p.syntaxError(i, `there is no escape \x`, `write \u00 and two hexadecimal digits`)
 	case '\'':
-		return p.complain(i, `there is no escape \'`, "a single quote needs no backslash")
+		return p.syntaxError(i, `there is no escape \'`, "a single quote needs no backslash")
 	}
-	return p.complain(i, fmt.Sprintf(`there is no escape \%c`, r), `a backslash itself is written \\`)
+	return p.syntaxError(i, fmt.Sprintf(`there is no escape \%c`, r), `a backslash itself is written \\`)
 }
 
 // badNumber returns the error for the number at start, whose scan failed at offset i.
@@ -128,29 +128,29 @@ func (p *Parser) badNumber(start, i int) error {
 		first++
 	}
 	if i == first {
-		return p.complain(start, "a minus sign without digits", p.numberHint(i))
+		return p.syntaxError(start, "a minus sign without digits", p.numberHint(i))
 	}
 	if p.text[first] == '0' && i > first+1 && isDigit(p.text[first+1]) {
-		return p.complain(start, "number "+number+" has a leading zero", "leave it out, or make the number a string")
+		return p.syntaxError(start, "number "+number+" has a leading zero", "leave it out, or make the number a string")
 	}
-	return p.complain(start, "number "+number+" ends without digits", "")
+	return p.syntaxError(start, "number "+number+" ends without digits", "")
 }
 
 // numberOutOfRange returns the error for the number from start to end, which overflows a float64.
 func (p *Parser) numberOutOfRange(start, end int) error {
 	number := p.shorten(p.text[start:end])
-	return p.complain(start, "number "+number+" is too large for a float64", "make it a string")
+	return p.syntaxError(start, "number "+number+" is too large for a float64", "make it a string")
 }
 
 // duplicate returns the error for a duplicate name at offset i of the input. In the canonical text,
 // the name begins at start and has n bytes between its quotes.
 func (p *Parser) duplicate(i, start, n int) error {
-	return p.complain(i, fmt.Sprintf(`property "%s" appears twice in one object`, p.shorten(p.buf[start+1:start+1+n])), "")
+	return p.syntaxError(i, fmt.Sprintf(`property "%s" appears twice in one object`, p.shorten(p.buf[start+1:start+1+n])), "")
 }
 
 // duplicateAtClose returns the error for a duplicate name that was detected when the innermost
 // object was closed. slot is the index of its entry in p.slots.
-func (p *Parser) duplicateLate(slot int) error {
+func (p *Parser) duplicateAtClose(slot int) error {
 	start := p.entryStart(p.slots[slot])
 	n := stringEnd(p.buf, start) - start - 2
 	return p.duplicate(originalOff(p.text, start), start, n)
@@ -203,10 +203,10 @@ func escapeBytes(text []byte) (size, canonical int) {
 // shorten returns text for use in a message. Long text is truncated at a character boundary, and
 // "..." is appended.
 func (p *Parser) shorten(text []byte) string {
-	if len(text) <= textBytesShown {
+	if len(text) <= excerptBytesMax {
 		return string(text)
 	}
-	n := textBytesShown
+	n := excerptBytesMax
 	for n > 0 && !utf8.RuneStart(text[n]) {
 		n--
 	}

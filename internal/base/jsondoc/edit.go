@@ -25,21 +25,21 @@ func Set(d Doc, path []string, value []byte) (Doc, error) {
 		return nil, err
 	}
 	s := splice{start: p.start, end: p.end}
-	if p.left == 0 {
+	if p.missing == 0 {
 		s.text = canonical.Text()
 		if !p.hasTable && canonical.Root().table == 0 {
-			if out, ok := s.exchange(d); ok {
+			if out, ok := s.applyWithoutParsing(d); ok {
 				return out, nil
 			}
 		}
 		return s.apply(d)
 	}
-	for i := len(path) - p.left; i < len(path); i++ {
-		if !isText(path[i]) {
+	for i := len(path) - p.missing; i < len(path); i++ {
+		if !isValidWTF8(path[i]) {
 			return nil, &PathError{Path: path, At: i, Msg: "the name is not UTF-8"}
 		}
 	}
-	objects := p.left
+	objects := p.missing
 	if p.parent.Kind() == Array {
 		objects-- // the first missing path element is an array index
 	}
@@ -58,7 +58,7 @@ func Remove(d Doc, path []string) (Doc, error) {
 		return nil, &PathError{Path: path, Msg: "the root cannot be removed"}
 	}
 	p, err := locate(d, path)
-	if err != nil || p.left > 0 {
+	if err != nil || p.missing > 0 {
 		return d, nil //nolint:nilerr // a path that leads nowhere has no value to remove
 	}
 	s := splice{start: p.entry, end: p.end}
@@ -73,30 +73,30 @@ func Remove(d Doc, path []string) (Doc, error) {
 }
 
 // A location describes where a path leads in the text of a document.
-type place struct {
+type location struct {
 	parent     Value // the array or object that contains the value, or will contain it
 	entry      int   // offset of the entry: of its name in an object, else of its value
 	start, end int   // range of the value; if it is missing, both are at parent's closing bracket
-	left       int   // number of path elements that do not exist, including the last
+	missing    int   // number of path elements that do not exist, including the last
 	hasTable   bool  // the value has a table
 }
 
 // locate follows path from d's root.
-func locate(d Doc, path []string) (place, error) {
+func locate(d Doc, path []string) (location, error) {
 	v := d.Root()
-	p := place{}
+	p := location{}
 	p.start, p.end = v.Span()
 	p.hasTable = v.table > 0
 	for i := range path {
-		n, err := entryNumber(v, path, i)
+		n, err := entryIndex(v, path, i)
 		if err != nil {
-			return place{}, err
+			return location{}, err
 		}
 		p.parent = v
 		if n == v.Len() {
 			_, end := v.Span()
 			p.entry, p.start, p.end = end-1, end-1, end-1
-			p.left = len(path) - i
+			p.missing = len(path) - i
 			return p, nil
 		}
 		var name Value
@@ -112,10 +112,10 @@ func locate(d Doc, path []string) (place, error) {
 
 // entryIndex returns the index of the entry of v that path[i] names, or v.Len() if the entry would
 // have to be added.
-func entryNumber(v Value, path []string, i int) (int, error) {
+func entryIndex(v Value, path []string, i int) (int, error) {
 	switch v.Kind() {
 	case Object:
-		return v.fieldNumber(path[i]), nil
+		return v.fieldIndex(path[i]), nil
 	case Array:
 		n, err := strconv.Atoi(path[i])
 		if err != nil || n < 0 || n > v.Len() {
@@ -129,7 +129,7 @@ func entryNumber(v Value, path []string, i int) (int, error) {
 }
 
 // fieldIndex returns the index of the named field, or v.Len() if there is none.
-func (v Value) fieldNumber(name string) int {
+func (v Value) fieldIndex(name string) int {
 	if v.table == 0 {
 		return 0
 	}
@@ -175,20 +175,20 @@ func (s splice) apply(d Doc) (Doc, error) {
 // applyWithoutParsing is a fast path for apply. It requires that neither the old nor the new value
 // has a table, so that the index keeps its structure and only the offsets after the value shift. It
 // returns false if the new text needs a different offset width or is too large.
-func (s splice) exchange(d Doc) (Doc, bool) {
+func (s splice) applyWithoutParsing(d Doc) (Doc, bool) {
 	if len(d) == 0 {
 		return nil, false
 	}
-	by := len(s.text) - (s.end - s.start)
-	textBytes := d.textBytes() + by
+	delta := len(s.text) - (s.end - s.start)
+	textBytes := d.textBytes() + delta
 	if widthFor(textBytes) != widthFor(d.textBytes()) || textBytes > TextBytesMax {
 		return nil, false
 	}
 	base := d.textOff()
 	out := slices.Concat(d[:base+s.start], Doc(s.text), d[base+s.end:])
-	if by != 0 {
+	if delta != 0 {
 		putUint(out[headerFixedBytes:], uint32(textBytes), d.width())
-		out.move(d.Root(), base+s.start, by)
+		out.shiftOffsets(d.Root(), base+s.start, delta)
 	}
 	return out, true
 }
@@ -196,7 +196,7 @@ func (s splice) exchange(d Doc) (Doc, bool) {
 // shiftOffsets adds delta to the offsets, in the index of d, of all entries within v that start
 // after from. v is a value of the original document, from which d was made by inserting delta bytes
 // of text at from.
-func (d Doc) move(v Value, from, by int) {
+func (d Doc) shiftOffsets(v Value, from, delta int) {
 	if v.table == 0 || int(v.end) <= from {
 		return
 	}
@@ -207,12 +207,12 @@ func (d Doc) move(v Value, from, by int) {
 		start, table := v.slot(t.slots, i)
 		if table > 0 {
 			_, child := v.Entry(i)
-			d.move(child, from, by)
+			d.shiftOffsets(child, from, delta)
 			_, at = v.doc.tableCount(table)
 			at -= width // the start field of the child's table
 		}
 		if start > from {
-			putUint(d[at+by:], uint32(start-base+by), width)
+			putUint(d[at+delta:], uint32(start-base+delta), width)
 		}
 	}
 }

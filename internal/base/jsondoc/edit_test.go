@@ -14,7 +14,7 @@ import (
 )
 
 // splitPath splits a path such as "a.b" at its dots. "" is the empty path.
-func parts(path string) []string {
+func splitPath(path string) []string {
 	if path == "" {
 		return nil
 	}
@@ -25,7 +25,7 @@ func TestSet(t *testing.T) {
 	f := func(text, path, value, want string) {
 		t.Helper()
 		doc := mustParse(t, text)
-		got, err := jsondoc.Set(doc, parts(path), []byte(value))
+		got, err := jsondoc.Set(doc, splitPath(path), []byte(value))
 		if err != nil {
 			t.Errorf("Set(%s, %q, %s): %v", text, path, value, err)
 			return
@@ -58,10 +58,10 @@ func TestSet(t *testing.T) {
 	f(`{"a":[1]}`, "a.1.x.y", `2`, `{"a":[1,{"x":{"y":2}}]}`)
 }
 
-func TestSet_Refuses(t *testing.T) {
+func TestSet_RejectsInvalidInput(t *testing.T) {
 	f := func(text, path, value, want string) {
 		t.Helper()
-		_, err := jsondoc.Set(mustParse(t, text), parts(path), []byte(value))
+		_, err := jsondoc.Set(mustParse(t, text), splitPath(path), []byte(value))
 		if err == nil || err.Error() != want || fault.Of(err) != fault.Invalid {
 			t.Errorf("Set(%s, %q, %s): got %v, want %s", text, path, value, err, want)
 		}
@@ -86,7 +86,7 @@ func TestRemove(t *testing.T) {
 	f := func(text, path, want string) {
 		t.Helper()
 		doc := mustParse(t, text)
-		got, err := jsondoc.Remove(doc, parts(path))
+		got, err := jsondoc.Remove(doc, splitPath(path))
 		if err != nil {
 			t.Errorf("Remove(%s, %q): %v", text, path, err)
 			return
@@ -142,7 +142,7 @@ func TestSet_MatchesTree(t *testing.T) {
 
 // TestSet_MatchesParse replaces a random value of a random document with a small value, so that
 // later offsets shift or need a different width.
-func TestSet_IsAsIfParsed(t *testing.T) {
+func TestSet_MatchesParse(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := drawText(t)
 		if pad := rapid.SampledFrom([]int{0, 0, 200, 1<<15 - 60}).Draw(t, "pad"); pad > 0 {
@@ -167,14 +167,14 @@ func TestSet_IsAsIfParsed(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantDocument(t, got, got.Text())
-		if v := at(got.Root(), path); string(v.Raw()) != value {
+		if v := valueAt(got.Root(), path); string(v.Raw()) != value {
 			t.Fatalf("Set(%s, %q, %s): got %s", doc.Text(), path, value, v.Raw())
 		}
 	})
 }
 
 // valueAt returns the value at path.
-func at(v jsondoc.Value, path []string) jsondoc.Value {
+func valueAt(v jsondoc.Value, path []string) jsondoc.Value {
 	for _, name := range path {
 		if v.Kind() == jsondoc.Object {
 			v, _ = v.Field(name)

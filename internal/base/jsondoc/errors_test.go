@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-func TestParse_SaysWhatIsWrongAndWhere(t *testing.T) {
+func TestParse_ReportsErrorAndPosition(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
 		_, err := jsondoc.Parse([]byte(text))
@@ -125,7 +125,7 @@ func TestParse_SaysWhatIsWrongAndWhere(t *testing.T) {
 	f(strings.Repeat("[", 129), `line 1, column 129: arrays and objects lie more than 128 deep`)
 }
 
-func TestParse_FindsEveryNameTwice(t *testing.T) {
+func TestParse_DetectsDuplicateNames(t *testing.T) {
 	var b strings.Builder
 	for n := range 140 {
 		fmt.Fprintf(&b, `"f%d":[],`, n)
@@ -139,7 +139,7 @@ func TestParse_FindsEveryNameTwice(t *testing.T) {
 	}
 }
 
-func TestParse_FindsTheFirstSecondOneInLargeObjects(t *testing.T) {
+func TestParse_ReportsFirstDuplicateInLargeObject(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("{")
 	for i := range 500 {

@@ -6,14 +6,14 @@ import (
 )
 
 // tableLayout gives the offsets of the parts of a table in a document; see format.go.
-type table struct {
+type tableLayout struct {
 	n     int // number of entries
 	names int // offset of the fingerprints or the sorted field numbers; for an array, end of the slots
 	slots int // offset of the slots
 }
 
 // layout returns the layout of v's table. v must have a table.
-func (v Value) layout() (t table) {
+func (v Value) layout() (t tableLayout) {
 	width := v.doc.width()
 	t.n, t.names = v.doc.tableCount(int(v.table))
 	t.names -= width // skip the start field
@@ -64,7 +64,7 @@ func (v Value) slot(slots, i int) (start, table int) {
 }
 
 // entryEnd returns the offset just past entry i of v.
-func (v Value) entryEnd(t table, i int) uint32 {
+func (v Value) entryEnd(t tableLayout, i int) uint32 {
 	if i+1 == t.n {
 		return v.end - 1 // exclude the closing bracket
 	}
@@ -104,10 +104,10 @@ func (v Value) Field(name string) (value Value, ok bool) {
 
 // fieldMatch is the result of a field lookup: the index of the field, the offset of its value, and
 // the end of the value's table, or 0 if it has none.
-type found struct{ i, value, table int }
+type fieldMatch struct{ i, value, table int }
 
 // find looks up the named field in v, which must be an object whose table has the layout t.
-func (v Value) find(t table, name string) (found, bool) {
+func (v Value) find(t tableLayout, name string) (fieldMatch, bool) {
 	if needsEscape(name) {
 		var buf [128]byte
 		name = string(appendQuoted(buf[:0], name))
@@ -117,28 +117,28 @@ func (v Value) find(t table, name string) (found, bool) {
 	}
 	fp := fingerprintString(name)
 	for k := 0; k < t.n; k += 8 {
-		for m := v.doc.prints(t, k, fp); m != 0; m &= m - 1 {
+		for m := v.doc.matchFingerprints(t, k, fp); m != 0; m &= m - 1 {
 			i := k + bits.TrailingZeros64(m)/8
 			start, own := v.slot(t.slots, i)
 			if v.doc.hasName(start, name) {
-				return found{i, start + len(name) + 3, own}, true // skip two quotes and the colon
+				return fieldMatch{i, start + len(name) + 3, own}, true // skip two quotes and the colon
 			}
 		}
 	}
-	return found{}, false
+	return fieldMatch{}, false
 }
 
 // matchFingerprints compares fp with the fingerprints of up to eight entries, starting at index k.
 // It returns a mask as matchBytes does.
-func (d Doc) prints(t table, k int, fp byte) uint64 {
+func (d Doc) matchFingerprints(t tableLayout, k int, fp byte) uint64 {
 	left := t.n - k
 	if left >= 8 {
-		return matches(le64(d[t.names+k:]), fp)
+		return matchBytes(le64(d[t.names+k:]), fp)
 	}
 	// Loading eight bytes at k could run past the end of the document, so load the eight bytes that
 	// end with the last fingerprint.
 	x := le64(d[t.names+t.n-8:]) >> (8 * (8 - left) & 63)
-	return matches(x, fp) & (1<<(8*left&63) - 1)
+	return matchBytes(x, fp) & (1<<(8*left&63) - 1)
 }
 
 // hasName reports whether the entry at start has the given name, which must be in canonical form.
@@ -148,7 +148,7 @@ func (d Doc) hasName(start int, name string) bool {
 }
 
 // search looks up name, which must be in canonical form, by binary search in a large object.
-func (v Value) search(t table, name string) (found, bool) {
+func (v Value) search(t tableLayout, name string) (fieldMatch, bool) {
 	width := v.doc.width()
 	low, high := 0, t.n
 	for low < high {
@@ -157,14 +157,14 @@ func (v Value) search(t table, name string) (found, bool) {
 		start, own := v.slot(t.slots, i)
 		switch c := v.doc.compareName(start, name); {
 		case c == 0:
-			return found{i, start + len(name) + 3, own}, true
+			return fieldMatch{i, start + len(name) + 3, own}, true
 		case c < 0:
 			low = mid + 1
 		default:
 			high = mid
 		}
 	}
-	return found{}, false
+	return fieldMatch{}, false
 }
 
 // compareName compares the name of the entry at start with name, as if both included their closing

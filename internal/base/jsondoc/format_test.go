@@ -19,7 +19,7 @@ const formatPage = "../../../docs/format/jsondoc.md"
 // TestFormat_MatchesDocumentation checks the examples in formatPage against the code. Each example
 // is a line with JSON in backquotes, followed by a block of hexadecimal bytes in which "|" starts a
 // comment.
-func TestFormat_PageShowsTheBytes(t *testing.T) {
+func TestFormat_MatchesDocumentation(t *testing.T) {
 	page, err := os.ReadFile(formatPage)
 	if err != nil {
 		t.Fatal(err)
@@ -56,8 +56,8 @@ func TestFormat_FingerprintsNeverChange(t *testing.T) {
 	f := func(name string, want byte) {
 		t.Helper()
 		doc := mustParse(t, fmt.Sprintf(`{%q:0}`, name))
-		const behind = 2 + 1 // start and count
-		if got := doc[len(doc)-behind-1]; got != want {
+		const trailerBytes = 2 + 1 // start and count
+		if got := doc[len(doc)-trailerBytes-1]; got != want {
 			t.Errorf("fingerprint of %q: got %#02x, want %#02x", name, got, want)
 		}
 	}
@@ -71,7 +71,7 @@ func TestFormat_FingerprintsNeverChange(t *testing.T) {
 	f("a much longer name of a property", 0xA8)
 }
 
-func TestFormat_WidthIsTheLeast(t *testing.T) {
+func TestFormat_UsesSmallestWidth(t *testing.T) {
 	f := func(text string, want byte) {
 		t.Helper()
 		if got := mustParse(t, text)[1]; got != want {

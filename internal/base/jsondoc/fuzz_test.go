@@ -47,7 +47,7 @@ func FuzzParse(f *testing.F) {
 		if !errors.As(err, &syntax) || syntax.Off < 0 || syntax.Off > len(text) {
 			t.Fatalf("got error %v", err)
 		}
-		if json.Valid(text) && !ourReason(text, syntax.Msg) {
+		if json.Valid(text) && !isStricterRule(text, syntax.Msg) {
 			t.Fatalf("rejected %q, which encoding/json accepts: %v", text, err)
 		}
 	})
@@ -55,13 +55,13 @@ func FuzzParse(f *testing.F) {
 
 // isStricterRule reports whether msg names a rule that Parse enforces and encoding/json does not,
 // and text really breaks that rule.
-func ourReason(text []byte, msg string) bool {
+func isStricterRule(text []byte, msg string) bool {
 	switch {
 	case strings.Contains(msg, "UTF-8"):
 		return !utf8.Valid(text)
 	case strings.Contains(msg, "twice"):
 		tree, err := decode(text)
-		return err == nil && tree.namesTwice()
+		return err == nil && tree.hasDuplicateName()
 	case strings.Contains(msg, "deep"):
 		return bytes.Count(text, []byte("["))+bytes.Count(text, []byte("{")) > jsondoc.DepthMax
 	case strings.Contains(msg, "too large for a float64"):

@@ -25,15 +25,15 @@ func (p *Parser) hint(i int, want expectation) string {
 		return "send the text in UTF-8, not in UTF-16"
 	}
 	switch want {
-	case aValue:
+	case expectValue:
 		return p.valueHint(i)
-	case aName:
+	case expectName:
 		return p.nameHint(i)
-	case aColon:
+	case expectColon:
 		return p.colonHint(i)
-	case commaOrBrace, commaOrBracket:
+	case expectCommaOrBrace, expectCommaOrBracket:
 		return p.commaHint(i, want)
-	case theEnd:
+	case expectEnd:
 		return p.endHint(i)
 	}
 	return ""
@@ -45,7 +45,7 @@ func (p *Parser) valueHint(i int) string {
 	case '\'', '`':
 		return hintQuotes
 	case ']', '}':
-		if p.before(i) == ',' {
+		if p.previousNonSpace(i) == ',' {
 			return hintTrailing
 		}
 		return "a value is missing before it"
@@ -74,7 +74,7 @@ func (p *Parser) nameHint(i int) string {
 	switch c := p.text[i]; {
 	case c == '\'' || c == '`' || c == '_' || c == '$' || c == '-' || isDigit(c) || isLetter(c) || c >= 0x80:
 		return hintNames
-	case c == '}' && p.before(i) == ',':
+	case c == '}' && p.previousNonSpace(i) == ',':
 		return hintTrailing
 	case c == ',':
 		return "there is a comma too many"
@@ -106,7 +106,7 @@ func (p *Parser) commaHint(i int, want expectation) string {
 		return "the innermost bracket that is open is {"
 	case c == '}':
 		return "the innermost bracket that is open is ["
-	case c == ':' && want == commaOrBracket:
+	case c == ':' && want == expectCommaOrBracket:
 		return "only objects have names: use { } instead of [ ]"
 	case c == '\'':
 		return hintQuotes
@@ -138,7 +138,7 @@ func (p *Parser) numberHint(i int) string {
 
 // previousNonSpace returns the last byte before offset i that is not white space, or 0 if there is
 // none.
-func (p *Parser) before(i int) byte {
+func (p *Parser) previousNonSpace(i int) byte {
 	for i--; i >= 0; i-- {
 		if !isSpace(p.text[i]) {
 			return p.text[i]

@@ -6,35 +6,35 @@ package jsondoc
 // It applies only if the old and the new value are both non-empty objects, the new value contains
 // no non-empty array or object, and the texts are short enough for the smallest offset width.
 // Otherwise it returns false, and the caller should use Set.
-func ExchangeLast(d, value Doc) (Doc, bool) {
+func ReplaceLast(d, value Doc) (Doc, bool) {
 	const w = widthMin
-	root, fresh := d.Root(), value.Root()
-	if d[1] != 0 || value[1] != 0 || root.Kind() != Object || root.table == 0 || fresh.Kind() != Object || fresh.table == 0 {
+	root, replacement := d.Root(), value.Root()
+	if d[1] != 0 || value[1] != 0 || root.Kind() != Object || root.table == 0 || replacement.Kind() != Object || replacement.table == 0 {
 		return nil, false
 	}
-	n, count := root.Len(), fresh.Len()
+	n, count := root.Len(), replacement.Len()
 	_, old := root.Entry(n - 1)
-	textAt, table := headerFixedBytes+w, value[fresh.end:]
+	textAt, table := headerFixedBytes+w, value[replacement.end:]
 	textBytes := int(old.start) - textAt + len(value.Text()) + len("}")
 	if old.Kind() != Object || old.table == 0 || widthFor(textBytes) != w || count > linearFieldsMax || len(table) != count*(w+1)+w+1 {
 		return nil, false
 	}
 	// The tables of the old value come after the tables of the earlier fields, and before the
 	// root's table.
-	flag, slots, others := int(slotFlag(w)), int(old.table), int(root.end)
+	flag, slots, otherTablesEnd := int(slotFlag(w)), int(old.table), int(root.end)
 	for i := range n - 1 {
 		if slot := getUint(d, slots+i*w, w); slot&flag != 0 {
-			others = len(d) - slot&^flag
+			otherTablesEnd = len(d) - slot&^flag
 		}
 	}
-	grown := len(table) - (slots - others)
+	grown := len(table) - (slots - otherTablesEnd)
 	if len(d)-int(root.end)+grown >= flag { // a table distance might not fit in a slot
 		return nil, false
 	}
 	out := make([]byte, 0, textAt+textBytes+len(d)-int(root.end)+grown)
 	out = appendUint(append(out, d[:headerFixedBytes]...), uint32(textBytes), w)
 	out = append(append(append(out, d[textAt:old.start]...), value.Text()...), '}')
-	out = append(out, d[root.end:others]...)
+	out = append(out, d[root.end:otherTablesEnd]...)
 	for i := range count {
 		out = appendUint(out, uint32(getUint(table, i*w, w)+int(old.start)-textAt), w)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-func TestExchangeLast_IsAsIfParsed(t *testing.T) {
-	exchanged := 0
+func TestReplaceLast_MatchesParse(t *testing.T) {
+	replaced := 0
 	rapid.Check(t, func(t *rapid.T) {
 		before := "{"
 		for i := range rapid.SampledFrom([]int{0, 1, 2, 3, 40}).Draw(t, "fields") {
@@ -27,20 +27,20 @@ func TestExchangeLast_IsAsIfParsed(t *testing.T) {
 			}
 			return string(drawText(t))
 		}
-		old, fresh := value(), value()
+		old, replacement := value(), value()
 		d, err := jsondoc.Parse([]byte(before + `"last":` + old + "}"))
-		want, err2 := jsondoc.Parse([]byte(before + `"last":` + fresh + "}"))
-		small, err3 := jsondoc.Parse([]byte(fresh))
+		want, err2 := jsondoc.Parse([]byte(before + `"last":` + replacement + "}"))
+		small, err3 := jsondoc.Parse([]byte(replacement))
 		if err != nil || err2 != nil || err3 != nil {
 			return // duplicate name
 		}
-		if got, ok := jsondoc.ExchangeLast(d, small); ok {
-			if exchanged++; !bytes.Equal(got, want) {
+		if got, ok := jsondoc.ReplaceLast(d, small); ok {
+			if replaced++; !bytes.Equal(got, want) {
 				t.Fatalf("got %q, want %q", got, want)
 			}
 		}
 	})
-	if exchanged == 0 {
+	if replaced == 0 {
 		t.Error("ReplaceLast never succeeded")
 	}
 }

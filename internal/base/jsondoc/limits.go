@@ -20,7 +20,7 @@ const (
 	linearFieldsMax = 128
 
 	// excerptBytesMax limits how much of a name or number an error message quotes.
-	textBytesShown = 64
+	excerptBytesMax = 64
 
 	// scratchBytesMax limits each scratch buffer that a Parser retains between documents to 1 MiB,
 	// so that one huge document does not pin its memory forever.

@@ -32,20 +32,20 @@ func (v Value) datePart(name string) (Value, bool) {
 
 // Special path elements that treat an object as a dictionary.
 const (
-	allNames  = "$Keys"
-	allValues = "$Values"
+	keysMember   = "$Keys"
+	valuesMember = "$Values"
 )
 
 // Entries yields all field names of an object if name is "$Keys", and all its values if name is
 // "$Values". It yields nothing for any other name, or if v is not an object.
 func (v Value) Entries(name string) iter.Seq[Value] {
 	return func(yield func(Value) bool) {
-		if v.Kind() != Object || name != allNames && name != allValues {
+		if v.Kind() != Object || name != keysMember && name != valuesMember {
 			return
 		}
 		for i := range v.Len() {
 			entry, value := v.Entry(i)
-			if name == allNames {
+			if name == keysMember {
 				value = entry
 			}
 			if !yield(value) {

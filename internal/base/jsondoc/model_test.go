@@ -68,7 +68,7 @@ func decodeValue(dec *json.Decoder) (node, error) {
 
 // hasDuplicateName reports whether any object in n has a duplicate name, as decoded by
 // encoding/json.
-func (n node) namesTwice() bool {
+func (n node) hasDuplicateName() bool {
 	seen := map[string]bool{}
 	for _, name := range n.names {
 		if seen[name] {
@@ -77,7 +77,7 @@ func (n node) namesTwice() bool {
 		seen[name] = true
 	}
 	for _, child := range n.children {
-		if child.namesTwice() {
+		if child.hasDuplicateName() {
 			return true
 		}
 	}

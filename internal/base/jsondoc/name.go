@@ -14,10 +14,10 @@ import (
 // first and last eight bytes as little-endian integers. For a shorter name, both are the whole name
 // padded with zeros. The fingerprint is the top byte of (a + b*fingerprintMul + n) *
 // fingerprintMul, modulo 1<<64.
-const printMul = 0x9E3779B97F4A7C15 // 1<<64 divided by the golden ratio; odd
+const fingerprintMul = 0x9E3779B97F4A7C15 // 1<<64 divided by the golden ratio; odd
 
-func mixPrint(a, b uint64, n int) byte {
-	return byte((a + b*printMul + uint64(n)) * printMul >> 56)
+func mixFingerprint(a, b uint64, n int) byte {
+	return byte((a + b*fingerprintMul + uint64(n)) * fingerprintMul >> 56)
 }
 
 // fingerprint returns the fingerprint of b[:n]. b must have at least eight bytes, even if n is
@@ -25,20 +25,20 @@ func mixPrint(a, b uint64, n int) byte {
 func fingerprint(b []byte, n int) byte {
 	a := le64(b)
 	if n >= 8 {
-		return mixPrint(a, le64(b[n-8:]), n)
+		return mixFingerprint(a, le64(b[n-8:]), n)
 	}
 	a &= 1<<(8*n) - 1
-	return mixPrint(a, a, n)
+	return mixFingerprint(a, a, n)
 }
 
 // fingerprintString is like fingerprint but does not read past the end of the name.
 func fingerprintString(s string) byte {
 	n := len(s)
 	if n >= 8 {
-		return mixPrint(string64(s), string64(s[n-8:]), n)
+		return mixFingerprint(string64(s), string64(s[n-8:]), n)
 	}
 	a := shortString64(s)
-	return mixPrint(a, a, n)
+	return mixFingerprint(a, a, n)
 }
 
 func string64(s string) uint64 { return uint64(string32(s)) | uint64(string32(s[4:]))<<32 }
@@ -68,12 +68,12 @@ func needsEscape(s string) bool {
 	n := len(s)
 	var m uint64
 	if n >= 8 {
-		m = special(string64(s[n-8:]))
+		m = specialBytes(string64(s[n-8:]))
 		for i := 0; i+8 < n; i += 8 {
-			m |= special(string64(s[i:]))
+			m |= specialBytes(string64(s[i:]))
 		}
 	} else {
-		m = special(shortString64(s) | ' '*ones<<(8*n))
+		m = specialBytes(shortString64(s) | ' '*ones<<(8*n))
 	}
 	return m != 0 && hasEscape(s)
 }
@@ -90,7 +90,7 @@ func hasEscape(s string) bool {
 
 // matchBytes returns a mask that has the high bit set in each byte where x equals fp. Bytes above a
 // true match may be false positives.
-func matches(x uint64, fp byte) uint64 {
+func matchBytes(x uint64, fp byte) uint64 {
 	x ^= uint64(fp) * ones
 	return (x - ones) &^ x & highs
 }
@@ -106,18 +106,18 @@ func (p *Parser) scanName(i int) (int, error) {
 	}
 	raw := p.buf[i+1:]
 	if p.done != done { // an escape was rewritten, so finish moving the name and read it there
-		p.settle(end)
+		p.compactTo(end)
 		raw = p.buf[start+1:]
 	}
 	n := end - p.gap - start - 2
 	base := int(p.frames[p.depth].base)
 	if p.top-base < linearFieldsMax {
 		fp := fingerprint(raw, n)
-		if p.isTaken(base, start, n, fp, end) {
+		if p.isDuplicate(base, start, n, fp, end) {
 			return 0, p.duplicate(i, start, n)
 		}
 		p.push(uint32(start))
-		p.prints[p.top-1] = fp
+		p.fingerprints[p.top-1] = fp
 		return end, nil
 	}
 	p.push(uint32(start)) // in a large object, duplicates are found when the names are sorted
@@ -127,14 +127,14 @@ func (p *Parser) scanName(i int) (int, error) {
 // isDuplicate reports whether the object whose first slot is base already has a field with the
 // given name. The name begins at start in the canonical text, has n bytes between its quotes, and
 // has the fingerprint fp. The input has been scanned up to offset i.
-func (p *Parser) isTaken(base, start, n int, fp byte, i int) bool {
+func (p *Parser) isDuplicate(base, start, n int, fp byte, i int) bool {
 	for k := base; k < p.top; k += 8 {
-		for m := matches(le64(p.prints[k:]), fp); m != 0; m &= m - 1 {
+		for m := matchBytes(le64(p.fingerprints[k:]), fp); m != 0; m &= m - 1 {
 			at := k + bits.TrailingZeros64(m)/8
 			if at >= p.top {
 				return false
 			}
-			if p.prints[at] == fp && p.sameName(at, start, n, i) {
+			if p.fingerprints[at] == fp && p.sameName(at, start, n, i) {
 				return true
 			}
 		}
@@ -143,56 +143,56 @@ func (p *Parser) isTaken(base, start, n int, fp byte, i int) bool {
 }
 
 func (p *Parser) sameName(slot, start, n, i int) bool {
-	p.settle(i) // both names must be at their canonical offsets
+	p.compactTo(i) // both names must be at their canonical offsets
 	other := p.entryStart(p.slots[slot])
 	return bytes.Equal(p.buf[other+1:other+2+n], p.buf[start+1:start+2+n]) // includes the closing quote
 }
 
 // A nameRef refers to the name of a field of a large object, for sorting.
-type name struct {
+type nameRef struct {
 	start, n int32 // range in the canonical text, including both quotes
 	field    int32
 }
 
 // sortNames sorts the fields in the slots from base to the top by name, into p.names. It returns
 // the index of the first field that repeats an earlier name, or -1 if there is none.
-func (p *Parser) sortNames(base int) (twice int) {
+func (p *Parser) sortNames(base int) (duplicate int) {
 	p.names = p.names[:0]
 	for k := base; k < p.top; k++ {
 		start := p.entryStart(p.slots[k])
 		n := stringEnd(p.buf, start) - start
-		p.names = append(p.names, name{start: int32(start), n: int32(n), field: int32(k - base)})
+		p.names = append(p.names, nameRef{start: int32(start), n: int32(n), field: int32(k - base)})
 	}
-	slices.SortFunc(p.names, func(a, b name) int {
+	slices.SortFunc(p.names, func(a, b nameRef) int {
 		if c := bytes.Compare(p.bytesOf(a), p.bytesOf(b)); c != 0 {
 			return c
 		}
 		return int(a.field - b.field)
 	})
-	twice = -1
+	duplicate = -1
 	for k := 1; k < len(p.names); k++ {
 		a, b := p.names[k-1], p.names[k]
-		if (twice < 0 || int(b.field) < twice) && bytes.Equal(p.bytesOf(a), p.bytesOf(b)) {
-			twice = int(b.field)
+		if (duplicate < 0 || int(b.field) < duplicate) && bytes.Equal(p.bytesOf(a), p.bytesOf(b)) {
+			duplicate = int(b.field)
 		}
 	}
-	return twice
+	return duplicate
 }
 
-func (p *Parser) bytesOf(n name) []byte { return p.buf[n.start+1 : n.start+n.n] }
+func (p *Parser) bytesOf(n nameRef) []byte { return p.buf[n.start+1 : n.start+n.n] }
 
 // stringEnd returns the offset after the closing quote of the canonical string that begins at
 // start.
 func stringEnd(text []byte, start int) int {
 	for i := start + 1; ; i++ {
 		i += bytes.IndexByte(text[i:], '"')
-		if text[i-1] != '\\' || slashesBefore(text, i)%2 == 0 {
+		if text[i-1] != '\\' || backslashesBefore(text, i)%2 == 0 {
 			return i + 1
 		}
 	}
 }
 
-func slashesBefore(text []byte, i int) (n int) {
+func backslashesBefore(text []byte, i int) (n int) {
 	for text[i-1-n] == '\\' {
 		n++
 	}

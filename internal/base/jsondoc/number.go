@@ -24,7 +24,7 @@ func (p *Parser) scanNumber(i int) (int, error) {
 	if i == first || buf[first] == '0' && i > first+1 {
 		return 0, p.badNumber(start, i)
 	}
-	whole := i - first
+	integerDigits := i - first
 	if buf[i] == '.' {
 		i++
 		point := i
@@ -38,8 +38,8 @@ func (p *Parser) scanNumber(i int) (int, error) {
 	if buf[i]|0x20 == 'e' {
 		return p.scanExponent(start, i+1)
 	}
-	if whole > digitsSafe {
-		return p.inRange(start, i)
+	if integerDigits > digitsSafe {
+		return p.checkRange(start, i)
 	}
 	return i, nil
 }
@@ -56,12 +56,12 @@ func (p *Parser) scanExponent(start, i int) (int, error) {
 	if i == first {
 		return 0, p.badNumber(start, i)
 	}
-	return p.inRange(start, i)
+	return p.checkRange(start, i)
 }
 
 // checkRange returns end if the number from start to end is a finite float64, and an error
 // otherwise.
-func (p *Parser) inRange(start, end int) (int, error) {
+func (p *Parser) checkRange(start, end int) (int, error) {
 	f, _ := strconv.ParseFloat(string(p.buf[start:end]), 64)
 	if math.IsInf(f, 0) {
 		return 0, p.numberOutOfRange(start, end)

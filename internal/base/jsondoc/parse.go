@@ -27,14 +27,14 @@ type Parser struct {
 	index []byte
 	// slots is a stack of the entries of all open arrays and objects, outermost first. Each is
 	// either the start of the entry, or tableMark plus the end of the entry's table.
-	slots  []uint32
-	prints []byte // parallel to slots; meaningful only for the entries of objects
-	top    int    // number of slots in use
-	frames [DepthMax + 1]frame
-	depth  int
+	slots        []uint32
+	fingerprints []byte // parallel to slots; meaningful only for the entries of objects
+	top          int    // number of slots in use
+	frames       [DepthMax + 1]frame
+	depth        int
 
-	names []name // scratch for sorting the names of one large object
-	out   []byte // scratch for Parse
+	names []nameRef // scratch for sorting the names of one large object
+	out   []byte    // scratch for Parse
 }
 
 // A frame is an array or object that is still open.
@@ -92,9 +92,9 @@ func (p *Parser) appendAtWidth(dst, text []byte, width int) ([]byte, error) {
 		return dst, err
 	}
 	textBytes := getUint(out, len(dst)+headerFixedBytes, width)
-	if least := widthFor(textBytes); least < width && len(text) != textBytes {
+	if smallest := widthFor(textBytes); smallest < width && len(text) != textBytes {
 		start := len(dst) + headerFixedBytes + width
-		return p.appendAtWidth(dst, slices.Clone(out[start:start+textBytes]), least)
+		return p.appendAtWidth(dst, slices.Clone(out[start:start+textBytes]), smallest)
 	}
 	return out, nil
 }
@@ -140,9 +140,9 @@ func (p *Parser) growSlots() {
 	n := max(64, 2*len(p.slots))
 	slots := make([]uint32, n)
 	copy(slots, p.slots)
-	prints := make([]byte, n+8)
-	copy(prints, p.prints)
-	p.slots, p.prints = slots, prints
+	fingerprints := make([]byte, n+8)
+	copy(fingerprints, p.fingerprints)
+	p.slots, p.fingerprints = slots, fingerprints
 }
 
 // release drops the references to the caller's memory, and any scratch buffers larger than
@@ -153,7 +153,7 @@ func (p *Parser) release() {
 		p.index = nil
 	}
 	if 5*len(p.slots) > scratchBytesMax {
-		p.slots, p.prints = nil, nil
+		p.slots, p.fingerprints = nil, nil
 	}
 	if cap(p.names)*16 > scratchBytesMax {
 		p.names = nil
@@ -168,13 +168,13 @@ func (p *Parser) indexTooLarge() error {
 
 // drop removes the input bytes from offset i to k from the canonical text.
 func (p *Parser) drop(i, k int) {
-	p.settle(i)
+	p.compactTo(i)
 	p.gap += k - i
 	p.done = k
 }
 
 // compactTo moves the input before offset i to its final position in the canonical text.
-func (p *Parser) settle(i int) {
+func (p *Parser) compactTo(i int) {
 	if p.gap > 0 {
 		copy(p.buf[p.done-p.gap:], p.buf[p.done:i])
 	}

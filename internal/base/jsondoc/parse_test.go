@@ -101,7 +101,7 @@ func TestParse_KeepsEveryCodePoint(t *testing.T) {
 	}
 }
 
-func TestParse_TakesDepth128(t *testing.T) {
+func TestParse_AcceptsDepth128(t *testing.T) {
 	for _, pair := range []string{"[]", "{}"} {
 		open, inner, end := pair[:1], "1", pair[1:]
 		if pair == "{}" {
@@ -128,7 +128,7 @@ func TestParse_TakesDepth128(t *testing.T) {
 	}
 }
 
-func TestParse_RefusesSize(t *testing.T) {
+func TestParse_RejectsOversizedText(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs 256 MiB")
 	}
@@ -140,7 +140,7 @@ func TestParse_RefusesSize(t *testing.T) {
 	}
 }
 
-func TestParse_RefusesIndexSize(t *testing.T) {
+func TestParse_RejectsOversizedIndex(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs much memory")
 	}
@@ -186,9 +186,9 @@ func TestAppend_DoesNotAllocateOnceWarm(t *testing.T) {
 // widthTexts returns texts with sizes around the boundaries at which the offset width grows.
 func widthTexts() []string {
 	var texts []string
-	for _, border := range []int{1 << 15, 1 << 23} {
+	for _, boundary := range []int{1 << 15, 1 << 23} {
 		for d := -3; d <= 3; d++ {
-			filler := strings.Repeat("x", border+d-len(`{"a":"","b":[7]}`))
+			filler := strings.Repeat("x", boundary+d-len(`{"a":"","b":[7]}`))
 			texts = append(texts, `{"a":"`+filler+`","b":[7]}`)
 		}
 	}
@@ -201,7 +201,7 @@ func widthTexts() []string {
 	return texts
 }
 
-func TestParse_EncodesATextInOneWay(t *testing.T) {
+func TestParse_EncodingIsUnique(t *testing.T) {
 	for _, text := range widthTexts() {
 		doc := mustParse(t, text)
 		if got := string(doc.Text()); got != text {

@@ -65,16 +65,16 @@ func (p *Parser) copyTable(v Value, origin, start uint32) {
 		p.slots[base+i] = tableMark | uint32(len(p.index))
 	}
 	object := d[v.start] == '{'
-	wide := object && t.n > linearFieldsMax
+	large := object && t.n > linearFieldsMax
 	switch {
-	case wide:
+	case large:
 		p.names = p.names[:0]
 		for i := range t.n {
-			p.names = append(p.names, name{field: int32(d.offset(t.names+i*w, w))})
+			p.names = append(p.names, nameRef{field: int32(d.offset(t.names+i*w, w))})
 		}
 	case object:
-		copy(p.prints[base:], d[t.names:t.names+t.n])
+		copy(p.fingerprints[base:], d[t.names:t.names+t.n])
 	}
-	p.appendTable(base, t.n, object, wide, start)
+	p.appendTable(base, t.n, object, large, start)
 	p.top = base
 }

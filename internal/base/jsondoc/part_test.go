@@ -28,7 +28,7 @@ func wantParts(t rapid.TB, p *jsondoc.Parser, v jsondoc.Value) {
 	}
 }
 
-func TestAppendValue_MakesWhatParseMakes(t *testing.T) {
+func TestAppendValue_MatchesParse(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		doc, err := jsondoc.Parse(drawText(t))
 		if err == nil { // the text may have a duplicate name

@@ -82,7 +82,7 @@ func decodeRune(s string) (rune, int) {
 
 // isValidWTF8 reports whether s consists only of valid UTF-8 and encoded surrogates, so that it can
 // be the content of a string.
-func isText(s string) bool {
+func isValidWTF8(s string) bool {
 	if utf8.ValidString(s) {
 		return true
 	}

@@ -44,17 +44,17 @@ value:
 		i = end
 	case 't':
 		if le32(buf[i:]) != litTrue {
-			return p.unexpected(i, aValue)
+			return p.unexpected(i, expectValue)
 		}
 		i += 4
 	case 'f':
 		if le32(buf[i+1:]) != litAlse {
-			return p.unexpected(i, aValue)
+			return p.unexpected(i, expectValue)
 		}
 		i += 5
 	case 'n':
 		if le32(buf[i:]) != litNull {
-			return p.unexpected(i, aValue)
+			return p.unexpected(i, expectValue)
 		}
 		i += 4
 	case ' ', '\t', '\n', '\r':
@@ -62,15 +62,15 @@ value:
 		i = p.skipSpace(i)
 		goto value
 	default:
-		return p.unexpected(i, aValue)
+		return p.unexpected(i, expectValue)
 	}
 
 behind:
 	if p.depth == 0 {
 		if i = p.skipSpace(i); i < p.n {
-			return p.unexpected(i, theEnd)
+			return p.unexpected(i, expectEnd)
 		}
-		p.settle(i)
+		p.compactTo(i)
 		return nil
 	}
 	if buf[i] <= ' ' {
@@ -88,17 +88,17 @@ behind:
 		goto element
 	case '}':
 		if !object {
-			return p.unexpected(i, commaOrBracket)
+			return p.unexpected(i, expectCommaOrBracket)
 		}
 	case ']':
 		if object {
-			return p.unexpected(i, commaOrBrace)
+			return p.unexpected(i, expectCommaOrBrace)
 		}
 	default:
 		if object {
-			return p.unexpected(i, commaOrBrace)
+			return p.unexpected(i, expectCommaOrBrace)
 		}
-		return p.unexpected(i, commaOrBracket)
+		return p.unexpected(i, expectCommaOrBracket)
 	}
 	if err := p.close(i); err != nil {
 		return err
@@ -114,7 +114,7 @@ element:
 field:
 	{
 		if buf[i] != '"' {
-			return p.unexpected(i, aName)
+			return p.unexpected(i, expectName)
 		}
 		end, err := p.scanName(i)
 		if err != nil {
@@ -126,7 +126,7 @@ field:
 		i = p.skipSpace(i)
 	}
 	if buf[i] != ':' {
-		return p.unexpected(i, aColon)
+		return p.unexpected(i, expectColon)
 	}
 	i++
 	if buf[i] <= ' ' {

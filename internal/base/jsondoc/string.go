@@ -14,7 +14,7 @@ const (
 // string scan must examine: a quote, a backslash, a control character, or a non-ASCII byte. Higher
 // bytes may be false positives, because a subtraction borrows from the next byte. See S. E.
 // Anderson, "Bit Twiddling Hacks": determine if a word has a zero byte.
-func special(x uint64) uint64 {
+func specialBytes(x uint64) uint64 {
 	quote := (x ^ '"'*ones) - ones
 	slash := (x ^ '\\'*ones) - ones
 	control := x - ' '*ones
@@ -27,7 +27,7 @@ func (p *Parser) scanString(i int) (int, error) {
 	start := i
 	i++
 	for {
-		m := special(le64(p.buf[i:]))
+		m := specialBytes(le64(p.buf[i:]))
 		if m == 0 {
 			i += 8
 			continue
@@ -86,11 +86,11 @@ func (p *Parser) scanEscape(i, start int) (int, error) {
 // never longer.
 func (p *Parser) replace(i, end int, r rune) {
 	var form [8]byte
-	short := appendRune(form[:0], r)
-	p.settle(i)
-	p.gap += end - i - len(short)
+	canonical := appendRune(form[:0], r)
+	p.compactTo(i)
+	p.gap += end - i - len(canonical)
 	p.done = end
-	copy(p.buf[end-p.gap-len(short):], short)
+	copy(p.buf[end-p.gap-len(canonical):], canonical)
 }
 
 // hex4 parses the four hexadecimal digits at the start of b. b must have at least four bytes or end

@@ -6,18 +6,18 @@ func (p *Parser) close(i int) error {
 	f := p.frames[p.depth]
 	base := int(f.base)
 	n := p.top - base
-	wide := f.object && n > linearFieldsMax
-	if wide {
-		p.settle(i) // the names must be at their canonical offsets
-		if twice := p.sortNames(base); twice >= 0 {
-			return p.duplicateLate(base + twice)
+	large := f.object && n > linearFieldsMax
+	if large {
+		p.compactTo(i) // the names must be at their canonical offsets
+		if duplicate := p.sortNames(base); duplicate >= 0 {
+			return p.duplicateAtClose(base + duplicate)
 		}
 	}
 	start := uint32(0)
 	if base > 0 {
 		start = p.slots[base-1]
 	}
-	p.appendTable(base, n, f.object, wide, start)
+	p.appendTable(base, n, f.object, large, start)
 	if len(p.index) > IndexBytesMax {
 		return p.indexTooLarge()
 	}
@@ -31,11 +31,11 @@ func (p *Parser) close(i int) error {
 
 // appendTable appends the table for the n entries that begin at slot base. start is the offset of
 // the entry that holds their array or object.
-func (p *Parser) appendTable(base, n int, object, wide bool, start uint32) {
+func (p *Parser) appendTable(base, n int, object, large bool, start uint32) {
 	w := p.width
 	end := len(p.index) + n*w + w + countBytes(n)
 	switch {
-	case wide:
+	case large:
 		end += n * w
 	case object:
 		end += n
@@ -49,12 +49,12 @@ func (p *Parser) appendTable(base, n int, object, wide bool, start uint32) {
 		index = appendUint(index, s, w)
 	}
 	switch {
-	case wide:
+	case large:
 		for _, nm := range p.names {
 			index = appendUint(index, uint32(nm.field), w)
 		}
 	case object:
-		index = append(index, p.prints[base:p.top]...)
+		index = append(index, p.fingerprints[base:p.top]...)
 	}
 	index = appendUint(index, start, w)
 	p.index = appendCount(index, n)

@@ -219,7 +219,7 @@ func TestAt_PanicsOutOfRange(t *testing.T) {
 	}
 }
 
-func TestItems_StopsWhenAsked(t *testing.T) {
+func TestItems_StopsOnBreak(t *testing.T) {
 	root := mustParse(t, `{"a":1,"b":2}`).Root()
 	for v := range root.Items() {
 		if string(v.Raw()) != "1" {

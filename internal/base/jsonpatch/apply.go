@@ -24,7 +24,7 @@ func (o *Operation) Apply(d jsondoc.Doc) (jsondoc.Doc, error) {
 		v, err := o.find(d, o.path)
 		if err == nil && !equal(v, o.value) {
 			failed := o.fail("the document has another value there")
-			failed.Failed = true
+			failed.TestFailed = true
 			return nil, failed
 		}
 		return d, err
@@ -68,8 +68,8 @@ func (o *Operation) add(d jsondoc.Doc, value []byte) (jsondoc.Doc, error) {
 	if len(o.path) == 0 {
 		return jsondoc.Parse(value)
 	}
-	above, last := o.path[:len(o.path)-1], o.path[len(o.path)-1]
-	parent, err := o.find(d, above)
+	parentPath, last := o.path[:len(o.path)-1], o.path[len(o.path)-1]
+	parent, err := o.find(d, parentPath)
 	if err != nil {
 		return nil, err
 	}
@@ -82,17 +82,17 @@ func (o *Operation) add(d jsondoc.Doc, value []byte) (jsondoc.Doc, error) {
 	}
 	i := parent.Len()
 	if last != "-" {
-		if i = index(last); i < 0 || i > parent.Len() {
+		if i = parseIndex(last); i < 0 || i > parent.Len() {
 			return nil, o.fail("the array above has " + strconv.Itoa(parent.Len()) + " elements")
 		}
 	}
 	if i == parent.Len() {
-		return jsondoc.Set(d, append(slices.Clone(above), strconv.Itoa(i)), value)
+		return jsondoc.Set(d, append(slices.Clone(parentPath), strconv.Itoa(i)), value)
 	}
 	start, _ := parent.Span()
 	at, _ := parent.At(i).Span()
 	raw := parent.Raw()
-	return jsondoc.Set(d, above, slices.Concat(raw[:at-start], value, []byte{','}, raw[at-start:]))
+	return jsondoc.Set(d, parentPath, slices.Concat(raw[:at-start], value, []byte{','}, raw[at-start:]))
 }
 
 // find returns the value at path, or an error if there is none.
@@ -104,7 +104,7 @@ func (o *Operation) find(d jsondoc.Doc, path []string) (jsondoc.Value, error) {
 		case jsondoc.Object:
 			v, ok = v.Field(part)
 		case jsondoc.Array:
-			if n := index(part); n >= 0 && n < v.Len() {
+			if n := parseIndex(part); n >= 0 && n < v.Len() {
 				v, ok = v.At(n), true
 			}
 		default:
@@ -118,7 +118,7 @@ func (o *Operation) find(d jsondoc.Doc, path []string) (jsondoc.Value, error) {
 
 // parseIndex parses an array index, and returns -1 if text is not one. RFC 6901 does not allow
 // leading zeros.
-func index(text string) int {
+func parseIndex(text string) int {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 0 || strconv.Itoa(n) != text {
 		return -1
@@ -134,9 +134,9 @@ func equal(a, b jsondoc.Value) bool {
 	}
 	switch a.Kind() {
 	case jsondoc.Number:
-		x, whole := a.Int64()
-		y, both := b.Int64()
-		if whole && both {
+		x, aIsInt := a.Int64()
+		y, bIsInt := b.Int64()
+		if aIsInt && bIsInt {
 			return x == y
 		}
 		f, _ := a.Float64()

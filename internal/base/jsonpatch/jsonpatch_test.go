@@ -71,7 +71,7 @@ func TestApply(t *testing.T) {
 	f(`{"a":1}`, `[{"op":"replace","path":"","value":{"b":2}}]`, `{"b":2}`)
 }
 
-func TestApply_RefusesWhatMakesNoSense(t *testing.T) {
+func TestApply_RejectsInvalidPatches(t *testing.T) {
 	f := func(kind fault.Kind, part, patch string) {
 		t.Helper()
 		got, err := apply(t, `{"foo":"bar","list":[1,2],"big":9007199254740993}`, patch)

@@ -13,7 +13,7 @@ const OperationsMax = 1000
 
 // Operation is one step of a patch.
 type Operation struct {
-	number     int // position in the patch
+	index      int // position in the patch
 	op         string
 	path, from []string
 	value      jsondoc.Value
@@ -21,32 +21,32 @@ type Operation struct {
 
 // An Error reports a patch that cannot be parsed, or cannot be applied to a document.
 type Error struct {
-	Operation int    // index of the operation in the patch
-	Op, Path  string // as given in the patch; may be empty
-	Why       string
-	Failed    bool // a "test" operation found a different value
+	Operation  int    // index of the operation in the patch
+	Op, Path   string // as given in the patch; may be empty
+	Reason     string
+	TestFailed bool // a "test" operation found a different value
 }
 
 // Kind returns fault.Conflict for a failed test, and fault.Invalid otherwise.
 func (e *Error) Kind() fault.Kind {
-	if e.Failed {
+	if e.TestFailed {
 		return fault.Conflict
 	}
 	return fault.Invalid
 }
 
 func (e *Error) Error() string {
-	return fmt.Sprintf("JSON patch, operation %d (%s %q): %s", e.Operation, e.Op, e.Path, e.Why)
+	return fmt.Sprintf("JSON patch, operation %d (%s %q): %s", e.Operation, e.Op, e.Path, e.Reason)
 }
 
 // Parse parses an array of operations. The operations alias the document that contains list.
 func Parse(list jsondoc.Value) ([]Operation, error) {
 	if list.Kind() != jsondoc.Array || list.Len() > OperationsMax {
-		return nil, &Error{Why: fmt.Sprintf("a patch is an array of at most %d operations", OperationsMax)}
+		return nil, &Error{Reason: fmt.Sprintf("a patch is an array of at most %d operations", OperationsMax)}
 	}
 	operations := make([]Operation, 0, list.Len())
 	for item := range list.Items() {
-		o := Operation{number: len(operations)}
+		o := Operation{index: len(operations)}
 		if err := o.read(item); err != nil {
 			return nil, err
 		}
@@ -100,10 +100,10 @@ func (o *Operation) pointer(v jsondoc.Value, name string) ([]string, error) {
 	return parts, nil
 }
 
-func (o *Operation) fail(why string) *Error {
+func (o *Operation) fail(reason string) *Error {
 	var path strings.Builder
 	for _, part := range o.path {
 		path.WriteString("/" + strings.ReplaceAll(strings.ReplaceAll(part, "~", "~0"), "/", "~1"))
 	}
-	return &Error{Operation: o.number, Op: o.op, Path: path.String(), Why: why}
+	return &Error{Operation: o.index, Op: o.op, Path: path.String(), Reason: reason}
 }

@@ -49,22 +49,22 @@ func addressLimit(root fs.FS, wordBits int) int64 {
 
 // An AddressMonitor decides when to warn that the address space is nearly exhausted, because the
 // process dies when a mapping or a thread no longer fits. It is a step function.
-type AddressWatch struct{ warned bool }
+type AddressMonitor struct{ warned bool }
 
 // Warned reports whether the warning was active after the last reading.
-func (w *AddressWatch) Warned() bool { return w.warned }
+func (w *AddressMonitor) Warned() bool { return w.warned }
 
 // Step processes a reading, and reports whether it starts a new warning. A warning starts at 75%
 // usage, and stays active until usage falls below 65%.
-func (w *AddressWatch) Step(a AddressSpace) bool {
+func (w *AddressMonitor) Step(a AddressSpace) bool {
 	if a.LimitBytes <= 0 {
 		return false
 	}
 	share := a.UsedBytes / (a.LimitBytes/100 + 1)
 	if w.warned {
-		w.warned = share >= addressCalmShare
+		w.warned = share >= addressClearPercent
 		return false
 	}
-	w.warned = share >= addressWarnShare
+	w.warned = share >= addressWarnPercent
 	return w.warned
 }

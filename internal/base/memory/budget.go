@@ -18,10 +18,10 @@ func (b *Budget) UsedBytes() int64 { return b.used.Load() }
 
 // Grant reserves memory for one batch, and returns its size. It takes a quarter of the free budget,
 // to leave most of it for others, but at least minBytes and at most maxBytes.
-func (b *Budget) Grant(least, most int) int {
+func (b *Budget) Grant(minBytes, maxBytes int) int {
 	for {
 		used := b.used.Load()
-		n := min(max((b.limit-used)/4, int64(least)), int64(most))
+		n := min(max((b.limit-used)/4, int64(minBytes)), int64(maxBytes))
 		if b.used.CompareAndSwap(used, used+n) {
 			return int(n)
 		}

@@ -8,11 +8,11 @@ import (
 // SetGCLimit sets the Go runtime's soft memory limit to 85% of l, so that the garbage collector
 // works harder before the kernel kills the process. It returns the limit that it set. It does
 // nothing and returns 0 if l is unknown or a limit is already set, for example by GOMEMLIMIT.
-func LimitCollector(l Limit) int64 {
+func SetGCLimit(l Limit) int64 {
 	if l.Bytes == 0 || debug.SetMemoryLimit(-1) != math.MaxInt64 {
 		return 0
 	}
-	bytes := l.Bytes / 100 * goShare
+	bytes := l.Bytes / 100 * gcLimitPercent
 	debug.SetMemoryLimit(bytes)
 	return bytes
 }

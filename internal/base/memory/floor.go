@@ -13,7 +13,7 @@ import (
 // the heap is small, and has no effect once it is large.
 
 const (
-	floorShare    = 64 // the floor is 1/64 of the limit: 8 MiB on a machine with 512 MB
+	floorDivisor  = 64 // the floor is 1/64 of the limit: 8 MiB on a machine with 512 MB
 	floorBytesMax = 32 << 20
 	// goFloorBytes is Go's own minimum heap size for a collection at GOGC=100. It scales with GOGC.
 	goFloorBytes = 4 << 20
@@ -21,32 +21,32 @@ const (
 
 // SetHeapFloor delays garbage collection until the heap has reached a small fraction of l. The
 // effect lasts for the life of the process. It does nothing if the environment sets GOGC.
-func RaiseFloor(l Limit) {
+func SetHeapFloor(l Limit) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	f := &floor{bytes: floorBytesMax, percent: 100}
+	f := &heapFloor{bytes: floorBytesMax, percent: 100}
 	if l.Bytes > 0 {
-		f.bytes = min(f.bytes, uint64(l.Bytes)/floorShare)
+		f.bytes = min(f.bytes, uint64(l.Bytes)/floorDivisor)
 	}
 	f.adjust()
 }
 
-type floor struct {
+type heapFloor struct {
 	bytes   uint64
 	percent int
 }
 
 // adjust sets the GC percentage for the current live heap, and arranges to be called again after
 // the next collection.
-func (f *floor) adjust() {
+func (f *heapFloor) adjust() {
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	metrics.Read(sample)
 	if percent := percentFor(f.bytes, sample[0].Value.Uint64()+sample[1].Value.Uint64()+sample[2].Value.Uint64()); percent != f.percent {
 		f.percent = percent
 		debug.SetGCPercent(percent)
 	}
-	runtime.AddCleanup(new(*floor), (*floor).adjust, f)
+	runtime.AddCleanup(new(*heapFloor), (*heapFloor).adjust, f)
 }
 
 // percentFor returns the GOGC value at which a heap with live bytes of live data is collected at

@@ -2,7 +2,7 @@ package memory
 
 import "testing"
 
-func TestPercentFor_CollectsAtTheFloorOrAsUsual(t *testing.T) {
+func TestPercentFor_TargetsFloorOrDefault(t *testing.T) {
 	const mib = 1 << 20
 	f := func(floor, live uint64, want int) {
 		t.Helper()

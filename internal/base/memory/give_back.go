@@ -12,38 +12,38 @@ import (
 // The Go runtime releases memory on its own, but it retains what it expects to need again, and an
 // amount of garbage that is too small to trigger a collection can stay for minutes. An idle process
 // needs neither.
-type GiveBack struct {
-	idleFor   time.Duration
-	busyAt    time.Time // when the allocation rate last exceeded the idle rate
-	lastAt    time.Time
-	last      uint64 // total bytes allocated as of the last step
-	sinceBack uint64 // bytes allocated since memory was last released
+type Scavenger struct {
+	idleFor      time.Duration
+	busyAt       time.Time // when the allocation rate last exceeded the idle rate
+	lastAt       time.Time
+	last         uint64 // total bytes allocated as of the last step
+	sinceRelease uint64 // bytes allocated since memory was last released
 }
 
 // NewScavenger returns a Scavenger that considers the process idle after idleFor without load.
-func NewGiveBack(idleFor time.Duration) *GiveBack { return &GiveBack{idleFor: idleFor} }
+func NewScavenger(idleFor time.Duration) *Scavenger { return &Scavenger{idleFor: idleFor} }
 
 // Step takes the total number of bytes that the process has allocated, and reports whether memory
 // should be released now.
-func (g *GiveBack) Step(allocated uint64, now time.Time) bool {
+func (g *Scavenger) Step(allocated uint64, now time.Time) bool {
 	if g.lastAt.IsZero() {
 		g.busyAt, g.lastAt = now, now
 	}
 	grown, elapsed := allocated-g.last, now.Sub(g.lastAt)
 	g.last, g.lastAt = allocated, now
-	g.sinceBack += grown
-	if float64(grown) > elapsed.Seconds()*quietBytesPerSecond {
+	g.sinceRelease += grown
+	if float64(grown) > elapsed.Seconds()*idleBytesPerSecond {
 		g.busyAt = now
 	}
-	if g.sinceBack < worthBytes || now.Sub(g.busyAt) < g.idleFor {
+	if g.sinceRelease < scavengeBytesMin || now.Sub(g.busyAt) < g.idleFor {
 		return false
 	}
-	g.sinceBack = 0
+	g.sinceRelease = 0
 	return true
 }
 
 // MarkReleased records that the caller has released memory for another reason.
-func (g *GiveBack) Ahead() { g.sinceBack = 0 }
+func (g *Scavenger) MarkReleased() { g.sinceRelease = 0 }
 
 // AllocatedBytes returns the total number of bytes that the process has allocated on the heap since
 // it started.

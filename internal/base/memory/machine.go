@@ -35,14 +35,14 @@ type Limit struct {
 // A Machine describes the memory limits that apply to this process. It is an immutable value.
 type Machine struct {
 	root   fs.FS
-	groups []group // cgroups that set a limit, from the process's own up to the root
+	groups []cgroup // cgroups that set a limit, from the process's own up to the root
 	limit  Limit
 
 	installedBytes int64
 }
 
 // cgroup is one memory control group.
-type group struct {
+type cgroup struct {
 	dir        string
 	limitBytes int64
 	v2         bool
@@ -51,13 +51,13 @@ type group struct {
 // Detect finds the memory limits of this process. root is the root of the file system:
 // os.DirFS("/"), or a fake in tests. Anything that cannot be read counts as no limit, because a
 // wrong guess must not keep the server from starting.
-func Look(root fs.FS) Machine {
+func Detect(root fs.FS) Machine {
 	m := Machine{root: root, installedBytes: machineBytes(root)}
 	m.limit = Limit{Bytes: m.installedBytes, Source: Physical}
 	if m.limit.Bytes == 0 {
 		m.limit.Source = Unknown
 	}
-	m.groups = readGroups(root)
+	m.groups = readCgroups(root)
 	for _, g := range m.groups {
 		if m.limit.Bytes == 0 || g.limitBytes < m.limit.Bytes {
 			m.limit = Limit{Bytes: g.limitBytes, Source: CgroupV1}
@@ -71,7 +71,7 @@ func Look(root fs.FS) Machine {
 
 // WithLimit returns a copy of m with a configured limit of bytes. The limit is ignored unless it is
 // positive and lower than the detected one.
-func (m Machine) Within(bytes int64) Machine {
+func (m Machine) WithLimit(bytes int64) Machine {
 	if bytes > 0 && (m.limit.Bytes == 0 || bytes < m.limit.Bytes) {
 		m.limit = Limit{Bytes: bytes, Source: Setting}
 	}
@@ -92,7 +92,7 @@ func (m Machine) AvailableBytes() (available int64, ok bool) {
 	if m.root == nil {
 		return 0, false
 	}
-	if bytes, found := keyed(readFile(m.root, "proc/meminfo"), "MemAvailable:"); found {
+	if bytes, found := lookupNumber(readFile(m.root, "proc/meminfo"), "MemAvailable:"); found {
 		available, ok = bytes<<10, true
 	}
 	for _, g := range m.groups {
@@ -108,7 +108,7 @@ func (m Machine) AvailableBytes() (available int64, ok bool) {
 
 // machineBytes returns the physical memory of the machine, or 0 if that is unknown.
 func machineBytes(root fs.FS) int64 {
-	if kib, ok := keyed(readFile(root, "proc/meminfo"), "MemTotal:"); ok {
+	if kib, ok := lookupNumber(readFile(root, "proc/meminfo"), "MemTotal:"); ok {
 		return kib << 10
 	}
 	return systemMemoryBytes()
@@ -116,7 +116,7 @@ func machineBytes(root fs.FS) int64 {
 
 // usedBytes returns the cgroup's memory usage, excluding inactive file pages, which the kernel
 // reclaims first.
-func (g group) usedBytes(root fs.FS) (int64, bool) {
+func (g cgroup) usedBytes(root fs.FS) (int64, bool) {
 	usage, inactive := "memory.usage_in_bytes", "total_inactive_file"
 	if g.v2 {
 		usage, inactive = "memory.current", "inactive_file"
@@ -125,13 +125,13 @@ func (g group) usedBytes(root fs.FS) (int64, bool) {
 	if !ok {
 		return 0, false
 	}
-	cached, _ := keyed(readFile(root, path.Join(g.dir, "memory.stat")), inactive)
+	cached, _ := lookupNumber(readFile(root, path.Join(g.dir, "memory.stat")), inactive)
 	return used - cached, true
 }
 
 // readCgroups returns the cgroups that limit this process, innermost first.
-func readGroups(root fs.FS) []group {
-	var groups []group
+func readCgroups(root fs.FS) []cgroup {
+	var groups []cgroup
 	for line := range strings.Lines(readFile(root, "proc/self/cgroup")) {
 		fields := strings.SplitN(strings.TrimSpace(line), ":", 3)
 		if len(fields) != 3 {
@@ -147,7 +147,7 @@ func readGroups(root fs.FS) []group {
 		}
 		for _, dir := range mount.dirs(fields[2]) {
 			if bytes, limited := readLimit(root, dir, v2); limited {
-				groups = append(groups, group{dir: dir, limitBytes: bytes, v2: v2})
+				groups = append(groups, cgroup{dir: dir, limitBytes: bytes, v2: v2})
 			}
 		}
 	}
@@ -169,7 +169,7 @@ func readLimit(root fs.FS, dir string, v2 bool) (int64, bool) {
 
 // A mount describes a mounted cgroup hierarchy: its subtree at root is visible at the directory
 // point.
-type mount struct{ top, point string }
+type mount struct{ root, point string }
 
 // findMount finds the mount of cgroup v2, or of the v1 memory controller, in mountinfo. The fields
 // of a line (see proc(5)) are: ID, parent, device, root, mount point, options, optional fields up
@@ -182,7 +182,7 @@ func findMount(root fs.FS, v2 bool) (mount, bool) {
 			continue
 		}
 		if v2 && right[0] == "cgroup2" || !v2 && right[0] == "cgroup" && hasWord(right[2], "memory") {
-			return mount{top: left[3], point: strings.TrimPrefix(left[4], "/")}, true
+			return mount{root: left[3], point: strings.TrimPrefix(left[4], "/")}, true
 		}
 	}
 	return mount{}, false
@@ -191,16 +191,16 @@ func findMount(root fs.FS, v2 bool) (mount, bool) {
 // dirs returns the directories of a cgroup and of its visible ancestors. In a container, groupPath
 // may be a path on the host; the mount point itself is then the cgroup.
 func (m mount) dirs(groupPath string) []string {
-	within, below := strings.CutPrefix(path.Clean(groupPath), strings.TrimSuffix(m.top, "/"))
-	if !below || within != "" && within[0] != '/' {
-		within = ""
+	relative, ok := strings.CutPrefix(path.Clean(groupPath), strings.TrimSuffix(m.root, "/"))
+	if !ok || relative != "" && relative[0] != '/' {
+		relative = ""
 	}
-	dirs := []string{path.Join(m.point, within)}
-	for within = strings.Trim(within, "/"); within != ""; {
-		if within = path.Dir(within); within == "." {
-			within = ""
+	dirs := []string{path.Join(m.point, relative)}
+	for relative = strings.Trim(relative, "/"); relative != ""; {
+		if relative = path.Dir(relative); relative == "." {
+			relative = ""
 		}
-		dirs = append(dirs, path.Join(m.point, within))
+		dirs = append(dirs, path.Join(m.point, relative))
 	}
 	return dirs
 }
@@ -216,7 +216,7 @@ func hasWord(list, word string) bool {
 }
 
 // lookupNumber returns the number that follows key at the start of a line of text.
-func keyed(text, key string) (int64, bool) {
+func lookupNumber(text, key string) (int64, bool) {
 	for line := range strings.Lines(text) {
 		fields := strings.Fields(line)
 		if len(fields) >= 2 && fields[0] == key {

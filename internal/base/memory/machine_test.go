@@ -30,10 +30,10 @@ const (
 	gib         = 1 << 30
 )
 
-func TestLook_FindsTheLeastLimit(t *testing.T) {
+func TestDetect_FindsLowestLimit(t *testing.T) {
 	f := func(name string, files map[string]string, bytes int64, source memory.Source) {
 		t.Helper()
-		if got := memory.Look(tree(files)).Limit(); got.Bytes != bytes || got.Source != source {
+		if got := memory.Detect(tree(files)).Limit(); got.Bytes != bytes || got.Source != source {
 			t.Errorf("%s: %d from %v, want %d from %v", name, got.Bytes, got.Source, bytes, source)
 		}
 	}
@@ -86,7 +86,7 @@ func TestLook_FindsTheLeastLimit(t *testing.T) {
 
 // systemBytes returns the limit that is detected without any files. It is not 0 on darwin, which
 // uses sysctl.
-func systemBytes() int64 { return memory.Look(tree(nil)).Limit().Bytes }
+func systemBytes() int64 { return memory.Detect(tree(nil)).Limit().Bytes }
 
 func sourceWithoutFiles() memory.Source {
 	if systemBytes() == 0 {
@@ -95,22 +95,22 @@ func sourceWithoutFiles() memory.Source {
 	return memory.Physical
 }
 
-func TestLook_FindsThisMachine(t *testing.T) {
+func TestDetect_FindsThisMachine(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("reads /proc")
 	}
-	m := memory.Look(os.DirFS("/"))
+	m := memory.Detect(os.DirFS("/"))
 	available, ok := m.AvailableBytes()
 	if limit := m.Limit(); limit.Bytes < 16<<20 || limit.Source == memory.Unknown || !ok || available <= 0 || available > limit.Bytes {
 		t.Errorf("limit %+v, available %d, %v", limit, available, ok)
 	}
 }
 
-func TestWithin_TakesALowerLimit(t *testing.T) {
-	m := memory.Look(tree(map[string]string{"proc/meminfo": meminfo}))
+func TestWithLimit_OnlyLowersLimit(t *testing.T) {
+	m := memory.Detect(tree(map[string]string{"proc/meminfo": meminfo}))
 	f := func(bytes int64, want memory.Source) {
 		t.Helper()
-		if got := m.Within(bytes).Limit(); got.Source != want || want == memory.Setting && got.Bytes != bytes {
+		if got := m.WithLimit(bytes).Limit(); got.Source != want || want == memory.Setting && got.Bytes != bytes {
 			t.Errorf("WithLimit(%d): %+v", bytes, got)
 		}
 	}
@@ -122,7 +122,7 @@ func TestWithin_TakesALowerLimit(t *testing.T) {
 func TestAvailableBytes_CountsCachedFilesAsFree(t *testing.T) {
 	f := func(name string, files map[string]string, want int64, wantOK bool) {
 		t.Helper()
-		if got, ok := memory.Look(tree(files)).AvailableBytes(); got != want || ok != wantOK {
+		if got, ok := memory.Detect(tree(files)).AvailableBytes(); got != want || ok != wantOK {
 			t.Errorf("%s: %d, %v; want %d, %v", name, got, ok, want, wantOK)
 		}
 	}
@@ -146,17 +146,17 @@ func TestAvailableBytes_CountsCachedFilesAsFree(t *testing.T) {
 	}
 }
 
-func TestLimitCollector_LeavesAnOperatorsLimit(t *testing.T) {
+func TestSetGCLimit_KeepsExistingLimit(t *testing.T) {
 	before := debug.SetMemoryLimit(-1)
 	defer debug.SetMemoryLimit(before)
 	debug.SetMemoryLimit(math.MaxInt64)
-	if got := memory.LimitCollector(memory.Limit{}); got != 0 {
+	if got := memory.SetGCLimit(memory.Limit{}); got != 0 {
 		t.Errorf("an unknown limit set %d", got)
 	}
-	if got, want := memory.LimitCollector(memory.Limit{Bytes: 40 << 30}), int64(40<<30)/100*85; got != want || debug.SetMemoryLimit(-1) != want {
+	if got, want := memory.SetGCLimit(memory.Limit{Bytes: 40 << 30}), int64(40<<30)/100*85; got != want || debug.SetMemoryLimit(-1) != want {
 		t.Errorf("got %d, in force %d, want %d", got, debug.SetMemoryLimit(-1), want)
 	}
-	if got := memory.LimitCollector(memory.Limit{Bytes: 20 << 30}); got != 0 || debug.SetMemoryLimit(-1) == 17<<30 {
+	if got := memory.SetGCLimit(memory.Limit{Bytes: 20 << 30}); got != 0 || debug.SetMemoryLimit(-1) == 17<<30 {
 		t.Errorf("an existing limit was replaced: %d", got)
 	}
 }
@@ -216,8 +216,8 @@ func TestAddressSpace(t *testing.T) {
 	}
 }
 
-func TestAddressWatch_WarnsOnceForEachCrossing(t *testing.T) {
-	var w memory.AddressWatch
+func TestAddressMonitor_WarnsOnceForEachCrossing(t *testing.T) {
+	var w memory.AddressMonitor
 	var got strings.Builder
 	for _, percent := range []int64{10, 74, 76, 80, 70, 76, 66, 64, 70, 90, 90, 0} {
 		mark := "."

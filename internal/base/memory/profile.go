@@ -32,12 +32,12 @@ func profileOf(bytes int64, wordBits int) Profile {
 	}
 	return Profile{
 		FlushAboveBytes:   flushAboveBytes(bytes),
-		MaxUnflushedBytes: within(bytes/8, 32<<20, 1<<30),
-		PoolBytesMax:      within(bytes/64, 2<<20, 64<<20),
-		TxPageBytesMax:    within(bytes/16, 16<<20, 256<<20),
+		MaxUnflushedBytes: clamp(bytes/8, 32<<20, 1<<30),
+		PoolBytesMax:      clamp(bytes/64, 2<<20, 64<<20),
+		TxPageBytesMax:    clamp(bytes/16, 16<<20, 256<<20),
 		PulseBytes:        pulseBytes(bytes),
-		BatchBytesMax:     within(bytes/64, 2<<20, 16<<20),
-		DeliveryBytes:     within(bytes/16, 8<<20, 1<<30),
+		BatchBytesMax:     clamp(bytes/64, 2<<20, 16<<20),
+		DeliveryBytes:     clamp(bytes/16, 8<<20, 1<<30),
 		LowBytes:          low,
 	}
 }
@@ -46,7 +46,7 @@ func profileOf(bytes int64, wordBits int) Profile {
 // up to 256 MiB. The more changes accumulate, the less often a hot page is written. The sizes allow
 // for four databases under load at the same time.
 func flushAboveBytes(bytes int64) int64 {
-	return max(within(bytes/32, 4<<20, 64<<20), within(bytes/64, 0, 256<<20))
+	return max(clamp(bytes/32, 4<<20, 64<<20), clamp(bytes/64, 0, 256<<20))
 }
 
 // pulseBytes doubles at each of the thresholds 1, 4, 16 and 64 GiB.
@@ -65,4 +65,4 @@ func pulseBytes(bytes int64) int64 {
 }
 
 // clamp returns n limited to the range from low to high.
-func within(n, low, high int64) int64 { return min(max(n, low), high) }
+func clamp(n, low, high int64) int64 { return min(max(n, low), high) }

@@ -100,9 +100,9 @@ func ReportNow(root fs.FS, dataDir string, offHeap int64) Report {
 
 // mapping is one entry of smaps (see proc(5)).
 type mapping struct {
-	path                       string // empty or in brackets if not backed by a file
-	size, resident, privateAny int64
-	executable                 bool
+	path                      string // empty or in brackets if not backed by a file
+	size, resident, anonymous int64
+	executable                bool
 }
 
 // readMappings adds the mappings in the smaps text to r.
@@ -111,11 +111,11 @@ func (r *Report) readMappings(text, dataDir string) {
 	var files []mapping
 	for m := range mappings(text) {
 		r.ResidentBytes += m.resident
-		r.AnonymousBytes += m.privateAny
+		r.AnonymousBytes += m.anonymous
 		if m.path == "" || m.path[0] != '/' {
 			continue
 		}
-		m.resident -= min(m.resident, m.privateAny) // private copy-on-write pages count as anonymous
+		m.resident -= min(m.resident, m.anonymous) // private copy-on-write pages count as anonymous
 		programs[m.path] = programs[m.path] || m.executable
 		files = append(files, m)
 	}
@@ -151,26 +151,26 @@ func (r *Report) addFile(m mapping) {
 func mappings(text string) func(yield func(mapping) bool) {
 	return func(yield func(mapping) bool) {
 		var m mapping
-		begun := false
+		started := false
 		for line := range strings.Lines(text) {
 			name, rest, _ := strings.Cut(strings.TrimRight(line, "\n"), " ")
 			if !strings.HasSuffix(name, ":") {
-				if begun && !yield(m) {
+				if started && !yield(m) {
 					return
 				}
-				m, begun = parseMapping(rest), true
+				m, started = parseMapping(rest), true
 				continue
 			}
 			switch name {
 			case "Size:":
-				m.size = kibibytes(rest)
+				m.size = parseKiB(rest)
 			case "Rss:":
-				m.resident = kibibytes(rest)
+				m.resident = parseKiB(rest)
 			case "Anonymous:":
-				m.privateAny = kibibytes(rest)
+				m.anonymous = parseKiB(rest)
 			}
 		}
-		if begun {
+		if started {
 			yield(m)
 		}
 	}
@@ -179,8 +179,8 @@ func mappings(text string) func(yield func(mapping) bool) {
 // parseMapping parses the fields after the address range: permissions, offset, device, inode, and a
 // path that may contain spaces.
 func parseMapping(rest string) mapping {
-	rights, rest, _ := strings.Cut(rest, " ")
-	m := mapping{executable: strings.Contains(rights, "x")}
+	permissions, rest, _ := strings.Cut(rest, " ")
+	m := mapping{executable: strings.Contains(permissions, "x")}
 	for range 3 {
 		_, rest, _ = strings.Cut(rest, " ")
 	}
@@ -189,7 +189,7 @@ func parseMapping(rest string) mapping {
 }
 
 // parseKiB parses a size such as "12 kB" and returns it in bytes, or 0 if it is malformed.
-func kibibytes(text string) int64 {
+func parseKiB(text string) int64 {
 	n, err := strconv.ParseInt(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(text), "kB")), 10, 64)
 	if err != nil {
 		return 0

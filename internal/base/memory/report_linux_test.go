@@ -13,7 +13,7 @@ import (
 
 // The parts of the report add up to the resident set size within 10%, with a large heap and a
 // partly read mapped file, and after a collection. Releasing the memory shows in the report.
-func TestReport_ExplainsWhatIsResident(t *testing.T) {
+func TestReport_AccountsForResidentMemory(t *testing.T) {
 	root, dir := os.DirFS("/"), t.TempDir()
 	if memory.ReportNow(root, dir, 0).ResidentBytes == 0 {
 		t.Skip("this system does not list mappings")

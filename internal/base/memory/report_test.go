@@ -11,7 +11,7 @@ import (
 
 // sampleSmaps has a program, its heap, a data file mapped in two parts (one with private writes), a
 // locale file, and a stack.
-const someMaps = `00400000-00a00000 r-xp 00000000 fe:00 100                                /opt/rookery
+const sampleSmaps = `00400000-00a00000 r-xp 00000000 fe:00 100                                /opt/rookery
 Size:               6144 kB
 KernelPageSize:        4 kB
 Rss:                2048 kB
@@ -44,7 +44,7 @@ Anonymous:            20 kB
 `
 
 func TestReport_AddsUpMappings(t *testing.T) {
-	got := memory.ReportOf(someMaps, "/data")
+	got := memory.ReportOf(sampleSmaps, "/data")
 	want := memory.Report{
 		ResidentBytes: (2048 + 100 + 30000 + 512 + 40 + 16 + 20) << 10, AnonymousBytes: (60 + 30000 + 8 + 20) << 10,
 		DataResidentBytes: (512 + 32) << 10, DataMappedBytes: 2048 << 10,
@@ -54,13 +54,13 @@ func TestReport_AddsUpMappings(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(- want, + got):\n%s", diff)
 	}
-	other := memory.ReportOf(strings.ReplaceAll(someMaps, "/data/", "/database/"), "/data")
+	other := memory.ReportOf(strings.ReplaceAll(sampleSmaps, "/data/", "/database/"), "/data")
 	if other.DataMappedBytes != 0 {
 		t.Errorf("counted a directory that only shares a name prefix: %+v", other)
 	}
 }
 
-func TestReport_TellsOfTheRuntime(t *testing.T) {
+func TestReport_IncludesRuntimeMetrics(t *testing.T) {
 	r := memory.ReportNow(os.DirFS("/"), t.TempDir(), 123)
 	if r.HeapInUseBytes <= 0 || r.StackBytes <= 0 || r.CollectorBytes <= 0 || r.OffHeapBytes != 123 {
 		t.Errorf("%+v", r)
@@ -71,7 +71,7 @@ func TestReport_TellsOfTheRuntime(t *testing.T) {
 }
 
 func FuzzReport_ReadsAnyText(f *testing.F) {
-	f.Add(someMaps)
+	f.Add(sampleSmaps)
 	f.Add("1-2\nRss: x kB\nSize:\n:\n - ")
 	f.Fuzz(func(t *testing.T, smaps string) {
 		if len(smaps) > 1<<16 {

@@ -37,10 +37,10 @@ type Status struct {
 }
 
 // A StatusHolder publishes the latest Status to concurrent readers. The zero value reports Normal.
-type Board struct{ status atomic.Pointer[Status] }
+type StatusHolder struct{ status atomic.Pointer[Status] }
 
 // Status returns the latest status. Its Changes slice is shared, and must not be modified.
-func (b *Board) Status() Status {
+func (b *StatusHolder) Status() Status {
 	if s := b.status.Load(); s != nil {
 		return *s
 	}
@@ -48,7 +48,7 @@ func (b *Board) Status() Status {
 }
 
 // Publish replaces the status.
-func (b *Board) Publish(s Status) { b.status.Store(&s) }
+func (b *StatusHolder) Publish(s Status) { b.status.Store(&s) }
 
 // A PressureMonitor decides from readings of the available memory whether memory is low. It is a
 // step function, so it reads neither the clock nor any file.
@@ -56,39 +56,41 @@ func (b *Board) Publish(s Status) { b.status.Store(&s) }
 // The severity rises with the first reading below a threshold. It falls only after three
 // consecutive readings of at least 1.5 times that threshold. This hysteresis keeps a machine near
 // the threshold from flapping.
-type Watch struct {
-	status Status
-	calm   int // consecutive readings that would allow a lower severity
+type PressureMonitor struct {
+	status       Status
+	goodReadings int // consecutive readings that would allow a lower severity
 }
 
 // NewPressureMonitor returns a monitor with the given low-memory threshold in bytes.
-func NewWatch(lowBytes int64) *Watch { return &Watch{status: Status{LowBytes: lowBytes}} }
+func NewPressureMonitor(lowBytes int64) *PressureMonitor {
+	return &PressureMonitor{status: Status{LowBytes: lowBytes}}
+}
 
 // Status returns the state after the last step.
-func (w *Watch) Status() Status { return w.status }
+func (w *PressureMonitor) Status() Status { return w.status }
 
 // Step processes a reading of the available bytes taken at now, and reports whether the severity
 // changed.
-func (w *Watch) Step(available int64, now time.Time) (changed bool) {
+func (w *PressureMonitor) Step(available int64, now time.Time) (changed bool) {
 	w.status.AvailableBytes = available
 	worse, better := w.severity(available), w.severity(available*2/3)
 	switch {
 	case worse > w.status.Severity:
-		w.change(worse, available, now)
+		w.setSeverity(worse, available, now)
 		return true
 	case better >= w.status.Severity:
-		w.calm = 0
+		w.goodReadings = 0
 		return false
 	}
-	if w.calm++; w.calm < calmReadings {
+	if w.goodReadings++; w.goodReadings < recoveryReadings {
 		return false
 	}
-	w.change(better, available, now)
+	w.setSeverity(better, available, now)
 	return true
 }
 
 // severity returns the severity of a single reading, without hysteresis.
-func (w *Watch) severity(available int64) Severity {
+func (w *PressureMonitor) severity(available int64) Severity {
 	switch {
 	case available < w.status.LowBytes/4:
 		return ExtremelyLow
@@ -98,8 +100,8 @@ func (w *Watch) severity(available int64) Severity {
 	return Normal
 }
 
-func (w *Watch) change(to Severity, available int64, now time.Time) {
-	w.calm = 0
+func (w *PressureMonitor) setSeverity(to Severity, available int64, now time.Time) {
+	w.goodReadings = 0
 	w.status.Severity = to
 	changes := append(slices.Clone(w.status.Changes), Change{At: now, Severity: to, AvailableBytes: available})
 	w.status.Changes = changes[max(0, len(changes)-changesMax):]

@@ -12,10 +12,10 @@ import (
 // second returns the time of step i.
 func second(i int) time.Time { return time.Unix(1_700_000_000+int64(i), 0).UTC() }
 
-func TestWatch_EntersAtOnceAndLeavesSlowly(t *testing.T) {
+func TestPressureMonitor_RisesImmediatelyAndFallsSlowly(t *testing.T) {
 	f := func(readings []int64, want string) {
 		t.Helper()
-		w := memory.NewWatch(400)
+		w := memory.NewPressureMonitor(400)
 		var got strings.Builder
 		for i, available := range readings {
 			changed := w.Step(available, second(i))
@@ -41,8 +41,8 @@ func TestWatch_EntersAtOnceAndLeavesSlowly(t *testing.T) {
 	f([]int64{99, 600, 600, 399, 600, 600, 600}, "EeeLllN")
 }
 
-func TestWatch_TellsWhatChanged(t *testing.T) {
-	w := memory.NewWatch(400)
+func TestPressureMonitor_RecordsChanges(t *testing.T) {
+	w := memory.NewPressureMonitor(400)
 	for i := range 400 { // alternate between low and normal
 		available := int64(1000)
 		if i%5 == 0 {
@@ -64,9 +64,9 @@ func TestWatch_TellsWhatChanged(t *testing.T) {
 	}
 }
 
-func TestWatch_NeverSaysNormalWhenThereIsLittle(t *testing.T) {
+func TestPressureMonitor_NeverNormalBelowThreshold(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := memory.NewWatch(400)
+		w := memory.NewPressureMonitor(400)
 		for i, available := range rapid.SliceOfN(rapid.Int64Range(0, 1000), 1, 50).Draw(t, "readings") {
 			before := w.Status().Severity
 			changed := w.Step(available, second(i))
@@ -81,8 +81,8 @@ func TestWatch_NeverSaysNormalWhenThereIsLittle(t *testing.T) {
 	})
 }
 
-func TestBoard_HoldsTheNewest(t *testing.T) {
-	var b memory.Board
+func TestStatusHolder_ReturnsLatest(t *testing.T) {
+	var b memory.StatusHolder
 	if got := b.Status(); got.Severity != memory.Normal || got.Changes != nil {
 		t.Errorf("zero StatusHolder: %+v", got)
 	}
@@ -92,9 +92,9 @@ func TestBoard_HoldsTheNewest(t *testing.T) {
 	}
 }
 
-func TestGiveBack_OnceAfterEachPeak(t *testing.T) {
+func TestScavenger_ReleasesOnceAfterEachPeak(t *testing.T) {
 	const mib = 1 << 20
-	g := memory.NewGiveBack(5 * time.Second)
+	g := memory.NewScavenger(5 * time.Second)
 	var got strings.Builder
 	allocated := uint64(0)
 	step := func(i int, grown uint64) {
@@ -123,7 +123,7 @@ func TestGiveBack_OnceAfterEachPeak(t *testing.T) {
 	run(8, 0)
 	run(20, 5*mib) // never idle
 	run(4, 0)
-	g.Ahead() // memory was released for another reason
+	g.MarkReleased() // memory was released for another reason
 	run(8, 0)
 	want := "... .... ....!..... .......... . .......... . ....!... .................... .... ........ "
 	if got.String() != want {

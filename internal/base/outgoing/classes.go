@@ -9,11 +9,11 @@ import (
 type class string
 
 const (
-	ordinary  class = ""
-	loopback  class = "loopback"
-	linkLocal class = "a link-local address"
-	metadata  class = "the metadata service of a cloud provider"
-	noHost    class = "not the address of a single host"
+	ordinary   class = ""
+	loopback   class = "loopback"
+	linkLocal  class = "a link-local address"
+	metadata   class = "the metadata service of a cloud provider"
+	notUnicast class = "not the address of a single host"
 )
 
 var (
@@ -27,7 +27,7 @@ var (
 
 	// ipv4Embeddings lists the IPv6 ranges that embed an IPv4 address, with the offset of its four
 	// bytes.
-	carriers = []struct {
+	ipv4Embeddings = []struct {
 		network netip.Prefix
 		offset  int
 	}{
@@ -49,9 +49,9 @@ func classify(addr netip.Addr) class {
 	case slices.Contains(metadataServices, addr):
 		return metadata
 	case !addr.IsGlobalUnicast(), thisNetwork.Contains(addr): // IsGlobalUnicast is true for private addresses too
-		return noHost
+		return notUnicast
 	}
-	for _, c := range carriers {
+	for _, c := range ipv4Embeddings {
 		if c.network.Contains(addr) {
 			return classify(netip.AddrFrom4([4]byte(addr.AsSlice()[c.offset:])))
 		}

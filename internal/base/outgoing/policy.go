@@ -89,17 +89,17 @@ func (p Policy) check(ctx context.Context, host, port string) ([]netip.Addr, err
 	}
 	for _, addr := range addrs {
 		plain := addr.WithZone("").Unmap() // Prefix.Contains is false for an address with a zone
-		why := ""
+		reason := ""
 		switch class := classify(plain); {
 		case class == loopback && !p.AllowLoopback:
-			why = "it is a loopback address: set Outgoing.AllowLoopback=true to allow it"
+			reason = "it is a loopback address: set Outgoing.AllowLoopback=true to allow it"
 		case class != loopback && class != ordinary:
-			why = "it is " + string(class) + ": use another destination"
+			reason = "it is " + string(class) + ": use another destination"
 		case len(p.Allowed) > 0 && !slices.ContainsFunc(p.Allowed, func(r Rule) bool { return r.matches(host, plain) }):
-			why = "it is not in Outgoing.AllowedHosts: add it there to allow it"
+			reason = "it is not in Outgoing.AllowedHosts: add it there to allow it"
 		}
-		if why != "" {
-			return nil, &RefusedError{Host: host, Addr: addr, Why: why}
+		if reason != "" {
+			return nil, &RefusedError{Host: host, Addr: addr, Why: reason}
 		}
 	}
 	return addrs, nil
@@ -139,11 +139,11 @@ func ParseRule(text string) (r Rule, ok bool) {
 	if network, err := netip.ParsePrefix(text); err == nil {
 		return Rule{network: network}, !network.Addr().Is4In6()
 	}
-	name, below := strings.CutPrefix(canonical(text), "*.")
+	name, wildcard := strings.CutPrefix(canonical(text), "*.")
 	if name == "" || name[0] == '.' || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.") != "" {
 		return r, false
 	}
-	if below {
+	if wildcard {
 		name = "." + name
 	}
 	return Rule{name: name}, true

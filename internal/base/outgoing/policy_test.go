@@ -15,14 +15,14 @@ import (
 )
 
 // fakeNetwork is a resolver and a dialer that use no sockets.
-type network struct {
+type fakeNetwork struct {
 	answers []string // one for each lookup: addresses separated by spaces
 	dialed  []string
 }
 
 var errNoRoute = errors.New("no route")
 
-func (n *network) attach(p outgoing.Policy) outgoing.Policy {
+func (n *fakeNetwork) attach(p outgoing.Policy) outgoing.Policy {
 	p.Resolve = func(context.Context, string) (addrs []netip.Addr, _ error) {
 		for text := range strings.FieldsSeq(n.answers[0]) {
 			addrs = append(addrs, netip.MustParseAddr(text))
@@ -41,7 +41,7 @@ func (n *network) attach(p outgoing.Policy) outgoing.Policy {
 // attempted. Otherwise the dial must be refused with an error that contains refusal.
 func wantDial(t *testing.T, p outgoing.Policy, host, addrs, refusal string) {
 	t.Helper()
-	n := &network{answers: []string{addrs}}
+	n := &fakeNetwork{answers: []string{addrs}}
 	_, err := n.attach(p).Dial(t.Context(), "tcp", net.JoinHostPort(host, "443"))
 	_, refused := errors.AsType[*outgoing.RefusedError](err)
 	if refusal == "" && !errors.Is(err, errNoRoute) || refusal != "" && (!refused || len(n.dialed) > 0 || !strings.Contains(err.Error(), refusal)) {
@@ -93,8 +93,8 @@ func TestDial_AllowedHostsOnlyNarrow(t *testing.T) {
 	}
 }
 
-func TestDial_ConnectsToWhatItChecked(t *testing.T) {
-	n := &network{answers: []string{"192.0.2.1 2001:db8::1", "169.254.169.254", ""}}
+func TestDial_ConnectsOnlyToCheckedAddresses(t *testing.T) {
+	n := &fakeNetwork{answers: []string{"192.0.2.1 2001:db8::1", "169.254.169.254", ""}}
 	p := n.attach(outgoing.Policy{})
 	for range 3 {
 		if _, err := p.Dial(t.Context(), "tcp", "changing.test:80"); err == nil {
@@ -107,7 +107,7 @@ func TestDial_ConnectsToWhatItChecked(t *testing.T) {
 }
 
 func TestTransport_ChecksRedirects(t *testing.T) {
-	p := (&network{answers: []string{"192.0.2.1", "127.0.0.1"}}).attach(outgoing.Policy{})
+	p := (&fakeNetwork{answers: []string{"192.0.2.1", "127.0.0.1"}}).attach(outgoing.Policy{})
 	p.Connect = func(context.Context, string, string) (net.Conn, error) {
 		near, far := net.Pipe()
 		go func() {
@@ -128,7 +128,7 @@ func TestDial_NodesNeedNoAllowLoopback(t *testing.T) {
 	at := func(text string) outgoing.Policy {
 		return outgoing.Policy{Nodes: []netip.AddrPort{netip.MustParseAddrPort(text)}}
 	}
-	n := &network{answers: []string{"::1 127.0.0.1"}}
+	n := &fakeNetwork{answers: []string{"::1 127.0.0.1"}}
 	if _, _ = n.attach(at("127.0.0.1:443")).Dial(t.Context(), "tcp", "localhost:443"); fmt.Sprint(n.dialed) != "[127.0.0.1:443]" {
 		t.Errorf("dialed %v, want the node alone", n.dialed)
 	}

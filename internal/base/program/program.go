@@ -36,7 +36,7 @@ type Request struct {
 }
 
 // Call is like Run, with r encoded as one line of JSON as the input.
-func (p Program) Ask(ctx context.Context, r Request, outputBytesMax int) ([]byte, error) {
+func (p Program) Call(ctx context.Context, r Request, outputBytesMax int) ([]byte, error) {
 	line, err := json.Marshal(struct {
 		Version int
 		Request
@@ -53,30 +53,30 @@ func (p Program) Ask(ctx context.Context, r Request, outputBytesMax int) ([]byte
 func (p Program) Run(ctx context.Context, input []byte, outputBytesMax int) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
 	defer cancel()
-	out, said := &head{bytes: make([]byte, 0, outputBytesMax)}, &tail{}
+	out, stderr := &fixedBuffer{bytes: make([]byte, 0, outputBytesMax)}, &tailBuffer{}
 	cmd := exec.CommandContext(ctx, p.Path, splitArguments(p.Arguments)...)
-	cmd.Stdin, cmd.Stderr, cmd.WaitDelay = bytes.NewReader(input), said, pipeWait
+	cmd.Stdin, cmd.Stderr, cmd.WaitDelay = bytes.NewReader(input), stderr, pipeWait
 	if outputBytesMax > 0 {
 		cmd.Stdout = out
 	}
 	killWithChildren(cmd)
 	err := cmd.Run()
-	why := &Error{Path: p.Path, Said: said.text()}
+	runErr := &Error{Path: p.Path, Stderr: stderr.text()}
 	_, exited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		why.Reason = TimedOut
+		runErr.Reason = TimedOut
 	case out.full:
-		why.Reason = TooLong
+		runErr.Reason = TooLong
 	case err == nil:
 		return out.bytes, nil
 	case exited, errors.Is(err, exec.ErrWaitDelay), ctx.Err() != nil:
-		why.Reason, why.Err = Failed, err
+		runErr.Reason, runErr.Err = Failed, err
 	default:
-		why.Reason, why.Err = CannotStart, err
+		runErr.Reason, runErr.Err = CannotStart, err
 	}
 	clear(out.bytes)
-	return nil, why
+	return nil, runErr
 }
 
 // A Reason describes how a program failed.
@@ -95,7 +95,7 @@ const (
 type Error struct {
 	Path   string
 	Reason Reason
-	Said   string // the end of standard error, as one line
+	Stderr string // the end of standard error, as one line
 	Err    error  // error from the operating system; may be nil
 }
 
@@ -106,20 +106,20 @@ func (e *Error) Error() string {
 	if e.Err != nil {
 		text += fmt.Sprintf(" (%v)", e.Err)
 	}
-	if e.Said != "" {
-		text += fmt.Sprintf(" with the message %q", e.Said)
+	if e.Stderr != "" {
+		text += fmt.Sprintf(" with the message %q", e.Stderr)
 	}
 	return text
 }
 
 // A fixedBuffer accepts writes up to its capacity, and fails on more. It never reallocates, so
 // clearing bytes erases the only copy.
-type head struct {
+type fixedBuffer struct {
 	bytes []byte
 	full  bool
 }
 
-func (h *head) Write(p []byte) (int, error) {
+func (h *fixedBuffer) Write(p []byte) (int, error) {
 	if len(h.bytes)+len(p) > cap(h.bytes) {
 		h.full = true
 		return 0, errors.New("too much output")
@@ -129,16 +129,16 @@ func (h *head) Write(p []byte) (int, error) {
 }
 
 // A tailBuffer retains the last stderrBytesMax bytes written to it.
-type tail struct{ bytes []byte }
+type tailBuffer struct{ bytes []byte }
 
-func (t *tail) Write(p []byte) (int, error) {
+func (t *tailBuffer) Write(p []byte) (int, error) {
 	t.bytes = append(t.bytes, p...)
 	t.bytes = t.bytes[max(0, len(t.bytes)-stderrBytesMax):]
 	return len(p), nil
 }
 
 // text returns the retained bytes as one printable line, for use in an error message.
-func (t *tail) text() string {
+func (t *tailBuffer) text() string {
 	b := bytes.ToValidUTF8(t.bytes, []byte("?"))
 	for len(b) > 0 && !utf8.RuneStart(b[0]) {
 		b = b[1:]

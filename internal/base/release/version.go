@@ -32,11 +32,11 @@ func Version() string {
 	info, _ := debug.ReadBuildInfo()
 	// The archive stamp takes precedence over Go's stamp, which describes whatever repository the
 	// archive was unpacked in.
-	return cmp.Or(ofCommit(stamped), ofCommit(archived), ofBuild(info), Unknown)
+	return cmp.Or(fromStamp(stamped), fromStamp(archived), fromBuildInfo(info), Unknown)
 }
 
 // fromBuildInfo returns the version that the go command recorded, or "". info may be nil.
-func ofBuild(info *debug.BuildInfo) string {
+func fromBuildInfo(info *debug.BuildInfo) string {
 	if info == nil {
 		return ""
 	}
@@ -52,31 +52,31 @@ func ofBuild(info *debug.BuildInfo) string {
 }
 
 var (
-	commitForm = regexp.MustCompile(`^(\d+),([0-9a-f]{12})[0-9a-f]*,(.*?)(,dirty)?$`)
+	stampPattern = regexp.MustCompile(`^(\d+),([0-9a-f]{12})[0-9a-f]*,(.*?)(,dirty)?$`)
 	// describePattern matches the output of git describe. Its groups are the major and minor
 	// version, the patch version, the pre-release, and the commits since the tag.
-	describedForm = regexp.MustCompile(`^(v\d+\.\d+\.)(\d+)(-[0-9A-Za-z.-]+?)??(-\d+-g[0-9a-f]+)?$`)
+	describePattern = regexp.MustCompile(`^(v\d+\.\d+\.)(\d+)(-[0-9A-Za-z.-]+?)??(-\d+-g[0-9a-f]+)?$`)
 )
 
 // fromStamp returns the version for a stamp, or "" if the stamp is malformed. It follows
 // https://go.dev/ref/mod#pseudo-versions.
-func ofCommit(stamp string) string {
-	commit := commitForm.FindStringSubmatch(strings.TrimSpace(stamp))
+func fromStamp(stamp string) string {
+	commit := stampPattern.FindStringSubmatch(strings.TrimSpace(stamp))
 	if commit == nil {
 		return ""
 	}
 	seconds, _ := strconv.ParseInt(commit[1], 10, 64) // the pattern matches only digits
-	place := time.Unix(seconds, 0).UTC().Format("20060102150405") + "-" + commit[2]
+	revision := time.Unix(seconds, 0).UTC().Format("20060102150405") + "-" + commit[2]
 	dirty := strings.Replace(commit[4], ",", "+", 1)
-	switch tag := describedForm.FindStringSubmatch(commit[3]); {
+	switch tag := describePattern.FindStringSubmatch(commit[3]); {
 	case tag == nil:
-		return "v0.0.0-" + place + dirty
+		return "v0.0.0-" + revision + dirty
 	case tag[4] == "":
 		return tag[0] + dirty
 	case tag[3] != "":
-		return tag[1] + tag[2] + tag[3] + ".0." + place + dirty
+		return tag[1] + tag[2] + tag[3] + ".0." + revision + dirty
 	default:
 		patch, _ := strconv.Atoi(tag[2])
-		return fmt.Sprintf("%s%d-0.%s%s", tag[1], patch+1, place, dirty)
+		return fmt.Sprintf("%s%d-0.%s%s", tag[1], patch+1, revision, dirty)
 	}
 }

@@ -5,33 +5,33 @@ import (
 	"testing"
 )
 
-func TestOfCommit_WritesVersionsAsGoDoes(t *testing.T) {
-	const commit, place = "1769860800,83ada59b1c2d00112233445566778899aabbccdd,", "20260131120000-83ada59b1c2d"
+func TestFromStamp_MatchesGoModuleVersions(t *testing.T) {
+	const commit, revision = "1769860800,83ada59b1c2d00112233445566778899aabbccdd,", "20260131120000-83ada59b1c2d"
 	for stamp, want := range map[string]string{
-		commit + "\n":                     "v0.0.0-" + place,
-		commit + ",dirty":                 "v0.0.0-" + place + "+dirty",
+		commit + "\n":                     "v0.0.0-" + revision,
+		commit + ",dirty":                 "v0.0.0-" + revision + "+dirty",
 		commit + "v1.2.3":                 "v1.2.3",
 		commit + "v1.2.3,dirty":           "v1.2.3+dirty",
-		commit + "v1.2.9-14-g83ada59":     "v1.2.10-0." + place,
+		commit + "v1.2.9-14-g83ada59":     "v1.2.10-0." + revision,
 		commit + "v1.2.3-rc.1":            "v1.2.3-rc.1",
-		commit + "v1.2.3-rc.1-2-g83ada59": "v1.2.3-rc.1.0." + place,
-		commit + "v7":                     "v0.0.0-" + place,
+		commit + "v1.2.3-rc.1-2-g83ada59": "v1.2.3-rc.1.0." + revision,
+		commit + "v7":                     "v0.0.0-" + revision,
 		// a version of git that does not expand the placeholder
-		commit + "%(describe)":                "v0.0.0-" + place,
-		commit + "%(describe:tags,match=v*)":  "v0.0.0-" + place,
+		commit + "%(describe)":                "v0.0.0-" + revision,
+		commit + "%(describe:tags,match=v*)":  "v0.0.0-" + revision,
 		"$Format:%ct,%H,%(describe:tags=1)$ ": "",
 		"":                                    "",
 	} {
-		if got := ofCommit(stamp); got != want {
+		if got := fromStamp(stamp); got != want {
 			t.Errorf("%q: got %q, want %q", stamp, got, want)
 		}
 	}
 }
 
-func TestOfBuild_FindsTheModule(t *testing.T) {
+func TestFromBuildInfo_FindsModule(t *testing.T) {
 	f := func(want string, main debug.Module, deps ...*debug.Module) {
 		t.Helper()
-		if got := ofBuild(&debug.BuildInfo{Main: main, Deps: deps}); got != want {
+		if got := fromBuildInfo(&debug.BuildInfo{Main: main, Deps: deps}); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

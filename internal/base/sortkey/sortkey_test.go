@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/sortkey"
 )
 
-func TestAppendFloat64_OrdersAllOfThem(t *testing.T) {
+func TestAppendFloat64_TotalOrder(t *testing.T) {
 	ascending := []float64{
 		math.Inf(-1), -math.MaxFloat64, -1.5, -1, -math.SmallestNonzeroFloat64, math.Copysign(0, -1),
 		0, math.SmallestNonzeroFloat64, 1, 1.5, math.MaxFloat64, math.Inf(1), math.NaN(),
@@ -190,7 +190,7 @@ func TestKinds_SortAsListed(t *testing.T) {
 	}
 }
 
-func TestDecode_Refuses(t *testing.T) {
+func TestDecode_RejectsInvalidInput(t *testing.T) {
 	f := func(err error, want string) {
 		t.Helper()
 		if err == nil || err.Error() != want || fault.Of(err) != fault.Corrupt {

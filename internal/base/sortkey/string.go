@@ -6,9 +6,9 @@ import "bytes"
 // terminator 0x00 0x01. The terminator sorts before anything that a longer string could have in its
 // place. FoundationDB's tuple layer and CockroachDB use the same scheme.
 const (
-	zero    = 0x00
-	escaped = 0xFF
-	ended   = 0x01
+	zero        = 0x00
+	escapedZero = 0xFF
+	terminator  = 0x01
 )
 
 // AppendString appends s so that encoded strings sort in the order of bytes.Compare, regardless of
@@ -17,10 +17,10 @@ func AppendString[S ~string | ~[]byte](dst []byte, s S) []byte {
 	for i := 0; i < len(s); i++ {
 		dst = append(dst, s[i])
 		if s[i] == zero {
-			dst = append(dst, escaped)
+			dst = append(dst, escapedZero)
 		}
 	}
-	return append(dst, zero, ended)
+	return append(dst, zero, terminator)
 }
 
 // DecodeString decodes the output of AppendString at the start of src, and appends the string to
@@ -34,9 +34,9 @@ func DecodeString(dst, src []byte) (s, rest []byte, err error) {
 		}
 		mark := rest[i+1]
 		switch mark {
-		case ended:
+		case terminator:
 			return append(s, rest[:i]...), rest[i+2:], nil
-		case escaped:
+		case escapedZero:
 			s = append(s, rest[:i+1]...)
 		default:
 			return dst, src, &CorruptError{What: "string", Msg: "a zero byte is neither escaped nor the end"}

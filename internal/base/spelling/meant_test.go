@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/spelling"
 )
 
-func TestMeant(t *testing.T) {
+func TestSuggest(t *testing.T) {
 	f := func(word, want, candidates string) {
 		t.Helper()
-		if got := spelling.Meant(word, strings.Fields(candidates)...); got != want {
+		if got := spelling.Suggest(word, strings.Fields(candidates)...); got != want {
 			t.Errorf("%s among %s: got %q, want %q", word, candidates, got, want)
 		}
 	}

@@ -10,23 +10,23 @@ import "sync"
 // A Log holds the most recently added elements, which have consecutive sequence numbers starting at 1.
 // It is safe for concurrent use.
 type Log[T any] struct {
-	mu   sync.Mutex // guards the fields below
-	ring []T        // grows up to capacity
-	most int
-	last uint64 // sequence number of the newest element
+	mu       sync.Mutex // guards the fields below
+	ring     []T        // grows up to capacity
+	capacity int
+	last     uint64 // sequence number of the newest element
 }
 
 // New returns a log that holds at most capacity elements. The capacity must be at least 1.
-func New[T any](most int) *Log[T] { return &Log[T]{most: most} }
+func New[T any](capacity int) *Log[T] { return &Log[T]{capacity: capacity} }
 
 // Add appends v, evicting the oldest element if the log is full.
 func (l *Log[T]) Add(v T) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.ring) < l.most {
+	if len(l.ring) < l.capacity {
 		l.ring = append(l.ring, v)
 	} else {
-		l.ring[l.last%uint64(l.most)] = v
+		l.ring[l.last%uint64(l.capacity)] = v
 	}
 	l.last++
 }
@@ -47,7 +47,7 @@ func (l *Log[T]) Since(sequence uint64, limit int, dst []T) (list []T, lost uint
 		sequence, lost = first, first-sequence
 	}
 	for i := sequence; i < l.last && i-sequence < uint64(limit); i++ {
-		dst = append(dst, l.ring[i%uint64(l.most)])
+		dst = append(dst, l.ring[i%uint64(l.capacity)])
 	}
 	return dst, lost
 }

@@ -12,7 +12,7 @@ import (
 func AlignedBytes(n int) []byte {
 	raw := make([]byte, n+AlignBytes-1)
 	skip := 0
-	if over := addressOver(raw); over != 0 {
+	if over := misalignment(raw); over != 0 {
 		skip = AlignBytes - over
 	}
 	return raw[skip : skip+n : skip+n]
@@ -22,14 +22,14 @@ func AlignedBytes(n int) []byte {
 // file requires. Every implementation calls it, so that a mistake is caught on memfs rather than on
 // a real disk.
 func AssertAligned(p []byte, off int64) {
-	if off%AlignBytes == 0 && len(p)%AlignBytes == 0 && addressOver(p) == 0 {
+	if off%AlignBytes == 0 && len(p)%AlignBytes == 0 && misalignment(p) == 0 {
 		return
 	}
 	invariant.Assert(false, "write-through of %d bytes at offset %d from memory %d bytes beyond alignment; all must be multiples of %d",
-		len(p), off, addressOver(p), AlignBytes)
+		len(p), off, misalignment(p), AlignBytes)
 }
 
 // misalignment returns the address of p modulo AlignBytes.
-func addressOver(p []byte) int {
+func misalignment(p []byte) int {
 	return int(uintptr(unsafe.Pointer(unsafe.SliceData(p))) % AlignBytes)
 }

@@ -19,7 +19,7 @@ var ErrExhausted = fault.Errorf(fault.Unavailable, "the system is short of resou
 
 // IsTransient reports whether the cause of err may go away on its own, so that a repeatable
 // operation is worth retrying.
-func Passes(err error) bool { return errors.Is(err, ErrNoSpace) || errors.Is(err, ErrExhausted) }
+func IsTransient(err error) bool { return errors.Is(err, ErrNoSpace) || errors.Is(err, ErrExhausted) }
 
 // A LockedError reports that a lock file is already held, by this process or another.
 type LockedError struct {

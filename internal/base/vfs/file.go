@@ -37,7 +37,7 @@ func readAll(f File) ([]byte, error) {
 func WriteFileDurable(fsys FS, name string, data []byte) error {
 	temp := name + ".new"
 	if err := writeSynced(fsys, temp, data); err != nil {
-		return errors.Join(fmt.Errorf("write %q: %w", temp, err), removeIfThere(fsys, temp))
+		return errors.Join(fmt.Errorf("write %q: %w", temp, err), removeIfExists(fsys, temp))
 	}
 	if err := fsys.Rename(temp, name); err != nil {
 		return fmt.Errorf("rename %q to %q: %w", temp, name, err)
@@ -53,10 +53,10 @@ func writeSynced(fsys FS, name string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(fill(f, data), f.Close())
+	return errors.Join(overwriteAndSync(f, data), f.Close())
 }
 
-func fill(f File, data []byte) error {
+func overwriteAndSync(f File, data []byte) error {
 	if err := f.Truncate(0); err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func fill(f File, data []byte) error {
 }
 
 // removeIfExists removes the temporary file of a failed write, if there is one.
-func removeIfThere(fsys FS, name string) error {
+func removeIfExists(fsys FS, name string) error {
 	if _, err := fsys.Stat(name); err != nil {
 		return nil
 	}

@@ -19,8 +19,8 @@ func readOnce(f *os.File, p []byte, off int64) (n int, err error) {
 	pageBytes := int64(os.Getpagesize())
 	from := off &^ (pageBytes - 1)
 	cached := make([]byte, (off+int64(len(p))-from+pageBytes-1)/pageBytes)
-	unknown := control(f, func(fd uintptr) error { return lookAtCache(int(fd), from, int(pageBytes), cached) })
-	if n, err = f.ReadAt(p, off); unknown != nil {
+	mincoreErr := control(f, func(fd uintptr) error { return mincore(int(fd), from, int(pageBytes), cached) })
+	if n, err = f.ReadAt(p, off); mincoreErr != nil {
 		return n, err
 	}
 	for i := 0; i < len(cached); i++ {
@@ -39,7 +39,7 @@ func readOnce(f *os.File, p []byte, off int64) (n int, err error) {
 
 // mincore calls mincore(2) for a range of a file. The lowest bit of each byte of cached is set if
 // the corresponding page is in the page cache.
-func lookAtCache(fd int, from int64, pageBytes int, cached []byte) error {
+func mincore(fd int, from int64, pageBytes int, cached []byte) error {
 	region, err := unix.Mmap(fd, from, len(cached)*pageBytes, unix.PROT_READ, unix.MAP_SHARED)
 	if err != nil {
 		return err

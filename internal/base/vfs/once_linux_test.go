@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestReadOnce_LeavesThePageCacheAsItWas(t *testing.T) {
+func TestReadOnce_DoesNotPollutePageCache(t *testing.T) {
 	const half = 4 << 20 // a multiple of the page cache's largest unit
 	name, want := filepath.Join(t.TempDir(), "file"), bytes.Repeat([]byte("12345678"), 2*half/8)
 	check := func(err error) {
@@ -25,7 +25,7 @@ func TestReadOnce_LeavesThePageCacheAsItWas(t *testing.T) {
 	defer plain.Close()
 	cachedPages := func(from int64) int {
 		cached := make([]byte, half/os.Getpagesize())
-		check(lookAtCache(int(plain.Fd()), from, os.Getpagesize(), cached))
+		check(mincore(int(plain.Fd()), from, os.Getpagesize(), cached))
 		return len(cached) - bytes.Count(cached, []byte{0})
 	}
 	if check(unix.Fadvise(int(plain.Fd()), half, half, unix.FADV_DONTNEED)); cachedPages(half) > 0 {

@@ -103,7 +103,7 @@ func (osFS) Lock(name string) (io.Closer, error) {
 // resources matches ErrExhausted. Other errors and nil are returned unchanged.
 func osError(err error) error {
 	switch {
-	case err == nil || Passes(err):
+	case err == nil || IsTransient(err):
 		return err
 	case isNoSpace(err):
 		return fmt.Errorf("%w: %w", ErrNoSpace, err)

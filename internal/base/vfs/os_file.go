@@ -13,10 +13,10 @@ import (
 // A WriteThrough file is opened twice. Reads, mappings, size changes and Sync use an ordinary
 // descriptor, because a descriptor for direct I/O would require alignment for reads too.
 type osFile struct {
-	file    *os.File
-	through *writeThrough // nil unless opened with WriteThrough
-	cached  atomic.Int64  // bytes written since limitDirty last wrote back
-	once    bool          // opened with ReadOnce
+	file       *os.File
+	through    *writeThrough // nil unless opened with WriteThrough
+	dirtyBytes atomic.Int64  // bytes written since limitDirty last wrote back
+	once       bool          // opened with ReadOnce
 }
 
 func openOSFile(name string, mode Mode) (*osFile, error) {
@@ -81,11 +81,11 @@ func (f *osFile) WriteAt(p []byte, off int64) (int, error) {
 	if n, err = f.file.WriteAt(p, off); err != nil { // retries after short writes and interruptions
 		return n, osError(err)
 	}
-	return n, f.drain(n) // an error here may concern earlier writes, so it is never marked transient
+	return n, f.limitDirty(n) // an error here may concern earlier writes, so it is never marked transient
 }
 
 // dirtyBytesMax limits the data of one file that waits in the page cache to be written to the disk.
-const cachedBytesMax = 1 << 20
+const dirtyBytesMax = 1 << 20
 
 // limitDirty records that n bytes were written. Each time dirtyBytesMax have accumulated, it writes
 // back the file's dirty pages and waits for them. It does not make anything durable.
@@ -93,11 +93,11 @@ const cachedBytesMax = 1 << 20
 // Without it, all the data would be written by the next Sync, and concurrent syncs of other files,
 // such as a journal, would queue behind it. With 256 MiB on a virtual disk, that delay is a whole
 // second; with limitDirty, it is a few milliseconds.
-func (f *osFile) drain(n int) error {
-	if f.cached.Add(int64(n)) < cachedBytesMax {
+func (f *osFile) limitDirty(n int) error {
+	if f.dirtyBytes.Add(int64(n)) < dirtyBytesMax {
 		return nil
 	}
-	f.cached.Store(0)
+	f.dirtyBytes.Store(0)
 	return writeBack(f.file)
 }
 
@@ -127,8 +127,8 @@ func (f *osFile) Discard(off, length int64) error {
 
 // extend grows the file to at least size bytes, for file systems that cannot preallocate.
 func (f *osFile) extend(size int64) error {
-	now, err := f.Size()
-	if err != nil || now >= size {
+	current, err := f.Size()
+	if err != nil || current >= size {
 		return err
 	}
 	return f.Truncate(size)

@@ -66,7 +66,7 @@ type writeThrough struct {
 // systems reject unsupported flags with EINVAL, as tmpfs did for O_DIRECT before Linux 6.6. Some do
 // so only at the first write.
 func openWriteThrough(name string) (*writeThrough, error) {
-	ways := []struct {
+	strategies := []struct {
 		flags             int
 		direct, syncAfter bool
 	}{
@@ -76,10 +76,10 @@ func openWriteThrough(name string) (*writeThrough, error) {
 	}
 	var file *os.File
 	var err error
-	for _, way := range ways {
-		file, err = openShared(name, os.O_RDWR, way.flags)
+	for _, strategy := range strategies {
+		file, err = openShared(name, os.O_RDWR, strategy.flags)
 		if err == nil {
-			return &writeThrough{file: file, direct: way.direct, syncAfter: way.syncAfter}, nil
+			return &writeThrough{file: file, direct: strategy.direct, syncAfter: strategy.syncAfter}, nil
 		}
 		if !errors.Is(err, unix.EINVAL) && !errors.Is(err, unix.EOPNOTSUPP) {
 			break
@@ -91,7 +91,7 @@ func openWriteThrough(name string) (*writeThrough, error) {
 func (w *writeThrough) writeAt(p []byte, off int64) (int, error) {
 	n, err := w.file.WriteAt(p, off)
 	if errors.Is(err, unix.EINVAL) && w.direct {
-		n, err = w.writeIndirect(p, off, n)
+		n, err = w.writeBuffered(p, off, n)
 	}
 	if err == nil && w.syncAfter {
 		err = syncFile(w.file)
@@ -100,7 +100,7 @@ func (w *writeThrough) writeAt(p []byte, off int64) (int, error) {
 }
 
 // writeBuffered clears O_DIRECT and writes p[n:]. O_DSYNC stays set, so writes are still durable.
-func (w *writeThrough) writeIndirect(p []byte, off int64, n int) (int, error) {
+func (w *writeThrough) writeBuffered(p []byte, off int64, n int) (int, error) {
 	err := control(w.file, func(fd uintptr) error {
 		flags, err := unix.FcntlInt(fd, unix.F_GETFL, 0)
 		if err != nil {

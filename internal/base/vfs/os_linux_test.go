@@ -65,7 +65,7 @@ func TestOS_ShortageIsErrExhausted(t *testing.T) {
 	_, listed := vfs.OS().List(dir)
 	_, locked := vfs.OS().Lock(dir + "/lock")
 	for what, err := range map[string]error{"open": opened, "list": listed, "lock": locked, "sync of a directory": vfs.OS().SyncDir(dir)} {
-		if !errors.Is(err, vfs.ErrExhausted) || !errors.Is(err, unix.EMFILE) || !vfs.Passes(err) {
+		if !errors.Is(err, vfs.ErrExhausted) || !errors.Is(err, unix.EMFILE) || !vfs.IsTransient(err) {
 			t.Errorf("%s: got %v, want vfs.ErrExhausted over EMFILE", what, err)
 		}
 	}
@@ -73,7 +73,7 @@ func TestOS_ShortageIsErrExhausted(t *testing.T) {
 
 // Dirty pages are written back during a long sequence of writes, so no sync has to wait for all of
 // them.
-func TestOS_LittleWaitsForSync(t *testing.T) {
+func TestOS_LimitsDirtyPages(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "file")
 	f, err := vfs.OS().Open(name, vfs.Write|vfs.Create)
 	if err != nil {

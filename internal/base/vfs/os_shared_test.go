@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-func TestStat_TellsWhoElseMayReadAFile(t *testing.T) {
+func TestStat_ReportsSharedPermissions(t *testing.T) {
 	name := filepath.ToSlash(filepath.Join(t.TempDir(), "f"))
 	want := func(shared bool) {
 		t.Helper()

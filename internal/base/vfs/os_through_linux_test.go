@@ -8,7 +8,7 @@ import (
 
 // A file system may accept O_DIRECT at open and then reject the first write with EINVAL. Unaligned
 // memory provokes the same error. The write must still succeed, and so must later ones.
-func TestWriteThrough_RefusedDirectWriteGoesThroughTheCache(t *testing.T) {
+func TestWriteThrough_FallsBackToBufferedWrites(t *testing.T) {
 	name := t.TempDir() + "/file"
 	if err := os.WriteFile(name, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -34,7 +34,7 @@ func TestWriteThrough_RefusedDirectWriteGoesThroughTheCache(t *testing.T) {
 }
 
 // Without O_DSYNC, each write is followed by a sync.
-func TestWriteThrough_SyncsAfterEachWriteWhereItMust(t *testing.T) {
+func TestWriteThrough_SyncsAfterEachWriteWithoutDSync(t *testing.T) {
 	file, err := os.Create(t.TempDir() + "/file")
 	if err != nil {
 		t.Fatal(err)

@@ -45,8 +45,8 @@ func isNoSpace(err error) bool {
 }
 
 func isExhausted(err error) bool {
-	for _, passing := range [...]error{unix.EMFILE, unix.ENFILE, unix.ENOMEM, unix.EAGAIN, unix.EINTR, unix.ENOBUFS} {
-		if errors.Is(err, passing) {
+	for _, transient := range [...]error{unix.EMFILE, unix.ENFILE, unix.ENOMEM, unix.EAGAIN, unix.EINTR, unix.ENOBUFS} {
+		if errors.Is(err, transient) {
 			return true
 		}
 	}

@@ -17,7 +17,7 @@ import (
 
 // Bootstrap writes the initial log of a new cluster to dir, for the node with the given tag. All
 // nodes are voters, and must be sorted by tag.
-func Found(t testing.TB, fs vfs.FS, dir, tag string, nodes ...state.Node) {
+func Bootstrap(t testing.TB, fs vfs.FS, dir, tag string, nodes ...state.Node) {
 	t.Helper()
 	text, err := json.Marshal(map[string]any{"Version": 1, "Index": 1, "ClusterID": "11111111-2222-4333-8444-555555555555", "TopologyEtag": 1, "Nodes": nodes})
 	if err != nil {

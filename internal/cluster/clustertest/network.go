@@ -12,13 +12,13 @@ import (
 
 // Network connects nodes in memory. The zero value is a network without nodes or faults.
 type Network struct {
-	mu      sync.Mutex // guards the fields below
-	ports   map[string]*port
-	cuts    map[[2]string]bool // by direction {from, to}; "" matches any address
-	dials   map[string]int
-	rates   map[[2]string]int // bytes per second, by direction
-	weather Weather
-	rand    *rand.Rand
+	mu     sync.Mutex // guards the fields below
+	ports  map[string]*port
+	cuts   map[[2]string]bool // by direction {from, to}; "" matches any address
+	dials  map[string]int
+	rates  map[[2]string]int // bytes per second, by direction
+	faults Faults
+	rand   *rand.Rand
 }
 
 // Dials returns the number of attempts to connect to address.
@@ -30,14 +30,14 @@ func (n *Network) Dials(address string) int {
 
 // Faults describes the faults that the network injects into all traffic. With the zero value,
 // everything is delivered at once.
-type Weather struct {
+type Faults struct {
 	DelayMin, DelayMax time.Duration // delays preserve the order of writes, as in TCP
 	// ResetsPerMillion is how many of a million writes reset their connection instead of arriving.
-	Breaks int
+	ResetsPerMillion int
 	// Dropped, Duplicated and Reordered are how many of a thousand posted messages are lost, arrive
 	// twice, or arrive after the next one. Posted messages have no ordering guarantee. Messages of
 	// a service always arrive as they would over TCP.
-	Lost, Doubled, Swapped int
+	Dropped, Duplicated, Reordered int
 }
 
 // Port is a node's attachment to the network. Dial connects to other nodes, and Accept receives
@@ -47,7 +47,7 @@ type Port interface {
 	net.Listener
 	// Crash simulates a power cut: nothing that the node sends from now on arrives, and its peers
 	// are not notified.
-	Die()
+	Crash()
 }
 
 // Join returns a new port for the node at address. A node that restarts calls Join again.
@@ -64,10 +64,10 @@ func (n *Network) Join(address string) Port {
 
 // SetFaults sets the faults for all traffic from now on. r is their source of randomness; if it is
 // nil, no faults are injected.
-func (n *Network) SetWeather(w Weather, r *rand.Rand) {
+func (n *Network) SetFaults(f Faults, r *rand.Rand) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.weather, n.rand = w, r
+	n.faults, n.rand = f, r
 }
 
 // LimitLink limits each connection from one node to another to a number of bytes per second.
@@ -129,7 +129,7 @@ type port struct {
 	dead    bool // guarded by network.mu
 }
 
-func (p *port) Die() {
+func (p *port) Crash() {
 	p.network.mu.Lock()
 	p.dead = true
 	p.network.mu.Unlock()
@@ -140,23 +140,23 @@ func (p *port) Die() {
 // ends.
 func (p *port) Dial(ctx context.Context, address string) (net.Conn, error) {
 	n := p.network
-	refused := &net.OpError{Op: "dial", Net: "memory", Addr: place(address), Err: net.ErrClosed}
+	refused := &net.OpError{Op: "dial", Net: "memory", Addr: memAddr(address), Err: net.ErrClosed}
 	n.mu.Lock()
 	to := n.ports[address]
 	n.dials[address]++
-	isLost := n.isCut(p.address, address) || n.isCut(address, p.address) || to != nil && to.dead
+	blackholed := n.isCut(p.address, address) || n.isCut(address, p.address) || to != nil && to.dead
 	n.mu.Unlock()
 	if to == nil || p.dead {
 		return nil, refused
 	}
-	if isLost {
+	if blackholed {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	ours, theirs := n.link(p, to)
+	local, remote := n.link(p, to)
 	select {
-	case to.conns <- theirs:
-		return ours, nil
+	case to.conns <- remote:
+		return local, nil
 	case <-to.closed:
 		return nil, refused
 	case <-ctx.Done():
@@ -165,10 +165,10 @@ func (p *port) Dial(ctx context.Context, address string) (net.Conn, error) {
 }
 
 // link creates a connection between a and b, and returns its two ends.
-func (n *Network) link(a, b *port) (atA, atB *wire) {
-	there, back := newStream(), newStream()
-	fate := &fate{}
-	return &wire{network: n, own: a, other: b, in: back, out: there, fate: fate}, &wire{network: n, own: b, other: a, in: there, out: back, fate: fate}
+func (n *Network) link(a, b *port) (atA, atB *memConn) {
+	aToB, bToA := newStream(), newStream()
+	shared := &connState{}
+	return &memConn{network: n, local: a, remote: b, in: bToA, out: aToB, shared: shared}, &memConn{network: n, local: b, remote: a, in: aToB, out: bToA, shared: shared}
 }
 
 func (p *port) Accept() (net.Conn, error) {
@@ -185,9 +185,9 @@ func (p *port) Close() error {
 	return nil
 }
 
-func (p *port) Addr() net.Addr { return place(p.address) }
+func (p *port) Addr() net.Addr { return memAddr(p.address) }
 
-type place string
+type memAddr string
 
-func (place) Network() string  { return "memory" }
-func (a place) String() string { return string(a) }
+func (memAddr) Network() string  { return "memory" }
+func (a memAddr) String() string { return string(a) }

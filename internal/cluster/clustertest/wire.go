@@ -12,34 +12,34 @@ import (
 )
 
 // connState is shared by the two ends of a connection. Network.mu guards it.
-type fate struct {
-	greeted bool // the first write, which names the service, has been seen
-	posts   bool // the connection carries posted Raft messages
-	lost    bool // a write was dropped
+type connState struct {
+	sawHandshake bool // the first write, which names the service, has been seen
+	isLane       bool // the connection carries posted Raft messages
+	lost         bool // a write was dropped
 }
 
 // memConn is one end of a connection.
-type wire struct {
-	network    *Network
-	own, other *port
-	in, out    *stream
-	fate       *fate
-	swapped    []byte // delivered after the next write; guarded by network.mu
-	written    time.Time
+type memConn struct {
+	network       *Network
+	local, remote *port
+	in, out       *stream
+	shared        *connState
+	delayed       []byte // delivered after the next write; guarded by network.mu
+	lastArrival   time.Time
 }
 
 var errReset = &net.OpError{Op: "write", Net: "memory", Err: syscall.ECONNRESET}
 
 // writeOutcome describes what the network does to one write.
-type verdict struct {
+type writeOutcome struct {
 	lost, reset bool
 	packets     []packet
 }
 
 // Write silently drops b while the link is cut. The first write after the cut has healed resets the
 // connection.
-func (w *wire) Write(b []byte) (int, error) {
-	v := w.judge(b)
+func (w *memConn) Write(b []byte) (int, error) {
+	v := w.planWrite(b)
 	if v.reset {
 		w.in.end(errReset)
 		w.out.end(errReset)
@@ -57,85 +57,85 @@ func (w *wire) Write(b []byte) (int, error) {
 }
 
 // planWrite decides at random whether and when b arrives.
-func (w *wire) judge(b []byte) (v verdict) {
+func (w *memConn) planWrite(b []byte) (v writeOutcome) {
 	n := w.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if !w.fate.greeted {
-		w.fate.greeted, w.fate.posts = true, bytes.Contains(b, []byte(`"Service":"messages"`))
+	if !w.shared.sawHandshake {
+		w.shared.sawHandshake, w.shared.isLane = true, bytes.Contains(b, []byte(`"Service":"messages"`))
 	}
 	switch {
-	case w.own.dead || n.isCut(w.own.address, w.other.address) || w.other.dead && n.ports[w.other.address] == w.other:
-		w.fate.lost = true
-		return verdict{lost: true}
-	case w.fate.lost || w.other.dead:
-		return verdict{reset: true}
+	case w.local.dead || n.isCut(w.local.address, w.remote.address) || w.remote.dead && n.ports[w.remote.address] == w.remote:
+		w.shared.lost = true
+		return writeOutcome{lost: true}
+	case w.shared.lost || w.remote.dead:
+		return writeOutcome{reset: true}
 	}
 	at := time.Now()
 	if n.rand != nil {
-		at = at.Add(n.weather.DelayMin)
-		if span := n.weather.DelayMax - n.weather.DelayMin; span > 0 {
+		at = at.Add(n.faults.DelayMin)
+		if span := n.faults.DelayMax - n.faults.DelayMin; span > 0 {
 			at = at.Add(time.Duration(n.rand.Int64N(int64(span))))
 		}
-		if n.rand.IntN(1_000_000) < n.weather.Breaks {
-			return verdict{reset: true}
+		if n.rand.IntN(1_000_000) < n.faults.ResetsPerMillion {
+			return writeOutcome{reset: true}
 		}
 	}
-	if at.Before(w.written) {
-		at = w.written
+	if at.Before(w.lastArrival) {
+		at = w.lastArrival
 	}
-	if rate := n.rates[[2]string{w.own.address, w.other.address}]; rate > 0 {
+	if rate := n.rates[[2]string{w.local.address, w.remote.address}]; rate > 0 {
 		at = at.Add(time.Duration(len(b)) * time.Second / time.Duration(rate))
 	}
-	w.written = at
+	w.lastArrival = at
 	whole := packet{at: at, bytes: bytes.Clone(b)}
-	if !w.fate.posts || n.rand == nil || bytes.HasPrefix(b, []byte("ROOKERY")) {
-		return verdict{packets: []packet{whole}}
+	if !w.shared.isLane || n.rand == nil || bytes.HasPrefix(b, []byte("ROOKERY")) {
+		return writeOutcome{packets: []packet{whole}}
 	}
-	return verdict{packets: w.shuffle(whole)}
+	return writeOutcome{packets: w.applyMessageFaults(whole)}
 }
 
 // applyMessageFaults drops, duplicates or reorders a packet of posted messages. Each write contains
 // only whole messages.
-func (w *wire) shuffle(p packet) (list []packet) {
-	chance, weather := w.network.rand.IntN(1000), w.network.weather
+func (w *memConn) applyMessageFaults(p packet) (list []packet) {
+	chance, faults := w.network.rand.IntN(1000), w.network.faults
 	switch {
-	case chance < weather.Lost:
-	case chance < weather.Lost+weather.Doubled:
+	case chance < faults.Dropped:
+	case chance < faults.Dropped+faults.Duplicated:
 		list = []packet{p, p}
-	case chance < weather.Lost+weather.Doubled+weather.Swapped && w.swapped == nil:
-		w.swapped = p.bytes
+	case chance < faults.Dropped+faults.Duplicated+faults.Reordered && w.delayed == nil:
+		w.delayed = p.bytes
 		return nil
 	default:
 		list = []packet{p}
 	}
-	if w.swapped != nil {
-		list, w.swapped = append(list, packet{at: p.at, bytes: w.swapped}), nil
+	if w.delayed != nil {
+		list, w.delayed = append(list, packet{at: p.at, bytes: w.delayed}), nil
 	}
 	return list
 }
 
-func (w *wire) Read(b []byte) (int, error) { return w.in.read(b) }
+func (w *memConn) Read(b []byte) (int, error) { return w.in.read(b) }
 
-func (w *wire) Close() error {
+func (w *memConn) Close() error {
 	w.in.end(net.ErrClosed)
-	if v := w.judge(nil); !v.lost { // a close can be lost like any other write
+	if v := w.planWrite(nil); !v.lost { // a close can be lost like any other write
 		w.out.end(io.EOF)
 	}
 	return nil
 }
 
-func (w *wire) LocalAddr() net.Addr { return place(w.own.address) }
+func (w *memConn) LocalAddr() net.Addr { return memAddr(w.local.address) }
 
-func (w *wire) RemoteAddr() net.Addr { return place(w.other.address) }
+func (w *memConn) RemoteAddr() net.Addr { return memAddr(w.remote.address) }
 
-func (w *wire) SetDeadline(t time.Time) error {
+func (w *memConn) SetDeadline(t time.Time) error {
 	return errors.Join(w.SetReadDeadline(t), w.SetWriteDeadline(t))
 }
 
-func (w *wire) SetReadDeadline(t time.Time) error { return w.in.setDeadline(true, t) }
+func (w *memConn) SetReadDeadline(t time.Time) error { return w.in.setDeadline(true, t) }
 
-func (w *wire) SetWriteDeadline(t time.Time) error { return w.out.setDeadline(false, t) }
+func (w *memConn) SetWriteDeadline(t time.Time) error { return w.out.setDeadline(false, t) }
 
 // packet is the data of one write.
 type packet struct {
@@ -155,7 +155,7 @@ type stream struct {
 	bytes     int
 	ended     error // the error that readers get; see end
 	deadlines [2]time.Time
-	alarms    [2]*time.Timer // wake the reader (0) or the writer (1) for a packet or a deadline
+	timers    [2]*time.Timer // wake the reader (0) or the writer (1) for a packet or a deadline
 }
 
 func newStream() *stream {
@@ -164,7 +164,7 @@ func newStream() *stream {
 	return s
 }
 
-func index(reads bool) int {
+func directionIndex(reads bool) int {
 	if reads {
 		return 0
 	}
@@ -174,26 +174,26 @@ func index(reads bool) int {
 // wait blocks until the stream changes, or until the time until if that is not zero. s.mu must be
 // held.
 func (s *stream) wait(reads bool, until time.Time) {
-	if i := index(reads); !until.IsZero() {
+	if i := directionIndex(reads); !until.IsZero() {
 		left := time.Until(until)
-		if s.alarms[i] == nil {
-			s.alarms[i] = time.AfterFunc(left, s.changed.Broadcast)
+		if s.timers[i] == nil {
+			s.timers[i] = time.AfterFunc(left, s.changed.Broadcast)
 		} else {
-			s.alarms[i].Reset(left)
+			s.timers[i].Reset(left)
 		}
 	}
 	s.changed.Wait()
 }
 
-func (s *stream) isLate(reads bool) bool {
-	deadline := s.deadlines[index(reads)]
+func (s *stream) deadlineExceeded(reads bool) bool {
+	deadline := s.deadlines[directionIndex(reads)]
 	return !deadline.IsZero() && !time.Now().Before(deadline)
 }
 
 func (s *stream) setDeadline(reads bool, t time.Time) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.deadlines[index(reads)] = t
+	s.deadlines[directionIndex(reads)] = t
 	if !t.IsZero() && !time.Now().Before(t) {
 		s.changed.Broadcast()
 	}
@@ -204,7 +204,7 @@ func (s *stream) put(p packet) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for s.bytes > streamBytesMax && s.ended == nil {
-		if s.isLate(false) {
+		if s.deadlineExceeded(false) {
 			return os.ErrDeadlineExceeded
 		}
 		s.wait(false, s.deadlines[1])
@@ -225,7 +225,7 @@ func (s *stream) read(b []byte) (int, error) {
 		switch {
 		case s.ended != nil && (s.ended != io.EOF || len(s.packets) == 0): //nolint:errorlint // set here
 			return 0, s.ended
-		case s.isLate(true):
+		case s.deadlineExceeded(true):
 			return 0, os.ErrDeadlineExceeded
 		case len(s.packets) > 0:
 			p := &s.packets[0]

@@ -49,8 +49,8 @@ type group struct {
 // decide tries the rules in order, and returns the change of the first one that applies. Until a
 // new leader has stabilized, it applies only the rules that rely on reports of healthy nodes.
 func (g *group) decide() *state.Change {
-	rules := []func() *state.Change{g.endRace, g.promote}
-	if g.Led >= g.o.Stabilization {
+	rules := []func() *state.Change{g.finishReplacement, g.promote}
+	if g.LeaderFor >= g.o.Stabilization {
 		rules = append(rules, g.rescue, g.demote, g.rotate, g.replace)
 	}
 	for _, rule := range rules {
@@ -63,17 +63,17 @@ func (g *group) decide() *state.Change {
 
 // finishReplacement removes a replica once its counterpart in a replacement is a healthy member. If
 // an operator has promoted both, the older replica stays.
-func (g *group) endRace() *state.Change {
+func (g *group) finishReplacement() *state.Change {
 	for _, tag := range g.t.Members {
-		rival := g.t.Rival(tag)
-		if rival == "" || !g.isWell(tag) || slices.Contains(g.t.Members, rival) && g.t.Replacements[tag] == rival && g.isWell(rival) {
+		counterpart := g.t.Counterpart(tag)
+		if counterpart == "" || !g.isHealthy(tag) || slices.Contains(g.t.Members, counterpart) && g.t.Replacements[tag] == counterpart && g.isHealthy(counterpart) {
 			continue
 		}
 		reason := fmt.Sprintf("node %s has replaced it", tag)
-		if g.t.Replacements[rival] == tag {
+		if g.t.Replacements[counterpart] == tag {
 			reason = fmt.Sprintf("node %s is a member again, and needs no replacement", tag)
 		}
-		return &state.Change{Action: state.ActionRemove, Node: rival, Hard: g.o.HardDelete, Reason: reason}
+		return &state.Change{Action: state.ActionRemove, Node: counterpart, Hard: g.o.HardDelete, Reason: reason}
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ func (g *group) endRace() *state.Change {
 func (g *group) promote() *state.Change {
 	for _, tag := range slices.Concat(g.t.Rehabs, g.t.Promotables) {
 		report := g.Nodes[tag].Report
-		if report == nil || !g.isWell(tag) {
+		if report == nil || !g.isHealthy(tag) {
 			continue
 		}
 		if status, _ := StatusOf(g.d, tag, report); status == state.StatusOK {
@@ -102,7 +102,7 @@ func (g *group) rescue() *state.Change {
 		}
 	}
 	for _, tag := range slices.Backward(g.t.Rehabs) {
-		if _, open := g.Nodes[tag].replica(g.d.Name); open && g.isWell(tag) {
+		if _, open := g.Nodes[tag].replica(g.d.Name); open && g.isHealthy(tag) {
 			return &state.Change{Action: state.ActionPromote, Node: tag, Reason: "no member is available, and this rehab responds; it may lack recent writes"}
 		}
 	}
@@ -113,14 +113,14 @@ func (g *group) rescue() *state.Change {
 // If two members lag behind each other, the preferred one stays.
 func (g *group) demote() *state.Change {
 	for _, tag := range slices.Backward(g.t.Members) {
-		if !slices.ContainsFunc(g.t.Members, func(other string) bool { return other != tag && g.isWell(other) }) {
+		if !slices.ContainsFunc(g.t.Members, func(other string) bool { return other != tag && g.isHealthy(other) }) {
 			continue
 		}
 		if f, ok := g.failure(tag, g.o.RehabAfter); ok {
 			return &state.Change{Action: state.ActionRehab, Node: tag, Status: f.Status, Reason: "it " + f.Reason}
 		}
-		if from, lacks := g.lag(tag); lacks > 0 {
-			reason := fmt.Sprintf("it is %d changes behind node %s, and the limit is %d", lacks, from, g.o.DistanceMax)
+		if from, missing := g.lag(tag); missing > 0 {
+			reason := fmt.Sprintf("it is %d changes behind node %s, and the limit is %d", missing, from, g.o.DistanceMax)
 			return &state.Change{Action: state.ActionRehab, Node: tag, Status: state.StatusDataBehind, Reason: reason}
 		}
 	}
@@ -130,7 +130,7 @@ func (g *group) demote() *state.Change {
 // rotate moves a failed preferred member to the end of the list, so that clients do not try it
 // first.
 func (g *group) rotate() *state.Change {
-	if len(g.t.Order) > 0 || !slices.ContainsFunc(g.t.Members, g.isWell) {
+	if len(g.t.Order) > 0 || !slices.ContainsFunc(g.t.Members, g.isHealthy) {
 		return nil
 	}
 	if f, ok := g.failure(g.t.Members[0], g.o.RotateAfter); ok {
@@ -142,7 +142,7 @@ func (g *group) rotate() *state.Change {
 // replace adds a replica on another node in place of a lost one. If a replacement is lost too, it
 // is removed to make way for the next one.
 func (g *group) replace() *state.Change {
-	if !g.t.Dynamic || !slices.ContainsFunc(g.t.Members, g.isWell) {
+	if !g.t.Dynamic || !slices.ContainsFunc(g.t.Members, g.isHealthy) {
 		return nil
 	}
 	for _, tag := range slices.Concat(g.t.Rehabs, g.t.Promotables) {
@@ -150,12 +150,12 @@ func (g *group) replace() *state.Change {
 		if !lost {
 			continue
 		}
-		switch spare := g.spare(); {
+		switch spare := g.spareNode(); {
 		case spare == "":
 			return nil
 		case g.t.Replacements[tag] != "":
-			return &state.Change{Action: state.ActionRemove, Node: tag, Hard: g.o.HardDelete, Reason: fmt.Sprintf("it was to replace node %s, and %s", g.t.Rival(tag), f.Reason)}
-		case g.t.Rival(tag) == "":
+			return &state.Change{Action: state.ActionRemove, Node: tag, Hard: g.o.HardDelete, Reason: fmt.Sprintf("it was to replace node %s, and %s", g.t.Counterpart(tag), f.Reason)}
+		case g.t.Counterpart(tag) == "":
 			g.load[spare]++
 			return &state.Change{Action: state.ActionReplace, Node: spare, Other: tag, Reason: fmt.Sprintf("it replaces node %s, which %s", tag, f.Reason)}
 		}
@@ -165,12 +165,12 @@ func (g *group) replace() *state.Change {
 
 // spareNode returns the node with the fewest replicas among the nodes that can take a replica of
 // the database, or "" if there is none.
-func (g *group) spare() (tag string) {
+func (g *group) spareNode() (tag string) {
 	for _, n := range g.State.Nodes {
-		_, leaves := g.t.Leaves(n.Tag)
+		_, leaves := g.t.LeavingReplica(n.Tag)
 		report := g.Nodes[n.Tag].Report
 		switch {
-		case leaves || g.t.Has(n.Tag) || n.Draining || !g.isWell(n.Tag) || report == nil:
+		case leaves || g.t.Has(n.Tag) || n.Draining || !g.isHealthy(n.Tag) || report == nil:
 		case slices.ContainsFunc(report.Problems, func(p peers.Problem) bool { return p.Kind == peers.DiskFull }):
 		case tag == "" || g.load[n.Tag] < g.load[tag]:
 			tag = n.Tag
@@ -180,7 +180,7 @@ func (g *group) spare() (tag string) {
 }
 
 // isHealthy reports whether no problem is known with the replica on a node.
-func (g *group) isWell(tag string) bool {
+func (g *group) isHealthy(tag string) bool {
 	sample, known := g.Nodes[tag]
 	_, failed := sample.failedSince(g.d.Name)
 	return known && sample.AwaySince.IsZero() && !sample.Silent && !failed
@@ -192,28 +192,28 @@ func (g *group) isWell(tag string) bool {
 // from the time when it was marked away.
 func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok bool) {
 	sample := g.Nodes[tag]
-	if took := g.Now.Sub(sample.AwaySince); !sample.AwaySince.IsZero() && sample.Silent && took >= atLeast {
-		return state.Demotion{Status: state.StatusNotResponding, Reason: fmt.Sprintf("has not responded for %v", spoken(took))}, true
+	if elapsed := g.Now.Sub(sample.AwaySince); !sample.AwaySince.IsZero() && sample.Silent && elapsed >= atLeast {
+		return state.Demotion{Status: state.StatusNotResponding, Reason: fmt.Sprintf("has not responded for %v", roundToSeconds(elapsed))}, true
 	}
 	since, failed := sample.failedSince(g.d.Name)
 	if !failed || sample.Report == nil || g.Now.Sub(since) < atLeast {
 		return f, false
 	}
 	_, problem := StatusOf(g.d, tag, sample.Report)
-	return state.Demotion{Status: state.StatusFaulted, Reason: fmt.Sprintf("has accepted no writes for %v (%s)", spoken(g.Now.Sub(since)), strings.TrimSuffix(problem, "."))}, true
+	return state.Demotion{Status: state.StatusFaulted, Reason: fmt.Sprintf("has accepted no writes for %v (%s)", roundToSeconds(g.Now.Sub(since)), strings.TrimSuffix(problem, "."))}, true
 }
 
 // lag returns a member that the member tag lags behind, and the number of missing changes, if there
 // have been too many for too long. Otherwise it returns 0. A link that is down counts only if all
 // links to the member are down, because changes also travel through the other members. Reports from
 // before the last change of the group do not count.
-func (g *group) lag(tag string) (from string, lacks int64) {
-	if !g.isWell(tag) || g.Now.Sub(g.Changed[g.d.ID]) < max(g.o.Stabilization, g.o.ReportAgeMax()) {
+func (g *group) lag(tag string) (from string, missing int64) {
+	if !g.isHealthy(tag) || g.Now.Sub(g.Changed[g.d.ID]) < max(g.o.Stabilization, g.o.ReportAgeMax()) {
 		return "", 0
 	}
 	var reached bool
 	var cutFrom string
-	var cutLacks int64
+	var cutMissing int64
 	for _, other := range g.t.Members {
 		l, ok := g.link(other, tag)
 		if !ok {
@@ -221,24 +221,24 @@ func (g *group) lag(tag string) (from string, lacks int64) {
 		}
 		reached = reached || !l.IsDown
 		switch {
-		case !g.isBehind(l) || g.hasDetour(other, tag):
+		case !g.isBehind(l) || g.hasRelay(other, tag):
 		case !l.IsDown:
 			return other, l.Items
-		case l.Items > cutLacks:
-			cutFrom, cutLacks = other, l.Items
+		case l.Items > cutMissing:
+			cutFrom, cutMissing = other, l.Items
 		}
 	}
 	if reached {
 		return "", 0
 	}
-	return cutFrom, cutLacks
+	return cutFrom, cutMissing
 }
 
 // link returns what a healthy replica reports of its link to another one.
 func (g *group) link(from, to string) (l peers.Link, ok bool) {
 	replica, _ := g.Nodes[from].replica(g.d.Name)
 	i := slices.IndexFunc(replica.Links, func(l peers.Link) bool { return l.To == to })
-	if i < 0 || !g.isWell(from) {
+	if i < 0 || !g.isHealthy(from) {
 		return l, false
 	}
 	return replica.Links[i], true
@@ -251,7 +251,7 @@ func (g *group) isBehind(l peers.Link) bool {
 
 // hasRelay reports whether the changes of one member reach another one in time through a third. The
 // backlog of a slow link between the two then says nothing about what the receiver lacks.
-func (g *group) hasDetour(from, to string) bool {
+func (g *group) hasRelay(from, to string) bool {
 	return slices.ContainsFunc(g.t.Members, func(via string) bool {
 		first, ok := g.link(from, via)
 		if !ok || first.IsDown || g.isBehind(first) {
@@ -263,4 +263,4 @@ func (g *group) hasDetour(from, to string) bool {
 }
 
 // roundToSeconds rounds d to whole seconds for display. The result is at least one second.
-func spoken(d time.Duration) time.Duration { return max(d.Round(time.Second), time.Second) }
+func roundToSeconds(d time.Duration) time.Duration { return max(d.Round(time.Second), time.Second) }

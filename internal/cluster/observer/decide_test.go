@@ -24,14 +24,14 @@ const id = "kR0AAAAAAAAAAAAAAAAAAA"
 
 // testCluster simulates a cluster with one database. The leader is not one of its nodes. Time
 // advances in steps.
-type world struct {
-	t     *testing.T
-	o     observer.Options
-	state *state.State
-	now   time.Time
-	watch *observer.Watch
-	nodes map[string]*node
-	heard map[uint64]time.Time
+type testCluster struct {
+	t           *testing.T
+	o           observer.Options
+	state       *state.State
+	now         time.Time
+	detector    *observer.FailureDetector
+	nodes       map[string]*node
+	lastContact map[uint64]time.Time
 }
 
 // node describes the behavior of a simulated node.
@@ -42,13 +42,13 @@ type node struct {
 	links         []peers.Link
 }
 
-func newWorld(t *testing.T, o observer.Options, tags, members string, dynamic bool) *world {
+func newTestCluster(t *testing.T, o observer.Options, tags, members string, dynamic bool) *testCluster {
 	t.Helper()
 	s, err := state.New("cluster", state.Node{Tag: "A"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{t: t, o: o, state: s, now: time.Unix(1e9, 0).UTC(), nodes: map[string]*node{"A": {}}, heard: map[uint64]time.Time{}}
+	w := &testCluster{t: t, o: o, state: s, now: time.Unix(1e9, 0).UTC(), nodes: map[string]*node{"A": {}}, lastContact: map[uint64]time.Time{}}
 	w.apply(state.RaiseVersion{To: state.ObserverVersion})
 	for _, tag := range strings.Split(tags, "")[1:] {
 		w.apply(state.AddNode{Tag: tag, RaftID: 100 + state.RaftID(tag), Instance: tag, Address: tag + ":1", URL: "http://" + tag})
@@ -57,13 +57,13 @@ func newWorld(t *testing.T, o observer.Options, tags, members string, dynamic bo
 	record := fmt.Sprintf(`{"Topology":{"Members":%s,"DynamicNodesDistribution":%t}}`, state.MustMarshal(strings.Split(members, "")), dynamic)
 	w.apply(state.CreateDatabase{Name: "db", Record: json.RawMessage(record), DatabaseID: id, TopologyID: id, ClusterTransactionID: id})
 	w.elect()
-	w.pass(6 * time.Second)
+	w.advance(6 * time.Second)
 	return w
 }
 
-func (w *world) elect() { w.watch = observer.NewWatch(w.o, w.now, "") }
+func (w *testCluster) elect() { w.detector = observer.NewFailureDetector(w.o, w.now, "") }
 
-func (w *world) apply(cmd state.Command) state.Result {
+func (w *testCluster) apply(cmd state.Command) state.Result {
 	w.t.Helper()
 	next, result := state.Apply(w.state, state.Entry{Index: w.state.Index + 1, Term: 1, At: w.now, Command: cmd})
 	if w.state = next; result.Err != nil {
@@ -72,33 +72,33 @@ func (w *world) apply(cmd state.Command) state.Result {
 	return result
 }
 
-func (w *world) group() *state.Topology {
+func (w *testCluster) group() *state.Topology {
 	d, _ := w.state.Database("db")
 	return &d.Topology
 }
 
 // advance lets d pass. The leader checks the nodes in each step. It evaluates the group every few
 // seconds, and in each of the last steps.
-func (w *world) pass(d time.Duration) {
+func (w *testCluster) advance(d time.Duration) {
 	w.t.Helper()
 	const step = 250 * time.Millisecond
 	for i := int(d/step) - 1; i >= 0; i-- {
 		w.now = w.now.Add(step)
 		for j := range w.state.Nodes {
 			if n := &w.state.Nodes[j]; !w.nodes[n.Tag].down {
-				w.heard[n.ID()] = w.now
+				w.lastContact[n.ID()] = w.now
 			}
 		}
-		for _, cmd := range w.watch.Look(w.state, w.now, func(id uint64) time.Time { return w.heard[id] }) {
+		for _, cmd := range w.detector.Check(w.state, w.now, func(id uint64) time.Time { return w.lastContact[id] }) {
 			w.apply(cmd)
 		}
 		if i < 16 || i%16 == 0 {
-			w.judge()
+			w.decide()
 		}
 	}
 }
 
-func (w *world) judge() {
+func (w *testCluster) decide() {
 	w.t.Helper()
 	reports := map[string]*peers.Record{}
 	for tag, n := range w.nodes {
@@ -116,7 +116,7 @@ func (w *world) judge() {
 			reports[tag] = r
 		}
 	}
-	if changes := observer.Decide(w.watch.View(w.state, reports), w.o); len(changes) > 0 {
+	if changes := observer.Decide(w.detector.View(w.state, reports), w.o); len(changes) > 0 {
 		if result := w.apply(state.Regroup{Term: 1, Changes: changes}); !result.Outcomes[0].Done {
 			w.t.Fatalf("%+v on %s: %s", changes, w.text(), result.Outcomes[0].Reason)
 		}
@@ -124,7 +124,7 @@ func (w *world) judge() {
 }
 
 // text formats the group: the members, then +promotables, ~rehabs and -leaving replicas.
-func (w *world) text() string {
+func (w *testCluster) text() string {
 	g := w.group()
 	text := strings.Join(g.Members, "")
 	for _, tag := range g.Promotables {
@@ -141,12 +141,12 @@ func (w *world) text() string {
 
 // play runs a script. Each step is either a duration followed by the expected group, or a verb
 // followed by a tag.
-func (w *world) play(script string) {
+func (w *testCluster) play(script string) {
 	w.t.Helper()
 	for step := range strings.SplitSeq(script, "; ") {
 		verb, arg, _ := strings.Cut(step, " ")
 		if d, err := time.ParseDuration(verb); err == nil {
-			if w.pass(d); w.text() != arg {
+			if w.advance(d); w.text() != arg {
 				w.t.Fatalf("%q: the group is %q, after %+v", step, w.text(), w.state.Decisions())
 			}
 			continue
@@ -195,7 +195,7 @@ func (w *world) play(script string) {
 func TestDecide(t *testing.T) {
 	f := func(name, tags, members, script string) {
 		t.Helper()
-		t.Run(name, func(t *testing.T) { newWorld(t, defaults, tags, members, true).play(script) })
+		t.Run(name, func(t *testing.T) { newTestCluster(t, defaults, tags, members, true).play(script) })
 	}
 	const racing = "stop B; 16m C +A ~B; "
 	f("a short pause changes nothing", "ABC", "BC", "stop B; 4s BC; start B; 2m BC")
@@ -231,7 +231,7 @@ func TestDecide(t *testing.T) {
 
 // Under random failures the group stays consistent. Once all nodes are healthy, it has as many
 // members as its replication factor.
-func TestDecide_Heals(t *testing.T) {
+func TestDecide_RestoresReplicationFactor(t *testing.T) {
 	for seed := range uint64(40) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 1))
@@ -239,20 +239,20 @@ func TestDecide_Heals(t *testing.T) {
 			o := defaults
 			o.Stabilization, o.RotateAfter, o.RehabAfter, o.ReplaceAfter = some(3), some(3), some(4), some(6)
 			members := "ABC"[:1+r.IntN(3)]
-			w := newWorld(t, o, "ABCDE", members, r.IntN(4) > 0)
+			w := newTestCluster(t, o, "ABCDE", members, r.IntN(4) > 0)
 			for range 60 {
 				tag, before := string(rune('A'+r.IntN(5))), w.state
 				stored := state.AppendState(nil, before)
 				*w.nodes[tag] = node{down: r.IntN(3) == 0, failed: r.IntN(6) == 0, data: true, indexes: r.IntN(3) == 0}
-				if _, leaves := w.group().Leaves(tag); leaves && !w.nodes[tag].down {
+				if _, leaves := w.group().LeavingReplica(tag); leaves && !w.nodes[tag].down {
 					w.apply(state.ConfirmDeletion{Name: "db", DatabaseID: id, Tag: tag})
 				}
 				if r.IntN(20) == 0 {
 					w.elect()
 				}
-				w.pass(some(4))
+				w.advance(some(4))
 				g := w.group()
-				all := slices.Concat(g.Nodes(), w.state.Deleting("db"))
+				all := slices.Concat(g.Nodes(), w.state.DeletingNodes("db"))
 				if slices.Sort(all); len(g.Members) == 0 || len(slices.Compact(slices.Clone(all))) != len(all) || g.ReplicationFactor != len(members) ||
 					len(g.Nodes()) != len(members)+len(g.Replacements) || len(g.Demotions) != len(g.Rehabs) {
 					t.Fatalf("the group is %+v", g)
@@ -264,7 +264,7 @@ func TestDecide_Heals(t *testing.T) {
 			for _, n := range w.nodes {
 				*n = node{data: true, indexes: true}
 			}
-			w.pass(8 * time.Second)
+			w.advance(8 * time.Second)
 			if g := w.group(); len(g.Members) != len(members) || len(g.Nodes()) != len(members) || slices.ContainsFunc(w.state.Nodes, func(n state.Node) bool { return n.IsAway() }) {
 				t.Errorf("the group is %s, the nodes are %+v", w.text(), w.state.Nodes)
 			}
@@ -277,10 +277,10 @@ func TestDecide_Heals(t *testing.T) {
 }
 
 // A change has no effect once the conditions that it was based on no longer hold.
-func TestRegroup_RefusesWhatIsStale(t *testing.T) {
+func TestRegroup_IgnoresStaleChanges(t *testing.T) {
 	f := func(term uint64, node string, meanwhile state.Command, want bool) {
 		t.Helper()
-		w := newWorld(t, defaults, "ABC", "BC", true)
+		w := newTestCluster(t, defaults, "ABC", "BC", true)
 		cmd := state.Regroup{Term: term, Changes: []state.Change{{Database: "db", Stamp: w.group().Stamp.Index, Action: state.ActionRehab, Node: node}}}
 		w.apply(meanwhile)
 		if got := w.apply(cmd).Outcomes[0]; got.Done != want || len(w.group().Rehabs) > 0 != want {
@@ -295,13 +295,13 @@ func TestRegroup_RefusesWhatIsStale(t *testing.T) {
 	f(1, "B", state.SetDisabled{Names: []string{"db"}, Disabled: true}, false)
 }
 
-func TestWatch_Silence(t *testing.T) {
-	w := newWorld(t, defaults, "ABC", "ABC", false)
+func TestFailureDetector_MarksSilentNodesAway(t *testing.T) {
+	w := newTestCluster(t, defaults, "ABC", "ABC", false)
 	f := func(after time.Duration, want string) {
 		t.Helper()
 		w.now = w.now.Add(after)
 		got := ""
-		for _, cmd := range w.watch.Look(w.state, w.now, func(id uint64) time.Time { return w.heard[id] }) {
+		for _, cmd := range w.detector.Check(w.state, w.now, func(id uint64) time.Time { return w.lastContact[id] }) {
 			got += cmd.Tag
 		}
 		if got != want {
@@ -314,7 +314,7 @@ func TestWatch_Silence(t *testing.T) {
 	f(299*time.Millisecond, "")
 	f(time.Millisecond, "ABC")
 	// A new leader already knows that the previous leader was silent.
-	w.watch = observer.NewWatch(defaults, w.now, "B")
+	w.detector = observer.NewFailureDetector(defaults, w.now, "B")
 	f(0, "")
 	f(150*time.Millisecond, "B")
 	f(300*time.Millisecond, "B")
@@ -322,7 +322,7 @@ func TestWatch_Silence(t *testing.T) {
 }
 
 func TestDecisions_AreBounded(t *testing.T) {
-	w := newWorld(t, defaults, "AB", "AB", false)
+	w := newTestCluster(t, defaults, "AB", "AB", false)
 	for i := range 300 {
 		w.apply(state.SetAway{Tag: "B", Away: i%2 == 0})
 	}
@@ -331,6 +331,6 @@ func TestDecisions_AreBounded(t *testing.T) {
 	}
 }
 
-func TestDecide_TakesAHangingDiskForAFailure(t *testing.T) {
-	newWorld(t, defaults, "ABC", "AB", false).play("slow A; 90s AB; hang A; 3s AB; 7s BA; 60s B ~A; current A; 10s B ~A; fast A; 1s BA")
+func TestDecide_TreatsStalledDiskAsFailure(t *testing.T) {
+	newTestCluster(t, defaults, "ABC", "AB", false).play("slow A; 90s AB; hang A; 3s AB; 7s BA; 60s B ~A; current A; 10s B ~A; fast A; 1s BA")
 }

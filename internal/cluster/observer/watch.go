@@ -9,90 +9,90 @@ import (
 
 // FailureDetector holds the history that a leader keeps between checks, for one term. It is not
 // safe for concurrent use.
-type Watch struct {
-	o      Options
-	former string
-	began  time.Time
-	looked time.Time
-	nodes  map[uint64]*watched // by Raft ID
-	groups map[string]stamped  // by database ID
+type FailureDetector struct {
+	o            Options
+	formerLeader string
+	termStart    time.Time
+	lastCheck    time.Time
+	nodes        map[uint64]*nodeHistory // by Raft ID
+	groups       map[string]groupStamp   // by database ID
 }
 
-type watched struct {
-	excused time.Time // silence before this time does not count
-	steady  time.Time // since when the node has responded without a gap; zero if it is silent
-	away    time.Time // when it was marked away
-	silent  bool
-	failed  map[string]time.Time
+type nodeHistory struct {
+	graceUntil  time.Time // silence before this time does not count
+	steadySince time.Time // since when the node has responded without a gap; zero if it is silent
+	awaySince   time.Time // when it was marked away
+	silent      bool
+	failed      map[string]time.Time
 }
 
-type stamped struct {
+type groupStamp struct {
 	index uint64
 	at    time.Time
 }
 
 // NewFailureDetector returns a detector for a term that starts now. formerLeader is the tag of the
 // previous leader, or "" if there was none.
-func NewWatch(o Options, now time.Time, former string) *Watch {
-	return &Watch{o: o, former: former, began: now, looked: now}
+func NewFailureDetector(o Options, now time.Time, formerLeader string) *FailureDetector {
+	return &FailureDetector{o: o, formerLeader: formerLeader, termStart: now, lastCheck: now}
 }
 
 // Check returns a command for each node that has gone away or come back. lastContact returns the
 // time of the last message from the node with a Raft ID; for the leader itself it must return the
 // current time. Call Check several times per election timeout.
-func (w *Watch) Look(s *state.State, now time.Time, heard func(id uint64) time.Time) (list []state.SetAway) {
-	awayAfter := awayElections * w.o.ElectionTimeout
-	stalled := now.Sub(w.looked) > w.o.ElectionTimeout // the leader itself was paused, and has sent no heartbeats
-	nodes := make(map[uint64]*watched, len(s.Nodes))
+func (w *FailureDetector) Check(s *state.State, now time.Time, lastContact func(id uint64) time.Time) (list []state.SetAway) {
+	awayAfter := awayElectionTimeouts * w.o.ElectionTimeout
+	stalled := now.Sub(w.lastCheck) > w.o.ElectionTimeout // the leader itself was paused, and has sent no heartbeats
+	nodes := make(map[uint64]*nodeHistory, len(s.Nodes))
 	for _, node := range s.Nodes {
 		n := w.nodes[node.ID()]
 		if n == nil {
-			n = &watched{excused: now.Add(w.grace(node.Tag))}
+			n = &nodeHistory{graceUntil: now.Add(w.grace(node.Tag))}
 		}
 		nodes[node.ID()] = n
 		if !node.IsAway() {
-			n.away = time.Time{}
+			n.awaySince = time.Time{}
 		}
-		if stalled && !n.silent && n.excused.Before(now) {
-			n.excused = now
+		if stalled && !n.silent && n.graceUntil.Before(now) {
+			n.graceUntil = now
 		}
-		quiet := now.Sub(heard(node.ID())) >= awayAfter
-		switch n.silent = quiet && now.Sub(n.excused) >= awayAfter; {
+		quiet := now.Sub(lastContact(node.ID())) >= awayAfter
+		switch n.silent = quiet && now.Sub(n.graceUntil) >= awayAfter; {
 		case n.silent:
-			n.steady = time.Time{}
-		case !quiet && n.steady.IsZero():
-			n.steady = now
+			n.steadySince = time.Time{}
+		case !quiet && n.steadySince.IsZero():
+			n.steadySince = now
 		}
 		switch {
 		case n.silent && !node.IsAway():
 			list = append(list, state.SetAway{Tag: node.Tag, Away: true})
-		case node.IsAway() && !quiet && now.Sub(n.steady) >= max(w.o.Stabilization, awayAfter):
+		case node.IsAway() && !quiet && now.Sub(n.steadySince) >= max(w.o.Stabilization, awayAfter):
 			list = append(list, state.SetAway{Tag: node.Tag})
 		}
 	}
-	w.nodes, w.looked = nodes, now
+	w.nodes, w.lastCheck = nodes, now
 	return list
 }
 
 // grace returns how long after now the silence of a node starts to count, for a node that Check
 // sees for the first time. The result may be negative.
-func (w *Watch) grace(tag string) time.Duration {
+func (w *FailureDetector) grace(tag string) time.Duration {
 	switch {
 	case w.nodes != nil: // the node is joining, and has to connect first
 		return w.o.ReportAgeMax()
-	case tag == w.former:
+	case tag == w.formerLeader:
 		// followers track their leader, so its silence is known: it only gets time to answer one
 		// heartbeat
-		return w.o.ElectionTimeout/2 - awayElections*w.o.ElectionTimeout
+		return w.o.ElectionTimeout/2 - awayElectionTimeouts*w.o.ElectionTimeout
 	}
 	return 0
 }
 
 // View returns the leader's knowledge as of the last Check. reports holds the recent reports, by
 // tag.
-func (w *Watch) View(s *state.State, reports map[string]*peers.Record) View {
-	now := w.looked
-	v := View{State: s, Now: now, Led: now.Sub(w.began), Nodes: map[string]Sample{}, Changed: map[string]time.Time{}}
+func (w *FailureDetector) View(s *state.State, reports map[string]*peers.Record) View {
+	now := w.lastCheck
+	v := View{State: s, Now: now, LeaderFor: now.Sub(w.termStart), Nodes: map[string]Sample{}, Changed: map[string]time.Time{}}
 	for _, node := range s.Nodes {
 		n, report := w.nodes[node.ID()], reports[node.Tag]
 		if n == nil {
@@ -101,19 +101,19 @@ func (w *Watch) View(s *state.State, reports map[string]*peers.Record) View {
 		if report != nil {
 			n.failed = failedSince(report, n.failed, now)
 		}
-		if n.away.IsZero() {
-			n.away = node.AwaySince
-			if n.away.After(now) { // it was set by an earlier leader's clock
-				n.away = now
+		if n.awaySince.IsZero() {
+			n.awaySince = node.AwaySince
+			if n.awaySince.After(now) { // it was set by an earlier leader's clock
+				n.awaySince = now
 			}
 		}
-		v.Nodes[node.Tag] = Sample{Silent: n.silent, AwaySince: n.away, Report: report, Failed: n.failed}
+		v.Nodes[node.Tag] = Sample{Silent: n.silent, AwaySince: n.awaySince, Report: report, Failed: n.failed}
 	}
-	groups := make(map[string]stamped, len(w.groups))
+	groups := make(map[string]groupStamp, len(w.groups))
 	for d := range s.Databases() {
 		g := w.groups[d.ID]
 		if g.index != d.Topology.Stamp.Index { // use the local clock, because the stamp's time is from another node
-			g = stamped{index: d.Topology.Stamp.Index, at: now}
+			g = groupStamp{index: d.Topology.Stamp.Index, at: now}
 		}
 		groups[d.ID], v.Changed[d.ID] = g, g.at
 	}

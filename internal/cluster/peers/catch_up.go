@@ -14,6 +14,6 @@ const catchUpsMax = 50
 
 // DigestMessage returns a message that starts an exchange with one node outside a round. It returns
 // nil if the round's budget is used up.
-func (t *Table) Ask() []byte {
-	return t.within((&message{whole: true, versions: t.digest()}).encode())
+func (t *Table) DigestMessage() []byte {
+	return t.spend((&message{fullDigest: true, versions: t.digest()}).encode())
 }

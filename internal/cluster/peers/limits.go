@@ -6,7 +6,7 @@ const (
 	fanout = 2
 	// PayloadBytesMax limits the size of a node's status. It is enough for a few hundred databases
 	// with three replicas each.
-	TextBytesMax = 32 << 10
+	PayloadBytesMax = 32 << 10
 	// messageBytesMax limits the total size of the payloads in one message. At least two payloads
 	// fit.
 	messageBytesMax = 64 << 10

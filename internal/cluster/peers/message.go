@@ -23,31 +23,31 @@ const (
 
 // version orders the statuses of one node.
 type version struct {
-	life  uint64 // increases with each start of the node
-	count uint64 // increases with each status within a generation
+	generation uint64 // increases with each start of the node
+	counter    uint64 // increases with each status within a generation
 }
 
 func (v version) isNewerThan(w version) bool {
-	return v.life > w.life || v.life == w.life && v.count > w.count
+	return v.generation > w.generation || v.generation == w.generation && v.counter > w.counter
 }
 
 // digestEntry names the version that the sender has of one node's status.
-type held struct {
+type digestEntry struct {
 	id uint64
 	version
 }
 
 // update carries one version of a node's status.
-type told struct {
-	held
-	age  time.Duration // time since the node published it, as far as the sender knows
-	text []byte
+type update struct {
+	digestEntry
+	age     time.Duration // time since the node published it, as far as the sender knows
+	payload []byte
 }
 
 type message struct {
-	whole    bool // versions lists every status that the sender has
-	versions []held
-	texts    []told
+	fullDigest bool // versions lists every status that the sender has
+	versions   []digestEntry
+	updates    []update
 }
 
 // MessageError reports a malformed gossip message, or one in an unknown format.
@@ -57,32 +57,32 @@ func (e *MessageError) Error() string { return "message about peers: " + e.Why }
 
 func (m *message) encode() []byte {
 	size := 16 + versionBytesMax*len(m.versions)
-	for _, t := range m.texts {
-		size += versionBytesMax + 2*binary.MaxVarintLen64 + len(t.text)
+	for _, t := range m.updates {
+		size += versionBytesMax + 2*binary.MaxVarintLen64 + len(t.payload)
 	}
 	b := make([]byte, 0, size)
 	b = append(b, messageVersion, 0)
-	if m.whole {
+	if m.fullDigest {
 		b[1] = 1
 	}
 	b = binary.AppendUvarint(b, uint64(len(m.versions)))
 	for _, v := range m.versions {
 		b = v.append(b)
 	}
-	b = binary.AppendUvarint(b, uint64(len(m.texts)))
-	for _, t := range m.texts {
+	b = binary.AppendUvarint(b, uint64(len(m.updates)))
+	for _, t := range m.updates {
 		b = t.append(b)
 		b = binary.AppendUvarint(b, uint64(max(0, t.age.Milliseconds())))
-		b = binary.AppendUvarint(b, uint64(len(t.text)))
-		b = append(b, t.text...)
+		b = binary.AppendUvarint(b, uint64(len(t.payload)))
+		b = append(b, t.payload...)
 	}
 	return b
 }
 
-func (h held) append(b []byte) []byte {
+func (h digestEntry) append(b []byte) []byte {
 	b = binary.BigEndian.AppendUint64(b, h.id)
-	b = binary.AppendUvarint(b, h.life)
-	return binary.AppendUvarint(b, h.count)
+	b = binary.AppendUvarint(b, h.generation)
+	return binary.AppendUvarint(b, h.counter)
 }
 
 // decodeMessage decodes a message. The payloads of the result point into b. The error is a
@@ -92,16 +92,16 @@ func decodeMessage(b []byte) (m message, err error) {
 		return m, &MessageError{Why: fmt.Sprintf("it begins with % x", b[:min(2, len(b))])}
 	}
 	r := reader{b: b[2:]}
-	m.whole = b[1] == 1
+	m.fullDigest = b[1] == 1
 	for n := r.length(versionBytesMin); n > 0 && !r.short; n-- {
-		m.versions = append(m.versions, r.held())
+		m.versions = append(m.versions, r.digestEntry())
 	}
 	for n := r.length(versionBytesMin + 2); n > 0 && !r.short; n-- {
-		t := told{held: r.held(), age: time.Duration(min(r.uvarint(), ageMax)) * time.Millisecond}
-		if t.text = r.take(r.length(1)); len(t.text) > TextBytesMax {
-			return message{}, &MessageError{Why: fmt.Sprintf("a text has %d bytes", len(t.text))}
+		t := update{digestEntry: r.digestEntry(), age: time.Duration(min(r.uvarint(), ageMillisMax)) * time.Millisecond}
+		if t.payload = r.take(r.length(1)); len(t.payload) > PayloadBytesMax {
+			return message{}, &MessageError{Why: fmt.Sprintf("a text has %d bytes", len(t.payload))}
 		}
-		m.texts = append(m.texts, t)
+		m.updates = append(m.updates, t)
 	}
 	if r.short || len(r.b) > 0 {
 		return message{}, &MessageError{Why: "its lengths do not match"}
@@ -110,7 +110,7 @@ func decodeMessage(b []byte) (m message, err error) {
 }
 
 // ageMillisMax limits the age of an update to ten years.
-const ageMax = 10 * 365 * 24 * 3600 * 1000
+const ageMillisMax = 10 * 365 * 24 * 3600 * 1000
 
 // reader consumes the bytes of a message. short is set once a read runs past the end.
 type reader struct {
@@ -149,11 +149,11 @@ func (r *reader) take(n int) []byte {
 	return taken
 }
 
-func (r *reader) held() (h held) {
+func (r *reader) digestEntry() (h digestEntry) {
 	if id := r.take(8); id != nil {
 		h.id = binary.BigEndian.Uint64(id)
 	}
-	h.life = r.uvarint()
-	h.count = r.uvarint()
+	h.generation = r.uvarint()
+	h.counter = r.uvarint()
 	return h
 }

@@ -9,13 +9,13 @@ import (
 )
 
 func sample() []byte {
-	one, two := held{1, version{7, 8}}, held{1 << 63, version{1_800_000_000_000, 3}}
-	return (&message{whole: true, versions: []held{one, two}, texts: []told{{two, 1500 * time.Millisecond, []byte("fine")}, {one, 0, nil}}}).encode()
+	one, two := digestEntry{1, version{7, 8}}, digestEntry{1 << 63, version{1_800_000_000_000, 3}}
+	return (&message{fullDigest: true, versions: []digestEntry{one, two}, updates: []update{{two, 1500 * time.Millisecond, []byte("fine")}, {one, 0, nil}}}).encode()
 }
 
 func TestDecodeMessage_Damaged(t *testing.T) {
 	whole := sample()
-	if m, err := decodeMessage(whole); err != nil || len(m.versions) != 2 || string(m.texts[0].text) != "fine" || m.texts[0].age != 1500*time.Millisecond {
+	if m, err := decodeMessage(whole); err != nil || len(m.versions) != 2 || string(m.updates[0].payload) != "fine" || m.updates[0].age != 1500*time.Millisecond {
 		t.Fatalf("%+v, %v", m, err)
 	}
 	for n := range whole {

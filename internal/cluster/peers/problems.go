@@ -5,10 +5,10 @@ import "bytes"
 // DecodeProblems decodes only the Problems and Unreached fields of a record. It returns a zero
 // Record if payload is invalid. Most records have neither field set, which it detects without
 // decoding their databases.
-func DecodeTrouble(text []byte) Record {
-	if bytes.Contains(text, []byte(`"Problems":null`)) && !bytes.Contains(text, []byte(`"Unreached":`)) {
+func DecodeProblems(payload []byte) Record {
+	if bytes.Contains(payload, []byte(`"Problems":null`)) && !bytes.Contains(payload, []byte(`"Unreached":`)) {
 		return Record{}
 	}
-	r, _ := DecodeRecord(text)
+	r, _ := DecodeRecord(payload)
 	return Record{Problems: r.Problems, Unreached: r.Unreached}
 }

@@ -49,11 +49,13 @@ const (
 )
 
 // BackupKindPrefix is the prefix of the kinds of all problems of backup tasks.
-const OfBackups ProblemKind = "Backup"
+const BackupKindPrefix ProblemKind = "Backup"
 
 // IsBackupProblem reports whether p is a problem of a backup task. Such a problem does not keep a
 // database from working.
-func (p Problem) IsOfBackups() bool { return strings.HasPrefix(string(p.Kind), string(OfBackups)) }
+func (p Problem) IsBackupProblem() bool {
+	return strings.HasPrefix(string(p.Kind), string(BackupKindPrefix))
+}
 
 // Load describes how busy a node is. CPU usage is a fraction of all cores, from 0 to 1, or nil if
 // the system does not report it.
@@ -105,54 +107,54 @@ func (e *RecordError) Error() string { return "what a node says of itself: " + e
 // and counted in Omitted.
 func (r Record) Encode() ([]byte, error) {
 	r.Format = recordFormat
-	r.Problems = worstOf(r.Problems)
+	r.Problems = selectProblems(r.Problems)
 	r.CatchingUp = r.CatchingUp[:min(len(r.CatchingUp), catchUpsMax)]
-	r.Version = clip(r.Version)
+	r.Version = truncate(r.Version)
 	for i := range r.Problems {
 		p := &r.Problems[i]
-		p.Kind, p.Database, p.Text = ProblemKind(clip(string(p.Kind))), clip(p.Database), clip(p.Text)
+		p.Kind, p.Database, p.Text = ProblemKind(truncate(string(p.Kind))), truncate(p.Database), truncate(p.Text)
 	}
 	r.Databases = slices.Clone(r.Databases)
 	for i := range r.Databases {
 		d := &r.Databases[i]
 		d.Links = slices.Clone(d.Links)
 		for i := range d.Links {
-			d.Links[i].Error = clip(d.Links[i].Error)
+			d.Links[i].Error = truncate(d.Links[i].Error)
 		}
 	}
-	text, err := json.Marshal(r)
-	if err != nil || len(text) <= TextBytesMax {
-		return text, err
+	payload, err := json.Marshal(r)
+	if err != nil || len(payload) <= PayloadBytesMax {
+		return payload, err
 	}
-	slices.SortStableFunc(r.Databases, func(a, b Database) int { return cmp.Compare(b.worry(), a.worry()) })
+	slices.SortStableFunc(r.Databases, func(a, b Database) int { return cmp.Compare(b.priority(), a.priority()) })
 	all := r.Databases
-	for len(text) > TextBytesMax && len(r.Databases) > 0 {
+	for len(payload) > PayloadBytesMax && len(r.Databases) > 0 {
 		r.Databases = all[:len(r.Databases)*9/10] // a few attempts are cheaper than measuring each database
 		r.Omitted = len(all) - len(r.Databases)
-		if text, err = json.Marshal(r); err != nil {
+		if payload, err = json.Marshal(r); err != nil {
 			return nil, err
 		}
 	}
-	return text, nil
+	return payload, nil
 }
 
 // selectProblems returns a copy of up to problemsMax problems. Backup problems come last, because
 // there may be some for each database and the observer acts on the other kinds.
-func worstOf(all []Problem) []Problem {
-	var worst []Problem
-	for _, ofBackups := range [...]bool{false, true} {
+func selectProblems(all []Problem) []Problem {
+	var selected []Problem
+	for _, backups := range [...]bool{false, true} {
 		for _, p := range all {
-			if p.IsOfBackups() == ofBackups && len(worst) < problemsMax {
-				worst = append(worst, p)
+			if p.IsBackupProblem() == backups && len(selected) < problemsMax {
+				selected = append(selected, p)
 			}
 		}
 	}
-	return worst
+	return selected
 }
 
 // priority returns how important the database is to an operator: its replication backlog plus the
 // number of links that are down.
-func (d *Database) worry() (items int64) {
+func (d *Database) priority() (items int64) {
 	for _, l := range d.Links {
 		if l.IsDown {
 			items++
@@ -163,7 +165,7 @@ func (d *Database) worry() (items int64) {
 }
 
 // truncate shortens text to errorBytesMax at a rune boundary, and appends an ellipsis.
-func clip(text string) string {
+func truncate(text string) string {
 	if len(text) <= errorBytesMax {
 		return text
 	}
@@ -176,8 +178,8 @@ func clip(text string) string {
 
 // DecodeRecord decodes the output of Encode, from this build or a newer one. The error is a
 // *RecordError.
-func DecodeRecord(text []byte) (r Record, err error) {
-	if err := json.Unmarshal(text, &r); err != nil {
+func DecodeRecord(payload []byte) (r Record, err error) {
+	if err := json.Unmarshal(payload, &r); err != nil {
 		return Record{}, &RecordError{Why: err.Error()}
 	}
 	if r.Format != recordFormat {

@@ -48,7 +48,7 @@ func TestRecord_Large(t *testing.T) {
 	r := recordWith(2000)
 	r.Databases[1998].Links[0] = peers.Link{To: "B", Items: 500, Error: strings.Repeat("ü", 1000)}
 	text, err := r.Encode()
-	if err != nil || len(text) > peers.TextBytesMax {
+	if err != nil || len(text) > peers.PayloadBytesMax {
 		t.Fatalf("%d bytes, error %v", len(text), err)
 	}
 	got, err := peers.DecodeRecord(text)
@@ -73,7 +73,7 @@ func FuzzDecodeRecord(f *testing.F) {
 			return
 		}
 		again, err := r.Encode()
-		if err != nil || len(again) > peers.TextBytesMax {
+		if err != nil || len(again) > peers.PayloadBytesMax {
 			t.Fatalf("%d bytes, error %v", len(again), err)
 		}
 		if _, err := peers.DecodeRecord(again); err != nil {
@@ -84,11 +84,11 @@ func FuzzDecodeRecord(f *testing.F) {
 
 // One unreachable backup target causes a problem for every database. The observer must still learn
 // of a stalled disk.
-func TestRecord_ProblemsOfBackupsGiveWay(t *testing.T) {
+func TestRecord_DropsBackupProblemsFirst(t *testing.T) {
 	hangs := peers.Problem{Kind: peers.SlowDisk, Hangs: true}
-	r := peers.Record{Problems: append(slices.Repeat([]peers.Problem{{Kind: peers.OfBackups + "Failed", Database: "shop"}}, 100), hangs)}
+	r := peers.Record{Problems: append(slices.Repeat([]peers.Problem{{Kind: peers.BackupKindPrefix + "Failed", Database: "shop"}}, 100), hangs)}
 	text, err := r.Encode()
-	if got := peers.DecodeTrouble(text).Problems; err != nil || !slices.Contains(got, hangs) || len(got) < 2 {
+	if got := peers.DecodeProblems(text).Problems; err != nil || !slices.Contains(got, hangs) || len(got) < 2 {
 		t.Errorf("got %v and %+v", err, got)
 	}
 }

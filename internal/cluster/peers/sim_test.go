@@ -18,40 +18,40 @@ type sim struct {
 	rand     *rand.Rand
 	now      time.Time
 	events   events
-	number   int
+	seq      int
 	nodes    []*node
 	loss     float64
 	delayMax time.Duration
-	sentMost int // the most bytes that any node has sent in one round
+	sentMax  int // the most bytes that any node has sent in one round
 }
 
 // node is a simulated node. Its payload consists of its status, padding and a sequence number.
 type node struct {
-	id      uint64
-	table   *peers.Table // nil while it is down
-	clock   time.Duration
-	word    string
-	fill    int
-	side    int       // nodes in different partitions cannot reach each other
-	members []uint64  // the members as this node knows them
-	spoke   time.Time // when it last started a round
-	sent    int
-	lives   int
-	said    uint64            // number of payloads published
-	heard   map[uint64]uint64 // highest sequence number seen from each node; nil on most nodes
+	id         uint64
+	table      *peers.Table // nil while it is down
+	clock      time.Duration
+	status     string
+	padding    int
+	partition  int       // nodes in different partitions cannot reach each other
+	members    []uint64  // the members as this node knows them
+	lastRound  time.Time // when it last started a round
+	sent       int
+	starts     int
+	published  uint64            // number of payloads published
+	latestSeen map[uint64]uint64 // highest sequence number seen from each node; nil on most nodes
 }
 
 type event struct {
-	at     time.Time
-	number int
-	do     func()
+	at  time.Time
+	seq int
+	do  func()
 }
 
 type events []event
 
 func (e events) Len() int { return len(e) }
 func (e events) Less(i, j int) bool {
-	return e[i].at.Before(e[j].at) || e[i].at.Equal(e[j].at) && e[i].number < e[j].number
+	return e[i].at.Before(e[j].at) || e[i].at.Equal(e[j].at) && e[i].seq < e[j].seq
 }
 func (e events) Swap(i, j int) { e[i], e[j] = e[j], e[i] }
 func (e *events) Push(x any)   { *e = append(*e, x.(event)) }
@@ -71,7 +71,7 @@ func newSim(t *testing.T, seed uint64, count, fill int) *sim {
 		members = append(members, s.rand.Uint64())
 	}
 	for _, id := range members {
-		n := &node{id: id, members: members, word: "first", fill: fill}
+		n := &node{id: id, members: members, status: "first", padding: fill}
 		s.nodes = append(s.nodes, n)
 		s.start(n)
 	}
@@ -79,39 +79,39 @@ func newSim(t *testing.T, seed uint64, count, fill int) *sim {
 }
 
 func (s *sim) after(d time.Duration, do func()) {
-	s.number++
-	heap.Push(&s.events, event{s.now.Add(d), s.number, do})
+	s.seq++
+	heap.Push(&s.events, event{s.now.Add(d), s.seq, do})
 }
 
 // start starts a node, which then runs one round per second.
 func (s *sim) start(n *node) {
-	n.lives++
+	n.starts++
 	n.table = peers.New(n.id, s.now.Add(n.clock), rand.New(rand.NewPCG(s.rand.Uint64(), 0)))
-	s.after(time.Duration(s.rand.Int64N(int64(round))), func() { s.speak(n, n.lives) })
+	s.after(time.Duration(s.rand.Int64N(int64(round))), func() { s.runRound(n, n.starts) })
 }
 
-func (s *sim) speak(n *node, life int) {
-	if n.table == nil || n.lives != life {
+func (s *sim) runRound(n *node, start int) {
+	if n.table == nil || n.starts != start {
 		return
 	}
-	n.sent, n.spoke = 0, s.now
-	n.said++
-	text := binary.BigEndian.AppendUint64(append([]byte(n.word), make([]byte, n.fill)...), n.said)
+	n.sent, n.lastRound = 0, s.now
+	n.published++
+	text := binary.BigEndian.AppendUint64(append([]byte(n.status), make([]byte, n.padding)...), n.published)
 	for _, m := range n.table.Round(s.now.Add(n.clock), text, n.members) {
 		s.post(n, m.To, m.Data)
 	}
-	s.after(round, func() { s.speak(n, life) })
+	s.after(round, func() { s.runRound(n, start) })
 }
 
 func (s *sim) post(from *node, to uint64, data []byte) {
 	from.sent += len(data)
-	s.sentMost = max(s.sentMost, from.sent)
+	s.sentMax = max(s.sentMax, from.sent)
 	for _, n := range s.nodes {
 		if n.id != to || s.rand.Float64() < s.loss {
 			continue
 		}
 		s.after(time.Duration(s.rand.Int64N(int64(s.delayMax))), func() {
-			if n.table == nil || n.side != from.side {
+			if n.table == nil || n.partition != from.partition {
 				return
 			}
 			answer, err := n.table.Receive(s.now.Add(n.clock), data)
@@ -129,15 +129,15 @@ func (s *sim) post(from *node, to uint64, data []byte) {
 // checkOrder fails the test if an older payload has replaced a newer one.
 func (n *node) checkOrder(t *testing.T) {
 	t.Helper()
-	if n.heard == nil {
+	if n.latestSeen == nil {
 		return
 	}
-	for _, k := range n.table.Known() {
-		said := binary.BigEndian.Uint64(k.Text[len(k.Text)-8:])
-		if said < n.heard[k.ID] {
-			t.Errorf("a node had payload %d of a peer, and now has the older payload %d", n.heard[k.ID], said)
+	for _, k := range n.table.Statuses() {
+		seq := binary.BigEndian.Uint64(k.Payload[len(k.Payload)-8:])
+		if seq < n.latestSeen[k.ID] {
+			t.Errorf("a node had payload %d of a peer, and now has the older payload %d", n.latestSeen[k.ID], seq)
 		}
-		n.heard[k.ID] = said
+		n.latestSeen[k.ID] = seq
 	}
 }
 
@@ -156,40 +156,40 @@ func (s *sim) run(d time.Duration) {
 
 // roundsUntil runs rounds until problem returns "", and returns how many it took. It fails the test
 // after limit rounds.
-func (s *sim) rounds(most int, problem func() string) int {
+func (s *sim) roundsUntil(limit int, problem func() string) int {
 	s.t.Helper()
-	for i := range most {
+	for i := range limit {
 		if problem() == "" {
 			return i
 		}
 		s.run(round)
 	}
 	if text := problem(); text != "" {
-		s.t.Fatalf("after %d rounds: %s", most, text)
+		s.t.Fatalf("after %d rounds: %s", limit, text)
 	}
-	return most
+	return limit
 }
 
 // divergence describes a running node that lacks the latest status of a node in its partition, or
 // that still has the status of a removed node. It returns "" if there is none.
-func (s *sim) differs() string {
+func (s *sim) divergence() string {
 	for _, n := range s.nodes {
 		if n.table == nil {
 			continue
 		}
-		words := map[uint64]string{}
-		for _, told := range n.table.Known() {
-			words[told.ID] = string(told.Text[:len(told.Text)-n.fill-8])
+		statuses := map[uint64]string{}
+		for _, entry := range n.table.Statuses() {
+			statuses[entry.ID] = string(entry.Payload[:len(entry.Payload)-n.padding-8])
 		}
 		for i, other := range s.nodes {
-			got, known := words[other.id]
-			delete(words, other.id)
-			if other.side == n.side && got != other.word {
-				return fmt.Sprintf("the known status of node %d is %q (%t), want %q", i, got, known, other.word)
+			got, known := statuses[other.id]
+			delete(statuses, other.id)
+			if other.partition == n.partition && got != other.status {
+				return fmt.Sprintf("the known status of node %d is %q (%t), want %q", i, got, known, other.status)
 			}
 		}
-		if len(words) > 0 {
-			return fmt.Sprintf("statuses of removed nodes are still known: %v", words)
+		if len(statuses) > 0 {
+			return fmt.Sprintf("statuses of removed nodes are still known: %v", statuses)
 		}
 	}
 	return ""
@@ -235,10 +235,10 @@ func TestTable_HundredNodes(t *testing.T) {
 		t.Helper()
 		const within = 12
 		s := newSim(t, seed, 100, 500)
-		s.nodes[0].heard = map[uint64]uint64{}
-		t.Log("converged after", s.rounds(within, s.differs), "rounds")
-		s.nodes[7].word = "changed"
-		t.Log("a change has reached all after", s.rounds(within, s.differs), "rounds")
+		s.nodes[0].latestSeen = map[uint64]uint64{}
+		t.Log("converged after", s.roundsUntil(within, s.divergence), "rounds")
+		s.nodes[7].status = "changed"
+		t.Log("a change has reached all after", s.roundsUntil(within, s.divergence), "rounds")
 
 		// Some nodes crash. One restarts with its clock set back by an hour, and its status still
 		// spreads.
@@ -247,33 +247,33 @@ func TestTable_HundredNodes(t *testing.T) {
 		}
 		s.run(20 * round)
 		late := s.nodes[10]
-		late.clock, late.word, s.nodes[11].word = -time.Hour, "back", "back"
+		late.clock, late.status, s.nodes[11].status = -time.Hour, "back", "back"
 		s.start(late)
 		s.start(s.nodes[11])
-		s.rounds(within, s.differs)
+		s.roundsUntil(within, s.divergence)
 		s.checkAges()
 
 		// The two halves of a partition keep gossiping, and converge soon after it heals.
 		for i, n := range s.nodes {
-			n.side = i % 2
-			n.word = fmt.Sprint("side ", n.side)
+			n.partition = i % 2
+			n.status = fmt.Sprint("side ", n.partition)
 			if n.table == nil {
-				n.word = "first"
+				n.status = "first"
 			}
 		}
 		s.run(within * round)
 		for _, n := range s.nodes {
-			n.side = 0
+			n.partition = 0
 		}
-		t.Log("healed after", s.rounds(within, s.differs), "rounds")
+		t.Log("healed after", s.roundsUntil(within, s.divergence), "rounds")
 
 		s.remove(30)
 		s.remove(12) // a node that is down
 		s.run(within * round)
-		s.rounds(1, s.differs)
-		t.Log("at most", s.sentMost, "bytes sent in a round")
-		if s.sentMost > peers.RoundBytesMax {
-			t.Errorf("a node sent %d bytes in a round", s.sentMost)
+		s.roundsUntil(1, s.divergence)
+		t.Log("at most", s.sentMax, "bytes sent in a round")
+		if s.sentMax > peers.RoundBytesMax {
+			t.Errorf("a node sent %d bytes in a round", s.sentMax)
 		}
 	})
 }
@@ -285,13 +285,13 @@ func (s *sim) checkAges() {
 		if n.table == nil {
 			continue
 		}
-		told := map[uint64]time.Time{}
-		for _, k := range n.table.Known() {
-			told[k.ID] = k.At.Add(-n.clock)
+		publishedAt := map[uint64]time.Time{}
+		for _, k := range n.table.Statuses() {
+			publishedAt[k.ID] = k.At.Add(-n.clock)
 		}
 		for i, other := range s.nodes {
-			if off := told[other.id].Sub(other.spoke); off > 4*round || off < -12*round || other.table == nil && off < -2*round {
-				s.t.Errorf("node %d published %v ago, and its reported time is off by %v", i, s.now.Sub(other.spoke), off)
+			if off := publishedAt[other.id].Sub(other.lastRound); off > 4*round || off < -12*round || other.table == nil && off < -2*round {
+				s.t.Errorf("node %d published %v ago, and its reported time is off by %v", i, s.now.Sub(other.lastRound), off)
 				return
 			}
 		}
@@ -299,15 +299,15 @@ func (s *sim) checkAges() {
 }
 
 // If the statuses do not fit in the budget, all of them still spread, only more slowly.
-func TestTable_LargeTexts(t *testing.T) {
+func TestTable_LargePayloads(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		t.Helper()
-		s := newSim(t, seed, 60, peers.TextBytesMax-20)
+		s := newSim(t, seed, 60, peers.PayloadBytesMax-20)
 		s.run(80 * round)
 		var oldest time.Duration
 		for _, n := range s.nodes {
-			known := n.table.Known()
+			known := n.table.Statuses()
 			if len(known) != len(s.nodes) {
 				t.Fatalf("a node knows %d of %d", len(known), len(s.nodes))
 			}
@@ -315,12 +315,12 @@ func TestTable_LargeTexts(t *testing.T) {
 				oldest = max(oldest, s.now.Sub(k.At))
 			}
 		}
-		t.Log("the oldest status is", oldest, "old; at most", s.sentMost, "bytes sent in a round")
+		t.Log("the oldest status is", oldest, "old; at most", s.sentMax, "bytes sent in a round")
 		if oldest > 40*round {
 			t.Errorf("a status is %v old", oldest)
 		}
-		if s.sentMost > peers.RoundBytesMax {
-			t.Errorf("a node sent %d bytes in a round", s.sentMost)
+		if s.sentMax > peers.RoundBytesMax {
+			t.Errorf("a node sent %d bytes in a round", s.sentMax)
 		}
 	})
 }

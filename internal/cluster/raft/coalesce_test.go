@@ -7,7 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-func TestCoalesce_JoinsOnlyWhatContinues(t *testing.T) {
+func TestCoalesce_MergesOnlyContiguousAppends(t *testing.T) {
 	one := func(to, term, after uint64, bytes int) *raftpb.Message {
 		return &raftpb.Message{Type: new(raftpb.MsgApp), To: &to, Term: &term, Index: &after, Commit: &after, Entries: []*raftpb.Entry{{Data: make([]byte, bytes)}}}
 	}

@@ -22,11 +22,11 @@ func (e *NoLeaderError) Error() string {
 
 // ConfChangePendingError reports a configuration change that was not accepted, because only one can
 // be in progress at a time.
-type ChangeWaitsError struct{}
+type ConfChangePendingError struct{}
 
-func (e *ChangeWaitsError) Kind() fault.Kind { return fault.Unavailable }
+func (e *ConfChangePendingError) Kind() fault.Kind { return fault.Unavailable }
 
-func (e *ChangeWaitsError) Error() string {
+func (e *ConfChangePendingError) Error() string {
 	return "the members of the cluster are changing: nothing was changed; try again"
 }
 

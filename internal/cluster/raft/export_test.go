@@ -7,8 +7,8 @@ import (
 
 // Forwarded returns the message with which a member forwards its first proposal of a session and
 // term.
-func Passed(from, start, term uint64, data string) []byte {
-	return appendPassed(nil, passed{kind: proposalPassed, from: from, start: start, term: term, data: []byte(data)})
+func Forwarded(from, session, term uint64, data string) []byte {
+	return appendForwardMessage(nil, forwardMessage{kind: forwardedProposal, from: from, session: session, term: term, data: []byte(data)})
 }
 
 // Heartbeat returns a leader's heartbeat message.
@@ -21,10 +21,10 @@ func Heartbeat(from, to, term uint64) []byte {
 }
 
 // ProposeRaw proposes a configuration change directly to the library.
-func (l *Log) ProposeAsIs(c raftpb.ConfChangeI) error { return l.node.ProposeConfChange(c) }
+func (l *Log) ProposeRaw(c raftpb.ConfChangeI) error { return l.node.ProposeConfChange(c) }
 
 // ConfState returns the configuration as of the last applied entry.
-func (l *Log) ConfState() *raftpb.ConfState { return l.members }
+func (l *Log) ConfState() *raftpb.ConfState { return l.confState }
 
 // Term returns the current term.
 func (l *Log) Term() uint64 { return l.status().Term }

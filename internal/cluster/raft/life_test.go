@@ -13,10 +13,10 @@ import (
 )
 
 // openAlone opens the log of a single-node cluster. tune, if not nil, adjusts the options.
-func openAlone(t *testing.T, machine raft.Machine, tune func(*raft.Options)) *raft.Log {
+func openAlone(t *testing.T, machine raft.StateMachine, tune func(*raft.Options)) *raft.Log {
 	t.Helper()
 	store, _ := openStore(t, memfs.New())
-	found(t, store, 1, 1)
+	bootstrap(t, store, 1, 1)
 	o := raft.Options{Store: store, Machine: machine, Logger: slog.New(slog.DiscardHandler)}
 	if tune != nil {
 		tune(&o)
@@ -28,33 +28,33 @@ func openAlone(t *testing.T, machine raft.Machine, tune func(*raft.Options)) *ra
 	return log
 }
 
-func settle(t *testing.T, log *raft.Log) {
+func processReady(t *testing.T, log *raft.Log) {
 	t.Helper()
-	if err := log.Settle(); err != nil {
+	if err := log.ProcessReady(); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // changeConf proposes a configuration change and processes it.
-func change(t *testing.T, log *raft.Log, kind raft.Change, id uint64) {
+func changeConf(t *testing.T, log *raft.Log, kind raft.ChangeType, id uint64) {
 	t.Helper()
-	log.ProposeChange(&raft.Proposal{Data: []byte("change"), Taken: func(_ uint64, err error) {
+	log.ProposeConfChange(&raft.Proposal{Data: []byte("change"), OnAccepted: func(_ uint64, err error) {
 		if err != nil {
 			t.Error(err)
 		}
 	}}, kind, id)
-	settle(t, log)
+	processReady(t, log)
 }
 
 // The function that cancels Run may have replaced the store's contents, so Run must not write after
 // it.
-func TestRun_DoesNothingAfterItsEnd(t *testing.T) {
+func TestRun_DoesNoWorkAfterCancel(t *testing.T) {
 	for range 40 { // select picks among the ready channels at random
-		log := openAlone(t, &list{}, nil)
+		log := openAlone(t, &listMachine{}, nil)
 		ctx, end := context.WithCancel(t.Context())
 		proposals, calls := make(chan *raft.Proposal, 1), make(chan func(), 1)
 		ended := false
-		proposals <- &raft.Proposal{Taken: func(uint64, error) {
+		proposals <- &raft.Proposal{OnAccepted: func(uint64, error) {
 			if ended {
 				t.Error("a proposal was accepted after the cancellation")
 			}
@@ -67,12 +67,12 @@ func TestRun_DoesNothingAfterItsEnd(t *testing.T) {
 }
 
 // A proposal that is held back fails when Run returns.
-func TestRun_AnswersWhoWaitsForRoom(t *testing.T) {
-	log := openAlone(t, &list{}, func(o *raft.Options) { o.UncommittedBytesMax = 100 })
-	change(t, log, raft.AddVoter, 2) // a voter that never responds
+func TestRun_FailsBlockedProposalOnExit(t *testing.T) {
+	log := openAlone(t, &listMachine{}, func(o *raft.Options) { o.UncommittedBytesMax = 100 })
+	changeConf(t, log, raft.AddVoter, 2) // a voter that never responds
 	var answer error
 	for range 2 {
-		log.Propose(&raft.Proposal{Data: make([]byte, 99), Taken: func(_ uint64, err error) { answer = err }})
+		log.Propose(&raft.Proposal{Data: make([]byte, 99), OnAccepted: func(_ uint64, err error) { answer = err }})
 	}
 	if !log.IsFull() {
 		t.Fatal("no proposal was held back")
@@ -89,14 +89,14 @@ func TestRun_AnswersWhoWaitsForRoom(t *testing.T) {
 
 // A forwarded proposal may be duplicated, and may arrive after messages from its sender's next
 // session. It is appended once.
-func TestReceive_TakesAProposalOnceWhenItsSenderRestarts(t *testing.T) {
-	machine := &list{}
-	log := openAlone(t, machine, func(o *raft.Options) { o.Changed = func(raft.Status) {} })
-	change(t, log, raft.AddLearner, 2)
+func TestReceive_DeduplicatesForwardedProposals(t *testing.T) {
+	machine := &listMachine{}
+	log := openAlone(t, machine, func(o *raft.Options) { o.OnStatusChange = func(raft.Status) {} })
+	changeConf(t, log, raft.AddLearner, 2)
 	term := log.Term()
-	for _, m := range [][]byte{raft.Passed(2, 7, term, "a"), raft.Passed(2, 8, term, "b"), raft.Passed(2, 7, term, "a"), raft.Passed(2, 8, term, "b"), raft.Passed(3, 1, term, "stranger")} {
+	for _, m := range [][]byte{raft.Forwarded(2, 7, term, "a"), raft.Forwarded(2, 8, term, "b"), raft.Forwarded(2, 7, term, "a"), raft.Forwarded(2, 8, term, "b"), raft.Forwarded(3, 1, term, "stranger")} {
 		log.Receive(m)
-		settle(t, log)
+		processReady(t, log)
 	}
 	if want := []string{"change", "a", "b"}; !slices.Equal(machine.Values, want) {
 		t.Errorf("committed %q, want %q", machine.Values, want)
@@ -104,59 +104,59 @@ func TestReceive_TakesAProposalOnceWhenItsSenderRestarts(t *testing.T) {
 }
 
 // A message that is still in flight to this node's Raft ID in a previous cluster is dropped.
-func TestReceive_DropsMessagesForAnotherLife(t *testing.T) {
-	log := openAlone(t, &list{}, nil)
+func TestReceive_DropsMessagesForAnotherRaftID(t *testing.T) {
+	log := openAlone(t, &listMachine{}, nil)
 	before := log.Term()
 	log.Receive(raft.Heartbeat(5, 9, 99))
-	settle(t, log)
-	if !log.Leads() || log.Term() != before {
-		t.Errorf("it leads: %v, in term %d; want %d", log.Leads(), log.Term(), before)
+	processReady(t, log)
+	if !log.IsLeader() || log.Term() != before {
+		t.Errorf("it leads: %v, in term %d; want %d", log.IsLeader(), log.Term(), before)
 	}
 }
 
 // On a full disk, a snapshot would be installed only later, when its staged values may have been
 // dropped.
 func TestInstall_RefusesWhileTheDiskIsFull(t *testing.T) {
-	log := openAlone(t, &fullList{fullFor: 100}, nil)
-	change(t, log, raft.AddLearner, 2)
-	if err := log.Install(nil); !storage.IsDiskFull(err) {
+	log := openAlone(t, &diskFullMachine{failures: 100}, nil)
+	changeConf(t, log, raft.AddLearner, 2)
+	if err := log.InstallSnapshot(nil); !storage.IsDiskFull(err) {
 		t.Errorf("got %v, want a DiskFullError", err)
 	}
 }
 
 // A follower that loses contact with its leader, and regains it in the same term, still gets its
 // proposals committed.
-func TestLog_PassesOnAfterAGap(t *testing.T) {
+func TestLog_ForwardsAfterLostContact(t *testing.T) {
 	s := newSim(t, 1, 3, 0, nil)
-	s.calm(60)
+	s.runWithoutFaults(60)
 	leader, others := s.leader()
 	member := others[0]
 	propose := func(value string) {
 		t.Helper()
-		member.log.Propose(&raft.Proposal{Data: []byte(value), Taken: func(uint64, error) {}})
-		s.settle(member)
-		s.calm(60)
-		if !slices.Contains(leader.list.Values, value) {
+		member.log.Propose(&raft.Proposal{Data: []byte(value), OnAccepted: func(uint64, error) {}})
+		s.processReady(member)
+		s.runWithoutFaults(60)
+		if !slices.Contains(leader.machine.Values, value) {
 			t.Errorf("%q was not committed", value)
 		}
 	}
 	propose("before")
-	member.cutOff = true
-	member.log.Propose(&raft.Proposal{Data: []byte("between"), Taken: func(uint64, error) {}})
-	s.settle(member)
+	member.partitioned = true
+	member.log.Propose(&raft.Proposal{Data: []byte("between"), OnAccepted: func(uint64, error) {}})
+	s.processReady(member)
 	for range 60 {
 		for _, m := range s.members {
 			m.log.Tick()
-			s.settle(m)
+			s.processReady(m)
 		}
 		s.deliverAll()
 	}
-	s.calm(60)
+	s.runWithoutFaults(60)
 	if now, _ := s.leader(); now != leader {
 		t.Fatal("test setup failed: the leader has changed")
 	}
 	propose("after")
-	if !slices.Contains(leader.list.Values, "between") {
+	if !slices.Contains(leader.machine.Values, "between") {
 		t.Error("what was proposed during the gap is lost")
 	}
 }

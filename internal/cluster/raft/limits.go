@@ -3,18 +3,18 @@ package raft
 const (
 	// ProposalBatchMax limits how many proposals share one durable write. It is also a good
 	// capacity for the channel that is passed to Run.
-	ProposalsWaiting = 256
+	ProposalBatchMax = 256
 	// electionTicks is the election timeout in ticks. The leader sends three heartbeats in that
 	// time.
 	electionTicks = 10
 	// diskStallTicks is how long a node with a stalled disk leaves an election to the other nodes.
 	// It is also how long such a node keeps leading after no other node has taken over.
-	sickTicks = 10 * electionTicks
+	diskStallTicks = 10 * electionTicks
 	// reasonTicks is how long an expected reason for a leader change stays valid. It covers an
 	// election that starts as late as possible, and one more election.
-	causeTicks = 4 * electionTicks
+	reasonTicks = 4 * electionTicks
 	// diskFullRetryTicks is the pause before a Ready that failed on a full disk is retried.
-	roomTicks = electionTicks
+	diskFullRetryTicks = electionTicks
 	// messageBytesMax limits the size of the entries in one message, and in one batch that is read
 	// from the log.
 	messageBytesMax = 4 << 20
@@ -32,8 +32,8 @@ const (
 	tailEntriesMax = 8192
 	tailBytesMax   = 64 << 20
 	// forwardedBytesMax limits the forwarded proposals that the leader has not acknowledged.
-	passedBytesMax = 64 << 20
+	forwardedBytesMax = 64 << 20
 	// resendTicks is the number of ticks after which unacknowledged forwarded proposals are sent
 	// again.
-	repeatTicks = 3
+	resendTicks = 3
 )

@@ -18,31 +18,31 @@ import (
 
 // diskFullMachine is a listMachine that fails a number of times on a full disk when it applies a
 // configuration change.
-type fullList struct {
-	list
-	fullFor int
-	members chan struct{} // closed when a configuration change has been applied
+type diskFullMachine struct {
+	listMachine
+	failures    int
+	confChanged chan struct{} // closed when a configuration change has been applied
 }
 
-func (m *fullList) Apply(entries []raft.Entry) (bool, error) {
-	changes := slices.ContainsFunc(entries, func(e raft.Entry) bool { return e.Members })
-	if changes && m.fullFor > 0 {
-		m.fullFor--
+func (m *diskFullMachine) Apply(entries []raft.Entry) (bool, error) {
+	changes := slices.ContainsFunc(entries, func(e raft.Entry) bool { return e.IsConfChange })
+	if changes && m.failures > 0 {
+		m.failures--
 		return false, &storage.DiskFullError{}
 	}
-	if changes && m.members != nil {
-		defer func() { close(m.members); m.members = nil }()
+	if changes && m.confChanged != nil {
+		defer func() { close(m.confChanged); m.confChanged = nil }()
 	}
-	return m.list.Apply(entries)
+	return m.listMachine.Apply(entries)
 }
 
 // On a full disk, the same entries are applied repeatedly. The library must see a configuration
 // change only once, because it panics if a joint configuration is entered twice.
 func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 	store, _ := openStore(t, memfs.New())
-	found(t, store, 1, 1)
-	machine, ticks := &fullList{fullFor: 3, members: make(chan struct{})}, make(chan time.Time)
-	published := machine.members
+	bootstrap(t, store, 1, 1)
+	machine, ticks := &diskFullMachine{failures: 3, confChanged: make(chan struct{})}, make(chan time.Time)
+	published := machine.confChanged
 	log, err := raft.Open(raft.Options{Store: store, Machine: machine, Logger: slog.New(slog.DiscardHandler), Ticks: ticks})
 	if err != nil {
 		t.Fatal(err)
@@ -51,7 +51,7 @@ func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 		{Type: raftpb.ConfChangeAddLearnerNode.Enum(), NodeId: new(uint64(2))},
 		{Type: raftpb.ConfChangeAddLearnerNode.Enum(), NodeId: new(uint64(3))},
 	}}
-	if err := log.ProposeAsIs(change); err != nil {
+	if err := log.ProposeRaw(change); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -70,34 +70,34 @@ func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 	if err := <-ended; err != nil {
 		t.Fatal(err)
 	}
-	if got := log.ConfState().GetLearners(); !slices.Equal(got, []uint64{2, 3}) || machine.fullFor != 0 {
+	if got := log.ConfState().GetLearners(); !slices.Equal(got, []uint64{2, 3}) || machine.failures != 0 {
 		t.Errorf("learners %v, want 2 and 3", got)
 	}
 }
 
 // Entries that a follower has not acknowledged are held in memory, so their size is limited.
-func TestLog_BoundsWhatIsUnderWay(t *testing.T) {
+func TestLog_LimitsInflightBytes(t *testing.T) {
 	const bound, entry = 4 << 20, 1 << 20
 	s := newSim(t, 1, 3, 0, func(o *raft.Options) { o.InflightBytesMax, o.CheckpointEvery = bound, 1000 })
-	s.calm(60)
+	s.runWithoutFaults(60)
 	leader, others := s.leader()
 	silent := others[0]
-	silent.cutOff, silent.sent = true, 0
+	silent.partitioned, silent.sent = true, 0
 	for i := range 8 {
 		data := make([]byte, entry)
 		copy(data, fmt.Sprint(i))
-		leader.log.Propose(&raft.Proposal{Data: data, Taken: func(uint64, error) {}})
-		s.settle(leader)
+		leader.log.Propose(&raft.Proposal{Data: data, OnAccepted: func(uint64, error) {}})
+		s.processReady(leader)
 		s.deliverAll()
 	}
-	if got := len(leader.list.Values); got != 8 {
+	if got := len(leader.machine.Values); got != 8 {
 		t.Errorf("%d values were committed without the silent member, want 8", got)
 	}
 	if silent.sent < entry || silent.sent > bound+entry {
 		t.Errorf("%d bytes are in flight to a silent member, the bound is %d", silent.sent, bound)
 	}
-	s.calm(60)
-	if got := len(silent.list.Values); got != 8 {
+	s.runWithoutFaults(60)
+	if got := len(silent.machine.Values); got != 8 {
 		t.Errorf("the silent member has %d values in the end, want 8", got)
 	}
 }
@@ -106,57 +106,57 @@ func TestLog_BoundsWhatIsUnderWay(t *testing.T) {
 // limit waits, and is committed later.
 func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 	s := newSim(t, 1, 3, 0, func(o *raft.Options) { o.UncommittedBytesMax = 1000 })
-	s.calm(60)
+	s.runWithoutFaults(60)
 	leader, others := s.leader()
-	others[0].cutOff, others[1].cutOff = true, true
+	others[0].partitioned, others[1].partitioned = true, true
 	taken := 0
 	for i := 0; !leader.log.IsFull(); i++ {
 		if i == 10 {
 			t.Fatal("the leader accepted all proposals")
 		}
 		data := append(make([]byte, 400), fmt.Sprint(i)...)
-		leader.log.Propose(&raft.Proposal{Data: data, Taken: func(_ uint64, err error) {
+		leader.log.Propose(&raft.Proposal{Data: data, OnAccepted: func(_ uint64, err error) {
 			if err != nil {
 				t.Error(err)
 			}
 			taken++
 		}})
-		s.settle(leader)
+		s.processReady(leader)
 	}
 	before := taken
-	others[0].cutOff, others[1].cutOff = false, false
+	others[0].partitioned, others[1].partitioned = false, false
 	for range 10 {
 		leader.log.Tick()
-		s.settle(leader)
+		s.processReady(leader)
 		s.deliverAll()
 	}
-	if leader.log.IsFull() || taken != before+1 || len(leader.list.Values) != taken {
-		t.Errorf("%d accepted before, %d after, %d committed", before, taken, len(leader.list.Values))
+	if leader.log.IsFull() || taken != before+1 || len(leader.machine.Values) != taken {
+		t.Errorf("%d accepted before, %d after, %d committed", before, taken, len(leader.machine.Values))
 	}
 }
 
 // A member whose log lacks entries that it had acknowledged must stop, but must not crash the
 // process.
-func TestLog_EndsWhenItsLogWasLost(t *testing.T) {
+func TestLog_FailsWhenAcknowledgedEntriesAreLost(t *testing.T) {
 	s := newSim(t, 1, 3, 0, nil)
-	s.calm(60)
+	s.runWithoutFaults(60)
 	leader, others := s.leader()
 	victim := others[0]
 	old := victim.disk.AfterCrash(memfs.AllWritten, 1)
 	s.propose(leader)
-	s.settle(leader)
+	s.processReady(leader)
 	s.deliverAll()
-	victim.disk, victim.list = old, nil
+	victim.disk, victim.machine = old, nil
 	s.start(victim)
 	for range 10 {
 		leader.log.Tick()
-		s.settle(leader)
+		s.processReady(leader)
 	}
 	var err error
-	for _, l := range s.letters {
+	for _, l := range s.inFlight {
 		if l.to == victim.id && err == nil {
 			victim.log.Receive(l.bytes)
-			err = victim.log.Settle()
+			err = victim.log.ProcessReady()
 		}
 	}
 	if _, ok := errors.AsType[*raft.LibraryError](err); !ok {
@@ -165,41 +165,41 @@ func TestLog_EndsWhenItsLogWasLost(t *testing.T) {
 }
 
 // lowSpaceMachine is a listMachine whose disk has no space for the entry "large".
-type shortList struct {
-	list
+type lowSpaceMachine struct {
+	listMachine
 	full    bool
 	applied string
 }
 
-func (m *shortList) Apply(entries []raft.Entry) (bool, error) {
+func (m *lowSpaceMachine) Apply(entries []raft.Entry) (bool, error) {
 	if m.full && slices.ContainsFunc(entries, func(e raft.Entry) bool { return string(e.Data) == "large" }) {
 		return false, &storage.DiskFullError{}
 	}
 	for _, e := range entries {
 		m.applied += string(e.Data)
 	}
-	return m.list.Apply(entries)
+	return m.listMachine.Apply(entries)
 }
 
 // A node starts even if a committed entry does not fit on the disk. It applies the entries before
 // that one, and the rest once there is space.
 func TestOpen_AppliesWhatFitsOnAFullDisk(t *testing.T) {
 	store, _ := openStore(t, memfs.New())
-	found(t, store, 1, 1)
+	bootstrap(t, store, 1, 1)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	o := raft.Options{Store: store, Machine: &shortList{full: true}, Logger: slog.New(slog.DiscardHandler)}
+	o := raft.Options{Store: store, Machine: &lowSpaceMachine{full: true}, Logger: slog.New(slog.DiscardHandler)}
 	log, err := raft.Open(o)
 	must(err)
 	for _, text := range []string{"small ", "large"} {
-		log.Propose(&raft.Proposal{Data: []byte(text), Taken: func(_ uint64, err error) { must(err) }})
-		must(log.Settle())
+		log.Propose(&raft.Proposal{Data: []byte(text), OnAccepted: func(_ uint64, err error) { must(err) }})
+		must(log.ProcessReady())
 	}
-	machine := &shortList{full: true}
+	machine := &lowSpaceMachine{full: true}
 	o.Machine = machine
 	log, err = raft.Open(o)
 	must(err)
@@ -209,9 +209,9 @@ func TestOpen_AppliesWhatFitsOnAFullDisk(t *testing.T) {
 	machine.full = false
 	for range 100 {
 		log.Tick()
-		must(log.Settle())
+		must(log.ProcessReady())
 	}
-	if machine.applied != "small large" || !log.Leads() {
-		t.Errorf("applied %q with free space again; is leader: %v", machine.applied, log.Leads())
+	if machine.applied != "small large" || !log.IsLeader() {
+		t.Errorf("applied %q with free space again; is leader: %v", machine.applied, log.IsLeader())
 	}
 }

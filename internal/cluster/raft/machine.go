@@ -4,11 +4,11 @@ import "github.com/rookerydb/rookery/internal/storage"
 
 // StateMachine applies committed entries. Its methods are called on the goroutine that owns the
 // Log.
-type Machine interface {
+type StateMachine interface {
 	// Apply applies entries in order, atomically. After an error nothing has changed, and after a
 	// *storage.DiskFullError the same entries are passed again. The effects must not be visible
 	// before Publish. logOnly reports whether some of the effects are durable only in the log.
-	Apply(entries []Entry) (inLog bool, err error)
+	Apply(entries []Entry) (logOnly bool, err error)
 	// Install replaces the whole state with another member's snapshot, within the transaction that
 	// makes the snapshot durable. After an error nothing has changed, and the same snapshot may be
 	// passed again. The new state must not be visible before Publish.
@@ -18,21 +18,21 @@ type Machine interface {
 	Publish()
 	// FailPending releases the proposers that wait for accepted entries. Those entries may be
 	// committed already or later; cause says why they cannot be applied now.
-	Stall(why error)
+	FailPending(cause error)
 	// Snapshot encodes the state after all applied entries. It may omit state that is durable
 	// elsewhere.
 	Snapshot() []byte
 	// Cleanup does a small amount of background work, and reports whether more remains.
-	Tidy() (more bool, err error)
+	Cleanup() (more bool, err error)
 }
 
 // Entry is a committed log entry.
 type Entry struct {
-	Index, Term uint64
-	Data        []byte // as proposed; empty in a leader's first entry
-	Members     bool   // the entry changes the cluster's configuration
+	Index, Term  uint64
+	Data         []byte // as proposed; empty in a leader's first entry
+	IsConfChange bool   // the entry changes the cluster's configuration
 	// Rejected is set by Apply to cancel the configuration change.
-	Refused bool
+	Rejected bool
 }
 
 // Proposal is a request to append an entry to the log.
@@ -40,13 +40,13 @@ type Proposal struct {
 	Data []byte
 	// FreesSpace reports that the entry leads to free disk space. It may then use the space that is
 	// reserved for a full disk.
-	MakesRoom bool
+	FreesSpace bool
 	// Claim, if not nil, is called on the goroutine that owns the Log, before the log accepts the
 	// entry. If it returns false, the proposal is dropped and OnAccepted is not called.
-	Wanted func() bool
+	Claim func() bool
 	// OnAccepted is called once, on the same goroutine. If err is nil, the entry was accepted in
 	// term, and is durable here or on its way to other nodes. Otherwise err says why the entry will
 	// never be committed. An accepted entry is lost if an entry of a later term is committed before
 	// it.
-	Taken func(term uint64, err error)
+	OnAccepted func(term uint64, err error)
 }

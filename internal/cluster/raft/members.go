@@ -11,85 +11,85 @@ import (
 
 // ChangeType is the type of a configuration change, as the Raft library sees it. The entry's data
 // describes the change for the state machine.
-type Change uint8
+type ChangeType uint8
 
 // The types of configuration changes.
 const (
-	AddLearner Change = iota + 1 // add a member that receives the log but does not vote
-	AddVoter                     // add a voter, or promote a learner
+	AddLearner ChangeType = iota + 1 // add a member that receives the log but does not vote
+	AddVoter                         // add a voter, or promote a learner
 	Remove
 )
 
 // ProposeConfChange appends p to the log as a configuration change for the member with the given
 // Raft ID. It fails p with a *NoLeaderError if this node is not the leader, and with a
 // *ConfChangePendingError while another change is in progress.
-func (l *Log) ProposeChange(p *Proposal, change Change, id uint64) {
-	defer recoverLibrary(&l.broken)
-	if p.Wanted != nil && !p.Wanted() {
+func (l *Log) ProposeConfChange(p *Proposal, change ChangeType, id uint64) {
+	defer recoverLibrary(&l.err)
+	if p.Claim != nil && !p.Claim() {
 		return
 	}
-	full := l.refusal()
+	full := l.checkDiskFull()
 	status := l.node.BasicStatus()
 	switch {
 	case full != nil:
-		p.Taken(0, full)
+		p.OnAccepted(0, full)
 	case status.RaftState != raft.StateLeader:
-		p.Taken(0, &NoLeaderError{})
-	case l.changing == status.GetTerm() || l.appliedTerm != status.GetTerm():
-		p.Taken(0, &ChangeWaitsError{}) // the library would turn it into an empty entry
+		p.OnAccepted(0, &NoLeaderError{})
+	case l.confChangeTerm == status.GetTerm() || l.appliedTerm != status.GetTerm():
+		p.OnAccepted(0, &ConfChangePendingError{}) // the library would turn it into an empty entry
 	default:
-		kind := map[Change]raftpb.ConfChangeType{AddLearner: raftpb.ConfChangeAddLearnerNode, AddVoter: raftpb.ConfChangeAddNode, Remove: raftpb.ConfChangeRemoveNode}[change]
+		kind := map[ChangeType]raftpb.ConfChangeType{AddLearner: raftpb.ConfChangeAddLearnerNode, AddVoter: raftpb.ConfChangeAddNode, Remove: raftpb.ConfChangeRemoveNode}[change]
 		err := l.node.ProposeConfChange(&raftpb.ConfChangeV2{
 			Context: p.Data, Changes: []*raftpb.ConfChangeSingle{{Type: &kind, NodeId: &id}},
 		})
 		if err != nil {
-			p.Taken(0, &ChangeWaitsError{})
+			p.OnAccepted(0, &ConfChangePendingError{})
 			return
 		}
-		l.changing = status.GetTerm()
-		l.unsaved = append(l.unsaved, proposed{p, l.changing})
+		l.confChangeTerm = status.GetTerm()
+		l.unsaved = append(l.unsaved, unsavedProposal{p, l.confChangeTerm})
 	}
 }
 
 // TransferLeadership asks the member with the given Raft ID to take over as the leader. The
 // transfer may fail silently.
 func (l *Log) TransferLeadership(to uint64) {
-	defer recoverLibrary(&l.broken)
+	defer recoverLibrary(&l.err)
 	l.announce(HandOver)
 	l.node.TransferLeader(to)
 }
 
 // Campaign starts an election, unless this node is the leader or not a voter.
 func (l *Log) Campaign() {
-	defer recoverLibrary(&l.broken)
-	if !l.Leads() {
+	defer recoverLibrary(&l.err)
+	if !l.IsLeader() {
 		l.expect(Requested)
 	}
 	_ = l.node.Campaign() // a node that cannot be elected keeps its role
 }
 
 // Progress describes a follower as the leader sees it.
-type Member struct {
-	RaftID  uint64
-	Votes   bool
-	Active  bool   // it has responded within the election timeout
-	Matches uint64 // the highest index that is known to be in its log
+type Progress struct {
+	RaftID       uint64
+	IsVoter      bool
+	RecentActive bool   // it has responded within the election timeout
+	Match        uint64 // the highest index that is known to be in its log
 }
 
 // Followers returns the progress of all other members, sorted by Raft ID. It returns nil unless
 // this node is the leader.
-func (l *Log) Members() (list []Member) {
+func (l *Log) Followers() (list []Progress) {
 	l.node.WithProgress(func(id uint64, kind raft.ProgressType, p tracker.Progress) {
-		if id != l.id && l.Leads() {
-			list = append(list, Member{RaftID: id, Votes: kind == raft.ProgressTypePeer, Active: p.RecentActive, Matches: p.Match})
+		if id != l.id && l.IsLeader() {
+			list = append(list, Progress{RaftID: id, IsVoter: kind == raft.ProgressTypePeer, RecentActive: p.RecentActive, Match: p.Match})
 		}
 	})
-	slices.SortFunc(list, func(a, b Member) int { return cmp.Compare(a.RaftID, b.RaftID) })
+	slices.SortFunc(list, func(a, b Progress) int { return cmp.Compare(a.RaftID, b.RaftID) })
 	return list
 }
 
 // IsLeader reports whether this node is the leader.
-func (l *Log) Leads() bool { return l.node.BasicStatus().RaftState == raft.StateLeader }
+func (l *Log) IsLeader() bool { return l.node.BasicStatus().RaftState == raft.StateLeader }
 
 // LastIndex returns the index of the last entry in the log, whether or not it is committed.
 func (l *Log) LastIndex() uint64 {
@@ -118,9 +118,9 @@ type Status struct {
 
 // status returns the current Status, without Former and Reason.
 func (l *Log) status() Status {
-	now := l.node.BasicStatus()
-	s := Status{Leader: now.Lead, Term: now.GetTerm(), Role: Follower}
-	switch now.RaftState {
+	basic := l.node.BasicStatus()
+	s := Status{Leader: basic.Lead, Term: basic.GetTerm(), Role: Follower}
+	switch basic.RaftState {
 	case raft.StateLeader:
 		s.Role = Leader
 	case raft.StateCandidate, raft.StatePreCandidate:
@@ -131,12 +131,12 @@ func (l *Log) status() Status {
 }
 
 // reportStatus calls Options.OnStatusChange if the Status has changed.
-func (l *Log) tell() {
-	now := l.status()
-	if l.explain(&now); now != l.told {
-		l.told = now
-		if l.changed != nil {
-			l.changed(now)
+func (l *Log) reportStatus() {
+	current := l.status()
+	if l.fillReason(&current); current != l.reported {
+		l.reported = current
+		if l.onStatusChange != nil {
+			l.onStatusChange(current)
 		}
 	}
 }

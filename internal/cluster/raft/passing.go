@@ -14,71 +14,71 @@ import (
 // the leader accepts it only in that term and only if it has the next number. The entry is
 // therefore appended in that term or never, and it is safe to resend a message that may have been
 // lost.
-type passing struct {
-	start uint64 // Options.SessionID; sequence numbers of different sessions are unrelated
-	to    uint64 // the leader in term
-	term  uint64
-	first uint64   // sequence number of unacked[0]
-	sent  [][]byte // encoded messages that the leader has not acknowledged
-	bytes int
-	idle  int // ticks since the last send or acknowledgment
+type proposalForwarder struct {
+	session uint64 // Options.SessionID; sequence numbers of different sessions are unrelated
+	leader  uint64 // the leader in term
+	term    uint64
+	first   uint64   // sequence number of unacked[0]
+	unacked [][]byte // encoded messages that the leader has not acknowledged
+	bytes   int
+	idle    int // ticks since the last send or acknowledgment
 }
 
 // forwardedProposals is the leader's record of the proposals that followers have forwarded in one
 // term.
-type taking struct {
+type forwardedProposals struct {
 	term uint64
 	next map[proposer]uint64 // the next expected sequence number
 }
 
 // proposer identifies one session of a member. Messages of an earlier session may arrive after
 // messages of a later one.
-type proposer struct{ from, start uint64 }
+type proposer struct{ from, session uint64 }
 
 // forward sends p to the leader. It reports false if there is no leader, or if too many proposals
 // are unacknowledged.
-func (l *Log) pass(p *Proposal, status raft.BasicStatus) bool {
-	leader, w := status.Lead, &l.passing
+func (l *Log) forward(p *Proposal, status raft.BasicStatus) bool {
+	leader, w := status.Lead, &l.forwarder
 	if leader == raft.None || leader == l.id {
 		return false
 	}
-	l.followLeader(status)
-	if len(w.sent) >= ProposalsWaiting || len(w.sent) > 0 && w.bytes+len(p.Data) > passedBytesMax {
+	l.trackLeader(status)
+	if len(w.unacked) >= ProposalBatchMax || len(w.unacked) > 0 && w.bytes+len(p.Data) > forwardedBytesMax {
 		return false
 	}
-	m := appendPassed(nil, passed{kind: proposalPassed, from: l.id, start: w.start, term: w.term, number: w.first + uint64(len(w.sent)), data: p.Data})
-	w.sent, w.bytes, w.idle = append(w.sent, m), w.bytes+len(m), 0
-	l.transport.Send(w.to, m, false) // resent until it is acknowledged
-	p.Taken(w.term, nil)
+	m := appendForwardMessage(nil, forwardMessage{kind: forwardedProposal, from: l.id, session: w.session, term: w.term, seq: w.first + uint64(len(w.unacked)), data: p.Data})
+	w.unacked, w.bytes, w.idle = append(w.unacked, m), w.bytes+len(m), 0
+	l.transport.Send(w.leader, m, false) // resent until it is acknowledged
+	p.OnAccepted(w.term, nil)
 	return true
 }
 
 // trackLeader updates the forwarder's term and leader. In a new term it drops the unacknowledged
 // proposals; their proposers learn the outcome from the log. A term has only one leader, so the
 // sequence numbers continue if this member loses contact with it for a while.
-func (l *Log) followLeader(status raft.BasicStatus) {
-	w := &l.passing
+func (l *Log) trackLeader(status raft.BasicStatus) {
+	w := &l.forwarder
 	if w.term != status.GetTerm() {
-		*w = passing{start: w.start, term: status.GetTerm()}
+		*w = proposalForwarder{session: w.session, term: status.GetTerm()}
 	}
 	if status.Lead != raft.None {
-		w.to = status.Lead
+		w.leader = status.Lead
 	}
 }
 
 // resendForwarded resends the unacknowledged proposals every resendTicks.
-func (l *Log) repeatPassed() {
-	w := &l.passing
-	if len(w.sent) == 0 {
+func (l *Log) resendForwarded() {
+	w := &l.forwarder
+	if len(w.unacked) == 0 {
 		return
 	}
-	l.followLeader(l.node.BasicStatus())
-	if w.idle++; w.idle < repeatTicks || w.to == raft.None {
+	l.trackLeader(l.node.BasicStatus())
+	if w.idle++; w.idle < resendTicks || w.leader == raft.None {
 		return
 	}
 	w.idle = 0
-	for _, m := range w.sent {
-		if !l.transport.Send(w.to, m, false) {
+	for _, m := range w.unacked {
+		if !l.transport.Send(w.leader, m, false) {
 			return
 		}
 	}
@@ -86,8 +86,8 @@ func (l *Log) repeatPassed() {
 
 // receiveForwarded processes a forwarded proposal, or the leader's acknowledgment of forwarded
 // proposals.
-func (l *Log) receivePassed(message []byte) error {
-	p, err := decodePassed(message)
+func (l *Log) receiveForwarded(message []byte) error {
+	p, err := decodeForwardMessage(message)
 	if err != nil {
 		return err
 	}
@@ -95,14 +95,14 @@ func (l *Log) receivePassed(message []byte) error {
 	if status.GetTerm() != p.term {
 		return nil // the node with the older term will learn of the newer one
 	}
-	if p.kind == proposalsTaken {
-		w := &l.passing
-		if w.term != p.term || w.start != p.start || p.number < w.first || p.number > w.first+uint64(len(w.sent)) {
+	if p.kind == forwardAck {
+		w := &l.forwarder
+		if w.term != p.term || w.session != p.session || p.seq < w.first || p.seq > w.first+uint64(len(w.unacked)) {
 			return nil
 		}
-		for ; w.first < p.number; w.first++ {
-			w.bytes -= len(w.sent[0])
-			w.sent = w.sent[1:]
+		for ; w.first < p.seq; w.first++ {
+			w.bytes -= len(w.unacked[0])
+			w.unacked = w.unacked[1:]
 		}
 		w.idle = 0
 		return nil
@@ -110,24 +110,24 @@ func (l *Log) receivePassed(message []byte) error {
 	if status.RaftState != raft.StateLeader {
 		return nil
 	}
-	if !slices.Contains(l.members.GetVoters(), p.from) && !slices.Contains(l.members.GetLearners(), p.from) {
+	if !slices.Contains(l.confState.GetVoters(), p.from) && !slices.Contains(l.confState.GetLearners(), p.from) {
 		return errors.New("its sender is not a member")
 	}
-	next := l.takePassed(p)
-	l.transport.Send(p.from, appendPassed(nil, passed{kind: proposalsTaken, from: l.id, start: p.start, term: p.term, number: next}), false)
+	next := l.acceptForwarded(p)
+	l.transport.Send(p.from, appendForwardMessage(nil, forwardMessage{kind: forwardAck, from: l.id, session: p.session, term: p.term, seq: next}), false)
 	return nil
 }
 
 // acceptForwarded appends a forwarded proposal if it has the next expected sequence number. It
 // returns the number that is expected now.
-func (l *Log) takePassed(p passed) uint64 {
-	t := &l.taking
+func (l *Log) acceptForwarded(p forwardMessage) uint64 {
+	t := &l.forwarded
 	if t.term != p.term {
-		*t = taking{term: p.term, next: map[proposer]uint64{}}
+		*t = forwardedProposals{term: p.term, next: map[proposer]uint64{}}
 	}
-	who := proposer{p.from, p.start}
-	if p.number == t.next[who] && l.held == nil && l.node.Propose(append([]byte(nil), p.data...)) == nil {
-		t.next[who]++
+	key := proposer{p.from, p.session}
+	if p.seq == t.next[key] && l.blocked == nil && l.node.Propose(append([]byte(nil), p.data...)) == nil {
+		t.next[key]++
 	}
-	return t.next[who]
+	return t.next[key]
 }

@@ -10,71 +10,71 @@ import (
 // readIndexTracker tracks ReadIndex requests (Raft thesis, section 6.4): the leader confirms its
 // leadership with a quorum, and returns its commit index. Only one request is in flight at a time,
 // and it serves all reads that were queued before it was sent.
-type reading struct {
-	waiting []func(index uint64) // reads that arrived after the current request was sent
-	asked   []func(index uint64) // reads that the current request serves
-	context [16]byte             // identifies the current request: session ID and attempt number
-	tries   uint64
-	age     int // ticks since the current request was sent
+type readIndexTracker struct {
+	queued   []func(index uint64) // reads that arrived after the current request was sent
+	inFlight []func(index uint64) // reads that the current request serves
+	context  [16]byte             // identifies the current request: session ID and attempt number
+	attempts uint64
+	age      int // ticks since the current request was sent
 }
 
 // ReadIndex calls done with an index for a linearizable read: the log up to that index contains
 // every entry that was committed before the call. done runs on the goroutine that owns the Log,
 // once a majority has responded. It is never called if no majority responds.
-func (l *Log) Read(done func(index uint64)) { l.reading.waiting = append(l.reading.waiting, done) }
+func (l *Log) ReadIndex(done func(index uint64)) { l.reads.queued = append(l.reads.queued, done) }
 
 // startRead sends a request for all queued reads, unless one is in flight. The only voter of a
 // cluster completes them at once.
 func (l *Log) startRead() {
-	r := &l.reading
-	if len(r.asked) > 0 || len(r.waiting) == 0 {
+	r := &l.reads
+	if len(r.inFlight) > 0 || len(r.queued) == 0 {
 		return
 	}
 	if l.isAlone() {
-		for _, done := range r.waiting {
+		for _, done := range r.queued {
 			done(l.applied)
 		}
-		r.waiting = nil
+		r.queued = nil
 		return
 	}
-	r.asked, r.waiting = r.waiting, nil
-	l.tryRead()
+	r.inFlight, r.queued = r.queued, nil
+	l.sendReadIndex()
 }
 
 // sendReadIndex sends a request with a context that was never used before, because the response to
 // an earlier request may predate the reads that are waiting now.
-func (l *Log) tryRead() {
-	r := &l.reading
+func (l *Log) sendReadIndex() {
+	r := &l.reads
 	if !planted.Is(planted.ReuseContext) {
-		r.tries++
+		r.attempts++
 	}
 	r.age = 0
-	binary.BigEndian.PutUint64(r.context[:], l.passing.start)
-	binary.BigEndian.PutUint64(r.context[8:], r.tries)
+	binary.BigEndian.PutUint64(r.context[:], l.forwarder.session)
+	binary.BigEndian.PutUint64(r.context[8:], r.attempts)
 	l.node.ReadIndex(append([]byte(nil), r.context[:]...))
 }
 
 // retryRead sends a new request if the response is overdue, since requests and responses can be
 // lost.
-func (l *Log) ageRead() {
-	if r := &l.reading; len(r.asked) > 0 {
+func (l *Log) retryRead() {
+	if r := &l.reads; len(r.inFlight) > 0 {
 		if r.age++; r.age >= electionTicks {
-			l.tryRead()
+			l.sendReadIndex()
 		}
 	}
 }
 
 // completeReads completes the reads in flight, if states contains the response to the current
 // request.
-func (l *Log) answerReads(states []raft.ReadState) {
-	r := &l.reading
+func (l *Log) completeReads(states []raft.ReadState) {
+	r := &l.reads
 	for _, s := range states {
 		if string(s.RequestCtx) != string(r.context[:]) {
 			continue
 		}
-		asked := r.asked
-		r.asked = nil
-		for _, done := range asked {
+		callbacks := r.inFlight
+		r.inFlight = nil
+		for _, done := range callbacks {
 			done(s.Index)
 		}
 	}

@@ -22,7 +22,7 @@ import (
 //  4. Committed entries are applied, and only then published.
 //
 // After an error, the library is ahead of the store and must be restarted.
-func (l *Log) handle(ready *raft.Ready) error {
+func (l *Log) handleReady(ready *raft.Ready) error {
 	l.send(coalesce(ready.Messages), true)
 	if planted.Is(planted.PromiseEarly) {
 		l.send(ready.Messages, false)
@@ -35,7 +35,7 @@ func (l *Log) handle(ready *raft.Ready) error {
 	if err := l.apply(ready.CommittedEntries); err != nil {
 		return err
 	}
-	l.answerReads(ready.ReadStates)
+	l.completeReads(ready.ReadStates)
 	l.node.Advance(*ready)
 	return l.takeCheckpoint()
 }
@@ -45,7 +45,7 @@ func (l *Log) handle(ready *raft.Ready) error {
 func (l *Log) send(messages []*raftpb.Message, early bool) {
 	for _, m := range messages {
 		kind := m.GetType()
-		if (kind == raftpb.MsgApp || kind == raftpb.MsgHeartbeat) != early || kind == raftpb.MsgPreVote && l.declines(m) {
+		if (kind == raftpb.MsgApp || kind == raftpb.MsgHeartbeat) != early || kind == raftpb.MsgPreVote && l.declinesLeadership(m) {
 			continue
 		}
 		if kind == raftpb.MsgSnap {
@@ -66,40 +66,40 @@ func (l *Log) send(messages []*raftpb.Message, early bool) {
 // changed, that is left to apply or to the next save.
 func (l *Log) save(ready *raft.Ready) error {
 	if !raft.IsEmptySnap(ready.Snapshot) {
-		return l.install(ready)
+		return l.saveSnapshot(ready)
 	}
 	if !ready.MustSync || planted.Is(planted.ForgetVote) && len(ready.Entries) == 0 {
 		return nil
 	}
 	b := raftstore.Batch{HardState: ready.HardState, Entries: ready.Entries}
-	if l.savesRoom() {
-		b.Also = func(tx *storage.WriteTx) error { tx.MakesRoom(); return nil }
+	if l.mayUseReserve() {
+		b.InTx = func(tx *storage.WriteTx) error { tx.UseDeleteReserve(); return nil }
 	}
 	err := l.store.Save(b)
-	if storage.IsDiskFull(err) && b.Also != nil {
+	if storage.IsDiskFull(err) && b.InTx != nil {
 		err = l.store.Save(b) // the failed attempt made storage clean up, so it may be able to reuse a journal
 	}
 	if err != nil {
 		return err
 	}
 	for _, p := range l.unsaved {
-		p.Taken(p.term, nil)
+		p.OnAccepted(p.term, nil)
 	}
-	l.unsaved, l.room.full = nil, nil
+	l.unsaved, l.diskFull.err = nil, nil
 	return nil
 }
 
 // apply passes committed entries to the state machine. It applies configuration changes to the
 // library last, when nothing can fail any more.
-func (l *Log) apply(decided []*raftpb.Entry) error {
-	if len(decided) == 0 {
+func (l *Log) apply(committed []*raftpb.Entry) error {
+	if len(committed) == 0 {
 		return nil
 	}
-	entries, changes, err := readEntries(decided)
+	entries, changes, err := convertEntries(committed)
 	if err != nil {
 		return err
 	}
-	inLog, err := l.machine.Apply(entries)
+	logOnly, err := l.machine.Apply(entries)
 	if err != nil {
 		return err
 	}
@@ -107,15 +107,15 @@ func (l *Log) apply(decided []*raftpb.Entry) error {
 	// A node that acts on a committed entry must still know it as committed after a restart. The
 	// only voter of a cluster needs no write for that, because it commits its log again before Open
 	// returns.
-	if inLog && !l.isAlone() && !planted.Is(planted.ForgetCommit) {
+	if logOnly && !l.isAlone() && !planted.Is(planted.ForgetCommit) {
 		if err := l.store.RaiseCommit(last); err != nil {
 			return err
 		}
 	}
 	for _, c := range changes {
-		l.changing = 0
-		if !entries[c.at].Refused || planted.Is(planted.TrustChange) {
-			l.members = l.node.ApplyConfChange(c.ConfChangeI)
+		l.confChangeTerm = 0
+		if !entries[c.at].Rejected || planted.Is(planted.TrustChange) {
+			l.confState = l.node.ApplyConfChange(c.ConfChangeI)
 		}
 	}
 	l.applied, l.appliedTerm = last, entries[len(entries)-1].Term
@@ -124,17 +124,17 @@ func (l *Log) apply(decided []*raftpb.Entry) error {
 }
 
 // confChangeEntry is a configuration change with its position in a batch of entries.
-type memberChange struct {
+type confChangeEntry struct {
 	raftpb.ConfChangeI
 	at int
 }
 
 // convertEntries converts the library's entries into the form that the state machine takes, and
 // also returns the configuration changes among them.
-func readEntries(decided []*raftpb.Entry) ([]Entry, []memberChange, error) {
-	entries := make([]Entry, len(decided))
-	var changes []memberChange
-	for i, e := range decided {
+func convertEntries(committed []*raftpb.Entry) ([]Entry, []confChangeEntry, error) {
+	entries := make([]Entry, len(committed))
+	var changes []confChangeEntry
+	for i, e := range committed {
 		entries[i] = Entry{Index: e.GetIndex(), Term: e.GetTerm(), Data: e.GetData()}
 		var change interface {
 			raftpb.ConfChangeI
@@ -152,8 +152,8 @@ func readEntries(decided []*raftpb.Entry) ([]Entry, []memberChange, error) {
 		if err := proto.Unmarshal(e.GetData(), change); err != nil {
 			return nil, nil, &raftstore.CorruptError{What: fmt.Sprintf("entry %d", e.GetIndex()), Why: "is no change of members: " + err.Error()}
 		}
-		entries[i].Data, entries[i].Members = change.GetContext(), true
-		changes = append(changes, memberChange{change, i})
+		entries[i].Data, entries[i].IsConfChange = change.GetContext(), true
+		changes = append(changes, confChangeEntry{change, i})
 	}
 	return entries, changes, nil
 }
@@ -161,18 +161,18 @@ func readEntries(decided []*raftpb.Entry) ([]Entry, []memberChange, error) {
 // takeCheckpoint saves a snapshot and compacts the log, once enough entries have been applied since
 // the last snapshot. A full disk only postpones it.
 func (l *Log) takeCheckpoint() error {
-	if l.applied < l.checkpoint+l.every {
+	if l.applied < l.checkpoint+l.checkpointEvery {
 		return nil
 	}
 	compactTo := l.applied
 	if !l.isAlone() {
-		before, err := l.store.BeforeTail(tailEntriesMax, tailBytesMax)
+		before, err := l.store.IndexBeforeTail(tailEntriesMax, tailBytesMax)
 		if err != nil {
 			return err
 		}
-		compactTo = l.keptFrom(min(compactTo, before))
+		compactTo = l.limitCompaction(min(compactTo, before))
 	}
-	members := l.members
+	members := l.confState
 	if planted.Is(planted.ForgetMembers) {
 		_, members, _ = l.store.InitialState()
 	}

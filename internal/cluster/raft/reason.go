@@ -28,22 +28,22 @@ const (
 
 // announcedReasons lists the reasons that a leader announces to its followers. A message contains
 // an index into this list.
-var announced = [...]Reason{HandOver, DiskHangs, DiskFull}
+var announcedReasons = [...]Reason{HandOver, DiskHangs, DiskFull}
 
 // expectedReason is a recent event that would explain the next leader change. It is only for
 // diagnostics, and does not affect the protocol.
-type cause struct {
+type expectedReason struct {
 	reason Reason
 	ticks  int // ticks until it expires, unless the leader changes first
 }
 
 // expect records why the leader is about to change.
-func (l *Log) expect(reason Reason) { l.cause = cause{reason, causeTicks} }
+func (l *Log) expect(reason Reason) { l.expected = expectedReason{reason, reasonTicks} }
 
 // expireReason drops the expected reason if no leader change has followed it in time.
-func (l *Log) ageCause() {
-	if l.cause.ticks = max(0, l.cause.ticks-1); l.cause.ticks == 0 {
-		l.cause.reason = ""
+func (l *Log) expireReason() {
+	if l.expected.ticks = max(0, l.expected.ticks-1); l.expected.ticks == 0 {
+		l.expected.reason = ""
 	}
 }
 
@@ -51,23 +51,23 @@ func (l *Log) ageCause() {
 // the message.
 func (l *Log) announce(reason Reason) {
 	l.expect(reason)
-	for code, r := range announced {
+	for code, r := range announcedReasons {
 		if r != reason {
 			continue
 		}
-		message := append(binary.BigEndian.AppendUint64([]byte{leaderLeaves}, l.told.Term), byte(code))
-		for _, m := range l.Members() {
+		message := append(binary.BigEndian.AppendUint64([]byte{stepDownNotice}, l.reported.Term), byte(code))
+		for _, m := range l.Followers() {
 			l.transport.Send(m.RaftID, message, true) // if it is lost, they report LeaderSilent
 		}
 	}
 }
 
 func (l *Log) receiveAnnouncement(message []byte) error {
-	if len(message) != leaderLeavesBytes || int(message[leaderLeavesBytes-1]) >= len(announced) {
+	if len(message) != stepDownNoticeBytes || int(message[stepDownNoticeBytes-1]) >= len(announcedReasons) {
 		return errors.New("it names no reason for a leader to leave")
 	}
 	if binary.BigEndian.Uint64(message[1:]) == l.node.BasicStatus().GetTerm() {
-		l.expect(announced[message[leaderLeavesBytes-1]])
+		l.expect(announcedReasons[message[stepDownNoticeBytes-1]])
 	}
 	return nil
 }
@@ -76,34 +76,34 @@ func (l *Log) receiveAnnouncement(message []byte) error {
 func (l *Log) noteTransfer(m *raftpb.Message) {
 	// only the vote request of a transfer has a context
 	forced := m.GetType() == raftpb.MsgVote && len(m.GetContext()) > 0
-	if l.cause.reason == "" && (forced || m.GetType() == raftpb.MsgTimeoutNow) {
+	if l.expected.reason == "" && (forced || m.GetType() == raftpb.MsgTimeoutNow) {
 		l.expect(HandOver)
 	}
 }
 
 // fillReason sets current.Former and current.Reason, by comparing current with the last reported
 // Status.
-func (l *Log) explain(now *Status) {
-	before := l.told
-	now.Former, now.Reason = before.Former, before.Reason
-	if before.Leader == raft.None || now.Leader == before.Leader && now.Term == before.Term {
-		if now.Reason == "" {
-			now.Reason = FirstContact
-		} else if before.Leader == raft.None && now.Leader != raft.None && now.Term == l.formerTerm {
-			now.Reason = Reconnected
+func (l *Log) fillReason(current *Status) {
+	previous := l.reported
+	current.Former, current.Reason = previous.Former, previous.Reason
+	if previous.Leader == raft.None || current.Leader == previous.Leader && current.Term == previous.Term {
+		if current.Reason == "" {
+			current.Reason = FirstContact
+		} else if previous.Leader == raft.None && current.Leader != raft.None && current.Term == l.formerTerm {
+			current.Reason = Reconnected
 		}
 		return // the same election is still in progress, or there is none
 	}
-	now.Former, l.formerTerm = before.Leader, before.Term
+	current.Former, l.formerTerm = previous.Leader, previous.Term
 	switch {
-	case l.cause.reason != "":
-		now.Reason = l.cause.reason
-	case before.Role != Leader:
-		now.Reason = LeaderSilent
-	case now.Term == before.Term:
-		now.Reason = NoMajority
+	case l.expected.reason != "":
+		current.Reason = l.expected.reason
+	case previous.Role != Leader:
+		current.Reason = LeaderSilent
+	case current.Term == previous.Term:
+		current.Reason = NoMajority
 	default:
-		now.Reason = NewerTerm
+		current.Reason = NewerTerm
 	}
-	l.cause = cause{}
+	l.expected = expectedReason{}
 }

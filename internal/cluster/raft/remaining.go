@@ -9,20 +9,20 @@ import (
 // ReadEntries yields, in batches, the entries of a log that is not running, from the index from to
 // the end, whether or not they are committed. The entries have the form that a StateMachine takes.
 // The sequence stops at the first error.
-func Remaining(store *raftstore.Store, from uint64) iter.Seq2[[]Entry, error] {
+func ReadEntries(store *raftstore.Store, from uint64) iter.Seq2[[]Entry, error] {
 	return func(yield func([]Entry, error) bool) {
 		last, _ := store.LastIndex() // never fails
 		for from <= last {
-			stored, err := store.Entries(from, last+1, messageBytesMax)
+			raw, err := store.Entries(from, last+1, messageBytesMax)
 			if err != nil {
 				yield(nil, err)
 				return
 			}
-			entries, _, err := readEntries(stored)
+			entries, _, err := convertEntries(raw)
 			if !yield(entries, err) || err != nil {
 				return
 			}
-			from += uint64(len(stored))
+			from += uint64(len(raw))
 		}
 	}
 }

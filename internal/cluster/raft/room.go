@@ -10,9 +10,9 @@ import (
 )
 
 // diskFullState tracks a full disk.
-type room struct {
-	full  error // why the last Ready failed; nil once a save has succeeded
-	pause int   // ticks until the next attempt
+type diskFullState struct {
+	err        error // why the last Ready failed; nil once a save has succeeded
+	retryTicks int   // ticks until the next attempt
 }
 
 // restartFromDisk restarts the library from the stored log, after a Ready has failed on a full
@@ -23,52 +23,52 @@ type room struct {
 // proposals: they will not reappear when there is space. The entries that it has saved are
 // committed, and are applied at once. With several voters, other nodes may already have the dropped
 // entries, so their outcome is uncertain.
-func (l *Log) fallBack(full *storage.DiskFullError) error {
-	if l.room.full == nil {
-		l.log.Warn("the cluster log is waiting for free disk space", "err", full)
+func (l *Log) restartFromDisk(full *storage.DiskFullError) error {
+	if l.diskFull.err == nil {
+		l.logger.Warn("the cluster log is waiting for free disk space", "err", full)
 	}
-	again := l.room.full != nil
-	l.room.full = full
+	repeated := l.diskFull.err != nil
+	l.diskFull.err = full
 	alone := l.isAlone()
-	if !alone && l.Leads() {
+	if !alone && l.IsLeader() {
 		l.announce(DiskFull)
 	}
 	for _, p := range l.unsaved {
 		if alone {
-			p.Taken(0, full)
+			p.OnAccepted(0, full)
 		} else {
-			p.Taken(p.term, nil)
+			p.OnAccepted(p.term, nil)
 		}
 	}
-	l.unsaved, l.changing = nil, 0
+	l.unsaved, l.confChangeTerm = nil, 0
 	committed := l.applied
 	if alone {
 		var err error
-		if committed, err = l.decidedAlone(); err != nil {
+		if committed, err = l.committedAlone(); err != nil {
 			return err
 		}
 	}
-	if !alone || again {
-		l.machine.Stall(full)
+	if !alone || repeated {
+		l.machine.FailPending(full)
 	}
-	if again {
-		l.room.pause = roomTicks
+	if repeated {
+		l.diskFull.retryTicks = diskFullRetryTicks
 	}
-	return l.start(committed)
+	return l.startNode(committed)
 }
 
 // applyWhatFits applies committed entries one at a time, and stops at the first one that fails on
 // the full disk. Entries that were applied before the restart need no space, so the node never
 // publishes an older state than it did then. durableIndex is Options.DurableIndex.
-func (l *Log) applyWhatFits(decided uint64) error {
-	committed := max(decided, l.node.BasicStatus().GetCommit())
+func (l *Log) applyWhatFits(durableIndex uint64) error {
+	committed := max(durableIndex, l.node.BasicStatus().GetCommit())
 	for l.applied < committed {
 		entries, err := l.store.Entries(l.applied+1, l.applied+2, messageBytesMax)
 		if err == nil {
 			err = l.apply(entries)
 		}
 		if err == nil && l.applied == committed && l.isAlone() {
-			committed, err = l.decidedAlone() // committedAlone stops at each configuration change
+			committed, err = l.committedAlone() // committedAlone stops at each configuration change
 		}
 		if storage.IsDiskFull(err) {
 			break
@@ -77,12 +77,12 @@ func (l *Log) applyWhatFits(decided uint64) error {
 			return err
 		}
 	}
-	return l.start(committed)
+	return l.startNode(committed)
 }
 
 // committedAlone returns the index up to which the stored log is committed if this node is the only
 // voter. That is the whole log, or the first unapplied configuration change, which may add voters.
-func (l *Log) decidedAlone() (uint64, error) {
+func (l *Log) committedAlone() (uint64, error) {
 	last, _ := l.store.LastIndex() // never fails
 	for next := l.applied + 1; next <= last; {
 		entries, err := l.store.Entries(next, last+1, messageBytesMax)
@@ -101,42 +101,42 @@ func (l *Log) decidedAlone() (uint64, error) {
 
 // checkDiskFull returns an error if this node is the only voter, and its disk was full and still
 // is. The caller then rejects its proposal.
-func (l *Log) refusal() error {
-	if l.room.full == nil || !l.isAlone() {
+func (l *Log) checkDiskFull() error {
+	if l.diskFull.err == nil || !l.isAlone() {
 		return nil
 	}
-	l.room.pause = 0
+	l.diskFull.retryTicks = 0
 	err := l.node.Campaign() // the election is the first thing that has to be saved
 	if err == nil {
-		err = l.handleAll()
+		err = l.handleAllReady()
 	}
 	if err != nil {
-		l.broken = err
+		l.err = err
 		return err
 	}
-	return l.room.full
+	return l.diskFull.err
 }
 
 // mayUseReserve reports whether the next save may use the space that is reserved for a full disk.
 // The only voter of a cluster may use it for commands that free space, and for the few bytes of the
 // election that it must win before it can accept them.
-func (l *Log) savesRoom() bool {
-	return l.isAlone() && !slices.ContainsFunc(l.unsaved, func(p proposed) bool { return !p.MakesRoom })
+func (l *Log) mayUseReserve() bool {
+	return l.isAlone() && !slices.ContainsFunc(l.unsaved, func(p unsavedProposal) bool { return !p.FreesSpace })
 }
 
 // storageOverlay is the store as the library sees it, with a configuration and a commit index that
 // may be newer than the stored ones.
-type stored struct {
+type storageOverlay struct {
 	*raftstore.Store
-	members   *raftpb.ConfState
+	confState *raftpb.ConfState
 	committed uint64
 }
 
 // InitialState returns the stored hard state with the overlay's commit index and configuration.
-func (s stored) InitialState() (*raftpb.HardState, *raftpb.ConfState, error) {
+func (s storageOverlay) InitialState() (*raftpb.HardState, *raftpb.ConfState, error) {
 	hard, _, err := s.Store.InitialState()
 	if err == nil && hard.GetCommit() < s.committed {
 		hard = &raftpb.HardState{Term: new(hard.GetTerm()), Vote: new(hard.GetVote()), Commit: &s.committed}
 	}
-	return hard, s.members, err
+	return hard, s.confState, err
 }

@@ -26,14 +26,14 @@ import (
 
 // listMachine is a StateMachine whose state is a list of the first bytes of each proposal, in log
 // order.
-type list struct {
-	Values  []string
-	next    []string
-	seen    int    // number of published values
-	applied uint64 // index of the last applied entry
+type listMachine struct {
+	Values    []string
+	next      []string
+	published int    // number of published values
+	applied   uint64 // index of the last applied entry
 }
 
-func (m *list) Apply(entries []raft.Entry) (inLog bool, err error) {
+func (m *listMachine) Apply(entries []raft.Entry) (inLog bool, err error) {
 	m.next, m.applied = m.Values, entries[len(entries)-1].Index
 	for _, e := range entries {
 		if len(e.Data) > 0 {
@@ -43,16 +43,16 @@ func (m *list) Apply(entries []raft.Entry) (inLog bool, err error) {
 	return len(m.next) > len(m.Values), nil
 }
 
-func (m *list) Install(_ *storage.WriteTx, snapshot []byte, index, _ uint64) error {
+func (m *listMachine) Install(_ *storage.WriteTx, snapshot []byte, index, _ uint64) error {
 	m.next, m.applied = nil, index
 	return json.Unmarshal(snapshot, &m.next)
 }
 
-func (m *list) Publish() { m.Values, m.seen = m.next, len(m.next) }
+func (m *listMachine) Publish() { m.Values, m.published = m.next, len(m.next) }
 
-func (m *list) Stall(error) {}
+func (m *listMachine) FailPending(error) {}
 
-func (m *list) Snapshot() []byte {
+func (m *listMachine) Snapshot() []byte {
 	text, err := json.Marshal(m.Values)
 	if err != nil {
 		panic(err)
@@ -60,24 +60,24 @@ func (m *list) Snapshot() []byte {
 	return text
 }
 
-func (m *list) Tidy() (bool, error) { return false, nil }
+func (m *listMachine) Cleanup() (bool, error) { return false, nil }
 
 // member is a node of a simulated cluster.
 type member struct {
-	id     uint64
-	disk   *memfs.FS
-	log    *raft.Log
-	list   *list
-	cutOff bool
-	sent   int      // bytes of messages sent to it
-	acked  []string // values that were proposed and published on this member
-	joined bool     // it was an initial member, or was added
-	gone   bool
-	asked  []string // values that the log has accepted but that are not published yet
+	id          uint64
+	disk        *memfs.FS
+	log         *raft.Log
+	machine     *listMachine
+	partitioned bool
+	sent        int      // bytes of messages sent to it
+	acked       []string // values that were proposed and published on this member
+	joined      bool     // it was an initial member, or was added
+	removed     bool
+	pending     []string // values that the log has accepted but that are not published yet
 }
 
 // simMessage is a message in flight.
-type letter struct {
+type simMessage struct {
 	from, to uint64
 	bytes    []byte
 	snapshot bool
@@ -85,41 +85,41 @@ type letter struct {
 
 // sim simulates a cluster without goroutines. Its seed determines each next event.
 type sim struct {
-	t        *testing.T
-	rand     *rand.Rand
-	members  []*member
-	letters  []letter
-	late     []letter           // messages that arrive much later, some of them as duplicates
-	cuts     map[[2]uint64]bool // by direction {from, to}
-	proposed int
-	crashes  int
-	refused  map[string]bool // values that were rejected, and must never be applied
-	fills    int             // how many of them were rejected on a full disk
-	known    uint64          // the highest index that any node has published
-	reads    int
-	installs int
-	calmed   bool
-	tune     func(*raft.Options) // adjusts each member's options; may be nil
-	habits   []int               // relative frequency of each element of events
-	trace    hash.Hash           // hash of everything that has happened
+	t                  *testing.T
+	rand               *rand.Rand
+	members            []*member
+	inFlight           []simMessage
+	delayed            []simMessage       // messages that arrive much later, some of them as duplicates
+	cuts               map[[2]uint64]bool // by direction {from, to}
+	proposed           int
+	crashes            int
+	rejected           map[string]bool // values that were rejected, and must never be applied
+	diskFullRejections int             // how many of them were rejected on a full disk
+	publishedIndex     uint64          // the highest index that any node has published
+	reads              int
+	installs           int
+	faultsStopped      bool
+	tune               func(*raft.Options) // adjusts each member's options; may be nil
+	weights            []int               // relative frequency of each element of events
+	trace              hash.Hash           // hash of everything that has happened
 }
 
 // simTransport is one member's Transport and SnapshotSender.
-type port struct {
+type simTransport struct {
 	sim  *sim
 	from uint64
 }
 
-func (p port) Send(to uint64, message []byte, _ bool) bool {
+func (p simTransport) Send(to uint64, message []byte, _ bool) bool {
 	p.sim.members[to-1].sent += len(message)
-	p.sim.letters = append(p.sim.letters, letter{from: p.from, to: to, bytes: message})
+	p.sim.inFlight = append(p.sim.inFlight, simMessage{from: p.from, to: to, bytes: message})
 	return true
 }
 
-func (p port) Received() <-chan []byte { return nil }
+func (p simTransport) Received() <-chan []byte { return nil }
 
-func (p port) SendSnapshot(to uint64, message []byte) {
-	p.sim.letters = append(p.sim.letters, letter{from: p.from, to: to, bytes: message, snapshot: true})
+func (p simTransport) SendSnapshot(to uint64, message []byte) {
+	p.sim.inFlight = append(p.sim.inFlight, simMessage{from: p.from, to: to, bytes: message, snapshot: true})
 }
 
 func openStore(t testing.TB, disk *memfs.FS) (*raftstore.Store, *storage.Env) {
@@ -140,7 +140,7 @@ func openStore(t testing.TB, disk *memfs.FS) (*raftstore.Store, *storage.Env) {
 }
 
 // bootstrap writes the initial snapshot of a cluster, for the member with the given ID.
-func found(t testing.TB, store *raftstore.Store, id uint64, members ...uint64) {
+func bootstrap(t testing.TB, store *raftstore.Store, id uint64, members ...uint64) {
 	t.Helper()
 	err := store.Save(raftstore.Batch{
 		Identity: &raftstore.Identity{Tag: fmt.Sprint("N", id), RaftID: id},
@@ -166,7 +166,7 @@ func join(t testing.TB, store *raftstore.Store, id uint64) {
 func newSim(t *testing.T, seed uint64, size, spares int, tune func(*raft.Options)) *sim {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, seed) // the library draws election timeouts from it
-	s := &sim{refused: map[string]bool{}, cuts: map[[2]uint64]bool{}, t: t, rand: rand.New(rand.NewPCG(seed, 1)), trace: sha256.New(), tune: tune}
+	s := &sim{rejected: map[string]bool{}, cuts: map[[2]uint64]bool{}, t: t, rand: rand.New(rand.NewPCG(seed, 1)), trace: sha256.New(), tune: tune}
 	var ids []uint64
 	for i := range size {
 		ids = append(ids, uint64(i+1))
@@ -176,7 +176,7 @@ func newSim(t *testing.T, seed uint64, size, spares int, tune func(*raft.Options
 		s.members = append(s.members, m)
 		store, env := openStore(t, m.disk)
 		if m.joined {
-			found(t, store, m.id, ids...)
+			bootstrap(t, store, m.id, ids...)
 		} else {
 			join(t, store, m.id)
 		}
@@ -198,19 +198,19 @@ func (s *sim) start(m *member) {
 		s.t.Fatal(err)
 	}
 	before := 0
-	if m.list != nil {
-		before = m.list.seen
+	if m.machine != nil {
+		before = m.machine.published
 	}
-	m.list, m.asked = &list{}, nil
+	m.machine, m.pending = &listMachine{}, nil
 	if len(snap.GetData()) > 0 {
-		if err := json.Unmarshal(snap.GetData(), &m.list.Values); err != nil {
+		if err := json.Unmarshal(snap.GetData(), &m.machine.Values); err != nil {
 			s.t.Fatal(err)
 		}
 	}
-	m.list.applied = snap.GetMetadata().GetIndex()
-	to := port{sim: s, from: m.id}
+	m.machine.applied = snap.GetMetadata().GetIndex()
+	to := simTransport{sim: s, from: m.id}
 	o := raft.Options{
-		Store: store, Machine: m.list, Logger: slog.New(slog.DiscardHandler), Transport: to, Courier: to, CheckpointEvery: 4, Start: s.rand.Uint64(),
+		Store: store, Machine: m.machine, Logger: slog.New(slog.DiscardHandler), Transport: to, SnapshotSender: to, CheckpointEvery: 4, SessionID: s.rand.Uint64(),
 	}
 	if s.tune != nil {
 		s.tune(&o)
@@ -219,22 +219,22 @@ func (s *sim) start(m *member) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	if len(m.list.Values) < before {
-		s.t.Fatalf("node %d had published %d values before it restarted, and now has %d", m.id, before, len(m.list.Values))
+	if len(m.machine.Values) < before {
+		s.t.Fatalf("node %d had published %d values before it restarted, and now has %d", m.id, before, len(m.machine.Values))
 	}
 }
 
 // events lists what can happen to a member, with the relative frequency. Each function returns the
 // member that has work to process, or nil.
 var events = []struct {
-	often  int
-	steady bool // the weight is the same in all runs
+	weight int
+	fixed  bool // the weight is the same in all runs
 	do     func(s *sim, m *member) *member
 }{
 	{250, true, func(_ *sim, m *member) *member { m.log.Tick(); return m }},
 	{650, true, func(s *sim, _ *member) *member { return s.deliver() }},
 	{80, true, func(s *sim, m *member) *member { s.propose(m); return m }},
-	{10, false, func(s *sim, m *member) *member { m.cutOff = s.rand.IntN(4) == 0; return m }},
+	{10, false, func(s *sim, m *member) *member { m.partitioned = s.rand.IntN(4) == 0; return m }},
 	{3, false, func(s *sim, m *member) *member { s.crash(m); return m }},
 	{11, true, func(s *sim, m *member) *member { s.changeMembers(); return m }},
 	{16, false, func(s *sim, m *member) *member { s.read(m); return m }},
@@ -245,17 +245,17 @@ var events = []struct {
 		return m
 	}},
 	{2, true, func(s *sim, m *member) *member { clear(s.cuts); return m }},
-	{20, false, func(s *sim, _ *member) *member { return s.deliverLate() }},
+	{20, false, func(s *sim, _ *member) *member { return s.deliverDelayed() }},
 }
 
 // drawWeights chooses the frequency of each event for this run (swarm testing). A bug that needs a
 // combination of a few events is more likely to show when those events are frequent and the others
 // are absent.
-func (s *sim) drawHabits() {
-	s.habits = make([]int, len(events))
+func (s *sim) drawWeights() {
+	s.weights = make([]int, len(events))
 	for i, e := range events {
-		if s.habits[i] = e.often; !e.steady {
-			s.habits[i] *= []int{0, 1, 1, 6}[s.rand.IntN(4)]
+		if s.weights[i] = e.weight; !e.fixed {
+			s.weights[i] *= []int{0, 1, 1, 6}[s.rand.IntN(4)]
 		}
 	}
 }
@@ -264,71 +264,71 @@ func (s *sim) drawHabits() {
 func (s *sim) step() {
 	m := s.members[s.rand.IntN(len(s.members))]
 	sum := 0
-	for _, often := range s.habits {
-		sum += often
+	for _, weight := range s.weights {
+		sum += weight
 	}
 	what, at := 0, s.rand.IntN(sum)
-	for ; at >= s.habits[what]; what++ {
-		at -= s.habits[what]
+	for ; at >= s.weights[what]; what++ {
+		at -= s.weights[what]
 	}
 	fmt.Fprintln(s.trace, m.id, what)
 	if m = events[what].do(s, m); m != nil {
-		s.settle(m)
+		s.processReady(m)
 	}
 }
 
 // deliver delivers one message, not always in order. Some messages are lost, and some are
 // duplicated.
 func (s *sim) deliver() *member {
-	if len(s.letters) == 0 {
+	if len(s.inFlight) == 0 {
 		return nil
 	}
 	i := 0
 	if s.rand.IntN(10) == 0 {
-		i = s.rand.IntN(len(s.letters))
+		i = s.rand.IntN(len(s.inFlight))
 	}
-	l := s.letters[i]
-	s.letters = slices.Delete(s.letters, i, i+1)
+	l := s.inFlight[i]
+	s.inFlight = slices.Delete(s.inFlight, i, i+1)
 	if !l.snapshot && s.rand.IntN(20) == 0 {
-		s.late = append(s.late, l)
+		s.delayed = append(s.delayed, l)
 		if s.rand.IntN(2) == 0 {
 			return nil
 		}
 	}
 	if s.isCut(l) || s.rand.IntN(50) == 0 {
 		if l.snapshot {
-			s.members[l.from-1].log.SnapshotSent(l.to, false)
+			s.members[l.from-1].log.ReportSnapshot(l.to, false)
 		}
 		return nil
 	}
-	return s.bring(l)
+	return s.traceAndReceive(l)
 }
 
 // deliverDelayed delivers a delayed or duplicated message. It ignores partitions, since the message
 // may have been sent before them.
-func (s *sim) deliverLate() *member {
-	if len(s.late) == 0 {
+func (s *sim) deliverDelayed() *member {
+	if len(s.delayed) == 0 {
 		return nil
 	}
-	i := s.rand.IntN(len(s.late))
-	l := s.late[i]
-	s.late = slices.Delete(s.late, i, i+1)
-	return s.bring(l)
+	i := s.rand.IntN(len(s.delayed))
+	l := s.delayed[i]
+	s.delayed = slices.Delete(s.delayed, i, i+1)
+	return s.traceAndReceive(l)
 }
 
-func (s *sim) bring(l letter) *member {
+func (s *sim) traceAndReceive(l simMessage) *member {
 	fmt.Fprintf(s.trace, "%d to %d: %x\n", l.from, l.to, l.bytes)
-	s.hand(l)
+	s.receive(l)
 	return s.members[l.to-1]
 }
 
 // isCut reports whether a partition drops l.
-func (s *sim) isCut(l letter) bool {
-	return s.members[l.to-1].cutOff || s.members[l.from-1].cutOff || s.cuts[[2]uint64{l.from, l.to}]
+func (s *sim) isCut(l simMessage) bool {
+	return s.members[l.to-1].partitioned || s.members[l.from-1].partitioned || s.cuts[[2]uint64{l.from, l.to}]
 }
 
 // receive passes l to its recipient.
-func (s *sim) hand(l letter) {
+func (s *sim) receive(l simMessage) {
 	s.t.Helper()
 	to := s.members[l.to-1]
 	if !l.snapshot {
@@ -336,31 +336,31 @@ func (s *sim) hand(l letter) {
 		return
 	}
 	s.installs++
-	err := to.log.Install(l.bytes)
+	err := to.log.InstallSnapshot(l.bytes)
 	if _, full := errors.AsType[*storage.DiskFullError](err); err != nil && !full {
 		s.t.Fatal(err)
 	}
-	s.settle(to)
-	s.members[l.from-1].log.SnapshotSent(l.to, err == nil)
-	s.settle(s.members[l.from-1])
+	s.processReady(to)
+	s.members[l.from-1].log.ReportSnapshot(l.to, err == nil)
+	s.processReady(s.members[l.from-1])
 }
 
 // changeMembers adds, promotes or removes a random node. The first three voters always stay, so
 // that a majority remains.
 func (s *sim) changeMembers() {
 	m := s.members[s.rand.IntN(len(s.members))]
-	change := []raft.Change{raft.AddLearner, raft.AddVoter, raft.Remove}[s.rand.IntN(3)]
-	if m.id <= 3 || m.gone || change != raft.AddLearner && !m.joined {
+	change := []raft.ChangeType{raft.AddLearner, raft.AddVoter, raft.Remove}[s.rand.IntN(3)]
+	if m.id <= 3 || m.removed || change != raft.AddLearner && !m.joined {
 		return
 	}
 	for _, leader := range s.members {
-		if leader.log.Leads() && !leader.cutOff {
-			leader.log.ProposeChange(&raft.Proposal{Taken: func(_ uint64, err error) {
+		if leader.log.IsLeader() && !leader.partitioned {
+			leader.log.ProposeConfChange(&raft.Proposal{OnAccepted: func(_ uint64, err error) {
 				if err == nil {
-					m.joined, m.gone = true, change == raft.Remove
+					m.joined, m.removed = true, change == raft.Remove
 				}
 			}}, change, m.id)
-			s.settle(leader)
+			s.processReady(leader)
 			return
 		}
 	}
@@ -369,11 +369,11 @@ func (s *sim) changeMembers() {
 // read starts a ReadIndex request on m. The result must not be lower than any index that was
 // published before the request.
 func (s *sim) read(m *member) {
-	known := s.known
-	m.log.Read(func(index uint64) {
+	published := s.publishedIndex
+	m.log.ReadIndex(func(index uint64) {
 		s.reads++
-		if index < known {
-			s.t.Errorf("a read at node %d was answered with index %d, and %d had been published before", m.id, index, known)
+		if index < published {
+			s.t.Errorf("a read at node %d was answered with index %d, and %d had been published before", m.id, index, published)
 		}
 	})
 }
@@ -384,7 +384,7 @@ func (s *sim) crash(m *member) {
 	s.t.Helper()
 	s.crashes++
 	opts := []memfs.Option{memfs.DieAtOp(100 + s.rand.IntN(1500))}
-	if s.calmed {
+	if s.faultsStopped {
 		opts = nil
 	}
 	m.disk = m.disk.AfterCrash(memfs.CrashModes()[s.rand.IntN(4)], s.rand.Uint64(), opts...)
@@ -392,35 +392,35 @@ func (s *sim) crash(m *member) {
 }
 
 func (s *sim) propose(m *member) {
-	if i := slices.IndexFunc(s.members, func(m *member) bool { return m.log.Leads() }); i >= 0 && s.rand.IntN(4) > 0 {
+	if i := slices.IndexFunc(s.members, func(m *member) bool { return m.log.IsLeader() }); i >= 0 && s.rand.IntN(4) > 0 {
 		m = s.members[i]
 	}
 	s.proposed++
 	value := fmt.Sprint("value ", s.proposed)
-	m.log.Propose(&raft.Proposal{Data: []byte(value), Taken: func(_ uint64, err error) {
+	m.log.Propose(&raft.Proposal{Data: []byte(value), OnAccepted: func(_ uint64, err error) {
 		if err == nil {
-			m.asked = append(m.asked, value)
+			m.pending = append(m.pending, value)
 			return
 		}
-		s.refused[value] = true
+		s.rejected[value] = true
 		if _, full := errors.AsType[*storage.DiskFullError](err); full {
-			s.fills++
+			s.diskFullRejections++
 		}
 	}})
 }
 
 // processReady lets m process its pending work, records which of its proposals are now
 // acknowledged, and checks that its values are a prefix of the longest list.
-func (s *sim) settle(m *member) {
+func (s *sim) processReady(m *member) {
 	s.t.Helper()
-	before := len(m.list.Values)
-	err := m.log.Settle()
+	before := len(m.machine.Values)
+	err := m.log.ProcessReady()
 	if err == nil {
-		s.known = max(s.known, m.list.applied)
+		s.publishedIndex = max(s.publishedIndex, m.machine.applied)
 	}
-	for _, value := range m.list.Values[min(before, len(m.list.Values)):] {
-		if i := slices.Index(m.asked, value); i >= 0 {
-			m.asked = slices.Delete(m.asked, i, i+1)
+	for _, value := range m.machine.Values[min(before, len(m.machine.Values)):] {
+		if i := slices.Index(m.pending, value); i >= 0 {
+			m.pending = slices.Delete(m.pending, i, i+1)
 			m.acked = append(m.acked, value)
 		}
 	}
@@ -429,31 +429,31 @@ func (s *sim) settle(m *member) {
 	} else if err != nil {
 		s.t.Fatal(err)
 	}
-	longest := s.members[0].list.Values
+	longest := s.members[0].machine.Values
 	for _, other := range s.members {
-		if len(other.list.Values) > len(longest) {
-			longest = other.list.Values
+		if len(other.machine.Values) > len(longest) {
+			longest = other.machine.Values
 		}
 	}
-	if now := m.list.Values; !slices.Equal(now, longest[:len(now)]) {
+	if now := m.machine.Values; !slices.Equal(now, longest[:len(now)]) {
 		s.t.Fatalf("node %d has %q, another one %q", m.id, now, longest)
 	}
 }
 
 // runWithoutFaults ends all faults and runs the given number of ticks, so that the members can
 // converge.
-func (s *sim) calm(ticks int) {
+func (s *sim) runWithoutFaults(ticks int) {
 	s.t.Helper()
-	s.calmed = true
+	s.faultsStopped = true
 	clear(s.cuts)
 	for _, m := range s.members {
-		m.cutOff = false
+		m.partitioned = false
 		m.disk.SetSizeBytesMax(0)
 	}
 	for range ticks {
 		for _, m := range s.members {
 			m.log.Tick()
-			s.settle(m)
+			s.processReady(m)
 		}
 		s.deliverAll()
 	}
@@ -462,14 +462,14 @@ func (s *sim) calm(ticks int) {
 // deliverAll delivers messages in order until none are left. Messages across a partition are lost.
 func (s *sim) deliverAll() {
 	s.t.Helper()
-	for len(s.letters) > 0 {
-		l := s.letters[0]
-		s.letters = s.letters[1:]
+	for len(s.inFlight) > 0 {
+		l := s.inFlight[0]
+		s.inFlight = s.inFlight[1:]
 		if to := s.members[l.to-1]; !s.isCut(l) {
-			s.hand(l)
-			s.settle(to)
+			s.receive(l)
+			s.processReady(to)
 		} else if l.snapshot {
-			s.members[l.from-1].log.SnapshotSent(l.to, false)
+			s.members[l.from-1].log.ReportSnapshot(l.to, false)
 		}
 	}
 }
@@ -477,7 +477,7 @@ func (s *sim) deliverAll() {
 // leader returns the leader and the other members.
 func (s *sim) leader() (*member, []*member) {
 	s.t.Helper()
-	i := slices.IndexFunc(s.members, func(m *member) bool { return m.log.Leads() })
+	i := slices.IndexFunc(s.members, func(m *member) bool { return m.log.IsLeader() })
 	if i < 0 {
 		s.t.Fatal("no leader")
 	}
@@ -485,10 +485,10 @@ func (s *sim) leader() (*member, []*member) {
 }
 
 // coverage counts the events that must have happened in at least one run.
-type rare struct{ acked, snapshots, reads, voters, removed, fills int }
+type coverage struct{ acked, snapshots, reads, voters, removed, diskFullRejections int }
 
 // run runs one simulation, and returns the hash of its trace.
-func run(t *testing.T, seed uint64, steps int, seen *rare) string {
+func run(t *testing.T, seed uint64, steps int, seen *coverage) string {
 	t.Helper()
 	size, spares := 3, 2
 	switch seed % 3 {
@@ -498,18 +498,18 @@ func run(t *testing.T, seed uint64, steps int, seen *rare) string {
 		size, spares = 1, 0
 	}
 	s := newSim(t, seed, size, spares, nil)
-	s.drawHabits()
+	s.drawWeights()
 	for range steps {
 		s.step()
 	}
-	s.calm(400)
+	s.runWithoutFaults(400)
 	acked := 0
 	leader, _ := s.leader()
-	all, members := leader.list.Values, leader.log.ConfState()
+	all, members := leader.machine.Values, leader.log.ConfState()
 	for _, m := range s.members {
-		is := slices.Contains(members.GetVoters(), m.id) || slices.Contains(members.GetLearners(), m.id)
-		if is && !slices.Equal(m.list.Values, all) {
-			t.Errorf("node %d has %d values in the end, the leader has %d", m.id, len(m.list.Values), len(all))
+		isMember := slices.Contains(members.GetVoters(), m.id) || slices.Contains(members.GetLearners(), m.id)
+		if isMember && !slices.Equal(m.machine.Values, all) {
+			t.Errorf("node %d has %d values in the end, the leader has %d", m.id, len(m.machine.Values), len(all))
 		}
 		acked += len(m.acked)
 		for _, value := range m.acked {
@@ -519,19 +519,19 @@ func run(t *testing.T, seed uint64, steps int, seen *rare) string {
 		}
 	}
 	for _, value := range all {
-		if s.refused[value] {
+		if s.rejected[value] {
 			t.Errorf("%s was rejected, but is committed", value)
 		}
 	}
 	if once := slices.Compact(slices.Sorted(slices.Values(all))); len(once) != len(all) {
 		t.Errorf("%d values were committed, %d of them twice", len(all), len(all)-len(once))
 	}
-	seen.acked, seen.snapshots, seen.reads, seen.fills = seen.acked+acked, seen.snapshots+s.installs, seen.reads+s.reads, seen.fills+s.fills
+	seen.acked, seen.snapshots, seen.reads, seen.diskFullRejections = seen.acked+acked, seen.snapshots+s.installs, seen.reads+s.reads, seen.diskFullRejections+s.diskFullRejections
 	for _, m := range s.members[size:] {
 		if slices.Contains(members.GetVoters(), m.id) {
 			seen.voters++
 		}
-		if m.gone {
+		if m.removed {
 			seen.removed++
 		}
 	}
@@ -549,7 +549,7 @@ func TestLog_KeepsItsPromises(t *testing.T) {
 	if n, err := strconv.Atoi(os.Getenv("ROOKERY_RAFT_SEEDS")); err == nil {
 		seeds = n
 	}
-	var seen rare
+	var seen coverage
 	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			first := run(t, seed, steps, &seen)
@@ -560,7 +560,7 @@ func TestLog_KeepsItsPromises(t *testing.T) {
 			}
 		})
 	}
-	if seen.acked == 0 || seen.snapshots == 0 || seen.reads == 0 || seen.voters == 0 || seen.removed == 0 || seen.fills == 0 {
+	if seen.acked == 0 || seen.snapshots == 0 || seen.reads == 0 || seen.voters == 0 || seen.removed == 0 || seen.diskFullRejections == 0 {
 		t.Errorf("some event never happened: %+v", seen)
 	}
 }

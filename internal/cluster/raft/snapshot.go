@@ -14,7 +14,7 @@ import (
 
 // SnapshotSender sends snapshots to followers that need entries which have been compacted. A
 // snapshot includes the value store, and is too large for a message.
-type Courier interface {
+type SnapshotSender interface {
 	// SendSnapshot starts to send the state machine's current state, and returns at once. The
 	// receiver finishes by passing message to Log.InstallSnapshot. The sender calls
 	// Log.ReportSnapshot when the transfer has ended.
@@ -25,7 +25,7 @@ type Courier interface {
 // place of the store's latest snapshot, which the library asked for.
 func (l *Log) sendSnapshot(m *raftpb.Message) {
 	to := m.GetTo()
-	if _, ok := l.sending[to]; ok || l.courier == nil {
+	if _, ok := l.snapshotsInFlight[to]; ok || l.snapshotSender == nil {
 		if !ok {
 			l.node.ReportSnapshot(to, raft.SnapshotFailure)
 		}
@@ -33,26 +33,26 @@ func (l *Log) sendSnapshot(m *raftpb.Message) {
 	}
 	term, err := l.store.Term(l.applied)
 	if err != nil {
-		l.broken = err
+		l.err = err
 		return
 	}
 	m = proto.CloneOf(m)
 	m.Snapshot = &raftpb.Snapshot{
-		Data: l.machine.Snapshot(), Metadata: &raftpb.SnapshotMetadata{Index: new(l.applied), Term: &term, ConfState: proto.CloneOf(l.members)},
+		Data: l.machine.Snapshot(), Metadata: &raftpb.SnapshotMetadata{Index: new(l.applied), Term: &term, ConfState: proto.CloneOf(l.confState)},
 	}
 	b, err := proto.Marshal(m)
 	if err != nil {
 		panic("BUG: failed to marshal a Raft message: " + err.Error())
 	}
-	l.sending[to] = l.applied
-	l.courier.SendSnapshot(to, b)
+	l.snapshotsInFlight[to] = l.applied
+	l.snapshotSender.SendSnapshot(to, b)
 }
 
 // ReportSnapshot reports whether the transfer of a snapshot to the member with the given Raft ID
 // has succeeded.
-func (l *Log) SnapshotSent(to uint64, ok bool) {
-	defer recoverLibrary(&l.broken)
-	delete(l.sending, to)
+func (l *Log) ReportSnapshot(to uint64, ok bool) {
+	defer recoverLibrary(&l.err)
+	delete(l.snapshotsInFlight, to)
 	status := raft.SnapshotFailure
 	if ok {
 		status = raft.SnapshotFinish
@@ -62,11 +62,11 @@ func (l *Log) SnapshotSent(to uint64, ok bool) {
 
 // InstallSnapshot processes the message of a snapshot whose values have all arrived. If the
 // snapshot is out of date by now, nothing changes and StateMachine.Install is not called.
-func (l *Log) Install(message []byte) (err error) {
-	defer func() { err = cmp.Or(err, l.broken) }()
-	defer recoverLibrary(&l.broken)
-	if l.room.pause > 0 {
-		return l.room.full // it would be installed later, when its staged values may have been dropped
+func (l *Log) InstallSnapshot(message []byte) (err error) {
+	defer func() { err = cmp.Or(err, l.err) }()
+	defer recoverLibrary(&l.err)
+	if l.diskFull.retryTicks > 0 {
+		return l.diskFull.err // it would be installed later, when its staged values may have been dropped
 	}
 	m := &raftpb.Message{}
 	if err := proto.Unmarshal(message, m); err != nil {
@@ -80,26 +80,26 @@ func (l *Log) Install(message []byte) (err error) {
 
 // saveSnapshot makes the snapshot of ready durable, in one transaction with the state machine's
 // changes and the rest of ready.
-func (l *Log) install(ready *raft.Ready) error {
+func (l *Log) saveSnapshot(ready *raft.Ready) error {
 	snap := ready.Snapshot
 	index, term := snap.GetMetadata().GetIndex(), snap.GetMetadata().GetTerm()
 	err := l.store.Save(raftstore.Batch{
 		HardState: ready.HardState, Entries: ready.Entries, Snapshot: snap,
-		Also: func(tx *storage.WriteTx) error { return l.machine.Install(tx, snap.GetData(), index, term) },
+		InTx: func(tx *storage.WriteTx) error { return l.machine.Install(tx, snap.GetData(), index, term) },
 	})
 	if err != nil {
 		return err
 	}
-	l.members, l.applied, l.appliedTerm, l.checkpoint = snap.GetMetadata().GetConfState(), index, term, index
+	l.confState, l.applied, l.appliedTerm, l.checkpoint = snap.GetMetadata().GetConfState(), index, term, index
 	l.machine.Publish()
 	return nil
 }
 
 // limitCompaction returns the last index that may be compacted, which is at most compactTo. A
 // follower that is receiving a snapshot needs the entries after that snapshot.
-func (l *Log) keptFrom(upto uint64) uint64 {
-	for _, index := range l.sending {
-		upto = min(upto, index)
+func (l *Log) limitCompaction(compactTo uint64) uint64 {
+	for _, index := range l.snapshotsInFlight {
+		compactTo = min(compactTo, index)
 	}
-	return upto
+	return compactTo
 }

@@ -12,7 +12,7 @@ type Transport interface {
 }
 
 // noopTransport is the transport of a node without peers.
-type nowhere struct{}
+type noopTransport struct{}
 
-func (nowhere) Send(uint64, []byte, bool) bool { return false }
-func (nowhere) Received() <-chan []byte        { return nil }
+func (noopTransport) Send(uint64, []byte, bool) bool { return false }
+func (noopTransport) Received() <-chan []byte        { return nil }

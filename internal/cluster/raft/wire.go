@@ -19,39 +19,39 @@ import (
 //	 25      8  sequence number, from 0 in each session and term; in a forwardAck, the next one expected
 //	 33      …  in a forwardedProposal, the entry's data
 const (
-	raftMessage    = 0
-	proposalPassed = 1
-	proposalsTaken = 2
-	leaderLeaves   = 3
+	raftMessage       = 0
+	forwardedProposal = 1
+	forwardAck        = 2
+	stepDownNotice    = 3
 
-	leaderLeavesBytes = 10
-	passedDataOff     = 33
+	stepDownNoticeBytes = 10
+	forwardDataOff      = 33
 )
 
 // forwardMessage is a forwarded proposal, or the leader's acknowledgment.
-type passed struct {
-	kind                      byte
-	from, start, term, number uint64
-	data                      []byte
+type forwardMessage struct {
+	kind                     byte
+	from, session, term, seq uint64
+	data                     []byte
 }
 
-func appendPassed(dst []byte, p passed) []byte {
+func appendForwardMessage(dst []byte, p forwardMessage) []byte {
 	dst = append(dst, p.kind)
-	for _, n := range [...]uint64{p.from, p.start, p.term, p.number} {
+	for _, n := range [...]uint64{p.from, p.session, p.term, p.seq} {
 		dst = binary.BigEndian.AppendUint64(dst, n)
 	}
 	return append(dst, p.data...)
 }
 
 // decodeForwardMessage decodes a forwardMessage. Its data points into b.
-func decodePassed(b []byte) (p passed, err error) {
-	if len(b) < passedDataOff || b[0] != proposalPassed && (b[0] != proposalsTaken || len(b) > passedDataOff) {
+func decodeForwardMessage(b []byte) (p forwardMessage, err error) {
+	if len(b) < forwardDataOff || b[0] != forwardedProposal && (b[0] != forwardAck || len(b) > forwardDataOff) {
 		return p, fmt.Errorf("a message of %d bytes is none", len(b))
 	}
 	p.kind = b[0]
-	for i, n := range []*uint64{&p.from, &p.start, &p.term, &p.number} {
+	for i, n := range []*uint64{&p.from, &p.session, &p.term, &p.seq} {
 		*n = binary.BigEndian.Uint64(b[1+8*i:])
 	}
-	p.data = b[passedDataOff:]
+	p.data = b[forwardDataOff:]
 	return p, nil
 }

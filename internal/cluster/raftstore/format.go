@@ -17,13 +17,13 @@ const (
 
 // Keys of stateTree.
 const (
-	hardStateKey = "hard-state" // term, vote, commit
-	compactedKey = "compacted"  // index and term of the last compacted entry
-	metadataKey  = "snapshot-metadata"
-	dataKey      = "snapshot-data"
-	identityKey  = "identity" // an Identity, as JSON
-	refusalsKey  = "refusals" // Refusals, as JSON
-	runsKey      = "runs"     // the last Incarnation of each peer, as a JSON object by Raft ID
+	hardStateKey    = "hard-state" // term, vote, commit
+	compactedKey    = "compacted"  // index and term of the last compacted entry
+	metadataKey     = "snapshot-metadata"
+	dataKey         = "snapshot-data"
+	identityKey     = "identity" // an Identity, as JSON
+	refusalsKey     = "refusals" // Refusals, as JSON
+	incarnationsKey = "runs"     // the last Incarnation of each peer, as a JSON object by Raft ID
 )
 
 // Layout of an entry, big endian:
@@ -99,20 +99,20 @@ func decodeHardState(b []byte) (*raftpb.HardState, error) {
 
 // entryID identifies a log entry by its index and term. Layout, big endian: index 8 bytes, term 8
 // bytes.
-type place struct{ index, term uint64 }
+type entryID struct{ index, term uint64 }
 
-const placeBytes = 16
+const entryIDBytes = 16
 
-func appendPlace(dst []byte, p place) []byte {
-	dst = binary.BigEndian.AppendUint64(dst, p.index)
-	return binary.BigEndian.AppendUint64(dst, p.term)
+func appendEntryID(dst []byte, id entryID) []byte {
+	dst = binary.BigEndian.AppendUint64(dst, id.index)
+	return binary.BigEndian.AppendUint64(dst, id.term)
 }
 
-func decodePlace(b []byte) (place, error) {
-	if len(b) != placeBytes {
-		return place{}, &CorruptError{What: "compaction point", Why: "does not have 16 bytes"}
+func decodeEntryID(b []byte) (entryID, error) {
+	if len(b) != entryIDBytes {
+		return entryID{}, &CorruptError{What: "compaction point", Why: "does not have 16 bytes"}
 	}
-	return place{index: binary.BigEndian.Uint64(b), term: binary.BigEndian.Uint64(b[8:])}, nil
+	return entryID{index: binary.BigEndian.Uint64(b), term: binary.BigEndian.Uint64(b[8:])}, nil
 }
 
 // appendMetadata appends the metadata of a snapshot (index, term and configuration) as the Raft

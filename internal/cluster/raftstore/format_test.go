@@ -23,7 +23,7 @@ func TestFormat_Bytes(t *testing.T) {
 	f("key", appendKey(nil, 258), "\x00\x00\x00\x00\x00\x00\x01\x02")
 	f("hard state", appendHardState(nil, &raftpb.HardState{Term: proto.Uint64(1), Vote: proto.Uint64(2), Commit: proto.Uint64(3)}),
 		"\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x03")
-	f("entry ID", appendPlace(nil, place{index: 5, term: 6}), "\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x06")
+	f("entry ID", appendEntryID(nil, entryID{index: 5, term: 6}), "\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x06")
 }
 
 func FuzzDecodeEntry(f *testing.F) {
@@ -54,7 +54,7 @@ func FuzzDecodeState(f *testing.F) {
 		if h, err := decodeHardState(b); err == nil && !bytes.Equal(appendHardState(nil, h), b) {
 			t.Fatal("hard state changed in a round trip")
 		}
-		if p, err := decodePlace(b); err == nil && !bytes.Equal(appendPlace(nil, p), b) {
+		if p, err := decodeEntryID(b); err == nil && !bytes.Equal(appendEntryID(nil, p), b) {
 			t.Fatal("entry ID changed in a round trip")
 		}
 		m, err := decodeMetadata(b)

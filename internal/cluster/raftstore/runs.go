@@ -8,34 +8,34 @@ import (
 )
 
 // Incarnation identifies one start of a node.
-type Run struct {
+type Incarnation struct {
 	Starts uint64 // number of starts, including this one
 	Number uint32 // random
 }
 
 // Incarnations returns the last incarnation that this node has seen of each peer, by Raft ID.
-func (s *Store) Runs() (runs map[uint64]Run, err error) {
-	runs = map[uint64]Run{}
+func (s *Store) Incarnations() (incarnations map[uint64]Incarnation, err error) {
+	incarnations = map[uint64]Incarnation{}
 	err = s.env.View(func(tx *storage.ReadTx) error {
-		b, ok, err := stateValue(tx, runsKey)
+		b, ok, err := stateValue(tx, incarnationsKey)
 		if err != nil || !ok {
 			return err
 		}
-		if err := json.Unmarshal(b, &runs); err != nil {
+		if err := json.Unmarshal(b, &incarnations); err != nil {
 			return &CorruptError{What: "starts of other nodes", Why: err.Error()}
 		}
 		return nil
 	})
-	return runs, err
+	return incarnations, err
 }
 
 // SaveIncarnations durably replaces the map that Incarnations returns.
-func (s *Store) SaveRuns(runs map[uint64]Run) error {
-	text, err := json.Marshal(runs)
+func (s *Store) SaveIncarnations(incarnations map[uint64]Incarnation) error {
+	text, err := json.Marshal(incarnations)
 	if err != nil {
 		return fmt.Errorf("write the start of a node: %w", err)
 	}
-	if err := s.env.Update(func(tx *storage.WriteTx) error { return putState(tx, runsKey, text) }); err != nil {
+	if err := s.env.Update(func(tx *storage.WriteTx) error { return putState(tx, incarnationsKey, text) }); err != nil {
 		return fmt.Errorf("write the start of a node: %w", err)
 	}
 	return nil

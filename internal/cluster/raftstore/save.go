@@ -18,7 +18,7 @@ type Batch struct {
 	Snapshot  *raftpb.Snapshot // replaces the whole log
 	Identity  *Identity        // this node's new identity
 	// InTx runs in the same transaction, after the other parts are written.
-	Also func(tx *storage.WriteTx) error
+	InTx func(tx *storage.WriteTx) error
 }
 
 // Save makes b durable in one transaction: first the snapshot, then the entries, then the hard
@@ -82,10 +82,10 @@ func (s *Store) save(tx *storage.WriteTx, b Batch) error {
 			return err
 		}
 	}
-	if b.Also == nil {
+	if b.InTx == nil {
 		return nil
 	}
-	return b.Also(tx)
+	return b.InTx(tx)
 }
 
 // append writes entries, and deletes the stored entries that follow the last of them.

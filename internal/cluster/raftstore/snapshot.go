@@ -33,7 +33,7 @@ func (s *Store) Snapshot() (*raftpb.Snapshot, error) {
 //
 // index must be in the log and applied. Checkpoint returns raft.ErrSnapOutOfDate if there is
 // already a snapshot at that index or a later one.
-func (s *Store) Checkpoint(index uint64, members *raftpb.ConfState, data []byte, compactTo uint64) error {
+func (s *Store) Checkpoint(index uint64, confState *raftpb.ConfState, data []byte, compactTo uint64) error {
 	if index <= s.metadata.GetIndex() {
 		return raft.ErrSnapOutOfDate
 	}
@@ -45,7 +45,7 @@ func (s *Store) Checkpoint(index uint64, members *raftpb.ConfState, data []byte,
 		return err
 	}
 	next := *s
-	next.metadata = raftpb.EnsureSnapshotMetadata(&raftpb.SnapshotMetadata{Index: &index, Term: &term, ConfState: proto.CloneOf(members)})
+	next.metadata = raftpb.EnsureSnapshotMetadata(&raftpb.SnapshotMetadata{Index: &index, Term: &term, ConfState: proto.CloneOf(confState)})
 	err = s.env.Update(func(tx *storage.WriteTx) error {
 		if err := next.putSnapshot(tx, data); err != nil {
 			return err
@@ -65,7 +65,7 @@ func (s *Store) Checkpoint(index uint64, members *raftpb.ConfState, data []byte,
 // install replaces the log and the snapshot with snap, which is from another node or is the initial
 // snapshot of a new node.
 func (s *Store) install(tx *storage.WriteTx, snap *raftpb.Snapshot) error {
-	at := place{index: snap.GetMetadata().GetIndex(), term: snap.GetMetadata().GetTerm()}
+	at := entryID{index: snap.GetMetadata().GetIndex(), term: snap.GetMetadata().GetTerm()}
 	if have := s.metadata.GetIndex(); have != 0 && have >= at.index {
 		return raft.ErrSnapOutOfDate
 	}
@@ -79,7 +79,7 @@ func (s *Store) install(tx *storage.WriteTx, snap *raftpb.Snapshot) error {
 	if err := s.putSnapshot(tx, snap.GetData()); err != nil {
 		return err
 	}
-	return putState(tx, compactedKey, appendPlace(nil, at))
+	return putState(tx, compactedKey, appendEntryID(nil, at))
 }
 
 func (s *Store) putSnapshot(tx *storage.WriteTx, data []byte) error {
@@ -120,7 +120,7 @@ func (s *Store) RaiseCommit(index uint64) error {
 
 // IndexBeforeTail returns the index just before the tail of the log. The tail is the latest
 // entries, up to entriesMax entries and bytesMax bytes in total.
-func (s *Store) BeforeTail(entriesMax int, bytesMax uint64) (before uint64, err error) {
+func (s *Store) IndexBeforeTail(entriesMax int, bytesMax uint64) (before uint64, err error) {
 	before = s.last
 	err = s.env.View(func(tx *storage.ReadTx) error {
 		log, ok := tx.Tree(logTree)
@@ -152,6 +152,6 @@ func (s *Store) compact(tx *storage.WriteTx, index uint64) error {
 	if err := deleteEntries(tx, s.compacted.index+1, index); err != nil {
 		return err
 	}
-	s.compacted = place{index: index, term: term}
-	return putState(tx, compactedKey, appendPlace(nil, s.compacted))
+	s.compacted = entryID{index: index, term: term}
+	return putState(tx, compactedKey, appendEntryID(nil, s.compacted))
 }

@@ -17,7 +17,7 @@ type Store struct {
 
 	hard      *raftpb.HardState        // as stored; nil before the first Save
 	metadata  *raftpb.SnapshotMetadata // metadata of the latest snapshot; never nil
-	compacted place                    // the last compacted entry; the log starts after it
+	compacted entryID                  // the last compacted entry; the log starts after it
 	identity  Identity                 // this node's identity; zero if none is stored
 	last      uint64                   // index of the last entry; compacted.index when the log is empty
 }
@@ -82,7 +82,7 @@ func (s *Store) loadState(tx storage.Tx) error {
 	}
 	b, ok, err = stateValue(tx, compactedKey)
 	if err == nil && ok {
-		s.compacted, err = decodePlace(b)
+		s.compacted, err = decodeEntryID(b)
 	}
 	if err != nil {
 		return err

@@ -408,11 +408,11 @@ func TestStore_RaisesTheCommitIndex(t *testing.T) {
 	}
 }
 
-func TestStore_FindsItsTail(t *testing.T) {
+func TestStore_IndexBeforeTail(t *testing.T) {
 	s, _ := open(t, memfs.New(memfs.WithoutCrashes()))
 	f := func(entries int, bytes, want uint64) {
 		t.Helper()
-		if got, err := s.BeforeTail(entries, bytes); got != want || err != nil {
+		if got, err := s.IndexBeforeTail(entries, bytes); got != want || err != nil {
 			t.Errorf("before the newest %d entries of %d bytes is %d, %v, want %d", entries, bytes, got, err, want)
 		}
 	}

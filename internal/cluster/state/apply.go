@@ -45,37 +45,37 @@ type Outcome struct {
 // An entry without a command, such as a new leader's first entry, only advances the index. So does
 // a rejected command. For a command of another package, call State.WithIndex instead.
 func Apply(s *State, e Entry) (*State, Result) {
-	if before, ok := s.findRequest(e.RequestID); ok {
-		return s.At(e.Index), before
+	if previous, ok := s.findRequest(e.RequestID); ok {
+		return s.WithIndex(e.Index), previous
 	}
 	next, outcomes, err := applyCommand(s, e)
 	result := Result{Index: e.Index, Outcomes: outcomes, Err: err}
 	if err != nil {
-		return s.At(e.Index), result
+		return s.WithIndex(e.Index), result
 	}
-	next = next.At(e.Index)
+	next = next.WithIndex(e.Index)
 	switch cmd := e.Command.(type) {
 	case SaveTasks:
 		if !cmd.releases() {
-			next.saves = s.saves + 1
+			next.progressSaves = s.progressSaves + 1
 		}
 	case ClaimTasks, CreateSubscription, UpdateSubscription, DeleteSubscription:
 	case ChangeTask:
-		next.settleBackups()
+		next.assignBackupHomes()
 	default:
-		next.settleBackups()
-		next.owners = e.Index
+		next.assignBackupHomes()
+		next.ownersIndex = e.Index
 	}
 	if e.RequestID != "" {
-		next.remember(request{ID: e.RequestID, Result: result})
+		next.recordRequest(request{ID: e.RequestID, Result: result})
 	}
 	return next, result
 }
 
 // WithIndex returns a copy of s whose applied index is index.
-func (s *State) At(index uint64) *State {
+func (s *State) WithIndex(index uint64) *State {
 	next := *s
-	next.Index, next.saves = index, 0
+	next.Index, next.progressSaves = index, 0
 	return &next
 }
 
@@ -83,13 +83,13 @@ func (s *State) At(index uint64) *State {
 // entries can arrive hundreds of times per second, and most callers can ignore them. It may report
 // false when it does not know.
 func (s *State) OnlyProgressSince(index uint64) bool {
-	return index <= s.Index && s.Index-index <= s.saves
+	return index <= s.Index && s.Index-index <= s.progressSaves
 }
 
 // SameOwnersAs reports whether every task that is itself unchanged since the State earlier still
 // has the same owner. It may report false when it does not know.
 func (s *State) SameOwnersAs(earlier *State) bool {
-	return s.owners == earlier.owners && s.ClusterID == earlier.ClusterID && s.TopologyEtag == earlier.TopologyEtag
+	return s.ownersIndex == earlier.ownersIndex && s.ClusterID == earlier.ClusterID && s.TopologyEtag == earlier.TopologyEtag
 }
 
 // applyCommand applies the command of e. The result may be s itself, and its index is not updated
@@ -207,7 +207,7 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 	if d, ok := s.databases[Key(cmd.Name)]; ok {
 		exists := &DatabaseExistsError{Name: d.Name}
 		if d.Deletion != NotDeleting {
-			exists.Deleting = s.Deleting(d.Name)
+			exists.Deleting = s.DeletingNodes(d.Name)
 		}
 		return nil, nil, exists
 	}
@@ -234,21 +234,21 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 			Stamp: Stamp{Index: e.Index, Term: e.Term, At: e.At}, NodesModifiedAt: e.At,
 		},
 	}
-	if d.Topology.Dynamic, err = s.distributes(r, cmd.Encrypted, len(members)); err != nil {
+	if d.Topology.Dynamic, err = s.useDynamicDistribution(r, cmd.Encrypted, len(members)); err != nil {
 		return nil, nil, err
 	}
 	if d, err = d.withRecord(e, r); err != nil {
 		return nil, nil, err
 	}
 	for _, b := range s.ServerWideBackups {
-		d = d.followingServerWide(e, b)
+		d = d.withServerWideUnlessExcluded(e, b)
 	}
 	for _, r := range s.ServerWideReplications {
 		if !keysOf(r.Excluded)[Key(d.Name)] {
 			d = d.withReplication(e, r)
 		}
 	}
-	return s.with(d), done(d.Name), nil
+	return s.withDatabase(d), done(d.Name), nil
 }
 
 // chooseMembers returns the nodes for a new database. If named is not empty, those are the nodes.
@@ -280,11 +280,11 @@ func (s *State) chooseMembers(named []string, factor int, prefer string) ([]stri
 	}
 	nodes := slices.Clone(s.Nodes)
 	slices.SortStableFunc(nodes, func(a, b Node) int {
-		if c := cmp.Compare(boolean(a.IsAway() || a.Draining), boolean(b.IsAway() || b.Draining)); c != 0 {
+		if c := cmp.Compare(boolToInt(a.IsAway() || a.Draining), boolToInt(b.IsAway() || b.Draining)); c != 0 {
 			return c
 		}
 		if (a.Tag == prefer) != (b.Tag == prefer) {
-			return cmp.Compare(boolean(b.Tag == prefer), boolean(a.Tag == prefer))
+			return cmp.Compare(boolToInt(b.Tag == prefer), boolToInt(a.Tag == prefer))
 		}
 		return cmp.Compare(load[a.Tag], load[b.Tag])
 	})
@@ -295,7 +295,7 @@ func (s *State) chooseMembers(named []string, factor int, prefer string) ([]stri
 	return members, nil
 }
 
-func boolean(b bool) int {
+func boolToInt(b bool) int {
 	if b {
 		return 1
 	}
@@ -322,7 +322,7 @@ func (s *State) updateDatabase(e Entry, cmd UpdateDatabase) (*State, []Outcome, 
 	if d, err = d.withRecord(e, r); err != nil {
 		return nil, nil, err
 	}
-	return s.with(d), done(d.Name), nil
+	return s.withDatabase(d), done(d.Name), nil
 }
 
 // withRecord returns a copy of d in which the properties that a client may set are taken from r.
@@ -331,8 +331,8 @@ func (d *Database) withRecord(e Entry, r record) (*Database, error) {
 	if err != nil {
 		return nil, err
 	}
-	next := d.changed(e)
-	next.Disabled, next.LockMode, next.Settings, next.Client, next.rest = r.disabled, r.lockMode, r.settings, client, r.rest
+	next := d.modifiedBy(e)
+	next.Disabled, next.LockMode, next.Settings, next.Client, next.opaque = r.disabled, r.lockMode, r.settings, client, r.opaque
 	return next, nil
 }
 
@@ -357,7 +357,7 @@ func (s *State) deleteDatabases(e Entry, cmd DeleteDatabases) (*State, []Outcome
 			outcomes = append(outcomes, Outcome{Name: d.Name, Reason: "cannot be deleted because of the set lock mode (PreventDeletesIgnore)"})
 			continue
 		}
-		next = next.with(d.deleted(e, cmd))
+		next = next.withDatabase(d.withDeletion(e, cmd))
 		outcomes = append(outcomes, Outcome{Name: d.Name, Done: true})
 	}
 	return next, outcomes, nil
@@ -365,17 +365,17 @@ func (s *State) deleteDatabases(e Entry, cmd DeleteDatabases) (*State, []Outcome
 
 // withDeletion returns a copy of d that is marked for deletion. If cmd names only some of its
 // nodes, only their replicas are marked.
-func (d *Database) deleted(e Entry, cmd DeleteDatabases) *Database {
+func (d *Database) withDeletion(e Entry, cmd DeleteDatabases) *Database {
 	if len(cmd.FromNodes) > 0 && slices.ContainsFunc(d.Topology.Nodes(), func(tag string) bool { return !slices.Contains(cmd.FromNodes, tag) }) {
 		return d.dropReplicas(e, cmd.FromNodes, cmd.HardDelete)
 	}
-	gone := d.changed(e)
-	gone.Deletion = SoftDelete
+	next := d.modifiedBy(e)
+	next.Deletion = SoftDelete
 	// a later database with this name would take the partial restore for its own data
 	if cmd.HardDelete || d.IsRestoring() {
-		gone.Deletion = HardDelete
+		next.Deletion = HardDelete
 	}
-	return gone
+	return next
 }
 
 func (s *State) confirmDeletion(cmd ConfirmDeletion) (*State, []Outcome, error) {
@@ -384,21 +384,21 @@ func (s *State) confirmDeletion(cmd ConfirmDeletion) (*State, []Outcome, error) 
 		return s, nil, nil
 	}
 	next := *d
-	is := func(tag string) bool { return tag == cmd.Tag }
-	if _, leaves := d.Topology.Leaves(cmd.Tag); leaves {
-		next.Topology.forget(cmd.Tag)
+	isTag := func(tag string) bool { return tag == cmd.Tag }
+	if _, leaves := d.Topology.LeavingReplica(cmd.Tag); leaves {
+		next.Topology.finishLeaving(cmd.Tag)
 	} else {
 		if d.Deletion == NotDeleting || !d.Topology.Has(cmd.Tag) {
 			return s, nil, nil
 		}
-		next.Topology.Members = slices.DeleteFunc(slices.Clone(d.Topology.Members), is)
-		next.Topology.Promotables = slices.DeleteFunc(slices.Clone(d.Topology.Promotables), is)
-		next.Topology.Rehabs = slices.DeleteFunc(slices.Clone(d.Topology.Rehabs), is)
+		next.Topology.Members = slices.DeleteFunc(slices.Clone(d.Topology.Members), isTag)
+		next.Topology.Promotables = slices.DeleteFunc(slices.Clone(d.Topology.Promotables), isTag)
+		next.Topology.Rehabs = slices.DeleteFunc(slices.Clone(d.Topology.Rehabs), isTag)
 	}
 	if !next.Topology.isEmpty() {
-		return s.with(&next), done(d.Name), nil
+		return s.withDatabase(&next), done(d.Name), nil
 	}
-	return s.without(d.Name), done(d.Name), nil
+	return s.withoutDatabase(d.Name), done(d.Name), nil
 }
 
 func (s *State) setDisabled(e Entry, cmd SetDisabled) (*State, []Outcome, error) {
@@ -414,9 +414,9 @@ func (s *State) setDisabled(e Entry, cmd SetDisabled) (*State, []Outcome, error)
 		}
 		outcomes = append(outcomes, Outcome{Name: d.Name, Done: true})
 		if d.Disabled != cmd.Disabled {
-			changed := d.changed(e)
+			changed := d.modifiedBy(e)
 			changed.Disabled = cmd.Disabled
-			next = next.with(changed)
+			next = next.withDatabase(changed)
 		}
 	}
 	return next, outcomes, nil
@@ -432,9 +432,9 @@ func (s *State) setLockMode(e Entry, cmd SetLockMode) (*State, []Outcome, error)
 	}
 	next, outcomes := s, make([]Outcome, 0, len(list))
 	for _, d := range list {
-		changed := d.changed(e)
+		changed := d.modifiedBy(e)
 		changed.LockMode = cmd.Mode
-		next = next.with(changed)
+		next = next.withDatabase(changed)
 		outcomes = append(outcomes, Outcome{Name: d.Name, Done: true})
 	}
 	return next, outcomes, nil
@@ -449,9 +449,9 @@ func (s *State) putSettings(e Entry, cmd PutSettings) (*State, []Outcome, error)
 	if err != nil {
 		return nil, nil, &InvalidCommandError{Field: "Settings", Why: err.Error()}
 	}
-	next := d.changed(e)
+	next := d.modifiedBy(e)
 	next.Settings = settings
-	return s.with(next), done(d.Name), nil
+	return s.withDatabase(next), done(d.Name), nil
 }
 
 func (s *State) putClientConfiguration(e Entry, cmd PutClientConfiguration) (*State, []Outcome, error) {
@@ -468,9 +468,9 @@ func (s *State) putClientConfiguration(e Entry, cmd PutClientConfiguration) (*St
 	if err != nil {
 		return nil, nil, err
 	}
-	next := d.changed(e)
+	next := d.modifiedBy(e)
 	next.Client = client
-	return s.with(next), done(d.Name), nil
+	return s.withDatabase(next), done(d.Name), nil
 }
 
 func (s *State) putRecordFields(e Entry, cmd PutRecordFields) (*State, []Outcome, error) {
@@ -482,18 +482,18 @@ func (s *State) putRecordFields(e Entry, cmd PutRecordFields) (*State, []Outcome
 	if err != nil {
 		return nil, nil, &InvalidCommandError{Field: "Fields", Why: err.Error()}
 	}
-	next := d.changed(e)
-	next.rest = slices.Clone(d.rest)
+	next := d.modifiedBy(e)
+	next.opaque = slices.Clone(d.opaque)
 	for _, f := range fields {
-		if isOwned(f.name) {
+		if isInterpreted(f.name) {
 			return nil, nil, &InvalidCommandError{Field: f.name, Why: "has a command of its own, or cannot be changed"}
 		}
-		next.rest = slices.DeleteFunc(next.rest, func(old field) bool { return old.name == f.name })
+		next.opaque = slices.DeleteFunc(next.opaque, func(old property) bool { return old.name == f.name })
 		if string(f.value) != "null" {
-			next.rest = append(next.rest, f)
+			next.opaque = append(next.opaque, f)
 		}
 	}
-	return s.with(next), done(d.Name), nil
+	return s.withDatabase(next), done(d.Name), nil
 }
 
 // Find returns the named database, or a *DatabaseMissingError.

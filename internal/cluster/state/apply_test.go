@@ -25,7 +25,7 @@ const (
 var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 
 // singleNodeState returns the State of a new single-node cluster.
-func begin(t testing.TB) *state.State {
+func singleNodeState(t testing.TB) *state.State {
 	t.Helper()
 	s, err := state.DecodeState([]byte(`{"Version":1,"Index":1,"ClusterID":"c","Nodes":[{"Tag":"A","URL":"http://a"}],"TopologyEtag":1}`))
 	if err != nil {
@@ -35,14 +35,14 @@ func begin(t testing.TB) *state.State {
 }
 
 // fixture applies commands in sequence, and checks that none modifies the previous State.
-type story struct {
+type fixture struct {
 	t     testing.TB
 	state *state.State
 }
 
-func (s *story) apply(cmd state.Command) state.Result { return s.applyAs("", cmd) }
+func (s *fixture) apply(cmd state.Command) state.Result { return s.applyAs("", cmd) }
 
-func (s *story) applyAs(requestID string, cmd state.Command) state.Result {
+func (s *fixture) applyAs(requestID string, cmd state.Command) state.Result {
 	s.t.Helper()
 	var r state.Result
 	before := string(state.AppendState(nil, s.state))
@@ -56,7 +56,7 @@ func (s *story) applyAs(requestID string, cmd state.Command) state.Result {
 	return r
 }
 
-func (s *story) mustApply(cmd state.Command) state.Result {
+func (s *fixture) mustApply(cmd state.Command) state.Result {
 	s.t.Helper()
 	r := s.apply(cmd)
 	if r.Err != nil {
@@ -65,14 +65,14 @@ func (s *story) mustApply(cmd state.Command) state.Result {
 	return r
 }
 
-func (s *story) create(name string, record string) state.Result {
+func (s *fixture) create(name string, record string) state.Result {
 	s.t.Helper()
 	return s.mustApply(state.CreateDatabase{
 		Name: name, Record: json.RawMessage(record), DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3,
 	})
 }
 
-func (s *story) database(name string) *state.Database {
+func (s *fixture) database(name string) *state.Database {
 	s.t.Helper()
 	d, ok := s.state.Database(name)
 	if !ok {
@@ -82,7 +82,7 @@ func (s *story) database(name string) *state.Database {
 }
 
 // names lists the databases, with * after the ones that are being deleted.
-func (s *story) names() string {
+func (s *fixture) names() string {
 	var list []string
 	for d := range s.state.AllDatabases() {
 		name := d.Name
@@ -94,7 +94,7 @@ func (s *story) names() string {
 	return strings.Join(list, " ")
 }
 
-func wantRefused[E error](t *testing.T, r state.Result, kind fault.Kind) {
+func wantRejected[E error](t *testing.T, r state.Result, kind fault.Kind) {
 	t.Helper()
 	if _, ok := errors.AsType[E](r.Err); !ok || fault.Of(r.Err) != kind {
 		t.Errorf("got %T %v of kind %v, want %T of kind %v", r.Err, r.Err, fault.Of(r.Err), *new(E), kind)
@@ -102,7 +102,7 @@ func wantRefused[E error](t *testing.T, r state.Result, kind fault.Kind) {
 }
 
 func TestApply_CreateDatabase(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	r := s.create("Shop", `{"Settings":{"Indexing.Static.SearchEngineType":"Lucene","Gone":null,"N":7},"Revisions":{"Default":null},"DataDirectory":"x"}`)
 	if want := (state.Result{Index: 2, Outcomes: []state.Outcome{{Name: "Shop", Done: true}}}); !cmp.Equal(r, want) {
 		t.Errorf("result = %+v, want %+v", r, want)
@@ -127,25 +127,25 @@ func TestApply_CreateDatabase(t *testing.T) {
 }
 
 func TestApply_CreateDatabaseRefuses(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.create("Shop", "")
 	create := func(name, record string, factor int) state.Result {
 		return s.apply(state.CreateDatabase{
 			Name: name, Record: json.RawMessage(record), ReplicationFactor: factor, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3,
 		})
 	}
-	wantRefused[*state.DatabaseExistsError](t, create("SHOP", "", 1), fault.Conflict)
-	wantRefused[*state.InvalidNameError](t, create("a/b", "", 1), fault.Invalid)
-	wantRefused[*state.InvalidCommandError](t, create("b", "", 2), fault.Invalid)
-	wantRefused[*state.NodeMissingError](t, create("b", `{"Topology":{"Members":["B"]}}`, 0), fault.Invalid)
-	wantRefused[*state.InvalidCommandError](t, create("b", `{"Topology":{"Members":["A","A"]}}`, 0), fault.Invalid)
+	wantRejected[*state.DatabaseExistsError](t, create("SHOP", "", 1), fault.Conflict)
+	wantRejected[*state.InvalidNameError](t, create("a/b", "", 1), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, create("b", "", 2), fault.Invalid)
+	wantRejected[*state.NodeMissingError](t, create("b", `{"Topology":{"Members":["B"]}}`, 0), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, create("b", `{"Topology":{"Members":["A","A"]}}`, 0), fault.Invalid)
 	for _, record := range []string{
 		`[]`, `{`, `{"a":1}x`, `{"a":1,"a":2}`, `{"Disabled":1}`, `{"LockMode":"Maybe"}`, `{"Settings":[]}`, `{"Settings":{"a":{}}}`,
 		`{"Client":7}`, `{"Topology":{"Members":7}}`, `{"Encrypted":true}`,
 	} {
-		wantRefused[*state.InvalidCommandError](t, create("b", record, 0), fault.Invalid)
+		wantRejected[*state.InvalidCommandError](t, create("b", record, 0), fault.Invalid)
 	}
-	wantRefused[*state.InvalidCommandError](t, s.apply(state.CreateDatabase{Name: "b", DatabaseID: "short"}), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, s.apply(state.CreateDatabase{Name: "b", DatabaseID: "short"}), fault.Invalid)
 	if got := s.names(); got != "Shop" {
 		t.Errorf("refused commands left %q", got)
 	}
@@ -154,8 +154,8 @@ func TestApply_CreateDatabaseRefuses(t *testing.T) {
 	}
 }
 
-func TestApply_EncryptionIsDecidedOnce(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+func TestApply_EncryptionIsFixedAtCreation(t *testing.T) {
+	s := fixture{t: t, state: singleNodeState(t)}
 	create := func(name, record string, encrypted bool) state.Result {
 		return s.apply(state.CreateDatabase{
 			Name: name, Record: json.RawMessage(record), Encrypted: encrypted, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3,
@@ -167,14 +167,14 @@ func TestApply_EncryptionIsDecidedOnce(t *testing.T) {
 		}
 	}
 	// The record and the command disagree about encryption.
-	wantRefused[*state.InvalidCommandError](t, create("b", `{"Encrypted":true}`, false), fault.Invalid)
-	wantRefused[*state.InvalidCommandError](t, create("b", `{"Encrypted":false}`, true), fault.Invalid)
-	wantRefused[*state.InvalidCommandError](t, create("b", `{"Encrypted":1}`, false), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, create("b", `{"Encrypted":true}`, false), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, create("b", `{"Encrypted":false}`, true), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, create("b", `{"Encrypted":1}`, false), fault.Invalid)
 	update := func(name, record string) state.Result {
 		return s.apply(state.UpdateDatabase{Name: name, Record: json.RawMessage(record)})
 	}
-	wantRefused[*state.InvalidCommandError](t, update("secret", `{"Encrypted":false}`), fault.Invalid)
-	wantRefused[*state.InvalidCommandError](t, update("plain", `{"Encrypted":true}`), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, update("secret", `{"Encrypted":false}`), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, update("plain", `{"Encrypted":true}`), fault.Invalid)
 	for name, record := range map[string]string{"secret": `{"Encrypted":true}`, "silent": `{}`, "plain": ``} {
 		if r := update(name, record); r.Err != nil {
 			t.Error(r.Err)
@@ -204,16 +204,16 @@ func TestWantsEncryption(t *testing.T) {
 }
 
 func TestApply_UpdateDatabase(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.create("Shop", `{"Client":{"Etag":9,"MaxNumberOfRequestsPerSession":30},"Revisions":{}}`)
 	before := *s.database("Shop")
 	update := func(record string, expected uint64) state.Result {
 		return s.apply(state.UpdateDatabase{Name: "shop", Record: json.RawMessage(record), Expected: expected})
 	}
-	wantRefused[*state.RecordConflictError](t, update(`{}`, before.Etag-1), fault.Conflict)
-	wantRefused[*state.RecordConflictError](t, update(`{}`, before.Etag+1), fault.Conflict)
-	wantRefused[*state.InvalidCommandError](t, update(`{"Disabled":"x"}`, 0), fault.Invalid)
-	wantRefused[*state.DatabaseMissingError](t, s.apply(state.UpdateDatabase{Name: "none"}), fault.NotFound)
+	wantRejected[*state.RecordConflictError](t, update(`{}`, before.Etag-1), fault.Conflict)
+	wantRejected[*state.RecordConflictError](t, update(`{}`, before.Etag+1), fault.Conflict)
+	wantRejected[*state.InvalidCommandError](t, update(`{"Disabled":"x"}`, 0), fault.Invalid)
+	wantRejected[*state.DatabaseMissingError](t, s.apply(state.UpdateDatabase{Name: "none"}), fault.NotFound)
 
 	// The client configuration is unchanged, although the client sent an etag with it, so it keeps
 	// its etag.
@@ -241,21 +241,21 @@ func TestApply_UpdateDatabase(t *testing.T) {
 }
 
 func TestApply_DeleteDatabases(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.create("a", "")
 	s.create("b", `{"LockMode":"PreventDeletesError"}`)
 	s.create("c", `{"LockMode":"PreventDeletesIgnore"}`)
 	del := func(names ...string) state.Result {
 		return s.apply(state.DeleteDatabases{Names: names, HardDelete: true})
 	}
-	wantRefused[*state.DatabaseMissingError](t, del("a", "none"), fault.NotFound)
+	wantRejected[*state.DatabaseMissingError](t, del("a", "none"), fault.NotFound)
 	r := del("a", "b")
-	wantRefused[*state.LockModeError](t, r, fault.Conflict)
+	wantRejected[*state.LockModeError](t, r, fault.Conflict)
 	if want := "cannot be deleted because of the set lock mode"; !strings.Contains(r.Err.Error(), want) {
 		t.Errorf("%v lacks %q, which applications look for", r.Err, want)
 	}
-	wantRefused[*state.NodeMissingError](t, s.apply(state.DeleteDatabases{Names: []string{"a"}, FromNodes: []string{"B"}}), fault.Invalid)
-	wantRefused[*state.InvalidCommandError](t, del(), fault.Invalid)
+	wantRejected[*state.NodeMissingError](t, s.apply(state.DeleteDatabases{Names: []string{"a"}, FromNodes: []string{"B"}}), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, del(), fault.Invalid)
 	if got := s.names(); got != "a b c" {
 		t.Fatalf("refused deletions left %q", got)
 	}
@@ -270,9 +270,9 @@ func TestApply_DeleteDatabases(t *testing.T) {
 	if _, ok := s.state.Database("a"); ok {
 		t.Error("a database being deleted is still found")
 	}
-	wantRefused[*state.DatabaseMissingError](t, del("a"), fault.NotFound)
+	wantRejected[*state.DatabaseMissingError](t, del("a"), fault.NotFound)
 	r = s.apply(state.CreateDatabase{Name: "A", DatabaseID: id2, TopologyID: id2, ClusterTransactionID: id3})
-	wantRefused[*state.DatabaseExistsError](t, r, fault.Conflict)
+	wantRejected[*state.DatabaseExistsError](t, r, fault.Conflict)
 
 	confirm := func(id, tag string) {
 		s.mustApply(state.ConfirmDeletion{Name: "a", DatabaseID: id, Tag: tag})
@@ -301,8 +301,8 @@ func outcomes(r state.Result) []string {
 	return list
 }
 
-func TestApply_SetDisabledTellsOfUnknownNames(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+func TestApply_SetDisabledReportsUnknownNames(t *testing.T) {
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.create("a", "")
 	set := func(disabled bool, names ...string) state.Result {
 		return s.apply(state.SetDisabled{Names: names, Disabled: disabled})
@@ -321,18 +321,18 @@ func TestApply_SetDisabledTellsOfUnknownNames(t *testing.T) {
 	if set(false, "a"); s.database("a").Disabled {
 		t.Error("still disabled")
 	}
-	wantRefused[*state.InvalidCommandError](t, set(true), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, set(true), fault.Invalid)
 }
 
 func TestApply_SetLockModeIsAllOrNone(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.create("a", "")
 	s.create("b", "")
 	set := func(mode state.LockMode, names ...string) state.Result {
 		return s.apply(state.SetLockMode{Names: names, Mode: mode})
 	}
-	wantRefused[*state.DatabaseMissingError](t, set(state.PreventDeletesError, "a", "none"), fault.NotFound)
-	wantRefused[*state.InvalidCommandError](t, set("Maybe", "a"), fault.Invalid)
+	wantRejected[*state.DatabaseMissingError](t, set(state.PreventDeletesError, "a", "none"), fault.NotFound)
+	wantRejected[*state.InvalidCommandError](t, set("Maybe", "a"), fault.Invalid)
 	if s.database("a").LockMode != state.Unlock {
 		t.Error("a refused command changed the lock mode")
 	}
@@ -342,7 +342,7 @@ func TestApply_SetLockModeIsAllOrNone(t *testing.T) {
 }
 
 func TestApply_PutSettingsReplaces(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.create("a", `{"Settings":{"Old":"1"}}`)
 	put := func(name, settings string) state.Result {
 		return s.apply(state.PutSettings{Name: name, Settings: json.RawMessage(settings)})
@@ -351,12 +351,12 @@ func TestApply_PutSettingsReplaces(t *testing.T) {
 	if want := map[string]string{"New": "2", "B": "true"}; !cmp.Equal(s.database("a").Settings, want) {
 		t.Errorf("settings = %v, want %v", s.database("a").Settings, want)
 	}
-	wantRefused[*state.DatabaseMissingError](t, put("none", `{}`), fault.NotFound)
-	wantRefused[*state.InvalidCommandError](t, put("a", `[]`), fault.Invalid)
+	wantRejected[*state.DatabaseMissingError](t, put("none", `{}`), fault.NotFound)
+	wantRejected[*state.InvalidCommandError](t, put("a", `[]`), fault.Invalid)
 }
 
 func TestApply_PutClientConfiguration(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.create("a", "")
 	put := func(name, text string) state.Result {
 		return s.apply(state.PutClientConfiguration{Name: name, Configuration: json.RawMessage(text)})
@@ -384,13 +384,13 @@ func TestApply_PutClientConfiguration(t *testing.T) {
 	f("", `{"Etag":3,"Disabled":false}`)
 	put("a", `null`)
 	f("a", `{"Etag":3,"Disabled":false}`)
-	wantRefused[*state.DatabaseMissingError](t, put("none", `{}`), fault.NotFound)
-	wantRefused[*state.InvalidCommandError](t, put("a", `7`), fault.Invalid)
-	wantRefused[*state.InvalidCommandError](t, put("", `[]`), fault.Invalid)
+	wantRejected[*state.DatabaseMissingError](t, put("none", `{}`), fault.NotFound)
+	wantRejected[*state.InvalidCommandError](t, put("a", `7`), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, put("", `[]`), fault.Invalid)
 }
 
 func TestApply_PutIndexes(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.create("a", `{}`)
 	put := func(cmd state.PutIndexes) state.Result {
 		cmd.Name = "a"
@@ -423,12 +423,12 @@ func TestApply_PutIndexes(t *testing.T) {
 	if got := history["I"]; len(history) != 1 || len(got) != 10 || got[0].Definition.V != 19 || got[9].Definition.V != 10 {
 		t.Errorf("history: %+v", history)
 	}
-	wantRefused[*state.InvalidCommandError](t, put(state.PutIndexes{Static: json.RawMessage(`[]`)}), fault.Invalid)
-	wantRefused[*state.DatabaseMissingError](t, s.apply(state.PutIndexes{Name: "none"}), fault.NotFound)
+	wantRejected[*state.InvalidCommandError](t, put(state.PutIndexes{Static: json.RawMessage(`[]`)}), fault.Invalid)
+	wantRejected[*state.DatabaseMissingError](t, s.apply(state.PutIndexes{Name: "none"}), fault.NotFound)
 }
 
 func TestApply_PutCode(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.create("a", `{}`)
 	want := func(kind state.CodeKind, own, all string) {
 		t.Helper()
@@ -454,13 +454,13 @@ func TestApply_PutCode(t *testing.T) {
 	s.mustApply(state.PutCode{Name: "a", Kind: state.Analyzers, Remove: []string{"N"}})
 	s.mustApply(state.PutCode{Kind: state.Analyzers, Remove: []string{"m"}})
 	want(state.Analyzers, `{"N":{"v":1}}`, `{"N":{"v":1}}`)
-	wantRefused[*state.InvalidCommandError](t, s.apply(state.PutCode{Kind: "Indexes"}), fault.Invalid)
-	wantRefused[*state.InvalidCommandError](t, s.apply(state.PutCode{Kind: state.Sorters, Put: json.RawMessage(`[]`)}), fault.Invalid)
-	wantRefused[*state.DatabaseMissingError](t, s.apply(state.PutCode{Name: "none", Kind: state.Sorters}), fault.NotFound)
+	wantRejected[*state.InvalidCommandError](t, s.apply(state.PutCode{Kind: "Indexes"}), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, s.apply(state.PutCode{Kind: state.Sorters, Put: json.RawMessage(`[]`)}), fault.Invalid)
+	wantRejected[*state.DatabaseMissingError](t, s.apply(state.PutCode{Name: "none", Kind: state.Sorters}), fault.NotFound)
 }
 
 func TestApply_PutRecordFields(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.create("a", `{"Revisions":{"x":1},"Custom":1}`)
 	put := func(name, text string) state.Result {
 		return s.apply(state.PutRecordFields{Name: name, Fields: json.RawMessage(text)})
@@ -475,14 +475,14 @@ func TestApply_PutRecordFields(t *testing.T) {
 	if strings.Contains(record, "Custom") {
 		t.Errorf("a removed property is still there: %s", record)
 	}
-	wantRefused[*state.DatabaseMissingError](t, put("none", `{}`), fault.NotFound)
+	wantRejected[*state.DatabaseMissingError](t, put("none", `{}`), fault.NotFound)
 	for _, text := range []string{``, `[]`, `{"Disabled":true}`, `{"Encrypted":true}`, `{"Topology":{}}`} {
-		wantRefused[*state.InvalidCommandError](t, put("a", text), fault.Invalid)
+		wantRejected[*state.InvalidCommandError](t, put("a", text), fault.Invalid)
 	}
 }
 
 func TestApply_SetNodeURL(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.create("a", "")
 	d := s.database("a")
 	if r := s.apply(state.SetNodeURL{Tag: "A", URL: "http://a"}); r.Err != nil || s.state.TopologyEtag != 1 {
@@ -495,12 +495,12 @@ func TestApply_SetNodeURL(t *testing.T) {
 	if got := s.state.DatabaseTopologyEtag(d); got != r.Index {
 		t.Errorf("etag of the database's topology = %d, want %d: clients must learn the new URL", got, r.Index)
 	}
-	wantRefused[*state.NodeMissingError](t, s.apply(state.SetNodeURL{Tag: "B"}), fault.Invalid)
-	wantRefused[*state.InvalidCommandError](t, s.apply(state.SetNodeURL{Tag: "A", URL: strings.Repeat("x", 3000)}), fault.Invalid)
+	wantRejected[*state.NodeMissingError](t, s.apply(state.SetNodeURL{Tag: "B"}), fault.Invalid)
+	wantRejected[*state.InvalidCommandError](t, s.apply(state.SetNodeURL{Tag: "A", URL: strings.Repeat("x", 3000)}), fault.Invalid)
 }
 
-func TestApply_RepeatedRequestIsOneRequest(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+func TestApply_DeduplicatesRetriedRequest(t *testing.T) {
+	s := fixture{t: t, state: singleNodeState(t)}
 	create := state.CreateDatabase{Name: "a", DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3}
 	first := s.applyAs("r1", create)
 	again := s.applyAs("r1", create)
@@ -528,7 +528,7 @@ func TestApply_RepeatedRequestIsOneRequest(t *testing.T) {
 func TestApply_ForgetsOldRequests(t *testing.T) {
 	url := func(i int) state.SetNodeURL { return state.SetNodeURL{Tag: "A", URL: fmt.Sprint(i)} }
 	const n = 1024
-	latest := begin(t)
+	latest := singleNodeState(t)
 	apply := func(i int) state.Result {
 		next, r := state.Apply(latest, state.Entry{Index: latest.Index + 1, Command: url(i), RequestID: fmt.Sprint("r", i)})
 		latest = next
@@ -549,8 +549,8 @@ func TestApply_ForgetsOldRequests(t *testing.T) {
 	}
 }
 
-func TestDatabase_RecordIsWhole(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+func TestDatabase_RecordHasAllProperties(t *testing.T) {
+	s := fixture{t: t, state: singleNodeState(t)}
 	given := `{"Sorters":{"S":{"Name":"S","Code":"a < b && \"c\""}},"UnusedDatabaseIds":["x"],"Big":12345678901234567890.5,"ä":{"z":1,"a":2},"RavenEtls":null}`
 	s.create("Shop", given)
 	s.mustApply(state.PutClientConfiguration{Name: "Shop", Configuration: json.RawMessage(`{"Disabled":true}`)})
@@ -584,7 +584,7 @@ func TestDatabase_RecordIsWhole(t *testing.T) {
 }
 
 func TestDatabase_RecordShowsDeletion(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.create("a", "")
 	s.mustApply(state.DeleteDatabases{Names: []string{"a"}})
 	for d := range s.state.AllDatabases() {

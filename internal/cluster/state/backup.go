@@ -62,7 +62,7 @@ func (d *Database) BackupByID(id uint64) (Backup, bool) {
 // WithField returns a copy of d in which the named opaque property of the record is set to value.
 func (d *Database) WithField(name string, value json.RawMessage) *Database {
 	next := *d
-	next.rest = append(slices.DeleteFunc(slices.Clone(d.rest), func(f field) bool { return f.name == name }), field{name, value})
+	next.opaque = append(slices.DeleteFunc(slices.Clone(d.opaque), func(f property) bool { return f.name == name }), property{name, value})
 	return &next
 }
 
@@ -71,7 +71,7 @@ func (b *Backup) check() error {
 }
 
 func (stored *storedState) checkBackups() error {
-	isBad := func(b Backup) bool { return !Writable(b.CreatedAt) || len(b.Definition) == 0 }
+	isBad := func(b Backup) bool { return !IsEncodableTime(b.CreatedAt) || len(b.Definition) == 0 }
 	if slices.ContainsFunc(stored.Backups, func(b ServerWideBackup) bool { return isBad(b.Backup) }) ||
 		slices.ContainsFunc(stored.Databases, func(d storedDatabase) bool { return slices.ContainsFunc(d.Backups, isBad) }) {
 		return errors.New("a backup schedule has no definition, or a time out of range")
@@ -85,54 +85,54 @@ func (stored *storedState) checkBackups() error {
 //
 // Other tasks are assigned by hash, and move back when a node returns. A backup task does not,
 // because each move costs a full backup.
-func (s *State) settleBackups() {
+func (s *State) assignBackupHomes() {
 	if s.version < BackupsVersion {
 		return
 	}
 	load := map[string]int{}
-	var unsettled []string
+	var homeless []string
 	for key, d := range s.databases {
 		for _, b := range d.Backups {
-			if t := d.Task(b.Task()); !s.isSettled(d, t) {
-				unsettled = append(unsettled, key)
+			if t := d.Task(b.Task()); !s.hasValidHome(d, t) {
+				homeless = append(homeless, key)
 			} else if !t.Paused {
 				load[t.Home]++
 			}
 		}
 	}
-	if len(unsettled) == 0 {
+	if len(homeless) == 0 {
 		return
 	}
-	slices.Sort(unsettled)
+	slices.Sort(homeless)
 	s.databases = maps.Clone(s.databases)
-	for _, key := range slices.Compact(unsettled) {
-		d := s.databases[key].withOwnTasks()
+	for _, key := range slices.Compact(homeless) {
+		d := s.databases[key].withClonedTasks()
 		for i, t := range d.Tasks {
-			if t.Kind != BackupKind || s.isSettled(d, *t) {
+			if t.Kind != BackupKind || s.hasValidHome(d, *t) {
 				continue
 			}
 			if home := s.bestHome(d, *t, load); home != "" {
 				moved := *t
 				moved.Home, d.Tasks[i] = home, &moved
-				load[home] += boolean(!t.Paused)
+				load[home] += boolToInt(!t.Paused)
 			}
 		}
 		s.databases[key] = d
 	}
 }
 
-func (s *State) isSettled(d *Database, t Task) bool {
-	if t.Mentor != "" && s.unavailable(d, t.Mentor) == "" {
+func (s *State) hasValidHome(d *Database, t Task) bool {
+	if t.Mentor != "" && s.unavailableReason(d, t.Mentor) == "" {
 		return t.Home == t.Mentor
 	}
-	return s.unavailable(d, t.Home) == ""
+	return s.unavailableReason(d, t.Home) == ""
 }
 
 // bestHome returns the best home node for t, or "" if no member is available.
 func (s *State) bestHome(d *Database, t Task, load map[string]int) (best string) {
 	for _, tag := range d.Topology.Members {
 		switch {
-		case s.unavailable(d, tag) != "":
+		case s.unavailableReason(d, tag) != "":
 		case tag == t.Mentor:
 			return tag
 		case best == "" || load[tag] < load[best]:

@@ -62,7 +62,7 @@ func (PutServerWideBackup) ClusterVersion() int { return BackupsVersion }
 func (DeleteServerWideBackup) ClusterVersion() int { return BackupsVersion }
 
 func (s *State) putBackup(e Entry, cmd PutBackup) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -72,21 +72,21 @@ func (s *State) putBackup(e Entry, cmd PutBackup) (*State, []Outcome, error) {
 	if prefix := strings.ToLower(ServerWidePrefix); strings.HasPrefix(strings.ToLower(cmd.Backup.Name), prefix) {
 		return nil, nil, &InvalidCommandError{Field: "Name", Why: fmt.Sprintf("must not start with %q", ServerWidePrefix)}
 	}
-	b, err := placed(e, cmd.Backup, slices.DeleteFunc(slices.Clone(d.Backups), func(b Backup) bool { return b.ServerWide }))
+	b, err := prepareBackup(e, cmd.Backup, slices.DeleteFunc(slices.Clone(d.Backups), func(b Backup) bool { return b.ServerWide }))
 	if err != nil {
 		return nil, nil, err
 	}
-	d = d.withoutKept(RecordBackups, b.Name).changed(e)
+	d = d.withoutOpaqueTask(RecordBackups, b.Name).modifiedBy(e)
 	if err := d.changeTask(e, d.setBackup(e, b), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign}); err != nil {
 		return nil, nil, err
 	}
-	return s.with(d), done(b.Name), nil
+	return s.withDatabase(d), done(b.Name), nil
 }
 
 // prepareBackup validates b against the existing schedules in others, one of which it may replace,
 // and returns it in the form to store. The Etag stays the same if nothing changes, so that a
 // running backup continues.
-func placed(e Entry, b Backup, others []Backup) (Backup, error) {
+func prepareBackup(e Entry, b Backup, others []Backup) (Backup, error) {
 	if err := b.check(); err != nil {
 		return b, err
 	}
@@ -141,26 +141,26 @@ func (d *Database) removeBackup(b Backup) {
 
 // withoutOpaqueTask returns d without the named element in an opaque list of its record. Callers
 // use it when a task that really runs takes that name.
-func (d *Database) withoutKept(member, name string) *Database {
-	var kept []json.RawMessage
-	if json.Unmarshal(d.Field(member), &kept) != nil {
+func (d *Database) withoutOpaqueTask(list, name string) *Database {
+	var items []json.RawMessage
+	if json.Unmarshal(d.Field(list), &items) != nil {
 		return d
 	}
-	left := slices.DeleteFunc(kept, func(text json.RawMessage) bool {
+	remaining := slices.DeleteFunc(items, func(text json.RawMessage) bool {
 		var one struct{ Name string }
 		return json.Unmarshal(text, &one) == nil && strings.EqualFold(one.Name, name)
 	})
-	if len(left) == len(kept) {
+	if len(remaining) == len(items) {
 		return d
 	}
-	return d.WithField(member, MustMarshal(left))
+	return d.WithField(list, MustMarshal(remaining))
 }
 
 // checkOwnBackup returns an error unless name is the task of one of the database's own schedules,
 // as opposed to a server-wide one.
 func (d *Database) checkOwnBackup(name TaskName) error {
 	switch b, _ := d.Backup(name.Name); {
-	case d.isGone(name):
+	case d.isOrphanTask(name):
 		return &BackupMissingError{Name: name.Name}
 	case b.ServerWide:
 		return &BackupConflictError{Name: b.Name, Why: IsServerWide}
@@ -169,7 +169,7 @@ func (d *Database) checkOwnBackup(name TaskName) error {
 }
 
 func (s *State) deleteBackup(e Entry, cmd DeleteBackup) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -181,7 +181,7 @@ func (s *State) deleteBackup(e Entry, cmd DeleteBackup) (*State, []Outcome, erro
 		return nil, nil, err
 	}
 	d.removeBackup(b)
-	return s.with(d.changed(e)), done(b.Name), nil
+	return s.withDatabase(d.modifiedBy(e)), done(b.Name), nil
 }
 
 func (s *State) putServerWideBackup(e Entry, cmd PutServerWideBackup) (*State, []Outcome, error) {
@@ -191,16 +191,16 @@ func (s *State) putServerWideBackup(e Entry, cmd PutServerWideBackup) (*State, [
 		others[i] = s.ServerWideBackups[i].Backup
 	}
 	var err error
-	if b.Backup, err = placed(e, b.Backup, others); err != nil {
+	if b.Backup, err = prepareBackup(e, b.Backup, others); err != nil {
 		return nil, nil, err
 	}
 	b.ServerWide = true
 	i := slices.IndexFunc(others, func(o Backup) bool { return o.ID == b.ID })
-	var was Assignment
+	var previous Assignment
 	if i >= 0 {
-		was = s.ServerWideBackups[i].Assign
+		previous = s.ServerWideBackups[i].Assign
 	}
-	if err := s.checkServerWide(b.Assign, was, b.Excluded); err != nil {
+	if err := s.checkServerWide(b.Assign, previous, b.Excluded); err != nil {
 		return nil, nil, err
 	}
 	excluded := keysOf(b.Excluded)
@@ -220,9 +220,9 @@ func (s *State) putServerWideBackup(e Entry, cmd PutServerWideBackup) (*State, [
 
 // checkServerWide validates the assignment and the exclusions of a server-wide task. An unchanged
 // preferred node is accepted even if it has left the cluster.
-func (s *State) checkServerWide(to, was Assignment, excluded []string) error {
+func (s *State) checkServerWide(to, previous Assignment, excluded []string) error {
 	switch _, isNode := s.Node(to.Mentor); {
-	case to.Mentor != "" && !isNode && was.Mentor != to.Mentor:
+	case to.Mentor != "" && !isNode && previous.Mentor != to.Mentor:
 		return &NodeMissingError{Tag: to.Mentor}
 	case to.Mentor == "" && to.Pinned:
 		return &InvalidCommandError{Field: "Pinned", Why: "needs a preferred node"}
@@ -266,7 +266,7 @@ func keysOf(databases []string) map[string]bool {
 
 // withServerWideUnlessExcluded adds a server-wide schedule to a newly created database, unless the
 // schedule excludes it.
-func (d *Database) followingServerWide(e Entry, b ServerWideBackup) *Database {
+func (d *Database) withServerWideUnlessExcluded(e Entry, b ServerWideBackup) *Database {
 	if keysOf(b.Excluded)[Key(d.Name)] {
 		return d
 	}
@@ -280,7 +280,7 @@ func (d *Database) withServerWide(e Entry, wide ServerWideBackup) *Database {
 	if old, ok := d.BackupByID(b.ID); ok {
 		b.CreatedAt = old.CreatedAt
 	}
-	next := d.withOwnTasks().changed(e)
+	next := d.withClonedTasks().modifiedBy(e)
 	t := next.setBackup(e, b)
 	next.addServerWideTask(t, wide.Paused, wide.Assign)
 	return next
@@ -299,7 +299,7 @@ func (d *Database) withoutBackup(e Entry, id uint64) *Database {
 	if !ok {
 		return d
 	}
-	next := d.withOwnTasks().changed(e)
+	next := d.withClonedTasks().modifiedBy(e)
 	next.removeBackup(b)
 	return next
 }

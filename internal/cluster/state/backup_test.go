@@ -15,12 +15,12 @@ func backupNamed(name string) state.Backup {
 	return state.Backup{Name: name, Definition: json.RawMessage(`{"FullBackupFrequency":"@daily"}`)}
 }
 
-func (s *story) putBackup(database string, b state.Backup) state.Result {
+func (s *fixture) putBackup(database string, b state.Backup) state.Result {
 	return s.apply(state.PutBackup{Name: database, DatabaseID: id1, Backup: b})
 }
 
 // backups lists the schedules of a database with their owners.
-func (s *story) backups(database string) string {
+func (s *fixture) backups(database string) string {
 	s.t.Helper()
 	again, err := state.DecodeState(state.AppendState(nil, s.state))
 	if err != nil || !bytes.Equal(state.AppendState(nil, again), state.AppendState(nil, s.state)) {
@@ -37,7 +37,7 @@ func (s *story) backups(database string) string {
 	return strings.Join(list, "; ")
 }
 
-func (s *story) wantBackups(database, want string) {
+func (s *fixture) wantBackups(database, want string) {
 	s.t.Helper()
 	if got := s.backups(database); got != want {
 		s.t.Errorf("backups of %s are %q, want %q", database, got, want)
@@ -45,7 +45,7 @@ func (s *story) wantBackups(database, want string) {
 }
 
 func TestBackup_KeepsItsProgressWhenRenamed(t *testing.T) {
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.mustApply(state.RaiseVersion{To: state.BackupsVersion})
 	s.create("a", `{"PeriodicBackups":[{"Name":"Old"},{"Name":"other"}]}`)
 	s.wantBackups("a", "")
@@ -53,8 +53,8 @@ func TestBackup_KeepsItsProgressWhenRenamed(t *testing.T) {
 	if got := string(s.database("a").Field(state.RecordBackups)); got != `[{"Name":"other"}]` {
 		t.Errorf("the record keeps %s", got)
 	}
-	wantRefused[*state.BackupConflictError](t, s.putBackup("a", backupNamed("OLD")), fault.Conflict)
-	wantRefused[*state.InvalidCommandError](t, s.putBackup("a", backupNamed(state.ServerWidePrefix+"x")), fault.Invalid)
+	wantRejected[*state.BackupConflictError](t, s.putBackup("a", backupNamed("OLD")), fault.Conflict)
+	wantRejected[*state.InvalidCommandError](t, s.putBackup("a", backupNamed(state.ServerWidePrefix+"x")), fault.Invalid)
 	b := s.database("a").Backups[0]
 	term := s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: b.Task(), After: id}}}).Index
 	s.mustApply(state.SaveTasks{Name: "a", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: b.Task(), Term: term, Sequence: 1, Progress: []byte("p")}}})
@@ -64,7 +64,7 @@ func TestBackup_KeepsItsProgressWhenRenamed(t *testing.T) {
 	old := b.Task()
 	b.Name = "new"
 	s.putBackup("a", b)
-	wantRefused[*state.BackupConflictError](t, s.putBackup("a", b), fault.Conflict)
+	wantRejected[*state.BackupConflictError](t, s.putBackup("a", b), fault.Conflict)
 	if task := s.database("a").Task(b.Task()); string(task.Progress) != "p" || task.Holder != "" {
 		t.Errorf("the renamed task is %+v", task)
 	}
@@ -73,12 +73,12 @@ func TestBackup_KeepsItsProgressWhenRenamed(t *testing.T) {
 	s.wantBackups("a", "new@A")
 	s.mustApply(state.DeleteBackup{Name: "a", DatabaseID: id1, ID: id})
 	s.wantBackups("a", "")
-	wantRefused[*state.BackupMissingError](t, s.putBackup("a", b), fault.NotFound)
+	wantRejected[*state.BackupMissingError](t, s.putBackup("a", b), fault.NotFound)
 }
 
-func TestServerWideBackup_ReachesAllButTheExcluded(t *testing.T) {
+func TestServerWideBackup_AppliesToAllButExcluded(t *testing.T) {
 	const copied = state.ServerWidePrefix + "all@A"
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	s.mustApply(state.RaiseVersion{To: state.BackupsVersion})
 	s.create("a", "")
 	s.create("b", "")
@@ -95,7 +95,7 @@ func TestServerWideBackup_ReachesAllButTheExcluded(t *testing.T) {
 		state.DeleteBackup{Name: "c", DatabaseID: id1, ID: id},
 		state.ChangeTask{Name: "c", DatabaseID: id1, Task: b.Task(), Paused: new(true)},
 	} {
-		wantRefused[*state.BackupConflictError](t, s.apply(cmd), fault.Conflict)
+		wantRejected[*state.BackupConflictError](t, s.apply(cmd), fault.Conflict)
 	}
 	wide := s.state.ServerWideBackups[0]
 	wide.Excluded, wide.Paused = []string{"a"}, true
@@ -115,7 +115,7 @@ func TestBackup_GoesToTheLeastLoadedMemberAndStays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := story{t: t, state: three}
+	s := fixture{t: t, state: three}
 	s.create("a", `{"Topology":{"Members":["A","B","C"]}}`)
 	for i := range 4 {
 		s.putBackup("a", backupNamed(fmt.Sprint(i)))

@@ -12,7 +12,7 @@ import (
 func BenchmarkApply(b *testing.B) {
 	for _, databases := range []int{1, 1000} {
 		b.Run(fmt.Sprint("databases=", databases), func(b *testing.B) {
-			s := story{t: b, state: begin(b)}
+			s := fixture{t: b, state: singleNodeState(b)}
 			for i := range databases {
 				s.create(fmt.Sprint("db", i), "")
 			}

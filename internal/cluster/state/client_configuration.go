@@ -30,7 +30,7 @@ func newClientConfiguration(text json.RawMessage, etag uint64) (*ClientConfigura
 	out := append([]byte(`{"Etag":`), strconv.FormatUint(etag, 10)...)
 	for _, f := range fields {
 		if f.name != "Etag" {
-			out = appendMember(append(out, ','), f)
+			out = appendProperty(append(out, ','), f)
 		}
 	}
 	return &ClientConfiguration{Etag: etag, JSON: append(out, '}')}, nil
@@ -43,12 +43,12 @@ func (c *ClientConfiguration) Separator() byte {
 	if c == nil {
 		return separatorDefault
 	}
-	var said struct {
+	var config struct {
 		Disabled               bool
 		IdentityPartsSeparator string
 	}
-	err := json.Unmarshal(c.JSON, &said)
-	if s := said.IdentityPartsSeparator; err == nil && !said.Disabled && len(s) == 1 && s != "|" && s[0] > ' ' && s[0] < 0x7f {
+	err := json.Unmarshal(c.JSON, &config)
+	if s := config.IdentityPartsSeparator; err == nil && !config.Disabled && len(s) == 1 && s != "|" && s[0] > ' ' && s[0] < 0x7f {
 		return s[0]
 	}
 	return separatorDefault
@@ -56,12 +56,12 @@ func (c *ClientConfiguration) Separator() byte {
 
 // updatedClient returns the configuration in text. If that equals previous, it keeps the etag of
 // previous.
-func updatedClient(before *ClientConfiguration, text json.RawMessage, etag uint64) (*ClientConfiguration, error) {
-	if before == nil {
+func updatedClient(previous *ClientConfiguration, text json.RawMessage, etag uint64) (*ClientConfiguration, error) {
+	if previous == nil {
 		return newClientConfiguration(text, etag)
 	}
-	same, err := newClientConfiguration(text, before.Etag)
-	if err != nil || same == nil || bytes.Equal(same.JSON, before.JSON) {
+	same, err := newClientConfiguration(text, previous.Etag)
+	if err != nil || same == nil || bytes.Equal(same.JSON, previous.JSON) {
 		return same, err
 	}
 	return newClientConfiguration(text, etag)

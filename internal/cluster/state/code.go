@@ -39,18 +39,18 @@ func (s *State) putCode(e Entry, cmd PutCode) (*State, []Outcome, error) {
 	if cmd.Kind != Analyzers && cmd.Kind != Sorters {
 		return nil, nil, &InvalidCommandError{Field: "Kind", Why: fmt.Sprintf("%q is neither %s nor %s", cmd.Kind, Analyzers, Sorters)}
 	}
-	put, err := parseMembers(cmd.Put)
+	put, err := parseOptionalObject(cmd.Put)
 	if err != nil {
 		return nil, nil, &InvalidCommandError{Field: "Put", Why: err.Error()}
 	}
 	if cmd.Name == "" {
-		fresh, changed := merge(s.code[cmd.Kind], put, cmd.Remove)
+		merged, changed := mergeProperties(s.code[cmd.Kind], put, cmd.Remove)
 		if !changed {
 			return s, nil, nil
 		}
 		next := *s
-		next.code = map[CodeKind][]field{Analyzers: s.code[Analyzers], Sorters: s.code[Sorters]}
-		next.code[cmd.Kind] = fresh
+		next.code = map[CodeKind][]property{Analyzers: s.code[Analyzers], Sorters: s.code[Sorters]}
+		next.code[cmd.Kind] = merged
 		next.CodeEtag = e.Index
 		return &next, nil, nil
 	}
@@ -58,18 +58,18 @@ func (s *State) putCode(e Entry, cmd PutCode) (*State, []Outcome, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	have, err := parseMembers(d.Field(string(cmd.Kind)))
+	existing, err := parseOptionalObject(d.Field(string(cmd.Kind)))
 	if err != nil {
 		return nil, nil, &InvalidCommandError{Field: "Record." + string(cmd.Kind), Why: err.Error()}
 	}
-	fresh, changed := merge(have, put, cmd.Remove)
+	merged, changed := mergeProperties(existing, put, cmd.Remove)
 	if !changed {
 		return s, done(d.Name), nil
 	}
-	next := d.changed(e)
-	next.rest = slices.Clone(d.rest)
-	next.setMembers(string(cmd.Kind), fresh)
-	return s.with(next), done(d.Name), nil
+	next := d.modifiedBy(e)
+	next.opaque = slices.Clone(d.opaque)
+	next.setObjectProperty(string(cmd.Kind), merged)
+	return s.withDatabase(next), done(d.Name), nil
 }
 
 // Code returns the code of a kind that applies to d, as a JSON object that maps names to
@@ -79,8 +79,8 @@ func (s *State) Code(d *Database, kind CodeKind) json.RawMessage {
 	all := s.code[kind]
 	if d != nil {
 		// a client may have put a record in which it is not an object
-		if own, err := parseMembers(d.Field(string(kind))); err == nil {
-			all, _ = merge(all, own, nil)
+		if own, err := parseOptionalObject(d.Field(string(kind))); err == nil {
+			all, _ = mergeProperties(all, own, nil)
 		}
 	}
 	return objectOf(all)
@@ -89,11 +89,11 @@ func (s *State) Code(d *Database, kind CodeKind) json.RawMessage {
 // OwnCode returns the Key of each analyzer or sorter that the database itself defines, excluding
 // server-wide ones.
 func (d *Database) OwnCode(kind CodeKind) map[string]bool {
-	var members map[string]json.RawMessage
+	var properties map[string]json.RawMessage
 	// as in State.Code, a value that is not an object counts as empty
-	_ = json.Unmarshal(d.Field(string(kind)), &members)
-	keys := make(map[string]bool, len(members))
-	for name := range members {
+	_ = json.Unmarshal(d.Field(string(kind)), &properties)
+	keys := make(map[string]bool, len(properties))
+	for name := range properties {
 		keys[Key(name)] = true
 	}
 	return keys

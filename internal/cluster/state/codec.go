@@ -11,14 +11,14 @@ import (
 // Format versions of storedState. A reader rejects a version above newestFormat. AppendState writes
 // the lowest version from which older readers lose nothing.
 const (
-	aloneVersion      = 1 // one node, which never had peers
-	severalVersion    = 2
-	recoveredVersion  = 3 // recovered from the loss of a majority
-	securedVersion    = 4
-	raisedVersion     = 5 // with a raised cluster version
-	subscribedVersion = 6 // with cluster version 3
-	backedUpVersion   = 7 // with cluster version 4
-	stateVersion      = 8 // with cluster version 5 or later
+	singleNodeFormat     = 1 // one node, which never had peers
+	multiNodeFormat      = 2
+	recoveredFormat      = 3 // recovered from the loss of a majority
+	securedFormat        = 4
+	clusterVersionFormat = 5 // with a raised cluster version
+	subscriptionsFormat  = 6 // with cluster version 3
+	backupsFormat        = 7 // with cluster version 4
+	newestFormat         = 8 // with cluster version 5 or later
 )
 
 // storedState is the form of a State in snapshots. It is documented in docs/format/raft.md.
@@ -74,31 +74,31 @@ type storedDatabase struct {
 // AppendState appends the snapshot encoding of s to dst. Equal States have equal encodings.
 func AppendState(dst []byte, s *State) []byte {
 	stored := storedState{
-		Version: aloneVersion, Index: s.Index, ClusterID: s.ClusterID, Nodes: s.Nodes, TopologyEtag: s.TopologyEtag, LastTag: s.LastTag, Removed: s.Removed,
+		Version: singleNodeFormat, Index: s.Index, ClusterID: s.ClusterID, Nodes: s.Nodes, TopologyEtag: s.TopologyEtag, LastTag: s.LastTag, Removed: s.Removed,
 		Recoveries: s.Recoveries, Client: s.Client, Databases: []storedDatabase{}, Requests: s.requests,
 	}
 	stored.Observer = s.observer
 	if s.LastTag != "" {
-		stored.Version = severalVersion
+		stored.Version = multiNodeFormat
 	}
 	if len(s.Recoveries) > 0 {
-		stored.Version = recoveredVersion
+		stored.Version = recoveredFormat
 	}
 	if s.Secured() {
-		stored.Version, stored.Security = securedVersion, s.security
+		stored.Version, stored.Security = securedFormat, s.security
 	}
 	if s.version > 0 {
-		stored.Version, stored.ClusterVersion = raisedVersion, s.version
+		stored.Version, stored.ClusterVersion = clusterVersionFormat, s.version
 		stored.Reserved = s.reserved
 	}
 	if s.version >= SubscriptionsVersion {
-		stored.Version = subscribedVersion
+		stored.Version = subscriptionsFormat
 	}
 	if s.version >= BackupsVersion {
-		stored.Version, stored.Backups = backedUpVersion, s.ServerWideBackups
+		stored.Version, stored.Backups = backupsFormat, s.ServerWideBackups
 	}
 	if s.version >= OngoingVersion {
-		stored.Version, stored.Replications = stateVersion, s.ServerWideReplications
+		stored.Version, stored.Replications = newestFormat, s.ServerWideReplications
 	}
 	if s.CodeEtag > 0 {
 		stored.CodeEtag, stored.Analyzers, stored.Sorters = s.CodeEtag, s.Code(nil, Analyzers), s.Code(nil, Sorters)
@@ -106,7 +106,7 @@ func AppendState(dst []byte, s *State) []byte {
 	for d := range s.AllDatabases() {
 		stored.Databases = append(stored.Databases, storedDatabase{
 			Name: d.Name, ID: d.ID, Etag: d.Etag, Disabled: d.Disabled, LockMode: d.LockMode, Deletion: d.Deletion,
-			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: objectOf(d.rest),
+			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: objectOf(d.opaque),
 			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag, Backups: d.Backups, Restore: d.Restore, Ongoing: d.Ongoing, ConnectionStrings: d.ConnectionStrings,
 		})
 	}
@@ -120,8 +120,8 @@ func DecodeState(data []byte) (*State, error) {
 	if err != nil { // a later format may use other types for its fields, so decode only the version
 		stored.Version = versionOf(data)
 	}
-	if stored.Version > stateVersion {
-		return nil, &NewerVersionError{What: "cluster state", Version: stored.Version, Known: stateVersion}
+	if stored.Version > newestFormat {
+		return nil, &NewerVersionError{What: "cluster state", Version: stored.Version, Known: newestFormat}
 	}
 	if err != nil {
 		return nil, &DecodeError{What: "cluster state", Cause: err}
@@ -146,7 +146,7 @@ func (stored *storedState) state() (*State, error) {
 	s := &State{
 		Index: stored.Index, ClusterID: stored.ClusterID, Nodes: stored.Nodes, TopologyEtag: stored.TopologyEtag,
 		LastTag: stored.LastTag, Removed: stored.Removed, Recoveries: stored.Recoveries, Client: stored.Client, databases: make(map[string]*Database, len(stored.Databases)), requests: stored.Requests,
-		reserved: stored.Reserved, security: stored.Security, version: stored.ClusterVersion, owners: stored.Index, ServerWideBackups: stored.Backups,
+		reserved: stored.Reserved, security: stored.Security, version: stored.ClusterVersion, ownersIndex: stored.Index, ServerWideBackups: stored.Backups,
 		ServerWideReplications: stored.Replications,
 	}
 	if len(s.Nodes) == 0 || s.ClusterID == "" {
@@ -156,17 +156,17 @@ func (stored *storedState) state() (*State, error) {
 		if !validTag(n.Tag) {
 			return nil, fmt.Errorf("node tag %q is none", n.Tag)
 		}
-		if !Writable(n.AwaySince) {
+		if !IsEncodableTime(n.AwaySince) {
 			return nil, fmt.Errorf("node %s has a time out of range", n.Tag)
 		}
 	}
 	if !slices.IsSortedFunc(s.Nodes, func(a, b Node) int { return cmp.Compare(a.Tag, b.Tag) }) {
 		return nil, errors.New("its nodes are not sorted")
 	}
-	if s.observer = stored.Observer; slices.ContainsFunc(s.Decisions(), func(d Decision) bool { return !Writable(d.At) }) {
+	if s.observer = stored.Observer; slices.ContainsFunc(s.Decisions(), func(d Decision) bool { return !IsEncodableTime(d.At) }) {
 		return nil, errors.New("a decision has a time out of range")
 	}
-	if err := cmp.Or(s.takeCode(stored), stored.checkBackups(), stored.checkOngoing()); err != nil {
+	if err := cmp.Or(s.loadCode(stored), stored.checkBackups(), stored.checkOngoing()); err != nil {
 		return nil, err
 	}
 	for i := range stored.Databases {
@@ -182,11 +182,11 @@ func (stored *storedState) state() (*State, error) {
 	return s, nil
 }
 
-func (s *State) takeCode(stored *storedState) error {
+func (s *State) loadCode(stored *storedState) error {
 	if stored.CodeEtag == 0 {
 		return nil
 	}
-	s.CodeEtag, s.code = stored.CodeEtag, map[CodeKind][]field{}
+	s.CodeEtag, s.code = stored.CodeEtag, map[CodeKind][]property{}
 	for kind, text := range map[CodeKind]json.RawMessage{Analyzers: stored.Analyzers, Sorters: stored.Sorters} {
 		fields, err := parseObject(text)
 		if err != nil {
@@ -204,7 +204,7 @@ func (stored *storedDatabase) database() (*Database, error) {
 	if !validDatabaseID(stored.ID) || !stored.LockMode.valid() {
 		return nil, fmt.Errorf("database %q has the id %q and the lock mode %q", stored.Name, stored.ID, stored.LockMode)
 	}
-	if !Writable(stored.Topology.Stamp.At) || !Writable(stored.Topology.NodesModifiedAt) {
+	if !IsEncodableTime(stored.Topology.Stamp.At) || !IsEncodableTime(stored.Topology.NodesModifiedAt) {
 		return nil, fmt.Errorf("database %q has times out of range", stored.Name)
 	}
 	switch stored.Deletion {
@@ -218,7 +218,7 @@ func (stored *storedDatabase) database() (*Database, error) {
 	}
 	return &Database{
 		Name: stored.Name, ID: stored.ID, Etag: stored.Etag, Disabled: stored.Disabled, LockMode: stored.LockMode,
-		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings, Client: stored.Client, Tasks: stored.Tasks, rest: rest,
+		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings, Client: stored.Client, Tasks: stored.Tasks, opaque: rest,
 		Subscriptions: stored.Subscriptions, SubscriptionsEtag: stored.SubscriptionsEtag, Backups: stored.Backups, Restore: stored.Restore,
 		Ongoing: stored.Ongoing, ConnectionStrings: stored.ConnectionStrings,
 	}, nil

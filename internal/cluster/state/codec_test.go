@@ -36,11 +36,11 @@ func TestDecodeState_Refuses(t *testing.T) {
 }
 
 func FuzzDecodeState(f *testing.F) {
-	s := story{t: f, state: begin(f)}
+	s := fixture{t: f, state: singleNodeState(f)}
 	s.create("a", `{"Settings":{"x":"y"},"Other":[1]}`)
 	s.applyAs("r", state.DeleteDatabases{Names: []string{"a"}})
 	f.Add(state.AppendState(nil, s.state))
-	f.Add(state.AppendState(nil, begin(f)))
+	f.Add(state.AppendState(nil, singleNodeState(f)))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		s, err := state.DecodeState(data)
 		if err != nil {

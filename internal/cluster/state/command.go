@@ -126,7 +126,7 @@ func (PutRecordFields) Type() string { return "PutRecordFields" }
 
 // IsEncodableTime reports whether t can be encoded as RFC 3339 in UTC, which requires a year of
 // four digits.
-func Writable(t time.Time) bool {
+func IsEncodableTime(t time.Time) bool {
 	year := t.UTC().Year()
 	return year >= 0 && year <= 9999
 }

@@ -96,13 +96,13 @@ func (c *ConnectionString) Check() error {
 }
 
 func (s *State) putConnectionString(e Entry, cmd PutConnectionString) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {
 		return nil, nil, err
 	}
 	c, own := cmd.String, 0
 	for _, other := range d.ConnectionStrings {
-		own += boolean(!other.ServerWide)
+		own += boolToInt(!other.ServerWide)
 	}
 	old, exists := d.ConnectionString(c.ConnectionName)
 	switch err := c.Check(); {
@@ -116,15 +116,15 @@ func (s *State) putConnectionString(e Entry, cmd PutConnectionString) (*State, [
 		return nil, nil, &InvalidCommandError{Field: "ConnectionString", Why: fmt.Sprintf("would exceed the limit of %d connection strings: delete unused ones", ConnectionStringsMax)}
 	}
 	c.ServerWide = false
-	d, _ = d.withoutKeptConnection(c.ConnectionName)
-	d = d.changed(e)
-	d.setConnection(c.after(e, old))
-	return s.with(d), done(c.Name), nil
+	d, _ = d.withoutOpaqueConnection(c.ConnectionName)
+	d = d.modifiedBy(e)
+	d.setConnection(c.replacing(e, old))
+	return s.withDatabase(d), done(c.Name), nil
 }
 
 // replacing returns c with the Etag that it gets when it replaces old. The Etag stays the same if
 // nothing changes, so that the tasks that use it keep running.
-func (c ConnectionString) after(e Entry, old ConnectionString) ConnectionString {
+func (c ConnectionString) replacing(e Entry, old ConnectionString) ConnectionString {
 	if c.Etag = old.Etag; c.ByOperator != old.ByOperator || !bytes.Equal(c.Definition, old.Definition) || !bytes.Equal(c.Secrets, old.Secrets) {
 		c.Etag = e.Index
 	}
@@ -146,37 +146,37 @@ func (d *Database) removeConnection(name ConnectionName) {
 
 // withoutOpaqueConnection returns d without the named connection string in the opaque part of its
 // record.
-func (d *Database) withoutKeptConnection(name ConnectionName) (_ *Database, dropped bool) {
-	member := RecordConnections(name.Type)
-	kept, _ := parseObject(d.Field(member)) // a value that is not an object counts as empty
-	left := slices.DeleteFunc(kept, func(f field) bool { return strings.EqualFold(f.name, name.Name) })
-	if len(left) == len(kept) {
+func (d *Database) withoutOpaqueConnection(name ConnectionName) (_ *Database, dropped bool) {
+	propertyName := RecordConnections(name.Type)
+	items, _ := parseObject(d.Field(propertyName)) // a value that is not an object counts as empty
+	remaining := slices.DeleteFunc(items, func(f property) bool { return strings.EqualFold(f.name, name.Name) })
+	if len(remaining) == len(items) {
 		return d, false
 	}
-	return d.WithField(member, objectOf(left)), true
+	return d.WithField(propertyName, objectOf(remaining)), true
 }
 
 func (s *State) deleteConnectionString(e Entry, cmd DeleteConnectionString) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {
 		return nil, nil, err
 	}
-	d, wasKept := d.withoutKeptConnection(cmd.String)
+	d, wasOpaque := d.withoutOpaqueConnection(cmd.String)
 	switch old, exists := d.ConnectionString(cmd.String); {
-	case !exists && !wasKept:
+	case !exists && !wasOpaque:
 		return nil, nil, d.MissingConnection(cmd.String)
 	case old.ServerWide:
 		return nil, nil, &ConnectionConflictError{Name: old.Name, Why: IsServerWide}
 	case exists && len(d.UsersOf(cmd.String)) > 0:
-		return nil, nil, &ConnectionConflictError{Name: old.Name, Why: "is used by " + someOf(d.UsersOf(cmd.String)) + ": delete or change each task that uses it first"}
+		return nil, nil, &ConnectionConflictError{Name: old.Name, Why: "is used by " + quoteFirstFew(d.UsersOf(cmd.String)) + ": delete or change each task that uses it first"}
 	}
-	d = d.changed(e)
+	d = d.modifiedBy(e)
 	d.removeConnection(cmd.String)
-	return s.with(d), done(cmd.String.Name), nil
+	return s.withDatabase(d), done(cmd.String.Name), nil
 }
 
 // quoteFirstFew formats the first few names as a list, and counts the rest.
-func someOf(names []string) string {
+func quoteFirstFew(names []string) string {
 	const shownMax = 10
 	var list []string
 	for _, name := range names[:min(len(names), shownMax)] {
@@ -192,7 +192,7 @@ func someOf(names []string) string {
 // similar ones.
 func (d *Database) MissingConnection(name ConnectionName) *ConnectionMissingError {
 	missing := &ConnectionMissingError{ConnectionName: name}
-	_, missing.IsKept = d.withoutKeptConnection(name)
+	_, missing.IsKept = d.withoutOpaqueConnection(name)
 	for _, c := range d.ConnectionStrings {
 		if (c.Type == name.Type || name.Type == "") && !c.ServerWide {
 			missing.Others = append(missing.Others, c.Name)
@@ -227,9 +227,9 @@ func (e *ConnectionMissingError) Error() string {
 	case e.OtherType != "":
 		return text + "; the one with that name has the type " + e.OtherType
 	case len(e.Others) == 1:
-		return text + "; there is " + someOf(e.Others)
+		return text + "; there is " + quoteFirstFew(e.Others)
 	case len(e.Others) > 1:
-		return text + "; there are " + someOf(e.Others)
+		return text + "; there are " + quoteFirstFew(e.Others)
 	}
 	return text + "; create it with 'rookery connection-string put'"
 }

@@ -29,7 +29,7 @@ type Database struct {
 	Ongoing           []OngoingTask      // its own tasks and the server-wide ones that apply to it, sorted by Key
 	ConnectionStrings []ConnectionString // including server-wide ones; sorted by type and name
 
-	rest []field // the uninterpreted properties of the record, in their original order
+	opaque []property // the uninterpreted properties of the record, in their original order
 }
 
 // LockMode determines what an attempt to delete a database does.
@@ -91,7 +91,7 @@ type Stamp struct {
 }
 
 // modifiedBy returns a shallow copy of d whose Etag is the index of e.
-func (d *Database) changed(e Entry) *Database {
+func (d *Database) modifiedBy(e Entry) *Database {
 	next := *d
 	next.Etag = e.Index
 	return &next
@@ -100,7 +100,7 @@ func (d *Database) changed(e Entry) *Database {
 // Field returns the value of an opaque property of the record as it was put, or nil if there is
 // none.
 func (d *Database) Field(name string) []byte {
-	for _, f := range d.rest {
+	for _, f := range d.opaque {
 		if f.name == name {
 			return f.value
 		}

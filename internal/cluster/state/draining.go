@@ -39,35 +39,35 @@ func (s *State) moveReplica(e Entry, cmd MoveReplica) (*State, []Outcome, error)
 	if err != nil {
 		return nil, nil, err
 	}
-	d = next.databases[Key(cmd.Name)].changed(e)
+	d = next.databases[Key(cmd.Name)].modifiedBy(e)
 	moves := map[string]string{}
 	maps.Copy(moves, d.Topology.Moves)
 	moves[cmd.From], d.Topology.Moves = outcomes[0].Name, moves
-	return next.with(d), outcomes, nil
+	return next.withDatabase(d), outcomes, nil
 }
 
 func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error) {
 	before, _ := s.Node(cmd.Tag)
 	moves := cmd.Draining && (cmd.MoveReplicas || before.MovesReplicas)
-	next, outcomes, err := s.markNode(e, cmd.Tag, func(n *Node) { n.Draining, n.MovesReplicas = cmd.Draining, moves })
+	next, outcomes, err := s.updateNodeStatus(e, cmd.Tag, func(n *Node) { n.Draining, n.MovesReplicas = cmd.Draining, moves })
 	if err != nil {
 		return nil, nil, err
 	}
 	for d := range s.Databases() {
-		members := next.drainingLast(d.Topology.ordered(slices.Clone(d.Topology.Members)))
+		members := next.drainingLast(d.Topology.inFixedOrder(slices.Clone(d.Topology.Members)))
 		_, hasMoved := d.Topology.Moves[cmd.Tag]
-		forgets := hasMoved && !(moves && before.MovesReplicas) // a later drain starts from scratch
-		if slices.Equal(members, d.Topology.Members) && !forgets {
+		clearsMove := hasMoved && !(moves && before.MovesReplicas) // a later drain starts from scratch
+		if slices.Equal(members, d.Topology.Members) && !clearsMove {
 			continue
 		}
-		d = d.regrouped(e)
-		if d.Topology.Members = members; forgets {
+		d = d.withNewStamp(e)
+		if d.Topology.Members = members; clearsMove {
 			d.Topology.Moves = maps.Clone(d.Topology.Moves)
 			if delete(d.Topology.Moves, cmd.Tag); len(d.Topology.Moves) == 0 {
 				d.Topology.Moves = nil // as after decoding a snapshot
 			}
 		}
-		next = next.with(d)
+		next = next.withDatabase(d)
 	}
 	return next, outcomes, nil
 }

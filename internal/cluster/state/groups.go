@@ -52,7 +52,7 @@ func (t *Topology) Has(tag string) bool {
 
 // LeavingReplica returns the replica that the node with the given tag is deleting. ok is false if
 // there is none.
-func (t *Topology) Leaves(tag string) (l Leaving, ok bool) {
+func (t *Topology) LeavingReplica(tag string) (l Leaving, ok bool) {
 	i := slices.IndexFunc(t.Leaving, func(l Leaving) bool { return l.Tag == tag })
 	if i < 0 {
 		return l, false
@@ -62,7 +62,7 @@ func (t *Topology) Leaves(tag string) (l Leaving, ok bool) {
 
 // DeletingNodes returns the tags of the nodes that have yet to delete their replicas of the named
 // database.
-func (s *State) Deleting(name string) (tags []string) {
+func (s *State) DeletingNodes(name string) (tags []string) {
 	d := s.databases[Key(name)]
 	if d == nil {
 		return nil
@@ -79,64 +79,66 @@ func (s *State) Deleting(name string) (tags []string) {
 // ForNode returns d as the node with the given tag must see it. If only that node's replica is
 // being deleted, the result is marked as a deleted database. ok is false if the node has no
 // replica.
-func (d *Database) On(tag string) (mine *Database, ok bool) {
-	leaving, leaves := d.Topology.Leaves(tag)
+func (d *Database) ForNode(tag string) (view *Database, ok bool) {
+	leaving, leaves := d.Topology.LeavingReplica(tag)
 	if !leaves {
 		return d, d.Topology.Has(tag)
 	}
-	gone := *d
-	gone.Deletion = SoftDelete
+	deleted := *d
+	deleted.Deletion = SoftDelete
 	if leaving.Hard {
-		gone.Deletion = HardDelete
+		deleted.Deletion = HardDelete
 	}
-	return &gone, true
+	return &deleted, true
 }
 
 func (t *Topology) isEmpty() bool { return len(t.Nodes())+len(t.Leaving) == 0 }
 
 // withoutNode returns a copy of d with all references to the node with the given tag removed.
 func (d *Database) withoutNode(e Entry, tag string) *Database {
-	next := d.regrouped(e)
+	next := d.withNewStamp(e)
 	t := &next.Topology
-	t.without(func(other string) bool { return other == tag })
-	t.forget(tag)
-	t.promoteLast()
-	t.recount()
+	t.removeNodes(func(other string) bool { return other == tag })
+	t.finishLeaving(tag)
+	t.ensureMember()
+	t.updateReplicationFactor()
 	return next
 }
 
 // removeNodes removes the matching nodes from the group. Like every method that changes a Topology,
 // it replaces slices and maps instead of modifying them, because older States share them.
-func (t *Topology) without(is func(tag string) bool) {
+func (t *Topology) removeNodes(match func(tag string) bool) {
 	for _, list := range []*[]string{&t.Members, &t.Promotables, &t.Rehabs, &t.Order} {
-		*list = slices.DeleteFunc(slices.Clone(*list), is)
+		*list = slices.DeleteFunc(slices.Clone(*list), match)
 	}
-	either := func(a, b string) bool { return is(a) || is(b) }
+	either := func(a, b string) bool { return match(a) || match(b) }
 	t.Mentors, t.Replacements = mapWithout(t.Mentors, either), mapWithout(t.Replacements, either)
-	t.Demotions = mapWithout(t.Demotions, func(tag string, _ Demotion) bool { return is(tag) })
+	t.Demotions = mapWithout(t.Demotions, func(tag string, _ Demotion) bool { return match(tag) })
 }
 
 // finishLeaving drops the data that was kept about a replica until its node had deleted it.
-func (t *Topology) forget(tag string) {
+func (t *Topology) finishLeaving(tag string) {
 	t.Leaving = slices.DeleteFunc(slices.Clone(t.Leaving), func(l Leaving) bool { return l.Tag == tag })
 	t.Added = mapWithout(t.Added, func(other string, _ uint64) bool { return other == tag })
 }
 
 // updateReplicationFactor sets the replication factor to the size of the group. A replica and its
 // replacement count as one.
-func (t *Topology) recount() { t.ReplicationFactor = max(1, len(t.Nodes())-len(t.Replacements)) }
+func (t *Topology) updateReplicationFactor() {
+	t.ReplicationFactor = max(1, len(t.Nodes())-len(t.Replacements))
+}
 
 // promote makes a promotable or a rehab a member.
 func (t *Topology) promote(tag string) {
 	t.Promotables, t.Rehabs = listWithout(t.Promotables, tag), listWithout(t.Rehabs, tag)
-	t.Members = t.ordered(append(slices.Clone(t.Members), tag))
+	t.Members = t.inFixedOrder(append(slices.Clone(t.Members), tag))
 	t.Mentors = mapWithout(t.Mentors, func(fed, _ string) bool { return fed == tag })
 	t.Demotions = mapWithout(t.Demotions, func(other string, _ Demotion) bool { return other == tag })
 }
 
 // ensureMember promotes another replica if the group has no member, because that replica has
 // whatever data is left. It prefers the most recently demoted rehab, which has the most.
-func (t *Topology) promoteLast() {
+func (t *Topology) ensureMember() {
 	switch {
 	case len(t.Members) > 0:
 	case len(t.Rehabs) > 0:
@@ -160,17 +162,17 @@ func mapWith[V any](m map[string]V, tag string, v V) map[string]V {
 
 // mapWithout returns a copy of m without the entries that drop matches. It returns nil instead of
 // an empty map, as decoding a snapshot would.
-func mapWithout[V any](m map[string]V, goes func(string, V) bool) map[string]V {
+func mapWithout[V any](m map[string]V, drop func(string, V) bool) map[string]V {
 	next := maps.Clone(m)
-	if maps.DeleteFunc(next, goes); len(next) == 0 {
+	if maps.DeleteFunc(next, drop); len(next) == 0 {
 		return nil
 	}
 	return next
 }
 
 // withNewStamp returns a copy of d whose record and topology are marked as changed by e.
-func (d *Database) regrouped(e Entry) *Database {
-	next := d.changed(e)
+func (d *Database) withNewStamp(e Entry) *Database {
+	next := d.modifiedBy(e)
 	next.Topology.Stamp = Stamp{Index: e.Index, Term: e.Term, At: e.At}
 	next.Topology.NodesModifiedAt = e.At
 	return next
@@ -186,7 +188,10 @@ func (s *State) addReplica(e Entry, cmd AddReplica) (*State, []Outcome, error) {
 	}
 	tag := cmd.Tag
 	if tag == "" {
-		isFree := func(n Node) bool { _, leaves := d.Topology.Leaves(n.Tag); return !leaves && !d.Topology.Has(n.Tag) }
+		isFree := func(n Node) bool {
+			_, leaves := d.Topology.LeavingReplica(n.Tag)
+			return !leaves && !d.Topology.Has(n.Tag)
+		}
 		i := slices.IndexFunc(s.Nodes, func(n Node) bool { return isFree(n) && !n.IsAway() && !n.Draining })
 		if i < 0 {
 			i = slices.IndexFunc(s.Nodes, isFree)
@@ -199,16 +204,16 @@ func (s *State) addReplica(e Entry, cmd AddReplica) (*State, []Outcome, error) {
 	if _, ok := s.findNode(tag); !ok {
 		return nil, nil, &NodeMissingError{Tag: tag}
 	}
-	if _, leaves := d.Topology.Leaves(tag); leaves || d.Topology.Has(tag) {
+	if _, leaves := d.Topology.LeavingReplica(tag); leaves || d.Topology.Has(tag) {
 		return nil, nil, &ReplicaExistsError{Name: d.Name, Tag: tag, Leaves: leaves}
 	}
-	next := d.regrouped(e)
+	next := d.withNewStamp(e)
 	next.Topology.Promotables = append(slices.Clip(d.Topology.Promotables), tag)
-	next.Topology.recount()
+	next.Topology.updateReplicationFactor()
 	if s.ClusterVersion() >= ObserverVersion {
 		next.Topology.Added = mapWith(d.Topology.Added, tag, e.Index)
 	}
-	return s.with(next), []Outcome{{Name: tag, Done: true}}, nil
+	return s.withDatabase(next), []Outcome{{Name: tag, Done: true}}, nil
 }
 
 func (s *State) promoteReplica(e Entry, cmd PromoteReplica) (*State, []Outcome, error) {
@@ -222,24 +227,24 @@ func (s *State) promoteReplica(e Entry, cmd PromoteReplica) (*State, []Outcome, 
 	if !d.Topology.Has(cmd.Tag) {
 		return nil, nil, &NodeMissingError{Tag: cmd.Tag, Database: d.Name}
 	}
-	next := d.regrouped(e)
+	next := d.withNewStamp(e)
 	next.Topology.promote(cmd.Tag)
-	return s.with(next), done(d.Name), nil
+	return s.withDatabase(next), done(d.Name), nil
 }
 
 // inFixedOrder sorts members in place by the fixed order, if there is one, and returns them.
 // Members that the order does not list come last.
-func (t *Topology) ordered(members []string) []string {
+func (t *Topology) inFixedOrder(members []string) []string {
 	if len(t.Order) == 0 {
 		return members
 	}
-	place := func(tag string) int {
+	rank := func(tag string) int {
 		if i := slices.Index(t.Order, tag); i >= 0 {
 			return i
 		}
 		return len(t.Order)
 	}
-	slices.SortStableFunc(members, func(a, b string) int { return place(a) - place(b) })
+	slices.SortStableFunc(members, func(a, b string) int { return rank(a) - rank(b) })
 	return members
 }
 
@@ -251,27 +256,27 @@ func (s *State) reorderMembers(e Entry, cmd ReorderMembers) (*State, []Outcome, 
 	if a, b := slices.Sorted(slices.Values(cmd.Order)), slices.Sorted(slices.Values(d.Topology.Members)); !slices.Equal(a, b) {
 		return nil, nil, &InvalidCommandError{Field: "MembersOrder", Why: fmt.Sprintf("is %v, and the members are %v", cmd.Order, d.Topology.Members)}
 	}
-	next := d.regrouped(e)
+	next := d.withNewStamp(e)
 	next.Topology.Members, next.Topology.Order = slices.Clone(cmd.Order), nil
 	if cmd.Fixed {
 		next.Topology.Order = next.Topology.Members
 	}
-	return s.with(next), done(d.Name), nil
+	return s.withDatabase(next), done(d.Name), nil
 }
 
 // dropReplicas returns a copy of d in which the replicas on nodes are leaving the group. The
 // database is removed once no replica is left.
 func (d *Database) dropReplicas(e Entry, nodes []string, hard bool) *Database {
-	next := d.regrouped(e)
+	next := d.withNewStamp(e)
 	t := &next.Topology
-	is := func(tag string) bool { return slices.Contains(nodes, tag) }
+	match := func(tag string) bool { return slices.Contains(nodes, tag) }
 	for _, tag := range d.Topology.Nodes() {
-		if is(tag) {
+		if match(tag) {
 			t.Leaving = append(slices.Clip(t.Leaving), Leaving{Tag: tag, Hard: hard})
 		}
 	}
-	t.without(is)
-	t.promoteLast()
-	t.recount()
+	t.removeNodes(match)
+	t.ensureMember()
+	t.updateReplicationFactor()
 	return next
 }

@@ -10,12 +10,12 @@ import (
 )
 
 // A name stays taken while any node has yet to delete its replica, and the error names that node.
-func TestDeleting_NamesTheNodesThatAreLate(t *testing.T) {
-	s := beginWith(t, 3)
+func TestDeletingNodes_ListsUnconfirmedNodes(t *testing.T) {
+	s := newFixtureWithVoters(t, 3)
 	s.create("Shop", `{"Topology":{"Members":["A","B","C"]}}`)
 	f := func(want ...string) {
 		t.Helper()
-		if diff := cmp.Diff(s.state.Deleting("shop"), want); diff != "" {
+		if diff := cmp.Diff(s.state.DeletingNodes("shop"), want); diff != "" {
 			t.Errorf("nodes that delete it (-got +want):\n%s", diff)
 		}
 	}
@@ -36,7 +36,7 @@ func TestDeleting_NamesTheNodesThatAreLate(t *testing.T) {
 
 // Callers may modify the slice that Nodes returns.
 func TestNodes_IsACopy(t *testing.T) {
-	s := beginWith(t, 2)
+	s := newFixtureWithVoters(t, 2)
 	s.create("Shop", `{"Topology":{"Members":["A","B"]}}`)
 	d, _ := s.state.Database("Shop")
 	d.Topology.Nodes()[0] = "X"

@@ -32,29 +32,29 @@ func (s *State) putIndexes(e Entry, cmd PutIndexes) (*State, []Outcome, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	next := d.changed(e)
-	next.rest = slices.Clone(d.rest)
+	next := d.modifiedBy(e)
+	next.opaque = slices.Clone(d.opaque)
 	changed := false
 	for _, kind := range []struct {
-		member string
-		put    json.RawMessage
+		propertyName string
+		put          json.RawMessage
 	}{{staticIndexes, cmd.Static}, {automaticIndexes, cmd.Automatic}} {
-		put, err := parseMembers(kind.put)
+		put, err := parseOptionalObject(kind.put)
 		if err != nil {
-			return nil, nil, &InvalidCommandError{Field: kind.member, Why: err.Error()}
+			return nil, nil, &InvalidCommandError{Field: kind.propertyName, Why: err.Error()}
 		}
-		have, err := parseMembers(next.Field(kind.member))
+		existing, err := parseOptionalObject(next.Field(kind.propertyName))
 		if err != nil {
-			return nil, nil, &InvalidCommandError{Field: "Record." + kind.member, Why: err.Error()}
+			return nil, nil, &InvalidCommandError{Field: "Record." + kind.propertyName, Why: err.Error()}
 		}
-		fresh, changes := merge(have, put, cmd.Remove)
+		merged, changes := mergeProperties(existing, put, cmd.Remove)
 		if !changes {
 			continue
 		}
 		changed = true
-		next.setMembers(kind.member, fresh)
-		if kind.member == staticIndexes {
-			if err := next.keepHistory(e.At, put, cmd.Remove); err != nil {
+		next.setObjectProperty(kind.propertyName, merged)
+		if kind.propertyName == staticIndexes {
+			if err := next.updateIndexHistory(e.At, put, cmd.Remove); err != nil {
 				return nil, nil, err
 			}
 		}
@@ -62,11 +62,11 @@ func (s *State) putIndexes(e Entry, cmd PutIndexes) (*State, []Outcome, error) {
 	if !changed {
 		return s, done(d.Name), nil
 	}
-	return s.with(next), done(d.Name), nil
+	return s.withDatabase(next), done(d.Name), nil
 }
 
 // parseOptionalObject is like parseObject, but treats empty input and null as an empty object.
-func parseMembers(text json.RawMessage) ([]field, error) {
+func parseOptionalObject(text json.RawMessage) ([]property, error) {
 	if len(text) == 0 || string(text) == "null" {
 		return nil, nil
 	}
@@ -75,42 +75,44 @@ func parseMembers(text json.RawMessage) ([]field, error) {
 
 // mergeProperties returns a copy of existing without the names in remove and with the properties in
 // put. Names are case-insensitive.
-func merge(have, put []field, remove []string) (fresh []field, changed bool) {
-	named := func(name string) func(field) bool { return func(f field) bool { return Key(f.name) == Key(name) } }
-	fresh = slices.Clone(have)
-	for _, name := range remove {
-		fresh = slices.DeleteFunc(fresh, named(name))
+func mergeProperties(existing, put []property, remove []string) (merged []property, changed bool) {
+	named := func(name string) func(property) bool {
+		return func(f property) bool { return Key(f.name) == Key(name) }
 	}
-	changed = len(fresh) != len(have)
+	merged = slices.Clone(existing)
+	for _, name := range remove {
+		merged = slices.DeleteFunc(merged, named(name))
+	}
+	changed = len(merged) != len(existing)
 	for _, f := range put {
-		i := slices.IndexFunc(fresh, named(f.name))
+		i := slices.IndexFunc(merged, named(f.name))
 		switch {
 		case i < 0:
-			fresh, changed = append(fresh, f), true
-		case fresh[i].name != f.name || !bytes.Equal(fresh[i].value, f.value):
-			fresh[i], changed = f, true
+			merged, changed = append(merged, f), true
+		case merged[i].name != f.name || !bytes.Equal(merged[i].value, f.value):
+			merged[i], changed = f, true
 		}
 	}
-	return fresh, changed
+	return merged, changed
 }
 
 // setObjectProperty sets the named opaque property to an object with the given properties. d.opaque
 // must not be shared.
-func (d *Database) setMembers(name string, fields []field) {
-	d.rest = slices.DeleteFunc(d.rest, func(f field) bool { return f.name == name })
-	d.rest = append(d.rest, field{name: name, value: objectOf(fields)})
+func (d *Database) setObjectProperty(name string, fields []property) {
+	d.opaque = slices.DeleteFunc(d.opaque, func(f property) bool { return f.name == name })
+	d.opaque = append(d.opaque, property{name: name, value: objectOf(fields)})
 }
 
 // updateIndexHistory adds each definition in put to the history of its index, newest first, and
 // drops the history of removed indexes.
-func (d *Database) keepHistory(at time.Time, put []field, remove []string) error {
-	history, err := parseMembers(d.Field(indexHistory))
+func (d *Database) updateIndexHistory(at time.Time, put []property, remove []string) error {
+	history, err := parseOptionalObject(d.Field(indexHistory))
 	if err != nil {
 		return &InvalidCommandError{Field: "Record." + indexHistory, Why: err.Error()}
 	}
-	history, _ = merge(history, nil, remove)
+	history, _ = mergeProperties(history, nil, remove)
 	for _, f := range put {
-		i := slices.IndexFunc(history, func(h field) bool { return Key(h.name) == Key(f.name) })
+		i := slices.IndexFunc(history, func(h property) bool { return Key(h.name) == Key(f.name) })
 		var versions []json.RawMessage
 		if i >= 0 {
 			if err := json.Unmarshal(history[i].value, &versions); err != nil {
@@ -118,11 +120,11 @@ func (d *Database) keepHistory(at time.Time, put []field, remove []string) error
 			}
 			history = slices.Delete(history, i, i+1)
 		}
-		version := appendMember([]byte{'{'}, field{name: "Definition", value: f.value})
-		version = appendMember(append(version, ','), field{name: "CreatedAt", value: quoted(at.UTC().Format("2006-01-02T15:04:05.0000000Z"))})
+		version := appendProperty([]byte{'{'}, property{name: "Definition", value: f.value})
+		version = appendProperty(append(version, ','), property{name: "CreatedAt", value: quoted(at.UTC().Format("2006-01-02T15:04:05.0000000Z"))})
 		versions = slices.Insert(versions, 0, json.RawMessage(append(version, '}')))
-		history = append(history, field{name: f.name, value: MustMarshal(versions[:min(len(versions), indexHistoryMax)])})
+		history = append(history, property{name: f.name, value: MustMarshal(versions[:min(len(versions), indexHistoryMax)])})
 	}
-	d.setMembers(indexHistory, history)
+	d.setObjectProperty(indexHistory, history)
 	return nil
 }

@@ -31,19 +31,19 @@ func MustMarshal(v any) []byte {
 func quoted(s string) []byte { return MustMarshal(s) }
 
 // property is one property of a JSON object, with its value as compact JSON.
-type field struct {
+type property struct {
 	name  string
 	value json.RawMessage
 }
 
 // parseObject returns the properties of a JSON object in their original order, with compacted
 // values. A duplicate name is an error.
-func parseObject(text json.RawMessage) ([]field, error) {
+func parseObject(text json.RawMessage) ([]property, error) {
 	dec := json.NewDecoder(bytes.NewReader(text))
 	if token, err := dec.Token(); err != nil || token != json.Delim('{') {
 		return nil, errors.New("want a JSON object")
 	}
-	var fields []field
+	var fields []property
 	seen := map[string]bool{}
 	for dec.More() {
 		token, err := dec.Token()
@@ -66,7 +66,7 @@ func parseObject(text json.RawMessage) ([]field, error) {
 		if err := json.Compact(&compact, raw); err != nil {
 			return nil, err
 		}
-		fields = append(fields, field{name: name, value: compact.Bytes()})
+		fields = append(fields, property{name: name, value: compact.Bytes()})
 	}
 	if _, err := dec.Token(); err != nil {
 		return nil, err
@@ -78,18 +78,18 @@ func parseObject(text json.RawMessage) ([]field, error) {
 }
 
 // objectOf returns the JSON object that has the given properties.
-func objectOf(fields []field) json.RawMessage {
+func objectOf(fields []property) json.RawMessage {
 	text := []byte{'{'}
 	for i, f := range fields {
 		if i > 0 {
 			text = append(text, ',')
 		}
-		text = appendMember(text, f)
+		text = appendProperty(text, f)
 	}
 	return append(text, '}')
 }
 
-func appendMember(dst []byte, f field) []byte {
+func appendProperty(dst []byte, f property) []byte {
 	dst = append(dst, quoted(f.name)...)
 	return append(append(dst, ':'), f.value...)
 }

@@ -113,7 +113,7 @@ func (s *State) addNode(e Entry, cmd AddNode) (*State, []Outcome, error) {
 	if RaftID(tag) > RaftID(next.LastTag) {
 		next.LastTag = tag
 	}
-	return next.withReserved(e, tag), []Outcome{{Name: tag, Done: true}}, nil
+	return next.withReservationApplied(e, tag), []Outcome{{Name: tag, Done: true}}, nil
 }
 
 // lastTag returns the highest tag that was ever assigned.
@@ -138,7 +138,7 @@ func (s *State) nextTag() string {
 }
 
 // votersExcept returns the number of voters other than the node with the given tag.
-func (s *State) voters(tag string) (n int) {
+func (s *State) votersExcept(tag string) (n int) {
 	for i := range s.Nodes {
 		if s.Nodes[i].Role == Member && s.Nodes[i].Tag != tag {
 			n++
@@ -148,7 +148,7 @@ func (s *State) voters(tag string) (n int) {
 }
 
 // Voters returns the number of voters.
-func (s *State) Voters() int { return s.voters("") }
+func (s *State) Voters() int { return s.votersExcept("") }
 
 func (s *State) changeRole(e Entry, cmd ChangeRole) (*State, []Outcome, error) {
 	i, ok := s.findNode(cmd.Tag)
@@ -158,7 +158,7 @@ func (s *State) changeRole(e Entry, cmd ChangeRole) (*State, []Outcome, error) {
 	switch {
 	case cmd.Role != Member && cmd.Role != Watcher && cmd.Role != Promotable:
 		return nil, nil, &InvalidCommandError{Field: "Role", Why: fmt.Sprintf("%q is none", cmd.Role)}
-	case cmd.Role != Member && s.voters(cmd.Tag) == 0:
+	case cmd.Role != Member && s.votersExcept(cmd.Tag) == 0:
 		return nil, nil, &InvalidCommandError{Field: "Role", Why: "node " + cmd.Tag + " is the last one that votes"}
 	}
 	node := s.Nodes[i]
@@ -171,7 +171,7 @@ func (s *State) removeNode(e Entry, cmd RemoveNode) (*State, []Outcome, error) {
 	if !ok {
 		return nil, nil, &NodeMissingError{Tag: cmd.Tag}
 	}
-	if s.voters(cmd.Tag) == 0 {
+	if s.votersExcept(cmd.Tag) == 0 {
 		return nil, nil, &InvalidCommandError{Field: "Tag", Why: "node " + cmd.Tag + " is the last one that votes"}
 	}
 	next := *s

@@ -10,9 +10,9 @@ import (
 )
 
 // newFixtureWithVoters returns a cluster of n voters, named A, B and so on.
-func beginWith(t *testing.T, n int) story {
+func newFixtureWithVoters(t *testing.T, n int) fixture {
 	t.Helper()
-	s := story{t: t, state: begin(t)}
+	s := fixture{t: t, state: singleNodeState(t)}
 	for i := 1; i < n; i++ {
 		tag := string(rune('A' + i))
 		s.mustApply(state.AddNode{URL: "http://" + tag, Address: tag, Instance: tag, RaftID: uint64(100 + i)})
@@ -23,8 +23,8 @@ func beginWith(t *testing.T, n int) story {
 
 // A node that is removed while it is deleting a replica never confirms the deletion. The name still
 // becomes free once the other nodes have deleted their replicas.
-func TestRemoveNode_EndsItsDeletions(t *testing.T) {
-	s := beginWith(t, 2)
+func TestRemoveNode_CompletesItsDeletions(t *testing.T) {
+	s := newFixtureWithVoters(t, 2)
 	s.create("Shop", `{"Topology":{"Members":["A","B"]}}`)
 	s.mustApply(state.DeleteDatabases{Names: []string{"Shop"}, FromNodes: []string{"B"}})
 	s.mustApply(state.RemoveNode{Tag: "B"})
@@ -36,7 +36,7 @@ func TestRemoveNode_EndsItsDeletions(t *testing.T) {
 }
 
 func TestRecover_LeavesOneNode(t *testing.T) {
-	s := beginWith(t, 3)
+	s := newFixtureWithVoters(t, 3)
 	s.create("Here", `{"Topology":{"Members":["B","A","C"]}}`)
 	s.create("There", `{"Topology":{"Members":["B"]}}`)
 	s.create("Gone", `{"Topology":{"Members":["C"]}}`)
@@ -63,10 +63,10 @@ func TestRecover_LeavesOneNode(t *testing.T) {
 	}
 }
 
-func TestCompare(t *testing.T) {
-	f := func(a, b []string, want state.Kinship) {
+func TestCompareRecoveries(t *testing.T) {
+	f := func(a, b []string, want state.RecoveryOrder) {
 		t.Helper()
-		if got := state.Compare(a, b); got != want {
+		if got := state.CompareRecoveries(a, b); got != want {
 			t.Errorf("Compare(%v, %v) = %v, want %v", a, b, got, want)
 		}
 	}
@@ -75,6 +75,6 @@ func TestCompare(t *testing.T) {
 	f(nil, []string{"1"}, state.Behind)
 	f([]string{"1"}, []string{"1", "2"}, state.Behind)
 	f([]string{"1", "2"}, []string{"1"}, state.Ahead)
-	f([]string{"1"}, []string{"2"}, state.Apart)
-	f([]string{"1", "2"}, []string{"1", "3", "4"}, state.Apart)
+	f([]string{"1"}, []string{"2"}, state.Diverged)
+	f([]string{"1", "2"}, []string{"1", "3", "4"}, state.Diverged)
 }

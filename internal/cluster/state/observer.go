@@ -109,12 +109,12 @@ func (s *State) suspendObserver(e Entry, cmd SuspendObserver) (*State, []Outcome
 
 // withPresenceDecision returns next. If the node with the given tag has gone away or come back
 // between s and next, it adds a decision that records this.
-func (s *State) withPresence(e Entry, next *State, tag string) *State {
+func (s *State) withPresenceDecision(e Entry, next *State, tag string) *State {
 	before, _ := s.Node(tag)
-	switch now, _ := next.Node(tag); {
-	case now.IsAway() == before.IsAway():
+	switch after, _ := next.Node(tag); {
+	case after.IsAway() == before.IsAway():
 		return next
-	case now.IsAway():
+	case after.IsAway():
 		return next.withDecision(e, Decision{Action: ActionAway, Node: tag, Reason: "it has not responded for two election timeouts"})
 	}
 	return next.withDecision(e, Decision{Action: ActionBack, Node: tag, Reason: "it responds without gaps again"})
@@ -145,22 +145,22 @@ func (s *State) setDynamicDistribution(e Entry, cmd SetDynamicDistribution) (*St
 	if cmd.Enabled && d.Encrypted {
 		return nil, nil, errDynamicEncrypted
 	}
-	next := d.regrouped(e)
+	next := d.withNewStamp(e)
 	next.Topology.Dynamic = cmd.Enabled
-	return s.with(next), done(d.Name), nil
+	return s.withDatabase(next), done(d.Name), nil
 }
 
 // useDynamicDistribution reports whether a new database has dynamic distribution. The record
 // decides if it sets the property. Otherwise it is on for an unencrypted database with several
 // replicas whose nodes the cluster has chosen.
-func (s *State) distributes(r record, encrypted bool, replicas int) (bool, error) {
-	switch said := string(r.dynamic); {
+func (s *State) useDynamicDistribution(r record, encrypted bool, replicas int) (bool, error) {
+	switch requested := string(r.dynamic); {
 	case s.ClusterVersion() < ObserverVersion:
 		return false, nil
-	case said == "true" && encrypted:
+	case requested == "true" && encrypted:
 		return false, errDynamicEncrypted
-	case said == "true" || said == "false":
-		return said == "true", nil
+	case requested == "true" || requested == "false":
+		return requested == "true", nil
 	}
 	return len(r.members) == 0 && replicas > 1 && !encrypted, nil
 }

@@ -12,7 +12,7 @@ import (
 func TestCreateDatabase_DynamicDistribution(t *testing.T) {
 	f := func(version, factor int, encrypted bool, topology, want string) {
 		t.Helper()
-		s := beginWith(t, 3)
+		s := newFixtureWithVoters(t, 3)
 		s.mustApply(state.RaiseVersion{To: version})
 		got, r := "refused", s.apply(state.CreateDatabase{
 			Name: "Shop", ReplicationFactor: factor, Encrypted: encrypted, Record: json.RawMessage(`{"Topology":{` + topology + `}}`),
@@ -39,7 +39,7 @@ func TestCreateDatabase_DynamicDistribution(t *testing.T) {
 }
 
 func TestAddMentoredReplica(t *testing.T) {
-	s := beginWith(t, 3)
+	s := newFixtureWithVoters(t, 3)
 	s.mustApply(state.RaiseVersion{To: state.ObserverVersion})
 	s.create("Shop", `{"Topology":{"Members":["A","B"]}}`)
 	if _, ok := errors.AsType[*state.InvalidCommandError](s.apply(state.AddMentoredReplica{Name: "Shop", Mentor: "C"}).Err); !ok {
@@ -65,7 +65,7 @@ func TestAddMentoredReplica(t *testing.T) {
 // When the last member leaves the cluster, a rehab is promoted before a promotable, because it has
 // more data. A rehab must also confirm the deletion of its database.
 func TestRehab_IsPartOfItsGroup(t *testing.T) {
-	s := beginWith(t, 3)
+	s := newFixtureWithVoters(t, 3)
 	s.mustApply(state.RaiseVersion{To: state.ObserverVersion})
 	s.create("Shop", `{"Topology":{"Members":["A","B"]}}`)
 	s.mustApply(state.AddReplica{Name: "Shop", Tag: "C"})
@@ -87,6 +87,6 @@ func TestRehab_IsPartOfItsGroup(t *testing.T) {
 		s.mustApply(state.ConfirmDeletion{Name: "Shop", DatabaseID: id1, Tag: tag})
 	}
 	if s.state.DatabaseCount() != 0 {
-		t.Errorf("nodes %v still delete it", s.state.Deleting("Shop"))
+		t.Errorf("nodes %v still delete it", s.state.DeletingNodes("Shop"))
 	}
 }

@@ -106,8 +106,8 @@ func (d *Database) OngoingEtag(t OngoingTask) uint64 {
 	return max(t.Etag, to.Etag)
 }
 
-func findIn[T any](list []T, is func(T) bool) (found T, ok bool) {
-	if i := slices.IndexFunc(list, is); i >= 0 {
+func findIn[T any](list []T, match func(T) bool) (found T, ok bool) {
+	if i := slices.IndexFunc(list, match); i >= 0 {
 		return list[i], true
 	}
 	return found, false
@@ -140,7 +140,7 @@ func checkDefinition(name string, definition json.RawMessage, secrets []byte, by
 
 func (stored *storedState) checkOngoing() error {
 	isBad := func(t OngoingTask) bool {
-		return !Writable(t.CreatedAt) || len(t.Definition) == 0 || slices.ContainsFunc(t.History, func(p PastDefinition) bool { return !Writable(p.At) })
+		return !IsEncodableTime(t.CreatedAt) || len(t.Definition) == 0 || slices.ContainsFunc(t.History, func(p PastDefinition) bool { return !IsEncodableTime(p.At) })
 	}
 	isEmpty := func(c ConnectionString) bool { return len(c.Definition) == 0 }
 	if slices.ContainsFunc(stored.Replications, func(r ServerWideReplication) bool { return isBad(r.Task) || isEmpty(r.To) }) ||

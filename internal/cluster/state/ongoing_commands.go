@@ -60,23 +60,23 @@ func StartsReplication(cmd Command) bool {
 }
 
 func (s *State) putOngoingTask(e Entry, cmd PutOngoingTask) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {
 		return nil, nil, err
 	}
 	if old, _ := d.OngoingByKey(cmd.Task.Key); old.ServerWide {
 		return nil, nil, &OngoingConflictError{Name: old.Name, Why: IsServerWide}
 	}
-	t, err := placedOngoing(e, cmd.Task, slices.DeleteFunc(slices.Clone(d.Ongoing), func(t OngoingTask) bool { return t.ServerWide }), OngoingMax)
+	t, err := prepareOngoing(e, cmd.Task, slices.DeleteFunc(slices.Clone(d.Ongoing), func(t OngoingTask) bool { return t.ServerWide }), OngoingMax)
 	if err = cmp.Or(err, checkNoPrefix(t.Name, ServerWideReplicationPrefix), d.checkConnectionOf(t, cmd.Copied)); err != nil {
 		return nil, nil, err
 	}
 	kind, _ := FindOngoingKind(t.Kind)
-	d = d.withoutKept(kind.Member, t.Name).changed(e)
+	d = d.withoutOpaqueTask(kind.Member, t.Name).modifiedBy(e)
 	if err := d.changeTask(e, d.setOngoing(e, t), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign, Restart: cmd.Progress}); err != nil {
 		return nil, nil, err
 	}
-	return s.with(d), done(t.Name), nil
+	return s.withDatabase(d), done(t.Name), nil
 }
 
 func checkNoPrefix(name, prefix string) error {
@@ -88,11 +88,11 @@ func checkNoPrefix(name, prefix string) error {
 
 // checkConnectionOf checks that t's connection string exists, unless mayBeMissing is set. It also
 // prevents a database's own tasks from using the credentials of a server-wide task.
-func (d *Database) checkConnectionOf(t OngoingTask, mayMiss bool) error {
+func (d *Database) checkConnectionOf(t OngoingTask, mayBeMissing bool) error {
 	switch _, ok := d.ConnectionString(t.ConnectionString); {
 	case checkNoPrefix(t.ConnectionString.Name, ServerWideConnectionPrefix) != nil:
 		return &ConnectionConflictError{Name: t.ConnectionString.Name, Why: "belongs to a server-wide task: give this task one of its own"}
-	case !ok && !mayMiss && t.ConnectionString.Type != "":
+	case !ok && !mayBeMissing && t.ConnectionString.Type != "":
 		return d.MissingConnection(t.ConnectionString)
 	}
 	return nil
@@ -101,7 +101,7 @@ func (d *Database) checkConnectionOf(t OngoingTask, mayMiss bool) error {
 // prepareOngoing validates t against the existing tasks in others, one of which it may replace, and
 // returns it in the form to store. Except for an ETL task, the Etag stays the same if nothing
 // changes, so that the task keeps running.
-func placedOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) (OngoingTask, error) {
+func prepareOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) (OngoingTask, error) {
 	if err := t.Check(); err != nil {
 		return t, err
 	}
@@ -186,7 +186,7 @@ func (d *Database) removeOngoing(t OngoingTask) {
 }
 
 func (s *State) deleteOngoingTask(e Entry, cmd DeleteOngoingTask) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -198,20 +198,20 @@ func (s *State) deleteOngoingTask(e Entry, cmd DeleteOngoingTask) (*State, []Out
 		return nil, nil, &OngoingConflictError{Name: t.Name, Why: IsServerWide}
 	}
 	d.removeOngoing(t)
-	return s.with(d.changed(e)), done(t.Name), nil
+	return s.withDatabase(d.modifiedBy(e)), done(t.Name), nil
 }
 
 // prepareOngoingChange validates a ChangeTask for an ongoing task, and returns the Database to
 // apply it to. Clients read from the record whether and where the task runs, so a change of either
 // raises the record's etag.
-func (d *Database) beforeChangeOf(e Entry, cmd ChangeTask) (*Database, error) {
+func (d *Database) prepareOngoingChange(e Entry, cmd ChangeTask) (*Database, error) {
 	switch t, _ := d.OngoingByName(cmd.Task.Name); {
-	case d.isGone(cmd.Task):
+	case d.isOrphanTask(cmd.Task):
 		return nil, &OngoingMissingError{TaskName: cmd.Task}
 	case cmd.Paused == nil && cmd.Assign == nil:
 		return d, nil
 	case t.ServerWide:
 		return nil, &OngoingConflictError{Name: t.Name, Why: IsServerWide}
 	}
-	return d.changed(e), nil
+	return d.modifiedBy(e), nil
 }

@@ -54,12 +54,12 @@ func (s *State) putServerWideReplication(e Entry, cmd PutServerWideReplication) 
 		}
 	}
 	var err error
-	r.Task, err = placedOngoing(e, r.Task, others, ServerWideReplicationsMax)
+	r.Task, err = prepareOngoing(e, r.Task, others, ServerWideReplicationsMax)
 	if err = cmp.Or(err, r.To.Check(), s.checkServerWide(r.Assign, old.Assign, r.Excluded)); err != nil {
 		return nil, nil, err
 	}
 	// no history, because a snapshot would contain it once per database
-	r.To, r.Task.History = r.To.after(e, old.To), nil
+	r.To, r.Task.History = r.To.replacing(e, old.To), nil
 	r.Task.Etag = max(r.Task.Etag, r.To.Etag)
 	r.Task.ServerWide, r.To.ServerWide = true, true
 	excluded := keysOf(r.Excluded)
@@ -92,7 +92,7 @@ func (d *Database) withReplication(e Entry, wide ServerWideReplication) *Databas
 	t, to := wide.Task, wide.To
 	t.Name, to.Name = ServerWideReplicationPrefix+t.Name, ServerWideConnectionPrefix+t.Name
 	t.ConnectionString = to.ConnectionName
-	next := d.withOwnTasks().changed(e)
+	next := d.withClonedTasks().modifiedBy(e)
 	if old, ok := d.OngoingByKey(t.Key); ok {
 		next.removeConnection(old.ConnectionString)
 	}
@@ -106,7 +106,7 @@ func (d *Database) withoutReplication(e Entry, key uint64) *Database {
 	if !ok {
 		return d
 	}
-	next := d.withOwnTasks().changed(e)
+	next := d.withClonedTasks().modifiedBy(e)
 	next.removeOngoing(t)
 	next.removeConnection(t.ConnectionString)
 	return next

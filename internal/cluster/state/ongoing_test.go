@@ -25,9 +25,9 @@ func etlNamed(name string) state.OngoingTask {
 	return state.OngoingTask{Kind: state.SQLEtlKind, Name: name, ConnectionString: dw, Definition: json.RawMessage(`{}`)}
 }
 
-func beginOngoing(t *testing.T, record string) *story {
+func newOngoingFixture(t *testing.T, record string) *fixture {
 	t.Helper()
-	s := &story{t: t, state: begin(t)}
+	s := &fixture{t: t, state: singleNodeState(t)}
 	s.mustApply(state.RaiseVersion{To: state.OngoingVersion})
 	s.create("a", record)
 	return s
@@ -35,7 +35,7 @@ func beginOngoing(t *testing.T, record string) *story {
 
 // wantOngoing checks the ongoing tasks and connection strings of a database, after a round trip
 // through a snapshot.
-func (s *story) wantOngoing(database, want string) {
+func (s *fixture) wantOngoing(database, want string) {
 	s.t.Helper()
 	again, err := state.DecodeState(state.AppendState(nil, s.state))
 	if err != nil || !bytes.Equal(state.AppendState(nil, again), state.AppendState(nil, s.state)) || len(again.ServerWideReplications) != len(s.state.ServerWideReplications) {
@@ -55,8 +55,8 @@ func (s *story) wantOngoing(database, want string) {
 }
 
 func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
-	s := beginOngoing(t, `{"SqlEtls":[{"Name":"Old"},{"Name":"other"}]}`)
-	wantRefused[*state.ConnectionMissingError](t, s.apply(putOngoing(etlNamed("old"))), fault.Invalid)
+	s := newOngoingFixture(t, `{"SqlEtls":[{"Name":"Old"},{"Name":"other"}]}`)
+	wantRejected[*state.ConnectionMissingError](t, s.apply(putOngoing(etlNamed("old"))), fault.Invalid)
 	s.mustApply(putString(dw, `{}`))
 	key := s.applyAs("r1", putOngoing(etlNamed("old"))).Index
 	if again := s.applyAs("r1", putOngoing(etlNamed("old"))); again.Err != nil || again.Index != key {
@@ -66,8 +66,8 @@ func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 		t.Errorf("the record keeps %s", got)
 	}
 	hub := state.OngoingTask{Kind: state.HubKind, Name: "OLD", Definition: json.RawMessage(`{}`)}
-	wantRefused[*state.OngoingConflictError](t, s.apply(putOngoing(hub)), fault.Conflict)
-	wantRefused[*state.InvalidCommandError](t, s.apply(putOngoing(etlNamed(state.ServerWideReplicationPrefix+"x"))), fault.Invalid)
+	wantRejected[*state.OngoingConflictError](t, s.apply(putOngoing(hub)), fault.Conflict)
+	wantRejected[*state.InvalidCommandError](t, s.apply(putOngoing(etlNamed(state.ServerWideReplicationPrefix+"x"))), fault.Invalid)
 
 	etl := s.database("a").Ongoing[0]
 	term := s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: etl.Task(), After: key}}}).Index
@@ -75,7 +75,7 @@ func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 	old := etl.Task()
 	etl.Name = "new"
 	id := s.mustApply(putOngoing(etl)).Index
-	wantRefused[*state.OngoingConflictError](t, s.apply(putOngoing(etl)), fault.Conflict)
+	wantRejected[*state.OngoingConflictError](t, s.apply(putOngoing(etl)), fault.Conflict)
 	d := s.database("a")
 	if got, task := d.Ongoing[0], d.Task(etl.Task()); got.Key != key || got.ID != id || string(task.Progress) != "p" || task.Holder != "" {
 		t.Errorf("the renamed task is %+v with %+v", got, task)
@@ -84,18 +84,18 @@ func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 		t.Error("sealed progress does not survive the new name")
 	}
 	s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: old}}})
-	wantRefused[*state.OngoingMissingError](t, s.apply(state.ChangeTask{Name: "a", DatabaseID: id1, Task: old, Paused: new(true)}), fault.NotFound)
+	wantRejected[*state.OngoingMissingError](t, s.apply(state.ChangeTask{Name: "a", DatabaseID: id1, Task: old, Paused: new(true)}), fault.NotFound)
 	s.mustApply(state.UpdateDatabase{Name: "a", Record: json.RawMessage(`{}`)})
 	s.wantOngoing("a", "new; Sql:dw")
 
-	wantRefused[*state.ConnectionConflictError](t, s.apply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: dw}), fault.Conflict)
+	wantRejected[*state.ConnectionConflictError](t, s.apply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: dw}), fault.Conflict)
 	s.mustApply(state.DeleteOngoingTask{Name: "a", DatabaseID: id1, Key: key})
 	s.mustApply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionName{Type: "Sql", Name: "DW"}})
 	s.wantOngoing("a", "")
 }
 
-func TestOngoing_StartsAgainOnlyAfterAChange(t *testing.T) {
-	s := beginOngoing(t, `{}`)
+func TestOngoing_EtagChangesOnlyWithDefinition(t *testing.T) {
+	s := newOngoingFixture(t, `{}`)
 	to := state.ConnectionName{Type: "Raven", Name: "b"}
 	s.mustApply(putString(to, `{}`))
 	id := s.mustApply(putOngoing(state.OngoingTask{Kind: state.ReplicationKind, Name: "r", ConnectionString: to, Definition: json.RawMessage(`{}`)})).Index
@@ -112,11 +112,11 @@ func TestOngoing_StartsAgainOnlyAfterAChange(t *testing.T) {
 	stale.String.Etag = s.database("a").ConnectionStrings[0].Etag
 	want(s.mustApply(putString(to, `{"x":1}`)).Index)
 	// the secrets that it inherits were for another host
-	wantRefused[*state.ConnectionConflictError](t, s.apply(stale), fault.Conflict)
+	wantRejected[*state.ConnectionConflictError](t, s.apply(stale), fault.Conflict)
 }
 
 func TestOngoing_KeepsAShortHistory(t *testing.T) {
-	s := beginOngoing(t, `{}`)
+	s := newOngoingFixture(t, `{}`)
 	s.mustApply(putString(dw, `{}`))
 	etl := etlNamed("e")
 	f := func(want string, definitions ...string) {
@@ -139,8 +139,8 @@ func TestOngoing_KeepsAShortHistory(t *testing.T) {
 	f("98", strings.Repeat("7", 100<<10), strings.Repeat("8", 100<<10), "9")
 }
 
-func TestConnectionString_MissingSaysWhatThereIs(t *testing.T) {
-	s := beginOngoing(t, `{"SqlConnectionStrings":{"kept":{}}}`)
+func TestConnectionString_MissingErrorSuggestsAlternatives(t *testing.T) {
+	s := newOngoingFixture(t, `{"SqlConnectionStrings":{"kept":{}}}`)
 	s.mustApply(putString(state.ConnectionName{Type: "Sql", Name: "dw-test"}, `{}`))
 	s.mustApply(putString(state.ConnectionName{Type: "Queue", Name: "q"}, `{}`))
 	for name, want := range map[string]string{"dw": `no connection string "dw" of type Sql; there is "dw-test"`, "q": "has the type Queue", "kept": "only stored there"} {
@@ -154,8 +154,8 @@ func TestConnectionString_MissingSaysWhatThereIs(t *testing.T) {
 	}
 }
 
-func TestServerWideReplication_ReachesAllButExcluded(t *testing.T) {
-	s := beginOngoing(t, `{}`)
+func TestServerWideReplication_AppliesToAllButExcluded(t *testing.T) {
+	s := newOngoingFixture(t, `{}`)
 	both := func(name string) string {
 		return state.ServerWideReplicationPrefix + name + "; Raven:" + state.ServerWideConnectionPrefix + name
 	}

@@ -30,20 +30,20 @@ type Ownership struct {
 // key is hashed again, so that its work spreads over all other members instead of falling on its
 // neighbor. A draining node is used only if no other member is available.
 func (s *State) Owner(d *Database, w Work) Ownership {
-	var passed []string // why other nodes were skipped
+	var skipped []string // why other nodes were skipped
 	if w.Mentor != "" {
-		why := s.unavailable(d, w.Mentor)
+		reason := s.unavailableReason(d, w.Mentor)
 		// a node that has lost its replica will not come back for the work
 		pinned := w.Pinned && d.Topology.Has(w.Mentor)
 		switch {
-		case pinned && (why == "" || why == isDraining):
+		case pinned && (reason == "" || reason == isDraining):
 			return Ownership{Tag: w.Mentor, Why: "pinned"}
-		case why == "":
+		case reason == "":
 			return Ownership{Tag: w.Mentor, Why: "preferred node"}
 		case pinned:
-			return Ownership{Why: "pinned to " + w.Mentor + ", which " + why}
+			return Ownership{Why: "pinned to " + w.Mentor + ", which " + reason}
 		}
-		passed = append(passed, w.Mentor+" "+why)
+		skipped = append(skipped, w.Mentor+" "+reason)
 	}
 	// Rehabs stay among the candidates. Otherwise the work of all members would move again when an
 	// absent member is demoted.
@@ -53,25 +53,25 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 	for key := workHash(d.ID, w.Key); len(candidates) > 0; key = splitMix64(key) {
 		i := jumpHash(key, len(candidates))
 		tag := candidates[i]
-		why := s.unavailable(d, tag)
-		if why == "" {
-			if len(passed) == 0 {
+		reason := s.unavailableReason(d, tag)
+		if reason == "" {
+			if len(skipped) == 0 {
 				return Ownership{Tag: tag, Why: "by hash"}
 			}
-			return Ownership{Tag: tag, Why: strings.Join(passed, ", ")}
+			return Ownership{Tag: tag, Why: strings.Join(skipped, ", ")}
 		}
-		if why == isDraining && draining == "" {
+		if reason == isDraining && draining == "" {
 			draining = tag
 		}
 		if tag != w.Mentor {
-			passed = append(passed, tag+" "+why)
+			skipped = append(skipped, tag+" "+reason)
 		}
 		candidates = slices.Delete(candidates, i, i+1)
 	}
 	if draining != "" {
 		return Ownership{Tag: draining, Why: "no other member is available"}
 	}
-	return Ownership{Why: strings.Join(passed, ", ")}
+	return Ownership{Why: strings.Join(skipped, ", ")}
 }
 
 // Mentor returns the member that feeds the promotable or rehab replica on the node with the given
@@ -84,7 +84,7 @@ func (s *State) Mentor(d *Database, tag string) string {
 const isDraining = "is draining"
 
 // unavailableReason returns why the node with the given tag cannot take work on d, or "" if it can.
-func (s *State) unavailable(d *Database, tag string) string {
+func (s *State) unavailableReason(d *Database, tag string) string {
 	switch n, ok := s.Node(tag); {
 	case ok && n.IsAway():
 		return "is away"

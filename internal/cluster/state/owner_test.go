@@ -23,7 +23,7 @@ func group(members, away, draining string) (*State, *Database) {
 }
 
 // Nodes with different builds must agree, so these owners must never change.
-func TestOwner_IsTheSameForEver(t *testing.T) {
+func TestOwner_IsStableAcrossBuilds(t *testing.T) {
 	if got := jumpHash(256, 1024); got != 520 {
 		t.Errorf("jumpHash(256, 1024) = %d, want 520", got)
 	}
@@ -39,20 +39,20 @@ func TestOwner_IsTheSameForEver(t *testing.T) {
 	}
 }
 
-func TestOwner_MovesOnlyTheWorkOfWhoIsAway(t *testing.T) {
+func TestOwner_MovesOnlyWorkOfAwayNode(t *testing.T) {
 	all, d := group("ABC", "", "")
-	lessB, _ := group("ABC", "B", "")
+	withoutB, _ := group("ABC", "B", "")
 	demoted := &Database{ID: d.ID, Topology: Topology{Members: []string{"A", "C"}, Rehabs: []string{"B"}}}
 	moved := map[string]int{}
 	for key := range uint64(10_000) {
 		w := Work{Key: key}
-		before, after := all.Owner(d, w).Tag, lessB.Owner(d, w).Tag
+		before, after := all.Owner(d, w).Tag, withoutB.Owner(d, w).Tag
 		if before == "B" {
 			moved[after]++
 		} else if after != before {
 			t.Fatalf("%d moved from %s to %s", key, before, after)
 		}
-		if later := lessB.Owner(demoted, w).Tag; later != after {
+		if later := withoutB.Owner(demoted, w).Tag; later != after {
 			t.Fatalf("%d moved from %s to %s when B went to rehab", key, after, later)
 		}
 	}
@@ -61,7 +61,7 @@ func TestOwner_MovesOnlyTheWorkOfWhoIsAway(t *testing.T) {
 	}
 }
 
-func TestOwner_SaysWhy(t *testing.T) {
+func TestOwner_ExplainsChoice(t *testing.T) {
 	for _, c := range []struct {
 		away, draining string
 		work           Work

@@ -34,7 +34,7 @@ func (SetDraining) ClusterVersion() int { return ObserverVersion }
 func (n *Node) IsAway() bool { return !n.AwaySince.IsZero() }
 
 func (s *State) setAway(e Entry, cmd SetAway) (*State, []Outcome, error) {
-	next, outcomes, err := s.markNode(e, cmd.Tag, func(n *Node) {
+	next, outcomes, err := s.updateNodeStatus(e, cmd.Tag, func(n *Node) {
 		switch {
 		case !cmd.Away:
 			n.AwaySince = time.Time{}
@@ -45,12 +45,12 @@ func (s *State) setAway(e Entry, cmd SetAway) (*State, []Outcome, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	return s.withPresence(e, next, cmd.Tag), outcomes, nil
+	return s.withPresenceDecision(e, next, cmd.Tag), outcomes, nil
 }
 
 // updateNodeStatus changes fields of a node that clients do not need to know. It therefore keeps
 // TopologyEtag, which would make clients fetch the topology again.
-func (s *State) markNode(e Entry, tag string, change func(*Node)) (*State, []Outcome, error) {
+func (s *State) updateNodeStatus(e Entry, tag string, change func(*Node)) (*State, []Outcome, error) {
 	node, ok := s.Node(tag)
 	if !ok {
 		return nil, nil, &NodeMissingError{Tag: tag}

@@ -11,7 +11,7 @@ import (
 
 // opaqueDefaults lists the known opaque properties of a record, with the value to return if none
 // was put. Clients read the maps and lists without checking that they exist.
-var recordFields = []field{
+var opaqueDefaults = []property{
 	{"EtagForBackup", json.RawMessage(`0`)},
 	{"DatabaseState", json.RawMessage(`"Normal"`)},
 	{"ConflictSolverConfig", null},
@@ -56,7 +56,7 @@ var (
 
 // isInterpreted reports whether this package manages the named property of a record. Either it is
 // parsed into a typed field, or the value that a client puts is ignored.
-func isOwned(name string) bool {
+func isInterpreted(name string) bool {
 	switch name {
 	case "DatabaseName", "Etag", "Disabled", "LockMode", "DeletionInProgress", "Topology", "Settings", "Client", "Encrypted":
 		return true
@@ -73,7 +73,7 @@ type record struct {
 	client    json.RawMessage // nil or a JSON object
 	members   []string        // members of the topology; nil if none are named
 	dynamic   json.RawMessage // DynamicNodesDistribution of the topology, as it was put
-	rest      []field
+	opaque    []property
 }
 
 // parseRecord parses a record. text must be empty or a JSON object. A null property counts as
@@ -91,7 +91,7 @@ func parseRecord(text json.RawMessage) (record, error) {
 		if string(f.value) == "null" {
 			continue
 		}
-		if err := r.take(f); err != nil {
+		if err := r.setProperty(f); err != nil {
 			return r, &InvalidCommandError{Field: "Record." + f.name, Why: err.Error()}
 		}
 	}
@@ -99,7 +99,7 @@ func parseRecord(text json.RawMessage) (record, error) {
 }
 
 // setProperty stores a non-null property in the matching field of r.
-func (r *record) take(f field) error {
+func (r *record) setProperty(f property) error {
 	switch f.name {
 	case "Disabled":
 		return json.Unmarshal(f.value, &r.disabled)
@@ -114,18 +114,18 @@ func (r *record) take(f field) error {
 	case "Client":
 		r.client = f.value
 	case "Topology":
-		return r.takeTopology(f.value)
+		return r.setTopology(f.value)
 	case "Encrypted":
 		return json.Unmarshal(f.value, &r.encrypted)
 	default:
-		if !isOwned(f.name) {
-			r.rest = append(r.rest, f)
+		if !isInterpreted(f.name) {
+			r.opaque = append(r.opaque, f)
 		}
 	}
 	return nil
 }
 
-func (r *record) takeTopology(text json.RawMessage) error {
+func (r *record) setTopology(text json.RawMessage) error {
 	var t struct {
 		Members                  []string
 		DynamicNodesDistribution json.RawMessage
@@ -174,10 +174,10 @@ func ParseSettings(text json.RawMessage) (map[string]string, error) {
 // property that they expect, followed by the unknown properties that were put. If indexes is not
 // nil, it replaces the value of the property Indexes.
 func (d *Database) AppendRecord(dst, indexes []byte) []byte {
-	dst = appendMember(append(dst, '{'), field{"DatabaseName", quoted(d.Name)})
+	dst = appendProperty(append(dst, '{'), property{"DatabaseName", quoted(d.Name)})
 	dst = append(append(dst, `,"Etag":`...), strconv.FormatUint(d.Etag, 10)...)
 	dst = append(append(dst, `,"Disabled":`...), strconv.FormatBool(d.Disabled)...)
-	dst = appendMember(append(dst, ','), field{"LockMode", quoted(string(d.LockMode))})
+	dst = appendProperty(append(dst, ','), property{"LockMode", quoted(string(d.LockMode))})
 	dst = append(append(dst, `,"DeletionInProgress":`...), d.deletionJSON()...)
 	dst = d.Topology.AppendJSON(append(dst, `,"Topology":`...))
 	dst = append(append(dst, `,"Settings":`...), settingsJSON(d.Settings)...)
@@ -188,28 +188,28 @@ func (d *Database) AppendRecord(dst, indexes []byte) []byte {
 	} else {
 		dst = append(dst, null...)
 	}
-	return append(d.appendRest(dst, indexes), '}')
+	return append(d.appendOpaque(dst, indexes), '}')
 }
 
-func (d *Database) appendRest(dst, indexes []byte) []byte {
+func (d *Database) appendOpaque(dst, indexes []byte) []byte {
 	// for duplicate names, the later one wins
-	put, rest := make(map[string]json.RawMessage, len(d.rest)), slices.Concat(d.rest, d.restoreFields())
+	put, rest := make(map[string]json.RawMessage, len(d.opaque)), slices.Concat(d.opaque, d.restoreFields())
 	for _, f := range rest {
 		put[f.name] = f.value
 	}
 	if indexes != nil {
 		put["Indexes"] = indexes
 	}
-	for _, f := range recordFields {
+	for _, f := range opaqueDefaults {
 		if value, ok := put[f.name]; ok {
 			f.value = value
 			delete(put, f.name)
 		}
-		dst = appendMember(append(dst, ','), f)
+		dst = appendProperty(append(dst, ','), f)
 	}
 	for _, f := range rest {
 		if value, ok := put[f.name]; ok {
-			dst = appendMember(append(dst, ','), field{f.name, value})
+			dst = appendProperty(append(dst, ','), property{f.name, value})
 			delete(put, f.name)
 		}
 	}
@@ -232,7 +232,7 @@ func (d *Database) deletionJSON() []byte {
 		if l.Hard {
 			how = HardDelete
 		}
-		out = appendMember(out, field{l.Tag, quoted(string(how))})
+		out = appendProperty(out, property{l.Tag, quoted(string(how))})
 	}
 	return append(out, '}')
 }

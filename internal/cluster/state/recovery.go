@@ -25,14 +25,14 @@ func EpochStart(index uint64) uint64 { return index - index%epochEntries }
 // The error is a *NodeMissingError.
 //
 // Recover is not a Command, because there is no majority to commit it.
-func (s *State) Recover(e Entry, tag, recovery string) (*State, []Outcome, error) {
+func (s *State) Recover(e Entry, tag, recoveryID string) (*State, []Outcome, error) {
 	i, ok := s.findNode(tag)
 	if !ok {
 		return nil, nil, &NodeMissingError{Tag: tag}
 	}
 	next := *s
 	next.LastTag, next.TopologyEtag = s.lastTag(), e.Index
-	next.Recoveries = append(slices.Clone(s.Recoveries), recovery)
+	next.Recoveries = append(slices.Clone(s.Recoveries), recoveryID)
 	next.Nodes = []Node{s.Nodes[i]}
 	next.Nodes[0].Role = Member
 	result, outcomes := &next, []Outcome(nil)
@@ -40,30 +40,30 @@ func (s *State) Recover(e Entry, tag, recovery string) (*State, []Outcome, error
 		if lost.Tag == tag {
 			continue
 		}
-		var gone []Outcome
-		result, gone = result.withoutReplicas(e, lost.Tag)
-		outcomes = append(outcomes, gone...)
+		var removed []Outcome
+		result, removed = result.withoutReplicas(e, lost.Tag)
+		outcomes = append(outcomes, removed...)
 	}
-	return result.At(e.Index), outcomes, nil
+	return result.WithIndex(e.Index), outcomes, nil
 }
 
 // RecoveryOrder is the result of comparing the recovery histories of two nodes of one cluster.
-type Kinship uint8
+type RecoveryOrder uint8
 
 // The results of CompareRecoveries.
 const (
-	Same   Kinship = iota // they have the same history, and are members of the same cluster
-	Behind                // the first node was left out of a recovery that the second took part in
-	Ahead                 // the second node was left out of a recovery that the first took part in
-	Apart                 // each was recovered without the other
+	Same     RecoveryOrder = iota // they have the same history, and are members of the same cluster
+	Behind                        // the first node was left out of a recovery that the second took part in
+	Ahead                         // the second node was left out of a recovery that the first took part in
+	Diverged                      // each was recovered without the other
 )
 
 // CompareRecoveries compares a node with the recoveries a to a node with the recoveries b.
-func Compare(a, b []string) Kinship {
+func CompareRecoveries(a, b []string) RecoveryOrder {
 	n := min(len(a), len(b))
 	switch {
 	case !slices.Equal(a[:n], b[:n]):
-		return Apart
+		return Diverged
 	case len(a) < len(b):
 		return Behind
 	case len(a) > len(b):
@@ -77,15 +77,15 @@ func Compare(a, b []string) Kinship {
 func (s *State) withoutReplicas(e Entry, tag string) (*State, []Outcome) {
 	result, outcomes := s, []Outcome(nil)
 	for d := range s.AllDatabases() {
-		if _, leaves := d.Topology.Leaves(tag); !leaves && !d.Topology.Has(tag) {
+		if _, leaves := d.Topology.LeavingReplica(tag); !leaves && !d.Topology.Has(tag) {
 			continue
 		}
 		rest := d.withoutNode(e, tag)
 		if !rest.Topology.isEmpty() {
-			result = result.with(rest)
+			result = result.withDatabase(rest)
 			continue
 		}
-		result = result.without(d.Name)
+		result = result.withoutDatabase(d.Name)
 		outcome := Outcome{Name: d.Name, Done: true}
 		if d.Deletion == NotDeleting {
 			outcome.Reason = "had no copy on another node"

@@ -65,10 +65,10 @@ func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
 			outcomes[i].Reason = "the observer is suspended"
 		case !ok || d.Topology.Stamp.Index != c.Stamp:
 			outcomes[i].Reason = "the topology has changed since it was decided"
-		case !next.allows(d, c):
+		case !next.allowsChange(d, c):
 			outcomes[i].Reason = "does not fit the group"
 		default:
-			next = next.with(d.after(e, c)).withDecision(e, Decision{Action: c.Action, Database: d.Name, Node: c.Node, Other: c.Other, Reason: c.Reason})
+			next = next.withDatabase(d.withChange(e, c)).withDecision(e, Decision{Action: c.Action, Database: d.Name, Node: c.Node, Other: c.Other, Reason: c.Reason})
 			outcomes[i].Done = true
 		}
 	}
@@ -77,7 +77,7 @@ func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
 
 // allowsChange reports whether d is still a valid group after c. It also checks the conditions that
 // can change without a new stamp: the state of the nodes, and whether d is disabled.
-func (s *State) allows(d *Database, c Change) bool {
+func (s *State) allowsChange(d *Database, c Change) bool {
 	t := &d.Topology
 	isMember := slices.Contains(t.Members, c.Node)
 	if d.Disabled {
@@ -92,24 +92,24 @@ func (s *State) allows(d *Database, c Change) bool {
 		return t.Has(c.Node) && !isMember
 	case ActionReplace:
 		node, ok := s.Node(c.Node)
-		_, leaves := t.Leaves(c.Node)
+		_, leaves := t.LeavingReplica(c.Node)
 		return t.Dynamic && ok && !node.IsAway() && !node.Draining && !leaves && !t.Has(c.Node) &&
-			t.Has(c.Other) && !slices.Contains(t.Members, c.Other) && t.Rival(c.Other) == ""
+			t.Has(c.Other) && !slices.Contains(t.Members, c.Other) && t.Counterpart(c.Other) == ""
 	case ActionRemove:
-		return t.Rival(c.Node) != "" && (!isMember || len(t.Members) > 1)
+		return t.Counterpart(c.Node) != "" && (!isMember || len(t.Members) > 1)
 	default:
 		return false
 	}
 }
 
 // withChange returns a copy of d with c applied. allowsChange must have accepted c.
-func (d *Database) after(e Entry, c Change) *Database {
+func (d *Database) withChange(e Entry, c Change) *Database {
 	if c.Action == ActionRemove {
 		next := d.dropReplicas(e, []string{c.Node}, c.Hard && d.LockMode == Unlock)
 		next.Topology.Leaving[len(next.Topology.Leaving)-1].Replaced = true
 		return next
 	}
-	next := d.regrouped(e)
+	next := d.withNewStamp(e)
 	switch t := &next.Topology; c.Action {
 	case ActionRotate:
 		t.Members = append(slices.Clone(t.Members[1:]), c.Node)
@@ -128,7 +128,7 @@ func (d *Database) after(e Entry, c Change) *Database {
 
 // Counterpart returns the node whose replica replaces, or is replaced by, the replica on the node
 // with the given tag. It returns "" if there is none. Only one of the two replicas will remain.
-func (t *Topology) Rival(tag string) string {
+func (t *Topology) Counterpart(tag string) string {
 	for replacement, old := range t.Replacements {
 		switch tag {
 		case replacement:
@@ -155,10 +155,10 @@ func (s *State) addMentoredReplica(e Entry, cmd AddMentoredReplica) (*State, []O
 	if err != nil {
 		return nil, nil, err
 	}
-	d := next.databases[Key(cmd.Name)].changed(e)
+	d := next.databases[Key(cmd.Name)].modifiedBy(e)
 	if !slices.Contains(d.Topology.Members, cmd.Mentor) {
 		return nil, nil, &InvalidCommandError{Field: "mentor", Why: fmt.Sprintf("is %q, and the members are %v", cmd.Mentor, d.Topology.Members)}
 	}
 	d.Topology.Mentors = mapWith(d.Topology.Mentors, outcomes[0].Name, cmd.Mentor)
-	return next.with(d), outcomes, nil
+	return next.withDatabase(d), outcomes, nil
 }

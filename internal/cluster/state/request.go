@@ -23,7 +23,7 @@ func (s *State) findRequest(id string) (Result, bool) {
 
 // recordRequest adds r to s, which must not be shared yet, and drops the oldest requests beyond
 // requestsMax. Rejected commands are not recorded: they had no effect, and may succeed later.
-func (s *State) remember(r request) {
+func (s *State) recordRequest(r request) {
 	keep := s.requests[max(0, len(s.requests)+1-requestsMax):]
 	s.requests = append(slices.Clone(keep), r)
 }
@@ -31,4 +31,4 @@ func (s *State) remember(r request) {
 // RequestResult returns the result of an earlier request with the given ID. Callers use it to
 // recognize a retry, which they cannot validate again if the first attempt has replaced the object
 // that it names.
-func (s *State) Repeats(requestID string) (Result, bool) { return s.findRequest(requestID) }
+func (s *State) RequestResult(requestID string) (Result, bool) { return s.findRequest(requestID) }

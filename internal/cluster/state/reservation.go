@@ -98,7 +98,7 @@ func (s *State) withoutReservation(tag string) *State {
 
 // withReservationApplied gives a node that has just joined the role and the replicas that were
 // reserved under its tag. It skips a database that has received another replica in the meantime.
-func (s *State) withReserved(e Entry, tag string) *State {
+func (s *State) withReservationApplied(e Entry, tag string) *State {
 	r, ok := s.Reservation(tag)
 	if !ok {
 		return s
@@ -108,11 +108,11 @@ func (s *State) withReserved(e Entry, tag string) *State {
 		node.Role = Watcher
 		next = next.withNode(e, node)
 	}
-	for _, had := range r.Replicas {
-		if d, ok := next.Database(had.Name); !ok || d.ID != had.ID || d.Topology.ReplicationFactor >= had.Factor {
+	for _, replica := range r.Replicas {
+		if d, ok := next.Database(replica.Name); !ok || d.ID != replica.ID || d.Topology.ReplicationFactor >= replica.Factor {
 			continue
 		}
-		if added, _, err := next.addReplica(e, AddReplica{Name: had.Name, Tag: tag}); err == nil {
+		if added, _, err := next.addReplica(e, AddReplica{Name: replica.Name, Tag: tag}); err == nil {
 			next = added
 		}
 	}

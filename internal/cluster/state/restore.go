@@ -101,35 +101,35 @@ func (s *State) beginRestore(e Entry, cmd BeginRestore) (*State, []Outcome, erro
 	if err != nil {
 		return nil, nil, err
 	}
-	d := next.databases[Key(cmd.Name)].changed(e)
+	d := next.databases[Key(cmd.Name)].modifiedBy(e)
 	d.Restore = &Restore{InProgress: true, Backup: cmd.Backup, At: e.At}
-	return next.with(d), outcomes, nil
+	return next.withDatabase(d), outcomes, nil
 }
 
 func (s *State) finishRestore(e Entry, cmd FinishRestore) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	switch {
 	case err != nil:
 		return nil, nil, err
 	case !d.IsRestoring():
 		return s, done(d.Name), nil
-	case !Writable(cmd.From.Time):
+	case !IsEncodableTime(cmd.From.Time):
 		return nil, nil, &InvalidCommandError{Field: "From.Time", Why: "is out of range"}
 	}
-	d = d.changed(e)
+	d = d.modifiedBy(e)
 	d.Restore = &Restore{From: cmd.From, At: e.At, TasksOff: true}
 	for _, name := range cmd.Pause {
-		if t := d.Task(name); !t.Paused && !d.isGone(name) {
+		if t := d.Task(name); !t.Paused && !d.isOrphanTask(name) {
 			if err := d.changeTask(e, t, ChangeTask{Paused: new(true)}); err != nil {
 				return nil, nil, err
 			}
 			d.Restore.Paused = append(d.Restore.Paused, name)
 		}
 	}
-	if d.Topology.Dynamic, err = s.distributes(record{}, d.Encrypted, max(1, cmd.ReplicationFactor)); err != nil {
+	if d.Topology.Dynamic, err = s.useDynamicDistribution(record{}, d.Encrypted, max(1, cmd.ReplicationFactor)); err != nil {
 		return nil, nil, err
 	}
-	next := s.with(d)
+	next := s.withDatabase(d)
 	for range cmd.ReplicationFactor - 1 {
 		if next, _, err = next.addReplica(e, AddReplica{Name: d.Name}); err != nil {
 			return nil, nil, err
@@ -143,7 +143,7 @@ func (s *State) abandonRestore(e Entry, cmd AbandonRestore) (*State, []Outcome, 
 	if !ok || d.ID != cmd.DatabaseID || !d.IsRestoring() {
 		return s, nil, nil
 	}
-	return s.with(d.deleted(e, DeleteDatabases{HardDelete: true})), done(d.Name), nil
+	return s.withDatabase(d.withDeletion(e, DeleteDatabases{HardDelete: true})), done(d.Name), nil
 }
 
 func (s *State) resumeTasks(e Entry, cmd ResumeTasks) (*State, []Outcome, error) {
@@ -157,7 +157,7 @@ func (s *State) resumeTasks(e Entry, cmd ResumeTasks) (*State, []Outcome, error)
 		return s, nil, nil
 	}
 	paused := d.Restore.Paused
-	d = d.withOwnTasks().changed(e)
+	d = d.withClonedTasks().modifiedBy(e)
 	d.Restore = &Restore{From: d.Restore.From, At: d.Restore.At}
 	var outcomes []Outcome
 	for _, name := range paused {
@@ -168,12 +168,12 @@ func (s *State) resumeTasks(e Entry, cmd ResumeTasks) (*State, []Outcome, error)
 			outcomes = append(outcomes, Outcome{Name: name.Name, Done: true})
 		}
 	}
-	return s.with(d), outcomes, nil
+	return s.withDatabase(d), outcomes, nil
 }
 
 // check rejects a Restore that could not be encoded again.
 func (r *Restore) check() error {
-	if r != nil && slices.ContainsFunc([]time.Time{r.At, r.From.Time}, func(t time.Time) bool { return !Writable(t) }) {
+	if r != nil && slices.ContainsFunc([]time.Time{r.At, r.From.Time}, func(t time.Time) bool { return !IsEncodableTime(t) }) {
 		return &InvalidCommandError{Field: "Restore", Why: "has a time out of range"}
 	}
 	return nil
@@ -181,15 +181,15 @@ func (r *Restore) check() error {
 
 // restoreFields returns the record properties that describe a restore to clients, or nil if d was
 // not restored.
-func (d *Database) restoreFields() []field {
+func (d *Database) restoreFields() []property {
 	switch {
 	case d.Restore == nil:
 		return nil
 	case d.Restore.InProgress:
-		return []field{{"DatabaseState", quoted("RestoreInProgress")}, {"RestoredFrom", null}}
+		return []property{{"DatabaseState", quoted("RestoreInProgress")}, {"RestoredFrom", null}}
 	}
 	from := d.Restore.From
-	return []field{{"DatabaseState", quoted("Normal")}, {"RestoredFrom", MustMarshal(map[string]any{
+	return []property{{"DatabaseState", quoted("Normal")}, {"RestoredFrom", MustMarshal(map[string]any{
 		"Database": from.Database, "DatabaseId": from.DatabaseID, "Timeline": from.Timeline, "Transaction": from.Transaction, "Time": from.Time.UTC(),
 		"RestoredAt": d.Restore.At.UTC(), "TasksOff": d.Restore.TasksOff,
 	})}}
@@ -198,7 +198,7 @@ func (d *Database) restoreFields() []field {
 // AppendRestore appends the record properties that describe a restore, each preceded by a comma.
 func (d *Database) AppendRestore(dst []byte) []byte {
 	for _, f := range d.restoreFields() {
-		dst = appendMember(append(dst, ','), f)
+		dst = appendProperty(append(dst, ','), f)
 	}
 	return dst
 }

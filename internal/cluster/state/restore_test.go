@@ -12,21 +12,21 @@ import (
 )
 
 // newRestoreFixture returns a three-node cluster in which node B is restoring the database "db".
-func restoring(t *testing.T) story {
+func newRestoreFixture(t *testing.T) fixture {
 	t.Helper()
-	s := beginWith(t, 3)
+	s := newFixtureWithVoters(t, 3)
 	s.mustApply(state.RaiseVersion{To: state.BackupsVersion})
 	s.mustApply(state.BeginRestore{Name: "db", Tag: "B", DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3})
 	return s
 }
 
-func TestRestore_NothingButItsEndMakesItWhole(t *testing.T) {
-	s := restoring(t)
+func TestRestore_OnlyFinishRestoreCompletesIt(t *testing.T) {
+	s := newRestoreFixture(t)
 	s.mustApply(state.UpdateDatabase{Name: "db", Record: json.RawMessage(`{"DatabaseState":"Normal","LockMode":"PreventDeletesError"}`)})
-	wantRefused[*state.RestoringError](t, s.apply(state.AddReplica{Name: "db"}), fault.Unavailable)
-	wantRefused[*state.RestoringError](t, s.apply(state.ResumeTasks{Name: "db"}), fault.Unavailable)
-	wantRefused[*state.DatabaseMissingError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id2}), fault.NotFound)
-	wantRefused[*state.ReplicaExistsError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id1, ReplicationFactor: 4}), fault.Conflict)
+	wantRejected[*state.RestoringError](t, s.apply(state.AddReplica{Name: "db"}), fault.Unavailable)
+	wantRejected[*state.RestoringError](t, s.apply(state.ResumeTasks{Name: "db"}), fault.Unavailable)
+	wantRejected[*state.DatabaseMissingError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id2}), fault.NotFound)
+	wantRejected[*state.ReplicaExistsError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id1, ReplicationFactor: 4}), fault.Conflict)
 	var err error
 	if s.state, err = state.DecodeState(state.AppendState(nil, s.state)); err != nil {
 		t.Fatal(err)
@@ -39,11 +39,11 @@ func TestRestore_NothingButItsEndMakesItWhole(t *testing.T) {
 		t.Fatalf("databases are %q", got)
 	}
 	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id1})
-	wantRefused[*state.DatabaseMissingError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id1}), fault.NotFound)
+	wantRejected[*state.DatabaseMissingError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id1}), fault.NotFound)
 }
 
 func TestRestore_DeleteLeavesNoFiles(t *testing.T) {
-	s := restoring(t)
+	s := newRestoreFixture(t)
 	s.mustApply(state.DeleteDatabases{Names: []string{"db"}})
 	for d := range s.state.AllDatabases() {
 		if d.Deletion != state.HardDelete {
@@ -53,8 +53,8 @@ func TestRestore_DeleteLeavesNoFiles(t *testing.T) {
 }
 
 func TestRestore_ResumesOnlyWhatItPaused(t *testing.T) {
-	s := restoring(t)
-	on, off, gone := creation("on", ""), creation("off", ""), creation("gone", "")
+	s := newRestoreFixture(t)
+	on, off, gone := createSubscription("on", ""), createSubscription("off", ""), createSubscription("gone", "")
 	off.Paused = true
 	s.mustApply(on)
 	s.mustApply(off)

@@ -66,7 +66,7 @@ func (s *State) changeSecurity(e Entry, cmd ChangeSecurity) (*State, []Outcome, 
 		if before := s.security[c.Kind]; next.security[c.Kind] == before {
 			next.security[c.Kind] = before.clone()
 		}
-		if err := next.security[c.Kind].change(e.Index, c); err != nil {
+		if err := next.security[c.Kind].apply(e.Index, c); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -81,7 +81,7 @@ func (t *SecurityTable) clone() *SecurityTable {
 }
 
 // apply applies c to t, which must not be shared yet.
-func (t *SecurityTable) change(index uint64, c SecurityChange) error {
+func (t *SecurityTable) apply(index uint64, c SecurityChange) error {
 	old, exists := t.Records[c.Name]
 	switch {
 	case c.Kind == "" || c.Name == "":

@@ -36,17 +36,17 @@ type State struct {
 	// CodeEtag increases with each change of the server-wide analyzers and sorters.
 	CodeEtag uint64
 
-	version int    // the cluster version; 0 until it is first raised
-	saves   uint64 // how many of the latest entries only saved task progress; not stored
+	version       int    // the cluster version; 0 until it is first raised
+	progressSaves uint64 // how many of the latest entries only saved task progress; not stored
 	// at least the index of the last command of this package that was not about individual tasks;
 	// not stored
-	owners    uint64
-	observer  observerState
-	reserved  []Reservation             // for nodes that are being rebuilt
-	code      map[CodeKind][]field      // server-wide analyzers and sorters
-	databases map[string]*Database      // by Key(Name); includes databases that are being deleted
-	security  map[string]*SecurityTable // by kind
-	requests  []request                 // the last requestsMax applied requests that had an ID, oldest first
+	ownersIndex uint64
+	observer    observerState
+	reserved    []Reservation             // for nodes that are being rebuilt
+	code        map[CodeKind][]property   // server-wide analyzers and sorters
+	databases   map[string]*Database      // by Key(Name); includes databases that are being deleted
+	security    map[string]*SecurityTable // by kind
+	requests    []request                 // the last requestsMax applied requests that had an ID, oldest first
 }
 
 // Node is one server of the cluster.
@@ -176,7 +176,7 @@ func (s *State) findNode(tag string) (int, bool) {
 }
 
 // withDatabase returns a copy of s in which d is stored under its name. It does not modify s.
-func (s *State) with(d *Database) *State {
+func (s *State) withDatabase(d *Database) *State {
 	d = s.withNewMembersFirst(d)
 	next := *s
 	next.databases = maps.Clone(s.databases)
@@ -185,7 +185,7 @@ func (s *State) with(d *Database) *State {
 }
 
 // withoutDatabase returns a copy of s without the named database.
-func (s *State) without(name string) *State {
+func (s *State) withoutDatabase(name string) *State {
 	next := *s
 	next.databases = maps.Clone(s.databases)
 	delete(next.databases, Key(name))

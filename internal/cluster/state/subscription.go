@@ -155,16 +155,16 @@ func checkText(field, text string, bytesMax int) error {
 	return nil
 }
 
-func checkCount(field string, n, most int) error {
-	if n < 0 || n > most {
-		return &InvalidCommandError{Field: field, Why: fmt.Sprintf("is %d, and must be between 0 and %d", n, most)}
+func checkCount(field string, n, limit int) error {
+	if n < 0 || n > limit {
+		return &InvalidCommandError{Field: field, Why: fmt.Sprintf("is %d, and must be between 0 and %d", n, limit)}
 	}
 	return nil
 }
 
-func checkDuration(field string, d, least, most time.Duration) error {
-	if d != 0 && (d < least || d > most) {
-		return &InvalidCommandError{Field: field, Why: fmt.Sprintf("is %v, and must be between %v and %v", d, least, most)}
+func checkDuration(field string, d, lo, hi time.Duration) error {
+	if d != 0 && (d < lo || d > hi) {
+		return &InvalidCommandError{Field: field, Why: fmt.Sprintf("is %v, and must be between %v and %v", d, lo, hi)}
 	}
 	return nil
 }

@@ -59,7 +59,7 @@ func (UpdateSubscription) ClusterVersion() int { return SubscriptionsVersion }
 func (DeleteSubscription) ClusterVersion() int { return SubscriptionsVersion }
 
 func (s *State) createSubscription(e Entry, cmd CreateSubscription) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -75,7 +75,7 @@ func (s *State) createSubscription(e Entry, cmd CreateSubscription) (*State, []O
 	if err := d.changeTask(e, t, ChangeTask{Paused: &cmd.Paused, Assign: &cmd.Assign}); err != nil {
 		return nil, nil, err
 	}
-	return s.with(d), done(def.Name), nil
+	return s.withDatabase(d), done(def.Name), nil
 }
 
 // freeSubscriptionName returns id as a name. If that name is taken, it appends a number.
@@ -90,7 +90,7 @@ func (d *Database) freeSubscriptionName(id uint64) string {
 }
 
 func (s *State) updateSubscription(e Entry, cmd UpdateSubscription) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -116,11 +116,11 @@ func (s *State) updateSubscription(e Entry, cmd UpdateSubscription) (*State, []O
 	if err := d.changeTask(e, t, ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign, Restart: cmd.Restart}); err != nil {
 		return nil, nil, err
 	}
-	return s.with(d), done(def.Name), nil
+	return s.withDatabase(d), done(def.Name), nil
 }
 
 func (s *State) deleteSubscription(e Entry, cmd DeleteSubscription) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -129,7 +129,7 @@ func (s *State) deleteSubscription(e Entry, cmd DeleteSubscription) (*State, []O
 		return nil, nil, &SubscriptionMissingError{ID: cmd.ID}
 	}
 	d.removeSubscription(e, old)
-	return s.with(d), done(old.Name), nil
+	return s.withDatabase(d), done(old.Name), nil
 }
 
 // addSubscription stores a definition, but not its task, in d, which must not be shared yet.
@@ -166,7 +166,7 @@ func (d *Database) removeSubscription(e Entry, def Subscription) {
 
 // isOrphanTask reports whether name is the task of a subscription, backup or ongoing task that the
 // database does not have. A late command must not recreate such a task.
-func (d *Database) isGone(name TaskName) bool {
+func (d *Database) isOrphanTask(name TaskName) bool {
 	if name.Kind == BackupKind {
 		b, ok := d.Backup(name.Name)
 		return !ok || b.Name != name.Name

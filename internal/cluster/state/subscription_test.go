@@ -12,19 +12,19 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-func subscribing(t testing.TB) *story {
+func newSubscriptionFixture(t testing.TB) *fixture {
 	t.Helper()
-	s := &story{t: t, state: begin(t)}
+	s := &fixture{t: t, state: singleNodeState(t)}
 	s.mustApply(state.RaiseVersion{To: state.SubscriptionsVersion})
 	s.create("db", `{}`)
 	return s
 }
 
-func creation(name, start string) state.CreateSubscription {
+func createSubscription(name, start string) state.CreateSubscription {
 	return state.CreateSubscription{Name: "db", DatabaseID: id1, Subscription: state.Subscription{Name: name, Query: "from Orders"}, Progress: []byte(start)}
 }
 
-func (s *story) subscription(name string) (state.Subscription, state.Task) {
+func (s *fixture) subscription(name string) (state.Subscription, state.Task) {
 	s.t.Helper()
 	def, ok := s.database("db").Subscription(name)
 	if !ok {
@@ -34,16 +34,16 @@ func (s *story) subscription(name string) (state.Subscription, state.Task) {
 }
 
 // tryClaim and trySave report whether node A's claim or save is accepted.
-func (s *story) claims(t state.Task) bool {
+func (s *fixture) tryClaim(t state.Task) bool {
 	return s.mustApply(state.ClaimTasks{Name: "db", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: t.TaskName, After: t.Term}}}).Outcomes[0].Done
 }
 
-func (s *story) saves(t state.Task, progress string) bool {
+func (s *fixture) trySave(t state.Task, progress string) bool {
 	save := state.TaskSave{Task: t.TaskName, Term: t.Term, Sequence: s.state.Index, Progress: []byte(progress)}
 	return s.mustApply(state.SaveTasks{Name: "db", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{save}}).Outcomes[0].Done
 }
 
-func wantRefusal[E error](t *testing.T, r state.Result) {
+func wantErrorType[E error](t *testing.T, r state.Result) {
 	t.Helper()
 	if _, ok := errors.AsType[E](r.Err); !ok {
 		t.Errorf("got %v, want a %T", r.Err, *new(E))
@@ -51,25 +51,25 @@ func wantRefusal[E error](t *testing.T, r state.Result) {
 }
 
 func TestSubscription_CreatedAgainInheritsNothing(t *testing.T) {
-	s := subscribing(t)
-	id := s.mustApply(creation("Orders / 100% 🐦", "start")).Index
-	wantRefusal[*state.SubscriptionExistsError](t, s.apply(creation("orders / 100% 🐦", "")))
+	s := newSubscriptionFixture(t)
+	id := s.mustApply(createSubscription("Orders / 100% 🐦", "start")).Index
+	wantErrorType[*state.SubscriptionExistsError](t, s.apply(createSubscription("orders / 100% 🐦", "")))
 	def, task := s.subscription("ORDERS / 100% 🐦")
-	if def.ID != id || def.Etag != id || task.Term != id || string(task.Progress) != "start" || !s.claims(task) {
+	if def.ID != id || def.Etag != id || task.Term != id || string(task.Progress) != "start" || !s.tryClaim(task) {
 		t.Fatalf("got %+v and %+v at index %d", def, task, id)
 	}
 	_, held := s.subscription(def.Name)
-	s.saves(held, "far")
+	s.trySave(held, "far")
 
 	s.mustApply(state.DeleteSubscription{Name: "db", DatabaseID: id1, ID: id})
-	wantRefusal[*state.SubscriptionMissingError](t, s.apply(state.DeleteSubscription{Name: "db", DatabaseID: id1, ID: id}))
-	wantRefusal[*state.SubscriptionMissingError](t, s.apply(state.ChangeTask{Name: "db", DatabaseID: id1, Task: def.Task(), Paused: new(true)}))
-	if s.saves(held, "late") || s.claims(state.Task{TaskName: def.Task()}) || len(s.database("db").Tasks) > 0 {
+	wantErrorType[*state.SubscriptionMissingError](t, s.apply(state.DeleteSubscription{Name: "db", DatabaseID: id1, ID: id}))
+	wantErrorType[*state.SubscriptionMissingError](t, s.apply(state.ChangeTask{Name: "db", DatabaseID: id1, Task: def.Task(), Paused: new(true)}))
+	if s.trySave(held, "late") || s.tryClaim(state.Task{TaskName: def.Task()}) || len(s.database("db").Tasks) > 0 {
 		t.Errorf("a deleted subscription has a task: %+v", s.database("db").Tasks)
 	}
 
-	s.mustApply(creation(def.Name, ""))
-	if s.saves(held, "late") || s.claims(held) {
+	s.mustApply(createSubscription(def.Name, ""))
+	if s.trySave(held, "late") || s.tryClaim(held) {
 		t.Error("the holder of the deleted subscription can change the new one")
 	}
 	if again, task := s.subscription(def.Name); again.ID == id || len(task.Progress) > 0 {
@@ -78,11 +78,11 @@ func TestSubscription_CreatedAgainInheritsNothing(t *testing.T) {
 }
 
 func TestSubscription_IsUpdated(t *testing.T) {
-	s := subscribing(t)
-	s.mustApply(creation("other", ""))
-	s.mustApply(creation("a", "start"))
+	s := newSubscriptionFixture(t)
+	s.mustApply(createSubscription("other", ""))
+	s.mustApply(createSubscription("a", "start"))
 	first, task := s.subscription("a")
-	s.claims(task)
+	s.tryClaim(task)
 	_, held := s.subscription("a")
 	update := func(def state.Subscription, change func(*state.UpdateSubscription)) state.Result {
 		cmd := state.UpdateSubscription{Name: "db", DatabaseID: id1, Subscription: def}
@@ -95,18 +95,18 @@ func TestSubscription_IsUpdated(t *testing.T) {
 		t.Errorf("after a change of the task alone: %+v and %+v", def, task)
 	}
 	update(first, func(c *state.UpdateSubscription) { c.Subscription.Query = "from Users" })
-	if !s.saves(held, "far") {
+	if !s.trySave(held, "far") {
 		t.Error("a new query has ended the term")
 	}
-	wantRefusal[*state.SubscriptionConflictError](t, update(first, func(*state.UpdateSubscription) {}))
+	wantErrorType[*state.SubscriptionConflictError](t, update(first, func(*state.UpdateSubscription) {}))
 
 	second, _ := s.subscription("a")
-	wantRefusal[*state.SubscriptionExistsError](t, update(second, func(c *state.UpdateSubscription) { c.Subscription.Name = "OTHER" }))
-	wantRefusal[*state.InvalidCommandError](t, update(second, func(c *state.UpdateSubscription) { c.Subscription.Name = "" }))
-	wantRefusal[*state.SubscriptionMissingError](t, update(second, func(c *state.UpdateSubscription) { c.Subscription.ID = 99 }))
+	wantErrorType[*state.SubscriptionExistsError](t, update(second, func(c *state.UpdateSubscription) { c.Subscription.Name = "OTHER" }))
+	wantErrorType[*state.InvalidCommandError](t, update(second, func(c *state.UpdateSubscription) { c.Subscription.Name = "" }))
+	wantErrorType[*state.SubscriptionMissingError](t, update(second, func(c *state.UpdateSubscription) { c.Subscription.ID = 99 }))
 	update(second, func(c *state.UpdateSubscription) { c.Subscription.Name = "z" })
 	renamed, task := s.subscription("z")
-	if renamed.ID != first.ID || string(task.Progress) != "far" || task.Mentor != "A" || task.Holder != "" || s.saves(held, "late") || len(s.database("db").Tasks) != 2 {
+	if renamed.ID != first.ID || string(task.Progress) != "far" || task.Mentor != "A" || task.Holder != "" || s.trySave(held, "late") || len(s.database("db").Tasks) != 2 {
 		t.Errorf("after a rename: %+v and %+v", renamed, task)
 	}
 	index := update(renamed, func(c *state.UpdateSubscription) { c.Restart = []byte("again") }).Index
@@ -116,21 +116,21 @@ func TestSubscription_IsUpdated(t *testing.T) {
 }
 
 func TestSubscription_GetsAFreeName(t *testing.T) {
-	s := subscribing(t)
+	s := newSubscriptionFixture(t)
 	next := fmt.Sprint(s.state.Index + 2)
-	s.mustApply(creation(next, ""))
-	if got := s.mustApply(creation("", "")).Outcomes[0].Name; got != next+"-2" {
+	s.mustApply(createSubscription(next, ""))
+	if got := s.mustApply(createSubscription("", "")).Outcomes[0].Name; got != next+"-2" {
 		t.Errorf("got %q", got)
 	}
 }
 
 func TestSubscriptions_SurviveARecordAndASnapshot(t *testing.T) {
-	s := subscribing(t)
+	s := newSubscriptionFixture(t)
 	etag := s.database("db").Etag
-	cmd := creation("hook", "start")
+	cmd := createSubscription("hook", "start")
 	cmd.Subscription.SubscriptionOptions = state.SubscriptionOptions{Deletes: true, Retries: 3, RetryAfter: time.Minute, Webhook: &state.Webhook{URL: "https://example.com"}}
 	s.mustApply(cmd)
-	s.mustApply(creation("Before", "too"))
+	s.mustApply(createSubscription("Before", "too"))
 	want := s.database("db")
 	s.mustApply(state.UpdateDatabase{Name: "db", Expected: etag})
 	text := state.AppendState(nil, s.state)
@@ -147,7 +147,7 @@ func TestSubscriptions_SurviveARecordAndASnapshot(t *testing.T) {
 func TestSubscription_HasLimits(t *testing.T) {
 	f := func(field string, change func(*state.Subscription)) {
 		t.Helper()
-		def := creation("a", "").Subscription
+		def := createSubscription("a", "").Subscription
 		change(&def)
 		if err, ok := errors.AsType[*state.InvalidCommandError](def.Check()); !ok || err.Field != field {
 			t.Errorf("got %v, want a refusal of %s", def.Check(), field)
@@ -165,16 +165,16 @@ func TestSubscription_HasLimits(t *testing.T) {
 	f("Webhook.Timeout", func(s *state.Subscription) { s.Webhook = &state.Webhook{URL: "u", Timeout: time.Hour} })
 }
 
-func TestState_TellsWhenOnlyProgressWasSaved(t *testing.T) {
-	s := subscribing(t)
-	s.mustApply(creation("a", ""))
+func TestState_OnlyProgressSince(t *testing.T) {
+	s := newSubscriptionFixture(t)
+	s.mustApply(createSubscription("a", ""))
 	_, task := s.subscription("a")
-	s.claims(task)
+	s.tryClaim(task)
 	claimed := s.state.Index
 	_, task = s.subscription("a")
-	s.saves(task, "1")
-	s.saves(task, "2")
-	if !s.state.OnlyProgressSince(claimed) || s.state.OnlyProgressSince(claimed-1) || s.state.At(s.state.Index+1).OnlyProgressSince(claimed) {
+	s.trySave(task, "1")
+	s.trySave(task, "2")
+	if !s.state.OnlyProgressSince(claimed) || s.state.OnlyProgressSince(claimed-1) || s.state.WithIndex(s.state.Index+1).OnlyProgressSince(claimed) {
 		t.Error("saves are not distinguished from other entries")
 	}
 	s.mustApply(state.SaveTasks{Name: "db", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: task.TaskName, Term: task.Term, Release: true}}})

@@ -79,7 +79,7 @@ func (s *State) TaskOwner(d *Database, t Task) Ownership {
 	if len(s.Nodes) == 1 { // ignore preferences for nodes that have left
 		return Ownership{Tag: s.Nodes[0].Tag, Why: "only node"}
 	}
-	if t.Home != "" && t.Home != t.Mentor && !(t.Pinned && d.Topology.Has(t.Mentor)) && s.unavailable(d, t.Home) == "" {
+	if t.Home != "" && t.Home != t.Mentor && !(t.Pinned && d.Topology.Has(t.Mentor)) && s.unavailableReason(d, t.Home) == "" {
 		return Ownership{Tag: t.Home, Why: "least loaded member"}
 	}
 	return s.Owner(d, Work{Key: t.Key(), Mentor: t.Mentor, Pinned: t.Pinned})
@@ -87,7 +87,7 @@ func (s *State) TaskOwner(d *Database, t Task) Ownership {
 
 // withClonedTasks returns a copy of d whose Tasks slice may be modified. The etag stays the same,
 // because tasks are not part of the record that clients read and put.
-func (d *Database) withOwnTasks() *Database {
+func (d *Database) withClonedTasks() *Database {
 	next := *d
 	next.Tasks = slices.Clone(d.Tasks)
 	return &next

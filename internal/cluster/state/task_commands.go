@@ -82,16 +82,16 @@ func (cmd SaveTasks) releases() bool {
 
 // cloneForTaskChange returns a copy of a database whose tasks may be modified. A database that was
 // recreated under the same name has another ID, and does not match.
-func (s *State) tasksOf(name, id string) (*Database, error) {
+func (s *State) cloneForTaskChange(name, id string) (*Database, error) {
 	d, ok := s.Database(name)
 	if !ok || d.ID != id {
 		return nil, &DatabaseMissingError{Name: name}
 	}
-	return d.withOwnTasks(), nil
+	return d.withClonedTasks(), nil
 }
 
 func (s *State) claimTasks(e Entry, cmd ClaimTasks) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -100,7 +100,7 @@ func (s *State) claimTasks(e Entry, cmd ClaimTasks) (*State, []Outcome, error) {
 		t, out := d.Task(claim.Task), &outcomes[i]
 		out.Name = t.Name
 		switch owner := s.TaskOwner(d, t); {
-		case d.isGone(claim.Task):
+		case d.isOrphanTask(claim.Task):
 			out.Reason = "the task does not exist"
 		case t.Paused:
 			out.Reason = "the task is paused"
@@ -115,11 +115,11 @@ func (s *State) claimTasks(e Entry, cmd ClaimTasks) (*State, []Outcome, error) {
 			}
 		}
 	}
-	return s.with(d), outcomes, nil
+	return s.withDatabase(d), outcomes, nil
 }
 
 func (s *State) saveTasks(cmd SaveTasks) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -141,11 +141,11 @@ func (s *State) saveTasks(cmd SaveTasks) (*State, []Outcome, error) {
 		}
 		outcomes[i] = Outcome{Name: t.Name, Done: true}
 	}
-	return s.with(d), outcomes, nil
+	return s.withDatabase(d), outcomes, nil
 }
 
 func (s *State) changeTask(e Entry, cmd ChangeTask) (*State, []Outcome, error) {
-	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	d, err := s.cloneForTaskChange(cmd.Name, cmd.DatabaseID)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -155,17 +155,17 @@ func (s *State) changeTask(e Entry, cmd ChangeTask) (*State, []Outcome, error) {
 		}
 	}
 	if cmd.Task.IsOngoing() {
-		if d, err = d.beforeChangeOf(e, cmd); err != nil {
+		if d, err = d.prepareOngoingChange(e, cmd); err != nil {
 			return nil, nil, err
 		}
 	}
-	if d.isGone(cmd.Task) {
+	if d.isOrphanTask(cmd.Task) {
 		return nil, nil, &SubscriptionMissingError{Name: cmd.Task.Name}
 	}
 	if err := d.changeTask(e, d.Task(cmd.Task), cmd); err != nil {
 		return nil, nil, err
 	}
-	return s.with(d), done(d.Name), nil
+	return s.withDatabase(d), done(d.Name), nil
 }
 
 // changeTask applies cmd to t and stores the result in d, which must be a copy from

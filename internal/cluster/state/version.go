@@ -26,8 +26,8 @@ func (s *State) ClusterVersion() int { return max(FirstVersion, s.version) }
 // VersionFor returns the cluster version that cmd needs. Commands that were added after
 // FirstVersion declare it with a ClusterVersion method.
 func VersionFor(cmd Command) int {
-	if later, ok := cmd.(interface{ ClusterVersion() int }); ok {
-		return later.ClusterVersion()
+	if versioned, ok := cmd.(interface{ ClusterVersion() int }); ok {
+		return versioned.ClusterVersion()
 	}
 	return FirstVersion
 }

@@ -14,9 +14,9 @@ type Conn struct {
 	Service string   // the service that the connection is for
 	Version int      // the negotiated protocol version
 
-	postsAs uint64 // this node's Raft ID when it opened the connection for a lane; 0 for other connections
+	laneRaftID uint64 // this node's Raft ID when it opened the connection for a lane; 0 for other connections
 
-	conn *lively
+	conn *idleTimeoutConn
 	r    *bufio.Reader
 	buf  []byte // holds the last received message
 
@@ -30,32 +30,32 @@ type Conn struct {
 }
 
 // idleTimeoutConn fails a read or write that does not complete within timeout.
-type lively struct {
+type idleTimeoutConn struct {
 	net.Conn
-	silence time.Duration
+	timeout time.Duration
 }
 
-func (l *lively) Read(b []byte) (int, error) {
-	if err := l.SetReadDeadline(time.Now().Add(l.silence)); err != nil {
+func (l *idleTimeoutConn) Read(b []byte) (int, error) {
+	if err := l.SetReadDeadline(time.Now().Add(l.timeout)); err != nil {
 		return 0, err
 	}
 	return l.Conn.Read(b)
 }
 
-func (l *lively) Write(b []byte) (int, error) {
-	if err := l.SetWriteDeadline(time.Now().Add(l.silence)); err != nil {
+func (l *idleTimeoutConn) Write(b []byte) (int, error) {
+	if err := l.SetWriteDeadline(time.Now().Add(l.timeout)); err != nil {
 		return 0, err
 	}
 	return l.Conn.Write(b)
 }
 
-func (e *Endpoint) newConn(conn net.Conn, r *bufio.Reader, silence time.Duration) *Conn {
-	c := &Conn{conn: &lively{Conn: conn, silence: silence}, probe: make(chan struct{}, 1), closed: make(chan struct{})}
+func (e *Endpoint) newConn(conn net.Conn, r *bufio.Reader, idleTimeout time.Duration) *Conn {
+	c := &Conn{conn: &idleTimeoutConn{Conn: conn, timeout: idleTimeout}, probe: make(chan struct{}, 1), closed: make(chan struct{})}
 	r.Reset(c.conn) // nothing is buffered: a peer sends no more until its handshake is answered
 	c.r, c.w = r, bufio.NewWriterSize(c.conn, bufferBytes)
 	c.close = sync.OnceValue(func() error {
 		close(c.closed)
-		e.forget(c)
+		e.untrackConn(c)
 		return conn.Close()
 	})
 	return c
@@ -65,25 +65,27 @@ func (e *Endpoint) newConn(conn net.Conn, r *bufio.Reader, silence time.Duration
 func (c *Conn) Send(kind byte, body []byte) error {
 	c.writeMu.Lock()
 	defer c.writeMu.Unlock()
-	if err := c.put(kind, body); err != nil {
+	if err := c.writeLocked(kind, body); err != nil {
 		return err
 	}
 	return c.w.Flush()
 }
 
 // writeLocked is like Send, but does not flush. writeMu must be held.
-func (c *Conn) put(kind byte, body []byte) error {
+func (c *Conn) writeLocked(kind byte, body []byte) error {
 	c.wrote = true
 	return writeMessage(c.w, kind, body)
 }
 
 // Receive waits for the next message. body is valid until the next call. After an error, the
 // connection is unusable.
-func (c *Conn) Receive() (kind byte, body []byte, err error) { return c.ReceiveUpto(MessageBytesMax) }
+func (c *Conn) Receive() (kind byte, body []byte, err error) {
+	return c.ReceiveLimited(MessageBytesMax)
+}
 
 // ReceiveLimited is like Receive, but returns a *MessageTooLargeError instead of reading a message
 // of more than bytesMax bytes.
-func (c *Conn) ReceiveUpto(bytesMax int) (kind byte, body []byte, err error) {
+func (c *Conn) ReceiveLimited(bytesMax int) (kind byte, body []byte, err error) {
 	for {
 		if cap(c.buf) > bufferBytes {
 			c.buf = nil // do not retain the memory of one large message
@@ -103,13 +105,13 @@ func (c *Conn) Close() error { return c.close() }
 
 // keepAlive sends keepalives while the connection is idle, until it is closed.
 func (c *Conn) keepAlive() {
-	clock := time.NewTicker(c.conn.silence / pingsPerSilence)
-	defer clock.Stop()
+	ticker := time.NewTicker(c.conn.timeout / pingsPerIdleTimeout)
+	defer ticker.Stop()
 	for {
 		select {
 		case <-c.closed:
 			return
-		case <-clock.C:
+		case <-ticker.C:
 		case <-c.probe:
 			if c.writeMu.TryLock() { // otherwise a write is in progress, and will detect a failure
 				c.wrote = false // earlier writes may have been lost
@@ -124,8 +126,8 @@ func (c *Conn) keepAlive() {
 }
 
 // isFromIncarnation reports whether the peer is the given incarnation of its node.
-func (c *Conn) isOf(run uint32) bool {
-	return len(c.Peer.Runs) > 0 && c.Peer.Runs[len(c.Peer.Runs)-1] == run
+func (c *Conn) isFromIncarnation(incarnation uint32) bool {
+	return len(c.Peer.Runs) > 0 && c.Peer.Runs[len(c.Peer.Runs)-1] == incarnation
 }
 
 func (c *Conn) ping() error {

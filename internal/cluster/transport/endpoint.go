@@ -19,11 +19,11 @@ import (
 // Options configures an Endpoint. Network, Logger, Now, Rand, Self, Addresses and Receive are
 // required.
 type Options struct {
-	Network Network
-	Guard   Guard // if nil, the identities that nodes present are trusted
-	Logger  *slog.Logger
-	Now     func() time.Time
-	Rand    *rand.Rand // owned by the Endpoint after New
+	Network       Network
+	Authenticator Authenticator // if nil, the identities that nodes present are trusted
+	Logger        *slog.Logger
+	Now           func() time.Time
+	Rand          *rand.Rand // owned by the Endpoint after New
 	// Self returns this node's current identity, which changes when the node joins a cluster.
 	Self func() Identity
 	// Settings holds the settings that should be equal on all nodes for the cluster to work well.
@@ -40,19 +40,19 @@ type Options struct {
 	// OnHandshakeResponse is called with the response of the member peer to a handshake that this
 	// node sent under the Raft ID self. A nil refusal means that the peer admitted it. It is called
 	// concurrently, and must not block.
-	Answered func(self, peer uint64, refusal *RefusedError)
+	OnHandshakeResponse func(self, peer uint64, refusal *RefusedError)
 	// Receive is called with each message that another node has posted, and takes ownership of its
 	// bytes. It is called concurrently.
 	Receive func(from uint64, message []byte)
 	// ReceiveGossip is like Receive, for the Gossip lane. If it is nil, gossip connections are
 	// refused.
-	Hear func(from uint64, message []byte)
+	ReceiveGossip func(from uint64, message []byte)
 	// Services lists the services that other nodes can Dial, by name.
 	Services map[string]Service
 	// IdleTimeout is how long a connection may be silent before it is closed; 0 means 15 s.
 	// HeartbeatIdleTimeout replaces it on the Heartbeat lane, where a few late heartbeats cause an
 	// election; 0 means IdleTimeout.
-	Silence, PulseSilence time.Duration
+	IdleTimeout, HeartbeatIdleTimeout time.Duration
 }
 
 // Service is the server side of a long exchange.
@@ -69,40 +69,40 @@ type Service struct {
 
 // Services that every endpoint has.
 const (
-	messages = "messages" // receives posted messages
-	gossip   = "gossip"   // receives the posted messages of the Gossip lane
-	greet    = "greet"    // closes right after the handshake
+	messagesService  = "messages" // receives posted messages
+	gossipService    = "gossip"   // receives the posted messages of the Gossip lane
+	handshakeService = "greet"    // closes right after the handshake
 )
 
 // Endpoint is this node's side of all connections to other nodes. Its methods are safe for
 // concurrent use.
 type Endpoint struct {
-	o         Options
-	ctx       context.Context //nolint:containedctx // the life of all goroutines, which Close ends
-	stop      context.CancelFunc
-	work      sync.WaitGroup
-	greetings chan struct{} // semaphore with one element for each incoming handshake in progress
-	refusals  *tail.Log[Refusal]
+	o          Options
+	ctx        context.Context //nolint:containedctx // the life of all goroutines, which Close ends
+	stop       context.CancelFunc
+	wg         sync.WaitGroup
+	handshakes chan struct{} // semaphore with one element for each incoming handshake in progress
+	refusals   *tail.Log[Refusal]
 
-	mu       sync.Mutex // guards the fields below
-	rand     *rand.Rand
-	peers    map[uint64]*peer
-	book     Book                     // learned from handshakes
-	met      map[uint64]Met           // the last handshake of each member
-	conns    []*Conn                  // oldest first
-	arrivals map[uint64]chan struct{} // the channels that NextHandshake has returned
+	mu               sync.Mutex // guards the fields below
+	rand             *rand.Rand
+	peers            map[uint64]*peer
+	addresses        AddressBook              // learned from handshakes
+	peerInfos        map[uint64]PeerInfo      // the last handshake of each member
+	conns            []*Conn                  // oldest first
+	handshakeWaiters map[uint64]chan struct{} // the channels that NextHandshake has returned
 }
 
 // New returns an endpoint that can post and dial. Call Serve to accept connections too.
 func New(o Options) *Endpoint {
-	if o.Silence == 0 {
-		o.Silence = silenceDefault
+	if o.IdleTimeout == 0 {
+		o.IdleTimeout = idleTimeoutDefault
 	}
-	if o.PulseSilence == 0 {
-		o.PulseSilence = o.Silence
+	if o.HeartbeatIdleTimeout == 0 {
+		o.HeartbeatIdleTimeout = o.IdleTimeout
 	}
 	e := &Endpoint{
-		o: o, rand: o.Rand, greetings: make(chan struct{}, greetingsMax), peers: map[uint64]*peer{}, book: Book{}, met: map[uint64]Met{}, arrivals: map[uint64]chan struct{}{},
+		o: o, rand: o.Rand, handshakes: make(chan struct{}, handshakesMax), peers: map[uint64]*peer{}, addresses: AddressBook{}, peerInfos: map[uint64]PeerInfo{}, handshakeWaiters: map[uint64]chan struct{}{},
 		refusals: tail.New[Refusal](refusalsMax),
 	}
 	e.ctx, e.stop = context.WithCancel(context.Background())
@@ -119,7 +119,7 @@ func (e *Endpoint) Close() {
 	for _, c := range conns {
 		_ = c.Close() // makes its service return
 	}
-	e.work.Wait()
+	e.wg.Wait()
 }
 
 // start runs f in a goroutine that Close waits for. It reports false, and does not run f, if Close
@@ -130,7 +130,7 @@ func (e *Endpoint) start(f func()) bool {
 	if e.ctx.Err() != nil {
 		return false
 	}
-	e.work.Go(f)
+	e.wg.Go(f)
 	return true
 }
 
@@ -138,13 +138,13 @@ func (e *Endpoint) start(f func()) bool {
 func (e *Endpoint) Serve(l net.Listener) error {
 	for {
 		select {
-		case e.greetings <- struct{}{}:
+		case e.handshakes <- struct{}{}:
 		case <-e.ctx.Done():
 			return &ClosedError{}
 		}
 		conn, err := l.Accept()
 		if err != nil {
-			<-e.greetings
+			<-e.handshakes
 			return err
 		}
 		if !e.start(func() { e.serve(conn) }) {
@@ -156,8 +156,8 @@ func (e *Endpoint) Serve(l net.Listener) error {
 
 // serve performs the handshake on an accepted connection, and runs the requested service.
 func (e *Endpoint) serve(conn net.Conn) {
-	c, err := e.answer(conn)
-	<-e.greetings
+	c, err := e.acceptHandshake(conn)
+	<-e.handshakes
 	if err != nil {
 		level := slog.LevelWarn
 		if refused, ok := errors.AsType[*RefusedError](err); ok && refused.foreign {
@@ -169,78 +169,78 @@ func (e *Endpoint) serve(conn net.Conn) {
 		if host, _, err := net.SplitHostPort(from); err == nil {
 			from = host // without the port, so that the log can count repeats
 		}
-		e.noteRefusal(from, err)
+		e.recordRefusal(from, err)
 		e.o.Logger.Log(e.ctx, level, "refused a connection from another node", "from", from, "err", err)
 		_ = conn.Close() // the connection is refused anyway
 		return
 	}
 	defer func() { _ = c.Close() }() // the service has finished
-	if !e.remember(c) {
+	if !e.trackConn(c) {
 		return
 	}
 	switch c.Service {
-	case greet:
-	case messages:
+	case handshakeService:
+	case messagesService:
 		e.receive(c, e.o.Receive)
-	case gossip:
-		e.receive(c, e.o.Hear)
+	case gossipService:
+		e.receive(c, e.o.ReceiveGossip)
 	default:
 		e.o.Services[c.Service].Run(e.ctx, c)
 	}
 }
 
 // acceptHandshake reads the handshake request from conn, and admits or refuses it.
-func (e *Endpoint) answer(conn net.Conn) (*Conn, error) {
-	if err := conn.SetDeadline(time.Now().Add(greetingTimeout)); err != nil {
+func (e *Endpoint) acceptHandshake(conn net.Conn) (*Conn, error) {
+	if err := conn.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return nil, err
 	}
 	r := bufio.NewReaderSize(conn, bufferBytes)
-	var g greeting
-	if err := readHello(r, &g); err != nil {
+	var req helloRequest
+	if err := readHello(r, &req); err != nil {
 		return nil, err
 	}
-	if g.Refused != "" {
-		return nil, &RefusedError{By: "the other side", Reason: fmt.Sprintf("%.*s", reasonRunesMax, g.Refused)}
+	if req.Refused != "" {
+		return nil, &RefusedError{By: "the other side", Reason: fmt.Sprintf("%.*s", reasonRunesMax, req.Refused)}
 	}
 	self := e.o.Self()
-	w := welcome{Version: min(versionMax, g.VersionMax), From: self, Now: e.o.Now()}
-	refused := e.identify(conn, g.From)
+	resp := helloResponse{Version: min(versionMax, req.VersionMax), From: self, Now: e.o.Now()}
+	refused := e.identify(conn, req.From)
 	if refused != nil {
-		w.From = Identity{} // reveal nothing to unauthenticated peers
-	} else if refused = e.judge(&g, self); refused == nil {
+		resp.From = Identity{} // reveal nothing to unauthenticated peers
+	} else if refused = e.checkRequest(&req, self); refused == nil {
 		refused = e.checkRevoked(conn) // checked last, so that a removed node is refused for its removal
 	}
 	if refused != nil {
-		w.Refused = &refusal{
+		resp.Refused = &helloRefusal{
 			Reason: refused.Reason, Remedy: refused.Remedy,
 			Removed: refused.Removed, Behind: refused.Behind, Copied: refused.Copied, Outdated: refused.Outdated,
 		}
-	} else if g.From.ClusterID == self.ClusterID {
-		e.meet(&g)
-		e.learn(g.From, g.Book)
-		w.Book = e.knownAddresses()
+	} else if req.From.ClusterID == self.ClusterID {
+		e.recordPeerInfo(&req)
+		e.mergeAddresses(req.From, req.Book)
+		resp.Book = e.knownAddresses()
 	}
-	if err := writeHello(conn, w); err != nil {
+	if err := writeHello(conn, resp); err != nil {
 		return nil, err
 	}
 	if refused != nil {
 		return nil, refused
 	}
-	c := e.newConn(conn, r, min(max(g.Silence, shortestSilence), longestSilence))
-	c.Peer, c.Service, c.Version = g.From, g.Service, w.Version
+	c := e.newConn(conn, r, min(max(req.Silence, idleTimeoutMin), idleTimeoutMax))
+	c.Peer, c.Service, c.Version = req.From, req.Service, resp.Version
 	return c, conn.SetDeadline(time.Time{})
 }
 
 // checkRequest returns the reason to refuse a handshake request, or nil.
-func (e *Endpoint) judge(g *greeting, self Identity) *RefusedError {
-	service, ok := e.o.Services[g.Service]
-	if !ok && g.Service != messages && g.Service != greet && (g.Service != gossip || e.o.Hear == nil) {
-		return &RefusedError{Reason: "this node does not know the service " + g.Service, Remedy: "upgrade it"}
+func (e *Endpoint) checkRequest(req *helloRequest, self Identity) *RefusedError {
+	service, ok := e.o.Services[req.Service]
+	if !ok && req.Service != messagesService && req.Service != handshakeService && (req.Service != gossipService || e.o.ReceiveGossip == nil) {
+		return &RefusedError{Reason: "this node does not know the service " + req.Service, Remedy: "upgrade it"}
 	}
-	if refused := cmp.Or(g.judge(self, service.Open), e.compareSettings(g, self)); refused != nil {
+	if refused := cmp.Or(req.check(self, service.Open), e.compareSettings(req, self)); refused != nil {
 		return refused
 	}
-	return e.admit(g.From, g.Service, service.FromCopies)
+	return e.admit(req.From, req.Service, service.FromCopies)
 }
 
 // admit returns the reason why a node of this cluster may not use a service, or nil.
@@ -267,18 +267,18 @@ func refusalOf(err error) *RefusedError {
 
 // trackConn registers c for Close, and starts its keepalives. It reports false if Close has been
 // called.
-func (e *Endpoint) remember(c *Conn) bool {
+func (e *Endpoint) trackConn(c *Conn) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.ctx.Err() != nil {
 		return false
 	}
 	e.conns = append(e.conns, c)
-	e.work.Go(c.keepAlive)
+	e.wg.Go(c.keepAlive)
 	return true
 }
 
-func (e *Endpoint) forget(c *Conn) {
+func (e *Endpoint) untrackConn(c *Conn) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.conns = slices.DeleteFunc(e.conns, func(other *Conn) bool { return other == c })
@@ -287,27 +287,27 @@ func (e *Endpoint) forget(c *Conn) {
 // Dial connects to a service of a member of the cluster. The caller must close the connection.
 // Errors: *UnknownNodeError, *RefusedError, *ClosedError, and network errors.
 func (e *Endpoint) Dial(ctx context.Context, to uint64, service string) (*Conn, error) {
-	return e.dialMember(ctx, to, service, e.o.Silence)
+	return e.dialMember(ctx, to, service, e.o.IdleTimeout)
 }
 
 // dialMember connects to a member. It restarts an attempt that hangs if a handshake with that node
 // succeeds in the meantime, because the attempt may be waiting for a response to packets that were
 // lost while the node was away.
-func (e *Endpoint) dialMember(ctx context.Context, to uint64, service string, silence time.Duration) (*Conn, error) {
+func (e *Endpoint) dialMember(ctx context.Context, to uint64, service string, idleTimeout time.Duration) (*Conn, error) {
 	for {
 		attempt, cancel := context.WithCancel(ctx)
-		arrival := e.Arrival(to)
-		patience := time.AfterFunc(dialPatience, func() {
+		handshake := e.NextHandshake(to)
+		timer := time.AfterFunc(dialRestartDelay, func() {
 			select {
-			case <-arrival:
+			case <-handshake:
 				cancel()
 			case <-attempt.Done():
 			}
 		})
-		c, err := e.tryMember(attempt, to, service, silence)
-		again := err != nil && attempt.Err() != nil && ctx.Err() == nil
-		patience.Stop()
-		if cancel(); !again {
+		c, err := e.tryMember(attempt, to, service, idleTimeout)
+		retry := err != nil && attempt.Err() != nil && ctx.Err() == nil
+		timer.Stop()
+		if cancel(); !retry {
 			return c, err
 		}
 	}
@@ -315,18 +315,18 @@ func (e *Endpoint) dialMember(ctx context.Context, to uint64, service string, si
 
 // NextHandshake returns a channel that is closed at the next successful handshake, in either
 // direction, with the node that has the given Raft ID. LearnAddress closes it too.
-func (e *Endpoint) Arrival(id uint64) <-chan struct{} {
+func (e *Endpoint) NextHandshake(id uint64) <-chan struct{} {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	c := e.arrivals[id]
+	c := e.handshakeWaiters[id]
 	if c == nil {
 		c = make(chan struct{})
-		e.arrivals[id] = c
+		e.handshakeWaiters[id] = c
 	}
 	return c
 }
 
-func (e *Endpoint) tryMember(ctx context.Context, to uint64, service string, silence time.Duration) (*Conn, error) {
+func (e *Endpoint) tryMember(ctx context.Context, to uint64, service string, idleTimeout time.Duration) (*Conn, error) {
 	addresses := e.addressesOf(to)
 	if len(addresses) == 0 {
 		return nil, &UnknownNodeError{RaftID: to}
@@ -335,9 +335,9 @@ func (e *Endpoint) tryMember(ctx context.Context, to uint64, service string, sil
 	var errs error
 	var refusal *RefusedError
 	for _, address := range addresses {
-		c, err := e.dial(ctx, to, address, service, silence)
+		c, err := e.dial(ctx, to, address, service, idleTimeout)
 		if err == nil {
-			e.reportAnswer(self, to, service, nil)
+			e.reportResponse(self, to, service, nil)
 			return c, nil
 		}
 		if refused, ok := errors.AsType[*RefusedError](err); ok && refused.byMember && refusal == nil {
@@ -346,29 +346,29 @@ func (e *Endpoint) tryMember(ctx context.Context, to uint64, service string, sil
 		errs = errors.Join(errs, err)
 	}
 	if refusal != nil {
-		e.reportAnswer(self, to, service, refusal)
+		e.reportResponse(self, to, service, refusal)
 	}
 	return nil, errs
 }
 
 // reportResponse calls Options.OnHandshakeResponse for the services that every build has and only
 // members may use. A response for any other service says nothing about this node's membership.
-func (e *Endpoint) reportAnswer(self, peer uint64, service string, refusal *RefusedError) {
-	if e.o.Answered != nil && (service == messages || service == greet) {
-		e.o.Answered(self, peer, refusal)
+func (e *Endpoint) reportResponse(self, peer uint64, service string, refusal *RefusedError) {
+	if e.o.OnHandshakeResponse != nil && (service == messagesService || service == handshakeService) {
+		e.o.OnHandshakeResponse(self, peer, refusal)
 	}
 }
 
 // Handshake connects to a member of the cluster only to exchange addresses. A *RefusedError says
 // why the member refuses this node.
-func (e *Endpoint) Greet(ctx context.Context, to uint64) error {
+func (e *Endpoint) Handshake(ctx context.Context, to uint64) error {
 	_, err := e.Identify(ctx, to)
 	return err
 }
 
 // Identify is like Handshake, and returns the identity that the member presents.
 func (e *Endpoint) Identify(ctx context.Context, to uint64) (Identity, error) {
-	c, err := e.Dial(ctx, to, greet)
+	c, err := e.Dial(ctx, to, handshakeService)
 	if err != nil {
 		return Identity{}, err
 	}
@@ -376,8 +376,8 @@ func (e *Endpoint) Identify(ctx context.Context, to uint64) (Identity, error) {
 }
 
 // HandshakeAddress is like Identify, for the node at an address.
-func (e *Endpoint) GreetAddress(ctx context.Context, address string) (Identity, error) {
-	c, err := e.DialAddress(ctx, address, greet)
+func (e *Endpoint) HandshakeAddress(ctx context.Context, address string) (Identity, error) {
+	c, err := e.DialAddress(ctx, address, handshakeService)
 	if err != nil {
 		return Identity{}, err
 	}
@@ -388,9 +388,9 @@ func (e *Endpoint) GreetAddress(ctx context.Context, address string) (Identity, 
 // connections with the short idle timeout of the Heartbeat lane, which detect a failure quickly. It
 // also triggers a keepalive on every connection with the node, so that the connections of a dead
 // process are closed.
-func (e *Endpoint) IsConnected(id uint64, run uint32) (connected bool) {
+func (e *Endpoint) IsConnected(id uint64, incarnation uint32) (connected bool) {
 	for _, c := range e.connsOf(id) {
-		if c.isOf(run) && c.conn.silence <= e.o.PulseSilence {
+		if c.isFromIncarnation(incarnation) && c.conn.timeout <= e.o.HeartbeatIdleTimeout {
 			connected = true
 		}
 		select {
@@ -403,9 +403,9 @@ func (e *Endpoint) IsConnected(id uint64, run uint32) (connected bool) {
 
 // CloseOlderIncarnations closes the connections with all incarnations of a node other than the
 // given one.
-func (e *Endpoint) EndEarlier(id uint64, run uint32) {
+func (e *Endpoint) CloseOlderIncarnations(id uint64, incarnation uint32) {
 	for _, c := range e.connsOf(id) {
-		if len(c.Peer.Runs) > 0 && !c.isOf(run) {
+		if len(c.Peer.Runs) > 0 && !c.isFromIncarnation(incarnation) {
 			_ = c.Close() // the connection's user gets the error
 		}
 	}
@@ -425,11 +425,11 @@ func (e *Endpoint) connsOf(id uint64) (list []*Conn) {
 // DialAddress connects to a service of the node at an address. If the service is open, that node
 // may belong to another cluster.
 func (e *Endpoint) DialAddress(ctx context.Context, address, service string) (*Conn, error) {
-	return e.dial(ctx, 0, address, service, e.o.Silence)
+	return e.dial(ctx, 0, address, service, e.o.IdleTimeout)
 }
 
-func (e *Endpoint) dial(ctx context.Context, to uint64, address, service string, silence time.Duration) (*Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, greetingTimeout)
+func (e *Endpoint) dial(ctx context.Context, to uint64, address, service string, idleTimeout time.Duration) (*Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	defer context.AfterFunc(e.ctx, cancel)()
 	conn, err := e.o.Network.Dial(ctx, address)
@@ -438,14 +438,14 @@ func (e *Endpoint) dial(ctx context.Context, to uint64, address, service string,
 	}
 	r := bufio.NewReaderSize(conn, bufferBytes)
 	self := e.o.Self().RaftID
-	w, err := e.greet(ctx, conn, r, greeting{To: to, Service: service, Silence: silence}, address)
+	resp, err := e.sendHandshake(ctx, conn, r, helloRequest{To: to, Service: service, Silence: idleTimeout}, address)
 	if err == nil {
-		c := e.newConn(conn, r, silence)
-		c.Peer, c.Service, c.Version = w.From, service, w.Version
-		if service == messages || service == gossip {
-			c.postsAs = self
+		c := e.newConn(conn, r, idleTimeout)
+		c.Peer, c.Service, c.Version = resp.From, service, resp.Version
+		if service == messagesService || service == gossipService {
+			c.laneRaftID = self
 		}
-		if e.remember(c) {
+		if e.trackConn(c) {
 			return c, nil
 		}
 		err = &ClosedError{}
@@ -455,94 +455,94 @@ func (e *Endpoint) dial(ctx context.Context, to uint64, address, service string,
 }
 
 // sendHandshake completes and sends req, and reads and checks the response.
-func (e *Endpoint) greet(ctx context.Context, conn net.Conn, r *bufio.Reader, g greeting, address string) (w welcome, err error) {
+func (e *Endpoint) sendHandshake(ctx context.Context, conn net.Conn, r *bufio.Reader, req helloRequest, address string) (resp helloResponse, err error) {
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // interrupts blocked I/O
 	if refused := e.verify(conn); refused != nil {
 		stop()
-		return w, refused
+		return resp, refused
 	}
 	self := e.o.Self()
-	g.VersionMin, g.VersionMax, g.From, g.Now, g.Settings, g.Book = versionMin, versionMax, self, e.o.Now(), e.o.Settings, e.knownAddresses()
-	if err = writeHello(conn, g); err == nil {
-		err = readHello(r, &w)
+	req.VersionMin, req.VersionMax, req.From, req.Now, req.Settings, req.Book = versionMin, versionMax, self, e.o.Now(), e.o.Settings, e.knownAddresses()
+	if err = writeHello(conn, req); err == nil {
+		err = readHello(r, &resp)
 	}
 	if !stop() && err == nil {
 		err = ctx.Err()
 	}
 	if err != nil {
-		return w, err
+		return resp, err
 	}
-	if refused := w.judge(self, g.To, address); refused != nil {
-		return w, refused
+	if refused := resp.check(self, req.To, address); refused != nil {
+		return resp, refused
 	}
-	if refused := cmp.Or(e.identify(conn, w.From), e.admit(w.From, g.Service, e.o.Services[g.Service].ToCopies)); refused != nil {
-		return w, refused
+	if refused := cmp.Or(e.identify(conn, resp.From), e.admit(resp.From, req.Service, e.o.Services[req.Service].ToCopies)); refused != nil {
+		return resp, refused
 	}
 	// a removed node may still be notified of its removal
-	if refused := e.checkRevoked(conn); refused != nil && !e.o.Services[g.Service].Open {
-		return w, refused
+	if refused := e.checkRevoked(conn); refused != nil && !e.o.Services[req.Service].Open {
+		return resp, refused
 	}
-	if w.From.ClusterID == self.ClusterID {
-		e.learn(w.From, w.Book)
+	if resp.From.ClusterID == self.ClusterID {
+		e.mergeAddresses(resp.From, resp.Book)
 	}
-	e.compareClocks(w, g.Now)
-	return w, nil
+	e.compareClocks(resp, req.Now)
+	return resp, nil
 }
 
 // compareClocks logs a warning if the peer's clock differs enough to make expiration and
 // last-write-wins conflict resolution behave unexpectedly.
-func (e *Endpoint) compareClocks(w welcome, sent time.Time) {
-	back := e.o.Now()
-	if ahead := w.Now.Sub(sent.Add(back.Sub(sent) / 2)); ahead.Abs() > clockDifferenceMax+back.Sub(sent) {
-		e.o.Logger.Warn("the clocks of two nodes differ: synchronize them with the same time server", "node", w.From.Tag, "ahead", ahead.Round(time.Millisecond).String())
+func (e *Endpoint) compareClocks(resp helloResponse, sent time.Time) {
+	received := e.o.Now()
+	if ahead := resp.Now.Sub(sent.Add(received.Sub(sent) / 2)); ahead.Abs() > clockDifferenceMax+received.Sub(sent) {
+		e.o.Logger.Warn("the clocks of two nodes differ: synchronize them with the same time server", "node", resp.From.Tag, "ahead", ahead.Round(time.Millisecond).String())
 	}
 }
 
 // mergeAddresses records the addresses from a handshake: the peer's own, and the ones that it knows
 // for other nodes.
-func (e *Endpoint) learn(from Identity, book Book) {
+func (e *Endpoint) mergeAddresses(from Identity, book AddressBook) {
 	self := e.o.Self().RaftID
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.learnLocked(from.RaftID, from.Address)
+	e.learnAddressLocked(from.RaftID, from.Address)
 	for id, addresses := range book {
 		for _, address := range addresses {
-			if id != self && !slices.Contains(e.book[id], address) {
-				e.book[id] = bounded(append(slices.Clip(e.book[id]), address))
+			if id != self && !slices.Contains(e.addresses[id], address) {
+				e.addresses[id] = limitAddresses(append(slices.Clip(e.addresses[id]), address))
 			}
 		}
 	}
 }
 
 // LearnAddress records an address of a node, which is tried first from now on.
-func (e *Endpoint) Learn(id uint64, address string) {
+func (e *Endpoint) LearnAddress(id uint64, address string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.learnLocked(id, address)
+	e.learnAddressLocked(id, address)
 }
 
-func (e *Endpoint) learnLocked(id uint64, address string) {
+func (e *Endpoint) learnAddressLocked(id uint64, address string) {
 	if address != "" {
-		list := slices.DeleteFunc(slices.Clone(e.book[id]), func(a string) bool { return a == address })
-		e.book[id] = bounded(append([]string{address}, list...))
+		list := slices.DeleteFunc(slices.Clone(e.addresses[id]), func(a string) bool { return a == address })
+		e.addresses[id] = limitAddresses(append([]string{address}, list...))
 	}
 	if p := e.peers[id]; p != nil {
 		p.wake()
 	}
-	if c := e.arrivals[id]; c != nil {
+	if c := e.handshakeWaiters[id]; c != nil {
 		close(c)
-		delete(e.arrivals, id)
+		delete(e.handshakeWaiters, id)
 	}
 }
 
-func bounded(list []string) []string { return list[:min(len(list), addressesMax)] }
+func limitAddresses(list []string) []string { return list[:min(len(list), addressesMax)] }
 
 // knownAddresses returns a copy of the address book, for a handshake.
-func (e *Endpoint) knownAddresses() Book {
+func (e *Endpoint) knownAddresses() AddressBook {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	book := make(Book, len(e.book))
-	for id, list := range e.book {
+	book := make(AddressBook, len(e.addresses))
+	for id, list := range e.addresses {
 		book[id] = slices.Clone(list)
 	}
 	return book
@@ -554,7 +554,7 @@ func (e *Endpoint) addressesOf(to uint64) []string {
 	known := e.o.Addresses(to)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	list := slices.Clone(e.book[to])
+	list := slices.Clone(e.addresses[to])
 	for _, address := range known {
 		if address != "" && !slices.Contains(list, address) {
 			list = append(list, address)

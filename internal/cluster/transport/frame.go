@@ -18,11 +18,11 @@ import (
 //	  8      4  CRC-32C of the preceding eight bytes and the body
 //	 12         body
 const (
-	frameKindOff  = 4
-	frameFlagsOff = 5
-	frameZeroOff  = 6
-	frameSumOff   = 8
-	frameHeadSize = 12
+	frameKindOff     = 4
+	frameFlagsOff    = 5
+	frameZeroOff     = 6
+	frameChecksumOff = 8
+	frameHeaderBytes = 12
 
 	flagMore = 1
 
@@ -39,14 +39,14 @@ func writeMessage(w io.Writer, kind byte, body []byte) error {
 	for {
 		part := body[:min(len(body), frameBodyMax)]
 		body = body[len(part):]
-		var head [frameHeadSize]byte
+		var head [frameHeaderBytes]byte
 		binary.BigEndian.PutUint32(head[:], uint32(len(part)))
 		head[frameKindOff] = kind
 		if len(body) > 0 {
 			head[frameFlagsOff] = flagMore
 		}
-		sum := crc32.Update(crc32.Checksum(head[:frameSumOff], castagnoli), castagnoli, part)
-		binary.BigEndian.PutUint32(head[frameSumOff:], sum)
+		sum := crc32.Update(crc32.Checksum(head[:frameChecksumOff], castagnoli), castagnoli, part)
+		binary.BigEndian.PutUint32(head[frameChecksumOff:], sum)
 		if _, err := w.Write(head[:]); err != nil {
 			return err
 		}
@@ -64,7 +64,7 @@ func writeMessage(w io.Writer, kind byte, body []byte) error {
 // between two messages. Otherwise it is a *FrameError, a *MessageTooLargeError or the error of r.
 func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte, err error) {
 	for first := true; ; first = false {
-		var head [frameHeadSize]byte
+		var head [frameHeaderBytes]byte
 		if _, err := io.ReadFull(r, head[:]); err != nil {
 			if !first && err == io.EOF {
 				err = io.ErrUnexpectedEOF
@@ -75,7 +75,7 @@ func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte,
 		more := head[frameFlagsOff] == flagMore
 		switch {
 		case size > frameBodyMax || head[frameFlagsOff] > flagMore || head[frameZeroOff] != 0 || head[frameZeroOff+1] != 0:
-			return 0, dst, &FrameError{Why: fmt.Sprintf("its head is % x", head[:frameSumOff])}
+			return 0, dst, &FrameError{Why: fmt.Sprintf("its head is % x", head[:frameChecksumOff])}
 		case more && size == 0:
 			return 0, dst, &FrameError{Why: "it is empty, and says that more follows"}
 		case !first && head[frameKindOff] != kind:
@@ -92,8 +92,8 @@ func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte,
 			}
 			return 0, dst, err
 		}
-		sum := crc32.Update(crc32.Checksum(head[:frameSumOff], castagnoli), castagnoli, dst[begin:])
-		if sum != binary.BigEndian.Uint32(head[frameSumOff:]) {
+		sum := crc32.Update(crc32.Checksum(head[:frameChecksumOff], castagnoli), castagnoli, dst[begin:])
+		if sum != binary.BigEndian.Uint32(head[frameChecksumOff:]) {
 			return 0, dst, &FrameError{Why: "its checksum does not match"}
 		}
 		if !more {

@@ -13,14 +13,14 @@ func TestReadMessage_Damaged(t *testing.T) {
 	if err := writeMessage(&whole, 3, bytes.Repeat([]byte("abc"), 500_000)); err != nil {
 		t.Fatal(err)
 	}
-	for _, i := range []int{0, 4, 5, 6, 8, 12, 1 << 20, frameBodyMax + frameHeadSize + 4, whole.Len() - 1} {
+	for _, i := range []int{0, 4, 5, 6, 8, 12, 1 << 20, frameBodyMax + frameHeaderBytes + 4, whole.Len() - 1} {
 		b := bytes.Clone(whole.Bytes())
 		b[i] ^= 0x10
 		if _, _, err := readMessage(bytes.NewReader(b), nil, MessageBytesMax); err == nil {
 			t.Errorf("byte %d was changed, but the message was accepted", i)
 		}
 	}
-	for _, n := range []int{1, frameHeadSize, 1000, frameBodyMax + frameHeadSize, whole.Len() - 1} {
+	for _, n := range []int{1, frameHeaderBytes, 1000, frameBodyMax + frameHeaderBytes, whole.Len() - 1} {
 		if _, _, err := readMessage(bytes.NewReader(whole.Bytes()[:n]), nil, MessageBytesMax); !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Errorf("cut after %d bytes: error %v", n, err)
 		}
@@ -57,12 +57,12 @@ func FuzzReadMessage(f *testing.F) {
 
 func FuzzReadHello(f *testing.F) {
 	var b bytes.Buffer
-	_ = writeHello(&b, greeting{VersionMin: 1, VersionMax: 1, Service: messages, From: Identity{ClusterID: "one", RaftID: 2}, Book: Book{1: {"a:1"}}})
+	_ = writeHello(&b, helloRequest{VersionMin: 1, VersionMax: 1, Service: messagesService, From: Identity{ClusterID: "one", RaftID: 2}, Book: AddressBook{1: {"a:1"}}})
 	f.Add(b.Bytes())
 	f.Fuzz(func(_ *testing.T, data []byte) {
-		var g greeting
+		var g helloRequest
 		if readHello(bytes.NewReader(data), &g) == nil {
-			_ = g.judge(Identity{}, false)
+			_ = g.check(Identity{}, false)
 		}
 	})
 }

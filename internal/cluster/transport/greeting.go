@@ -18,7 +18,7 @@ const (
 )
 
 // kindHello is the message kind of both the handshake request and its response.
-const kindGreeting = 1
+const kindHello = 1
 
 // Identity is how a node identifies itself in a handshake.
 type Identity struct {
@@ -45,10 +45,10 @@ type Identity struct {
 }
 
 // AddressBook maps the Raft IDs of nodes to their addresses, best first.
-type Book map[uint64][]string
+type AddressBook map[uint64][]string
 
 // helloRequest is the JSON message with which the dialing side starts a handshake.
-type greeting struct {
+type helloRequest struct {
 	VersionMin, VersionMax int
 	Service                string
 	From                   Identity
@@ -56,21 +56,21 @@ type greeting struct {
 	Silence                time.Duration // idle timeout for both sides of the connection
 	Now                    time.Time
 	Settings               map[string]string // the settings that should be equal on all nodes
-	Book                   Book              `json:",omitempty"`
+	Book                   AddressBook       `json:",omitempty"`
 	// sent instead of all other fields: why the other side's credentials are not accepted
 	Refused string `json:",omitempty"`
 }
 
 // helloResponse is the JSON response to a helloRequest.
-type welcome struct {
+type helloResponse struct {
 	Version int // the negotiated protocol version
 	From    Identity
 	Now     time.Time
-	Book    Book     `json:",omitempty"`
-	Refused *refusal `json:",omitempty"`
+	Book    AddressBook   `json:",omitempty"`
+	Refused *helloRefusal `json:",omitempty"`
 }
 
-type refusal struct {
+type helloRefusal struct {
 	Reason   string
 	Remedy   string `json:",omitempty"`
 	Removed  bool   `json:",omitempty"`
@@ -88,7 +88,7 @@ func writeHello(w io.Writer, v any) error {
 	if _, err := io.WriteString(w, preamble); err != nil {
 		return err
 	}
-	return writeMessage(w, kindGreeting, text)
+	return writeMessage(w, kindHello, text)
 }
 
 // readHello reads what writeHello wrote.
@@ -103,11 +103,11 @@ func readHello(r io.Reader, v any) error {
 			Remedy: "give the address of ServerUrl.Tcp, not that of the HTTP API",
 		}
 	}
-	kind, text, err := readMessage(r, nil, greetingBytesMax)
+	kind, text, err := readMessage(r, nil, helloBytesMax)
 	if err != nil {
 		return err
 	}
-	if kind != kindGreeting {
+	if kind != kindHello {
 		return &FrameError{Why: "it is no greeting"}
 	}
 	if err := json.Unmarshal(text, v); err != nil {
@@ -118,24 +118,24 @@ func readHello(r io.Reader, v any) error {
 
 // check returns the reason to refuse the request, or nil. open reports whether nodes of other
 // clusters may use the requested service.
-func (g *greeting) judge(self Identity, open bool) *RefusedError {
+func (req *helloRequest) check(self Identity, open bool) *RefusedError {
 	switch {
-	case g.From.Instance == self.Instance:
+	case req.From.Instance == self.Instance:
 		return &RefusedError{Reason: "the address leads back to the node itself"}
-	case g.VersionMin > versionMax || g.VersionMax < versionMin:
+	case req.VersionMin > versionMax || req.VersionMax < versionMin:
 		return &RefusedError{
-			Reason: fmt.Sprintf("the nodes have no version of the protocol in common: one speaks %d to %d, the other %d to %d", g.VersionMin, g.VersionMax, versionMin, versionMax),
+			Reason: fmt.Sprintf("the nodes have no version of the protocol in common: one speaks %d to %d, the other %d to %d", req.VersionMin, req.VersionMax, versionMin, versionMax),
 			Remedy: "upgrade the older node",
 		}
 	case open:
-	case g.From.ClusterID != self.ClusterID:
+	case req.From.ClusterID != self.ClusterID:
 		return &RefusedError{
-			Reason: fmt.Sprintf("the node belongs to cluster %s, this one to %s", g.From.ClusterID, self.ClusterID),
+			Reason: fmt.Sprintf("the node belongs to cluster %s, this one to %s", req.From.ClusterID, self.ClusterID),
 			Remedy: "a node of another cluster has to join first", foreign: true,
 		}
-	case g.To != 0 && g.To != self.RaftID:
+	case req.To != 0 && req.To != self.RaftID:
 		return &RefusedError{Reason: fmt.Sprintf("the node that is wanted is not here: this is node %s", self.Tag)}
-	case g.From.RaftID == self.RaftID:
+	case req.From.RaftID == self.RaftID:
 		return &RefusedError{
 			Reason: fmt.Sprintf("the node claims to be node %s, which is this one", self.Tag),
 			Remedy: "its data directory may be a copy: start it with an empty one, and let it join",
@@ -146,24 +146,24 @@ func (g *greeting) judge(self Identity, open bool) *RefusedError {
 
 // check returns an error if the response is a refusal, or is not from the expected node in a
 // supported version. Otherwise it returns nil.
-func (w *welcome) judge(self Identity, to uint64, address string) *RefusedError {
+func (resp *helloResponse) check(self Identity, to uint64, address string) *RefusedError {
 	switch {
-	case w.Refused != nil:
+	case resp.Refused != nil:
 		// A node that refuses credentials does not identify itself. Its own credentials were
 		// verified before the handshake, so it belongs to this cluster.
-		anonymous := w.From.Instance == ""
-		r := w.Refused
+		anonymous := resp.From.Instance == ""
+		r := resp.Refused
 		return &RefusedError{
 			By: address, Reason: r.Reason, Remedy: r.Remedy,
 			Removed: r.Removed, Behind: r.Behind, Copied: r.Copied, Outdated: r.Outdated,
-			byMember: anonymous || w.From.ClusterID == self.ClusterID && w.From.RaftID == to,
+			byMember: anonymous || resp.From.ClusterID == self.ClusterID && resp.From.RaftID == to,
 		}
-	case w.From.Instance == self.Instance:
+	case resp.From.Instance == self.Instance:
 		return &RefusedError{Reason: fmt.Sprintf("%s leads back to this node", address)}
-	case w.Version < versionMin || w.Version > versionMax:
-		return &RefusedError{Reason: fmt.Sprintf("%s speaks version %d of the protocol", address, w.Version)}
-	case to != 0 && w.From.RaftID != to:
-		return &RefusedError{Reason: fmt.Sprintf("at %s is node %s, not the one that was expected", address, w.From.Tag)}
+	case resp.Version < versionMin || resp.Version > versionMax:
+		return &RefusedError{Reason: fmt.Sprintf("%s speaks version %d of the protocol", address, resp.Version)}
+	case to != 0 && resp.From.RaftID != to:
+		return &RefusedError{Reason: fmt.Sprintf("at %s is node %s, not the one that was expected", address, resp.From.Tag)}
 	}
 	return nil
 }

@@ -7,13 +7,13 @@ import (
 
 // Authenticator checks the credentials of a connection, such as a TLS certificate. Its errors are
 // sent to the other side.
-type Guard interface {
+type Authenticator interface {
 	// Verify returns an error unless the credentials belong to some node of the cluster. Nothing
 	// but that error is sent on a connection before it has passed this check.
 	Verify(conn net.Conn) error
 	// Identify returns an error unless the credentials belong to the node that has presented the
 	// identity peer.
-	Identify(conn net.Conn, who Identity) error
+	Identify(conn net.Conn, peer Identity) error
 	// CheckRevoked returns an error if the credentials belong to a node that was removed.
 	CheckRevoked(conn net.Conn) error
 }
@@ -21,41 +21,41 @@ type Guard interface {
 // verify checks the credentials of a node that this one has dialed. On failure, it sends the reason
 // in place of the handshake request, so that both nodes log it.
 func (e *Endpoint) verify(conn net.Conn) *RefusedError {
-	if e.o.Guard == nil {
+	if e.o.Authenticator == nil {
 		return nil
 	}
-	refused := refusalOf(e.o.Guard.Verify(conn))
+	refused := refusalOf(e.o.Authenticator.Verify(conn))
 	if refused != nil {
 		// best effort: the refusal matters more than a failure to send it
-		_ = writeHello(conn, greeting{Refused: refused.Reason})
+		_ = writeHello(conn, helloRequest{Refused: refused.Reason})
 	}
 	return refused
 }
 
-func (e *Endpoint) identify(conn net.Conn, who Identity) *RefusedError {
-	if e.o.Guard == nil {
+func (e *Endpoint) identify(conn net.Conn, peer Identity) *RefusedError {
+	if e.o.Authenticator == nil {
 		return nil
 	}
-	return refusalOf(e.o.Guard.Identify(conn, who))
+	return refusalOf(e.o.Authenticator.Identify(conn, peer))
 }
 
 func (e *Endpoint) checkRevoked(conn net.Conn) *RefusedError {
-	if e.o.Guard == nil {
+	if e.o.Authenticator == nil {
 		return nil
 	}
-	return refusalOf(e.o.Guard.CheckRevoked(conn))
+	return refusalOf(e.o.Authenticator.CheckRevoked(conn))
 }
 
 // CloseStaleConns closes the connections whose credentials are no longer accepted. It also closes
 // the lanes that this node opened under a previous Raft ID, before it left its cluster and
 // rejoined, because the peer would attribute their messages to the old ID.
-func (e *Endpoint) Recheck() {
+func (e *Endpoint) CloseStaleConns() {
 	self := e.o.Self().RaftID
 	e.mu.Lock()
 	conns := slices.Clone(e.conns)
 	e.mu.Unlock()
 	for _, c := range conns {
-		if c.postsAs != 0 && c.postsAs != self || e.o.Guard != nil && (e.identify(c.conn.Conn, c.Peer) != nil || e.checkRevoked(c.conn.Conn) != nil) {
+		if c.laneRaftID != 0 && c.laneRaftID != self || e.o.Authenticator != nil && (e.identify(c.conn.Conn, c.Peer) != nil || e.checkRevoked(c.conn.Conn) != nil) {
 			_ = c.Close() // the next handshake reports the reason
 		}
 	}

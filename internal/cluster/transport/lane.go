@@ -11,9 +11,9 @@ type Lane uint8
 
 // The lanes.
 const (
-	Pulse  Lane = iota // small, urgent Raft messages, such as heartbeats and votes; a full queue drops the oldest
-	Log                // all other Raft messages; a full queue rejects new ones
-	Gossip             // status gossip; a full queue drops the oldest
+	Heartbeat Lane = iota // small, urgent Raft messages, such as heartbeats and votes; a full queue drops the oldest
+	Log                   // all other Raft messages; a full queue rejects new ones
+	Gossip                // status gossip; a full queue drops the oldest
 
 	laneCount = iota
 )
@@ -21,20 +21,20 @@ const (
 // service returns the name of the service that the lane connects to.
 func (l Lane) service() string {
 	if l == Gossip {
-		return gossip
+		return gossipService
 	}
-	return messages
+	return messagesService
 }
 
 // peer is another node to which messages have been posted.
 type peer struct {
 	lanes [laneCount]*lane
 
-	mu    sync.Mutex // guards the fields below
-	state PeerState
-	tried time.Time // when a lane last connected or failed to connect
+	mu          sync.Mutex // guards the fields below
+	state       PeerState
+	lastAttempt time.Time // when a lane last connected or failed to connect
 	// heartbeatUp is true while the Heartbeat lane is connected.
-	pulseUp bool
+	heartbeatUp bool
 }
 
 // PeerState describes the connections to another node.
@@ -61,7 +61,7 @@ func (e *Endpoint) Post(to uint64, l Lane, message []byte) bool {
 		p = &peer{state: PeerState{RaftID: to}}
 		for i := range p.lanes {
 			p.lanes[i] = &lane{peer: p, to: to, kind: Lane(i), ready: make(chan struct{}, 1), retry: make(chan struct{}, 1)}
-			e.work.Go(func() { e.runLane(p.lanes[i]) })
+			e.wg.Go(func() { e.runLane(p.lanes[i]) })
 		}
 		e.peers[to] = p
 	}
@@ -95,7 +95,7 @@ func (p *peer) wake() {
 
 // updateState applies change to the peer's state. That state describes Raft traffic, so the Gossip
 // lane does not update it.
-func (l *lane) note(change func(*PeerState)) {
+func (l *lane) updateState(change func(*PeerState)) {
 	if l.kind == Gossip {
 		return
 	}
@@ -109,15 +109,15 @@ func (l *lane) note(change func(*PeerState)) {
 // A lane only reconnects when it has something to send, and followers send each other nothing on
 // the Log lane. A failure of that lane would therefore never be corrected, so it does not count
 // while the Heartbeat lane, which every node keeps busy, is connected.
-func (l *lane) noteConnection(now time.Time, err error) {
+func (l *lane) recordConnection(now time.Time, err error) {
 	p := l.peer
-	p.reached(now, err)
+	p.recordAttempt(now, err)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if l.kind == Pulse {
-		p.pulseUp = err == nil
+	if l.kind == Heartbeat {
+		p.heartbeatUp = err == nil
 	}
-	if l.kind == Gossip || err != nil && p.pulseUp {
+	if l.kind == Gossip || err != nil && p.heartbeatUp {
 		return
 	}
 	p.state.Connected, p.state.Err = err == nil, err
@@ -146,7 +146,7 @@ func (l *lane) post(message []byte) bool {
 	switch {
 	case l.down:
 		return false
-	case l.kind == Pulse && len(l.queue) == pulseMessagesMax, l.kind == Gossip && len(l.queue) == gossipMessagesMax:
+	case l.kind == Heartbeat && len(l.queue) == heartbeatMessagesMax, l.kind == Gossip && len(l.queue) == gossipMessagesMax:
 		l.bytes -= len(l.queue[0])
 		l.queue = l.queue[1:]
 	case l.kind == Log && len(l.queue) > 0 && (len(l.queue) == logMessagesMax || l.bytes+len(message) > logBytesMax):
@@ -166,7 +166,7 @@ func (l *lane) signalReady() {
 }
 
 // drain empties the queue and returns its messages.
-func (l *lane) take() [][]byte {
+func (l *lane) drain() [][]byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	list := l.queue
@@ -185,66 +185,66 @@ func (l *lane) setDown(down bool) {
 // runLane sends the messages that are posted to l, and reconnects with back-off, until the endpoint
 // closes.
 func (e *Endpoint) runLane(l *lane) {
-	pause, said, failures := redialFirst, "", 0
+	backoff, lastLogged, failures := redialBackoffMin, "", 0
 	// After a failure, the Heartbeat lane reconnects as soon as the peer completes a handshake with
 	// this node, even with nothing to send. Otherwise the peer would count as down until the next
 	// message.
-	var arrived <-chan struct{}
+	var peerSeen <-chan struct{}
 	for {
 		select {
 		case <-l.ready:
-		case <-arrived:
+		case <-peerSeen:
 		case <-e.ctx.Done():
 			return
 		}
-		began := e.o.Now()
-		c, err := e.reach(l)
+		start := e.o.Now()
+		c, err := e.dialLane(l)
 		if err == nil {
-			if said != "" {
+			if lastLogged != "" {
 				e.o.Logger.Info("reconnected to a node", "node", c.Peer.Tag)
 			}
-			pause, said, failures = redialFirst, "", 0
+			backoff, lastLogged, failures = redialBackoffMin, "", 0
 			err = e.send(l, c)
-			began = e.o.Now()
-		} else if failures++; failures > 1 && err.Error() != said && e.ctx.Err() == nil && l.kind == Pulse {
+			start = e.o.Now()
+		} else if failures++; failures > 1 && err.Error() != lastLogged && e.ctx.Err() == nil && l.kind == Heartbeat {
 			// a joining node refuses the first attempt
-			said = err.Error()
+			lastLogged = err.Error()
 			e.o.Logger.Warn("cannot connect to a node", "raft_id", l.to, "err", err)
 		}
-		l.noteConnection(e.o.Now(), err)
-		if l.kind == Pulse {
-			arrived = l.retry
+		l.recordConnection(e.o.Now(), err)
+		if l.kind == Heartbeat {
+			peerSeen = l.retry
 		}
-		if !e.rest(l, max(redialFirst, pause-e.o.Now().Sub(began))) {
+		if !e.backOff(l, max(redialBackoffMin, backoff-e.o.Now().Sub(start))) {
 			return
 		}
-		pause = min(2*pause, redialLast)
+		backoff = min(2*backoff, redialBackoffMax)
 	}
 }
 
 // dialLane connects to the lane's peer. The Heartbeat lane does not wait long for a response that
 // may be lost, because after a partition heals, its handshake is the signal for the other
 // connections to retry.
-func (e *Endpoint) reach(l *lane) (*Conn, error) {
-	limit := greetingTimeout
-	if l.kind == Pulse {
-		limit = pulseGreetingTimeout
+func (e *Endpoint) dialLane(l *lane) (*Conn, error) {
+	timeout := handshakeTimeout
+	if l.kind == Heartbeat {
+		timeout = heartbeatHandshakeTimeout
 	}
-	ctx, cancel := context.WithTimeout(e.ctx, limit)
+	ctx, cancel := context.WithTimeout(e.ctx, timeout)
 	defer cancel()
-	return e.dialMember(ctx, l.to, l.kind.service(), e.silenceOf(l.kind))
+	return e.dialMember(ctx, l.to, l.kind.service(), e.idleTimeoutOf(l.kind))
 }
 
-func (e *Endpoint) silenceOf(l Lane) time.Duration {
-	if l == Pulse {
-		return e.o.PulseSilence
+func (e *Endpoint) idleTimeoutOf(l Lane) time.Duration {
+	if l == Heartbeat {
+		return e.o.HeartbeatIdleTimeout
 	}
-	return e.o.Silence
+	return e.o.IdleTimeout
 }
 
 // backOff rejects posts for a while, or until the peer is known to be up. It reports false if the
 // endpoint is closing.
-func (e *Endpoint) rest(l *lane, pause time.Duration) bool {
+func (e *Endpoint) backOff(l *lane, pause time.Duration) bool {
 	l.setDown(true)
 	defer l.setDown(false)
 	e.mu.Lock()
@@ -255,7 +255,7 @@ func (e *Endpoint) rest(l *lane, pause time.Duration) bool {
 	select {
 	case <-timer.C:
 	case <-l.retry:
-		if l.kind == Pulse {
+		if l.kind == Heartbeat {
 			l.signalReady()
 		}
 	case <-e.ctx.Done():
@@ -267,15 +267,15 @@ func (e *Endpoint) rest(l *lane, pause time.Duration) bool {
 // send writes the queued messages, and the ones that are posted later, until the connection fails.
 func (e *Endpoint) send(l *lane, c *Conn) error {
 	defer func() { _ = c.Close() }() // the returned error has the reason
-	l.noteConnection(e.o.Now(), nil)
-	ctx, gone := context.WithCancelCause(e.ctx)
-	defer gone(nil)
-	e.work.Go(func() { gone(e.listen(l, c)) }) // either e.ctx is still active, or the connection is already closed
+	l.recordConnection(e.o.Now(), nil)
+	ctx, cancel := context.WithCancelCause(e.ctx)
+	defer cancel(nil)
+	e.wg.Go(func() { cancel(e.readKeepalives(l, c)) }) // either e.ctx is still active, or the connection is already closed
 	for {
-		if err := c.sendAll(l.take()); err != nil {
+		if err := c.sendAll(l.drain()); err != nil {
 			return err
 		}
-		l.note(func(s *PeerState) { s.LastSent = e.o.Now() })
+		l.updateState(func(s *PeerState) { s.LastSent = e.o.Now() })
 		select {
 		case <-l.ready:
 		case <-ctx.Done():
@@ -286,7 +286,7 @@ func (e *Endpoint) send(l *lane, c *Conn) error {
 
 // readKeepalives reads the peer's keepalives, which are the only messages that it sends on a lane.
 // It returns the error that ended them.
-func (e *Endpoint) listen(l *lane, c *Conn) error {
+func (e *Endpoint) readKeepalives(l *lane, c *Conn) error {
 	for {
 		kind, _, err := readMessage(c.r, nil, 0)
 		if err != nil {
@@ -295,8 +295,8 @@ func (e *Endpoint) listen(l *lane, c *Conn) error {
 		if kind != kindPing {
 			return &FrameError{Why: "nothing was asked for"}
 		}
-		l.note(func(s *PeerState) { s.LastReply = e.o.Now() })
-		l.peer.heard(e.o.Now())
+		l.updateState(func(s *PeerState) { s.LastReply = e.o.Now() })
+		l.peer.recordKeepalive(e.o.Now())
 	}
 }
 
@@ -305,7 +305,7 @@ func (c *Conn) sendAll(list [][]byte) error {
 	c.writeMu.Lock()
 	defer c.writeMu.Unlock()
 	for _, m := range list {
-		if err := c.put(kindPosted, m); err != nil {
+		if err := c.writeLocked(kindPosted, m); err != nil {
 			return err
 		}
 	}
@@ -316,7 +316,7 @@ func (c *Conn) sendAll(list [][]byte) error {
 const kindPosted = 1
 
 // receive passes the messages that another node posts on c to handle, until the connection ends.
-func (e *Endpoint) receive(c *Conn, take func(from uint64, message []byte)) {
+func (e *Endpoint) receive(c *Conn, handle func(from uint64, message []byte)) {
 	for {
 		kind, body, err := c.Receive()
 		if err != nil {
@@ -324,7 +324,7 @@ func (e *Endpoint) receive(c *Conn, take func(from uint64, message []byte)) {
 			return
 		}
 		if kind == kindPosted {
-			take(c.Peer.RaftID, append([]byte(nil), body...))
+			handle(c.Peer.RaftID, append([]byte(nil), body...))
 		}
 	}
 }

@@ -10,31 +10,31 @@ const (
 	// allow, with its envelope.
 	MessageBytesMax = 257 << 20
 	// helloBytesMax limits what an unauthenticated peer may send.
-	greetingBytesMax = 64 << 10
+	helloBytesMax = 64 << 10
 	// reasonRunesMax limits the text that an unauthenticated peer can put into the log.
 	reasonRunesMax = 500
 	// handshakeTimeout is how long the peer may take to complete a handshake.
-	greetingTimeout = 5 * time.Second
+	handshakeTimeout = 5 * time.Second
 	// heartbeatHandshakeTimeout is the handshake timeout on the Heartbeat lane. A slower node
 	// cannot take part in elections anyway.
-	pulseGreetingTimeout = 2 * time.Second
+	heartbeatHandshakeTimeout = 2 * time.Second
 	// dialRestartDelay is how long an attempt to connect runs before another handshake with the
 	// same node restarts it.
-	dialPatience = time.Second
+	dialRestartDelay = time.Second
 	// handshakesMax limits the concurrent incoming handshakes. Further connections wait in the
 	// listen backlog.
-	greetingsMax = 64
+	handshakesMax = 64
 	// idleTimeoutDefault is the default of Options.IdleTimeout.
-	silenceDefault = 15 * time.Second
+	idleTimeoutDefault = 15 * time.Second
 	// idleTimeoutMin and idleTimeoutMax bound the idle timeout that a peer may request.
-	shortestSilence = 50 * time.Millisecond
-	longestSilence  = time.Hour
+	idleTimeoutMin = 50 * time.Millisecond
+	idleTimeoutMax = time.Hour
 	// pingsPerIdleTimeout is the number of keepalives per idle timeout.
-	pingsPerSilence = 3
+	pingsPerIdleTimeout = 3
 	// redialBackoffMin and redialBackoffMax bound the pause before a lane reconnects. The pause
 	// doubles after each failure.
-	redialFirst = 50 * time.Millisecond
-	redialLast  = time.Second
+	redialBackoffMin = 50 * time.Millisecond
+	redialBackoffMax = time.Second
 	// clockDifferenceMax is how far the clocks of two nodes may differ without a warning.
 	clockDifferenceMax = time.Second
 	// bufferBytes is the buffer size for each direction of a connection.
@@ -42,9 +42,9 @@ const (
 	// addressesMax is how many addresses are remembered per node.
 	addressesMax = 8
 	// heartbeatMessagesMax, logBytesMax and logMessagesMax limit the queues to one peer.
-	pulseMessagesMax = 256
-	logBytesMax      = 64 << 20
-	logMessagesMax   = 4096
+	heartbeatMessagesMax = 256
+	logBytesMax          = 64 << 20
+	logMessagesMax       = 4096
 	// gossipMessagesMax is small, because the next round brings newer messages.
 	gossipMessagesMax = 8
 )

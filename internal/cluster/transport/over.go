@@ -10,8 +10,8 @@ import (
 // Wrap adds the framing and keepalives of a Conn to a connection that the caller has established
 // with a peer outside this cluster. There is no handshake. The connection fails if it is silent for
 // idleTimeout.
-func Over(conn net.Conn, silence time.Duration) *Conn {
-	c := &Conn{conn: &lively{Conn: conn, silence: silence}, closed: make(chan struct{})}
+func Wrap(conn net.Conn, idleTimeout time.Duration) *Conn {
+	c := &Conn{conn: &idleTimeoutConn{Conn: conn, timeout: idleTimeout}, closed: make(chan struct{})}
 	c.r, c.w = bufio.NewReaderSize(c.conn, bufferBytes), bufio.NewWriterSize(c.conn, bufferBytes)
 	c.close = sync.OnceValue(func() error {
 		close(c.closed)

@@ -63,11 +63,11 @@ func TestPeers_ForgetsStaleErrors(t *testing.T) {
 		}
 
 		dialer.failing.Store(true)
-		a.Post(2, transport.Pulse, nil)
+		a.Post(2, transport.Heartbeat, nil)
 		wantDown("after the Heartbeat lane has failed", true)
 
 		dialer.failing.Store(false)
-		if err := b.Greet(t.Context(), 1); err != nil {
+		if err := b.Handshake(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
 		wantDown("after a handshake from the node", false)

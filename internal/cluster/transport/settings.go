@@ -4,35 +4,35 @@ import "fmt"
 
 // PeerInfo is what a member reported in its last handshake. Its build and settings change only with
 // a restart, after which it performs a new handshake.
-type Met struct {
+type PeerInfo struct {
 	Identity
 	Settings map[string]string // must not be modified
 }
 
 // PeerInfo returns what a member reported in its last handshake. It reports false if that member
 // has not connected to this node yet.
-func (e *Endpoint) Met(id uint64) (Met, bool) {
+func (e *Endpoint) PeerInfo(id uint64) (PeerInfo, bool) {
 	cluster := e.o.Self().ClusterID
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	m, ok := e.met[id]
+	m, ok := e.peerInfos[id]
 	return m, ok && m.ClusterID == cluster // a node keeps its endpoint when it joins another cluster
 }
 
 // recordPeerInfo records the handshake of an admitted member.
-func (e *Endpoint) meet(g *greeting) {
-	if e.o.Services[g.Service].Open { // Options.Admit was not called
+func (e *Endpoint) recordPeerInfo(req *helloRequest) {
+	if e.o.Services[req.Service].Open { // Options.Admit was not called
 		return
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.met[g.From.RaftID] = Met{Identity: g.From, Settings: g.Settings}
+	e.peerInfos[req.From.RaftID] = PeerInfo{Identity: req.From, Settings: req.Settings}
 }
 
 // compareSettings returns the reason why this node's settings prevent it from joining the cluster
 // of the requesting node, or nil.
-func (e *Endpoint) compareSettings(g *greeting, self Identity) *RefusedError {
-	if g.From.ClusterID == self.ClusterID {
+func (e *Endpoint) compareSettings(req *helloRequest, self Identity) *RefusedError {
+	if req.From.ClusterID == self.ClusterID {
 		return nil
 	}
 	at := func(url string) string {
@@ -42,9 +42,9 @@ func (e *Endpoint) compareSettings(g *greeting, self Identity) *RefusedError {
 		return fmt.Sprintf(" (%.100s)", url)
 	}
 	for _, name := range e.o.EqualAtJoin {
-		if theirs, ok := g.Settings[name]; ok && theirs != e.o.Settings[name] {
+		if theirs, ok := req.Settings[name]; ok && theirs != e.o.Settings[name] {
 			return &RefusedError{
-				Reason: fmt.Sprintf("%s is %.40s on node %.4s%s and %s on the joining node%s", name, theirs, g.From.Tag, at(g.From.URL), e.o.Settings[name], at(self.URL)),
+				Reason: fmt.Sprintf("%s is %.40s on node %.4s%s and %s on the joining node%s", name, theirs, req.From.Tag, at(req.From.URL), e.o.Settings[name], at(self.URL)),
 				Remedy: "restart the joining node with the value of the cluster",
 			}
 		}

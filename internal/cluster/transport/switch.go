@@ -14,11 +14,11 @@ type Switch struct {
 	mu     sync.Mutex // guards the fields below
 	names  map[string]string
 	cuts   map[[2]string]bool // by direction {from, to}
-	atHeal []func()
+	onHeal []func()
 }
 
 // From returns the Network for the named node.
-func (s *Switch) From(name string) Network { return &switched{s: s, name: name} }
+func (s *Switch) From(name string) Network { return &switchNetwork{s: s, name: name} }
 
 // Name registers the name of the node that listens at address.
 func (s *Switch) Name(address, name string) {
@@ -50,8 +50,8 @@ func (s *Switch) CutOneWay(from, to string) {
 // Heal removes all cuts. Connections that lost data in the meantime are closed.
 func (s *Switch) Heal() {
 	s.mu.Lock()
-	waiting := s.atHeal
-	s.cuts, s.atHeal = nil, nil
+	waiting := s.onHeal
+	s.cuts, s.onHeal = nil, nil
 	s.mu.Unlock()
 	for _, f := range waiting {
 		f()
@@ -63,7 +63,7 @@ func (s *Switch) whenHealed(f func()) {
 	s.mu.Lock()
 	cut := s.cuts != nil
 	if cut {
-		s.atHeal = append(s.atHeal, f)
+		s.onHeal = append(s.onHeal, f)
 	}
 	s.mu.Unlock()
 	if !cut {
@@ -72,24 +72,24 @@ func (s *Switch) whenHealed(f func()) {
 }
 
 // cutsOf reports which directions between two nodes are cut.
-func (s *Switch) cutsOf(from, to string) (there, back bool) {
+func (s *Switch) cutsOf(from, to string) (forward, back bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.cuts[[2]string{from, to}], s.cuts[[2]string{to, from}]
 }
 
-type switched struct {
+type switchNetwork struct {
 	TCP
 	s    *Switch
 	name string
 }
 
 // Dial connects to address. Across a cut, it blocks until ctx ends.
-func (n *switched) Dial(ctx context.Context, address string) (net.Conn, error) {
+func (n *switchNetwork) Dial(ctx context.Context, address string) (net.Conn, error) {
 	n.s.mu.Lock()
 	to := n.s.names[address]
 	n.s.mu.Unlock()
-	if there, back := n.s.cutsOf(n.name, to); there || back {
+	if forward, back := n.s.cutsOf(n.name, to); forward || back {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
@@ -97,13 +97,13 @@ func (n *switched) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &cuttable{Conn: conn, of: n.s, from: n.name, to: to}, nil
+	return &switchConn{Conn: conn, sw: n.s, from: n.name, to: to}, nil
 }
 
 // switchConn is a connection over a link that may be cut.
-type cuttable struct {
+type switchConn struct {
 	net.Conn
-	of       *Switch
+	sw       *Switch
 	from, to string
 	lost     atomic.Bool
 }
@@ -113,17 +113,17 @@ var errLost = errors.New("the connection has lost something while its link was c
 // markLost records that data was dropped, and closes the connection when the link heals. Nothing
 // retransmits the data, so a sender that waits for a response would otherwise block until a
 // timeout.
-func (c *cuttable) lose() {
+func (c *switchConn) markLost() {
 	if !c.lost.Swap(true) {
-		c.of.whenHealed(func() { _ = c.Close() })
+		c.sw.whenHealed(func() { _ = c.Close() })
 	}
 }
 
 // Write drops b while the outgoing direction is cut.
-func (c *cuttable) Write(b []byte) (int, error) {
-	there, back := c.of.cutsOf(c.from, c.to)
-	if there {
-		c.lose()
+func (c *switchConn) Write(b []byte) (int, error) {
+	forward, back := c.sw.cutsOf(c.from, c.to)
+	if forward {
+		c.markLost()
 		return len(b), nil
 	}
 	if c.lost.Load() && !back {
@@ -133,18 +133,18 @@ func (c *cuttable) Write(b []byte) (int, error) {
 }
 
 // Read drops incoming data while the incoming direction is cut.
-func (c *cuttable) Read(b []byte) (int, error) {
+func (c *switchConn) Read(b []byte) (int, error) {
 	for {
 		n, err := c.Conn.Read(b)
 		if err != nil {
 			return n, err
 		}
-		if there, back := c.of.cutsOf(c.from, c.to); !back {
-			if c.lost.Load() && !there {
+		if forward, back := c.sw.cutsOf(c.from, c.to); !back {
+			if c.lost.Load() && !forward {
 				return 0, errors.Join(errLost, c.Close())
 			}
 			return n, nil
 		}
-		c.lose()
+		c.markLost()
 	}
 }

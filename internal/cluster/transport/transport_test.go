@@ -21,22 +21,22 @@ type node struct {
 	*transport.Endpoint
 	address  string
 	received chan string
-	log      *logText
+	log      *logRecorder
 	stop     func()
 }
 
 // logRecorder collects a node's log. waitFor reads lines until the expected text appears.
-type logText struct {
+type logRecorder struct {
 	lines chan string
 	seen  strings.Builder
 }
 
-func (l *logText) Write(p []byte) (int, error) {
+func (l *logRecorder) Write(p []byte) (int, error) {
 	l.lines <- string(p)
 	return len(p), nil
 }
 
-func (l *logText) wants(t *testing.T, want string) {
+func (l *logRecorder) waitFor(t *testing.T, want string) {
 	t.Helper()
 	for !strings.Contains(l.seen.String(), want) {
 		select {
@@ -57,7 +57,7 @@ func start(t *testing.T, id uint64, addresses map[uint64]string, tune func(*tran
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &node{address: l.Addr().String(), received: make(chan string, 10000), log: &logText{lines: make(chan string, 1000)}}
+	n := &node{address: l.Addr().String(), received: make(chan string, 10000), log: &logRecorder{lines: make(chan string, 1000)}}
 	self := transport.Identity{ClusterID: "one", RaftID: id, Tag: string(rune('A' + id - 1)), Instance: fmt.Sprint("instance ", id), Address: n.address}
 	o := transport.Options{
 		Network: &transport.TCP{}, Logger: slog.New(slog.NewTextHandler(n.log, nil)), Now: time.Now, Rand: rand.New(rand.NewPCG(id, 1)),
@@ -102,7 +102,7 @@ func echo(_ context.Context, c *transport.Conn) {
 	}
 }
 
-func (n *node) wants(t *testing.T, want string) {
+func (n *node) wantMessage(t *testing.T, want string) {
 	t.Helper()
 	if got := <-n.received; got != want {
 		t.Errorf("received %.100q, want %.100q", got, want)
@@ -110,7 +110,7 @@ func (n *node) wants(t *testing.T, want string) {
 }
 
 // postUntilQueued retries Post until the message is queued, as Raft does.
-func (n *node) postUntilTaken(t *testing.T, to uint64, l transport.Lane, message string) {
+func (n *node) postUntilQueued(t *testing.T, to uint64, l transport.Lane, message string) {
 	t.Helper()
 	for !n.Post(to, l, []byte(message)) {
 		if t.Context().Err() != nil {
@@ -123,17 +123,17 @@ func TestPost_ArrivesInOrder(t *testing.T) {
 	a := start(t, 1, nil, nil)
 	b := start(t, 2, map[uint64]string{1: a.address}, nil)
 	large := strings.Repeat("x", 3<<20)
-	b.postUntilTaken(t, 1, transport.Log, large)
-	a.wants(t, "2: "+large)
+	b.postUntilQueued(t, 1, transport.Log, large)
+	a.wantMessage(t, "2: "+large)
 	for i := range 1000 {
-		b.postUntilTaken(t, 1, transport.Log, fmt.Sprint(i))
+		b.postUntilQueued(t, 1, transport.Log, fmt.Sprint(i))
 	}
 	for i := range 1000 {
-		a.wants(t, fmt.Sprint("2: ", i))
+		a.wantMessage(t, fmt.Sprint("2: ", i))
 	}
 	// a has learned b's address from the handshake.
-	a.postUntilTaken(t, 2, transport.Pulse, "hello")
-	b.wants(t, "1: hello")
+	a.postUntilQueued(t, 2, transport.Heartbeat, "hello")
+	b.wantMessage(t, "1: hello")
 	for a.Peers()[0].LastSent.IsZero() { // LastSent is set after the write, so b may have the message first
 		if t.Context().Err() != nil {
 			t.Fatal("a does not know that it has sent something")
@@ -147,16 +147,16 @@ func TestPost_ArrivesInOrder(t *testing.T) {
 }
 
 // A node learns a third node's address from its handshake with a second node.
-func TestGreeting_SpreadsAddresses(t *testing.T) {
+func TestHandshake_SpreadsAddresses(t *testing.T) {
 	a := start(t, 1, nil, nil)
 	c := start(t, 3, map[uint64]string{1: a.address}, nil)
-	c.postUntilTaken(t, 1, transport.Log, "I am C")
-	a.wants(t, "3: I am C")
+	c.postUntilQueued(t, 1, transport.Log, "I am C")
+	a.wantMessage(t, "3: I am C")
 	b := start(t, 2, map[uint64]string{1: a.address}, nil)
-	b.postUntilTaken(t, 1, transport.Log, "I am B")
-	a.wants(t, "2: I am B")
-	b.postUntilTaken(t, 3, transport.Log, "hello C")
-	c.wants(t, "2: hello C")
+	b.postUntilQueued(t, 1, transport.Log, "I am B")
+	a.wantMessage(t, "2: I am B")
+	b.postUntilQueued(t, 3, transport.Log, "hello C")
+	c.wantMessage(t, "2: hello C")
 }
 
 func TestDial_Service(t *testing.T) {
@@ -208,7 +208,7 @@ func TestDial_IsRefused(t *testing.T) {
 		if _, ok := errors.AsType[*transport.RefusedError](err); !ok || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v, want one with %q", err, want)
 		}
-		a.log.wants(t, want)
+		a.log.waitFor(t, want)
 	}
 	f(3, "echo", "belongs to cluster two", func(_ *transport.Options, self *transport.Identity) { self.ClusterID = "two" })
 	f(3, "echo", "leads back to the node itself", func(_ *transport.Options, self *transport.Identity) { self.Instance = "instance 1" })
@@ -221,7 +221,7 @@ func TestDial_IsRefused(t *testing.T) {
 	})
 }
 
-func TestDialAddress_StrangersMayUseOpenServices(t *testing.T) {
+func TestDialAddress_OtherClustersMayUseOpenServices(t *testing.T) {
 	a := start(t, 1, nil, nil)
 	b := start(t, 1, nil, func(_ *transport.Options, self *transport.Identity) { self.ClusterID, self.Instance = "two", "other" })
 	c, err := b.DialAddress(t.Context(), a.address, "open")
@@ -238,7 +238,7 @@ func TestDialAddress_StrangersMayUseOpenServices(t *testing.T) {
 
 // A peer that speaks another protocol is refused with a reason instead of hanging. The same applies
 // when a node dials such a peer.
-func TestGreeting_OtherProtocols(t *testing.T) {
+func TestHandshake_RefusesOtherProtocols(t *testing.T) {
 	a := start(t, 1, nil, nil)
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", a.address)
 	if err != nil {
@@ -250,18 +250,18 @@ func TestGreeting_OtherProtocols(t *testing.T) {
 	if n, err := conn.Read(make([]byte, 10)); err == nil {
 		t.Errorf("%d bytes came back", n)
 	}
-	a.log.wants(t, `it began with \"GET / HT\"`)
+	a.log.waitFor(t, `it began with \"GET / HT\"`)
 }
 
 // A connection that receives nothing times out.
-func TestDial_SilenceEndsConnections(t *testing.T) {
+func TestDial_IdleTimeoutClosesConnection(t *testing.T) {
 	silent := make(chan struct{})
 	a := start(t, 1, nil, func(o *transport.Options, _ *transport.Identity) {
 		o.Services["hang"] = transport.Service{Run: func(ctx context.Context, c *transport.Conn) { <-ctx.Done() }}
 	})
 	b := start(t, 2, map[uint64]string{1: a.address}, func(o *transport.Options, _ *transport.Identity) {
-		o.Silence = 300 * time.Millisecond
-		o.Network = deafNetwork{silent}
+		o.IdleTimeout = 300 * time.Millisecond
+		o.Network = blackholeNetwork{silent}
 	})
 	c, err := b.Dial(t.Context(), 1, "hang")
 	if err != nil {
@@ -274,19 +274,19 @@ func TestDial_SilenceEndsConnections(t *testing.T) {
 }
 
 // blackholeNetwork drops all incoming data once the channel is closed.
-type deafNetwork struct{ silent chan struct{} }
+type blackholeNetwork struct{ silent chan struct{} }
 
-func (n deafNetwork) Dial(ctx context.Context, address string) (net.Conn, error) {
+func (n blackholeNetwork) Dial(ctx context.Context, address string) (net.Conn, error) {
 	conn, err := new(transport.TCP).Dial(ctx, address)
-	return &deafConn{Conn: conn, silent: n.silent}, err
+	return &blackholeConn{Conn: conn, silent: n.silent}, err
 }
 
-type deafConn struct {
+type blackholeConn struct {
 	net.Conn
 	silent chan struct{}
 }
 
-func (c *deafConn) Read(b []byte) (int, error) {
+func (c *blackholeConn) Read(b []byte) (int, error) {
 	for {
 		n, err := c.Conn.Read(b)
 		select {
@@ -307,7 +307,7 @@ func TestClose_EndsEverything(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.postUntilTaken(t, 1, transport.Log, "hello")
+	b.postUntilQueued(t, 1, transport.Log, "hello")
 	a.stop()
 	if _, _, err := c.Receive(); err == nil {
 		t.Error("the connection is still open")
@@ -328,21 +328,21 @@ func TestClose_EndsEverything(t *testing.T) {
 // connections.
 func TestPost_Gossip(t *testing.T) {
 	addresses := map[uint64]string{}
-	heard := make(chan string, 10)
+	gossiped := make(chan string, 10)
 	a := start(t, 1, addresses, nil)
 	b := start(t, 2, addresses, func(o *transport.Options, _ *transport.Identity) {
-		o.Hear = func(from uint64, message []byte) { heard <- fmt.Sprintf("%d: %s", from, message) }
+		o.ReceiveGossip = func(from uint64, message []byte) { gossiped <- fmt.Sprintf("%d: %s", from, message) }
 	})
 	addresses[1], addresses[2] = a.address, b.address
 	a.Post(2, transport.Gossip, []byte("fine"))
-	if got := <-heard; got != "1: fine" {
+	if got := <-gossiped; got != "1: fine" {
 		t.Errorf("received gossip %q", got)
 	}
 	if state := a.Peers()[0]; state.Connected || !state.LastSent.IsZero() {
 		t.Errorf("nothing of the log was sent, and the state is %+v", state)
 	}
 	b.Post(1, transport.Gossip, []byte("fine"))
-	a.log.wants(t, "does not know the service gossip")
+	a.log.waitFor(t, "does not know the service gossip")
 	b.Post(1, transport.Log, []byte("entry"))
-	a.wants(t, "2: entry")
+	a.wantMessage(t, "2: entry")
 }

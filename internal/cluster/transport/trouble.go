@@ -26,26 +26,26 @@ func (e *Endpoint) Refusals(after uint64) []Refusal {
 
 // recordRefusal records a refusal by this node. It ignores peers that merely hung up, and nodes of
 // other clusters, because members dial a joining node just before it knows them.
-func (e *Endpoint) noteRefusal(from string, err error) {
+func (e *Endpoint) recordRefusal(from string, err error) {
 	if refused, ok := errors.AsType[*RefusedError](err); ok && !refused.foreign && refused.By == "" {
 		e.refusals.Add(Refusal{From: from, Reason: refused.Reason})
 	}
 }
 
 // recordAttempt records the result of the latest attempt to connect on any lane.
-func (p *peer) reached(now time.Time, err error) {
+func (p *peer) recordAttempt(now time.Time, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.state.Unreached, p.tried = err, now
+	p.state.Unreached, p.lastAttempt = err, now
 }
 
 // recordKeepalive records a keepalive from the peer. It clears the last failure only if no lane is
 // still retrying: behind a one-way cut, old connections still deliver keepalives while new ones
 // fail.
-func (p *peer) heard(now time.Time) {
+func (p *peer) recordKeepalive(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if now.Sub(p.tried) > greetingTimeout+2*redialLast {
+	if now.Sub(p.lastAttempt) > handshakeTimeout+2*redialBackoffMax {
 		p.state.Unreached = nil
 	}
 }

@@ -5,9 +5,9 @@ import "sync"
 // changeTracker tracks when the compare-exchange values of each database last changed, so that a
 // caller that watches some of them can skip reading when nothing has changed. It also passes
 // changes to the Recorders.
-type clock struct {
-	mu     sync.Mutex // guards the fields below
-	opened uint64     // the entries up to this index may have changed any database
+type changeTracker struct {
+	mu       sync.Mutex // guards the fields below
+	baseline uint64     // the entries up to this index may have changed any database
 	// index of the last change, by database ID; deleted databases stay, since there are few
 	last map[string]uint64
 
@@ -17,9 +17,9 @@ type clock struct {
 
 // reset records that the entries up to index may have changed any database, as after installing a
 // snapshot.
-func (c *clock) reopen(index uint64) {
+func (c *changeTracker) reset(index uint64) {
 	c.mu.Lock()
-	c.opened = max(c.opened, index)
+	c.baseline = max(c.baseline, index)
 	recorders := c.recorders
 	c.mu.Unlock()
 	for _, r := range recorders {
@@ -28,7 +28,7 @@ func (c *clock) reopen(index uint64) {
 }
 
 // record passes a change of the database with the given ID to its recorders.
-func (c *clock) record(id string, change Change) {
+func (c *changeTracker) record(id string, change Change) {
 	c.mu.Lock()
 	c.recorded = max(c.recorded, change.Index)
 	recorders := c.recorders
@@ -41,7 +41,7 @@ func (c *clock) record(id string, change Change) {
 }
 
 // markChanged records a change of a database. It is called before the change becomes visible.
-func (c *clock) note(id string, index uint64) {
+func (c *changeTracker) markChanged(id string, index uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.last == nil {
@@ -50,12 +50,12 @@ func (c *clock) note(id string, index uint64) {
 	c.last[id] = index
 }
 
-func (c *clock) of(id string) uint64 {
+func (c *changeTracker) lastChanged(id string) uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return max(c.opened, c.last[id])
+	return max(c.baseline, c.last[id])
 }
 
 // Changed returns the index of the entry that last changed a compare-exchange value of the database
 // with the given ID, or a later index. A view that is opened now may not include that entry yet.
-func (r *Reader) Changed(id string) uint64 { return r.clock.of(id) }
+func (r *Reader) Changed(id string) uint64 { return r.tracker.lastChanged(id) }

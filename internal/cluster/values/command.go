@@ -23,7 +23,7 @@ type Command interface {
 	check() error
 	// apply changes the store. rejected is the reason why the command had no effect, and becomes
 	// its result. err is a storage error.
-	apply(w *Writer, e state.Entry) (out Outcome, refused, err error)
+	apply(w *Writer, e state.Entry) (out Outcome, rejected, err error)
 }
 
 // DatabaseOf returns the name of the database that cmd changes.
@@ -65,12 +65,12 @@ type ExpireCompareExchange struct{ Name string }
 // *state.InvalidCommandError.
 type NextIdentities struct {
 	Name  string // database name
-	Takes []IdentityTake
+	Takes []IdentityRequest
 }
 
 // IdentityRequest requests Count numbers, at least 1, from an identity. Identity names are
 // case-insensitive, and end with "|".
-type IdentityTake struct {
+type IdentityRequest struct {
 	Identity string
 	Count    int64
 }
@@ -135,7 +135,7 @@ func NewPutCompareExchange(name, key string, index uint64, object, metadata json
 // to UTC. An earlier time than 1970 is raised to the start of 1970.
 func parseExpires(text string) (time.Time, error) {
 	t, err := instant.Parse(text)
-	if err != nil || !state.Writable(t) {
+	if err != nil || !state.IsEncodableTime(t) {
 		return time.Time{}, &state.InvalidCommandError{Field: "@expires", Why: fmt.Sprintf("%q is no time such as 2030-01-02T12:00:00.0000000Z", text)}
 	}
 	if t.Unix() < 1 { // the zero time would mean "never"
@@ -156,8 +156,8 @@ func (c DeleteCompareExchange) check() error { return checkExchangeKey(c.Key) }
 func (ExpireCompareExchange) check() error { return nil }
 
 func (c NextIdentities) check() error {
-	if len(c.Takes) == 0 || len(c.Takes) > takesMax {
-		return &state.InvalidCommandError{Field: "Takes", Why: fmt.Sprintf("has %d identities; 1 to %d are possible", len(c.Takes), takesMax)}
+	if len(c.Takes) == 0 || len(c.Takes) > identityRequestsMax {
+		return &state.InvalidCommandError{Field: "Takes", Why: fmt.Sprintf("has %d identities; 1 to %d are possible", len(c.Takes), identityRequestsMax)}
 	}
 	for _, take := range c.Takes {
 		if take.Count < 1 || take.Count > math.MaxInt32 {

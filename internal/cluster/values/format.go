@@ -67,7 +67,7 @@ const (
 	countsTree              = "value-counts"
 	requestsTree            = "value-requests"
 	requestOrderTree        = "value-request-order"
-	goneTree                = "values-gone"
+	droppedTree             = "values-gone"
 	transactionProgressTree = "transaction-progress"
 	valuesTree              = "values"
 
@@ -77,7 +77,7 @@ const (
 	numberBytes     = 8
 	countsBytes     = 16
 
-	stepsPerSecond = 10_000_000
+	ticksPerSecond = 10_000_000
 )
 
 // newExchangeTable returns the table of compare-exchange values. Each result has its own scratch
@@ -109,7 +109,7 @@ func valueKey(databaseID, name string) []byte {
 	return append([]byte(databaseID), strings.ToLower(name)...)
 }
 
-func number(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
+func encodeNumber(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
 // decodeNumber decodes the number at the start of b. what names the data in an error.
 func decodeNumber(what string, b []byte) (n uint64, rest []byte, err error) {
@@ -121,31 +121,31 @@ func decodeNumber(what string, b []byte) (n uint64, rest []byte, err error) {
 
 // expiryTicks returns t in its stored form: 100 ns ticks since 1970, or 0 for the zero time. A time
 // before 1970, which parseExpires never returns, becomes the first tick.
-func expirySteps(t time.Time) uint64 {
+func expiryTicks(t time.Time) uint64 {
 	if t.IsZero() {
 		return 0
 	}
 	if t.Unix() < 0 {
 		return 1
 	}
-	if t.Unix() >= math.MaxInt64/stepsPerSecond {
+	if t.Unix() >= math.MaxInt64/ticksPerSecond {
 		return math.MaxInt64
 	}
-	return max(uint64(t.Unix())*stepsPerSecond+uint64(t.Nanosecond())/100, 1)
+	return max(uint64(t.Unix())*ticksPerSecond+uint64(t.Nanosecond())/100, 1)
 }
 
 // expiryTime is the inverse of expiryTicks.
-func expiryTime(steps uint64) time.Time {
-	if steps == 0 {
+func expiryTime(ticks uint64) time.Time {
+	if ticks == 0 {
 		return time.Time{}
 	}
-	return time.Unix(int64(steps/stepsPerSecond), int64(steps%stepsPerSecond)*100).UTC()
+	return time.Unix(int64(ticks/ticksPerSecond), int64(ticks%ticksPerSecond)*100).UTC()
 }
 
 // expiryKey returns the key in expiryTree for the row with rowKey, which expires at ticks.
-func expiryKey(rowKey []byte, steps uint64) []byte {
+func expiryKey(rowKey []byte, ticks uint64) []byte {
 	key := append([]byte(nil), rowKey[:databaseIDBytes]...)
-	return append(binary.BigEndian.AppendUint64(key, steps), rowKey[databaseIDBytes:]...)
+	return append(binary.BigEndian.AppendUint64(key, ticks), rowKey[databaseIDBytes:]...)
 }
 
 // CompareExchange is one compare-exchange value.
@@ -159,12 +159,12 @@ type CompareExchange struct {
 // decodeExchange decodes a row. The result does not point into the row.
 func decodeExchange(r *table.Row) (CompareExchange, error) {
 	index, rest1, err1 := decodeNumber("compare-exchange value", r.Field(exchangeIndexField))
-	steps, rest2, err2 := decodeNumber("compare-exchange value", r.Field(exchangeExpiresField))
+	ticks, rest2, err2 := decodeNumber("compare-exchange value", r.Field(exchangeExpiresField))
 	if err1 != nil || err2 != nil || len(rest1)+len(rest2) > 0 {
 		return CompareExchange{}, &state.DecodeError{What: "compare-exchange value", Cause: fmt.Errorf("a number does not have %d bytes", numberBytes)}
 	}
 	return CompareExchange{
-		Key: string(r.Field(exchangeNameField)), Index: index, Expires: expiryTime(steps),
+		Key: string(r.Field(exchangeNameField)), Index: index, Expires: expiryTime(ticks),
 		Value: append([]byte(nil), r.Field(exchangeValueField)...),
 	}, nil
 }

@@ -15,7 +15,7 @@ import (
 
 // MarkDropped schedules the values of the database with the given ID for purging, if it has any.
 // index is the log entry that removed the database.
-func (w *Writer) MarkGone(index uint64, id string) error {
+func (w *Writer) MarkDropped(index uint64, id string) error {
 	w.applied = index
 	c, err := readCounts(w.tx, id)
 	if err == nil && c == (valueCounts{}) {
@@ -27,8 +27,8 @@ func (w *Writer) MarkGone(index uint64, id string) error {
 	if err != nil {
 		return err
 	}
-	w.gone = true
-	return w.put(goneTree, []byte(id), nil)
+	w.dropped = true
+	return w.put(droppedTree, []byte(id), nil)
 }
 
 // hasTransactions reports whether the database has stored transactions, or records of their
@@ -46,16 +46,16 @@ func (w *Writer) hasTransactions(id string) (bool, error) {
 }
 
 // HasDropped reports whether values of deleted databases may remain.
-func (v *Rows) Gone() bool { return v.gone }
+func (v *Store) HasDropped() bool { return v.hasDropped }
 
 // PurgeStep purges some values of a deleted database. HasDropped reports false once nothing is
 // left.
-func (v *Rows) ClearStep() error {
+func (v *Store) PurgeStep() error {
 	w, err := v.Begin()
 	if err != nil {
 		return err
 	}
-	more, err := w.clearSome(clearMax)
+	more, err := w.purgeSome(purgeMax)
 	if err != nil {
 		w.tx.Rollback()
 		return fmt.Errorf("remove values of a database that is gone: %w", err)
@@ -63,13 +63,13 @@ func (v *Rows) ClearStep() error {
 	if err := v.Commit(w); err != nil {
 		return err
 	}
-	v.gone = more
+	v.hasDropped = more
 	return nil
 }
 
 // purgeSome deletes up to n rows of the first deleted database. It reports whether more may remain.
-func (w *Writer) clearSome(n int) (more bool, err error) {
-	view, ok := w.tx.Tree(goneTree)
+func (w *Writer) purgeSome(n int) (more bool, err error) {
+	view, ok := w.tx.Tree(droppedTree)
 	if !ok {
 		return false, nil
 	}
@@ -78,30 +78,30 @@ func (w *Writer) clearSome(n int) (more bool, err error) {
 		return false, c.Err()
 	}
 	w.id = string(c.Key())
-	if n, err = w.clearTree(expiryTree, n); err != nil {
+	if n, err = w.purgeTree(expiryTree, n); err != nil {
 		return false, err
 	}
-	if n, err = w.clearTree(identitiesTree, n); err != nil {
+	if n, err = w.purgeTree(identitiesTree, n); err != nil {
 		return false, err
 	}
-	if n, err = w.clearTree(transactionProgressTree, n); err != nil {
+	if n, err = w.purgeTree(transactionProgressTree, n); err != nil {
 		return false, err
 	}
-	if n, err = w.clearTransactions(n, math.MaxUint64); err != nil {
+	if n, err = w.purgeTransactions(n, math.MaxUint64); err != nil {
 		return false, err
 	}
-	if n, err = w.clearExchange(n); err != nil || n == 0 {
+	if n, err = w.purgeExchange(n); err != nil || n == 0 {
 		return true, err
 	}
 	if err := w.delete(countsTree, []byte(w.id)); err != nil {
 		return false, err
 	}
-	return true, w.delete(goneTree, []byte(w.id)) // the next step looks for another database
+	return true, w.delete(droppedTree, []byte(w.id)) // the next step looks for another database
 }
 
 // purgeTree deletes up to n of the database's keys from the named tree, and returns how much of the
 // budget n is left.
-func (w *Writer) clearTree(name string, n int) (int, error) {
+func (w *Writer) purgeTree(name string, n int) (int, error) {
 	view, ok := w.tx.Tree(name)
 	if !ok {
 		return n, nil
@@ -123,7 +123,7 @@ func (w *Writer) clearTree(name string, n int) (int, error) {
 }
 
 // purgeExchange is like purgeTree, for the table of compare-exchange values.
-func (w *Writer) clearExchange(n int) (int, error) {
+func (w *Writer) purgeExchange(n int) (int, error) {
 	var keys [][]byte
 	if n == 0 {
 		return 0, nil

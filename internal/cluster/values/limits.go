@@ -8,7 +8,7 @@ const (
 	// the log, and delays the entries after it.
 	CompareExchangeBytesMax = 16 << 20
 	// identityRequestsMax limits the identities from which one command may allocate numbers.
-	takesMax = 10_000
+	identityRequestsMax = 10_000
 	// identityBytesMax limits the name of an identity. It equals the limit of the document IDs that
 	// are generated from it.
 	identityBytesMax = 512
@@ -26,7 +26,7 @@ const (
 	// docstore numbers the documents of a transaction up to this limit.
 	TransactionWritesMax = 1 << 16
 	// transactionsPurgeMax limits the stored transactions that one ConfirmTransactions deletes.
-	transactionsClearMax = 4096
+	transactionsPurgeMax = 4096
 	// guardProposalsMax bounds the concurrent proposals of RestoreGuards, which other commands
 	// queue behind.
 	guardProposalsMax = 128
@@ -34,8 +34,8 @@ const (
 	recordedBytesMax = 64 << 20
 	// purgeMax limits the rows of a deleted database that one PurgeStep deletes, and so how long it
 	// delays other commands.
-	clearMax = 1024
+	purgeMax = 1024
 	// chunkBytes is the approximate size of a snapshot chunk. The receiver writes each chunk in one
 	// transaction.
-	pieceBytes = 1 << 20
+	chunkBytes = 1 << 20
 )

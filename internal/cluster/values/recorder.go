@@ -11,14 +11,14 @@ import (
 // Change is the effect of one log entry on the values of a database.
 type Change struct {
 	Index       uint64
-	Applied     Moment
+	Applied     CommitPoint
 	Values      []CompareExchange   `json:",omitempty"` // includes guards; a deleted value has a nil Value
 	Identities  []Identity          `json:",omitempty"`
 	Transaction *PendingTransaction `json:",omitempty"`
 }
 
 // CommitPoint places a Change among the commits of this node's replica.
-type Moment struct {
+type CommitPoint struct {
 	Time time.Time
 	Tx   storage.TxID // the replica's last commit
 }
@@ -52,9 +52,9 @@ func (c *Change) sizeBytes() int {
 // installs a Raft snapshot. View.Changes reports from which index it is complete. Its methods are
 // safe for concurrent use.
 type Recorder struct {
-	id    string
-	now   func() Moment
-	clock *clock
+	id      string
+	now     func() CommitPoint
+	tracker *changeTracker
 
 	mu      sync.Mutex // guards the fields below
 	after   uint64     // changes holds every change after this index
@@ -64,18 +64,18 @@ type Recorder struct {
 
 // Record starts to record the changes of the database with the given ID. The Raft loop calls now
 // for each change, so it must not block. The caller must close the result.
-func (r *Reader) Record(id string, now func() Moment) *Recorder {
-	c := r.clock
+func (r *Reader) Record(id string, now func() CommitPoint) *Recorder {
+	c := r.tracker
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	recorder := &Recorder{id: id, now: now, clock: c, after: max(c.opened, c.recorded)}
+	recorder := &Recorder{id: id, now: now, tracker: c, after: max(c.baseline, c.recorded)}
 	c.recorders = append(slices.Clip(c.recorders), recorder)
 	return recorder
 }
 
 // Close stops the recording.
 func (r *Recorder) Close() {
-	c := r.clock
+	c := r.tracker
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.recorders = slices.DeleteFunc(slices.Clone(c.recorders), func(other *Recorder) bool { return other == r })
@@ -131,10 +131,10 @@ func (v *View) Changes(r *Recorder) (after uint64, changes []Change, err error) 
 	after, changes = min(r.after, index), slices.Clone(r.changes)
 	r.mu.Unlock()
 	changes = slices.DeleteFunc(changes, func(c Change) bool { return c.Index > index })
-	if v.sealed == nil {
+	if v.sealer == nil {
 		return after, changes, nil
 	}
-	s, err := v.sealed()
+	s, err := v.sealer()
 	for i := 0; err == nil && i < len(changes); i++ {
 		err = changes[i].open(s)
 	}

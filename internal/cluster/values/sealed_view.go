@@ -8,11 +8,11 @@ import (
 
 // getSealed implements Get for an encrypted database.
 func (v *View) getSealed(key string) (CompareExchange, bool, error) {
-	s, err := v.sealed()
+	s, err := v.sealer()
 	if err != nil {
 		return CompareExchange{}, false, err
 	}
-	row, ok, err := v.table.Get(v.tx, valueKey(v.id, s.name(key)))
+	row, ok, err := v.table.Get(v.tx, valueKey(v.id, s.sealName(key)))
 	if err != nil || !ok {
 		return CompareExchange{}, false, err
 	}
@@ -34,7 +34,7 @@ func (v *View) listSealed(prefix string) iter.Seq2[CompareExchange, error] {
 		}
 	}
 	return func(yield func(CompareExchange, error) bool) {
-		for name, err := range v.inOrder(rows, strings.ToLower(prefix)) {
+		for name, err := range v.sortedNames(rows, strings.ToLower(prefix)) {
 			var value CompareExchange
 			if err == nil {
 				value, _, err = v.getSealed(name)
@@ -49,19 +49,19 @@ func (v *View) listSealed(prefix string) iter.Seq2[CompareExchange, error] {
 // sealedIdentities implements Identities for an encrypted database.
 func (v *View) sealedIdentities() iter.Seq2[Identity, error] {
 	entries := func(yield func(string, error) bool) {
-		for now, err := range v.identities() {
-			if !yield(now.Name, err) {
+		for identity, err := range v.identities() {
+			if !yield(identity.Name, err) {
 				return
 			}
 		}
 	}
 	return func(yield func(Identity, error) bool) {
-		for name, err := range v.inOrder(entries, "") {
-			now := Identity{Name: name}
+		for name, err := range v.sortedNames(entries, "") {
+			identity := Identity{Name: name}
 			if err == nil {
-				now, err = v.sealedIdentity(name)
+				identity, err = v.sealedIdentity(name)
 			}
-			if !yield(now, err) || err != nil {
+			if !yield(identity, err) || err != nil {
 				return
 			}
 		}
@@ -69,23 +69,23 @@ func (v *View) sealedIdentities() iter.Seq2[Identity, error] {
 }
 
 func (v *View) sealedIdentity(name string) (Identity, error) {
-	s, err := v.sealed()
+	s, err := v.sealer()
 	if err != nil {
 		return Identity{}, err
 	}
-	b, _, err := treeValue(v.tx, identitiesTree, valueKey(v.id, s.name(name)))
+	b, _, err := treeValue(v.tx, identitiesTree, valueKey(v.id, s.sealName(name)))
 	if err != nil {
 		return Identity{}, err
 	}
-	now, err := decodeIdentity(b)
-	now.Name = name
-	return now, err
+	identity, err := decodeIdentity(b)
+	identity.Name = name
+	return identity, err
 }
 
 // sortedNames opens the sealed names, and yields the ones that start with prefix in sorted order.
 // prefix must be in lower case. To bound memory, it makes repeated passes over all names, each of
 // which finds the next SealedNamesMax. The sequence stops at the first error.
-func (v *View) inOrder(sealed iter.Seq2[string, error], prefix string) iter.Seq2[string, error] {
+func (v *View) sortedNames(sealed iter.Seq2[string, error], prefix string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		for last := ""; ; {
 			names, err := v.nextNames(sealed, prefix, last)
@@ -109,7 +109,7 @@ func (v *View) inOrder(sealed iter.Seq2[string, error], prefix string) iter.Seq2
 // nextNames makes one pass, and returns the first SealedNamesMax matching names that sort after
 // last.
 func (v *View) nextNames(sealed iter.Seq2[string, error], prefix, last string) ([]string, error) {
-	s, err := v.sealed()
+	s, err := v.sealer()
 	if err != nil {
 		return nil, err
 	}
@@ -139,10 +139,10 @@ func (v *View) nextNames(sealed iter.Seq2[string, error], prefix, last string) (
 
 // openDocuments decrypts the documents of a transaction in place, if the database is encrypted.
 func (v *View) openDocuments(documents []DocumentWrite) error {
-	if v.sealed == nil {
+	if v.sealer == nil {
 		return nil
 	}
-	s, err := v.sealed()
+	s, err := v.sealer()
 	if err != nil {
 		return err
 	}

@@ -34,12 +34,12 @@ type Encryption struct {
 }
 
 // nameEncoding encodes sealed names. Its output does not change when it is converted to lower case.
-var nameText = base32.NewEncoding("0123456789abcdefghijklmnopqrstuv").WithPadding(base32.NoPadding)
+var nameEncoding = base32.NewEncoding("0123456789abcdefghijklmnopqrstuv").WithPadding(base32.NoPadding)
 
 // Sealer seals and opens the names and values of one encrypted database. It is not safe for
 // concurrent use, and must be closed.
 type Sealer struct {
-	keys   *crypt.Outside
+	keys   *crypt.ExternalKeys
 	random io.Reader
 }
 
@@ -53,7 +53,7 @@ func (e *Encryption) sealerOf(d *state.Database) (*Sealer, error) {
 		return nil, fmt.Errorf("key of database %q: %w", d.Name, err)
 	}
 	defer key.Close()
-	return &Sealer{keys: crypt.NewOutside(key.Open(), d.ID), random: e.Random}, nil
+	return &Sealer{keys: crypt.NewExternalKeys(key.Open(), d.ID), random: e.Random}, nil
 }
 
 // Close wipes the keys. It does nothing on a nil Sealer.
@@ -64,12 +64,12 @@ func (s *Sealer) Close() {
 }
 
 // sealName seals a name. The result does not depend on the name's case.
-func (s *Sealer) name(name string) string {
+func (s *Sealer) sealName(name string) string {
 	prefix := ""
 	if IsGuardKey(name) {
 		prefix, name = GuardPrefix, name[len(GuardPrefix):]
 	}
-	return prefix + nameText.EncodeToString(s.keys.AppendName(nil, []byte(strings.ToLower(name))))
+	return prefix + nameEncoding.EncodeToString(s.keys.AppendName(nil, []byte(strings.ToLower(name))))
 }
 
 // openName reverses sealName. It returns the name in lower case.
@@ -78,7 +78,7 @@ func (s *Sealer) openName(sealed string) (string, error) {
 	if IsGuardKey(sealed) {
 		prefix, sealed = GuardPrefix, sealed[len(GuardPrefix):]
 	}
-	b, err := nameText.DecodeString(sealed)
+	b, err := nameEncoding.DecodeString(sealed)
 	if err == nil {
 		var ok bool
 		if b, ok = s.keys.OpenName(nil, b); !ok {
@@ -95,32 +95,32 @@ var errWrongKey = errors.New("it was sealed with another key, or changed since")
 
 // valueRole is the purpose of a sealed value. It is part of the associated data, so the value
 // cannot be opened for another purpose.
-type role string
+type valueRole string
 
 const (
-	asExchange role = "compare-exchange "
-	asDocument role = "document "
+	roleExchange valueRole = "compare-exchange "
+	roleDocument valueRole = "document "
 )
 
 // sealValue seals a value together with its name in the original case. sealed is the sealed form of
 // that name, and the value cannot be opened under any other.
-func (s *Sealer) value(as role, sealed, name string, value []byte) (json.RawMessage, error) {
-	var nonce [crypt.OutsideNonceBytes]byte
+func (s *Sealer) sealValue(role valueRole, sealed, name string, value []byte) (json.RawMessage, error) {
+	var nonce [crypt.ExternalNonceBytes]byte
 	if _, err := io.ReadFull(s.random, nonce[:]); err != nil {
 		return nil, fmt.Errorf("draw a nonce: %w", err)
 	}
 	plain := append(binary.AppendUvarint(make([]byte, 0, len(name)+len(value)+binary.MaxVarintLen64), uint64(len(name))), name...)
-	b := s.keys.AppendValue(nil, append(plain, value...), &nonce, []byte(string(as)+sealed))
+	b := s.keys.AppendValue(nil, append(plain, value...), &nonce, []byte(string(role)+sealed))
 	text := make([]byte, 0, base64.StdEncoding.EncodedLen(len(b))+2)
 	return append(base64.StdEncoding.AppendEncode(append(text, '"'), b), '"'), nil
 }
 
 // openValue reverses sealValue.
-func (s *Sealer) openValue(as role, sealed string, text json.RawMessage) (name string, value json.RawMessage, err error) {
+func (s *Sealer) openValue(role valueRole, sealed string, text json.RawMessage) (name string, value json.RawMessage, err error) {
 	b, err := base64.StdEncoding.DecodeString(strings.Trim(string(text), `"`))
 	if err == nil {
 		var ok bool
-		if b, ok = s.keys.OpenValue(nil, b, []byte(string(as)+sealed)); !ok {
+		if b, ok = s.keys.OpenValue(nil, b, []byte(string(role)+sealed)); !ok {
 			err = errWrongKey
 		}
 	}
@@ -137,7 +137,7 @@ func (s *Sealer) openValue(as role, sealed string, text json.RawMessage) (name s
 
 // sealableCommand is a Command that contains data of the database, which must be sealed if the
 // database is encrypted.
-type secretCommand interface {
+type sealableCommand interface {
 	Command
 	seal(s *Sealer) (Command, error)
 }
@@ -145,7 +145,7 @@ type secretCommand interface {
 // Seal returns cmd with its names and values sealed for d, which must be encrypted. The Sealer is
 // for opening the result, and is nil if there was nothing to seal.
 func (e *Encryption) Seal(d *state.Database, cmd Command) (Command, *Sealer, error) {
-	secret, ok := cmd.(secretCommand)
+	sealable, ok := cmd.(sealableCommand)
 	if !ok {
 		return cmd, nil, nil
 	}
@@ -153,7 +153,7 @@ func (e *Encryption) Seal(d *state.Database, cmd Command) (Command, *Sealer, err
 	if err != nil {
 		return nil, nil, err
 	}
-	sealed, err := secret.seal(s)
+	sealed, err := sealable.seal(s)
 	if err != nil {
 		s.Close()
 		return nil, nil, err
@@ -168,21 +168,21 @@ func (c PutCompareExchange) seal(s *Sealer) (Command, error) {
 }
 
 func (c DeleteCompareExchange) seal(s *Sealer) (Command, error) {
-	c.Key = s.name(c.Key)
+	c.Key = s.sealName(c.Key)
 	return c, nil
 }
 
 func (c NextIdentities) seal(s *Sealer) (Command, error) {
-	takes := make([]IdentityTake, len(c.Takes))
+	takes := make([]IdentityRequest, len(c.Takes))
 	for i, take := range c.Takes {
-		takes[i] = IdentityTake{Identity: s.name(take.Identity), Count: take.Count}
+		takes[i] = IdentityRequest{Identity: s.sealName(take.Identity), Count: take.Count}
 	}
 	c.Takes = takes
 	return c, nil
 }
 
 func (c SeedIdentity) seal(s *Sealer) (Command, error) {
-	c.Identity = s.name(c.Identity)
+	c.Identity = s.sealName(c.Identity)
 	return c, nil
 }
 
@@ -204,18 +204,18 @@ func (c Transaction) seal(s *Sealer) (Command, error) {
 }
 
 func (x ExchangeWrite) seal(s *Sealer) (_ ExchangeWrite, err error) {
-	sealed := s.name(x.Key)
+	sealed := s.sealName(x.Key)
 	if x.Value != nil {
-		x.Value, err = s.value(asExchange, sealed, x.Key, x.Value)
+		x.Value, err = s.sealValue(roleExchange, sealed, x.Key, x.Value)
 	}
 	x.Key = sealed
 	return x, err
 }
 
 func (d DocumentWrite) seal(s *Sealer) (_ DocumentWrite, err error) {
-	sealed := s.name(d.ID)
+	sealed := s.sealName(d.ID)
 	if d.Document != nil {
-		d.Document, err = s.value(asDocument, sealed, d.ID, d.Document)
+		d.Document, err = s.sealValue(roleDocument, sealed, d.ID, d.Document)
 	}
 	d.ID = sealed
 	return d, err
@@ -224,7 +224,7 @@ func (d DocumentWrite) seal(s *Sealer) (_ DocumentWrite, err error) {
 // open decrypts d in place. The ID of a deletion comes back in lower case.
 func (d *DocumentWrite) open(s *Sealer) (err error) {
 	if d.Document != nil {
-		d.ID, d.Document, err = s.openValue(asDocument, d.ID, d.Document)
+		d.ID, d.Document, err = s.openValue(roleDocument, d.ID, d.Document)
 		return err
 	}
 	d.ID, err = s.openName(d.ID)
@@ -240,7 +240,7 @@ func (x *CompareExchange) open(s *Sealer) (err error) {
 		}
 		return err
 	}
-	x.Key, x.Value, err = s.openValue(asExchange, x.Key, x.Value)
+	x.Key, x.Value, err = s.openValue(roleExchange, x.Key, x.Value)
 	return err
 }
 
@@ -248,17 +248,17 @@ func (x *CompareExchange) open(s *Sealer) (err error) {
 // was sealed.
 func (s *Sealer) OpenResult(r *Result, cmd state.Command) (err error) {
 	if r.Exchange != nil && r.Exchange.Value != nil {
-		was := CompareExchange{Key: s.name(exchangeKeyOf(cmd)), Value: r.Exchange.Value}
-		if err := was.open(s); err != nil {
+		stored := CompareExchange{Key: s.sealName(exchangeKeyOf(cmd)), Value: r.Exchange.Value}
+		if err := stored.open(s); err != nil {
 			return err
 		}
 		opened := *r.Exchange
-		opened.Value = was.Value
+		opened.Value = stored.Value
 		r.Exchange = &opened
 	}
-	switch refused := r.Err.(type) { //nolint:errorlint // it is as Apply has made it
+	switch rejected := r.Err.(type) { //nolint:errorlint // it is as Apply has made it
 	case *TransactionConflictError:
-		opened := *refused
+		opened := *rejected
 		for _, name := range []*string{&opened.ID, &opened.Key} {
 			if *name == "" {
 				continue
@@ -269,8 +269,8 @@ func (s *Sealer) OpenResult(r *Result, cmd state.Command) (err error) {
 		}
 		r.Transaction, r.Err = &TransactionOutcome{Conflict: &opened}, &opened
 	case *state.InvalidCommandError:
-		if name, err := s.openName(refused.Field); err == nil {
-			r.Err = &state.InvalidCommandError{Field: name, Why: refused.Why}
+		if name, err := s.openName(rejected.Field); err == nil {
+			r.Err = &state.InvalidCommandError{Field: name, Why: rejected.Why}
 		}
 	}
 	return nil

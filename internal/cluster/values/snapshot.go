@@ -21,12 +21,12 @@ import (
 // and the value. A record of a table has the fields of a row.
 
 // stagingPrefix is the name prefix of the structures that hold a snapshot until it is installed.
-const incoming = "incoming/"
+const stagingPrefix = "incoming/"
 
 // snapshotTrees lists the trees of a snapshot. Their order is part of the wire format, so new trees
 // go at the end.
 var snapshotTrees = [...]string{
-	expiryTree, identitiesTree, countsTree, requestsTree, requestOrderTree, goneTree, transactionProgressTree, valuesTree,
+	expiryTree, identitiesTree, countsTree, requestsTree, requestOrderTree, droppedTree, transactionProgressTree, valuesTree,
 }
 
 // The structure numbers of the tables. The number of a tree is its index in snapshotTrees.
@@ -37,17 +37,17 @@ const (
 
 // Snapshot is a consistent view of the whole store.
 type Snapshot struct {
-	tx   *storage.ReadTx
-	rows *Rows
+	tx    *storage.ReadTx
+	store *Store
 }
 
 // Snapshot returns a snapshot of the store's current contents. The caller must close it.
-func (v *Rows) Snapshot() (*Snapshot, error) {
+func (v *Store) Snapshot() (*Snapshot, error) {
 	tx, err := v.env.Read()
 	if err != nil {
 		return nil, fmt.Errorf("open a snapshot of values: %w", err)
 	}
-	return &Snapshot{tx: tx, rows: v}, nil
+	return &Snapshot{tx: tx, store: v}, nil
 }
 
 // Close releases the snapshot.
@@ -55,24 +55,24 @@ func (s *Snapshot) Close() { s.tx.Close() }
 
 // Chunks yields the contents of the snapshot in chunks of about chunkBytes. Each chunk is valid
 // until the next one. The sequence stops at the first error.
-func (s *Snapshot) Pieces() iter.Seq2[[]byte, error] {
+func (s *Snapshot) Chunks() iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
-		var piece []byte
+		var chunk []byte
 		for record, err := range s.records() {
 			if err != nil {
 				yield(nil, err)
 				return
 			}
-			if len(piece) > 0 && len(piece)+len(record) > pieceBytes {
-				if !yield(piece, nil) {
+			if len(chunk) > 0 && len(chunk)+len(record) > chunkBytes {
+				if !yield(chunk, nil) {
 					return
 				}
-				piece = piece[:0]
+				chunk = chunk[:0]
 			}
-			piece = append(piece, record...)
+			chunk = append(chunk, record...)
 		}
-		if len(piece) > 0 {
-			yield(piece, nil)
+		if len(chunk) > 0 {
+			yield(chunk, nil)
 		}
 	}
 }
@@ -121,10 +121,10 @@ func appendField(dst, field []byte) []byte {
 }
 
 // DropStaged discards the chunks that have been staged so far.
-func (v *Rows) DropIncoming() error {
+func (v *Store) DropStaged() error {
 	return v.env.Update(func(tx *storage.WriteTx) error {
 		for _, name := range structures() {
-			if err := tx.Drop(incoming + name); err != nil {
+			if err := tx.Drop(stagingPrefix + name); err != nil {
 				return err
 			}
 		}
@@ -134,27 +134,27 @@ func (v *Rows) DropIncoming() error {
 
 // StageChunk stages a chunk of another node's snapshot. It returns a *state.DecodeError for a
 // corrupt chunk, or a storage error.
-func (v *Rows) TakeIncoming(piece []byte) error {
+func (v *Store) StageChunk(chunk []byte) error {
 	return v.env.Update(func(tx *storage.WriteTx) error {
-		tables := map[byte]*table.Table{exchangeRecord: exchangeTableNamed(incoming + exchangeTable), transactionRecord: transactionTableNamed(incoming + transactionTable)}
+		tables := map[byte]*table.Table{exchangeRecord: exchangeTableNamed(stagingPrefix + exchangeTable), transactionRecord: transactionTableNamed(stagingPrefix + transactionTable)}
 		counts := map[byte]int{exchangeRecord: exchangeFields, transactionRecord: transactionFields}
-		for len(piece) > 0 {
-			number := piece[0]
+		for len(chunk) > 0 {
+			number := chunk[0]
 			t, n := tables[number], 2
 			if t != nil {
 				n = counts[number]
 			} else if int(number) >= len(snapshotTrees) {
 				return &state.DecodeError{What: "snapshot of values", Cause: fmt.Errorf("unknown structure %d", number)}
 			}
-			fields, rest, err := takeFields(piece[1:], n)
+			fields, rest, err := decodeFields(chunk[1:], n)
 			if err != nil {
 				return err
 			}
-			piece = rest
+			chunk = rest
 			if t != nil {
 				err = t.Put(tx, fields)
 			} else {
-				err = putIncoming(tx, incoming+snapshotTrees[number], fields)
+				err = putStaged(tx, stagingPrefix+snapshotTrees[number], fields)
 			}
 			if err != nil {
 				return err
@@ -164,7 +164,7 @@ func (v *Rows) TakeIncoming(piece []byte) error {
 	})
 }
 
-func putIncoming(tx *storage.WriteTx, name string, fields [][]byte) error {
+func putStaged(tx *storage.WriteTx, name string, fields [][]byte) error {
 	tree, err := tx.WriteTree(name)
 	if err != nil {
 		return err
@@ -172,7 +172,7 @@ func putIncoming(tx *storage.WriteTx, name string, fields [][]byte) error {
 	return tree.Put(fields[0], fields[1])
 }
 
-func takeFields(b []byte, n int) (fields [][]byte, rest []byte, err error) {
+func decodeFields(b []byte, n int) (fields [][]byte, rest []byte, err error) {
 	fields = make([][]byte, n)
 	for i := range fields {
 		size, used := binary.Uvarint(b)
@@ -185,9 +185,9 @@ func takeFields(b []byte, n int) (fields [][]byte, rest []byte, err error) {
 }
 
 // Clear deletes all values, including staged ones. tx is the transaction that also deletes the log.
-func (v *Rows) Clear(tx *storage.WriteTx) error {
+func (v *Store) Clear(tx *storage.WriteTx) error {
 	for _, name := range structures() {
-		if err := errors.Join(tx.Drop(name), tx.Drop(incoming+name)); err != nil {
+		if err := errors.Join(tx.Drop(name), tx.Drop(stagingPrefix+name)); err != nil {
 			return err
 		}
 	}
@@ -196,9 +196,9 @@ func (v *Rows) Clear(tx *storage.WriteTx) error {
 
 // Install replaces the store's contents with the staged ones. tx is the transaction that installs
 // the Raft snapshot. Call Reload after it has committed.
-func (v *Rows) Install(tx *storage.WriteTx) error {
+func (v *Store) Install(tx *storage.WriteTx) error {
 	for _, name := range structures() {
-		if err := errors.Join(tx.Drop(name), tx.Rename(incoming+name, name)); err != nil {
+		if err := errors.Join(tx.Drop(name), tx.Rename(stagingPrefix+name, name)); err != nil {
 			return err
 		}
 	}
@@ -207,11 +207,11 @@ func (v *Rows) Install(tx *storage.WriteTx) error {
 
 // Reload reloads the store's cached state, after Install or Clear has been committed. index is the
 // index of the new Raft snapshot.
-func (v *Rows) Installed(index uint64) error {
+func (v *Store) Reload(index uint64) error {
 	return v.env.View(func(tx *storage.ReadTx) (err error) {
-		view, ok := tx.Tree(goneTree)
-		v.gone = ok && view.Entries() > 0
-		v.clock.reopen(index)
+		view, ok := tx.Tree(droppedTree)
+		v.hasDropped = ok && view.Entries() > 0
+		v.tracker.reset(index)
 		v.applied, err = readApplied(tx)
 		return err
 	})

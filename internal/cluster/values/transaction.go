@@ -54,7 +54,7 @@ type DocumentWrite struct {
 	AnyGuard   bool            `json:",omitempty"` // do not check the guard
 	SaveBefore bool            `json:",omitempty"` // save the previous version as a revision
 	// Base is the change vector that the document had on the proposing node: see
-	// docstore.Decision.Base. It is nil below state.DurabilityVersion.
+	// docstore.ClusterTx.Base. It is nil below state.DurabilityVersion.
 	Base *string `json:",omitempty"`
 }
 

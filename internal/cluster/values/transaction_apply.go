@@ -36,7 +36,7 @@ func (c Transaction) apply(w *Writer, e state.Entry) (Outcome, error, error) {
 		}
 	}
 	if len(c.Documents) > 0 {
-		err = w.keepTransaction(e.Index, transactionRow{At: e.At, Documents: c.Documents})
+		err = w.storeTransaction(e.Index, transactionRow{At: e.At, Documents: c.Documents})
 	}
 	return Outcome{Transaction: &TransactionOutcome{}}, nil, err
 }
@@ -44,18 +44,18 @@ func (c Transaction) apply(w *Writer, e state.Entry) (Outcome, error, error) {
 // conflict returns the first value or guard that has changed since the caller read it, or nil.
 func (c Transaction) conflict(w *Writer) (*TransactionConflictError, error) {
 	for _, x := range c.Exchanges {
-		now, _, err := w.exchange(x.Key)
-		if err != nil || now.Index != x.Index {
-			return &TransactionConflictError{Key: x.Key, Expected: x.Index, Actual: now.Index}, err
+		current, _, err := w.exchange(x.Key)
+		if err != nil || current.Index != x.Index {
+			return &TransactionConflictError{Key: x.Key, Expected: x.Index, Actual: current.Index}, err
 		}
 	}
 	for _, d := range c.Documents {
 		if c.Unguarded || d.AnyGuard || planted.Is(planted.SkipGuard) {
 			continue
 		}
-		now, _, err := w.exchange(GuardKey(d.ID))
-		if err != nil || now.Index != d.Guard {
-			return &TransactionConflictError{ID: d.ID, Expected: d.Guard, Actual: now.Index}, err
+		current, _, err := w.exchange(GuardKey(d.ID))
+		if err != nil || current.Index != d.Guard {
+			return &TransactionConflictError{ID: d.ID, Expected: d.Guard, Actual: current.Index}, err
 		}
 	}
 	return nil, nil
@@ -76,23 +76,23 @@ func guardValue(id string) []byte {
 
 // write applies x, whose condition the caller has checked.
 func (w *Writer) write(x ExchangeWrite, index uint64) error {
-	now, exists, err := w.exchange(x.Key)
+	current, exists, err := w.exchange(x.Key)
 	switch {
 	case err != nil:
 		return err
 	case x.Value != nil:
 		name := x.Key
 		if exists {
-			name = now.Key
+			name = current.Key
 		}
-		return w.putExchange(name, index, PutCompareExchange{Value: x.Value, Expires: x.Expires}, now, exists)
+		return w.putExchange(name, index, PutCompareExchange{Value: x.Value, Expires: x.Expires}, current, exists)
 	case exists:
-		return w.deleteExchange(now)
+		return w.deleteExchange(current)
 	}
 	return nil
 }
 
-func (w *Writer) keepTransaction(index uint64, row transactionRow) error {
+func (w *Writer) storeTransaction(index uint64, row transactionRow) error {
 	w.change.Transaction = &PendingTransaction{Index: index, At: row.At, Documents: row.Documents}
 	return w.transactions.Put(w.tx, [][]byte{transactionKeyField: transactionKey(w.id, index), transactionTextField: state.MustMarshal(row)})
 }
@@ -102,10 +102,10 @@ func (c ConfirmTransactions) apply(w *Writer, _ state.Entry) (Outcome, error, er
 	if c.DatabaseID != w.id {
 		return Outcome{}, nil, nil // the database was recreated under the same name
 	}
-	if err := w.put(transactionProgressTree, append([]byte(w.id), c.Tag...), number(c.Index)); err != nil {
+	if err := w.put(transactionProgressTree, append([]byte(w.id), c.Tag...), encodeNumber(c.Index)); err != nil {
 		return Outcome{}, nil, err
 	}
-	everywhere := uint64(math.MaxUint64)
+	confirmedByAll := uint64(math.MaxUint64)
 	// includes promotables, which can become members without having the latest documents
 	for _, tag := range w.topology.Nodes() {
 		b, ok, err := treeValue(w.tx, transactionProgressTree, append([]byte(w.id), tag...))
@@ -116,15 +116,15 @@ func (c ConfirmTransactions) apply(w *Writer, _ state.Entry) (Outcome, error, er
 		if err != nil {
 			return Outcome{}, nil, err
 		}
-		everywhere = min(everywhere, index)
+		confirmedByAll = min(confirmedByAll, index)
 	}
-	_, err := w.clearTransactions(transactionsClearMax, everywhere)
+	_, err := w.purgeTransactions(transactionsPurgeMax, confirmedByAll)
 	return Outcome{}, nil, err
 }
 
 // purgeTransactions deletes up to n of the current database's transactions whose index is at most
 // last. It returns how much of the budget n is left.
-func (w *Writer) clearTransactions(n int, last uint64) (int, error) {
+func (w *Writer) purgeTransactions(n int, last uint64) (int, error) {
 	var keys [][]byte
 	if n == 0 {
 		return 0, nil

@@ -47,7 +47,7 @@ func (v *View) Pending(after uint64) iter.Seq2[PendingTransaction, error] {
 
 // HasRequestResult reports whether a result is stored for the Command with the given request ID. A
 // retry would return that result.
-func (r *Reader) KnowsRequest(id string) (known bool) {
+func (r *Reader) HasRequestResult(id string) (known bool) {
 	err := r.env.View(func(tx *storage.ReadTx) (err error) {
 		_, known, err = findRequest(tx, id)
 		return err

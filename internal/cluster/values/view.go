@@ -21,7 +21,7 @@ type View struct {
 
 	transactions *table.Table
 
-	sealed func() (*Sealer, error) // returns the database's Sealer; nil unless the database is encrypted
+	sealer func() (*Sealer, error) // returns the database's Sealer; nil unless the database is encrypted
 }
 
 // Reader reads the store. Its methods are safe for concurrent use, also while the Raft loop writes.
@@ -29,13 +29,13 @@ type Reader struct {
 	env          *storage.Env
 	exchange     *table.Table
 	transactions *table.Table
-	clock        *clock
+	tracker      *changeTracker
 	encryption   Encryption
 }
 
 // Reader returns a reader for the store, which uses e to open sealed data.
-func (v *Rows) Reader(e Encryption) *Reader {
-	return &Reader{env: v.env, exchange: newExchangeTable(), transactions: newTransactionTable(), clock: v.clock, encryption: e}
+func (v *Store) Reader(e Encryption) *Reader {
+	return &Reader{env: v.env, exchange: newExchangeTable(), transactions: newTransactionTable(), tracker: v.tracker, encryption: e}
 }
 
 // View calls read with the values of d, as this node has applied them. Errors: storage errors, and
@@ -46,7 +46,7 @@ func (r *Reader) View(d *state.Database, read func(*View) error) error {
 		if d.Encrypted {
 			var s *Sealer // created on first use, because counts and times need no key
 			defer func() { s.Close() }()
-			v.sealed = func() (_ *Sealer, err error) {
+			v.sealer = func() (_ *Sealer, err error) {
 				if s == nil {
 					s, err = r.encryption.sealerOf(d)
 				}
@@ -62,7 +62,7 @@ func (v *View) Index() (uint64, error) { return readApplied(v.tx) }
 
 // Get returns the compare-exchange value of key.
 func (v *View) Get(key string) (CompareExchange, bool, error) {
-	if v.sealed != nil {
+	if v.sealer != nil {
 		return v.getSealed(key)
 	}
 	row, ok, err := v.table.Get(v.tx, valueKey(v.id, key))
@@ -76,7 +76,7 @@ func (v *View) Get(key string) (CompareExchange, bool, error) {
 // List yields the compare-exchange values whose keys start with prefix, ignoring case, sorted by
 // their lower-case keys. The sequence stops at the first error.
 func (v *View) List(prefix string) iter.Seq2[CompareExchange, error] {
-	if v.sealed != nil {
+	if v.sealer != nil {
 		return v.listSealed(prefix)
 	}
 	return v.list(prefix)
@@ -87,9 +87,9 @@ func (v *View) List(prefix string) iter.Seq2[CompareExchange, error] {
 func (v *View) All() iter.Seq2[CompareExchange, error] {
 	return func(yield func(CompareExchange, error) bool) {
 		for value, err := range v.list("") {
-			if err == nil && v.sealed != nil {
+			if err == nil && v.sealer != nil {
 				var s *Sealer
-				if s, err = v.sealed(); err == nil {
+				if s, err = v.sealer(); err == nil {
 					err = value.open(s)
 				}
 			}
@@ -118,7 +118,7 @@ func (v *View) list(prefix string) iter.Seq2[CompareExchange, error] {
 // Identities yields the identities, sorted by their lower-case names. The sequence stops at the
 // first error.
 func (v *View) Identities() iter.Seq2[Identity, error] {
-	if v.sealed != nil {
+	if v.sealer != nil {
 		return v.sealedIdentities()
 	}
 	return v.identities()
@@ -133,8 +133,8 @@ func (v *View) identities() iter.Seq2[Identity, error] {
 		}
 		c := view.Cursor()
 		for c.Seek([]byte(v.id)); c.Valid() && bytes.HasPrefix(c.Key(), []byte(v.id)); c.Next() {
-			now, err := decodeIdentity(c.Value())
-			if !yield(now, err) || err != nil {
+			identity, err := decodeIdentity(c.Value())
+			if !yield(identity, err) || err != nil {
 				return
 			}
 		}
@@ -213,7 +213,7 @@ func checkValues(tx storage.Tx, rows *table.Table) (problems []error) {
 		counts[id] = valueCounts{counts[id].exchange + 1, counts[id].identities}
 		if !value.Expires.IsZero() {
 			expiries++
-			if _, ok, err := treeValue(tx, expiryTree, expiryKey(key, expirySteps(value.Expires))); err != nil || !ok {
+			if _, ok, err := treeValue(tx, expiryTree, expiryKey(key, expiryTicks(value.Expires))); err != nil || !ok {
 				report("key %q has no entry for its expiry: %v", key, err)
 			}
 		}
@@ -222,20 +222,20 @@ func checkValues(tx storage.Tx, rows *table.Table) (problems []error) {
 		id := string(key[:min(len(key), databaseIDBytes)])
 		counts[id] = valueCounts{counts[id].exchange, counts[id].identities + 1}
 	})
-	isGone := map[string]bool{}
-	eachEntry(tx, goneTree, report, func(key, _ []byte) { isGone[string(key)] = true })
+	isDropped := map[string]bool{}
+	eachEntry(tx, droppedTree, report, func(key, _ []byte) { isDropped[string(key)] = true })
 	eachEntry(tx, expiryTree, report, func(key, _ []byte) {
-		if isGone[string(key[:min(len(key), databaseIDBytes)])] {
+		if isDropped[string(key[:min(len(key), databaseIDBytes)])] {
 			return
 		}
 		expiries--
 	})
 	eachEntry(tx, countsTree, report, func(key, _ []byte) {
-		if c, err := readCounts(tx, string(key)); !isGone[string(key)] && (err != nil || c != counts[string(key)]) {
+		if c, err := readCounts(tx, string(key)); !isDropped[string(key)] && (err != nil || c != counts[string(key)]) {
 			report("database %s counts %+v and has %+v: %v", key, c, counts[string(key)], err)
 		}
 	})
-	if expiries != 0 && len(isGone) == 0 {
+	if expiries != 0 && len(isDropped) == 0 {
 		report("entries for expiries and values that expire differ by %d", int64(expiries))
 	}
 	requests := 0

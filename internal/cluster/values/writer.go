@@ -16,23 +16,23 @@ import (
 // Each log entry is applied to the store exactly once. Every transaction also stores the index of
 // its last entry, so that a replay of the log after a restart skips the entries that are already
 // applied.
-type Rows struct {
+type Store struct {
 	env          *storage.Env
 	table        *table.Table // compare-exchange values
 	transactions *table.Table
 	applied      uint64 // index of the last entry that was applied to the store
-	gone         bool   // values of deleted databases may remain
-	clock        *clock
+	hasDropped   bool   // values of deleted databases may remain
+	tracker      *changeTracker
 }
 
 // Open opens the store in env, and loads its applied index. The caller keeps ownership of env.
-func Open(env *storage.Env) (*Rows, error) {
-	v := &Rows{env: env, table: newExchangeTable(), transactions: newTransactionTable()}
+func Open(env *storage.Env) (*Store, error) {
+	v := &Store{env: env, table: newExchangeTable(), transactions: newTransactionTable()}
 	err := env.View(func(tx *storage.ReadTx) (err error) {
-		view, ok := tx.Tree(goneTree)
-		v.gone = ok && view.Entries() > 0
+		view, ok := tx.Tree(droppedTree)
+		v.hasDropped = ok && view.Entries() > 0
 		v.applied, err = readApplied(tx)
-		v.clock = &clock{opened: v.applied}
+		v.tracker = &changeTracker{baseline: v.applied}
 		return err
 	})
 	if err != nil {
@@ -51,7 +51,7 @@ func readApplied(tx storage.Tx) (index uint64, err error) {
 }
 
 // Applied returns the index of the last log entry that was applied to the store.
-func (v *Rows) Applied() uint64 { return v.applied }
+func (v *Store) Applied() uint64 { return v.applied }
 
 // Result is the result of applying a Command.
 type Result struct {
@@ -95,46 +95,46 @@ type Writer struct {
 	applied      uint64
 	id           string          // ID of the current entry's database
 	topology     *state.Topology // topology of that database
-	gone         bool            // a database was marked as dropped
-	clock        *clock
+	dropped      bool            // a database was marked as dropped
+	tracker      *changeTracker
 	change       Change // what the current entry has done so far
 }
 
 // Begin starts a transaction. End it with Store.Commit or Writer.Rollback.
-func (v *Rows) Begin() (*Writer, error) {
+func (v *Store) Begin() (*Writer, error) {
 	tx, err := v.env.Write()
 	if err != nil {
 		return nil, fmt.Errorf("begin a write of values: %w", err)
 	}
-	return &Writer{tx: tx, table: v.table, transactions: v.transactions, applied: v.applied, clock: v.clock}, nil
+	return &Writer{tx: tx, table: v.table, transactions: v.transactions, applied: v.applied, tracker: v.tracker}, nil
 }
 
 // Commit makes w's changes durable, together with its applied index.
-func (v *Rows) Commit(w *Writer) error {
-	if err := w.put(valuesTree, []byte(appliedKey), number(w.applied)); err != nil {
+func (v *Store) Commit(w *Writer) error {
+	if err := w.put(valuesTree, []byte(appliedKey), encodeNumber(w.applied)); err != nil {
 		w.tx.Rollback()
 		return err
 	}
 	if err := w.tx.Commit(); err != nil {
 		return fmt.Errorf("commit values: %w", err)
 	}
-	v.applied, v.gone = w.applied, v.gone || w.gone
+	v.applied, v.hasDropped = w.applied, v.hasDropped || w.dropped
 	return nil
 }
 
 // WithTx calls do with w's transaction, so that other changes commit atomically with it.
-func (w *Writer) Also(do func(tx *storage.WriteTx) error) error { return do(w.tx) }
+func (w *Writer) WithTx(do func(tx *storage.WriteTx) error) error { return do(w.tx) }
 
 // Rollback discards w's changes.
 func (w *Writer) Rollback() { w.tx.Rollback() }
 
 // Apply applies the command of e, unless its request ID has been seen before. A rejection is
 // returned in Result.Err. The error is a storage error, after which the caller must roll back.
-func (w *Writer) Run(s *state.State, cmd Command, e state.Entry) (Result, error) {
+func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, error) {
 	w.applied = e.Index
-	before, ok, err := findRequest(w.tx, e.RequestID)
+	previous, ok, err := findRequest(w.tx, e.RequestID)
 	if err != nil || ok {
-		return before, w.completeRepeated(s, cmd, &before, err)
+		return previous, w.completeRetry(s, cmd, &previous, err)
 	}
 	d, err := s.Find(cmd.database())
 	switch {
@@ -150,26 +150,26 @@ func (w *Writer) Run(s *state.State, cmd Command, e state.Entry) (Result, error)
 	}
 	w.id, w.topology = d.ID, &d.Topology
 	w.change = Change{Index: e.Index}
-	out, refused, err := cmd.apply(w, e)
-	if refused != nil || err != nil {
-		return Result{Index: e.Index, Err: refused}, err
+	out, rejected, err := cmd.apply(w, e)
+	if rejected != nil || err != nil {
+		return Result{Index: e.Index, Err: rejected}, err
 	}
 	if !w.change.isEmpty() {
-		w.clock.record(w.id, w.change)
+		w.tracker.record(w.id, w.change)
 	}
-	return out.result(e.Index), w.remember(e.RequestID, e.Index, out)
+	return out.result(e.Index), w.recordRequest(e.RequestID, e.Index, out)
 }
 
 // completeRetry adds the compare-exchange value to the result of a retried request, because the
 // stored outcome omits it.
-func (w *Writer) completeRepeated(s *state.State, cmd Command, before *Result, err error) error {
+func (w *Writer) completeRetry(s *state.State, cmd Command, previous *Result, err error) error {
 	put, isPut := cmd.(PutCompareExchange)
-	if err != nil || before.Exchange == nil {
+	if err != nil || previous.Exchange == nil {
 		return err
 	}
-	if before.Exchange.Successful {
+	if previous.Exchange.Successful {
 		if isPut {
-			before.Exchange.Value = put.Value
+			previous.Exchange.Value = put.Value
 		}
 		return nil
 	}
@@ -182,9 +182,9 @@ func (w *Writer) completeRepeated(s *state.State, cmd Command, before *Result, e
 		return nil
 	}
 	w.id = d.ID
-	now, ok, err := w.exchange(key)
+	current, ok, err := w.exchange(key)
 	if err == nil && ok {
-		before.Exchange.Index, before.Exchange.Value = now.Index, now.Value
+		previous.Exchange.Index, previous.Exchange.Value = current.Index, current.Value
 	}
 	return err
 }
@@ -222,18 +222,18 @@ func findRequest(tx storage.Tx, id string) (Result, bool, error) {
 }
 
 // recordRequest stores the outcome of a request, and drops the oldest one beyond valueRequestsMax.
-func (w *Writer) remember(id string, index uint64, out Outcome) error {
+func (w *Writer) recordRequest(id string, index uint64, out Outcome) error {
 	if id == "" {
 		return nil
 	}
-	if err := w.put(requestsTree, []byte(id), append(number(index), state.MustMarshal(out)...)); err != nil {
+	if err := w.put(requestsTree, []byte(id), append(encodeNumber(index), state.MustMarshal(out)...)); err != nil {
 		return err
 	}
 	order, err := w.tx.WriteTree(requestOrderTree)
 	if err != nil {
 		return err
 	}
-	if err := order.Put(number(index), []byte(id)); err != nil {
+	if err := order.Put(encodeNumber(index), []byte(id)); err != nil {
 		return err
 	}
 	if order.View().Entries() <= valueRequestsMax {
@@ -261,77 +261,77 @@ func (w *Writer) exchange(key string) (CompareExchange, bool, error) {
 }
 
 func (c PutCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, error) {
-	now, exists, err := w.exchange(c.Key)
+	current, exists, err := w.exchange(c.Key)
 	if err != nil {
 		return Outcome{}, nil, err
 	}
-	if c.Index != now.Index { // a missing value has index 0
-		return refusedExchange(now, exists, e), nil, nil
+	if c.Index != current.Index { // a missing value has index 0
+		return failedExchange(current, exists, e), nil, nil
 	}
 	name := c.Key
 	if exists {
-		name = now.Key
+		name = current.Key
 	}
-	if err := w.putExchange(name, e.Index, c, now, exists); err != nil {
+	if err := w.putExchange(name, e.Index, c, current, exists); err != nil {
 		return Outcome{}, nil, err
 	}
 	return Outcome{Exchange: &ExchangeOutcome{Successful: true, Index: e.Index, Value: c.Value}}, nil, nil
 }
 
 // failedExchange returns the outcome of a command whose expected index does not match current.
-func refusedExchange(now CompareExchange, exists bool, e state.Entry) Outcome {
+func failedExchange(current CompareExchange, exists bool, e state.Entry) Outcome {
 	out := &ExchangeOutcome{Index: e.Index}
 	if exists {
-		out.Index, out.Value = now.Index, now.Value
+		out.Index, out.Value = current.Index, current.Value
 	}
 	return Outcome{Exchange: out}
 }
 
 func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, old CompareExchange, exists bool) error {
-	key, steps := valueKey(w.id, name), expirySteps(c.Expires)
+	key, ticks := valueKey(w.id, name), expiryTicks(c.Expires)
 	if err := w.dropExpiry(key, old); err != nil {
 		return err
 	}
-	if steps != 0 {
-		if err := w.put(expiryTree, expiryKey(key, steps), nil); err != nil {
+	if ticks != 0 {
+		if err := w.put(expiryTree, expiryKey(key, ticks), nil); err != nil {
 			return err
 		}
 	}
 	if !exists {
-		if err := w.count(1, 0); err != nil {
+		if err := w.addCounts(1, 0); err != nil {
 			return err
 		}
 	}
 	value := CompareExchange{Key: name, Index: index, Value: c.Value, Expires: c.Expires}
 	w.change.Values = append(w.change.Values, value)
 	return w.table.Put(w.tx, [][]byte{
-		exchangeKeyField: key, exchangeNameField: []byte(name), exchangeIndexField: number(index),
-		exchangeExpiresField: number(steps), exchangeValueField: c.Value,
+		exchangeKeyField: key, exchangeNameField: []byte(name), exchangeIndexField: encodeNumber(index),
+		exchangeExpiresField: encodeNumber(ticks), exchangeValueField: c.Value,
 	})
 }
 
 // dropExpiry deletes the expiration entry of old, if it has one. Every change of a compare-exchange
 // value starts with this call, so it also records the change in the tracker.
 func (w *Writer) dropExpiry(key []byte, old CompareExchange) error {
-	w.clock.note(w.id, w.applied)
+	w.tracker.markChanged(w.id, w.applied)
 	if old.Expires.IsZero() {
 		return nil
 	}
-	return w.delete(expiryTree, expiryKey(key, expirySteps(old.Expires)))
+	return w.delete(expiryTree, expiryKey(key, expiryTicks(old.Expires)))
 }
 
 func (c DeleteCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, error) {
-	now, exists, err := w.exchange(c.Key)
+	current, exists, err := w.exchange(c.Key)
 	if err != nil {
 		return Outcome{}, nil, err
 	}
-	if !exists || c.Index != now.Index {
-		return refusedExchange(now, exists, e), nil, nil
+	if !exists || c.Index != current.Index {
+		return failedExchange(current, exists, e), nil, nil
 	}
-	if err := w.deleteExchange(now); err != nil {
+	if err := w.deleteExchange(current); err != nil {
 		return Outcome{}, nil, err
 	}
-	return Outcome{Exchange: &ExchangeOutcome{Successful: true, Index: e.Index, Value: now.Value}}, nil, nil
+	return Outcome{Exchange: &ExchangeOutcome{Successful: true, Index: e.Index, Value: current.Value}}, nil, nil
 }
 
 func (w *Writer) deleteExchange(old CompareExchange) error {
@@ -343,7 +343,7 @@ func (w *Writer) deleteExchange(old CompareExchange) error {
 		return err
 	}
 	w.change.Values = append(w.change.Values, CompareExchange{Key: old.Key})
-	return w.count(-1, 0)
+	return w.addCounts(-1, 0)
 }
 
 func (ExpireCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, error) {
@@ -372,41 +372,41 @@ func (ExpireCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, er
 
 func (c NextIdentities) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
 	for _, take := range c.Takes { // check all identities first, so that the command is atomic
-		now, _, err := w.identity(take.Identity)
+		current, _, err := w.identity(take.Identity)
 		if err != nil {
 			return Outcome{}, nil, err
 		}
-		if now.Last > math.MaxInt64-math.MaxInt32*int64(len(c.Takes)) {
+		if current.Last > math.MaxInt64-math.MaxInt32*int64(len(c.Takes)) {
 			return Outcome{}, &state.InvalidCommandError{Field: take.Identity, Why: "has no numbers left"}, nil
 		}
 	}
 	out := Outcome{Numbers: make([]int64, len(c.Takes))}
 	for i, take := range c.Takes {
-		now, exists, err := w.identity(take.Identity)
+		current, exists, err := w.identity(take.Identity)
 		if err != nil {
 			return Outcome{}, nil, err
 		}
-		now.Last += take.Count
-		if err := w.putIdentity(now, exists); err != nil {
+		current.Last += take.Count
+		if err := w.putIdentity(current, exists); err != nil {
 			return Outcome{}, nil, err
 		}
-		out.Numbers[i] = now.Last
+		out.Numbers[i] = current.Last
 	}
 	return out, nil, nil
 }
 
 func (c SeedIdentity) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
-	now, exists, err := w.identity(c.Identity)
+	current, exists, err := w.identity(c.Identity)
 	if err != nil {
 		return Outcome{}, nil, err
 	}
-	if c.Force || !exists || c.Value > now.Last {
-		now.Last = c.Value
-		if err := w.putIdentity(now, exists); err != nil {
+	if c.Force || !exists || c.Value > current.Last {
+		current.Last = c.Value
+		if err := w.putIdentity(current, exists); err != nil {
 			return Outcome{}, nil, err
 		}
 	}
-	return Outcome{Numbers: []int64{now.Last}}, nil, nil
+	return Outcome{Numbers: []int64{current.Last}}, nil, nil
 }
 
 // identity returns the named identity. One that does not exist has a Last of 0.
@@ -415,29 +415,29 @@ func (w *Writer) identity(name string) (Identity, bool, error) {
 	if err != nil || !ok {
 		return Identity{Name: name}, false, err
 	}
-	now, err := decodeIdentity(b)
-	return now, true, err
+	current, err := decodeIdentity(b)
+	return current, true, err
 }
 
-func (w *Writer) putIdentity(now Identity, exists bool) error {
+func (w *Writer) putIdentity(current Identity, exists bool) error {
 	if !exists {
-		if err := w.count(0, 1); err != nil {
+		if err := w.addCounts(0, 1); err != nil {
 			return err
 		}
 	}
-	w.change.Identities = append(w.change.Identities, now)
-	return w.put(identitiesTree, valueKey(w.id, now.Name), append(number(uint64(now.Last)), now.Name...))
+	w.change.Identities = append(w.change.Identities, current)
+	return w.put(identitiesTree, valueKey(w.id, current.Name), append(encodeNumber(uint64(current.Last)), current.Name...))
 }
 
 // addCounts adds to the counts of the current database.
-func (w *Writer) count(exchange, identities int64) error {
+func (w *Writer) addCounts(exchange, identities int64) error {
 	c, err := readCounts(w.tx, w.id)
 	if err != nil {
 		return err
 	}
 	c.exchange += uint64(exchange)
 	c.identities += uint64(identities)
-	return w.put(countsTree, []byte(w.id), append(number(c.exchange), number(c.identities)...))
+	return w.put(countsTree, []byte(w.id), append(encodeNumber(c.exchange), encodeNumber(c.identities)...))
 }
 
 func (w *Writer) put(tree string, key, value []byte) error {

@@ -42,7 +42,7 @@ func drawEntry(t *rapid.T) recording.Entry {
 
 // The reader returns the appended entries, however the input is split into reads and wherever it is
 // truncated.
-func TestReader_GivesWhatWasAppended(t *testing.T) {
+func TestReader_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		file := recording.AppendHeader(nil, header())
 		var want []recording.Entry
@@ -80,7 +80,7 @@ func TestReader_GivesWhatWasAppended(t *testing.T) {
 	})
 }
 
-func TestReader_SeesEveryFlippedBit(t *testing.T) {
+func TestReader_DetectsEveryFlippedBit(t *testing.T) {
 	file := recording.AppendEntry(recording.AppendHeader(nil, header()), recording.Entry{
 		Kind: recording.Put, Committed: true, Tx: 9, At: time.Unix(1, 2), Fields: [][]byte{[]byte("a"), nil, []byte("{}")},
 	})
@@ -107,7 +107,7 @@ func TestNewReader_RefusesALaterVersion(t *testing.T) {
 }
 
 // The entry claims to be half a gigabyte long, but has only four bytes.
-func TestReader_TakesNoMemoryOnTheStrengthOfALength(t *testing.T) {
+func TestReader_DoesNotAllocateForForgedLength(t *testing.T) {
 	file := append(recording.AppendHeader(nil, header()), 0, 0, 0, 0x20)
 	file = append(file, make([]byte, 32)...)
 	var before, after runtime.MemStats
@@ -126,7 +126,7 @@ func TestReader_TakesNoMemoryOnTheStrengthOfALength(t *testing.T) {
 }
 
 // The example in docs/format/recording.md matches the encoder.
-func TestFormat_PageShowsTheBytes(t *testing.T) {
+func TestFormat_MatchesDocumentation(t *testing.T) {
 	got := recording.AppendEntry(recording.AppendHeader(nil, header()), recording.Entry{
 		Kind: recording.Delete, Committed: true, Tx: 7, At: time.Unix(0, 2), Fields: [][]byte{[]byte("a"), []byte("any")},
 	})

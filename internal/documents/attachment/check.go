@@ -75,12 +75,12 @@ func (c *checker) attachment(row *table.Row, a *Attachment) error {
 func (c *checker) revisions(lists iter.Seq2[[]byte, error]) {
 	var held int64
 	for list, err := range lists {
-		var of []Attachment
+		var attachments []Attachment
 		if err == nil {
-			of, err = ParseList(list)
+			attachments, err = ParseList(list)
 		}
 		c.report(err)
-		for _, a := range of {
+		for _, a := range attachments {
 			c.references[a.Hash]++
 			held++
 		}

@@ -64,7 +64,7 @@ func documentKey(document []byte) []byte {
 }
 
 // encodeFields returns the row fields of a.
-func fieldsOf(a *Attachment, document []byte) [][]byte {
+func encodeFields(a *Attachment, document []byte) [][]byte {
 	return [][]byte{
 		fieldDocument: documentKey(document), fieldNameKey: docrow.AppendFolded(nil, a.Name), fieldName: []byte(a.Name),
 		fieldEtag: binary.BigEndian.AppendUint64(nil, uint64(a.Etag)), fieldVector: []byte(a.ChangeVector),
@@ -84,6 +84,6 @@ func decode(row *table.Row) (Attachment, error) {
 	}, nil
 }
 
-func corruptRow(row *table.Row, why string) error {
-	return &CorruptError{Where: rowsTable, Key: string(row.Field(fieldDocument)) + string(row.Field(fieldNameKey)), Why: why}
+func corruptRow(row *table.Row, reason string) error {
+	return &CorruptError{Where: rowsTable, Key: string(row.Field(fieldDocument)) + string(row.Field(fieldNameKey)), Why: reason}
 }

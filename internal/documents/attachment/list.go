@@ -10,7 +10,7 @@ import (
 // attachments.
 func (s *Store) List(tx storage.Tx, document []byte) ([]byte, error) {
 	var list []byte
-	for a, err := range s.Of(tx, document) {
+	for a, err := range s.All(tx, document) {
 		if err != nil {
 			return nil, err
 		}

@@ -37,7 +37,7 @@ func (s *Store) Get(tx storage.Tx, document []byte, name string) (Attachment, bo
 
 // All yields the attachments of a document, sorted by lower-case name. The sequence ends at the
 // first error.
-func (s *Store) Of(tx storage.Tx, document []byte) iter.Seq2[Attachment, error] {
+func (s *Store) All(tx storage.Tx, document []byte) iter.Seq2[Attachment, error] {
 	return func(yield func(Attachment, error) bool) {
 		for row, err := range s.rows.AscendPrefix(tx, "", documentKey(document)) {
 			var a Attachment

@@ -44,7 +44,7 @@ func (s *Store) Put(tx *storage.WriteTx, document []byte, a Attachment) error {
 	if _, err := s.Delete(tx, document, a.Name); err != nil {
 		return err
 	}
-	return s.rows.Put(tx, fieldsOf(&a, document))
+	return s.rows.Put(tx, encodeFields(&a, document))
 }
 
 // Delete removes an attachment and releases its content reference. It reports whether the
@@ -63,7 +63,7 @@ func (s *Store) Delete(tx *storage.WriteTx, document []byte, name string) (bool,
 // DeleteAll removes all attachments of a document.
 func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte) error {
 	for {
-		name, err := s.first(tx, document)
+		name, err := s.firstName(tx, document)
 		if err != nil || name == "" {
 			return err
 		}
@@ -75,8 +75,8 @@ func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte) error {
 
 // firstName returns the name of the document's first attachment, or "" if it has none. A delete
 // invalidates cursors, so DeleteAll searches again after each one.
-func (s *Store) first(tx storage.Tx, document []byte) (string, error) {
-	for a, err := range s.Of(tx, document) {
+func (s *Store) firstName(tx storage.Tx, document []byte) (string, error) {
+	for a, err := range s.All(tx, document) {
 		return a.Name, err
 	}
 	return "", nil
@@ -84,13 +84,13 @@ func (s *Store) first(tx storage.Tx, document []byte) (string, error) {
 
 // RetainForRevision takes a reference to each content in a revision's attachment list, and returns
 // the number of references taken.
-func (s *Store) Hold(tx *storage.WriteTx, list []byte) (int64, error) {
+func (s *Store) RetainForRevision(tx *storage.WriteTx, list []byte) (int64, error) {
 	held, err := ParseList(list)
 	if err != nil || len(held) == 0 {
 		return 0, err
 	}
 	for _, a := range held {
-		if _, err := s.blobs.Reference(tx, a.Hash); err != nil {
+		if _, err := s.blobs.Retain(tx, a.Hash); err != nil {
 			return 0, err
 		}
 	}
@@ -98,7 +98,7 @@ func (s *Store) Hold(tx *storage.WriteTx, list []byte) (int64, error) {
 }
 
 // ReleaseForRevision releases the references that RetainForRevision took for list.
-func (s *Store) LetGo(tx *storage.WriteTx, list []byte) error {
+func (s *Store) ReleaseForRevision(tx *storage.WriteTx, list []byte) error {
 	held, err := ParseList(list)
 	if err != nil {
 		return err

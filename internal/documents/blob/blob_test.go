@@ -39,11 +39,11 @@ type machine struct {
 	env     *storagetest.Env
 	store   *blob.Store
 	uploads map[blob.Number][]byte
-	blobs   map[blob.Hash]held
+	blobs   map[blob.Hash]modelBlob
 	garbage map[blob.Number]bool
 }
 
-type held struct {
+type modelBlob struct {
 	content    []byte
 	references int
 	number     blob.Number
@@ -66,15 +66,15 @@ func (m *machine) upload(t *rapid.T) {
 	if _, known := m.uploads[n]; known || m.garbage[n] {
 		t.Fatalf("stream number %d was assigned twice", n)
 	}
-	place := 0
+	index := 0
 	for part := range slices.Chunk(c, blob.ChunkBytes) {
-		m.update(t, func(tx *storage.WriteTx) { must(t, m.store.WriteChunk(tx, n, place, part)) })
-		place++
+		m.update(t, func(tx *storage.WriteTx) { must(t, m.store.WriteChunk(tx, n, index, part)) })
+		index++
 	}
 	m.uploads[n] = c
 }
 
-func (m *machine) anUpload(t *rapid.T) (blob.Number, bool) {
+func (m *machine) drawUpload(t *rapid.T) (blob.Number, bool) {
 	var list []blob.Number
 	for n := range m.uploads {
 		list = append(list, n)
@@ -86,7 +86,7 @@ func (m *machine) anUpload(t *rapid.T) (blob.Number, bool) {
 	return rapid.SampledFrom(list).Draw(t, "upload"), true
 }
 
-func (m *machine) aBlob(t *rapid.T) (blob.Hash, bool) {
+func (m *machine) drawBlob(t *rapid.T) (blob.Hash, bool) {
 	var list []blob.Hash
 	for h := range m.blobs {
 		list = append(list, h)
@@ -99,7 +99,7 @@ func (m *machine) aBlob(t *rapid.T) (blob.Hash, bool) {
 }
 
 func (m *machine) finish(t *rapid.T) {
-	n, ok := m.anUpload(t)
+	n, ok := m.drawUpload(t)
 	if !ok {
 		return
 	}
@@ -112,7 +112,7 @@ func (m *machine) finish(t *rapid.T) {
 		if known {
 			m.garbage[n] = true
 		} else {
-			have = held{content: c, number: n}
+			have = modelBlob{content: c, number: n}
 		}
 		have.references++
 		m.blobs[h] = have
@@ -131,7 +131,7 @@ func (m *machine) finish(t *rapid.T) {
 }
 
 func (m *machine) abandon(t *rapid.T) {
-	n, ok := m.anUpload(t)
+	n, ok := m.drawUpload(t)
 	if !ok {
 		return
 	}
@@ -141,18 +141,18 @@ func (m *machine) abandon(t *rapid.T) {
 }
 
 func (m *machine) reference(t *rapid.T) {
-	h, ok := m.aBlob(t)
+	h, ok := m.drawBlob(t)
 	if !ok {
 		return
 	}
-	m.update(t, func(tx *storage.WriteTx) { _, err := m.store.Reference(tx, h); must(t, err) })
+	m.update(t, func(tx *storage.WriteTx) { _, err := m.store.Retain(tx, h); must(t, err) })
 	have := m.blobs[h]
 	have.references++
 	m.blobs[h] = have
 }
 
 func (m *machine) release(t *rapid.T) {
-	h, ok := m.aBlob(t)
+	h, ok := m.drawBlob(t)
 	if !ok {
 		return
 	}
@@ -168,17 +168,17 @@ func (m *machine) release(t *rapid.T) {
 
 // clean removes some or all garbage. Sometimes it also drops the unfinished uploads.
 func (m *machine) clean(t *rapid.T) {
-	most := rapid.SampledFrom([]int{0, 1, 2, 1000}).Draw(t, "chunks")
-	forget := rapid.Bool().Draw(t, "forget")
+	limit := rapid.SampledFrom([]int{0, 1, 2, 1000}).Draw(t, "chunks")
+	dropUploads := rapid.Bool().Draw(t, "forget")
 	m.update(t, func(tx *storage.WriteTx) {
-		before := chunks(tx)
-		more, err := clean(tx, m.store, most, func(blob.Number) bool { return !forget })
+		before := countChunks(tx)
+		more, err := clean(tx, m.store, limit, func(blob.Number) bool { return !dropUploads })
 		must(t, err)
-		if removed := before - chunks(tx); removed > most || more && removed != most {
-			t.Fatalf("%d chunks were removed, more: %v, want %d at most", removed, more, most)
+		if removed := before - countChunks(tx); removed > limit || more && removed != limit {
+			t.Fatalf("%d chunks were removed, more: %v, want %d at most", removed, more, limit)
 		}
 	})
-	if forget { // some uploads may have been partly removed, so remove them all
+	if dropUploads { // some uploads may have been partly removed, so remove them all
 		for n := range m.uploads {
 			delete(m.uploads, n)
 			m.garbage[n] = true
@@ -193,9 +193,9 @@ func (m *machine) clean(t *rapid.T) {
 
 // clean removes up to limit chunks of garbage and of uploads for which alive returns false. It
 // reports whether more remain.
-func clean(tx *storage.WriteTx, s *blob.Store, most int, alive func(blob.Number) bool) (more bool, err error) {
-	var list []blob.Loose
-	for l, err := range s.Loose(tx) {
+func clean(tx *storage.WriteTx, s *blob.Store, limit int, alive func(blob.Number) bool) (more bool, err error) {
+	var list []blob.LooseStream
+	for l, err := range s.LooseStreams(tx) {
 		if err != nil {
 			return false, err
 		}
@@ -205,22 +205,22 @@ func clean(tx *storage.WriteTx, s *blob.Store, most int, alive func(blob.Number)
 		if l.Upload && alive(l.Number) {
 			continue
 		}
-		removed, gone, err := s.Clean(tx, l.Number, most)
+		removed, gone, err := s.Clean(tx, l.Number, limit)
 		if err != nil || !gone {
 			return true, err
 		}
-		most -= removed
+		limit -= removed
 	}
 	return false, nil
 }
 
 // countChunks returns the number of chunk rows.
-func chunks(tx storage.Tx) int {
+func countChunks(tx storage.Tx) int {
 	rows, _ := tx.Sections("blob-chunks")
 	return int(rows.State().Rows)
 }
 
-func (m *machine) wantSame(t *rapid.T) {
+func (m *machine) checkModel(t *rapid.T) {
 	must(t, m.env.View(func(tx *storage.ReadTx) error {
 		for h, want := range m.blobs {
 			r, err := m.store.Open(tx, h)
@@ -243,13 +243,13 @@ func TestStore_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		m := &machine{
-			env: storagetest.NewEnv(t), store: blob.New(), uploads: map[blob.Number][]byte{}, blobs: map[blob.Hash]held{}, garbage: map[blob.Number]bool{},
+			env: storagetest.NewEnv(t), store: blob.New(), uploads: map[blob.Number][]byte{}, blobs: map[blob.Hash]modelBlob{}, garbage: map[blob.Number]bool{},
 		}
 		defer m.env.MustClose(t)
 		t.Repeat(map[string]func(*rapid.T){
 			"upload": m.upload, "upload again": m.upload, "finish": m.finish, "finish again": m.finish, "abandon": m.abandon, "reference": m.reference,
 			"release": m.release, "clean": m.clean,
-			"": m.wantSame,
+			"": m.checkModel,
 		})
 		// Releasing every reference must leave the store empty.
 		for h, have := range m.blobs {
@@ -280,8 +280,8 @@ func TestReader_ReadsRanges(t *testing.T) {
 	must(t, env.Update(func(tx *storage.WriteTx) error {
 		n, err := s.Begin(tx)
 		must(t, err)
-		for place := range 3 {
-			must(t, s.WriteChunk(tx, n, place, c[place*blob.ChunkBytes:min(len(c), (place+1)*blob.ChunkBytes)]))
+		for index := range 3 {
+			must(t, s.WriteChunk(tx, n, index, c[index*blob.ChunkBytes:min(len(c), (index+1)*blob.ChunkBytes)]))
 		}
 		_, err = s.Finish(tx, n, h, int64(len(c)))
 		return err

@@ -10,7 +10,7 @@ import (
 )
 
 // LooseStream is a stream that is not a blob: an upload or garbage.
-type Loose struct {
+type LooseStream struct {
 	Number Number
 	// Upload is true if Begin has started the stream and neither Finish nor Abandon has ended it.
 	// Otherwise the stream is garbage.
@@ -19,8 +19,8 @@ type Loose struct {
 
 // LooseStreams yields the streams that are not blobs, in ascending order of their numbers. The
 // sequence ends at the first error.
-func (s *Store) Loose(tx storage.Tx) iter.Seq2[Loose, error] {
-	return func(yield func(Loose, error) bool) {
+func (s *Store) LooseStreams(tx storage.Tx) iter.Seq2[LooseStream, error] {
+	return func(yield func(LooseStream, error) bool) {
 		tree, ok := tx.Tree(looseTree)
 		if !ok {
 			return
@@ -28,15 +28,15 @@ func (s *Store) Loose(tx storage.Tx) iter.Seq2[Loose, error] {
 		c := tree.Cursor()
 		for ok := c.First(); ok; ok = c.Next() {
 			if len(c.Key()) != 8 || len(c.Value()) != 1 {
-				yield(Loose{}, &CorruptError{Where: looseTree, Why: "an entry has another length"})
+				yield(LooseStream{}, &CorruptError{Where: looseTree, Why: "an entry has another length"})
 				return
 			}
-			if !yield(Loose{Number: Number(binary.BigEndian.Uint64(c.Key())), Upload: c.Value()[0] == upload}, nil) {
+			if !yield(LooseStream{Number: Number(binary.BigEndian.Uint64(c.Key())), Upload: c.Value()[0] == upload}, nil) {
 				return
 			}
 		}
 		if err := c.Err(); err != nil {
-			yield(Loose{}, err)
+			yield(LooseStream{}, err)
 		}
 	}
 }
@@ -45,7 +45,7 @@ func (s *Store) Loose(tx storage.Tx) iter.Seq2[Loose, error] {
 // chunksMax chunks, to keep the transaction small. It returns the number of chunks removed and
 // whether the stream is completely removed. For a stream that is not loose, Clean does nothing and
 // reports done.
-func (s *Store) Clean(tx *storage.WriteTx, n Number, chunksMax int) (removed int, gone bool, err error) {
+func (s *Store) Clean(tx *storage.WriteTx, n Number, chunksMax int) (removed int, done bool, err error) {
 	if tree, ok := tx.Tree(looseTree); !ok {
 		return 0, true, nil
 	} else if _, ok, err := tree.Get(n.key()); err != nil || !ok {

@@ -27,14 +27,14 @@ func blobTable() *table.Table {
 
 func number(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
-func place(n uint64, at uint32) []byte { return binary.BigEndian.AppendUint32(number(n), at) }
+func chunkKey(n uint64, at uint32) []byte { return binary.BigEndian.AppendUint32(number(n), at) }
 
 // Check detects corruption written directly to the tables. Reading a damaged blob either succeeds
 // or returns an error.
-func TestCheck_FindsPlantedDamage(t *testing.T) {
+func TestCheck_DetectsCorruption(t *testing.T) {
 	c := content(1, blob.ChunkBytes+10)
 	h := blob.Hash(sha256.Sum256(c))
-	f := func(what string, readable bool, plant func(tx *storage.WriteTx) error) {
+	f := func(what string, readable bool, corrupt func(tx *storage.WriteTx) error) {
 		t.Helper()
 		env, s := storagetest.NewEnv(t), blob.New()
 		defer env.MustClose(t)
@@ -48,7 +48,7 @@ func TestCheck_FindsPlantedDamage(t *testing.T) {
 			for problem := range s.Check(tx) {
 				t.Fatalf("before the damage: %v", problem)
 			}
-			return plant(tx)
+			return corrupt(tx)
 		}))
 		must(t, env.View(func(tx *storage.ReadTx) error {
 			found := 0
@@ -74,12 +74,12 @@ func TestCheck_FindsPlantedDamage(t *testing.T) {
 	chunk := func(key, data []byte) func(tx *storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error { return chunkTable().Put(tx, [][]byte{key, data}) }
 	}
-	f("a chunk with another content", true, chunk(place(1, 0), content(2, blob.ChunkBytes)))
-	f("a chunk that is too short", false, chunk(place(1, 0), c[:100]))
-	f("a chunk past the end", true, chunk(place(1, 2), c[:1]))
-	f("a chunk of an unknown stream", true, chunk(place(9, 0), c[:1]))
+	f("a chunk with another content", true, chunk(chunkKey(1, 0), content(2, blob.ChunkBytes)))
+	f("a chunk that is too short", false, chunk(chunkKey(1, 0), c[:100]))
+	f("a chunk past the end", true, chunk(chunkKey(1, 2), c[:1]))
+	f("a chunk of an unknown stream", true, chunk(chunkKey(9, 0), c[:1]))
 	f("a missing chunk", false, func(tx *storage.WriteTx) error {
-		_, err := chunkTable().Delete(tx, place(1, 1))
+		_, err := chunkTable().Delete(tx, chunkKey(1, 1))
 		return err
 	})
 	f("a blob whose number is garbage too", true, func(tx *storage.WriteTx) error {

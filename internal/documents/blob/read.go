@@ -51,8 +51,8 @@ func (s *Store) Open(tx storage.Tx, h Hash) (*Reader, error) {
 // Chunk returns the chunk of b with the given zero-based index. The result points into a page of
 // tx. A caller that keeps the chunks from being cleaned can use Chunk to read a blob across many
 // transactions.
-func (s *Store) Chunk(tx storage.Tx, b Blob, place int64) ([]byte, error) {
-	r := Reader{store: s, tx: tx, blob: b, off: place * ChunkBytes}
+func (s *Store) Chunk(tx storage.Tx, b Blob, index int64) ([]byte, error) {
+	r := Reader{store: s, tx: tx, blob: b, off: index * ChunkBytes}
 	return r.chunk()
 }
 
@@ -105,23 +105,23 @@ func (r *Reader) WriteTo(w io.Writer) (written int64, err error) {
 
 // chunk returns the bytes from the current offset to the end of its chunk.
 func (r *Reader) chunk() ([]byte, error) {
-	place, from := int(r.off/ChunkBytes), r.off%ChunkBytes
-	row, ok, err := r.store.chunks.Get(r.tx, r.blob.Number.chunkKey(place))
+	index, from := int(r.off/ChunkBytes), r.off%ChunkBytes
+	row, ok, err := r.store.chunks.Get(r.tx, r.blob.Number.chunkKey(index))
 	if err != nil {
 		return nil, err
 	}
 	if !ok {
-		return nil, r.corrupt(fmt.Sprintf("chunk %d is missing", place))
+		return nil, r.corrupt(fmt.Sprintf("chunk %d is missing", index))
 	}
 	content := row.Field(blobrow.FieldChunkData)
-	if want := min(ChunkBytes, r.blob.Length-int64(place)*ChunkBytes); int64(len(content)) != want {
-		return nil, r.corrupt(fmt.Sprintf("chunk %d has %d bytes, not %d", place, len(content), want))
+	if want := min(ChunkBytes, r.blob.Length-int64(index)*ChunkBytes); int64(len(content)) != want {
+		return nil, r.corrupt(fmt.Sprintf("chunk %d has %d bytes, not %d", index, len(content), want))
 	}
 	return content[from:], nil
 }
 
-func (r *Reader) corrupt(why string) error {
-	return &CorruptError{Where: chunksTable, Hash: r.blob.Hash.String(), Why: why}
+func (r *Reader) corrupt(reason string) error {
+	return &CorruptError{Where: chunksTable, Hash: r.blob.Hash.String(), Why: reason}
 }
 
 // Seek sets the offset of the next read. Seeking past the end is allowed; Read then returns io.EOF.

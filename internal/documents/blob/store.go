@@ -22,8 +22,8 @@ type Number uint64
 
 func (n Number) key() []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
 
-func (n Number) chunkKey(place int) []byte {
-	return blobrow.AppendChunkKey(nil, uint64(n), uint32(place))
+func (n Number) chunkKey(index int) []byte {
+	return blobrow.AppendChunkKey(nil, uint64(n), uint32(index))
 }
 
 // Blob describes one stored content.

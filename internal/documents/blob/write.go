@@ -34,12 +34,12 @@ func (s *Store) Begin(tx *storage.WriteTx) (Number, error) {
 // WriteChunk stores the chunk with the given zero-based index in upload n, replacing any chunk with
 // that index. Every chunk except the last must be ChunkBytes long. It returns an *UploadError if n
 // is not an active upload.
-func (s *Store) WriteChunk(tx *storage.WriteTx, n Number, place int, content []byte) error {
-	invariant.Assert(len(content) > 0 && len(content) <= ChunkBytes && place >= 0, "chunk %d of %d bytes", place, len(content))
-	if err := s.mustBeUpload(tx, n); err != nil {
+func (s *Store) WriteChunk(tx *storage.WriteTx, n Number, index int, content []byte) error {
+	invariant.Assert(len(content) > 0 && len(content) <= ChunkBytes && index >= 0, "chunk %d of %d bytes", index, len(content))
+	if err := s.checkUpload(tx, n); err != nil {
 		return err
 	}
-	return s.chunks.Put(tx, [][]byte{blobrow.FieldChunkKey: n.chunkKey(place), blobrow.FieldChunkData: content})
+	return s.chunks.Put(tx, [][]byte{blobrow.FieldChunkKey: n.chunkKey(index), blobrow.FieldChunkData: content})
 }
 
 // Finish ends upload n and turns it into a blob with the given hash and length and one reference.
@@ -48,7 +48,7 @@ func (s *Store) WriteChunk(tx *storage.WriteTx, n Number, place int, content []b
 //
 // Finish trusts that the hash and the length match the chunks. Check detects a mismatch.
 func (s *Store) Finish(tx *storage.WriteTx, n Number, h Hash, length int64) (Blob, error) {
-	if err := s.mustBeUpload(tx, n); err != nil {
+	if err := s.checkUpload(tx, n); err != nil {
 		return Blob{}, err
 	}
 	b, ok, err := s.Get(tx, h)
@@ -71,14 +71,14 @@ func (s *Store) Finish(tx *storage.WriteTx, n Number, h Hash, length int64) (Blo
 
 // Abandon marks upload n as garbage. It returns an *UploadError if n is not an active upload.
 func (s *Store) Abandon(tx *storage.WriteTx, n Number) error {
-	if err := s.mustBeUpload(tx, n); err != nil {
+	if err := s.checkUpload(tx, n); err != nil {
 		return err
 	}
 	return s.setLoose(tx, n, garbage)
 }
 
 // Retain adds a reference to a blob. It returns a *MissingError if the blob does not exist.
-func (s *Store) Reference(tx *storage.WriteTx, h Hash) (Blob, error) {
+func (s *Store) Retain(tx *storage.WriteTx, h Hash) (Blob, error) {
 	b, ok, err := s.Get(tx, h)
 	if err != nil {
 		return Blob{}, err
@@ -127,7 +127,7 @@ func (s *Store) dropLoose(tx *storage.WriteTx, n Number) error {
 	return err
 }
 
-func (s *Store) mustBeUpload(tx storage.Tx, n Number) error {
+func (s *Store) checkUpload(tx storage.Tx, n Number) error {
 	if tree, ok := tx.Tree(looseTree); ok {
 		state, ok, err := tree.Get(n.key())
 		if err != nil {

@@ -17,13 +17,13 @@ import (
 // apply_series.go.
 
 // decodeRemoteRow decodes a row from another replica and validates it with problem.
-func openRow(what string, data []byte, problem func(*row.Row) string) (row.Row, error) {
+func decodeRemoteRow(what string, data []byte, problem func(*row.Row) string) (row.Row, error) {
 	r, rest, err := row.Decode(data)
 	if err != nil {
 		return r, err
 	}
-	if why := problem(&r); why != "" {
-		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: %s", what, why)
+	if reason := problem(&r); reason != "" {
+		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: %s", what, reason)
 	}
 	if len(rest) > 0 {
 		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: something follows it", what)
@@ -33,7 +33,7 @@ func openRow(what string, data []byte, problem func(*row.Row) string) (row.Row, 
 
 // getUnconflicted is like Get, but treats a document in conflict as missing. It is for applying
 // changes from other replicas.
-func (s *Store) documentThere(tx storage.Tx, id string) (docstore.Document, bool, error) {
+func (s *Store) getUnconflicted(tx storage.Tx, id string) (docstore.Document, bool, error) {
 	doc, ok, err := s.Get(tx, id)
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
 		return docstore.Document{}, false, nil
@@ -45,26 +45,26 @@ func (s *Store) documentThere(tx storage.Tx, id string) (docstore.Document, bool
 // rows. The document gets a new etag, but keeps its change vector and time, and gets no revision.
 // Every replica therefore derives the same result, and nothing has to be replicated back. It does
 // nothing if the document is missing or in conflict, or if the lists already match.
-func (s *Store) Relist(tx *storage.WriteTx, id string) error {
-	doc, ok, err := s.documentThere(tx, id)
+func (s *Store) SyncExtensionLists(tx *storage.WriteTx, id string) error {
+	doc, ok, err := s.getUnconflicted(tx, id)
 	if err != nil || !ok {
 		return err
 	}
-	found, err := s.Found(tx, appendKey(nil, id))
+	found, err := s.ExistingExtensions(tx, appendKey(nil, id))
 	if err != nil || bytes.Equal(found.Counters, doc.Extensions.Counters) && bytes.Equal(found.TimeSeries, doc.Extensions.TimeSeries) {
 		return err
 	}
-	_, err = s.SetLists(tx, id, func(e *docstore.Extensions) { e.Counters, e.TimeSeries = found.Counters, found.TimeSeries })
+	_, err = s.RewriteExtensions(tx, id, func(e *docstore.Extensions) { e.Counters, e.TimeSeries = found.Counters, found.TimeSeries })
 	return err
 }
 
 // adoptSeriesNames adopts the casing that another replica uses for the names of a document's time
 // series, including series whose rows have not arrived yet. names is a JSON array.
-func (s *Store) expectSeries(tx *storage.WriteTx, id string, names []byte) error {
+func (s *Store) adoptSeriesNames(tx *storage.WriteTx, id string, names []byte) error {
 	if len(names) == 0 {
 		return nil
 	}
-	doc, ok, err := s.documentThere(tx, id)
+	doc, ok, err := s.getUnconflicted(tx, id)
 	if err != nil || !ok {
 		return err
 	}
@@ -77,7 +77,7 @@ func (s *Store) expectSeries(tx *storage.WriteTx, id string, names []byte) error
 		if err := timeseries.CheckWritable(name.Str()); err != nil {
 			return &ItemError{Why: "its time series: " + err.Error()}
 		}
-		if _, err := s.series.Expect(tx, foldedID(id), collection, name.Str()); err != nil {
+		if _, err := s.series.MergeName(tx, foldedID(id), collection, name.Str()); err != nil {
 			return err
 		}
 	}

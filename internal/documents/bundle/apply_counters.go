@@ -13,27 +13,27 @@ import (
 //
 // fault.Corrupt and *row.CorruptError for what is no such row. After any other error, drop tx.
 func (s *Store) ApplyCounters(tx *storage.WriteTx, data []byte) (changed bool, err error) {
-	r, err := openRow("counters", data, countrow.Problem)
+	r, err := decodeRemoteRow("counters", data, countrow.Problem)
 	if err != nil {
 		return false, err
 	}
 	id := string(bytes.TrimSuffix(r.Field(countrow.FieldDocument), []byte{0}))
-	outcomes, changed, err := s.counters.Apply(tx, &r, func() (int64, []byte, error) { return s.TakeEtag(tx) })
+	outcomes, changed, err := s.counters.Apply(tx, &r, func() (int64, []byte, error) { return s.AllocateEtag(tx) })
 	if err != nil || len(outcomes) == 0 {
 		return changed, err
 	}
 	for i := range outcomes {
 		if out := &outcomes[i]; out.Existed != out.Exists || out.Renamed {
-			if err := s.Relist(tx, id); err != nil {
+			if err := s.SyncExtensionLists(tx, id); err != nil {
 				return false, err
 			}
 			break
 		}
 	}
-	doc, ok, err := s.documentThere(tx, id)
+	doc, ok, err := s.getUnconflicted(tx, id)
 	if ok {
-		s.NoteTouched(doc.Collection)
-		s.noteCounters(&doc, outcomes)
+		s.MarkTouched(doc.Collection)
+		s.recordCounterChanges(&doc, outcomes)
 	}
 	return changed, err
 }

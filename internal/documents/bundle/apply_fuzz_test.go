@@ -18,9 +18,9 @@ import (
 
 // wantRejectedOrConsistent applies an arbitrary row from a peer. The row must either be rejected as
 // corrupt or leave the store consistent. The transaction is rolled back.
-func wantRefusedOrSound(t *testing.T, r *replica, apply func(tx *storage.WriteTx) (bool, error)) {
+func wantRejectedOrConsistent(t *testing.T, r *replica, apply func(tx *storage.WriteTx) (bool, error)) {
 	t.Helper()
-	over := errors.New("over")
+	errRollback := errors.New("over")
 	err := r.env.Update(func(tx *storage.WriteTx) error {
 		if _, err := apply(tx); err != nil {
 			return err
@@ -28,9 +28,9 @@ func wantRefusedOrSound(t *testing.T, r *replica, apply func(tx *storage.WriteTx
 		for err := range r.store.Check(tx) {
 			t.Error(err)
 		}
-		return over
+		return errRollback
 	})
-	if !errors.Is(err, over) && fault.Of(err) != fault.Corrupt {
+	if !errors.Is(err, errRollback) && fault.Of(err) != fault.Corrupt {
 		t.Fatalf("got %v, want an error of kind corrupt", err)
 	}
 }
@@ -55,8 +55,8 @@ func (r *replica) rows(t testing.TB, kinds ...bundle.Kind) iter.Seq[row.Row] {
 func FuzzApplyCounters(f *testing.F) {
 	source := newReplica(f, "A", "0123456789012345678901")
 	source.put(f, "d")
-	source.count(f, "d", counter.Op{Act: counter.Increment, Name: "Likes", Value: 3})
-	source.count(f, "d", counter.Op{Act: counter.Put, Name: "x", Value: -3})
+	source.changeCounter(f, "d", counter.Op{Act: counter.Increment, Name: "Likes", Value: 3})
+	source.changeCounter(f, "d", counter.Op{Act: counter.Put, Name: "x", Value: -3})
 	for r := range source.rows(f, bundle.Counters) {
 		f.Add(r.Field(0), r.Field(1), r.Field(3), r.Field(4))
 	}
@@ -64,7 +64,7 @@ func FuzzApplyCounters(f *testing.F) {
 	r.put(f, "d")
 	f.Fuzz(func(t *testing.T, document, first, vector, counters []byte) {
 		data := row.Append(nil, countrow.Kind, document, first, binary.BigEndian.AppendUint64(nil, 1), vector, counters)
-		wantRefusedOrSound(t, r, func(tx *storage.WriteTx) (bool, error) { return r.store.ApplyCounters(tx, data) })
+		wantRejectedOrConsistent(t, r, func(tx *storage.WriteTx) (bool, error) { return r.store.ApplyCounters(tx, data) })
 	})
 }
 
@@ -88,15 +88,15 @@ func FuzzApplySeries(f *testing.F) {
 	f.Fuzz(func(t *testing.T, segment bool, place, second, third, fourth, fifth []byte) {
 		if segment {
 			data := row.Append(nil, seriesrow.SegmentKind, place, second, third, fourth, fifth)
-			wantRefusedOrSound(t, r, func(tx *storage.WriteTx) (bool, error) { return r.store.ApplySegment(tx, data) })
+			wantRejectedOrConsistent(t, r, func(tx *storage.WriteTx) (bool, error) { return r.store.ApplySegment(tx, data) })
 			return
 		}
 		data := row.Append(nil, seriesrow.DeletedKind, place, second, third, fourth, fifth)
-		wantRefusedOrSound(t, r, func(tx *storage.WriteTx) (bool, error) { return r.store.ApplyDeletedRange(tx, data) })
+		wantRejectedOrConsistent(t, r, func(tx *storage.WriteTx) (bool, error) { return r.store.ApplyDeletedRange(tx, data) })
 	})
 }
 
-func TestApply_RefusesWhatIsNoRow(t *testing.T) {
+func TestApply_RejectsInvalidRows(t *testing.T) {
 	r := newReplica(t, "A", "0123456789012345678901")
 	for _, data := range [][]byte{nil, []byte("x"), row.Append(nil, 1, []byte("d\x00")), append(row.Append(nil, countrow.Kind), 0)} {
 		for _, apply := range []func(*storage.WriteTx, []byte) (bool, error){r.store.ApplyCounters, r.store.ApplySegment, r.store.ApplyDeletedRange} {

@@ -6,13 +6,13 @@ import (
 )
 
 // applyExtensionRow merges a counter group, a time series segment or a deleted range.
-func (s *Store) applyPart(tx *storage.WriteTx, item *Item) (err error) {
+func (s *Store) applyExtensionRow(tx *storage.WriteTx, item *Item) (err error) {
 	switch item.Kind {
 	case Counters:
 		_, err = s.ApplyCounters(tx, item.Row)
 	case TimeSeries:
 		if _, err = s.ApplySegment(tx, item.Row); err == nil && item.ID != "" {
-			err = s.nameSeries(tx, item.ID, item.Collection)
+			err = s.adoptSeriesName(tx, item.ID, item.Collection)
 		}
 	case DeletedRanges:
 		_, err = s.ApplyDeletedRange(tx, item.Row)
@@ -22,17 +22,17 @@ func (s *Store) applyPart(tx *storage.WriteTx, item *Item) (err error) {
 }
 
 // adoptSeriesName adopts the casing that another replica uses for the name of one time series.
-func (s *Store) nameSeries(tx *storage.WriteTx, id, name string) error {
+func (s *Store) adoptSeriesName(tx *storage.WriteTx, id, name string) error {
 	if err := timeseries.CheckWritable(name); err != nil {
 		return &ItemError{Why: "its time series: " + err.Error()}
 	}
-	doc, _, err := s.documentThere(tx, id)
+	doc, _, err := s.getUnconflicted(tx, id)
 	if err != nil {
 		return err
 	}
-	renamed, err := s.series.Expect(tx, foldedID(id), string(foldedID(doc.Collection)), name)
+	renamed, err := s.series.MergeName(tx, foldedID(id), string(foldedID(doc.Collection)), name)
 	if err != nil || !renamed {
 		return err
 	}
-	return s.Relist(tx, id)
+	return s.SyncExtensionLists(tx, id)
 }

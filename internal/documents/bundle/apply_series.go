@@ -13,7 +13,7 @@ import (
 // ApplySegment merges a time series segment from another replica. It otherwise behaves like
 // ApplyCounters.
 func (s *Store) ApplySegment(tx *storage.WriteTx, data []byte) (changed bool, err error) {
-	r, err := openRow("time series", data, seriesrow.SegmentProblem)
+	r, err := decodeRemoteRow("time series", data, seriesrow.SegmentProblem)
 	if err != nil {
 		return false, err
 	}
@@ -21,13 +21,13 @@ func (s *Store) ApplySegment(tx *storage.WriteTx, data []byte) (changed bool, er
 	if err != nil {
 		return false, err
 	}
-	return s.applySeries(tx, &r, s.series.Take, SeriesRange{From: segment.Start(), To: segment.End()}, changes.Put)
+	return s.applySeries(tx, &r, s.series.ApplySegment, SeriesRange{From: segment.Start(), To: segment.End()}, changes.Put)
 }
 
 // ApplyDeletedRange applies a time series range that another replica has deleted. Entries written
 // to the range after that delete are kept. It otherwise behaves like ApplyCounters.
 func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, data []byte) (changed bool, err error) {
-	r, err := openRow("deleted ranges", data, seriesrow.DeletedProblem)
+	r, err := decodeRemoteRow("deleted ranges", data, seriesrow.DeletedProblem)
 	if err != nil {
 		return false, err
 	}
@@ -35,14 +35,14 @@ func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, data []byte) (changed boo
 	if err != nil {
 		return false, err
 	}
-	return s.applySeries(tx, &r, s.series.Bury, SeriesRange{From: from, To: to}, changes.Delete)
+	return s.applySeries(tx, &r, s.series.ApplyDeletedRange, SeriesRange{From: from, To: to}, changes.Delete)
 }
 
 func (s *Store) applySeries(
-	tx *storage.WriteTx, r *row.Row, apply func(*storage.WriteTx, *table.Row, string) (seriesstore.Outcome, error), within SeriesRange, act changes.Act,
+	tx *storage.WriteTx, r *row.Row, apply func(*storage.WriteTx, *table.Row, string) (seriesstore.WriteResult, error), within SeriesRange, event changes.EventType,
 ) (changed bool, err error) {
-	id, _, _ := seriesrow.SplitPlace(r.Field(seriesrow.FieldPlace))
-	doc, there, err := s.documentThere(tx, id)
+	id, _, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))
+	doc, exists, err := s.getUnconflicted(tx, id)
 	if err != nil {
 		return false, err
 	}
@@ -51,14 +51,14 @@ func (s *Store) applySeries(
 	if err != nil || !out.Changed {
 		return false, err
 	}
-	if out.Came || out.Went {
-		if err := s.Relist(tx, id); err != nil {
+	if out.Created || out.Removed {
+		if err := s.SyncExtensionLists(tx, id); err != nil {
 			return false, err
 		}
 	}
-	if there {
-		s.NoteTouched(doc.Collection)
-		s.Note(noteOfSeries(&doc, out, act, within))
+	if exists {
+		s.MarkTouched(doc.Collection)
+		s.RecordChange(seriesEvent(&doc, out, event, within))
 	}
 	return true, nil
 }

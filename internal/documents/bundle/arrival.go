@@ -15,18 +15,18 @@ import (
 )
 
 // ExternalBatch is a batch of changes from a database outside the group.
-type Foreign struct {
-	Arrivals []Arrival
+type ExternalBatch struct {
+	Items []ValidatedItem
 	// Peers lists the IDs of other replicas in this group. The batch must not name a write by one
 	// of them, or a cluster-wide transaction, that this replica does not know. Writes by this
 	// replica are always checked in the same way.
-	Vouched []string
+	Peers []string
 	// TrimUnknown removes such writes from the change vectors instead of failing with an
 	// *AheadError.
-	Trims bool
+	TrimUnknown bool
 	// DeliveredEtag is the etag up to which the sender has received this replica's changes, if it
 	// receives any.
-	Delivered int64
+	DeliveredEtag int64
 }
 
 // Receive is like Apply for a batch from outside the group. It adds an entry for this replica
@@ -37,43 +37,43 @@ type Foreign struct {
 // It returns an *AheadError if the batch names an unknown write of this group, and a
 // *VectorSizeError if a row would name too many replicas. After an error, the caller must roll back
 // tx.
-func (s *Store) Receive(tx *storage.WriteTx, f *Foreign) error {
-	began, err := s.LastEtag(tx)
+func (s *Store) Receive(tx *storage.WriteTx, batch *ExternalBatch) error {
+	startEtag, err := s.LastEtag(tx)
 	if err != nil {
 		return err
 	}
-	list, err := s.credible(tx, f)
+	list, err := s.boundItems(tx, batch)
 	if err != nil {
 		return err
 	}
 	// documents first, because a revision takes the change vector of the document version that it
 	// keeps
-	for _, ofPast := range [...]bool{false, true} {
+	for _, revisionPass := range [...]bool{false, true} {
 		for i := range list {
-			if a := &list[i]; ofPast == (a.Kind == Revisions || a.Kind == RemovedRevisions) {
-				a.sender.Has = f.Delivered
-				if err := s.receive(tx, a, began); err != nil {
-					return fmt.Errorf("change of %q from another database: %w", a.Owner, err)
+			if a := &list[i]; revisionPass == (a.Kind == Revisions || a.Kind == RemovedRevisions) {
+				a.sender.DeliveredEtag = batch.DeliveredEtag
+				if err := s.receive(tx, a, startEtag); err != nil {
+					return fmt.Errorf("change of %q from another database: %w", a.DocumentID, err)
 				}
 			}
 		}
 	}
 	last, err := s.LastEtag(tx)
-	if err != nil || last == began {
+	if err != nil || last == startEtag {
 		return err
 	}
-	if err := s.checkSizes(tx, began); err != nil {
+	if err := s.checkVectorSizes(tx, startEtag); err != nil {
 		return err
 	}
-	return s.Learn(tx, changevector.Vector{}.With(changevector.ReceivedTag, last, s.WriterID()))
+	return s.AdvanceKnown(tx, changevector.Vector{}.With(changevector.ReceivedTag, last, s.WriterID()))
 }
 
-func (s *Store) receive(tx *storage.WriteTx, a *Arrival, began int64) error {
-	if docstore.IsHiLo(a.Owner) {
+func (s *Store) receive(tx *storage.WriteTx, a *ValidatedItem, startEtag int64) error {
+	if docstore.IsHiLo(a.DocumentID) {
 		return s.RaiseHiLo(tx, a.ID, a.Data)
 	}
 	if a.isCleanup { // if the document exists here, the sender's delete has lost
-		if exists, err := s.Exists(tx, foldID(a.Owner)); err != nil || exists {
+		if exists, err := s.Exists(tx, foldID(a.DocumentID)); err != nil || exists {
 			return err
 		}
 	}
@@ -90,7 +90,7 @@ func (s *Store) receive(tx *storage.WriteTx, a *Arrival, began int64) error {
 		vector = vector.With(changevector.ReceivedTag, next, id)
 	}
 	if a.Kind == Revisions {
-		state, ok, err := s.VectorOfState(tx, a.ID, a.vector)
+		state, ok, err := s.VectorForVersion(tx, a.ID, a.vector)
 		if err != nil {
 			return err
 		}
@@ -101,16 +101,16 @@ func (s *Store) receive(tx *storage.WriteTx, a *Arrival, began int64) error {
 			return e.Tag == changevector.HolderTag && !slices.Contains(a.vector, e)
 		}
 		// other replicas may know every write in the vector and still lack this revision
-		if vector.Etag(changevector.ReceivedTag, id) <= began || slices.ContainsFunc(vector, isHolder) {
+		if vector.Etag(changevector.ReceivedTag, id) <= startEtag || slices.ContainsFunc(vector, isHolder) {
 			_, lists, _ := docrow.DecodeFlags(item.Row)
 			item.Row = docrow.AppendFlags(nil, item.Flags|docrow.Late, lists)
 		}
 	}
-	item.ChangeVector, item.arrives = vector.String(), true
-	if a.Kind == Revisions && len(item.ChangeVector) > ForeignVectorBytesMax && vector.Etag(changevector.ReceivedTag, id) >= next {
-		return &VectorSizeError{ID: a.Owner}
+	item.ChangeVector, item.external = vector.String(), true
+	if a.Kind == Revisions && len(item.ChangeVector) > ExternalVectorBytesMax && vector.Etag(changevector.ReceivedTag, id) >= next {
+		return &VectorSizeError{ID: a.DocumentID}
 	}
-	if a.Kind.isPart() {
+	if a.Kind.isExtensionRow() {
 		r, _, err := row.Decode(item.Row)
 		if err != nil {
 			return err
@@ -122,12 +122,12 @@ func (s *Store) receive(tx *storage.WriteTx, a *Arrival, began int64) error {
 
 // checkVectorSizes returns a *VectorSizeError if a row written after the given etag has an
 // oversized change vector.
-func (s *Store) checkSizes(tx storage.Tx, after int64) error {
+func (s *Store) checkVectorSizes(tx storage.Tx, after int64) error {
 	for c, err := range s.Feed(tx, after, KindsOf(Documents, Tombstones, Conflicts, Counters, TimeSeries, DeletedRanges)) {
 		if err != nil {
 			return err
 		}
-		if text := c.VectorText(); !c.Kind.isPart() && len(text) > ForeignVectorBytesMax || bytes.Count(text, []byte{','}) >= ForeignEntriesMax {
+		if text := c.VectorText(); !c.Kind.isExtensionRow() && len(text) > ExternalVectorBytesMax || bytes.Count(text, []byte{','}) >= ExternalEntriesMax {
 			return &VectorSizeError{ID: c.DocumentID()}
 		}
 	}
@@ -141,5 +141,5 @@ func (e *VectorSizeError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *VectorSizeError) Error() string {
 	return fmt.Sprintf("too many replicas have written %q: the change vector of a document may have %d bytes, that of counters or time series %d entries. "+
-		"Give each database documents of its own, and leave this one out by a path", e.ID, ForeignVectorBytesMax, ForeignEntriesMax)
+		"Give each database documents of its own, and leave this one out by a path", e.ID, ExternalVectorBytesMax, ExternalEntriesMax)
 }

@@ -15,36 +15,36 @@ import (
 // entry would make the real writes with those etags look outdated.
 
 // writeBounds describes the writes of this group that an external change may name.
-type bounds struct {
-	has     changevector.Vector // the writes that this replica has, as returned by changevector.Vector.Version
-	own     string
-	ownLast int64 // no write of this replica, not even a lost one, has a higher etag
-	vouched []string
+type writeBounds struct {
+	known       changevector.Vector // the writes that this replica has, as returned by changevector.Vector.Version
+	ownID       string
+	ownLastEtag int64 // no write of this replica, not even a lost one, has a higher etag
+	peers       []string
 }
 
 // isAhead reports whether e names a write beyond the bounds.
-func (b *bounds) isAhead(e changevector.Entry) bool {
-	limit := b.has.Etag(e.Tag, e.DatabaseID)
+func (b *writeBounds) isAhead(e changevector.Entry) bool {
+	limit := b.known.Etag(e.Tag, e.DatabaseID)
 	switch e.Tag {
 	case changevector.HolderTag:
 		return false
 	case changevector.ForeignTag:
 		// A write from an earlier epoch may have been lost here, and it cannot hide a later write.
-		if changevector.SameReplica(e.DatabaseID, b.own) {
-			return e.Etag > b.ownLast || e.DatabaseID == b.own && e.Etag > limit
+		if changevector.SameReplica(e.DatabaseID, b.ownID) {
+			return e.Etag > b.ownLastEtag || e.DatabaseID == b.ownID && e.Etag > limit
 		}
-		isVouched := slices.ContainsFunc(b.vouched, func(id string) bool { return changevector.SameReplica(id, e.DatabaseID) })
-		return isVouched && e.Etag > b.has.Latest(e.Tag, e.DatabaseID).Etag
+		isPeer := slices.ContainsFunc(b.peers, func(id string) bool { return changevector.SameReplica(id, e.DatabaseID) })
+		return isPeer && e.Etag > b.known.Latest(e.Tag, e.DatabaseID).Etag
 	default:
-		return e.Etag > limit && limit > 0 && b.vouched != nil
+		return e.Etag > limit && limit > 0 && b.peers != nil
 	}
 }
 
 // trim returns v with each entry lowered to the bounds.
-func (b *bounds) trim(v changevector.Vector) (trimmed changevector.Vector) {
+func (b *writeBounds) trim(v changevector.Vector) (trimmed changevector.Vector) {
 	for _, e := range v {
 		if b.isAhead(e) {
-			e.Etag = b.has.Etag(e.Tag, e.DatabaseID)
+			e.Etag = b.known.Etag(e.Tag, e.DatabaseID)
 		}
 		if e.Etag > 0 {
 			trimmed = append(trimmed, e)
@@ -56,12 +56,12 @@ func (b *bounds) trim(v changevector.Vector) (trimmed changevector.Vector) {
 // boundItems returns the items of batch that may be stored, with their change vectors trimmed if
 // the batch allows it. If a trimmed write arrives later after all, it conflicts with its successor
 // and loses because it is older.
-func (s *Store) credible(tx storage.Tx, f *Foreign) ([]Arrival, error) {
-	known, err := s.Known(tx)
+func (s *Store) boundItems(tx storage.Tx, batch *ExternalBatch) ([]ValidatedItem, error) {
+	known, err := s.KnownVector(tx)
 	if err != nil || planted.Is(planted.TrustForeign) {
-		return f.Arrivals, err
+		return batch.Items, err
 	}
-	made, err := s.Made(tx)
+	authored, err := s.AuthoredVector(tx)
 	if err != nil {
 		return nil, err
 	}
@@ -69,14 +69,14 @@ func (s *Store) credible(tx storage.Tx, f *Foreign) ([]Arrival, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := bounds{has: changevector.Merge(known, made).Version(), own: s.WriterID(), ownLast: next - 1, vouched: f.Vouched}
-	list := make([]Arrival, 0, len(f.Arrivals))
-	for _, a := range f.Arrivals {
+	b := writeBounds{known: changevector.Merge(known, authored).Version(), ownID: s.WriterID(), ownLastEtag: next - 1, peers: batch.Peers}
+	list := make([]ValidatedItem, 0, len(batch.Items))
+	for _, a := range batch.Items {
 		i := slices.IndexFunc(a.writes, b.isAhead)
 		switch {
 		case i < 0:
 			list = append(list, a)
-		case f.Trims && a.Kind != Counters:
+		case batch.TrimUnknown && a.Kind != Counters:
 			a.vector, a.Attachments = b.trim(a.vector), slices.Clone(a.Attachments)
 			origin, _ := changevector.Parse(a.Origin.Vector) // Validate has parsed it
 			if origin = b.trim(origin); len(origin) == 0 {
@@ -90,10 +90,10 @@ func (s *Store) credible(tx storage.Tx, f *Foreign) ([]Arrival, error) {
 			if len(a.vector.Version()) > 0 {
 				list = append(list, a)
 			}
-		case !f.Trims || !changevector.SameReplica(a.writes[i].DatabaseID, b.own):
+		case !batch.TrimUnknown || !changevector.SameReplica(a.writes[i].DatabaseID, b.ownID):
 			// Counters cannot be trimmed, because their sums include those writes. A group that
 			// names an unknown write of this replica is certainly forged, and is skipped.
-			return nil, &AheadError{ID: a.Owner, Entry: a.writes[i]}
+			return nil, &AheadError{ID: a.DocumentID, Entry: a.writes[i]}
 		}
 	}
 	return list, nil

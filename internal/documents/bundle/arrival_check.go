@@ -20,9 +20,9 @@ import (
 )
 
 // ValidatedItem is an item from outside the group that has passed Validate.
-type Arrival struct {
+type ValidatedItem struct {
 	Item
-	Owner string // the ID of the item's document, in any casing
+	DocumentID string // the ID of the item's document, in any casing
 
 	vector changevector.Vector // the item's version and the groups that hold it
 	writes changevector.Vector // every write that any change vector in the item names
@@ -31,7 +31,7 @@ type Arrival struct {
 }
 
 // externalFlags are the flags that another group may set.
-const foreignFlags = docrow.HasRevisions | docrow.Revision | docrow.DeleteRevision | docrow.HasExtensions | docrow.Conflicted | docrow.Resolved | docrow.FromClusterTransaction |
+const externalFlags = docrow.HasRevisions | docrow.Revision | docrow.DeleteRevision | docrow.HasExtensions | docrow.Conflicted | docrow.Resolved | docrow.FromClusterTransaction |
 	docrow.Reverted | docrow.First | docrow.Forced
 
 // ticksMax is the latest time that an item may have. It leaves room for the times of later writes.
@@ -40,34 +40,34 @@ var ticksMax = docrow.TicksOf(time.Date(9000, time.January, 1, 0, 0, 0, 0, time.
 // Validate checks an untrusted item from outside the group, as far as that is possible without the
 // database. If ignoreDeletes is true, it strips everything that would delete data. ok is false if
 // nothing should be stored.
-func Inspect(item Item, keepsDeleted bool) (a Arrival, ok bool, err error) {
-	a = Arrival{Item: item, Owner: item.ID}
+func Validate(item Item, ignoreDeletes bool) (a ValidatedItem, ok bool, err error) {
+	a = ValidatedItem{Item: item, DocumentID: item.ID}
 	a.isCleanup = item.Flags&docrow.Cleanup != 0
 	if External&(1<<item.Kind) == 0 {
 		return a, false, &ItemError{Why: "its kind does not leave a cluster"}
 	}
-	if a.vector, err = a.parse(item.ChangeVector); err != nil {
+	if a.vector, err = a.parseVector(item.ChangeVector); err != nil {
 		return a, false, err
 	}
-	if item.Kind.isPart() {
-		ok, err = a.inspectPart(keepsDeleted)
+	if item.Kind.isExtensionRow() {
+		ok, err = a.validateExtensionRow(ignoreDeletes)
 	} else {
-		ok, err = a.inspectDocument(keepsDeleted)
+		ok, err = a.validateDocument(ignoreDeletes)
 	}
 	if err == nil {
-		err = docstore.CheckID(a.Owner)
+		err = docstore.CheckID(a.DocumentID)
 	}
-	return a, ok && err == nil && (a.Kind == Documents || !docstore.IsHiLo(a.Owner)), err
+	return a, ok && err == nil && (a.Kind == Documents || !docstore.IsHiLo(a.DocumentID)), err
 }
 
 // parseVector parses one of the item's change vectors and adds its writes to a.writes.
-func (a *Arrival) parse(text string) (changevector.Vector, error) {
+func (a *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 	v, err := changevector.Parse(text)
-	if err != nil || len(v) > ForeignEntriesMax || slices.ContainsFunc(v, changevector.Entry.IsLocal) {
+	if err != nil || len(v) > ExternalEntriesMax || slices.ContainsFunc(v, changevector.Entry.IsLocal) {
 		return nil, &ItemError{Why: "it has no change vector that may come from another cluster"}
 	}
 	version := v.Version()
-	if slices.ContainsFunc(version, func(e changevector.Entry) bool { return e.Etag >= foreignEtagMax }) {
+	if slices.ContainsFunc(version, func(e changevector.Entry) bool { return e.Etag >= externalEtagMax }) {
 		return nil, &ItemError{Why: "its change vector has an etag that no database reaches"}
 	}
 	a.writes = changevector.Merge(a.writes, version)
@@ -76,7 +76,7 @@ func (a *Arrival) parse(text string) (changevector.Vector, error) {
 
 // normalizeVector reduces a.vector to its version and the holders whose fingerprint matches this
 // exact state.
-func (a *Arrival) settleVector(r *row.Row) error {
+func (a *ValidatedItem) normalizeVector(r *row.Row) error {
 	version := a.vector.Version()
 	if len(version) == 0 {
 		return &ItemError{Why: "its change vector has no write"}
@@ -87,11 +87,11 @@ func (a *Arrival) settleVector(r *row.Row) error {
 
 // DropOtherHolders removes all holder entries except the sender's. A sender could otherwise keep a
 // change from reaching other groups by naming them as holders.
-func (a *Arrival) HeldOnlyBy(sender string) {
+func (a *ValidatedItem) DropOtherHolders(sender string) {
 	a.vector = slices.DeleteFunc(a.vector, func(e changevector.Entry) bool { return e.Tag == changevector.HolderTag && e.DatabaseID != sender })
 }
 
-func (a *Arrival) inspectDocument(keepsDeleted bool) (ok bool, err error) {
+func (a *ValidatedItem) validateDocument(ignoreDeletes bool) (ok bool, err error) {
 	if a.Kind == Conflicts { // this database decides for itself whether the version conflicts
 		a.sender.InConflict = true
 		if a.Kind, a.Flags = Documents, a.Flags&^docrow.Conflicted; a.Data == nil {
@@ -107,15 +107,15 @@ func (a *Arrival) inspectDocument(keepsDeleted bool) (ok bool, err error) {
 	case len(a.Collection) > docstore.CollectionBytesMax || strings.ContainsRune(a.Collection, 0) || !utf8.ValidString(a.Collection):
 		return false, &ItemError{Why: "its collection has no valid name"}
 	}
-	if err := errors.Join(a.settleVector(nil), a.inspectOrigin(), a.inspectAttachments(), a.inspectRow()); err != nil {
+	if err := errors.Join(a.normalizeVector(nil), a.validateOrigin(), a.validateAttachments(), a.validateRow()); err != nil {
 		return false, err
 	}
 	if a.Kind != Revisions {
-		a.Flags &= foreignFlags &^ (docrow.Revision | docrow.DeleteRevision | docrow.First | docrow.Forced)
+		a.Flags &= externalFlags &^ (docrow.Revision | docrow.DeleteRevision | docrow.First | docrow.Forced)
 	}
 	if !hasBody {
 		a.Collection = cmp.Or(a.Collection, docrow.EmptyCollection)
-		return !keepsDeleted && !docstore.IsBookkeeping(a.Collection), nil
+		return !ignoreDeletes && !docstore.IsBookkeeping(a.Collection), nil
 	}
 	if err := docstore.CheckPut(a.ID, a.Data); err != nil {
 		return false, err
@@ -124,18 +124,18 @@ func (a *Arrival) inspectDocument(keepsDeleted bool) (ok bool, err error) {
 	if collection, _ := metadata.Field(docrow.CollectionName); collection.Kind() == jsondoc.String && docstore.IsBookkeeping(collection.Str()) {
 		return false, nil
 	}
-	if keepsDeleted {
+	if ignoreDeletes {
 		a.Data, err = docstore.WithoutSchedules(a.Data)
 	}
-	return !keepsDeleted || a.Kind != Revisions || a.Flags&docrow.DeleteRevision == 0, err
+	return !ignoreDeletes || a.Kind != Revisions || a.Flags&docrow.DeleteRevision == 0, err
 }
 
 // validateOrigin checks that the origin is an earlier write of the same document.
-func (a *Arrival) inspectOrigin() error {
+func (a *ValidatedItem) validateOrigin() error {
 	if a.Origin.IsZero() {
 		return nil
 	}
-	origin, err := a.parse(a.Origin.Vector)
+	origin, err := a.parseVector(a.Origin.Vector)
 	if err != nil {
 		return err
 	}
@@ -153,10 +153,10 @@ func (a *Arrival) inspectOrigin() error {
 	return nil
 }
 
-func (a *Arrival) inspectAttachments() error {
+func (a *ValidatedItem) validateAttachments() error {
 	names := map[string]bool{}
 	for i := range a.Attachments {
-		v, err := a.parse(a.Attachments[i].ChangeVector)
+		v, err := a.parseVector(a.Attachments[i].ChangeVector)
 		if err != nil {
 			return err
 		}
@@ -171,7 +171,7 @@ func (a *Arrival) inspectAttachments() error {
 }
 
 // validateRow checks Item.Row, whose content depends on the kind.
-func (a *Arrival) inspectRow() (err error) {
+func (a *ValidatedItem) validateRow() (err error) {
 	switch a.Kind {
 	case Documents:
 		if !isList(a.Row, jsondoc.Array, jsondoc.String) {
@@ -182,10 +182,10 @@ func (a *Arrival) inspectRow() (err error) {
 		if !ok || !isList(lists.Counters, jsondoc.Object, jsondoc.Number) && !isList(lists.Counters, jsondoc.Array, jsondoc.String) || !isJSON(lists.TimeSeries) {
 			return &ItemError{Why: "a revision whose lists cannot be read"}
 		}
-		a.Flags = docrow.AllFlags(a.Row) & foreignFlags &^ docrow.HasExtensions
+		a.Flags = docrow.AllFlags(a.Row) & externalFlags &^ docrow.HasExtensions
 		a.Row = docrow.AppendFlags(nil, a.Flags, lists)
 	case RemovedRevisions:
-		if a.Row, err = docstore.ForeignGone(a.Row); err != nil || len(a.Row) > 4*ForeignVectorBytesMax || a.Row[0] == 0 {
+		if a.Row, err = docstore.ExternalRemovalScope(a.Row); err != nil || len(a.Row) > 4*ExternalVectorBytesMax || a.Row[0] == 0 {
 			return &ItemError{Why: "it does not say which revision was removed"}
 		}
 	default:
@@ -213,31 +213,31 @@ func isList(text []byte, kind, items jsondoc.Kind) bool {
 	return true
 }
 
-func (a *Arrival) inspectPart(keepsDeleted bool) (ok bool, err error) {
+func (a *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err error) {
 	problem := map[Kind]func(*row.Row) string{Counters: countrow.Problem, TimeSeries: seriesrow.SegmentProblem, DeletedRanges: seriesrow.DeletedProblem}[a.Kind]
-	r, err := openRow("counters or time series", a.Row, problem)
+	r, err := decodeRemoteRow("counters or time series", a.Row, problem)
 	if err != nil {
 		return false, &ItemError{Why: err.Error()}
 	}
-	a.Owner, a.Attachments, a.Data = ownerOf(a.Kind, &r), nil, nil
-	if !bytes.Equal(foldID(a.Owner), []byte(a.Owner)) {
+	a.DocumentID, a.Attachments, a.Data = documentIDOf(a.Kind, &r), nil, nil
+	if !bytes.Equal(foldID(a.DocumentID), []byte(a.DocumentID)) {
 		return false, &ItemError{Why: "the id of its document is not in lower case"}
 	}
 	if a.Kind == TimeSeries && a.ID != "" {
-		if _, name, _ := seriesrow.SplitPlace(r.Field(seriesrow.FieldPlace)); a.ID != a.Owner || string(foldID(a.Collection)) != name {
+		if _, name, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey)); a.ID != a.DocumentID || string(foldID(a.Collection)) != name {
 			return false, &ItemError{Why: "it names another time series than its row"}
 		}
 	}
-	if err := a.settleVector(&r); err != nil || a.Kind != Counters {
-		return a.Kind == TimeSeries || !keepsDeleted, err
+	if err := a.normalizeVector(&r); err != nil || a.Kind != Counters {
+		return a.Kind == TimeSeries || !ignoreDeletes, err
 	}
-	return a.inspectCounters(&r, keepsDeleted)
+	return a.validateCounters(&r, ignoreDeletes)
 }
 
 // validateCounters adds the writes in a counter group to a.writes. If ignoreDeletes is true, it
 // removes the deleted counters from the group.
-func (a *Arrival) inspectCounters(r *row.Row, keepsDeleted bool) (ok bool, err error) {
-	var group, living countrow.Group
+func (a *ValidatedItem) validateCounters(r *row.Row, ignoreDeletes bool) (ok bool, err error) {
+	var group, live countrow.Group
 	group.Decode(r.Field(countrow.FieldCounters), "") // countrow.Problem has validated the group
 	for rest := group.Entries; len(rest) > 0; {
 		var e countrow.Entry
@@ -250,15 +250,15 @@ func (a *Arrival) inspectCounters(r *row.Row, keepsDeleted bool) (ok bool, err e
 				a.writes = changevector.Merge(a.writes, v.Version())
 			}
 		}
-		if len(a.writes) > ForeignEntriesMax {
+		if len(a.writes) > ExternalEntriesMax {
 			return false, &ItemError{Why: "its counters were written by too many replicas"}
 		}
 		if parts.Live() {
-			living.Entries = living.AppendEntry(living.Entries, string(e.Name), parts)
+			live.Entries = live.AppendEntry(live.Entries, string(e.Name), parts)
 		}
 	}
-	if keepsDeleted {
-		a.Row = row.Append(nil, r.Kind(), r.Field(countrow.FieldDocument), r.Field(countrow.FieldFirst), r.Field(countrow.FieldEtag), r.Field(countrow.FieldVector), countrow.AppendGroup(nil, &living))
+	if ignoreDeletes {
+		a.Row = row.Append(nil, r.Kind(), r.Field(countrow.FieldDocument), r.Field(countrow.FieldFirst), r.Field(countrow.FieldEtag), r.Field(countrow.FieldVector), countrow.AppendGroup(nil, &live))
 	}
-	return !keepsDeleted || len(living.Entries) > 0, nil
+	return !ignoreDeletes || len(live.Entries) > 0, nil
 }

@@ -20,7 +20,7 @@ type PutAttachment struct {
 }
 
 // AttachResult is the result of a write that stored an attachment.
-type Attached struct {
+type AttachResult struct {
 	DocumentID string // in its stored casing
 	Attachment
 	DocumentVector string // the new change vector of the document
@@ -32,19 +32,19 @@ type Attached struct {
 // These errors are returned before anything is written: *attachment.NameError,
 // *docstore.MissingDocumentError, *attachment.ConflictError and *blob.UploadError. After any other
 // error, the caller must roll back tx.
-func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (Attached, error) {
+func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (AttachResult, error) {
 	if err := attachment.CheckNames(in.Name, in.ContentType); err != nil {
-		return Attached{}, err
+		return AttachResult{}, err
 	}
-	id, err := s.needDocument(tx, in.DocumentID)
+	id, err := s.requireDocument(tx, in.DocumentID)
 	if err != nil {
-		return Attached{}, err
+		return AttachResult{}, err
 	}
-	if _, _, err := s.expect(tx, id, in.Name, in.Expected); err != nil {
-		return Attached{}, err
+	if _, _, err := s.getExpected(tx, id, in.Name, in.Expected); err != nil {
+		return AttachResult{}, err
 	}
-	if err := s.keepContent(tx, in.Content); err != nil {
-		return Attached{}, err
+	if err := s.storeContent(tx, in.Content); err != nil {
+		return AttachResult{}, err
 	}
 	return s.attach(tx, id, Attachment{Name: in.Name, ContentType: in.ContentType, Hash: in.Content.Hash, Length: in.Content.Length})
 }
@@ -53,21 +53,21 @@ func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (Attached, 
 // attachment or the document does not exist, it changes nothing and returns an empty vector. If the
 // attachment does not match e, it returns an *attachment.ConflictError and writes nothing.
 func (s *Store) DeleteAttachment(tx *storage.WriteTx, documentID, name string, e docstore.Expected) (documentVector string, err error) {
-	if _, there, err := s.expect(tx, documentID, name, e); err != nil || !there {
+	if _, exists, err := s.getExpected(tx, documentID, name, e); err != nil || !exists {
 		return "", err
 	}
-	if err := s.SaveState(tx, documentID, false); err != nil {
+	if err := s.EnsureRevision(tx, documentID, false); err != nil {
 		return "", err
 	}
 	s.released = true
 	if _, err := s.attachments.Delete(tx, foldID(documentID), name); err != nil {
 		return "", err
 	}
-	return s.listAttachments(tx, documentID)
+	return s.updateAttachmentList(tx, documentID)
 }
 
 // AttachmentTransfer describes the source and the destination of a copy or move.
-type TakeAttachment struct {
+type AttachmentTransfer struct {
 	DocumentID, Name string
 	Expected         docstore.Expected // applies to the source attachment
 	ToID, ToName     string            // the destination, which must not have an attachment of that name
@@ -78,16 +78,16 @@ type TakeAttachment struct {
 // These errors are returned before anything is written: *attachment.NameError,
 // *docstore.MissingDocumentError, *attachment.MissingError and *attachment.ConflictError. After any
 // other error, the caller must roll back tx.
-func (s *Store) CopyAttachment(tx *storage.WriteTx, in TakeAttachment) (Attached, error) {
-	a, toID, err := s.lookToTake(tx, in)
+func (s *Store) CopyAttachment(tx *storage.WriteTx, in AttachmentTransfer) (AttachResult, error) {
+	a, toID, err := s.prepareTransfer(tx, in)
 	if err == nil {
 		err = s.expectNone(tx, toID, in.ToName)
 	}
 	if err != nil {
-		return Attached{}, err
+		return AttachResult{}, err
 	}
-	if _, err := s.blobs.Reference(tx, a.Hash); err != nil {
-		return Attached{}, err
+	if _, err := s.blobs.Retain(tx, a.Hash); err != nil {
+		return AttachResult{}, err
 	}
 	return s.attach(tx, toID, a)
 }
@@ -95,29 +95,29 @@ func (s *Store) CopyAttachment(tx *storage.WriteTx, in TakeAttachment) (Attached
 // MoveAttachment is like CopyAttachment, but removes the source attachment. Within one document it
 // renames the attachment, even if the new name differs only in casing. The source document is
 // written first.
-func (s *Store) MoveAttachment(tx *storage.WriteTx, in TakeAttachment) (Attached, error) {
-	a, toID, err := s.lookToTake(tx, in)
+func (s *Store) MoveAttachment(tx *storage.WriteTx, in AttachmentTransfer) (AttachResult, error) {
+	a, toID, err := s.prepareTransfer(tx, in)
 	if err != nil {
-		return Attached{}, err
+		return AttachResult{}, err
 	}
-	within := sameFolded(in.DocumentID, toID)
-	if !within || !sameFolded(in.Name, in.ToName) || in.Name == in.ToName {
+	sameDocument := sameFolded(in.DocumentID, toID)
+	if !sameDocument || !sameFolded(in.Name, in.ToName) || in.Name == in.ToName {
 		if err := s.expectNone(tx, toID, in.ToName); err != nil {
-			return Attached{}, err
+			return AttachResult{}, err
 		}
 	}
-	if err := s.SaveState(tx, in.DocumentID, false); err != nil {
-		return Attached{}, err
+	if err := s.EnsureRevision(tx, in.DocumentID, false); err != nil {
+		return AttachResult{}, err
 	}
-	if _, err := s.blobs.Reference(tx, a.Hash); err != nil {
-		return Attached{}, err
+	if _, err := s.blobs.Retain(tx, a.Hash); err != nil {
+		return AttachResult{}, err
 	}
 	if _, err := s.attachments.Delete(tx, foldID(in.DocumentID), in.Name); err != nil {
-		return Attached{}, err
+		return AttachResult{}, err
 	}
-	if !within {
-		if _, err := s.listAttachments(tx, in.DocumentID); err != nil {
-			return Attached{}, err
+	if !sameDocument {
+		if _, err := s.updateAttachmentList(tx, in.DocumentID); err != nil {
+			return AttachResult{}, err
 		}
 	}
 	return s.attach(tx, toID, a)
@@ -125,18 +125,18 @@ func (s *Store) MoveAttachment(tx *storage.WriteTx, in TakeAttachment) (Attached
 
 // prepareTransfer validates a copy or move. It returns the source attachment under its new name,
 // and the stored ID of the destination document.
-func (s *Store) lookToTake(tx *storage.WriteTx, in TakeAttachment) (a Attachment, toID string, err error) {
+func (s *Store) prepareTransfer(tx *storage.WriteTx, in AttachmentTransfer) (a Attachment, toID string, err error) {
 	if err := attachment.CheckNames(in.ToName, ""); err != nil {
 		return a, "", err
 	}
-	if _, err = s.needDocument(tx, in.DocumentID); err != nil {
+	if _, err = s.requireDocument(tx, in.DocumentID); err != nil {
 		return a, "", err
 	}
-	if toID, err = s.needDocument(tx, in.ToID); err != nil {
+	if toID, err = s.requireDocument(tx, in.ToID); err != nil {
 		return a, "", err
 	}
-	a, there, err := s.expect(tx, in.DocumentID, in.Name, in.Expected)
-	if err == nil && !there {
+	a, exists, err := s.getExpected(tx, in.DocumentID, in.Name, in.Expected)
+	if err == nil && !exists {
 		err = &attachment.MissingError{Document: in.DocumentID, Name: in.Name}
 	}
 	a.Name = in.ToName
@@ -146,37 +146,37 @@ func (s *Store) lookToTake(tx *storage.WriteTx, in TakeAttachment) (a Attachment
 // attach stores a and updates the document's attachment list. The caller must have taken a
 // reference to the content. Etags are assigned in this order: the attachment, its document, the
 // document's revision, and the attachments of that revision.
-func (s *Store) attach(tx *storage.WriteTx, documentID string, a Attachment) (Attached, error) {
-	if err := s.SaveState(tx, documentID, false); err != nil {
-		return Attached{}, err
+func (s *Store) attach(tx *storage.WriteTx, documentID string, a Attachment) (AttachResult, error) {
+	if err := s.EnsureRevision(tx, documentID, false); err != nil {
+		return AttachResult{}, err
 	}
-	etag, vector, err := s.TakeEtag(tx)
+	etag, vector, err := s.AllocateEtag(tx)
 	if err != nil {
-		return Attached{}, err
+		return AttachResult{}, err
 	}
 	a.Etag, a.ChangeVector = etag, string(vector)
 	s.released = true
 	if err := s.attachments.Put(tx, foldID(documentID), a); err != nil {
-		return Attached{}, err
+		return AttachResult{}, err
 	}
-	documentVector, err := s.listAttachments(tx, documentID)
-	return Attached{DocumentID: documentID, Attachment: a, DocumentVector: documentVector}, err
+	documentVector, err := s.updateAttachmentList(tx, documentID)
+	return AttachResult{DocumentID: documentID, Attachment: a, DocumentVector: documentVector}, err
 }
 
 // updateAttachmentList writes the document with its current attachment list, and returns its new
 // change vector.
-func (s *Store) listAttachments(tx *storage.WriteTx, documentID string) (string, error) {
+func (s *Store) updateAttachmentList(tx *storage.WriteTx, documentID string) (string, error) {
 	list, err := s.attachments.List(tx, foldID(documentID))
 	if err != nil {
 		return "", err
 	}
-	doc, err := s.Extend(tx, documentID, func(e *docstore.Extensions) { e.Attachments = list })
+	doc, err := s.UpdateExtensions(tx, documentID, func(e *docstore.Extensions) { e.Attachments = list })
 	return doc.ChangeVector, err
 }
 
 // requireDocument returns the ID of a document in its stored casing, or a
 // *docstore.MissingDocumentError.
-func (s *Store) needDocument(tx storage.Tx, id string) (string, error) {
+func (s *Store) requireDocument(tx storage.Tx, id string) (string, error) {
 	doc, ok, err := s.Get(tx, id)
 	if err == nil && !ok {
 		err = &docstore.MissingDocumentError{ID: id}
@@ -186,16 +186,16 @@ func (s *Store) needDocument(tx storage.Tx, id string) (string, error) {
 
 // getExpected returns the named attachment of a document, or an *attachment.ConflictError if it
 // does not match e.
-func (s *Store) expect(tx storage.Tx, documentID, name string, e docstore.Expected) (a Attachment, there bool, err error) {
-	a, there, err = s.attachments.Get(tx, foldID(documentID), name)
-	if err == nil && !e.Holds(a.ChangeVector) {
+func (s *Store) getExpected(tx storage.Tx, documentID, name string, e docstore.Expected) (a Attachment, exists bool, err error) {
+	a, exists, err = s.attachments.Get(tx, foldID(documentID), name)
+	if err == nil && !e.Matches(a.ChangeVector) {
 		err = &attachment.ConflictError{Document: documentID, Name: name, Expected: e.Vector(), Actual: a.ChangeVector}
 	}
-	return a, there, err
+	return a, exists, err
 }
 
 func (s *Store) expectNone(tx storage.Tx, documentID, name string) error {
-	_, _, err := s.expect(tx, documentID, name, docstore.Missing())
+	_, _, err := s.getExpected(tx, documentID, name, docstore.Missing())
 	return err
 }
 

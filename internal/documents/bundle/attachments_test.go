@@ -80,7 +80,7 @@ func content(text string) bundle.Content {
 
 // Clients can observe the order of etags: the attachment, its document, the revision, and the
 // revision's attachments.
-func TestPutAttachment_TakesEtagsInOrder(t *testing.T) {
+func TestPutAttachment_AssignsEtagsInOrder(t *testing.T) {
 	f := newFixture(t)
 	f.putDocument("users/1")
 	for i, want := range []int64{3, 7, 12} {
@@ -128,16 +128,16 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 	put("another version", fault.Conflict, bundle.PutAttachment{DocumentID: "users/1", Name: "A", Expected: docstore.At("A:99-x")})
 	put("an existing attachment", fault.Conflict, bundle.PutAttachment{DocumentID: "users/1", Name: "A", Expected: docstore.Missing()})
 
-	take := func(what string, kind fault.Kind, in bundle.TakeAttachment) {
+	transfer := func(what string, kind fault.Kind, in bundle.AttachmentTransfer) {
 		t.Helper()
 		want("copy "+what, kind, func(tx *storage.WriteTx) error { _, err := f.store.CopyAttachment(tx, in); return err })
 		want("move "+what, kind, func(tx *storage.WriteTx) error { _, err := f.store.MoveAttachment(tx, in); return err })
 	}
-	take("a missing attachment", fault.Invalid, bundle.TakeAttachment{DocumentID: "users/1", Name: "b", ToID: "users/2", ToName: "b"})
-	take("from a missing document", fault.Invalid, bundle.TakeAttachment{DocumentID: "users/3", Name: "a", ToID: "users/2", ToName: "b"})
-	take("to a missing document", fault.Invalid, bundle.TakeAttachment{DocumentID: "users/1", Name: "a", ToID: "users/3", ToName: "b"})
-	take("onto itself", fault.Conflict, bundle.TakeAttachment{DocumentID: "users/1", Name: "a", ToID: "users/1", ToName: "a"})
-	take("another version", fault.Conflict, bundle.TakeAttachment{DocumentID: "users/1", Name: "a", Expected: docstore.At("x"), ToID: "users/2", ToName: "a"})
+	transfer("a missing attachment", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "b", ToID: "users/2", ToName: "b"})
+	transfer("from a missing document", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/3", Name: "a", ToID: "users/2", ToName: "b"})
+	transfer("to a missing document", fault.Invalid, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "a", ToID: "users/3", ToName: "b"})
+	transfer("onto itself", fault.Conflict, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "a", ToID: "users/1", ToName: "a"})
+	transfer("another version", fault.Conflict, bundle.AttachmentTransfer{DocumentID: "users/1", Name: "a", Expected: docstore.At("x"), ToID: "users/2", ToName: "a"})
 	want("delete another version", fault.Conflict, func(tx *storage.WriteTx) error {
 		_, err := f.store.DeleteAttachment(tx, "users/1", "a", docstore.At("x"))
 		return err
@@ -149,7 +149,7 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 func TestAttachmentOfRevision(t *testing.T) {
 	f := newFixture(t)
 	f.putDocument("users/1")
-	var put bundle.Attached
+	var put bundle.AttachResult
 	f.update(func(tx *storage.WriteTx) (err error) {
 		put, err = f.store.PutAttachment(tx, bundle.PutAttachment{DocumentID: "USERS/1", Name: "Grün", ContentType: "A/b", Content: content("x")})
 		return errors.Join(err, func() error { _, _, err := f.store.Delete(tx, "users/1", docstore.Any()); return err }())

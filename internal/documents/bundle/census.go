@@ -19,8 +19,8 @@ type Census struct {
 // ApplyCensus deletes the documents that were deleted elsewhere while this replica was
 // disconnected, and returns their number. These are the documents whose writes are all settled, but
 // which the other replica does not have.
-func (s *Store) TakeCensus(tx *storage.WriteTx, c *Census, settled changevector.Vector) (int, error) {
-	outdated, err := s.Outdated(tx, c.After, c.Upto, c.IDs, c.Vectors, settled)
+func (s *Store) ApplyCensus(tx *storage.WriteTx, c *Census, settled changevector.Vector) (int, error) {
+	outdated, err := s.FindOutdated(tx, c.After, c.Upto, c.IDs, c.Vectors, settled)
 	if err != nil || planted.Is(planted.ReturnDeleted) {
 		return 0, err
 	}
@@ -42,7 +42,7 @@ func (s *Store) TakeCensus(tx *storage.WriteTx, c *Census, settled changevector.
 // dropSettledCounters removes the counters of a deleted document, unless this replica has changes
 // to them that are not settled.
 func (s *Store) dropSettledCounters(tx *storage.WriteTx, key []byte, settled changevector.Vector) error {
-	for c, err := range s.counters.Known(tx, key) {
+	for c, err := range s.counters.AllWithDeleted(tx, key) {
 		if err != nil {
 			return err
 		}

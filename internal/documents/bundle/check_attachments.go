@@ -22,7 +22,7 @@ func (s *Store) revisionLists(tx storage.Tx) iter.Seq2[[]byte, error] {
 }
 
 // checkAttachmentLists compares the attachment lists of documents with the stored attachments.
-func (s *Store) checkLists(tx storage.Tx) iter.Seq[error] {
+func (s *Store) checkAttachmentLists(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		var listed int64
 		for d, err := range s.Since(tx, 0, 0) {
@@ -54,15 +54,15 @@ func (s *Store) checkLists(tx storage.Tx) iter.Seq[error] {
 			if err != nil {
 				return
 			}
-			for _, err := range s.attachments.Of(tx, foldID(t.ID)) {
+			for _, err := range s.attachments.All(tx, foldID(t.ID)) {
 				if err != nil {
 					return
 				}
 				listed++
 			}
 		}
-		if there := s.attachments.Count(tx); there != listed {
-			yield(&docstore.CorruptDocumentError{Where: "attachments", Why: fmt.Sprintf("there are %d, documents list %d", there, listed)})
+		if stored := s.attachments.Count(tx); stored != listed {
+			yield(&docstore.CorruptDocumentError{Where: "attachments", Why: fmt.Sprintf("there are %d, documents list %d", stored, listed)})
 		}
 	}
 }

@@ -33,7 +33,7 @@ func vectorOf(t rapid.TB, text string) changevector.Vector {
 func TestAddConflict_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
-		h := &household{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), keeps: rapid.Bool().Draw(t, "revisions")}
+		h := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "revisions")}
 		h.open(t)
 		defer func() { _ = h.env.Close() }()
 		body, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"Users","@expires":"2030-01-01","@flags":"x"}}`))
@@ -134,7 +134,7 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 						switch {
 						case len(want) > 1:
 							conflicts++
-							wantMoved(t, h.store, tx, id, want)
+							wantConflictSeenAsChange(t, h.store, tx, id, want)
 							if !slices.Equal(got, want) || !inConflict || failed.ID != id {
 								t.Fatalf("%s has versions %v, want %v; %v", id, got, want, err)
 							}
@@ -156,7 +156,7 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 
 // wantConflictSeenAsChange checks that a reader that saw no document detects the conflict as a
 // change.
-func wantMoved(t rapid.TB, store *bundle.Store, tx *storage.ReadTx, id string, versions []string) {
+func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadTx, id string, versions []string) {
 	t.Helper()
 	var all changevector.Vector
 	for _, v := range versions {
@@ -174,7 +174,7 @@ func wantMoved(t rapid.TB, store *bundle.Store, tx *storage.ReadTx, id string, v
 // disabled.
 func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 	for _, disabled := range []bool{false, true} {
-		h := &household{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
+		h := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
 		h.open(t)
 		if disabled {
 			h.store.SetConflictPolicy(&docstore.RevisionPolicy{Disabled: true})
@@ -219,8 +219,8 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 }
 
 // The extension lists survive when the version that carried them is replaced by a newer one.
-func TestAddConflict_HandsOnWhatBelongsToTheDocument(t *testing.T) {
-	h := &household{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), keeps: true}
+func TestAddConflict_KeepsExtensionLists(t *testing.T) {
+	h := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: true}
 	h.open(t)
 	body, err := jsondoc.Parse([]byte(`{}`))
 	if err != nil {
@@ -259,7 +259,7 @@ func TestAddConflict_HandsOnWhatBelongsToTheDocument(t *testing.T) {
 // Repeated imports put a document into conflict again after each resolution, and its change vector
 // does not grow each time.
 func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
-	h := &household{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
+	h := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
 	h.open(t)
 	version := func(text string) docstore.Version {
 		v := docstore.Version{Document: docstore.Document{ID: "a", LastModified: h.now}, Deleted: text == ""}
@@ -308,8 +308,8 @@ func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 }
 
 // Documents in conflict appear in ID order, each as the version that carries its extension lists.
-func TestByID_HasDocumentsInConflict(t *testing.T) {
-	h := &household{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
+func TestByID_IncludesDocumentsInConflict(t *testing.T) {
+	h := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
 	h.open(t)
 	body, err := jsondoc.Parse([]byte(`{}`))
 	if err != nil {

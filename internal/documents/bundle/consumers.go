@@ -47,16 +47,16 @@ func (s *Store) Consumers(tx storage.Tx) iter.Seq2[Consumer, error] {
 	}
 }
 
-// Follow registers a consumer, unless it is, and returns its position: 0 for a new one, which has
+// RegisterConsumer registers a consumer, unless it is, and returns its position: 0 for a new one, which has
 // to read all there is. fault.Invalid.
-func (s *Store) Follow(tx *storage.WriteTx, name string) (position int64, err error) {
+func (s *Store) RegisterConsumer(tx *storage.WriteTx, name string) (position int64, err error) {
 	if name == "" || len(name) > ConsumerNameBytesMax {
 		return 0, fault.Errorf(fault.Invalid,
 			"the name of a consumer of the change feed needs 1 to %d bytes, this one has %d",
 			ConsumerNameBytesMax, len(name))
 	}
-	position, known, err := consumer(tx, name)
-	if err != nil || known {
+	position, exists, err := loadConsumer(tx, name)
+	if err != nil || exists {
 		return position, err
 	}
 	return 0, putConsumer(tx, name, 0)
@@ -65,12 +65,12 @@ func (s *Store) Follow(tx *storage.WriteTx, name string) (position int64, err er
 // AdvanceConsumer records that a consumer has processed all changes up to the given etag, capped at
 // the store's last etag. It returns the consumer's position, which never decreases. An unregistered
 // name is a *MissingConsumerError.
-func (s *Store) TakeIn(tx *storage.WriteTx, name string, upto int64) (position int64, err error) {
-	position, known, err := consumer(tx, name)
+func (s *Store) AdvanceConsumer(tx *storage.WriteTx, name string, upto int64) (position int64, err error) {
+	position, exists, err := loadConsumer(tx, name)
 	if err != nil {
 		return 0, err
 	}
-	if !known {
+	if !exists {
 		return 0, &MissingConsumerError{Name: name}
 	}
 	last, err := s.LastEtag(tx)
@@ -82,8 +82,8 @@ func (s *Store) TakeIn(tx *storage.WriteTx, name string, upto int64) (position i
 
 // UnregisterConsumer removes a consumer, so that deletion markers are no longer kept for it. It
 // succeeds even if the consumer does not exist.
-func (s *Store) Unfollow(tx *storage.WriteTx, name string) error {
-	if _, known, err := consumer(tx, name); !known {
+func (s *Store) UnregisterConsumer(tx *storage.WriteTx, name string) error {
+	if _, exists, err := loadConsumer(tx, name); !exists {
 		return err
 	}
 	tree, err := tx.WriteTree(consumersTree)
@@ -93,7 +93,7 @@ func (s *Store) Unfollow(tx *storage.WriteTx, name string) error {
 	return err
 }
 
-func consumer(tx storage.Tx, name string) (position int64, known bool, err error) {
+func loadConsumer(tx storage.Tx, name string) (position int64, exists bool, err error) {
 	tree, ok := tx.Tree(consumersTree)
 	if !ok {
 		return 0, false, nil

@@ -10,7 +10,7 @@ import (
 )
 
 // Reading detects malformed consumer records. Check also detects impossible positions.
-func TestConsumers_DamageIsFound(t *testing.T) {
+func TestConsumers_DetectsCorruption(t *testing.T) {
 	position := func(n uint64) []byte { return binary.BigEndian.AppendUint64([]byte{1}, n) }
 	for name, c := range map[string]struct {
 		record   []byte

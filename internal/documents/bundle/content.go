@@ -21,37 +21,37 @@ type Content struct {
 
 // WriteChunks writes the next part of an upload and returns the updated c. Every part except the
 // last must consist of whole chunks. To retry a call, pass the same c again.
-func (s *Store) WriteAhead(tx *storage.WriteTx, c Content, piece []byte) (_ Content, err error) {
+func (s *Store) WriteChunks(tx *storage.WriteTx, c Content, data []byte) (_ Content, err error) {
 	if c.Number == 0 {
 		if c.Number, err = s.blobs.Begin(tx); err != nil {
 			return c, err
 		}
 	}
-	for len(piece) > 0 {
-		n := min(len(piece), ChunkBytes)
-		if err := s.blobs.WriteChunk(tx, c.Number, c.Chunks, piece[:n]); err != nil {
+	for len(data) > 0 {
+		n := min(len(data), ChunkBytes)
+		if err := s.blobs.WriteChunk(tx, c.Number, c.Chunks, data[:n]); err != nil {
 			return c, err
 		}
 		c.Chunks++
-		piece = piece[n:]
+		data = data[n:]
 	}
 	return c, nil
 }
 
 // storeContent stores c as a blob and takes a reference for the caller. If nothing was written in
 // advance and the blob already exists, it writes no chunks.
-func (s *Store) keepContent(tx *storage.WriteTx, c Content) error {
+func (s *Store) storeContent(tx *storage.WriteTx, c Content) error {
 	if c.Number == 0 {
 		_, known, err := s.blobs.Get(tx, c.Hash)
 		if err != nil {
 			return err
 		}
 		if known {
-			_, err = s.blobs.Reference(tx, c.Hash)
+			_, err = s.blobs.Retain(tx, c.Hash)
 			return err
 		}
 	}
-	c, err := s.WriteAhead(tx, c, c.Rest)
+	c, err := s.WriteChunks(tx, c, c.Rest)
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // CountersResult is the result of ChangeCounters.
-type CountersChanged struct {
+type CountersResult struct {
 	ID           string            // the document ID in its stored casing
 	ChangeVector string            // the document's change vector, which changes only if the counter names change
 	Previous     string            // the document's previous change vector; empty if it did not change
@@ -27,44 +27,44 @@ type CountersChanged struct {
 // It returns a *docstore.MissingDocumentError if the document does not exist, and the errors of
 // counter.Store.Do. If an earlier operation has written before one is refused, the caller must roll
 // back tx.
-func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op) (CountersChanged, error) {
+func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op) (CountersResult, error) {
 	doc, ok, err := s.Get(tx, id)
 	if err != nil {
-		return CountersChanged{}, err
+		return CountersResult{}, err
 	}
 	if !ok {
-		return CountersChanged{}, &docstore.MissingDocumentError{ID: id, Why: "it cannot have counters"}
+		return CountersResult{}, &docstore.MissingDocumentError{ID: id, Why: "it cannot have counters"}
 	}
-	was, err := s.past(tx, &doc)
+	before, err := s.extensionSnapshot(tx, &doc)
 	if err != nil {
-		return CountersChanged{}, err
+		return CountersResult{}, err
 	}
-	done := CountersChanged{ID: doc.ID, ChangeVector: doc.ChangeVector, Outcomes: make([]counter.Outcome, len(ops))}
-	key, renamed := appendKey(nil, id), false
+	result := CountersResult{ID: doc.ID, ChangeVector: doc.ChangeVector, Outcomes: make([]counter.Outcome, len(ops))}
+	key, namesChanged := appendKey(nil, id), false
 	for i, op := range ops {
-		out, err := s.counters.Do(tx, key, op, func() (int64, []byte, error) { return s.TakeEtag(tx) })
+		out, err := s.counters.Do(tx, key, op, func() (int64, []byte, error) { return s.AllocateEtag(tx) })
 		if err != nil {
-			return CountersChanged{}, err
+			return CountersResult{}, err
 		}
-		done.Outcomes[i] = out
-		renamed = renamed || out.Existed != out.Exists || out.Changed && op.Act == counter.Merge
+		result.Outcomes[i] = out
+		namesChanged = namesChanged || out.Existed != out.Exists || out.Changed && op.Act == counter.Merge
 	}
-	if renamed {
-		if doc, err = s.listCounters(tx, doc.ID, key, was); err != nil {
-			return CountersChanged{}, err
+	if namesChanged {
+		if doc, err = s.updateCounterList(tx, doc.ID, key, before); err != nil {
+			return CountersResult{}, err
 		}
-		if doc.ChangeVector != done.ChangeVector {
-			done.Previous, done.ChangeVector = done.ChangeVector, doc.ChangeVector
+		if doc.ChangeVector != result.ChangeVector {
+			result.Previous, result.ChangeVector = result.ChangeVector, doc.ChangeVector
 		}
 	}
-	s.NoteTouched(doc.Collection)
-	s.noteCounters(&doc, done.Outcomes)
-	return done, nil
+	s.MarkTouched(doc.Collection)
+	s.recordCounterChanges(&doc, result.Outcomes)
+	return result, nil
 }
 
 // updateCounterList writes the document with its current counter names, unless its list already
 // matches. before is passed to UpdateExtensionsFrom.
-func (s *Store) listCounters(tx *storage.WriteTx, id string, key []byte, was *docstore.Extensions) (docstore.Document, error) {
+func (s *Store) updateCounterList(tx *storage.WriteTx, id string, key []byte, before *docstore.Extensions) (docstore.Document, error) {
 	names, err := s.counterNames(tx, key)
 	if err != nil {
 		return docstore.Document{}, err
@@ -73,42 +73,42 @@ func (s *Store) listCounters(tx *storage.WriteTx, id string, key []byte, was *do
 	if err != nil || bytes.Equal(names, doc.Extensions.Counters) {
 		return doc, err
 	}
-	return s.ExtendFrom(tx, id, was, func(e *docstore.Extensions) { e.Counters = names })
+	return s.UpdateExtensionsFrom(tx, id, before, func(e *docstore.Extensions) { e.Counters = names })
 }
 
 // recordCounterChanges records one change event for each changed counter, however many operations
 // touched it. The event type depends on the state before the first operation and after the last.
-func (s *Store) noteCounters(doc *docstore.Document, outcomes []counter.Outcome) {
-	notes := make([]changes.Counter, 0, len(outcomes))
+func (s *Store) recordCounterChanges(doc *docstore.Document, outcomes []counter.Outcome) {
+	events := make([]changes.Counter, 0, len(outcomes))
 	existed := make([]bool, 0, len(outcomes))
-	places := map[string]int{}
+	indexByName := map[string]int{}
 	for i := range outcomes {
 		out := &outcomes[i]
 		if !out.Changed {
 			continue
 		}
 		name := string(appendKey(nil, out.Name))
-		at, ok := places[name]
+		at, ok := indexByName[name]
 		if !ok {
-			at = len(notes)
-			places[name] = at
-			notes, existed = append(notes, changes.Counter{}), append(existed, out.Existed)
+			at = len(events)
+			indexByName[name] = at
+			events, existed = append(events, changes.Counter{}), append(existed, out.Existed)
 		}
-		notes[at] = changes.Counter{
-			Act: changes.Increment, Name: out.Name, Value: out.Total,
+		events[at] = changes.Counter{
+			Type: changes.Increment, Name: out.Name, Value: out.Total,
 			DocumentID: doc.ID, Collection: doc.Collection, ChangeVector: out.ChangeVector,
 		}
 		switch {
 		case !out.Exists:
-			notes[at].Act = changes.Delete
+			events[at].Type = changes.Delete
 		case !existed[at]:
-			notes[at].Act = changes.Put
+			events[at].Type = changes.Put
 		}
 	}
-	for i, note := range notes {
+	for i, event := range events {
 		// a counter that was created and deleted again was never visible
-		if existed[i] || note.Act != changes.Delete {
-			s.Note(note)
+		if existed[i] || event.Type != changes.Delete {
+			s.RecordChange(event)
 		}
 	}
 }
@@ -128,12 +128,12 @@ func (s *Store) Counter(tx storage.Tx, id, name string) (counter.Counter, bool, 
 // document does not exist. The sequence ends at the first error.
 func (s *Store) Counters(tx storage.Tx, id string) iter.Seq2[counter.Counter, error] {
 	key := appendKey(nil, id)
-	return whileThere(s, tx, key, s.counters.All(tx, key))
+	return ifDocumentExists(s, tx, key, s.counters.All(tx, key))
 }
 
 // CountersSince yields the documents whose counters changed after the given etag; see
 // counter.Store.Since.
-func (s *Store) CountersSince(tx storage.Tx, after int64) iter.Seq2[counter.Changed, error] {
+func (s *Store) CountersSince(tx storage.Tx, after int64) iter.Seq2[counter.ChangedDocument, error] {
 	return s.counters.Since(tx, after)
 }
 

@@ -15,19 +15,19 @@ import (
 
 // This file has the operations that logical backups and their restores need.
 
-// PutVerbatim stores a document exactly as a backup has it; see docstore.Store.PutExactly.
+// PutVerbatim stores a document exactly as a backup has it; see docstore.Store.PutVerbatim.
 // Afterwards the document has the attachments in its list, and no counters or time series that are
 // missing from its lists. isNew promises that nothing is stored under the ID. If the content of an
 // attachment is unavailable, PutVerbatim returns a *blob.MissingError.
-func (s *Store) PutExactly(tx *storage.WriteTx, d docstore.Document, contents Contents, isNew bool) error {
+func (s *Store) PutVerbatim(tx *storage.WriteTx, d docstore.Document, contents ContentLookup, isNew bool) error {
 	if isNew && d.Extensions.Attachments == nil { // the common case
-		return s.Store.PutExactly(tx, &d)
+		return s.Store.PutVerbatim(tx, &d)
 	}
 	list, err := attachment.ParseList(d.Extensions.Attachments)
 	if err != nil {
 		return &docstore.InvalidDocumentError{ID: d.ID, Why: "its @attachments are no list of attachments"}
 	}
-	list, missing, err := s.referAll(tx, list, contents)
+	list, missing, err := s.retainAll(tx, list, contents)
 	if err != nil {
 		return err
 	}
@@ -37,42 +37,42 @@ func (s *Store) PutExactly(tx *storage.WriteTx, d docstore.Document, contents Co
 	if d.Extensions.Attachments, err = s.replaceAttachments(tx, foldID(d.ID), list); err != nil {
 		return err
 	}
-	if err := s.prune(tx, d.ID, d.Extensions); err != nil {
+	if err := s.pruneExtensions(tx, d.ID, d.Extensions); err != nil {
 		return err
 	}
-	if err := s.Store.PutExactly(tx, &d); err != nil || isNew {
+	if err := s.Store.PutVerbatim(tx, &d); err != nil || isNew {
 		return err
 	}
-	return s.Relist(tx, d.ID)
+	return s.SyncExtensionLists(tx, d.ID)
 }
 
 // PutTombstoneVerbatim stores a tombstone exactly as a backup has it. It removes the document's
 // extensions, but not its revisions.
-func (s *Store) BuryExactly(tx *storage.WriteTx, t *docstore.Tombstone) error {
-	if err := s.Revived(tx, foldID(t.ID)); err != nil {
+func (s *Store) PutTombstoneVerbatim(tx *storage.WriteTx, t *docstore.Tombstone) error {
+	if err := s.OnDocumentRecreated(tx, foldID(t.ID)); err != nil {
 		return err
 	}
-	if err := s.prune(tx, t.ID, docstore.Extensions{}); err != nil {
+	if err := s.pruneExtensions(tx, t.ID, docstore.Extensions{}); err != nil {
 		return err
 	}
-	return s.Store.BuryExactly(tx, t)
+	return s.Store.PutTombstoneVerbatim(tx, t)
 }
 
 // pruneExtensions deletes the counters and time series of a document that are not in lists. Names
 // are compared case-sensitively.
-func (s *Store) prune(tx *storage.WriteTx, id string, lists docstore.Extensions) error {
+func (s *Store) pruneExtensions(tx *storage.WriteTx, id string, lists docstore.Extensions) error {
 	key := foldID(id)
-	found, err := s.Found(tx, key)
+	found, err := s.ExistingExtensions(tx, key)
 	if err != nil {
 		return err
 	}
 	for _, name := range namesNotIn(found.Counters, lists.Counters) {
-		if _, err := s.counters.Do(tx, key, counter.Op{Act: counter.Delete, Name: name}, func() (int64, []byte, error) { return s.TakeEtag(tx) }); err != nil {
+		if _, err := s.counters.Do(tx, key, counter.Op{Act: counter.Delete, Name: name}, func() (int64, []byte, error) { return s.AllocateEtag(tx) }); err != nil {
 			return err
 		}
 	}
 	for _, name := range namesNotIn(found.TimeSeries, lists.TimeSeries) {
-		if _, err := s.series.Delete(tx, seriesstore.Place{Document: key, Name: name}, timeseries.InstantMin, timeseries.InstantMax); err != nil {
+		if _, err := s.series.Delete(tx, seriesstore.SeriesID{Document: key, Name: name}, timeseries.InstantMin, timeseries.InstantMax); err != nil {
 			return err
 		}
 	}
@@ -100,34 +100,34 @@ func namesNotIn(list, other []byte) (names []string) {
 }
 
 // BackupConsumerPrefix is the name prefix of the consumers that represent logical backups.
-const BackupConsumers = "backups/"
+const BackupConsumerPrefix = "backups/"
 
 // DeleteRevisions wraps docstore.Store.DeleteRevisions, and records the removals for the next
 // logical backup.
-func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, states docstore.States, most int) (int, error) {
-	return s.traced(tx, func() (int, error) { return s.Store.DeleteRevisions(tx, id, states, most) })
+func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, filter docstore.RevisionFilter, limit int) (int, error) {
+	return s.removeForBackups(tx, func() (int, error) { return s.Store.DeleteRevisions(tx, id, filter, limit) })
 }
 
 // EnforcePolicy wraps docstore.Store.EnforcePolicy, and records the removals for the next logical
 // backup.
-func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e docstore.Enforce) (int, error) {
-	return s.traced(tx, func() (int, error) { return s.Store.EnforcePolicy(tx, id, e) })
+func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e docstore.EnforceOptions) (int, error) {
+	return s.removeForBackups(tx, func() (int, error) { return s.Store.EnforcePolicy(tx, id, e) })
 }
 
 // removeForBackups calls remove. If a logical backup is registered as a consumer, each removed
 // revision leaves a removal record.
-func (s *Store) traced(tx *storage.WriteTx, remove func() (int, error)) (n int, err error) {
+func (s *Store) removeForBackups(tx *storage.WriteTx, remove func() (int, error)) (n int, err error) {
 	tree, ok := tx.Tree(consumersTree)
 	if !ok {
 		return remove()
 	}
-	if c := tree.Cursor(); !c.Seek([]byte(BackupConsumers)) || !strings.HasPrefix(string(c.Key()), BackupConsumers) {
+	if c := tree.Cursor(); !c.Seek([]byte(BackupConsumerPrefix)) || !strings.HasPrefix(string(c.Key()), BackupConsumerPrefix) {
 		if err := c.Err(); err != nil {
 			return 0, err
 		}
 		return remove()
 	}
-	err = s.Tracing(func() (err error) {
+	err = s.WithRemovalRecords(func() (err error) {
 		n, err = remove()
 		return err
 	})

@@ -44,7 +44,7 @@ func KindsOf(list ...Kind) (set Kinds) {
 }
 
 // rowsByKind has, for each kind, a function that returns its rows in etag order.
-var feeds = [kindCount]func(s *Store, tx storage.Tx, after int64) (table.Sequence, error){
+var rowsByKind = [kindCount]func(s *Store, tx storage.Tx, after int64) (table.Sequence, error){
 	Documents:  (*Store).DocumentRows,
 	Tombstones: (*Store).TombstoneRows,
 	Revisions:  (*Store).RevisionRows,
@@ -59,7 +59,7 @@ var feeds = [kindCount]func(s *Store, tx storage.Tx, after int64) (table.Sequenc
 	DeletedRanges: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) {
 		return s.series.DeletedRows(tx, after)
 	},
-	RemovedRevisions: (*Store).RemovedRows,
+	RemovedRevisions: (*Store).RemovedRevisionRows,
 	Receipts:         func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) { return s.receipts.Rows(tx, after) },
 }
 
@@ -83,14 +83,14 @@ func (s *Store) Feed(tx storage.Tx, after int64, kinds Kinds) iter.Seq2[Change, 
 		if after == math.MaxInt64 {
 			return
 		}
-		var f merge
+		var f feedMerger
 		if err := f.open(s, tx, max(0, after), kinds); err != nil {
 			yield(Change{}, err)
 			return
 		}
-		for leader, last := f.next(); leader != nil; leader, last = f.next() {
-			if !leader.rows.Take(last, func(etag uint64, row table.Row, err error) bool {
-				return yield(Change{leader.kind, int64(etag), row}, err)
+		for lowest, last := f.next(); lowest != nil; lowest, last = f.next() {
+			if !lowest.rows.Take(last, func(etag uint64, row table.Row, err error) bool {
+				return yield(Change{lowest.kind, int64(etag), row}, err)
 			}) {
 				return
 			}
@@ -99,19 +99,19 @@ func (s *Store) Feed(tx storage.Tx, after int64, kinds Kinds) iter.Seq2[Change, 
 }
 
 // feedMerger merges the rows of several tables by etag.
-type merge struct {
-	all   [kindCount]source
+type feedMerger struct {
+	all   [kindCount]feedSource
 	count int
 }
 
-type source struct {
+type feedSource struct {
 	kind Kind
 	rows table.Sequence
 }
 
 // open positions a source at the first new row of each table. It omits tables without new rows.
-func (m *merge) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (err error) {
-	for kind, rowsOf := range feeds {
+func (m *feedMerger) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (err error) {
+	for kind, rowsOf := range rowsByKind {
 		if kinds&(1<<kind) == 0 || planted.Is(planted.SkipTable) && Kind(kind) == Counters {
 			continue
 		}
@@ -129,7 +129,7 @@ func (m *merge) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (err err
 
 // next returns the source with the lowest etag, and the etag up to which that source remains the
 // lowest. It returns nil when all sources are exhausted.
-func (m *merge) next() (leader *source, last uint64) {
+func (m *feedMerger) next() (lowest *feedSource, last uint64) {
 	first := uint64(math.MaxUint64)
 	last = first
 	for i := range m.all[:m.count] {
@@ -137,10 +137,10 @@ func (m *merge) next() (leader *source, last uint64) {
 		switch etag, ok := s.rows.Next(); {
 		case !ok:
 		case etag < first:
-			leader, first, last = s, etag, first
+			lowest, first, last = s, etag, first
 		case etag < last:
 			last = etag
 		}
 	}
-	return leader, last
+	return lowest, last
 }

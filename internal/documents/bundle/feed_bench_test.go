@@ -19,10 +19,10 @@ import (
 func BenchmarkFeed(b *testing.B) {
 	const documents = 4096
 	for _, c := range []struct {
-		name   string
-		before int // the number of documents with counters that are written first
-		turns  bool
-		kinds  bundle.Kinds
+		name        string
+		before      int // the number of documents with counters that are written first
+		interleaved bool
+		kinds       bundle.Kinds
 	}{
 		{"kinds=documents/others=0", 0, false, bundle.KindsOf(bundle.Documents)},
 		{"kinds=documents/others=100000", 100_000, false, bundle.KindsOf(bundle.Documents)},
@@ -56,7 +56,7 @@ func BenchmarkFeed(b *testing.B) {
 				return last
 			}
 			after := write(c.before, "others/", true)
-			write(documents, "users/", c.turns)
+			write(documents, "users/", c.interleaved)
 			b.ReportAllocs()
 			rows := 0
 			for b.Loop() {

@@ -23,7 +23,7 @@ import (
 
 // feedReader reads the change feed in batches while writes of all kinds go to the store, and tracks
 // what it has read.
-type follower struct {
+type feedReader struct {
 	env       *storage.Env
 	store     *bundle.Store
 	incoming  int                   // the number of versions received from another replica
@@ -34,13 +34,13 @@ type follower struct {
 
 var feedIDs = rapid.SampledFrom([]string{"a", "ab", "B"})
 
-func (f *follower) update(t rapid.TB, fn func(tx *storage.WriteTx) error) {
+func (f *feedReader) update(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 	t.Helper()
 	must(t, f.env.Update(fn))
 }
 
 // change runs fn on a random document, unless it is missing or in conflict.
-func (f *follower) change(t *rapid.T, fn func(tx *storage.WriteTx, id string) error) {
+func (f *feedReader) change(t *rapid.T, fn func(tx *storage.WriteTx, id string) error) {
 	id := feedIDs.Draw(t, "id")
 	f.update(t, func(tx *storage.WriteTx) error {
 		if _, ok, err := f.store.Get(tx, id); !ok || err != nil {
@@ -50,7 +50,7 @@ func (f *follower) change(t *rapid.T, fn func(tx *storage.WriteTx, id string) er
 	})
 }
 
-func (f *follower) put(t *rapid.T) {
+func (f *feedReader) put(t *rapid.T) {
 	data, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"` + rapid.SampledFrom([]string{"Users", "Pets"}).Draw(t, "collection") + `"}}`))
 	must(t, err)
 	f.update(t, func(tx *storage.WriteTx) error {
@@ -64,14 +64,14 @@ func (f *follower) put(t *rapid.T) {
 	})
 }
 
-func (f *follower) delete(t *rapid.T) {
+func (f *feedReader) delete(t *rapid.T) {
 	f.update(t, func(tx *storage.WriteTx) error {
 		_, _, err := f.store.Delete(tx, feedIDs.Draw(t, "id"), docstore.Any())
 		return err
 	})
 }
 
-func (f *follower) disagree(t *rapid.T) {
+func (f *feedReader) addConflict(t *rapid.T) {
 	data, err := jsondoc.Parse([]byte(`{"N":1}`))
 	must(t, err)
 	f.incoming++
@@ -83,7 +83,7 @@ func (f *follower) disagree(t *rapid.T) {
 	})
 }
 
-func (f *follower) count(t *rapid.T) {
+func (f *feedReader) changeCounter(t *rapid.T) {
 	f.change(t, func(tx *storage.WriteTx, id string) error {
 		op := drawOp(t)
 		// long names force groups to split
@@ -93,7 +93,7 @@ func (f *follower) count(t *rapid.T) {
 	})
 }
 
-func (f *follower) attach(t *rapid.T) {
+func (f *feedReader) attach(t *rapid.T) {
 	f.change(t, func(tx *storage.WriteTx, id string) error {
 		name := rapid.SampledFrom([]string{"x.png", "y.png"}).Draw(t, "name")
 		if rapid.IntRange(0, 2).Draw(t, "detach") == 0 {
@@ -105,7 +105,7 @@ func (f *follower) attach(t *rapid.T) {
 	})
 }
 
-func (f *follower) measure(t *rapid.T) {
+func (f *feedReader) changeSeries(t *rapid.T) {
 	f.change(t, func(tx *storage.WriteTx, id string) error {
 		in := bundle.SeriesChange{ID: id, Name: "HR", Appends: []timeseries.Entry{{At: minutes.Draw(t, "at"), Values: []float64{1}}}}
 		if rapid.Bool().Draw(t, "deletes") {
@@ -119,21 +119,21 @@ func (f *follower) measure(t *rapid.T) {
 }
 
 // purge removes the deletion markers up to the reader's position.
-func (f *follower) forget(t *rapid.T) {
+func (f *feedReader) purge(t *rapid.T) {
 	f.update(t, func(tx *storage.WriteTx) error {
-		_, err := f.store.Forget(tx, bundle.UptoEtag(f.position), rapid.IntRange(1, 5).Draw(t, "most"))
+		_, err := f.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(f.position), rapid.IntRange(1, 5).Draw(t, "most"))
 		return err
 	})
 }
 
 // readSome reads a batch of random size, and compares it with the tables.
-func (f *follower) follow(t *rapid.T) {
-	f.batch(t, rapid.IntRange(1, 20).Draw(t, "batch"))
+func (f *feedReader) readSome(t *rapid.T) {
+	f.readBatch(t, rapid.IntRange(1, 20).Draw(t, "batch"))
 }
 
-func (f *follower) batch(t *rapid.T, most int) {
+func (f *feedReader) readBatch(t *rapid.T, limit int) {
 	must(t, f.env.View(func(tx *storage.ReadTx) error {
-		want := live(t, f.store, tx)
+		want := liveRows(t, f.store, tx)
 		maps.DeleteFunc(want, func(etag int64, _ bundle.Kind) bool { return etag <= f.position })
 		got := map[int64]bundle.Kind{}
 		for c, err := range f.store.Feed(tx, f.position, bundle.AllKinds) {
@@ -142,12 +142,12 @@ func (f *follower) batch(t *rapid.T, most int) {
 				t.Fatalf("etag %d came after %d", c.Etag, f.position)
 			}
 			got[c.Etag], f.read[c.Etag], f.position = c.Kind, c.Kind, c.Etag
-			f.learn(&c)
-			if len(got) == most {
+			f.track(&c)
+			if len(got) == limit {
 				break
 			}
 		}
-		if len(got) == most {
+		if len(got) == limit {
 			maps.DeleteFunc(want, func(etag int64, _ bundle.Kind) bool { return etag > f.position })
 		}
 		if diff := cmp.Diff(got, want); diff != "" {
@@ -159,7 +159,7 @@ func (f *follower) batch(t *rapid.T, most int) {
 
 // track updates the set of existing documents. Field 0 of a row is the lower-case ID, followed by a
 // zero byte for conflicts.
-func (f *follower) learn(c *bundle.Change) {
+func (f *feedReader) track(c *bundle.Change) {
 	id := strings.TrimSuffix(string(c.Row.Field(0)), "\x00")
 	switch c.Kind {
 	case bundle.Documents:
@@ -171,7 +171,7 @@ func (f *follower) learn(c *bundle.Change) {
 
 // liveRows returns the kind of every stored row by etag, using the read methods of the individual
 // tables.
-func live(t *rapid.T, store *bundle.Store, tx *storage.ReadTx) map[int64]bundle.Kind {
+func liveRows(t *rapid.T, store *bundle.Store, tx *storage.ReadTx) map[int64]bundle.Kind {
 	all := map[int64]bundle.Kind{}
 	add := func(kind bundle.Kind, etag int64, err error) {
 		must(t, err)
@@ -184,7 +184,7 @@ func live(t *rapid.T, store *bundle.Store, tx *storage.ReadTx) map[int64]bundle.
 	eachEtag(add, bundle.Tombstones, store.Tombstones(tx, 0), func(d docstore.Tombstone) int64 { return d.Etag })
 	eachEtag(add, bundle.Revisions, store.RevisionsSince(tx, 0), func(d docstore.Document) int64 { return d.Etag })
 	eachEtag(add, bundle.Conflicts, store.VersionsSince(tx, 0), func(v docstore.Version) int64 { return v.Etag })
-	eachEtag(add, bundle.Counters, store.CountersSince(tx, 0), func(c counter.Changed) int64 { return c.Etag })
+	eachEtag(add, bundle.Counters, store.CountersSince(tx, 0), func(c counter.ChangedDocument) int64 { return c.Etag })
 	for s, err := range store.SegmentsSince(tx, 0) {
 		add(bundle.TimeSeries, s.Etag, err)
 	}
@@ -209,43 +209,43 @@ func eachEtag[T any](add func(bundle.Kind, int64, error), kind bundle.Kind, rows
 
 // The feed yields each change once, whatever is written between batches, and even if tombstones are
 // purged after they were read.
-func TestFeed_TellsOfEachChangeOnce(t *testing.T) {
-	met := map[bundle.Kind]int{}
+func TestFeed_YieldsEachChangeOnce(t *testing.T) {
+	seenKinds := map[bundle.Kind]int{}
 	rapid.Check(t, func(t *rapid.T) {
-		f := &follower{env: openEnv(t, memfs.New(memfs.WithoutCrashes())), store: newStore(t), read: map[int64]bundle.Kind{}, documents: map[string]bool{}}
+		f := &feedReader{env: openEnv(t, memfs.New(memfs.WithoutCrashes())), store: newStore(t), read: map[int64]bundle.Kind{}, documents: map[string]bool{}}
 		defer func() { must(t, f.env.Close()) }()
 		t.Repeat(map[string]func(*rapid.T){
-			"put": f.put, "delete": f.delete, "disagree": f.disagree, "count": f.count, "attach": f.attach, "measure": f.measure, "forget": f.forget, "follow": f.follow,
+			"put": f.put, "delete": f.delete, "disagree": f.addConflict, "count": f.changeCounter, "attach": f.attach, "measure": f.changeSeries, "forget": f.purge, "follow": f.readSome,
 		})
-		f.batch(t, 1e9)
+		f.readBatch(t, 1e9)
 		must(t, f.env.View(func(tx *storage.ReadTx) error {
-			for etag, kind := range live(t, f.store, tx) {
+			for etag, kind := range liveRows(t, f.store, tx) {
 				if read, ok := f.read[etag]; !ok || read != kind {
 					t.Fatalf("etag %d of kind %d was never read", etag, kind)
 				}
 			}
-			there := map[string]bool{}
+			existing := map[string]bool{}
 			for d, err := range f.store.Since(tx, 0, 0) {
 				must(t, err)
-				there[strings.ToLower(d.ID)] = true
+				existing[strings.ToLower(d.ID)] = true
 			}
-			if diff := cmp.Diff(f.documents, there); diff != "" {
+			if diff := cmp.Diff(f.documents, existing); diff != "" {
 				t.Fatalf("documents according to the feed (-got +want):\n%s", diff)
 			}
 			return nil
 		}))
 		for _, kind := range f.read {
-			met[kind]++
+			seenKinds[kind]++
 		}
 	})
 	// the 20 histories of a short run may miss a kind
-	if kinds := slices.Sorted(maps.Keys(met)); len(kinds) != 8 && !testing.Short() {
+	if kinds := slices.Sorted(maps.Keys(seenKinds)); len(kinds) != 8 && !testing.Short() {
 		t.Errorf("only changes of kinds %v were read", kinds)
 	}
 }
 
 // The feed omits other kinds, and starts after the given etag.
-func TestFeed_OfSomeKinds(t *testing.T) {
+func TestFeed_FiltersByKindAndEtag(t *testing.T) {
 	f := newFixture(t)
 	f.putDocument("users/1") // etag 1, and a revision
 	f.putDocument("users/2") // etag 3, and a revision

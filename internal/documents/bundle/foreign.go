@@ -25,12 +25,12 @@ const External = Replicated &^ (1 << Receipts)
 
 // documentIDOf returns the ID of the document that a row belongs to. The casing depends on the
 // kind.
-func ownerOf(kind Kind, r *row.Row) string {
+func documentIDOf(kind Kind, r *row.Row) string {
 	switch kind {
 	case Counters:
 		return string(bytes.TrimSuffix(r.Field(countrow.FieldDocument), []byte{0}))
 	case TimeSeries, DeletedRanges:
-		id, _, _ := seriesrow.SplitPlace(r.Field(seriesrow.FieldPlace))
+		id, _, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))
 		return id
 	default:
 		return string(r.Field(docrow.FieldID))
@@ -40,7 +40,7 @@ func ownerOf(kind Kind, r *row.Row) string {
 // Ticks returns the time of the change. ok is false for counters and time series, whose rows store
 // no time.
 func (c *Change) Ticks() (ticks int64, ok bool) {
-	if c.Kind.isPart() {
+	if c.Kind.isExtensionRow() {
 		return 0, false
 	}
 	return int64(binary.BigEndian.Uint64(c.Row.Field(docrow.FieldTime))), true
@@ -50,7 +50,7 @@ func (c *Change) Ticks() (ticks int64, ok bool) {
 func (c *Change) Deletes() bool {
 	switch c.Kind {
 	case Revisions:
-		return docrow.Is(c.Row.Field(docrow.FieldFlags), docrow.DeleteRevision)
+		return docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.DeleteRevision)
 	case Conflicts:
 		return len(c.Row.Field(docrow.FieldData)) == 0
 	default:
@@ -60,16 +60,16 @@ func (c *Change) Deletes() bool {
 
 // StaysInCluster reports whether the change was produced by a task or an index of this cluster.
 func (c *Change) StaysInCluster() bool {
-	if c.Kind.isPart() {
+	if c.Kind.isExtensionRow() {
 		return false
 	}
-	return docstore.IsBookkeeping(string(c.Row.Field(docrow.FieldCollection))) || docrow.Is(c.Row.Field(docrow.FieldFlags), docrow.FromIndex)
+	return docstore.IsBookkeeping(string(c.Row.Field(docrow.FieldCollection))) || docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.FromIndex)
 }
 
 // ContentsOf returns the hashes of the contents attached to a document.
 func (s *Store) ContentsOf(tx storage.Tx, id string) (map[blob.Hash]bool, error) {
 	hashes := map[blob.Hash]bool{}
-	for a, err := range s.attachments.Of(tx, foldID(id)) {
+	for a, err := range s.attachments.All(tx, foldID(id)) {
 		if err != nil {
 			return nil, err
 		}
@@ -80,7 +80,7 @@ func (s *Store) ContentsOf(tx storage.Tx, id string) (map[blob.Hash]bool, error)
 
 // isExtensionRow reports whether k is a kind of counter or time series row. Such rows are
 // replicated in their stored form and merged on arrival.
-func (k Kind) isPart() bool { return k == Counters || k == TimeSeries || k == DeletedRanges }
+func (k Kind) isExtensionRow() bool { return k == Counters || k == TimeSeries || k == DeletedRanges }
 
 // fingerprintOf returns the fingerprint of a version. r is used only for counter and time series
 // rows.
@@ -123,7 +123,7 @@ func withVector(kind Kind, r *row.Row, vector string) []byte {
 // ExternalItemOf is like ItemOf for a database outside the group. from and to are the holder IDs of
 // the sending and the receiving group. ok is false if the change must stay in this cluster, or if
 // the other group already has it.
-func (s *Store) Outgoing(tx storage.Tx, c Change, from, to string) (item Item, ok bool, err error) {
+func (s *Store) ExternalItemOf(tx storage.Tx, c Change, from, to string) (item Item, ok bool, err error) {
 	stored, err := changevector.Parse(string(c.VectorText()))
 	if err != nil {
 		return item, false, err
@@ -138,14 +138,14 @@ func (s *Store) Outgoing(tx storage.Tx, c Change, from, to string) (item Item, o
 	if isHeld || len(version) == 0 || docstore.IsHiLo(c.DocumentID()) && c.Kind != Documents {
 		return item, false, nil
 	}
-	if item, ok, err = s.ItemOf(tx, c); err != nil || !ok || !c.Kind.isPart() && docstore.IsBookkeeping(item.Collection) {
+	if item, ok, err = s.ItemOf(tx, c); err != nil || !ok || !c.Kind.isExtensionRow() && docstore.IsBookkeeping(item.Collection) {
 		return item, false, err
 	}
 	item.ChangeVector = changevector.Merge(version, holders).With(changevector.HolderTag, fingerprint, from).String()
-	if c.Kind.isPart() {
+	if c.Kind.isExtensionRow() {
 		item.Row = withVector(c.Kind, &c.Row, item.ChangeVector)
 	} else if c.Kind == RemovedRevisions {
-		item.Row, err = docstore.ForeignGone(item.Row)
+		item.Row, err = docstore.ExternalRemovalScope(item.Row)
 	}
 	item.Origin.Vector = versionOf(item.Origin.Vector)
 	if err == nil {

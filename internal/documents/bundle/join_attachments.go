@@ -14,9 +14,9 @@ import (
 
 // attachmentSet holds the attachments of one version of a document, and the writes that the version
 // has seen.
-type attachedTo struct {
-	list  []Attachment
-	knows changevector.Vector
+type attachmentSet struct {
+	list []Attachment
+	seen changevector.Vector
 }
 
 // mergeAttachments returns the attachments of a document after two concurrent versions are merged.
@@ -25,23 +25,23 @@ type attachedTo struct {
 // version has seen its write and does not have it, which means that it was deleted there. An
 // attachment added concurrently with a write of the document is therefore never lost, and all
 // replicas reach the same result in whatever order they merge versions.
-func joinAttachments(a, b attachedTo) []Attachment {
-	if a.knows.HasCrossed() || b.knows.HasCrossed() {
+func mergeAttachments(a, b attachmentSet) []Attachment {
+	if a.seen.HasExternalTag() || b.seen.HasExternalTag() {
 		a, b = a.asVersions(), b.asVersions()
 	}
-	joined := a.without(b)
-	for _, theirs := range b.without(a) {
-		if !slices.ContainsFunc(joined, func(mine Attachment) bool { return mine.ChangeVector == theirs.ChangeVector }) {
-			joined = append(joined, theirs)
+	merged := a.survivors(b)
+	for _, theirs := range b.survivors(a) {
+		if !slices.ContainsFunc(merged, func(ours Attachment) bool { return ours.ChangeVector == theirs.ChangeVector }) {
+			merged = append(merged, theirs)
 		}
 	}
-	return nameJoined(joined)
+	return resolveNames(merged)
 }
 
 // asVersions returns a with its change vectors converted to versions, which are the same in all
 // groups.
-func (a attachedTo) asVersions() attachedTo {
-	a.list, a.knows = slices.Clone(a.list), a.knows.Version()
+func (a attachmentSet) asVersions() attachmentSet {
+	a.list, a.seen = slices.Clone(a.list), a.seen.Version()
 	for i := range a.list {
 		a.list[i].ChangeVector = versionOf(a.list[i].ChangeVector)
 	}
@@ -52,8 +52,8 @@ func (a attachedTo) asVersions() attachedTo {
 // conflicting versions that are not deletes. A conflicting delete removes no attachments, because
 // it may still lose. A tentative delete counts as a live version, because it still has all its
 // attachments.
-func (s *Store) knownToLiving(tx storage.Tx, id string) (changevector.Vector, error) {
-	doc, _, err := s.documentThere(tx, id)
+func (s *Store) liveVersionsVector(tx storage.Tx, id string) (changevector.Vector, error) {
+	doc, _, err := s.getUnconflicted(tx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -72,31 +72,31 @@ func (s *Store) knownToLiving(tx storage.Tx, id string) (changevector.Vector, er
 			return nil, err
 		}
 		if !v.Deleted || v.Origin.Tentative {
-			known = mergeTexts(known, v.ChangeVector)
+			known = mergeVectorTexts(known, v.ChangeVector)
 		}
 	}
 	return changevector.Parse(known)
 }
 
 // survivors returns the attachments of a that the other version has not deleted.
-func (a attachedTo) without(other attachedTo) (left []Attachment) {
-	for _, mine := range a.list {
-		vector, err := changevector.Parse(mine.ChangeVector)
-		order := changevector.Compare(vector, other.knows)
+func (a attachmentSet) survivors(other attachmentSet) (kept []Attachment) {
+	for _, ours := range a.list {
+		vector, err := changevector.Parse(ours.ChangeVector)
+		order := changevector.Compare(vector, other.seen)
 		known := err == nil && (order == changevector.Before || order == changevector.Equal)
-		if !known || slices.ContainsFunc(other.list, func(theirs Attachment) bool { return theirs.ChangeVector == mine.ChangeVector }) {
-			left = append(left, mine)
+		if !known || slices.ContainsFunc(other.list, func(theirs Attachment) bool { return theirs.ChangeVector == ours.ChangeVector }) {
+			kept = append(kept, ours)
 		}
 	}
-	return left
+	return kept
 }
 
 // resolveNames makes the names in list unique. Of several attachments with one name, the one whose
 // hash sorts highest keeps it. The resulting names depend only on the set of attachments, not on
 // the order in which they were merged.
-func nameJoined(list []Attachment) (named []Attachment) {
+func resolveNames(list []Attachment) (named []Attachment) {
 	for i := range list {
-		list[i].Name = nameBefore(&list[i])
+		list[i].Name = originalName(&list[i])
 	}
 	slices.SortFunc(list, func(a, b Attachment) int {
 		return cmp.Or(strings.Compare(string(foldID(a.Name)), string(foldID(b.Name))), -strings.Compare(a.Hash.String(), b.Hash.String()), strings.Compare(a.ContentType, b.ContentType),
@@ -106,10 +106,10 @@ func nameJoined(list []Attachment) (named []Attachment) {
 		if i > 0 && sameFolded(a.Name, list[i-1].Name) {
 			last := &named[len(named)-1]
 			if a.Hash == list[i-1].Hash { // the same content was attached twice
-				last.ChangeVector = mergeTexts(last.ChangeVector, a.ChangeVector)
+				last.ChangeVector = mergeVectorTexts(last.ChangeVector, a.ChangeVector)
 				continue
 			}
-			if a.Name = nameInConflict(&a); len(a.Name) > attachment.NameBytesMax {
+			if a.Name = conflictName(&a); len(a.Name) > attachment.NameBytesMax {
 				continue // the version that had this attachment is kept as a revision
 			}
 		}
@@ -121,26 +121,26 @@ func nameJoined(list []Attachment) (named []Attachment) {
 
 // conflictName returns the name of an attachment that lost its name to another one, such as "photo
 // (conflict 1a2b3c4d).png".
-func nameInConflict(a *Attachment) string {
+func conflictName(a *Attachment) string {
 	extension := path.Ext(a.Name)
-	return strings.TrimSuffix(a.Name, extension) + conflictMark(a) + extension
+	return strings.TrimSuffix(a.Name, extension) + conflictSuffix(a) + extension
 }
 
 // originalName reverses conflictName.
-func nameBefore(a *Attachment) string {
+func originalName(a *Attachment) string {
 	extension := path.Ext(a.Name)
-	if name, ok := strings.CutSuffix(strings.TrimSuffix(a.Name, extension), conflictMark(a)); ok {
+	if name, ok := strings.CutSuffix(strings.TrimSuffix(a.Name, extension), conflictSuffix(a)); ok {
 		return name + extension
 	}
 	return a.Name
 }
 
-func conflictMark(a *Attachment) string {
+func conflictSuffix(a *Attachment) string {
 	const shownBytes = 4
 	return " (conflict " + hex.EncodeToString(a.Hash[:shownBytes]) + ")"
 }
 
-func mergeTexts(a, b string) string {
+func mergeVectorTexts(a, b string) string {
 	merged, err := changevector.AppendMerged(nil, []byte(a), []byte(b))
 	if err != nil {
 		return a

@@ -67,11 +67,11 @@ func AppendCounter(dst []byte, id string, c *counter.Counter, full bool) []byte 
 	}
 	dst = append(dst, `,"CounterValues":{`...)
 	start := len(dst)
-	for copyID, value := range c.Parts.Of {
+	for replicaID, value := range c.Parts.ByReplica {
 		if len(dst) > start {
 			dst = append(dst, ',')
 		}
-		dst = strconv.AppendInt(append(jsondoc.AppendString(dst, copyID), ':'), value, 10)
+		dst = strconv.AppendInt(append(jsondoc.AppendString(dst, replicaID), ':'), value, 10)
 	}
 	return append(dst, "}}"...)
 }

@@ -25,17 +25,17 @@ import (
 
 // counterModel pairs a store with its expected contents: the counters of each document, and of each
 // of its revisions, oldest first.
-type household struct {
-	disk      *memfs.FS
-	env       *storage.Env
-	store     *bundle.Store
-	now       time.Time
-	keeps     bool // revisions are enabled
-	documents map[string]map[string]int64
-	revisions map[string][]map[string]int64
+type counterModel struct {
+	disk          *memfs.FS
+	env           *storage.Env
+	store         *bundle.Store
+	now           time.Time
+	withRevisions bool // revisions are enabled
+	documents     map[string]map[string]int64
+	revisions     map[string][]map[string]int64
 }
 
-func (h *household) open(t rapid.TB) {
+func (h *counterModel) open(t rapid.TB) {
 	t.Helper()
 	var err error
 	h.env, err = storage.Open(storage.Options{
@@ -48,19 +48,19 @@ func (h *household) open(t rapid.TB) {
 		NodeTag: "A", DatabaseID: "0123456789012345678901", Rand: rand.New(rand.NewPCG(1, 2)),
 		Now: func() time.Time { h.now = h.now.Add(time.Second); return h.now },
 	})
-	if h.keeps {
+	if h.withRevisions {
 		h.store.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	}
 }
 
-func (h *household) update(t rapid.TB, fn func(tx *storage.WriteTx) error) {
+func (h *counterModel) update(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 	t.Helper()
 	if err := h.env.Update(fn); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (h *household) view(t rapid.TB, fn func(tx *storage.ReadTx)) {
+func (h *counterModel) view(t rapid.TB, fn func(tx *storage.ReadTx)) {
 	t.Helper()
 	if err := h.env.View(func(tx *storage.ReadTx) error { fn(tx); return nil }); err != nil {
 		t.Fatal(err)
@@ -68,13 +68,13 @@ func (h *household) view(t rapid.TB, fn func(tx *storage.ReadTx)) {
 }
 
 // addRevision adds the revision that a write of the document creates to the model.
-func (h *household) kept(id string) {
-	if h.keeps {
+func (h *counterModel) addRevision(id string) {
+	if h.withRevisions {
 		h.revisions[id] = append(h.revisions[id], maps.Clone(h.documents[id]))
 	}
 }
 
-func (h *household) put(t *rapid.T) {
+func (h *counterModel) put(t *rapid.T) {
 	id := drawID(t)
 	h.update(t, func(tx *storage.WriteTx) error {
 		doc, err := jsondoc.Parse([]byte(`{"a":1}`))
@@ -86,10 +86,10 @@ func (h *household) put(t *rapid.T) {
 	if h.documents[id] == nil {
 		h.documents[id] = map[string]int64{}
 	}
-	h.kept(id)
+	h.addRevision(id)
 }
 
-func (h *household) delete(t *rapid.T) {
+func (h *counterModel) delete(t *rapid.T) {
 	id := drawID(t)
 	h.update(t, func(tx *storage.WriteTx) error {
 		_, _, err := h.store.Delete(tx, id, docstore.Any())
@@ -97,20 +97,20 @@ func (h *household) delete(t *rapid.T) {
 	})
 	if h.documents[id] != nil {
 		delete(h.documents, id)
-		h.kept(id)
+		h.addRevision(id)
 	}
 }
 
 // change applies random operations to a document. It checks their outcomes, their change events,
 // and whether the document changed.
-func (h *household) change(t *rapid.T) {
+func (h *counterModel) change(t *rapid.T) {
 	id := drawID(t)
 	ops := rapid.SliceOfN(rapid.Custom(drawOp), 1, 6).Draw(t, "ops")
-	var told []changes.Change
-	h.store.NoteChanges(&told)
-	defer h.store.NoteChanges(nil)
+	var events []changes.Change
+	h.store.RecordChangesTo(&events)
+	defer h.store.RecordChangesTo(nil)
 	var before, after docstore.Document
-	var done bundle.CountersChanged
+	var done bundle.CountersResult
 	have := h.documents[id]
 	if have == nil {
 		err := h.env.Update(func(tx *storage.WriteTx) error { _, err := h.store.ChangeCounters(tx, id, ops); return err })
@@ -141,9 +141,9 @@ func (h *household) change(t *rapid.T) {
 		t.Fatalf("the document went from %v to %v, its counters from %v to %v", before.ChangeVector, after.ChangeVector, old, have)
 	}
 	if renamed {
-		h.kept(id)
+		h.addRevision(id)
 	}
-	wantTold(t, told, old, have, ops)
+	wantEvents(t, events, old, have, ops)
 }
 
 func apply(have map[string]int64, op counter.Op) {
@@ -159,20 +159,20 @@ func apply(have map[string]int64, op counter.Op) {
 
 // wantEvents expects one event for each changed counter, unless the counter was created and deleted
 // again.
-func wantTold(t *rapid.T, told []changes.Change, old, now map[string]int64, ops []counter.Op) {
+func wantEvents(t *rapid.T, events []changes.Change, old, current map[string]int64, ops []counter.Op) {
 	t.Helper()
-	got, want := map[string]changes.Act{}, map[string]changes.Act{}
-	for _, c := range told {
+	got, want := map[string]changes.EventType{}, map[string]changes.EventType{}
+	for _, c := range events {
 		if c, ok := c.(changes.Counter); ok {
-			if _, twice := got[c.Name]; twice || c.Value != now[c.Name] {
-				t.Fatalf("got event %+v, but the value is %d", c, now[c.Name])
+			if _, twice := got[c.Name]; twice || c.Value != current[c.Name] {
+				t.Fatalf("got event %+v, but the value is %d", c, current[c.Name])
 			}
-			got[c.Name] = c.Act
+			got[c.Name] = c.Type
 		}
 	}
 	for _, op := range ops {
 		_, was := old[op.Name]
-		_, is := now[op.Name]
+		_, is := current[op.Name]
 		switch {
 		case op.Act == counter.Get:
 		case was && is && want[op.Name] == "":
@@ -192,14 +192,14 @@ func drawID(t *rapid.T) string { return rapid.SampledFrom([]string{"a", "ab", "b
 
 func drawOp(t *rapid.T) counter.Op {
 	return counter.Op{
-		Act:   rapid.SampledFrom([]counter.Act{counter.Get, counter.Increment, counter.Increment, counter.Put, counter.Delete}).Draw(t, "act"),
+		Act:   rapid.SampledFrom([]counter.OpKind{counter.Get, counter.Increment, counter.Increment, counter.Put, counter.Delete}).Draw(t, "act"),
 		Name:  rapid.SampledFrom([]string{"likes", "a/b", "ö \"x\"", strings.Repeat("long", 120)}).Draw(t, "name"),
 		Value: rapid.Int64Range(-9, 9).Draw(t, "value"),
 	}
 }
 
 // check compares all documents and revisions with the model.
-func (h *household) wantSame(t *rapid.T) {
+func (h *counterModel) check(t *rapid.T) {
 	h.view(t, func(tx *storage.ReadTx) {
 		for err := range h.store.Check(tx) {
 			t.Fatal(err)
@@ -264,8 +264,8 @@ func parse(t *rapid.T, text []byte, to any) {
 func TestCounters_MatchModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
-		h := &household{
-			disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), keeps: rapid.Bool().Draw(t, "keeps revisions"),
+		h := &counterModel{
+			disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "keeps revisions"),
 			documents: map[string]map[string]int64{}, revisions: map[string][]map[string]int64{},
 		}
 		h.open(t)
@@ -277,7 +277,7 @@ func TestCounters_MatchModel(t *testing.T) {
 				}
 				h.open(t)
 			},
-			"": h.wantSame,
+			"": h.check,
 		})
 		if err := h.env.Close(); err != nil {
 			t.Fatal(err)

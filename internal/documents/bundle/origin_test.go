@@ -32,22 +32,22 @@ type userWrite struct {
 }
 
 // history is the set of writes that a replica has seen, or that a message carries.
-type knowledge struct {
+type history struct {
 	writes  map[int]bool
 	expired map[int]bool
 }
 
-func (k knowledge) clone() knowledge { return knowledge{maps.Clone(k.writes), maps.Clone(k.expired)} }
+func (k history) clone() history { return history{maps.Clone(k.writes), maps.Clone(k.expired)} }
 
 type modelReplica struct {
 	*replica
-	knowledge
+	history
 	now time.Time
 }
 
 type modelMessage struct {
-	items []sent
-	knowledge
+	items []encodedItem
+	history
 }
 
 // originModel predicts a document from the users' puts and deletes alone. No other write may affect
@@ -83,7 +83,7 @@ func newOriginModel(t *testing.T, seed uint64) *originModel {
 	t.Helper()
 	m := &originModel{t: t, rng: rand.New(rand.NewPCG(seed, 1)), keepConflicts: seed%2 == 1, userDeletes: seed%4 >= 2}
 	for i := range 3 + m.rng.IntN(2) {
-		r := &modelReplica{knowledge: knowledge{map[int]bool{}, map[int]bool{}}}
+		r := &modelReplica{history: history{map[int]bool{}, map[int]bool{}}}
 		r.now = time.Unix(1e9+m.rng.Int64N(600), 0) // the clocks differ by up to ten minutes
 		r.replica = newReplicaAt(t, string(rune('A'+i)), fmt.Sprintf("%022d", i), func() time.Time { return r.now })
 		r.store.SetGrouped(true)

@@ -19,7 +19,7 @@ func (c *Change) Owner() (id, series string) {
 	if c.Kind == Counters {
 		return string(bytes.TrimSuffix(c.Row.Field(countrow.FieldDocument), []byte{0})), ""
 	}
-	id, series, _ = seriesrow.SplitPlace(c.Row.Field(seriesrow.FieldPlace))
+	id, series, _ = seriesrow.SplitSeriesKey(c.Row.Field(seriesrow.FieldSeriesKey))
 	return id, series
 }
 
@@ -38,12 +38,12 @@ func (c *Change) Span() (from, to timeseries.Instant, err error) {
 // CountersOfChange yields the counters in a changed group, including deleted ones. The sequence
 // ends at the first error.
 func (s *Store) CountersOfChange(c *Change) iter.Seq2[counter.Counter, error] {
-	return s.counters.OfRow(&c.Row)
+	return s.counters.CountersInRow(&c.Row)
 }
 
 // StoredSeries is like Series, but does not require the document to exist. A document in conflict
 // keeps its time series.
-func (s *Store) StoredSeries(tx storage.Tx, id, name string) (view timeseries.View, spelled string, ok bool, err error) {
+func (s *Store) StoredSeries(tx storage.Tx, id, name string) (view timeseries.View, storedName string, ok bool, err error) {
 	key := foldedID(id)
 	r, ok, err := s.series.Record(tx, key, name)
 	return s.series.View(tx, key, name), r.Name, ok, err

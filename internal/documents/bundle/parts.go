@@ -6,12 +6,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// The document store calls these hooks in the middle of its writes; see docstore.Parts.
+// The document store calls these hooks in the middle of its writes; see docstore.ExtensionStore.
 
 // OnDocumentDeleted deletes the extensions of a deleted document. Counters and time series get
 // replicated deletes of their own. Concurrent changes that the delete has not seen remain stored
 // but hidden, and reappear if the document is created again.
-func (s *Store) Dropped(tx *storage.WriteTx, key []byte, e docstore.Extensions, stamps docstore.Stamps) error {
+func (s *Store) OnDocumentDeleted(tx *storage.WriteTx, key []byte, e docstore.Extensions, stamps docstore.Stamper) error {
 	if e.Attachments != nil {
 		s.released = true
 		if err := s.attachments.DeleteAll(tx, key); err != nil {
@@ -21,8 +21,8 @@ func (s *Store) Dropped(tx *storage.WriteTx, key []byte, e docstore.Extensions, 
 	if stamps == nil {
 		return nil
 	}
-	if s.series.Has(tx) {
-		if err := s.series.Drop(tx, key, func(*storage.WriteTx) (int64, []byte, error) { return stamps.StampPart() }); err != nil {
+	if s.series.HasAny(tx) {
+		if err := s.series.Drop(tx, key, func(*storage.WriteTx) (int64, []byte, error) { return stamps.NextStamp() }); err != nil {
 			return err
 		}
 	}
@@ -33,15 +33,15 @@ func (s *Store) Dropped(tx *storage.WriteTx, key []byte, e docstore.Extensions, 
 		return err
 	}
 	// even if the document lists none, because it may be in conflict
-	return s.counters.Remove(tx, key, stamps.StampPart)
+	return s.counters.DeleteAll(tx, key, stamps.NextStamp)
 }
 
 // OnDocumentRecreated deletes the hidden attachments of a deleted document.
-func (s *Store) Revived(tx *storage.WriteTx, key []byte) error {
+func (s *Store) OnDocumentRecreated(tx *storage.WriteTx, key []byte) error {
 	if s.attachments.Count(tx) == 0 {
 		return nil
 	}
-	for _, err := range s.attachments.Of(tx, key) {
+	for _, err := range s.attachments.All(tx, key) {
 		if err != nil {
 			return err
 		}
@@ -53,12 +53,12 @@ func (s *Store) Revived(tx *storage.WriteTx, key []byte) error {
 
 // ExistingExtensions returns the lists of the counters and time series stored under a lower-case
 // ID.
-func (s *Store) Found(tx storage.Tx, key []byte) (e docstore.Extensions, err error) {
+func (s *Store) ExistingExtensions(tx storage.Tx, key []byte) (e docstore.Extensions, err error) {
 	has, err := s.counters.Has(tx, key)
 	if has {
 		e.Counters, err = s.counterNames(tx, key)
 	}
-	if err == nil && s.series.Has(tx) {
+	if err == nil && s.series.HasAny(tx) {
 		e.TimeSeries, err = s.seriesNames(tx, key)
 	}
 	return e, err
@@ -66,11 +66,11 @@ func (s *Store) Found(tx storage.Tx, key []byte) (e docstore.Extensions, err err
 
 // OnRevisionAdded retains the contents in the attachment list for a new revision. It replaces the
 // other lists with snapshots of the counter values and the time series.
-func (s *Store) Kept(tx *storage.WriteTx, key []byte, e docstore.Extensions) (docstore.Extensions, int64, error) {
+func (s *Store) OnRevisionAdded(tx *storage.WriteTx, key []byte, e docstore.Extensions) (docstore.Extensions, int64, error) {
 	var etags int64
 	var err error
 	if !planted.Is(planted.HoldNothing) {
-		etags, err = s.attachments.Hold(tx, e.Attachments)
+		etags, err = s.attachments.RetainForRevision(tx, e.Attachments)
 	}
 	if err == nil && e.Counters != nil {
 		e.Counters, err = s.counterValues(tx, key)
@@ -82,27 +82,27 @@ func (s *Store) Kept(tx *storage.WriteTx, key []byte, e docstore.Extensions) (do
 }
 
 // OnRevisionRemoved releases the attachment contents of a removed revision.
-func (s *Store) Forgotten(tx *storage.WriteTx, e docstore.Extensions) error {
+func (s *Store) OnRevisionRemoved(tx *storage.WriteTx, e docstore.Extensions) error {
 	if e.Attachments == nil || planted.Is(planted.ReleaseNothing) {
 		return nil
 	}
 	s.released = true
-	return s.attachments.LetGo(tx, e.Attachments)
+	return s.attachments.ReleaseForRevision(tx, e.Attachments)
 }
 
 // extensionSnapshot returns the current snapshots of a document's counters and time series, if its
 // next write must first save the current version as a revision. Otherwise it returns nil.
-func (s *Store) past(tx storage.Tx, d *docstore.Document) (*docstore.Extensions, error) {
-	unsaved, err := s.EndsUnsaved(tx, d)
+func (s *Store) extensionSnapshot(tx storage.Tx, d *docstore.Document) (*docstore.Extensions, error) {
+	unsaved, err := s.NeedsRevision(tx, d)
 	if err != nil || !unsaved {
 		return nil, err
 	}
-	was := &docstore.Extensions{}
+	snapshot := &docstore.Extensions{}
 	if d.Extensions.Counters != nil {
-		was.Counters, err = s.counterValues(tx, foldID(d.ID))
+		snapshot.Counters, err = s.counterValues(tx, foldID(d.ID))
 	}
 	if err == nil && d.Extensions.TimeSeries != nil {
-		was.TimeSeries, err = s.seriesSnapshot(tx, foldID(d.ID))
+		snapshot.TimeSeries, err = s.seriesSnapshot(tx, foldID(d.ID))
 	}
-	return was, err
+	return snapshot, err
 }

@@ -53,7 +53,7 @@ func (s *Store) AnswerProbe(tx storage.Tx, p Probe) (missing Probe, err error) {
 		}
 	}
 	for _, probe := range p.Segments {
-		segment, err := openProbed(probe)
+		segment, err := openProbeSegment(probe)
 		if err != nil {
 			return Probe{}, err
 		}
@@ -71,24 +71,24 @@ func (s *Store) AnswerProbe(tx storage.Tx, p Probe) (missing Probe, err error) {
 // keeps the writes that were made here since the probe was read. After an error, the caller must
 // roll back tx.
 func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {
-	stamp := func() (int64, []byte, error) { return s.TakeEtag(tx) }
+	stamp := func() (int64, []byte, error) { return s.AllocateEtag(tx) }
 	for _, ref := range missing.Counters {
-		if why := (counter.Parts{ref.Part}).Problem(); why != "" {
-			return &ItemError{Why: "the answer to a probe has " + why}
+		if reason := (counter.Parts{ref.Part}).Problem(); reason != "" {
+			return &ItemError{Why: "the answer to a probe has " + reason}
 		}
 		if err := s.counters.RemovePart(tx, ref, stamp); err != nil {
 			return err
 		}
 		id := string(ref.Document)
-		if err := s.Relist(tx, id); err != nil {
+		if err := s.SyncExtensionLists(tx, id); err != nil {
 			return err
 		}
-		doc, exists, err := s.documentThere(tx, id)
+		doc, exists, err := s.getUnconflicted(tx, id)
 		if err != nil {
 			return err
 		}
 		if exists {
-			s.NoteTouched(doc.Collection)
+			s.MarkTouched(doc.Collection)
 		}
 	}
 	for _, probe := range missing.Segments {
@@ -100,33 +100,33 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {
 }
 
 func (s *Store) removeMissingEntries(tx *storage.WriteTx, probe seriesstore.SegmentProbe) error {
-	segment, err := openProbed(probe)
+	segment, err := openProbeSegment(probe)
 	if err != nil {
 		return err
 	}
-	at := seriesstore.Place{Document: probe.Document, Name: probe.Name}
+	at := seriesstore.SeriesID{Document: probe.Document, Name: probe.Name}
 	out, err := s.series.RemoveMissing(tx, at, segment, probe.Missing)
 	if err != nil || !out.Changed {
 		return err
 	}
 	id := string(probe.Document)
-	if out.Went {
-		if err := s.Relist(tx, id); err != nil {
+	if out.Removed {
+		if err := s.SyncExtensionLists(tx, id); err != nil {
 			return err
 		}
 	}
-	doc, exists, err := s.documentThere(tx, id)
+	doc, exists, err := s.getUnconflicted(tx, id)
 	if err != nil || !exists {
 		return err
 	}
-	s.NoteTouched(doc.Collection)
-	s.Note(noteOfSeries(&doc, out, changes.Delete, SeriesRange{From: segment.Start(), To: segment.End()}))
+	s.MarkTouched(doc.Collection)
+	s.RecordChange(seriesEvent(&doc, out, changes.Delete, SeriesRange{From: segment.Start(), To: segment.End()}))
 	return nil
 }
 
 // openProbeSegment validates a segment that another replica has sent in a probe or in the response
 // to one.
-func openProbed(probe seriesstore.SegmentProbe) (timeseries.Segment, error) {
+func openProbeSegment(probe seriesstore.SegmentProbe) (timeseries.Segment, error) {
 	segment, err := timeseries.Open(probe.Segment)
 	if err == nil {
 		err = segment.Check()

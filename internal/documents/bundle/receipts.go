@@ -11,7 +11,7 @@ func (s *Store) Receipts() *receipt.Store { return s.receipts }
 // PutReceipt records the response to a write that has just run in tx. The receipt's position comes
 // after all changes of that write.
 func (s *Store) PutReceipt(tx *storage.WriteTx, id receipt.ID, response []byte) (receipt.Receipt, error) {
-	etag, vector, err := s.TakeEtag(tx)
+	etag, vector, err := s.AllocateEtag(tx)
 	if err != nil {
 		return receipt.Receipt{}, err
 	}
@@ -26,10 +26,10 @@ func (s *Store) applyReceipt(tx *storage.WriteTx, item *Item) error {
 	if !ok {
 		return &ItemError{Why: "a receipt without its writer, number or position"}
 	}
-	if here, ok, err := s.receipts.Get(tx, r.Writer); err != nil || ok && here.Number >= r.Number {
+	if stored, ok, err := s.receipts.Get(tx, r.Writer); err != nil || ok && stored.Number >= r.Number {
 		return err
 	}
-	etag, _, err := s.TakeEtag(tx)
+	etag, _, err := s.AllocateEtag(tx)
 	if err != nil {
 		return err
 	}

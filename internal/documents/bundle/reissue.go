@@ -52,7 +52,7 @@ func (s *Store) writtenAfter(tx storage.Tx, end changevector.Entry, after, last 
 			continue
 		}
 		item := Item{Kind: c.Kind, ID: c.DocumentID()}
-		if c.Kind.isPart() {
+		if c.Kind.isExtensionRow() {
 			if item, _, err = s.ItemOf(tx, c); err != nil {
 				return nil, 0, err
 			}
@@ -65,17 +65,17 @@ func (s *Store) writtenAfter(tx storage.Tx, end changevector.Entry, after, last 
 }
 
 func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry) error {
-	if !item.Kind.isPart() {
+	if !item.Kind.isExtensionRow() {
 		return s.Reissue(tx, item.ID, end)
 	}
 	r, _, err := row.Decode(item.Row)
 	if err != nil {
 		return err
 	}
-	_, vector, err := s.TakeEtag(tx)
+	_, vector, err := s.AllocateEtag(tx)
 	if err != nil {
 		return err
 	}
 	item.Row = withVector(item.Kind, &r, string(vector)) // Merging the row with itself adds the entry.
-	return s.applyPart(tx, item)
+	return s.applyExtensionRow(tx, item)
 }

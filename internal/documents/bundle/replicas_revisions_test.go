@@ -42,10 +42,10 @@ func keepRevisions(replicas []*replica) {
 }
 
 // removeRevisions removes up to limit revisions of a document.
-func (r *replica) removeRevisions(t rapid.TB, id string, most int) {
+func (r *replica) removeRevisions(t rapid.TB, id string, limit int) {
 	t.Helper()
 	r.update(t, func(tx *storage.WriteTx) error {
-		_, err := r.store.DeleteRevisions(tx, id, docstore.States{To: time.Unix(1e11, 0)}, most)
+		_, err := r.store.DeleteRevisions(tx, id, docstore.RevisionFilter{To: time.Unix(1e11, 0)}, limit)
 		return err
 	})
 }
@@ -68,16 +68,16 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		replicas := newReplicas(t)
 		keepRevisions(replicas)
-		var under []sent
+		var inFlight []encodedItem
 		removed := map[string]bool{}
 		n := 0
-		one := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
+		drawReplica := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
 		id := func(t *rapid.T) string { return rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "id") }
 		rt.Repeat(map[string]func(*rapid.T){
-			"put":    func(t *rapid.T) { n++; at := id(t); one(t).putIn(t, at, documents[at], n) },
-			"delete": func(t *rapid.T) { one(t).delete(t, id(t)) },
+			"put":    func(t *rapid.T) { n++; at := id(t); drawReplica(t).putIn(t, at, documents[at], n) },
+			"delete": func(t *rapid.T) { drawReplica(t).delete(t, id(t)) },
 			"remove": func(t *rapid.T) {
-				r, at := one(t), id(t)
+				r, at := drawReplica(t), id(t)
 				before := r.revisions(t, at)
 				r.removeRevisions(t, at, rapid.IntRange(1, 3).Draw(t, "most"))
 				after := r.revisions(t, at)
@@ -88,15 +88,15 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 				}
 			},
 			"save": func(t *rapid.T) {
-				r, at := one(t), id(t)
+				r, at := drawReplica(t), id(t)
 				if r.exists(t, at) {
 					r.update(t, func(tx *storage.WriteTx) error { _, _, err := r.store.SaveRevision(tx, at); return err })
 				}
 			},
-			"send": func(t *rapid.T) { under = append(under, one(t).feed(t, 0)...) },
+			"send": func(t *rapid.T) { inFlight = append(inFlight, drawReplica(t).feed(t, 0)...) },
 			"take": func(t *rapid.T) {
-				if len(under) > 0 {
-					one(t).apply(t, rapid.SampledFrom(under).Draw(t, "row"))
+				if len(inFlight) > 0 {
+					drawReplica(t).apply(t, rapid.SampledFrom(inFlight).Draw(t, "row"))
 				}
 			},
 			"": func(t *rapid.T) {
@@ -105,7 +105,7 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 				}
 			},
 		})
-		settle(rt, replicas)
+		converge(rt, replicas)
 		for at := range documents {
 			for _, r := range replicas[1:] {
 				if diff := cmp.Diff(replicas[0].revisions(rt, at), r.revisions(rt, at)); diff != "" {
@@ -131,13 +131,13 @@ func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	a.putIn(t, "a", "Kept", 2)
 	a.putIn(t, "b", "Purged", 1)
 	old := a.feed(t, 0)
-	settle(t, replicas)
+	converge(t, replicas)
 	a.removeRevisions(t, "a", 1)
 	a.delete(t, "b")
 	for _, row := range old {
 		a.apply(t, row)
 	}
-	settle(t, replicas)
+	converge(t, replicas)
 	for _, r := range replicas {
 		if kept, purged := len(r.revisions(t, "a")), len(r.revisions(t, "b")); kept != 1 || purged != 0 {
 			t.Errorf("%d and %d revisions are left, want 1 and none", kept, purged)
@@ -147,17 +147,17 @@ func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	var known changevector.Vector
 	a.view(t, func(tx *storage.ReadTx) {
 		var err error
-		if known, err = a.store.Known(tx); err != nil {
+		if known, err = a.store.KnownVector(tx); err != nil {
 			t.Fatal(err)
 		}
 	})
 	b.update(t, func(tx *storage.WriteTx) error {
 		for _, want := range []int{0, 2} {
-			done, err := b.store.Forget(tx, bundle.UptoEtag(1e9), 100)
+			done, err := b.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(1e9), 100)
 			if err != nil || done.RemovedRevisions != want {
 				t.Errorf("purged %d removal records, want %d; %v", done.RemovedRevisions, want, err)
 			}
-			if err := b.store.Settle(tx, known); err != nil {
+			if err := b.store.AdvanceSettled(tx, known); err != nil {
 				return err
 			}
 		}

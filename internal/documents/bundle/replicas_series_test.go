@@ -80,13 +80,13 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 		for _, r := range replicas {
 			r.put(rt, documents[0])
 		}
-		var under []sent // rows that were sent
-		one := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
+		var inFlight []encodedItem // rows that were sent
+		drawReplica := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
 		rt.Repeat(map[string]func(*rapid.T){
-			"put":    func(t *rapid.T) { one(t).put(t, rapid.SampledFrom(documents).Draw(t, "id")) },
-			"delete": func(t *rapid.T) { one(t).delete(t, rapid.SampledFrom(documents).Draw(t, "id")) },
+			"put":    func(t *rapid.T) { drawReplica(t).put(t, rapid.SampledFrom(documents).Draw(t, "id")) },
+			"delete": func(t *rapid.T) { drawReplica(t).delete(t, rapid.SampledFrom(documents).Draw(t, "id")) },
 			"write": func(t *rapid.T) {
-				r, id := one(t), rapid.SampledFrom(documents).Draw(t, "id")
+				r, id := drawReplica(t), rapid.SampledFrom(documents).Draw(t, "id")
 				if !r.exists(t, id) {
 					return
 				}
@@ -94,21 +94,21 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 				r.write(t, change)
 				if n := len(change.Appends); n > 0 { // a replica reads its own writes
 					last := change.Appends[n-1]
-					if !slices.ContainsFunc(lower(r.series(t, id))["heartrate"], last.Equal) {
+					if !slices.ContainsFunc(foldNames(r.series(t, id))["heartrate"], last.Equal) {
 						t.Fatalf("%+v is not there after it was written", last)
 					}
 				}
 			},
-			"send": func(t *rapid.T) { under = append(under, one(t).feed(t, 0)...) },
+			"send": func(t *rapid.T) { inFlight = append(inFlight, drawReplica(t).feed(t, 0)...) },
 			"take": func(t *rapid.T) {
-				if len(under) > 0 {
-					one(t).apply(t, rapid.SampledFrom(under).Draw(t, "row"))
+				if len(inFlight) > 0 {
+					drawReplica(t).apply(t, rapid.SampledFrom(inFlight).Draw(t, "row"))
 				}
 			},
 			"forget": func(t *rapid.T) {
-				settle(t, replicas) // every replica has seen the deletes, but only one purges them now
-				one(t).forget(t)
-				under = nil
+				converge(t, replicas) // every replica has seen the deletes, but only one purges them now
+				drawReplica(t).purge(t)
+				inFlight = nil
 			},
 			"": func(t *rapid.T) {
 				for _, r := range replicas {
@@ -116,12 +116,12 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 				}
 			},
 		})
-		settle(rt, replicas)
+		converge(rt, replicas)
 		for _, id := range documents {
 			for _, r := range replicas {
 				r.put(rt, id)
 				r.check(rt)
-				if diff := cmp.Diff(lower(replicas[0].series(rt, id)), lower(r.series(rt, id))); diff != "" {
+				if diff := cmp.Diff(foldNames(replicas[0].series(rt, id)), foldNames(r.series(rt, id))); diff != "" {
 					rt.Fatalf("series of %s:\n%s", id, diff)
 				}
 			}
@@ -130,22 +130,22 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 }
 
 // purge removes the deletion markers.
-func (r *replica) forget(t rapid.TB) {
+func (r *replica) purge(t rapid.TB) {
 	t.Helper()
 	r.update(t, func(tx *storage.WriteTx) error {
 		last, err := r.store.LastEtag(tx)
 		if err == nil {
-			_, err = r.store.Forget(tx, bundle.UptoEtag(last), 100)
+			_, err = r.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(last), 100)
 		}
 		return err
 	})
 }
 
 // foldNames converts the series names to lower case, because rows do not carry their casing.
-func lower(series map[string][]timeseries.Entry) map[string][]timeseries.Entry {
+func foldNames(series map[string][]timeseries.Entry) map[string][]timeseries.Entry {
 	folded := map[string][]timeseries.Entry{}
 	for name, entries := range series {
-		folded[timeseries.Identity(name)] = entries
+		folded[timeseries.FoldName(name)] = entries
 	}
 	return folded
 }
@@ -162,7 +162,7 @@ func TestReplicas_TakeTurns(t *testing.T) {
 			r.put(rt, id)
 		}
 		values, steps, likes := map[timeseries.Instant]float64{}, map[timeseries.Instant]float64{}, int64(0)
-		one := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
+		drawReplica := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
 		at := rapid.Custom(func(t *rapid.T) timeseries.Instant {
 			return timeseries.Instant(rapid.IntRange(1, 4).Draw(t, "at")) * 1000
 		})
@@ -170,7 +170,7 @@ func TestReplicas_TakeTurns(t *testing.T) {
 		rt.Repeat(map[string]func(*rapid.T){
 			"append": func(t *rapid.T) {
 				e := timeseries.Entry{At: at.Draw(t, "at"), Values: []float64{number.Draw(t, "value")}}
-				one(t).write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{e}})
+				drawReplica(t).write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{e}})
 				values[e.At] = e.Values[0]
 			},
 			"increment": func(t *rapid.T) {
@@ -178,29 +178,29 @@ func TestReplicas_TakeTurns(t *testing.T) {
 				for _, r := range replicas {
 					e.Values = []float64{number.Draw(t, "value")}
 					r.write(t, bundle.SeriesChange{ID: id, Name: "INC:Steps", Increments: []timeseries.Entry{e}})
-					r.count(t, id, counter.Op{Act: counter.Increment, Name: "likes", Value: 1})
+					r.changeCounter(t, id, counter.Op{Act: counter.Increment, Name: "likes", Value: 1})
 					steps[e.At] += e.Values[0]
 					likes++
 				}
 			},
 			"delete": func(t *rapid.T) {
-				r, from, to := one(t), at.Draw(t, "from"), at.Draw(t, "to")
+				r, from, to := drawReplica(t), at.Draw(t, "from"), at.Draw(t, "to")
 				for name, entries := range map[string]map[timeseries.Instant]float64{"HeartRate": values, "INC:Steps": steps} {
 					r.write(t, bundle.SeriesChange{ID: id, Name: name, Deletes: []bundle.SeriesRange{{From: from, To: to}}})
 					maps.DeleteFunc(entries, func(at timeseries.Instant, _ float64) bool { return at >= from && at <= to })
 				}
 			},
 			"delete document": func(t *rapid.T) {
-				r := one(t)
+				r := drawReplica(t)
 				r.delete(t, id)
 				r.put(t, id)
 				clear(values)
 				clear(steps)
 				likes = 0
 			},
-			"forget": func(t *rapid.T) { one(t).forget(t) },
+			"forget": func(t *rapid.T) { drawReplica(t).purge(t) },
 			"": func(t *rapid.T) {
-				settle(t, replicas)
+				converge(t, replicas)
 				want := map[string]map[timeseries.Instant]float64{}
 				if len(values) > 0 {
 					want["heartrate"] = values
@@ -211,7 +211,7 @@ func TestReplicas_TakeTurns(t *testing.T) {
 				for i, r := range replicas {
 					r.check(t)
 					got := map[string]map[timeseries.Instant]float64{}
-					for name, entries := range lower(r.series(t, id)) {
+					for name, entries := range foldNames(r.series(t, id)) {
 						got[name] = map[timeseries.Instant]float64{}
 						for _, e := range entries {
 							got[name][e.At] = e.Values[0]
@@ -228,7 +228,7 @@ func TestReplicas_TakeTurns(t *testing.T) {
 
 // A replica that has purged a deleted range can write into it again, even if other replicas still
 // have the range.
-func TestReplicas_ForgottenRangeIsOver(t *testing.T) {
+func TestReplicas_WriteIntoPurgedRange(t *testing.T) {
 	const id = "users/1"
 	replicas := newReplicas(t)
 	a, b := replicas[0], replicas[1]
@@ -237,22 +237,22 @@ func TestReplicas_ForgottenRangeIsOver(t *testing.T) {
 	}
 	e := timeseries.Entry{At: 1000, Values: []float64{5}}
 	a.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{e}})
-	settle(t, replicas)
+	converge(t, replicas)
 	a.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Deletes: []bundle.SeriesRange{{From: timeseries.InstantMin, To: timeseries.InstantMax}}})
-	settle(t, replicas)
-	a.forget(t)
+	converge(t, replicas)
+	a.purge(t)
 	a.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{e}})
 	for _, row := range a.feed(t, 0) {
 		b.apply(t, row)
 	}
-	if diff := cmp.Diff(map[string][]timeseries.Entry{"heartrate": {e}}, lower(b.series(t, id))); diff != "" {
+	if diff := cmp.Diff(map[string][]timeseries.Entry{"heartrate": {e}}, foldNames(b.series(t, id))); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
 }
 
 // Earlier releases stored increments by node tag alone. Those entries still count, and are summed
 // with new ones.
-func TestIncrement_AddsToThoseOfEarlierReleases(t *testing.T) {
+func TestIncrement_AddsToLegacyEntries(t *testing.T) {
 	const id = "users/1"
 	r := newReplica(t, "A", "0123456789012345678901")
 	r.put(t, id)
@@ -275,7 +275,7 @@ func TestIncrement_AddsToThoseOfEarlierReleases(t *testing.T) {
 
 // Time series rows store the name in lower case only. The casing arrives with the document, before
 // or after the rows.
-func TestApply_BringsTheNamesOfSeries(t *testing.T) {
+func TestApply_AdoptsCasingOfSeriesNames(t *testing.T) {
 	const id = "users/1"
 	for _, backwards := range []bool{false, true} {
 		a, b := newReplica(t, "A", "0123456789012345678901"), newReplica(t, "B", "0123456789012345678901")
@@ -295,30 +295,30 @@ func TestApply_BringsTheNamesOfSeries(t *testing.T) {
 
 // In a group, deletion markers are kept until every replica has them, even if this replica no
 // longer needs them.
-func TestForget_KeepsWhatIsNotSettled(t *testing.T) {
+func TestPurgeTombstones_KeepsUnsettledMarkers(t *testing.T) {
 	const id = "users/1"
 	r := newReplica(t, "A", "0123456789012345678901")
 	r.put(t, id)
 	r.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{{At: 1000, Values: []float64{5}}}})
-	r.count(t, id, counter.Op{Act: counter.Increment, Name: "likes", Value: 1})
+	r.changeCounter(t, id, counter.Op{Act: counter.Increment, Name: "likes", Value: 1})
 	r.delete(t, id)
-	wantTraces := func(want int) {
+	wantMarkers := func(want int) {
 		t.Helper()
 		r.view(t, func(tx *storage.ReadTx) {
 			ranges := r.store.SeriesStats(tx).DeletedRanges
-			has, err := r.store.HasTraces(tx, bundle.UptoEtag(100))
+			has, err := r.store.HasPurgeable(tx, bundle.PurgeLimitsAt(100))
 			if groups := r.store.CounterGroups(tx); int(groups) != want || int(ranges) != want || has != (want > 0 && !r.grouped) || err != nil {
 				t.Errorf("%d groups of counters, %d deleted ranges, has %v, %v; want %d", groups, ranges, has, err, want)
 			}
 		})
 	}
 	r.setGrouped(true)
-	r.forget(t)
-	wantTraces(1)
+	r.purge(t)
+	wantMarkers(1)
 	r.setGrouped(false)
-	wantTraces(1)
-	r.forget(t)
-	wantTraces(0)
+	wantMarkers(1)
+	r.purge(t)
+	wantMarkers(0)
 }
 
 func (r *replica) setGrouped(grouped bool) {
@@ -334,7 +334,7 @@ func TestApply_WhileTheDocumentIsInConflict(t *testing.T) {
 	a.put(t, id)
 	b.put(t, id)
 	a.write(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{{At: 1000, Values: []float64{5}}}})
-	a.count(t, id, counter.Op{Act: counter.Increment, Name: "likes", Value: 2})
+	a.changeCounter(t, id, counter.Op{Act: counter.Increment, Name: "likes", Value: 2})
 	b.update(t, func(tx *storage.WriteTx) error {
 		data, err := jsondoc.Parse([]byte(`{"a":2}`))
 		if err == nil {

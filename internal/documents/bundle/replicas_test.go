@@ -94,7 +94,7 @@ func (r *replica) exists(t rapid.TB, id string) (ok bool) {
 	return ok
 }
 
-func (r *replica) count(t rapid.TB, id string, op counter.Op) {
+func (r *replica) changeCounter(t rapid.TB, id string, op counter.Op) {
 	t.Helper()
 	r.update(t, func(tx *storage.WriteTx) error {
 		_, err := r.store.ChangeCounters(tx, id, []counter.Op{op})
@@ -118,10 +118,10 @@ func (r *replica) counters(t rapid.TB, id string) map[string]int64 {
 }
 
 // encodedItem is an item as it is sent between replicas.
-type sent []byte
+type encodedItem []byte
 
 // feed returns the items for all changes after the given etag.
-func (r *replica) feed(t rapid.TB, after int64) (items []sent) {
+func (r *replica) feed(t rapid.TB, after int64) (items []encodedItem) {
 	t.Helper()
 	r.view(t, func(tx *storage.ReadTx) {
 		for c, err := range r.store.Feed(tx, after, bundle.Replicated) {
@@ -141,7 +141,7 @@ func (r *replica) feed(t rapid.TB, after int64) (items []sent) {
 }
 
 // apply stores items in one transaction, and reports whether they changed anything.
-func (r *replica) apply(t rapid.TB, items ...sent) (changed bool) {
+func (r *replica) apply(t rapid.TB, items ...encodedItem) (changed bool) {
 	t.Helper()
 	r.update(t, func(tx *storage.WriteTx) error {
 		before, err := r.store.LastEtag(tx)
@@ -174,7 +174,7 @@ func (r *replica) check(t rapid.TB) {
 }
 
 // converge exchanges all changes between the replicas until none of them changes.
-func settle(t rapid.TB, replicas []*replica) {
+func converge(t rapid.TB, replicas []*replica) {
 	t.Helper()
 	for range 10 {
 		changed := false
@@ -211,21 +211,21 @@ func TestReplicas_AgreeOnCounters(t *testing.T) {
 		for _, r := range replicas {
 			r.put(rt, documents[0])
 		}
-		var under []sent // rows that were sent
-		one := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
+		var inFlight []encodedItem // rows that were sent
+		drawReplica := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
 		rt.Repeat(map[string]func(*rapid.T){
-			"put":    func(t *rapid.T) { one(t).put(t, rapid.SampledFrom(documents).Draw(t, "id")) },
-			"delete": func(t *rapid.T) { one(t).delete(t, rapid.SampledFrom(documents).Draw(t, "id")) },
+			"put":    func(t *rapid.T) { drawReplica(t).put(t, rapid.SampledFrom(documents).Draw(t, "id")) },
+			"delete": func(t *rapid.T) { drawReplica(t).delete(t, rapid.SampledFrom(documents).Draw(t, "id")) },
 			"count": func(t *rapid.T) {
-				r, id := one(t), rapid.SampledFrom(documents).Draw(t, "id")
+				r, id := drawReplica(t), rapid.SampledFrom(documents).Draw(t, "id")
 				if r.exists(t, id) {
-					r.count(t, id, rapid.Custom(drawOp).Draw(t, "op"))
+					r.changeCounter(t, id, rapid.Custom(drawOp).Draw(t, "op"))
 				}
 			},
-			"send": func(t *rapid.T) { under = append(under, one(t).feed(t, 0)...) },
+			"send": func(t *rapid.T) { inFlight = append(inFlight, drawReplica(t).feed(t, 0)...) },
 			"take": func(t *rapid.T) {
-				if len(under) > 0 {
-					one(t).apply(t, rapid.SampledFrom(under).Draw(t, "row"))
+				if len(inFlight) > 0 {
+					drawReplica(t).apply(t, rapid.SampledFrom(inFlight).Draw(t, "row"))
 				}
 			},
 			"": func(t *rapid.T) {
@@ -234,7 +234,7 @@ func TestReplicas_AgreeOnCounters(t *testing.T) {
 				}
 			},
 		})
-		settle(rt, replicas)
+		converge(rt, replicas)
 		for _, id := range documents {
 			for _, r := range replicas {
 				r.put(rt, id)
@@ -252,26 +252,26 @@ func TestReplicas_AgreeOnCounters(t *testing.T) {
 
 // A delete removes the increments that it has seen on every replica, even if the document is
 // recreated. Concurrent increments survive.
-func TestReplicas_DeletedDocumentTakesItsCounters(t *testing.T) {
+func TestReplicas_DeleteRemovesObservedCounters(t *testing.T) {
 	replicas := newReplicas(t)
 	a, b := replicas[0], replicas[1]
 	for _, r := range replicas {
 		r.put(t, "users/1")
 	}
-	a.count(t, "users/1", counter.Op{Act: counter.Increment, Name: "likes", Value: 100})
+	a.changeCounter(t, "users/1", counter.Op{Act: counter.Increment, Name: "likes", Value: 100})
 	old := a.feed(t, 0)
-	settle(t, replicas)
+	converge(t, replicas)
 	a.delete(t, "users/1")
-	b.count(t, "users/1", counter.Op{Act: counter.Increment, Name: "likes", Value: 7})
+	b.changeCounter(t, "users/1", counter.Op{Act: counter.Increment, Name: "likes", Value: 7})
 	if got := a.counters(t, "users/1"); len(got) > 0 {
 		t.Errorf("a deleted document has the counters %v", got)
 	}
 	for _, row := range old {
 		a.apply(t, row) // a repeated delivery
 	}
-	settle(t, replicas)
+	converge(t, replicas)
 	a.put(t, "users/1")
-	settle(t, replicas)
+	converge(t, replicas)
 	for _, r := range replicas {
 		if diff := cmp.Diff(map[string]int64{"likes": 7}, r.counters(t, "users/1")); diff != "" {
 			t.Errorf("-want +got:\n%s", diff)
@@ -285,7 +285,7 @@ func TestReplicas_DeletedDocumentTakesItsCounters(t *testing.T) {
 
 // A merge is not a write: the group's change vector is the merge of both vectors, and the document
 // keeps the vector of its last write.
-func TestApplyCounters_AddsNothingOfItsOwn(t *testing.T) {
+func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 	replicas := newReplicas(t)
 	a, b := replicas[0], replicas[2]
 	for _, r := range replicas {
@@ -299,8 +299,8 @@ func TestApplyCounters_AddsNothingOfItsOwn(t *testing.T) {
 		})
 		return group, document
 	}
-	settle(t, replicas)
-	a.count(t, "users/1", counter.Op{Act: counter.Increment, Name: "x", Value: 1})
+	converge(t, replicas)
+	a.changeCounter(t, "users/1", counter.Op{Act: counter.Increment, Name: "x", Value: 1})
 	sent, document := vector(a)
 	items := a.feed(t, 0)
 	if !b.apply(t, items...) || b.apply(t, items...) {
@@ -309,7 +309,7 @@ func TestApplyCounters_AddsNothingOfItsOwn(t *testing.T) {
 	if group, got := vector(b); group != sent || got != document {
 		t.Errorf("got %s, and the document %s; want %s and %s", group, got, sent, document)
 	}
-	b.count(t, "users/1", counter.Op{Act: counter.Increment, Name: "x", Value: 1})
+	b.changeCounter(t, "users/1", counter.Op{Act: counter.Increment, Name: "x", Value: 1})
 	if got, _ := vector(b); len(got) <= len(sent) {
 		t.Errorf("after a local write, the vector %s lacks the replicated entry", got)
 	}

@@ -38,8 +38,8 @@ type Item struct {
 	// it is the scope of the removal.
 	Row []byte
 
-	arrives bool // the item comes from outside the group; see Receive
-	sender  docstore.Sender
+	external bool // the item comes from outside the group; see Receive
+	sender   docstore.Sender
 }
 
 // DropOrigin converts the item for a database that stores no origins. The time by which the item
@@ -68,12 +68,12 @@ func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) 
 	case Attachments:
 		return item, false, nil
 	case Receipts:
-		r, err := receipt.OfRow(&c.Row)
+		r, err := receipt.DecodeRow(&c.Row)
 		item.ID, item.ChangeVector, item.Row = r.Writer, r.Position, r.AppendOutcome(nil)
 		return item, err == nil, err
 	case RemovedRevisions:
 		r, err := docstore.RemovedRevisionOfRow(&c.Row)
-		item.ID, item.ChangeVector, item.Ticks, item.Collection, item.Row = r.ID, r.ChangeVector, docrow.TicksOf(r.At), r.Collection, r.Gone
+		item.ID, item.ChangeVector, item.Ticks, item.Collection, item.Row = r.ID, r.ChangeVector, docrow.TicksOf(r.At), r.Collection, r.Scope
 		return item, err == nil, err
 	default:
 	}
@@ -93,7 +93,7 @@ func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) 
 		return item, true, nil
 	}
 	item.Origin = docrow.OriginOf(c.Row.Field(docrow.FieldFlags))
-	for a, err := range s.attachments.Of(tx, foldID(d.ID)) {
+	for a, err := range s.attachments.All(tx, foldID(d.ID)) {
 		if err != nil {
 			return item, false, err
 		}
@@ -106,7 +106,7 @@ func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) 
 // seriesOfRow returns the document ID of a segment, and the name of its time series in the original
 // casing. The row stores that name only in lower case.
 func (s *Store) seriesOfRow(tx storage.Tx, c *Change) (id, name string, err error) {
-	id, name, _ = seriesrow.SplitPlace(c.Row.Field(seriesrow.FieldPlace))
+	id, name, _ = seriesrow.SplitSeriesKey(c.Row.Field(seriesrow.FieldSeriesKey))
 	r, ok, err := s.series.Record(tx, []byte(id), name)
 	if ok {
 		name = r.Name
@@ -123,18 +123,18 @@ type itemAttachment struct {
 
 // AppendItem appends the encoding of item.
 func AppendItem(dst []byte, item *Item) []byte {
-	var attached []byte
+	var attachments []byte
 	if len(item.Attachments) > 0 {
 		list := make([]itemAttachment, len(item.Attachments))
 		for i, a := range item.Attachments {
 			list[i] = itemAttachment{a.Name, a.ContentType, a.Hash.String(), a.Length, a.ChangeVector}
 		}
-		attached, _ = json.Marshal(list) // encoding strings and integers cannot fail
+		attachments, _ = json.Marshal(list) // encoding strings and integers cannot fail
 	}
 	numbers := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, uint64(item.Ticks)), uint32(item.Flags))
 	numbers = docrow.AppendOrigin(numbers, item.Origin)
 	dst = append(dst, byte(item.Kind))
-	for _, field := range [...][]byte{[]byte(item.ID), []byte(item.ChangeVector), numbers, []byte(item.Collection), item.Data, attached, item.Row} {
+	for _, field := range [...][]byte{[]byte(item.ID), []byte(item.ChangeVector), numbers, []byte(item.Collection), item.Data, attachments, item.Row} {
 		dst = append(binary.AppendUvarint(dst, uint64(len(field))), field...)
 	}
 	return dst
@@ -215,7 +215,7 @@ func (s *Store) HasContent(tx storage.Tx, h blob.Hash) (bool, error) {
 // RetainContents takes a reference to every content that the items need, so that all of them exist
 // until ReleaseContents. This is necessary because one batch may attach, delete and attach the same
 // content again. Attachments whose content is unavailable are returned in missing.
-func (s *Store) HoldContents(tx *storage.WriteTx, items []Item, contents Contents) (held, missing []Attachment, err error) {
+func (s *Store) RetainContents(tx *storage.WriteTx, items []Item, contents ContentLookup) (held, missing []Attachment, err error) {
 	seen := map[blob.Hash]bool{}
 	for i := range items {
 		for _, a := range items[i].Attachments {
@@ -223,7 +223,7 @@ func (s *Store) HoldContents(tx *storage.WriteTx, items []Item, contents Content
 				continue
 			}
 			seen[a.Hash] = true
-			if _, ok, err := s.refer(tx, a.Hash, contents); err != nil {
+			if _, ok, err := s.retain(tx, a.Hash, contents); err != nil {
 				return nil, nil, err
 			} else if ok {
 				held = append(held, a)
@@ -237,7 +237,7 @@ func (s *Store) HoldContents(tx *storage.WriteTx, items []Item, contents Content
 
 // ReleaseContents releases the references that RetainContents took.
 func (s *Store) ReleaseContents(tx *storage.WriteTx, held []Attachment) error {
-	return s.unrefer(tx, held)
+	return s.releaseAll(tx, held)
 }
 
 // Apply stores an item from another replica, unless this replica already has it. The caller must
@@ -249,26 +249,26 @@ func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vect
 		if err := s.applyDocument(tx, item, settled); err != nil || item.Data == nil {
 			return err
 		}
-		if err := s.expectSeries(tx, item.ID, item.Row); err != nil {
+		if err := s.adoptSeriesNames(tx, item.ID, item.Row); err != nil {
 			return err
 		}
-		return s.Relist(tx, item.ID) // counters and time series may have arrived before the document
+		return s.SyncExtensionLists(tx, item.ID) // counters and time series may have arrived before the document
 	case Receipts:
 		return s.applyReceipt(tx, item)
 	case Revisions:
 		return s.applyRevision(tx, item)
 	case RemovedRevisions:
-		return s.ApplyRemoved(tx, docstore.RemovedRevision{
-			ID: item.ID, Collection: item.Collection, Gone: item.Row, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks),
+		return s.ApplyRemovedRevision(tx, docstore.RemovedRevision{
+			ID: item.ID, Collection: item.Collection, Scope: item.Row, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks),
 		})
 	default:
-		return s.applyPart(tx, item)
+		return s.applyExtensionRow(tx, item)
 	}
 }
 
 func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevector.Vector) error {
 	in := docstore.Incoming{
-		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks), Flags: item.Flags, Collection: item.Collection, Data: item.Data, Arrives: item.arrives, Sender: item.sender,
+		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks), Flags: item.Flags, Collection: item.Collection, Data: item.Data, External: item.external, Sender: item.sender,
 		Origin: item.Origin,
 	}
 	if in.InConflict = item.Kind == Conflicts; in.InConflict {
@@ -276,58 +276,58 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 		// arrives
 		in.Flags &^= docstore.Conflicted
 	}
-	here := attachedTo{}
-	for a, err := range s.attachments.Of(tx, foldID(item.ID)) {
+	local := attachmentSet{}
+	for a, err := range s.attachments.All(tx, foldID(item.ID)) {
 		if err != nil {
 			return err
 		}
-		here.list = append(here.list, a)
+		local.list = append(local.list, a)
 	}
-	if len(here.list)+len(item.Attachments) == 0 {
+	if len(local.list)+len(item.Attachments) == 0 {
 		_, err := s.Store.Apply(tx, in, settled)
 		return err
 	}
-	j, err := s.Judge(tx, in, settled)
-	if err != nil || j.Verdict == docstore.Passed {
+	plan, err := s.PlanApply(tx, in, settled)
+	if err != nil || plan.Result == docstore.ApplySkipped {
 		return err
 	}
-	if here.knows = j.Here; j.Kept || j.Folded {
-		if here.knows, err = s.knownToLiving(tx, item.ID); err != nil {
+	if local.seen = plan.LocalVector; plan.AddsConflict || plan.MergesVersions {
+		if local.seen, err = s.liveVersionsVector(tx, item.ID); err != nil {
 			return err
 		}
 	}
-	return s.applyAttached(tx, item, in, settled, here, j)
+	return s.applyWithAttachments(tx, item, in, settled, local, plan)
 }
 
 // applyWithAttachments applies a version of a document when that version or the local one has
 // attachments. It retains the contents of both until it is done, because the losing version may be
 // kept as a revision.
-func (s *Store) applyAttached(tx *storage.WriteTx, item *Item, in docstore.Incoming, settled changevector.Vector, here attachedTo, j docstore.Judgment) (err error) {
-	var there attachedTo
-	if there.list, _, err = s.referAll(tx, item.Attachments, nil); err != nil {
+func (s *Store) applyWithAttachments(tx *storage.WriteTx, item *Item, in docstore.Incoming, settled changevector.Vector, local attachmentSet, plan docstore.ApplyPlan) (err error) {
+	var remote attachmentSet
+	if remote.list, _, err = s.retainAll(tx, item.Attachments, nil); err != nil {
 		return err
 	}
-	if err := s.referAgain(tx, here.list); err != nil {
+	if err := s.retainEach(tx, local.list); err != nil {
 		return err
 	}
-	in.Attachments = attachment.AppendList(nil, there.list)
-	joined := there.list
-	if j.Verdict == docstore.Joined {
-		if there.knows, err = changevector.Parse(item.ChangeVector); err != nil {
+	in.Attachments = attachment.AppendList(nil, remote.list)
+	merged := remote.list
+	if plan.Result == docstore.ApplyMerged {
+		if remote.seen, err = changevector.Parse(item.ChangeVector); err != nil {
 			return err
 		}
-		if (j.Kept || j.Folded) && item.Data == nil && !item.Origin.Tentative {
-			there.knows = nil // see liveVersionsVector
+		if (plan.AddsConflict || plan.MergesVersions) && item.Data == nil && !item.Origin.Tentative {
+			remote.seen = nil // see liveVersionsVector
 		}
-		joined = joinAttachments(here, there)
+		merged = mergeAttachments(local, remote)
 	}
-	if err := s.referAgain(tx, joined); err != nil {
+	if err := s.retainEach(tx, merged); err != nil {
 		return err
 	}
-	if j.Kept { // turning a tombstone into a conflicting version drops its attachments, so store them afterwards
-		in.Joined = attachment.AppendList(nil, joined)
-	} else if !j.Deleted {
-		if in.Joined, err = s.putAttachments(tx, foldID(item.ID), joined, true); err != nil {
+	if plan.AddsConflict { // turning a tombstone into a conflicting version drops its attachments, so store them afterwards
+		in.MergedAttachments = attachment.AppendList(nil, merged)
+	} else if !plan.Deleted {
+		if in.MergedAttachments, err = s.putAttachments(tx, foldID(item.ID), merged, true); err != nil {
 			return err
 		}
 	}
@@ -336,18 +336,18 @@ func (s *Store) applyAttached(tx *storage.WriteTx, item *Item, in docstore.Incom
 	}
 	// Attachments that a delete has not seen are stored but hidden, because a concurrent version
 	// that has them may still win.
-	if j.Deleted || j.Kept {
-		if _, err := s.putAttachments(tx, foldID(item.ID), joined, true); err != nil {
+	if plan.Deleted || plan.AddsConflict {
+		if _, err := s.putAttachments(tx, foldID(item.ID), merged, true); err != nil {
 			return err
 		}
 	}
-	return s.unrefer(tx, append(here.list, there.list...))
+	return s.releaseAll(tx, append(local.list, remote.list...))
 }
 
 // retainEach takes one more reference to the content of each attachment.
-func (s *Store) referAgain(tx *storage.WriteTx, list []Attachment) error {
+func (s *Store) retainEach(tx *storage.WriteTx, list []Attachment) error {
 	for _, a := range list {
-		if _, err := s.blobs.Reference(tx, a.Hash); err != nil {
+		if _, err := s.blobs.Retain(tx, a.Hash); err != nil {
 			return err
 		}
 	}
@@ -364,10 +364,10 @@ func (s *Store) applyRevision(tx *storage.WriteTx, item *Item) error {
 		lists.Attachments = nil
 	}
 	stored, _, err := s.RestoreRevision(tx, docstore.RestoredRevision{
-		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks), Flags: docrow.AllFlags(item.Row) &^ (docrow.Dated | docrow.Begins), Extensions: lists, Data: item.Data, SameVector: true,
+		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks), Flags: docrow.AllFlags(item.Row) &^ (docrow.Dated | docrow.Begins), Extensions: lists, Data: item.Data, FromReplica: true,
 	}, nil)
 	if stored && err == nil {
-		err = s.SayHasRevisions(tx, item.ID)
+		err = s.MarkHasRevisions(tx, item.ID)
 	}
 	return err
 }

@@ -12,14 +12,14 @@ import (
 
 // ContentLookup returns the upload that holds the content of an imported or replicated attachment.
 // It returns false if that content was not received.
-type Contents func(h blob.Hash) (Content, bool)
+type ContentLookup func(h blob.Hash) (Content, bool)
 
 // RestoredDocument is a document from another database or a dump, with its attachments.
-type Restored struct {
-	Put         docstore.Put
-	Attachments []Attachment // the complete set of attachments that the document has afterwards
-	SkipOthers  bool         // ignore Attachments, and keep the stored ones
-	Contents    Contents
+type RestoredDocument struct {
+	Put             docstore.Put
+	Attachments     []Attachment // the complete set of attachments that the document has afterwards
+	SkipAttachments bool         // ignore Attachments, and keep the stored ones
+	Contents        ContentLookup
 }
 
 // Restore stores a document from another database or a dump, replacing any existing one. It writes
@@ -28,32 +28,32 @@ type Restored struct {
 //
 // It returns the errors of docstore.Store.Put and *attachment.NameError. After any error, the
 // caller must roll back tx.
-func (s *Store) Restore(tx *storage.WriteTx, in Restored) (missing []Attachment, err error) {
+func (s *Store) Restore(tx *storage.WriteTx, in RestoredDocument) (missing []Attachment, err error) {
 	if err := docstore.CheckPut(in.Put.ID, in.Put.Data); err != nil && in.Put.ID != "" {
 		return nil, err
 	}
 	key := foldID(in.Put.ID)
-	if !in.SkipOthers {
-		if in.Attachments, missing, err = s.referAll(tx, in.Attachments, in.Contents); err != nil {
+	if !in.SkipAttachments {
+		if in.Attachments, missing, err = s.retainAll(tx, in.Attachments, in.Contents); err != nil {
 			return nil, err
 		}
-		same, err := s.hasExactly(tx, key, in.Attachments)
+		same, err := s.hasSameAttachments(tx, key, in.Attachments)
 		if err == nil && same {
 			same, err = s.IsStored(tx, in.Put)
 		}
 		if err != nil || same {
-			return missing, errors.Join(err, s.unrefer(tx, in.Attachments))
+			return missing, errors.Join(err, s.releaseAll(tx, in.Attachments))
 		}
-		if !in.Put.Restored.SkipRevision {
-			err = s.SaveState(tx, in.Put.ID, false)
+		if !in.Put.Restore.SkipRevision {
+			err = s.EnsureRevision(tx, in.Put.ID, false)
 		}
 		if err == nil {
-			in.Put.Restored.Attachments, err = s.replaceAttachments(tx, key, in.Attachments)
+			in.Put.Restore.Attachments, err = s.replaceAttachments(tx, key, in.Attachments)
 		}
 		if err != nil {
 			return nil, err
 		}
-		in.Put.Restored.SetAttachments, in.Put.SkipUnchanged = true, false
+		in.Put.Restore.SetAttachments, in.Put.SkipUnchanged = true, false
 	}
 	_, err = s.Put(tx, in.Put)
 	if _, moved := errors.AsType[*docstore.CollectionMismatchError](err); moved {
@@ -64,16 +64,16 @@ func (s *Store) Restore(tx *storage.WriteTx, in Restored) (missing []Attachment,
 
 // restoreMoved replaces a document that is in another collection. It deletes the old document with
 // its extensions first.
-func (s *Store) restoreMoved(tx *storage.WriteTx, in Restored) error {
+func (s *Store) restoreMoved(tx *storage.WriteTx, in RestoredDocument) error {
 	for _, a := range in.Attachments {
 		// the delete below releases the reference taken earlier
-		if _, err := s.blobs.Reference(tx, a.Hash); err != nil {
+		if _, err := s.blobs.Retain(tx, a.Hash); err != nil {
 			return err
 		}
 	}
 	_, _, err := s.Delete(tx, in.Put.ID, docstore.Any())
-	if err == nil && !in.SkipOthers {
-		in.Put.Restored.Attachments, err = s.replaceAttachments(tx, foldID(in.Put.ID), in.Attachments)
+	if err == nil && !in.SkipAttachments {
+		in.Put.Restore.Attachments, err = s.replaceAttachments(tx, foldID(in.Put.ID), in.Attachments)
 	}
 	if err == nil {
 		_, err = s.Put(tx, in.Put)
@@ -83,12 +83,12 @@ func (s *Store) restoreMoved(tx *storage.WriteTx, in Restored) error {
 
 // retainAll takes a reference to the content of each attachment. Attachments whose content is
 // unavailable are returned in missing.
-func (s *Store) referAll(tx *storage.WriteTx, list []Attachment, contents Contents) (found, missing []Attachment, err error) {
+func (s *Store) retainAll(tx *storage.WriteTx, list []Attachment, contents ContentLookup) (found, missing []Attachment, err error) {
 	for _, a := range list {
 		if err := attachment.CheckNames(a.Name, a.ContentType); err != nil {
 			return nil, nil, err
 		}
-		b, ok, err := s.refer(tx, a.Hash, contents)
+		b, ok, err := s.retain(tx, a.Hash, contents)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -104,12 +104,12 @@ func (s *Store) referAll(tx *storage.WriteTx, list []Attachment, contents Conten
 
 // retain takes a reference to a content that is either stored or uploaded. It returns false if the
 // content is neither.
-func (s *Store) refer(tx *storage.WriteTx, h blob.Hash, contents Contents) (blob.Blob, bool, error) {
+func (s *Store) retain(tx *storage.WriteTx, h blob.Hash, contents ContentLookup) (blob.Blob, bool, error) {
 	if _, known, err := s.blobs.Get(tx, h); err != nil || known {
 		if err != nil {
 			return blob.Blob{}, false, err
 		}
-		b, err := s.blobs.Reference(tx, h)
+		b, err := s.blobs.Retain(tx, h)
 		return b, err == nil, err
 	}
 	if contents == nil {
@@ -121,14 +121,14 @@ func (s *Store) refer(tx *storage.WriteTx, h blob.Hash, contents Contents) (blob
 	}
 	b, err := s.blobs.Finish(tx, c.Number, h, c.Length)
 	// the upload was attached earlier, and its last reference has been released since
-	if _, spent := errors.AsType[*blob.UploadError](err); spent {
+	if _, ended := errors.AsType[*blob.UploadError](err); ended {
 		return blob.Blob{}, false, nil
 	}
 	return b, err == nil, err
 }
 
 // releaseAll releases the references that retainAll took.
-func (s *Store) unrefer(tx *storage.WriteTx, list []Attachment) error {
+func (s *Store) releaseAll(tx *storage.WriteTx, list []Attachment) error {
 	s.released = s.released || len(list) > 0
 	for _, a := range list {
 		if err := s.blobs.Release(tx, a.Hash); err != nil {
@@ -139,9 +139,9 @@ func (s *Store) unrefer(tx *storage.WriteTx, list []Attachment) error {
 }
 
 // hasSameAttachments reports whether a document has exactly the attachments in list.
-func (s *Store) hasExactly(tx storage.Tx, key []byte, list []Attachment) (bool, error) {
+func (s *Store) hasSameAttachments(tx storage.Tx, key []byte, list []Attachment) (bool, error) {
 	n := 0
-	for _, err := range s.attachments.Of(tx, key) {
+	for _, err := range s.attachments.All(tx, key) {
 		if n++; err != nil {
 			return false, err
 		}
@@ -150,8 +150,8 @@ func (s *Store) hasExactly(tx storage.Tx, key []byte, list []Attachment) (bool, 
 		return false, nil
 	}
 	for _, a := range list {
-		there, ok, err := s.attachments.Get(tx, key, a.Name)
-		if err != nil || !ok || there.Hash != a.Hash || there.ContentType != a.ContentType {
+		stored, ok, err := s.attachments.Get(tx, key, a.Name)
+		if err != nil || !ok || stored.Hash != a.Hash || stored.ContentType != a.ContentType {
 			return false, err
 		}
 	}
@@ -166,17 +166,17 @@ func (s *Store) replaceAttachments(tx *storage.WriteTx, key []byte, list []Attac
 
 // putAttachments implements replaceAttachments. If keepVectors is true, the attachments keep the
 // change vectors that they have on another replica.
-func (s *Store) putAttachments(tx *storage.WriteTx, key []byte, list []Attachment, keeps bool) ([]byte, error) {
+func (s *Store) putAttachments(tx *storage.WriteTx, key []byte, list []Attachment, keepVectors bool) ([]byte, error) {
 	s.released = true
 	if err := s.attachments.DeleteAll(tx, key); err != nil {
 		return nil, err
 	}
 	for _, a := range list {
-		etag, vector, err := s.TakeEtag(tx)
+		etag, vector, err := s.AllocateEtag(tx)
 		if err != nil {
 			return nil, err
 		}
-		if a.Etag = etag; !keeps {
+		if a.Etag = etag; !keepVectors {
 			a.ChangeVector = string(vector)
 		}
 		if err := s.attachments.Put(tx, key, a); err != nil {
@@ -189,12 +189,12 @@ func (s *Store) putAttachments(tx *storage.WriteTx, key []byte, list []Attachmen
 // RestoreRevision stores a revision from another database or a dump; see
 // docstore.Store.RestoreRevision. Attachments whose content is unavailable are omitted and returned
 // in missing.
-func (s *Store) RestoreRevision(tx *storage.WriteTx, in docstore.RestoredRevision, contents Contents) (stored bool, missing []Attachment, err error) {
+func (s *Store) RestoreRevision(tx *storage.WriteTx, in docstore.RestoredRevision, contents ContentLookup) (stored bool, missing []Attachment, err error) {
 	list, err := attachment.ParseList(in.Extensions.Attachments)
 	if err != nil {
 		return false, nil, &docstore.InvalidDocumentError{ID: in.ID, Why: "its @attachments are no list of attachments"}
 	}
-	if list, missing, err = s.referAll(tx, list, contents); err != nil {
+	if list, missing, err = s.retainAll(tx, list, contents); err != nil {
 		return false, nil, err
 	}
 	in.Extensions.Attachments = attachment.AppendList(nil, list)
@@ -202,7 +202,7 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in docstore.RestoredRevisio
 	if err != nil {
 		return false, nil, err
 	}
-	return stored, missing, s.unrefer(tx, list) // the revision has taken references of its own
+	return stored, missing, s.releaseAll(tx, list) // the revision has taken references of its own
 }
 
 // RestoreSeries writes entries in the form in which another database stores them. They replace
@@ -218,7 +218,7 @@ func (s *Store) RestoreSeries(tx *storage.WriteTx, id, name string, entries []ti
 	} else {
 		w.append(entries)
 	}
-	_, err = w.done()
+	_, err = w.finish()
 	return err
 }
 
@@ -233,6 +233,6 @@ func (s *Store) RestoreDeletedRange(tx *storage.WriteTx, id, name string, r Seri
 		return err
 	}
 	w.delete(r)
-	_, err = w.done()
+	_, err = w.finish()
 	return err
 }

@@ -19,7 +19,7 @@ import (
 // returns false and writes nothing if the document already matches the revision.
 func (s *Store) Revert(tx *storage.WriteTx, to docstore.Document) (bool, error) {
 	if to.Flags&docstore.DeleteRevision != 0 {
-		return s.deleteSaved(tx, to.ID)
+		return s.deleteWithRevision(tx, to.ID)
 	}
 	to.Data = bytes.Clone(to.Data) // Data points into a page, which the first write invalidates
 	to.Extensions = docstore.Extensions{Attachments: bytes.Clone(to.Extensions.Attachments), Counters: bytes.Clone(to.Extensions.Counters)}
@@ -28,10 +28,10 @@ func (s *Store) Revert(tx *storage.WriteTx, to docstore.Document) (bool, error) 
 		return false, err
 	}
 	if exists {
-		if same, err := s.equals(tx, &doc, &to); err != nil || same {
+		if same, err := s.matchesRevision(tx, &doc, &to); err != nil || same {
 			return false, err
 		}
-		if err := s.SaveState(tx, to.ID, true); err != nil {
+		if err := s.EnsureRevision(tx, to.ID, true); err != nil {
 			return false, err
 		}
 		if !sameFolded(doc.Collection, to.Collection) { // a document cannot change its collection
@@ -40,11 +40,11 @@ func (s *Store) Revert(tx *storage.WriteTx, to docstore.Document) (bool, error) 
 			}
 		}
 	}
-	return true, s.restore(tx, &to)
+	return true, s.writeReverted(tx, &to)
 }
 
 // matchesRevision reports whether doc has the same body, attachments and counters as the revision.
-func (s *Store) equals(tx storage.Tx, doc, revision *docstore.Document) (bool, error) {
+func (s *Store) matchesRevision(tx storage.Tx, doc, revision *docstore.Document) (bool, error) {
 	if !bytes.Equal(doc.Data.Text(), revision.Data.Text()) || !bytes.Equal(doc.Extensions.Attachments, revision.Extensions.Attachments) {
 		return false, nil
 	}
@@ -53,15 +53,15 @@ func (s *Store) equals(tx storage.Tx, doc, revision *docstore.Document) (bool, e
 }
 
 // writeReverted writes the extensions of a revision, and then the document with the matching lists.
-func (s *Store) restore(tx *storage.WriteTx, to *docstore.Document) error {
+func (s *Store) writeReverted(tx *storage.WriteTx, to *docstore.Document) error {
 	key := foldID(to.ID)
-	if err := s.restoreAttachments(tx, key, to.Extensions.Attachments); err != nil {
+	if err := s.revertAttachments(tx, key, to.Extensions.Attachments); err != nil {
 		return err
 	}
 	if err := s.CompleteDelete(tx, to.ID); err != nil {
 		return err
 	}
-	outcomes, err := s.restoreCounters(tx, key, to.Extensions.Counters)
+	outcomes, err := s.revertCounters(tx, key, to.Extensions.Counters)
 	if err != nil {
 		return err
 	}
@@ -73,16 +73,16 @@ func (s *Store) restore(tx *storage.WriteTx, to *docstore.Document) error {
 	if err != nil {
 		return err
 	}
-	doc, err := s.PutBack(tx, to.ID, to.Data, func(e *docstore.Extensions) { e.Attachments, e.Counters = attachments, counters })
+	doc, err := s.PutReverted(tx, to.ID, to.Data, func(e *docstore.Extensions) { e.Attachments, e.Counters = attachments, counters })
 	if err == nil {
-		s.noteCounters(&doc, outcomes)
+		s.recordCounterChanges(&doc, outcomes)
 	}
 	return err
 }
 
 // revertAttachments makes the document's attachments match a revision's list. The contents exist,
 // because the revision holds references to them.
-func (s *Store) restoreAttachments(tx *storage.WriteTx, key, list []byte) error {
+func (s *Store) revertAttachments(tx *storage.WriteTx, key, list []byte) error {
 	want, err := attachment.ParseList(list)
 	if err != nil {
 		return err
@@ -91,20 +91,20 @@ func (s *Store) restoreAttachments(tx *storage.WriteTx, key, list []byte) error 
 	for _, a := range want {
 		missing[string(foldID(a.Name))] = a
 	}
-	var gone []string
-	for a, err := range s.attachments.Of(tx, key) {
+	var obsolete []string
+	for a, err := range s.attachments.All(tx, key) {
 		if err != nil {
 			return err
 		}
 		name := string(foldID(a.Name))
 		if w, ok := missing[name]; !ok {
-			gone = append(gone, a.Name)
+			obsolete = append(obsolete, a.Name)
 		} else if w.Name == a.Name && w.Hash == a.Hash && w.ContentType == a.ContentType {
 			delete(missing, name)
 		}
 	}
-	s.released = s.released || len(gone)+len(missing) > 0
-	for _, name := range gone {
+	s.released = s.released || len(obsolete)+len(missing) > 0
+	for _, name := range obsolete {
 		if _, err := s.attachments.Delete(tx, key, name); err != nil {
 			return err
 		}
@@ -113,10 +113,10 @@ func (s *Store) restoreAttachments(tx *storage.WriteTx, key, list []byte) error 
 		if _, ok := missing[string(foldID(a.Name))]; !ok {
 			continue
 		}
-		if _, err := s.blobs.Reference(tx, a.Hash); err != nil {
+		if _, err := s.blobs.Retain(tx, a.Hash); err != nil {
 			return err
 		}
-		etag, vector, err := s.TakeEtag(tx)
+		etag, vector, err := s.AllocateEtag(tx)
 		if err != nil {
 			return err
 		}
@@ -129,7 +129,7 @@ func (s *Store) restoreAttachments(tx *storage.WriteTx, key, list []byte) error 
 }
 
 // revertCounters makes the document's counters match a revision's snapshot.
-func (s *Store) restoreCounters(tx *storage.WriteTx, key, snapshot []byte) ([]counter.Outcome, error) {
+func (s *Store) revertCounters(tx *storage.WriteTx, key, snapshot []byte) ([]counter.Outcome, error) {
 	want := map[string]bool{}
 	var ops []counter.Op
 	if len(snapshot) > 0 {
@@ -154,7 +154,7 @@ func (s *Store) restoreCounters(tx *storage.WriteTx, key, snapshot []byte) ([]co
 	outcomes := make([]counter.Outcome, len(ops))
 	for i, op := range ops {
 		var err error
-		if outcomes[i], err = s.counters.Do(tx, key, op, func() (int64, []byte, error) { return s.TakeEtag(tx) }); err != nil {
+		if outcomes[i], err = s.counters.Do(tx, key, op, func() (int64, []byte, error) { return s.AllocateEtag(tx) }); err != nil {
 			return nil, err
 		}
 	}
@@ -179,13 +179,13 @@ func (s *Store) RevertTo(tx *storage.WriteTx, id string, at time.Time) (bool, er
 	if n, err := s.RevisionCount(tx, id); err != nil || n == 0 {
 		return false, err
 	}
-	return s.deleteSaved(tx, id)
+	return s.deleteWithRevision(tx, id)
 }
 
 // deleteWithRevision saves a document as a revision, so that it can be restored, and then deletes
 // it.
-func (s *Store) deleteSaved(tx *storage.WriteTx, id string) (existed bool, err error) {
-	if err := s.SaveState(tx, id, true); err != nil {
+func (s *Store) deleteWithRevision(tx *storage.WriteTx, id string) (existed bool, err error) {
+	if err := s.EnsureRevision(tx, id, true); err != nil {
 		return false, err
 	}
 	_, existed, err = s.Delete(tx, id, docstore.Any())

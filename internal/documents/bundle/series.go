@@ -23,7 +23,7 @@ type SeriesChange struct {
 }
 
 // SeriesResult is the result of a change to a time series.
-type SeriesChanged struct {
+type SeriesResult struct {
 	ChangeVector         string // the change vector of the last segment written; empty if nothing was written
 	DocumentChangeVector string // set only if the document changed, because a series was created or removed
 	Previous             string // the document's previous change vector; empty if it did not change
@@ -36,17 +36,17 @@ type SeriesChanged struct {
 // *timeseries.InvalidError or *timeseries.LimitError for a name or an entry that cannot be stored.
 // After one of the last two, the caller must roll back tx, because the deletes may have been
 // applied.
-func (s *Store) ChangeSeries(tx *storage.WriteTx, in SeriesChange) (SeriesChanged, error) {
+func (s *Store) ChangeSeries(tx *storage.WriteTx, in SeriesChange) (SeriesResult, error) {
 	w, err := s.startSeries(tx, in.ID, in.Name)
 	if err != nil {
-		return SeriesChanged{}, err
+		return SeriesResult{}, err
 	}
 	for _, r := range in.Deletes {
 		w.delete(r)
 	}
-	w.appendGiven(in.Appends)
+	w.appendChecked(in.Appends)
 	w.increment(in.Increments)
-	return w.done()
+	return w.finish()
 }
 
 // SeriesCopy describes a range of one time series to copy into another.
@@ -58,36 +58,36 @@ type SeriesCopy struct {
 
 // CopySeries copies entries into another series of the same kind, overwriting existing ones. A
 // missing source series counts as empty. The errors are the same as for ChangeSeries.
-func (s *Store) CopySeries(tx *storage.WriteTx, in SeriesCopy) (SeriesChanged, error) {
+func (s *Store) CopySeries(tx *storage.WriteTx, in SeriesCopy) (SeriesResult, error) {
 	if _, err := s.documentOfSeries(tx, in.ID); err != nil {
-		return SeriesChanged{}, err
+		return SeriesResult{}, err
 	}
 	w, err := s.startSeries(tx, in.TargetID, in.TargetName)
 	if err != nil {
-		return SeriesChanged{}, err
+		return SeriesResult{}, err
 	}
 	kind := timeseries.KindOf(in.Name)
 	if kind != timeseries.KindOf(in.TargetName) {
-		return SeriesChanged{}, &timeseries.InvalidError{Reason: "a time series and an incremental one cannot be copied into each other"}
+		return SeriesResult{}, &timeseries.InvalidError{Reason: "a time series and an incremental one cannot be copied into each other"}
 	}
 	from, source := in.Range.From, s.series.View(tx, foldedID(in.ID), in.Name)
 	for more := true; more && w.err == nil; {
 		var part []timeseries.Entry
-		if part, more, w.err = copyPart(source, &from, in.Range.To); w.err != nil {
+		if part, more, w.err = nextCopyBatch(source, &from, in.Range.To); w.err != nil {
 			break
 		}
 		if kind == timeseries.Plain {
-			w.appendGiven(part)
+			w.appendChecked(part)
 		} else {
 			w.merge(part)
 		}
 	}
-	return w.done()
+	return w.finish()
 }
 
 // nextCopyBatch returns the next entries to copy, and advances *from past them. The batch size is
 // limited, but entries with the same timestamp are never split.
-func copyPart(source timeseries.View, from *timeseries.Instant, to timeseries.Instant) (part []timeseries.Entry, more bool, err error) {
+func nextCopyBatch(source timeseries.View, from *timeseries.Instant, to timeseries.Instant) (part []timeseries.Entry, more bool, err error) {
 	for e, err := range source.Range(*from, to) {
 		if err != nil {
 			return nil, false, err
@@ -107,10 +107,10 @@ type seriesWrite struct {
 	store    *Store
 	tx       *storage.WriteTx
 	document docstore.Document
-	past     *docstore.Extensions // see UpdateExtensionsFrom
-	at       seriesstore.Place
-	was      bool // the series existed before the change
-	is       bool
+	snapshot *docstore.Extensions // see UpdateExtensionsFrom
+	at       seriesstore.SeriesID
+	existed  bool // the series existed before the change
+	exists   bool
 	vector   string
 	err      error
 }
@@ -129,13 +129,13 @@ func (s *Store) startSeries(tx *storage.WriteTx, id, name string) (*seriesWrite,
 
 func (s *Store) continueSeries(tx *storage.WriteTx, doc docstore.Document, name string) (*seriesWrite, error) {
 	w := &seriesWrite{store: s, tx: tx, document: doc}
-	w.at = seriesstore.Place{Document: foldedID(doc.ID), Collection: string(foldedID(doc.Collection)), Name: name}
+	w.at = seriesstore.SeriesID{Document: foldedID(doc.ID), Collection: string(foldedID(doc.Collection)), Name: name}
 	var r seriesstore.Record
-	if r, w.was, w.err = s.series.Record(tx, w.at.Document, name); w.was {
+	if r, w.existed, w.err = s.series.Record(tx, w.at.Document, name); w.existed {
 		w.at.Name = r.Name
 	}
-	if w.is = w.was; w.err == nil {
-		w.past, w.err = s.past(tx, &doc)
+	if w.exists = w.existed; w.err == nil {
+		w.snapshot, w.err = s.extensionSnapshot(tx, &doc)
 	}
 	return w, w.err
 }
@@ -153,12 +153,12 @@ func (w *seriesWrite) delete(r SeriesRange) {
 		return
 	}
 	out, err := w.store.series.Delete(w.tx, w.at, r.From, r.To)
-	w.take(out, err, changes.Delete, r)
+	w.record(out, err, changes.Delete, r)
 }
 
 // appendChecked appends entries from a client. For a rollup series it first checks that they have
 // the form of rollup entries.
-func (w *seriesWrite) appendGiven(entries []timeseries.Entry) {
+func (w *seriesWrite) appendChecked(entries []timeseries.Entry) {
 	if w.err == nil && timeseries.IsRollup(w.at.Name) {
 		w.err = timeseries.CheckRolledUp(entries)
 	}
@@ -168,38 +168,38 @@ func (w *seriesWrite) appendGiven(entries []timeseries.Entry) {
 func (w *seriesWrite) append(entries []timeseries.Entry) {
 	if w.err == nil && len(entries) > 0 {
 		out, err := w.store.series.Append(w.tx, w.at, entries)
-		w.take(out, err, changes.Put, extent(entries))
+		w.record(out, err, changes.Put, extent(entries))
 	}
 }
 
 func (w *seriesWrite) increment(entries []timeseries.Entry) {
 	if w.err == nil && len(entries) > 0 {
 		out, err := w.store.series.Increment(w.tx, w.at, w.store.writerName(), entries)
-		w.take(out, err, changes.Put, extent(entries))
+		w.record(out, err, changes.Put, extent(entries))
 	}
 }
 
 func (w *seriesWrite) merge(entries []timeseries.Entry) {
 	if w.err == nil && len(entries) > 0 {
 		out, err := w.store.series.Restore(w.tx, w.at, entries)
-		w.take(out, err, changes.Put, extent(entries))
+		w.record(out, err, changes.Put, extent(entries))
 	}
 }
 
 // record records the outcome of one step, and emits its change event.
-func (w *seriesWrite) take(out seriesstore.Outcome, err error, act changes.Act, r SeriesRange) {
+func (w *seriesWrite) record(out seriesstore.WriteResult, err error, event changes.EventType, r SeriesRange) {
 	if w.err = err; err != nil || !out.Changed {
 		return
 	}
-	w.is = (w.is || out.Came) && !out.Went
+	w.exists = (w.exists || out.Created) && !out.Removed
 	w.vector = out.Vector
 	out.Name = w.at.Name
-	w.store.Note(noteOfSeries(&w.document, out, act, r))
-	w.store.NoteTouched(w.document.Collection)
+	w.store.RecordChange(seriesEvent(&w.document, out, event, r))
+	w.store.MarkTouched(w.document.Collection)
 }
 
-func noteOfSeries(doc *docstore.Document, out seriesstore.Outcome, act changes.Act, r SeriesRange) changes.TimeSeries {
-	change := changes.TimeSeries{Act: act, Name: out.Name, DocumentID: doc.ID, Collection: doc.Collection, ChangeVector: out.Vector}
+func seriesEvent(doc *docstore.Document, out seriesstore.WriteResult, event changes.EventType, r SeriesRange) changes.TimeSeries {
+	change := changes.TimeSeries{Type: event, Name: out.Name, DocumentID: doc.ID, Collection: doc.Collection, ChangeVector: out.Vector}
 	if r.From != timeseries.InstantMin {
 		change.From = r.From.Time()
 	}
@@ -210,16 +210,16 @@ func noteOfSeries(doc *docstore.Document, out seriesstore.Outcome, act changes.A
 }
 
 // finish updates the document's list of time series if the series was created or removed.
-func (w *seriesWrite) done() (SeriesChanged, error) {
-	out := SeriesChanged{ChangeVector: w.vector}
-	if w.err != nil || w.was == w.is {
+func (w *seriesWrite) finish() (SeriesResult, error) {
+	out := SeriesResult{ChangeVector: w.vector}
+	if w.err != nil || w.existed == w.exists {
 		return out, w.err
 	}
 	names, err := w.store.seriesNames(w.tx, w.at.Document)
 	if err != nil {
 		return out, err
 	}
-	doc, err := w.store.ExtendFrom(w.tx, w.document.ID, w.past, func(e *docstore.Extensions) { e.TimeSeries = names })
+	doc, err := w.store.UpdateExtensionsFrom(w.tx, w.document.ID, w.snapshot, func(e *docstore.Extensions) { e.TimeSeries = names })
 	out.DocumentChangeVector, out.Previous = doc.ChangeVector, w.document.ChangeVector
 	return out, err
 }

@@ -42,21 +42,21 @@ func (s *Store) ApplySeriesPolicies(
 	// The delete of the document removed its series, except for the records of series that had been
 	// deleted earlier. Any other series are hidden.
 	if !ok {
-		return false, s.series.DropGone(tx, foldedID(id))
+		return false, s.series.DropEmptyRecords(tx, foldedID(id))
 	}
-	was, err := s.past(tx, &doc)
+	before, err := s.extensionSnapshot(tx, &doc)
 	policies, changed := c.Collection(doc.Collection), false
 	for name != "" && !more && err == nil {
-		var done seriesstore.Applied
-		at := seriesstore.Place{Document: foldedID(doc.ID), Name: name}
+		var done seriesstore.PolicyResult
+		at := seriesstore.SeriesID{Document: foldedID(doc.ID), Name: name}
 		done, err = s.series.ApplyPolicy(tx, at, policies, now)
-		if done.Rolled.Changed || done.Removed.Changed {
-			s.NoteTouched(doc.Collection)
+		if done.Rollup.Changed || done.Retention.Changed {
+			s.MarkTouched(doc.Collection)
 		}
-		changed = changed || done.Rolled.Came || done.Rolled.Went || done.Removed.Went
-		if done.Rolled.Changed {
-			s.Note(changes.TimeSeries{
-				Act: changes.Put, Name: done.Rolled.Name, DocumentID: doc.ID, Collection: doc.Collection, ChangeVector: done.Rolled.Vector,
+		changed = changed || done.Rollup.Created || done.Rollup.Removed || done.Retention.Removed
+		if done.Rollup.Changed {
+			s.RecordChange(changes.TimeSeries{
+				Type: changes.Put, Name: done.Rollup.Name, DocumentID: doc.ID, Collection: doc.Collection, ChangeVector: done.Rollup.Vector,
 			})
 		}
 		rule, _ := policies.Rule(name)
@@ -67,7 +67,7 @@ func (s *Store) ApplySeriesPolicies(
 	}
 	names, err := s.seriesNames(tx, foldedID(doc.ID))
 	if err == nil {
-		_, err = s.ExtendFrom(tx, doc.ID, was, func(e *docstore.Extensions) { e.TimeSeries = names })
+		_, err = s.UpdateExtensionsFrom(tx, doc.ID, before, func(e *docstore.Extensions) { e.TimeSeries = names })
 	}
 	return more, err
 }

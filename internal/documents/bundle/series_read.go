@@ -29,21 +29,21 @@ func (s *Store) Series(tx storage.Tx, id, name string) (timeseries.View, seriess
 // document does not exist. The sequence ends at the first error.
 func (s *Store) SeriesOf(tx storage.Tx, id string) iter.Seq2[seriesstore.Record, error] {
 	key := foldedID(id)
-	return whileThere(s, tx, key, s.series.Records(tx, key))
+	return ifDocumentExists(s, tx, key, s.series.Records(tx, key))
 }
 
 // ifDocumentExists yields the extensions in items if their document exists, and hides them
 // otherwise.
-func whileThere[T any](s *Store, tx storage.Tx, key []byte, parts iter.Seq2[T, error]) iter.Seq2[T, error] {
+func ifDocumentExists[T any](s *Store, tx storage.Tx, key []byte, items iter.Seq2[T, error]) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		known := false
-		for part, err := range parts {
-			if !known && err == nil {
-				if known, err = s.Exists(tx, key); !known && err == nil {
+		exists := false
+		for item, err := range items {
+			if !exists && err == nil {
+				if exists, err = s.Exists(tx, key); !exists && err == nil {
 					return
 				}
 			}
-			if !yield(part, err) || err != nil {
+			if !yield(item, err) || err != nil {
 				return
 			}
 		}
@@ -52,7 +52,7 @@ func whileThere[T any](s *Store, tx storage.Tx, key []byte, parts iter.Seq2[T, e
 
 // SegmentsSince yields the segments of all time series that were written after the given etag; see
 // seriesstore.Store.Since.
-func (s *Store) SegmentsSince(tx storage.Tx, after int64) iter.Seq2[seriesstore.Written, error] {
+func (s *Store) SegmentsSince(tx storage.Tx, after int64) iter.Seq2[seriesstore.SegmentInfo, error] {
 	return s.series.Since(tx, after)
 }
 

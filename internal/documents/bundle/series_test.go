@@ -120,7 +120,7 @@ func (m *machine) change(t *rapid.T) {
 	} else {
 		in.Appends = entries
 	}
-	var out bundle.SeriesChanged
+	var out bundle.SeriesResult
 	err := m.env.Update(func(tx *storage.WriteTx) (err error) {
 		out, err = m.store.ChangeSeries(tx, in)
 		return err

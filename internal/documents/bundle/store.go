@@ -37,9 +37,9 @@ func New(o Options) *Store {
 	blobs := blob.New()
 	replica := o.NodeTag + "-" + o.DatabaseID
 	s := &Store{replica: replica, blobs: blobs, attachments: attachment.New(blobs), counters: counter.New(replica), receipts: receipt.New(), now: o.Now}
-	o.Parts = s
+	o.Extensions = s
 	s.Store = docstore.New(o)
-	s.series = seriesstore.New(s.TakeEtag)
+	s.series = seriesstore.New(s.AllocateEtag)
 	s.counters.SetWriter(s.writerName)
 	return s
 }
@@ -48,7 +48,7 @@ func New(o Options) *Store {
 // series. Only the writer may call it.
 func (s *Store) writerName() string {
 	if id := s.WriterID(); !strings.HasSuffix(s.replica, id) {
-		tag, _ := s.Owner()
+		tag, _ := s.LastWriter()
 		s.replica = tag + "-" + id
 	}
 	return s.replica

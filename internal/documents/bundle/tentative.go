@@ -13,7 +13,7 @@ func (s *Store) AttachmentList(tx storage.Tx, key []byte) ([]byte, error) {
 
 // Remains reports the state of the counters and time series of a tentatively deleted document.
 func (s *Store) Remains(tx storage.Tx, key []byte, isSettled docstore.RowFilter) (r docstore.Remains, err error) {
-	for c, err := range s.counters.Known(tx, key) {
+	for c, err := range s.counters.AllWithDeleted(tx, key) {
 		if err != nil {
 			return r, err
 		}
@@ -48,7 +48,7 @@ func (s *Store) markCleanup(tx storage.Tx, c *Change, item *Item) error {
 		return err
 	}
 	if c.Kind == Counters {
-		for counter, err := range s.counters.OfRow(&c.Row) {
+		for counter, err := range s.counters.CountersInRow(&c.Row) {
 			if err != nil || counter.Parts.Live() {
 				return err
 			}

@@ -11,7 +11,7 @@ import (
 // the change. That is the case for a revision saved after its version was replaced, and for the
 // result of merging two versions here. Any conflicting version may be such a result.
 func (c *Change) IsLate() bool {
-	return c.Kind == Conflicts || (c.Kind == Documents || c.Kind == Tombstones || c.Kind == Revisions) && docrow.Is(c.Row.Field(docrow.FieldFlags), docrow.Late)
+	return c.Kind == Conflicts || (c.Kind == Documents || c.Kind == Tombstones || c.Kind == Revisions) && docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.Late)
 }
 
 // BeginsCommand reports whether everything written before the change belongs to other commands. It
@@ -19,7 +19,7 @@ func (c *Change) IsLate() bool {
 func (c *Change) BeginsCommand() bool {
 	switch c.Kind {
 	case Documents, Tombstones, Revisions, Conflicts, RemovedRevisions:
-		return docrow.Is(c.Row.Field(docrow.FieldFlags), docrow.Begins)
+		return docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.Begins)
 	default:
 		return false
 	}
@@ -43,4 +43,4 @@ func (c *Change) VectorText() []byte {
 
 // DocumentID returns the ID of the document that the change belongs to. c must be of one of the
 // External kinds. For counters and time series, the ID is in lower case.
-func (c *Change) DocumentID() string { return ownerOf(c.Kind, &c.Row) }
+func (c *Change) DocumentID() string { return documentIDOf(c.Kind, &c.Row) }

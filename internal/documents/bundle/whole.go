@@ -24,7 +24,7 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 			s.Store.Check(tx),
 			s.series.Check(tx),
 			s.attachments.Check(tx, s.revisionLists(tx)),
-			s.checkLists(tx),
+			s.checkAttachmentLists(tx),
 			s.checkCounters(tx),
 			s.checkConsumers(tx),
 			s.receipts.Check(tx),

@@ -15,15 +15,15 @@ func BenchmarkPublish(b *testing.B) {
 			var hub changes.Hub
 			for i := range watchers {
 				s := changes.NewSubscription()
-				if err := s.Do(changes.Command{Watch: changes.Watch{Kind: changes.ADocument, Name: fmt.Sprint("users/", i)}}); err != nil {
+				if err := s.Do(changes.Command{Watch: changes.Watch{Kind: changes.SingleDocument, Name: fmt.Sprint("users/", i)}}); err != nil {
 					b.Fatal(err)
 				}
 				hub.Join(s)
 			}
-			list := []changes.Change{changes.Document{Act: changes.Put, ID: "orders/1", Collection: "Orders"}}
+			list := []changes.Change{changes.Document{Type: changes.Put, ID: "orders/1", Collection: "Orders"}}
 			b.ReportAllocs()
 			for b.Loop() {
-				if hub.Watched() {
+				if hub.HasSubscribers() {
 					hub.Publish(list)
 				}
 			}

@@ -14,35 +14,35 @@ type Change interface {
 }
 
 // EventType describes what happened. Its values are the names that clients use.
-type Act string
+type EventType string
 
 // The event types. The first group is for documents, counters and time series, and the second is
 // for indexes.
 const (
-	Put       Act = "Put"
-	Delete    Act = "Delete"
-	Conflict  Act = "Conflict"  // a conflicting version of a document arrived
-	Increment Act = "Increment" // an existing counter changed
-	Mixed     Act = "Mixed"     // a time series had both appends and deletes
+	Put       EventType = "Put"
+	Delete    EventType = "Delete"
+	Conflict  EventType = "Conflict"  // a conflicting version of a document arrived
+	Increment EventType = "Increment" // an existing counter changed
+	Mixed     EventType = "Mixed"     // a time series had both appends and deletes
 
-	BatchCompleted    Act = "BatchCompleted"
-	IndexAdded        Act = "IndexAdded"
-	IndexRemoved      Act = "IndexRemoved"
-	IndexErrored      Act = "IndexMarkedAsErrored"
-	IndexIdle         Act = "IndexDemotedToIdle"
-	IndexAwake        Act = "IndexPromotedFromIdle" // the index runs again after being idle, paused or disabled
-	IndexDisabled     Act = "IndexDemotedToDisabled"
-	IndexPaused       Act = "IndexPaused"
-	IndexReplaced     Act = "SideBySideReplace"
-	IndexRenamed      Act = "Renamed"
-	LockModeChanged   Act = "LockModeChanged"
-	PriorityChanged   Act = "PriorityChanged"
-	RollingIndexMoved Act = "RollingIndexChanged"
+	BatchCompleted    EventType = "BatchCompleted"
+	IndexAdded        EventType = "IndexAdded"
+	IndexRemoved      EventType = "IndexRemoved"
+	IndexErrored      EventType = "IndexMarkedAsErrored"
+	IndexIdle         EventType = "IndexDemotedToIdle"
+	IndexAwake        EventType = "IndexPromotedFromIdle" // the index runs again after being idle, paused or disabled
+	IndexDisabled     EventType = "IndexDemotedToDisabled"
+	IndexPaused       EventType = "IndexPaused"
+	IndexReplaced     EventType = "SideBySideReplace"
+	IndexRenamed      EventType = "Renamed"
+	LockModeChanged   EventType = "LockModeChanged"
+	PriorityChanged   EventType = "PriorityChanged"
+	RollingIndexMoved EventType = "RollingIndexChanged"
 )
 
 // Document reports that a document was written or deleted.
 type Document struct {
-	Act          Act
+	Type         EventType
 	ID           string
 	Collection   string
 	ChangeVector string // the change vector of the document or its tombstone
@@ -50,7 +50,7 @@ type Document struct {
 
 // Counter reports a change of a counter.
 type Counter struct {
-	Act          Act
+	Type         EventType
 	Name         string
 	Value        int64 // the new total; 0 after a delete
 	DocumentID   string
@@ -60,7 +60,7 @@ type Counter struct {
 
 // TimeSeries reports a change of a time series.
 type TimeSeries struct {
-	Act          Act
+	Type         EventType
 	Name         string
 	From, To     time.Time // the range that was appended or deleted; a zero time means unbounded
 	DocumentID   string
@@ -70,7 +70,7 @@ type TimeSeries struct {
 
 // Index reports a change of an index.
 type Index struct {
-	Act  Act
+	Type EventType
 	Name string
 }
 
@@ -81,7 +81,7 @@ type Operation struct{ ID int64 }
 
 // CacheInvalidation reports that responses cached by a client may be stale. One event covers all
 // changes that are returned by the same Take.
-type Outdated struct{}
+type CacheInvalidation struct{}
 
 // Confirmation reports that a client's command has taken effect. Changes queued before it were
 // matched against the watches before the command, and later changes against the watches after it.
@@ -99,7 +99,7 @@ type subject struct {
 type family uint8
 
 const (
-	nothing family = iota
+	noFamily family = iota
 	documents
 	counters
 	timeSeries
@@ -129,35 +129,35 @@ func (c Operation) subject() subject {
 	return subject{family: operations, name: strconv.FormatInt(c.ID, 10)}
 }
 
-func (Outdated) subject() subject { return subject{} }
+func (CacheInvalidation) subject() subject { return subject{} }
 
 func (Confirmation) subject() subject { return subject{} }
 
 // invalidatesCache reports whether the change can make cached responses stale. All changes of
 // documents, extensions and indexes can.
-func (s *subject) outdates() bool { return s.family != nothing && s.family != operations }
+func (s *subject) invalidatesCache() bool { return s.family != noFamily && s.family != operations }
 
 const (
-	slotBytes = 16 // one element of a queue
-	textBytes = 16 // a string, not counting its bytes
+	slotBytes         = 16 // one element of a queue
+	stringHeaderBytes = 16 // a string, not counting its bytes
 )
 
 func (c Document) sizeBytes() int {
-	return slotBytes + 4*textBytes + len(c.ID) + len(c.Collection) + len(c.ChangeVector)
+	return slotBytes + 4*stringHeaderBytes + len(c.ID) + len(c.Collection) + len(c.ChangeVector)
 }
 
 func (c Counter) sizeBytes() int {
-	return slotBytes + 6*textBytes + len(c.Name) + len(c.DocumentID) + len(c.Collection) + len(c.ChangeVector)
+	return slotBytes + 6*stringHeaderBytes + len(c.Name) + len(c.DocumentID) + len(c.Collection) + len(c.ChangeVector)
 }
 
 func (c TimeSeries) sizeBytes() int {
-	return slotBytes + 8*textBytes + len(c.Name) + len(c.DocumentID) + len(c.Collection) + len(c.ChangeVector)
+	return slotBytes + 8*stringHeaderBytes + len(c.Name) + len(c.DocumentID) + len(c.Collection) + len(c.ChangeVector)
 }
 
-func (c Index) sizeBytes() int { return slotBytes + 2*textBytes + len(c.Name) }
+func (c Index) sizeBytes() int { return slotBytes + 2*stringHeaderBytes + len(c.Name) }
 
 func (Operation) sizeBytes() int { return slotBytes + 8 }
 
-func (Outdated) sizeBytes() int { return slotBytes }
+func (CacheInvalidation) sizeBytes() int { return slotBytes }
 
 func (Confirmation) sizeBytes() int { return slotBytes + 8 }

@@ -13,62 +13,62 @@ type Command struct {
 }
 
 // paramShape describes the parameters that a client command requires.
-type shape uint8
+type paramShape uint8
 
 const (
-	bare     shape = iota // none; a client may send an empty one
-	named                 // Param is Watch.Name
-	ofOne                 // Param is Watch.DocumentID
-	ofBoth                // Params are Watch.DocumentID and Watch.Name
-	numbered              // Param is an operation ID
+	noParam               paramShape = iota // none; a client may send an empty one
+	nameParam                               // Param is Watch.Name
+	documentParam                           // Param is Watch.DocumentID
+	documentAndNameParams                   // Params are Watch.DocumentID and Watch.Name
+	numberParam                             // Param is an operation ID
 )
 
 // lookupCommand returns the watch kind and the parameter shape of a client command. The caller
 // strips the "un" prefix of commands that end a watch.
-func words(word string) (WatchKind, shape, bool) {
-	switch word {
+func lookupCommand(command string) (WatchKind, paramShape, bool) {
+	switch command {
 	case "watch-docs":
-		return AllDocuments, bare, true
+		return AllDocuments, noParam, true
 	case "watch-doc":
-		return ADocument, named, true
+		return SingleDocument, nameParam, true
 	case "watch-prefix":
-		return DocumentsWithPrefix, named, true
+		return DocumentsWithPrefix, nameParam, true
 	case "watch-collection":
-		return DocumentsInCollection, named, true
+		return DocumentsInCollection, nameParam, true
 	case "watch-indexes":
-		return AllIndexes, bare, true
+		return AllIndexes, noParam, true
 	case "watch-index":
-		return AnIndex, named, true
+		return SingleIndex, nameParam, true
 	case "watch-operations":
-		return AllOperations, bare, true
+		return AllOperations, noParam, true
 	case "watch-operation":
-		return AnOperation, numbered, true
+		return SingleOperation, numberParam, true
 	case "watch-topology-change":
-		return Topology, bare, true
+		return Topology, noParam, true
 	case "watch-aggressive-caching":
-		return CachedAnswers, bare, true
+		return CachedResponses, noParam, true
 	}
-	return wordsOfExtensions(word)
+	return lookupExtensionCommand(command)
 }
 
-func wordsOfExtensions(word string) (WatchKind, shape, bool) {
-	switch word {
+func lookupExtensionCommand(command string) (WatchKind, paramShape, bool) {
+	switch command {
 	case "watch-counters":
-		return AllCounters, bare, true
+		return AllCounters, noParam, true
 	case "watch-counter":
-		return ACounter, named, true
+		return NamedCounter, nameParam, true
 	case "watch-document-counters":
-		return CountersOfDocument, ofOne, true
+		return CountersOfDocument, documentParam, true
 	case "watch-document-counter":
-		return CounterOfDocument, ofBoth, true
+		return CounterOfDocument, documentAndNameParams, true
 	case "watch-all-timeseries":
-		return AllTimeSeries, bare, true
+		return AllTimeSeries, noParam, true
 	case "watch-timeseries":
-		return ATimeSeries, named, true
+		return NamedTimeSeries, nameParam, true
 	case "watch-all-document-timeseries":
-		return TimeSeriesOfDocument, ofOne, true
+		return TimeSeriesOfDocument, documentParam, true
 	case "watch-document-timeseries":
-		return ATimeSeriesOfDocument, ofBoth, true
+		return NamedTimeSeriesOfDocument, documentAndNameParams, true
 	}
 	return 0, 0, false
 }
@@ -77,50 +77,50 @@ func wordsOfExtensions(word string) (WatchKind, shape, bool) {
 // invalid command is a *CommandError.
 //
 // An empty command ends the topology watch, because that is how the Node.js client ends it.
-func ParseCommand(id int64, word, param string, params []string) (Command, error) {
+func ParseCommand(id int64, command, param string, params []string) (Command, error) {
 	c := Command{ID: id}
-	if word == "" {
+	if command == "" {
 		c.End, c.Watch.Kind = true, Topology
 		return c, nil
 	}
-	begin, end := strings.CutPrefix(word, "un")
-	kind, shape, ok := words(begin)
+	watchCommand, end := strings.CutPrefix(command, "un")
+	kind, shape, ok := lookupCommand(watchCommand)
 	if !ok {
-		return c, &CommandError{Command: word, Why: "there is no such command"}
+		return c, &CommandError{Command: command, Why: "there is no such command"}
 	}
 	c.End, c.Watch.Kind = end, kind
-	why := c.Watch.setNames(shape, param, params)
-	if why == "" && (len(c.Watch.Name) > NameBytesMax || len(c.Watch.Of) > NameBytesMax) {
-		why = "a name has 512 bytes at most"
+	reason := c.Watch.setNames(shape, param, params)
+	if reason == "" && (len(c.Watch.Name) > NameBytesMax || len(c.Watch.DocumentID) > NameBytesMax) {
+		reason = "a name has 512 bytes at most"
 	}
-	if why != "" {
-		return c, &CommandError{Command: word, Why: why}
+	if reason != "" {
+		return c, &CommandError{Command: command, Why: reason}
 	}
 	return c, nil
 }
 
 // setNames sets the names of w from parameters of the given shape. It returns the reason if they
 // are invalid, and "" otherwise.
-func (w *Watch) setNames(s shape, param string, params []string) (why string) {
+func (w *Watch) setNames(s paramShape, param string, params []string) (reason string) {
 	switch s {
-	case bare:
-	case named:
+	case noParam:
+	case nameParam:
 		w.Name = param
-	case ofOne:
-		w.Of = param
-	case ofBoth:
+	case documentParam:
+		w.DocumentID = param
+	case documentAndNameParams:
 		if len(params) != 2 || params[0] == "" || params[1] == "" {
 			return "Params must be the id of a document, and a name"
 		}
-		w.Of, w.Name = params[0], params[1]
-	case numbered:
+		w.DocumentID, w.Name = params[0], params[1]
+	case numberParam:
 		n, err := strconv.ParseInt(param, 10, 64)
 		if err != nil {
 			return "Param must be the number of an operation"
 		}
 		w.Name = strconv.FormatInt(n, 10)
 	}
-	if (s == named || s == ofOne) && param == "" {
+	if (s == nameParam || s == documentParam) && param == "" {
 		return "Param is missing"
 	}
 	return ""

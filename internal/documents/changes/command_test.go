@@ -20,26 +20,26 @@ func TestParseCommand(t *testing.T) {
 		}
 	}
 	f("watch-docs", "", nil, changes.Watch{Kind: changes.AllDocuments})
-	f("watch-doc", "users/1", nil, changes.Watch{Kind: changes.ADocument, Name: "users/1"})
+	f("watch-doc", "users/1", nil, changes.Watch{Kind: changes.SingleDocument, Name: "users/1"})
 	f("watch-prefix", "u", nil, changes.Watch{Kind: changes.DocumentsWithPrefix, Name: "u"})
 	f("watch-collection", "Users", nil, changes.Watch{Kind: changes.DocumentsInCollection, Name: "Users"})
 	f("watch-indexes", "", nil, changes.Watch{Kind: changes.AllIndexes})
-	f("watch-index", "A/B", nil, changes.Watch{Kind: changes.AnIndex, Name: "A/B"})
+	f("watch-index", "A/B", nil, changes.Watch{Kind: changes.SingleIndex, Name: "A/B"})
 	f("watch-operations", "", nil, changes.Watch{Kind: changes.AllOperations})
-	f("watch-operation", "007", nil, changes.Watch{Kind: changes.AnOperation, Name: "7"})
+	f("watch-operation", "007", nil, changes.Watch{Kind: changes.SingleOperation, Name: "7"})
 	f("watch-counters", "", nil, changes.Watch{Kind: changes.AllCounters})
-	f("watch-counter", "likes", nil, changes.Watch{Kind: changes.ACounter, Name: "likes"})
-	f("watch-document-counters", "users/1", nil, changes.Watch{Kind: changes.CountersOfDocument, Of: "users/1"})
-	f("watch-document-counter", "", []string{"users/1", "likes"}, changes.Watch{Kind: changes.CounterOfDocument, Of: "users/1", Name: "likes"})
+	f("watch-counter", "likes", nil, changes.Watch{Kind: changes.NamedCounter, Name: "likes"})
+	f("watch-document-counters", "users/1", nil, changes.Watch{Kind: changes.CountersOfDocument, DocumentID: "users/1"})
+	f("watch-document-counter", "", []string{"users/1", "likes"}, changes.Watch{Kind: changes.CounterOfDocument, DocumentID: "users/1", Name: "likes"})
 	f("watch-all-timeseries", "", nil, changes.Watch{Kind: changes.AllTimeSeries})
-	f("watch-timeseries", "HR", nil, changes.Watch{Kind: changes.ATimeSeries, Name: "HR"})
-	f("watch-all-document-timeseries", "users/1", nil, changes.Watch{Kind: changes.TimeSeriesOfDocument, Of: "users/1"})
-	f("watch-document-timeseries", "", []string{"users/1", "HR"}, changes.Watch{Kind: changes.ATimeSeriesOfDocument, Of: "users/1", Name: "HR"})
+	f("watch-timeseries", "HR", nil, changes.Watch{Kind: changes.NamedTimeSeries, Name: "HR"})
+	f("watch-all-document-timeseries", "users/1", nil, changes.Watch{Kind: changes.TimeSeriesOfDocument, DocumentID: "users/1"})
+	f("watch-document-timeseries", "", []string{"users/1", "HR"}, changes.Watch{Kind: changes.NamedTimeSeriesOfDocument, DocumentID: "users/1", Name: "HR"})
 	f("watch-topology-change", "", nil, changes.Watch{Kind: changes.Topology})
-	f("watch-aggressive-caching", "", nil, changes.Watch{Kind: changes.CachedAnswers})
+	f("watch-aggressive-caching", "", nil, changes.Watch{Kind: changes.CachedResponses})
 }
 
-func TestParseCommand_SaysWhatIsWrong(t *testing.T) {
+func TestParseCommand_RejectsInvalidCommands(t *testing.T) {
 	f := func(word, param string, params []string, part string) {
 		t.Helper()
 		_, err := changes.ParseCommand(1, word, param, params)
@@ -62,10 +62,10 @@ func TestParseCommand_SaysWhatIsWrong(t *testing.T) {
 }
 
 // A duplicate watch does not count toward the limit, and ending a watch frees its slot.
-func TestSubscription_WatchesHaveABound(t *testing.T) {
+func TestSubscription_LimitsWatches(t *testing.T) {
 	s := changes.NewSubscription()
 	watch := func(n int, end bool) error {
-		return s.Do(changes.Command{End: end, Watch: changes.Watch{Kind: changes.ADocument, Name: strings.Repeat("x", n)}})
+		return s.Do(changes.Command{End: end, Watch: changes.Watch{Kind: changes.SingleDocument, Name: strings.Repeat("x", n)}})
 	}
 	for n := range 4096 {
 		must(t, watch(n, false))

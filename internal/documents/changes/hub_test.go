@@ -17,13 +17,13 @@ import (
 // naive models a subscription. It compares every change with every watch, and its queue has no
 // limit.
 type naive struct {
-	watches  []changes.Watch
-	told     []changes.Change
-	outdated bool // an invalidation was queued since the last command, and not taken yet
+	watches     []changes.Watch
+	queued      []changes.Change
+	invalidated bool // an invalidation was queued since the last command, and not taken yet
 }
 
 func same(w, v changes.Watch) bool {
-	return w.Kind == v.Kind && strings.EqualFold(w.Name, v.Name) && strings.EqualFold(w.Of, v.Of)
+	return w.Kind == v.Kind && strings.EqualFold(w.Name, v.Name) && strings.EqualFold(w.DocumentID, v.DocumentID)
 }
 
 func (n *naive) do(c changes.Command) {
@@ -37,11 +37,11 @@ func (n *naive) do(c changes.Command) {
 		kept = append(kept, c.Watch)
 	}
 	n.watches = kept
-	n.told, n.outdated = append(n.told, changes.Confirmation{CommandID: c.ID}), false
-	if c.Watch.Kind == changes.AnOperation && !c.End {
+	n.queued, n.invalidated = append(n.queued, changes.Confirmation{CommandID: c.ID}), false
+	if c.Watch.Kind == changes.SingleOperation && !c.End {
 		var id int64
 		if _, err := fmt.Sscan(c.Watch.Name, &id); err == nil {
-			n.told = append(n.told, changes.Operation{ID: id})
+			n.queued = append(n.queued, changes.Operation{ID: id})
 		}
 	}
 }
@@ -49,40 +49,40 @@ func (n *naive) do(c changes.Command) {
 func (n *naive) publish(list []changes.Change) {
 	for _, c := range list {
 		for _, w := range n.watches {
-			if wants(w, c) {
-				n.told = append(n.told, c)
+			if matches(w, c) {
+				n.queued = append(n.queued, c)
 				break
 			}
 		}
 		_, isOperation := c.(changes.Operation)
-		if !isOperation && !n.outdated && slices.Contains(n.watches, changes.Watch{Kind: changes.CachedAnswers}) {
-			n.told, n.outdated = append(n.told, changes.Outdated{}), true
+		if !isOperation && !n.invalidated && slices.Contains(n.watches, changes.Watch{Kind: changes.CachedResponses}) {
+			n.queued, n.invalidated = append(n.queued, changes.CacheInvalidation{}), true
 		}
 	}
 }
 
 // matches reports whether w selects c, with one explicit rule for each kind of watch.
-func wants(w changes.Watch, c changes.Change) bool {
+func matches(w changes.Watch, c changes.Change) bool {
 	switch c := c.(type) {
 	case changes.Document:
 		return w.Kind == changes.AllDocuments ||
-			w.Kind == changes.ADocument && strings.EqualFold(w.Name, c.ID) ||
+			w.Kind == changes.SingleDocument && strings.EqualFold(w.Name, c.ID) ||
 			w.Kind == changes.DocumentsInCollection && strings.EqualFold(w.Name, c.Collection) ||
 			w.Kind == changes.DocumentsWithPrefix && strings.HasPrefix(strings.ToLower(c.ID), strings.ToLower(w.Name))
 	case changes.Counter:
 		return w.Kind == changes.AllCounters ||
-			w.Kind == changes.ACounter && strings.EqualFold(w.Name, c.Name) ||
-			w.Kind == changes.CountersOfDocument && strings.EqualFold(w.Of, c.DocumentID) ||
-			w.Kind == changes.CounterOfDocument && strings.EqualFold(w.Of, c.DocumentID) && strings.EqualFold(w.Name, c.Name)
+			w.Kind == changes.NamedCounter && strings.EqualFold(w.Name, c.Name) ||
+			w.Kind == changes.CountersOfDocument && strings.EqualFold(w.DocumentID, c.DocumentID) ||
+			w.Kind == changes.CounterOfDocument && strings.EqualFold(w.DocumentID, c.DocumentID) && strings.EqualFold(w.Name, c.Name)
 	case changes.TimeSeries:
 		return w.Kind == changes.AllTimeSeries ||
-			w.Kind == changes.ATimeSeries && strings.EqualFold(w.Name, c.Name) ||
-			w.Kind == changes.TimeSeriesOfDocument && strings.EqualFold(w.Of, c.DocumentID) ||
-			w.Kind == changes.ATimeSeriesOfDocument && strings.EqualFold(w.Of, c.DocumentID) && strings.EqualFold(w.Name, c.Name)
+			w.Kind == changes.NamedTimeSeries && strings.EqualFold(w.Name, c.Name) ||
+			w.Kind == changes.TimeSeriesOfDocument && strings.EqualFold(w.DocumentID, c.DocumentID) ||
+			w.Kind == changes.NamedTimeSeriesOfDocument && strings.EqualFold(w.DocumentID, c.DocumentID) && strings.EqualFold(w.Name, c.Name)
 	case changes.Index:
-		return w.Kind == changes.AllIndexes || w.Kind == changes.AnIndex && strings.EqualFold(w.Name, c.Name)
+		return w.Kind == changes.AllIndexes || w.Kind == changes.SingleIndex && strings.EqualFold(w.Name, c.Name)
 	case changes.Operation:
-		return w.Kind == changes.AllOperations || w.Kind == changes.AnOperation && w.Name == fmt.Sprint(c.ID)
+		return w.Kind == changes.AllOperations || w.Kind == changes.SingleOperation && w.Name == fmt.Sprint(c.ID)
 	}
 	return false
 }
@@ -91,44 +91,44 @@ var (
 	drawName = rapid.SampledFrom([]string{"a", "A", "ab", "aB", "abc", "b", "B/1", "b/", "Ä", "ä", "ää", "7", "8"})
 	// kinds lists the watch kinds of each family of changes.
 	kinds = [][]changes.WatchKind{
-		{changes.AllDocuments, changes.ADocument, changes.DocumentsWithPrefix, changes.DocumentsWithPrefix, changes.DocumentsInCollection, changes.CachedAnswers},
-		{changes.AllCounters, changes.ACounter, changes.CountersOfDocument, changes.CounterOfDocument},
-		{changes.AllTimeSeries, changes.ATimeSeries, changes.TimeSeriesOfDocument, changes.ATimeSeriesOfDocument},
-		{changes.AllIndexes, changes.AnIndex, changes.Topology, changes.CachedAnswers},
-		{changes.AllOperations, changes.AnOperation},
+		{changes.AllDocuments, changes.SingleDocument, changes.DocumentsWithPrefix, changes.DocumentsWithPrefix, changes.DocumentsInCollection, changes.CachedResponses},
+		{changes.AllCounters, changes.NamedCounter, changes.CountersOfDocument, changes.CounterOfDocument},
+		{changes.AllTimeSeries, changes.NamedTimeSeries, changes.TimeSeriesOfDocument, changes.NamedTimeSeriesOfDocument},
+		{changes.AllIndexes, changes.SingleIndex, changes.Topology, changes.CachedResponses},
+		{changes.AllOperations, changes.SingleOperation},
 	}
 )
 
 func drawWatch(t *rapid.T, family int) changes.Watch {
 	kind := rapid.SampledFrom(kinds[family]).Draw(t, "kind")
-	return changes.Watch{Kind: kind, Name: drawName.Draw(t, "name"), Of: drawName.Draw(t, "of")}
+	return changes.Watch{Kind: kind, Name: drawName.Draw(t, "name"), DocumentID: drawName.Draw(t, "of")}
 }
 
 func drawChange(t *rapid.T, family int) changes.Change {
 	name, id := drawName.Draw(t, "name"), drawName.Draw(t, "id")
 	switch family {
 	case 0:
-		return changes.Document{Act: changes.Put, ID: id, Collection: name, ChangeVector: "A:1"}
+		return changes.Document{Type: changes.Put, ID: id, Collection: name, ChangeVector: "A:1"}
 	case 1:
-		return changes.Counter{Act: changes.Increment, Name: name, DocumentID: id, Value: 1}
+		return changes.Counter{Type: changes.Increment, Name: name, DocumentID: id, Value: 1}
 	case 2:
-		return changes.TimeSeries{Act: changes.Put, Name: name, DocumentID: id}
+		return changes.TimeSeries{Type: changes.Put, Name: name, DocumentID: id}
 	case 3:
-		return changes.Index{Act: changes.BatchCompleted, Name: name}
+		return changes.Index{Type: changes.BatchCompleted, Name: name}
 	}
 	return changes.Operation{ID: int64(rapid.IntRange(7, 8).Draw(t, "number"))}
 }
 
 // normalizeWatch clears the names that the kind of w does not use, as ParseCommand would.
-func watchOf(w changes.Watch) changes.Watch {
+func normalizeWatch(w changes.Watch) changes.Watch {
 	switch w.Kind {
-	case changes.CounterOfDocument, changes.ATimeSeriesOfDocument:
+	case changes.CounterOfDocument, changes.NamedTimeSeriesOfDocument:
 	case changes.CountersOfDocument, changes.TimeSeriesOfDocument:
 		w.Name = ""
-	case changes.AllDocuments, changes.AllIndexes, changes.AllOperations, changes.AllCounters, changes.AllTimeSeries, changes.Topology, changes.CachedAnswers:
-		w.Name, w.Of = "", ""
+	case changes.AllDocuments, changes.AllIndexes, changes.AllOperations, changes.AllCounters, changes.AllTimeSeries, changes.Topology, changes.CachedResponses:
+		w.Name, w.DocumentID = "", ""
 	default:
-		w.Of = ""
+		w.DocumentID = ""
 	}
 	return w
 }
@@ -143,12 +143,12 @@ func TestHub_MatchesNaive(t *testing.T) {
 		var last []changes.Change
 		commands := int64(0)
 		// most watches and changes of a run share a family, so that they often match
-		home := rapid.IntRange(0, len(kinds)-1).Draw(t, "family")
+		mainFamily := rapid.IntRange(0, len(kinds)-1).Draw(t, "family")
 		family := func(t *rapid.T) int {
 			if rapid.IntRange(0, 9).Draw(t, "elsewhere") == 0 {
 				return rapid.IntRange(0, len(kinds)-1).Draw(t, "family")
 			}
-			return home
+			return mainFamily
 		}
 		pick := func(t *rapid.T) int { return rapid.IntRange(0, 2).Draw(t, "subscription") }
 		do := func(t *rapid.T, end bool) {
@@ -157,7 +157,7 @@ func TestHub_MatchesNaive(t *testing.T) {
 				t.Skip("has left")
 			}
 			commands++
-			c := changes.Command{ID: commands, End: end, Watch: watchOf(drawWatch(t, family(t)))}
+			c := changes.Command{ID: commands, End: end, Watch: normalizeWatch(drawWatch(t, family(t)))}
 			if err := subscriptions[i].Do(c); err != nil {
 				t.Fatal(err)
 			}
@@ -199,27 +199,27 @@ func TestHub_MatchesNaive(t *testing.T) {
 				if models[i] == nil {
 					t.Skip("has left")
 				}
-				rung := len(subscriptions[i].Ready()) > 0
-				if rung {
+				signaled := len(subscriptions[i].Ready()) > 0
+				if signaled {
 					<-subscriptions[i].Ready()
 				}
 				list, err := subscriptions[i].Take(last)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if len(list) > 0 && !rung {
+				if len(list) > 0 && !signaled {
 					t.Fatalf("Ready was not signaled for %v", list)
 				}
 				var got []changes.Change
 				got = append(got, list...)
-				if diff := cmp.Diff(models[i].told, got); diff != "" {
+				if diff := cmp.Diff(models[i].queued, got); diff != "" {
 					t.Fatalf("subscription %d received (-want +got):\n%s", i, diff)
 				}
-				models[i].told, models[i].outdated, last = nil, false, list
+				models[i].queued, models[i].invalidated, last = nil, false, list
 			},
 			"": func(t *rapid.T) {
-				if want := models != [3]*naive{}; hub.Watched() != want {
-					t.Fatalf("watched: %v, want %v", hub.Watched(), want)
+				if want := models != [3]*naive{}; hub.HasSubscribers() != want {
+					t.Fatalf("watched: %v, want %v", hub.HasSubscribers(), want)
 				}
 			},
 		})
@@ -227,18 +227,18 @@ func TestHub_MatchesNaive(t *testing.T) {
 }
 
 // An overflow is always reported, and nothing is delivered after it.
-func TestSubscription_OverflowIsToldAndFinal(t *testing.T) {
+func TestSubscription_OverflowIsReportedAndFinal(t *testing.T) {
 	var hub changes.Hub
 	s, other := changes.NewSubscription(), changes.NewSubscription()
 	hub.Join(s)
 	hub.Join(other)
 	must(t, s.Do(changes.Command{ID: 1, Watch: changes.Watch{Kind: changes.AllDocuments}}))
-	must(t, other.Do(changes.Command{ID: 1, Watch: changes.Watch{Kind: changes.ADocument, Name: "last"}}))
-	list := []changes.Change{changes.Document{Act: changes.Put, ID: strings.Repeat("x", 1000)}}
+	must(t, other.Do(changes.Command{ID: 1, Watch: changes.Watch{Kind: changes.SingleDocument, Name: "last"}}))
+	list := []changes.Change{changes.Document{Type: changes.Put, ID: strings.Repeat("x", 1000)}}
 	for range 8 << 10 { // 8 MiB of IDs, plus overhead
 		hub.Publish(list)
 	}
-	hub.Publish([]changes.Change{changes.Document{Act: changes.Put, ID: "last"}})
+	hub.Publish([]changes.Change{changes.Document{Type: changes.Put, ID: "last"}})
 	for range 2 {
 		if _, err := s.Take(nil); !errors.As(err, new(*changes.OverflowError)) {
 			t.Fatalf("got %v, want *OverflowError", err)
@@ -251,14 +251,14 @@ func TestSubscription_OverflowIsToldAndFinal(t *testing.T) {
 }
 
 // Publishers run while subscriptions join, read and leave. Run this test with the race detector.
-func TestHub_IsSafeBesideItself(t *testing.T) {
+func TestHub_ConcurrentUse(t *testing.T) {
 	var hub changes.Hub
 	const rounds = 300
 	var all sync.WaitGroup
 	for p := range 3 {
 		all.Go(func() {
 			for i := range rounds {
-				hub.Publish([]changes.Change{changes.Index{Act: changes.BatchCompleted, Name: fmt.Sprint(p)}, changes.Operation{ID: int64(i)}})
+				hub.Publish([]changes.Change{changes.Index{Type: changes.BatchCompleted, Name: fmt.Sprint(p)}, changes.Operation{ID: int64(i)}})
 			}
 		})
 	}
@@ -280,7 +280,7 @@ func TestHub_IsSafeBesideItself(t *testing.T) {
 		})
 	}
 	all.Wait()
-	if hub.Watched() {
+	if hub.HasSubscribers() {
 		t.Error("watched when all have left")
 	}
 }
@@ -293,7 +293,7 @@ func must(t testing.TB, err error) {
 }
 
 // Names are case-insensitive in both watches and changes.
-func TestHub_CaseDoesNotMatter(t *testing.T) {
+func TestHub_NamesAreCaseInsensitive(t *testing.T) {
 	f := func(w changes.Watch, c changes.Change) {
 		t.Helper()
 		var hub changes.Hub
@@ -306,16 +306,16 @@ func TestHub_CaseDoesNotMatter(t *testing.T) {
 		}
 	}
 	doc := changes.Document{ID: "Users/ÄB", Collection: "Users"}
-	f(changes.Watch{Kind: changes.ADocument, Name: "uSERS/äb"}, doc)
+	f(changes.Watch{Kind: changes.SingleDocument, Name: "uSERS/äb"}, doc)
 	f(changes.Watch{Kind: changes.DocumentsWithPrefix, Name: "uSERS/ä"}, doc)
 	f(changes.Watch{Kind: changes.DocumentsInCollection, Name: "uSERS"}, doc)
 	counter := changes.Counter{Name: "Likes", DocumentID: "Users/1"}
-	f(changes.Watch{Kind: changes.ACounter, Name: "lIKES"}, counter)
-	f(changes.Watch{Kind: changes.CountersOfDocument, Of: "uSERS/1"}, counter)
-	f(changes.Watch{Kind: changes.CounterOfDocument, Of: "uSERS/1", Name: "lIKES"}, counter)
+	f(changes.Watch{Kind: changes.NamedCounter, Name: "lIKES"}, counter)
+	f(changes.Watch{Kind: changes.CountersOfDocument, DocumentID: "uSERS/1"}, counter)
+	f(changes.Watch{Kind: changes.CounterOfDocument, DocumentID: "uSERS/1", Name: "lIKES"}, counter)
 	series := changes.TimeSeries{Name: "Pulse", DocumentID: "Users/1"}
-	f(changes.Watch{Kind: changes.ATimeSeries, Name: "pULSE"}, series)
-	f(changes.Watch{Kind: changes.TimeSeriesOfDocument, Of: "uSERS/1"}, series)
-	f(changes.Watch{Kind: changes.ATimeSeriesOfDocument, Of: "uSERS/1", Name: "pULSE"}, series)
-	f(changes.Watch{Kind: changes.AnIndex, Name: "uSERS/ByName"}, changes.Index{Name: "Users/bYnAME"})
+	f(changes.Watch{Kind: changes.NamedTimeSeries, Name: "pULSE"}, series)
+	f(changes.Watch{Kind: changes.TimeSeriesOfDocument, DocumentID: "uSERS/1"}, series)
+	f(changes.Watch{Kind: changes.NamedTimeSeriesOfDocument, DocumentID: "uSERS/1", Name: "pULSE"}, series)
+	f(changes.Watch{Kind: changes.SingleIndex, Name: "uSERS/ByName"}, changes.Index{Name: "Users/bYnAME"})
 }

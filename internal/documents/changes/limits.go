@@ -12,5 +12,5 @@ const (
 	// and other names are shorter.
 	NameBytesMax = 512
 	// reuseCapacityMax limits the capacity of a slice that a subscription reuses as its queue.
-	keepCountMax = 4096
+	reuseCapacityMax = 4096
 )

@@ -10,12 +10,12 @@ import (
 type Subscription struct {
 	ready chan struct{} // capacity 1, so that signals coalesce
 
-	mu       sync.Mutex // guards the fields below; held only for lookups and appends
-	watches  watches
-	queue    []Change
-	bytes    int // the size of queue
-	overflow bool
-	outdated bool // a CacheInvalidation is queued after the last Confirmation
+	mu                 sync.Mutex // guards the fields below; held only for lookups and appends
+	watches            watches
+	queue              []Change
+	bytes              int // the size of queue
+	overflow           bool
+	invalidationQueued bool // a CacheInvalidation is queued after the last Confirmation
 }
 
 // NewSubscription returns a subscription without watches. It receives changes from the hubs that it
@@ -39,8 +39,8 @@ func (s *Subscription) Do(c Command) error {
 		return &WatchesError{Max: watchesMax}
 	}
 	s.pushLocked(Confirmation{CommandID: c.ID})
-	s.outdated = false // a client that starts watching with this command needs a new invalidation
-	if c.Watch.Kind == AnOperation && !c.End {
+	s.invalidationQueued = false // a client that starts watching with this command needs a new invalidation
+	if c.Watch.Kind == SingleOperation && !c.End {
 		if id, err := strconv.ParseInt(c.Watch.Name, 10, 64); err == nil { // otherwise there is no such operation
 			s.pushLocked(Operation{ID: id})
 		}
@@ -57,9 +57,9 @@ func (s *Subscription) deliver(list []Change, subjects []subject) {
 		if s.watches.match(&subjects[i]) {
 			s.pushLocked(list[i])
 		}
-		if s.watches.counts[CachedAnswers] > 0 && !s.outdated && subjects[i].outdates() {
-			s.pushLocked(Outdated{})
-			s.outdated = true
+		if s.watches.counts[CachedResponses] > 0 && !s.invalidationQueued && subjects[i].invalidatesCache() {
+			s.pushLocked(CacheInvalidation{})
+			s.invalidationQueued = true
 		}
 	}
 }
@@ -71,16 +71,16 @@ func (s *Subscription) pushLocked(c Change) {
 	s.bytes += c.sizeBytes()
 	if s.bytes > queueBytesMax {
 		s.overflow, s.queue = true, nil
-		s.ring()
+		s.signal()
 		return
 	}
 	s.queue = append(s.queue, c)
 	if len(s.queue) == 1 {
-		s.ring()
+		s.signal()
 	}
 }
 
-func (s *Subscription) ring() {
+func (s *Subscription) signal() {
 	select {
 	case s.ready <- struct{}{}:
 	default:
@@ -96,7 +96,7 @@ func (s *Subscription) Ready() <-chan struct{} { return s.ready }
 // subscription delivers nothing more.
 func (s *Subscription) Take(last []Change) ([]Change, error) {
 	clear(last)
-	if cap(last) > keepCountMax {
+	if cap(last) > reuseCapacityMax {
 		last = nil
 	}
 	s.mu.Lock()
@@ -105,7 +105,7 @@ func (s *Subscription) Take(last []Change) ([]Change, error) {
 		return nil, &OverflowError{Bytes: queueBytesMax}
 	}
 	list := s.queue
-	s.queue, s.bytes, s.outdated = last[:0], 0, false
+	s.queue, s.bytes, s.invalidationQueued = last[:0], 0, false
 	return list, nil
 }
 
@@ -113,7 +113,7 @@ func (s *Subscription) Take(last []Change) ([]Change, error) {
 func (s *Subscription) WatchesOperations() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.watches.counts[AllOperations]+s.watches.counts[AnOperation] > 0
+	return s.watches.counts[AllOperations]+s.watches.counts[SingleOperation] > 0
 }
 
 // WatchesOperation reports whether s watches the operation with the given ID.

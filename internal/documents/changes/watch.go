@@ -4,9 +4,9 @@ import "slices"
 
 // Watch selects the changes that a client wants to receive. Its names are case-insensitive.
 type Watch struct {
-	Kind WatchKind
-	Name string // a document ID, ID prefix, collection, index, operation ID, counter or time series; "" for all
-	Of   string // restricts a counter or time series watch to one document
+	Kind       WatchKind
+	Name       string // a document ID, ID prefix, collection, index, operation ID, counter or time series; "" for all
+	DocumentID string // restricts a counter or time series watch to one document
 }
 
 // WatchKind determines which changes a watch selects.
@@ -15,25 +15,25 @@ type WatchKind uint8
 // The kinds of watches.
 const (
 	AllDocuments WatchKind = iota
-	ADocument
+	SingleDocument
 	DocumentsWithPrefix
 	DocumentsInCollection
 	AllIndexes
-	AnIndex
+	SingleIndex
 	AllOperations
-	AnOperation
+	SingleOperation
 	AllCounters
-	ACounter           // the counter Name of any document
+	NamedCounter       // the counter Name of any document
 	CountersOfDocument // any counter of DocumentID
 	CounterOfDocument  // the counter Name of DocumentID
 	AllTimeSeries
-	ATimeSeries
+	NamedTimeSeries
 	TimeSeriesOfDocument
-	ATimeSeriesOfDocument
-	Topology      // the nodes that hold the database; reported separately from changes
-	CachedAnswers // anything that may change a response; reported as CacheInvalidation
+	NamedTimeSeriesOfDocument
+	Topology        // the nodes that hold the database; reported separately from changes
+	CachedResponses // anything that may change a response; reported as CacheInvalidation
 
-	watchKinds = int(CachedAnswers) + 1
+	watchKinds = int(CachedResponses) + 1
 )
 
 // watches is the set of watches of one subscription, with names in lower case.
@@ -49,7 +49,7 @@ type prefixLength struct{ bytes, count int }
 
 // add adds w if it is not in the set. It returns false if the set is full.
 func (ws *watches) add(w Watch) bool {
-	w.Name, w.Of = fold(w.Name), fold(w.Of)
+	w.Name, w.DocumentID = fold(w.Name), fold(w.DocumentID)
 	if _, ok := ws.set[w]; ok {
 		return true
 	}
@@ -69,7 +69,7 @@ func (ws *watches) add(w Watch) bool {
 
 // remove removes w if it is in the set.
 func (ws *watches) remove(w Watch) {
-	w.Name, w.Of = fold(w.Name), fold(w.Of)
+	w.Name, w.DocumentID = fold(w.Name), fold(w.DocumentID)
 	if _, ok := ws.set[w]; !ok {
 		return
 	}
@@ -80,12 +80,12 @@ func (ws *watches) remove(w Watch) {
 	}
 }
 
-func (ws *watches) countPrefix(bytes, by int) {
+func (ws *watches) countPrefix(bytes, delta int) {
 	i, ok := slices.BinarySearchFunc(ws.lengths, bytes, func(l prefixLength, n int) int { return l.bytes - n })
 	if !ok {
 		ws.lengths = slices.Insert(ws.lengths, i, prefixLength{bytes: bytes})
 	}
-	ws.lengths[i].count += by
+	ws.lengths[i].count += delta
 	if ws.lengths[i].count == 0 {
 		ws.lengths = slices.Delete(ws.lengths, i, i+1)
 	}
@@ -95,28 +95,28 @@ func (ws *watches) countPrefix(bytes, by int) {
 func (ws *watches) match(s *subject) bool {
 	switch s.family {
 	case documents:
-		return ws.counts[AllDocuments] > 0 || ws.has(ADocument, s.document, "") || ws.has(DocumentsInCollection, s.collection, "") ||
+		return ws.counts[AllDocuments] > 0 || ws.has(SingleDocument, s.document, "") || ws.has(DocumentsInCollection, s.collection, "") ||
 			ws.hasPrefixOf(s.document)
 	case counters:
-		return ws.counts[AllCounters] > 0 || ws.has(ACounter, s.name, "") || ws.has(CountersOfDocument, "", s.document) ||
+		return ws.counts[AllCounters] > 0 || ws.has(NamedCounter, s.name, "") || ws.has(CountersOfDocument, "", s.document) ||
 			ws.has(CounterOfDocument, s.name, s.document)
 	case timeSeries:
-		return ws.counts[AllTimeSeries] > 0 || ws.has(ATimeSeries, s.name, "") || ws.has(TimeSeriesOfDocument, "", s.document) ||
-			ws.has(ATimeSeriesOfDocument, s.name, s.document)
+		return ws.counts[AllTimeSeries] > 0 || ws.has(NamedTimeSeries, s.name, "") || ws.has(TimeSeriesOfDocument, "", s.document) ||
+			ws.has(NamedTimeSeriesOfDocument, s.name, s.document)
 	case indexes:
-		return ws.counts[AllIndexes] > 0 || ws.has(AnIndex, s.name, "")
+		return ws.counts[AllIndexes] > 0 || ws.has(SingleIndex, s.name, "")
 	case operations:
-		return ws.counts[AllOperations] > 0 || ws.has(AnOperation, s.name, "")
+		return ws.counts[AllOperations] > 0 || ws.has(SingleOperation, s.name, "")
 	default:
 		return false
 	}
 }
 
-func (ws *watches) has(kind WatchKind, name, of string) bool {
+func (ws *watches) has(kind WatchKind, name, documentID string) bool {
 	if ws.counts[kind] == 0 {
 		return false
 	}
-	_, ok := ws.set[Watch{Kind: kind, Name: name, Of: of}]
+	_, ok := ws.set[Watch{Kind: kind, Name: name, DocumentID: documentID}]
 	return ok
 }
 

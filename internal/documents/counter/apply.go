@@ -28,7 +28,7 @@ func (s *Store) Apply(tx *storage.WriteTx, r *table.Row, stamp Stamp) (outcomes 
 	document, vector := bytes.Clone(r.Field(countrow.FieldDocument)), bytes.Clone(r.Field(countrow.FieldVector))
 	list, err := s.entriesOf(r)
 	for err == nil && len(list) > 0 {
-		m := merging{store: s, tx: tx, stamp: stamp}
+		m := groupMerge{store: s, tx: tx, stamp: stamp}
 		var n int
 		if n, err = m.load(document, list); err != nil {
 			break
@@ -51,7 +51,7 @@ func (s *Store) entriesOf(r *table.Row) (list []entry, err error) {
 }
 
 // groupMerge merges counters into one existing group, or into a document's first group.
-type merging struct {
+type groupMerge struct {
 	store    *Store
 	tx       *storage.WriteTx
 	stamp    Stamp
@@ -62,7 +62,7 @@ type merging struct {
 
 // load loads the group that covers the first counter in list, and returns how many counters in list
 // it covers.
-func (m *merging) load(document []byte, list []entry) (int, error) {
+func (m *groupMerge) load(document []byte, list []entry) (int, error) {
 	w := &m.write
 	w.document = document
 	row, ok, err := m.store.groupOf(m.tx, document, list[0].key)
@@ -89,7 +89,7 @@ func (m *merging) load(document []byte, list []entry) (int, error) {
 }
 
 // merge merges list into the group, and writes the group if it changed.
-func (m *merging) merge(list []entry, vector []byte) (written bool, err error) {
+func (m *groupMerge) merge(list []entry, vector []byte) (written bool, err error) {
 	w := &m.write
 	if w.version.vector, err = changevector.AppendMerged(nil, w.old.vector, vector); err != nil {
 		return false, err
@@ -114,7 +114,7 @@ func (m *merging) merge(list []entry, vector []byte) (written bool, err error) {
 
 // mergeEntries merges list with the counters of the group, in name order, and reports whether any
 // counter changed.
-func (m *merging) mergeEntries(list []entry) (merged []entry, changed bool) {
+func (m *groupMerge) mergeEntries(list []entry) (merged []entry, changed bool) {
 	old := m.old
 	merged = make([]entry, 0, len(old)+len(list))
 	for _, e := range list {
@@ -129,23 +129,23 @@ func (m *merging) mergeEntries(list []entry) (merged []entry, changed bool) {
 		merged = append(merged, e)
 		if e.name != before.name || !slices.Equal(e.parts, before.parts) {
 			changed = true
-			m.note(before, e)
+			m.addOutcome(before, e)
 		}
 	}
 	return append(merged, old...), changed
 }
 
-func (m *merging) note(before, now entry) {
-	total, _ := now.parts.Total()
-	out := Outcome{Counter: Counter{Name: now.name, Total: total, Parts: now.parts}, Existed: before.parts.Live(), Exists: now.parts.Live(), Changed: true}
-	out.Renamed = before.name != now.name
+func (m *groupMerge) addOutcome(before, after entry) {
+	total, _ := after.parts.Total()
+	out := Outcome{Counter: Counter{Name: after.name, Total: total, Parts: after.parts}, Existed: before.parts.Live(), Exists: after.parts.Live(), Changed: true}
+	out.Renamed = before.name != after.name
 	if out.Existed || out.Exists {
 		m.outcomes = append(m.outcomes, out)
 	}
 }
 
 // put stores entries as one group, or as several if they are too large for one.
-func (m *merging) put(first, entries []byte) error {
+func (m *groupMerge) put(first, entries []byte) error {
 	g := countrow.Group{Entries: entries}
 	if len(entries) > groupBytesMax {
 		if middle := g.Middle(); middle > 0 {
@@ -156,14 +156,14 @@ func (m *merging) put(first, entries []byte) error {
 			return m.put(fold(nil, e.Name), entries[middle:])
 		}
 	}
-	etag, own, err := m.stamp()
+	etag, ownVector, err := m.stamp()
 	if err != nil {
 		return err
 	}
 	w := &m.write
 	w.version.etag = etag
 	if planted.Is(planted.AddEntry) {
-		if w.version.vector, err = changevector.AppendMerged(nil, w.version.vector, own); err != nil {
+		if w.version.vector, err = changevector.AppendMerged(nil, w.version.vector, ownVector); err != nil {
 			return err
 		}
 	}
@@ -187,7 +187,7 @@ func mergeCounters(nameA string, a Parts, nameB string, b Parts) (string, Parts)
 
 // DeleteAll deletes all locally known counters of the document with the given lower-case ID. The
 // deleted counters remain stored until PurgeDeleted, so that other replicas learn of the delete.
-func (s *Store) Remove(tx *storage.WriteTx, document []byte, stamp Stamp) error {
+func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte, stamp Stamp) error {
 	w := write{document: append(bytes.Clone(document), 0)}
 	for from := w.document; ; from = append(slices.Concat(w.document, w.first), 0) {
 		list, err := s.groupFrom(tx, &w, from)
@@ -233,8 +233,8 @@ func (s *Store) Has(tx storage.Tx, document []byte) (bool, error) {
 	}
 	var key []byte // the first group starts at the empty name
 	if _, writes := tx.(*storage.WriteTx); writes {
-		s.writing.document = append(append(s.writing.document[:0], document...), 0)
-		key = s.writing.document
+		s.scratch.document = append(append(s.scratch.document[:0], document...), 0)
+		key = s.scratch.document
 	} else { // readers run concurrently with the writer, and must not use its buffer
 		key = slices.Concat(document, []byte{0})
 	}
@@ -245,7 +245,7 @@ func (s *Store) Has(tx storage.Tx, document []byte) (bool, error) {
 // PurgeDeleted removes the deleted counters of the document with the given lower-case ID. It does
 // nothing if any counter is live, which happens only if the document's delete had not seen that
 // counter.
-func (s *Store) Forget(tx *storage.WriteTx, document []byte) error {
+func (s *Store) PurgeDeleted(tx *storage.WriteTx, document []byte) error {
 	if has, err := s.Has(tx, document); err != nil || !has {
 		return err
 	}

@@ -30,8 +30,8 @@ func (s *Store) Check(tx storage.Tx, lastEtag int64) iter.Seq[error] {
 					return
 				}
 			}
-			var why string
-			if last, why = s.checkGroup(&row, last, lastEtag); why != "" && !yield(corrupt(document, why)) {
+			var reason string
+			if last, reason = s.checkGroup(&row, last, lastEtag); reason != "" && !yield(corrupt(document, reason)) {
 				return
 			}
 		}

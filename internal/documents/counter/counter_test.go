@@ -70,7 +70,7 @@ func TestStore_MatchesMap(t *testing.T) {
 					t.Fatal(err)
 				}
 				clear(model[d])
-				if len(r.known(t, d)) > 0 {
+				if len(r.allWithDeleted(t, d)) > 0 {
 					t.Fatalf("%q has counters after they were dropped", d)
 				}
 			},
@@ -105,19 +105,19 @@ func wantCounters(t *rapid.T, r *replica, model map[string]map[string]int64) {
 }
 
 // A counter cannot overflow in either direction, and a rejected increment has no effect.
-func TestIncrement_RefusesOverflow(t *testing.T) {
+func TestIncrement_RejectsOverflow(t *testing.T) {
 	for _, bound := range []int64{math.MaxInt64, math.MinInt64} {
 		r := newReplica(t, "A-x")
-		away, back := int64(1), int64(-1)
+		outward, inward := int64(1), int64(-1)
 		if bound < 0 {
-			away, back = back, away
+			outward, inward = inward, outward
 		}
 		r.must(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: bound})
-		_, err := r.do(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: away})
-		if overflow, ok := errors.AsType[*counter.OverflowError](err); !ok || overflow.Value != bound || overflow.Delta != away {
+		_, err := r.do(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: outward})
+		if overflow, ok := errors.AsType[*counter.OverflowError](err); !ok || overflow.Value != bound || overflow.Delta != outward {
 			t.Fatalf("got %v", err)
 		}
-		if out := r.must(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: back}); out.Total != bound+back {
+		if out := r.must(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: inward}); out.Total != bound+inward {
 			t.Fatalf("got %d", out.Total)
 		}
 		r.close(t)
@@ -126,11 +126,11 @@ func TestIncrement_RefusesOverflow(t *testing.T) {
 
 // Two replicas that each stay in range can overflow together. The total then saturates, and is
 // exact again once it is back in range.
-func TestMerge_StopsAtTheBound(t *testing.T) {
+func TestMerge_SaturatesOnOverflow(t *testing.T) {
 	a, b := newReplica(t, "A-x"), newReplica(t, "B-y")
 	a.must(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: math.MaxInt64})
 	b.must(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: 10})
-	for _, c := range b.known(t, "d") {
+	for _, c := range b.allWithDeleted(t, "d") {
 		if out := a.must(t, "d", counter.Op{Act: counter.Merge, Name: c.Name, Parts: c.Parts}); out.Total != math.MaxInt64 {
 			t.Fatalf("got %d", out.Total)
 		}
@@ -146,7 +146,7 @@ func TestMerge_StopsAtTheBound(t *testing.T) {
 }
 
 // Invalid names and invalid parts are rejected before anything is written.
-func TestDo_RefusesWhatCannotBe(t *testing.T) {
+func TestDo_RejectsInvalidOps(t *testing.T) {
 	r := newReplica(t, "A-x")
 	refused := func(op counter.Op) {
 		t.Helper()
@@ -174,14 +174,14 @@ func TestMerge_AgreesOnTheName(t *testing.T) {
 	a, b := newReplica(t, "A-x"), newReplica(t, "B-y")
 	a.must(t, "d", counter.Op{Act: counter.Increment, Name: "likes"})
 	b.must(t, "d", counter.Op{Act: counter.Increment, Name: "Likes"})
-	tell := func(from, to *replica) {
-		for _, c := range from.known(t, "d") {
+	send := func(from, to *replica) {
+		for _, c := range from.allWithDeleted(t, "d") {
 			to.must(t, "d", counter.Op{Act: counter.Merge, Name: c.Name, Parts: c.Parts})
 		}
 	}
-	tell(a, b)
-	tell(b, a)
-	if x, y := a.known(t, "d")[0].Name, b.known(t, "d")[0].Name; x != y {
+	send(a, b)
+	send(b, a)
+	if x, y := a.allWithDeleted(t, "d")[0].Name, b.allWithDeleted(t, "d")[0].Name; x != y {
 		t.Errorf("%q and %q", x, y)
 	}
 	a.close(t)

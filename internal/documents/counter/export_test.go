@@ -11,7 +11,7 @@ func DecodeGroup(field []byte) (again []byte, ok bool) {
 	if !g.Decode(field, "") {
 		return nil, false
 	}
-	out := countrow.Group{Copies: g.Copies}
+	out := countrow.Group{Replicas: g.Replicas}
 	for rest := g.Entries; len(rest) > 0; {
 		var e countrow.Entry
 		if e, rest, ok = countrow.NextEntry(rest); !ok {

@@ -14,14 +14,14 @@ import (
 
 // modelCounter is a naive model of one replica's counter: every addition that the replica has seen,
 // and whether a delete has removed it.
-type told struct {
+type modelCounter struct {
 	added   map[int]int64 // by the sequence number of the addition
 	removed map[int]bool
 }
 
-func (k told) live() bool { return len(k.added) > len(k.removed) }
+func (k modelCounter) live() bool { return len(k.added) > len(k.removed) }
 
-func (k told) total() (sum int64) {
+func (k modelCounter) total() (sum int64) {
 	for i, n := range k.added {
 		if !k.removed[i] {
 			sum += n
@@ -35,48 +35,48 @@ func (k told) total() (sum int64) {
 func TestMerge_LosesNothingAndDoublesNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const document, name = "users/1", "likes"
-		copies := []*replica{newReplica(t, "A-x"), newReplica(t, "B-y"), newReplica(t, "C-z")}
-		models := make([]told, len(copies))
+		replicas := []*replica{newReplica(t, "A-x"), newReplica(t, "B-y"), newReplica(t, "C-z")}
+		models := make([]modelCounter, len(replicas))
 		for i := range models {
-			models[i] = told{added: map[int]int64{}, removed: map[int]bool{}}
+			models[i] = modelCounter{added: map[int]int64{}, removed: map[int]bool{}}
 		}
 		additions := 0
 		var seen []counter.Parts
-		any := func(t *rapid.T) int { return rapid.IntRange(0, len(copies)-1).Draw(t, "copy") }
-		remove := func(m told) {
+		drawReplica := func(t *rapid.T) int { return rapid.IntRange(0, len(replicas)-1).Draw(t, "copy") }
+		remove := func(m modelCounter) {
 			for n := range m.added {
 				m.removed[n] = true
 			}
 		}
-		add := func(m told, n int64) { additions++; m.added[additions] = n }
+		add := func(m modelCounter, n int64) { additions++; m.added[additions] = n }
 		t.Repeat(map[string]func(*rapid.T){
 			"increment": func(t *rapid.T) {
-				i, n := any(t), rapid.Int64Range(-5, 5).Draw(t, "delta")
-				copies[i].must(t, document, counter.Op{Act: counter.Increment, Name: name, Value: n})
+				i, n := drawReplica(t), rapid.Int64Range(-5, 5).Draw(t, "delta")
+				replicas[i].must(t, document, counter.Op{Act: counter.Increment, Name: name, Value: n})
 				add(models[i], n)
 			},
 			"put": func(t *rapid.T) {
-				i, n := any(t), rapid.Int64Range(-5, 5).Draw(t, "value")
-				copies[i].must(t, document, counter.Op{Act: counter.Put, Name: name, Value: n})
+				i, n := drawReplica(t), rapid.Int64Range(-5, 5).Draw(t, "value")
+				replicas[i].must(t, document, counter.Op{Act: counter.Put, Name: name, Value: n})
 				remove(models[i])
 				add(models[i], n)
 			},
 			"delete": func(t *rapid.T) {
-				i := any(t)
-				copies[i].must(t, document, counter.Op{Act: counter.Delete, Name: name})
+				i := drawReplica(t)
+				replicas[i].must(t, document, counter.Op{Act: counter.Delete, Name: name})
 				remove(models[i])
 			},
 			"send": func(t *rapid.T) {
-				from, to := any(t), any(t)
-				for _, c := range copies[from].known(t, document) {
-					copies[to].must(t, document, counter.Op{Act: counter.Merge, Name: c.Name, Parts: c.Parts})
+				from, to := drawReplica(t), drawReplica(t)
+				for _, c := range replicas[from].allWithDeleted(t, document) {
+					replicas[to].must(t, document, counter.Op{Act: counter.Merge, Name: c.Name, Parts: c.Parts})
 				}
 				maps.Copy(models[to].added, models[from].added)
 				maps.Copy(models[to].removed, models[from].removed)
 			},
 			"": func(t *rapid.T) {
-				for i, r := range copies {
-					for _, c := range r.known(t, document) {
+				for i, r := range replicas {
+					for _, c := range r.allWithDeleted(t, document) {
 						seen = append(seen, c.Parts)
 					}
 					r.MustView(t, func(tx storage.Tx) {
@@ -94,7 +94,7 @@ func TestMerge_LosesNothingAndDoublesNothing(t *testing.T) {
 				wantLaws(t, draw.Draw(t, "a"), draw.Draw(t, "b"), draw.Draw(t, "c"))
 			}
 		}
-		for _, r := range copies {
+		for _, r := range replicas {
 			r.close(t)
 		}
 	})

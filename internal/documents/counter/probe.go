@@ -74,7 +74,7 @@ func (s *Store) RemovePart(tx *storage.WriteTx, ref PartRef, stamp Stamp) error 
 	}
 	removed := []entry{{name: ref.Name, key: fold(nil, ref.Name), parts: Parts{ref.Part}}}
 	removed[0].parts.Remove()
-	m := merging{store: s, tx: tx, stamp: stamp}
+	m := groupMerge{store: s, tx: tx, stamp: stamp}
 	if _, err := m.load(append(bytes.Clone(ref.Document), 0), removed); err != nil {
 		return err
 	}

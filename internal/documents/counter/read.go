@@ -24,7 +24,7 @@ func (s *Store) Get(tx storage.Tx, document []byte, name string) (Counter, bool,
 // name. The sequence ends at the first error.
 func (s *Store) All(tx storage.Tx, document []byte) iter.Seq2[Counter, error] {
 	return func(yield func(Counter, error) bool) {
-		for c, err := range s.Known(tx, document) {
+		for c, err := range s.AllWithDeleted(tx, document) {
 			if (err != nil || c.Parts.Live()) && !yield(c, err) {
 				return
 			}
@@ -33,7 +33,7 @@ func (s *Store) All(tx storage.Tx, document []byte) iter.Seq2[Counter, error] {
 }
 
 // AllWithDeleted is like All, but includes deleted counters, which other replicas need for merging.
-func (s *Store) Known(tx storage.Tx, document []byte) iter.Seq2[Counter, error] {
+func (s *Store) AllWithDeleted(tx storage.Tx, document []byte) iter.Seq2[Counter, error] {
 	return func(yield func(Counter, error) bool) {
 		for row, err := range s.groups.AscendPrefix(tx, "", append(bytes.Clone(document), 0)) {
 			if err != nil {
@@ -50,7 +50,7 @@ func (s *Store) Known(tx storage.Tx, document []byte) iter.Seq2[Counter, error] 
 // countersOf yields the counters of one group. It returns false if the iteration must stop.
 func (s *Store) countersOf(row *table.Row, yield func(Counter, error) bool) bool {
 	var g countrow.Group
-	ok := g.Decode(row.Field(countrow.FieldCounters), s.copyID)
+	ok := g.Decode(row.Field(countrow.FieldCounters), s.replicaID)
 	etag, vector := etagOf(row), string(row.Field(countrow.FieldVector))
 	for rest := g.Entries; ok && len(rest) > 0; {
 		var e countrow.Entry
@@ -71,7 +71,7 @@ func (s *Store) countersOf(row *table.Row, yield func(Counter, error) bool) bool
 
 // CountersInRow yields the counters of a group, including deleted ones. The sequence ends at the
 // first error.
-func (s *Store) OfRow(row *table.Row) iter.Seq2[Counter, error] {
+func (s *Store) CountersInRow(row *table.Row) iter.Seq2[Counter, error] {
 	return func(yield func(Counter, error) bool) { s.countersOf(row, yield) }
 }
 
@@ -118,19 +118,19 @@ func etagOf(row *table.Row) int64 {
 }
 
 // ChangedDocument identifies a document whose counters changed.
-type Changed struct {
+type ChangedDocument struct {
 	Document string // the lower-case ID
 	Etag     int64  // the etag of the last change to one of its groups
 }
 
 // Since yields the documents whose counters changed after the given etag, oldest first. A document
 // with several groups may be yielded several times. The sequence ends at the first error.
-func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[Changed, error] {
-	return func(yield func(Changed, error) bool) {
+func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[ChangedDocument, error] {
+	return func(yield func(ChangedDocument, error) bool) {
 		for row, err := range s.groups.Ascend(tx, etagIndex, binary.BigEndian.AppendUint64(nil, uint64(after+1))) {
-			var c Changed
+			var c ChangedDocument
 			if err == nil {
-				c = Changed{Document: string(bytes.TrimSuffix(row.Field(countrow.FieldDocument), []byte{0})), Etag: etagOf(&row)}
+				c = ChangedDocument{Document: string(bytes.TrimSuffix(row.Field(countrow.FieldDocument), []byte{0})), Etag: etagOf(&row)}
 			}
 			if !yield(c, err) || err != nil {
 				return

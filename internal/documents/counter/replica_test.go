@@ -77,10 +77,10 @@ func (r *replica) must(t rapid.TB, document string, op counter.Op) counter.Outco
 }
 
 // allWithDeleted returns the counters of a document, including deleted ones.
-func (r *replica) known(t rapid.TB, document string) (list []counter.Counter) {
+func (r *replica) allWithDeleted(t rapid.TB, document string) (list []counter.Counter) {
 	t.Helper()
 	r.MustView(t, func(tx storage.Tx) {
-		for c, err := range r.store.Known(tx, []byte(document)) {
+		for c, err := range r.store.AllWithDeleted(tx, []byte(document)) {
 			if err != nil {
 				t.Fatal(err)
 			}

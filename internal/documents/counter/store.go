@@ -17,16 +17,16 @@ import (
 
 // Store stores the counters of one database.
 type Store struct {
-	copyID   string
-	writerID func() string // see SetWriter
-	groups   *table.Table
-	writing  write // reused by the single writer
+	replicaID string
+	writerID  func() string // see SetWriter
+	groups    *table.Table
+	scratch   write // reused by the single writer
 }
 
 // New returns the counter store of the replica with the given ID; see Part.Copy.
-func New(copyID string) *Store {
-	invariant.Assert(copyID != "", "a counter store needs a replica ID")
-	return &Store{copyID: copyID, writerID: func() string { return copyID }, groups: newGroups()}
+func New(replicaID string) *Store {
+	invariant.Assert(replicaID != "", "a counter store needs a replica ID")
+	return &Store{replicaID: replicaID, writerID: func() string { return replicaID }, groups: newGroups()}
 }
 
 // SetWriter sets the function that names the part which Do adds to, for a replica whose ID can
@@ -34,20 +34,20 @@ func New(copyID string) *Store {
 func (s *Store) SetWriter(id func() string) { s.writerID = id }
 
 // OpKind is the kind of an operation on a counter.
-type Act uint8
+type OpKind uint8
 
 // The kinds of operations. Their values are stored in recordings.
 const (
-	Get       Act = iota
-	Increment     // add Value, creating the counter if necessary
-	Put           // set the total to Value
-	Delete        // succeeds even if the counter does not exist
-	Merge         // merge Parts from another replica
+	Get       OpKind = iota
+	Increment        // add Value, creating the counter if necessary
+	Put              // set the total to Value
+	Delete           // succeeds even if the counter does not exist
+	Merge            // merge Parts from another replica
 )
 
 // Op is one operation on one counter.
 type Op struct {
-	Act   Act
+	Act   OpKind
 	Name  string // case-insensitive; a counter keeps the casing that it was created with
 	Value int64
 	Parts Parts
@@ -84,13 +84,13 @@ func (s *Store) Do(tx *storage.WriteTx, document []byte, op Op, stamp Stamp) (Ou
 	if err := op.check(); err != nil {
 		return Outcome{}, err
 	}
-	w := &s.writing
+	w := &s.scratch
 	w.reset()
 	if err := w.load(s, tx, document, op.Name); err != nil {
 		return Outcome{}, err
 	}
 	out := Outcome{Existed: w.parts.Live()}
-	if !w.changes(op) {
+	if !w.isChangedBy(op) {
 		out.Exists = out.Existed
 		out.Counter = w.counter()
 		return out, nil
@@ -114,17 +114,17 @@ func (op *Op) check() error {
 	case op.Name == "":
 		return &NameError{Why: "it is empty"}
 	case len(op.Name) > NameBytesMax:
-		return &NameError{Name: clip(op.Name), Why: fmt.Sprintf("it has %d bytes, the limit is %d", len(op.Name), NameBytesMax), TooLong: true}
+		return &NameError{Name: truncate(op.Name), Why: fmt.Sprintf("it has %d bytes, the limit is %d", len(op.Name), NameBytesMax), TooLong: true}
 	case !utf8.ValidString(op.Name):
 		return &NameError{Name: op.Name, Why: "it is not UTF-8"}
 	}
-	if why := op.Parts.Problem(); op.Act == Merge && why != "" {
-		return fault.Errorf(fault.Invalid, "counter %q cannot be merged: %s", op.Name, why)
+	if reason := op.Parts.Problem(); op.Act == Merge && reason != "" {
+		return fault.Errorf(fault.Invalid, "counter %q cannot be merged: %s", op.Name, reason)
 	}
 	return nil
 }
 
-func clip(name string) string {
+func truncate(name string) string {
 	const clipBytes = 64
 	return string(bytes.ToValidUTF8([]byte(name[:min(len(name), clipBytes)]), nil)) + "…"
 }
@@ -138,7 +138,7 @@ type write struct {
 	old      version // the group's version before the change; its etag is 0 for a new group
 	version  version // the group's current version
 	group    countrow.Group
-	at       countrow.Place
+	position countrow.Position
 	name     string // the stored name, or the given one for a new counter
 	parts    Parts
 	field    []byte
@@ -173,7 +173,7 @@ func (w *write) load(s *Store, tx storage.Tx, document []byte, name string) erro
 	}
 	if ok {
 		entries := w.group.Entries
-		if !w.group.Decode(row.Field(countrow.FieldCounters), s.copyID) {
+		if !w.group.Decode(row.Field(countrow.FieldCounters), s.replicaID) {
 			return corrupt(document, "a group that cannot be read")
 		}
 		w.group.Entries = append(entries, w.group.Entries...)
@@ -181,23 +181,23 @@ func (w *write) load(s *Store, tx storage.Tx, document []byte, name string) erro
 		w.old = version{etag: etagOf(&row), vector: append(w.old.vector, row.Field(countrow.FieldVector)...)}
 		w.version = version{etag: w.old.etag, vector: append(w.version.vector, w.old.vector...)}
 	} else {
-		w.group.Copies = w.group.Copies[:0]
+		w.group.Replicas = w.group.Replicas[:0]
 	}
-	if w.at, ok = w.group.Find(w.key); !ok {
+	if w.position, ok = w.group.Find(w.key); !ok {
 		return corrupt(document, "a group that cannot be read")
 	}
-	if w.at.Start == w.at.End {
+	if w.position.Start == w.position.End {
 		return nil
 	}
-	w.name = string(w.at.Name)
-	if w.parts, ok = w.group.DecodeParts(w.at.Parts); !ok {
+	w.name = string(w.position.Name)
+	if w.parts, ok = w.group.DecodeParts(w.position.Parts); !ok {
 		return corrupt(document, fmt.Sprintf("the counter %q cannot be read", w.name))
 	}
 	return nil
 }
 
 // isChangedBy reports whether op would change the loaded counter.
-func (w *write) changes(op Op) bool {
+func (w *write) isChangedBy(op Op) bool {
 	switch op.Act {
 	case Get:
 		return false
@@ -221,16 +221,16 @@ func (w *write) stamp(stamp Stamp) error {
 	return err
 }
 
-func (w *write) apply(copyID string, op Op) {
+func (w *write) apply(replicaID string, op Op) {
 	if op.Act != Merge && !w.parts.Live() {
 		w.name = op.Name // a recreated counter does not inherit the casing of the deleted one
 	}
 	switch op.Act {
 	case Increment:
-		w.parts = w.parts.Add(copyID, op.Value, w.version.etag)
+		w.parts = w.parts.Add(replicaID, op.Value, w.version.etag)
 	case Put:
 		w.parts.Remove()
-		w.parts = w.parts.Add(copyID, op.Value, w.version.etag)
+		w.parts = w.parts.Add(replicaID, op.Value, w.version.etag)
 	case Delete:
 		w.parts.Remove()
 	case Get:
@@ -248,7 +248,7 @@ func (w *write) counter() Counter {
 // put stores the group, splitting it in two if it has become too large. The half without the
 // changed counter keeps the old etag.
 func (w *write) put(s *Store, tx *storage.WriteTx) error {
-	w.group.Put(w.at, w.name, w.parts)
+	w.group.Put(w.position, w.name, w.parts)
 	middle := 0
 	if len(w.group.Entries) > groupBytesMax && w.old.etag != 0 {
 		middle = w.group.Middle()
@@ -259,20 +259,20 @@ func (w *write) put(s *Store, tx *storage.WriteTx) error {
 	lower, upper := w.group.Entries[:middle], w.group.Entries[middle:]
 	e, _, _ := countrow.NextEntry(upper)
 	first := fold(nil, e.Name)
-	ofLower, ofUpper := w.version, w.old
+	lowerVersion, upperVersion := w.version, w.old
 	if bytes.Compare(w.key, first) >= 0 {
-		ofLower, ofUpper = w.old, w.version
+		lowerVersion, upperVersion = w.old, w.version
 	}
 	// Write the lower half first: it replaces the existing row, which frees that row's etag for the
 	// upper half.
-	if err := w.putGroup(s, tx, w.first, ofLower, lower); err != nil {
+	if err := w.putGroup(s, tx, w.first, lowerVersion, lower); err != nil {
 		return err
 	}
-	return w.putGroup(s, tx, first, ofUpper, upper)
+	return w.putGroup(s, tx, first, upperVersion, upper)
 }
 
 func (w *write) putGroup(s *Store, tx *storage.WriteTx, first []byte, v version, entries []byte) error {
-	w.field = countrow.AppendGroup(w.field[:0], &countrow.Group{Copies: w.group.Copies, Entries: entries})
+	w.field = countrow.AppendGroup(w.field[:0], &countrow.Group{Replicas: w.group.Replicas, Entries: entries})
 	var number [8]byte
 	binary.BigEndian.PutUint64(number[:], uint64(v.etag))
 	return s.groups.Put(tx, [][]byte{
@@ -302,6 +302,6 @@ func (s *Store) Drop(tx *storage.WriteTx, document []byte) error {
 	}
 }
 
-func corrupt(document []byte, why string) error {
-	return fault.Errorf(fault.Corrupt, "counters of %q: %s", string(bytes.TrimSuffix(document, []byte{0})), why)
+func corrupt(document []byte, reason string) error {
+	return fault.Errorf(fault.Corrupt, "counters of %q: %s", string(bytes.TrimSuffix(document, []byte{0})), reason)
 }

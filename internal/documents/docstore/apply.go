@@ -22,32 +22,32 @@ import (
 
 // Incoming is a document or a tombstone from another replica.
 type Incoming struct {
-	ID           string
-	ChangeVector string
-	At           time.Time
-	Origin       Origin
-	Flags        Flags
-	Collection   string      // for a tombstone; a document has it in its metadata
-	Data         jsondoc.Doc // nil for a tombstone; must not point into a page of the transaction
-	Attachments  []byte      // the attachment list of this version; nil if it has none
-	Joined       []byte      // the attachment list that the document has after the merge, if it exists then
+	ID                string
+	ChangeVector      string
+	At                time.Time
+	Origin            Origin
+	Flags             Flags
+	Collection        string      // for a tombstone; a document has it in its metadata
+	Data              jsondoc.Doc // nil for a tombstone; must not point into a page of the transaction
+	Attachments       []byte      // the attachment list of this version; nil if it has none
+	MergedAttachments []byte      // the attachment list that the document has after the merge, if it exists then
 	// the version is in conflict on the sender, so a concurrent local version causes a conflict
 	// here too
 	InConflict bool
 	// the version comes from outside the group, and this replica's entry in its vector is new
-	Arrives bool
-	Sender  Sender // set if External is true
+	External bool
+	Sender   Sender // set if External is true
 }
 
 // ApplyResult describes what Apply did with an incoming version.
-type Verdict uint8
+type ApplyResult uint8
 
 // The results of Apply.
 const (
-	Passed Verdict = iota // this version or a newer one is stored, or was stored and has been deleted
-	Taken                 // the version was stored as it came
+	ApplySkipped ApplyResult = iota // this version or a newer one is stored, or was stored and has been deleted
+	ApplyStored                     // the version was stored as it came
 	// the version was concurrent with the local one, and the two were merged or kept as a conflict
-	Joined
+	ApplyMerged
 )
 
 // verbApply identifies a write by Apply.
@@ -62,55 +62,55 @@ const verbApply = "Apply"
 //
 // The errors are the same as for Put. Errors that reject the document are returned before anything
 // is written.
-func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (Verdict, error) {
+func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (ApplyResult, error) {
 	w, vector, folded := s.startApply(tx, &in)
-	p := w.judge(in, vector, settled)
+	p := w.decide(in, vector, settled)
 	switch {
-	case w.err != nil || p.verdict == Passed:
-		return Passed, w.done()
-	case p.adds:
-		return w.addVersionOf(in)
-	case p.verdict == Taken:
+	case w.err != nil || p.result == ApplySkipped:
+		return ApplySkipped, w.done()
+	case p.addsConflict:
+		return w.applyAsConflict(in)
+	case p.result == ApplyStored:
 		if p.vector != nil { // other replicas may have only one of two versions that were received separately
-			vector, w.isJoined = p.vector, !in.Arrives
+			vector, w.isMerged = p.vector, !in.External
 		}
 		w.vector = vector.AppendText(w.vector[:0])
 		w.at, w.origin = in.At, in.Origin
 		if folded {
-			p.verdict, w.isJoined = Joined, true
+			p.result, w.isMerged = ApplyMerged, true
 		}
 	default:
 		w.merge(in, &p)
 	}
 	if w.conflicted && !w.store.conflictPolicy.Load().Disabled {
-		w.restored.HasRevisions = true // the conflicting versions become revisions, which may exceed the limit
+		w.restore.HasRevisions = true // the conflicting versions become revisions, which may exceed the limit
 	}
-	if p.theirs {
-		w.replace(in)
+	if p.remoteWins {
+		w.applyRemote(in)
 	} else {
-		w.keepMine(in, p.same)
+		w.keepLocal(in, p.sameContent)
 	}
-	w.state.etag = max(w.state.etag, s.formerEtag(vector))
-	return p.verdict, w.finish(p.deleted)
+	w.state.etag = max(w.state.etag, s.predecessorEtag(vector))
+	return p.result, w.finishApply(p.deleted)
 }
 
 // ApplyPlan describes what Apply would do.
-type Judgment struct {
-	Verdict Verdict
-	Deleted bool                // the document would be deleted afterwards
-	Here    changevector.Vector // the change vector of the local document or tombstone
-	Kept    bool                // the version would be added as a conflicting version
-	Folded  bool                // the version would be merged with some of the existing conflicting versions
+type ApplyPlan struct {
+	Result         ApplyResult
+	Deleted        bool                // the document would be deleted afterwards
+	LocalVector    changevector.Vector // the change vector of the local document or tombstone
+	AddsConflict   bool                // the version would be added as a conflicting version
+	MergesVersions bool                // the version would be merged with some of the existing conflicting versions
 }
 
 // PlanApply returns what Apply would do, without writing anything.
-func (s *Store) Judge(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (Judgment, error) {
+func (s *Store) PlanApply(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (ApplyPlan, error) {
 	w, vector, folded := s.startApply(tx, &in)
-	p := w.judge(in, vector, settled)
-	if folded && p.verdict == Taken {
-		p.verdict = Joined
+	p := w.decide(in, vector, settled)
+	if folded && p.result == ApplyStored {
+		p.result = ApplyMerged
 	}
-	return Judgment{Verdict: p.verdict, Deleted: p.deleted, Here: p.previous, Kept: p.adds, Folded: folded}, w.done()
+	return ApplyPlan{Result: p.result, Deleted: p.deleted, LocalVector: p.localVector, AddsConflict: p.addsConflict, MergesVersions: folded}, w.done()
 }
 
 // startApply reads in and the stored document. If folded is true, it has replaced in by the result
@@ -126,7 +126,7 @@ func (s *Store) startApply(tx *storage.WriteTx, in *Incoming) (w *write, vector 
 func (s *Store) readIncoming(tx *storage.WriteTx, in *Incoming) (*write, changevector.Vector) {
 	w := s.startWrite(tx, verbApply, Any())
 	if in.Data != nil {
-		w.readGiven(Put{ID: in.ID, Data: in.Data})
+		w.parseInput(Put{ID: in.ID, Data: in.Data})
 	}
 	if w.err == nil {
 		w.err = checkID(in.ID)
@@ -138,98 +138,98 @@ func (s *Store) readIncoming(tx *storage.WriteTx, in *Incoming) (*write, changev
 	if w.err == nil {
 		_, w.err = changevector.Parse(in.Origin.Vector)
 	}
-	w.lookFor(in.ID)
-	w.keepsBody = true
+	w.setID(in.ID)
+	w.needsOldBody = true
 	w.load()
 	return w, vector
 }
 
 // applyDecision holds the decision about an incoming version.
-type plan struct {
-	verdict Verdict
-	theirs  bool // the incoming version is stored; otherwise the local one is kept
-	adds    bool // the incoming version is added as a conflicting version
-	deleted bool // the document is deleted afterwards
+type applyDecision struct {
+	result       ApplyResult
+	remoteWins   bool // the incoming version is stored; otherwise the local one is kept
+	addsConflict bool // the incoming version is added as a conflicting version
+	deleted      bool // the document is deleted afterwards
 
 	// The following fields are for two concurrent versions.
-	same         bool
-	mine, others rank
-	previous     changevector.Vector
-	vector       changevector.Vector // the merged change vector
+	sameContent   bool
+	local, remote rank
+	localVector   changevector.Vector
+	vector        changevector.Vector // the merged change vector
 }
 
 // decide compares the incoming version with the local state and decides what to do. It writes
 // nothing.
-func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan) {
+func (w *write) decide(in Incoming, vector, settled changevector.Vector) (p applyDecision) {
 	if w.err != nil {
 		return p
 	}
 	var err error
-	if p.previous, err = changevector.Parse(string(w.previous)); err != nil {
+	if p.localVector, err = changevector.Parse(string(w.oldVector)); err != nil {
 		w.err = err
 		return p
 	}
-	taken := plan{verdict: Taken, theirs: true, deleted: in.Data == nil}
-	if in.Arrives && w.judgeArrival(in.Origin, vector, p.previous) {
-		return plan{}
+	store := applyDecision{result: ApplyStored, remoteWins: true, deleted: in.Data == nil}
+	if in.External && w.isOldExternal(in.Origin, vector, p.localVector) {
+		return applyDecision{}
 	}
-	order, isApart := changevector.CompareStates(vector, p.previous)
-	if in.Arrives && changevector.CompareVersions(vector, p.previous) == changevector.Equal {
+	order, receivedSeparately := changevector.CompareStates(vector, p.localVector)
+	if in.External && changevector.CompareVersions(vector, p.localVector) == changevector.Equal {
 		order = changevector.After // the result of merging the conflicting versions elsewhere
 	}
-	if order == changevector.After && (isApart || in.Arrives) {
-		taken.vector = mergeStates(vector, p.previous)
+	if order == changevector.After && (receivedSeparately || in.External) {
+		store.vector = mergeStates(vector, p.localVector)
 	}
 	switch {
 	case w.conflicted && order != changevector.After && order != changevector.Equal:
 		if !w.compareVersions(vector).conflicts {
-			return plan{}
+			return applyDecision{}
 		}
-		return plan{verdict: Joined, adds: true, previous: p.previous}
-	case w.conflicted, in.Arrives && order == changevector.Conflict && w.isMadeAnew(in.Sender, vector, p.previous):
-		return taken
-	case !w.exists && (!w.wasDeleted || !in.Arrives && Contains(settled, p.previous)):
+		return applyDecision{result: ApplyMerged, addsConflict: true, localVector: p.localVector}
+	case w.conflicted, in.External && order == changevector.Conflict && w.isRecreatedBySender(in.Sender, vector, p.localVector):
+		return store
+	case !w.exists && (!w.wasDeleted || !in.External && Contains(settled, p.localVector)):
 		// other replicas may have purged the tombstone
-		if known, err := w.store.isKnown(w.tx, localOrigin(in.Origin, vector)); known && !in.Arrives || err != nil {
+		if known, err := w.store.isKnown(w.tx, localOrigin(in.Origin, vector)); known && !in.External || err != nil {
 			w.err = err
-			return plan{} // this replica had the document, and deleted it
+			return applyDecision{} // this replica had the document, and deleted it
 		}
-		return taken
+		return store
 	case order == changevector.Equal || order == changevector.Before:
-		return plan{}
+		return applyDecision{}
 	case order == changevector.After:
-		return taken
+		return store
 	}
-	p = w.compare(in, vector, p)
-	if p.mine.supersedes(&p.others) || p.others.supersedes(&p.mine) {
+	p = w.rankVersions(in, vector, p)
+	if p.local.supersedes(&p.remote) || p.remote.supersedes(&p.local) {
 		return p
 	}
 	if in.InConflict || w.keepsConflict(in, &p) {
-		return plan{verdict: Joined, adds: true, previous: p.previous}
+		return applyDecision{result: ApplyMerged, addsConflict: true, localVector: p.localVector}
 	}
 	return p
 }
 
 // rankVersions picks the winner between in and the concurrent local version.
-func (w *write) compare(in Incoming, vector changevector.Vector, p plan) plan {
-	p.verdict, p.vector = Joined, mergeStates(vector, p.previous)
-	here := Incoming{
-		ID: w.id, ChangeVector: string(w.previous), Origin: w.oldOrigin,
+func (w *write) rankVersions(in Incoming, vector changevector.Vector, p applyDecision) applyDecision {
+	p.result, p.vector = ApplyMerged, mergeStates(vector, p.localVector)
+	stored := Incoming{
+		ID: w.id, ChangeVector: string(w.oldVector), Origin: w.oldOrigin,
 		At: timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:]))),
 	}
 	if w.exists {
-		here.Data = w.oldBody
+		stored.Data = w.oldBody
 	}
-	p.mine = rankOf(&here, w.oldCollectionKey)
-	p.mine.output = w.wasOutput
-	p.others = rankOf(&in, append(appendFolded(nil, w.given.name()), 0))
+	p.local = rankOf(&stored, w.oldCollectionKey)
+	p.local.output = w.wasOutput
+	p.remote = rankOf(&in, append(appendFolded(nil, w.input.name()), 0))
 	if in.Data == nil {
-		p.others.collection = collectionKey(in.Collection)
+		p.remote.collection = collectionKey(in.Collection)
 	}
-	w.store.relate(&p.mine, &p.others, p.previous, vector)
-	p.same = p.mine.sameAs(&p.others)
-	p.theirs = !p.same && p.mine.compare(&p.others) < 0
-	if p.deleted = w.wasDeleted; p.theirs {
+	w.store.relate(&p.local, &p.remote, p.localVector, vector)
+	p.sameContent = p.local.sameAs(&p.remote)
+	p.remoteWins = !p.sameContent && p.local.compare(&p.remote) < 0
+	if p.deleted = w.wasDeleted; p.remoteWins {
 		p.deleted = in.Data == nil
 	}
 	return p
@@ -242,32 +242,32 @@ func Contains(known, v changevector.Vector) bool {
 }
 
 // applyAsConflict adds in as a conflicting version, to be resolved later.
-func (w *write) addVersionOf(in Incoming) (Verdict, error) {
+func (w *write) applyAsConflict(in Incoming) (ApplyResult, error) {
 	s, tx := w.store, w.tx
 	if err := w.done(); err != nil {
-		return Passed, err
+		return ApplySkipped, err
 	}
 	added, err := s.AddConflict(tx, Version{Deleted: in.Data == nil, Origin: in.Origin, Document: Document{
 		ID: in.ID, ChangeVector: in.ChangeVector, LastModified: in.At, Flags: in.Flags, Collection: in.Collection, Data: in.Data,
 	}})
 	if !added || err != nil {
-		return Passed, err
+		return ApplySkipped, err
 	}
-	return Joined, s.listInConflict(tx, in.ID, in.Joined)
+	return ApplyMerged, s.setConflictAttachments(tx, in.ID, in.MergedAttachments)
 }
 
 // setConflictAttachments stores the merged attachment list of a document in conflict. The list goes
 // to the version that carries the extension lists, or else to the first version that is not a
 // delete.
-func (s *Store) listInConflict(tx *storage.WriteTx, id string, attachments []byte) error {
+func (s *Store) setConflictAttachments(tx *storage.WriteTx, id string, attachments []byte) error {
 	var main *table.Row
 	for row, err := range s.conflicts.AscendPrefix(tx, "", revisionKey(id)) {
 		if err != nil {
 			return err
 		}
 		_, lists, _ := docrow.DecodeFlags(row.Field(fieldFlags))
-		if tells := lists.Flags() != 0; tells || main == nil || len(main.Field(fieldData)) == 0 {
-			if main = &row; tells {
+		if hasLists := lists.Flags() != 0; hasLists || main == nil || len(main.Field(fieldData)) == 0 {
+			if main = &row; hasLists {
 				break
 			}
 		}
@@ -292,36 +292,36 @@ func (s *Store) listInConflict(tx *storage.WriteTx, id string, attachments []byt
 
 // merge sets the change vector, time and origin of the winner, and saves the loser as a revision.
 // It also saves a winner that has beaten a delete but lost attachments to it.
-func (w *write) merge(in Incoming, p *plan) {
-	w.isJoined = true
+func (w *write) merge(in Incoming, p *applyDecision) {
+	w.isMerged = true
 	w.vector = p.vector.AppendText(w.vector[:0])
-	ticks, origin := mergeRanks(&p.mine, &p.others)
+	ticks, origin := mergeRanks(&p.local, &p.remote)
 	w.at, w.origin = timeOf(ticks), origin
 	// An obsolete loser has no body that a user could miss, but a delete may hide its attachments.
-	savesTheirs := in.Data != nil && (!p.others.obsolete || p.deleted && in.Attachments != nil)
-	savesMine := w.exists && !p.mine.output && (!p.mine.obsolete || p.deleted && w.extensions.Attachments != nil)
+	saveRemote := in.Data != nil && (!p.remote.obsolete || p.deleted && in.Attachments != nil)
+	saveLocal := w.exists && !p.local.output && (!p.local.obsolete || p.deleted && w.extensions.Attachments != nil)
 	switch {
-	case p.same:
+	case p.sameContent:
 		return
-	case p.theirs:
-		savesTheirs = in.Data != nil && w.wasDeleted && !bytes.Equal(in.Attachments, in.Joined) && !p.mine.obsolete
+	case p.remoteWins:
+		saveRemote = in.Data != nil && w.wasDeleted && !bytes.Equal(in.Attachments, in.MergedAttachments) && !p.local.obsolete
 	default:
-		savesMine = w.exists && in.Data == nil && !bytes.Equal(w.extensions.Attachments, in.Joined) && !p.others.obsolete
+		saveLocal = w.exists && in.Data == nil && !bytes.Equal(w.extensions.Attachments, in.MergedAttachments) && !p.remote.obsolete
 	}
 	if w.store.conflictPolicy.Load().Disabled || p.areBookkeeping() {
 		return
 	}
-	if savesMine {
-		w.saveLoser(p.previous.String(), p.mine.ticks, w.newFlags, Extensions{Attachments: w.extensions.Attachments}, w.oldBody, w.oldCollectionKey, w.collection)
+	if saveLocal {
+		w.saveLoser(p.localVector.String(), p.local.ticks, w.newFlags, Extensions{Attachments: w.extensions.Attachments}, w.oldBody, w.oldCollectionKey, w.collection)
 	}
-	if savesTheirs {
-		w.saveLoser(in.ChangeVector, p.others.ticks, in.Flags, Extensions{Attachments: in.Attachments}, w.given.data, p.others.collection, w.given.name())
+	if saveRemote {
+		w.saveLoser(in.ChangeVector, p.remote.ticks, in.Flags, Extensions{Attachments: in.Attachments}, w.input.data, p.remote.collection, w.input.name())
 	}
 }
 
-func decisionIn(v changevector.Vector) (index int64) {
+func clusterTxIndex(v changevector.Vector) (index int64) {
 	for _, e := range v {
-		if e.Tag == DecisionTag {
+		if e.Tag == ClusterTxTag {
 			index = max(index, e.Etag)
 		}
 	}
@@ -345,8 +345,8 @@ func (w *write) saveLoser(vector string, ticks int64, flags Flags, extensions Ex
 	if w.err != nil {
 		return
 	}
-	w.restored.HasRevisions = true
-	if w.isKept([]byte(vector), ticks) {
+	w.restore.HasRevisions = true
+	if w.isSavedOrRemoved([]byte(vector), ticks) {
 		return
 	}
 	w.idBytes = append(w.idBytes[:0], w.id...)
@@ -361,8 +361,8 @@ func (w *write) saveLoser(vector string, ticks int64, flags Flags, extensions Ex
 
 // updateHasRevisions sets the HasRevisions flag if the document has revisions: either losers saved
 // here, or revisions that arrived before the document.
-func (w *write) sayHasRevisions() {
-	if w.restored.HasRevisions {
+func (w *write) updateHasRevisions() {
+	if w.restore.HasRevisions {
 		w.newFlags |= HasRevisions
 	}
 	if w.err != nil || w.newFlags&HasRevisions != 0 {
@@ -378,35 +378,35 @@ func (w *write) sayHasRevisions() {
 const HasExtensions = docrow.HasExtensions
 
 // applyRemote replaces the local state with in. The write's change vector and time must be set.
-func (w *write) replace(in Incoming) {
+func (w *write) applyRemote(in Incoming) {
 	if in.Data == nil {
-		w.bury(in.Collection)
+		w.applyTombstone(in.Collection)
 		return
 	}
 	if w.err != nil {
 		return
 	}
 	w.newFlags = in.Flags&^HasExtensions | w.newFlags&HasRevisions
-	w.extensions.Attachments = in.Joined
+	w.extensions.Attachments = in.MergedAttachments
 	w.newFlags |= w.extensions.Flags()
-	w.sayHasRevisions()
-	w.dates = w.given.dates
-	w.settleCollection()
-	w.stripGiven()
+	w.updateHasRevisions()
+	w.dates = w.input.dates
+	w.resolveCollection()
+	w.stripInput()
 	w.stampApplied()
-	w.settleConflict()
+	w.resolveConflict()
 	w.putRow()
-	w.moveDates()
+	w.updateSchedules()
 	w.clearTombstone()
 	if w.err == nil && w.exists && !bytes.Equal(w.collectionKey, w.oldCollectionKey) {
-		w.leave(w.oldCollectionKey, w.stamped)
+		w.recordDeparture(w.oldCollectionKey, w.documentEtag)
 	}
-	w.count()
+	w.updateCounts()
 }
 
 // applyTombstone replaces the local state with a tombstone. It stores one even if the document does
 // not exist, because an older version may still arrive by another route.
-func (w *write) bury(collection string) {
+func (w *write) applyTombstone(collection string) {
 	if w.err != nil {
 		return
 	}
@@ -419,35 +419,35 @@ func (w *write) bury(collection string) {
 	}
 	w.dates = dates{}
 	w.stampApplied()
-	w.settleConflict()
+	w.resolveConflict()
 	if w.exists {
-		w.dropParts()
+		w.deleteExtensions()
 		w.deleteRow()
-		w.moveDates()
+		w.updateSchedules()
 	}
 	w.putTombstone()
-	w.count()
+	w.updateCounts()
 }
 
 // keepLocal rewrites the local version under the merged change vector. same reports whether the
 // other version is identical except for its extensions.
-func (w *write) keepMine(in Incoming, same bool) {
+func (w *write) keepLocal(in Incoming, same bool) {
 	if w.wasDeleted {
-		w.bury(string(bytes.TrimSuffix(w.oldCollectionKey, []byte{0})))
+		w.applyTombstone(string(bytes.TrimSuffix(w.oldCollectionKey, []byte{0})))
 		return
 	}
 	w.collectionKey = append(w.collectionKey[:0], w.oldCollectionKey...)
-	w.given.data, w.dates = w.oldBody, w.oldDates
-	flags, _, _ := docrow.DecodeFlags(w.lists)
+	w.input.data, w.dates = w.oldBody, w.oldDates
+	flags, _, _ := docrow.DecodeFlags(w.oldFlagsField)
 	if same {
 		flags |= in.Flags
 	}
-	w.extensions.Attachments = in.Joined
+	w.extensions.Attachments = in.MergedAttachments
 	w.newFlags = flags&^HasExtensions | in.Flags&HasRevisions | w.extensions.Flags()
-	w.sayHasRevisions()
+	w.updateHasRevisions()
 	w.stampApplied()
 	w.putRow()
-	w.count()
+	w.updateCounts()
 }
 
 // stampApplied assigns the write its etag. The change vector and the time must be set.
@@ -456,21 +456,21 @@ func (w *write) stampApplied() {
 		return
 	}
 	if w.state.isNew() {
-		if w.err = markTracked(w.tx); w.err != nil {
+		if w.err = markDatesTracked(w.tx); w.err != nil {
 			return
 		}
 	}
 	w.state.etag++
-	w.stamped = w.state.etag
+	w.documentEtag = w.state.etag
 	binary.BigEndian.PutUint64(w.etag[:], uint64(w.state.etag))
 	binary.BigEndian.PutUint64(w.ticks[:], uint64(ticksOf(w.at)))
 	w.idBytes = append(w.idBytes[:0], w.id...)
 }
 
 // finishApply completes the write and records its change event.
-func (w *write) finish(deleted bool) error {
-	if w.restored.HasRevisions {
-		w.purgeJoined()
+func (w *write) finishApply(deleted bool) error {
+	if w.restore.HasRevisions {
+		w.purgeAfterMerge()
 	}
 	w.putState()
 	var err error

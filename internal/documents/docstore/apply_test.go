@@ -19,19 +19,19 @@ import (
 // replica is one replica of a database, with its own clock.
 type replica struct {
 	*docstore.Store
-	env    *storage.Env
-	id     string
-	now    time.Time
-	from   []int64               // the etag up to which it has each other replica's changes, by replica index
-	told   changevector.Vector   // its known vector as other replicas last saw it
-	claims []changevector.Vector // each other replica's known vector when it sent its last batch, by replica index
+	env        *storage.Env
+	id         string
+	now        time.Time
+	positions  []int64               // the etag up to which it has each other replica's changes, by replica index
+	advertised changevector.Vector   // its known vector as other replicas last saw it
+	peerKnown  []changevector.Vector // each other replica's known vector when it sent its last batch, by replica index
 }
 
 func newReplicas(t *testing.T, n int) []*replica {
 	t.Helper()
 	list := make([]*replica, n)
 	for i := range list {
-		r := &replica{env: storagetest.Open(t, memfs.New()), now: time.Date(2030, 1, 1, i, 0, 0, 0, time.UTC), from: make([]int64, n), claims: make([]changevector.Vector, n), id: fmt.Sprintf("%022d", i)}
+		r := &replica{env: storagetest.Open(t, memfs.New()), now: time.Date(2030, 1, 1, i, 0, 0, 0, time.UTC), positions: make([]int64, n), peerKnown: make([]changevector.Vector, n), id: fmt.Sprintf("%022d", i)}
 		r.Store = docstore.New(docstore.Options{
 			NodeTag: string(rune('A' + i)), DatabaseID: r.id, Now: func() time.Time { return r.now }, Rand: rand.New(rand.NewPCG(1, uint64(i))),
 		})
@@ -51,7 +51,7 @@ type batch struct {
 
 // collect reads up to limit rows after the given etag for the replica to, omitting those it already
 // knows.
-func (r *replica) collect(t *testing.T, to *replica, after int64, most int) batch {
+func (r *replica) collect(t *testing.T, to *replica, after int64, limit int) batch {
 	t.Helper()
 	b := batch{upto: after}
 	err := r.env.View(func(tx *storage.ReadTx) (err error) {
@@ -73,13 +73,13 @@ func (r *replica) collect(t *testing.T, to *replica, after int64, most int) batc
 			rows = append(rows, row{g.Etag, docstore.Incoming{ID: g.ID, ChangeVector: g.ChangeVector, At: g.DeletedAt, Collection: g.Collection}})
 		}
 		slices.SortFunc(rows, func(a, b row) int { return int(a.etag - b.etag) })
-		for _, x := range rows[:min(len(rows), most)] {
-			if b.upto = x.etag; !docstore.Contains(to.told, parseVector(t, x.in.ChangeVector)) {
+		for _, x := range rows[:min(len(rows), limit)] {
+			if b.upto = x.etag; !docstore.Contains(to.advertised, parseVector(t, x.in.ChangeVector)) {
 				b.rows = append(b.rows, x.in)
 			}
 		}
-		if b.settled, err = r.Settled(tx); err == nil && len(rows) <= most {
-			b.known, err = r.Known(tx)
+		if b.settled, err = r.SettledVector(tx); err == nil && len(rows) <= limit {
+			b.known, err = r.KnownVector(tx)
 		}
 		return err
 	})
@@ -89,13 +89,13 @@ func (r *replica) collect(t *testing.T, to *replica, after int64, most int) batc
 	return b
 }
 
-func (r *replica) apply(t *testing.T, place int, b batch) {
+func (r *replica) apply(t *testing.T, sender int, b batch) {
 	t.Helper()
 	err := r.env.Update(func(tx *storage.WriteTx) error {
-		if err := r.Settle(tx, b.settled); err != nil {
+		if err := r.AdvanceSettled(tx, b.settled); err != nil {
 			return err
 		}
-		settled, err := r.Settled(tx)
+		settled, err := r.SettledVector(tx)
 		if err != nil {
 			return err
 		}
@@ -104,35 +104,35 @@ func (r *replica) apply(t *testing.T, place int, b batch) {
 				return err
 			}
 		}
-		if err := r.Learn(tx, b.known); err != nil {
+		if err := r.AdvanceKnown(tx, b.known); err != nil {
 			return err
 		}
-		if r.told, err = r.Known(tx); err != nil || b.known == nil {
+		if r.advertised, err = r.KnownVector(tx); err != nil || b.known == nil {
 			return err
 		}
-		r.claims[place] = b.known
-		settled = r.told
-		for i, claim := range r.claims {
+		r.peerKnown[sender] = b.known
+		settled = r.advertised
+		for i, claim := range r.peerKnown {
 			if fmt.Sprintf("%022d", i) != r.id {
-				settled = changevector.Least(settled, claim)
+				settled = changevector.Intersect(settled, claim)
 			}
 		}
-		return r.Settle(tx, settled)
+		return r.AdvanceSettled(tx, settled)
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.from[place] = b.upto
+	r.positions[sender] = b.upto
 }
 
 // link connects one replica to another. A batch in flight arrives eventually and in order, or is
 // lost together with all later ones.
 type link struct {
 	from, to int
-	underway []batch
+	inFlight []batch
 }
 
-func (r *replica) text(t *testing.T) (text string) {
+func (r *replica) dump(t *testing.T) (text string) {
 	t.Helper()
 	err := r.env.View(func(tx *storage.ReadTx) error {
 		for d, err := range r.ByPrefix(tx, docstore.PrefixQuery{}) {
@@ -162,7 +162,7 @@ func parseVector(t *testing.T, text string) changevector.Vector {
 }
 
 // wantStillDeleted fails if a document exists in a version that a delete had seen.
-func wantGone(t *testing.T, r *replica, deleted map[string][]changevector.Vector) {
+func wantStillDeleted(t *testing.T, r *replica, deleted map[string][]changevector.Vector) {
 	t.Helper()
 	err := r.env.View(func(tx *storage.ReadTx) error {
 		for d, err := range r.ByPrefix(tx, docstore.PrefixQuery{}) {
@@ -185,7 +185,7 @@ func wantGone(t *testing.T, r *replica, deleted map[string][]changevector.Vector
 // Replicas that write independently converge, even if changes arrive late, partially, repeatedly
 // and through other replicas. A document whose last version was deleted does not return, even after
 // the tombstones are purged.
-func TestApply_AllCopiesEndWithTheSame(t *testing.T) {
+func TestApply_ReplicasConverge(t *testing.T) {
 	seeds := 60
 	if testing.Short() {
 		seeds = 10
@@ -203,14 +203,14 @@ func TestApply_AllCopiesEndWithTheSame(t *testing.T) {
 					}
 				}
 			}
-			forget := func(r *replica) { // purge the tombstones that all other replicas have received
-				place, upto := slices.Index(all, r), int64(1<<60)
+			purge := func(r *replica) { // purge the tombstones that all other replicas have received
+				sender, upto := slices.Index(all, r), int64(1<<60)
 				for _, other := range all {
 					if other != r {
-						upto = min(upto, other.from[place])
+						upto = min(upto, other.positions[sender])
 					}
 				}
-				if err := r.env.Update(func(tx *storage.WriteTx) error { _, err := r.Forget(tx, upto, 100); return err }); err != nil {
+				if err := r.env.Update(func(tx *storage.WriteTx) error { _, err := r.PurgeTombstones(tx, upto, 100); return err }); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -242,22 +242,22 @@ func TestApply_AllCopiesEndWithTheSame(t *testing.T) {
 						t.Fatal(err)
 					}
 				case 6, 14:
-					forget(r)
+					purge(r)
 				case 7:
 					if rnd.IntN(5) == 0 {
-						links[rnd.IntN(len(links))].underway = nil
+						links[rnd.IntN(len(links))].inFlight = nil
 					}
 				case 8, 9, 10:
 					l := links[rnd.IntN(len(links))]
-					after := all[l.to].from[l.from]
-					if n := len(l.underway); n > 0 {
-						after = l.underway[n-1].upto
+					after := all[l.to].positions[l.from]
+					if n := len(l.inFlight); n > 0 {
+						after = l.inFlight[n-1].upto
 					}
-					l.underway = append(l.underway, all[l.from].collect(t, all[l.to], after, 1+rnd.IntN(4)))
+					l.inFlight = append(l.inFlight, all[l.from].collect(t, all[l.to], after, 1+rnd.IntN(4)))
 				default:
-					if l := links[rnd.IntN(len(links))]; len(l.underway) > 0 {
-						all[l.to].apply(t, l.from, l.underway[0])
-						l.underway = l.underway[1:]
+					if l := links[rnd.IntN(len(links))]; len(l.inFlight) > 0 {
+						all[l.to].apply(t, l.from, l.inFlight[0])
+						l.inFlight = l.inFlight[1:]
 					}
 				}
 			}
@@ -265,20 +265,20 @@ func TestApply_AllCopiesEndWithTheSame(t *testing.T) {
 				step()
 			}
 			for _, l := range links {
-				forget(all[l.to])
-				for _, b := range l.underway {
+				purge(all[l.to])
+				for _, b := range l.inFlight {
 					all[l.to].apply(t, l.from, b)
 				}
 			}
 			for range 6 {
 				for _, l := range links {
-					all[l.to].apply(t, l.from, all[l.from].collect(t, all[l.to], all[l.to].from[l.from], 1000))
+					all[l.to].apply(t, l.from, all[l.from].collect(t, all[l.to], all[l.to].positions[l.from], 1000))
 				}
 			}
-			wantGone(t, all[0], deleted)
-			want := all[0].text(t)
+			wantStillDeleted(t, all[0], deleted)
+			want := all[0].dump(t)
 			for _, r := range all[1:] {
-				if got := r.text(t); got != want {
+				if got := r.dump(t); got != want {
 					t.Fatalf("one replica has\n%s\nand another\n%s", want, got)
 				}
 			}

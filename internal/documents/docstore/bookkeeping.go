@@ -27,6 +27,6 @@ func isBookkeeping(collectionKey []byte) bool {
 }
 
 // areBookkeeping reports whether both versions are in bookkeeping collections.
-func (p *plan) areBookkeeping() bool {
-	return isBookkeeping(p.mine.collection) && isBookkeeping(p.others.collection)
+func (p *applyDecision) areBookkeeping() bool {
+	return isBookkeeping(p.local.collection) && isBookkeeping(p.remote.collection)
 }

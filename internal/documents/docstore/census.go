@@ -17,19 +17,19 @@ import (
 
 // IDs returns up to limit lower-case IDs that sort after the given one, including documents in
 // conflict. It also reports whether more remain.
-func (s *Store) IDs(tx storage.Tx, after string, most int) (ids []string, more bool, err error) {
+func (s *Store) IDs(tx storage.Tx, after string, limit int) (ids []string, more bool, err error) {
 	from := append([]byte(after), 0)
 	for row, err := range s.documents.Ascend(tx, "", from) {
 		if err != nil {
 			return nil, false, err
 		}
-		if ids = append(ids, string(row.Field(fieldKey))); len(ids) > most {
+		if ids = append(ids, string(row.Field(fieldKey))); len(ids) > limit {
 			break
 		}
 	}
 	if tree, ok := tx.Tree(conflictCountsTree); ok {
 		c, stored := tree.Cursor(), len(ids)
-		for ok := c.Seek(from); ok && len(ids)-stored <= most; ok = c.Next() {
+		for ok := c.Seek(from); ok && len(ids)-stored <= limit; ok = c.Next() {
 			ids = append(ids, string(c.Key()))
 		}
 		if c.Err() != nil {
@@ -37,7 +37,7 @@ func (s *Store) IDs(tx storage.Tx, after string, most int) (ids []string, more b
 		}
 		slices.Sort(ids)
 	}
-	return ids[:min(len(ids), most)], len(ids) > most, nil
+	return ids[:min(len(ids), limit)], len(ids) > limit, nil
 }
 
 // VectorsOf returns the change vectors of the documents with the given lower-case IDs. The vector
@@ -57,7 +57,7 @@ func (s *Store) VectorsOf(tx storage.Tx, ids []string) ([]string, error) {
 }
 
 // OutdatedDocument is a local document that was deleted on another replica.
-type Outdated struct {
+type OutdatedDocument struct {
 	ID, Collection string
 	LastModified   time.Time // the time of the body; a later rollup or refresh does not count
 	Vector         changevector.Vector
@@ -70,10 +70,10 @@ type Outdated struct {
 //
 // It also returns settled documents that the other replica has created again. vectors has that
 // replica's change vectors in the order of ids, and may be empty.
-func (s *Store) Outdated(
+func (s *Store) FindOutdated(
 	tx storage.Tx, after, upto string, ids, vectors []string, settled changevector.Vector,
-) (list []Outdated, err error) {
-	known, err := s.Known(tx)
+) (list []OutdatedDocument, err error) {
+	known, err := s.KnownVector(tx)
 	if err != nil {
 		return nil, err
 	}
@@ -85,11 +85,11 @@ func (s *Store) Outdated(
 		if upto != "" && bytes.Compare(key, []byte(upto)) > 0 {
 			break
 		}
-		if docrow.Is(row.Field(fieldFlags), FromIndex) {
+		if docrow.HasAnyFlag(row.Field(fieldFlags), FromIndex) {
 			continue // Index output is not replicated, and only this replica's index deletes it.
 		}
-		i, there := slices.BinarySearch(ids, string(key))
-		if there && (i >= len(vectors) || vectors[i] == string(row.Field(fieldVector))) {
+		i, listed := slices.BinarySearch(ids, string(key))
+		if listed && (i >= len(vectors) || vectors[i] == string(row.Field(fieldVector))) {
 			continue
 		}
 		vector, err := changevector.Parse(string(row.Field(fieldVector)))
@@ -98,11 +98,11 @@ func (s *Store) Outdated(
 		}
 		ticks := int64(binary.BigEndian.Uint64(row.Field(fieldTime)))
 		origin := effectiveOrigin(docrow.OriginOf(row.Field(fieldFlags)), string(row.Field(fieldVector)), ticks)
-		deleted := !there && Contains(settled, localOrigin(origin, vector))
-		if deleted || there && Contains(settled, vector) && isRecreated(vector, vectors[i], known) {
-			list = append(list, Outdated{
+		deleted := !listed && Contains(settled, localOrigin(origin, vector))
+		if deleted || listed && Contains(settled, vector) && isRecreated(vector, vectors[i], known) {
+			list = append(list, OutdatedDocument{
 				ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)),
-				LastModified: timeOf(origin.Ticks), Vector: vector, Recreated: there,
+				LastModified: timeOf(origin.Ticks), Vector: vector, Recreated: listed,
 			})
 		}
 	}
@@ -113,11 +113,11 @@ func (s *Store) Outdated(
 // replica has had the version ours. Every later version of the same document would descend from
 // ours. A version that this replica already knows does not count, because it would not be sent
 // again.
-func isRecreated(mine changevector.Vector, theirs string, known changevector.Vector) bool {
+func isRecreated(ours changevector.Vector, theirs string, known changevector.Vector) bool {
 	vector, err := changevector.Parse(theirs)
 	if err != nil || Contains(known, vector) {
 		return false
 	}
-	order, _ := changevector.CompareStates(vector, mine)
+	order, _ := changevector.CompareStates(vector, ours)
 	return order == changevector.Conflict
 }

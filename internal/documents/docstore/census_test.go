@@ -15,7 +15,7 @@ import (
 // documents in conflict at every page size.
 func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	var want []string
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
 		for i := range 12 {
@@ -36,17 +36,17 @@ func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 		return nil
 	})
 	f.MustView(t, func(tx storage.Tx) {
-		for most := 1; most <= len(want)+1; most++ {
+		for limit := 1; limit <= len(want)+1; limit++ {
 			var got []string
 			for more, after := true, ""; more; after = got[len(got)-1] {
-				part, others, err := f.store.IDs(tx, after, most)
-				if err != nil || len(part) == 0 || len(part) > most {
-					t.Fatalf("at most %d after %q: %d, %v", most, after, len(part), err)
+				part, hasMore, err := f.store.IDs(tx, after, limit)
+				if err != nil || len(part) == 0 || len(part) > limit {
+					t.Fatalf("at most %d after %q: %d, %v", limit, after, len(part), err)
 				}
-				got, more = append(got, part...), others
+				got, more = append(got, part...), hasMore
 			}
 			if !slices.Equal(got, want) {
-				t.Errorf("in parts of %d: %v, want %v", most, got, want)
+				t.Errorf("in parts of %d: %v, want %v", limit, got, want)
 			}
 		}
 	})
@@ -54,9 +54,9 @@ func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 
 // Each replica's index writes its own output, so another replica may lack it or have a concurrent
 // version. The index would not write a deleted output again until its group changes.
-func TestOutdated_SparesIndexOutput(t *testing.T) {
+func TestFindOutdated_SkipsIndexOutput(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("orders/1", `{}`)
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
 		data, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"Totals"}}`))
@@ -64,19 +64,19 @@ func TestOutdated_SparesIndexOutput(t *testing.T) {
 			return err
 		}
 		for _, id := range []string{"totals/concurrent", "totals/missing"} {
-			if _, err := f.store.Put(tx, docstore.Put{ID: id, Data: data, Made: true}); err != nil {
+			if _, err := f.store.Put(tx, docstore.Put{ID: id, Data: data, IndexOutput: true}); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
-		settled, err := f.store.Known(tx)
+		settled, err := f.store.KnownVector(tx)
 		if err != nil {
 			return err
 		}
 		theirs := changevector.Vector{}.With("Z", 1, "AAAAAAAAAAAAAAAAAAAAAA").String()
-		got, err := f.store.Outdated(tx, "", "", []string{"totals/concurrent"}, []string{theirs}, settled)
+		got, err := f.store.FindOutdated(tx, "", "", []string{"totals/concurrent"}, []string{theirs}, settled)
 		if len(got) != 1 || got[0].ID != "orders/1" {
 			t.Errorf("got %+v, want only orders/1", got)
 		}

@@ -17,7 +17,7 @@ import (
 func TestChanged_MatchesComparison(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)
-		defer f.end()
+		defer f.checkAndClose()
 		ids := rapid.SampledFrom([]string{"users/1", "Users/2", "orders/1", "orders/2", "x"})
 		write := func() string {
 			id := ids.Draw(t, "id")
@@ -71,15 +71,15 @@ func TestChanged_MatchesComparison(t *testing.T) {
 				}
 			}
 			for _, id := range []string{"users/1", "users/2", "x"} {
-				expected, there := seen[id]
-				if !there {
+				expected, wasSeen := seen[id]
+				if !wasSeen {
 					expected = docstore.Missing()
 				}
 				_, exists, err := f.store.Get(tx, id)
 				if err != nil {
 					t.Fatal(err)
 				}
-				want := !written[id] || !there && !exists
+				want := !written[id] || !wasSeen && !exists
 				if got, _, err := f.store.Is(tx, id, expected); got != want || err != nil {
 					t.Errorf("%s is as it was: %v, %v; want %v", id, got, err, want)
 				}
@@ -91,7 +91,7 @@ func TestChanged_MatchesComparison(t *testing.T) {
 // If there are more changes than the limit, PrefixChanged reports true.
 func TestPrefixChanged_Bound(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	for i := range 5 {
 		f.MustUpdate(t, func(tx *storage.WriteTx) error {
 			_, err := f.store.Put(tx, docstore.Put{ID: fmt.Sprint("a/", i), Data: mustParse(t, `{}`)})
@@ -99,9 +99,9 @@ func TestPrefixChanged_Bound(t *testing.T) {
 		})
 	}
 	f.MustView(t, func(tx storage.Tx) {
-		for most, want := range map[int]bool{4: true, 5: false} {
-			if got, err := f.store.PrefixChanged(tx, "b/", 0, most); got != want || err != nil {
-				t.Errorf("looking at %d of 5: %v, %v", most, got, err)
+		for limit, want := range map[int]bool{4: true, 5: false} {
+			if got, err := f.store.PrefixChanged(tx, "b/", 0, limit); got != want || err != nil {
+				t.Errorf("looking at %d of 5: %v, %v", limit, got, err)
 			}
 		}
 	})

@@ -15,7 +15,7 @@ import (
 // sections and pages.
 func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
-		c := checker{store: s, tx: tx, yield: yield, counted: map[string]counts{}, needed: map[uint32]uint64{}}
+		c := checker{store: s, tx: tx, yield: yield, counted: map[string]counts{}, dictionaryUses: map[uint32]uint64{}}
 		var err error
 		c.state, err = readState(tx)
 		c.report(err)
@@ -33,14 +33,14 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 
 // checker holds the state of one call of Check.
 type checker struct {
-	store   *Store
-	tx      storage.Tx
-	yield   func(error) bool
-	stopped bool
-	state   state
-	counted map[string]counts // by lower-case collection name
-	needed  map[uint32]uint64 // the number of bodies that use each compression dictionary
-	plain   []byte            // a buffer for one decompressed body
+	store          *Store
+	tx             storage.Tx
+	yield          func(error) bool
+	stopped        bool
+	state          state
+	counted        map[string]counts // by lower-case collection name
+	dictionaryUses map[uint32]uint64 // the number of bodies that use each compression dictionary
+	plain          []byte            // a buffer for one decompressed body
 }
 
 func (c *checker) report(err error) {
@@ -82,14 +82,14 @@ func (c *checker) tombstones() {
 
 // rows checks the rows of the documents or the tombstones table. checkRow makes the checks that are
 // specific to the table, and sets n to the row's contribution to the collection counts.
-func (c *checker) rows(where string, t *table.Table, own func(row *table.Row, n *counts) error) {
+func (c *checker) rows(where string, t *table.Table, checkRow func(row *table.Row, n *counts) error) {
 	for row, err := range t.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
 			return // the table's Check has reported the error
 		}
 		c.report(c.row(where, &row))
 		var n counts
-		c.report(own(&row, &n))
+		c.report(checkRow(&row, &n))
 		key := string(bytes.TrimSuffix(row.Field(fieldCollectionKey), []byte{0}))
 		c.counted[key] = c.counted[key].plus(n)
 	}
@@ -97,8 +97,8 @@ func (c *checker) rows(where string, t *table.Table, own func(row *table.Row, n 
 
 // row checks the fields that documents and tombstones share.
 func (c *checker) row(where string, row *table.Row) error {
-	if why := docrow.Problem(row); why != "" {
-		return corruptRow(where, row, why)
+	if reason := docrow.Problem(row); reason != "" {
+		return corruptRow(where, row, reason)
 	}
 	if etag := docrow.Etag(row); etag > c.state.etag {
 		return corruptRow(where, row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag))
@@ -123,6 +123,6 @@ func (c *checker) collections() {
 	}
 }
 
-func corruptRow(where string, row *table.Row, why string) error {
-	return &CorruptDocumentError{Where: where, Key: string(row.Field(fieldKey)), Why: why}
+func corruptRow(where string, row *table.Row, reason string) error {
+	return &CorruptDocumentError{Where: where, Key: string(row.Field(fieldKey)), Why: reason}
 }

@@ -11,9 +11,9 @@ import (
 // body validates the body of a document or revision, and counts its use of a dictionary.
 func (c *checker) body(row *table.Row) (savedBytes int64, err error) {
 	field := row.Field(fieldData)
-	dictionary, savedBytes, err := lookAtBody(field)
+	dictionary, savedBytes, err := inspectBody(field)
 	if err == nil {
-		c.needed[dictionary]++
+		c.dictionaryUses[dictionary]++
 		c.plain, err = c.store.appendBody(c.plain[:0], c.tx, field)
 	}
 	if err == nil {
@@ -30,8 +30,8 @@ func (c *checker) dictionaries() {
 	for err := range compression.Check(c.tx) {
 		c.report(err)
 	}
-	delete(c.needed, 0)
-	for err := range compression.CheckCounts(c.tx, c.needed) {
+	delete(c.dictionaryUses, 0)
+	for err := range compression.CheckCounts(c.tx, c.dictionaryUses) {
 		c.report(err)
 	}
 }

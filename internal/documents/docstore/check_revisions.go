@@ -11,28 +11,28 @@ import (
 
 // revisions checks the revision rows, and compares them with the three auxiliary trees.
 func (c *checker) revisions() {
-	ofDocuments, ofCollections, deletes := map[string][]int64{}, map[string][]int64{}, map[string]string{}
+	perDocument, perCollection, deletes := map[string][]int64{}, map[string][]int64{}, map[string]string{}
 	for row, err := range c.store.revisions.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
 			return // the table's Check has reported the error
 		}
 		c.report(c.revision(&row))
 		key := string(bytes.TrimSuffix(row.Field(fieldKey), []byte{0}))
-		add(ofDocuments, key, 1)
-		add(ofCollections, string(bytes.TrimSuffix(row.Field(fieldCollectionKey), []byte{0})), 1, int64(row.FieldBytes()))
+		addSums(perDocument, key, 1)
+		addSums(perCollection, string(bytes.TrimSuffix(row.Field(fieldCollectionKey), []byte{0})), 1, int64(row.FieldBytes()))
 		if flags, _, _ := docrow.DecodeFlags(row.Field(fieldFlags)); flags&DeleteRevision != 0 {
 			deletes[string(row.Field(fieldEtag))] = string(row.Field(fieldKey))
 		}
 	}
-	c.numbers(revisionCountsTree, ofDocuments)
-	c.numbers(revisionCollectionsTree, ofCollections)
-	c.values(deletedTree, deletes)
+	c.compareSums(revisionCountsTree, perDocument)
+	c.compareSums(revisionCollectionsTree, perCollection)
+	c.compareTree(deletedTree, deletes)
 }
 
 // revision checks one revision row.
 func (c *checker) revision(row *table.Row) error {
-	if why := docrow.LengthProblem(row); why != "" {
-		return corruptRow(revisionsTable, row, why)
+	if reason := docrow.LengthProblem(row); reason != "" {
+		return corruptRow(revisionsTable, row, reason)
 	}
 	if !bytes.Equal(append(docrow.AppendFolded(nil, row.Field(fieldID)), 0), row.Field(fieldKey)) {
 		return corruptRow(revisionsTable, row, "its key is not its id in lower case with a zero byte")
@@ -49,7 +49,7 @@ func (c *checker) revision(row *table.Row) error {
 	return nil
 }
 
-func add(sums map[string][]int64, key string, numbers ...int64) {
+func addSums(sums map[string][]int64, key string, numbers ...int64) {
 	if sums[key] == nil {
 		sums[key] = make([]int64, len(numbers))
 	}
@@ -59,7 +59,7 @@ func add(sums map[string][]int64, key string, numbers ...int64) {
 }
 
 // compareSums compares the records of a tree with the expected sums.
-func (c *checker) numbers(name string, sums map[string][]int64) {
+func (c *checker) compareSums(name string, sums map[string][]int64) {
 	want := make(map[string]string, len(sums))
 	for key, numbers := range sums {
 		var record []byte
@@ -68,11 +68,11 @@ func (c *checker) numbers(name string, sums map[string][]int64) {
 		}
 		want[key] = string(record)
 	}
-	c.values(name, want)
+	c.compareTree(name, want)
 }
 
 // compareTree compares a tree with its expected contents.
-func (c *checker) values(name string, want map[string]string) {
+func (c *checker) compareTree(name string, want map[string]string) {
 	if tree, ok := c.tx.Tree(name); ok {
 		cur := tree.Cursor()
 		for ok := cur.First(); ok; ok = cur.Next() {
@@ -97,9 +97,9 @@ func (c *checker) conflicts() {
 			return // the table's Check has reported the error
 		}
 		key := bytes.TrimSuffix(row.Field(fieldKey), []byte{0})
-		add(counted, string(key), 1)
-		if why := docrow.LengthProblem(&row); why != "" {
-			c.report(corruptRow(conflictsTable, &row, why))
+		addSums(counted, string(key), 1)
+		if reason := docrow.LengthProblem(&row); reason != "" {
+			c.report(corruptRow(conflictsTable, &row, reason))
 			continue
 		}
 		if etag := docrow.Etag(&row); etag <= 0 || etag > c.state.etag {
@@ -116,5 +116,5 @@ func (c *checker) conflicts() {
 			c.report(&CorruptDocumentError{Where: conflictsTable, Key: key, Why: "a single version is no conflict"})
 		}
 	}
-	c.numbers(conflictCountsTree, counted)
+	c.compareSums(conflictCountsTree, counted)
 }

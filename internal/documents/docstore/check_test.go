@@ -39,9 +39,9 @@ func fieldsOf(t testing.TB, f *fixture) [][]byte {
 
 // The stored rows match the format documentation: a table defined from it finds the expected value
 // in every field.
-func TestFormat_IsAsItsPageSays(t *testing.T) {
+func TestFormat_MatchesDocumentation(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("Users/1", user)
 	f.MustView(t, func(tx storage.Tx) {
 		row, ok, err := documents().Get(tx, []byte("users/1"))
@@ -79,18 +79,18 @@ func wantValue(t testing.TB, tx storage.Tx, name, key, want string) {
 	}
 }
 
-func TestCheck_FindsPlantedDamage(t *testing.T) {
+func TestCheck_DetectsCorruption(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("Users/1", user)
 	f.mustPut("users/2", user)
 	f.mustDelete("users/2")
 	f.mustPut("orders/1", `{}`)
 
-	g := func(what, want string, plant func(tx *storage.WriteTx) error) {
+	g := func(what, want string, corrupt func(tx *storage.WriteTx) error) {
 		t.Helper()
-		f.Drop(t, func(tx *storage.WriteTx) {
-			if err := plant(tx); err != nil {
+		f.MustRollBack(t, func(tx *storage.WriteTx) {
+			if err := corrupt(tx); err != nil {
 				t.Fatalf("%s: %v", what, err)
 			}
 			var all []string
@@ -163,17 +163,17 @@ func treePut(name, key, value string) func(tx *storage.WriteTx) error {
 }
 
 // Every operation reports corrupt data with an error of kind Corrupt.
-func TestStore_ReportsDamage(t *testing.T) {
+func TestStore_ReportsCorruption(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("Users/1", user)
-	g := func(what string, plant func(tx *storage.WriteTx) error, ask func(tx *storage.WriteTx) error) {
+	g := func(what string, corrupt func(tx *storage.WriteTx) error, operation func(tx *storage.WriteTx) error) {
 		t.Helper()
-		f.Drop(t, func(tx *storage.WriteTx) {
-			if err := plant(tx); err != nil {
+		f.MustRollBack(t, func(tx *storage.WriteTx) {
+			if err := corrupt(tx); err != nil {
 				t.Fatalf("%s: %v", what, err)
 			}
-			if err := ask(tx); err == nil || fault.Of(err) != fault.Corrupt {
+			if err := operation(tx); err == nil || fault.Of(err) != fault.Corrupt {
 				t.Errorf("%s: got error %v, want one of kind corrupt", what, err)
 			}
 		})

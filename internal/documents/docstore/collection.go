@@ -57,7 +57,7 @@ func (s *Store) Collections(tx storage.Tx) ([]CollectionStats, error) {
 			return nil, err
 		}
 		list = append(list, CollectionStats{
-			Name: s.names.of(name), Documents: n.documents, Tombstones: n.tombstones,
+			Name: s.names.intern(name), Documents: n.documents, Tombstones: n.tombstones,
 			SizeBytes: n.documentBytes, SavedBytes: n.savedBytes, TombstoneBytes: n.tombstoneBytes, RevisionBytes: revisionBytes,
 		})
 	}
@@ -117,7 +117,7 @@ func (w *write) changeCollection(key []byte, change counts) error {
 	if err != nil {
 		return err
 	}
-	w.store.touched.note(key)
+	w.store.touched.add(key)
 	name := w.collection
 	key = key[:len(key)-1]
 	value, ok, err := tree.Get(key)
@@ -146,13 +146,13 @@ func (w *write) changeCollection(key []byte, change counts) error {
 func appendCollection(dst []byte, c counts, name []byte) []byte {
 	version := byte(collectionVersion)
 	if c.savedBytes != 0 {
-		version = collectionPackedVersion
+		version = collectionCompressedVersion
 	}
 	dst = append(dst, version)
 	for _, n := range [...]int64{c.documents, c.tombstones, c.documentBytes, c.tombstoneBytes} {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(n))
 	}
-	if version == collectionPackedVersion {
+	if version == collectionCompressedVersion {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(c.savedBytes))
 	}
 	return append(dst, name...)
@@ -161,10 +161,10 @@ func appendCollection(dst []byte, c counts, name []byte) []byte {
 // decodeCollection decodes a collection record. name points into value.
 func decodeCollection(key, value []byte) (c counts, name []byte, err error) {
 	nameOff := offName
-	if len(value) > 0 && value[0] == collectionPackedVersion {
-		nameOff = offPackedName
+	if len(value) > 0 && value[0] == collectionCompressedVersion {
+		nameOff = offCompressedName
 	}
-	if len(value) < nameOff || value[0] != collectionVersion && value[0] != collectionPackedVersion {
+	if len(value) < nameOff || value[0] != collectionVersion && value[0] != collectionCompressedVersion {
 		return c, nil, &CorruptDocumentError{Where: collectionsTree, Key: string(bytes.Clone(key)), Why: "unknown version or too short"}
 	}
 	c = counts{
@@ -173,7 +173,7 @@ func decodeCollection(key, value []byte) (c counts, name []byte, err error) {
 		documentBytes:  int64(binary.BigEndian.Uint64(value[offDocumentBytes:])),
 		tombstoneBytes: int64(binary.BigEndian.Uint64(value[offTombstoneBytes:])),
 	}
-	if nameOff == offPackedName {
+	if nameOff == offCompressedName {
 		c.savedBytes = int64(binary.BigEndian.Uint64(value[offSavedBytes:]))
 	}
 	if c.negative() {

@@ -29,7 +29,7 @@ func (s *Store) TakeSession(tx *storage.WriteTx) *compression.Session {
 
 // compressionSession returns the compression session of the write's transaction, starting one if
 // necessary.
-func (w *write) sessionOf() *compression.Session {
+func (w *write) compressionSession() *compression.Session {
 	s := w.store
 	if s.session == nil || s.sessionTx != w.tx {
 		if s.session != nil {
@@ -41,58 +41,58 @@ func (w *write) sessionOf() *compression.Session {
 }
 
 // storedBody is a body in its stored form.
-type packed struct {
-	bytes      []byte // the plain body, or the contents of w.compressed
-	trained    bool   // compression with a dictionary was requested
-	dictionary uint32 // the dictionary ID; 0 for none
-	savedBytes int64
+type storedBody struct {
+	bytes         []byte // the plain body, or the contents of w.compressed
+	useDictionary bool   // compression with a dictionary was requested
+	dictionary    uint32 // the dictionary ID; 0 for none
+	savedBytes    int64
 }
 
 // compress returns the stored form of body.
-func (w *write) pack(body []byte, trained bool) packed {
-	trained = trained && w.store.compression != nil
-	p := packed{bytes: body, trained: trained}
-	if w.err != nil || len(body) < zdict.WorthBytesMin || !trained && len(body) < longBytesMin {
+func (w *write) compress(body []byte, useDictionary bool) storedBody {
+	useDictionary = useDictionary && w.store.compression != nil
+	p := storedBody{bytes: body, useDictionary: useDictionary}
+	if w.err != nil || len(body) < zdict.CompressBytesMin || !useDictionary && len(body) < autoCompressBytesMin {
 		return p
 	}
-	if trained {
-		w.packed, w.err = w.sessionOf().Compress(w.packed[:0], w.store.names.of(w.collection), body)
+	if useDictionary {
+		w.compressed, w.err = w.compressionSession().Compress(w.compressed[:0], w.store.names.intern(w.collection), body)
 	} else {
-		w.packed = zdict.EncodeFast(w.packed[:0], body)
+		w.compressed = zdict.EncodeFast(w.compressed[:0], body)
 	}
-	if w.err == nil && zdict.IsCompressed(w.packed) {
-		p.bytes = w.packed
-		p.dictionary, p.savedBytes, w.err = lookAtBody(w.packed)
+	if w.err == nil && zdict.IsCompressed(w.compressed) {
+		p.bytes = w.compressed
+		p.dictionary, p.savedBytes, w.err = inspectBody(w.compressed)
 	}
 	return p
 }
 
 // compressAgain returns the stored form of body for a second row. It reuses p if p was made with
 // the same settings.
-func (w *write) packAgain(p packed, body []byte, trained bool) packed {
-	if w.err != nil || p.bytes == nil || p.trained != (trained && w.store.compression != nil) {
-		return w.pack(body, trained)
+func (w *write) compressAgain(p storedBody, body []byte, useDictionary bool) storedBody {
+	if w.err != nil || p.bytes == nil || p.useDictionary != (useDictionary && w.store.compression != nil) {
+		return w.compress(body, useDictionary)
 	}
 	if p.dictionary != 0 {
-		w.err = w.sessionOf().Copied(p.dictionary)
+		w.err = w.compressionSession().Copied(p.dictionary)
 	}
 	return p
 }
 
 // releaseDictionary records that a row whose body used the dictionary has been removed.
-func (w *write) release(dictionary uint32) {
+func (w *write) releaseDictionary(dictionary uint32) {
 	switch {
 	case w.err != nil || dictionary == 0:
 	case w.store.compression == nil:
 		w.err = &zdict.UnknownDictionaryError{ID: dictionary}
 	default:
-		w.err = w.sessionOf().Release(dictionary)
+		w.err = w.compressionSession().Release(dictionary)
 	}
 }
 
 // inspectBody returns the dictionary that a stored body needs, and the bytes that compression has
 // saved.
-func lookAtBody(field []byte) (dictionary uint32, savedBytes int64, err error) {
+func inspectBody(field []byte) (dictionary uint32, savedBytes int64, err error) {
 	if !zdict.IsCompressed(field) {
 		return 0, 0, nil
 	}

@@ -31,11 +31,11 @@ func article(b *testing.B, random *rand.Rand, textBytes int) jsondoc.Doc {
 // and of texts that are long enough to be compressed automatically. The metric row-B is the size of
 // one row in the table.
 func BenchmarkCompression(b *testing.B) {
-	made := compressiontest.NewOrders(1)
+	generator := compressiontest.NewOrders(1)
 	random := rand.New(rand.NewPCG(1, 2))
 	orders := make([]jsondoc.Doc, 4000)
 	for i := range orders {
-		orders[i] = mustParse(b, strings.TrimSuffix(string(made.Next()), "}")+`,"@metadata":{"@collection":"Orders"}}`)
+		orders[i] = mustParse(b, strings.TrimSuffix(string(generator.Next()), "}")+`,"@metadata":{"@collection":"Orders"}}`)
 	}
 	texts := func(textBytes int) []jsondoc.Doc {
 		docs := make([]jsondoc.Doc, 100)
@@ -45,9 +45,9 @@ func BenchmarkCompression(b *testing.B) {
 		return docs
 	}
 	for _, c := range []struct {
-		name  string
-		packs bool
-		docs  []jsondoc.Doc
+		name     string
+		compress bool
+		docs     []jsondoc.Doc
 	}{
 		{"orders=1KiB/plain", false, orders},
 		{"orders=1KiB/compressed", true, orders},
@@ -55,15 +55,15 @@ func BenchmarkCompression(b *testing.B) {
 		{"text=4KiB", false, texts(4 << 10)},
 		{"text=32KiB", false, texts(32 << 10)},
 	} {
-		b.Run(c.name, func(b *testing.B) { benchCompression(b, c.packs, c.docs) })
+		b.Run(c.name, func(b *testing.B) { benchCompression(b, c.compress, c.docs) })
 	}
 }
 
-func benchCompression(b *testing.B, packs bool, docs []jsondoc.Doc) {
+func benchCompression(b *testing.B, compress bool, docs []jsondoc.Doc) {
 	b.Helper()
 	f := newFixture(b)
 	defer f.MustClose(b)
-	f.packs = packs
+	f.compressed = compress
 	f.newStore(1)
 	id := func(i int) string { return fmt.Sprintf("docs/%d", i%len(docs)) }
 	for round := range 2 { // the second round uses the dictionary trained on the first
@@ -73,8 +73,8 @@ func benchCompression(b *testing.B, packs bool, docs []jsondoc.Doc) {
 				return err
 			})
 		}
-		if packs && round == 0 {
-			if n, err := f.packer.Train(); n != 1 || err != nil {
+		if compress && round == 0 {
+			if n, err := f.compressor.Train(); n != 1 || err != nil {
 				b.Fatal(n, err)
 			}
 		}

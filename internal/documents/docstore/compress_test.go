@@ -18,14 +18,14 @@ import (
 
 // newCompressedFixture opens an empty store that compresses all documents. Dictionaries for three
 // collections are already trained, and take effect in the first transaction that needs them.
-func newPackedFixture(t rapid.TB) *fixture {
+func newCompressedFixture(t rapid.TB) *fixture {
 	t.Helper()
 	f := newFixture(t)
-	f.packs = true
+	f.compressed = true
 	f.newStore(1)
 	var session *compression.Session
 	f.Env.MustUpdate(t, func(tx *storage.WriteTx) error {
-		session = f.packer.Begin(tx)
+		session = f.compressor.Begin(tx)
 		for i := range 300 {
 			name := []string{"Users", "Orders", "@empty"}[i%3]
 			text := fmt.Sprintf(`{"@metadata":{"@collection":%q},"n":%d,"pad":%q}`, name, i, strings.Repeat("p", i%100))
@@ -40,14 +40,14 @@ func newPackedFixture(t rapid.TB) *fixture {
 		return tree.Put([]byte("a"), []byte("b"))
 	})
 	session.Committed()
-	if n, err := f.packer.Train(); n != 3 || err != nil {
+	if n, err := f.compressor.Train(); n != 3 || err != nil {
 		t.Fatalf("trained %d dictionaries, %v", n, err)
 	}
 	return f
 }
 
 // newCompression opens the environment's compression service, with manual training.
-func (f *fixture) newPacker() *compression.Service {
+func (f *fixture) newCompression() *compression.Service {
 	f.t.Helper()
 	packer, err := compression.Open(compression.Options{
 		Env: f.Env.Env, FS: f.Options.FS, Dir: f.Options.Dir, Now: func() time.Time { return f.now }, Rand: rand.New(rand.NewPCG(5, 6)),
@@ -75,10 +75,10 @@ func (f *fixture) MustUpdate(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 
 // runPlainAndCompressed runs a model test with and without compression. The behavior must be the
 // same.
-func forms(t *testing.T, check func(t *rapid.T, f *fixture)) {
+func runPlainAndCompressed(t *testing.T, check func(t *rapid.T, f *fixture)) {
 	t.Helper()
 	t.Run("plain", rapid.MakeCheck(func(t *rapid.T) { check(t, newFixture(t)) }))
-	t.Run("compressed", rapid.MakeCheck(func(t *rapid.T) { check(t, newPackedFixture(t)) }))
+	t.Run("compressed", rapid.MakeCheck(func(t *rapid.T) { check(t, newCompressedFixture(t)) }))
 }
 
 // sizes returns the stored size of a collection's documents, and the bytes saved by compression.
@@ -111,7 +111,7 @@ func (f *fixture) wantBody(id, text string) {
 // Without any configuration, long bodies are compressed and shorter ones are stored unchanged.
 func TestPut_CompressesLongBodies(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	short := `{"text":"` + strings.Repeat("It was a dark and stormy night. ", 50) + `"}`
 	f.mustPut("short", short)
 	if _, saved := f.sizes("@empty"); saved != 0 {
@@ -131,9 +131,9 @@ func TestPut_CompressesLongBodies(t *testing.T) {
 }
 
 // A policy applies to later writes. Documents stored earlier remain readable under any policy.
-func TestSetCompressionPolicy_HoldsFromThenOn(t *testing.T) {
-	f := newPackedFixture(t)
-	defer f.end()
+func TestSetCompressionPolicy_AppliesToLaterWrites(t *testing.T) {
+	f := newCompressedFixture(t)
+	defer f.checkAndClose()
 	text := func(c string) string {
 		return fmt.Sprintf(`{"@metadata":{"@collection":%q},"n":1,"pad":"pppppppppppppppppppppp"}`, c)
 	}
@@ -194,7 +194,7 @@ func (o *orders) train() {
 	o.t.Helper()
 	for range 60 {
 		o.write(64)
-		n, err := o.packer.Train()
+		n, err := o.compressor.Train()
 		if err != nil {
 			o.t.Fatal(err)
 		}
@@ -221,10 +221,10 @@ func (o *orders) dictionaries() (ids []uint64) {
 // When the documents change, the ratio falls and a new dictionary restores it. All earlier
 // documents remain readable. The old dictionary is removed once no document needs it, and not
 // before.
-func TestCompression_FollowsDataThatDrifts(t *testing.T) {
+func TestCompression_RetrainsWhenDataDrifts(t *testing.T) {
 	o := &orders{fixture: newFixture(t), Orders: compressiontest.NewOrders(1), texts: map[string]string{}}
-	defer o.end()
-	o.packs = true
+	defer o.checkAndClose()
+	o.compressed = true
 	o.newStore(1)
 	o.train()
 	fitting := o.ratio()

@@ -25,12 +25,12 @@ func (s *Store) SetCompressionPolicy(p *CompressionPolicy) {
 	if p == nil {
 		p = &defaultCompression
 	}
-	s.packing.Store(p)
+	s.compressionPolicy.Store(p)
 }
 
 // compresses reports whether the documents of a collection are compressed with a dictionary. key
 // includes the trailing zero byte.
-func (p *CompressionPolicy) packs(key []byte) bool {
+func (p *CompressionPolicy) compresses(key []byte) bool {
 	return p.All || len(p.Collections) > 0 && p.Collections[string(key[:len(key)-1])]
 }
 
@@ -45,7 +45,7 @@ func ParseCompressionPolicy(text []byte) (*CompressionPolicy, error) {
 		return nil, nil
 	}
 	if err := json.Unmarshal(text, &in); err != nil {
-		return nil, fault.Errorf(fault.Invalid, "configuration of compression: %s", Misfit(err))
+		return nil, fault.Errorf(fault.Invalid, "configuration of compression: %s", DescribeJSONError(err))
 	}
 	if in == nil {
 		return nil, nil

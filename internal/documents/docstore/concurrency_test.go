@@ -11,10 +11,10 @@ import (
 
 // Readers see whole commits on their snapshots while the writer continues. Run this test with the
 // race detector.
-func TestStore_ReadsBesideTheWriter(t *testing.T) {
+func TestStore_ReadsConcurrentlyWithWriter(t *testing.T) {
 	const commits, perCommit = 40, 5
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	var readers sync.WaitGroup
 	done := make(chan struct{})
 	for range 3 {

@@ -40,7 +40,7 @@ func (s *Store) AddConflict(tx *storage.WriteTx, v Version) (bool, error) {
 	if w.err == nil {
 		w.err = err
 	}
-	return w.join(v, w.compareVersions(vector))
+	return w.addConflict(v, w.compareVersions(vector))
 }
 
 // startVersion starts a write that adds v. It validates v and loads the local state.
@@ -52,91 +52,91 @@ func (s *Store) startVersion(tx *storage.WriteTx, v *Version) *write {
 	if v.Deleted {
 		v.Collection = cmp.Or(v.Collection, EmptyCollection)
 	} else {
-		w.readGiven(Put{ID: v.ID, Data: v.Data})
+		w.parseInput(Put{ID: v.ID, Data: v.Data})
 	}
 	if w.err == nil && !v.Deleted {
-		v.Collection = string(w.given.name())
-		if w.given.strip {
+		v.Collection = string(w.input.name())
+		if w.input.strip {
 			w.strip(v.Collection)
 		}
 	}
-	w.lookFor(v.ID)
-	w.keepsBody = true
+	w.setID(v.ID)
+	w.needsOldBody = true
 	w.load()
 	return w
 }
 
 // addConflict completes the write that adds v. rel is the relation of v to the local versions.
-func (w *write) join(v Version, at standing) (bool, error) {
-	if w.err != nil || !at.conflicts {
+func (w *write) addConflict(v Version, rel versionRelation) (bool, error) {
+	if w.err != nil || !rel.conflicts {
 		return false, w.done()
 	}
 	w.dates = dates{}
-	w.moveHere()
-	for _, etag := range at.older {
+	w.moveToConflicts()
+	for _, etag := range rel.superseded {
 		w.dropVersion(etag)
 	}
-	flags, lists := v.Flags&^ofDocument|at.flags, Extensions{}
-	if at.heir {
+	flags, lists := v.Flags&^inheritedFlags|rel.flags, Extensions{}
+	if rel.inheritsLists {
 		flags, lists = flags|w.newFlags, w.extensions
 	}
-	w.addVersion(version{
-		vector: []byte(v.ChangeVector), ticks: ticksOf(v.LastModified), flags: docrow.AppendFlags(nil, flags|w.store.mark()|Conflicted, lists),
-		collection: []byte(v.Collection), body: w.given.data, origin: v.Origin,
+	w.addVersion(versionRow{
+		vector: []byte(v.ChangeVector), ticks: ticksOf(v.LastModified), flags: docrow.AppendFlags(nil, flags|w.store.takeBeginsFlag()|Conflicted, lists),
+		collection: []byte(v.Collection), body: w.input.data, origin: v.Origin,
 	})
 	w.putState()
 	if w.err == nil {
-		w.store.Note(changes.Document{Act: changes.Conflict, ID: w.id, Collection: v.Collection, ChangeVector: v.ChangeVector})
+		w.store.RecordChange(changes.Document{Type: changes.Conflict, ID: w.id, Collection: v.Collection, ChangeVector: v.ChangeVector})
 	}
 	return w.err == nil, w.done()
 }
 
 // versionRelation describes how a new version relates to the local ones.
-type standing struct {
-	conflicts bool
-	older     [][]byte // the etags of the versions that it replaces
-	flags     Flags    // the flags that it inherits from the replaced versions
-	heir      bool     // a replaced version carried the document's extension lists
+type versionRelation struct {
+	conflicts     bool
+	superseded    [][]byte // the etags of the versions that it replaces
+	flags         Flags    // the flags that it inherits from the replaced versions
+	inheritsLists bool     // a replaced version carried the document's extension lists
 }
 
 // compareVersions compares a change vector with the local document, tombstone or conflicting
 // versions.
-func (w *write) compareVersions(given changevector.Vector) (at standing) {
+func (w *write) compareVersions(given changevector.Vector) (rel versionRelation) {
 	if w.err != nil {
-		return at
+		return rel
 	}
 	if w.exists || w.wasDeleted {
-		own, err := changevector.Parse(string(w.previous))
+		local, err := changevector.Parse(string(w.oldVector))
 		w.err = err
-		order, _ := changevector.CompareStates(given, own)
-		return standing{conflicts: err == nil && order == changevector.Conflict}
+		order, _ := changevector.CompareStates(given, local)
+		return versionRelation{conflicts: err == nil && order == changevector.Conflict}
 	}
 	for row, err := range w.versions() {
-		var there changevector.Vector
+		var stored changevector.Vector
 		if err == nil {
-			there, err = changevector.Parse(string(row.Field(fieldVector)))
+			stored, err = changevector.Parse(string(row.Field(fieldVector)))
 		}
 		if err != nil {
 			w.err = err
-			return standing{}
+			return versionRelation{}
 		}
-		switch order, _ := changevector.CompareStates(given, there); order {
+		switch order, _ := changevector.CompareStates(given, stored); order {
 		case changevector.Conflict:
-			at.conflicts = true
+			rel.conflicts = true
 		case changevector.After:
-			at.older = append(at.older, bytes.Clone(row.Field(fieldEtag)))
+			rel.superseded = append(rel.superseded, bytes.Clone(row.Field(fieldEtag)))
 			flags, lists, _ := docrow.DecodeFlags(row.Field(fieldFlags))
-			at.flags |= flags & HasRevisions
-			at.heir = at.heir || lists.Flags() != 0
+			rel.flags |= flags & HasRevisions
+			rel.inheritsLists = rel.inheritsLists || lists.Flags() != 0
 		case changevector.Before, changevector.Equal:
-			return standing{}
+			return versionRelation{}
 		}
 	}
-	return at
+	return rel
 }
 
 // versionRow holds the fields of a new row in the conflicts table.
-type version struct {
+type versionRow struct {
 	vector     []byte
 	ticks      int64
 	flags      []byte // the encoded flags field
@@ -146,14 +146,14 @@ type version struct {
 }
 
 // moveToConflicts turns the local document or tombstone into a conflicting version.
-func (w *write) moveHere() {
+func (w *write) moveToConflicts() {
 	if w.err != nil || !w.exists && !w.wasDeleted {
 		return
 	}
-	v := version{vector: w.previous, ticks: int64(binary.BigEndian.Uint64(w.oldTicks[:])), body: w.oldBody, origin: w.oldOrigin}
+	v := versionRow{vector: w.oldVector, ticks: int64(binary.BigEndian.Uint64(w.oldTicks[:])), body: w.oldBody, origin: w.oldOrigin}
 	if w.exists {
 		w.deleteRow()
-		w.moveDates()
+		w.updateSchedules()
 	} else {
 		var t Tombstone
 		if t, _, w.err = w.store.Tombstone(w.tx, w.id); w.err != nil {
@@ -163,17 +163,17 @@ func (w *write) moveHere() {
 		w.collection = append(w.collection[:0], t.Collection...)
 		w.clearTombstone()
 	}
-	v.flags, v.collection = docrow.AppendFlags(nil, w.newFlags|w.store.mark()|Conflicted, w.extensions), bytes.Clone(w.collection)
+	v.flags, v.collection = docrow.AppendFlags(nil, w.newFlags|w.store.takeBeginsFlag()|Conflicted, w.extensions), bytes.Clone(w.collection)
 	if w.err == nil {
 		w.err = w.changeCollection(w.oldCollectionKey, w.removed)
 	}
 	w.addVersion(v)
-	w.leave(w.oldCollectionKey, w.state.etag)
-	w.leave([]byte{0}, w.state.etag)
+	w.recordDeparture(w.oldCollectionKey, w.state.etag)
+	w.recordDeparture([]byte{0}, w.state.etag)
 }
 
 // addVersion stores a version under the next etag.
-func (w *write) addVersion(v version) {
+func (w *write) addVersion(v versionRow) {
 	if w.err != nil {
 		return
 	}
@@ -235,24 +235,24 @@ func (w *write) loadVersions() error {
 		w.collection = append(w.collection[:0], row.Field(fieldCollection)...)
 		w.oldCollectionKey = append(w.oldCollectionKey[:0], row.Field(fieldCollectionKey)...)
 		flags, extensions, _ := docrow.DecodeFlags(row.Field(fieldFlags))
-		w.newFlags |= flags & ofDocument
+		w.newFlags |= flags & inheritedFlags
 		if extensions.Flags() != 0 { // this version was the local document
-			w.lists = append(w.lists[:0], row.Field(fieldFlags)...)
-			_, w.extensions, _ = docrow.DecodeFlags(w.lists)
+			w.oldFlagsField = append(w.oldFlagsField[:0], row.Field(fieldFlags)...)
+			_, w.extensions, _ = docrow.DecodeFlags(w.oldFlagsField)
 		}
 	}
-	w.previous = merged.AppendText(w.previous)
+	w.oldVector = merged.AppendText(w.oldVector)
 	return nil
 }
 
 // resolveConflict removes the conflicting versions that the write replaces. It saves each as a
 // revision, unless the conflict policy is disabled.
-func (w *write) settleConflict() {
+func (w *write) resolveConflict() {
 	if w.err != nil || !w.conflicted {
 		return
 	}
 	policy := w.store.conflictPolicy.Load()
-	if w.verb == verbExact {
+	if w.verb == verbVerbatim {
 		policy = &RevisionPolicy{Disabled: true}
 	}
 	for w.err == nil {
@@ -272,20 +272,20 @@ func (w *write) settleConflict() {
 			break
 		}
 		if !policy.Disabled && !found.Deleted && !planted.Is(planted.ForgetVersion) {
-			w.keepVersion(found)
+			w.saveVersion(found)
 		}
 		w.dropVersion(etagKey(nil, found.Etag))
-		if was := collectionKey(found.Collection); !bytes.Equal(was, w.settledCollectionKey()) {
-			w.leave(was, w.stamped) // only now is it certain that the document does not return to that collection
+		if key := collectionKey(found.Collection); !bytes.Equal(key, w.finalCollectionKey()) {
+			w.recordDeparture(key, w.documentEtag) // only now is it certain that the document does not return to that collection
 		}
 	}
 	if w.policy == nil && !policy.Disabled && w.collectionPolicy() == nil {
-		w.purge(policy)
+		w.purgeRevisions(policy)
 	}
 }
 
 // finalCollectionKey returns the collection key of the document or tombstone that the write stores.
-func (w *write) settledCollectionKey() []byte {
+func (w *write) finalCollectionKey() []byte {
 	if len(w.collectionKey) == 0 {
 		return w.oldCollectionKey
 	}
@@ -302,8 +302,8 @@ func (w *write) extensionsOf(v *Version) Extensions {
 }
 
 // saveVersion saves a version as a revision, unless it already was one before the conflict.
-func (w *write) keepVersion(v *Version) {
-	if w.isKept([]byte(v.ChangeVector), ticksOf(v.LastModified)) {
+func (w *write) saveVersion(v *Version) {
+	if w.isSavedOrRemoved([]byte(v.ChangeVector), ticksOf(v.LastModified)) {
 		return
 	}
 	r := revision{vector: []byte(v.ChangeVector), flags: v.Flags | Conflicted, extensions: v.Extensions, body: v.Data}
@@ -332,7 +332,7 @@ func (s *Store) decodeVersion(tx storage.Tx, row *table.Row) (Version, error) {
 
 // conflictVector returns the merged change vector of a document's conflicting versions, which a
 // write that resolves the conflict replaces. It is empty if the document is not in conflict.
-func (s *Store) vectorInConflict(tx storage.Tx, id string) ([]byte, error) {
+func (s *Store) conflictVector(tx storage.Tx, id string) ([]byte, error) {
 	if _, ok := tx.Tree(conflictCountsTree); !ok || planted.Is(planted.MissConflict) { // the common case
 		return nil, nil
 	}
@@ -359,7 +359,7 @@ func (s *Store) checkConflict(tx storage.Tx, id string) error {
 	if err != nil || n == 0 {
 		return err
 	}
-	failed := &InConflictError{ID: id}
+	conflictErr := &InConflictError{ID: id}
 	var merged changevector.Vector
 	for v, err := range s.Versions(tx, id) {
 		var vector changevector.Vector
@@ -370,8 +370,8 @@ func (s *Store) checkConflict(tx storage.Tx, id string) error {
 			return err
 		}
 		merged = changevector.Merge(merged, vector)
-		failed.ID, failed.LargestEtag = v.ID, v.Etag
+		conflictErr.ID, conflictErr.LargestEtag = v.ID, v.Etag
 	}
-	failed.ChangeVector = merged.String()
-	return failed
+	conflictErr.ChangeVector = merged.String()
+	return conflictErr
 }

@@ -28,7 +28,7 @@ func (w *write) foldVersions(in Incoming, vector changevector.Vector) (Incoming,
 	}
 	result := candidate{Incoming: in, vector: vector}
 	if in.Data != nil {
-		result.Collection = string(w.given.name())
+		result.Collection = string(w.input.name())
 	}
 	folded := false
 	for i := 0; i < len(stored); i++ {
@@ -64,15 +64,15 @@ func (c *candidate) fold(s *Store, other *candidate) bool {
 	if order, _ := changevector.CompareStates(c.vector, other.vector); order != changevector.Conflict {
 		return false
 	}
-	mine, theirs := c.rank(), other.rank()
-	s.relate(&mine, &theirs, c.vector, other.vector)
-	if !mine.supersedes(&theirs) {
-		if !theirs.supersedes(&mine) {
+	ours, theirs := c.rank(), other.rank()
+	s.relate(&ours, &theirs, c.vector, other.vector)
+	if !ours.supersedes(&theirs) {
+		if !theirs.supersedes(&ours) {
 			return false
 		}
 		c.Data, c.Collection, c.Flags = other.Data, other.Collection, other.Flags
 	}
-	ticks, origin := mergeRanks(&mine, &theirs)
+	ticks, origin := mergeRanks(&ours, &theirs)
 	c.At, c.Origin = timeOf(ticks), origin
 	c.vector = mergeStates(c.vector, other.vector)
 	c.ChangeVector = c.vector.String()

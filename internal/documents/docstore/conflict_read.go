@@ -74,16 +74,16 @@ func (s *Store) ByID(tx storage.Tx, after string) iter.Seq2[Document, error] {
 		next, stop := iter.Pull2(s.mainVersions(tx, after))
 		defer stop()
 		version, err, more := next()
-		for d, failed := range documents {
-			for ; more && err == nil && failed == nil && string(Folded(version.ID)) < string(Folded(d.ID)); version, err, more = next() {
+		for d, docErr := range documents {
+			for ; more && err == nil && docErr == nil && string(Folded(version.ID)) < string(Folded(d.ID)); version, err, more = next() {
 				if !yield(version, nil) {
 					return
 				}
 			}
-			if failed == nil && more {
-				failed = err
+			if docErr == nil && more {
+				docErr = err
 			}
-			if !yield(d, failed) || failed != nil {
+			if !yield(d, docErr) || docErr != nil {
 				return
 			}
 		}

@@ -21,22 +21,22 @@ import (
 // and the document does not exist.
 func (s *Store) RestoreVersion(tx *storage.WriteTx, v Version) (bool, error) {
 	v.Origin = Origin{} // the origin refers to change vectors of another database
-	in := Put{ID: v.ID, Data: v.Data, Separator: NoSeparator, Restored: Restored{At: v.LastModified}}
+	in := Put{ID: v.ID, Data: v.Data, Separator: NoSeparator, Restore: RestoreOptions{At: v.LastModified}}
 	w := s.startVersion(tx, &v)
 	if w.err == nil && !w.exists && !w.conflicted && !v.Deleted {
 		_ = w.done()
 		_, err := s.Put(tx, in)
 		return err == nil, err
 	}
-	if !w.exists && !w.conflicted || w.isHere(&v) {
+	if !w.exists && !w.conflicted || w.hasVersion(&v) {
 		return false, w.done()
 	}
 	for n := 1; ; n++ {
-		vector := changevector.Vector{}.With(s.tag, w.state.etag+1, s.furtherID(n))
-		at := w.compareVersions(vector)
-		if w.err != nil || at.conflicts && at.older == nil {
+		vector := changevector.Vector{}.With(s.tag, w.state.etag+1, s.syntheticID(n))
+		rel := w.compareVersions(vector)
+		if w.err != nil || rel.conflicts && rel.superseded == nil {
 			v.ChangeVector = vector.String()
-			return w.join(v, at)
+			return w.addConflict(v, rel)
 		}
 	}
 }
@@ -44,24 +44,24 @@ func (s *Store) RestoreVersion(tx *storage.WriteTx, v Version) (bool, error) {
 // syntheticID returns the nth database ID for versions whose writer is unknown. Each version of a
 // document needs its own ID, so that no version appears to descend from another. All documents
 // share the same sequence of IDs, so that change vectors do not grow with each import.
-func (s *Store) furtherID(n int) string {
+func (s *Store) syntheticID(n int) string {
 	sum := sha256.Sum256([]byte(s.databaseID + "/" + strconv.Itoa(n)))
 	return base64.RawStdEncoding.EncodeToString(sum[:16])
 }
 
 // hasVersion reports whether the stored document, or one of its conflicting versions, has the time
 // and the body of v.
-func (w *write) isHere(v *Version) bool {
+func (w *write) hasVersion(v *Version) bool {
 	if w.exists {
-		return w.err == nil && !v.Deleted && w.isOf(v.LastModified) && w.isUnchanged()
+		return w.err == nil && !v.Deleted && w.wasModifiedAt(v.LastModified) && w.isUnchanged()
 	}
-	_, here := w.versionOf(v.LastModified)
-	return here
+	_, found := w.findVersion(v.LastModified)
+	return found
 }
 
 // findVersion returns the change vector of the conflicting version that has the given time and the
 // body of the input document.
-func (w *write) versionOf(at time.Time) (vector []byte, ok bool) {
+func (w *write) findVersion(at time.Time) (vector []byte, ok bool) {
 	if w.err != nil || !w.conflicted {
 		return nil, false
 	}
@@ -69,7 +69,7 @@ func (w *write) versionOf(at time.Time) (vector []byte, ok bool) {
 		if w.err = err; err != nil {
 			return nil, false
 		}
-		if int64(binary.BigEndian.Uint64(row.Field(fieldTime))) == ticksOf(at) && bytes.Equal(row.Field(fieldData), w.given.data) {
+		if int64(binary.BigEndian.Uint64(row.Field(fieldTime))) == ticksOf(at) && bytes.Equal(row.Field(fieldData), w.input.data) {
 			return bytes.Clone(row.Field(fieldVector)), true
 		}
 	}

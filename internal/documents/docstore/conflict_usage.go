@@ -15,7 +15,7 @@ func (s *Store) ConflictRevisions(tx storage.Tx, stop func() error) (count, byte
 		if err != nil {
 			return 0, 0, err
 		}
-		if docrow.Is(row.Field(fieldFlags), Conflicted) {
+		if docrow.HasAnyFlag(row.Field(fieldFlags), Conflicted) {
 			count++
 			bytes += int64(len(row.Bytes()))
 		}

@@ -39,7 +39,7 @@ func dateOf(at time.Time) uint64 { return uint64(ticksOf(at)) ^ 1<<63 }
 
 // readDate parses value into g.dates if key is the property of a schedule. It treats null as
 // absent.
-func (g *given) readDate(id string, key []byte, value jsondoc.Value) error {
+func (g *inputDocument) readDate(id string, key []byte, value jsondoc.Value) error {
 	for i := range schedules {
 		if string(key) != schedules[i].key || value.IsNull() {
 			continue
@@ -70,10 +70,10 @@ func datesOf(body jsondoc.Doc) (d dates) {
 }
 
 // HasRefreshDate reports whether a document with the given body is scheduled for a refresh.
-func AwaitsRefresh(body jsondoc.Doc) bool { return datesOf(body)[Refresh] != 0 }
+func HasRefreshDate(body jsondoc.Doc) bool { return datesOf(body)[Refresh] != 0 }
 
 // updateSchedules updates the document's entries in the schedule trees. Few documents have any.
-func (w *write) moveDates() {
+func (w *write) updateSchedules() {
 	if w.err == nil && w.dates != w.oldDates {
 		w.err = moveDates(w.tx, w.key, w.oldDates, w.dates)
 	}
@@ -105,9 +105,9 @@ func dateKey(date uint64, key []byte) []byte {
 
 // Due yields the lower-case IDs of the documents that are due on a schedule at now, the longest
 // overdue first. The sequence ends at the first error.
-func (s *Store) Due(tx storage.Tx, on Schedule, now time.Time) iter.Seq2[string, error] {
+func (s *Store) Due(tx storage.Tx, schedule Schedule, now time.Time) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		tree, ok := tx.Tree(schedules[on].tree)
+		tree, ok := tx.Tree(schedules[schedule].tree)
 		if !ok {
 			return
 		}
@@ -124,13 +124,13 @@ func (s *Store) Due(tx storage.Tx, on Schedule, now time.Time) iter.Seq2[string,
 }
 
 // CountDue counts the documents that Due yields, up to limit, and returns the time of the first.
-func (s *Store) CountDue(tx storage.Tx, on Schedule, now time.Time, most int64) (count int64, first time.Time, err error) {
-	tree, ok := tx.Tree(schedules[on].tree)
+func (s *Store) CountDue(tx storage.Tx, schedule Schedule, now time.Time, limit int64) (count int64, first time.Time, err error) {
+	tree, ok := tx.Tree(schedules[schedule].tree)
 	if !ok {
 		return 0, first, nil
 	}
 	c := tree.Cursor()
-	for ok := c.First(); ok && count < most && binary.BigEndian.Uint64(c.Key()) <= dateOf(now); ok = c.Next() {
+	for ok := c.First(); ok && count < limit && binary.BigEndian.Uint64(c.Key()) <= dateOf(now); ok = c.Next() {
 		if count++; count == 1 {
 			first = timeOf(int64(binary.BigEndian.Uint64(c.Key()) ^ 1<<63))
 		}
@@ -141,12 +141,12 @@ func (s *Store) CountDue(tx storage.Tx, on Schedule, now time.Time, most int64) 
 // Touch removes the property of a schedule from a document's metadata. That is a write of the
 // document, and Touch returns it as Put does. It returns false if the document or the property does
 // not exist.
-func (s *Store) Touch(tx *storage.WriteTx, id string, on Schedule) (Document, bool, error) {
+func (s *Store) Touch(tx *storage.WriteTx, id string, schedule Schedule) (Document, bool, error) {
 	d, ok, err := s.Get(tx, id)
 	if err != nil || !ok {
 		return Document{}, false, err
 	}
-	body, err := jsondoc.Remove(d.Data, []string{metadataName, schedules[on].key})
+	body, err := jsondoc.Remove(d.Data, []string{metadataName, schedules[schedule].key})
 	if err != nil || len(body) == len(d.Data) {
 		return Document{}, false, err
 	}
@@ -156,14 +156,14 @@ func (s *Store) Touch(tx *storage.WriteTx, id string, on Schedule) (Document, bo
 
 // datesTrackedKey exists in the store tree if the schedule trees cover all documents. Stores
 // created by older releases lack it.
-var trackedKey = []byte("dates")
+var datesTrackedKey = []byte("dates")
 
-func markTracked(tx *storage.WriteTx) error {
+func markDatesTracked(tx *storage.WriteTx) error {
 	tree, err := tx.WriteTree(storeTree)
 	if err != nil {
 		return err
 	}
-	return tree.Put(trackedKey, []byte{1})
+	return tree.Put(datesTrackedKey, []byte{1})
 }
 
 // TracksAllDates reports whether Due covers all documents. It is false only for a store created
@@ -173,19 +173,19 @@ func (s *Store) TracksAllDates(tx storage.Tx) (bool, error) {
 	if !ok {
 		return true, nil // there are no documents
 	}
-	_, ok, err := tree.Get(trackedKey)
+	_, ok, err := tree.Get(datesTrackedKey)
 	return ok, err
 }
 
 // TrackDates adds up to limit documents after the given etag to the schedule trees, if they are
 // missing there. It returns the etag of the last document that it examined, and whether it has
 // reached the end. The documents keep their etags, so readers see no change.
-func (s *Store) TrackDates(tx *storage.WriteTx, after int64, most int) (last int64, done bool, err error) {
+func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last int64, done bool, err error) {
 	last, done = after, true
 	var found [][documentFields][]byte
-	var named []dates
+	var foundDates []dates
 	for row, err := range s.documents.Ascend(tx, etagIndex, etagKey(nil, after+1)) {
-		if most--; most < 0 {
+		if limit--; limit < 0 {
 			done = false
 			break
 		}
@@ -196,7 +196,7 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, most int) (last int
 			return last, false, err
 		}
 		last = docrow.Etag(&row)
-		if docrow.Is(row.Field(fieldFlags), docrow.Dated) {
+		if docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Dated) {
 			continue
 		}
 		body, err := s.bodyOf(tx, row.Field(fieldData))
@@ -209,7 +209,7 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, most int) (last int
 				// the row points into a page, which the first write invalidates
 				fields[i] = bytes.Clone(row.Field(i))
 			}
-			found, named = append(found, fields), append(named, d)
+			found, foundDates = append(found, fields), append(foundDates, d)
 		}
 	}
 	for i, fields := range found {
@@ -217,12 +217,12 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, most int) (last int
 		if err := s.documents.Put(tx, fields[:]); err != nil {
 			return last, false, err
 		}
-		if err := moveDates(tx, fields[fieldKey], dates{}, named[i]); err != nil {
+		if err := moveDates(tx, fields[fieldKey], dates{}, foundDates[i]); err != nil {
 			return last, false, err
 		}
 	}
 	if done {
-		err = markTracked(tx)
+		err = markDatesTracked(tx)
 	}
 	return last, done, err
 }
@@ -237,7 +237,7 @@ func (c *checker) dates() {
 		if err != nil || c.stopped {
 			return // the table's Check has reported the error
 		}
-		if !docrow.Is(row.Field(fieldFlags), docrow.Dated) {
+		if !docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Dated) {
 			continue
 		}
 		body, err := c.store.bodyOf(c.tx, row.Field(fieldData))
@@ -251,6 +251,6 @@ func (c *checker) dates() {
 		}
 	}
 	for i := range schedules {
-		c.values(schedules[i].tree, want[i])
+		c.compareTree(schedules[i].tree, want[i])
 	}
 }

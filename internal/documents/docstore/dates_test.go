@@ -11,9 +11,9 @@ import (
 
 // TrackDates indexes the documents of an older store in batches, without any visible change to
 // them.
-func TestTrackDates_FindsDocumentsOfOld(t *testing.T) {
+func TestTrackDates_IndexesLegacyDocuments(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	var want []string
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
 		for i := range 10 {
@@ -26,7 +26,7 @@ func TestTrackDates_FindsDocumentsOfOld(t *testing.T) {
 				want = append([]string{fmt.Sprint("users/", i)}, want...)
 			}
 		}
-		return f.store.ForgetDates(tx)
+		return f.store.UntrackDates(tx)
 	})
 	due := func(tx storage.Tx) (ids []string) {
 		for id, err := range f.store.Due(tx, docstore.Expiration, f.now.AddDate(1, 0, 0)) {
@@ -42,8 +42,8 @@ func TestTrackDates_FindsDocumentsOfOld(t *testing.T) {
 			t.Fatalf("knows %v, all: %v, %v", due(tx), all, err)
 		}
 	})
-	var last, parts int64
-	for done := false; !done; parts++ {
+	var last, batches int64
+	for done := false; !done; batches++ {
 		f.MustUpdate(t, func(tx *storage.WriteTx) (err error) {
 			last, done, err = f.store.TrackDates(tx, last, 3)
 			return err
@@ -51,8 +51,8 @@ func TestTrackDates_FindsDocumentsOfOld(t *testing.T) {
 	}
 	f.MustView(t, func(tx storage.Tx) {
 		stats, err := f.store.Stats(tx)
-		if all, _ := f.store.TracksAllDates(tx); !all || !slices.Equal(due(tx), want) || parts != 4 || stats.LastEtag != 10 || err != nil {
-			t.Errorf("knows %v, all: %v, after %d parts, last etag %d, %v; want %v", due(tx), all, parts, stats.LastEtag, err, want)
+		if all, _ := f.store.TracksAllDates(tx); !all || !slices.Equal(due(tx), want) || batches != 4 || stats.LastEtag != 10 || err != nil {
+			t.Errorf("knows %v, all: %v, after %d parts, last etag %d, %v; want %v", due(tx), all, batches, stats.LastEtag, err, want)
 		}
 	})
 }

@@ -19,7 +19,7 @@ import (
 // Every node applies such a write independently. The write adds no entry for the node to the change
 // vector, and has the time of the transaction. It is therefore identical on all replicas, and
 // causes no conflict when they replicate it.
-type Decision struct {
+type ClusterTx struct {
 	Index int64     // the transaction's index in the Raft log
 	ID    string    // the database ID of cluster-wide transactions in change vectors: 22 characters of base64
 	Nth   int       // the document's zero-based position in the transaction, below ClusterTxWritesMax
@@ -35,29 +35,29 @@ type Decision struct {
 // looked up by change vector. Its etag also grows with the index, and the first document has no
 // such entry.
 const (
-	DecisionTag = changevector.DecisionTag
-	OrderTag    = changevector.OrderTag
+	ClusterTxTag = changevector.RaftTag
+	OrderTag     = changevector.TransactionTag
 )
 
 // ClusterTxsUpTo returns the change vector that covers the cluster-wide transactions with the given
 // ID up to and including index.
-func DecisionsUpTo(id string, index int64) changevector.Vector {
-	return changevector.Vector{}.With(DecisionTag, index, id).With(OrderTag, lastOrder(index), id)
+func ClusterTxsUpTo(id string, index int64) changevector.Vector {
+	return changevector.Vector{}.With(ClusterTxTag, index, id).With(OrderTag, lastOrder(index), id)
 }
 
 // lastOrder returns the highest etag that OrderTag can have in the transaction at index.
-func lastOrder(index int64) int64 { return (index+1)*DecidedWritesMax - 1 }
+func lastOrder(index int64) int64 { return (index+1)*ClusterTxWritesMax - 1 }
 
 // appendClusterTxVector appends the change vector of a write in transaction d that replaces
 // previous, which may be empty.
-func appendDecided(dst, previous []byte, d Decision) ([]byte, error) {
+func appendClusterTxVector(dst, previous []byte, d ClusterTx) ([]byte, error) {
 	v, err := changevector.Parse(string(previous))
 	if err != nil {
 		return dst, fmt.Errorf("stored change vector %q: %w", previous, err)
 	}
-	v = v.With(DecisionTag, d.Index, d.ID)
+	v = v.With(ClusterTxTag, d.Index, d.ID)
 	if d.Nth > 0 {
-		v = v.With(OrderTag, d.Index*DecidedWritesMax+int64(d.Nth), d.ID)
+		v = v.With(OrderTag, d.Index*ClusterTxWritesMax+int64(d.Nth), d.ID)
 	}
 	return append(dst, v.String()...), nil
 }
@@ -65,21 +65,21 @@ func appendDecided(dst, previous []byte, d Decision) ([]byte, error) {
 // HasClusterTx reports whether the stored document or tombstone already includes transaction d.
 // That happens when another replica applied it first and replicated the result, possibly through
 // another group.
-func (s *Store) KnowsDecision(tx *storage.WriteTx, id string, d Decision) (bool, error) {
+func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, d ClusterTx) (bool, error) {
 	w := s.startWrite(tx, "KnowsDecision", Any())
-	w.lookFor(id)
+	w.setID(id)
 	w.load()
-	if w.err != nil || !w.exists && !w.wasDeleted || !bytes.Contains(w.previous, []byte(DecisionTag+":")) && !changevector.IsReceived(w.previous) {
+	if w.err != nil || !w.exists && !w.wasDeleted || !bytes.Contains(w.oldVector, []byte(ClusterTxTag+":")) && !changevector.IsReceived(w.oldVector) {
 		return false, w.done()
 	}
-	previous, err := changevector.Parse(string(w.previous))
-	return err == nil && max(previous.Etag(DecisionTag, d.ID), previous.Etag(changevector.ForeignDecisionTag, d.ID)) >= d.Index, errors.Join(err, w.done())
+	previous, err := changevector.Parse(string(w.oldVector))
+	return err == nil && max(previous.Etag(ClusterTxTag, d.ID), previous.Etag(changevector.ForeignRaftTag, d.ID)) >= d.Index, errors.Join(err, w.done())
 }
 
 // DeleteInClusterTx is like Delete for a cluster-wide transaction. It has no precondition.
-func (s *Store) DeleteDecided(tx *storage.WriteTx, id string, d Decision) (Tombstone, bool, error) {
+func (s *Store) DeleteInClusterTx(tx *storage.WriteTx, id string, d ClusterTx) (Tombstone, bool, error) {
 	w := s.startDelete(tx, id, Any())
-	w.decision = d
+	w.clusterTx = d
 	return w.delete()
 }
 
@@ -101,19 +101,19 @@ func (s *Store) CurrentVector(tx storage.Tx, id string) (changevector.Vector, er
 // replaces an ordinary write that its proposer had not seen. The new change vector contains that
 // write, so replication would not notice the conflict.
 func (w *write) saveOverruled() {
-	if w.err != nil || w.decision.Base == nil || !w.exists || w.wasOutput || !w.store.isShared() {
+	if w.err != nil || w.clusterTx.Base == nil || !w.exists || w.wasOutput || !w.store.hasPeers() {
 		return
 	}
 	policy := w.store.conflictPolicy.Load()
-	if policy.Disabled || containsText(*w.decision.Base, ordinaryWrites(w.previousOrigin().Vector).String()) {
+	if policy.Disabled || containsVectorText(*w.clusterTx.Base, ordinaryWrites(w.previousOrigin().Vector).String()) {
 		return
 	}
-	if w.readOldBody(); w.err != nil || bytes.Equal(w.oldBody, w.given.data) {
+	if w.readOldBody(); w.err != nil || bytes.Equal(w.oldBody, w.input.data) {
 		return
 	}
-	flags, lists, _ := docrow.DecodeFlags(w.lists)
-	w.keepVersion(&Version{Document: Document{
-		ChangeVector: string(w.previous),
+	flags, lists, _ := docrow.DecodeFlags(w.oldFlagsField)
+	w.saveVersion(&Version{Document: Document{
+		ChangeVector: string(w.oldVector),
 		LastModified: timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:]))),
 		Flags:        flags,
 		Extensions:   Extensions{Attachments: lists.Attachments},
@@ -122,24 +122,24 @@ func (w *write) saveOverruled() {
 	w.newFlags |= HasRevisions
 	w.hadRevisions = true
 	if w.collectionPolicy() == nil {
-		w.purge(policy)
+		w.purgeRevisions(policy)
 	}
 }
 
 // LastClusterTx returns the index of the last cluster-wide transaction with the given ID that the
 // store has applied, or 0 if there is none. A store whose files came from another database has
 // transactions with another ID, whose indexes are meaningless here.
-func (s *Store) LastDecision(tx storage.Tx, id string) (int64, error) {
+func (s *Store) LastClusterTx(tx storage.Tx, id string) (int64, error) {
 	tree, ok := tx.Tree(storeTree)
 	if !ok {
 		return 0, nil
 	}
-	value, ok, err := tree.Get(decisionKey())
+	value, ok, err := tree.Get(lastClusterTxKey())
 	if err != nil || !ok {
 		return 0, err
 	}
 	if len(value) != 8+changevector.DatabaseIDBytes {
-		return 0, &CorruptDocumentError{Where: storeTree, Key: string(decisionKey()), Why: fmt.Sprintf("it has %d bytes", len(value))}
+		return 0, &CorruptDocumentError{Where: storeTree, Key: string(lastClusterTxKey()), Why: fmt.Sprintf("it has %d bytes", len(value))}
 	}
 	if string(value[8:]) != id {
 		return 0, nil
@@ -148,15 +148,15 @@ func (s *Store) LastDecision(tx storage.Tx, id string) (int64, error) {
 }
 
 // SetLastClusterTx records that all writes of transaction d have been applied.
-func (s *Store) SetLastDecision(tx *storage.WriteTx, d Decision) error {
+func (s *Store) SetLastClusterTx(tx *storage.WriteTx, d ClusterTx) error {
 	tree, err := tx.WriteTree(storeTree)
 	if err != nil {
 		return err
 	}
-	return tree.Put(decisionKey(), append(binary.BigEndian.AppendUint64(nil, uint64(d.Index)), d.ID...))
+	return tree.Put(lastClusterTxKey(), append(binary.BigEndian.AppendUint64(nil, uint64(d.Index)), d.ID...))
 }
 
-func decisionKey() []byte { return []byte("decision") }
+func lastClusterTxKey() []byte { return []byte("decision") }
 
 // CheckPut validates a document and its complete ID without consulting the store, for callers that
 // must know before the write. It returns an *InvalidIDError or an *InvalidDocumentError if every
@@ -165,7 +165,7 @@ func CheckPut(id string, data jsondoc.Doc) error {
 	if err := checkID(id); err != nil {
 		return err
 	}
-	_, err := readGiven(id, data)
+	_, err := parseInput(id, data)
 	return err
 }
 

@@ -42,7 +42,7 @@ const (
 
 // inheritedFlags are the flags that a put of a new body preserves. They describe the document's
 // revisions and extensions.
-const ofDocument = HasRevisions | HasAttachments | HasCounters | HasTimeSeries
+const inheritedFlags = HasRevisions | HasAttachments | HasCounters | HasTimeSeries
 
 // EmptyCollection is the collection of documents that do not name one.
 const EmptyCollection = docrow.EmptyCollection
@@ -56,7 +56,7 @@ func timeOf(ticks int64) time.Time { return docrow.TimeOf(ticks) }
 
 // decodeDocument decodes a row that was read in tx. If the row's ID equals knownID, it reuses that
 // string. A compressed body is decompressed into newly allocated memory.
-func (s *Store) decodeDocument(tx storage.Tx, row *table.Row, known string) (Document, error) {
+func (s *Store) decodeDocument(tx storage.Tx, row *table.Row, knownID string) (Document, error) {
 	if err := checkLengths(documentsTable, row); err != nil {
 		return Document{}, err
 	}
@@ -66,13 +66,13 @@ func (s *Store) decodeDocument(tx storage.Tx, row *table.Row, known string) (Doc
 	}
 	flags, extensions, _ := docrow.DecodeFlags(row.Field(fieldFlags))
 	return Document{
-		ID:           sameOrCopy(known, row.Field(fieldID)),
+		ID:           sameOrCopy(knownID, row.Field(fieldID)),
 		Etag:         int64(binary.BigEndian.Uint64(row.Field(fieldEtag))),
 		ChangeVector: string(row.Field(fieldVector)),
 		LastModified: timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))),
 		Flags:        flags,
 		Extensions:   extensions,
-		Collection:   s.names.of(row.Field(fieldCollection)),
+		Collection:   s.names.intern(row.Field(fieldCollection)),
 		Data:         jsondoc.Doc(data),
 	}, nil
 }
@@ -87,22 +87,22 @@ func (s *Store) decodeTombstone(row *table.Row) (Tombstone, error) {
 		Etag:         int64(binary.BigEndian.Uint64(row.Field(fieldEtag))),
 		ChangeVector: string(row.Field(fieldVector)),
 		DeletedAt:    timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))),
-		Collection:   s.names.of(row.Field(fieldCollection)),
+		Collection:   s.names.intern(row.Field(fieldCollection)),
 	}, nil
 }
 
 // checkLengths verifies that the fixed-length fields of a row can be read.
 func checkLengths(where string, row *table.Row) error {
-	if why := docrow.LengthProblem(row); why != "" {
-		return corruptRow(where, row, why)
+	if reason := docrow.LengthProblem(row); reason != "" {
+		return corruptRow(where, row, reason)
 	}
 	return nil
 }
 
 // sameOrCopy returns b as a string. If b equals knownID, it returns that string without allocating.
-func sameOrCopy(known string, b []byte) string {
-	if known == string(b) {
-		return known
+func sameOrCopy(knownID string, b []byte) string {
+	if knownID == string(b) {
+		return knownID
 	}
 	return string(b)
 }

@@ -20,9 +20,9 @@ import (
 
 // A database that has a new ID, for example after a restore next to the original, extends the
 // change vectors that it finds.
-func TestPut_GoesOnFromForeignVectors(t *testing.T) {
+func TestPut_ExtendsVectorsOfAnotherDatabaseID(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("users/1", user)
 	f.mustPut("users/2", user)
 	f.store = docstore.New(docstore.Options{
@@ -48,7 +48,7 @@ func TestPut_GoesOnFromForeignVectors(t *testing.T) {
 
 func TestStore_ListsNothingAfterTheLastEtag(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("users/1", user)
 	f.mustPut("users/2", user)
 	f.mustDelete("users/1")
@@ -76,7 +76,7 @@ func TestStore_ListsNothingAfterTheLastEtag(t *testing.T) {
 func TestCollections_Many(t *testing.T) {
 	const n = 1100
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
 		for i := range n {
 			text := fmt.Sprintf(`{"@metadata":{"@collection":"C%04d"}}`, i)
@@ -96,7 +96,7 @@ func TestCollections_Many(t *testing.T) {
 // Large documents are stored correctly, including when metadata must be stripped from them.
 func TestPut_LargeDocuments(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	for _, n := range []int{5000, 9000, 3 << 20, 20} {
 		body := strings.Repeat("b", n)
 		f.mustPut("x", `{"body":"`+body+`","@metadata":{"@id":"y"}}`)
@@ -107,7 +107,7 @@ func TestPut_LargeDocuments(t *testing.T) {
 }
 
 // Error messages name the caller's input and the remedy.
-func TestErrors_Speak(t *testing.T) {
+func TestErrors_MessagesAndKinds(t *testing.T) {
 	g := func(err interface {
 		error
 		Kind() fault.Kind
@@ -132,11 +132,11 @@ func TestErrors_Speak(t *testing.T) {
 }
 
 // Errors from storage, such as a full disk, reach the caller with their type.
-func TestStore_PassesErrorsOn(t *testing.T) {
+func TestStore_PropagatesStorageErrors(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("x", `{}`)
-	f.Drop(t, func(tx *storage.WriteTx) {
+	f.MustRollBack(t, func(tx *storage.WriteTx) {
 		tree, err := tx.WriteFixedTree("documents.etag", 8) // occupy the index entry that the next etag needs
 		if err != nil {
 			t.Fatal(err)
@@ -154,11 +154,11 @@ func TestStore_PassesErrorsOn(t *testing.T) {
 
 // A put keeps a document's extension flags, but not the flags that describe its source. Tombstones
 // have no flags.
-func TestPut_KeepsFlagsOfTheDocument(t *testing.T) {
+func TestPut_KeepsExtensionFlags(t *testing.T) {
 	f := newFixture(t)
 	f.mustPut("Users/1", user)
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
-		_, err := f.store.Extend(tx, "users/1", func(e *docstore.Extensions) { e.Counters = []byte(`["likes"]`) })
+		_, err := f.store.UpdateExtensions(tx, "users/1", func(e *docstore.Extensions) { e.Counters = []byte(`["likes"]`) })
 		return err
 	})
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
@@ -186,5 +186,5 @@ func TestPut_KeepsFlagsOfTheDocument(t *testing.T) {
 			t.Errorf("got %v, %v, want a tombstone without flags", ok, err)
 		}
 	})
-	f.end()
+	f.checkAndClose()
 }

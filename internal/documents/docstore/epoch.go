@@ -75,7 +75,7 @@ func (s *Store) SetEpochPolicy(policy func() (Epoch, bool)) {
 
 // LastWriter returns the tag and the ID under which this replica has last written. The ID changes
 // when an epoch begins, so a caller that combines it with an etag must read the etag first.
-func (s *Store) Owner() (tag, id string) { return s.tag, s.epochs.current.Load().ID }
+func (s *Store) LastWriter() (tag, id string) { return s.tag, s.epochs.current.Load().ID }
 
 // WriterID returns the ID that the next write has in change vectors. It is for callers that are
 // about to write.
@@ -95,14 +95,14 @@ func (s *Store) stateForWrite(tx storage.Tx) (state, error) {
 }
 
 // WrittenVector returns the last etag of each epoch of this replica in these files.
-func (s *Store) Written(tx storage.Tx) (changevector.Vector, error) {
+func (s *Store) WrittenVector(tx storage.Tx) (changevector.Vector, error) {
 	st, err := readState(tx)
 	if err != nil || st.etag == 0 {
 		return nil, err
 	}
-	_, id := s.Owner()
+	_, id := s.LastWriter()
 	last := changevector.Vector{{Tag: s.tag, Etag: st.etag, DatabaseID: id}}
-	if s.ownVector(st.vector, id) {
+	if s.isOwnVector(st.vector, id) {
 		return last, nil
 	}
 	written, err := changevector.Parse(string(st.vector))
@@ -120,7 +120,7 @@ func (s *Store) withoutOwnWrites(tx storage.Tx, v changevector.Vector) (changeve
 	if err != nil {
 		return nil, err
 	}
-	tag, id := s.Owner()
+	tag, id := s.LastWriter()
 	if v.Etag(tag, id) > last && s.WriterID() != id {
 		return v, nil
 	}
@@ -140,7 +140,7 @@ func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, next Epoch
 		w.err = err
 	}
 	if w.err == nil && w.state.isNew() {
-		w.err = markTracked(tx)
+		w.err = markDatesTracked(tx)
 	}
 	w.state.vector = cutOff(written, end).AppendText(nil)
 	w.putState()
@@ -151,13 +151,13 @@ func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, next Epoch
 // writes after end in its change vector. Its time and content do not change.
 func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) error {
 	w := s.startWrite(tx, verbApply, Any())
-	w.lookFor(id)
-	w.keepsBody = true
+	w.setID(id)
+	w.needsOldBody = true
 	w.load()
 	if w.err != nil || w.conflicted || !w.exists && !w.wasDeleted {
 		return w.done()
 	}
-	previous, err := changevector.Parse(string(w.previous))
+	previous, err := changevector.Parse(string(w.oldVector))
 	if w.err = err; err == nil {
 		w.vector, w.err = s.appendVector(w.vector[:0], cutOff(previous, end).AppendText(nil), w.state.etag+1)
 	}
@@ -166,8 +166,8 @@ func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) 
 	if origin, _ := changevector.Parse(w.origin.Vector); changevector.Compare(cutOff(origin, end), origin) != changevector.Equal {
 		w.origin.Vector = string(w.vector) // the user's write is reissued with it
 	}
-	w.keepMine(Incoming{Joined: w.extensions.Attachments}, false)
-	return w.finish(w.wasDeleted)
+	w.keepLocal(Incoming{MergedAttachments: w.extensions.Attachments}, false)
+	return w.finishApply(w.wasDeleted)
 }
 
 // cutOff returns v without the writes after end.

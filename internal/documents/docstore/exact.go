@@ -15,7 +15,7 @@ import (
 // or removes revisions. Only the etags are new.
 
 // verbVerbatim identifies a verbatim write.
-const verbExact = "Restore"
+const verbVerbatim = "Restore"
 
 // PutVerbatim stores a document exactly as a backup has it. It ends a conflict without saving
 // revisions. Of d.Extensions it uses only the attachment list, and derives the other lists from the
@@ -23,23 +23,23 @@ const verbExact = "Restore"
 //
 // It returns an *InvalidIDError, *InvalidDocumentError or *VectorError for invalid input. After any
 // error, the caller must roll back tx.
-func (s *Store) PutExactly(tx *storage.WriteTx, d *Document) error {
-	w := s.startExact(tx, d)
-	w.readGiven(Put{ID: d.ID, Data: d.Data})
-	w.findParts()
+func (s *Store) PutVerbatim(tx *storage.WriteTx, d *Document) error {
+	w := s.startVerbatim(tx, d)
+	w.parseInput(Put{ID: d.ID, Data: d.Data})
+	w.loadExistingExtensions()
 	w.extensions.Attachments = d.Extensions.Attachments
 	w.newFlags = d.Flags&^HasExtensions | w.extensions.Flags()
-	w.settleCollection()
-	w.stripGiven()
+	w.resolveCollection()
+	w.stripInput()
 	w.stampApplied()
-	w.settleConflict()
+	w.resolveConflict()
 	w.putRow()
-	w.moveDates()
+	w.updateSchedules()
 	w.clearTombstone()
 	if w.err == nil && w.exists && !bytes.Equal(w.collectionKey, w.oldCollectionKey) {
-		w.leave(w.oldCollectionKey, w.stamped)
+		w.recordDeparture(w.oldCollectionKey, w.documentEtag)
 	}
-	w.count()
+	w.updateCounts()
 	w.putState()
 	_, err := w.document()
 	return err
@@ -48,20 +48,20 @@ func (s *Store) PutExactly(tx *storage.WriteTx, d *Document) error {
 // PutTombstoneVerbatim stores a tombstone exactly as a backup has it, even if the document does not
 // exist. The caller must remove the document's extensions. The errors are the same as for
 // PutVerbatim.
-func (s *Store) BuryExactly(tx *storage.WriteTx, t *Tombstone) error {
-	w := s.startExact(tx, &Document{ID: t.ID, ChangeVector: t.ChangeVector, LastModified: t.DeletedAt})
+func (s *Store) PutTombstoneVerbatim(tx *storage.WriteTx, t *Tombstone) error {
+	w := s.startVerbatim(tx, &Document{ID: t.ID, ChangeVector: t.ChangeVector, LastModified: t.DeletedAt})
 	if w.err == nil {
 		w.err = checkCollection(t.ID, []byte(t.Collection))
 	}
 	if t.Collection != "" {
-		w.given.collection = []byte(t.Collection)
+		w.input.collection = []byte(t.Collection)
 	}
-	w.settleCollection()
+	w.resolveCollection()
 	w.stampApplied()
-	w.settleConflict()
+	w.resolveConflict()
 	if w.exists {
 		w.deleteRow()
-		w.moveDates()
+		w.updateSchedules()
 	}
 	if w.err == nil {
 		w.newFlags, w.extensions = 0, Extensions{}
@@ -70,18 +70,18 @@ func (s *Store) BuryExactly(tx *storage.WriteTx, t *Tombstone) error {
 		w.err = s.tombstones.Put(tx, fields)
 	}
 	if w.err == nil && (w.exists || w.wasDeleted) && !bytes.Equal(w.collectionKey, w.oldCollectionKey) {
-		w.leave(w.oldCollectionKey, w.stamped)
+		w.recordDeparture(w.oldCollectionKey, w.documentEtag)
 	}
-	w.count()
+	w.updateCounts()
 	w.putState()
 	_, _, err := w.tombstone()
 	return err
 }
 
-func (s *Store) startExact(tx *storage.WriteTx, d *Document) *write {
-	w := s.startWrite(tx, verbExact, Any())
+func (s *Store) startVerbatim(tx *storage.WriteTx, d *Document) *write {
+	w := s.startWrite(tx, verbVerbatim, Any())
 	w.checkRestored(RestoredRevision{ID: d.ID, ChangeVector: d.ChangeVector})
-	w.lookFor(d.ID)
+	w.setID(d.ID)
 	w.load()
 	w.id, w.vector, w.at = d.ID, append(w.vector[:0], d.ChangeVector...), d.LastModified
 	return w
@@ -89,15 +89,15 @@ func (s *Store) startExact(tx *storage.WriteTx, d *Document) *write {
 
 // putRevisionVerbatim stores a revision exactly as a backup has it, after the document's existing
 // revisions.
-func (s *Store) putRevisionExactly(tx *storage.WriteTx, in *RestoredRevision) error {
+func (s *Store) putRevisionVerbatim(tx *storage.WriteTx, in *RestoredRevision) error {
 	w := s.startWrite(tx, verbRestore, Any())
-	w.readGiven(Put{ID: in.ID, Data: in.Data})
+	w.parseInput(Put{ID: in.ID, Data: in.Data})
 	w.checkRestored(*in)
-	w.lookFor(in.ID)
-	w.settleCollection()
-	w.stripGiven()
+	w.setID(in.ID)
+	w.resolveCollection()
+	w.stripInput()
 	if w.err == nil && w.state.isNew() {
-		w.err = markTracked(tx)
+		w.err = markDatesTracked(tx)
 	}
 	if w.err == nil {
 		w.addRestored(in, []byte(in.ChangeVector))
@@ -108,17 +108,17 @@ func (s *Store) putRevisionExactly(tx *storage.WriteTx, in *RestoredRevision) er
 
 // WithVerbatimWrites runs fn in a mode in which a document keeps its change vector, time and flags
 // when its extension lists change. Only the writer may call it.
-func (s *Store) Exactly(fn func() error) error {
-	s.exact = true
-	defer func() { s.exact = false }()
+func (s *Store) WithVerbatimWrites(fn func() error) error {
+	s.verbatim = true
+	defer func() { s.verbatim = false }()
 	return fn()
 }
 
 // WithRemovalRecords runs fn in a mode in which explicitly removed revisions leave removal records,
 // even if the database has no other replicas. Only the writer may call it.
-func (s *Store) Tracing(fn func() error) error {
-	s.tracing = true
-	defer func() { s.tracing = false }()
+func (s *Store) WithRemovalRecords(fn func() error) error {
+	s.recordRemovals = true
+	defer func() { s.recordRemovals = false }()
 	return fn()
 }
 
@@ -142,10 +142,10 @@ func (s *Store) RevisionVectors(tx storage.Tx, id string, upto int64) iter.Seq2[
 }
 
 // KeepRevisions removes every revision of a document for whose change vector keep returns false.
-func (s *Store) KeepRevisions(tx *storage.WriteTx, id string, keeps func(vector []byte) bool) error {
+func (s *Store) KeepRevisions(tx *storage.WriteTx, id string, keep func(vector []byte) bool) error {
 	count, err := s.RevisionCount(tx, id)
 	if err == nil && count > 0 {
-		_, err = s.removeRevisions(tx, id, int(count), func(row *table.Row) bool { return !keeps(row.Field(fieldVector)) })
+		_, err = s.removeRevisions(tx, id, int(count), func(row *table.Row) bool { return !keep(row.Field(fieldVector)) })
 	}
 	return err
 }
@@ -161,16 +161,16 @@ type Stripper struct {
 // Strip returns a newly allocated copy of doc without server-owned metadata. A document that the
 // store would reject, or that is very large, is copied unchanged.
 func (s *Stripper) Strip(doc jsondoc.Doc) jsondoc.Doc {
-	const keptBytesMax = 1 << 20 // one huge document must not pin large buffers
-	g, err := readGiven("", doc)
-	if err != nil || !g.strip || len(doc) > keptBytesMax {
+	const bufferBytesMax = 1 << 20 // one huge document must not pin large buffers
+	g, err := parseInput("", doc)
+	if err != nil || !g.strip || len(doc) > bufferBytesMax {
 		return bytes.Clone(doc)
 	}
-	s.text = g.appendKept(s.text[:0], string(g.name()))
+	s.text = g.appendStripped(s.text[:0], string(g.name()))
 	// the common case: the metadata comes last, and is not empty after stripping
 	if start, end := g.meta.Span(); end == len(doc.Text())-1 && len(s.text) > start {
 		if s.doc, err = s.parser.Append(s.doc[:0], s.text[start:len(s.text)-1]); err == nil {
-			if stripped, ok := jsondoc.ExchangeLast(doc, s.doc); ok {
+			if stripped, ok := jsondoc.ReplaceLast(doc, s.doc); ok {
 				return stripped
 			}
 		}

@@ -59,7 +59,7 @@ func (e Expected) Check(verb, id, changeVector string) error {
 	if changeVector != "" {
 		actual = []byte(changeVector)
 	}
-	if e.holds(actual) {
+	if e.matches(actual) {
 		return nil
 	}
 	return &ConflictError{ID: id, Verb: verb, Expected: e.vector, Actual: changeVector}
@@ -67,16 +67,16 @@ func (e Expected) Check(verb, id, changeVector string) error {
 
 // Matches reports whether a document extension with the given change vector matches e. An empty
 // vector means that it does not exist.
-func (e Expected) Holds(changeVector string) bool {
+func (e Expected) Matches(changeVector string) bool {
 	if changeVector == "" {
-		return e.holds(nil)
+		return e.matches(nil)
 	}
-	return e.holds([]byte(changeVector))
+	return e.matches([]byte(changeVector))
 }
 
 // matches reports whether a document with the given change vector matches e. nil means that it does
 // not exist.
-func (e Expected) holds(actual []byte) bool {
+func (e Expected) matches(actual []byte) bool {
 	switch e.kind {
 	case expectMissing:
 		return actual == nil

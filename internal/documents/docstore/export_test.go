@@ -40,13 +40,13 @@ var (
 
 // UntrackDates removes the schedule index, which leaves the store as an older release would have
 // written it.
-func (s *Store) ForgetDates(tx *storage.WriteTx) error {
+func (s *Store) UntrackDates(tx *storage.WriteTx) error {
 	var dated [][][]byte
 	for row, err := range s.documents.Ascend(tx, "", nil) {
 		if err != nil {
 			return err
 		}
-		if docrow.Is(row.Field(fieldFlags), docrow.Dated) {
+		if docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Dated) {
 			fields := make([][]byte, documentFields)
 			for i := range fields {
 				fields[i] = bytes.Clone(row.Field(i))
@@ -65,7 +65,7 @@ func (s *Store) ForgetDates(tx *storage.WriteTx) error {
 	}
 	tree, err := tx.WriteTree(storeTree)
 	if err == nil {
-		_, err = tree.Delete(trackedKey)
+		_, err = tree.Delete(datesTrackedKey)
 	}
 	return err
 }

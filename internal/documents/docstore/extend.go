@@ -3,7 +3,7 @@ package docstore
 import "github.com/rookerydb/rookery/internal/storage"
 
 // verbUpdateExtensions identifies a write by UpdateExtensions.
-const verbExtend = "Extend"
+const verbUpdateExtensions = "Extend"
 
 // UpdateExtensions changes the lists of attachments, counters and time series in a document's
 // metadata. It is a write of the document, which gets a new etag, change vector and time, and a
@@ -16,29 +16,29 @@ const verbExtend = "Extend"
 //
 // If the document does not exist, it returns a *MissingDocumentError and writes nothing. After any
 // other error, the caller must roll back tx.
-func (s *Store) Extend(tx *storage.WriteTx, id string, change func(*Extensions)) (Document, error) {
-	return s.ExtendFrom(tx, id, nil, change)
+func (s *Store) UpdateExtensions(tx *storage.WriteTx, id string, change func(*Extensions)) (Document, error) {
+	return s.UpdateExtensionsFrom(tx, id, nil, change)
 }
 
 // UpdateExtensionsFrom is like UpdateExtensions for a caller that has already changed counters or
 // time series. before holds their snapshots from before that change, for use if the current version
 // must be saved as a revision (see NeedsRevision). It is nil if no such revision is needed.
-func (s *Store) ExtendFrom(tx *storage.WriteTx, id string, was *Extensions, change func(*Extensions)) (Document, error) {
-	if s.exact {
-		return s.SetLists(tx, id, change)
+func (s *Store) UpdateExtensionsFrom(tx *storage.WriteTx, id string, before *Extensions, change func(*Extensions)) (Document, error) {
+	if s.verbatim {
+		return s.RewriteExtensions(tx, id, change)
 	}
-	w := s.startWrite(tx, verbExtend, Any())
-	w.was = was
-	w.lookFor(id)
-	w.keepsBody = true
+	w := s.startWrite(tx, verbUpdateExtensions, Any())
+	w.previousSnapshot = before
+	w.setID(id)
+	w.needsOldBody = true
 	w.load()
-	w.needDocument("")
-	w.extend(change)
+	w.requireDocument("")
+	w.changeListsOnly(change)
 	w.planRevision()
-	w.saveBefore(false)
+	w.savePreviousRevision(false)
 	w.stamp()
 	w.putRow()
-	w.count()
+	w.updateCounts()
 	w.putRevision()
 	w.putState()
 	return w.document()
@@ -46,7 +46,7 @@ func (s *Store) ExtendFrom(tx *storage.WriteTx, id string, was *Extensions, chan
 
 // AllocateEtag allocates the next etag for a row of an extension, and returns it with the change
 // vector of that write. The vector is valid until the store's next write.
-func (s *Store) TakeEtag(tx *storage.WriteTx) (etag int64, vector []byte, err error) {
+func (s *Store) AllocateEtag(tx *storage.WriteTx) (etag int64, vector []byte, err error) {
 	w := s.startWrite(tx, "TakeEtag", Any())
 	w.stamp()
 	w.putState()
@@ -55,17 +55,17 @@ func (s *Store) TakeEtag(tx *storage.WriteTx) (etag int64, vector []byte, err er
 }
 
 // requireDocument fails the write unless the document exists and is not in conflict.
-func (w *write) needDocument(why string) {
+func (w *write) requireDocument(reason string) {
 	if w.err == nil && w.conflicted {
 		w.err = w.store.checkConflict(w.tx, w.id)
 	}
 	if w.err == nil && !w.exists {
-		w.err = &MissingDocumentError{ID: w.id, Why: why}
+		w.err = &MissingDocumentError{ID: w.id, Why: reason}
 	}
 }
 
 // requireRevisionSource fails the write if there is no document to make a revision of.
-func (w *write) needSaved() {
+func (w *write) requireRevisionSource() {
 	if w.err == nil && !w.exists && !w.conflicted {
 		w.err = &UnsavedError{ID: w.id}
 	}
@@ -81,10 +81,10 @@ func (w *write) changeLists(change func(*Extensions)) {
 
 // changeListsOnly changes the extension lists, and carries over the document's body, collection and
 // dates.
-func (w *write) extend(change func(*Extensions)) {
+func (w *write) changeListsOnly(change func(*Extensions)) {
 	if w.changeLists(change); w.err != nil {
 		return
 	}
 	w.collectionKey = append(w.collectionKey, w.oldCollectionKey...)
-	w.given.data, w.dates = w.oldBody, w.oldDates
+	w.input.data, w.dates = w.oldBody, w.oldDates
 }

@@ -23,16 +23,16 @@ func (s *Store) SetExternal(external bool) { s.external.Store(external) }
 
 // hasPeers reports whether other replicas or external databases receive this store's writes and
 // accept writes of their own.
-func (s *Store) isShared() bool { return s.grouped.Load() || s.external.Load() }
+func (s *Store) hasPeers() bool { return s.grouped.Load() || s.external.Load() }
 
 // isOldExternal reports whether this replica already has, or once had, a version from outside the
 // group.
 //
 // The sender does not know what is settled here, so a tombstone counts for as long as it is stored.
 // After it is purged, the writes of this group can still be recognized.
-func (w *write) judgeArrival(origin Origin, vector, previous changevector.Vector) (isOld bool) {
+func (w *write) isOldExternal(origin Origin, vector, previous changevector.Vector) (isOld bool) {
 	if !w.exists && !w.wasDeleted && !w.conflicted {
-		known, err := w.store.Known(w.tx)
+		known, err := w.store.KnownVector(w.tx)
 		w.err = err
 		if !origin.IsZero() { // a change of the extension lists must not bring back a body that was deleted here
 			vector, _ = changevector.Parse(origin.Vector)
@@ -43,11 +43,11 @@ func (w *write) judgeArrival(origin Origin, vector, previous changevector.Vector
 		return hasWrites(previous, vector)
 	}
 	for row, err := range w.versions() {
-		var there changevector.Vector
+		var stored changevector.Vector
 		if err == nil {
-			there, err = changevector.Parse(string(row.Field(fieldVector)))
+			stored, err = changevector.Parse(string(row.Field(fieldVector)))
 		}
-		if w.err = err; err != nil || hasWrites(there, vector) {
+		if w.err = err; err != nil || hasWrites(stored, vector) {
 			return true
 		}
 	}
@@ -56,8 +56,8 @@ func (w *write) judgeArrival(origin Origin, vector, previous changevector.Vector
 
 // Sender describes the group that an external version comes from.
 type Sender struct {
-	Has        int64 // the sender has received this replica's changes up to this etag
-	InConflict bool  // the sender has other versions that conflict with this one
+	DeliveredEtag int64 // the sender has received this replica's changes up to this etag
+	InConflict    bool  // the sender has other versions that conflict with this one
 }
 
 // isRecreatedBySender reports whether an external version lacks the writes of the local tombstone,
@@ -65,7 +65,7 @@ type Sender struct {
 // the document was created again, so it counts as purged here too. A conflict would not help,
 // because all later writes of the sender would also lack those writes. If the two are concurrent
 // after all, their merge arrives later.
-func (w *write) isMadeAnew(sender Sender, vector, previous changevector.Vector) bool {
+func (w *write) isRecreatedBySender(sender Sender, vector, previous changevector.Vector) bool {
 	if !w.wasDeleted || sender.InConflict {
 		return false
 	}
@@ -74,17 +74,17 @@ func (w *write) isMadeAnew(sender Sender, vector, previous changevector.Vector) 
 		return false
 	}
 	fingerprint := changevector.Fingerprint(previous.Version())
-	hasHadBoth := func(e changevector.Entry) bool {
+	heldTombstone := func(e changevector.Entry) bool {
 		return e.Tag == changevector.HolderTag && previous.Etag(e.Tag, e.DatabaseID) == fingerprint
 	}
-	if docrow.Etag(&row) > sender.Has && !slices.ContainsFunc(vector, hasHadBoth) {
+	if docrow.Etag(&row) > sender.DeliveredEtag && !slices.ContainsFunc(vector, heldTombstone) {
 		return false
 	}
-	may, err := w.store.Forgettable(w.tx) // unless the tombstone is settled, other replicas would see a conflict
+	canPurge, err := w.store.PurgeFilter(w.tx) // unless the tombstone is settled, other replicas would see a conflict
 	if w.err = err; err != nil {
 		return false
 	}
-	isSettled, err := may(w.previous)
+	isSettled, err := canPurge(w.oldVector)
 	w.err = err
 	return isSettled
 }
@@ -99,7 +99,7 @@ func hasWrites(known, v changevector.Vector) bool {
 // entries whose fingerprint matches the result.
 func mergeStates(a, b changevector.Vector) changevector.Vector {
 	merged := changevector.Merge(a, b)
-	if !merged.HasCrossed() {
+	if !merged.HasExternalTag() {
 		return merged
 	}
 	fingerprint := changevector.Fingerprint(merged.Version())
@@ -113,11 +113,11 @@ func mergeStates(a, b changevector.Vector) changevector.Vector {
 // A restored database also has indexes of two logs, and the original's may be the higher ones.
 // Builds before cluster version 6 compare only the highest, and all replicas must pick the same
 // winner, so the sum applies to such a database only from that version on.
-func (s *Store) decisionsIn(a, b changevector.Vector) (inA, inB int64) {
-	if !s.StoresOrigins() && !a.HasCrossed() && !b.HasCrossed() || planted.Is(planted.RankOwnDecisions) {
-		return decisionIn(a), decisionIn(b)
+func (s *Store) clusterTxRanks(a, b changevector.Vector) (inA, inB int64) {
+	if !s.StoresOrigins() && !a.HasExternalTag() && !b.HasExternalTag() || planted.Is(planted.RankOwnDecisions) {
+		return clusterTxIndex(a), clusterTxIndex(b)
 	}
-	isWrite := func(e changevector.Entry) bool { return e.Tag != changevector.ForeignDecisionTag }
+	isWrite := func(e changevector.Entry) bool { return e.Tag != changevector.ForeignRaftTag }
 	return slices.DeleteFunc(a.Version(), isWrite).Sum(), slices.DeleteFunc(b.Version(), isWrite).Sum()
 }
 
@@ -134,18 +134,18 @@ func isSameVersion(a, b []byte) bool {
 // findRevisionByVersion is like findRevision, but matches a revision with the same writes under a
 // different change vector text. That happens when the stored or the requested revision came from
 // outside the group.
-func (s *Store) savedVersion(tx storage.Tx, id, text []byte) (found *table.Row, ok bool, err error) {
+func (s *Store) findRevisionByVersion(tx storage.Tx, id, text []byte) (found *table.Row, ok bool, err error) {
 	vector, err := changevector.Parse(string(text))
 	if err != nil {
 		return nil, false, err
 	}
-	known, err := s.Known(tx)
+	known, err := s.KnownVector(tx)
 	if err != nil {
 		return nil, false, err
 	}
 	key, version := append(bytes.Clone(id), 0), vector.Version()
-	if vector.Local().Version().Sum() > 0 || len(changevector.Least(version, known.Version())) > 0 {
-		return s.recentVersion(tx, key, version)
+	if vector.Local().Version().Sum() > 0 || len(changevector.Intersect(version, known.Version())) > 0 {
+		return s.findRecentRevision(tx, key, version)
 	}
 	if len(version) == 0 {
 		return nil, false, nil
@@ -164,14 +164,14 @@ func (s *Store) savedVersion(tx storage.Tx, id, text []byte) (found *table.Row, 
 
 // findRecentRevision searches a document's revisions for a version, from the last one stored
 // backward. It gives up after olderRevisionsMax predecessors of that version.
-func (s *Store) recentVersion(tx storage.Tx, key []byte, version changevector.Vector) (found *table.Row, ok bool, err error) {
+func (s *Store) findRecentRevision(tx storage.Tx, key []byte, version changevector.Vector) (found *table.Row, ok bool, err error) {
 	older := 0
 	for row, err := range s.revisions.Descend(tx, "", binary.BigEndian.AppendUint64(bytes.Clone(key), 1<<63)) {
 		if err != nil || !bytes.Equal(row.Field(fieldKey), key) || older == olderRevisionsMax {
 			return nil, false, err
 		}
-		there, err := changevector.Parse(string(row.Field(fieldVector)))
-		order := changevector.Compare(there.Version(), version)
+		stored, err := changevector.Parse(string(row.Field(fieldVector)))
+		order := changevector.Compare(stored.Version(), version)
 		if err != nil || order == changevector.Equal {
 			return &row, err == nil, err
 		}
@@ -184,13 +184,13 @@ func (s *Store) recentVersion(tx storage.Tx, key []byte, version changevector.Ve
 
 // VectorForVersion returns the change vector of a document or its tombstone, if it contains the
 // same writes as version.
-func (s *Store) VectorOfState(tx storage.Tx, id string, version changevector.Vector) (v changevector.Vector, ok bool, err error) {
+func (s *Store) VectorForVersion(tx storage.Tx, id string, version changevector.Vector) (v changevector.Vector, ok bool, err error) {
 	for _, t := range [...]*table.Table{s.documents, s.tombstones} {
-		row, there, err := t.Get(tx, appendFolded(nil, id))
-		if err == nil && there {
+		row, exists, err := t.Get(tx, appendFolded(nil, id))
+		if err == nil && exists {
 			v, err = changevector.Parse(string(row.Field(fieldVector)))
 		}
-		if err != nil || there {
+		if err != nil || exists {
 			return v, err == nil && changevector.CompareVersions(v, version) == changevector.Equal, err
 		}
 	}
@@ -198,8 +198,8 @@ func (s *Store) VectorOfState(tx storage.Tx, id string, version changevector.Vec
 }
 
 // ExternalRemovalScope converts RemovedRevision.Scope into the form that is sent to other groups.
-func ForeignGone(field []byte) ([]byte, error) {
-	g, err := decodeGone(field)
+func ExternalRemovalScope(field []byte) ([]byte, error) {
+	g, err := decodeRemovalScope(field)
 	if err != nil {
 		return nil, err
 	}
@@ -221,7 +221,7 @@ func (s *Store) RaiseHiLo(tx *storage.WriteTx, id string, data jsondoc.Doc) erro
 	if highest := hiLoOf(id, data); err == nil && highest > h.max {
 		return s.putHiLo(tx, h, highest)
 	}
-	if _, unfit := errors.AsType[*HiLoError](err); unfit {
+	if _, invalid := errors.AsType[*HiLoError](err); invalid {
 		return nil // an invalid HiLo document issues no numbers until it is repaired
 	}
 	return err

@@ -13,13 +13,13 @@ import (
 
 // purgedKey is the key in the store tree for the etag up to which tombstones and departures may
 // have been purged.
-var forgottenKey = []byte("forgotten")
+var purgedKey = []byte("forgotten")
 
 // PurgeCounts holds the number of tombstones and departures that were purged.
-type Traces struct{ Tombstones, Departures int }
+type PurgeCounts struct{ Tombstones, Departures int }
 
 // deletionMarker is a tombstone or a departure that is about to be purged.
-type trace struct {
+type deletionMarker struct {
 	key, collectionKey []byte // key is the lower-case document ID
 	etag               int64
 	bytes              int64 // the row size of a tombstone
@@ -27,13 +27,13 @@ type trace struct {
 }
 
 // HasPurgeable reports whether PurgeTombstones would remove anything.
-func (s *Store) HasTraces(tx storage.Tx, upto int64) (bool, error) {
-	graves, err := s.gravesUpto(tx, upto, 1)
-	if err != nil || len(graves) > 0 {
+func (s *Store) HasPurgeable(tx storage.Tx, upto int64) (bool, error) {
+	tombstones, err := s.purgeableTombstones(tx, upto, 1)
+	if err != nil || len(tombstones) > 0 {
 		return err == nil, err
 	}
-	left, err := departuresUpto(tx, upto, 1)
-	return len(left) > 0, err
+	departed, err := purgeableDepartures(tx, upto, 1)
+	return len(departed) > 0, err
 }
 
 // CountTombstones counts the tombstones written after the given etag, without reading them.
@@ -48,50 +48,50 @@ func (s *Store) CountTombstones(tx storage.Tx, after int64) (int64, error) {
 // A reader at an earlier etag can no longer learn of the purged deletes, so the caller must ensure
 // that all readers have passed upto. CollectionChanged and PrefixChanged report true for such an
 // etag.
-func (s *Store) Forget(tx *storage.WriteTx, upto int64, most int) (Traces, error) {
+func (s *Store) PurgeTombstones(tx *storage.WriteTx, upto int64, limit int) (PurgeCounts, error) {
 	last, err := s.LastEtag(tx)
 	if err != nil {
-		return Traces{}, err
+		return PurgeCounts{}, err
 	}
 	upto = min(upto, last)
-	graves, err := s.gravesUpto(tx, upto, most)
+	tombstones, err := s.purgeableTombstones(tx, upto, limit)
 	if err != nil {
-		return Traces{}, err
+		return PurgeCounts{}, err
 	}
-	left, err := departuresUpto(tx, upto, most)
-	if err != nil || len(graves)+len(left) == 0 {
-		return Traces{}, err
+	departed, err := purgeableDepartures(tx, upto, limit)
+	if err != nil || len(tombstones)+len(departed) == 0 {
+		return PurgeCounts{}, err
 	}
-	if graves, err = s.completeDeletes(tx, graves); err != nil {
-		return Traces{}, err
+	if tombstones, err = s.completeDeletes(tx, tombstones); err != nil {
+		return PurgeCounts{}, err
 	}
 	w := write{store: s, tx: tx}
-	for _, g := range graves {
+	for _, g := range tombstones {
 		if _, err := s.tombstones.Delete(tx, g.key); err != nil {
-			return Traces{}, err
+			return PurgeCounts{}, err
 		}
-		if s.parts != nil {
-			if err := s.parts.Vanished(tx, g.key); err != nil {
-				return Traces{}, err
+		if s.extensionStore != nil {
+			if err := s.extensionStore.OnTombstonePurged(tx, g.key); err != nil {
+				return PurgeCounts{}, err
 			}
 		}
 		if err := w.changeCollection(g.collectionKey, counts{tombstones: -1, tombstoneBytes: -g.bytes}); err != nil {
-			return Traces{}, err
+			return PurgeCounts{}, err
 		}
 	}
-	for _, d := range left {
-		if err := forgetDeparture(tx, d); err != nil {
-			return Traces{}, err
+	for _, d := range departed {
+		if err := purgeDeparture(tx, d); err != nil {
+			return PurgeCounts{}, err
 		}
 	}
-	if err := markForgottenIn(tx, graves, left); err != nil {
-		return Traces{}, err
+	if err := markPurgedIn(tx, tombstones, departed); err != nil {
+		return PurgeCounts{}, err
 	}
-	return Traces{len(graves), len(left)}, raise(tx, forgottenKey, upto)
+	return PurgeCounts{len(tombstones), len(departed)}, raiseEtag(tx, purgedKey, upto)
 }
 
 // completeDeletes completes the tentative deletes among tombstones, and returns the others.
-func (s *Store) completeDeletes(tx *storage.WriteTx, tombstones []trace) ([]trace, error) {
+func (s *Store) completeDeletes(tx *storage.WriteTx, tombstones []deletionMarker) ([]deletionMarker, error) {
 	for _, t := range tombstones {
 		if !t.undeleted {
 			continue
@@ -100,32 +100,32 @@ func (s *Store) completeDeletes(tx *storage.WriteTx, tombstones []trace) ([]trac
 			return nil, err
 		}
 	}
-	return slices.DeleteFunc(tombstones, func(t trace) bool { return t.undeleted }), nil
+	return slices.DeleteFunc(tombstones, func(t deletionMarker) bool { return t.undeleted }), nil
 }
 
 // PurgedEtagIn returns the etag of the newest purged tombstone or departure of a collection, or 0
 // if none is recorded. RemovedDocuments no longer yields it, so a reader at an earlier etag can
 // never learn of that removal.
-func (s *Store) ForgottenIn(tx storage.Tx, collection string) (int64, error) {
-	return countOf(tx, storeTree, forgottenInKey(collectionKey(collection)))
+func (s *Store) PurgedEtagIn(tx storage.Tx, collection string) (int64, error) {
+	return countOf(tx, storeTree, purgedInKey(collectionKey(collection)))
 }
 
-func forgottenInKey(collectionKey []byte) []byte {
-	return slices.Concat(forgottenKey, []byte{0}, collectionKey)
+func purgedInKey(collectionKey []byte) []byte {
+	return slices.Concat(purgedKey, []byte{0}, collectionKey)
 }
 
 // markPurgedIn records the newest purged etag for each collection, and the newest purged tombstone
 // for all documents.
-func markForgottenIn(tx *storage.WriteTx, graves, left []trace) error {
+func markPurgedIn(tx *storage.WriteTx, tombstones, departed []deletionMarker) error {
 	newest := map[string]int64{}
-	for _, t := range slices.Concat(graves, left) {
+	for _, t := range slices.Concat(tombstones, departed) {
 		newest[string(t.collectionKey)] = max(newest[string(t.collectionKey)], t.etag)
 	}
-	if all := string(collectionKey("")); len(graves) > 0 {
-		newest[all] = max(newest[all], graves[len(graves)-1].etag)
+	if all := string(collectionKey("")); len(tombstones) > 0 {
+		newest[all] = max(newest[all], tombstones[len(tombstones)-1].etag)
 	}
 	for _, collection := range slices.Sorted(maps.Keys(newest)) {
-		if err := raise(tx, forgottenInKey([]byte(collection)), newest[collection]); err != nil {
+		if err := raiseEtag(tx, purgedInKey([]byte(collection)), newest[collection]); err != nil {
 			return err
 		}
 	}
@@ -134,11 +134,11 @@ func markForgottenIn(tx *storage.WriteTx, graves, left []trace) error {
 
 // PurgedEtag returns the etag up to which tombstones and departures may have been purged, or 0 if
 // none were.
-func (s *Store) Forgotten(tx storage.Tx) (int64, error) { return countOf(tx, storeTree, forgottenKey) }
+func (s *Store) PurgedEtag(tx storage.Tx) (int64, error) { return countOf(tx, storeTree, purgedKey) }
 
 // raiseEtag sets the etag under a key of the store tree to upto, unless it is already higher. It
 // must never decrease, because departures that were purged earlier may be newer than upto.
-func raise(tx *storage.WriteTx, key []byte, upto int64) error {
+func raiseEtag(tx *storage.WriteTx, key []byte, upto int64) error {
 	before, err := countOf(tx, storeTree, key)
 	if err != nil || upto <= before {
 		return err
@@ -152,11 +152,11 @@ func raise(tx *storage.WriteTx, key []byte, upto int64) error {
 
 // PurgeFilter returns a function that reports whether the deletion marker with a given change
 // vector may be purged. If the database has other replicas, the marker must be settled.
-func (s *Store) Forgettable(tx storage.Tx) (func(vector []byte) (bool, error), error) {
+func (s *Store) PurgeFilter(tx storage.Tx) (func(vector []byte) (bool, error), error) {
 	if !s.grouped.Load() {
 		return func([]byte) (bool, error) { return true, nil }, nil
 	}
-	settled, err := s.Settled(tx)
+	settled, err := s.SettledVector(tx)
 	return func(text []byte) (bool, error) {
 		vector, err := changevector.Parse(string(text))
 		return err == nil && Contains(settled, vector), err
@@ -164,8 +164,8 @@ func (s *Store) Forgettable(tx storage.Tx) (func(vector []byte) (bool, error), e
 }
 
 // purgeableTombstones returns up to limit of the oldest tombstones that may be purged.
-func (s *Store) gravesUpto(tx storage.Tx, upto int64, most int) (list []trace, err error) {
-	may, err := s.Forgettable(tx)
+func (s *Store) purgeableTombstones(tx storage.Tx, upto int64, limit int) (list []deletionMarker, err error) {
+	canPurge, err := s.PurgeFilter(tx)
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +173,7 @@ func (s *Store) gravesUpto(tx storage.Tx, upto int64, most int) (list []trace, e
 		if etag > upto {
 			return false, nil
 		}
-		return may(vector)
+		return canPurge(vector)
 	}
 	for row, err := range s.tombstones.Ascend(tx, etagIndex, etagKey(nil, 0)) {
 		if err == nil {
@@ -183,10 +183,10 @@ func (s *Store) gravesUpto(tx storage.Tx, upto int64, most int) (list []trace, e
 			return nil, err
 		}
 		etag := docrow.Etag(&row)
-		if etag > upto || len(list) == most {
+		if etag > upto || len(list) == limit {
 			break
 		}
-		if ok, err := may(row.Field(fieldVector)); err != nil || !ok {
+		if ok, err := canPurge(row.Field(fieldVector)); err != nil || !ok {
 			if err != nil {
 				return nil, err
 			}
@@ -199,7 +199,7 @@ func (s *Store) gravesUpto(tx storage.Tx, upto int64, most int) (list []trace, e
 		if remains.Unsettled {
 			continue
 		}
-		list = append(list, trace{
+		list = append(list, deletionMarker{
 			undeleted: remains.Undeleted,
 			key:       bytes.Clone(row.Field(fieldKey)), collectionKey: bytes.Clone(row.Field(fieldCollectionKey)), etag: etag, bytes: int64(row.FieldBytes()),
 		})
@@ -208,25 +208,25 @@ func (s *Store) gravesUpto(tx storage.Tx, upto int64, most int) (list []trace, e
 }
 
 // purgeableDepartures returns up to limit departures with etags up to upto, ordered by collection.
-func departuresUpto(tx storage.Tx, upto int64, most int) (list []trace, err error) {
+func purgeableDepartures(tx storage.Tx, upto int64, limit int) (list []deletionMarker, err error) {
 	tree, ok := tx.Tree(departuresTree)
 	if !ok {
 		return nil, nil
 	}
 	c := tree.Cursor()
-	for ok := c.First(); ok && len(list) < most; ok = c.Next() {
+	for ok := c.First(); ok && len(list) < limit; ok = c.Next() {
 		k := c.Key()
 		if len(k) <= 8 {
 			return nil, &CorruptDocumentError{Where: departuresTree, Key: string(k), Why: "it is too short"}
 		}
 		if etag := int64(binary.BigEndian.Uint64(k[len(k)-8:])); etag <= upto {
-			list = append(list, trace{key: bytes.Clone(c.Value()), collectionKey: bytes.Clone(k[:len(k)-8]), etag: etag})
+			list = append(list, deletionMarker{key: bytes.Clone(c.Value()), collectionKey: bytes.Clone(k[:len(k)-8]), etag: etag})
 		}
 	}
 	return list, c.Err()
 }
 
-func forgetDeparture(tx *storage.WriteTx, d trace) error {
+func purgeDeparture(tx *storage.WriteTx, d deletionMarker) error {
 	tree, err := tx.WriteTree(departuresTree)
 	if err == nil {
 		_, err = tree.Delete(etagKey(bytes.Clone(d.collectionKey), d.etag))

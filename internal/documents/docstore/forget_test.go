@@ -10,35 +10,35 @@ import (
 
 // Departures are purged collection by collection, so a newer one may be purged before an older one.
 // A reader at an etag before any purged departure must still see the collection as changed.
-func TestForget_NeverTellsLessThanBefore(t *testing.T) {
+func TestPurgeTombstones_PurgedEtagNeverDecreases(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	put := func(id, collection string) {
 		f.MustUpdate(t, func(tx *storage.WriteTx) error {
 			_, err := f.store.Put(tx, docstore.Put{ID: id, Data: mustParse(t, fmt.Sprintf(`{"@metadata":{"@collection":%q}}`, collection))})
 			return err
 		})
 	}
-	for _, left := range []string{"Z", "A"} { // the departures get the etags 3 and 6
-		put("in "+left, left)
+	for _, collection := range []string{"Z", "A"} { // the departures get the etags 3 and 6
+		put("in "+collection, collection)
 		f.MustUpdate(t, func(tx *storage.WriteTx) error {
-			_, _, err := f.store.Delete(tx, "in "+left, docstore.Any())
+			_, _, err := f.store.Delete(tx, "in "+collection, docstore.Any())
 			return err
 		})
-		put("in "+left, "M")
+		put("in "+collection, "M")
 	}
-	forget := func(upto int64, most int) {
+	purge := func(upto int64, limit int) {
 		t.Helper()
 		f.MustUpdate(t, func(tx *storage.WriteTx) error {
-			got, err := f.store.Forget(tx, upto, most)
+			got, err := f.store.PurgeTombstones(tx, upto, limit)
 			if got.Departures != 1 {
 				t.Errorf("%+v were removed up to %d, want one departure", got, upto)
 			}
 			return err
 		})
 	}
-	forget(6, 1)
-	forget(3, 9)
+	purge(6, 1)
+	purge(3, 9)
 	f.MustView(t, func(tx storage.Tx) {
 		if changed, err := f.store.CollectionChanged(tx, "A", 4); !changed || err != nil {
 			t.Errorf("CollectionChanged missed a purged departure: %v", err)

@@ -51,9 +51,9 @@ const (
 //
 // A collection with neither documents nor tombstones has no record.
 const (
-	collectionsTree         = "collections"
-	collectionVersion       = 1
-	collectionPackedVersion = 2
+	collectionsTree             = "collections"
+	collectionVersion           = 1
+	collectionCompressedVersion = 2
 
 	offDocuments      = 1
 	offTombstones     = 9
@@ -61,7 +61,7 @@ const (
 	offTombstoneBytes = 25
 	offName           = 33
 	offSavedBytes     = 33
-	offPackedName     = 41
+	offCompressedName = 41
 )
 
 // The store tree holds the store's own state. The key "decision" has the index (8 bytes) and the ID

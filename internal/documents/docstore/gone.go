@@ -24,7 +24,7 @@ import (
 // the last one.
 
 // RemovedDocument identifies a document that is no longer in a collection.
-type Gone struct {
+type RemovedDocument struct {
 	ID   string // in any casing
 	Etag int64  // the etag of the write that deleted or moved it
 }
@@ -33,39 +33,39 @@ type Gone struct {
 // empty collection name means the documents that no longer exist at all. A document that has
 // returned since may be included, with an etag below its current one. The sequence ends at the
 // first error.
-func (s *Store) Gone(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[Gone, error] {
+func (s *Store) RemovedDocuments(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[RemovedDocument, error] {
 	if afterEtag == math.MaxInt64 {
-		return func(func(Gone, error) bool) {}
+		return func(func(RemovedDocument, error) bool) {}
 	}
 	tombstones := s.tombstoneRows(tx, collection, afterEtag)
-	left := departuresOf(tx, collection, afterEtag)
-	if left == nil {
+	departed := departuresOf(tx, collection, afterEtag)
+	if departed == nil {
 		return tombstones
 	}
-	return func(yield func(Gone, error) bool) {
+	return func(yield func(RemovedDocument, error) bool) {
 		for t, err := range tombstones {
-			if err == nil && !left.yieldBefore(t.Etag, yield) || !yield(t, err) || err != nil {
+			if err == nil && !departed.yieldBefore(t.Etag, yield) || !yield(t, err) || err != nil {
 				return
 			}
 		}
-		left.yieldBefore(-1, yield)
+		departed.yieldBefore(-1, yield)
 	}
 }
 
 // tombstoneRows yields the tombstones for RemovedDocuments, decoding only their ID and etag.
-func (s *Store) tombstoneRows(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[Gone, error] {
+func (s *Store) tombstoneRows(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[RemovedDocument, error] {
 	rows := s.tombstones.Ascend(tx, etagIndex, etagKey(nil, afterEtag+1))
 	if collection != "" {
 		rows = inCollection(s.tombstones, tx, collection, afterEtag)
 	}
-	return func(yield func(Gone, error) bool) {
+	return func(yield func(RemovedDocument, error) bool) {
 		for row, err := range rows {
-			var g Gone
+			var g RemovedDocument
 			if err == nil {
 				err = checkLengths(tombstonesTable, &row)
 			}
 			if err == nil {
-				g = Gone{ID: string(row.Field(fieldKey)), Etag: docrow.Etag(&row)}
+				g = RemovedDocument{ID: string(row.Field(fieldKey)), Etag: docrow.Etag(&row)}
 			}
 			if !yield(g, err) || err != nil {
 				return
@@ -75,7 +75,7 @@ func (s *Store) tombstoneRows(tx storage.Tx, collection string, afterEtag int64)
 }
 
 // departureCursor iterates over the departures of one collection.
-type departures struct {
+type departureCursor struct {
 	cursor btree.Cursor
 	prefix []byte
 	more   bool
@@ -83,12 +83,12 @@ type departures struct {
 
 // departuresOf returns a cursor over a collection's departures after afterEtag, or nil if there are
 // none, which is the common case.
-func departuresOf(tx storage.Tx, collection string, afterEtag int64) *departures {
+func departuresOf(tx storage.Tx, collection string, afterEtag int64) *departureCursor {
 	tree, ok := tx.Tree(departuresTree)
 	if !ok {
 		return nil
 	}
-	d := &departures{cursor: tree.Cursor(), prefix: collectionKey(collection)}
+	d := &departureCursor{cursor: tree.Cursor(), prefix: collectionKey(collection)}
 	d.more = d.cursor.Seek(etagKey(bytes.Clone(d.prefix), afterEtag+1))
 	if !d.more && d.cursor.Err() == nil || d.more && !bytes.HasPrefix(d.cursor.Key(), d.prefix) {
 		return nil
@@ -98,7 +98,7 @@ func departuresOf(tx storage.Tx, collection string, afterEtag int64) *departures
 
 // yieldBefore yields the departures below etag, or all of them if etag is negative. It returns
 // false if the iteration must stop.
-func (d *departures) yieldBefore(etag int64, yield func(Gone, error) bool) bool {
+func (d *departureCursor) yieldBefore(etag int64, yield func(RemovedDocument, error) bool) bool {
 	for ; d.more; d.more = d.cursor.Next() {
 		k := d.cursor.Key()
 		if len(k) != len(d.prefix)+8 || !bytes.HasPrefix(k, d.prefix) {
@@ -109,19 +109,19 @@ func (d *departures) yieldBefore(etag int64, yield func(Gone, error) bool) bool 
 		if etag >= 0 && at >= etag {
 			return true
 		}
-		if !yield(Gone{ID: string(d.cursor.Value()), Etag: at}, nil) {
+		if !yield(RemovedDocument{ID: string(d.cursor.Value()), Etag: at}, nil) {
 			return false
 		}
 	}
 	if err := d.cursor.Err(); err != nil {
-		yield(Gone{}, err)
+		yield(RemovedDocument{}, err)
 		return false
 	}
 	return true
 }
 
 // recordDeparture records that the write's document has left a collection without a tombstone.
-func (w *write) leave(collectionKey []byte, etag int64) {
+func (w *write) recordDeparture(collectionKey []byte, etag int64) {
 	if w.err == nil {
 		w.err = putDeparture(w.tx, collectionKey, w.key, etag)
 	}
@@ -136,8 +136,8 @@ func putDeparture(tx *storage.WriteTx, collectionKey, id []byte, etag int64) err
 	if err != nil {
 		return err
 	}
-	of := append(bytes.Clone(collectionKey), id...)
-	before, found, err := last.Get(of)
+	idKey := append(bytes.Clone(collectionKey), id...)
+	before, found, err := last.Get(idKey)
 	if err == nil && found {
 		_, err = tree.Delete(append(bytes.Clone(collectionKey), before...))
 	}
@@ -145,7 +145,7 @@ func putDeparture(tx *storage.WriteTx, collectionKey, id []byte, etag int64) err
 		err = tree.Put(etagKey(bytes.Clone(collectionKey), etag), id)
 	}
 	if err == nil {
-		err = last.Put(of, etagKey(nil, etag))
+		err = last.Put(idKey, etagKey(nil, etag))
 	}
 	return err
 }

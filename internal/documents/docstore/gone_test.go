@@ -23,7 +23,7 @@ type follower struct {
 }
 
 func (f *follower) follow(t *rapid.T, store *docstore.Store, tx storage.Tx) {
-	for g, err := range store.Gone(tx, f.collection, f.removed) {
+	for g, err := range store.RemovedDocuments(tx, f.collection, f.removed) {
 		if err != nil || g.Etag <= f.removed {
 			t.Fatalf("gone %+v after %d: %v", g, f.removed, err)
 		}
@@ -44,9 +44,9 @@ func (f *follower) follow(t *rapid.T, store *docstore.Store, tx storage.Tx) {
 }
 
 // A document that moves back and forth leaves only one departure in each collection.
-func TestGone_KeepsLastDepartures(t *testing.T) {
+func TestRemovedDocuments_KeepsOnlyLastDeparture(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	for i := range 10 {
 		f.MustUpdate(t, func(tx *storage.WriteTx) error {
 			if _, _, err := f.store.Delete(tx, "x", docstore.Any()); err != nil {
@@ -67,13 +67,13 @@ func TestGone_KeepsLastDepartures(t *testing.T) {
 
 // A reader that occasionally reads the written and the removed documents ends up with the correct
 // set, whatever happened in between.
-func TestGone_FollowersKnowWhatThereIs(t *testing.T) {
+func TestRemovedDocuments_ReadersTrackCollections(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)
-		defer f.end()
+		defer f.checkAndClose()
 		followers := []*follower{{collection: "a"}, {collection: "B"}, {}}
-		for _, who := range followers {
-			who.ids = map[string]bool{}
+		for _, reader := range followers {
+			reader.ids = map[string]bool{}
 		}
 		pick := func(name string, of ...string) string { return rapid.SampledFrom(of).Draw(t, name) }
 		t.Repeat(map[string]func(*rapid.T){
@@ -115,22 +115,22 @@ func TestGone_FollowersKnowWhatThereIs(t *testing.T) {
 		})
 		f.MustView(t, func(tx storage.Tx) {
 			all := map[string]bool{}
-			for _, who := range followers {
-				who.follow(t, f.store, tx)
+			for _, reader := range followers {
+				reader.follow(t, f.store, tx)
 				want := map[string]bool{}
 				for d, err := range f.store.Newest(tx) {
 					if err != nil {
 						t.Fatal(err)
 					}
 					all[strings.ToLower(d.ID)] = true
-					want[strings.ToLower(d.ID)] = strings.EqualFold(d.Collection, who.collection)
+					want[strings.ToLower(d.ID)] = strings.EqualFold(d.Collection, reader.collection)
 				}
 				maps.DeleteFunc(want, func(_ string, in bool) bool { return !in })
-				if who.collection == "" {
+				if reader.collection == "" {
 					want = all
 				}
-				if diff := cmp.Diff(want, who.ids); diff != "" {
-					t.Fatalf("collection %q: %s", who.collection, diff)
+				if diff := cmp.Diff(want, reader.ids); diff != "" {
+					t.Fatalf("collection %q: %s", reader.collection, diff)
 				}
 			}
 		})

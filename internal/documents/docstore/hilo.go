@@ -111,7 +111,7 @@ func (s *Store) hiLoFloor(tx storage.Tx, h hiLo) (int64, error) {
 
 // isReplicated reports whether other nodes accept writes for this database, or have done so.
 func (s *Store) isReplicated(tx storage.Tx) (bool, error) {
-	if s.isShared() {
+	if s.hasPeers() {
 		return true, nil
 	}
 	known, err := vectorAt(tx, knownKey)

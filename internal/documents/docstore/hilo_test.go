@@ -36,9 +36,9 @@ func (f *fixture) returnHiLo(tag string, last, end int64) {
 	f.MustUpdate(f.t, func(tx *storage.WriteTx) error { return f.store.ReturnHiLo(tx, tag, last, end) })
 }
 
-func TestNextHiLo_KeepsItsDocument(t *testing.T) {
+func TestNextHiLo_PreservesOtherProperties(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 1, 32)
 	if got := f.text("raven/hilo/USERS"); !strings.HasPrefix(got, `{"Max":32,"@metadata":{"@collection":"@hilo",`) {
 		t.Errorf("got %s", got)
@@ -53,7 +53,7 @@ func TestNextHiLo_KeepsItsDocument(t *testing.T) {
 
 func TestNextHiLo_GrowsWhenUsedUpQuickly(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("Raven/Hilo/users", `{"Max":64,"@metadata":{"@collection":"@hilo"}}`)
 	r := f.wantRange(docstore.HiLoRequest{Tag: "users", LastRangeAt: time.Date(1, 2, 1, 0, 0, 0, 0, time.UTC)}, 65, 96)
 	f.now = f.now.Add(time.Second)
@@ -66,7 +66,7 @@ func TestNextHiLo_GrowsWhenUsedUpQuickly(t *testing.T) {
 
 func TestNextHiLo_NeverGoesBack(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 1, 32)
 	f.mustPut("Raven/Hilo/users", `{"Max":10,"@metadata":{"@collection":"@hilo"}}`) // a user lowered Max
 	f.wantRange(docstore.HiLoRequest{Tag: "users", LastMax: 32}, 33, 64)
@@ -74,9 +74,9 @@ func TestNextHiLo_NeverGoesBack(t *testing.T) {
 	f.wantRange(docstore.HiLoRequest{Tag: "users", LastMax: -9}, 1, 32)
 }
 
-func TestNextHiLo_RefusesWhatCouldRepeatNumbers(t *testing.T) {
+func TestNextHiLo_RejectsInvalidDocumentsAndTags(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	g := func(text string) {
 		t.Helper()
 		f.mustPut("Raven/Hilo/users", text)
@@ -99,16 +99,16 @@ func TestNextHiLo_RefusesWhatCouldRepeatNumbers(t *testing.T) {
 	}
 }
 
-func TestNextHiLo_TakesTagsWithSeparators(t *testing.T) {
+func TestNextHiLo_AcceptsTagsWithSeparators(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.wantRange(docstore.HiLoRequest{Tag: "users/"}, 1, 32)
 	f.wantRange(docstore.HiLoRequest{Tag: "users/"}, 33, 64)
 }
 
 func TestReturnHiLo(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("Raven/Hilo/users", `{"Max":32,"note":1,"@metadata":{"@collection":"@hilo"}}`)
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64)
 	g := func(last, end int64, want string) {
@@ -138,7 +138,7 @@ func TestReturnHiLo(t *testing.T) {
 
 func TestReturnHiLo_IgnoresRepeatedRequest(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.wantRange(docstore.HiLoRequest{Tag: "users", LastSize: 64, LastRangeAt: f.now.Add(-time.Minute)}, 1, 64)
 	f.returnHiLo("users", 32, 64)
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64) // Another client gets the same end.
@@ -148,7 +148,7 @@ func TestReturnHiLo_IgnoresRepeatedRequest(t *testing.T) {
 
 func TestReturnHiLo_IgnoresRangeIssuedElsewhere(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("Raven/Hilo/users", `{"Max":32,"@metadata":{"@collection":"@hilo"}}`)
 	f.returnHiLo("users", 1, 32)
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64)
@@ -165,12 +165,12 @@ func TestHiLo_ReplicaNeverRepeatsItsNumbers(t *testing.T) {
 		"external": func(f *fixture) { f.store.SetExternal(true) },
 		"former group": func(f *fixture) {
 			other := changevector.Vector{{Tag: "Z", Etag: 1, DatabaseID: strings.Repeat("z", 22)}}
-			f.MustUpdate(f.t, func(tx *storage.WriteTx) error { return f.store.Learn(tx, other) })
+			f.MustUpdate(f.t, func(tx *storage.WriteTx) error { return f.store.AdvanceKnown(tx, other) })
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
-			defer f.end()
+			defer f.checkAndClose()
 			replicate(f)
 			f.wantRange(docstore.HiLoRequest{Tag: "users"}, 1, 32)
 			f.returnHiLo("users", 1, 32) // The client may have got these numbers from another node.

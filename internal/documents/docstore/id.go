@@ -47,8 +47,8 @@ func checkID(id string) error {
 	if len(id) > IDBytesMax {
 		return &InvalidIDError{ID: strings.ToValidUTF8(id[:64], "") + "…", Why: "longer than 512 bytes", TooLong: true}
 	}
-	if why := docrow.IDProblem(id); why != "" {
-		return &InvalidIDError{ID: strings.ToValidUTF8(id, "\uFFFD"), Why: why}
+	if reason := docrow.IDProblem(id); reason != "" {
+		return &InvalidIDError{ID: strings.ToValidUTF8(id, "\uFFFD"), Why: reason}
 	}
 	return nil
 }

@@ -16,11 +16,11 @@ import (
 // document.
 const server = `"@change-vector":"A:1-` + databaseID + `","@id":"x","@last-modified":"2030-01-02T03:04:05.1234567Z"}`
 
-func TestAppendJSON_PutsMetadataIn(t *testing.T) {
+func TestAppendJSON_AddsServerMetadata(t *testing.T) {
 	g := func(given, want string) {
 		t.Helper()
 		f := newFixture(t)
-		defer f.end()
+		defer f.checkAndClose()
 		f.mustPut("x", given)
 		if got := f.text("x"); got != want {
 			t.Errorf("%s came back as\n%s, want\n%s", given, got, want)
@@ -81,7 +81,7 @@ func TestAppendJSON_QuotesIDsAndFlags(t *testing.T) {
 func TestAppendJSON_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)
-		defer f.end()
+		defer f.checkAndClose()
 		var given, kept []string
 		keys := rapid.SampledFrom([]string{"@id", "@flags", "@collection", "@archive-at", "k", "", "a\\\"b", "@", "é", "@change-vector"})
 		for _, key := range rapid.SliceOfNDistinct(keys, 0, 6, rapid.ID[string]).Draw(t, "keys") {
@@ -112,7 +112,7 @@ func TestAppendJSON_RoundTrips(t *testing.T) {
 
 func TestAppendJSON_AllocatesNothing(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("x", `{"name":"Ann","@metadata":{"@collection":"Users"}}`)
 	f.MustView(t, func(tx storage.Tx) {
 		d, _, err := f.store.Get(tx, "x")

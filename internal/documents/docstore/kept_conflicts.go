@@ -19,15 +19,15 @@ func (s *Store) SetKeptConflicts(k *KeptConflicts) {
 		}
 		k = folded
 	}
-	s.kept.Store(k)
+	s.keptConflicts.Store(k)
 }
 
 // keepsConflict reports whether two concurrent versions are both kept as a conflict. Cluster-wide
 // transactions and HiLo documents have their own order, so they are always resolved automatically.
-func (w *write) keepsConflict(in Incoming, p *plan) bool {
-	k := w.store.kept.Load()
-	if k == nil || p.same || p.mine.deleted && p.others.deleted || p.mine.decision != p.others.decision || p.mine.hiLo+p.others.hiLo > 0 || p.areBookkeeping() {
+func (w *write) keepsConflict(in Incoming, p *applyDecision) bool {
+	k := w.store.keptConflicts.Load()
+	if k == nil || p.sameContent || p.local.deleted && p.remote.deleted || p.local.clusterTx != p.remote.clusterTx || p.local.hiLo+p.remote.hiLo > 0 || p.areBookkeeping() {
 		return false
 	}
-	return k.All || slices.Contains(k.Collections, string(p.mine.collection)) || slices.Contains(k.Collections, string(p.others.collection))
+	return k.All || slices.Contains(k.Collections, string(p.local.collection)) || slices.Contains(k.Collections, string(p.remote.collection))
 }

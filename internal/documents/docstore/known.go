@@ -16,11 +16,13 @@ var (
 // SettledVector returns the writes that every replica is known to have, and already had when it
 // sent its last batch to this replica. A tombstone that the vector includes is no longer needed,
 // because any version that arrives later is newer.
-func (s *Store) Settled(tx storage.Tx) (changevector.Vector, error) { return vectorAt(tx, settledKey) }
+func (s *Store) SettledVector(tx storage.Tx) (changevector.Vector, error) {
+	return vectorAt(tx, settledKey)
+}
 
 // AdvanceSettled merges v into the settled vector.
-func (s *Store) Settle(tx *storage.WriteTx, v changevector.Vector) error {
-	settled, err := s.Settled(tx)
+func (s *Store) AdvanceSettled(tx *storage.WriteTx, v changevector.Vector) error {
+	settled, err := s.SettledVector(tx)
 	if err != nil {
 		return err
 	}
@@ -30,12 +32,12 @@ func (s *Store) Settle(tx *storage.WriteTx, v changevector.Vector) error {
 // KnownVector returns, for each replica including this one, the etag up to which this replica has
 // its writes. For every write up to that etag, this replica has either the write or a later state
 // of the same item.
-func (s *Store) Known(tx storage.Tx) (changevector.Vector, error) {
+func (s *Store) KnownVector(tx storage.Tx) (changevector.Vector, error) {
 	known, err := vectorAt(tx, knownKey)
 	if err != nil {
 		return nil, err
 	}
-	written, err := s.Written(tx)
+	written, err := s.WrittenVector(tx)
 	if err != nil || len(written) == 0 {
 		return known, err
 	}
@@ -60,12 +62,12 @@ func vectorAt(tx storage.Tx, key []byte) (changevector.Vector, error) {
 
 // isKnown reports whether this replica has, or once had, all writes in v.
 func (s *Store) isKnown(tx storage.Tx, v changevector.Vector) (bool, error) {
-	known, err := s.Known(tx)
+	known, err := s.KnownVector(tx)
 	return err == nil && Contains(known, v), err
 }
 
 // AdvanceKnown records that this replica has all writes in v. The known vector never decreases.
-func (s *Store) Learn(tx *storage.WriteTx, v changevector.Vector) error {
+func (s *Store) AdvanceKnown(tx *storage.WriteTx, v changevector.Vector) error {
 	known, err := vectorAt(tx, knownKey)
 	if err != nil {
 		return err
@@ -74,7 +76,7 @@ func (s *Store) Learn(tx *storage.WriteTx, v changevector.Vector) error {
 	if err != nil {
 		return err
 	}
-	if err := s.succeed(tx, more); err != nil {
+	if err := s.skipPredecessorEtags(tx, more); err != nil {
 		return err
 	}
 	return addVector(tx, knownKey, known, more)

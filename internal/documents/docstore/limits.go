@@ -13,7 +13,7 @@ const (
 	CollectionBytesMax = 512
 	// ClusterTxWritesMax limits the documents in one cluster-wide transaction. Stored change
 	// vectors depend on its value, so it must never change.
-	DecidedWritesMax = 1 << 16
+	ClusterTxWritesMax = 1 << 16
 	// hiLoSizeMax limits the size of a HiLo range, and so the numbers that a client can waste at
 	// once by never returning.
 	hiLoSizeMax = 1 << 20
@@ -22,7 +22,7 @@ const (
 
 	// autoCompressBytesMin is the smallest body that is compressed without a policy. Most documents
 	// are smaller, and compressing them would gain little.
-	longBytesMin = 2 << 10
+	autoCompressBytesMin = 2 << 10
 
 	// conflictRevisionsKept is the default number of conflict revisions that a document keeps.
 	// There is no minimum age, because a burst of conflicts could fill the disk within it.
@@ -34,7 +34,7 @@ const (
 
 	// revisionVectorBytesMax is the longest change vector that is certain to fit into the index of
 	// revisions.
-	keptVectorBytesMax = 2000
+	revisionVectorBytesMax = 2000
 
 	// namesMax limits the cached collection names. Further names are allocated each time a document
 	// is read.

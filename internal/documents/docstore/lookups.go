@@ -19,12 +19,12 @@ type Lookups struct {
 	rows  table.Lookups
 }
 
-var lookups = sync.Pool{New: func() any { return new(Lookups) }}
+var lookupsPool = sync.Pool{New: func() any { return new(Lookups) }}
 
 // Lookups returns an empty batch from a pool. tx must not write while the batch is in use. Call
 // Release to return it to the pool.
 func (s *Store) Lookups(tx storage.Tx) *Lookups {
-	l := lookups.Get().(*Lookups)
+	l := lookupsPool.Get().(*Lookups)
 	l.store, l.tx = s, tx
 	return l
 }
@@ -35,7 +35,7 @@ func (l *Lookups) Find(ids []string) {
 	for i, id := range ids {
 		from := len(l.keys)
 		l.keys = appendFolded(l.keys, id)
-		l.rows.Ask(i, l.keys[from:])
+		l.rows.SetKey(i, l.keys[from:])
 	}
 	l.store.documents.GetMany(l.tx, &l.rows, len(ids))
 }
@@ -54,5 +54,5 @@ func (l *Lookups) Get(i int) (Document, bool, error) {
 func (l *Lookups) Release() {
 	clear(l.keys[:cap(l.keys)]) // IDs may be confidential
 	l.store, l.tx, l.ids = nil, nil, nil
-	lookups.Put(l)
+	lookupsPool.Put(l)
 }

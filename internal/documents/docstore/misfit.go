@@ -8,7 +8,7 @@ import (
 
 // DescribeJSONError describes an error from decoding a configuration in terms of JSON types instead
 // of Go types.
-func Misfit(err error) string {
+func DescribeJSONError(err error) string {
 	e, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok {
 		return err.Error()

@@ -58,17 +58,17 @@ func (s *machine) put(t *rapid.T, tx *storage.WriteTx) {
 	}
 	key := strings.ToLower(id)
 	old, exists := s.documents[key]
-	e, holds := s.drawExpected(t, old, exists)
+	e, satisfied := s.drawExpected(t, old, exists)
 	got, err := s.store.Put(tx, docstore.Put{ID: id, Data: mustParse(t, text), Expected: e})
 
-	if !holds {
+	if !satisfied {
 		var conflict *docstore.ConflictError
 		if !errors.As(err, &conflict) || conflict.Actual != old.ChangeVector {
 			t.Fatalf("put %q: got error %v, want a conflict with %q", id, err, old.ChangeVector)
 		}
 		return
 	}
-	name := s.nameOf(collection)
+	name := s.storedCollectionName(collection)
 	if exists && old.Collection != name {
 		if !errors.As(err, new(*docstore.CollectionMismatchError)) {
 			t.Fatalf("put %q into %q: got error %v, want a *CollectionMismatchError", id, collection, err)
@@ -94,7 +94,7 @@ func (s *machine) put(t *rapid.T, tx *storage.WriteTx) {
 	s.documents[key] = want
 	delete(s.tombstones, key)
 	s.names[strings.ToLower(name)] = name
-	s.forgetNames()
+	s.dropUnusedCollections()
 }
 
 // extend sets or removes one of a document's extension lists.
@@ -103,7 +103,7 @@ func (s *machine) extend(t *rapid.T, tx *storage.WriteTx) {
 	list := rapid.SampledFrom([][]byte{nil, []byte(`[]`), []byte(`["a","b"]`)}).Draw(t, "list")
 	which := rapid.IntRange(0, 2).Draw(t, "which")
 	set := func(e *docstore.Extensions) { *[]*[]byte{&e.Attachments, &e.Counters, &e.TimeSeries}[which] = list }
-	got, err := s.store.Extend(tx, id, set)
+	got, err := s.store.UpdateExtensions(tx, id, set)
 	want, exists := s.documents[strings.ToLower(id)]
 	if !exists {
 		if !errors.As(err, new(*docstore.MissingDocumentError)) {
@@ -122,15 +122,15 @@ func (s *machine) extend(t *rapid.T, tx *storage.WriteTx) {
 }
 
 // allocateEtag allocates an etag for a row that another store writes.
-func (s *machine) takeEtag(t *rapid.T, tx *storage.WriteTx) {
+func (s *machine) allocateEtag(t *rapid.T, tx *storage.WriteTx) {
 	s.etag++
-	if etag, vector, err := s.store.TakeEtag(tx); etag != s.etag || string(vector) != s.nextVector() || err != nil {
+	if etag, vector, err := s.store.AllocateEtag(tx); etag != s.etag || string(vector) != s.nextVector() || err != nil {
 		t.Fatalf("allocate an etag: got %d, %q, %v, want %d", etag, vector, err, s.etag)
 	}
 }
 
 // storedCollectionName returns the spelling under which a collection is stored.
-func (m *model) nameOf(given string) string {
+func (m *model) storedCollectionName(given string) string {
 	if given == "" {
 		given = docstore.EmptyCollection
 	}
@@ -138,7 +138,7 @@ func (m *model) nameOf(given string) string {
 }
 
 // dropUnusedCollections drops the collections that have neither documents nor tombstones.
-func (m *model) forgetNames() {
+func (m *model) dropUnusedCollections() {
 	used := map[string]string{}
 	for _, d := range m.documents {
 		used[strings.ToLower(d.Collection)] = d.Collection
@@ -149,7 +149,7 @@ func (m *model) forgetNames() {
 	m.names = used
 }
 
-func (s *machine) drawExpected(t *rapid.T, old docstore.Document, exists bool) (e docstore.Expected, holds bool) {
+func (s *machine) drawExpected(t *rapid.T, old docstore.Document, exists bool) (e docstore.Expected, satisfied bool) {
 	switch rapid.SampledFrom([]string{"any", "any", "missing", "right", "wrong"}).Draw(t, "expected") {
 	case "missing":
 		return docstore.Missing(), !exists
@@ -165,17 +165,17 @@ func (s *machine) delete(t *rapid.T, tx *storage.WriteTx) {
 	id := drawID.Draw(t, "id")
 	key := strings.ToLower(id)
 	old, exists := s.documents[key]
-	e, holds := s.drawExpected(t, old, exists)
+	e, satisfied := s.drawExpected(t, old, exists)
 	got, existed, err := s.store.Delete(tx, id, e)
 	switch {
-	case !holds:
+	case !satisfied:
 		if !errors.As(err, new(*docstore.ConflictError)) {
 			t.Fatalf("delete %q: got error %v, want a conflict", id, err)
 		}
 	case err != nil || existed != exists:
 		t.Fatalf("delete %q: got %v, %v, want %v", id, existed, err, exists)
 	case exists:
-		s.bury(key)
+		s.deleteFromModel(key)
 		if diff := gocmp.Diff(got, s.tombstones[key]); diff != "" {
 			t.Fatalf("delete %q (-got +want):\n%s", id, diff)
 		}
@@ -183,7 +183,7 @@ func (s *machine) delete(t *rapid.T, tx *storage.WriteTx) {
 }
 
 // deleteFromModel replaces a document of the model with a tombstone.
-func (s *machine) bury(key string) {
+func (s *machine) deleteFromModel(key string) {
 	old := s.documents[key]
 	s.etag++
 	delete(s.documents, key)
@@ -199,7 +199,7 @@ func (s *machine) deletePrefix(t *rapid.T, tx *storage.WriteTx) {
 		t.Fatalf("delete prefix %q: got %d, %v, want %d", prefix, n, err, len(keys))
 	}
 	for _, key := range keys {
-		s.bury(key)
+		s.deleteFromModel(key)
 	}
 }
 
@@ -223,7 +223,7 @@ func byID(a, b docstore.Document) int {
 func everything(docstore.Document) bool { return true }
 func head[T any](list []T, n int) []T   { return list[:min(n, len(list))] }
 func tail[T any](list []T, n int) []T   { return list[min(n, len(list)):] }
-func has(c string) func(docstore.Document) bool {
+func inCollection(c string) func(docstore.Document) bool {
 	return func(d docstore.Document) bool { return strings.EqualFold(d.Collection, c) }
 }
 
@@ -245,21 +245,21 @@ func wantSeq[T any](t *rapid.T, what string, seq iter.Seq2[T, error], want []T) 
 }
 
 // checkAgainstModel compares the results of all read methods with the model.
-func (s *machine) wantSame(t *rapid.T, tx storage.Tx) {
+func (s *machine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 	after := rapid.Int64Range(-1, s.etag+1).Draw(t, "after")
 	since := func(d docstore.Document) bool { return d.Etag > after }
 	wantSeq(t, "newest", s.store.Newest(tx), s.sorted(everything, newest))
 	skip := rapid.IntRange(0, 4).Draw(t, "skip")
-	wantSeq(t, "newest with skip", s.store.NewestPast(tx, "", skip), tail(s.sorted(everything, newest), skip))
+	wantSeq(t, "newest with skip", s.store.NewestSkipping(tx, "", skip), tail(s.sorted(everything, newest), skip))
 	wantSeq(t, "since", s.store.Since(tx, after, 0), s.sorted(since, byEtag))
 	wantSeq(t, "since, 2 at most", s.store.Since(tx, after, 2), head(s.sorted(since, byEtag), 2))
 	wantSeq(t, "all by id", s.store.ByPrefix(tx, docstore.PrefixQuery{}), s.sorted(everything, byID))
 	users := func(d docstore.Document) bool { return strings.HasPrefix(strings.ToLower(d.ID), "users/") }
 	wantSeq(t, "users by id", s.store.ByPrefix(tx, docstore.PrefixQuery{Prefix: "Users/"}), s.sorted(users, byID))
 	for _, c := range []string{"USERS", "orders", "@empty", "none"} {
-		wantSeq(t, "newest of "+c, s.store.NewestPast(tx, c, 0), s.sorted(has(c), newest))
-		wantSeq(t, "newest of "+c+" with skip", s.store.NewestPast(tx, c, skip), tail(s.sorted(has(c), newest), skip))
-		in := func(d docstore.Document) bool { return since(d) && has(c)(d) }
+		wantSeq(t, "newest of "+c, s.store.NewestSkipping(tx, c, 0), s.sorted(inCollection(c), newest))
+		wantSeq(t, "newest of "+c+" with skip", s.store.NewestSkipping(tx, c, skip), tail(s.sorted(inCollection(c), newest), skip))
+		in := func(d docstore.Document) bool { return since(d) && inCollection(c)(d) }
 		wantSeq(t, "collection "+c, s.store.InCollection(tx, c, after), s.sorted(in, byEtag))
 		wantSeq(t, "tombstones of "+c, s.store.TombstonesInCollection(tx, c, after), s.sortedTombstones(c, after))
 	}
@@ -269,7 +269,7 @@ func (s *machine) wantSame(t *rapid.T, tx storage.Tx) {
 			t.Fatalf("get %q: got %+v, %v, %v", key, got, ok, err)
 		}
 	}
-	s.wantCounts(t, tx)
+	s.checkCounts(t, tx)
 	for err := range s.store.Check(tx) {
 		t.Fatalf("check: %v", err)
 	}
@@ -288,7 +288,7 @@ func (m *model) sortedTombstones(collection string, after int64) []docstore.Tomb
 	return list
 }
 
-func (s *machine) wantCounts(t *rapid.T, tx storage.Tx) {
+func (s *machine) checkCounts(t *rapid.T, tx storage.Tx) {
 	stats, err := s.store.Stats(tx)
 	if err != nil {
 		t.Fatal(err)
@@ -308,7 +308,7 @@ func (s *machine) wantCounts(t *rapid.T, tx storage.Tx) {
 		t.Fatalf("got collections %+v, %v, want %v", collections, err, s.names)
 	}
 	for _, c := range collections {
-		all := s.sorted(has(c.Name), newest)
+		all := s.sorted(inCollection(c.Name), newest)
 		documents, tombstones := len(all), len(s.sortedTombstones(c.Name, 0))
 		if c.Documents != int64(documents) || c.Tombstones != int64(tombstones) || s.names[strings.ToLower(c.Name)] != c.Name {
 			t.Fatalf("collection %+v: want %d and %d, called %q", c, documents, tombstones, s.names[strings.ToLower(c.Name)])
@@ -332,7 +332,7 @@ func (s *machine) change(t *rapid.T, tx *storage.WriteTx) {
 	case "extend":
 		s.extend(t, tx)
 	case "etag":
-		s.takeEtag(t, tx)
+		s.allocateEtag(t, tx)
 	default:
 		s.deletePrefix(t, tx)
 	}
@@ -340,7 +340,7 @@ func (s *machine) change(t *rapid.T, tx *storage.WriteTx) {
 
 func TestStore_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	forms(t, func(t *rapid.T, f *fixture) {
+	runPlainAndCompressed(t, func(t *rapid.T, f *fixture) {
 		s := &machine{fixture: f, model: model{
 			documents: map[string]docstore.Document{}, tombstones: map[string]docstore.Tombstone{}, names: map[string]string{},
 		}}
@@ -350,18 +350,18 @@ func TestStore_MatchesModel(t *testing.T) {
 				s.change(t, tx)
 				s.now = s.now.Add(time.Second)
 			}
-			s.wantSame(t, tx)
+			s.checkAgainstModel(t, tx)
 		}
 		t.Repeat(map[string]func(*rapid.T){
 			"one":     func(t *rapid.T) { s.MustUpdate(t, func(tx *storage.WriteTx) error { s.change(t, tx); return nil }) },
 			"several": func(t *rapid.T) { s.MustUpdate(t, func(tx *storage.WriteTx) error { changes(t, tx); return nil }) },
 			"dropped": func(t *rapid.T) {
 				before := s.clone()
-				s.Drop(t, func(tx *storage.WriteTx) { changes(t, tx) })
+				s.MustRollBack(t, func(tx *storage.WriteTx) { changes(t, tx) })
 				s.model = before
 			},
 			"reopen": func(t *rapid.T) { s.Reopen(t); s.newStore(2) },
-			"":       func(t *rapid.T) { s.MustView(t, func(tx storage.Tx) { s.wantSame(t, tx) }) },
+			"":       func(t *rapid.T) { s.MustView(t, func(tx storage.Tx) { s.checkAgainstModel(t, tx) }) },
 		})
 	})
 }

@@ -4,12 +4,12 @@ import "sync/atomic"
 
 // nameCache interns collection names, so that reading a document does not allocate one each time.
 // The map is copy-on-write, so readers need no lock.
-type names struct {
+type nameCache struct {
 	known atomic.Pointer[map[string]string]
 }
 
 // intern returns b as a string, from the cache if possible.
-func (n *names) of(b []byte) string {
+func (n *nameCache) intern(b []byte) string {
 	known := n.known.Load()
 	if known != nil {
 		if s, ok := (*known)[string(b)]; ok {
@@ -23,7 +23,7 @@ func (n *names) of(b []byte) string {
 
 // add publishes a copy of known with s added. If another goroutine has replaced the map meanwhile,
 // s is dropped, and the next reader tries again.
-func (n *names) add(known *map[string]string, s string) {
+func (n *nameCache) add(known *map[string]string, s string) {
 	next := map[string]string{s: s}
 	if known != nil {
 		if len(*known) >= namesMax {

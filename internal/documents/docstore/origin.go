@@ -60,19 +60,19 @@ func originOfVersion(v *Version) Origin {
 // IsObsolete reports whether the writer of other had seen the user's write that v derives from,
 // and the reverse is not true.
 func IsObsolete(v, other *Version) bool {
-	return containsText(other.ChangeVector, originOfVersion(v).Vector) &&
-		!containsText(v.ChangeVector, originOfVersion(other).Vector)
+	return containsVectorText(other.ChangeVector, originOfVersion(v).Vector) &&
+		!containsVectorText(v.ChangeVector, originOfVersion(other).Vector)
 }
 
 // containsVectorText reports whether all writes in the change vector part are in whole.
-func containsText(whole, part string) bool {
+func containsVectorText(whole, part string) bool {
 	a, errA := changevector.Parse(whole)
 	b, errB := changevector.Parse(part)
 	return errA == nil && errB == nil && hasWrites(a, b)
 }
 
 // mergeVectorTexts merges two change vectors that are known to be valid.
-func mergeTexts(a, b string) string {
+func mergeVectorTexts(a, b string) string {
 	x, _ := changevector.Parse(a)
 	y, _ := changevector.Parse(b)
 	return changevector.Merge(x, y).String()
@@ -83,7 +83,7 @@ func mergeTexts(a, b string) string {
 // rollup on a replica that missed the delete would bring the document back.
 func localOrigin(o Origin, vector changevector.Vector) changevector.Vector {
 	origin, err := changevector.Parse(o.Vector)
-	if err != nil || len(origin) == 0 || origin.HasCrossed() {
+	if err != nil || len(origin) == 0 || origin.HasExternalTag() {
 		return vector
 	}
 	return origin
@@ -106,8 +106,8 @@ func (w *write) loadRank(flags, timeField []byte) {
 }
 
 // replacesReplicated reports whether the write replaces a version that other replicas may have.
-func (w *write) replacesShared() bool {
-	return (w.exists || w.wasDeleted || w.conflicted) && w.store.isShared()
+func (w *write) replacesReplicated() bool {
+	return (w.exists || w.wasDeleted || w.conflicted) && w.store.hasPeers()
 }
 
 // rankTicksMin returns the lowest rank that a user's write may have if replacesReplicated is true.
@@ -120,7 +120,7 @@ func (w *write) rankTicksMin() int64 {
 
 // previousOrigin returns the origin of the document or tombstone that the write replaces.
 func (w *write) previousOrigin() Origin {
-	return effectiveOrigin(w.oldOrigin, string(w.previous), w.oldRankTicks)
+	return effectiveOrigin(w.oldOrigin, string(w.oldVector), w.oldRankTicks)
 }
 
 // stampOrigin sets the origin of a write whose change vector and time are set.
@@ -130,36 +130,36 @@ func (w *write) stampOrigin() {
 	}
 	derives := w.exists && !w.wasOutput // other replicas have never seen the output of an index
 	switch {
-	case w.decision.Index != 0:
-		w.origin = w.decisionOrigin()
+	case w.clusterTx.Index != 0:
+		w.origin = w.clusterTxOrigin()
 	case w.automatic && w.conflicted:
 		w.origin = w.resolutionOrigin()
 	case w.automatic && derives:
 		w.origin = w.previousOrigin()
 		w.origin.Ticks += automaticTicks
-	case (w.verb == verbExtend || w.verb == verbSave) && derives:
+	case (w.verb == verbUpdateExtensions || w.verb == verbSave) && derives:
 		w.origin = w.previousOrigin()
-	case w.replacesShared() && ticksOf(w.at) < w.rankTicksMin():
+	case w.replacesReplicated() && ticksOf(w.at) < w.rankTicksMin():
 		// An import keeps the document's old time, but the user wrote it now.
-		w.origin = Origin{Vector: string(w.vector), Ticks: ticksOf(w.later(w.store.now()))}
+		w.origin = Origin{Vector: string(w.vector), Ticks: ticksOf(w.monotonicTime(w.store.now()))}
 	}
-	w.origin.Tentative = w.automatic && w.verb == verbDelete && !w.origin.IsZero() && w.store.isShared()
+	w.origin.Tentative = w.automatic && w.verb == verbDelete && !w.origin.IsZero() && w.store.hasPeers()
 }
 
 // clusterTxOrigin returns the origin of a cluster-wide write. Each replica merges the change vector
 // of its own previous version into the write, but only the transaction is the user's.
-func (w *write) decisionOrigin() Origin {
-	if len(ordinaryWrites(string(w.previous))) == 0 {
+func (w *write) clusterTxOrigin() Origin {
+	if len(ordinaryWrites(string(w.oldVector))) == 0 {
 		return Origin{}
 	}
-	vector := changevector.Vector{}.With(DecisionTag, w.decision.Index, w.decision.ID)
+	vector := changevector.Vector{}.With(ClusterTxTag, w.clusterTx.Index, w.clusterTx.ID)
 	return Origin{Vector: vector.String(), Ticks: ticksOf(w.at)}
 }
 
 // ordinaryWrites returns a stored change vector without this cluster's transactions.
 func ordinaryWrites(text string) changevector.Vector {
 	v, _ := changevector.Parse(text)
-	return slices.DeleteFunc(v, func(e changevector.Entry) bool { return e.Tag == DecisionTag || e.Tag == OrderTag })
+	return slices.DeleteFunc(v, func(e changevector.Entry) bool { return e.Tag == ClusterTxTag || e.Tag == OrderTag })
 }
 
 // resolutionOrigin returns the origin of the server's resolution of a conflict: the origin of the
@@ -171,9 +171,9 @@ func (w *write) resolutionOrigin() Origin {
 			return Origin{}
 		}
 		vector := originOfVersion(&v).Vector
-		all = mergeTexts(all, vector)
-		if bytes.Equal(v.Data, w.given.data) {
-			picked = mergeTexts(picked, vector)
+		all = mergeVectorTexts(all, vector)
+		if bytes.Equal(v.Data, w.input.data) {
+			picked = mergeVectorTexts(picked, vector)
 		}
 	}
 	if picked == "" {

@@ -5,17 +5,17 @@ import "github.com/rookerydb/rookery/internal/storage"
 // ExtensionStore stores the attachments, counters and time series of documents in its own tables.
 // The document store calls it in the middle of a write, so it must not call the store's writing
 // methods. Its arguments are valid only until it returns. key is always a lower-case document ID.
-type Parts interface {
+type ExtensionStore interface {
 	// OnDocumentDeleted is called when a document with the extension lists e is deleted. It is
 	// called for every document, because one without lists may still have records of earlier
 	// extensions. Deletes that must be replicated take their etags from stamps. stamps is nil if
 	// the document was deleted on another replica, which replicates those deletes itself.
-	Dropped(tx *storage.WriteTx, key []byte, e Extensions, stamps Stamps) error
+	OnDocumentDeleted(tx *storage.WriteTx, key []byte, e Extensions, stamps Stamper) error
 	// ExistingExtensions returns the lists of the counters and time series that are already stored
 	// for a document that is about to be created. Other replicas may have sent them before the
 	// document, or added them concurrently with the delete of an earlier document. The result does
 	// not include attachments.
-	Found(tx storage.Tx, key []byte) (Extensions, error)
+	ExistingExtensions(tx storage.Tx, key []byte) (Extensions, error)
 	// AttachmentList returns the list of the attachments stored under this lower-case ID, or nil.
 	AttachmentList(tx storage.Tx, key []byte) ([]byte, error)
 	// Remains examines the counters and time series stored under this lower-case ID.
@@ -23,52 +23,52 @@ type Parts interface {
 	// OnDocumentRecreated is called when a local write recreates a deleted document without
 	// attachments. Attachments that other replicas had added to the deleted document are no longer
 	// needed.
-	Revived(tx *storage.WriteTx, key []byte) error
+	OnDocumentRecreated(tx *storage.WriteTx, key []byte) error
 	// OnTombstonePurged is called when a document's tombstone is purged. The records of its deleted
 	// extensions can be removed with it.
-	Vanished(tx *storage.WriteTx, key []byte) error
+	OnTombstonePurged(tx *storage.WriteTx, key []byte) error
 	// OnRevisionAdded is called when a revision is made of a document that has at least one
 	// extension list in e. It returns the lists to store in the revision's metadata, and the number
 	// of etags after the revision's own that the retained extensions take.
-	Kept(tx *storage.WriteTx, key []byte, e Extensions) (kept Extensions, etags int64, err error)
+	OnRevisionAdded(tx *storage.WriteTx, key []byte, e Extensions) (kept Extensions, etags int64, err error)
 	// OnRevisionRemoved is called when a revision is removed. e is the value that OnRevisionAdded
 	// returned for it.
-	Forgotten(tx *storage.WriteTx, e Extensions) error
+	OnRevisionRemoved(tx *storage.WriteTx, e Extensions) error
 }
 
 // Stamper allocates etags in the middle of a write.
-type Stamps interface {
+type Stamper interface {
 	// NextStamp returns the next etag, and the change vector of a write with that etag.
-	StampPart() (etag int64, vector []byte, err error)
+	NextStamp() (etag int64, vector []byte, err error)
 }
 
 // NextStamp allocates an etag for an extension row within the write.
-func (w *write) StampPart() (etag int64, vector []byte, err error) {
+func (w *write) NextStamp() (etag int64, vector []byte, err error) {
 	w.state.etag++
 	vector, err = w.store.appendVector(nil, nil, w.state.etag)
 	return w.state.etag, vector, err
 }
 
 // deleteExtensions notifies the extension store that the document is deleted.
-func (w *write) dropParts() {
-	if w.err != nil || w.store.parts == nil {
+func (w *write) deleteExtensions() {
+	if w.err != nil || w.store.extensionStore == nil {
 		return
 	}
-	var stamps Stamps = w
+	var stamps Stamper = w
 	if w.verb == verbApply { // this replica may have changes that the remote delete has not seen
 		stamps = nil
 	}
-	w.err = w.store.parts.Dropped(w.tx, w.key, w.extensions, stamps)
+	w.err = w.store.extensionStore.OnDocumentDeleted(w.tx, w.key, w.extensions, stamps)
 }
 
 // loadExistingExtensions adds the counters and time series that are already stored to the lists of
 // a new document.
-func (w *write) findParts() {
-	if w.err != nil || w.exists || w.store.parts == nil {
+func (w *write) loadExistingExtensions() {
+	if w.err != nil || w.exists || w.store.extensionStore == nil {
 		return
 	}
 	var found Extensions
-	if found, w.err = w.store.parts.Found(w.tx, w.key); found.Flags() != 0 || w.conflicted {
+	if found, w.err = w.store.extensionStore.ExistingExtensions(w.tx, w.key); found.Flags() != 0 || w.conflicted {
 		w.extensions.Counters, w.extensions.TimeSeries = found.Counters, found.TimeSeries
 		w.newFlags = w.newFlags&^(HasCounters|HasTimeSeries) | w.extensions.Flags()
 	}
@@ -76,19 +76,19 @@ func (w *write) findParts() {
 
 // retainExtensions retains the extensions in e for a revision, and returns the lists that the
 // revision stores.
-func (w *write) keepParts(e Extensions) Extensions {
-	if w.err != nil || w.store.parts == nil || e.Flags() == 0 {
+func (w *write) retainExtensions(e Extensions) Extensions {
+	if w.err != nil || w.store.extensionStore == nil || e.Flags() == 0 {
 		return e
 	}
-	kept, etags, err := w.store.parts.Kept(w.tx, w.key, e)
+	kept, etags, err := w.store.extensionStore.OnRevisionAdded(w.tx, w.key, e)
 	w.err = err
 	w.state.etag += etags
 	return kept
 }
 
 // releaseExtensions releases the extensions that a revision retained.
-func (w *write) forgetParts(e Extensions) {
-	if w.err == nil && w.store.parts != nil && e.Flags() != 0 {
-		w.err = w.store.parts.Forgotten(w.tx, e)
+func (w *write) releaseExtensions(e Extensions) {
+	if w.err == nil && w.store.extensionStore != nil && e.Flags() != 0 {
+		w.err = w.store.extensionStore.OnRevisionRemoved(w.tx, e)
 	}
 }

@@ -36,21 +36,21 @@ func (p pattern) matches(s []byte) bool {
 // anything that they could. The running time is therefore at most len(p)*len(s).
 func matchWildcards(p string, s []byte) bool {
 	i, j := 0, 0
-	star, taken := -1, 0 // the position after the last "*" in p, and the end of its match in s
+	star, starEnd := -1, 0 // the position after the last "*" in p, and the end of its match in s
 	for j < len(s) {
 		_, width := utf8.DecodeRune(s[j:])
 		switch {
 		case i < len(p) && p[i] == '*':
 			i++
-			star, taken = i, j
+			star, starEnd = i, j
 		case i < len(p) && p[i] == '?':
 			i, j = i+1, j+width
 		case i < len(p) && p[i] == s[j]:
 			i, j = i+1, j+1
 		case star >= 0:
-			_, width = utf8.DecodeRune(s[taken:])
-			taken += width
-			i, j = star, taken
+			_, width = utf8.DecodeRune(s[starEnd:])
+			starEnd += width
+			i, j = star, starEnd
 		default:
 			return false
 		}

@@ -13,7 +13,7 @@ import (
 
 func TestByPrefix(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	for _, id := range []string{"users/2", "Users/1", "users/10", "users/3", "user", "userz", "Abc", "aaa", "Ala", "Afa", "users/É"} {
 		f.mustPut(id, `{}`)
 	}
@@ -46,7 +46,7 @@ func TestByPrefix(t *testing.T) {
 
 func TestDeletePrefix(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	for _, id := range []string{"users/1", "Users/2", "users", "orders/1"} {
 		f.mustPut(id, `{}`)
 	}

@@ -37,7 +37,7 @@ func TestFold(t *testing.T) {
 	f("Ⱥ", "ⱥ")           // grows from two bytes to three
 }
 
-func TestFold_IsStable(t *testing.T) {
+func TestFold_IsIdempotent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := rapid.String().Draw(t, "s")
 		once := docstore.Fold(s)
@@ -50,7 +50,7 @@ func TestFold_IsStable(t *testing.T) {
 	})
 }
 
-func TestVector_AgreesWithWith(t *testing.T) {
+func TestAppendVector_MatchesVectorWith(t *testing.T) {
 	store := newStore(time.Now)
 	rapid.Check(t, func(t *rapid.T) {
 		var v changevector.Vector
@@ -67,13 +67,13 @@ func TestVector_AgreesWithWith(t *testing.T) {
 	})
 }
 
-func TestVector_RefusesDamage(t *testing.T) {
+func TestAppendVector_RejectsCorruptVector(t *testing.T) {
 	if got, err := newStore(time.Now).AppendVector("A:7-short", 8); err == nil {
 		t.Errorf("got %q, want an error", got)
 	}
 }
 
-func TestTime_IsKeptInTicks(t *testing.T) {
+func TestTicks_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const year1, year9999 = -62135596800, 253402300799
 		at := time.Unix(rapid.Int64Range(year1, year9999).Draw(t, "seconds"), rapid.Int64Range(0, 999999999).Draw(t, "ns"))
@@ -84,7 +84,7 @@ func TestTime_IsKeptInTicks(t *testing.T) {
 	})
 }
 
-func TestFlags_Print(t *testing.T) {
+func TestFlags_String(t *testing.T) {
 	f := func(in docstore.Flags, want string) {
 		t.Helper()
 		if got := in.String(); got != want {

@@ -12,11 +12,11 @@ import (
 // rank decides which of two concurrent versions wins. No write lowers the rank of a document, so
 // the winner is the greatest of all versions, in whatever order they are compared.
 type rank struct {
-	output   bool  // an index wrote the version; it is never replicated, and loses to any other
-	decision int64 // index of the last cluster-wide transaction in the version
-	hiLo     int64 // the highest number that a HiLo document has issued; numbers must not be issued twice
-	origin   Origin
-	deleted  bool
+	output    bool  // an index wrote the version; it is never replicated, and loses to any other
+	clusterTx int64 // index of the last cluster-wide transaction in the version
+	hiLo      int64 // the highest number that a HiLo document has issued; numbers must not be issued twice
+	origin    Origin
+	deleted   bool
 
 	body       jsondoc.Doc
 	collection []byte
@@ -41,7 +41,7 @@ func rankOf(in *Incoming, collectionKey []byte) rank {
 
 // relate completes the ranks of two concurrent versions, given their change vectors.
 func (s *Store) relate(a, b *rank, vectorA, vectorB changevector.Vector) {
-	a.decision, b.decision = s.decisionsIn(vectorA, vectorB)
+	a.clusterTx, b.clusterTx = s.clusterTxRanks(vectorA, vectorB)
 	a.obsolete = a.derived && a.isOriginIn(vectorB)
 	b.obsolete = b.derived && b.isOriginIn(vectorA)
 }
@@ -63,7 +63,7 @@ func (r *rank) sameAs(other *rank) bool {
 func (r *rank) compare(other *rank) int {
 	c := cmp.Or(
 		compareBools(other.output, r.output),
-		cmp.Compare(r.decision, other.decision),
+		cmp.Compare(r.clusterTx, other.clusterTx),
 		cmp.Compare(r.hiLo, other.hiLo),
 		cmp.Compare(r.origin.Ticks, other.origin.Ticks),
 		compareBools(r.deleted, other.deleted),
@@ -97,7 +97,7 @@ func mergeRanks(a, b *rank) (ticks int64, origin Origin) {
 	}
 	origin = a.origin
 	if same {
-		origin.Vector = mergeTexts(a.origin.Vector, b.origin.Vector)
+		origin.Vector = mergeVectorTexts(a.origin.Vector, b.origin.Vector)
 	}
 	return a.ticks, origin
 }

@@ -61,7 +61,7 @@ func (s *Store) Since(tx storage.Tx, etag int64, limit int) iter.Seq2[Document, 
 			return
 		}
 		n := 0
-		for d, err := range s.all(tx, s.documents.Ascend(tx, etagIndex, etagKey(nil, etag+1))) {
+		for d, err := range s.decodeDocuments(tx, s.documents.Ascend(tx, etagIndex, etagKey(nil, etag+1))) {
 			n++
 			if !yield(d, err) || n == limit {
 				return
@@ -71,24 +71,24 @@ func (s *Store) Since(tx storage.Tx, etag int64, limit int) iter.Seq2[Document, 
 }
 
 // Newest yields all documents, newest first. The sequence ends at the first error.
-func (s *Store) Newest(tx storage.Tx) iter.Seq2[Document, error] { return s.NewestPast(tx, "", 0) }
+func (s *Store) Newest(tx storage.Tx) iter.Seq2[Document, error] { return s.NewestSkipping(tx, "", 0) }
 
 // NewestSkipping yields the documents of a collection, newest first, after skipping the first skip
 // of them. The name is case-insensitive, and an empty name means all documents. Skipping a million
 // documents takes a few milliseconds. The sequence ends at the first error.
-func (s *Store) NewestPast(tx storage.Tx, collection string, skip int) iter.Seq2[Document, error] {
+func (s *Store) NewestSkipping(tx storage.Tx, collection string, skip int) iter.Seq2[Document, error] {
 	if collection == "" {
-		return s.all(tx, s.documents.DescendPast(tx, etagIndex, nil, skip))
+		return s.decodeDocuments(tx, s.documents.DescendPast(tx, etagIndex, nil, skip))
 	}
 	key := collectionKey(collection)
 	last := etagKey(bytes.Clone(key), math.MaxInt64)
-	return s.all(tx, whileCollection(s.documents.DescendPast(tx, collectionIndex, last, skip), key))
+	return s.decodeDocuments(tx, whileCollection(s.documents.DescendPast(tx, collectionIndex, last, skip), key))
 }
 
 // InCollection yields the documents of a collection that were written after afterEtag, oldest
 // first. The name is case-insensitive. The sequence ends at the first error.
 func (s *Store) InCollection(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[Document, error] {
-	return s.all(tx, inCollection(s.documents, tx, collection, afterEtag))
+	return s.decodeDocuments(tx, inCollection(s.documents, tx, collection, afterEtag))
 }
 
 // Tombstones yields the tombstones written after afterEtag, oldest first. The sequence ends at the
@@ -97,12 +97,12 @@ func (s *Store) Tombstones(tx storage.Tx, afterEtag int64) iter.Seq2[Tombstone, 
 	if afterEtag == math.MaxInt64 {
 		return func(func(Tombstone, error) bool) {}
 	}
-	return s.allTombstones(s.tombstones.Ascend(tx, etagIndex, etagKey(nil, afterEtag+1)))
+	return s.decodeTombstones(s.tombstones.Ascend(tx, etagIndex, etagKey(nil, afterEtag+1)))
 }
 
 // TombstonesInCollection is like Tombstones for one collection. The name is case-insensitive.
 func (s *Store) TombstonesInCollection(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[Tombstone, error] {
-	return s.allTombstones(inCollection(s.tombstones, tx, collection, afterEtag))
+	return s.decodeTombstones(inCollection(s.tombstones, tx, collection, afterEtag))
 }
 
 // Stats holds the counts of the whole store.
@@ -143,7 +143,7 @@ func (s *Store) Stats(tx storage.Tx) (Stats, error) {
 }
 
 // decodeDocuments decodes a sequence of document rows.
-func (s *Store) all(tx storage.Tx, rows iter.Seq2[table.Row, error]) iter.Seq2[Document, error] {
+func (s *Store) decodeDocuments(tx storage.Tx, rows iter.Seq2[table.Row, error]) iter.Seq2[Document, error] {
 	return func(yield func(Document, error) bool) {
 		for row, err := range rows {
 			var d Document
@@ -158,7 +158,7 @@ func (s *Store) all(tx storage.Tx, rows iter.Seq2[table.Row, error]) iter.Seq2[D
 }
 
 // decodeTombstones decodes a sequence of tombstone rows.
-func (s *Store) allTombstones(rows iter.Seq2[table.Row, error]) iter.Seq2[Tombstone, error] {
+func (s *Store) decodeTombstones(rows iter.Seq2[table.Row, error]) iter.Seq2[Tombstone, error] {
 	return func(yield func(Tombstone, error) bool) {
 		for row, err := range rows {
 			var t Tombstone

@@ -19,7 +19,7 @@ import (
 
 // RestoreOptions describes what a put preserves of an imported document. The zero value means an
 // ordinary write.
-type Restored struct {
+type RestoreOptions struct {
 	At time.Time // the original last-modified time; zero means now
 	// HasRevisions indicates that the revisions are imported too (see RestoreRevision). The
 	// document gets the HasRevisions flag, and this write creates no revision.
@@ -32,8 +32,8 @@ type Restored struct {
 }
 
 // applyRestoreOptions applies the options of an import to the write.
-func (w *write) takeRestored(r Restored) {
-	w.restored = r
+func (w *write) applyRestoreOptions(r RestoreOptions) {
+	w.restore = r
 	if w.err == nil && r.SetAttachments {
 		w.extensions.Attachments = r.Attachments
 		w.newFlags = w.newFlags&^HasAttachments | w.extensions.Flags()&HasAttachments
@@ -43,19 +43,19 @@ func (w *write) takeRestored(r Restored) {
 // WithRestoreMode runs fn in a mode in which UpdateExtensions keeps a document's time and creates
 // no revision. It is for importing extensions that the document already had in its original
 // database. Only the writer may call it.
-func (s *Store) Quietly(fn func() error) error {
-	s.quiet = true
-	defer func() { s.quiet = false }()
+func (s *Store) WithRestoreMode(fn func() error) error {
+	s.restoring = true
+	defer func() { s.restoring = false }()
 	return fn()
 }
 
 // restoredAt returns the original time that the write must keep. It returns false for a write that
 // gets the current time.
 func (w *write) restoredAt() (time.Time, bool) {
-	if w.store.quiet && w.exists && w.verb == verbExtend {
+	if w.store.restoring && w.exists && w.verb == verbUpdateExtensions {
 		return timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:]))), true
 	}
-	return w.restored.At, !w.restored.At.IsZero()
+	return w.restore.At, !w.restore.At.IsZero()
 }
 
 // IsStored reports whether putting in would change nothing: the document exists, was last modified
@@ -69,31 +69,31 @@ func (s *Store) IsStored(tx *storage.WriteTx, in Put) (bool, error) {
 	if !ok {
 		v := Version{Document: Document{ID: in.ID, Data: in.Data}}
 		w := s.startVersion(tx, &v)
-		_, ok = w.versionOf(in.Restored.At)
+		_, ok = w.findVersion(in.Restore.At)
 		return ok, w.done()
 	}
 	w := s.startWrite(tx, "IsStored", Any())
-	w.readGiven(in)
-	w.lookFor(in.ID)
-	w.keepsBody = true
+	w.parseInput(in)
+	w.setID(in.ID)
+	w.needsOldBody = true
 	w.load()
-	if w.err != nil || !in.SkipUnchanged && !w.isOf(in.Restored.At) || w.wouldMove() {
+	if w.err != nil || !in.SkipUnchanged && !w.wasModifiedAt(in.Restore.At) || w.wouldMove() {
 		return false, w.done()
 	}
 	w.checkCollection()
-	w.stripGiven()
+	w.stripInput()
 	same := w.isUnchanged()
 	return same, w.done()
 }
 
 // wasModifiedAt reports whether the stored document was last modified at t.
-func (w *write) isOf(t time.Time) bool {
+func (w *write) wasModifiedAt(t time.Time) bool {
 	return int64(binary.BigEndian.Uint64(w.oldTicks[:])) == ticksOf(t)
 }
 
 // wouldMove reports whether the input document is in a different collection than the stored one.
 func (w *write) wouldMove() bool {
-	return !bytes.Equal(append(appendFolded(nil, w.given.name()), 0), w.oldCollectionKey)
+	return !bytes.Equal(append(appendFolded(nil, w.input.name()), 0), w.oldCollectionKey)
 }
 
 // RestoredRevision is a revision from a dump, a backup or another replica.
@@ -104,9 +104,9 @@ type RestoredRevision struct {
 	Flags        Flags       // DeleteRevision for a delete; the extension flags are derived from Extensions
 	Extensions   Extensions  // in the form that revisions store
 	Data         jsondoc.Doc // for a delete, only the metadata with the collection
-	SameVector   bool        // the revision comes from another replica, so ChangeVector has the same meaning here
+	FromReplica  bool        // the revision comes from another replica, so ChangeVector has the same meaning here
 	// the revision comes from a backup: it is stored unchanged, and no other revision is purged
-	Exact bool
+	Verbatim bool
 }
 
 // verbRestore identifies a write by RestoreRevision.
@@ -118,35 +118,35 @@ const verbRestore = "RestoreRevision"
 //
 // After an *InvalidIDError, *InvalidDocumentError or *VectorError, nothing was written.
 func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (stored bool, err error) {
-	if in.Exact {
-		err := s.putRevisionExactly(tx, &in)
+	if in.Verbatim {
+		err := s.putRevisionVerbatim(tx, &in)
 		return err == nil, err
 	}
 	w := s.startWrite(tx, verbRestore, Any())
-	w.readGiven(Put{ID: in.ID, Data: in.Data})
+	w.parseInput(Put{ID: in.ID, Data: in.Data})
 	w.checkRestored(in)
-	w.lookFor(in.ID)
-	w.keepsBody = true
+	w.setID(in.ID)
+	w.needsOldBody = true
 	w.load()
-	w.settleCollection()
-	w.stripGiven()
+	w.resolveCollection()
+	w.stripInput()
 	if w.err != nil {
 		return false, w.done()
 	}
 	vector := []byte(in.ChangeVector)
-	if !in.SameVector {
-		vector = w.vectorHere(in, vector)
+	if !in.FromReplica {
+		vector = w.localRevisionVector(in, vector)
 	}
-	if removed, err := s.isRemoved(tx, w.key, vector, ticksOf(in.At)); err != nil || removed && in.SameVector {
+	if removed, err := s.isRemoved(tx, w.key, vector, ticksOf(in.At)); err != nil || removed && in.FromReplica {
 		w.err = err
 		return false, w.done()
 	} else if removed { // other replicas would reject a removed revision, so give it a new change vector
 		vector, w.err = s.appendVector(nil, vector, w.state.etag+1)
 	}
-	there, known, err := s.savedAs(tx, w.key, vector)
+	existing, known, err := s.findRevision(tx, w.key, vector)
 	var replaced []byte
-	if known && err == nil && in.SameVector {
-		replaced, known = joinRevision(&in, there)
+	if known && err == nil && in.FromReplica {
+		replaced, known = mergeRevision(&in, existing)
 	}
 	if err != nil || known {
 		w.err = err
@@ -155,10 +155,10 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	w.addRestored(&in, vector)
 	w.dropRevision(replaced)
 	w.at = s.now()
-	if in.SameVector {
-		w.purgeJoined()
+	if in.FromReplica {
+		w.purgeAfterMerge()
 	} else if policy := s.revisionPolicy(w.collectionKey); policy != nil {
-		w.purge(policy)
+		w.purgeRevisions(policy)
 	}
 	w.putState()
 	return w.err == nil, w.done()
@@ -167,7 +167,7 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 // addRestored stores the input document as a revision with the given change vector.
 func (w *write) addRestored(in *RestoredRevision, vector []byte) {
 	w.idBytes = append(w.idBytes[:0], w.id...)
-	r := revision{vector: vector, flags: in.Flags &^ docrow.HasExtensions, extensions: in.Extensions, body: w.given.data, asKept: true}
+	r := revision{vector: vector, flags: in.Flags &^ docrow.HasExtensions, extensions: in.Extensions, body: w.input.data, isSnapshot: true}
 	binary.BigEndian.PutUint64(r.ticks[:], uint64(ticksOf(in.At)))
 	w.addRevision(r)
 }
@@ -175,14 +175,14 @@ func (w *write) addRestored(in *RestoredRevision, vector []byte) {
 // localRevisionVector returns the change vector for an imported revision. If the revision matches
 // the current document or one of its conflicting versions, that is the local vector of that
 // version. Otherwise it is vector.
-func (w *write) vectorHere(in RestoredRevision, vector []byte) []byte {
+func (w *write) localRevisionVector(in RestoredRevision, vector []byte) []byte {
 	if planted.Is(planted.RestoreAnew) || in.Flags&DeleteRevision != 0 {
 		return vector
 	}
-	if w.exists && w.isOf(in.At) && bytes.Equal(w.oldBody, w.given.data) {
-		return w.previous
+	if w.exists && w.wasModifiedAt(in.At) && bytes.Equal(w.oldBody, w.input.data) {
+		return w.oldVector
 	}
-	if version, ok := w.versionOf(in.At); ok {
+	if version, ok := w.findVersion(in.At); ok {
 		return version
 	}
 	return vector
@@ -203,17 +203,17 @@ func (w *write) checkRestored(in RestoredRevision) {
 
 // resolveCollection sets the write's collection from the input document. Unlike checkCollection, it
 // allows a collection that differs from the stored document's.
-func (w *write) settleCollection() {
+func (w *write) resolveCollection() {
 	if w.err != nil {
 		return
 	}
-	w.collectionKey = append(appendFolded(w.collectionKey, w.given.name()), 0)
+	w.collectionKey = append(appendFolded(w.collectionKey, w.input.name()), 0)
 	switch {
 	case w.exists && bytes.Equal(w.collectionKey, w.oldCollectionKey):
 	case string(w.collectionKey) == EmptyCollection+"\x00":
 		w.collection = append(w.collection[:0], EmptyCollection...)
 	default:
-		w.collection, w.err = appendCollectionName(w.collection[:0], w.tx, w.collectionKey, w.given.collection)
+		w.collection, w.err = appendCollectionName(w.collection[:0], w.tx, w.collectionKey, w.input.collection)
 	}
 }
 

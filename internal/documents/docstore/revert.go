@@ -13,22 +13,22 @@ import (
 
 // PutReverted stores an earlier body of a document. change sets the extension lists, as in
 // UpdateExtensions. The document has the Reverted flag until the next put.
-func (s *Store) PutBack(tx *storage.WriteTx, id string, data jsondoc.Doc, change func(*Extensions)) (Document, error) {
+func (s *Store) PutReverted(tx *storage.WriteTx, id string, data jsondoc.Doc, change func(*Extensions)) (Document, error) {
 	w := s.startWrite(tx, "PutBack", Any())
-	w.readGiven(Put{ID: id, Data: data})
-	w.lookFor(id)
+	w.parseInput(Put{ID: id, Data: data})
+	w.setID(id)
 	w.load()
 	w.checkCollection()
-	w.stripGiven()
-	w.findParts()
+	w.stripInput()
+	w.loadExistingExtensions()
 	w.changeLists(change)
 	w.newFlags |= Reverted | HasRevisions
 	w.planRevision()
 	w.stamp()
 	w.putRow()
-	w.moveDates()
+	w.updateSchedules()
 	w.clearTombstone()
-	w.count()
+	w.updateCounts()
 	w.putRevision()
 	w.putState()
 	return w.document()
@@ -43,7 +43,7 @@ func (s *Store) StateAt(tx storage.Tx, id string, at time.Time) (Document, bool,
 		return d, ok, err
 	}
 	for row, err := range s.revisions.AscendPrefix(tx, "", revisionKey(id)) {
-		if err != nil || docrow.Is(row.Field(fieldFlags), docrow.First) {
+		if err != nil || docrow.HasAnyFlag(row.Field(fieldFlags), docrow.First) {
 			return Document{}, false, err
 		}
 		d, err = s.decodeDocument(tx, &row, "")
@@ -53,7 +53,7 @@ func (s *Store) StateAt(tx storage.Tx, id string, at time.Time) (Document, bool,
 }
 
 // RevisionHeader describes a revision without its body.
-type Trace struct {
+type RevisionHeader struct {
 	ID           string
 	Collection   string
 	Etag         int64
@@ -62,18 +62,18 @@ type Trace struct {
 
 // RevisionHeaders yields the headers of all revisions with etags up to etag, newest first. The
 // sequence ends at the first error.
-func (s *Store) Traces(tx storage.Tx, etag int64) iter.Seq2[Trace, error] {
-	return func(yield func(Trace, error) bool) {
+func (s *Store) RevisionHeaders(tx storage.Tx, etag int64) iter.Seq2[RevisionHeader, error] {
+	return func(yield func(RevisionHeader, error) bool) {
 		for row, err := range s.revisions.Descend(tx, etagIndex, etagKey(nil, etag)) {
 			if err == nil {
 				err = checkLengths(revisionsTable, &row)
 			}
 			if err != nil {
-				yield(Trace{}, err)
+				yield(RevisionHeader{}, err)
 				return
 			}
-			t := Trace{
-				ID: string(row.Field(fieldID)), Collection: s.names.of(row.Field(fieldCollection)), Etag: docrow.Etag(&row),
+			t := RevisionHeader{
+				ID: string(row.Field(fieldID)), Collection: s.names.intern(row.Field(fieldCollection)), Etag: docrow.Etag(&row),
 				LastModified: timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))),
 			}
 			if !yield(t, nil) {
@@ -84,7 +84,7 @@ func (s *Store) Traces(tx storage.Tx, etag int64) iter.Seq2[Trace, error] {
 }
 
 // IsNewestRevision reports whether t is the document's newest revision up to etag.
-func (s *Store) IsNewest(tx storage.Tx, t Trace, etag int64) (bool, error) {
+func (s *Store) IsNewestRevision(tx storage.Tx, t RevisionHeader, etag int64) (bool, error) {
 	key := revisionKey(t.ID)
 	for row, err := range s.revisions.Descend(tx, "", etagKey(bytes.Clone(key), etag)) {
 		return err == nil && bytes.Equal(row.Field(fieldKey), key) && docrow.Etag(&row) == t.Etag, err

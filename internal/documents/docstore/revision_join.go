@@ -15,25 +15,25 @@ import (
 // mergeRevision merges the flags and lists of the stored revision into in. same is true if in adds
 // nothing. Otherwise the caller must replace the stored revision, whose key is returned in
 // replaced.
-func joinRevision(in *RestoredRevision, there *table.Row) (replaced []byte, same bool) {
-	field := there.Field(fieldFlags)
+func mergeRevision(in *RestoredRevision, stored *table.Row) (replaced []byte, same bool) {
+	field := stored.Field(fieldFlags)
 	_, lists, _ := docrow.DecodeFlags(field)
-	const others = docrow.HasExtensions | docrow.Begins
-	flags := docrow.AllFlags(field) &^ others
-	joined := in.Flags&^others | flags
-	same = joined&^docrow.Late == flags&^docrow.Late
-	for _, list := range [...]struct{ given, there *[]byte }{
+	const ignored = docrow.HasExtensions | docrow.Begins
+	flags := docrow.AllFlags(field) &^ ignored
+	merged := in.Flags&^ignored | flags
+	same = merged&^docrow.Late == flags&^docrow.Late
+	for _, list := range [...]struct{ given, stored *[]byte }{
 		{&in.Extensions.Attachments, &lists.Attachments}, {&in.Extensions.Counters, &lists.Counters}, {&in.Extensions.TimeSeries, &lists.TimeSeries},
 	} {
-		if bytes.Compare(*list.given, *list.there) > 0 {
+		if bytes.Compare(*list.given, *list.stored) > 0 {
 			same = false
 		} else {
-			*list.given = bytes.Clone(*list.there)
+			*list.given = bytes.Clone(*list.stored)
 		}
 	}
 	// replicas that know the writes in its change vector still lack this merged revision
-	in.Flags = joined | docrow.Late
-	return append(bytes.Clone(there.Field(fieldKey)), there.Field(fieldEtag)...), same
+	in.Flags = merged | docrow.Late
+	return append(bytes.Clone(stored.Field(fieldKey)), stored.Field(fieldEtag)...), same
 }
 
 // dropRevision removes the replaced revision with the given key. It does nothing if the key is nil.
@@ -49,12 +49,12 @@ func (w *write) dropRevision(replaced []byte) {
 
 // purgeAfterMerge enforces the retention policy after a revision has arrived from another replica,
 // or a version has lost against one from there.
-func (w *write) purgeJoined() {
+func (w *write) purgeAfterMerge() {
 	policy := w.collectionPolicy()
 	if policy == nil {
 		policy = w.store.conflictPolicy.Load()
 	}
-	w.purge(policy)
+	w.purgeRevisions(policy)
 }
 
 // collectionPolicy returns the revision policy of the collection that the document is in, or was
@@ -68,9 +68,9 @@ func (w *write) collectionPolicy() *RevisionPolicy {
 
 // MarkHasRevisions sets the HasRevisions flag of an existing document after a revision has arrived
 // from another replica. Like RewriteExtensions, it keeps the document's change vector.
-func (s *Store) SayHasRevisions(tx *storage.WriteTx, id string) error {
+func (s *Store) MarkHasRevisions(tx *storage.WriteTx, id string) error {
 	row, ok, err := s.documents.Get(tx, appendFolded(nil, id))
-	if err != nil || !ok || docrow.Is(row.Field(fieldFlags), HasRevisions) {
+	if err != nil || !ok || docrow.HasAnyFlag(row.Field(fieldFlags), HasRevisions) {
 		return err
 	}
 	_, err = s.rewrite(tx, id, func(w *write) { w.newFlags |= HasRevisions })

@@ -15,26 +15,26 @@ import (
 
 // savePreviousRevision saves the stored document as a revision, unless that revision exists. If
 // force is true, it does so regardless of the policy.
-func (w *write) saveBefore(wanted bool) {
-	keeps := w.keepsPast && !docrow.Is(w.lists, Artificial)
-	if w.err != nil || !w.exists || !wanted && !keeps {
+func (w *write) savePreviousRevision(force bool) {
+	required := w.savesPrevious && !docrow.HasAnyFlag(w.oldFlagsField, Artificial)
+	if w.err != nil || !w.exists || !force && !required {
 		return
 	}
 	var saved bool
 	w.revisionKey = etagKey(append(append(w.revisionKey[:0], w.key...), 0), w.oldEtag+1)
-	if saved, w.err = w.store.isSaved(w.tx, w.revisionKey, w.previous); saved || w.err != nil {
+	if saved, w.err = w.store.hasRevision(w.tx, w.revisionKey, w.oldVector); saved || w.err != nil {
 		return
 	}
 	if w.readOldBody(); w.err != nil {
 		return
 	}
-	flags, extensions, _ := docrow.DecodeFlags(w.lists)
-	if !w.keepsPast {
+	flags, extensions, _ := docrow.DecodeFlags(w.oldFlagsField)
+	if !w.savesPrevious {
 		flags |= docrow.Forced
 	}
-	r := revision{vector: w.previous, ticks: w.oldTicks, flags: flags, extensions: extensions, body: w.oldBody}
-	if w.was != nil {
-		r.asKept, r.extensions.Counters, r.extensions.TimeSeries = true, w.was.Counters, w.was.TimeSeries
+	r := revision{vector: w.oldVector, ticks: w.oldTicks, flags: flags, extensions: extensions, body: w.oldBody}
+	if w.previousSnapshot != nil {
+		r.isSnapshot, r.extensions.Counters, r.extensions.TimeSeries = true, w.previousSnapshot.Counters, w.previousSnapshot.TimeSeries
 	}
 	w.idBytes = append(w.idBytes[:0], w.id...)
 	w.addRevision(r)
@@ -56,24 +56,24 @@ func (w *write) readOldBody() {
 // hasRevision reports whether a document has a revision with the given change vector. Such a
 // revision was usually created by the same write as the document and has the next etag, so
 // hasRevision tries likelyKey first.
-func (s *Store) isSaved(tx storage.Tx, usual, vector []byte) (bool, error) {
-	row, ok, err := s.revisions.Get(tx, usual)
+func (s *Store) hasRevision(tx storage.Tx, likelyKey, vector []byte) (bool, error) {
+	row, ok, err := s.revisions.Get(tx, likelyKey)
 	if err != nil || ok && bytes.Equal(row.Field(fieldVector), vector) {
 		return ok, err
 	}
-	if _, ok, err = s.savedAs(tx, usual[:len(usual)-9], vector); ok || err != nil {
+	if _, ok, err = s.findRevision(tx, likelyKey[:len(likelyKey)-9], vector); ok || err != nil {
 		return ok, err
 	}
-	return s.isRemoved(tx, usual[:len(usual)-9], vector, present) // a removed revision must not be created again
+	return s.isRemoved(tx, likelyKey[:len(likelyKey)-9], vector, currentTicks) // a removed revision must not be created again
 }
 
 // isSavedOrRemoved reports whether the document's revision with the given change vector exists or
 // was explicitly removed.
-func (w *write) isKept(vector []byte, ticks int64) (kept bool) {
-	if len(vector) > keptVectorBytesMax && changevector.IsReceived(vector) {
+func (w *write) isSavedOrRemoved(vector []byte, ticks int64) (kept bool) {
+	if len(vector) > revisionVectorBytesMax && changevector.IsReceived(vector) {
 		return true // the vector is too long to index, which must not stop replication
 	}
-	if _, kept, w.err = w.store.savedAs(w.tx, w.key, vector); !kept && w.err == nil {
+	if _, kept, w.err = w.store.findRevision(w.tx, w.key, vector); !kept && w.err == nil {
 		kept, w.err = w.store.isRemoved(w.tx, w.key, vector, ticks)
 	}
 	return kept || w.err != nil
@@ -82,7 +82,7 @@ func (w *write) isKept(vector []byte, ticks int64) (kept bool) {
 // findRevision returns the revision with the given change vector of the document with the given
 // lower-case ID. It must compare the ID, because documents written by one cluster-wide transaction
 // can share a vector.
-func (s *Store) savedAs(tx storage.Tx, id, vector []byte) (found *table.Row, ok bool, err error) {
+func (s *Store) findRevision(tx storage.Tx, id, vector []byte) (found *table.Row, ok bool, err error) {
 	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, vector) {
 		if err != nil {
 			return nil, false, err
@@ -92,34 +92,34 @@ func (s *Store) savedAs(tx storage.Tx, id, vector []byte) (found *table.Row, ok 
 		}
 	}
 	if s.external.Load() || changevector.IsReceived(vector) {
-		return s.savedVersion(tx, id, vector)
+		return s.findRevisionByVersion(tx, id, vector)
 	}
 	return nil, false, nil
 }
 
 // NeedsRevision reports whether the next write of d must first save its current version, because no
 // revision of it exists.
-func (s *Store) EndsUnsaved(tx storage.Tx, d *Document) (bool, error) {
-	if s.quiet || s.policies.Load() == nil || d.Flags&Artificial != 0 || !s.revisionPolicy(collectionKey(d.Collection)).keepsAny() {
+func (s *Store) NeedsRevision(tx storage.Tx, d *Document) (bool, error) {
+	if s.restoring || s.policies.Load() == nil || d.Flags&Artificial != 0 || !s.revisionPolicy(collectionKey(d.Collection)).keepsAny() {
 		return false, nil
 	}
-	saved, err := s.isSaved(tx, etagKey(revisionKey(d.ID), d.Etag+1), []byte(d.ChangeVector))
+	saved, err := s.hasRevision(tx, etagKey(revisionKey(d.ID), d.Etag+1), []byte(d.ChangeVector))
 	return !saved, err
 }
 
 // EnsureRevision saves the current version of a document as a revision if its next write would. If
 // force is true, it acts like a put with SaveBefore. It is for callers that change an extension and
 // then always write the document. It does nothing if the document does not exist.
-func (s *Store) SaveState(tx *storage.WriteTx, id string, wanted bool) error {
-	if !wanted && (s.quiet || s.policies.Load() == nil) { // the common case
+func (s *Store) EnsureRevision(tx *storage.WriteTx, id string, force bool) error {
+	if !force && (s.restoring || s.policies.Load() == nil) { // the common case
 		return nil
 	}
 	w := s.startWrite(tx, "SaveState", Any())
-	w.lookFor(id)
+	w.setID(id)
 	w.load()
-	w.keepsPast = w.err == nil && w.exists && s.revisionPolicy(w.oldCollectionKey).keepsAny()
+	w.savesPrevious = w.err == nil && w.exists && s.revisionPolicy(w.oldCollectionKey).keepsAny()
 	before := w.state.etag
-	if w.saveBefore(wanted); w.state.etag > before {
+	if w.savePreviousRevision(force); w.state.etag > before {
 		w.putState()
 	}
 	return w.done()

@@ -52,7 +52,9 @@ var hiLoKey = []byte("@hilo\x00")
 
 // revisionPolicy returns the active policy of a collection, or nil if it keeps no revisions. key
 // includes the trailing zero byte.
-func (s *Store) revisionPolicy(key []byte) *RevisionPolicy { return s.configuredPolicy(key).inForce() }
+func (s *Store) revisionPolicy(key []byte) *RevisionPolicy {
+	return s.configuredPolicy(key).ifEnabled()
+}
 
 // configuredPolicy returns the policy of a collection even if it is disabled, or nil if there is
 // none. key includes the trailing zero byte.
@@ -61,8 +63,8 @@ func (s *Store) configuredPolicy(key []byte) *RevisionPolicy {
 	if p == nil {
 		return nil
 	}
-	if own, ok := p.Collections[string(bytes.TrimSuffix(key, []byte{0}))]; ok {
-		return &own
+	if policy, ok := p.Collections[string(bytes.TrimSuffix(key, []byte{0}))]; ok {
+		return &policy
 	}
 	if bytes.Equal(key, hiLoKey) || isBookkeeping(key) {
 		return nil
@@ -75,7 +77,7 @@ func (p *RevisionPolicy) keepsAny() bool {
 	return p != nil && (p.Keep == nil || *p.Keep > 0 || p.KeepAge > 0)
 }
 
-func (p *RevisionPolicy) inForce() *RevisionPolicy {
+func (p *RevisionPolicy) ifEnabled() *RevisionPolicy {
 	if p == nil || p.Disabled {
 		return nil
 	}
@@ -131,7 +133,7 @@ func parseRevisionPolicies(text []byte, parseSpan spanParser) (*RevisionPolicies
 		return nil, nil
 	}
 	if err := json.Unmarshal(text, &in); err != nil {
-		return nil, &PolicyError{Why: Misfit(err)}
+		return nil, &PolicyError{Why: DescribeJSONError(err)}
 	}
 	if in == nil {
 		return nil, nil
@@ -144,15 +146,15 @@ func parseRevisionPolicies(text []byte, parseSpan spanParser) (*RevisionPolicies
 		}
 		out.Default = &p
 	}
-	for name, one := range in.Collections {
+	for name, config := range in.Collections {
 		key := string(appendFolded(nil, name))
-		if _, twice := out.Collections[key]; twice {
+		if _, duplicate := out.Collections[key]; duplicate {
 			return nil, &PolicyError{Where: name, Why: "the collection is listed twice, with different capitalization"}
 		}
-		if one == nil {
+		if config == nil {
 			continue
 		}
-		p, err := one.policy(name, parseSpan)
+		p, err := config.policy(name, parseSpan)
 		if err != nil {
 			return nil, err
 		}

@@ -19,7 +19,7 @@ import (
 func (s *Store) Revisions(tx storage.Tx, id string) iter.Seq2[Document, error] {
 	key := revisionKey(id)
 	last := append(bytes.Clone(key), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
-	return s.all(tx, func(yield func(table.Row, error) bool) {
+	return s.decodeDocuments(tx, func(yield func(table.Row, error) bool) {
 		for row, err := range s.revisions.Descend(tx, "", last) {
 			if err == nil && !bytes.Equal(row.Field(fieldKey), key) || !yield(row, err) {
 				return
@@ -79,12 +79,12 @@ func (s *Store) RevisionBefore(tx storage.Tx, id string, at time.Time) (Document
 // RevisionsSince yields the revisions of all documents with etags above etag, oldest first. The
 // sequence ends at the first error.
 func (s *Store) RevisionsSince(tx storage.Tx, etag int64) iter.Seq2[Document, error] {
-	return s.all(tx, s.revisions.Ascend(tx, etagIndex, etagKey(nil, etag+1)))
+	return s.decodeDocuments(tx, s.revisions.Ascend(tx, etagIndex, etagKey(nil, etag+1)))
 }
 
 // DeletedDocuments yields the delete revisions with etags up to etag, newest first. It omits
 // documents that have been created again. The sequence ends at the first error.
-func (s *Store) Deleted(tx storage.Tx, etag int64) iter.Seq2[Document, error] {
+func (s *Store) DeletedDocuments(tx storage.Tx, etag int64) iter.Seq2[Document, error] {
 	return func(yield func(Document, error) bool) {
 		tree, ok := tx.Tree(deletedTree)
 		if !ok {
@@ -93,7 +93,7 @@ func (s *Store) Deleted(tx storage.Tx, etag int64) iter.Seq2[Document, error] {
 		c := tree.Cursor()
 		from := etagKey(nil, etag)
 		for ok := c.Seek(from) && bytes.Equal(c.Key(), from) || c.Err() == nil && c.Prev(); ok; ok = c.Prev() {
-			d, found, err := s.deleted(tx, c.Key(), c.Value())
+			d, found, err := s.loadDeleteRevision(tx, c.Key(), c.Value())
 			if (found || err != nil) && (!yield(d, err) || err != nil) {
 				return
 			}
@@ -106,9 +106,9 @@ func (s *Store) Deleted(tx storage.Tx, etag int64) iter.Seq2[Document, error] {
 
 // loadDeleteRevision returns the delete revision with the given etag and key, if the document does
 // not exist and has no newer revision.
-func (s *Store) deleted(tx storage.Tx, etag, key []byte) (Document, bool, error) {
-	_, again, err := s.documents.Get(tx, bytes.TrimSuffix(key, []byte{0}))
-	if err != nil || again {
+func (s *Store) loadDeleteRevision(tx storage.Tx, etag, key []byte) (Document, bool, error) {
+	_, recreated, err := s.documents.Get(tx, bytes.TrimSuffix(key, []byte{0}))
+	if err != nil || recreated {
 		return Document{}, false, err
 	}
 	row, ok, err := s.revisions.Get(tx, append(bytes.Clone(key), etag...))

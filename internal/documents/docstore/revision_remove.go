@@ -16,16 +16,16 @@ import (
 // keeps its HasRevisions flag, because clearing it would be a write.
 
 // EnforceOptions controls what EnforcePolicy removes.
-type Enforce struct {
-	Most   int  // the maximum number of revisions to remove
-	Forced bool // in a collection without a policy, also remove revisions that were created on request
+type EnforceOptions struct {
+	Limit         int  // the maximum number of revisions to remove
+	IncludeForced bool // in a collection without a policy, also remove revisions that were created on request
 	// Collections restricts the removal to these collections, case-insensitively. nil means all.
 	Collections []string
 }
 
 // includes reports whether e applies to a collection. key is its lower-case name with the trailing
 // zero byte.
-func (e *Enforce) means(key []byte) bool {
+func (e *EnforceOptions) includes(key []byte) bool {
 	return e.Collections == nil || slices.ContainsFunc(e.Collections, func(name string) bool {
 		return bytes.Equal(appendFolded(nil, name), bytes.TrimSuffix(key, []byte{0}))
 	})
@@ -34,7 +34,7 @@ func (e *Enforce) means(key []byte) bool {
 // EnforcePolicy removes up to e.Limit revisions of a document that its policy does not keep, and
 // returns their number. If the collection has no policy at all, it removes all revisions, subject
 // to e.IncludeForced. A disabled policy still determines what is kept.
-func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e Enforce) (int, error) {
+func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e EnforceOptions) (int, error) {
 	var collection []byte
 	for row, err := range s.revisions.AscendPrefix(tx, "", revisionKey(id)) {
 		if err != nil {
@@ -43,23 +43,25 @@ func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e Enforce) (int, e
 		collection = bytes.Clone(row.Field(fieldCollectionKey))
 		break
 	}
-	if !e.means(collection) {
+	if !e.includes(collection) {
 		return 0, nil
 	}
 	policy := s.configuredPolicy(collection)
 	if policy == nil {
-		return s.removeRevisions(tx, id, e.Most, func(row *table.Row) bool { return e.Forced || !docrow.Is(row.Field(fieldFlags), docrow.Forced) })
+		return s.removeRevisions(tx, id, e.Limit, func(row *table.Row) bool {
+			return e.IncludeForced || !docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Forced)
+		})
 	}
 	before, err := s.RevisionCount(tx, id)
 	if err != nil {
 		return 0, err
 	}
 	bounded := *policy
-	bounded.DeletesMax = int64(e.Most)
+	bounded.DeletesMax = int64(e.Limit)
 	w := s.startWrite(tx, "EnforcePolicy", Any())
-	w.lookFor(id)
-	w.at, w.tellsRemoved = s.now(), true
-	w.purge(&bounded)
+	w.setID(id)
+	w.at, w.recordsRemovals = s.now(), true
+	w.purgeRevisions(&bounded)
 	w.putState()
 	if err := w.done(); err != nil {
 		return 0, err
@@ -69,26 +71,26 @@ func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e Enforce) (int, e
 }
 
 // RevisionFilter selects revisions of a document.
-type States struct {
+type RevisionFilter struct {
 	From, To      time.Time // the range of last-modified times, both inclusive
 	ChangeVectors []string  // if not nil, only revisions with one of these change vectors
 }
 
 // DeleteRevisions removes up to limit revisions of a document that match filter, and returns their
 // number.
-func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, states States, most int) (int, error) {
-	return s.removeRevisions(tx, id, most, func(row *table.Row) bool {
+func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, filter RevisionFilter, limit int) (int, error) {
+	return s.removeRevisions(tx, id, limit, func(row *table.Row) bool {
 		at := timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime))))
-		return !at.Before(states.From) && !at.After(states.To) &&
-			(states.ChangeVectors == nil || slices.Contains(states.ChangeVectors, string(row.Field(fieldVector))))
+		return !at.Before(filter.From) && !at.After(filter.To) &&
+			(filter.ChangeVectors == nil || slices.Contains(filter.ChangeVectors, string(row.Field(fieldVector))))
 	})
 }
 
 // removeRevisions removes the first limit revisions for which shouldRemove returns true.
-func (s *Store) removeRevisions(tx *storage.WriteTx, id string, most int, goes func(*table.Row) bool) (int, error) {
+func (s *Store) removeRevisions(tx *storage.WriteTx, id string, limit int, shouldRemove func(*table.Row) bool) (int, error) {
 	w := s.startWrite(tx, "DeleteRevisions", Any())
-	w.lookFor(id)
-	w.tellsRemoved = true
+	w.setID(id)
+	w.recordsRemovals = true
 	key := revisionKey(id)
 	var etags [][]byte
 	for row, err := range s.revisions.AscendPrefix(tx, "", key) {
@@ -99,11 +101,11 @@ func (s *Store) removeRevisions(tx *storage.WriteTx, id string, most int, goes f
 			w.err = err
 			return 0, w.done()
 		}
-		if goes(&row) {
+		if shouldRemove(&row) {
 			// the row points into a page, which the first write invalidates
 			etags = append(etags, bytes.Clone(row.Field(fieldEtag)))
 		}
-		if len(etags) == most {
+		if len(etags) == limit {
 			break
 		}
 	}
@@ -122,7 +124,7 @@ func (s *Store) removeRevisions(tx *storage.WriteTx, id string, most int, goes f
 
 // IDsWithRevisions yields the lower-case IDs of the documents that have revisions, starting after
 // the given ID. The sequence ends at the first error.
-func (s *Store) Revised(tx storage.Tx, after string) iter.Seq2[string, error] {
+func (s *Store) IDsWithRevisions(tx storage.Tx, after string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		tree, ok := tx.Tree(revisionCountsTree)
 		if !ok {

@@ -28,22 +28,22 @@ type RemovedRevision struct {
 	ID, Collection string
 	ChangeVector   string // the change vector of the removal itself
 	At             time.Time
-	Gone           []byte // the encoded removalScope, as the row stores it
+	Scope          []byte // the encoded removalScope, as the row stores it
 }
 
 // removalScope describes the revisions of a document that must not come back.
-type gone struct {
+type removalScope struct {
 	revision []byte // the change vector of the explicitly removed revision
 	before   int64  // revisions before these ticks are removed too, if known includes their version
 	known    changevector.Vector
 }
 
-func (g *gone) append(dst []byte) []byte {
+func (g *removalScope) append(dst []byte) []byte {
 	dst = binary.BigEndian.AppendUint64(append(append(dst, g.revision...), 0), uint64(g.before))
 	return append(dst, g.known.String()...)
 }
 
-func decodeGone(field []byte) (g gone, err error) {
+func decodeRemovalScope(field []byte) (g removalScope, err error) {
 	revision, rest, ok := bytes.Cut(field, []byte{0})
 	if !ok || len(revision) == 0 || len(rest) < 8 {
 		return g, &CorruptDocumentError{Where: removedTable, Why: "it does not say which revision was removed"}
@@ -54,7 +54,7 @@ func decodeGone(field []byte) (g gone, err error) {
 }
 
 // covers reports whether the revision with the given change vector and time is in the scope.
-func (g *gone) has(vector []byte, ticks int64) (bool, error) {
+func (g *removalScope) covers(vector []byte, ticks int64) (bool, error) {
 	if isSameVersion(vector, g.revision) {
 		return true, nil
 	}
@@ -81,11 +81,11 @@ func (s *Store) isRemoved(tx storage.Tx, id, vector []byte, ticks int64) (bool, 
 		if err != nil {
 			return false, err
 		}
-		g, err := decodeGone(row.Field(fieldData))
+		g, err := decodeRemovalScope(row.Field(fieldData))
 		if err != nil {
 			return false, err
 		}
-		if has, err := g.has(vector, ticks); has || err != nil {
+		if has, err := g.covers(vector, ticks); has || err != nil {
 			return has, err
 		}
 	}
@@ -93,32 +93,32 @@ func (s *Store) isRemoved(tx storage.Tx, id, vector []byte, ticks int64) (bool, 
 }
 
 // currentTicks is the time used for a document's current version. It is later than any revision.
-const present = math.MaxInt64
+const currentTicks = math.MaxInt64
 
 // recordRemoval writes the removal record for a revision that is removed locally, if one is needed.
-func (w *write) noteRemoved(revision *table.Row) {
-	if w.err != nil || !w.tellsRemoved || !w.store.isShared() && !w.store.tracing {
+func (w *write) recordRemoval(revision *table.Row) {
+	if w.err != nil || !w.recordsRemovals || !w.store.hasPeers() && !w.store.recordRemovals {
 		return
 	}
-	if w.gone == nil {
-		if w.gone = w.lookBack(); w.err != nil {
+	if w.removalScope == nil {
+		if w.removalScope = w.newRemovalScope(); w.err != nil {
 			return
 		}
 	}
-	w.gone.revision = revision.Field(fieldVector)
+	w.removalScope.revision = revision.Field(fieldVector)
 	r := RemovedRevision{
-		ID: string(revision.Field(fieldID)), Collection: string(revision.Field(fieldCollection)), At: w.store.now(), Gone: w.gone.append(nil),
+		ID: string(revision.Field(fieldID)), Collection: string(revision.Field(fieldCollection)), At: w.store.now(), Scope: w.removalScope.append(nil),
 	}
 	vector, err := w.store.appendVector(nil, nil, w.state.etag+1)
 	if r.ChangeVector, w.err = string(vector), err; err == nil {
-		w.putRemoved(r, bytes.Clone(w.gone.revision))
+		w.putRemoved(r, bytes.Clone(w.removalScope.revision))
 	}
 }
 
 // newRemovalScope returns a scope with the time of the oldest revision and all versions that this
 // replica has. It must run before the first revision is removed.
-func (w *write) lookBack() *gone {
-	g := &gone{before: present}
+func (w *write) newRemovalScope() *removalScope {
+	g := &removalScope{before: currentTicks}
 	add := func(row *table.Row) {
 		var v changevector.Vector
 		if v, w.err = changevector.Parse(string(row.Field(fieldVector))); w.err == nil {
@@ -152,22 +152,22 @@ func (w *write) putRemoved(r RemovedRevision, revision []byte) {
 	binary.BigEndian.PutUint64(ticks[:], uint64(ticksOf(r.At)))
 	w.err = w.store.removed.Put(w.tx, [][]byte{
 		fieldKey: removedKey(appendFolded(nil, r.ID), revision), fieldID: []byte(r.ID), fieldEtag: etag[:], fieldVector: []byte(r.ChangeVector), fieldTime: ticks[:],
-		fieldFlags: docrow.AppendFlags(nil, w.store.mark(), Extensions{}), fieldCollectionKey: collectionKey(r.Collection), fieldCollection: []byte(r.Collection), fieldData: r.Gone,
+		fieldFlags: docrow.AppendFlags(nil, w.store.takeBeginsFlag(), Extensions{}), fieldCollectionKey: collectionKey(r.Collection), fieldCollection: []byte(r.Collection), fieldData: r.Scope,
 	})
 }
 
 // ApplyRemovedRevision applies a removal from another replica, and stores its record. It is
 // idempotent.
-func (s *Store) ApplyRemoved(tx *storage.WriteTx, r RemovedRevision) error {
+func (s *Store) ApplyRemovedRevision(tx *storage.WriteTx, r RemovedRevision) error {
 	w := s.startWrite(tx, "ApplyRemoved", Any())
 	if w.err == nil {
 		w.err = checkID(r.ID)
 	}
-	g, err := decodeGone(r.Gone)
+	g, err := decodeRemovalScope(r.Scope)
 	if w.err == nil {
 		w.err = err
 	}
-	if w.lookFor(r.ID); w.err != nil {
+	if w.setID(r.ID); w.err != nil {
 		return w.done()
 	}
 	if _, known, err := s.removed.Get(tx, removedKey(w.key, g.revision)); known || err != nil {
@@ -175,7 +175,7 @@ func (s *Store) ApplyRemoved(tx *storage.WriteTx, r RemovedRevision) error {
 		return w.done()
 	}
 	for w.err == nil {
-		row, found, err := w.revisionIn(&g)
+		row, found, err := w.findRevisionInScope(&g)
 		if w.err = err; err != nil || !found {
 			break
 		}
@@ -189,12 +189,12 @@ func (s *Store) ApplyRemoved(tx *storage.WriteTx, r RemovedRevision) error {
 }
 
 // findRevisionInScope returns a revision of the document that g covers.
-func (w *write) revisionIn(g *gone) (found table.Row, ok bool, err error) {
+func (w *write) findRevisionInScope(g *removalScope) (found table.Row, ok bool, err error) {
 	for row, err := range w.store.revisions.AscendPrefix(w.tx, "", append(bytes.Clone(w.key), 0)) {
 		if err != nil {
 			return row, false, err
 		}
-		if has, err := g.has(row.Field(fieldVector), int64(binary.BigEndian.Uint64(row.Field(fieldTime)))); has || err != nil {
+		if has, err := g.covers(row.Field(fieldVector), int64(binary.BigEndian.Uint64(row.Field(fieldTime)))); has || err != nil {
 			return row, has, err
 		}
 	}
@@ -208,31 +208,31 @@ func RemovedRevisionOfRow(row *table.Row) (RemovedRevision, error) {
 	}
 	return RemovedRevision{
 		ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)), ChangeVector: string(row.Field(fieldVector)),
-		At: timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))), Gone: bytes.Clone(row.Field(fieldData)),
+		At: timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))), Scope: bytes.Clone(row.Field(fieldData)),
 	}, nil
 }
 
 // RemovedRevisionRows is like DocumentRows for removal records.
-func (s *Store) RemovedRows(tx storage.Tx, after int64) (table.Sequence, error) {
+func (s *Store) RemovedRevisionRows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.removed.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
 // CountRemovedRevisions counts the removal records written after the given etag, without reading
 // them.
-func (s *Store) CountRemoved(tx storage.Tx, after int64) (int64, error) {
+func (s *Store) CountRemovedRevisions(tx storage.Tx, after int64) (int64, error) {
 	return s.removed.CountFrom(tx, etagIndex, uint64(after)+1)
 }
 
 // HasPurgeableRemovals reports whether PurgeRemovals would remove anything.
-func (s *Store) HasForgettableRemoved(tx storage.Tx, upto int64, may func(vector []byte) (bool, error)) (bool, error) {
-	keys, err := s.removedUpto(tx, upto, 1, may)
+func (s *Store) HasPurgeableRemovals(tx storage.Tx, upto int64, canPurge func(vector []byte) (bool, error)) (bool, error) {
+	keys, err := s.purgeableRemovals(tx, upto, 1, canPurge)
 	return len(keys) > 0, err
 }
 
 // PurgeRemovals deletes up to limit removal records that have etags up to upto and that canPurge
 // accepts. It returns their number.
-func (s *Store) ForgetRemoved(tx *storage.WriteTx, upto int64, most int, may func(vector []byte) (bool, error)) (int, error) {
-	keys, err := s.removedUpto(tx, upto, most, may)
+func (s *Store) PurgeRemovals(tx *storage.WriteTx, upto int64, limit int, canPurge func(vector []byte) (bool, error)) (int, error) {
+	keys, err := s.purgeableRemovals(tx, upto, limit, canPurge)
 	for _, key := range keys {
 		if err == nil {
 			_, err = s.removed.Delete(tx, key)
@@ -241,7 +241,7 @@ func (s *Store) ForgetRemoved(tx *storage.WriteTx, upto int64, most int, may fun
 	return len(keys), err
 }
 
-func (s *Store) removedUpto(tx storage.Tx, upto int64, most int, may func(vector []byte) (bool, error)) (keys [][]byte, err error) {
+func (s *Store) purgeableRemovals(tx storage.Tx, upto int64, limit int, canPurge func(vector []byte) (bool, error)) (keys [][]byte, err error) {
 	if s.removed.Count(tx) == 0 {
 		return nil, nil
 	}
@@ -249,12 +249,12 @@ func (s *Store) removedUpto(tx storage.Tx, upto int64, most int, may func(vector
 		if err != nil {
 			return nil, err
 		}
-		if docrow.Etag(&row) > upto || len(keys) == most {
+		if docrow.Etag(&row) > upto || len(keys) == limit {
 			break
 		}
-		ok, err := may(row.Field(fieldVector))
+		ok, err := canPurge(row.Field(fieldVector))
 		if err == nil && ok {
-			ok, err = s.isPast(tx, &row)
+			ok, err = s.isVersionReplaced(tx, &row)
 		}
 		if err != nil {
 			return nil, err
@@ -269,13 +269,13 @@ func (s *Store) removedUpto(tx storage.Tx, upto int64, most int, may func(vector
 // isVersionReplaced reports whether a document has moved past the version whose revision was
 // removed. Until then the record must be kept, or the document's next write would create that
 // revision again.
-func (s *Store) isPast(tx storage.Tx, removed *table.Row) (bool, error) {
+func (s *Store) isVersionReplaced(tx storage.Tx, removed *table.Row) (bool, error) {
 	id := appendFolded(nil, string(removed.Field(fieldID)))
 	versions, err := countOf(tx, conflictCountsTree, id)
 	if err != nil || versions > 0 {
 		return false, err
 	}
-	g, err := decodeGone(removed.Field(fieldData))
+	g, err := decodeRemovalScope(removed.Field(fieldData))
 	if err != nil {
 		return false, err
 	}
@@ -290,9 +290,9 @@ func (c *checker) removals() {
 			return // the table's Check has reported the error
 		}
 		r, err := RemovedRevisionOfRow(&row)
-		var g gone
+		var g removalScope
 		if err == nil {
-			g, err = decodeGone(r.Gone)
+			g, err = decodeRemovalScope(r.Scope)
 		}
 		if err != nil {
 			c.report(err)
@@ -304,7 +304,7 @@ func (c *checker) removals() {
 		if etag := docrow.Etag(&row); etag <= 0 || etag > c.state.etag {
 			c.report(corruptRow(removedTable, &row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag)))
 		}
-		if _, there, err := c.store.savedAs(c.tx, appendFolded(nil, r.ID), g.revision); there || err != nil {
+		if _, exists, err := c.store.findRevision(c.tx, appendFolded(nil, r.ID), g.revision); exists || err != nil {
 			c.report(corruptRow(removedTable, &row, "the revision is there"))
 		}
 	}

@@ -17,24 +17,24 @@ import (
 
 // revisionMachine is the rapid state machine for revisions. It holds a store, and the documents and
 // revisions that the store should have.
-type trail struct {
+type revisionMachine struct {
 	*fixture
 	etag      int64
-	documents map[string]kept // by ID
-	revisions []kept          // oldest first
+	documents map[string]modelVersion // by ID
+	revisions []modelVersion          // oldest first
 	policy    *docstore.RevisionPolicy
 }
 
 // modelVersion is the model of a document or of a revision.
-type kept struct {
+type modelVersion struct {
 	id, vector, text string
 	etag             int64
 	at               time.Time
 	flags            docstore.Flags
-	list             string // the list of counters, as JSON
+	counters         string // the list of counters, as JSON
 }
 
-func (s *trail) of(id string) (list []kept) {
+func (s *revisionMachine) revisionsOf(id string) (list []modelVersion) {
 	for _, r := range s.revisions {
 		if r.id == id {
 			list = append(list, r)
@@ -44,7 +44,7 @@ func (s *trail) of(id string) (list []kept) {
 }
 
 // recordWrite records a write of d in the model, and adds a revision if a policy is in force.
-func (s *trail) changed(d kept) {
+func (s *revisionMachine) recordWrite(d modelVersion) {
 	s.etag++
 	d.etag, d.vector, d.at = s.etag, vector(strconv.FormatInt(s.etag, 10)), s.now.Truncate(100*time.Nanosecond)
 	if s.policy != nil {
@@ -52,12 +52,12 @@ func (s *trail) changed(d kept) {
 	}
 	s.documents[d.id] = d
 	if s.policy != nil {
-		s.keep(d, 0)
+		s.addRevision(d, 0)
 		s.purge(d.id)
 	}
 }
 
-func (s *trail) keep(d kept, flags docstore.Flags) {
+func (s *revisionMachine) addRevision(d modelVersion, flags docstore.Flags) {
 	s.etag++
 	d.etag = s.etag
 	d.flags |= docstore.HasRevisions | docstore.Revision | flags
@@ -65,42 +65,44 @@ func (s *trail) keep(d kept, flags docstore.Flags) {
 }
 
 // savePrevious adds a revision for the version that a write replaces, unless that version has one.
-func (s *trail) end(d kept, wanted bool) {
-	if d.id != "" && (wanted || s.policy != nil) && !s.saved(d) {
-		s.keep(d, 0)
+func (s *revisionMachine) savePrevious(d modelVersion, force bool) {
+	if d.id != "" && (force || s.policy != nil) && !s.hasRevision(d) {
+		s.addRevision(d, 0)
 	}
 }
 
-func (s *trail) saved(d kept) bool {
-	list := s.of(d.id)
+func (s *revisionMachine) hasRevision(d modelVersion) bool {
+	list := s.revisionsOf(d.id)
 	return len(list) > 0 && list[len(list)-1].vector == d.vector
 }
 
 // purge removes the revisions that the policy does not keep. It is the naive reference
 // implementation.
-func (s *trail) purge(id string) {
+func (s *revisionMachine) purge(id string) {
 	p := s.policy
 	if p.Keep == nil && p.KeepAge == 0 {
 		return
 	}
-	list, removed := s.of(id), int64(0)
+	list, removed := s.revisionsOf(id), int64(0)
 	for i, r := range list {
-		beyond := i < len(list)-1
+		excess := i < len(list)-1
 		if p.Keep != nil {
-			beyond = int64(i) < int64(len(list))-*p.Keep
+			excess = int64(i) < int64(len(list))-*p.Keep
 		}
 		old := p.KeepAge == 0 || r.at.Before(s.now.Add(-p.KeepAge).Truncate(100*time.Nanosecond))
-		if !beyond || !old || p.DeletesMax > 0 && removed == p.DeletesMax {
+		if !excess || !old || p.DeletesMax > 0 && removed == p.DeletesMax {
 			break
 		}
 		removed++
-		s.forget(func(other kept) bool { return other.etag == r.etag })
+		s.removeRevisions(func(other modelVersion) bool { return other.etag == r.etag })
 	}
 }
 
-func (s *trail) forget(gone func(kept) bool) { s.revisions = slices.DeleteFunc(s.revisions, gone) }
+func (s *revisionMachine) removeRevisions(shouldRemove func(modelVersion) bool) {
+	s.revisions = slices.DeleteFunc(s.revisions, shouldRemove)
+}
 
-func (s *trail) put(t *rapid.T, tx *storage.WriteTx, id string) {
+func (s *revisionMachine) put(t *rapid.T, tx *storage.WriteTx, id string) {
 	text := `{"n":` + strconv.Itoa(rapid.IntRange(0, 99).Draw(t, "n")) + `,"pad":"` + strings.Repeat("p", rapid.SampledFrom([]int{0, 9000}).Draw(t, "pad")) +
 		`","@metadata":{"@collection":"Users"}}`
 	before := rapid.Bool().Draw(t, "before")
@@ -115,13 +117,13 @@ func (s *trail) put(t *rapid.T, tx *storage.WriteTx, id string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.end(d, before); d.id != "" && before {
+	if s.savePrevious(d, before); d.id != "" && before {
 		d.flags |= docstore.HasRevisions
 	}
-	s.changed(kept{id: id, text: text, flags: d.flags, list: d.list})
+	s.recordWrite(modelVersion{id: id, text: text, flags: d.flags, counters: d.counters})
 }
 
-func (s *trail) delete(t *rapid.T, tx *storage.WriteTx, id string) {
+func (s *revisionMachine) delete(t *rapid.T, tx *storage.WriteTx, id string) {
 	d, exists := s.documents[id]
 	if _, existed, err := s.store.Delete(tx, id, docstore.Any()); err != nil || existed != exists {
 		t.Fatalf("delete %q: existed %v, %v", id, existed, err)
@@ -130,15 +132,15 @@ func (s *trail) delete(t *rapid.T, tx *storage.WriteTx, id string) {
 		return
 	}
 	if s.policy == nil || !s.policy.PurgeOnDelete {
-		s.end(d, false)
+		s.savePrevious(d, false)
 	}
 	s.etag++
 	delete(s.documents, id)
 	switch {
 	case s.policy != nil && s.policy.PurgeOnDelete:
-		s.forget(func(r kept) bool { return r.id == id })
+		s.removeRevisions(func(r modelVersion) bool { return r.id == id })
 	case s.policy != nil || d.flags&docstore.HasRevisions != 0:
-		s.keep(kept{
+		s.addRevision(modelVersion{
 			id: id, text: `{"@metadata":{"@collection":"Users"}}`, vector: vector(strconv.FormatInt(s.etag, 10)), at: s.now.Truncate(100 * time.Nanosecond),
 		}, docstore.DeleteRevision)
 		if s.policy != nil {
@@ -147,27 +149,27 @@ func (s *trail) delete(t *rapid.T, tx *storage.WriteTx, id string) {
 	}
 }
 
-func (s *trail) extend(t *rapid.T, tx *storage.WriteTx, id string) {
+func (s *revisionMachine) extend(t *rapid.T, tx *storage.WriteTx, id string) {
 	d, exists := s.documents[id]
 	if !exists {
 		return
 	}
-	s.end(d, false)
-	d.list = rapid.SampledFrom([]string{"", `["a"]`, `["a","b"]`}).Draw(t, "list")
-	if _, err := s.store.Extend(tx, id, func(e *docstore.Extensions) {
-		if e.Counters = nil; d.list != "" {
-			e.Counters = []byte(d.list)
+	s.savePrevious(d, false)
+	d.counters = rapid.SampledFrom([]string{"", `["a"]`, `["a","b"]`}).Draw(t, "list")
+	if _, err := s.store.UpdateExtensions(tx, id, func(e *docstore.Extensions) {
+		if e.Counters = nil; d.counters != "" {
+			e.Counters = []byte(d.counters)
 		}
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if d.flags &^= docstore.HasCounters; d.list != "" {
+	if d.flags &^= docstore.HasCounters; d.counters != "" {
 		d.flags |= docstore.HasCounters
 	}
-	s.changed(d)
+	s.recordWrite(d)
 }
 
-func (s *trail) save(t *rapid.T, tx *storage.WriteTx, id string) {
+func (s *revisionMachine) save(t *rapid.T, tx *storage.WriteTx, id string) {
 	d, exists := s.documents[id]
 	got, saved, err := s.store.SaveRevision(tx, id)
 	switch {
@@ -179,22 +181,22 @@ func (s *trail) save(t *rapid.T, tx *storage.WriteTx, id string) {
 	case d.flags&docstore.HasRevisions == 0:
 		policy := s.policy
 		s.policy = &docstore.RevisionPolicy{}
-		s.changed(d)
+		s.recordWrite(d)
 		s.policy = policy
-	case s.saved(d):
+	case s.hasRevision(d):
 		if saved || err != nil {
 			t.Fatalf("saved %q twice: %v", id, err)
 		}
 		return
 	default:
-		s.keep(d, 0)
+		s.addRevision(d, 0)
 	}
 	if want := s.documents[id]; !saved || err != nil || got.ChangeVector != want.vector || got.Flags != want.flags {
 		t.Fatalf("save a revision of %q: got %+v, %v, %v, want %+v", id, got, saved, err, want)
 	}
 }
 
-func (s *trail) setPolicy(t *rapid.T) {
+func (s *revisionMachine) setPolicy(t *rapid.T) {
 	number := func(name string) int64 { return rapid.Int64Range(0, 4).Draw(t, name) }
 	s.policy = nil
 	if rapid.IntRange(0, 3).Draw(t, "policy") > 0 {
@@ -213,16 +215,16 @@ func (s *trail) setPolicy(t *rapid.T) {
 }
 
 // checkAgainstModel compares the results of all methods that read revisions with the model.
-func (s *trail) wantSame(t *rapid.T, tx storage.Tx) {
+func (s *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 	for _, id := range []string{"users/1", "users/10", "users/2"} {
-		want := s.of(id)
+		want := s.revisionsOf(id)
 		slices.Reverse(want)
 		wantRevisions(t, "revisions of "+id, s.store.Revisions(tx, strings.ToUpper(id)), want)
 		if n, err := s.store.RevisionCount(tx, id); n != int64(len(want)) || err != nil {
 			t.Fatalf("%d revisions of %s are counted, %v, want %d", n, id, err, len(want))
 		}
 		at := s.now.Add(-time.Duration(rapid.IntRange(0, 9).Draw(t, "ago")) * time.Second)
-		i := slices.IndexFunc(want, func(r kept) bool { return !r.at.After(at) })
+		i := slices.IndexFunc(want, func(r modelVersion) bool { return !r.at.After(at) })
 		d, ok, err := s.store.RevisionBefore(tx, id, at)
 		if err != nil || ok != (i >= 0) || ok && d.Etag != want[i].etag {
 			t.Fatalf("%s before %v: got %+v, %v, %v", id, at, d, ok, err)
@@ -234,15 +236,15 @@ func (s *trail) wantSame(t *rapid.T, tx storage.Tx) {
 		}
 	}
 	since := rapid.Int64Range(0, s.etag).Draw(t, "since")
-	wantRevisions(t, "revisions since", s.store.RevisionsSince(tx, since), slices.DeleteFunc(slices.Clone(s.revisions), func(r kept) bool { return r.etag <= since }))
-	var bin []kept
+	wantRevisions(t, "revisions since", s.store.RevisionsSince(tx, since), slices.DeleteFunc(slices.Clone(s.revisions), func(r modelVersion) bool { return r.etag <= since }))
+	var bin []modelVersion
 	for _, r := range slices.Backward(s.revisions) {
-		_, again := s.documents[r.id]
-		if list := s.of(r.id); r.flags&docstore.DeleteRevision != 0 && !again && list[len(list)-1].etag == r.etag {
+		_, recreated := s.documents[r.id]
+		if list := s.revisionsOf(r.id); r.flags&docstore.DeleteRevision != 0 && !recreated && list[len(list)-1].etag == r.etag {
 			bin = append(bin, r)
 		}
 	}
-	wantRevisions(t, "bin", s.store.Deleted(tx, s.etag), bin)
+	wantRevisions(t, "bin", s.store.DeletedDocuments(tx, s.etag), bin)
 	if n, _, err := s.store.RevisionStats(tx, "USERS"); n != int64(len(s.revisions)) || err != nil {
 		t.Fatalf("the collection counts %d revisions, %v, want %d", n, err, len(s.revisions))
 	}
@@ -256,14 +258,14 @@ func (s *trail) wantSame(t *rapid.T, tx storage.Tx) {
 	}
 }
 
-func wantRevisions(t *rapid.T, what string, got func(yield func(docstore.Document, error) bool), want []kept) {
+func wantRevisions(t *rapid.T, what string, got func(yield func(docstore.Document, error) bool), want []modelVersion) {
 	t.Helper()
 	i := 0
 	for d, err := range got {
 		if err != nil {
 			t.Fatalf("%s: %v", what, err)
 		}
-		have := kept{d.ID, d.ChangeVector, string(d.Data.Text()), d.Etag, d.LastModified, d.Flags, string(d.Extensions.Counters)}
+		have := modelVersion{d.ID, d.ChangeVector, string(d.Data.Text()), d.Etag, d.LastModified, d.Flags, string(d.Extensions.Counters)}
 		if i >= len(want) || have != want[i] {
 			t.Fatalf("%s, number %d: got %+v, want %+v", what, i, have, want[min(i, len(want)):])
 		}
@@ -276,8 +278,8 @@ func wantRevisions(t *rapid.T, what string, got func(yield func(docstore.Documen
 
 func TestRevisions_MatchModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	forms(t, func(t *rapid.T, f *fixture) {
-		s := &trail{fixture: f, documents: map[string]kept{}}
+	runPlainAndCompressed(t, func(t *rapid.T, f *fixture) {
+		s := &revisionMachine{fixture: f, documents: map[string]modelVersion{}}
 		defer s.MustClose(t)
 		s.setPolicy(t)
 		act := func(do func(*rapid.T, *storage.WriteTx, string)) func(*rapid.T) {
@@ -294,7 +296,7 @@ func TestRevisions_MatchModel(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"put": act(s.put), "put again": act(s.put), "delete": act(s.delete), "extend": act(s.extend), "save": act(s.save),
 			"policy": s.setPolicy,
-			"":       func(t *rapid.T) { s.MustView(t, func(tx storage.Tx) { s.wantSame(t, tx) }) },
+			"":       func(t *rapid.T) { s.MustView(t, func(tx storage.Tx) { s.checkAgainstModel(t, tx) }) },
 		})
 	})
 }

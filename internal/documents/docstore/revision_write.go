@@ -15,10 +15,10 @@ import (
 
 // markIndexOutput flags a document that an index has written. Such a document gets no revisions,
 // because the index can produce it again from its sources.
-func (w *write) markMade(made bool) {
-	if made {
+func (w *write) markIndexOutput(isOutput bool) {
+	if isOutput {
 		w.newFlags |= Artificial | FromIndex
-		w.restored.SkipRevision = true
+		w.restore.SkipRevision = true
 	}
 }
 
@@ -30,15 +30,15 @@ func (w *write) planRevision() {
 			w.newFlags |= HasRevisions
 		}
 	}
-	if w.err != nil || w.restored.SkipRevision || w.store.quiet && w.verb == verbExtend {
+	if w.err != nil || w.restore.SkipRevision || w.store.restoring && w.verb == verbUpdateExtensions {
 		return
 	}
 	policy := w.store.revisionPolicy(w.collectionKey)
-	w.keepsPast = policy.keepsAny()
-	if !w.restored.HasRevisions {
+	w.savesPrevious = policy.keepsAny()
+	if !w.restore.HasRevisions {
 		w.policy = policy
 	}
-	if w.restored.HasRevisions || policy != nil || w.hasPast() {
+	if w.restore.HasRevisions || policy != nil || w.hasEarlierRevisions() {
 		w.newFlags |= HasRevisions
 	}
 }
@@ -46,8 +46,8 @@ func (w *write) planRevision() {
 // hasEarlierRevisions reports whether a recreated document has revisions from before its delete. It
 // checks only if the store has peers, where the document would get the flag anyway as soon as one
 // of those revisions was replicated again.
-func (w *write) hasPast() bool {
-	if w.exists || w.err != nil || !w.store.isShared() {
+func (w *write) hasEarlierRevisions() bool {
+	if w.exists || w.err != nil || !w.store.hasPeers() {
 		return false
 	}
 	n, err := w.store.RevisionCount(w.tx, w.id)
@@ -66,18 +66,18 @@ func (w *write) putRevision() {
 		if w.verb == verbSave {
 			flags |= docrow.Forced
 		}
-		w.addRevision(revision{vector: w.vector, ticks: w.ticks, flags: flags, extensions: w.extensions, body: w.given.data, stored: w.stored})
-		w.purge(w.policy)
+		w.addRevision(revision{vector: w.vector, ticks: w.ticks, flags: flags, extensions: w.extensions, body: w.input.data, stored: w.stored})
+		w.purgeRevisions(w.policy)
 	}
 }
 
 // planDeleteRevision decides whether the delete gets a revision.
 func (w *write) planDeleteRevision() {
 	if w.err == nil {
-		if !docrow.Is(w.lists, Artificial) {
+		if !docrow.HasAnyFlag(w.oldFlagsField, Artificial) {
 			w.policy = w.store.revisionPolicy(w.oldCollectionKey)
 		}
-		w.keepsPast = w.policy.keepsAny() && !w.policy.PurgeOnDelete
+		w.savesPrevious = w.policy.keepsAny() && !w.policy.PurgeOnDelete
 		w.hadRevisions = w.newFlags&HasRevisions != 0 || w.conflicted && !w.store.conflictPolicy.Load().Disabled
 	}
 }
@@ -91,7 +91,7 @@ func (w *write) putDeleteRevision() {
 		if w.origin.Tentative {
 			return // see completeDelete
 		}
-		w.tellsRemoved = true
+		w.recordsRemovals = true
 		w.removeRevisions(func(*table.Row) bool { return true })
 	default:
 		w.text = append(w.text[:0], `{}`...)
@@ -104,7 +104,7 @@ func (w *write) putDeleteRevision() {
 		}
 		w.addRevision(revision{vector: w.vector, ticks: w.ticks, flags: DeleteRevision, body: w.data})
 		if w.policy != nil {
-			w.purge(w.policy)
+			w.purgeRevisions(w.policy)
 		}
 	}
 }
@@ -116,8 +116,8 @@ type revision struct {
 	flags      Flags
 	extensions Extensions
 	body       jsondoc.Doc
-	stored     packed // the body as the document row stores it; zero if unknown
-	asKept     bool   // extensions already holds snapshots, but its attachments must still be retained
+	stored     storedBody // the body as the document row stores it; zero if unknown
+	isSnapshot bool       // extensions already holds snapshots, but its attachments must still be retained
 }
 
 // addRevision stores r under the next etag.
@@ -126,10 +126,10 @@ func (w *write) addRevision(r revision) {
 	var etag [8]byte
 	binary.BigEndian.PutUint64(etag[:], uint64(w.state.etag))
 	kept := r.extensions
-	if r.asKept {
-		kept.Attachments = w.keepParts(Extensions{Attachments: kept.Attachments}).Attachments
+	if r.isSnapshot {
+		kept.Attachments = w.retainExtensions(Extensions{Attachments: kept.Attachments}).Attachments
 	} else {
-		kept = w.keepParts(kept)
+		kept = w.retainExtensions(kept)
 	}
 	if w.err != nil {
 		return
@@ -138,12 +138,12 @@ func (w *write) addRevision(r revision) {
 	if w.verb != verbRestore && !bytes.Equal(r.vector, w.vector) {
 		r.flags |= docrow.Late
 	}
-	w.revisionFlags = docrow.AppendFlags(w.revisionFlags[:0], r.flags&^docrow.Begins|w.store.mark()|HasRevisions|Revision, kept)
+	w.revisionFlags = docrow.AppendFlags(w.revisionFlags[:0], r.flags&^docrow.Begins|w.store.takeBeginsFlag()|HasRevisions|Revision, kept)
 	collectionKey := w.collectionKey
 	if len(collectionKey) == 0 { // a put has not set the new key yet; it will equal the old one
 		collectionKey = w.oldCollectionKey
 	}
-	body := w.packAgain(r.stored, r.body, w.store.packing.Load().Revisions)
+	body := w.compressAgain(r.stored, r.body, w.store.compressionPolicy.Load().Revisions)
 	if w.err != nil {
 		return
 	}
@@ -155,21 +155,21 @@ func (w *write) addRevision(r revision) {
 		return
 	}
 	if r.flags&DeleteRevision != 0 {
-		if w.err = w.noteDelete(etag[:], true); w.err != nil {
+		if w.err = w.indexDeleteRevision(etag[:], true); w.err != nil {
 			return
 		}
 	}
-	w.store.touched.note(collectionKey) // a revision from another replica may arrive without its document
+	w.store.touched.add(collectionKey) // a revision from another replica may arrive without its document
 	w.countRevisions(collectionKey, 1, sumLengths(fields[:]))
 }
 
 // indexDeleteRevision adds a delete revision to deletedTree, or removes it from there.
-func (w *write) noteDelete(etag []byte, there bool) error {
+func (w *write) indexDeleteRevision(etag []byte, add bool) error {
 	tree, err := w.tx.WriteTree(deletedTree)
 	if err != nil {
 		return err
 	}
-	if there {
+	if add {
 		return tree.Put(etag, w.revisionKey)
 	}
 	_, err = tree.Delete(etag)
@@ -218,7 +218,7 @@ func (w *write) addNumbers(name string, key []byte, add ...int64) error {
 }
 
 // purgeRevisions removes the oldest revisions that p does not keep.
-func (w *write) purge(p *RevisionPolicy) {
+func (w *write) purgeRevisions(p *RevisionPolicy) {
 	if w.err != nil || p.Keep == nil && p.KeepAge <= 0 {
 		return
 	}
@@ -227,15 +227,15 @@ func (w *write) purge(p *RevisionPolicy) {
 		w.err = err
 		return
 	}
-	beyond, removed := int64(0), int64(0)
+	excess, removed := int64(0), int64(0)
 	if p.Keep != nil {
-		beyond = max(0, count-*p.Keep)
+		excess = max(0, count-*p.Keep)
 	} else {
-		beyond = count - 1 // the newest revision never expires
+		excess = count - 1 // the newest revision never expires
 	}
 	before := ticksOf(w.at.Add(-p.KeepAge))
 	w.removeRevisions(func(row *table.Row) bool {
-		if removed >= beyond || p.DeletesMax > 0 && removed >= p.DeletesMax {
+		if removed >= excess || p.DeletesMax > 0 && removed >= p.DeletesMax {
 			return false
 		}
 		if p.KeepAge > 0 && int64(binary.BigEndian.Uint64(row.Field(fieldTime))) >= before {
@@ -248,10 +248,10 @@ func (w *write) purge(p *RevisionPolicy) {
 
 // removeRevisions removes revisions of the document, oldest first, until shouldRemove returns
 // false.
-func (w *write) removeRevisions(goes func(*table.Row) bool) {
+func (w *write) removeRevisions(shouldRemove func(*table.Row) bool) {
 	for w.err == nil {
 		row, found, err := w.oldestRevision()
-		if w.err = err; err != nil || !found || !goes(&row) {
+		if w.err = err; err != nil || !found || !shouldRemove(&row) {
 			return
 		}
 		w.removeRevision(&row)
@@ -269,7 +269,7 @@ func (w *write) oldestRevision() (oldest table.Row, found bool, err error) {
 		if !found || cmp.Or(bytes.Compare(row.Field(fieldTime), oldest.Field(fieldTime)), bytes.Compare(row.Field(fieldVector), oldest.Field(fieldVector))) < 0 {
 			oldest, found = row, true
 		}
-		if !w.store.isShared() {
+		if !w.store.hasPeers() {
 			break
 		}
 	}
@@ -282,24 +282,24 @@ func (w *write) removeRevision(row *table.Row) {
 	collectionKey := bytes.Clone(row.Field(fieldCollectionKey))
 	sizeBytes := int64(row.FieldBytes())
 	flags, extensions, _ := docrow.DecodeFlags(bytes.Clone(row.Field(fieldFlags)))
-	needs, _, err := lookAtBody(row.Field(fieldData))
+	dictionary, _, err := inspectBody(row.Field(fieldData))
 	if w.err = err; err != nil {
 		return
 	}
-	if w.noteRemoved(row); w.err != nil {
+	if w.recordRemoval(row); w.err != nil {
 		return
 	}
-	if w.release(needs); w.err != nil {
+	if w.releaseDictionary(dictionary); w.err != nil {
 		return
 	}
 	if _, w.err = w.store.revisions.Delete(w.tx, append(bytes.Clone(w.revisionKey), etag...)); w.err != nil {
 		return
 	}
 	if flags&DeleteRevision != 0 {
-		if w.err = w.noteDelete(etag, false); w.err != nil {
+		if w.err = w.indexDeleteRevision(etag, false); w.err != nil {
 			return
 		}
 	}
-	w.forgetParts(extensions)
+	w.releaseExtensions(extensions)
 	w.countRevisions(collectionKey, -1, -sizeBytes)
 }

@@ -13,40 +13,40 @@ import (
 // be replicated back.
 //
 // It returns the errors of UpdateExtensions, and *InConflictError.
-func (s *Store) SetLists(tx *storage.WriteTx, id string, change func(*Extensions)) (Document, error) {
+func (s *Store) RewriteExtensions(tx *storage.WriteTx, id string, change func(*Extensions)) (Document, error) {
 	return s.rewrite(tx, id, func(w *write) { w.changeLists(change) })
 }
 
 // rewrite stores a document again under a new etag, modified only by change.
 func (s *Store) rewrite(tx *storage.WriteTx, id string, change func(*write)) (Document, error) {
 	w := s.startWrite(tx, "SetLists", Any())
-	w.lookFor(id)
-	w.keepsBody = true
+	w.setID(id)
+	w.needsOldBody = true
 	w.load()
-	w.needDocument("")
-	w.extend(func(*Extensions) {})
+	w.requireDocument("")
+	w.changeListsOnly(func(*Extensions) {})
 	if w.err == nil {
-		w.isJoined = docrow.Is(w.lists, docrow.Late) // other replicas may still lack the merged version
-		flags, _, _ := docrow.DecodeFlags(w.lists)
+		w.isMerged = docrow.HasAnyFlag(w.oldFlagsField, docrow.Late) // other replicas may still lack the merged version
+		flags, _, _ := docrow.DecodeFlags(w.oldFlagsField)
 		w.newFlags |= flags &^ HasExtensions // an ordinary write would clear some of these flags
 		change(w)
 	}
-	w.stampAgain()
+	w.stampRewrite()
 	w.putRow()
-	w.count()
+	w.updateCounts()
 	w.putState()
 	return w.document()
 }
 
 // stampRewrite assigns the write a new etag, and keeps the document's change vector, time and
 // origin.
-func (w *write) stampAgain() {
+func (w *write) stampRewrite() {
 	if w.err != nil {
 		return
 	}
 	w.state.etag++
-	w.stamped = w.state.etag
-	w.vector = append(w.vector, w.previous...)
+	w.documentEtag = w.state.etag
+	w.vector = append(w.vector, w.oldVector...)
 	w.at = timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:])))
 	w.ticks = w.oldTicks
 	w.origin = w.oldOrigin

@@ -78,7 +78,7 @@ func (s *Step) field(i int) []byte {
 }
 
 // setRow makes s the step for row. where names the row's table, for errors.
-func (s *Step) take(kind StepKind, where string, row *table.Row) error {
+func (s *Step) setRow(kind StepKind, where string, row *table.Row) error {
 	if err := checkLengths(where, row); err != nil {
 		return err
 	}
@@ -87,43 +87,43 @@ func (s *Step) take(kind StepKind, where string, row *table.Row) error {
 }
 
 // removalReadAhead is the number of removed documents that Steps reads ahead.
-const goneAtOnce = 64
+const removalReadAhead = 64
 
 // Steps yields the steps of a collection after the given etag, in etag order. An empty collection
 // name means all documents. Deletes and departures are included only if withRemoved is true. The
 // yielded Step is reused for the next one. The sequence ends at the first error.
-func (s *Store) Steps(tx storage.Tx, collection string, withGone bool, after int64) iter.Seq2[*Step, error] {
+func (s *Store) Steps(tx storage.Tx, collection string, withRemoved bool, after int64) iter.Seq2[*Step, error] {
 	return func(yield func(*Step, error) bool) {
-		gone := goneSteps{store: s, tx: tx, collection: collection, after: after, more: withGone}
+		removals := removalSteps{store: s, tx: tx, collection: collection, after: after, more: withRemoved}
 		var step Step
 		for row, err := range s.rowsIn(tx, collection, after) {
 			if err == nil {
-				err = step.take(StepWritten, documentsTable, &row)
+				err = step.setRow(StepWritten, documentsTable, &row)
 			}
 			if err != nil {
 				yield(nil, err)
 				return
 			}
-			if !gone.yieldBefore(step.Etag, yield) || !yield(&step, nil) {
+			if !removals.yieldBefore(step.Etag, yield) || !yield(&step, nil) {
 				return
 			}
 		}
-		gone.yieldBefore(math.MaxInt64, yield)
+		removals.yieldBefore(math.MaxInt64, yield)
 	}
 }
 
 // removalSteps buffers the deletes and departures that Steps has not yielded yet.
-type goneSteps struct {
+type removalSteps struct {
 	store      *Store
 	tx         storage.Tx
 	collection string
-	next       []Gone
+	next       []RemovedDocument
 	after      int64 // the etag of the last element of next
 	more       bool  // more may follow after that etag
 }
 
 // yieldBefore yields the removals below etag. It returns false if the iteration must stop.
-func (g *goneSteps) yieldBefore(etag int64, yield func(*Step, error) bool) bool {
+func (g *removalSteps) yieldBefore(etag int64, yield func(*Step, error) bool) bool {
 	for {
 		if len(g.next) == 0 && g.more {
 			if err := g.fill(); err != nil {
@@ -134,26 +134,26 @@ func (g *goneSteps) yieldBefore(etag int64, yield func(*Step, error) bool) bool 
 		if len(g.next) == 0 || g.next[0].Etag >= etag {
 			return true
 		}
-		gone := g.next[0]
+		removed := g.next[0]
 		g.next = g.next[1:]
-		step, ok, err := g.store.StepOf(g.tx, g.collection, gone.ID)
+		step, ok, err := g.store.StepOf(g.tx, g.collection, removed.ID)
 		if err != nil {
 			yield(nil, err)
 			return false
 		}
 		// otherwise the document has returned since
-		if ok && step.Kind != StepWritten && step.Etag == gone.Etag && !yield(&step, nil) {
+		if ok && step.Kind != StepWritten && step.Etag == removed.Etag && !yield(&step, nil) {
 			return false
 		}
 	}
 }
 
-func (g *goneSteps) fill() error {
-	for gone, err := range g.store.Gone(g.tx, g.collection, g.after) {
+func (g *removalSteps) fill() error {
+	for removed, err := range g.store.RemovedDocuments(g.tx, g.collection, g.after) {
 		if err != nil {
 			return err
 		}
-		if g.next, g.after = append(g.next, gone), gone.Etag; len(g.next) == goneAtOnce {
+		if g.next, g.after = append(g.next, removed), removed.Etag; len(g.next) == removalReadAhead {
 			return nil
 		}
 	}
@@ -164,7 +164,7 @@ func (g *goneSteps) fill() error {
 // StepOf returns the step of one document in a collection. A document in conflict has no step as
 // long as all its versions are in that collection.
 func (s *Store) StepOf(tx storage.Tx, collection, id string) (step Step, ok bool, err error) {
-	key, in := appendFolded(nil, id), collectionKey(collection)
+	key, wantKey := appendFolded(nil, id), collectionKey(collection)
 	kind, where := StepWritten, documentsTable
 	row, found, err := s.documents.Get(tx, key)
 	if err == nil && !found {
@@ -172,18 +172,18 @@ func (s *Store) StepOf(tx storage.Tx, collection, id string) (step Step, ok bool
 		row, found, err = s.tombstones.Get(tx, key)
 	}
 	if err == nil && found {
-		err = step.take(kind, where, &row)
+		err = step.setRow(kind, where, &row)
 	}
-	if here := found && bytes.Equal(step.field(fieldCollectionKey), in); err != nil || here || collection == "" {
+	if inCollectionNow := found && bytes.Equal(step.field(fieldCollectionKey), wantKey); err != nil || inCollectionNow || collection == "" {
 		return step, found && err == nil, err
 	}
 	step.Kind, step.id = StepLeft, id
-	if step.Etag, err = countOf(tx, lastDeparturesTree, append(bytes.Clone(in), key...)); err != nil || step.Etag == 0 || found {
+	if step.Etag, err = countOf(tx, lastDeparturesTree, append(bytes.Clone(wantKey), key...)); err != nil || step.Etag == 0 || found {
 		return step, step.Etag != 0, err
 	}
 	ok = true
 	for row, err := range s.conflicts.AscendPrefix(tx, "", append(key, 0)) {
-		if ok = err == nil && !bytes.Equal(row.Field(fieldCollectionKey), in); ok || err != nil {
+		if ok = err == nil && !bytes.Equal(row.Field(fieldCollectionKey), wantKey); ok || err != nil {
 			return step, ok, err
 		}
 	}
@@ -198,7 +198,7 @@ func (s *Store) ConflictStep(tx storage.Tx, collection, id string) (step Step, o
 			return step, false, err
 		}
 		if collection == "" || bytes.Equal(row.Field(fieldCollectionKey), collectionKey(collection)) {
-			err = step.take(StepInConflict, conflictsTable, &row)
+			err = step.setRow(StepInConflict, conflictsTable, &row)
 			return step, err == nil, err
 		}
 	}
@@ -215,7 +215,7 @@ func (s *Store) RevisionSteps(tx storage.Tx, collection string, after int64) ite
 		var step Step
 		for row, err := range rows {
 			if err == nil {
-				err = step.take(StepWritten, revisionsTable, &row)
+				err = step.setRow(StepWritten, revisionsTable, &row)
 			}
 			if !yield(&step, err) || err != nil {
 				return
@@ -231,10 +231,10 @@ func (s *Store) RevisionStep(tx storage.Tx, id string, etag int64, changeVector 
 	if etag > 0 {
 		*row, ok, err = s.revisions.Get(tx, etagKey(revisionKey(id), etag))
 	} else {
-		row, ok, err = s.savedAs(tx, appendFolded(nil, id), []byte(changeVector))
+		row, ok, err = s.findRevision(tx, appendFolded(nil, id), []byte(changeVector))
 	}
 	if err == nil && ok {
-		err = step.take(StepWritten, revisionsTable, row)
+		err = step.setRow(StepWritten, revisionsTable, row)
 	}
 	return step, ok && err == nil, err
 }
@@ -245,11 +245,11 @@ func (s *Store) DocumentOfStep(tx storage.Tx, step *Step) (Document, error) {
 	case step.Kind == StepWritten:
 		return s.decodeDocument(tx, &step.row, "")
 	case !step.hasRow:
-		tag, id := s.Owner()
+		tag, id := s.LastWriter()
 		return Document{ID: step.id, Etag: step.Etag, ChangeVector: changevector.Vector{}.With(tag, step.Etag, id).String()}, nil
 	}
 	return Document{
-		ID: string(step.field(fieldID)), Etag: step.Etag, ChangeVector: string(step.Vector()), LastModified: step.Time(), Collection: s.names.of(step.field(fieldCollection)),
+		ID: string(step.field(fieldID)), Etag: step.Etag, ChangeVector: string(step.Vector()), LastModified: step.Time(), Collection: s.names.intern(step.field(fieldCollection)),
 	}, nil
 }
 
@@ -262,9 +262,9 @@ func (s *Store) PreviousRevision(tx storage.Tx, r *Document) (Document, bool, er
 	if err != nil {
 		return Document{}, false, err
 	}
-	key, passed := revisionKey(r.ID), 0
+	key, skipped := revisionKey(r.ID), 0
 	for row, err := range s.revisions.Descend(tx, "", etagKey(bytes.Clone(key), r.Etag-1)) {
-		if passed++; err != nil || passed > concurrentRevisionsMax || !bytes.Equal(row.Field(fieldKey), key) {
+		if skipped++; err != nil || skipped > concurrentRevisionsMax || !bytes.Equal(row.Field(fieldKey), key) {
 			return Document{}, false, err
 		}
 		before, err := changevector.Parse(string(row.Field(fieldVector)))
@@ -282,11 +282,11 @@ func (s *Store) PreviousRevision(tx storage.Tx, r *Document) (Document, bool, er
 // CountSteps counts the documents after the given etag, and the tombstones too if withRemoved is
 // true. If revisions is true, it counts the revisions instead. It reads no rows, and may stop at
 // about limit.
-func (s *Store) CountSteps(tx storage.Tx, collection string, withGone, revisions bool, after, most int64) (total int64, err error) {
+func (s *Store) CountSteps(tx storage.Tx, collection string, withRemoved, revisions bool, after, limit int64) (total int64, err error) {
 	tables := []*table.Table{s.documents}
 	if revisions {
 		tables[0] = s.revisions
-	} else if withGone {
+	} else if withRemoved {
 		tables = append(tables, s.tombstones)
 	}
 	key := collectionKey(collection)
@@ -295,7 +295,7 @@ func (s *Store) CountSteps(tx storage.Tx, collection string, withGone, revisions
 		if collection == "" {
 			n, err = t.CountFrom(tx, etagIndex, uint64(after)+1)
 		} else {
-			n, err = t.CountPrefix(tx, collectionIndex, key, etagKey(bytes.Clone(key), after+1), most)
+			n, err = t.CountPrefix(tx, collectionIndex, key, etagKey(bytes.Clone(key), after+1), limit)
 		}
 		if err != nil {
 			return 0, err
@@ -307,24 +307,24 @@ func (s *Store) CountSteps(tx storage.Tx, collection string, withGone, revisions
 
 // AuthoredVector returns a change vector of all writes made in these files, including those under
 // earlier IDs, and of the cluster-wide transactions applied to them.
-func (s *Store) Made(tx storage.Tx) (changevector.Vector, error) {
+func (s *Store) AuthoredVector(tx storage.Tx) (changevector.Vector, error) {
 	st, err := readState(tx)
 	if err != nil {
 		return nil, err
 	}
-	made, err := changevector.Parse(string(st.vector))
+	authored, err := changevector.Parse(string(st.vector))
 	tree, ok := tx.Tree(storeTree)
 	if err != nil || !ok {
 		return nil, err
 	}
-	value, ok, err := tree.Get(decisionKey())
+	value, ok, err := tree.Get(lastClusterTxKey())
 	if err != nil || !ok {
-		return made, err
+		return authored, err
 	}
 	id := string(value[min(8, len(value)):])
-	index, err := s.LastDecision(tx, id)
+	index, err := s.LastClusterTx(tx, id)
 	if err != nil {
 		return nil, err
 	}
-	return made.With(DecisionTag, index, id).With(OrderTag, lastOrder(index), id), nil
+	return authored.With(ClusterTxTag, index, id).With(OrderTag, lastOrder(index), id), nil
 }

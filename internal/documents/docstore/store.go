@@ -19,7 +19,7 @@ type Options struct {
 	DatabaseID string           // 22 characters of base64
 	Now        func() time.Time // returns the time of a write
 	Rand       *rand.Rand       // generates GUID IDs; used only by the writer, so never concurrently
-	Parts      Parts            // stores attachments, counters and time series; may be nil
+	Extensions ExtensionStore   // stores attachments, counters and time series; may be nil
 	// Compression is the environment's compression service. If it is nil, no dictionaries are used,
 	// and bodies that need one cannot be read.
 	Compression *compression.Service
@@ -28,34 +28,34 @@ type Options struct {
 // Store stores the documents of one database. It holds only its configuration and scratch buffers.
 // The data is in the environment of the transaction that each method receives.
 type Store struct {
-	tag, databaseID string
-	epochs          epochs
-	now             func() time.Time
-	rand            *rand.Rand
-	documents       *table.Table
-	tombstones      *table.Table
-	revisions       *table.Table
-	conflicts       *table.Table
-	removed         *table.Table // records of removed revisions
-	policies        atomic.Pointer[RevisionPolicies]
-	conflictPolicy  atomic.Pointer[RevisionPolicy]
-	kept            atomic.Pointer[KeptConflicts] // nil if no conflicts are kept
-	names           names
-	writing         write             // reused by the writer
-	noted           *[]changes.Change // where the writer records change events; may be nil
-	quiet           bool              // see WithRestoreMode
-	exact           bool              // see WithVerbatimWrites
-	tracing         bool              // see WithRemovalRecords
-	parts           Parts
-	compression     *compression.Service // nil if no dictionaries are used
-	packing         atomic.Pointer[CompressionPolicy]
-	grouped         atomic.Bool // see SetGrouped
-	external        atomic.Bool // see SetExternal
-	origins         atomic.Bool // see SetOrigins
-	begins          bool        // see BeginCommand; used only by the writer
-	touched         touched
-	session         *compression.Session // the writer's most recent compression session; may be nil
-	sessionTx       *storage.WriteTx     // the transaction of session
+	tag, databaseID   string
+	epochs            epochs
+	now               func() time.Time
+	rand              *rand.Rand
+	documents         *table.Table
+	tombstones        *table.Table
+	revisions         *table.Table
+	conflicts         *table.Table
+	removed           *table.Table // records of removed revisions
+	policies          atomic.Pointer[RevisionPolicies]
+	conflictPolicy    atomic.Pointer[RevisionPolicy]
+	keptConflicts     atomic.Pointer[KeptConflicts] // nil if no conflicts are kept
+	names             nameCache
+	scratch           write             // reused by the writer
+	events            *[]changes.Change // where the writer records change events; may be nil
+	restoring         bool              // see WithRestoreMode
+	verbatim          bool              // see WithVerbatimWrites
+	recordRemovals    bool              // see WithRemovalRecords
+	extensionStore    ExtensionStore
+	compression       *compression.Service // nil if no dictionaries are used
+	compressionPolicy atomic.Pointer[CompressionPolicy]
+	grouped           atomic.Bool // see SetGrouped
+	external          atomic.Bool // see SetExternal
+	origins           atomic.Bool // see SetOrigins
+	commandPending    bool        // see BeginCommand; used only by the writer
+	touched           touchedSet
+	session           *compression.Session // the writer's most recent compression session; may be nil
+	sessionTx         *storage.WriteTx     // the transaction of session
 }
 
 // New returns a store. It panics if a required option is missing.
@@ -64,7 +64,7 @@ func New(o Options) *Store {
 	invariant.Assert(o.Now != nil && o.Rand != nil, "a store needs a clock and a random source")
 	s := &Store{
 		tag: o.NodeTag, databaseID: o.DatabaseID, now: o.Now, rand: o.Rand,
-		documents: newDocuments(), tombstones: newTombstones(), revisions: newRevisions(), conflicts: newConflicts(), removed: newRemoved(), parts: o.Parts,
+		documents: newDocuments(), tombstones: newTombstones(), revisions: newRevisions(), conflicts: newConflicts(), removed: newRemoved(), extensionStore: o.Extensions,
 		compression: o.Compression,
 	}
 	s.epochs.resume(o.DatabaseID)
@@ -75,15 +75,15 @@ func New(o Options) *Store {
 
 // BeginCommand marks the start of a group of writes that other replicas must apply atomically
 // (docrow.Begins).
-func (s *Store) BeginCommand() { s.begins = s.isShared() }
+func (s *Store) BeginCommand() { s.commandPending = s.hasPeers() }
 
 // takeBeginsFlag returns docrow.Begins for the first row that a command writes, and 0 for later
 // rows.
-func (s *Store) mark() Flags {
-	if !s.begins {
+func (s *Store) takeBeginsFlag() Flags {
+	if !s.commandPending {
 		return 0
 	}
-	s.begins = false
+	s.commandPending = false
 	return docrow.Begins
 }
 

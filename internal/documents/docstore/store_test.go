@@ -24,11 +24,11 @@ import (
 // fixture is a store in a test environment, with a clock that the test controls.
 type fixture struct {
 	*storagetest.Env
-	t      rapid.TB
-	store  *docstore.Store
-	now    time.Time
-	packs  bool                 // whether all documents are compressed
-	packer *compression.Service // nil unless compressed is set
+	t          rapid.TB
+	store      *docstore.Store
+	now        time.Time
+	compressed bool                 // whether all documents are compressed
+	compressor *compression.Service // nil unless compressed is set
 }
 
 // newFixture opens an empty store. The test must call checkAndClose.
@@ -41,19 +41,19 @@ func newFixture(t rapid.TB) *fixture {
 
 func (f *fixture) newStore(seed uint64) {
 	f.t.Helper()
-	if f.packs {
-		f.packer = f.newPacker()
+	if f.compressed {
+		f.compressor = f.newCompression()
 	}
 	f.store = docstore.New(docstore.Options{
-		NodeTag: "A", DatabaseID: databaseID, Now: func() time.Time { return f.now }, Rand: rand.New(rand.NewPCG(seed, 2)), Compression: f.packer,
+		NodeTag: "A", DatabaseID: databaseID, Now: func() time.Time { return f.now }, Rand: rand.New(rand.NewPCG(seed, 2)), Compression: f.compressor,
 	})
-	if f.packs {
+	if f.compressed {
 		f.store.SetCompressionPolicy(&docstore.CompressionPolicy{All: true, Revisions: true})
 	}
 }
 
 // checkAndClose runs the store's consistency check and closes the environment.
-func (f *fixture) end() {
+func (f *fixture) checkAndClose() {
 	f.t.Helper()
 	f.MustView(f.t, func(tx storage.Tx) { f.check(tx) })
 	f.MustClose(f.t)
@@ -195,7 +195,7 @@ const user = `{"name":"Ann","@metadata":{"@collection":"Users"}}`
 
 func TestPut_CompletesIDs(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	g := func(id, want string) {
 		t.Helper()
 		if d := f.mustPut(id, user); !regexp.MustCompile("^(?:" + want + ")$").MatchString(d.ID) {
@@ -219,9 +219,9 @@ func TestPut_CompletesIDs(t *testing.T) {
 	})
 }
 
-func TestPut_RefusesIDs(t *testing.T) {
+func TestPut_RejectsInvalidIDs(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	g := func(id string, want fault.Kind) {
 		t.Helper()
 		_, err := f.put(id, user, docstore.Any())
@@ -249,7 +249,7 @@ func TestPut_RefusesIDs(t *testing.T) {
 // A random source with a repeated seed must not cause a new document to overwrite an old one.
 func TestPut_NeverRepeatsGUIDs(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	for range 3 {
 		f.newStore(7)
 		f.mustPut("", user)
@@ -262,7 +262,7 @@ func TestPut_NeverRepeatsGUIDs(t *testing.T) {
 
 func TestGet_IgnoresCasing(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("Users/ÉCOLE", user)
 	for _, id := range []string{"Users/ÉCOLE", "users/école", "USERS/École"} {
 		if got := f.text(id); !strings.Contains(got, `"@id":"Users/ÉCOLE"`) {
@@ -280,7 +280,7 @@ func TestGet_IgnoresCasing(t *testing.T) {
 // casing.
 func TestPut_KeepsTheFirstCasingOfAnID(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("Users/Ann", user)
 	if d := f.mustPut("USERS/ANN", user); d.ID != "Users/Ann" || d.Etag != 2 {
 		t.Errorf("got %q at %d, want Users/Ann at 2", d.ID, d.Etag)
@@ -293,7 +293,7 @@ func TestPut_KeepsTheFirstCasingOfAnID(t *testing.T) {
 
 func TestPut_StampsDocuments(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("users/1", user)
 	f.now = f.now.Add(time.Hour)
 	got := f.mustPut("users/1", user)
@@ -316,9 +316,9 @@ func TestPut_StampsDocuments(t *testing.T) {
 }
 
 // With SkipUnchanged, a put of the stored content writes nothing. Any other content is stored.
-func TestPut_SkipsWhatIsThereAlready(t *testing.T) {
+func TestPut_SkipsUnchangedDocument(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	put := func(text string) (d docstore.Document) {
 		t.Helper()
 		f.MustUpdate(t, func(tx *storage.WriteTx) (err error) {
@@ -339,9 +339,9 @@ func TestPut_SkipsWhatIsThereAlready(t *testing.T) {
 	}
 }
 
-func TestPut_ChecksWhatIsExpected(t *testing.T) {
+func TestPut_ChecksExpectedChangeVector(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	ok := func(e docstore.Expected) {
 		t.Helper()
 		if _, err := f.put("users/1", user, e); err != nil {
@@ -370,9 +370,9 @@ func TestPut_ChecksWhatIsExpected(t *testing.T) {
 	ok(docstore.Missing())
 }
 
-func TestDelete_ChecksWhatIsExpected(t *testing.T) {
+func TestDelete_ChecksExpectedChangeVector(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	conflict := func(e docstore.Expected, want string) {
 		t.Helper()
 		_, _, err := f.delete("users/1", e)
@@ -402,9 +402,9 @@ func TestDelete_ChecksWhatIsExpected(t *testing.T) {
 	}
 }
 
-func TestPut_KeepsDocumentsInTheirCollection(t *testing.T) {
+func TestPut_RejectsCollectionChange(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("users/1", user)
 	for _, text := range []string{`{"@metadata":{"@collection":"People"}}`, `{}`, `{"@metadata":{"@collection":null}}`} {
 		_, err := f.put("users/1", text, docstore.Any())
@@ -428,7 +428,7 @@ func TestPut_KeepsDocumentsInTheirCollection(t *testing.T) {
 
 func TestCollections_KeepTheFirstCasing(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	f.mustPut("users/1", `{"@metadata":{"@collection":"Users"}}`)
 	f.mustPut("users/2", `{"@metadata":{"Raven-Node-Type":null,"@collection":"USERS","x":1}}`)
 	f.mustPut("users/1", `{"@metadata":{"@collection":"users"}}`)
@@ -452,9 +452,9 @@ func TestCollections_KeepTheFirstCasing(t *testing.T) {
 	}
 }
 
-func TestPut_RefusesDocuments(t *testing.T) {
+func TestPut_RejectsInvalidDocuments(t *testing.T) {
 	f := newFixture(t)
-	defer f.end()
+	defer f.checkAndClose()
 	g := func(text string, want fault.Kind) {
 		t.Helper()
 		_, err := f.put("users/1", text, docstore.Any())

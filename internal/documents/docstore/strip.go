@@ -25,7 +25,7 @@ func serverOwns(name string) bool {
 }
 
 // inputDocument is a document as the caller passed it to the store.
-type given struct {
+type inputDocument struct {
 	data       jsondoc.Doc
 	meta       jsondoc.Value // null if the document has no metadata
 	collection []byte        // points into data; nil if the document names no collection
@@ -37,7 +37,7 @@ type given struct {
 var emptyName = []byte(EmptyCollection)
 
 // name returns the document's collection, in the casing of the input.
-func (g *given) name() []byte {
+func (g *inputDocument) name() []byte {
 	if g.collection == nil {
 		return emptyName
 	}
@@ -46,8 +46,8 @@ func (g *given) name() []byte {
 
 // parseInput validates a document and extracts the metadata that the store needs. The error is an
 // *InvalidDocumentError, for which id is used.
-func readGiven(id string, data jsondoc.Doc) (given, error) {
-	g := given{data: data}
+func parseInput(id string, data jsondoc.Doc) (inputDocument, error) {
+	g := inputDocument{data: data}
 	root := data.Root()
 	if root.Kind() != jsondoc.Object {
 		return g, &InvalidDocumentError{ID: id, Why: "a document must be a JSON object, this is a JSON " + root.Kind().String()}
@@ -84,7 +84,7 @@ func readGiven(id string, data jsondoc.Doc) (given, error) {
 
 // readCollection reads the collection from value. Null, the empty string and EmptyCollection all
 // mean no collection and are not stored, so a document that is read and put back stays the same.
-func (g *given) readCollection(id string, value jsondoc.Value) error {
+func (g *inputDocument) readCollection(id string, value jsondoc.Value) error {
 	if value.IsNull() {
 		g.strip = true
 		return nil
@@ -121,7 +121,7 @@ func checkCollection(id string, name []byte) error {
 // appendStripped appends the JSON text to store: the document without server-owned metadata, and
 // with name as its collection. If the metadata is the last property, where the server adds its own,
 // and is empty after stripping, it is omitted.
-func (g *given) appendKept(dst []byte, name string) []byte {
+func (g *inputDocument) appendStripped(dst []byte, name string) []byte {
 	text := g.data.Text()
 	start, end := g.meta.Span()
 	dst = append(dst, text[:start+1]...)

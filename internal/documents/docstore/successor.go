@@ -12,13 +12,13 @@ import (
 
 // predecessorEtagMax is higher than any real etag. A higher one is forged, and skipping to it could
 // exhaust the etags.
-const formerEtagMax = 1 << 53
+const predecessorEtagMax = 1 << 53
 
 // predecessorEtag returns the highest etag in v of an earlier replica with this replica's tag.
-func (s *Store) formerEtag(v changevector.Vector) (etag int64) {
-	_, id := s.Owner()
+func (s *Store) predecessorEtag(v changevector.Vector) (etag int64) {
+	_, id := s.LastWriter()
 	for _, e := range v {
-		if e.Tag == s.tag && e.DatabaseID != id && e.Etag < formerEtagMax {
+		if e.Tag == s.tag && e.DatabaseID != id && e.Etag < predecessorEtagMax {
 			etag = max(etag, e.Etag)
 		}
 	}
@@ -27,17 +27,17 @@ func (s *Store) formerEtag(v changevector.Vector) (etag int64) {
 
 // skipPredecessorEtags makes the next etag higher than any etag in v of an earlier replica with
 // this replica's tag.
-func (s *Store) succeed(tx *storage.WriteTx, v changevector.Vector) error {
-	former := s.formerEtag(v)
-	if former == 0 {
+func (s *Store) skipPredecessorEtags(tx *storage.WriteTx, v changevector.Vector) error {
+	highest := s.predecessorEtag(v)
+	if highest == 0 {
 		return nil
 	}
 	w := s.startWrite(tx, verbApply, Any())
 	if w.err == nil && w.state.isNew() {
-		w.err = markTracked(tx)
+		w.err = markDatesTracked(tx)
 	}
-	if former > w.state.etag {
-		w.state.etag = former
+	if highest > w.state.etag {
+		w.state.etag = highest
 		w.putState()
 	}
 	return w.done()

@@ -33,7 +33,7 @@ func (s *Store) TentativeDelete(tx storage.Tx, id string) (etag int64, err error
 // It does nothing for any other document. Attachments are kept as long as the tombstone is.
 func (s *Store) CompleteDelete(tx *storage.WriteTx, id string) error {
 	w := s.startWrite(tx, "CompleteDelete", Any())
-	w.lookFor(id)
+	w.setID(id)
 	w.load()
 	before := w.state.etag
 	w.completeDelete()
@@ -51,11 +51,11 @@ func (w *write) completeDelete() {
 	if !w.isTentativelyDeleted() {
 		return
 	}
-	w.dropParts()
+	w.deleteExtensions()
 	if w.store.purgesOnDelete(w.oldCollectionKey) {
-		w.tellsRemoved = true
+		w.recordsRemovals = true
 		w.removeRevisions(func(*table.Row) bool { return true })
-		w.tellsRemoved = false
+		w.recordsRemovals = false
 	}
 }
 
@@ -66,13 +66,13 @@ func (w *write) endTentativeDelete() {
 	if !w.isTentativelyDeleted() {
 		return
 	}
-	base := w.decision.Base
-	if base == nil || *base == "" || containsText(*base, string(w.previous)) {
+	base := w.clusterTx.Base
+	if base == nil || *base == "" || containsVectorText(*base, string(w.oldVector)) {
 		w.completeDelete()
 		return
 	}
-	if w.store.parts != nil {
-		w.extensions.Attachments, w.err = w.store.parts.AttachmentList(w.tx, w.key)
+	if w.store.extensionStore != nil {
+		w.extensions.Attachments, w.err = w.store.extensionStore.AttachmentList(w.tx, w.key)
 		w.newFlags |= w.extensions.Flags()
 	}
 }
@@ -98,8 +98,8 @@ func (s *Store) remainsOf(tx storage.Tx, tombstone *table.Row, isSettled RowFilt
 		return r, nil
 	}
 	key := tombstone.Field(fieldKey)
-	if s.parts != nil {
-		if r, err = s.parts.Remains(tx, key, isSettled); err != nil {
+	if s.extensionStore != nil {
+		if r, err = s.extensionStore.Remains(tx, key, isSettled); err != nil {
 			return r, err
 		}
 	}

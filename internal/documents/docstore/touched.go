@@ -2,13 +2,13 @@ package docstore
 
 // touchedSet holds the lower-case names of the collections that were written to. Only the writer
 // uses it.
-type touched struct {
+type touchedSet struct {
 	names []string
 	last  string // the first name of the previous set; it usually recurs, and reusing it saves an allocation
 }
 
 // add adds a collection to the set. key includes the trailing zero byte.
-func (t *touched) note(key []byte) {
+func (t *touchedSet) add(key []byte) {
 	name := key[:len(key)-1]
 	for _, known := range t.names {
 		if known == string(name) || known == "" {
@@ -27,9 +27,9 @@ func (t *touched) note(key []byte) {
 
 // MarkTouched makes TakeTouched report a collection, because an extension of one of its documents
 // was written. Only the writer may call it.
-func (s *Store) NoteTouched(collection string) {
+func (s *Store) MarkTouched(collection string) {
 	var buf [128]byte // longer names are allocated on the heap
-	s.touched.note(append(appendFolded(buf[:0], collection), 0))
+	s.touched.add(append(appendFolded(buf[:0], collection), 0))
 }
 
 // TakeTouched appends to dst the lower-case names of the collections written to since the last

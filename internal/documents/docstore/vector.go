@@ -15,7 +15,7 @@ import (
 // Almost always a document has only been written on this replica. That case needs no parsing.
 func (s *Store) appendVector(dst, previous []byte, etag int64) ([]byte, error) {
 	id := s.WriterID()
-	if len(previous) == 0 || s.ownVector(previous, id) {
+	if len(previous) == 0 || s.isOwnVector(previous, id) {
 		dst = append(dst, s.tag...)
 		dst = append(dst, ':')
 		dst = strconv.AppendInt(dst, etag, 10)
@@ -30,7 +30,7 @@ func (s *Store) appendVector(dst, previous []byte, etag int64) ([]byte, error) {
 }
 
 // isOwnVector reports whether v consists of only this replica's entry, in the form "tag:etag-id".
-func (s *Store) ownVector(v []byte, id string) bool {
+func (s *Store) isOwnVector(v []byte, id string) bool {
 	head, tail := len(s.tag)+1, len(id)+1
 	return len(v) > head+tail && string(v[:len(s.tag)]) == s.tag && v[head-1] == ':' &&
 		string(v[len(v)-tail+1:]) == id && bytes.IndexByte(v[head:len(v)-tail], ',') < 0 && v[len(v)-tail] == '-'

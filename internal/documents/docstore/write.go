@@ -23,7 +23,7 @@ type Put struct {
 	SkipUnchanged bool
 	// IndexOutput indicates that an index produced the document. It is flagged accordingly, and
 	// gets no revision.
-	Made bool
+	IndexOutput bool
 	// Automatic indicates that the server derived Data from the stored document, or from its
 	// conflicting versions. Such a write loses to a user's concurrent change of the body.
 	Automatic bool
@@ -31,8 +31,8 @@ type Put struct {
 	Separator byte
 	// ClusterTx identifies the cluster-wide transaction that makes the write. It is zero for an
 	// ordinary write.
-	Decision Decision
-	Restored Restored
+	ClusterTx ClusterTx
+	Restore   RestoreOptions
 }
 
 // Put stores a document if the stored one matches in.Expected. Its body lists all steps of a write.
@@ -46,33 +46,33 @@ type Put struct {
 // *table.TooLargeError. After any other error, the caller must roll back tx.
 func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 	w := s.startWrite(tx, "Put", in.Expected)
-	w.decision, w.automatic = in.Decision, in.Automatic
-	w.readGiven(in)
+	w.clusterTx, w.automatic = in.ClusterTx, in.Automatic
+	w.parseInput(in)
 	w.chooseID(in)
-	w.keepsBody = in.SaveBefore || in.SkipUnchanged
+	w.needsOldBody = in.SaveBefore || in.SkipUnchanged
 	w.load()
 	w.checkExpected()
-	if in.SaveBefore && w.decision.Index == 0 {
-		w.needSaved()
+	if in.SaveBefore && w.clusterTx.Index == 0 {
+		w.requireRevisionSource()
 	}
 	w.checkCollection()
-	w.stripGiven()
+	w.stripInput()
 	if in.SkipUnchanged && w.isUnchanged() {
-		return w.asItIs()
+		return w.unchangedDocument()
 	}
 	w.endTentativeDelete()
-	w.findParts()
-	w.takeRestored(in.Restored)
-	w.markMade(in.Made)
+	w.loadExistingExtensions()
+	w.applyRestoreOptions(in.Restore)
+	w.markIndexOutput(in.IndexOutput)
 	w.planRevision()
-	w.saveBefore(in.SaveBefore)
+	w.savePreviousRevision(in.SaveBefore)
 	w.stamp()
 	w.saveOverruled()
-	w.settleConflict()
+	w.resolveConflict()
 	w.putRow()
-	w.moveDates()
+	w.updateSchedules()
 	w.clearTombstone()
-	w.count()
+	w.updateCounts()
 	w.putRevision()
 	w.putState()
 	return w.document()
@@ -90,7 +90,7 @@ const verbDelete = "Delete"
 
 func (s *Store) startDelete(tx *storage.WriteTx, id string, e Expected) *write {
 	w := s.startWrite(tx, verbDelete, e)
-	w.lookFor(id)
+	w.setID(id)
 	w.load()
 	w.checkExpected()
 	return w
@@ -101,17 +101,17 @@ func (w *write) delete() (Tombstone, bool, error) {
 		return Tombstone{}, false, w.done()
 	}
 	w.planDeleteRevision()
-	w.saveBefore(false)
+	w.savePreviousRevision(false)
 	w.stamp()
 	w.saveOverruled()
-	w.settleConflict()
+	w.resolveConflict()
 	if !w.origin.Tentative {
-		w.dropParts()
+		w.deleteExtensions()
 	}
 	w.deleteRow()
-	w.moveDates()
+	w.updateSchedules()
 	w.putTombstone()
-	w.count()
+	w.updateCounts()
 	w.putDeleteRevision()
 	w.putState()
 	return w.tombstone()
@@ -128,33 +128,33 @@ const verbSave = "SaveRevision"
 // error, the caller must roll back tx.
 func (s *Store) SaveRevision(tx *storage.WriteTx, id string) (d Document, saved bool, err error) {
 	w := s.startWrite(tx, verbSave, Any())
-	w.lookFor(id)
-	w.keepsBody = true
+	w.setID(id)
+	w.needsOldBody = true
 	w.load()
-	w.needSaved()
-	w.needDocument("")
+	w.requireRevisionSource()
+	w.requireDocument("")
 	removed := false
 	if w.err == nil {
-		removed, w.err = s.isRemoved(tx, w.key, w.previous, present)
+		removed, w.err = s.isRemoved(tx, w.key, w.oldVector, currentTicks)
 	}
 	if w.err == nil && (w.newFlags&HasRevisions == 0 || removed) {
 		w.policy = &RevisionPolicy{}
 		w.newFlags |= HasRevisions
-		w.extend(func(*Extensions) {})
+		w.changeListsOnly(func(*Extensions) {})
 		w.stamp()
 		w.putRow()
-		w.count()
+		w.updateCounts()
 		w.putRevision()
 		w.putState()
 		d, err = w.document()
 		return d, err == nil, err
 	}
 	before := w.state.etag
-	w.saveBefore(true)
+	w.savePreviousRevision(true)
 	if saved = w.state.etag > before; saved {
-		if w.store.isShared() { // other replicas enforce the limits when the revision reaches them
+		if w.store.hasPeers() { // other replicas enforce the limits when the revision reaches them
 			w.at = s.now()
-			w.purgeJoined()
+			w.purgeAfterMerge()
 		}
 		w.putState()
 	}

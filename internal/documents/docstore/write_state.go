@@ -13,41 +13,41 @@ import (
 // reused, so a warm store allocates little. It copies everything that it reads from pages, because
 // the first change to the transaction invalidates them.
 type write struct {
-	store    *Store
-	tx       *storage.WriteTx
-	verb     string
-	expected Expected
-	decision Decision // zero for an ordinary write
-	restored Restored // zero unless the document is imported
-	err      error    // the first error; all later steps do nothing
+	store     *Store
+	tx        *storage.WriteTx
+	verb      string
+	expected  Expected
+	clusterTx ClusterTx      // zero for an ordinary write
+	restore   RestoreOptions // zero unless the document is imported
+	err       error          // the first error; all later steps do nothing
 
 	id    string // as given, generated, or already stored
-	given given
+	input inputDocument
 	state state // the store's state; after stamp, its etag is this write's
 	at    time.Time
 
 	newFlags   Flags
 	extensions docrow.Extensions // the document's extension lists; may point into oldFlagsField
 
-	keepsBody  bool   // load must read the stored body into oldBody
-	exists     bool   // a document is stored, and is replaced or deleted
-	conflicted bool   // conflicting versions are stored, and the write resolves them
-	isJoined   bool   // the write merges two versions in a way that other replicas may not reproduce
-	wasDeleted bool   // a tombstone is stored, which a put removes
-	removed    counts // the change to the counts of oldCollectionKey from removing that document or tombstone
-	oldNeeds   uint32 // the dictionary of the stored document; 0 for none
-	stored     packed // the new body in its stored form
-	added      counts // the change to the counts of collectionKey
+	needsOldBody  bool       // load must read the stored body into oldBody
+	exists        bool       // a document is stored, and is replaced or deleted
+	conflicted    bool       // conflicting versions are stored, and the write resolves them
+	isMerged      bool       // the write merges two versions in a way that other replicas may not reproduce
+	wasDeleted    bool       // a tombstone is stored, which a put removes
+	removed       counts     // the change to the counts of oldCollectionKey from removing that document or tombstone
+	oldDictionary uint32     // the dictionary of the stored document; 0 for none
+	stored        storedBody // the new body in its stored form
+	added         counts     // the change to the counts of collectionKey
 
-	policy    *RevisionPolicy // the collection's revision policy; nil if the write creates no revision
-	keepsPast bool            // the stored version must have a revision
+	policy        *RevisionPolicy // the collection's revision policy; nil if the write creates no revision
+	savesPrevious bool            // the stored version must have a revision
 	// the counter and time series snapshots for that revision, if those have already changed
-	was          *Extensions
-	hadRevisions bool    // the deleted document had revisions
-	tellsRemoved bool    // revisions are removed explicitly, not by a retention limit
-	gone         *gone   // computed when the first revision is removed; nil before that
-	oldTicks     [8]byte // the time of the stored document
-	oldEtag      int64   // the etag of the stored document
+	previousSnapshot *Extensions
+	hadRevisions     bool          // the deleted document had revisions
+	recordsRemovals  bool          // revisions are removed explicitly, not by a retention limit
+	removalScope     *removalScope // computed when the first revision is removed; nil before that
+	oldTicks         [8]byte       // the time of the stored document
+	oldEtag          int64         // the etag of the stored document
 
 	automatic    bool   // the server decided on the write
 	origin       Origin // of the write; zero if the write is its own origin
@@ -57,9 +57,9 @@ type write struct {
 
 	dates, oldDates dates // the schedule times of the new and of the stored document
 
-	etag, ticks [8]byte
-	stamped     int64 // the etag of the document; its revision takes the next one
-	fields      [documentFields][]byte
+	etag, ticks  [8]byte
+	documentEtag int64 // the etag of the document; its revision takes the next one
+	fields       [documentFields][]byte
 
 	buffers
 }
@@ -71,25 +71,25 @@ type buffers struct {
 	collection       []byte // the collection name as first written
 	collectionKey    []byte // the lower-case collection name, followed by a zero byte
 	oldCollectionKey []byte // the collection key of the stored document or tombstone
-	previous         []byte // the change vector of the stored document or tombstone
+	oldVector        []byte // the change vector of the stored document or tombstone
 	vector           []byte // the change vector of this write
 	record           []byte // a value for one of the auxiliary trees
-	lists            []byte // the flags field of the stored document, which includes its extension lists
-	flags            []byte // the flags field of this write
+	oldFlagsField    []byte // the flags field of the stored document, which includes its extension lists
+	flagsField       []byte // the flags field of this write
 	oldBody          []byte // the body of the stored document
 	revisionKey      []byte // field 0 of the document's revisions
 	revisionFlags    []byte // the flags field of the new revision
 	text, data       []byte // the document after its metadata was stripped
-	packed           []byte // a compressed body
+	compressed       []byte // a compressed body
 	parser           jsondoc.Parser
 }
 
 // truncate empties the buffers, and releases any that a huge document has grown beyond
 // scratchBytesMax.
-func (b *buffers) empty() {
+func (b *buffers) truncate() {
 	for _, p := range [...]*[]byte{
-		&b.key, &b.idBytes, &b.collection, &b.collectionKey, &b.oldCollectionKey, &b.previous, &b.vector, &b.record,
-		&b.text, &b.data, &b.lists, &b.flags, &b.oldBody, &b.revisionKey, &b.revisionFlags, &b.packed,
+		&b.key, &b.idBytes, &b.collection, &b.collectionKey, &b.oldCollectionKey, &b.oldVector, &b.vector, &b.record,
+		&b.text, &b.data, &b.oldFlagsField, &b.flagsField, &b.oldBody, &b.revisionKey, &b.revisionFlags, &b.compressed,
 	} {
 		if *p = (*p)[:0]; cap(*p) > scratchBytesMax {
 			*p = nil
@@ -99,9 +99,9 @@ func (b *buffers) empty() {
 
 // startWrite resets the store's reusable write and returns it.
 func (s *Store) startWrite(tx *storage.WriteTx, verb string, e Expected) *write {
-	w := &s.writing
+	w := &s.scratch
 	w.reset()
-	w.store, w.tx, w.verb, w.expected, w.decision = s, tx, verb, e, Decision{}
+	w.store, w.tx, w.verb, w.expected, w.clusterTx = s, tx, verb, e, ClusterTx{}
 	w.state, w.err = s.stateForWrite(tx)
 	return w
 }
@@ -112,17 +112,17 @@ func (w *write) document() (Document, error) {
 		return Document{}, w.done()
 	}
 	d := Document{
-		ID: w.id, Etag: w.stamped, ChangeVector: string(w.vector), LastModified: timeOf(ticksOf(w.at)),
-		Flags: w.newFlags, Extensions: w.extensions, Collection: w.store.names.of(w.collection), Data: w.given.data,
+		ID: w.id, Etag: w.documentEtag, ChangeVector: string(w.vector), LastModified: timeOf(ticksOf(w.at)),
+		Flags: w.newFlags, Extensions: w.extensions, Collection: w.store.names.intern(w.collection), Data: w.input.data,
 	}
-	if w.store.noted != nil { // checking here avoids allocating the event
-		w.store.Note(changes.Document{Act: changes.Put, ID: d.ID, Collection: d.Collection, ChangeVector: d.ChangeVector})
+	if w.store.events != nil { // checking here avoids allocating the event
+		w.store.RecordChange(changes.Document{Type: changes.Put, ID: d.ID, Collection: d.Collection, ChangeVector: d.ChangeVector})
 	}
 	return d, w.done()
 }
 
 // unchangedDocument ends a put that has nothing to write, and returns the stored document.
-func (w *write) asItIs() (Document, error) {
+func (w *write) unchangedDocument() (Document, error) {
 	s, tx, id := w.store, w.tx, w.id
 	if err := w.done(); err != nil {
 		return Document{}, err
@@ -137,30 +137,30 @@ func (w *write) tombstone() (Tombstone, bool, error) {
 		return Tombstone{}, false, w.done()
 	}
 	t := Tombstone{
-		ID: w.id, Etag: w.stamped, ChangeVector: string(w.vector), DeletedAt: timeOf(ticksOf(w.at)),
-		Collection: w.store.names.of(w.collection),
+		ID: w.id, Etag: w.documentEtag, ChangeVector: string(w.vector), DeletedAt: timeOf(ticksOf(w.at)),
+		Collection: w.store.names.intern(w.collection),
 	}
-	w.store.Note(changes.Document{Act: changes.Delete, ID: t.ID, Collection: t.Collection, ChangeVector: t.ChangeVector})
+	w.store.RecordChange(changes.Document{Type: changes.Delete, ID: t.ID, Collection: t.Collection, ChangeVector: t.ChangeVector})
 	return t, true, w.done()
 }
 
 // done drops the references to the caller's data, and returns the first error.
 func (w *write) done() error {
 	err := w.err
-	w.policy, w.was = nil, nil
-	w.tx, w.given, w.state, w.fields, w.stored = nil, given{}, state{}, [documentFields][]byte{}, packed{}
+	w.policy, w.previousSnapshot = nil, nil
+	w.tx, w.input, w.state, w.fields, w.stored = nil, inputDocument{}, state{}, [documentFields][]byte{}, storedBody{}
 	return err
 }
 
 // reset clears the state of the previous write.
 func (w *write) reset() {
-	w.empty()
-	w.tellsRemoved, w.gone = false, nil
-	w.hadRevisions, w.policy, w.oldNeeds, w.restored = false, nil, 0, Restored{}
-	w.keepsPast, w.was = false, nil
+	w.truncate()
+	w.recordsRemovals, w.removalScope = false, nil
+	w.hadRevisions, w.policy, w.oldDictionary, w.restore = false, nil, 0, RestoreOptions{}
+	w.savesPrevious, w.previousSnapshot = false, nil
 	w.automatic, w.wasOutput = false, false
 	w.origin, w.oldOrigin = Origin{}, Origin{}
-	w.keepsBody, w.exists, w.wasDeleted, w.removed, w.added = false, false, false, counts{}, counts{}
-	w.dates, w.oldDates, w.conflicted, w.isJoined = dates{}, dates{}, false, false
-	w.id, w.given, w.newFlags, w.extensions, w.err = "", given{}, 0, docrow.Extensions{}, nil
+	w.needsOldBody, w.exists, w.wasDeleted, w.removed, w.added = false, false, false, counts{}, counts{}
+	w.dates, w.oldDates, w.conflicted, w.isMerged = dates{}, dates{}, false, false
+	w.id, w.input, w.newFlags, w.extensions, w.err = "", inputDocument{}, 0, docrow.Extensions{}, nil
 }

@@ -12,10 +12,10 @@ import (
 // The steps of Put and Delete, in order. The steps that may reject the write come first.
 
 // parseInput validates the document: it must be an object, with a valid collection name.
-func (w *write) readGiven(in Put) {
+func (w *write) parseInput(in Put) {
 	if w.err == nil {
-		w.given, w.err = readGiven(in.ID, in.Data)
-		w.dates = w.given.dates
+		w.input, w.err = parseInput(in.ID, in.Data)
+		w.dates = w.input.dates
 	}
 }
 
@@ -34,17 +34,17 @@ func (w *write) chooseID(in Put) {
 	}
 	switch plan {
 	case idAsGiven:
-		w.lookFor(in.ID)
+		w.setID(in.ID)
 	case idFromEtag:
-		w.lookFor(string(appendEtagID(nil, in.ID, w.state.etag+1, w.store.tag)))
+		w.setID(string(appendEtagID(nil, in.ID, w.state.etag+1, w.store.tag)))
 		w.err = checkID(w.id) // the generated suffix may have made the ID too long
 	case idRandom:
-		w.lookFor(w.freeGUID())
+		w.setID(w.freeGUID())
 	}
 }
 
 // setID sets the ID of the document to write.
-func (w *write) lookFor(id string) {
+func (w *write) setID(id string) {
 	if w.err == nil {
 		w.id = id
 		w.key = appendFolded(w.key[:0], id)
@@ -90,21 +90,21 @@ func (w *write) loadDocument(row *table.Row) error {
 	w.id = sameOrCopy(w.id, row.Field(fieldID))
 	w.collection = append(w.collection, row.Field(fieldCollection)...)
 	// the row points into a page, which the first write invalidates
-	w.lists = append(w.lists, row.Field(fieldFlags)...)
-	flags, extensions, _ := docrow.DecodeFlags(w.lists)
-	w.newFlags, w.extensions = flags&ofDocument, extensions
+	w.oldFlagsField = append(w.oldFlagsField, row.Field(fieldFlags)...)
+	flags, extensions, _ := docrow.DecodeFlags(w.oldFlagsField)
+	w.newFlags, w.extensions = flags&inheritedFlags, extensions
 	w.oldEtag = docrow.Etag(row)
 	body := row.Field(fieldData)
-	needs, savedBytes, err := lookAtBody(body)
-	dated := docrow.Is(w.lists, docrow.Dated)
-	if err == nil && (w.keepsBody || dated) {
+	dictionary, savedBytes, err := inspectBody(body)
+	dated := docrow.HasAnyFlag(w.oldFlagsField, docrow.Dated)
+	if err == nil && (w.needsOldBody || dated) {
 		w.oldBody, err = w.store.appendBody(w.oldBody, w.tx, body)
 	}
 	if err == nil && dated {
 		w.oldDates = datesOf(w.oldBody)
 	}
 	w.loadOld(row)
-	w.oldNeeds = needs
+	w.oldDictionary = dictionary
 	w.removed = counts{documents: -1, documentBytes: -int64(row.FieldBytes()), savedBytes: -savedBytes}
 	return err
 }
@@ -125,9 +125,9 @@ func (w *write) loadTombstone() error {
 
 // loadOld copies the fields that the write needs from the document or tombstone that it replaces.
 func (w *write) loadOld(row *table.Row) {
-	w.previous = append(w.previous, row.Field(fieldVector)...)
+	w.oldVector = append(w.oldVector, row.Field(fieldVector)...)
 	w.oldCollectionKey = append(w.oldCollectionKey, row.Field(fieldCollectionKey)...)
-	w.wasOutput = docrow.Is(row.Field(fieldFlags), FromIndex)
+	w.wasOutput = docrow.HasAnyFlag(row.Field(fieldFlags), FromIndex)
 	w.loadRank(row.Field(fieldFlags), row.Field(fieldTime))
 }
 
@@ -138,9 +138,9 @@ func (w *write) checkExpected() {
 	}
 	var actual []byte
 	if w.exists || w.conflicted {
-		actual = w.previous
+		actual = w.oldVector
 	}
-	if !w.expected.holds(actual) {
+	if !w.expected.matches(actual) {
 		w.err = &ConflictError{ID: w.id, Verb: w.verb, Expected: w.expected.vector, Actual: string(actual)}
 	}
 }
@@ -151,40 +151,40 @@ func (w *write) checkCollection() {
 	if w.err != nil {
 		return
 	}
-	w.collectionKey = append(appendFolded(w.collectionKey, w.given.name()), 0)
+	w.collectionKey = append(appendFolded(w.collectionKey, w.input.name()), 0)
 	if w.conflicted {
 		w.collection = w.collection[:0]
 	}
 	switch {
 	case w.exists:
 		if !bytes.Equal(w.collectionKey, w.oldCollectionKey) {
-			w.err = &CollectionMismatchError{ID: w.id, Existing: string(w.collection), Given: string(w.given.name())}
+			w.err = &CollectionMismatchError{ID: w.id, Existing: string(w.collection), Given: string(w.input.name())}
 		}
 	case string(w.collectionKey) == EmptyCollection+"\x00":
 		w.collection = append(w.collection, EmptyCollection...)
 	default:
-		w.collection, w.err = appendCollectionName(w.collection, w.tx, w.collectionKey, w.given.collection)
+		w.collection, w.err = appendCollectionName(w.collection, w.tx, w.collectionKey, w.input.collection)
 	}
 }
 
 // stripInput removes the metadata that is not stored. Usually there is none, and the document is
 // stored unchanged.
-func (w *write) stripGiven() {
-	if w.err == nil && (w.given.strip || !bytes.Equal(w.collection, w.given.name())) {
+func (w *write) stripInput() {
+	if w.err == nil && (w.input.strip || !bytes.Equal(w.collection, w.input.name())) {
 		w.strip(string(w.collection))
 	}
 }
 
 // strip does the work of stripInput for a document in the given collection.
 func (w *write) strip(collection string) {
-	w.text = w.given.appendKept(w.text[:0], collection)
+	w.text = w.input.appendStripped(w.text[:0], collection)
 	w.data, w.err = w.parser.Append(w.data[:0], w.text)
-	w.given.data = w.data
+	w.input.data = w.data
 }
 
 // isUnchanged reports whether the stored body equals the input.
 func (w *write) isUnchanged() bool {
-	return w.err == nil && w.exists && bytes.Equal(w.oldBody, w.given.data)
+	return w.err == nil && w.exists && bytes.Equal(w.oldBody, w.input.data)
 }
 
 // The remaining steps modify the transaction.
@@ -195,10 +195,10 @@ func (w *write) stamp() {
 		return
 	}
 	if w.state.isNew() {
-		w.err = markTracked(w.tx)
+		w.err = markDatesTracked(w.tx)
 	}
 	w.state.etag++
-	w.stamped = w.state.etag
+	w.documentEtag = w.state.etag
 	if w.stampVector(); w.err != nil {
 		return
 	}
@@ -211,24 +211,24 @@ func (w *write) stamp() {
 // stampVector sets the change vector and the time, either for a local write or from the
 // cluster-wide transaction.
 func (w *write) stampVector() {
-	if w.decision.Index == 0 {
-		w.vector, w.err = w.store.appendVector(w.vector, w.previous, w.state.etag)
+	if w.clusterTx.Index == 0 {
+		w.vector, w.err = w.store.appendVector(w.vector, w.oldVector, w.state.etag)
 		var restored bool
 		if w.at, restored = w.restoredAt(); !restored {
-			w.at = w.later(w.store.now())
+			w.at = w.monotonicTime(w.store.now())
 		}
 		return
 	}
-	w.vector, w.err = appendDecided(w.vector, w.previous, w.decision)
-	w.at = w.decision.At
+	w.vector, w.err = appendClusterTxVector(w.vector, w.oldVector, w.clusterTx)
+	w.at = w.clusterTx.At
 	w.newFlags |= FromClusterTransaction
 }
 
 // monotonicTime returns the time for a write at now. If other replicas also accept writes, the time
 // is later than the previous version's, whatever the clock shows. Of concurrent versions the latest
 // wins, and it must win on every replica.
-func (w *write) later(now time.Time) time.Time {
-	if !w.replacesShared() {
+func (w *write) monotonicTime(now time.Time) time.Time {
+	if !w.replacesReplicated() {
 		return now
 	}
 	return timeOf(max(ticksOf(now), int64(binary.BigEndian.Uint64(w.oldTicks[:]))+1, w.rankTicksMin()))
@@ -239,7 +239,7 @@ func (w *write) putRow() {
 	if w.err != nil {
 		return
 	}
-	w.stored = w.pack(w.given.data, w.store.packing.Load().packs(w.collectionKey))
+	w.stored = w.compress(w.input.data, w.store.compressionPolicy.Load().compresses(w.collectionKey))
 	if w.err != nil {
 		return
 	}
@@ -250,25 +250,25 @@ func (w *write) putRow() {
 	} else {
 		w.err = w.store.documents.Insert(w.tx, fields)
 	}
-	w.release(w.oldNeeds)
+	w.releaseDictionary(w.oldDictionary)
 }
 
 // clearTombstone removes the tombstone of a document that is created again.
 func (w *write) clearTombstone() {
 	if w.err == nil && w.wasDeleted {
 		_, w.err = w.store.tombstones.Delete(w.tx, w.key)
-		if w.err == nil && w.store.parts != nil && w.verb != verbApply && w.extensions.Attachments == nil {
-			w.err = w.store.parts.Revived(w.tx, w.key)
+		if w.err == nil && w.store.extensionStore != nil && w.verb != verbApply && w.extensions.Attachments == nil {
+			w.err = w.store.extensionStore.OnDocumentRecreated(w.tx, w.key)
 		}
 	}
 	if w.wasDeleted && w.verb != verbConflict && !bytes.Equal(w.collectionKey, w.oldCollectionKey) {
-		w.leave(w.oldCollectionKey, w.stamped)
+		w.recordDeparture(w.oldCollectionKey, w.documentEtag)
 	}
 }
 
 // deleteRow removes the document.
 func (w *write) deleteRow() {
-	if w.release(w.oldNeeds); w.err == nil {
+	if w.releaseDictionary(w.oldDictionary); w.err == nil {
 		_, w.err = w.store.documents.Delete(w.tx, w.key)
 	}
 }
@@ -292,14 +292,14 @@ func (w *write) row(collectionKey, data []byte) [][]byte {
 	if w.dates != (dates{}) {
 		flags |= docrow.Dated
 	}
-	if w.isJoined {
+	if w.isMerged {
 		flags |= docrow.Late
 	}
-	w.flags = docrow.AppendFlags(w.flags[:0], flags|w.store.mark(), w.extensions)
-	w.flags = docrow.WithOrigin(w.flags, w.origin)
+	w.flagsField = docrow.AppendFlags(w.flagsField[:0], flags|w.store.takeBeginsFlag(), w.extensions)
+	w.flagsField = docrow.WithOrigin(w.flagsField, w.origin)
 	w.fields = [documentFields][]byte{
 		fieldKey: w.key, fieldID: w.idBytes, fieldEtag: w.etag[:], fieldVector: w.vector, fieldTime: w.ticks[:],
-		fieldFlags: w.flags, fieldCollectionKey: collectionKey, fieldCollection: w.collection, fieldData: data,
+		fieldFlags: w.flagsField, fieldCollectionKey: collectionKey, fieldCollection: w.collection, fieldData: data,
 	}
 	return w.fields[:]
 }
@@ -313,7 +313,7 @@ func sumLengths(fields [][]byte) (n int64) {
 
 // updateCounts applies the write to the collection counts. A replaced tombstone may belong to a
 // different collection than the new document.
-func (w *write) count() {
+func (w *write) updateCounts() {
 	if w.err != nil {
 		return
 	}

@@ -115,7 +115,7 @@ func BenchmarkCSV(b *testing.B) {
 	docs := make([]jsondoc.Doc, 1000)
 	for i := range docs {
 		docs[i], _ = jsondoc.Parse(order(nil, i))
-		_ = columns.Note(docs[i])
+		_ = columns.AddFields(docs[i])
 	}
 	write := func(to io.Writer) {
 		w, err := dump.NewCSVWriter(to, dump.CSVOptions{Columns: &columns})

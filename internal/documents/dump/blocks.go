@@ -19,10 +19,10 @@ import (
 //
 // Each goroutine compresses one block and exits, so an abandoned file leaks nothing. Only the
 // caller's goroutine writes to the file.
-type blocks struct {
-	to      io.Writer
+type blockCompressor struct {
+	out     io.Writer
 	gzip    bool
-	begun   bool
+	started bool
 	filling *block
 	running []*block // oldest first
 	spare   []*block
@@ -32,48 +32,48 @@ type blocks struct {
 
 // block is a piece of text together with its compressor and output buffer.
 type block struct {
-	text   []byte
-	packed bytes.Buffer
-	done   chan struct{}
-	flate  *flate.Writer
-	zstd   *zstd.Encoder
+	text       []byte
+	compressed bytes.Buffer
+	done       chan struct{}
+	flate      *flate.Writer
+	zstd       *zstd.Encoder
 }
 
-func (b *blocks) Write(p []byte) (n int, err error) {
+func (b *blockCompressor) Write(p []byte) (n int, err error) {
 	if b.gzip {
 		b.sum, b.length = crc32.Update(b.sum, crc32.IEEETable, p), b.length+uint32(len(p))
 	}
 	for n < len(p) && err == nil {
 		k := b.current()
-		more := min(len(p)-n, blockBytes-len(k.text))
-		if k.text, n = append(k.text, p[n:n+more]...), n+more; len(k.text) == blockBytes {
+		size := min(len(p)-n, blockBytes-len(k.text))
+		if k.text, n = append(k.text, p[n:n+size]...), n+size; len(k.text) == blockBytes {
 			b.start(false)
-			err = b.await(min(runtime.GOMAXPROCS(0), blocksMax))
+			err = b.writeUntil(min(runtime.GOMAXPROCS(0), blocksMax))
 		}
 	}
 	return n, err
 }
 
 // Flush compresses the partial block, and writes all pending blocks.
-func (b *blocks) Flush() error {
+func (b *blockCompressor) Flush() error {
 	if b.filling != nil {
 		b.start(false)
 	}
-	return b.await(0)
+	return b.writeUntil(0)
 }
 
-func (b *blocks) Close() error {
-	if b.gzip || b.filling != nil || !b.begun {
+func (b *blockCompressor) Close() error {
+	if b.gzip || b.filling != nil || !b.started {
 		b.start(true)
 	}
-	if err := b.await(0); err != nil || !b.gzip {
+	if err := b.writeUntil(0); err != nil || !b.gzip {
 		return err
 	}
-	_, err := b.to.Write(binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(nil, b.sum), b.length))
+	_, err := b.out.Write(binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(nil, b.sum), b.length))
 	return err
 }
 
-func (b *blocks) current() *block {
+func (b *blockCompressor) current() *block {
 	if last := len(b.spare) - 1; b.filling == nil && last >= 0 {
 		b.filling, b.spare = b.spare[last], b.spare[:last]
 	} else if b.filling == nil {
@@ -84,45 +84,45 @@ func (b *blocks) current() *block {
 
 // gzipHeader specifies deflate, no modification time, the fastest level and an unknown operating
 // system (RFC 1952, section 2.3).
-var gzipHead = []byte{0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 4, 0xFF}
+var gzipHeader = []byte{0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 4, 0xFF}
 
 // start begins compressing the current block in a new goroutine. last marks the final block of the
 // stream.
-func (b *blocks) start(last bool) {
+func (b *blockCompressor) start(last bool) {
 	k := b.current()
-	if k.packed.Reset(); b.gzip && !b.begun {
-		k.packed.Write(gzipHead)
+	if k.compressed.Reset(); b.gzip && !b.started {
+		k.compressed.Write(gzipHeader)
 	}
-	k.done, b.begun, b.filling, b.running = make(chan struct{}), true, nil, append(b.running, k)
+	k.done, b.started, b.filling, b.running = make(chan struct{}), true, nil, append(b.running, k)
 	go func(gzip bool) {
 		defer close(k.done)
-		err := k.pack(gzip, last)
+		err := k.compress(gzip, last)
 		invariant.Assert(err == nil, "compressing into memory: %v", err)
 	}(b.gzip)
 }
 
 // writeUntil waits for the oldest blocks and writes them, until at most remaining blocks are
 // pending.
-func (b *blocks) await(left int) error {
-	for len(b.running) > left {
+func (b *blockCompressor) writeUntil(remaining int) error {
+	for len(b.running) > remaining {
 		k := b.running[0]
 		<-k.done
 		k.text, b.running, b.spare = k.text[:0], b.running[1:], append(b.spare, k)
-		if _, err := b.to.Write(k.packed.Bytes()); err != nil {
+		if _, err := b.out.Write(k.compressed.Bytes()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (k *block) pack(gzip, last bool) (err error) {
+func (k *block) compress(gzip, last bool) (err error) {
 	if !gzip {
 		if k.zstd == nil {
 			k.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true), zstd.WithEncoderLevel(zstd.SpeedFastest),
 				zstd.WithWindowSize(blockBytes), zstd.WithZeroFrames(true))
 		}
 		if err == nil {
-			k.packed.Write(k.zstd.EncodeAll(k.text, k.packed.AvailableBuffer()))
+			k.compressed.Write(k.zstd.EncodeAll(k.text, k.compressed.AvailableBuffer()))
 		}
 		return err
 	}
@@ -131,7 +131,7 @@ func (k *block) pack(gzip, last bool) (err error) {
 			return err
 		}
 	}
-	k.flate.Reset(&k.packed)
+	k.flate.Reset(&k.compressed)
 	if _, err := k.flate.Write(k.text); err != nil {
 		return err
 	}

@@ -14,8 +14,8 @@ type bulkDecoder struct {
 	linesDecoder
 }
 
-func (d *bulkDecoder) take(keep bool) ([]byte, error) {
-	line, err := d.linesDecoder.take(true)
+func (d *bulkDecoder) consume(keep bool) ([]byte, error) {
+	line, err := d.linesDecoder.consume(true)
 	if err != nil {
 		return nil, err
 	}
@@ -23,23 +23,23 @@ func (d *bulkDecoder) take(keep bool) ([]byte, error) {
 	verb, target := foreign.BulkAction(action.Root())
 	switch verb {
 	case "":
-		return nil, &faultyItem{&ShapeError{Msg: `an action such as {"index":{"_id":"1"}} was expected`}}
+		return nil, &badItemError{&ShapeError{Msg: `an action such as {"index":{"_id":"1"}} was expected`}}
 	case "delete":
-		return nil, &faultyItem{&ShapeError{Msg: "the bulk action delete cannot be imported"}}
+		return nil, &badItemError{&ShapeError{Msg: "the bulk action delete cannot be imported"}}
 	}
 	if _, _, err = d.next(); errors.Is(err, io.EOF) {
-		return nil, &cutIn{"a bulk action"}
+		return nil, &truncation{"a bulk action"}
 	} else if err != nil {
 		return nil, err
 	}
-	if line, err = d.linesDecoder.take(keep); err != nil || !keep {
+	if line, err = d.linesDecoder.consume(keep); err != nil || !keep {
 		return nil, err
 	}
 	if verb == "update" {
-		return nil, &faultyItem{&ShapeError{Msg: "the bulk action update cannot be imported"}}
+		return nil, &badItemError{&ShapeError{Msg: "the bulk action update cannot be imported"}}
 	}
 	if _, err = jsondoc.Parse(line); err != nil {
-		return nil, &faultyItem{&ShapeError{Msg: "the document in the next line: " + reason(err)}}
+		return nil, &badItemError{&ShapeError{Msg: "the document in the next line: " + errorReason(err)}}
 	}
 	return foreign.AppendHit(nil, target, line), nil
 }

@@ -81,10 +81,10 @@ func (c *Chunk) Append(dst []byte) []byte {
 
 // ChunkDecoder decodes the attachment items that a Reader returns, and checks that the chunks are
 // contiguous. The zero value is ready to use.
-type Chunks struct {
-	open Chunk // the unfinished content; Hash is "" if there is none
-	next int64
-	data []byte
+type ChunkDecoder struct {
+	current Chunk // the unfinished content; Hash is "" if there is none
+	nextOff int64
+	data    []byte
 }
 
 // Decode decodes the next item of kind Attachments. Data is valid until the next call. Decode
@@ -93,47 +93,47 @@ type Chunks struct {
 //
 // If a *ChunkError comes with a Chunk whose Hash is set, the error refers to the previous content,
 // which was left unfinished. The Chunk is then valid, and starts the next content.
-func (c *Chunks) Take(doc jsondoc.Doc) (Chunk, error) {
+func (c *ChunkDecoder) Decode(doc jsondoc.Doc) (Chunk, error) {
 	chunk, err := c.parse(doc.Root())
 	if err != nil {
 		return Chunk{}, err
 	}
-	if c.open.Hash != "" && chunk.Off == 0 {
-		missing := c.Close()
-		c.begin(chunk)
-		return chunk, missing
+	if c.current.Hash != "" && chunk.Off == 0 {
+		incomplete := c.Close()
+		c.expectAfter(chunk)
+		return chunk, incomplete
 	}
-	if c.open.Hash == "" && chunk.Off == 0 {
-		c.begin(chunk)
+	if c.current.Hash == "" && chunk.Off == 0 {
+		c.expectAfter(chunk)
 		return chunk, nil
 	}
-	if chunk.Hash != c.open.Hash || chunk.Size != c.open.Size || chunk.Off != c.next {
+	if chunk.Hash != c.current.Hash || chunk.Size != c.current.Size || chunk.Off != c.nextOff {
 		return Chunk{}, &ChunkError{Hash: chunk.Hash, Msg: fmt.Sprintf("byte %d does not follow what came before", chunk.Off)}
 	}
-	c.begin(chunk)
+	c.expectAfter(chunk)
 	return chunk, nil
 }
 
 // expectAfter records which chunk must follow chunk.
-func (c *Chunks) begin(chunk Chunk) {
-	c.open, c.next = Chunk{Hash: chunk.Hash, Size: chunk.Size}, chunk.Off+int64(len(chunk.Data))
+func (c *ChunkDecoder) expectAfter(chunk Chunk) {
+	c.current, c.nextOff = Chunk{Hash: chunk.Hash, Size: chunk.Size}, chunk.Off+int64(len(chunk.Data))
 	if chunk.Last() {
-		c.open = Chunk{}
+		c.current = Chunk{}
 	}
 }
 
 // Close must be called after the last chunk. It returns a *ChunkError if that chunk did not
 // complete its content.
-func (c *Chunks) Close() error {
-	if c.open.Hash == "" {
+func (c *ChunkDecoder) Close() error {
+	if c.current.Hash == "" {
 		return nil
 	}
-	err := &ChunkError{Hash: c.open.Hash, Msg: fmt.Sprintf("the content ends behind %d of %d bytes", c.next, c.open.Size)}
-	c.open = Chunk{}
+	err := &ChunkError{Hash: c.current.Hash, Msg: fmt.Sprintf("the content ends behind %d of %d bytes", c.nextOff, c.current.Size)}
+	c.current = Chunk{}
 	return err
 }
 
-func (c *Chunks) parse(item jsondoc.Value) (Chunk, error) {
+func (c *ChunkDecoder) parse(item jsondoc.Value) (Chunk, error) {
 	hash, _ := item.Field("Hash")
 	size, _ := item.Field("Size")
 	off, _ := item.Field("Off")

@@ -102,38 +102,38 @@ func needsQuotes(name string, outermost bool) bool {
 
 // isLeaf reports whether v is written as a single cell, which holds for all values except non-empty
 // objects.
-func leaf(v jsondoc.Value) bool { return v.Kind() != jsondoc.Object || v.Len() == 0 }
+func isLeaf(v jsondoc.Value) bool { return v.Kind() != jsondoc.Object || v.Len() == 0 }
 
 // Columns is the ordered list of columns of a CSV file that will be written. The zero value is an
 // empty list.
 type Columns struct {
-	names []string
-	cells map[string]int // position of each column in names
+	names       []string
+	indexByName map[string]int // position of each column in names
 
-	values *valueNotes // nil unless ObserveValues was called
+	roundTrip *roundTripCheck // nil unless ObserveValues was called
 }
 
 // AddFields adds a column for each field of doc that has none yet, in document order. @id and
 // @collection come first. It returns a *TooLargeError if there would be more than ColumnsMax
 // columns.
-func (c *Columns) Note(doc jsondoc.Doc) error {
+func (c *Columns) AddFields(doc jsondoc.Doc) error {
 	if len(c.names) == 0 {
 		c.add(idName)
 		c.add(collectionName)
 	}
-	return c.note(doc.Root(), nil)
+	return c.addFields(doc.Root(), nil)
 }
 
-func (c *Columns) note(v jsondoc.Value, path []string) error {
+func (c *Columns) addFields(v jsondoc.Value, path []string) error {
 	for name, value := range v.Fields() {
-		below := append(path, name)
-		if !leaf(value) {
-			if err := c.note(value, below); err != nil {
+		childPath := append(path, name)
+		if !isLeaf(value) {
+			if err := c.addFields(value, childPath); err != nil {
 				return err
 			}
 			continue
 		}
-		if column := columnOf(below); !c.has(column) {
+		if column := columnOf(childPath); !c.has(column) {
 			if len(c.names) == ColumnsMax {
 				return &TooLargeError{What: "columns of a CSV file", Max: ColumnsMax}
 			}
@@ -145,15 +145,15 @@ func (c *Columns) note(v jsondoc.Value, path []string) error {
 
 // objectColumn returns the column into which an object is written as JSON. ok is false if the
 // object has no column of its own, or if the columns of its fields cover all of its values.
-func (c *Columns) wholeAt(path []string, object jsondoc.Value) (place int, ok bool) {
-	place, ok = c.cells[columnOf(path)]
-	return place, ok && !c.takeAll(object, path)
+func (c *Columns) objectColumn(path []string, object jsondoc.Value) (index int, ok bool) {
+	index, ok = c.indexByName[columnOf(path)]
+	return index, ok && !c.coversAll(object, path)
 }
 
-func (c *Columns) takeAll(v jsondoc.Value, path []string) bool {
+func (c *Columns) coversAll(v jsondoc.Value, path []string) bool {
 	for name, value := range v.Fields() {
-		below := append(path, name)
-		if !c.has(columnOf(below)) && (leaf(value) || !c.takeAll(value, below)) {
+		childPath := append(path, name)
+		if !c.has(columnOf(childPath)) && (isLeaf(value) || !c.coversAll(value, childPath)) {
 			return false
 		}
 	}
@@ -161,15 +161,15 @@ func (c *Columns) takeAll(v jsondoc.Value, path []string) bool {
 }
 
 func (c *Columns) has(column string) bool {
-	_, ok := c.cells[column]
+	_, ok := c.indexByName[column]
 	return ok
 }
 
 func (c *Columns) add(column string) {
-	if c.cells == nil {
-		c.cells = map[string]int{}
+	if c.indexByName == nil {
+		c.indexByName = map[string]int{}
 	}
-	c.cells[column] = len(c.names)
+	c.indexByName[column] = len(c.names)
 	c.names = append(c.names, column)
 }
 

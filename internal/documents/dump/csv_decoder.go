@@ -17,22 +17,22 @@ import (
 // a reader that resumes at a Mark makes the same ones. Each row is then converted independently
 // (csv_value.go), and csv_report.go reports the decisions to the user.
 type csvDecoder struct {
-	text *text
+	text *window
 	opts *ReadOptions
 	dialect
-	facts tableFacts
+	layout tableLayout
 
-	root    node
+	root    fieldNode
 	columns []*column // nil until the header has been read
 	end     int64     // offset at which the rows end and a footer begins; 0 if there is no footer
 
 	row        row // the current row
 	json       []byte
 	classifier cell.Classifier
-	met        rowFindings
+	rowStats   rowStats
 }
 
-func newCSVDecoder(t *text, opts *ReadOptions) *csvDecoder {
+func newCSVDecoder(t *window, opts *ReadOptions) *csvDecoder {
 	if opts.Origin == PostgreSQLCopy { // the rows reveal which COPY format the file has
 		opts.Origin = PostgreSQL
 	}
@@ -58,14 +58,14 @@ func (d *csvDecoder) begin() error {
 // sample returns the text on which those decisions are based, and whether it is the whole rest of
 // the file.
 func (d *csvDecoder) sample() (b []byte, whole bool) {
-	b = d.text.see(lookAheadBytes + 1)
-	return b[:min(len(b), lookAheadBytes)], len(b) <= lookAheadBytes && d.text.ended() == nil
+	b = d.text.lookAhead(lookAheadBytes + 1)
+	return b[:min(len(b), lookAheadBytes)], len(b) <= lookAheadBytes && d.text.readError() == nil
 }
 
 // sampleIsTruncated reports whether a read error cut the sample short.
-func (d *csvDecoder) sampleIsCut() bool {
+func (d *csvDecoder) sampleIsTruncated() bool {
 	b, whole := d.sample()
-	return !whole && len(b) == len(d.text.seen())
+	return !whole && len(b) == len(d.text.buffered())
 }
 
 func (d *csvDecoder) next() (Kind, Position, error) {
@@ -76,19 +76,19 @@ func (d *csvDecoder) next() (Kind, Position, error) {
 		}
 	}
 	for d.skipBlank() {
-		at := d.text.at(0)
+		at := d.text.position(0)
 		if (d.end == 0 || at.Off < d.end) && !d.atFooter() {
 			d.row.line = at.Line
 			return Documents, at, nil
 		}
-		if _, _, err := d.measure(false); err != nil {
+		if _, _, err := d.measureRow(false); err != nil {
 			return 0, Position{}, err
 		}
 	}
-	if d.text.ended() != nil {
-		return 0, Position{}, &cutIn{"the rows"}
+	if d.text.readError() != nil {
+		return 0, Position{}, &truncation{"the rows"}
 	}
-	d.met.ended = true
+	d.rowStats.ended = true
 	return 0, Position{}, io.EOF
 }
 
@@ -97,87 +97,87 @@ func (d *csvDecoder) next() (Kind, Position, error) {
 func (d *csvDecoder) skipBlank() bool {
 	n := 0 // bytes scanned of the current line
 	for {
-		for b := d.text.seen(); n < len(b) && (isBlank(b[n]) || b[n] == d.delimiter); {
+		for b := d.text.buffered(); n < len(b) && (isBlank(b[n]) || b[n] == d.delimiter); {
 			n++
 			if b[n-1] == '\n' {
 				d.text.advance(n)
-				b, n = d.text.seen(), 0
+				b, n = d.text.buffered(), 0
 			}
 		}
-		if n < len(d.text.seen()) || n > sniffBytes {
+		if n < len(d.text.buffered()) || n > sniffBytes {
 			return true
 		}
-		if !d.text.more() {
+		if !d.text.fill() {
 			d.text.advance(n)
 			return false
 		}
 	}
 }
 
-func (d *csvDecoder) take(keep bool) ([]byte, error) {
-	n, big, err := d.measure(keep)
+func (d *csvDecoder) consume(keep bool) ([]byte, error) {
+	n, tooBig, err := d.measureRow(keep)
 	switch {
 	case err != nil:
 		return nil, err
-	case big:
+	case tooBig:
 		return nil, tooLarge(d.opts.ItemBytesMax)
 	case !keep:
 		return nil, nil
 	}
-	body, err := d.convert(d.text.seen()[:n], n == len(d.text.seen()))
+	body, err := d.convert(d.text.buffered()[:n], n == len(d.text.buffered()))
 	d.text.advance(n)
 	return body, err
 }
 
 // measureRow returns the length of the row at the start of the window, without its newline. If keep
 // is false, or the row exceeds the item limit (tooBig), the row is consumed instead.
-func (d *csvDecoder) measure(keep bool) (n int, big bool, err error) {
-	start := d.text.at(0)
-	x := rowExtent{dialect: d.dialect, atCell: true}
+func (d *csvDecoder) measureRow(keep bool) (n int, tooBig bool, err error) {
+	start := d.text.position(0)
+	x := rowScanner{dialect: d.dialect, atCell: true}
 	for {
-		used, done := x.scan(d.text.seen()[n:])
+		used, done := x.scan(d.text.buffered()[n:])
 		n += used
 		if keep && n > d.opts.ItemBytesMax {
-			keep, big = false, true
+			keep, tooBig = false, true
 		}
 		if !keep {
 			d.text.advance(n)
 			n = 0
 		}
 		if done {
-			return n, big, nil
+			return n, tooBig, nil
 		}
-		if !d.text.more() {
+		if !d.text.fill() {
 			break
 		}
 	}
 	switch {
-	case d.text.ended() != nil:
-		return n, big, &cutIn{"a row"}
+	case d.text.readError() != nil:
+		return n, tooBig, &truncation{"a row"}
 	case x.quoted:
-		return n, big, &SyntaxError{
-			At: d.text.at(n), Msg: fmt.Sprintf("the file ends in a quoted cell of the row that begins in line %d", start.Line),
+		return n, tooBig, &SyntaxError{
+			At: d.text.position(n), Msg: fmt.Sprintf("the file ends in a quoted cell of the row that begins in line %d", start.Line),
 			Hint: "the file is incomplete, or a quote inside a cell is not doubled",
 		}
 	}
-	return n, big, nil
+	return n, tooBig, nil
 }
 
 // convert converts a row to JSON text. unterminated is true if the file ends in this row, without a
 // newline.
-func (d *csvDecoder) convert(text []byte, unended bool) ([]byte, error) {
-	why := d.row.split(text, d.dialect)
-	if why == "" {
-		why = d.checkCells(unended)
+func (d *csvDecoder) convert(text []byte, unterminated bool) ([]byte, error) {
+	reason := d.row.split(text, d.dialect)
+	if reason == "" {
+		reason = d.checkCells(unterminated)
 	}
-	if why == "" {
-		d.json = emptied(d.json, len(text))
-		_, why = d.appendChildren(&d.root)
+	if reason == "" {
+		d.json = resetBuffer(d.json, len(text))
+		_, reason = d.appendChildren(&d.root)
 	}
-	if why != "" {
-		return nil, &faultyItem{&RowError{Msg: why}}
+	if reason != "" {
+		return nil, &badItemError{&RowError{Msg: reason}}
 	}
-	d.noteRow()
+	d.recordRow()
 	if len(d.json) == 0 {
 		d.json = append(d.json, "{}"...)
 	}
@@ -187,20 +187,20 @@ func (d *csvDecoder) convert(text []byte, unended bool) ([]byte, error) {
 // checkCells compares the row with the header, and returns the reason to reject it, or "". A short
 // row is accepted, because many programs omit trailing empty cells. A long row is rejected: usually
 // an unquoted delimiter has shifted its values into the wrong columns.
-func (d *csvDecoder) checkCells(unended bool) string {
+func (d *csvDecoder) checkCells(unterminated bool) string {
 	cells := d.row.cells
-	if len(cells) < d.facts.width && (d.facts.exact || unended) {
-		why := fmt.Sprintf("expected %d cells, as in the header, found %d", d.facts.width, len(cells))
-		if unended {
-			why += " (the file ends in this row: is it incomplete?)"
+	if len(cells) < d.layout.width && (d.layout.exact || unterminated) {
+		reason := fmt.Sprintf("expected %d cells, as in the header, found %d", d.layout.width, len(cells))
+		if unterminated {
+			reason += " (the file ends in this row: is it incomplete?)"
 		}
-		return why
+		return reason
 	}
 	for i, text := range cells {
 		switch {
 		case i >= len(d.columns) && len(cell.Trim(text)) > 0:
 			return fmt.Sprintf("cell %d has a value, %s, but the header ends after column %d (if a cell contains the delimiter, put it in quotes; if this is one more column, "+
-				"give column #%d a name or a type; if the header is in another line, set the header line)", i+1, quote(string(text)), d.facts.width, i+1)
+				"give column #%d a name or a type; if the header is in another line, set the header line)", i+1, quote(string(text)), d.layout.width, i+1)
 		case i < len(d.columns) && !utf8.Valid(text):
 			return fmt.Sprintf("cell %d (%s) is not UTF-8 (set the encoding, such as windows-1252)", i+1, quote(d.columns[i].header))
 		}

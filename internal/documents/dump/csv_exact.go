@@ -24,7 +24,7 @@ func (c *Columns) Exact() bool {
 
 // roundTripCheck tracks the values of columns that are not Exact, to find out whether type
 // inference would change any of them.
-type valueNotes struct {
+type roundTripCheck struct {
 	types      []ColumnType
 	codes      []bool // whether each column's name marks its digits as codes; see codeBytesOf
 	misread    bool   // some value would be read back differently
@@ -37,31 +37,31 @@ var plainName = regexp.MustCompile(`^[@\pL_][\pL\d_.@ ()-]*$`)
 
 // ObserveValues inspects a document that will be written. Once it has seen all documents, a
 // CSVWriter with these columns writes a file that is read back without loss.
-func (c *Columns) NoteValues(doc jsondoc.Doc) {
-	if c.values == nil {
-		c.values = &valueNotes{types: make([]ColumnType, len(c.names))}
+func (c *Columns) ObserveValues(doc jsondoc.Doc) {
+	if c.roundTrip == nil {
+		c.roundTrip = &roundTripCheck{types: make([]ColumnType, len(c.names))}
 		for _, name := range c.names {
-			c.values.codes = append(c.values.codes, codeBytesOf(name) > 0)
-			c.values.misread = c.values.misread || !plainName.MatchString(name) || c.values.classifier.Classify([]byte(name)) != cell.Word
+			c.roundTrip.codes = append(c.roundTrip.codes, codeBytesOf(name) > 0)
+			c.roundTrip.misread = c.roundTrip.misread || !plainName.MatchString(name) || c.roundTrip.classifier.Classify([]byte(name)) != cell.Word
 		}
 	}
-	if !c.values.misread {
-		c.noteValues(doc.Root(), nil)
+	if !c.roundTrip.misread {
+		c.observeValues(doc.Root(), nil)
 	}
 }
 
-func (c *Columns) noteValues(v jsondoc.Value, path []string) {
+func (c *Columns) observeValues(v jsondoc.Value, path []string) {
 	for name, value := range v.Fields() {
-		below := append(path, name)
-		if !leaf(value) {
-			c.noteValues(value, below)
-			if _, whole := c.wholeAt(below, value); !whole {
+		childPath := append(path, name)
+		if !isLeaf(value) {
+			c.observeValues(value, childPath)
+			if _, whole := c.objectColumn(childPath, value); !whole {
 				continue
 			}
 		}
-		if i, ok := c.cells[columnOf(below)]; ok && value.Kind() != jsondoc.Null {
-			n := c.values
-			typ := n.detected(value)
+		if i, ok := c.indexByName[columnOf(childPath)]; ok && value.Kind() != jsondoc.Null {
+			n := c.roundTrip
+			typ := n.detectedType(value)
 			n.misread = n.misread || typ == Mixed || typ == Number && n.codes[i] || n.types[i] != AutoType && n.types[i] != typ
 			n.types[i] = typ
 		}
@@ -70,7 +70,7 @@ func (c *Columns) noteValues(v jsondoc.Value, path []string) {
 
 // detectedType returns the type of v if a reader would infer that type for any column of such
 // values. Otherwise it returns Mixed.
-func (n *valueNotes) detected(v jsondoc.Value) ColumnType {
+func (n *roundTripCheck) detectedType(v jsondoc.Value) ColumnType {
 	switch v.Kind() {
 	case jsondoc.String:
 		text := v.Bytes(nil)
@@ -92,7 +92,7 @@ func (n *valueNotes) detected(v jsondoc.Value) ColumnType {
 }
 
 // needQuotes reports whether all names and strings must be quoted.
-func (c *Columns) needQuotes() bool { return c.values != nil && c.values.misread && !c.Exact() }
+func (c *Columns) needQuotes() bool { return c.roundTrip != nil && c.roundTrip.misread && !c.Exact() }
 
 // header returns the column names as they are written. In a file that is not exact, a reader treats
 // some dots as punctuation and brackets as array indexes, so names that could be misread get single
@@ -104,7 +104,7 @@ func (c *Columns) header() []string {
 	header := slices.Clone(c.names)
 	for i, name := range header {
 		path, err := parseColumn(name)
-		if err == nil && (prose.MatchString(name) && len(path) > 1 || slices.ContainsFunc(path, indexed.MatchString)) {
+		if err == nil && (prosePattern.MatchString(name) && len(path) > 1 || slices.ContainsFunc(path, indexPattern.MatchString)) {
 			for j, part := range path {
 				path[j] = "'" + strings.ReplaceAll(part, "'", "''") + "'"
 			}

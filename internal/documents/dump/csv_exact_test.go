@@ -15,12 +15,12 @@ import (
 )
 
 // writeWithColumns writes documents as CSV with the named columns, as an export does.
-func writeChosen(t rapid.TB, delimiter byte, names []string, docs ...string) []byte {
+func writeWithColumns(t rapid.TB, delimiter byte, names []string, docs ...string) []byte {
 	t.Helper()
 	columns, err := dump.ColumnsOf(names...)
 	check(t, err)
 	for _, doc := range docs {
-		columns.NoteValues(parse(t, doc))
+		columns.ObserveValues(parse(t, doc))
 	}
 	var file bytes.Buffer
 	w, err := dump.NewCSVWriter(&file, dump.CSVOptions{Columns: columns, Delimiter: delimiter})
@@ -35,7 +35,7 @@ func writeChosen(t rapid.TB, delimiter byte, names []string, docs ...string) []b
 func TestCSVWriter_QuotesOnlyIfTypesWouldChange(t *testing.T) {
 	f := func(want string, docs ...string) {
 		t.Helper()
-		if got := string(writeChosen(t, 0, []string{"a", "b"}, docs...)); got != want {
+		if got := string(writeWithColumns(t, 0, []string{"a", "b"}, docs...)); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -47,7 +47,7 @@ func TestCSVWriter_QuotesOnlyIfTypesWouldChange(t *testing.T) {
 func TestCSVWriter_PutsAnObjectIntoItsOwnColumn(t *testing.T) {
 	f := func(names []string, want string, docs ...string) {
 		t.Helper()
-		if got := string(writeChosen(t, 0, names, docs...)); got != want {
+		if got := string(writeWithColumns(t, 0, names, docs...)); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -67,12 +67,12 @@ var lookAlikes = []any{
 	json.Number("1"), json.Number("2"), json.Number("50667"), json.Number("1.500"), json.Number("1E5"), json.Number("12345678901234567890"),
 }
 
-func TestCSV_ChosenColumnsRoundTrip(t *testing.T) {
+func TestCSV_SelectedColumnsRoundTrip(t *testing.T) {
 	name := rapid.OneOf(drawName, rapid.SampledFrom([]string{"Zip", "a[0]", "No.", "5", "true", `="x"`, "sep=;", "@ID", "(x", "<html"}))
 	rapid.Check(t, func(t *rapid.T) {
 		var columns dump.Columns
 		var docs []string
-		var want []thing
+		var want []testItem
 		names := rapid.SliceOfN(name, 1, 3).Draw(t, "names")
 		values := rapid.SampledFrom(rapid.SliceOfN(rapid.SampledFrom(lookAlikes), 1, 3).Draw(t, "values"))
 		nested := rapid.Bool().Draw(t, "nested")
@@ -89,13 +89,13 @@ func TestCSV_ChosenColumnsRoundTrip(t *testing.T) {
 			text, err := json.Marshal(m)
 			check(t, err)
 			doc := parse(t, string(text))
-			check(t, columns.Note(doc))
-			docs, want = append(docs, string(text)), append(want, thing{dump.Documents, string(doc.Text())})
+			check(t, columns.AddFields(doc))
+			docs, want = append(docs, string(text)), append(want, testItem{dump.Documents, string(doc.Text())})
 		}
-		file := writeChosen(t, rapid.SampledFrom([]byte(",;\t|")).Draw(t, "delimiter"), slices.Clone(columns.Names()[2:]), docs...)
+		file := writeWithColumns(t, rapid.SampledFrom([]byte(",;\t|")).Draw(t, "delimiter"), slices.Clone(columns.Names()[2:]), docs...)
 		r, err := dump.Open(bytes.NewReader(file), dump.ReadOptions{})
 		check(t, err)
-		got, err := rest(r)
+		got, err := readRest(r)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, file)
 		}
@@ -108,7 +108,7 @@ func TestCSV_ChosenColumnsRoundTrip(t *testing.T) {
 func TestCSV_HeadersWithPunctuationStayNames(t *testing.T) {
 	names := []string{"No.", "Price (incl. VAT)", "Ann's", "'a.b'"}
 	const doc = `{"No.":1,"Price (incl. VAT)":2,"Ann's":3,"a.b":4}`
-	if got := string(writeChosen(t, 0, names, doc)); !strings.HasSuffix(got, "\n1,2,3,4\n") {
+	if got := string(writeWithColumns(t, 0, names, doc)); !strings.HasSuffix(got, "\n1,2,3,4\n") {
 		t.Errorf("the exact form lacks values: %q", got)
 	}
 	columns, err := dump.ColumnsOf(names...)

@@ -11,7 +11,7 @@ import (
 )
 
 // pathStep is one element of a field path: a name or an array index.
-type step struct {
+type pathStep struct {
 	name    string
 	index   int
 	isIndex bool
@@ -19,16 +19,16 @@ type step struct {
 
 // prosePattern matches headers whose dots are punctuation: "Price (incl. VAT)", "Approx. weight",
 // "PM2.5".
-var prose = regexp.MustCompile(`\.\s|\s\.|\d\.\d|\([^)]*\.`)
+var prosePattern = regexp.MustCompile(`\.\s|\s\.|\d\.\d|\([^)]*\.`)
 
 // indexPattern matches a name followed by array indexes, such as Lines[0].
-var indexed = regexp.MustCompile(`^(.*?[^\s\]])((?:\[(?:0|[1-9]\d{0,3})\])+)$`)
+var indexPattern = regexp.MustCompile(`^(.*?[^\s\]])((?:\[(?:0|[1-9]\d{0,3})\])+)$`)
 
 // fieldPaths returns the field path of each header, or nil for an empty header. A header that is
 // not a valid path becomes a single name. So does a header that reads like prose, unless the file
 // is exact: an export writes only paths. The error is a *HeaderError.
-func fieldPaths(headers []string, exact bool) ([][]step, error) {
-	paths := make([][]step, len(headers))
+func fieldPaths(headers []string, exact bool) ([][]pathStep, error) {
+	paths := make([][]pathStep, len(headers))
 	for i, header := range headers {
 		if header == "" {
 			continue
@@ -40,11 +40,11 @@ func fieldPaths(headers []string, exact bool) ([][]step, error) {
 		if err != nil && strings.Count(header, ".") >= jsondoc.DepthMax-1 {
 			return nil, err
 		}
-		if err != nil || !exact && header[0] != '\'' && !strings.Contains(header, ".'") && prose.MatchString(header) {
+		if err != nil || !exact && header[0] != '\'' && !strings.Contains(header, ".'") && prosePattern.MatchString(header) {
 			names = []string{header}
 		}
 		for _, name := range names {
-			paths[i] = append(paths[i], step{name: name})
+			paths[i] = append(paths[i], pathStep{name: name})
 		}
 	}
 	if !exact {
@@ -55,9 +55,9 @@ func fieldPaths(headers []string, exact bool) ([][]step, error) {
 
 // findArrays turns the brackets in paths into array indexes. An array must have the index 0, or
 // both 1 and 2, so Population[1] and Sales[2024] remain plain names.
-func findArrays(headers []string, paths [][]step) {
-	split := make([][]step, len(paths))
-	places := map[string]bool{}
+func findArrays(headers []string, paths [][]pathStep) {
+	split := make([][]pathStep, len(paths))
+	elements := map[string]bool{}
 	for i, path := range paths {
 		if !strings.Contains(headers[i], "[") || strings.Contains(headers[i], "]'") {
 			continue
@@ -67,42 +67,42 @@ func findArrays(headers []string, paths [][]step) {
 		}
 		for j, s := range split[i] {
 			if s.isIndex {
-				places[pathText(split[i][:j+1])] = true
+				elements[pathText(split[i][:j+1])] = true
 			}
 		}
 	}
 	for i, path := range split {
-		counts := path != nil
+		isArray := path != nil
 		for j, s := range path {
 			if s.isIndex {
 				array := pathText(path[:j])
-				counts = counts && (places[array+"[0]"] || places[array+"[1]"] && places[array+"[2]"])
+				isArray = isArray && (elements[array+"[0]"] || elements[array+"[1]"] && elements[array+"[2]"])
 			}
 		}
-		if counts {
+		if isArray {
 			paths[i] = path
 		}
 	}
 }
 
-func withIndexes(path []step) (split []step) {
+func withIndexes(path []pathStep) (split []pathStep) {
 	for _, s := range path {
-		parts := indexed.FindStringSubmatch(s.name)
+		parts := indexPattern.FindStringSubmatch(s.name)
 		if parts == nil {
 			split = append(split, s)
 			continue
 		}
-		split = append(split, step{name: parts[1]})
+		split = append(split, pathStep{name: parts[1]})
 		for digits := range strings.SplitSeq(strings.Trim(parts[2], "[]"), "][") {
 			index, _ := strconv.Atoi(digits) // indexPattern has validated the digits
-			split = append(split, step{index: index, isIndex: true})
+			split = append(split, pathStep{index: index, isIndex: true})
 		}
 	}
 	return split
 }
 
 // pathText formats a path as a header that is read back as that path.
-func pathText(path []step) string {
+func pathText(path []pathStep) string {
 	if len(path) == 2 && path[0].name == metadataName && (path[1].name == idName || path[1].name == collectionName) {
 		return path[1].name
 	}
@@ -115,7 +115,7 @@ func pathText(path []step) string {
 		if i > 0 {
 			b.WriteByte('.')
 		}
-		if needsQuotes(s.name, i == 0) || indexed.MatchString(s.name) {
+		if needsQuotes(s.name, i == 0) || indexPattern.MatchString(s.name) {
 			b.WriteString("'" + strings.ReplaceAll(s.name, "'", "''") + "'")
 		} else {
 			b.WriteString(s.name)
@@ -126,30 +126,30 @@ func pathText(path []step) string {
 
 // fieldNode is a field in the tree that the columns define. A node may have both a column and
 // children, as long as no row has values for both.
-type node struct {
-	step
-	key      []byte  // the name as a JSON string, followed by a colon
-	column   *column // nil if the field has no column
-	children []*node // either all names, or all array indexes in ascending order
-	byStep   map[step]*node
+type fieldNode struct {
+	pathStep
+	key      []byte       // the name as a JSON string, followed by a colon
+	column   *column      // nil if the field has no column
+	children []*fieldNode // either all names, or all array indexes in ascending order
+	byStep   map[pathStep]*fieldNode
 }
 
 // add inserts a column at path below n. The error is a *HeaderError.
-func (n *node) add(path []step, c *column) error {
+func (n *fieldNode) add(path []pathStep, c *column) error {
 	for _, s := range path {
 		child := n.byStep[s]
 		if child == nil {
 			if len(n.children) > 0 && n.children[0].isIndex != s.isIndex {
 				return &HeaderError{Column: c.name, Msg: "one column makes an array of what another makes an object (rename one of them)"}
 			}
-			child = &node{step: s}
+			child = &fieldNode{pathStep: s}
 			if n.byStep == nil {
-				n.byStep = map[step]*node{}
+				n.byStep = map[pathStep]*fieldNode{}
 			}
 			n.byStep[s] = child
 			at := len(n.children)
 			if s.isIndex {
-				at, _ = slices.BinarySearchFunc(n.children, s.index, func(n *node, index int) int { return cmp.Compare(n.index, index) })
+				at, _ = slices.BinarySearchFunc(n.children, s.index, func(n *fieldNode, index int) int { return cmp.Compare(n.index, index) })
 			} else {
 				child.key = append(jsondoc.AppendString(nil, s.name), ':')
 			}
@@ -164,46 +164,46 @@ func (n *node) add(path []step, c *column) error {
 // appendChildren appends the object or array formed by n's children, and reports whether any child
 // has a value. If none has, it appends nothing. In an array, an empty cell before a non-empty one
 // becomes null, which preserves the indexes.
-func (d *csvDecoder) appendChildren(n *node) (some bool, why string) {
+func (d *csvDecoder) appendChildren(n *fieldNode) (hasValue bool, reason string) {
 	if len(n.children) == 0 {
 		return false, ""
 	}
-	mark, closing := byte('{'), byte('}')
+	separator, closing := byte('{'), byte('}')
 	if n.children[0].isIndex {
-		mark, closing = '[', ']'
+		separator, closing = '[', ']'
 	}
 	kept := len(d.json)
 	for _, child := range n.children {
-		d.json = append(append(d.json, mark), child.key...)
-		has, why := d.appendNode(child)
+		d.json = append(append(d.json, separator), child.key...)
+		has, reason := d.appendNode(child)
 		switch {
-		case why != "":
-			return false, why
+		case reason != "":
+			return false, reason
 		case has:
-			some, mark, kept = true, ',', len(d.json)
+			hasValue, separator, kept = true, ',', len(d.json)
 		case child.isIndex:
-			d.json, mark = append(d.json, "null"...), ','
+			d.json, separator = append(d.json, "null"...), ','
 		default:
 			d.json = d.json[:kept]
 		}
 	}
-	if d.json = d.json[:kept]; some {
+	if d.json = d.json[:kept]; hasValue {
 		d.json = append(d.json, closing)
 	}
-	return some, ""
+	return hasValue, ""
 }
 
 // appendNode appends the value of a field, and reports whether it has one.
-func (d *csvDecoder) appendNode(n *node) (some bool, why string) {
-	if some, why = d.appendChildren(n); n.column == nil || why != "" {
-		return some, why
+func (d *csvDecoder) appendNode(n *fieldNode) (hasValue bool, reason string) {
+	if hasValue, reason = d.appendChildren(n); n.column == nil || reason != "" {
+		return hasValue, reason
 	}
 	before := len(d.json)
-	own, why := d.appendCell(n.column)
-	if !some || !own {
-		return some || own, why
+	own, reason := d.appendCell(n.column)
+	if !hasValue || !own {
+		return hasValue || own, reason
 	}
-	if !d.facts.exact && string(d.json[before:]) == "null" {
+	if !d.layout.exact && string(d.json[before:]) == "null" {
 		d.json = d.json[:before]
 		return true, ""
 	}

@@ -12,19 +12,19 @@ import (
 
 // footerPattern matches the trailing lines that programs add: the row count of psql and sqlcmd, the
 // end markers of COPY and DOS, and a Markdown code fence.
-var footer = regexp.MustCompile("^(\\(\\d+ rows?( affected)?\\)|\\\\\\.|\x1a|```)\\s*$")
+var footerPattern = regexp.MustCompile("^(\\(\\d+ rows?( affected)?\\)|\\\\\\.|\x1a|```)\\s*$")
 
 const footerBytesMax = 64
 
 // isFooter reports whether rest, the remainder of the file, is a footer. In a file with one column
 // it could be a row, so such files have no footer.
 func (d *csvDecoder) isFooter(rest []byte) bool {
-	return d.facts.width > 1 && len(rest) <= footerBytesMax && footer.Match(rest)
+	return d.layout.width > 1 && len(rest) <= footerBytesMax && footerPattern.Match(rest)
 }
 
 // atFooter reports whether the window is at a footer.
 func (d *csvDecoder) atFooter() bool {
-	return d.isFooter(d.text.see(footerBytesMax + 1))
+	return d.isFooter(d.text.lookAhead(footerBytesMax + 1))
 }
 
 // totalsLabel matches the first cell of a row of totals.
@@ -44,17 +44,17 @@ func (r *row) hasTotalsLabel() bool {
 // isTotalsRow reports whether a row contains only a label and numbers, at least one of which is the
 // sum of its column in the rows above. The label alone is not enough: Total is also the name of a
 // company.
-func (d *csvDecoder) sumsUp(totals *row, above []byte) bool {
+func (d *csvDecoder) isTotalsRow(totals *row, above []byte) bool {
 	number := func(r *row, i int) (float64, bool) {
 		if i >= len(r.cells) || i >= len(d.columns) {
 			return 0, false
 		}
 		c := d.columns[i]
-		text, ok := cell.AppendAmount(nil, r.cells[i], cmp.Or(d.knownDecimal(c.first), '.'))
+		text, ok := cell.AppendAmount(nil, r.cells[i], cmp.Or(d.knownDecimal(c.sampleKinds), '.'))
 		value, err := strconv.ParseFloat(string(text), 64)
 		return value, ok && err == nil
 	}
-	_, label := totals.filled()
+	_, label := totals.nonEmptyCells()
 	sums, counts := make([]float64, len(totals.cells)), make([]int, len(totals.cells))
 	for r := range d.rows(above, 0, true) {
 		for i := range min(len(r.cells), len(sums)) {

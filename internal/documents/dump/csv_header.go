@@ -14,18 +14,18 @@ import (
 // column is a column of a CSV file that is being read.
 type column struct {
 	header    string // as in the file, or like "#3" if that is empty or repeats an earlier header
-	place     int
+	index     int
 	name      string     // path of the field
 	unnamed   bool       // neither the header nor the user has named the column
 	duplicate string     // the header, if an earlier column maps to the same field
-	given     ColumnType // the type that the user has set
+	givenType ColumnType // the type that the user has set
 	renamed   bool
 	isKey     bool // the column is @id or @collection
 	codeBytes int  // integers of at least this length are codes; 0 unless the name suggests codes
 
-	first   cell.Kinds // kinds of the cells in the sample
-	reading reading    // chosen from sampleKinds
-	tally   columnTally
+	sampleKinds cell.Kinds // kinds of the cells in the sample
+	conversion  conversion // chosen from sampleKinds
+	stats       columnStats
 
 	unguarded bool // a guarding apostrophe was removed from some cell
 }
@@ -33,28 +33,28 @@ type column struct {
 // readHeader consumes the header, if there is one, and returns the columns.
 func (d *csvDecoder) readHeader() ([]*column, error) {
 	if !d.skipBlank() {
-		return nil, &cutIn{"the header"}
+		return nil, &truncation{"the header"}
 	}
-	at := d.text.at(0)
-	n, big, err := d.measure(true)
+	at := d.text.position(0)
+	n, tooBig, err := d.measureRow(true)
 	if err != nil {
 		return nil, err
 	}
-	if big {
+	if tooBig {
 		return nil, &SyntaxError{At: at, Msg: "the header is larger than an item may be"}
 	}
-	text := d.text.seen()[:n]
+	text := d.text.buffered()[:n]
 	d.spaced = !d.escaped && spacedCells(text, d.delimiter)
-	if why := d.row.split(text, d.dialect); why != "" {
-		return nil, &SyntaxError{At: at, Msg: "the header: " + why}
+	if reason := d.row.split(text, d.dialect); reason != "" {
+		return nil, &SyntaxError{At: at, Msg: "the header: " + reason}
 	}
-	if d.facts.width = len(d.row.cells); d.facts.width > ColumnsMax {
+	if d.layout.width = len(d.row.cells); d.layout.width > ColumnsMax {
 		return nil, &TooLargeError{What: "columns of a CSV file", Max: ColumnsMax}
 	}
-	headers := make([]string, d.facts.width)
-	d.facts.guarded = d.text.encoding.marked
-	if d.facts.headerLine == 0 {
-		d.facts.headerLine, d.facts.quotedHeader = at.Line, !slices.Contains(d.row.quoted, false)
+	headers := make([]string, d.layout.width)
+	d.layout.guarded = d.text.encoding.hasBOM
+	if d.layout.headerLine == 0 {
+		d.layout.headerLine, d.layout.quotedHeader = at.Line, !slices.Contains(d.row.quoted, false)
 		for i, text := range d.row.cells {
 			if headers[i] = d.headerOf(text); !utf8.ValidString(headers[i]) {
 				return nil, &HeaderError{Column: headers[i], Msg: "is not UTF-8 (set the encoding, such as windows-1252)"}
@@ -68,14 +68,14 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 // headerOf returns the name in a header cell, without any escaping for spreadsheets.
 func (d *csvDecoder) headerOf(text []byte) string {
 	text = bytes.TrimSpace(text)
-	if d.facts.exact || d.facts.quotedHeader && hasPrefix(text, []byte{'='}) {
+	if d.layout.exact || d.layout.quotedHeader && hasPrefix(text, []byte{'='}) {
 		return string(text)
 	}
 	if _, _, _, closed := cutName(string(text)); !closed && isGuarded(text) {
 		if string(text[1:]) == idName && d.delimiter == ';' {
-			d.facts.comma = true // the spreadsheet export pairs semicolons with decimal commas
+			d.layout.comma = true // the spreadsheet export pairs semicolons with decimal commas
 		}
-		d.facts.guarded, text = true, text[1:]
+		d.layout.guarded, text = true, text[1:]
 	}
 	text, _ = cell.Formula(text)
 	return string(text)
@@ -89,7 +89,7 @@ func isGuarded(text []byte) bool { return len(text) > 1 && text[0] == '\'' && st
 func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {
 	columns := make([]*column, len(headers))
 	for i, header := range headers {
-		columns[i] = &column{header: header, place: i, name: header}
+		columns[i] = &column{header: header, index: i, name: header}
 	}
 	for _, option := range d.opts.Columns {
 		var err error
@@ -101,11 +101,11 @@ func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {
 	for i, c := range columns {
 		names[i] = c.name
 	}
-	paths, err := fieldPaths(names, d.facts.exact)
+	paths, err := fieldPaths(names, d.layout.exact)
 	if err != nil {
 		return nil, err
 	}
-	fields := fieldNames{all: map[string]bool{}, taken: map[string]bool{}, next: map[string]int{}}
+	fields := fieldNames{all: map[string]bool{}, taken: map[string]bool{}, lastSuffix: map[string]int{}}
 	for _, path := range paths {
 		fields.all[pathText(path)] = true
 	}
@@ -125,18 +125,18 @@ func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {
 // fieldNames generates unique field names for columns whose name is missing or already taken.
 type fieldNames struct {
 	all, taken map[string]bool // fields named by any header, and fields assigned so far
-	next       map[string]int  // the last suffix used for each field
+	lastSuffix map[string]int  // the last suffix used for each field
 }
 
 // withUniqueSuffix appends to the last name of path the next numeric suffix that no column uses.
-func (f *fieldNames) free(path []step) []step {
+func (f *fieldNames) withUniqueSuffix(path []pathStep) []pathStep {
 	base, last := pathText(path), len(path)-1
 	for path[last].isIndex {
 		last--
 	}
 	for name := path[last].name; ; {
-		f.next[base] = max(f.next[base], 1) + 1
-		path[last].name = name + "_" + strconv.Itoa(f.next[base])
+		f.lastSuffix[base] = max(f.lastSuffix[base], 1) + 1
+		path[last].name = name + "_" + strconv.Itoa(f.lastSuffix[base])
 		if text := pathText(path); !f.all[text] && !f.taken[text] {
 			return path
 		}
@@ -144,20 +144,20 @@ func (f *fieldNames) free(path []step) []step {
 }
 
 // addColumn assigns c its final field name, and inserts it into the tree of fields.
-func (d *csvDecoder) addColumn(c *column, path []step, fields *fieldNames) error {
-	if c.given == Skip {
+func (d *csvDecoder) addColumn(c *column, path []pathStep, fields *fieldNames) error {
+	if c.givenType == Skip {
 		return nil
 	}
 	if c.unnamed = path == nil; c.unnamed {
-		if path = []step{{name: "Column" + strconv.Itoa(c.place+1)}}; fields.all[pathText(path)] {
-			path = fields.free(path)
+		if path = []pathStep{{name: "Column" + strconv.Itoa(c.index+1)}}; fields.all[pathText(path)] {
+			path = fields.withUniqueSuffix(path)
 		}
 	}
 	if fields.taken[pathText(path)] {
 		if c.renamed || path[0].name == metadataName {
-			return &HeaderError{Column: c.name, Msg: fmt.Sprintf("is listed twice (rename or skip column #%d)", c.place+1)}
+			return &HeaderError{Column: c.name, Msg: fmt.Sprintf("is listed twice (rename or skip column #%d)", c.index+1)}
 		}
-		c.duplicate, path = c.header, fields.free(path)
+		c.duplicate, path = c.header, fields.withUniqueSuffix(path)
 	}
 	c.name = pathText(path)
 	fields.taken[c.name] = true
@@ -182,11 +182,11 @@ func applyOption(columns []*column, option ColumnOption) ([]*column, error) {
 		return nil, &OptionError{Option: "Columns", Msg: fmt.Sprintf("the file has no column %s (its columns: %s)", quote(option.Header), listHeaders(columns))}
 	}
 	for len(columns) <= i {
-		columns = append(columns, &column{place: len(columns)})
+		columns = append(columns, &column{index: len(columns)})
 	}
 	c := columns[i]
 	if option.Type != AutoType {
-		c.given = option.Type
+		c.givenType = option.Type
 	}
 	if name := strings.TrimSpace(option.Name); name != "" {
 		c.name, c.renamed = name, true

@@ -9,26 +9,26 @@ import (
 )
 
 // tableLayout holds what was detected about a CSV file as a whole.
-type tableFacts struct {
+type tableLayout struct {
 	headerLine int64  // -1 if there is no header
 	title      string // the first line that was skipped above the header
 	firstIsRow bool   // the first line looks like data
 	width      int    // number of cells in the header
 
-	exact        bool // the file is a Rookery export with all columns; see csv_exact.go
-	quotedHeader bool // every header cell is quoted
-	quotesTexts  bool // so is every string, so the quoting shows each cell's type
-	quotesAll    bool // every cell is quoted, so the quoting shows nothing
-	guarded      bool // written for a spreadsheet: a leading apostrophe keeps text from being a formula
-	postgres     bool
-	comma        bool // some column shows that the decimal separator is a comma, and none shows a point
-	point        bool // some column shows a decimal point, and none shows a comma
-	dateOrder    cell.Kinds
-	totalsLine   int64 // line of a skipped row of totals, or 0
+	exact         bool // the file is a Rookery export with all columns; see csv_exact.go
+	quotedHeader  bool // every header cell is quoted
+	quotesStrings bool // so is every string, so the quoting shows each cell's type
+	quotesAll     bool // every cell is quoted, so the quoting shows nothing
+	guarded       bool // written for a spreadsheet: a leading apostrophe keeps text from being a formula
+	postgres      bool
+	comma         bool // some column shows that the decimal separator is a comma, and none shows a point
+	point         bool // some column shows a decimal point, and none shows a comma
+	dateOrder     cell.Kinds
+	totalsLine    int64 // line of a skipped row of totals, or 0
 }
 
 // rowShape summarizes one of the first rows of a file, for layout detection.
-type shape struct {
+type rowShape struct {
 	off    int
 	line   int64
 	filled int
@@ -39,12 +39,12 @@ type shape struct {
 
 // findLayout detects the dialect, and consumes all lines above the header.
 func (d *csvDecoder) findLayout() error {
-	d.takeSeparatorLine()
+	d.consumeSeparatorLine()
 	d.delimiter = d.opts.Delimiter
 	for given := int64(d.opts.HeaderLine); d.text.line < given; {
-		b := d.text.see(1)
-		if len(b) == 0 && d.text.ended() != nil {
-			return &cutIn{"the header"}
+		b := d.text.lookAhead(1)
+		if len(b) == 0 && d.text.readError() != nil {
+			return &truncation{"the header"}
 		}
 		if len(b) == 0 {
 			return &OptionError{Option: "HeaderLine", Msg: fmt.Sprintf("the file ends before line %d", given)}
@@ -61,29 +61,29 @@ func (d *csvDecoder) findLayout() error {
 	if d.delimiter == 0 {
 		d.delimiter = d.findDelimiter(sample, whole)
 	}
-	d.facts.exact = !d.text.encoding.marked && d.opts.HeaderLine >= 0 && beginsExactly(sample, d.delimiter)
-	if d.facts.exact {
+	d.layout.exact = !d.text.encoding.hasBOM && d.opts.HeaderLine >= 0 && hasExactHeader(sample, d.delimiter)
+	if d.layout.exact {
 		return nil
 	}
 	d.escaped = d.isCopyText(sample)
 	shapes := d.shapes(d.dialect, sample, whole)
 	if header := d.findHeader(shapes); header > 0 {
 		title, _, _ := bytes.Cut(sample[shapes[0].off:], newline)
-		d.facts.title = string(bytes.TrimRight(title, "\r "+string(d.delimiter)))
+		d.layout.title = string(bytes.TrimRight(title, "\r "+string(d.delimiter)))
 		d.text.advance(shapes[header].off)
 		return nil
 	}
 	likely, surely := firstIsRow(shapes)
-	d.facts.firstIsRow = likely && d.opts.HeaderLine == 0
-	if d.opts.HeaderLine < 0 || d.facts.firstIsRow && (surely || d.escaped) {
-		d.facts.headerLine = -1
+	d.layout.firstIsRow = likely && d.opts.HeaderLine == 0
+	if d.opts.HeaderLine < 0 || d.layout.firstIsRow && (surely || d.escaped) {
+		d.layout.headerLine = -1
 	}
 	return nil
 }
 
 // hasExactHeader reports whether a file starts with the columns @id and @collection, as an export
 // with all columns does.
-func beginsExactly(b []byte, delimiter byte) bool {
+func hasExactHeader(b []byte, delimiter byte) bool {
 	rest, ok := bytes.CutPrefix(b, []byte(idName+string(delimiter)+collectionName))
 	return ok && (len(rest) == 0 || rest[0] == delimiter || rest[0] == '\n' || rest[0] == '\r')
 }
@@ -126,11 +126,11 @@ func hasBareBackslash(text []byte) bool {
 }
 
 // shapes returns the shapes of the first layoutRows rows of the sample.
-func (d *csvDecoder) shapes(f dialect, sample []byte, whole bool) []shape {
-	var all []shape
+func (d *csvDecoder) shapes(f dialect, sample []byte, whole bool) []rowShape {
+	var all []rowShape
 	for r := range f.rows(sample, d.text.line, whole) {
-		s := shape{off: r.off, line: r.line, kinds: make([]cell.Kinds, len(r.cells)), years: true}
-		s.filled, _ = r.filled()
+		s := rowShape{off: r.off, line: r.line, kinds: make([]cell.Kinds, len(r.cells)), years: true}
+		s.filled, _ = r.nonEmptyCells()
 		s.title = bytes.ContainsAny(bytes.TrimSpace(r.cells[0]), " :#`")
 		for i, text := range r.cells {
 			switch text = cell.Trim(text); {
@@ -154,7 +154,7 @@ func (d *csvDecoder) shapes(f dialect, sample []byte, whole bool) []shape {
 // findDelimiter detects the delimiter. It prefers the most frequent one in the first line, unless
 // the rows contradict that choice.
 func (d *csvDecoder) findDelimiter(sample []byte, whole bool) byte {
-	first := commonestDelimiter(sample)
+	first := mostFrequentDelimiter(sample)
 	best, bestWidth := first, 1
 	for _, c := range append([]byte{first}, delimiters...) {
 		shapes := d.shapes(dialect{delimiter: c}, sample, whole)
@@ -180,7 +180,7 @@ func (d *csvDecoder) findDelimiter(sample []byte, whole bool) byte {
 
 // mostFrequentDelimiter returns the delimiter that occurs most often in the first line, outside of
 // quotes.
-func commonestDelimiter(b []byte) byte {
+func mostFrequentDelimiter(b []byte) byte {
 	var counts [256]int
 	quoted := false
 	for _, c := range b {
@@ -208,19 +208,19 @@ const valueKinds = cell.JSONNumbers | cell.Formatted | cell.LeadingZero | cell.B
 
 // findHeader returns the index of the header row. That is the first row, unless the file starts
 // with a few sparse rows, such as a title, followed by a full row of words.
-func (d *csvDecoder) findHeader(shapes []shape) int {
+func (d *csvDecoder) findHeader(shapes []rowShape) int {
 	if d.opts.HeaderLine != 0 {
 		return 0
 	}
-	most, title := 0, false // summary of the rows above row i
+	filledMax, title := 0, false // summary of the rows above row i
 	for i := 1; i < min(len(shapes)-1, titleRowsMax+1); i++ {
 		above, s := shapes[i-1], shapes[i]
-		most, title = max(most, above.filled), title || above.title
+		filledMax, title = max(filledMax, above.filled), title || above.title
 		gap := s.line > above.line+1
-		if s.filled < 2 || s.filled <= most || 2*most > s.filled && !gap {
+		if s.filled < 2 || s.filled <= filledMax || 2*filledMax > s.filled && !gap {
 			continue
 		}
-		var own, below kindsOf
+		var own, below kindSummary
 		own.add(s)
 		widest := 0
 		for _, r := range shapes[i+1:] {
@@ -230,7 +230,7 @@ func (d *csvDecoder) findHeader(shapes []shape) int {
 		if s.years && (gap || title) {
 			own.all &^= cell.Integer
 		}
-		if !own.all.Has(valueKinds) && 2*s.filled > widest && (gap || title && most == 1 || below.all.Has(valueKinds)) {
+		if !own.all.Has(valueKinds) && 2*s.filled > widest && (gap || title && filledMax == 1 || below.all.Has(valueKinds)) {
 			return i
 		}
 	}
@@ -238,12 +238,12 @@ func (d *csvDecoder) findHeader(shapes []shape) int {
 }
 
 // kindSummary accumulates the cell kinds of rows, in total and per column.
-type kindsOf struct {
+type kindSummary struct {
 	all     cell.Kinds
 	columns []cell.Kinds
 }
 
-func (k *kindsOf) add(s shape) {
+func (k *kindSummary) add(s rowShape) {
 	for i, kind := range s.kinds {
 		if i == len(k.columns) {
 			k.columns = append(k.columns, 0)
@@ -256,24 +256,24 @@ func (k *kindsOf) add(s shape) {
 // firstIsRow reports whether the first row looks like data: its values are of the same class as the
 // values below them, and it has no word above a column of values. If the only evidence is numbers,
 // the result is likely but not sure.
-func firstIsRow(shapes []shape) (likely, surely bool) {
+func firstIsRow(shapes []rowShape) (likely, surely bool) {
 	if len(shapes) < 2 {
 		return false, false
 	}
-	var below kindsOf
+	var below kindSummary
 	for _, s := range shapes[1:] {
 		below.add(s)
 	}
 	const numbers = cell.JSONNumbers | cell.Formatted | cell.LeadingZero
-	sorts := []cell.Kinds{numbers, cell.Booleans | cell.LetterT | cell.LetterF, cell.Dates}
+	classes := []cell.Kinds{numbers, cell.Booleans | cell.LetterT | cell.LetterF, cell.Dates}
 	for i, kind := range shapes[0].kinds[:min(len(shapes[0].kinds), len(below.columns))] {
-		sort := slices.IndexFunc(sorts, (below.columns[i] &^ cell.Null).Within)
+		class := slices.IndexFunc(classes, (below.columns[i] &^ cell.Null).Within)
 		switch {
-		case kind == 0 || kind == cell.Null || sort < 0:
-		case !kind.Has(sorts[sort]):
+		case kind == 0 || kind == cell.Null || class < 0:
+		case !kind.Has(classes[class]):
 			return false, false
 		case kind != cell.Integer || !shapes[0].years:
-			likely, surely = true, surely || sorts[sort] != numbers
+			likely, surely = true, surely || classes[class] != numbers
 		}
 	}
 	return likely, surely
@@ -281,9 +281,9 @@ func firstIsRow(shapes []shape) (likely, surely bool) {
 
 // consumeSeparatorLine consumes a first line such as "sep=;", with which spreadsheets declare the
 // delimiter.
-func (d *csvDecoder) takeSeparatorLine() {
+func (d *csvDecoder) consumeSeparatorLine() {
 	const name = "sep="
-	b := d.text.see(len(name) + len("x\r\n"))
+	b := d.text.lookAhead(len(name) + len("x\r\n"))
 	if !bytes.HasPrefix(b, []byte(name)) || len(b) < len(name)+2 {
 		return
 	}

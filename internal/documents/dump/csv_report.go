@@ -15,16 +15,16 @@ func (d *csvDecoder) describe(report *Report) {
 	if d.columns == nil {
 		return
 	}
-	report.Table = TableInfo{Delimiter: string(d.delimiter), Encoding: cmp.Or(d.text.encoding.name, utf8Name), HeaderLine: int(d.facts.headerLine)}
+	report.Table = TableInfo{Delimiter: string(d.delimiter), Encoding: cmp.Or(d.text.encoding.name, utf8Name), HeaderLine: int(d.layout.headerLine)}
 	for name, order := range dateOrders {
-		if order == d.facts.dateOrder {
+		if order == d.layout.dateOrder {
 			report.Table.DateOrder = name
 		}
 	}
-	if decimal := d.knownDecimal(0); decimal != 0 && (decimal == '.' || decimal == d.opts.Decimal || d.delimiter == ';' && !d.facts.exact) {
+	if decimal := d.knownDecimal(0); decimal != 0 && (decimal == '.' || decimal == d.opts.Decimal || d.delimiter == ';' && !d.layout.exact) {
 		report.Table.Decimal = string(decimal)
 	}
-	if d.facts.postgres {
+	if d.layout.postgres {
 		report.Origin = PostgreSQL
 	}
 	var notes, warnings []string
@@ -36,13 +36,13 @@ func (d *csvDecoder) describe(report *Report) {
 		column := d.describeColumn(c)
 		report.Columns = append(report.Columns, column)
 		about := "column " + quote(c.header) + ": "
-		if note := d.noteAbout(c); note != "" {
+		if note := d.columnNote(c); note != "" {
 			notes = append(notes, about+note)
 		}
 		if c.duplicate != "" {
-			warnings = append(warnings, fmt.Sprintf("column %s is in the header more than once: column #%d was imported as %s (rename or skip it to change that)", quote(c.duplicate), c.place+1, c.name))
+			warnings = append(warnings, fmt.Sprintf("column %s is in the header more than once: column #%d was imported as %s (rename or skip it to change that)", quote(c.duplicate), c.index+1, c.name))
 		}
-		if warning := d.warningAbout(c, column.Suggested); warning != "" {
+		if warning := d.columnWarning(c, column.Suggested); warning != "" {
 			warnings = append(warnings, about+warning)
 		}
 	}
@@ -52,7 +52,7 @@ func (d *csvDecoder) describe(report *Report) {
 }
 
 // isPadding reports whether a column exists only because of a surplus delimiter.
-func (c *column) isPadding() bool { return c.unnamed && c.tally.all == 0 && c.given == AutoType }
+func (c *column) isPadding() bool { return c.unnamed && c.stats.all == 0 && c.givenType == AutoType }
 
 func firstMessages(all []string) []string {
 	if more := len(all) - columnMessagesMax; more > 1 {
@@ -62,7 +62,7 @@ func firstMessages(all []string) []string {
 }
 
 func (d *csvDecoder) describeFile() (notes, warnings []string) {
-	f := &d.facts
+	f := &d.layout
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
 	if d.escaped {
 		notes = append(notes, `the file was read as the text format of COPY: \N is null, and escapes such as \n were decoded`)
@@ -76,25 +76,25 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 	case f.firstIsRow:
 		warn("line %d was read as the header, but looks like data: if the file has no header, set the header line to none", f.headerLine)
 	}
-	if short := d.met.short; short.count > 0 {
+	if short := d.rowStats.short; short.count > 0 {
 		warn("rows with fewer cells than the header were imported without their last fields (%d, the first in line %d): check that no cell is missing in the middle", short.count, short.line)
 	}
 	if f.totalsLine != 0 {
 		warn("line %d was skipped, because it holds the totals of the rows above it: to import it, change its label", f.totalsLine)
-	} else if d.met.ended && d.met.totalsLine != 0 {
-		warn("line %d looks like a row of totals, and was imported like the others: if it is one, remove it from the file or delete its document", d.met.totalsLine)
+	} else if d.rowStats.ended && d.rowStats.totalsLine != 0 {
+		warn("line %d looks like a row of totals, and was imported like the others: if it is one, remove it from the file or delete its document", d.rowStats.totalsLine)
 	}
 	return notes, warnings
 }
 
 func (d *csvDecoder) describeColumn(c *column) Column {
-	t := &c.tally
+	t := &c.stats
 	column := Column{
-		Header: c.header, Name: c.name, Type: c.reading.typ, Samples: slices.Clip(t.samples), Empty: t.empty, Misfits: t.misfits.count,
-		Suggested: d.readingOf(c, t.all).typ,
+		Header: c.header, Name: c.name, Type: c.conversion.typ, Samples: slices.Clip(t.samples), Empty: t.empty, Misfits: t.misfits.count,
+		Suggested: d.conversionFor(c, t.all).typ,
 	}
 	switch {
-	case c.given != AutoType:
+	case c.givenType != AutoType:
 	case column.Type == Mixed:
 		column.Type = mixedType(t)
 		if column.Suggested = column.Type; column.Type == Mixed {
@@ -105,14 +105,14 @@ func (d *csvDecoder) describeColumn(c *column) Column {
 	case column.Type == AutoType && t.all&^noValue != 0:
 		column.Reason = "its first rows are empty"
 	case column.Type == Text && !c.isKey:
-		column.Reason = whyText(c)
+		column.Reason = textReason(c)
 	}
 	return column
 }
 
 // mixedType returns the common type of a column's individually typed cells, or Mixed if they
 // differ.
-func mixedType(t *columnTally) ColumnType {
+func mixedType(t *columnStats) ColumnType {
 	all := AutoType
 	for _, e := range t.examples {
 		typ := Text
@@ -139,8 +139,8 @@ const numberLike = cell.JSONNumbers | cell.Formatted | cell.LeadingZero | cell.C
 
 // textReason explains why a column is text even though some of its cells look like numbers. It
 // returns "" if none do.
-func whyText(c *column) string {
-	k := c.first &^ noValue
+func textReason(c *column) string {
+	k := c.sampleKinds &^ noValue
 	reasons := []struct {
 		kinds cell.Kinds
 		why   string
@@ -154,7 +154,7 @@ func whyText(c *column) string {
 		{cell.Formatted, "is not a plain number"},
 	}
 	for _, r := range reasons {
-		if e, ok := c.tally.example(r.kinds & k); ok && k.Has(numberLike) {
+		if e, ok := c.stats.example(r.kinds & k); ok && k.Has(numberLike) {
 			return e.String() + " " + r.why
 		}
 	}
@@ -162,42 +162,42 @@ func whyText(c *column) string {
 }
 
 // columnNote describes the conversions applied to a column, or returns "".
-func (d *csvDecoder) noteAbout(c *column) string {
+func (d *csvDecoder) columnNote(c *column) string {
 	converted := func(kinds cell.Kinds, to string) string {
-		if e, _ := c.tally.example(kinds); e.count > 0 {
+		if e, _ := c.stats.example(kinds); e.count > 0 {
 			return fmt.Sprintf("values such as %s %s (%d)", quote(e.text), to, e.count)
 		}
 		return ""
 	}
 	var notes []string
-	if c.unnamed && !c.isPadding() && d.facts.headerLine > 0 {
+	if c.unnamed && !c.isPadding() && d.layout.headerLine > 0 {
 		notes = append(notes, "it has no name, and was imported as "+c.name)
 	}
 	if c.unguarded {
 		notes = append(notes, "an apostrophe in front of =, +, - or @ was removed, as it only keeps a spreadsheet from running a formula")
 	}
-	switch r := c.reading; {
+	switch r := c.conversion; {
 	case r.typ == Number && r.decimal == ',' && d.opts.Decimal == 0:
 		notes = append(notes, converted(cell.Formatted|cell.PointOrGroup, "were read with a decimal comma"))
 	case r.typ == Date:
 		notes = append(notes, converted(cell.Dates&^cell.ISODate, "were converted to ISO 8601"))
-	case c.given != AutoType:
+	case c.givenType != AutoType:
 	case r.typ == Boolean:
 		notes = append(notes, converted(cell.SheetBoolean|cell.LetterT|cell.LetterF, "were converted to booleans"))
 	case r.typ == List:
 		notes = append(notes, converted(cell.Arrays|cell.EmptyBraces, "were converted to arrays"))
-	case r.typ == Text && c.first&^noValue == cell.Bytea:
+	case r.typ == Text && c.sampleKinds&^noValue == cell.Bytea:
 		notes = append(notes, converted(cell.Bytea, "were kept as strings in PostgreSQL's hex format"))
-	case r.typ == Text && !c.isKey && c.first.Has(cell.JSONNumbers|cell.Code) && (c.first &^ noValue).Within(numberLike&^cell.Formatted):
-		notes = append(notes, "imported as text, because "+whyText(c))
+	case r.typ == Text && !c.isKey && c.sampleKinds.Has(cell.JSONNumbers|cell.Code) && (c.sampleKinds &^ noValue).Within(numberLike&^cell.Formatted):
+		notes = append(notes, "imported as text, because "+textReason(c))
 	}
 	return strings.Join(slices.DeleteFunc(notes, func(s string) bool { return s == "" }), "; ")
 }
 
 // columnWarning describes what may be wrong with a column and how to change it, or returns "".
-func (d *csvDecoder) warningAbout(c *column, suggested ColumnType) string {
-	t := &c.tally
-	switch typ := c.reading.typ; {
+func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
+	t := &c.stats
+	switch typ := c.conversion.typ; {
 	case t.misfits.count > 0 && typ == suggested:
 		return fmt.Sprintf("%s does not fit the first rows, and such cells were kept with strings (%d): set the column's type to text for one type in all documents", t.misfits, t.misfits.count)
 	case t.misfits.count > 0:
@@ -205,16 +205,16 @@ func (d *csvDecoder) warningAbout(c *column, suggested ColumnType) string {
 			typ, t.misfits, t.misfits.count, suggested)
 	case t.types&(t.types-1) != 0:
 		return fmt.Sprintf("its first rows are empty, and later cells have different types: for one type in all documents, import the file again and set the column's type to %s", suggested)
-	case typ == Number && t.pointAssumed && (d.delimiter == ';' || d.facts.comma) && !d.facts.point && !t.all.Has(cell.Fraction):
+	case typ == Number && t.pointAssumed && (d.delimiter == ';' || d.layout.comma) && !d.layout.point && !t.all.Has(cell.Fraction):
 		e, _ := t.example(cell.PointOrGroup)
 		return fmt.Sprintf("%s was read with a decimal point: if the point separates thousands, set the decimal separator to a comma", e)
 	case typ == Number && t.all.Has(cell.NotANumber):
 		e, _ := t.example(cell.NotANumber)
 		return fmt.Sprintf("JSON has no number for %s, so such cells were kept as strings (%d): to import it as null, set the null marker", e, e.count)
-	case typ == Number && c.given == AutoType && isSerialDates(c):
+	case typ == Number && c.givenType == AutoType && isSerialDates(c):
 		return fmt.Sprintf("values such as %s look like a spreadsheet's day numbers, and were imported as numbers: if they are dates, format the cells as dates and save the file again", quote(t.samples[0]))
-	case c.given == AutoType && !c.isKey && (typ == Text || typ == Mixed):
-		return d.warningAboutText(c)
+	case c.givenType == AutoType && !c.isKey && (typ == Text || typ == Mixed):
+		return d.textColumnWarning(c)
 	}
 	return ""
 }
@@ -227,44 +227,44 @@ var (
 // isSerialDates reports whether a column is named like a date, and holds the day numbers that
 // spreadsheets use for dates.
 func isSerialDates(c *column) bool {
-	return len(c.tally.samples) > 0 && !slices.ContainsFunc(c.tally.samples, func(s string) bool { return !serialDate.MatchString(s) }) && dateName.MatchString(c.name)
+	return len(c.stats.samples) > 0 && !slices.ContainsFunc(c.stats.samples, func(s string) bool { return !serialDate.MatchString(s) }) && dateName.MatchString(c.name)
 }
 
 // textColumnWarning returns a warning about a column that was imported as text but may be meant as
 // another type, or "".
-func (d *csvDecoder) warningAboutText(c *column) string {
-	t := &c.tally
+func (d *csvDecoder) textColumnWarning(c *column) string {
+	t := &c.stats
 	k := t.all &^ (noValue | cell.Quoted)
 	first, _ := t.example(k)
 	quoted := t.all.Has(cell.Quoted)
-	asText := func(e example, remedy string) string {
+	asText := func(e cellExample, remedy string) string {
 		return fmt.Sprintf("values such as %s were imported as text (%d); %s", quote(e.text), e.count, remedy)
 	}
 	switch {
-	case k.Has(cell.Formatted) && k.Within(numberLike&^(cell.LeadingZero|cell.Code)) && (c.reading.typ == Text || d.opts.Decimal == 0):
+	case k.Has(cell.Formatted) && k.Within(numberLike&^(cell.LeadingZero|cell.Code)) && (c.conversion.typ == Text || d.opts.Decimal == 0):
 		e, _ := t.example(cell.Formatted)
-		if c.reading.typ == Text {
+		if c.conversion.typ == Text {
 			e.count = first.count
 		}
 		if k.Has(cell.Amount) || quoted || d.opts.Decimal != 0 {
 			return asText(e, "if they are numbers, set the column's type to number")
 		}
 		return asText(e, "if they are numbers, set the decimal separator")
-	case c.reading.typ == Mixed && k.Has(cell.LeadingZero) && mixedType(t) == Mixed:
+	case c.conversion.typ == Mixed && k.Has(cell.LeadingZero) && mixedType(t) == Mixed:
 		e, _ := t.example(cell.LeadingZero)
 		return fmt.Sprintf("%s is a string, but other cells are numbers: if all are codes, set the column's type to text", e)
-	case d.facts.exact:
-	case d.facts.quotesAll && quoted && k.Within(cell.Integer|cell.Fraction|cell.PointOrGroup|cell.Booleans|cell.LetterT|cell.LetterF):
+	case d.layout.exact:
+	case d.layout.quotesAll && quoted && k.Within(cell.Integer|cell.Fraction|cell.PointOrGroup|cell.Booleans|cell.LetterT|cell.LetterF):
 		return asText(first, "every cell of the file is in quotes, so set the column's type if it has numbers or booleans")
 	case k.Within(cell.Dates) && k.Has(cell.DayFirst|cell.MonthFirst|cell.EitherFirst):
 		return asText(first, "to convert them to ISO 8601, which sorts by date, set the date order to "+orderFor(k))
 	case k.Within(cell.Dates) && k != cell.ISODate:
 		return asText(first, "to convert them to ISO 8601, set the column's type to date")
-	case c.reading.typ == Mixed || quoted:
+	case c.conversion.typ == Mixed || quoted:
 	case k.Within(cell.LetterT | cell.LetterF):
 		return asText(first, "if they are booleans, set the column's type to boolean")
 	default:
-		return warningAboutStrays(t)
+		return strayCellsWarning(t)
 	}
 	return ""
 }
@@ -284,16 +284,16 @@ func orderFor(k cell.Kinds) string {
 
 // strayCellsWarning returns a warning about a column of numbers or booleans that became text
 // because of a few other cells, or "".
-func warningAboutStrays(t *columnTally) string {
-	for _, sort := range []struct {
+func strayCellsWarning(t *columnStats) string {
+	for _, class := range []struct {
 		kinds cell.Kinds
 		name  ColumnType
 	}{{cell.Integer | cell.Fraction | cell.PointOrGroup | cell.Formatted, Number}, {cell.Booleans, Boolean}} {
-		most, _ := t.example(sort.kinds)
-		stray, _ := t.example(^(sort.kinds | noValue))
-		if stray.count > 0 && most.count >= stray.count && !t.all.Has(cell.LeadingZero|cell.Code) && !stray.kind.Has(numberLike) {
+		majority, _ := t.example(class.kinds)
+		stray, _ := t.example(^(class.kinds | noValue))
+		if stray.count > 0 && majority.count >= stray.count && !t.all.Has(cell.LeadingZero|cell.Code) && !stray.kind.Has(numberLike) {
 			return fmt.Sprintf("imported as text, because %s is not a %s (%d of %d cells): if it means that there is no value, set the null marker to it; otherwise correct the cell, or set the column's type",
-				stray, sort.name, stray.count, stray.count+most.count)
+				stray, class.name, stray.count, stray.count+majority.count)
 		}
 	}
 	return ""

@@ -15,7 +15,7 @@ type dialect struct {
 }
 
 // rowScanner finds the end of a row in text that arrives in pieces.
-type rowExtent struct {
+type rowScanner struct {
 	dialect
 	atCell bool // at the start of a cell, where a quote opens a quoted cell
 	quoted bool // inside a quoted cell; a doubled quote closes and reopens it
@@ -24,7 +24,7 @@ type rowExtent struct {
 
 // scan continues with the next piece b. It returns how many bytes of b belong to the row, and
 // whether the row ends there.
-func (x *rowExtent) scan(b []byte) (n int, done bool) {
+func (x *rowScanner) scan(b []byte) (n int, done bool) {
 	for i, c := range b {
 		switch {
 		case x.quoted:
@@ -56,7 +56,7 @@ type row struct {
 func (f dialect) rows(sample []byte, line int64, whole bool) iter.Seq[*row] {
 	return func(yield func(*row) bool) {
 		for r := (row{line: line}); r.off < len(sample); {
-			x := rowExtent{dialect: f, atCell: true}
+			x := rowScanner{dialect: f, atCell: true}
 			n, done := x.scan(sample[r.off:])
 			if !done && !whole {
 				return
@@ -82,14 +82,14 @@ func (f dialect) isBlank(text []byte) bool {
 // split splits a row's text into r.cells. It returns a description of the syntax error, or "".
 func (r *row) split(text []byte, f dialect) string {
 	text = bytes.TrimSuffix(text, []byte{'\r'})
-	r.cells, r.quoted, r.plain = r.cells[:0], r.quoted[:0], emptied(r.plain, len(text))
+	r.cells, r.quoted, r.plain = r.cells[:0], r.quoted[:0], resetBuffer(r.plain, len(text))
 	for {
 		var cell []byte
 		quoted := len(text) > 0 && text[0] == '"' && !f.escaped
 		if quoted {
-			var why string
-			if cell, text, why = r.unquote(text[1:], f.delimiter); why != "" {
-				return fmt.Sprintf("cell %d: %s", len(r.cells)+1, why)
+			var reason string
+			if cell, text, reason = r.unquote(text[1:], f.delimiter); reason != "" {
+				return fmt.Sprintf("cell %d: %s", len(r.cells)+1, reason)
 			}
 		} else {
 			end := bytes.IndexByte(text, f.delimiter)
@@ -116,7 +116,7 @@ func (r *row) split(text []byte, f dialect) string {
 
 // resetBuffer returns an empty slice with capacity for n bytes, so that appending them does not
 // reallocate. It reuses b, unless b is too small or is oversized after a huge row.
-func emptied(b []byte, n int) []byte {
+func resetBuffer(b []byte, n int) []byte {
 	if cap(b) < n || cap(b) > keptBytesMax && n < keptBytesMax/2 {
 		return make([]byte, 0, n)
 	}
@@ -125,7 +125,7 @@ func emptied(b []byte, n int) []byte {
 
 // unquote reads a quoted cell from text, which starts after the opening quote. rest is either empty
 // or starts with the delimiter.
-func (r *row) unquote(text []byte, delimiter byte) (cell, rest []byte, why string) {
+func (r *row) unquote(text []byte, delimiter byte) (cell, rest []byte, reason string) {
 	start := len(r.plain)
 	for {
 		end := bytes.IndexByte(text, '"')
@@ -169,7 +169,7 @@ func (r *row) unescape(text []byte) (cell []byte, literal bool) {
 }
 
 // nonEmptyCells returns the number of non-blank cells, and the index of the first.
-func (r *row) filled() (n, first int) {
+func (r *row) nonEmptyCells() (n, first int) {
 	for i, cell := range r.cells {
 		if len(bytes.TrimSpace(cell)) == 0 {
 			continue

@@ -9,48 +9,48 @@ import (
 )
 
 // cellExample is a cell that is quoted in a message.
-type example struct {
+type cellExample struct {
 	kind  cell.Kinds
 	text  string
 	line  int64
 	count int64 // number of cells of this kind in the converted rows
 }
 
-func (e example) String() string { return fmt.Sprintf("%s in line %d", quote(e.text), e.line) }
+func (e cellExample) String() string { return fmt.Sprintf("%s in line %d", quote(e.text), e.line) }
 
 // columnStats summarizes the cells of a column that were read so far. It exists for the report: no
 // conversion depends on cells after the sample.
-type columnTally struct {
+type columnStats struct {
 	all      cell.Kinds
-	examples []example // the first cell of each kind, in file order
+	examples []cellExample // the first cell of each kind, in file order
 	samples  []string
 	empty    int64
 
-	misfits      example // the first cell that did not fit the column's type, and the count of all such cells
-	types        uint    // one bit for each type that cells were given, if the sample had no values
-	emptyString  bool    // the sample contains ""
-	pointAssumed bool    // a cell like 1.234 was read with a decimal point, without evidence for that
+	misfits      cellExample // the first cell that did not fit the column's type, and the count of all such cells
+	types        uint        // one bit for each type that cells were given, if the sample had no values
+	emptyString  bool        // the sample contains ""
+	pointAssumed bool        // a cell like 1.234 was read with a decimal point, without evidence for that
 }
 
 // recordKind returns the example for kind, and stores the cell as that example if it is the first
 // of its kind.
-func (t *columnTally) note(kind cell.Kinds, text []byte, line int64) *example {
+func (t *columnStats) recordKind(kind cell.Kinds, text []byte, line int64) *cellExample {
 	for i := range t.examples {
 		if t.examples[i].kind == kind {
 			return &t.examples[i]
 		}
 	}
 	t.all |= kind
-	t.examples = append(t.examples, example{kind: kind, text: shortened(text), line: line})
-	t.sample(text)
+	t.examples = append(t.examples, cellExample{kind: kind, text: shortened(text), line: line})
+	t.addSample(text)
 	return &t.examples[len(t.examples)-1]
 }
 
-func (t *columnTally) count(kind cell.Kinds, text []byte, line int64) {
-	t.note(kind, text, line).count++
+func (t *columnStats) count(kind cell.Kinds, text []byte, line int64) {
+	t.recordKind(kind, text, line).count++
 }
 
-func (t *columnTally) sample(text []byte) {
+func (t *columnStats) addSample(text []byte) {
 	if len(t.samples) < samplesMax {
 		if s := shortened(text); !slices.Contains(t.samples, s) {
 			t.samples = append(t.samples, s)
@@ -58,14 +58,14 @@ func (t *columnTally) sample(text []byte) {
 	}
 }
 
-func (t *columnTally) misfit(text []byte, line int64) {
+func (t *columnStats) addMisfit(text []byte, line int64) {
 	if t.misfits.count++; t.misfits.count == 1 {
 		t.misfits.text, t.misfits.line = shortened(text), line
 	}
 }
 
 // example returns the first cell that has one of the kinds, with the total count of such cells.
-func (t *columnTally) example(kinds cell.Kinds) (first example, ok bool) {
+func (t *columnStats) example(kinds cell.Kinds) (first cellExample, ok bool) {
 	for _, e := range t.examples {
 		switch {
 		case !e.kind.Has(kinds):
@@ -86,20 +86,20 @@ func shortened(text []byte) string {
 }
 
 // rowStats summarizes the rows that were read so far.
-type rowFindings struct {
-	short      example // the first row with fewer cells than the header, and the count of all such rows
-	totalsLine int64   // line of the latest row if it has a totals label, otherwise 0
+type rowStats struct {
+	short      cellExample // the first row with fewer cells than the header, and the count of all such rows
+	totalsLine int64       // line of the latest row if it has a totals label, otherwise 0
 	ended      bool
 }
 
 // recordRow adds the current row to d.rowStats.
-func (d *csvDecoder) noteRow() {
-	if n := len(d.row.cells); n < d.facts.width && !d.columns[n].unnamed {
-		if d.met.short.count++; d.met.short.count == 1 {
-			d.met.short.line = d.row.line
+func (d *csvDecoder) recordRow() {
+	if n := len(d.row.cells); n < d.layout.width && !d.columns[n].unnamed {
+		if d.rowStats.short.count++; d.rowStats.short.count == 1 {
+			d.rowStats.short.line = d.row.line
 		}
 	}
-	if d.met.totalsLine = 0; !d.facts.exact && d.facts.width > 1 && d.row.hasTotalsLabel() {
-		d.met.totalsLine = d.row.line
+	if d.rowStats.totalsLine = 0; !d.layout.exact && d.layout.width > 1 && d.row.hasTotalsLabel() {
+		d.rowStats.totalsLine = d.row.line
 	}
 }

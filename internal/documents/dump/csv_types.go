@@ -9,7 +9,7 @@ import (
 )
 
 // conversion describes how the cells of a column are converted to JSON.
-type reading struct {
+type conversion struct {
 	typ      ColumnType
 	decimal  byte       // for Number: the decimal separator, or 0 if the cells are JSON numbers
 	order    cell.Kinds // for Date: DayFirst, MonthFirst or 0
@@ -21,42 +21,42 @@ const noValue = cell.Null | cell.Blank
 
 // findTypes infers the type of each column from the sample.
 func (d *csvDecoder) findTypes() error {
-	if d.sampleIsCut() && !d.facts.exact {
-		return &cutIn{"the rows"} // types inferred from fewer rows could differ from the types that a retry infers
+	if d.sampleIsTruncated() && !d.layout.exact {
+		return &truncation{"the rows"} // types inferred from fewer rows could differ from the types that a retry infers
 	}
 	sample, whole := d.sample()
-	f := &d.facts
+	f := &d.layout
 	// there is nothing to infer, and the report needs only a few cells
 	if f.exact && len(d.opts.Columns) == 0 && d.opts.DateOrder == "" {
 		sample, whole = sample[:min(len(sample), sniffBytes)], false
 	}
-	f.quotesTexts, f.quotesAll, f.dateOrder = f.quotedHeader, true, dateOrders[d.opts.DateOrder]
+	f.quotesStrings, f.quotesAll, f.dateOrder = f.quotedHeader, true, dateOrders[d.opts.DateOrder]
 	var totals *row // the latest row, if it has a totals label
 	for r := range d.rows(sample, d.text.line, whole) {
 		if whole && d.isFooter(sample[r.off:]) {
 			break
 		}
 		if totals != nil {
-			d.vote(totals)
+			d.sampleRow(totals)
 		}
 		if totals = nil; whole && !f.exact && r.hasTotalsLabel() {
 			totals = r.clone()
 		} else {
-			d.vote(r)
+			d.sampleRow(r)
 		}
 	}
 	d.findConventions()
-	if totals != nil && !f.quotesTexts && d.sumsUp(totals, sample[:totals.off]) {
+	if totals != nil && !f.quotesStrings && d.isTotalsRow(totals, sample[:totals.off]) {
 		d.end, f.totalsLine = d.text.off+int64(totals.off), totals.line
 	} else if totals != nil {
-		d.vote(totals)
+		d.sampleRow(totals)
 		d.findConventions()
 	}
 	for _, c := range d.columns {
-		if c.reading = d.readingOf(c, c.first); c.given != Date || c.reading.order != 0 {
+		if c.conversion = d.conversionFor(c, c.sampleKinds); c.givenType != Date || c.conversion.order != 0 {
 			continue
 		}
-		if e, ok := c.tally.example(cell.EitherFirst); ok {
+		if e, ok := c.stats.example(cell.EitherFirst); ok {
 			return &OptionError{Option: "DateOrder", Msg: fmt.Sprintf("column %s: %s may begin with the day or with the month (set the date order to dmy or mdy)", quote(c.header), e)}
 		}
 	}
@@ -64,29 +64,29 @@ func (d *csvDecoder) findTypes() error {
 }
 
 // sampleRow adds a row of the sample to the evidence for the column types.
-func (d *csvDecoder) vote(r *row) {
+func (d *csvDecoder) sampleRow(r *row) {
 	if len(r.cells) > len(d.columns) {
-		if n, _ := (&row{cells: r.cells[len(d.columns):]}).filled(); n > 0 {
+		if n, _ := (&row{cells: r.cells[len(d.columns):]}).nonEmptyCells(); n > 0 {
 			return // a bad row, whose cells may be in the wrong columns
 		}
 	}
 	for i, text := range r.cells[:min(len(r.cells), len(d.columns))] {
 		c, quoted := d.columns[i], r.quoted[i]
 		if len(text) == 0 {
-			c.tally.emptyString = c.tally.emptyString || quoted
+			c.stats.emptyString = c.stats.emptyString || quoted
 			continue
 		}
-		d.facts.quotesAll = d.facts.quotesAll && quoted
+		d.layout.quotesAll = d.layout.quotesAll && quoted
 		if d.isNull(text, quoted) {
-			d.facts.quotesTexts = d.facts.quotesTexts && string(text) != copyNull
+			d.layout.quotesStrings = d.layout.quotesStrings && string(text) != copyNull
 			continue
 		}
 		kind, _ := d.classify(c, text, quoted)
-		c.first |= kind
-		c.tally.note(kind, text, r.line)
-		c.tally.sample(text)
+		c.sampleKinds |= kind
+		c.stats.recordKind(kind, text, r.line)
+		c.stats.addSample(text)
 		if !quoted && !kind.Within(cell.JSONNumbers|cell.Code|cell.Boolean|cell.Null|cell.Structure|cell.EmptyBraces) {
-			d.facts.quotesTexts = false
+			d.layout.quotesStrings = false
 		}
 	}
 }
@@ -94,19 +94,19 @@ func (d *csvDecoder) vote(r *row) {
 // findConventions detects the conventions that one column may reveal for the whole file: the
 // decimal separator, the date order, and whether PostgreSQL wrote the file.
 func (d *csvDecoder) findConventions() {
-	f := &d.facts
+	f := &d.layout
 	comma, point := f.comma, false
 	f.postgres = d.opts.Origin == PostgreSQL || d.escaped
 	var orders cell.Kinds
 	for _, c := range d.columns {
-		k := c.first &^ noValue
+		k := c.sampleKinds &^ noValue
 		if (k &^ cell.Quoted).Within(cell.JSONNumbers | cell.Formatted | cell.NotANumber) {
 			comma, point = comma || k.Has(cell.CommaFraction), point || k.Has(cell.Fraction|cell.CommaGroups)
 		}
-		if c.given == Date {
+		if c.givenType == Date {
 			orders |= k & (cell.DayFirst | cell.MonthFirst)
 		}
-		f.postgres = f.postgres || d.opts.Origin == AnyOrigin && !f.exact && !f.quotesTexts && showsPostgres(k)
+		f.postgres = f.postgres || d.opts.Origin == AnyOrigin && !f.exact && !f.quotesStrings && looksLikePostgres(k)
 	}
 	f.comma, f.point = comma && !point, point && !comma
 	if f.dateOrder == 0 && orders != cell.DayFirst|cell.MonthFirst {
@@ -115,26 +115,26 @@ func (d *csvDecoder) findConventions() {
 }
 
 // looksLikePostgres reports whether cells of these kinds are characteristic of PostgreSQL's output.
-func showsPostgres(k cell.Kinds) bool {
+func looksLikePostgres(k cell.Kinds) bool {
 	return k == cell.LetterT|cell.LetterF || k == cell.Bytea ||
-		k.Has(cell.PostgresTime) && k.Within(postgresTimes) || k.Has(cell.Several) && k.Within(cell.Arrays|cell.EmptyBraces)
+		k.Has(cell.PostgresTime) && k.Within(postgresTimes) || k.Has(cell.MultiElement) && k.Within(cell.Arrays|cell.EmptyBraces)
 }
 
-const postgresTimes = cell.ISODate | cell.SQLTime | cell.PostgresTime | cell.EndlessTime
+const postgresTimes = cell.ISODate | cell.SQLTime | cell.PostgresTime | cell.InfiniteTime
 
 // conversionFor returns the conversion for column c, given that its cells have the kinds k.
-func (d *csvDecoder) readingOf(c *column, k cell.Kinds) reading {
+func (d *csvDecoder) conversionFor(c *column, k cell.Kinds) conversion {
 	k &^= noValue
-	r := reading{typ: c.given, order: d.facts.dateOrder, elements: cell.Elements(k)}
+	r := conversion{typ: c.givenType, order: d.layout.dateOrder, elements: cell.Elements(k)}
 	switch {
-	case c.given == Number:
+	case c.givenType == Number:
 		r.decimal = d.knownDecimal(k)
-	case c.given != AutoType:
+	case c.givenType != AutoType:
 	case d.opts.DateOrder != "" && !c.isKey && d.areDates(k&^cell.Quoted):
 		r.typ = Date
-	case d.facts.exact || d.facts.quotesTexts:
+	case d.layout.exact || d.layout.quotesStrings:
 		r.typ = Mixed
-	case c.isKey || k == 0 && c.tally.emptyString && d.keepsEmptyStrings():
+	case c.isKey || k == 0 && c.stats.emptyString && d.keepsEmptyStrings():
 		r.typ = Text
 	default:
 		r.typ, r.decimal = d.typeOf(k)
@@ -145,16 +145,16 @@ func (d *csvDecoder) readingOf(c *column, k cell.Kinds) reading {
 // areDates reports whether cells of these kinds are dates in the order that the user has set, and
 // are not all in ISO 8601 already.
 func (d *csvDecoder) areDates(k cell.Kinds) bool {
-	return k != cell.ISODate && k.Within(cell.Dates&^(cell.DayFirst|cell.MonthFirst)|d.facts.dateOrder)
+	return k != cell.ISODate && k.Within(cell.Dates&^(cell.DayFirst|cell.MonthFirst)|d.layout.dateOrder)
 }
 
 // typeOf returns the type that fits all cells of these kinds and, for numbers, their decimal
 // separator.
 func (d *csvDecoder) typeOf(k cell.Kinds) (_ ColumnType, decimal byte) {
 	decimal, numbers := d.numbersOf(k)
-	postgres := d.facts.postgres
+	postgres := d.layout.postgres
 	// Windows writes GUIDs in braces
-	arrays := postgres && (k.Has(cell.Several|cell.EmptyBraces|cell.NumberArray) || d.opts.Origin == PostgreSQL || d.escaped)
+	arrays := postgres && (k.Has(cell.MultiElement|cell.EmptyBraces|cell.NumberArray) || d.opts.Origin == PostgreSQL || d.escaped)
 	switch {
 	case k == 0:
 		return AutoType, 0
@@ -162,25 +162,25 @@ func (d *csvDecoder) typeOf(k cell.Kinds) (_ ColumnType, decimal byte) {
 		return Number, decimal
 	case k.Within(cell.Booleans), postgres && k.Within(cell.LetterT|cell.LetterF):
 		return Boolean, 0
-	case k == cell.ISODate, postgres && k.Within(postgresTimes) && k != cell.EndlessTime:
+	case k == cell.ISODate, postgres && k.Within(postgresTimes) && k != cell.InfiniteTime:
 		return Date, 0
 	case arrays && k.Within(cell.Arrays|cell.EmptyBraces) && k != cell.EmptyBraces:
 		return List, 0
-	case k.Has(jsonMarks) && k != cell.JSONString && k.Within(jsonMarks|cell.JSONNumbers|cell.Boolean):
+	case k.Has(jsonOnlyKinds) && k != cell.JSONString && k.Within(jsonOnlyKinds|cell.JSONNumbers|cell.Boolean):
 		return JSON, 0
 	}
 	return Text, 0
 }
 
 // jsonOnlyKinds are the kinds of cells that can only be JSON.
-const jsonMarks = cell.Structure | cell.EmptyBraces | cell.JSONString
+const jsonOnlyKinds = cell.Structure | cell.EmptyBraces | cell.JSONString
 
 // numbersOf returns the decimal separator for a column without a given type, and the kinds that are
 // numbers under that separator. Decimal commas are detected only in semicolon-separated files,
 // which exist because of them. Elsewhere, 1,5 could as well be a list.
 func (d *csvDecoder) numbersOf(k cell.Kinds) (decimal byte, numbers cell.Kinds) {
 	decimal = d.opts.Decimal
-	if decimal == 0 && d.delimiter == ';' && (k.Has(cell.CommaFraction) || d.facts.comma && !k.Has(cell.Fraction)) {
+	if decimal == 0 && d.delimiter == ';' && (k.Has(cell.CommaFraction) || d.layout.comma && !k.Has(cell.Fraction)) {
 		decimal = ','
 	}
 	numbers = cell.Integer | cell.PointOrGroup | cell.NotANumber
@@ -206,7 +206,7 @@ func (d *csvDecoder) numbersOf(k cell.Kinds) (decimal byte, numbers cell.Kinds) 
 func (d *csvDecoder) knownDecimal(k cell.Kinds) byte {
 	comma, point := k.Has(cell.CommaFraction|cell.PointGroups), k.Has(cell.Fraction|cell.CommaGroups)
 	if !comma && !point {
-		comma, point = d.facts.comma, d.facts.point
+		comma, point = d.layout.comma, d.layout.point
 	}
 	switch {
 	case d.opts.Decimal != 0 || comma == point:

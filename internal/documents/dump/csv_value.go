@@ -12,25 +12,25 @@ import (
 // isNull reports whether a cell is the null marker.
 func (d *csvDecoder) isNull(text []byte, quoted bool) bool {
 	if d.opts.Null != "" && string(cell.Trim(text)) == d.opts.Null {
-		return !quoted || d.facts.quotedHeader && d.facts.quotesAll
+		return !quoted || d.layout.quotedHeader && d.layout.quotesAll
 	}
-	return string(text) == copyNull && !quoted && !d.facts.exact && d.opts.Origin != PlainJSON
+	return string(text) == copyNull && !quoted && !d.layout.exact && d.opts.Origin != PlainJSON
 }
 
 // keepsEmptyStrings reports whether "" differs from an empty cell in this file. It does not if the
 // writing program quotes all strings.
 func (d *csvDecoder) keepsEmptyStrings() bool {
-	return !d.facts.exact && !d.facts.quotedHeader && d.facts.width > 1
+	return !d.layout.exact && !d.layout.quotedHeader && d.layout.width > 1
 }
 
 // classify returns the kind of a non-empty cell, and its text without any escaping for
 // spreadsheets.
 func (d *csvDecoder) classify(c *column, text []byte, quoted bool) (cell.Kinds, []byte) {
-	if !d.facts.exact && (text[0] == '=' || text[0] == '\'') {
+	if !d.layout.exact && (text[0] == '=' || text[0] == '\'') {
 		if inner, ok := cell.Formula(text); ok {
 			return cell.Word | cell.Quoted, inner
 		}
-		if d.facts.guarded && isGuarded(text) {
+		if d.layout.guarded && isGuarded(text) {
 			c.unguarded = true
 			return cell.Word | cell.Quoted, text[1:]
 		}
@@ -47,46 +47,46 @@ func (d *csvDecoder) classify(c *column, text []byte, quoted bool) (cell.Kinds, 
 
 // appendCell appends the value of column c in the current row, and reports whether there is one. A
 // non-empty reason rejects the row.
-func (d *csvDecoder) appendCell(c *column) (some bool, why string) {
-	if c.place >= len(d.row.cells) {
-		c.tally.empty++
+func (d *csvDecoder) appendCell(c *column) (hasValue bool, reason string) {
+	if c.index >= len(d.row.cells) {
+		c.stats.empty++
 		return false, ""
 	}
-	raw, quoted := d.row.cells[c.place], d.row.quoted[c.place]
+	raw, quoted := d.row.cells[c.index], d.row.quoted[c.index]
 	if len(raw) == 0 {
 		return d.appendEmpty(c, quoted), ""
 	}
 	if d.isNull(raw, quoted) {
-		c.tally.empty++
+		c.stats.empty++
 		d.json = append(d.json, "null"...)
 		return true, ""
 	}
-	if c.reading.typ == Mixed {
+	if c.conversion.typ == Mixed {
 		d.appendMixed(c, raw, quoted)
 		return true, ""
 	}
 	kind, text := d.classify(c, raw, quoted)
-	c.tally.count(kind, raw, d.row.line)
-	r := c.reading
-	if c.given == AutoType && kind&^(c.first|noValue) != 0 && r.typ != Text {
-		r = d.lateReading(c, kind, raw)
+	c.stats.count(kind, raw, d.row.line)
+	r := c.conversion
+	if c.givenType == AutoType && kind&^(c.sampleKinds|noValue) != 0 && r.typ != Text {
+		r = d.lateConversion(c, kind, raw)
 	}
 	switch {
 	case r.typ == Text:
 		d.appendText(c, kind, text)
 		return true, ""
 	case kind&^cell.Quoted == cell.Blank:
-		c.tally.empty++
+		c.stats.empty++
 		return false, ""
 	case kind&^cell.Quoted == cell.Null:
 		d.json = append(d.json, "null"...)
 		return true, ""
 	case d.appendTyped(c, r, kind&^cell.Quoted, cell.Trim(text)):
 		return true, ""
-	case c.given != AutoType:
-		return false, fmt.Sprintf("column %s: %s %s", quote(c.header), quote(string(raw)), whyNot(r, kind))
+	case c.givenType != AutoType:
+		return false, fmt.Sprintf("column %s: %s %s", quote(c.header), quote(string(raw)), mismatchReason(r, kind))
 	}
-	c.tally.misfit(raw, d.row.line)
+	c.stats.addMisfit(raw, d.row.line)
 	d.appendText(c, kind, text)
 	return true, ""
 }
@@ -94,12 +94,12 @@ func (d *csvDecoder) appendCell(c *column) (some bool, why string) {
 // appendEmpty appends the value of an empty cell, and reports whether there is one. There is none
 // unless the file distinguishes the empty string from NULL, as PostgreSQL does.
 func (d *csvDecoder) appendEmpty(c *column, quoted bool) bool {
-	c.tally.empty++
-	switch typ := c.reading.typ; {
-	case c.isKey || c.unnamed && c.first == 0:
+	c.stats.empty++
+	switch typ := c.conversion.typ; {
+	case c.isKey || c.unnamed && c.sampleKinds == 0:
 		return false
 	case quoted && (typ == Text || typ == AutoType) && d.keepsEmptyStrings():
-		if n, _ := d.row.filled(); n == 0 { // the quotes only keep the row from being skipped as blank
+		if n, _ := d.row.nonEmptyCells(); n == 0 { // the quotes only keep the row from being skipped as blank
 			return false
 		}
 		d.json = append(d.json, `""`...)
@@ -114,13 +114,13 @@ func (d *csvDecoder) appendEmpty(c *column, quoted bool) bool {
 // lateConversion returns the conversion for a cell of a kind that did not occur in the sample. The
 // result must not depend on other cells after the sample, because a resumed import has not seen
 // them.
-func (d *csvDecoder) lateReading(c *column, kind cell.Kinds, text []byte) reading {
-	r := d.readingOf(c, c.first|kind)
+func (d *csvDecoder) lateConversion(c *column, kind cell.Kinds, text []byte) conversion {
+	r := d.conversionFor(c, c.sampleKinds|kind)
 	switch {
-	case c.reading.typ == AutoType:
-		c.tally.types |= 1 << r.typ
-	case r.typ != c.reading.typ:
-		c.tally.misfit(text, d.row.line)
+	case c.conversion.typ == AutoType:
+		c.stats.types |= 1 << r.typ
+	case r.typ != c.conversion.typ:
+		c.stats.addMisfit(text, d.row.line)
 		if r.typ != JSON && r.typ != List {
 			r.typ = Text
 		}
@@ -131,7 +131,7 @@ func (d *csvDecoder) lateReading(c *column, kind cell.Kinds, text []byte) readin
 // appendText appends a cell as a string. Unless the user has asked for plain text, null and the
 // JSON strings that an export writes keep their meaning.
 func (d *csvDecoder) appendText(c *column, kind cell.Kinds, text []byte) {
-	asExported := c.given == AutoType && !d.facts.postgres || d.facts.exact
+	asExported := c.givenType == AutoType && !d.layout.postgres || d.layout.exact
 	if asExported && (kind == cell.Null && string(text) == "null" || kind == cell.JSONString && d.isExportedString(text)) {
 		d.json = append(d.json, text...)
 		return
@@ -148,7 +148,7 @@ func (d *csvDecoder) isExportedString(text []byte) bool {
 
 // appendTyped appends a cell as a value of type r.typ, and reports whether the cell is valid for
 // that type.
-func (d *csvDecoder) appendTyped(c *column, r reading, kind cell.Kinds, text []byte) (ok bool) {
+func (d *csvDecoder) appendTyped(c *column, r conversion, kind cell.Kinds, text []byte) (ok bool) {
 	switch r.typ {
 	case Number:
 		return d.appendNumber(c, r.decimal, kind, text)
@@ -158,19 +158,19 @@ func (d *csvDecoder) appendTyped(c *column, r reading, kind cell.Kinds, text []b
 			d.json = strconv.AppendBool(d.json, value)
 		}
 	case Date:
-		if ok = kind == cell.ISODate || kind == cell.EndlessTime; ok {
+		if ok = kind == cell.ISODate || kind == cell.InfiniteTime; ok {
 			d.json = append(append(append(d.json, '"'), text...), '"')
 		} else {
 			d.json, ok = cell.AppendDate(d.json, text, r.order)
 		}
 	case JSON:
-		if ok = kind.Has(jsonMarks) || d.classifier.IsJSON(text); ok {
+		if ok = kind.Has(jsonOnlyKinds) || d.classifier.IsJSON(text); ok {
 			d.json = append(d.json, text...)
 		}
 	case List:
-		elements := cell.Elements(c.first | kind)
-		if c.first.Has(cell.Arrays&^(cell.Several|cell.NullArray)) && elements != c.reading.elements {
-			c.tally.misfit(text, d.row.line)
+		elements := cell.Elements(c.sampleKinds | kind)
+		if c.sampleKinds.Has(cell.Arrays&^(cell.MultiElement|cell.NullArray)) && elements != c.conversion.elements {
+			c.stats.addMisfit(text, d.row.line)
 		}
 		d.json, ok = cell.AppendArray(d.json, text, elements)
 	default:
@@ -186,7 +186,7 @@ func (d *csvDecoder) appendNumber(c *column, decimal byte, kind cell.Kinds, text
 		d.json = jsondoc.AppendString(d.json, string(text))
 		return true
 	case kind == cell.Integer, decimal != ',' && kind.Has(cell.JSONNumbers):
-		c.tally.pointAssumed = c.tally.pointAssumed || decimal == 0 && kind == cell.PointOrGroup
+		c.stats.pointAssumed = c.stats.pointAssumed || decimal == 0 && kind == cell.PointOrGroup
 		d.json = append(d.json, text...)
 		return true
 	case decimal != 0:
@@ -208,7 +208,7 @@ func (d *csvDecoder) appendNumber(c *column, decimal byte, kind cell.Kinds, text
 // appendMixed appends a cell typed by its own text: as JSON if it is valid JSON, and otherwise as a
 // string.
 func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
-	if !d.facts.exact && !d.facts.quotesTexts {
+	if !d.layout.exact && !d.layout.quotesStrings {
 		if kind, inner := d.classify(c, text, quoted); kind == cell.Word|cell.Quoted {
 			text = inner
 			d.json = jsondoc.AppendString(d.json, string(text))
@@ -220,7 +220,7 @@ func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
 	if isText {
 		kind |= cell.Quoted
 	}
-	c.tally.count(kind, text, d.row.line)
+	c.stats.count(kind, text, d.row.line)
 	var ok bool
 	if mark := d.opts.Decimal; mark != 0 && !isText {
 		d.json, ok = cell.AppendNumber(d.json, text, mark)
@@ -237,11 +237,11 @@ func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
 }
 
 // literalKinds are the kinds of cells that are valid JSON.
-const literalKinds = cell.JSONNumbers | cell.Boolean | cell.Null | jsonMarks
+const literalKinds = cell.JSONNumbers | cell.Boolean | cell.Null | jsonOnlyKinds
 
 // mismatchReason explains why a cell is not a value of the type that the user has set, and how to
 // fix that.
-func whyNot(r reading, kind cell.Kinds) string {
+func mismatchReason(r conversion, kind cell.Kinds) string {
 	const remedy = " (correct the cell, change the column's type, or set the null marker if it means that there is no value)"
 	switch {
 	case r.typ == Number && r.decimal == 0 && kind.Has(cell.Formatted):

@@ -22,7 +22,7 @@ type CSVWriter struct {
 	isString   []bool // which cells are strings; nil unless all strings are quoted
 	classifier cell.Classifier
 	count      int64
-	leftOut    int64
+	omitted    int64
 }
 
 // CSVOptions configures a CSVWriter.
@@ -72,7 +72,7 @@ func (c *CSVWriter) Add(doc jsondoc.Doc) error {
 	}
 	clear(c.isString)
 	c.fill(doc.Root(), c.path[:0])
-	if i, ok := c.columns.cells[collectionName]; ok && len(c.cells[i]) == 0 {
+	if i, ok := c.columns.indexByName[collectionName]; ok && len(c.cells[i]) == 0 {
 		if _, isDocument := doc.Root().Path(metadataName + "." + idName); isDocument {
 			c.cells[i] = append(c.cells[i], emptyCollection...)
 			c.markString(i)
@@ -80,27 +80,27 @@ func (c *CSVWriter) Add(doc jsondoc.Doc) error {
 	}
 	c.appendRow()
 	c.count++
-	return c.out.wrote()
+	return c.out.drainIfFull()
 }
 
 // fill puts the values of v into their cells.
 func (c *CSVWriter) fill(v jsondoc.Value, path []string) {
 	for name, value := range v.Fields() {
-		below := append(path, name)
-		if !leaf(value) {
-			lost := c.leftOut
-			c.fill(value, below)
-			if i, ok := c.columns.wholeAt(below, value); ok {
-				c.cells[i], c.leftOut = value.AppendJSON(c.cells[i]), lost
+		childPath := append(path, name)
+		if !isLeaf(value) {
+			omittedBefore := c.omitted
+			c.fill(value, childPath)
+			if i, ok := c.columns.objectColumn(childPath, value); ok {
+				c.cells[i], c.omitted = value.AppendJSON(c.cells[i]), omittedBefore
 			}
 			continue
 		}
-		if i, ok := c.columns.cells[columnOf(below)]; ok {
+		if i, ok := c.columns.indexByName[columnOf(childPath)]; ok {
 			if c.cells[i] = c.appendCell(c.cells[i], value); value.Kind() == jsondoc.String {
 				c.markString(i)
 			}
 		} else {
-			c.leftOut++
+			c.omitted++
 		}
 	}
 }
@@ -147,15 +147,15 @@ func (c *CSVWriter) appendRow() {
 	}
 	for i, cell := range c.cells {
 		if i > 0 {
-			c.out.block = append(c.out.block, c.delimiter)
+			c.out.buf = append(c.out.buf, c.delimiter)
 		}
 		if blank && i == 0 || c.isString != nil && c.isString[i] || c.needsQuotes(cell) {
-			c.out.block = appendQuotedCell(c.out.block, cell)
+			c.out.buf = appendQuotedCell(c.out.buf, cell)
 		} else {
-			c.out.block = append(c.out.block, cell...)
+			c.out.buf = append(c.out.buf, cell...)
 		}
 	}
-	c.out.block = append(c.out.block, '\n')
+	c.out.buf = append(c.out.buf, '\n')
 }
 
 // needsQuotes reports whether a cell must be quoted. It checks for all common delimiters, so that a
@@ -181,7 +181,7 @@ func appendQuotedCell(dst, cell []byte) []byte {
 func (c *CSVWriter) Count() int64 { return c.count }
 
 // Omitted returns how many values were not written because they had no column.
-func (c *CSVWriter) LeftOut() int64 { return c.leftOut }
+func (c *CSVWriter) Omitted() int64 { return c.omitted }
 
 // Flush writes all buffered data to the underlying writer.
 func (c *CSVWriter) Flush() error { return c.out.flush() }

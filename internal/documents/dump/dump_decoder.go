@@ -11,20 +11,20 @@ import (
 
 // dumpDecoder reads a dump, which is a single JSON object whose known members hold the items.
 type dumpDecoder struct {
-	text   *text
+	text   *window
 	opts   *ReadOptions
 	report *Report
 	kind   Kind // kind of the items in the current member
-	place  dumpPlace
+	state  dumpState
 	log    *foreign.Log
-	raven  *raven // nil for Rookery's own dumps
+	raven  *ravenDecoder // nil for Rookery's own dumps
 }
 
 // dumpState is the token that a dumpDecoder expects next.
-type dumpPlace uint8
+type dumpState uint8
 
 const (
-	atStart       dumpPlace = iota // the opening brace
+	atStart       dumpState = iota // the opening brace
 	atFirstMember                  // the first member, or the closing brace
 	atMember                       // a comma and a member, or the closing brace
 	atFirstItem                    // the first item, or the end of the array
@@ -38,7 +38,7 @@ const buildVersion = "BuildVersion"
 
 func (d *dumpDecoder) next() (Kind, Position, error) {
 	if d.raven != nil && d.raven.pending {
-		return Attachments, d.text.at(0), nil
+		return Attachments, d.text.position(0), nil
 	}
 	for {
 		found, err := d.advance()
@@ -46,12 +46,12 @@ func (d *dumpDecoder) next() (Kind, Position, error) {
 			return 0, Position{}, err
 		}
 		if found && d.raven != nil {
-			at := d.text.at(0)
+			at := d.text.position(0)
 			kind, err := d.raven.begin(d.kind)
 			return kind, at, err
 		}
 		if found {
-			return d.kind, d.text.at(0), nil
+			return d.kind, d.text.position(0), nil
 		}
 	}
 }
@@ -60,15 +60,15 @@ func (d *dumpDecoder) next() (Kind, Position, error) {
 func (d *dumpDecoder) advance() (found bool, err error) {
 	c, ok := d.text.peek()
 	if !ok {
-		return false, &cutIn{d.where()}
+		return false, &truncation{d.location()}
 	}
-	switch d.place {
+	switch d.state {
 	case atStart:
 		if c != '{' {
 			return false, d.unexpected("a dump begins with {")
 		}
 		d.text.advance(1)
-		d.place = atFirstMember
+		d.state = atFirstMember
 	case atFirstMember, atMember:
 		return d.nextMember(c)
 	case atFirstItem, atItem:
@@ -83,19 +83,19 @@ func (d *dumpDecoder) advance() (found bool, err error) {
 func (d *dumpDecoder) nextItem(c byte) (found bool, err error) {
 	if c == ']' {
 		d.text.advance(1)
-		d.place = atMember
+		d.state = atMember
 		return false, nil
 	}
-	if d.place == atItem {
+	if d.state == atItem {
 		if c != ',' {
-			return false, d.unexpected("a comma or ] was expected behind an item of " + d.where())
+			return false, d.unexpected("a comma or ] was expected behind an item of " + d.location())
 		}
 		d.text.advance(1)
 		if _, ok := d.text.peek(); !ok {
-			return false, &cutIn{d.where()}
+			return false, &truncation{d.location()}
 		}
 	}
-	d.place = atItem
+	d.state = atItem
 	return true, nil
 }
 
@@ -103,47 +103,47 @@ func (d *dumpDecoder) nextItem(c byte) (found bool, err error) {
 func (d *dumpDecoder) nextMember(c byte) (found bool, err error) {
 	if c == '}' {
 		d.text.advance(1)
-		return false, theEnd(d.text, "a dump")
+		return false, expectEOF(d.text, "a dump")
 	}
-	if d.place == atMember {
+	if d.state == atMember {
 		if c != ',' {
 			return false, d.unexpected("a comma or } was expected behind a member of the dump")
 		}
 		d.text.advance(1)
 	}
-	d.place = atMember
+	d.state = atMember
 	at, name, err := d.text.memberName()
 	if err != nil {
-		return false, d.explain(err)
+		return false, d.wrapTruncated(err)
 	}
-	return d.enter(at, name)
+	return d.enterMember(at, name)
 }
 
 // enterMember starts reading the value of a member.
-func (d *dumpDecoder) enter(at Position, name string) (found bool, err error) {
+func (d *dumpDecoder) enterMember(at Position, name string) (found bool, err error) {
 	if name == buildVersion {
 		return false, d.readVersion()
 	}
 	kind, known := kindOfMember([]byte(name))
-	if !known && d.raven != nil && d.text.seen()[0] == '[' { // read its items, so that they can be counted
-		d.raven.member, d.kind, d.place = name, Unknown, atFirstItem
+	if !known && d.raven != nil && d.text.buffered()[0] == '[' { // read its items, so that they can be counted
+		d.raven.member, d.kind, d.state = name, Unknown, atFirstItem
 		d.text.advance(1)
 		return false, nil
 	}
 	if !known {
-		d.noteUnknown(UnknownMember{Name: name, At: at})
-		return false, d.passOver()
+		d.recordUnknown(UnknownMember{Name: name, At: at})
+		return false, d.skipValue()
 	}
-	d.report.MembersInFile = appendNew(d.report.MembersInFile, name)
-	c := d.text.seen()[0]
+	d.report.MembersInFile = appendUnique(d.report.MembersInFile, name)
+	c := d.text.buffered()[0]
 	switch {
 	case c == 'n':
 		return false, d.readNull(name)
 	case kind == DatabaseRecord && c == '{':
-		d.kind, d.place = kind, atRecord
+		d.kind, d.state = kind, atRecord
 		return true, nil
 	case kind != DatabaseRecord && c == '[':
-		d.kind, d.place = kind, atFirstItem
+		d.kind, d.state = kind, atFirstItem
 		d.text.advance(1)
 		return false, nil
 	}
@@ -155,40 +155,40 @@ func (d *dumpDecoder) enter(at Position, name string) (found bool, err error) {
 }
 
 func (d *dumpDecoder) readVersion() error {
-	at := d.text.at(0)
-	n, big, err := d.text.value(nameBytesMax, true)
+	at := d.text.position(0)
+	n, tooBig, err := d.text.scanValue(nameBytesMax, true)
 	if err != nil {
-		return d.explain(err)
+		return d.wrapTruncated(err)
 	}
-	digits := string(d.text.seen()[:n])
+	digits := string(d.text.buffered()[:n])
 	version, err := strconv.ParseInt(digits, 10, 64)
 	// JSON allows neither +1 nor 01
-	if big || err != nil || version < 0 || digits != strconv.FormatInt(version, 10) {
+	if tooBig || err != nil || version < 0 || digits != strconv.FormatInt(version, 10) {
 		return &SyntaxError{At: at, Msg: buildVersion + " must be an integer"}
 	}
 	d.report.BuildVersion = version
 	d.text.advance(n)
-	if d.isRavens() {
-		d.raven, d.report.Origin = &raven{text: d.text, converter: foreign.Converter{Log: d.log, NoIDs: true}}, RavenDB
+	if d.isRavenDump() {
+		d.raven, d.report.Origin = &ravenDecoder{text: d.text, converter: foreign.Converter{Log: d.log, NoIDs: true}}, RavenDB
 	}
 	return nil
 }
 
 // readNull consumes the null value of a member without items.
 func (d *dumpDecoder) readNull(member string) error {
-	at := d.text.at(0)
-	n, big, err := d.text.value(nameBytesMax, true)
+	at := d.text.position(0)
+	n, tooBig, err := d.text.scanValue(nameBytesMax, true)
 	if err != nil {
-		return d.explain(err)
+		return d.wrapTruncated(err)
 	}
-	if big || string(d.text.seen()[:n]) != "null" {
+	if tooBig || string(d.text.buffered()[:n]) != "null" {
 		return &SyntaxError{At: at, Msg: "the value of " + member + " begins like null, and is not null"}
 	}
 	d.text.advance(n)
 	return nil
 }
 
-func (d *dumpDecoder) noteUnknown(m UnknownMember) {
+func (d *dumpDecoder) recordUnknown(m UnknownMember) {
 	d.report.UnknownCount++
 	if len(d.report.Unknown) < UnknownKept {
 		d.report.Unknown = append(d.report.Unknown, m)
@@ -196,51 +196,51 @@ func (d *dumpDecoder) noteUnknown(m UnknownMember) {
 }
 
 // skipValue consumes any JSON value.
-func (d *dumpDecoder) passOver() error {
-	_, _, err := d.text.value(0, false)
-	return d.explain(err)
+func (d *dumpDecoder) skipValue() error {
+	_, _, err := d.text.scanValue(0, false)
+	return d.wrapTruncated(err)
 }
 
-func (d *dumpDecoder) take(keep bool) (body []byte, err error) {
+func (d *dumpDecoder) consume(keep bool) (body []byte, err error) {
 	if d.raven != nil {
-		body, err = d.raven.take(d.opts.ItemBytesMax, keep)
+		body, err = d.raven.consume(d.opts.ItemBytesMax, keep)
 	} else {
-		body, err = takeValue(d.text, d.opts.ItemBytesMax, keep)
+		body, err = consumeValue(d.text, d.opts.ItemBytesMax, keep)
 	}
-	err = d.explain(err)
-	if d.place == atRecord {
-		d.place = atMember
+	err = d.wrapTruncated(err)
+	if d.state == atRecord {
+		d.state = atMember
 	}
 	return body, err
 }
 
 // consumeValue consumes the JSON value at the start of the window and, if keep is true, returns its
 // text.
-func takeValue(t *text, limit int, keep bool) ([]byte, error) {
-	n, big, err := t.value(limit, keep)
+func consumeValue(t *window, limit int, keep bool) ([]byte, error) {
+	n, tooBig, err := t.scanValue(limit, keep)
 	if err != nil {
 		return nil, err
 	}
-	if big {
+	if tooBig {
 		return nil, tooLarge(limit)
 	}
-	body := t.seen()[:n:n]
+	body := t.buffered()[:n:n]
 	t.advance(n)
 	return body, nil
 }
 
-func tooLarge(limit int) *faultyItem {
-	return &faultyItem{&TooLargeError{What: "bytes of an item", Max: int64(limit)}}
+func tooLarge(limit int) *badItemError {
+	return &badItemError{&TooLargeError{What: "bytes of an item", Max: int64(limit)}}
 }
 
 // wrapTruncated adds the decoder's location to errTruncated. It returns other errors unchanged.
-func (d *dumpDecoder) explain(err error) error {
-	return inside(d.where(), err)
+func (d *dumpDecoder) wrapTruncated(err error) error {
+	return truncatedIn(d.location(), err)
 }
 
 // location names the part of the dump that is being read, for error messages.
-func (d *dumpDecoder) where() string {
-	switch d.place {
+func (d *dumpDecoder) location() string {
+	switch d.state {
 	case atItem, atFirstItem:
 		return cmp.Or(d.kind.Member(), "the dump")
 	case atRecord:
@@ -251,24 +251,24 @@ func (d *dumpDecoder) where() string {
 }
 
 func (d *dumpDecoder) unexpected(msg string) error {
-	return &SyntaxError{At: d.text.at(0), Msg: msg}
+	return &SyntaxError{At: d.text.position(0), Msg: msg}
 }
 
 // expectEOF returns io.EOF if only white space is left and the input ends properly, which includes
 // its checksums. Otherwise it returns an error about the end of what.
-func theEnd(t *text, what string) error {
+func expectEOF(t *window, what string) error {
 	if _, ok := t.peek(); ok {
-		return &SyntaxError{At: t.at(0), Msg: "something follows the end of " + what}
+		return &SyntaxError{At: t.position(0), Msg: "something follows the end of " + what}
 	}
-	if t.ended() != nil {
-		return &cutIn{what}
+	if t.readError() != nil {
+		return &truncation{what}
 	}
 	return io.EOF
 }
 
 // appendUnique appends name unless names contains it. The list is short, because it holds only
 // known names.
-func appendNew(names []string, name string) []string {
+func appendUnique(names []string, name string) []string {
 	if slices.Contains(names, name) {
 		return names
 	}

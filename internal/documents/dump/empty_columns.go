@@ -8,7 +8,7 @@ import (
 
 // EmptyColumns finds the columns for which no document has a value. Their names are probably
 // misspelled.
-type EmptyColumns struct{ left []emptyColumn }
+type EmptyColumns struct{ remaining []emptyColumn }
 
 type emptyColumn struct {
 	name string
@@ -20,7 +20,7 @@ func NewEmptyColumns(columns *Columns) *EmptyColumns {
 	e := &EmptyColumns{}
 	for _, name := range columns.Names() {
 		if path, err := parseColumn(name); err == nil && name != idName && name != collectionName {
-			e.left = append(e.left, emptyColumn{name, path})
+			e.remaining = append(e.remaining, emptyColumn{name, path})
 		}
 	}
 	return e
@@ -28,8 +28,8 @@ func NewEmptyColumns(columns *Columns) *EmptyColumns {
 
 // Observe removes the columns for which doc has a value. It is called for each document that is
 // written.
-func (e *EmptyColumns) Note(doc jsondoc.Doc) {
-	e.left = slices.DeleteFunc(e.left, func(c emptyColumn) bool {
+func (e *EmptyColumns) Observe(doc jsondoc.Doc) {
+	e.remaining = slices.DeleteFunc(e.remaining, func(c emptyColumn) bool {
 		v, found := doc.Root(), true
 		for _, name := range c.path {
 			if found = found && v.Kind() == jsondoc.Object; found {
@@ -42,7 +42,7 @@ func (e *EmptyColumns) Note(doc jsondoc.Doc) {
 
 // Names returns the columns that are empty so far.
 func (e *EmptyColumns) Names() (names []string) {
-	for _, c := range e.left {
+	for _, c := range e.remaining {
 		names = append(names, c.name)
 	}
 	return names

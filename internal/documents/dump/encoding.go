@@ -21,14 +21,14 @@ const (
 // decoded text.
 type textEncoding struct {
 	name     string // empty means UTF-8, unless the text turns out not to be
-	marked   bool   // the file starts with a byte order mark
+	hasBOM   bool   // the file starts with a byte order mark
 	guessed  string // if the encoding was guessed: a decoded word that was not valid UTF-8
 	replaced int    // number of characters that could not be decoded
 }
 
 // initEncoding consumes a byte order mark, and sets up decoding according to that mark, or else to
 // the given encoding. The error is an *OptionError or a *FormatError.
-func (t *text) takeEncoding(given string) error {
+func (t *window) initEncoding(given string) error {
 	if given != "" {
 		e, err := htmlindex.Get(strings.NewReplacer("utf16", "utf-16", "latin-1", "latin1").Replace(strings.ToLower(given)))
 		if err != nil {
@@ -37,54 +37,54 @@ func (t *text) takeEncoding(given string) error {
 		t.encoding.name, _ = htmlindex.Name(e) // cannot fail for an encoding that was found by name
 	}
 	const enough = 4
-	b := t.see(enough)
-	mark := 0
+	b := t.lookAhead(enough)
+	bomBytes := 0
 	switch {
 	case hasPrefix(b, byteOrderMark):
-		t.encoding.name, mark = utf8Name, len(byteOrderMark)
+		t.encoding.name, bomBytes = utf8Name, len(byteOrderMark)
 	case hasPrefix(b, []byte{0xFF, 0xFE, 0, 0}), hasPrefix(b, []byte{0, 0, 0xFE, 0xFF}):
-		return &FormError{Msg: "the file is text in UTF-32", Hint: "save it as UTF-8"}
+		return &FormatError{Msg: "the file is text in UTF-32", Hint: "save it as UTF-8"}
 	case hasPrefix(b, []byte{0xFF, 0xFE}):
-		t.encoding.name, mark = "utf-16le", 2
+		t.encoding.name, bomBytes = "utf-16le", 2
 	case hasPrefix(b, []byte{0xFE, 0xFF}):
-		t.encoding.name, mark = "utf-16be", 2
+		t.encoding.name, bomBytes = "utf-16be", 2
 	case len(b) < enough || given != "" && t.encoding.name != "utf-16le":
 	case b[0] >= ' ' && b[1] == 0 && b[2] >= '\t' && b[3] == 0:
 		t.encoding.name = "utf-16le"
 	case b[0] == 0 && b[1] >= ' ' && b[2] == 0 && b[3] >= '\t':
 		t.encoding.name = "utf-16be"
 	}
-	t.advance(mark)
-	t.encoding.marked = mark > 0
+	t.advance(bomBytes)
+	t.encoding.hasBOM = bomBytes > 0
 	t.decode()
 	return nil
 }
 
 // decode converts all unconsumed input to UTF-8.
-func (t *text) decode() {
+func (t *window) decode() {
 	if e, err := htmlindex.Get(t.encoding.name); err == nil && t.encoding.name != utf8Name {
 		t.transform(&countingDecoder{e.NewDecoder(), &t.encoding.replaced})
 	}
 }
 
 // transform passes all unconsumed input through a transformer.
-func (t *text) transform(by transform.Transformer) {
+func (t *window) transform(by transform.Transformer) {
 	t.filter(func(in io.Reader) io.Reader { return transform.NewReader(in, by) })
 }
 
 // filter passes all unconsumed input through the reader that wrap returns.
-func (t *text) filter(through func(io.Reader) io.Reader) {
+func (t *window) filter(wrap func(io.Reader) io.Reader) {
 	rest := t.in
 	if t.end != nil {
-		rest = endedReader{t.end}
+		rest = errorReader{t.end}
 	}
-	t.in = through(io.MultiReader(bytes.NewReader(t.seen()), rest))
+	t.in = wrap(io.MultiReader(bytes.NewReader(t.buffered()), rest))
 	t.buf, t.r, t.w, t.end = make([]byte, windowBytes), 0, 0, nil
 }
 
-type endedReader struct{ err error }
+type errorReader struct{ err error }
 
-func (e endedReader) Read([]byte) (int, error) { return 0, e.err }
+func (e errorReader) Read([]byte) (int, error) { return 0, e.err }
 
 // countingDecoder counts the replacement characters that a decoder substitutes for invalid bytes.
 type countingDecoder struct {
@@ -123,7 +123,7 @@ func (returnsToNewlines) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int,
 func (d *csvDecoder) findEncoding() error {
 	t := d.text
 	if b, _ := d.sample(); t.encoding.name == "" {
-		if at := firstOfCodePage(b); at >= 0 {
+		if at := firstCodePageByte(b); at >= 0 {
 			word := b[bytes.LastIndexAny(b[:at], " \t\r\n,;|\"")+1:]
 			if end := bytes.IndexAny(word, " \t\r\n,;|\""); end >= 0 {
 				word = word[:end]
@@ -137,15 +137,15 @@ func (d *csvDecoder) findEncoding() error {
 	if b, _ := d.sample(); endsLineWithReturn(b) {
 		t.transform(returnsToNewlines{})
 	}
-	if b, _ := d.sample(); d.sampleIsCut() && !bytes.Contains(b, newline) {
-		return &cutIn{"the header"}
+	if b, _ := d.sample(); d.sampleIsTruncated() && !bytes.Contains(b, newline) {
+		return &truncation{"the header"}
 	}
 	return nil
 }
 
 // firstCodePageByte returns the index of the first byte that is not valid UTF-8, if such bytes far
 // outnumber the valid multi-byte characters. Otherwise it returns -1.
-func firstOfCodePage(b []byte) int {
+func firstCodePageByte(b []byte) int {
 	if utf8.Valid(b) {
 		return -1
 	}
@@ -186,7 +186,7 @@ func endsLineWithReturn(b []byte) bool {
 }
 
 // describe adds warnings about the encoding to report.
-func (t *text) describe(report *Report) {
+func (t *window) describe(report *Report) {
 	e := &t.encoding
 	if e.guessed != "" {
 		report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("the file is not UTF-8 and was read as %s: if %s looks wrong, set the encoding", e.name, quote(e.guessed)))

@@ -10,10 +10,10 @@ import (
 
 // envelope describes an object that another database wraps around a list of documents.
 type envelope struct {
-	origin Origin
-	list   string   // the member that holds the documents
-	others []string // all other members that the object may have
-	empty  string   // the member of others that identifies the origin when the list is empty
+	origin      Origin
+	list        string   // the member that holds the documents
+	others      []string // all other members that the object may have
+	emptyMarker string   // the member of others that identifies the origin when the list is empty
 	// fits reports whether the first element of the list identifies the origin. The element may be
 	// truncated.
 	fits func(first []byte) bool
@@ -22,7 +22,7 @@ type envelope struct {
 var envelopes = []envelope{
 	{CouchDB, "rows", []string{"total_rows", "offset", "update_seq"}, "total_rows", isCouchRow},
 	{CouchDB, "results", []string{"last_seq", "pending"}, "last_seq", func(first []byte) bool {
-		return member(first, "seq") != nil && member(member(first, "doc"), "_rev") != nil || member(firstOf(member(first, "changes")), "rev") != nil
+		return member(first, "seq") != nil && member(member(first, "doc"), "_rev") != nil || member(firstElement(member(first, "changes")), "rev") != nil
 	}},
 	{CouchDB, "docs", []string{"new_edits", "bookmark", "warning", "execution_stats"}, "bookmark", func(first []byte) bool {
 		return hasPrefix(member(first, "_id"), []byte(`"`))
@@ -42,14 +42,14 @@ func isCouchRow(row []byte) bool {
 // the content of the list need not confirm it.
 func envelopeOf(b []byte, given Origin) (envelope, bool) {
 	for _, e := range envelopes {
-		if (given == AnyOrigin || given == e.origin) && e.is(b, given == e.origin) {
+		if (given == AnyOrigin || given == e.origin) && e.matches(b, given == e.origin) {
 			return e, true
 		}
 	}
 	return envelope{}, false
 }
 
-func (e *envelope) is(b []byte, trusted bool) bool {
+func (e *envelope) matches(b []byte, trusted bool) bool {
 	var list []byte
 	for name, value := range members(b) {
 		if name == e.list {
@@ -61,10 +61,10 @@ func (e *envelope) is(b []byte, trusted bool) bool {
 	if !hasPrefix(list, []byte("[")) {
 		return false
 	}
-	if first := firstOf(list); hasPrefix(first, []byte("{")) {
+	if first := firstElement(list); hasPrefix(first, []byte("{")) {
 		return trusted || e.fits(first)
 	}
-	return hasPrefix(bytes.TrimLeft(list[1:], blanks), []byte("]")) && (trusted || member(b, e.empty) != nil)
+	return hasPrefix(bytes.TrimLeft(list[1:], blanks), []byte("]")) && (trusted || member(b, e.emptyMarker) != nil)
 }
 
 // member returns the text of a member of a possibly truncated object, or nil if there is none.
@@ -78,7 +78,7 @@ func member(object []byte, name string) []byte {
 }
 
 // firstElement returns the first element of a possibly truncated array.
-func firstOf(array []byte) []byte {
+func firstElement(array []byte) []byte {
 	first, _, _ := cutValue(bytes.TrimLeft(bytes.TrimPrefix(array, []byte("[")), blanks))
 	return first
 }

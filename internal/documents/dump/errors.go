@@ -19,17 +19,17 @@ func (e *SyntaxError) Kind() fault.Kind { return fault.Invalid }
 
 // TruncatedError reports a file that ends early, because it was not completely written or copied.
 // All items before At are valid.
-type CutError struct {
+type TruncatedError struct {
 	At    Position
 	Items int64  // number of complete items
 	In    string // the unfinished part, such as "an item of Docs"
 }
 
-func (e *CutError) Error() string {
+func (e *TruncatedError) Error() string {
 	return fmt.Sprintf("%s: the file is incomplete: it ends in the middle of %s (complete items: %d)", e.At, e.In, e.Items)
 }
 
-func (e *CutError) Kind() fault.Kind { return fault.Invalid }
+func (e *TruncatedError) Kind() fault.Kind { return fault.Invalid }
 
 // CompressionError reports corrupt compressed data.
 type CompressionError struct {
@@ -59,7 +59,7 @@ func (e *ItemError) Error() string {
 }
 
 // Reason describes the problem without its position.
-func (e *ItemError) Reason() string { return reason(e.Err) }
+func (e *ItemError) Reason() string { return errorReason(e.Err) }
 
 func (e *ItemError) Unwrap() error { return e.Err }
 
@@ -103,14 +103,14 @@ func (e *HeaderError) Error() string { return fmt.Sprintf("column %q: %s", e.Col
 func (e *HeaderError) Kind() fault.Kind { return fault.Invalid }
 
 // FormatError reports a file whose format is unrecognized or unsupported.
-type FormError struct {
+type FormatError struct {
 	Msg  string
 	Hint string
 }
 
-func (e *FormError) Error() string { return withHint(e.Msg, e.Hint) }
+func (e *FormatError) Error() string { return withHint(e.Msg, e.Hint) }
 
-func (e *FormError) Kind() fault.Kind { return fault.Invalid }
+func (e *FormatError) Kind() fault.Kind { return fault.Invalid }
 
 // MarkError reports a Mark that cannot be parsed (Text is set), or that does not belong to this
 // file.

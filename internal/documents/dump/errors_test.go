@@ -14,14 +14,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-func TestNext_SaysWhereAFileIsWrong(t *testing.T) {
-	f := func(form dump.Form, file, wantError string, wantItems int) {
+func TestNext_ReportsErrorPositions(t *testing.T) {
+	f := func(form dump.Format, file, wantError string, wantItems int) {
 		t.Helper()
-		r, err := dump.Open(strings.NewReader(file), dump.ReadOptions{Form: form})
+		r, err := dump.Open(strings.NewReader(file), dump.ReadOptions{Format: form})
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := rest(r)
+		got, err := readRest(r)
 		if err == nil || !strings.Contains(err.Error(), wantError) || len(got) != wantItems {
 			t.Errorf("%s: got %d items and %v, want %d and %s", file, len(got), err, wantItems, wantError)
 		}
@@ -75,10 +75,10 @@ func TestNext_SaysWhereAFileIsWrong(t *testing.T) {
 	f(dump.Lines, "{}\n{\"a", "line 2", 1)
 }
 
-func TestNext_SaysWhereCSVIsWrong(t *testing.T) {
+func TestNext_ReportsCSVErrorPositions(t *testing.T) {
 	f := func(file, wantError string, wantItems int) {
 		t.Helper()
-		got, err := read(t, file, dump.ReadOptions{Form: dump.CSV, Delimiter: ','})
+		got, err := read(t, file, dump.ReadOptions{Format: dump.CSV, Delimiter: ','})
 		if err == nil || !strings.Contains(err.Error(), wantError) || len(got) != wantItems {
 			t.Errorf("%q: got %d items and %v, want %d and %s", file, len(got), err, wantItems, wantError)
 		}
@@ -100,11 +100,11 @@ func TestNext_SaysWhereCSVIsWrong(t *testing.T) {
 }
 
 func TestNext_CollectsBadItems(t *testing.T) {
-	f := func(form dump.Form, file string, opts dump.ReadOptions, wantGood, wantBad int) {
+	f := func(form dump.Format, file string, opts dump.ReadOptions, wantGood, wantBad int) {
 		t.Helper()
-		opts.Form = form
+		opts.Format = form
 		r := open(t, strings.NewReader(file), opts)
-		got, err := rest(r)
+		got, err := readRest(r)
 		report := r.Report()
 		if err != nil || len(got) != wantGood || len(report.Errors) != wantBad || report.Bad != int64(wantBad) || report.Read[dump.Documents] != int64(wantGood) {
 			t.Errorf("%s: got %d good ones, %v, and report %+v", file, len(got), err, report)
@@ -128,18 +128,18 @@ func TestNext_CollectsBadItems(t *testing.T) {
 }
 
 func TestNext_StopsAtTooManyBadItems(t *testing.T) {
-	r := open(t, strings.NewReader("{}\nx\n{}\ny\n{}\n"), dump.ReadOptions{Form: dump.Lines, BadMax: 1})
-	got, err := rest(r)
+	r := open(t, strings.NewReader("{}\nx\n{}\ny\n{}\n"), dump.ReadOptions{Format: dump.Lines, BadMax: 1})
+	got, err := readRest(r)
 	bad, ok := errors.AsType[*dump.ItemError](err)
 	if len(got) != 2 || !ok || bad.Ordinal != 3 || bad.At.Line != 4 {
 		t.Fatalf("got %d items and %v, want 2 and the error of item 3 in line 4", len(got), err)
 	}
-	if got, err = rest(r); len(got) != 1 || err != nil { // the caller can continue after the error
+	if got, err = readRest(r); len(got) != 1 || err != nil { // the caller can continue after the error
 		t.Errorf("after the error: got %d items and %v, want 1", len(got), err)
 	}
 }
 
-func TestNext_TooLargeIsAKind(t *testing.T) {
+func TestNext_OversizedItemHasKindTooLarge(t *testing.T) {
 	_, err := read(t, `{"aaaaaaaaaaaaaaaa":1}`, dump.ReadOptions{ItemBytesMax: 10})
 	if fault.Of(err) != fault.TooLarge {
 		t.Errorf("got %v, want an error of kind too large", err)
@@ -148,7 +148,7 @@ func TestNext_TooLargeIsAKind(t *testing.T) {
 
 // A file that is truncated at any offset yields the items before that offset, and then a
 // *TruncatedError.
-func TestNext_CutAnywhere(t *testing.T) {
+func TestNext_TruncatedAtAnyOffset(t *testing.T) {
 	for _, c := range []dump.Compression{dump.Plain, dump.Gzip, dump.Zstd} {
 		var file bytes.Buffer
 		w := dump.NewWriter(&file, dump.WriteOptions{Compression: c})
@@ -160,12 +160,12 @@ func TestNext_CutAnywhere(t *testing.T) {
 		}
 		check(t, w.Close())
 		for n := range file.Len() - 1 {
-			r, err := dump.Open(bytes.NewReader(file.Bytes()[:n]), dump.ReadOptions{Form: dump.Dump, Compression: c})
-			var got []thing
+			r, err := dump.Open(bytes.NewReader(file.Bytes()[:n]), dump.ReadOptions{Format: dump.Dump, Compression: c})
+			var got []testItem
 			if err == nil {
-				got, err = rest(r)
+				got, err = readRest(r)
 			}
-			if _, ok := errors.AsType[*dump.CutError](err); !ok {
+			if _, ok := errors.AsType[*dump.TruncatedError](err); !ok {
 				if c == dump.Plain && n == file.Len()-1 {
 					continue // only the final newline is missing
 				}
@@ -182,7 +182,7 @@ func TestNext_CutAnywhere(t *testing.T) {
 	}
 }
 
-func TestNext_PassesErrorsOfTheFileOn(t *testing.T) {
+func TestNext_PropagatesReadErrors(t *testing.T) {
 	broken := errors.New("broken")
 	var zipped bytes.Buffer
 	z := gzip.NewWriter(&zipped)
@@ -192,7 +192,7 @@ func TestNext_PassesErrorsOfTheFileOn(t *testing.T) {
 	for _, file := range [][]byte{[]byte("{\"a\":1}\n{\"a\":2}\n{\"a"), zipped.Bytes()[:zipped.Len()-3]} {
 		r, err := dump.Open(io.MultiReader(bytes.NewReader(file), iotest.ErrReader(broken)), dump.ReadOptions{})
 		check(t, err)
-		got, err := rest(r)
+		got, err := readRest(r)
 		if !errors.Is(err, broken) || len(got) != 2 {
 			t.Errorf("got %d items and %v, want 2 and the error of the file", len(got), err)
 		}
@@ -205,7 +205,7 @@ func TestNext_PassesErrorsOfTheFileOn(t *testing.T) {
 	}
 }
 
-func TestNext_SaysThatCompressedDataIsDamaged(t *testing.T) {
+func TestNext_ReportsCorruptCompressedData(t *testing.T) {
 	for _, c := range []dump.Compression{dump.Gzip, dump.Zstd} {
 		var file bytes.Buffer
 		w := dump.NewLinesWriter(&file, c)
@@ -217,7 +217,7 @@ func TestNext_SaysThatCompressedDataIsDamaged(t *testing.T) {
 		damaged[len(damaged)-6] ^= 0x55 // in the checksum, or just before it
 		r, err := dump.Open(bytes.NewReader(damaged), dump.ReadOptions{})
 		if err == nil {
-			_, err = rest(r)
+			_, err = readRest(r)
 		}
 		if err == nil || fault.Of(err) != fault.Invalid {
 			t.Errorf("%s: got %v, want an error of kind invalid", c, err)
@@ -228,12 +228,12 @@ func TestNext_SaysThatCompressedDataIsDamaged(t *testing.T) {
 		t.Errorf("got %v, want a CompressionError", err)
 	}
 	_, err = dump.Open(strings.NewReader("\x1f\x8b"), dump.ReadOptions{})
-	if _, ok := errors.AsType[*dump.CutError](err); !ok {
+	if _, ok := errors.AsType[*dump.TruncatedError](err); !ok {
 		t.Errorf("got %v, want a TruncatedError", err)
 	}
 }
 
-func TestSkipTo_RefusesMarksOfOtherFiles(t *testing.T) {
+func TestSkipTo_RejectsMarksOfOtherFiles(t *testing.T) {
 	const file = "{\"a\":1}\n{\"a\":2}\n"
 	for _, m := range []dump.Mark{{Items: 1, Off: 8}, {Items: 3, Off: 16}, {Items: 0, Off: 1}} {
 		r := open(t, strings.NewReader(file), dump.ReadOptions{})
@@ -253,11 +253,11 @@ func TestSkipTo_RefusesMarksOfOtherFiles(t *testing.T) {
 }
 
 // failingWriter accepts n bytes, and then fails.
-type failing struct{ n int }
+type failingWriter struct{ n int }
 
 var errFull = errors.New("full")
 
-func (f *failing) Write(p []byte) (int, error) {
+func (f *failingWriter) Write(p []byte) (int, error) {
 	if f.n -= len(p); f.n < 0 {
 		return 0, errFull
 	}
@@ -267,7 +267,7 @@ func (f *failing) Write(p []byte) (int, error) {
 func TestWriter_KeepsItsFirstError(t *testing.T) {
 	text := []byte(`{"a":"` + strings.Repeat("x", 1<<16) + `"}`)
 	for _, c := range []dump.Compression{dump.Plain, dump.Gzip, dump.Zstd} {
-		w := dump.NewWriter(&failing{}, dump.WriteOptions{Compression: c})
+		w := dump.NewWriter(&failingWriter{}, dump.WriteOptions{Compression: c})
 		_ = w.AddText(dump.Documents, text)
 		if err := w.Flush(); !errors.Is(err, errFull) {
 			t.Errorf("%s: Flush: %v", c, err)
@@ -287,7 +287,7 @@ func TestWriter_KeepsItsFirstError(t *testing.T) {
 	}
 }
 
-func TestAddAttachment_RefusesOtherSizes(t *testing.T) {
+func TestAddAttachment_RejectsWrongSize(t *testing.T) {
 	for _, size := range []int64{2, 4, dump.ChunkBytes * 2} {
 		w := dump.NewWriter(io.Discard, dump.WriteOptions{})
 		if err := w.AddAttachment("h", size, strings.NewReader("abc")); err == nil {
@@ -299,13 +299,13 @@ func TestAddAttachment_RefusesOtherSizes(t *testing.T) {
 	}
 }
 
-func TestChunks_MustFollowEachOther(t *testing.T) {
+func TestChunkDecoder_RequiresContiguousChunks(t *testing.T) {
 	f := func(want string, items ...string) {
 		t.Helper()
-		var chunks dump.Chunks
+		var chunks dump.ChunkDecoder
 		var err error
 		for _, item := range items {
-			if _, e := chunks.Take(parse(t, item)); err == nil {
+			if _, e := chunks.Decode(parse(t, item)); err == nil {
 				err = e
 			}
 		}

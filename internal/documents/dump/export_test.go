@@ -1,4 +1,4 @@
 package dump
 
 // Compression returns how the file is compressed.
-func (r *Reader) Compression() Compression { return r.plain.compression }
+func (r *Reader) Compression() Compression { return r.input.compression }

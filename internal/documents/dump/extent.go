@@ -5,13 +5,13 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 // valueScanner finds the end of one JSON value in text that arrives in pieces. It tracks only
 // quotes and brackets, and leaves validation to jsondoc. The zero value is ready for the first byte
 // of a value.
-type extent struct {
+type valueScanner struct {
 	depth   int
 	objects [jsondoc.DepthMax / 64]uint64 // bit d is set if the open bracket at depth d is a brace
-	begun   bool
+	started bool
 	quoted  bool // inside a string
 	escaped bool // after a backslash in a string
-	fault   string
+	problem string
 }
 
 // Classes of bytes outside of strings.
@@ -20,17 +20,17 @@ const (
 	classQuote
 	classOpen
 	classClose
-	classBetween // ends a number or a literal
+	classSeparator // ends a number or a literal
 )
 
 var classes = [256]uint8{
 	'"': classQuote, '{': classOpen, '[': classOpen, '}': classClose, ']': classClose,
-	',': classBetween, ':': classBetween, ' ': classBetween, '\n': classBetween, '\r': classBetween, '\t': classBetween,
+	',': classSeparator, ':': classSeparator, ' ': classSeparator, '\n': classSeparator, '\r': classSeparator, '\t': classSeparator,
 }
 
 // scan continues with the next piece b. It returns how many bytes of b belong to the value, and
 // whether the value ends there. If it sets x.problem, n is the offset of the problem in b.
-func (x *extent) scan(b []byte) (n int, done bool) {
+func (x *valueScanner) scan(b []byte) (n int, done bool) {
 	i := 0
 	for i < len(b) {
 		if x.quoted {
@@ -44,19 +44,19 @@ func (x *extent) scan(b []byte) (n int, done bool) {
 		}
 		c := b[i]
 		class := classes[c]
-		if class == classOther || class == classBetween && x.depth > 0 {
-			x.begun = true
+		if class == classOther || class == classSeparator && x.depth > 0 {
+			x.started = true
 			i++
 			continue
 		}
-		if x.depth == 0 && x.begun {
+		if x.depth == 0 && x.started {
 			return i, true // the end of a number or literal
 		}
-		if class == classBetween {
-			x.fault = "a value was expected"
+		if class == classSeparator {
+			x.problem = "a value was expected"
 			return i, false
 		}
-		x.begun = true
+		x.started = true
 		if class == classQuote {
 			x.quoted = true
 			i++
@@ -75,7 +75,7 @@ func (x *extent) scan(b []byte) (n int, done bool) {
 
 // scanString continues inside a string at b[i]. It returns the index after the closing quote, or
 // the end of b.
-func (x *extent) scanString(b []byte, i int) int {
+func (x *valueScanner) scanString(b []byte, i int) int {
 	if x.escaped {
 		x.escaped = false
 		i++
@@ -98,11 +98,11 @@ func (x *extent) scanString(b []byte, i int) int {
 }
 
 // bracket tracks an opening or closing bracket. It returns false if the bracket is invalid here.
-func (x *extent) bracket(c byte) bool {
+func (x *valueScanner) bracket(c byte) bool {
 	object := c == '{' || c == '}'
 	if c == '{' || c == '[' {
 		if x.depth == jsondoc.DepthMax {
-			x.fault = "arrays and objects lie too deep inside each other"
+			x.problem = "arrays and objects lie too deep inside each other"
 			return false
 		}
 		word, bit := x.depth/64, uint(x.depth%64)
@@ -114,12 +114,12 @@ func (x *extent) bracket(c byte) bool {
 		return true
 	}
 	if x.depth == 0 {
-		x.fault = "a value was expected"
+		x.problem = "a value was expected"
 		return false
 	}
 	x.depth--
 	if open := x.objects[x.depth/64]>>uint(x.depth%64)&1 == 1; open != object {
-		x.fault = "a bracket of another kind is open"
+		x.problem = "a bracket of another kind is open"
 		return false
 	}
 	return true
@@ -130,66 +130,66 @@ func (x *extent) bracket(c byte) bool {
 // consumed without being buffered.
 //
 // The error is a *SyntaxError, or errTruncated if the text ends inside the value.
-func (t *text) value(limit int, keep bool) (n int, big bool, err error) {
-	var x extent
+func (t *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error) {
+	var x valueScanner
 	for {
-		used, done := x.scan(t.seen()[n:])
+		used, done := x.scan(t.buffered()[n:])
 		n += used
-		if x.fault != "" {
-			return n, false, &SyntaxError{At: t.at(n), Msg: x.fault}
+		if x.problem != "" {
+			return n, false, &SyntaxError{At: t.position(n), Msg: x.problem}
 		}
 		if keep && n > limit {
-			keep, big = false, true
+			keep, tooBig = false, true
 		}
 		if !keep {
 			t.advance(n)
 			n = 0
 		}
 		if done {
-			return n, big, nil
+			return n, tooBig, nil
 		}
-		if !t.more() {
-			if x.begun && x.depth == 0 && !x.quoted { // a number at the end of the text
-				return n, big, nil
+		if !t.fill() {
+			if x.started && x.depth == 0 && !x.quoted { // a number at the end of the text
+				return n, tooBig, nil
 			}
-			return n, big, errCut
+			return n, tooBig, errTruncated
 		}
 	}
 }
 
 // memberName consumes the name of a member and the colon after it. name does not point into the
 // window. The error is errTruncated if the text ends.
-func (t *text) memberName() (at Position, name string, err error) {
+func (t *window) memberName() (at Position, name string, err error) {
 	c, ok := t.peek()
 	if !ok {
-		return at, "", errCut
+		return at, "", errTruncated
 	}
 	if c != '"' {
-		return at, "", &SyntaxError{At: t.at(0), Msg: "the name of a member was expected"}
+		return at, "", &SyntaxError{At: t.position(0), Msg: "the name of a member was expected"}
 	}
-	at = t.at(0)
-	n, big, err := t.value(nameBytesMax, true)
+	at = t.position(0)
+	n, tooBig, err := t.scanValue(nameBytesMax, true)
 	if err != nil {
 		return at, "", err
 	}
-	if big {
+	if tooBig {
 		return at, "", &SyntaxError{At: at, Msg: "the name of a member is longer than 1,024 bytes"}
 	}
-	doc, err := jsondoc.Parse(t.seen()[:n])
+	doc, err := jsondoc.Parse(t.buffered()[:n])
 	if err != nil {
-		return at, "", &SyntaxError{At: at, Msg: "the name of a member: " + reason(err)}
+		return at, "", &SyntaxError{At: at, Msg: "the name of a member: " + errorReason(err)}
 	}
 	name = doc.Root().Str()
 	t.advance(n)
 	if c, ok = t.peek(); !ok {
-		return at, "", errCut
+		return at, "", errTruncated
 	}
 	if c != ':' {
-		return at, "", &SyntaxError{At: t.at(0), Msg: "a colon was expected behind the name of a member"}
+		return at, "", &SyntaxError{At: t.position(0), Msg: "a colon was expected behind the name of a member"}
 	}
 	t.advance(1)
 	if _, ok = t.peek(); !ok {
-		return at, "", errCut
+		return at, "", errTruncated
 	}
 	return at, name, nil
 }

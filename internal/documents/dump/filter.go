@@ -28,7 +28,7 @@ type Filter struct {
 // Keep reports whether an item passes the filter.
 func (f *Filter) Keep(kind Kind, doc jsondoc.Doc) bool {
 	switch {
-	case !f.Kinds.Has(kind), !f.ofCollections(kind, doc.Root()):
+	case !f.Kinds.Has(kind), !f.matchesCollections(kind, doc.Root()):
 		return false
 	case kind == Documents:
 		return f.keepDocument(doc.Root())
@@ -44,7 +44,7 @@ func (f *Filter) keepDocument(doc jsondoc.Value) bool {
 
 // matchesCollections reports whether an item belongs to a selected collection, or is of a kind that
 // has no collection.
-func (f *Filter) ofCollections(kind Kind, item jsondoc.Value) bool {
+func (f *Filter) matchesCollections(kind Kind, item jsondoc.Value) bool {
 	path := "Collection"
 	switch kind {
 	case Documents, RevisionDocuments:

@@ -21,7 +21,7 @@ type converted struct {
 	err    error
 }
 
-func (c *converted) said() string {
+func (c *converted) messages() string {
 	return strings.Join(c.report.Notes, "\n") + "\nwarnings: " + strings.Join(c.report.Warnings, "\n")
 }
 
@@ -40,7 +40,7 @@ func describe(item dump.Item) string {
 	return text
 }
 
-func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, behind func(m dump.Mark, docs int)) (c converted) {
+func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterItem func(m dump.Mark, docs int)) (c converted) {
 	r, err := dump.Open(file, opts)
 	if err != nil {
 		return converted{err: err}
@@ -51,10 +51,10 @@ func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, behind f
 		if item, err = r.Next(); err != nil {
 			break
 		}
-		if !item.LeftOut {
+		if !item.Skipped {
 			c.docs = append(c.docs, describe(item))
 		}
-		behind(r.Mark(), len(c.docs))
+		afterItem(r.Mark(), len(c.docs))
 	}
 	if c.report = r.Report(); !errors.Is(err, io.EOF) {
 		c.err = err
@@ -91,16 +91,16 @@ func wantDocs(t *testing.T, file string, opts dump.ReadOptions, origin dump.Orig
 	return c
 }
 
-func wantSaid(t *testing.T, c converted, want ...string) {
+func wantReported(t *testing.T, c converted, want ...string) {
 	t.Helper()
 	for _, text := range want {
-		if !strings.Contains(c.said(), text) {
-			t.Errorf("the report lacks %q:\n%s", text, c.said())
+		if !strings.Contains(c.messages(), text) {
+			t.Errorf("the report lacks %q:\n%s", text, c.messages())
 		}
 	}
 }
 
-func wantRefused(t *testing.T, file string, opts dump.ReadOptions, want string) {
+func wantRejected(t *testing.T, file string, opts dump.ReadOptions, want string) {
 	t.Helper()
 	if c := convert(t, file, opts); !strings.Contains(message(c.err), want) {
 		t.Errorf("%.300s\ngot %v, want %s", file, c.err, want)
@@ -147,11 +147,11 @@ func TestMongo_ConvertsEachType(t *testing.T) {
 	f(`{"$gt":{"$numberInt":"1"},"$date":"x"}`, `{"$gt":1,"$date":"x"}`) // a stored query
 	f(`"{\"$oid\":1}"`, `"{\"$oid\":1}"`)
 	c := wantDocs(t, `{"_id":`+oidV+`,`+strings.Join(file, ",")+`}`, detect, dump.MongoDB, oid+" {"+strings.Join(want, ",")+"}")
-	wantSaid(t, c, "dates converted to ISO 8601 strings in UTC: 5", "warnings: dates outside the years 0 to 9999")
+	wantReported(t, c, "dates converted to ISO 8601 strings in UTC: 5", "warnings: dates outside the years 0 to 9999")
 
 	wantDocs(t, `{"_id":ObjectId("`+oid+`"),"a":NaN,"b":+Infinity,"c":NumberLong(5),"d":"NaN ObjectId(1)"}`, detect, dump.MongoDB, oid+` {"a":"NaN","b":"Infinity","c":5,"d":"NaN ObjectId(1)"}`)
 	for _, bad := range []string{`{"$oid":"12"}`, `{"$date":"soon"}`, `{"$numberLong":"1,2"}`, `{"$binary":{"base64":"*","subType":"00"}}`} {
-		wantRefused(t, `{"_id":`+oidV+"}\n"+`{"_id":1,"a":[`+bad+`]}`, detect, `line 2, column 1 (byte 44): item 1 (Documents): field "a": `)
+		wantRejected(t, `{"_id":`+oidV+"}\n"+`{"_id":1,"a":[`+bad+`]}`, detect, `line 2, column 1 (byte 44): item 1 (Documents): field "a": `)
 	}
 }
 
@@ -166,7 +166,7 @@ func TestMongo_KeepsKeysInEachLayout(t *testing.T) {
 	}
 	wantDocs(t, docs[0], dump.ReadOptions{NoIDs: true}, dump.MongoDB, `{"_id":"`+oid+`"}`)
 	wantDocs(t, docs[1], dump.ReadOptions{Origin: dump.MongoDB, Keys: []string{"a"}}, dump.MongoDB, `~1 {"_id":7,"a":1}`)
-	wantRefused(t, `{"_id":null}`, dump.ReadOptions{Origin: dump.MongoDB}, "_id is null")
+	wantRejected(t, `{"_id":null}`, dump.ReadOptions{Origin: dump.MongoDB}, "_id is null")
 }
 
 const couchRows = `{"total_rows":3,"offset":0,"rows":[
@@ -180,14 +180,14 @@ const couchRows = `{"total_rows":3,"offset":0,"rows":[
 
 func TestCouch_TakesOneDocumentFromEachRow(t *testing.T) {
 	c := wantDocs(t, couchRows, detect, dump.CouchDB, `ada {"n":1,"_attachments":{"b":{"stub":true}}} +a.txt text/plain "hi"`, "c {}")
-	wantSaid(t, c, "deleted documents skipped: 1", `warnings: design documents skipped: 1 ("_design/app")`, `only their stubs: 1 ("b")`, `error skipped: 1 ("nope")`, `winning revision was imported: 1 ("c")`)
+	wantReported(t, c, "deleted documents skipped: 1", `warnings: design documents skipped: 1 ("_design/app")`, `only their stubs: 1 ("b")`, `error skipped: 1 ("nope")`, `winning revision was imported: 1 ("c")`)
 	doc := `{"_id":"a","_rev":"1-967a00df"}`
 	for _, file := range []string{doc, `{"docs":[{"_id":"a"}],"new_edits":false}`, `{"results":[{"seq":"1","id":"a","changes":[{"rev":"1-a"}],"doc":` + doc + `}],"pending":0}`} {
 		wantDocs(t, file, detect, dump.CouchDB, "a {}")
 	}
 	wantDocs(t, `{"total_rows":0,"offset":0,"rows":[]}`, detect, dump.CouchDB)
-	wantRefused(t, `{"total_rows":1,"rows":[{"id":"a","key":"a","value":{"rev":"1-a"}}]}`, dump.ReadOptions{BadMax: 9}, "include_docs=true")
-	wantRefused(t, couchRows[:len(couchRows)-2], detect, "the file is incomplete")
+	wantRejected(t, `{"total_rows":1,"rows":[{"id":"a","key":"a","value":{"rev":"1-a"}}]}`, dump.ReadOptions{BadMax: 9}, "include_docs=true")
+	wantRejected(t, couchRows[:len(couchRows)-2], detect, "the file is incomplete")
 }
 
 const dynamoItem = `{"id":{"S":"a/b"},"n":{"N":"+.50"},"l":{"L":[{"NULL":true},{"BOOL":false},{"M":{"S":{"B":"aGk="}}}]},"s":{"SS":["x"]},"ns":{"NS":["007","12345678901234567890123456789012345678"]},"bs":{"BS":["aGk="]}}`
@@ -195,18 +195,18 @@ const dynamoItem = `{"id":{"S":"a/b"},"n":{"N":"+.50"},"l":{"L":[{"NULL":true},{
 func TestDynamo_ConvertsEachType(t *testing.T) {
 	const want = `{"id":"a/b","n":0.50,"l":[null,false,{"S":"aGk="}],"s":["x"],"ns":[7,12345678901234567890123456789012345678],"bs":["aGk="]}`
 	line := `{"Item":` + dynamoItem + "}\n"
-	wantSaid(t, wantDocs(t, line, detect, dump.DynamoDB, want), "warnings: items that got a generated ID")
+	wantReported(t, wantDocs(t, line, detect, dump.DynamoDB, want), "warnings: items that got a generated ID")
 	wantDocs(t, line, dump.ReadOptions{Keys: []string{"id", "n"}}, dump.DynamoDB, "~a%2Fb/0.50 "+want)
 	wantDocs(t, `{"Item":{"PK":{"S":"U#1"},"SK":{"N":"2"}}}`, detect, dump.DynamoDB, `~U#1/2 {"PK":"U#1","SK":2}`)
 	page, last := "{\n\"Items\": ["+dynamoItem+`],"Count":1,"NextToken":"x"}`, `{"Items":[],"Count":0,"ScannedCount":0}`
 	keyed := dump.ReadOptions{Keys: []string{"id"}}
-	wantSaid(t, wantDocs(t, page, keyed, dump.DynamoDB, "~a/b "+want), "warnings: the scan stopped")
+	wantReported(t, wantDocs(t, page, keyed, dump.DynamoDB, "~a/b "+want), "warnings: the scan stopped")
 	if c := wantDocs(t, page+last, keyed, dump.DynamoDB, "~a/b "+want); len(c.report.Warnings) > 0 {
-		t.Errorf("a whole scan: %s", c.said())
+		t.Errorf("a whole scan: %s", c.messages())
 	}
-	wantRefused(t, line, dump.ReadOptions{Keys: []string{"ID"}}, `no string or number in "ID"`)
-	wantRefused(t, `{"Item":{"a":{"N":"1x"}}}`, detect, `attribute "a": "1x" is not a number`)
-	wantRefused(t, `{"Metadata":{},"Keys":{"a":{"S":"x"}},"NewImage":{}}`, detect, "incremental export")
+	wantRejected(t, line, dump.ReadOptions{Keys: []string{"ID"}}, `no string or number in "ID"`)
+	wantRejected(t, `{"Item":{"a":{"N":"1x"}}}`, detect, `attribute "a": "1x" is not a number`)
+	wantRejected(t, `{"Metadata":{},"Keys":{"a":{"S":"x"}},"NewImage":{}}`, detect, "incremental export")
 }
 
 // These files are as psql 15 writes them. The column j has the type json, which keeps line breaks.
@@ -219,16 +219,16 @@ var postgresFiles = []string{
 	`"{""id"":1,""s"":""\""a\n\\ +"",""j"":[]}"` + "\n" + `"{""id"":2}"`,
 }
 
-func TestPostgres_RemovesWhatItsToolsAdd(t *testing.T) {
+func TestPostgres_RemovesToolWrapping(t *testing.T) {
 	for _, file := range postgresFiles {
 		wantDocs(t, file, detect, dump.PostgreSQL, `~1 {"id":1,"s":"\"a\n\\ +","j":[]}`, `~2 {"id":2}`)
 	}
 	const ambiguous = `{"id":1,"s":"a\\nb"}`
-	wantSaid(t, wantDocs(t, ambiguous, detect, dump.PlainJSON, ambiguous), "warnings: every backslash is doubled")
+	wantReported(t, wantDocs(t, ambiguous, detect, dump.PlainJSON, ambiguous), "warnings: every backslash is doubled")
 	wantDocs(t, ambiguous, dump.ReadOptions{Origin: dump.PostgreSQLCopy}, dump.PostgreSQL, `~1 {"id":1,"s":"a\nb"}`)
 	wantDocs(t, `{"id":"`+uuid+`"}`+"\n{\"j\":[\n]}", dump.ReadOptions{Origin: dump.PostgreSQL}, dump.PostgreSQL, uuid+` {"id":"`+uuid+`"}`, `{"j":[]}`)
 	wantDocs(t, " row_to_json\n-----\n(0 rows)\n", detect, dump.PostgreSQL)
-	wantRefused(t, " row_to_json\n-----\n {\"id\":1}\n {\"id\":x}\n", detect, "line 4, column 8")
+	wantRejected(t, " row_to_json\n-----\n {\"id\":1}\n {\"id\":x}\n", detect, "line 4, column 8")
 	late := convertFrom(strings.NewReader(strings.Repeat(`{"s":"`+strings.Repeat("x", 999)+"\"}\n", 70)+`{"s":"\\"a"}`), detect, dump.Mark{}, func(dump.Mark, int) {})
 	if !strings.Contains(message(late.err), "postgresql-copy") {
 		t.Errorf("an escaped quote after the sample: got %v", late.err)
@@ -241,8 +241,8 @@ func TestOpen_LeavesPlainJSONAlone(t *testing.T) {
 		`{"_id":1,"schema":{"$ref":"#/a","$id":"b"}}`, `{"docs":["a"]}`, `{"name":"order","Items":[{"S":"x"}]}`, `{"id":1,"key":"a","value":{"rev":2}}`,
 		`{"_id":` + oidV + `,"@metadata":{"@id":"a"}}`, `{"docs":[{"_id":"a"}],"@metadata":{"@id":"a"}}`,
 	} {
-		if c := wantDocs(t, doc+"\n"+doc, detect, dump.PlainJSON, doc, doc); c.said() != "\nwarnings: " {
-			t.Errorf("%s: %s", doc, c.said())
+		if c := wantDocs(t, doc+"\n"+doc, detect, dump.PlainJSON, doc, doc); c.messages() != "\nwarnings: " {
+			t.Errorf("%s: %s", doc, c.messages())
 		}
 	}
 	own := `{"total_rows":1,"rows":[{"key":"a","value":{"rev":"1-a"},"doc":{"_id":"` + strings.Repeat("a", 100_000) + `"}}],"@metadata":{"@id":"a"}}`
@@ -252,14 +252,14 @@ func TestOpen_LeavesPlainJSONAlone(t *testing.T) {
 	wantDocs(t, "{\"BuildVersion\":54117,\n\"Docs\":["+doc+`],"Identities":[{"Value":"1"}]}`, detect, dump.AnyOrigin, doc, `{"Value":"1"}`)
 
 	late := strings.Repeat(`{"_id":"a"}`+"\n", 1100) + doc
-	wantSaid(t, convertFrom(strings.NewReader(late), detect, dump.Mark{}, func(dump.Mark, int) {}), "first in line 1101")
+	wantReported(t, convertFrom(strings.NewReader(late), detect, dump.Mark{}, func(dump.Mark, int) {}), "first in line 1101")
 }
 
-func TestOpen_NamesTheRemedyForAnUnknownShape(t *testing.T) {
+func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
 	f := func(file, remedy string, opts dump.ReadOptions, origin dump.Origin, want ...string) {
 		t.Helper()
 		if c := convert(t, file, detect); len(c.report.Warnings) != 1 || !strings.HasSuffix(c.report.Warnings[0], remedy) {
-			t.Errorf("%s: got %s, want %s", file, c.said(), remedy)
+			t.Errorf("%s: got %s, want %s", file, c.messages(), remedy)
 		}
 		wantDocs(t, file, opts, origin, want...)
 	}
@@ -275,19 +275,19 @@ func TestOpen_NamesTheRemedyForAnUnknownShape(t *testing.T) {
 	f(`{"index":{"_index":"u","_id":1}}`+"\n"+`{"a":1}`+"\n"+`{"create":{}}`+"\n"+`{"index":{}}`, `"elasticsearch"`, elastic, dump.Elasticsearch, `u/1 {"a":1}`, `{"index":{}}`)
 	f(`{"a":{"S":"x"},"b":{"N":"1"}}`, `"dynamodb"`, dump.ReadOptions{Origin: dump.DynamoDB}, dump.DynamoDB, `{"a":"x","b":1}`)
 
-	wantSaid(t, wantDocs(t, `[{"a":{"b":[{},],"c":1}},{"a":{"b":[]}}]`, at("a.b"), dump.PlainJSON, `{}`), `properties outside of "a.b" skipped: 1 ("a.c")`)
-	wantRefused(t, `{"a":{"b":[]},"c":1}`, at("a.B"), `nothing at the path "a.B" (the object that ends here has "a.b", "c")`)
-	wantSaid(t, convert(t, `{"data":[{"a":1}]}`, dump.ReadOptions{ItemBytesMax: 10}), "set the path to that list")
+	wantReported(t, wantDocs(t, `[{"a":{"b":[{},],"c":1}},{"a":{"b":[]}}]`, at("a.b"), dump.PlainJSON, `{}`), `properties outside of "a.b" skipped: 1 ("a.c")`)
+	wantRejected(t, `{"a":{"b":[]},"c":1}`, at("a.B"), `nothing at the path "a.B" (the object that ends here has "a.b", "c")`)
+	wantReported(t, convert(t, `{"data":[{"a":1}]}`, dump.ReadOptions{ItemBytesMax: 10}), "set the path to that list")
 	wantDocs(t, `{"":{},"b":{}}`, at("."), dump.PlainJSON, `{}`, `~b {}`)
-	wantRefused(t, `{"a":1}`, at("a"), "neither an array nor an object")
-	wantRefused(t, `{"a":[{} {}]}`, at("a"), "a comma or ] was expected")
-	wantRefused(t, "a,b\n1,2", at("a"), "the file is CSV")
-	wantRefused(t, `{"delete":{"_id":"1"}}`, elastic, "delete cannot be imported")
-	wantRefused(t, "\x16\x00\x00\x00\x07_id\x00123456789012\x00", detect, "bsondump")
-	wantRefused(t, "--\r\n-- PostgreSQL database dump\r\n", detect, "pg_dump")
-	wantRefused(t, "```json\n{\n  \"a\": 1\n}\n```\n", detect, "JSON behind a comment")
-	wantRefused(t, "HTTP/1.1 200 OK\r\nServer: CouchDB\r\n\r\n"+couchRows, detect, "curl without -i")
-	wantRefused(t, "\x6D\xE2\x99\x81", detect, "archive of mongodump")
+	wantRejected(t, `{"a":1}`, at("a"), "neither an array nor an object")
+	wantRejected(t, `{"a":[{} {}]}`, at("a"), "a comma or ] was expected")
+	wantRejected(t, "a,b\n1,2", at("a"), "the file is CSV")
+	wantRejected(t, `{"delete":{"_id":"1"}}`, elastic, "delete cannot be imported")
+	wantRejected(t, "\x16\x00\x00\x00\x07_id\x00123456789012\x00", detect, "bsondump")
+	wantRejected(t, "--\r\n-- PostgreSQL database dump\r\n", detect, "pg_dump")
+	wantRejected(t, "```json\n{\n  \"a\": 1\n}\n```\n", detect, "JSON behind a comment")
+	wantRejected(t, "HTTP/1.1 200 OK\r\nServer: CouchDB\r\n\r\n"+couchRows, detect, "curl without -i")
+	wantRejected(t, "\x6D\xE2\x99\x81", detect, "archive of mongodump")
 }
 
 func ravenDump(content string) string {
@@ -302,7 +302,7 @@ func ravenDump(content string) string {
 func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
 	c := wantDocs(t, ravenDump(" \"}\xff"), detect, dump.RavenDB, `{"Hash":"h","Size":4,"Off":0,"Data":"ICJ9/w=="}`, `{"a":1}`,
 		`{"Id":"a","Collection":"A"}`, `{"Name":"I"}`, `{"Key":"a|","Value":3}`, `{"Key":"k","Value":{"Object":1}}`, `{"Id":"a","Counters":{"Likes":5}}`)
-	wantSaid(t, c, "auto-indexes skipped", `than documents skipped: 1 ("Attachment")`, `warnings: items of "Counters" skipped: 2`, `format is unknown: 1 ("a")`, `binary format: 1 ("a Heart")`)
+	wantReported(t, c, "auto-indexes skipped", `than documents skipped: 1 ("Attachment")`, `warnings: items of "Counters" skipped: 2`, `format is unknown: 1 ("a")`, `binary format: 1 ("a Heart")`)
 	for size, pieces := range map[int]int{0: 1, dump.ChunkBytes: 1, dump.ChunkBytes + 1: 2} {
 		file := ravenDump(strings.Repeat("{", size))
 		if c := convertFrom(strings.NewReader(file), detect, dump.Mark{}, func(dump.Mark, int) {}); c.err != nil || c.report.Read[dump.Attachments] != int64(pieces) {
@@ -310,9 +310,9 @@ func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
 		}
 	}
 	file := ravenDump("content")
-	wantRefused(t, file[:strings.Index(file, "tent")], detect, "ends in the middle of the content of an attachment")
-	wantRefused(t, file[:len(file)-4], detect, "ends in the middle of TimeSeries")
-	wantRefused(t, strings.Replace(file, `"Size":7`, `"Size":-7`, 1), detect, "does not give their size")
+	wantRejected(t, file[:strings.Index(file, "tent")], detect, "ends in the middle of the content of an attachment")
+	wantRejected(t, file[:len(file)-4], detect, "ends in the middle of TimeSeries")
+	wantRejected(t, strings.Replace(file, `"Size":7`, `"Size":-7`, 1), detect, "does not give their size")
 }
 
 // Whichever format is detected, reading in pieces and resuming at any mark yield the same result.
@@ -336,7 +336,7 @@ func TestPostgres_CSVHasKeysLikeJSON(t *testing.T) {
 	wantDocs(t, file, detect, dump.AnyOrigin, `{"id":7,"n":"a"}`)
 }
 
-func TestForeignKeys_DoNotEndLikeRequestsForAnID(t *testing.T) {
+func TestForeignKeys_EscapeTrailingSeparator(t *testing.T) {
 	f := func(key, want string) {
 		t.Helper()
 		doc := `{"_id":` + key + `}`

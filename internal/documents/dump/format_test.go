@@ -13,7 +13,7 @@ import (
 )
 
 // docExample returns the code block that follows a marker comment in docs/format/dump.md.
-func example(t *testing.T, mark string) string {
+func docExample(t *testing.T, mark string) string {
 	t.Helper()
 	page, err := os.ReadFile("../../../docs/format/dump.md")
 	check(t, err)
@@ -27,7 +27,7 @@ func example(t *testing.T, mark string) string {
 }
 
 // The example dump in the documentation equals the writer's output.
-func TestFormat_PageShowsADump(t *testing.T) {
+func TestFormat_DumpMatchesDocumentation(t *testing.T) {
 	var file bytes.Buffer
 	w := dump.NewWriter(&file, dump.WriteOptions{Compression: dump.Plain})
 	check(t, w.AddText(dump.Documents, []byte(`{"Name":"Ada","@metadata":{"@id":"users/1","@collection":"Users"}}`)))
@@ -35,15 +35,15 @@ func TestFormat_PageShowsADump(t *testing.T) {
 	check(t, w.AddAttachment("EcmnQ+PqZsQGrqEmxyv8hDqcPqDRH9Oq3J5TZ8tTqX0=", 5, strings.NewReader("hello")))
 	check(t, w.AddText(dump.DatabaseRecord, []byte(`{"DatabaseName":"shop"}`)))
 	check(t, w.Close())
-	if diff := cmp.Diff(file.String(), example(t, "example")); diff != "" {
+	if diff := cmp.Diff(file.String(), docExample(t, "example")); diff != "" {
 		t.Errorf("(-code +page)\n%s", diff)
 	}
 }
 
-func TestFormat_PageShowsCSV(t *testing.T) {
-	got, err := read(t, example(t, "csv"), dump.ReadOptions{})
+func TestFormat_CSVMatchesDocumentation(t *testing.T) {
+	got, err := read(t, docExample(t, "csv"), dump.ReadOptions{})
 	check(t, err)
-	want, err := read(t, example(t, "documents"), dump.ReadOptions{})
+	want, err := read(t, docExample(t, "documents"), dump.ReadOptions{})
 	check(t, err)
 	if diff := cmp.Diff(got, want); diff != "" {
 		t.Errorf("(-code +page)\n%s", diff)
@@ -51,7 +51,7 @@ func TestFormat_PageShowsCSV(t *testing.T) {
 }
 
 // The table in the documentation has exactly one row for each member.
-func TestFormat_PageListsTheMembers(t *testing.T) {
+func TestFormat_DocumentationListsAllMembers(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/format/dump.md")
 	check(t, err)
 	members := 0

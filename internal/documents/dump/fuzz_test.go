@@ -19,7 +19,7 @@ import (
 
 // wantSameInPieces reads file both at once and byte by byte, with a limit on bad items that is
 // never reached. It checks that both ways yield the same items and final error, and returns them.
-func wantSameInPieces(t *testing.T, file []byte, opts dump.ReadOptions) ([]thing, *dump.Reader, error) {
+func wantSameInPieces(t *testing.T, file []byte, opts dump.ReadOptions) ([]testItem, *dump.Reader, error) {
 	t.Helper()
 	opts.BadMax = 1 << 20
 	whole, err := dump.Open(bytes.NewReader(file), opts)
@@ -30,8 +30,8 @@ func wantSameInPieces(t *testing.T, file []byte, opts dump.ReadOptions) ([]thing
 	if err != nil {
 		return nil, nil, err
 	}
-	got, err := rest(whole)
-	got2, err2 := rest(pieces)
+	got, err := readRest(whole)
+	got2, err2 := readRest(pieces)
 	if diff := cmp.Diff(got, got2); diff != "" || message(err) != message(err2) || whole.Mark() != pieces.Mark() {
 		t.Fatalf("whole: %v, in pieces: %v (-whole +pieces)\n%s", err, err2, diff)
 	}
@@ -85,7 +85,7 @@ func FuzzOpen(f *testing.F) {
 		f.Add(file.Bytes(), uint8(0))
 	}
 	f.Fuzz(func(t *testing.T, file []byte, form uint8) {
-		_, _, _ = wantSameInPieces(t, file, dump.ReadOptions{Form: dump.Form(form % 6)})
+		_, _, _ = wantSameInPieces(t, file, dump.ReadOptions{Format: dump.Format(form % 6)})
 	})
 }
 
@@ -97,7 +97,7 @@ func FuzzDump(f *testing.F) {
 		f.Add([]byte(wrong))
 	}
 	f.Fuzz(func(t *testing.T, file []byte) {
-		got, r, err := wantSameInPieces(t, file, dump.ReadOptions{Form: dump.Dump, Compression: dump.Plain})
+		got, r, err := wantSameInPieces(t, file, dump.ReadOptions{Format: dump.Dump, Compression: dump.Plain})
 		if r == nil || bytes.HasPrefix(file, []byte("\xEF\xBB\xBF")) || mayBeUTF16(file) {
 			return
 		}
@@ -124,18 +124,18 @@ func FuzzDump(f *testing.F) {
 func FuzzLines(f *testing.F) {
 	f.Add([]byte("{}\n\n{\"a\":1}\r\nx\n{\"a"))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		got, r, err := wantSameInPieces(t, file, dump.ReadOptions{Form: dump.Lines, Compression: dump.Plain, ItemBytesMax: 1000})
+		got, r, err := wantSameInPieces(t, file, dump.ReadOptions{Format: dump.Lines, Compression: dump.Plain, ItemBytesMax: 1000})
 		if r == nil || mayBeUTF16(file) {
 			return
 		}
 		if err != nil {
 			t.Fatalf("JSON Lines must only fail with bad items: %v", err)
 		}
-		var want []thing
+		var want []testItem
 		for line := range bytes.Lines(bytes.TrimPrefix(file, []byte("\xEF\xBB\xBF"))) {
 			line = bytes.TrimLeft(bytes.TrimSuffix(line, []byte("\n")), " \t\r\n")
 			if doc, err := jsondoc.Parse(line); err == nil && doc.Root().Kind() == jsondoc.Object && len(line) <= 1000 {
-				want = append(want, thing{dump.Documents, string(doc.Text())})
+				want = append(want, testItem{dump.Documents, string(doc.Text())})
 			}
 		}
 		if diff := cmp.Diff(got, want); diff != "" {
@@ -148,7 +148,7 @@ func FuzzLines(f *testing.F) {
 func FuzzCSV(f *testing.F) {
 	f.Add([]byte("a,b\n1,\"x\"\"y\n\"\n\n3,4\r\n"))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		got, r, err := wantSameInPieces(t, file, dump.ReadOptions{Form: dump.CSV, Compression: dump.Plain, Delimiter: ','})
+		got, r, err := wantSameInPieces(t, file, dump.ReadOptions{Format: dump.CSV, Compression: dump.Plain, Delimiter: ','})
 		if r == nil || err != nil {
 			return
 		}
@@ -176,11 +176,11 @@ func FuzzCSV(f *testing.F) {
 func FuzzChunks(f *testing.F) {
 	f.Add([]byte("{\"Hash\":\"a\",\"Size\":5,\"Off\":0,\"Data\":\"YWJj\"}\n{\"Hash\":\"a\",\"Size\":5,\"Off\":3,\"Data\":\"ZGU=\"}"))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		r, err := dump.Open(bytes.NewReader(file), dump.ReadOptions{Form: dump.Lines, Compression: dump.Plain})
+		r, err := dump.Open(bytes.NewReader(file), dump.ReadOptions{Format: dump.Lines, Compression: dump.Plain})
 		if err != nil {
 			return
 		}
-		var chunks dump.Chunks
+		var chunks dump.ChunkDecoder
 		for {
 			item, err := r.Next()
 			if errors.Is(err, io.EOF) {
@@ -189,7 +189,7 @@ func FuzzChunks(f *testing.F) {
 			if err != nil {
 				continue
 			}
-			if c, err := chunks.Take(item.Doc); err == nil && (c.Off < 0 || c.Off+int64(len(c.Data)) > c.Size) {
+			if c, err := chunks.Decode(item.Doc); err == nil && (c.Off < 0 || c.Off+int64(len(c.Data)) > c.Size) {
 				t.Fatalf("took %+v", c)
 			}
 		}
@@ -197,7 +197,7 @@ func FuzzChunks(f *testing.F) {
 }
 
 func FuzzParseOptions(f *testing.F) {
-	f.Add([]byte(sent))
+	f.Add([]byte(clientDefaults))
 	f.Add([]byte(`{"Collections":["a"],"CompressionAlgorithm":"Zstd","IncludeArchived":false,"RemoveAnalyzers":true}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		first, err := dump.ParseOptions(text)

@@ -14,13 +14,13 @@ import (
 
 // head returns the next sniffBytes, or more if the first value is longer, up to sampleBytesMax. It
 // consumes nothing.
-func head(t *text) []byte {
-	var x extent
+func head(t *window) []byte {
+	var x valueScanner
 	scanned := 0
 	for size := sniffBytes; ; size *= 2 {
-		b := t.see(size)
+		b := t.lookAhead(size)
 		b = b[:min(len(b), size)]
-		if _, done := x.scan(b[scanned:]); done || x.fault != "" || len(b) < size || size >= sampleBytesMax {
+		if _, done := x.scan(b[scanned:]); done || x.problem != "" || len(b) < size || size >= sampleBytesMax {
 			return b
 		}
 		scanned = len(b)
@@ -30,7 +30,7 @@ func head(t *text) []byte {
 // cutValue splits b after its first value. If that value does not end within b, value is all of b
 // and whole is false.
 func cutValue(b []byte) (value, rest []byte, whole bool) {
-	var x extent
+	var x valueScanner
 	n, whole := x.scan(b)
 	if !whole {
 		return b, nil, false
@@ -58,7 +58,7 @@ func members(object []byte) iter.Seq2[string, []byte] {
 }
 
 // sampleObjects parses the objects at the start of b, with or without commas between them.
-func sampleOf(b []byte) (sample []jsondoc.Value) {
+func sampleObjects(b []byte) (sample []jsondoc.Value) {
 	for len(sample) < sampleCountMax {
 		value, rest, whole := cutValue(bytes.TrimLeft(b, blanks+","))
 		if !whole || value[0] != '{' {

@@ -73,7 +73,7 @@ func (s *source) Read(p []byte) (n int, err error) {
 
 // decompressor reads the uncompressed text of a file. It returns io.EOF, errTruncated, a
 // *CompressionError, or an error of the underlying reader.
-type plainText struct {
+type decompressor struct {
 	source      *source
 	compression Compression
 	text        io.Reader
@@ -82,7 +82,7 @@ type plainText struct {
 
 // newDecompressor returns a decompressor for s. With AnyCompression, it detects the format from the
 // first bytes.
-func uncompress(s *source, c Compression) (*plainText, error) {
+func newDecompressor(s *source, c Compression) (*decompressor, error) {
 	head, err := s.peek(len(zstdMagic))
 	if err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func uncompress(s *source, c Compression) (*plainText, error) {
 	if c == AnyCompression {
 		c = compressionOf(head)
 	}
-	p := &plainText{source: s, compression: c, text: s, close: func() {}}
+	p := &decompressor{source: s, compression: c, text: s, close: func() {}}
 	switch c {
 	case Gzip:
 		var z *gzip.Reader
@@ -109,7 +109,7 @@ func uncompress(s *source, c Compression) (*plainText, error) {
 		err = io.ErrUnexpectedEOF // the file ends before its header
 	}
 	if err != nil {
-		return nil, p.explain(err)
+		return nil, p.classifyError(err)
 	}
 	return p, nil
 }
@@ -124,23 +124,23 @@ func compressionOf(head []byte) Compression {
 	return Plain
 }
 
-func (p *plainText) Read(b []byte) (int, error) {
+func (p *decompressor) Read(b []byte) (int, error) {
 	n, err := p.text.Read(b)
-	return n, p.explain(err)
+	return n, p.classifyError(err)
 }
 
 // classifyError distinguishes a failure of the underlying reader from truncated or corrupt data.
-func (p *plainText) explain(err error) error {
+func (p *decompressor) classifyError(err error) error {
 	switch {
 	case err == nil || p.source.err == nil && errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF):
 		return err
 	case p.source.err != nil:
 		return p.source.err
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return errCut
+		return errTruncated
 	}
 	return &CompressionError{Off: p.source.bytes, Compression: p.compression, Err: err}
 }
 
 // errTruncated reports that the text ends prematurely. A Reader turns it into a *TruncatedError.
-var errCut = errors.New("the text is cut")
+var errTruncated = errors.New("the text is cut")

@@ -9,48 +9,48 @@ import (
 // linesDecoder reads JSON Lines: one document per line. Blank lines are skipped, and the last line
 // need not end with a newline.
 type linesDecoder struct {
-	text  *text
+	text  *window
 	limit int
 }
 
 func (d *linesDecoder) next() (Kind, Position, error) {
 	if _, ok := d.text.peek(); ok {
-		return Documents, d.text.at(0), nil
+		return Documents, d.text.position(0), nil
 	}
-	if d.text.ended() != nil {
-		return 0, Position{}, &cutIn{"the lines"}
+	if d.text.readError() != nil {
+		return 0, Position{}, &truncation{"the lines"}
 	}
 	return 0, Position{}, io.EOF
 }
 
-func (d *linesDecoder) take(keep bool) ([]byte, error) {
+func (d *linesDecoder) consume(keep bool) ([]byte, error) {
 	n := 0
-	big := false
+	tooBig := false
 	for {
-		seen := d.text.seen()
+		seen := d.text.buffered()
 		if i := bytes.IndexByte(seen[n:], '\n'); i >= 0 {
-			return d.line(n+i, big || n+i > d.limit, keep)
+			return d.line(n+i, tooBig || n+i > d.limit, keep)
 		}
 		n = len(seen)
-		if big = big || n > d.limit; big || !keep {
+		if tooBig = tooBig || n > d.limit; tooBig || !keep {
 			d.text.advance(n)
 			n = 0
 		}
-		if !d.text.more() {
+		if !d.text.fill() {
 			break
 		}
 	}
-	if d.text.ended() != nil {
-		return nil, &cutIn{"a line"}
+	if d.text.readError() != nil {
+		return nil, &truncation{"a line"}
 	}
-	return d.line(n, big, keep)
+	return d.line(n, tooBig, keep)
 }
 
 // line consumes a line of n bytes, and leaves its newline to be skipped as white space.
-func (d *linesDecoder) line(n int, big, keep bool) ([]byte, error) {
-	body := d.text.seen()[:n:n]
+func (d *linesDecoder) line(n int, tooBig, keep bool) ([]byte, error) {
+	body := d.text.buffered()[:n:n]
 	d.text.advance(n)
-	if big && keep {
+	if tooBig && keep {
 		return nil, tooLarge(d.limit)
 	}
 	return body, nil
@@ -58,18 +58,18 @@ func (d *linesDecoder) line(n int, big, keep bool) ([]byte, error) {
 
 // arrayDecoder reads JSON arrays of documents. A comma may follow the last one.
 type arrayDecoder struct {
-	text  *text
+	text  *window
 	limit int
-	place arrayPlace
+	state arrayState
 }
 
 // arrayState is the token that an arrayDecoder expects next.
-type arrayPlace uint8
+type arrayState uint8
 
 const (
-	beforeArray arrayPlace = iota
+	beforeArray arrayState = iota
 	beforeElement
-	behindElement
+	afterElement
 )
 
 const theArray = "the array"
@@ -78,75 +78,75 @@ func (d *arrayDecoder) next() (Kind, Position, error) {
 	for {
 		c, ok := d.text.peek()
 		if !ok {
-			return 0, Position{}, &cutIn{theArray}
+			return 0, Position{}, &truncation{theArray}
 		}
 		switch {
-		case d.place == beforeArray && c == '[':
+		case d.state == beforeArray && c == '[':
 			d.text.advance(1)
-			d.place = beforeElement
+			d.state = beforeElement
 			continue
-		case d.place == beforeArray:
-			return 0, Position{}, &SyntaxError{At: d.text.at(0), Msg: "an array was expected"}
+		case d.state == beforeArray:
+			return 0, Position{}, &SyntaxError{At: d.text.position(0), Msg: "an array was expected"}
 		case c == ']':
 			d.text.advance(1)
 			if c, _ = d.text.peek(); c != '[' { // another array may follow: couchbackup writes one per batch
-				return 0, Position{}, theEnd(d.text, theArray)
+				return 0, Position{}, expectEOF(d.text, theArray)
 			}
-			d.place = beforeArray
+			d.state = beforeArray
 			continue
-		case d.place == behindElement && c != ',':
-			return 0, Position{}, &SyntaxError{At: d.text.at(0), Msg: "a comma or ] was expected behind a document"}
-		case d.place == behindElement:
+		case d.state == afterElement && c != ',':
+			return 0, Position{}, &SyntaxError{At: d.text.position(0), Msg: "a comma or ] was expected behind a document"}
+		case d.state == afterElement:
 			d.text.advance(1)
-			d.place = beforeElement
+			d.state = beforeElement
 			continue
 		}
-		d.place = behindElement
-		return Documents, d.text.at(0), nil
+		d.state = afterElement
+		return Documents, d.text.position(0), nil
 	}
 }
 
-func (d *arrayDecoder) take(keep bool) ([]byte, error) {
-	body, err := takeValue(d.text, d.limit, keep)
-	return body, inside(theArray, err)
+func (d *arrayDecoder) consume(keep bool) ([]byte, error) {
+	body, err := consumeValue(d.text, d.limit, keep)
+	return body, truncatedIn(theArray, err)
 }
 
 // sequenceDecoder reads one or more consecutive objects that may span several lines, as mongoexport
 // --pretty and jq write them.
 type sequenceDecoder struct {
-	text  *text
-	limit int
-	taken bool
+	text    *window
+	limit   int
+	started bool
 }
 
 const theDocument = "the document"
 
 func (d *sequenceDecoder) next() (Kind, Position, error) {
 	c, ok := d.text.peek()
-	if !ok && !d.taken {
-		return 0, Position{}, &cutIn{theDocument}
+	if !ok && !d.started {
+		return 0, Position{}, &truncation{theDocument}
 	}
-	if d.taken && c == ',' {
+	if d.started && c == ',' {
 		d.text.advance(1)
 		c, _ = d.text.peek()
 	}
-	if c != '{' && d.taken {
-		return 0, Position{}, theEnd(d.text, theDocument)
+	if c != '{' && d.started {
+		return 0, Position{}, expectEOF(d.text, theDocument)
 	}
-	return Documents, d.text.at(0), nil
+	return Documents, d.text.position(0), nil
 }
 
-func (d *sequenceDecoder) take(keep bool) ([]byte, error) {
-	d.taken = true
-	body, err := takeValue(d.text, d.limit, keep)
-	return body, inside(theDocument, err)
+func (d *sequenceDecoder) consume(keep bool) ([]byte, error) {
+	d.started = true
+	body, err := consumeValue(d.text, d.limit, keep)
+	return body, truncatedIn(theDocument, err)
 }
 
 // truncatedIn turns errTruncated into a *truncation in the part named what. It returns other errors
 // unchanged.
-func inside(what string, err error) error {
-	if errors.Is(err, errCut) {
-		return &cutIn{what}
+func truncatedIn(what string, err error) error {
+	if errors.Is(err, errTruncated) {
+		return &truncation{what}
 	}
 	return err
 }

@@ -85,7 +85,7 @@ type Kinds uint32
 const KindsDefault = Kinds(1)<<Tombstones - 1
 
 // kindsInDumps is the set of kinds that a dump has members for.
-const inFiles = Kinds(1)<<Counters - 1
+const kindsInDumps = Kinds(1)<<Counters - 1
 
 // KindsAll is the set of all kinds.
 const KindsAll = Kinds(1)<<kindCount - 1
@@ -133,7 +133,7 @@ func ParseKinds(text string) (Kinds, error) {
 		case i >= 0:
 			s |= 1 << i
 		case name != kindNone:
-			return 0, &OptionError{Option: "OperateOnTypes", Msg: "unknown item type " + quote(name) + " (available types: " + inFiles.String() + ")"}
+			return 0, &OptionError{Option: "OperateOnTypes", Msg: "unknown item type " + quote(name) + " (available types: " + kindsInDumps.String() + ")"}
 		}
 	}
 	return s, nil

@@ -28,12 +28,12 @@ func (l *LinesWriter) Add(appendJSON func(dst []byte) []byte) error {
 	if l.out.err != nil {
 		return l.out.err
 	}
-	before := len(l.out.block)
-	l.out.block = appendJSON(l.out.block)
-	invariant.Assert(bytes.IndexByte(l.out.block[before:], '\n') < 0, "a document on more than one line")
-	l.out.block = append(l.out.block, '\n')
+	before := len(l.out.buf)
+	l.out.buf = appendJSON(l.out.buf)
+	invariant.Assert(bytes.IndexByte(l.out.buf[before:], '\n') < 0, "a document on more than one line")
+	l.out.buf = append(l.out.buf, '\n')
 	l.count++
-	return l.out.wrote()
+	return l.out.drainIfFull()
 }
 
 // Count returns how many documents were added.

@@ -45,10 +45,10 @@ func peakHeap(step func() bool) uint64 {
 }
 
 // allocated returns the total number of bytes that fn allocates, including freed ones.
-func allocated(act func()) uint64 {
+func allocated(fn func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	act()
+	fn()
 	runtime.ReadMemStats(&after)
 	return after.TotalAlloc - before.TotalAlloc
 }
@@ -85,13 +85,13 @@ func TestReader_MemoryIsBounded(t *testing.T) {
 }
 
 // repeatReader returns head, followed by n copies of text.
-type repeated struct {
+type repeatReader struct {
 	head, text string
 	n          int
 	left       string
 }
 
-func (r *repeated) Read(p []byte) (int, error) {
+func (r *repeatReader) Read(p []byte) (int, error) {
 	if r.head != "" {
 		r.left, r.head = r.head, ""
 	}
@@ -108,14 +108,14 @@ func (r *repeated) Read(p []byte) (int, error) {
 }
 
 // Unterminated values do not fill the memory. They are skipped, or cause an error.
-func TestReader_EndlessThingsAreBounded(t *testing.T) {
+func TestReader_UnterminatedValuesUseBoundedMemory(t *testing.T) {
 	n := 200 << 4
 	if testing.Short() {
 		n = 16 << 4
 	}
 	text := strings.Repeat("x", 1<<16)
-	for form, head := range map[dump.Form]string{dump.Dump: `{"Docs":["`, dump.Lines: `{"`, dump.Array: `["`, dump.Single: `{"`, dump.CSV: "a\n\""} {
-		r := open(t, &repeated{head: head, text: text, n: n}, dump.ReadOptions{Form: form, ItemBytesMax: 1 << 20})
+	for form, head := range map[dump.Format]string{dump.Dump: `{"Docs":["`, dump.Lines: `{"`, dump.Array: `["`, dump.Single: `{"`, dump.CSV: "a\n\""} {
+		r := open(t, &repeatReader{head: head, text: text, n: n}, dump.ReadOptions{Format: form, ItemBytesMax: 1 << 20})
 		used := allocated(func() {
 			if _, err := r.Next(); err == nil || errors.Is(err, io.EOF) {
 				t.Errorf("%s: got %v, want an error", form, err)
@@ -130,7 +130,7 @@ func TestReader_EndlessThingsAreBounded(t *testing.T) {
 		if head == " " {
 			filler = strings.Repeat(" ", 1<<16)
 		}
-		r := open(t, &repeated{head: head, text: filler, n: n}, dump.ReadOptions{Form: dump.Dump})
+		r := open(t, &repeatReader{head: head, text: filler, n: n}, dump.ReadOptions{Format: dump.Dump})
 		used := allocated(func() {
 			if _, err := r.Next(); err == nil || errors.Is(err, io.EOF) {
 				t.Errorf("%q: got %v, want an error", head, err)
@@ -143,9 +143,9 @@ func TestReader_EndlessThingsAreBounded(t *testing.T) {
 }
 
 // The memory for one huge item is released afterwards.
-func TestReader_GivesMemoryBack(t *testing.T) {
+func TestReader_ReleasesMemoryAfterHugeItem(t *testing.T) {
 	huge := strings.Repeat("x", 32<<20)
-	for form, file := range map[dump.Form]string{
+	for form, file := range map[dump.Format]string{
 		dump.Dump:  `{"Docs":[{"a":"` + huge + `"},{},{},{}]}`,
 		dump.Lines: `{"a":"` + huge + "\"}\n{}\n{}\n{}\n",
 		dump.CSV:   "a,b\n\"" + huge + "\",1\n2,3\n4,5\n6,7\n",
@@ -153,7 +153,7 @@ func TestReader_GivesMemoryBack(t *testing.T) {
 		var before, after runtime.MemStats
 		runtime.GC()
 		runtime.ReadMemStats(&before)
-		r := open(t, strings.NewReader(file), dump.ReadOptions{Form: form})
+		r := open(t, strings.NewReader(file), dump.ReadOptions{Format: form})
 		for range 3 {
 			if _, err := r.Next(); err != nil {
 				t.Fatal(err)

@@ -9,24 +9,24 @@ import (
 )
 
 // Format is the format of a file, apart from its compression.
-type Form uint8
+type Format uint8
 
 // The formats. When reading, AnyFormat detects the format from the first bytes.
 const (
-	AnyForm Form = iota
-	Dump         // items of all kinds; see docs/format/dump.md
-	Lines        // JSON Lines: one document per line
-	Array        // a JSON array of documents
-	Single       // one document
-	CSV          // a header, then one document per row
+	AnyFormat Format = iota
+	Dump             // items of all kinds; see docs/format/dump.md
+	Lines            // JSON Lines: one document per line
+	Array            // a JSON array of documents
+	Single           // one document
+	CSV              // a header, then one document per row
 )
 
-var formNames = [...]string{"any", "dump", "lines", "array", "document", "csv"}
+var formatNames = [...]string{"any", "dump", "lines", "array", "document", "csv"}
 
 // String returns the name in lower case.
-func (f Form) String() string {
-	if int(f) < len(formNames) {
-		return formNames[f]
+func (f Format) String() string {
+	if int(f) < len(formatNames) {
+		return formatNames[f]
 	}
 	return "unknown"
 }
@@ -34,7 +34,7 @@ func (f Form) String() string {
 // ReadOptions configures a Reader. The zero value reads all kinds of items, detects the format from
 // the first bytes, and returns an error at the first bad item.
 type ReadOptions struct {
-	Form        Form
+	Format      Format
 	Compression Compression
 
 	// Origin is the database that wrote the file. AnyOrigin detects it from the first documents.
@@ -84,7 +84,7 @@ type ReadOptions struct {
 	TotalBytes int64
 }
 
-func (o *ReadOptions) complete() {
+func (o *ReadOptions) setDefaults() {
 	if o.Kinds == 0 {
 		o.Kinds = KindsAll
 	}
@@ -102,19 +102,19 @@ func (o *ReadOptions) complete() {
 // as the delimiter or decimal separator, a *CompressionError, a *TruncatedError, or an error from
 // file.
 func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
-	opts.complete()
+	opts.setDefaults()
 	if err := checkDelimiter(opts.Delimiter); err != nil {
 		return nil, err
 	}
 	if err := opts.checkTable(); err != nil {
 		return nil, err
 	}
-	plain, err := uncompress(&source{from: file}, opts.Compression)
+	plain, err := newDecompressor(&source{from: file}, opts.Compression)
 	if err != nil {
-		return nil, asCut(err)
+		return nil, asTruncated(err)
 	}
-	r := &Reader{opts: opts, plain: plain, text: newText(plain), form: opts.Form}
-	if err = r.choose(); err != nil {
+	r := &Reader{opts: opts, input: plain, text: newWindow(plain), format: opts.Format}
+	if err = r.chooseDecoder(); err != nil {
 		plain.close()
 		return nil, err
 	}
@@ -122,45 +122,45 @@ func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
 }
 
 // chooseDecoder detects the format, unless it was given, and creates its decoder.
-func (r *Reader) choose() error {
-	if err := refuseNative(r.text); err != nil {
+func (r *Reader) chooseDecoder() error {
+	if err := rejectNativeFormats(r.text); err != nil {
 		return err
 	}
-	if err := r.text.takeEncoding(r.opts.Encoding); err != nil {
+	if err := r.text.initEncoding(r.opts.Encoding); err != nil {
 		return err
 	}
 	if r.report.Origin = r.opts.Origin; r.opts.Origin == PostgreSQLCopy {
 		r.report.Origin = PostgreSQL
 	}
 	r.unwrap()
-	if r.form == AnyForm {
+	if r.format == AnyFormat {
 		var err error
-		if r.form, err = sniff(r.text); err != nil {
+		if r.format, err = sniff(r.text); err != nil {
 			return err
 		}
 	}
-	switch r.form {
+	switch r.format {
 	case Dump:
-		r.decode = &dumpDecoder{text: r.text, opts: &r.opts, report: &r.report, log: &r.log}
+		r.decoder = &dumpDecoder{text: r.text, opts: &r.opts, report: &r.report, log: &r.log}
 	case Lines, Array, Single:
-		r.decode = r.jsonDecoder()
+		r.decoder = r.jsonDecoder()
 	case CSV:
 		r.table = newCSVDecoder(r.text, &r.opts)
-		r.decode, r.converter = r.table, r.tableConverter()
-		if err := refuseOtherFormats(r.text); err != nil {
+		r.decoder, r.converter = r.table, r.tableConverter()
+		if err := rejectOtherFormats(r.text); err != nil {
 			return err
 		}
 	default:
-		return &OptionError{Option: "Form", Msg: fmt.Sprintf("there is no form %d", r.form)}
+		return &OptionError{Option: "Form", Msg: fmt.Sprintf("there is no form %d", r.format)}
 	}
 	return r.checkOrigin()
 }
 
 // asTruncated converts errTruncated, for a file that ends within its first compressed bytes, to a
 // *TruncatedError.
-func asCut(err error) error {
-	if errors.Is(err, errCut) {
-		return &CutError{At: Position{Line: 1, Col: 1}, In: "the compressed data"}
+func asTruncated(err error) error {
+	if errors.Is(err, errTruncated) {
+		return &TruncatedError{At: Position{Line: 1, Col: 1}, In: "the compressed data"}
 	}
 	return err
 }

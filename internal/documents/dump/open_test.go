@@ -11,17 +11,17 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-func TestOpen_TellsTheForm(t *testing.T) {
-	f := func(file string, want dump.Form, wantItems ...string) {
+func TestOpen_DetectsFormat(t *testing.T) {
+	f := func(file string, want dump.Format, wantItems ...string) {
 		t.Helper()
 		r := open(t, strings.NewReader(file), dump.ReadOptions{})
-		things, err := rest(r)
+		things, err := readRest(r)
 		var got []string
 		for _, x := range things {
 			got = append(got, x.Text)
 		}
-		if err != nil || r.Form() != want || !cmp.Equal(got, wantItems) {
-			t.Errorf("%q: got %s with %q and %v, want %s with %q", file, r.Form(), got, err, want, wantItems)
+		if err != nil || r.Format() != want || !cmp.Equal(got, wantItems) {
+			t.Errorf("%q: got %s with %q and %v, want %s with %q", file, r.Format(), got, err, want, wantItems)
 		}
 	}
 	f(`{"BuildVersion":1,"Docs":[{"a":1}]}`, dump.Dump, `{"a":1}`)
@@ -42,11 +42,11 @@ func TestOpen_TellsTheForm(t *testing.T) {
 	f("name\n\n\"\"\nx\n", dump.CSV, `{}`, `{"name":"x"}`)
 }
 
-func TestOpen_RefusesWhatIsNoForm(t *testing.T) {
+func TestOpen_RejectsUnsupportedFormats(t *testing.T) {
 	f := func(file, want string) {
 		t.Helper()
 		_, err := dump.Open(strings.NewReader(file), dump.ReadOptions{})
-		if _, ok := errors.AsType[*dump.FormError](err); !ok || !strings.Contains(err.Error(), want) {
+		if _, ok := errors.AsType[*dump.FormatError](err); !ok || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %s", file, err, want)
 		}
 	}
@@ -68,7 +68,7 @@ func TestOpen_RefusesWhatIsNoForm(t *testing.T) {
 			t.Errorf("delimiter %q: got %v", c, err)
 		}
 	}
-	if _, err := dump.Open(strings.NewReader("a"), dump.ReadOptions{Form: 99}); err == nil {
+	if _, err := dump.Open(strings.NewReader("a"), dump.ReadOptions{Format: 99}); err == nil {
 		t.Error("form 99: no error")
 	}
 }
@@ -78,11 +78,11 @@ func TestDump_ToleratesOtherMembers(t *testing.T) {
 	const file = `{"BuildVersion":60002,"New":{"x":["]}\"",{}]},"Indexes":[{"Name":"i"}],"Compressed":true,"Docs":null,` +
 		`"n":12.5,"s":"x","Docs":[{"a":1}],"DatabaseRecord":{"DatabaseName":"db"},"Identities":[],"DatabaseRecord":null,"Docs":[{"a":2}]}`
 	r := open(t, strings.NewReader(file), dump.ReadOptions{})
-	got, err := rest(r)
+	got, err := readRest(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []thing{
+	want := []testItem{
 		{dump.Indexes, `{"Name":"i"}`}, {dump.Documents, `{"a":1}`}, {dump.DatabaseRecord, `{"DatabaseName":"db"}`}, {dump.Documents, `{"a":2}`},
 	}
 	if diff := cmp.Diff(got, want); diff != "" {
@@ -104,11 +104,11 @@ func TestDump_ToleratesOtherMembers(t *testing.T) {
 	}
 }
 
-func TestDump_PassesOverKindsNotAskedFor(t *testing.T) {
+func TestDump_SkipsUnselectedKinds(t *testing.T) {
 	const file = `{"BuildVersion":1,"Docs":[{"a":1},{"a":tru}],"DatabaseRecord":{},"Indexes":[{"Name":"i"}]}`
 	r := open(t, strings.NewReader(file), dump.ReadOptions{Kinds: dump.KindsOf(dump.Indexes)})
-	got, err := rest(r)
-	if err != nil || !cmp.Equal(got, []thing{{dump.Indexes, `{"Name":"i"}`}}) {
+	got, err := readRest(r)
+	if err != nil || !cmp.Equal(got, []testItem{{dump.Indexes, `{"Name":"i"}`}}) {
 		t.Errorf("got %v and %v", got, err)
 	}
 	report := r.Report()
@@ -127,7 +127,7 @@ func TestProgress_EndsAtTheTotal(t *testing.T) {
 		check(t, w.Close())
 		total := int64(file.Len())
 		r := open(t, &file, dump.ReadOptions{TotalBytes: total})
-		_, err := rest(r)
+		_, err := readRest(r)
 		check(t, err)
 		want := dump.Progress{FileBytes: total, TotalBytes: total, TextBytes: w.TextBytes(), Items: 100}
 		if got := r.Progress(); got != want || r.Compression() != c {
@@ -155,7 +155,7 @@ func TestReader_PositionsOfItems(t *testing.T) {
 func TestCSV_CellsAndPaths(t *testing.T) {
 	f := func(file, want string) {
 		t.Helper()
-		got, err := read(t, file, dump.ReadOptions{Form: dump.CSV})
+		got, err := read(t, file, dump.ReadOptions{Format: dump.CSV})
 		if err != nil || len(got) != 1 || got[0].Text != want {
 			t.Errorf("%q: got %v and %v, want %s", file, got, err, want)
 		}
@@ -181,7 +181,7 @@ func TestCSV_CellsAndPaths(t *testing.T) {
 }
 
 // Spreadsheets write empty rows, spaces after delimiters, and a sep= line.
-func TestCSV_AsSpreadsheetsWriteIt(t *testing.T) {
+func TestCSV_AcceptsSpreadsheetConventions(t *testing.T) {
 	const want = `{"a":1,"b":"x,y","c":3}`
 	for _, file := range []string{
 		",,\n \na,b,c\n , ,\n,,\n1,\"x,y\",3\n,,\r\n,,",
@@ -189,12 +189,12 @@ func TestCSV_AsSpreadsheetsWriteIt(t *testing.T) {
 		"a, b, c\n1, \"x,y\", 3\n",
 		" a ,b\t,c\n1,\"x,y\",3\n",
 	} {
-		got, err := read(t, file, dump.ReadOptions{Form: dump.CSV})
+		got, err := read(t, file, dump.ReadOptions{Format: dump.CSV})
 		if err != nil || len(got) != 1 || got[0].Text != want {
 			t.Errorf("%q: got %v and %v, want %s", file, got, err, want)
 		}
 	}
-	if got, err := read(t, "sep=a,b\n1,2\n", dump.ReadOptions{Form: dump.CSV}); err != nil || len(got) != 1 || got[0].Text != `{"sep=a":1,"b":2}` {
+	if got, err := read(t, "sep=a,b\n1,2\n", dump.ReadOptions{Format: dump.CSV}); err != nil || len(got) != 1 || got[0].Text != `{"sep=a":1,"b":2}` {
 		t.Errorf("a column that begins with sep=: got %v and %v", got, err)
 	}
 }
@@ -214,10 +214,10 @@ func TestCSV_QuotedCellsAreStrings(t *testing.T) {
 	f(`"1,500","1500",3.5`, `{"a":1500,"b":"1500","c":3.5}`, dump.ReadOptions{Decimal: '.'})
 }
 
-func TestCSV_NumbersForPeople(t *testing.T) {
+func TestCSV_FormattedNumbers(t *testing.T) {
 	f := func(decimal byte, cell, want string) {
 		t.Helper()
-		got, err := read(t, "a|b\n"+cell+"|", dump.ReadOptions{Form: dump.CSV, Decimal: decimal})
+		got, err := read(t, "a|b\n"+cell+"|", dump.ReadOptions{Format: dump.CSV, Decimal: decimal})
 		if want = `{"a":` + want + `}`; err != nil || len(got) != 1 || got[0].Text != want {
 			t.Errorf("%q with %q: got %v and %v, want %s", cell, decimal, got, err, want)
 		}
@@ -245,8 +245,8 @@ func TestCSVWriter_Columns(t *testing.T) {
 	check(t, err)
 	check(t, w.Add(parse(t, `{"a":1,"b":{"c":"x,y","d":2},"@metadata":{"@id":"u/1","@collection":"U"}}`)))
 	check(t, w.Close())
-	if got, want := file.String(), "@id,b.c\nu/1,\"x,y\"\n"; got != want || w.LeftOut() != 3 {
-		t.Errorf("got %q with %d left out, want %q with 3", got, w.LeftOut(), want)
+	if got, want := file.String(), "@id,b.c\nu/1,\"x,y\"\n"; got != want || w.Omitted() != 3 {
+		t.Errorf("got %q with %d left out, want %q with 3", got, w.Omitted(), want)
 	}
 	for _, names := range [][]string{{"a", "'a'"}, {"@x"}, {""}, make([]string, dump.ColumnsMax+1)} {
 		if _, err := dump.ColumnsOf(names...); err == nil {

@@ -18,7 +18,7 @@ type optionValue struct {
 func (p *optionValue) fail(msg string) { p.err = &OptionError{Option: p.name, Msg: msg} }
 
 func (p *optionValue) want(what string) {
-	p.fail(what + " was expected, and this is " + article(p.v.Kind()))
+	p.fail(what + " was expected, and this is " + withArticle(p.v.Kind()))
 }
 
 func (p *optionValue) bool() bool {
@@ -56,7 +56,7 @@ func (p *optionValue) strings() []string {
 	var list []string
 	for v := range p.v.Items() {
 		if v.Kind() != jsondoc.String {
-			p.fail("an array of strings was expected, and it holds " + article(v.Kind()))
+			p.fail("an array of strings was expected, and it holds " + withArticle(v.Kind()))
 			return nil
 		}
 		list = append(list, v.Str())

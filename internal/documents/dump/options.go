@@ -72,7 +72,7 @@ func ParseOptions(text []byte) (Options, error) {
 		return o, err
 	}
 	if root := doc.Root(); root.Kind() != jsondoc.Object {
-		return o, &OptionError{Option: "(all)", Msg: "an object was expected, and this is " + article(root.Kind())}
+		return o, &OptionError{Option: "(all)", Msg: "an object was expected, and this is " + withArticle(root.Kind())}
 	}
 	for name, v := range doc.Root().Fields() {
 		if v.IsNull() {
@@ -135,8 +135,8 @@ func (o *Options) AppendJSON(dst []byte) []byte {
 	dst = strconv.AppendBool(append(dst, `,"IncludeExpired":`...), o.IncludeExpired)
 	dst = appendStrings(append(dst, `,"Collections":`...), o.Collections)
 	for _, b := range []struct {
-		name           string
-		value, usually bool
+		name             string
+		value, byDefault bool
 	}{
 		{"IncludeArtificial", o.IncludeArtificial, false},
 		{"IncludeArchived", o.IncludeArchived, true},
@@ -144,7 +144,7 @@ func (o *Options) AppendJSON(dst []byte) []byte {
 		{"SkipRevisionCreation", o.SkipRevisionCreation, false},
 		{"SkipCorruptedData", o.SkipCorruptedData, false},
 	} {
-		if b.value != b.usually {
+		if b.value != b.byDefault {
 			dst = strconv.AppendBool(append(dst, `,"`+b.name+`":`...), b.value)
 		}
 	}

@@ -12,19 +12,19 @@ import (
 )
 
 // clientDefaults is the JSON that an official client sends with default options.
-const sent = `{"OperateOnTypes":"Indexes,Documents,RevisionDocuments,Conflicts,DatabaseRecord,ReplicationHubCertificates,Identities,CompareExchange,Attachments,CounterGroups,Subscriptions,TimeSeries",` +
+const clientDefaults = `{"OperateOnTypes":"Indexes,Documents,RevisionDocuments,Conflicts,DatabaseRecord,ReplicationHubCertificates,Identities,CompareExchange,Attachments,CounterGroups,Subscriptions,TimeSeries",` +
 	`"OperateOnDatabaseRecordType":["Client","ConflictSolverConfig","Expiration","ExternalReplications","PeriodicBackups","RavenConnectionStrings","RavenEtls","Revisions","Settings","SqlConnectionStrings","Sorters","SqlEtls","HubPullReplications","SinkPullReplications","TimeSeries","DocumentsCompression","Analyzers","LockMode","OlapConnectionStrings","OlapEtls","ElasticSearchConnectionStrings","ElasticSearchEtls","PostgreSqlIntegration","QueueConnectionStrings","QueueEtl","IndexesHistory","Refresh"],` +
 	`"MaxStepsForTransformScript":10000,"IncludeExpired":true,"Collections":[]}`
 
-func TestOptions_DefaultsAreWhatClientsSend(t *testing.T) {
-	for _, text := range []string{sent, `{}`, `{"Collections":null,"IncludeExpired":null}`} {
+func TestOptions_DefaultsMatchClients(t *testing.T) {
+	for _, text := range []string{clientDefaults, `{}`, `{"Collections":null,"IncludeExpired":null}`} {
 		got, err := dump.ParseOptions([]byte(text))
 		check(t, err)
 		if diff := cmp.Diff(got, dump.DefaultOptions()); diff != "" {
 			t.Errorf("%s: (-got +want)\n%s", text, diff)
 		}
-		if printed := string(got.AppendJSON(nil)); printed != sent {
-			t.Errorf("printed\n%s, want\n%s", printed, sent)
+		if printed := string(got.AppendJSON(nil)); printed != clientDefaults {
+			t.Errorf("printed\n%s, want\n%s", printed, clientDefaults)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func TestOptions_EveryMember(t *testing.T) {
 	}
 }
 
-func TestParseOptions_Refuses(t *testing.T) {
+func TestParseOptions_RejectsInvalidOptions(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
 		if _, err := dump.ParseOptions([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
@@ -89,7 +89,7 @@ func TestKinds_PrintAndParse(t *testing.T) {
 			t.Fatalf("%s came back as %s, and %v", want, got, err)
 		}
 	})
-	if got := dump.KindsDefault.String(); !strings.Contains(sent, `"`+got+`"`) {
+	if got := dump.KindsDefault.String(); !strings.Contains(clientDefaults, `"`+got+`"`) {
 		t.Errorf("the default is %s", got)
 	}
 	if got := dump.Kinds(0).String(); got != "None" {

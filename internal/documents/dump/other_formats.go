@@ -15,8 +15,8 @@ const (
 // otherFormats identifies, by their first bytes, unsupported formats that users often try to import
 // as tables.
 var otherFormats = []struct {
-	begins    *regexp.Regexp
-	what, how string
+	pattern    *regexp.Regexp
+	what, hint string
 }{
 	{regexp.MustCompile(`(?s)^PK\x03\x04.*(\[Content_Types\]\.xml|xl/(work|_rels|theme|styles))`), "an Excel workbook (.xlsx)", hintSaveAsCSV},
 	{regexp.MustCompile(`(?s)^PK\x03\x04.*opendocument\.spreadsheet`), "an OpenDocument spreadsheet (.ods)", hintSaveAsCSV},
@@ -41,15 +41,15 @@ var otherFormats = []struct {
 
 // rejectOtherFormats returns a *FormatError if the file has a known format other than CSV. The
 // error names the format and explains how to get CSV from it.
-func refuseOtherFormats(t *text) error {
-	b := t.see(sniffBytes)
+func rejectOtherFormats(t *window) error {
+	b := t.lookAhead(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
 	if hasPrefix(b, []byte("\xD0\xCF\x11\xE0")) { // a regular expression cannot match invalid UTF-8
-		return &FormError{Msg: "the file is an Excel workbook (.xls, or .xlsx with a password), which cannot be imported", Hint: hintSaveAsCSV}
+		return &FormatError{Msg: "the file is an Excel workbook (.xls, or .xlsx with a password), which cannot be imported", Hint: hintSaveAsCSV}
 	}
 	for _, f := range otherFormats {
-		if f.begins.Match(b) {
-			return &FormError{Msg: "the file is " + f.what + ", which cannot be imported", Hint: f.how}
+		if f.pattern.Match(b) {
+			return &FormatError{Msg: "the file is " + f.what + ", which cannot be imported", Hint: f.hint}
 		}
 	}
 	return nil
@@ -57,11 +57,11 @@ func refuseOtherFormats(t *text) error {
 
 // rejectBinary returns a *FormatError if the file is not text. A few control characters after the
 // first line are tolerated as cell content.
-func sniffText(t *text) error {
-	b := t.see(sniffBytes)
+func rejectBinary(t *window) error {
+	b := t.lookAhead(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
 	if t.end != nil && !errors.Is(t.end, io.EOF) && len(b) == 0 {
-		return asCut(t.end)
+		return asTruncated(t.end)
 	}
 	controls, firstLine := 0, bytes.IndexAny(b, "\r\n")
 	for i, c := range b {
@@ -69,10 +69,10 @@ func sniffText(t *text) error {
 			continue
 		}
 		if controls++; firstLine < 0 || i < firstLine || controls > 4+len(b)/32 {
-			if err := refuseOtherFormats(t); err != nil {
+			if err := rejectOtherFormats(t); err != nil {
 				return err
 			}
-			return &FormError{Msg: "the file is not a text file", Hint: hintForm}
+			return &FormatError{Msg: "the file is not a text file", Hint: hintFormat}
 		}
 	}
 	return nil

@@ -15,12 +15,12 @@ import (
 // is either an array of documents, or an object that maps keys to documents. Everything else is
 // skipped without being buffered.
 type pathDecoder struct {
-	text     *text
-	limit    int
-	path     []string
-	shown    string   // the path as the user gave it
-	expected []string // members outside of the path that are skipped without a note
-	log      *foreign.Log
+	text      *window
+	limit     int
+	path      []string
+	givenPath string   // the path as the user gave it
+	expected  []string // members outside of the path that are skipped without a note
+	log       *foreign.Log
 
 	open    []container // stack of open arrays and objects
 	depth   int         // number of open objects, including the list if it is an object
@@ -30,9 +30,9 @@ type pathDecoder struct {
 }
 
 type container struct {
-	closer byte
-	list   bool // the container holds the documents
-	behind bool // a value was just read, so a comma or the closer must follow
+	closer     byte
+	list       bool // the container holds the documents
+	afterValue bool // a value was just read, so a comma or the closer must follow
 }
 
 // splitPath splits a path into names. It also accepts the notation of jq and JSONPath: $.a.b[]
@@ -52,10 +52,10 @@ func (d *pathDecoder) next() (Kind, Position, error) {
 	for {
 		found, err := d.step()
 		if err != nil {
-			return 0, Position{}, inside(thePath, err)
+			return 0, Position{}, truncatedIn(thePath, err)
 		}
 		if found {
-			return Documents, d.text.at(0), nil
+			return Documents, d.text.position(0), nil
 		}
 	}
 }
@@ -64,43 +64,43 @@ func (d *pathDecoder) next() (Kind, Position, error) {
 func (d *pathDecoder) step() (found bool, err error) {
 	c, ok := d.text.peek()
 	switch {
-	case !ok && len(d.open) == 0 && d.text.ended() == nil:
+	case !ok && len(d.open) == 0 && d.text.readError() == nil:
 		return false, d.end()
 	case !ok:
-		return false, errCut
+		return false, errTruncated
 	case len(d.open) == 0 && c == '[':
 		d.push(']', len(d.path) == 0)
 		return false, nil
 	case len(d.open) == 0:
-		return false, d.page(c)
+		return false, d.beginPage(c)
 	}
 	top := &d.open[len(d.open)-1]
 	switch {
 	case c == top.closer:
 		return false, d.pop()
-	case top.behind && c != ',':
-		return false, &SyntaxError{At: d.text.at(0), Msg: fmt.Sprintf("a comma or %c was expected", top.closer)}
-	case top.behind:
+	case top.afterValue && c != ',':
+		return false, &SyntaxError{At: d.text.position(0), Msg: fmt.Sprintf("a comma or %c was expected", top.closer)}
+	case top.afterValue:
 		d.text.advance(1)
-		top.behind = false
+		top.afterValue = false
 		return false, nil
 	}
-	top.behind, d.key = true, ""
+	top.afterValue, d.key = true, ""
 	switch {
 	case top.closer == '}':
 		return d.member(top.list)
 	case top.list:
 		return true, nil
 	}
-	return false, d.page(c)
+	return false, d.beginPage(c)
 }
 
 // keyed reports whether the list that is being read is an object.
 func (d *pathDecoder) keyed() bool { return d.open[len(d.open)-1].closer == '}' }
 
-func (d *pathDecoder) page(c byte) error {
+func (d *pathDecoder) beginPage(c byte) error {
 	if c != '{' {
-		return &SyntaxError{At: d.text.at(0), Msg: "an object was expected"}
+		return &SyntaxError{At: d.text.position(0), Msg: "an object was expected"}
 	}
 	d.found, d.skipped = len(d.path) == 0, d.skipped[:0]
 	d.push('}', d.found)
@@ -129,7 +129,7 @@ func (d *pathDecoder) pop() error {
 		if len(names) == 0 {
 			hint = "the object that ends here is empty"
 		}
-		return &SyntaxError{At: d.text.at(0), Msg: "there is nothing at the path " + quote(d.shown), Hint: hint}
+		return &SyntaxError{At: d.text.position(0), Msg: "there is nothing at the path " + quote(d.givenPath), Hint: hint}
 	}
 	d.text.advance(1)
 	return nil
@@ -143,11 +143,11 @@ func (d *pathDecoder) member(inList bool) (found bool, err error) {
 		d.key = name
 		return inList, err
 	}
-	c, last := d.text.seen()[0], d.depth == len(d.path)
+	c, last := d.text.buffered()[0], d.depth == len(d.path)
 	switch {
 	case name != d.path[d.depth-1]:
-		d.skip(strings.Join(append(d.path[:d.depth-1:d.depth-1], name), "."))
-		_, _, err = d.text.value(0, false)
+		d.recordSkipped(strings.Join(append(d.path[:d.depth-1:d.depth-1], name), "."))
+		_, _, err = d.text.scanValue(0, false)
 	case c == '{':
 		d.push('}', last)
 		d.found = d.found || last
@@ -155,19 +155,19 @@ func (d *pathDecoder) member(inList bool) (found bool, err error) {
 		d.push(']', true)
 		d.found = true
 	case last:
-		err = &SyntaxError{At: d.text.at(0), Msg: "the value at the path " + quote(d.shown) + " is neither an array nor an object"}
+		err = &SyntaxError{At: d.text.position(0), Msg: "the value at the path " + quote(d.givenPath) + " is neither an array nor an object"}
 	default:
-		err = &SyntaxError{At: d.text.at(0), Msg: quote(name) + " is not an object", Hint: "the path ends at the list of documents"}
+		err = &SyntaxError{At: d.text.position(0), Msg: quote(name) + " is not an object", Hint: "the path ends at the list of documents"}
 	}
 	return false, err
 }
 
-func (d *pathDecoder) skip(name string) {
+func (d *pathDecoder) recordSkipped(name string) {
 	if len(d.skipped) < skippedNamesMax {
 		d.skipped = append(d.skipped, name)
 	}
 	if !slices.Contains(d.expected, name) {
-		d.log.CountNamed(foreign.Finding{What: "properties outside of " + quote(d.shown) + " skipped"}, name)
+		d.log.CountNamed(foreign.Finding{What: "properties outside of " + quote(d.givenPath) + " skipped"}, name)
 	}
 }
 
@@ -175,12 +175,12 @@ func (d *pathDecoder) skip(name string) {
 // a DynamoDB scan stopped before the end of the table.
 func (d *pathDecoder) end() error {
 	if slices.Contains(d.skipped, "LastEvaluatedKey") || slices.Contains(d.skipped, "NextToken") {
-		d.log.Say(foreign.Finding{What: "the scan stopped before the end of the table", Remedy: "run it again without --max-items and --no-paginate"})
+		d.log.Add(foreign.Finding{What: "the scan stopped before the end of the table", Remedy: "run it again without --max-items and --no-paginate"})
 	}
 	return io.EOF
 }
 
-func (d *pathDecoder) take(keep bool) ([]byte, error) {
-	body, err := takeValue(d.text, d.limit, keep)
-	return body, inside(thePath, err)
+func (d *pathDecoder) consume(keep bool) ([]byte, error) {
+	body, err := consumeValue(d.text, d.limit, keep)
+	return body, truncatedIn(thePath, err)
 }

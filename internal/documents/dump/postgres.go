@@ -41,7 +41,7 @@ func wrappingOf(b []byte) (w wrapping, header int) {
 	}
 	b = bytes.TrimLeft(b, blanks)
 	if hasPrefix(b, []byte(`"{""`)) || hasPrefix(b, []byte(`"[{""`)) {
-		if row, _, _ := cutValue(bytes.TrimLeft(without(copyCSV, b), blanks)); isJSON(row) || len(b) >= sniffBytes {
+		if row, _, _ := cutValue(bytes.TrimLeft(removeWrapping(copyCSV, b), blanks)); isJSON(row) || len(b) >= sniffBytes {
 			return copyCSV, 0
 		}
 	}
@@ -49,12 +49,12 @@ func wrappingOf(b []byte) (w wrapping, header int) {
 		return unwrapped, 0
 	}
 	if bytes.Contains(b, []byte("+\n")) || bytes.Contains(b, []byte("+\r\n")) {
-		if !wellFormed(b) && wellFormed(without(psqlTable, b)) {
+		if !wellFormed(b) && wellFormed(removeWrapping(psqlTable, b)) {
 			return psqlTable, 0
 		}
 	}
 	if bytes.Contains(b, []byte(`\\"`)) || bytes.Contains(b, []byte(`\n `)) {
-		if !wellFormed(b) && isCopyText(b) && wellFormed(without(copyText, b)) {
+		if !wellFormed(b) && isCopyText(b) && wellFormed(removeWrapping(copyText, b)) {
 			return copyText, 0
 		}
 	}
@@ -101,7 +101,7 @@ func isCopyText(b []byte) bool {
 // checkDoubledBackslashes checks whether COPY may have doubled the backslashes of a valid document.
 // suspect is true if they all come in pairs that would be valid JSON escapes, such as \n, when
 // halved. refuted is true if some do not.
-func doubling(b []byte) (suspect, refuted bool) {
+func checkDoubledBackslashes(b []byte) (suspect, refuted bool) {
 	for {
 		i := bytes.IndexByte(b, '\\')
 		if i < 0 {
@@ -116,13 +116,13 @@ func doubling(b []byte) (suspect, refuted bool) {
 	}
 }
 
-var doubled = foreign.Finding{
+var doubledBackslashes = foreign.Finding{
 	What:   `every backslash is doubled, as in \\n, and was imported that way`,
 	Remedy: `if PostgreSQL's COPY wrote the file, set the origin to "postgresql-copy"`,
 }
 
 // removeWrapping returns b without the wrapping w.
-func without(w wrapping, b []byte) []byte {
+func removeWrapping(w wrapping, b []byte) []byte {
 	out, _ := io.ReadAll(newUnwrapper(w, bytes.NewReader(b))) // reading from memory cannot fail
 	return out
 }
@@ -155,14 +155,14 @@ func (u *unwrapper) Read(p []byte) (n int, err error) {
 func (u *unwrapper) translate(c byte) byte {
 	switch {
 	case u.wrapping == copyText && c == '\\':
-		if u.follows('\\') {
+		if u.accept('\\') {
 			return c
 		}
-		if u.follows('n') || u.follows('r') || u.follows('t') {
+		if u.accept('n') || u.accept('r') || u.accept('t') {
 			return ' ' // in JSON, these characters occur only as white space
 		}
 	case u.wrapping == copyCSV && c == '"':
-		if u.inside && u.follows('"') {
+		if u.inside && u.accept('"') {
 			return c
 		}
 		u.inside = !u.inside
@@ -190,7 +190,7 @@ func (u *unwrapper) peek() byte {
 }
 
 // accept consumes the next byte if it is c, and reports whether it did.
-func (u *unwrapper) follows(c byte) bool {
+func (u *unwrapper) accept(c byte) bool {
 	if u.peek() != c {
 		return false
 	}
@@ -200,10 +200,10 @@ func (u *unwrapper) follows(c byte) bool {
 
 // unwrap detects a wrapping by PostgreSQL's tools, and makes r read the JSON inside it.
 func (r *Reader) unwrap() {
-	if r.opts.Origin != AnyOrigin && r.opts.Origin != PostgreSQL && r.opts.Origin != PostgreSQLCopy || r.form == Dump || r.form == CSV {
+	if r.opts.Origin != AnyOrigin && r.opts.Origin != PostgreSQL && r.opts.Origin != PostgreSQLCopy || r.format == Dump || r.format == CSV {
 		return
 	}
-	b := r.text.see(sniffBytes)
+	b := r.text.lookAhead(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
 	if beginsDump(bytes.TrimLeft(b, blanks)) {
 		return
@@ -218,8 +218,8 @@ func (r *Reader) unwrap() {
 	r.text.advance(header)
 	r.text.filter(func(in io.Reader) io.Reader { return newUnwrapper(w, in) })
 	r.wrapping, r.report.Origin = w, PostgreSQL
-	r.log.Say(foreign.Finding{What: wrappingNotes[w]})
+	r.log.Add(foreign.Finding{What: wrappingNotes[w]})
 	if c, _ := r.text.peek(); c != '[' {
-		r.form = Lines
+		r.format = Lines
 	}
 }

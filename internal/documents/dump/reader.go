@@ -23,23 +23,23 @@ type Item struct {
 	// for an attachment chunk: documents refer to the content by Hash, but Hash is not its SHA-256
 	ForeignHash bool
 	// the caller should count the item as skipped, as for a deleted row; the report has the reason
-	LeftOut     bool
+	Skipped     bool
 	Attachments []Attachment // attachments that were inline in the document
 }
 
 // Reader reads the items of one file in order. Use Open to create one.
 type Reader struct {
-	opts   ReadOptions
-	form   Form
-	plain  *plainText
-	text   *text
-	decode decoder
-	table  *csvDecoder // nil unless the format is CSV
+	opts    ReadOptions
+	format  Format
+	input   *decompressor
+	text    *window
+	decoder decoder
+	table   *csvDecoder // nil unless the format is CSV
 
 	recognized bool
 	wrapping   wrapping
 	converter  *foreign.Converter // nil if documents are not converted
-	doubts     doubts
+	hints      formatHints
 	log        foreign.Log
 
 	parser jsondoc.Parser
@@ -57,13 +57,13 @@ type decoder interface {
 	// consume consumes the item that next has found, and returns its JSON text, which is valid
 	// until the window moves. If keep is false, the item is only skipped. A *badItemError affects
 	// only this item; any other error ends the stream.
-	take(keep bool) ([]byte, error)
+	consume(keep bool) ([]byte, error)
 }
 
 // badItemError is returned by a decoder for an invalid item that it has consumed.
-type faultyItem struct{ err error }
+type badItemError struct{ err error }
 
-func (f *faultyItem) Error() string { return f.err.Error() }
+func (f *badItemError) Error() string { return f.err.Error() }
 
 // Report summarizes what a Reader has read so far.
 type Report struct {
@@ -128,20 +128,20 @@ func (r *Reader) step() (Item, error) {
 		return Item{}, err
 	}
 	wanted := r.opts.Kinds.Has(item.Kind)
-	body, err := r.decode.take(wanted)
+	body, err := r.decoder.consume(wanted)
 	if !wanted && err == nil {
-		r.passed(item)
+		r.countSkipped(item)
 		return Item{}, nil
 	}
 	if err == nil {
-		err = r.document(&item, body)
+		err = r.parseItem(&item, body)
 	}
 	return r.finish(item, err)
 }
 
 // begin advances to the next item.
 func (r *Reader) begin() (Item, error) {
-	kind, at, err := r.decode.next()
+	kind, at, err := r.decoder.next()
 	if err != nil {
 		return Item{}, r.fail(err)
 	}
@@ -160,10 +160,10 @@ func (r *Reader) parse(body []byte) error {
 	doc, err := r.parser.Append(r.doc[:0], body)
 	r.doc = doc
 	if err != nil {
-		return &faultyItem{err}
+		return &badItemError{err}
 	}
 	if kind := jsondoc.Doc(doc).Root().Kind(); kind != jsondoc.Object {
-		return &faultyItem{&ShapeError{Msg: "an object was expected, and this is " + article(kind)}}
+		return &badItemError{&ShapeError{Msg: "an object was expected, and this is " + withArticle(kind)}}
 	}
 	return nil
 }
@@ -171,15 +171,15 @@ func (r *Reader) parse(body []byte) error {
 // finish counts a consumed item, and converts a *badItemError to an *ItemError. Any other error
 // ends the stream.
 func (r *Reader) finish(item Item, err error) (Item, error) {
-	bad, ok := errors.AsType[*faultyItem](err)
+	bad, ok := errors.AsType[*badItemError](err)
 	if err != nil && !ok {
 		return Item{}, r.fail(err)
 	}
 	r.mark = Mark{Items: item.Ordinal + 1, Off: r.text.off}
 	if ok {
 		r.report.Bad++
-		r.doubts.refused(&item, bad.err)
-		return Item{}, &ItemError{At: r.faultAt(item.At, bad.err), Item: item.Kind, Ordinal: item.Ordinal, Err: bad.err}
+		r.hints.observeBadItem(&item, bad.err)
+		return Item{}, &ItemError{At: r.errorPosition(item.At, bad.err), Item: item.Kind, Ordinal: item.Ordinal, Err: bad.err}
 	}
 	r.report.Read[item.Kind]++
 	if item.Doc == nil {
@@ -190,8 +190,8 @@ func (r *Reader) finish(item Item, err error) (Item, error) {
 
 // errorPosition returns the position of err in the file, given the start of its item. A parser's
 // error has a position relative to the item.
-func (r *Reader) faultAt(start Position, err error) Position {
-	if r.form == CSV {
+func (r *Reader) errorPosition(start Position, err error) Position {
+	if r.format == CSV {
 		return start // the parsed text was generated, and is not in the file
 	}
 	in, ok := errors.AsType[*jsondoc.SyntaxError](err)
@@ -205,7 +205,7 @@ func (r *Reader) faultAt(start Position, err error) Position {
 	return p
 }
 
-func (r *Reader) passed(item Item) {
+func (r *Reader) countSkipped(item Item) {
 	r.mark = Mark{Items: item.Ordinal + 1, Off: r.text.off}
 	r.report.Skipped[item.Kind]++
 }
@@ -223,11 +223,11 @@ func (r *Reader) collect(bad *ItemError) bool {
 
 // fail ends the stream with err.
 func (r *Reader) fail(err error) error {
-	var where *cutIn
+	var truncated *truncation
 	switch {
-	case errors.As(err, &where) && (errors.Is(r.text.end, io.EOF) || errors.Is(r.text.end, errCut)):
-		err = &CutError{At: r.text.at(len(r.text.seen())), Items: r.mark.Items, In: where.what}
-	case where != nil:
+	case errors.As(err, &truncated) && (errors.Is(r.text.end, io.EOF) || errors.Is(r.text.end, errTruncated)):
+		err = &TruncatedError{At: r.text.position(len(r.text.buffered())), Items: r.mark.Items, In: truncated.what}
+	case truncated != nil:
 		err = r.text.end
 	}
 	r.failed = err
@@ -236,9 +236,9 @@ func (r *Reader) fail(err error) error {
 
 // truncation is returned by a decoder when the text ends, or cannot be read further, in the middle
 // of the part named what. Reader.fail turns it into a *TruncatedError or the read error.
-type cutIn struct{ what string }
+type truncation struct{ what string }
 
-func (c *cutIn) Error() string { return "the text ends in " + c.what }
+func (c *truncation) Error() string { return "the text ends in " + c.what }
 
 // SkipTo skips the items before m without parsing them. m must come from a Reader of the same file.
 // SkipTo must be called before Next. It returns a *MarkError if no item ends at m, and otherwise
@@ -249,11 +249,11 @@ func (r *Reader) SkipTo(m Mark) error {
 		if err != nil {
 			break
 		}
-		_, err = r.decode.take(false)
-		if _, bad := errors.AsType[*faultyItem](err); err != nil && !bad {
+		_, err = r.decoder.consume(false)
+		if _, bad := errors.AsType[*badItemError](err); err != nil && !bad {
 			return r.fail(err)
 		}
-		r.passed(item)
+		r.countSkipped(item)
 	}
 	if r.mark == m {
 		return nil
@@ -270,13 +270,13 @@ func (r *Reader) Mark() Mark { return r.mark }
 
 // Progress returns how far r has read.
 func (r *Reader) Progress() Progress {
-	return Progress{FileBytes: r.plain.source.bytes, TotalBytes: r.opts.TotalBytes, TextBytes: r.text.off, Items: r.mark.Items}
+	return Progress{FileBytes: r.input.source.bytes, TotalBytes: r.opts.TotalBytes, TextBytes: r.text.off, Items: r.mark.Items}
 }
 
 // Report returns a summary of what r has read so far. The caller must not modify its slices.
 func (r *Reader) Report() Report {
 	report := r.report
-	report.Notes, report.Warnings = r.log.Append(slices.Clip(report.Notes), r.doubts.warnings(slices.Clip(report.Warnings), r.mark.Items))
+	report.Notes, report.Warnings = r.log.Append(slices.Clip(report.Notes), r.hints.warnings(slices.Clip(report.Warnings), r.mark.Items))
 	if r.table != nil {
 		r.table.describe(&report)
 	}
@@ -285,13 +285,13 @@ func (r *Reader) Report() Report {
 }
 
 // Format returns the file's format.
-func (r *Reader) Form() Form { return r.form }
+func (r *Reader) Format() Format { return r.format }
 
 // Close releases the decompressor's memory. It does not close the underlying reader, and is
 // idempotent.
 func (r *Reader) Close() error {
-	r.plain.close()
-	r.plain.close = func() {}
+	r.input.close()
+	r.input.close = func() {}
 	if r.failed == nil {
 		r.failed = &ClosedError{}
 	}

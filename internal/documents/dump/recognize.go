@@ -10,16 +10,16 @@ import (
 
 // rejectNativeFormats returns a *FormatError if the file is in an internal format of another
 // database. The error explains how to get a readable export.
-func refuseNative(t *text) error {
+func rejectNativeFormats(t *window) error {
 	const export = "export each collection with mongoexport"
-	b := t.see(10)
+	b := t.lookAhead(10)
 	switch {
 	case hasPrefix(b, []byte{0x6D, 0xE2, 0x99, 0x81}):
-		return &FormError{Msg: "the file is an archive of mongodump", Hint: export + ", after mongorestore if you have only this archive"}
+		return &FormatError{Msg: "the file is an archive of mongodump", Hint: export + ", after mongorestore if you have only this archive"}
 	case len(b) > 9 && b[3] <= 1 && string(b[5:9]) == "_id\x00":
-		return &FormError{Msg: "the file is BSON, as mongodump writes it", Hint: "convert it with bsondump, or " + export}
+		return &FormatError{Msg: "the file is BSON, as mongodump writes it", Hint: "convert it with bsondump, or " + export}
 	case hasPrefix(b, []byte("$ion_1_0")):
-		return &FormError{Msg: "the file is in the format Amazon Ion", Hint: "export the table in the format DynamoDB JSON"}
+		return &FormatError{Msg: "the file is in the format Amazon Ion", Hint: "export the table in the format DynamoDB JSON"}
 	}
 	return nil
 }
@@ -29,17 +29,17 @@ func refuseNative(t *text) error {
 func (r *Reader) jsonDecoder() decoder {
 	t, o := r.text, &r.opts
 	if o.Path != "" {
-		r.form = Array
-		return &pathDecoder{text: t, limit: o.ItemBytesMax, path: splitPath(o.Path), shown: o.Path, log: &r.log}
+		r.format = Array
+		return &pathDecoder{text: t, limit: o.ItemBytesMax, path: splitPath(o.Path), givenPath: o.Path, log: &r.log}
 	}
-	if r.form == Array {
+	if r.format == Array {
 		return &arrayDecoder{text: t, limit: o.ItemBytesMax}
 	}
 	t.peek()
 	b := head(t)
 	if e, ok := envelopeOf(b, r.report.Origin); ok {
-		r.form, r.report.Origin = Array, e.origin
-		return &pathDecoder{text: t, limit: o.ItemBytesMax, path: []string{e.list}, shown: e.list, expected: e.others, log: &r.log}
+		r.format, r.report.Origin = Array, e.origin
+		return &pathDecoder{text: t, limit: o.ItemBytesMax, path: []string{e.list}, givenPath: e.list, expected: e.others, log: &r.log}
 	}
 	first, rest, _ := cutValue(b)
 	if o.Origin == Elasticsearch {
@@ -52,14 +52,14 @@ func (r *Reader) jsonDecoder() decoder {
 			return &bulkDecoder{linesDecoder{text: t, limit: o.ItemBytesMax}}
 		}
 	}
-	if r.form == Lines && r.report.Origin != PostgreSQL { // a PostgreSQL column of type json keeps its line breaks
+	if r.format == Lines && r.report.Origin != PostgreSQL { // a PostgreSQL column of type json keeps its line breaks
 		return &linesDecoder{text: t, limit: o.ItemBytesMax}
 	}
 	if hasPrefix(bytes.TrimLeft(rest, blanks+","), []byte("{")) {
-		r.form = Lines
+		r.format = Lines
 	}
 	// a table may have no rows
-	return &sequenceDecoder{text: t, limit: o.ItemBytesMax, taken: r.form == Lines && len(b) == 0}
+	return &sequenceDecoder{text: t, limit: o.ItemBytesMax, started: r.format == Lines && len(b) == 0}
 }
 
 var dialects = map[Origin]foreign.Dialect{
@@ -70,17 +70,17 @@ var dialects = map[Origin]foreign.Dialect{
 // is known, and sets up the conversion.
 func (r *Reader) recognize() {
 	if r.report.Origin == AnyOrigin {
-		r.report.Origin = originOf(sampleOf(head(r.text)))
+		r.report.Origin = detectOrigin(sampleObjects(head(r.text)))
 	}
 	dialect := dialects[r.report.Origin]
-	if path, ok := r.decode.(*pathDecoder); dialect == nil && (len(r.opts.Keys) > 0 || ok && path.keyed()) {
+	if path, ok := r.decoder.(*pathDecoder); dialect == nil && (len(r.opts.Keys) > 0 || ok && path.keyed()) {
 		dialect = foreign.Plain
 	}
 	if dialect != nil {
 		r.converter = &foreign.Converter{Dialect: dialect, Log: &r.log, Keys: r.opts.Keys, NoIDs: r.opts.NoIDs}
 	}
-	r.doubts.inList = r.opts.Path != ""
-	r.doubts.watching = r.opts.Origin != PlainJSON && r.report.Origin == PlainJSON || r.report.Origin == PostgreSQL && r.wrapping == unwrapped
+	r.hints.pathGiven = r.opts.Path != ""
+	r.hints.active = r.opts.Origin != PlainJSON && r.report.Origin == PlainJSON || r.report.Origin == PostgreSQL && r.wrapping == unwrapped
 }
 
 // tableConverter returns the converter that assigns IDs to CSV rows, as for JSON. It returns nil
@@ -97,9 +97,9 @@ func (r *Reader) tableConverter() *foreign.Converter {
 	return c
 }
 
-func originOf(sample []jsondoc.Value) Origin {
+func detectOrigin(sample []jsondoc.Value) Origin {
 	switch {
-	case slices.ContainsFunc(sample, isOwn):
+	case slices.ContainsFunc(sample, hasMetadata):
 		return PlainJSON
 	case foreign.IsCouch(sample):
 		return CouchDB
@@ -115,7 +115,7 @@ func originOf(sample []jsondoc.Value) Origin {
 
 // hasMetadata reports whether a document has @metadata, which means that it comes from Rookery or
 // from a client of its protocol.
-func isOwn(doc jsondoc.Value) bool {
+func hasMetadata(doc jsondoc.Value) bool {
 	_, ok := doc.Field(metadataName)
 	return ok
 }

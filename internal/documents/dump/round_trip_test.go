@@ -18,7 +18,7 @@ import (
 )
 
 // testItem is an item in a form that tests can compare.
-type thing struct {
+type testItem struct {
 	Kind dump.Kind
 	Text string
 }
@@ -44,23 +44,23 @@ func open(t testing.TB, file io.Reader, opts dump.ReadOptions) *dump.Reader {
 
 // readRest reads all remaining items, and returns them with the final error, which is nil at a
 // proper end.
-func rest(r *dump.Reader) ([]thing, error) {
-	var things []thing
+func readRest(r *dump.Reader) ([]testItem, error) {
+	var items []testItem
 	for {
 		item, err := r.Next()
 		if errors.Is(err, io.EOF) {
-			return things, nil
+			return items, nil
 		}
 		if err != nil {
-			return things, err
+			return items, err
 		}
-		things = append(things, thing{item.Kind, string(item.Doc.Text())})
+		items = append(items, testItem{item.Kind, string(item.Doc.Text())})
 	}
 }
 
-func read(t testing.TB, file string, opts dump.ReadOptions) ([]thing, error) {
+func read(t testing.TB, file string, opts dump.ReadOptions) ([]testItem, error) {
 	t.Helper()
-	return rest(open(t, strings.NewReader(file), opts))
+	return readRest(open(t, strings.NewReader(file), opts))
 }
 
 // drawName generates names that stress column paths and quoting.
@@ -122,7 +122,7 @@ var compressions = rapid.SampledFrom([]dump.Compression{dump.Plain, dump.Gzip, d
 
 func TestDump_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var want []thing
+		var want []testItem
 		var file bytes.Buffer
 		w := dump.NewWriter(&file, dump.WriteOptions{Compression: compressions.Draw(t, "compression")})
 		kinds := rapid.Permutation([]dump.Kind{
@@ -135,7 +135,7 @@ func TestDump_RoundTrip(t *testing.T) {
 				n = min(n, 1)
 			}
 			for range n {
-				want = append(want, thing{kind, drawDocument(t)})
+				want = append(want, testItem{kind, drawDocument(t)})
 				check(t, w.AddText(kind, []byte(want[len(want)-1].Text)))
 				if rapid.IntRange(0, 3).Draw(t, "flush") == 0 {
 					check(t, w.Flush())
@@ -146,15 +146,15 @@ func TestDump_RoundTrip(t *testing.T) {
 
 		r, err := dump.Open(drawReader(t, file.Bytes()), dump.ReadOptions{})
 		check(t, err)
-		got, err := rest(r)
+		got, err := readRest(r)
 		check(t, err)
 		if diff := cmp.Diff(got, want); diff != "" {
 			t.Fatalf("(-got +want)\n%s", diff)
 		}
-		if r.Form() != dump.Dump || r.Report().BuildVersion != dump.BuildVersion {
-			t.Fatalf("got a %s of build %d", r.Form(), r.Report().BuildVersion)
+		if r.Format() != dump.Dump || r.Report().BuildVersion != dump.BuildVersion {
+			t.Fatalf("got a %s of build %d", r.Format(), r.Report().BuildVersion)
 		}
-		resumes(t, file.Bytes(), want)
+		checkResume(t, file.Bytes(), want)
 	})
 }
 
@@ -165,7 +165,7 @@ func check(t interface{ Fatal(...any) }, err error) {
 }
 
 // checkResume reads a file in two parts, and resumes with a new Reader for the second part.
-func resumes(t *rapid.T, file []byte, want []thing) {
+func checkResume(t *rapid.T, file []byte, want []testItem) {
 	n := rapid.IntRange(0, len(want)).Draw(t, "first part")
 	first, err := dump.Open(bytes.NewReader(file), dump.ReadOptions{})
 	check(t, err)
@@ -178,9 +178,9 @@ func resumes(t *rapid.T, file []byte, want []thing) {
 	second, err := dump.Open(bytes.NewReader(file), dump.ReadOptions{})
 	check(t, err)
 	check(t, second.SkipTo(mark))
-	got, err := rest(second)
+	got, err := readRest(second)
 	check(t, err)
-	if diff := cmp.Diff(got, append([]thing(nil), want[n:]...)); diff != "" {
+	if diff := cmp.Diff(got, append([]testItem(nil), want[n:]...)); diff != "" {
 		t.Fatalf("after mark %s: (-got +want)\n%s", mark, diff)
 	}
 	if second.Mark() != (dump.Mark{Items: int64(len(want)), Off: second.Mark().Off}) {
@@ -190,36 +190,36 @@ func resumes(t *rapid.T, file []byte, want []thing) {
 
 func TestLines_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var want []thing
+		var want []testItem
 		var file bytes.Buffer
 		w := dump.NewLinesWriter(&file, compressions.Draw(t, "compression"))
 		for range rapid.IntRange(1, 6).Draw(t, "documents") {
 			text := drawDocument(t)
-			want = append(want, thing{dump.Documents, text})
+			want = append(want, testItem{dump.Documents, text})
 			check(t, w.Add(func(dst []byte) []byte { return append(dst, text...) }))
 		}
 		check(t, w.Close())
 		r, err := dump.Open(drawReader(t, file.Bytes()), dump.ReadOptions{})
 		check(t, err)
-		got, err := rest(r)
+		got, err := readRest(r)
 		check(t, err)
 		if diff := cmp.Diff(got, want); diff != "" {
 			t.Fatalf("(-got +want)\n%s", diff)
 		}
-		resumes(t, file.Bytes(), want)
+		checkResume(t, file.Bytes(), want)
 	})
 }
 
 func TestCSV_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var want []thing
+		var want []testItem
 		var columns dump.Columns
 		for range rapid.IntRange(1, 6).Draw(t, "documents") {
 			text := drawDocument(t)
 			doc, err := jsondoc.Parse([]byte(text))
 			check(t, err)
-			check(t, columns.Note(doc))
-			want = append(want, thing{dump.Documents, text})
+			check(t, columns.AddFields(doc))
+			want = append(want, testItem{dump.Documents, text})
 		}
 		var file bytes.Buffer
 		delimiter := rapid.SampledFrom([]byte{0, ',', ';', '\t', '|'}).Draw(t, "delimiter")
@@ -230,12 +230,12 @@ func TestCSV_RoundTrip(t *testing.T) {
 			check(t, w.Add(doc))
 		}
 		check(t, w.Close())
-		if w.LeftOut() != 0 || w.Count() != int64(len(want)) {
-			t.Fatalf("%d values left out, %d rows", w.LeftOut(), w.Count())
+		if w.Omitted() != 0 || w.Count() != int64(len(want)) {
+			t.Fatalf("%d values left out, %d rows", w.Omitted(), w.Count())
 		}
 		r, err := dump.Open(drawReader(t, file.Bytes()), dump.ReadOptions{})
 		check(t, err)
-		got, err := rest(r)
+		got, err := readRest(r)
 		if err != nil {
 			t.Fatalf("%v\n%s", err, file.Bytes())
 		}
@@ -246,16 +246,16 @@ func TestCSV_RoundTrip(t *testing.T) {
 }
 
 // sorted returns the items with their properties in alphabetical order. Numbers keep their text.
-func sorted(t *rapid.T, things []thing) []thing {
-	var out []thing
-	for _, x := range things {
+func sorted(t *rapid.T, items []testItem) []testItem {
+	var out []testItem
+	for _, x := range items {
 		d := json.NewDecoder(strings.NewReader(x.Text))
 		d.UseNumber()
 		var v any
 		check(t, d.Decode(&v))
 		text, err := json.Marshal(v)
 		check(t, err)
-		out = append(out, thing{x.Kind, string(text)})
+		out = append(out, testItem{x.Kind, string(text)})
 	}
 	return out
 }
@@ -277,7 +277,7 @@ func TestAttachments_RoundTrip(t *testing.T) {
 	check(t, w.Close())
 
 	r := open(t, &file, dump.ReadOptions{})
-	var chunks dump.Chunks
+	var chunks dump.ChunkDecoder
 	var whole []byte
 	i := 0
 	for {
@@ -286,7 +286,7 @@ func TestAttachments_RoundTrip(t *testing.T) {
 			break
 		}
 		check(t, err)
-		chunk, err := chunks.Take(item.Doc)
+		chunk, err := chunks.Decode(item.Doc)
 		check(t, err)
 		whole = append(whole, chunk.Data...)
 		if chunk.Last() {

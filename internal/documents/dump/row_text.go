@@ -6,7 +6,7 @@ import "encoding/binary"
 // CSV, these are the row's cells, regardless of quoting, types and column names. IDs are derived
 // from the result, so it must not change between releases.
 func (r *Reader) AppendRow(dst []byte, item *Item) []byte {
-	table, ok := r.decode.(*csvDecoder)
+	table, ok := r.decoder.(*csvDecoder)
 	if !ok {
 		return append(dst, item.Doc.Text()...)
 	}

@@ -17,10 +17,10 @@ type compressor interface {
 
 // sink buffers text, compresses it and writes it out. Its first error is sticky.
 type sink struct {
-	block []byte
-	to    compressor
-	bytes int64 // bytes of text passed to the compressor
-	err   error
+	buf        []byte
+	compressor compressor
+	bytes      int64 // bytes of text passed to the compressor
+	err        error
 }
 
 // newSink returns a sink with compression c. AnyCompression means gzip.
@@ -28,11 +28,11 @@ func newSink(w io.Writer, c Compression) *sink {
 	s := &sink{}
 	switch c {
 	case AnyCompression, Gzip, Zstd:
-		s.to = &blocks{to: w, gzip: c != Zstd}
+		s.compressor = &blockCompressor{out: w, gzip: c != Zstd}
 	case Plain:
-		s.to = plainCompressor{w}
+		s.compressor = plainCompressor{w}
 	}
-	invariant.Assert(s.to != nil, "compression %d", c)
+	invariant.Assert(s.compressor != nil, "compression %d", c)
 	return s
 }
 
@@ -44,21 +44,21 @@ func (plainCompressor) Close() error { return nil }
 
 // drainIfFull is called after each item. It drains the buffer once that holds writeBytes, and
 // returns the sticky error.
-func (s *sink) wrote() error {
-	if len(s.block) >= writeBytes {
+func (s *sink) drainIfFull() error {
+	if len(s.buf) >= writeBytes {
 		s.drain()
 	}
 	return s.err
 }
 
 func (s *sink) drain() {
-	s.bytes += int64(len(s.block))
+	s.bytes += int64(len(s.buf))
 	if s.err == nil {
-		_, s.err = s.to.Write(s.block)
-		s.err = writing(s.err)
+		_, s.err = s.compressor.Write(s.buf)
+		s.err = wrapWriteError(s.err)
 	}
-	if s.block = s.block[:0]; cap(s.block) > keptBytesMax {
-		s.block = nil // release the memory of a huge item
+	if s.buf = s.buf[:0]; cap(s.buf) > keptBytesMax {
+		s.buf = nil // release the memory of a huge item
 	}
 }
 
@@ -66,7 +66,7 @@ func (s *sink) drain() {
 func (s *sink) flush() error {
 	s.drain()
 	if s.err == nil {
-		s.err = writing(s.to.Flush())
+		s.err = wrapWriteError(s.compressor.Flush())
 	}
 	return s.err
 }
@@ -79,7 +79,7 @@ func (s *sink) close() error {
 	s.drain()
 	err := s.err
 	if err == nil {
-		err = writing(s.to.Close())
+		err = wrapWriteError(s.compressor.Close())
 	}
 	s.err = errClosed
 	return err
@@ -87,7 +87,7 @@ func (s *sink) close() error {
 
 var errClosed error = &ClosedError{}
 
-func writing(err error) error {
+func wrapWriteError(err error) error {
 	if err == nil {
 		return nil
 	}

@@ -6,7 +6,7 @@ import "bytes"
 var byteOrderMark = []byte{0xEF, 0xBB, 0xBF}
 
 // hintFormat is the hint for a file whose format is not recognized.
-const hintForm = "dumps, JSON and CSV are read, plain or compressed with gzip or zstd"
+const hintFormat = "dumps, JSON and CSV are read, plain or compressed with gzip or zstd"
 
 // sniff detects the format from the first bytes:
 //
@@ -18,18 +18,18 @@ const hintForm = "dumps, JSON and CSV are read, plain or compressed with gzip or
 //
 // sniff consumes only leading white space. For CSV it consumes only whole blank lines, because the
 // first column may have no name.
-func sniff(t *text) (Form, error) {
-	blank := t.blank(sniffBytes)
-	if len(t.seen()) > blank && t.seen()[blank] != '[' && t.seen()[blank] != '{' {
-		t.advance(bytes.LastIndexByte(t.seen()[:blank], '\n') + 1)
-		return CSV, sniffText(t)
+func sniff(t *window) (Format, error) {
+	blank := t.leadingSpace(sniffBytes)
+	if len(t.buffered()) > blank && t.buffered()[blank] != '[' && t.buffered()[blank] != '{' {
+		t.advance(bytes.LastIndexByte(t.buffered()[:blank], '\n') + 1)
+		return CSV, rejectBinary(t)
 	}
 	c, ok := t.peek()
 	if !ok {
-		if err := t.ended(); err != nil {
-			return AnyForm, asCut(err)
+		if err := t.readError(); err != nil {
+			return AnyFormat, asTruncated(err)
 		}
-		return AnyForm, &FormError{Msg: "the file is empty", Hint: hintForm}
+		return AnyFormat, &FormatError{Msg: "the file is empty", Hint: hintFormat}
 	}
 	switch c {
 	case '[':
@@ -37,17 +37,17 @@ func sniff(t *text) (Form, error) {
 	case '{':
 		return sniffObject(t), nil
 	}
-	return CSV, sniffText(t)
+	return CSV, rejectBinary(t)
 }
 
 // sniffObject distinguishes the formats that start with an object.
-func sniffObject(t *text) Form {
-	b := t.see(sniffBytes)
+func sniffObject(t *window) Format {
+	b := t.lookAhead(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
 	if beginsDump(b) {
 		return Dump
 	}
-	var x extent
+	var x valueScanner
 	n, _ := x.scan(b)
 	if bytes.IndexByte(b[:n], '\n') >= 0 || hasPrefix(bytes.TrimLeft(b[n:], " \t\r"), []byte("{")) {
 		return Single

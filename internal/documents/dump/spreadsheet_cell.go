@@ -35,7 +35,7 @@ func newSpreadsheetStyle(delimiter, decimal byte) (spreadsheetStyle, error) {
 
 // autoConverted matches the texts that a spreadsheet converts to a number, date, time or boolean:
 // 01234, 1E5, 3/4, 10:30, (5), 2-Mar, SEPT2, true.
-var converted = regexp.MustCompile(`^(?i:[$€£(.]? ?\d[\d .,:/-]*(?:e[+-]?\d+|[%)€]| ?[ap]m)?|(?:\d+[ ./-]*)?` + month + `[ ./-]*\d+|\d+[ ./-]*` + month + `|true|false)$`)
+var autoConverted = regexp.MustCompile(`^(?i:[$€£(.]? ?\d[\d .,:/-]*(?:e[+-]?\d+|[%)€]| ?[ap]m)?|(?:\d+[ ./-]*)?` + month + `[ ./-]*\d+|\d+[ ./-]*` + month + `|true|false)$`)
 
 const month = `(?:jan|feb|mar|march|apr|april|may|jun|june|jul|july|aug|sep|sept|oct|nov|dec)`
 
@@ -50,7 +50,7 @@ func (s spreadsheetStyle) appendText(dst, text []byte) []byte {
 	switch {
 	case startsFormula(text):
 		return s.appendField(dst, append([]byte{'\''}, text...))
-	case isConverted(text):
+	case isAutoConverted(text):
 		return s.appendConstant(dst, text)
 	}
 	return s.appendField(dst, text)
@@ -73,12 +73,12 @@ func startsFormula(text []byte) bool {
 	return false
 }
 
-func isConverted(text []byte) bool {
+func isAutoConverted(text []byte) bool {
 	const longest = 255 // maximum length of a string in a formula
 	if len(text) > longest || len(text) > len("false") && !bytes.ContainsAny(text, "0123456789") {
 		return false
 	}
-	return converted.Match(bytes.Trim(text, " ")) && !isoDate.Match(text)
+	return autoConverted.Match(bytes.Trim(text, " ")) && !isoDate.Match(text)
 }
 
 // appendConstant appends ="text", which is the only way to keep a spreadsheet from converting a

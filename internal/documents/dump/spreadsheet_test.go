@@ -25,7 +25,7 @@ func spreadsheetOf(t testing.TB, opts dump.SpreadsheetOptions, names []string, t
 			docs[i], err = jsondoc.Parse([]byte(text))
 		}
 		if err == nil && names == nil {
-			err = columns.Note(docs[i])
+			err = columns.AddFields(docs[i])
 		}
 	}
 	if err != nil {

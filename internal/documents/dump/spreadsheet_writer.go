@@ -52,7 +52,7 @@ func NewSpreadsheetWriter(w io.Writer, opts SpreadsheetOptions) (*SpreadsheetWri
 		s.cells = append(s.cells, style.appendText(nil, []byte(withoutQuotes(name))))
 	}
 	// without a byte order mark, Excel assumes the system's code page
-	s.out.block = append(s.out.block, "\ufeff"...)
+	s.out.buf = append(s.out.buf, "\ufeff"...)
 	s.appendRow()
 	return s, nil
 }
@@ -64,7 +64,7 @@ func withoutQuotes(column string) string {
 	if err != nil || len(path) != 1 || path[0] != strings.TrimSpace(path[0]) || strings.HasPrefix(path[0], "'") {
 		return column
 	}
-	if read, err := fieldPaths(path, false); err != nil || !slices.Equal(read[0], []step{{name: path[0]}}) {
+	if read, err := fieldPaths(path, false); err != nil || !slices.Equal(read[0], []pathStep{{name: path[0]}}) {
 		return column
 	}
 	return path[0]
@@ -81,19 +81,19 @@ func (s *SpreadsheetWriter) Add(doc jsondoc.Doc) error {
 	}
 	s.fill(doc.Root(), nil)
 	s.appendRow()
-	return s.out.wrote()
+	return s.out.drainIfFull()
 }
 
 // fill puts the values of v into their cells. An object that has its own column is written there as
 // JSON.
 func (s *SpreadsheetWriter) fill(v jsondoc.Value, path []string) {
 	for name, value := range v.Fields() {
-		below := append(path, name)
-		if i, ok := s.columns.cells[columnOf(below)]; ok {
+		childPath := append(path, name)
+		if i, ok := s.columns.indexByName[columnOf(childPath)]; ok {
 			s.cells[i] = s.appendCell(s.cells[i], value)
 		}
-		if !leaf(value) {
-			s.fill(value, below)
+		if !isLeaf(value) {
+			s.fill(value, childPath)
 		}
 	}
 }
@@ -119,11 +119,11 @@ func (s *SpreadsheetWriter) appendCell(dst []byte, v jsondoc.Value) []byte {
 func (s *SpreadsheetWriter) appendRow() {
 	for i, cell := range s.cells {
 		if i > 0 {
-			s.out.block = append(s.out.block, s.style.delimiter)
+			s.out.buf = append(s.out.buf, s.style.delimiter)
 		}
-		s.out.block = append(s.out.block, cell...)
+		s.out.buf = append(s.out.buf, cell...)
 	}
-	s.out.block = append(s.out.block, '\r', '\n')
+	s.out.buf = append(s.out.buf, '\r', '\n')
 }
 
 // Close finishes the file. It does not close the underlying writer, and is idempotent.

@@ -25,9 +25,9 @@ func typed(header string, typ dump.ColumnType) options {
 func readTable(t *testing.T, file string, opts options) (string, dump.Report) {
 	t.Helper()
 	r := open(t, strings.NewReader(file), opts)
-	things, err := rest(r)
+	items, err := readRest(r)
 	var texts []string
-	for _, x := range things {
+	for _, x := range items {
 		texts = append(texts, x.Text)
 	}
 	if err != nil {
@@ -58,7 +58,7 @@ func wantColumn(t *testing.T, delimiter, cells string, opts options, values, war
 	wantTable(t, file, opts, `{"a":`+strings.ReplaceAll(values, "|", `} {"a":`)+`}`, warning)
 }
 
-func TestTable_TypesAreOfColumns(t *testing.T) {
+func TestTable_InfersTypePerColumn(t *testing.T) {
 	f := func(cells, values, warning string) {
 		t.Helper()
 		wantColumn(t, ",", cells, options{}, values, warning)
@@ -126,23 +126,23 @@ func TestTable_GivenTypes(t *testing.T) {
 	f(options{DateOrder: "dmy"}, `01.02.2024|"31.01.2024 23:59:01"`, `"2024-02-01"|"2024-01-31T23:59:01"`)
 	f(options{Null: "n/a"}, `1|n/a`, `1|null`)
 
-	refused := func(opts options, cell, want string) {
+	rejected := func(opts options, cell, want string) {
 		t.Helper()
 		if got, _ := readTable(t, "a,b\n"+cell+",\n", opts); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", cell, got, want)
 		}
 	}
-	refused(typed("a", dump.Number), "x", `line 2, column 1 (byte 4): item 0 (Documents): column "a": "x" is not a number`)
-	refused(typed("a", dump.Number), "5%", "is not a number")
-	refused(typed("a", dump.Number), `"1,500"`, "can be read as two different numbers")
-	refused(typed("a", dump.Boolean), "2", "is not a boolean")
-	refused(typed("a", dump.JSON), "x", "is not JSON")
-	refused(typed("a", dump.Date), "01/02/2024", `"01/02/2024" in line 2 may begin with the day or with the month`)
-	refused(typed("a", dump.Date), "30.02.2024", "is not a date")
-	refused(typed("a", dump.Date), "31/01/24", "four-digit year")
-	refused(typed("c", dump.Text), "1", `the file has no column "c" (its columns: "a", "b")`)
-	refused(options{Columns: []dump.ColumnOption{{Header: "b", Name: "a"}}}, "1", "is listed twice")
-	refused(options{HeaderLine: 9}, "1", "the file ends before line 9")
+	rejected(typed("a", dump.Number), "x", `line 2, column 1 (byte 4): item 0 (Documents): column "a": "x" is not a number`)
+	rejected(typed("a", dump.Number), "5%", "is not a number")
+	rejected(typed("a", dump.Number), `"1,500"`, "can be read as two different numbers")
+	rejected(typed("a", dump.Boolean), "2", "is not a boolean")
+	rejected(typed("a", dump.JSON), "x", "is not JSON")
+	rejected(typed("a", dump.Date), "01/02/2024", `"01/02/2024" in line 2 may begin with the day or with the month`)
+	rejected(typed("a", dump.Date), "30.02.2024", "is not a date")
+	rejected(typed("a", dump.Date), "31/01/24", "four-digit year")
+	rejected(typed("c", dump.Text), "1", `the file has no column "c" (its columns: "a", "b")`)
+	rejected(options{Columns: []dump.ColumnOption{{Header: "b", Name: "a"}}}, "1", "is listed twice")
+	rejected(options{HeaderLine: 9}, "1", "the file ends before line 9")
 	for _, opts := range []options{{DateOrder: "ymd"}, {Encoding: "klingon"}, {HeaderLine: -2}} {
 		if _, err := dump.Open(strings.NewReader("a"), opts); err == nil {
 			t.Errorf("%+v: no error", opts)
@@ -161,7 +161,7 @@ func inUTF16(text string, bigEndian bool) string {
 	return string(b)
 }
 
-func TestTable_AsPeopleSaveIt(t *testing.T) {
+func TestTable_DetectsEncodingAndLayout(t *testing.T) {
 	const clean = "Name,Qty,Ok\nCafé €,1,true\nInk,2,false\n"
 	f := func(file, warning string) {
 		t.Helper()
@@ -243,11 +243,11 @@ func TestTable_FromPostgreSQL(t *testing.T) {
 	wantTable(t, "a,b\n\"{1,2}\",1\n", options{Origin: dump.PlainJSON}, `{"a":"{1,2}","b":1}`, "")
 }
 
-func TestTable_FromTheExportForSpreadsheets(t *testing.T) {
+func TestTable_ReadsSpreadsheetExport(t *testing.T) {
 	const doc = `{"@metadata":{"@id":"a/1","@collection":"A"},"Zip":"01234","f":"=1+1","g":"'-x","n":-1.125,"ok":true,"l":[1,"x"],"-o":{"d":"3/4"}}`
 	for _, delimiter := range []byte{',', ';'} {
 		var columns dump.Columns
-		check(t, columns.Note(parse(t, doc)))
+		check(t, columns.AddFields(parse(t, doc)))
 		var file bytes.Buffer
 		w, err := dump.NewSpreadsheetWriter(&file, dump.SpreadsheetOptions{Columns: &columns, Delimiter: delimiter})
 		check(t, err)
@@ -262,7 +262,7 @@ func lateFile() (file string, firstRows int) {
 	return "n,e,pad\n" + strings.Repeat("1,,"+strings.Repeat("x", 100<<10)+"\n", rows) + "007,5,\n2,05,\n", rows
 }
 
-func TestTable_LateCellsAreKept(t *testing.T) {
+func TestTable_KeepsMisfitsAfterSample(t *testing.T) {
 	file, firstRows := lateFile()
 	opts := typed("pad", dump.Skip)
 	const want = `{"n":"007","e":5} {"n":2,"e":"05"}`
@@ -282,16 +282,16 @@ func TestTable_LateCellsAreKept(t *testing.T) {
 	}
 	second := open(t, iotest.HalfReader(strings.NewReader(file)), opts)
 	check(t, second.SkipTo(first.Mark()))
-	if late, err := rest(second); err != nil || len(late) != 2 || late[0].Text+" "+late[1].Text != want {
+	if late, err := readRest(second); err != nil || len(late) != 2 || late[0].Text+" "+late[1].Text != want {
 		t.Errorf("after resuming: %v and %v", late, err)
 	}
 }
 
 // Types inferred from the few rows before a broken connection could differ from the types that a
 // retry infers.
-func TestTable_NoRowsFromACutSample(t *testing.T) {
+func TestTable_NoRowsFromTruncatedSample(t *testing.T) {
 	broken := errors.New("broken")
-	got, err := rest(open(t, io.MultiReader(strings.NewReader("a\n50667\n"), iotest.ErrReader(broken)), options{}))
+	got, err := readRest(open(t, io.MultiReader(strings.NewReader("a\n50667\n"), iotest.ErrReader(broken)), options{}))
 	if len(got) != 0 || !errors.Is(err, broken) {
 		t.Errorf("got %v and %v", got, err)
 	}
@@ -308,7 +308,7 @@ func FuzzTable(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, file []byte, typ, more uint8) {
 		opts := typed("#1", dump.ColumnType(typ%9))
-		opts.Form, opts.Compression = dump.CSV, dump.Plain
+		opts.Format, opts.Compression = dump.CSV, dump.Plain
 		opts.Decimal, opts.DateOrder, opts.HeaderLine = "\x00.,"[more%3], []string{"", "dmy", "mdy"}[more/3%3], []int{0, -1, 2}[more/9%3]
 		_, r, _ := wantSameInPieces(t, file, opts)
 		if r == nil {
@@ -322,7 +322,7 @@ func FuzzTable(f *testing.F) {
 	})
 }
 
-func TestTable_LeavesWhatOnlyLooksLikePostgreSQL(t *testing.T) {
+func TestTable_KeepsValuesThatResemblePostgreSQL(t *testing.T) {
 	const guid = "{3F2504E0-4F89-11D3-9A0C-0305E82C3301}"
 	wantTable(t, "a,b\n"+guid+",t\n,f\n", options{}, `{"a":"`+guid+`","b":true} {"b":false}`, "")
 	wantTable(t, "path\tn\nC:\\Users\\new\t\\N\n", options{}, `{"path":"C:\\Users\\new","n":null}`, "")

@@ -21,7 +21,7 @@ func quote(s string) string {
 
 // errorReason returns the message of err without any position relative to the item, because the
 // caller reports the position in the file.
-func reason(err error) string {
+func errorReason(err error) string {
 	if e, ok := errors.AsType[*jsondoc.SyntaxError](err); ok {
 		return withHint(e.Msg, e.Hint)
 	}
@@ -29,7 +29,7 @@ func reason(err error) string {
 }
 
 // withArticle returns the name of a JSON kind with its indefinite article.
-func article(k jsondoc.Kind) string {
+func withArticle(k jsondoc.Kind) string {
 	switch k {
 	case jsondoc.Null:
 		return "null"

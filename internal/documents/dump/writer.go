@@ -23,12 +23,12 @@ type WriteOptions struct {
 // stay readable, whatever happens later. Without Close the file is truncated: a Reader returns all
 // complete items, and then a *TruncatedError.
 type Writer struct {
-	out   *sink
-	kind  Kind // kind of the open member; Unknown if no member is open
-	done  Kinds
-	first bool // the open member has no items yet
-	count [kindCount]int64
-	chunk []byte
+	out     *sink
+	kind    Kind // kind of the open member; Unknown if no member is open
+	written Kinds
+	first   bool // the open member has no items yet
+	count   [kindCount]int64
+	chunk   []byte
 }
 
 // NewWriter returns a writer of a dump. It does not write to w yet: errors surface with the first
@@ -38,8 +38,8 @@ func NewWriter(w io.Writer, opts WriteOptions) *Writer {
 		opts.BuildVersion = BuildVersion
 	}
 	d := &Writer{out: newSink(w, opts.Compression), kind: Unknown}
-	d.out.block = append(d.out.block, `{"`+buildVersion+`":`...)
-	d.out.block = strconv.AppendInt(d.out.block, opts.BuildVersion, 10)
+	d.out.buf = append(d.out.buf, `{"`+buildVersion+`":`...)
+	d.out.buf = strconv.AppendInt(d.out.buf, opts.BuildVersion, 10)
 	return d
 }
 
@@ -50,22 +50,22 @@ func (d *Writer) Add(kind Kind, appendJSON func(dst []byte) []byte) error {
 	if d.out.err != nil {
 		return d.out.err
 	}
-	d.enter(kind)
+	d.openMember(kind)
 	if kind != DatabaseRecord {
 		if !d.first {
-			d.out.block = append(d.out.block, ',')
+			d.out.buf = append(d.out.buf, ',')
 		}
-		d.out.block = append(d.out.block, '\n')
+		d.out.buf = append(d.out.buf, '\n')
 	}
-	before := len(d.out.block)
-	d.out.block = appendJSON(d.out.block)
+	before := len(d.out.buf)
+	d.out.buf = appendJSON(d.out.buf)
 	if invariant.Enabled {
-		doc, err := jsondoc.Parse(d.out.block[before:])
+		doc, err := jsondoc.Parse(d.out.buf[before:])
 		invariant.Assert(err == nil && doc.Root().Kind() == jsondoc.Object, "item is not a JSON object: %v", err)
 	}
 	d.first = false
 	d.count[kind]++
-	return d.out.wrote()
+	return d.out.drainIfFull()
 }
 
 // AddText is like Add, but takes the item's JSON text.
@@ -74,25 +74,25 @@ func (d *Writer) AddText(kind Kind, text []byte) error {
 }
 
 // openMember starts the member for items of kind, unless it is already open.
-func (d *Writer) enter(kind Kind) {
+func (d *Writer) openMember(kind Kind) {
 	if kind == d.kind && kind != DatabaseRecord {
 		return
 	}
 	invariant.Assert(kind.Member() != "", "dumps have no member for items of kind %s", kind)
-	invariant.Assert(!d.done.Has(kind), "items of kind %s are not consecutive", kind)
-	d.leave()
-	d.out.block = append(d.out.block, ",\n\""+kind.Member()+`":`...)
+	invariant.Assert(!d.written.Has(kind), "items of kind %s are not consecutive", kind)
+	d.closeMember()
+	d.out.buf = append(d.out.buf, ",\n\""+kind.Member()+`":`...)
 	if kind != DatabaseRecord {
-		d.out.block = append(d.out.block, '[')
+		d.out.buf = append(d.out.buf, '[')
 	}
 	d.kind, d.first = kind, true
-	d.done |= 1 << kind
+	d.written |= 1 << kind
 }
 
 // closeMember ends the open member, if there is one.
-func (d *Writer) leave() {
+func (d *Writer) closeMember() {
 	if d.kind != Unknown && d.kind != DatabaseRecord {
-		d.out.block = append(d.out.block, "\n]"...)
+		d.out.buf = append(d.out.buf, "\n]"...)
 	}
 	d.kind = Unknown
 }
@@ -101,7 +101,7 @@ func (d *Writer) leave() {
 func (d *Writer) Count(kind Kind) int64 { return d.count[kind] }
 
 // TextBytes returns the number of bytes written, before compression.
-func (d *Writer) TextBytes() int64 { return d.out.bytes + int64(len(d.out.block)) }
+func (d *Writer) TextBytes() int64 { return d.out.bytes + int64(len(d.out.buf)) }
 
 // Flush writes all buffered data, so that a reader of the file sees every item that was added. It
 // worsens compression, so do not call it after every item.
@@ -109,7 +109,7 @@ func (d *Writer) Flush() error { return d.out.flush() }
 
 // Close finishes the dump. It does not close the underlying writer, and is idempotent.
 func (d *Writer) Close() error {
-	d.leave()
-	d.out.block = append(d.out.block, "\n}\n"...)
+	d.closeMember()
+	d.out.buf = append(d.out.buf, "\n}\n"...)
 	return d.out.close()
 }

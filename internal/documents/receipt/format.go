@@ -76,7 +76,7 @@ func Decode(writer, position string, outcome []byte) (r Receipt, ok bool) {
 }
 
 // DecodeRow decodes a receipt row. The response points into the row.
-func OfRow(row *table.Row) (Receipt, error) {
+func DecodeRow(row *table.Row) (Receipt, error) {
 	writer := string(row.Field(fieldWriter))
 	r, ok := Decode(writer, string(row.Field(FieldPosition)), row.Field(fieldOutcome))
 	if !ok || len(row.Field(fieldStored)) != 8 {

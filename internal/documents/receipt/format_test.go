@@ -21,7 +21,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-func TestOutcome_LeavesOutALargeResponse(t *testing.T) {
+func TestOutcome_OmitsLargeResponse(t *testing.T) {
 	for size, want := range map[int]int{receipt.ResponseBytesMax: receipt.ResponseBytesMax, receipt.ResponseBytesMax + 1: 0} {
 		r := receipt.Receipt{ID: receipt.ID{Writer: "w", Number: 5}, Response: make([]byte, size)}
 		got, ok := receipt.Decode("w", position, r.AppendOutcome(nil))

@@ -22,7 +22,7 @@ func (s *Store) Get(tx storage.Tx, writer string) (Receipt, bool, error) {
 	if err != nil || !ok {
 		return Receipt{}, false, err
 	}
-	r, err := OfRow(&row)
+	r, err := DecodeRow(&row)
 	return r, err == nil, err
 }
 
@@ -42,13 +42,13 @@ func (s *Store) Rows(tx storage.Tx, after int64) (table.Sequence, error) {
 }
 
 // Expired returns up to limit writers whose receipts are older than Retention.
-func (s *Store) Expired(tx storage.Tx, now time.Time, most int) (writers []string, err error) {
+func (s *Store) Expired(tx storage.Tx, now time.Time, limit int) (writers []string, err error) {
 	before := now.Add(-Retention).Unix()
 	for row, err := range s.rows.Ascend(tx, etagIndex, make([]byte, 8)) {
 		if err != nil {
 			return nil, err
 		}
-		r, err := OfRow(&row)
+		r, err := DecodeRow(&row)
 		if err != nil {
 			return nil, err
 		}
@@ -56,7 +56,7 @@ func (s *Store) Expired(tx storage.Tx, now time.Time, most int) (writers []strin
 		if stored > now.Unix() {
 			continue // the clock was set back, so expired rows may follow
 		}
-		if stored >= before || len(writers) == most {
+		if stored >= before || len(writers) == limit {
 			break
 		}
 		writers = append(writers, r.Writer)
@@ -65,8 +65,8 @@ func (s *Store) Expired(tx storage.Tx, now time.Time, most int) (writers []strin
 }
 
 // Expire deletes the receipts that Expired selects, and returns their number.
-func (s *Store) Expire(tx *storage.WriteTx, now time.Time, most int) (int, error) {
-	writers, err := s.Expired(tx, now, most)
+func (s *Store) Expire(tx *storage.WriteTx, now time.Time, limit int) (int, error) {
+	writers, err := s.Expired(tx, now, limit)
 	for _, writer := range writers {
 		if _, err := s.rows.Delete(tx, []byte(writer)); err != nil {
 			return 0, err
@@ -87,7 +87,7 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 			if err != nil {
 				return // the table's own check has reported it
 			}
-			if _, err := OfRow(&row); err != nil && !yield(err) {
+			if _, err := DecodeRow(&row); err != nil && !yield(err) {
 				return
 			}
 		}

@@ -23,126 +23,126 @@ import (
 // even if it is not listed, because the newest version of the document must then have been lost.
 // For a possibly deleted document, only the listed extensions are written, whether or not their
 // rows are in use.
-type belongings struct {
+type extensionWriter struct {
 	*exporter
-	find  *finder
-	group xxh3.Uint128
-	last  mark // the previous reference in the group
-	owner *owner
-	lone  []mark // rows in use whose document was not found
+	finder  *rowFinder
+	group   xxh3.Uint128
+	last    rowRef // the previous reference in the group
+	owner   *owner
+	orphans []rowRef // rows in use whose document was not found
 }
 
 // owner is the recovered document whose extensions are being written.
 type owner struct {
 	item.Owner
-	etag     int64
-	to       *output
-	mark     mark
-	counters map[string]listed // by lowercase name
-	series   map[string]listed // by lowercase name
-	open     *seriesWriter     // the series whose segments are being read
+	etag          int64
+	out           *output
+	ref           rowRef
+	counters      map[string]extensionState // by lowercase name
+	series        map[string]extensionState // by lowercase name
+	currentSeries *seriesWriter             // the series whose segments are being read
 }
 
 // extensionState is what is known about one counter or time series of a document.
-type listed struct {
-	name  string // in its original casing
-	known bool   // the document lists it; otherwise it was written after the document
-	found bool
-	etag  int64 // etag of the counter's group
-	total int64
-	live  bool
+type extensionState struct {
+	name   string // in its original casing
+	listed bool   // the document lists it; otherwise it was written after the document
+	found  bool
+	etag   int64 // etag of the counter's group
+	total  int64
+	live   bool
 }
 
-func (e *exporter) belongings() error {
-	b := &belongings{exporter: e, find: e.find}
-	if err := e.run.marks.documents.each(b.take); err != nil {
+func (e *exporter) writeExtensions() error {
+	b := &extensionWriter{exporter: e, finder: e.finder}
+	if err := e.run.refs.documents.each(b.add); err != nil {
 		return err
 	}
-	return b.finish()
+	return b.finishDocument()
 }
 
 // add processes the next row reference. References must arrive in sorted order.
-func (b *belongings) take(m *mark) error {
+func (b *extensionWriter) add(m *rowRef) error {
 	if m.group != b.group {
-		if err := b.finish(); err != nil {
+		if err := b.finishDocument(); err != nil {
 			return err
 		}
-		b.group, b.last = m.group, mark{}
+		b.group, b.last = m.group, rowRef{}
 	}
-	if m.what == headMark {
-		return b.begin(m)
+	if m.kind == documentRef {
+		return b.beginDocument(m)
 	}
-	if m.what == rangesMark {
-		return b.deletedRange(m)
+	if m.kind == deletedRangeRef {
+		return b.writeDeletedRange(m)
 	}
 	if b.owner == nil {
-		if !m.unused() && len(b.lone) < loneMax {
-			b.lone = append(b.lone, *m)
+		if !m.unused() && len(b.orphans) < orphansMax {
+			b.orphans = append(b.orphans, *m)
 		}
 		return nil
 	}
-	if b.owner.to.live && m.unused() {
+	if b.owner.out.live && m.unused() {
 		return nil
 	}
-	again := m.sameThing(&b.last)
+	samePart := m.samePart(&b.last)
 	b.last = *m
-	if m.what != countersMark {
-		return b.segment(m, again)
+	if m.kind != countersRef {
+		return b.addSegment(m, samePart)
 	}
-	if again {
+	if samePart {
 		return nil // an older version of the group
 	}
-	return b.counters(m)
+	return b.addCounterGroup(m)
 }
 
 // writeDeletedRange writes a deleted range, whether or not the document still has time series.
 // Importing it into a database that has the entries deletes them.
-func (b *belongings) deletedRange(m *mark) error {
-	if m.unused() || m.sameThing(&b.last) {
+func (b *extensionWriter) writeDeletedRange(m *rowRef) error {
+	if m.unused() || m.samePart(&b.last) {
 		return nil
 	}
 	b.last = *m
-	r, err := b.find.row(m)
+	r, err := b.finder.row(m)
 	if err != nil {
 		return err
 	}
-	document, gone, _ := rangeOf(r)
-	if gone.Owner = (item.Owner{ID: document}); b.owner != nil {
-		gone.Owner = b.owner.Owner
+	document, deleted, _ := decodeDeletedRange(r)
+	if deleted.Owner = (item.Owner{ID: document}); b.owner != nil {
+		deleted.Owner = b.owner.Owner
 	}
-	return b.documents.add(dump.TimeSeriesDeletedRanges, gone.Append)
+	return b.documents.add(dump.TimeSeriesDeletedRanges, deleted.Append)
 }
 
 // beginDocument makes the document at m the current owner, if m is the version that is written to
 // the output.
-func (b *belongings) begin(m *mark) error {
-	is := b.run.verdicts.of(int64(m.place))
-	to := b.outputOf(is)
-	if to == nil || is == inConflict || b.owner != nil {
+func (b *extensionWriter) beginDocument(m *rowRef) error {
+	disp := b.run.dispositions.get(int64(m.position))
+	to := b.outputOf(disp)
+	if to == nil || disp == inConflict || b.owner != nil {
 		return nil
 	}
-	r, err := b.find.row(m)
+	r, err := b.finder.row(m)
 	if err != nil {
 		return err
 	}
 	d := docrow.Decode(r)
 	lists := d.Extensions
-	if b.body(&d) != "" {
+	if b.checkBody(&d) != "" {
 		return nil // the second pass has reported it
 	}
 	b.owner = &owner{
-		Owner: item.Owner{ID: d.ID, Collection: d.Collection}, etag: d.Etag, to: to, mark: *m,
-		counters: namesIn(lists.Counters), series: namesIn(lists.TimeSeries),
+		Owner: item.Owner{ID: d.ID, Collection: d.Collection}, etag: d.Etag, out: to, ref: *m,
+		counters: parseNameList(lists.Counters), series: parseNameList(lists.TimeSeries),
 	}
 	return nil
 }
 
 // parseNameList parses a document's list of counter or time series names.
-func namesIn(list []byte) map[string]listed {
-	names := map[string]listed{}
+func parseNameList(list []byte) map[string]extensionState {
+	names := map[string]extensionState{}
 	if doc, err := jsondoc.Parse(list); err == nil && doc.Root().Kind() == jsondoc.Array {
 		for name := range doc.Root().Items() {
-			names[fold(name.Str())] = listed{name: name.Str(), known: true}
+			names[fold(name.Str())] = extensionState{name: name.Str(), listed: true}
 		}
 	}
 	return names
@@ -152,15 +152,15 @@ func fold(name string) string { return string(docrow.AppendFolded(nil, name)) }
 
 // addCounterGroup processes a group of counters. After data loss a name can occur in several
 // groups, and then the newest group wins.
-func (b *belongings) counters(m *mark) error {
-	r, err := b.find.row(m)
+func (b *extensionWriter) addCounterGroup(m *rowRef) error {
+	r, err := b.finder.row(m)
 	if err != nil {
 		return err
 	}
 	o := b.owner
 	ok := eachCounter(r.Field(countrow.FieldCounters), func(name string, parts countrow.Parts) {
-		c, there := o.counters[fold(name)]
-		if !c.known && (!o.to.live || m.etag() < o.etag) || there && c.found && c.etag > m.etag() {
+		c, exists := o.counters[fold(name)]
+		if !c.listed && (!o.out.live || m.etag() < o.etag) || exists && c.found && c.etag > m.etag() {
 			return
 		}
 		c.name, c.found, c.etag, c.live = name, true, m.etag(), parts.Live()
@@ -169,7 +169,7 @@ func (b *belongings) counters(m *mark) error {
 	})
 	if !ok {
 		b.run.report.Rows.Malformed++
-		b.lost(o.ID, m, "a group of its counters cannot be read")
+		b.reportLoss(o.ID, m, "a group of its counters cannot be read")
 	}
 	return nil
 }
@@ -193,20 +193,20 @@ func eachCounter(field []byte, do func(name string, parts countrow.Parts)) bool 
 }
 
 // finishDocument writes the pending extensions of the current document.
-func (b *belongings) finish() error {
+func (b *extensionWriter) finishDocument() error {
 	o := b.owner
 	b.owner = nil
 	if o == nil {
-		return b.reportLone()
+		return b.reportOrphans()
 	}
-	b.lone = b.lone[:0]
+	b.orphans = b.orphans[:0]
 	if err := b.endSeries(o); err != nil {
 		return err
 	}
 	if err := writeCounters(o); err != nil {
 		return err
 	}
-	if o.to.live {
+	if o.out.live {
 		b.reportMissing(o, "counter", o.counters)
 		b.reportMissing(o, "time series", o.series)
 	}
@@ -220,9 +220,9 @@ func writeCounters(o *owner) error {
 		if !c.found || !c.live {
 			continue
 		}
-		o.to.counters++
+		o.out.counters++
 		if piece.Add(c.name, c.total) {
-			if err := o.to.add(dump.CounterGroups, piece.Append); err != nil {
+			if err := o.out.add(dump.CounterGroups, piece.Append); err != nil {
 				return err
 			}
 		}
@@ -230,30 +230,30 @@ func writeCounters(o *owner) error {
 	if piece.Len() == 0 {
 		return nil
 	}
-	return o.to.add(dump.CounterGroups, piece.Append)
+	return o.out.add(dump.CounterGroups, piece.Append)
 }
 
 // reportMissing reports the extensions that a document lists, but for which no row was found.
-func (b *belongings) reportMissing(o *owner, what string, names map[string]listed) {
+func (b *extensionWriter) reportMissing(o *owner, what string, names map[string]extensionState) {
 	for _, key := range slices.Sorted(maps.Keys(names)) {
-		if n := names[key]; n.known && !n.found {
-			b.lost(o.ID, &o.mark, fmt.Sprintf("its %s %q is lost", what, n.name))
+		if n := names[key]; n.listed && !n.found {
+			b.reportLoss(o.ID, &o.ref, fmt.Sprintf("its %s %q is lost", what, n.name))
 		}
 	}
 }
 
 // reportOrphans reports rows whose document was not found. A group in which all counters are
 // deleted needs no document, and is not reported.
-func (b *belongings) reportLone() error {
-	defer func() { b.lone = b.lone[:0] }()
-	for i := range b.lone {
-		m := &b.lone[i]
-		r, err := b.find.row(m)
+func (b *extensionWriter) reportOrphans() error {
+	defer func() { b.orphans = b.orphans[:0] }()
+	for i := range b.orphans {
+		m := &b.orphans[i]
+		r, err := b.finder.row(m)
 		if err != nil {
 			return err
 		}
 		var id string
-		if m.what == countersMark {
+		if m.kind == countersRef {
 			document, _ := countersOwner(r)
 			eachCounter(r.Field(countrow.FieldCounters), func(_ string, parts countrow.Parts) {
 				if parts.Live() {
@@ -264,66 +264,66 @@ func (b *belongings) reportLone() error {
 			id, _, _ = segmentOwner(r)
 		}
 		if id != "" {
-			b.lost(id, m, "it has counters or time series, but no version of the document that tells of them was found: they were not written")
+			b.reportLoss(id, m, "it has counters or time series, but no version of the document that tells of them was found: they were not written")
 			return nil
 		}
 	}
 	return nil
 }
 
-func (b *belongings) lost(id string, m *mark, why string) {
-	b.run.report.damagedValue(ValueDamage{ID: id, Verified: true, Page: m.page, Reason: why})
+func (b *extensionWriter) reportLoss(id string, m *rowRef, reason string) {
+	b.run.report.addDamagedValue(ValueDamage{ID: id, Verified: true, Page: m.page, Reason: reason})
 }
 
 // addSegment processes a time series segment. samePart is true if it starts at the same time as the
 // previous one.
-func (b *belongings) segment(m *mark, again bool) error {
+func (b *extensionWriter) addSegment(m *rowRef, samePart bool) error {
 	o := b.owner
-	if o.open != nil && o.open.what != m.what {
+	if o.currentSeries != nil && o.currentSeries.refKind != m.kind {
 		if err := b.endSeries(o); err != nil {
 			return err
 		}
 	}
-	if again && o.open != nil && o.open.kind == timeseries.Plain {
+	if samePart && o.currentSeries != nil && o.currentSeries.kind == timeseries.Plain {
 		return nil // an older version
 	}
-	r, err := b.find.row(m)
+	r, err := b.finder.row(m)
 	if err != nil {
 		return err
 	}
 	s, err := decodeSegment(r, m.etag())
 	if err != nil {
 		b.run.report.Rows.Malformed++
-		b.lost(o.ID, m, err.Error())
+		b.reportLoss(o.ID, m, err.Error())
 		return nil
 	}
-	if o.open == nil {
-		o.open = o.openSeries(m.what, s.name)
+	if o.currentSeries == nil {
+		o.currentSeries = o.openSeries(m.kind, s.name)
 	}
-	if !o.open.known && (!o.to.live || m.etag() < o.etag) {
+	if !o.currentSeries.listed && (!o.out.live || m.etag() < o.etag) {
 		return nil // deleted before the document was written
 	}
-	if !again {
-		if err := o.open.settle(); err != nil {
+	if !samePart {
+		if err := o.currentSeries.resolvePending(); err != nil {
 			return err
 		}
 	}
-	o.open.wait(s)
+	o.currentSeries.add(s)
 	return nil
 }
 
 // endSeries writes the pending entries of the current series.
-func (b *belongings) endSeries(o *owner) error {
-	if o.open == nil {
+func (b *extensionWriter) endSeries(o *owner) error {
+	if o.currentSeries == nil {
 		return nil
 	}
-	w := o.open
-	o.open = nil
+	w := o.currentSeries
+	o.currentSeries = nil
 	if err := w.end(); err != nil || !w.written {
 		return err
 	}
-	o.to.series++
-	key := fold(w.piece.Name)
+	o.out.series++
+	key := fold(w.item.Name)
 	n := o.series[key]
 	n.found = true
 	o.series[key] = n

@@ -18,12 +18,12 @@ import (
 // content number in order, and their hash identifies the content. A content that lacks a chunk gets
 // a hash that no document refers to. The chunks are read twice, once to hash the content and once
 // to write it, so that no content has to fit into memory.
-type contents struct {
-	chunks *sorter
-	find   *finder
-	tell   func(readBytes int) // called with the size of each chunk that is read
-	known  []content           // sorted by hash, until write sorts it by number
-	left   int64               // number of contents beyond contentsMax
+type contentIndex struct {
+	chunks   *sorter
+	finder   *rowFinder
+	progress func(readBytes int) // called with the size of each chunk that is read
+	known    []content           // sorted by hash, until write sorts it by number
+	omitted  int64               // number of contents beyond contentsMax
 }
 
 // content is an attachment content whose chunks were found without a gap.
@@ -31,56 +31,56 @@ type content struct {
 	hash      blobrow.Hash
 	number    uint64
 	sizeBytes int64
-	wanted    wanted
+	wantedBy  outputSet
 }
 
 // outputSet is a set of output files.
-type wanted uint8
+type outputSet uint8
 
 const (
-	byDocuments wanted = 1 << iota
+	byDocuments outputSet = 1 << iota
 	byDeleted
 )
 
 // hashAll reads all chunks, and records the hash of each content.
-func (c *contents) prove() error {
+func (c *contentIndex) hashAll() error {
 	var next content
 	hash := sha256.New()
-	places := uint64(0) // chunks read of the current content, or missingChunk after a gap
+	chunkCount := uint64(0) // chunks read of the current content, or missingChunk after a gap
 	end := func() {
-		if next.number == 0 || places == broken {
+		if next.number == 0 || chunkCount == missingChunk {
 			return
 		}
 		if len(c.known) >= contentsMax {
-			c.left++
+			c.omitted++
 			return
 		}
 		hash.Sum(next.hash[:0])
 		c.known = append(c.known, next)
 	}
-	var last mark
-	err := c.chunks.each(func(m *mark) error {
-		if m.sameThing(&last) {
+	var last rowRef
+	err := c.chunks.each(func(m *rowRef) error {
+		if m.samePart(&last) {
 			return nil // an older version
 		}
 		if last = *m; m.group.Lo != next.number {
 			end()
-			next, places = content{number: m.group.Lo}, 0
+			next, chunkCount = content{number: m.group.Lo}, 0
 			hash.Reset()
 		}
-		if m.place != places {
-			places = broken
+		if m.position != chunkCount {
+			chunkCount = missingChunk
 			return nil
 		}
-		r, err := c.find.row(m)
+		r, err := c.finder.row(m)
 		if err != nil {
 			return err
 		}
 		data := r.Field(blobrow.FieldChunkData)
 		hash.Write(data)
-		c.tell(len(data))
+		c.progress(len(data))
 		next.sizeBytes += int64(len(data))
-		places++
+		chunkCount++
 		return nil
 	})
 	end()
@@ -93,26 +93,26 @@ func (c *contents) prove() error {
 }
 
 // missingChunk exceeds every valid chunk index.
-const broken = 1 << 40
+const missingChunk = 1 << 40
 
 // addEmpty adds the empty content, which has no chunks and so cannot be lost.
-func (c *contents) addEmpty() {
+func (c *contentIndex) addEmpty() {
 	empty := content{hash: sha256.Sum256(nil)}
 	i, _ := c.search(empty.hash)
 	c.known = slices.Insert(c.known, i, empty)
 }
 
-func (c *contents) search(h blobrow.Hash) (int, bool) {
+func (c *contentIndex) search(h blobrow.Hash) (int, bool) {
 	return slices.BinarySearchFunc(c.known, h, func(k content, h blobrow.Hash) int { return bytes.Compare(k.hash[:], h[:]) })
 }
 
 // markWanted marks the contents of d's attachments as needed by the given output. It returns the
 // attachments whose content is lost.
-func (c *contents) want(d *docrow.Document, by wanted) (lost []attachrow.Attachment) {
+func (c *contentIndex) markWanted(d *docrow.Document, by outputSet) (lost []attachrow.Attachment) {
 	list, _ := attachrow.ParseList(d.Extensions.Attachments)
 	for _, a := range list {
 		if i, ok := c.search(a.Hash); ok {
-			c.known[i].wanted |= by
+			c.known[i].wantedBy |= by
 		} else {
 			lost = append(lost, a)
 		}
@@ -121,56 +121,56 @@ func (c *contents) want(d *docrow.Document, by wanted) (lost []attachrow.Attachm
 }
 
 // write writes each content to the outputs that need it.
-func (c *contents) write(to map[wanted]*output) error {
+func (c *contentIndex) write(to map[outputSet]*output) error {
 	slices.SortFunc(c.known, func(a, b content) int { return cmp.Compare(a.number, b.number) })
-	w := contentWriter{to: to, dir: c.find.dir}
+	w := contentWriter{outputs: to, dir: c.finder.dir}
 	if len(c.known) > 0 && c.known[0].number == 0 {
 		if err := w.begin(&c.known[0]); err != nil {
 			return err
 		}
 		c.known = c.known[1:]
 	}
-	var last mark
-	return c.chunks.each(func(m *mark) error {
-		if m.sameThing(&last) {
+	var last rowRef
+	return c.chunks.each(func(m *rowRef) error {
+		if m.samePart(&last) {
 			return nil
 		}
 		last = *m
 		for len(c.known) > 0 && c.known[0].number < m.group.Lo {
 			c.known = c.known[1:]
 		}
-		if len(c.known) == 0 || c.known[0].number != m.group.Lo || c.known[0].wanted == 0 {
+		if len(c.known) == 0 || c.known[0].number != m.group.Lo || c.known[0].wantedBy == 0 {
 			return nil
 		}
-		r, err := c.find.row(m)
+		r, err := c.finder.row(m)
 		if err != nil {
 			return err
 		}
-		if m.place == 0 {
+		if m.position == 0 {
 			if err := w.begin(&c.known[0]); err != nil {
 				return err
 			}
 		}
 		data := r.Field(blobrow.FieldChunkData)
-		c.tell(len(data))
+		c.progress(len(data))
 		return w.add(data)
 	})
 }
 
 // contentWriter splits contents into the chunk items of a dump.
 type contentWriter struct {
-	to    map[wanted]*output
-	dir   string
-	now   *content
-	piece dump.Chunk
+	outputs map[outputSet]*output
+	dir     string
+	current *content
+	chunk   dump.Chunk
 }
 
 // begin starts a content. An empty content is written as a single empty chunk.
 func (w *contentWriter) begin(c *content) error {
-	w.now = c
-	w.piece = dump.Chunk{Hash: c.hash.String(), Size: c.sizeBytes, Data: w.piece.Data[:0]}
-	for by, to := range w.to {
-		if c.wanted&by != 0 {
+	w.current = c
+	w.chunk = dump.Chunk{Hash: c.hash.String(), Size: c.sizeBytes, Data: w.chunk.Data[:0]}
+	for by, to := range w.outputs {
+		if c.wantedBy&by != 0 {
 			to.contents++
 		}
 	}
@@ -182,9 +182,9 @@ func (w *contentWriter) begin(c *content) error {
 
 func (w *contentWriter) add(data []byte) error {
 	for len(data) > 0 {
-		n := min(len(data), dump.ChunkBytes-len(w.piece.Data))
-		w.piece.Data, data = append(w.piece.Data, data[:n]...), data[n:]
-		if len(w.piece.Data) == dump.ChunkBytes || w.piece.Last() {
+		n := min(len(data), dump.ChunkBytes-len(w.chunk.Data))
+		w.chunk.Data, data = append(w.chunk.Data, data[:n]...), data[n:]
+		if len(w.chunk.Data) == dump.ChunkBytes || w.chunk.Last() {
 			if err := w.flush(); err != nil {
 				return err
 			}
@@ -194,15 +194,15 @@ func (w *contentWriter) add(data []byte) error {
 }
 
 func (w *contentWriter) flush() error {
-	for _, by := range [...]wanted{byDocuments, byDeleted} {
-		if w.now.wanted&by == 0 {
+	for _, by := range [...]outputSet{byDocuments, byDeleted} {
+		if w.current.wantedBy&by == 0 {
 			continue
 		}
-		if err := w.to[by].add(dump.Attachments, w.piece.Append); err != nil {
+		if err := w.outputs[by].add(dump.Attachments, w.chunk.Append); err != nil {
 			return err
 		}
 	}
-	w.piece.Off += int64(len(w.piece.Data))
-	w.piece.Data = w.piece.Data[:0]
+	w.chunk.Off += int64(len(w.chunk.Data))
+	w.chunk.Data = w.chunk.Data[:0]
 	return nil
 }

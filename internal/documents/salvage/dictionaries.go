@@ -21,8 +21,8 @@ type dictionaries struct {
 
 // readDictionaries reads the sidecar files. A missing file is not damage, because most environments
 // have none.
-func (r *run) readDictionaries() (err error) {
-	if r.dictionaries.set, err = zdict.NewSet(); err != nil || r.alone {
+func (r *salvager) readDictionaries() (err error) {
+	if r.dictionaries.set, err = zdict.NewSet(); err != nil || r.dataFileOnly {
 		return err
 	}
 	var sealer zdict.Sealer
@@ -59,7 +59,7 @@ func (d *dictionaries) offer(value []byte) {
 }
 
 // decompress returns the body that is stored as value. The result is valid until the next call.
-func (d *dictionaries) open(value []byte) (_ []byte, err error) {
+func (d *dictionaries) decompress(value []byte) (_ []byte, err error) {
 	if !zdict.IsCompressed(value) {
 		return value, nil
 	}

@@ -23,8 +23,8 @@ type Header struct {
 
 // DecodeHeader exports decodeHeader.
 func DecodeHeader(b []byte) (Header, string) {
-	h, why := decodeHeader(b)
-	return Header{Env: h.env, Sequence: h.sequence, Tx: h.tx, NextPage: h.nextPage}, why
+	h, problem := decodeHeader(b)
+	return Header{Env: h.env, Sequence: h.sequence, Tx: h.tx, NextPage: h.nextPage}, problem
 }
 
 // SealHeader sets the checksum of a header.
@@ -35,12 +35,12 @@ func SealHeader(b []byte) []byte {
 
 // UsageOf returns the usage of page no, after a usageTracker has observed the pages in seen, which
 // must be valid and in order. data is the page's content, or nil for a damaged page.
-func UseOf(seen [][]byte, no page.No, data []byte) string {
-	var p place
+func UsageOf(seen [][]byte, no page.No, data []byte) string {
+	var p usageTracker
 	for _, b := range seen {
-		p.note(page.Number(b), b)
+		p.observe(page.Number(b), b)
 	}
-	return [...]string{unknown: "unknown", inUse: "in use", unused: "unused"}[p.of(no, data)]
+	return [...]string{unknown: "unknown", inUse: "in use", unused: "unused"}[p.usageOf(no, data)]
 }
 
 // TempFile names the spill file of a versionResolver.
@@ -58,8 +58,8 @@ type Version struct {
 }
 
 // Resolve returns the disposition of each version: "", "document" or "deleted".
-func Settle(versions []Version, rowsMax int, temp TempFile) ([]string, error) {
-	l := &ledger{max: rowsMax, temp: tempFile{fs: temp.FS, name: temp.Name}}
+func Resolve(versions []Version, rowsMax int, temp TempFile) ([]string, error) {
+	l := &versionResolver{max: rowsMax, temp: tempFile{fs: temp.FS, name: temp.Name}}
 	for i, v := range versions {
 		kind, use := uint8(docrow.DocumentKind), inUse
 		if v.Tombstone {
@@ -73,18 +73,18 @@ func Settle(versions []Version, rowsMax int, temp TempFile) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := l.add(found{ordinal: int64(i), row: &r, use: use}); err != nil {
+		if err := l.add(foundRow{ordinal: int64(i), row: &r, usage: use}); err != nil {
 			return nil, err
 		}
 	}
-	verdicts, err := l.settle(int64(len(versions)))
+	verdicts, err := l.resolve(int64(len(versions)))
 	if err != nil {
 		return nil, err
 	}
-	names := map[verdict]string{document: "document", possiblyDeleted: "deleted"}
-	became := make([]string, len(versions))
+	names := map[disposition]string{liveDocument: "document", possiblyDeleted: "deleted"}
+	results := make([]string, len(versions))
 	for i := range versions {
-		became[i] = names[verdicts.of(int64(i))]
+		results[i] = names[verdicts.get(int64(i))]
 	}
-	return became, l.close()
+	return results, l.close()
 }

@@ -12,9 +12,9 @@ import (
 
 // exporter writes the winning rows to the two output files.
 type exporter struct {
-	run       *run
-	find      *finder
-	contents  contents
+	run       *salvager
+	finder    *rowFinder
+	contents  contentIndex
 	parser    jsondoc.Parser
 	documents output
 	deleted   output
@@ -22,16 +22,16 @@ type exporter struct {
 
 // export writes everything that was recovered. The second pass writes the documents. Their
 // extensions are then read from the locations that the first pass has recorded.
-func (r *run) export() error {
-	e := &exporter{run: r, find: r.newFinder()}
-	e.contents = contents{chunks: &r.marks.chunks, find: e.find, tell: func(readBytes int) {
+func (r *salvager) export() error {
+	e := &exporter{run: r, finder: r.newFinder()}
+	e.contents = contentIndex{chunks: &r.refs.chunks, finder: e.finder, progress: func(readBytes int) {
 		r.doneBytes += int64(readBytes)
 		r.opts.Progress(r.doneBytes, r.totalBytes)
 	}}
-	r.totalBytes += 2 * r.marks.chunkBytes
+	r.totalBytes += 2 * r.refs.chunkBytes
 	e.documents = output{fs: r.opts.FS, name: path.Join(r.opts.Out, DocumentsName), live: true}
 	e.deleted = output{fs: r.opts.FS, name: path.Join(r.opts.Out, PossiblyDeletedName)}
-	for _, step := range []func() error{e.contents.prove, e.walk, e.belongings, e.revisions, e.attachments} {
+	for _, step := range []func() error{e.contents.hashAll, e.writeDocuments, e.writeExtensions, e.writeRevisions, e.writeAttachments} {
 		if err := step(); err != nil {
 			e.documents.abandon()
 			e.deleted.abandon()
@@ -42,8 +42,8 @@ func (r *run) export() error {
 }
 
 // writeDocuments is the second pass over the pages.
-func (e *exporter) walk() error {
-	s := e.run.newScan(newReport(e.run.opts), e.take)
+func (e *exporter) writeDocuments() error {
+	s := e.run.newScan(newReport(e.run.opts), e.writeRow)
 	if err := s.run(); err != nil {
 		return err
 	}
@@ -54,9 +54,9 @@ func (e *exporter) walk() error {
 }
 
 // outputOf returns the file for a row with the given disposition, or nil if the row is not written.
-func (e *exporter) outputOf(v verdict) *output {
+func (e *exporter) outputOf(v disposition) *output {
 	switch v {
-	case document, inConflict:
+	case liveDocument, inConflict:
 		return &e.documents
 	case possiblyDeleted:
 		return &e.deleted
@@ -66,12 +66,12 @@ func (e *exporter) outputOf(v verdict) *output {
 }
 
 // writeRow writes a document or conflicting version, unless it is superseded.
-func (e *exporter) take(f found) error {
+func (e *exporter) writeRow(f foundRow) error {
 	r := e.run
 	if f.ordinal >= r.rows {
 		return &ChangedError{Dir: r.opts.Dir}
 	}
-	to := e.outputOf(r.verdicts.of(f.ordinal))
+	to := e.outputOf(r.dispositions.get(f.ordinal))
 	if to == nil {
 		if f.row.Kind() == docrow.DocumentKind {
 			r.report.Rows.Superseded++
@@ -82,14 +82,14 @@ func (e *exporter) take(f found) error {
 		return &ChangedError{Dir: r.opts.Dir}
 	}
 	d := docrow.Decode(f.row)
-	if r.verdicts.of(f.ordinal) == inConflict {
-		return e.version(&d, f.page)
+	if r.dispositions.get(f.ordinal) == inConflict {
+		return e.writeConflictVersion(&d, f.page)
 	}
-	if why := e.body(&d); why != "" {
-		r.report.damagedValue(ValueDamage{ID: d.ID, Verified: true, Page: f.page, Reason: why})
+	if reason := e.checkBody(&d); reason != "" {
+		r.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: f.page, Reason: reason})
 		return nil
 	}
-	if f.use == unknown && to.live {
+	if f.usage == unknown && to.live {
 		r.report.Rows.Uncertain++
 	}
 	e.wantContents(&d, f.page, to)
@@ -97,11 +97,11 @@ func (e *exporter) take(f found) error {
 }
 
 // writeConflictVersion writes a version of a document in conflict.
-func (e *exporter) version(d *docrow.Document, at page.No) error {
+func (e *exporter) writeConflictVersion(d *docrow.Document, at page.No) error {
 	v := docrow.Version{Document: *d, Deleted: len(d.Data) == 0}
 	if !v.Deleted {
-		if why := e.body(&v.Document); why != "" {
-			e.run.report.damagedValue(ValueDamage{ID: d.ID, Verified: true, Page: at, Reason: "a version in conflict: " + why})
+		if reason := e.checkBody(&v.Document); reason != "" {
+			e.run.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: at, Reason: "a version in conflict: " + reason})
 			return nil
 		}
 	}
@@ -115,7 +115,7 @@ func (e *exporter) wantContents(d *docrow.Document, at page.No, to *output) {
 	if to.live {
 		by = byDocuments
 	}
-	for _, a := range e.contents.want(d, by) {
+	for _, a := range e.contents.markWanted(d, by) {
 		if !to.live {
 			continue
 		}
@@ -123,14 +123,14 @@ func (e *exporter) wantContents(d *docrow.Document, at page.No, to *output) {
 		if d.Flags&docrow.Revision != 0 {
 			what = "a revision's"
 		}
-		e.run.report.damagedValue(ValueDamage{ID: d.ID, Verified: true, Page: at, Reason: fmt.Sprintf("%s attachment %q is lost: its content is not there as a whole", what, a.Name)})
+		e.run.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: at, Reason: fmt.Sprintf("%s attachment %q is lost: its content is not there as a whole", what, a.Name)})
 	}
 }
 
 // checkBody decompresses the body of d if necessary, validates it and stores it in d.Data. It
 // returns a description of the problem, or "".
-func (e *exporter) body(d *docrow.Document) string {
-	plain, err := e.run.dictionaries.open(d.Data)
+func (e *exporter) checkBody(d *docrow.Document) string {
+	plain, err := e.run.dictionaries.decompress(d.Data)
 	if err != nil {
 		return err.Error()
 	}
@@ -144,20 +144,20 @@ func (e *exporter) body(d *docrow.Document) string {
 
 // writeRevisions writes the revisions of all documents in the order of their creation, because an
 // import preserves the order of the file.
-func (e *exporter) revisions() error {
-	var last mark
-	return e.run.marks.revisions.each(func(m *mark) error {
-		if m.sameThing(&last) {
+func (e *exporter) writeRevisions() error {
+	var last rowRef
+	return e.run.refs.revisions.each(func(m *rowRef) error {
+		if m.samePart(&last) {
 			return nil // a duplicate
 		}
 		last = *m
-		r, err := e.find.row(m)
+		r, err := e.finder.row(m)
 		if err != nil {
 			return err
 		}
 		d := docrow.Decode(r)
-		if why := e.body(&d); why != "" {
-			e.run.report.damagedValue(ValueDamage{ID: d.ID, Verified: true, Page: m.page, Reason: "a revision: " + why})
+		if reason := e.checkBody(&d); reason != "" {
+			e.run.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: m.page, Reason: "a revision: " + reason})
 			return nil
 		}
 		to := &e.documents
@@ -170,11 +170,11 @@ func (e *exporter) revisions() error {
 }
 
 // writeAttachments writes the contents that the written documents and revisions refer to.
-func (e *exporter) attachments() error {
-	if n := e.contents.left; n > 0 {
+func (e *exporter) writeAttachments() error {
+	if n := e.contents.omitted; n > 0 {
 		e.run.report.note("%d contents of attachments were left out: no more than %d can be remembered", n, contentsMax)
 	}
-	return e.contents.write(map[wanted]*output{byDocuments: &e.documents, byDeleted: &e.deleted})
+	return e.contents.write(map[outputSet]*output{byDocuments: &e.documents, byDeleted: &e.deleted})
 }
 
 // close finishes both files.

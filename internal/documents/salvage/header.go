@@ -57,7 +57,7 @@ type header struct {
 }
 
 // decodeHeader decodes a header file. problem describes why it is invalid, or is "".
-func decodeHeader(b []byte) (h header, why string) {
+func decodeHeader(b []byte) (h header, problem string) {
 	switch {
 	case len(b) != headerBytes:
 		return header{}, fmt.Sprintf("%d bytes long", len(b))
@@ -85,14 +85,14 @@ func readHeaders(fsys vfs.FS, dir string) (newest *header, reports []HeaderRepor
 	for _, name := range headerNames {
 		report := HeaderReport{File: name}
 		b, err := vfs.ReadFile(fsys, path.Join(dir, name))
-		h, why := decodeHeader(b)
+		h, problem := decodeHeader(b)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			report.Problem = "missing"
 		case err != nil:
 			report.Problem = err.Error()
-		case why != "":
-			report.Problem = why
+		case problem != "":
+			report.Problem = problem
 		default:
 			report.Transaction = h.tx
 			if newest == nil || h.sequence > newest.sequence {

@@ -32,7 +32,7 @@ const (
 
 // pageImages indexes the newest copy of each page in both image files. It includes batches left
 // over from earlier flushes: where the data file is damaged, an old version is better than none.
-type images struct {
+type pageImages struct {
 	files [2]*blockFile // nil for a missing file
 	found map[page.No]imageRef
 }
@@ -46,8 +46,8 @@ type imageRef struct {
 }
 
 // openImages indexes the image files. A file that cannot be opened is treated as empty.
-func openImages(fsys vfs.FS, dir string, env journal.EnvID) *images {
-	s := &images{found: map[page.No]imageRef{}}
+func openImages(fsys vfs.FS, dir string, env journal.EnvID) *pageImages {
+	s := &pageImages{found: map[page.No]imageRef{}}
 	for i, name := range imageNames {
 		file, err := openBlocks(fsys, path.Join(dir, name))
 		if err != nil {
@@ -55,7 +55,7 @@ func openImages(fsys vfs.FS, dir string, env journal.EnvID) *images {
 		}
 		s.files[i] = file
 		for off := int64(0); off < file.sizeBytes; {
-			off += s.batch(i, off, env)
+			off += s.readBatch(i, off, env)
 		}
 	}
 	return s
@@ -63,7 +63,7 @@ func openImages(fsys vfs.FS, dir string, env journal.EnvID) *images {
 
 // readBatch indexes the images of the batch at off, if there is a valid one. It returns the
 // distance to the next offset at which a batch may start.
-func (s *images) batch(file int, off int64, env journal.EnvID) (next int64) {
+func (s *pageImages) readBatch(file int, off int64, env journal.EnvID) (next int64) {
 	f := s.files[file]
 	head, err := f.readAt(off, imagesHeadBytes)
 	if err != nil || len(head) < imagesHeadBytes || binary.LittleEndian.Uint64(head) != imagesMagic {
@@ -91,7 +91,7 @@ func (s *images) batch(file int, off int64, env journal.EnvID) (next int64) {
 
 // load decrypts the image of page or run no into frame, and returns it with the transaction of its
 // flush.
-func (s *images) load(opener Opener, no page.No, frame *[]byte) (data []byte, tx uint64, ok bool) {
+func (s *pageImages) load(opener Opener, no page.No, frame *[]byte) (data []byte, tx uint64, ok bool) {
 	ref, known := s.found[no]
 	if !known || ref.pages > page.RunPagesMax {
 		return nil, 0, false
@@ -106,7 +106,7 @@ func (s *images) load(opener Opener, no page.No, frame *[]byte) (data []byte, tx
 
 // open decrypts the image of page or run no into dst. ok is false if there is no image of that
 // length, or if it cannot be decrypted.
-func (s *images) open(opener Opener, dst []byte, no page.No) (tx uint64, ok bool) {
+func (s *pageImages) open(opener Opener, dst []byte, no page.No) (tx uint64, ok bool) {
 	ref, known := s.found[no]
 	if !known || ref.pages*page.SizeBytes != len(dst) {
 		return 0, false
@@ -119,7 +119,7 @@ func (s *images) open(opener Opener, dst []byte, no page.No) (tx uint64, ok bool
 	return ref.tx, true
 }
 
-func (s *images) close() error {
+func (s *pageImages) close() error {
 	var err error
 	for _, f := range s.files {
 		if f != nil {

@@ -61,7 +61,7 @@ func (k *keyring) OpenRecord(src []byte) (r journal.Record, err error) {
 // OpenBeside decrypts a sidecar file with the first cipher that succeeds.
 func (k *keyring) OpenBeside(dst, sealed, bound []byte) (_ []byte, err error) {
 	for _, keys := range k.keys {
-		if dst, err = keys.OpenBeside(dst, sealed, bound); err == nil {
+		if dst, err = keys.OpenSidecar(dst, sealed, bound); err == nil {
 			return dst, nil
 		}
 	}

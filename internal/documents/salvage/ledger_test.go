@@ -11,8 +11,8 @@ import (
 )
 
 // resolveNaively returns the disposition of each version, by applying the rules literally.
-func settleSlowly(versions []salvage.Version) []string {
-	became := make([]string, len(versions))
+func resolveNaively(versions []salvage.Version) []string {
+	results := make([]string, len(versions))
 	better := func(i, best int) bool { return best < 0 || versions[i].Etag > versions[best].Etag }
 	for _, id := range []string{"a", "b", "c", "d"} {
 		live, remains, tombstone := -1, -1, int64(-1)
@@ -31,20 +31,20 @@ func settleSlowly(versions []salvage.Version) []string {
 		}
 		switch {
 		case remains >= 0 && (live < 0 || versions[remains].Etag > versions[live].Etag):
-			became[remains] = "deleted"
+			results[remains] = "deleted"
 			if live >= 0 && tombstone < versions[live].Etag {
-				became[live] = "document"
+				results[live] = "document"
 			}
 		case live >= 0 && tombstone > versions[live].Etag:
-			became[live] = "deleted"
+			results[live] = "deleted"
 		case live >= 0:
-			became[live] = "document"
+			results[live] = "document"
 		}
 	}
-	return became
+	return results
 }
 
-func TestLedger_AgreesWithTheRules(t *testing.T) {
+func TestVersionResolver_MatchesRules(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		versions := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) salvage.Version {
 			v := salvage.Version{
@@ -57,11 +57,11 @@ func TestLedger_AgreesWithTheRules(t *testing.T) {
 			return v
 		}), 0, 30).Draw(t, "versions")
 		rowsMax := rapid.SampledFrom([]int{1, 2, 3, 7, 1000}).Draw(t, "rows in memory")
-		got, err := salvage.Settle(versions, rowsMax, salvage.TempFile{FS: memfs.New(), Name: "rows.tmp"})
+		got, err := salvage.Resolve(versions, rowsMax, salvage.TempFile{FS: memfs.New(), Name: "rows.tmp"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(got, settleSlowly(versions)); diff != "" {
+		if diff := cmp.Diff(got, resolveNaively(versions)); diff != "" {
 			t.Fatalf("(-got +by the rules):\n%s", diff)
 		}
 	})

@@ -9,12 +9,12 @@ const (
 	overlayBytesMax = 256 << 20
 	// resolverRowsMax is how many rows, of 32 bytes each, the versionResolver keeps in memory
 	// before it spills them to a temporary file.
-	ledgerRowsMax = 4 << 20
+	resolverRowsMax = 4 << 20
 	// refsDivisor divides Options.ResolverRowsMax to give the number of row references, of 56 bytes
 	// each, that each sorter keeps in memory.
-	marksPart = 4
+	refsDivisor = 4
 	// runRefsBuffered is how many row references are read from a sorted run at once.
-	runMarksBuffered = 1024
+	runRefsBuffered = 1024
 	// finderWindowBytes is the size of a read when rows are looked up individually. Their neighbors
 	// are rarely needed.
 	finderWindowBytes = 32 << 10
@@ -22,7 +22,7 @@ const (
 	// accepts half as many in one file.
 	contentsMax = 2 << 20
 	// orphansMax is how many extension rows of a missing document are examined to find its ID.
-	loneMax = 1000
+	orphansMax = 1000
 	// runKeepBytesMax is the largest buffer for overflow values that is reused, so that a 500 MB
 	// value does not pin its memory.
 	runKeepBytesMax = 16 << 20

@@ -21,71 +21,71 @@ import (
 // rowRef records where a row is stored, and which part of which object it is. In sorted order, the
 // parts of one object are adjacent. Among several versions of one part the best comes first: a
 // version in use, and then the newest.
-type mark struct {
+type rowRef struct {
 	group xxh3.Uint128 // the object: a document's ID hash, an attachment content's number, or a revision's etag
-	what  uint64       // documentRef, countersRef, deletedRangeRef, or the hash of a series' or revision's key
+	kind  uint64       // documentRef, countersRef, deletedRangeRef, or the hash of a series' or revision's key
 	// a chunk's index, a segment's start time, a document's ordinal, a deleted range's etag, or the
 	// hash of a counter group's first name
-	place uint64
-	age   uint64  // orders the versions of one part; see rankOf
-	page  page.No // the page in which sum identifies the row
-	sum   uint64  // checksum of the row
+	position uint64
+	rank     uint64  // orders the versions of one part; see rankOf
+	page     page.No // the page in which sum identifies the row
+	sum      uint64  // checksum of the row
 }
 
-const markBytes = 56
+const rowRefBytes = 56
 
 // The references of a document sort in this order: the document row, if it lists counters or time
 // series; the counter groups; the deleted ranges; and the segments, series by series.
 const (
-	headMark = iota
-	countersMark
-	rangesMark
-	seriesMark // and all higher values
+	documentRef = iota
+	countersRef
+	deletedRangeRef
+	seriesRef // and all higher values
 )
 
 // rankOf returns a sort key that is lower for rows in use, and among those for newer rows.
-func ageOf(etag uint64, u use) uint64 {
-	age := ^etag &^ unusedAge
+func rankOf(etag uint64, u pageUsage) uint64 {
+	rank := ^etag &^ unusedRank
 	if u == unused {
-		age |= unusedAge
+		rank |= unusedRank
 	}
-	return age
+	return rank
 }
 
-const unusedAge = 1 << 63
+const unusedRank = 1 << 63
 
 // unused reports whether the row was found in unused space.
-func (m *mark) unused() bool { return m.age&unusedAge != 0 }
+func (m *rowRef) unused() bool { return m.rank&unusedRank != 0 }
 
 // etag returns the row's etag.
-func (m *mark) etag() int64 { return int64(^m.age &^ unusedAge) }
+func (m *rowRef) etag() int64 { return int64(^m.rank &^ unusedRank) }
 
 // samePart reports whether m and o refer to versions of the same part.
-func (m *mark) sameThing(o *mark) bool {
-	return m.group == o.group && m.what == o.what && m.place == o.place
+func (m *rowRef) samePart(o *rowRef) bool {
+	return m.group == o.group && m.kind == o.kind && m.position == o.position
 }
 
-func compareMarks(a, b mark) int {
+func compareRefs(a, b rowRef) int {
 	return cmp.Or(
-		cmp.Compare(a.group.Hi, b.group.Hi), cmp.Compare(a.group.Lo, b.group.Lo), cmp.Compare(a.what, b.what), cmp.Compare(a.place, b.place),
-		cmp.Compare(a.age, b.age), cmp.Compare(a.page, b.page), cmp.Compare(a.sum, b.sum),
+		cmp.Compare(a.group.Hi, b.group.Hi), cmp.Compare(a.group.Lo, b.group.Lo), cmp.Compare(a.kind, b.kind), cmp.Compare(a.position, b.position),
+		cmp.Compare(a.rank, b.rank), cmp.Compare(a.page, b.page), cmp.Compare(a.sum, b.sum),
 	)
 }
 
-func (m *mark) append(dst []byte) []byte {
-	for _, n := range [...]uint64{m.group.Hi, m.group.Lo, m.what, m.place, m.age, uint64(m.page), m.sum} {
+func (m *rowRef) append(dst []byte) []byte {
+	for _, n := range [...]uint64{m.group.Hi, m.group.Lo, m.kind, m.position, m.rank, uint64(m.page), m.sum} {
 		dst = binary.LittleEndian.AppendUint64(dst, n)
 	}
 	return dst
 }
 
-func decodeMark(src []byte) mark {
+func decodeRowRef(src []byte) rowRef {
 	n := func(i int) uint64 { return binary.LittleEndian.Uint64(src[8*i:]) }
-	return mark{group: xxh3.Uint128{Hi: n(0), Lo: n(1)}, what: n(2), place: n(3), age: n(4), page: page.No(n(5)), sum: n(6)}
+	return rowRef{group: xxh3.Uint128{Hi: n(0), Lo: n(1)}, kind: n(2), position: n(3), rank: n(4), page: page.No(n(5)), sum: n(6)}
 }
 
 // rowRefs holds the references to all extension rows, grouped by the step that writes them.
-type marks struct {
+type rowRefs struct {
 	documents sorter // document rows, counters and time series
 	revisions sorter
 	chunks    sorter
@@ -94,63 +94,63 @@ type marks struct {
 }
 
 // add records an extension row. If the row is malformed, it returns the reason instead.
-func (m *marks) add(r *row.Row, at page.No, tx uint64, u use) (why string, err error) {
-	found := mark{page: at, sum: r.Checksum()}
+func (m *rowRefs) add(r *row.Row, at page.No, tx uint64, u pageUsage) (reason string, err error) {
+	ref := rowRef{page: at, sum: r.Checksum()}
 	switch r.Kind() {
 	case docrow.RevisionKind:
 		// sort revisions in the order of their creation
-		found.group.Lo, found.age = uint64(docrow.Etag(r)), ageOf(tx, u)
-		found.what = xxh3.Hash(r.Field(docrow.FieldKey))
-		return "", m.revisions.add(found)
+		ref.group.Lo, ref.rank = uint64(docrow.Etag(r)), rankOf(tx, u)
+		ref.kind = xxh3.Hash(r.Field(docrow.FieldKey))
+		return "", m.revisions.add(ref)
 	case blobrow.ChunkKind:
 		c, ok := blobrow.DecodeChunk(r)
 		if !ok {
 			return "it is no piece of an attachment", nil
 		}
-		found.group.Lo, found.place, found.age = c.Number, uint64(c.Place), ageOf(tx, u)
+		ref.group.Lo, ref.position, ref.rank = c.Number, uint64(c.Index), rankOf(tx, u)
 		m.chunkBytes += int64(len(c.Data))
-		return "", m.chunks.add(found)
+		return "", m.chunks.add(ref)
 	case countrow.Kind:
 		document, ok := countersOwner(r)
 		if !ok {
 			return "it is no group of counters", nil
 		}
-		found.group, found.what = xxh3.Hash128(document), countersMark
-		found.place = xxh3.Hash(r.Field(countrow.FieldFirst))
-		found.age = ageOf(binary.BigEndian.Uint64(r.Field(countrow.FieldEtag)), u)
+		ref.group, ref.kind = xxh3.Hash128(document), countersRef
+		ref.position = xxh3.Hash(r.Field(countrow.FieldFirst))
+		ref.rank = rankOf(binary.BigEndian.Uint64(r.Field(countrow.FieldEtag)), u)
 	case seriesrow.SegmentKind:
 		document, key, ok := segmentOwner(r)
 		if !ok {
 			return "it is no segment of a time series", nil
 		}
-		found.group, found.what = xxh3.HashString128(document), max(seriesMark, xxh3.Hash(r.Field(seriesrow.FieldPlace)))
-		found.place = uint64(key.At - timeseries.InstantMin)
-		found.age = ageOf(binary.BigEndian.Uint64(r.Field(seriesrow.FieldEtag)), u)
+		ref.group, ref.kind = xxh3.HashString128(document), max(seriesRef, xxh3.Hash(r.Field(seriesrow.FieldSeriesKey)))
+		ref.position = uint64(key.At - timeseries.InstantMin)
+		ref.rank = rankOf(binary.BigEndian.Uint64(r.Field(seriesrow.FieldEtag)), u)
 	case seriesrow.DeletedKind:
-		document, _, ok := rangeOf(r)
+		document, _, ok := decodeDeletedRange(r)
 		if !ok {
 			return "it is no deleted range of a time series", nil
 		}
-		found.group, found.what = xxh3.HashString128(document), rangesMark
-		found.place = binary.BigEndian.Uint64(r.Field(seriesrow.FieldDeletedEtag))
-		found.age = ageOf(found.place, u)
+		ref.group, ref.kind = xxh3.HashString128(document), deletedRangeRef
+		ref.position = binary.BigEndian.Uint64(r.Field(seriesrow.FieldDeletedEtag))
+		ref.rank = rankOf(ref.position, u)
 	default:
 		return "", nil
 	}
-	return "", m.documents.add(found)
+	return "", m.documents.add(ref)
 }
 
-func (m *marks) close() error {
+func (m *rowRefs) close() error {
 	return errors.Join(m.documents.close(), m.revisions.close(), m.chunks.close())
 }
 
 // addDocument records a document row if it lists counters or time series.
-func (m *marks) addHead(f found) error {
+func (m *rowRefs) addDocument(f foundRow) error {
 	flags, _, _ := docrow.DecodeFlags(f.row.Field(docrow.FieldFlags))
 	if f.row.Kind() == docrow.TombstoneKind || flags&(docrow.HasCounters|docrow.HasTimeSeries) == 0 {
 		return nil
 	}
-	return m.documents.add(mark{group: idHash(f.row), what: headMark, place: uint64(f.ordinal), page: f.at, sum: f.row.Checksum()})
+	return m.documents.add(rowRef{group: idHash(f.row), kind: documentRef, position: uint64(f.ordinal), page: f.at, sum: f.row.Checksum()})
 }
 
 // countersOwner returns the lowercase ID of the document that a counter group belongs to.
@@ -171,34 +171,34 @@ func segmentOwner(r *row.Row) (document string, key timeseries.Key, ok bool) {
 	if r.Fields() != seriesrow.Fields || len(r.Field(seriesrow.FieldEtag)) != 8 {
 		return "", key, false
 	}
-	document, _, ok = seriesrow.SplitPlace(r.Field(seriesrow.FieldPlace))
+	document, _, ok = seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))
 	key, err := timeseries.DecodeKey(r.Field(seriesrow.FieldKey))
 	return document, key, ok && err == nil
 }
 
 // decodeDeletedRange returns the deleted range in a row, and the lowercase ID of its document.
-func rangeOf(r *row.Row) (document string, gone item.DeletedRange, ok bool) {
+func decodeDeletedRange(r *row.Row) (document string, deleted item.DeletedRange, ok bool) {
 	if r.Fields() != seriesrow.Fields || len(r.Field(seriesrow.FieldDeletedEtag)) != 8 {
-		return "", gone, false
+		return "", deleted, false
 	}
-	document, gone.Name, ok = seriesrow.SplitPlace(r.Field(seriesrow.FieldPlace))
+	document, deleted.Name, ok = seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))
 	var err error
-	gone.From, gone.To, err = seriesrow.DecodeRange(r.Field(seriesrow.FieldFrom), r.Field(seriesrow.FieldTo))
-	return document, gone, ok && err == nil
+	deleted.From, deleted.To, err = seriesrow.DecodeRange(r.Field(seriesrow.FieldFrom), r.Field(seriesrow.FieldTo))
+	return document, deleted, ok && err == nil
 }
 
 // sorter is an external merge sort for row references. References that do not fit into memory are
 // spilled to a temporary file in sorted runs, which are merged when they are read.
 type sorter struct {
-	marks []mark
-	max   int // maximum number of references in memory
-	temp  tempFile
-	runs  []int // length of each run in the file
+	refs []rowRef
+	max  int // maximum number of references in memory
+	temp tempFile
+	runs []int // length of each run in the file
 }
 
-func (s *sorter) add(m mark) error {
-	s.marks = append(s.marks, m)
-	if len(s.marks) < s.max {
+func (s *sorter) add(m rowRef) error {
+	s.refs = append(s.refs, m)
+	if len(s.refs) < s.max {
 		return nil
 	}
 	return s.spill()
@@ -206,24 +206,24 @@ func (s *sorter) add(m mark) error {
 
 // spill writes the references in memory to the temporary file, as a sorted run.
 func (s *sorter) spill() error {
-	slices.SortFunc(s.marks, compareMarks)
-	block := make([]byte, 0, len(s.marks)*markBytes)
-	for i := range s.marks {
-		block = s.marks[i].append(block)
+	slices.SortFunc(s.refs, compareRefs)
+	block := make([]byte, 0, len(s.refs)*rowRefBytes)
+	for i := range s.refs {
+		block = s.refs[i].append(block)
 	}
-	s.runs, s.marks = append(s.runs, len(s.marks)), s.marks[:0]
+	s.runs, s.refs = append(s.runs, len(s.refs)), s.refs[:0]
 	return s.temp.write(block, s.temp.reserve(len(block)))
 }
 
 // each calls do for all references in sorted order. It may be called repeatedly, but add must not
 // be called afterwards.
-func (s *sorter) each(do func(m *mark) error) error {
+func (s *sorter) each(do func(m *rowRef) error) error {
 	if len(s.runs) > 0 {
 		return s.merge(do)
 	}
-	slices.SortFunc(s.marks, compareMarks)
-	for i := range s.marks {
-		if err := do(&s.marks[i]); err != nil {
+	slices.SortFunc(s.refs, compareRefs)
+	for i := range s.refs {
+		if err := do(&s.refs[i]); err != nil {
 			return err
 		}
 	}
@@ -231,8 +231,8 @@ func (s *sorter) each(do func(m *mark) error) error {
 }
 
 // merge implements each for a sorter that has spilled.
-func (s *sorter) merge(do func(m *mark) error) error {
-	if len(s.marks) > 0 {
+func (s *sorter) merge(do func(m *rowRef) error) error {
+	if len(s.refs) > 0 {
 		if err := s.spill(); err != nil {
 			return err
 		}
@@ -240,14 +240,14 @@ func (s *sorter) merge(do func(m *mark) error) error {
 	heads := make([]*sortedRun, 0, len(s.runs))
 	off := int64(0)
 	for _, n := range s.runs {
-		r := &sortedRun{file: &s.temp, off: off, left: n}
+		r := &sortedRun{file: &s.temp, off: off, remaining: n}
 		if err := r.next(); err != nil {
 			return err
 		}
 		heads = append(heads, r)
-		off += int64(n) * markBytes
+		off += int64(n) * rowRefBytes
 	}
-	slices.SortFunc(heads, func(a, b *sortedRun) int { return compareMarks(a.head, b.head) })
+	slices.SortFunc(heads, func(a, b *sortedRun) int { return compareRefs(a.head, b.head) })
 	for len(heads) > 0 {
 		first := heads[0]
 		m := first.head
@@ -257,11 +257,11 @@ func (s *sorter) merge(do func(m *mark) error) error {
 		if err := first.next(); err != nil {
 			return err
 		}
-		if first.over {
+		if first.done {
 			heads = heads[1:]
 			continue
 		}
-		i, _ := slices.BinarySearchFunc(heads[1:], first.head, func(r *sortedRun, m mark) int { return compareMarks(r.head, m) })
+		i, _ := slices.BinarySearchFunc(heads[1:], first.head, func(r *sortedRun, m rowRef) int { return compareRefs(r.head, m) })
 		copy(heads, heads[1:1+i])
 		heads[i] = first
 	}
@@ -272,33 +272,33 @@ func (s *sorter) close() error { return s.temp.close() }
 
 // sortedRun reads one run of the temporary file.
 type sortedRun struct {
-	file  *tempFile
-	off   int64
-	left  int // references not yet read into buf
-	block []byte
-	buf   []byte
-	head  mark
-	over  bool
+	file      *tempFile
+	off       int64
+	remaining int // references not yet read into buf
+	block     []byte
+	buf       []byte
+	head      rowRef
+	done      bool
 }
 
 // next advances head to the next reference.
 func (r *sortedRun) next() error {
 	if len(r.buf) == 0 {
-		if r.left == 0 {
-			r.over = true
+		if r.remaining == 0 {
+			r.done = true
 			return nil
 		}
-		n := min(r.left, runMarksBuffered)
+		n := min(r.remaining, runRefsBuffered)
 		if r.block == nil {
-			r.block = make([]byte, n*markBytes)
+			r.block = make([]byte, n*rowRefBytes)
 		}
-		r.buf = r.block[:n*markBytes]
+		r.buf = r.block[:n*rowRefBytes]
 		if err := r.file.read(r.buf, r.off); err != nil {
 			return err
 		}
-		r.left -= n
+		r.remaining -= n
 		r.off += int64(len(r.buf))
 	}
-	r.head, r.buf = decodeMark(r.buf), r.buf[markBytes:]
+	r.head, r.buf = decodeRowRef(r.buf), r.buf[rowRefBytes:]
 	return nil
 }

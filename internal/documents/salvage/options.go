@@ -33,7 +33,7 @@ type Options struct {
 	// OverlayBytesMax and ResolverRowsMax limit what is kept in memory before it is spilled to
 	// temporary files. The defaults, for 0, are 256 MiB of journal pages and four million rows.
 	OverlayBytesMax int64
-	LedgerRowsMax   int
+	ResolverRowsMax int
 }
 
 // Opener decrypts and authenticates the content of encrypted files.
@@ -53,8 +53,8 @@ func (o Options) withDefaults() Options {
 	if o.OverlayBytesMax == 0 {
 		o.OverlayBytesMax = overlayBytesMax
 	}
-	if o.LedgerRowsMax == 0 {
-		o.LedgerRowsMax = ledgerRowsMax
+	if o.ResolverRowsMax == 0 {
+		o.ResolverRowsMax = resolverRowsMax
 	}
 	if o.Progress == nil {
 		o.Progress = func(int64, int64) {}

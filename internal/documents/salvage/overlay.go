@@ -24,7 +24,7 @@ import (
 // version before the gap.
 type overlay struct {
 	base     baseFunc
-	versions map[page.No]*version
+	versions map[page.No]*pageVersion
 	memory   int64 // bytes of pages in memory
 	max      int64 // when memory exceeds max, all pages are spilled to temp
 	temp     tempFile
@@ -33,26 +33,26 @@ type overlay struct {
 
 // baseFunc fills dst with page or run no from the data file, and reports whether it is valid.
 // Invalid content is passed on as it is in the file, if it can be read.
-type baseFunc func(no page.No, dst []byte) (sound bool)
+type baseFunc func(no page.No, dst []byte) (valid bool)
 
 // pageVersion is the state of a page or run in the overlay.
-type version struct {
-	pages  int
-	tx     uint64 // transaction of the last record that changed the page
-	now    blob   // content after all records so far; empty if finish found no verified version
-	proven bool   // current matches the hash in the last record
-	good   blob   // the last verified content, if current is not verified
+type pageVersion struct {
+	pages        int
+	tx           uint64 // transaction of the last record that changed the page
+	current      blob   // content after all records so far; empty if finish found no verified version
+	verified     bool   // current matches the hash in the last record
+	lastVerified blob   // the last verified content, if current is not verified
 }
 
 // blob is page content that is in memory, spilled to the temporary file, or absent.
 type blob struct {
-	bytes  []byte
-	stored bool
-	off    int64 // offset in the temporary file, if spilled
-	length int
+	bytes   []byte
+	spilled bool
+	off     int64 // offset in the temporary file, if spilled
+	length  int
 }
 
-func (b *blob) exists() bool { return b.bytes != nil || b.stored }
+func (b *blob) exists() bool { return b.bytes != nil || b.spilled }
 
 // apply applies one record.
 func (o *overlay) apply(record journal.Record) error {
@@ -61,7 +61,7 @@ func (o *overlay) apply(record journal.Record) error {
 		if err != nil {
 			return err
 		}
-		if err := o.change(record, c); err != nil {
+		if err := o.applyChange(record, c); err != nil {
 			return err
 		}
 		payload = rest
@@ -72,7 +72,7 @@ func (o *overlay) apply(record journal.Record) error {
 	return nil
 }
 
-func (o *overlay) change(record journal.Record, c journal.Change) error {
+func (o *overlay) applyChange(record journal.Record, c journal.Change) error {
 	if c.Page == 0 || c.Page >= record.NextPage || uint64(c.Pages) > record.NextPage-c.Page {
 		return &journal.DecodeError{Reason: fmt.Sprintf("page %d lies outside of the file", c.Page)}
 	}
@@ -86,67 +86,67 @@ func (o *overlay) change(record journal.Record, c journal.Change) error {
 	v := o.versions[no]
 	if v == nil || v.pages != c.Pages {
 		o.drop(no)
-		v = o.begin(no, c.Pages)
+		v = o.loadBase(no, c.Pages)
 	}
-	if v.proven && v.tx >= record.Tx {
+	if v.verified && v.tx >= record.Tx {
 		return nil // the data file already includes this change
 	}
 	return o.advance(v, record.Tx, c)
 }
 
 // loadBase adds page or run no to the overlay, with its content from the data file.
-func (o *overlay) begin(no page.No, pages int) *version {
-	v := &version{pages: pages, now: blob{bytes: make([]byte, pages*page.SizeBytes), length: pages * page.SizeBytes}}
-	if v.proven = o.base(no, v.now.bytes); v.proven {
-		v.tx = page.Tx(v.now.bytes)
+func (o *overlay) loadBase(no page.No, pages int) *pageVersion {
+	v := &pageVersion{pages: pages, current: blob{bytes: make([]byte, pages*page.SizeBytes), length: pages * page.SizeBytes}}
+	if v.verified = o.base(no, v.current.bytes); v.verified {
+		v.tx = page.Tx(v.current.bytes)
 	}
-	clear(page.MAC(v.now.bytes))
-	o.memory += int64(v.now.length)
+	clear(page.MAC(v.current.bytes))
+	o.memory += int64(v.current.length)
 	o.versions[no] = v
 	return v
 }
 
 // advance applies a change to v. If the previous content was verified and the new content is not,
 // it keeps the previous content as lastVerified.
-func (o *overlay) advance(v *version, tx uint64, c journal.Change) error {
+func (o *overlay) advance(v *pageVersion, tx uint64, c journal.Change) error {
 	next := make([]byte, v.pages*page.SizeBytes)
 	if c.Kind != journal.New {
-		if err := o.copyOf(&v.now, next); err != nil {
+		if err := o.readBlob(&v.current, next); err != nil {
 			return err
 		}
 	}
 	if _, err := journal.Apply(next, c.Ranges); err != nil {
 		return err
 	}
-	proven := xxh3.Hash(next) == c.Hash
+	verified := xxh3.Hash(next) == c.Hash
 	switch {
-	case proven:
-		o.forget(&v.good)
-	case v.proven:
-		o.forget(&v.good)
-		v.good, v.now = v.now, blob{}
+	case verified:
+		o.release(&v.lastVerified)
+	case v.verified:
+		o.release(&v.lastVerified)
+		v.lastVerified, v.current = v.current, blob{}
 	}
-	o.forget(&v.now)
-	v.now, v.proven, v.tx = blob{bytes: next, length: len(next)}, proven, tx
+	o.release(&v.current)
+	v.current, v.verified, v.tx = blob{bytes: next, length: len(next)}, verified, tx
 	o.memory += int64(len(next))
 	return nil
 }
 
 func (o *overlay) drop(no page.No) {
 	if v := o.versions[no]; v != nil {
-		o.forget(&v.now)
-		o.forget(&v.good)
+		o.release(&v.current)
+		o.release(&v.lastVerified)
 		delete(o.versions, no)
 	}
 }
 
-func (o *overlay) forget(b *blob) {
+func (o *overlay) release(b *blob) {
 	o.memory -= int64(len(b.bytes))
 	*b = blob{}
 }
 
 // readBlob copies the bytes of b to dst.
-func (o *overlay) copyOf(b *blob, dst []byte) error {
+func (o *overlay) readBlob(b *blob, dst []byte) error {
 	if b.bytes != nil {
 		copy(dst, b.bytes)
 		return nil
@@ -157,7 +157,7 @@ func (o *overlay) copyOf(b *blob, dst []byte) error {
 // spill moves all page content to the temporary file.
 func (o *overlay) spill() error {
 	for _, v := range o.versions {
-		for _, b := range []*blob{&v.now, &v.good} {
+		for _, b := range []*blob{&v.current, &v.lastVerified} {
 			if b.bytes == nil {
 				continue
 			}
@@ -165,7 +165,7 @@ func (o *overlay) spill() error {
 			if err := o.temp.write(b.bytes, b.off); err != nil {
 				return err
 			}
-			b.bytes, b.stored = nil, true
+			b.bytes, b.spilled = nil, true
 		}
 	}
 	o.memory = 0
@@ -176,11 +176,11 @@ func (o *overlay) spill() error {
 // called after the last record.
 func (o *overlay) finish() {
 	for _, v := range o.versions {
-		if v.proven {
+		if v.verified {
 			continue
 		}
-		o.forget(&v.now)
-		v.now, v.good = v.good, blob{}
+		o.release(&v.current)
+		v.current, v.lastVerified = v.lastVerified, blob{}
 	}
 	o.order = slices.Sorted(maps.Keys(o.versions))
 }
@@ -189,22 +189,22 @@ func (o *overlay) finish() {
 // into the overlay or into frame, which is grown as needed.
 func (o *overlay) load(no page.No, frame *[]byte) ([]byte, error) {
 	v := o.versions[no]
-	if v == nil || !v.now.exists() {
+	if v == nil || !v.current.exists() {
 		return nil, nil
 	}
-	if v.now.bytes != nil {
-		return v.now.bytes, nil
+	if v.current.bytes != nil {
+		return v.current.bytes, nil
 	}
-	if cap(*frame) < v.now.length {
-		*frame = make([]byte, v.now.length)
+	if cap(*frame) < v.current.length {
+		*frame = make([]byte, v.current.length)
 	}
-	b := (*frame)[:v.now.length]
-	return b, o.temp.read(b, v.now.off)
+	b := (*frame)[:v.current.length]
+	return b, o.temp.read(b, v.current.off)
 }
 
 // lastChange returns the transaction of the last record that changed page no, or 0 if there is
 // none.
-func (o *overlay) changed(no page.No) uint64 {
+func (o *overlay) lastChange(no page.No) uint64 {
 	if v := o.versions[no]; v != nil {
 		return v.tx
 	}
@@ -213,7 +213,7 @@ func (o *overlay) changed(no page.No) uint64 {
 
 // nextPage returns the lowest page number in the overlay that is at least no. It returns false if
 // there is none.
-func (o *overlay) after(no page.No) (page.No, bool) {
+func (o *overlay) nextPage(no page.No) (page.No, bool) {
 	i, _ := slices.BinarySearch(o.order, no)
 	if i == len(o.order) {
 		return 0, false

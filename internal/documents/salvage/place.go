@@ -9,10 +9,10 @@ import (
 )
 
 // pageUsage says whether a page is part of the newest state.
-type use uint8
+type pageUsage uint8
 
 const (
-	unknown use = iota // the bitmap or section header is damaged, or older than the page
+	unknown pageUsage = iota // the bitmap or section header is damaged, or older than the page
 	inUse
 	unused // free, or reserved by a section that has not used it yet
 )
@@ -23,22 +23,22 @@ const (
 //
 // If journals are lost or damaged, a bitmap or header may be older than the page in question. It
 // then cannot show that the page is unused.
-type place struct {
+type usageTracker struct {
 	bitmap   []byte // the bitmap page of the current span; nil if it is damaged
 	bitmapNo page.No
-	section  sectionPlace
+	section  sectionInfo
 }
 
 // sectionInfo describes the section whose header was seen last.
-type sectionPlace struct {
-	no    page.No // page number of the header
-	pages page.No
-	made  page.No
-	tx    uint64
+type sectionInfo struct {
+	no          page.No // page number of the header
+	pages       page.No
+	initialized page.No
+	tx          uint64
 }
 
 // Page returns the current bitmap page, for freespace.View.
-func (p *place) Page(no page.No) ([]byte, error) {
+func (p *usageTracker) Page(no page.No) ([]byte, error) {
 	if p.bitmap == nil || p.bitmapNo != no {
 		return nil, errNoBitmap
 	}
@@ -49,16 +49,16 @@ var errNoBitmap = errors.New("the bitmap page is damaged")
 
 // observe records a bitmap page or section header of the newest state, for the pages that follow
 // it. It does not retain data.
-func (p *place) note(no page.No, data []byte) {
+func (p *usageTracker) observe(no page.No, data []byte) {
 	switch page.KindOf(data) {
 	case page.Bitmap:
 		if no >= freespace.FirstPage && (no-freespace.FirstPage)%freespace.SpanPages == 0 {
 			p.bitmap, p.bitmapNo = append(p.bitmap[:0], data...), no
 		}
 	case page.SectionHeader:
-		pages, made, err := section.ReadHeader(data, no)
-		if err == nil && p.of(no, data) != unused {
-			p.section = sectionPlace{no: no, pages: page.No(pages), made: page.No(made), tx: page.Tx(data)}
+		pages, initialized, err := section.ReadHeader(data, no)
+		if err == nil && p.usageOf(no, data) != unused {
+			p.section = sectionInfo{no: no, pages: page.No(pages), initialized: page.No(initialized), tx: page.Tx(data)}
 		}
 	default: // describes no other pages
 	}
@@ -66,7 +66,7 @@ func (p *place) note(no page.No, data []byte) {
 
 // usageOf returns the usage of page no. data is the page's verified content, or nil if the page is
 // damaged.
-func (p *place) of(no page.No, data []byte) use {
+func (p *usageTracker) usageOf(no page.No, data []byte) pageUsage {
 	if no < freespace.FirstPage {
 		return unused
 	}
@@ -79,7 +79,7 @@ func (p *place) of(no page.No, data []byte) use {
 		return unused
 	}
 	if s := p.section; s.no < no && no < s.no+s.pages && tx <= s.tx {
-		if no > s.no+s.made || data != nil && (page.KindOf(data) != page.SectionData || page.Owner(data) != uint64(s.no)) {
+		if no > s.no+s.initialized || data != nil && (page.KindOf(data) != page.SectionData || page.Owner(data) != uint64(s.no)) {
 			return unused
 		}
 	}

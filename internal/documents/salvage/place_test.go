@@ -35,7 +35,7 @@ func headerPage(no page.No, tx uint64, made byte) []byte {
 func TestPlace_TellsWhichPagesAreInUse(t *testing.T) {
 	f := func(what, want string, seen [][]byte, no page.No, data []byte) {
 		t.Helper()
-		if got := salvage.UseOf(seen, no, data); got != want {
+		if got := salvage.UsageOf(seen, no, data); got != want {
 			t.Errorf("%s: got %q, want %q", what, got, want)
 		}
 	}

@@ -28,12 +28,12 @@ type recordRef struct {
 // recordFiles reads the files that may hold records: active journals, and used ones that are kept
 // for recycling.
 type recordFiles struct {
-	fs    vfs.FS
-	dir   string
-	names []string
-	open  *blockFile // the file that was read last
-	at    int        // its index in names
-	newer uint16     // the highest unsupported record version seen, or 0
+	fs           vfs.FS
+	dir          string
+	names        []string
+	open         *blockFile // the file that was read last
+	openIndex    int        // its index in names
+	newerVersion uint16     // the highest unsupported record version seen, or 0
 }
 
 // listRecordFiles lists the journal files in dir. A missing directory has no files.
@@ -43,12 +43,12 @@ func listRecordFiles(fsys vfs.FS, dir string) (*recordFiles, error) {
 		return nil, fmt.Errorf("list journals: %w", err)
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, ".journal") })
-	return &recordFiles{fs: fsys, dir: dir, names: names, at: -1}, nil
+	return &recordFiles{fs: fsys, dir: dir, names: names, openIndex: -1}, nil
 }
 
 // blocks opens file i for reading, and closes the previous one.
 func (f *recordFiles) blocks(i int) (*blockFile, error) {
-	if f.at == i {
+	if f.openIndex == i {
 		return f.open, nil
 	}
 	if err := f.close(); err != nil {
@@ -58,7 +58,7 @@ func (f *recordFiles) blocks(i int) (*blockFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.open, f.at = open, i
+	f.open, f.openIndex = open, i
 	return open, nil
 }
 
@@ -67,7 +67,7 @@ func (f *recordFiles) close() error {
 		return nil
 	}
 	err := f.open.close()
-	f.open, f.at = nil, -1
+	f.open, f.openIndex = nil, -1
 	return err
 }
 
@@ -82,13 +82,13 @@ func (f *recordFiles) scan(i int) (found []recordRef, read int64, err error) {
 		return nil, 0, err
 	}
 	for off := int64(0); off < blocks.sizeBytes; {
-		b, err := f.bytes(blocks, off)
+		b, err := f.readRecord(blocks, off)
 		var h journal.Header
 		if err == nil {
 			h, _, err = journal.ReadHeader(b)
 		}
 		if err != nil {
-			f.noteNewer(blocks, off)
+			f.checkNewerVersion(blocks, off)
 			off += journal.BlockBytes
 			continue
 		}
@@ -101,14 +101,14 @@ func (f *recordFiles) scan(i int) (found []recordRef, read int64, err error) {
 }
 
 // checkNewerVersion updates f.newerVersion if a record of a later format version starts at off.
-func (f *recordFiles) noteNewer(blocks *blockFile, off int64) {
+func (f *recordFiles) checkNewerVersion(blocks *blockFile, off int64) {
 	head, err := blocks.readAt(off, journal.HeaderBytes)
 	if err != nil {
 		return
 	}
 	version, err := journal.NewerVersion(head, func(n int) ([]byte, error) { return blocks.readAt(off, int(min(int64(n), blocks.sizeBytes-off))) })
 	if err == nil {
-		f.newer = max(f.newer, version)
+		f.newerVersion = max(f.newerVersion, version)
 	}
 }
 
@@ -119,7 +119,7 @@ func (f *recordFiles) load(r recordRef, opener Opener) (journal.Record, error) {
 	if err != nil {
 		return journal.Record{}, err
 	}
-	b, err := f.bytes(blocks, r.off)
+	b, err := f.readRecord(blocks, r.off)
 	switch {
 	case err != nil:
 		return journal.Record{}, err
@@ -131,7 +131,7 @@ func (f *recordFiles) load(r recordRef, opener Opener) (journal.Record, error) {
 
 // readRecord returns the bytes of a possible record at off, with the length that its header
 // declares.
-func (f *recordFiles) bytes(blocks *blockFile, off int64) ([]byte, error) {
+func (f *recordFiles) readRecord(blocks *blockFile, off int64) ([]byte, error) {
 	head, err := blocks.readAt(off, journal.HeaderBytes)
 	if err != nil {
 		return nil, err
@@ -148,7 +148,7 @@ func (f *recordFiles) bytes(blocks *blockFile, off int64) ([]byte, error) {
 
 // mostFrequentEnv returns the environment with the most records, and the number of other records.
 // It is used when no header names the environment.
-func choose(records []recordRef) (env journal.EnvID, others int) {
+func mostFrequentEnv(records []recordRef) (env journal.EnvID, others int) {
 	counts := map[journal.EnvID]int{}
 	for _, r := range records {
 		counts[r.env]++
@@ -165,7 +165,7 @@ func choose(records []recordRef) (env journal.EnvID, others int) {
 // orderRecords returns the records of env after the given transaction, in transaction order, with
 // one record per transaction. Among several records of one transaction it prefers the one that is
 // chained to the previous record, and otherwise the one written last.
-func inOrder(records []recordRef, env journal.EnvID, after uint64) []recordRef {
+func orderRecords(records []recordRef, env journal.EnvID, after uint64) []recordRef {
 	records = slices.DeleteFunc(slices.Clone(records), func(r recordRef) bool { return r.env != env || r.tx <= after })
 	slices.SortFunc(records, func(a, b recordRef) int {
 		return cmp.Or(cmp.Compare(a.tx, b.tx), cmp.Compare(b.journal, a.journal), cmp.Compare(a.file, b.file), cmp.Compare(a.off, b.off))

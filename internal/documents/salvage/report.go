@@ -69,7 +69,7 @@ type RowReport struct {
 	Documents  Count `json:"documents"`
 	Tombstones Count `json:"tombstones"`
 	// Extensions counts the rows of extensions, revisions and conflicts, by their description.
-	Belongings map[string]Count `json:"belongings,omitempty"`
+	Extensions map[string]Count `json:"belongings,omitempty"`
 	// Unknown counts the rows of kinds that this version does not know, by kind. They are not
 	// written.
 	Unknown map[string]Count `json:"unknownKinds,omitempty"`
@@ -93,8 +93,8 @@ func (r *RowReport) count(kind uint8, bytes int) {
 	if kind == docrow.RemovedKind || kind == receiptKind {
 		return // bookkeeping for replicas and retries, which holds no user data
 	}
-	list, name := &r.Belongings, ""
-	if what, ok := docrow.Belonging(kind); ok {
+	list, name := &r.Extensions, ""
+	if what, ok := docrow.DescribeExtensionKind(kind); ok {
 		name = what
 	} else {
 		list, name = &r.Unknown, strconv.Itoa(int(kind))
@@ -127,7 +127,7 @@ type OutputReport struct {
 }
 
 // extensionSummary formats the non-zero counts of everything except documents.
-func (o *OutputReport) others() string {
+func (o *OutputReport) extensionSummary() string {
 	var text strings.Builder
 	for _, part := range []struct {
 		what string
@@ -158,7 +158,7 @@ type ValueDamage struct {
 }
 
 // HasDamage reports whether any damage was found.
-func (r *Report) Damage() bool {
+func (r *Report) HasDamage() bool {
 	for _, h := range r.Headers {
 		if h.Problem != "" {
 			return true
@@ -170,7 +170,7 @@ func (r *Report) Damage() bool {
 
 // addDamagedPage records a damaged page. It extends the previous range if that is adjacent and has
 // the same reason.
-func (r *Report) damagedPage(no page.No, reason string) {
+func (r *Report) addDamagedPage(no page.No, reason string) {
 	r.Pages.Damaged++
 	if n := len(r.DamagedPages); n > 0 && r.DamagedPages[n-1].Last+1 == no && r.DamagedPages[n-1].Reason == reason {
 		r.DamagedPages[n-1].Last = no
@@ -183,7 +183,7 @@ func (r *Report) damagedPage(no page.No, reason string) {
 	r.DamagedPages = append(r.DamagedPages, PageDamage{First: no, Last: no, Reason: reason})
 }
 
-func (r *Report) damagedValue(d ValueDamage) {
+func (r *Report) addDamagedValue(d ValueDamage) {
 	if len(r.DamagedValues) == damagesMax {
 		r.Unlisted++
 		return
@@ -209,8 +209,8 @@ func (r *Report) Summary(w io.Writer) {
 	r.summarizeJournals(w)
 	fmt.Fprintf(w, "  pages: %d, of which %d damaged, %d in the wrong place, %d unused\n",
 		r.Pages.Total, r.Pages.Damaged, r.Pages.Misplaced, r.Pages.Unused)
-	fmt.Fprintf(w, "  documents written: %d%s (%s)\n", r.Documents.Documents, r.Documents.others(), r.Documents.File)
-	fmt.Fprintf(w, "  possibly deleted:  %d%s (%s)\n", r.Deleted.Documents, r.Deleted.others(), r.Deleted.File)
+	fmt.Fprintf(w, "  documents written: %d%s (%s)\n", r.Documents.Documents, r.Documents.extensionSummary(), r.Documents.File)
+	fmt.Fprintf(w, "  possibly deleted:  %d%s (%s)\n", r.Deleted.Documents, r.Deleted.extensionSummary(), r.Deleted.File)
 	if n := int64(len(r.DamagedValues)); n > 0 {
 		fmt.Fprintf(w, "  values known to be lost: %d\n", n)
 	}

@@ -12,7 +12,7 @@ import (
 
 // scanDataPage handles the rows in the slots of a data page, and then the remains of deleted rows
 // in its free space.
-func (s *scan) rows(no page.No, data []byte, use use) error {
+func (s *scan) scanDataPage(no page.No, data []byte, use pageUsage) error {
 	p, err := section.ReadDataPage(data, no)
 	if err != nil {
 		s.report.Rows.Malformed++
@@ -24,20 +24,20 @@ func (s *scan) rows(no page.No, data []byte, use use) error {
 		case !ok:
 		case run != 0:
 			if use != unused {
-				s.runs.wanted(run, no)
+				s.overflows.addReference(run, no)
 			}
 		default:
-			if err := s.row(no, cell, use); err != nil {
+			if err := s.scanCell(no, cell, use); err != nil {
 				return err
 			}
 		}
 	}
-	for rest := range p.Remains([]byte(row.Mark)) {
+	for rest := range p.Remnants([]byte(row.Magic)) {
 		r, _, err := row.Decode(rest)
 		if err != nil {
 			continue // only the row marker or a part of the row is left
 		}
-		if err := s.take(no, &r, unused); err != nil {
+		if err := s.handleRow(no, &r, unused); err != nil {
 			return err
 		}
 	}
@@ -45,31 +45,31 @@ func (s *scan) rows(no page.No, data []byte, use use) error {
 }
 
 // scanCell handles a cell, which should hold exactly one row.
-func (s *scan) row(no page.No, cell []byte, use use) error {
+func (s *scan) scanCell(no page.No, cell []byte, use pageUsage) error {
 	r, rest, err := row.Decode(cell)
 	if err != nil || len(rest) > 0 {
-		if bytes.HasPrefix(cell, []byte(row.Mark)) && use != unused {
+		if bytes.HasPrefix(cell, []byte(row.Magic)) && use != unused {
 			s.report.Rows.Malformed++
-			s.report.damagedValue(ValueDamage{ID: idOf(cell), Page: no, Reason: "the row is not what its checksum says"})
+			s.report.addDamagedValue(ValueDamage{ID: unverifiedID(cell), Page: no, Reason: "the row is not what its checksum says"})
 		}
 		return nil // a cell without the row marker does not belong to a table
 	}
-	return s.take(no, &r, use)
+	return s.handleRow(no, &r, use)
 }
 
 // scanOverflow handles a valid overflow run, which holds either one row or a large value of a tree.
-func (s *scan) longRow(no page.No, run []byte, use use) error {
+func (s *scan) scanOverflow(no page.No, run []byte, use pageUsage) error {
 	value := page.Payload(run)[:page.OverflowBytes(run)]
-	if !bytes.HasPrefix(value, []byte(row.Mark)) {
+	if !bytes.HasPrefix(value, []byte(row.Magic)) {
 		s.dictionaries.offer(value)
 		return nil
 	}
-	s.runs.has(no)
-	return s.row(no, value, use)
+	s.overflows.addRun(no)
+	return s.scanCell(no, value, use)
 }
 
 // handleRow counts a row, and passes it to s.onRow or s.refs.
-func (s *scan) take(no page.No, r *row.Row, use use) error {
+func (s *scan) handleRow(no page.No, r *row.Row, use pageUsage) error {
 	switch r.Kind() {
 	case docrow.DocumentKind:
 		s.report.Rows.Documents.add(r.FieldBytes())
@@ -79,42 +79,42 @@ func (s *scan) take(no page.No, r *row.Row, use use) error {
 		s.report.Rows.count(r.Kind(), r.FieldBytes())
 	default:
 		s.report.Rows.count(r.Kind(), r.FieldBytes())
-		return s.belonging(no, r, use)
+		return s.handleExtensionRow(no, r, use)
 	}
-	if why := s.problem(r); why != "" {
-		s.malformed(no, r, why)
+	if reason := s.validateRow(r); reason != "" {
+		s.reportMalformed(no, r, reason)
 		return nil
 	}
 	s.ordinal++
-	return s.found(found{ordinal: s.ordinal - 1, page: no, at: s.here, row: r, use: use})
+	return s.onRow(foundRow{ordinal: s.ordinal - 1, page: no, at: s.position, row: r, usage: use})
 }
 
 // handleExtensionRow records a reference to an extension or revision row.
-func (s *scan) belonging(no page.No, r *row.Row, use use) error {
-	if s.marks == nil {
+func (s *scan) handleExtensionRow(no page.No, r *row.Row, use pageUsage) error {
+	if s.refs == nil {
 		return nil
 	}
 	if r.Kind() == docrow.RevisionKind {
-		if why := s.problem(r); why != "" {
-			s.malformed(no, r, why)
+		if reason := s.validateRow(r); reason != "" {
+			s.reportMalformed(no, r, reason)
 			return nil
 		}
 	}
-	why, err := s.marks.add(r, s.here, s.tx, use)
-	if why != "" {
-		s.malformed(no, r, why)
+	reason, err := s.refs.add(r, s.position, s.tx, use)
+	if reason != "" {
+		s.reportMalformed(no, r, reason)
 	}
 	return err
 }
 
-func (s *scan) malformed(no page.No, r *row.Row, why string) {
+func (s *scan) reportMalformed(no page.No, r *row.Row, reason string) {
 	s.report.Rows.Malformed++
-	s.report.damagedValue(ValueDamage{ID: idOf(r.Bytes()), Page: no, Reason: why})
+	s.report.addDamagedValue(ValueDamage{ID: unverifiedID(r.Bytes()), Page: no, Reason: reason})
 }
 
 // validateRow returns the reason why a row with a valid checksum is not a valid document or
 // tombstone, or "".
-func (s *scan) problem(r *row.Row) string {
+func (s *scan) validateRow(r *row.Row) string {
 	fields := docrow.DocumentFields
 	if r.Kind() == docrow.TombstoneKind {
 		fields = docrow.TombstoneFields
@@ -126,14 +126,14 @@ func (s *scan) problem(r *row.Row) string {
 }
 
 // unverifiedID returns the result of peekID, or "" if there is none.
-func idOf(src []byte) string {
-	id, _ := seemingID(src)
+func unverifiedID(src []byte) string {
+	id, _ := peekID(src)
 	return id
 }
 
 // peekID returns the document ID of the row at the start of src, which is unverified and may be
 // truncated. ok is false if the field is not a plausible ID.
-func seemingID(src []byte) (id string, ok bool) {
+func peekID(src []byte) (id string, ok bool) {
 	b, ok := row.PeekField(src, docrow.FieldID)
 	if !ok || len(b) == 0 || len(b) > docrow.IDBytesMax || docrow.IDProblem(string(b)) != "" {
 		return "", false

@@ -9,45 +9,45 @@ import (
 
 // overflowTracker matches the overflow runs that data pages refer to with the runs that the scan
 // finds, in order to report lost values.
-type runLedger struct {
-	wants map[page.No]page.No // maps a run that was not found yet to the data page that refers to it
+type overflowTracker struct {
+	referenced map[page.No]page.No // maps a run that was not found yet to the data page that refers to it
 	// runs that were found, but have no reference yet
-	there map[page.No]bool
+	found map[page.No]bool
 	ids   map[page.No]string // unverified document IDs in damaged runs
 }
 
-func newRunLedger() *runLedger {
-	return &runLedger{wants: map[page.No]page.No{}, there: map[page.No]bool{}, ids: map[page.No]string{}}
+func newOverflowTracker() *overflowTracker {
+	return &overflowTracker{referenced: map[page.No]page.No{}, found: map[page.No]bool{}, ids: map[page.No]string{}}
 }
 
 // addReference records that data page from refers to a run.
-func (l *runLedger) wanted(run, from page.No) {
-	if l.there[run] {
-		delete(l.there, run) // the run is matched, and needs no more memory
+func (l *overflowTracker) addReference(run, from page.No) {
+	if l.found[run] {
+		delete(l.found, run) // the run is matched, and needs no more memory
 		return
 	}
-	l.wants[run] = from
+	l.referenced[run] = from
 }
 
 // addRun records a valid run that holds a row.
-func (l *runLedger) has(run page.No) {
-	if _, wanted := l.wants[run]; wanted {
-		delete(l.wants, run)
+func (l *overflowTracker) addRun(run page.No) {
+	if _, isReferenced := l.referenced[run]; isReferenced {
+		delete(l.referenced, run)
 		return
 	}
-	l.there[run] = true
+	l.found[run] = true
 }
 
 // addDamaged records the unverified ID in a damaged run.
-func (l *runLedger) lost(run page.No, id string) { l.ids[run] = id }
+func (l *overflowTracker) addDamaged(run page.No, id string) { l.ids[run] = id }
 
 // reportMissing reports each value whose run is damaged or missing.
-func (l *runLedger) settle(r *Report) {
-	for _, run := range slices.Sorted(maps.Keys(l.wants)) {
-		r.damagedValue(ValueDamage{ID: l.ids[run], Page: run, Reason: "the pages of the value are damaged"})
+func (l *overflowTracker) reportMissing(r *Report) {
+	for _, run := range slices.Sorted(maps.Keys(l.referenced)) {
+		r.addDamagedValue(ValueDamage{ID: l.ids[run], Page: run, Reason: "the pages of the value are damaged"})
 		delete(l.ids, run)
 	}
 	for _, run := range slices.Sorted(maps.Keys(l.ids)) {
-		r.damagedValue(ValueDamage{ID: l.ids[run], Page: run, Reason: "the pages of the value are damaged, and no row leads to it"})
+		r.addDamagedValue(ValueDamage{ID: l.ids[run], Page: run, Reason: "the pages of the value are damaged, and no row leads to it"})
 	}
 }

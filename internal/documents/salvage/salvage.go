@@ -31,10 +31,10 @@ const (
 // system error if it cannot write.
 func Run(o Options) (_ *Report, err error) {
 	o = o.withDefaults()
-	r := &run{opts: o, started: o.Now(), report: newReport(o)}
+	r := &salvager{opts: o, started: o.Now(), report: newReport(o)}
 	defer func() { err = errors.Join(err, r.close()) }()
 	steps := []func() error{
-		r.openSource, r.prepareOutput, r.readHeaders, r.applyJournals, r.readDictionaries, r.survey, r.export, r.writeReport,
+		r.openSource, r.prepareOutput, r.readHeaders, r.applyJournals, r.readDictionaries, r.firstPass, r.export, r.writeReport,
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
@@ -52,45 +52,45 @@ func newReport(o Options) *Report {
 }
 
 // salvager holds the state of one call to Run.
-type run struct {
+type salvager struct {
 	opts    Options
 	started time.Time
 	report  *Report
 
-	lock    io.Closer
-	data    *blockFile
-	records *recordFiles
-	alone   bool // Options.Dir names a data file, not an environment
+	lock         io.Closer
+	data         *blockFile
+	records      *recordFiles
+	dataFileOnly bool // Options.Dir names a data file, not an environment
 
-	header  *header
-	env     [16]byte
-	overlay *overlay
-	opener  Opener
-	images  *images // nil unless encrypted
-	next    page.No // the lowest page that was never used; 0 if unknown
-	certain uint64  // see scan.gaplessFromTx
-	gaps    []gap   // gaps between the applied records
+	header        *header
+	env           [16]byte
+	overlay       *overlay
+	opener        Opener
+	images        *pageImages // nil unless encrypted
+	nextPage      page.No     // the lowest page that was never used; 0 if unknown
+	gaplessFromTx uint64      // see scan.gaplessFromTx
+	gaps          []gap       // gaps between the applied records
 
 	dictionaries dictionaries
 
-	ledger   *ledger
-	marks    marks
-	verdicts verdicts
-	rows     int64
+	resolver     *versionResolver
+	refs         rowRefs
+	dispositions dispositions
+	rows         int64
 
 	doneBytes, totalBytes int64
 }
 
 // openSource opens the parts of the environment that exist.
-func (r *run) openSource() error {
+func (r *salvager) openSource() error {
 	info, err := r.opts.FS.Stat(r.opts.Dir)
 	if err != nil {
 		return fmt.Errorf("look at %s: %w", r.opts.Dir, err)
 	}
 	dataPath := path.Join(r.opts.Dir, dataName)
 	if !info.IsDir {
-		r.alone, dataPath = true, r.opts.Dir
-	} else if err := r.lookAround(); err != nil {
+		r.dataFileOnly, dataPath = true, r.opts.Dir
+	} else if err := r.checkAndLockDir(); err != nil {
 		return err
 	}
 	r.data, err = openBlocks(r.opts.FS, dataPath)
@@ -107,7 +107,7 @@ func (r *run) openSource() error {
 
 // checkAndLockDir checks that the directory holds an environment, and locks it to make sure that no
 // server has it open.
-func (r *run) lookAround() error {
+func (r *salvager) checkAndLockDir() error {
 	names, err := r.opts.FS.List(r.opts.Dir)
 	if err != nil {
 		return fmt.Errorf("list %s: %w", r.opts.Dir, err)
@@ -141,9 +141,9 @@ func IsEnvironment(names []string) bool {
 
 // prepareOutput creates the output directory. It rejects a directory inside the source and, unless
 // Force is set, one that is not empty.
-func (r *run) prepareOutput() error {
+func (r *salvager) prepareOutput() error {
 	out, dir := path.Clean(r.opts.Out), path.Clean(r.opts.Dir)
-	if !r.alone && (out == dir || strings.HasPrefix(out, dir+"/")) {
+	if !r.dataFileOnly && (out == dir || strings.HasPrefix(out, dir+"/")) {
 		return &OutputError{Dir: r.opts.Out, Why: "it is inside the input directory, which salvage never changes"}
 	}
 	if err := r.opts.FS.MkdirAll(out); err != nil {
@@ -159,8 +159,8 @@ func (r *run) prepareOutput() error {
 	return nil
 }
 
-func (r *run) readHeaders() error {
-	if r.alone {
+func (r *salvager) readHeaders() error {
+	if r.dataFileOnly {
 		r.report.note("a data file alone: nothing tells how far it is complete")
 		return nil
 	}
@@ -169,12 +169,12 @@ func (r *run) readHeaders() error {
 		r.report.note("no header is valid: nothing tells how far the data file is complete")
 		return nil
 	}
-	r.env, r.next = r.header.env, r.header.nextPage
+	r.env, r.nextPage = r.header.env, r.header.nextPage
 	return nil
 }
 
 // initDecryption obtains the Opener and indexes the page images, if the environment is encrypted.
-func (r *run) openPages() (err error) {
+func (r *salvager) initDecryption() (err error) {
 	encrypted := r.opts.Encryption != nil
 	if r.header != nil && r.header.encrypted != encrypted {
 		if encrypted {
@@ -191,11 +191,11 @@ func (r *run) openPages() (err error) {
 }
 
 // newScan returns a scan of all pages that records its findings in report.
-func (r *run) newScan(report *Report, found func(found) error) *scan {
+func (r *salvager) newScan(report *Report, found func(foundRow) error) *scan {
 	before := r.doneBytes
 	return &scan{
-		data: r.data, overlay: r.overlay, opener: r.opener, images: r.images, dictionaries: &r.dictionaries, synced: r.synced(), report: report, next: r.next, certain: r.certain, found: found, runs: newRunLedger(),
-		tell: func(done int64) {
+		data: r.data, overlay: r.overlay, opener: r.opener, images: r.images, dictionaries: &r.dictionaries, syncedTx: r.syncedTx(), report: report, nextPage: r.nextPage, gaplessFromTx: r.gaplessFromTx, onRow: found, overflows: newOverflowTracker(),
+		progress: func(done int64) {
 			r.doneBytes = before + min(done, max(0, r.report.DataBytes))
 			r.opts.Progress(r.doneBytes, r.totalBytes)
 		},
@@ -204,7 +204,7 @@ func (r *run) newScan(report *Report, found func(found) error) *scan {
 
 // syncedTx returns the transaction up to which the data file is known to be complete, or the
 // maximum value if there is no header.
-func (r *run) synced() uint64 {
+func (r *salvager) syncedTx() uint64 {
 	if r.header == nil {
 		return math.MaxUint64
 	}
@@ -213,46 +213,46 @@ func (r *run) synced() uint64 {
 
 // firstPass scans all pages to find the rows and the damage, and then decides which version of each
 // document wins.
-func (r *run) survey() error {
-	r.ledger = &ledger{max: r.opts.LedgerRowsMax, temp: tempFile{fs: r.opts.FS, name: path.Join(r.opts.Out, "rows.tmp")}}
-	part := r.opts.LedgerRowsMax/marksPart + 1
-	for name, of := range map[string]*sorter{"belongings.tmp": &r.marks.documents, "revisions.tmp": &r.marks.revisions, "chunks.tmp": &r.marks.chunks} {
-		*of = sorter{max: part, temp: tempFile{fs: r.opts.FS, name: path.Join(r.opts.Out, name)}}
+func (r *salvager) firstPass() error {
+	r.resolver = &versionResolver{max: r.opts.ResolverRowsMax, temp: tempFile{fs: r.opts.FS, name: path.Join(r.opts.Out, "rows.tmp")}}
+	refsMax := r.opts.ResolverRowsMax/refsDivisor + 1
+	for name, target := range map[string]*sorter{"belongings.tmp": &r.refs.documents, "revisions.tmp": &r.refs.revisions, "chunks.tmp": &r.refs.chunks} {
+		*target = sorter{max: refsMax, temp: tempFile{fs: r.opts.FS, name: path.Join(r.opts.Out, name)}}
 	}
-	s := r.newScan(r.report, func(f found) error { return errors.Join(r.ledger.add(f), r.marks.addHead(f)) })
-	s.marks = &r.marks
+	s := r.newScan(r.report, func(f foundRow) error { return errors.Join(r.resolver.add(f), r.refs.addDocument(f)) })
+	s.refs = &r.refs
 	if err := s.run(); err != nil {
 		return err
 	}
-	s.runs.settle(r.report)
+	s.overflows.reportMissing(r.report)
 	if r.opener != nil && r.data != nil && len(r.report.Pages.Sound) == 0 {
 		return &KeyError{Dir: r.opts.Dir, Why: "the key does not decrypt any page: it is the wrong key, or the ID of the environment is lost"}
 	}
-	r.noteGaps(s.fileTx)
-	r.noteLostEnd(s.newestTx)
-	r.report.Pages.Total = int64(max(s.next, r.overlay.end()))
+	r.reportGaps(s.fileTx)
+	r.reportLostTail(s.newestTx)
+	r.report.Pages.Total = int64(max(s.nextPage, r.overlay.end()))
 	if r.data != nil {
 		r.report.Pages.Total = max(r.report.Pages.Total, (r.data.sizeBytes+page.SizeBytes-1)/page.SizeBytes)
 	}
 	r.rows = s.ordinal
 	var err error
-	r.verdicts, err = r.ledger.settle(r.rows)
+	r.dispositions, err = r.resolver.resolve(r.rows)
 	return err
 }
 
 // reportLostTail reports missing journal records at the end, which show as pages that are newer
 // than all headers and journals.
-func (r *run) noteLostEnd(newestTx uint64) {
+func (r *salvager) reportLostTail(newestTx uint64) {
 	known := r.report.Journals.LastTransaction
 	if r.header != nil {
 		known = max(known, r.header.tx)
 	}
 	if known > 0 && newestTx > known && !r.opts.IgnoreJournals {
-		r.problem("the end is missing: there are pages of transaction %d, the journals end with %d", newestTx, known)
+		r.reportJournalProblem("the end is missing: there are pages of transaction %d, the journals end with %d", newestTx, known)
 	}
 }
 
-func (r *run) writeReport() error {
+func (r *salvager) writeReport() error {
 	elapsed := r.opts.Now().Sub(r.started).Seconds()
 	r.report.ElapsedSeconds, r.report.ReadBytes = elapsed, r.doneBytes
 	if elapsed > 0 {
@@ -266,12 +266,12 @@ func (r *run) writeReport() error {
 }
 
 // close closes all open files, and removes the temporary ones.
-func (r *run) close() error {
+func (r *salvager) close() error {
 	var err error
-	if r.ledger != nil {
-		err = errors.Join(err, r.ledger.close())
+	if r.resolver != nil {
+		err = errors.Join(err, r.resolver.close())
 	}
-	err = errors.Join(err, r.marks.close())
+	err = errors.Join(err, r.refs.close())
 	if r.overlay != nil {
 		err = errors.Join(err, r.overlay.close())
 	}

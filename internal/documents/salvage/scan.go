@@ -15,39 +15,39 @@ type scan struct {
 	data         *blockFile // nil if the data file is missing
 	overlay      *overlay
 	opener       Opener        // nil unless encrypted
-	images       *images       // nil unless encrypted
+	images       *pageImages   // nil unless encrypted
 	dictionaries *dictionaries // receives the dictionaries found in the pages
 	// images from flushes up to this transaction may be older than the data file's page was
-	synced uint64
-	report *Report // receives the counts of pages and rows, and the damage
-	next   page.No // pages from this number on were never used; 0 if unknown
+	syncedTx uint64
+	report   *Report // receives the counts of pages and rows, and the damage
+	nextPage page.No // pages from this number on were never used; 0 if unknown
 	// no record after this transaction is missing, so overlay pages from it on are current
-	certain uint64
-	found   func(found) error // receives documents, tombstones and conflicting versions
-	marks   *marks            // receives the extension rows; nil to ignore them
-	tell    func(doneBytes int64)
+	gaplessFromTx uint64
+	onRow         func(foundRow) error // receives documents, tombstones and conflicting versions
+	refs          *rowRefs             // receives the extension rows; nil to ignore them
+	progress      func(doneBytes int64)
 
-	place    place
-	here     page.No // the position that is being visited
-	tx       uint64  // transaction of the page at that position
-	ordinal  int64
-	runs     *runLedger
-	newestTx uint64  // the newest transaction of any page in use
-	fileTx   uint64  // the newest transaction of any valid page in the data file
-	coverEnd page.No // pages below this belong to a run that was already read, unless they are in the overlay
-	coverTx  uint64  // transaction of that run if it came from a journal, otherwise 0
-	lostEnd  page.No // pages below this may belong to a damaged run
-	logFrame []byte  // buffer for a page of the overlay
-	frame    []byte  // buffer for a decrypted page of the file
+	usage        usageTracker
+	position     page.No // the position that is being visited
+	tx           uint64  // transaction of the page at that position
+	ordinal      int64
+	overflows    *overflowTracker
+	newestTx     uint64  // the newest transaction of any page in use
+	fileTx       uint64  // the newest transaction of any valid page in the data file
+	coverEnd     page.No // pages below this belong to a run that was already read, unless they are in the overlay
+	coverTx      uint64  // transaction of that run if it came from a journal, otherwise 0
+	damagedEnd   page.No // pages below this may belong to a damaged run
+	overlayFrame []byte  // buffer for a page of the overlay
+	frame        []byte  // buffer for a decrypted page of the file
 }
 
 // foundRow is a row that a scan has found.
-type found struct {
+type foundRow struct {
 	ordinal int64 // index of the row within the scan
 	page    page.No
 	at      page.No // position in the file, which differs from page if the page is misplaced
 	row     *row.Row
-	use     use
+	usage   pageUsage
 }
 
 // run visits all pages. It stops at the first error, which comes from the temporary file or from
@@ -59,22 +59,22 @@ func (s *scan) run() error {
 	}
 	for no := page.No(0); no < end; no++ {
 		if no%(windowBytes/page.SizeBytes) == 0 {
-			s.tell(int64(no) * page.SizeBytes)
+			s.progress(int64(no) * page.SizeBytes)
 		}
-		if err := s.at(no); err != nil {
+		if err := s.visit(no); err != nil {
 			return err
 		}
 	}
-	s.cutOff(end)
-	s.tell(int64(end) * page.SizeBytes)
+	s.reportTruncated(end)
+	s.progress(int64(end) * page.SizeBytes)
 	return nil
 }
 
 // visit handles position no. It uses the newer of the overlay's version and the data file's
 // version, and falls back to a page image if the file's version is damaged.
-func (s *scan) at(no page.No) error {
-	s.here = no
-	data, err := s.overlay.load(no, &s.logFrame)
+func (s *scan) visit(no page.No) error {
+	s.position = no
+	data, err := s.overlay.load(no, &s.overlayFrame)
 	if err != nil {
 		return err
 	}
@@ -82,54 +82,54 @@ func (s *scan) at(no page.No) error {
 		data = nil // the hash matches, but no version of Rookery writes such a page
 	}
 	if data == nil && no < s.coverEnd {
-		return s.inside(no)
+		return s.visitInsideRun(no)
 	}
-	stored, lost := s.fromFile(no)
+	stored, readErr := s.readFromFile(no)
 	imageTx := uint64(0)
-	if lost != nil && s.images != nil {
+	if readErr != nil && s.images != nil {
 		if image, tx, ok := s.images.load(s.opener, no, &s.frame); ok {
-			stored, imageTx, lost = image, tx, nil
+			stored, imageTx, readErr = image, tx, nil
 		}
 	}
-	inFile := lost == nil
+	inFile := readErr == nil
 	if inFile {
 		s.fileTx = max(s.fileTx, page.Tx(stored))
 	}
 	if data == nil || inFile && page.Tx(stored) >= page.Tx(data) {
 		if data = stored; !inFile {
-			return s.lost(no, lost)
+			return s.handleDamaged(no, readErr)
 		}
 	} else {
 		inFile = false
 	}
-	older := imageTx > 0 && inFile && imageTx <= s.synced
-	return s.sound(no, data, older || !inFile && page.Tx(data) < s.certain || page.Tx(data) < s.overlay.changed(no))
+	older := imageTx > 0 && inFile && imageTx <= s.syncedTx
+	return s.handleValid(no, data, older || !inFile && page.Tx(data) < s.gaplessFromTx || page.Tx(data) < s.overlay.lastChange(no))
 }
 
 // visitInsideRun handles a position inside a run that was already read. A run from the data file
 // leaves nothing else there. If the run came from a journal and later records are lost, the file
 // may hold a newer page at that position.
-func (s *scan) inside(no page.No) error {
+func (s *scan) visitInsideRun(no page.No) error {
 	if s.coverTx == 0 || s.data == nil || no >= s.data.pages() {
 		return nil
 	}
-	if stored, err := s.fromFile(no); err == nil && page.Tx(stored) > s.coverTx {
-		return s.sound(no, stored, false)
+	if stored, err := s.readFromFile(no); err == nil && page.Tx(stored) > s.coverTx {
+		return s.handleValid(no, stored, false)
 	}
 	return nil
 }
 
 // These are the reasons for a damaged page, in addition to the errors of package page.
 var (
-	errBlank = errors.New("all zeros")
-	errCut   = errors.New("cut off")
+	errBlank     = errors.New("all zeros")
+	errTruncated = errors.New("cut off")
 )
 
 // readFromFile returns page or run no from the data file, verified and decrypted, or the reason why
 // it is unusable.
-func (s *scan) fromFile(no page.No) ([]byte, error) {
+func (s *scan) readFromFile(no page.No) ([]byte, error) {
 	if s.data == nil || no >= s.data.pages() {
-		return nil, errCut
+		return nil, errTruncated
 	}
 	p, err := s.data.page(no)
 	if err != nil {
@@ -141,11 +141,11 @@ func (s *scan) fromFile(no page.No) ([]byte, error) {
 		}
 		return nil, &page.ChecksumError{No: no, Want: uint64(no), Got: uint64(page.Number(p)), Reason: page.WrongNumber}
 	}
-	return s.open(no, no)
+	return s.verify(no, no)
 }
 
 // verify reads the page or run at position at, and verifies or decrypts it as page number claimed.
-func (s *scan) open(at, claimed page.No) ([]byte, error) {
+func (s *scan) verify(at, claimed page.No) ([]byte, error) {
 	run, err := s.data.page(at)
 	if err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func (s *scan) open(at, claimed page.No) ([]byte, error) {
 	}
 	if n := page.RunLen(run); n > 1 {
 		if page.No(n) > s.data.pages()-at {
-			return nil, errCut
+			return nil, errTruncated
 		}
 		if run, err = s.data.run(at, n); err != nil {
 			return nil, err
@@ -181,13 +181,13 @@ func isBlank(p []byte) bool {
 }
 
 // handleValid handles a verified page or run. outdated is true if a newer version may have existed.
-func (s *scan) sound(no page.No, data []byte, outdated bool) error {
-	use := s.place.of(no, data)
+func (s *scan) handleValid(no page.No, data []byte, outdated bool) error {
+	use := s.usage.usageOf(no, data)
 	s.tx = page.Tx(data)
 	pages := page.No(len(data) / page.SizeBytes)
 	if pages > 1 {
 		s.cover(no, pages, data)
-		if s.replaced(no, data) {
+		if s.isOverwritten(no, data) {
 			use = unused
 		}
 	}
@@ -196,28 +196,28 @@ func (s *scan) sound(no page.No, data []byte, outdated bool) error {
 		s.report.Pages.Unused += int64(pages)
 	case outdated:
 		use = unknown
-		s.outdated(no, pages)
+		s.reportOutdated(no, pages)
 	}
 	if use != unused {
 		s.newestTx = max(s.newestTx, page.Tx(data))
-		s.place.note(no, data)
+		s.usage.observe(no, data)
 		s.report.Pages.Sound[page.KindOf(data).String()] += int64(pages)
 	}
 	switch page.KindOf(data) {
 	case page.SectionData:
-		return s.rows(no, data, use)
+		return s.scanDataPage(no, data, use)
 	case page.Overflow:
-		return s.longRow(no, data, use)
+		return s.scanOverflow(no, data, use)
 	default: // holds no rows
 		return nil
 	}
 }
 
 // reportOutdated reports a page or run that had, or may have had, a newer version.
-func (s *scan) outdated(no, pages page.No) {
+func (s *scan) reportOutdated(no, pages page.No) {
 	s.report.Journals.Outdated += int(pages)
 	for i := range pages {
-		s.report.damagedPage(no+i, "perhaps outdated: of its newest version nothing is left")
+		s.report.addDamagedPage(no+i, "perhaps outdated: of its newest version nothing is left")
 	}
 }
 
@@ -234,11 +234,11 @@ func (s *scan) cover(no, pages page.No, run []byte) {
 
 // isOverwritten reports whether the overlay has a newer version of some page inside the run, which
 // makes the run obsolete.
-func (s *scan) replaced(no page.No, run []byte) bool {
-	inner, ok := s.overlay.after(no + 1)
+func (s *scan) isOverwritten(no page.No, run []byte) bool {
+	inner, ok := s.overlay.nextPage(no + 1)
 	end := no + page.No(len(run)/page.SizeBytes)
-	for ; ok && inner < end; inner, ok = s.overlay.after(inner + 1) {
-		if s.overlay.changed(inner) > page.Tx(run) {
+	for ; ok && inner < end; inner, ok = s.overlay.nextPage(inner + 1) {
+		if s.overlay.lastChange(inner) > page.Tx(run) {
 			return true
 		}
 	}
@@ -246,39 +246,39 @@ func (s *scan) replaced(no page.No, run []byte) bool {
 }
 
 // handleDamaged handles a page that failed verification.
-func (s *scan) lost(no page.No, why error) error {
-	if moved, err := s.misplaced(no, why); moved || err != nil {
+func (s *scan) handleDamaged(no page.No, cause error) error {
+	if moved, err := s.handleMisplaced(no, cause); moved || err != nil {
 		return err
 	}
-	use := s.place.of(no, nil)
-	if use == unknown && errors.Is(why, errBlank) && s.next > 0 && no >= s.next {
+	use := s.usage.usageOf(no, nil)
+	if use == unknown && errors.Is(cause, errBlank) && s.nextPage > 0 && no >= s.nextPage {
 		use = unused
 	}
 	if use == unused {
 		s.report.Pages.Unused++
 		return nil
 	}
-	reason := reasonOf(why)
-	if no < s.lostEnd {
+	reason := reasonOf(cause)
+	if no < s.damagedEnd {
 		reason = "part of a damaged run"
 	}
-	s.report.damagedPage(no, reason)
-	s.noteLostRun(no)
+	s.report.addDamagedPage(no, reason)
+	s.recordDamagedRun(no)
 	return nil
 }
 
 // reasonOf returns the same text for all pages with the same kind of damage, so that the report can
 // merge them into ranges.
-func reasonOf(why error) string {
-	if sum, ok := errors.AsType[*page.ChecksumError](why); ok {
+func reasonOf(cause error) string {
+	if sum, ok := errors.AsType[*page.ChecksumError](cause); ok {
 		return sum.Reason.String()
 	}
-	return why.Error()
+	return cause.Error()
 }
 
 // recordDamagedRun records the unverified information in the first page of a damaged run: its
 // length, and the ID of the document in it.
-func (s *scan) noteLostRun(no page.No) {
+func (s *scan) recordDamagedRun(no page.No) {
 	if s.data == nil {
 		return
 	}
@@ -286,46 +286,46 @@ func (s *scan) noteLostRun(no page.No) {
 	if err != nil || len(p) < page.SizeBytes || page.Number(p) != no || page.KindOf(p) != page.Overflow || page.OverflowBytes(p) > page.OverflowBytesMax {
 		return
 	}
-	s.lostEnd = max(s.lostEnd, no+page.No(page.RunLen(p)))
-	if id, ok := seemingID(page.Payload(p)); ok && s.opener == nil {
-		s.runs.lost(no, id)
+	s.damagedEnd = max(s.damagedEnd, no+page.No(page.RunLen(p)))
+	if id, ok := peekID(page.Payload(p)); ok && s.opener == nil {
+		s.overflows.addDamaged(no, id)
 	}
 }
 
 // handleMisplaced handles a page that is valid but stored at the wrong position, and reports
 // whether the page is of that kind. Its content was once stored, but may not be the newest version,
 // so its rows are treated as unused.
-func (s *scan) misplaced(no page.No, why error) (bool, error) {
-	wrong, ok := errors.AsType[*page.ChecksumError](why)
+func (s *scan) handleMisplaced(no page.No, cause error) (bool, error) {
+	wrong, ok := errors.AsType[*page.ChecksumError](cause)
 	if !ok || wrong.Reason != page.WrongNumber || wrong.Got == 0 || wrong.Got > pageNumberMax {
 		return false, nil
 	}
-	data, err := s.open(no, page.No(wrong.Got))
+	data, err := s.verify(no, page.No(wrong.Got))
 	if err != nil {
 		return false, nil // not a valid page at all, which the caller reports
 	}
 	s.report.Pages.Misplaced++
 	s.tx = page.Tx(data)
-	if s.place.of(no, nil) == unused {
+	if s.usage.usageOf(no, nil) == unused {
 		s.report.Pages.Unused++
 	} else {
-		s.report.damagedPage(no, fmt.Sprintf("page %d in its place", wrong.Got))
+		s.report.addDamagedPage(no, fmt.Sprintf("page %d in its place", wrong.Got))
 	}
 	switch page.KindOf(data) {
 	case page.SectionData:
-		err = s.rows(page.No(wrong.Got), data, unused)
+		err = s.scanDataPage(page.No(wrong.Got), data, unused)
 	case page.Overflow:
-		err = s.longRow(page.No(wrong.Got), data, unused)
+		err = s.scanOverflow(page.No(wrong.Got), data, unused)
 	default: // holds no rows
 	}
 	return true, err
 }
 
 // reportTruncated reports the pages from end on that are missing from a truncated file.
-func (s *scan) cutOff(end page.No) {
-	for no := max(end, s.coverEnd); no < s.next; no++ {
-		if s.place.of(no, nil) != unused {
-			s.report.damagedPage(no, errCut.Error())
+func (s *scan) reportTruncated(end page.No) {
+	for no := max(end, s.coverEnd); no < s.nextPage; no++ {
+		if s.usage.usageOf(no, nil) != unused {
+			s.report.addDamagedPage(no, errTruncated.Error())
 		}
 	}
 }

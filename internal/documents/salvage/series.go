@@ -18,12 +18,12 @@ import (
 // The segments of an intact series never overlap. If they do, the newest version of some page is
 // lost, and the segment that was written later wins for the overlapping time.
 type seriesWriter struct {
-	what    uint64 // rowRef.kind of the series' segments
+	refKind uint64 // rowRef.kind of the series' segments
 	kind    timeseries.Kind
-	known   bool // the document lists the series
-	piece   item.Series
-	to      *output
-	waiting []segment // segments with the same start time
+	listed  bool // the document lists the series
+	item    item.Series
+	out     *output
+	pending []segment // segments with the same start time
 	current *segment  // held back until the start of the next segment is known
 	written bool
 }
@@ -37,7 +37,7 @@ type segment struct {
 }
 
 func decodeSegment(r *row.Row, etag int64) (s segment, err error) {
-	_, s.name, _ = seriesrow.SplitPlace(r.Field(seriesrow.FieldPlace))
+	_, s.name, _ = seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))
 	s.etag = etag
 	if s.key, err = timeseries.DecodeKey(r.Field(seriesrow.FieldKey)); err == nil {
 		s.Segment, err = timeseries.Open(slices.Clone(r.Field(seriesrow.FieldData)))
@@ -51,32 +51,32 @@ func decodeSegment(r *row.Row, etag int64) (s segment, err error) {
 	return s, nil
 }
 
-func (o *owner) openSeries(what uint64, name string) *seriesWriter {
-	w := &seriesWriter{what: what, kind: timeseries.KindOf(name), to: o.to, piece: item.Series{Owner: o.Owner, Name: name}}
+func (o *owner) openSeries(refKind uint64, name string) *seriesWriter {
+	w := &seriesWriter{refKind: refKind, kind: timeseries.KindOf(name), out: o.out, item: item.Series{Owner: o.Owner, Name: name}}
 	if n, ok := o.series[fold(name)]; ok {
-		w.known, w.piece.Name = n.known, n.name
+		w.listed, w.item.Name = n.listed, n.name
 	}
 	return w
 }
 
 // add adds a segment that starts at the same time as the pending ones. Of two segments with the
 // same key, the newer one is kept.
-func (w *seriesWriter) wait(s segment) {
-	i := slices.IndexFunc(w.waiting, func(o segment) bool { return o.key == s.key })
+func (w *seriesWriter) add(s segment) {
+	i := slices.IndexFunc(w.pending, func(o segment) bool { return o.key == s.key })
 	switch {
 	case i < 0:
-		w.waiting = append(w.waiting, s)
-	case w.waiting[i].etag < s.etag:
-		w.waiting[i] = s
+		w.pending = append(w.pending, s)
+	case w.pending[i].etag < s.etag:
+		w.pending[i] = s
 	}
 }
 
 // resolvePending writes each segment up to the start of the pending segment that follows it. A
 // pending segment that overlaps a newer one is dropped.
-func (w *seriesWriter) settle() error {
-	slices.SortFunc(w.waiting, func(a, b segment) int { return strings.Compare(a.key.Tag, b.key.Tag) })
-	for i := range w.waiting {
-		next := w.waiting[i]
+func (w *seriesWriter) resolvePending() error {
+	slices.SortFunc(w.pending, func(a, b segment) int { return strings.Compare(a.key.Tag, b.key.Tag) })
+	for i := range w.pending {
+		next := w.pending[i]
 		if c := w.current; c != nil {
 			overlaps := next.key.At < c.End() || w.kind == timeseries.Plain && next.key.At == c.End()
 			if overlaps && next.etag < c.etag {
@@ -88,13 +88,13 @@ func (w *seriesWriter) settle() error {
 		}
 		w.current = &next
 	}
-	w.waiting = w.waiting[:0]
+	w.pending = w.pending[:0]
 	return nil
 }
 
 // end writes all remaining entries.
 func (w *seriesWriter) end() error {
-	if err := w.settle(); err != nil {
+	if err := w.resolvePending(); err != nil {
 		return err
 	}
 	if w.current != nil {
@@ -102,7 +102,7 @@ func (w *seriesWriter) end() error {
 			return err
 		}
 	}
-	if w.piece.Len() == 0 {
+	if w.item.Len() == 0 {
 		return nil
 	}
 	return w.flush()
@@ -123,17 +123,17 @@ func (w *seriesWriter) write(s *segment, until *timeseries.Key) error {
 		if e.Dead {
 			continue
 		}
-		if w.piece.Full(e.At) {
+		if w.item.Full(e.At) {
 			if err := w.flush(); err != nil {
 				return err
 			}
 		}
-		w.piece.Add(&e)
+		w.item.Add(&e)
 	}
 	return c.Err()
 }
 
 func (w *seriesWriter) flush() error {
 	w.written = true
-	return w.to.add(dump.TimeSeries, w.piece.Append)
+	return w.out.add(dump.TimeSeries, w.item.Append)
 }

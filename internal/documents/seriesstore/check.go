@@ -22,9 +22,9 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 				c.report(err)
 			}
 		}
-		c.segments()
-		c.records()
-		c.ranges()
+		c.checkSegments()
+		c.checkRecords()
+		c.checkDeletedRanges()
 	}
 }
 
@@ -44,18 +44,18 @@ func (c *checker) report(err error) {
 
 // checkSegments checks that each segment is valid, follows the previous one without overlap, and
 // belongs to a series with a record.
-func (c *checker) segments() {
-	var place []byte
+func (c *checker) checkSegments() {
+	var seriesKey []byte
 	var last timeseries.Instant
 	for row, err := range c.store.segments.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
 			return // the table's own check has reported it
 		}
-		same := bytes.Equal(place, row.Field(seriesrow.FieldPlace))
+		same := bytes.Equal(seriesKey, row.Field(seriesrow.FieldSeriesKey))
 		if !same {
-			place = bytes.Clone(row.Field(seriesrow.FieldPlace))
-			if _, ok, err := c.store.anyRecord(c.tx, place); err == nil && !ok {
-				c.report(&CorruptError{Where: segmentsTable, Place: string(place), Why: "a segment of a series that has no record"})
+			seriesKey = bytes.Clone(row.Field(seriesrow.FieldSeriesKey))
+			if _, ok, err := c.store.anyRecord(c.tx, seriesKey); err == nil && !ok {
+				c.report(&CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "a segment of a series that has no record"})
 			}
 		}
 		key, err := timeseries.DecodeKey(row.Field(seriesrow.FieldKey))
@@ -65,19 +65,19 @@ func (c *checker) segments() {
 		}
 		switch {
 		case err != nil:
-			c.report(fmt.Errorf("series %q: %w", place, err))
+			c.report(fmt.Errorf("series %q: %w", seriesKey, err))
 			continue
 		case key.At != segment.Start():
-			c.report(&CorruptError{Where: segmentsTable, Place: string(place), Why: "a segment under the key of another"})
+			c.report(&CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "a segment under the key of another"})
 		case same && key.At < last:
-			c.report(&CorruptError{Where: segmentsTable, Place: string(place), Why: "segments that overlap at " + key.At.String()})
+			c.report(&CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "segments that overlap at " + key.At.String()})
 		}
 		last = segment.End()
 	}
 }
 
 // checkRecords compares each record with the entries of its series.
-func (c *checker) records() {
+func (c *checker) checkRecords() {
 	for r, err := range c.store.AllRecords(c.tx, nil) {
 		if c.report(err); err != nil || c.stopped {
 			return
@@ -87,21 +87,21 @@ func (c *checker) records() {
 			st.Start, st.End = r.Start, r.End // meaningless for an empty series
 		}
 		if err == nil && (st != timeseries.Stats{Entries: r.Entries, Start: r.Start, End: r.End}) {
-			place := string(seriesrow.AppendPlace(nil, []byte(r.Document), r.Name))
-			err = &CorruptError{Where: recordsTree, Place: place, Why: fmt.Sprintf(
+			seriesKey := string(seriesrow.AppendSeriesKey(nil, []byte(r.Document), r.Name))
+			err = &CorruptError{Where: recordsTree, SeriesKey: seriesKey, Reason: fmt.Sprintf(
 				"it says %d entries from %s to %s, there are %d from %s to %s", r.Entries, r.Start, r.End, st.Entries, st.Start, st.End)}
 		}
 		c.report(err)
 	}
 }
 
-func (c *checker) ranges() {
+func (c *checker) checkDeletedRanges() {
 	for row, err := range c.store.deleted.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
 			return
 		}
 		if r, err := decodeDeleted(&row); err != nil || r.empty() {
-			c.report(&CorruptError{Where: deletedTable, Place: string(row.Field(seriesrow.FieldPlace)), Why: fmt.Sprintf("no range: %v", err)})
+			c.report(&CorruptError{Where: deletedTable, SeriesKey: string(row.Field(seriesrow.FieldSeriesKey)), Reason: fmt.Sprintf("no range: %v", err)})
 		}
 	}
 }

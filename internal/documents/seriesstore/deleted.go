@@ -13,7 +13,7 @@ import (
 
 // rangeTombstone is a deleted range. It deletes the entries in its span whose round is at most its
 // own.
-type grave struct {
+type rangeTombstone struct {
 	span
 	round  uint32
 	etag   []byte // encoded as in the row
@@ -21,56 +21,58 @@ type grave struct {
 }
 
 // covers reports whether g deletes everything that o deletes.
-func (g *grave) has(o *grave) bool { return g.from <= o.from && g.to >= o.to && g.round >= o.round }
+func (g *rangeTombstone) covers(o *rangeTombstone) bool {
+	return g.from <= o.from && g.to >= o.to && g.round >= o.round
+}
 
 // addTombstone stores a range that was deleted on this replica, replacing the recent tombstones
 // that it covers. It does not affect the entries written from now on, which have a later round.
-func (s *Store) keepDeleted(tx *storage.WriteTx, place []byte, gone span, round uint32, stamp Stamp) error {
+func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, deleted span, round uint32, stamp Stamp) error {
 	etag, vector, err := stamp(tx)
 	if err != nil {
 		return err
 	}
-	g := grave{span: gone, round: round, etag: numberField(etag), vector: bytes.Clone(vector)}
-	graves, err := s.gravesOf(tx, place, rangesJoinedMax)
+	g := rangeTombstone{span: deleted, round: round, etag: numberField(etag), vector: bytes.Clone(vector)}
+	tombstones, err := s.tombstonesOf(tx, seriesKey, rangesMergedMax)
 	if err != nil {
 		return err
 	}
-	return s.putGrave(tx, place, &g, graves)
+	return s.putTombstone(tx, seriesKey, &g, tombstones)
 }
 
 // putTombstone stores g, replacing the given tombstones that it covers, and starts the series' next
 // round.
-func (s *Store) putGrave(tx *storage.WriteTx, place []byte, g *grave, graves []grave) (err error) {
-	for i := range graves {
-		if !g.has(&graves[i]) {
+func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, g *rangeTombstone, tombstones []rangeTombstone) (err error) {
+	for i := range tombstones {
+		if !g.covers(&tombstones[i]) {
 			continue
 		}
-		if g.vector, err = changevector.AppendMerged(nil, g.vector, graves[i].vector); err != nil {
+		if g.vector, err = changevector.AppendMerged(nil, g.vector, tombstones[i].vector); err != nil {
 			return err
 		}
-		if _, err := s.deleted.Delete(tx, append(bytes.Clone(place), graves[i].etag...)); err != nil {
+		if _, err := s.deleted.Delete(tx, append(bytes.Clone(seriesKey), tombstones[i].etag...)); err != nil {
 			return err
 		}
 	}
 	err = s.deleted.Put(tx, [][]byte{
-		place, g.etag, g.vector, timeseries.AppendKey(nil, timeseries.Key{At: g.from}), seriesrow.AppendLast(nil, g.to, g.round),
+		seriesKey, g.etag, g.vector, timeseries.AppendKey(nil, timeseries.Key{At: g.from}), seriesrow.AppendLast(nil, g.to, g.round),
 	})
 	if err != nil {
 		return err
 	}
-	return changeNote(tx, place, func(n *note) { n.round = max(n.round, g.round+1) })
+	return updateNote(tx, seriesKey, func(n *note) { n.round = max(n.round, g.round+1) })
 }
 
 // tombstonesOf returns up to limit tombstones of a series, newest first. A limit of 0 means all.
-func (s *Store) gravesOf(tx storage.Tx, place []byte, most int) (list []grave, err error) {
+func (s *Store) tombstonesOf(tx storage.Tx, seriesKey []byte, limit int) (list []rangeTombstone, err error) {
 	if s.deleted.Count(tx) == 0 {
 		return nil, nil
 	}
-	for row, err := range s.deleted.Descend(tx, "", append(bytes.Clone(place), 0xff)) {
-		if err != nil || !bytes.Equal(row.Field(seriesrow.FieldPlace), place) || most > 0 && len(list) == most {
+	for row, err := range s.deleted.Descend(tx, "", append(bytes.Clone(seriesKey), 0xff)) {
+		if err != nil || !bytes.Equal(row.Field(seriesrow.FieldSeriesKey), seriesKey) || limit > 0 && len(list) == limit {
 			return list, err
 		}
-		g := grave{
+		g := rangeTombstone{
 			round: seriesrow.DecodeRound(row.Field(seriesrow.FieldTo)),
 			etag:  bytes.Clone(row.Field(seriesrow.FieldDeletedEtag)), vector: bytes.Clone(row.Field(seriesrow.FieldDeletedVector)),
 		}
@@ -88,50 +90,50 @@ func decodeDeleted(row *table.Row) (span, error) {
 }
 
 // tombstoneKey is the primary key of a deleted range.
-type trace struct{ place, etag []byte }
+type tombstoneKey struct{ seriesKey, etag []byte }
 
 // purgeable returns up to limit of the oldest deleted ranges whose etag is at most upTo and whose
 // change vector canPurge accepts.
-func (s *Store) forgettable(tx storage.Tx, upto int64, most int, may func(vector []byte) (bool, error)) (list []trace, err error) {
+func (s *Store) purgeable(tx storage.Tx, upTo int64, limit int, canPurge func(vector []byte) (bool, error)) (list []tombstoneKey, err error) {
 	for row, err := range s.deleted.Ascend(tx, etagIndex, numberField(0)) {
 		if err != nil {
 			return nil, err
 		}
 		etag := row.Field(seriesrow.FieldDeletedEtag)
-		if int64(binary.BigEndian.Uint64(etag)) > upto || len(list) == most {
+		if int64(binary.BigEndian.Uint64(etag)) > upTo || len(list) == limit {
 			break
 		}
-		ok, err := may(row.Field(seriesrow.FieldDeletedVector))
+		ok, err := canPurge(row.Field(seriesrow.FieldDeletedVector))
 		if err != nil {
 			return nil, err
 		}
 		if ok {
-			list = append(list, trace{bytes.Clone(row.Field(seriesrow.FieldPlace)), bytes.Clone(etag)})
+			list = append(list, tombstoneKey{bytes.Clone(row.Field(seriesrow.FieldSeriesKey)), bytes.Clone(etag)})
 		}
 	}
 	return list, nil
 }
 
 // HasPurgeable reports whether PurgeRanges would remove anything.
-func (s *Store) HasForgettable(tx storage.Tx, upto int64, may func(vector []byte) (bool, error)) (bool, error) {
-	list, err := s.forgettable(tx, upto, 1, may)
+func (s *Store) HasPurgeable(tx storage.Tx, upTo int64, canPurge func(vector []byte) (bool, error)) (bool, error) {
+	list, err := s.purgeable(tx, upTo, 1, canPurge)
 	return len(list) > 0, err
 }
 
 // PurgeRanges removes up to limit deleted ranges whose etag is at most upTo and whose change vector
 // canPurge accepts. It returns the number removed.
-func (s *Store) ForgetRanges(tx *storage.WriteTx, upto int64, most int, may func(vector []byte) (bool, error)) (int, error) {
-	list, err := s.forgettable(tx, upto, most, may)
+func (s *Store) PurgeRanges(tx *storage.WriteTx, upTo int64, limit int, canPurge func(vector []byte) (bool, error)) (int, error) {
+	list, err := s.purgeable(tx, upTo, limit, canPurge)
 	if err != nil {
 		return 0, err
 	}
 	for _, t := range list {
-		if _, err := s.deleted.Delete(tx, append(bytes.Clone(t.place), t.etag...)); err != nil {
+		if _, err := s.deleted.Delete(tx, append(bytes.Clone(t.seriesKey), t.etag...)); err != nil {
 			return 0, err
 		}
-		graves, err := s.gravesOf(tx, t.place, 1)
-		if err == nil && len(graves) == 0 {
-			err = forgetRound(tx, t.place)
+		tombstones, err := s.tombstonesOf(tx, t.seriesKey, 1)
+		if err == nil && len(tombstones) == 0 {
+			err = purgeRound(tx, t.seriesKey)
 		}
 		if err != nil {
 			return 0, err

@@ -12,25 +12,25 @@ import (
 // entries of each series, so that other replicas learn which entries the deletion has seen. These
 // ranges remain, like tombstones, and get their etags from stamp.
 func (s *Store) Drop(tx *storage.WriteTx, document []byte, stamp Stamp) error {
-	var gone []Record // collected first, because the tree must not change during iteration
+	var records []Record // collected first, because the tree must not change during iteration
 	for r, err := range s.Records(tx, document) {
 		if err != nil {
 			return err
 		}
-		gone = append(gone, r)
+		records = append(records, r)
 	}
-	for i := range gone {
-		r := &gone[i]
-		w := s.begin(tx, Place{Document: document, Name: r.Name})
-		n, err := noteOf(tx, w.place)
+	for i := range records {
+		r := &records[i]
+		w := s.begin(tx, SeriesID{Document: document, Name: r.Name})
+		n, err := noteOf(tx, w.seriesKey)
 		if err != nil {
 			return err
 		}
 		w.round = n.round
-		if err := s.dropSegments(tx, w.place); err != nil {
+		if err := s.dropSegments(tx, w.seriesKey); err != nil {
 			return err
 		}
-		if err := s.keepDeleted(tx, bytes.Clone(w.place), span{from: r.Start, to: r.End}, w.round, stamp); err != nil {
+		if err := s.addTombstone(tx, bytes.Clone(w.seriesKey), span{from: r.Start, to: r.End}, w.round, stamp); err != nil {
 			return err
 		}
 	}
@@ -38,18 +38,18 @@ func (s *Store) Drop(tx *storage.WriteTx, document []byte, stamp Stamp) error {
 }
 
 // DropEmptyRecords deletes the records of a document's series that have no entries left.
-func (s *Store) DropGone(tx *storage.WriteTx, document []byte) error {
-	var gone [][]byte // collected first, because the tree must not change during iteration
+func (s *Store) DropEmptyRecords(tx *storage.WriteTx, document []byte) error {
+	var empty [][]byte // collected first, because the tree must not change during iteration
 	for r, err := range s.records(tx, seriesrow.AppendDocument(nil, document), true, func(r *Record) bool { return r.Document == string(document) }) {
 		if err != nil {
 			return err
 		}
 		if r.Entries == 0 {
-			gone = append(gone, seriesrow.AppendPlace(nil, document, r.Name))
+			empty = append(empty, seriesrow.AppendSeriesKey(nil, document, r.Name))
 		}
 	}
-	for _, place := range gone {
-		if err := s.dropRecords(tx, place); err != nil {
+	for _, seriesKey := range empty {
+		if err := s.dropRecords(tx, seriesKey); err != nil {
 			return err
 		}
 	}
@@ -57,47 +57,47 @@ func (s *Store) DropGone(tx *storage.WriteTx, document []byte) error {
 }
 
 // removeSeries deletes a whole series without decoding its entries.
-func (s *Store) remove(tx *storage.WriteTx, w *writer, r *Record, how manner) (Outcome, error) {
+func (s *Store) removeSeries(tx *storage.WriteTx, w *segmentWriter, r *Record, mode writeMode) (WriteResult, error) {
 	_, vector, err := s.stamp(tx)
 	if err != nil {
-		return Outcome{}, err
+		return WriteResult{}, err
 	}
-	out := Outcome{Changed: true, Went: true, Name: r.Name, Vector: string(vector)}
-	if !how.keepsRollups() {
-		r.touched = r.touched.and(span{from: r.Start, to: r.End})
+	out := WriteResult{Changed: true, Removed: true, Name: r.Name, Vector: string(vector)}
+	if !mode.keepsRollups() {
+		r.touched = r.touched.union(span{from: r.Start, to: r.End})
 	}
-	return out, s.leave(tx, w.place, r, how)
+	return out, s.finishEmptySeries(tx, w.seriesKey, r, mode)
 }
 
 // finishEmptySeries cleans up a series that has no live entries left. If its entries were deleted,
 // as opposed to removed by retention or repair, and it was rolled up, here or on the replica that
 // it came from, the record is kept until the deletion has been propagated to the rollups.
-func (s *Store) leave(tx *storage.WriteTx, place []byte, r *Record, how manner) error {
-	if err := s.dropSegments(tx, place); err != nil {
+func (s *Store) finishEmptySeries(tx *storage.WriteTx, seriesKey []byte, r *Record, mode writeMode) error {
+	if err := s.dropSegments(tx, seriesKey); err != nil {
 		return err
 	}
-	stays := !how.keepsRollups()
-	if stays && r.mark == 0 {
+	stays := !mode.keepsRollups()
+	if stays && r.fingerprint == 0 {
 		var err error
-		if stays, err = hasRollups(tx, place); err != nil {
+		if stays, err = hasRollups(tx, seriesKey); err != nil {
 			return err
 		}
 	}
 	if !stays {
-		return s.dropRecords(tx, place)
+		return s.dropRecords(tx, seriesKey)
 	}
 	r.Entries = 0
-	return s.putRecord(tx, place, r)
+	return s.putRecord(tx, seriesKey, r)
 }
 
 // hasRollups reports whether any rollup of a series exists. Rollup keys start with the series' own
 // name.
-func hasRollups(tx storage.Tx, place []byte) (bool, error) {
+func hasRollups(tx storage.Tx, seriesKey []byte) (bool, error) {
 	tree, ok := tx.Tree(recordsTree)
 	if !ok {
 		return false, nil
 	}
-	document, name, _ := seriesrow.SplitPlace(place)
+	document, name, _ := seriesrow.SplitSeriesKey(seriesKey)
 	prefix := append(seriesrow.AppendDocument(nil, []byte(document)), timeseries.RollupName(name, "")...)
 	c := tree.Cursor()
 	return c.Seek(prefix) && bytes.HasPrefix(c.Key(), prefix), c.Err()
@@ -111,10 +111,10 @@ func (s *Store) dropSegments(tx *storage.WriteTx, prefix []byte) error {
 			if err != nil {
 				return err
 			}
-			keys = append(keys, append(bytes.Clone(row.Field(seriesrow.FieldPlace)), row.Field(seriesrow.FieldKey)...))
+			keys = append(keys, append(bytes.Clone(row.Field(seriesrow.FieldSeriesKey)), row.Field(seriesrow.FieldKey)...))
 			// a corrupt segment can be deleted too
 			if segment, err := timeseries.Open(row.Field(seriesrow.FieldData)); err == nil {
-				s.writing.round = max(s.writing.round, segment.Round())
+				s.writer.round = max(s.writer.round, segment.Round())
 			}
 			if len(keys) == dropRowsBatch {
 				break

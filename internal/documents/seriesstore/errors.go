@@ -8,13 +8,13 @@ import (
 
 // CorruptError reports stored data that no method of Store can have written.
 type CorruptError struct {
-	Where string // name of the table or tree
-	Place string // see seriesrow.AppendSeriesKey
-	Why   string
+	Where     string // name of the table or tree
+	SeriesKey string // see seriesrow.AppendSeriesKey
+	Reason    string
 }
 
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string {
-	return fmt.Sprintf("%s, series %q: %s", e.Where, e.Place, e.Why)
+	return fmt.Sprintf("%s, series %q: %s", e.Where, e.SeriesKey, e.Reason)
 }

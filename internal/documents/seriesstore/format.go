@@ -31,20 +31,20 @@ const (
 const (
 	recordVersion = 1
 
-	offEntries     = 1
-	offStart       = 9
-	offEnd         = 17
-	offTouchedFrom = 25
-	offTouchedTo   = 33
-	offMark        = 41
-	offCollection  = 45
-	recordHead     = 47
+	offEntries        = 1
+	offStart          = 9
+	offEnd            = 17
+	offTouchedFrom    = 25
+	offTouchedTo      = 33
+	offFingerprint    = 41
+	offCollection     = 45
+	recordHeaderBytes = 47
 )
 
 func newSegments() *table.Table {
 	return table.New(table.Schema{
 		Name: segmentsTable, Kind: seriesrow.SegmentKind, Fields: seriesrow.Fields,
-		Primary: table.Index{Name: "key", Fields: []int{seriesrow.FieldPlace, seriesrow.FieldKey}},
+		Primary: table.Index{Name: "key", Fields: []int{seriesrow.FieldSeriesKey, seriesrow.FieldKey}},
 		Indexes: []table.Index{{Name: etagIndex, Fields: []int{seriesrow.FieldEtag}, Uint64: true}},
 	})
 }
@@ -52,7 +52,7 @@ func newSegments() *table.Table {
 func newDeleted() *table.Table {
 	return table.New(table.Schema{
 		Name: deletedTable, Kind: seriesrow.DeletedKind, Fields: seriesrow.Fields,
-		Primary: table.Index{Name: "key", Fields: []int{seriesrow.FieldPlace, seriesrow.FieldDeletedEtag}},
+		Primary: table.Index{Name: "key", Fields: []int{seriesrow.FieldSeriesKey, seriesrow.FieldDeletedEtag}},
 		Indexes: []table.Index{{Name: etagIndex, Fields: []int{seriesrow.FieldDeletedEtag}, Uint64: true}},
 	})
 }

@@ -13,8 +13,8 @@ func FuzzDecodeRecord(f *testing.F) {
 	f.Add([]byte("users/1\x00hr\x00"), record)
 	f.Add([]byte("users/1\x00hr\x00"), record[:46])
 	f.Add([]byte("users/1"), []byte{1})
-	f.Fuzz(func(t *testing.T, place, value []byte) {
-		r, err := seriesstore.DecodeRecord(place, value)
+	f.Fuzz(func(t *testing.T, seriesKey, value []byte) {
+		r, err := seriesstore.DecodeRecord(seriesKey, value)
 		if err != nil {
 			return
 		}

@@ -9,5 +9,5 @@ const (
 	dropRowsBatch = 1024
 	// rangesMergedMax is how many of a series' newest deleted ranges a new one is compared with.
 	// The new range replaces the ones that it covers.
-	rangesJoinedMax = 16
+	rangesMergedMax = 16
 )

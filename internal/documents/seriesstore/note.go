@@ -25,15 +25,15 @@ type note struct {
 // higher than the round of every range that was purged here, because other replicas may still have
 // such a range.
 const (
-	notesTree = "timeseries-notes"
-	noteHead  = 4
+	notesTree       = "timeseries-notes"
+	noteHeaderBytes = 4
 )
 
 var allSeries = []byte{0}
 
 // noteOf returns the note of a series. It is nearly free in a database in which nothing was ever
 // deleted.
-func noteOf(tx storage.Tx, place []byte) (note, error) {
+func noteOf(tx storage.Tx, seriesKey []byte) (note, error) {
 	if _, ok := tx.Tree(notesTree); !ok {
 		return note{}, nil
 	}
@@ -41,7 +41,7 @@ func noteOf(tx storage.Tx, place []byte) (note, error) {
 	if err != nil {
 		return note{}, err
 	}
-	n, err := readNote(tx, place)
+	n, err := readNote(tx, seriesKey)
 	n.round = max(n.round, all.round)
 	return n, err
 }
@@ -55,14 +55,14 @@ func readNote(tx storage.Tx, key []byte) (note, error) {
 	if err != nil || !ok {
 		return note{}, err
 	}
-	if len(value) < noteHead {
-		return note{}, &CorruptError{Where: notesTree, Place: string(key), Why: "it is too short"}
+	if len(value) < noteHeaderBytes {
+		return note{}, &CorruptError{Where: notesTree, SeriesKey: string(key), Reason: "it is too short"}
 	}
-	return note{round: binary.BigEndian.Uint32(value), name: string(value[noteHead:])}, nil
+	return note{round: binary.BigEndian.Uint32(value), name: string(value[noteHeaderBytes:])}, nil
 }
 
 // updateNote applies change to a note, and deletes the note if it becomes empty.
-func changeNote(tx *storage.WriteTx, key []byte, change func(*note)) error {
+func updateNote(tx *storage.WriteTx, key []byte, change func(*note)) error {
 	old, err := readNote(tx, key)
 	if err != nil {
 		return err
@@ -84,34 +84,34 @@ func changeNote(tx *storage.WriteTx, key []byte, change func(*note)) error {
 
 // purgeRound moves the round of a series whose deleted ranges are all purged into the note for all
 // series, so that series without a note start at that round or later.
-func forgetRound(tx *storage.WriteTx, place []byte) error {
+func purgeRound(tx *storage.WriteTx, seriesKey []byte) error {
 	var round uint32
-	if err := changeNote(tx, place, func(n *note) { round, n.round = n.round, 0 }); err != nil {
+	if err := updateNote(tx, seriesKey, func(n *note) { round, n.round = n.round, 0 }); err != nil {
 		return err
 	}
-	return changeNote(tx, allSeries, func(n *note) { n.round = max(n.round, round) })
+	return updateNote(tx, allSeries, func(n *note) { n.round = max(n.round, round) })
 }
 
 // DropPendingNames removes the names that were recorded for a deleted document's series whose
 // segments never arrived.
-func (s *Store) ForgetNames(tx *storage.WriteTx, document []byte) error {
+func (s *Store) DropPendingNames(tx *storage.WriteTx, document []byte) error {
 	tree, ok := tx.Tree(notesTree)
 	if !ok {
 		return nil
 	}
-	var places [][]byte // collected first, because the tree must not change during iteration
+	var seriesKeys [][]byte // collected first, because the tree must not change during iteration
 	prefix := seriesrow.AppendDocument(nil, document)
 	c := tree.Cursor()
 	for ok := c.Seek(prefix); ok && bytes.HasPrefix(c.Key(), prefix); ok = c.Next() {
-		if len(c.Value()) > noteHead {
-			places = append(places, bytes.Clone(c.Key()))
+		if len(c.Value()) > noteHeaderBytes {
+			seriesKeys = append(seriesKeys, bytes.Clone(c.Key()))
 		}
 	}
 	if err := c.Err(); err != nil {
 		return err
 	}
-	for _, place := range places {
-		if err := changeNote(tx, place, func(n *note) { n.name = "" }); err != nil {
+	for _, seriesKey := range seriesKeys {
+		if err := updateNote(tx, seriesKey, func(n *note) { n.name = "" }); err != nil {
 			return err
 		}
 	}

@@ -31,9 +31,9 @@ func (s *Store) SettledSegments(
 		if err != nil {
 			return nil, nil, err
 		}
-		place, data := row.Field(seriesrow.FieldPlace), row.Field(seriesrow.FieldData)
+		seriesKey, data := row.Field(seriesrow.FieldSeriesKey), row.Field(seriesrow.FieldData)
 		if segmentsMax--; segmentsMax < 0 {
-			return probes, slices.Concat(place, row.Field(seriesrow.FieldKey)), nil
+			return probes, slices.Concat(seriesKey, row.Field(seriesrow.FieldKey)), nil
 		}
 		vector, err := changevector.Parse(string(row.Field(seriesrow.FieldVector)))
 		if err != nil {
@@ -47,7 +47,7 @@ func (s *Store) SettledSegments(
 		order := changevector.Compare(local, settled)
 		isSettled := len(local) > 0 && (order == changevector.Before || order == changevector.Equal)
 		if isSettled && segment.Live() > 0 {
-			document, name, _ := seriesrow.SplitPlace(place)
+			document, name, _ := seriesrow.SplitSeriesKey(seriesKey)
 			probes = append(probes, SegmentProbe{Document: []byte(document), Name: name, Segment: bytes.Clone(data)})
 		}
 	}
@@ -60,16 +60,16 @@ func (s *Store) SettledSegments(
 // It adds no write to change vectors and stores no deleted range, which would also delete
 // concurrent entries. Rollups are not computed again: the other replica may have removed the
 // entries for their age, and the segments of rollups are probed like any others.
-func (s *Store) RemoveMissing(tx *storage.WriteTx, at Place, probed timeseries.Segment, bitmap []byte) (Outcome, error) {
+func (s *Store) RemoveMissing(tx *storage.WriteTx, at SeriesID, probed timeseries.Segment, bitmap []byte) (WriteResult, error) {
 	if _, exists, err := s.Record(tx, at.Document, at.Name); err != nil || !exists {
-		return Outcome{Name: at.Name}, err
+		return WriteResult{Name: at.Name}, err
 	}
 	touched := span{from: probed.Start(), to: probed.End()}
-	return s.change(tx, at, touched, repairs, func(series *timeseries.Series) (timeseries.Change, error) {
-		s.writing.taken = []byte{} // Segments keep their change vectors.
+	return s.change(tx, at, touched, modeRepair, func(series *timeseries.Series) (timeseries.Change, error) {
+		s.writer.remoteVector = []byte{} // Segments keep their change vectors.
 		change, err := series.RemoveMissing(probed, bitmap)
 		if err == nil && change.Segments > 0 {
-			err = s.writing.putAround(touched)
+			err = s.writer.putAround(touched)
 		}
 		return change, err
 	})
@@ -77,7 +77,7 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, at Place, probed timeseries.S
 
 // putAround rewrites the segments in a span, and the one before it, or else the first one of the
 // series. Indexes notice a removed segment only when its neighbor gets a new etag.
-func (w *writer) putAround(within span) error {
+func (w *segmentWriter) putAround(within span) error {
 	key, segment, err := w.Before(timeseries.Key{At: within.from})
 	if err == nil && segment == nil {
 		key, segment, err = w.After(timeseries.Key{At: timeseries.InstantMin - 1})

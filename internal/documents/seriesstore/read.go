@@ -14,7 +14,7 @@ import (
 // View returns a view of a series. A missing series has no entries. The view reads from pages of
 // tx, and is valid as long as they are.
 func (s *Store) View(tx storage.Tx, document []byte, name string) timeseries.View {
-	return timeseries.NewView(&source{store: s, tx: tx, place: seriesrow.AppendPlace(nil, document, name)}, timeseries.KindOf(name))
+	return timeseries.NewView(&segmentSource{store: s, tx: tx, seriesKey: seriesrow.AppendSeriesKey(nil, document, name)}, timeseries.KindOf(name))
 }
 
 // RowVersion is the etag and the change vector of a segment or a deleted range. Vector points into
@@ -65,12 +65,12 @@ func (s *Store) DeletedRanges(tx storage.Tx, etag int64) iter.Seq2[DeletedRange,
 		for row, err := range s.deleted.Ascend(tx, etagIndex, numberField(etag+1)) {
 			var r DeletedRange
 			if err == nil {
-				var gone span
-				gone, err = decodeDeleted(&row)
-				r.From, r.To = gone.from, gone.to
+				var deleted span
+				deleted, err = decodeDeleted(&row)
+				r.From, r.To = deleted.from, deleted.to
 			}
 			if err == nil {
-				r.Document, r.Name, _ = seriesrow.SplitPlace(row.Field(seriesrow.FieldPlace))
+				r.Document, r.Name, _ = seriesrow.SplitSeriesKey(row.Field(seriesrow.FieldSeriesKey))
 				r.Etag = int64(binary.BigEndian.Uint64(row.Field(seriesrow.FieldDeletedEtag)))
 			}
 			if !yield(r, err) || err != nil {
@@ -86,7 +86,7 @@ func (s *Store) CountDeletedRanges(tx storage.Tx, after int64) (int64, error) {
 }
 
 // HasAny reports whether the database has any time series. It takes constant time.
-func (s *Store) Has(tx storage.Tx) bool { return s.segments.Count(tx) > 0 }
+func (s *Store) HasAny(tx storage.Tx) bool { return s.segments.Count(tx) > 0 }
 
 // Stats holds row counts across all series.
 type Stats struct {
@@ -99,7 +99,7 @@ func (s *Store) Stats(tx storage.Tx) Stats {
 }
 
 // SegmentInfo identifies a segment and its last write.
-type Written struct {
+type SegmentInfo struct {
 	Document string // lowercase ID
 	Name     string // lowercase name of the series
 	Key      timeseries.Key
@@ -109,12 +109,12 @@ type Written struct {
 // Since yields the segments that were written after an etag, oldest first. A removed segment is not
 // yielded, but one of its neighbors is, unless the whole series is gone. The sequence stops at the
 // first error.
-func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[Written, error] {
-	return func(yield func(Written, error) bool) {
+func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[SegmentInfo, error] {
+	return func(yield func(SegmentInfo, error) bool) {
 		for row, err := range s.segments.Ascend(tx, etagIndex, numberField(after+1)) {
-			var w Written
+			var w SegmentInfo
 			if err == nil {
-				w, err = decodeWritten(&row)
+				w, err = decodeSegmentInfo(&row)
 			}
 			if !yield(w, err) || err != nil {
 				return
@@ -125,10 +125,10 @@ func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[Written, error] {
 
 // WrittenBefore reports whether a series has a segment that was last written before an etag.
 func (s *Store) WrittenBefore(tx storage.Tx, document []byte, name string, etag int64) (bool, error) {
-	for row, err := range s.segments.AscendPrefix(tx, "", seriesrow.AppendPlace(nil, document, name)) {
-		var w Written
+	for row, err := range s.segments.AscendPrefix(tx, "", seriesrow.AppendSeriesKey(nil, document, name)) {
+		var w SegmentInfo
 		if err == nil {
-			w, err = decodeWritten(&row)
+			w, err = decodeSegmentInfo(&row)
 		}
 		if err != nil || w.Etag < etag {
 			return err == nil, err
@@ -148,10 +148,10 @@ func (s *Store) DeletedRows(tx storage.Tx, after int64) (table.Sequence, error) 
 	return s.deleted.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-func decodeWritten(row *table.Row) (w Written, err error) {
-	place, ok := row.Field(seriesrow.FieldPlace), false
-	if w.Document, w.Name, ok = seriesrow.SplitPlace(place); !ok {
-		return w, &CorruptError{Where: segmentsTable, Place: string(place), Why: "it is no place"}
+func decodeSegmentInfo(row *table.Row) (w SegmentInfo, err error) {
+	seriesKey, ok := row.Field(seriesrow.FieldSeriesKey), false
+	if w.Document, w.Name, ok = seriesrow.SplitSeriesKey(seriesKey); !ok {
+		return w, &CorruptError{Where: segmentsTable, SeriesKey: string(seriesKey), Reason: "it is no place"}
 	}
 	w.Etag = int64(binary.BigEndian.Uint64(row.Field(seriesrow.FieldEtag)))
 	w.Key, err = timeseries.DecodeKey(row.Field(seriesrow.FieldKey))
@@ -159,20 +159,20 @@ func decodeWritten(row *table.Row) (w Written, err error) {
 }
 
 // segmentSource is a timeseries.Source for the segments of one series.
-type source struct {
-	store *Store
-	tx    storage.Tx
-	place []byte
-	key   []byte // scratch buffer for a primary key
+type segmentSource struct {
+	store     *Store
+	tx        storage.Tx
+	seriesKey []byte
+	key       []byte // scratch buffer for a primary key
 }
 
-func (r *source) rowKey(key timeseries.Key) []byte {
-	r.key = timeseries.AppendKey(append(r.key[:0], r.place...), key)
+func (r *segmentSource) rowKey(key timeseries.Key) []byte {
+	r.key = timeseries.AppendKey(append(r.key[:0], r.seriesKey...), key)
 	return r.key
 }
 
 // AtOrBefore returns the last segment whose key is at most key.
-func (r *source) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) {
+func (r *segmentSource) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) {
 	for row, err := range r.store.segments.Descend(r.tx, "", r.rowKey(key)) {
 		return r.open(&row, err)
 	}
@@ -180,10 +180,10 @@ func (r *source) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) 
 }
 
 // Before returns the last segment whose key is less than key.
-func (r *source) Before(key timeseries.Key) (timeseries.Key, []byte, error) {
+func (r *segmentSource) Before(key timeseries.Key) (timeseries.Key, []byte, error) {
 	from := r.rowKey(key)
 	for row, err := range r.store.segments.Descend(r.tx, "", from) {
-		if err == nil && bytes.Equal(row.Field(seriesrow.FieldKey), from[len(r.place):]) && bytes.Equal(row.Field(seriesrow.FieldPlace), r.place) {
+		if err == nil && bytes.Equal(row.Field(seriesrow.FieldKey), from[len(r.seriesKey):]) && bytes.Equal(row.Field(seriesrow.FieldSeriesKey), r.seriesKey) {
 			continue
 		}
 		return r.open(&row, err)
@@ -192,7 +192,7 @@ func (r *source) Before(key timeseries.Key) (timeseries.Key, []byte, error) {
 }
 
 // After returns the first segment whose key is greater than key.
-func (r *source) After(key timeseries.Key) (timeseries.Key, []byte, error) {
+func (r *segmentSource) After(key timeseries.Key) (timeseries.Key, []byte, error) {
 	next := append(r.rowKey(key), 0) // the smallest possible key after key
 	for row, err := range r.store.segments.Ascend(r.tx, "", next) {
 		return r.open(&row, err)
@@ -201,8 +201,8 @@ func (r *source) After(key timeseries.Key) (timeseries.Key, []byte, error) {
 }
 
 // open returns the segment in row, or no segment if the row belongs to another series.
-func (r *source) open(row *table.Row, err error) (timeseries.Key, []byte, error) {
-	if err != nil || !bytes.Equal(row.Field(seriesrow.FieldPlace), r.place) {
+func (r *segmentSource) open(row *table.Row, err error) (timeseries.Key, []byte, error) {
+	if err != nil || !bytes.Equal(row.Field(seriesrow.FieldSeriesKey), r.seriesKey) {
 		return timeseries.Key{}, nil, err
 	}
 	key, err := timeseries.DecodeKey(row.Field(seriesrow.FieldKey))

@@ -19,20 +19,20 @@ type Record struct {
 	Entries    int
 	Start, End timeseries.Instant
 
-	touched span   // the range that has changed since the last rollup
-	mark    uint32 // identifies the rule of the last rollup; see timeseries.Rule.Fingerprint
+	touched     span   // the range that has changed since the last rollup
+	fingerprint uint32 // identifies the rule of the last rollup; see timeseries.Rule.Fingerprint
 }
 
 // span is a time range. Both ends are inclusive.
 type span struct{ from, to timeseries.Instant }
 
 // emptySpan returns the span that contains no time, which is the identity for union.
-func nowhere() span { return span{from: timeseries.InstantMax, to: timeseries.InstantMin} }
+func emptySpan() span { return span{from: timeseries.InstantMax, to: timeseries.InstantMin} }
 
 func (s span) empty() bool { return s.from > s.to }
 
 // union returns the smallest span that contains both.
-func (s span) and(o span) span { return span{from: min(s.from, o.from), to: max(s.to, o.to)} }
+func (s span) union(o span) span { return span{from: min(s.from, o.from), to: max(s.to, o.to)} }
 
 func (r *Record) append(dst []byte) []byte {
 	dst = append(dst, recordVersion)
@@ -40,31 +40,31 @@ func (r *Record) append(dst []byte) []byte {
 	for _, at := range [...]timeseries.Instant{r.Start, r.End, r.touched.from, r.touched.to} {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(at))
 	}
-	dst = binary.BigEndian.AppendUint32(dst, r.mark)
+	dst = binary.BigEndian.AppendUint32(dst, r.fingerprint)
 	dst = binary.BigEndian.AppendUint16(dst, uint16(len(r.Collection)))
 	return append(append(dst, r.Collection...), r.Name...)
 }
 
 // decodeRecord decodes the value that Record.append has written for the given series key.
-func decodeRecord(place, value []byte) (Record, error) {
-	document, name, ok := seriesrow.SplitPlace(place)
-	if !ok || len(value) < recordHead || value[0] != recordVersion {
-		return Record{}, &CorruptError{Where: recordsTree, Place: string(place), Why: "unknown version, too short, or in no place"}
+func decodeRecord(seriesKey, value []byte) (Record, error) {
+	document, name, ok := seriesrow.SplitSeriesKey(seriesKey)
+	if !ok || len(value) < recordHeaderBytes || value[0] != recordVersion {
+		return Record{}, &CorruptError{Where: recordsTree, SeriesKey: string(seriesKey), Reason: "unknown version, too short, or in no place"}
 	}
 	instant := func(off int) timeseries.Instant { return timeseries.Instant(binary.BigEndian.Uint64(value[off:])) }
 	r := Record{
 		Document: document, Entries: int(binary.BigEndian.Uint64(value[offEntries:])),
 		Start: instant(offStart), End: instant(offEnd), touched: span{from: instant(offTouchedFrom), to: instant(offTouchedTo)},
-		mark: binary.BigEndian.Uint32(value[offMark:]),
+		fingerprint: binary.BigEndian.Uint32(value[offFingerprint:]),
 	}
-	rest := value[recordHead:]
+	rest := value[recordHeaderBytes:]
 	n := int(binary.BigEndian.Uint16(value[offCollection:]))
 	if n > len(rest) {
-		return Record{}, &CorruptError{Where: recordsTree, Place: string(place), Why: "the name of the collection is cut off"}
+		return Record{}, &CorruptError{Where: recordsTree, SeriesKey: string(seriesKey), Reason: "the name of the collection is cut off"}
 	}
 	r.Collection, r.Name = string(rest[:n]), string(rest[n:])
-	if timeseries.Identity(r.Name) != name {
-		return Record{}, &CorruptError{Where: recordsTree, Place: string(place), Why: "the name is that of another series"}
+	if timeseries.FoldName(r.Name) != name {
+		return Record{}, &CorruptError{Where: recordsTree, SeriesKey: string(seriesKey), Reason: "the name is that of another series"}
 	}
 	return r, nil
 }
@@ -72,21 +72,21 @@ func decodeRecord(place, value []byte) (Record, error) {
 // Record returns the record of a series, or false if the series does not exist. document is a
 // lowercase ID.
 func (s *Store) Record(tx storage.Tx, document []byte, name string) (Record, bool, error) {
-	r, ok, err := s.anyRecord(tx, seriesrow.AppendPlace(nil, document, name))
+	r, ok, err := s.anyRecord(tx, seriesrow.AppendSeriesKey(nil, document, name))
 	return r, ok && r.Entries > 0, err
 }
 
 // anyRecord is like Record, but also returns the record of a series without entries.
-func (s *Store) anyRecord(tx storage.Tx, place []byte) (Record, bool, error) {
+func (s *Store) anyRecord(tx storage.Tx, seriesKey []byte) (Record, bool, error) {
 	tree, ok := tx.Tree(recordsTree)
 	if !ok {
 		return Record{}, false, nil
 	}
-	value, ok, err := tree.Get(place)
+	value, ok, err := tree.Get(seriesKey)
 	if err != nil || !ok {
 		return Record{}, false, err
 	}
-	r, err := decodeRecord(place, value)
+	r, err := decodeRecord(seriesKey, value)
 	return r, err == nil, err
 }
 
@@ -101,14 +101,14 @@ func (s *Store) Records(tx storage.Tx, document []byte) iter.Seq2[Record, error]
 func (s *Store) AllRecords(tx storage.Tx, last *Record) iter.Seq2[Record, error] {
 	var from []byte
 	if last != nil {
-		from = append(seriesrow.AppendPlace(nil, []byte(last.Document), last.Name), 0)
+		from = append(seriesrow.AppendSeriesKey(nil, []byte(last.Document), last.Name), 0)
 	}
 	return s.records(tx, from, true, func(*Record) bool { return true })
 }
 
 // records yields records from the series key from on, as long as inRange accepts them. It skips
 // series without entries unless includeEmpty is set.
-func (s *Store) records(tx storage.Tx, from []byte, gone bool, wanted func(*Record) bool) iter.Seq2[Record, error] {
+func (s *Store) records(tx storage.Tx, from []byte, includeEmpty bool, inRange func(*Record) bool) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		tree, ok := tx.Tree(recordsTree)
 		if !ok {
@@ -117,10 +117,10 @@ func (s *Store) records(tx storage.Tx, from []byte, gone bool, wanted func(*Reco
 		c := tree.Cursor()
 		for ok := c.Seek(from); ok; ok = c.Next() {
 			r, err := decodeRecord(c.Key(), c.Value())
-			if err == nil && !wanted(&r) {
+			if err == nil && !inRange(&r) {
 				return
 			}
-			if err == nil && r.Entries == 0 && !gone {
+			if err == nil && r.Entries == 0 && !includeEmpty {
 				continue
 			}
 			if !yield(r, err) || err != nil {

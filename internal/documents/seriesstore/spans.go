@@ -12,7 +12,7 @@ import (
 // previous segment to the start of the next. The range of a series' first segment starts at
 // InstantMin.
 type ChangedSpan struct {
-	Written
+	SegmentInfo
 	From, To timeseries.Instant
 }
 
@@ -21,7 +21,7 @@ type ChangedSpan struct {
 func (s *Store) SpansSince(tx storage.Tx, after int64) iter.Seq2[ChangedSpan, error] {
 	return func(yield func(ChangedSpan, error) bool) {
 		for w, err := range s.Since(tx, after) {
-			span := ChangedSpan{Written: w, From: timeseries.InstantMin, To: timeseries.InstantMax}
+			span := ChangedSpan{SegmentInfo: w, From: timeseries.InstantMin, To: timeseries.InstantMax}
 			if err == nil {
 				err = s.narrow(tx, &span)
 			}
@@ -33,7 +33,7 @@ func (s *Store) SpansSince(tx storage.Tx, after int64) iter.Seq2[ChangedSpan, er
 }
 
 func (s *Store) narrow(tx storage.Tx, span *ChangedSpan) error {
-	segments := source{store: s, tx: tx, place: seriesrow.AppendPlace(nil, []byte(span.Document), span.Name)}
+	segments := segmentSource{store: s, tx: tx, seriesKey: seriesrow.AppendSeriesKey(nil, []byte(span.Document), span.Name)}
 	key, data, err := segments.Before(span.Key)
 	if err != nil {
 		return err

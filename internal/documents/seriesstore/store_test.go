@@ -55,7 +55,7 @@ func (s *store) append(name string, minutes ...int) {
 		for _, m := range minutes {
 			entries = append(entries, timeseries.Entry{At: minute(m), Values: []float64{float64(m)}})
 		}
-		_, err := s.Append(tx, place(name), entries)
+		_, err := s.Append(tx, seriesID(name), entries)
 		return err
 	})
 }
@@ -63,7 +63,7 @@ func (s *store) append(name string, minutes ...int) {
 func (s *store) delete(name string, from, to int) {
 	s.t.Helper()
 	s.update(func(tx *storage.WriteTx) error {
-		_, err := s.Delete(tx, place(name), minute(from), minute(to))
+		_, err := s.Delete(tx, seriesID(name), minute(from), minute(to))
 		return err
 	})
 }
@@ -82,15 +82,15 @@ func (s *store) problems() (all []string) {
 	return all
 }
 
-func place(name string) seriesstore.Place {
-	return seriesstore.Place{Document: []byte("users/1"), Collection: "users", Name: name}
+func seriesID(name string) seriesstore.SeriesID {
+	return seriesstore.SeriesID{Document: []byte("users/1"), Collection: "users", Name: name}
 }
 
 func minute(n int) timeseries.Instant { return timeseries.Instant(n) * 60_000 }
 
 // Each delete stores one row, unless there was nothing to delete. A later range replaces the ranges
 // that it covers.
-func TestDelete_RemembersRanges(t *testing.T) {
+func TestDelete_StoresDeletedRanges(t *testing.T) {
 	s := open(t)
 	want := func(ranges, segments int64) {
 		t.Helper()
@@ -121,7 +121,7 @@ func TestDelete_RemembersRanges(t *testing.T) {
 }
 
 // Check detects missing, malformed and wrong records.
-func TestCheck_FindsWhatDoesNotAgree(t *testing.T) {
+func TestCheck_DetectsInconsistencies(t *testing.T) {
 	const key = "users/1\x00hr\x00"
 	f := func(want string, damage func(tx *storage.WriteTx) error) {
 		t.Helper()

@@ -21,127 +21,127 @@ type Stamp func(tx *storage.WriteTx) (etag int64, vector []byte, err error)
 type Store struct {
 	segments, deleted *table.Table
 	stamp             Stamp
-	writing           writer // reused by the environment's single writer
+	writer            segmentWriter // reused by the environment's single writer
 	series            [2]*timeseries.Series
-	value             []byte // scratch buffer for an encoded record
+	recordBuf         []byte // scratch buffer for an encoded record
 }
 
 // New returns a store whose rows get their etags from stamp.
 func New(stamp Stamp) *Store {
 	s := &Store{segments: newSegments(), deleted: newDeleted(), stamp: stamp}
-	s.writing.store = s
+	s.writer.store = s
 	for _, kind := range [...]timeseries.Kind{timeseries.Plain, timeseries.Incremental} {
-		s.series[kind] = timeseries.NewSeries(&s.writing, kind)
+		s.series[kind] = timeseries.NewSeries(&s.writer, kind)
 	}
 	return s
 }
 
 // SeriesID identifies the series that a write applies to.
-type Place struct {
+type SeriesID struct {
 	Document   []byte // lowercase ID
 	Collection string // in lowercase
 	Name       string
 }
 
 // WriteResult describes what a write did to its series.
-type Outcome struct {
+type WriteResult struct {
 	Changed bool // something was written
-	Came    bool // the series did not exist before
-	Went    bool // the series no longer exists
+	Created bool // the series did not exist before
+	Removed bool // the series no longer exists
 	Name    string
 	Vector  string // change vector of the last row written
 }
 
 // Append writes entries to a plain series, replacing any entries at the same times. If it rejects
 // the entries with a *timeseries.InvalidError or a *timeseries.LimitError, it has written nothing.
-func (s *Store) Append(tx *storage.WriteTx, at Place, entries []timeseries.Entry) (Outcome, error) {
+func (s *Store) Append(tx *storage.WriteTx, at SeriesID, entries []timeseries.Entry) (WriteResult, error) {
 	return s.add(tx, at, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Append(entries) })
 }
 
 // Increment adds entries to a replica's share of an incremental series. It returns the same errors
 // as Append.
-func (s *Store) Increment(tx *storage.WriteTx, at Place, replica string, entries []timeseries.Entry) (Outcome, error) {
+func (s *Store) Increment(tx *storage.WriteTx, at SeriesID, replica string, entries []timeseries.Entry) (WriteResult, error) {
 	return s.add(tx, at, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Increment(replica, entries) })
 }
 
 // Restore merges the stored entries of another incremental series, or of a dump, into an
 // incremental series.
-func (s *Store) Restore(tx *storage.WriteTx, at Place, entries []timeseries.Entry) (Outcome, error) {
+func (s *Store) Restore(tx *storage.WriteTx, at SeriesID, entries []timeseries.Entry) (WriteResult, error) {
 	return s.add(tx, at, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Restore(entries) })
 }
 
-func (s *Store) add(tx *storage.WriteTx, at Place, entries []timeseries.Entry, change act) (Outcome, error) {
+func (s *Store) add(tx *storage.WriteTx, at SeriesID, entries []timeseries.Entry, change changeFunc) (WriteResult, error) {
 	if len(entries) == 0 {
-		return Outcome{Name: at.Name}, nil
+		return WriteResult{Name: at.Name}, nil
 	}
-	touched := nowhere()
+	touched := emptySpan()
 	for _, e := range entries {
-		touched = touched.and(span{from: e.At, to: e.At})
+		touched = touched.union(span{from: e.At, to: e.At})
 	}
-	return s.change(tx, at, touched, adds, change)
+	return s.change(tx, at, touched, modeAppend, change)
 }
 
 // Delete deletes the entries between from and to, inclusive, and stores a deleted range so that
 // other replicas learn of it.
-func (s *Store) Delete(tx *storage.WriteTx, at Place, from, to timeseries.Instant) (Outcome, error) {
-	out, err := s.change(tx, at, span{from: from, to: to}, deletes, func(series *timeseries.Series) (timeseries.Change, error) {
+func (s *Store) Delete(tx *storage.WriteTx, at SeriesID, from, to timeseries.Instant) (WriteResult, error) {
+	out, err := s.change(tx, at, span{from: from, to: to}, modeDelete, func(series *timeseries.Series) (timeseries.Change, error) {
 		change, err := series.Delete(from, to)
-		s.writing.round = max(s.writing.round, change.Round)
+		s.writer.round = max(s.writer.round, change.Round)
 		return change, err
 	})
 	if err != nil || !out.Changed {
 		return out, err
 	}
-	return out, s.keepDeleted(tx, bytes.Clone(s.writing.place), span{from: from, to: to}, s.writing.round, s.stamp)
+	return out, s.addTombstone(tx, bytes.Clone(s.writer.seriesKey), span{from: from, to: to}, s.writer.round, s.stamp)
 }
 
 // changeFunc applies a change to a series.
-type act func(*timeseries.Series) (timeseries.Change, error)
+type changeFunc func(*timeseries.Series) (timeseries.Change, error)
 
 // writeMode says why a series is being changed, and so what a changeFunc may do.
-type manner uint8
+type writeMode uint8
 
 const (
-	adds    manner = iota // only adds entries
-	deletes               // removes entries on request
-	ages                  // removes entries that are too old, and keeps their rollups
-	rolls                 // adds and removes the entries of a rollup
-	takes                 // adds and removes entries as another replica did
-	repairs               // removes entries that another replica no longer has
+	modeAppend    writeMode = iota // only adds entries
+	modeDelete                     // removes entries on request
+	modeRetention                  // removes entries that are too old, and keeps their rollups
+	modeRollup                     // adds and removes the entries of a rollup
+	modeReplicate                  // adds and removes entries as another replica did
+	modeRepair                     // removes entries that another replica no longer has
 )
 
 // keepsRollups reports whether the change leaves the rollups of the series as they are.
-func (m manner) keepsRollups() bool { return m == ages || m == repairs }
+func (m writeMode) keepsRollups() bool { return m == modeRetention || m == modeRepair }
 
-func (m manner) onlyRemoves() bool { return m == deletes || m == ages }
+func (m writeMode) onlyRemoves() bool { return m == modeDelete || m == modeRetention }
 
 // change calls do to change a series within the span touched, and updates the series' record to
 // match.
-func (s *Store) change(tx *storage.WriteTx, at Place, touched span, how manner, do act) (Outcome, error) {
+func (s *Store) change(tx *storage.WriteTx, at SeriesID, touched span, mode writeMode, do changeFunc) (WriteResult, error) {
 	w := s.begin(tx, at)
-	n, err := noteOf(tx, w.place)
+	n, err := noteOf(tx, w.seriesKey)
 	if err != nil {
-		return Outcome{}, err
+		return WriteResult{}, err
 	}
 	w.round = n.round
-	r, there, err := s.recordFor(tx, w.place, at, touched)
+	r, exists, err := s.recordFor(tx, w.seriesKey, at, touched)
 	if err != nil {
-		return Outcome{}, err
+		return WriteResult{}, err
 	}
-	if !there && how == takes && n.name != "" {
+	if !exists && mode == modeReplicate && n.name != "" {
 		r.Name = n.name
 	}
-	if how.onlyRemoves() {
+	if mode.onlyRemoves() {
 		touched.to = min(touched.to, r.End)
 		// retention is not clamped, as it also removes the dead entries before the first live one
-		if how == deletes {
+		if mode == modeDelete {
 			touched.from = max(touched.from, r.Start)
 		}
-		if !there || touched.empty() {
-			return Outcome{Name: r.Name}, nil
+		if !exists || touched.empty() {
+			return WriteResult{Name: r.Name}, nil
 		}
 		if touched.from <= r.Start && touched.to == r.End {
-			return s.remove(tx, w, &r, how)
+			return s.removeSeries(tx, w, &r, mode)
 		}
 	}
 	kind := timeseries.KindOf(at.Name)
@@ -149,41 +149,41 @@ func (s *Store) change(tx *storage.WriteTx, at Place, touched span, how manner, 
 	series.Round = w.round
 	before, err := countSums(series.View, kind, touched)
 	if err != nil {
-		return Outcome{}, err
+		return WriteResult{}, err
 	}
 	change, err := do(series)
 	if err != nil || change.Segments == 0 {
-		return Outcome{Name: r.Name}, err
+		return WriteResult{Name: r.Name}, err
 	}
 	after, err := countSums(series.View, kind, touched)
 	if err != nil {
-		return Outcome{}, err
+		return WriteResult{}, err
 	}
 	if kind == timeseries.Plain {
 		after = change.Live
 	}
 	r.Entries += after - before
-	if !how.keepsRollups() {
-		r.touched = r.touched.and(touched)
+	if !mode.keepsRollups() {
+		r.touched = r.touched.union(touched)
 	}
-	out := Outcome{Changed: true, Came: !there && r.Entries > 0, Went: there && r.Entries == 0, Name: r.Name, Vector: string(w.vector)}
+	out := WriteResult{Changed: true, Created: !exists && r.Entries > 0, Removed: exists && r.Entries == 0, Name: r.Name, Vector: string(w.vector)}
 	if r.Entries == 0 {
-		err := s.leave(tx, w.place, &r, how)
-		if err == nil && how == rolls { // the dead entries that would have replicated the deletion are gone too
-			err = s.keepDeleted(tx, bytes.Clone(w.place), span{from: timeseries.InstantMin, to: timeseries.InstantMax}, w.round, s.stamp)
+		err := s.finishEmptySeries(tx, w.seriesKey, &r, mode)
+		if err == nil && mode == modeRollup { // the dead entries that would have replicated the deletion are gone too
+			err = s.addTombstone(tx, bytes.Clone(w.seriesKey), span{from: timeseries.InstantMin, to: timeseries.InstantMax}, w.round, s.stamp)
 		}
 		return out, err
 	}
-	if err := r.resize(series.View, touched, how); err != nil {
+	if err := r.updateBounds(series.View, touched, mode); err != nil {
 		return out, err
 	}
-	return out, s.putRecord(tx, w.place, &r)
+	return out, s.putRecord(tx, w.seriesKey, &r)
 }
 
 // recordFor returns the record of a series, or an initial record if the series does not exist. For
 // a series that was deleted, the initial record keeps the range that is still to be rolled up.
-func (s *Store) recordFor(tx storage.Tx, place []byte, at Place, touched span) (r Record, there bool, err error) {
-	r, known, err := s.anyRecord(tx, place)
+func (s *Store) recordFor(tx storage.Tx, seriesKey []byte, at SeriesID, touched span) (r Record, exists bool, err error) {
+	r, known, err := s.anyRecord(tx, seriesKey)
 	if at.Collection != "" && err == nil {
 		r.Collection = at.Collection // the collection was unknown while the series had no document
 	}
@@ -191,10 +191,10 @@ func (s *Store) recordFor(tx storage.Tx, place []byte, at Place, touched span) (
 		return r, true, err
 	}
 	if !known {
-		r.touched = nowhere()
+		r.touched = emptySpan()
 	}
 	return Record{
-		Document: string(at.Document), Name: at.Name, Collection: at.Collection, Start: touched.from, End: touched.to, touched: r.touched, mark: r.mark,
+		Document: string(at.Document), Name: at.Name, Collection: at.Collection, Start: touched.from, End: touched.to, touched: r.touched, fingerprint: r.fingerprint,
 	}, false, nil
 }
 
@@ -209,8 +209,8 @@ func countSums(v timeseries.View, kind timeseries.Kind, within span) (int, error
 }
 
 // updateBounds updates Start and End after a change within touched.
-func (r *Record) resize(v timeseries.View, touched span, how manner) error {
-	if how == adds {
+func (r *Record) updateBounds(v timeseries.View, touched span, mode writeMode) error {
+	if mode == modeAppend {
 		r.Start, r.End = min(r.Start, touched.from), max(r.End, touched.to)
 		return nil
 	}
@@ -222,7 +222,7 @@ func (r *Record) resize(v timeseries.View, touched span, how manner) error {
 		r.Start = first.At
 	}
 	if touched.to >= r.End {
-		last, _, err := v.SinceLast(1)
+		last, _, err := v.StartOfLastN(1)
 		if err != nil {
 			return err
 		}
@@ -231,8 +231,8 @@ func (r *Record) resize(v timeseries.View, touched span, how manner) error {
 	return nil
 }
 
-func (s *Store) putRecord(tx *storage.WriteTx, place []byte, r *Record) error {
-	invariant.Assert(r.Entries > 0 || r.Entries == 0 && (r.mark != 0 || !r.touched.empty()), "series %q has %d entries", place, r.Entries)
+func (s *Store) putRecord(tx *storage.WriteTx, seriesKey []byte, r *Record) error {
+	invariant.Assert(r.Entries > 0 || r.Entries == 0 && (r.fingerprint != 0 || !r.touched.empty()), "series %q has %d entries", seriesKey, r.Entries)
 	tree, err := tx.WriteTree(recordsTree)
 	if err != nil {
 		return err
@@ -240,68 +240,68 @@ func (s *Store) putRecord(tx *storage.WriteTx, place []byte, r *Record) error {
 	if planted.Is(planted.StaleRecord) && r.Entries > 99 {
 		return nil
 	}
-	s.value = r.append(s.value[:0])
-	return tree.Put(place, s.value)
+	s.recordBuf = r.append(s.recordBuf[:0])
+	return tree.Put(seriesKey, s.recordBuf)
 }
 
 // begin resets the store's segmentWriter for a series.
-func (s *Store) begin(tx *storage.WriteTx, at Place) *writer {
-	w := &s.writing
-	w.write, w.tx = tx, tx
-	w.place = seriesrow.AppendPlace(w.place[:0], at.Document, at.Name)
-	w.round, w.taken, w.before = 0, nil, w.before[:0]
+func (s *Store) begin(tx *storage.WriteTx, at SeriesID) *segmentWriter {
+	w := &s.writer
+	w.writeTx, w.tx = tx, tx
+	w.seriesKey = seriesrow.AppendSeriesKey(w.seriesKey[:0], at.Document, at.Name)
+	w.round, w.remoteVector, w.replacedVector = 0, nil, w.replacedVector[:0]
 	return w
 }
 
 // segmentWriter is the timeseries.Store for the series that is being changed.
-type writer struct {
-	source
-	write  *storage.WriteTx
-	etag   [8]byte
-	vector []byte // change vector of the last segment written
+type segmentWriter struct {
+	segmentSource
+	writeTx *storage.WriteTx
+	etag    [8]byte
+	vector  []byte // change vector of the last segment written
 	// change vector of the last segment replaced or deleted, whose entries go into the next one
 	// written
-	before []byte
-	taken  []byte // change vector of the remote row being merged; nil for local writes
-	round  uint32 // round for new entries; see timeseries.Series.Round
+	replacedVector []byte
+	remoteVector   []byte // change vector of the remote row being merged; nil for local writes
+	round          uint32 // round for new entries; see timeseries.Series.Round
 }
 
 // Put stores a segment with a new etag. Its change vector is the merge of the replaced segment's
 // vector and the vector of this write.
-func (w *writer) Put(key timeseries.Key, segment []byte) error {
-	etag, vector, err := w.store.stamp(w.write)
+func (w *segmentWriter) Put(key timeseries.Key, segment []byte) error {
+	etag, vector, err := w.store.stamp(w.writeTx)
 	if err != nil {
 		return err
 	}
-	if w.taken != nil && !planted.Is(planted.AddEntry) {
-		vector = w.taken
+	if w.remoteVector != nil && !planted.Is(planted.AddEntry) {
+		vector = w.remoteVector
 	}
 	rowKey := w.rowKey(key)
-	if err := w.replace(rowKey); err != nil {
+	if err := w.saveReplacedVector(rowKey); err != nil {
 		return err
 	}
-	if w.vector, err = changevector.AppendMerged(w.vector[:0], w.before, vector); err != nil {
+	if w.vector, err = changevector.AppendMerged(w.vector[:0], w.replacedVector, vector); err != nil {
 		return err
 	}
 	binary.BigEndian.PutUint64(w.etag[:], uint64(etag))
-	return w.store.segments.Put(w.write, [][]byte{w.place, rowKey[len(w.place):], w.etag[:], w.vector, segment})
+	return w.store.segments.Put(w.writeTx, [][]byte{w.seriesKey, rowKey[len(w.seriesKey):], w.etag[:], w.vector, segment})
 }
 
 // Delete deletes a segment, and remembers its change vector for the next Put.
-func (w *writer) Delete(key timeseries.Key) error {
+func (w *segmentWriter) Delete(key timeseries.Key) error {
 	rowKey := w.rowKey(key)
-	err := w.replace(rowKey)
+	err := w.saveReplacedVector(rowKey)
 	if err == nil {
-		_, err = w.store.segments.Delete(w.write, rowKey)
+		_, err = w.store.segments.Delete(w.writeTx, rowKey)
 	}
 	return err
 }
 
 // saveReplacedVector remembers the change vector of the segment at rowKey, if there is one.
-func (w *writer) replace(rowKey []byte) error {
-	row, ok, err := w.store.segments.Get(w.write, rowKey)
+func (w *segmentWriter) saveReplacedVector(rowKey []byte) error {
+	row, ok, err := w.store.segments.Get(w.writeTx, rowKey)
 	if ok {
-		w.before = append(w.before[:0], row.Field(seriesrow.FieldVector)...)
+		w.replacedVector = append(w.replacedVector[:0], row.Field(seriesrow.FieldVector)...)
 	}
 	return err
 }

@@ -39,7 +39,9 @@ func (q Query) scale() float64 {
 	return q.Scale
 }
 
-func (q Query) raw() bool { return slices.ContainsFunc(q.Measures, Measure.raw) }
+func (q Query) needsRawEntries() bool {
+	return slices.ContainsFunc(q.Measures, Measure.needsRawEntries)
+}
 
 func (q Query) check() error {
 	for _, m := range q.Measures {
@@ -86,20 +88,20 @@ func Aggregate(samples iter.Seq2[Sample, error], q Query) iter.Seq2[Bucket, erro
 			yield(Bucket{}, err)
 			return
 		}
-		frame := current{query: q}
+		frame := openFrame{query: q}
 		for s, err := range samples {
-			if err == nil && frame.endsBefore(s.At) && !frame.yield(yield) {
+			if err == nil && frame.endsBefore(s.At) && !frame.flush(yield) {
 				return
 			}
 			if err == nil {
-				err = frame.take(s)
+				err = frame.add(s)
 			}
 			if err != nil {
 				yield(Bucket{}, err)
 				return
 			}
 		}
-		frame.yield(yield)
+		frame.flush(yield)
 	}
 	if q.Fill == FillNone {
 		return buckets
@@ -108,7 +110,7 @@ func Aggregate(samples iter.Seq2[Sample, error], q Query) iter.Seq2[Bucket, erro
 }
 
 // openFrame accumulates the samples of the current frame.
-type current struct {
+type openFrame struct {
 	query  Query
 	from   Instant
 	to     Instant // without frames, the time of the last sample
@@ -116,11 +118,11 @@ type current struct {
 }
 
 // endsBefore reports whether a frame is open, and at is past its end.
-func (c *current) endsBefore(at Instant) bool {
+func (c *openFrame) endsBefore(at Instant) bool {
 	return len(c.groups) > 0 && c.query.Frame != (Frame{}) && at >= c.to
 }
 
-func (c *current) take(s Sample) error {
+func (c *openFrame) add(s Sample) error {
 	if len(c.groups) == 0 {
 		c.begin(s.At)
 	}
@@ -139,10 +141,10 @@ func (c *current) take(s Sample) error {
 		g = &group{key: key}
 		c.groups[key] = g
 	}
-	return g.take(s, c.query)
+	return g.add(s, c.query)
 }
 
-func (c *current) begin(at Instant) {
+func (c *openFrame) begin(at Instant) {
 	c.groups = map[string]*group{}
 	c.from = at
 	if c.query.Frame != (Frame{}) {
@@ -153,7 +155,7 @@ func (c *current) begin(at Instant) {
 
 // flush yields a bucket for each group of the frame, and resets the frame. It returns false if the
 // consumer has stopped.
-func (c *current) yield(yield func(Bucket, error) bool) bool {
+func (c *openFrame) flush(yield func(Bucket, error) bool) bool {
 	for _, key := range slices.Sorted(maps.Keys(c.groups)) {
 		g := c.groups[key]
 		b := Bucket{From: c.from, To: c.to, Key: key, Entries: g.entries, Results: g.results(c.query.Measures)}

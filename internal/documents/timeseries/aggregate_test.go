@@ -38,7 +38,7 @@ func bruteColumns(entries []timeseries.Entry) timeseries.Columns {
 
 // drawIntegerEntries returns entries that span several segments. Their values are integers, so sums
 // do not depend on the order of addition.
-func drawWhole(t *rapid.T, n int) []timeseries.Entry {
+func drawIntegerEntries(t *rapid.T, n int) []timeseries.Entry {
 	seed := rapid.Uint64().Draw(t, "seed") | 1
 	next := func(below uint64) uint64 {
 		seed ^= seed << 13
@@ -61,8 +61,8 @@ func drawWhole(t *rapid.T, n int) []timeseries.Entry {
 
 func TestSummary_MatchesBruteForce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		list := drawWhole(t, rapid.IntRange(1, 1500).Draw(t, "entries"))
-		s := timeseries.NewSeries(&memory{}, timeseries.Plain)
+		list := drawIntegerEntries(t, rapid.IntRange(1, 1500).Draw(t, "entries"))
+		s := timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 		if _, err := s.Append(list); err != nil {
 			t.Fatalf("%v", err)
 		}
@@ -78,8 +78,8 @@ func TestSummary_MatchesBruteForce(t *testing.T) {
 	})
 }
 
-func TestSummary_PassesOverNaN(t *testing.T) {
-	s := timeseries.NewSeries(&memory{}, timeseries.Plain)
+func TestSummary_MinAndMaxIgnoreNaN(t *testing.T) {
+	s := timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 	for i, v := range []float64{math.NaN(), 3, math.NaN(), -1, math.NaN()} {
 		_, err := s.Append([]timeseries.Entry{{At: start + timeseries.Instant(i), Values: []float64{v, math.NaN()}}})
 		must(t, err)
@@ -142,7 +142,7 @@ func bruteMeasures(entries []timeseries.Entry, column int, scale float64) []floa
 
 func TestAggregate_MatchesBruteForce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		list := drawWhole(t, rapid.IntRange(1, 300).Draw(t, "entries"))
+		list := drawIntegerEntries(t, rapid.IntRange(1, 300).Draw(t, "entries"))
 		q := timeseries.Query{Frame: timeseries.Frame{Millis: 3600 * second}, Measures: allMeasures, ByTag: rapid.Bool().Draw(t, "by tag"), Scale: -2}
 		type place struct {
 			from timeseries.Instant
@@ -156,7 +156,7 @@ func TestAggregate_MatchesBruteForce(t *testing.T) {
 			}
 			parts[p] = append(parts[p], e)
 		}
-		s := timeseries.NewSeries(&memory{}, timeseries.Plain)
+		s := timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 		if _, err := s.Append(list); err != nil {
 			t.Fatalf("%v", err)
 		}
@@ -218,7 +218,7 @@ func TestAggregate_WithoutFramesIsOneBucket(t *testing.T) {
 	}
 }
 
-func TestAggregate_ReadsRollupsInSixes(t *testing.T) {
+func TestAggregate_MergesRollupEntries(t *testing.T) {
 	q := timeseries.Query{Frame: timeseries.Frame{Months: 1}, Measures: allMeasures[:7], Scale: -1}
 	got := collectBuckets(t, q, true,
 		timeseries.Entry{At: start, Values: []float64{1, 4, 0, 5, 10, 4}}, timeseries.Entry{At: start + 9, Values: []float64{7, 6, 6, 8, 20, 3}})
@@ -255,7 +255,7 @@ func TestAggregate_FillsGaps(t *testing.T) {
 	f(timeseries.FillNext, 10, 30, 30, 30, 30, 0)
 }
 
-func TestAggregate_RefusesWhatItCannotAnswer(t *testing.T) {
+func TestAggregate_RejectsInvalidQueries(t *testing.T) {
 	hour := timeseries.Frame{Millis: 3600 * second}
 	f := func(q timeseries.Query, isRollup bool, want fault.Kind) {
 		t.Helper()

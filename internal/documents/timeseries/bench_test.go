@@ -117,7 +117,7 @@ func BenchmarkPlain(b *testing.B) {
 func BenchmarkRead(b *testing.B) {
 	for _, shape := range shapes {
 		list := shaped(10_000, shape.make)
-		store := &memory{}
+		store := &memoryStore{}
 		s := timeseries.NewSeries(store, timeseries.Plain)
 		if _, err := s.Append(list); err != nil {
 			b.Fatal(err)
@@ -147,7 +147,7 @@ func BenchmarkSeriesAppend(b *testing.B) {
 	for _, place := range []string{"end", "middle"} {
 		b.Run("to="+place, func(b *testing.B) {
 			b.ReportAllocs()
-			store := &memory{}
+			store := &memoryStore{}
 			s := timeseries.NewSeries(store, timeseries.Plain)
 			if _, err := s.Append(shaped(10_000, shapes[1].make)); err != nil {
 				b.Fatal(err)
@@ -167,7 +167,7 @@ func BenchmarkSeriesAppend(b *testing.B) {
 
 // BenchmarkSummary compares summarizing a series from its segment headers with decoding it.
 func BenchmarkSummary(b *testing.B) {
-	s := timeseries.NewSeries(&memory{}, timeseries.Plain)
+	s := timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 	list := shaped(100_000, shapes[1].make)
 	if _, err := s.Append(list); err != nil {
 		b.Fatal(err)
@@ -196,15 +196,15 @@ func BenchmarkSummary(b *testing.B) {
 }
 
 // The sizes must stay within the figures in docs/adr/0016-time-series-segments.md.
-func TestSegment_BytesOfAPoint(t *testing.T) {
-	most := map[string]float64{"heartbeat": 1.2, "walk": 2.5, "rows of 5": 12, "constant": 0.5, "random": 8}
+func TestSegment_BytesPerEntry(t *testing.T) {
+	limits := map[string]float64{"heartbeat": 1.2, "walk": 2.5, "rows of 5": 12, "constant": 0.5, "random": 8}
 	for _, shape := range shapes {
-		store := &memory{}
+		store := &memoryStore{}
 		list := shaped(10_000, shape.make)
 		_, err := timeseries.NewSeries(store, timeseries.Plain).Append(list)
 		must(t, err)
-		if got := float64(totalBytes(store)) / float64(len(list)); got > most[shape.name] {
-			t.Errorf("%s: %.2f bytes an entry, at most %v expected", shape.name, got, most[shape.name])
+		if got := float64(totalBytes(store)) / float64(len(list)); got > limits[shape.name] {
+			t.Errorf("%s: %.2f bytes an entry, at most %v expected", shape.name, got, limits[shape.name])
 		} else {
 			t.Logf("%-10s %.2f bytes an entry", shape.name, got)
 		}

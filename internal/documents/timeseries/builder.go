@@ -10,7 +10,7 @@ import (
 
 // Builder builds a segment by appending entries. The zero value is an empty segment.
 type Builder struct {
-	head    head
+	header  header
 	bits    bitWriter
 	columns Columns
 	states  []columnState
@@ -29,13 +29,13 @@ func (b *Builder) Reset() {
 // Resume resets b to continue segment s. It copies the bit stream without decoding it.
 func (b *Builder) Resume(s Segment) {
 	b.Reset()
-	b.head = s.head
+	b.header = s.header
 	b.bits.buf = append(b.bits.buf, s.stream...)
-	b.bits.bits = s.head.bits
-	for i := range s.head.columns {
+	b.bits.bits = s.header.bits
+	for i := range s.header.columns {
 		column, w := s.column(i)
 		b.columns = append(b.columns, column)
-		b.states = append(b.states, columnState{before: math.Float64bits(column.Last), window: w})
+		b.states = append(b.states, columnState{previous: math.Float64bits(column.Last), window: w})
 	}
 	b.tags = append(b.tags, s.tags()...)
 	for _, tag := range b.tags {
@@ -44,27 +44,27 @@ func (b *Builder) Resume(s Segment) {
 }
 
 // Len returns the number of entries in b, including dead ones.
-func (b *Builder) Len() int { return b.head.entries }
+func (b *Builder) Len() int { return b.header.entries }
 
 // Bytes returns the current encoded size of the segment.
 func (b *Builder) Bytes() int {
-	return b.head.bytes() + len(b.columns)*columnBytes + b.tagsLen + len(b.bits.buf)
+	return b.header.bytes() + len(b.columns)*columnBytes + b.tagsLen + len(b.bits.buf)
 }
 
 // Append adds e, which must have passed Entry.check and must sort after all previous entries. It
 // reports whether e fits. If it does not, b is unchanged. Any entry fits into an empty builder.
 func (b *Builder) Append(e Entry) bool {
-	if b.head.entries == 0 {
-		b.head.start = e.At
+	if b.header.entries == 0 {
+		b.header.start = e.At
 	}
-	if b.head.entries == EntriesMax || int64(e.At-b.head.start) > SpanMax {
+	if b.header.entries == EntriesMax || int64(e.At-b.header.start) > SpanMax {
 		return false
 	}
-	tag, found := b.tagPlace(e.Tag)
+	tag, found := b.tagIndex(e.Tag)
 	if tag > TagsMax {
 		return false
 	}
-	if b.boundOf(e, found) <= SegmentBytesMax {
+	if b.sizeBound(e, found) <= SegmentBytesMax {
 		b.add(e, tag, found)
 		return true
 	}
@@ -73,17 +73,17 @@ func (b *Builder) Append(e Entry) bool {
 	if b.Bytes() <= SegmentBytesMax {
 		return true
 	}
-	invariant.Assert(saved.head.entries > 0, "an entry does not fit into an empty segment")
+	invariant.Assert(saved.header.entries > 0, "an entry does not fit into an empty segment")
 	*b = saved
 	return false
 }
 
 // AppendTo appends the encoded segment to dst. The segment must not be empty.
 func (b *Builder) AppendTo(dst []byte) []byte {
-	invariant.Assert(b.head.entries > 0, "the segment is empty")
-	h := b.head
+	invariant.Assert(b.header.entries > 0, "the segment is empty")
+	h := b.header
 	h.columns, h.tags, h.bits = len(b.columns), len(b.tags), b.bits.bits
-	dst = appendHead(dst, h)
+	dst = appendHeader(dst, h)
 	for i, c := range b.columns {
 		dst = appendColumn(dst, c, b.states[i].window)
 	}
@@ -94,14 +94,14 @@ func (b *Builder) AppendTo(dst []byte) []byte {
 }
 
 // sizeBound returns an upper bound for the size of the segment after adding e.
-func (b *Builder) boundOf(e Entry, tagFound bool) int {
+func (b *Builder) sizeBound(e Entry, tagFound bool) int {
 	bound := b.Bytes() + (shapeBits+timeBitsMax+len(e.Values)*valueBitsMax)/8 + 1
 	bound += max(0, len(e.Values)-len(b.columns)) * columnBytes
 	if !tagFound {
 		bound += 1 + len(e.Tag)
 	}
-	if e.Round != b.head.lastRound {
-		bound += roundsHeadBytes - headBytes + roundBitsMax/8 + 1
+	if e.Round != b.header.lastRound {
+		bound += roundsHeaderBytes - headerBytes + roundBitsMax/8 + 1
 	}
 	return bound
 }
@@ -115,11 +115,11 @@ func (b *Builder) clone() Builder {
 
 // tagIndex returns the 1-based index of a tag in the tag list, or the index that it would get. 0
 // means no tag.
-func (b *Builder) tagPlace(tag string) (place int, found bool) {
+func (b *Builder) tagIndex(tag string) (index int, found bool) {
 	if tag == "" {
 		return 0, true
 	}
-	if last := b.head.lastTag; last > 0 && b.tags[last-1] == tag {
+	if last := b.header.lastTag; last > 0 && b.tags[last-1] == tag {
 		return last, true
 	}
 	if i := slices.Index(b.tags, tag); i >= 0 {
@@ -140,43 +140,43 @@ func (b *Builder) add(e Entry, tag int, tagFound bool) {
 	for i, v := range e.Values {
 		if i == len(b.columns) {
 			b.columns = append(b.columns, Column{})
-			b.states = append(b.states, columnState{before: math.Float64bits(v)})
+			b.states = append(b.states, columnState{previous: math.Float64bits(v)})
 		}
 		b.columns[i].add(v)
 		b.writeValue(&b.states[i], math.Float64bits(v))
 	}
-	b.head.entries++
+	b.header.entries++
 	if !e.Dead {
-		b.head.live++
+		b.header.live++
 	}
 }
 
 func (b *Builder) writeRound(round uint32) {
-	if round == b.head.lastRound {
+	if round == b.header.lastRound {
 		return
 	}
 	b.bits.write(1<<(shapeBits-1)|roundCode<<shapeTagBits|uint64(min(round, longRound)), shapeBits)
 	if round >= longRound {
 		b.bits.write(uint64(round), 32)
 	}
-	b.head.rounds, b.head.lastRound, b.head.greatest = true, round, max(b.head.greatest, round)
+	b.header.hasRounds, b.header.lastRound, b.header.maxRound = true, round, max(b.header.maxRound, round)
 }
 
 func (b *Builder) writeShape(values, tag int) {
-	if values == b.head.lastValues && tag == b.head.lastTag {
+	if values == b.header.lastValues && tag == b.header.lastTag {
 		b.bits.write(0, 1)
 		return
 	}
 	b.bits.write(1<<(shapeBits-1)|uint64(values)<<shapeTagBits|uint64(tag), shapeBits)
-	b.head.lastValues, b.head.lastTag = values, tag
+	b.header.lastValues, b.header.lastTag = values, tag
 }
 
 func (b *Builder) writeTime(at Instant) {
-	step := int64(at - b.head.end())
+	step := int64(at - b.header.end())
 	invariant.Assert(step >= 0, "entries of a segment are out of order")
-	change := step - b.head.step
-	b.head.span += step
-	b.head.step = step
+	change := step - b.header.step
+	b.header.span += step
+	b.header.step = step
 	if change == 0 {
 		b.bits.write(0, 1)
 		return
@@ -196,15 +196,15 @@ func (b *Builder) writeTime(at Instant) {
 // writeValue encodes a value relative to the previous value of its column. It chooses the cheapest
 // of three forms: the XOR within the current window, the XOR with a new window, or a decimal step.
 func (b *Builder) writeValue(state *columnState, value uint64) {
-	before := state.before
-	differ := value ^ before
-	state.before = value
-	if differ == 0 {
+	before := state.previous
+	xor := value ^ before
+	state.previous = value
+	if xor == 0 {
 		b.bits.write(0, 1)
 		return
 	}
-	leading := min(bits.LeadingZeros64(differ), 1<<leadingBits-1)
-	w := window{leading: leading, width: 64 - leading - bits.TrailingZeros64(differ)}
+	leading := min(bits.LeadingZeros64(xor), 1<<leadingBits-1)
+	w := window{leading: leading, width: 64 - leading - bits.TrailingZeros64(xor)}
 	cost := 3 + newWindowBits + w.width
 	reuse := leading >= state.leading && leading+w.width <= state.leading+state.width && 2+state.width <= cost
 	if reuse {
@@ -222,7 +222,7 @@ func (b *Builder) writeValue(state *columnState, value uint64) {
 		b.bits.write(0b110<<newWindowBits|uint64(w.leading)<<widthBits|uint64(w.width-1), 3+newWindowBits)
 	}
 	state.window = w
-	b.bits.write(differ>>(64-w.leading-w.width), w.width)
+	b.bits.write(xor>>(64-w.leading-w.width), w.width)
 }
 
 func (b *Builder) writeDecimal(s decimalStep) {

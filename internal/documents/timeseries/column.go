@@ -15,10 +15,10 @@ type Column struct {
 func (c Column) Average() float64 { return c.Sum / float64(c.Count) }
 
 // add adds a value that follows the previous ones.
-func (c *Column) add(v float64) { c.join(Column{First: v, Last: v, Min: v, Max: v, Sum: v, Count: 1}) }
+func (c *Column) add(v float64) { c.merge(Column{First: v, Last: v, Min: v, Max: v, Sum: v, Count: 1}) }
 
 // merge adds the values of next, which follow the values of c.
-func (c *Column) join(next Column) {
+func (c *Column) merge(next Column) {
 	switch {
 	case next.Count == 0:
 		return
@@ -27,14 +27,14 @@ func (c *Column) join(next Column) {
 		return
 	}
 	c.Last = next.Last
-	c.Min = lesser(c.Min, next.Min)
-	c.Max = -lesser(-c.Max, -next.Max)
+	c.Min = minIgnoringNaN(c.Min, next.Min)
+	c.Max = -minIgnoringNaN(-c.Max, -next.Max)
 	c.Sum += next.Sum
 	c.Count += next.Count
 }
 
 // minIgnoringNaN returns the smaller of a and b. If one is NaN, it returns the other.
-func lesser(a, b float64) float64 {
+func minIgnoringNaN(a, b float64) float64 {
 	switch {
 	case math.IsNaN(a):
 		return b
@@ -48,10 +48,10 @@ func lesser(a, b float64) float64 {
 type Columns []Column
 
 // merge adds next, whose entries follow those of c, and returns the possibly extended list.
-func (c Columns) join(next Columns) Columns {
+func (c Columns) merge(next Columns) Columns {
 	for i := range next {
-		c = c.at(i)
-		c[i].join(next[i])
+		c = c.ensure(i)
+		c[i].merge(next[i])
 	}
 	return c
 }
@@ -59,14 +59,14 @@ func (c Columns) join(next Columns) Columns {
 // add adds the values of the next entry, and returns the possibly extended list.
 func (c Columns) add(values []float64) Columns {
 	for i, v := range values {
-		c = c.at(i)
+		c = c.ensure(i)
 		c[i].add(v)
 	}
 	return c
 }
 
 // ensure returns c with at least i+1 columns. c must have at least i.
-func (c Columns) at(i int) Columns {
+func (c Columns) ensure(i int) Columns {
 	if i == len(c) {
 		c = append(c, Column{})
 	}
@@ -75,7 +75,7 @@ func (c Columns) at(i int) Columns {
 
 // equal reports whether c and o are bitwise equal, except that all NaNs are equal in the computed
 // fields Min, Max and Sum.
-func (c Column) same(o Column) bool {
+func (c Column) equal(o Column) bool {
 	near := func(a, b float64) bool { return compareBits(a, b) == 0 || math.IsNaN(a) && math.IsNaN(b) }
 	return c.Count == o.Count && compareBits(c.First, o.First) == 0 && compareBits(c.Last, o.Last) == 0 &&
 		near(c.Min, o.Min) && near(c.Max, o.Max) && near(c.Sum, o.Sum)

@@ -59,7 +59,7 @@ func ParseConfiguration(text []byte) (*Configuration, error) {
 	if err := json.Unmarshal(text, c); err != nil {
 		return nil, invalidf("the configuration of time series cannot be read: %v", err)
 	}
-	return c, c.Tidy()
+	return c, c.Normalize()
 }
 
 // IsIdle reports whether the policies require no work for any series.
@@ -97,7 +97,7 @@ func (c *Configuration) Collection(name string) *CollectionConfiguration {
 // Normalize fills in defaults, sorts the policies by aggregation time, and validates the
 // configuration. The error is an *InvalidError or a *LimitError, after which c may be partly
 // sorted.
-func (c *Configuration) Tidy() error {
+func (c *Configuration) Normalize() error {
 	if c.Collections == nil { // clients expect maps, not null
 		c.Collections = map[string]*CollectionConfiguration{}
 	}
@@ -108,7 +108,7 @@ func (c *Configuration) Tidy() error {
 		if collection == nil {
 			return invalidf("the time series configuration of collection %q is empty", name)
 		}
-		if err := collection.tidy(); err != nil {
+		if err := collection.normalize(); err != nil {
 			return fmt.Errorf("collection %q: %w", name, err)
 		}
 	}
@@ -122,29 +122,29 @@ func (c *CollectionConfiguration) SetPolicy(p Policy) error {
 	} else {
 		c.Policies = append(c.Policies, p)
 	}
-	return c.tidy()
+	return c.normalize()
 }
 
 // SetRawPolicy sets the retention of raw entries, and normalizes c.
 func (c *CollectionConfiguration) SetRawPolicy(p RawPolicy) error {
 	c.RawPolicy = p
-	return c.tidy()
+	return c.normalize()
 }
 
 // RemovePolicy removes the named policy, normalizes c, and reports whether the policy existed.
 // RawPolicyName resets the raw policy.
 func (c *CollectionConfiguration) RemovePolicy(name string) (bool, error) {
 	if strings.EqualFold(name, RawPolicyName) {
-		was := c.RawPolicy != RawPolicy{} && c.RawPolicy != defaultRawPolicy()
+		existed := c.RawPolicy != RawPolicy{} && c.RawPolicy != defaultRawPolicy()
 		c.RawPolicy = defaultRawPolicy()
-		return was, c.tidy()
+		return existed, c.normalize()
 	}
 	i := c.find(name)
 	if i < 0 {
 		return false, nil
 	}
 	c.Policies = slices.Delete(c.Policies, i, i+1)
-	return true, c.tidy()
+	return true, c.normalize()
 }
 
 func (c *CollectionConfiguration) find(name string) int {

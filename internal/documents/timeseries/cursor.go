@@ -4,7 +4,7 @@ import "math"
 
 // columnState is the state relative to which a column's next value is encoded.
 type columnState struct {
-	before uint64 // bits of the previous value
+	previous uint64 // bits of the previous value
 	window
 }
 
@@ -32,12 +32,12 @@ func (s Segment) Cursor() *Cursor {
 
 func (c *Cursor) reset(s Segment) {
 	c.segment, c.tags = s, s.tags()
-	c.bits = bitReader{buf: s.stream, bits: s.head.bits}
-	for i := range s.head.columns {
+	c.bits = bitReader{buf: s.stream, bits: s.header.bits}
+	for i := range s.header.columns {
 		column, _ := s.column(i)
-		c.columns[i] = columnState{before: math.Float64bits(column.First)}
+		c.columns[i] = columnState{previous: math.Float64bits(column.First)}
 	}
-	c.entry = Entry{At: s.head.start}
+	c.entry = Entry{At: s.header.start}
 	c.tag, c.count, c.step, c.read, c.err = 0, 0, 0, 0, nil
 	c.entry.Round = 0
 }
@@ -54,7 +54,7 @@ func (c *Cursor) Next() bool {
 	if c.err != nil {
 		return false
 	}
-	if c.read == c.segment.head.entries {
+	if c.read == c.segment.header.entries {
 		c.finish()
 		return false
 	}
@@ -85,7 +85,7 @@ func (c *Cursor) readShape() {
 		return
 	}
 	values, tag := int(c.bits.read(shapeValuesBits)), int(c.bits.read(shapeTagBits))
-	if values == roundCode && c.segment.head.rounds {
+	if values == roundCode && c.segment.header.hasRounds {
 		c.readRound(tag)
 		if !c.bits.bit() {
 			return
@@ -94,7 +94,7 @@ func (c *Cursor) readShape() {
 	}
 	c.count, c.tag = values, tag
 	switch {
-	case c.count > c.segment.head.columns:
+	case c.count > c.segment.header.columns:
 		c.count = 0
 		c.fail("entry with more values than columns")
 	case c.tag > len(c.tags):
@@ -121,7 +121,7 @@ func (c *Cursor) readTime() {
 		c.step += c.bits.signed(timeBits[class-1])
 	}
 	at := c.entry.At + Instant(c.step)
-	if c.step < 0 || int64(at-c.segment.head.start) > c.segment.head.span {
+	if c.step < 0 || int64(at-c.segment.header.start) > c.segment.header.span {
 		c.fail("time outside the span of the segment")
 		return
 	}
@@ -131,7 +131,7 @@ func (c *Cursor) readTime() {
 func (c *Cursor) readValue(state *columnState) float64 {
 	switch {
 	case !c.bits.bit():
-		return math.Float64frombits(state.before)
+		return math.Float64frombits(state.previous)
 	case !c.bits.bit():
 		c.readWindow(state)
 	case !c.bits.bit():
@@ -141,7 +141,7 @@ func (c *Cursor) readValue(state *columnState) float64 {
 	default:
 		c.readDecimal(state)
 	}
-	return math.Float64frombits(state.before)
+	return math.Float64frombits(state.previous)
 }
 
 func (c *Cursor) readWindow(state *columnState) {
@@ -149,23 +149,23 @@ func (c *Cursor) readWindow(state *columnState) {
 		c.fail("window of a value")
 		return
 	}
-	state.before ^= c.bits.read(state.width) << (64 - state.leading - state.width)
+	state.previous ^= c.bits.read(state.width) << (64 - state.leading - state.width)
 }
 
 func (c *Cursor) readDecimal(state *columnState) {
 	step := decimalStep{decimals: int(c.bits.read(decimalsBits)), class: int(c.bits.read(unitClassBits))}
 	step.units = c.bits.signed(unitBits[step.class])
-	before := math.Float64frombits(state.before)
+	before := math.Float64frombits(state.previous)
 	if !(math.Abs(before) < decimalMax) { // also true for NaN
 		c.fail("step in units from a value that has none")
 		return
 	}
-	state.before = math.Float64bits(step.apply(before))
+	state.previous = math.Float64bits(step.apply(before))
 }
 
 // finish checks that the decoder's final state matches the header.
 func (c *Cursor) finish() {
-	h := c.segment.head
+	h := c.segment.header
 	if c.entry.At != h.end() || c.step != h.step || c.count != h.lastValues || c.tag != h.lastTag || c.entry.Round != h.lastRound || c.bits.off != h.bits {
 		c.fail("the stream ends elsewhere than the head says")
 	}

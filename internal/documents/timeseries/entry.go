@@ -69,7 +69,7 @@ func orderBits(v float64) uint64 {
 // the higher round, then a dead entry to a live one, then more values, then greater values, and
 // then the greater tag. Since it takes the maximum in a total order, merging is commutative,
 // associative and idempotent.
-func newer(a, b Entry) Entry {
+func winner(a, b Entry) Entry {
 	switch {
 	case a.Round != b.Round:
 		if a.Round > b.Round {

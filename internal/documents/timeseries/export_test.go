@@ -4,9 +4,9 @@ package timeseries
 // docs/format/timeseries.md.
 var Layout = map[string]int{
 	"version": versionOff, "columns": columnsOff, "entries": entriesOff, "live": liveOff, "start": startOff, "span": spanOff,
-	"step": stepOff, "last values": lastValuesOff, "last tag": lastTagOff, "tags": tagsOff, "bits": bitsOff, "head": headBytes,
-	"last round": lastRoundOff, "greatest round": greatestRoundOff, "head of version 2": roundsHeadBytes,
-	"first value": firstOff, "last value": lastOff, "least value": leastOff, "greatest value": greatestOff, "sum": sumOff,
+	"step": stepOff, "last values": lastValuesOff, "last tag": lastTagOff, "tags": tagsOff, "bits": bitsOff, "head": headerBytes,
+	"last round": lastRoundOff, "greatest round": maxRoundOff, "head of version 2": roundsHeaderBytes,
+	"first value": firstOff, "last value": lastOff, "least value": minOff, "greatest value": maxOff, "sum": sumOff,
 	"values": countOff, "leading": leadingOff, "width": widthOff, "column": columnBytes,
 }
 

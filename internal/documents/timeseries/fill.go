@@ -48,7 +48,7 @@ func fillGap(before, after Bucket, q Query, yield func(Bucket, error) bool) (boo
 	for i := 1; i < steps; i++ {
 		b := Bucket{From: from, To: q.Frame.Next(from), Counts: make([]int, min(len(before.Counts), len(after.Counts)))}
 		for j := range q.Measures {
-			b.Results = append(b.Results, between(before.Results[j], after.Results[j], i, steps, q.Measures[j], q.Fill))
+			b.Results = append(b.Results, interpolate(before.Results[j], after.Results[j], i, steps, q.Measures[j], q.Fill))
 		}
 		if !yield(b, nil) {
 			return false, nil
@@ -60,15 +60,15 @@ func fillGap(before, after Bucket, q Query, yield func(Bucket, error) bool) (boo
 
 // interpolate returns the results at step i of steps between a and b. Columns that only one side
 // has are omitted, and a Count measure is 0.
-func between(a, b []float64, i, steps int, m Measure, how Fill) []float64 {
+func interpolate(a, b []float64, i, steps int, m Measure, mode Fill) []float64 {
 	list := make([]float64, min(len(a), len(b)))
 	for j := range list {
 		switch {
 		case m.Kind == Count:
 			list[j] = 0
-		case how == FillLast, how == FillNearest && 2*i <= steps:
+		case mode == FillLast, mode == FillNearest && 2*i <= steps:
 			list[j] = a[j]
-		case how == FillLinear:
+		case mode == FillLinear:
 			list[j] = a[j] + (b[j]-a[j])*float64(i)/float64(steps)
 		default:
 			list[j] = b[j]

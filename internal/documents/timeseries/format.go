@@ -72,16 +72,16 @@ const (
 	lastTagOff    = 23
 	tagsOff       = 24
 	bitsOff       = 25
-	headBytes     = 27
+	headerBytes   = 27
 
-	lastRoundOff     = 27
-	greatestRoundOff = 31
-	roundsHeadBytes  = 35 // header size in version 2
+	lastRoundOff      = 27
+	maxRoundOff       = 31
+	roundsHeaderBytes = 35 // header size in version 2
 
 	firstOff    = 0
 	lastOff     = 8
-	leastOff    = 16
-	greatestOff = 24
+	minOff      = 16
+	maxOff      = 24
 	sumOff      = 32
 	countOff    = 40
 	leadingOff  = 42
@@ -120,29 +120,29 @@ var timeBits = [4]int{7, 12, 20, 32}
 var unitBits = [1 << unitClassBits]int{5, 8, 12, 18}
 
 // header is the decoded header of a segment.
-type head struct {
+type header struct {
 	columns, entries, live int
 	start                  Instant
 	span, step             int64
 	lastValues, lastTag    int
 	tags, bits             int
-	rounds                 bool // the segment has version 2
-	lastRound, greatest    uint32
+	hasRounds              bool // the segment has version 2
+	lastRound, maxRound    uint32
 }
 
 // bytes returns the encoded size of the header.
-func (h head) bytes() int {
-	if h.rounds {
-		return roundsHeadBytes
+func (h header) bytes() int {
+	if h.hasRounds {
+		return roundsHeaderBytes
 	}
-	return headBytes
+	return headerBytes
 }
 
-func (h head) end() Instant { return h.start + Instant(h.span) }
+func (h header) end() Instant { return h.start + Instant(h.span) }
 
-func appendHead(dst []byte, h head) []byte {
+func appendHeader(dst []byte, h header) []byte {
 	version := byte(segmentVersion)
-	if h.rounds {
+	if h.hasRounds {
 		version = roundsVersion
 	}
 	dst = append(dst, version, byte(h.columns))
@@ -153,57 +153,57 @@ func appendHead(dst []byte, h head) []byte {
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(h.step))
 	dst = append(dst, byte(h.lastValues), byte(h.lastTag), byte(h.tags))
 	dst = binary.LittleEndian.AppendUint16(dst, uint16(h.bits))
-	if h.rounds {
+	if h.hasRounds {
 		dst = binary.LittleEndian.AppendUint32(dst, h.lastRound)
-		dst = binary.LittleEndian.AppendUint32(dst, h.greatest)
+		dst = binary.LittleEndian.AppendUint32(dst, h.maxRound)
 	}
 	return dst
 }
 
 // decodeHeader decodes the header at the start of src, and checks the ranges of its fields. The
 // error is a *CorruptError.
-func decodeHead(src []byte) (head, error) {
-	if len(src) < headBytes || len(src) > SegmentBytesMax {
-		return head{}, &CorruptError{Reason: "no segment has this length"}
+func decodeHeader(src []byte) (header, error) {
+	if len(src) < headerBytes || len(src) > SegmentBytesMax {
+		return header{}, &CorruptError{Reason: "no segment has this length"}
 	}
-	h := head{
+	h := header{
 		columns: int(src[columnsOff]),
 		entries: int(binary.LittleEndian.Uint16(src[entriesOff:])), live: int(binary.LittleEndian.Uint16(src[liveOff:])),
 		start: Instant(binary.LittleEndian.Uint64(src[startOff:])),
 		span:  int64(binary.LittleEndian.Uint32(src[spanOff:])), step: int64(binary.LittleEndian.Uint32(src[stepOff:])),
 		lastValues: int(src[lastValuesOff]), lastTag: int(src[lastTagOff]),
 		tags: int(src[tagsOff]), bits: int(binary.LittleEndian.Uint16(src[bitsOff:])),
-		rounds: src[versionOff] == roundsVersion,
+		hasRounds: src[versionOff] == roundsVersion,
 	}
-	if h.rounds {
-		if len(src) < roundsHeadBytes {
-			return head{}, &CorruptError{Reason: "no segment has this length"}
+	if h.hasRounds {
+		if len(src) < roundsHeaderBytes {
+			return header{}, &CorruptError{Reason: "no segment has this length"}
 		}
-		h.lastRound, h.greatest = binary.LittleEndian.Uint32(src[lastRoundOff:]), binary.LittleEndian.Uint32(src[greatestRoundOff:])
+		h.lastRound, h.maxRound = binary.LittleEndian.Uint32(src[lastRoundOff:]), binary.LittleEndian.Uint32(src[maxRoundOff:])
 	}
 	switch {
-	case src[versionOff] != segmentVersion && !h.rounds:
-		return head{}, &CorruptError{Off: versionOff, Reason: "unknown version"}
-	case h.lastRound > h.greatest || h.rounds && h.greatest == 0:
-		return head{}, &CorruptError{Off: lastRoundOff, Reason: "rounds"}
+	case src[versionOff] != segmentVersion && !h.hasRounds:
+		return header{}, &CorruptError{Off: versionOff, Reason: "unknown version"}
+	case h.lastRound > h.maxRound || h.hasRounds && h.maxRound == 0:
+		return header{}, &CorruptError{Off: lastRoundOff, Reason: "rounds"}
 	case h.columns > ValuesMax || h.columns == 0 && h.live > 0:
-		return head{}, &CorruptError{Off: columnsOff, Reason: "number of columns"}
+		return header{}, &CorruptError{Off: columnsOff, Reason: "number of columns"}
 	case h.entries == 0 || h.entries > EntriesMax || h.entries*entryBitsMin > h.bits:
-		return head{}, &CorruptError{Off: entriesOff, Reason: "number of entries"}
+		return header{}, &CorruptError{Off: entriesOff, Reason: "number of entries"}
 	case h.live > h.entries:
-		return head{}, &CorruptError{Off: liveOff, Reason: "more live entries than entries"}
+		return header{}, &CorruptError{Off: liveOff, Reason: "more live entries than entries"}
 	case !h.start.inRange():
-		return head{}, &CorruptError{Off: startOff, Reason: "start outside the years 1 to 9999"}
+		return header{}, &CorruptError{Off: startOff, Reason: "start outside the years 1 to 9999"}
 	case h.span > SpanMax || !h.end().inRange():
-		return head{}, &CorruptError{Off: spanOff, Reason: "span"}
+		return header{}, &CorruptError{Off: spanOff, Reason: "span"}
 	case h.step > h.span:
-		return head{}, &CorruptError{Off: stepOff, Reason: "step longer than the span"}
+		return header{}, &CorruptError{Off: stepOff, Reason: "step longer than the span"}
 	case h.tags > TagsMax:
-		return head{}, &CorruptError{Off: tagsOff, Reason: "number of tags"}
+		return header{}, &CorruptError{Off: tagsOff, Reason: "number of tags"}
 	case h.lastValues > h.columns:
-		return head{}, &CorruptError{Off: lastValuesOff, Reason: "last entry with more values than columns"}
+		return header{}, &CorruptError{Off: lastValuesOff, Reason: "last entry with more values than columns"}
 	case h.lastTag > h.tags:
-		return head{}, &CorruptError{Off: lastTagOff, Reason: "last entry with an unknown tag"}
+		return header{}, &CorruptError{Off: lastTagOff, Reason: "last entry with an unknown tag"}
 	}
 	return h, nil
 }
@@ -223,7 +223,7 @@ func appendColumn(dst []byte, c Column, w window) []byte {
 func decodeColumn(src []byte) (Column, window) {
 	number := func(off int) float64 { return math.Float64frombits(binary.LittleEndian.Uint64(src[off:])) }
 	c := Column{
-		First: number(firstOff), Last: number(lastOff), Min: number(leastOff), Max: number(greatestOff), Sum: number(sumOff),
+		First: number(firstOff), Last: number(lastOff), Min: number(minOff), Max: number(maxOff), Sum: number(sumOff),
 		Count: int(binary.LittleEndian.Uint16(src[countOff:])),
 	}
 	return c, window{leading: int(src[leadingOff]), width: int(src[widthOff])}

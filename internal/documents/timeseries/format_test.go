@@ -17,7 +17,7 @@ import (
 )
 
 // The offsets and widths in docs/format/timeseries.md match the code.
-func TestFormat_AgreesWithTheDocument(t *testing.T) {
+func TestFormat_MatchesDocumentation(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/format/timeseries.md")
 	must(t, err)
 	got := map[string]int{}
@@ -75,7 +75,7 @@ func TestFormat_BytesOfRounds(t *testing.T) {
 
 const roundsHex = "0201030002000000000000000000d0070000e80300000000006c002c0100002c010000000000000000f03f000000000000f03f000000000000f03f000000000000f03f0000000000000040020000008200fe098fa1fff8000009640000"
 
-func TestKey_SortsAsTimesDo(t *testing.T) {
+func TestKey_EncodingPreservesOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	keys := []timeseries.Key{{At: timeseries.InstantMin}, {At: -1}, {At: 0}, {At: 0, Tag: "a"}, {At: 0, Tag: "b"}, {At: timeseries.InstantMax}}
 	for range 100 {

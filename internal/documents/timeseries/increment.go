@@ -12,37 +12,37 @@ import (
 // of Shapiro et al., "A comprehensive study of Convergent and Commutative Replicated Data Types",
 // INRIA 2011, section 3.1.3.
 const (
-	addedTag = "TC:INC-" // followed by the replica: its node tag, "-", and its database ID
-	takenTag = "TC:DEC-"
-	sumTag   = "TC:INC" // tag of the sums that readers see
+	incrementTag = "TC:INC-" // followed by the replica: its node tag, "-", and its database ID
+	decrementTag = "TC:DEC-"
+	sumTag       = "TC:INC" // tag of the sums that readers see
 )
 
 // splitIncrement splits e into the decrement and increment entries of a replica. It omits an entry
 // that would have no values of its sign.
-func increments(node string, e Entry) []Entry {
-	added, taken := make([]float64, len(e.Values)), make([]float64, len(e.Values))
-	takes, adds := false, false
+func splitIncrement(node string, e Entry) []Entry {
+	positive, negative := make([]float64, len(e.Values)), make([]float64, len(e.Values))
+	hasNegative, hasPositive := false, false
 	for i, v := range e.Values {
 		if v < 0 {
-			taken[i], takes = v, true
+			negative[i], hasNegative = v, true
 		} else {
-			added[i], adds = v, true
+			positive[i], hasPositive = v, true
 		}
 	}
 	var list []Entry
-	if takes {
-		list = append(list, Entry{At: e.At, Values: taken, Tag: takenTag + node})
+	if hasNegative {
+		list = append(list, Entry{At: e.At, Values: negative, Tag: decrementTag + node})
 	}
-	if adds {
-		list = append(list, Entry{At: e.At, Values: added, Tag: addedTag + node})
+	if hasPositive {
+		list = append(list, Entry{At: e.At, Values: positive, Tag: incrementTag + node})
 	}
 	return list
 }
 
 // checkIncrement returns an error if e is not a valid increment for the replica.
 func checkIncrement(node string, e Entry) error {
-	if node == "" || len(addedTag)+len(node) > TagBytesMax {
-		return invalidf("the name of a replica has %d bytes: 1 to %d are allowed", len(node), TagBytesMax-len(addedTag))
+	if node == "" || len(incrementTag)+len(node) > TagBytesMax {
+		return invalidf("the name of a replica has %d bytes: 1 to %d are allowed", len(node), TagBytesMax-len(incrementTag))
 	}
 	if e.Tag != "" || e.Dead {
 		return invalidf("an increment has no tag: its node is its tag")
@@ -57,7 +57,7 @@ func checkIncrement(node string, e Entry) error {
 
 // addIncrement adds an increment to a replica's existing entry. A dead entry is replaced, in a new
 // round.
-func sum(old, added Entry) Entry {
+func addIncrement(old, added Entry) Entry {
 	if old.Dead {
 		added.Round = max(added.Round, old.Round+1)
 		return added
@@ -69,13 +69,13 @@ func sum(old, added Entry) Entry {
 
 // restoreIncrement is like mergeIncrements, for an entry from a dump, which has no rounds. Like any
 // write, it replaces a dead entry.
-func taken(old, next Entry) Entry {
+func restoreIncrement(old, next Entry) Entry {
 	if old.Dead && !next.Dead {
 		next.Round = max(next.Round, old.Round+1)
 		return next
 	}
 	next.Round = old.Round
-	return further(old, next)
+	return mergeIncrements(old, next)
 }
 
 // addValues adds b to a, element by element, as if the shorter list were padded with zeros. It may
@@ -93,9 +93,9 @@ func addValues(a, b []float64) []float64 {
 
 // mergeIncrements merges two copies of a replica's entry. The higher round wins, and then a dead
 // entry. Otherwise each value is the one further from zero.
-func further(a, b Entry) Entry {
+func mergeIncrements(a, b Entry) Entry {
 	if a.Dead || b.Dead || a.Round != b.Round {
-		return newer(a, b)
+		return winner(a, b)
 	}
 	if len(a.Values) < len(b.Values) {
 		a, b = b, a
@@ -131,7 +131,7 @@ func (v View) Sums(from, to Instant) iter.Seq2[Sum, error] {
 				}
 				sum = Sum{}
 			}
-			sum.take(e)
+			sum.add(e)
 		}
 		if sum.Nodes != nil {
 			yield(sum, nil)
@@ -139,18 +139,18 @@ func (v View) Sums(from, to Instant) iter.Seq2[Sum, error] {
 	}
 }
 
-func (s *Sum) take(e Entry) {
+func (s *Sum) add(e Entry) {
 	if s.Nodes == nil {
 		*s = Sum{Entry: Entry{At: e.At, Tag: sumTag}, Nodes: map[string][]float64{}}
 	}
 	s.Values = addValues(s.Values, e.Values)
 	// tags from earlier releases have no database ID
-	node, _, _ := strings.Cut(e.Tag[min(len(addedTag), len(e.Tag)):], "-")
+	node, _, _ := strings.Cut(e.Tag[min(len(incrementTag), len(e.Tag)):], "-")
 	s.Nodes[node] = addValues(s.Nodes[node], e.Values)
 }
 
 // sumEntries converts sums to entries, dropping the per-node values.
-func plainSums(sums iter.Seq2[Sum, error]) iter.Seq2[Entry, error] {
+func sumEntries(sums iter.Seq2[Sum, error]) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		for s, err := range sums {
 			if !yield(s.Entry, err) {

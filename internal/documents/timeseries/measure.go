@@ -47,31 +47,31 @@ func (m Measure) check() error {
 }
 
 // needsRawEntries reports whether m cannot be computed from rollups.
-func (m Measure) raw() bool { return m.Kind >= Percentile }
+func (m Measure) needsRawEntries() bool { return m.Kind >= Percentile }
 
 // group accumulates the values of one bucket.
 type group struct {
-	key     string
-	entries int // number of raw entries
-	columns Columns
-	spread  []spread // one per column, if a measure needs raw entries
+	key      string
+	entries  int // number of raw entries
+	columns  Columns
+	rawStats []rawStats // one per column, if a measure needs raw entries
 }
 
 // rawStats holds the statistics of a column that only raw entries can provide.
-type spread struct {
+type rawStats struct {
 	first, last Instant
 	mean, m2    float64   // m2 is the sum of squared deviations from the mean
 	values      []float64 // kept only for a percentile
 }
 
-func (s *spread) add(at Instant, v float64, n int, keep bool) {
+func (s *rawStats) add(at Instant, v float64, n int, keep bool) {
 	if n == 1 {
 		s.first = at
 	}
 	s.last = at
-	differ := v - s.mean
-	s.mean += differ / float64(n)
-	s.m2 += differ * (v - s.mean)
+	delta := v - s.mean
+	s.mean += delta / float64(n)
+	s.m2 += delta * (v - s.mean)
 	if keep {
 		s.values = append(s.values, v)
 	}
@@ -79,16 +79,16 @@ func (s *spread) add(at Instant, v float64, n int, keep bool) {
 
 // add adds a sample. It returns an *InvalidError for a rollup if a measure needs raw entries, and a
 // *LimitError if a percentile has too many values.
-func (g *group) take(s Sample, q Query) error {
+func (g *group) add(s Sample, q Query) error {
 	if s.IsRollup {
-		if q.raw() {
+		if q.needsRawEntries() {
 			return invalidf("percentile, slope and standard deviation cannot be told of rolled up entries")
 		}
 		columns := RollupColumns(s.Entry)
 		for i := range columns {
 			columns[i] = columns[i].scaled(q.scale())
 		}
-		g.columns = g.columns.join(columns)
+		g.columns = g.columns.merge(columns)
 		if len(columns) > 0 {
 			g.entries += columns[0].Count
 		}
@@ -100,13 +100,13 @@ func (g *group) take(s Sample, q Query) error {
 		return &LimitError{What: "values of one bucket for a percentile", Got: g.entries, Max: SamplesMax}
 	}
 	for i, v := range s.Values {
-		g.columns = g.columns.at(i)
+		g.columns = g.columns.ensure(i)
 		g.columns[i].add(v * q.scale())
-		if q.raw() {
-			if i == len(g.spread) {
-				g.spread = append(g.spread, spread{})
+		if q.needsRawEntries() {
+			if i == len(g.rawStats) {
+				g.rawStats = append(g.rawStats, rawStats{})
 			}
-			g.spread[i].add(s.At, v*q.scale(), g.columns[i].Count, keep)
+			g.rawStats[i].add(s.At, v*q.scale(), g.columns[i].Count, keep)
 		}
 	}
 	return nil
@@ -123,15 +123,15 @@ func (c Column) scaled(by float64) Column {
 
 // results returns a list for each measure, with one number per column.
 func (g *group) results(measures []Measure) [][]float64 {
-	for i := range g.spread {
-		slices.Sort(g.spread[i].values)
+	for i := range g.rawStats {
+		slices.Sort(g.rawStats[i].values)
 	}
 	lists := make([][]float64, len(measures))
 	for i, m := range measures {
 		lists[i] = make([]float64, len(g.columns))
 		for j, c := range g.columns {
-			if m.raw() {
-				lists[i][j] = g.spread[j].result(m, c)
+			if m.needsRawEntries() {
+				lists[i][j] = g.rawStats[j].result(m, c)
 			} else {
 				lists[i][j] = c.result(m)
 			}
@@ -159,7 +159,7 @@ func (c Column) result(m Measure) float64 {
 	}
 }
 
-func (s spread) result(m Measure, c Column) float64 {
+func (s rawStats) result(m Measure, c Column) float64 {
 	switch m.Kind {
 	case Percentile:
 		return percentile(s.values, m.Percent)
@@ -176,14 +176,14 @@ func (s spread) result(m Measure, c Column) float64 {
 // percentile returns a percentile of a non-empty sorted list, interpolating linearly between
 // neighbors.
 func percentile(sorted []float64, percent float64) float64 {
-	place := percent / 100 * float64(len(sorted)-1)
-	below := int(place)
+	position := percent / 100 * float64(len(sorted)-1)
+	below := int(position)
 	if below == len(sorted)-1 {
 		return sorted[below]
 	}
-	share := place - float64(below)
-	if share == 0 {
+	fraction := position - float64(below)
+	if fraction == 0 {
 		return sorted[below]
 	}
-	return sorted[below]*(1-share) + sorted[below+1]*share
+	return sorted[below]*(1-fraction) + sorted[below+1]*fraction
 }

@@ -18,7 +18,7 @@ type row struct {
 
 // memoryStore is a Store that keeps its rows sorted by key. It returns copies of segments, and
 // overwrites them at the next change, to expose callers that retain them for too long.
-type memory struct {
+type memoryStore struct {
 	rows   []row
 	lent   [][]byte
 	puts   int
@@ -30,20 +30,20 @@ type storeError struct{}
 
 func (storeError) Error() string { return "the store failed" }
 
-func (m *memory) call() error {
+func (m *memoryStore) call() error {
 	if m.calls++; m.calls == m.failAt {
 		return storeError{}
 	}
 	return nil
 }
 
-func (m *memory) find(key timeseries.Key) (int, bool) {
+func (m *memoryStore) find(key timeseries.Key) (int, bool) {
 	return slices.BinarySearchFunc(m.rows, key, func(r row, key timeseries.Key) int {
 		return bytes.Compare(timeseries.AppendKey(nil, r.key), timeseries.AppendKey(nil, key))
 	})
 }
 
-func (m *memory) lend(i int) (timeseries.Key, []byte, error) {
+func (m *memoryStore) lend(i int) (timeseries.Key, []byte, error) {
 	if err := m.call(); err != nil {
 		return timeseries.Key{}, nil, err
 	}
@@ -54,7 +54,7 @@ func (m *memory) lend(i int) (timeseries.Key, []byte, error) {
 	return m.rows[i].key, m.lent[len(m.lent)-1], nil
 }
 
-func (m *memory) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) {
+func (m *memoryStore) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) {
 	i, found := m.find(key)
 	if !found {
 		i--
@@ -62,12 +62,12 @@ func (m *memory) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) 
 	return m.lend(i)
 }
 
-func (m *memory) Before(key timeseries.Key) (timeseries.Key, []byte, error) {
+func (m *memoryStore) Before(key timeseries.Key) (timeseries.Key, []byte, error) {
 	i, _ := m.find(key)
 	return m.lend(i - 1)
 }
 
-func (m *memory) After(key timeseries.Key) (timeseries.Key, []byte, error) {
+func (m *memoryStore) After(key timeseries.Key) (timeseries.Key, []byte, error) {
 	i, found := m.find(key)
 	if found {
 		i++
@@ -75,7 +75,7 @@ func (m *memory) After(key timeseries.Key) (timeseries.Key, []byte, error) {
 	return m.lend(i)
 }
 
-func (m *memory) change() error {
+func (m *memoryStore) change() error {
 	for _, b := range m.lent {
 		for i := range b {
 			b[i] = 0xdb
@@ -85,7 +85,7 @@ func (m *memory) change() error {
 	return m.call()
 }
 
-func (m *memory) Put(key timeseries.Key, segment []byte) error {
+func (m *memoryStore) Put(key timeseries.Key, segment []byte) error {
 	m.puts++
 	i, found := m.find(key)
 	if !found {
@@ -95,7 +95,7 @@ func (m *memory) Put(key timeseries.Key, segment []byte) error {
 	return m.change()
 }
 
-func (m *memory) Delete(key timeseries.Key) error {
+func (m *memoryStore) Delete(key timeseries.Key) error {
 	if i, found := m.find(key); found {
 		m.rows = slices.Delete(m.rows, i, i+1)
 	}
@@ -110,7 +110,7 @@ type tb interface {
 }
 
 // wantValid checks that every segment is valid, and that the segments do not overlap.
-func wantSound(t tb, m *memory) {
+func wantValid(t tb, m *memoryStore) {
 	t.Helper()
 	for i, r := range m.rows {
 		s, err := timeseries.Open(r.data)
@@ -130,7 +130,7 @@ func wantSound(t tb, m *memory) {
 }
 
 // all returns all stored entries, including dead ones.
-func (m *memory) all(t tb) []timeseries.Entry {
+func (m *memoryStore) all(t tb) []timeseries.Entry {
 	t.Helper()
 	var list []timeseries.Entry
 	for _, r := range m.rows {

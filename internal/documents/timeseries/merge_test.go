@@ -12,7 +12,7 @@ import (
 
 // drawReplicaEntries returns the entries of another replica. It uses few times and values, so that
 // collisions are common.
-func drawCopy(t *rapid.T, kind timeseries.Kind, label string) []timeseries.Entry {
+func drawReplicaEntries(t *rapid.T, kind timeseries.Kind, label string) []timeseries.Entry {
 	value := rapid.SampledFrom([]float64{0, math.Copysign(0, -1), 1, 2, -1, math.NaN(), math.Inf(1)})
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) timeseries.Entry {
 		e := timeseries.Entry{At: start + timeseries.Instant(rapid.IntRange(0, 3).Draw(t, "at")), Dead: rapid.IntRange(0, 5).Draw(t, "dead") == 0}
@@ -36,23 +36,23 @@ func drawCopy(t *rapid.T, kind timeseries.Kind, label string) []timeseries.Entry
 }
 
 // merged returns a new store into which the lists were merged in order.
-func merged(t *rapid.T, kind timeseries.Kind, lists ...[]timeseries.Entry) *memory {
+func merged(t *rapid.T, kind timeseries.Kind, lists ...[]timeseries.Entry) *memoryStore {
 	t.Helper()
-	store := &memory{}
+	store := &memoryStore{}
 	s := timeseries.NewSeries(store, kind)
 	for _, list := range lists {
 		if _, err := s.Merge(list); err != nil {
 			t.Fatalf("%v", err)
 		}
 	}
-	wantSound(t, store)
+	wantValid(t, store)
 	return store
 }
 
 func TestMerge_Laws(t *testing.T) {
 	for _, kind := range []timeseries.Kind{timeseries.Plain, timeseries.Incremental} {
 		rapid.Check(t, func(t *rapid.T) {
-			a, b, c := drawCopy(t, kind, "a"), drawCopy(t, kind, "b"), drawCopy(t, kind, "c")
+			a, b, c := drawReplicaEntries(t, kind, "a"), drawReplicaEntries(t, kind, "b"), drawReplicaEntries(t, kind, "c")
 			want := merged(t, kind, a, b, c).all(t)
 			// Merging is commutative.
 			wantEntries(t, merged(t, kind, c, a, b).all(t), want)
@@ -81,14 +81,14 @@ func TestMerge_Laws(t *testing.T) {
 	}
 }
 
-func TestMerge_WhoWins(t *testing.T) {
+func TestMerge_PicksWinner(t *testing.T) {
 	live := func(tag string, values ...float64) timeseries.Entry {
 		return timeseries.Entry{At: start, Values: values, Tag: tag}
 	}
 	f := func(loser, winner timeseries.Entry) {
 		t.Helper()
 		for _, order := range [][]timeseries.Entry{{loser, winner}, {winner, loser}} {
-			store := &memory{}
+			store := &memoryStore{}
 			s := timeseries.NewSeries(store, timeseries.Plain)
 			for _, e := range order {
 				_, err := s.Merge([]timeseries.Entry{e})
@@ -109,16 +109,16 @@ func TestMerge_WhoWins(t *testing.T) {
 // The last write on one node wins on all others, whatever they hold and in whatever order the
 // states arrive. That includes a deletion, and a write after a deletion.
 func TestMerge_LastWriteWinsEverywhere(t *testing.T) {
-	store, other := &memory{}, &memory{}
+	store, other := &memoryStore{}, &memoryStore{}
 	s := timeseries.NewSeries(store, timeseries.Plain)
-	there := timeseries.NewSeries(other, timeseries.Plain)
+	remote := timeseries.NewSeries(other, timeseries.Plain)
 	var states [][]timeseries.Entry
-	told := func(want ...timeseries.Entry) {
+	replicateAndCheck := func(want ...timeseries.Entry) {
 		t.Helper()
 		wantEntries(t, withoutRounds(store.all(t)), want)
 		states = append(states, store.all(t))
 		for i := range states { // the newest state first, then the older ones
-			_, err := there.Merge(states[len(states)-1-i])
+			_, err := remote.Merge(states[len(states)-1-i])
 			must(t, err)
 		}
 		wantEntries(t, withoutRounds(other.all(t)), want)
@@ -127,40 +127,40 @@ func TestMerge_LastWriteWinsEverywhere(t *testing.T) {
 		entry := timeseries.Entry{At: start, Values: []float64{value}}
 		_, err := s.Append([]timeseries.Entry{entry})
 		must(t, err)
-		told(entry)
+		replicateAndCheck(entry)
 	}
 	if got := store.all(t)[0].Round; got != 2 {
 		t.Errorf("got round %d, want 2: two of the five writes were less than the stored value", got)
 	}
 	_, err := s.Delete(start, start)
 	must(t, err)
-	told(timeseries.Entry{At: start, Dead: true})
+	replicateAndCheck(timeseries.Entry{At: start, Dead: true})
 	_, err = s.Append([]timeseries.Entry{{At: start, Values: []float64{2}}})
 	must(t, err)
-	told(timeseries.Entry{At: start, Values: []float64{2}})
+	replicateAndCheck(timeseries.Entry{At: start, Values: []float64{2}})
 }
 
 // An increment after a delete counts on every replica, and the deleted increments do not return.
 func TestIncrement_AfterDeleteCountsEverywhere(t *testing.T) {
-	store, other := &memory{}, &memory{}
-	s, there := timeseries.NewSeries(store, timeseries.Incremental), timeseries.NewSeries(other, timeseries.Incremental)
+	store, other := &memoryStore{}, &memoryStore{}
+	s, remote := timeseries.NewSeries(store, timeseries.Incremental), timeseries.NewSeries(other, timeseries.Incremental)
 	add := func(value float64) {
 		_, err := s.Increment("A-x", []timeseries.Entry{{At: start, Values: []float64{value}}})
 		must(t, err)
 	}
 	add(5)
 	old := store.all(t)
-	_, err := there.Merge(old)
+	_, err := remote.Merge(old)
 	must(t, err)
 	_, err = s.Delete(start, start)
 	must(t, err)
 	add(2)
 	add(1)
 	for _, list := range [][]timeseries.Entry{store.all(t), old} {
-		_, err = there.Merge(list)
+		_, err = remote.Merge(list)
 		must(t, err)
 	}
-	for sum, err := range there.Sums(start, start) {
+	for sum, err := range remote.Sums(start, start) {
 		if must(t, err); !slices.Equal(sum.Values, []float64{3}) {
 			t.Errorf("got %v, want 3", sum.Values)
 		}
@@ -171,7 +171,7 @@ func TestIncrement_AfterDeleteCountsEverywhere(t *testing.T) {
 // model.
 func TestIncrement_AddsUpAcrossNodes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		stores := map[string]*memory{"A-x": {}, "B-y": {}}
+		stores := map[string]*memoryStore{"A-x": {}, "B-y": {}}
 		want := map[timeseries.Instant]map[string][]float64{}
 		for range rapid.IntRange(1, 20).Draw(t, "writes") {
 			node := rapid.SampledFrom([]string{"A-x", "B-y"}).Draw(t, "node")
@@ -204,7 +204,7 @@ func TestIncrement_AddsUpAcrossNodes(t *testing.T) {
 }
 
 // exchange merges the segments of one replica into others.
-func exchange(t *rapid.T, from *memory, into ...*memory) {
+func exchange(t *rapid.T, from *memoryStore, into ...*memoryStore) {
 	t.Helper()
 	for _, to := range into {
 		if from == to {
@@ -257,7 +257,7 @@ func wantSums(t *rapid.T, v timeseries.View, want map[timeseries.Instant]map[str
 
 // One time can have more entries than fit into a segment.
 func TestIncrement_ManyNodesAtOneTime(t *testing.T) {
-	store := &memory{}
+	store := &memoryStore{}
 	s := timeseries.NewSeries(store, timeseries.Incremental)
 	for node := range 60 {
 		values := make([]float64, timeseries.ValuesMax)
@@ -267,7 +267,7 @@ func TestIncrement_ManyNodesAtOneTime(t *testing.T) {
 		_, err := s.Increment(string(rune('A'+node)), []timeseries.Entry{{At: start, Values: values}})
 		must(t, err)
 	}
-	wantSound(t, store)
+	wantValid(t, store)
 	sums := 0
 	for sum, err := range s.Sums(start, start) {
 		must(t, err)
@@ -279,7 +279,7 @@ func TestIncrement_ManyNodesAtOneTime(t *testing.T) {
 	if sums != 1 || len(store.rows) < 2 {
 		t.Errorf("%d sums of %d segments", sums, len(store.rows))
 	}
-	if at, ok, err := s.SinceLast(2); at != start || !ok || err != nil {
+	if at, ok, err := s.StartOfLastN(2); at != start || !ok || err != nil {
 		t.Errorf("since last: %v, %v, %v", at, ok, err)
 	}
 	change, err := s.Delete(start, start)
@@ -289,8 +289,8 @@ func TestIncrement_ManyNodesAtOneTime(t *testing.T) {
 	}
 }
 
-func TestIncrement_RefusesWhatDoesNotAddUp(t *testing.T) {
-	s := timeseries.NewSeries(&memory{}, timeseries.Incremental)
+func TestIncrement_RejectsInvalidIncrements(t *testing.T) {
+	s := timeseries.NewSeries(&memoryStore{}, timeseries.Incremental)
 	f := func(node string, e timeseries.Entry) {
 		t.Helper()
 		if _, err := s.Increment(node, []timeseries.Entry{e}); err == nil {
@@ -303,7 +303,7 @@ func TestIncrement_RefusesWhatDoesNotAddUp(t *testing.T) {
 	f("A", timeseries.Entry{At: start})
 	f("", timeseries.Entry{At: start, Values: []float64{1}})
 	f(string(make([]byte, 250)), timeseries.Entry{At: start, Values: []float64{1}})
-	plain := timeseries.NewSeries(&memory{}, timeseries.Plain)
+	plain := timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 	if _, err := plain.Increment("A", []timeseries.Entry{{At: start, Values: []float64{1}}}); err == nil {
 		t.Error("a plain series accepted an increment")
 	}

@@ -12,26 +12,26 @@ func (v View) Missing(other Segment) ([]byte, error) {
 		return nil, err
 	}
 	var bitmap []byte
-	var current found
-	var own []Entry // the entries of current
+	var current foundSegment
+	var local []Entry // the entries of current
 	for i, e := range entries {
 		if e.Dead {
 			continue
 		}
 		key := v.kind.key(e)
 		if !current.ok || current.lastKey(v.kind).Compare(key) < 0 {
-			next, err := covering(v.source, key)
+			next, err := seekSegment(v.source, key)
 			if err != nil {
 				return nil, err
 			}
 			if next.ok && (!current.ok || next.key != current.key) {
-				if own, err = next.segment.decode(); err != nil {
+				if local, err = next.segment.decode(); err != nil {
 					return nil, err
 				}
 				current = next
 			}
 		}
-		if at, ok := v.kind.search(own, key); ok && v.kind.supersedes(own[at], e) {
+		if at, ok := v.kind.search(local, key); ok && v.kind.supersedes(local[at], e) {
 			continue
 		}
 		if bitmap == nil {
@@ -49,9 +49,9 @@ func (k Kind) search(entries []Entry, key Key) (int, bool) {
 
 // supersedes reports whether a is live, and is the result of merging it with b.
 func (k Kind) supersedes(a, b Entry) bool {
-	merge := newer
+	merge := winner
 	if k == Incremental {
-		merge = further
+		merge = mergeIncrements
 	}
 	return !a.Dead && merge(a, b).Equal(a)
 }

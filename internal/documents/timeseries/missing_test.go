@@ -16,7 +16,7 @@ func TestRemoveMissing_KeepsSharedAndLaterEntries(t *testing.T) {
 	slots := rapid.SliceOfN(rapid.IntRange(0, 12), 0, 10)
 	for _, kind := range []timeseries.Kind{timeseries.Plain, timeseries.Incremental} {
 		rapid.Check(t, func(t *rapid.T) {
-			write := func(store *memory, slots []int, value float64) {
+			write := func(store *memoryStore, slots []int, value float64) {
 				for _, slot := range slices.Compact(slices.Sorted(slices.Values(slots))) {
 					entries := []timeseries.Entry{{At: start + timeseries.Instant(slot)*6*days, Values: []float64{value}}}
 					var err error
@@ -28,7 +28,7 @@ func TestRemoveMissing_KeepsSharedAndLaterEntries(t *testing.T) {
 					mustDraw(t, err)
 				}
 			}
-			source, replica := &memory{}, &memory{}
+			source, replica := &memoryStore{}, &memoryStore{}
 			inSource, inReplica, later := slots.Draw(t, "source"), slots.Draw(t, "replica"), slots.Draw(t, "later")
 			write(source, inSource, 1)
 			write(replica, inReplica, 1)
@@ -49,7 +49,7 @@ func TestRemoveMissing_KeepsSharedAndLaterEntries(t *testing.T) {
 				_, err = timeseries.NewSeries(replica, kind).RemoveMissing(probe, missing)
 				mustDraw(t, err)
 			}
-			wantSound(t, replica)
+			wantValid(t, replica)
 			wantEntries(t, replica.all(t), want)
 		})
 	}

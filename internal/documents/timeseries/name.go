@@ -7,7 +7,7 @@ import (
 )
 
 // rollupSeparator separates the name of a series from the name of the policy that rolled it up.
-const rollupSign = "@"
+const rollupSeparator = "@"
 
 // incrementalPrefix is the case-insensitive prefix of the names of incremental series.
 const incrementalPrefix = "INC:"
@@ -48,8 +48,8 @@ func CheckName(name string) error {
 		return &LimitError{What: "bytes of a time series' name", Got: len(name), Max: NameBytesMax}
 	case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
 		return invalidf("the name of a time series has characters that cannot be printed: %q", name)
-	case strings.Contains(name, rollupSign):
-		return invalidf("the name of a time series has no %q, which only rolled up series have: %q", rollupSign, name)
+	case strings.Contains(name, rollupSeparator):
+		return invalidf("the name of a time series has no %q, which only rolled up series have: %q", rollupSeparator, name)
 	case len(name) == len(incrementalPrefix) && KindOf(name) == Incremental:
 		return invalidf("the name of an incremental time series goes on after %q", name)
 	}
@@ -57,7 +57,7 @@ func CheckName(name string) error {
 }
 
 // FoldName returns the form in which series names are compared, which is case-insensitive.
-func Identity(name string) string { return strings.ToLower(name) }
+func FoldName(name string) string { return strings.ToLower(name) }
 
 // KindOf returns the kind of a series, as determined by its name. The rollup of an incremental
 // series is plain.
@@ -69,13 +69,13 @@ func KindOf(name string) Kind {
 }
 
 // IsRollup reports whether name is the name of a rollup series.
-func IsRollup(name string) bool { return strings.Contains(name, rollupSign) }
+func IsRollup(name string) bool { return strings.Contains(name, rollupSeparator) }
 
 // RollupName returns the name of the series into which policy rolls up the raw series name.
-func RollupName(name, policy string) string { return name + rollupSign + policy }
+func RollupName(name, policy string) string { return name + rollupSeparator + policy }
 
 // SplitRollup splits the name of a rollup series into its parts. ok is false for other names.
 func SplitRollup(rollup string) (name, policy string, ok bool) {
-	name, policy, ok = strings.Cut(rollup, rollupSign)
+	name, policy, ok = strings.Cut(rollup, rollupSeparator)
 	return name, policy, ok && name != "" && policy != ""
 }

@@ -17,12 +17,12 @@ type Piece struct {
 
 // Piece returns the piece of the segment with the given key, or false if there is none.
 func (v View) Piece(key Key) (Piece, bool, error) {
-	f, err := open(v.source.AtOrBefore(key))
+	f, err := openFound(v.source.AtOrBefore(key))
 	if err != nil || !f.ok || f.key != key {
 		return Piece{}, false, err
 	}
 	p := Piece{Key: key, From: f.segment.Start(), To: f.segment.End()}
-	before, err := open(v.source.Before(key))
+	before, err := openFound(v.source.Before(key))
 	if err != nil {
 		return Piece{}, false, err
 	}
@@ -32,7 +32,7 @@ func (v View) Piece(key Key) (Piece, bool, error) {
 			p.From++
 		}
 	}
-	p.After, _, err = keyOnly(v.source.After(key))
+	p.After, _, err = keyOrNil(v.source.After(key))
 	return p, err == nil, err
 }
 
@@ -42,10 +42,10 @@ func (v View) PieceAfter(key *Key) (Piece, bool, error) {
 	var next *Key
 	var err error
 	if key != nil {
-		next, _, err = keyOnly(v.source.After(*key))
+		next, _, err = keyOrNil(v.source.After(*key))
 	} else {
-		var first found
-		first, err = covering(v.source, Key{At: InstantMin})
+		var first foundSegment
+		first, err = seekSegment(v.source, Key{At: InstantMin})
 		next = &first.key
 		if !first.ok {
 			next = nil

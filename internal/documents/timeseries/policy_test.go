@@ -33,7 +33,7 @@ func collection(raw timeseries.TimeValue, policies ...timeseries.Policy) *timese
 	return &timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"Users": c}}
 }
 
-func TestConfiguration_KeepsTheClientsJSON(t *testing.T) {
+func TestConfiguration_RoundTripsClientJSON(t *testing.T) {
 	const text = `{"Collections":{"Users":{"Disabled":false,` +
 		`"Policies":[{"Name":"ByHour","RetentionTime":{"Value":2592000,"Unit":"Second"},"AggregationTime":{"Value":3600,"Unit":"Second"}},` +
 		`{"Name":"ByMonth","RetentionTime":{"Value":2147483647,"Unit":"None"},"AggregationTime":{"Value":1,"Unit":"Month"}}],` +
@@ -41,7 +41,7 @@ func TestConfiguration_KeepsTheClientsJSON(t *testing.T) {
 		`"PolicyCheckFrequency":"00:00:01","NamedValues":{"Users":{"HR":["bpm"]}}}`
 	var c timeseries.Configuration
 	must(t, json.Unmarshal([]byte(strings.Replace(text, `{"Value":0,"Unit":"None"}`, "null", 1)), &c))
-	must(t, c.Tidy()) // a retention of 30 days is enough for monthly rollups
+	must(t, c.Normalize()) // a retention of 30 days is enough for monthly rollups
 	got, err := json.Marshal(&c)
 	must(t, err)
 	if string(got) != text {
@@ -59,7 +59,7 @@ func TestConfiguration_SortsByAggregation(t *testing.T) {
 	c := collection(timeseries.TimeValue{},
 		policy("ByYear", timeseries.Unlimited(), months(12)), policy("ByDay", months(24), days(1)),
 		policy("ByMonth", timeseries.Unlimited(), months(1)), policy("ByHour", days(60), seconds(3600)))
-	must(t, c.Tidy())
+	must(t, c.Normalize())
 	var names []string
 	for _, p := range c.Collections["Users"].Policies {
 		names = append(names, p.Name)
@@ -72,11 +72,11 @@ func TestConfiguration_SortsByAggregation(t *testing.T) {
 	}
 }
 
-func TestConfiguration_RefusesWithKnownTexts(t *testing.T) {
+func TestConfiguration_RejectsInvalidPolicies(t *testing.T) {
 	const month = "month might have different number of days"
 	f := func(c *timeseries.Configuration, want string) {
 		t.Helper()
-		err := c.Tidy()
+		err := c.Normalize()
 		if want == "" {
 			must(t, err)
 			return
@@ -134,8 +134,8 @@ func TestConfiguration_ChangesOnePolicy(t *testing.T) {
 	must(t, c.SetRawPolicy(timeseries.RawPolicy{RetentionTime: seconds(60)}))
 	for _, want := range []bool{true, false} {
 		for _, name := range []string{"rawPolicy", "a"} {
-			if was, err := c.RemovePolicy(name); was != want || err != nil {
-				t.Errorf("remove %s: %v, %v", name, was, err)
+			if existed, err := c.RemovePolicy(name); existed != want || err != nil {
+				t.Errorf("remove %s: %v, %v", name, existed, err)
 			}
 		}
 	}
@@ -272,7 +272,7 @@ func TestName_Rules(t *testing.T) {
 			t.Errorf("%s: kind %d", name, got)
 		}
 	}
-	if timeseries.Identity("Hr") != timeseries.Identity("hR") {
+	if timeseries.FoldName("Hr") != timeseries.FoldName("hR") {
 		t.Error("names are case-sensitive")
 	}
 	rollup := timeseries.RollupName("HR", "ByHour")

@@ -17,11 +17,11 @@ const rollupFields = 6
 // into which series they are rolled up. Rules form a chain that starts at the raw series, in which
 // each applies to the target of the previous one.
 type Rule struct {
-	Retention TimeValue
-	IsRollup  bool   // the series is itself a rollup
-	Own       Frame  // the frame of the series' own entries; zero for raw entries
-	Target    string // name of the series to roll up into; empty if there is none
-	Frame     Frame  // the frame of Target
+	Retention   TimeValue
+	IsRollup    bool   // the series is itself a rollup
+	SourceFrame Frame  // the frame of the series' own entries; zero for raw entries
+	Target      string // name of the series to roll up into; empty if there is none
+	Frame       Frame  // the frame of Target
 }
 
 // Rule returns the rule for a raw or rollup series, or false if there is nothing to do for it. c
@@ -37,7 +37,7 @@ func (c *CollectionConfiguration) Rule(series string) (Rule, bool) {
 		if i < 0 {
 			return Rule{}, false // a leftover of a removed policy
 		}
-		rule.Retention, rule.Own, next = c.Policies[i].RetentionTime, c.Policies[i].AggregationTime.Frame(), i+1
+		rule.Retention, rule.SourceFrame, next = c.Policies[i].RetentionTime, c.Policies[i].AggregationTime.Frame(), i+1
 	}
 	if next < len(c.Policies) {
 		rule.Target, rule.Frame = RollupName(name, c.Policies[next].Name), c.Policies[next].AggregationTime.Frame()
@@ -50,7 +50,7 @@ func (c *CollectionConfiguration) Rule(series string) (Rule, bool) {
 
 // Fingerprint returns a hash that distinguishes rules that produce different rollups from the same
 // entries. It is never 0.
-func (r Rule) Mark() uint32 {
+func (r Rule) Fingerprint() uint32 {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(strings.ToLower(r.Target)))
 	_, _ = h.Write([]byte{0, byte(r.Frame.Months), byte(r.Frame.Months >> 8), byte(r.Frame.Months >> 16)})
@@ -69,8 +69,8 @@ func (r Rule) Cutoff(now Instant) Instant {
 		return InstantMin
 	}
 	cutoff := r.Retention.Before(now)
-	if r.Own != (Frame{}) {
-		cutoff = r.Own.Start(cutoff)
+	if r.SourceFrame != (Frame{}) {
+		cutoff = r.SourceFrame.Start(cutoff)
 	}
 	if r.Target != "" {
 		cutoff = min(cutoff, r.Frame.Start(now))
@@ -80,16 +80,16 @@ func (r Rule) Cutoff(now Instant) Instant {
 
 // FirstCompleteFrame returns the start of the first target frame from which retention has removed
 // no entries at time now.
-func (r Rule) Whole(now Instant) Instant {
-	whole := r.Cutoff(now)
-	if start := r.Frame.Start(whole); start < whole {
-		whole = r.Frame.Next(start)
+func (r Rule) FirstCompleteFrame(now Instant) Instant {
+	complete := r.Cutoff(now)
+	if start := r.Frame.Start(complete); start < complete {
+		complete = r.Frame.Next(start)
 	}
-	return whole
+	return complete
 }
 
 // RollupResult is the result of one call to Rule.Run.
-type Rolled struct {
+type RollupResult struct {
 	Change         // the change to the target series
 	Next   Instant // changes from this time on are still to be rolled up, either now or when their frame has ended
 }
@@ -101,25 +101,25 @@ type Rolled struct {
 // A frame that starts before the retention cutoff may have lost entries. If target already has such
 // a frame, that is the best information available, and it is kept. Otherwise the frame is computed
 // from the remaining entries.
-func (r Rule) Run(source View, target *Series, from, to, now Instant) (Rolled, error) {
-	over := r.Frame.Start(now)
-	from, to = r.Frame.Start(from), min(to, over-1)
+func (r Rule) Run(source View, target *Series, from, to, now Instant) (RollupResult, error) {
+	openFrameStart := r.Frame.Start(now)
+	from, to = r.Frame.Start(from), min(to, openFrameStart-1)
 	if from > to {
-		return Rolled{Next: over}, nil
+		return RollupResult{Next: openFrameStart}, nil
 	}
-	whole := r.Whole(now)
-	batch, end, err := r.rollSome(source, from, r.Frame.Next(r.Frame.Start(to)))
+	complete := r.FirstCompleteFrame(now)
+	batch, end, err := r.rollUpBatch(source, from, r.Frame.Next(r.Frame.Start(to)))
 	if err != nil {
-		return Rolled{}, err
+		return RollupResult{}, err
 	}
-	if batch, err = withoutKnown(batch, target, from, min(whole, end)); err != nil {
-		return Rolled{}, err
+	if batch, err = withoutExisting(batch, target, from, min(complete, end)); err != nil {
+		return RollupResult{}, err
 	}
-	rolled := Rolled{Next: end}
+	rolled := RollupResult{Next: end}
 	if end > to {
-		rolled.Next = over
+		rolled.Next = openFrameStart
 	}
-	gap := max(from, whole)
+	gap := max(from, complete)
 	// write only after all reading, because both series may share a store
 	for _, e := range append(batch, Entry{At: end}) {
 		if gap < e.At {
@@ -138,7 +138,7 @@ func (r Rule) Run(source View, target *Series, from, to, now Instant) (Rolled, e
 
 // rollUpBatch rolls up frames from the time from up to, but excluding, end. It stops early to bound
 // its memory and the time that other writes must wait, and returns the time that it has reached.
-func (r Rule) rollSome(source View, from, end Instant) (batch []Entry, until Instant, err error) {
+func (r Rule) rollUpBatch(source View, from, end Instant) (batch []Entry, until Instant, err error) {
 	read := 0
 	counted := func(yield func(Entry, error) bool) {
 		for e, err := range source.Page(from, end-1, 0, -1) {
@@ -160,7 +160,7 @@ func (r Rule) rollSome(source View, from, end Instant) (batch []Entry, until Ins
 }
 
 // withoutExisting removes from batch the frames in [from, until) that target already has.
-func withoutKnown(batch []Entry, target *Series, from, until Instant) ([]Entry, error) {
+func withoutExisting(batch []Entry, target *Series, from, until Instant) ([]Entry, error) {
 	if from >= until || planted.Is(planted.RollUpRest) {
 		return batch, nil
 	}
@@ -192,7 +192,7 @@ func Rollup(entries iter.Seq2[Entry, error], frame Frame, isRollup bool) iter.Se
 				return
 			}
 			if len(columns) > 0 && e.At >= next {
-				if !yield(rolledUp(start, columns), nil) {
+				if !yield(rollupEntry(start, columns), nil) {
 					return
 				}
 				columns = columns[:0]
@@ -201,23 +201,23 @@ func Rollup(entries iter.Seq2[Entry, error], frame Frame, isRollup bool) iter.Se
 				start = frame.Start(e.At)
 				next = frame.Next(start)
 			}
-			columns = columns.take(e, isRollup)
+			columns = columns.addEntry(e, isRollup)
 		}
 		if len(columns) > 0 {
-			yield(rolledUp(start, columns), nil)
+			yield(rollupEntry(start, columns), nil)
 		}
 	}
 }
 
 // addEntry adds a raw or rollup entry.
-func (c Columns) take(e Entry, isRollup bool) Columns {
+func (c Columns) addEntry(e Entry, isRollup bool) Columns {
 	if isRollup {
-		return c.join(RollupColumns(e))
+		return c.merge(RollupColumns(e))
 	}
 	return c.add(e.Values)
 }
 
-func rolledUp(at Instant, columns Columns) Entry {
+func rollupEntry(at Instant, columns Columns) Entry {
 	columns = columns[:min(len(columns), RollupValuesMax)]
 	e := Entry{At: at, Values: make([]float64, 0, len(columns)*rollupFields)}
 	for _, c := range columns {

@@ -19,9 +19,9 @@ func TestRollup_OfRollupsIsRollupOfRaw(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		series := map[string]*timeseries.Series{}
 		for _, name := range []string{"HR", "HR@ByMinute", "HR@ByHour"} {
-			series[name] = timeseries.NewSeries(&memory{}, timeseries.Plain)
+			series[name] = timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 		}
-		list := drawWhole(t, rapid.IntRange(1, 300).Draw(t, "entries"))
+		list := drawIntegerEntries(t, rapid.IntRange(1, 300).Draw(t, "entries"))
 		now := list[len(list)-1].At
 		run := func(from, to timeseries.Instant) {
 			for name := "HR"; name != ""; {
@@ -91,7 +91,7 @@ func appendAll(t *rapid.T, s *timeseries.Series, entries ...timeseries.Entry) {
 	}
 }
 
-func TestRollup_TakesFiveValuesInSixes(t *testing.T) {
+func TestRollup_AggregatesFirstFiveValues(t *testing.T) {
 	entries := []timeseries.Entry{
 		{At: at(t, "2024-02-03T04:05:06"), Values: []float64{1, 2, 3, 4, 5, 6, 7}, Tag: "t"},
 		{At: at(t, "2024-02-29T04:05:06"), Values: []float64{-1}},
@@ -113,8 +113,8 @@ func TestRollup_TakesFiveValuesInSixes(t *testing.T) {
 }
 
 // Entries that retention has removed from the source still count in the target.
-func TestRule_LeavesFramesThatLostEntries(t *testing.T) {
-	source, target := timeseries.NewSeries(&memory{}, timeseries.Plain), timeseries.NewSeries(&memory{}, timeseries.Plain)
+func TestRule_KeepsRollupsAfterRetention(t *testing.T) {
+	source, target := timeseries.NewSeries(&memoryStore{}, timeseries.Plain), timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 	rule := timeseries.Rule{Target: "x", Frame: seconds(60).Frame(), Retention: seconds(90)}
 	day := at(t, "2024-05-06T00:00:00")
 	write := func(sec int) {
@@ -182,7 +182,7 @@ func TestConfiguration_Rules(t *testing.T) {
 	}
 	minute := timeseries.Rule{Retention: seconds(90), Target: "HR@ByMinute", Frame: timeseries.Frame{Millis: 60_000}}
 	f("HR", minute, "2024-05-06T00:00:00", "2024-05-05T23:58:30")
-	month := timeseries.Rule{Retention: days(30), IsRollup: true, Own: minute.Frame, Target: "HR@ByMonth", Frame: timeseries.Frame{Months: 1}}
+	month := timeseries.Rule{Retention: days(30), IsRollup: true, SourceFrame: minute.Frame, Target: "HR@ByMonth", Frame: timeseries.Frame{Months: 1}}
 	f("HR@byminute", month, "2024-05-06T00:00:00", "2024-04-06T00:00:00")
 	// a second of that minute is not too old yet
 	f("HR@byminute", month, "2024-05-06T00:00:59", "2024-04-06T00:00:00")
@@ -191,7 +191,7 @@ func TestConfiguration_Rules(t *testing.T) {
 	f("HR@Gone", timeseries.Rule{}, "", "")
 	other := minute
 	other.Frame.Millis++
-	if month.Mark() == minute.Mark() || other.Mark() == minute.Mark() || minute.Mark() == 0 {
+	if month.Fingerprint() == minute.Fingerprint() || other.Fingerprint() == minute.Fingerprint() || minute.Fingerprint() == 0 {
 		t.Error("fingerprints do not distinguish the rules")
 	}
 	c.Disabled = true

@@ -3,7 +3,7 @@ package timeseries
 // Segment is a read-only view of an encoded segment. It is valid as long as the bytes are
 // unchanged.
 type Segment struct {
-	head   head
+	header header
 	data   []byte
 	stream []byte
 }
@@ -11,7 +11,7 @@ type Segment struct {
 // Open decodes the header of a segment and checks the sizes of its parts, without copying. It does
 // not validate the bit stream, which a Cursor does as it reads. The error is a *CorruptError.
 func Open(data []byte) (Segment, error) {
-	h, err := decodeHead(data)
+	h, err := decodeHeader(data)
 	if err != nil {
 		return Segment{}, err
 	}
@@ -25,27 +25,27 @@ func Open(data []byte) (Segment, error) {
 	if off+(h.bits+7)/8 != len(data) {
 		return Segment{}, &CorruptError{Off: min(off, len(data)), Reason: "the stream has another length than the head says"}
 	}
-	return Segment{head: h, data: data, stream: data[off:]}, nil
+	return Segment{header: h, data: data, stream: data[off:]}, nil
 }
 
 // Start returns the time of the first entry, dead or live.
-func (s Segment) Start() Instant { return s.head.start }
+func (s Segment) Start() Instant { return s.header.start }
 
 // End returns the time of the last entry, dead or live.
-func (s Segment) End() Instant { return s.head.end() }
+func (s Segment) End() Instant { return s.header.end() }
 
 // Entries returns the number of entries, including dead ones: 1 to EntriesMax.
-func (s Segment) Entries() int { return s.head.entries }
+func (s Segment) Entries() int { return s.header.entries }
 
 // Live returns the number of entries that are not dead.
-func (s Segment) Live() int { return s.head.live }
+func (s Segment) Live() int { return s.header.live }
 
 // Round returns the highest round of the segment's entries.
-func (s Segment) Round() uint32 { return s.head.greatest }
+func (s Segment) Round() uint32 { return s.header.maxRound }
 
 // Columns returns the stored summary of the live entries, without decoding them.
 func (s Segment) Columns() Columns {
-	columns := make(Columns, s.head.columns)
+	columns := make(Columns, s.header.columns)
 	for i := range columns {
 		columns[i], _ = s.column(i)
 	}
@@ -53,16 +53,16 @@ func (s Segment) Columns() Columns {
 }
 
 func (s Segment) column(i int) (Column, window) {
-	return decodeColumn(s.data[s.head.bytes()+i*columnBytes:])
+	return decodeColumn(s.data[s.header.bytes()+i*columnBytes:])
 }
 
 // tags returns the segment's tag list, or nil if it is empty.
 func (s Segment) tags() []string {
-	if s.head.tags == 0 {
+	if s.header.tags == 0 {
 		return nil
 	}
-	list := make([]string, s.head.tags)
-	off := s.head.bytes() + s.head.columns*columnBytes
+	list := make([]string, s.header.tags)
+	off := s.header.bytes() + s.header.columns*columnBytes
 	for i := range list {
 		size := int(s.data[off])
 		list[i] = string(s.data[off+1:][:size])
@@ -73,16 +73,16 @@ func (s Segment) tags() []string {
 
 // lastTag returns the tag of the last entry.
 func (s Segment) lastTag() string {
-	if s.head.lastTag == 0 {
+	if s.header.lastTag == 0 {
 		return ""
 	}
-	return s.tags()[s.head.lastTag-1]
+	return s.tags()[s.header.lastTag-1]
 }
 
 // decode returns copies of all entries, including dead ones.
 func (s Segment) decode() ([]Entry, error) {
-	entries := make([]Entry, 0, s.head.entries)
-	values := make([]float64, 0, s.head.live*s.head.columns)
+	entries := make([]Entry, 0, s.header.entries)
+	values := make([]float64, 0, s.header.live*s.header.columns)
 	c := s.Cursor()
 	for c.Next() {
 		e := c.Entry()
@@ -101,10 +101,10 @@ func (s Segment) Check() error { return s.check(func(Entry) error { return nil }
 // check is like Check, but also calls each for every entry.
 func (s Segment) check(each func(Entry) error) error {
 	var columns Columns
-	live, greatest := 0, uint32(0)
+	live, maxRound := 0, uint32(0)
 	c := s.Cursor()
 	for c.Next() {
-		greatest = max(greatest, c.Entry().Round)
+		maxRound = max(maxRound, c.Entry().Round)
 		if err := each(c.Entry()); err != nil {
 			return err
 		}
@@ -116,16 +116,16 @@ func (s Segment) check(each func(Entry) error) error {
 	switch {
 	case c.Err() != nil:
 		return c.Err()
-	case greatest != s.head.greatest:
-		return &CorruptError{Off: greatestRoundOff, Reason: "the stream has another greatest round"}
-	case live != s.head.live:
+	case maxRound != s.header.maxRound:
+		return &CorruptError{Off: maxRoundOff, Reason: "the stream has another greatest round"}
+	case live != s.header.live:
 		return &CorruptError{Off: liveOff, Reason: "the stream has another number of live entries"}
-	case len(columns) != s.head.columns:
+	case len(columns) != s.header.columns:
 		return &CorruptError{Off: columnsOff, Reason: "the stream has another number of columns"}
 	}
 	for i, want := range columns {
-		if got, w := s.column(i); !got.same(want) || w != c.columns[i].window {
-			return &CorruptError{Off: s.head.bytes() + i*columnBytes, Reason: "the column does not sum up the stream"}
+		if got, w := s.column(i); !got.equal(want) || w != c.columns[i].window {
+			return &CorruptError{Off: s.header.bytes() + i*columnBytes, Reason: "the column does not sum up the stream"}
 		}
 	}
 	return nil

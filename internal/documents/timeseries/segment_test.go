@@ -144,7 +144,7 @@ func drawEntries(t *rapid.T) []timeseries.Entry {
 }
 
 // Resuming the builder after each entry yields the same bytes as building without interruption.
-func TestBuilder_ResumesWhereItWas(t *testing.T) {
+func TestBuilder_ResumeYieldsSameBytes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var whole, parts timeseries.Builder
 		var want []timeseries.Entry
@@ -170,7 +170,7 @@ func TestBuilder_ResumesWhereItWas(t *testing.T) {
 }
 
 // No segment exceeds the size limit, a rejected entry leaves no trace, and little space is wasted.
-func TestBuilder_FillsUpToItsBound(t *testing.T) {
+func TestBuilder_FillsUpToSizeLimit(t *testing.T) {
 	for _, columns := range []int{1, 5, timeseries.ValuesMax} {
 		var b timeseries.Builder
 		var want []timeseries.Entry
@@ -196,7 +196,7 @@ func TestBuilder_FillsUpToItsBound(t *testing.T) {
 	}
 }
 
-func TestBuilder_HasRoomForTheLargestEntry(t *testing.T) {
+func TestBuilder_FitsLargestEntry(t *testing.T) {
 	e := timeseries.Entry{At: start, Values: make([]float64, timeseries.ValuesMax), Tag: strings.Repeat("t", timeseries.TagBytesMax)}
 	for i := range e.Values {
 		e.Values[i] = math.Float64frombits(0x3fe5_5555_5555_5555 * uint64(i+1))
@@ -204,7 +204,7 @@ func TestBuilder_HasRoomForTheLargestEntry(t *testing.T) {
 	wantEntries(t, read(t, build(t, e)), []timeseries.Entry{e})
 }
 
-func TestBuilder_RefusesBeyondBounds(t *testing.T) {
+func TestBuilder_RejectsEntriesBeyondLimits(t *testing.T) {
 	var b timeseries.Builder
 	b.Append(timeseries.Entry{At: start, Values: []float64{1}})
 	if b.Append(timeseries.Entry{At: start + timeseries.SpanMax + 1, Values: []float64{1}}) {
@@ -224,7 +224,7 @@ func TestBuilder_RefusesBeyondBounds(t *testing.T) {
 	}
 }
 
-func TestOpen_RefusesDamage(t *testing.T) {
+func TestOpen_RejectsCorruption(t *testing.T) {
 	data := build(t,
 		timeseries.Entry{At: start, Values: []float64{1, 2}, Tag: "a"}, timeseries.Entry{At: start + 5, Values: []float64{3}})
 	for i := range data {
@@ -256,7 +256,7 @@ func TestOpen_RefusesDamage(t *testing.T) {
 
 // With a valid header, a random stream yields entries in order, followed by a *CorruptError or no
 // error.
-func TestCursor_EndsAtNoise(t *testing.T) {
+func TestCursor_StopsAtCorruptStream(t *testing.T) {
 	var b timeseries.Builder
 	for i := range 20 {
 		e := timeseries.Entry{At: start + timeseries.Instant(i*i*70_000), Values: []float64{float64(i) / 7, 1e300}[:1+i%2]}
@@ -303,8 +303,8 @@ func TestCursor_EndsAtNoise(t *testing.T) {
 // Changes of the step are tested at and around the limit of each width.
 func TestSegment_KeepsStepsOfAllWidths(t *testing.T) {
 	for _, width := range []int{1, 7, 12, 20, 31} {
-		for beside := timeseries.Instant(-2); beside <= 2; beside++ {
-			wide := max(timeseries.Instant(1)<<(width-1)+beside, 0)
+		for offset := timeseries.Instant(-2); offset <= 2; offset++ {
+			wide := max(timeseries.Instant(1)<<(width-1)+offset, 0)
 			for _, steps := range [][]timeseries.Instant{{wide + 1, 2 * wide, 5}, {1, wide, 1, 1}, {wide/2 + 1, 1, 1}} {
 				want := []timeseries.Entry{{At: start, Values: []float64{1}}}
 				for _, step := range steps {

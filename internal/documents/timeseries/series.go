@@ -41,13 +41,13 @@ func (c *Change) add(o Change) {
 type combine func(old, next Entry) Entry
 
 // lastWins combines the entries of a single write: the last one counts.
-func last(_, next Entry) Entry { return next }
+func lastWins(_, next Entry) Entry { return next }
 
 // overwrite combines a local write with the stored entry: the write wins. If it would lose a merge
 // against the entry that it replaces, it gets the next round, so that it wins on every replica.
 func overwrite(old, next Entry) Entry {
 	next.Round = max(next.Round, old.Round)
-	if !next.Equal(old) && newer(old, next).Equal(old) && !planted.Is(planted.KeepRound) {
+	if !next.Equal(old) && winner(old, next).Equal(old) && !planted.Is(planted.KeepRound) {
 		next.Round++
 	}
 	return next
@@ -68,11 +68,11 @@ func (s *Series) Append(entries []Entry) (Change, error) {
 			return Change{}, err
 		}
 	}
-	return s.write(s.begin(slices.Clone(entries)), last, overwrite)
+	return s.write(s.withRound(slices.Clone(entries)), lastWins, overwrite)
 }
 
 // withRound sets the round of locally written entries to s.Round.
-func (s *Series) begin(entries []Entry) []Entry {
+func (s *Series) withRound(entries []Entry) []Entry {
 	for i := range entries {
 		entries[i].Round = s.Round
 	}
@@ -90,9 +90,9 @@ func (s *Series) Increment(replica string, entries []Entry) (Change, error) {
 		if err := checkIncrement(replica, e); err != nil {
 			return Change{}, err
 		}
-		batch = append(batch, increments(replica, e)...)
+		batch = append(batch, splitIncrement(replica, e)...)
 	}
-	return s.write(s.begin(batch), sum, sum)
+	return s.write(s.withRound(batch), addIncrement, addIncrement)
 }
 
 // Restore merges entries from a dump into an incremental series. Where the stored entries are
@@ -103,7 +103,7 @@ func (s *Series) Restore(entries []Entry) (Change, error) {
 			return Change{}, err
 		}
 	}
-	return s.write(s.begin(slices.Clone(entries)), further, taken)
+	return s.write(s.withRound(slices.Clone(entries)), mergeIncrements, restoreIncrement)
 }
 
 // Merge merges entries from another replica, including dead ones. They may arrive in any order, and
@@ -115,9 +115,9 @@ func (s *Series) Merge(entries []Entry) (Change, error) {
 		}
 	}
 	if s.kind == Incremental {
-		return s.write(slices.Clone(entries), further, further)
+		return s.write(slices.Clone(entries), mergeIncrements, mergeIncrements)
 	}
-	return s.write(slices.Clone(entries), newer, newer)
+	return s.write(slices.Clone(entries), winner, winner)
 }
 
 func (s *Series) checkMerged(e Entry) error {
@@ -148,17 +148,17 @@ func (s *Series) MergeSegment(segment []byte) (Change, error) {
 // space, and win against the copies on other replicas. Entries that exist only on another replica
 // are not affected, so that replica needs the deleted range itself.
 func (s *Series) Delete(from, to Instant) (Change, error) {
-	greatest := uint32(0)
+	maxRound := uint32(0)
 	change, err := s.edit(from, to, func(entries []Entry) []Entry {
 		for i, e := range entries {
 			if e.At >= from && e.At <= to {
-				greatest = max(greatest, e.Round)
+				maxRound = max(maxRound, e.Round)
 				entries[i] = Entry{At: e.At, Tag: s.kind.key(e).Tag, Dead: true, Round: e.Round}
 			}
 		}
 		return entries
 	})
-	change.Round = greatest
+	change.Round = maxRound
 	return change, err
 }
 
@@ -173,19 +173,19 @@ func (s *Series) Remove(from, to Instant) (Change, error) {
 
 // write merges validated entries into the series, sorting batch in place. inBatch combines entries
 // of the batch that have the same key, and withStored combines an entry with the stored one.
-func (s *Series) write(batch []Entry, among, pick combine) (Change, error) {
+func (s *Series) write(batch []Entry, inBatch, withStored combine) (Change, error) {
 	var change Change
-	batch = s.sortBatch(batch, among)
+	batch = s.sortBatch(batch, inBatch)
 	for len(batch) > 0 {
-		target, err := covering(s.store, s.kind.key(batch[0]))
+		target, err := seekSegment(s.store, s.kind.key(batch[0]))
 		if err != nil {
 			return change, err
 		}
-		n, err := s.countFor(target, batch)
+		n, err := s.countForSegment(target, batch)
 		if err != nil {
 			return change, err
 		}
-		c, err := s.writeInto(target, batch[:n], pick)
+		c, err := s.writeInto(target, batch[:n], withStored)
 		change.add(c)
 		if err != nil {
 			return change, err
@@ -214,11 +214,11 @@ func (s *Series) sortBatch(batch []Entry, pick combine) []Entry {
 
 // countForSegment returns how many entries of batch, at least one, precede the segment after
 // target.
-func (s *Series) countFor(target found, batch []Entry) (int, error) {
+func (s *Series) countForSegment(target foundSegment, batch []Entry) (int, error) {
 	if !target.ok {
 		return len(batch), nil
 	}
-	next, _, err := keyOnly(s.store.After(target.key))
+	next, _, err := keyOrNil(s.store.After(target.key))
 	if err != nil || next == nil {
 		return len(batch), err
 	}
@@ -228,7 +228,7 @@ func (s *Series) countFor(target found, batch []Entry) (int, error) {
 
 // keyOrNil converts a result of Source to a key that is nil if there is no segment. It does not
 // decode the segment.
-func keyOnly(key Key, data []byte, err error) (*Key, []byte, error) {
+func keyOrNil(key Key, data []byte, err error) (*Key, []byte, error) {
 	if err != nil || data == nil {
 		return nil, nil, err
 	}
@@ -237,9 +237,9 @@ func keyOnly(key Key, data []byte, err error) (*Key, []byte, error) {
 
 // writeInto writes entries that belong to one segment. It appends them if they all follow its last
 // entry, and otherwise rewrites the segment.
-func (s *Series) writeInto(target found, batch []Entry, pick combine) (Change, error) {
+func (s *Series) writeInto(target foundSegment, batch []Entry, pick combine) (Change, error) {
 	if !target.ok || target.lastKey(s.kind).Compare(s.kind.key(batch[0])) < 0 {
-		return s.fill(target, batch)
+		return s.appendToSegment(target, batch)
 	}
 	old, err := target.segment.decode()
 	if err != nil {
@@ -253,7 +253,7 @@ func (s *Series) writeInto(target found, batch []Entry, pick combine) (Change, e
 }
 
 // appendToSegment appends entries to a segment, and starts a new segment whenever one is full.
-func (s *Series) fill(target found, batch []Entry) (Change, error) {
+func (s *Series) appendToSegment(target foundSegment, batch []Entry) (Change, error) {
 	var change Change
 	b := &s.builder
 	b.Reset()
@@ -275,7 +275,7 @@ func (s *Series) fill(target found, batch []Entry) (Change, error) {
 			b.Append(e)
 		}
 		pending = true
-		change.Live += live(e)
+		change.Live += liveCount(e)
 	}
 	change.Segments++
 	return change, s.put(key)
@@ -316,14 +316,14 @@ func (s *Series) replace(key Key, old, entries []Entry) (Change, error) {
 		change.Segments++
 	}
 	change.Live = countLive(entries) - countLive(old)
-	n, err := s.spread(entries)
+	n, err := s.writeSplit(entries)
 	change.Segments += n
 	return change, err
 }
 
 // writeSplit writes entries into as many segments as they need. It splits an oversized list in
 // half, so that both halves have space for later insertions.
-func (s *Series) spread(entries []Entry) (segments int, err error) {
+func (s *Series) writeSplit(entries []Entry) (segments int, err error) {
 	if len(entries) == 0 {
 		return 0, nil
 	}
@@ -332,11 +332,11 @@ func (s *Series) spread(entries []Entry) (segments int, err error) {
 	for _, e := range entries {
 		if !b.Append(e) {
 			half := len(entries) / 2
-			before, err := s.spread(entries[:half])
+			before, err := s.writeSplit(entries[:half])
 			if err != nil {
 				return before, err
 			}
-			after, err := s.spread(entries[half:])
+			after, err := s.writeSplit(entries[half:])
 			return before + after, err
 		}
 	}
@@ -347,9 +347,9 @@ func (s *Series) spread(entries []Entry) (segments int, err error) {
 // and rewrites the segments that differ. change may modify its argument.
 func (s *Series) edit(from, to Instant, change func([]Entry) []Entry) (Change, error) {
 	var total Change
-	f, err := covering(s.store, Key{At: from})
+	f, err := seekSegment(s.store, Key{At: from})
 	for err == nil && f.ok && f.key.At <= to {
-		next, _, errNext := keyOnly(s.store.After(f.key))
+		next, _, errNext := keyOrNil(s.store.After(f.key))
 		if errNext != nil {
 			return total, errNext
 		}
@@ -363,12 +363,12 @@ func (s *Series) edit(from, to Instant, change func([]Entry) []Entry) (Change, e
 		if next == nil {
 			return total, nil
 		}
-		f, err = open(s.store.AtOrBefore(*next))
+		f, err = openFound(s.store.AtOrBefore(*next))
 	}
 	return total, err
 }
 
-func (s *Series) editSegment(f found, change func([]Entry) []Entry) (Change, error) {
+func (s *Series) editSegment(f foundSegment, change func([]Entry) []Entry) (Change, error) {
 	old, err := f.segment.decode()
 	if err != nil {
 		return Change{}, err
@@ -380,7 +380,7 @@ func (s *Series) editSegment(f found, change func([]Entry) []Entry) (Change, err
 	return s.replace(f.key, old, entries)
 }
 
-func live(e Entry) int {
+func liveCount(e Entry) int {
 	if e.Dead {
 		return 0
 	}
@@ -390,7 +390,7 @@ func live(e Entry) int {
 func countLive(entries []Entry) int {
 	n := 0
 	for _, e := range entries {
-		n += live(e)
+		n += liveCount(e)
 	}
 	return n
 }

@@ -64,7 +64,7 @@ func drawBatch(t *rapid.T) []timeseries.Entry {
 
 func TestSeries_MatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		store, want := &memory{}, model{}
+		store, want := &memoryStore{}, model{}
 		s := timeseries.NewSeries(store, timeseries.Plain)
 		apply := func(c timeseries.Change, err error, change func()) {
 			before := len(want.entries(timeseries.InstantMin, timeseries.InstantMax, false))
@@ -100,7 +100,7 @@ func TestSeries_MatchesMap(t *testing.T) {
 			},
 			"read": func(t *rapid.T) { wantReads(t, s, want) },
 			"": func(t *rapid.T) {
-				wantSound(t, store)
+				wantValid(t, store)
 				wantEntries(t, withoutRounds(store.all(t)), want.entries(timeseries.InstantMin, timeseries.InstantMax, true))
 			},
 		})
@@ -134,14 +134,14 @@ func wantReads(t *rapid.T, s *timeseries.Series, want model) {
 		t.Fatalf("last %v, %v, %v", last, ok, err)
 	}
 	n := rapid.IntRange(1, 40).Draw(t, "last")
-	at, ok, err := s.SinceLast(n)
+	at, ok, err := s.StartOfLastN(n)
 	if err != nil || ok != (len(all) > 0) || ok && at != all[max(0, len(all)-n)].At {
 		t.Fatalf("since last %d: %v, %v, %v", n, at, ok, err)
 	}
 }
 
 func TestSeries_AppendInOrderWritesOneSegment(t *testing.T) {
-	store := &memory{}
+	store := &memoryStore{}
 	s := timeseries.NewSeries(store, timeseries.Plain)
 	for i := range 3000 {
 		before := store.puts
@@ -151,7 +151,7 @@ func TestSeries_AppendInOrderWritesOneSegment(t *testing.T) {
 			t.Fatalf("entry %d: %d puts, %+v", i, store.puts-before, c)
 		}
 	}
-	wantSound(t, store)
+	wantValid(t, store)
 	if len(store.rows) > 3 {
 		t.Errorf("%d segments", len(store.rows))
 	}
@@ -159,19 +159,19 @@ func TestSeries_AppendInOrderWritesOneSegment(t *testing.T) {
 
 // Appending in reverse order, the worst case, does not create a segment per entry.
 func TestSeries_BackwardsFillsSegments(t *testing.T) {
-	store := &memory{}
+	store := &memoryStore{}
 	s := timeseries.NewSeries(store, timeseries.Plain)
 	for i := range 2000 {
 		_, err := s.Append([]timeseries.Entry{{At: start - second*timeseries.Instant(i), Values: []float64{float64(i*i%1001) / 7}}})
 		must(t, err)
 	}
-	wantSound(t, store)
+	wantValid(t, store)
 	if bytes := totalBytes(store); bytes > len(store.rows)*timeseries.SegmentBytesMax || bytes < len(store.rows)*timeseries.SegmentBytesMax*4/10 {
 		t.Errorf("%d segments hold %d bytes", len(store.rows), bytes)
 	}
 }
 
-func totalBytes(m *memory) int {
+func totalBytes(m *memoryStore) int {
 	n := 0
 	for _, r := range m.rows {
 		n += len(r.data)
@@ -179,8 +179,8 @@ func totalBytes(m *memory) int {
 	return n
 }
 
-func TestSeries_RefusesWhatItCannotStore(t *testing.T) {
-	store := &memory{}
+func TestSeries_RejectsInvalidEntries(t *testing.T) {
+	store := &memoryStore{}
 	plain, incremental := timeseries.NewSeries(store, timeseries.Plain), timeseries.NewSeries(store, timeseries.Incremental)
 	good := timeseries.Entry{At: start, Values: []float64{1}}
 	f := func(_ timeseries.Change, err error, want fault.Kind) {
@@ -216,19 +216,19 @@ func TestSeries_RefusesWhatItCannotStore(t *testing.T) {
 }
 
 // Whichever call to the store fails, the error is returned.
-func TestSeries_ReturnsErrorsOfItsStore(t *testing.T) {
+func TestSeries_PropagatesStoreErrors(t *testing.T) {
 	var batch []timeseries.Entry
 	for i := range 2000 {
 		batch = append(batch, timeseries.Entry{At: start + second*timeseries.Instant(i), Values: []float64{float64(i) / 3}})
 	}
 	failures := 0
 	for i := 1; ; i++ {
-		store := &memory{}
+		store := &memoryStore{}
 		s := timeseries.NewSeries(store, timeseries.Plain)
 		_, err := s.Append(batch)
 		must(t, err)
 		store.calls, store.failAt = 0, i
-		err = work(s)
+		err = exerciseSeries(s)
 		if store.calls < i {
 			must(t, err)
 			break
@@ -244,7 +244,7 @@ func TestSeries_ReturnsErrorsOfItsStore(t *testing.T) {
 }
 
 // exerciseSeries uses the store in every way, and returns the first error.
-func work(s *timeseries.Series) error {
+func exerciseSeries(s *timeseries.Series) error {
 	if _, err := s.Append([]timeseries.Entry{{At: start + 1, Values: []float64{1}}, {At: start - 1, Values: []float64{1}}}); err != nil {
 		return err
 	}

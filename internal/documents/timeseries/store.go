@@ -39,35 +39,35 @@ func (k Kind) key(e Entry) Key {
 }
 
 // foundSegment is the result of a lookup in a Source.
-type found struct {
+type foundSegment struct {
 	key     Key
 	segment Segment
 	ok      bool
 }
 
 // openFound opens the segment that a method of Source has returned, and checks it against its key.
-func open(key Key, data []byte, err error) (found, error) {
+func openFound(key Key, data []byte, err error) (foundSegment, error) {
 	if err != nil || data == nil {
-		return found{}, err
+		return foundSegment{}, err
 	}
 	segment, err := Open(data)
 	if err == nil && segment.Start() != key.At {
 		err = &CorruptError{Off: startOff, Reason: "start is not that of the key, " + key.At.String()}
 	}
-	return found{key: key, segment: segment, ok: err == nil}, err
+	return foundSegment{key: key, segment: segment, ok: err == nil}, err
 }
 
 // seekSegment returns the first segment that can contain entries at or after key.
-func covering(s Source, key Key) (found, error) {
-	f, err := open(s.AtOrBefore(key))
+func seekSegment(s Source, key Key) (foundSegment, error) {
+	f, err := openFound(s.AtOrBefore(key))
 	if f.ok || err != nil {
 		return f, err
 	}
-	return open(s.After(key))
+	return openFound(s.After(key))
 }
 
 // lastKey returns the key of the segment's last entry.
-func (f found) lastKey(kind Kind) Key {
+func (f foundSegment) lastKey(kind Kind) Key {
 	key := Key{At: f.segment.End()}
 	if kind == Incremental {
 		key.Tag = f.segment.lastTag()

@@ -16,15 +16,15 @@ type Incoming struct {
 
 // OpenIncoming opens a segment that another replica has stored under key. isDeleted, if not nil,
 // reports whether a live entry was deleted on this replica. The error is a *CorruptError.
-func OpenIncoming(kind Kind, key Key, data []byte, buried func(Entry) bool) (Incoming, error) {
+func OpenIncoming(kind Kind, key Key, data []byte, isDeleted func(Entry) bool) (Incoming, error) {
 	segment, err := Open(data)
 	in := Incoming{Segment: segment, key: key}
-	if err != nil || buried == nil {
+	if err != nil || isDeleted == nil {
 		return in, err
 	}
 	entries, err := in.decode()
 	for i, e := range entries {
-		if !e.Dead && buried(e) {
+		if !e.Dead && isDeleted(e) {
 			entries[i] = Entry{At: e.At, Tag: kind.key(e).Tag, Dead: true, Round: e.Round}
 			in.entries = entries
 		}
@@ -42,29 +42,29 @@ func (in *Incoming) HasLive() bool {
 
 // Keys returns the keys of the first and the last entry.
 func (in *Incoming) Keys(kind Kind) (first, last Key) {
-	return in.key, found{segment: in.Segment}.lastKey(kind)
+	return in.key, foundSegment{segment: in.Segment}.lastKey(kind)
 }
 
 // MergeIncoming is like Merge, for the entries of in. As an optimization, it stores the segment
 // without re-encoding it if it extends the local segment, or overlaps none.
-func (s *Series) Take(in *Incoming) (Change, error) {
+func (s *Series) MergeIncoming(in *Incoming) (Change, error) {
 	first, last := in.Keys(s.kind)
-	target, err := covering(s.store, first)
+	target, err := seekSegment(s.store, first)
 	if err != nil {
 		return Change{}, err
 	}
-	if target.ok && target.key == first && in.entries == nil && target.segment.continues(in.Segment) {
+	if target.ok && target.key == first && in.entries == nil && target.segment.extends(in.Segment) {
 		return Change{}, nil
 	}
-	fits := in.entries == nil && (!target.ok || target.key.Compare(last) > 0 || target.lastKey(s.kind).Compare(first) < 0 || target.key == first && in.continues(target.segment))
-	if fits && target.ok && target.key.Compare(first) <= 0 {
-		next, _, err := keyOnly(s.store.After(target.key))
+	storeAsIs := in.entries == nil && (!target.ok || target.key.Compare(last) > 0 || target.lastKey(s.kind).Compare(first) < 0 || target.key == first && in.extends(target.segment))
+	if storeAsIs && target.ok && target.key.Compare(first) <= 0 {
+		next, _, err := keyOrNil(s.store.After(target.key))
 		if err != nil {
 			return Change{}, err
 		}
-		fits = next == nil || next.Compare(last) > 0
+		storeAsIs = next == nil || next.Compare(last) > 0
 	}
-	if !fits {
+	if !storeAsIs {
 		entries := in.entries
 		if entries == nil {
 			if entries, err = in.decode(); err != nil {
@@ -82,26 +82,26 @@ func (s *Series) Take(in *Incoming) (Change, error) {
 
 // Extends reports whether s starts with all entries of the encoded segment old. It decodes no
 // entries: because segments are built by appending, it is enough to compare their prefixes.
-func (s Segment) Continues(old []byte) bool {
+func (s Segment) Extends(old []byte) bool {
 	o, err := Open(old)
-	return err == nil && s.continues(o)
+	return err == nil && s.extends(o)
 }
 
-func (s Segment) continues(old Segment) bool {
-	if old.head.start != s.head.start || old.head.columns > s.head.columns || old.head.tags > s.head.tags || old.head.bits > s.head.bits || old.head.rounds && !s.head.rounds {
+func (s Segment) extends(old Segment) bool {
+	if old.header.start != s.header.start || old.header.columns > s.header.columns || old.header.tags > s.header.tags || old.header.bits > s.header.bits || old.header.hasRounds && !s.header.hasRounds {
 		return false
 	}
-	for i := range old.head.columns {
+	for i := range old.header.columns {
 		before, _ := old.column(i)
-		now, _ := s.column(i)
-		if math.Float64bits(before.First) != math.Float64bits(now.First) {
+		after, _ := s.column(i)
+		if math.Float64bits(before.First) != math.Float64bits(after.First) {
 			return false
 		}
 	}
 	tags := func(s Segment) []byte {
-		return s.data[s.head.bytes()+s.head.columns*columnBytes : len(s.data)-len(s.stream)]
+		return s.data[s.header.bytes()+s.header.columns*columnBytes : len(s.data)-len(s.stream)]
 	}
-	whole, rest := old.head.bits/8, old.head.bits%8
+	whole, rest := old.header.bits/8, old.header.bits%8
 	if !bytes.HasPrefix(tags(s), tags(old)) || !bytes.Equal(old.stream[:whole], s.stream[:whole]) {
 		return false
 	}
@@ -110,7 +110,7 @@ func (s Segment) continues(old Segment) bool {
 
 // DeleteUpToRound is like Delete, for a range that another replica has deleted. Entries with a
 // higher round are kept.
-func (s *Series) Bury(from, to Instant, round uint32) (Change, error) {
+func (s *Series) DeleteUpToRound(from, to Instant, round uint32) (Change, error) {
 	return s.edit(from, to, func(entries []Entry) []Entry {
 		for i, e := range entries {
 			if !e.Dead && e.At >= from && e.At <= to && e.Round <= round {
@@ -123,7 +123,7 @@ func (s *Series) Bury(from, to Instant, round uint32) (Change, error) {
 
 // CheckIncoming is like Check, for a segment from another replica. It also checks the segment
 // against the kind of its series and the key that it is stored under.
-func (s Segment) CheckOf(kind Kind, key Key) error {
+func (s Segment) CheckIncoming(kind Kind, key Key) error {
 	read := 0
 	var last Key
 	return s.check(func(e Entry) error {

@@ -110,7 +110,7 @@ func (v TimeValue) compare(o TimeValue) (int, error) {
 // rolled up. A retention in days is enough if it is as long as the shortest such months, because in
 // longer months the entries are kept until the frame ends (Rule.Cutoff). A retention in months is
 // compared with days strictly, as clients expect, and can fail as in compare.
-func (v TimeValue) lasts(o TimeValue) (bool, error) {
+func (v TimeValue) coversFrame(o TimeValue) (bool, error) {
 	if v.Unit == Second && o.Unit == Month {
 		least, _ := o.bounds()
 		return int64(v.Value) >= least, nil
@@ -131,28 +131,28 @@ func (v TimeValue) String() string {
 	case Second:
 		return secondsInWords(int64(v.Value))
 	case Month:
-		return joinWords(count(int64(v.Value/monthsPerYear), "year"), count(int64(v.Value%monthsPerYear), "month"))
+		return joinWords(countInWords(int64(v.Value/monthsPerYear), "year"), countInWords(int64(v.Value%monthsPerYear), "month"))
 	default:
 		return "unlimited"
 	}
 }
 
-func secondsInWords(left int64) string {
+func secondsInWords(remaining int64) string {
 	var words []string
 	for _, unit := range []struct {
 		seconds int64
 		name    string
 	}{{secondsPerDay, "day"}, {60 * 60, "hour"}, {60, "minute"}} {
-		if left > unit.seconds {
-			words = append(words, count(left/unit.seconds, unit.name))
-			left %= unit.seconds
+		if remaining > unit.seconds {
+			words = append(words, countInWords(remaining/unit.seconds, unit.name))
+			remaining %= unit.seconds
 		}
 	}
-	return joinWords(append(words, count(left, "second"))...)
+	return joinWords(append(words, countInWords(remaining, "second"))...)
 }
 
 // countInWords returns a text like "1 day" or "2 days", or "" for 0.
-func count(n int64, unit string) string {
+func countInWords(n int64, unit string) string {
 	switch n {
 	case 0:
 		return ""

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-func (c *CollectionConfiguration) tidy() error {
+func (c *CollectionConfiguration) normalize() error {
 	if c.Policies == nil {
 		c.Policies = []Policy{} // clients expect a list, not null
 	}
 	if len(c.Policies) > PoliciesMax {
 		return &LimitError{What: "time series policies of a collection", Got: len(c.Policies), Max: PoliciesMax}
 	}
-	if err := c.checkRawPolicy(); err != nil {
+	if err := c.normalizeRawPolicy(); err != nil {
 		return err
 	}
 	for i, p := range c.Policies {
@@ -31,7 +31,7 @@ func (c *CollectionConfiguration) tidy() error {
 }
 
 // normalizeRawPolicy fills in the defaults of the raw policy, and validates it.
-func (c *CollectionConfiguration) checkRawPolicy() error {
+func (c *CollectionConfiguration) normalizeRawPolicy() error {
 	c.RawPolicy.AggregationTime = TimeValue{}
 	if (c.RawPolicy == RawPolicy{}) {
 		c.RawPolicy = defaultRawPolicy()
@@ -72,15 +72,15 @@ func checkRetention(policy string, v TimeValue) error {
 // sortPolicies sorts by aggregation time, shortest first. It returns an error if two of the times
 // cannot be compared.
 func sortPolicies(policies []Policy) error {
-	var failed error
+	var firstErr error
 	slices.SortStableFunc(policies, func(a, b Policy) int {
 		c, err := a.AggregationTime.compare(b.AggregationTime)
-		if err != nil && failed == nil {
-			failed = err
+		if err != nil && firstErr == nil {
+			firstErr = err
 		}
 		return c
 	})
-	return failed
+	return firstErr
 }
 
 // checkChain checks each policy against the next one, which rolls up its results. The results must
@@ -93,11 +93,11 @@ func (c *CollectionConfiguration) checkChain() error {
 				return err
 			}
 		}
-		lasts, err := retention.lasts(p.AggregationTime)
+		covers, err := retention.coversFrame(p.AggregationTime)
 		if err != nil {
 			return err
 		}
-		if !lasts {
+		if !covers {
 			return invalidf("The policy '%s' has a retention time of '%s' but should be aggregated by policy '%s' with the aggregation time frame of %s",
 				name, retention, p.Name, p.AggregationTime)
 		}
@@ -155,12 +155,12 @@ func (c *Configuration) NameValues(collection, series string, values []string, u
 		c.NamedValues[collection] = names
 	}
 	key := series
-	for there := range names {
-		if strings.EqualFold(there, series) {
-			key = there
+	for existing := range names {
+		if strings.EqualFold(existing, series) {
+			key = existing
 		}
 	}
-	if _, there := names[key]; there && !update {
+	if _, existing := names[key]; existing && !update {
 		return invalidf("the values of time series %q in collection %q have names already", series, collection)
 	}
 	names[key] = slices.Clone(values)

@@ -51,24 +51,24 @@ func (v View) Page(from, to Instant, start, size int) iter.Seq2[Entry, error] {
 		size = math.MaxInt
 	}
 	if v.kind == Incremental {
-		return cut(plainSums(v.Sums(from, to)), start, size)
+		return paginate(sumEntries(v.Sums(from, to)), start, size)
 	}
 	if start == 0 {
-		return cut(v.Range(from, to), 0, size)
+		return paginate(v.Range(from, to), 0, size)
 	}
 	return func(yield func(Entry, error) bool) {
-		begin, start, err := v.passOver(from, to, start)
+		begin, start, err := v.skipSegments(from, to, start)
 		if err != nil {
 			yield(Entry{}, err)
 			return
 		}
-		cut(v.Range(begin, to), start, size)(yield)
+		paginate(v.Range(begin, to), start, size)(yield)
 	}
 }
 
 // skipSegments skips the segments that lie entirely before a page. It returns the time from which
 // to read, and the number of entries still to skip.
-func (v View) passOver(from, to Instant, start int) (Instant, int, error) {
+func (v View) skipSegments(from, to Instant, start int) (Instant, int, error) {
 	for f, err := range v.segments(from, to) {
 		if err != nil {
 			return 0, 0, err
@@ -94,7 +94,7 @@ func (s Segment) liveWithin(from, to Instant) (int, error) {
 	c := s.Cursor()
 	for c.Next() && c.Entry().At <= to {
 		if e := c.Entry(); e.At >= from {
-			n += live(e)
+			n += liveCount(e)
 		}
 	}
 	return n, c.Err()
@@ -131,7 +131,7 @@ func (v View) Count(from, to Instant) (int, error) {
 
 // BatchEnd returns until, or an earlier time before which the series has about the given number of
 // segments.
-func (v View) Part(until Instant, segments int) (Instant, error) {
+func (v View) BatchEnd(until Instant, segments int) (Instant, error) {
 	first, n := until, 0
 	for f, err := range v.segments(InstantMin, until-1) {
 		switch start := f.key.At; {
@@ -148,29 +148,29 @@ func (v View) Part(until Instant, segments int) (Instant, error) {
 }
 
 // segments yields the segments that can contain entries between from and to.
-func (v View) segments(from, to Instant) iter.Seq2[found, error] {
-	return func(yield func(found, error) bool) {
-		f, err := covering(v.source, Key{At: from})
+func (v View) segments(from, to Instant) iter.Seq2[foundSegment, error] {
+	return func(yield func(foundSegment, error) bool) {
+		f, err := seekSegment(v.source, Key{At: from})
 		for err == nil && f.ok && f.key.At <= to {
 			key := f.key
 			if f.segment.End() >= from && !yield(f, nil) {
 				return
 			}
-			f, err = open(v.source.After(key))
+			f, err = openFound(v.source.After(key))
 		}
 		if err != nil {
-			yield(found{}, err)
+			yield(foundSegment{}, err)
 		}
 	}
 }
 
 // paginate skips the first start entries of seq, and yields up to size of the following ones.
-func cut(seq iter.Seq2[Entry, error], start, size int) iter.Seq2[Entry, error] {
+func paginate(seq iter.Seq2[Entry, error], start, size int) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		if size == 0 {
 			return
 		}
-		start, left := start, size
+		start, remaining := start, size
 		for e, err := range seq {
 			if err != nil {
 				yield(Entry{}, err)
@@ -180,8 +180,8 @@ func cut(seq iter.Seq2[Entry, error], start, size int) iter.Seq2[Entry, error] {
 				start--
 				continue
 			}
-			left--
-			if !yield(e, nil) || left == 0 {
+			remaining--
+			if !yield(e, nil) || remaining == 0 {
 				return
 			}
 		}
@@ -200,7 +200,7 @@ func (v View) First() (Entry, bool, error) {
 // Last returns the last live entry or, for an incremental series, the last sum. It returns false if
 // there is none.
 func (v View) Last() (Entry, bool, error) {
-	at, ok, err := v.SinceLast(1)
+	at, ok, err := v.StartOfLastN(1)
 	if err != nil || !ok {
 		return Entry{}, false, err
 	}
@@ -213,38 +213,38 @@ func (v View) Last() (Entry, bool, error) {
 // StartOfLastN returns the time at which the last n entries start, or the time of the first entry
 // if there are fewer. It returns false if the series is empty. It reads segments from the end. In a
 // plain series without dead entries, it decodes only the segment that contains the result.
-func (v View) SinceLast(n int) (Instant, bool, error) {
+func (v View) StartOfLastN(n int) (Instant, bool, error) {
 	var at Instant
-	left := max(n, 1)
-	f, err := open(v.source.AtOrBefore(Key{At: InstantMax, Tag: "\xff"}))
-	if f.ok && left == 1 && f.segment.head.lastValues > 0 {
+	remaining := max(n, 1)
+	f, err := openFound(v.source.AtOrBefore(Key{At: InstantMax, Tag: "\xff"}))
+	if f.ok && remaining == 1 && f.segment.header.lastValues > 0 {
 		return f.segment.End(), true, nil // the common case
 	}
-	for err == nil && f.ok && left > 0 {
-		if v.kind == Plain && f.segment.Live() < left && f.segment.Live() == f.segment.Entries() {
-			at, left = f.segment.Start(), left-f.segment.Live()
-		} else if at, left, err = v.backInto(f.segment, at, left, left == max(n, 1)); err != nil {
+	for err == nil && f.ok && remaining > 0 {
+		if v.kind == Plain && f.segment.Live() < remaining && f.segment.Live() == f.segment.Entries() {
+			at, remaining = f.segment.Start(), remaining-f.segment.Live()
+		} else if at, remaining, err = v.countBackward(f.segment, at, remaining, remaining == max(n, 1)); err != nil {
 			break
 		}
-		f, err = open(v.source.Before(f.key))
+		f, err = openFound(v.source.Before(f.key))
 	}
-	return at, err == nil && left < max(n, 1), err
+	return at, err == nil && remaining < max(n, 1), err
 }
 
 // countBackward counts up to remaining distinct times of live entries, from the end of s. at is the
 // time counted last, unless none is set. It returns the updated at and remaining.
-func (v View) backInto(s Segment, at Instant, left int, none bool) (Instant, int, error) {
+func (v View) countBackward(s Segment, at Instant, remaining int, none bool) (Instant, int, error) {
 	entries, err := s.decode()
 	if err != nil {
 		return 0, 0, err
 	}
-	for i := len(entries) - 1; i >= 0 && left > 0; i-- {
+	for i := len(entries) - 1; i >= 0 && remaining > 0; i-- {
 		if e := entries[i]; !e.Dead && (none || e.At != at) {
 			at, none = e.At, false
-			left--
+			remaining--
 		}
 	}
-	return at, left, nil
+	return at, remaining, nil
 }
 
 // Stats holds the size and time range of a series' live entries. Start and End are meaningless if
@@ -264,13 +264,13 @@ func (v View) Stats() (Stats, error) {
 		}
 		s := f.segment
 		if v.kind == Plain && s.Live() == s.Entries() {
-			st.take(s.Start(), s.End(), s.Live())
+			st.add(s.Start(), s.End(), s.Live())
 			continue
 		}
 		c := s.Cursor()
 		for c.Next() {
 			if at := c.Entry().At; !c.Entry().Dead && (st.Entries == 0 || at != st.End) {
-				st.take(at, at, 1)
+				st.add(at, at, 1)
 			}
 		}
 		if c.Err() != nil {
@@ -280,7 +280,7 @@ func (v View) Stats() (Stats, error) {
 	return st, nil
 }
 
-func (st *Stats) take(start, end Instant, entries int) {
+func (st *Stats) add(start, end Instant, entries int) {
 	if st.Entries == 0 {
 		st.Start = start
 	}
@@ -307,7 +307,7 @@ func (v View) Summary(from, to Instant) (Columns, error) {
 			return nil, err
 		}
 		if s := f.segment; s.Start() >= from && s.End() <= to {
-			sum = sum.join(s.Columns())
+			sum = sum.merge(s.Columns())
 			continue
 		}
 		c := f.segment.Cursor()

@@ -6,7 +6,7 @@ import (
 )
 
 // compare returns the predicate for "Left Op Right", where Left is a field.
-func (b *builder) compare(c *rql.Compare) test {
+func (b *builder) compare(c *rql.Compare) predicate {
 	f := b.operand(c.Left)
 	if isField(c.Right) {
 		return b.compareFields(f, c.Op, b.operand(c.Right))
@@ -16,32 +16,32 @@ func (b *builder) compare(c *rql.Compare) test {
 	case rql.Equal:
 		return f.equal(v)
 	case rql.NotEqual:
-		return every([]test{f.exists, not(f.equal(v))})
+		return allOf([]predicate{f.exists, not(f.equal(v))})
 	default:
-		return f.within(b.spanOf(f, c.Op, v, c.Right))
+		return f.within(b.rangeOf(f, c.Op, v, c.Right))
 	}
 }
 
 // equal returns a predicate that holds if some value of f equals v.
-func (f field) equal(v jsondoc.Value) test {
-	w := wanted{as: f.as}
+func (f field) equal(v jsondoc.Value) predicate {
+	w := valueSet{mode: f.mode}
 	w.add(v)
-	return f.where(w.has)
+	return f.matching(w.has)
 }
 
 // within returns a predicate that holds if some value of f is in the range. For a range without
 // bounds, it holds if f exists.
-func (f field) within(s *span) test {
+func (f field) within(s *valueRange) predicate {
 	if s.low == nil && s.high == nil {
 		return f.exists
 	}
-	return f.where(s.has)
+	return f.matching(s.has)
 }
 
 // rangeOf returns the range described by "f op v". at is the operand that v came from, for error
 // positions.
-func (b *builder) spanOf(f field, op rql.CompareOp, v jsondoc.Value, at rql.Value) *span {
-	s := &span{as: f.as}
+func (b *builder) rangeOf(f field, op rql.CompareOp, v jsondoc.Value, at rql.Value) *valueRange {
+	s := &valueRange{mode: f.mode}
 	switch op {
 	case rql.Greater, rql.GreaterOrEqual:
 		s.low = b.bound(v, at, "*", op == rql.GreaterOrEqual)
@@ -53,30 +53,30 @@ func (b *builder) spanOf(f field, op rql.CompareOp, v jsondoc.Value, at rql.Valu
 
 // bound returns v as a bound. It returns nil for an unbounded end, which is written as null or as
 // the string that clients send for it.
-func (b *builder) bound(v jsondoc.Value, at rql.Value, open string, included bool) *bound {
+func (b *builder) bound(v jsondoc.Value, at rql.Value, unbounded string, inclusive bool) *bound {
 	switch v.Kind() {
 	case jsondoc.Null:
 		return nil
 	case jsondoc.Array, jsondoc.Object:
-		b.wrong(at.Position(), "an "+v.Kind().String()+" is neither less nor greater than anything", "compare with a number or a text")
+		b.reject(at.Position(), "an "+v.Kind().String()+" is neither less nor greater than anything", "compare with a number or a text")
 	case jsondoc.String:
-		if v.Str() == open {
+		if v.Str() == unbounded {
 			return nil
 		}
 	default: // a number or a boolean
 	}
-	return &bound{v, included}
+	return &bound{v, inclusive}
 }
 
-func (b *builder) between(c *rql.Between) test {
+func (b *builder) between(c *rql.Between) predicate {
 	f := b.operand(c.Operand)
-	s := &span{
-		as:   f.as,
+	s := &valueRange{
+		mode: f.mode,
 		low:  b.bound(b.value(c.Low), c.Low, "*", true),
 		high: b.bound(b.value(c.High), c.High, "NULL", true),
 	}
 	if s.low != nil && s.high != nil && (s.low.value.Kind() == jsondoc.Number) != (s.high.value.Kind() == jsondoc.Number) {
-		b.wrong(c.High.Position(), "a range cannot begin with a "+kindName(s.low.value)+" and end with a "+kindName(s.high.value), "give both bounds in one kind")
+		b.reject(c.High.Position(), "a range cannot begin with a "+kindName(s.low.value)+" and end with a "+kindName(s.high.value), "give both bounds in one kind")
 	}
 	return f.within(s)
 }
@@ -88,28 +88,28 @@ func kindName(v jsondoc.Value) string {
 	return "text"
 }
 
-func (b *builder) in(c *rql.In) test {
+func (b *builder) in(c *rql.In) predicate {
 	f := b.operand(c.Operand)
 	var list []jsondoc.Value
 	for _, v := range c.List {
-		list = appendItems(list, b.value(v))
+		list = appendFlattened(list, b.value(v))
 	}
 	if c.All {
-		tests := make([]test, len(list))
+		tests := make([]predicate, len(list))
 		for i, v := range list {
 			tests[i] = f.equal(v)
 		}
-		return every(tests)
+		return allOf(tests)
 	}
-	w := wanted{as: f.as}
+	w := valueSet{mode: f.mode}
 	for _, v := range list {
 		w.add(v)
 	}
-	return f.where(w.has)
+	return f.matching(w.has)
 }
 
 // appendFlattened appends v or, if v is an array, its items at any depth.
-func appendItems(dst []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
+func appendFlattened(dst []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
 	v.Walk("", func(item jsondoc.Value) bool {
 		dst = append(dst, item)
 		return true
@@ -119,26 +119,26 @@ func appendItems(dst []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
 
 // compareFields returns a predicate that holds if some value of f and some value of g satisfy op.
 // Only the filter clause supports this, because no index holds pairs of fields.
-func (b *builder) compareFields(f field, op rql.CompareOp, g field) test {
-	pair := func(compares func(v, w jsondoc.Value) bool) test {
-		return func(r *row) bool {
+func (b *builder) compareFields(f field, op rql.CompareOp, g field) predicate {
+	pair := func(compares func(v, w jsondoc.Value) bool) predicate {
+		return func(r *evalContext) bool {
 			return g.any(r, func(w jsondoc.Value) bool {
 				return f.any(r, func(v jsondoc.Value) bool { return compares(v, w) })
 			})
 		}
 	}
 	equal := pair(func(v, w jsondoc.Value) bool {
-		c, ok := compare(v, w, f.as)
+		c, ok := compare(v, w, f.mode)
 		return v.IsNull() && w.IsNull() || ok && c == 0
 	})
 	switch op {
 	case rql.Equal:
 		return equal
 	case rql.NotEqual:
-		return every([]test{f.exists, not(equal)})
+		return allOf([]predicate{f.exists, not(equal)})
 	default:
 		return pair(func(v, w jsondoc.Value) bool {
-			c, ok := compare(v, w, f.as)
+			c, ok := compare(v, w, f.mode)
 			return ok && w.Kind() != jsondoc.Object && inOrder(c, op)
 		})
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // Condition is a compiled condition with its parameters bound.
-type Condition struct{ test test }
+type Condition struct{ predicate predicate }
 
 // Scope holds everything other than the document that a condition can refer to.
 type Scope struct {
@@ -16,11 +16,11 @@ type Scope struct {
 	Params jsondoc.Doc // an object with the values of the query parameters, or nil
 	// Call compiles a condition that calls a declared function. If Call is nil, such conditions are
 	// rejected.
-	Call func(*rql.Test) (Caller, error)
+	Call func(*rql.Test) (CallFunc, error)
 }
 
 // CallFunc reports whether a declared function returns true for a document.
-type Caller func(id string, doc jsondoc.Doc) (bool, error)
+type CallFunc func(id string, doc jsondoc.Doc) (bool, error)
 
 // New compiles c. A nil c matches every document.
 //
@@ -37,23 +37,23 @@ func New(c rql.Condition, scope Scope) (*Condition, error) {
 // Holds reports whether the document with the given ID satisfies the condition. Only declared
 // functions can cause an error.
 func (c *Condition) Holds(id string, doc jsondoc.Doc) (bool, error) {
-	r := row{id: id, doc: doc}
-	holds := c.test(&r)
+	r := evalContext{id: id, doc: doc}
+	holds := c.predicate(&r)
 	return holds && r.err == nil, r.err
 }
 
 // evalContext holds the document being tested.
-type row struct {
+type evalContext struct {
 	id  string
 	doc jsondoc.Doc
 	err error // the first error of a declared function
 }
 
 // predicate reports whether a document satisfies a part of the condition.
-type test func(*row) bool
+type predicate func(*evalContext) bool
 
-func always(*row) bool { return true }
-func never(*row) bool  { return false }
+func always(*evalContext) bool { return true }
+func never(*evalContext) bool  { return false }
 
 // builder compiles a syntax tree into predicates. It keeps only the first error.
 type builder struct {
@@ -62,7 +62,7 @@ type builder struct {
 	err   error
 }
 
-func (b *builder) condition(c rql.Condition) test {
+func (b *builder) condition(c rql.Condition) predicate {
 	switch c := c.(type) {
 	case nil:
 		return always
@@ -72,15 +72,15 @@ func (b *builder) condition(c rql.Condition) test {
 		}
 		return never
 	case *rql.And:
-		return every(b.conditions(c.Terms))
+		return allOf(b.conditions(c.Terms))
 	case *rql.Intersect: // without an index a document is a single entry, so intersect is the same as and
-		return every(b.conditions(c.Terms))
+		return allOf(b.conditions(c.Terms))
 	case *rql.Or:
-		return some(b.conditions(c.Terms))
+		return anyOf(b.conditions(c.Terms))
 	case *rql.Not:
 		return not(b.condition(c.Term))
 	case *rql.Exact:
-		return b.exactly(c)
+		return b.exactCondition(c)
 	case *rql.Boost: // a boost only affects the order of results
 		b.number(c.Factor, 0, math.MaxFloat64, "the factor")
 		return b.condition(c.Term)
@@ -103,32 +103,32 @@ func (b *builder) condition(c rql.Condition) test {
 	case *rql.Test:
 		return b.call(c)
 	}
-	return b.wrong(c.Position(), describe(c)+" cannot be answered by looking at one document", "an index answers it: use it in the where clause")
+	return b.reject(c.Position(), describe(c)+" cannot be answered by looking at one document", "an index answers it: use it in the where clause")
 }
 
-func (b *builder) conditions(terms []rql.Condition) []test {
-	tests := make([]test, len(terms))
+func (b *builder) conditions(terms []rql.Condition) []predicate {
+	tests := make([]predicate, len(terms))
 	for i, term := range terms {
 		tests[i] = b.condition(term)
 	}
 	return tests
 }
 
-func (b *builder) exactly(c *rql.Exact) test {
-	outside := b.exact
+func (b *builder) exactCondition(c *rql.Exact) predicate {
+	outer := b.exact
 	b.exact = true
 	t := b.condition(c.Term)
-	b.exact = outside
+	b.exact = outer
 	return t
 }
 
-func (b *builder) call(c *rql.Test) test {
+func (b *builder) call(c *rql.Test) predicate {
 	if b.scope.Call == nil {
-		return b.wrong(c.Pos, "a declared function cannot be a condition here", "")
+		return b.reject(c.Pos, "a declared function cannot be a condition here", "")
 	}
 	call, err := b.scope.Call(c)
 	b.fail(err)
-	return func(r *row) bool {
+	return func(r *evalContext) bool {
 		if r.err != nil {
 			return false
 		}
@@ -138,8 +138,8 @@ func (b *builder) call(c *rql.Test) test {
 	}
 }
 
-func every(tests []test) test {
-	return func(r *row) bool {
+func allOf(tests []predicate) predicate {
+	return func(r *evalContext) bool {
 		for _, t := range tests {
 			if !t(r) {
 				return false
@@ -149,8 +149,8 @@ func every(tests []test) test {
 	}
 }
 
-func some(tests []test) test {
-	return func(r *row) bool {
+func anyOf(tests []predicate) predicate {
+	return func(r *evalContext) bool {
 		for _, t := range tests {
 			if t(r) {
 				return true
@@ -160,8 +160,8 @@ func some(tests []test) test {
 	}
 }
 
-func not(t test) test {
-	return func(r *row) bool { return !t(r) }
+func not(t predicate) predicate {
+	return func(r *evalContext) bool { return !t(r) }
 }
 
 func (b *builder) fail(err error) {
@@ -178,7 +178,7 @@ func (b *builder) check(err error) {
 }
 
 // reject records an *InvalidError that says what is wrong and what to write instead.
-func (b *builder) wrong(at rql.Pos, what, instead string) test {
+func (b *builder) reject(at rql.Pos, what, instead string) predicate {
 	b.fail(&InvalidError{at, what, instead})
 	return never
 }

@@ -33,7 +33,7 @@ func parse(t testing.TB, text string) jsondoc.Doc {
 }
 
 // checkerFor returns a function that checks a condition against doc, which has the ID orders/1-A.
-func holds(t *testing.T, doc string) func(want bool, where string, params ...string) {
+func checkerFor(t *testing.T, doc string) func(want bool, where string, params ...string) {
 	t.Helper()
 	d := parse(t, doc)
 	return func(want bool, where string, params ...string) {
@@ -52,7 +52,7 @@ func holds(t *testing.T, doc string) func(want bool, where string, params ...str
 const yes, no = true, false
 
 func TestHolds_Numbers(t *testing.T) {
-	f := holds(t, `{"Total":12.5,"Count":7,"Whole":7.0,"Big":9007199254740993,"Huge":18446744073709551615,"Small":1e-7,"Text":"7","Zero":-0.0}`)
+	f := checkerFor(t, `{"Total":12.5,"Count":7,"Whole":7.0,"Big":9007199254740993,"Huge":18446744073709551615,"Small":1e-7,"Text":"7","Zero":-0.0}`)
 	f(yes, "Total > 12") // numbers compare by value, regardless of notation
 	f(yes, "Total > 12.0 and Total < 13")
 	f(no, "Total = 12")
@@ -72,8 +72,8 @@ func TestHolds_Numbers(t *testing.T) {
 	f(no, "Count between 8 and 6")
 }
 
-func TestHolds_Texts(t *testing.T) {
-	f := holds(t, `{"Name":"Ärger am See","Empty":"","On":true,"Address":{"City":"Ulm","Zip":89073},"None":null}`)
+func TestHolds_Strings(t *testing.T) {
+	f := checkerFor(t, `{"Name":"Ärger am See","Empty":"","On":true,"Address":{"City":"Ulm","Zip":89073},"None":null}`)
 	f(yes, "Name = 'äRGER AM sEE'")
 	f(no, "exact(Name = 'ärger am see')")
 	f(yes, "exact(Name = 'Ärger am See') and Name = 'ärger am see'")
@@ -93,7 +93,7 @@ func TestHolds_Texts(t *testing.T) {
 }
 
 func TestHolds_Instants(t *testing.T) {
-	f := holds(t, `{"At":"2024-03-08T10:00:00+01:00","Day":"2024-03-08","Odd":"2024-02-30T10:00:00","Early":"0000-01-01T00:00:00+01:00"}`)
+	f := checkerFor(t, `{"At":"2024-03-08T10:00:00+01:00","Day":"2024-03-08","Odd":"2024-02-30T10:00:00","Early":"0000-01-01T00:00:00+01:00"}`)
 	f(yes, "At = '2024-03-08T09:00:00' and At = '2024-03-08T09:00:00.000Z' and At = '2024-03-08t11:00:00.00000001+02:00'")
 	f(yes, "exact(At = '2024-03-08T09:00:00.0000000Z')")
 	f(yes, "At between '2024' and '2025' and At < '2024-03-08T09:00:00.5'")
@@ -104,8 +104,8 @@ func TestHolds_Instants(t *testing.T) {
 	f(yes, "Early = '0000-01-01T00:00:00+01:00'")
 }
 
-func TestHolds_NullMissingAndMany(t *testing.T) {
-	f := holds(t, `{"None":null,"Nothing":[],"Tags":["a",["B",3],null],"Lines":[{"Product":"p/1","N":1},{"Product":"p/2","N":9},{}]}`)
+func TestHolds_NullMissingAndArrays(t *testing.T) {
+	f := checkerFor(t, `{"None":null,"Nothing":[],"Tags":["a",["B",3],null],"Lines":[{"Product":"p/1","N":1},{"Product":"p/2","N":9},{}]}`)
 	f(yes, "exists(None) and None = null and exists(Nothing) and Nothing != 'x' and not exists(Nothing[].A) and not exists(Gone)")
 	f(no, "None != null or Gone != 'x' or Gone = null or Nothing = null")
 	f(yes, "None != 'x' and not Gone = 'x'")
@@ -122,7 +122,7 @@ func TestHolds_NullMissingAndMany(t *testing.T) {
 }
 
 func TestHolds_OpenRanges(t *testing.T) {
-	f := holds(t, `{"Total":5,"None":null}`)
+	f := checkerFor(t, `{"Total":5,"None":null}`)
 	f(yes, "Total between null and 5 and Total between 5 and null and Total between '*' and 5 and Total between 5 and 'NULL'")
 	f(no, "Total between null and 4 or Total between 6 and 'NULL'")
 	f(yes, "Total between null and null and None >= null and None <= 'NULL' and None >= '*'")
@@ -131,8 +131,8 @@ func TestHolds_OpenRanges(t *testing.T) {
 	f(no, "Total <= '*'")
 }
 
-func TestHolds_NamesInQuotes(t *testing.T) {
-	f := holds(t, `{"v1.2":7,"v1":{"2":8},"Ship To":{"Zip Code":"E1"},"Lines":[{"a.b":1},{"a":{"b":2}}]}`)
+func TestHolds_QuotedNames(t *testing.T) {
+	f := checkerFor(t, `{"v1.2":7,"v1":{"2":8},"Ship To":{"Zip Code":"E1"},"Lines":[{"a.b":1},{"a":{"b":2}}]}`)
 	f(yes, "o.'v1.2' = 7 and 'v1.2' = 8") // a quoted name on its own is a path, since clients quote paths
 	f(yes, "o.'Ship To'.'Zip Code' = 'e1' and 'Ship To'.'Zip Code' = 'e1' and 'Ship To.Zip Code' = 'e1'")
 	f(yes, "Lines[].'a.b' = 1 and Lines[].a.b = 2")
@@ -140,15 +140,15 @@ func TestHolds_NamesInQuotes(t *testing.T) {
 }
 
 func TestHolds_IDs(t *testing.T) {
-	f := holds(t, `{"Self":"Orders/1-a","Other":"2024-03-08T10:00:00","id":"x"}`)
+	f := checkerFor(t, `{"Self":"Orders/1-a","Other":"2024-03-08T10:00:00","id":"x"}`)
 	f(yes, "id() = 'ORDERS/1-a' and id(o) in ('x', 'orders/1-A') and exact(id() = 'orders/1-a')")
 	f(yes, "id() != 'orders/2-A' and startsWith(id(), 'Orders/') and id() > 'orders/1' and regex(id(), '1-A$')")
 	f(no, "id() = 7 or id() = null or id() = true or id() < 7")
 	f(yes, "Self = id() and id() = Self and id = 'x'")
 }
 
-func TestHolds_Joined(t *testing.T) {
-	f := holds(t, `{"A":1,"B":2,"C":"2"}`)
+func TestHolds_BooleanOperators(t *testing.T) {
+	f := checkerFor(t, `{"A":1,"B":2,"C":"2"}`)
 	f(yes, "A = 1 or A = 2 and B = 3")
 	f(no, "(A = 1 or A = 2) and B = 3")
 	f(yes, "true and not (A = 2 or B = 1)")
@@ -170,7 +170,7 @@ func TestHolds_DeclaredFunctions(t *testing.T) {
 	refused := errors.New("refused")
 	f := func(answer bool, fault error, want bool) {
 		t.Helper()
-		call := func(*rql.Test) (condition.Caller, error) {
+		call := func(*rql.Test) (condition.CallFunc, error) {
 			return func(string, jsondoc.Doc) (bool, error) { return answer, fault }, nil
 		}
 		c, err := condition.New(q.Where, condition.Scope{Alias: "o", Call: call})
@@ -186,7 +186,7 @@ func TestHolds_DeclaredFunctions(t *testing.T) {
 	f(false, refused, no)
 }
 
-func TestNew_Refuses(t *testing.T) {
+func TestNew_RejectsInvalidConditions(t *testing.T) {
 	f := func(where, params, want string) {
 		t.Helper()
 		_, err := build(t, where, params)

@@ -21,14 +21,14 @@ func (e *InvalidError) Error() string {
 	if instead != "" {
 		instead = "; " + instead
 	}
-	return e.Place() + ": " + e.What + instead
+	return e.LineColumn() + ": " + e.What + instead
 }
 
 // Told returns the problem and the suggested fix, for callers that display them separately.
 func (e *InvalidError) Told() (what, instead string) { return e.What, e.Instead }
 
 // NotStringError returns the error for an argument v of a function that requires a string.
-func NotText(v rql.Value, function string) error {
+func NotStringError(v rql.Value, function string) error {
 	if p, ok := v.(*rql.Param); ok {
 		return &ParameterError{p.Pos, p.Name, "is not a text, as " + function + "() needs it"}
 	}
@@ -37,11 +37,11 @@ func NotText(v rql.Value, function string) error {
 
 // CheckLength returns an error if text, the value of the argument v of a function, is longer than
 // limit bytes.
-func TooLong(v rql.Value, text, function string, most int) error {
-	if len(text) <= most {
+func CheckLength(v rql.Value, text, function string, limit int) error {
+	if len(text) <= limit {
 		return nil
 	}
-	return &InvalidError{v.Position(), fmt.Sprintf("%s() looks for a text of %d bytes", function, len(text)), fmt.Sprintf("it can have %d", most)}
+	return &InvalidError{v.Position(), fmt.Sprintf("%s() looks for a text of %d bytes", function, len(text)), fmt.Sprintf("it can have %d", limit)}
 }
 
 // ParameterError reports a query parameter that has no value, or whose value is invalid where it is
@@ -55,5 +55,5 @@ type ParameterError struct {
 func (e *ParameterError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ParameterError) Error() string {
-	return fmt.Sprintf("%s: parameter $%s %s", e.Place(), e.Name, e.Why)
+	return fmt.Sprintf("%s: parameter $%s %s", e.LineColumn(), e.Name, e.Why)
 }

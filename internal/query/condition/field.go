@@ -10,7 +10,7 @@ import (
 // field is the subject of a condition: the values at a path, or the document ID.
 type field struct {
 	path string // in the syntax of jsondoc.Value.Walk
-	as   reading
+	mode compareMode
 }
 
 // operand returns the field that v names.
@@ -20,10 +20,10 @@ func (b *builder) operand(v rql.Value) field {
 		return b.field(v)
 	case *rql.Call:
 		if v.Name == "id" && (len(v.Args) == 0 || b.isAlias(v.Args[0])) {
-			return field{as: asID}
+			return field{mode: asID}
 		}
 	}
-	b.wrong(v.Position(), fmt.Sprintf("%s is neither a field nor id()", rql.FormatValue(v)), "write the field first: Total > 5")
+	b.reject(v.Position(), fmt.Sprintf("%s is neither a field nor id()", rql.FormatValue(v)), "write the field first: Total > 5")
 	return field{}
 }
 
@@ -39,12 +39,12 @@ func isField(v rql.Value) bool {
 
 // field returns the field at p, which may start with the document's alias.
 func (b *builder) field(p *rql.Path) field {
-	f := field{path: p.Below(b.scope.Alias)}
+	f := field{path: p.WithoutAlias(b.scope.Alias)}
 	if b.exact {
-		f.as = exactly
+		f.mode = matchCase
 	}
 	if b.isAlias(p) {
-		b.wrong(p.Pos, fmt.Sprintf("%s is the whole document", f.path), fmt.Sprintf("name one of its fields: %s.Name", f.path))
+		b.reject(p.Pos, fmt.Sprintf("%s is the whole document", f.path), fmt.Sprintf("name one of its fields: %s.Name", f.path))
 	}
 	return f
 }
@@ -55,9 +55,9 @@ func (b *builder) isAlias(v rql.Selected) bool {
 }
 
 // any reports whether fn holds for some value of f in the document.
-func (f field) any(r *row, fn func(jsondoc.Value) bool) bool {
-	if f.as == asID {
-		return fn(textValue(r.id))
+func (f field) any(r *evalContext, fn func(jsondoc.Value) bool) bool {
+	if f.mode == asID {
+		return fn(stringValue(r.id))
 	}
 	found := false
 	r.doc.Root().Walk(f.path, func(v jsondoc.Value) bool {
@@ -68,11 +68,11 @@ func (f field) any(r *row, fn func(jsondoc.Value) bool) bool {
 }
 
 // exists reports whether the document has f. Null and an empty array count as present.
-func (f field) exists(r *row) bool {
-	return f.as == asID || r.doc.Root().Has(f.path)
+func (f field) exists(r *evalContext) bool {
+	return f.mode == asID || r.doc.Root().Has(f.path)
 }
 
 // matching returns a predicate that holds if fn holds for some value of f.
-func (f field) where(fn func(jsondoc.Value) bool) test {
-	return func(r *row) bool { return f.any(r, fn) }
+func (f field) matching(fn func(jsondoc.Value) bool) predicate {
+	return func(r *evalContext) bool { return f.any(r, fn) }
 }

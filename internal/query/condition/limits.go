@@ -6,8 +6,8 @@ const PatternBytesMax = 1000
 
 // FuzzyBytesMax limits the length of the text in fuzzy(…). Comparing two strings takes time
 // proportional to the product of their lengths.
-const SimilarBytesMax = 255
+const FuzzyBytesMax = 255
 
 // ProximityBytesMax limits the length of the text in proximity(…) to about 150 words. Each word is
 // searched for in each value.
-const NearBytesMax = 1000
+const ProximityBytesMax = 1000

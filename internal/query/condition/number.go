@@ -13,49 +13,49 @@ import (
 // integer; otherwise it is in float. The other field is zero, so equal numbers are also equal under
 // ==.
 type number struct {
-	whole  int64
-	broken float64
+	integer int64
+	float   float64
 }
 
 // numberOf returns v as a number. ok is false if v is not a number.
 func numberOf(v jsondoc.Value) (n number, ok bool) {
 	if i, ok := v.Int64(); ok {
-		return number{whole: i}, true
+		return number{integer: i}, true
 	}
 	f, ok := v.Float64()
 	if f == math.Trunc(f) && -1<<63 <= f && f < 1<<63 {
-		return number{whole: int64(f)}, ok
+		return number{integer: int64(f)}, ok
 	}
-	return number{broken: f}, ok
+	return number{float: f}, ok
 }
 
 func (n number) compare(m number) int {
-	if n.broken == 0 && m.broken == 0 {
-		return cmp.Compare(n.whole, m.whole)
+	if n.float == 0 && m.float == 0 {
+		return cmp.Compare(n.integer, m.integer)
 	}
 	if c := cmp.Compare(n.double(), m.double()); c != 0 {
 		return c
 	}
 	// Either both are equal floats, or one is 2^63 and the other is an integer that was rounded up
 	// to it.
-	return cmp.Compare(n.broken, m.broken)
+	return cmp.Compare(n.float, m.float)
 }
 
 // double returns the nearest float64.
 func (n number) double() float64 {
-	if n.broken != 0 {
-		return n.broken
+	if n.float != 0 {
+		return n.float
 	}
-	return float64(n.whole)
+	return float64(n.integer)
 }
 
 // String returns the shortest representation, as JavaScript writes it: 7, 184.5, 1e+21, 1e-7.
 func (n number) String() string {
-	if n.broken == 0 {
-		return strconv.FormatInt(n.whole, 10)
+	if n.float == 0 {
+		return strconv.FormatInt(n.integer, 10)
 	}
-	if size := math.Abs(n.broken); 1e-6 <= size && size < 1e21 {
-		return strconv.FormatFloat(n.broken, 'f', -1, 64)
+	if size := math.Abs(n.float); 1e-6 <= size && size < 1e21 {
+		return strconv.FormatFloat(n.float, 'f', -1, 64)
 	}
-	return strings.Replace(strconv.FormatFloat(n.broken, 'e', -1, 64), "e-0", "e-", 1)
+	return strings.Replace(strconv.FormatFloat(n.float, 'e', -1, 64), "e-0", "e-", 1)
 }

@@ -15,15 +15,15 @@ func (b *builder) value(v rql.Value) jsondoc.Value {
 	case *rql.NullLit:
 		return jsondoc.Value{}
 	case *rql.BoolLit:
-		return parsed(strconv.AppendBool(nil, v.Value))
+		return mustParse(strconv.AppendBool(nil, v.Value))
 	case *rql.StringLit:
-		return textValue(v.Text)
+		return stringValue(v.Text)
 	case *rql.NumberLit:
 		return b.numberValue(v)
 	case *rql.Param:
 		return b.parameter(v)
 	}
-	b.wrong(v.Position(), rql.FormatValue(v)+" cannot stand here", "write a text, a number, true, false, null or a parameter")
+	b.reject(v.Position(), rql.FormatValue(v)+" cannot stand here", "write a text, a number, true, false, null or a parameter")
 	return jsondoc.Value{}
 }
 
@@ -37,14 +37,14 @@ func (b *builder) parameter(p *rql.Param) jsondoc.Value {
 
 func (b *builder) numberValue(n *rql.NumberLit) jsondoc.Value {
 	if i, ok := n.Int64(); ok {
-		return parsed(strconv.AppendInt(nil, i, 10))
+		return mustParse(strconv.AppendInt(nil, i, 10))
 	}
 	f, ok := n.Float64()
 	if !ok {
-		b.wrong(n.Pos, "the number "+n.Text+" is out of range", "numbers reach up to 1.7e308")
+		b.reject(n.Pos, "the number "+n.Text+" is out of range", "numbers reach up to 1.7e308")
 		return jsondoc.Value{}
 	}
-	return parsed(strconv.AppendFloat(nil, f, 'g', -1, 64))
+	return mustParse(strconv.AppendFloat(nil, f, 'g', -1, 64))
 }
 
 // Words returns the text that search and fuzzy look for when given v. A string, number or boolean
@@ -52,7 +52,7 @@ func (b *builder) numberValue(n *rql.NumberLit) jsondoc.Value {
 // give no text.
 func Words(v jsondoc.Value) string {
 	var all []string
-	for _, item := range appendItems(nil, v) {
+	for _, item := range appendFlattened(nil, v) {
 		switch item.Kind() {
 		case jsondoc.String:
 			all = append(all, item.Str())
@@ -66,18 +66,18 @@ func Words(v jsondoc.Value) string {
 
 // number evaluates v as a number from low to high, and records an error otherwise. what names the
 // argument in the message, for example "the distance".
-func (b *builder) number(v rql.Value, least, most float64, what string) float64 {
+func (b *builder) number(v rql.Value, low, high float64, what string) float64 {
 	f, ok := b.value(v).Float64()
-	if b.err == nil && (!ok || f < least || f > most) {
-		b.wrong(v.Position(), fmt.Sprintf("%s is a number from %v to %v, not %s", what, least, most, rql.FormatValue(v)), "")
+	if b.err == nil && (!ok || f < low || f > high) {
+		b.reject(v.Position(), fmt.Sprintf("%s is a number from %v to %v, not %s", what, low, high, rql.FormatValue(v)), "")
 	}
 	return f
 }
 
-func textValue(s string) jsondoc.Value { return parsed(jsondoc.AppendString(nil, s)) }
+func stringValue(s string) jsondoc.Value { return mustParse(jsondoc.AppendString(nil, s)) }
 
 // mustParse parses JSON text that this package generated.
-func parsed(text []byte) jsondoc.Value {
+func mustParse(text []byte) jsondoc.Value {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
 		panic("BUG: condition: " + err.Error())

@@ -12,123 +12,123 @@ import (
 
 // search returns a predicate that holds if the field contains any of the words or, with the
 // operator "and", all of them.
-func (b *builder) search(c *rql.Search) test {
+func (b *builder) search(c *rql.Search) predicate {
 	f := b.field(c.Field)
 	words := text.Default().Search(Words(b.value(c.Terms)))
-	tests := make([]test, len(words))
+	tests := make([]predicate, len(words))
 	for i, w := range words {
-		tests[i] = f.where(func(v jsondoc.Value) bool { return hasWord(termsOf(v), w) })
+		tests[i] = f.matching(func(v jsondoc.Value) bool { return hasWord(termsOf(v), w) })
 	}
 	if c.Operator == rql.SearchAnd && len(tests) > 0 {
-		return every(tests)
+		return allOf(tests)
 	}
-	return some(tests)
+	return anyOf(tests)
 }
 
 // token is a term and its position in the text.
-type place struct {
+type token struct {
 	position int
 	term     string
 }
 
 // termsOf analyzes the text of v and returns its tokens in order.
-func termsOf(v jsondoc.Value) []place {
-	s, _ := textOf(v, exactly)
+func termsOf(v jsondoc.Value) []token {
+	s, _ := textOf(v, matchCase)
 	if v.Kind() == jsondoc.String {
 		s = v.Str() // use a date as written, not in canonical form
 	}
-	var all []place
+	var all []token
 	for t := range text.Default().Terms([]byte(s)) {
-		all = append(all, place{t.Position, string(t.Text)})
+		all = append(all, token{t.Position, string(t.Text)})
 	}
 	return all
 }
 
 // hasWord reports whether terms contains w, which may be a phrase or have wildcards.
-func hasWord(terms []place, w text.Word) bool {
+func hasWord(terms []token, w text.Word) bool {
 	if len(w.Terms) > 1 {
 		return hasPhrase(terms, w.Terms)
 	}
-	sought := string(w.Terms[0].Text)
-	return slices.ContainsFunc(terms, func(t place) bool {
+	want := string(w.Terms[0].Text)
+	return slices.ContainsFunc(terms, func(t token) bool {
 		switch {
-		case w.Begins && w.Ends:
-			return strings.Contains(t.term, sought)
-		case w.Begins:
-			return strings.HasPrefix(t.term, sought)
-		case w.Ends:
-			return strings.HasSuffix(t.term, sought)
+		case w.Prefix && w.Suffix:
+			return strings.Contains(t.term, want)
+		case w.Prefix:
+			return strings.HasPrefix(t.term, want)
+		case w.Suffix:
+			return strings.HasSuffix(t.term, want)
 		}
-		return t.term == sought
+		return t.term == want
 	})
 }
 
 // hasPhrase reports whether terms contains the terms of the phrase at the same relative positions.
-func hasPhrase(terms []place, phrase []text.Term) bool {
-	all := map[place]bool{}
+func hasPhrase(terms []token, phrase []text.Term) bool {
+	all := map[token]bool{}
 	for _, t := range terms {
 		all[t] = true
 	}
-	return slices.ContainsFunc(terms, func(t place) bool {
+	return slices.ContainsFunc(terms, func(t token) bool {
 		return !slices.ContainsFunc(phrase, func(want text.Term) bool {
-			return !all[place{t.position + want.Position, string(want.Text)}]
+			return !all[token{t.position + want.Position, string(want.Text)}]
 		})
 	})
 }
 
 // proximity returns a predicate that holds if one value of the field contains all search terms
 // within the given distance.
-func (b *builder) proximity(c *rql.Proximity) test {
+func (b *builder) proximity(c *rql.Proximity) predicate {
 	f := b.field(c.Term.Field)
 	distance := b.number(c.Distance, 0, math.MaxInt32, "the distance")
 	words := Words(b.value(c.Term.Terms))
 	if strings.Contains(words, "*") {
-		return b.wrong(c.Term.Terms.Position(), "proximity() takes whole words", "leave out the *")
+		return b.reject(c.Term.Terms.Position(), "proximity() takes whole words", "leave out the *")
 	}
-	b.check(TooLong(c.Term.Terms, words, "proximity", NearBytesMax))
+	b.check(CheckLength(c.Term.Terms, words, "proximity", ProximityBytesMax))
 	wanted := map[string]bool{}
 	for _, w := range text.Default().Search(words) {
 		for _, t := range w.Terms {
 			wanted[string(t.Text)] = true
 		}
 	}
-	return f.where(func(v jsondoc.Value) bool {
-		others, ok := between(termsOf(v), wanted)
-		return ok && float64(others) <= distance
+	return f.matching(func(v jsondoc.Value) bool {
+		slop, ok := minSlop(termsOf(v), wanted)
+		return ok && float64(slop) <= distance
 	})
 }
 
 // minSlop finds the smallest window that contains all wanted terms, and returns the number of other
 // words in it. ok is false if a term is missing.
-func between(terms []place, wanted map[string]bool) (others int, ok bool) {
-	terms = slices.DeleteFunc(terms, func(t place) bool { return !wanted[t.term] })
-	inside := map[string]int{} // frequency of each term in the window from start to t
+func minSlop(terms []token, wanted map[string]bool) (slop int, ok bool) {
+	terms = slices.DeleteFunc(terms, func(t token) bool { return !wanted[t.term] })
+	window := map[string]int{} // frequency of each term in the window from start to t
 	start := 0
 	for _, t := range terms {
-		inside[t.term]++
-		for len(inside) == len(wanted) {
+		window[t.term]++
+		for len(window) == len(wanted) {
 			n := t.position - terms[start].position + 1 - len(wanted)
-			if !ok || n < others {
-				others, ok = n, true
+			if !ok || n < slop {
+				slop, ok = n, true
 			}
-			if inside[terms[start].term]--; inside[terms[start].term] == 0 {
-				delete(inside, terms[start].term)
+			if window[terms[start].term]--; window[terms[start].term] == 0 {
+				delete(window, terms[start].term)
 			}
 			start++
 		}
 	}
-	return others, ok
+	return slop, ok
 }
 
 // fuzzy returns a predicate that holds if the text of some value of the field is spelled similarly
 // to the argument.
-func (b *builder) fuzzy(c *rql.Fuzzy) test {
+func (b *builder) fuzzy(c *rql.Fuzzy) predicate {
 	f := b.operand(c.Term.Left)
-	sought := []byte(inCase(Words(b.value(c.Term.Right)), f.as))
-	b.check(TooLong(c.Term.Right, string(sought), "fuzzy", SimilarBytesMax))
-	least := b.number(c.Factor, 0, 1, "the similarity")
-	return f.where(func(v jsondoc.Value) bool {
-		s, ok := textOf(v, f.as)
-		return ok && text.SpeltAlike([]byte(s), sought, least)
+	want := []byte(foldCase(Words(b.value(c.Term.Right)), f.mode))
+	b.check(CheckLength(c.Term.Right, string(want), "fuzzy", FuzzyBytesMax))
+	similarityMin := b.number(c.Factor, 0, 1, "the similarity")
+	return f.matching(func(v jsondoc.Value) bool {
+		s, ok := textOf(v, f.mode)
+		return ok && text.IsSimilar([]byte(s), want, similarityMin)
 	})
 }

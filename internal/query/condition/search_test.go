@@ -3,7 +3,7 @@ package condition_test
 import "testing"
 
 func TestHolds_Search(t *testing.T) {
-	f := holds(t, `{"Notes":"The grey heron, seen at dawn by O'Neil","Tags":["red fox","Fox in Boots",7],"Box":{"a":"hidden words"},"At":"2024-03-08T10:00:00Z","None":null}`)
+	f := checkerFor(t, `{"Notes":"The grey heron, seen at dawn by O'Neil","Tags":["red fox","Fox in Boots",7],"Box":{"a":"hidden words"},"At":"2024-03-08T10:00:00Z","None":null}`)
 	f(yes, "search(Notes, 'HERON') and search(Notes, 'owl heron') and search(Notes, 'owl heron', or)")
 	f(no, "search(Notes, 'owl heron', and) or search(Notes, 'owl')")
 	f(yes, "search(Notes, 'dawn the heron', and)") // the stop word is ignored
@@ -23,7 +23,7 @@ func TestHolds_Search(t *testing.T) {
 }
 
 func TestHolds_Proximity(t *testing.T) {
-	f := holds(t, `{"Notes":"fox of red, hen, one two three hen fox"}`)
+	f := checkerFor(t, `{"Notes":"fox of red, hen, one two three hen fox"}`)
 	f(yes, "proximity(search(Notes, 'red fox'), 1) and proximity(search(Notes, 'fox red hen'), 1)")
 	f(no, "proximity(search(Notes, 'red fox'), 0)")
 	f(yes, "proximity(search(Notes, 'fox hen'), 0) and proximity(search(Notes, 'fox fox'), 0)")
@@ -31,7 +31,7 @@ func TestHolds_Proximity(t *testing.T) {
 }
 
 func TestHolds_Fuzzy(t *testing.T) {
-	f := holds(t, `{"Name":["Tree house",null],"N":12}`)
+	f := checkerFor(t, `{"Name":["Tree house",null],"N":12}`)
 	f(yes, "fuzzy(Name = 'three hause', 0.8) and exact(fuzzy(Name = 'Tree house', 1)) and fuzzy(N = '13', 0.5)")
 	f(no, "fuzzy(Name = 'three hause', 0.81) or fuzzy(Name = 'tree', 0.5) or exact(fuzzy(Name = 'tree house', 1))")
 }

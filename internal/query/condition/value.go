@@ -8,20 +8,20 @@ import (
 )
 
 // compareMode determines how a value is converted to text for comparison.
-type reading uint8
+type compareMode uint8
 
 const (
-	ignoreCase reading = iota // lowercased
-	exactly                   // unchanged; used inside exact(…)
-	asID                      // lowercased, and only strings have a text
+	ignoreCase compareMode = iota // lowercased
+	matchCase                     // unchanged; used inside exact(…)
+	asID                          // lowercased, and only strings have a text
 )
 
 // Text returns the text by which conditions and orderings compare v. ok is false if v has none.
 func Text(v jsondoc.Value) (text string, ok bool) { return textOf(v, ignoreCase) }
 
 // textOf returns the text of v in the given mode. ok is false if v has none.
-func textOf(v jsondoc.Value, as reading) (text string, ok bool) {
-	if as == asID {
+func textOf(v jsondoc.Value, mode compareMode) (text string, ok bool) {
+	if mode == asID {
 		return strings.ToLower(v.Str()), v.Kind() == jsondoc.String
 	}
 	switch v.Kind() {
@@ -39,20 +39,20 @@ func textOf(v jsondoc.Value, as reading) (text string, ok bool) {
 	case jsondoc.Null, jsondoc.Array:
 		return "", false
 	}
-	return inCase(text, as), true
+	return foldCase(text, mode), true
 }
 
 // foldCase lowercases s unless mode is matchCase.
-func inCase(s string, as reading) string {
-	if as == exactly {
+func foldCase(s string, mode compareMode) string {
+	if mode == matchCase {
 		return s
 	}
 	return strings.ToLower(s)
 }
 
 // valueSet holds the values that = and in compare a field with.
-type wanted struct {
-	as      reading
+type valueSet struct {
+	mode    compareMode
 	null    bool
 	numbers map[number]bool
 	texts   map[string]bool
@@ -60,7 +60,7 @@ type wanted struct {
 
 // add adds v, a value from the query, to the set. An array adds nothing, because no value of a
 // field is an array.
-func (w *wanted) add(v jsondoc.Value) {
+func (w *valueSet) add(v jsondoc.Value) {
 	if v.IsNull() {
 		w.null = true
 		return
@@ -72,7 +72,7 @@ func (w *wanted) add(v jsondoc.Value) {
 		w.numbers[n] = true
 		return
 	}
-	if text, ok := textOf(v, w.as); ok {
+	if text, ok := textOf(v, w.mode); ok {
 		if w.texts == nil {
 			w.texts = map[string]bool{}
 		}
@@ -82,7 +82,7 @@ func (w *wanted) add(v jsondoc.Value) {
 
 // has reports whether v, a value from a document, equals a value in the set. A number in the query
 // matches only numbers, whereas a string matches the text of any value.
-func (w *wanted) has(v jsondoc.Value) bool {
+func (w *valueSet) has(v jsondoc.Value) bool {
 	if v.IsNull() {
 		return w.null
 	}
@@ -92,41 +92,41 @@ func (w *wanted) has(v jsondoc.Value) bool {
 	if len(w.texts) == 0 {
 		return false
 	}
-	text, ok := textOf(v, w.as)
+	text, ok := textOf(v, w.mode)
 	return ok && w.texts[text]
 }
 
 // valueRange is a range of numbers or of strings. A nil bound leaves that side unbounded.
-type span struct {
-	as        reading
+type valueRange struct {
+	mode      compareMode
 	low, high *bound
 }
 
 type bound struct {
-	value    jsondoc.Value // a number, a string or a boolean
-	included bool
+	value     jsondoc.Value // a number, a string or a boolean
+	inclusive bool
 }
 
 // has reports whether v, a value from a document, is in the range.
-func (s *span) has(v jsondoc.Value) bool {
-	return (s.low == nil || s.low.below(v, s.as, 1)) && (s.high == nil || s.high.below(v, s.as, -1))
+func (s *valueRange) has(v jsondoc.Value) bool {
+	return (s.low == nil || s.low.admits(v, s.mode, 1)) && (s.high == nil || s.high.admits(v, s.mode, -1))
 }
 
 // admits reports whether v is on the inner side of the bound. sign is 1 for a lower bound and -1
 // for an upper bound.
-func (b *bound) below(v jsondoc.Value, as reading, sign int) bool {
-	c, ok := compare(v, b.value, as)
-	return ok && (c == sign || c == 0 && b.included)
+func (b *bound) admits(v jsondoc.Value, mode compareMode, sign int) bool {
+	c, ok := compare(v, b.value, mode)
+	return ok && (c == sign || c == 0 && b.inclusive)
 }
 
 // compare compares v with w, a value from the query: as numbers if w is a number, and as text
 // otherwise. ok is false if they are not comparable.
-func compare(v, w jsondoc.Value, as reading) (c int, ok bool) {
+func compare(v, w jsondoc.Value, mode compareMode) (c int, ok bool) {
 	if want, isNumber := numberOf(w); isNumber {
 		have, ok := numberOf(v)
 		return have.compare(want), ok
 	}
-	have, ok := textOf(v, as)
-	want, ok2 := textOf(w, as)
+	have, ok := textOf(v, mode)
+	want, ok2 := textOf(w, mode)
 	return strings.Compare(have, want), ok && ok2
 }

@@ -19,7 +19,7 @@ func parse(t testing.TB, text string) *geo.Shape {
 	return s
 }
 
-func TestParse_WrongTexts(t *testing.T) {
+func TestParse_RejectsInvalidWKT(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
 		if _, err := geo.Parse(text); err == nil || err.Error() != want {
@@ -142,7 +142,7 @@ func TestGrid_CoversTheShape(t *testing.T) {
 		angle := rapid.Float64Range(0, 2*math.Pi).Draw(t, "angle")
 		far := rapid.Float64Range(0, 1).Draw(t, "far") * radius / 111.19
 		p := geo.Point{X: center.X + far*math.Cos(angle)/math.Cos(center.Y*math.Pi/180), Y: center.Y + far*math.Sin(angle)}
-		if p.X = math.Mod(p.X+540, 360) - 180; p.Y < -90 || p.Y > 90 || !(geo.Space{}).Within(geo.Dot(p), circle) {
+		if p.X = math.Mod(p.X+540, 360) - 180; p.Y < -90 || p.Y > 90 || !(geo.Space{}).Within(geo.PointShape(p), circle) {
 			t.Skip("not in the circle")
 		}
 		at := geo.Earth().At(p)
@@ -150,7 +150,7 @@ func TestGrid_CoversTheShape(t *testing.T) {
 			t.Fatalf("%v is %f km from %v, and in no cell of %v", p, (geo.Space{}).Distance(p, center), center, boxes)
 		}
 		if !slices.ContainsFunc(boxes, func(b geo.Box) bool {
-			return slices.ContainsFunc(geo.Earth().Around(b), func(c geo.Cell) bool { return c.First <= at && at <= c.Last() })
+			return slices.ContainsFunc(geo.Earth().CellsAround(b), func(c geo.Cell) bool { return c.First <= at && at <= c.Last() })
 		}) {
 			t.Fatalf("%v is in no cell from CellsAround", p)
 		}

@@ -34,17 +34,17 @@ func (c Cell) Parent(level int) Cell {
 // At returns the number of the leaf cell that contains p. The number is a Morton code, which
 // interleaves the bits of both coordinates (Morton, 1966).
 func (g Grid) At(p Point) uint64 {
-	return spread(index(p.X, g.Box.MinX, g.Box.MaxX))<<1 | spread(index(p.Y, g.Box.MinY, g.Box.MaxY))
+	return spreadBits(cellIndex(p.X, g.Box.MinX, g.Box.MaxX))<<1 | spreadBits(cellIndex(p.Y, g.Box.MinY, g.Box.MaxY))
 }
 
-func index(v, low, high float64) uint64 {
+func cellIndex(v, low, high float64) uint64 {
 	const cells = 1 << gridBits
 	i := math.Floor((v - low) / (high - low) * cells)
 	return uint64(min(cells-1, max(0, i)))
 }
 
 // spreadBits inserts a zero bit before each bit of v.
-func spread(v uint64) uint64 {
+func spreadBits(v uint64) uint64 {
 	for _, step := range [...]struct {
 		by   uint
 		mask uint64
@@ -55,11 +55,11 @@ func spread(v uint64) uint64 {
 }
 
 // CellsAround returns at most four cells that together cover b, none much larger than b.
-func (g Grid) Around(b Box) []Cell {
+func (g Grid) CellsAround(b Box) []Cell {
 	low, high := Point{b.MinX, b.MinY}, Point{b.MaxX, b.MaxY}
-	wide := max(index(high.X, g.Box.MinX, g.Box.MaxX)-index(low.X, g.Box.MinX, g.Box.MaxX), index(high.Y, g.Box.MinY, g.Box.MaxY)-index(low.Y, g.Box.MinY, g.Box.MaxY))
+	extent := max(cellIndex(high.X, g.Box.MinX, g.Box.MaxX)-cellIndex(low.X, g.Box.MinX, g.Box.MaxX), cellIndex(high.Y, g.Box.MinY, g.Box.MaxY)-cellIndex(low.Y, g.Box.MinY, g.Box.MaxY))
 	level := gridBits
-	for level > 0 && wide >= 1<<(gridBits-level) {
+	for level > 0 && extent >= 1<<(gridBits-level) {
 		level--
 	}
 	var cells []Cell
@@ -82,19 +82,19 @@ func (g Grid) Cover(boxes []Box) []Cell {
 	var areas [][4]uint64 // first and last cell index on each axis
 	for _, b := range boxes {
 		areas = append(areas, [4]uint64{
-			index(b.MinX-nearlyTheSame, g.Box.MinX, g.Box.MaxX), index(b.MaxX+nearlyTheSame, g.Box.MinX, g.Box.MaxX),
-			index(b.MinY-nearlyTheSame, g.Box.MinY, g.Box.MaxY), index(b.MaxY+nearlyTheSame, g.Box.MinY, g.Box.MaxY),
+			cellIndex(b.MinX-epsilon, g.Box.MinX, g.Box.MaxX), cellIndex(b.MaxX+epsilon, g.Box.MinX, g.Box.MaxX),
+			cellIndex(b.MinY-epsilon, g.Box.MinY, g.Box.MaxY), cellIndex(b.MaxY+epsilon, g.Box.MinY, g.Box.MaxY),
 		})
 	}
 	type square struct {
 		Cell
 		x, y uint64 // indexes of its first leaf cell
 	}
-	var done, open []square
-	open = append(open, square{})
-	for len(open) > 0 && len(open)+len(done) < coverMax {
-		s := open[0] // breadth first, so this is the largest
-		open = open[1:]
+	var done, queue []square
+	queue = append(queue, square{})
+	for len(queue) > 0 && len(queue)+len(done) < coverMax {
+		s := queue[0] // breadth first, so this is the largest
+		queue = queue[1:]
 		half := uint64(1) << (gridBits - s.Level - 1)
 		for i := range uint64(4) {
 			next := square{Cell{s.First + i*half*half, s.Level + 1}, s.x + i>>1*half, s.y + i&1*half}
@@ -107,12 +107,12 @@ func (g Grid) Cover(boxes []Box) []Cell {
 			case inside || touched && next.Level == gridBits:
 				done = append(done, next)
 			case touched:
-				open = append(open, next)
+				queue = append(queue, next)
 			}
 		}
 	}
-	cells := make([]Cell, 0, len(done)+len(open))
-	for _, s := range append(done, open...) {
+	cells := make([]Cell, 0, len(done)+len(queue))
+	for _, s := range append(done, queue...) {
 		cells = append(cells, s.Cell)
 	}
 	slices.SortFunc(cells, func(a, b Cell) int { return cmp.Compare(a.First, b.First) })

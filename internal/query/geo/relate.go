@@ -9,58 +9,58 @@ import (
 // within a single part of b.
 func (s Space) Within(a, b *Shape) bool {
 	return !slices.ContainsFunc(a.parts, func(p part) bool {
-		return !slices.ContainsFunc(b.parts, func(q part) bool { return s.isInside(&p, &q) })
+		return !slices.ContainsFunc(b.parts, func(q part) bool { return s.partWithin(&p, &q) })
 	})
 }
 
 // Intersects reports whether a and b have a point in common.
 func (s Space) Intersects(a, b *Shape) bool {
 	return slices.ContainsFunc(a.parts, func(p part) bool {
-		return slices.ContainsFunc(b.parts, func(q part) bool { return s.meet(&p, &q) })
+		return slices.ContainsFunc(b.parts, func(q part) bool { return s.partsIntersect(&p, &q) })
 	})
 }
 
 // ContainsPoint reports whether shape contains the point, including its boundary.
-func (s Space) Has(shape *Shape, at Point) bool {
+func (s Space) ContainsPoint(shape *Shape, at Point) bool {
 	for i := range shape.parts {
 		p := &shape.parts[i]
-		if p.circle && s.Distance(at, p.points[0]) <= p.radius || !p.circle && p.has(at) {
+		if p.circle && s.Distance(at, p.points[0]) <= p.radius || !p.circle && p.contains(at) {
 			return true
 		}
 	}
 	return false
 }
 
-func (s Space) isInside(p, q *part) bool {
+func (s Space) partWithin(p, q *part) bool {
 	switch {
 	case p.circle && q.circle:
 		return s.Distance(p.points[0], q.points[0])+p.radius <= q.radius
 	case q.circle:
 		return !slices.ContainsFunc(p.points, func(at Point) bool { return s.Distance(at, q.points[0]) > q.radius })
 	case p.circle:
-		return q.area && q.has(p.points[0]) && s.toWays(p.points[0], q) >= p.radius
+		return q.area && q.contains(p.points[0]) && s.distanceToBoundary(p.points[0], q) >= p.radius
 	case !q.area && p.area:
 		return false
 	}
-	if slices.ContainsFunc(p.points, func(at Point) bool { return !q.has(at) }) {
+	if slices.ContainsFunc(p.points, func(at Point) bool { return !q.contains(at) }) {
 		return false
 	}
 	// All vertices of p are in q, so an edge of p can leave q only by crossing its boundary.
 	for a, b := range p.segments() {
-		if !q.has(Point{(a.X + b.X) / 2, (a.Y + b.Y) / 2}) {
+		if !q.contains(Point{(a.X + b.X) / 2, (a.Y + b.Y) / 2}) {
 			return false
 		}
 		for c, d := range q.allSegments() {
-			if cross(a, b, c, d) {
+			if segmentsCross(a, b, c, d) {
 				return false
 			}
 		}
 	}
 	// If p covers a hole of q, p is not within q.
-	return !slices.ContainsFunc(q.holes, func(hole []Point) bool { return p.area && p.has(hole[0]) && !isOnWay(hole[0], p.points) })
+	return !slices.ContainsFunc(q.holes, func(hole []Point) bool { return p.area && p.contains(hole[0]) && !isOnPath(hole[0], p.points) })
 }
 
-func (s Space) meet(p, q *part) bool {
+func (s Space) partsIntersect(p, q *part) bool {
 	if q.circle && !p.circle {
 		p, q = q, p
 	}
@@ -68,14 +68,14 @@ func (s Space) meet(p, q *part) bool {
 	case p.circle && q.circle:
 		return s.Distance(p.points[0], q.points[0]) <= p.radius+q.radius
 	case p.circle:
-		return q.has(p.points[0]) || s.toWays(p.points[0], q) <= p.radius
+		return q.contains(p.points[0]) || s.distanceToBoundary(p.points[0], q) <= p.radius
 	}
-	if p.has(q.points[0]) || q.has(p.points[0]) {
+	if p.contains(q.points[0]) || q.contains(p.points[0]) {
 		return true
 	}
 	for a, b := range p.allSegments() {
 		for c, d := range q.allSegments() {
-			if touch(a, b, c, d) {
+			if segmentsIntersect(a, b, c, d) {
 				return true
 			}
 		}
@@ -84,21 +84,21 @@ func (s Space) meet(p, q *part) bool {
 }
 
 // contains reports whether the point is on the path of p or inside its area.
-func (p *part) has(at Point) bool {
+func (p *part) contains(at Point) bool {
 	if len(p.points) == 1 {
-		return near(at, p.points[0])
+		return nearlyEqual(at, p.points[0])
 	}
-	if isOnWay(at, p.points) {
+	if isOnPath(at, p.points) {
 		return true
 	}
-	if !p.area || !isSurrounded(at, p.points) {
+	if !p.area || !isInRing(at, p.points) {
 		return false
 	}
-	return !slices.ContainsFunc(p.holes, func(hole []Point) bool { return isSurrounded(at, hole) && !isOnWay(at, hole) })
+	return !slices.ContainsFunc(p.holes, func(hole []Point) bool { return isInRing(at, hole) && !isOnPath(at, hole) })
 }
 
-func near(a, b Point) bool {
-	return math.Abs(a.X-b.X) <= nearlyTheSame && math.Abs(a.Y-b.Y) <= nearlyTheSame
+func nearlyEqual(a, b Point) bool {
+	return math.Abs(a.X-b.X) <= epsilon && math.Abs(a.Y-b.Y) <= epsilon
 }
 
 // segments yields the segments of the outer path.
@@ -115,9 +115,9 @@ func (p *part) segments() func(func(a, b Point) bool) {
 // allSegments yields the segments of the outer path and of the holes.
 func (p *part) allSegments() func(func(a, b Point) bool) {
 	return func(yield func(a, b Point) bool) {
-		for _, way := range append([][]Point{p.points}, p.holes...) {
-			for i := 1; i < len(way); i++ {
-				if !yield(way[i-1], way[i]) {
+		for _, path := range append([][]Point{p.points}, p.holes...) {
+			for i := 1; i < len(path); i++ {
+				if !yield(path[i-1], path[i]) {
 					return
 				}
 			}
@@ -127,10 +127,10 @@ func (p *part) allSegments() func(func(a, b Point) bool) {
 
 // isInRing reports whether the point is inside the ring, by counting how often a ray to the right
 // crosses it.
-func isSurrounded(at Point, way []Point) bool {
+func isInRing(at Point, ring []Point) bool {
 	inside := false
-	for i := 1; i < len(way); i++ {
-		a, b := way[i-1], way[i]
+	for i := 1; i < len(ring); i++ {
+		a, b := ring[i-1], ring[i]
 		if (a.Y > at.Y) != (b.Y > at.Y) && at.X < (b.X-a.X)*(at.Y-a.Y)/(b.Y-a.Y)+a.X {
 			inside = !inside
 		}
@@ -138,60 +138,60 @@ func isSurrounded(at Point, way []Point) bool {
 	return inside
 }
 
-func isOnWay(at Point, way []Point) bool {
-	for i := 1; i < len(way); i++ {
-		if isOn(at, way[i-1], way[i]) {
+func isOnPath(at Point, path []Point) bool {
+	for i := 1; i < len(path); i++ {
+		if isOnSegment(at, path[i-1], path[i]) {
 			return true
 		}
 	}
 	return false
 }
 
-func isOn(at, a, b Point) bool {
-	return math.Abs(side(a, b, at)) <= nearlyTheSame*math.Max(1, math.Hypot(b.X-a.X, b.Y-a.Y)) &&
-		at.X >= min(a.X, b.X)-nearlyTheSame && at.X <= max(a.X, b.X)+nearlyTheSame &&
-		at.Y >= min(a.Y, b.Y)-nearlyTheSame && at.Y <= max(a.Y, b.Y)+nearlyTheSame
+func isOnSegment(at, a, b Point) bool {
+	return math.Abs(orientation(a, b, at)) <= epsilon*math.Max(1, math.Hypot(b.X-a.X, b.Y-a.Y)) &&
+		at.X >= min(a.X, b.X)-epsilon && at.X <= max(a.X, b.X)+epsilon &&
+		at.Y >= min(a.Y, b.Y)-epsilon && at.Y <= max(a.Y, b.Y)+epsilon
 }
 
 // orientation returns a value whose sign indicates on which side of the line from a to b the point
 // is.
-func side(a, b, at Point) float64 { return (b.X-a.X)*(at.Y-a.Y) - (b.Y-a.Y)*(at.X-a.X) }
+func orientation(a, b, at Point) float64 { return (b.X-a.X)*(at.Y-a.Y) - (b.Y-a.Y)*(at.X-a.X) }
 
 // segmentsCross reports whether the segments ab and cd properly cross. Touching does not count.
-func cross(a, b, c, d Point) bool {
-	return side(a, b, c)*side(a, b, d) < 0 && side(c, d, a)*side(c, d, b) < 0 &&
-		!isOn(a, c, d) && !isOn(b, c, d) && !isOn(c, a, b) && !isOn(d, a, b)
+func segmentsCross(a, b, c, d Point) bool {
+	return orientation(a, b, c)*orientation(a, b, d) < 0 && orientation(c, d, a)*orientation(c, d, b) < 0 &&
+		!isOnSegment(a, c, d) && !isOnSegment(b, c, d) && !isOnSegment(c, a, b) && !isOnSegment(d, a, b)
 }
 
 // segmentsIntersect reports whether the segments ab and cd have a point in common.
-func touch(a, b, c, d Point) bool {
-	return cross(a, b, c, d) || isOn(a, c, d) || isOn(b, c, d) || isOn(c, a, b) || isOn(d, a, b)
+func segmentsIntersect(a, b, c, d Point) bool {
+	return segmentsCross(a, b, c, d) || isOnSegment(a, c, d) || isOnSegment(b, c, d) || isOnSegment(c, a, b) || isOnSegment(d, a, b)
 }
 
 // distanceToBoundary returns the distance from a point to the nearest edge of q.
-func (s Space) toWays(at Point, q *part) float64 {
+func (s Space) distanceToBoundary(at Point, q *part) float64 {
 	if len(q.points) == 1 {
 		return s.Distance(at, q.points[0])
 	}
-	least := math.Inf(1)
+	nearest := math.Inf(1)
 	for a, b := range q.allSegments() {
-		least = min(least, s.toSegment(at, a, b))
+		nearest = min(nearest, s.distanceToSegment(at, a, b))
 	}
-	return least
+	return nearest
 }
 
 // distanceToSegment returns the distance from a point to the segment ab. On the Earth, the nearest
 // point of the segment is found in a planar projection around the given point, which is accurate
 // nearby. The distance to that nearest point is then computed exactly.
-func (s Space) toSegment(at, a, b Point) float64 {
-	squeeze := 1.0 // a degree of longitude is shorter than a degree of latitude
+func (s Space) distanceToSegment(at, a, b Point) float64 {
+	lngScale := 1.0 // a degree of longitude is shorter than a degree of latitude
 	if !s.Plane {
-		squeeze = math.Cos(at.Y * degree)
+		lngScale = math.Cos(at.Y * degree)
 	}
-	dx, dy := (b.X-a.X)*squeeze, b.Y-a.Y
+	dx, dy := (b.X-a.X)*lngScale, b.Y-a.Y
 	along := 0.0
 	if length := dx*dx + dy*dy; length > 0 {
-		along = min(1, max(0, ((at.X-a.X)*squeeze*dx+(at.Y-a.Y)*dy)/length))
+		along = min(1, max(0, ((at.X-a.X)*lngScale*dx+(at.Y-a.Y)*dy)/length))
 	}
 	return s.Distance(at, Point{a.X + along*(b.X-a.X), a.Y + along*(b.Y-a.Y)})
 }

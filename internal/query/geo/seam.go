@@ -9,19 +9,19 @@ import (
 // of longitude takes the shorter way, across the antimeridian, and a part that crosses the
 // antimeridian is split into parts on both sides. Rings around a pole are left unchanged.
 func (s *Shape) OnGlobe() *Shape {
-	if !slices.ContainsFunc(s.parts, func(p part) bool { _, over := unrolled(p.points); return over }) {
+	if !slices.ContainsFunc(s.parts, func(p part) bool { _, crosses := unwrapLongitudes(p.points); return crosses }) {
 		return s // the common case
 	}
-	out := &Shape{over: true}
+	out := &Shape{crossesAntimeridian: true}
 	for _, p := range s.parts {
-		way, over := unrolled(p.points)
+		path, crosses := unwrapLongitudes(p.points)
 		switch {
-		case !over:
+		case !crosses:
 			out.parts = append(out.parts, p)
 		case p.area:
-			out.parts = append(out.parts, areasOf(way, p.holes)...)
+			out.parts = append(out.parts, splitPolygon(path, p.holes)...)
 		default:
-			out.parts = append(out.parts, linesOf(way)...)
+			out.parts = append(out.parts, splitLine(path)...)
 		}
 	}
 	return out
@@ -29,30 +29,30 @@ func (s *Shape) OnGlobe() *Shape {
 
 // unwrapLongitudes returns path with longitudes that continue beyond ±180 degrees instead of
 // wrapping around. crosses is false if the path does not cross the antimeridian.
-func unrolled(way []Point) (_ []Point, over bool) {
-	turns := 0.0
+func unwrapLongitudes(path []Point) (_ []Point, crosses bool) {
+	offset := 0.0
 	var out []Point
-	for i := 1; i < len(way); i++ {
-		wide := way[i].X - way[i-1].X
-		if math.Abs(wide) > 180 && math.Abs(wide) < 360 { // 360 spans the globe, as in a box around the whole Earth
+	for i := 1; i < len(path); i++ {
+		dx := path[i].X - path[i-1].X
+		if math.Abs(dx) > 180 && math.Abs(dx) < 360 { // 360 spans the globe, as in a box around the whole Earth
 			if out == nil {
-				out = slices.Clone(way)
+				out = slices.Clone(path)
 			}
-			turns -= math.Copysign(360, wide)
+			offset -= math.Copysign(360, dx)
 		}
 		if out != nil {
-			out[i].X = way[i].X + turns
+			out[i].X = path[i].X + offset
 		}
 	}
-	if out == nil || near(way[0], way[len(way)-1]) && turns != 0 {
-		return way, false
+	if out == nil || nearlyEqual(path[0], path[len(path)-1]) && offset != 0 {
+		return path, false
 	}
 	return out, true
 }
 
 // shiftLongitudes returns a copy of path with by degrees added to each longitude.
-func turned(way []Point, by float64) []Point {
-	out := slices.Clone(way)
+func shiftLongitudes(path []Point, by float64) []Point {
+	out := slices.Clone(path)
 	for i := range out {
 		out[i].X += by
 	}
@@ -60,18 +60,18 @@ func turned(way []Point, by float64) []Point {
 }
 
 // splitPolygon splits a polygon that crosses the antimeridian.
-func areasOf(way []Point, holes [][]Point) (parts []part) {
+func splitPolygon(ring []Point, holes [][]Point) (parts []part) {
 	var cutHoles [][]Point
 	for _, by := range [...]float64{-360, 0, 360} {
 		for _, hole := range holes {
-			hole, _ = unrolled(hole)
-			if inside := clipped(turned(hole, by)); inside != nil {
+			hole, _ = unwrapLongitudes(hole)
+			if inside := clipRing(shiftLongitudes(hole, by)); inside != nil {
 				cutHoles = append(cutHoles, inside)
 			}
 		}
 	}
 	for _, by := range [...]float64{-360, 0, 360} {
-		if inside := clipped(turned(way, by)); inside != nil {
+		if inside := clipRing(shiftLongitudes(ring, by)); inside != nil {
 			parts = append(parts, part{points: inside, area: true, holes: cutHoles})
 		}
 	}
@@ -80,7 +80,7 @@ func areasOf(way []Point, holes [][]Point) (parts []part) {
 
 // clipRing returns the part of a ring between -180 and 180 degrees, or nil if there is none
 // (Sutherland and Hodgman, "Reentrant Polygon Clipping", 1974).
-func clipped(ring []Point) []Point {
+func clipRing(ring []Point) []Point {
 	for _, side := range [...]float64{-1, 1} {
 		inside := func(p Point) bool { return p.X*side <= 180 }
 		var out []Point
@@ -106,10 +106,10 @@ func atLongitude(a, b Point, x float64) Point {
 }
 
 // splitLine splits a line that crosses the antimeridian one or more times.
-func linesOf(way []Point) (parts []part) {
+func splitLine(path []Point) (parts []part) {
 	turn := func(x float64) float64 { return math.Floor((x+180)/360) * 360 }
-	for i := 1; i < len(way); i++ {
-		a, b := way[i-1], way[i]
+	for i := 1; i < len(path); i++ {
+		a, b := path[i-1], path[i]
 		from, to := turn(a.X), turn(b.X)
 		if from == to {
 			parts = append(parts, part{points: []Point{{a.X - from, a.Y}, {b.X - to, b.Y}}})
@@ -123,8 +123,8 @@ func linesOf(way []Point) (parts []part) {
 }
 
 // BoundingShape returns the bounding boxes of shape as a shape.
-func (s Space) Boxed(shape *Shape) *Shape {
-	out := &Shape{over: shape.over}
+func (s Space) BoundingShape(shape *Shape) *Shape {
+	out := &Shape{crossesAntimeridian: shape.crossesAntimeridian}
 	for _, b := range s.Boxes(shape) {
 		out.parts = append(out.parts, b.part())
 	}

@@ -13,8 +13,8 @@ type Box struct{ MinX, MinY, MaxX, MaxY float64 }
 
 // Shape is a set of one or more points, lines, polygons and circles.
 type Shape struct {
-	parts []part
-	over  bool // some parts continue across the antimeridian
+	parts               []part
+	crossesAntimeridian bool // some parts continue across the antimeridian
 }
 
 // part is one element of a Shape: a circle, or a path through points.
@@ -28,7 +28,7 @@ type part struct {
 }
 
 // PointShape returns a shape that consists of one point.
-func Dot(p Point) *Shape { return &Shape{parts: []part{{points: []Point{p}}}} }
+func PointShape(p Point) *Shape { return &Shape{parts: []part{{points: []Point{p}}}} }
 
 // Circle returns the set of points within radius of center. The radius is in kilometers on the
 // Earth, and in the plane's units otherwise.
@@ -51,31 +51,31 @@ func (s *Shape) InUnits(km float64) *Shape {
 	for i := range parts {
 		parts[i].radius *= km
 	}
-	return &Shape{parts, s.over}
+	return &Shape{parts, s.crossesAntimeridian}
 }
 
 // Center returns the center of the bounding box of s.
 func (s *Shape) Center() Point {
 	first := s.parts[0].points[0]
 	box := Box{first.X, first.Y, first.X, first.Y}
-	if s.over && first.X < 0 {
+	if s.crossesAntimeridian && first.X < 0 {
 		box.MinX, box.MaxX = first.X+360, first.X+360
 	}
 	for i := range s.parts {
 		points := s.parts[i].points
-		if s.over && slices.ContainsFunc(points, func(p Point) bool { return p.X < 0 }) {
-			points = turned(points, 360)
+		if s.crossesAntimeridian && slices.ContainsFunc(points, func(p Point) bool { return p.X < 0 }) {
+			points = shiftLongitudes(points, 360)
 		}
-		box = box.with(points)
+		box = box.extend(points)
 	}
-	middle := Point{(box.MinX + box.MaxX) / 2, (box.MinY + box.MaxY) / 2}
-	if middle.X > 180 {
-		middle.X -= 360
+	center := Point{(box.MinX + box.MaxX) / 2, (box.MinY + box.MaxY) / 2}
+	if center.X > 180 {
+		center.X -= 360
 	}
-	return middle
+	return center
 }
 
-func (b Box) with(points []Point) Box {
+func (b Box) extend(points []Point) Box {
 	for _, p := range points {
 		b = Box{min(b.MinX, p.X), min(b.MinY, p.Y), max(b.MaxX, p.X), max(b.MaxY, p.Y)}
 	}
@@ -89,12 +89,12 @@ type Space struct {
 
 // Constants for the Earth, which is modeled as a sphere.
 const (
-	earthRadius   = 6371.0087714 // mean radius in kilometers
-	degree        = math.Pi / 180
-	degreeKM      = earthRadius * degree
-	MileKM        = 1.609344 // kilometers per mile
-	boxSlack      = 1e-9     // in degrees; absorbs rounding errors
-	nearlyTheSame = 1e-12
+	earthRadius = 6371.0087714 // mean radius in kilometers
+	degree      = math.Pi / 180
+	degreeKM    = earthRadius * degree
+	MileKM      = 1.609344 // kilometers per mile
+	boxSlack    = 1e-9     // in degrees; absorbs rounding errors
+	epsilon     = 1e-12
 )
 
 // Distance returns the distance between two points: in kilometers on the Earth, and in the plane's
@@ -117,28 +117,28 @@ func (s Space) Boxes(shape *Shape) []Box {
 	for i := range shape.parts {
 		p := &shape.parts[i]
 		if p.circle {
-			boxes = append(boxes, s.around(p.points[0], p.radius)...)
+			boxes = append(boxes, s.circleBoxes(p.points[0], p.radius)...)
 			continue
 		}
 		first := p.points[0]
-		boxes = append(boxes, Box{first.X, first.Y, first.X, first.Y}.with(p.points))
+		boxes = append(boxes, Box{first.X, first.Y, first.X, first.Y}.extend(p.points))
 	}
 	return boxes
 }
 
 // circleBoxes returns the bounding boxes of a circle.
-func (s Space) around(center Point, radius float64) []Box {
+func (s Space) circleBoxes(center Point, radius float64) []Box {
 	if s.Plane {
 		return []Box{{center.X - radius, center.Y - radius, center.X + radius, center.Y + radius}}
 	}
-	high := radius/degreeKM + boxSlack
-	box := Box{-180, max(-90, center.Y-high), 180, min(90, center.Y+high)}
+	dLat := radius/degreeKM + boxSlack
+	box := Box{-180, max(-90, center.Y-dLat), 180, min(90, center.Y+dLat)}
 	if box.MinY == -90 || box.MaxY == 90 { // the circle contains a pole, and therefore every longitude
 		return []Box{box}
 	}
 	// A circle spans the most longitude at a latitude closer to the pole than its center.
-	wide := math.Asin(math.Min(1, math.Sin(high*degree)/math.Cos(center.Y*degree)))/degree + boxSlack
-	box.MinX, box.MaxX = center.X-wide, center.X+wide
+	dLng := math.Asin(math.Min(1, math.Sin(dLat*degree)/math.Cos(center.Y*degree)))/degree + boxSlack
+	box.MinX, box.MaxX = center.X-dLng, center.X+dLng
 	switch {
 	case box.MinX < -180:
 		return []Box{{-180, box.MinY, box.MaxX, box.MaxY}, {box.MinX + 360, box.MinY, 180, box.MaxY}}

@@ -16,7 +16,7 @@ func Parse(text string) (*Shape, error) {
 	p := parser{text: text}
 	var s Shape
 	p.shape(&s, 0)
-	if p.space(); p.err == nil && p.at < len(p.text) {
+	if p.skipSpace(); p.err == nil && p.pos < len(p.text) {
 		p.fail("nothing may follow the shape")
 	}
 	if p.err == nil && len(s.parts) == 0 {
@@ -33,55 +33,55 @@ const depthMax = 16
 
 type parser struct {
 	text string
-	at   int
+	pos  int
 	err  error // the first error; once it is set, the parser does nothing
 }
 
 func (p *parser) fail(msg string) {
 	if p.err == nil {
-		p.err = fault.Errorf(fault.Invalid, "shape, character %d: %s", p.at+1, msg)
+		p.err = fault.Errorf(fault.Invalid, "shape, character %d: %s", p.pos+1, msg)
 	}
 }
 
-func (p *parser) space() {
-	for p.at < len(p.text) && strings.IndexByte(" \t\r\n", p.text[p.at]) >= 0 {
-		p.at++
+func (p *parser) skipSpace() {
+	for p.pos < len(p.text) && strings.IndexByte(" \t\r\n", p.text[p.pos]) >= 0 {
+		p.pos++
 	}
 }
 
 // accept consumes c if it comes next, and reports whether it did.
-func (p *parser) is(c byte) bool {
-	if p.space(); p.err != nil || p.at == len(p.text) || p.text[p.at] != c {
+func (p *parser) accept(c byte) bool {
+	if p.skipSpace(); p.err != nil || p.pos == len(p.text) || p.text[p.pos] != c {
 		return false
 	}
-	p.at++
+	p.pos++
 	return true
 }
 
-func (p *parser) want(c byte) {
-	if !p.is(c) {
+func (p *parser) expect(c byte) {
+	if !p.accept(c) {
 		p.fail("want " + string(rune(c)))
 	}
 }
 
 // list parses comma-separated items in parentheses.
 func (p *parser) list(item func()) {
-	p.want('(')
+	p.expect('(')
 	for p.err == nil {
-		if item(); !p.is(',') {
+		if item(); !p.accept(',') {
 			break
 		}
 	}
-	p.want(')')
+	p.expect(')')
 }
 
 func (p *parser) word() string {
-	p.space()
-	start := p.at
-	for p.at < len(p.text) && (p.text[p.at]|0x20)-'a' < 26 {
-		p.at++
+	p.skipSpace()
+	start := p.pos
+	for p.pos < len(p.text) && (p.text[p.pos]|0x20)-'a' < 26 {
+		p.pos++
 	}
-	return strings.ToUpper(p.text[start:p.at])
+	return strings.ToUpper(p.text[start:p.pos])
 }
 
 func (p *parser) shape(s *Shape, depth int) {
@@ -89,13 +89,13 @@ func (p *parser) shape(s *Shape, depth int) {
 		p.fail("too many collections in each other")
 		return
 	}
-	start := p.at
+	start := p.pos
 	kind := p.word()
-	before := p.at
+	before := p.pos
 	if next := p.word(); next == "EMPTY" {
 		return
 	} else if next != "Z" && next != "M" && next != "ZM" {
-		p.at = before
+		p.pos = before
 	}
 	add := func(next part) { s.parts = append(s.parts, next) }
 	switch kind {
@@ -103,21 +103,21 @@ func (p *parser) shape(s *Shape, depth int) {
 		p.list(func() { add(part{points: []Point{p.point()}}) })
 	case "MULTIPOINT":
 		p.list(func() {
-			if p.is('(') {
+			if p.accept('(') {
 				add(part{points: []Point{p.point()}})
-				p.want(')')
+				p.expect(')')
 				return
 			}
 			add(part{points: []Point{p.point()}})
 		})
 	case "LINESTRING":
-		add(part{points: p.way()})
+		add(part{points: p.lineString()})
 	case "MULTILINESTRING":
-		p.list(func() { add(part{points: p.way()}) })
+		p.list(func() { add(part{points: p.lineString()}) })
 	case "POLYGON":
-		add(p.area())
+		add(p.polygon())
 	case "MULTIPOLYGON":
-		p.list(func() { add(p.area()) })
+		p.list(func() { add(p.polygon()) })
 	case "GEOMETRYCOLLECTION":
 		p.list(func() { p.shape(s, depth+1) })
 	case "ENVELOPE":
@@ -125,20 +125,20 @@ func (p *parser) shape(s *Shape, depth int) {
 	case "CIRCLE", "BUFFER":
 		add(p.circle())
 	default:
-		p.at = start
+		p.pos = start
 		p.fail("want a kind of shape, such as POINT or POLYGON")
 	}
 }
 
 func (p *parser) number() float64 {
-	p.space()
-	start := p.at
-	for p.at < len(p.text) && strings.IndexByte("+-.0123456789eE", p.text[p.at]) >= 0 {
-		p.at++
+	p.skipSpace()
+	start := p.pos
+	for p.pos < len(p.text) && strings.IndexByte("+-.0123456789eE", p.text[p.pos]) >= 0 {
+		p.pos++
 	}
-	n, err := strconv.ParseFloat(p.text[start:p.at], 64)
+	n, err := strconv.ParseFloat(p.text[start:p.pos], 64)
 	if err != nil {
-		p.at = start
+		p.pos = start
 		p.fail("want a number")
 	}
 	return n
@@ -147,13 +147,13 @@ func (p *parser) number() float64 {
 // point parses two coordinates and skips any further ones.
 func (p *parser) point() Point {
 	at := Point{p.number(), p.number()}
-	for p.space(); p.err == nil && p.at < len(p.text) && strings.IndexByte("+-.0123456789", p.text[p.at]) >= 0; p.space() {
+	for p.skipSpace(); p.err == nil && p.pos < len(p.text) && strings.IndexByte("+-.0123456789", p.text[p.pos]) >= 0; p.skipSpace() {
 		p.number()
 	}
 	return at
 }
 
-func (p *parser) way() (points []Point) {
+func (p *parser) lineString() (points []Point) {
 	p.list(func() { points = append(points, p.point()) })
 	if len(points) < 2 {
 		p.fail("a line has two points at least")
@@ -161,11 +161,11 @@ func (p *parser) way() (points []Point) {
 	return points
 }
 
-func (p *parser) area() part {
+func (p *parser) polygon() part {
 	var rings [][]Point
 	p.list(func() {
-		ring := p.way()
-		if p.err == nil && (len(ring) < 4 || !near(ring[0], ring[len(ring)-1])) {
+		ring := p.lineString()
+		if p.err == nil && (len(ring) < 4 || !nearlyEqual(ring[0], ring[len(ring)-1])) {
 			p.fail("a polygon ends where it begins, and has three other points at least")
 		}
 		rings = append(rings, ring)
@@ -177,14 +177,14 @@ func (p *parser) area() part {
 }
 
 func (p *parser) envelope() part {
-	p.want('(')
+	p.expect('(')
 	var n [4]float64
 	for i := range n {
 		if n[i] = p.number(); i < 3 {
-			p.want(',')
+			p.expect(',')
 		}
 	}
-	p.want(')')
+	p.expect(')')
 	minX, maxX, maxY, minY := n[0], n[1], n[2], n[3]
 	box := Box{minX, minY, maxX, maxY}.part()
 	if minX < maxX { // midpoints keep a wide box from being taken to cross the antimeridian
@@ -196,16 +196,16 @@ func (p *parser) envelope() part {
 }
 
 func (p *parser) circle() part {
-	p.want('(')
+	p.expect('(')
 	center := Point{p.number(), p.number()}
-	p.is(',')
+	p.accept(',')
 	if name := p.word(); name == "D" || name == "DISTANCE" {
-		p.want('=')
+		p.expect('=')
 	}
 	radius := p.number()
 	if p.err == nil && radius < 0 {
 		p.fail("a radius is not below 0")
 	}
-	p.want(')')
+	p.expect(')')
 	return part{points: []Point{center}, circle: true, radius: radius}
 }

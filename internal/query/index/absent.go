@@ -15,24 +15,24 @@ func (s *Set) Presence() *schema.Presence { return s.presence }
 
 // EachPath calls fn with each document path in the requirements, possibly more than once. It skips
 // metadata paths, because the server adds metadata that stored documents do not have.
-func (n *Need) EachPath(fn func(path string)) {
-	each := func(path string) {
+func (n *Requirements) EachPath(fn func(path string)) {
+	visit := func(path string) {
 		if path != "" && !strings.HasPrefix(path, "@") {
 			fn(path)
 		}
 	}
 	for _, k := range n.GroupBy {
-		each(k.Path)
+		visit(k.Path)
 	}
 	for i := range n.Fields {
-		each(n.Fields[i].Path)
-		each(n.Fields[i].Longitude)
+		visit(n.Fields[i].Path)
+		visit(n.Fields[i].Longitude)
 	}
 }
 
 // Without returns the requirements without the fields that use any of the paths.
-func (n Need) Without(paths []string) Need {
-	n.Fields = slices.DeleteFunc(slices.Clone(n.Fields), func(f NeedField) bool {
+func (n Requirements) Without(paths []string) Requirements {
+	n.Fields = slices.DeleteFunc(slices.Clone(n.Fields), func(f RequiredField) bool {
 		return slices.Contains(paths, f.Path) || slices.Contains(paths, f.Longitude)
 	})
 	return n
@@ -40,46 +40,46 @@ func (n Need) Without(paths []string) Need {
 
 // FieldWatch detects whether auto-indexes process a document that has one of a set of paths. An
 // index that lacks a field can serve a query on that field as long as no indexed document has it.
-type Watch struct {
+type FieldWatch struct {
 	set        *Set
 	collection string // lowercase; empty for all documents
 	paths      []string
-	met        []atomic.Bool // parallel to paths
+	seen       []atomic.Bool // parallel to paths
 }
 
 // WatchFields starts watching the paths in n. The caller must call Close.
-func (s *Set) Watch(n Need) *Watch {
-	w := &Watch{set: s, collection: key(n.Collection)}
+func (s *Set) WatchFields(n Requirements) *FieldWatch {
+	w := &FieldWatch{set: s, collection: key(n.Collection)}
 	n.EachPath(func(path string) {
 		if !slices.Contains(w.paths, path) {
 			w.paths = append(w.paths, path)
 		}
 	})
-	w.met = make([]atomic.Bool, len(w.paths))
-	s.changeWatches(func(all []*Watch) []*Watch { return append(all, w) })
+	w.seen = make([]atomic.Bool, len(w.paths))
+	s.updateWatches(func(all []*FieldWatch) []*FieldWatch { return append(all, w) })
 	return w
 }
 
 // Paths returns the watched paths, without duplicates.
-func (w *Watch) Paths() []string { return w.paths }
+func (w *FieldWatch) Paths() []string { return w.paths }
 
 // Seen reports whether a document with path has been indexed since the watch started. Call it after
 // opening the index snapshot: a batch updates the watch before it commits.
-func (w *Watch) Met(path string) bool { return w.met[slices.Index(w.paths, path)].Load() }
+func (w *FieldWatch) Seen(path string) bool { return w.seen[slices.Index(w.paths, path)].Load() }
 
 // Close stops the watch.
-func (w *Watch) Close() {
-	w.set.changeWatches(func(all []*Watch) []*Watch {
-		return slices.DeleteFunc(all, func(other *Watch) bool { return other == w })
+func (w *FieldWatch) Close() {
+	w.set.updateWatches(func(all []*FieldWatch) []*FieldWatch {
+		return slices.DeleteFunc(all, func(other *FieldWatch) bool { return other == w })
 	})
 }
 
 // updateWatches replaces the list of watches with a modified copy, because indexing loops read it
 // without a lock.
-func (s *Set) changeWatches(change func([]*Watch) []*Watch) {
-	s.watching.Lock()
-	defer s.watching.Unlock()
-	var all []*Watch
+func (s *Set) updateWatches(change func([]*FieldWatch) []*FieldWatch) {
+	s.watchesMu.Lock()
+	defer s.watchesMu.Unlock()
+	var all []*FieldWatch
 	if before := s.watches.Load(); before != nil {
 		all = slices.Clone(*before)
 	}
@@ -87,7 +87,7 @@ func (s *Set) changeWatches(change func([]*Watch) []*Watch) {
 }
 
 // notifyWatches checks a document that x is indexing against the watches.
-func (x *Index) showWatches(root jsondoc.Value) {
+func (x *Index) notifyWatches(root jsondoc.Value) {
 	all := x.set.watches.Load()
 	if all == nil || len(*all) == 0 || x.spec.Load().automatic == nil {
 		return
@@ -97,8 +97,8 @@ func (x *Index) showWatches(root jsondoc.Value) {
 			continue
 		}
 		for i, path := range w.paths {
-			if !w.met[i].Load() && root.Has(path) {
-				w.met[i].Store(true)
+			if !w.seen[i].Load() && root.Has(path) {
+				w.seen[i].Store(true)
 			}
 		}
 	}

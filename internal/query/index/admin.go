@@ -21,11 +21,11 @@ func (s *spec) definition() *Definition {
 	a := s.automatic
 	var fields []string
 	d := &Definition{
-		Name: a.Name, LockMode: a.LockMode, Priority: a.Priority, State: a.State, DeploymentMode: DeployParallel, SourceType: SourceDocuments, Type: AutoMapType(a.Need),
+		Name: a.Name, LockMode: a.LockMode, Priority: a.Priority, State: a.State, DeploymentMode: DeployParallel, SourceType: SourceDocuments, Type: AutoMapType(a.Requirements),
 		Fields: map[string]FieldOptions{},
 	}
-	for _, f := range a.Need.Fields {
-		fields = append(fields, f.title())
+	for _, f := range a.Requirements.Fields {
+		fields = append(fields, f.displayName())
 		o := FieldOptions{Indexing: "Default", Suggestions: f.Suggestions}
 		switch f.Kind {
 		case Exact:
@@ -36,14 +36,14 @@ func (s *spec) definition() *Definition {
 		}
 		d.Fields[f.Name()] = o
 	}
-	collection := a.Need.Collection
+	collection := a.Requirements.Collection
 	if collection == "" {
 		collection = "@all_docs"
 	}
 	d.Maps = []string{collection + ":[" + strings.Join(fields, ", ") + "]"}
-	if len(a.Need.GroupBy) > 0 {
+	if len(a.Requirements.GroupBy) > 0 {
 		var keys []string
-		for _, k := range a.Need.GroupBy {
+		for _, k := range a.Requirements.GroupBy {
 			keys = append(keys, k.Path)
 		}
 		d.Reduce = collection + ":[" + strings.Join(fields, ", ") + "] by [" + strings.Join(keys, ", ") + "]"
@@ -54,7 +54,7 @@ func (s *spec) definition() *Definition {
 // Definition returns the definition of the index. The caller must not modify it.
 func (x *Index) Definition() *Definition {
 	d := *x.spec.Load().definition()
-	d.Name = x.shownName()
+	d.Name = x.listedName()
 	return &d
 }
 
@@ -62,7 +62,7 @@ func (x *Index) Definition() *Definition {
 // language.
 func (s *Set) Check(d *Definition) error {
 	if len(d.AdditionalAssemblies) > 0 {
-		return d.refuseAssembly()
+		return d.assemblyError()
 	}
 	p, err := s.compile(s.specOf(d))
 	if p != nil {
@@ -71,45 +71,45 @@ func (s *Set) Check(d *Definition) error {
 	if err != nil {
 		return err
 	}
-	return s.checkRoom(d)
+	return s.checkOutputCollectionEmpty(d)
 }
 
 // specOf returns the spec for d with the database's current analyzers.
 func (s *Set) specOf(d *Definition) spec {
-	s.changing.Lock()
-	defer s.changing.Unlock()
-	return s.analyzers.given(spec{static: d})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.analyzers.resolve(spec{static: d})
 }
 
 // assemblyError returns the error that rejects the first additional assembly. Clients match on the
 // prefixes of these messages.
-func (d *Definition) refuseAssembly() error {
+func (d *Definition) assemblyError() error {
 	var assembly struct{ AssemblyName, PackageName, PackageVersion string }
 	if err := json.Unmarshal(d.AdditionalAssemblies[0], &assembly); err != nil {
 		return &DefinitionError{Name: d.Name, Why: "AdditionalAssemblies: " + err.Error()}
 	}
-	why := fmt.Sprintf("Cannot load assembly '%s'", assembly.AssemblyName)
+	reason := fmt.Sprintf("Cannot load assembly '%s'", assembly.AssemblyName)
 	if assembly.PackageName != "" {
-		why = fmt.Sprintf("Cannot load NuGet package '%s' version '%s'", assembly.PackageName, assembly.PackageVersion)
+		reason = fmt.Sprintf("Cannot load NuGet package '%s' version '%s'", assembly.PackageName, assembly.PackageVersion)
 	}
-	return &DefinitionError{Name: d.Name, Why: why + ": this server does not run .NET code"}
+	return &DefinitionError{Name: d.Name, Why: reason + ": this server does not run .NET code"}
 }
 
 // FilterChanged returns the definitions in list that must be written to the database record. It
 // omits those that are unchanged or whose lock mode ignores changes, and returns a *LockedError for
 // a change that the lock mode forbids.
-func (s *Set) Changes(list []*Definition) (changed []*Definition, err error) {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+func (s *Set) FilterChanged(list []*Definition) (changed []*Definition, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for _, d := range list {
-		have := s.wanted[key(d.Name)].static
+		current := s.desired[key(d.Name)].static
 		switch {
-		case have == nil:
-		case have.Equal(d), have.LockMode == LockIgnore, have.LockMode == LockError && have.SameRows(d):
+		case current == nil:
+		case current.Equal(d), current.LockMode == LockIgnore, current.LockMode == LockError && current.SameEntries(d):
 			// an application puts the same definitions again on every start
 			continue
-		case have.LockMode == LockError:
-			return nil, &LockedError{Name: have.Name}
+		case current.LockMode == LockError:
+			return nil, &LockedError{Name: current.Name}
 		}
 		changed = append(changed, d)
 	}
@@ -119,10 +119,10 @@ func (s *Set) Changes(list []*Definition) (changed []*Definition, err error) {
 // DesiredDefinition returns the definition of an index in the database record. It may differ from
 // the definition of an open index that has not been replaced yet. Exactly one of the two results is
 // set, unless the error is a *MissingError.
-func (s *Set) Wanted(name string) (*Definition, *Automatic, error) {
-	s.changing.Lock()
-	defer s.changing.Unlock()
-	sp, ok := s.wanted[key(name)]
+func (s *Set) DesiredDefinition(name string) (*Definition, *AutoDefinition, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	sp, ok := s.desired[key(name)]
 	if !ok {
 		return nil, nil, &MissingError{Name: name}
 	}
@@ -134,25 +134,25 @@ func (s *Set) Wanted(name string) (*Definition, *Automatic, error) {
 func (s *Set) Reset(name string) error { return s.reset(name, false) }
 
 // ResetSideBySide is like Reset, but the old index serves queries until the new one has caught up.
-func (s *Set) ResetBeside(name string) error { return s.reset(name, true) }
+func (s *Set) ResetSideBySide(name string) error { return s.reset(name, true) }
 
-func (s *Set) reset(name string, beside bool) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+func (s *Set) reset(name string, sideBySide bool) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	l := s.list.Load()
 	old := l.byName[key(name)]
 	if old == nil || s.closed {
 		return &MissingError{Name: name}
 	}
-	if begun := l.byName[key(ReplacementPrefix+name)]; beside && begun != nil {
-		old = begun
+	if replacement := l.byName[key(ReplacementPrefix+name)]; sideBySide && replacement != nil {
+		old = replacement
 	}
-	x := s.begin(s.analyzers.given(*old.spec.Load()))
-	x.replaces.Store(beside || old.replaces.Load())
+	x := s.createIndex(s.analyzers.resolve(*old.spec.Load()))
+	x.isReplacement.Store(sideBySide || old.isReplacement.Load())
 	all := append([]*Index{x}, l.all...)
-	if beside && !old.replaces.Load() {
+	if sideBySide && !old.isReplacement.Load() {
 		s.publish(all)
-		s.replaceRipe()
+		s.swapReadyReplacementsLocked()
 		return nil
 	}
 	s.publish(slices.DeleteFunc(all, func(other *Index) bool { return other == old }))
@@ -164,13 +164,13 @@ func (s *Set) reset(name string, beside bool) error {
 // given analyzers, a JSON object as for SetAnalyzers. It is for databases that may not exist yet.
 func CheckDefinition(d *Definition, analyzers []byte, scripts *script.Engine) error {
 	if len(d.AdditionalAssemblies) > 0 {
-		return d.refuseAssembly()
+		return d.assemblyError()
 	}
 	// The compiler requires compare-exchange values and an OutputWriter to be present, but never
 	// calls them.
-	s := &Set{o: Options{Scripts: scripts, Values: struct{ Values }{}, Maker: struct{ Maker }{}}}
-	s.list.Store(&list{})
-	_ = s.TakeAnalyzers(analyzers) // an invalid analyzer is reported as missing if d uses it
+	s := &Set{o: Options{Scripts: scripts, Values: struct{ CompareExchangeSource }{}, OutputWriter: struct{ OutputWriter }{}}}
+	s.list.Store(&indexList{})
+	_ = s.SetAnalyzers(analyzers) // an invalid analyzer is reported as missing if d uses it
 	p, err := s.compile(s.specOf(d))
 	p.close()
 	return err

@@ -18,10 +18,10 @@ func TestPriority_HighGoesFirst(t *testing.T) {
 		orders[fmt.Sprintf("o/%d", i)] = `{"N":1}`
 	}
 	s.put("Orders", orders)
-	const of = `"Maps":["from o in docs.Orders select new { o.N }"]`
-	first := `"First":{"Name":"First","Priority":"High",` + of + `}`
-	must(t, s.indexes.Follow([]byte("{"+first+"}"), nil))
-	must(t, s.indexes.Follow([]byte("{"+first+`,"Second":{"Name":"Second",`+of+`}}`), nil))
+	const maps = `"Maps":["from o in docs.Orders select new { o.N }"]`
+	first := `"First":{"Name":"First","Priority":"High",` + maps + `}`
+	must(t, s.indexes.ApplyDefinitions([]byte("{"+first+"}"), nil))
+	must(t, s.indexes.ApplyDefinitions([]byte("{"+first+`,"Second":{"Name":"Second",`+maps+`}}`), nil))
 	high, err := s.indexes.Index("First")
 	must(t, err)
 	other, err := s.indexes.Index("Second")
@@ -32,44 +32,44 @@ func TestPriority_HighGoesFirst(t *testing.T) {
 	}
 }
 
-func TestResetBeside_GoesOnToAnswer(t *testing.T) {
+func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"N":1}`, "o/2": `{"N":2}`})
 	const record = `{"A":{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}}`
-	must(t, s.indexes.Follow([]byte(record), nil))
+	must(t, s.indexes.ApplyDefinitions([]byte(record), nil))
 	old, err := s.indexes.Index("A")
 	must(t, err)
 	must(t, old.Wait(t.Context()))
 	s.indexes.Pause() // also pauses the replacement, which is created afterwards
-	must(t, s.indexes.ResetBeside("a"))
-	must(t, s.indexes.Follow([]byte(record), nil)) // an equivalent record changes nothing
-	must(t, s.indexes.ResetBeside("a"))            // replaces the replacement
-	now, err := s.indexes.Index("A")
+	must(t, s.indexes.ResetSideBySide("a"))
+	must(t, s.indexes.ApplyDefinitions([]byte(record), nil)) // an equivalent record changes nothing
+	must(t, s.indexes.ResetSideBySide("a"))                  // replaces the replacement
+	current, err := s.indexes.Index("A")
 	must(t, err)
-	begun, err := s.indexes.Index(index.ReplacementPrefix + "A")
+	replacement, err := s.indexes.Index(index.ReplacementPrefix + "A")
 	must(t, err)
-	if now != old || begun == old || len(s.indexes.All()) != 2 {
-		t.Errorf("%d indexes; the old one serves queries: %v", len(s.indexes.All()), now == old)
+	if current != old || replacement == old || len(s.indexes.All()) != 2 {
+		t.Errorf("%d indexes; the old one serves queries: %v", len(s.indexes.All()), current == old)
 	}
 	list := s.indexes.All()
 	s.indexes.Resume()
-	for now == old {
-		now, err = s.indexes.Index("A")
+	for current == old {
+		current, err = s.indexes.Index("A")
 		must(t, err)
 	}
-	if now != begun {
+	if current != replacement {
 		t.Error("the wrong index replaced the old one")
 	}
-	must(t, now.Wait(t.Context()))
-	st, err := now.Stats()
+	must(t, current.Wait(t.Context()))
+	st, err := current.Stats()
 	must(t, err)
 	if st.Entries != 2 || len(s.indexes.All()) != 1 {
 		t.Errorf("%d entries in %d indexes", st.Entries, len(s.indexes.All()))
 	}
-	s.want(names(t, list), "A", "ReplacementOf/A") // an old list shows neither a duplicate name nor an error
+	s.want(listedNames(t, list), "A", "ReplacementOf/A") // an old list shows neither a duplicate name nor an error
 }
 
-func names(t *testing.T, list []index.Listed) (names []string) {
+func listedNames(t *testing.T, list []index.Listed) (names []string) {
 	t.Helper()
 	for _, x := range list {
 		st, err := x.Stats()
@@ -83,35 +83,35 @@ func names(t *testing.T, list []index.Listed) (names []string) {
 }
 
 // An index stops serving queries when too many groups fail, just as when too many documents do.
-func TestIndex_FailsWithItsGroups(t *testing.T) {
+func TestIndex_ErrorsWhenReducesFail(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"N":0}`, "o/2": `{"N":1}`})
-	x := s.followed("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, V = 1 }"],"Reduce":"from r in results group r by r.N into g select new { N = g.Key, V = 1 / g.Key }"}`)
+	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, V = 1 }"],"Reduce":"from r in results group r by r.N into g select new { N = g.Key, V = 1 / g.Key }"}`)
 	err := x.Wait(t.Context())
-	if failing, ok := errors.AsType[*index.FailingError](err); !ok || failing.Of != "groups" || failing.Attempts != 2 || failing.Failures != 1 {
+	if failing, ok := errors.AsType[*index.TooManyFailuresError](err); !ok || failing.Of != "groups" || failing.Attempts != 2 || failing.Failures != 1 {
 		t.Errorf("got %v", err)
 	}
 	st, err := x.Stats()
 	must(t, err)
-	if st.Attempts != 2 || st.Failures != 0 || st.Reduced != 2 || st.Unreduced != 1 || st.State != index.StateError {
+	if st.Attempts != 2 || st.Failures != 0 || st.ReduceAttempts != 2 || st.ReduceFailures != 1 || st.State != index.StateError {
 		t.Errorf("got %+v", st)
 	}
 }
 
 // A failing definition does not replace a working index, and a failed index does not block its
 // replacement.
-func TestReplacement_OfAndByWhatFails(t *testing.T) {
+func TestReplacement_WithFailingDefinitions(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"N":0}`})
 	define := func(value string) {
 		t.Helper()
-		must(t, s.indexes.Follow([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { V = `+value+` }"]}}`), nil))
+		must(t, s.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { V = `+value+` }"]}}`), nil))
 	}
 	wait := func(name string) (failed bool) {
 		t.Helper()
 		x, err := s.indexes.Index(name)
 		must(t, err)
-		_, failed = errors.AsType[*index.FailingError](x.Wait(t.Context()))
+		_, failed = errors.AsType[*index.TooManyFailuresError](x.Wait(t.Context()))
 		return failed
 	}
 	define("1")
@@ -122,16 +122,16 @@ func TestReplacement_OfAndByWhatFails(t *testing.T) {
 	if !wait("ReplacementOf/A") || wait("A") {
 		t.Error("a failing index replaced a working one")
 	}
-	s.want(names(t, s.indexes.All()), "A", "ReplacementOf/A")
+	s.want(listedNames(t, s.indexes.All()), "A", "ReplacementOf/A")
 
-	must(t, s.indexes.Follow(nil, nil))
+	must(t, s.indexes.ApplyDefinitions(nil, nil))
 	define("2 / o.N")
 	if !wait("A") {
 		t.Fatal("a bad definition works")
 	}
 	s.indexes.Pause() // keep the next index from catching up
 	define("2")
-	s.want(names(t, s.indexes.All()), "A")
+	s.want(listedNames(t, s.indexes.All()), "A")
 	s.indexes.Resume()
 	if wait("A") {
 		t.Error("it still fails")

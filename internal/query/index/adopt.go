@@ -34,21 +34,21 @@ func Adopt(o Options) error {
 
 // errReadCompareExchange rejects a restored index that has read compare-exchange values. The
 // cluster numbers their changes, and a restored database gets new numbers.
-var errOtherValues = errors.New("it has read compare-exchange values of the original")
+var errReadCompareExchange = errors.New("it has read compare-exchange values of the original")
 
 func (s *Set) adopt(dir string) error {
-	env, err := storage.Open(s.environment(dir))
+	env, err := storage.Open(s.storageOptions(dir))
 	if err != nil {
 		return err
 	}
 	return errors.Join(env.Update(func(tx *storage.WriteTx) error {
 		// the index was copied before it was initialized
-		if before, err := getOwn(tx, databaseKey); err != nil || before == nil {
+		if before, err := getMeta(tx, databaseKey); err != nil || before == nil {
 			return err
 		}
-		if exchanged, err := getExchanged(tx); err != nil || exchanged > 0 {
-			return cmpError(err, errOtherValues)
+		if exchangeIndex, err := getExchangeIndex(tx); err != nil || exchangeIndex > 0 {
+			return firstError(err, errReadCompareExchange)
 		}
-		return putOwn(tx, databaseKey, []byte(s.o.DatabaseID))
+		return putMeta(tx, databaseKey, []byte(s.o.DatabaseID))
 	}), env.Close())
 }

@@ -13,9 +13,9 @@ import (
 // the progress.
 
 // pipelinedWriter holds the state of the writes that a batch makes before its commit.
-type ahead struct {
+type pipelinedWriter struct {
 	tx    *storage.WriteTx // nil until the first write
-	part  *inverted.Writer
+	chunk *inverted.Writer
 	bytes int // total size of all chunks
 
 	writing  sync.WaitGroup
@@ -26,10 +26,10 @@ type ahead struct {
 // flushChunk hands the buffered entries to the writing goroutine if there are enough of them. It
 // does nothing for a map-reduce index, which reduces once per batch, or for a low-priority index,
 // which stays on one CPU.
-func (b *batch) writeAhead() (err error) {
-	x, a := b.x, &b.ahead
-	rows, ok := x.sink.(rowSink)
-	if !ok || rows.writer.Documents() <= min(aheadDocuments, x.set.o.BatchBytesMax/aheadDocumentBytes) || x.spec.Load().priority() == PriorityLow {
+func (b *batch) flushChunk() (err error) {
+	x, a := b.x, &b.pipeline
+	sink, ok := x.sink.(mapSink)
+	if !ok || sink.writer.DocumentCount() <= min(chunkDocuments, x.set.o.BatchBytesMax/chunkBytesPerDocument) || x.spec.Load().priority() == PriorityLow {
 		return nil
 	}
 	b.meter.lap(StepMap)
@@ -37,18 +37,18 @@ func (b *batch) writeAhead() (err error) {
 	if _, err := a.transaction(x.env); err != nil {
 		return err
 	}
-	a.bytes += rows.writer.Bytes()
-	a.part = rows.writer.Cut(a.part)
+	a.bytes += sink.writer.Bytes()
+	a.chunk = sink.writer.Detach(a.chunk)
 	a.writing.Go(func() {
 		defer func() { a.panicked = recover() }()
-		a.err = a.part.Flush(a.tx)
+		a.err = a.chunk.Flush(a.tx)
 	})
 	return nil
 }
 
 // transaction waits until no chunk is being written and returns the batch's transaction, opening it
 // if necessary.
-func (a *ahead) transaction(env *storage.Env) (*storage.WriteTx, error) {
+func (a *pipelinedWriter) transaction(env *storage.Env) (*storage.WriteTx, error) {
 	if a.writing.Wait(); a.panicked != nil {
 		panic(a.panicked) // re-panic in the batch's goroutine, which may be serving a request
 	}
@@ -59,9 +59,9 @@ func (a *ahead) transaction(env *storage.Env) (*storage.WriteTx, error) {
 }
 
 // rollback discards the transaction unless it was committed.
-func (a *ahead) end() {
+func (a *pipelinedWriter) rollback() {
 	if a.writing.Wait(); a.tx != nil {
 		a.tx.Rollback()
 	}
-	a.tx, a.part = nil, nil
+	a.tx, a.chunk = nil, nil
 }

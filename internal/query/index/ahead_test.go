@@ -12,7 +12,7 @@ import (
 
 // With this limit, a chunk has 129 documents. New fields appear in late chunks, and the second
 // round replaces all entries.
-func TestBatch_WritesPartsWhileItMaps(t *testing.T) {
+func TestBatch_WritesChunksWhileMapping(t *testing.T) {
 	s := openShopOn(t, memfs.New(memfs.WithoutCrashes()), func(o *index.Options) { o.BatchBytesMax = 32 << 10 })
 	t.Cleanup(s.close)
 	put := func(parity int) {
@@ -23,7 +23,7 @@ func TestBatch_WritesPartsWhileItMaps(t *testing.T) {
 		s.put("Orders", orders)
 	}
 	put(0)
-	x := s.followed("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, _ = CreateField(o.Name, o.N) }"]}`)
+	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, _ = CreateField(o.Name, o.N) }"]}`)
 	one, err := jsondoc.Parse([]byte("1"))
 	must(t, err)
 	for parity := range 2 {

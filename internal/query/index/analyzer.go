@@ -55,47 +55,47 @@ func recipeOf(name, code string) (recipe string, err error) {
 
 // customAnalyzers holds the analyzers that a database has in addition to the built-in ones. It maps
 // lowercase names to recipes.
-type analyzers map[string]string
+type customAnalyzers map[string]string
 
 // parseAnalyzers parses a JSON object that maps names to analyzers. It skips invalid analyzers and
 // reports them in the error.
-func parseAnalyzers(object []byte) (analyzers, error) {
-	var members map[string]struct{ Code string }
+func parseAnalyzers(object []byte) (customAnalyzers, error) {
+	var definitions map[string]struct{ Code string }
 	if len(object) == 0 {
 		return nil, nil
 	}
-	if err := json.Unmarshal(object, &members); err != nil {
+	if err := json.Unmarshal(object, &definitions); err != nil {
 		return nil, fmt.Errorf("analyzers: %w", err)
 	}
-	all := analyzers{}
-	var failed error
-	for name, a := range members {
+	all := customAnalyzers{}
+	var errs error
+	for name, a := range definitions {
 		recipe, err := recipeOf(name, a.Code)
 		if err != nil {
-			failed = errors.Join(failed, err)
+			errs = errors.Join(errs, err)
 			continue
 		}
 		all[key(name)] = recipe
 	}
-	return all, failed
+	return all, errs
 }
 
 // analyzerKey returns the key of an analyzer in customAnalyzers. A definition may qualify the name
 // with a namespace before it and an assembly after it.
-func plainName(name string) string {
+func analyzerKey(name string) string {
 	name, _, _ = strings.Cut(name, ",")
 	return key(strings.TrimSpace(name[strings.LastIndexByte(name, '.')+1:]))
 }
 
 // resolve returns sp with the recipes of the custom analyzers that its fields use.
-func (all analyzers) given(sp spec) spec {
+func (all customAnalyzers) resolve(sp spec) spec {
 	sp.analyzers = ""
 	if sp.static == nil {
 		return sp
 	}
 	used := map[string]string{}
 	for _, f := range sp.static.Fields {
-		name := plainName(f.Analyzer)
+		name := analyzerKey(f.Analyzer)
 		if recipe, ok := all[name]; ok && !isBuiltIn(f.Analyzer) {
 			used[name] = recipe
 		}
@@ -113,21 +113,21 @@ func (all analyzers) given(sp spec) spec {
 
 // retainDeletedAnalyzers lets open indexes keep using analyzers that were deleted after the indexes
 // were built. The analyzers must exist again only when such an index is reset or redefined.
-func (s *Set) keepAnalyzers(open []*Index) {
+func (s *Set) retainDeletedAnalyzers(open []*Index) {
 	for _, x := range open {
-		had := x.spec.Load()
-		sp, ok := s.wanted[key(x.Name())]
-		if !ok || sp.static == nil || had.static == nil || sp.lacksNone() || !had.lacksNone() {
+		current := x.spec.Load()
+		sp, ok := s.desired[key(x.Name())]
+		if !ok || sp.static == nil || current.static == nil || sp.hasAllAnalyzers() || !current.hasAllAnalyzers() {
 			continue
 		}
-		if sp.analyzers = had.analyzers; x.holds(sp) {
-			s.wanted[key(x.Name())] = sp
+		if sp.analyzers = current.analyzers; x.matchesSpec(sp) {
+			s.desired[key(x.Name())] = sp
 		}
 	}
 }
 
 // hasAllAnalyzers reports whether every analyzer that the definition names is available.
-func (s spec) lacksNone() bool {
+func (s spec) hasAllAnalyzers() bool {
 	for _, f := range s.static.Fields {
 		if _, ok := s.analyzer(f.Analyzer); !ok {
 			return false
@@ -148,10 +148,10 @@ func (s spec) analyzer(name string) (string, bool) {
 	if name == "" || isBuiltIn(name) {
 		return name, true
 	}
-	var own map[string]string
-	if s.analyzers == "" || json.Unmarshal([]byte(s.analyzers), &own) != nil {
+	var custom map[string]string
+	if s.analyzers == "" || json.Unmarshal([]byte(s.analyzers), &custom) != nil {
 		return "", false
 	}
-	recipe, ok := own[plainName(name)]
+	recipe, ok := custom[analyzerKey(name)]
 	return recipe, ok
 }

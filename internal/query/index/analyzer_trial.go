@@ -4,7 +4,7 @@ import "github.com/rookerydb/rookery/internal/query/text"
 
 // DryRunAnalyzer runs the analyzer defined by code on sample. It returns at most limit terms and
 // reports whether there are more. The error is an *AnalyzerError.
-func TryAnalyzer(name, code, sample string, most int) (terms []string, more bool, err error) {
+func DryRunAnalyzer(name, code, sample string, limit int) (terms []string, more bool, err error) {
 	recipe, err := recipeOf(name, code)
 	if err != nil {
 		return nil, false, err
@@ -12,7 +12,7 @@ func TryAnalyzer(name, code, sample string, most int) (terms []string, more bool
 	a, _ := text.Find(recipe) // cannot fail: recipeOf has validated the recipe
 	terms = []string{}
 	for t := range a.Terms([]byte(sample)) {
-		if len(terms) == most {
+		if len(terms) == limit {
 			return terms, true, nil
 		}
 		terms = append(terms, string(t.Text))

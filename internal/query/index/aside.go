@@ -11,17 +11,17 @@ import (
 
 // openInMemory opens an in-memory index that is not listed in the set and has no indexing loop. It
 // reads from documents, which may be an older snapshot.
-func (s *Set) openAside(sp spec, documents Documents) (*Index, error) {
-	aside := &Set{o: s.o, store: s.store}
-	aside.o.Documents, aside.o.Changes = documents, nil
-	aside.list.Store(s.list.Load()) // needed to reject maps that load the index's own output
-	x := &Index{set: aside, stopped: make(chan struct{}), changed: make(chan struct{}), stop: func() {}, log: s.o.Logger, program: &program{}}
+func (s *Set) openInMemory(sp spec, documents DocumentSource) (*Index, error) {
+	private := &Set{o: s.o, store: s.store}
+	private.o.Documents, private.o.Changes = documents, nil
+	private.list.Store(s.list.Load()) // needed to reject maps that load the index's own output
+	x := &Index{set: private, stopped: make(chan struct{}), changed: make(chan struct{}), stop: func() {}, log: s.o.Logger, program: &program{}}
 	close(x.stopped)
-	s.changing.Lock()
-	o := s.environment("aside")
-	s.changing.Unlock()
+	s.mu.Lock()
+	o := s.storageOptions("aside")
+	s.mu.Unlock()
 	o.FS, o.ManualFlush = memfs.New(memfs.WithoutCrashes()), true
-	return x, s.openParts(x, sp, o)
+	return x, s.openEnvironment(x, sp, o)
 }
 
 // OpenSnapshotAt is like OpenSnapshot for a point in time: the result has exactly the entries that
@@ -29,112 +29,112 @@ func (s *Set) openAside(sp spec, documents Documents) (*Index, error) {
 // index. If the index's sources have changed since, or the index does not catch up in time, the
 // documents are indexed again in memory. That is limited in time and size, and fails with a
 // *PointInTimeError. Compare-exchange values are always the current ones.
-func (x *Index) ReadAt(ctx context.Context, documents *storage.ReadTx) (*Reading, error) {
+func (x *Index) OpenSnapshotAt(ctx context.Context, documents *storage.ReadTx) (*Snapshot, error) {
 	last, err := x.set.store.LastEtag(documents)
 	if err != nil {
 		return nil, err
 	}
-	within, cancel := context.WithTimeout(ctx, pastTimeMax)
+	limited, cancel := context.WithTimeout(ctx, pointInTimeDurationMax)
 	defer cancel()
-	err = x.waitFor(within, last, x.valuesNow())
-	if err != nil && (ctx.Err() != nil || within.Err() == nil) {
+	err = x.waitFor(limited, last, x.currentExchangeIndex())
+	if err != nil && (ctx.Err() != nil || limited.Err() == nil) {
 		return nil, err
 	}
 	if err == nil {
-		reading, err := x.readUnmoved(last)
-		if reading != nil || err != nil {
-			return reading, err
+		snapshot, err := x.snapshotIfUnchanged(last)
+		if snapshot != nil || err != nil {
+			return snapshot, err
 		}
 	}
-	return x.set.readPast(ctx, *x.spec.Load(), documents)
+	return x.set.buildPointInTime(ctx, *x.spec.Load(), documents)
 }
 
 // snapshotIfUnchanged is like OpenSnapshot, but returns nil if any source of the index was written
 // after the etag last.
-func (x *Index) readUnmoved(last int64) (*Reading, error) {
-	reading, err := x.Read()
+func (x *Index) snapshotIfUnchanged(last int64) (*Snapshot, error) {
+	snapshot, err := x.OpenSnapshot()
 	if err != nil {
 		return nil, err
 	}
-	if moved, err := reading.hasMoved(last); moved || err != nil {
-		reading.Close()
+	if changed, err := snapshot.sourcesChangedAfter(last); changed || err != nil {
+		snapshot.Close()
 		return nil, err
 	}
-	return reading, nil
+	return snapshot, nil
 }
 
 // sourcesChangedAfter reports whether anything that the index reads was written after the etag
 // last.
-func (r *Reading) hasMoved(last int64) (moved bool, err error) {
+func (r *Snapshot) sourcesChangedAfter(last int64) (changed bool, err error) {
 	x := r.index
 	err = x.set.o.Documents.View(func(tx *storage.ReadTx) error {
 		if x.program.kind != entry.Documents {
-			if moved, err = x.hasPartsAfter(tx, last); moved || err != nil {
+			if changed, err = x.hasExtensionChangesAfter(tx, last); changed || err != nil {
 				return err
 			}
 		}
 		for _, c := range r.progress.cursors {
-			if moved, err = x.set.store.CollectionChanged(tx, c.collection, last); moved || err != nil {
+			if changed, err = x.set.store.CollectionChanged(tx, c.collection, last); changed || err != nil {
 				return err
 			}
 		}
 		return nil
 	})
-	return moved, err
+	return changed, err
 }
 
 // buildPointInTime indexes documents in memory and returns a snapshot of the result. The index is
 // freed when the snapshot is closed.
-func (s *Set) readPast(ctx context.Context, sp spec, documents *storage.ReadTx) (*Reading, error) {
+func (s *Set) buildPointInTime(ctx context.Context, sp spec, documents *storage.ReadTx) (*Snapshot, error) {
 	select {
-	case s.trials <- struct{}{}:
-		defer func() { <-s.trials }()
+	case s.inMemorySlots <- struct{}{}:
+		defer func() { <-s.inMemorySlots }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	x, err := s.openAside(sp, past{documents, s.store})
+	x, err := s.openInMemory(sp, fixedDocuments{documents, s.store})
 	if err != nil {
 		return nil, err
 	}
 	defer x.close() // an open snapshot stays valid
-	if err := x.takeAll(ctx); err != nil {
+	if err := x.indexAll(ctx); err != nil {
 		return nil, err
 	}
-	return x.Read()
+	return x.OpenSnapshot()
 }
 
 // indexAll indexes all documents, unless that exceeds the time or memory limit.
-func (x *Index) takeAll(ctx context.Context) error {
-	within, cancel := context.WithTimeout(ctx, pastTimeMax)
+func (x *Index) indexAll(ctx context.Context) error {
+	limited, cancel := context.WithTimeout(ctx, pointInTimeDurationMax)
 	defer cancel()
 	for bytes := int64(0); ; {
 		b := x.newBatch()
-		err := b.takeIn(within)
-		if within.Err() != nil && ctx.Err() == nil {
-			return &PastError{Name: x.Name()}
+		err := b.indexChanges(limited)
+		if limited.Err() != nil && ctx.Err() == nil {
+			return &PointInTimeError{Name: x.Name()}
 		}
 		if err != nil {
 			return err
 		}
-		if x.settle(b); !b.full {
+		if x.publishBatch(b); !b.full {
 			return nil
 		}
-		if bytes += b.stats.Bytes; bytes > x.set.o.PastBytesMax {
-			return &PastError{Name: x.Name()}
+		if bytes += b.stats.Bytes; bytes > x.set.o.PointInTimeBytesMax {
+			return &PointInTimeError{Name: x.Name()}
 		}
 	}
 }
 
 // fixedDocuments is a DocumentSource that always reads the same snapshot.
-type past struct {
+type fixedDocuments struct {
 	tx    *storage.ReadTx
 	store *bundle.Store
 }
 
-func (p past) View(fn func(tx *storage.ReadTx) error) error {
-	tx := p.tx.Again() // a separate transaction releases the pages that each batch has read
+func (p fixedDocuments) View(fn func(tx *storage.ReadTx) error) error {
+	tx := p.tx.Clone() // a separate transaction releases the pages that each batch has read
 	defer tx.Close()
 	return fn(tx)
 }
 
-func (p past) Store() *bundle.Store { return p.store }
+func (p fixedDocuments) Store() *bundle.Store { return p.store }

@@ -12,21 +12,21 @@ import (
 )
 
 // define applies one static definition and returns its index.
-func (s *shop) followed(name, text string) *index.Index {
+func (s *shop) define(name, text string) *index.Index {
 	s.t.Helper()
-	must(s.t, s.indexes.Follow([]byte(`{"`+name+`":`+text+`}`), nil))
+	must(s.t, s.indexes.ApplyDefinitions([]byte(`{"`+name+`":`+text+`}`), nil))
 	x, err := s.indexes.Index(name)
 	must(s.t, err)
 	return x
 }
 
 // idsAt returns the IDs of the documents with City = Ulm in the index as of tx.
-func (s *shop) past(x *index.Index, tx *storage.ReadTx) (ids []string) {
+func (s *shop) idsAt(x *index.Index, tx *storage.ReadTx) (ids []string) {
 	s.t.Helper()
-	r, err := x.ReadAt(s.t.Context(), tx)
+	r, err := x.OpenSnapshotAt(s.t.Context(), tx)
 	must(s.t, err)
 	defer r.Close()
-	found, err := r.Rows.Search(context.Background(), inverted.Request{Query: inverted.Equal{Field: "City", Value: value(s.t, `"Ulm"`)}})
+	found, err := r.Reader.Search(context.Background(), inverted.Request{Query: inverted.Equal{Field: "City", Value: value(s.t, `"Ulm"`)}})
 	must(s.t, err)
 	for hit, err := range found.Hits() {
 		must(s.t, err)
@@ -37,9 +37,9 @@ func (s *shop) past(x *index.Index, tx *storage.ReadTx) (ids []string) {
 
 // A point-in-time snapshot reflects the documents of that time, even if a document was since
 // written, deleted or added, or a loaded document has changed.
-func TestReadAt_IsOfThen(t *testing.T) {
+func TestOpenSnapshotAt_MatchesOlderSnapshot(t *testing.T) {
 	s := openShop(t)
-	x := s.followed("A", `{"Name":"A","Maps":["from o in docs.Orders select new { LoadDocument(o.Company, \"Companies\").City }"]}`)
+	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { LoadDocument(o.Company, \"Companies\").City }"]}`)
 	s.put("Companies", map[string]string{"c/1": `{"City":"Ulm"}`, "c/2": `{"City":"Bonn"}`})
 	s.put("Orders", map[string]string{"o/1": `{"Company":"c/1"}`})
 	s.put("Orders", map[string]string{"o/2": `{"Company":"c/1"}`})
@@ -53,10 +53,10 @@ func TestReadAt_IsOfThen(t *testing.T) {
 	} {
 		tx, err := s.env.Read()
 		must(t, err)
-		before := s.past(x, tx)
+		before := s.idsAt(x, tx)
 		change()
 		must(t, x.Wait(t.Context()))
-		if after := s.past(x, tx); len(before) == 0 && name == "nothing" || len(after) != len(before) {
+		if after := s.idsAt(x, tx); len(before) == 0 && name == "nothing" || len(after) != len(before) {
 			t.Errorf("%s: found %v, before it %v", name, after, before)
 		}
 		tx.Close()
@@ -66,22 +66,22 @@ func TestReadAt_IsOfThen(t *testing.T) {
 }
 
 // A point-in-time build that is too large for one query is rejected.
-func TestReadAt_HasAnEnd(t *testing.T) {
-	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.BatchBytesMax, o.PastBytesMax = 1, 1 })
+func TestOpenSnapshotAt_EnforcesSizeLimit(t *testing.T) {
+	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.BatchBytesMax, o.PointInTimeBytesMax = 1, 1 })
 	defer s.close()
-	x := s.followed("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.City }"]}`)
+	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.City }"]}`)
 	for _, id := range []string{"o/1", "o/2", "o/3"} {
 		s.put("Orders", map[string]string{id: `{"City":"Ulm"}`})
 	}
 	tx, err := s.env.Read()
 	must(t, err)
 	defer tx.Close()
-	if got := s.past(x, tx); len(got) != 3 {
+	if got := s.idsAt(x, tx); len(got) != 3 {
 		t.Errorf("found %v", got)
 	}
 	s.put("Orders", map[string]string{"o/1": ""})
-	_, err = x.ReadAt(t.Context(), tx)
-	if _, ok := errors.AsType[*index.PastError](err); !ok {
+	_, err = x.OpenSnapshotAt(t.Context(), tx)
+	if _, ok := errors.AsType[*index.PointInTimeError](err); !ok {
 		t.Errorf("%v, want a PointInTimeError", err)
 	}
 }

@@ -16,58 +16,58 @@ import (
 //
 // Its name is derived from its fields, as in Auto/Orders/ByCompanyAndSearch(Notes) or
 // Auto/Orders/ByCountReducedByCompany.
-type Automatic struct {
-	Name     string
-	Need     Need // in canonical form
-	Priority Priority
-	State    State
-	LockMode LockMode
+type AutoDefinition struct {
+	Name         string
+	Requirements Requirements // in canonical form
+	Priority     Priority
+	State        State
+	LockMode     LockMode
 }
 
 // newAutoDefinition returns the definition of an index that provides exactly n.
-func newAutomatic(n Need) *Automatic {
+func newAutoDefinition(n Requirements) *AutoDefinition {
 	// any index of the collection can serve a query on IDs alone, but there is none yet
 	if n = n.canonical(); len(n.Fields) == 0 {
-		n.Fields = []NeedField{{Path: inverted.FieldID}}
+		n.Fields = []RequiredField{{Path: inverted.FieldID}}
 	}
-	return &Automatic{Name: n.name(), Need: n, Priority: PriorityNormal, State: StateNormal, LockMode: LockNone}
+	return &AutoDefinition{Name: n.indexName(), Requirements: n, Priority: PriorityNormal, State: StateNormal, LockMode: LockNone}
 }
 
 // canonical returns n in a form in which equivalent requirements are identical: fields are sorted
 // by name and have no duplicates. A Search or Exact field also supports plain comparisons, so the
 // Plain field for the same path is dropped. Groups always get a Count field, which costs nothing
 // and may serve a later query.
-func (n Need) canonical() Need {
-	c := Need{Collection: n.Collection, GroupBy: slices.Clone(n.GroupBy)}
+func (n Requirements) canonical() Requirements {
+	c := Requirements{Collection: n.Collection, GroupBy: slices.Clone(n.GroupBy)}
 	if len(n.GroupBy) > 0 {
-		c.add(NeedField{Kind: Count})
+		c.add(RequiredField{Kind: Count})
 	}
 	for _, f := range n.Fields {
-		if f.Kind != Plain || f.Suggestions || !n.finds(f.Path) {
+		if f.Kind != Plain || f.Suggestions || !n.impliesPlain(f.Path) {
 			c.add(f)
 		}
 	}
-	slices.SortFunc(c.Fields, func(a, b NeedField) int {
-		return cmp.Or(cmp.Compare(a.place(), b.place()), cmp.Compare(a.title(), b.title()))
+	slices.SortFunc(c.Fields, func(a, b RequiredField) int {
+		return cmp.Or(cmp.Compare(a.sortKey(), b.sortKey()), cmp.Compare(a.displayName(), b.displayName()))
 	})
-	slices.SortFunc(c.GroupBy, func(a, b NeedKey) int { return cmp.Compare(a.Path, b.Path) })
+	slices.SortFunc(c.GroupBy, func(a, b GroupKey) int { return cmp.Compare(a.Path, b.Path) })
 	return c
 }
 
 // impliesPlain reports whether plain comparisons on path are supported without a Plain field for
 // it.
-func (n Need) finds(path string) bool {
-	isKey := slices.ContainsFunc(n.GroupBy, func(k NeedKey) bool { return k.Path == path })
-	return isKey || slices.ContainsFunc(n.Fields, func(f NeedField) bool { return f.Path == path && (f.Kind == Exact || f.Kind == Search) })
+func (n Requirements) impliesPlain(path string) bool {
+	isKey := slices.ContainsFunc(n.GroupBy, func(k GroupKey) bool { return k.Path == path })
+	return isKey || slices.ContainsFunc(n.Fields, func(f RequiredField) bool { return f.Path == path && (f.Kind == Exact || f.Kind == Search) })
 }
 
 // add adds f. If a field with that name exists, add merges the options of f into it.
-func (n *Need) add(f NeedField) {
+func (n *Requirements) add(f RequiredField) {
 	for i := range n.Fields {
-		have := &n.Fields[i]
-		if have.Name() == f.Name() {
-			have.Positions = have.Positions || f.Positions
-			have.Suggestions = have.Suggestions || f.Suggestions
+		existing := &n.Fields[i]
+		if existing.Name() == f.Name() {
+			existing.Positions = existing.Positions || f.Positions
+			existing.Suggestions = existing.Suggestions || f.Suggestions
 			return
 		}
 	}
@@ -76,7 +76,7 @@ func (n *Need) add(f NeedField) {
 
 // displayName returns the field as it appears in an index name: its name, with a function name
 // capitalized. A sum appears as its path.
-func (f NeedField) title() string {
+func (f RequiredField) displayName() string {
 	name := f.Name()
 	if f.Kind == Sum {
 		return f.Path
@@ -89,13 +89,13 @@ func (f NeedField) title() string {
 
 // sortKey returns the key by which fields are sorted. Of two points, the one whose path is a prefix
 // of the other's comes first.
-func (f NeedField) place() string { return strings.ReplaceAll(key(f.title()), "|", " ") }
+func (f RequiredField) sortKey() string { return strings.ReplaceAll(key(f.displayName()), "|", " ") }
 
 // indexName returns the name of the auto-index for n, which must be canonical.
-func (n Need) name() string {
+func (n Requirements) indexName() string {
 	var fields, keys []string
 	for _, f := range n.Fields {
-		fields = append(fields, f.title())
+		fields = append(fields, f.displayName())
 	}
 	for _, k := range n.GroupBy {
 		if k.Array {
@@ -107,11 +107,11 @@ func (n Need) name() string {
 	if len(keys) > 0 {
 		name += "ReducedBy" + strings.Join(keys, "And")
 	}
-	return shorten(name)
+	return shortenName(name)
 }
 
 // shortenName truncates a name that is too long and appends a hash of the full name.
-func shorten(name string) string {
+func shortenName(name string) string {
 	if utf8.RuneCountInString(name) <= nameRunesMax {
 		return name
 	}
@@ -122,24 +122,24 @@ func shorten(name string) string {
 
 // sameGranularity reports whether the entries of indexes for n and other represent the same things:
 // the documents of one collection, or groups by the same keys.
-func (n Need) sameRows(other Need) bool {
+func (n Requirements) sameGranularity(other Requirements) bool {
 	return key(n.Collection) == key(other.Collection) && slices.Equal(n.GroupBy, other.GroupBy)
 }
 
 // Mismatch returns a human-readable reason why the index cannot serve a query with the requirements
 // n, or "" if it can.
-func (a *Automatic) Covers(n Need) (why string) {
+func (a *AutoDefinition) Mismatch(n Requirements) (reason string) {
 	n = n.canonical()
 	switch {
-	case key(a.Need.Collection) != key(n.Collection):
+	case key(a.Requirements.Collection) != key(n.Collection):
 		return "it indexes another collection"
-	case !slices.Equal(a.Need.GroupBy, n.GroupBy) && len(n.GroupBy) == 0:
+	case !slices.Equal(a.Requirements.GroupBy, n.GroupBy) && len(n.GroupBy) == 0:
 		return "it is a map-reduce index"
-	case !slices.Equal(a.Need.GroupBy, n.GroupBy):
+	case !slices.Equal(a.Requirements.GroupBy, n.GroupBy):
 		return "it groups by other fields"
 	}
 	for _, f := range n.Fields {
-		if !a.Need.has(f) {
+		if !a.Requirements.has(f) {
 			return "it does not index " + f.Name()
 		}
 	}
@@ -147,42 +147,42 @@ func (a *Automatic) Covers(n Need) (why string) {
 }
 
 // has reports whether n, which must be canonical, provides f.
-func (n Need) has(f NeedField) bool {
-	for _, have := range n.Fields {
-		if have.Name() == f.Name() {
-			return (have.Positions || !f.Positions) && (have.Suggestions || !f.Suggestions)
+func (n Requirements) has(f RequiredField) bool {
+	for _, existing := range n.Fields {
+		if existing.Name() == f.Name() {
+			return (existing.Positions || !f.Positions) && (existing.Suggestions || !f.Suggestions)
 		}
 	}
-	return f.Kind == Plain && !f.Suggestions && n.finds(f.Path)
+	return f.Kind == Plain && !f.Suggestions && n.impliesPlain(f.Path)
 }
 
 // mergeAutoDefinitions returns the definition of an index that serves n and also replaces those of
 // the others that have the same granularity. A collection thus converges to one auto-index, or to
 // several with about autoIndexFieldsMax fields each.
-func widened(n Need, others []*Automatic) *Automatic {
+func mergeAutoDefinitions(n Requirements, others []*AutoDefinition) *AutoDefinition {
 	n = n.canonical()
-	narrowFirst := slices.SortedStableFunc(slices.Values(others), func(a, b *Automatic) int { return len(a.Need.Fields) - len(b.Need.Fields) })
+	narrowFirst := slices.SortedStableFunc(slices.Values(others), func(a, b *AutoDefinition) int { return len(a.Requirements.Fields) - len(b.Requirements.Fields) })
 	for _, other := range narrowFirst {
-		if !n.sameRows(other.Need) {
+		if !n.sameGranularity(other.Requirements) {
 			continue
 		}
-		n.Collection = other.Need.Collection // keep the casing of the first index
+		n.Collection = other.Requirements.Collection // keep the casing of the first index
 		wider := n
 		wider.Fields = slices.Clone(n.Fields)
-		for _, f := range other.Need.Fields {
+		for _, f := range other.Requirements.Fields {
 			wider.add(f)
 		}
-		if len(wider.Fields) <= widthMax {
+		if len(wider.Fields) <= autoIndexFieldsMax {
 			n = wider
 		}
 	}
-	return newAutomatic(n)
+	return newAutoDefinition(n)
 }
 
 // supersededBy reports whether other is a different index that serves every query that a serves.
-func (a *Automatic) supersededBy(other *Automatic) bool {
-	if key(a.Name) == key(other.Name) || other.Covers(a.Need) != "" {
+func (a *AutoDefinition) supersededBy(other *AutoDefinition) bool {
+	if key(a.Name) == key(other.Name) || other.Mismatch(a.Requirements) != "" {
 		return false
 	}
-	return a.Covers(other.Need) != "" || other.Name < a.Name // of two equivalent indexes, the first by name stays
+	return a.Mismatch(other.Requirements) != "" || other.Name < a.Name // of two equivalent indexes, the first by name stays
 }

@@ -8,31 +8,31 @@ import (
 
 // autoDefinitionJSON is an auto-index definition in the database record, in the format that clients
 // use.
-type automaticJSON struct {
+type autoDefinitionJSON struct {
 	Type          Type
 	Name          string
 	Collection    string
 	Priority      Priority
 	State         State
 	LockMode      LockMode
-	MapFields     map[string]*automaticField
-	GroupByFields map[string]*automaticField
+	MapFields     map[string]*autoFieldJSON
+	GroupByFields map[string]*autoFieldJSON
 }
 
 // autoFieldJSON is a field or a group by key of an auto-index. Indexing lists all the ways in which
 // the values at one path are indexed.
-type automaticField struct {
+type autoFieldJSON struct {
 	Storage              string
 	Indexing             string
 	Aggregation          string
-	Spatial              *automaticPlace
+	Spatial              *autoSpatialJSON
 	GroupByArrayBehavior string
 	Suggestions          bool
 	IsNameQuoted         bool
 }
 
 // autoSpatialJSON identifies the paths that make up a spatial field.
-type automaticPlace struct {
+type autoSpatialJSON struct {
 	MethodType      string
 	MethodArguments []string
 }
@@ -40,32 +40,32 @@ type automaticPlace struct {
 // Values of the properties of autoFieldJSON.
 const (
 	indexingPositions = "Highlighting"
-	keyOfItems        = "ByIndividualValues"
-	keyOfArray        = "ByContent"
+	groupByItems      = "ByIndividualValues"
+	groupByWholeArray = "ByContent"
 )
 
 // JSON returns the definition as it is stored in the database record.
-func (a *Automatic) JSON() []byte {
-	out := automaticJSON{
-		Type: AutoMapType(a.Need), Name: a.Name, Collection: a.Need.Collection, Priority: a.Priority, State: a.State, LockMode: a.LockMode,
-		MapFields: map[string]*automaticField{}, GroupByFields: map[string]*automaticField{},
+func (a *AutoDefinition) JSON() []byte {
+	out := autoDefinitionJSON{
+		Type: AutoMapType(a.Requirements), Name: a.Name, Collection: a.Requirements.Collection, Priority: a.Priority, State: a.State, LockMode: a.LockMode,
+		MapFields: map[string]*autoFieldJSON{}, GroupByFields: map[string]*autoFieldJSON{},
 	}
-	for _, f := range a.Need.Fields {
+	for _, f := range a.Requirements.Fields {
 		name := f.Path
 		if f.Kind == Point || f.Kind == WKT || f.Kind == Count {
 			name = f.Name()
 		}
-		have := out.MapFields[name]
-		if have == nil {
-			have = newAutomaticField()
-			out.MapFields[name] = have
+		field := out.MapFields[name]
+		if field == nil {
+			field = newAutoFieldJSON()
+			out.MapFields[name] = field
 		}
-		have.take(f)
+		field.merge(f)
 	}
-	for _, k := range a.Need.GroupBy {
-		f := newAutomaticField()
-		if f.GroupByArrayBehavior = keyOfItems; k.Array {
-			f.GroupByArrayBehavior = keyOfArray
+	for _, k := range a.Requirements.GroupBy {
+		f := newAutoFieldJSON()
+		if f.GroupByArrayBehavior = groupByItems; k.Array {
+			f.GroupByArrayBehavior = groupByWholeArray
 		}
 		out.GroupByFields[k.Path] = f
 	}
@@ -77,77 +77,77 @@ func (a *Automatic) JSON() []byte {
 }
 
 // AutoMapType returns the type of the auto-index for n.
-func AutoMapType(n Need) Type {
+func AutoMapType(n Requirements) Type {
 	if len(n.GroupBy) > 0 {
 		return TypeAutoMapReduce
 	}
 	return TypeAutoMap
 }
 
-func newAutomaticField() *automaticField {
-	return &automaticField{Storage: "No", Indexing: "Default", Aggregation: "None", GroupByArrayBehavior: "NotApplicable"}
+func newAutoFieldJSON() *autoFieldJSON {
+	return &autoFieldJSON{Storage: "No", Indexing: "Default", Aggregation: "None", GroupByArrayBehavior: "NotApplicable"}
 }
 
 // merge adds the indexing options of a required field to f.
-func (f *automaticField) take(need NeedField) {
-	f.Suggestions = f.Suggestions || need.Suggestions
-	switch need.Kind {
+func (f *autoFieldJSON) merge(required RequiredField) {
+	f.Suggestions = f.Suggestions || required.Suggestions
+	switch required.Kind {
 	case Plain:
 	case Exact:
 		f.addIndexing("Exact")
 	case Search:
 		f.addIndexing("Search")
 	case Point:
-		f.Spatial = &automaticPlace{MethodType: "Point", MethodArguments: []string{need.Path, need.Longitude}}
+		f.Spatial = &autoSpatialJSON{MethodType: "Point", MethodArguments: []string{required.Path, required.Longitude}}
 	case WKT:
-		f.Spatial = &automaticPlace{MethodType: "Wkt", MethodArguments: []string{need.Path}}
+		f.Spatial = &autoSpatialJSON{MethodType: "Wkt", MethodArguments: []string{required.Path}}
 	case Count:
 		f.Aggregation = "Count"
 	case Sum:
 		f.Aggregation = "Sum"
 	}
-	if need.Positions {
+	if required.Positions {
 		f.addIndexing(indexingPositions)
 	}
 }
 
-func (f *automaticField) addIndexing(word string) {
+func (f *autoFieldJSON) addIndexing(mode string) {
 	if f.Indexing == "Default" {
-		f.Indexing = word
+		f.Indexing = mode
 	} else {
-		f.Indexing += ", " + word
+		f.Indexing += ", " + mode
 	}
 }
 
 // ParseAutoDefinition parses the output of JSON, from this or another version. The error is a
 // *DefinitionError.
-func ParseAutomatic(text []byte) (*Automatic, error) {
-	var in automaticJSON
+func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
+	var in autoDefinitionJSON
 	if err := json.Unmarshal(text, &in); err != nil {
 		return nil, &DefinitionError{Name: in.Name, Why: "it is no definition: " + err.Error()}
 	}
-	n := Need{Collection: in.Collection}
+	n := Requirements{Collection: in.Collection}
 	for path, f := range in.MapFields {
 		if f == nil {
 			continue
 		}
-		fields, why := f.fields(path)
-		if why != "" {
-			return nil, &DefinitionError{Name: in.Name, Why: "field " + path + ": " + why}
+		fields, reason := f.fields(path)
+		if reason != "" {
+			return nil, &DefinitionError{Name: in.Name, Why: "field " + path + ": " + reason}
 		}
 		n.Fields = append(n.Fields, fields...)
 	}
 	for path, f := range in.GroupByFields {
-		n.GroupBy = append(n.GroupBy, NeedKey{Path: path, Array: f != nil && f.GroupByArrayBehavior == keyOfArray})
+		n.GroupBy = append(n.GroupBy, GroupKey{Path: path, Array: f != nil && f.GroupByArrayBehavior == groupByWholeArray})
 	}
-	a := &Automatic{Name: in.Name, Need: n.canonical(), Priority: in.Priority, State: in.State, LockMode: in.LockMode}
+	a := &AutoDefinition{Name: in.Name, Requirements: n.canonical(), Priority: in.Priority, State: in.State, LockMode: in.LockMode}
 	orDefault(&a.Priority, PriorityNormal)
 	orDefault(&a.State, StateNormal)
 	orDefault(&a.LockMode, LockNone)
 	if !strings.HasPrefix(key(a.Name), key(AutoPrefix)) {
 		return nil, &DefinitionError{Name: in.Name, Why: "names of automatic indexes begin with " + AutoPrefix}
 	}
-	if len(a.Need.Fields) == 0 {
+	if len(a.Requirements.Fields) == 0 {
 		return nil, &DefinitionError{Name: in.Name, Why: "it has no field"}
 	}
 	return a, nil
@@ -155,21 +155,21 @@ func ParseAutomatic(text []byte) (*Automatic, error) {
 
 // fields converts the JSON field with the given name to required fields. If it is invalid, reason
 // says why.
-func (f *automaticField) fields(name string) (fields []NeedField, why string) {
+func (f *autoFieldJSON) fields(name string) (fields []RequiredField, reason string) {
 	if s := f.Spatial; s != nil {
 		switch {
 		case s.MethodType == "Point" && len(s.MethodArguments) == 2:
-			return []NeedField{{Kind: Point, Path: s.MethodArguments[0], Longitude: s.MethodArguments[1]}}, ""
+			return []RequiredField{{Kind: Point, Path: s.MethodArguments[0], Longitude: s.MethodArguments[1]}}, ""
 		case s.MethodType == "Wkt" && len(s.MethodArguments) == 1:
-			return []NeedField{{Kind: WKT, Path: s.MethodArguments[0]}}, ""
+			return []RequiredField{{Kind: WKT, Path: s.MethodArguments[0]}}, ""
 		}
 		return nil, "its place is neither a point nor a text in WKT"
 	}
 	switch f.Aggregation {
 	case "Count":
-		return []NeedField{{Kind: Count}}, ""
+		return []RequiredField{{Kind: Count}}, ""
 	case "Sum":
-		return []NeedField{{Kind: Sum, Path: name}}, ""
+		return []RequiredField{{Kind: Sum, Path: name}}, ""
 	case "", "None":
 	default:
 		return nil, "its aggregation is neither Count nor Sum"
@@ -179,13 +179,13 @@ func (f *automaticField) fields(name string) (fields []NeedField, why string) {
 	for _, word := range words {
 		switch word {
 		case "Exact":
-			fields = append(fields, NeedField{Kind: Exact, Path: name})
+			fields = append(fields, RequiredField{Kind: Exact, Path: name})
 		case "Search":
-			fields = append(fields, NeedField{Kind: Search, Path: name, Positions: positions})
+			fields = append(fields, RequiredField{Kind: Search, Path: name, Positions: positions})
 		}
 	}
 	if len(fields) == 0 || f.Suggestions {
-		fields = append(fields, NeedField{Kind: Plain, Path: name, Suggestions: f.Suggestions})
+		fields = append(fields, RequiredField{Kind: Plain, Path: name, Suggestions: f.Suggestions})
 	}
 	return fields, ""
 }

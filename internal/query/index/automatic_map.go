@@ -10,46 +10,46 @@ import (
 
 // autoMap is the map of an auto-index. It produces one entry per document, whose values point into
 // the document without copying. It does not allocate once its buffers have grown.
-type automaticMap struct {
+type autoMap struct {
 	collection string
-	fields     []automaticPath
+	fields     []autoMapPath
 	names      []string
 
-	row    [1]entry.Entry
-	values []jsondoc.Value // backing array for the values of all fields
-	places []byte          // backing buffer for points, encoded as jsondoc values
-	parser jsondoc.Parser
-	text   []byte
-	none   [1]jsondoc.Value // the value of fields whose path holds an empty array
+	row        [1]entry.Entry
+	values     []jsondoc.Value // backing array for the values of all fields
+	points     []byte          // backing buffer for points, encoded as jsondoc values
+	parser     jsondoc.Parser
+	text       []byte
+	emptyArray [1]jsondoc.Value // the value of fields whose path holds an empty array
 }
 
 // autoMapPath is a document path with the field names under which its values are indexed: plain,
 // exact and full-text.
-type automaticPath struct {
-	path      string
-	walked    string // path relative to its root, which is the body or the metadata
-	longitude string
-	kind      FieldKind
-	names     []string
+type autoMapPath struct {
+	path         string
+	relativePath string // path relative to its root, which is the body or the metadata
+	longitude    string
+	kind         FieldKind
+	names        []string
 }
 
-func newAutomaticMap(n Need) *automaticMap {
-	none, err := jsondoc.Parse([]byte("[]"))
+func newAutoMap(n Requirements) *autoMap {
+	empty, err := jsondoc.Parse([]byte("[]"))
 	if err != nil {
 		panic("BUG: cannot parse []: " + err.Error())
 	}
-	m := &automaticMap{collection: n.Collection, none: [1]jsondoc.Value{none.Root()}}
+	m := &autoMap{collection: n.Collection, emptyArray: [1]jsondoc.Value{empty.Root()}}
 	at := map[string]int{}
 	for _, f := range n.Fields {
 		if f.Kind == Point || f.Kind == WKT {
-			m.fields = append(m.fields, automaticPath{path: f.Path, walked: f.Path, longitude: f.Longitude, kind: f.Kind, names: []string{f.Name()}})
+			m.fields = append(m.fields, autoMapPath{path: f.Path, relativePath: f.Path, longitude: f.Longitude, kind: f.Kind, names: []string{f.Name()}})
 			continue
 		}
 		i, ok := at[f.Path]
 		if !ok {
 			i = len(m.fields)
 			at[f.Path] = i
-			m.fields = append(m.fields, automaticPath{path: f.Path, walked: strings.TrimPrefix(f.Path, metadataPath), names: []string{f.Path}})
+			m.fields = append(m.fields, autoMapPath{path: f.Path, relativePath: strings.TrimPrefix(f.Path, metadataPath), names: []string{f.Path}})
 		}
 		if f.Kind != Plain {
 			m.fields[i].names = append(m.fields[i].names, f.Name())
@@ -62,7 +62,7 @@ func newAutomaticMap(n Need) *automaticMap {
 }
 
 // autoFieldOptions returns the field options of an auto-index.
-func automaticOptions(n Need) map[string]entry.Options {
+func autoFieldOptions(n Requirements) map[string]entry.Options {
 	options := map[string]entry.Options{}
 	for _, f := range n.Fields {
 		switch f.Kind {
@@ -80,21 +80,21 @@ func automaticOptions(n Need) map[string]entry.Options {
 	return options
 }
 
-func (m *automaticMap) Source() entry.Source { return entry.Source{Collection: m.collection} }
-func (m *automaticMap) Fields() []string     { return m.names }
-func (m *automaticMap) Dynamic() bool        { return false }
-func (m *automaticMap) Close()               {}
+func (m *autoMap) Source() entry.Source { return entry.Source{Collection: m.collection} }
+func (m *autoMap) Fields() []string     { return m.names }
+func (m *autoMap) Dynamic() bool        { return false }
+func (m *autoMap) Close()               {}
 
 // Map returns one entry, even for a document that has none of the fields, because conditions with
 // not and exists must be able to match it.
-func (m *automaticMap) Map(_ context.Context, item entry.Item, world entry.World) ([]entry.Entry, error) {
+func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
 	fields := m.row[0].Fields[:0]
-	m.values, m.places = m.values[:0], m.places[:0]
+	m.values, m.points = m.values[:0], m.points[:0]
 	for i := range m.fields {
 		f := &m.fields[i]
 		root := item.Value
 		if isMetadata(f.path) {
-			meta, err := world.Metadata(item.ID)
+			meta, err := mapCtx.Metadata(item.ID)
 			if err != nil {
 				return nil, err
 			}
@@ -104,12 +104,12 @@ func (m *automaticMap) Map(_ context.Context, item entry.Item, world entry.World
 			fields = m.appendPoint(fields, f, root)
 			continue
 		}
-		values := m.valuesAt(root, f.walked)
+		values := m.valuesAt(root, f.relativePath)
 		if len(values) == 0 {
-			if !root.Has(f.walked) {
+			if !root.Has(f.relativePath) {
 				continue
 			}
-			values = m.none[:]
+			values = m.emptyArray[:]
 		}
 		for _, name := range f.names {
 			fields = append(fields, entry.Field{Name: name, Value: values[0], More: values[1:], Spatial: f.kind == WKT})
@@ -126,7 +126,7 @@ const metadataPath = "@metadata."
 func isMetadata(path string) bool { return strings.HasPrefix(path, metadataPath) }
 
 // valuesAt returns the values at a path.
-func (m *automaticMap) valuesAt(root jsondoc.Value, path string) []jsondoc.Value {
+func (m *autoMap) valuesAt(root jsondoc.Value, path string) []jsondoc.Value {
 	start := len(m.values)
 	root.Walk(path, func(v jsondoc.Value) bool {
 		m.values = append(m.values, v)
@@ -137,18 +137,18 @@ func (m *automaticMap) valuesAt(root jsondoc.Value, path string) []jsondoc.Value
 
 // appendPoint appends a spatial field built from a latitude path and a longitude path. It appends
 // nothing unless both hold numbers.
-func (m *automaticMap) appendPoint(fields []entry.Field, f *automaticPath, root jsondoc.Value) []entry.Field {
+func (m *autoMap) appendPoint(fields []entry.Field, f *autoMapPath, root jsondoc.Value) []entry.Field {
 	latitude, longitude := m.valuesAt(root, f.path), m.valuesAt(root, f.longitude)
 	if len(latitude) == 0 || len(longitude) == 0 || latitude[0].Kind() != jsondoc.Number || longitude[0].Kind() != jsondoc.Number {
 		return fields
 	}
 	m.text = append(latitude[0].AppendJSON(append(m.text[:0], '[')), ',')
 	m.text = append(longitude[0].AppendJSON(m.text), ']')
-	start := len(m.places)
-	places, err := m.parser.Append(m.places, m.text)
+	start := len(m.points)
+	points, err := m.parser.Append(m.points, m.text)
 	if err != nil {
 		return fields // cannot happen: both values were parsed as numbers
 	}
-	m.places = places
-	return append(fields, entry.Field{Name: f.names[0], Value: jsondoc.Doc(places[start:]).Root(), Spatial: true})
+	m.points = points
+	return append(fields, entry.Field{Name: f.names[0], Value: jsondoc.Doc(points[start:]).Root(), Spatial: true})
 }

@@ -11,64 +11,64 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
-func TestAutomatic_Names(t *testing.T) {
-	f := func(want, collection string, fields ...NeedField) {
+func TestAutoDefinition_Names(t *testing.T) {
+	f := func(want, collection string, fields ...RequiredField) {
 		t.Helper()
-		if got := newAutomatic(Need{Collection: collection, Fields: fields}).Name; got != want {
+		if got := newAutoDefinition(Requirements{Collection: collection, Fields: fields}).Name; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	f("Auto/users/Byage", "users", NeedField{Path: "age"})
-	f("Auto/Orders/ByCompanyAndEmployee", "Orders", NeedField{Path: "Employee"}, NeedField{Path: "Company"}, NeedField{Path: "Employee"})
+	f("Auto/users/Byage", "users", RequiredField{Path: "age"})
+	f("Auto/Orders/ByCompanyAndEmployee", "Orders", RequiredField{Path: "Employee"}, RequiredField{Path: "Company"}, RequiredField{Path: "Employee"})
 	f("Auto/employees/ByLastNameAndReportsToAndSearch(FirstName)AndTitle", "employees",
-		NeedField{Path: "Title"}, NeedField{Kind: Search, Path: "FirstName"}, NeedField{Path: "LastName"}, NeedField{Path: "ReportsTo"})
-	f("Auto/Employees/BySearch(Notes)", "Employees", NeedField{Path: "Notes"}, NeedField{Kind: Search, Path: "Notes"})
-	f("Auto/Employees/ByExact(Name)", "Employees", NeedField{Kind: Exact, Path: "Name"})
-	f("Auto/AllDocs/ByName", "", NeedField{Path: "Name"})
+		RequiredField{Path: "Title"}, RequiredField{Kind: Search, Path: "FirstName"}, RequiredField{Path: "LastName"}, RequiredField{Path: "ReportsTo"})
+	f("Auto/Employees/BySearch(Notes)", "Employees", RequiredField{Path: "Notes"}, RequiredField{Kind: Search, Path: "Notes"})
+	f("Auto/Employees/ByExact(Name)", "Employees", RequiredField{Kind: Exact, Path: "Name"})
+	f("Auto/AllDocs/ByName", "", RequiredField{Path: "Name"})
 	f("Auto/Items/BySpatial.point(latitude|longitude)AndSpatial.point(latitude2|longitude2)AndSpatial.wkt(shapeWkt)", "Items",
-		NeedField{Kind: WKT, Path: "shapeWkt"}, NeedField{Kind: Point, Path: "latitude2", Longitude: "longitude2"},
-		NeedField{Kind: Point, Path: "latitude", Longitude: "longitude"})
+		RequiredField{Kind: WKT, Path: "shapeWkt"}, RequiredField{Kind: Point, Path: "latitude2", Longitude: "longitude2"},
+		RequiredField{Kind: Point, Path: "latitude", Longitude: "longitude"})
 }
 
-func TestAutomatic_NamesOfGroups(t *testing.T) {
-	f := func(want string, n Need) {
+func TestAutoDefinition_MapReduceNames(t *testing.T) {
+	f := func(want string, n Requirements) {
 		t.Helper()
 		n.Collection = "Orders"
-		if got := newAutomatic(n).Name; got != want {
+		if got := newAutoDefinition(n).Name; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	f("Auto/Orders/ByCountReducedByShipTo.Country", Need{GroupBy: []NeedKey{{Path: "ShipTo.Country"}}, Fields: []NeedField{{Path: "ShipTo.Country"}}})
+	f("Auto/Orders/ByCountReducedByShipTo.Country", Requirements{GroupBy: []GroupKey{{Path: "ShipTo.Country"}}, Fields: []RequiredField{{Path: "ShipTo.Country"}}})
 	f("Auto/Orders/ByCountAndTotalReducedByCompanyAndEmployee",
-		Need{GroupBy: []NeedKey{{Path: "Employee"}, {Path: "Company"}}, Fields: []NeedField{{Kind: Sum, Path: "Total"}, {Kind: Count}}})
-	f("Auto/Orders/ByCountReducedByArray(Lines[].Product)", Need{GroupBy: []NeedKey{{Path: "Lines[].Product", Array: true}}})
+		Requirements{GroupBy: []GroupKey{{Path: "Employee"}, {Path: "Company"}}, Fields: []RequiredField{{Kind: Sum, Path: "Total"}, {Kind: Count}}})
+	f("Auto/Orders/ByCountReducedByArray(Lines[].Product)", Requirements{GroupBy: []GroupKey{{Path: "Lines[].Product", Array: true}}})
 }
 
-func TestAutomatic_Covers(t *testing.T) {
-	have := newAutomatic(Need{Collection: "Orders", Fields: []NeedField{{Path: "Company"}, {Kind: Search, Path: "Notes"}}})
-	f := func(want string, n Need) {
+func TestAutoDefinition_Mismatch(t *testing.T) {
+	have := newAutoDefinition(Requirements{Collection: "Orders", Fields: []RequiredField{{Path: "Company"}, {Kind: Search, Path: "Notes"}}})
+	f := func(want string, n Requirements) {
 		t.Helper()
-		if got := have.Covers(n); got != want {
+		if got := have.Mismatch(n); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	f("", Need{Collection: "orders", Fields: []NeedField{{Path: "Company"}}})
-	f("", Need{Collection: "Orders", Fields: []NeedField{{Path: "Notes"}, {Kind: Search, Path: "Notes"}}})
-	f("it does not index company", Need{Collection: "Orders", Fields: []NeedField{{Path: "company"}}})
-	f("it does not index exact(Notes)", Need{Collection: "Orders", Fields: []NeedField{{Kind: Exact, Path: "Notes"}}})
-	f("it does not index search(Notes)", Need{Collection: "Orders", Fields: []NeedField{{Kind: Search, Path: "Notes", Positions: true}}})
-	f("it indexes another collection", Need{Collection: "Companies", Fields: []NeedField{{Path: "Company"}}})
-	f("it groups by other fields", Need{Collection: "Orders", GroupBy: []NeedKey{{Path: "Company"}}})
+	f("", Requirements{Collection: "orders", Fields: []RequiredField{{Path: "Company"}}})
+	f("", Requirements{Collection: "Orders", Fields: []RequiredField{{Path: "Notes"}, {Kind: Search, Path: "Notes"}}})
+	f("it does not index company", Requirements{Collection: "Orders", Fields: []RequiredField{{Path: "company"}}})
+	f("it does not index exact(Notes)", Requirements{Collection: "Orders", Fields: []RequiredField{{Kind: Exact, Path: "Notes"}}})
+	f("it does not index search(Notes)", Requirements{Collection: "Orders", Fields: []RequiredField{{Kind: Search, Path: "Notes", Positions: true}}})
+	f("it indexes another collection", Requirements{Collection: "Companies", Fields: []RequiredField{{Path: "Company"}}})
+	f("it groups by other fields", Requirements{Collection: "Orders", GroupBy: []GroupKey{{Path: "Company"}}})
 }
 
 // drawRequirements draws requirements from a small set of fields, so that they often overlap.
-func drawNeed(t *rapid.T) Need {
-	n := Need{Collection: rapid.SampledFrom([]string{"Orders", "orders"}).Draw(t, "collection")}
+func drawRequirements(t *rapid.T) Requirements {
+	n := Requirements{Collection: rapid.SampledFrom([]string{"Orders", "orders"}).Draw(t, "collection")}
 	if rapid.Bool().Draw(t, "grouped") {
-		n.GroupBy = []NeedKey{{Path: "K", Array: rapid.Bool().Draw(t, "array")}}
+		n.GroupBy = []GroupKey{{Path: "K", Array: rapid.Bool().Draw(t, "array")}}
 	}
 	for range rapid.IntRange(1, 4).Draw(t, "fields") {
-		f := NeedField{Path: rapid.SampledFrom([]string{"A", "b", "C.d"}).Draw(t, "path"), Suggestions: rapid.Bool().Draw(t, "suggestions")}
+		f := RequiredField{Path: rapid.SampledFrom([]string{"A", "b", "C.d"}).Draw(t, "path"), Suggestions: rapid.Bool().Draw(t, "suggestions")}
 		f.Kind = rapid.SampledFrom([]FieldKind{Plain, Exact, Search, Point, WKT}).Draw(t, "kind")
 		switch {
 		case n.GroupBy != nil:
@@ -84,17 +84,17 @@ func drawNeed(t *rapid.T) Need {
 	return n
 }
 
-func TestAutomatic_WideningServesAllBefore(t *testing.T) {
+func TestAutoDefinition_MergeServesEarlierQueries(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var have []*Automatic
-		var served []Need
+		var have []*AutoDefinition
+		var served []Requirements
 		for range 5 {
-			n := drawNeed(t)
-			a := widened(n, have)
+			n := drawRequirements(t)
+			a := mergeAutoDefinitions(n, have)
 			have, served = append(have, a), append(served, n)
 			for _, old := range served {
-				if why := a.Covers(old); why != "" && old.canonical().sameRows(a.Need) {
-					t.Fatalf("%s does not serve %+v: %s", a.Name, old, why)
+				if reason := a.Mismatch(old); reason != "" && old.canonical().sameGranularity(a.Requirements) {
+					t.Fatalf("%s does not serve %+v: %s", a.Name, old, reason)
 				}
 			}
 		}
@@ -110,26 +110,26 @@ func TestAutomatic_WideningServesAllBefore(t *testing.T) {
 
 // However many fields are queried, no index absorbs all of them, and the number of indexes stays
 // small.
-func TestAutomatic_WideningEnds(t *testing.T) {
+func TestAutoDefinition_MergeIsBounded(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	var have []*Automatic
-	for i := range 3 * widthMax {
-		n := Need{Collection: "Orders", Fields: []NeedField{{Path: fmt.Sprintf("Attributes.k%03d", i)}}}
-		a := widened(n, have)
-		if len(a.Need.Fields) > widthMax || a.Covers(n) != "" {
-			t.Fatalf("an index of %d fields: %s", len(a.Need.Fields), a.Covers(n))
+	var have []*AutoDefinition
+	for i := range 3 * autoIndexFieldsMax {
+		n := Requirements{Collection: "Orders", Fields: []RequiredField{{Path: fmt.Sprintf("Attributes.k%03d", i)}}}
+		a := mergeAutoDefinitions(n, have)
+		if len(a.Requirements.Fields) > autoIndexFieldsMax || a.Mismatch(n) != "" {
+			t.Fatalf("an index of %d fields: %s", len(a.Requirements.Fields), a.Mismatch(n))
 		}
-		have = append(slices.DeleteFunc(have, func(old *Automatic) bool { return old.supersededBy(a) }), a)
+		have = append(slices.DeleteFunc(have, func(old *AutoDefinition) bool { return old.supersededBy(a) }), a)
 	}
 	if len(have) != 3 {
 		t.Errorf("got %d indexes, want 3", len(have))
 	}
 }
 
-func TestAutomatic_JSONRoundTrip(t *testing.T) {
+func TestAutoDefinition_JSONRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		want := newAutomatic(drawNeed(t))
-		got, err := ParseAutomatic(want.JSON())
+		want := newAutoDefinition(drawRequirements(t))
+		got, err := ParseAutoDefinition(want.JSON())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -21,58 +21,58 @@ import (
 // old collection.
 type batch struct {
 	x     *Index
-	meter meter
+	meter stepTimer
 	stats BatchStats
 
-	next      progress // replaces x.progress once the batch has committed
-	last      int64    // etag of the last write in the snapshot
-	upto      int64    // all changes up to this etag are indexed; 0 if unknown
-	changed   bool     // there is something to commit
-	committed bool
-	full      bool // the batch hit a limit, so more work remains
-	looked    int  // number of items processed so far
-	rows      []entry.Entry
-	failures  []Failure
-	links     []link            // references of the mapped items, if maps load other documents
-	remap     map[string]string // see references.go
-	own       *storage.ReadTx   // the state of the index before this batch
-	parts     parts             // see extension_items.go
-	ahead     ahead             // see pipeline.go
+	next         progress // replaces x.progress once the batch has committed
+	snapshotEtag int64    // etag of the last write in the snapshot
+	indexedEtag  int64    // all changes up to this etag are indexed; 0 if unknown
+	changed      bool     // there is something to commit
+	committed    bool
+	full         bool // the batch hit a limit, so more work remains
+	itemCount    int  // number of items processed so far
+	rows         []entry.Entry
+	failures     []Failure
+	links        []itemReferences  // references of the mapped items, if maps load other documents
+	remap        map[string]string // see references.go
+	indexTx      *storage.ReadTx   // the state of the index before this batch
+	extensions   extensionState    // see extension_items.go
+	pipeline     pipelinedWriter   // see pipeline.go
 
-	mapped func(document string, rows []entry.Entry) // if set, receives the output of the maps
+	onMapped func(document string, rows []entry.Entry) // if set, receives the output of the maps
 
-	exchanged  uint64 // compare-exchange change number to persist; see compare_exchange.go
-	valuesUpto uint64 // all compare-exchange changes up to this number are indexed or irrelevant
+	exchangeIndex   uint64 // compare-exchange change number to persist; see compare_exchange.go
+	indexedExchange uint64 // all compare-exchange changes up to this number are indexed or irrelevant
 }
 
 func (x *Index) newBatch() *batch {
 	now := x.set.o.Now()
-	return &batch{x: x, meter: meter{now: x.set.o.Now, last: now}, stats: BatchStats{Began: now, Batches: 1}}
+	return &batch{x: x, meter: stepTimer{now: x.set.o.Now, last: now}, stats: BatchStats{Started: now, Batches: 1}}
 }
 
 // run indexes and commits changes, and then writes pending output documents. more reports that
 // further output documents remain.
 func (b *batch) run(ctx context.Context) (more bool, err error) {
-	if err := b.takeIn(ctx); err != nil {
+	if err := b.indexChanges(ctx); err != nil {
 		return false, err
 	}
-	b.x.settle(b)
-	more, err = b.x.makeDocuments(ctx)
+	b.x.publishBatch(b)
+	more, err = b.x.writePendingOutput(ctx)
 	b.meter.lap(StepStore)
 	return more, err
 }
 
 // indexChanges maps the changes and commits the resulting entries.
-func (b *batch) takeIn(ctx context.Context) error {
-	defer b.ahead.end()
-	if err := b.look(func(tx *storage.ReadTx) error { return b.read(ctx, tx) }); err != nil {
+func (b *batch) indexChanges(ctx context.Context) error {
+	defer b.pipeline.rollback()
+	if err := b.withSnapshots(func(tx *storage.ReadTx) error { return b.processChanges(ctx, tx) }); err != nil {
 		return err
 	}
 	return b.commit(ctx)
 }
 
 // finalStats returns the statistics of the finished batch.
-func (b *batch) figures(err error) *BatchStats {
+func (b *batch) finalStats(err error) *BatchStats {
 	b.stats.Ended, b.stats.Steps = b.meter.last, b.meter.steps
 	if err != nil {
 		b.stats.End, b.stats.Err = EndError, err
@@ -82,18 +82,18 @@ func (b *batch) figures(err error) *BatchStats {
 
 // withSnapshots runs fn with one snapshot each of the index, the compare-exchange values and the
 // documents. The mapContext is valid while fn runs.
-func (b *batch) look(fn func(tx *storage.ReadTx) error) error {
+func (b *batch) withSnapshots(fn func(tx *storage.ReadTx) error) error {
 	x := b.x
 	b.next = *x.progress
 	b.next.cursors = slices.Clone(x.progress.cursors)
-	return x.env.View(func(own *storage.ReadTx) error {
-		b.own = own
-		return b.withValues(func() error {
+	return x.env.View(func(indexTx *storage.ReadTx) error {
+		b.indexTx = indexTx
+		return b.withCompareExchange(func() error {
 			return x.set.o.Documents.View(func(tx *storage.ReadTx) (err error) {
-				x.world.tx = tx
-				clear(x.world.made)
-				defer func() { x.world.tx = nil }()
-				if b.last, err = x.set.store.LastEtag(tx); err != nil {
+				x.mapCtx.tx = tx
+				clear(x.mapCtx.producesCache)
+				defer func() { x.mapCtx.tx = nil }()
+				if b.snapshotEtag, err = x.set.store.LastEtag(tx); err != nil {
 					return err
 				}
 				return fn(tx)
@@ -103,7 +103,7 @@ func (b *batch) look(fn func(tx *storage.ReadTx) error) error {
 }
 
 // processChanges runs the steps of a batch in order, until they are done or the batch is full.
-func (b *batch) read(ctx context.Context, tx *storage.ReadTx) error {
+func (b *batch) processChanges(ctx context.Context, tx *storage.ReadTx) error {
 	x := b.x
 	for i := range x.program.sources {
 		b.next.cursorOf(x.program.sources[i].Collection, false)
@@ -115,43 +115,43 @@ func (b *batch) read(ctx context.Context, tx *storage.ReadTx) error {
 		is  Step
 		run func(context.Context, *storage.ReadTx) error
 	}{
-		{StepRemove, b.removeGone}, {StepRefer, b.findReferrers}, {StepRefer, b.noteValues}, {StepMap, b.mapRest}, {StepMap, b.mapParts}, {StepMap, b.mapWritten},
+		{StepRemove, b.processTombstones}, {StepRefer, b.findChangedReferences}, {StepRefer, b.findChangedValues}, {StepMap, b.processRemaps}, {StepMap, b.mapChangedExtensions}, {StepMap, b.mapChangedDocuments},
 	} {
 		err := step.run(ctx, tx)
 		if b.meter.lap(step.is); err != nil || b.full {
 			return err
 		}
 	}
-	b.upto = b.last
+	b.indexedEtag = b.snapshotEtag
 	return nil
 }
 
 // processTombstones removes the entries of documents that have left their collections.
-func (b *batch) removeGone(ctx context.Context, tx *storage.ReadTx) error {
+func (b *batch) processTombstones(ctx context.Context, tx *storage.ReadTx) error {
 	for i := range b.next.cursors {
 		c := &b.next.cursors[i]
-		if c.referred {
+		if c.referenced {
 			continue
 		}
-		for g, err := range b.x.set.store.Gone(tx, c.collection, c.gone) {
+		for g, err := range b.x.set.store.RemovedDocuments(tx, c.collection, c.tombstoneEtag) {
 			if err == nil {
 				err = b.remove(g.ID)
 			}
 			if err != nil {
 				return err
 			}
-			c.gone = g.Etag
+			c.tombstoneEtag = g.Etag
 			if b.isFull(ctx) {
 				return nil
 			}
 		}
 		// a new index needs none of the tombstones that were already purged; see checkConsistency
-		if c.written == 0 {
-			forgotten, err := b.x.set.store.ForgottenIn(tx, c.collection)
+		if c.documentEtag == 0 {
+			purged, err := b.x.set.store.PurgedEtagIn(tx, c.collection)
 			if err != nil {
 				return err
 			}
-			c.gone = max(c.gone, forgotten)
+			c.tombstoneEtag = max(c.tombstoneEtag, purged)
 		}
 	}
 	return nil
@@ -160,7 +160,7 @@ func (b *batch) removeGone(ctx context.Context, tx *storage.ReadTx) error {
 // remove removes the entries of a document. id is case-insensitive.
 func (b *batch) remove(id string) error {
 	if b.x.program.kind != entry.Documents {
-		return b.removeParts(id)
+		return b.removeExtensionItems(id)
 	}
 	return b.removeItem(id)
 }
@@ -169,35 +169,35 @@ func (b *batch) remove(id string) error {
 func (b *batch) removeItem(id string) error {
 	b.changed = true
 	b.stats.Removed++
-	b.link(link{id: id})
+	b.recordReferences(itemReferences{id: id})
 	return b.x.sink.remove(id)
 }
 
 // mapChangedDocuments maps the documents that were written since the last batch.
-func (b *batch) mapWritten(ctx context.Context, tx *storage.ReadTx) error {
+func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) error {
 	store, sources := b.x.set.store, b.x.program.sources
-	b.meter.reading = b.meter.last
+	b.meter.readStart = b.meter.last
 	for i, source := range sources {
-		written := b.next.cursorOf(source.Collection, false).written
+		written := b.next.cursorOf(source.Collection, false).documentEtag
 		documents := store.Since(tx, written, 0)
 		if source.Collection != "" {
 			documents = store.InCollection(tx, source.Collection, written)
 		}
 		for d, err := range documents {
-			b.meter.read()
+			b.meter.documentRead()
 			if err == nil {
 				err = b.mapDocument(ctx, d)
 			}
 			if err == nil {
-				err = b.writeAhead()
+				err = b.flushChunk()
 			}
 			if err != nil {
 				return err
 			}
-			b.next.cursorOf(source.Collection, false).written = d.Etag
+			b.next.cursorOf(source.Collection, false).documentEtag = d.Etag
 			if b.isFull(ctx) {
-				if !b.leavesRest() {
-					b.upto = b.uptoOf(sources[i:])
+				if !b.hasPendingRemaps() {
+					b.indexedEtag = b.minIndexedEtag(sources[i:])
 				}
 				return nil
 			}
@@ -208,29 +208,29 @@ func (b *batch) mapWritten(ctx context.Context, tx *storage.ReadTx) error {
 
 // minIndexedEtag returns the etag that all of the remaining sources have reached. All tombstones
 // have been processed at this point.
-func (b *batch) uptoOf(left []*source) int64 {
-	upto := b.last
-	for _, source := range left {
-		upto = min(upto, b.next.cursorOf(source.Collection, false).written)
+func (b *batch) minIndexedEtag(remaining []*source) int64 {
+	etag := b.snapshotEtag
+	for _, source := range remaining {
+		etag = min(etag, b.next.cursorOf(source.Collection, false).documentEtag)
 	}
-	return upto
+	return etag
 }
 
 // isFull counts one item and reports whether the batch must end because it is too large, has run
 // too long, or the index is closing.
 func (b *batch) isFull(ctx context.Context) bool {
 	end := EndDone
-	b.looked++
+	b.itemCount++
 	switch {
 	case ctx.Err() != nil:
 		end = EndClose
-	case b.ahead.bytes+b.x.sink.bytes() >= b.x.set.o.BatchBytesMax:
+	case b.pipeline.bytes+b.x.sink.bytes() >= b.x.set.o.BatchBytesMax:
 		end = EndBytes
-	case b.looked%clockEvery == 1, b.looked < clockEvery && bits.OnesCount(uint(b.looked)) == 1:
+	case b.itemCount%clockCheckInterval == 1, b.itemCount < clockCheckInterval && bits.OnesCount(uint(b.itemCount)) == 1:
 		// check the clock more often at first: a map may take a second per document
-		b.meter.reading = b.meter.now()
+		b.meter.readStart = b.meter.now()
 		// always make progress, however slow the machine is
-		if b.looked > 1 && b.meter.reading.Sub(b.stats.Began) > batchTimeMax {
+		if b.itemCount > 1 && b.meter.readStart.Sub(b.stats.Started) > batchTimeMax {
 			end = EndTime
 		}
 	}
@@ -242,33 +242,33 @@ func (b *batch) isFull(ctx context.Context) bool {
 // its extension items that are out of date.
 func (b *batch) mapDocument(ctx context.Context, d docstore.Document) error {
 	if b.x.program.kind != entry.Documents {
-		return b.mapPartsOf(ctx, d)
+		return b.mapExtensionsOf(ctx, d)
 	}
-	b.x.showWatches(d.Data.Root())
-	return b.mapItem(ctx, d, link{id: d.ID}, d.Data.Root(), b.x.program.mapsOf(d.Collection))
+	b.x.notifyWatches(d.Data.Root())
+	return b.mapItem(ctx, d, itemReferences{id: d.ID}, d.Data.Root(), b.x.program.mapsOf(d.Collection))
 }
 
 // mapItem rebuilds the entries of one item: a document or an extension item. l gives the ID under
 // which the index knows the item.
-func (b *batch) mapItem(ctx context.Context, d docstore.Document, as link, value jsondoc.Value, maps []entry.Map) error {
-	x, w := b.x, &b.x.world
-	w.begin(d)
+func (b *batch) mapItem(ctx context.Context, d docstore.Document, l itemReferences, value jsondoc.Value, maps []entry.Map) error {
+	x, w := b.x, &b.x.mapCtx
+	w.reset(d)
 	item := entry.Item{ID: d.ID, Value: value}
 	rows := b.rows[:0]
-	var failed error
+	var mapErr error
 	for _, m := range maps {
-		var made []entry.Entry
-		if made, failed = m.Map(ctx, item, w); failed != nil {
+		var produced []entry.Entry
+		if produced, mapErr = m.Map(ctx, item, w); mapErr != nil {
 			break
 		}
-		rows = append(rows, made...)
+		rows = append(rows, produced...)
 	}
-	if x.program.someField {
+	if x.program.dropEmptyEntries {
 		rows = slices.DeleteFunc(rows, isEmpty)
 	}
 	b.rows = rows
-	if b.mapped != nil && failed == nil {
-		b.mapped(d.ID, rows)
+	if b.onMapped != nil && mapErr == nil {
+		b.onMapped(d.ID, rows)
 	}
 	if w.err != nil {
 		return w.err
@@ -279,27 +279,27 @@ func (b *batch) mapItem(ctx context.Context, d docstore.Document, as link, value
 	b.changed = true
 	b.next.maps.attempts++
 	b.stats.Mapped++
-	item.ID = as.id
-	made := 0
-	if failed == nil {
-		made, failed = x.sink.put(ctx, item, rows)
+	item.ID = l.id
+	produced := 0
+	if mapErr == nil {
+		produced, mapErr = x.sink.put(ctx, item, rows)
 	}
-	if failed == nil {
-		b.stats.Rows += int64(made)
-		x.wideRows.Store(max(x.wideRows.Load(), int64(made)))
+	if mapErr == nil {
+		b.stats.Entries += int64(produced)
+		x.maxEntriesPerItem.Store(max(x.maxEntriesPerItem.Load(), int64(produced)))
 	} else {
-		b.fail(d.ID, actionMap, failed)
-		if err := x.sink.remove(as.id); err != nil {
+		b.recordFailure(d.ID, actionMap, mapErr)
+		if err := x.sink.remove(l.id); err != nil {
 			return err
 		}
 	}
-	as.loaded = w.loaded
-	b.link(as)
+	l.loaded = w.loaded
+	b.recordReferences(l)
 	return nil
 }
 
 // recordFailure records an indexing error for a document or a group.
-func (b *batch) fail(id, action string, err error) {
+func (b *batch) recordFailure(id, action string, err error) {
 	if action == actionReduce {
 		b.next.groups.failures++
 		b.stats.FailedGroups++
@@ -307,7 +307,7 @@ func (b *batch) fail(id, action string, err error) {
 		b.next.maps.failures++
 		b.stats.Failed++
 	}
-	if len(b.failures) == failuresKept {
+	if len(b.failures) == storedFailuresMax {
 		b.failures = slices.Delete(b.failures, 0, 1)
 	}
 	text := err.Error()
@@ -316,24 +316,24 @@ func (b *batch) fail(id, action string, err error) {
 
 // commit writes the buffered entries and the progress in one transaction.
 func (b *batch) commit(ctx context.Context) error {
-	defer b.ahead.end()
+	defer b.pipeline.rollback()
 	x := b.x
-	if !b.changed && b.ahead.tx == nil && b.exchanged == x.exchanged && b.next.parts == x.progress.parts && slices.Equal(b.next.cursors, x.progress.cursors) {
+	if !b.changed && b.pipeline.tx == nil && b.exchangeIndex == x.exchangeIndex && b.next.extensionEtag == x.progress.extensionEtag && slices.Equal(b.next.cursors, x.progress.cursors) {
 		return nil
 	}
 	b.next.indexedAt = b.meter.last.UTC()
-	b.stats.Bytes = int64(b.ahead.bytes + x.sink.bytes())
-	tx, err := b.ahead.transaction(x.env)
+	b.stats.Bytes = int64(b.pipeline.bytes + x.sink.bytes())
+	tx, err := b.pipeline.transaction(x.env)
 	if err != nil {
 		return err
 	}
 	if b.changed || b.stats.Bytes > 0 {
-		x.changedBy.Store(uint64(tx.ID())) // must be set before any reader can see the commit
+		x.lastChangeTx.Store(uint64(tx.ID())) // must be set before any reader can see the commit
 	}
 	if err := x.sink.flush(ctx, tx, b); err != nil {
 		return fmt.Errorf("write rows: %w", err)
 	}
-	if err := errors.Join(putProgress(tx, &b.next), putFailures(tx, b.failures), putLinks(tx, b.links), putRemap(tx, b.remap), putParts(tx, b.parts.changes), putExchanged(tx, b.exchanged)); err != nil {
+	if err := errors.Join(putProgress(tx, &b.next), putFailures(tx, b.failures), putLinks(tx, b.links), putRemap(tx, b.remap), putItemChanges(tx, b.extensions.changes), putExchangeIndex(tx, b.exchangeIndex)); err != nil {
 		return err
 	}
 	b.meter.lap(StepWrite)

@@ -21,8 +21,8 @@ func BenchmarkBuild(b *testing.B) {
 		}
 		s.put("Orders", batch)
 	}
-	need := index.Need{Collection: "Orders", Fields: []index.NeedField{{Path: "Company"}, {Path: "Employee"}, {Path: "ShipTo.City"}, {Path: "Freight"}}}
-	_, missing := s.indexes.Find(need)
+	requirements := index.Requirements{Collection: "Orders", Fields: []index.RequiredField{{Path: "Company"}, {Path: "Employee"}, {Path: "ShipTo.City"}, {Path: "Freight"}}}
+	_, missing := s.indexes.Find(requirements)
 	automatic, err := json.Marshal(map[string]json.RawMessage{missing.Name: missing.JSON()})
 	must(b, err)
 	for name, text := range map[string]string{
@@ -33,13 +33,13 @@ func BenchmarkBuild(b *testing.B) {
 	} {
 		b.Run("language="+name, func(b *testing.B) {
 			for b.Loop() {
-				must(b, s.indexes.Follow(nil, nil))
+				must(b, s.indexes.ApplyDefinitions(nil, nil))
 				if text == "" {
-					must(b, s.indexes.Follow(nil, automatic))
+					must(b, s.indexes.ApplyDefinitions(nil, automatic))
 				} else {
 					definition, err := json.Marshal(map[string]any{"X": map[string]any{"Name": "X", "Maps": []string{text}}})
 					must(b, err)
-					must(b, s.indexes.Follow(definition, nil))
+					must(b, s.indexes.ApplyDefinitions(definition, nil))
 				}
 				for _, x := range s.indexes.All() {
 					must(b, x.Wait(b.Context()))

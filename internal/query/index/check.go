@@ -9,41 +9,41 @@ import (
 // check validates a definition without compiling its maps or its reduce. The error is a
 // *DefinitionError.
 func (d *Definition) check() error {
-	refuse := func(format string, args ...any) error {
+	reject := func(format string, args ...any) error {
 		return &DefinitionError{Name: d.Name, Why: fmt.Sprintf(format, args...)}
 	}
-	if why := checkName(d.Name); why != "" {
-		return refuse("%s", why)
+	if reason := checkName(d.Name); reason != "" {
+		return reject("%s", reason)
 	}
 	if len(d.Maps) == 0 {
-		return refuse("it has no map")
+		return reject("it has no map")
 	}
 	for _, text := range d.Maps {
 		if text == "" {
-			return refuse("a map is empty")
+			return reject("a map is empty")
 		}
 		if languageOf(text) != languageOf(d.Maps[0]) {
-			return refuse("its maps are written in two languages")
+			return reject("its maps are written in two languages")
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.Fields)) {
-		if _, why := d.Fields[name].entryOptions(); why != "" {
-			return refuse("field %q: %s", name, why)
+		if _, reason := d.Fields[name].entryOptions(); reason != "" {
+			return reject("field %q: %s", name, reason)
 		}
 	}
-	return d.checkWords(refuse)
+	return d.checkEnums(reject)
 }
 
-func (d *Definition) checkWords(refuse func(string, ...any) error) error {
+func (d *Definition) checkEnums(reject func(string, ...any) error) error {
 	switch {
 	case !slices.Contains([]LockMode{LockNone, LockIgnore, LockError}, d.LockMode):
-		return refuse("LockMode is %q; it can be Unlock, LockedIgnore or LockedError", d.LockMode)
+		return reject("LockMode is %q; it can be Unlock, LockedIgnore or LockedError", d.LockMode)
 	case !slices.Contains([]Priority{PriorityLow, PriorityNormal, PriorityHigh}, d.Priority):
-		return refuse("Priority is %q; it can be Low, Normal or High", d.Priority)
+		return reject("Priority is %q; it can be Low, Normal or High", d.Priority)
 	case !slices.Contains([]State{StateNormal, StateDisabled, StateIdle, StateError}, d.State):
-		return refuse("State is %q; it can be Normal or Disabled", d.State)
+		return reject("State is %q; it can be Normal or Disabled", d.State)
 	case !slices.Contains([]DeploymentMode{DeployParallel, DeployRolling}, d.DeploymentMode):
-		return refuse("DeploymentMode is %q; it can be Parallel or Rolling", d.DeploymentMode)
+		return reject("DeploymentMode is %q; it can be Parallel or Rolling", d.DeploymentMode)
 	}
 	return nil
 }

@@ -41,23 +41,23 @@ func IsRemovedDirectory(name string) bool { return strings.HasSuffix(name, remov
 // CheckContents, it may yield nil.
 func checkMetadata(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
-		if _, ok := tx.Tree(ownTree); !ok {
+		if _, ok := tx.Tree(metaTree); !ok {
 			return
 		}
-		definition, definitionErr := getOwn(tx, specKey)
+		definition, definitionErr := getMeta(tx, specKey)
 		if definitionErr == nil {
 			_, definitionErr = parseSpec(definition)
 		}
 		if definitionErr != nil {
 			definitionErr = fmt.Errorf("read the definition: %w", definitionErr)
 		}
-		begun, begunErr := getOwn(tx, begunKey)
-		if len(begun) != 8 {
-			begunErr = cmpError(begunErr, &CorruptError{What: "creation time", Why: "it is not 8 bytes long"})
+		created, createdErr := getMeta(tx, createdAtKey)
+		if len(created) != 8 {
+			createdErr = firstError(createdErr, &CorruptError{What: "creation time", Why: "it is not 8 bytes long"})
 		}
 		_, progressErr := getProgress(tx)
-		_, exchangeErr := getExchanged(tx)
-		_ = yield(definitionErr) && yield(begunErr) && yield(progressErr) && yield(exchangeErr)
+		_, exchangeErr := getExchangeIndex(tx)
+		_ = yield(definitionErr) && yield(createdErr) && yield(progressErr) && yield(exchangeErr)
 	}
 }
 
@@ -112,8 +112,8 @@ func checkLinks(tx storage.Tx) iter.Seq[error] {
 
 // decodeLink returns the distinct IDs in the value that the links tree has for an item.
 func decodeLink(id string, value []byte) (referenced []string, err error) {
-	r := numbers{src: value}
-	if isPart(id) {
+	r := decoder{src: value}
+	if isExtensionItem(id) {
 		r.text() // skip the item's key
 	}
 	for len(r.src) > 0 && !r.bad {

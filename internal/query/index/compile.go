@@ -18,13 +18,13 @@ func (s *Set) compile(sp spec) (*program, error) {
 	if sp.static != nil {
 		return p, s.compileDefinition(p, sp)
 	}
-	n := sp.automatic.Need
+	n := sp.automatic.Requirements
 	if len(n.GroupBy) > 0 {
-		p.compileGroups(n)
+		p.compileAutoMapReduce(n)
 		return p, nil
 	}
-	m := newAutomaticMap(n)
-	p.options, p.fields = automaticOptions(n), m.names
+	m := newAutoMap(n)
+	p.options, p.fields = autoFieldOptions(n), m.names
 	p.add(m)
 	return p, nil
 }
@@ -33,37 +33,37 @@ func (s *Set) compile(sp spec) (*program, error) {
 // *DefinitionError, a *linq.CompileError or a *jsmap.CompileError.
 func (s *Set) compileDefinition(p *program, sp spec) error {
 	d := sp.static
-	if p.values = d.readsValues(); p.values && s.o.Values == nil {
+	if p.readsCompareExchange = d.readsCompareExchange(); p.readsCompareExchange && s.o.Values == nil {
 		return &DefinitionError{Name: d.Name, Why: "there are no compare-exchange values here"}
 	}
-	l, err := s.translator(d)
+	l, err := s.compilerFor(d)
 	if err != nil {
 		return err
 	}
-	whole, err := d.isSet(missingAsNull)
+	fillNulls, err := d.boolSetting(missingAsNullSetting)
 	if err != nil {
 		return err
 	}
-	empty, err := d.isSet(emptyRows)
+	keepEmpty, err := d.boolSetting(emptyEntriesSetting)
 	if err != nil {
 		return err
 	}
-	p.someField = !empty && d.Reduce == ""
+	p.dropEmptyEntries = !keepEmpty && d.Reduce == ""
 	for i, text := range d.Maps {
 		all, err := l.maps(text)
 		if err != nil {
 			return fmt.Errorf("map %d of %d: %w", i+1, len(d.Maps), err)
 		}
 		for _, m := range all {
-			if whole {
-				m = newWholeMap(m)
+			if fillNulls {
+				m = newNullFillingMap(m)
 			}
 			if len(p.sources) == 0 {
 				p.kind = m.Source().Kind
 			}
 			kind := m.Source().Kind
 			if p.add(m); kind != p.kind {
-				return &DefinitionError{Name: d.Name, Why: "its maps read " + kindText[p.kind] + " and " + kindText[kind] + "; an index reads one of them, so make two indexes"}
+				return &DefinitionError{Name: d.Name, Why: "its maps read " + kindNames[p.kind] + " and " + kindNames[kind] + "; an index reads one of them, so make two indexes"}
 			}
 			for _, name := range m.Fields() {
 				if !slices.Contains(p.fields, name) {
@@ -77,52 +77,52 @@ func (s *Set) compileDefinition(p *program, sp spec) error {
 		if err != nil {
 			return fmt.Errorf("reduce: %w", err)
 		}
-		p.groups = func() groups { return reducedGroups{reduce.NewRows(f)} }
+		p.newGroupWriter = func() groupWriter { return staticGroupWriter{reduce.NewRowWriter(f)} }
 	}
 	if err := s.checkOutput(p, d); err != nil {
 		return err
 	}
 	p.output = d.OutputReduceToCollection
-	return p.takeOptions(sp)
+	return p.resolveFieldOptions(sp)
 }
 
 // compiler compiles the maps and the reduce of one language.
-type translator struct {
+type compiler struct {
 	maps   func(text string) ([]entry.Map, error)
 	reduce func(text string, p *program) (reduce.Function, error)
 }
 
 // compilerFor returns the compiler for the language of d.
-func (s *Set) translator(d *Definition) (translator, error) {
+func (s *Set) compilerFor(d *Definition) (compiler, error) {
 	switch {
 	case d.Type == TypeMap || d.Type == TypeMapReduce:
-		return translator{
+		return compiler{
 			maps: func(text string) ([]entry.Map, error) {
 				m, err := linq.Compile(text)
 				if err != nil {
 					return nil, err
 				}
-				return m.Each(), nil
+				return m.PerSource(), nil
 			},
 			reduce: func(text string, p *program) (reduce.Function, error) { return linq.CompileReduce(text, p.fields) },
 		}, nil
 	case s.o.Scripts == nil:
-		return translator{}, &DefinitionError{Name: d.Name, Why: "there is nothing that runs JavaScript"}
+		return compiler{}, &DefinitionError{Name: d.Name, Why: "there is nothing that runs JavaScript"}
 	}
 	options := jsmap.Options{}
 	if text, ok := d.Configuration["Indexing.MaxStepsForScript"]; ok {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
-			return translator{}, &DefinitionError{Name: d.Name, Why: "Indexing.MaxStepsForScript is " + strconv.Quote(text) + ", not a number of steps"}
+			return compiler{}, &DefinitionError{Name: d.Name, Why: "Indexing.MaxStepsForScript is " + strconv.Quote(text) + ", not a number of steps"}
 		}
 		options.Limits.Steps = n
 	}
 	var all []entry.Map
-	return translator{
+	return compiler{
 		maps: func(text string) ([]entry.Map, error) {
-			made, err := jsmap.Compile(s.o.Scripts, d.AdditionalSources, text, options)
-			all = append(all, made...)
-			return made, err
+			compiled, err := jsmap.Compile(s.o.Scripts, d.AdditionalSources, text, options)
+			all = append(all, compiled...)
+			return compiled, err
 		},
 		reduce: func(text string, _ *program) (reduce.Function, error) {
 			return jsmap.CompileReduce(s.o.Scripts, d.AdditionalSources, text, all, options)
@@ -131,11 +131,11 @@ func (s *Set) translator(d *Definition) (translator, error) {
 }
 
 // kindNames names the kinds of items that maps read, for error messages.
-var kindText = map[entry.Kind]string{entry.Documents: "documents", entry.Counters: "counters", entry.TimeSeries: "time series"}
+var kindNames = map[entry.Kind]string{entry.Documents: "documents", entry.Counters: "counters", entry.TimeSeries: "time series"}
 
 // resolveFieldOptions determines how each field of the definition is indexed. Fields of an index on
 // counters or time series are stored by default, because no document holds their values.
-func (p *program) takeOptions(sp spec) (err error) {
+func (p *program) resolveFieldOptions(sp spec) (err error) {
 	d := sp.static
 	for name, f := range d.Fields {
 		if _, known := sp.analyzer(f.Analyzer); !known {
@@ -145,18 +145,18 @@ func (p *program) takeOptions(sp spec) (err error) {
 	p.options = map[string]entry.Options{}
 	for _, name := range p.fields {
 		f := d.FieldOptions(name)
-		if f.Storage == "" && p.kind != entry.Documents && p.groups == nil {
+		if f.Storage == "" && p.kind != entry.Documents && p.newGroupWriter == nil {
 			f.Storage = "Yes"
 		}
 		f.Analyzer, _ = sp.analyzer(f.Analyzer)
 		if a, ok := text.Find(f.Analyzer); ok && a.Name() == "NGram" {
-			if f.Analyzer, err = d.grams(); err != nil {
+			if f.Analyzer, err = d.ngramAnalyzer(); err != nil {
 				return err
 			}
 		}
-		options, why := f.entryOptions()
-		if why != "" {
-			return &DefinitionError{Name: d.Name, Why: "field " + name + ": " + why}
+		options, reason := f.entryOptions()
+		if reason != "" {
+			return &DefinitionError{Name: d.Name, Why: "field " + name + ": " + reason}
 		}
 		p.options[name] = options
 	}
@@ -170,16 +170,16 @@ const (
 )
 
 // ngramAnalyzer returns the analyzer that the name NGram denotes with the settings of d.
-func (d *Definition) grams() (string, error) {
+func (d *Definition) ngramAnalyzer() (string, error) {
 	bounds := [2]int{2, 6}
 	for i, setting := range []string{gramMinSetting, gramMaxSetting} {
-		word, ok := d.Configuration[setting]
+		value, ok := d.Configuration[setting]
 		if !ok {
 			continue
 		}
-		n, err := strconv.Atoi(word)
+		n, err := strconv.Atoi(value)
 		if err != nil || n < 1 {
-			return "", &DefinitionError{Name: d.Name, Why: setting + " is " + strconv.Quote(word) + ", not a number of characters"}
+			return "", &DefinitionError{Name: d.Name, Why: setting + " is " + strconv.Quote(value) + ", not a number of characters"}
 		}
 		bounds[i] = n
 	}

@@ -15,43 +15,43 @@ import (
 // mapCountersOf compares the counters of a document with the indexed ones, and maps those that
 // differ. A batch reads one snapshot, so it does this at most once per document.
 func (b *batch) mapCountersOf(ctx context.Context, document string) error {
-	if b.parts.whole[document] {
+	if b.extensions.fullyMapped[document] {
 		return nil
 	}
-	mark(&b.parts.whole, document)
-	left := map[string][]byte{}
-	if err := b.known(document+"\x00", document+"\x00", func(place string, total []byte) bool {
-		left[place] = total
+	addToSet(&b.extensions.fullyMapped, document)
+	indexed := map[string][]byte{}
+	if err := b.eachIndexedItem(document+"\x00", document+"\x00", func(itemKey string, total []byte) bool {
+		indexed[itemKey] = total
 		return true
 	}); err != nil {
 		return err
 	}
-	w := &b.x.world
-	d, ok, err := w.read(document)
+	w := &b.x.mapCtx
+	d, ok, err := w.getUntracked(document)
 	if err != nil {
 		return err
 	}
-	if ok && b.x.program.wants(d.Collection, "") {
+	if ok && b.x.program.readsExtension(d.Collection, "") {
 		for c, err := range w.store.Counters(w.tx, document) {
 			if err != nil {
 				return err
 			}
-			if len(b.x.program.partMaps(d.Collection, c.Name)) == 0 {
+			if len(b.x.program.extensionMaps(d.Collection, c.Name)) == 0 {
 				continue
 			}
-			place := placeOf(document, c.Name)
-			total, known := left[place]
-			delete(left, place)
+			itemKey := itemKeyOf(document, c.Name)
+			total, known := indexed[itemKey]
+			delete(indexed, itemKey)
 			if known && bytes.Equal(total, appendTotal(c.Total)) {
 				continue
 			}
-			if err := b.mapCounter(ctx, d, place, &c); err != nil {
+			if err := b.mapCounter(ctx, d, itemKey, &c); err != nil {
 				return err
 			}
 		}
 	}
-	for _, place := range slices.Sorted(maps.Keys(left)) {
-		if err := b.removePart(place); err != nil {
+	for _, itemKey := range slices.Sorted(maps.Keys(indexed)) {
+		if err := b.removeExtensionItem(itemKey); err != nil {
 			return err
 		}
 	}
@@ -59,7 +59,7 @@ func (b *batch) mapCountersOf(ctx context.Context, document string) error {
 }
 
 // mapCounter rebuilds the entries of one counter.
-func (b *batch) mapCounter(ctx context.Context, d docstore.Document, place string, c *counter.Counter) error {
+func (b *batch) mapCounter(ctx context.Context, d docstore.Document, itemKey string, c *counter.Counter) error {
 	text := strconv.AppendInt([]byte(`{"Value":`), c.Total, 10)
 	text = jsondoc.AppendString(append(text, `,"Name":`...), c.Name)
 	text = jsondoc.AppendString(append(text, `,"DocumentId":`...), d.ID)
@@ -67,6 +67,6 @@ func (b *batch) mapCounter(ctx context.Context, d docstore.Document, place strin
 	if err != nil {
 		return err
 	}
-	b.parts.changes = append(b.parts.changes, partChange{place, appendTotal(c.Total)})
-	return b.mapItem(ctx, d, link{id: partID(place), place: place}, value.Root(), b.x.program.partMaps(d.Collection, c.Name))
+	b.extensions.changes = append(b.extensions.changes, itemChange{itemKey, appendTotal(c.Total)})
+	return b.mapItem(ctx, d, itemReferences{id: extensionItemID(itemKey), itemKey: itemKey}, value.Root(), b.x.program.extensionMaps(d.Collection, c.Name))
 }

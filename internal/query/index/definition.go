@@ -100,42 +100,44 @@ func ParseDefinition(text []byte) (*Definition, error) {
 	if err := json.Unmarshal(text, d); err != nil {
 		return nil, &DefinitionError{Name: d.Name, Why: "it is no definition: " + err.Error()}
 	}
-	d.complete()
+	d.normalize()
 	return d, d.check()
 }
 
 // normalize fills in defaults, removes meaningless values, and derives Type and SourceType.
-func (d *Definition) complete() {
+func (d *Definition) normalize() {
 	orDefault(&d.LockMode, LockNone)
 	orDefault(&d.Priority, PriorityNormal)
 	orDefault(&d.State, StateNormal)
 	orDefault(&d.DeploymentMode, DeployParallel)
 	for i, text := range d.Maps {
-		d.Maps[i] = lines(text)
+		d.Maps[i] = normalizeSource(text)
 	}
-	d.Reduce = lines(d.Reduce)
+	d.Reduce = normalizeSource(d.Reduce)
 	d.AdditionalAssemblies = slices.DeleteFunc(d.AdditionalAssemblies, func(a json.RawMessage) bool { return string(a) == "null" })
 	d.Type, d.SourceType = typeOf(d)
 }
 
-func orDefault[T ~string](word *T, usual T) {
-	if *word == "" || *word == "None" {
-		*word = usual
+func orDefault[T ~string](value *T, fallback T) {
+	if *value == "" || *value == "None" {
+		*value = fallback
 	}
 }
 
 // normalizeSource trims white space and converts line endings, which vary between editors and
 // operating systems.
-func lines(text string) string { return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")) }
+func normalizeSource(text string) string {
+	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n"))
+}
 
 // DefinitionsJSON returns definitions as they are stored in the database record: a JSON object
 // keyed by name.
-func Members(list []*Definition) json.RawMessage {
-	members := map[string]json.RawMessage{}
+func DefinitionsJSON(list []*Definition) json.RawMessage {
+	byName := map[string]json.RawMessage{}
 	for _, d := range list {
-		members[d.Name] = d.JSON()
+		byName[d.Name] = d.JSON()
 	}
-	text, err := json.Marshal(members)
+	text, err := json.Marshal(byName)
 	if err != nil {
 		panic("BUG: cannot marshal index definitions: " + err.Error())
 	}
@@ -144,13 +146,15 @@ func Members(list []*Definition) json.RawMessage {
 
 // Equal reports whether two definitions are equivalent.
 func (d *Definition) Equal(other *Definition) bool {
-	return d.SameRows(other) && d.LockMode == other.LockMode && d.Priority == other.Priority && d.State == other.State &&
+	return d.SameEntries(other) && d.LockMode == other.LockMode && d.Priority == other.Priority && d.State == other.State &&
 		d.DeploymentMode == other.DeploymentMode
 }
 
 // SameEntries reports whether both definitions produce the same entries from the same documents, so
 // that an index built with one can continue with the other.
-func (d *Definition) SameRows(other *Definition) bool { return d.fingerprint() == other.fingerprint() }
+func (d *Definition) SameEntries(other *Definition) bool {
+	return d.fingerprint() == other.fingerprint()
+}
 
 // fingerprint returns a string that is equal for definitions that produce the same entries.
 func (d *Definition) fingerprint() string {

@@ -12,7 +12,7 @@ func (d *Definition) JSON() []byte { return mustJSON(d) }
 
 // ClientJSON returns the definition with every property that clients read. Some clients do not
 // check whether a property is present.
-func (d *Definition) Shown() []byte { return mustJSON(d.shown()) }
+func (d *Definition) ClientJSON() []byte { return mustJSON(d.forClient()) }
 
 func mustJSON(v any) []byte {
 	text, err := json.Marshal(v)
@@ -24,11 +24,11 @@ func mustJSON(v any) []byte {
 
 // clientDefinition is a Definition in the form that clients expect. Unset strings are null, and
 // unset maps and lists are empty.
-type shownDefinition struct {
+type clientDefinition struct {
 	Name                 string
 	Maps                 []string
 	Reduce               *string
-	Fields               map[string]shownField
+	Fields               map[string]clientFieldOptions
 	Configuration        map[string]string
 	AdditionalSources    map[string]string
 	AdditionalAssemblies []json.RawMessage
@@ -49,7 +49,7 @@ type shownDefinition struct {
 }
 
 // clientFieldOptions is FieldOptions in the form that clients expect.
-type shownField struct {
+type clientFieldOptions struct {
 	Indexing    *string
 	Storage     *string
 	Analyzer    *string
@@ -58,37 +58,37 @@ type shownField struct {
 	Spatial     *SpatialOptions
 }
 
-func (d *Definition) shown() *shownDefinition {
-	s := &shownDefinition{
-		Name: d.Name, Maps: notNil(d.Maps), Reduce: textOrNull(d.Reduce), Fields: map[string]shownField{},
+func (d *Definition) forClient() *clientDefinition {
+	s := &clientDefinition{
+		Name: d.Name, Maps: notNil(d.Maps), Reduce: stringOrNull(d.Reduce), Fields: map[string]clientFieldOptions{},
 		Configuration: notNilMap(d.Configuration), AdditionalSources: notNilMap(d.AdditionalSources), AdditionalAssemblies: notNil(d.AdditionalAssemblies), CompoundFields: []string{},
-		OutputReduceToCollection: textOrNull(d.OutputReduceToCollection), ReduceOutputIndex: d.ReduceOutputIndex,
-		PatternForOutputReduceToCollectionReferences: textOrNull(d.PatternForOutputReduceToCollectionReferences),
-		PatternReferencesCollectionName:              textOrNull(d.PatternReferencesCollectionName),
+		OutputReduceToCollection: stringOrNull(d.OutputReduceToCollection), ReduceOutputIndex: d.ReduceOutputIndex,
+		PatternForOutputReduceToCollectionReferences: stringOrNull(d.PatternForOutputReduceToCollectionReferences),
+		PatternReferencesCollectionName:              stringOrNull(d.PatternReferencesCollectionName),
 		LockMode:                                     d.LockMode, Priority: d.Priority, State: d.State, DeploymentMode: d.DeploymentMode, Type: d.Type, SourceType: d.SourceType,
 	}
 	for name, o := range d.Fields {
-		s.Fields[name] = shownField{
-			Indexing: textOrNull(o.Indexing), Storage: textOrNull(o.Storage), Analyzer: textOrNull(o.Analyzer), TermVector: textOrNull(o.TermVector), Suggestions: o.Suggestions,
-			Spatial: o.Spatial.shown(),
+		s.Fields[name] = clientFieldOptions{
+			Indexing: stringOrNull(o.Indexing), Storage: stringOrNull(o.Storage), Analyzer: stringOrNull(o.Analyzer), TermVector: stringOrNull(o.TermVector), Suggestions: o.Suggestions,
+			Spatial: o.Spatial.withDefaults(),
 		}
 	}
 	return s
 }
 
 // withDefaults returns a copy of the options with defaults for all unset fields.
-func (s *SpatialOptions) shown() *SpatialOptions {
+func (s *SpatialOptions) withDefaults() *SpatialOptions {
 	if s == nil {
 		return nil
 	}
-	or := func(bound *float64, usual float64) *float64 { return cmp.Or(bound, &usual) }
+	or := func(bound *float64, fallback float64) *float64 { return cmp.Or(bound, &fallback) }
 	return &SpatialOptions{
-		Type: cmp.Or(s.Type, "Geography"), Strategy: cmp.Or(s.Strategy, "GeohashPrefixTree"), MaxTreeLevel: s.level(), Units: cmp.Or(s.Units, unitsUsual),
+		Type: cmp.Or(s.Type, "Geography"), Strategy: cmp.Or(s.Strategy, "GeohashPrefixTree"), MaxTreeLevel: s.level(), Units: cmp.Or(s.Units, defaultUnits),
 		MinX: or(s.MinX, -180), MaxX: or(s.MaxX, 180), MinY: or(s.MinY, -90), MaxY: or(s.MaxY, 90),
 	}
 }
 
-func textOrNull(s string) *string {
+func stringOrNull(s string) *string {
 	if s == "" {
 		return nil
 	}
@@ -112,29 +112,29 @@ func notNilMap(m map[string]string) map[string]string {
 // ClientDefinitionsJSON converts the definitions in a database record, a JSON object keyed by name,
 // to the form that clients expect. Unknown properties are preserved, and a definition that cannot
 // be parsed is left unchanged.
-func ShownMembers(object []byte) []byte {
-	var members map[string]json.RawMessage
-	if json.Unmarshal(object, &members) != nil {
+func ClientDefinitionsJSON(object []byte) []byte {
+	var byName map[string]json.RawMessage
+	if json.Unmarshal(object, &byName) != nil {
 		return object
 	}
-	for name, text := range members {
-		var put map[string]json.RawMessage
+	for name, text := range byName {
+		var stored map[string]json.RawMessage
 		d, err := ParseDefinition(text)
-		if err != nil || json.Unmarshal(text, &put) != nil {
+		if err != nil || json.Unmarshal(text, &stored) != nil {
 			continue
 		}
-		shown := d.Shown()
+		full := d.ClientJSON()
 		var known map[string]json.RawMessage
-		if json.Unmarshal(shown, &known) != nil {
+		if json.Unmarshal(full, &known) != nil {
 			continue
 		}
-		for _, other := range slices.Sorted(maps.Keys(put)) {
+		for _, other := range slices.Sorted(maps.Keys(stored)) {
 			if _, ok := known[other]; !ok {
-				shown = append(append(append(shown[:len(shown)-1], ','), mustJSON(other)...), ':')
-				shown = append(append(shown, put[other]...), '}')
+				full = append(append(append(full[:len(full)-1], ','), mustJSON(other)...), ':')
+				full = append(append(full, stored[other]...), '}')
 			}
 		}
-		members[name] = shown
+		byName[name] = full
 	}
-	return mustJSON(members)
+	return mustJSON(byName)
 }

@@ -8,12 +8,12 @@ import (
 )
 
 // Clients read properties without checking that they exist, and iterate over maps and lists.
-func TestDefinition_ShownHasEveryMember(t *testing.T) {
+func TestDefinition_ClientJSONHasEveryProperty(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
 		d := parse(t, text)
 		var got, wanted any
-		if err := json.Unmarshal(d.Shown(), &got); err != nil {
+		if err := json.Unmarshal(d.ClientJSON(), &got); err != nil {
 			t.Fatal(err)
 		}
 		if err := json.Unmarshal([]byte(want), &wanted); err != nil {
@@ -22,7 +22,7 @@ func TestDefinition_ShownHasEveryMember(t *testing.T) {
 		if diff := cmp.Diff(wanted, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", text, diff)
 		}
-		if again := parse(t, string(d.Shown())); !again.Equal(d) {
+		if again := parse(t, string(d.ClientJSON())); !again.Equal(d) {
 			t.Errorf("%s changes in a round trip through ClientJSON", text)
 		}
 	}
@@ -34,16 +34,16 @@ func TestDefinition_ShownHasEveryMember(t *testing.T) {
 		`{"Name":"A","Maps":["map('U', u => u)"],"Reduce":"groupBy(x => x.n).aggregate(g => g)","Fields":{
 			"n":{"Indexing":"Search","Storage":null,"Analyzer":null,"TermVector":null,"Suggestions":false,"Spatial":null},
 			"p":{"Indexing":null,"Storage":null,"Analyzer":null,"TermVector":null,"Suggestions":false,
-				"Spatial":{"Type":"Geography","Strategy":"GeohashPrefixTree","MaxTreeLevel":9,"MinX":0,"MaxX":180,"MinY":-90,"MaxY":90,"Units":"`+unitsUsual+`"}}},
+				"Spatial":{"Type":"Geography","Strategy":"GeohashPrefixTree","MaxTreeLevel":9,"MinX":0,"MaxX":180,"MinY":-90,"MaxY":90,"Units":"`+defaultUnits+`"}}},
 		"Configuration":{},"AdditionalSources":{"S":"function f() {}"},"AdditionalAssemblies":[],
 		"CompoundFields":[],"OutputReduceToCollection":"Sums","ReduceOutputIndex":3,"PatternForOutputReduceToCollectionReferences":null,"PatternReferencesCollectionName":null,
 		"LockMode":"Unlock","Priority":"High","State":"Normal","DeploymentMode":"Parallel","Type":"JavaScriptMapReduce","SourceType":"Documents","ArchivedDataProcessingBehavior":null}`)
 }
 
 // Unknown properties that a client has put into the database record are preserved.
-func TestShownMembers_KeepsWhatIsNotKnown(t *testing.T) {
+func TestClientDefinitionsJSON_KeepsUnknownProperties(t *testing.T) {
 	var got map[string]map[string]any
-	if err := json.Unmarshal(ShownMembers([]byte(`{"A":{"Name":"A","Maps":["map('U', u => u)"],"Odd":{"a":[1]},"IndexType":"Map"},"B":{"Name":"B"}}`)), &got); err != nil {
+	if err := json.Unmarshal(ClientDefinitionsJSON([]byte(`{"A":{"Name":"A","Maps":["map('U', u => u)"],"Odd":{"a":[1]},"IndexType":"Map"},"B":{"Name":"B"}}`)), &got); err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(map[string]any{"a": []any{1.0}}, got["A"]["Odd"]); diff != "" || got["A"]["IndexType"] != "Map" || got["A"]["AdditionalSources"] == nil {
@@ -55,7 +55,7 @@ func TestShownMembers_KeepsWhatIsNotKnown(t *testing.T) {
 }
 
 // Index directories are found by the fingerprint, so changing it would rebuild all indexes.
-func TestDefinition_FingerprintStays(t *testing.T) {
+func TestDefinition_FingerprintIsStable(t *testing.T) {
 	got := parse(t, `{"Name":"A","Maps":["map('U', u => u)"],"Fields":{"n":{"Indexing":"Search","Storage":"No"}},"AdditionalSources":{},"Priority":"High"}`).fingerprint()
 	if want := `{"Name":"a","Maps":["map('U', u =\u003e u)"],"Fields":{"n":{"Indexing":"Search"}}}`; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)

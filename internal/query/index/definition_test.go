@@ -20,7 +20,7 @@ func TestDefinition_FindsTypeAndSource(t *testing.T) {
 	f := func(text string, wantType Type, wantSource SourceType) {
 		t.Helper()
 		d := &Definition{Name: "X", Maps: []string{text}}
-		d.complete()
+		d.normalize()
 		if d.Type != wantType || d.SourceType != wantSource {
 			t.Errorf("%s: got %s of %s, want %s of %s", text, d.Type, d.SourceType, wantType, wantSource)
 		}
@@ -36,7 +36,7 @@ func TestDefinition_FindsTypeAndSource(t *testing.T) {
 	f("fromage(1)", TypeJavaScriptMap, SourceDocuments)
 }
 
-func TestDefinition_EqualIgnoresHowItIsWritten(t *testing.T) {
+func TestDefinition_EqualIgnoresFormatting(t *testing.T) {
 	base := parse(t, `{"Name":"A/B","Maps":["map('U', u => u)","map('V', u => u)"],"Fields":{"n":{"Indexing":"Search"}}}`)
 	f := func(want bool, text string) {
 		t.Helper()
@@ -63,7 +63,7 @@ func TestDefinition_RoundTrip(t *testing.T) {
 	}
 }
 
-func TestParseDefinition_SaysWhatIsWrong(t *testing.T) {
+func TestParseDefinition_RejectsInvalidDefinitions(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
 		if _, err := ParseDefinition([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {

@@ -20,10 +20,10 @@ import (
 // The highest generation with the desired fingerprint is the index, or will be once it has caught
 // up. Until then, an older directory with the same name hash serves queries.
 type directory struct {
-	name   string // the full name of the directory
-	of     string // hash of the index name
-	holds  string // hash of the spec's fingerprint
-	number int
+	name            string // the full name of the directory
+	nameHash        string // hash of the index name
+	fingerprintHash string // hash of the spec's fingerprint
+	generation      int
 }
 
 // removedSuffix marks a directory that is being removed, so that a crash cannot leave a partial
@@ -39,13 +39,13 @@ func hashOf(text string) string {
 }
 
 // newDirectory returns the directory for a new index.
-func (s *Set) newDirectory(sp spec, number int) directory {
-	d := directory{of: hashOf(key(sp.name())), holds: hashOf(sp.fingerprint()), number: number}
+func (s *Set) newDirectory(sp spec, generation int) directory {
+	d := directory{nameHash: hashOf(key(sp.name())), fingerprintHash: hashOf(sp.fingerprint()), generation: generation}
 	readable := ""
 	if s.o.Encryption == nil { // for an encrypted database, the name would reveal what the documents contain
 		readable = readableName(sp.name()) + "-"
 	}
-	d.name = fmt.Sprintf("%s%s.%s.%d", readable, d.of, d.holds, number)
+	d.name = fmt.Sprintf("%s%s.%s.%d", readable, d.nameHash, d.fingerprintHash, generation)
 	return d
 }
 
@@ -62,13 +62,13 @@ func readableName(name string) string {
 // parseDirectory parses the name of an index directory.
 func parseDirectory(name string) (directory, bool) {
 	rest, number, ok1 := cutLast(name, ".")
-	rest, holds, ok2 := cutLast(rest, ".")
+	rest, fingerprintHash, ok2 := cutLast(rest, ".")
 	n, err := strconv.Atoi(number)
 	const hashBytes = 16
-	if !ok1 || !ok2 || err != nil || len(rest) < hashBytes || len(holds) != hashBytes {
+	if !ok1 || !ok2 || err != nil || len(rest) < hashBytes || len(fingerprintHash) != hashBytes {
 		return directory{}, false
 	}
-	return directory{name: name, of: rest[len(rest)-hashBytes:], holds: holds, number: n}, true
+	return directory{name: name, nameHash: rest[len(rest)-hashBytes:], fingerprintHash: fingerprintHash, generation: n}, true
 }
 
 func cutLast(s, sep string) (before, after string, found bool) {

@@ -53,27 +53,27 @@ func (e *RemovedError) Error() string {
 
 // PointInTimeError reports that an index cannot be rebuilt for an older snapshot, because too much
 // would have to be indexed.
-type PastError struct{ Name string }
+type PointInTimeError struct{ Name string }
 
-func (e *PastError) Kind() fault.Kind { return fault.Unavailable }
+func (e *PointInTimeError) Kind() fault.Kind { return fault.Unavailable }
 
-func (e *PastError) Error() string {
+func (e *PointInTimeError) Error() string {
 	return fmt.Sprintf("too many documents of index %q have changed since the snapshot was opened: open a new snapshot", e.Name)
 }
 
 // TooManyFailuresError reports an index in which so many documents or groups have failed that its
 // results would be misleading.
-type FailingError struct {
+type TooManyFailuresError struct {
 	Name               string
 	Of                 string // "documents" or "groups"
 	Attempts, Failures int64
 }
 
-func (e *FailingError) Kind() fault.Kind { return fault.Invalid }
+func (e *TooManyFailuresError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *FailingError) Error() string {
+func (e *TooManyFailuresError) Error() string {
 	return fmt.Sprintf("index %q is in the Error state: %d of %d %s could not be indexed (%.2f%%, the limit is %d%%); check its errors, then fix the definition or reset the index",
-		e.Name, e.Failures, e.Attempts, e.Of, 100*float64(e.Failures)/float64(e.Attempts), failingPercent)
+		e.Name, e.Failures, e.Attempts, e.Of, 100*float64(e.Failures)/float64(e.Attempts), failurePercentMax)
 }
 
 // FaultyError reports an index whose files cannot be used or whose definition cannot be run. Other
@@ -89,7 +89,7 @@ func (e *FaultyError) Kind() fault.Kind { return fault.Of(e.Cause) }
 func (e *FaultyError) Unwrap() error { return e.Cause }
 
 func (e *FaultyError) Error() string {
-	if vfs.Passes(e.Cause) {
+	if vfs.IsTransient(e.Cause) {
 		return fmt.Sprintf("index %q cannot be used yet, and is tried again: %v", e.Name, e.Cause)
 	}
 	return fmt.Sprintf("index %q cannot be used: %v; reset the index to rebuild it", e.Name, e.Cause)

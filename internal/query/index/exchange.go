@@ -25,60 +25,60 @@ import (
 
 // CompareExchangeSource gives access to the compare-exchange values that the cluster stores for the
 // database. Changes have increasing numbers.
-type Values interface {
+type CompareExchangeSource interface {
 	// View runs fn on a snapshot.
-	View(fn func(Exchange) error) error
+	View(fn func(CompareExchangeSnapshot) error) error
 	// LastChange returns a number that is at least the number of the last change to any value. It
 	// is never lower than the number of any change in a snapshot.
-	Changed() uint64
+	LastChange() uint64
 }
 
 // CompareExchangeSnapshot is a snapshot of the compare-exchange values.
-type Exchange interface {
+type CompareExchangeSnapshot interface {
 	// Index returns a change number such that the snapshot contains all changes up to it.
 	Index() (uint64, error)
 	// Get returns the value for a case-insensitive key, and the number of its last change.
 	Get(key string) (object jsondoc.Doc, index uint64, found bool, err error)
 }
 
-const exchangeMark = "\x01"
+const exchangePrefix = "\x01"
 
 // key in metaTree: the number of the last indexed compare-exchange change, 8 bytes
 var exchangeKey = []byte("exchange")
 
 // readsCompareExchange reports whether the source of the definition mentions compare-exchange
 // values.
-func (d *Definition) readsValues() bool {
-	speaks := func(text string) bool {
+func (d *Definition) readsCompareExchange() bool {
+	mentions := func(text string) bool {
 		return strings.Contains(text, "cmpxchg") || strings.Contains(text, "LoadCompareExchangeValue")
 	}
-	return slices.ContainsFunc(d.Maps, speaks) || slices.ContainsFunc(slices.Collect(maps.Values(d.AdditionalSources)), speaks)
+	return slices.ContainsFunc(d.Maps, mentions) || slices.ContainsFunc(slices.Collect(maps.Values(d.AdditionalSources)), mentions)
 }
 
 // NotifyCompareExchange wakes the indexes that read compare-exchange values, which may have
 // changed. It never blocks.
-func (s *Set) RingValues() {
+func (s *Set) NotifyCompareExchange() {
 	for _, x := range s.list.Load().all {
-		if x.program.values {
-			x.ring()
+		if x.program.readsCompareExchange {
+			x.wake()
 		}
 	}
 }
 
 // withCompareExchange runs fn with a snapshot of the compare-exchange values in the mapContext, if
 // the maps read any.
-func (b *batch) withValues(fn func() error) error {
+func (b *batch) withCompareExchange(fn func() error) error {
 	x := b.x
-	if !x.program.values {
+	if !x.program.readsCompareExchange {
 		return fn()
 	}
-	begun := false
-	err := x.set.o.Values.View(func(v Exchange) error {
-		begun, x.world.values = true, v
-		defer func() { x.world.values = nil }()
+	started := false
+	err := x.set.o.Values.View(func(v CompareExchangeSnapshot) error {
+		started, x.mapCtx.exchange = true, v
+		defer func() { x.mapCtx.exchange = nil }()
 		return fn()
 	})
-	if err != nil && !begun {
+	if err != nil && !started {
 		return fault.Errorf(fault.Unavailable, "read compare-exchange values: %w", err)
 	}
 	return err
@@ -86,68 +86,68 @@ func (b *batch) withValues(fn func() error) error {
 
 // findChangedValues schedules for remapping the items whose maps read a compare-exchange value that
 // has changed.
-func (b *batch) noteValues(ctx context.Context, _ *storage.ReadTx) error {
-	b.exchanged = b.x.exchanged
-	v := b.x.world.values
+func (b *batch) findChangedValues(ctx context.Context, _ *storage.ReadTx) error {
+	b.exchangeIndex = b.x.exchangeIndex
+	v := b.x.mapCtx.exchange
 	if v == nil {
 		return nil
 	}
-	now, err := v.Index()
+	current, err := v.Index()
 	if err != nil {
 		return err
 	}
-	seen := b.x.exchanged
-	b.valuesUpto = now
-	if seen <= now && b.x.set.o.Values.Changed() <= seen {
+	seen := b.x.exchangeIndex
+	b.indexedExchange = current
+	if seen <= current && b.x.set.o.Values.LastChange() <= seen {
 		return nil
 	}
-	b.exchanged = now
-	tree, ok := b.own.Tree(referrersTree)
+	b.exchangeIndex = current
+	tree, ok := b.indexTx.Tree(referrersTree)
 	if !ok {
 		return nil
 	}
 	c := tree.Cursor()
-	for ok := c.Seek([]byte(exchangeMark)); ok && bytes.HasPrefix(c.Key(), []byte(exchangeMark)); {
+	for ok := c.Seek([]byte(exchangePrefix)); ok && bytes.HasPrefix(c.Key(), []byte(exchangePrefix)); {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		referred, _, _ := bytes.Cut(bytes.Clone(c.Key()), []byte{0})
-		missed := len(c.Value()) > 0
-		_, index, found, err := v.Get(string(referred[len(exchangeMark):]))
+		referenced, _, _ := bytes.Cut(bytes.Clone(c.Key()), []byte{0})
+		wasMissing := len(c.Value()) > 0
+		_, index, found, err := v.Get(string(referenced[len(exchangePrefix):]))
 		if err != nil {
 			return err
 		}
-		if found == missed || found && index > seen || seen > now {
-			b.setRemap(string(referred), "")
+		if found == wasMissing || found && index > seen || seen > current {
+			b.setRemap(string(referenced), "")
 		}
-		ok = c.Seek(append(referred, 1)) // skip the other referrers of this key
+		ok = c.Seek(append(referenced, 1)) // skip the other referrers of this key
 	}
 	return c.Err()
 }
 
 // CompareExchange returns the value for key and records the read as a reference.
-func (w *world) CompareExchange(key string) (jsondoc.Value, bool, error) {
+func (w *mapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	switch {
-	case w.values == nil: // readsCompareExchange found no mention in the source
+	case w.exchange == nil: // readsCompareExchange found no mention in the source
 		return jsondoc.Value{}, false, errors.New("a definition that looks at compare-exchange values has to name cmpxchg, or LoadCompareExchangeValue, in its text")
 	case key == "":
 		return jsondoc.Value{}, false, nil
-	case len(key) > valueKeyBytesMax || strings.IndexByte(key, 0) >= 0:
-		return jsondoc.Value{}, false, fmt.Errorf("%.40q is no key of a compare-exchange value: these have %d bytes at most, and none is zero", key, valueKeyBytesMax)
+	case len(key) > exchangeKeyBytesMax || strings.IndexByte(key, 0) >= 0:
+		return jsondoc.Value{}, false, fmt.Errorf("%.40q is no key of a compare-exchange value: these have %d bytes at most, and none is zero", key, exchangeKeyBytesMax)
 	}
-	object, _, found, err := w.values.Get(key)
+	object, _, found, err := w.exchange.Get(key)
 	if err != nil {
-		return jsondoc.Value{}, false, w.keep(err)
+		return jsondoc.Value{}, false, w.recordError(err)
 	}
-	w.note(reference{id: exchangeMark + strings.ToLower(key), missed: !found})
+	w.addReference(reference{id: exchangePrefix + strings.ToLower(key), missing: !found})
 	if !found {
 		return jsondoc.Value{}, false, nil
 	}
 	return object.Root(), true, nil
 }
 
-func getExchanged(tx storage.Tx) (uint64, error) {
-	value, err := getOwn(tx, exchangeKey)
+func getExchangeIndex(tx storage.Tx) (uint64, error) {
+	value, err := getMeta(tx, exchangeKey)
 	if err != nil || value == nil {
 		return 0, err
 	}
@@ -157,6 +157,6 @@ func getExchanged(tx storage.Tx) (uint64, error) {
 	return binary.BigEndian.Uint64(value), nil
 }
 
-func putExchanged(tx *storage.WriteTx, n uint64) error {
-	return putOwn(tx, exchangeKey, binary.BigEndian.AppendUint64(nil, n))
+func putExchangeIndex(tx *storage.WriteTx, n uint64) error {
+	return putMeta(tx, exchangeKey, binary.BigEndian.AppendUint64(nil, n))
 }

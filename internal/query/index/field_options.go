@@ -32,7 +32,7 @@ type SpatialOptions struct {
 }
 
 // defaultUnits is the default of SpatialOptions.Units.
-const unitsUsual = "Kilometers"
+const defaultUnits = "Kilometers"
 
 // Default tree levels of the strategies, which give cells of a few meters.
 const (
@@ -43,22 +43,22 @@ const (
 
 // canonical returns the options with default values replaced by zero values.
 func (o FieldOptions) canonical() FieldOptions {
-	blank := func(word *string, usual string) {
-		if *word == usual {
-			*word = ""
+	clearDefault := func(value *string, fallback string) {
+		if *value == fallback {
+			*value = ""
 		}
 	}
-	blank(&o.Indexing, "Default")
-	blank(&o.Storage, "No")
-	blank(&o.TermVector, "No")
+	clearDefault(&o.Indexing, "Default")
+	clearDefault(&o.Storage, "No")
+	clearDefault(&o.TermVector, "No")
 	if o.Spatial != nil {
 		s := *o.Spatial
-		blank(&s.Type, "Geography")
-		blank(&s.Units, unitsUsual)
-		blank(&s.Strategy, "GeohashPrefixTree")
+		clearDefault(&s.Type, "Geography")
+		clearDefault(&s.Units, defaultUnits)
+		clearDefault(&s.Strategy, "GeohashPrefixTree")
 		s.MaxTreeLevel = s.level()
-		for bound, usual := range map[**float64]float64{&s.MinX: -180, &s.MaxX: 180, &s.MinY: -90, &s.MaxY: 90} {
-			if *bound != nil && **bound == usual {
+		for bound, fallback := range map[**float64]float64{&s.MinX: -180, &s.MaxX: 180, &s.MinY: -90, &s.MaxY: 90} {
+			if *bound != nil && **bound == fallback {
 				*bound = nil
 			}
 		}
@@ -82,7 +82,7 @@ func (s *SpatialOptions) level() int {
 
 // entryOptions converts o to the options of index entries. If a value is invalid, reason says
 // which.
-func (o FieldOptions) entryOptions() (e entry.Options, why string) {
+func (o FieldOptions) entryOptions() (e entry.Options, reason string) {
 	e = entry.Options{Analyzer: o.Analyzer, Suggestions: o.Suggestions}
 	switch o.Indexing {
 	case "", "Default":
@@ -116,33 +116,33 @@ func (o FieldOptions) entryOptions() (e entry.Options, why string) {
 		e.Positions, e.Stored = true, true
 	}
 	if o.Spatial != nil {
-		e.Spatial, why = o.Spatial.entryOptions()
+		e.Spatial, reason = o.Spatial.entryOptions()
 	}
-	return e, why
+	return e, reason
 }
 
 func (s *SpatialOptions) entryOptions() (*entry.Spatial, string) {
-	oneOf := func(word string, known ...string) string {
+	oneOf := func(value string, known ...string) string {
 		for _, k := range known {
-			if word == k || word == "" {
+			if value == k || value == "" {
 				return ""
 			}
 		}
-		return fmt.Sprintf("Spatial has %q; it can be %s", word, strings.Join(known, ", "))
+		return fmt.Sprintf("Spatial has %q; it can be %s", value, strings.Join(known, ", "))
 	}
-	for _, why := range []string{
-		oneOf(s.Type, "Geography", "Cartesian"), oneOf(s.Strategy, "GeohashPrefixTree", "QuadPrefixTree", "BoundingBox"), oneOf(s.Units, unitsUsual, "Miles"),
+	for _, reason := range []string{
+		oneOf(s.Type, "Geography", "Cartesian"), oneOf(s.Strategy, "GeohashPrefixTree", "QuadPrefixTree", "BoundingBox"), oneOf(s.Units, defaultUnits, "Miles"),
 	} {
-		if why != "" {
-			return nil, why
+		if reason != "" {
+			return nil, reason
 		}
 	}
 	if s.MaxTreeLevel < 0 || s.MaxTreeLevel > levelMax {
 		return nil, fmt.Sprintf("Spatial has the MaxTreeLevel %d; it can be 0 to %d", s.MaxTreeLevel, levelMax)
 	}
-	or := func(bound *float64, usual float64) float64 {
+	or := func(bound *float64, fallback float64) float64 {
 		if bound == nil {
-			return usual
+			return fallback
 		}
 		return *bound
 	}

@@ -10,27 +10,27 @@ import (
 //
 // An index that has not finished its initial build is returned only if no other index qualifies. A
 // caller that needs non-stale results waits for it.
-func (s *Set) Find(n Need) (x *Index, missing *Automatic) {
+func (s *Set) Find(n Requirements) (x *Index, missing *AutoDefinition) {
 	all := s.list.Load().all
 	if x = covering(all, n); x != nil {
 		return x, nil
 	}
-	var others []*Automatic
+	var others []*AutoDefinition
 	for _, x := range all {
-		if a := x.decided(); a != nil {
+		if a := x.sharedAutoDefinition(); a != nil {
 			others = append(others, a)
 		}
 	}
-	return nil, widened(n, others)
+	return nil, mergeAutoDefinitions(n, others)
 }
 
 // Covering is like Find for callers that do not create indexes. It returns nil if no index
 // qualifies.
-func (s *Set) Covering(n Need) *Index { return covering(s.list.Load().all, n) }
+func (s *Set) Covering(n Requirements) *Index { return covering(s.list.Load().all, n) }
 
-func covering(all []*Index, n Need) (best *Index) {
+func covering(all []*Index, n Requirements) (best *Index) {
 	for _, x := range all {
-		if a := x.decided(); a != nil && a.Covers(n) == "" && (best == nil || compareFit(x, best) > 0) {
+		if a := x.sharedAutoDefinition(); a != nil && a.Mismatch(n) == "" && (best == nil || compareSuitability(x, best) > 0) {
 			best = x
 		}
 	}
@@ -39,18 +39,18 @@ func covering(all []*Index, n Need) (best *Index) {
 
 // compareSuitability returns a positive number if a is the better choice. It prefers an index that
 // is healthy and fully built, and then the one with more fields, which will outlive the other.
-func compareFit(a, b *Index) int {
+func compareSuitability(a, b *Index) int {
 	rank := func(x *Index) int {
-		now, _ := x.standingNow()
+		status, _ := x.currentStatus()
 		switch {
-		case now.err != nil:
+		case status.err != nil:
 			return 0
-		case !now.built:
+		case !status.built:
 			return 1
 		}
 		return 2
 	}
-	fields := func(x *Index) int { return len(x.spec.Load().automatic.Need.Fields) }
+	fields := func(x *Index) int { return len(x.spec.Load().automatic.Requirements.Fields) }
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(fields(a), fields(b)), cmp.Compare(b.Name(), a.Name()))
 }
 
@@ -59,22 +59,22 @@ type Explanation struct{ Index, Reason string }
 
 // Explain reports, for each auto-index of the collection, why it is or is not chosen for a query
 // with the requirements n.
-func (s *Set) Explain(n Need) []Explanation {
+func (s *Set) Explain(n Requirements) []Explanation {
 	chosen := s.Covering(n)
 	list := []Explanation{}
 	for _, x := range s.list.Load().all {
-		a := x.decided()
-		if a == nil || key(a.Need.Collection) != key(n.Collection) {
+		a := x.sharedAutoDefinition()
+		if a == nil || key(a.Requirements.Collection) != key(n.Collection) {
 			continue
 		}
-		why := a.Covers(n)
+		reason := a.Mismatch(n)
 		switch {
 		case x == chosen:
-			why = "it covers the query"
-		case why == "":
-			why = fmt.Sprintf("%s is a better match: it covers more fields or is more up to date", chosen.Name())
+			reason = "it covers the query"
+		case reason == "":
+			reason = fmt.Sprintf("%s is a better match: it covers more fields or is more up to date", chosen.Name())
 		}
-		list = append(list, Explanation{Index: x.shownName(), Reason: why})
+		list = append(list, Explanation{Index: x.listedName(), Reason: reason})
 	}
 	return list
 }

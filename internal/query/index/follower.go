@@ -6,7 +6,7 @@ import "github.com/rookerydb/rookery/internal/storage"
 // tombstones can be purged.
 type Follower struct {
 	Name   string // the name under which the index is listed
-	Upto   int64  // the index needs no tombstones up to this etag
+	Etag   int64  // the index needs no tombstones up to this etag
 	Status string // Running, Paused, Disabled, or Error
 }
 
@@ -17,17 +17,17 @@ func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err 
 	if err != nil {
 		return nil, false, err
 	}
-	s.changing.Lock()
+	s.mu.Lock()
 	known = s.opened
 	l := s.list.Load()
-	s.changing.Unlock()
+	s.mu.Unlock()
 	for _, x := range l.listed {
-		upto, err := x.needsAfter(documents, last)
+		etag, err := x.tombstoneHorizon(documents, last)
 		if err != nil {
 			return nil, known, err
 		}
-		f := Follower{Name: x.name, Upto: upto, Status: x.Status()}
-		if now, _ := x.standingNow(); now.err != nil {
+		f := Follower{Name: x.name, Etag: etag, Status: x.Status()}
+		if status, _ := x.currentStatus(); status.err != nil {
 			f.Status = "Error"
 		}
 		list = append(list, f)
@@ -41,15 +41,15 @@ func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err 
 //
 // The caller must have opened documents before the call. A batch that starts afterwards then has a
 // snapshot that is at least as new, and cannot come to need an earlier tombstone.
-func (x *Index) needsAfter(documents storage.Tx, last int64) (int64, error) {
+func (x *Index) tombstoneHorizon(documents storage.Tx, last int64) (int64, error) {
 	x.mu.Lock()
-	p, reads, upto := x.progress, x.reads, x.upto
+	p, inBatch, indexedEtag := x.progress, x.inBatch, x.indexedEtag
 	x.mu.Unlock()
-	if p == nil || reads { // the running batch may start to follow more collections
-		return min(upto, last), nil
+	if p == nil || inBatch { // the running batch may start to follow more collections
+		return min(indexedEtag, last), nil
 	}
 	for _, c := range p.cursors {
-		for g, err := range x.set.store.Gone(documents, c.collection, c.gone) {
+		for g, err := range x.set.store.RemovedDocuments(documents, c.collection, c.tombstoneEtag) {
 			if err != nil {
 				return 0, err
 			}
@@ -61,8 +61,8 @@ func (x *Index) needsAfter(documents storage.Tx, last int64) (int64, error) {
 }
 
 // setInBatch records whether a batch is in progress.
-func (x *Index) setReads(reads bool) {
+func (x *Index) setInBatch(inBatch bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.reads = reads
+	x.inBatch = inBatch
 }

@@ -10,61 +10,61 @@ import (
 
 // interceptedDocuments runs a hook once, after a batch has read the documents and before it
 // commits.
-type meddled struct {
+type interceptedDocuments struct {
 	*shop
-	meddle func()
+	afterRead func()
 }
 
-func (m *meddled) View(fn func(tx *storage.ReadTx) error) error {
-	var looked bool
+func (m *interceptedDocuments) View(fn func(tx *storage.ReadTx) error) error {
+	var sawOrder bool
 	err := m.shop.View(func(tx *storage.ReadTx) (err error) {
 		if err = fn(tx); err == nil {
-			_, looked, err = m.store.Get(tx, "orders/1")
+			_, sawOrder, err = m.store.Get(tx, "orders/1")
 		}
 		return err
 	})
-	if looked && m.meddle != nil {
-		meddle := m.meddle
-		m.meddle = nil
-		meddle()
+	if sawOrder && m.afterRead != nil {
+		hook := m.afterRead
+		m.afterRead = nil
+		hook()
 	}
 	return err
 }
 
 // A batch that loads a document from another collection for the first time must learn of its later
 // deletion, although nothing on disk says yet that the index follows that collection.
-func TestFollowers_NeedWhatABatchMayFollow(t *testing.T) {
-	upto := make(chan int64, 1)
+func TestFollowers_HoldTombstonesDuringBatch(t *testing.T) {
+	horizon := make(chan int64, 1)
 	var s *shop
 	s = openShopOn(t, memfs.New(), func(o *index.Options) {
-		m := &meddled{shop: o.Documents.(*shop)}
-		m.meddle = func() {
+		m := &interceptedDocuments{shop: o.Documents.(*shop)}
+		m.afterRead = func() {
 			s.put("Companies", map[string]string{"companies/1": ""})
 			must(t, s.View(func(tx *storage.ReadTx) error {
 				list, known, err := s.indexes.Followers(tx)
 				if len(list) != 1 || !known {
 					t.Errorf("got %v, known: %v", list, known)
 				}
-				upto <- list[0].Upto
+				horizon <- list[0].Etag
 				return err
 			}))
 		}
 		o.Documents = m
 	})
 	defer s.close()
-	must(t, s.indexes.Follow([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { City = LoadDocument(o.Company, \"Companies\").City }"]}}`), nil))
+	must(t, s.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { City = LoadDocument(o.Company, \"Companies\").City }"]}}`), nil))
 	s.put("Companies", map[string]string{"companies/1": `{"City":"Rome"}`})     // etag 1
 	s.put("Orders", map[string]string{"orders/1": `{"Company":"companies/1"}`}) // etag 2; the delete gets 3
-	if got := <-upto; got >= 3 {
+	if got := <-horizon; got >= 3 {
 		t.Errorf("the tombstone with etag 3 could be purged: the index reports etag %d", got)
 	}
 	x, err := s.indexes.Index("A")
 	must(t, err)
 	must(t, x.Wait(t.Context()))
-	r, err := x.Read()
+	r, err := x.OpenSnapshot()
 	must(t, err)
 	defer r.Close()
-	for city, err := range r.Rows.Terms(t.Context(), "City", "") {
+	for city, err := range r.Reader.Terms(t.Context(), "City", "") {
 		t.Errorf("the order is still in %v, %v", city, err)
 	}
 }

@@ -13,20 +13,20 @@ import (
 
 // reduceSink is the sink of a map-reduce index. The entries that queries search are the reduce
 // results, each stored under the name of its group.
-type groupSink struct {
-	groups  groups
-	results *inverted.Writer
-	aliases map[string][]string
-	output  string // the output collection; see output.go
-	lists   *lists
-	due     []due
-	names   []string // field names of the previous result, which the next one usually shares
-	row     [1]entry.Entry
+type reduceSink struct {
+	groups     groupWriter
+	results    *inverted.Writer
+	aliases    map[string][]string
+	output     string // the output collection; see output.go
+	outputRefs *outputRefPattern
+	pending    []pendingOutput
+	names      []string // field names of the previous result, which the next one usually shares
+	row        [1]entry.Entry
 }
 
 // groupWriter adds the map results of documents to their groups. It is one of the writers of
 // package reduce.
-type groups interface {
+type groupWriter interface {
 	put(ctx context.Context, item entry.Item, rows []entry.Entry) (made int, err error)
 	Delete(id string)
 	Bytes() int
@@ -37,20 +37,20 @@ type groups interface {
 // batch can change many groups.
 const resultsBytesMax = 32 << 20
 
-func (s *groupSink) put(ctx context.Context, item entry.Item, rows []entry.Entry) (int, error) {
+func (s *reduceSink) put(ctx context.Context, item entry.Item, rows []entry.Entry) (int, error) {
 	return s.groups.put(ctx, item, rows)
 }
 
-func (s *groupSink) remove(id string) error {
+func (s *reduceSink) remove(id string) error {
 	s.groups.Delete(key(id))
 	return nil
 }
 
-func (s *groupSink) bytes() int { return s.groups.Bytes() }
+func (s *reduceSink) bytes() int { return s.groups.Bytes() }
 
-func (s *groupSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) error {
-	defer func() { s.due = s.due[:0] }()
-	fail := func(err error) { b.fail("", actionReduce, err) }
+func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) error {
+	defer func() { s.pending = s.pending[:0] }()
+	fail := func(err error) { b.recordFailure("", actionReduce, err) }
 	err := s.groups.Flush(ctx, tx, func(c reduce.Change) error {
 		b.stats.Groups++
 		b.next.groups.attempts++
@@ -58,12 +58,12 @@ func (s *groupSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) er
 			fail(c.Err)
 		}
 		if s.output != "" {
-			s.due = append(s.due, s.dueOf(&c, fail))
+			s.pending = append(s.pending, s.pendingOutputOf(&c, fail))
 		}
 		if c.Row == nil {
 			return s.results.Delete(c.Group.String())
 		}
-		if err := s.results.Put(c.Group.String(), s.rows(c.Row)); err != nil {
+		if err := s.results.Put(c.Group.String(), s.entriesOf(c.Row)); err != nil {
 			fail(err)
 			return s.results.Delete(c.Group.String())
 		}
@@ -75,7 +75,7 @@ func (s *groupSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) er
 		return s.results.Flush(tx)
 	})
 	if err == nil {
-		err = putDue(tx, s.due)
+		err = putPendingOutput(tx, s.pending)
 	}
 	b.meter.lap(StepReduce)
 	if err != nil {
@@ -86,11 +86,11 @@ func (s *groupSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) er
 
 // pendingOutputOf returns the output document for a changed group. It calls fail if the ID of the
 // reference document cannot be computed.
-func (s *groupSink) dueOf(c *reduce.Change, fail func(error)) due {
-	d := dueOf(s.output, c)
-	if s.lists != nil && d.exists {
+func (s *reduceSink) pendingOutputOf(c *reduce.Change, fail func(error)) pendingOutput {
+	d := newPendingOutput(s.output, c)
+	if s.outputRefs != nil && d.exists {
 		var err error
-		if d.list, err = s.lists.idOf(c.Row); err != nil {
+		if d.refID, err = s.outputRefs.idOf(c.Row); err != nil {
 			fail(err)
 		}
 	}
@@ -99,7 +99,7 @@ func (s *groupSink) dueOf(c *reduce.Change, fail func(error)) due {
 
 // entriesOf returns the index entry for a reduce result: all of its fields, and their aliases. The
 // entry is valid until the next call.
-func (s *groupSink) rows(result jsondoc.Doc) []entry.Entry {
+func (s *reduceSink) entriesOf(result jsondoc.Doc) []entry.Entry {
 	root, fields := result.Root(), s.row[0].Fields[:0]
 	var buf [64]byte
 	for i := range root.Len() {
@@ -120,10 +120,10 @@ func (s *groupSink) rows(result jsondoc.Doc) []entry.Entry {
 }
 
 // compileAutoMapReduce compiles an auto-index that groups documents and computes counts and sums.
-func (p *program) compileGroups(n Need) {
+func (p *program) compileAutoMapReduce(n Requirements) {
 	def := reduce.Totals{}
-	p.options, p.aliases = automaticOptions(n), map[string][]string{}
-	m := &groupMap{collection: n.Collection}
+	p.options, p.aliases = autoFieldOptions(n), map[string][]string{}
+	m := &autoReduceMap{collection: n.Collection}
 	for _, k := range n.GroupBy {
 		def.Keys = append(def.Keys, reduce.Key{Name: k.Name(), Path: k.Path, Whole: k.Array})
 		m.add(k.Name(), k.Path)
@@ -142,43 +142,43 @@ func (p *program) compileGroups(n Need) {
 		m.add(f.Name(), f.Path)
 	}
 	p.fields, p.totals = m.names, &def
-	p.groups = func() groups { return countedGroups{reduce.NewTotals(def)} }
+	p.newGroupWriter = func() groupWriter { return autoGroupWriter{reduce.NewTotalsWriter(def)} }
 	p.add(m)
 }
 
 // autoReduceMap is the map of an auto map-reduce index. The reduce.TotalsWriter reads the document
 // itself, so the map only supplies the metadata, if any path needs it.
-type groupMap struct {
+type autoReduceMap struct {
 	collection string
 	names      []string
 	metadata   bool
 	row        [1]entry.Entry
 }
 
-func (m *groupMap) add(name, path string) {
+func (m *autoReduceMap) add(name, path string) {
 	m.names = append(m.names, name)
 	m.metadata = m.metadata || isMetadata(path)
 }
 
-func (m *groupMap) Source() entry.Source { return entry.Source{Collection: m.collection} }
-func (m *groupMap) Fields() []string     { return m.names }
-func (m *groupMap) Dynamic() bool        { return false }
-func (m *groupMap) Close()               {}
+func (m *autoReduceMap) Source() entry.Source { return entry.Source{Collection: m.collection} }
+func (m *autoReduceMap) Fields() []string     { return m.names }
+func (m *autoReduceMap) Dynamic() bool        { return false }
+func (m *autoReduceMap) Close()               {}
 
 // Map returns one entry with the metadata, or no entries if the metadata is not needed.
-func (m *groupMap) Map(_ context.Context, item entry.Item, world entry.World) ([]entry.Entry, error) {
+func (m *autoReduceMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
 	if !m.metadata {
 		return nil, nil
 	}
-	meta, err := world.Metadata(item.ID)
+	meta, err := mapCtx.Metadata(item.ID)
 	m.row[0].Fields = append(m.row[0].Fields[:0], entry.Field{Name: strings.TrimSuffix(metadataPath, "."), Value: meta})
 	return m.row[:], err
 }
 
 // autoGroupWriter is the groupWriter of an auto-index.
-type countedGroups struct{ *reduce.TotalsWriter }
+type autoGroupWriter struct{ *reduce.TotalsWriter }
 
-func (g countedGroups) put(_ context.Context, item entry.Item, rows []entry.Entry) (int, error) {
+func (g autoGroupWriter) put(_ context.Context, item entry.Item, rows []entry.Entry) (int, error) {
 	var meta jsondoc.Value
 	if len(rows) > 0 {
 		meta = rows[0].Fields[0].Value
@@ -187,8 +187,8 @@ func (g countedGroups) put(_ context.Context, item entry.Item, rows []entry.Entr
 }
 
 // staticGroupWriter is the groupWriter of a static index with a reduce.
-type reducedGroups struct{ *reduce.RowWriter }
+type staticGroupWriter struct{ *reduce.RowWriter }
 
-func (g reducedGroups) put(ctx context.Context, item entry.Item, rows []entry.Entry) (int, error) {
+func (g staticGroupWriter) put(ctx context.Context, item entry.Item, rows []entry.Entry) (int, error) {
 	return len(rows), g.Put(ctx, key(item.ID), rows)
 }

@@ -23,27 +23,27 @@ import (
 
 // shop is an in-memory database with a set of indexes.
 type shop struct {
-	made    chan int     // receives the number of documents in each output write
-	step    atomic.Int64 // nanoseconds by which the clock advances on each read
-	passed  atomic.Int64
-	t       testing.TB
-	env     *storage.Env
-	store   *bundle.Store
-	indexes *index.Set
-	close   func()
+	outputWrites chan int     // receives the number of documents in each output write
+	clockStep    atomic.Int64 // nanoseconds by which the clock advances on each read
+	elapsed      atomic.Int64
+	t            testing.TB
+	env          *storage.Env
+	store        *bundle.Store
+	indexes      *index.Set
+	close        func()
 }
 
 func (s *shop) View(fn func(tx *storage.ReadTx) error) error { return s.env.View(fn) }
 func (s *shop) Store() *bundle.Store                         { return s.store }
 
 // WriteOutput stores the documents and signals outputWrites.
-func (s *shop) Make(_ context.Context, made []index.Made) error {
+func (s *shop) WriteOutput(_ context.Context, docs []index.OutputDocument) error {
 	err := s.env.Update(func(tx *storage.WriteTx) (err error) {
-		for _, d := range made {
+		for _, d := range docs {
 			if d.Data == nil {
 				_, _, err = s.store.Delete(tx, d.ID, docstore.Expected{})
 			} else {
-				_, err = s.store.Put(tx, docstore.Put{ID: d.ID, Data: d.Data, Made: true, SkipUnchanged: true})
+				_, err = s.store.Put(tx, docstore.Put{ID: d.ID, Data: d.Data, IndexOutput: true, SkipUnchanged: true})
 			}
 			if err != nil {
 				return err
@@ -51,8 +51,8 @@ func (s *shop) Make(_ context.Context, made []index.Made) error {
 		}
 		return nil
 	})
-	s.indexes.Ring([]string{""})
-	s.made <- len(made)
+	s.indexes.Notify([]string{""})
+	s.outputWrites <- len(docs)
 	return err
 }
 
@@ -80,14 +80,14 @@ func openShop(t testing.TB) *shop {
 // openShopOn opens a shop on fs. The caller must close it.
 func openShopOn(t testing.TB, fs *memfs.FS, change ...func(*index.Options)) *shop {
 	t.Helper()
-	s := &shop{t: t, made: make(chan int, 100)}
-	now := func() time.Time { return time.Unix(1_700_000_000, s.passed.Add(s.step.Load())) }
+	s := &shop{t: t, outputWrites: make(chan int, 100)}
+	now := func() time.Time { return time.Unix(1_700_000_000, s.elapsed.Add(s.clockStep.Load())) }
 	env, err := storage.Open(storage.Options{FS: fs, Dir: "db", Rand: rand.New(rand.NewPCG(1, 2)), Now: now, ManualFlush: true})
 	must(t, err)
 	engine := script.New(script.Options{RuntimesMax: 1})
 	s.env, s.store = env, bundle.New(bundle.Options{NodeTag: "A", DatabaseID: "0123456789012345678901", Now: now, Rand: rand.New(rand.NewPCG(3, 4))})
 	o := index.Options{
-		Database: "shop", DatabaseID: "0123456789012345678901", FS: fs, Dir: "db/Indexes", Now: now, Rand: rand.New(rand.NewPCG(5, 6)), Documents: s, Scripts: engine, Maker: s,
+		Database: "shop", DatabaseID: "0123456789012345678901", FS: fs, Dir: "db/Indexes", Now: now, Rand: rand.New(rand.NewPCG(5, 6)), Documents: s, Scripts: engine, OutputWriter: s,
 		Storage: index.StorageOptions{ManualFlush: true},
 	}
 	for _, fn := range change {
@@ -128,22 +128,22 @@ func (s *shop) put(collection string, documents map[string]string) {
 		}
 		return nil
 	}))
-	s.indexes.Ring([]string{""})
+	s.indexes.Notify([]string{""})
 }
 
 // results waits for the index and returns the reduce results that match q.
 func (s *shop) results(x *index.Index, q inverted.Query, by ...inverted.Order) (list []string) {
 	s.t.Helper()
 	must(s.t, x.Wait(s.t.Context()))
-	r, err := x.Read()
+	r, err := x.OpenSnapshot()
 	must(s.t, err)
 	defer r.Close()
-	if !r.HasGroups() {
+	if !r.IsMapReduce() {
 		s.t.Error("not a map-reduce index")
 	}
-	found, err := r.Rows.Search(context.Background(), inverted.Request{Query: q, Order: by})
+	found, err := r.Reader.Search(context.Background(), inverted.Request{Query: q, Order: by})
 	must(s.t, err)
-	result := r.Results()
+	result := r.ResultFinder()
 	for hit, err := range found.Hits() {
 		must(s.t, err)
 		row, ok, err := result(hit.ID)
@@ -170,17 +170,17 @@ func (s *shop) want(got []string, want ...string) {
 	}
 }
 
-func TestGroups_OfAutomaticIndex(t *testing.T) {
+func TestMapReduce_AutoIndex(t *testing.T) {
 	s := openShop(t)
-	need := index.Need{
-		Collection: "Orders", GroupBy: []index.NeedKey{{Path: "Company"}},
-		Fields: []index.NeedField{{Kind: index.Sum, Path: "Freight"}, {Kind: index.Exact, Path: "Company"}},
+	requirements := index.Requirements{
+		Collection: "Orders", GroupBy: []index.GroupKey{{Path: "Company"}},
+		Fields: []index.RequiredField{{Kind: index.Sum, Path: "Freight"}, {Kind: index.Exact, Path: "Company"}},
 	}
-	_, missing := s.indexes.Find(need)
+	_, missing := s.indexes.Find(requirements)
 	record, err := json.Marshal(map[string]json.RawMessage{missing.Name: missing.JSON()})
 	must(t, err)
-	must(t, s.indexes.Follow(nil, record))
-	x, _ := s.indexes.Find(need)
+	must(t, s.indexes.ApplyDefinitions(nil, record))
+	x, _ := s.indexes.Find(requirements)
 	if x == nil {
 		t.Fatalf("%s does not serve the query that it was created for", missing.Name)
 	}
@@ -201,7 +201,7 @@ func TestGroups_OfAutomaticIndex(t *testing.T) {
 	s.want(s.results(x, inverted.All{}, byFreight), `{"Company":"b","Count":2,"sum(Freight)":10}`)
 }
 
-func TestGroups_OfDefinition(t *testing.T) {
+func TestMapReduce_StaticIndex(t *testing.T) {
 	for name, texts := range map[string]string{
 		"C#": `"Maps": ["from o in docs.Orders from l in o.Lines select new { l.Product, Count = 1, Total = l.Quantity * l.Price }"],
 			"Reduce": "from r in results group r by r.Product into g select new { Product = g.Key, Count = g.Sum(x => x.Count), Total = g.Sum(x => x.Total) }"`,
@@ -209,14 +209,14 @@ func TestGroups_OfDefinition(t *testing.T) {
 			"Reduce": "groupBy(r => r.Product).aggregate(g => ({ Product: g.key, Count: sum(g, 'Count'), Total: sum(g, 'Total') }))",
 			"AdditionalSources": {"Sums": "function total(l) { return l.Quantity * l.Price; } function sum(g, name) { return g.values.reduce((a, v) => a + v[name], 0); }"}`,
 	} {
-		t.Run(name, func(t *testing.T) { testDefinition(t, texts) })
+		t.Run(name, func(t *testing.T) { testStaticMapReduce(t, texts) })
 	}
 }
 
-func testDefinition(t *testing.T, texts string) {
+func testStaticMapReduce(t *testing.T, texts string) {
 	t.Helper()
 	s := openShop(t)
-	must(t, s.indexes.Follow([]byte(`{"Orders/Totals":{"Name": "Orders/Totals",`+texts+`}}`), nil))
+	must(t, s.indexes.ApplyDefinitions([]byte(`{"Orders/Totals":{"Name": "Orders/Totals",`+texts+`}}`), nil))
 	x, err := s.indexes.Index("Orders/Totals")
 	must(t, err)
 	s.put("Orders", map[string]string{
@@ -231,33 +231,33 @@ func testDefinition(t *testing.T, texts string) {
 
 // totalsDefinition returns a definition that sums Total over the collection from, grouped by a
 // field, and writes the results to the collection output.
-func totalsTo(name, from, by, output string) string {
+func totalsDefinition(name, from, by, output string) string {
 	return fmt.Sprintf(`"%s":{"Name":"%[1]s","OutputReduceToCollection":"%[4]s",
 		"Maps":["from o in docs.%[2]s select new { o.%[3]s, o.Total }"],
 		"Reduce":"from r in results group r by r.%[3]s into g select new { %[3]s = g.Key, Total = g.Sum(x => x.Total) }"}`, name, from, by, output)
 }
 
-func TestGroups_AsDocuments(t *testing.T) {
+func TestMapReduce_OutputDocuments(t *testing.T) {
 	s := openShop(t)
-	must(t, s.indexes.Follow([]byte("{"+totalsTo("A", "Orders", "Company", "Totals")+"}"), nil))
+	must(t, s.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "Company", "Totals")+"}"), nil))
 	s.put("Orders", map[string]string{"o/1": `{"Company":"a","Total":1}`, "o/2": `{"Company":"b","Total":2}`})
-	<-s.made
+	<-s.outputWrites
 	const end = `,"@metadata":{"@collection":"Totals"}} Artificial, FromIndex`
 	s.want(s.collection("Totals"), `{"Company":"a","Total":1`+end, `{"Company":"b","Total":2`+end)
 	s.put("Orders", map[string]string{"o/1": "", "o/2": `{"Company":"b","Total":3}`})
-	<-s.made
+	<-s.outputWrites
 	s.want(s.collection("Totals"), `{"Company":"b","Total":3`+end)
 
 	// A new definition takes over and deletes the output documents that it does not produce.
-	must(t, s.indexes.Follow([]byte("{"+totalsTo("A", "Orders", "City", "Totals")+"}"), nil))
-	<-s.made
-	<-s.made
+	must(t, s.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "City", "Totals")+"}"), nil))
+	<-s.outputWrites
+	<-s.outputWrites
 	s.want(s.collection("Totals"), `{"City":null,"Total":3`+end)
 }
 
-func TestGroups_AsDocumentsOfThemselves(t *testing.T) {
+func TestMapReduce_RejectsOutputCycles(t *testing.T) {
 	s := openShop(t)
-	must(t, s.indexes.Follow([]byte("{"+totalsTo("A", "Orders", "Day", "Days")+","+totalsTo("B", "Days", "Month", "Months")+"}"), nil))
+	must(t, s.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "Day", "Days")+","+totalsDefinition("B", "Days", "Month", "Months")+"}"), nil))
 	f := func(text, want string) {
 		t.Helper()
 		d, err := index.ParseDefinition([]byte(text[strings.Index(text, ":")+1:]))
@@ -266,8 +266,8 @@ func TestGroups_AsDocumentsOfThemselves(t *testing.T) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
-	f(totalsTo("C", "Orders", "Day", "Orders"), `the index would index its own output: Orders, read by "C"`)
-	f(totalsTo("C", "Months", "Year", "Orders"), `Orders, read by "A", which makes documents of Days, read by "B", which makes documents of Months, read by "C"`)
+	f(totalsDefinition("C", "Orders", "Day", "Orders"), `the index would index its own output: Orders, read by "C"`)
+	f(totalsDefinition("C", "Months", "Year", "Orders"), `Orders, read by "A", which makes documents of Days, read by "B", which makes documents of Months, read by "C"`)
 	s.put("Years", map[string]string{"y": `{"Year":1}`})
-	f(totalsTo("C", "Months", "Year", "Years"), "there are documents in Years already")
+	f(totalsDefinition("C", "Months", "Year", "Years"), "there are documents in Years already")
 }

@@ -10,20 +10,20 @@ import (
 // BatchStats holds the statistics of one batch, or of several small batches that ran in quick
 // succession.
 type BatchStats struct {
-	Began, Ended time.Time
-	Batches      int
+	Started, Ended time.Time
+	Batches        int
 
 	Mapped  int64 // documents or extension items passed to the maps
 	Failed  int64 // mapped items that failed
 	Removed int64 // deleted items whose entries were removed
-	Rows    int64 // entries that the maps produced, or map results added to groups
+	Entries int64 // entries that the maps produced, or map results added to groups
 	Groups  int64 // groups whose results changed
 	Bytes   int64 // memory used by the buffered entries
 
 	FailedGroups int64 // groups whose reduce or output document failed
 
-	Steps [Steps]time.Duration
-	End   End
+	Steps [StepCount]time.Duration
+	End   EndReason
 	Err   error // set for EndError
 }
 
@@ -40,7 +40,7 @@ const (
 	StepWrite  // write entries to the trees
 	StepCommit // commit and sync
 	StepStore  // write output documents
-	Steps
+	StepCount
 )
 
 func (s Step) String() string {
@@ -48,27 +48,27 @@ func (s Step) String() string {
 }
 
 // EndReason is the reason why a batch ended.
-type End uint8
+type EndReason uint8
 
 // Reasons why a batch ends.
 const (
-	EndDone  End = iota // all changes are indexed
-	EndBytes            // the entries reached the memory limit
-	EndTime             // the time limit for holding one snapshot was reached
-	EndClose            // the index is closing
+	EndDone  EndReason = iota // all changes are indexed
+	EndBytes                  // the entries reached the memory limit
+	EndTime                   // the time limit for holding one snapshot was reached
+	EndClose                  // the index is closing
 	EndError
 )
 
-func (e End) String() string { return [...]string{"Done", "Bytes", "Time", "Close", "Error"}[e] }
+func (e EndReason) String() string { return [...]string{"Done", "Bytes", "Time", "Close", "Error"}[e] }
 
 // history holds the statistics of recent batches.
 //
 // Small batches in quick succession are merged into one record. Otherwise a client that writes one
 // document at a time would evict all other records within moments.
 type history struct {
-	log  *tail.Log[BatchStats]
-	mu   sync.Mutex // guards current; acquired before the mutex of log
-	open BatchStats // the record that later batches are merged into; empty if Batches is 0
+	log     *tail.Log[BatchStats]
+	mu      sync.Mutex // guards current; acquired before the mutex of log
+	current BatchStats // the record that later batches are merged into; empty if Batches is 0
 }
 
 func newHistory() *history { return &history{log: tail.New[BatchStats](HistoryMax)} }
@@ -76,28 +76,28 @@ func newHistory() *history { return &history{log: tail.New[BatchStats](HistoryMa
 func (h *history) add(s *BatchStats) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.open.Batches > 0 && !h.open.join(s) {
-		h.close()
+	if h.current.Batches > 0 && !h.current.merge(s) {
+		h.seal()
 	}
-	if h.open.Batches == 0 {
-		h.open = *s
+	if h.current.Batches == 0 {
+		h.current = *s
 	}
 }
 
-func (h *history) close() {
-	h.log.Add(h.open)
-	h.open = BatchStats{}
+func (h *history) seal() {
+	h.log.Add(h.current)
+	h.current = BatchStats{}
 }
 
 // merge adds the statistics of the next batch to b if both are small, and reports whether it did.
-func (b *BatchStats) join(next *BatchStats) bool {
-	if b.End != EndDone || next.End != EndDone || next.Ended.Sub(b.Began) > joinedMax {
+func (b *BatchStats) merge(next *BatchStats) bool {
+	if b.End != EndDone || next.End != EndDone || next.Ended.Sub(b.Started) > mergedDurationMax {
 		return false
 	}
 	b.Ended = next.Ended
 	b.Batches += next.Batches
 	b.Mapped, b.Failed, b.Removed = b.Mapped+next.Mapped, b.Failed+next.Failed, b.Removed+next.Removed
-	b.Rows, b.Groups, b.Bytes = b.Rows+next.Rows, b.Groups+next.Groups, b.Bytes+next.Bytes
+	b.Entries, b.Groups, b.Bytes = b.Entries+next.Entries, b.Groups+next.Groups, b.Bytes+next.Bytes
 	b.FailedGroups += next.FailedGroups
 	for i := range b.Steps {
 		b.Steps[i] += next.Steps[i]
@@ -111,53 +111,53 @@ func (b *BatchStats) join(next *BatchStats) bool {
 func (x *Index) Batches(after uint64, limit int, dst []BatchStats) (list []BatchStats, lost uint64) {
 	h := x.history
 	h.mu.Lock()
-	if h.open.Batches > 0 {
-		h.close()
+	if h.current.Batches > 0 {
+		h.seal()
 	}
 	h.mu.Unlock()
 	return h.log.Since(after, limit, dst)
 }
 
 // stepTimer attributes the time of a batch to its steps.
-type meter struct {
+type stepTimer struct {
 	now   func() time.Time
 	last  time.Time // when the previous step ended
-	steps [Steps]time.Duration
+	steps [StepCount]time.Duration
 
 	// Reading the clock costs a significant fraction of reading a document, so only a sample of the
 	// reads is timed.
-	documents int           // number of documents read
-	reading   time.Time     // start of the read that is being timed, or zero
-	first     time.Duration // duration of the first read, which includes the seek
-	took      time.Duration // total duration of the other timed reads
-	measured  int
+	documents    int           // number of documents read
+	readStart    time.Time     // start of the read that is being timed, or zero
+	firstRead    time.Duration // duration of the first read, which includes the seek
+	sampledTime  time.Duration // total duration of the other timed reads
+	sampledCount int
 }
 
 // lap ends step s.
-func (m *meter) lap(s Step) {
+func (m *stepTimer) lap(s Step) {
 	now := m.now()
 	took := now.Sub(m.last)
-	read := m.first
-	if m.measured > 0 {
-		read += m.took * time.Duration(m.documents-1) / time.Duration(m.measured)
+	read := m.firstRead
+	if m.sampledCount > 0 {
+		read += m.sampledTime * time.Duration(m.documents-1) / time.Duration(m.sampledCount)
 	}
 	read = min(took, read)
 	m.steps[StepRead] += read
 	m.steps[s] += took - read
-	*m = meter{now: m.now, last: now, steps: m.steps}
+	*m = stepTimer{now: m.now, last: now, steps: m.steps}
 }
 
 // documentRead must be called after each document is read.
-func (m *meter) read() {
+func (m *stepTimer) documentRead() {
 	m.documents++
-	if m.reading.IsZero() {
+	if m.readStart.IsZero() {
 		return
 	}
-	took := m.now().Sub(m.reading)
-	if m.reading = (time.Time{}); m.documents == 1 {
-		m.first = took
+	took := m.now().Sub(m.readStart)
+	if m.readStart = (time.Time{}); m.documents == 1 {
+		m.firstRead = took
 		return
 	}
-	m.took += took
-	m.measured++
+	m.sampledTime += took
+	m.sampledCount++
 }

@@ -11,14 +11,14 @@ import (
 
 // runTwoBatches builds a map-reduce index that has two map results per order and fails for an order
 // with N = 0. It then deletes one order.
-func openParts(s *shop) *index.Index {
+func runTwoBatches(s *shop) *index.Index {
 	s.t.Helper()
 	orders := map[string]string{"o/0": `{"N":0}`}
 	for i := 1; i < 10; i++ {
 		orders[fmt.Sprintf("o/%d", i)] = `{"N":2}`
 	}
 	s.put("Orders", orders)
-	must(s.t, s.indexes.Follow([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders from n in new[] { 1, 2 } select new { n, Part = n / o.N }"],
+	must(s.t, s.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders from n in new[] { 1, 2 } select new { n, Part = n / o.N }"],
 		"Reduce":"from r in results group r by r.n into g select new { n = g.Key, Part = g.Sum(x => x.Part) }"}}`), nil))
 	x, err := s.indexes.Index("A")
 	must(s.t, err)
@@ -29,14 +29,14 @@ func openParts(s *shop) *index.Index {
 	return x
 }
 
-func TestHistory_TellsWhatBatchesDid(t *testing.T) {
+func TestHistory_RecordsBatchStats(t *testing.T) {
 	s := openShop(t)
-	s.step.Store(int64(20 * time.Millisecond))
-	list, lost := openParts(s).Batches(0, 10, nil)
+	s.clockStep.Store(int64(20 * time.Millisecond))
+	list, lost := runTwoBatches(s).Batches(0, 10, nil)
 	f := func(i int, want string) {
 		t.Helper()
 		b := list[i]
-		got := fmt.Sprintf("%d mapped, %d failed, %d removed, %d rows, %d groups", b.Mapped, b.Failed, b.Removed, b.Rows, b.Groups)
+		got := fmt.Sprintf("%d mapped, %d failed, %d removed, %d rows, %d groups", b.Mapped, b.Failed, b.Removed, b.Entries, b.Groups)
 		if got != want || b.Batches != 1 || b.End != index.EndDone {
 			t.Errorf("batch %d: got %s in %d batches, ended by %s, want %s", i, got, b.Batches, b.End, want)
 		}
@@ -46,8 +46,8 @@ func TestHistory_TellsWhatBatchesDid(t *testing.T) {
 				t.Errorf("batch %d: no time recorded for step %s", i, index.Step(step))
 			}
 		}
-		if sum != b.Ended.Sub(b.Began) {
-			t.Errorf("batch %d: the steps took %v of %v", i, sum, b.Ended.Sub(b.Began))
+		if sum != b.Ended.Sub(b.Started) {
+			t.Errorf("batch %d: the steps took %v of %v", i, sum, b.Ended.Sub(b.Started))
 		}
 	}
 	if len(list) != 2 || lost != 0 {
@@ -57,9 +57,9 @@ func TestHistory_TellsWhatBatchesDid(t *testing.T) {
 	f(1, "0 mapped, 0 failed, 1 removed, 0 rows, 2 groups")
 }
 
-func TestHistory_JoinsSmallBatches(t *testing.T) {
+func TestHistory_MergesSmallBatches(t *testing.T) {
 	s := openShop(t)
-	x := openParts(s)
+	x := runTwoBatches(s)
 	list, _ := x.Batches(0, 10, nil)
 	if len(list) != 1 || list[0].Batches != 2 || list[0].Mapped != 10 || list[0].Removed != 1 {
 		t.Errorf("got %+v", list)
@@ -69,36 +69,36 @@ func TestHistory_JoinsSmallBatches(t *testing.T) {
 	}
 }
 
-func TestHistory_CountsWhatAutomaticGroupsAreGiven(t *testing.T) {
+func TestHistory_CountsAutoMapReduceEntries(t *testing.T) {
 	s := openShop(t)
-	need := index.Need{Collection: "Orders", GroupBy: []index.NeedKey{{Path: "Lines[].Product"}, {Path: "@metadata.Shop"}}}
-	_, missing := s.indexes.Find(need)
+	requirements := index.Requirements{Collection: "Orders", GroupBy: []index.GroupKey{{Path: "Lines[].Product"}, {Path: "@metadata.Shop"}}}
+	_, missing := s.indexes.Find(requirements)
 	record, err := json.Marshal(map[string]json.RawMessage{missing.Name: missing.JSON()})
 	must(t, err)
 	s.put("Orders", map[string]string{"o/1": `{"Lines":[{"Product":"a"},{"Product":"a"},{"Product":"b"}]}`, "o/2": `{"Lines":[{"Product":"b"}]}`})
-	must(t, s.indexes.Follow(nil, record))
-	x, _ := s.indexes.Find(need)
+	must(t, s.indexes.ApplyDefinitions(nil, record))
+	x, _ := s.indexes.Find(requirements)
 	must(t, x.Wait(t.Context()))
 	x.Pause() // waits for the end of the batch
 	list, _ := x.Batches(0, 10, nil)
-	if len(list) != 1 || list[0].Mapped != 2 || list[0].Rows != 4 || list[0].Groups != 2 {
+	if len(list) != 1 || list[0].Mapped != 2 || list[0].Entries != 4 || list[0].Groups != 2 {
 		t.Errorf("got %+v", list)
 	}
-	if st, err := x.Stats(); err != nil || st.RowsPerDocument != 3 {
+	if st, err := x.Stats(); err != nil || st.MaxEntriesPerDocument != 3 {
 		t.Errorf("got %+v, %v", st, err)
 	}
 }
 
 // A batch ends at its time limit even if the maps are slow for every document.
-func TestHistory_OfSlowMaps(t *testing.T) {
+func TestHistory_SlowMapsHitTimeLimit(t *testing.T) {
 	s := openShop(t)
 	orders := map[string]string{}
 	for i := range 50 {
 		orders[fmt.Sprintf("o/%d", i)] = `{"N":1}`
 	}
 	s.put("Orders", orders)
-	s.step.Store(int64(time.Second)) // on each read of the clock
-	x := s.followed("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}`)
+	s.clockStep.Store(int64(time.Second)) // on each read of the clock
+	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}`)
 	must(t, x.Wait(t.Context()))
 	x.Pause()
 	list, _ := x.Batches(0, 100, nil)

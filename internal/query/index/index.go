@@ -16,62 +16,62 @@ import (
 // Index is an open index: a storage environment with the entries, and a loop that keeps them up to
 // date. It is safe for concurrent use.
 type Index struct {
-	set     *Set
-	spec    atomic.Pointer[spec] // only the priority, the lock mode and the state may change
-	dir     string
-	log     *slog.Logger
-	program *program
-	env     *storage.Env
-	totals  *inverted.TotalCache // cache for env
-	begun   time.Time            // when the index was created
+	set       *Set
+	spec      atomic.Pointer[spec] // only the priority, the lock mode and the state may change
+	dir       string
+	log       *slog.Logger
+	program   *program
+	env       *storage.Env
+	totals    *inverted.TotalCache // cache for env
+	createdAt time.Time            // when the index was created
 
 	openedAt  int64 // Unix nanoseconds
 	openError error // the reason why env is nil
 
 	history *history
 
-	bell    chan struct{} // capacity 1; signals that there may be work
+	wakeCh  chan struct{} // capacity 1; signals that there may be work
 	stop    context.CancelFunc
 	stopped chan struct{} // closed when the loop has exited
 
 	// The following fields are used only by the loop.
 
-	sink      sink
-	world     world
-	progress  *progress     // written with mu held, so other goroutines may read it under mu
-	linked    bool          // the maps have loaded other documents
-	tidied    bool          // see removeStaleOutput
-	exchanged uint64        // see compare_exchange.go
-	hurried   bool          // see setUrgent
-	waited    time.Duration // see waitToRetry
+	sink          sink
+	mapCtx        mapContext
+	progress      *progress     // written with mu held, so other goroutines may read it under mu
+	hasReferences bool          // the maps have loaded other documents
+	outputCleaned bool          // see removeStaleOutput
+	exchangeIndex uint64        // see compare_exchange.go
+	urgent        bool          // see setUrgent
+	backoff       time.Duration // see waitToRetry
 
-	replaces   atomic.Bool  // the index is waiting to replace the one with the same name
-	everywhere atomic.Bool  // it depends on more collections than its named sources
-	queriedAt  atomic.Int64 // Unix nanoseconds; 0 means never
-	wideRows   atomic.Int64 // the most entries that one item has produced
-	passed     atomic.Pointer[passed]
-	changedBy  atomic.Uint64 // the last transaction that changed entries, or is about to; see etag
+	isReplacement     atomic.Bool  // the index is waiting to replace the one with the same name
+	wakeOnAnyWrite    atomic.Bool  // it depends on more collections than its named sources
+	queriedAt         atomic.Int64 // Unix nanoseconds; 0 means never
+	maxEntriesPerItem atomic.Int64 // the most entries that one item has produced
+	irrelevant        atomic.Pointer[etagRange]
+	lastChangeTx      atomic.Uint64 // the last transaction that changed entries, or is about to; see etag
 
-	working sync.Mutex // held during a batch, so that Pause can wait for it; acquired before mu
+	batchMu sync.Mutex // held during a batch, so that Pause can wait for it; acquired before mu
 
 	mu sync.Mutex // guards the following fields; held only briefly
-	standing
+	indexStatus
 	changed chan struct{} // closed and replaced whenever indexStatus changes
-	reads   bool          // a batch has, or is about to take, a snapshot and has not committed yet; see follower.go
+	inBatch bool          // a batch has, or is about to take, a snapshot and has not committed yet; see follower.go
 }
 
 // indexStatus is the state of an index as seen by waiters and by monitoring.
-type standing struct {
+type indexStatus struct {
 	// indexedEtag is an etag up to which all document changes are visible to readers.
-	upto int64
+	indexedEtag int64
 	// indexedExchange is the corresponding change number for compare-exchange values.
-	valuesUpto uint64
-	built      bool // the index has caught up at least once
-	builtAt    time.Time
-	paused     bool
-	err        error // why the loop stopped permanently; nil while it runs and after a normal close
-	closed     bool
-	speed      speed
+	indexedExchange uint64
+	built           bool // the index has caught up at least once
+	builtAt         time.Time
+	paused          bool
+	err             error // why the loop stopped permanently; nil while it runs and after a normal close
+	closed          bool
+	speed           mapRate
 }
 
 // Name returns the name in the index's definition.
@@ -79,56 +79,56 @@ func (x *Index) Name() string { return x.spec.Load().name() }
 
 // Built reports whether the index has caught up with the documents at least once.
 func (x *Index) Built() bool {
-	now, _ := x.standingNow()
-	return now.built
+	status, _ := x.currentStatus()
+	return status.built
 }
 
 // wake wakes the indexing loop.
-func (x *Index) ring() { ring(x.bell) }
+func (x *Index) wake() { wakeUp(x.wakeCh) }
 
 // wakeUp sends on a channel of capacity 1 without blocking, so multiple signals coalesce into one.
-func ring(bell chan struct{}) {
+func wakeUp(ch chan struct{}) {
 	select {
-	case bell <- struct{}{}:
+	case ch <- struct{}{}:
 	default:
 	}
 }
 
 // currentStatus returns the status of the index, and a channel that is closed when the status
 // changes.
-func (x *Index) standingNow() (standing, <-chan struct{}) {
+func (x *Index) currentStatus() (indexStatus, <-chan struct{}) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.standing, x.changed
+	return x.indexStatus, x.changed
 }
 
 // updateStatus calls fn to modify the status and wakes all waiters.
-func (x *Index) change(fn func(*standing)) {
+func (x *Index) updateStatus(fn func(*indexStatus)) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	fn(&x.standing)
+	fn(&x.indexStatus)
 	close(x.changed)
 	x.changed = make(chan struct{})
 }
 
 // publishEvent publishes a change notification for the index.
-func (x *Index) tell(act changes.Act) { x.set.tell(act, x.Name()) }
+func (x *Index) publishEvent(event changes.EventType) { x.set.publishEvent(event, x.Name()) }
 
 // run is the indexing loop. It indexes changes batch by batch and sleeps when there are none. It
 // exits when ctx is canceled; after a permanent error, it runs no more batches.
 func (x *Index) run(ctx context.Context) {
 	defer close(x.stopped)
-	defer x.hurry(false)
+	defer x.setUrgent(false)
 	for ctx.Err() == nil {
-		more, err := x.turn(ctx)
+		more, err := x.runBatch(ctx)
 		if err == nil {
-			x.waited = 0
+			x.backoff = 0
 		} else if ctx.Err() == nil {
-			more = x.outlive(ctx, err)
+			more = x.handleLoopError(ctx, err)
 		}
-		if x.hurry(more); more {
-			x.rest(ctx)
-		} else if !x.sleep(ctx) {
+		if x.setUrgent(more); more {
+			x.throttle(ctx)
+		} else if !x.waitForWork(ctx) {
 			return
 		}
 	}
@@ -136,32 +136,32 @@ func (x *Index) run(ctx context.Context) {
 
 // setUrgent records whether this is a high-priority index with more work to do. While any such
 // index exists, normal-priority indexes are throttled.
-func (x *Index) hurry(more bool) {
+func (x *Index) setUrgent(more bool) {
 	more = more && x.spec.Load().priority() == PriorityHigh
-	if more == x.hurried {
+	if more == x.urgent {
 		return
 	}
-	if x.hurried = more; more {
-		x.set.hurried.Add(1)
+	if x.urgent = more; more {
+		x.set.urgentCount.Add(1)
 	} else {
-		x.set.hurried.Add(-1)
+		x.set.urgentCount.Add(-1)
 	}
 }
 
 // throttle pauses between two batches for the maximum duration of a batch, to leave the machine to
 // others. It pauses a low-priority index always, and a normal-priority index while a high-priority
 // index has work.
-func (x *Index) rest(ctx context.Context) {
+func (x *Index) throttle(ctx context.Context) {
 	switch p := x.spec.Load().priority(); {
-	case p == PriorityLow, p == PriorityNormal && x.set.hurried.Load() > 0:
+	case p == PriorityLow, p == PriorityNormal && x.set.urgentCount.Load() > 0:
 		_ = retry.Sleep(ctx, batchTimeMax)
 	}
 }
 
 // waitForWork blocks until the loop is woken. It returns false if ctx is canceled.
-func (x *Index) sleep(ctx context.Context) bool {
+func (x *Index) waitForWork(ctx context.Context) bool {
 	select {
-	case <-x.bell:
+	case <-x.wakeCh:
 		return true
 	case <-ctx.Done():
 		return false
@@ -170,18 +170,18 @@ func (x *Index) sleep(ctx context.Context) bool {
 
 // runBatch runs one batch, unless the index is paused, disabled or has failed. more reports that
 // further work is already waiting.
-func (x *Index) turn(ctx context.Context) (more bool, err error) {
-	x.working.Lock()
-	defer x.working.Unlock()
-	if now, _ := x.standingNow(); now.paused || now.err != nil || x.spec.Load().disabled() {
+func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
+	x.batchMu.Lock()
+	defer x.batchMu.Unlock()
+	if status, _ := x.currentStatus(); status.paused || status.err != nil || x.spec.Load().disabled() {
 		return false, nil
 	}
-	x.setReads(true)
-	defer x.setReads(false)
+	x.setInBatch(true)
+	defer x.setInBatch(false)
 	b := x.newBatch()
 	more, err = b.run(ctx)
 	if b.committed || more || err != nil {
-		x.history.add(b.figures(err))
+		x.history.add(b.finalStats(err))
 	}
 	return more || b.full, err
 }

@@ -11,18 +11,18 @@ import (
 // Besides its entries, an index stores its identity and progress in metaTree, and its indexing
 // errors in failuresTree. See docs/format/index.md.
 const (
-	ownTree      = "index"
+	metaTree     = "index"
 	failuresTree = "failures" // maps an increasing 8-byte number to a Failure in JSON
 )
 
 // Keys of metaTree.
 var (
-	specKey     = []byte("definition") // one byte for the kind, then JSON
-	databaseKey = []byte("database")   // ID of the database whose documents are indexed
-	begunKey    = []byte("begun")      // Unix nanoseconds, 8 bytes
-	progressKey = []byte("progress")   // see progress.go
+	specKey      = []byte("definition") // one byte for the kind, then JSON
+	databaseKey  = []byte("database")   // ID of the database whose documents are indexed
+	createdAtKey = []byte("begun")      // Unix nanoseconds, 8 bytes
+	progressKey  = []byte("progress")   // see progress.go
 	// present once the output documents of earlier indexes are deleted; see output.go
-	tidyKey = []byte("tidy")
+	outputCleanedKey = []byte("tidy")
 )
 
 // Failure is an indexing error: a document that could not be indexed, and the reason.
@@ -40,8 +40,8 @@ const (
 )
 
 // putMeta writes a value to metaTree.
-func putOwn(tx *storage.WriteTx, key, value []byte) error {
-	tree, err := tx.WriteTree(ownTree)
+func putMeta(tx *storage.WriteTx, key, value []byte) error {
+	tree, err := tx.WriteTree(metaTree)
 	if err != nil {
 		return err
 	}
@@ -49,8 +49,8 @@ func putOwn(tx *storage.WriteTx, key, value []byte) error {
 }
 
 // getMeta reads a value from metaTree. It returns nil if the key does not exist.
-func getOwn(tx storage.Tx, key []byte) ([]byte, error) {
-	tree, ok := tx.Tree(ownTree)
+func getMeta(tx storage.Tx, key []byte) ([]byte, error) {
+	tree, ok := tx.Tree(metaTree)
 	if !ok {
 		return nil, nil
 	}
@@ -59,11 +59,11 @@ func getOwn(tx storage.Tx, key []byte) ([]byte, error) {
 }
 
 func putProgress(tx *storage.WriteTx, p *progress) error {
-	return putOwn(tx, progressKey, appendProgress(nil, p))
+	return putMeta(tx, progressKey, appendProgress(nil, p))
 }
 
 func getProgress(tx storage.Tx) (*progress, error) {
-	value, err := getOwn(tx, progressKey)
+	value, err := getMeta(tx, progressKey)
 	if err != nil || value == nil {
 		return &progress{}, err
 	}
@@ -96,7 +96,7 @@ func putFailures(tx *storage.WriteTx, failures []Failure) error {
 			return err
 		}
 	}
-	for tree.State().Entries > failuresKept {
+	for tree.State().Entries > storedFailuresMax {
 		c := tree.View().Cursor()
 		if !c.First() {
 			return c.Err()
@@ -111,8 +111,8 @@ func putFailures(tx *storage.WriteTx, failures []Failure) error {
 // Failures returns the most recent indexing errors, oldest first.
 func (x *Index) Failures() (list []Failure, err error) {
 	if x.env == nil {
-		now, _ := x.standingNow()
-		return []Failure{{Timestamp: time.Unix(0, x.openedAt).UTC(), Action: "Open", Error: now.err.Error()}}, nil
+		status, _ := x.currentStatus()
+		return []Failure{{Timestamp: time.Unix(0, x.openedAt).UTC(), Action: "Open", Error: status.err.Error()}}, nil
 	}
 	err = x.env.View(func(tx *storage.ReadTx) error {
 		tree, ok := tx.Tree(failuresTree)
@@ -134,7 +134,7 @@ func (x *Index) Failures() (list []Failure, err error) {
 
 // ClearFailures deletes the stored indexing errors. It does not take the index out of the Error
 // state.
-func (x *Index) ForgetFailures() error {
+func (x *Index) ClearFailures() error {
 	if x.env == nil {
 		return nil
 	}

@@ -15,23 +15,25 @@ const (
 
 // Patterns for the start of a map, by which clients distinguish languages and sources.
 var (
-	comments   = regexp.MustCompile(`(?s)/\*.*?\*/|//[^\n]*`)
-	cSharpText = regexp.MustCompile(`(?i)^(from\b|docs\b|timeseries\b|counters\b)`)
-	scriptText = regexp.MustCompile(`(?i)^(timeseries|counters)\s*\.\s*map\s*\(`)
-	sourceText = regexp.MustCompile(`(?i)^(?:from\s+\S+\s+in\s+)?(timeseries|counters)\b`)
+	commentPattern   = regexp.MustCompile(`(?s)/\*.*?\*/|//[^\n]*`)
+	cSharpPattern    = regexp.MustCompile(`(?i)^(from\b|docs\b|timeseries\b|counters\b)`)
+	scriptMapPattern = regexp.MustCompile(`(?i)^(timeseries|counters)\s*\.\s*map\s*\(`)
+	sourcePattern    = regexp.MustCompile(`(?i)^(?:from\s+\S+\s+in\s+)?(timeseries|counters)\b`)
 )
 
 // languageOf detects the language of a map from how it starts.
 func languageOf(text string) language {
-	text = beginning(text)
-	if cSharpText.MatchString(text) && !scriptText.MatchString(text) {
+	text = stripComments(text)
+	if cSharpPattern.MatchString(text) && !scriptMapPattern.MatchString(text) {
 		return cSharp
 	}
 	return javaScript
 }
 
 // stripComments returns text without comments and surrounding white space.
-func beginning(text string) string { return strings.TrimSpace(comments.ReplaceAllString(text, " ")) }
+func stripComments(text string) string {
+	return strings.TrimSpace(commentPattern.ReplaceAllString(text, " "))
+}
 
 // typeOf derives the type and the source type of an index from its definition.
 func typeOf(d *Definition) (Type, SourceType) {
@@ -39,7 +41,7 @@ func typeOf(d *Definition) (Type, SourceType) {
 		return TypeMap, SourceDocuments
 	}
 	source := SourceDocuments
-	if m := sourceText.FindStringSubmatch(beginning(d.Maps[0])); m != nil {
+	if m := sourcePattern.FindStringSubmatch(stripComments(d.Maps[0])); m != nil {
 		source = SourceTimeSeries
 		if strings.EqualFold(m[1], "counters") {
 			source = SourceCounters

@@ -12,36 +12,36 @@ const (
 	// chunkDocuments is the number of documents that are written while the next ones are mapped. It
 	// equals the number of rows in a posting block, so that few blocks are written twice. With a
 	// small batch limit, a chunk has one document per chunkBytesPerDocument of that limit.
-	aheadDocuments     = 8192
-	aheadDocumentBytes = 256
+	chunkDocuments        = 8192
+	chunkBytesPerDocument = 256
 	// batchTimeMax limits how long a batch holds one snapshot of the documents, during which
 	// queries see no new entries.
 	batchTimeMax = time.Second
 	// clockCheckInterval is the number of documents between two clock checks, except at the start
 	// of a batch.
-	clockEvery = 64
+	clockCheckInterval = 64
 
 	// HistoryMax is the number of records in the history of an index, about 250 bytes each.
 	// mergedDurationMax limits the time that a record of several merged batches can span.
-	HistoryMax = 256
-	joinedMax  = 100 * time.Millisecond
+	HistoryMax        = 256
+	mergedDurationMax = 100 * time.Millisecond
 
 	// dryRunsMax limits the number of concurrent dry runs; each uses a CPU and a few MiB.
 	// dryRunTimeMax limits the maps of a dry run, and separately its reduce. dryRunBytesMax limits
 	// the returned entries, and separately the returned reduce results.
-	trialsMax     = 2
-	trialTimeMax  = 5 * time.Second
-	trialBytesMax = 2 << 20
+	dryRunsMax     = 2
+	dryRunTimeMax  = 5 * time.Second
+	dryRunBytesMax = 2 << 20
 
 	// pointInTimeDurationMax and pointInTimeBytesMax limit the in-memory build of an index for an
 	// older snapshot. They allow for a typical collection of an application, not for its largest.
-	pastTimeMax  = 5 * time.Second
-	pastBytesMax = 64 << 20
+	pointInTimeDurationMax = 5 * time.Second
+	pointInTimeBytesMax    = 64 << 20
 
 	// autoIndexFieldsMax is the number of fields up to which an auto-index absorbs the fields of
 	// others. Every write to the collection pays for each field, and applications that use data as
 	// field names keep querying new ones.
-	widthMax = 128
+	autoIndexFieldsMax = 128
 
 	// provisionalMax limits the provisional indexes of a database, and droppedMax limits the
 	// remembered names of dropped ones.
@@ -49,34 +49,34 @@ const (
 	droppedMax     = 1024
 
 	// retainedBytesMax limits the buffer that a mapContext retains from one document to the next.
-	keptBytesMax = 1 << 20
+	retainedBytesMax = 1 << 20
 	// attachmentBytesMax limits the size of an attachment that a map loads, since it is read into
 	// memory whole.
 	attachmentBytesMax = 16 << 20
 
 	// exchangeKeyBytesMax limits the keys of compare-exchange values. It is the same as the
 	// cluster's limit.
-	valueKeyBytesMax = 512
+	exchangeKeyBytesMax = 512
 
 	// storedFailuresMax is the number of indexing errors that are stored. Clients depend on this
 	// limit.
-	failuresKept = 500
+	storedFailuresMax = 500
 	// failureBytesMax limits the message of one indexing error.
 	failureBytesMax = 4 << 10
 	// failurePercentMax is the percentage of failed documents at which an index enters the Error
 	// state. It applies once the index has processed failureSampleMin documents, or all that exist.
-	failingPercent  = 15
-	failingAttempts = 100
+	failurePercentMax = 15
+	failureSampleMin  = 100
 
 	// retryMin and retryMax are the initial and the maximum backoff when the disk is full or memory
 	// for page versions is short.
-	retryAfter = time.Second
-	retryMax   = 10 * time.Second
+	retryMin = time.Second
+	retryMax = 10 * time.Second
 
 	// An auto-index becomes idle when other indexes have been queried for idleAfter and it has not,
 	// and is deleted after deletedAfter. supersededGrace is how long it is kept after another index
 	// serves all of its queries. Clients depend on these durations.
-	idleAfter     = 30 * time.Minute
-	deletedAfter  = 72 * time.Hour
-	supersededFor = 15 * time.Second
+	idleAfter       = 30 * time.Minute
+	deletedAfter    = 72 * time.Hour
+	supersededGrace = 15 * time.Second
 )

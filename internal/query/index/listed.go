@@ -19,7 +19,7 @@ func (s *Set) All() []Listed { return s.list.Load().listed }
 
 // ByNames returns the indexes with the given case-insensitive names, or all indexes if names is
 // empty. The error is a *MissingError.
-func (s *Set) Named(names []string) ([]Listed, error) {
+func (s *Set) ByNames(names []string) ([]Listed, error) {
 	l := s.list.Load()
 	if len(names) == 0 {
 		return l.listed, nil
@@ -48,14 +48,14 @@ func (x Listed) Definition() *Definition {
 func (x Listed) Environment() (name, dir string, env *storage.Env) { return x.name, x.dir, x.env }
 
 // Stats is like Index.Stats with the listed name.
-func (x Listed) Stats() (Stats, error) { return x.shown(x.stats(false)) }
+func (x Listed) Stats() (Stats, error) { return x.fixStats(x.stats(false)) }
 
 // DetailedStats is like Index.DetailedStats with the listed name.
-func (x Listed) DetailedStats() (Stats, error) { return x.shown(x.stats(true)) }
+func (x Listed) DetailedStats() (Stats, error) { return x.fixStats(x.stats(true)) }
 
 // fixStats sets the listed name in st. It suppresses the error of an index that was removed after
 // it was listed.
-func (x Listed) shown(st Stats, err error) (Stats, error) {
+func (x Listed) fixStats(st Stats, err error) (Stats, error) {
 	st.Name = x.name
 
 	if _, closed := errors.AsType[*storage.ClosedError](err); closed {

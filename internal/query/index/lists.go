@@ -21,29 +21,29 @@ import (
 
 // outputRefsTree has a key for each listed result: the lowercase ID of the reference document, a
 // zero byte, and the ID of the result. Its values are empty.
-const listsTree = "made-lists"
+const outputRefsTree = "made-lists"
 
 // outputRefPattern determines which reference document lists a reduce result.
-type lists struct {
+type outputRefPattern struct {
 	collection string
-	parts      []listPart
+	parts      []patternPart
 }
 
 // patternPart is a part of the ID of a reference document: either literal text or a formatted
 // field.
-type listPart struct {
+type patternPart struct {
 	text          string
 	field, layout string
 }
 
 // parseOutputRefPattern parses PatternForOutputReduceToCollectionReferences. It returns nil if
 // there is no pattern, and a reason if the pattern is invalid.
-func (d *Definition) parseLists(fields []string) (l *lists, why string) {
+func (d *Definition) parseOutputRefPattern(fields []string) (l *outputRefPattern, reason string) {
 	rest := d.PatternForOutputReduceToCollectionReferences
 	if rest == "" {
 		return nil, ""
 	}
-	l = &lists{collection: cmp.Or(d.PatternReferencesCollectionName, d.OutputReduceToCollection+"/References")}
+	l = &outputRefPattern{collection: cmp.Or(d.PatternReferencesCollectionName, d.OutputReduceToCollection+"/References")}
 	if key(l.collection) == key(d.OutputReduceToCollection) {
 		return nil, "the documents that list results cannot be in the collection of the results; PatternReferencesCollectionName names another"
 	}
@@ -53,7 +53,7 @@ func (d *Definition) parseLists(fields []string) (l *lists, why string) {
 			return nil, "a brace is closed that was not opened"
 		}
 		if text != "" {
-			l.parts = append(l.parts, listPart{text: text})
+			l.parts = append(l.parts, patternPart{text: text})
 		}
 		if !found {
 			break
@@ -65,16 +65,16 @@ func (d *Definition) parseLists(fields []string) (l *lists, why string) {
 		if !slices.Contains(fields, name) {
 			return nil, fmt.Sprintf("results have no field %q; there are %s", name, strings.Join(fields, ", "))
 		}
-		l.parts = append(l.parts, listPart{field: name, layout: layout})
+		l.parts = append(l.parts, patternPart{field: name, layout: layout})
 	}
-	if !slices.ContainsFunc(l.parts, func(p listPart) bool { return p.field != "" }) {
+	if !slices.ContainsFunc(l.parts, func(p patternPart) bool { return p.field != "" }) {
 		return nil, "it names no field, so that one document would list all results"
 	}
 	return l, ""
 }
 
 // idOf returns the ID of the reference document that lists result.
-func (l *lists) idOf(result jsondoc.Doc) (string, error) {
+func (l *outputRefPattern) idOf(result jsondoc.Doc) (string, error) {
 	var id strings.Builder
 	for _, p := range l.parts {
 		id.WriteString(p.text)
@@ -97,27 +97,29 @@ func (l *lists) idOf(result jsondoc.Doc) (string, error) {
 	return id.String(), nil
 }
 
-func listKey(list, result string) []byte { return append(append([]byte(key(list)), 0), result...) }
+func outputRefKey(refID, result string) []byte {
+	return append(append([]byte(key(refID)), 0), result...)
+}
 
 // moveOutputRef moves a result from one reference document to another, and marks both as pending.
 // An empty ID means no document.
-func moveInLists(tx *storage.WriteTx, result, from, to string) error {
+func moveOutputRef(tx *storage.WriteTx, result, from, to string) error {
 	if from == to {
 		return nil
 	}
-	tree, err := tx.WriteTree(listsTree)
+	tree, err := tx.WriteTree(outputRefsTree)
 	if err != nil {
 		return err
 	}
-	waiting, err := tx.WriteTree(dueTree)
+	pending, err := tx.WriteTree(pendingOutputTree)
 	if from != "" && err == nil {
-		if _, err = tree.Delete(listKey(from, result)); err == nil {
-			err = waiting.Put([]byte(from), nil)
+		if _, err = tree.Delete(outputRefKey(from, result)); err == nil {
+			err = pending.Put([]byte(from), nil)
 		}
 	}
 	if to != "" && err == nil {
-		if err = tree.Put(listKey(to, result), nil); err == nil {
-			err = waiting.Put([]byte(to), nil)
+		if err = tree.Put(outputRefKey(to, result), nil); err == nil {
+			err = pending.Put([]byte(to), nil)
 		}
 	}
 	return err
@@ -125,9 +127,9 @@ func moveInLists(tx *storage.WriteTx, result, from, to string) error {
 
 // document builds the current content of a reference document. It returns nil if the document lists
 // no results.
-func (l *lists) document(tx storage.Tx, id string) (jsondoc.Doc, error) {
-	tree, _ := tx.Tree(listsTree)
-	prefix := listKey(id, "")
+func (l *outputRefPattern) document(tx storage.Tx, id string) (jsondoc.Doc, error) {
+	tree, _ := tx.Tree(outputRefsTree)
+	prefix := outputRefKey(id, "")
 	text := []byte(`{"ReduceOutputs":[`)
 	empty := true
 	c := tree.Cursor()
@@ -141,12 +143,12 @@ func (l *lists) document(tx storage.Tx, id string) (jsondoc.Doc, error) {
 	if err := c.Err(); err != nil || empty {
 		return nil, err
 	}
-	return parseMade(append(text, ']'), l.collection)
+	return finishOutputDocument(append(text, ']'), l.collection)
 }
 
 // finishOutputDocument completes text, a JSON object without its closing brace, with the metadata
 // for the collection, and parses it.
-func parseMade(text []byte, collection string) (jsondoc.Doc, error) {
+func finishOutputDocument(text []byte, collection string) (jsondoc.Doc, error) {
 	if len(text) > 1 {
 		text = append(text, ',')
 	}
@@ -155,12 +157,12 @@ func parseMade(text []byte, collection string) (jsondoc.Doc, error) {
 }
 
 // hasOutputRef reports whether the index has a reference document with the given ID.
-func hasList(tx storage.Tx, id string) (bool, error) {
-	tree, ok := tx.Tree(listsTree)
+func hasOutputRef(tx storage.Tx, id string) (bool, error) {
+	tree, ok := tx.Tree(outputRefsTree)
 	if !ok {
 		return false, nil
 	}
-	prefix := listKey(id, "")
+	prefix := outputRefKey(id, "")
 	c := tree.Cursor()
 	return c.Seek(prefix) && bytes.HasPrefix(c.Key(), prefix), c.Err()
 }

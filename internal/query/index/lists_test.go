@@ -23,19 +23,19 @@ const daysRecord = `{"Days":{"Name":"Days","OutputReduceToCollection":"Days","Pa
 	"Reduce":"from r in results group r by r.Day into g select new { Day = g.Key, Total = g.Sum(x => x.Total) }"}}`
 
 // waitForOutput waits for output writes until check reports no problem.
-func (s *shop) until(check func() string) {
+func (s *shop) waitForOutput(check func() string) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute) // only a broken index takes this long
 	defer cancel()
 	for {
-		wrong := check()
-		if wrong == "" {
+		problem := check()
+		if problem == "" {
 			return
 		}
 		select {
-		case <-s.made:
+		case <-s.outputWrites:
 		case <-ctx.Done():
-			s.t.Fatal(wrong)
+			s.t.Fatal(problem)
 		}
 	}
 }
@@ -91,12 +91,12 @@ func (s *shop) order(id, day string, total int) {
 
 // Output and reference documents track the orders. After a power cut at any point they converge to
 // the orders again, with none missing and none left over.
-func TestLists_SurvivePowerCuts(t *testing.T) {
+func TestOutputReferences_SurvivePowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	s := openShopOn(t, disk)
-	must(t, s.indexes.Follow([]byte(daysRecord), nil))
-	begun := disk.OpCount()
+	must(t, s.indexes.ApplyDefinitions([]byte(daysRecord), nil))
+	firstOp := disk.OpCount()
 	for i, step := range []func(){
 		func() { s.order("o/1", "2024-03-08", 1); s.order("o/2", "2024-03-09", 2) },
 		func() { s.order("o/3", "2024-04-01", 4); s.order("o/2", "2024-03-08", 3) },
@@ -107,7 +107,7 @@ func TestLists_SurvivePowerCuts(t *testing.T) {
 		},
 	} {
 		step()
-		s.until(s.checkDays)
+		s.waitForOutput(s.checkDays)
 		if t.Failed() {
 			t.Fatalf("after step %d", i)
 		}
@@ -116,15 +116,15 @@ func TestLists_SurvivePowerCuts(t *testing.T) {
 	ops := disk.OpCount()
 	const cuts = 24
 	for i := range cuts {
-		at := begun + (ops-begun)*i/cuts
-		again := openShopOn(t, disk.CrashAt(at, memfs.CrashModes()[i%4], uint64(i)))
-		must(t, again.indexes.Follow([]byte(daysRecord), nil))
-		again.until(again.checkDays)
-		again.close()
+		at := firstOp + (ops-firstOp)*i/cuts
+		recovered := openShopOn(t, disk.CrashAt(at, memfs.CrashModes()[i%4], uint64(i)))
+		must(t, recovered.indexes.ApplyDefinitions([]byte(daysRecord), nil))
+		recovered.waitForOutput(recovered.checkDays)
+		recovered.close()
 	}
 }
 
-func TestLists_Refuse(t *testing.T) {
+func TestOutputReferences_RejectInvalidPatterns(t *testing.T) {
 	s := openShop(t)
 	f := func(pattern, want string) {
 		t.Helper()
@@ -141,9 +141,9 @@ func TestLists_Refuse(t *testing.T) {
 }
 
 // A map that loads its own index's output, directly or indirectly, would be remapped forever.
-func TestGroups_DoNotLoadThemselves(t *testing.T) {
+func TestMapReduce_CannotLoadOwnOutput(t *testing.T) {
 	s := openShop(t)
-	must(t, s.indexes.Follow([]byte(`{`+totalsTo("B", "Days", "Month", "Months")+`,"A":{"Name":"A","OutputReduceToCollection":"Days",
+	must(t, s.indexes.ApplyDefinitions([]byte(`{`+totalsDefinition("B", "Days", "Month", "Months")+`,"A":{"Name":"A","OutputReduceToCollection":"Days",
 		"Maps":["from o in docs.Orders select new { o.Month, Total = LoadDocument(\"months/1\", \"Months\").Total + 1 }"],
 		"Reduce":"from r in results group r by r.Month into g select new { Month = g.Key, Total = g.Sum(x => x.Total) }"}}`), nil))
 	s.put("Orders", map[string]string{"o/1": `{"Month":1}`})

@@ -7,19 +7,19 @@ import (
 
 // The first read includes a seek. Extrapolating it to the other reads would attribute all the time
 // of a small batch to reading.
-func TestMeter_FirstReadingStandsForItself(t *testing.T) {
-	begun := time.Unix(1, 0)
-	now := begun
-	at := func(us time.Duration) { now = begun.Add(us * time.Microsecond) }
-	m := meter{now: func() time.Time { return now }, last: begun, reading: begun}
+func TestStepTimer_DoesNotExtrapolateFirstRead(t *testing.T) {
+	start := time.Unix(1, 0)
+	now := start
+	at := func(us time.Duration) { now = start.Add(us * time.Microsecond) }
+	m := stepTimer{now: func() time.Time { return now }, last: start, readStart: start}
 	at(50)
-	m.read()
+	m.documentRead()
 	at(60)
-	m.reading = now
+	m.readStart = now
 	at(62)
-	m.read()
+	m.documentRead()
 	for range 8 {
-		m.read()
+		m.documentRead()
 	}
 	at(200)
 	m.lap(StepMap)

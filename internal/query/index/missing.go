@@ -11,28 +11,28 @@ import (
 
 // Settings in Definition.Configuration that control how documents with missing fields are indexed.
 const (
-	missingAsNull = "Indexing.IndexMissingFieldsAsNull" // index a field without a value as null
-	emptyRows     = "Indexing.IndexEmptyEntries"        // keep an entry that has no fields, instead of dropping it
+	missingAsNullSetting = "Indexing.IndexMissingFieldsAsNull" // index a field without a value as null
+	emptyEntriesSetting  = "Indexing.IndexEmptyEntries"        // keep an entry that has no fields, instead of dropping it
 )
 
 // boolSetting returns the value of a boolean setting, which is false by default.
-func (d *Definition) isSet(name string) (bool, error) {
+func (d *Definition) boolSetting(name string) (bool, error) {
 	text, ok := d.Configuration[name]
 	if !ok {
 		return false, nil
 	}
-	is, err := strconv.ParseBool(text)
+	value, err := strconv.ParseBool(text)
 	if err != nil {
 		return false, &DefinitionError{Name: d.Name, Why: name + " is " + strconv.Quote(text) + ", not true or false"}
 	}
-	return is, nil
+	return value, nil
 }
 
 func isEmpty(row entry.Entry) bool { return len(row.Fields) == 0 }
 
 // nullFillingMap wraps a map and gives each entry all fields of the map, with null for those that
 // have no value.
-type wholeMap struct {
+type nullFillingMap struct {
 	inner
 
 	null jsondoc.Value
@@ -43,17 +43,17 @@ type wholeMap struct {
 // method.
 type inner interface{ entry.Map }
 
-func newWholeMap(m entry.Map) *wholeMap {
+func newNullFillingMap(m entry.Map) *nullFillingMap {
 	null, err := jsondoc.Parse([]byte("null"))
 	if err != nil {
 		panic("BUG: cannot parse null: " + err.Error())
 	}
-	return &wholeMap{inner: m, null: null.Root()}
+	return &nullFillingMap{inner: m, null: null.Root()}
 }
 
 // Map runs the wrapped map and adds the missing fields.
-func (m *wholeMap) Map(ctx context.Context, item entry.Item, world entry.World) ([]entry.Entry, error) {
-	rows, err := m.inner.Map(ctx, item, world)
+func (m *nullFillingMap) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
+	rows, err := m.inner.Map(ctx, item, mapCtx)
 	m.rows = append(m.rows[:0], rows...)
 	for i := range m.rows {
 		row := &m.rows[i]

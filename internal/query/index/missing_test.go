@@ -14,13 +14,13 @@ import (
 func TestMissingFieldsAsNull(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"Lines":[{},{"A":1},{"B":2}]}`, "o/2": `{"Lines":[{"A":1,"B":null}]}`})
-	for _, of := range []string{"from o in docs.Orders from l in o.Lines select new { l.A, l.B }", "map('Orders', o => o.Lines.map(l => ({ A: l.A, B: l.B })))"} {
+	for _, mapText := range []string{"from o in docs.Orders from l in o.Lines select new { l.A, l.B }", "map('Orders', o => o.Lines.map(l => ({ A: l.A, B: l.B })))"} {
 		for setting, want := range map[string]int{"true": 3, "false": 1} {
-			x := s.followed("A", fmt.Sprintf(`{"Name":"A","Maps":[%q],"Configuration":{"Indexing.IndexMissingFieldsAsNull":%q}}`, of, setting))
+			x := s.define("A", fmt.Sprintf(`{"Name":"A","Maps":[%q],"Configuration":{"Indexing.IndexMissingFieldsAsNull":%q}}`, mapText, setting))
 			if got := s.count(x, inverted.Equal{Field: "B", Value: value(t, "null")}); got != want {
-				t.Errorf("%s, %s: %d rows without B, want %d", of, setting, got, want)
+				t.Errorf("%s, %s: %d rows without B, want %d", mapText, setting, got, want)
 			}
-			must(t, s.indexes.Follow(nil, nil))
+			must(t, s.indexes.ApplyDefinitions(nil, nil))
 		}
 	}
 	d, err := index.ParseDefinition([]byte(`{"Name":"A","Maps":["from o in docs.Orders select new { o.A }"],"Configuration":{"Indexing.IndexMissingFieldsAsNull":"yes"}}`))
@@ -32,19 +32,19 @@ func TestMissingFieldsAsNull(t *testing.T) {
 
 // An entry without fields is dropped unless the definition keeps it. In a map-reduce index, it
 // belongs to the group with a null key.
-func TestRowsWithoutFields(t *testing.T) {
+func TestEntriesWithoutFields(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"A":1}`, "o/2": `{"A":null}`, "o/3": `{"B":1}`})
-	for _, of := range []string{"from o in docs.Orders select new { o.A }", "map('Orders', o => ({ A: o.A }))"} {
+	for _, mapText := range []string{"from o in docs.Orders select new { o.A }", "map('Orders', o => ({ A: o.A }))"} {
 		for setting, want := range map[string]int{"true": 3, "false": 2} {
-			x := s.followed("A", fmt.Sprintf(`{"Name":"A","Maps":[%q],"Configuration":{"Indexing.IndexEmptyEntries":%q}}`, of, setting))
+			x := s.define("A", fmt.Sprintf(`{"Name":"A","Maps":[%q],"Configuration":{"Indexing.IndexEmptyEntries":%q}}`, mapText, setting))
 			if got := s.count(x, inverted.All{}); got != want {
-				t.Errorf("%s, %s: %d rows, want %d", of, setting, got, want)
+				t.Errorf("%s, %s: %d rows, want %d", mapText, setting, got, want)
 			}
-			must(t, s.indexes.Follow(nil, nil))
+			must(t, s.indexes.ApplyDefinitions(nil, nil))
 		}
 	}
-	x := s.followed("B", `{"Name":"B","Maps":["from o in docs.Orders select new { o.A }"],"Reduce":"from r in results group r by r.A into g select new { A = g.Key }"}`)
+	x := s.define("B", `{"Name":"B","Maps":["from o in docs.Orders select new { o.A }"],"Reduce":"from r in results group r by r.A into g select new { A = g.Key }"}`)
 	if got := s.count(x, inverted.All{}); got != 2 {
 		t.Errorf("%d groups, want 2", got)
 	}
@@ -53,10 +53,10 @@ func TestRowsWithoutFields(t *testing.T) {
 func (s *shop) count(x *index.Index, q inverted.Query) int {
 	s.t.Helper()
 	must(s.t, x.Wait(s.t.Context()))
-	r, err := x.Read()
+	r, err := x.OpenSnapshot()
 	must(s.t, err)
 	defer r.Close()
-	found, err := r.Rows.Search(s.t.Context(), inverted.Request{Query: q, Repeated: true})
+	found, err := r.Reader.Search(s.t.Context(), inverted.Request{Query: q, KeepDuplicates: true})
 	must(s.t, err)
 	return found.Total
 }

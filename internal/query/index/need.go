@@ -5,11 +5,11 @@ package index
 //
 // The field names of Requirements, RequiredField and GroupKey are part of the fingerprint of an
 // auto-index, which formats them with %+v. Renaming or adding a field rebuilds all auto-indexes.
-type Need struct {
-	Collection string      // as written in the query; case-insensitive; empty for all documents
-	Fields     []NeedField // no duplicate names; in query order
+type Requirements struct {
+	Collection string          // as written in the query; case-insensitive; empty for all documents
+	Fields     []RequiredField // no duplicate names; in query order
 	// if not empty, the index has one entry per group, and the fields are keys and aggregates
-	GroupBy []NeedKey
+	GroupBy []GroupKey
 }
 
 // FieldKind is the way in which a query uses a field.
@@ -27,7 +27,7 @@ const (
 )
 
 // RequiredField is an index field that a query uses.
-type NeedField struct {
+type RequiredField struct {
 	Kind        FieldKind
 	Path        string // path in the document, in the syntax of jsondoc.Value.Walk
 	Longitude   string // only for Point
@@ -36,13 +36,13 @@ type NeedField struct {
 }
 
 // GroupKey is a key by which documents are grouped.
-type NeedKey struct {
+type GroupKey struct {
 	Path  string
 	Array bool // the whole array is one key, rather than each of its items
 }
 
 // Name returns the name of the field in an auto-index.
-func (f NeedField) Name() string {
+func (f RequiredField) Name() string {
 	switch f.Kind {
 	case Exact:
 		return "exact(" + f.Path + ")"
@@ -62,7 +62,7 @@ func (f NeedField) Name() string {
 }
 
 // Name returns the name of the key's field in an auto-index.
-func (k NeedKey) Name() string {
+func (k GroupKey) Name() string {
 	if k.Array {
 		return "array(" + k.Path + ")"
 	}

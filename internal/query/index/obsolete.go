@@ -13,8 +13,8 @@ func (s *Set) Obsolete() (names []string, next time.Duration) {
 	now := s.o.Now()
 	all := s.list.Load().all
 	for _, x := range all {
-		a := x.decided()
-		if a == nil || x.replaces.Load() {
+		a := x.sharedAutoDefinition()
+		if a == nil || x.isReplacement.Load() {
 			continue
 		}
 		if x.idleFor() >= deletedAfter {
@@ -22,7 +22,7 @@ func (s *Set) Obsolete() (names []string, next time.Duration) {
 			continue
 		}
 		if since, ok := x.supersededSince(all); ok {
-			if left := supersededFor - now.Sub(since); left > 0 {
+			if left := supersededGrace - now.Sub(since); left > 0 {
 				next = min(next, left)
 			} else {
 				names = append(names, a.Name)
@@ -37,12 +37,12 @@ func (s *Set) Obsolete() (names []string, next time.Duration) {
 func (x *Index) supersededSince(all []*Index) (since time.Time, ok bool) {
 	a := x.spec.Load().automatic
 	for _, other := range all {
-		wider := other.decided()
-		if wider == nil || other == x || other.IsTemporary() || other.replaces.Load() || !a.supersededBy(wider) {
+		wider := other.sharedAutoDefinition()
+		if wider == nil || other == x || other.IsTemporary() || other.isReplacement.Load() || !a.supersededBy(wider) {
 			continue
 		}
-		if now, _ := other.standingNow(); now.built && now.err == nil && (!ok || now.builtAt.Before(since)) {
-			since, ok = now.builtAt, true
+		if status, _ := other.currentStatus(); status.built && status.err == nil && (!ok || status.builtAt.Before(since)) {
+			since, ok = status.builtAt, true
 		}
 	}
 	return since, ok
@@ -50,4 +50,4 @@ func (x *Index) supersededSince(all []*Index) (since time.Time, ok bool) {
 
 // Built returns a channel that is signaled when an index finishes its initial build, which may soon
 // make others obsolete.
-func (s *Set) Built() <-chan struct{} { return s.ripe }
+func (s *Set) Built() <-chan struct{} { return s.builtCh }

@@ -22,7 +22,7 @@ const (
 	poolBytesMax    = 8 << 20
 )
 
-func (s *Set) environment(dir string) storage.Options {
+func (s *Set) storageOptions(dir string) storage.Options {
 	o := s.o.Storage
 	return storage.Options{
 		FS: s.o.FS, Dir: path.Join(s.o.Dir, dir), Logger: s.o.Logger, Now: s.o.Now, Rand: rand.New(rand.NewPCG(s.o.Rand.Uint64(), s.o.Rand.Uint64())), Encryption: s.o.Encryption,
@@ -34,24 +34,24 @@ func (s *Set) environment(dir string) storage.Options {
 
 // errMismatch reports that a directory holds an index that does not match the documents of this
 // database.
-var errOther = errors.New("the index is of other documents")
+var errMismatch = errors.New("the index is of other documents")
 
 // openIndex opens the index in dir with the spec sp. If sp is zero, the index is about to be
 // replaced, and its spec is read from the directory.
 //
 // An unusable index is returned too. It reports its error to every query.
 func (s *Set) openIndex(sp spec, dir string) *Index {
-	x := &Index{set: s, dir: dir, bell: make(chan struct{}, 1), stopped: make(chan struct{}), changed: make(chan struct{}), stop: func() {}, program: &program{}, history: newHistory()}
+	x := &Index{set: s, dir: dir, wakeCh: make(chan struct{}, 1), stopped: make(chan struct{}), changed: make(chan struct{}), stop: func() {}, program: &program{}, history: newHistory()}
 	x.openedAt, x.paused = s.o.Now().UnixNano(), s.paused.Load()
-	err := s.openParts(x, sp, s.environment(dir))
-	if errors.Is(err, errOther) {
+	err := s.openEnvironment(x, sp, s.storageOptions(dir))
+	if errors.Is(err, errMismatch) {
 		s.o.Logger.Info("index belongs to other data, rebuilding it", "index", sp.name())
 		s.removeDirectory(dir)
-		err = s.openParts(x, sp, s.environment(dir))
+		err = s.openEnvironment(x, sp, s.storageOptions(dir))
 	}
 	x.log = s.o.Logger.With("db", s.o.Database, "index", x.Name())
 	if err != nil {
-		if x.openError = err; !x.isPutOff() || !s.hasPutOff(dir) {
+		if x.openError = err; !x.isOpenDeferred() || !s.hasDeferredOpen(dir) {
 			x.log.Error("failed to open index", "err", err)
 		}
 		x.err = &FaultyError{Name: x.Name(), Cause: err}
@@ -66,7 +66,7 @@ func (s *Set) openIndex(sp spec, dir string) *Index {
 
 // openEnvironment opens the storage environment of x, compiles its program and opens its sink. On
 // error, it leaves nothing open.
-func (s *Set) openParts(x *Index, sp spec, o storage.Options) (err error) {
+func (s *Set) openEnvironment(x *Index, sp spec, o storage.Options) (err error) {
 	x.spec.Store(&sp)
 	env, err := storage.Open(o)
 	if err != nil {
@@ -80,64 +80,64 @@ func (s *Set) openParts(x *Index, sp spec, o storage.Options) (err error) {
 		}
 	}()
 	x.env, x.totals = env, &inverted.TotalCache{}
-	if err = x.recognise(sp); err != nil {
+	if err = x.loadOrInit(sp); err != nil {
 		return err
 	}
 	if x.program, err = s.compile(*x.spec.Load()); err != nil {
 		x.program = &program{}
 		return err
 	}
-	if err = env.View(func(tx *storage.ReadTx) error { x.changedBy.Store(uint64(tx.ID())); return nil }); err != nil {
+	if err = env.View(func(tx *storage.ReadTx) error { x.lastChangeTx.Store(uint64(tx.ID())); return nil }); err != nil {
 		return err
 	}
-	x.world.store = s.store
+	x.mapCtx.store = s.store
 	if x.program.output != "" {
-		x.world.makes = x.makes
+		x.mapCtx.produces = x.producesCollection
 	}
-	return x.openSinkAgain()
+	return x.resetSink()
 }
 
 // loadOrInit loads the stored state of the index, or initializes a new environment for sp.
-func (x *Index) recognise(sp spec) error {
-	var known bool
+func (x *Index) loadOrInit(sp spec) error {
+	var initialized bool
 	err := x.env.View(func(tx *storage.ReadTx) error {
-		database, err := getOwn(tx, databaseKey)
+		database, err := getMeta(tx, databaseKey)
 		if err != nil || database == nil {
 			return err
 		}
-		known = true
+		initialized = true
 		if string(database) != x.set.o.DatabaseID {
-			return errOther
+			return errMismatch
 		}
-		return x.recall(tx, sp)
+		return x.loadState(tx, sp)
 	})
-	if err != nil || known {
+	if err != nil || initialized {
 		return err
 	}
 	if sp == (spec{}) {
 		return &CorruptError{What: "definition", Why: "it is missing"}
 	}
-	x.begun, x.progress = x.set.o.Now().UTC(), &progress{}
+	x.createdAt, x.progress = x.set.o.Now().UTC(), &progress{}
 	return x.env.Update(func(tx *storage.WriteTx) error {
-		begun := binary.BigEndian.AppendUint64(nil, uint64(x.begun.UnixNano()))
-		return errors.Join(putOwn(tx, databaseKey, []byte(x.set.o.DatabaseID)), putOwn(tx, specKey, sp.json()), putOwn(tx, begunKey, begun))
+		createdAt := binary.BigEndian.AppendUint64(nil, uint64(x.createdAt.UnixNano()))
+		return errors.Join(putMeta(tx, databaseKey, []byte(x.set.o.DatabaseID)), putMeta(tx, specKey, sp.json()), putMeta(tx, createdAtKey, createdAt))
 	})
 }
 
 // loadState loads the state that the index had when it was closed. Documents may have been lost
 // since, if an operator opened a damaged journal. The index is then ahead of the documents, which
 // checkConsistency detects.
-func (x *Index) recall(tx *storage.ReadTx, sp spec) error {
-	begun, err := getOwn(tx, begunKey)
-	if err != nil || len(begun) != 8 {
-		return cmpError(err, &CorruptError{What: "beginning", Why: "it is missing"})
+func (x *Index) loadState(tx *storage.ReadTx, sp spec) error {
+	createdAt, err := getMeta(tx, createdAtKey)
+	if err != nil || len(createdAt) != 8 {
+		return firstError(err, &CorruptError{What: "beginning", Why: "it is missing"})
 	}
-	x.begun = time.Unix(0, int64(binary.BigEndian.Uint64(begun))).UTC()
+	x.createdAt = time.Unix(0, int64(binary.BigEndian.Uint64(createdAt))).UTC()
 	if x.progress, err = getProgress(tx); err != nil {
 		return err
 	}
 	if sp == (spec{}) {
-		text, err := getOwn(tx, specKey)
+		text, err := getMeta(tx, specKey)
 		if err != nil {
 			return err
 		}
@@ -146,34 +146,34 @@ func (x *Index) recall(tx *storage.ReadTx, sp spec) error {
 		}
 		x.spec.Store(&sp)
 	}
-	if x.exchanged, err = getExchanged(tx); err != nil {
+	if x.exchangeIndex, err = getExchangeIndex(tx); err != nil {
 		return err
 	}
-	_, x.linked = tx.Tree(linksTree)
-	x.everywhere.Store(x.linked)
-	return x.checkLost()
+	_, x.hasReferences = tx.Tree(linksTree)
+	x.wakeOnAnyWrite.Store(x.hasReferences)
+	return x.checkConsistency()
 }
 
-func cmpError(err, otherwise error) error {
+func firstError(err, fallback error) error {
 	if err != nil {
 		return err
 	}
-	return otherwise
+	return fallback
 }
 
 // checkConsistency returns errMismatch if the index is ahead of the documents, or is so far behind
 // that tombstones it needs have been purged. The latter happens if older index files were restored.
-func (x *Index) checkLost() error {
+func (x *Index) checkConsistency() error {
 	store := x.set.store
 	return x.set.o.Documents.View(func(tx *storage.ReadTx) error {
 		last, err := store.LastEtag(tx)
-		if err != nil || x.progress.parts > last {
-			return cmpError(err, errOther)
+		if err != nil || x.progress.extensionEtag > last {
+			return firstError(err, errMismatch)
 		}
 		for _, c := range x.progress.cursors {
-			forgotten, err := store.ForgottenIn(tx, c.collection)
-			if err != nil || max(c.written, c.gone) > last || c.gone < forgotten {
-				return cmpError(err, errOther)
+			purged, err := store.PurgedEtagIn(tx, c.collection)
+			if err != nil || max(c.documentEtag, c.tombstoneEtag) > last || c.tombstoneEtag < purged {
+				return firstError(err, errMismatch)
 			}
 		}
 		return nil
@@ -184,7 +184,7 @@ func (x *Index) checkLost() error {
 func (x *Index) close() {
 	x.stop()
 	<-x.stopped
-	x.change(func(s *standing) { s.closed = true })
+	x.updateStatus(func(s *indexStatus) { s.closed = true })
 	x.program.close()
 	if x.env != nil {
 		if err := x.env.Close(); err != nil {
@@ -195,8 +195,8 @@ func (x *Index) close() {
 
 // listedName returns the name under which the index is listed, which has ReplacementPrefix while it
 // is a replacement.
-func (x *Index) shownName() string {
-	if x.replaces.Load() {
+func (x *Index) listedName() string {
+	if x.isReplacement.Load() {
 		return ReplacementPrefix + x.Name()
 	}
 	return x.Name()

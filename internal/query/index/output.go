@@ -24,13 +24,13 @@ import (
 // then deletes the documents that the predecessor wrote and that it does not produce itself.
 
 // OutputWriter stores the output documents of map-reduce indexes.
-type Maker interface {
+type OutputWriter interface {
 	// WriteOutput stores the documents durably. It sets Err on each document that is rejected.
-	Make(ctx context.Context, made []Made) error
+	WriteOutput(ctx context.Context, made []OutputDocument) error
 }
 
 // OutputDocument is a document that an index builds from a reduce result.
-type Made struct {
+type OutputDocument struct {
 	ID   string
 	Data jsondoc.Doc // nil means that the document is deleted
 	// Collection is the index's collection for this ID. A delete spares a user's document in any
@@ -41,54 +41,54 @@ type Made struct {
 
 const (
 	// maps the lowercase ID of each output document to the ID of its reference document, if any
-	madeTree = "made"
-	dueTree  = "made-due" // maps the ID of each document to write to its group name; empty for reference documents
+	outputTree        = "made"
+	pendingOutputTree = "made-due" // maps the ID of each document to write to its group name; empty for reference documents
 
 	// outputBatchMax limits the number of documents in one write, which other writers have to wait
 	// for.
-	makeMax = 256
+	outputBatchMax = 256
 	// outputBatchBytesMax limits the total size of the documents in one write.
-	makeBytesMax = 1 << 20
+	outputBatchBytesMax = 1 << 20
 )
 
 // pendingOutput is an output document that must be written, or deleted if its group has no result.
-type due struct {
+type pendingOutput struct {
 	id, group string
 	exists    bool
-	list      string // ID of the reference document that lists it
+	refID     string // ID of the reference document that lists it
 }
 
 // newPendingOutput derives the ID of a group's output document from the group key, so that the ID
 // is the same on every node and in every index with the same definition.
-func dueOf(collection string, c *reduce.Change) due {
+func newPendingOutput(collection string, c *reduce.Change) pendingOutput {
 	hash := sha256.Sum256(c.Key)
-	return due{id: collection + "/" + hex.EncodeToString(hash[:16]), group: c.Group.String(), exists: c.Row != nil}
+	return pendingOutput{id: collection + "/" + hex.EncodeToString(hash[:16]), group: c.Group.String(), exists: c.Row != nil}
 }
 
-func putDue(tx *storage.WriteTx, all []due) error {
+func putPendingOutput(tx *storage.WriteTx, all []pendingOutput) error {
 	if len(all) == 0 {
 		return nil
 	}
-	made, err := tx.WriteTree(madeTree)
+	outputs, err := tx.WriteTree(outputTree)
 	if err != nil {
 		return err
 	}
-	waiting, err := tx.WriteTree(dueTree)
+	pending, err := tx.WriteTree(pendingOutputTree)
 	for _, d := range all {
 		if err == nil {
-			err = waiting.Put([]byte(d.id), []byte(d.group))
+			err = pending.Put([]byte(d.id), []byte(d.group))
 		}
 		if err != nil {
 			return err
 		}
-		before, _, err := made.Get([]byte(key(d.id)))
+		before, _, err := outputs.Get([]byte(key(d.id)))
 		if err == nil {
-			err = moveInLists(tx, d.id, string(before), d.list)
+			err = moveOutputRef(tx, d.id, string(before), d.refID)
 		}
 		if err == nil && d.exists {
-			err = made.Put([]byte(key(d.id)), []byte(d.list))
+			err = outputs.Put([]byte(key(d.id)), []byte(d.refID))
 		} else if err == nil {
-			_, err = made.Delete([]byte(key(d.id)))
+			_, err = outputs.Delete([]byte(key(d.id)))
 		}
 		if err != nil {
 			return err
@@ -99,31 +99,31 @@ func putDue(tx *storage.WriteTx, all []due) error {
 
 // writePendingOutput writes one batch of pending output documents. more reports that further work
 // may remain.
-func (x *Index) makeDocuments(ctx context.Context) (more bool, err error) {
-	if x.program.output == "" || x.replaces.Load() {
+func (x *Index) writePendingOutput(ctx context.Context) (more bool, err error) {
+	if x.program.output == "" || x.isReplacement.Load() {
 		return false, nil
 	}
-	made, err := x.nextDue()
+	docs, err := x.nextPendingOutput()
 	if err != nil {
 		return false, err
 	}
-	if len(made) == 0 {
-		return x.tidy(ctx)
+	if len(docs) == 0 {
+		return x.removeStaleOutput(ctx)
 	}
-	if err := x.set.o.Maker.Make(ctx, made); err != nil {
+	if err := x.set.o.OutputWriter.WriteOutput(ctx, docs); err != nil {
 		return false, fmt.Errorf("write documents made of groups: %w", err)
 	}
 	var failures []Failure
-	for i := range made {
-		if err := made[i].Err; err != nil {
-			failures = append(failures, Failure{Timestamp: x.set.o.Now().UTC(), Document: made[i].ID, Action: actionReduce, Error: err.Error()})
+	for i := range docs {
+		if err := docs[i].Err; err != nil {
+			failures = append(failures, Failure{Timestamp: x.set.o.Now().UTC(), Document: docs[i].ID, Action: actionReduce, Error: err.Error()})
 		}
 	}
 	return true, x.env.Update(func(tx *storage.WriteTx) error {
-		waiting, err := tx.WriteTree(dueTree)
-		for i := range made {
+		pending, err := tx.WriteTree(pendingOutputTree)
+		for i := range docs {
 			if err == nil {
-				_, err = waiting.Delete([]byte(made[i].ID))
+				_, err = pending.Delete([]byte(docs[i].ID))
 			}
 		}
 		return errors.Join(err, putFailures(tx, failures))
@@ -131,82 +131,82 @@ func (x *Index) makeDocuments(ctx context.Context) (more bool, err error) {
 }
 
 // nextPendingOutput returns the next batch of pending output documents with their current content.
-func (x *Index) nextDue() (made []Made, err error) {
+func (x *Index) nextPendingOutput() (docs []OutputDocument, err error) {
 	err = x.env.View(func(tx *storage.ReadTx) error {
-		waiting, _ := tx.Tree(dueTree)
+		pending, _ := tx.Tree(pendingOutputTree)
 		results, bytes := reduce.NewView(tx), 0
-		cursor := waiting.Cursor()
-		for ok := cursor.First(); ok && len(made) < makeMax && bytes < makeBytesMax; ok = cursor.Next() {
-			m := Made{ID: string(cursor.Key())}
+		cursor := pending.Cursor()
+		for ok := cursor.First(); ok && len(docs) < outputBatchMax && bytes < outputBatchBytesMax; ok = cursor.Next() {
+			m := OutputDocument{ID: string(cursor.Key())}
 			var err error
-			if group, ok := reduce.ParseGroup(string(cursor.Value())); ok {
+			if group, ok := reduce.ParseGroupID(string(cursor.Value())); ok {
 				m.Collection = x.program.output
-				m.Data, err = x.documentOf(results, group)
+				m.Data, err = x.outputDocumentOf(results, group)
 			} else {
-				if l := x.program.lists; l != nil {
+				if l := x.program.outputRefs; l != nil {
 					m.Collection = l.collection
 				}
-				m.Data, err = x.program.lists.document(tx, m.ID)
+				m.Data, err = x.program.outputRefs.document(tx, m.ID)
 			}
 			if err != nil {
 				return err
 			}
-			made, bytes = append(made, m), bytes+len(m.Data)
+			docs, bytes = append(docs, m), bytes+len(m.Data)
 		}
 		return cursor.Err()
 	})
-	return made, err
+	return docs, err
 }
 
 // outputDocumentOf returns the result of a group with the metadata of the output collection, or nil
 // if the group has no result.
-func (x *Index) documentOf(results reduce.View, group reduce.Group) (jsondoc.Doc, error) {
+func (x *Index) outputDocumentOf(results reduce.View, group reduce.GroupID) (jsondoc.Doc, error) {
 	result, exists, err := results.Result(group)
 	if err != nil || !exists {
 		return nil, err
 	}
 	text := result.AppendJSON(nil)
-	return parseMade(text[:len(text)-1], x.program.output)
+	return finishOutputDocument(text[:len(text)-1], x.program.output)
 }
 
 // removeStaleOutput deletes the documents that earlier indexes wrote to the output collections and
 // that this index does not produce. It runs to completion once per index.
-func (x *Index) tidy(ctx context.Context) (more bool, err error) {
-	if x.tidied || !x.Built() {
+func (x *Index) removeStaleOutput(ctx context.Context) (more bool, err error) {
+	if x.outputCleaned || !x.Built() {
 		return false, nil
 	}
-	var left []Made
+	var stale []OutputDocument
 	err = x.env.View(func(tx *storage.ReadTx) error {
-		done, err := getOwn(tx, tidyKey)
+		done, err := getMeta(tx, outputCleanedKey)
 		if err != nil || done != nil {
 			return err
 		}
-		own, _ := tx.Tree(madeTree)
-		left, err = x.strangers(x.program.output, func(id string) (bool, error) {
-			_, known, err := own.Get([]byte(key(id)))
+		outputs, _ := tx.Tree(outputTree)
+		stale, err = x.findStaleOutput(x.program.output, func(id string) (bool, error) {
+			_, known, err := outputs.Get([]byte(key(id)))
 			return known, err
 		})
-		if l := x.program.lists; l != nil && err == nil && len(left) == 0 {
-			left, err = x.strangers(l.collection, func(id string) (bool, error) { return hasList(tx, id) })
+		if l := x.program.outputRefs; l != nil && err == nil && len(stale) == 0 {
+			stale, err = x.findStaleOutput(l.collection, func(id string) (bool, error) { return hasOutputRef(tx, id) })
 		}
 		return err
 	})
 	if err != nil {
 		return false, err
 	}
-	if len(left) > 0 {
-		return true, x.set.o.Maker.Make(ctx, left)
+	if len(stale) > 0 {
+		return true, x.set.o.OutputWriter.WriteOutput(ctx, stale)
 	}
-	x.tidied = true
-	return false, x.env.Update(func(tx *storage.WriteTx) error { return putOwn(tx, tidyKey, []byte{1}) })
+	x.outputCleaned = true
+	return false, x.env.Update(func(tx *storage.WriteTx) error { return putMeta(tx, outputCleanedKey, []byte{1}) })
 }
 
 // findStaleOutput returns a batch of documents in the collection that were written by an index but
 // do not belong to this one.
-func (x *Index) strangers(collection string, isOwn func(id string) (bool, error)) (list []Made, err error) {
+func (x *Index) findStaleOutput(collection string, isOwn func(id string) (bool, error)) (list []OutputDocument, err error) {
 	err = x.set.o.Documents.View(func(tx *storage.ReadTx) error {
 		for d, err := range x.set.store.InCollection(tx, collection, 0) {
-			if err != nil || len(list) == makeMax {
+			if err != nil || len(list) == outputBatchMax {
 				return err
 			}
 			if d.Flags&docstore.FromIndex == 0 {
@@ -217,7 +217,7 @@ func (x *Index) strangers(collection string, isOwn func(id string) (bool, error)
 				return err
 			}
 			if !known {
-				list = append(list, Made{ID: d.ID})
+				list = append(list, OutputDocument{ID: d.ID})
 			}
 		}
 		return nil
@@ -228,8 +228,8 @@ func (x *Index) strangers(collection string, isOwn func(id string) (bool, error)
 // checkOutput validates the output settings of d. Most importantly, the index must not index its
 // own output, directly or through other indexes.
 func (s *Set) checkOutput(p *program, d *Definition) error {
-	refuse := func(why string, args ...any) error {
-		return &DefinitionError{Name: d.Name, Why: fmt.Sprintf("OutputReduceToCollection: "+why, args...)}
+	reject := func(reason string, args ...any) error {
+		return &DefinitionError{Name: d.Name, Why: fmt.Sprintf("OutputReduceToCollection: "+reason, args...)}
 	}
 	switch {
 	case d.OutputReduceToCollection == "" && d.PatternForOutputReduceToCollectionReferences != "":
@@ -237,20 +237,20 @@ func (s *Set) checkOutput(p *program, d *Definition) error {
 	case d.OutputReduceToCollection == "":
 		return nil
 	case d.Reduce == "":
-		return refuse("it requires a reduce")
-	case s.o.Maker == nil:
-		return refuse("there is nothing that stores documents")
+		return reject("it requires a reduce")
+	case s.o.OutputWriter == nil:
+		return reject("there is nothing that stores documents")
 	}
-	if way := s.wayTo(p, d, d.OutputReduceToCollection, nil); way != nil {
-		return refuse("the index would index its own output: %s", describeWay(way))
+	if cycle := s.findDependencyPath(p, d, d.OutputReduceToCollection, nil); cycle != nil {
+		return reject("the index would index its own output: %s", describePath(cycle))
 	}
-	var why string
-	if p.lists, why = d.parseLists(p.fields); why != "" {
-		return &DefinitionError{Name: d.Name, Why: "PatternForOutputReduceToCollectionReferences: " + why}
+	var reason string
+	if p.outputRefs, reason = d.parseOutputRefPattern(p.fields); reason != "" {
+		return &DefinitionError{Name: d.Name, Why: "PatternForOutputReduceToCollectionReferences: " + reason}
 	}
-	if p.lists != nil {
-		if way := s.wayTo(p, d, p.lists.collection, nil); way != nil {
-			return refuse("the index would index its own output: %s", describeWay(way))
+	if p.outputRefs != nil {
+		if cycle := s.findDependencyPath(p, d, p.outputRefs.collection, nil); cycle != nil {
+			return reject("the index would index its own output: %s", describePath(cycle))
 		}
 	}
 	return nil
@@ -258,7 +258,7 @@ func (s *Set) checkOutput(p *program, d *Definition) error {
 
 // checkOutputCollectionEmpty rejects a new definition whose output collection already contains
 // other documents.
-func (s *Set) checkRoom(d *Definition) error {
+func (s *Set) checkOutputCollectionEmpty(d *Definition) error {
 	if d.OutputReduceToCollection == "" {
 		return nil
 	}
@@ -269,7 +269,7 @@ func (s *Set) checkRoom(d *Definition) error {
 	}
 	return s.o.Documents.View(func(tx *storage.ReadTx) error {
 		for _, err := range s.store.InCollection(tx, d.OutputReduceToCollection, 0) {
-			return cmpError(err, &DefinitionError{Name: d.Name, Why: "OutputReduceToCollection: there are documents in " + d.OutputReduceToCollection +
+			return firstError(err, &DefinitionError{Name: d.Name, Why: "OutputReduceToCollection: there are documents in " + d.OutputReduceToCollection +
 				" already; delete them, or name another collection"})
 		}
 		return nil
@@ -278,7 +278,7 @@ func (s *Set) checkRoom(d *Definition) error {
 
 // dependencyEdge is one edge on a path from the output of an index back to that index: an index
 // reads the documents of a collection.
-type step struct{ collection, index string }
+type dependencyEdge struct{ collection, index string }
 
 // reads reports whether the maps run on the documents of the collection.
 func (p *program) reads(collection string) bool {
@@ -287,17 +287,17 @@ func (p *program) reads(collection string) bool {
 
 // findDependencyPath returns a path along which the documents of collection reach the index of d,
 // possibly through the output of other indexes. It returns nil if there is none.
-func (s *Set) wayTo(p *program, d *Definition, collection string, before []step) []step {
+func (s *Set) findDependencyPath(p *program, d *Definition, collection string, prefix []dependencyEdge) []dependencyEdge {
 	if p.reads(collection) {
-		return append(before, step{collection, d.Name})
+		return append(prefix, dependencyEdge{collection, d.Name})
 	}
 	for _, x := range s.list.Load().all {
-		passed := slices.ContainsFunc(before, func(s step) bool { return s.index == x.Name() })
-		if x.program.output == "" || passed || key(x.Name()) == key(d.Name) || !x.program.reads(collection) {
+		visited := slices.ContainsFunc(prefix, func(s dependencyEdge) bool { return s.index == x.Name() })
+		if x.program.output == "" || visited || key(x.Name()) == key(d.Name) || !x.program.reads(collection) {
 			continue
 		}
-		if way := s.wayTo(p, d, x.program.output, append(before, step{collection, x.Name()})); way != nil {
-			return way
+		if path := s.findDependencyPath(p, d, x.program.output, append(prefix, dependencyEdge{collection, x.Name()})); path != nil {
+			return path
 		}
 	}
 	return nil
@@ -305,9 +305,9 @@ func (s *Set) wayTo(p *program, d *Definition, collection string, before []step)
 
 // producesCollection reports whether the documents of the collection derive from the output of x,
 // directly or through other indexes.
-func (x *Index) makes(collection string) bool {
+func (x *Index) producesCollection(collection string) bool {
 	reached := []string{key(x.program.output)}
-	if l := x.program.lists; l != nil {
+	if l := x.program.outputRefs; l != nil {
 		reached = append(reached, key(l.collection))
 	}
 	for i := 0; i < len(reached); i++ {
@@ -324,9 +324,9 @@ func (x *Index) makes(collection string) bool {
 	return false
 }
 
-func describeWay(way []step) string {
-	parts := make([]string, len(way))
-	for i, s := range way {
+func describePath(path []dependencyEdge) string {
+	parts := make([]string, len(path))
+	for i, s := range path {
 		parts[i] = fmt.Sprintf("%s, read by %q", s.collection, s.index)
 	}
 	return strings.Join(parts, ", which makes documents of ")

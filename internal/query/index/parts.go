@@ -23,37 +23,37 @@ import (
 // An item key consists of the lowercase document ID, a zero byte, the lowercase name of the counter
 // or series, a zero byte, and, for a segment, the segment's key. Item keys can be long, so entries
 // identify an item by the document ID, a zero byte and a hash of the rest (extensionItemID).
-const partsTree = "parts"
+const extensionItemsTree = "parts"
 
 // extensionState holds the changes that a batch makes to extension items.
-type parts struct {
-	changes []partChange    // in the order in which they were made
+type extensionState struct {
+	changes []itemChange    // in the order in which they were made
 	emptied map[string]bool // documents whose previously indexed items were all removed in this batch
 	// for series, the keys that are mapped from the start; for counters, the documents that were
 	// compared
-	whole map[string]bool
+	fullyMapped map[string]bool
 }
 
 // itemChange is a pending write to extensionItemsTree, or a delete if value is nil.
-type partChange struct {
-	place string
+type itemChange struct {
+	key   string
 	value []byte
 }
 
 // putItemChanges applies the changes of a batch to extensionItemsTree.
-func putParts(tx *storage.WriteTx, changes []partChange) error {
+func putItemChanges(tx *storage.WriteTx, changes []itemChange) error {
 	if len(changes) == 0 {
 		return nil
 	}
-	tree, err := tx.WriteTree(partsTree)
+	tree, err := tx.WriteTree(extensionItemsTree)
 	for _, c := range changes {
 		switch {
 		case err != nil:
 			return err
 		case c.value == nil:
-			_, err = tree.Delete([]byte(c.place))
+			_, err = tree.Delete([]byte(c.key))
 		default:
-			err = tree.Put([]byte(c.place), c.value)
+			err = tree.Put([]byte(c.key), c.value)
 		}
 	}
 	return err
@@ -61,33 +61,33 @@ func putParts(tx *storage.WriteTx, changes []partChange) error {
 
 // itemKeyOf returns the item key of a counter, or the key prefix of a series. document must be a
 // lowercase ID.
-func placeOf(document, name string) string {
+func itemKeyOf(document, name string) string {
 	return document + "\x00" + string(docstore.Folded(name)) + "\x00"
 }
 
 // splitItemKey splits an item key into its components.
-func cutPlace(place string) (document, name, key string) {
-	document, rest, _ := strings.Cut(place, "\x00")
-	name, key, _ = strings.Cut(rest, "\x00")
-	return document, name, key
+func splitItemKey(itemKey string) (document, name, segment string) {
+	document, rest, _ := strings.Cut(itemKey, "\x00")
+	name, segment, _ = strings.Cut(rest, "\x00")
+	return document, name, segment
 }
 
 // isExtensionItem reports whether id is the ID or the key of an extension item, rather than a
 // document ID.
-func isPart(id string) bool { return strings.IndexByte(id, 0) >= 0 }
+func isExtensionItem(id string) bool { return strings.IndexByte(id, 0) >= 0 }
 
 // extensionItemID returns the ID under which the entries of an item are indexed.
-func partID(place string) string {
-	document, rest, _ := strings.Cut(place, "\x00")
+func extensionItemID(itemKey string) string {
+	document, rest, _ := strings.Cut(itemKey, "\x00")
 	hash := sha256.Sum256([]byte(rest))
 	return document + "\x00" + hex.EncodeToString(hash[:16])
 }
 
 // eachIndexedItem yields the key and value of each item that the index had before this batch and
 // whose key starts with prefix, beginning at from.
-func (b *batch) known(prefix, from string, yield func(place string, value []byte) (more bool)) error {
-	tree, ok := b.own.Tree(partsTree)
-	if document, _, _ := strings.Cut(prefix, "\x00"); !ok || b.parts.emptied[document] {
+func (b *batch) eachIndexedItem(prefix, from string, yield func(place string, value []byte) (more bool)) error {
+	tree, ok := b.indexTx.Tree(extensionItemsTree)
+	if document, _, _ := strings.Cut(prefix, "\x00"); !ok || b.extensions.emptied[document] {
 		return nil
 	}
 	c := tree.Cursor()
@@ -101,38 +101,38 @@ func (b *batch) known(prefix, from string, yield func(place string, value []byte
 
 // removeExtensionItems removes the entries of all extension items of a document. id is
 // case-insensitive.
-func (b *batch) removeParts(id string) error {
+func (b *batch) removeExtensionItems(id string) error {
 	document := string(docstore.Folded(id))
-	if err := b.removeKnown(document + "\x00"); err != nil {
+	if err := b.removeItemsByPrefix(document + "\x00"); err != nil {
 		return err
 	}
-	for what := range b.remap { // cancel partly mapped series; they start over if the document is recreated
-		if strings.HasPrefix(what, document+"\x00") {
-			b.remap[what] = remapped
+	for target := range b.remap { // cancel partly mapped series; they start over if the document is recreated
+		if strings.HasPrefix(target, document+"\x00") {
+			b.remap[target] = remapDone
 		}
 	}
-	mark(&b.parts.emptied, document)
+	addToSet(&b.extensions.emptied, document)
 	return nil
 }
 
 // removeItemsByPrefix removes the entries of the items whose keys start with prefix.
-func (b *batch) removeKnown(prefix string) (err error) {
-	failed := b.known(prefix, prefix, func(place string, _ []byte) bool {
-		err = b.removePart(place)
+func (b *batch) removeItemsByPrefix(prefix string) (err error) {
+	scanErr := b.eachIndexedItem(prefix, prefix, func(itemKey string, _ []byte) bool {
+		err = b.removeExtensionItem(itemKey)
 		return err == nil
 	})
 	if err == nil {
-		err = failed
+		err = scanErr
 	}
 	return err
 }
 
-func (b *batch) removePart(place string) error {
-	b.parts.changes = append(b.parts.changes, partChange{place: place})
-	return b.removeItem(partID(place))
+func (b *batch) removeExtensionItem(itemKey string) error {
+	b.extensions.changes = append(b.extensions.changes, itemChange{key: itemKey})
+	return b.removeItem(extensionItemID(itemKey))
 }
 
-func mark(set *map[string]bool, key string) {
+func addToSet(set *map[string]bool, key string) {
 	if *set == nil {
 		*set = map[string]bool{}
 	}
@@ -140,7 +140,7 @@ func mark(set *map[string]bool, key string) {
 }
 
 // extensionMaps returns the maps that run on the named counter or series in the collection.
-func (p *program) partMaps(collection, name string) (maps []entry.Map) {
+func (p *program) extensionMaps(collection, name string) (maps []entry.Map) {
 	for _, s := range p.sources {
 		if (s.Collection == "" || s.Collection == key(collection)) && (s.Name == "" || s.Name == key(name)) {
 			maps = append(maps, s.maps...)
@@ -151,36 +151,36 @@ func (p *program) partMaps(collection, name string) (maps []entry.Map) {
 
 // mapChangedExtensions maps the counters or segments that were written since the last batch. Those
 // that were written before the first batch are mapped together with their documents.
-func (b *batch) mapParts(ctx context.Context, tx *storage.ReadTx) error {
+func (b *batch) mapChangedExtensions(ctx context.Context, tx *storage.ReadTx) error {
 	store, kind := b.x.set.store, b.x.program.kind
 	switch {
 	case kind == entry.Documents:
 		return nil
 	case len(b.x.progress.cursors) == 0:
-		b.next.parts = b.last
+		b.next.extensionEtag = b.snapshotEtag
 		return nil
 	case kind == entry.Counters:
-		for c, err := range store.CountersSince(tx, b.next.parts) {
+		for c, err := range store.CountersSince(tx, b.next.extensionEtag) {
 			if err == nil {
 				err = b.mapCountersOf(ctx, c.Document)
 			}
 			if err != nil {
 				return err
 			}
-			if b.next.parts = c.Etag; b.isFull(ctx) {
+			if b.next.extensionEtag = c.Etag; b.isFull(ctx) {
 				return nil
 			}
 		}
 		return nil
 	}
-	for s, err := range store.SegmentsSince(tx, b.next.parts) {
+	for s, err := range store.SegmentsSince(tx, b.next.extensionEtag) {
 		if err == nil {
-			err = b.mapWrittenSegment(ctx, placeOf(s.Document, s.Name), s.Key)
+			err = b.mapWrittenSegment(ctx, itemKeyOf(s.Document, s.Name), s.Key)
 		}
 		if err != nil {
 			return err
 		}
-		if b.next.parts = s.Etag; b.isFull(ctx) {
+		if b.next.extensionEtag = s.Etag; b.isFull(ctx) {
 			return nil
 		}
 	}
@@ -189,7 +189,7 @@ func (b *batch) mapParts(ctx context.Context, tx *storage.ReadTx) error {
 
 // mapExtensionsOf brings the extension items of a written document up to date. The document may be
 // new or recreated.
-func (b *batch) mapPartsOf(ctx context.Context, d docstore.Document) error {
+func (b *batch) mapExtensionsOf(ctx context.Context, d docstore.Document) error {
 	document := string(docstore.Folded(d.ID))
 	if b.x.program.kind == entry.Counters {
 		return b.mapCountersOf(ctx, document)
@@ -198,34 +198,34 @@ func (b *batch) mapPartsOf(ctx context.Context, d docstore.Document) error {
 }
 
 // remapExtensionItem maps an item again because a document that it loaded has changed.
-func (b *batch) mapPartAgain(ctx context.Context, id string) error {
-	tree, _ := b.own.Tree(linksTree)
+func (b *batch) remapExtensionItem(ctx context.Context, id string) error {
+	tree, _ := b.indexTx.Tree(linksTree)
 	value, _, err := tree.Get([]byte(id))
 	if err != nil {
 		return err
 	}
-	r := numbers{src: value}
-	place := r.text()
-	document, name, segment := cutPlace(place)
-	if b.parts.emptied[document] { // if the document was recreated, all of its items are mapped with it
+	r := decoder{src: value}
+	itemKey := r.text()
+	document, name, segment := splitItemKey(itemKey)
+	if b.extensions.emptied[document] { // if the document was recreated, all of its items are mapped with it
 		return nil
 	}
-	d, ok, err := b.x.world.read(document)
+	d, ok, err := b.x.mapCtx.getUntracked(document)
 	if err != nil || !ok {
 		return err
 	}
 	if b.x.program.kind == entry.Counters {
-		c, ok, err := b.x.set.store.Counter(b.x.world.tx, document, name)
+		c, ok, err := b.x.set.store.Counter(b.x.mapCtx.tx, document, name)
 		if err != nil || !ok {
 			return err
 		}
-		return b.mapCounter(ctx, d, place, &c)
+		return b.mapCounter(ctx, d, itemKey, &c)
 	}
 	at, err := timeseries.DecodeKey([]byte(segment))
 	if err != nil {
 		return &CorruptError{What: "links", Why: err.Error()}
 	}
-	s, ok, err := b.openSeries(d, placeOf(document, name))
+	s, ok, err := b.openSeries(d, itemKeyOf(document, name))
 	if err != nil || !ok {
 		return err
 	}
@@ -238,18 +238,18 @@ func (b *batch) mapPartAgain(ctx context.Context, id string) error {
 
 // etagRange is a range (from, to] in which no counter or time series write is relevant to the
 // index. Caching it means that writes to other collections are examined only once.
-type passed struct{ from, to int64 }
+type etagRange struct{ from, to int64 }
 
 // hasExtensionChangesAfter reports whether a counter or series that the program reads was written
 // after etag. It has to read the owning documents to learn their collections.
-func (x *Index) hasPartsAfter(documents storage.Tx, etag int64) (bool, error) {
-	known := passed{etag, etag}
-	if p := x.passed.Load(); p != nil && p.from <= etag && etag <= p.to {
-		known = *p
+func (x *Index) hasExtensionChangesAfter(documents storage.Tx, etag int64) (bool, error) {
+	irrelevant := etagRange{etag, etag}
+	if p := x.irrelevant.Load(); p != nil && p.from <= etag && etag <= p.to {
+		irrelevant = *p
 	}
 	store := x.set.store
 	found := false
-	look := func(document, name string, at int64, err error) (more bool, _ error) {
+	check := func(document, name string, at int64, err error) (more bool, _ error) {
 		if err != nil {
 			return false, err
 		}
@@ -257,31 +257,31 @@ func (x *Index) hasPartsAfter(documents storage.Tx, etag int64) (bool, error) {
 		if err != nil && !isConflict(err) {
 			return false, err
 		}
-		if found = ok && err == nil && x.program.wants(d.Collection, name); !found {
-			known.to = at
+		if found = ok && err == nil && x.program.readsExtension(d.Collection, name); !found {
+			irrelevant.to = at
 		}
 		return !found, nil
 	}
 	if x.program.kind == entry.Counters {
-		for c, err := range store.CountersSince(documents, known.to) {
-			if more, err := look(c.Document, "", c.Etag, err); !more {
+		for c, err := range store.CountersSince(documents, irrelevant.to) {
+			if more, err := check(c.Document, "", c.Etag, err); !more {
 				return found, err
 			}
 		}
 	} else {
-		for s, err := range store.SegmentsSince(documents, known.to) {
-			if more, err := look(s.Document, s.Name, s.Etag, err); !more {
+		for s, err := range store.SegmentsSince(documents, irrelevant.to) {
+			if more, err := check(s.Document, s.Name, s.Etag, err); !more {
 				return found, err
 			}
 		}
 	}
-	x.passed.Store(&known)
+	x.irrelevant.Store(&irrelevant)
 	return false, nil
 }
 
 // readsExtension reports whether any map runs on the named counter or series in the collection. An
 // empty name matches any.
-func (p *program) wants(collection, name string) bool {
+func (p *program) readsExtension(collection, name string) bool {
 	for _, s := range p.sources {
 		if (s.Collection == "" || s.Collection == key(collection)) && (s.Name == "" || name == "" || s.Name == key(name)) {
 			return true

@@ -10,30 +10,30 @@ import (
 // accurate for every state of the environment. A published progress is never modified, only
 // replaced.
 type progress struct {
-	maps, groups tally // documents mapped and groups reduced since the index was created
-	indexedAt    time.Time
-	parts        int64 // etag of the last indexed counter or time series change, if the maps read those
-	cursors      []cursor
+	maps, groups  attemptCounts // documents mapped and groups reduced since the index was created
+	indexedAt     time.Time
+	extensionEtag int64 // etag of the last indexed counter or time series change, if the maps read those
+	cursors       []cursor
 }
 
 // attemptCounts counts attempts and the failures among them.
-type tally struct{ attempts, failures int64 }
+type attemptCounts struct{ attempts, failures int64 }
 
 // exceedsErrorRate reports whether too many attempts have failed. complete means that the index has
 // processed everything that exists.
-func (t tally) isFailing(complete bool) bool {
-	if t.failures == 0 || t.attempts < failingAttempts && !complete {
+func (t attemptCounts) exceedsErrorRate(complete bool) bool {
+	if t.failures == 0 || t.attempts < failureSampleMin && !complete {
 		return false
 	}
-	return t.failures*100 >= t.attempts*failingPercent
+	return t.failures*100 >= t.attempts*failurePercentMax
 }
 
 // cursor is the position of an index in one collection. The index has processed all changes that a
 // snapshot had up to these etags.
 type cursor struct {
-	collection    string // lowercase; empty for all documents
-	referred      bool   // maps load the documents of the collection, rather than run on them
-	written, gone int64  // etags of the last processed document and tombstone
+	collection                  string // lowercase; empty for all documents
+	referenced                  bool   // maps load the documents of the collection, rather than run on them
+	documentEtag, tombstoneEtag int64  // etags of the last processed document and tombstone
 }
 
 // progressVersion is the version of the encoded progress; see docs/format/index.md. Version 1 had
@@ -43,22 +43,22 @@ const progressVersion = 2
 // appendProgress appends the encoding of p.
 func appendProgress(dst []byte, p *progress) []byte {
 	dst = append(dst, progressVersion)
-	for _, t := range []tally{p.maps, p.groups} {
+	for _, t := range []attemptCounts{p.maps, p.groups} {
 		dst = binary.AppendVarint(dst, t.attempts)
 		dst = binary.AppendVarint(dst, t.failures)
 	}
 	dst = binary.AppendVarint(dst, p.indexedAt.UnixNano())
-	dst = binary.AppendVarint(dst, p.parts)
+	dst = binary.AppendVarint(dst, p.extensionEtag)
 	for _, c := range p.cursors {
 		dst = binary.AppendUvarint(dst, uint64(len(c.collection)))
 		dst = append(dst, c.collection...)
 		kind := byte(0)
-		if c.referred {
+		if c.referenced {
 			kind = 1
 		}
 		dst = append(dst, kind)
-		dst = binary.AppendVarint(dst, c.written)
-		dst = binary.AppendVarint(dst, c.gone)
+		dst = binary.AppendVarint(dst, c.documentEtag)
+		dst = binary.AppendVarint(dst, c.tombstoneEtag)
 	}
 	return dst
 }
@@ -68,17 +68,17 @@ func decodeProgress(src []byte) (*progress, error) {
 	if len(src) == 0 || src[0] == 0 || src[0] > progressVersion {
 		return nil, &CorruptError{What: "progress", Why: fmt.Sprintf("it is of version %d, this program reads up to %d", append(src, 0)[0], progressVersion)}
 	}
-	r := numbers{src: src[1:]}
-	p := &progress{maps: tally{r.next(), r.next()}}
+	r := decoder{src: src[1:]}
+	p := &progress{maps: attemptCounts{r.varint(), r.varint()}}
 	if src[0] > 1 {
-		p.groups = tally{r.next(), r.next()}
+		p.groups = attemptCounts{r.varint(), r.varint()}
 	}
-	p.indexedAt = time.Unix(0, r.next()).UTC()
-	p.parts = r.next()
+	p.indexedAt = time.Unix(0, r.varint()).UTC()
+	p.extensionEtag = r.varint()
 	for !r.bad && len(r.src) > 0 {
 		c := cursor{collection: r.text()}
-		c.referred = r.byte() == 1
-		c.written, c.gone = r.next(), r.next()
+		c.referenced = r.byte() == 1
+		c.documentEtag, c.tombstoneEtag = r.varint(), r.varint()
 		p.cursors = append(p.cursors, c)
 	}
 	if r.bad {
@@ -88,18 +88,18 @@ func decodeProgress(src []byte) (*progress, error) {
 }
 
 // decoder reads the fields of a record in order. After the first truncated field, bad stays true.
-type numbers struct {
+type decoder struct {
 	src []byte
 	bad bool
 }
 
-func (r *numbers) next() int64 {
+func (r *decoder) varint() int64 {
 	n, size := binary.Varint(r.src)
-	return n * r.take(size)
+	return n * r.advance(size)
 }
 
 // advance consumes size bytes and returns 1, or returns 0 if they are not available.
-func (r *numbers) take(size int) int64 {
+func (r *decoder) advance(size int) int64 {
 	if r.bad || size <= 0 || size > len(r.src) {
 		r.bad = true
 		return 0
@@ -108,42 +108,42 @@ func (r *numbers) take(size int) int64 {
 	return 1
 }
 
-func (r *numbers) byte() byte {
+func (r *decoder) byte() byte {
 	if len(r.src) == 0 {
 		r.bad = true
 		return 0
 	}
 	b := r.src[0]
-	r.take(1)
+	r.advance(1)
 	return b
 }
 
-func (r *numbers) text() string {
+func (r *decoder) text() string {
 	n, size := binary.Uvarint(r.src)
 	if size <= 0 || n > uint64(len(r.src)-size) {
 		r.bad = true
 		return ""
 	}
 	s := string(r.src[size : size+int(n)])
-	r.take(size + int(n))
+	r.advance(size + int(n))
 	return s
 }
 
 // cursorOf returns a pointer to the cursor of a collection, adding the cursor if necessary.
-func (p *progress) cursorOf(collection string, referred bool) *cursor {
+func (p *progress) cursorOf(collection string, referenced bool) *cursor {
 	for i := range p.cursors {
-		if c := &p.cursors[i]; c.collection == collection && c.referred == referred {
+		if c := &p.cursors[i]; c.collection == collection && c.referenced == referenced {
 			return c
 		}
 	}
-	p.cursors = append(p.cursors, cursor{collection: collection, referred: referred})
+	p.cursors = append(p.cursors, cursor{collection: collection, referenced: referenced})
 	return &p.cursors[len(p.cursors)-1]
 }
 
 // follows reports whether there is a cursor for the collection.
-func (p *progress) follows(collection string, referred bool) bool {
+func (p *progress) follows(collection string, referenced bool) bool {
 	for _, c := range p.cursors {
-		if c.collection == collection && c.referred == referred {
+		if c.collection == collection && c.referenced == referenced {
 			return true
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 // Progress records of version 1, which have no counts for groups, can still be decoded.
 func TestProgress_FirstVersion(t *testing.T) {
-	want := &progress{maps: tally{7, 2}, indexedAt: time.Unix(5, 0).UTC(), parts: 3, cursors: []cursor{{collection: "a", written: 4, gone: 1}}}
+	want := &progress{maps: attemptCounts{7, 2}, indexedAt: time.Unix(5, 0).UTC(), extensionEtag: 3, cursors: []cursor{{collection: "a", documentEtag: 4, tombstoneEtag: 1}}}
 	text := appendProgress(nil, want)
 	first := append([]byte{1}, text[1:3]...)
 	first = append(first, text[5:]...) // skip the two bytes of the group counts
@@ -17,7 +17,7 @@ func TestProgress_FirstVersion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(got, want, cmp.AllowUnexported(progress{}, tally{}, cursor{})); diff != "" {
+	if diff := cmp.Diff(got, want, cmp.AllowUnexported(progress{}, attemptCounts{}, cursor{})); diff != "" {
 		t.Errorf("(-got +want)\n%s", diff)
 	}
 }

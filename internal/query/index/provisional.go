@@ -11,38 +11,38 @@ import (
 // index without that field would not be worth keeping. The index exists only on this node, Find
 // ignores it, and DropProvisional removes it. Provisional returns nil if there are too many such
 // indexes.
-func (s *Set) Provisional(n Need) (*Index, error) {
-	a := newAutomatic(n)
-	a.Need.Collection = key(a.Need.Collection)
+func (s *Set) Provisional(n Requirements) (*Index, error) {
+	a := newAutoDefinition(n)
+	a.Requirements.Collection = key(a.Requirements.Collection)
 	// index names are case-insensitive, but wrong casing is the most likely typo
-	sum := sha256.Sum256(fmt.Appendf(nil, "%+v", a.Need))
-	a.Need.Collection, a.Name = n.Collection, shorten(fmt.Sprintf("%s/Provisional-%x", a.Name, sum[:4]))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%+v", a.Requirements))
+	a.Requirements.Collection, a.Name = n.Collection, shortenName(fmt.Sprintf("%s/Provisional-%x", a.Name, sum[:4]))
 	name := key(a.Name)
 	if x := s.list.Load().byName[name]; x != nil {
 		return x, nil
 	}
-	s.changing.Lock()
-	defer s.changing.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if s.closed {
 		return nil, &RemovedError{Name: a.Name}
 	}
-	if _, ok := s.wanted[name]; !ok {
-		wanted := s.provisionalSpecs()
-		if len(wanted) == provisionalMax {
+	if _, ok := s.desired[name]; !ok {
+		desired := s.provisionalSpecsLocked()
+		if len(desired) == provisionalMax {
 			return nil, nil
 		}
-		wanted[name] = s.analyzers.given(spec{automatic: a, provisional: true})
-		maps.Copy(wanted, s.wanted)
-		s.wanted = wanted
+		desired[name] = s.analyzers.resolve(spec{automatic: a, provisional: true})
+		maps.Copy(desired, s.desired)
+		s.desired = desired
 	}
-	err := s.reconcile()
+	err := s.reconcileLocked()
 	return s.list.Load().byName[name], err
 }
 
 // provisionalSpecsLocked returns the desired provisional indexes, by name.
-func (s *Set) provisionalSpecs() map[string]spec {
+func (s *Set) provisionalSpecsLocked() map[string]spec {
 	all := map[string]spec{}
-	for name, sp := range s.wanted {
+	for name, sp := range s.desired {
 		if sp.provisional {
 			all[name] = sp
 		}
@@ -55,7 +55,7 @@ func (s *Set) provisionalSpecs() map[string]spec {
 // kept as long as any other auto-index.
 func (s *Set) DropProvisional() error {
 	now := s.o.Now().UnixNano()
-	return s.dropProvisional(func(x *Index, name string) bool {
+	return s.dropProvisionalIf(func(x *Index, name string) bool {
 		unused := time.Duration(now - max(x.queriedAt.Load(), x.openedAt))
 		if unused < idleAfter || s.dropped[name] && unused < deletedAfter {
 			return false
@@ -71,33 +71,33 @@ func (s *Set) DropProvisional() error {
 // DeleteProvisional removes the index with the given case-insensitive name if it is provisional,
 // and reports whether it was. The cluster cannot remove such an index, because it does not know
 // about it.
-func (s *Set) DeleteProvisional(name string) (was bool, err error) {
-	err = s.dropProvisional(func(_ *Index, have string) bool {
-		was = was || have == key(name)
-		return have == key(name)
+func (s *Set) DeleteProvisional(name string) (deleted bool, err error) {
+	err = s.dropProvisionalIf(func(_ *Index, candidate string) bool {
+		deleted = deleted || candidate == key(name)
+		return candidate == key(name)
 	})
-	return was, err
+	return deleted, err
 }
 
-func (s *Set) dropProvisional(goes func(x *Index, name string) bool) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
-	wanted := maps.Clone(s.wanted)
-	for name := range s.provisionalSpecs() {
-		if x := s.list.Load().byName[name]; x != nil && goes(x, name) {
-			delete(wanted, name)
+func (s *Set) dropProvisionalIf(shouldDrop func(x *Index, name string) bool) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	desired := maps.Clone(s.desired)
+	for name := range s.provisionalSpecsLocked() {
+		if x := s.list.Load().byName[name]; x != nil && shouldDrop(x, name) {
+			delete(desired, name)
 		}
 	}
-	if len(wanted) == len(s.wanted) {
+	if len(desired) == len(s.desired) {
 		return nil
 	}
-	s.wanted = wanted
-	return s.reconcile()
+	s.desired = desired
+	return s.reconcileLocked()
 }
 
 // sharedAutoDefinition returns the definition of an auto-index that may serve any query. It returns
 // nil for static and provisional indexes.
-func (x *Index) decided() *Automatic {
+func (x *Index) sharedAutoDefinition() *AutoDefinition {
 	if sp := x.spec.Load(); !sp.provisional {
 		return sp.automatic
 	}

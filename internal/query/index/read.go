@@ -12,50 +12,52 @@ import (
 )
 
 // Snapshot is a consistent view of an index. The caller must close it.
-type Reading struct {
+type Snapshot struct {
 	Name      string // name of the index
 	IndexedAt time.Time
-	Rows      *inverted.Reader
+	Reader    *inverted.Reader
 	Etag      int64 // changes whenever the entries may have changed or the index was replaced
 
-	index    *Index
-	tx       *storage.ReadTx
-	progress *progress
-	upto     int64 // all changes up to at least this etag are indexed; 0 if unknown
-	groups   reduce.View
+	index       *Index
+	tx          *storage.ReadTx
+	progress    *progress
+	indexedEtag int64 // all changes up to at least this etag are indexed; 0 if unknown
+	groups      reduce.View
 }
 
 // OpenSnapshot opens a snapshot of the index. Open it before the snapshot of the documents, so that
 // the index is never ahead of them and IsStale misses no change.
 //
 // The error is a *TooManyFailuresError, a *FaultyError or a *RemovedError.
-func (x *Index) Read() (*Reading, error) {
-	now, _ := x.standingNow()
+func (x *Index) OpenSnapshot() (*Snapshot, error) {
+	status, _ := x.currentStatus()
 	switch {
-	case now.err != nil:
-		return nil, now.err
-	case now.closed:
+	case status.err != nil:
+		return nil, status.err
+	case status.closed:
 		return nil, &RemovedError{Name: x.Name()}
 	}
-	x.noteQuery()
-	r, err := x.look()
+	x.recordQuery()
+	r, err := x.openSnapshot()
 	if err == nil {
-		r.upto = now.upto // read before the snapshot was opened, so it is a lower bound
+		r.indexedEtag = status.indexedEtag // read before the snapshot was opened, so it is a lower bound
 	}
 	return r, err
 }
 
 // IsMapReduce reports whether the entries are reduce results. The IDs of hits then name groups
 // rather than documents.
-func (r *Reading) HasGroups() bool { return r.index.program.groups != nil }
+func (r *Snapshot) IsMapReduce() bool { return r.index.program.newGroupWriter != nil }
 
 // OnExtensions reports whether the entries come from counters or time series. A document then has
 // one hit for each entry of each of its counters or segments.
-func (r *Reading) HasParts() bool { return r.index.program.kind != entry.Documents && !r.HasGroups() }
+func (r *Snapshot) OnExtensions() bool {
+	return r.index.program.kind != entry.Documents && !r.IsMapReduce()
+}
 
 // Fields returns the names of all fields that entries can have. It returns nil if the index has
 // dynamic fields, and for an auto-index, which is chosen by the fields that it has.
-func (r *Reading) Fields() []string {
+func (r *Snapshot) Fields() []string {
 	if p := r.index.program; !p.dynamic && r.index.spec.Load().static != nil {
 		return p.fields
 	}
@@ -65,10 +67,10 @@ func (r *Reading) Fields() []string {
 // ResultFinder returns a function that looks up the reduce result for the ID of a hit. The result
 // is an object with all fields of the entry; it points into a page and is valid until Close. The
 // function is not safe for concurrent use, and its error is a *reduce.CorruptError.
-func (r *Reading) Results() func(id string) (result jsondoc.Doc, found bool, err error) {
+func (r *Snapshot) ResultFinder() func(id string) (result jsondoc.Doc, found bool, err error) {
 	find := r.groups.Finder()
 	return func(id string) (jsondoc.Doc, bool, error) {
-		group, ok := reduce.ParseGroup(id)
+		group, ok := reduce.ParseGroupID(id)
 		if !ok {
 			return nil, false, nil
 		}
@@ -77,46 +79,48 @@ func (r *Reading) Results() func(id string) (result jsondoc.Doc, found bool, err
 }
 
 // GroupCounts returns the number of groups and the number of documents that contribute to them.
-func (r *Reading) Groups() (groups, documents int) { return r.groups.Groups(), r.groups.Documents() }
+func (r *Snapshot) GroupCounts() (groups, documents int) {
+	return r.groups.GroupCount(), r.groups.DocumentCount()
+}
 
 // Inspector returns a tool that shows how reduce results derive from documents. It is valid until
 // Close.
-func (r *Reading) Guide() *reduce.Guide {
-	return &reduce.Guide{View: r.groups, Totals: r.index.program.totals}
+func (r *Snapshot) Inspector() *reduce.Inspector {
+	return &reduce.Inspector{View: r.groups, Totals: r.index.program.totals}
 }
 
 // Close releases the snapshot and invalidates everything that was read from it.
-func (r *Reading) Close() { r.tx.Close() }
+func (r *Snapshot) Close() { r.tx.Close() }
 
 // IsStale reports whether documents has changes that the index has not processed. documents must
 // have been opened after the index snapshot.
-func (r *Reading) IsStale(documents storage.Tx) (bool, error) {
+func (r *Snapshot) IsStale(documents storage.Tx) (bool, error) {
 	if tree, ok := r.tx.Tree(remapTree); ok && tree.Entries() > 0 {
 		return true, nil
 	}
-	if r.index.program.values {
-		if seen, err := getExchanged(r.tx); err != nil || seen < r.index.set.o.Values.Changed() {
+	if r.index.program.readsCompareExchange {
+		if seen, err := getExchangeIndex(r.tx); err != nil || seen < r.index.set.o.Values.LastChange() {
 			return true, err
 		}
 	}
 	store := r.index.set.store
-	if last, err := store.LastEtag(documents); err != nil || last <= r.upto {
+	if last, err := store.LastEtag(documents); err != nil || last <= r.indexedEtag {
 		return false, err
 	}
 	for _, s := range r.index.program.sources {
 		if !r.progress.follows(s.Collection, false) {
-			if more, err := store.HasMore(documents, s.Collection, 0, 0); more || err != nil {
+			if more, err := store.HasChangesSince(documents, s.Collection, 0, 0); more || err != nil {
 				return more, err
 			}
 		}
 	}
 	if r.index.program.kind != entry.Documents {
-		if more, err := r.index.hasPartsAfter(documents, r.progress.parts); more || err != nil {
+		if more, err := r.index.hasExtensionChangesAfter(documents, r.progress.extensionEtag); more || err != nil {
 			return more, err
 		}
 	}
 	for _, c := range r.progress.cursors {
-		if more, err := store.HasMore(documents, c.collection, c.written, c.gone); more || err != nil {
+		if more, err := store.HasChangesSince(documents, c.collection, c.documentEtag, c.tombstoneEtag); more || err != nil {
 			return more, err
 		}
 	}
@@ -134,28 +138,28 @@ func (x *Index) Wait(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return x.waitFor(ctx, last, x.valuesNow())
+	return x.waitFor(ctx, last, x.currentExchangeIndex())
 }
 
 // currentExchangeIndex returns the number of the last compare-exchange change, or 0 if the maps
 // read no such values.
-func (x *Index) valuesNow() uint64 {
-	if !x.program.values {
+func (x *Index) currentExchangeIndex() uint64 {
+	if !x.program.readsCompareExchange {
 		return 0
 	}
-	return x.set.o.Values.Changed()
+	return x.set.o.Values.LastChange()
 }
 
-func (x *Index) waitFor(ctx context.Context, etag int64, values uint64) error {
-	x.ring() // writes to other collections do not wake the loop, but it must advance indexedEtag
+func (x *Index) waitFor(ctx context.Context, etag int64, exchangeIndex uint64) error {
+	x.wake() // writes to other collections do not wake the loop, but it must advance indexedEtag
 	for {
-		now, changed := x.standingNow()
+		status, changed := x.currentStatus()
 		switch {
-		case now.err != nil:
-			return now.err
-		case now.closed:
+		case status.err != nil:
+			return status.err
+		case status.closed:
 			return &RemovedError{Name: x.Name()}
-		case now.upto >= etag && now.valuesUpto >= values:
+		case status.indexedEtag >= etag && status.indexedExchange >= exchangeIndex:
 			return nil
 		}
 		select {
@@ -167,7 +171,7 @@ func (x *Index) waitFor(ctx context.Context, etag int64, values uint64) error {
 }
 
 // recordQuery records the time of the latest query.
-func (x *Index) noteQuery() {
+func (x *Index) recordQuery() {
 	now := x.set.o.Now().UnixNano()
 	x.queriedAt.Store(now)
 	x.set.queriedAt.Store(now)

@@ -27,34 +27,34 @@ const (
 )
 
 // itemReferences lists what the maps of one item loaded.
-type link struct {
-	id     string // ID of the document, in any casing, or of the extension item
-	place  string // set for an extension item
-	loaded []reference
+type itemReferences struct {
+	id      string // ID of the document, in any casing, or of the extension item
+	itemKey string // set for an extension item
+	loaded  []reference
 }
 
 // recordReferences records what the maps of an item loaded. It does nothing as long as no map of
 // the index has ever loaded anything.
-func (b *batch) link(l link) {
+func (b *batch) recordReferences(l itemReferences) {
 	x := b.x
-	if len(l.loaded) == 0 && !x.linked {
+	if len(l.loaded) == 0 && !x.hasReferences {
 		return
 	}
-	x.linked = true
-	x.everywhere.Store(true)
+	x.hasReferences = true
+	x.wakeOnAnyWrite.Store(true)
 	l.id, l.loaded = string(docstore.Folded(l.id)), slices.Clone(l.loaded)
 	b.links = append(b.links, l)
 	for _, r := range l.loaded {
 		// the map has already seen all changes up to the snapshot
-		if !r.isValue() && !b.next.follows(r.collection, true) {
+		if !r.isCompareExchange() && !b.next.follows(r.collection, true) {
 			c := b.next.cursorOf(r.collection, true)
-			c.written, c.gone = b.last, b.last
+			c.documentEtag, c.tombstoneEtag = b.snapshotEtag, b.snapshotEtag
 		}
 	}
 }
 
 // putLinks replaces the stored references of each item.
-func putLinks(tx *storage.WriteTx, links []link) error {
+func putLinks(tx *storage.WriteTx, links []itemReferences) error {
 	if len(links) == 0 {
 		return nil
 	}
@@ -71,8 +71,8 @@ func putLinks(tx *storage.WriteTx, links []link) error {
 		if err != nil {
 			return err
 		}
-		r := numbers{src: bytes.Clone(old)}
-		if isPart(l.id) && old != nil {
+		r := decoder{src: bytes.Clone(old)}
+		if isExtensionItem(l.id) && old != nil {
 			r.text()
 		}
 		for len(r.src) > 0 && !r.bad {
@@ -81,16 +81,16 @@ func putLinks(tx *storage.WriteTx, links []link) error {
 			}
 		}
 		var list []byte
-		if isPart(l.id) && len(l.loaded) > 0 {
-			list = appendText(list, l.place)
+		if isExtensionItem(l.id) && len(l.loaded) > 0 {
+			list = appendString(list, l.itemKey)
 		}
 		for _, to := range l.loaded {
-			list = appendText(list, to.id)
-			var found []byte
-			if to.missed {
-				found = []byte{1}
+			list = appendString(list, to.id)
+			var missing []byte
+			if to.missing {
+				missing = []byte{1}
 			}
-			if err := referrers.Put(referrerKey(to.id, l.id), found); err != nil {
+			if err := referrers.Put(referrerKey(to.id, l.id), missing); err != nil {
 				return err
 			}
 		}
@@ -106,49 +106,49 @@ func putLinks(tx *storage.WriteTx, links []link) error {
 	return nil
 }
 
-func appendText(dst []byte, text string) []byte {
+func appendString(dst []byte, text string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
 }
 
-func referrerKey(referred, referrer string) []byte {
-	return append(append(append(make([]byte, 0, len(referred)+1+len(referrer)), referred...), 0), referrer...)
+func referrerKey(referenced, referrer string) []byte {
+	return append(append(append(make([]byte, 0, len(referenced)+1+len(referrer)), referenced...), 0), referrer...)
 }
 
 // findChangedReferences schedules the referrers of the loaded documents that have changed.
-func (b *batch) findReferrers(ctx context.Context, tx *storage.ReadTx) error {
+func (b *batch) findChangedReferences(ctx context.Context, tx *storage.ReadTx) error {
 	x := b.x
-	if !x.linked {
+	if !x.hasReferences {
 		return nil
 	}
 	store := x.set.store
 	for i := range b.next.cursors {
 		c := &b.next.cursors[i]
-		if !c.referred {
+		if !c.referenced {
 			continue
 		}
-		for g, err := range store.Gone(tx, c.collection, c.gone) {
+		for g, err := range store.RemovedDocuments(tx, c.collection, c.tombstoneEtag) {
 			if err == nil {
-				err = b.noteChanged(g.ID)
+				err = b.scheduleReferrers(g.ID)
 			}
 			if err != nil {
 				return err
 			}
-			if c.gone = g.Etag; b.isFull(ctx) {
+			if c.tombstoneEtag = g.Etag; b.isFull(ctx) {
 				return nil
 			}
 		}
-		documents := store.Since(tx, c.written, 0)
+		documents := store.Since(tx, c.documentEtag, 0)
 		if c.collection != "" {
-			documents = store.InCollection(tx, c.collection, c.written)
+			documents = store.InCollection(tx, c.collection, c.documentEtag)
 		}
 		for d, err := range documents {
 			if err == nil {
-				err = b.noteChanged(d.ID)
+				err = b.scheduleReferrers(d.ID)
 			}
 			if err != nil {
 				return err
 			}
-			if c.written = d.Etag; b.isFull(ctx) {
+			if c.documentEtag = d.Etag; b.isFull(ctx) {
 				return nil
 			}
 		}
@@ -157,36 +157,36 @@ func (b *batch) findReferrers(ctx context.Context, tx *storage.ReadTx) error {
 }
 
 // scheduleReferrers schedules the referrers of a document for remapping, if it has any.
-func (b *batch) noteChanged(id string) error {
-	referred := string(docstore.Folded(id))
-	next, err := nextReferrer(b.own, referred, "")
+func (b *batch) scheduleReferrers(id string) error {
+	referenced := string(docstore.Folded(id))
+	next, err := nextReferrer(b.indexTx, referenced, "")
 	if next != "" {
-		b.setRemap(referred, "")
+		b.setRemap(referenced, "")
 	}
 	return err
 }
 
 // setRemap records the last referrer of a document, or the last segment of a series, that has been
 // mapped.
-func (b *batch) setRemap(referred, upto string) {
+func (b *batch) setRemap(target, position string) {
 	if b.remap == nil {
 		b.remap = map[string]string{}
 	}
-	b.remap[referred] = upto
+	b.remap[target] = position
 	b.changed = true
 }
 
 // remapDone is the position of a finished remap. No ID or segment key starts with this byte.
-const remapped = "\xff"
+const remapDone = "\xff"
 
 // nextReferrer returns the first referrer of a document that sorts after the given one, or "" if
 // there is none.
-func nextReferrer(own *storage.ReadTx, referred, after string) (string, error) {
-	tree, ok := own.Tree(referrersTree)
+func nextReferrer(indexTx *storage.ReadTx, referenced, after string) (string, error) {
+	tree, ok := indexTx.Tree(referrersTree)
 	if !ok {
 		return "", nil
 	}
-	prefix := referrerKey(referred, "")
+	prefix := referrerKey(referenced, "")
 	c := tree.Cursor()
 	from := append(bytes.Clone(prefix), after...)
 	ok = c.Seek(from)
@@ -201,9 +201,9 @@ func nextReferrer(own *storage.ReadTx, referred, after string) (string, error) {
 
 // processRemaps maps the referrers of changed documents, and the work that earlier batches left
 // unfinished.
-func (b *batch) mapRest(ctx context.Context, _ *storage.ReadTx) error {
-	for what := range b.remap {
-		if err := b.mapRestOf(ctx, what); err != nil || b.full {
+func (b *batch) processRemaps(ctx context.Context, _ *storage.ReadTx) error {
+	for target := range b.remap {
+		if err := b.processRemap(ctx, target); err != nil || b.full {
 			return err
 		}
 	}
@@ -212,22 +212,22 @@ func (b *batch) mapRest(ctx context.Context, _ *storage.ReadTx) error {
 
 // processRemap maps the referrers of a document, or the segments of a series, until the batch is
 // full.
-func (b *batch) mapRestOf(ctx context.Context, what string) error {
-	for b.remap[what] != remapped {
+func (b *batch) processRemap(ctx context.Context, target string) error {
+	for b.remap[target] != remapDone {
 		var next string
 		var err error
-		if isPart(what) {
-			next, err = b.mapNextSegment(ctx, what, b.remap[what])
-		} else if next, err = nextReferrer(b.own, what, b.remap[what]); next != "" && err == nil {
-			err = b.mapAgain(ctx, next)
+		if isExtensionItem(target) {
+			next, err = b.mapNextSegment(ctx, target, b.remap[target])
+		} else if next, err = nextReferrer(b.indexTx, target, b.remap[target]); next != "" && err == nil {
+			err = b.remapItem(ctx, next)
 		}
 		if err != nil {
 			return err
 		}
 		if next == "" {
-			next = remapped
+			next = remapDone
 		}
-		if b.setRemap(what, next); next != remapped && b.isFull(ctx) {
+		if b.setRemap(target, next); next != remapDone && b.isFull(ctx) {
 			return nil
 		}
 	}
@@ -235,9 +235,9 @@ func (b *batch) mapRestOf(ctx context.Context, what string) error {
 }
 
 // hasPendingRemaps reports whether remapping work remains for later batches.
-func (b *batch) leavesRest() bool {
-	for _, upto := range b.remap {
-		if upto != remapped {
+func (b *batch) hasPendingRemaps() bool {
+	for _, position := range b.remap {
+		if position != remapDone {
 			return true
 		}
 	}
@@ -246,11 +246,11 @@ func (b *batch) leavesRest() bool {
 
 // remapItem maps an item again because a document that it loaded has changed. A deleted item is
 // skipped; its tombstone removes it.
-func (b *batch) mapAgain(ctx context.Context, id string) error {
-	if isPart(id) {
-		return b.mapPartAgain(ctx, id)
+func (b *batch) remapItem(ctx context.Context, id string) error {
+	if isExtensionItem(id) {
+		return b.remapExtensionItem(ctx, id)
 	}
-	d, ok, err := b.x.world.read(id)
+	d, ok, err := b.x.mapCtx.getUntracked(id)
 	if err != nil || !ok || len(b.x.program.mapsOf(d.Collection)) == 0 {
 		return err
 	}
@@ -259,7 +259,7 @@ func (b *batch) mapAgain(ctx context.Context, id string) error {
 
 // loadRemap loads the work that earlier batches left unfinished.
 func (b *batch) loadRemap() error {
-	tree, ok := b.own.Tree(remapTree)
+	tree, ok := b.indexTx.Tree(remapTree)
 	if !ok {
 		return nil
 	}
@@ -276,14 +276,14 @@ func putRemap(tx *storage.WriteTx, remap map[string]string) error {
 		return nil
 	}
 	tree, err := tx.WriteTree(remapTree)
-	for referred, upto := range remap {
+	for target, position := range remap {
 		switch {
 		case err != nil:
 			return err
-		case upto == remapped:
-			_, err = tree.Delete([]byte(referred))
+		case position == remapDone:
+			_, err = tree.Delete([]byte(target))
 		default:
-			err = tree.Put([]byte(referred), []byte(upto))
+			err = tree.Put([]byte(target), []byte(position))
 		}
 	}
 	return err

@@ -14,58 +14,58 @@ import (
 // itself. Both back off exponentially, up to retryMax.
 
 // isOpenDeferred reports whether opening the index failed with a transient error.
-func (x *Index) isPutOff() bool { return x.env == nil && vfs.Passes(x.openError) }
+func (x *Index) isOpenDeferred() bool { return x.env == nil && vfs.IsTransient(x.openError) }
 
 // hasDeferredOpen reports whether the index in dir is already listed as deferred, so that its error
 // has been logged.
-func (s *Set) hasPutOff(dir string) bool {
-	return slices.ContainsFunc(s.list.Load().all, func(x *Index) bool { return x.dir == dir && x.isPutOff() })
+func (s *Set) hasDeferredOpen(dir string) bool {
+	return slices.ContainsFunc(s.list.Load().all, func(x *Index) bool { return x.dir == dir && x.isOpenDeferred() })
 }
 
 // reopenDeferredLocked retries opening the deferred indexes, and reports whether any are still
 // deferred.
-func (s *Set) reopen() (left bool) {
+func (s *Set) reopenDeferredLocked() (remaining bool) {
 	all := slices.Clone(s.list.Load().all)
 	changed := false
 	for i, x := range all {
-		if !x.isPutOff() {
+		if !x.isOpenDeferred() {
 			continue
 		}
-		again := s.openIndex(*x.spec.Load(), x.dir)
-		if again.isPutOff() {
-			left = true
+		reopened := s.openIndex(*x.spec.Load(), x.dir)
+		if reopened.isOpenDeferred() {
+			remaining = true
 			continue // the failed attempt holds no resources
 		}
-		again.replaces.Store(x.replaces.Load())
-		again.queriedAt.Store(x.queriedAt.Load())
+		reopened.isReplacement.Store(x.isReplacement.Load())
+		reopened.queriedAt.Store(x.queriedAt.Load())
 		x.close()
-		all[i], changed = again, true
+		all[i], changed = reopened, true
 	}
 	if changed {
 		s.publish(all)
 	}
-	return left
+	return remaining
 }
 
 // runMaintenance is the maintenance loop of the set. It retries deferred opens, swaps in finished
 // replacements and deletes retired indexes. It exits when the set is closed.
-func (s *Set) keep() {
+func (s *Set) runMaintenance() {
 	var wait time.Duration
-	var again <-chan time.Time // nil while no open is deferred
+	var retry <-chan time.Time // nil while no open is deferred
 	for {
 		select {
-		case <-s.bell:
-		case <-again:
+		case <-s.maintenanceCh:
+		case <-retry:
 		case <-s.ctx.Done():
 			return
 		}
-		s.changing.Lock()
-		left := s.reopen()
-		s.replaceRipe()
-		s.changing.Unlock()
+		s.mu.Lock()
+		remaining := s.reopenDeferredLocked()
+		s.swapReadyReplacementsLocked()
+		s.mu.Unlock()
 		s.removeRetired()
-		if again, wait = nil, longer(wait); left {
-			again = time.After(wait)
+		if retry, wait = nil, nextBackoff(wait); remaining {
+			retry = time.After(wait)
 		} else {
 			wait = 0
 		}
@@ -73,27 +73,27 @@ func (s *Set) keep() {
 }
 
 // nextBackoff returns the wait before the next retry, given the previous wait.
-func longer(waited time.Duration) time.Duration {
-	return retry.Backoff{Min: retryAfter, Max: retryMax}.Next(waited)
+func nextBackoff(previous time.Duration) time.Duration {
+	return retry.Backoff{Min: retryMin, Max: retryMax}.Next(previous)
 }
 
 // waitToRetry waits after a failed write and then discards the buffered entries. It always waits
 // for retryMin, and then until the loop is woken or the growing backoff expires. more is false if
 // ctx is canceled, or if the index cannot continue, in which case err is set.
-func (x *Index) resumeLater(ctx context.Context) (more bool, err error) {
-	x.waited = longer(x.waited)
+func (x *Index) waitToRetry(ctx context.Context) (more bool, err error) {
+	x.backoff = nextBackoff(x.backoff)
 	for {
-		if retry.Sleep(ctx, retryAfter) != nil {
+		if retry.Sleep(ctx, retryMin) != nil {
 			return false, nil
 		}
-		clock := time.NewTimer(x.waited - retryAfter)
+		timer := time.NewTimer(x.backoff - retryMin)
 		select {
-		case <-x.bell:
-		case <-clock.C:
+		case <-x.wakeCh:
+		case <-timer.C:
 		case <-ctx.Done():
 		}
-		clock.Stop()
-		if err := x.openSinkAgain(); err == nil || !vfs.Passes(err) {
+		timer.Stop()
+		if err := x.resetSink(); err == nil || !vfs.IsTransient(err) {
 			return err == nil && ctx.Err() == nil, err
 		}
 	}

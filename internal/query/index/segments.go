@@ -14,7 +14,7 @@ import (
 // series is a time series whose segments are being mapped.
 type series struct {
 	document docstore.Document
-	place    string
+	key      string
 	name     string // in its original casing
 	view     timeseries.View
 	maps     []entry.Map
@@ -22,13 +22,13 @@ type series struct {
 
 // openSeries opens the series with the given key prefix. ok is false if it does not exist or no map
 // reads it.
-func (b *batch) openSeries(d docstore.Document, place string) (s series, ok bool, err error) {
-	document, name, _ := cutPlace(place)
-	s = series{document: d, place: place, maps: b.x.program.partMaps(d.Collection, name)}
+func (b *batch) openSeries(d docstore.Document, seriesKey string) (s series, ok bool, err error) {
+	document, name, _ := splitItemKey(seriesKey)
+	s = series{document: d, key: seriesKey, maps: b.x.program.extensionMaps(d.Collection, name)}
 	if len(s.maps) == 0 {
 		return s, false, nil
 	}
-	view, record, ok, err := b.x.set.store.Series(b.x.world.tx, document, name)
+	view, record, ok, err := b.x.set.store.Series(b.x.mapCtx.tx, document, name)
 	s.view, s.name = view, record.Name
 	return s, ok, err
 }
@@ -36,30 +36,30 @@ func (b *batch) openSeries(d docstore.Document, place string) (s series, ok bool
 // mapSeriesOf maps the series of a document that are not indexed at all, and removes those that the
 // document no longer has. Changes to the other series are picked up segment by segment.
 func (b *batch) mapSeriesOf(ctx context.Context, d docstore.Document, document string) error {
-	there := map[string]bool{}
-	for r, err := range b.x.set.store.SeriesOf(b.x.world.tx, document) {
+	exists := map[string]bool{}
+	for r, err := range b.x.set.store.SeriesOf(b.x.mapCtx.tx, document) {
 		if err != nil {
 			return err
 		}
-		place := placeOf(document, r.Name)
-		there[place] = true
-		if len(b.x.program.partMaps(d.Collection, r.Name)) == 0 {
+		seriesKey := itemKeyOf(document, r.Name)
+		exists[seriesKey] = true
+		if len(b.x.program.extensionMaps(d.Collection, r.Name)) == 0 {
 			continue
 		}
-		if has, err := b.hasSeries(place); err != nil || has {
+		if has, err := b.hasSeries(seriesKey); err != nil || has {
 			if err != nil {
 				return err
 			}
 			continue
 		}
-		if err := b.beginSeries(ctx, place); err != nil {
+		if err := b.mapWholeSeries(ctx, seriesKey); err != nil {
 			return err
 		}
 	}
-	known, err := b.knownSeries(document + "\x00")
-	for _, place := range known {
-		if err == nil && !there[place] {
-			err = b.removeKnown(place)
+	indexed, err := b.indexedSeries(document + "\x00")
+	for _, seriesKey := range indexed {
+		if err == nil && !exists[seriesKey] {
+			err = b.removeItemsByPrefix(seriesKey)
 		}
 	}
 	return err
@@ -67,28 +67,28 @@ func (b *batch) mapSeriesOf(ctx context.Context, d docstore.Document, document s
 
 // indexedSeries returns the key prefixes of the document's series that have indexed segments. It
 // reads one segment per series.
-func (b *batch) knownSeries(document string) (places []string, err error) {
+func (b *batch) indexedSeries(document string) (prefixes []string, err error) {
 	from := document
 	for more := true; more && err == nil; {
 		more = false
-		err = b.known(document, from, func(place string, _ []byte) bool {
-			_, name, _ := cutPlace(place)
-			places, more = append(places, document+name+"\x00"), true
+		err = b.eachIndexedItem(document, from, func(itemKey string, _ []byte) bool {
+			_, name, _ := splitItemKey(itemKey)
+			prefixes, more = append(prefixes, document+name+"\x00"), true
 			return false
 		})
 		if more {
-			from = places[len(places)-1] + "\xff" // no segment key starts with this byte
+			from = prefixes[len(prefixes)-1] + "\xff" // no segment key starts with this byte
 		}
 	}
-	return places, err
+	return prefixes, err
 }
 
 // hasSeries reports whether the index has any segment of a series, or is about to map all of them.
-func (b *batch) hasSeries(place string) (has bool, err error) {
-	if b.parts.whole[place] {
+func (b *batch) hasSeries(seriesKey string) (has bool, err error) {
+	if b.extensions.fullyMapped[seriesKey] {
 		return true, nil
 	}
-	err = b.known(place, place, func(string, []byte) bool {
+	err = b.eachIndexedItem(seriesKey, seriesKey, func(string, []byte) bool {
 		has = true
 		return false
 	})
@@ -97,21 +97,21 @@ func (b *batch) hasSeries(place string) (has bool, err error) {
 
 // mapWholeSeries maps all segments of a series, starting in this batch and continuing in later
 // ones.
-func (b *batch) beginSeries(ctx context.Context, place string) error {
-	mark(&b.parts.whole, place)
-	b.setRemap(place, "")
-	return b.mapRestOf(ctx, place)
+func (b *batch) mapWholeSeries(ctx context.Context, seriesKey string) error {
+	addToSet(&b.extensions.fullyMapped, seriesKey)
+	b.setRemap(seriesKey, "")
+	return b.processRemap(ctx, seriesKey)
 }
 
 // mapNextSegment maps the first segment of a series after the given key. It returns the key of that
 // segment, or "" if there is none.
-func (b *batch) mapNextSegment(ctx context.Context, place, after string) (string, error) {
-	document, _, _ := cutPlace(place)
-	d, ok, err := b.x.world.read(document)
+func (b *batch) mapNextSegment(ctx context.Context, seriesKey, after string) (string, error) {
+	document, _, _ := splitItemKey(seriesKey)
+	d, ok, err := b.x.mapCtx.getUntracked(document)
 	if err != nil || !ok {
 		return "", err
 	}
-	s, ok, err := b.openSeries(d, place)
+	s, ok, err := b.openSeries(d, seriesKey)
 	if err != nil || !ok {
 		return "", err
 	}
@@ -132,30 +132,30 @@ func (b *batch) mapNextSegment(ctx context.Context, place, after string) (string
 
 // mapWrittenSegment maps a segment that was written, and removes the indexed segments that it has
 // replaced.
-func (b *batch) mapWrittenSegment(ctx context.Context, place string, at timeseries.Key) error {
-	if b.parts.whole[place] {
+func (b *batch) mapWrittenSegment(ctx context.Context, seriesKey string, at timeseries.Key) error {
+	if b.extensions.fullyMapped[seriesKey] {
 		return nil
 	}
-	document, _, _ := cutPlace(place)
-	d, ok, err := b.x.world.read(document)
+	document, _, _ := splitItemKey(seriesKey)
+	d, ok, err := b.x.mapCtx.getUntracked(document)
 	if err != nil || !ok {
 		return err
 	}
-	s, ok, err := b.openSeries(d, place)
+	s, ok, err := b.openSeries(d, seriesKey)
 	if err != nil || !ok {
 		return err
 	}
-	if has, err := b.hasSeries(place); err != nil || !has {
+	if has, err := b.hasSeries(seriesKey); err != nil || !has {
 		if err != nil {
 			return err
 		}
-		return b.beginSeries(ctx, place)
+		return b.mapWholeSeries(ctx, seriesKey)
 	}
 	piece, ok, err := s.view.Piece(at)
 	if err != nil || !ok {
 		return err
 	}
-	if err := b.removeBeside(&s, &piece); err != nil {
+	if err := b.removeReplacedSegments(&s, &piece); err != nil {
 		return err
 	}
 	for err == nil && ok {
@@ -169,29 +169,29 @@ func (b *batch) mapWrittenSegment(ctx context.Context, place string, at timeseri
 
 // removeReplacedSegments removes the indexed segments between the two neighbors of p, other than p
 // itself.
-func (b *batch) removeBeside(s *series, p *timeseries.Piece) error {
-	own := s.place + string(timeseries.AppendKey(nil, p.Key))
-	from, to := s.place, ""
+func (b *batch) removeReplacedSegments(s *series, p *timeseries.Piece) error {
+	pieceKey := s.key + string(timeseries.AppendKey(nil, p.Key))
+	from, to := s.key, ""
 	if p.Before != nil {
 		from += string(timeseries.AppendKey(nil, *p.Before)) + "\x00"
 	}
 	if p.After != nil {
-		to = s.place + string(timeseries.AppendKey(nil, *p.After))
+		to = s.key + string(timeseries.AppendKey(nil, *p.After))
 	}
-	var gone []string
-	if err := b.known(s.place, from, func(place string, _ []byte) bool {
-		if to != "" && place >= to {
+	var replaced []string
+	if err := b.eachIndexedItem(s.key, from, func(itemKey string, _ []byte) bool {
+		if to != "" && itemKey >= to {
 			return false
 		}
-		if place != own {
-			gone = append(gone, place)
+		if itemKey != pieceKey {
+			replaced = append(replaced, itemKey)
 		}
 		return true
 	}); err != nil {
 		return err
 	}
-	for _, place := range gone {
-		if err := b.removePart(place); err != nil {
+	for _, itemKey := range replaced {
+		if err := b.removeExtensionItem(itemKey); err != nil {
 			return err
 		}
 	}
@@ -200,21 +200,21 @@ func (b *batch) removeBeside(s *series, p *timeseries.Piece) error {
 
 // mapSegment rebuilds the entries of one segment.
 func (b *batch) mapSegment(ctx context.Context, s *series, p *timeseries.Piece) error {
-	value, err := valueOf(s, p)
+	value, err := segmentValue(s, p)
 	if err != nil {
 		return err
 	}
-	place, maps := s.place+string(timeseries.AppendKey(nil, p.Key)), s.maps
-	b.parts.changes = append(b.parts.changes, partChange{place, []byte{}})
+	itemKey, maps := s.key+string(timeseries.AppendKey(nil, p.Key)), s.maps
+	b.extensions.changes = append(b.extensions.changes, itemChange{itemKey, []byte{}})
 	if value == nil { // the segment has only deleted entries
-		return b.removeItem(partID(place))
+		return b.removeItem(extensionItemID(itemKey))
 	}
-	return b.mapItem(ctx, s.document, link{id: partID(place), place: place}, value.Root(), maps)
+	return b.mapItem(ctx, s.document, itemReferences{id: extensionItemID(itemKey), itemKey: itemKey}, value.Root(), maps)
 }
 
 // segmentValue returns the value that maps receive for a segment, as described at entry.Item. It
 // returns nil if the segment has no entries.
-func valueOf(s *series, p *timeseries.Piece) (jsondoc.Doc, error) {
+func segmentValue(s *series, p *timeseries.Piece) (jsondoc.Doc, error) {
 	if p.From > p.To {
 		return nil, nil
 	}

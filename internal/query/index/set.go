@@ -21,7 +21,7 @@ import (
 )
 
 // DocumentSource is the database whose documents are indexed.
-type Documents interface {
+type DocumentSource interface {
 	// View runs fn on a snapshot.
 	View(fn func(tx *storage.ReadTx) error) error
 	// Store returns the store that reads documents from such a snapshot.
@@ -38,23 +38,23 @@ type Options struct {
 	Now        func() time.Time
 	Rand       *rand.Rand // owned by the Set after Open
 	Logger     *slog.Logger
-	Documents  Documents
-	Changes    *changes.Hub        // receives index events; may be nil
-	Encryption *storage.Encryption // the documents' encryption, which also applies to the indexes
-	Scripts    *script.Engine      // runs JavaScript definitions; if nil, they are rejected
-	Values     Values              // compare-exchange values; if nil, definitions that read them are rejected
+	Documents  DocumentSource
+	Changes    *changes.Hub          // receives index events; may be nil
+	Encryption *storage.Encryption   // the documents' encryption, which also applies to the indexes
+	Scripts    *script.Engine        // runs JavaScript definitions; if nil, they are rejected
+	Values     CompareExchangeSource // compare-exchange values; if nil, definitions that read them are rejected
 	// stores output documents; if nil, definitions with an output collection are rejected
-	Maker Maker
+	OutputWriter OutputWriter
 
 	// BatchBytesMax limits the size of a batch's entries. Larger batches speed up the initial build
 	// but use more memory. The default is 16 MiB.
 	BatchBytesMax int
 	// DryRunTimeMax limits the time for the maps of a dry run, and separately for its reduce. The
 	// default is 5 seconds.
-	TrialTimeMax time.Duration
+	DryRunTimeMax time.Duration
 	// PointInTimeBytesMax limits the size of the entries of an index that is built for an older
 	// snapshot. The default is 64 MiB.
-	PastBytesMax int64
+	PointInTimeBytesMax int64
 	// Storage holds the settings that index environments share with the environment of the
 	// documents.
 	Storage StorageOptions
@@ -74,36 +74,36 @@ type StorageOptions struct {
 type Set struct {
 	o     Options
 	store *bundle.Store
-	list  atomic.Pointer[list]
+	list  atomic.Pointer[indexList]
 
-	paused    atomic.Bool   // all indexes were paused with Set.Pause
-	mapped    atomic.Int64  // documents mapped by all indexes
-	hurried   atomic.Int32  // number of high-priority indexes that have work
-	queriedAt atomic.Int64  // time of the last query on any index, in Unix nanoseconds
-	bell      chan struct{} // capacity 1; wakes the maintenance goroutine
+	paused        atomic.Bool   // all indexes were paused with Set.Pause
+	mapped        atomic.Int64  // documents mapped by all indexes
+	urgentCount   atomic.Int32  // number of high-priority indexes that have work
+	queriedAt     atomic.Int64  // time of the last query on any index, in Unix nanoseconds
+	maintenanceCh chan struct{} // capacity 1; wakes the maintenance goroutine
 
-	presence *schema.Presence
-	watching sync.Mutex // serializes updates of watches
-	watches  atomic.Pointer[[]*Watch]
+	presence  *schema.Presence
+	watchesMu sync.Mutex // serializes updates of watches
+	watches   atomic.Pointer[[]*FieldWatch]
 
-	ripe   chan struct{}   // capacity 1; see Built
-	ctx    context.Context //nolint:containedctx // of the goroutines, which Close ends
-	stop   context.CancelFunc
-	keeper sync.WaitGroup
-	trials chan struct{} // semaphore for dry runs and point-in-time builds
+	builtCh       chan struct{}   // capacity 1; see Built
+	ctx           context.Context //nolint:containedctx // of the goroutines, which Close ends
+	stop          context.CancelFunc
+	maintenance   sync.WaitGroup
+	inMemorySlots chan struct{} // semaphore for dry runs and point-in-time builds
 
-	changing  sync.Mutex // held while indexes are opened, closed and removed; acquired before Index.mu
-	closed    bool
-	opened    bool            // ApplyDefinitions has been called
-	numbered  int             // the highest generation of any directory
-	retired   []*Index        // waiting to be deleted
-	wanted    map[string]spec // by lowercase name
-	dropped   map[string]bool // provisional indexes that were dropped as unused
-	analyzers analyzers
+	mu             sync.Mutex // held while indexes are opened, closed and removed; acquired before Index.mu
+	closed         bool
+	opened         bool            // ApplyDefinitions has been called
+	lastGeneration int             // the highest generation of any directory
+	retired        []*Index        // waiting to be deleted
+	desired        map[string]spec // by lowercase name
+	dropped        map[string]bool // provisional indexes that were dropped as unused
+	analyzers      customAnalyzers
 }
 
 // indexList is an immutable list of the open indexes. Every change publishes a new one.
-type list struct {
+type indexList struct {
 	all          []*Index            // sorted by name
 	listed       []Listed            // the same indexes with their listed names
 	byName       map[string]*Index   // by lowercase name
@@ -117,45 +117,45 @@ func Open(o Options) *Set {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	o.BatchBytesMax = cmp.Or(o.BatchBytesMax, batchBytesMax)
-	o.TrialTimeMax = cmp.Or(o.TrialTimeMax, trialTimeMax)
-	o.PastBytesMax = cmp.Or(o.PastBytesMax, pastBytesMax)
-	s := &Set{o: o, store: o.Documents.Store(), bell: make(chan struct{}, 1), ripe: make(chan struct{}, 1), trials: make(chan struct{}, trialsMax)}
+	o.DryRunTimeMax = cmp.Or(o.DryRunTimeMax, dryRunTimeMax)
+	o.PointInTimeBytesMax = cmp.Or(o.PointInTimeBytesMax, pointInTimeBytesMax)
+	s := &Set{o: o, store: o.Documents.Store(), maintenanceCh: make(chan struct{}, 1), builtCh: make(chan struct{}, 1), inMemorySlots: make(chan struct{}, dryRunsMax)}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.presence = schema.NewPresence(s.store.Documents(), o.Documents.View)
-	s.list.Store(&list{})
-	s.keeper.Go(s.keep)
+	s.list.Store(&indexList{})
+	s.maintenance.Go(s.runMaintenance)
 	return s
 }
 
 // Close stops the loops and closes the indexes. Open snapshots stay valid. Close is idempotent.
 func (s *Set) Close() {
 	s.stop()
-	s.keeper.Wait()
-	s.changing.Lock()
-	defer s.changing.Unlock()
+	s.maintenance.Wait()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.closed = true
 	for _, x := range append(slices.Clone(s.list.Load().all), s.retired...) {
 		x.close()
 	}
 	s.retired = nil
-	s.list.Store(&list{})
+	s.list.Store(&indexList{})
 }
 
 // Notify wakes the indexes that depend on the given collections after a write. The names must be
 // lowercase; an empty name means all collections. Notify never blocks.
-func (s *Set) Ring(touched []string) {
+func (s *Set) Notify(collections []string) {
 	l := s.list.Load()
-	if len(l.all) == 0 || len(touched) == 0 {
+	if len(l.all) == 0 || len(collections) == 0 {
 		return
 	}
 	for _, x := range l.all {
-		if x.everywhere.Load() || touched[0] == "" {
-			x.ring()
+		if x.wakeOnAnyWrite.Load() || collections[0] == "" {
+			x.wake()
 		}
 	}
-	for _, collection := range touched {
+	for _, collection := range collections {
 		for _, x := range l.byCollection[collection] {
-			x.ring()
+			x.wake()
 		}
 	}
 }
@@ -170,7 +170,7 @@ func (s *Set) Index(name string) (*Index, error) {
 
 // IndexForQuery is like Index for a name that a user wrote in a query. Its error suggests a similar
 // name.
-func (s *Set) Queried(name string) (*Index, error) {
+func (s *Set) IndexForQuery(name string) (*Index, error) {
 	l := s.list.Load()
 	if x := l.byName[key(name)]; x != nil {
 		return x, nil
@@ -179,19 +179,19 @@ func (s *Set) Queried(name string) (*Index, error) {
 	for i, x := range l.listed {
 		names[i] = x.name
 	}
-	return nil, &MissingError{Name: name, Nearest: spelling.Meant(name, names...)}
+	return nil, &MissingError{Name: name, Nearest: spelling.Suggest(name, names...)}
 }
 
 // ForCollections returns the indexes that depend on any of the case-insensitive collections, or all
 // indexes if collections is nil.
-func (s *Set) Following(collections []string) (list []*Index) {
+func (s *Set) ForCollections(collections []string) (list []*Index) {
 	l := s.list.Load()
 	if collections == nil {
 		return l.all
 	}
 	for _, x := range l.all {
 		follows := func(collection string) bool { return slices.Contains(l.byCollection[key(collection)], x) }
-		if x.everywhere.Load() || slices.ContainsFunc(collections, follows) {
+		if x.wakeOnAnyWrite.Load() || slices.ContainsFunc(collections, follows) {
 			list = append(list, x)
 		}
 	}
@@ -200,25 +200,25 @@ func (s *Set) Following(collections []string) (list []*Index) {
 
 // publish makes all the current list of indexes.
 func (s *Set) publish(all []*Index) {
-	l := &list{all: all, byName: map[string]*Index{}, byCollection: map[string][]*Index{}}
-	slices.SortFunc(all, func(a, b *Index) int { return strings.Compare(key(a.shownName()), key(b.shownName())) })
+	l := &indexList{all: all, byName: map[string]*Index{}, byCollection: map[string][]*Index{}}
+	slices.SortFunc(all, func(a, b *Index) int { return strings.Compare(key(a.listedName()), key(b.listedName())) })
 	for _, x := range all {
-		l.byName[key(x.shownName())] = x
-		l.listed = append(l.listed, Listed{x, x.shownName()})
+		l.byName[key(x.listedName())] = x
+		l.listed = append(l.listed, Listed{x, x.listedName()})
 		for _, source := range x.program.sources {
 			if source.Collection == "" {
-				x.everywhere.Store(true)
+				x.wakeOnAnyWrite.Store(true)
 			}
 			l.byCollection[source.Collection] = append(l.byCollection[source.Collection], x)
 		}
 	}
 	s.list.Store(l)
-	ring(s.ripe) // an index may have finished building before it was listed
+	wakeUp(s.builtCh) // an index may have finished building before it was listed
 }
 
 // publishEvent publishes a change notification for the named index.
-func (s *Set) tell(act changes.Act, name string) {
-	if s.o.Changes != nil && s.o.Changes.Watched() {
-		s.o.Changes.Publish([]changes.Change{changes.Index{Act: act, Name: name}})
+func (s *Set) publishEvent(event changes.EventType, name string) {
+	if s.o.Changes != nil && s.o.Changes.HasSubscribers() {
+		s.o.Changes.Publish([]changes.Change{changes.Index{Type: event, Name: name}})
 	}
 }

@@ -23,14 +23,14 @@ type sink interface {
 }
 
 // mapSink is the sink of an index without a reduce. It indexes the map output directly.
-type rowSink struct{ writer *inverted.Writer }
+type mapSink struct{ writer *inverted.Writer }
 
-func (s rowSink) put(_ context.Context, item entry.Item, rows []entry.Entry) (int, error) {
+func (s mapSink) put(_ context.Context, item entry.Item, rows []entry.Entry) (int, error) {
 	return len(rows), s.writer.Put(item.ID, rows)
 }
-func (s rowSink) remove(id string) error { return s.writer.Delete(id) }
-func (s rowSink) bytes() int             { return s.writer.Bytes() }
-func (s rowSink) flush(_ context.Context, tx *storage.WriteTx, _ *batch) error {
+func (s mapSink) remove(id string) error { return s.writer.Delete(id) }
+func (s mapSink) bytes() int             { return s.writer.Bytes() }
+func (s mapSink) flush(_ context.Context, tx *storage.WriteTx, _ *batch) error {
 	return s.writer.Flush(tx)
 }
 
@@ -41,9 +41,9 @@ func (p *program) openSink(env *storage.Env, totals *inverted.TotalCache) (s sin
 		if err != nil {
 			return err
 		}
-		writer.Cache(totals, tx)
-		if s = (rowSink{writer}); p.groups != nil {
-			s = &groupSink{groups: p.groups(), results: writer, aliases: p.aliases, output: p.output, lists: p.lists}
+		writer.UseCache(totals, tx)
+		if s = (mapSink{writer}); p.newGroupWriter != nil {
+			s = &reduceSink{groups: p.newGroupWriter(), results: writer, aliases: p.aliases, output: p.output, outputRefs: p.outputRefs}
 		}
 		return nil
 	})

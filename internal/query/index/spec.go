@@ -13,7 +13,7 @@ import (
 // means that it is not known yet.
 type spec struct {
 	static      *Definition
-	automatic   *Automatic
+	automatic   *AutoDefinition
 	temporary   bool // automatic is not in the database record yet; see Set.CreateTemporary
 	provisional bool // automatic will never be in the database record; see Set.Provisional
 	// recipes of the custom analyzers that static uses, as a JSON object by lowercase name; empty
@@ -32,17 +32,17 @@ func (s spec) name() string {
 }
 
 // fingerprint returns a string that is equal for specs whose indexes have the same contents.
-func (s spec) fingerprint() string { return strconv.Itoa(entry.Version) + " " + s.rows() }
+func (s spec) fingerprint() string { return strconv.Itoa(entry.Version) + " " + s.contentKey() }
 
 // contentKey returns the part of the fingerprint that comes from the definition.
-func (s spec) rows() string {
+func (s spec) contentKey() string {
 	if s.static != nil && s.static.SourceType != SourceDocuments {
 		return "parts " + s.static.fingerprint() + s.analyzers
 	}
 	if s.static != nil {
 		return "static " + s.static.fingerprint() + s.analyzers
 	}
-	return fmt.Sprintf("automatic %s %+v", key(s.automatic.Name), s.automatic.Need)
+	return fmt.Sprintf("automatic %s %+v", key(s.automatic.Name), s.automatic.Requirements)
 }
 
 func (s spec) disabled() bool {
@@ -69,7 +69,7 @@ func (s spec) lockMode() LockMode {
 func (s spec) json() []byte {
 	switch {
 	case s.analyzers != "":
-		text, err := json.Marshal(withAnalyzers{json.RawMessage(s.analyzers), s.static.JSON()})
+		text, err := json.Marshal(specWithAnalyzers{json.RawMessage(s.analyzers), s.static.JSON()})
 		if err != nil {
 			panic("BUG: cannot marshal a definition with its analyzers: " + err.Error())
 		}
@@ -81,13 +81,13 @@ func (s spec) json() []byte {
 }
 
 // specWithAnalyzers is the stored form of a definition that uses custom analyzers.
-type withAnalyzers struct{ Analyzers, Definition json.RawMessage }
+type specWithAnalyzers struct{ Analyzers, Definition json.RawMessage }
 
 // parseSpec parses the output of spec.json.
 func parseSpec(text []byte) (s spec, err error) {
 	switch {
 	case len(text) > 0 && text[0] == 'c':
-		var both withAnalyzers
+		var both specWithAnalyzers
 		if err = json.Unmarshal(text[1:], &both); err == nil {
 			s.analyzers = string(both.Analyzers)
 			s.static, err = ParseDefinition(both.Definition)
@@ -95,7 +95,7 @@ func parseSpec(text []byte) (s spec, err error) {
 	case len(text) > 0 && text[0] == 's':
 		s.static, err = ParseDefinition(text[1:])
 	case len(text) > 0 && text[0] == 'a':
-		s.automatic, err = ParseAutomatic(text[1:])
+		s.automatic, err = ParseAutoDefinition(text[1:])
 	default:
 		err = &CorruptError{What: "definition", Why: "it is of no known kind"}
 	}
@@ -104,24 +104,24 @@ func parseSpec(text []byte) (s spec, err error) {
 
 // program is a compiled spec.
 type program struct {
-	kind    entry.Kind // the kind of items that all maps read
-	sources []*source
-	options map[string]entry.Options // options of the fields whose entries carry none
-	fields  []string                 // the fields that entries can have
-	dynamic bool                     // entries can also have other fields
-	groups  func() groups            // nil unless this is a map-reduce index
-	totals  *reduce.Totals           // set for an auto map-reduce index, whose groups store only totals
-	aliases map[string][]string      // additional names under which fields of reduce results are indexed
-	lists   *lists                   // nil if there are no reference documents
-	values  bool                     // the maps read compare-exchange values
+	kind                 entry.Kind // the kind of items that all maps read
+	sources              []*source
+	options              map[string]entry.Options // options of the fields whose entries carry none
+	fields               []string                 // the fields that entries can have
+	dynamic              bool                     // entries can also have other fields
+	newGroupWriter       func() groupWriter       // nil unless this is a map-reduce index
+	totals               *reduce.Totals           // set for an auto map-reduce index, whose groups store only totals
+	aliases              map[string][]string      // additional names under which fields of reduce results are indexed
+	outputRefs           *outputRefPattern        // nil if there are no reference documents
+	readsCompareExchange bool                     // the maps read compare-exchange values
 
-	someField bool   // entries without any field are not indexed
-	output    string // the collection that reduce results are written to; empty for none
+	dropEmptyEntries bool   // entries without any field are not indexed
+	output           string // the collection that reduce results are written to; empty for none
 
 	// These cache the last result of mapsOf, because consecutive documents are usually in the same
 	// collection.
-	last     string
-	lastMaps []entry.Map
+	lastCollection string
+	lastMaps       []entry.Map
 }
 
 // source is one input of an index, with the maps that read it.
@@ -156,10 +156,10 @@ func (p *program) add(m entry.Map) {
 // mapsOf returns the maps that run on the documents of a collection. Only the indexing loop may
 // call it.
 func (p *program) mapsOf(collection string) []entry.Map {
-	if p.lastMaps != nil && p.last == collection {
+	if p.lastMaps != nil && p.lastCollection == collection {
 		return p.lastMaps
 	}
-	p.last, p.lastMaps = collection, []entry.Map{}
+	p.lastCollection, p.lastMaps = collection, []entry.Map{}
 	for _, s := range p.sources {
 		if s.Collection == "" || s.Collection == key(collection) {
 			p.lastMaps = append(p.lastMaps, s.maps...)

@@ -13,47 +13,47 @@ import (
 // Pause stops indexing until Resume is called or the database is reloaded. The index continues to
 // serve queries. Pause waits for a running batch.
 func (x *Index) Pause() {
-	x.change(func(s *standing) { s.paused = true })
+	x.updateStatus(func(s *indexStatus) { s.paused = true })
 	x.waitForBatch()
-	x.tell(changes.IndexPaused)
+	x.publishEvent(changes.IndexPaused)
 }
 
 func (x *Index) waitForBatch() {
-	x.working.Lock()
-	x.working.Unlock() //nolint:staticcheck // nothing is guarded: it was waited for
+	x.batchMu.Lock()
+	x.batchMu.Unlock() //nolint:staticcheck // nothing is guarded: it was waited for
 }
 
 // Resume restarts indexing after Pause.
 func (x *Index) Resume() {
-	x.change(func(s *standing) { s.paused = false })
-	x.ring()
-	x.tell(changes.IndexAwake)
+	x.updateStatus(func(s *indexStatus) { s.paused = false })
+	x.wake()
+	x.publishEvent(changes.IndexAwake)
 }
 
 // Pause pauses all indexes, including those that are created later.
 func (s *Set) Pause() {
-	for _, x := range s.pauseAll(true) { // wait without the lock, so that indexes can still be defined
+	for _, x := range s.setAllPaused(true) { // wait without the lock, so that indexes can still be defined
 		x.waitForBatch()
-		x.tell(changes.IndexPaused)
+		x.publishEvent(changes.IndexPaused)
 	}
 }
 
 // Resume resumes all indexes, including those that were paused individually.
 func (s *Set) Resume() {
-	for _, x := range s.pauseAll(false) {
-		x.ring()
-		x.tell(changes.IndexAwake)
+	for _, x := range s.setAllPaused(false) {
+		x.wake()
+		x.publishEvent(changes.IndexAwake)
 	}
 }
 
 // setAllPaused pauses or resumes all indexes, and returns them.
-func (s *Set) pauseAll(paused bool) []*Index {
-	s.changing.Lock()
-	defer s.changing.Unlock()
+func (s *Set) setAllPaused(paused bool) []*Index {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.paused.Store(paused)
 	all := s.list.Load().all
 	for _, x := range all {
-		x.change(func(now *standing) { now.paused = paused })
+		x.updateStatus(func(status *indexStatus) { status.paused = paused })
 	}
 	return all
 }
@@ -75,24 +75,24 @@ type Stats struct {
 	Stale      bool
 	Err        error // why the index has stopped; nil while it works
 
-	Attempts, Failures int64 // documents mapped, and how many of them failed
-	Reduced, Unreduced int64 // reductions of groups, counting repeats, and how many of them failed
-	Listed             int   // number of stored indexing errors
-	Entries            int   // number of index entries
-	RowsPerDocument    int64 // the most entries that one document has produced
-	MappedPerSecond    float64
-	Begun              time.Time
-	IndexedAt          time.Time // zero if never
-	QueriedAt          time.Time // zero if never
-	Collections        []CollectionProgress
+	Attempts, Failures             int64 // documents mapped, and how many of them failed
+	ReduceAttempts, ReduceFailures int64 // reductions of groups, counting repeats, and how many of them failed
+	StoredFailures                 int   // number of stored indexing errors
+	Entries                        int   // number of index entries
+	MaxEntriesPerDocument          int64 // the most entries that one document has produced
+	MappedPerSecond                float64
+	CreatedAt                      time.Time
+	IndexedAt                      time.Time // zero if never
+	QueriedAt                      time.Time // zero if never
+	Collections                    []CollectionProgress
 }
 
 // CollectionProgress is the progress of an index in one collection.
 type CollectionProgress struct {
-	Name                string
-	Written, Gone       int64 // etags of the last processed document and tombstone
-	WrittenLag, GoneLag int64 // unprocessed documents and tombstones, capped at LagMax
-	Referenced          bool  // maps load the documents of the collection, rather than run on them
+	Name                        string
+	DocumentEtag, TombstoneEtag int64 // etags of the last processed document and tombstone
+	DocumentLag, TombstoneLag   int64 // unprocessed documents and tombstones, capped at LagMax
+	Referenced                  bool  // maps load the documents of the collection, rather than run on them
 }
 
 // LagMax limits how far DetailedStats counts unprocessed changes.
@@ -107,11 +107,11 @@ func (x *Index) Stats() (Stats, error) { return x.stats(false) }
 func (x *Index) DetailedStats() (Stats, error) { return x.stats(true) }
 
 func (x *Index) stats(detailed bool) (Stats, error) {
-	now, _ := x.standingNow()
+	status, _ := x.currentStatus()
 	sp := x.spec.Load()
 	st := Stats{
-		Name: x.shownName(), Definition: sp.definition(), Paused: now.paused, Err: now.err, Stale: true, RowsPerDocument: x.wideRows.Load(),
-		MappedPerSecond: now.speed.perSecond, Begun: x.begun, State: x.state(now),
+		Name: x.listedName(), Definition: sp.definition(), Paused: status.paused, Err: status.err, Stale: true, MaxEntriesPerDocument: x.maxEntriesPerItem.Load(),
+		MappedPerSecond: status.speed.perSecond, CreatedAt: x.createdAt, State: x.state(status),
 	}
 	st.Type = st.Definition.Type
 	if at := x.queriedAt.Load(); at != 0 {
@@ -120,42 +120,42 @@ func (x *Index) stats(detailed bool) (Stats, error) {
 	if x.env == nil {
 		return st, nil
 	}
-	r, err := x.look()
+	r, err := x.openSnapshot()
 	if err != nil {
 		return st, err
 	}
 	defer r.Close()
 	p := r.progress
-	st.Attempts, st.Failures, st.Reduced, st.Unreduced = p.maps.attempts, p.maps.failures, p.groups.attempts, p.groups.failures
-	st.IndexedAt, st.Entries = p.indexedAt, r.Rows.Rows()
+	st.Attempts, st.Failures, st.ReduceAttempts, st.ReduceFailures = p.maps.attempts, p.maps.failures, p.groups.attempts, p.groups.failures
+	st.IndexedAt, st.Entries = p.indexedAt, r.Reader.RowCount()
 	if tree, ok := r.tx.Tree(failuresTree); ok {
-		st.Listed = int(tree.Entries())
+		st.StoredFailures = int(tree.Entries())
 	}
 	err = x.set.o.Documents.View(func(tx *storage.ReadTx) (err error) {
 		if st.Stale, err = r.IsStale(tx); err != nil || !detailed {
 			return err
 		}
-		st.Collections, err = r.collections(tx, st.Stale)
+		st.Collections, err = r.collectionProgress(tx, st.Stale)
 		return err
 	})
 	return st, err
 }
 
 // openSnapshot is like OpenSnapshot, but does not check the status or count as a query.
-func (x *Index) look() (*Reading, error) {
+func (x *Index) openSnapshot() (*Snapshot, error) {
 	tx, err := x.env.Read()
 	if err != nil {
 		return nil, err
 	}
-	r := &Reading{Name: x.Name(), index: x, tx: tx, groups: reduce.NewView(tx)}
+	r := &Snapshot{Name: x.Name(), index: x, tx: tx, groups: reduce.NewView(tx)}
 	if r.progress, err = getProgress(tx); err == nil {
-		r.Rows, err = inverted.NewReader(tx)
+		r.Reader, err = inverted.NewReader(tx)
 	}
 	if err != nil {
 		tx.Close()
 		return nil, err
 	}
-	r.Rows.Cache(x.totals, tx)
+	r.Reader.UseCache(x.totals, tx)
 	r.IndexedAt = r.progress.indexedAt
 	r.Etag = x.etag(tx)
 	return r, nil
@@ -165,17 +165,17 @@ func (x *Index) look() (*Reading, error) {
 // entries is in progress or the index was reopened. Transactions that only record progress do not
 // change it.
 func (x *Index) etag(tx *storage.ReadTx) int64 {
-	return int64(min(uint64(tx.ID()), x.changedBy.Load())) ^ x.begun.UnixNano()
+	return int64(min(uint64(tx.ID()), x.lastChangeTx.Load())) ^ x.createdAt.UnixNano()
 }
 
 // collectionProgress returns the progress of the index in each of its collections.
-func (r *Reading) collections(documents storage.Tx, stale bool) ([]CollectionProgress, error) {
+func (r *Snapshot) collectionProgress(documents storage.Tx, stale bool) ([]CollectionProgress, error) {
 	store := r.index.set.store
 	names, err := store.Collections(documents)
 	if err != nil {
 		return nil, err
 	}
-	shown := func(collection string) string {
+	displayName := func(collection string) string {
 		for _, c := range names {
 			if strings.EqualFold(c.Name, collection) {
 				return c.Name
@@ -185,13 +185,13 @@ func (r *Reading) collections(documents storage.Tx, stale bool) ([]CollectionPro
 	}
 	var list []CollectionProgress
 	add := func(c cursor) error {
-		p := CollectionProgress{Name: shown(c.collection), Written: c.written, Gone: c.gone, Referenced: c.referred}
+		p := CollectionProgress{Name: displayName(c.collection), DocumentEtag: c.documentEtag, TombstoneEtag: c.tombstoneEtag, Referenced: c.referenced}
 		if c.collection == "" {
 			p.Name = "@all_docs"
 		}
 		var err error
 		if stale {
-			p.WrittenLag, p.GoneLag, err = store.CountMore(documents, c.collection, c.written, c.gone, LagMax)
+			p.DocumentLag, p.TombstoneLag, err = store.CountChangesSince(documents, c.collection, c.documentEtag, c.tombstoneEtag, LagMax)
 		}
 		list = append(list, p)
 		return err
@@ -212,10 +212,10 @@ func (r *Reading) collections(documents storage.Tx, stale bool) ([]CollectionPro
 }
 
 // state returns the state of the index as reported to clients.
-func (x *Index) state(now standing) State {
+func (x *Index) state(status indexStatus) State {
 	sp := x.spec.Load()
 	switch {
-	case now.err != nil:
+	case status.err != nil:
 		return StateError
 	case sp.disabled():
 		return StateDisabled
@@ -238,11 +238,11 @@ func (x *Index) idleFor() time.Duration {
 
 // Status returns the running status of the index as reported to clients.
 func (x *Index) Status() string {
-	now, _ := x.standingNow()
+	status, _ := x.currentStatus()
 	switch {
 	case x.spec.Load().disabled():
 		return "Disabled"
-	case now.paused || now.err != nil:
+	case status.paused || status.err != nil:
 		return "Paused"
 	}
 	return "Running"

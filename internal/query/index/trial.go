@@ -16,22 +16,22 @@ import (
 
 // DryRun is an in-memory index of a few documents, built to show what a definition produces. It is
 // valid only during the callback of Set.DryRun.
-type Trial struct {
-	*Reading
+type DryRun struct {
+	*Snapshot
 
-	Documents int      // number of documents mapped
-	End       End      // EndDone, or the limit that stopped the mapping: EndTime or EndBytes
-	Names     []string // the fields that entries can have
-	Mapped    []MappedDocument
-	Reduced   [][]byte // reduce results as JSON
-	AllShown  bool     // Reduced is complete
-	Failures  []Failure
+	Documents  int       // number of documents mapped
+	End        EndReason // EndDone, or the limit that stopped the mapping: EndTime or EndBytes
+	FieldNames []string  // the fields that entries can have
+	Mapped     []MappedDocument
+	Reduced    [][]byte // reduce results as JSON
+	AllReduced bool     // Reduced is complete
+	Failures   []Failure
 }
 
 // MappedDocument holds the map output for one document, or for its extension items.
 type MappedDocument struct {
-	ID   string
-	Rows [][]byte // JSON objects
+	ID      string
+	Entries [][]byte // JSON objects
 }
 
 // Sample selects the documents for a dry run.
@@ -46,62 +46,62 @@ type Sample struct {
 // writes no output documents.
 //
 // d must have passed Check. The error is a *DryRunTimeoutError, or an error from ctx or fn.
-func (s *Set) Try(ctx context.Context, d *Definition, of Sample, fn func(*Trial) error) error {
+func (s *Set) DryRun(ctx context.Context, d *Definition, sample Sample, fn func(*DryRun) error) error {
 	select {
-	case s.trials <- struct{}{}:
-		defer func() { <-s.trials }()
+	case s.inMemorySlots <- struct{}{}:
+		defer func() { <-s.inMemorySlots }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	x, err := s.openAside(s.specOf(d), s.o.Documents)
+	x, err := s.openInMemory(s.specOf(d), s.o.Documents)
 	if err != nil {
 		return err
 	}
 	defer x.close()
-	t := &trier{Trial: Trial{Names: x.program.fields}, batch: x.newBatch()}
-	if err := t.run(ctx, of); err != nil {
+	t := &dryRunner{DryRun: DryRun{FieldNames: x.program.fields}, batch: x.newBatch()}
+	if err := t.run(ctx, sample); err != nil {
 		return err
 	}
-	if t.Reading, err = x.look(); err != nil {
+	if t.Snapshot, err = x.openSnapshot(); err != nil {
 		return err
 	}
 	defer t.Close()
 	if err := t.readResults(); err != nil {
 		return err
 	}
-	return fn(&t.Trial)
+	return fn(&t.DryRun)
 }
 
 // dryRunner builds a DryRun.
-type trier struct {
-	Trial
+type dryRunner struct {
+	DryRun
 	batch *batch
 	bytes int // size of the collected entries
 }
 
 // run maps the sample and reduces the map results.
-func (t *trier) run(ctx context.Context, of Sample) error {
+func (t *dryRunner) run(ctx context.Context, sample Sample) error {
 	b := t.batch
-	b.mapped = t.keep
-	within, cancel := context.WithTimeout(ctx, b.x.set.o.TrialTimeMax)
+	b.onMapped = t.collect
+	limited, cancel := context.WithTimeout(ctx, b.x.set.o.DryRunTimeMax)
 	defer cancel()
-	if err := b.look(func(tx *storage.ReadTx) error { return t.mapSample(within, tx, of) }); err != nil {
+	if err := b.withSnapshots(func(tx *storage.ReadTx) error { return t.mapSample(limited, tx, sample) }); err != nil {
 		return err
 	}
-	within, cancel = context.WithTimeout(ctx, b.x.set.o.TrialTimeMax)
+	limited, cancel = context.WithTimeout(ctx, b.x.set.o.DryRunTimeMax)
 	defer cancel()
-	err := b.commit(within)
-	if within.Err() != nil && ctx.Err() == nil {
-		return &TrialError{Step: StepReduce, Most: b.x.set.o.TrialTimeMax}
+	err := b.commit(limited)
+	if limited.Err() != nil && ctx.Err() == nil {
+		return &DryRunTimeoutError{Step: StepReduce, Limit: b.x.set.o.DryRunTimeMax}
 	}
 	t.Failures = b.failures
 	return err
 }
 
-func (t *trier) mapSample(ctx context.Context, tx *storage.ReadTx, of Sample) error {
-	documents := t.first(tx, of.Count)
-	if of.IDs != nil {
-		documents = t.chosen(tx, of.IDs)
+func (t *dryRunner) mapSample(ctx context.Context, tx *storage.ReadTx, sample Sample) error {
+	documents := t.firstDocuments(tx, sample.Count)
+	if sample.IDs != nil {
+		documents = t.documentsByID(tx, sample.IDs)
 	}
 	seen := map[string]bool{} // a document can be in several sources
 	for d, err := range documents {
@@ -116,11 +116,11 @@ func (t *trier) mapSample(ctx context.Context, tx *storage.ReadTx, of Sample) er
 			return err
 		}
 		if ctx.Err() != nil {
-			t.batch.fail(d.ID, actionMap, &TrialError{Step: StepMap, Most: t.batch.x.set.o.TrialTimeMax})
+			t.batch.recordFailure(d.ID, actionMap, &DryRunTimeoutError{Step: StepMap, Limit: t.batch.x.set.o.DryRunTimeMax})
 			t.End = EndTime
 			return nil
 		}
-		if t.Documents++; t.bytes > trialBytesMax {
+		if t.Documents++; t.bytes > dryRunBytesMax {
 			t.End = EndBytes
 			return nil
 		}
@@ -129,16 +129,16 @@ func (t *trier) mapSample(ctx context.Context, tx *storage.ReadTx, of Sample) er
 }
 
 // firstDocuments yields the first documents of each source.
-func (t *trier) first(tx *storage.ReadTx, count int) iter.Seq2[docstore.Document, error] {
+func (t *dryRunner) firstDocuments(tx *storage.ReadTx, count int) iter.Seq2[docstore.Document, error] {
 	x := t.batch.x
-	each := (count + len(x.program.sources) - 1) / len(x.program.sources)
+	perSource := (count + len(x.program.sources) - 1) / len(x.program.sources)
 	return func(yield func(docstore.Document, error) bool) {
 		for _, source := range x.program.sources {
 			documents := x.set.store.Since(tx, 0, 0)
 			if source.Collection != "" {
 				documents = x.set.store.InCollection(tx, source.Collection, 0)
 			}
-			left := each
+			left := perSource
 			for d, err := range documents {
 				if left--; left < 0 {
 					break
@@ -153,18 +153,18 @@ func (t *trier) first(tx *storage.ReadTx, count int) iter.Seq2[docstore.Document
 
 // documentsByID yields the documents with the given IDs. It records a failure for each one that
 // cannot be mapped.
-func (t *trier) chosen(tx *storage.ReadTx, ids []string) iter.Seq2[docstore.Document, error] {
+func (t *dryRunner) documentsByID(tx *storage.ReadTx, ids []string) iter.Seq2[docstore.Document, error] {
 	b := t.batch
 	return func(yield func(docstore.Document, error) bool) {
 		for _, id := range ids {
 			d, ok, err := b.x.set.store.Get(tx, id)
 			switch {
 			case isConflict(err):
-				b.fail(id, actionMap, err)
+				b.recordFailure(id, actionMap, err)
 			case err == nil && !ok:
-				b.fail(id, actionMap, errors.New("the document does not exist"))
+				b.recordFailure(id, actionMap, errors.New("the document does not exist"))
 			case err == nil && len(b.x.program.mapsOf(d.Collection)) == 0:
-				b.fail(id, actionMap, fmt.Errorf("no map covers documents in %s", d.Collection))
+				b.recordFailure(id, actionMap, fmt.Errorf("no map covers documents in %s", d.Collection))
 			default:
 				if !yield(d, err) {
 					return
@@ -175,20 +175,20 @@ func (t *trier) chosen(tx *storage.ReadTx, ids []string) iter.Seq2[docstore.Docu
 }
 
 // collect records the map output for a document or one of its extension items.
-func (t *trier) keep(id string, rows []entry.Entry) {
+func (t *dryRunner) collect(id string, rows []entry.Entry) {
 	if n := len(t.Mapped); n == 0 || t.Mapped[n-1].ID != id {
 		t.Mapped = append(t.Mapped, MappedDocument{ID: id})
 	}
-	of := &t.Mapped[len(t.Mapped)-1]
+	mapped := &t.Mapped[len(t.Mapped)-1]
 	for i := range rows {
-		row := appendRow(nil, &rows[i])
-		of.Rows = append(of.Rows, row)
+		row := appendEntryJSON(nil, &rows[i])
+		mapped.Entries = append(mapped.Entries, row)
 		t.bytes += len(row)
 	}
 }
 
 // appendEntryJSON appends the fields of an entry as a JSON object.
-func appendRow(dst []byte, row *entry.Entry) []byte {
+func appendEntryJSON(dst []byte, row *entry.Entry) []byte {
 	dst = append(dst, '{')
 	for i, f := range row.Fields {
 		if i > 0 {
@@ -209,9 +209,9 @@ func appendRow(dst []byte, row *entry.Entry) []byte {
 }
 
 // readResults reads the reduce results, up to dryRunBytesMax.
-func (t *trier) readResults() error {
-	t.AllShown = true
-	if !t.HasGroups() {
+func (t *dryRunner) readResults() error {
+	t.AllReduced = true
+	if !t.IsMapReduce() {
 		return nil
 	}
 	bytes := 0
@@ -219,8 +219,8 @@ func (t *trier) readResults() error {
 		if err != nil {
 			return err
 		}
-		if bytes += len(c.Row); bytes > trialBytesMax {
-			t.AllShown = false
+		if bytes += len(c.Row); bytes > dryRunBytesMax {
+			t.AllReduced = false
 			return nil
 		}
 		if c.Row != nil {
@@ -231,13 +231,13 @@ func (t *trier) readResults() error {
 }
 
 // DryRunTimeoutError reports a definition that takes too long for a dry run.
-type TrialError struct {
-	Step Step
-	Most time.Duration // the time limit
+type DryRunTimeoutError struct {
+	Step  Step
+	Limit time.Duration // the time limit
 }
 
-func (e *TrialError) Kind() fault.Kind { return fault.Invalid }
+func (e *DryRunTimeoutError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *TrialError) Error() string {
-	return fmt.Sprintf("%s took longer than the %s that a test has: try fewer documents", map[Step]string{StepMap: "mapping", StepReduce: "reducing"}[e.Step], e.Most)
+func (e *DryRunTimeoutError) Error() string {
+	return fmt.Sprintf("%s took longer than the %s that a test has: try fewer documents", map[Step]string{StepMap: "mapping", StepReduce: "reducing"}[e.Step], e.Limit)
 }

@@ -21,12 +21,12 @@ func definition(t testing.TB, text string) *index.Definition {
 }
 
 // dryRunLines returns the outcome of a dry run as lines of text.
-func (s *shop) shown(d *index.Definition, of index.Sample) (lines []string) {
+func (s *shop) dryRunLines(d *index.Definition, sample index.Sample) (lines []string) {
 	s.t.Helper()
-	must(s.t, s.indexes.Try(s.t.Context(), d, of, func(t *index.Trial) error {
+	must(s.t, s.indexes.DryRun(s.t.Context(), d, sample, func(t *index.DryRun) error {
 		lines = append(lines, fmt.Sprintf("%d %s", t.Documents, t.End))
 		for _, m := range t.Mapped {
-			for _, row := range m.Rows {
+			for _, row := range m.Entries {
 				lines = append(lines, m.ID+" "+string(row))
 			}
 		}
@@ -41,17 +41,17 @@ func (s *shop) shown(d *index.Definition, of index.Sample) (lines []string) {
 	return lines
 }
 
-func TestTry_ShowsRowsAndResults(t *testing.T) {
+func TestDryRun_ReturnsEntriesAndResults(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"Company":"c/1","N":1}`})
 	s.put("Orders", map[string]string{"o/2": `{"Company":"c/2","N":0}`})
 	s.put("Companies", map[string]string{"c/1": `{"City":"Ulm"}`})
 	d := definition(t, `{"Name":"A","OutputReduceToCollection":"Made","Maps":["from o in docs.Orders select new { LoadDocument(o.Company, \"Companies\").City, Total = 6 / o.N }"],
 		"Reduce":"from r in results group r by r.City into g select new { City = g.Key, Total = g.Sum(x => x.Total) }"}`)
-	s.want(s.shown(d, index.Sample{Count: 10}),
+	s.want(s.dryRunLines(d, index.Sample{Count: 10}),
 		`2 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`, `o/2 Map line 1, column 89: divided by zero`)
-	s.want(s.shown(d, index.Sample{Count: 1}), `1 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`)
-	s.want(s.shown(d, index.Sample{IDs: []string{"c/1", "O/1", "none"}}),
+	s.want(s.dryRunLines(d, index.Sample{Count: 1}), `1 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`)
+	s.want(s.dryRunLines(d, index.Sample{IDs: []string{"c/1", "O/1", "none"}}),
 		`1 Done`, `o/1 {"City":"Ulm","Total":6}`, `{"City":"Ulm","Total":6}`, `c/1 Map no map covers documents in Companies`, `none Map the document does not exist`)
 	s.want(s.collection("Made"))
 	if len(s.indexes.All()) > 0 {
@@ -60,27 +60,27 @@ func TestTry_ShowsRowsAndResults(t *testing.T) {
 }
 
 // A dry run that takes too long returns its partial output, or an error that names the slow step.
-func TestTry_HasAnEnd(t *testing.T) {
-	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.TrialTimeMax = time.Millisecond })
+func TestDryRun_EnforcesTimeLimit(t *testing.T) {
+	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.DryRunTimeMax = time.Millisecond })
 	defer s.close()
 	for id := range 3 {
 		s.put("Orders", map[string]string{fmt.Sprint("o/", id): `{"N":1}`})
 	}
-	err := s.indexes.Try(t.Context(), definition(t, `{"Name":"A","Maps":["map('Orders', o => { for (let i = 0; i < 1e6; i++) ; return { N: o.N } })"]}`), index.Sample{Count: 10}, func(trial *index.Trial) error {
-		if trial.End != index.EndTime || trial.Documents == 3 {
-			t.Errorf("it mapped %d documents, and ended with %s", trial.Documents, trial.End)
+	err := s.indexes.DryRun(t.Context(), definition(t, `{"Name":"A","Maps":["map('Orders', o => { for (let i = 0; i < 1e6; i++) ; return { N: o.N } })"]}`), index.Sample{Count: 10}, func(run *index.DryRun) error {
+		if run.End != index.EndTime || run.Documents == 3 {
+			t.Errorf("it mapped %d documents, and ended with %s", run.Documents, run.End)
 		}
 		return nil
 	})
-	if e, ok := errors.AsType[*index.TrialError](err); err != nil && !ok {
+	if e, ok := errors.AsType[*index.DryRunTimeoutError](err); err != nil && !ok {
 		t.Errorf("%v (%v), want a DryRunTimeoutError or partial output", err, e)
 	}
 }
 
 // The transaction of an aborted reduce must be rolled back, or closing the dry run would block
 // forever.
-func TestTry_EndsAReduceThatTakesTooLong(t *testing.T) {
-	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.TrialTimeMax = 20 * time.Millisecond })
+func TestDryRun_AbortsSlowReduce(t *testing.T) {
+	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.DryRunTimeMax = 20 * time.Millisecond })
 	defer s.close()
 	orders := map[string]string{}
 	for id := range 100 {
@@ -89,22 +89,22 @@ func TestTry_EndsAReduceThatTakesTooLong(t *testing.T) {
 	s.put("Orders", orders)
 	slow := definition(t, `{"Name":"A","Maps":["map('Orders', o => ({ N: o.N, C: 1 }))"],
 		"Reduce":"groupBy(x => x.N).aggregate(g => { for (let i = 0; i < 1e6; i++) ; return { N: g.key, C: g.values.length } })"}`)
-	err := s.indexes.Try(t.Context(), slow, index.Sample{Count: 100}, func(trial *index.Trial) error {
-		if trial.End != index.EndTime { // on a busy machine, the maps may already hit the limit
-			t.Errorf("it reduced %d documents", trial.Documents)
+	err := s.indexes.DryRun(t.Context(), slow, index.Sample{Count: 100}, func(run *index.DryRun) error {
+		if run.End != index.EndTime { // on a busy machine, the maps may already hit the limit
+			t.Errorf("it reduced %d documents", run.Documents)
 		}
 		return nil
 	})
-	if e, ok := errors.AsType[*index.TrialError](err); err != nil && (!ok || e.Step != index.StepReduce) {
+	if e, ok := errors.AsType[*index.DryRunTimeoutError](err); err != nil && (!ok || e.Step != index.StepReduce) {
 		t.Errorf("got %v, want a DryRunTimeoutError for the reduce", err)
 	}
 }
 
-func TestTry_CanBeSearched(t *testing.T) {
+func TestDryRun_CanBeSearched(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"N":1}`, "o/2": `{"N":2}`})
-	must(t, s.indexes.Try(t.Context(), definition(t, `{"Name":"A","Maps":["map('Orders', o => ({ Twice: o.N * 2 }))"]}`), index.Sample{Count: 10}, func(trial *index.Trial) error {
-		found, err := trial.Rows.Search(context.Background(), inverted.Request{Query: inverted.Equal{Field: "Twice", Value: value(t, "4")}})
+	must(t, s.indexes.DryRun(t.Context(), definition(t, `{"Name":"A","Maps":["map('Orders', o => ({ Twice: o.N * 2 }))"]}`), index.Sample{Count: 10}, func(run *index.DryRun) error {
+		found, err := run.Reader.Search(context.Background(), inverted.Request{Query: inverted.Equal{Field: "Twice", Value: value(t, "4")}})
 		must(t, err)
 		for hit, err := range found.Hits() {
 			must(t, err)
@@ -119,10 +119,10 @@ func TestTry_CanBeSearched(t *testing.T) {
 	}))
 }
 
-func TestTry_StopsWhenRowsAreMany(t *testing.T) {
+func TestDryRun_EnforcesSizeLimit(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": fmt.Sprintf(`{"Text":%q}`, strings.Repeat("x", 3<<20)), "o/2": `{"Text":"y"}`})
-	lines := s.shown(definition(t, `{"Name":"A","Maps":["from o in docs.Orders select new { o.Text }"],"Fields":{"Text":{"Indexing":"No"}}}`), index.Sample{IDs: []string{"o/1", "o/2"}})
+	lines := s.dryRunLines(definition(t, `{"Name":"A","Maps":["from o in docs.Orders select new { o.Text }"],"Fields":{"Text":{"Indexing":"No"}}}`), index.Sample{IDs: []string{"o/1", "o/2"}})
 	if lines[0] != "1 Bytes" || len(lines) != 2 {
 		t.Errorf("got %d lines, and %s", len(lines), lines[0])
 	}

@@ -12,12 +12,12 @@ import (
 
 // buildWithOtherVersion returns the files of a shop whose index A appears to have been built by
 // another version.
-func builtByAnother(t *testing.T) (*memfs.FS, *index.Index) {
+func buildWithOtherVersion(t *testing.T) (*memfs.FS, *index.Index) {
 	t.Helper()
 	fs := memfs.New()
 	s := openShopOn(t, fs)
 	s.put("Orders", map[string]string{"o/1": `{"N":1}`})
-	x := s.followed("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}`)
+	x := s.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}`)
 	must(t, x.Wait(t.Context()))
 	s.close()
 
@@ -34,38 +34,38 @@ func builtByAnother(t *testing.T) (*memfs.FS, *index.Index) {
 // A disabled index stays disabled, and is rebuilt once it is enabled.
 func TestOpen_KeepsIndexesOfOtherVersionsDisabled(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	fs, _ := builtByAnother(t)
+	fs, _ := buildWithOtherVersion(t)
 	s := openShopOn(t, fs)
 	defer s.close()
-	must(t, s.indexes.Follow([]byte(`{"A":{"Name":"A","State":"Disabled","Maps":["from o in docs.Orders select new { o.N }"]}}`), nil))
+	must(t, s.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","State":"Disabled","Maps":["from o in docs.Orders select new { o.N }"]}}`), nil))
 	for _, x := range s.indexes.All() {
 		if got := x.Definition().State; got != index.StateDisabled {
 			t.Errorf("%s is in the state %q", x.Name(), got)
 		}
 	}
-	s.want(names(t, s.indexes.All()), "A")
+	s.want(listedNames(t, s.indexes.All()), "A")
 	s.indexes.Pause()
-	must(t, s.indexes.Follow([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}}`), nil))
-	s.want(names(t, s.indexes.All()), "A", "ReplacementOf/A")
+	must(t, s.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}}`), nil))
+	s.want(listedNames(t, s.indexes.All()), "A", "ReplacementOf/A")
 }
 
 // An index that an earlier version built serves queries until it has been rebuilt.
 func TestOpen_RebuildsIndexesOfOtherVersions(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	const record = `{"A":{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}}`
-	fs, x := builtByAnother(t)
+	fs, x := buildWithOtherVersion(t)
 	s := openShopOn(t, fs)
 	defer func() { s.close() }()
 	s.indexes.Pause()
-	must(t, s.indexes.Follow([]byte(record), nil))
-	s.want(names(t, s.indexes.All()), "A", "ReplacementOf/A")
-	begun, err := s.indexes.Index(index.ReplacementPrefix + "A")
+	must(t, s.indexes.ApplyDefinitions([]byte(record), nil))
+	s.want(listedNames(t, s.indexes.All()), "A", "ReplacementOf/A")
+	replacement, err := s.indexes.Index(index.ReplacementPrefix + "A")
 	must(t, err)
 	s.indexes.Resume()
-	for now := x; now != begun; {
-		now, err = s.indexes.Index("A")
+	for current := x; current != replacement; {
+		current, err = s.indexes.Index("A")
 		must(t, err)
 	}
-	must(t, begun.Wait(t.Context()))
-	s.want(names(t, s.indexes.All()), "A")
+	must(t, replacement.Wait(t.Context()))
+	s.want(listedNames(t, s.indexes.All()), "A")
 }

@@ -23,9 +23,9 @@ type Scanner struct {
 
 // Bracket is an unclosed bracket or template literal.
 type Bracket struct {
-	Close byte // the closing character: ) ] } or `
-	Off   int
-	head  bool // the parenthesis after if, while or a similar keyword
+	Close       byte // the closing character: ) ] } or `
+	Off         int
+	controlHead bool // the parenthesis after if, while or a similar keyword
 }
 
 // NewScanner returns a Scanner for text.
@@ -56,16 +56,16 @@ func (s *Scanner) Open() (b Bracket, ok bool) {
 // token of kind End.
 func (s *Scanner) Next() Token {
 	t := Token{}
-	t.NewLine, t.Broken = s.skipSpace()
+	t.NewLine, t.Invalid = s.skipSpace()
 	t.Off = s.off
-	if t.Broken || s.off == len(s.text) {
+	if t.Invalid || s.off == len(s.text) {
 		return t
 	}
 	size, rest := 0, s.text[s.off:]
 	switch c := rest[0]; {
 	case c == '"' || c == '\'':
 		t.Kind, t.EndsValue = String, true
-		size, t.Broken = stringLen(rest)
+		size, t.Invalid = stringLen(rest)
 	case c == '`':
 		s.push(c, 0)
 		size = s.template(&t, rest)
@@ -76,14 +76,14 @@ func (s *Scanner) Next() Token {
 		t.Kind, t.EndsValue, size = Number, true, numberLen(rest)
 	case isNameByte(c):
 		t.Kind, size = Name, nameLen(rest)
-		t.EndsValue = s.last.isMember() || !beginsValue(rest[:size])
+		t.EndsValue = s.last.isMemberAccess() || !precedesValue(rest[:size])
 	case c == '/' && !s.last.EndsValue:
-		t.Kind = Pattern
-		size, t.Broken = patternLen(rest)
-		t.EndsValue = !t.Broken
+		t.Kind = Regexp
+		size, t.Invalid = regexpLen(rest)
+		t.EndsValue = !t.Invalid
 	default:
-		t.Kind, size = Sign, signLen(rest)
-		s.sign(&t, rest[:size])
+		t.Kind, size = Punctuator, punctuatorLen(rest)
+		s.punctuator(&t, rest[:size])
 	}
 	t.Text = rest[:size]
 	s.off += size
@@ -120,11 +120,11 @@ func (s *Scanner) skipSpace() (newLine, unclosed bool) {
 }
 
 // push opens the bracket c, which is offset bytes after the current position.
-func (s *Scanner) push(c byte, behind int) {
-	b := Bracket{Close: c, Off: s.off + behind}
+func (s *Scanner) push(c byte, offset int) {
+	b := Bracket{Close: c, Off: s.off + offset}
 	switch c {
 	case '(':
-		b.Close, b.head = ')', s.last.Kind == Name && !s.last.EndsValue && hasHead(s.last.Text)
+		b.Close, b.controlHead = ')', s.last.Kind == Name && !s.last.EndsValue && hasControlHead(s.last.Text)
 	case '[':
 		b.Close = ']'
 	case '{':
@@ -160,16 +160,16 @@ func (s *Scanner) template(t *Token, rest string) int {
 }
 
 // punctuator updates the stack of brackets for a punctuator, and sets t.EndsValue.
-func (s *Scanner) sign(t *Token, text string) {
+func (s *Scanner) punctuator(t *Token, text string) {
 	switch text {
 	case "(", "[", "{":
 		s.push(text[0], 0)
 	case ")", "]", "}":
 		b, ok := s.Open()
-		if t.Broken = !ok || b.Close != text[0]; !t.Broken {
+		if t.Invalid = !ok || b.Close != text[0]; !t.Invalid {
 			s.open = s.open[:len(s.open)-1]
 		}
-		t.EndsValue = text == "]" || text == ")" && !b.head
+		t.EndsValue = text == "]" || text == ")" && !b.controlHead
 	case "++", "--":
 		t.EndsValue = s.last.EndsValue && !t.NewLine // i++ / 2
 	}
@@ -192,7 +192,7 @@ func spaceLen(s string) int {
 
 // stringLen returns the length of a string literal, including its quotes. An unterminated string
 // ends at the end of its line.
-func stringLen(s string) (size int, broken bool) {
+func stringLen(s string) (size int, unterminated bool) {
 	i := 1
 	for ; i < len(s) && s[i] != '\n'; i++ {
 		switch s[i] {
@@ -207,7 +207,7 @@ func stringLen(s string) (size int, broken bool) {
 
 // regexpLen returns the length of a regular expression literal, including its flags. A slash inside
 // [ ] does not end it. If it does not end on the same line, the token is only the slash.
-func patternLen(s string) (size int, broken bool) {
+func regexpLen(s string) (size int, unterminated bool) {
 	class := false
 	for i := 1; i < len(s) && s[i] != '\n'; i++ {
 		switch s[i] {
@@ -249,10 +249,10 @@ func nameLen(s string) int {
 	return i
 }
 
-func signLen(s string) int {
-	for _, sign := range signs {
-		if strings.HasPrefix(s, sign) && (sign != "?." || len(s) < 3 || !isDigit(s[2])) { // a ?.5 : b
-			return len(sign)
+func punctuatorLen(s string) int {
+	for _, p := range punctuators {
+		if strings.HasPrefix(s, p) && (p != "?." || len(s) < 3 || !isDigit(s[2])) { // a ?.5 : b
+			return len(p)
 		}
 	}
 	return 1

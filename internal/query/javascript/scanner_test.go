@@ -18,7 +18,7 @@ func show(text string) string {
 		if t.NewLine {
 			mark += "|"
 		}
-		if t.Broken {
+		if t.Invalid {
 			mark += "!"
 		}
 		if t.Kind == javascript.End {
@@ -63,7 +63,7 @@ func TestScanner(t *testing.T) {
 	f("`a", "`:`a")
 }
 
-func TestScanner_KnowsWhatIsOpen(t *testing.T) {
+func TestScanner_TracksOpenBrackets(t *testing.T) {
 	f := func(text, want string, wantOff int) {
 		t.Helper()
 		s := javascript.NewScanner(text)

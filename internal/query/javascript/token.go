@@ -10,8 +10,8 @@ const (
 	Number
 	String   // in single or double quotes
 	Template // a piece of a template literal, up to its end or to ${; the matching } starts the next piece
-	Pattern  // a regular expression with its flags
-	Sign
+	Regexp   // a regular expression with its flags
+	Punctuator
 )
 
 // Token is a lexical token.
@@ -27,23 +27,23 @@ type Token struct {
 	// Invalid marks a token that the engine will reject: a string or regular expression that is not
 	// closed on its line, a mismatched closing bracket, or, for an End token, an unterminated
 	// comment.
-	Broken bool
+	Invalid bool
 }
 
 // Is reports whether t is the given punctuator.
-func (t Token) Is(sign string) bool { return t.Kind == Sign && t.Text == sign }
+func (t Token) Is(punctuator string) bool { return t.Kind == Punctuator && t.Text == punctuator }
 
 // isMemberAccess reports whether a name after t is a property name.
-func (t Token) isMember() bool { return t.Is(".") || t.Is("?.") }
+func (t Token) isMemberAccess() bool { return t.Is(".") || t.Is("?.") }
 
 // punctuators lists the punctuators of more than one character, longest first.
-var signs = [...]string{
+var punctuators = [...]string{
 	">>>=", "...", "===", "!==", "**=", "<<=", ">>=", ">>>", "&&=", "||=", "??=",
 	"=>", "==", "!=", "<=", ">=", "&&", "||", "??", "?.", "++", "--", "+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "<<", ">>", "**",
 }
 
 // precedesValue reports whether word is a keyword that is followed by an expression or a statement.
-func beginsValue(word string) bool {
+func precedesValue(word string) bool {
 	switch word {
 	case "return", "typeof", "instanceof", "in", "of", "new", "delete", "void", "throw", "case", "do", "else", "yield", "await", "if", "while", "for", "with",
 		"switch", "catch", "const", "let", "var", "default", "extends", "function", "class":
@@ -54,7 +54,7 @@ func beginsValue(word string) bool {
 
 // hasControlHead reports whether word is a keyword that is followed by parentheses and then a
 // statement.
-func hasHead(word string) bool {
+func hasControlHead(word string) bool {
 	switch word {
 	case "if", "while", "for", "with", "switch", "catch":
 		return true

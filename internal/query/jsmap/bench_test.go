@@ -29,10 +29,10 @@ func BenchmarkMap(b *testing.B) {
 				b.Fatal(err)
 			}
 			item := entry.Item{ID: "orders/1-A", Value: entrytest.Parse(b, order).Root()}
-			world := &entrytest.World{}
+			mapCtx := &entrytest.MapContext{}
 			b.ReportAllocs()
 			for b.Loop() {
-				if _, err := all[0].Map(b.Context(), item, world); err != nil {
+				if _, err := all[0].Map(b.Context(), item, mapCtx); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -9,20 +9,20 @@ import (
 )
 
 // mapCall is one map(…) call in a text: the items that it reads, and its function.
-type call struct {
+type mapCall struct {
 	source   entry.Source
 	function []javascript.Token
 }
 
 // findMapCalls returns the map calls of a text. They must be at the top level and have string
 // literals as names, so that the sources of a definition are known before it runs.
-func calls(text string) ([]call, error) {
+func findMapCalls(text string) ([]mapCall, error) {
 	tokens := javascript.Tokens(text)
-	var all []call
+	var all []mapCall
 	for i := 0; i < len(tokens); i++ {
 		t := tokens[i]
 		if opens(t) {
-			i = end(tokens, i)
+			i = closingBracket(tokens, i)
 			continue
 		}
 		if t.Kind != javascript.Name || t.Text != "map" || i+1 == len(tokens) || !tokens[i+1].Is("(") {
@@ -42,7 +42,7 @@ func calls(text string) ([]call, error) {
 
 // closingBracket returns the index of the bracket that closes the one at i, or len(tokens) if there
 // is none.
-func end(tokens []javascript.Token, i int) int {
+func closingBracket(tokens []javascript.Token, i int) int {
 	depth := 0
 	for ; i < len(tokens); i++ {
 		switch {
@@ -58,8 +58,8 @@ func end(tokens []javascript.Token, i int) int {
 }
 
 // readCall parses the call whose name is at index i.
-func readCall(text string, tokens []javascript.Token, i int) (call, error) {
-	c := call{}
+func readCall(text string, tokens []javascript.Token, i int) (mapCall, error) {
+	c := mapCall{}
 	if i > 1 && tokens[i-1].Is(".") {
 		switch tokens[i-2].Text {
 		case "counters":
@@ -70,7 +70,7 @@ func readCall(text string, tokens []javascript.Token, i int) (call, error) {
 			return c, newCompileError(text, tokens[i-2].Off, "a map begins with map, counters.map or timeSeries.map", "")
 		}
 	}
-	args := tokens[i+2 : min(end(tokens, i+1), len(tokens))]
+	args := tokens[i+2 : min(closingBracket(tokens, i+1), len(tokens))]
 	var names []string
 	for len(args) > 1 && args[0].Kind == javascript.String && args[1].Is(",") {
 		names = append(names, unquote(args[0].Text))
@@ -108,7 +108,7 @@ type shape struct {
 	fields []string
 	// dynamic is set if results may have other fields, because the function returns something that
 	// is not an object literal.
-	open bool
+	dynamic bool
 	// certain is set if every result has exactly these fields. If a function has several object
 	// literals, some may not be results.
 	certain bool
@@ -133,35 +133,35 @@ func shapeOf(function []javascript.Token) shape {
 		case function[k].Is("{") && (k > i+1 || !t.Is("=>")):
 			objects++
 			s.add(function, k)
-			i = end(function, k)
+			i = closingBracket(function, k)
 		case t.Text == "return" && function[k].Kind == javascript.Name && !slices.Contains([]string{"null", "undefined", "return"}, function[k].Text):
 			variable = true
 		}
 	}
 	filled := slices.ContainsFunc(function, func(t javascript.Token) bool { return t.Text == "push" || t.Text == "map" })
-	s.open = s.open || variable && !filled || len(s.fields) == 0
-	s.certain = objects == 1 && !s.open
+	s.dynamic = s.dynamic || variable && !filled || len(s.fields) == 0
+	s.certain = objects == 1 && !s.dynamic
 	return s
 }
 
 // add adds the fields of the object literal that starts at index i.
 func (s *shape) add(tokens []javascript.Token, i int) {
-	last := end(tokens, i)
+	last := closingBracket(tokens, i)
 	for k := i + 1; k < last; k++ {
 		t := tokens[k]
 		first := tokens[k-1].Is("{") && k == i+1 || tokens[k-1].Is(",") || t.NewLine
 		switch {
 		case opens(t):
-			k = end(tokens, k)
+			k = closingBracket(tokens, k)
 		case t.Is("..."):
-			s.open = true
+			s.dynamic = true
 		case first && (t.Kind == javascript.Name || t.Kind == javascript.String) && (tokens[k+1].Is(":") || tokens[k+1].Is(",") || tokens[k+1].Is("}")):
 			name := t.Text
 			if t.Kind == javascript.String {
 				name = unquote(name)
 			}
 			if name == "_" {
-				s.open = true
+				s.dynamic = true
 			} else if !slices.Contains(s.fields, name) {
 				s.fields = append(s.fields, name)
 			}
@@ -171,18 +171,18 @@ func (s *shape) add(tokens []javascript.Token, i int) {
 
 // checkSameFields returns an error, positioned at off in text, if s certainly has different fields
 // than mapShape.
-func (s shape) same(text string, off int, of shape) error {
-	if !s.certain || !of.certain {
+func (s shape) checkSameFields(text string, off int, mapShape shape) error {
+	if !s.certain || !mapShape.certain {
 		return nil
 	}
-	hint := "maps and reduce must return the same fields: " + strings.Join(of.fields, ", ")
-	for _, name := range of.fields {
+	hint := "maps and reduce must return the same fields: " + strings.Join(mapShape.fields, ", ")
+	for _, name := range mapShape.fields {
 		if !slices.Contains(s.fields, name) {
 			return newCompileError(text, off, "the results lack '"+name+"', which the maps give", hint)
 		}
 	}
 	for _, name := range s.fields {
-		if !slices.Contains(of.fields, name) {
+		if !slices.Contains(mapShape.fields, name) {
 			return newCompileError(text, off, "the results have '"+name+"', which the maps do not give", hint)
 		}
 	}

@@ -22,7 +22,7 @@ func (e *CompileError) Kind() fault.Kind { return fault.Invalid }
 // Error returns the position and the message, the source line with a caret under the position, and
 // the hint.
 func (e *CompileError) Error() string {
-	s := e.Place() + ": " + e.Msg + "\n" + rql.Excerpt(e.Source, e.Pos)
+	s := e.LineColumn() + ": " + e.Msg + "\n" + rql.Excerpt(e.Source, e.Pos)
 	if e.In != "" {
 		s = e.In + ", " + s
 	}

@@ -3,22 +3,22 @@ package jsmap
 import "github.com/rookerydb/rookery/internal/query/index/entry"
 
 // DisableFastPath makes m always use the engine, and reports whether it had a fast path.
-func LeaveToEngine(m entry.Map) bool {
+func DisableFastPath(m entry.Map) bool {
 	js := m.(*Map)
-	was := js.native != nil
+	hadFastPath := js.native != nil
 	js.native = nil
-	return was
+	return hadFastPath
 }
 
 // DisableReduceFastPath is like DisableFastPath, for a reduce.
-func LeaveReduceToEngine(d *Reduce) bool {
-	was := d.native != nil
+func DisableReduceFastPath(d *Reduce) bool {
+	hadFastPath := d.native != nil
 	d.native = nil
-	return was
+	return hadFastPath
 }
 
 // Rewrite returns the rewritten form of text.
-func Mend(text string) string {
-	m := mend(text)
+func Rewrite(text string) string {
+	m := rewrite(text)
 	return m.Text()
 }

@@ -24,7 +24,7 @@ type Map struct {
 	shape   shape
 	native  *native // fast path that handles most documents without the engine; may be nil
 	program *program
-	rows    rows
+	builder entryBuilder
 }
 
 var _ entry.Map = (*Map)(nil)
@@ -34,7 +34,7 @@ var _ entry.Map = (*Map)(nil)
 //
 // An invalid text gives a *CompileError, and a text that is too long gives a *script.LimitError.
 func Compile(engine *script.Engine, sources map[string]string, text string, o Options) ([]entry.Map, error) {
-	found, err := calls(text)
+	found, err := findMapCalls(text)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (m *Map) Source() entry.Source { return m.source }
 func (m *Map) Fields() []string { return m.shape.fields }
 
 // Dynamic reports whether entries can also have other fields.
-func (m *Map) Dynamic() bool { return m.shape.open }
+func (m *Map) Dynamic() bool { return m.shape.dynamic }
 
 // Close does nothing: runtimes belong to the engine.
 func (m *Map) Close() {}
@@ -66,25 +66,25 @@ func (m *Map) Close() {}
 var epoch = time.Unix(0, 0)
 
 // Map returns the entries for item. An error that is specific to the item is a *MapError.
-func (m *Map) Map(ctx context.Context, item entry.Item, world entry.World) ([]entry.Entry, error) {
-	if m.native != nil && m.native.rows(&m.rows, item.Value) {
-		return m.rows.entries, nil
+func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
+	if m.native != nil && m.native.buildEntries(&m.builder, item.Value) {
+		return m.builder.entries, nil
 	}
-	h := host{world: world}
-	in := script.Input{Document: whole(item.Value), ID: item.ID, Host: &h, Limits: m.options.Limits, Now: epoch}
+	h := host{mapCtx: mapCtx}
+	in := script.Input{Document: asDocument(item.Value), ID: item.ID, Host: &h, Limits: m.options.Limits, Now: epoch}
 	result, err := m.engine.Run(ctx, m.program.Program, in)
 	switch {
 	case h.err != nil:
 		return nil, h.err
 	case err != nil:
-		return nil, m.program.failure(err)
+		return nil, m.program.mapError(err)
 	}
-	return m.rows.read(result.Returned)
+	return m.builder.read(result.Returned)
 }
 
 // entryBuilder converts the return value of a map to entries. Its memory is reused for the next
 // item.
-type rows struct {
+type entryBuilder struct {
 	parser  jsondoc.Parser
 	doc     []byte
 	entries []entry.Entry
@@ -98,7 +98,7 @@ const namesMax = 1024
 // errShape reports that a map returned something other than entries.
 var errShape = errors.New("a map returns an object with fields, or an array of such")
 
-func (w *rows) read(returned []byte) ([]entry.Entry, error) {
+func (w *entryBuilder) read(returned []byte) ([]entry.Entry, error) {
 	w.entries, w.fields = w.entries[:0], w.fields[:0]
 	if len(returned) == 0 {
 		return nil, nil
@@ -114,7 +114,7 @@ func (w *rows) read(returned []byte) ([]entry.Entry, error) {
 }
 
 // add adds the entries in v, which is an object, an array of them, or null.
-func (w *rows) add(v jsondoc.Value) error {
+func (w *entryBuilder) add(v jsondoc.Value) error {
 	switch v.Kind() {
 	case jsondoc.Null:
 		return nil
@@ -126,15 +126,15 @@ func (w *rows) add(v jsondoc.Value) error {
 		}
 		return nil
 	case jsondoc.Object:
-		return w.row(v)
+		return w.addEntry(v)
 	default:
 		return errShape
 	}
 }
 
 // addEntry adds an entry with the fields of v.
-func (w *rows) row(v jsondoc.Value) error {
-	v, marks, err := unwrap(v)
+func (w *entryBuilder) addEntry(v jsondoc.Value) error {
+	v, annotations, err := unwrap(v)
 	if err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (w *rows) row(v jsondoc.Value) error {
 	for i := range v.Len() {
 		name, value := v.Entry(i)
 		if string(name.Raw()) == `"_"` {
-			if err := w.dynamic(start, value); err != nil {
+			if err := w.addDynamicFields(start, value); err != nil {
 				return err
 			}
 			continue
@@ -154,17 +154,17 @@ func (w *rows) row(v jsondoc.Value) error {
 		if err != nil {
 			return err
 		}
-		f := entry.Field{Name: w.name(name), Value: value, Spatial: m.spatial, Boost: m.boost, Options: m.options}
+		f := entry.Field{Name: w.internName(name), Value: value, Spatial: m.spatial, Boost: m.boost, Options: m.options}
 		if m.name != "" {
 			f.Name = m.name
 		}
-		w.put(start, f)
+		w.addField(start, f)
 	}
-	w.entries = append(w.entries, entry.Entry{Fields: w.fields[start:len(w.fields):len(w.fields)], Boost: marks.boost})
+	w.entries = append(w.entries, entry.Entry{Fields: w.fields[start:len(w.fields):len(w.fields)], Boost: annotations.boost})
 	return nil
 }
 
-func (w *rows) name(v jsondoc.Value) string {
+func (w *entryBuilder) internName(v jsondoc.Value) string {
 	var buf [64]byte
 	b := v.Bytes(buf[:0])
 	if name, ok := w.names[string(b)]; ok {

@@ -10,7 +10,7 @@ import (
 
 // annotations holds the extra information that a definition attaches to a value. The functions of
 // library.js return it in a wrapper object whose property names start with $.
-type marks struct {
+type annotations struct {
 	name    string
 	boost   float64
 	spatial bool
@@ -18,12 +18,12 @@ type marks struct {
 }
 
 // unwrap returns the value inside v and its annotations. Most values have no wrapper.
-func unwrap(v jsondoc.Value) (jsondoc.Value, marks, error) {
-	m := marks{}
+func unwrap(v jsondoc.Value) (jsondoc.Value, annotations, error) {
+	m := annotations{}
 	for v.Kind() == jsondoc.Object && v.Len() > 0 {
-		if place, ok := v.Field("$spatial"); ok {
+		if location, ok := v.Field("$spatial"); ok {
 			m.spatial = true
-			return place, m, nil
+			return location, m, nil
 		}
 		inner, ok := v.Field("$value")
 		if !ok {
@@ -37,7 +37,7 @@ func unwrap(v jsondoc.Value) (jsondoc.Value, marks, error) {
 	return v, m, nil
 }
 
-func (m *marks) read(v jsondoc.Value) error {
+func (m *annotations) read(v jsondoc.Value) error {
 	if name, ok := v.Field("$name"); ok {
 		m.name = name.Str()
 		m.options = &entry.Options{}
@@ -55,15 +55,15 @@ func (m *marks) read(v jsondoc.Value) error {
 	for name, value := range options.Fields() {
 		switch strings.ToLower(name) {
 		case "indexing":
-			named, ok := entry.Named(value.Str())
+			named, ok := entry.ParseIndexing(value.Str())
 			if !ok {
 				return errors.New("indexing " + string(value.Raw()) + " is not known: there are Default, Exact, Search, Highlighting, No")
 			}
 			named.Stored, named.Positions = named.Stored || o.Stored, named.Positions || o.Positions
 			o = named
 		case "storage":
-			is, _ := value.Bool()
-			o.Stored = o.Stored || is || value.Str() == "Yes"
+			stored, _ := value.Bool()
+			o.Stored = o.Stored || stored || value.Str() == "Yes"
 		case "termvector":
 			o.Positions = o.Positions || strings.HasPrefix(value.Str(), "WithPositions")
 		default:
@@ -76,13 +76,13 @@ func (m *marks) read(v jsondoc.Value) error {
 
 // addDynamicFields adds fields whose names are computed at run time. v is one such field or an
 // array of them.
-func (w *rows) dynamic(start int, v jsondoc.Value) error {
+func (w *entryBuilder) addDynamicFields(start int, v jsondoc.Value) error {
 	if v.IsNull() {
 		return nil
 	}
 	if v.Kind() == jsondoc.Array {
 		for i := range v.Len() {
-			if err := w.dynamic(start, v.At(i)); err != nil {
+			if err := w.addDynamicFields(start, v.At(i)); err != nil {
 				return err
 			}
 		}
@@ -95,13 +95,13 @@ func (w *rows) dynamic(start int, v jsondoc.Value) error {
 	if m.name == "" {
 		return errors.New("the field _ takes what createField makes")
 	}
-	w.put(start, entry.Field{Name: m.name, Value: value, Spatial: m.spatial, Boost: m.boost, Options: m.options})
+	w.addField(start, entry.Field{Name: m.name, Value: value, Spatial: m.spatial, Boost: m.boost, Options: m.options})
 	return nil
 }
 
 // addField adds f to the entry whose fields begin at start. Values with the same name are merged
 // into one field.
-func (w *rows) put(start int, f entry.Field) {
+func (w *entryBuilder) addField(start int, f entry.Field) {
 	for i := start; f.Options != nil && i < len(w.fields); i++ {
 		old := &w.fields[i]
 		if old.Name != f.Name {

@@ -12,15 +12,15 @@ import (
 // at the end of a line. rewrite therefore turns o.a.b into o?.a?.b and inserts the commas. Line
 // numbers are preserved.
 
-func mend(text string) script.Mended {
-	inserted := append(commas(javascript.Tokens(text)), script.OptionalChains(text)...)
+func rewrite(text string) script.RewrittenSource {
+	inserted := append(missingCommas(javascript.Tokens(text)), script.OptionalChains(text)...)
 	slices.SortStableFunc(inserted, func(a, b script.Insertion) int { return a.Off - b.Off })
-	return script.Mended{Original: text, Inserted: inserted}
+	return script.RewrittenSource{Original: text, Insertions: inserted}
 }
 
 // missingCommas returns insertions for the commas that are missing between object properties on
 // separate lines.
-func commas(tokens []javascript.Token) (missing []script.Insertion) {
+func missingCommas(tokens []javascript.Token) (missing []script.Insertion) {
 	var open []bool // for each open bracket, whether it starts an object literal
 	for i, t := range tokens {
 		code := t.Kind == javascript.Template // the pieces of a template literal enclose code
@@ -28,7 +28,7 @@ func commas(tokens []javascript.Token) (missing []script.Insertion) {
 			open = open[:len(open)-1]
 		}
 		if opens(t) || code && !t.EndsValue {
-			open = append(open, t.Is("{") && i > 0 && beginsValue(tokens[i-1]))
+			open = append(open, t.Is("{") && i > 0 && precedesObject(tokens[i-1]))
 		}
 		if t.NewLine && len(open) > 0 && open[len(open)-1] && i > 0 && (tokens[i-1].EndsValue || tokens[i-1].Is("}")) && i+1 < len(tokens) &&
 			(t.Kind == javascript.Name || t.Kind == javascript.String) && tokens[i+1].Is(":") {
@@ -40,11 +40,11 @@ func commas(tokens []javascript.Token) (missing []script.Insertion) {
 }
 
 // precedesObject reports whether a brace after t starts an object literal rather than a block.
-func beginsValue(t javascript.Token) bool {
+func precedesObject(t javascript.Token) bool {
 	if t.Kind == javascript.Name {
 		return t.Text == "return" || t.Text == "typeof" || t.Text == "in" || t.Text == "of"
 	}
-	return t.Kind == javascript.Sign && !slices.Contains([]string{")", "}", "]", ";", "{", "=>"}, t.Text)
+	return t.Kind == javascript.Punctuator && !slices.Contains([]string{")", "}", "]", ";", "{", "=>"}, t.Text)
 }
 
 func opens(t javascript.Token) bool  { return t.Is("(") || t.Is("[") || t.Is("{") }

@@ -10,10 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-func TestMend(t *testing.T) {
+func TestRewrite(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
-		if got := jsmap.Mend(text); got != want {
+		if got := jsmap.Rewrite(text); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
@@ -54,15 +54,15 @@ func FuzzMend(f *testing.F) {
 		if len(text) > 10_000 {
 			return
 		}
-		mended := jsmap.Mend(text)
-		if strings.Count(mended, "\n") != strings.Count(text, "\n") || len(mended) < len(text) {
-			t.Fatalf("%q became %q", text, mended)
+		rewritten := jsmap.Rewrite(text)
+		if strings.Count(rewritten, "\n") != strings.Count(text, "\n") || len(rewritten) < len(text) {
+			t.Fatalf("%q became %q", text, rewritten)
 		}
-		if _, err := engine.Compile(text, script.Maker); err != nil {
+		if _, err := engine.Compile(text, script.Factory); err != nil {
 			return
 		}
-		if _, err := engine.Compile(mended, script.Maker); err != nil {
-			t.Fatalf("%q became %q: %v", text, mended, err)
+		if _, err := engine.Compile(rewritten, script.Factory); err != nil {
+			t.Fatalf("%q became %q: %v", text, rewritten, err)
 		}
 	})
 }

@@ -18,8 +18,8 @@ import (
 // A document for which a path is more than a lookup in objects, as with name.length, is left to the
 // engine.
 type native struct {
-	each   []string // path to the array; nil if there is none
-	fields []nativeField
+	arrayPath []string // path to the array; nil if there is none
+	fields    []nativeField
 }
 
 // nativeField is a field of the result. It is a constant or a path, which starts at the array item
@@ -49,11 +49,11 @@ func nativeOf(function []javascript.Token) *native {
 	}
 	outer := ""
 	if len(r.tokens) > 2 && r.tokens[0].Text == item && r.tokens[1].Text == "." {
-		n.each = r.path(item)
-		if last := len(n.each) - 1; last < 1 || n.each[last] != "map" {
+		n.arrayPath = r.path(item)
+		if last := len(n.arrayPath) - 1; last < 1 || n.arrayPath[last] != "map" {
 			return nil
 		}
-		n.each = n.each[:len(n.each)-1]
+		n.arrayPath = n.arrayPath[:len(n.arrayPath)-1]
 		r.want("(")
 		outer = item
 		var inner bool
@@ -118,7 +118,7 @@ func (r *reader) head() (param string, block bool) {
 
 // inheritedNames lists the properties that every object inherits, for which a field lookup is not
 // enough.
-var inherited = []string{
+var inheritedNames = []string{
 	"constructor", "hasOwnProperty", "isPrototypeOf", "propertyIsEnumerable", "toLocaleString", "toString", "valueOf", "__proto__",
 }
 
@@ -130,7 +130,7 @@ func (r *reader) path(item string) []string {
 	var names []string
 	for r.take(".") || r.take("?.") {
 		t := r.next()
-		if t.Kind != javascript.Name || slices.Contains(inherited, t.Text) || strings.Contains(t.Text, `\`) {
+		if t.Kind != javascript.Name || slices.Contains(inheritedNames, t.Text) || strings.Contains(t.Text, `\`) {
 			r.failed = true
 		}
 		names = append(names, t.Text)
@@ -213,12 +213,12 @@ func (r *reader) constant() jsondoc.Value {
 }
 
 // buildEntries builds the entries for item in w. ok is false if the item needs the engine.
-func (n *native) rows(w *rows, item jsondoc.Value) (ok bool) {
+func (n *native) buildEntries(w *entryBuilder, item jsondoc.Value) (ok bool) {
 	w.entries, w.fields = w.entries[:0], w.fields[:0]
-	if n.each == nil {
-		return n.row(w, item, item)
+	if n.arrayPath == nil {
+		return n.buildEntry(w, item, item)
 	}
-	list, _, ok := follow(item, n.each)
+	list, _, ok := lookupPath(item, n.arrayPath)
 	if !ok || list.IsNull() {
 		return ok
 	}
@@ -226,14 +226,14 @@ func (n *native) rows(w *rows, item jsondoc.Value) (ok bool) {
 		return false
 	}
 	for i := range list.Len() {
-		if !n.row(w, list.At(i), item) {
+		if !n.buildEntry(w, list.At(i), item) {
 			return false
 		}
 	}
 	return true
 }
 
-func (n *native) row(w *rows, item, outer jsondoc.Value) bool {
+func (n *native) buildEntry(w *entryBuilder, item, outer jsondoc.Value) bool {
 	start := len(w.fields)
 	for i := range n.fields {
 		f := &n.fields[i]
@@ -241,14 +241,14 @@ func (n *native) row(w *rows, item, outer jsondoc.Value) bool {
 		if f.outer {
 			from = outer
 		}
-		v, there := f.constant, true
+		v, exists := f.constant, true
 		if f.constant.IsNull() {
 			var ok bool
-			if v, there, ok = follow(from, f.path); !ok {
+			if v, exists, ok = lookupPath(from, f.path); !ok {
 				return false
 			}
 		}
-		if there {
+		if exists {
 			w.fields = append(w.fields, entry.Field{Name: f.name, Value: v})
 		}
 	}
@@ -258,7 +258,7 @@ func (n *native) row(w *rows, item, outer jsondoc.Value) bool {
 
 // lookupPath returns the value at path and whether it exists. ok is false if the path passes
 // through anything but objects and null.
-func follow(v jsondoc.Value, path []string) (found jsondoc.Value, there, ok bool) {
+func lookupPath(v jsondoc.Value, path []string) (found jsondoc.Value, exists, ok bool) {
 	for _, name := range path {
 		if v.IsNull() {
 			return jsondoc.Value{}, false, true
@@ -266,7 +266,7 @@ func follow(v jsondoc.Value, path []string) (found jsondoc.Value, there, ok bool
 		if v.Kind() != jsondoc.Object {
 			return jsondoc.Value{}, false, false
 		}
-		if v, there = v.Field(name); !there {
+		if v, exists = v.Field(name); !exists {
 			return jsondoc.Value{}, false, true
 		}
 	}

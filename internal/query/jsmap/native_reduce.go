@@ -50,7 +50,7 @@ func nativeReduceOf(tokens []javascript.Token) *nativeReduce {
 	brackets := r.take("(")
 	r.want("{")
 	for !r.failed && !r.take("}") {
-		f := r.reduced(group, n.keys)
+		f := r.reducedField(group, n.keys)
 		r.failed = r.failed || slices.ContainsFunc(n.fields, func(other reducedField) bool { return other.name == f.name })
 		n.fields = append(n.fields, f)
 		if len(r.tokens) > 0 && r.tokens[0].Text != "}" && !r.take(",") && !r.tokens[0].NewLine {
@@ -97,7 +97,7 @@ func (r *reader) keys() []nativeField {
 
 // reducedField parses a field of the result: g.key, g.key.name, or g.values.reduce((a, v) => a +
 // v.path, 0).
-func (r *reader) reduced(group string, keys []nativeField) reducedField {
+func (r *reader) reducedField(group string, keys []nativeField) reducedField {
 	t := r.next()
 	name := t.Text
 	if t.Kind == javascript.String {
@@ -138,8 +138,8 @@ func (r *reader) sum() (path []string, seed float64) {
 	total := r.next()
 	r.want(",")
 	row := r.next()
-	for _, sign := range []string{")", "=>", total.Text, "+"} {
-		r.want(sign)
+	for _, token := range []string{")", "=>", total.Text, "+"} {
+		r.want(token)
 	}
 	r.failed = r.failed || total.Kind != javascript.Name || row.Kind != javascript.Name || total.Text == row.Text
 	path = r.path(row.Text)
@@ -153,7 +153,7 @@ func (r *reader) sum() (path []string, seed float64) {
 // appendKey appends the values that form the key of row. ok is false if the row needs the engine.
 func (n *nativeReduce) appendKey(dst []jsondoc.Value, row jsondoc.Value) (_ []jsondoc.Value, ok bool) {
 	for _, k := range n.keys {
-		v, _, ok := follow(row, k.path)
+		v, _, ok := lookupPath(row, k.path)
 		if !ok || v.Kind() == jsondoc.Object { // an object would be split into several key values
 			return dst, false
 		}
@@ -178,7 +178,7 @@ func (n *nativeReduce) appendRow(dst []byte, rows []jsondoc.Value) (_ []byte, ok
 			dst = strconv.AppendFloat(dst, total, 'f', -1, 64)
 			continue
 		}
-		v, _, ok := follow(rows[0], f.path)
+		v, _, ok := lookupPath(rows[0], f.path)
 		if !ok {
 			return dst, false
 		}
@@ -196,7 +196,7 @@ func (n *nativeReduce) appendRow(dst []byte, rows []jsondoc.Value) (_ []byte, ok
 func (f *reducedField) total(rows []jsondoc.Value) (total float64, ok bool) {
 	total = f.seed
 	for _, row := range rows {
-		v, _, ok := follow(row, f.path)
+		v, _, ok := lookupPath(row, f.path)
 		if !ok {
 			return 0, false
 		}

@@ -22,14 +22,14 @@ func compileReduce(t testing.TB, text string) *jsmap.Reduce {
 }
 
 // The fast path produces the same groups as the engine.
-func TestReduce_SameWithoutEngine(t *testing.T) {
+func TestReduce_FastPathMatchesEngine(t *testing.T) {
 	for _, text := range []string{
 		`groupBy(x => x.a).aggregate(g => ({ a: g.key, b: g.values.reduce((a, v) => a + v.b, 0) }))`,
 		`groupBy(x => ({ a: x.a, 'c': x.c.a })).aggregate(g => { return { a: g.key.a, c: g.key.c, b: g.values.reduce((sum, x) => sum + x.b, 0.5) }; });`,
 		"groupBy(function (x) { return x.a; }).aggregate(function (g) { return {\n a: g.key\n b: g.values.reduce((a, v) => a + v.b, 0) }; })",
 	} {
 		fast, slow := compileReduce(t, text), compileReduce(t, text)
-		if !jsmap.LeaveReduceToEngine(slow) {
+		if !jsmap.DisableReduceFastPath(slow) {
 			t.Errorf("%s needs the engine", text)
 		}
 		rapid.Check(t, func(r *rapid.T) {
@@ -41,7 +41,7 @@ func TestReduce_SameWithoutEngine(t *testing.T) {
 				}
 				c.Items = append(c.Items, [2]string{fmt.Sprint(i), row})
 			}
-			got, want := entrytest.AnswerReduce(t, fast, c), entrytest.AnswerReduce(t, slow, c)
+			got, want := entrytest.RunReduce(t, fast, c), entrytest.RunReduce(t, slow, c)
 			if got != want {
 				r.Fatalf("%s of %s\ngot  %s\nwant %s", text, c.Items, got, want)
 			}
@@ -55,7 +55,7 @@ func TestReduce_SameWithoutEngine(t *testing.T) {
 		`groupBy(x => x.a + 1).aggregate(g => ({ a: g.key }))`,
 		`groupBy(x => ({ a: x.a })).aggregate(g => ({ a: g.key }))`,
 	} {
-		if jsmap.LeaveReduceToEngine(compileReduce(t, text)) {
+		if jsmap.DisableReduceFastPath(compileReduce(t, text)) {
 			t.Errorf("%s must not use the fast path", text)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // The fast path produces the same entries as the engine, for any document.
-func TestMap_SameWithoutEngine(t *testing.T) {
+func TestMap_FastPathMatchesEngine(t *testing.T) {
 	engine := newEngine(t)
 	for _, text := range []string{
 		`map('C', x => ({ a: x.a, b: x.b.c, 'd e': x.b.a.b, k: 7, s: 'text' }))`,
@@ -22,12 +22,12 @@ func TestMap_SameWithoutEngine(t *testing.T) {
 		"map('C', x => ({\n  a: x.a\n  b: x.b,\n}))",
 	} {
 		fast, slow := compileOne(t, text), compileOne(t, text)
-		if !jsmap.LeaveToEngine(slow) {
+		if !jsmap.DisableFastPath(slow) {
 			t.Errorf("%s needs the engine", text)
 		}
 		rapid.Check(t, func(r *rapid.T) {
 			c := entrytest.Case{Items: [][2]string{{"c/1", drawObject(r, 3)}}}
-			got, want := entrytest.Answer(t, fast, c), entrytest.Answer(t, slow, c)
+			got, want := entrytest.RunMap(t, fast, c), entrytest.RunMap(t, slow, c)
 			if got != want {
 				r.Fatalf("%s of %s\ngot  %s\nwant %s", text, c.Items[0][1], got, want)
 			}
@@ -39,7 +39,7 @@ func TestMap_SameWithoutEngine(t *testing.T) {
 		`map('C', x => x.a.map(y => { return { a: y.a } }))`, `map('C', x => x.a.filter(y => ({ a: y.a })))`, `map('C', x => ({ a: x.a, a: x.b }))`,
 	} {
 		all, err := jsmap.Compile(engine, nil, text, jsmap.Options{})
-		if err == nil && jsmap.LeaveToEngine(all[0]) {
+		if err == nil && jsmap.DisableFastPath(all[0]) {
 			t.Errorf("%s must not use the fast path", text)
 		}
 	}

@@ -26,29 +26,29 @@ type part struct {
 	name string // name of an additional source; empty for the definition
 	line int    // the line of the program at which the part starts, after col characters
 	col  int
-	script.Mended
+	script.RewrittenSource
 }
 
 // compile compiles a definition and its additional sources. epilogue is the code that returns the
 // function to run.
-func compile(engine *script.Engine, sources map[string]string, text, last string) (*program, error) {
-	p, err := compileAs(engine, sources, text, last, mend)
+func compile(engine *script.Engine, sources map[string]string, text, epilogue string) (*program, error) {
+	p, err := compileWith(engine, sources, text, epilogue, rewrite)
 	if err == nil {
 		return p, nil
 	}
 	// The rewrite may have broken a text that is valid as it is.
-	if asIs, other := compileAs(engine, sources, text, last, func(text string) script.Mended { return script.Mended{Original: text} }); other == nil {
+	if asIs, other := compileWith(engine, sources, text, epilogue, func(text string) script.RewrittenSource { return script.RewrittenSource{Original: text} }); other == nil {
 		return asIs, nil
 	}
 	return nil, err
 }
 
-func compileAs(engine *script.Engine, sources map[string]string, text, last string, mend func(string) script.Mended) (*program, error) {
+func compileWith(engine *script.Engine, sources map[string]string, text, epilogue string, rewrite func(string) script.RewrittenSource) (*program, error) {
 	p := &program{}
 	var b strings.Builder
 	b.WriteString(library)
 	add := func(name, text string) {
-		m := mend(text)
+		m := rewrite(text)
 		p.parts = append(p.parts, part{name, 1 + strings.Count(b.String(), "\n"), min(1, len(p.parts)), m})
 		b.WriteString(m.Text() + "\n;") // the semicolon is the one character before the next part
 	}
@@ -56,22 +56,22 @@ func compileAs(engine *script.Engine, sources map[string]string, text, last stri
 		add(name, sources[name])
 	}
 	add("", text)
-	b.WriteString(last)
-	compiled, err := engine.Compile(b.String(), script.Maker)
+	b.WriteString(epilogue)
+	compiled, err := engine.Compile(b.String(), script.Factory)
 	if err != nil {
-		return nil, p.located(err)
+		return nil, p.compileError(err)
 	}
 	p.Program = compiled
 	return p, nil
 }
 
 // compileError converts a parse error of the combined text to a *CompileError in the user's text.
-func (p *program) located(err error) error {
+func (p *program) compileError(err error) error {
 	var e *script.ParseError
 	if !errors.As(err, &e) {
 		return err
 	}
-	in, line, col := p.place(e.Line, e.Col)
+	in, line, col := p.locate(e.Line, e.Col)
 	text := in.Original
 	off := 0
 	for range line - 1 {
@@ -82,7 +82,7 @@ func (p *program) located(err error) error {
 }
 
 // locate maps a position in the program to a part, and a position in its original text.
-func (p *program) place(line, col int) (in part, partLine, partCol int) {
+func (p *program) locate(line, col int) (in part, partLine, partCol int) {
 	in = p.parts[0]
 	for _, other := range p.parts {
 		if other.line <= line {
@@ -94,20 +94,20 @@ func (p *program) place(line, col int) (in part, partLine, partCol int) {
 	if in.line == line {
 		col -= in.col
 	}
-	return in, partLine, max(1, in.Column(partLine, col))
+	return in, partLine, max(1, in.OriginalColumn(partLine, col))
 }
 
 // mapError converts an error of a run to a *MapError if it is specific to the document. It returns
 // other errors unchanged.
-func (p *program) failure(err error) error {
+func (p *program) mapError(err error) error {
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok {
 		e := &MapError{Msg: thrown.Msg, cause: err}
 		if thrown.Name != "" {
 			e.Msg = thrown.Name + ": " + thrown.Msg
 		}
 		if thrown.Line > 0 {
-			in, line, col := p.place(thrown.Line, thrown.Col)
-			e.Place = rql.Pos{Line: line, Col: col}.Place()
+			in, line, col := p.locate(thrown.Line, thrown.Col)
+			e.Place = rql.Pos{Line: line, Col: col}.LineColumn()
 			if in.name != "" {
 				e.Place = in.name + ", " + e.Place
 			}

@@ -35,17 +35,17 @@ func CompileReduce(engine *script.Engine, sources map[string]string, text string
 	d := &Reduce{engine: engine, options: o, shape: shapeOf(tokens[at+1:]), native: nativeReduceOf(tokens)}
 	for _, m := range maps {
 		if m, ok := m.(*Map); ok {
-			if err := d.shape.same(text, tokens[at].Off, m.shape); err != nil {
+			if err := d.shape.checkSameFields(text, tokens[at].Off, m.shape); err != nil {
 				return nil, err
 			}
 		}
 	}
 	var err error
-	if d.key, err = compile(engine, sources, text, keyText+"const $f = $groups[0].key; return function () { return $key($f(this)); };"); err != nil {
+	if d.key, err = compile(engine, sources, text, keyPrelude+"const $f = $groups[0].key; return function () { return $key($f(this)); };"); err != nil {
 		return nil, err
 	}
-	last := keyText + "const $g = $groups[0]; return function (args, ...values) { return $g.reduce({ key: $key($g.key(values[0])), values }); };"
-	if d.reduce, err = compile(engine, sources, text, last); err != nil {
+	epilogue := keyPrelude + "const $g = $groups[0]; return function (args, ...values) { return $g.reduce({ key: $key($g.key(values[0])), values }); };"
+	if d.reduce, err = compile(engine, sources, text, epilogue); err != nil {
 		return nil, err
 	}
 	return d, nil
@@ -57,7 +57,7 @@ func (d *Reduce) Fields() []string { return d.shape.fields }
 // keyPrelude defines $key, which replaces undefined with null in a key. Otherwise keys with
 // different missing parts would collapse: {A: 1} and {B: 1} would both be the single value 1. Also,
 // the key of a group that mixes null and undefined would depend on the order of its rows.
-const keyText = "const $key = k => { if (k === undefined) return null; if (typeof k === 'object') for (const n in k) if (k[n] === undefined) k[n] = null; return k; };"
+const keyPrelude = "const $key = k => { if (k === undefined) return null; if (typeof k === 'object') for (const n in k) if (k[n] === undefined) k[n] = null; return k; };"
 
 // AppendKey appends the values that form the key of row.
 func (d *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error) {
@@ -66,10 +66,10 @@ func (d *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Va
 			return keys, nil
 		}
 	}
-	in := script.Input{Document: whole(row), Host: &host{}, Limits: d.options.Limits, Now: epoch}
+	in := script.Input{Document: asDocument(row), Host: &host{}, Limits: d.options.Limits, Now: epoch}
 	result, err := d.engine.Run(context.Background(), d.key.Program, in)
 	if err != nil {
-		return dst, d.key.failure(err)
+		return dst, d.key.mapError(err)
 	}
 	if result.Returned == nil {
 		return append(dst, jsondoc.Value{}), nil
@@ -92,13 +92,13 @@ func (d *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) (
 			return d.append(dst, d.text)
 		}
 	}
-	in := script.Input{Host: &host{}, Limits: d.options.Limits, Now: epoch, More: make([]script.Value, len(rows))}
+	in := script.Input{Host: &host{}, Limits: d.options.Limits, Now: epoch, ExtraArgs: make([]script.Value, len(rows))}
 	for i, row := range rows {
-		in.More[i].Doc = whole(row)
+		in.ExtraArgs[i].Doc = asDocument(row)
 	}
 	result, err := d.engine.Run(ctx, d.reduce.Program, in)
 	if err != nil {
-		return dst, d.reduce.failure(err)
+		return dst, d.reduce.mapError(err)
 	}
 	if len(result.Returned) == 0 || result.Returned[0] != '{' {
 		return dst, &MapError{Msg: "aggregate returns an object with fields"}

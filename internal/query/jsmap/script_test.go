@@ -41,7 +41,7 @@ func TestCompile_Scripts(t *testing.T) {
 			if m.Dynamic() {
 				b.WriteString(" and others")
 			}
-			b.WriteString("\n" + entrytest.Answer(t, m, c))
+			b.WriteString("\n" + entrytest.RunMap(t, m, c))
 		}
 		return b.String()
 	})
@@ -55,7 +55,7 @@ func TestCompileReduce_Scripts(t *testing.T) {
 		if err != nil {
 			return "error: " + err.Error()
 		}
-		return fmt.Sprintln(d.Fields()) + entrytest.AnswerReduce(t, d, c)
+		return fmt.Sprintln(d.Fields()) + entrytest.RunReduce(t, d, c)
 	})
 }
 

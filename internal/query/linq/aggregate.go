@@ -2,7 +2,7 @@ package linq
 
 // eachValue calls fn for each item, or for the lambda's result if the call has a lambda. It skips
 // nulls.
-func (c call) values(fn func(v value)) {
+func (c call) eachValue(fn func(v value)) {
 	this := c.this()
 	if this.isNull() {
 		return
@@ -17,7 +17,7 @@ func (c call) values(fn func(v value)) {
 		}
 		v := this.item(i)
 		if len(c.lambda) > 0 {
-			v = c.lambda[0].on(c.run, v)
+			v = c.lambda[0].call1(c.run, v)
 		}
 		if !v.isNull() {
 			fn(v)
@@ -27,11 +27,11 @@ func (c call) values(fn func(v value)) {
 
 // total returns the sum of the values, and their count.
 func (c call) total() (sum value, n int64) {
-	sum = wholeValue(0)
-	c.values(func(v value) {
+	sum = intValue(0)
+	c.eachValue(func(v value) {
 		n++
-		if v.kind == span {
-			v = wholeValue(v.num)
+		if v.kind == timeSpan {
+			v = intValue(v.num)
 		}
 		if !v.isNumber() {
 			c.fail(c.at, "cannot add %s", v.kind)
@@ -39,7 +39,7 @@ func (c call) total() (sum value, n int64) {
 		}
 		sum = add(sum, v)
 	})
-	return c.finite(c.at, sum), n
+	return c.checkFinite(c.at, sum), n
 }
 
 // average returns the mean, including its fraction. As in C#, the mean of integers is a double.
@@ -48,17 +48,17 @@ func average(c call) value {
 	if n == 0 {
 		return value{}
 	}
-	if sum.typ == wholeType {
+	if sum.typ == integerType {
 		sum = sum.as(doubleType)
 	}
-	return ratio(sum, wholeValue(n))
+	return ratio(sum, intValue(n))
 }
 
 // extreme returns the greatest value, or the least if sign is -1.
 func (c call) extreme(sign int) value {
 	best := value{}
-	c.values(func(v value) {
-		if best.isNull() || sign*order(v, best) > 0 {
+	c.eachValue(func(v value) {
+		if best.isNull() || sign*compareForSort(v, best) > 0 {
 			best = v
 		}
 	})
@@ -68,10 +68,10 @@ func (c call) extreme(sign int) value {
 // extremeBy returns the first item for which the lambda returns the greatest value, or the least if
 // sign is -1.
 func (c call) extremeBy(sign int) value {
-	best, most := value{}, value{}
+	best, bestKey := value{}, value{}
 	for _, v := range c.items() {
-		if k := c.lambda[0].on(c.run, v); !k.isNull() && (most.isNull() || sign*order(k, most) > 0) {
-			best, most = v, k
+		if k := c.lambda[0].call1(c.run, v); !k.isNull() && (bestKey.isNull() || sign*compareForSort(k, bestKey) > 0) {
+			best, bestKey = v, k
 		}
 	}
 	return best
@@ -90,10 +90,10 @@ func aggregate(c call) value {
 		result, all = all[0], all[1:]
 	}
 	for _, v := range all {
-		result = c.lambda[0].on2(c.run, result, v)
+		result = c.lambda[0].call2(c.run, result, v)
 	}
 	if len(c.lambda) > 1 {
-		result = c.lambda[1].on(c.run, result)
+		result = c.lambda[1].call1(c.run, result)
 	}
 	return result
 }

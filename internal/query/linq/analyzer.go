@@ -13,7 +13,7 @@ import (
 // that this server also has. The class is only analyzed, and never run. The error is a
 // *CompileError.
 func CompileAnalyzer(name, source string) (terms.Recipe, error) {
-	p := &analyzerParser{parser: parser{lexer: lexer{text: source}}, known: map[string]made{}}
+	p := &analyzerParser{parser: parser{lexer: lexer{text: source}}, vars: map[string]analyzerValue{}}
 	switch {
 	case len(source) > TextBytesMax:
 		p.fail(0, fmt.Sprintf("the text is longer than %d bytes", TextBytesMax), "")
@@ -27,7 +27,7 @@ func CompileAnalyzer(name, source string) (terms.Recipe, error) {
 		return terms.Recipe{}, p.err
 	}
 	if _, err := terms.Compose(r); err != nil {
-		p.fail(p.main.tok.off, err.Error(), "")
+		p.fail(p.tokenStream.tok.off, err.Error(), "")
 		return terms.Recipe{}, p.err
 	}
 	return r, nil
@@ -38,17 +38,17 @@ func CompileAnalyzer(name, source string) (terms.Recipe, error) {
 type analyzerParser struct {
 	parser
 
-	known map[string]made // values of fields, parameters and variables
-	base  *terms.Analyzer // the analyzer that the class derives from; nil for the abstract Analyzer
-	main  parser          // positioned at the body of TokenStream, once that is found
-	build parser          // positioned at the body of the constructor, if there is one
-	drops made            // the stop words passed to the base constructor, if any
+	vars        map[string]analyzerValue // values of fields, parameters and variables
+	base        *terms.Analyzer          // the analyzer that the class derives from; nil for the abstract Analyzer
+	tokenStream parser                   // positioned at the body of TokenStream, once that is found
+	constructor parser                   // positioned at the body of the constructor, if there is one
+	stopWords   analyzerValue            // the stop words passed to the base constructor, if any
 }
 
 // findClass advances to just after the name of the class.
 func (p *analyzerParser) findClass(name string) {
 	for p.tok.kind != tokenEnd {
-		if p.takeWord("class") && p.takeWord(name) {
+		if p.acceptWord("class") && p.acceptWord(name) {
 			return
 		}
 		p.advance()
@@ -60,7 +60,7 @@ func (p *analyzerParser) findClass(name string) {
 
 // class parses the rest of the class, and returns its recipe.
 func (p *analyzerParser) class(name string) terms.Recipe {
-	if p.take(":") {
+	if p.accept(":") {
 		off := p.tok.off
 		typ, _ := p.typeName(0)
 		if typ = baseType(typ); typ != "Analyzer" {
@@ -72,19 +72,19 @@ func (p *analyzerParser) class(name string) terms.Recipe {
 		}
 	}
 	p.expect("{", "only one class can be derived from")
-	for p.err == nil && !p.take("}") {
+	for p.err == nil && !p.accept("}") {
 		p.member(name)
 	}
 	if p.err != nil {
 		return terms.Recipe{}
 	}
-	if p.build.text != "" {
-		p.body(p.build)
+	if p.constructor.text != "" {
+		p.body(p.constructor)
 	}
-	if p.main.text != "" {
-		off := p.main.tok.off
-		result := p.body(p.main)
-		if result.what != aStream && p.err == nil {
+	if p.tokenStream.text != "" {
+		off := p.tokenStream.tok.off
+		result := p.body(p.tokenStream)
+		if result.kind != streamExpr && p.err == nil {
 			p.fail(off, "TokenStream returns no stream of terms", "end it with return new …Filter(…);")
 		}
 		return result.recipe
@@ -93,16 +93,16 @@ func (p *analyzerParser) class(name string) terms.Recipe {
 		p.fail(p.tok.off, "class "+name+" has no method TokenStream", "override TokenStream(string fieldName, TextReader reader)")
 		return terms.Recipe{}
 	}
-	return p.ofBase()
+	return p.baseRecipe()
 }
 
 // baseRecipe returns the recipe of the base class, with any stop words that were passed to it.
-func (p *analyzerParser) ofBase() terms.Recipe {
+func (p *analyzerParser) baseRecipe() terms.Recipe {
 	r := p.base.Recipe()
-	if p.drops.what == aSet {
+	if p.stopWords.kind == wordSetExpr {
 		for i := range r.Filters {
 			if r.Filters[i].Name == "Stop" {
-				r.Filters[i].Words = p.drops.words
+				r.Filters[i].Words = p.stopWords.words
 			}
 		}
 	}
@@ -118,13 +118,13 @@ func (p *analyzerParser) member(class string) {
 	for p.tok.kind == tokenName && modifiers[p.tok.text] {
 		p.advance()
 	}
-	if p.tok.word(class) && p.peek().is("(") {
+	if p.tok.isWord(class) && p.peek().is("(") {
 		p.advance()
 		p.parameters()
-		if p.take(":") {
-			p.handedOn()
+		if p.accept(":") {
+			p.baseCall()
 		}
-		p.build = p.skipBody()
+		p.constructor = p.skipBody()
 		return
 	}
 	if _, ok := p.typeName(0); !ok {
@@ -134,9 +134,9 @@ func (p *analyzerParser) member(class string) {
 	off := p.tok.off
 	name := p.expectName("a name")
 	if !p.tok.is("(") {
-		p.known[name] = made{}
-		if p.take("=") {
-			p.known[name] = p.value()
+		p.vars[name] = analyzerValue{}
+		if p.accept("=") {
+			p.vars[name] = p.value()
 		}
 		p.expect(";", "")
 		return
@@ -145,7 +145,7 @@ func (p *analyzerParser) member(class string) {
 	body := p.skipBody()
 	switch name {
 	case "TokenStream", "CreateComponents":
-		p.main = body
+		p.tokenStream = body
 	case "ReusableTokenStream": // produces the same terms, by contract
 	default:
 		p.fail(off, "the method "+name+" is not run here", "an analyzer is composed in TokenStream alone, of the filters that the server has")
@@ -153,11 +153,11 @@ func (p *analyzerParser) member(class string) {
 }
 
 // baseCall parses the base(…) call of a constructor.
-func (p *analyzerParser) handedOn() {
+func (p *analyzerParser) baseCall() {
 	p.expectName("base")
 	for _, v := range p.arguments() {
-		if v.what == aSet {
-			p.drops = v
+		if v.kind == wordSetExpr {
+			p.stopWords = v
 		}
 	}
 }
@@ -165,22 +165,22 @@ func (p *analyzerParser) handedOn() {
 // parameters parses the parameters of a method. The one of type TextReader is the text to analyze.
 func (p *analyzerParser) parameters() {
 	p.expect("(", "")
-	for p.err == nil && !p.take(")") {
+	for p.err == nil && !p.accept(")") {
 		typ, _ := p.typeName(0)
-		v := made{}
+		v := analyzerValue{}
 		if baseType(typ) == "TextReader" {
-			v.what = aReader
+			v.kind = readerExpr
 		}
-		p.known[p.expectName("the name of a parameter")] = v
-		p.take(",")
+		p.vars[p.expectName("the name of a parameter")] = v
+		p.accept(",")
 	}
 }
 
 // skipBody skips the body of a method, and returns a parser positioned at its start.
 func (p *analyzerParser) skipBody() parser {
 	at := p.parser
-	if p.take("=>") {
-		for p.tok.kind != tokenEnd && !p.take(";") {
+	if p.accept("=>") {
+		for p.tok.kind != tokenEnd && !p.accept(";") {
 			p.advance()
 		}
 		return at
@@ -199,15 +199,15 @@ func (p *analyzerParser) skipBody() parser {
 
 // body evaluates the statements of a method, and returns its result. It restores the parser's
 // position afterwards, unless there was an error.
-func (p *analyzerParser) body(at parser) (result made) {
+func (p *analyzerParser) body(at parser) (result analyzerValue) {
 	after := p.parser
 	p.parser = at
-	if p.take("=>") {
+	if p.accept("=>") {
 		result = p.value()
 	} else {
 		p.expect("{", "")
-		for p.err == nil && !p.take("}") {
-			if p.takeWord("return") {
+		for p.err == nil && !p.accept("}") {
+			if p.acceptWord("return") {
 				result = p.value()
 				p.expect(";", "")
 				break // the rest is unreachable, since there are no conditionals
@@ -224,7 +224,7 @@ func (p *analyzerParser) body(at parser) (result made) {
 // statement parses a declaration or an assignment.
 func (p *analyzerParser) statement() {
 	const hint = "TokenStream declares, assigns and returns; it has no conditions and no loops"
-	if p.takeWord("this") {
+	if p.acceptWord("this") {
 		p.expect(".", hint)
 	}
 	if p.tok.kind != tokenName || slices.Contains([]string{"if", "for", "foreach", "while", "switch", "throw", "try", "using", "lock"}, p.tok.text) {
@@ -239,6 +239,6 @@ func (p *analyzerParser) statement() {
 	}
 	name := p.expectName("a variable")
 	p.expect("=", hint)
-	p.known[name] = p.value()
+	p.vars[name] = p.value()
 	p.expect(";", hint)
 }

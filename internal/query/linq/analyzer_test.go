@@ -8,7 +8,7 @@ import (
 )
 
 // analyzerClass returns the C# source of a class Names with the given base class and members.
-func inClass(base, members string) string {
+func analyzerClass(base, members string) string {
 	return `using System.IO;
 using Lucene.Net.Analysis;
 
@@ -35,7 +35,7 @@ func TestCompileAnalyzer(t *testing.T) {
 		}
 	}
 	// The usual form: filters wrapped around a tokenizer.
-	f(inClass("Lucene.Net.Analysis.Analyzer", `public override TokenStream TokenStream(string fieldName, TextReader reader)
+	f(analyzerClass("Lucene.Net.Analysis.Analyzer", `public override TokenStream TokenStream(string fieldName, TextReader reader)
         {
             TokenStream result = new StandardTokenizer(Lucene.Net.Util.Version.LUCENE_30, reader);
             result = new StandardFilter(result);
@@ -44,14 +44,14 @@ func TestCompileAnalyzer(t *testing.T) {
             return new ASCIIFoldingFilter(result);
         }`), `{"Tokenizer":"Standard","Filters":["LowerCase","Stop","AsciiFolding"]}`)
 	// A built-in analyzer as the base class, with a filter added.
-	f(inClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30) { }
+	f(analyzerClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30) { }
         public override TokenStream TokenStream(string fieldName, System.IO.TextReader reader) => new PorterStemFilter(base.TokenStream(fieldName, reader));`),
 		`{"Tokenizer":"Standard","Filters":["LowerCase","Stop","PorterStem"]}`)
-	f(inClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30, new HashSet<string> { "von", "zu" }) { }`),
+	f(analyzerClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30, new HashSet<string> { "von", "zu" }) { }`),
 		`{"Tokenizer":"Standard","Filters":["LowerCase",{"Stop":["von","zu"]}]}`)
-	f(inClass("WhitespaceAnalyzer", ""), `{"Tokenizer":"Whitespace"}`)
+	f(analyzerClass("WhitespaceAnalyzer", ""), `{"Tokenizer":"Whitespace"}`)
 	// Fields declared in any order, one of them set by the constructor.
-	f(inClass("Analyzer", `public override TokenStream TokenStream(string field, TextReader text)
+	f(analyzerClass("Analyzer", `public override TokenStream TokenStream(string field, TextReader text)
         {
             var stream = new LowerCaseTokenizer(text);
             return new LengthFilter(new StopFilter(true, stream, _drop, ignoreCase: true), Shortest, 40);
@@ -61,7 +61,7 @@ func TestCompileAnalyzer(t *testing.T) {
         private readonly ISet<string> _drop;
         public Names() { this._drop = StopFilter.MakeStopSet(new[] { "von" }, "zu"); }`),
 		`{"Tokenizer":"Letter","Filters":["LowerCase",{"Stop":["von","zu"]},{"Length":[2,40]}]}`)
-	f(inClass("Analyzer", `protected override TokenStreamComponents CreateComponents(string f, TextReader reader) {
+	f(analyzerClass("Analyzer", `protected override TokenStreamComponents CreateComponents(string f, TextReader reader) {
 			var source = new EdgeNGramTokenizer(reader, Side.FRONT, 2, 5);
 			return new TokenStreamComponents(source, new LowerCaseFilter(LuceneVersion.LUCENE_48, source)); }`),
 		`{"Tokenizer":"Keyword","Filters":[{"EdgeNGram":[2,5]},"LowerCase"]}`)
@@ -76,15 +76,15 @@ func TestCompileAnalyzer_Refuses(t *testing.T) {
 			t.Errorf("%s\ngot %v, want %s", source, err, want)
 			return
 		}
-		wantPlace(t, source, err)
+		wantPosition(t, source, err)
 	}
 	method := func(body string) string {
-		return inClass("Analyzer", "public override TokenStream TokenStream(string name, TextReader reader) {\n"+body+"\n}")
+		return analyzerClass("Analyzer", "public override TokenStream TokenStream(string name, TextReader reader) {\n"+body+"\n}")
 	}
 	f("class Other : Analyzer {}", "Could not find type 'Names' in given assembly.")
 	f("", "Could not find type 'Names'")
-	f(inClass("Analyzer", ""), "has no method TokenStream")
-	f(inClass("CollationAnalyzer", ""), "no analyzer CollationAnalyzer to derive from")
+	f(analyzerClass("Analyzer", ""), "has no method TokenStream")
+	f(analyzerClass("CollationAnalyzer", ""), "no analyzer CollationAnalyzer to derive from")
 	f(method(`return new SoundexFilter(new LetterTokenizer(reader));`), "line 10, column 12: there is no SoundexFilter here")
 	f(method(`if (name == "x") return null;`), "no conditions and no loops")
 	f(method(`return new LowerCaseFilter(name);`), "LowerCaseFilter is not given a stream of terms")
@@ -95,7 +95,7 @@ func TestCompileAnalyzer_Refuses(t *testing.T) {
 	f(method(`return new LengthFilter(new LetterTokenizer(reader), 5, 2);`), "two numbers from 1 to 255")
 	f(method(`return File.ReadAllText("/etc/passwd");`), "the method File.ReadAllText is not known")
 	f(method(`return new LetterTokenizer(reader)`), "expected ';'")
-	f(inClass("Analyzer", `public int Gap() { return 7; }`), "the method Gap is not run here")
+	f(analyzerClass("Analyzer", `public int Gap() { return 7; }`), "the method Gap is not run here")
 	f(method("return "+strings.Repeat("(", 200)), "nest deeper than")
 	f(strings.Repeat(" ", linq.TextBytesMax+1), "longer than")
 	f("class Names : Analyzer { \xff }", "not UTF-8")
@@ -104,11 +104,11 @@ func TestCompileAnalyzer_Refuses(t *testing.T) {
 // FuzzCompileAnalyzer checks that any source either compiles to an analyzer or is rejected with a
 // position.
 func FuzzCompileAnalyzer(f *testing.F) {
-	f.Add(inClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30, new HashSet<string> { "von" }) { }`))
-	f.Add(inClass("Analyzer", `public override TokenStream TokenStream(string f, TextReader r) { var a = new NGramTokenizer(r, 1, 2); return new StopFilter(a, _s); } string _s = "";`))
+	f.Add(analyzerClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30, new HashSet<string> { "von" }) { }`))
+	f.Add(analyzerClass("Analyzer", `public override TokenStream TokenStream(string f, TextReader r) { var a = new NGramTokenizer(r, 1, 2); return new StopFilter(a, _s); } string _s = "";`))
 	f.Fuzz(func(t *testing.T, source string) {
 		if _, err := linq.CompileAnalyzer("Names", source); err != nil {
-			wantPlace(t, source, err)
+			wantPosition(t, source, err)
 		}
 	})
 }

@@ -10,47 +10,47 @@ import (
 )
 
 // analyzerValueKind is the type of an expression in an analyzer class, as far as it matters here.
-type madeKind uint8
+type analyzerValueKind uint8
 
 const (
-	aThing    madeKind = iota // an irrelevant value, such as a Lucene version
-	aReader                   // the text to analyze
-	aStream                   // a token stream
-	aSet                      // a set of words
-	aNumber                   // a number, or a boolean as 0 or 1
-	aText                     // a string
-	aAnalyzer                 // an analyzer, with its recipe
+	otherExpr    analyzerValueKind = iota // an irrelevant value, such as a Lucene version
+	readerExpr                            // the text to analyze
+	streamExpr                            // a token stream
+	wordSetExpr                           // a set of words
+	numberExpr                            // a number, or a boolean as 0 or 1
+	stringExpr                            // a string
+	analyzerExpr                          // an analyzer, with its recipe
 )
 
 // analyzerValue is the symbolic value of an expression in an analyzer class.
-type made struct {
-	what   madeKind
+type analyzerValue struct {
+	kind   analyzerValueKind
 	recipe terms.Recipe
 	words  []string // for wordSetExpr; nil means the default English stop words
 	text   string
 	number int
-	truth  bool // number represents a boolean
+	isBool bool // number represents a boolean
 }
 
 // value parses and evaluates an expression.
-func (p *analyzerParser) value() made {
+func (p *analyzerParser) value() analyzerValue {
 	defer p.enter()()
-	var v made
+	var v analyzerValue
 	switch {
-	case p.tok.kind == tokenText:
-		v = made{what: aText, text: p.tok.text}
+	case p.tok.kind == tokenString:
+		v = analyzerValue{kind: stringExpr, text: p.tok.text}
 		p.advance()
 	case p.tok.kind == tokenNumber:
 		n, _ := strconv.Atoi(p.tok.text)
-		v = made{what: aNumber, number: n}
+		v = analyzerValue{kind: numberExpr, number: n}
 		p.advance()
-	case p.takeWord("true"):
-		v = made{what: aNumber, number: 1, truth: true}
-	case p.takeWord("false"):
-		v = made{what: aNumber, truth: true}
-	case p.takeWord("new"):
+	case p.acceptWord("true"):
+		v = analyzerValue{kind: numberExpr, number: 1, isBool: true}
+	case p.acceptWord("false"):
+		v = analyzerValue{kind: numberExpr, isBool: true}
+	case p.acceptWord("new"):
 		v = p.newObject()
-	case p.take("("):
+	case p.accept("("):
 		v = p.value()
 		p.expect(")", "")
 	case p.tok.kind == tokenName:
@@ -58,79 +58,79 @@ func (p *analyzerParser) value() made {
 	default:
 		p.unexpected("a value", "")
 	}
-	for p.err == nil && p.take(".") {
-		v = p.methodOf(v)
+	for p.err == nil && p.accept(".") {
+		v = p.methodCall(v)
 	}
 	return v
 }
 
 // named evaluates a variable, or a static member of a class.
-func (p *analyzerParser) named() made {
+func (p *analyzerParser) named() analyzerValue {
 	off, first := p.tok.off, p.tok.text
 	p.advance()
-	if first == "this" && p.take(".") {
+	if first == "this" && p.accept(".") {
 		off, first = p.tok.off, p.expectName("a field")
 	}
-	if v, ok := p.known[first]; ok {
+	if v, ok := p.vars[first]; ok {
 		return v
 	}
 	names := []string{first}
-	for n := 0; p.chained(n) && p.take("."); n++ {
+	for n := 0; p.checkChain(n) && p.accept("."); n++ {
 		names = append(names, p.expectName("a member"))
 	}
 	path, last := strings.Join(names, "."), names[len(names)-1]
 	owner := baseType(strings.TrimSuffix(path, "."+last))
 	if p.tok.is("(") {
-		return p.calledOf(off, owner, last, p.arguments())
+		return p.staticCall(off, owner, last, p.arguments())
 	}
 	switch {
 	case last == "ENGLISH_STOP_WORDS_SET" || last == "STOP_WORDS_SET":
-		return made{what: aSet}
+		return analyzerValue{kind: wordSetExpr}
 	case owner == "Version" || owner == "LuceneVersion" || owner == "Side":
-		return made{what: aText, text: last}
+		return analyzerValue{kind: stringExpr, text: last}
 	}
 	p.fail(off, "'"+path+"' is not known", "")
-	return made{}
+	return analyzerValue{}
 }
 
 // staticCall evaluates a call of a static method, or of a method of the base class.
-func (p *analyzerParser) calledOf(off int, class, method string, args []made) made {
+func (p *analyzerParser) staticCall(off int, class, method string, args []analyzerValue) analyzerValue {
 	switch {
 	case class == "base" && (method == "TokenStream" || method == "CreateComponents") && p.base != nil:
-		return made{what: aStream, recipe: p.ofBase()}
+		return analyzerValue{kind: streamExpr, recipe: p.baseRecipe()}
 	case class == "StopFilter" && method == "MakeStopSet", class == "CharArraySet" && (method == "UnmodifiableSet" || method == "Copy"):
 		return setOf(args)
 	case strings.HasPrefix(method, "GetEnablePositionIncrements"):
-		return made{what: aNumber, number: 1, truth: true}
+		return analyzerValue{kind: numberExpr, number: 1, isBool: true}
 	}
 	p.fail(off, "the method "+class+"."+method+" is not known", "")
-	return made{}
+	return analyzerValue{}
 }
 
 // methodCall parses and evaluates a method call on v.
-func (p *analyzerParser) methodOf(v made) made {
+func (p *analyzerParser) methodCall(v analyzerValue) analyzerValue {
 	off := p.tok.off
 	name := p.expectName("a method")
 	if p.tok.is("(") {
 		p.arguments()
 	}
-	if v.what == aAnalyzer && name == "TokenStream" {
-		return made{what: aStream, recipe: v.recipe}
+	if v.kind == analyzerExpr && name == "TokenStream" {
+		return analyzerValue{kind: streamExpr, recipe: v.recipe}
 	}
 	p.fail(off, "the member "+name+" is not known", "")
-	return made{}
+	return analyzerValue{}
 }
 
 // setOf returns the set of the words in all values.
-func setOf(values []made) made {
-	set := made{what: aSet, words: []string{}}
+func setOf(values []analyzerValue) analyzerValue {
+	set := analyzerValue{kind: wordSetExpr, words: []string{}}
 	for _, v := range values {
 		switch {
-		case v.what == aText:
+		case v.kind == stringExpr:
 			set.words = append(set.words, v.text)
-		case v.what == aSet && v.words == nil:
+		case v.kind == wordSetExpr && v.words == nil:
 			return v
-		case v.what == aSet:
+		case v.kind == wordSetExpr:
 			set.words = append(set.words, v.words...)
 		}
 	}
@@ -138,13 +138,13 @@ func setOf(values []made) made {
 }
 
 // arguments parses an argument list. It ignores the names of named arguments.
-func (p *analyzerParser) arguments() []made {
+func (p *analyzerParser) arguments() []analyzerValue {
 	p.expect("(", "")
 	return p.valuesUntil(")")
 }
 
-func (p *analyzerParser) valuesUntil(end string) (list []made) {
-	for p.err == nil && !p.take(end) {
+func (p *analyzerParser) valuesUntil(end string) (list []analyzerValue) {
+	for p.err == nil && !p.accept(end) {
 		if p.tok.kind == tokenName && p.peek().is(":") {
 			p.advance()
 			p.advance()
@@ -158,7 +158,7 @@ func (p *analyzerParser) valuesUntil(end string) (list []made) {
 }
 
 // newObject parses the expression after new: a type with arguments, or with words in braces.
-func (p *analyzerParser) newObject() made {
+func (p *analyzerParser) newObject() analyzerValue {
 	off, typ := p.tok.off, "[]"
 	if !p.tok.is("[") {
 		typ, _ = p.typeName(0)
@@ -166,21 +166,21 @@ func (p *analyzerParser) newObject() made {
 		p.advance()
 		p.expect("]", "")
 	}
-	var args []made
+	var args []analyzerValue
 	if p.tok.is("(") {
 		args = p.arguments()
 	}
-	if p.take("{") {
+	if p.accept("{") {
 		args = append(args, p.valuesUntil("}")...)
 	}
 	if p.err != nil {
-		return made{}
+		return analyzerValue{}
 	}
-	return p.constructed(off, typ, args)
+	return p.construct(off, typ, args)
 }
 
 // construct evaluates a constructor call.
-func (p *analyzerParser) constructed(off int, typ string, args []made) made {
+func (p *analyzerParser) construct(off int, typ string, args []analyzerValue) analyzerValue {
 	if i := strings.IndexAny(typ, "<["); i >= 0 {
 		return setOf(args)
 	}
@@ -188,42 +188,42 @@ func (p *analyzerParser) constructed(off int, typ string, args []made) made {
 	if typ == "CharArraySet" {
 		return setOf(args)
 	}
-	if first, ok := tokenizersOfLucene[typ]; ok {
-		if !slices.ContainsFunc(args, func(v made) bool { return v.what == aReader }) {
+	if first, ok := luceneTokenizers[typ]; ok {
+		if !slices.ContainsFunc(args, func(v analyzerValue) bool { return v.kind == readerExpr }) {
 			p.fail(off, typ+" is not given the text", "hand the TextReader to it")
 		}
-		return p.stepped(made{what: aStream, recipe: terms.Recipe{Tokenizer: first}}, off, typ, args)
+		return p.addStep(analyzerValue{kind: streamExpr, recipe: terms.Recipe{Tokenizer: first}}, off, typ, args)
 	}
-	if _, ok := filtersOfLucene[typ]; ok {
-		i := slices.IndexFunc(args, func(v made) bool { return v.what == aStream })
+	if _, ok := luceneFilters[typ]; ok {
+		i := slices.IndexFunc(args, func(v analyzerValue) bool { return v.kind == streamExpr })
 		if i < 0 {
 			p.fail(off, typ+" is not given a stream of terms", "hand a tokenizer or another filter to it")
-			return made{}
+			return analyzerValue{}
 		}
-		return p.stepped(args[i], off, typ, args)
+		return p.addStep(args[i], off, typ, args)
 	}
 	switch a, ok := terms.Find(typ); {
 	case ok:
-		return made{what: aAnalyzer, recipe: a.Recipe()}
+		return analyzerValue{kind: analyzerExpr, recipe: a.Recipe()}
 	case typ == "TokenStreamComponents" && len(args) > 0:
 		return args[len(args)-1]
 	}
-	p.fail(off, "there is no "+typ+" here", "there are "+strings.Join(classesOfLucene(), ", "))
-	return made{}
+	p.fail(off, "there is no "+typ+" here", "there are "+strings.Join(luceneClasses(), ", "))
+	return analyzerValue{}
 }
 
 // luceneTokenizers maps Lucene classes to the equivalent tokenizers. tokenizerSteps lists the
 // filters that some of them imply.
-var tokenizersOfLucene = map[string]string{
+var luceneTokenizers = map[string]string{
 	"StandardTokenizer": "Standard", "ClassicTokenizer": "Standard", "LetterTokenizer": "Letter", "LowerCaseTokenizer": "Letter", "WhitespaceTokenizer": "Whitespace",
 	"KeywordTokenizer": "Keyword", "LowerCaseKeywordTokenizer": "Keyword", "NGramTokenizer": "Keyword", "EdgeNGramTokenizer": "Keyword",
 }
 
 // luceneFilters maps Lucene classes to the equivalent filters. A nil step means that the tokenizer
 // already does that work.
-var filtersOfLucene = map[string]func(args []made) (s *terms.Step, wrong string){
-	"StandardFilter":        func([]made) (*terms.Step, string) { return nil, "" },
-	"ClassicFilter":         func([]made) (*terms.Step, string) { return nil, "" },
+var luceneFilters = map[string]func(args []analyzerValue) (s *terms.Step, problem string){
+	"StandardFilter":        func([]analyzerValue) (*terms.Step, string) { return nil, "" },
+	"ClassicFilter":         func([]analyzerValue) (*terms.Step, string) { return nil, "" },
 	"LowerCaseFilter":       plainStep("LowerCase"),
 	"ASCIIFoldingFilter":    plainStep("AsciiFolding"),
 	"ISOLatin1AccentFilter": plainStep("AsciiFolding"),
@@ -236,68 +236,68 @@ var filtersOfLucene = map[string]func(args []made) (s *terms.Step, wrong string)
 }
 
 // tokenizerSteps holds the filters that some Lucene tokenizers apply in addition to tokenizing.
-var stepsOfTokenizers = map[string]func(args []made) (s *terms.Step, wrong string){
+var tokenizerSteps = map[string]func(args []analyzerValue) (s *terms.Step, problem string){
 	"LowerCaseTokenizer":        plainStep("LowerCase"),
 	"LowerCaseKeywordTokenizer": plainStep("LowerCase"),
 	"NGramTokenizer":            numbersStep("NGram", []int{1, 2}),
 	"EdgeNGramTokenizer":        numbersStep("EdgeNGram", []int{1, 1}),
 }
 
-func classesOfLucene() []string {
-	return append(slices.Sorted(maps.Keys(tokenizersOfLucene)), slices.Sorted(maps.Keys(filtersOfLucene))...)
+func luceneClasses() []string {
+	return append(slices.Sorted(maps.Keys(luceneTokenizers)), slices.Sorted(maps.Keys(luceneFilters))...)
 }
 
 // addStep adds the filter that class typ applies, if any, to a stream.
-func (p *analyzerParser) stepped(stream made, off int, typ string, args []made) made {
-	make := filtersOfLucene[typ]
-	if make == nil {
-		make = stepsOfTokenizers[typ]
+func (p *analyzerParser) addStep(stream analyzerValue, off int, typ string, args []analyzerValue) analyzerValue {
+	newStep := luceneFilters[typ]
+	if newStep == nil {
+		newStep = tokenizerSteps[typ]
 	}
-	if make == nil {
+	if newStep == nil {
 		return stream
 	}
-	step, wrong := make(args)
+	step, problem := newStep(args)
 	switch {
-	case wrong != "":
-		p.fail(off, typ+" "+wrong, "")
+	case problem != "":
+		p.fail(off, typ+" "+problem, "")
 	case step != nil:
 		stream.recipe.Filters = append(slices.Clone(stream.recipe.Filters), *step)
 	}
 	return stream
 }
 
-func plainStep(name string) func([]made) (*terms.Step, string) {
-	return func([]made) (*terms.Step, string) { return &terms.Step{Name: name}, "" }
+func plainStep(name string) func([]analyzerValue) (*terms.Step, string) {
+	return func([]analyzerValue) (*terms.Step, string) { return &terms.Step{Name: name}, "" }
 }
 
 // numbersStep returns a constructor for a step that takes the last two numeric arguments.
-func numbersStep(name string, usual []int) func([]made) (*terms.Step, string) {
-	return func(args []made) (*terms.Step, string) {
+func numbersStep(name string, defaults []int) func([]analyzerValue) (*terms.Step, string) {
+	return func(args []analyzerValue) (*terms.Step, string) {
 		var n []int
 		for _, v := range args {
 			switch {
-			case v.what == aNumber && !v.truth:
+			case v.kind == numberExpr && !v.isBool:
 				n = append(n, v.number)
-			case v.what == aText && strings.EqualFold(v.text, "BACK"):
+			case v.kind == stringExpr && strings.EqualFold(v.text, "BACK"):
 				return nil, "takes pieces from the end, which is not possible here"
 			}
 		}
 		switch {
 		case len(n) >= 2:
 			return &terms.Step{Name: name, Numbers: n[len(n)-2:]}, ""
-		case len(n) == 0 && usual != nil:
-			return &terms.Step{Name: name, Numbers: usual}, ""
+		case len(n) == 0 && defaults != nil:
+			return &terms.Step{Name: name, Numbers: defaults}, ""
 		}
 		return nil, "needs the lowest and the highest number of characters"
 	}
 }
 
-func stopFilter(args []made) (*terms.Step, string) {
+func stopFilter(args []analyzerValue) (*terms.Step, string) {
 	for i, v := range args {
-		if v.what != aSet {
+		if v.kind != wordSetExpr {
 			continue
 		}
-		if i+1 < len(args) && args[i+1].truth && args[i+1].number == 1 && !lowered(args) {
+		if i+1 < len(args) && args[i+1].isBool && args[i+1].number == 1 && !isLowercased(args) {
 			return nil, "cannot ignore letters' case: put a LowerCaseFilter before it"
 		}
 		return &terms.Step{Name: "Stop", Words: v.words}, ""
@@ -306,8 +306,8 @@ func stopFilter(args []made) (*terms.Step, string) {
 }
 
 // isLowercased reports whether the stream among the arguments has passed a LowerCase filter.
-func lowered(args []made) bool {
-	return slices.ContainsFunc(args, func(v made) bool {
-		return v.what == aStream && slices.ContainsFunc(v.recipe.Filters, func(s terms.Step) bool { return s.Name == "LowerCase" })
+func isLowercased(args []analyzerValue) bool {
+	return slices.ContainsFunc(args, func(v analyzerValue) bool {
+		return v.kind == streamExpr && slices.ContainsFunc(v.recipe.Filters, func(s terms.Step) bool { return s.Name == "LowerCase" })
 	})
 }

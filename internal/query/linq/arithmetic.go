@@ -9,7 +9,7 @@ import (
 
 // alignScales returns the coefficients of a and b at a common scale. ok is false if that overflows,
 // or if one of them is not of kind decimal.
-func aligned(a, b value) (x, y int64, scale int, ok bool) {
+func alignScales(a, b value) (x, y int64, scale int, ok bool) {
 	if a.kind != decimal || b.kind != decimal {
 		return 0, 0, 0, false
 	}
@@ -17,15 +17,15 @@ func aligned(a, b value) (x, y int64, scale int, ok bool) {
 	switch {
 	case a.scale < b.scale:
 		scale = int(b.scale)
-		x, ok = times(x, powers[b.scale-a.scale])
+		x, ok = mulInt64(x, powers[b.scale-a.scale])
 	case a.scale > b.scale:
-		y, ok = times(y, powers[a.scale-b.scale])
+		y, ok = mulInt64(y, powers[a.scale-b.scale])
 	}
 	return x, y, scale, ok
 }
 
 // mulInt64 returns a * b, and false if that overflows.
-func times(a, b int64) (int64, bool) {
+func mulInt64(a, b int64) (int64, bool) {
 	high, low := bits.Mul64(magnitude(a), magnitude(b))
 	if high != 0 || low > math.MaxInt64 {
 		return 0, false
@@ -44,11 +44,11 @@ func magnitude(n int64) uint64 {
 }
 
 func compareNumbers(a, b value) int {
-	if x, y, _, ok := aligned(a, b); ok {
+	if x, y, _, ok := alignScales(a, b); ok {
 		return compareInts(x, y)
 	}
 	if a.kind != double && b.kind != double {
-		return a.exact().Cmp(b.exact())
+		return a.toDecimal().Cmp(b.toDecimal())
 	}
 	x, y := a.float(), b.float()
 	switch {
@@ -63,11 +63,11 @@ func compareNumbers(a, b value) int {
 // slowPath performs an operation whose result does not fit kind decimal. It computes exactly, or
 // rounds like .NET's decimal. It uses float64 if an operand has that type, or if the result is too
 // large or too small.
-func calculated(a, b value, exact func(a, b dec.Decimal) (dec.Decimal, bool), float func(a, b float64) float64) value {
+func slowPath(a, b value, exact func(a, b dec.Decimal) (dec.Decimal, bool), float func(a, b float64) float64) value {
 	typ := max(a.typ, b.typ)
 	if typ != doubleType && a.kind != double && b.kind != double {
-		if d, ok := exact(a.exact(), b.exact()); ok {
-			v := exactValue(d)
+		if d, ok := exact(a.toDecimal(), b.toDecimal()); ok {
+			v := fromDecimal(d)
 			v.typ = typ
 			return v
 		}
@@ -78,14 +78,14 @@ func calculated(a, b value, exact func(a, b dec.Decimal) (dec.Decimal, bool), fl
 }
 
 func add(a, b value) value {
-	if x, y, scale, ok := aligned(a, b); ok {
+	if x, y, scale, ok := alignScales(a, b); ok {
 		if sum := x + y; (sum > x) == (y > 0) {
 			v := decimalValue(sum, scale)
 			v.typ = max(a.typ, b.typ)
 			return v
 		}
 	}
-	return calculated(a, b, dec.Decimal.Add, func(x, y float64) float64 { return x + y })
+	return slowPath(a, b, dec.Decimal.Add, func(x, y float64) float64 { return x + y })
 }
 
 func negate(a value) value {
@@ -97,27 +97,27 @@ func negate(a value) value {
 		v.typ = a.typ
 		return v
 	}
-	v := exactValue(a.exact().Neg())
+	v := fromDecimal(a.toDecimal().Neg())
 	v.typ = a.typ
 	return v
 }
 
 func multiply(a, b value) value {
 	if a.kind == decimal && b.kind == decimal && int(a.scale)+int(b.scale) <= scaleMax {
-		if n, ok := times(a.num, b.num); ok {
+		if n, ok := mulInt64(a.num, b.num); ok {
 			v := decimalValue(n, int(a.scale)+int(b.scale))
 			v.typ = max(a.typ, b.typ)
 			return v
 		}
 	}
-	return calculated(a, b, dec.Decimal.Mul, func(x, y float64) float64 { return x * y })
+	return slowPath(a, b, dec.Decimal.Mul, func(x, y float64) float64 { return x * y })
 }
 
 // divide returns a / b as C# does, truncating if both are integers. b must not be zero.
 func divide(a, b value) value {
-	if a.typ == wholeType && b.typ == wholeType {
+	if a.typ == integerType && b.typ == integerType {
 		if a.kind == decimal && b.kind == decimal && b.num != -1 {
-			return wholeValue(a.num / b.num)
+			return intValue(a.num / b.num)
 		}
 		return truncate(ratio(a, b))
 	}
@@ -126,12 +126,12 @@ func divide(a, b value) value {
 
 // ratio returns a / b including its fraction. b must not be zero.
 func ratio(a, b value) value {
-	if x, y, _, ok := aligned(a, b); ok && y != -1 {
+	if x, y, _, ok := alignScales(a, b); ok && y != -1 {
 		whole, rest := x/y, x%y
-		if places := placesOf(rest, y); places >= 0 {
+		if places := fractionDigits(rest, y); places >= 0 {
 			high, low := bits.Mul64(magnitude(rest), uint64(powers[places]))
 			part, _ := bits.Div64(high, low, magnitude(y))
-			if scaled, ok := times(whole, powers[places]); ok && magnitude(scaled)+part < math.MaxInt64 {
+			if scaled, ok := mulInt64(whole, powers[places]); ok && magnitude(scaled)+part < math.MaxInt64 {
 				if (x < 0) != (y < 0) {
 					part = -part
 				}
@@ -141,12 +141,12 @@ func ratio(a, b value) value {
 			}
 		}
 	}
-	return calculated(a, b, dec.Decimal.Quo, func(x, y float64) float64 { return x / y })
+	return slowPath(a, b, dec.Decimal.Quo, func(x, y float64) float64 { return x / y })
 }
 
 // fractionDigits returns a number of fractional digits that is enough to represent rest / y
 // exactly, or -1 if that takes more than scaleMax.
-func placesOf(rest, y int64) int {
+func fractionDigits(rest, y int64) int {
 	if rest == 0 {
 		return 0
 	}
@@ -164,12 +164,12 @@ func placesOf(rest, y int64) int {
 
 // remainder returns a % b. b must not be zero.
 func remainder(a, b value) value {
-	if x, y, scale, ok := aligned(a, b); ok && y != -1 {
+	if x, y, scale, ok := alignScales(a, b); ok && y != -1 {
 		v := decimalValue(x%y, scale)
 		v.typ = max(a.typ, b.typ)
 		return v
 	}
-	return calculated(a, b, func(a, b dec.Decimal) (dec.Decimal, bool) { return a.Rem(b), true }, math.Mod)
+	return slowPath(a, b, func(a, b dec.Decimal) (dec.Decimal, bool) { return a.Rem(b), true }, math.Mod)
 }
 
 // truncate returns a without its fraction.
@@ -179,22 +179,22 @@ func truncate(a value) value { return rounded(a, 0, dec.ToZero) }
 var floatRoundings = [...]func(float64) float64{dec.ToEven: math.RoundToEven, dec.AwayFromZero: math.Round, dec.ToZero: math.Trunc, dec.Down: math.Floor, dec.Up: math.Ceil}
 
 // rounded rounds a to at most the given number of fractional digits.
-func rounded(a value, places int, how dec.Rounding) value {
+func rounded(a value, places int, mode dec.Rounding) value {
 	if a.kind != double {
 		if int(a.scale) <= places {
 			return a
 		}
-		if a.kind == decimal && places == 0 && how == dec.ToZero {
+		if a.kind == decimal && places == 0 && mode == dec.ToZero {
 			return value{kind: decimal, typ: a.typ, num: a.num / powers[a.scale]}
 		}
-		if d, ok := a.exact().Round(places, how); ok {
-			v := exactValue(d)
+		if d, ok := a.toDecimal().Round(places, mode); ok {
+			v := fromDecimal(d)
 			v.typ = a.typ
 			return v
 		}
 	}
 	places = min(places, scaleMax)
-	f := floatRoundings[how](a.float() * float64(powers[places]))
+	f := floatRoundings[mode](a.float() * float64(powers[places]))
 	if size := math.Abs(f); size < 1<<53 || places == 0 && size < 1<<63 {
 		v := decimalValue(int64(f), places)
 		v.typ = a.typ

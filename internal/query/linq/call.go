@@ -45,13 +45,13 @@ type lambda struct {
 }
 
 // call1 calls f with one argument.
-func (f lambda) on(r *run, v value) value {
+func (f lambda) call1(r *run, v value) value {
 	r.vars[f.slots[0]] = v
 	return f.body(r)
 }
 
 // call2 calls f with two arguments, or only with the first if it has one parameter.
-func (f lambda) on2(r *run, a, b value) value {
+func (f lambda) call2(r *run, a, b value) value {
 	r.vars[f.slots[0]] = a
 	if len(f.slots) > 1 {
 		r.vars[f.slots[1]] = b
@@ -60,7 +60,7 @@ func (f lambda) on2(r *run, a, b value) value {
 }
 
 // reduceFunctions lists the functions that a reduce may use, because they need no document.
-var functionsOfReduce = []string{"Recurse", "AsJson", "AsDateOnly", "AsTimeOnly", "TryConvert"}
+var reduceFunctions = []string{"Recurse", "AsJson", "AsDateOnly", "AsTimeOnly", "TryConvert"}
 
 func (c *compiler) call(n *callNode) expr {
 	switch callee := n.callee.(type) {
@@ -69,13 +69,13 @@ func (c *compiler) call(n *callNode) expr {
 		if !ok {
 			return c.fail(n.at(), "the function '"+callee.name+"' is not known", suggest(callee.name, functions))
 		}
-		if c.reduces && !slices.Contains(functionsOfReduce, callee.name) {
+		if c.inReduce && !slices.Contains(reduceFunctions, callee.name) {
 			return c.fail(n.at(), callee.name+" cannot be used in a reduce", "use it in the map: a reduce has no access to documents")
 		}
 		c.dynamic = c.dynamic || callee.name == "CreateField"
 		e := c.builtin(n, callee.name, f, nil)
 		if callee.name == "TryConvert" {
-			return c.tried(n, e)
+			return c.tryConvert(n, e)
 		}
 		return e
 	case *memberNode:
@@ -91,7 +91,7 @@ func (c *compiler) call(n *callNode) expr {
 		}
 		e := c.builtin(n, callee.name, f, callee.target)
 		if callee.name == "Value" && n.typ != "" {
-			return c.converted(n.at(), n.typ, e)
+			return c.convert(n.at(), n.typ, e)
 		}
 		return e
 	}
@@ -125,16 +125,16 @@ func (c *compiler) static(n *callNode, class, name string) expr {
 	full := class + "." + name
 	// an extension method in its static form
 	if _, ok := statics[full]; !ok && isEnumerable(class) && len(n.args) > 0 {
-		return c.call(&callNode{n.place, &memberNode{n.place, n.args[0], name}, n.typ, n.args[1:]})
+		return c.call(&callNode{n.pos, &memberNode{n.pos, n.args[0], name}, n.typ, n.args[1:]})
 	}
-	if c.reduces && class == "NoTracking" {
+	if c.inReduce && class == "NoTracking" {
 		return c.fail(n.at(), "documents cannot be loaded in a reduce", "load them in the map")
 	}
 	if f, ok := statics[full]; ok {
 		return c.builtin(n, full, f, nil)
 	}
 	if target, ok := conversionOf(class); ok && name == "Parse" {
-		return c.parsed(n, class, target)
+		return c.parseCall(n, class, target)
 	}
 	return c.fail(n.at(), "'"+full+"' is not known", "only what is built in can be called: "+suggestClass(class))
 }
@@ -213,8 +213,8 @@ func (c *compiler) lambda(n node) lambda {
 	}
 	if m, ok := n.(*memberNode); ok { // the method group int.Parse means x => int.Parse(x)
 		if _, ok := c.class(m.target); ok {
-			item := &nameNode{m.place, "(item)"}
-			n = &lambdaNode{m.place, []string{item.name}, &callNode{m.place, m, "", []node{item}}}
+			item := &nameNode{m.pos, "(item)"}
+			n = &lambdaNode{m.pos, []string{item.name}, &callNode{m.pos, m, "", []node{item}}}
 		}
 	}
 	l, ok := n.(*lambdaNode)
@@ -226,13 +226,13 @@ func (c *compiler) lambda(n node) lambda {
 		c.fail(n.at(), "functions take one or two parameters", "")
 		return lambda{}
 	}
-	outside := len(c.scope)
+	scopeLen := len(c.scope)
 	f := lambda{}
 	for _, p := range l.params {
-		f.slots = append(f.slots, c.variable(p))
+		f.slots = append(f.slots, c.declare(p))
 	}
 	f.body = c.expr(l.body).eval
-	c.scope = c.scope[:outside]
+	c.scope = c.scope[:scopeLen]
 	return f
 }
 
@@ -258,7 +258,7 @@ func (c *compiler) positional(name string, args []node) []node {
 			return args // compiling the argument reports the unknown name
 		}
 		for len(sorted) <= at {
-			sorted = append(sorted, &literalNode{place: f.place})
+			sorted = append(sorted, &literalNode{pos: f.pos})
 		}
 		sorted[at] = f.value
 	}

@@ -25,17 +25,17 @@ func (c *compiler) clauses(n node) []clause {
 		}
 		args := n.args
 		if class, ok := m.target.(*nameNode); ok && isEnumerable(class.name) && len(args) > 0 {
-			m, args = &memberNode{m.place, args[0], m.name}, args[1:]
+			m, args = &memberNode{m.pos, args[0], m.name}, args[1:]
 		}
-		if all, ok := c.chained(n, m, args); ok {
+		if all, ok := c.methodClauses(n, m, args); ok {
 			return all
 		}
 	}
-	return []clause{{place: place(n.at()), kind: fromClause, value: n}}
+	return []clause{{pos: pos(n.at()), kind: fromClause, value: n}}
 }
 
 // methodClauses converts the call m(args) to clauses, if there are equivalent ones.
-func (c *compiler) chained(n *callNode, m *memberNode, args []node) ([]clause, bool) {
+func (c *compiler) methodClauses(n *callNode, m *memberNode, args []node) ([]clause, bool) {
 	switch m.name {
 	case "ToList", "ToArray", "AsEnumerable", "AsQueryable":
 		return c.clauses(m.target), len(args) == 0
@@ -54,40 +54,40 @@ func (c *compiler) chained(n *callNode, m *memberNode, args []node) ([]clause, b
 		}
 		lambdas[i] = l
 	}
-	if most := map[string]int{"SelectMany": 2, "GroupBy": 3}[m.name]; len(lambdas) == 0 || len(lambdas) > max(1, most) {
+	if lambdasMax := map[string]int{"SelectMany": 2, "GroupBy": 3}[m.name]; len(lambdas) == 0 || len(lambdas) > max(1, lambdasMax) {
 		return nil, false
 	}
-	return c.link(n.place, m, lambdas), true
+	return c.appendMethod(n.pos, m, lambdas), true
 }
 
 // appendMethod returns the clauses of m's receiver, followed by the clauses for the method.
-func (c *compiler) link(at place, m *memberNode, lambdas []*lambdaNode) []clause {
+func (c *compiler) appendMethod(at pos, m *memberNode, lambdas []*lambdaNode) []clause {
 	all := slices.Clone(c.clauses(m.target))
 	fn := lambdas[0]
 	item := &nameNode{at, fn.params[0]}
 	all[len(all)-1].name = item.name
 	switch m.name {
 	case "Select":
-		return append(all, clause{place: at, kind: selectClause, value: fn.body})
+		return append(all, clause{pos: at, kind: selectClause, value: fn.body})
 	case "Where":
-		all = append(all, clause{place: at, kind: whereClause, value: fn.body})
+		all = append(all, clause{pos: at, kind: whereClause, value: fn.body})
 	case "SelectMany":
-		return many(at, append(all, clause{kind: nestClause}), c.clauses(fn.body), item, lambdas[1:])
+		return appendSelectMany(at, append(all, clause{kind: nestClause}), c.clauses(fn.body), item, lambdas[1:])
 	case "GroupBy":
-		return grouped(at, all, fn, lambdas[1:])
+		return appendGroupBy(at, all, fn, lambdas[1:])
 	default:
 		descending := m.name == "OrderByDescending" || m.name == "ThenByDescending"
-		all = append(all, clause{place: at, kind: orderClause, value: fn.body, descending: descending})
+		all = append(all, clause{pos: at, kind: orderClause, value: fn.body, descending: descending})
 	}
-	return append(all, clause{place: at, kind: selectClause, value: item})
+	return append(all, clause{pos: at, kind: selectClause, value: item})
 }
 
 // appendGroupBy appends the clauses for GroupBy. others holds the optional element selector and
 // result selector.
-func grouped(at place, all []clause, key *lambdaNode, others []*lambdaNode) []clause {
-	g := clause{place: at, kind: groupClause, key: key.body, value: &nameNode{at, key.params[0]}}
+func appendGroupBy(at pos, all []clause, key *lambdaNode, others []*lambdaNode) []clause {
+	g := clause{pos: at, kind: groupClause, key: key.body, value: &nameNode{at, key.params[0]}}
 	if len(others) > 0 && len(others[0].params) == 1 {
-		all = append(all, clause{place: at, kind: letClause, name: others[0].params[0], value: g.value})
+		all = append(all, clause{pos: at, kind: letClause, name: others[0].params[0], value: g.value})
 		g.value, others = others[0].body, others[1:]
 	}
 	if len(others) == 0 || len(others[0].params) != 2 {
@@ -95,13 +95,13 @@ func grouped(at place, all []clause, key *lambdaNode, others []*lambdaNode) []cl
 	}
 	result := others[0]
 	g.name = result.params[1]
-	all = append(all, g, clause{place: at, kind: letClause, name: result.params[0], value: &memberNode{at, &nameNode{at, g.name}, "Key"}})
-	return append(all, clause{place: at, kind: selectClause, value: result.body})
+	all = append(all, g, clause{pos: at, kind: letClause, name: result.params[0], value: &memberNode{at, &nameNode{at, g.name}, "Key"}})
+	return append(all, clause{pos: at, kind: selectClause, value: result.body})
 }
 
 // appendSelectMany appends the clauses for SelectMany, which iterates over inner for each item.
 // result holds the optional result selector.
-func many(at place, all, inner []clause, item node, result []*lambdaNode) []clause {
+func appendSelectMany(at pos, all, inner []clause, item node, result []*lambdaNode) []clause {
 	all = append(all, inner...)
 	if len(result) == 0 {
 		return all
@@ -110,6 +110,6 @@ func many(at place, all, inner []clause, item node, result []*lambdaNode) []clau
 	if len(params) > 1 {
 		all[len(all)-1].name = params[1]
 	}
-	all = append(all, clause{place: at, kind: letClause, name: params[0], value: item})
-	return append(all, clause{place: at, kind: selectClause, value: result[0].body})
+	all = append(all, clause{pos: at, kind: letClause, name: params[0], value: item})
+	return append(all, clause{pos: at, kind: selectClause, value: result[0].body})
 }

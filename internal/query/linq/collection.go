@@ -7,8 +7,10 @@ var collectionMethods = map[string]builtin{
 	"Exists":     {"f", func(c call) value { return boolValue(len(c.matching()) > 0) }},
 	"TrueForAll": {"f", func(c call) value { return boolValue(len(c.matching()) == len(c.items())) }},
 	"Find":       {"f", first}, "FindLast": {"f", last},
-	"FindAll":    {"f", func(c call) value { return listValue(c.matching()) }},
-	"FindIndex":  {"f", func(c call) value { return c.place(func(v value) bool { return c.lambda[0].on(c.run, v).holds() }) }},
+	"FindAll": {"f", func(c call) value { return listValue(c.matching()) }},
+	"FindIndex": {"f", func(c call) value {
+		return c.indexWhere(func(v value) bool { return c.lambda[0].call1(c.run, v).isTrue() })
+	}},
 	"ConvertAll": {"f", func(c call) value { return listMethods["Select"].run(c) }},
 	"GetRange":   {"vv", getRange},
 
@@ -20,8 +22,8 @@ var collectionMethods = map[string]builtin{
 }
 
 // indexWhere returns the index of the first item that satisfies fn, or -1.
-func (c call) place(fn func(value) bool) value {
-	return wholeValue(int64(slices.IndexFunc(c.items(), fn)))
+func (c call) indexWhere(fn func(value) bool) value {
+	return intValue(int64(slices.IndexFunc(c.items(), fn)))
 }
 
 func getRange(c call) value {
@@ -56,7 +58,7 @@ func valueOrDefault(c call) value {
 	case !this.isNull():
 		return this
 	case len(c.args) == 1:
-		return wholeValue(0)
+		return intValue(0)
 	case len(c.args) == 2 && c.arg(1).kind == text:
 		// the argument is a key for a missing dictionary, since strings are not Nullable
 		return value{}
@@ -88,17 +90,17 @@ func keysOf(v value) []value {
 // numberRange implements Enumerable.Range.
 func numberRange(c call) value {
 	start := c.number(0).int()
-	return c.made(1, func(i int64) value { return wholeValue(start + i) })
+	return c.generate(1, func(i int64) value { return intValue(start + i) })
 }
 
 // repeated implements Enumerable.Repeat.
 func repeated(c call) value {
 	v := c.this()
-	return c.made(1, func(int64) value { return v })
+	return c.generate(1, func(int64) value { return v })
 }
 
 // generate returns a list of fn's results. Argument n is the length.
-func (c call) made(n int, fn func(i int64) value) value {
+func (c call) generate(n int, fn func(i int64) value) value {
 	all := []value{}
 	for i := range c.number(n).int() {
 		if !c.step(c.at) {

@@ -13,12 +13,12 @@ type expr struct {
 
 // compiler compiles a syntax tree to closures, and resolves its names. The first error is sticky.
 type compiler struct {
-	text    string
-	err     *CompileError
-	scope   []binding // the names in scope, innermost last
-	slots   int       // number of variables so far
-	dynamic bool      // the text calls CreateField
-	reduces bool      // the text is a reduce, which sees rows instead of documents
+	text     string
+	err      *CompileError
+	scope    []binding // the names in scope, innermost last
+	slots    int       // number of variables so far
+	dynamic  bool      // the text calls CreateField
+	inReduce bool      // the text is a reduce, which sees rows instead of documents
 }
 
 // binding is the meaning of a name: either a variable, or a virtual object whose members are
@@ -40,7 +40,7 @@ func (c *compiler) fail(at int, msg, hint string) expr {
 }
 
 // declare declares a new variable, and returns its slot.
-func (c *compiler) variable(name string) int {
+func (c *compiler) declare(name string) int {
 	c.slots++
 	c.scope = append(c.scope, binding{name: name, slot: c.slots - 1})
 	return c.slots - 1
@@ -56,7 +56,7 @@ func (c *compiler) lookup(name string) (binding, bool) {
 }
 
 // bindingOf returns the binding of n, if n is a plain name.
-func (c *compiler) bound(n node) (binding, bool) {
+func (c *compiler) bindingOf(n node) (binding, bool) {
 	name, ok := n.(*nameNode)
 	if !ok {
 		return binding{}, false
@@ -88,18 +88,18 @@ func (c *compiler) expr(n node) expr {
 		return c.unary(n)
 	case *binaryNode:
 		return c.binary(n)
-	case *choiceNode:
+	case *conditionalNode:
 		test, yes, no := c.expr(n.test).eval, c.expr(n.yes).eval, c.expr(n.no).eval
 		return expr{eval: func(r *run) value {
-			if test(r).holds() {
+			if test(r).isTrue() {
 				return yes(r)
 			}
 			return no(r)
 		}}
 	case *switchNode:
-		return c.switched(n)
-	case *joinNode:
-		return c.join(n)
+		return c.switchExpr(n)
+	case *interpolatedNode:
+		return c.interpolation(n)
 	case *queryNode:
 		return c.subquery(n)
 	case *lambdaNode:
@@ -143,7 +143,7 @@ func (c *compiler) index(n *indexNode) expr {
 		switch {
 		case i.kind == text && v.kind == text, v.isNull(), i.isNull():
 			return value{}
-		case i.text == "@metadata" && v.parts != nil && v.parts.id != "" && !c.reduces:
+		case i.text == "@metadata" && v.parts != nil && v.parts.id != "" && !c.inReduce:
 			// return the full metadata, not only the part that the client has stored
 			return metadata(call{run: r, at: n.at(), args: []value{v}})
 		case i.kind == text:
@@ -159,15 +159,15 @@ func (c *compiler) index(n *indexNode) expr {
 	}}
 }
 
-func (c *compiler) switched(n *switchNode) expr {
+func (c *compiler) switchExpr(n *switchNode) expr {
 	v := c.expr(n.value).eval
 	type arm struct {
-		holds        func(a, b value) bool
+		matches      func(a, b value) bool
 		test, result eval
 	}
 	arms := make([]arm, len(n.arms))
 	for i, a := range n.arms {
-		arms[i] = arm{holds: comparisons[a.op], result: c.expr(a.result).eval}
+		arms[i] = arm{matches: comparisons[a.op], result: c.expr(a.result).eval}
 		if a.op != "" {
 			arms[i].test = c.expr(a.test).eval
 		}
@@ -175,7 +175,7 @@ func (c *compiler) switched(n *switchNode) expr {
 	return expr{eval: func(r *run) value {
 		got := v(r)
 		for _, a := range arms {
-			if a.test == nil || a.holds(got, a.test(r)) {
+			if a.test == nil || a.matches(got, a.test(r)) {
 				return a.result(r)
 			}
 		}
@@ -183,7 +183,7 @@ func (c *compiler) switched(n *switchNode) expr {
 	}}
 }
 
-func (c *compiler) join(n *joinNode) expr {
+func (c *compiler) interpolation(n *interpolatedNode) expr {
 	evals := make([]eval, len(n.parts))
 	for i, p := range n.parts {
 		if p.value != nil {
@@ -198,6 +198,6 @@ func (c *compiler) join(n *joinNode) expr {
 				b.WriteString(formatted(evals[i](r), p.format))
 			}
 		}
-		return r.keep(n.at(), b.String())
+		return r.newString(n.at(), b.String())
 	}}
 }

@@ -13,9 +13,9 @@ type conversion func(v value) (value, bool)
 func conversionOf(typ string) (conversion, bool) {
 	switch strings.TrimRight(typ, "?") {
 	case "int", "long", "short", "byte", "sbyte", "uint", "ulong", "ushort", "Int32", "Int64", "Int16":
-		return toWhole, true
+		return toInteger, true
 	case "decimal", "Decimal":
-		return toExact, true
+		return toDecimal, true
 	case "double", "float", "Double", "Single":
 		return toDouble, true
 	case "string", "String", "char", "Char", "Guid":
@@ -25,11 +25,11 @@ func conversionOf(typ string) (conversion, bool) {
 	case "DateTime", "DateTimeOffset":
 		return toDateTime, true
 	case "DateOnly":
-		return toDay, true
+		return toDateOnly, true
 	case "TimeOnly":
-		return toClock, true
+		return toTimeOnly, true
 	case "TimeSpan":
-		return toSpan, true
+		return toTimeSpan, true
 	case "object", "Object", "dynamic":
 		return func(v value) (value, bool) { return v, true }, true
 	}
@@ -40,43 +40,43 @@ func conversionOf(typ string) (conversion, bool) {
 // strings.
 func numberOf(v value) (value, bool) {
 	switch v.kind {
-	case decimal, wide, double:
+	case decimal, wideDecimal, double:
 		return v, true
 	case boolean:
-		return wholeValue(v.num), true
-	case span:
-		return wholeValue(v.num), true
+		return intValue(v.num), true
+	case timeSpan:
+		return intValue(v.num), true
 	case text:
 		if v.scale == enumText {
-			return wholeValue(v.num), true
+			return intValue(v.num), true
 		}
 		s := strings.TrimSpace(v.text)
 		if s == "" || strings.Trim(s, "0123456789+-.eE") != "" {
 			return value{}, false
 		}
-		return readNumber(s)
+		return parseLenientNumber(s)
 	default:
 		return value{}, false
 	}
 }
 
-func toWhole(v value) (value, bool) {
+func toInteger(v value) (value, bool) {
 	n, ok := numberOf(v)
 	if !ok {
 		return n, false
 	}
-	return truncate(n).as(wholeType), true
+	return truncate(n).as(integerType), true
 }
 
 // toRoundedInteger is like toInteger, but rounds to even as the class Convert does.
-func toNearest(v value) (value, bool) {
+func toRoundedInteger(v value) (value, bool) {
 	n, ok := numberOf(v)
-	return rounded(n, 0, dec.ToEven).as(wholeType), ok
+	return rounded(n, 0, dec.ToEven).as(integerType), ok
 }
 
-func toExact(v value) (value, bool) {
+func toDecimal(v value) (value, bool) {
 	n, ok := numberOf(v)
-	return n.as(exactType), ok
+	return n.as(decimalType), ok
 }
 
 func toDouble(v value) (value, bool) {
@@ -93,8 +93,8 @@ func toText(v value) (value, bool) {
 
 func toBool(v value) (value, bool) {
 	if v.kind == text {
-		is := strings.EqualFold(v.text, "true")
-		return boolValue(is), is || strings.EqualFold(v.text, "false")
+		isTrue := strings.EqualFold(v.text, "true")
+		return boolValue(isTrue), isTrue || strings.EqualFold(v.text, "false")
 	}
 	return v, v.kind == boolean
 }
@@ -107,11 +107,11 @@ func (c *compiler) cast(n *castNode) expr {
 	if strings.ContainsAny(n.typ, "<[") {
 		return e
 	}
-	return c.converted(n.at(), n.typ, e)
+	return c.convert(n.at(), n.typ, e)
 }
 
 // convert compiles the conversion of e to typ. Null stays null.
-func (c *compiler) converted(at int, typ string, e expr) expr {
+func (c *compiler) convert(at int, typ string, e expr) expr {
 	convert, ok := conversionOf(typ)
 	if !ok {
 		return c.fail(at, "the type '"+typ+"' is not known", "")
@@ -130,7 +130,7 @@ func (c *compiler) converted(at int, typ string, e expr) expr {
 }
 
 // tryConvert compiles TryConvert<T>(e), which yields a missing value if the conversion fails.
-func (c *compiler) tried(n *callNode, e expr) expr {
+func (c *compiler) tryConvert(n *callNode, e expr) expr {
 	convert, ok := conversionOf(n.typ)
 	if !ok {
 		return c.fail(n.at(), "TryConvert needs a type", "write TryConvert<double>(value)")
@@ -146,9 +146,9 @@ func (c *compiler) tried(n *callNode, e expr) expr {
 }
 
 // parseCall compiles int.Parse and similar calls.
-func (c *compiler) parsed(n *callNode, class string, _ conversion) expr {
+func (c *compiler) parseCall(n *callNode, class string, _ conversion) expr {
 	if len(n.args) == 0 {
 		return c.fail(n.at(), class+".Parse needs a text", "")
 	}
-	return c.converted(n.at(), class, c.expr(n.args[0]))
+	return c.convert(n.at(), class, c.expr(n.args[0]))
 }

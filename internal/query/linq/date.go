@@ -12,7 +12,7 @@ const (
 	ticksPerDay    = 24 * ticksPerHour
 	secondsToUnix  = 62_135_596_800 // seconds from the year 1 to 1970
 
-	dateLast = 3_155_378_975_999_999_999 // the last tick of the year 9999
+	dateTicksMax = 3_155_378_975_999_999_999 // the last tick of the year 9999
 )
 
 // For a date, value.scale holds one of these, which describe its time zone.
@@ -37,16 +37,16 @@ func (v value) withTicks(n int64) value {
 }
 
 // offsetTicks returns the date's offset from UTC in ticks.
-func (v value) ahead() int64 { return int64(int32(v.high)) * ticksPerMinute }
+func (v value) offsetTicks() int64 { return int64(int32(v.high)) * ticksPerMinute }
 
 // utcTicks returns the date's time in UTC, in ticks.
-func (v value) instant() int64 { return v.num - v.ahead() }
+func (v value) utcTicks() int64 { return v.num - v.offsetTicks() }
 
 // toDate converts a date, a dateOnly or a date string to kind date or dateOnly. It returns false
 // for other values.
 func toDate(v value) (value, bool) {
 	switch v.kind {
-	case date, day:
+	case date, dateOnly:
 		return v, true
 	case text:
 		return parseDate(v.text)
@@ -65,12 +65,12 @@ func toDateTime(v value) (value, bool) {
 }
 
 // toDateOnly converts a date to a dateOnly.
-func toDay(v value) (value, bool) {
+func toDateOnly(v value) (value, bool) {
 	d, ok := toDate(v)
 	if !ok {
 		return d, false
 	}
-	return value{kind: day, num: d.num - d.num%ticksPerDay}, true
+	return value{kind: dateOnly, num: d.num - d.num%ticksPerDay}, true
 }
 
 // parseDate parses a date such as 2024-03-08. A time such as 10:00, 10:00:00 or 10:00:00.1234567
@@ -79,11 +79,11 @@ func parseDate(s string) (value, bool) {
 	if len(s) < 10 || len(s) > 40 || s[4] != '-' || s[7] != '-' {
 		return value{}, false
 	}
-	year, month, dayOfMonth := digits(s[:4]), digits(s[5:7]), digits(s[8:10])
+	year, month, dayOfMonth := parseDigits(s[:4]), parseDigits(s[5:7]), parseDigits(s[8:10])
 	if year < 1 || month < 1 || month > 12 || dayOfMonth < 1 || dayOfMonth > daysIn(year, month) {
 		return value{}, false
 	}
-	v := value{kind: day, num: dateValue(time.Date(year, time.Month(month), dayOfMonth, 0, 0, 0, 0, time.UTC)).num}
+	v := value{kind: dateOnly, num: dateValue(time.Date(year, time.Month(month), dayOfMonth, 0, 0, 0, 0, time.UTC)).num}
 	if len(s) == 10 {
 		return v, true
 	}
@@ -104,7 +104,7 @@ func parseDate(s string) (value, bool) {
 	}
 	minutes, ok := parseOffset(rest)
 	v.scale, v.high = zoneOffset, uint32(minutes)
-	return v, ok && v.instant() >= 0 && v.instant() <= dateLast
+	return v, ok && v.utcTicks() >= 0 && v.utcTicks() <= dateTicksMax
 }
 
 // parseTime parses a time of day. It returns the ticks, and the rest of s.
@@ -112,10 +112,10 @@ func parseTime(s string) (ticks int64, rest string, ok bool) {
 	if len(s) < 5 || s[2] != ':' {
 		return 0, "", false
 	}
-	hour, minute, second := digits(s[:2]), digits(s[3:5]), 0
+	hour, minute, second := parseDigits(s[:2]), parseDigits(s[3:5]), 0
 	s = s[5:]
 	if len(s) >= 3 && s[0] == ':' {
-		second = digits(s[1:3])
+		second = parseDigits(s[1:3])
 		s = s[3:]
 	}
 	if hour < 0 || hour > 23 || minute < 0 || minute > 59 || second < 0 || second > 59 {
@@ -139,7 +139,7 @@ func parseOffset(s string) (int32, bool) {
 	if len(s) != 6 || s[0] != '+' && s[0] != '-' || s[3] != ':' {
 		return 0, false
 	}
-	hour, minute := digits(s[1:3]), digits(s[4:6])
+	hour, minute := parseDigits(s[1:3]), parseDigits(s[4:6])
 	if hour < 0 || minute < 0 || hour > 14 || minute > 59 {
 		return 0, false
 	}
@@ -151,7 +151,7 @@ func parseOffset(s string) (int32, bool) {
 }
 
 // parseDigits parses a string of decimal digits. It returns -1 if s has other characters.
-func digits(s string) int {
+func parseDigits(s string) int {
 	n := 0
 	for i := range len(s) {
 		if !isDigit(s[i]) {
@@ -169,10 +169,10 @@ func daysIn(year, month int) int {
 // appendDate appends v in the format that documents use: with seven fractional digits, and with Z
 // if the zone is known. A dateOnly has no time.
 func appendDate(dst []byte, v value) []byte {
-	if v.kind == day {
+	if v.kind == dateOnly {
 		return v.time().AppendFormat(dst, time.DateOnly)
 	}
-	dst = v.withTicks(v.instant()).time().AppendFormat(dst, "2006-01-02T15:04:05.0000000")
+	dst = v.withTicks(v.utcTicks()).time().AppendFormat(dst, "2006-01-02T15:04:05.0000000")
 	if v.scale != zoneUnknown {
 		dst = append(dst, 'Z')
 	}

@@ -5,13 +5,13 @@ package linq
 func compareTimes(a, b value) (order int, ok bool) {
 	if x, isDate := toDate(a); isDate {
 		y, isDate := toDate(b)
-		return compareInts(x.instant(), y.instant()), isDate
+		return compareInts(x.utcTicks(), y.utcTicks()), isDate
 	}
-	x, isSpan := toSpan(a)
+	x, isSpan := toTimeSpan(a)
 	if !isSpan {
 		return 0, false
 	}
-	y, isSpan := toSpan(b)
+	y, isSpan := toTimeSpan(b)
 	return compareInts(x.num, y.num), isSpan
 }
 
@@ -21,62 +21,62 @@ func mayBeTime(s string) bool {
 	return len(s) >= len("10:30:00") && (isDigit(s[0]) || s[0] == '-' && isDigit(s[1])) && (s[4] == '-' || s[len(s)-3] == ':' || s[len(s)-8] == '.')
 }
 
-func isTime(k kind) bool { return k == date || k == day || k == clock || k == span }
+func isTime(k kind) bool { return k == date || k == dateOnly || k == timeOnly || k == timeSpan }
 
 // addTimes returns a + b if a is a date, time or time span, and b is a time span. Strings in those
 // formats count too.
-func (r *run) plusTimes(at int, a, b value) (value, bool) {
+func (r *run) addTimes(at int, a, b value) (value, bool) {
 	if a.kind == text && !mayBeTime(a.text) || b.kind == text && !mayBeTime(b.text) {
 		return value{}, false
 	}
-	y, ok := toSpan(b)
+	y, ok := toTimeSpan(b)
 	if !ok {
 		return value{}, false
 	}
 	if x, ok := toDateTime(a); ok {
-		return r.inRange(at, x.withTicks(x.num+y.num)), true
+		return r.checkDateRange(at, x.withTicks(x.num+y.num)), true
 	}
-	if a.kind == clock {
-		return value{kind: clock, num: onClock(a.num + y.num)}, true
+	if a.kind == timeOnly {
+		return value{kind: timeOnly, num: wrapToDay(a.num + y.num)}, true
 	}
-	x, ok := toSpan(a)
-	return value{kind: span, num: x.num + y.num}, ok
+	x, ok := toTimeSpan(a)
+	return value{kind: timeSpan, num: x.num + y.num}, ok
 }
 
 // subtractTimes returns a - b if both are dates, times or time spans, or strings in those formats.
 // The difference of two dates is a time span.
-func (r *run) minusTimes(at int, a, b value) (value, bool) {
+func (r *run) subtractTimes(at int, a, b value) (value, bool) {
 	if x, ok := toDate(a); ok {
 		if y, ok := toDate(b); ok {
-			return value{kind: span, num: x.instant() - y.instant()}, true
+			return value{kind: timeSpan, num: x.utcTicks() - y.utcTicks()}, true
 		}
-		y, ok := toSpan(b)
+		y, ok := toTimeSpan(b)
 		x.kind = date
-		return r.inRange(at, x.withTicks(x.num-y.num)), ok
+		return r.checkDateRange(at, x.withTicks(x.num-y.num)), ok
 	}
-	x, ok := toSpan(a)
+	x, ok := toTimeSpan(a)
 	if !ok {
 		return value{}, false
 	}
-	y, ok := toSpan(b)
+	y, ok := toTimeSpan(b)
 	switch {
-	case a.kind == clock && b.kind == clock: // the time from b forward to a, wrapping at midnight
-		return value{kind: span, num: onClock(x.num - y.num)}, true
-	case a.kind == clock:
-		return value{kind: clock, num: onClock(x.num - y.num)}, ok
+	case a.kind == timeOnly && b.kind == timeOnly: // the time from b forward to a, wrapping at midnight
+		return value{kind: timeSpan, num: wrapToDay(x.num - y.num)}, true
+	case a.kind == timeOnly:
+		return value{kind: timeOnly, num: wrapToDay(x.num - y.num)}, ok
 	}
-	return value{kind: span, num: x.num - y.num}, ok
+	return value{kind: timeSpan, num: x.num - y.num}, ok
 }
 
 // wrapToDay returns the time of day that is the given ticks after midnight.
-func onClock(ticks int64) int64 { return (ticks%ticksPerDay + ticksPerDay) % ticksPerDay }
+func wrapToDay(ticks int64) int64 { return (ticks%ticksPerDay + ticksPerDay) % ticksPerDay }
 
 // ticksOf returns the ticks of a time span, or of a time span string, as a number.
 func ticksOf(v value) (value, bool) {
-	if v.isNumber() || v.kind == clock {
+	if v.isNumber() || v.kind == timeOnly {
 		return v, false
 	}
-	s, ok := toSpan(v)
+	s, ok := toTimeSpan(v)
 	if !ok {
 		return v, false
 	}
@@ -84,29 +84,29 @@ func ticksOf(v value) (value, bool) {
 }
 
 // mul returns a * b. One operand may be a time span.
-func (r *run) times(at int, a, b value) value {
+func (r *run) mul(at int, a, b value) value {
 	if a.isNumber() && b.isNumber() {
-		return r.finite(at, multiply(a, b))
+		return r.checkFinite(at, multiply(a, b))
 	}
-	x, one := ticksOf(a)
-	y, other := ticksOf(b)
-	if one == other {
+	x, aIsSpan := ticksOf(a)
+	y, bIsSpan := ticksOf(b)
+	if aIsSpan == bIsSpan {
 		return r.calculate(at, a, b, multiply)
 	}
 	return spanOf(r.calculate(at, x, y, multiply))
 }
 
 // div returns a / b. A time span can be divided by a number, or by another time span.
-func (r *run) over(at int, a, b value) value {
+func (r *run) div(at int, a, b value) value {
 	if a.isNumber() {
-		return r.divided(at, a, b, divide)
+		return r.checkedDivide(at, a, b, divide)
 	}
 	x, isSpan := ticksOf(a)
 	if !isSpan {
-		return r.divided(at, a, b, divide)
+		return r.checkedDivide(at, a, b, divide)
 	}
 	y, both := ticksOf(b)
-	v := r.divided(at, x, y, ratio)
+	v := r.checkedDivide(at, x, y, ratio)
 	if both {
 		return v.as(doubleType)
 	}
@@ -118,12 +118,12 @@ func spanOf(v value) value {
 	if v.isNull() {
 		return v
 	}
-	return value{kind: span, num: v.int()}
+	return value{kind: timeSpan, num: v.int()}
 }
 
 // checkDateRange returns v, or fails if it is outside the years 1 to 9999.
-func (r *run) inRange(at int, v value) value {
-	if v.instant() < 0 || v.instant() > dateLast || v.num < 0 || v.num > dateLast {
+func (r *run) checkDateRange(at int, v value) value {
+	if v.utcTicks() < 0 || v.utcTicks() > dateTicksMax || v.num < 0 || v.num > dateTicksMax {
 		return r.fail(at, "the date is outside of the years 1 to 9999")
 	}
 	return v

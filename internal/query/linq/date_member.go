@@ -29,11 +29,11 @@ func dateMember(v value, name string) (value, bool) {
 	case "dayofweek":
 		return value{kind: text, text: t.Weekday().String(), scale: enumText, num: int64(t.Weekday())}, true
 	case "ticks":
-		return wholeValue(v.num), true
+		return intValue(v.num), true
 	default:
 		return datePart(v, name)
 	}
-	return wholeValue(int64(n)), true
+	return intValue(int64(n)), true
 }
 
 // datePart returns the members of a date that are not simple components, such as Date, TimeOfDay
@@ -47,15 +47,15 @@ func datePart(v value, name string) (value, bool) {
 		}
 		return d, true
 	case "timeofday":
-		return value{kind: span, num: v.num % ticksPerDay}, true
+		return value{kind: timeSpan, num: v.num % ticksPerDay}, true
 	case "utcdatetime":
-		return value{kind: date, num: v.instant(), scale: zoneUTC}, true
+		return value{kind: date, num: v.utcTicks(), scale: zoneUTC}, true
 	case "datetime":
 		return value{kind: date, num: v.num}, true
 	case "utcticks":
-		return wholeValue(v.instant()), true
+		return intValue(v.utcTicks()), true
 	case "offset":
-		return value{kind: span, num: v.ahead()}, true
+		return value{kind: timeSpan, num: v.offsetTicks()}, true
 	}
 	return value{}, false
 }
@@ -65,10 +65,10 @@ func datePart(v value, name string) (value, bool) {
 const enumText int8 = 1
 
 // withWeekdays adds the constants of DayOfWeek to all.
-func weekdays(all map[string]value) map[string]value {
+func withWeekdays(all map[string]value) map[string]value {
 	for i := range int64(7) {
 		// the year 1 began on a Monday
-		d, _ := dateMember(value{kind: day, num: (i + 6) * ticksPerDay}, "dayofweek")
+		d, _ := dateMember(value{kind: dateOnly, num: (i + 6) * ticksPerDay}, "dayofweek")
 		all["DayOfWeek."+d.text] = d
 	}
 	return all
@@ -79,7 +79,7 @@ func spanMember(v value, name string) (value, bool) {
 	unit, total := int64(0), true
 	switch name {
 	case "ticks":
-		return wholeValue(v.num), true
+		return intValue(v.num), true
 	case "totaldays":
 		unit = ticksPerDay
 	case "totalhours":
@@ -94,19 +94,19 @@ func spanMember(v value, name string) (value, bool) {
 		total = false
 	}
 	if total {
-		return ratio(wholeValue(v.num).as(doubleType), wholeValue(unit)), true
+		return ratio(intValue(v.num).as(doubleType), intValue(unit)), true
 	}
 	switch name {
 	case "days":
-		return wholeValue(v.num / ticksPerDay), true
+		return intValue(v.num / ticksPerDay), true
 	case "hours":
-		return wholeValue(v.num / ticksPerHour % 24), true
+		return intValue(v.num / ticksPerHour % 24), true
 	case "minutes":
-		return wholeValue(v.num / ticksPerMinute % 60), true
+		return intValue(v.num / ticksPerMinute % 60), true
 	case "seconds":
-		return wholeValue(v.num / ticksPerSecond % 60), true
+		return intValue(v.num / ticksPerSecond % 60), true
 	case "milliseconds":
-		return wholeValue(v.num / (ticksPerSecond / 1000) % 1000), true
+		return intValue(v.num / (ticksPerSecond / 1000) % 1000), true
 	}
 	return value{}, false
 }

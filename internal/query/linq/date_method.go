@@ -5,26 +5,26 @@ import "time"
 // dateMethods are the methods of dates, times of day and time spans. They also apply to strings in
 // those formats.
 var dateMethods = map[string]builtin{
-	"AddDays":         {"v", func(c call) value { return c.moved(ticksPerDay) }},
-	"AddHours":        {"v", func(c call) value { return c.moved(ticksPerHour) }},
-	"AddMinutes":      {"v", func(c call) value { return c.moved(ticksPerMinute) }},
-	"AddSeconds":      {"v", func(c call) value { return c.moved(ticksPerSecond) }},
-	"AddMilliseconds": {"v", func(c call) value { return c.moved(ticksPerSecond / 1000) }},
-	"AddTicks":        {"v", func(c call) value { return c.moved(1) }},
-	"AddMonths":       {"v", func(c call) value { return c.movedMonths(1) }},
-	"AddYears":        {"v", func(c call) value { return c.movedMonths(12) }},
+	"AddDays":         {"v", func(c call) value { return c.addUnits(ticksPerDay) }},
+	"AddHours":        {"v", func(c call) value { return c.addUnits(ticksPerHour) }},
+	"AddMinutes":      {"v", func(c call) value { return c.addUnits(ticksPerMinute) }},
+	"AddSeconds":      {"v", func(c call) value { return c.addUnits(ticksPerSecond) }},
+	"AddMilliseconds": {"v", func(c call) value { return c.addUnits(ticksPerSecond / 1000) }},
+	"AddTicks":        {"v", func(c call) value { return c.addUnits(1) }},
+	"AddMonths":       {"v", func(c call) value { return c.addMonths(1) }},
+	"AddYears":        {"v", func(c call) value { return c.addMonths(12) }},
 	"Add":             {"v", func(c call) value { return c.plus(c.at, asTime(c.this()), c.arg(1)) }},
 	"Subtract":        {"v", func(c call) value { return c.minus(c.at, asTime(c.this()), c.arg(1)) }},
-	"Negate":          {"", func(c call) value { return c.spanFrom(func(n int64) int64 { return -n }) }},
-	"Duration":        {"", func(c call) value { return c.spanFrom(func(n int64) int64 { return max(n, -n) }) }},
+	"Negate":          {"", func(c call) value { return c.mapSpan(func(n int64) int64 { return -n }) }},
+	"Duration":        {"", func(c call) value { return c.mapSpan(func(n int64) int64 { return max(n, -n) }) }},
 	"IsBetween":       {"vv", isBetween},
 
-	"ToDateTime":             {"v", atTime},
-	"ToTimeSpan":             {"", func(c call) value { return c.convert(toSpan, "time") }},
+	"ToDateTime":             {"v", combineDateAndTime},
+	"ToTimeSpan":             {"", func(c call) value { return c.convert(toTimeSpan, "time") }},
 	"ToUniversalTime":        {"", func(c call) value { return c.member("utcdatetime") }},
 	"ToOffset":               {"v", toOffset},
-	"ToUnixTimeSeconds":      {"", func(c call) value { return c.unix(ticksPerSecond) }},
-	"ToUnixTimeMilliseconds": {"", func(c call) value { return c.unix(ticksPerSecond / 1000) }},
+	"ToUnixTimeSeconds":      {"", func(c call) value { return c.toUnix(ticksPerSecond) }},
+	"ToUnixTimeMilliseconds": {"", func(c call) value { return c.toUnix(ticksPerSecond / 1000) }},
 }
 
 // asTime converts a string to a date or a time span if it has that format, and a dateOnly to a
@@ -33,7 +33,7 @@ func asTime(v value) value {
 	if d, ok := toDateTime(v); ok {
 		return d
 	}
-	if s, ok := toSpan(v); ok && v.kind == text {
+	if s, ok := toTimeSpan(v); ok && v.kind == text {
 		return s
 	}
 	return v
@@ -60,25 +60,25 @@ func (c call) member(name string) value {
 
 // addUnits adds the argument, in units of the given ticks, to a date or time of day. Adding whole
 // days to a dateOnly yields a dateOnly.
-func (c call) moved(unit int64) value {
+func (c call) addUnits(unit int64) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return value{}
 	}
-	by := truncate(multiply(c.number(1), wholeValue(unit)))
-	if clock, ok := toClock(c.this()); ok && !c.isDate() {
-		return value{kind: clock.kind, num: onClock(clock.num + by.int()%ticksPerDay)}
+	by := truncate(multiply(c.number(1), intValue(unit)))
+	if clock, ok := toTimeOnly(c.this()); ok && !c.isDate() {
+		return value{kind: clock.kind, num: wrapToDay(clock.num + by.int()%ticksPerDay)}
 	}
 	d, ok := c.date()
 	if !ok {
 		return value{}
 	}
-	if by.kind != decimal || magnitude(by.num) > dateLast {
+	if by.kind != decimal || magnitude(by.num) > dateTicksMax {
 		return c.fail(c.at, "the date is outside of the years 1 to 9999")
 	}
 	if unit != ticksPerDay || by.num%ticksPerDay != 0 {
 		d.kind = date
 	}
-	return c.inRange(c.at, d.withTicks(d.num+by.num))
+	return c.checkDateRange(c.at, d.withTicks(d.num+by.num))
 }
 
 // isDate reports whether the receiver is a date.
@@ -86,7 +86,7 @@ func (c call) isDate() bool { _, ok := toDate(c.this()); return ok }
 
 // addMonths adds the argument, in units of the given months, to a date. The day is clamped to the
 // length of the resulting month.
-func (c call) movedMonths(unit int) value {
+func (c call) addMonths(unit int) value {
 	d, ok := c.date()
 	if !ok || c.arg(1).isNull() {
 		return value{}
@@ -106,12 +106,12 @@ func (c call) movedMonths(unit int) value {
 }
 
 // mapSpan applies fn to the ticks of the receiver, which is a time span.
-func (c call) spanFrom(fn func(int64) int64) value {
-	s := c.convert(toSpan, "time span")
+func (c call) mapSpan(fn func(int64) int64) value {
+	s := c.convert(toTimeSpan, "time span")
 	if s.isNull() {
 		return s
 	}
-	return value{kind: span, num: fn(s.num)}
+	return value{kind: timeSpan, num: fn(s.num)}
 }
 
 // isBetween reports whether a time of day is in the range from the first argument up to, but
@@ -119,19 +119,19 @@ func (c call) spanFrom(fn func(int64) int64) value {
 func isBetween(c call) value {
 	var at [3]int64
 	for i := range at {
-		t, ok := toClock(c.arg(i))
+		t, ok := toTimeOnly(c.arg(i))
 		if !ok {
 			return boolValue(false)
 		}
 		at[i] = t.num
 	}
-	return boolValue(onClock(at[0]-at[1]) < onClock(at[2]-at[1]))
+	return boolValue(wrapToDay(at[0]-at[1]) < wrapToDay(at[2]-at[1]))
 }
 
 // combineDateAndTime implements DateOnly.ToDateTime.
-func atTime(c call) value {
+func combineDateAndTime(c call) value {
 	d, ok := c.date()
-	t, isTime := toClock(c.arg(1))
+	t, isTime := toTimeOnly(c.arg(1))
 	if !ok || !isTime {
 		return value{}
 	}
@@ -141,38 +141,38 @@ func atTime(c call) value {
 // toOffset returns the same instant with the given offset from UTC.
 func toOffset(c call) value {
 	d, ok := c.date()
-	by, isSpan := toSpan(c.arg(1))
+	by, isSpan := toTimeSpan(c.arg(1))
 	if !ok || !isSpan {
 		return value{}
 	}
-	return c.inRange(c.at, withOffset(d.instant()+by.num, by.num))
+	return c.checkDateRange(c.at, withOffset(d.utcTicks()+by.num, by.num))
 }
 
 // withOffset returns the date with the given wall-clock time and offset from UTC, both in ticks.
-func withOffset(ticks, ahead int64) value {
-	return value{kind: date, num: ticks, scale: zoneOffset, high: uint32(int32(ahead / ticksPerMinute))}
+func withOffset(ticks, offset int64) value {
+	return value{kind: date, num: ticks, scale: zoneOffset, high: uint32(int32(offset / ticksPerMinute))}
 }
 
 // toUnix returns the time from 1970 to the date, in units of the given ticks.
-func (c call) unix(unit int64) value {
+func (c call) toUnix(unit int64) value {
 	d, ok := c.date()
 	if !ok {
 		return value{}
 	}
-	since := d.instant() - secondsToUnix*ticksPerSecond
-	return wholeValue((since - (since%unit+unit)%unit) / unit)
+	since := d.utcTicks() - secondsToUnix*ticksPerSecond
+	return intValue((since - (since%unit+unit)%unit) / unit)
 }
 
 // fromUnix returns the date that is the argument's number of units after 1970.
 func (c call) fromUnix(unit int64) value {
-	ticks := c.calculate(c.at, c.this(), wholeValue(unit), multiply)
+	ticks := c.calculate(c.at, c.this(), intValue(unit), multiply)
 	if ticks.isNull() {
 		return ticks
 	}
-	if magnitude(ticks.int()) > dateLast {
+	if magnitude(ticks.int()) > dateTicksMax {
 		return c.fail(c.at, "the date is outside of the years 1 to 9999")
 	}
-	return c.inRange(c.at, withOffset(ticks.int()+secondsToUnix*ticksPerSecond, 0))
+	return c.checkDateRange(c.at, withOffset(ticks.int()+secondsToUnix*ticksPerSecond, 0))
 }
 
 func daysInMonth(c call) value {
@@ -180,5 +180,5 @@ func daysInMonth(c call) value {
 	if year < 1 || year > 9999 || month < 1 || month > 12 {
 		return c.fail(c.at, "there is no such month")
 	}
-	return wholeValue(int64(daysIn(int(year), int(month))))
+	return intValue(int64(daysIn(int(year), int(month))))
 }

@@ -62,7 +62,7 @@ func integers(args []value) ([]int64, bool) {
 func newDateTime(args []value) (value, bool) {
 	last := len(args) - 1
 	if zone := args[last]; zone.kind == text && last > 0 {
-		if _, isTime := toClock(zone); !isTime {
+		if _, isTime := toTimeOnly(zone); !isTime {
 			v, ok := newDateTime(args[:last])
 			if zone.text == "Utc" {
 				v.scale = zoneUTC
@@ -72,7 +72,7 @@ func newDateTime(args []value) (value, bool) {
 	}
 	if len(args) == 2 {
 		d, ok := toDate(args[0])
-		t, isTime := toClock(args[1])
+		t, isTime := toTimeOnly(args[1])
 		return value{kind: date, num: d.num - d.num%ticksPerDay + t.num}, ok && isTime
 	}
 	p, ok := integers(args)
@@ -80,7 +80,7 @@ func newDateTime(args []value) (value, bool) {
 		return value{}, false
 	}
 	if len(p) == 1 {
-		return value{kind: date, num: p[0]}, 0 <= p[0] && p[0] <= dateLast
+		return value{kind: date, num: p[0]}, 0 <= p[0] && p[0] <= dateTicksMax
 	}
 	limits := [7]int64{9999, 12, 31, 23, 59, 59, 999}
 	for i, v := range p {
@@ -99,8 +99,8 @@ func newDateTime(args []value) (value, bool) {
 // offset from UTC may follow.
 func newDateTimeOffset(args []value) (value, bool) {
 	last := len(args) - 1
-	ahead, has := toSpan(args[last])
-	if has && last > 0 {
+	offset, hasOffset := toTimeSpan(args[last])
+	if hasOffset && last > 0 {
 		args = args[:last]
 	}
 	v, ok := toDateTime(args[0])
@@ -108,17 +108,17 @@ func newDateTimeOffset(args []value) (value, bool) {
 		v, ok = newDateTime(args)
 	}
 	switch {
-	case has:
-		v = withOffset(v.num, ahead.num)
+	case hasOffset:
+		v = withOffset(v.num, offset.num)
 	case v.scale != zoneOffset:
 		v.scale = zoneUTC
 	}
-	return v, ok && magnitude(ahead.num) <= 14*ticksPerHour && v.instant() >= 0 && v.instant() <= dateLast
+	return v, ok && magnitude(offset.num) <= 14*ticksPerHour && v.utcTicks() >= 0 && v.utcTicks() <= dateTicksMax
 }
 
 func newDateOnly(args []value) (value, bool) {
 	v, ok := newDateTime(args)
-	v.kind = day
+	v.kind = dateOnly
 	return v, ok
 }
 
@@ -129,7 +129,7 @@ func newTimeOnly(args []value) (value, bool) {
 		return value{}, false
 	}
 	if len(p) == 1 {
-		return value{kind: clock, num: p[0]}, 0 <= p[0] && p[0] < ticksPerDay
+		return value{kind: timeOnly, num: p[0]}, 0 <= p[0] && p[0] < ticksPerDay
 	}
 	limits, units, ticks := [4]int64{23, 59, 59, 999}, [4]int64{ticksPerHour, ticksPerMinute, ticksPerSecond, ticksPerSecond / 1000}, int64(0)
 	for i, n := range p {
@@ -138,7 +138,7 @@ func newTimeOnly(args []value) (value, bool) {
 		}
 		ticks += n * units[i]
 	}
-	return value{kind: clock, num: ticks}, true
+	return value{kind: timeOnly, num: ticks}, true
 }
 
 // newSpan creates a time span from ticks, or from [days,] hours, minutes, seconds[, milliseconds].
@@ -149,13 +149,13 @@ func newSpan(args []value) (value, bool) {
 	}
 	switch len(p) {
 	case 1:
-		return value{kind: span, num: p[0]}, true
+		return value{kind: timeSpan, num: p[0]}, true
 	case 3:
 		p = append([]int64{0}, p...)
 	}
 	units, ticks := [5]int64{ticksPerDay, ticksPerHour, ticksPerMinute, ticksPerSecond, ticksPerSecond / 1000}, int64(0)
 	for i, n := range p {
-		part, fits := times(n, units[i])
+		part, fits := mulInt64(n, units[i])
 		if !fits || magnitude(part) > 1<<62 {
 			return value{}, false
 		}
@@ -163,5 +163,5 @@ func newSpan(args []value) (value, bool) {
 			return value{}, false
 		}
 	}
-	return value{kind: span, num: ticks}, true
+	return value{kind: timeSpan, num: ticks}, true
 }

@@ -41,16 +41,16 @@ func (r *dateReader) read(layout string) (value, bool) {
 			ok = r.part(c, n)
 		case c == '\\' && i+1 < len(layout):
 			n = 2
-			ok = r.take(layout[i+1 : i+2])
+			ok = r.accept(layout[i+1 : i+2])
 		case c == '\'' || c == '"':
 			end := strings.IndexByte(layout[i+1:], c)
 			if end < 0 {
 				return value{}, false
 			}
 			n = end + 2
-			ok = r.take(layout[i+1 : i+1+end])
+			ok = r.accept(layout[i+1 : i+1+end])
 		default:
-			ok = r.take(layout[i : i+n])
+			ok = r.accept(layout[i : i+n])
 		}
 		if !ok {
 			return value{}, false
@@ -60,7 +60,7 @@ func (r *dateReader) read(layout string) (value, bool) {
 	return r.date()
 }
 
-func (r *dateReader) take(s string) (ok bool) {
+func (r *dateReader) accept(s string) (ok bool) {
 	r.rest, ok = strings.CutPrefix(r.rest, s)
 	return ok
 }
@@ -98,7 +98,7 @@ func (r *dateReader) part(c byte, n int) bool {
 	for size < max(n, 2) && size < len(r.rest) && isDigit(r.rest[size]) {
 		size++
 	}
-	r.fields[c] = digits(r.rest[:size])
+	r.fields[c] = parseDigits(r.rest[:size])
 	if c == 'y' && n <= 2 {
 		r.fields[c] += 2000
 		if r.fields[c] >= 2050 {
@@ -131,7 +131,7 @@ func (r *dateReader) name(c byte, n int) bool {
 
 // offset parses a zone such as Z or +01:00. If optional is set, the zone may be missing.
 func (r *dateReader) offset(optional bool) bool {
-	if r.take("Z") {
+	if r.accept("Z") {
 		r.zone.scale = zoneUTC
 		return true
 	}
@@ -152,7 +152,7 @@ func (r *dateReader) date() (value, bool) {
 	if h, ok := f['h']; ok {
 		hour = h%12 + f['p']
 	}
-	v, ok := newDateTime([]value{wholeValue(int64(f['y'])), wholeValue(int64(f['M'])), wholeValue(int64(f['d'])), wholeValue(int64(hour)), wholeValue(int64(f['m'])), wholeValue(int64(f['s']))})
+	v, ok := newDateTime([]value{intValue(int64(f['y'])), intValue(int64(f['M'])), intValue(int64(f['d'])), intValue(int64(hour)), intValue(int64(f['m'])), intValue(int64(f['s']))})
 	v.num, v.scale, v.high = v.num+int64(f['f']), r.zone.scale, r.zone.high
-	return v, ok && r.rest == "" && v.instant() >= 0 && v.instant() <= dateLast
+	return v, ok && r.rest == "" && v.utcTicks() >= 0 && v.utcTicks() <= dateTicksMax
 }

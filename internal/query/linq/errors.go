@@ -21,7 +21,7 @@ func (e *CompileError) Kind() fault.Kind { return fault.Invalid }
 // Error returns the position and the message, the source line with a caret under the position, and
 // the hint.
 func (e *CompileError) Error() string {
-	s := e.Place() + ": " + e.Msg + "\n" + rql.Excerpt(e.Source, e.Pos)
+	s := e.LineColumn() + ": " + e.Msg + "\n" + rql.Excerpt(e.Source, e.Pos)
 	if e.Hint != "" {
 		s += "\n" + e.Hint
 	}
@@ -36,7 +36,7 @@ type MapError struct {
 
 func (e *MapError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *MapError) Error() string { return e.Place() + ": " + e.Msg }
+func (e *MapError) Error() string { return e.LineColumn() + ": " + e.Msg }
 
 // position converts a byte offset in text to a position.
 func position(text string, off int) rql.Pos {

@@ -7,4 +7,4 @@ import (
 
 // Names returns the sorted names of all functions and methods that are not qualified by a class
 // name.
-func Names() []string { return slices.Sorted(maps.Keys(joined(functions, methods))) }
+func Names() []string { return slices.Sorted(maps.Keys(mergeTables(functions, methods))) }

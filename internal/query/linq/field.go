@@ -20,11 +20,11 @@ func boost(c call) value {
 	if v.isNull() || c.arg(1).isNull() {
 		return v
 	}
-	return v.marked(func(o *fieldOptions) { o.boost = c.number(1).float() })
+	return v.withOptions(func(o *fieldOptions) { o.boost = c.number(1).float() })
 }
 
 // withOptions returns a copy of v whose field options are modified by change.
-func (v value) marked(change func(o *fieldOptions)) value {
+func (v value) withOptions(change func(o *fieldOptions)) value {
 	p := parts{}
 	if v.parts != nil {
 		p = *v.parts
@@ -74,7 +74,7 @@ func createSpatialField(c call) value {
 	if v.isNull() {
 		return value{}
 	}
-	return v.marked(func(o *fieldOptions) { o.spatial = true })
+	return v.withOptions(func(o *fieldOptions) { o.spatial = true })
 }
 
 // createField creates a field whose name is computed at run time.
@@ -87,7 +87,7 @@ func createField(c call) value {
 	if third.kind == object {
 		c.readOptions(options, third)
 	} else {
-		options.Stored = third.holds() || third.text == "Yes"
+		options.Stored = third.isTrue() || third.text == "Yes"
 		c.setIndexing(options, c.arg(3))
 	}
 	name := strings.Clone(c.textOf(0))
@@ -95,7 +95,7 @@ func createField(c call) value {
 	if v.kind == missing {
 		return value{}
 	}
-	return v.marked(func(o *fieldOptions) { o.name, o.options = name, options })
+	return v.withOptions(func(o *fieldOptions) { o.name, o.options = name, options })
 }
 
 // setIndexing applies an indexing argument, which is either the name of a mode, or a boolean that
@@ -104,11 +104,11 @@ func (c call) setIndexing(o *entry.Options, v value) {
 	name := v.text
 	if v.kind == boolean {
 		name = "Exact"
-		if v.holds() {
+		if v.isTrue() {
 			name = "Search"
 		}
 	}
-	named, ok := entry.Named(name)
+	named, ok := entry.ParseIndexing(name)
 	if !ok {
 		c.fail(c.at, "indexing %.20q is not known: there are Default, Exact, Search, Highlighting, No", name)
 	}
@@ -121,7 +121,7 @@ func (c call) readOptions(o *entry.Options, v value) {
 		p := v.item(i).parts.items
 		switch strings.ToLower(p[0].text) {
 		case "storage":
-			o.Stored = o.Stored || p[1].holds() || p[1].text == "Yes"
+			o.Stored = o.Stored || p[1].isTrue() || p[1].text == "Yes"
 		case "indexing":
 			c.setIndexing(o, p[1])
 		case "termvector":

@@ -34,22 +34,22 @@ func format(v value, layout string) (string, bool) {
 			return "True", true
 		}
 		return "False", true
-	case decimal, wide, double:
+	case decimal, wideDecimal, double:
 		if layout == "" {
 			return string(appendNumber(nil, v)), true
 		}
 		return formatNumber(v, layout)
-	case date, day:
+	case date, dateOnly:
 		if layout == "" {
 			return string(appendDate(nil, v)), true
 		}
 		return formatDate(v, layout), true
-	case clock:
+	case timeOnly:
 		if layout == "" {
-			return string(appendClock(nil, v)), true
+			return string(appendTimeOnly(nil, v)), true
 		}
 		return formatDate(v, layout), true
-	case span:
+	case timeSpan:
 		return formatSpan(v.num, layout)
 	default:
 		return string(appendJSON(nil, v)), true
@@ -117,9 +117,9 @@ func patternPart(t time.Time, c byte, n int, asIs string) string {
 		}
 		return padded(t.Year(), n)
 	case 'M':
-		return named(t.Month().String(), int(t.Month()), n)
+		return nameOrNumber(t.Month().String(), int(t.Month()), n)
 	case 'd':
-		return named(t.Weekday().String(), t.Day(), n)
+		return nameOrNumber(t.Weekday().String(), t.Day(), n)
 	case 'H':
 		return padded(t.Hour(), min(n, 2))
 	case 'h':
@@ -138,7 +138,7 @@ func patternPart(t time.Time, c byte, n int, asIs string) string {
 
 // nameOrNumber formats a month or day for a run of n letters: as a number for one or two, as an
 // abbreviation for three, and as the full name for more.
-func named(name string, number, n int) string {
+func nameOrNumber(name string, number, n int) string {
 	switch {
 	case n <= 2:
 		return padded(number, n)

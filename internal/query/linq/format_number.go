@@ -20,13 +20,13 @@ func formatNumber(v value, layout string) (string, bool) {
 	}
 	switch layout[0] | 0x20 {
 	case 'd':
-		return digitsOf(truncate(v), 0, n, false), true
+		return formatFixed(truncate(v), 0, n, false), true
 	case 'f':
-		return digitsOf(v, places, 1, false), true
+		return formatFixed(v, places, 1, false), true
 	case 'n':
-		return digitsOf(v, places, 1, true), true
+		return formatFixed(v, places, 1, true), true
 	case 'p':
-		return digitsOf(multiply(v, wholeValue(100)), places, 1, true) + " %", true
+		return formatFixed(multiply(v, intValue(100)), places, 1, true) + " %", true
 	case 'g':
 		return string(appendNumber(nil, v)), true
 	}
@@ -41,13 +41,13 @@ func formatPattern(v value, layout string) (string, bool) {
 		return "", false
 	}
 	if strings.Contains(layout, "%") {
-		v = multiply(v, wholeValue(100))
+		v = multiply(v, intValue(100))
 	}
 	whole, fraction, _ := strings.Cut(layout[start:end], ".")
 	if strings.ContainsAny(fraction, ".,") || strings.HasSuffix(whole, ",") {
 		return "", false
 	}
-	s := digitsOf(v, len(fraction), strings.Count(whole, "0"), strings.Contains(whole, ","))
+	s := formatFixed(v, len(fraction), strings.Count(whole, "0"), strings.Contains(whole, ","))
 	for optional := len(fraction) - 1 - strings.LastIndexByte(fraction, '0'); optional > 0 && strings.HasSuffix(s, "0"); optional-- {
 		s = s[:len(s)-1]
 	}
@@ -56,7 +56,7 @@ func formatPattern(v value, layout string) (string, bool) {
 
 // formatFixed formats v with the given number of fractional digits, at least integerDigits before
 // the point, and optional thousands separators. Halves are rounded away from zero.
-func digitsOf(v value, places, whole int, commas bool) string {
+func formatFixed(v value, places, integerDigits int, commas bool) string {
 	var s string
 	if v.kind == double {
 		s = strconv.FormatFloat(v.float(), 'f', places, 64)
@@ -69,7 +69,7 @@ func digitsOf(v value, places, whole int, commas bool) string {
 	}
 	digits, fraction, _ := strings.Cut(s, ".")
 	digits = strings.TrimLeft(digits, "0")
-	digits = strings.Repeat("0", max(0, whole-len(digits))) + digits
+	digits = strings.Repeat("0", max(0, integerDigits-len(digits))) + digits
 	if commas {
 		for i := len(digits) - 3; i > 0; i -= 3 {
 			digits = digits[:i] + "," + digits[i:]

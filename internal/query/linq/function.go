@@ -9,15 +9,15 @@ import (
 
 // functions are the global functions, which only index definitions have.
 var functions = map[string]builtin{
-	"LoadDocument":             {"vV", func(c call) value { return c.load(c.world.Load) }},
+	"LoadDocument":             {"vV", func(c call) value { return c.load(c.mapCtx.Load) }},
 	"LoadCompareExchangeValue": {"v", compareExchange},
 
 	"Id":                 {"v", func(c call) value { return c.documentID() }},
 	"MetadataFor":        {"v", metadata},
 	"AsMetadata":         {"v", metadata},
-	"AttachmentsFor":     {"v", func(c call) value { return c.listed("@attachments") }},
-	"CounterNamesFor":    {"v", func(c call) value { return c.listed("@counters") }},
-	"TimeSeriesNamesFor": {"v", func(c call) value { return c.listed("@timeseries") }},
+	"AttachmentsFor":     {"v", func(c call) value { return c.metadataList("@attachments") }},
+	"CounterNamesFor":    {"v", func(c call) value { return c.metadataList("@counters") }},
+	"TimeSeriesNamesFor": {"v", func(c call) value { return c.metadataList("@timeseries") }},
 	"LoadAttachment":     {"vv", loadAttachment},
 	"LoadAttachments":    {"v", loadAttachments},
 
@@ -26,8 +26,8 @@ var functions = map[string]builtin{
 	"SpatialGenerate":    {"vV", createSpatialField},
 	"Recurse":            {"vf", recurse},
 	"AsJson":             {"v", asJSON},
-	"AsDateOnly":         {"v", func(c call) value { return c.tried(toDay) }},
-	"AsTimeOnly":         {"v", func(c call) value { return c.tried(toClock) }},
+	"AsDateOnly":         {"v", func(c call) value { return c.tryConvert(toDateOnly) }},
+	"AsTimeOnly":         {"v", func(c call) value { return c.tryConvert(toTimeOnly) }},
 	"TryConvert":         {"v", func(c call) value { return c.this() }}, // see compiler.call
 }
 
@@ -64,7 +64,7 @@ func compareExchange(c call) value {
 	if c.this().isNull() {
 		return value{}
 	}
-	v, ok, err := c.world.CompareExchange(strings.Clone(c.textOf(0)))
+	v, ok, err := c.mapCtx.CompareExchange(strings.Clone(c.textOf(0)))
 	if err != nil && c.err == nil {
 		c.err = err
 	}
@@ -90,7 +90,7 @@ func metadata(c call) value {
 	if id.isNull() {
 		return value{}
 	}
-	v, err := c.world.Metadata(id.text)
+	v, err := c.mapCtx.Metadata(id.text)
 	if err != nil {
 		if c.err == nil {
 			c.err = err
@@ -102,7 +102,7 @@ func metadata(c call) value {
 
 // metadataList returns the named list in the document's metadata, or an empty list if there is
 // none.
-func (c call) listed(name string) value {
+func (c call) metadataList(name string) value {
 	if v, ok := metadata(c).field(name); ok && v.kind == list {
 		return v
 	}
@@ -110,7 +110,7 @@ func (c call) listed(name string) value {
 }
 
 func loadAttachments(c call) value {
-	all := c.listed("@attachments")
+	all := c.metadataList("@attachments")
 	found := []value{}
 	for i := range all.len() {
 		name, _ := all.item(i).field("Name")
@@ -123,7 +123,7 @@ func loadAttachment(c call) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return value{}
 	}
-	return c.attachment(c.this(), c.listed("@attachments"), c.textOf(1))
+	return c.attachment(c.this(), c.metadataList("@attachments"), c.textOf(1))
 }
 
 // attachment returns the named attachment as an object that remembers its document, so that its
@@ -148,14 +148,14 @@ func attachmentContent(c call) value {
 		return c.fail(c.at, "expected an attachment, found %s", v.kind)
 	}
 	name, _ := v.field("Name")
-	content, ok, err := c.world.Attachment(v.parts.attachmentOf, name.text)
+	content, ok, err := c.mapCtx.Attachment(v.parts.attachmentOf, name.text)
 	if err != nil && c.err == nil {
 		c.err = err
 	}
 	if err != nil || !ok {
 		return value{}
 	}
-	return c.keep(c.at, string(content))
+	return c.newString(c.at, string(content))
 }
 
 // recurse returns the value, followed by the results of applying the lambda to it repeatedly, depth
@@ -178,7 +178,7 @@ func recurse(c call) value {
 			return
 		}
 		all = append(all, v)
-		visit(c.lambda[0].on(c.run, v), depth+1)
+		visit(c.lambda[0].call1(c.run, v), depth+1)
 	}
 	visit(c.this(), 0)
 	return listValue(all)

@@ -31,11 +31,11 @@ func FuzzCompile(f *testing.F) {
 		}
 		m, err := linq.Compile(text)
 		if err != nil {
-			wantPlace(t, text, err)
+			wantPosition(t, text, err)
 			reduceAny(t, text, doc)
 			return
 		}
-		rows, err := m.Map(t.Context(), entry.Item{ID: "x/1", Value: doc.Root()}, &entrytest.World{})
+		rows, err := m.Map(t.Context(), entry.Item{ID: "x/1", Value: doc.Root()}, &entrytest.MapContext{})
 		if err != nil {
 			return
 		}
@@ -49,7 +49,7 @@ func reduceAny(t *testing.T, text string, doc jsondoc.Doc) {
 	t.Helper()
 	d, err := linq.CompileReduce(text, nil)
 	if err != nil {
-		wantPlace(t, text, err)
+		wantPosition(t, text, err)
 		return
 	}
 	rows := []jsondoc.Value{doc.Root(), doc.Root()}
@@ -62,7 +62,7 @@ func reduceAny(t *testing.T, text string, doc jsondoc.Doc) {
 }
 
 // wantPosition checks that err is a *linq.CompileError with a message and a position inside text.
-func wantPlace(t *testing.T, text string, err error) {
+func wantPosition(t *testing.T, text string, err error) {
 	t.Helper()
 	var e *linq.CompileError
 	if !errors.As(err, &e) {

@@ -8,7 +8,7 @@ import (
 )
 
 // toCharArray returns the characters of a string as a list.
-func letters(c call) value {
+func toCharArray(c call) value {
 	if c.this().isNull() {
 		return value{}
 	}
@@ -23,41 +23,41 @@ func letters(c call) value {
 // insert inserts a string into the receiver at an index.
 func insert(c call) value {
 	s := c.textOf(0)
-	at, ok := c.unit(s, 1)
+	at, ok := c.charOffset(s, 1)
 	if c.this().isNull() || !ok {
 		return value{}
 	}
-	return c.ofText(s[:at] + c.textOf(2) + s[at:])
+	return c.stringResult(s[:at] + c.textOf(2) + s[at:])
 }
 
 // remove removes the characters from an index on, either all or a given number of them.
 func remove(c call) value {
 	s := c.textOf(0)
-	at, ok := c.unit(s, 1)
+	at, ok := c.charOffset(s, 1)
 	if c.this().isNull() || !ok {
 		return value{}
 	}
 	if len(c.args) < 3 {
-		return c.ofText(s[:at])
+		return c.stringResult(s[:at])
 	}
-	end, ok := c.unit(s[at:], 2)
+	end, ok := c.charOffset(s[at:], 2)
 	if !ok {
 		return value{}
 	}
-	return c.ofText(s[:at] + s[at+end:])
+	return c.stringResult(s[:at] + s[at+end:])
 }
 
 // charOffset returns the byte offset in s of the character whose index is argument i.
-func (c call) unit(s string, i int) (int, bool) {
+func (c call) charOffset(s string, i int) (int, bool) {
 	if c.this().isNull() {
 		return 0, false
 	}
 	n := c.number(i).int()
-	if n < 0 || n > int64(textLen(s)) {
+	if n < 0 || n > int64(utf16Len(s)) {
 		c.fail(c.at, "the text %.40q has no letter %d", s, n)
 		return 0, false
 	}
-	return unitOff(s, int(n)), true
+	return utf16Offset(s, int(n)), true
 }
 
 // lastIndex implements LastIndexOf for strings and lists.
@@ -70,28 +70,28 @@ func lastIndex(c call) value {
 	}
 	for i, v := range slices.Backward(c.items()) {
 		if equal(v, c.arg(1)) {
-			return wholeValue(int64(i))
+			return intValue(int64(i))
 		}
 	}
-	return wholeValue(-1)
+	return intValue(-1)
 }
 
 // charFunctions are the static functions of the class char.
-var letterFunctions = map[string]builtin{
-	"IsDigit": is(unicode.IsDigit), "IsNumber": is(unicode.IsNumber), "IsLetter": is(unicode.IsLetter),
-	"IsLetterOrDigit": is(func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }),
-	"IsWhiteSpace":    is(unicode.IsSpace), "IsUpper": is(unicode.IsUpper), "IsLower": is(unicode.IsLower), "IsPunctuation": is(unicode.IsPunct),
+var charFunctions = map[string]builtin{
+	"IsDigit": charPredicate(unicode.IsDigit), "IsNumber": charPredicate(unicode.IsNumber), "IsLetter": charPredicate(unicode.IsLetter),
+	"IsLetterOrDigit": charPredicate(func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }),
+	"IsWhiteSpace":    charPredicate(unicode.IsSpace), "IsUpper": charPredicate(unicode.IsUpper), "IsLower": charPredicate(unicode.IsLower), "IsPunctuation": charPredicate(unicode.IsPunct),
 	"ToUpper": {"v", textMethods["ToUpper"].run}, "ToUpperInvariant": {"v", textMethods["ToUpper"].run},
 	"ToLower": {"v", textMethods["ToLower"].run}, "ToLowerInvariant": {"v", textMethods["ToLower"].run},
 }
 
 // charPredicate returns a builtin that applies fn to a character, or to the character at an index
 // of a string.
-func is(fn func(rune) bool) builtin {
+func charPredicate(fn func(rune) bool) builtin {
 	return builtin{"vV", func(c call) value {
 		s := c.textOf(0)
 		if len(c.args) > 1 {
-			at, ok := c.unit(s, 1)
+			at, ok := c.charOffset(s, 1)
 			if !ok {
 				return value{}
 			}

@@ -37,14 +37,14 @@ func (l *lexer) next() token {
 func (l *lexer) read(t *token) {
 	switch c := l.text[l.off]; {
 	case c == '"' || c == '\'':
-		t.kind, t.text = tokenText, l.quoted(c)
+		t.kind, t.text = tokenString, l.quoted(c)
 	case (c == '@' || c == '$') && l.prefixed(t):
 	case isDigit(c) || c == '.' && isDigit(l.at(1)):
 		t.kind, t.text = tokenNumber, l.number(&t.typ)
 	case isNameStart(c) || c == '@' || c >= utf8.RuneSelf:
 		t.kind, t.text = tokenName, l.name()
 	default:
-		t.kind, t.text = tokenSign, l.sign()
+		t.kind, t.text = tokenPunctuator, l.punctuator()
 	}
 }
 
@@ -129,16 +129,16 @@ func (l *lexer) number(typ *numberType) string {
 	}
 	switch strings.ToLower(l.text[suffix:l.off]) {
 	case "":
-		*typ = wholeType
+		*typ = integerType
 		if strings.ContainsAny(text, ".eE") {
 			*typ = doubleType
 		}
 		return text
 	case "l", "u", "ul", "lu":
-		*typ = wholeType
+		*typ = integerType
 		return text
 	case "m":
-		*typ = exactType
+		*typ = decimalType
 		return text
 	case "d", "f":
 		*typ = doubleType
@@ -155,7 +155,7 @@ func (l *lexer) digits() {
 }
 
 // punctuator reads an operator or a bracket.
-func (l *lexer) sign() string {
+func (l *lexer) punctuator() string {
 	for _, s := range [...]string{"=>", "==", "!=", "<=", ">=", "&&", "||", "??", "?."} {
 		if strings.HasPrefix(l.text[l.off:], s) && (s != "?." || !isDigit(l.at(2))) {
 			l.off += 2

@@ -61,8 +61,8 @@ func (l *lexer) prefixed(t *token) bool {
 	if l.at(n) != '"' {
 		return false
 	}
-	signs := l.text[l.off : l.off+n]
-	t.verbatim = strings.Contains(signs, "@")
+	prefix := l.text[l.off : l.off+n]
+	t.verbatim = strings.Contains(prefix, "@")
 	start := l.off
 	l.off += n + 1
 	end := l.closing('"')
@@ -75,8 +75,8 @@ func (l *lexer) prefixed(t *token) bool {
 	}
 	t.text = l.text[l.off:end]
 	t.kind = tokenInterpolated
-	if !strings.Contains(signs, "$") {
-		t.kind, t.text = tokenText, strings.ReplaceAll(t.text, `""`, `"`)
+	if !strings.Contains(prefix, "$") {
+		t.kind, t.text = tokenString, strings.ReplaceAll(t.text, `""`, `"`)
 	}
 	l.off = end + 1
 	return true

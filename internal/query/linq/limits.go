@@ -20,7 +20,7 @@ const (
 
 	// StringAllocBytesMax limits the total size of the strings created for one document, so that
 	// repeatedly doubling a string cannot exhaust the memory.
-	TextMadeBytesMax = 16 << 20
+	StringAllocBytesMax = 16 << 20
 
 	// ResultBytesMax limits the JSON size of the results for one document. Typical documents have a
 	// few KiB.

@@ -8,9 +8,9 @@ import (
 )
 
 // methods holds all methods. The receiver is passed as the first argument.
-var methods = joined(listMethods, pairMethods, collectionMethods, textMethods, dateMethods, indexingMethods)
+var methods = mergeTables(listMethods, setMethods, collectionMethods, textMethods, dateMethods, indexingMethods)
 
-func joined(all ...map[string]builtin) map[string]builtin {
+func mergeTables(all ...map[string]builtin) map[string]builtin {
 	m := map[string]builtin{}
 	for _, some := range all {
 		maps.Copy(m, some)
@@ -20,10 +20,10 @@ func joined(all ...map[string]builtin) map[string]builtin {
 
 var listMethods = map[string]builtin{
 	"Select": {"f", func(c call) value {
-		return c.collect(func(v, i value) (value, bool) { return c.lambda[0].on2(c.run, v, i), true })
+		return c.collect(func(v, i value) (value, bool) { return c.lambda[0].call2(c.run, v, i), true })
 	}},
 	"Where": {"f", func(c call) value {
-		return c.collect(func(v, i value) (value, bool) { return v, c.lambda[0].on2(c.run, v, i).holds() })
+		return c.collect(func(v, i value) (value, bool) { return v, c.lambda[0].call2(c.run, v, i).isTrue() })
 	}},
 	"SelectMany": {"fF", selectMany},
 
@@ -32,12 +32,12 @@ var listMethods = map[string]builtin{
 	"Reverse":   {"", reverse},
 	"Append":    {"v", func(c call) value { return listValue(append(c.items(), c.arg(1))) }},
 	"Prepend":   {"v", func(c call) value { return listValue(slices.Insert(c.items(), 0, c.arg(1))) }},
-	"Take":      {"v", func(c call) value { all := c.items(); return listValue(all[:c.cut(all)]) }},
-	"Skip":      {"v", func(c call) value { all := c.items(); return listValue(all[c.cut(all):]) }},
-	"TakeLast":  {"v", func(c call) value { all := c.items(); return listValue(all[len(all)-c.cut(all):]) }},
-	"SkipLast":  {"v", func(c call) value { all := c.items(); return listValue(all[:len(all)-c.cut(all)]) }},
-	"TakeWhile": {"f", func(c call) value { all := c.items(); return listValue(all[:c.leading(all)]) }},
-	"SkipWhile": {"f", func(c call) value { all := c.items(); return listValue(all[c.leading(all):]) }},
+	"Take":      {"v", func(c call) value { all := c.items(); return listValue(all[:c.clampedCount(all)]) }},
+	"Skip":      {"v", func(c call) value { all := c.items(); return listValue(all[c.clampedCount(all):]) }},
+	"TakeLast":  {"v", func(c call) value { all := c.items(); return listValue(all[len(all)-c.clampedCount(all):]) }},
+	"SkipLast":  {"v", func(c call) value { all := c.items(); return listValue(all[:len(all)-c.clampedCount(all)]) }},
+	"TakeWhile": {"f", func(c call) value { all := c.items(); return listValue(all[:c.leadingCount(all)]) }},
+	"SkipWhile": {"f", func(c call) value { all := c.items(); return listValue(all[c.leadingCount(all):]) }},
 	"Chunk":     {"v", chunk},
 	"ElementAt": {"v", elementAt}, "ElementAtOrDefault": {"v", elementAt},
 	"DefaultIfEmpty": {"V", defaultIfEmpty},
@@ -47,7 +47,7 @@ var listMethods = map[string]builtin{
 	"OrderBy": {"f", nil}, "OrderByDescending": {"f", nil}, "ThenBy": {"f", nil}, "ThenByDescending": {"f", nil},
 
 	"GroupBy":      {"fFF", groupBy},
-	"ToLookup":     {"fF", func(c call) value { return listValue(groups(c.pairs())) }},
+	"ToLookup":     {"fF", func(c call) value { return listValue(groups(c.keyedItems())) }},
 	"ToDictionary": {"fF", toDictionary},
 
 	"Aggregate": {"VfF", aggregate},
@@ -101,7 +101,7 @@ func (c call) collect(fn func(v, i value) (value, bool)) value {
 	all := c.items()
 	n := 0
 	for i, item := range all {
-		if v, ok := fn(item, wholeValue(int64(i))); ok && c.err == nil {
+		if v, ok := fn(item, intValue(int64(i))); ok && c.err == nil {
 			all[n] = v
 			n++
 		}
@@ -114,7 +114,7 @@ func reverse(c call) value {
 	if c.this().kind == text {
 		letters := []rune(c.textOf(0))
 		slices.Reverse(letters)
-		return c.keep(c.at, string(letters))
+		return c.newString(c.at, string(letters))
 	}
 	all := c.items()
 	slices.Reverse(all)
@@ -124,9 +124,9 @@ func reverse(c call) value {
 func selectMany(c call) value {
 	all := []value{}
 	for _, item := range c.items() {
-		for _, inner := range c.itemsOf(c.lambda[0].on(c.run, item)) {
+		for _, inner := range c.itemsOf(c.lambda[0].call1(c.run, item)) {
 			if len(c.lambda) > 1 {
-				inner = c.lambda[1].on2(c.run, item, inner)
+				inner = c.lambda[1].call2(c.run, item, inner)
 			}
 			all = append(all, inner)
 		}
@@ -143,8 +143,8 @@ func appendKey(dst []byte, v value) []byte {
 	switch v.kind {
 	case missing, null:
 		return append(dst, "null"...)
-	case decimal, wide, double:
-		return appendNumber(dst, v.as(exactType)) // 1e+20 and 100000000000000000000 are equal
+	case decimal, wideDecimal, double:
+		return appendNumber(dst, v.as(decimalType)) // 1e+20 and 100000000000000000000 are equal
 	case list, object:
 		dst = append(dst, v.kind.String()...)
 		for i := range v.len() {
@@ -163,14 +163,14 @@ func appendKey(dst []byte, v value) []byte {
 }
 
 // clampedCount returns the argument, clamped to the range from 0 to len(all).
-func (c call) cut(all []value) int {
+func (c call) clampedCount(all []value) int {
 	n := c.number(1).int()
 	return int(min(max(n, 0), int64(len(all))))
 }
 
 // leadingCount returns the number of leading items that satisfy the lambda.
-func (c call) leading(all []value) int {
-	if i := slices.IndexFunc(all, func(v value) bool { return !c.lambda[0].on(c.run, v).holds() }); i >= 0 {
+func (c call) leadingCount(all []value) int {
+	if i := slices.IndexFunc(all, func(v value) bool { return !c.lambda[0].call1(c.run, v).isTrue() }); i >= 0 {
 		return i
 	}
 	return len(all)
@@ -179,7 +179,7 @@ func (c call) leading(all []value) int {
 // chunk splits the items into lists of the given size.
 func chunk(c call) value {
 	all, parts := c.items(), []value{}
-	n := c.cut(all)
+	n := c.clampedCount(all)
 	if n == 0 && len(all) > 0 {
 		return c.fail(c.at, "Chunk needs a size above 0")
 	}
@@ -196,7 +196,7 @@ func (c call) number(i int) value {
 	v := c.arg(i)
 	if !v.isNumber() {
 		c.fail(c.at, "expected a number, found %s", v.kind)
-		return wholeValue(0)
+		return intValue(0)
 	}
 	return v
 }
@@ -218,7 +218,7 @@ func defaultIfEmpty(c call) value {
 }
 
 // keyedItem is an item with the key of its group.
-type pair struct{ key, item value }
+type keyedItem struct{ key, item value }
 
 // groupBy returns the groups or, if the last lambda has two parameters, its result for each key and
 // group.
@@ -227,10 +227,10 @@ func groupBy(c call) value {
 	if last := len(c.lambda) - 1; len(c.lambda[last].slots) == 2 {
 		result, c.lambda = &c.lambda[last], c.lambda[:last]
 	}
-	all := groups(c.pairs())
+	all := groups(c.keyedItems())
 	for i, g := range all {
 		if result != nil {
-			all[i] = result.on2(c.run, *g.parts.key, g)
+			all[i] = result.call2(c.run, *g.parts.key, g)
 		}
 	}
 	return listValue(all)
@@ -238,12 +238,12 @@ func groupBy(c call) value {
 
 // keyedItems returns the items with the keys that the first lambda computes. If there is a second
 // lambda, it maps the items.
-func (c call) pairs() []pair {
-	var all []pair
+func (c call) keyedItems() []keyedItem {
+	var all []keyedItem
 	for _, v := range c.items() {
-		p := pair{c.lambda[0].on(c.run, v), v}
+		p := keyedItem{c.lambda[0].call1(c.run, v), v}
 		if len(c.lambda) > 1 {
-			p.item = c.lambda[1].on(c.run, v)
+			p.item = c.lambda[1].call1(c.run, v)
 		}
 		all = append(all, p)
 	}
@@ -251,7 +251,7 @@ func (c call) pairs() []pair {
 }
 
 // groups groups the items by key, in the order of each key's first occurrence.
-func groups(pairs []pair) []value {
+func groups(pairs []keyedItem) []value {
 	found := map[string]int{}
 	all := []value{}
 	for _, p := range pairs {
@@ -269,7 +269,7 @@ func groups(pairs []pair) []value {
 
 func toDictionary(c call) value {
 	o, seen := &parts{items: []value{}}, map[string]bool{}
-	for _, p := range c.pairs() {
+	for _, p := range c.keyedItems() {
 		name := formatted(p.key, "")
 		if seen[name] {
 			return c.fail(c.at, "the key %.40q is there twice", name)
@@ -286,10 +286,10 @@ func (c call) matching() []value {
 	if len(c.lambda) == 0 {
 		return all
 	}
-	return slices.DeleteFunc(all, func(v value) bool { return !c.lambda[0].on(c.run, v).holds() })
+	return slices.DeleteFunc(all, func(v value) bool { return !c.lambda[0].call1(c.run, v).isTrue() })
 }
 
-func count(c call) value { return wholeValue(int64(len(c.matching()))) }
+func count(c call) value { return intValue(int64(len(c.matching()))) }
 
 func first(c call) value {
 	if all := c.matching(); len(all) > 0 {

@@ -9,10 +9,10 @@ import (
 // Map is a compiled map. It implements entry.Map, and reuses its memory from one document to the
 // next.
 type Map struct {
-	source  entry.Source
-	others  []entry.Source // further sources, each of which needs its own Map; see PerSource
-	names   []string
-	dynamic bool
+	source       entry.Source
+	otherSources []entry.Source // further sources, each of which needs its own Map; see PerSource
+	names        []string
+	dynamic      bool
 
 	query  *pipeline
 	fields []output
@@ -42,7 +42,7 @@ func Compile(text string) (*Map, error) {
 	m := &Map{}
 	clauses := c.clauses(n)
 	sources := c.sources(clauses[0].value)
-	p := c.begin(clauses)
+	p := c.planClauses(clauses)
 	m.query = p.first
 	m.fields, m.boost = c.outputs(clauses[len(clauses)-1])
 	m.dynamic = c.dynamic
@@ -57,23 +57,23 @@ func Compile(text string) (*Map, error) {
 			return nil, c.err
 		}
 	}
-	m.source, m.others = sources[0], sources[1:]
+	m.source, m.otherSources = sources[0], sources[1:]
 	m.prepare(text, c.slots)
 	return m, nil
 }
 
 func (m *Map) prepare(text string, slots int) {
-	m.emit = m.row
+	m.emit = m.emitEntry
 	m.run = run{text: text, vars: make([]value, slots)}
 }
 
 // PerSource returns one map for each source: m itself, and copies of it if the text names several
 // collections.
-func (m *Map) Each() []entry.Map {
+func (m *Map) PerSource() []entry.Map {
 	all := []entry.Map{m}
-	for _, source := range m.others {
+	for _, source := range m.otherSources {
 		other := *m
-		other.source, other.others = source, nil
+		other.source, other.otherSources = source, nil
 		other.prepare(m.run.text, len(m.run.vars))
 		all = append(all, &other)
 	}
@@ -82,14 +82,14 @@ func (m *Map) Each() []entry.Map {
 
 // planClauses compiles all clauses except the last. The name of the first clause becomes variable
 // 0, the item.
-func (c *compiler) begin(clauses []clause) *planner {
+func (c *compiler) planClauses(clauses []clause) *planner {
 	last := len(clauses) - 1
 	if last == 0 || clauses[last].kind != selectClause {
 		c.fail(clauses[last].at(), "the definition ends without a select", "it ends in select new { … }, or .Select(x => new { … })")
 		return c.planner()
 	}
 	p := c.planner()
-	c.variable(clauses[0].name)
+	c.declare(clauses[0].name)
 	for _, cl := range clauses[1:last] {
 		if cl.kind != orderClause { // index entries have no order, so orderby is only checked
 			p.clause(cl)
@@ -116,7 +116,7 @@ func (c *compiler) outputs(last clause) (fields []output, weight eval) {
 		weight = c.expr(call.args[0]).eval
 		n = m.target
 	}
-	if b, ok := c.bound(n); ok && b.members != nil {
+	if b, ok := c.bindingOf(n); ok && b.members != nil {
 		return c.memberOutputs(b), weight
 	}
 	o, ok := n.(*objectNode)
@@ -139,7 +139,7 @@ func (c *compiler) memberOutputs(b binding) []output {
 	var fields []output
 	for _, m := range b.members {
 		if m.members != nil {
-			fields = append(fields, output{m.name, nil, c.whole(m).eval})
+			fields = append(fields, output{m.name, nil, c.materialize(m).eval})
 			continue
 		}
 		p := &path{slot: m.slot}
@@ -161,26 +161,26 @@ func (m *Map) Dynamic() bool { return m.dynamic }
 func (m *Map) Close() {}
 
 // Map returns the entries for item. An error that is specific to the item is a *MapError.
-func (m *Map) Map(ctx context.Context, item entry.Item, world entry.World) ([]entry.Entry, error) {
+func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
 	r := &m.run
-	r.begin(ctx, world)
+	r.begin(ctx, mapCtx)
 	r.item.id = item.ID
 	r.vars[0] = value{kind: object, json: item.Value, parts: &r.item}
 	m.query.run(r, m.emit)
 	if r.err != nil {
 		return nil, r.err
 	}
-	if err := r.rows.finish(); err != nil {
+	if err := r.builder.finish(); err != nil {
 		return nil, &MapError{Pos: position(r.text, 0), Msg: "the result is not a document: " + err.Error()}
 	}
-	return r.rows.entries, nil
+	return r.builder.entries, nil
 }
 
 // emitEntry builds an entry from the current values of the variables.
-func (m *Map) row(r *run) {
-	w := &r.rows
-	row := w.row(len(m.fields))
-	var made []value
+func (m *Map) emitEntry(r *run) {
+	w := &r.builder
+	row := w.allocFields(len(m.fields))
+	var dynamicFields []value
 	for i := range m.fields {
 		f := &m.fields[i]
 		if f.path != nil {
@@ -190,14 +190,14 @@ func (m *Map) row(r *run) {
 			}
 		}
 		v := f.eval(r)
-		if m.dynamic && (f.name == "_" || v.creates()) {
-			made = append(made, v)
+		if m.dynamic && (f.name == "_" || v.isDynamicField()) {
+			dynamicFields = append(dynamicFields, v)
 			continue
 		}
 		row = w.add(row, entry.Field{Name: f.name}, v)
 	}
-	for _, v := range made {
-		row = r.dynamic(row, m.fields, v)
+	for _, v := range dynamicFields {
+		row = r.addDynamicFields(row, m.fields, v)
 	}
 	e := entry.Entry{Fields: row}
 	if m.boost != nil {
@@ -206,5 +206,5 @@ func (m *Map) row(r *run) {
 		}
 	}
 	w.entries = append(w.entries, e)
-	r.bounded(len(w.out))
+	r.checkResultSize(len(w.out))
 }

@@ -11,7 +11,7 @@ import (
 var mathFunctions = map[string]builtin{
 	"Abs": {"v", func(c call) value {
 		return c.math(func(v value) value {
-			if compareNumbers(v, wholeValue(0)) < 0 {
+			if compareNumbers(v, intValue(0)) < 0 {
 				return negate(v)
 			}
 			return v
@@ -22,7 +22,7 @@ var mathFunctions = map[string]builtin{
 	"Ceiling":  {"v", func(c call) value { return c.math(func(v value) value { return rounded(v, 0, dec.Up) }) }},
 	"Truncate": {"v", func(c call) value { return c.math(truncate) }},
 	"Sign": {"v", func(c call) value {
-		return c.math(func(v value) value { return wholeValue(int64(compareNumbers(v, wholeValue(0)))) })
+		return c.math(func(v value) value { return intValue(int64(compareNumbers(v, intValue(0)))) })
 	}},
 	"Max": {"vv", func(c call) value { return c.calculate(c.at, c.this(), c.arg(1), greater) }},
 	"Min": {"vv", func(c call) value { return c.calculate(c.at, c.this(), c.arg(1), lesser) }},
@@ -30,16 +30,16 @@ var mathFunctions = map[string]builtin{
 		return c.calculate(c.at, c.calculate(c.at, c.this(), c.arg(1), greater), c.arg(2), lesser)
 	}},
 
-	"Sqrt": float(math.Sqrt), "Cbrt": float(math.Cbrt), "Exp": float(math.Exp), "Log10": float(math.Log10), "Log2": float(math.Log2),
-	"Sin": float(math.Sin), "Cos": float(math.Cos), "Tan": float(math.Tan), "Asin": float(math.Asin), "Acos": float(math.Acos), "Atan": float(math.Atan),
-	"Sinh": float(math.Sinh), "Cosh": float(math.Cosh), "Tanh": float(math.Tanh),
+	"Sqrt": floatFunction(math.Sqrt), "Cbrt": floatFunction(math.Cbrt), "Exp": floatFunction(math.Exp), "Log10": floatFunction(math.Log10), "Log2": floatFunction(math.Log2),
+	"Sin": floatFunction(math.Sin), "Cos": floatFunction(math.Cos), "Tan": floatFunction(math.Tan), "Asin": floatFunction(math.Asin), "Acos": floatFunction(math.Acos), "Atan": floatFunction(math.Atan),
+	"Sinh": floatFunction(math.Sinh), "Cosh": floatFunction(math.Cosh), "Tanh": floatFunction(math.Tanh),
 	"Atan2": {"vv", func(c call) value { return c.floats(math.Atan2) }},
 	"Pow":   {"vv", func(c call) value { return c.floats(math.Pow) }},
 	"Log": {"vV", func(c call) value {
 		if len(c.args) > 1 {
 			return c.floats(func(v, base float64) float64 { return math.Log(v) / math.Log(base) })
 		}
-		return float(math.Log).run(c)
+		return floatFunction(math.Log).run(c)
 	}},
 }
 
@@ -50,10 +50,10 @@ var decimalFunctions = map[string]builtin{
 		return c.calculate(c.at, c.this(), c.arg(1), func(a, b value) value { return add(a, negate(b)) })
 	}},
 	"Multiply":  {"vv", func(c call) value { return c.calculate(c.at, c.this(), c.arg(1), multiply) }},
-	"Divide":    {"vv", func(c call) value { return c.divided(c.at, c.this(), c.arg(1), ratio) }},
-	"Remainder": {"vv", func(c call) value { return c.divided(c.at, c.this(), c.arg(1), remainder) }},
+	"Divide":    {"vv", func(c call) value { return c.checkedDivide(c.at, c.this(), c.arg(1), ratio) }},
+	"Remainder": {"vv", func(c call) value { return c.checkedDivide(c.at, c.this(), c.arg(1), remainder) }},
 	"Negate":    {"v", func(c call) value { return c.math(negate) }},
-	"Compare":   {"vv", func(c call) value { return wholeValue(int64(order(c.this(), c.arg(1)))) }},
+	"Compare":   {"vv", func(c call) value { return intValue(int64(compareForSort(c.this(), c.arg(1)))) }},
 }
 
 func greater(a, b value) value {
@@ -72,11 +72,11 @@ func lesser(a, b value) value {
 
 // math applies fn to the first argument, which must be a number or null.
 func (c call) math(fn func(value) value) value {
-	return c.calculate(c.at, c.this(), wholeValue(0), func(v, _ value) value { return fn(v) })
+	return c.calculate(c.at, c.this(), intValue(0), func(v, _ value) value { return fn(v) })
 }
 
 // floatFunction returns a builtin that applies a float64 function.
-func float(fn func(float64) float64) builtin {
+func floatFunction(fn func(float64) float64) builtin {
 	return builtin{"v", func(c call) value {
 		return c.math(func(v value) value { return doubleValue(fn(v.float())) })
 	}}
@@ -93,11 +93,11 @@ var roundings = map[string]dec.Rounding{"ToEven": dec.ToEven, "AwayFromZero": de
 // round rounds to the given number of fractional digits, or to an integer. By default, halves are
 // rounded to even, as in .NET.
 func round(c call) value {
-	places, how := int64(0), dec.ToEven
+	places, mode := int64(0), dec.ToEven
 	for i := 1; i < len(c.args); i++ {
 		v := c.arg(i)
 		if named, ok := roundings[v.text]; ok {
-			how = named
+			mode = named
 			continue
 		}
 		places = c.number(i).int()
@@ -105,5 +105,5 @@ func round(c call) value {
 	if places < 0 || places > dec.ScaleMax {
 		return c.fail(c.at, "numbers are rounded to 0 to %d digits", dec.ScaleMax)
 	}
-	return c.math(func(v value) value { return rounded(v, int(places), how) })
+	return c.math(func(v value) value { return rounded(v, int(places), mode) })
 }

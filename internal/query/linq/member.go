@@ -32,19 +32,19 @@ func member(v value, m memberName) value {
 		return listMember(v, m.name)
 	case text:
 		if m.name == "Length" {
-			return wholeValue(int64(textLen(v.text)))
+			return intValue(int64(utf16Len(v.text)))
 		}
 		if d, isDate := parseDate(v.text); isDate {
 			found, ok = dateMember(d, m.lower)
-		} else if s, isSpan := toSpan(v); isSpan {
+		} else if s, isSpan := toTimeSpan(v); isSpan {
 			found, ok = timeMember(s, m.lower)
 		}
-	case date, day:
+	case date, dateOnly:
 		found, ok = dateMember(v, m.lower)
-	case clock, span:
+	case timeOnly, timeSpan:
 		found, ok = timeMember(v, m.lower)
 	case decimal: // in a reduce, a time span that the map has stored as ticks
-		found, ok = spanMember(value{kind: span, num: v.num}, m.lower)
+		found, ok = spanMember(value{kind: timeSpan, num: v.num}, m.lower)
 		ok = ok && v.scale == 0
 	default: // other kinds have no members
 	}
@@ -91,7 +91,7 @@ func (r *run) member(v value, m memberName) value {
 func listMember(v value, name string) value {
 	switch name {
 	case "Count", "Length":
-		return wholeValue(int64(v.len()))
+		return intValue(int64(v.len()))
 	case "Key":
 		if v.parts != nil && v.parts.key != nil {
 			return *v.parts.key
@@ -123,12 +123,12 @@ func (c *compiler) member(n node) expr {
 	for b.members != nil && len(chain) > 0 {
 		i := slices.IndexFunc(b.members, func(m binding) bool { return m.name == chain[0].name })
 		if i < 0 {
-			return c.fail(chain[0].at(), "'"+base.name+"' has no member '"+chain[0].name+"'", "it has "+names(b.members))
+			return c.fail(chain[0].at(), "'"+base.name+"' has no member '"+chain[0].name+"'", "it has "+listNames(b.members))
 		}
 		b, chain = b.members[i], chain[1:]
 	}
 	if b.members != nil {
-		return c.whole(b)
+		return c.materialize(b)
 	}
 	p := &path{slot: b.slot}
 	for _, m := range chain {
@@ -147,12 +147,12 @@ func members(e expr, chain []*memberNode) expr {
 }
 
 // materialize compiles an expression that builds the value of a virtual object; see binding.
-func (c *compiler) whole(b binding) expr {
+func (c *compiler) materialize(b binding) expr {
 	names, evals := make([]string, len(b.members)), make([]eval, len(b.members))
 	for i, m := range b.members {
 		names[i] = m.name
 		if m.members != nil {
-			evals[i] = c.whole(m).eval
+			evals[i] = c.materialize(m).eval
 			continue
 		}
 		evals[i] = (&path{slot: m.slot}).eval
@@ -183,11 +183,11 @@ func (c *compiler) constant(base *nameNode, chain []*memberNode) expr {
 }
 
 func (c *compiler) unknown(n *nameNode) expr {
-	return c.fail(n.at(), "the name '"+n.name+"' is not known here", "known are "+names(c.scope))
+	return c.fail(n.at(), "the name '"+n.name+"' is not known here", "known are "+listNames(c.scope))
 }
 
 // listNames lists the names of bindings for an error message.
-func names(bindings []binding) string {
+func listNames(bindings []binding) string {
 	var all []string
 	for _, b := range bindings {
 		if b.name != "" && !slices.Contains(all, b.name) {
@@ -201,21 +201,21 @@ func names(bindings []binding) string {
 }
 
 // constants holds the supported constants of .NET types.
-var constants = weekdays(map[string]value{
+var constants = withWeekdays(map[string]value{
 	"string.Empty": textValue(""), "String.Empty": textValue(""),
-	"int.MaxValue": wholeValue(1<<31 - 1), "int.MinValue": wholeValue(-1 << 31),
-	"long.MaxValue": wholeValue(1<<63 - 1), "long.MinValue": wholeValue(-1 << 63),
-	"short.MaxValue": wholeValue(1<<15 - 1), "short.MinValue": wholeValue(-1 << 15), "byte.MaxValue": wholeValue(1<<8 - 1), "byte.MinValue": wholeValue(0),
+	"int.MaxValue": intValue(1<<31 - 1), "int.MinValue": intValue(-1 << 31),
+	"long.MaxValue": intValue(1<<63 - 1), "long.MinValue": intValue(-1 << 63),
+	"short.MaxValue": intValue(1<<15 - 1), "short.MinValue": intValue(-1 << 15), "byte.MaxValue": intValue(1<<8 - 1), "byte.MinValue": intValue(0),
 	"double.MaxValue": doubleValue(math.MaxFloat64), "double.MinValue": doubleValue(-math.MaxFloat64), "double.Epsilon": doubleValue(math.SmallestNonzeroFloat64),
 	"float.MaxValue": doubleValue(math.MaxFloat32), "float.MinValue": doubleValue(-math.MaxFloat32),
-	"DateTime.MinValue": {kind: date}, "DateTime.MaxValue": {kind: date, num: dateLast},
+	"DateTime.MinValue": {kind: date}, "DateTime.MaxValue": {kind: date, num: dateTicksMax},
 	"DateTime.UnixEpoch": {kind: date, num: secondsToUnix * ticksPerSecond, scale: zoneUTC},
 	"DateTimeKind.Utc":   textValue("Utc"), "DateTimeKind.Local": textValue("Local"), "DateTimeKind.Unspecified": textValue("Unspecified"),
-	"DateOnly.MinValue": {kind: day}, "DateOnly.MaxValue": {kind: day, num: dateLast - dateLast%ticksPerDay},
-	"TimeOnly.MinValue": {kind: clock}, "TimeOnly.MaxValue": {kind: clock, num: ticksPerDay - 1},
-	"TimeSpan.Zero": {kind: span}, "TimeSpan.MinValue": {kind: span, num: math.MinInt64}, "TimeSpan.MaxValue": {kind: span, num: math.MaxInt64},
-	"TimeSpan.TicksPerDay": wholeValue(ticksPerDay), "TimeSpan.TicksPerHour": wholeValue(ticksPerHour), "TimeSpan.TicksPerMinute": wholeValue(ticksPerMinute),
-	"TimeSpan.TicksPerSecond": wholeValue(ticksPerSecond), "TimeSpan.TicksPerMillisecond": wholeValue(ticksPerSecond / 1000),
+	"DateOnly.MinValue": {kind: dateOnly}, "DateOnly.MaxValue": {kind: dateOnly, num: dateTicksMax - dateTicksMax%ticksPerDay},
+	"TimeOnly.MinValue": {kind: timeOnly}, "TimeOnly.MaxValue": {kind: timeOnly, num: ticksPerDay - 1},
+	"TimeSpan.Zero": {kind: timeSpan}, "TimeSpan.MinValue": {kind: timeSpan, num: math.MinInt64}, "TimeSpan.MaxValue": {kind: timeSpan, num: math.MaxInt64},
+	"TimeSpan.TicksPerDay": intValue(ticksPerDay), "TimeSpan.TicksPerHour": intValue(ticksPerHour), "TimeSpan.TicksPerMinute": intValue(ticksPerMinute),
+	"TimeSpan.TicksPerSecond": intValue(ticksPerSecond), "TimeSpan.TicksPerMillisecond": intValue(ticksPerSecond / 1000),
 	"Math.PI": doubleValue(math.Pi), "Math.E": doubleValue(math.E),
 	"decimal.Zero": decimalValue(0, 0), "decimal.One": decimalValue(1, 0), "decimal.MinusOne": decimalValue(-1, 0),
 	"decimal.MaxValue": parseNumber("79228162514264337593543950335"), "decimal.MinValue": parseNumber("-79228162514264337593543950335"),
@@ -239,7 +239,7 @@ var constants = weekdays(map[string]value{
 })
 
 // utf16Len returns the length of s in UTF-16 code units, as .NET counts it.
-func textLen(s string) int {
+func utf16Len(s string) int {
 	n := 0
 	for _, r := range s {
 		n++
@@ -251,7 +251,7 @@ func textLen(s string) int {
 }
 
 // utf16Offset returns the byte offset of the n-th UTF-16 code unit of s, or len(s) if s is shorter.
-func unitOff(s string, n int) int {
+func utf16Offset(s string, n int) int {
 	for i, r := range s {
 		if n <= 0 {
 			return i
@@ -268,7 +268,7 @@ func charAt(s string, i int64) value {
 	if i < 0 || i >= int64(len(s)) {
 		return value{}
 	}
-	s = s[unitOff(s, int(i)):]
+	s = s[utf16Offset(s, int(i)):]
 	if s == "" {
 		return value{}
 	}

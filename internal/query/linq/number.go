@@ -18,9 +18,9 @@ import (
 type numberType int8
 
 const (
-	wholeType  numberType = iota - 1 // int, long: division truncates
-	exactType                        // decimal, and all numbers from documents
-	doubleType                       // double, float: inexact results are float64
+	integerType numberType = iota - 1 // int, long: division truncates
+	decimalType                       // decimal, and all numbers from documents
+	doubleType                        // double, float: inexact results are float64
 )
 
 // scaleMax is the maximum number of fractional digits of kind decimal.
@@ -69,11 +69,11 @@ func parseNumber(s string) value {
 // parseLong is the slow path of parseNumber, for numbers with an exponent or many digits.
 func parseLong(s string) value {
 	if d, ok := dec.Parse(s); ok {
-		return exactValue(d)
+		return fromDecimal(d)
 	}
 	f, _ := strconv.ParseFloat(s, 64)
 	v := doubleValue(f)
-	v.typ = exactType
+	v.typ = decimalType
 	return v
 }
 
@@ -87,24 +87,24 @@ func decimalValue(n int64, scale int) value {
 }
 
 // intValue returns n as a C# integer.
-func wholeValue(n int64) value { return value{kind: decimal, typ: wholeType, num: n} }
+func intValue(n int64) value { return value{kind: decimal, typ: integerType, num: n} }
 
 func doubleValue(f float64) value {
 	return value{kind: double, typ: doubleType, num: int64(math.Float64bits(f))}
 }
 
 // fromDecimal returns d with kind decimal if it fits, and otherwise with kind wideDecimal.
-func exactValue(d dec.Decimal) value {
+func fromDecimal(d dec.Decimal) value {
 	if n, scale, ok := d.Int64(); ok && scale <= scaleMax {
 		return value{kind: decimal, num: n, scale: int8(scale)}
 	}
 	low, high, scale, negative := d.Parts()
-	return value{kind: wide, num: int64(low), high: high, scale: int8(scale), negative: negative}
+	return value{kind: wideDecimal, num: int64(low), high: high, scale: int8(scale), negative: negative}
 }
 
 // toDecimal converts v, which must have kind decimal or wideDecimal.
-func (v value) exact() dec.Decimal {
-	if v.kind == wide {
+func (v value) toDecimal() dec.Decimal {
+	if v.kind == wideDecimal {
 		return dec.FromParts(uint64(v.num), v.high, uint8(v.scale), v.negative)
 	}
 	return dec.FromParts(magnitude(v.num), 0, uint8(v.scale), v.num < 0)
@@ -115,11 +115,11 @@ func (v value) as(t numberType) value {
 	switch {
 	case v.typ == t:
 		return v
-	case v.kind == double && t == exactType: // convert through its shortest text
+	case v.kind == double && t == decimalType: // convert through its shortest text
 		if d, ok := dec.Parse(string(appendNumber(nil, v))); ok {
-			return exactValue(d)
+			return fromDecimal(d)
 		}
-	case v.kind == wide && t == doubleType:
+	case v.kind == wideDecimal && t == doubleType:
 		return doubleValue(v.float())
 	}
 	v.typ = t
@@ -131,8 +131,8 @@ func (v value) float() float64 {
 	switch {
 	case v.kind == double:
 		return math.Float64frombits(uint64(v.num))
-	case v.kind == wide:
-		return v.exact().Float64()
+	case v.kind == wideDecimal:
+		return v.toDecimal().Float64()
 	case v.scale == 0:
 		return float64(v.num)
 	case -1<<53 < v.num && v.num < 1<<53:
@@ -159,8 +159,8 @@ func appendNumber(dst []byte, v value) []byte {
 	switch {
 	case v.kind == double:
 		return strconv.AppendFloat(dst, v.float(), 'g', -1, 64)
-	case v.kind == wide:
-		return v.exact().Append(dst)
+	case v.kind == wideDecimal:
+		return v.toDecimal().Append(dst)
 	case v.scale == 0:
 		return strconv.AppendInt(dst, v.num, 10)
 	}
@@ -177,7 +177,7 @@ func appendNumber(dst []byte, v value) []byte {
 }
 
 // parseLenientNumber parses a finite number that need not be in JSON syntax.
-func readNumber(s string) (value, bool) {
+func parseLenientNumber(s string) (value, bool) {
 	s = strings.TrimPrefix(s, "+")
 	f, err := strconv.ParseFloat(s, 64)
 	if err != nil || math.IsInf(f, 0) || math.IsNaN(f) {

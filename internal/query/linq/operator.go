@@ -18,17 +18,17 @@ func (c *compiler) unary(n *unaryNode) expr {
 	at := n.at()
 	switch n.op {
 	case "!":
-		return expr{eval: func(r *run) value { return boolValue(!v.eval(r).holds()) }}
+		return expr{eval: func(r *run) value { return boolValue(!v.eval(r).isTrue()) }}
 	case "+":
 		return expr{eval: v.eval}
 	}
 	return expr{eval: func(r *run) value {
 		x := v.eval(r)
-		switch s, isSpan := toSpan(x); {
+		switch s, isSpan := toTimeSpan(x); {
 		case x.isNull():
 			return x
 		case isSpan:
-			return value{kind: span, num: -s.num}
+			return value{kind: timeSpan, num: -s.num}
 		case !x.isNumber():
 			return r.fail(at, "%s has no negative", x.kind)
 		}
@@ -40,9 +40,9 @@ func (c *compiler) binary(n *binaryNode) expr {
 	a, b, at := c.expr(n.left).eval, c.expr(n.right).eval, n.at()
 	switch n.op {
 	case "&&":
-		return expr{eval: func(r *run) value { return boolValue(a(r).holds() && b(r).holds()) }}
+		return expr{eval: func(r *run) value { return boolValue(a(r).isTrue() && b(r).isTrue()) }}
 	case "||":
-		return expr{eval: func(r *run) value { return boolValue(a(r).holds() || b(r).holds()) }}
+		return expr{eval: func(r *run) value { return boolValue(a(r).isTrue() || b(r).isTrue()) }}
 	case "??":
 		return expr{eval: func(r *run) value {
 			if v := a(r); !v.isNull() {
@@ -51,8 +51,8 @@ func (c *compiler) binary(n *binaryNode) expr {
 			return b(r)
 		}}
 	}
-	if holds, ok := comparisons[n.op]; ok {
-		return expr{eval: func(r *run) value { return boolValue(holds(a(r), b(r))) }}
+	if compare, ok := comparisons[n.op]; ok {
+		return expr{eval: func(r *run) value { return boolValue(compare(a(r), b(r))) }}
 	}
 	return expr{eval: c.arithmetic(n.op, a, b, at)}
 }
@@ -65,18 +65,18 @@ func (c *compiler) arithmetic(op string, a, b eval, at int) eval {
 	case "-":
 		return func(r *run) value { return r.minus(at, a(r), b(r)) }
 	case "*":
-		return func(r *run) value { return r.times(at, a(r), b(r)) }
+		return func(r *run) value { return r.mul(at, a(r), b(r)) }
 	case "&", "|", "^":
-		return func(r *run) value { return r.combined(at, op, a(r), b(r)) }
+		return func(r *run) value { return r.bitwiseOp(at, op, a(r), b(r)) }
 	case "%":
-		return func(r *run) value { return r.divided(at, a(r), b(r), remainder) }
+		return func(r *run) value { return r.checkedDivide(at, a(r), b(r), remainder) }
 	}
-	return func(r *run) value { return r.over(at, a(r), b(r)) }
+	return func(r *run) value { return r.div(at, a(r), b(r)) }
 }
 
 // bitwiseOp returns a & b, a | b or a ^ b, for booleans, integers, and the flag enums that some
 // functions take.
-func (r *run) combined(at int, op string, a, b value) value {
+func (r *run) bitwiseOp(at int, op string, a, b value) value {
 	switch {
 	case a.kind == boolean && b.kind == boolean:
 		return boolValue(bitwise(op, a.num, b.num) == 1)
@@ -85,7 +85,7 @@ func (r *run) combined(at int, op string, a, b value) value {
 	case a.isNumber() && (a.kind != decimal || a.scale != 0) || b.isNumber() && (b.kind != decimal || b.scale != 0):
 		return r.fail(at, "only integers have bits")
 	}
-	return r.calculate(at, a, b, func(a, b value) value { return wholeValue(bitwise(op, a.num, b.num)) })
+	return r.calculate(at, a, b, func(a, b value) value { return intValue(bitwise(op, a.num, b.num)) })
 }
 
 func bitwise(op string, a, b int64) int64 {
@@ -102,20 +102,20 @@ func bitwise(op string, a, b int64) int64 {
 func (r *run) calculate(at int, a, b value, fn func(a, b value) value) value {
 	switch {
 	case a.isNull():
-		return unlocated(a)
+		return bareNull(a)
 	case b.isNull():
-		return unlocated(b)
+		return bareNull(b)
 	case !a.isNumber() || !b.isNumber():
 		return r.fail(at, "cannot calculate with %s and %s", a.kind, b.kind)
 	}
-	return r.finite(at, fn(a, b))
+	return r.checkFinite(at, fn(a, b))
 }
 
 // bareNull returns a null or missing value of v's kind, without v's link to a document.
-func unlocated(v value) value { return value{kind: v.kind} }
+func bareNull(v value) value { return value{kind: v.kind} }
 
 // checkFinite returns v, or fails if v is NaN or infinite, which JSON cannot represent.
-func (r *run) finite(at int, v value) value {
+func (r *run) checkFinite(at int, v value) value {
 	if v.kind == double {
 		if f := v.float(); math.IsInf(f, 0) || math.IsNaN(f) {
 			return r.fail(at, "the result is not a number")
@@ -126,7 +126,7 @@ func (r *run) finite(at int, v value) value {
 
 // checkedDivide is like calculate, but fails if b is zero. A null or missing divisor also fails,
 // because it indicates a mistake in the definition that the user should see.
-func (r *run) divided(at int, a, b value, fn func(a, b value) value) value {
+func (r *run) checkedDivide(at int, a, b value, fn func(a, b value) value) value {
 	if b.isNull() || b.isNumber() && b.float() == 0 {
 		return r.fail(at, "divided by zero")
 	}
@@ -136,14 +136,14 @@ func (r *run) divided(at int, a, b value, fn func(a, b value) value) value {
 // plus adds numbers, concatenates strings, and adds time spans to dates.
 func (r *run) plus(at int, a, b value) value {
 	if a.isNumber() && b.isNumber() {
-		return r.finite(at, add(a, b))
+		return r.checkFinite(at, add(a, b))
 	}
-	if v, ok := r.plusTimes(at, a, b); ok {
+	if v, ok := r.addTimes(at, a, b); ok {
 		return v
 	}
 	if a.kind == text || b.kind == text {
 		x, y := formatted(a, ""), formatted(b, "")
-		if !r.room(at, len(x)+len(y)) {
+		if !r.reserve(at, len(x)+len(y)) {
 			return value{}
 		}
 		return textValue(x + y)
@@ -154,7 +154,7 @@ func (r *run) plus(at int, a, b value) value {
 // minus subtracts numbers, dates and time spans.
 func (r *run) minus(at int, a, b value) value {
 	if !a.isNumber() && !a.isNull() {
-		if v, ok := r.minusTimes(at, a, b); ok {
+		if v, ok := r.subtractTimes(at, a, b); ok {
 			return v
 		}
 	}

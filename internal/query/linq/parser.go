@@ -44,7 +44,7 @@ func hintAfter(t token) string {
 		return "a bracket is closed that was not opened"
 	case t.is("="):
 		return "values are compared with =="
-	case t.word("join"):
+	case t.isWord("join"):
 		return "join is not supported: use LoadDocument"
 	}
 	return ""
@@ -53,8 +53,8 @@ func hintAfter(t token) string {
 func (p *parser) advance() { p.tok = p.next() }
 
 // accept consumes the next token if it is the given punctuator, and reports whether it did.
-func (p *parser) take(sign string) bool {
-	if !p.tok.is(sign) {
+func (p *parser) accept(punctuator string) bool {
+	if !p.tok.is(punctuator) {
 		return false
 	}
 	p.advance()
@@ -62,17 +62,17 @@ func (p *parser) take(sign string) bool {
 }
 
 // acceptWord is like accept, for a keyword.
-func (p *parser) takeWord(w string) bool {
-	if !p.tok.word(w) {
+func (p *parser) acceptWord(w string) bool {
+	if !p.tok.isWord(w) {
 		return false
 	}
 	p.advance()
 	return true
 }
 
-func (p *parser) expect(sign, hint string) {
-	if !p.take(sign) {
-		p.unexpected("'"+sign+"'", hint)
+func (p *parser) expect(punctuator, hint string) {
+	if !p.accept(punctuator) {
+		p.unexpected("'"+punctuator+"'", hint)
 	}
 }
 
@@ -112,7 +112,7 @@ func (p *parser) enter() (leave func()) {
 
 // checkChain checks the n-th link of a chain against ChainMax, and reports whether parsing can
 // continue.
-func (p *parser) chained(n int) bool {
+func (p *parser) checkChain(n int) bool {
 	if n < ChainMax {
 		return p.err == nil
 	}
@@ -124,22 +124,22 @@ func (p *parser) chained(n int) bool {
 // expr parses any expression: a query, a lambda or a value.
 func (p *parser) expr() node {
 	defer p.enter()()
-	if p.tok.word("from") && p.peek().kind == tokenName {
+	if p.tok.isWord("from") && p.peek().kind == tokenName {
 		return p.query()
 	}
 	if n, ok := p.lambda(); ok {
 		return n
 	}
-	return p.choice()
+	return p.conditional()
 }
 
 // conditional parses test ? yes : no, or an expression of higher precedence.
-func (p *parser) choice() node {
-	test := p.fallback()
+func (p *parser) conditional() node {
+	test := p.coalesce()
 	if !p.tok.is("?") {
 		return test
 	}
-	n := &choiceNode{place: place(p.tok.off), test: test}
+	n := &conditionalNode{pos: pos(p.tok.off), test: test}
 	p.advance()
 	n.yes = p.expr()
 	p.expect(":", "a choice is written test ? one : other")
@@ -148,7 +148,7 @@ func (p *parser) choice() node {
 }
 
 // coalesce parses a ?? b, which is right-associative.
-func (p *parser) fallback() node {
+func (p *parser) coalesce() node {
 	left := p.binary(0)
 	if !p.tok.is("??") {
 		return left
@@ -156,7 +156,7 @@ func (p *parser) fallback() node {
 	defer p.enter()()
 	off := p.tok.off
 	p.advance()
-	return &binaryNode{place: place(off), op: "??", left: left, right: p.fallback()}
+	return &binaryNode{pos: pos(off), op: "??", left: left, right: p.coalesce()}
 }
 
 // levels lists the left-associative operators, from lowest to highest precedence.
@@ -178,18 +178,18 @@ func (p *parser) binary(level int) node {
 			left = p.typeTests(left)
 		}
 		op := p.operator(level)
-		if op == "" || !p.chained(n) {
+		if op == "" || !p.checkChain(n) {
 			return left
 		}
 		off := p.tok.off
 		p.advance()
-		left = &binaryNode{place: place(off), op: op, left: left, right: p.binary(level + 1)}
+		left = &binaryNode{pos: pos(off), op: op, left: left, right: p.binary(level + 1)}
 	}
 }
 
 // operator returns the current token if it is an operator of the given level, and otherwise "".
 func (p *parser) operator(level int) string {
-	if p.tok.kind != tokenSign {
+	if p.tok.kind != tokenPunctuator {
 		return ""
 	}
 	for _, op := range levels[level] {
@@ -207,11 +207,11 @@ func (p *parser) unary() node {
 		defer p.enter()()
 		op := p.tok.text
 		p.advance()
-		return &unaryNode{place: place(off), op: op, value: p.unary()}
+		return &unaryNode{pos: pos(off), op: op, value: p.unary()}
 	case p.tok.is("("):
 		if typ, ok := p.cast(); ok {
 			defer p.enter()()
-			return &castNode{place: place(off), typ: typ, value: p.castValue()}
+			return &castNode{pos: pos(off), typ: typ, value: p.castValue()}
 		}
 	}
 	return p.postfix(p.primary())

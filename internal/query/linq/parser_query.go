@@ -2,11 +2,11 @@ package linq
 
 // query parses a query expression: from … select ….
 func (p *parser) query() node {
-	q := &queryNode{place: place(p.tok.off)}
+	q := &queryNode{pos: pos(p.tok.off)}
 	for p.err == nil {
 		c := p.clause()
 		q.clauses = append(q.clauses, c...)
-		if len(c) == 0 || !c[len(c)-1].last() {
+		if len(c) == 0 || !c[len(c)-1].isFinal() {
 			continue
 		}
 		return q
@@ -15,11 +15,13 @@ func (p *parser) query() node {
 }
 
 // isFinal reports whether c ends its query.
-func (c clause) last() bool { return (c.kind == selectClause || c.kind == groupClause) && c.name == "" }
+func (c clause) isFinal() bool {
+	return (c.kind == selectClause || c.kind == groupClause) && c.name == ""
+}
 
 // clause parses one clause. An orderby with several keys yields several clauses.
 func (p *parser) clause() []clause {
-	off := place(p.tok.off)
+	off := pos(p.tok.off)
 	word := p.tok.text
 	if p.tok.kind != tokenName {
 		word = ""
@@ -29,25 +31,25 @@ func (p *parser) clause() []clause {
 		return p.from(off)
 	case "let":
 		p.advance()
-		c := clause{place: off, kind: letClause, name: p.expectName("a name")}
+		c := clause{pos: off, kind: letClause, name: p.expectName("a name")}
 		p.expect("=", "")
 		c.value = p.expr()
 		return []clause{c}
 	case "where":
 		p.advance()
-		return []clause{{place: off, kind: whereClause, value: p.expr()}}
+		return []clause{{pos: off, kind: whereClause, value: p.expr()}}
 	case "orderby":
 		p.advance()
 		return p.orderings(off)
 	case "select":
 		p.advance()
-		c := clause{place: off, kind: selectClause, value: p.expr()}
+		c := clause{pos: off, kind: selectClause, value: p.expr()}
 		c.name = p.into()
 		return []clause{c}
 	case "group":
 		p.advance()
-		c := clause{place: off, kind: groupClause, value: p.expr()}
-		if !p.takeWord("by") {
+		c := clause{pos: off, kind: groupClause, value: p.expr()}
+		if !p.acceptWord("by") {
 			p.unexpected("'by'", "groups are written group x by key into g")
 		}
 		c.key = p.expr()
@@ -58,29 +60,29 @@ func (p *parser) clause() []clause {
 	return nil
 }
 
-func (p *parser) from(off place) []clause {
+func (p *parser) from(off pos) []clause {
 	p.advance()
-	c := clause{place: off, kind: fromClause}
+	c := clause{pos: off, kind: fromClause}
 	if next := p.peek(); next.kind == tokenName && next.text != "in" || next.is("<") || next.is("?") {
 		p.typeName(0) // the type of the items is ignored
 	}
 	c.name = p.expectName("a name")
-	if !p.takeWord("in") {
+	if !p.acceptWord("in") {
 		p.unexpected("'in'", "a query begins with from name in items")
 	}
 	c.value = p.expr()
 	return []clause{c}
 }
 
-func (p *parser) orderings(off place) []clause {
+func (p *parser) orderings(off pos) []clause {
 	var all []clause
 	for p.err == nil {
-		c := clause{place: off, kind: orderClause, value: p.expr()}
-		if !p.takeWord("ascending") {
-			c.descending = p.takeWord("descending")
+		c := clause{pos: off, kind: orderClause, value: p.expr()}
+		if !p.acceptWord("ascending") {
+			c.descending = p.acceptWord("descending")
 		}
 		all = append(all, c)
-		if !p.take(",") {
+		if !p.accept(",") {
 			break
 		}
 	}
@@ -89,7 +91,7 @@ func (p *parser) orderings(off place) []clause {
 
 // into parses an optional into clause, and returns its name.
 func (p *parser) into() string {
-	if !p.takeWord("into") {
+	if !p.acceptWord("into") {
 		return ""
 	}
 	return p.expectName("a name")
@@ -97,7 +99,7 @@ func (p *parser) into() string {
 
 // lambda parses x => body or (a, b) => body, if that comes next.
 func (p *parser) lambda() (node, bool) {
-	off := place(p.tok.off)
+	off := pos(p.tok.off)
 	if p.tok.kind == tokenName {
 		if !p.peek().is("=>") {
 			return nil, false
@@ -126,14 +128,14 @@ func (p *parser) params() (names []string, ok bool) {
 			name = p.expectName("")
 		}
 		names = append(names, name)
-		if !p.take(",") {
+		if !p.accept(",") {
 			break
 		}
 	}
-	return names, p.take(")") && p.tok.is("=>") && p.err == nil
+	return names, p.accept(")") && p.tok.is("=>") && p.err == nil
 }
 
-func (p *parser) lambdaBody(off place, params []string) node {
+func (p *parser) lambdaBody(off pos, params []string) node {
 	p.advance()
 	if p.tok.is("{") {
 		p.unexpected("an expression", "functions with statements are not supported")
@@ -142,11 +144,11 @@ func (p *parser) lambdaBody(off place, params []string) node {
 }
 
 // switchExpr parses value switch { test => result, … }.
-func (p *parser) switched(value node) node {
-	n := &switchNode{place: place(p.tok.off), value: value}
+func (p *parser) switchExpr(value node) node {
+	n := &switchNode{pos: pos(p.tok.off), value: value}
 	p.advance()
 	p.advance()
-	for p.err == nil && !p.take("}") {
+	for p.err == nil && !p.accept("}") {
 		arms := p.patterns()
 		p.expect("=>", "the cases of a switch are written value => result")
 		result := p.expr()
@@ -166,7 +168,7 @@ func (p *parser) patterns() []armNode {
 	var arms []armNode
 	for p.err == nil {
 		a := armNode{op: "=="}
-		if p.tok.word("_") {
+		if p.tok.isWord("_") {
 			p.advance()
 			return append(arms, armNode{})
 		}
@@ -176,7 +178,7 @@ func (p *parser) patterns() []armNode {
 		}
 		a.test = p.binary(additive)
 		arms = append(arms, a)
-		if !p.takeWord("or") {
+		if !p.acceptWord("or") {
 			break
 		}
 	}

@@ -21,9 +21,9 @@ func (p *parser) cast() (typ string, ok bool) {
 
 // typeTests parses an optional "as type" or "is pattern" after the value n.
 func (p *parser) typeTests(n node) node {
-	off := place(p.tok.off)
+	off := pos(p.tok.off)
 	switch {
-	case p.takeWord("as"):
+	case p.acceptWord("as"):
 		typ, ok := p.typeName(0)
 		if !ok || !isType(typ) {
 			p.unexpected("a type", "")
@@ -32,9 +32,9 @@ func (p *parser) typeTests(n node) node {
 			return n
 		}
 		return &callNode{off, &nameNode{off, "TryConvert"}, typ, []node{n}}
-	case p.takeWord("is"):
-		not := p.takeWord("not")
-		test := &switchNode{place: off, value: n, arms: p.patterns()}
+	case p.acceptWord("is"):
+		not := p.acceptWord("not")
+		test := &switchNode{pos: off, value: n, arms: p.patterns()}
 		for i := range test.arms {
 			test.arms[i].result = &literalNode{off, boolValue(!not)}
 		}
@@ -45,8 +45,8 @@ func (p *parser) typeTests(n node) node {
 }
 
 // defaultValue parses the rest of a default expression: an optional type in parentheses.
-func (p *parser) defaultValue(off place) node {
-	if !p.take("(") {
+func (p *parser) defaultValue(off pos) node {
+	if !p.accept("(") {
 		return &literalNode{off, nullValue}
 	}
 	typ, _ := p.typeName(0)
@@ -57,7 +57,7 @@ func (p *parser) defaultValue(off place) node {
 	case typ == "bool" || typ == "Boolean":
 		v = boolValue(false)
 	default:
-		if n, ok := convert(wholeValue(0)); ok && n.isNumber() {
+		if n, ok := convert(intValue(0)); ok && n.isNumber() {
 			v = n
 		}
 	}
@@ -87,7 +87,7 @@ func (p *parser) typeName(depth int) (string, bool) {
 	}
 	parts := []string{p.tok.text}
 	p.advance()
-	for p.take(".") {
+	for p.accept(".") {
 		parts = append(parts, p.tok.text)
 		p.advance()
 	}
@@ -102,7 +102,7 @@ func (p *parser) typeName(depth int) (string, bool) {
 	array := ""
 	for {
 		switch {
-		case p.take("?"):
+		case p.accept("?"):
 			// Nullability is ignored.
 		case p.tok.is("[") && p.peek().is("]"):
 			p.advance()
@@ -123,10 +123,10 @@ func (p *parser) typeList(depth int) (string, bool) {
 			return "", false
 		}
 		types = append(types, typ)
-		if p.take(">") {
+		if p.accept(">") {
 			return strings.Join(types, ","), true
 		}
-		if !p.take(",") {
+		if !p.accept(",") {
 			return "", false
 		}
 	}

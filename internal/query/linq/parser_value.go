@@ -8,10 +8,10 @@ func (p *parser) primary() node {
 	switch {
 	case t.kind == tokenNumber:
 		p.advance()
-		return &literalNode{place(t.off), parseNumber(t.text).as(t.typ)}
-	case t.kind == tokenText:
+		return &literalNode{pos(t.off), parseNumber(t.text).as(t.typ)}
+	case t.kind == tokenString:
 		p.advance()
-		return &literalNode{place(t.off), textValue(t.text)}
+		return &literalNode{pos(t.off), textValue(t.text)}
 	case t.kind == tokenInterpolated:
 		return p.interpolated()
 	case t.kind == tokenName:
@@ -35,31 +35,31 @@ func (p *parser) named() node {
 	p.advance()
 	switch t.text {
 	case "new":
-		return p.newValue(place(t.off))
+		return p.newValue(pos(t.off))
 	case "null", "true", "false":
-		return &literalNode{place(t.off), map[string]value{"null": nullValue, "true": boolValue(true), "false": boolValue(false)}[t.text]}
+		return &literalNode{pos(t.off), map[string]value{"null": nullValue, "true": boolValue(true), "false": boolValue(false)}[t.text]}
 	case "default":
-		return p.defaultValue(place(t.off))
+		return p.defaultValue(pos(t.off))
 	case "this": // this.LoadDocument is LoadDocument
-		if p.take(".") {
+		if p.accept(".") {
 			return p.named()
 		}
 	}
-	return &nameNode{place(t.off), t.text}
+	return &nameNode{pos(t.off), t.text}
 }
 
 // postfix parses the member accesses, indexers, calls and switch expressions after a value.
 func (p *parser) postfix(n node) node {
-	for links := 0; p.chained(links); links++ {
-		off := place(p.tok.off)
+	for links := 0; p.checkChain(links); links++ {
+		off := pos(p.tok.off)
 		switch {
-		case p.take(".") || p.take("?."):
+		case p.accept(".") || p.accept("?."):
 			n = &memberNode{off, n, p.expectName("the name of a member")}
 		case p.tok.is("!"): // the null-forgiving operator has no effect
 			p.advance()
 		case p.tok.is("?") && p.peek().is("["): // a?[i] equals a[i], because indexing null yields a missing value
 			p.advance()
-		case p.take("["):
+		case p.accept("["):
 			n = &indexNode{off, n, p.expr()}
 			p.expect("]", "")
 		case p.tok.is("("):
@@ -70,8 +70,8 @@ func (p *parser) postfix(n node) node {
 				return n
 			}
 			n = p.call(n, typ)
-		case p.tok.word("switch") && p.peek().is("{"):
-			n = p.switched(n)
+		case p.tok.isWord("switch") && p.peek().is("{"):
+			n = p.switchExpr(n)
 		default:
 			return n
 		}
@@ -80,12 +80,12 @@ func (p *parser) postfix(n node) node {
 }
 
 func (p *parser) call(callee node, typ string) node {
-	n := &callNode{place: place(p.tok.off), callee: callee, typ: typ}
+	n := &callNode{pos: pos(p.tok.off), callee: callee, typ: typ}
 	switch c := callee.(type) {
 	case *nameNode:
-		n.place = c.place
+		n.pos = c.pos
 	case *memberNode:
-		n.place = c.place
+		n.pos = c.pos
 	default:
 		p.unexpected("an operator", "only functions can be called")
 		return n
@@ -98,7 +98,7 @@ func (p *parser) call(callee node, typ string) node {
 // args parses arguments and the closing parenthesis. The opening one has already been consumed.
 func (p *parser) args() []node {
 	var args []node
-	for !p.take(")") {
+	for !p.accept(")") {
 		if len(args) > 0 {
 			p.expect(",", "")
 		}
@@ -106,7 +106,7 @@ func (p *parser) args() []node {
 			return nil
 		}
 		if p.tok.kind == tokenName && p.peek().is(":") {
-			n := fieldNode{place: place(p.tok.off), name: p.expectName("")}
+			n := fieldNode{pos: pos(p.tok.off), name: p.expectName("")}
 			p.advance()
 			n.value = p.expr()
 			args = append(args, &n)
@@ -118,7 +118,7 @@ func (p *parser) args() []node {
 }
 
 // newValue parses the expression after new.
-func (p *parser) newValue(off place) node {
+func (p *parser) newValue(off pos) node {
 	typ := ""
 	if p.tok.kind == tokenName {
 		typ, _ = p.typeName(0)
@@ -136,15 +136,15 @@ func (p *parser) newValue(off place) node {
 		}
 		p.advance()
 		p.expect("]", "")
-		return &arrayNode{place: off}
+		return &arrayNode{pos: off}
 	case strings.Contains(typ, "Dictionary<"):
-		if p.take("(") {
+		if p.accept("(") {
 			p.expect(")", "dictionaries are made of items with ToDictionary")
 		}
 		return p.dictionary(off)
 	case array || strings.Contains(typ, "<"):
 		return p.collection(off, typ)
-	case p.take("("):
+	case p.accept("("):
 		args := p.args()
 		if len(args) > 0 || !p.tok.is("{") {
 			return &newNode{off, baseType(typ), args}
@@ -155,8 +155,8 @@ func (p *parser) newValue(off place) node {
 
 // collection parses what follows new[] or new List<T>: the items, or another collection in
 // parentheses.
-func (p *parser) collection(off place, typ string) node {
-	if !p.take("(") {
+func (p *parser) collection(off pos, typ string) node {
+	if !p.accept("(") {
 		return p.array(off)
 	}
 	args := p.args()
@@ -164,28 +164,28 @@ func (p *parser) collection(off place, typ string) node {
 	case p.tok.is("{") && len(args) == 0:
 		return p.array(off)
 	case len(args) == 0:
-		return &arrayNode{place: off}
+		return &arrayNode{pos: off}
 	}
 	method := "ToList"
 	if strings.Contains(typ, "Set<") {
 		method = "ToHashSet"
 	}
-	return &callNode{place: off, callee: &memberNode{off, args[0], method}, args: args[1:]}
+	return &callNode{pos: off, callee: &memberNode{off, args[0], method}, args: args[1:]}
 }
 
 // dictionary parses an initializer such as { { "a", 1 }, ["b"] = 2 }.
-func (p *parser) dictionary(off place) node {
-	n := &objectNode{place: off}
+func (p *parser) dictionary(off pos) node {
+	n := &objectNode{pos: off}
 	p.expect("{", "entries of a dictionary stand in braces")
-	for p.err == nil && !p.take("}") {
+	for p.err == nil && !p.accept("}") {
 		closing := "]"
-		if p.take("{") {
+		if p.accept("{") {
 			closing = "}"
 		} else {
 			p.expect("[", `entries are written { "name", value }`)
 		}
-		f := fieldNode{place: place(p.tok.off), name: p.tok.text}
-		if p.tok.kind != tokenText {
+		f := fieldNode{pos: pos(p.tok.off), name: p.tok.text}
+		if p.tok.kind != tokenString {
 			p.unexpected("a text", "dictionaries with keys that are calculated are made with ToDictionary")
 		}
 		p.advance()
@@ -206,10 +206,10 @@ func (p *parser) dictionary(off place) node {
 	return n
 }
 
-func (p *parser) array(off place) node {
-	n := &arrayNode{place: off}
+func (p *parser) array(off pos) node {
+	n := &arrayNode{pos: off}
 	p.expect("{", "items of an array stand in braces: new[] { a, b }")
-	for p.err == nil && !p.take("}") {
+	for p.err == nil && !p.accept("}") {
 		n.items = append(n.items, p.expr())
 		if !p.tok.is("}") {
 			p.expect(",", "")
@@ -218,14 +218,14 @@ func (p *parser) array(off place) node {
 	return n
 }
 
-func (p *parser) object(off place) node {
-	n := &objectNode{place: off}
+func (p *parser) object(off pos) node {
+	n := &objectNode{pos: off}
 	p.expect("{", "objects are written new { … }, arrays new[] { … }")
-	for p.err == nil && !p.take("}") {
+	for p.err == nil && !p.accept("}") {
 		f := p.field()
 		for _, other := range n.fields {
 			if other.name == f.name && p.err == nil {
-				p.fail(int(f.place), "the field '"+f.name+"' is there twice", "give one of them another name: Name = …")
+				p.fail(int(f.pos), "the field '"+f.name+"' is there twice", "give one of them another name: Name = …")
 			}
 		}
 		n.fields = append(n.fields, f)
@@ -238,7 +238,7 @@ func (p *parser) object(off place) node {
 
 // field parses Name = value, or a path, whose last part becomes the name.
 func (p *parser) field() fieldNode {
-	f := fieldNode{place: place(p.tok.off)}
+	f := fieldNode{pos: pos(p.tok.off)}
 	if p.tok.kind == tokenName && p.peek().is("=") {
 		f.name = p.expectName("")
 		p.advance()
@@ -252,7 +252,7 @@ func (p *parser) field() fieldNode {
 	case *nameNode:
 		f.name = n.name
 	default:
-		p.fail(int(f.place), "this field has no name", "write Name = … before it")
+		p.fail(int(f.pos), "this field has no name", "write Name = … before it")
 	}
 	return f
 }
@@ -260,7 +260,7 @@ func (p *parser) field() fieldNode {
 // interpolated parses an interpolated string.
 func (p *parser) interpolated() node {
 	t := p.tok
-	n := &joinNode{place: place(t.off)}
+	n := &interpolatedNode{pos: pos(t.off)}
 	end := t.end - 1
 	off := end - len(t.text)
 	for p.err == nil {
@@ -268,7 +268,7 @@ func (p *parser) interpolated() node {
 		part := partNode{text: text}
 		off += size
 		if off < end {
-			off = p.hole(off+1, end, &part)
+			off = p.placeholder(off+1, end, &part)
 		}
 		n.parts = append(n.parts, part)
 		if part.value == nil {
@@ -298,7 +298,7 @@ func untilBrace(raw string, verbatim bool) (text string, size int) {
 
 // placeholder parses the placeholder whose expression starts at off into part, and returns the
 // offset after its closing brace.
-func (p *parser) hole(off, end int, part *partNode) int {
+func (p *parser) placeholder(off, end int, part *partNode) int {
 	sub := parser{lexer: lexer{text: p.text[:end], off: off}, depth: p.depth}
 	sub.advance()
 	part.value = sub.expr()

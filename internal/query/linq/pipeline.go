@@ -6,8 +6,8 @@ import "slices"
 // all stages, and then to the consumer of the results. Only sorting and grouping buffer all items,
 // in a barrier.
 type pipeline struct {
-	stages []stage
-	wait   *barrier // nil in the last pipeline
+	stages  []stage
+	barrier *barrier // nil in the last pipeline
 }
 
 // stage assigns a value, or each of its items in turn, to a variable. A where stage filters
@@ -32,35 +32,35 @@ type barrier struct {
 
 // run calls emit for each result of the pipeline. emit reads the result from the variables.
 func (p *pipeline) run(r *run, emit func(*run)) {
-	if p.wait == nil {
-		p.from(r, 0, emit)
+	if p.barrier == nil {
+		p.runStages(r, 0, emit)
 		return
 	}
 	base := len(r.results)
-	p.from(r, 0, p.wait.keep)
-	kept := slices.Clone(r.results[base:])
+	p.runStages(r, 0, p.barrier.collect)
+	collected := slices.Clone(r.results[base:])
 	r.results = r.results[:base]
-	if p.wait.item != nil {
-		p.wait.grouped(r, kept, emit)
+	if p.barrier.item != nil {
+		p.barrier.emitGroups(r, collected, emit)
 		return
 	}
-	p.wait.sorted(r, kept, emit)
+	p.barrier.emitSorted(r, collected, emit)
 }
 
 // runStages runs the stages from index i on.
-func (p *pipeline) from(r *run, i int, emit func(*run)) {
+func (p *pipeline) runStages(r *run, i int, emit func(*run)) {
 	for ; i < len(p.stages); i++ {
 		s := &p.stages[i]
 		v := s.value(r)
 		switch s.kind {
 		case whereClause:
-			if !v.holds() {
+			if !v.isTrue() {
 				return
 			}
 		case letClause:
 			r.vars[s.slot] = v
 		default:
-			p.each(r, i, v, emit)
+			p.runForEach(r, i, v, emit)
 			return
 		}
 	}
@@ -70,7 +70,7 @@ func (p *pipeline) from(r *run, i int, emit func(*run)) {
 }
 
 // runForEach runs the stages after index i for each item of v.
-func (p *pipeline) each(r *run, i int, v value, emit func(*run)) {
+func (p *pipeline) runForEach(r *run, i int, v value, emit func(*run)) {
 	s := &p.stages[i]
 	if v.isNull() {
 		return
@@ -84,12 +84,12 @@ func (p *pipeline) each(r *run, i int, v value, emit func(*run)) {
 			return
 		}
 		r.vars[s.slot] = v.item(k)
-		p.from(r, i+1, emit)
+		p.runStages(r, i+1, emit)
 	}
 }
 
 // collect pushes the values that the current item needs after the barrier onto r.results.
-func (b *barrier) keep(r *run) {
+func (b *barrier) collect(r *run) {
 	for _, key := range b.keys {
 		v := key(r)
 		r.results = append(r.results, v)
@@ -104,10 +104,10 @@ func (b *barrier) keep(r *run) {
 	}
 }
 
-func (b *barrier) grouped(r *run, kept []value, emit func(*run)) {
-	pairs := make([]pair, 0, len(kept)/2)
-	for i := 0; i < len(kept); i += 2 {
-		pairs = append(pairs, pair{kept[i], kept[i+1]})
+func (b *barrier) emitGroups(r *run, collected []value, emit func(*run)) {
+	pairs := make([]keyedItem, 0, len(collected)/2)
+	for i := 0; i < len(collected); i += 2 {
+		pairs = append(pairs, keyedItem{collected[i], collected[i+1]})
 	}
 	for _, g := range groups(pairs) {
 		r.vars[b.slot] = g
@@ -115,11 +115,11 @@ func (b *barrier) grouped(r *run, kept []value, emit func(*run)) {
 	}
 }
 
-func (b *barrier) sorted(r *run, kept []value, emit func(*run)) {
-	rows := slices.Collect(slices.Chunk(kept, len(b.keys)+len(b.slots)))
+func (b *barrier) emitSorted(r *run, collected []value, emit func(*run)) {
+	rows := slices.Collect(slices.Chunk(collected, len(b.keys)+len(b.slots)))
 	slices.SortStableFunc(rows, func(x, y []value) int {
 		for i, down := range b.descending {
-			if n := order(x[i], y[i]); n != 0 {
+			if n := compareForSort(x[i], y[i]); n != 0 {
 				if down {
 					return -n
 				}
@@ -159,7 +159,7 @@ func (p *planner) clause(c clause) {
 		p.base = len(p.scope)
 	case fromClause:
 		list := p.expr(c.value).eval
-		p.stage(stage{fromClause, p.variable(c.name), list, c.at()})
+		p.stage(stage{fromClause, p.declare(c.name), list, c.at()})
 	case letClause:
 		p.scope = append(p.scope, p.bind(c.name, c.value))
 	case whereClause:
@@ -172,8 +172,8 @@ func (p *planner) clause(c clause) {
 	case groupClause:
 		b := &barrier{keys: []eval{p.expr(c.key).eval}, item: p.expr(c.value).eval, next: &pipeline{}}
 		p.scope = p.scope[:p.base]
-		b.slot = p.variable(c.name)
-		p.last.wait, p.last = b, b.next
+		b.slot = p.declare(c.name)
+		p.last.barrier, p.last = b, b.next
 	}
 }
 
@@ -189,13 +189,13 @@ func (p *planner) order(c clause) {
 	for i := range p.slots {
 		b.slots = append(b.slots, i)
 	}
-	p.last.wait, p.last = b, b.next
+	p.last.barrier, p.last = b, b.next
 }
 
 // bind binds a name to the value of n. An alias for a variable costs nothing, and an object literal
 // becomes a virtual object with one variable per member.
 func (p *planner) bind(name string, n node) binding {
-	if b, ok := p.bound(n); ok {
+	if b, ok := p.bindingOf(n); ok {
 		b.name = name
 		return b
 	}
@@ -214,7 +214,7 @@ func (p *planner) bind(name string, n node) binding {
 
 // subquery compiles a query that is nested in an expression. Its value is a list.
 func (c *compiler) subquery(n *queryNode) expr {
-	outside := len(c.scope)
+	scopeLen := len(c.scope)
 	p := c.planner()
 	last := len(n.clauses) - 1
 	for _, cl := range n.clauses[:last] {
@@ -224,10 +224,10 @@ func (c *compiler) subquery(n *queryNode) expr {
 	if final.kind == groupClause {
 		final.name = "(group)"
 		p.clause(final)
-		final = clause{value: &nameNode{final.place, final.name}}
+		final = clause{value: &nameNode{final.pos, final.name}}
 	}
 	result := c.expr(final.value).eval
-	c.scope = c.scope[:outside]
+	c.scope = c.scope[:scopeLen]
 	emit := func(r *run) {
 		v := result(r)
 		r.results = append(r.results, v)

@@ -14,10 +14,10 @@ import (
 type Reduce struct {
 	names []string
 
-	before *pipeline // the clauses before the grouping, which are usually empty
-	keys   []output  // compute the key of a row
-	object bool      // the key is an object, whose members are keys
-	item   eval      // computes the element of a group; nil for the row itself
+	before      *pipeline // the clauses before the grouping, which are usually empty
+	keys        []output  // compute the key of a row
+	keyIsObject bool      // the key is an object, whose members are keys
+	item        eval      // computes the element of a group; nil for the row itself
 
 	group  int // slot of the group variable
 	after  *pipeline
@@ -37,7 +37,7 @@ func CompileReduce(text string, fields []string) (*Reduce, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &compiler{text: text, reduces: true}
+	c := &compiler{text: text, inReduce: true}
 	d := &Reduce{before: &pipeline{}}
 	clauses := c.clauses(n)
 	at := slices.IndexFunc(clauses, func(c clause) bool { return c.kind == groupClause })
@@ -54,7 +54,7 @@ func CompileReduce(text string, fields []string) (*Reduce, error) {
 	if c.err != nil {
 		return nil, c.err
 	}
-	d.emit = d.result
+	d.emit = d.writeResult
 	d.run = run{text: text, vars: make([]value, c.slots)}
 	return d, nil
 }
@@ -62,7 +62,7 @@ func CompileReduce(text string, fields []string) (*Reduce, error) {
 // compile compiles the clauses. clauses[at] is the group clause.
 func (d *Reduce) compile(c *compiler, clauses []clause, at int) {
 	row := clauses[0].name
-	c.variable(row)
+	c.declare(row)
 	p := c.planner()
 	p.base = 0
 	for _, cl := range clauses[1:at] {
@@ -71,11 +71,11 @@ func (d *Reduce) compile(c *compiler, clauses []clause, at int) {
 	g := clauses[at]
 	d.before = p.first
 	d.compileKey(c, g.key)
-	if b, ok := c.bound(g.value); !ok || b.members != nil || b.slot != 0 {
+	if b, ok := c.bindingOf(g.value); !ok || b.members != nil || b.slot != 0 {
 		d.item = c.expr(g.value).eval
 	}
 	c.scope = nil
-	d.group = c.variable(g.name)
+	d.group = c.declare(g.name)
 	p = c.planner()
 	p.base = 0
 	last := len(clauses) - 1
@@ -112,7 +112,7 @@ func (d *Reduce) compileKey(c *compiler, n node) {
 		d.keys = []output{{"", e.path, e.eval}}
 		return
 	}
-	d.object = true
+	d.keyIsObject = true
 	for _, f := range o.fields {
 		e := c.expr(f.value)
 		d.keys = append(d.keys, output{f.name, e.path, e.eval})
@@ -205,7 +205,7 @@ func (d *Reduce) keyOf(row jsondoc.Value) *value {
 	r := &d.run
 	r.vars[0] = value{kind: object, json: row}
 	d.before.run(r, func(*run) {})
-	if !d.object {
+	if !d.keyIsObject {
 		v := orNull(d.keys[0].eval(r))
 		return &v
 	}
@@ -236,7 +236,7 @@ func (d *Reduce) items(rows []jsondoc.Value) []value {
 }
 
 // writeResult writes the result row for the current values of the variables.
-func (d *Reduce) result(r *run) {
+func (d *Reduce) writeResult(r *run) {
 	d.text = append(d.text, '{')
 	for i := range d.fields {
 		f := &d.fields[i]
@@ -251,5 +251,5 @@ func (d *Reduce) result(r *run) {
 		d.text = appendJSON(d.text, v)
 	}
 	d.text = append(d.text, '}')
-	r.bounded(len(d.text))
+	r.checkResultSize(len(d.text))
 }

@@ -19,27 +19,27 @@ type fieldOptions struct {
 //
 // Values from the document are referenced in place. Computed values are written into one JSON
 // array, which is parsed once at the end, because a jsondoc.Value can only exist within a document.
-type rows struct {
+type entryBuilder struct {
 	entries []entry.Entry
 	fields  []entry.Field // backing array for the fields of all entries
 
 	out     []byte // the array of computed values
-	pending []computed
+	pending []pendingField
 	parser  jsondoc.Parser
 	doc     []byte // out, parsed
 }
 
 // pendingField identifies a field that awaits its value from entryBuilder.out. The pending fields
 // are in the same order as those values.
-type computed struct{ entry, field int }
+type pendingField struct{ entry, field int }
 
-func (w *rows) reset() {
+func (w *entryBuilder) reset() {
 	w.entries, w.fields, w.out, w.pending = w.entries[:0], w.fields[:0], w.out[:0], w.pending[:0]
 }
 
 // allocFields returns an empty slice with capacity for n fields. Slices returned earlier remain
 // valid.
-func (w *rows) row(n int) []entry.Field {
+func (w *entryBuilder) allocFields(n int) []entry.Field {
 	used := len(w.fields)
 	if cap(w.fields)-used < n {
 		w.fields = make([]entry.Field, 0, max(64, 2*cap(w.fields), n))
@@ -50,7 +50,7 @@ func (w *rows) row(n int) []entry.Field {
 }
 
 // add appends field f with value v to the entry that is being built. A missing value adds no field.
-func (w *rows) add(row []entry.Field, f entry.Field, v value) []entry.Field {
+func (w *entryBuilder) add(row []entry.Field, f entry.Field, v value) []entry.Field {
 	if v.parts != nil && v.parts.field != nil {
 		o := v.parts.field
 		f.Spatial, f.Boost = o.spatial, o.boost
@@ -65,17 +65,17 @@ func (w *rows) add(row []entry.Field, f entry.Field, v value) []entry.Field {
 		f.Value = v.json
 		return append(row, f)
 	}
-	w.pending = append(w.pending, computed{len(w.entries), len(row)})
-	sign := byte(',')
+	w.pending = append(w.pending, pendingField{len(w.entries), len(row)})
+	separator := byte(',')
 	if len(w.out) == 0 {
-		sign = '['
+		separator = '['
 	}
-	w.out = appendJSON(append(w.out, sign), v)
+	w.out = appendJSON(append(w.out, separator), v)
 	return append(row, f)
 }
 
 // finish parses the computed values, and assigns them to their fields.
-func (w *rows) finish() error {
+func (w *entryBuilder) finish() error {
 	if len(w.pending) == 0 {
 		return nil
 	}
@@ -102,16 +102,16 @@ func appendJSON(dst []byte, v value) []byte {
 			return append(dst, "true"...)
 		}
 		return append(dst, "false"...)
-	case decimal, wide, double:
+	case decimal, wideDecimal, double:
 		return appendNumber(dst, v)
 	case text:
 		return jsondoc.AppendString(dst, v.text)
-	case date, day:
+	case date, dateOnly:
 		return append(appendDate(append(dst, '"'), v), '"')
-	case clock:
-		return append(appendClock(append(dst, '"'), v), '"')
-	case span:
-		return appendNumber(dst, wholeValue(v.num))
+	case timeOnly:
+		return append(appendTimeOnly(append(dst, '"'), v), '"')
+	case timeSpan:
+		return appendNumber(dst, intValue(v.num))
 	case list:
 		return appendParts(dst, v, '[', ']')
 	case object:
@@ -145,8 +145,8 @@ func appendParts(dst []byte, v value, open, closing byte) []byte {
 }
 
 // isDynamicField reports whether v is a field from CreateField, or a list of such fields.
-func (v value) creates() bool {
-	if v.kind == list && v.made() && len(v.parts.items) > 0 {
+func (v value) isDynamicField() bool {
+	if v.kind == list && v.isComputed() && len(v.parts.items) > 0 {
 		v = v.parts.items[0]
 	}
 	return v.parts != nil && v.parts.field != nil && v.parts.field.name != ""
@@ -154,7 +154,7 @@ func (v value) creates() bool {
 
 // addDynamicFields appends the fields from CreateField. v is one such field, or a list of them.
 // Values with the same name are merged into one field.
-func (r *run) dynamic(row []entry.Field, static []output, v value) []entry.Field {
+func (r *run) addDynamicFields(row []entry.Field, static []output, v value) []entry.Field {
 	if v.isNull() {
 		return row
 	}
@@ -180,7 +180,7 @@ func (r *run) dynamic(row []entry.Field, static []output, v value) []entry.Field
 		name := f.parts.field.name
 		if same := byName[name]; same != nil {
 			delete(byName, name)
-			row = r.named(row, static, name, same)
+			row = r.addNamedField(row, static, name, same)
 		}
 	}
 	return row
@@ -188,7 +188,7 @@ func (r *run) dynamic(row []entry.Field, static []output, v value) []entry.Field
 
 // addNamedField adds values to the named field. If the entry already has that field, the values are
 // merged with it.
-func (r *run) named(row []entry.Field, static []output, name string, values []value) []entry.Field {
+func (r *run) addNamedField(row []entry.Field, static []output, name string, values []value) []entry.Field {
 	options := values[0].parts.field
 	k := slices.IndexFunc(row, func(f entry.Field) bool { return f.Name == name })
 	if k >= 0 {
@@ -202,8 +202,8 @@ func (r *run) named(row []entry.Field, static []output, name string, values []va
 		v.parts.field = options
 	}
 	if k < 0 {
-		return r.rows.add(row, entry.Field{Name: name}, v)
+		return r.builder.add(row, entry.Field{Name: name}, v)
 	}
-	r.rows.add(row[:k], entry.Field{Name: name}, v)
+	r.builder.add(row[:k], entry.Field{Name: name}, v)
 	return row
 }

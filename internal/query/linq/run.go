@@ -15,26 +15,26 @@ type eval func(r *run) value
 // run is the state for evaluating one definition on one document. It is reused for the next
 // document, to avoid allocations.
 type run struct {
-	vars  []value // one slot for each variable of the definition
-	world entry.World
-	ctx   context.Context //nolint:containedctx // of the one call that run is in
-	text  string          // the definition, for error positions
-	err   error
+	vars   []value // one slot for each variable of the definition
+	mapCtx entry.MapContext
+	ctx    context.Context //nolint:containedctx // of the one call that run is in
+	text   string          // the definition, for error positions
+	err    error
 
-	steps int // loop iterations so far
-	made  int // bytes of the strings created so far
+	steps       int // loop iterations so far
+	stringBytes int // bytes of the strings created so far
 
 	stack   []value // arguments of the calls in progress
 	results []value // results of the nested queries in progress
 
-	item parts // the current document's ID and other attributes
-	rows rows
+	item    parts // the current document's ID and other attributes
+	builder entryBuilder
 }
 
 // begin resets r for the next document.
-func (r *run) begin(ctx context.Context, world entry.World) {
-	r.ctx, r.world, r.err, r.steps, r.made = ctx, world, nil, 0, 0
-	r.rows.reset()
+func (r *run) begin(ctx context.Context, mapCtx entry.MapContext) {
+	r.ctx, r.mapCtx, r.err, r.steps, r.stringBytes = ctx, mapCtx, nil, 0, 0
+	r.builder.reset()
 }
 
 // fail ends the run with an error that is specific to the document.
@@ -58,24 +58,24 @@ func (r *run) step(at int) bool {
 }
 
 // newString accounts for the bytes of a newly created string, and returns it as a value.
-func (r *run) keep(at int, s string) value {
-	if !r.room(at, len(s)) {
+func (r *run) newString(at int, s string) value {
+	if !r.reserve(at, len(s)) {
 		return value{}
 	}
 	return textValue(s)
 }
 
 // reserve accounts for n more bytes of strings, and reports whether the run may continue.
-func (r *run) room(at, n int) bool {
-	r.made += n
-	if r.made > TextMadeBytesMax || n > TextMadeBytesMax {
-		r.fail(at, "the document makes texts of more than %d bytes", TextMadeBytesMax)
+func (r *run) reserve(at, n int) bool {
+	r.stringBytes += n
+	if r.stringBytes > StringAllocBytesMax || n > StringAllocBytesMax {
+		r.fail(at, "the document makes texts of more than %d bytes", StringAllocBytesMax)
 	}
 	return r.err == nil
 }
 
 // checkResultSize fails the run if n, the size of its results, exceeds ResultBytesMax.
-func (r *run) bounded(n int) {
+func (r *run) checkResultSize(n int) {
 	if n > ResultBytesMax {
 		r.fail(0, "the results are longer than %d bytes", ResultBytesMax)
 	}

@@ -17,7 +17,7 @@ func TestCompile_Scripts(t *testing.T) {
 		if err != nil {
 			return "error: " + err.Error()
 		}
-		return entrytest.Answer(t, m, c)
+		return entrytest.RunMap(t, m, c)
 	})
 }
 
@@ -30,6 +30,6 @@ func TestCompileReduce_Scripts(t *testing.T) {
 		if err != nil {
 			return "error: " + err.Error()
 		}
-		return entrytest.AnswerReduce(t, d, c)
+		return entrytest.RunReduce(t, d, c)
 	})
 }

@@ -57,7 +57,7 @@ func (c *compiler) methodCall(n node) (*callNode, *memberNode) {
 		return nil, nil
 	}
 	if class, ok := c.class(m.target); ok && isEnumerable(class) && len(call.args) > 0 {
-		m, call = &memberNode{m.place, call.args[0], m.name}, &callNode{call.place, nil, call.typ, call.args[1:]}
+		m, call = &memberNode{m.pos, call.args[0], m.name}, &callNode{call.pos, nil, call.typ, call.args[1:]}
 	}
 	return call, m
 }
@@ -72,12 +72,12 @@ func sortedBy(r *run, all []value, keys []sortKey) []value {
 	for i, v := range all {
 		rows[i] = keyed{by[i*len(keys) : (i+1)*len(keys)], v}
 		for k := range keys {
-			rows[i].by[k] = keys[k].fn.on(r, v)
+			rows[i].by[k] = keys[k].fn.call1(r, v)
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b keyed) int {
 		for k := range keys {
-			if n := order(a.by[k], b.by[k]); n != 0 {
+			if n := compareForSort(a.by[k], b.by[k]); n != 0 {
 				return keys[k].sign * n
 			}
 		}
@@ -92,13 +92,13 @@ func sortedBy(r *run, all []value, keys []sortKey) []value {
 // sorted sorts the items by their own values. A sign of -1 reverses the order.
 func (c call) sorted(sign int) value {
 	all := c.items()
-	slices.SortStableFunc(all, func(a, b value) int { return sign * order(a, b) })
+	slices.SortStableFunc(all, func(a, b value) int { return sign * compareForSort(a, b) })
 	return listValue(all)
 }
 
 // compareForSort extends compare to a total order: null comes first, and values of different kinds
 // are ordered by kind.
-func order(a, b value) int {
+func compareForSort(a, b value) int {
 	if n, ok := compare(a, b); ok {
 		return n
 	}

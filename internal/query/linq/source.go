@@ -56,19 +56,19 @@ func (c *compiler) source(n node) entry.Source {
 		c.fail(n.at(), "a map cannot begin with this", "it begins with docs.Collection, counters.Collection.Name or timeSeries.Collection.Name")
 		return entry.Source{}
 	}
-	s, most := entry.Source{}, 2
+	s, partsMax := entry.Source{}, 2
 	switch strings.ToLower(names[0]) {
 	case "docs":
 	case "counters":
-		s.Kind, most = entry.Counters, 3
+		s.Kind, partsMax = entry.Counters, 3
 	case "timeseries":
-		s.Kind, most = entry.TimeSeries, 3
+		s.Kind, partsMax = entry.TimeSeries, 3
 	case "results":
 		c.fail(n.at(), "results are what a reduce goes through", "a map goes through docs")
 	default:
 		names = append([]string{"docs"}, names...)
 	}
-	if len(names) > most {
+	if len(names) > partsMax {
 		c.fail(n.at(), "there is no '"+strings.Join(names, ".")+"'", "")
 		return s
 	}

@@ -20,8 +20,8 @@ func TestCompile_WhereEntityIsMapsEachCollection(t *testing.T) {
 			t.Fatal(err)
 		}
 		var got []string
-		for _, m := range m.Each() {
-			rows, err := m.Map(t.Context(), item, &entrytest.World{})
+		for _, m := range m.PerSource() {
+			rows, err := m.Map(t.Context(), item, &entrytest.MapContext{})
 			if err != nil || len(rows) != 1 || entrytest.Print(rows[0]) != ` Name="Tom"` {
 				t.Errorf("%s: got %v, %v", text, rows, err)
 			}

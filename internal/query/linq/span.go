@@ -11,30 +11,30 @@ import (
 // indexed as ticks, and a computed time of day as a string such as 10:30:00.0000000.
 
 // toTimeSpan converts a time span, a time of day or a string in that format to a time span.
-func toSpan(v value) (value, bool) {
+func toTimeSpan(v value) (value, bool) {
 	switch v.kind {
-	case span:
+	case timeSpan:
 		return v, true
-	case clock:
-		return value{kind: span, num: v.num}, true
+	case timeOnly:
+		return value{kind: timeSpan, num: v.num}, true
 	case text:
 		n, ok := parseSpan(v.text)
-		return value{kind: span, num: n, json: v.json}, ok
+		return value{kind: timeSpan, num: n, json: v.json}, ok
 	default:
 		return value{}, false
 	}
 }
 
 // toTimeOnly returns the time of day of a date, or converts a time span of less than a day.
-func toClock(v value) (value, bool) {
+func toTimeOnly(v value) (value, bool) {
 	if d, ok := toDate(v); ok {
-		return value{kind: clock, num: d.num % ticksPerDay}, true
+		return value{kind: timeOnly, num: d.num % ticksPerDay}, true
 	}
 	if v.kind == text && len(v.text) == len("10:30") {
 		v.text += ":00"
 	}
-	s, ok := toSpan(v)
-	s.kind = clock
+	s, ok := toTimeSpan(v)
+	s.kind = timeOnly
 	return s, ok && s.num >= 0 && s.num < ticksPerDay
 }
 
@@ -46,10 +46,10 @@ func parseSpan(s string) (ticks int64, ok bool) {
 	}
 	days := 0
 	if i := strings.IndexByte(rest, '.'); i > 0 && i < len(rest)-len("10:30:00") && rest[2] != ':' {
-		if i > len("10675198") || digits(rest[:i]) < 0 || digits(rest[:i]) > 10_675_198 {
+		if i > len("10675198") || parseDigits(rest[:i]) < 0 || parseDigits(rest[:i]) > 10_675_198 {
 			return 0, false
 		}
-		days = digits(rest[:i])
+		days = parseDigits(rest[:i])
 		rest = rest[i+1:]
 	}
 	ticks, after, ok := parseTime(rest)
@@ -88,7 +88,7 @@ func appendFraction(dst []byte, ticks uint64) []byte {
 }
 
 // appendTimeOnly appends a time of day in the format that documents use: 10:30:00.0000000.
-func appendClock(dst []byte, v value) []byte {
+func appendTimeOnly(dst []byte, v value) []byte {
 	dst = v.time().AppendFormat(dst, time.TimeOnly)
 	return appendFraction(dst, uint64(v.num%ticksPerSecond))
 }

@@ -12,7 +12,7 @@ var statics = withClasses(map[string]builtin{
 	"Array.Empty":       {"", func(call) value { return listValue([]value{}) }},
 	"Array.IndexOf":     {"vv", textMethods["IndexOf"].run},
 
-	"NoTracking.LoadDocument": {"vV", func(c call) value { return c.load(c.world.Peek) }},
+	"NoTracking.LoadDocument": {"vV", func(c call) value { return c.load(c.mapCtx.Peek) }},
 
 	"DateTime.Parse":            {"vVV", func(c call) value { return c.convert(toDateTime, "date") }},
 	"DateTimeOffset.Parse":      {"vVV", func(c call) value { return c.convert(toDateTime, "date") }},
@@ -21,9 +21,9 @@ var statics = withClasses(map[string]builtin{
 	"DateTime.DaysInMonth":      {"vv", daysInMonth},
 	"DateTime.IsLeapYear":       {"v", func(c call) value { return boolValue(daysIn(int(c.number(0).int()), 2) == 29) }},
 	"DateTime.Compare":          {"vv", textMethods["CompareTo"].run},
-	"DateOnly.FromDateTime":     {"v", func(c call) value { return c.convert(toDay, "date") }},
-	"TimeOnly.FromDateTime":     {"v", func(c call) value { return c.convert(toClock, "time") }},
-	"TimeOnly.FromTimeSpan":     {"v", func(c call) value { return c.convert(toClock, "time") }},
+	"DateOnly.FromDateTime":     {"v", func(c call) value { return c.convert(toDateOnly, "date") }},
+	"TimeOnly.FromDateTime":     {"v", func(c call) value { return c.convert(toTimeOnly, "time") }},
+	"TimeOnly.FromTimeSpan":     {"v", func(c call) value { return c.convert(toTimeOnly, "time") }},
 
 	"DateTimeOffset.FromUnixTimeSeconds":      {"v", func(c call) value { return c.fromUnix(ticksPerSecond) }},
 	"DateTimeOffset.FromUnixTimeMilliseconds": {"v", func(c call) value { return c.fromUnix(ticksPerSecond / 1000) }},
@@ -49,7 +49,7 @@ func withClasses(all map[string]builtin) map[string]builtin {
 		functions map[string]builtin
 	}{
 		{[]string{"string", "String"}, stringFunctions},
-		{[]string{"char", "Char"}, letterFunctions},
+		{[]string{"char", "Char"}, charFunctions},
 		{[]string{"Math", "decimal", "Decimal"}, mathFunctions},
 		{[]string{"decimal", "Decimal"}, decimalFunctions},
 		{[]string{"Convert"}, numberConversions()},
@@ -66,7 +66,7 @@ func withClasses(all map[string]builtin) map[string]builtin {
 // numberConversions returns the functions of the class Convert that produce numbers.
 func numberConversions() map[string]builtin {
 	all := map[string]builtin{}
-	for names, to := range map[string]conversion{"Int16 Int32 Int64 UInt16 UInt32 UInt64 Byte SByte": toNearest, "Decimal": toExact, "Double Single": toDouble} {
+	for names, to := range map[string]conversion{"Int16 Int32 Int64 UInt16 UInt32 UInt64 Byte SByte": toRoundedInteger, "Decimal": toDecimal, "Double Single": toDouble} {
 		for name := range strings.FieldsSeq(names) {
 			all["To"+name] = builtin{"vV", func(c call) value { return c.convert(to, "number") }}
 		}
@@ -76,27 +76,27 @@ func numberConversions() map[string]builtin {
 
 // stringFunctions are the static functions of the class string.
 var stringFunctions = map[string]builtin{
-	"Format":             {"v*", formatText},
+	"Format":             {"v*", formatString},
 	"Concat":             {"*", concat},
 	"Join":               {"v*", join},
 	"IsNullOrEmpty":      {"v", func(c call) value { return boolValue(c.textOf(0) == "") }},
 	"IsNullOrWhiteSpace": {"v", func(c call) value { return boolValue(strings.TrimSpace(c.textOf(0)) == "") }},
 	"Equals":             {"vvV", textMethods["Equals"].run},
-	"Compare":            {"vvV", compareAs},
+	"Compare":            {"vvV", compareStrings},
 	"CompareOrdinal":     {"vv", textMethods["CompareTo"].run},
 }
 
 // compareStrings implements string.Compare. The third argument selects case-insensitive comparison.
-func compareAs(c call) value {
+func compareStrings(c call) value {
 	a, b := c.this(), c.arg(1)
-	if option := c.arg(2); option.holds() || option.text == "IgnoreCase" {
+	if option := c.arg(2); option.isTrue() || option.text == "IgnoreCase" {
 		a, b = textValue(strings.ToLower(c.textOf(0))), textValue(strings.ToLower(c.textOf(1)))
 	}
-	return wholeValue(int64(order(a, b)))
+	return intValue(int64(compareForSort(a, b)))
 }
 
 func (c call) span(unit int64) value {
-	return spanOf(c.calculate(c.at, c.this(), wholeValue(unit), multiply))
+	return spanOf(c.calculate(c.at, c.this(), intValue(unit), multiply))
 }
 
 // convert converts the first argument. what names the target type in errors. Null stays null.
@@ -112,7 +112,7 @@ func (c call) convert(to conversion, what string) value {
 }
 
 // tryConvert converts the first argument, or returns a missing value if that fails.
-func (c call) tried(to conversion) value {
+func (c call) tryConvert(to conversion) value {
 	if v, ok := to(c.this()); ok {
 		return v
 	}
@@ -122,7 +122,7 @@ func (c call) tried(to conversion) value {
 func concat(c call) value {
 	var b strings.Builder
 	for i := range c.args {
-		if s := c.textOf(i); c.room(c.at, len(s)) {
+		if s := c.textOf(i); c.reserve(c.at, len(s)) {
 			b.WriteString(s)
 		}
 	}
@@ -139,7 +139,7 @@ func join(c call) value {
 	var b strings.Builder
 	for i, v := range items {
 		s := formatted(v, "")
-		if !c.room(c.at, len(s)+len(c.this().text)) {
+		if !c.reserve(c.at, len(s)+len(c.this().text)) {
 			break
 		}
 		if i > 0 {
@@ -151,26 +151,26 @@ func join(c call) value {
 }
 
 // formatString implements string.Format, with placeholders such as {0} and {1:format}.
-func formatText(c call) value {
+func formatString(c call) value {
 	rest := c.textOf(0)
 	var b strings.Builder
 	for {
 		before, size := untilBrace(rest, false)
 		b.WriteString(before)
 		if size == len(rest) {
-			return c.keep(c.at, b.String())
+			return c.newString(c.at, b.String())
 		}
-		hole, after, ok := strings.Cut(rest[size+1:], "}")
-		number, layout, _ := strings.Cut(hole, ":")
-		i := digits(number)
+		placeholder, after, ok := strings.Cut(rest[size+1:], "}")
+		number, layout, _ := strings.Cut(placeholder, ":")
+		i := parseDigits(number)
 		if !ok || number == "" || i < 0 || i >= len(c.args)-1 {
-			return c.fail(c.at, "the format has no value for {%.20s}", hole)
+			return c.fail(c.at, "the format has no value for {%.20s}", placeholder)
 		}
 		s, known := format(c.args[1+i], layout)
 		if !known {
 			return c.fail(c.at, "the format %q is not known", layout)
 		}
-		if !c.room(c.at, len(s)) {
+		if !c.reserve(c.at, len(s)) {
 			return value{}
 		}
 		b.WriteString(s)

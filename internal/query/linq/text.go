@@ -15,40 +15,40 @@ var textMethods = map[string]builtin{
 		if !ok {
 			return c.fail(c.at, "the format %q is not known", c.arg(1).text)
 		}
-		return c.ofText(s)
+		return c.stringResult(s)
 	}},
 	"ToLower": {"", func(c call) value { return c.mapText(strings.ToLower) }}, "ToLowerInvariant": {"", func(c call) value { return c.mapText(strings.ToLower) }},
 	"ToUpper": {"", func(c call) value { return c.mapText(strings.ToUpper) }}, "ToUpperInvariant": {"", func(c call) value { return c.mapText(strings.ToUpper) }},
-	"Trim":        {"*", func(c call) value { return c.trimmed(strings.TrimFunc) }},
-	"TrimStart":   {"*", func(c call) value { return c.trimmed(strings.TrimLeftFunc) }},
-	"TrimEnd":     {"*", func(c call) value { return c.trimmed(strings.TrimRightFunc) }},
+	"Trim":        {"*", func(c call) value { return c.trim(strings.TrimFunc) }},
+	"TrimStart":   {"*", func(c call) value { return c.trim(strings.TrimLeftFunc) }},
+	"TrimEnd":     {"*", func(c call) value { return c.trim(strings.TrimRightFunc) }},
 	"Replace":     {"vv", replace},
 	"Substring":   {"vV", substring},
 	"Split":       {"*", split},
 	"Insert":      {"vv", insert},
 	"Remove":      {"vV", remove},
-	"ToCharArray": {"", letters},
-	"PadLeft":     {"vV", func(c call) value { p := c.padding(); return c.ofText(p + c.textOf(0)) }},
-	"PadRight":    {"vV", func(c call) value { p := c.padding(); return c.ofText(c.textOf(0) + p) }},
+	"ToCharArray": {"", toCharArray},
+	"PadLeft":     {"vV", func(c call) value { p := c.padding(); return c.stringResult(p + c.textOf(0)) }},
+	"PadRight":    {"vV", func(c call) value { p := c.padding(); return c.stringResult(c.textOf(0) + p) }},
 
-	"StartsWith": {"vV", func(c call) value { return c.compared(strings.HasPrefix) }},
-	"EndsWith":   {"vV", func(c call) value { return c.compared(strings.HasSuffix) }},
+	"StartsWith": {"vV", func(c call) value { return c.compareStrings(strings.HasPrefix) }},
+	"EndsWith":   {"vV", func(c call) value { return c.compareStrings(strings.HasSuffix) }},
 	"Equals": {"vV", func(c call) value {
 		if c.this().kind != text {
 			return boolValue(equal(c.this(), c.arg(1)))
 		}
-		return c.compared(func(a, b string) bool { return a == b })
+		return c.compareStrings(func(a, b string) bool { return a == b })
 	}},
 	"Contains": {"vV", func(c call) value {
 		if c.this().kind == text {
-			return c.compared(strings.Contains)
+			return c.compareStrings(strings.Contains)
 		}
 		return boolValue(slices.ContainsFunc(c.items(), func(v value) bool { return equal(v, c.arg(1)) }))
 	}},
-	"CompareTo": {"v", func(c call) value { return wholeValue(int64(order(c.this(), c.arg(1)))) }},
+	"CompareTo": {"v", func(c call) value { return intValue(int64(compareForSort(c.this(), c.arg(1)))) }},
 	"IndexOf": {"vVV", func(c call) value {
 		if c.this().kind == list {
-			return c.place(func(v value) bool { return equal(v, c.arg(1)) })
+			return c.indexWhere(func(v value) bool { return equal(v, c.arg(1)) })
 		}
 		return c.index(strings.Index)
 	}},
@@ -64,35 +64,35 @@ var textMethods = map[string]builtin{
 func (c call) textOf(i int) string { return formatted(c.arg(i), "") }
 
 // stringResult returns s, or a missing value if the receiver is null or missing.
-func (c call) ofText(s string) value {
+func (c call) stringResult(s string) value {
 	if c.this().isNull() {
 		return value{}
 	}
-	return c.keep(c.at, s)
+	return c.newString(c.at, s)
 }
 
-func (c call) mapText(fn func(string) string) value { return c.ofText(fn(c.textOf(0))) }
+func (c call) mapText(fn func(string) string) value { return c.stringResult(fn(c.textOf(0))) }
 
 // trim uses cut to remove white space, or the characters of the arguments.
-func (c call) trimmed(cut func(string, func(rune) bool) string) value {
-	letters := strings.Join(texts(c.args[1:]), "")
-	return c.ofText(cut(c.textOf(0), func(r rune) bool {
-		if letters == "" {
+func (c call) trim(cut func(string, func(rune) bool) string) value {
+	cutset := strings.Join(texts(c.args[1:]), "")
+	return c.stringResult(cut(c.textOf(0), func(r rune) bool {
+		if cutset == "" {
 			return unicode.IsSpace(r)
 		}
-		return strings.ContainsRune(letters, r)
+		return strings.ContainsRune(cutset, r)
 	}))
 }
 
 func replace(c call) value {
 	s, old, with := c.textOf(0), c.textOf(1), c.textOf(2)
 	if old == "" {
-		return c.ofText(s)
+		return c.stringResult(s)
 	}
-	if !c.room(c.at, len(s)+strings.Count(s, old)*max(0, len(with)-len(old))) {
+	if !c.reserve(c.at, len(s)+strings.Count(s, old)*max(0, len(with)-len(old))) {
 		return value{}
 	}
-	return c.ofText(strings.ReplaceAll(s, old, with))
+	return c.stringResult(strings.ReplaceAll(s, old, with))
 }
 
 func substring(c call) value {
@@ -100,7 +100,7 @@ func substring(c call) value {
 		return value{}
 	}
 	s := c.textOf(0)
-	size := int64(textLen(s))
+	size := int64(utf16Len(s))
 	start := c.number(1).int()
 	end := size
 	if len(c.args) > 2 {
@@ -109,7 +109,7 @@ func substring(c call) value {
 	if start < 0 || start > size || end < start || end > size {
 		return c.fail(c.at, "the text %.40q has no letters %d to %d", s, start, end)
 	}
-	return c.ofText(s[unitOff(s, int(start)):unitOff(s, int(end))])
+	return c.stringResult(s[utf16Offset(s, int(start)):utf16Offset(s, int(end))])
 }
 
 // texts returns the strings in args, including those in nested lists.
@@ -134,41 +134,41 @@ func split(c call) value {
 	if c.this().isNull() {
 		return value{}
 	}
-	const cutsMax = 64 // each separator is tested at every position
-	var cuts []string
-	leaveOut, trim, most := false, false, math.MaxInt
+	const separatorsMax = 64 // each separator is tested at every position
+	var separators []string
+	removeEmpty, trim, limit := false, false, math.MaxInt
 	for _, s := range texts(c.args[1:]) {
 		switch s {
 		case "":
 		case "RemoveEmptyEntries":
-			leaveOut = true
+			removeEmpty = true
 		case "TrimEntries":
 			trim = true
 		default:
-			cuts = append(cuts, s)
+			separators = append(separators, s)
 		}
 	}
 	for _, a := range c.args[1:] {
 		if a.isNumber() {
-			most = int(a.int())
+			limit = int(a.int())
 		}
 	}
-	if len(cuts) > cutsMax {
-		return c.fail(c.at, "Split takes %d texts to cut at, not %d", cutsMax, len(cuts))
+	if len(separators) > separatorsMax {
+		return c.fail(c.at, "Split takes %d texts to cut at, not %d", separatorsMax, len(separators))
 	}
 	all := []value{}
-	for rest, more := c.textOf(0), most > 0; more && c.step(c.at); {
+	for rest, more := c.textOf(0), limit > 0; more && c.step(c.at); {
 		s := rest
-		if len(all)+1 < most {
-			s, rest, more = cutFirst(rest, cuts)
+		if len(all)+1 < limit {
+			s, rest, more = cutFirst(rest, separators)
 		} else {
 			more = false
 		}
 		if trim {
 			s = strings.TrimSpace(s)
 		}
-		if s != "" || !leaveOut {
-			all = append(all, c.keep(c.at, s))
+		if s != "" || !removeEmpty {
+			all = append(all, c.newString(c.at, s))
 		}
 	}
 	return listValue(all)
@@ -176,14 +176,14 @@ func split(c call) value {
 
 // cutFirst cuts s at the first occurrence of any separator, or at white space if there are no
 // separators.
-func cutFirst(s string, cuts []string) (before, after string, found bool) {
+func cutFirst(s string, separators []string) (before, after string, found bool) {
 	for i := range len(s) {
-		for _, c := range cuts {
+		for _, c := range separators {
 			if strings.HasPrefix(s[i:], c) {
 				return s[:i], s[i+len(c):], true
 			}
 		}
-		if len(cuts) == 0 && strings.IndexByte(" \t\r\n", s[i]) >= 0 {
+		if len(separators) == 0 && strings.IndexByte(" \t\r\n", s[i]) >= 0 {
 			return s[:i], s[i+1:], true
 		}
 	}
@@ -192,12 +192,12 @@ func cutFirst(s string, cuts []string) (before, after string, found bool) {
 
 // padding returns the padding that extends the receiver to the length in the first argument.
 func (c call) padding() string {
-	n := c.number(1).int() - int64(textLen(c.textOf(0)))
+	n := c.number(1).int() - int64(utf16Len(c.textOf(0)))
 	with := c.textOf(2)
 	if with == "" {
 		with = " "
 	}
-	if n <= 0 || n > TextMadeBytesMax || !c.room(c.at, int(n)*len(with)) {
+	if n <= 0 || n > StringAllocBytesMax || !c.reserve(c.at, int(n)*len(with)) {
 		return ""
 	}
 	return strings.Repeat(with, int(n))
@@ -205,7 +205,7 @@ func (c call) padding() string {
 
 // compareStrings applies fn to the receiver and the argument, both lowercased if the last argument
 // asks to ignore case.
-func (c call) compared(fn func(a, b string) bool) value {
+func (c call) compareStrings(fn func(a, b string) bool) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return boolValue(false)
 	}
@@ -228,25 +228,25 @@ func (c call) index(find func(s, part string) int) value {
 		case v.text == "IgnoreCase":
 			s, part = strings.ToLower(s), strings.ToLower(part)
 		case v.isNumber():
-			if skipped = int(v.int()); skipped < 0 || skipped > textLen(s) {
+			if skipped = int(v.int()); skipped < 0 || skipped > utf16Len(s) {
 				return c.fail(c.at, "the text %.40q has no letter %d", s, skipped)
 			}
 		}
 	}
-	rest := s[unitOff(s, skipped):]
+	rest := s[utf16Offset(s, skipped):]
 	i := find(rest, part)
 	if i < 0 {
-		return wholeValue(-1)
+		return intValue(-1)
 	}
-	return wholeValue(int64(skipped + textLen(rest[:i])))
+	return intValue(int64(skipped + utf16Len(rest[:i])))
 }
 
 // parseOr parses the receiver as a number. If that fails, it returns the argument, or zero.
-func (c call) parseOr(whole bool) value {
+func (c call) parseOr(integer bool) value {
 	n, ok := numberOf(c.this())
-	if ok && whole {
+	if ok && integer {
 		ok = n.scale == 0
-		n = n.as(wholeType)
+		n = n.as(integerType)
 	}
 	switch {
 	case ok:
@@ -254,5 +254,5 @@ func (c call) parseOr(whole bool) value {
 	case len(c.args) > 1:
 		return c.arg(1)
 	}
-	return wholeValue(0)
+	return intValue(0)
 }

@@ -9,9 +9,9 @@ const (
 	tokenEnd tokenKind = iota
 	tokenName
 	tokenNumber
-	tokenText         // token.text is the unescaped content
+	tokenString       // token.text is the unescaped content
 	tokenInterpolated // token.text is the content between the quotes, as written
-	tokenSign
+	tokenPunctuator
 )
 
 // token is a lexical token, with its start and end offsets.
@@ -23,11 +23,11 @@ type token struct {
 	typ      numberType // for tokenNumber
 }
 
-func (t token) is(sign string) bool { return t.kind == tokenSign && t.text == sign }
+func (t token) is(punctuator string) bool { return t.kind == tokenPunctuator && t.text == punctuator }
 
 // isWord reports whether t is the name w. It is used for contextual keywords, such as from and
 // select.
-func (t token) word(w string) bool { return t.kind == tokenName && t.text == w }
+func (t token) isWord(w string) bool { return t.kind == tokenName && t.text == w }
 
 // describe describes t for an error message.
 func (t token) describe() string {
@@ -39,7 +39,7 @@ func (t token) describe() string {
 	switch t.kind {
 	case tokenEnd:
 		return "the end of the text"
-	case tokenText, tokenInterpolated:
+	case tokenString, tokenInterpolated:
 		return "the text " + strconv.Quote(text)
 	default:
 		return "'" + text + "'"

@@ -5,88 +5,88 @@ package linq
 type node interface{ at() int }
 
 // pos is the byte offset of a node in the text.
-type place int
+type pos int
 
-func (p place) at() int { return int(p) }
+func (p pos) at() int { return int(p) }
 
 type (
 	// nameNode is a plain name: a variable, or the start of a path.
 	nameNode struct {
-		place
+		pos
 		name string
 	}
 	// literalNode is a literal value.
 	literalNode struct {
-		place
+		pos
 		value value
 	}
 	// memberNode is target.name.
 	memberNode struct {
-		place
+		pos
 		target node
 		name   string
 	}
 	// indexNode is target[index].
 	indexNode struct {
-		place
+		pos
 		target, index node
 	}
 	// callNode is callee(args), where callee is a name or a member.
 	callNode struct {
-		place
+		pos
 		callee node
 		typ    string // the type argument; may be empty
 		args   []node
 	}
 	// objectNode is new { name = value, … }.
 	objectNode struct {
-		place
+		pos
 		fields []fieldNode
 	}
 	fieldNode struct {
-		place
+		pos
 		name  string
 		value node
 	}
 	// arrayNode is new[] { item, … }.
 	arrayNode struct {
-		place
+		pos
 		items []node
 	}
 	// newNode is new typ(args).
 	newNode struct {
-		place
+		pos
 		typ  string
 		args []node
 	}
 	lambdaNode struct {
-		place
+		pos
 		params []string
 		body   node
 	}
 	castNode struct {
-		place
+		pos
 		typ   string
 		value node
 	}
 	unaryNode struct {
-		place
+		pos
 		op    string
 		value node
 	}
 	binaryNode struct {
-		place
+		pos
 		op          string
 		left, right node
 	}
 	// conditionalNode is test ? yes : no.
-	choiceNode struct {
-		place
+	conditionalNode struct {
+		pos
 		test, yes, no node
 	}
 	// switchNode is value switch { test => result, … }.
 	switchNode struct {
-		place
+		pos
 		value node
 		arms  []armNode
 	}
@@ -96,8 +96,8 @@ type (
 		result node
 	}
 	// interpolatedNode is an interpolated string, such as $"a{b}c".
-	joinNode struct {
-		place
+	interpolatedNode struct {
+		pos
 		parts []partNode
 	}
 	partNode struct {
@@ -108,7 +108,7 @@ type (
 	// queryNode is from … select …. Its clauses are in source order, and the last is a selectClause
 	// or a groupClause.
 	queryNode struct {
-		place
+		pos
 		clauses []clause
 	}
 )
@@ -127,7 +127,7 @@ const (
 )
 
 type clause struct {
-	place
+	pos
 	kind       clauseKind
 	name       string
 	value, key node

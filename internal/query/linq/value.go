@@ -11,19 +11,19 @@ import (
 type kind uint8
 
 const (
-	missing kind = iota // a member that does not exist, and anything derived from it
-	null                // an explicit null
-	boolean             // num is 1 or 0
-	decimal             // num / 10^scale, used for nearly all numbers; see number.go
-	wide                // a number with more digits: high and num form a 96-bit coefficient
-	double              // num holds the bits of a float64
-	text                // a string
-	date                // num is in ticks since the year 1; see date.go
-	day                 // like date, without a time
-	clock               // num is in ticks since midnight
-	span                // num is in ticks
-	list                // the items are in json or in parts
-	object              // the fields are in json or in parts
+	missing     kind = iota // a member that does not exist, and anything derived from it
+	null                    // an explicit null
+	boolean                 // num is 1 or 0
+	decimal                 // num / 10^scale, used for nearly all numbers; see number.go
+	wideDecimal             // a number with more digits: high and num form a 96-bit coefficient
+	double                  // num holds the bits of a float64
+	text                    // a string
+	date                    // num is in ticks since the year 1; see date.go
+	dateOnly                // like date, without a time
+	timeOnly                // num is in ticks since midnight
+	timeSpan                // num is in ticks
+	list                    // the items are in json or in parts
+	object                  // the fields are in json or in parts
 )
 
 func (k kind) String() string {
@@ -104,18 +104,18 @@ func fromJSON(v jsondoc.Value) value {
 func borrow(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
 func (v value) isNull() bool   { return v.kind <= null }
-func (v value) isNumber() bool { return v.kind == decimal || v.kind == double || v.kind == wide }
+func (v value) isNumber() bool { return v.kind == decimal || v.kind == double || v.kind == wideDecimal }
 
 // isComputed reports whether v is a list or object that the definition has built.
-func (v value) made() bool { return v.parts != nil && v.parts.items != nil }
+func (v value) isComputed() bool { return v.parts != nil && v.parts.items != nil }
 
 // isTrue reports whether v is the boolean true.
-func (v value) holds() bool { return v.kind == boolean && v.num == 1 }
+func (v value) isTrue() bool { return v.kind == boolean && v.num == 1 }
 
 // len returns the number of items of a list, or of fields of an object.
 func (v value) len() int {
 	switch {
-	case v.made():
+	case v.isComputed():
 		return len(v.parts.items)
 	case v.parts != nil && v.parts.rows != nil:
 		return len(v.parts.rows)
@@ -133,7 +133,7 @@ func (v value) item(i int) value {
 
 // name returns the name of the i-th field of an object.
 func (v value) name(i int) string {
-	if v.made() {
+	if v.isComputed() {
 		return v.parts.names[i]
 	}
 	name, _ := v.json.Entry(i)
@@ -143,7 +143,7 @@ func (v value) name(i int) string {
 // part returns the i-th item of a list, or the value of the i-th field of an object.
 func (v value) part(i int) value {
 	switch {
-	case v.made():
+	case v.isComputed():
 		return v.parts.items[i]
 	case v.parts != nil && v.parts.rows != nil:
 		return fromJSON(v.parts.rows[i])
@@ -153,7 +153,7 @@ func (v value) part(i int) value {
 
 // field returns the named field of an object.
 func (v value) field(name string) (value, bool) {
-	if !v.made() {
+	if !v.isComputed() {
 		f, ok := v.json.Field(name)
 		if !ok {
 			return value{}, false

@@ -21,7 +21,7 @@ import (
 type host struct {
 	tx      storage.Tx
 	store   *bundle.Store
-	turn    *Turn
+	state   *PlanState
 	values  Values
 	plan    *Plan
 	written map[string]int // index in plan.writes of each document's last write, by folded ID
@@ -52,29 +52,29 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 	case "del":
 		return h.delete(c)
 	case "cmpxchg":
-		return h.exchange(c)
+		return h.compareExchange(c)
 	case "counter", "incrementCounter", "deleteCounter":
 		return h.counter(c)
 	}
-	switch thing, _, _ := strings.Cut(name, "."); thing {
+	switch object, _, _ := strings.Cut(name, "."); object {
 	case "timeseries":
 		return h.series(c)
 	case "attachments":
 		return h.attachments(c)
 	}
-	return script.Value{}, &script.NotOfferedError{Name: name}
+	return script.Value{}, &script.UnavailableFunctionError{Name: name}
 }
 
 // observe runs query, which reads a document extension and returns JSON, and returns its result as
 // a script value. It records the result in the plan, which stays valid only while query returns the
 // same bytes.
-func (h *host) observe(look func(tx storage.Tx, store *bundle.Store) ([]byte, error)) (script.Value, error) {
-	text, err := look(h.tx, h.store)
+func (h *host) observe(query func(tx storage.Tx, store *bundle.Store) ([]byte, error)) (script.Value, error) {
+	text, err := query(h.tx, h.store)
 	if err != nil {
 		return script.Value{}, err
 	}
-	h.plan.looks = append(h.plan.looks, observation{look, text})
-	return value(string(text), nil)
+	h.plan.observations = append(h.plan.observations, observation{query, text})
+	return jsonValue(string(text), nil)
 }
 
 // call is a function name with its arguments.
@@ -84,7 +84,7 @@ type call struct {
 }
 
 // stringArg returns argument i, which must be a string. what names the argument in the error.
-func (c call) text(i int, what string) (string, error) {
+func (c call) stringArg(i int, what string) (string, error) {
 	if i >= len(c.args) || c.args[i].Doc == nil || c.args[i].Doc.Root().Kind() != jsondoc.String {
 		return "", &ArgumentError{c.name, what + " must be a string"}
 	}
@@ -94,37 +94,37 @@ func (c call) text(i int, what string) (string, error) {
 // expectedArg returns the concurrency check given by argument i. A missing or null argument means
 // no check, "" means that the document must not exist, and any other string is the expected change
 // vector.
-func (c call) expected(i int) (docstore.Expected, error) {
+func (c call) expectedArg(i int) (docstore.Expected, error) {
 	if i >= len(c.args) || c.args[i].Doc == nil || c.args[i].Doc.Root().IsNull() {
 		return docstore.Any(), nil
 	}
-	vector, err := c.text(i, "the change vector")
+	vector, err := c.stringArg(i, "the change vector")
 	return docstore.At(vector), err
 }
 
 // document returns the script's pending version of a document, if it wrote one. Otherwise it reads
 // the document and records the read in the plan.
 func (h *host) document(id string) (doc docstore.Document, exists bool, err error) {
-	if i, ok := h.written[string(fold(id))]; ok {
+	if i, ok := h.written[string(foldID(id))]; ok {
 		w := h.plan.writes[i]
 		return docstore.Document{ID: w.ID, Data: w.Data}, w.Data != nil, nil
 	}
-	return h.turn.get(h.tx, h.store, id, h.plan)
+	return h.state.get(h.tx, h.store, id, h.plan)
 }
 
 // load returns a document, or null if it does not exist. It accepts null as an ID, so that
 // load(this.Company) needs no check.
 func (h *host) load(c call) (script.Value, error) {
 	if len(c.args) == 0 || c.args[0].Doc == nil || c.args[0].Doc.Root().IsNull() {
-		return null()
+		return nullValue()
 	}
-	id, err := c.text(0, "the id")
+	id, err := c.stringArg(0, "the id")
 	if err != nil || id == "" {
-		return null()
+		return nullValue()
 	}
 	doc, exists, err := h.document(id)
 	if err != nil || !exists {
-		return value("null", err)
+		return jsonValue("null", err)
 	}
 	return script.Value{Doc: doc.Data, ID: doc.ID}, nil
 }
@@ -132,7 +132,7 @@ func (h *host) load(c call) (script.Value, error) {
 // metadata returns the metadata of a document, including the properties that the server maintains,
 // or null if the document does not exist.
 func (h *host) metadata(c call) (script.Value, error) {
-	id, err := c.text(0, "the document")
+	id, err := c.stringArg(0, "the document")
 	if err != nil {
 		return script.Value{}, err
 	}
@@ -141,38 +141,38 @@ func (h *host) metadata(c call) (script.Value, error) {
 	case err != nil:
 		return script.Value{}, err
 	case !exists && equalID(id, h.plan.request.ID): // The patch is creating this document.
-		return value(string(append(jsondoc.AppendString([]byte(`{"@id":`), id), '}')), nil)
+		return jsonValue(string(append(jsondoc.AppendString([]byte(`{"@id":`), id), '}')), nil)
 	case !exists:
-		return null()
+		return nullValue()
 	}
-	h.plan.unsure = h.plan.unsure || doc.ChangeVector == "" // A pending document has no change vector yet.
+	h.plan.needsReplan = h.plan.needsReplan || doc.ChangeVector == "" // A pending document has no change vector yet.
 	all, err := jsondoc.Parse(doc.AppendNamedMetadata(nil))
 	if err != nil {
 		return script.Value{}, fmt.Errorf("metadata of %s: %w", id, err)
 	}
-	own, _ := all.Root().Field(docrow.MetadataName)
-	return value(string(own.Raw()), nil)
+	metadata, _ := all.Root().Field(docrow.MetadataName)
+	return jsonValue(string(metadata.Raw()), nil)
 }
 
 // lastModified returns the time of a document's last write in Unix milliseconds, or null if the
 // document does not exist.
 func (h *host) lastModified(c call) (script.Value, error) {
-	id, err := c.text(0, "the document")
+	id, err := c.stringArg(0, "the document")
 	if err != nil {
 		return script.Value{}, err
 	}
 	doc, exists, err := h.document(id)
 	if err != nil || !exists {
-		return value("null", err)
+		return jsonValue("null", err)
 	}
-	h.plan.unsure = h.plan.unsure || doc.ChangeVector == ""
-	return value(strconv.FormatInt(doc.LastModified.UnixMilli(), 10), nil)
+	h.plan.needsReplan = h.plan.needsReplan || doc.ChangeVector == ""
+	return jsonValue(strconv.FormatInt(doc.LastModified.UnixMilli(), 10), nil)
 }
 
 // put implements put(id, document, changeVector). It plans a write of a document and returns its
 // ID. The server generates the rest of an ID that is empty or ends in "/".
 func (h *host) put(c call) (script.Value, error) {
-	id, err := c.text(0, "the id")
+	id, err := c.stringArg(0, "the id")
 	if err != nil {
 		return script.Value{}, err
 	}
@@ -180,12 +180,12 @@ func (h *host) put(c call) (script.Value, error) {
 		return script.Value{}, &ArgumentError{c.name, "the document must be an object"}
 	}
 	if id == "" || id[len(id)-1] == '/' {
-		if id, err = h.store.FreeID(h.tx, id, h.plan.made); err != nil {
+		if id, err = h.store.FreeID(h.tx, id, h.plan.generatedIDs); err != nil {
 			return script.Value{}, err
 		}
-		h.plan.made++
+		h.plan.generatedIDs++
 		// Record that the ID was free: another writer may take it first.
-		h.plan.reads = append(h.plan.reads, read{id: id})
+		h.plan.reads = append(h.plan.reads, documentRead{id: id})
 	}
 	if id[len(id)-1] == '|' {
 		return script.Value{}, &docstore.IdentityIDError{ID: id}
@@ -196,7 +196,7 @@ func (h *host) put(c call) (script.Value, error) {
 // delete implements del(id, changeVector). It plans the deletion of a document and returns whether
 // the document existed.
 func (h *host) delete(c call) (script.Value, error) {
-	id, err := c.text(0, "the id")
+	id, err := c.stringArg(0, "the id")
 	if err != nil {
 		return script.Value{}, err
 	}
@@ -209,12 +209,12 @@ func (h *host) delete(c call) (script.Value, error) {
 
 // write plans a put of data, or a delete if data is nil, and returns the JSON text result to the
 // script. The optional last argument of c is the expected change vector.
-func (h *host) write(c call, id string, data jsondoc.Doc, answer string) (script.Value, error) {
-	last := 2
+func (h *host) write(c call, id string, data jsondoc.Doc, result string) (script.Value, error) {
+	vectorArg := 2
 	if data == nil {
-		last = 1
+		vectorArg = 1
 	}
-	e, err := c.expected(last)
+	e, err := c.expectedArg(vectorArg)
 	if err != nil {
 		return script.Value{}, err
 	}
@@ -230,31 +230,31 @@ func (h *host) write(c call, id string, data jsondoc.Doc, answer string) (script
 	if h.written == nil {
 		h.written = map[string]int{}
 	}
-	h.written[string(fold(id))] = len(h.plan.writes)
+	h.written[string(foldID(id))] = len(h.plan.writes)
 	h.plan.add(Write{ID: id, Data: data})
-	return value(answer, nil)
+	return jsonValue(result, nil)
 }
 
 // compareExchange returns the compare-exchange value of a key, or null if there is none.
-func (h *host) exchange(c call) (script.Value, error) {
-	key, err := c.text(0, "the key")
+func (h *host) compareExchange(c call) (script.Value, error) {
+	key, err := c.stringArg(0, "the key")
 	if err != nil {
 		return script.Value{}, err
 	}
 	if h.values == nil {
-		return script.Value{}, &script.NotOfferedError{Name: c.name}
+		return script.Value{}, &script.UnavailableFunctionError{Name: c.name}
 	}
 	v, ok, err := h.values.CompareExchange(key)
 	if err != nil || !ok {
-		return value("null", err)
+		return jsonValue("null", err)
 	}
 	return script.Value{Doc: v}, nil
 }
 
-func null() (script.Value, error) { return value("null", nil) }
+func nullValue() (script.Value, error) { return jsonValue("null", nil) }
 
 // jsonValue parses text as a script value. If err is not nil, it returns err instead.
-func value(text string, err error) (script.Value, error) {
+func jsonValue(text string, err error) (script.Value, error) {
 	if err != nil {
 		return script.Value{}, err
 	}
@@ -262,7 +262,7 @@ func value(text string, err error) (script.Value, error) {
 	return script.Value{Doc: doc}, err
 }
 
-func fold(id string) []byte { return docrow.AppendFolded(nil, id) }
+func foldID(id string) []byte { return docrow.AppendFolded(nil, id) }
 
 // equalID compares IDs as the store does, ignoring case.
-func equalID(a, b string) bool { return string(fold(a)) == string(fold(b)) }
+func equalID(a, b string) bool { return string(foldID(a)) == string(foldID(b)) }

@@ -8,29 +8,29 @@ import (
 // attachments dispatches the methods of attachments(document, name). Those two arguments precede
 // the method's own.
 func (h *host) attachments(c call) (script.Value, error) {
-	id, err := c.text(0, "the document")
+	id, err := c.stringArg(0, "the document")
 	if err != nil {
 		return script.Value{}, err
 	}
-	name, err := c.text(1, "the name of the attachment")
+	name, err := c.stringArg(1, "the name of the attachment")
 	if err != nil {
 		return script.Value{}, err
 	}
 	switch c.name {
 	case "attachments.delete":
-		h.plan.add(Write{ID: id, Detach: name})
+		h.plan.add(Write{ID: id, DeleteAttachment: name})
 		return script.Value{}, nil
 	case "attachments.copyFrom":
-		from, err := c.text(2, "the id of the other document")
+		from, err := c.stringArg(2, "the id of the other document")
 		if err != nil {
 			return script.Value{}, err
 		}
-		fromName, err := c.text(3, "the name of the other attachment")
+		fromName, err := c.stringArg(3, "the name of the other attachment")
 		if err != nil {
 			return script.Value{}, err
 		}
-		h.plan.add(Write{ID: id, Attach: &bundle.TakeAttachment{DocumentID: from, Name: fromName, ToID: id, ToName: name}})
+		h.plan.add(Write{ID: id, CopyAttachment: &bundle.AttachmentTransfer{DocumentID: from, Name: fromName, ToID: id, ToName: name}})
 		return script.Value{}, nil
 	}
-	return script.Value{}, &script.NotOfferedError{Name: c.name}
+	return script.Value{}, &script.UnavailableFunctionError{Name: c.name}
 }

@@ -12,11 +12,11 @@ import (
 // counter dispatches the counter functions. Their first two arguments are the document and the
 // counter name.
 func (h *host) counter(c call) (script.Value, error) {
-	id, err := c.text(0, "the document")
+	id, err := c.stringArg(0, "the document")
 	if err != nil {
 		return script.Value{}, err
 	}
-	name, err := c.text(1, "the name of the counter")
+	name, err := c.stringArg(1, "the name of the counter")
 	if err != nil {
 		return script.Value{}, err
 	}
@@ -27,8 +27,8 @@ func (h *host) counter(c call) (script.Value, error) {
 	case "incrementCounter":
 		op.Act, op.Value = counter.Increment, 1
 		if len(c.args) > 2 && c.args[2].Doc != nil {
-			var whole bool
-			if op.Value, whole = c.args[2].Doc.Root().Int64(); !whole {
+			var isInteger bool
+			if op.Value, isInteger = c.args[2].Doc.Root().Int64(); !isInteger {
 				return script.Value{}, &ArgumentError{c.name, "a counter can only be changed by integers"}
 			}
 		}
@@ -61,7 +61,7 @@ func (h *host) readCounter(id, name string) (script.Value, error) {
 		}
 	}
 	if !exists {
-		return null()
+		return nullValue()
 	}
-	return value(strconv.FormatInt(total, 10), nil)
+	return jsonValue(strconv.FormatInt(total, 10), nil)
 }

@@ -24,11 +24,11 @@ const (
 // series dispatches the methods of timeseries(document, name). Those two arguments precede the
 // method's own.
 func (h *host) series(c call) (script.Value, error) {
-	id, err := c.text(0, "the document")
+	id, err := c.stringArg(0, "the document")
 	if err != nil {
 		return script.Value{}, err
 	}
-	name, err := c.text(1, "the name of the series")
+	name, err := c.stringArg(1, "the name of the series")
 	if err != nil {
 		return script.Value{}, err
 	}
@@ -38,15 +38,15 @@ func (h *host) series(c call) (script.Value, error) {
 	case "timeseries.get", "timeseries.getStats":
 		return h.readSeries(rest, id, name)
 	case "timeseries.append":
-		change.Appends, err = rest.entry(h.now)
+		change.Appends, err = rest.entryArgs(h.now)
 	case "timeseries.increment":
-		change.Increments, err = rest.entry(h.now)
+		change.Increments, err = rest.entryArgs(h.now)
 	case "timeseries.delete":
 		var r bundle.SeriesRange
-		r.From, r.To, err = rest.span()
+		r.From, r.To, err = rest.rangeArgs()
 		change.Deletes = []bundle.SeriesRange{r}
 	default:
-		return script.Value{}, &script.NotOfferedError{Name: c.name}
+		return script.Value{}, &script.UnavailableFunctionError{Name: c.name}
 	}
 	if err != nil {
 		return script.Value{}, err
@@ -57,11 +57,11 @@ func (h *host) series(c call) (script.Value, error) {
 
 // entryArgs parses the arguments of an entry: a timestamp, one value or an array of values, and a
 // tag. The timestamp defaults to now.
-func (c call) entry(now time.Time) ([]timeseries.Entry, error) {
+func (c call) entryArgs(now time.Time) ([]timeseries.Entry, error) {
 	e, next := timeseries.Entry{At: timeseries.InstantOf(now)}, 0
 	if len(c.args) > 1 {
 		var err error
-		if e.At, err = c.instant(0, e.At); err != nil {
+		if e.At, err = c.instantArg(0, e.At); err != nil {
 			return nil, err
 		}
 		next = 1
@@ -85,7 +85,7 @@ func (c call) entry(now time.Time) ([]timeseries.Entry, error) {
 	}
 	if next+1 < len(c.args) && c.args[next+1].Doc != nil && !c.args[next+1].Doc.Root().IsNull() {
 		var err error
-		if e.Tag, err = c.text(next+1, "the tag"); err != nil {
+		if e.Tag, err = c.stringArg(next+1, "the tag"); err != nil {
 			return nil, err
 		}
 	}
@@ -93,16 +93,16 @@ func (c call) entry(now time.Time) ([]timeseries.Entry, error) {
 }
 
 // rangeArgs parses the optional arguments from and to.
-func (c call) span() (from, to timeseries.Instant, err error) {
-	if from, err = c.instant(0, timeseries.InstantMin); err == nil {
-		to, err = c.instant(1, timeseries.InstantMax)
+func (c call) rangeArgs() (from, to timeseries.Instant, err error) {
+	if from, err = c.instantArg(0, timeseries.InstantMin); err == nil {
+		to, err = c.instantArg(1, timeseries.InstantMax)
 	}
 	return from, to, err
 }
 
 // instantArg parses argument i as a date or as Unix milliseconds. It returns fallback if the
 // argument is missing or null.
-func (c call) instant(i int, fallback timeseries.Instant) (timeseries.Instant, error) {
+func (c call) instantArg(i int, fallback timeseries.Instant) (timeseries.Instant, error) {
 	if i >= len(c.args) || c.args[i].Doc == nil || c.args[i].Doc.Root().IsNull() {
 		return fallback, nil
 	}
@@ -121,21 +121,21 @@ func (c call) instant(i int, fallback timeseries.Instant) (timeseries.Instant, e
 // it fails if the script has already changed the series.
 func (h *host) readSeries(c call, id, name string) (script.Value, error) {
 	for _, w := range h.plan.writes {
-		if w.Series != nil && equalID(w.ID, id) && timeseries.Identity(w.Series.Name) == timeseries.Identity(name) {
+		if w.Series != nil && equalID(w.ID, id) && timeseries.FoldName(w.Series.Name) == timeseries.FoldName(name) {
 			return script.Value{}, &ArgumentError{c.name, "read a series before you change it: changes are made when the script has ended"}
 		}
 	}
-	from, to, err := c.span()
+	from, to, err := c.rangeArgs()
 	if err != nil {
 		return script.Value{}, err
 	}
-	look := func(tx storage.Tx, store *bundle.Store) ([]byte, error) {
+	query := func(tx storage.Tx, store *bundle.Store) ([]byte, error) {
 		if c.name == "timeseries.getStats" {
 			return SeriesStats(tx, store, id, name)
 		}
 		return SeriesEntries(tx, store, id, name, from, to)
 	}
-	return h.observe(look)
+	return h.observe(query)
 }
 
 // SeriesStats returns the result of the script function timeseries(…).getStats(), as JSON.
@@ -174,7 +174,7 @@ func SeriesEntries(tx storage.Tx, store *bundle.Store, id, name string, from, to
 		}
 	}
 	text, err := json.Marshal(rows)
-	if _, special := errors.AsType[*json.UnsupportedValueError](err); special {
+	if _, notFinite := errors.AsType[*json.UnsupportedValueError](err); notFinite {
 		return nil, &ArgumentError{"timeseries.get", fmt.Sprintf("the series has %v, which JSON has not", math.NaN())}
 	}
 	return text, err

@@ -28,17 +28,17 @@ type Runner struct {
 // Plan records the reads and the pending writes of a request against one state of the database.
 type Plan struct {
 	request *Request
-	reads   []read
+	reads   []documentRead
 	// needsReplan is set if the plan depends on values that are assigned only in the writer, such
 	// as the change vector of a pending document. Such a plan is never valid.
-	unsure bool
-	looks  []observation
+	needsReplan  bool
+	observations []observation
 	// targetWrite is the write of the patched document. It is applied first, so that a new document
 	// exists before its extensions are written.
-	own    *Write
-	writes []Write // the other writes, in order
-	size   int
-	made   int // number of IDs generated for new documents
+	targetWrite  *Write
+	writes       []Write // the other writes, in order
+	size         int
+	generatedIDs int // number of IDs generated for new documents
 
 	// original is the document as it was read. finish clears the parts that point into pages.
 	original docstore.Document
@@ -50,16 +50,16 @@ type Plan struct {
 // It returns the errors of package script and of the store, and a *docstore.ConflictError if the
 // document does not match request.Expected. Script time is deducted from state.TimeLeft; when that
 // runs out, the error is a *script.LimitError.
-func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, turn *Turn) (*Plan, error) {
+func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, state *PlanState) (*Plan, error) {
 	p := &Plan{request: request}
-	doc, exists, err := turn.get(tx, r.Store, request.ID, p)
+	doc, exists, err := state.get(tx, r.Store, request.ID, p)
 	if err != nil {
 		return nil, err
 	}
 	p.original = doc
 	// The document is pending, so its change vector is not known yet.
-	if p.reads[0].early && request.Expected != docstore.Any() {
-		p.unsure = true
+	if p.reads[0].pending && request.Expected != docstore.Any() {
+		p.needsReplan = true
 		return p, nil
 	}
 	if err := request.Expected.Check("Patch", request.ID, doc.ChangeVector); err != nil {
@@ -71,12 +71,12 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, turn
 	}
 	switch {
 	case exists:
-		err = r.change(ctx, tx, p, &request.Change, turn)
+		err = r.planChange(ctx, tx, p, &request.Change, state)
 	case request.Create != nil:
 		p.putDocument(request.Create)
 		p.finish(Created, exists)
 	case !request.IfMissing.isZero():
-		err = r.change(ctx, tx, p, &request.IfMissing, turn)
+		err = r.planChange(ctx, tx, p, &request.IfMissing, state)
 	default:
 		p.finish(DocumentDoesNotExist, exists)
 	}
@@ -85,46 +85,46 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, turn
 
 // PlanScript computes the effect of a script that has no target document. The script sees input as
 // this, and its changes to input are discarded. The errors are the same as for Plan.
-func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request, input jsondoc.Doc, turn *Turn) (*Plan, error) {
+func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request, input jsondoc.Doc, state *PlanState) (*Plan, error) {
 	started := time.Now()
-	p := &Plan{request: request, original: docstore.Document{Data: input}, made: turn.made}
-	_, err := r.script(ctx, tx, p, &request.Change, turn)
-	turn.Left -= time.Since(started)
+	p := &Plan{request: request, original: docstore.Document{Data: input}, generatedIDs: state.generatedIDs}
+	_, err := r.runScript(ctx, tx, p, &request.Change, state)
+	state.TimeLeft -= time.Since(started)
 	if err != nil {
 		return nil, err
 	}
 	// In the writer, each plan is applied before the next script runs. That advances the etag, so
 	// IDs cannot repeat.
-	if !turn.Urgent {
-		turn.made = p.made
+	if !state.Urgent {
+		state.generatedIDs = p.generatedIDs
 	}
 	return p, nil
 }
 
 // planChange plans the effect of c on the target document.
-func (r *Runner) change(ctx context.Context, tx storage.Tx, p *Plan, c *Change, turn *Turn) error {
+func (r *Runner) planChange(ctx context.Context, tx storage.Tx, p *Plan, c *Change, state *PlanState) error {
 	started := time.Now()
-	defer func() { turn.Left -= time.Since(started) }()
+	defer func() { state.TimeLeft -= time.Since(started) }()
 	var data jsondoc.Doc
 	var err error
 	if c.Operations != nil {
-		data, err = operate(ctx, p.original.Data, c.Operations, turn)
+		data, err = applyJSONPatch(ctx, p.original.Data, c.Operations, state)
 	} else {
-		data, err = r.script(ctx, tx, p, c, turn)
+		data, err = r.runScript(ctx, tx, p, c, state)
 	}
 	if err != nil {
 		return err
 	}
 	exists := p.original.Data != nil
-	byID := p.last() // If the script put or deleted the target by its ID, that write overrides its changes to this.
+	explicit := p.lastTargetWrite() // If the script put or deleted the target by its ID, that write overrides its changes to this.
 	switch {
 	case !exists:
 		p.putDocument(data)
 		p.finish(Created, exists)
-	case byID != nil && byID.Data != nil: // The script put the target, possibly into another collection.
+	case explicit != nil && explicit.Data != nil: // The script put the target, possibly into another collection.
 		p.finish(Patched, exists)
 	case string(data.Text()) != string(p.original.Data.Text()):
-		if byID == nil {
+		if explicit == nil {
 			p.putDocument(data)
 		}
 		p.finish(Patched, exists)
@@ -136,22 +136,22 @@ func (r *Runner) change(ctx context.Context, tx storage.Tx, p *Plan, c *Change, 
 
 // runScript runs the script of c and returns the resulting document. The script's other writes are
 // recorded in p.
-func (r *Runner) script(ctx context.Context, tx storage.Tx, p *Plan, c *Change, turn *Turn) (jsondoc.Doc, error) {
+func (r *Runner) runScript(ctx context.Context, tx storage.Tx, p *Plan, c *Change, state *PlanState) (jsondoc.Doc, error) {
 	program, err := r.compile(c.Script)
 	if err != nil {
 		return nil, err
 	}
 	limits := r.Limits
-	if limits.Time <= 0 || limits.Time > turn.Left {
-		limits.Time = max(turn.Left, time.Nanosecond)
+	if limits.Time <= 0 || limits.Time > state.TimeLeft {
+		limits.Time = max(state.TimeLeft, time.Nanosecond)
 	}
-	if p.request.AnySteps {
+	if p.request.IgnoreStepLimit {
 		limits.Steps = math.MaxInt32 / 2 // The engine counts steps in 32 bits.
 	}
 	now := r.Now()
-	h := &host{tx: tx, store: r.Store, turn: turn, values: p.request.Values, plan: p, now: now}
+	h := &host{tx: tx, store: r.Store, state: state, values: p.request.Values, plan: p, now: now}
 	result, err := r.Engine.Run(ctx, program, script.Input{
-		Document: p.original.Data, ID: p.request.ID, Args: c.Args, Host: h, Limits: limits, Urgent: turn.Urgent, Background: turn.Background,
+		Document: p.original.Data, ID: p.request.ID, Args: c.Args, Host: h, Limits: limits, Urgent: state.Urgent, Background: state.Background,
 		Now: now, Seed: uint64(now.UnixNano()),
 	})
 	if err != nil {
@@ -175,7 +175,7 @@ func (r *Runner) script(ctx context.Context, tx storage.Tx, p *Plan, c *Change, 
 }
 
 // applyJSONPatch applies a JSON patch. It checks ctx and the time limit after each operation.
-func operate(ctx context.Context, data jsondoc.Doc, operations []jsonpatch.Operation, turn *Turn) (jsondoc.Doc, error) {
+func applyJSONPatch(ctx context.Context, data jsondoc.Doc, operations []jsonpatch.Operation, state *PlanState) (jsondoc.Doc, error) {
 	started := time.Now()
 	for i := range operations {
 		var err error
@@ -185,8 +185,8 @@ func operate(ctx context.Context, data jsondoc.Doc, operations []jsonpatch.Opera
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
-		if time.Since(started) > turn.Left {
-			return nil, &script.LimitError{Limit: script.Time, Value: turn.Left.String()}
+		if time.Since(started) > state.TimeLeft {
+			return nil, &script.LimitError{Limit: script.Time, Value: state.TimeLeft.String()}
 		}
 	}
 	return data, nil
@@ -211,14 +211,14 @@ func actionOf(a script.Action) Action {
 
 // putDocument plans a write of the target document.
 func (p *Plan) putDocument(data jsondoc.Doc) {
-	p.own = &Write{ID: p.request.ID, Data: data}
-	p.size += p.own.sizeBytes()
+	p.targetWrite = &Write{ID: p.request.ID, Data: data}
+	p.size += p.targetWrite.sizeBytes()
 }
 
 // lastTargetWrite returns the last put or delete of the target document, or nil if there is none.
-func (p *Plan) last() (last *Write) {
+func (p *Plan) lastTargetWrite() (last *Write) {
 	for w := range p.Writes() {
-		if w.OfDocument() && equalID(w.ID, p.request.ID) {
+		if w.IsDocument() && equalID(w.ID, p.request.ID) {
 			last = w
 		}
 	}
@@ -234,8 +234,8 @@ func (p *Plan) add(w Write) {
 // observation records a read of a document extension, so that IsValid can repeat it and compare the
 // results.
 type observation struct {
-	look func(tx storage.Tx, store *bundle.Store) ([]byte, error)
-	text []byte
+	query  func(tx storage.Tx, store *bundle.Store) ([]byte, error)
+	result []byte
 }
 
 // finish sets the status, and fills in the parts of the outcome that come from the original
@@ -246,7 +246,7 @@ func (p *Plan) finish(status Status, exists bool) {
 		return
 	}
 	doc := p.original
-	p.unsure = p.unsure || p.reads[0].early && (status != Patched || p.request.Show.Original)
+	p.needsReplan = p.needsReplan || p.reads[0].pending && (status != Patched || p.request.Show.Original)
 	p.outcome.ID, p.outcome.Collection = doc.ID, doc.Collection
 	p.outcome.ChangeVector, p.outcome.LastModified = doc.ChangeVector, doc.LastModified
 	if p.request.Show.Original {
@@ -267,7 +267,7 @@ func (p *Plan) SizeBytes() int { return p.size }
 // Show.Modified requests.
 func (p *Plan) Outcome() Outcome {
 	out := p.outcome
-	if w := p.last(); w != nil && w.Data != nil && p.request.Show.Modified {
+	if w := p.lastTargetWrite(); w != nil && w.Data != nil && p.request.Show.Modified {
 		doc := p.original
 		doc.ID, doc.Data = out.ID, w.Data
 		out.Modified = doc.AppendJSON(nil)
@@ -277,19 +277,19 @@ func (p *Plan) Outcome() Outcome {
 
 // IsValid reports whether everything that the plan read is unchanged in tx. If so, Apply has the
 // same effect as running the script in tx.
-func (p *Plan) Holds(tx storage.Tx, store *bundle.Store) (bool, error) {
-	if p.unsure || planted.Is(planted.TrustPlan) {
-		return !p.unsure, nil
+func (p *Plan) IsValid(tx storage.Tx, store *bundle.Store) (bool, error) {
+	if p.needsReplan || planted.Is(planted.TrustPlan) {
+		return !p.needsReplan, nil
 	}
 	for _, r := range p.reads {
 		doc, _, err := store.Get(tx, r.id)
-		if err != nil || !r.is(&doc) {
+		if err != nil || !r.matches(&doc) {
 			return false, err
 		}
 	}
-	for _, o := range p.looks {
-		text, err := o.look(tx, store)
-		if err != nil || !bytes.Equal(text, o.text) {
+	for _, o := range p.observations {
+		text, err := o.query(tx, store)
+		if err != nil || !bytes.Equal(text, o.result) {
 			return false, err
 		}
 	}
@@ -299,7 +299,7 @@ func (p *Plan) Holds(tx storage.Tx, store *bundle.Store) (bool, error) {
 // Writes yields the pending writes in the order in which Apply performs them.
 func (p *Plan) Writes() iter.Seq[*Write] {
 	return func(yield func(*Write) bool) {
-		if p.own != nil && !yield(p.own) {
+		if p.targetWrite != nil && !yield(p.targetWrite) {
 			return
 		}
 		for i := range p.writes {
@@ -313,32 +313,32 @@ func (p *Plan) Writes() iter.Seq[*Write] {
 // Apply performs the writes of the plan, which must be valid in tx. After an error, the caller must
 // discard tx.
 func (p *Plan) Apply(tx *storage.WriteTx, store *bundle.Store) (Outcome, error) {
-	out, again := p.outcome, false
+	out, rewritten := p.outcome, false
 	for w := range p.Writes() {
 		doc, err := w.apply(tx, store)
 		if err != nil {
 			return Outcome{}, err
 		}
-		if w == p.own {
-			p.tell(&out, &doc)
+		if w == p.targetWrite {
+			p.updateOutcome(&out, &doc)
 		} else {
-			again = again || equalID(w.ID, p.request.ID)
+			rewritten = rewritten || equalID(w.ID, p.request.ID)
 		}
 	}
-	if again { // A later write changed the target again, for example by adding to its list of time series.
+	if rewritten { // A later write changed the target again, for example by adding to its list of time series.
 		doc, exists, err := store.Get(tx, p.request.ID)
 		if err != nil {
 			return Outcome{}, err
 		}
 		if exists {
-			p.tell(&out, &doc)
+			p.updateOutcome(&out, &doc)
 		}
 	}
 	return out, nil
 }
 
 // updateOutcome sets the fields of out that describe the document after the patch.
-func (p *Plan) tell(out *Outcome, doc *docstore.Document) {
+func (p *Plan) updateOutcome(out *Outcome, doc *docstore.Document) {
 	out.ID, out.Collection, out.ChangeVector, out.LastModified = doc.ID, doc.Collection, doc.ChangeVector, doc.LastModified
 	if p.request.Show.Modified {
 		out.Modified = doc.AppendJSON(nil)

@@ -25,8 +25,8 @@ type Request struct {
 
 	Values Values // for cmpxchg(), which is unavailable if Values is nil
 	// IgnoreStepLimit lifts the limit on script steps. The time limit still applies.
-	AnySteps bool
-	Show     Show
+	IgnoreStepLimit bool
+	Show            Show
 }
 
 // Change is a script or a JSON patch. The zero value means no change.

@@ -12,50 +12,50 @@ import (
 
 // PlanState is the state that the patches of one command share while they are planned, one after
 // another.
-type Turn struct {
-	Left   time.Duration // time budget for all remaining scripts
-	Urgent bool          // other work waits for these scripts; see script.Input
+type PlanState struct {
+	TimeLeft time.Duration // time budget for all remaining scripts
+	Urgent   bool          // other work waits for these scripts; see script.Input
 	// Background is true if no request waits for the scripts; see script.Input.
 	Background bool
 
-	made  int                    // number of IDs that PlanScript has generated
-	early map[string]jsondoc.Doc // documents written by earlier steps of the command, by folded ID; nil if deleted
+	generatedIDs int                    // number of IDs that PlanScript has generated
+	pending      map[string]jsondoc.Doc // documents written by earlier steps of the command, by folded ID; nil if deleted
 }
 
 // RecordWrite records that the command puts a document, or deletes it if data is nil, before its
 // later patches are applied. Those patches are planned against the recorded version.
-func (t *Turn) Writes(id string, data jsondoc.Doc) {
-	if t.early == nil {
-		t.early = map[string]jsondoc.Doc{}
+func (t *PlanState) RecordWrite(id string, data jsondoc.Doc) {
+	if t.pending == nil {
+		t.pending = map[string]jsondoc.Doc{}
 	}
-	t.early[string(fold(id))] = data
+	t.pending[string(foldID(id))] = data
 }
 
 // documentRead records the version of a document that a plan depends on.
-type read struct {
-	id    string
-	etag  int64       // 0 if the document did not exist
-	early bool        // the version is not written yet, and data identifies it instead of etag
-	data  jsondoc.Doc // nil for a pending delete
+type documentRead struct {
+	id      string
+	etag    int64       // 0 if the document did not exist
+	pending bool        // the version is not written yet, and data identifies it instead of etag
+	data    jsondoc.Doc // nil for a pending delete
 }
 
 // matches reports whether doc is the version that was read.
-func (r *read) is(doc *docstore.Document) bool {
-	if r.early {
+func (r *documentRead) matches(doc *docstore.Document) bool {
+	if r.pending {
 		return bytes.Equal(r.data, doc.Data)
 	}
 	return r.etag == doc.Etag
 }
 
 // get returns a document as it will be when p is applied, and records the read in p.
-func (t *Turn) get(tx storage.Tx, store *bundle.Store, id string, p *Plan) (doc docstore.Document, exists bool, err error) {
-	if len(t.early) > 0 {
-		if data, ok := t.early[string(fold(id))]; ok {
-			p.reads = append(p.reads, read{id: id, early: true, data: data})
+func (t *PlanState) get(tx storage.Tx, store *bundle.Store, id string, p *Plan) (doc docstore.Document, exists bool, err error) {
+	if len(t.pending) > 0 {
+		if data, ok := t.pending[string(foldID(id))]; ok {
+			p.reads = append(p.reads, documentRead{id: id, pending: true, data: data})
 			return docstore.Document{ID: id, Data: data}, data != nil, nil
 		}
 	}
 	doc, exists, err = store.Get(tx, id)
-	p.reads = append(p.reads, read{id: id, etag: doc.Etag})
+	p.reads = append(p.reads, documentRead{id: id, etag: doc.Etag})
 	return doc, exists, err
 }

@@ -15,16 +15,16 @@ type Write struct {
 	ID   string      // document ID
 	Data jsondoc.Doc // the document to put; nil deletes it
 
-	Counter *counter.Op
-	Series  *bundle.SeriesChange
-	Detach  string                 // name of the attachment to delete
-	Attach  *bundle.TakeAttachment // attachment to copy to the document
+	Counter          *counter.Op
+	Series           *bundle.SeriesChange
+	DeleteAttachment string                     // name of the attachment to delete
+	CopyAttachment   *bundle.AttachmentTransfer // attachment to copy to the document
 }
 
 // IsDocument reports whether w puts or deletes the document itself, as opposed to one of its
 // extensions.
-func (w *Write) OfDocument() bool {
-	return w.Counter == nil && w.Series == nil && w.Detach == "" && w.Attach == nil
+func (w *Write) IsDocument() bool {
+	return w.Counter == nil && w.Series == nil && w.DeleteAttachment == "" && w.CopyAttachment == nil
 }
 
 func (w *Write) sizeBytes() int {
@@ -42,10 +42,10 @@ func (w *Write) apply(tx *storage.WriteTx, store *bundle.Store) (doc docstore.Do
 		_, err = store.ChangeCounters(tx, w.ID, []counter.Op{*w.Counter})
 	case w.Series != nil:
 		_, err = store.ChangeSeries(tx, *w.Series)
-	case w.Detach != "":
-		_, err = store.DeleteAttachment(tx, w.ID, w.Detach, docstore.Any())
-	case w.Attach != nil:
-		_, err = store.CopyAttachment(tx, *w.Attach)
+	case w.DeleteAttachment != "":
+		_, err = store.DeleteAttachment(tx, w.ID, w.DeleteAttachment, docstore.Any())
+	case w.CopyAttachment != nil:
+		_, err = store.CopyAttachment(tx, *w.CopyAttachment)
 	case w.Data == nil:
 		_, _, err = store.Delete(tx, w.ID, docstore.Any())
 	default:

@@ -32,14 +32,14 @@ var (
 
 // DrawDocument draws a document. As in real data, each field usually has one type, but is sometimes
 // missing or of another type.
-func Document(t *rapid.T) jsondoc.Doc {
+func DrawDocument(t *rapid.T) jsondoc.Doc {
 	var b strings.Builder
 	b.WriteString(`{"@metadata":{"@collection":"` + Collection + `"}`)
 	member := func(name string, usual ...[]string) {
 		switch rapid.IntRange(0, 9).Draw(t, name) {
 		case 0: // The field is missing.
 		case 9:
-			b.WriteString(`,"` + name + `":` + anything(t, 2))
+			b.WriteString(`,"` + name + `":` + drawValue(t, 2))
 		default:
 			b.WriteString(`,"` + name + `":` + oneOf(t, oneOf(t, usual, "kind"), name))
 		}
@@ -49,18 +49,18 @@ func Document(t *rapid.T) jsondoc.Doc {
 	member("At", instants)
 	member("Any", texts, numbers, instants, others)
 	if chance(t, 2, "has Notes") {
-		b.WriteString(`,"Notes":"` + prose(t) + `"`)
+		b.WriteString(`,"Notes":"` + drawWords(t) + `"`)
 	}
 	if chance(t, 2, "has Tags") {
-		b.WriteString(`,"Tags":` + array(t, func() string { return anything(t, 1) }))
+		b.WriteString(`,"Tags":` + drawArray(t, func() string { return drawValue(t, 1) }))
 	}
 	if chance(t, 2, "has Lines") {
-		b.WriteString(`,"Lines":` + array(t, func() string {
-			return `{"N":` + oneOf(t, numbers, "N") + `,"P":` + anything(t, 1) + `}`
+		b.WriteString(`,"Lines":` + drawArray(t, func() string {
+			return `{"N":` + oneOf(t, numbers, "N") + `,"P":` + drawValue(t, 1) + `}`
 		}))
 	}
 	if chance(t, 2, "has Box") {
-		b.WriteString(`,"Box":{"In":` + anything(t, 1) + `}`)
+		b.WriteString(`,"Box":{"In":` + drawValue(t, 1) + `}`)
 	}
 	doc, err := jsondoc.Parse([]byte(b.String() + "}"))
 	if err != nil {
@@ -70,21 +70,21 @@ func Document(t *rapid.T) jsondoc.Doc {
 }
 
 // drawValue draws a value of any type, with arrays and objects nested at most depth levels.
-func anything(t *rapid.T, deep int) string {
+func drawValue(t *rapid.T, depth int) string {
 	kinds := [][]string{texts, numbers, instants, others}
 	i := rapid.IntRange(0, len(kinds)+1).Draw(t, "kind")
 	switch {
 	case i < len(kinds):
 		return oneOf(t, kinds[i], "value")
-	case deep == 0:
+	case depth == 0:
 		return oneOf(t, numbers, "value")
 	case i == len(kinds):
-		return array(t, func() string { return anything(t, deep-1) })
+		return drawArray(t, func() string { return drawValue(t, depth-1) })
 	}
-	return `{"In":` + anything(t, deep-1) + `}`
+	return `{"In":` + drawValue(t, depth-1) + `}`
 }
 
-func array(t *rapid.T, item func() string) string {
+func drawArray(t *rapid.T, item func() string) string {
 	items := make([]string, rapid.IntRange(0, 3).Draw(t, "items"))
 	for i := range items {
 		items[i] = item()
@@ -93,6 +93,6 @@ func array(t *rapid.T, item func() string) string {
 }
 
 // drawWords draws up to six words, separated by spaces.
-func prose(t *rapid.T) string {
+func drawWords(t *rapid.T) string {
 	return strings.Join(rapid.SliceOfN(rapid.SampledFrom(words), 0, 6).Draw(t, "words"), " ")
 }

@@ -9,24 +9,24 @@ import (
 )
 
 // Queries that match no documents, or all of them, test little.
-func TestShelf_AsksWhatMatches(t *testing.T) {
-	asked, telling := 0, 0
+func TestModel_DrawsSelectiveQueries(t *testing.T) {
+	total, selective := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
-		shelf := querytest.Shelf{}
+		model := querytest.Model{}
 		for _, id := range []string{"things/1", "things/2", "things/3", "things/4", "things/5", "things/6"} {
-			shelf[id] = querytest.Document(t)
+			model[id] = querytest.DrawDocument(t)
 		}
 		for range 20 {
-			q := shelf.Question(t)
-			ids := shelf.Matches(t, q)
-			asked++
-			if len(ids) > 0 && len(ids) < len(shelf) {
-				telling++
+			q := model.DrawQuery(t)
+			ids := model.Matches(t, q)
+			total++
+			if len(ids) > 0 && len(ids) < len(model) {
+				selective++
 			}
 		}
 	})
-	t.Logf("%d of %d queries match some but not all documents", telling, asked)
-	if telling*3 < asked {
-		t.Errorf("only %d of %d queries match some but not all documents", telling, asked)
+	t.Logf("%d of %d queries match some but not all documents", selective, total)
+	if selective*3 < total {
+		t.Errorf("only %d of %d queries match some but not all documents", selective, total)
 	}
 }

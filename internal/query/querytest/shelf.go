@@ -9,13 +9,13 @@ import (
 )
 
 // Model holds documents by their lower-case IDs.
-type Shelf map[string]jsondoc.Doc
+type Model map[string]jsondoc.Doc
 
 // Collection is the collection of all generated documents.
 const Collection = "Things"
 
 // IDs returns the document IDs in sorted order.
-func (s Shelf) IDs() []string {
+func (s Model) IDs() []string {
 	ids := make([]string, 0, len(s))
 	for id := range s {
 		ids = append(ids, id)
@@ -26,7 +26,7 @@ func (s Shelf) IDs() []string {
 
 // valuesAt returns all values that the documents have at path, so that queries can search for
 // values that exist.
-func (s Shelf) valuesAt(path string) []jsondoc.Value {
+func (s Model) valuesAt(path string) []jsondoc.Value {
 	var all []jsondoc.Value
 	for _, id := range s.IDs() {
 		s[id].Root().Walk(path, func(v jsondoc.Value) bool {
@@ -43,6 +43,6 @@ func oneOf[T any](t *rapid.T, list []T, label string) T {
 }
 
 // chance draws a boolean that is true about one time in n. It shrinks to false.
-func chance(t *rapid.T, of int, label string) bool {
-	return rapid.IntRange(0, of-1).Draw(t, label) == of-1
+func chance(t *rapid.T, n int, label string) bool {
+	return rapid.IntRange(0, n-1).Draw(t, label) == n-1
 }

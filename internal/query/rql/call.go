@@ -6,10 +6,10 @@ import (
 )
 
 // signature describes the argument list of a function that returns a value.
-type argShape uint8
+type signature uint8
 
 const (
-	noArgs argShape = iota
+	noArgs signature = iota
 	optionalAlias
 	optionalValue
 	onePath
@@ -27,7 +27,7 @@ const (
 // valueFunction is a function that returns a value. name is its canonical spelling.
 type valueFunction struct {
 	name string
-	args argShape
+	args signature
 }
 
 // functionSet lists the value functions that are allowed in one part of a query.
@@ -36,17 +36,17 @@ type valueFunction struct {
 // are parsed elsewhere; they are candidates for spelling corrections. foreignHints covers functions
 // of other languages. defaultHint is used when no name is similar.
 type functionSet struct {
-	functions []valueFunction
-	others    []string
-	abroad    phrasebook
-	otherwise string
+	functions    []valueFunction
+	otherNames   []string
+	foreignHints hintTable
+	defaultHint  string
 }
 
 var (
 	conditionFunctions = functionSet{
 		[]valueFunction{{"id", optionalAlias}, {"key", noArgs}, {"count", noArgs}, {"sum", onePath}, {"cmpxchg", oneValue}, {"now", noArgs}, {"today", noArgs}},
 		boolFunctions[:],
-		asCondition,
+		conditionFunctionHints,
 		"conditions compare stored field values; compute other values in an index",
 	}
 	orderFunctions = functionSet{functions: []valueFunction{
@@ -58,7 +58,7 @@ var (
 		{"sum", onePath},
 		{"key", noArgs},
 		{"spatial.distance", distanceArgs},
-	}, otherwise: "order by uses stored field values; compute other values in an index"}
+	}, defaultHint: "order by uses stored field values; compute other values in an index"}
 	selectFunctions = functionSet{
 		[]valueFunction{
 			{"id", optionalAlias},
@@ -70,7 +70,7 @@ var (
 			{"suggest", suggestArgs},
 		},
 		[]string{"facet", "timeseries"},
-		asColumn,
+		selectFunctionHints,
 		"declare your own functions before from: declare function name(doc) { … }",
 	}
 	shapeFunctions = functionSet{functions: []valueFunction{
@@ -86,7 +86,7 @@ func (p *parser) call(word token, set *functionSet) Value {
 		return c
 	}
 	defer p.leave()
-	f, declared := set.find(word.text), p.isDeclared(word.text)
+	f, declared := set.find(word.text), p.findDeclaration(word.text)
 	if f == nil && declared == nil {
 		p.unknownFunction(word, set)
 		return c
@@ -121,17 +121,17 @@ func (p *parser) unknownFunction(word token, set *functionSet) {
 	for _, f := range set.functions {
 		names = append(names, f.name)
 	}
-	names = append(names, set.others...)
+	names = append(names, set.otherNames...)
 	for _, d := range p.declared {
 		names = append(names, d.Name)
 	}
-	hint := cmp.Or(elsewhere(word.text), set.abroad.translate(word.text), didYouMean(word.text, names...), set.otherwise)
+	hint := cmp.Or(misplacedFunctionHint(word.text), set.foreignHints.lookup(word.text), didYouMean(word.text, names...), set.defaultHint)
 	p.fail(word.pos, fmt.Sprintf("unknown function '%s'", word.text), hint)
 }
 
 // misplacedFunctionHint returns a hint that says where the named function is allowed, or "" if
 // there is no such function.
-func elsewhere(name string) string {
+func misplacedFunctionHint(name string) string {
 	for _, f := range boolFunctions {
 		if foldEqual(name, f) {
 			return f + "(…) is a condition, not a value; use it on its own in the where clause"
@@ -161,62 +161,62 @@ func (p *parser) declaredArgs() []Value {
 	if p.tok.kind == tokenCloseParen {
 		return nil
 	}
-	args := []Value{p.value(valuePlace, &selectFunctions)}
+	args := []Value{p.value(valueOperand, &selectFunctions)}
 	for p.accept(tokenComma) {
-		args = append(args, p.value(valuePlace, &selectFunctions))
+		args = append(args, p.value(valueOperand, &selectFunctions))
 	}
 	return args
 }
 
 // callArgs parses the arguments that sig describes, up to the closing parenthesis.
-func (p *parser) callArgs(shape argShape) []Value {
-	switch shape {
+func (p *parser) callArgs(sig signature) []Value {
+	switch sig {
 	case optionalAlias:
 		if p.tok.kind == tokenIdent {
 			return []Value{p.path()}
 		}
 	case optionalValue:
-		return p.more(nil)
+		return p.optionalArg(nil)
 	case onePath:
 		return []Value{p.path()}
 	case oneValue:
-		return []Value{p.operand(valuePlace)}
+		return []Value{p.operand(valueOperand)}
 	case twoPaths:
-		return p.then([]Value{p.path()}, fieldPlace)
+		return p.requiredArg([]Value{p.path()}, fieldOperand)
 	case twoValues:
-		return p.then([]Value{p.operand(valuePlace)}, valuePlace)
+		return p.requiredArg([]Value{p.operand(valueOperand)}, valueOperand)
 	case pathAndValue:
-		return p.then([]Value{p.path()}, valuePlace)
+		return p.requiredArg([]Value{p.path()}, valueOperand)
 	case counterArgs:
-		return p.more([]Value{p.operand(valuePlace)})
+		return p.optionalArg([]Value{p.operand(valueOperand)})
 	case distanceArgs:
 		field := p.spatialField()
 		p.comma()
-		return p.more([]Value{field, p.shape()})
+		return p.optionalArg([]Value{field, p.shape()})
 	case suggestArgs:
-		return p.more(p.then([]Value{p.path()}, valuePlace))
+		return p.optionalArg(p.requiredArg([]Value{p.path()}, valueOperand))
 	case circleArgs:
-		return p.more(p.then(p.then([]Value{p.operand(valuePlace)}, valuePlace), valuePlace))
+		return p.optionalArg(p.requiredArg(p.requiredArg([]Value{p.operand(valueOperand)}, valueOperand), valueOperand))
 	case wktArgs:
-		return p.more([]Value{p.operand(valuePlace)})
+		return p.optionalArg([]Value{p.operand(valueOperand)})
 	}
 	return nil
 }
 
 // requiredArg parses a comma and an argument, and appends the argument to args.
-func (p *parser) then(args []Value, in place) []Value {
+func (p *parser) requiredArg(args []Value, kind operandKind) []Value {
 	p.comma()
-	if in == fieldPlace {
+	if kind == fieldOperand {
 		return append(args, p.path())
 	}
-	return append(args, p.operand(valuePlace))
+	return append(args, p.operand(valueOperand))
 }
 
 // optionalArg parses one more argument, if present, and appends it to args. A comma must precede it
 // unless args is empty.
-func (p *parser) more(args []Value) []Value {
+func (p *parser) optionalArg(args []Value) []Value {
 	if len(args) == 0 && p.tok.kind != tokenCloseParen || p.accept(tokenComma) {
-		return append(args, p.operand(valuePlace))
+		return append(args, p.operand(valueOperand))
 	}
 	return args
 }

@@ -70,7 +70,7 @@ func TestParse_Corpus(t *testing.T) {
 			cases := readScript(t, name)
 			var blocks []string
 			for i, c := range cases {
-				got := answer(t, c.input)
+				got := parseAndDump(t, c.input)
 				blocks = append(blocks, c.comment+c.input+"\n----\n"+got)
 				if diff := cmp.Diff(c.want, got); diff != "" && !*update {
 					t.Errorf("case %d, %s\n(-want +got):\n%s", i+1, c.input, diff)
@@ -91,11 +91,11 @@ func writeScript(t *testing.T, name, text string) {
 }
 
 // parseAndDump parses input and returns its canonical text and its tree, or the error.
-func answer(t *testing.T, input string) string {
+func parseAndDump(t *testing.T, input string) string {
 	t.Helper()
 	q, err := rql.Parse(input)
 	if err != nil {
-		wantPlace(t, input, err)
+		wantPosition(t, input, err)
 		return "error: " + err.Error() + "\n"
 	}
 	wantRoundTrip(t, q)

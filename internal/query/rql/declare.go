@@ -31,14 +31,14 @@ func (p *parser) declaration() Declaration {
 }
 
 func (p *parser) checkDeclared(name string, at Pos) {
-	if p.isDeclared(name) != nil {
+	if p.findDeclaration(name) != nil {
 		p.fail(at, "the function '"+name+"' is declared twice", "")
 	}
 }
 
 // findDeclaration returns the declaration with the given name, ignoring case, or nil if there is
 // none.
-func (p *parser) isDeclared(name string) *Declaration {
+func (p *parser) findDeclaration(name string) *Declaration {
 	for i := range p.declared {
 		if strings.EqualFold(p.declared[i].Name, name) {
 			return &p.declared[i]
@@ -77,7 +77,7 @@ func (p *parser) defaultValue() string {
 	start := p.tok.end
 	x := readExpression(p.lex.text[start:], func(javascript.Token) bool { return false })
 	if x.msg != "" {
-		p.lex.moveTo(start + x.fault)
+		p.lex.moveTo(start + x.errOff)
 		p.fail(p.lex.pos, x.msg, "")
 		return ""
 	}

@@ -22,12 +22,12 @@ func (e *SyntaxError) Kind() fault.Kind { return fault.Invalid }
 // Error returns the position and the message, the offending line with a caret under the position,
 // and the hint.
 func (e *SyntaxError) Error() string {
-	return withExcerpt(e.Place()+": "+e.Msg, e.Query, e.Pos, e.Hint)
+	return formatWithExcerpt(e.LineColumn()+": "+e.Msg, e.Query, e.Pos, e.Hint)
 }
 
 // PositionError wraps an error about a query that parsed successfully. Like a SyntaxError, its
 // message quotes the offending line.
-type PlacedError struct {
+type PositionError struct {
 	Pos
 	Err   error
 	Query string // the complete query text
@@ -38,35 +38,35 @@ type PlacedError struct {
 //
 // If err has a method Told that returns a problem and a suggested fix, the fix is printed below the
 // quoted line.
-func Show(err error, query string) error {
+func WithExcerpt(err error, query string) error {
 	at, ok := errors.AsType[interface {
 		error
 		Position() Pos
 	}](err)
-	if _, shown := errors.AsType[*SyntaxError](err); !ok || shown {
+	if _, isSyntaxError := errors.AsType[*SyntaxError](err); !ok || isSyntaxError {
 		return err
 	}
-	return &PlacedError{at.Position(), err, query}
+	return &PositionError{at.Position(), err, query}
 }
 
-func (e *PlacedError) Error() string {
+func (e *PositionError) Error() string {
 	message, hint := e.Err.Error(), ""
 	if parts, ok := errors.AsType[interface {
 		error
 		Told() (what, instead string)
 	}](e.Err); ok {
 		message, hint = parts.Told()
-		message = e.Place() + ": " + message
+		message = e.LineColumn() + ": " + message
 	}
-	return withExcerpt(message, e.Query, e.Pos, hint)
+	return formatWithExcerpt(message, e.Query, e.Pos, hint)
 }
 
 // Unwrap returns the underlying error, which determines the fault.Kind.
-func (e *PlacedError) Unwrap() error { return e.Err }
+func (e *PositionError) Unwrap() error { return e.Err }
 
 // formatWithExcerpt returns the message, the line with a caret under the position, and the hint if
 // there is one.
-func withExcerpt(message, query string, at Pos, hint string) string {
+func formatWithExcerpt(message, query string, at Pos, hint string) string {
 	message += "\n" + Excerpt(query, at)
 	if hint != "" {
 		message += "\n" + hint
@@ -85,7 +85,7 @@ type LimitError struct {
 func (e *LimitError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *LimitError) Error() string {
-	return fmt.Sprintf("%s: %s exceeds the limit of %d", e.Place(), e.What, e.Max)
+	return fmt.Sprintf("%s: %s exceeds the limit of %d", e.LineColumn(), e.What, e.Max)
 }
 
 // Excerpt returns the line of text that contains p and, below it, a caret under p. Both lines are
@@ -101,7 +101,7 @@ func Excerpt(text string, p Pos) string {
 		end = off + i
 	}
 	before, after := lastChars(text[start:off]), firstChars(strings.TrimRight(text[off:end], "\r"))
-	line := strings.Map(visible, before+after)
+	line := strings.Map(sanitizeRune, before+after)
 	return "  " + line + "\n  " + strings.Repeat(" ", utf8.RuneCountInString(before)) + "^"
 }
 
@@ -130,7 +130,7 @@ func firstChars(s string) string {
 
 // sanitizeRune replaces control characters, which would misalign the caret or move the terminal's
 // cursor, with a space.
-func visible(r rune) rune {
+func sanitizeRune(r rune) rune {
 	if r < ' ' || r == 0x7f {
 		return ' '
 	}

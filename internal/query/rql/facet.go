@@ -29,7 +29,7 @@ func (p *parser) facetArg(f *Facet) {
 		f.Options = &Param{p.last.pos, p.last.text}
 		return
 	}
-	left := p.operand(fieldPlace)
+	left := p.operand(fieldOperand)
 	if p.tok.kind == tokenCompare || p.isWord("between") {
 		p.checkFacetForm(at, f.Field == nil && f.Setup == nil)
 		f.Ranges = append(f.Ranges, p.facetRange(at, left))
@@ -60,7 +60,7 @@ func (p *parser) facetRange(at Pos, left Value) Condition {
 	and := &And{Pos: at, Terms: []Condition{first}}
 	for p.acceptWord("and") {
 		termAt := p.tok.pos
-		and.Terms = append(and.Terms, p.facetBound(termAt, p.operand(fieldPlace)))
+		and.Terms = append(and.Terms, p.facetBound(termAt, p.operand(fieldOperand)))
 	}
 	return and
 }
@@ -83,7 +83,7 @@ func (p *parser) facetCall(f *Facet) {
 		p.checkFacetForm(at, f.Field == nil && f.Setup == nil && f.Ranges == nil)
 		p.next()
 		p.openParen()
-		f.Setup = p.operand(valuePlace)
+		f.Setup = p.operand(valueOperand)
 		p.closeParen()
 	case "sum", "min", "max", "avg", "average":
 		p.next()

@@ -5,7 +5,7 @@ package rql
 func (p *parser) from() From {
 	f := From{Pos: p.tok.pos}
 	if !p.acceptWord("from") {
-		p.noFrom()
+		p.failMissingFrom()
 		return f
 	}
 	f.NameAt = p.tok.pos
@@ -48,7 +48,7 @@ func (p *parser) fromAlias() string {
 	return p.ident("an alias")
 }
 
-func (p *parser) noFrom() {
+func (p *parser) failMissingFrom() {
 	hint := "a query starts with from: from Orders where Total > 10"
 	if p.tok.kind == tokenIdent {
 		if h := didYouMean(p.tok.text, "from", "declare"); h != "" {

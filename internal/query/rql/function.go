@@ -15,32 +15,32 @@ func (p *parser) boolFunction() (Condition, bool) {
 	if p.isWord("spatial") {
 		return p.spatial()
 	}
-	var read func(*parser, Pos) Condition
+	var parse func(*parser, Pos) Condition
 	switch {
 	case p.isWord("exact"):
-		read = (*parser).exact
+		parse = (*parser).exact
 	case p.isWord("boost"):
-		read = (*parser).boost
+		parse = (*parser).boost
 	case p.isWord("search"):
-		read = func(p *parser, at Pos) Condition { return p.search(at) }
+		parse = func(p *parser, at Pos) Condition { return p.search(at) }
 	case p.isWord("startswith"):
-		read = matcher(StartsWith)
+		parse = matchParser(StartsWith)
 	case p.isWord("endswith"):
-		read = matcher(EndsWith)
+		parse = matchParser(EndsWith)
 	case p.isWord("lucene"):
-		read = matcher(Lucene)
+		parse = matchParser(Lucene)
 	case p.isWord("regex"):
-		read = matcher(Regex)
+		parse = matchParser(Regex)
 	case p.isWord("exists"):
-		read = func(p *parser, at Pos) Condition { return &Exists{at, p.path()} }
+		parse = func(p *parser, at Pos) Condition { return &Exists{at, p.path()} }
 	case p.isWord("fuzzy"):
-		read = (*parser).fuzzy
+		parse = (*parser).fuzzy
 	case p.isWord("proximity"):
-		read = (*parser).proximity
+		parse = (*parser).proximity
 	case p.isWord("intersect"):
-		read = (*parser).intersect
+		parse = (*parser).intersect
 	case p.isWord("morelikethis"):
-		read = (*parser).moreLikeThis
+		parse = (*parser).moreLikeThis
 	default:
 		return nil, false
 	}
@@ -49,16 +49,16 @@ func (p *parser) boolFunction() (Condition, bool) {
 	}
 	at := p.tok.pos
 	p.next()
-	return p.inParens(at, read), true
+	return p.inParens(at, parse), true
 }
 
-func (p *parser) inParens(at Pos, read func(*parser, Pos) Condition) Condition {
+func (p *parser) inParens(at Pos, parse func(*parser, Pos) Condition) Condition {
 	if !p.enter() {
 		return nil
 	}
 	defer p.leave()
 	p.openParen()
-	c := read(p, at)
+	c := parse(p, at)
 	p.closeParen()
 	return c
 }
@@ -68,13 +68,13 @@ func (p *parser) exact(at Pos) Condition { return &Exact{at, p.condition()} }
 func (p *parser) boost(at Pos) Condition {
 	term := p.condition()
 	p.comma()
-	return &Boost{at, term, p.operand(valuePlace)}
+	return &Boost{at, term, p.operand(valueOperand)}
 }
 
 func (p *parser) search(at Pos) *Search {
 	s := &Search{Pos: at, Field: p.path()}
 	p.comma()
-	s.Terms = p.operand(valuePlace)
+	s.Terms = p.operand(valueOperand)
 	if p.accept(tokenComma) {
 		s.Operator = p.searchOperator()
 	}
@@ -100,11 +100,11 @@ func (p *parser) searchOperator() SearchOperator {
 }
 
 // matchParser returns a parser for the arguments of f: startsWith, endsWith, lucene or regex.
-func matcher(f MatchFunc) func(*parser, Pos) Condition {
+func matchParser(f MatchFunc) func(*parser, Pos) Condition {
 	return func(p *parser, at Pos) Condition {
 		m := &Match{Pos: at, Func: f, Field: p.matchField()}
 		p.comma()
-		m.Text = p.operand(valuePlace)
+		m.Text = p.operand(valueOperand)
 		return m
 	}
 }
@@ -112,7 +112,7 @@ func matcher(f MatchFunc) func(*parser, Pos) Condition {
 // matchField parses a path or id().
 func (p *parser) matchField() Value {
 	at := p.tok.pos
-	switch v := p.operand(fieldPlace).(type) {
+	switch v := p.operand(fieldOperand).(type) {
 	case *Path:
 		return v
 	case *Call:
@@ -134,7 +134,7 @@ func (p *parser) fuzzy(at Pos) Condition {
 	}
 	f.Term = term
 	p.comma()
-	f.Factor = p.operand(valuePlace)
+	f.Factor = p.operand(valueOperand)
 	return f
 }
 
@@ -148,7 +148,7 @@ func (p *parser) proximity(at Pos) Condition {
 	}
 	x.Term = term
 	p.comma()
-	x.Distance = p.operand(valuePlace)
+	x.Distance = p.operand(valueOperand)
 	return x
 }
 
@@ -172,7 +172,7 @@ func (p *parser) moreLikeThis(at Pos) Condition {
 		m.Term = p.condition()
 	}
 	if p.accept(tokenComma) {
-		m.Options = p.operand(valuePlace)
+		m.Options = p.operand(valueOperand)
 	}
 	return m
 }

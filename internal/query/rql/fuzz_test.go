@@ -23,7 +23,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		q, err := rql.Parse(text)
 		if err != nil {
-			wantPlace(t, text, err)
+			wantPosition(t, text, err)
 			return
 		}
 		wantRoundTrip(t, q)
@@ -46,7 +46,7 @@ func wantRoundTrip(t testing.TB, q *rql.Query) {
 }
 
 // wantPosition checks that err is an error of package rql and that its position is inside text.
-func wantPlace(t testing.TB, text string, err error) {
+func wantPosition(t testing.TB, text string, err error) {
 	t.Helper()
 	var at rql.Pos
 	var syntax *rql.SyntaxError
@@ -57,7 +57,7 @@ func wantPlace(t testing.TB, text string, err error) {
 		if syntax.Msg == "" || syntax.Query != text {
 			t.Fatalf("error without message or text: %+v", syntax)
 		}
-		wantSamePlace(t, text, at)
+		wantConsistentPosition(t, text, at)
 		if fault.Of(err) != fault.Invalid {
 			t.Fatalf("kind %v, want invalid: %v", fault.Of(err), err)
 		}

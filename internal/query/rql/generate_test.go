@@ -32,8 +32,8 @@ func TestParse_IgnoresLayout(t *testing.T) {
 		if q.Update != nil || len(q.Declarations) > 0 || q.Select != nil && q.Select.Object != nil {
 			t.Skip("JavaScript keeps its layout")
 		}
-		blank := rapid.SampledFrom([]string{"  ", "\n", "\t", " /* x */ ", " // y\n", "\r\n"}).Draw(t, "blank")
-		got, err := rql.Parse(relayout(q.String(), blank) + ";")
+		separator := rapid.SampledFrom([]string{"  ", "\n", "\t", " /* x */ ", " // y\n", "\r\n"}).Draw(t, "blank")
+		got, err := rql.Parse(relayout(q.String(), separator) + ";")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -44,7 +44,7 @@ func TestParse_IgnoresLayout(t *testing.T) {
 }
 
 // relayout replaces each space outside quotes with separator.
-func relayout(text, blank string) string {
+func relayout(text, separator string) string {
 	var b strings.Builder
 	quoted := false
 	for i := 0; i < len(text); i++ {
@@ -56,7 +56,7 @@ func relayout(text, blank string) string {
 			quoted = !quoted
 			b.WriteByte(c)
 		case c == ' ' && !quoted:
-			b.WriteString(blank)
+			b.WriteString(separator)
 		default:
 			b.WriteByte(c)
 		}
@@ -107,19 +107,21 @@ func drawQuery(t *rapid.T) *rql.Query {
 
 func maybe(t *rapid.T) bool { return rapid.IntRange(0, 2).Draw(t, "maybe") == 0 }
 
-func drawMany[T any](t *rapid.T, label string, least int, draw func(*rapid.T) T) []T {
+func drawMany[T any](t *rapid.T, label string, countMin int, draw func(*rapid.T) T) []T {
 	n := rapid.IntRange(0, 3).Draw(t, label)
-	if least == 0 && n > 1 {
+	if countMin == 0 && n > 1 {
 		n = 0
 	}
 	var all []T
-	for range max(n, least) {
+	for range max(n, countMin) {
 		all = append(all, draw(t))
 	}
 	return all
 }
 
-func one[T any](t *rapid.T, label string, of ...T) T { return rapid.SampledFrom(of).Draw(t, label) }
+func oneOf[T any](t *rapid.T, label string, values ...T) T {
+	return rapid.SampledFrom(values).Draw(t, label)
+}
 
 var drawText = rapid.OneOf(
 	rapid.SampledFrom([]string{"", "a", "it's", `back\slash`, "\"", "\n\t\r\b\f\x01\x7f", "ü€😀", "--", "/*", "//", "from", "$x", "a.b[]", "''"}),
@@ -142,11 +144,11 @@ func drawName(t *rapid.T) string {
 			return s
 		}
 	}
-	return one(t, "word", drawIdent(t), "where", "index", "@all_docs", "order", "Orders", "limit")
+	return oneOf(t, "word", drawIdent(t), "where", "index", "@all_docs", "order", "Orders", "limit")
 }
 
 func drawFrom(t *rapid.T) rql.From {
-	f := rql.From{Kind: one(t, "kind", rql.Collection, rql.Collection, rql.Index, rql.AllDocs)}
+	f := rql.From{Kind: oneOf(t, "kind", rql.Collection, rql.Collection, rql.Index, rql.AllDocs)}
 	if f.Kind != rql.AllDocs {
 		f.Name = drawName(t)
 	}
@@ -185,11 +187,11 @@ func drawPath(t *rapid.T) *rql.Path {
 func drawParam(t *rapid.T) *rql.Param { return &rql.Param{Name: drawIdent(t)} }
 
 func drawNumber(t *rapid.T) *rql.NumberLit {
-	return &rql.NumberLit{Text: one(t, "number", "0", "-1", "500_000", "1.50", "-2.5e-7", "1E9", "99999999999999999999")}
+	return &rql.NumberLit{Text: oneOf(t, "number", "0", "-1", "500_000", "1.50", "-2.5e-7", "1E9", "99999999999999999999")}
 }
 
 func drawCount(t *rapid.T) rql.Value {
-	return one[rql.Value](t, "count", drawParam(t), &rql.NullLit{}, &rql.NumberLit{Text: "10"}, &rql.NumberLit{Text: "1_0"})
+	return oneOf[rql.Value](t, "count", drawParam(t), &rql.NullLit{}, &rql.NumberLit{Text: "10"}, &rql.NumberLit{Text: "1_0"})
 }
 
 // drawValue draws a right-hand operand. A quoted string is a literal in that position, so a path of
@@ -199,18 +201,18 @@ func drawValue(t *rapid.T) rql.Value {
 	if first := path.Segments[0]; len(path.Segments) == 1 && first.Quoted && !first.Array {
 		path.Segments[0] = rql.Segment{Name: "plain"}
 	}
-	return one[rql.Value](t, "value", &rql.StringLit{Text: drawText.Draw(t, "text")}, drawNumber(t), drawParam(t), &rql.BoolLit{Value: maybe(t)},
+	return oneOf[rql.Value](t, "value", &rql.StringLit{Text: drawText.Draw(t, "text")}, drawNumber(t), drawParam(t), &rql.BoolLit{Value: maybe(t)},
 		&rql.NullLit{}, path, &rql.Call{Name: "cmpxchg", Args: []rql.Value{drawParam(t)}, Member: drawMany(t, "member", 0, drawSegment)},
 		&rql.Call{Name: "id"})
 }
 
 func drawField(t *rapid.T) rql.Value {
-	return one[rql.Value](t, "field", drawPath(t), drawPath(t), &rql.Call{Name: "id"}, &rql.Call{Name: "sum", Args: []rql.Value{drawPath(t)}},
+	return oneOf[rql.Value](t, "field", drawPath(t), drawPath(t), &rql.Call{Name: "id"}, &rql.Call{Name: "sum", Args: []rql.Value{drawPath(t)}},
 		&rql.Call{Name: "id", Args: []rql.Value{&rql.Path{Segments: []rql.Segment{{Name: "u"}}}}}, drawParam(t), drawNumber(t))
 }
 
 func drawTextOrParam(t *rapid.T) rql.Value {
-	return one[rql.Value](t, "text or param", drawParam(t), &rql.StringLit{Text: "x"})
+	return oneOf[rql.Value](t, "text or param", drawParam(t), &rql.StringLit{Text: "x"})
 }
 
 func drawCondition(t *rapid.T, depth int) rql.Condition {
@@ -271,12 +273,12 @@ func drawPredicate(t *rapid.T) rql.Condition {
 
 func drawSpatialField(t *rapid.T) rql.Value {
 	plain := &rql.Path{Segments: []rql.Segment{{Name: drawIdent(t)}}}
-	return one[rql.Value](t, "spatial field", plain, &rql.Call{Name: "spatial.point", Args: []rql.Value{drawPath(t), drawPath(t)}},
+	return oneOf[rql.Value](t, "spatial field", plain, &rql.Call{Name: "spatial.point", Args: []rql.Value{drawPath(t), drawPath(t)}},
 		&rql.Call{Name: "spatial.wkt", Args: []rql.Value{drawPath(t)}})
 }
 
 func drawShape(t *rapid.T) *rql.Call {
-	return one(t, "shape", &rql.Call{Name: "spatial.circle", Args: []rql.Value{drawNumber(t), drawParam(t), drawNumber(t), drawTextOrParam(t)}},
+	return oneOf(t, "shape", &rql.Call{Name: "spatial.circle", Args: []rql.Value{drawNumber(t), drawParam(t), drawNumber(t), drawTextOrParam(t)}},
 		&rql.Call{Name: "spatial.wkt", Args: []rql.Value{drawTextOrParam(t)}}, &rql.Call{Name: "spatial.point", Args: []rql.Value{drawNumber(t), drawParam(t)}})
 }
 
@@ -291,13 +293,13 @@ func drawSpatial(t *rapid.T) rql.Condition {
 func drawGroupKey(t *rapid.T) rql.GroupKey { return rql.GroupKey{Path: drawPath(t), Array: maybe(t)} }
 
 func drawOrderItem(t *rapid.T) rql.OrderItem {
-	by := one[rql.Value](t, "by", drawPath(t), &rql.Call{Name: "id"}, &rql.Call{Name: "score"}, &rql.Call{Name: "random", Args: []rql.Value{drawTextOrParam(t)}},
+	by := oneOf[rql.Value](t, "by", drawPath(t), &rql.Call{Name: "id"}, &rql.Call{Name: "score"}, &rql.Call{Name: "random", Args: []rql.Value{drawTextOrParam(t)}},
 		&rql.Call{Name: "custom", Args: []rql.Value{drawPath(t), drawTextOrParam(t)}}, &rql.Call{Name: "spatial.distance", Args: []rql.Value{drawSpatialField(t), drawShape(t), drawNumber(t)}})
 	return rql.OrderItem{By: by, As: rql.OrderType(rapid.IntRange(0, 4).Draw(t, "as")), Desc: maybe(t)}
 }
 
 func drawScript(t *rapid.T) *rql.Script {
-	return &rql.Script{Text: one(t, "script", "{}", "{ return 1; }", "{ '}' + \"{\" }", "{ `a${ {b: `}`} }c` }", "{ x = /[}/]/ / 2 // }\n}", "{ a: { b: [1, (2)] } }")}
+	return &rql.Script{Text: oneOf(t, "script", "{}", "{ return 1; }", "{ '}' + \"{\" }", "{ `a${ {b: `}`} }c` }", "{ x = /[}/]/ / 2 // }\n}", "{ a: { b: [1, (2)] } }")}
 }
 
 func drawDeclarations(t *rapid.T) []rql.Declaration {
@@ -328,7 +330,7 @@ func drawSelect(t *rapid.T) *rql.Select {
 }
 
 func drawSelectItem(t *rapid.T) rql.SelectItem {
-	v := one[rql.Selected](t, "selected", drawPath(t), drawNumber(t), drawParam(t), &rql.Call{Name: "count"}, &rql.Call{Name: "counter", Args: []rql.Value{drawTextOrParam(t)}},
+	v := oneOf[rql.Selected](t, "selected", drawPath(t), drawNumber(t), drawParam(t), &rql.Call{Name: "count"}, &rql.Call{Name: "counter", Args: []rql.Value{drawTextOrParam(t)}},
 		&rql.Call{Name: "suggest", Args: []rql.Value{drawPath(t), drawTextOrParam(t)}}, drawTimeSeries(t),
 		&rql.Facet{Field: drawPath(t), Aggregations: []rql.FacetAggregation{{Func: "sum", Path: drawPath(t), Alias: drawName(t)}}, Options: drawParam(t)},
 		&rql.Facet{Ranges: []rql.Condition{&rql.Compare{Left: drawPath(t), Op: rql.Less, Right: drawNumber(t)}, &rql.Between{Operand: drawPath(t), Low: drawNumber(t), High: drawParam(t)}}})
@@ -341,7 +343,7 @@ func drawSelectItem(t *rapid.T) rql.SelectItem {
 
 func drawInclude(t *rapid.T) rql.Include {
 	plain := &rql.Path{Segments: []rql.Segment{{Name: drawIdent(t)}, {Name: "b"}}}
-	return one[rql.Include](t, "include", &rql.IncludePath{Path: drawPath(t)}, &rql.IncludeCounters{}, &rql.IncludeCounters{Source: plain, Names: []rql.Value{drawTextOrParam(t)}},
+	return oneOf[rql.Include](t, "include", &rql.IncludePath{Path: drawPath(t)}, &rql.IncludeCounters{}, &rql.IncludeCounters{Source: plain, Names: []rql.Value{drawTextOrParam(t)}},
 		&rql.IncludeCounters{Names: []rql.Value{drawTextOrParam(t), drawTextOrParam(t)}}, &rql.IncludeTimeSeries{Name: drawTextOrParam(t)},
 		&rql.IncludeTimeSeries{Source: plain, Name: drawTextOrParam(t), Range: rql.IncludeRange{Kind: rql.RangeLast, Count: drawNumber(t), Unit: drawTextOrParam(t)}},
 		&rql.IncludeTimeSeries{Name: drawTextOrParam(t), Range: rql.IncludeRange{Kind: rql.RangeBetween, From: drawTextOrParam(t), To: &rql.NullLit{}}},
@@ -358,7 +360,7 @@ func drawTimeSeries(t *rapid.T) *rql.TimeSeries {
 	if maybe(t) {
 		s.Source.Segments = append(s.Source.Segments, rql.Segment{Name: "gas m3", Quoted: true})
 	}
-	switch one(t, "range", rql.RangeAll, rql.RangeBetween, rql.RangeLast, rql.RangeFirst) {
+	switch oneOf(t, "range", rql.RangeAll, rql.RangeBetween, rql.RangeLast, rql.RangeFirst) {
 	case rql.RangeBetween:
 		s.Range = rql.TimeRange{Kind: rql.RangeBetween, From: drawTextOrParam(t), To: drawParam(t)}
 	case rql.RangeLast:
@@ -383,7 +385,7 @@ func drawTimeSeries(t *rapid.T) *rql.TimeSeries {
 		s.Select = append(s.Select, rql.TimeAggregate{Func: rql.TimeFunc(rapid.IntRange(0, 8).Draw(t, "func"))})
 	}
 	if maybe(t) {
-		s.Select = append(s.Select, rql.TimeAggregate{Func: rql.TimePercentile, Percentile: &rql.NumberLit{Text: one(t, "percentile", "0", "99.9", "1E2")}})
+		s.Select = append(s.Select, rql.TimeAggregate{Func: rql.TimePercentile, Percentile: &rql.NumberLit{Text: oneOf(t, "percentile", "0", "99.9", "1E2")}})
 		s.Scale = drawNumber(t)
 		s.Offset = drawTextOrParam(t)
 	}

@@ -68,14 +68,14 @@ func (p *parser) includeCounters(at Pos) Include {
 		}
 	}
 	for {
-		c.Names = append(c.Names, p.textOrParam("the name of a counter in quotes, or a parameter"))
+		c.Names = append(c.Names, p.stringOrParam("the name of a counter in quotes, or a parameter"))
 		if !p.accept(tokenComma) {
 			return c
 		}
 	}
 }
 
-func (p *parser) textOrParam(what string) Value {
+func (p *parser) stringOrParam(what string) Value {
 	at := p.tok.pos
 	switch p.tok.kind {
 	case tokenString:
@@ -126,7 +126,7 @@ func (p *parser) includeTimeSeries(at Pos) Include {
 // seriesArg parses a string, a path, a parameter or null.
 func (p *parser) seriesArg() Value {
 	at := p.tok.pos
-	switch v := p.operand(valuePlace).(type) {
+	switch v := p.operand(valueOperand).(type) {
 	case nil, *StringLit, *Path, *Param, *NullLit:
 		return v
 	}
@@ -174,7 +174,7 @@ func (p *parser) countedRange() (IncludeRange, bool) {
 	p.openParen()
 	r.Count = p.numberOrParam()
 	if p.accept(tokenComma) {
-		r.Unit = p.textOrParam("a unit of time in quotes, or a parameter")
+		r.Unit = p.stringOrParam("a unit of time in quotes, or a parameter")
 	}
 	p.closeParen()
 	return r, true
@@ -184,7 +184,7 @@ func (p *parser) includeRevisions(at Pos) Include {
 	r := &IncludeRevisions{Pos: at}
 	for {
 		argAt := p.tok.pos
-		switch v := p.operand(valuePlace).(type) {
+		switch v := p.operand(valueOperand).(type) {
 		case nil, *StringLit, *Path, *Param:
 			r.Args = append(r.Args, v)
 		default:

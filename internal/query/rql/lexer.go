@@ -58,12 +58,12 @@ func (l *lexer) next() token {
 		t.kind, t.text = tokenIdent, l.ident()
 	case c == '\'' || c == '"':
 		t.kind, t.text = tokenString, l.str(c)
-	case isDigit(c) || c == '-' && isDigit(l.at(1)):
+	case isDigit(c) || c == '-' && isDigit(l.peekByte(1)):
 		t.kind, t.text = tokenNumber, l.number()
 	case c == '$':
 		t.kind, t.text = tokenParam, l.param()
 	default:
-		l.sign(&t, c)
+		l.punctuation(&t, c)
 	}
 	if l.err != nil {
 		t.kind = tokenEnd
@@ -73,7 +73,7 @@ func (l *lexer) next() token {
 }
 
 // peekByte returns the byte n positions ahead, or 0 past the end of the text.
-func (l *lexer) at(n int) byte {
+func (l *lexer) peekByte(n int) byte {
 	if i := l.pos.Off + n; i < len(l.text) {
 		return l.text[i]
 	}
@@ -88,9 +88,9 @@ func (l *lexer) skipSpace() {
 			l.skip(1)
 		case c == '\n':
 			l.moveTo(l.pos.Off + 1)
-		case c == '/' && l.at(1) == '/':
+		case c == '/' && l.peekByte(1) == '/':
 			l.moveTo(lineEnd(l.text, l.pos.Off))
-		case c == '/' && l.at(1) == '*':
+		case c == '/' && l.peekByte(1) == '*':
 			l.skipBlockComment()
 		default:
 			return
@@ -180,7 +180,7 @@ func (l *lexer) digits(i int) int {
 func (l *lexer) param() string {
 	start := l.pos
 	l.skip(1)
-	if c := l.at(0); !isIdentStart(c) && c < utf8.RuneSelf {
+	if c := l.peekByte(0); !isIdentStart(c) && c < utf8.RuneSelf {
 		l.fail(start, "expected the name of a parameter after '$'", "parameters are written like $name")
 		return ""
 	}
@@ -188,7 +188,7 @@ func (l *lexer) param() string {
 }
 
 // punctuation scans a punctuation character or a comparison operator.
-func (l *lexer) sign(t *token, c byte) {
+func (l *lexer) punctuation(t *token, c byte) {
 	n := 1
 	switch c {
 	case ',':
@@ -213,12 +213,12 @@ func (l *lexer) sign(t *token, c byte) {
 		t.kind = tokenStar
 	case '=', '!', '<', '>':
 		t.kind = tokenCompare
-		t.op, n = compareSign(c, l.at(1))
+		t.op, n = compareOperator(c, l.peekByte(1))
 	default:
 		n = 0
 	}
 	if n == 0 {
-		l.fail(l.pos, "unexpected character '"+string(visible(rune(c)))+"'", hintOfSign(c, l.at(1)))
+		l.fail(l.pos, "unexpected character '"+string(sanitizeRune(rune(c)))+"'", unexpectedCharHint(c, l.peekByte(1)))
 		return
 	}
 	t.text = l.text[l.pos.Off : l.pos.Off+n]
@@ -227,7 +227,7 @@ func (l *lexer) sign(t *token, c byte) {
 
 // compareOperator returns the operator that begins with the bytes c and after, and its length. The
 // length is 0 if they begin no operator.
-func compareSign(c, after byte) (CompareOp, int) {
+func compareOperator(c, after byte) (CompareOp, int) {
 	switch {
 	case c == '=' && after == '=':
 		return Equal, 2
@@ -258,7 +258,7 @@ func isIdentByte(c byte) bool { return isIdentStart(c) || isDigit(c) || c == '-'
 
 // unexpectedCharHint returns a hint for the unexpected character c, followed by after: the RQL
 // equivalent of what the user probably meant.
-func hintOfSign(c, after byte) string {
+func unexpectedCharHint(c, after byte) string {
 	switch c {
 	case '&':
 		return "write and"

@@ -23,11 +23,11 @@ func (l *lexer) str(q byte) string {
 			return l.strEscaped(start, i, q)
 		}
 	}
-	l.failOpenString(start, q)
+	l.failUnterminatedString(start, q)
 	return ""
 }
 
-func (l *lexer) failOpenString(start Pos, q byte) {
+func (l *lexer) failUnterminatedString(start Pos, q byte) {
 	l.fail(start, "unterminated string", "close it with "+string(rune(q))+"; inside it, write "+`\`+string(rune(q))+" for the quote itself")
 }
 
@@ -57,7 +57,7 @@ func (l *lexer) strEscaped(start Pos, i int, q byte) string {
 			i++
 		}
 	}
-	l.failOpenString(start, q)
+	l.failUnterminatedString(start, q)
 	return ""
 }
 

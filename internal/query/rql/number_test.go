@@ -7,10 +7,10 @@ import (
 )
 
 func TestNumberLit(t *testing.T) {
-	f := func(text string, wantInt int64, wantWhole bool, wantFloat float64, wantInRange bool) {
+	f := func(text string, wantInt int64, wantIsInt bool, wantFloat float64, wantInRange bool) {
 		t.Helper()
 		n := &rql.NumberLit{Text: text}
-		if i, ok := n.Int64(); ok != wantWhole || ok && i != wantInt {
+		if i, ok := n.Int64(); ok != wantIsInt || ok && i != wantInt {
 			t.Errorf("%s: Int64 gives %d, %v", text, i, ok)
 		}
 		if x, ok := n.Float64(); ok != wantInRange || ok && x != wantFloat {

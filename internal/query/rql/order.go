@@ -19,7 +19,7 @@ func (p *parser) orderItems() []OrderItem {
 
 func (p *parser) orderItem() OrderItem {
 	item := OrderItem{Pos: p.tok.pos}
-	item.By = p.value(fieldPlace, &orderFunctions)
+	item.By = p.value(fieldOperand, &orderFunctions)
 	switch item.By.(type) {
 	case nil, *Path, *Call:
 	default:

@@ -11,13 +11,13 @@ import (
 
 // wantConsistentPosition checks the line and column of p by recomputing them naively from its
 // offset.
-func wantSamePlace(t testing.TB, text string, p rql.Pos) {
+func wantConsistentPosition(t testing.TB, text string, p rql.Pos) {
 	t.Helper()
 	before := text[:p.Off]
 	line := 1 + strings.Count(before, "\n")
 	col := 1 + len([]rune(before[strings.LastIndexByte(before, '\n')+1:]))
 	if p.Line != line || p.Col != col {
-		t.Errorf("offset %d is line %d, column %d; got %s", p.Off, line, col, p.Place())
+		t.Errorf("offset %d is line %d, column %d; got %s", p.Off, line, col, p.LineColumn())
 	}
 }
 

@@ -76,10 +76,10 @@ type parser struct {
 	err      error
 
 	subscription bool
-	mixed        bool         // inside the where clause of a subscription, which may contain JavaScript
-	foreign      *SyntaxError // the lexer's error for the current tokenNonRQL
-	scripts      int          // number of JavaScript conditions so far
-	settled      bool         // err applies whether the text is RQL or JavaScript, so do not backtrack
+	allowScript  bool         // inside the where clause of a subscription, which may contain JavaScript
+	lexErr       *SyntaxError // the lexer's error for the current tokenNonRQL
+	scriptCount  int          // number of JavaScript conditions so far
+	errIsFinal   bool         // err applies whether the text is RQL or JavaScript, so do not backtrack
 }
 
 func (p *parser) next() {
@@ -89,13 +89,13 @@ func (p *parser) next() {
 	p.last = p.tok
 	p.tok = p.lex.next()
 	switch {
-	case p.lex.err != nil && p.mixed && p.tok.pos.Off < len(p.lex.text):
-		p.tok.kind, p.foreign, p.lex.err = tokenForeign, p.lex.err, nil
+	case p.lex.err != nil && p.allowScript && p.tok.pos.Off < len(p.lex.text):
+		p.tok.kind, p.lexErr, p.lex.err = tokenNonRQL, p.lex.err, nil
 	case p.lex.err != nil:
 		p.stop(p.lex.err)
 	case p.subscription && p.tok.kind == tokenParam:
-		p.refuseParameter(p.tok.pos)
-		p.settled = true
+		p.rejectParameter(p.tok.pos)
+		p.errIsFinal = true
 	}
 }
 
@@ -124,8 +124,8 @@ func (p *parser) expectedHint(what, hint string) {
 	if p.err != nil {
 		return
 	}
-	if p.tok.kind == tokenForeign {
-		p.stop(p.foreign)
+	if p.tok.kind == tokenNonRQL {
+		p.stop(p.lexErr)
 		return
 	}
 	after := ""

@@ -3,43 +3,43 @@ package rql
 import "strings"
 
 // keywordHint gives the RQL equivalent of keywords from SQL or of method names from the clients.
-type phrase struct {
+type keywordHint struct {
 	words string // the foreign keywords, separated by spaces
-	here  string
+	hint  string
 }
 
 // hintTable holds the hints for one position in a query. The parser consults it only after an
 // error, so the keywords are not reserved and fields can have these names.
-type phrasebook []phrase
+type hintTable []keywordHint
 
 var (
-	afterField = phrasebook{
+	afterFieldHints = hintTable{
 		{"like", "write startsWith(Name, 'a'), endsWith(Name, 'z'), regex(Name, '^a.*z$') or search(Name, 'word')"},
 		{"is", "compare null like any other value: Name = null, Name != null"},
 		{"contains", "arrays are compared item by item: Tags = 'red'; search(Name, 'word') finds words in a text"},
 		{"not", "put not before the condition: not Name in ('a', 'b')"},
 		{"exists", "put the field in parentheses: exists(Name)"},
 	}
-	afterClause = phrasebook{
+	afterClauseHints = hintTable{
 		{"having", "use where to filter groups: group by Company where count() > 5"},
 		{"join left inner", "RQL has no joins: use load o.Company as c, or include o.Company"},
 		{"skip take", "write limit 20, 10 to leave out 20 and take 10"},
 	}
-	asCondition = phrasebook{
-		{"contains any", afterField[2].here},
+	conditionFunctionHints = hintTable{
+		{"contains any", afterFieldHints[2].hint},
 		{"lower upper", "comparisons ignore case; for a case-sensitive match, use exact(Name = 'Ann')"},
 	}
-	asColumn = phrasebook{
+	selectFunctionHints = hintTable{
 		{"min max avg average", "groups have count() and sum(field); write an index with a reduce for other figures"},
 	}
 )
 
 // lookup returns the hint for word, or "" if there is none.
-func (b phrasebook) translate(word string) string {
+func (b hintTable) lookup(word string) string {
 	for _, p := range b {
 		for w := range strings.FieldsSeq(p.words) {
 			if foldEqual(word, w) {
-				return p.here
+				return p.hint
 			}
 		}
 	}

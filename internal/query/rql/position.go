@@ -14,4 +14,4 @@ type Pos struct {
 func (p Pos) Position() Pos { return p }
 
 // LineColumn formats the position as in "line 1, column 19".
-func (p Pos) Place() string { return fmt.Sprintf("line %d, column %d", p.Line, p.Col) }
+func (p Pos) LineColumn() string { return fmt.Sprintf("line %d, column %d", p.Line, p.Col) }

@@ -20,7 +20,7 @@ func TestParse_Positions(t *testing.T) {
 		if p.Line != line || p.Col != col || len(text) < p.Off+len(begins) || text[p.Off:p.Off+len(begins)] != begins {
 			t.Errorf("got %+v, want line %d, column %d at %q", p, line, col, begins)
 		}
-		wantSamePlace(t, text, p)
+		wantConsistentPosition(t, text, p)
 	}
 	and := q.Where.(*rql.And)
 	or := and.Terms[0].(*rql.Or)
@@ -54,9 +54,9 @@ func TestParse_PositionsOfCorpus(t *testing.T) {
 			if p.Line == 0 { // the zero position of an absent part
 				return
 			}
-			wantSamePlace(t, c.input, p)
+			wantConsistentPosition(t, c.input, p)
 			if p.Off < parent.Off {
-				t.Errorf("%s\na node at %s begins before its parent at %s", c.input, p.Place(), parent.Place())
+				t.Errorf("%s\na node at %s begins before its parent at %s", c.input, p.LineColumn(), parent.LineColumn())
 			}
 		})
 	}

@@ -122,7 +122,7 @@ func (p *printer) from(f *From) {
 
 func (p *printer) groupBy(keys []GroupKey) {
 	for i, k := range keys {
-		p.begin(i, " group by ")
+		p.clauseItem(i, " group by ")
 		if k.Array {
 			p.text("array(")
 			p.path(k.Path)
@@ -135,7 +135,7 @@ func (p *printer) groupBy(keys []GroupKey) {
 
 // clauseItem prints the separator before item i of a clause: the clause's keyword for the first
 // item, and a comma for the others.
-func (p *printer) begin(i int, clause string) {
+func (p *printer) clauseItem(i int, clause string) {
 	if i == 0 {
 		p.text(clause)
 		return
@@ -145,7 +145,7 @@ func (p *printer) begin(i int, clause string) {
 
 func (p *printer) orderBy(items []OrderItem) {
 	for i, item := range items {
-		p.begin(i, " order by ")
+		p.clauseItem(i, " order by ")
 		p.value(item.By)
 		if item.As != OrderUnstated {
 			p.text(" as " + item.As.String())
@@ -159,7 +159,7 @@ func (p *printer) orderBy(items []OrderItem) {
 
 func (p *printer) load(items []LoadItem) {
 	for i, item := range items {
-		p.begin(i, " load ")
+		p.clauseItem(i, " load ")
 		if item.ID != nil {
 			p.value(item.ID)
 		} else {

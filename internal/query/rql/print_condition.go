@@ -45,17 +45,17 @@ func (p *printer) in(c *In) {
 
 // terms prints terms separated by operator. A term for which needsParens returns true is
 // parenthesized, because it would otherwise parse as part of the same list.
-func (p *printer) terms(terms []Condition, operator string, wrap func(Condition) bool) {
+func (p *printer) terms(terms []Condition, operator string, needsParens func(Condition) bool) {
 	for i, t := range terms {
 		if i > 0 {
 			p.text(operator)
 		}
-		p.term(t, wrap)
+		p.term(t, needsParens)
 	}
 }
 
-func (p *printer) term(c Condition, wrap func(Condition) bool) {
-	if !wrap(c) {
+func (p *printer) term(c Condition, needsParens func(Condition) bool) {
+	if !needsParens(c) {
 		p.condition(c)
 		return
 	}
@@ -85,11 +85,11 @@ func (p *printer) function(c Condition) {
 	case *Match:
 		p.text(c.Func.String() + "(")
 		p.value(c.Field)
-		p.then(c.Text)
+		p.nextArg(c.Text)
 	case *Search:
 		p.text("search(")
 		p.path(c.Field)
-		p.then(c.Terms)
+		p.nextArg(c.Terms)
 		if c.Operator != SearchUnstated {
 			p.text(", " + c.Operator.String())
 		}
@@ -102,15 +102,15 @@ func (p *printer) function(c Condition) {
 	case *Boost:
 		p.text("boost(")
 		p.condition(c.Term)
-		p.then(c.Factor)
+		p.nextArg(c.Factor)
 	case *Fuzzy:
 		p.text("fuzzy(")
 		p.condition(c.Term)
-		p.then(c.Factor)
+		p.nextArg(c.Factor)
 	case *Proximity:
 		p.text("proximity(")
 		p.condition(c.Term)
-		p.then(c.Distance)
+		p.nextArg(c.Distance)
 	case *Intersect:
 		p.text("intersect(")
 		p.terms(c.Terms, ", ", func(Condition) bool { return false })
@@ -119,14 +119,14 @@ func (p *printer) function(c Condition) {
 	case *Spatial:
 		p.text(c.Func.String() + "(")
 		p.value(c.Field)
-		p.then(c.Shape)
-		p.then(c.Error)
+		p.nextArg(c.Shape)
+		p.nextArg(c.Error)
 	}
 	p.text(")")
 }
 
 // nextArg prints a comma and v. It prints nothing if v is nil.
-func (p *printer) then(v Value) {
+func (p *printer) nextArg(v Value) {
 	if v != nil {
 		p.text(", ")
 		p.value(v)
@@ -140,5 +140,5 @@ func (p *printer) moreLikeThis(c *MoreLikeThis) {
 	} else {
 		p.condition(c.Term)
 	}
-	p.then(c.Options)
+	p.nextArg(c.Options)
 }

@@ -69,7 +69,7 @@ func (p *printer) facet(f *Facet) {
 
 func (p *printer) includes(items []Include) {
 	for i, item := range items {
-		p.begin(i, " include ")
+		p.clauseItem(i, " include ")
 		p.include(item)
 	}
 }
@@ -101,9 +101,9 @@ func (p *printer) include(item Include) {
 	case *IncludeHighlight:
 		p.text("highlight(")
 		p.path(x.Field)
-		p.then(x.FragmentLength)
-		p.then(x.FragmentCount)
-		p.thenParam(x.Options)
+		p.nextArg(x.FragmentLength)
+		p.nextArg(x.FragmentCount)
+		p.nextParamArg(x.Options)
 	case *IncludeExplanations:
 		p.text("explanations(")
 		if x.Options != nil {
@@ -117,9 +117,9 @@ func (p *printer) include(item Include) {
 
 // nextParamArg is nextArg for a *Param. It is needed because a nil *Param converted to a Value is
 // not nil.
-func (p *printer) thenParam(v *Param) {
+func (p *printer) nextParamArg(v *Param) {
 	if v != nil {
-		p.then(v)
+		p.nextArg(v)
 	}
 }
 
@@ -132,8 +132,8 @@ func (p *printer) includeTimeSeries(t *IncludeTimeSeries) {
 	p.value(t.Name)
 	switch t.Range.Kind {
 	case RangeBetween:
-		p.then(t.Range.From)
-		p.then(t.Range.To)
+		p.nextArg(t.Range.From)
+		p.nextArg(t.Range.To)
 		return
 	case RangeAll:
 		return
@@ -143,6 +143,6 @@ func (p *printer) includeTimeSeries(t *IncludeTimeSeries) {
 		p.text(", first(")
 	}
 	p.value(t.Range.Count)
-	p.then(t.Range.Unit)
+	p.nextArg(t.Range.Unit)
 	p.text(")")
 }

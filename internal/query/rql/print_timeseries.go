@@ -19,7 +19,7 @@ func (p *printer) timeSeries(t *TimeSeries) {
 		p.timeGroup(t.GroupBy)
 	}
 	for i, a := range t.Select {
-		p.begin(i, " select ")
+		p.clauseItem(i, " select ")
 		p.text(a.Func.String() + "(")
 		if a.Percentile != nil {
 			p.value(a.Percentile)

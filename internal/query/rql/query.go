@@ -9,11 +9,11 @@ import (
 // semicolon.
 func (p *parser) query() *Query {
 	q := &Query{}
-	p.refuseGraph()
+	p.rejectGraphQuery()
 	for p.isWord("declare") {
 		q.Declarations = append(q.Declarations, p.declaration())
 		p.declared = q.Declarations
-		p.refuseGraph()
+		p.rejectGraphQuery()
 	}
 	q.From = p.from()
 	p.clauses(q)
@@ -21,12 +21,12 @@ func (p *parser) query() *Query {
 		p.expected("the end of the query")
 	}
 	if p.tok.kind != tokenEnd {
-		p.trailing(q)
+		p.failTrailingText(q)
 	}
 	return q
 }
 
-func (p *parser) refuseGraph() {
+func (p *parser) rejectGraphQuery() {
 	if p.isWord("with") || p.isWord("match") {
 		p.fail(p.tok.pos, "graph queries (with …, match …) are not supported", "use include, load or an index that loads related documents")
 	}
@@ -79,7 +79,7 @@ func (p *parser) clauses(q *Query) {
 			return
 		}
 		if p.subscription {
-			p.refuseClause(c)
+			p.rejectClause(c)
 		}
 		p.checkClause(c, &seen)
 		seen[c] = p.tok.pos
@@ -89,7 +89,7 @@ func (p *parser) clauses(q *Query) {
 
 func (p *parser) checkClause(c clauseKind, seen *[clauseCount]Pos) {
 	if first := seen[c]; first.Line != 0 {
-		p.fail(p.tok.pos, fmt.Sprintf("duplicate '%s' clause; the first is at %s", clauseWords[c], first.Place()), "use each clause only once")
+		p.fail(p.tok.pos, fmt.Sprintf("duplicate '%s' clause; the first is at %s", clauseWords[c], first.LineColumn()), "use each clause only once")
 	}
 	other := noClause
 	switch c {
@@ -99,14 +99,14 @@ func (p *parser) checkClause(c clauseKind, seen *[clauseCount]Pos) {
 		other = clauseSelect
 	}
 	if first := seen[other]; first.Line != 0 {
-		p.fail(p.tok.pos, fmt.Sprintf("'%s' cannot be combined with '%s' at %s", clauseWords[c], clauseWords[other], first.Place()),
+		p.fail(p.tok.pos, fmt.Sprintf("'%s' cannot be combined with '%s' at %s", clauseWords[c], clauseWords[other], first.LineColumn()),
 			"a query either projects its results or updates them")
 	}
 }
 
 func (p *parser) clause(c clauseKind, q *Query) {
 	at := p.tok.pos
-	p.mixed = p.subscription && c == clauseWhere
+	p.allowScript = p.subscription && c == clauseWhere
 	p.next()
 	switch c {
 	case clauseGroupBy:
@@ -136,11 +136,11 @@ func (p *parser) clause(c clauseKind, q *Query) {
 
 // failTrailingText fails on text after the last clause, and suggests the clause that may have been
 // meant.
-func (p *parser) trailing(q *Query) {
+func (p *parser) failTrailingText(q *Query) {
 	hint := ""
 	switch {
 	case p.tok.kind == tokenIdent:
-		hint = cmp.Or(afterClause.translate(p.tok.text), didYouMean(p.tok.text, clauseWords[1:]...))
+		hint = cmp.Or(afterClauseHints.lookup(p.tok.text), didYouMean(p.tok.text, clauseWords[1:]...))
 	case p.last.kind == tokenIdent && p.last.text == q.From.Alias:
 		hint = didYouMean(p.last.text, clauseWords[1:]...)
 	}

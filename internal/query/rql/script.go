@@ -17,12 +17,12 @@ func (p *parser) script() *Script {
 		return nil
 	}
 	start := p.tok.pos.Off
-	end, fault, msg := endOfBlock(p.lex.text[start:])
-	end, fault = start+end, start+fault
+	end, errOff, msg := endOfBlock(p.lex.text[start:])
+	end, errOff = start+end, start+errOff
 	if msg != "" {
-		p.lex.moveTo(max(p.lex.pos.Off, fault))
+		p.lex.moveTo(max(p.lex.pos.Off, errOff))
 		pos := p.tok.pos
-		if fault >= p.tok.end {
+		if errOff >= p.tok.end {
 			pos = p.lex.pos
 		}
 		p.fail(pos, msg, "")
@@ -36,13 +36,13 @@ func (p *parser) script() *Script {
 
 // endOfBlock returns the offset after the block at the start of text. If the block is malformed, it
 // returns the offset of the error and a message instead.
-func endOfBlock(text string) (end, fault int, msg string) {
+func endOfBlock(text string) (end, errOff int, msg string) {
 	for s := javascript.NewScanner(text); ; {
 		t := s.Next()
 		bracket, open := s.Open()
 		switch {
-		case t.Broken:
-			return 0, t.Off, whyBroken(t, bracket)
+		case t.Invalid:
+			return 0, t.Off, invalidTokenMessage(t, bracket)
 		case !open:
 			return t.Off + len(t.Text), 0, ""
 		case t.Kind == javascript.End && bracket.Close == '`':
@@ -55,13 +55,13 @@ func endOfBlock(text string) (end, fault int, msg string) {
 
 // invalidTokenMessage returns the error message for the invalid token t. in is the innermost open
 // bracket.
-func whyBroken(t javascript.Token, in javascript.Bracket) string {
+func invalidTokenMessage(t javascript.Token, in javascript.Bracket) string {
 	switch t.Kind {
 	case javascript.End:
 		return "this comment is not closed"
 	case javascript.String:
 		return "this string is not closed on its line"
-	case javascript.Pattern:
+	case javascript.Regexp:
 		return "this regular expression is not closed on its line"
 	default:
 		return "'" + t.Text + "' does not close the bracket that is open; expected '" + string(rune(in.Close)) + "'"

@@ -76,7 +76,7 @@ func TestParse_ScriptErrors(t *testing.T) {
 		if got := e.Off - len("from A update "); got != wantOff || !strings.Contains(e.Msg, want) {
 			t.Errorf("%s: got %q at %d, want %q at %d", block, e.Msg, got, want, wantOff)
 		}
-		wantSamePlace(t, text, e.Pos)
+		wantConsistentPosition(t, text, e.Pos)
 	}
 	f("{", 0, "expected '}'")
 	f("{ ( }", 4, "expected ')'")

@@ -43,7 +43,7 @@ func (p *parser) selected() Selected {
 			return p.selectTimeSeries()
 		}
 	}
-	v := p.value(fieldPlace, &selectFunctions)
+	v := p.value(fieldOperand, &selectFunctions)
 	if v == nil {
 		return nil
 	}

@@ -30,7 +30,7 @@ func (p *parser) spatialTest(f SpatialFunc, at Pos) Condition {
 	p.comma()
 	s.Shape = p.shape()
 	if p.accept(tokenComma) {
-		s.Error = p.operand(valuePlace)
+		s.Error = p.operand(valueOperand)
 	}
 	return s
 }
@@ -42,7 +42,7 @@ func (p *parser) spatialField() Value {
 		return p.quotedSpatialField()
 	}
 	at := p.tok.pos
-	switch v := p.value(fieldPlace, &spatialFieldFunctions).(type) {
+	switch v := p.value(fieldOperand, &spatialFieldFunctions).(type) {
 	case *Path, *Call:
 		return v
 	}
@@ -60,7 +60,7 @@ func (p *parser) quotedSpatialField() Value {
 	at := p.tok.pos
 	inner := parser{lex: newLexer(p.tok.text), depth: p.depth}
 	inner.next()
-	call, ok := inner.value(fieldPlace, &spatialFieldFunctions).(*Call)
+	call, ok := inner.value(fieldOperand, &spatialFieldFunctions).(*Call)
 	if inner.err != nil || !ok || inner.tok.kind != tokenEnd {
 		p.fail(at, "this text is not a spatial field", "write spatial.point(lat, lng) or spatial.wkt(field)")
 		return nil
@@ -79,7 +79,7 @@ func (p *parser) quotedSpatialField() Value {
 func (p *parser) shape() *Call {
 	at := p.tok.pos
 	if p.tok.kind == tokenIdent {
-		if c, ok := p.value(valuePlace, &shapeFunctions).(*Call); ok && shapeFunctions.find(c.Name) != nil {
+		if c, ok := p.value(valueOperand, &shapeFunctions).(*Call); ok && shapeFunctions.find(c.Name) != nil {
 			return c
 		}
 	}

@@ -32,35 +32,35 @@ func ParseSubscription(text string) (*Subscription, error) {
 }
 
 // reject fails on a query feature that subscriptions do not support.
-func (p *parser) refuse(at Pos, what, hint string) {
+func (p *parser) reject(at Pos, what, hint string) {
 	p.fail(at, "a subscription cannot use "+what, hint)
 }
 
-func (p *parser) refuseParameter(at Pos) {
-	p.refuse(at, "parameters", "write the value in the query")
+func (p *parser) rejectParameter(at Pos) {
+	p.reject(at, "parameters", "write the value in the query")
 }
 
 // rejectClause fails if subscriptions do not support clause c, which begins at the current token.
-func (p *parser) refuseClause(c clauseKind) {
+func (p *parser) rejectClause(c clauseKind) {
 	at := p.tok.pos
 	switch c {
 	case clauseGroupBy:
-		p.refuse(at, "group by", "it sends documents one by one; to aggregate them, use a map-reduce index")
+		p.reject(at, "group by", "it sends documents one by one; to aggregate them, use a map-reduce index")
 	case clauseOrderBy:
-		p.refuse(at, "order by", "documents arrive in the order of their last change; to keep related ones in order, set the option OrderBy")
+		p.reject(at, "order by", "documents arrive in the order of their last change; to keep related ones in order, set the option OrderBy")
 	case clauseFilter:
-		p.refuse(at, "filter", "write the condition after where")
+		p.reject(at, "filter", "write the condition after where")
 	case clauseLimit, clauseOffset, clauseFilterLimit:
-		p.refuse(at, clauseWords[c], "it sends all matching documents; the worker sets the batch size")
+		p.reject(at, clauseWords[c], "it sends all matching documents; the worker sets the batch size")
 	case clauseUpdate:
-		p.refuse(at, "update", "change documents in the worker")
+		p.reject(at, "update", "change documents in the worker")
 	}
 }
 
 // subscriptionSource validates the from clause and reports whether it requests revisions.
 func (p *parser) subscriptionSource(f *From) bool {
 	if f.Kind == Index {
-		p.refuse(f.NameAt, "an index", "name a collection: from Orders")
+		p.reject(f.NameAt, "an index", "name a collection: from Orders")
 	}
 	option := f.Filter
 	if f.Filter = nil; option == nil {
@@ -80,48 +80,48 @@ func (p *parser) subscriptionSource(f *From) bool {
 // checkCondition rejects conditions that need an index, only affect ranking, or depend on the
 // current time.
 func (p *parser) checkCondition(c Condition) {
-	const byText = "compare fields with =, startsWith(), endsWith() or regex(), or use JavaScript: o.Name.includes('text')"
+	const searchHint = "compare fields with =, startsWith(), endsWith() or regex(), or use JavaScript: o.Name.includes('text')"
 	switch c := c.(type) {
 	case *Compare:
-		if call, ok := c.Right.(*Call); ok && p.isDeclared(call.Name) == nil && (call.Name == "now" || call.Name == "today") {
-			p.refuse(call.Pos, call.Name+"()", "a document is checked when it changes, not when time passes; to deliver it later, set the option Delayed")
+		if call, ok := c.Right.(*Call); ok && p.findDeclaration(call.Name) == nil && (call.Name == "now" || call.Name == "today") {
+			p.reject(call.Pos, call.Name+"()", "a document is checked when it changes, not when time passes; to deliver it later, set the option Delayed")
 		}
 	case *Search:
-		p.refuse(c.Pos, "search()", byText)
+		p.reject(c.Pos, "search()", searchHint)
 	case *Fuzzy:
-		p.refuse(c.Pos, "fuzzy()", byText)
+		p.reject(c.Pos, "fuzzy()", searchHint)
 	case *Proximity:
-		p.refuse(c.Pos, "proximity()", byText)
+		p.reject(c.Pos, "proximity()", searchHint)
 	case *MoreLikeThis:
-		p.refuse(c.Pos, "moreLikeThis()", byText)
+		p.reject(c.Pos, "moreLikeThis()", searchHint)
 	case *Match:
 		if c.Func == Lucene {
-			p.refuse(c.Pos, "lucene()", byText)
+			p.reject(c.Pos, "lucene()", searchHint)
 		}
 	case *Boost:
-		p.refuse(c.Pos, "boost()", "documents have no score here; write the condition without it")
+		p.reject(c.Pos, "boost()", "documents have no score here; write the condition without it")
 	case *Intersect:
-		p.refuse(c.Pos, "intersect()", "join the conditions with and")
+		p.reject(c.Pos, "intersect()", "join the conditions with and")
 	case *Spatial:
-		p.refuse(c.Pos, c.Func.String()+"()", "use JavaScript: spatial.distance(o.Lat, o.Lng, 52.5, 13.4) < 10")
+		p.reject(c.Pos, c.Func.String()+"()", "use JavaScript: spatial.distance(o.Lat, o.Lng, 52.5, 13.4) < 10")
 	}
 }
 
 func (p *parser) checkSelected(s *Select) {
-	const oneByOne = "it sends documents one by one; use a query for results over many documents"
+	const aggregateHint = "it sends documents one by one; use a query for results over many documents"
 	if s == nil {
 		return
 	}
 	if s.Distinct {
-		p.refuse(s.Pos, "select distinct", oneByOne)
+		p.reject(s.Pos, "select distinct", aggregateHint)
 	}
 	for _, item := range s.Items {
 		switch v := item.Value.(type) {
 		case *Facet:
-			p.refuse(v.Pos, "facet()", oneByOne)
+			p.reject(v.Pos, "facet()", aggregateHint)
 		case *Call:
-			if p.isDeclared(v.Name) == nil && (v.Name == "suggest" || v.Name == "count" || v.Name == "sum" || v.Name == "key") {
-				p.refuse(v.Pos, v.Name+"()", oneByOne)
+			if p.findDeclaration(v.Name) == nil && (v.Name == "suggest" || v.Name == "count" || v.Name == "sum" || v.Name == "key") {
+				p.reject(v.Pos, v.Name+"()", aggregateHint)
 			}
 		}
 	}
@@ -132,7 +132,7 @@ func (p *parser) checkIncluded(items []Include) {
 		switch item.(type) {
 		case *IncludePath, *IncludeCounters, *IncludeTimeSeries:
 		default:
-			p.refuse(item.Position(), "this include", "it can include documents, counters() and timeseries()")
+			p.reject(item.Position(), "this include", "it can include documents, counters() and timeseries()")
 		}
 	}
 }

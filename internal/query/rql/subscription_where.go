@@ -15,32 +15,32 @@ func (*ScriptTest) condition() {}
 // rqlOrScriptPrimary parses an operand of and, or or not in the where clause of a subscription. It
 // first tries RQL. Unless the whole operand parses as RQL, it backtracks and takes the operand as
 // JavaScript.
-func (p *parser) mixedPrimary() Condition {
+func (p *parser) rqlOrScriptPrimary() Condition {
 	if p.err != nil {
 		return nil
 	}
 	before := *p
 	c := p.rqlPrimary()
-	if p.err == nil && p.endsCondition() && (before.tok.kind == tokenOpenParen || !before.meansScript(c, p.last.end)) {
+	if p.err == nil && p.endsCondition() && (before.tok.kind == tokenOpenParen || !before.looksLikeScript(c, p.last.end)) {
 		if before.tok.kind != tokenOpenParen {
 			p.checkCondition(c)
 			p.countCall(c)
-			p.settled = p.err != nil
+			p.errIsFinal = p.err != nil
 		}
 		return c
 	}
-	if _, tooMuch := p.err.(*LimitError); tooMuch || p.settled { //nolint:errorlint // the parser's own error, never wrapped
+	if _, overLimit := p.err.(*LimitError); overLimit || p.errIsFinal { //nolint:errorlint // the parser's own error, never wrapped
 		return nil
 	}
 	x := readExpression(p.lex.text[before.tok.pos.Off:], endsScriptTest)
 	// A misspelled clause follows. The caller has a better hint for that.
-	if p.err == nil && x.vague && before.tok.pos.Off+x.fault == p.tok.pos.Off {
+	if p.err == nil && x.ambiguous && before.tok.pos.Off+x.errOff == p.tok.pos.Off {
 		return c
 	}
-	asRQL, scripts := p.err, p.scripts
+	rqlErr, scripts := p.err, p.scriptCount
 	*p = before
-	p.scripts = scripts // Discarded conditions count too, which bounds the amount of backtracking.
-	return p.scriptTest(&x, asRQL)
+	p.scriptCount = scripts // Discarded conditions count too, which bounds the amount of backtracking.
+	return p.scriptTest(&x, rqlErr)
 }
 
 // endsCondition reports whether the current token can follow a complete condition.
@@ -55,7 +55,7 @@ func (p *parser) endsCondition() bool {
 // looksLikeScript reports whether c, which extends from the current token to offset end, parsed as
 // RQL only by accident. That is the case if it uses "this" or ".length", which RQL would take as
 // field names, or if it is a comparison that begins with a number, a boolean or null.
-func (p *parser) meansScript(c Condition, end int) bool {
+func (p *parser) looksLikeScript(c Condition, end int) bool {
 	if compare, ok := c.(*Compare); ok {
 		switch compare.Left.(type) {
 		case *NumberLit, *BoolLit, *NullLit:
@@ -81,14 +81,14 @@ func (p *parser) countCall(c Condition) {
 	case *Test:
 		p.countScript(c.Pos)
 	case *Compare:
-		if call, ok := c.Left.(*Call); ok && p.isDeclared(call.Name) != nil {
+		if call, ok := c.Left.(*Call); ok && p.findDeclaration(call.Name) != nil {
 			p.countScript(c.Pos)
 		}
 	}
 }
 
 func (p *parser) countScript(at Pos) {
-	if p.scripts++; p.scripts > ScriptTestsMax {
+	if p.scriptCount++; p.scriptCount > ScriptTestsMax {
 		p.stop(&LimitError{at, "the number of JavaScript conditions", ScriptTestsMax})
 	}
 }
@@ -96,21 +96,21 @@ func (p *parser) countScript(at Pos) {
 // scriptTest consumes x, which begins at the current token. rqlErr is the error from parsing the
 // same text as RQL, if any. It is the more helpful error for some texts that are not valid
 // JavaScript either.
-func (p *parser) scriptTest(x *expression, asRQL error) Condition {
+func (p *parser) scriptTest(x *expression, rqlErr error) Condition {
 	at := p.tok.pos
 	p.countScript(at)
 	p.lex.pos = at
 	if x.msg != "" {
-		p.lex.moveTo(at.Off + x.fault)
-		if e, ok := asRQL.(*SyntaxError); ok && x.vague && e.Off >= p.lex.pos.Off { //nolint:errorlint // the parser's own error, never wrapped
+		p.lex.moveTo(at.Off + x.errOff)
+		if e, ok := rqlErr.(*SyntaxError); ok && x.ambiguous && e.Off >= p.lex.pos.Off { //nolint:errorlint // the parser's own error, never wrapped
 			p.stop(e)
 		}
 		p.fail(p.lex.pos, x.msg, x.hint)
-		p.settled = !x.vague
+		p.errIsFinal = !x.ambiguous
 		return nil
 	}
 	p.skipTo(at.Off + x.end)
-	return &ScriptTest{Script{at, x.comparing()}}
+	return &ScriptTest{Script{at, x.textWithEquality()}}
 }
 
 // skipTo resumes parsing after JavaScript that ends at offset end.
@@ -133,9 +133,9 @@ type expression struct {
 	end    int
 	equals []int // offsets of each single = outside braces
 
-	fault     int
+	errOff    int
 	msg, hint string // the error at errOff; empty if there is none
-	vague     bool   // the error could equally be a mistake in RQL
+	ambiguous bool   // the error could equally be a mistake in RQL
 }
 
 // readExpression scans the expression at the start of text. Outside brackets, the expression ends
@@ -148,24 +148,24 @@ func readExpression(text string, ends func(javascript.Token) bool) expression {
 		t := s.Next()
 		complete := last.EndsValue || last.Is("}")
 		switch {
-		case !inside && (t.Kind == javascript.End && !t.Broken || t.Is(")") || t.Is(",") || t.Is(";") || (complete || x.end == 0 && !goesOn(text, t)) && ends(t)):
+		case !inside && (t.Kind == javascript.End && !t.Invalid || t.Is(")") || t.Is(",") || t.Is(";") || (complete || x.end == 0 && !isCallOrMember(text, t)) && ends(t)):
 			if !complete {
-				x.wrong(t.Off, "expected a value", "")
-				x.vague = true
+				x.fail(t.Off, "expected a value", "")
+				x.ambiguous = true
 			}
 			return x
-		case t.Broken && !inside && t.Kind == javascript.Sign:
-			x.wrong(t.Off, "'"+t.Text+"' closes no bracket", "")
-		case t.Broken:
-			x.wrong(t.Off, whyBroken(t, in), "")
+		case t.Invalid && !inside && t.Kind == javascript.Punctuator:
+			x.fail(t.Off, "'"+t.Text+"' closes no bracket", "")
+		case t.Invalid:
+			x.fail(t.Off, invalidTokenMessage(t, in), "")
 		case t.Kind == javascript.End:
-			x.wrong(in.Off, "this bracket is not closed; expected '"+string(rune(in.Close))+"'", "")
+			x.fail(in.Off, "this bracket is not closed; expected '"+string(rune(in.Close))+"'", "")
 		case t.Is("{"):
 			braces++
 		case t.Is("}"):
 			braces--
 		case braces == 0:
-			x.look(last, t)
+			x.checkToken(last, t)
 		}
 		last, x.end = t, t.Off+len(t.Text)
 	}
@@ -174,33 +174,33 @@ func readExpression(text string, ends func(javascript.Token) bool) expression {
 
 // isCallOrMember reports whether t is followed by "(" or ".". For example, load(…) begins an
 // expression, not a load clause.
-func goesOn(text string, t javascript.Token) bool {
+func isCallOrMember(text string, t javascript.Token) bool {
 	rest := text[t.Off+len(t.Text):]
 	return strings.HasPrefix(rest, "(") || strings.HasPrefix(rest, ".")
 }
 
 // checkToken looks for RQL syntax at t, a token outside braces. It records a single =, and fails on
 // RQL constructs that JavaScript does not have.
-func (x *expression) look(last, t javascript.Token) {
+func (x *expression) checkToken(last, t javascript.Token) {
 	isName := t.Kind == javascript.Name
 	switch {
 	case t.Is("="):
 		x.equals = append(x.equals, t.Off)
 	case isName && t.Text[0] == '$' && !last.Is(".") && !last.Is("?."):
-		x.wrong(t.Off, "a subscription cannot use parameters", "write the value in the query")
+		x.fail(t.Off, "a subscription cannot use parameters", "write the value in the query")
 	case t.Is("(") && last.Kind == javascript.Name && last.Text == "in" && !last.EndsValue:
-		x.wrong(last.Off, "in (…) needs a field on its left, and cannot be part of a JavaScript expression", "in JavaScript write ['a', 'b'].includes(value)")
-		x.vague = true
+		x.fail(last.Off, "in (…) needs a field on its left, and cannot be part of a JavaScript expression", "in JavaScript write ['a', 'b'].includes(value)")
+		x.ambiguous = true
 	case last.EndsValue && (t.Kind == javascript.Number || t.Kind == javascript.String || isName && t.Text != "in" && t.Text != "instanceof"):
-		x.wrong(t.Off, "expected an operator", "inside a JavaScript expression write &&, || and ! for and, or and not")
-		x.vague = true
+		x.fail(t.Off, "expected an operator", "inside a JavaScript expression write &&, || and ! for and, or and not")
+		x.ambiguous = true
 	}
 }
 
-func (x *expression) wrong(at int, msg, hint string) { x.fault, x.msg, x.hint = at, msg, hint }
+func (x *expression) fail(at int, msg, hint string) { x.errOff, x.msg, x.hint = at, msg, hint }
 
 // textWithEquality returns the text of the expression with each single = replaced by ==.
-func (x *expression) comparing() string {
+func (x *expression) textWithEquality() string {
 	var b strings.Builder
 	from := 0
 	for _, at := range x.equals {

@@ -28,7 +28,7 @@ func (p *parser) timeSeries() *TimeSeries {
 			p.fail(p.tok.pos, fmt.Sprintf("a second '%s' in a time series", seriesClauses[i]), "use each clause only once")
 		}
 		seen[i] = true
-		p.readSeriesClause(t)
+		p.parseSeriesClause(t)
 	}
 	return t
 }
@@ -46,7 +46,7 @@ func (p *parser) seriesClause() int {
 	return -1
 }
 
-func (p *parser) readSeriesClause(t *TimeSeries) {
+func (p *parser) parseSeriesClause(t *TimeSeries) {
 	switch {
 	case p.acceptWord("load"):
 		p.expectWord("tag")
@@ -61,7 +61,7 @@ func (p *parser) readSeriesClause(t *TimeSeries) {
 	case p.acceptWord("scale"):
 		t.Scale = p.numberLit()
 	case p.acceptWord("offset"):
-		t.Offset = p.operand(valuePlace)
+		t.Offset = p.operand(valueOperand)
 	}
 }
 
@@ -83,9 +83,9 @@ func (p *parser) seriesSource() *Path {
 func (p *parser) timeRange() TimeRange {
 	switch {
 	case p.acceptWord("between"):
-		r := TimeRange{Kind: RangeBetween, From: p.operand(valuePlace)}
+		r := TimeRange{Kind: RangeBetween, From: p.operand(valueOperand)}
 		p.expectWord("and")
-		r.To = p.operand(valuePlace)
+		r.To = p.operand(valueOperand)
 		return r
 	case p.acceptWord("last"):
 		return TimeRange{Kind: RangeLast, Span: p.rangeSpan()}

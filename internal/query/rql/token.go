@@ -21,7 +21,7 @@ const (
 	tokenCloseBrace
 	tokenSemicolon
 	tokenStar
-	tokenForeign // not an RQL token; produced only where JavaScript is allowed
+	tokenNonRQL // not an RQL token; produced only where JavaScript is allowed
 )
 
 // token is a lexical token, which spans the offsets from pos.Off up to end.
@@ -92,5 +92,5 @@ func (l *lexer) source(t token) string {
 		}
 		n++
 	}
-	return strings.Map(visible, s)
+	return strings.Map(sanitizeRune, s)
 }

@@ -117,7 +117,7 @@ func (p *Path) Text() string {
 //
 // Clients quote a whole path if it contains characters other than letters, so a single quoted
 // segment is treated as a path, not as one name.
-func (p *Path) Below(alias string) string {
+func (p *Path) WithoutAlias(alias string) string {
 	segments := p.Segments
 	if len(segments) == 1 && segments[0].Quoted {
 		if alias == "" {

@@ -4,27 +4,27 @@ import "strconv"
 
 // operandKind determines what a quoted string means: a field name where a field is expected, and a
 // literal where a value is expected.
-type place bool
+type operandKind bool
 
 const (
-	fieldPlace place = false
-	valuePlace place = true
+	fieldOperand operandKind = false
+	valueOperand operandKind = true
 )
 
 // operand parses a path, a literal, a parameter, or a call of one of the functions that conditions
 // allow.
-func (p *parser) operand(in place) Value {
-	return p.value(in, &conditionFunctions)
+func (p *parser) operand(kind operandKind) Value {
+	return p.value(kind, &conditionFunctions)
 }
 
 // value parses an operand that may call the given functions and any declared function.
-func (p *parser) value(in place, functions *functionSet) Value {
+func (p *parser) value(kind operandKind, functions *functionSet) Value {
 	at := p.tok.pos
 	switch p.tok.kind {
 	case tokenString:
 		text := p.tok.text
 		p.next()
-		if in == valuePlace && p.tok.kind != tokenDot && p.tok.kind != tokenOpenBracket {
+		if kind == valueOperand && p.tok.kind != tokenDot && p.tok.kind != tokenOpenBracket {
 			return &StringLit{at, text}
 		}
 		return p.pathFrom(at, Segment{Name: text, Quoted: true})
@@ -37,7 +37,7 @@ func (p *parser) value(in place, functions *functionSet) Value {
 	case tokenIdent:
 		return p.wordValue(at, functions)
 	}
-	if in == valuePlace {
+	if kind == valueOperand {
 		p.expected("a value")
 	} else {
 		p.expected("a field")
@@ -57,7 +57,7 @@ func (p *parser) wordValue(at Pos, functions *functionSet) Value {
 	case p.tok.kind == tokenOpenParen:
 		return p.call(word, functions)
 	case p.tok.kind == tokenDot && word.isWord("spatial"):
-		return p.dotted(word, functions)
+		return p.spatialPathOrCall(word, functions)
 	case p.tok.kind == tokenDot || p.tok.kind == tokenOpenBracket:
 		return p.pathFrom(at, Segment{Name: word.text})
 	case word.isWord("true"):
@@ -72,7 +72,7 @@ func (p *parser) wordValue(at Pos, functions *functionSet) Value {
 
 // spatialPathOrCall parses a path that begins with "spatial.", or a call such as
 // spatial.distance(…).
-func (p *parser) dotted(word token, functions *functionSet) Value {
+func (p *parser) spatialPathOrCall(word token, functions *functionSet) Value {
 	path := p.pathFrom(word.pos, Segment{Name: word.text})
 	if p.tok.kind != tokenOpenParen {
 		return path
@@ -148,10 +148,10 @@ func (p *parser) subscript(s *Segment) {
 	} else {
 		s.Array = true
 	}
-	p.expectedClose()
+	p.expectCloseBracket()
 }
 
-func (p *parser) expectedClose() {
+func (p *parser) expectCloseBracket() {
 	if p.accept(tokenCloseBracket) {
 		return
 	}

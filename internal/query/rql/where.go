@@ -54,8 +54,8 @@ func (p *parser) operatorFollows() bool {
 }
 
 func (p *parser) primary() Condition {
-	if p.mixed {
-		return p.mixedPrimary()
+	if p.allowScript {
+		return p.rqlOrScriptPrimary()
 	}
 	return p.rqlPrimary()
 }
@@ -83,7 +83,7 @@ func (p *parser) predicate() Condition {
 	if c, ok := p.boolFunction(); ok {
 		return c
 	}
-	return p.relation(at, p.operand(fieldPlace))
+	return p.relation(at, p.operand(fieldOperand))
 }
 
 // relation parses the operator and the operands that follow the left operand.
@@ -94,11 +94,11 @@ func (p *parser) relation(at Pos, left Value) Condition {
 	case p.tok.kind == tokenCompare:
 		op := p.tok.op
 		p.next()
-		return &Compare{Pos: at, Left: left, Op: op, Right: p.operand(valuePlace)}
+		return &Compare{Pos: at, Left: left, Op: op, Right: p.operand(valueOperand)}
 	case p.acceptWord("between"):
-		b := &Between{Pos: at, Operand: left, Low: p.operand(valuePlace)}
+		b := &Between{Pos: at, Operand: left, Low: p.operand(valueOperand)}
 		p.expectWord("and")
-		b.High = p.operand(valuePlace)
+		b.High = p.operand(valueOperand)
 		return b
 	case p.acceptWord("in"):
 		return &In{Pos: at, Operand: left, List: p.list()}
@@ -106,17 +106,17 @@ func (p *parser) relation(at Pos, left Value) Condition {
 		p.expectWord("in")
 		return &In{Pos: at, Operand: left, All: true, List: p.list()}
 	}
-	return p.bare(at, left)
+	return p.bareOperand(at, left)
 }
 
 // bareOperand converts an operand without an operator to a condition. Only true, false and calls of
 // declared functions are allowed.
-func (p *parser) bare(at Pos, left Value) Condition {
+func (p *parser) bareOperand(at Pos, left Value) Condition {
 	switch v := left.(type) {
 	case *BoolLit:
 		return &Constant{Pos: at, Value: v.Value}
 	case *Call:
-		if p.isDeclared(v.Name) != nil {
+		if p.findDeclaration(v.Name) != nil {
 			return &Test{Pos: at, Call: v}
 		}
 	}
@@ -125,7 +125,7 @@ func (p *parser) bare(at Pos, left Value) Condition {
 	case tokenOpenParen:
 		hint = "put the field inside the parentheses: startsWith(Name, 'a')"
 	case tokenIdent:
-		hint = cmp.Or(afterField.translate(p.tok.text), didYouMean(p.tok.text, "between", "in", "and", "or"))
+		hint = cmp.Or(afterFieldHints.lookup(p.tok.text), didYouMean(p.tok.text, "between", "in", "and", "or"))
 	}
 	p.expectedHint("a comparison like = < > in between", hint)
 	return nil
@@ -135,7 +135,7 @@ func (p *parser) bare(at Pos, left Value) Condition {
 // parameter without parentheses.
 func (p *parser) list() []Value {
 	if p.tok.kind == tokenParam {
-		return []Value{p.operand(valuePlace)}
+		return []Value{p.operand(valueOperand)}
 	}
 	p.openParen()
 	if p.accept(tokenCloseParen) {
@@ -143,7 +143,7 @@ func (p *parser) list() []Value {
 	}
 	list := make([]Value, 0, 4)
 	for {
-		list = append(list, p.operand(valuePlace))
+		list = append(list, p.operand(valueOperand))
 		if !p.accept(tokenComma) {
 			break
 		}

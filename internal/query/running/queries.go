@@ -30,21 +30,21 @@ type Status struct {
 
 // Registry holds the running queries of one server. The zero value is ready to use. It is safe for
 // concurrent use.
-type Queries struct {
-	mu   sync.Mutex // guards the fields below, and the fields of every Query in list
-	last int64
-	list []*Query
+type Registry struct {
+	mu     sync.Mutex // guards the fields below, and the fields of every Query in list
+	lastID int64
+	list   []*Query
 }
 
 // Query is a registered running query.
 type Query struct {
-	of      *Queries
-	cancel  context.CancelCauseFunc
-	unblock func() // interrupts waits that canceling the context does not end
+	registry *Registry
+	cancel   context.CancelCauseFunc
+	unblock  func() // interrupts waits that canceling the context does not end
 
-	status Status
-	at     int // index in registry.list
-	killed bool
+	status    Status
+	listIndex int // index in registry.list
+	killed    bool
 }
 
 // Begin registers a query until End is called. The query must use the returned context, which Kill
@@ -52,35 +52,35 @@ type Query struct {
 //
 // After canceling, Kill calls unblock, if it is not nil, with the registry's lock held. unblock
 // must return immediately and must not call into this package.
-func (l *Queries) Begin(ctx context.Context, spec Spec, unblock func()) (context.Context, *Query) {
+func (l *Registry) Begin(ctx context.Context, spec Spec, unblock func()) (context.Context, *Query) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	q := &Query{of: l, cancel: cancel, unblock: unblock, status: Status{Spec: spec}}
+	q := &Query{registry: l, cancel: cancel, unblock: unblock, status: Status{Spec: spec}}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.last++
-	q.status.ID, q.at = l.last, len(l.list)
+	l.lastID++
+	q.status.ID, q.listIndex = l.lastID, len(l.list)
 	l.list = append(l.list, q)
 	return ctx, q
 }
 
 // SetIndex records the name of the index that serves the query.
-func (q *Query) AnsweredBy(index string) {
-	q.of.mu.Lock()
-	defer q.of.mu.Unlock()
+func (q *Query) SetIndex(index string) {
+	q.registry.mu.Lock()
+	defer q.registry.mu.Unlock()
 	q.status.Index = index
 }
 
 // Killed reports whether Kill was called for the query.
 func (q *Query) Killed() bool {
-	q.of.mu.Lock()
-	defer q.of.mu.Unlock()
+	q.registry.mu.Lock()
+	defer q.registry.mu.Unlock()
 	return q.killed
 }
 
 // End unregisters the query. err is the error that the query ended with. End returns err, or a
 // *KilledError if err is not nil and the query was killed.
 func (q *Query) End(err error) error {
-	killed := q.leave()
+	killed := q.unregister()
 	q.cancel(nil)
 	if killed && err != nil {
 		return &KilledError{ID: q.status.ID}
@@ -88,13 +88,13 @@ func (q *Query) End(err error) error {
 	return err
 }
 
-func (q *Query) leave() (killed bool) {
-	l := q.of
+func (q *Query) unregister() (killed bool) {
+	l := q.registry
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	end := len(l.list) - 1
-	l.list[q.at] = l.list[end]
-	l.list[q.at].at = q.at
+	l.list[q.listIndex] = l.list[end]
+	l.list[q.listIndex].listIndex = q.listIndex
 	l.list[end] = nil
 	l.list = l.list[:end]
 	return q.killed
@@ -102,7 +102,7 @@ func (q *Query) leave() (killed bool) {
 
 // List returns the running queries of a database, oldest first. If database is empty, it returns
 // the queries of all databases.
-func (l *Queries) List(database string) []Status {
+func (l *Registry) List(database string) []Status {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	list := make([]Status, 0, len(l.list))
@@ -118,14 +118,14 @@ func (l *Queries) List(database string) []Status {
 // Kill cancels a query of the given database, which stops soon afterwards. It returns a
 // *NotFoundError if no such query is running. If index is not empty, it must be the index that
 // serves the query; this guards against a mistaken ID.
-func (l *Queries) Kill(database, index string, id int64) error {
+func (l *Registry) Kill(database, index string, id int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	i := slices.IndexFunc(l.list, func(q *Query) bool {
 		return q.status.ID == id && q.status.Database == database && (index == "" || q.status.Index == index)
 	})
 	if i < 0 {
-		return &MissingError{ID: id}
+		return &NotFoundError{ID: id}
 	}
 	q := l.list[i]
 	q.killed = true
@@ -149,10 +149,10 @@ func (e *KilledError) Error() string {
 }
 
 // NotFoundError reports a query that is not running, or no longer running.
-type MissingError struct{ ID int64 }
+type NotFoundError struct{ ID int64 }
 
-func (*MissingError) Kind() fault.Kind { return fault.NotFound }
+func (*NotFoundError) Kind() fault.Kind { return fault.NotFound }
 
-func (e *MissingError) Error() string {
+func (e *NotFoundError) Error() string {
 	return fmt.Sprintf("query %d is not running (with that index): it may have completed already", e.ID)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/running"
 )
 
-func TestKill_EndsOneQueryAndSaysWhy(t *testing.T) {
-	var l running.Queries
+func TestKill_CancelsOnlyThatQuery(t *testing.T) {
+	var l running.Registry
 	unblocked := 0
 	begin := func(db, text string) (context.Context, *running.Query) {
 		return l.Begin(t.Context(), running.Spec{Database: db, Text: text}, func() { unblocked++ })
@@ -19,12 +19,12 @@ func TestKill_EndsOneQueryAndSaysWhy(t *testing.T) {
 	_, first := begin("a", "one")
 	ctx, second := begin("a", "two")
 	other, third := begin("b", "three")
-	second.AnsweredBy("Index")
+	second.SetIndex("Index")
 	for _, wrong := range []struct {
 		db, index string
 		id        int64
 	}{{"b", "", 2}, {"a", "Other", 2}, {"a", "", 4}} {
-		var missing *running.MissingError
+		var missing *running.NotFoundError
 		if err := l.Kill(wrong.db, wrong.index, wrong.id); !errors.As(err, &missing) {
 			t.Errorf("Kill(%v) = %v, want a NotFoundError", wrong, err)
 		}
@@ -52,14 +52,14 @@ func TestKill_EndsOneQueryAndSaysWhy(t *testing.T) {
 
 // Many goroutines begin, list, kill and end queries concurrently. The race detector checks the
 // locking.
-func TestQueries_BesideEachOther(t *testing.T) {
-	var l running.Queries
-	var all sync.WaitGroup
+func TestRegistry_ConcurrentUse(t *testing.T) {
+	var l running.Registry
+	var wg sync.WaitGroup
 	for range 8 {
-		all.Go(func() {
+		wg.Go(func() {
 			for range 500 {
 				_, q := l.Begin(t.Context(), running.Spec{Database: "a"}, nil)
-				q.AnsweredBy("x")
+				q.SetIndex("x")
 				for _, s := range l.List("a") {
 					_ = l.Kill("a", "", s.ID)
 				}
@@ -69,7 +69,7 @@ func TestQueries_BesideEachOther(t *testing.T) {
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	if left := l.List(""); len(left) != 0 {
 		t.Errorf("remaining queries: %v", left)
 	}
@@ -77,14 +77,14 @@ func TestQueries_BesideEachOther(t *testing.T) {
 
 // BenchmarkBegin measures the cost that registration adds to every query.
 func BenchmarkBegin(b *testing.B) {
-	var l running.Queries
+	var l running.Registry
 	ctx, cancel := context.WithCancel(b.Context())
 	defer cancel()
 	spec := running.Spec{Database: "a", Text: "from Users", StartedAt: time.Now()}
 	b.ReportAllocs()
 	for b.Loop() {
 		_, q := l.Begin(ctx, spec, func() {})
-		q.AnsweredBy("x")
+		q.SetIndex("x")
 		_ = q.End(nil)
 	}
 }

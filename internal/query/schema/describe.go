@@ -32,11 +32,11 @@ type Field struct {
 	Types   []TypeCount
 	Samples []json.RawMessage // distinct strings, numbers and booleans; long strings are truncated and end in "…"
 
-	fields map[string]*Field // the fields of objects at this path, by name
-	items  *Field            // the items of arrays at this path
-	inside []*Field          // fields and items, in order of first appearance
-	last   int               // ordinal of the last document that was counted
-	kinds  uint8             // bit set of the kinds counted for that document
+	fields       map[string]*Field // the fields of objects at this path, by name
+	items        *Field            // the items of arrays at this path
+	children     []*Field          // fields and items, in order of first appearance
+	lastDocument int               // ordinal of the last document that was counted
+	kinds        uint8             // bit set of the kinds counted for that document
 }
 
 // TypeCount is the number of sampled documents that have a value of one kind.
@@ -54,7 +54,7 @@ type Options struct {
 // Describe samples old and new documents of c alike, and describes their fields. It returns the
 // errors of ctx and of the store.
 func Describe(ctx context.Context, c Collection, o Options) (d *Description, err error) {
-	err = c.apart(func(c Collection) error {
+	err = c.withOwnTx(func(c Collection) error {
 		d, err = describe(ctx, c, o)
 		return err
 	})
@@ -62,7 +62,7 @@ func Describe(ctx context.Context, c Collection, o Options) (d *Description, err
 }
 
 func describe(ctx context.Context, c Collection, o Options) (*Description, error) {
-	total, _, err := c.state()
+	total, _, err := c.stats()
 	if err != nil {
 		return nil, err
 	}
@@ -82,47 +82,47 @@ func describe(ctx context.Context, c Collection, o Options) (*Description, error
 			d.Collection = strings.Clone(doc.Collection)
 		}
 		d.Sampled++
-		d.left = valuesMax
-		d.below(&d.root, doc.Data.Root(), 0)
+		d.valuesLeft = valuesMax
+		d.walk(&d.root, doc.Data.Root(), 0)
 		if bytes += len(doc.Data); bytes > sampleBytesMax {
 			d.Truncated = d.Truncated || int64(d.Sampled) < min(size, total)
 			break
 		}
 	}
-	d.list(&d.root)
+	d.flatten(&d.root)
 	return &d.Description, nil
 }
 
 // describer collects fields in a tree, so that a known field is found without allocating.
 type describer struct {
 	Description
-	metadata bool
-	count    int // number of fields so far
-	left     int // number of values of the current document that may still be visited
-	buf      []byte
+	metadata   bool
+	fieldCount int // number of fields so far
+	valuesLeft int // number of values of the current document that may still be visited
+	buf        []byte
 }
 
 // walk records the fields or items of v, the value at f, recursively.
-func (d *describer) below(f *Field, v jsondoc.Value, depth int) {
+func (d *describer) walk(f *Field, v jsondoc.Value, depth int) {
 	n := v.Len()
 	if v.Kind() == jsondoc.Array && n > itemsMax {
 		n, d.Truncated = itemsMax, true
 	}
 	for i := range n {
-		if d.left--; d.left < 0 || depth == DepthMax {
+		if d.valuesLeft--; d.valuesLeft < 0 || depth == DepthMax {
 			d.Truncated = true
 			return
 		}
 		name, value := v.Entry(i)
-		var inner *Field
+		var child *Field
 		if v.Kind() == jsondoc.Array {
-			inner = d.itemsOf(f)
+			child = d.itemsOf(f)
 		} else {
-			inner = d.fieldOf(f, name.Bytes(d.buf))
+			child = d.fieldOf(f, name.Bytes(d.buf))
 		}
-		if inner != nil {
-			inner.note(value, d.Sampled)
-			d.below(inner, value, depth+1)
+		if child != nil {
+			child.record(value, d.Sampled)
+			d.walk(child, value, depth+1)
 		}
 	}
 }
@@ -137,51 +137,51 @@ func (d *describer) itemsOf(f *Field) *Field {
 // fieldOf returns the named child of f, adding it if necessary. It returns nil if the field is
 // excluded or a limit is reached.
 func (d *describer) fieldOf(f *Field, name []byte) *Field {
-	if inner := f.fields[string(name)]; inner != nil {
-		return inner
+	if child := f.fields[string(name)]; child != nil {
+		return child
 	}
 	if f == &d.root && !d.metadata && string(name) == "@metadata" {
 		return nil
 	}
-	if d.count == FieldsMax || len(name) > pathBytesMax || f != &d.root && len(f.fields) == namesMax {
+	if d.fieldCount == FieldsMax || len(name) > pathBytesMax || f != &d.root && len(f.fields) == objectFieldsMax {
 		d.Truncated = true
 		return nil
 	}
-	inner := d.add(f, join(f.Path, string(name)))
-	if inner == nil {
+	child := d.add(f, joinPath(f.Path, string(name)))
+	if child == nil {
 		return nil
 	}
 	if f.fields == nil {
 		f.fields = map[string]*Field{}
 	}
-	f.fields[string(name)] = inner
-	return inner
+	f.fields[string(name)] = child
+	return child
 }
 
 // add adds a child to f. It returns nil if a limit is reached.
 func (d *describer) add(f *Field, path string) *Field {
-	if d.count == FieldsMax || len(path) > pathBytesMax {
+	if d.fieldCount == FieldsMax || len(path) > pathBytesMax {
 		d.Truncated = true
 		return nil
 	}
-	d.count++
-	inner := &Field{Path: path, Samples: []json.RawMessage{}}
-	f.inside = append(f.inside, inner)
-	return inner
+	d.fieldCount++
+	child := &Field{Path: path, Samples: []json.RawMessage{}}
+	f.children = append(f.children, child)
+	return child
 }
 
-func (d *describer) list(f *Field) {
-	for _, inner := range f.inside {
-		d.Fields = append(d.Fields, inner)
-		d.list(inner)
+func (d *describer) flatten(f *Field) {
+	for _, child := range f.children {
+		d.Fields = append(d.Fields, child)
+		d.flatten(child)
 	}
 }
 
 // record counts a value of f in the document with the given ordinal, and keeps it as an example if
 // there is room.
-func (f *Field) note(v jsondoc.Value, document int) {
-	if f.last != document {
-		f.last, f.kinds = document, 0
+func (f *Field) record(v jsondoc.Value, document int) {
+	if f.lastDocument != document {
+		f.lastDocument, f.kinds = document, 0
 		f.Count++
 	}
 	kind := v.Kind()
@@ -223,7 +223,7 @@ func example(v jsondoc.Value) []byte {
 }
 
 // joinPath returns the path of the field name in the object at path.
-func join(path, name string) string {
+func joinPath(path, name string) string {
 	if path == "" {
 		return QuoteName(name)
 	}

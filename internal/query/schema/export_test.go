@@ -1,6 +1,6 @@
 package schema
 
 // DocumentsRead returns the number of documents that have been examined for a field.
-func (p *Presence) Read(collection, path string) int64 {
-	return p.proofOf(place{collection, path}).read
+func (p *Presence) DocumentsRead(collection, path string) int64 {
+	return p.fieldStateFor(fieldKey{collection, path}).documentsRead
 }

@@ -26,22 +26,22 @@ const (
 
 // NewHint returns a hint whose Message is the sentence message, followed by "Did you mean …?" if
 // suggestion is not empty.
-func NewHint(kind, name, suggestion, fact string) Hint {
+func NewHint(kind, name, suggestion, message string) Hint {
 	if suggestion != "" {
-		fact += fmt.Sprintf(" Did you mean %q?", suggestion)
+		message += fmt.Sprintf(" Did you mean %q?", suggestion)
 	}
-	return Hint{Kind: kind, Name: name, Suggestion: suggestion, Message: fact}
+	return Hint{Kind: kind, Name: name, Suggestion: suggestion, Message: message}
 }
 
 // Mention is a field that a query refers to.
 type Mention struct {
 	Path    string
-	Or      string // another path that the query may mean; usually empty
+	AltPath string // another path that the query may mean; usually empty
 	Indexed bool   // an index serves the field, and may contain documents that a sample misses
 }
 
 // QueryFields provides the fields that a query refers to.
-type Names interface {
+type QueryFields interface {
 	// NamesHash returns a hash that is equal for queries that refer to the same collection and
 	// fields.
 	NamesHash() uint64
@@ -51,9 +51,9 @@ type Names interface {
 
 // cachedHints holds the hints of a query, with the period and the collection state for which they
 // were computed. A period is an interval of length recheckAfter.
-type verdict struct {
+type cachedHints struct {
 	period int64
-	of     state
+	state  collectionState
 	hints  []Hint
 }
 
@@ -61,25 +61,25 @@ type verdict struct {
 // mistakes that was already checked in the current second, the cost is one map lookup.
 //
 // It returns the errors of ctx and of the store.
-func (p *Presence) Hints(ctx context.Context, from Source, names Names, now time.Time) ([]Hint, error) {
+func (p *Presence) Hints(ctx context.Context, source Source, names QueryFields, now time.Time) ([]Hint, error) {
 	hash, period := names.NamesHash(), now.UnixNano()/int64(recheckAfter)
 	p.mu.RLock()
-	last, ok := p.verdicts[hash]
+	last, ok := p.hintCache[hash]
 	p.mu.RUnlock()
 	ok = ok && last.period == period
 	if ok && last.hints == nil {
 		return nil, nil
 	}
-	return p.judge(ctx, from, names, period, last, ok)
+	return p.computeHints(ctx, source, names, period, last, ok)
 }
 
 // computeHints is the slow path of Hints. It reuses hints from the current period if the collection
 // has not changed since.
-func (p *Presence) judge(ctx context.Context, from Source, names Names, period int64, last verdict, recent bool) ([]Hint, error) {
-	v := verdict{period: period}
-	err := p.in(from, func(c Collection) (err error) {
-		v.of, err = c.stateNow()
-		if recent = recent && v.of == last.of; err == nil && !recent && v.of.documents == 0 {
+func (p *Presence) computeHints(ctx context.Context, source Source, names QueryFields, period int64, last cachedHints, recent bool) ([]Hint, error) {
+	v := cachedHints{period: period}
+	err := p.withCollection(source, func(c Collection) (err error) {
+		v.state, err = c.currentState()
+		if recent = recent && v.state == last.state; err == nil && !recent && v.state.documents == 0 {
 			v.hints, err = collectionHints(c)
 		}
 		return err
@@ -87,8 +87,8 @@ func (p *Presence) judge(ctx context.Context, from Source, names Names, period i
 	if err == nil && recent {
 		return last.hints, nil
 	}
-	if err == nil && v.of.documents > 0 {
-		h := hinter{Presence: p, from: from, period: period, left: hintScansMax}
+	if err == nil && v.state.documents > 0 {
+		h := hintBuilder{Presence: p, source: source, period: period, scanBudget: queryScanMax}
 		v.hints, err = h.fieldHints(ctx, names.Mentions())
 	}
 	if err != nil {
@@ -96,8 +96,8 @@ func (p *Presence) judge(ctx context.Context, from Source, names Names, period i
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	makeRoom(p.verdicts, verdictsMax)
-	p.verdicts[names.NamesHash()] = v
+	evictIfFull(p.hintCache, cachedHintsMax)
+	p.hintCache[names.NamesHash()] = v
 	return v.hints, nil
 }
 
@@ -112,20 +112,20 @@ func collectionHints(c Collection) ([]Hint, error) {
 			names = append(names, other.Name)
 		}
 	}
-	fact := fmt.Sprintf("The collection %q has no documents.", c.Name)
-	return []Hint{NewHint(UnknownCollection, strings.Clone(c.Name), spelling.Meant(c.Name, names...), fact)}, err
+	message := fmt.Sprintf("The collection %q has no documents.", c.Name)
+	return []Hint{NewHint(UnknownCollection, strings.Clone(c.Name), spelling.Suggest(c.Name, names...), message)}, err
 }
 
 // hintBuilder computes the hints for the fields of one query.
-type hinter struct {
+type hintBuilder struct {
 	*Presence
-	from   Source
-	period int64
-	left   int64        // number of documents that may still be scanned
-	sample *Description // loaded when the first suggestion needs it
+	source     Source
+	period     int64
+	scanBudget int64        // number of documents that may still be scanned
+	sample     *Description // loaded when the first suggestion needs it
 }
 
-func (h *hinter) fieldHints(ctx context.Context, mentions []Mention) (hints []Hint, err error) {
+func (h *hintBuilder) fieldHints(ctx context.Context, mentions []Mention) (hints []Hint, err error) {
 	for _, m := range mentions {
 		if len(hints) == HintsMax {
 			break
@@ -134,9 +134,9 @@ func (h *hinter) fieldHints(ctx context.Context, mentions []Mention) (hints []Hi
 			continue
 		}
 		hint, err := h.fieldHint(ctx, m.Path, m.Indexed)
-		if err == nil && hint != nil && m.Or != "" {
+		if err == nil && hint != nil && m.AltPath != "" {
 			var other *Hint
-			if other, err = h.fieldHint(ctx, m.Or, m.Indexed); other == nil {
+			if other, err = h.fieldHint(ctx, m.AltPath, m.Indexed); other == nil {
 				hint = nil
 			}
 		}
@@ -152,41 +152,41 @@ func (h *hinter) fieldHints(ctx context.Context, mentions []Mention) (hints []Hi
 
 // fieldHint returns the hint for one field, or nil if the field exists or there is too little
 // evidence that it is a mistake.
-func (h *hinter) fieldHint(ctx context.Context, path string, indexed bool) (hint *Hint, err error) {
-	err = h.with(ctx, h.from, path, func(c Collection, pr *proof) error {
-		most, before := min(hintScanMax, max(h.left, 0)), pr.read
-		if pr.pausedAt == h.period {
-			most = 0
+func (h *hintBuilder) fieldHint(ctx context.Context, path string, indexed bool) (hint *Hint, err error) {
+	err = h.withField(ctx, h.source, path, func(c Collection, field *fieldState) error {
+		limit, before := min(fieldScanMax, max(h.scanBudget, 0)), field.documentsRead
+		if field.pausedAt == h.period {
+			limit = 0
 		}
-		found, err := pr.look(ctx, c, path, most)
-		h.left -= pr.read - before
+		found, err := field.resume(ctx, c, path, limit)
+		h.scanBudget -= field.documentsRead - before
 		if found == unknown {
-			pr.pausedAt = h.period
+			field.pausedAt = h.period
 		}
-		if err != nil || found == present || found == unknown && (indexed || !pr.probed) {
+		if err != nil || found == present || found == unknown && (indexed || !field.probed) {
 			return err
 		}
-		if err := h.suggest(ctx, c, pr, path); err != nil {
+		if err := h.updateSuggestion(ctx, c, field, path); err != nil {
 			return err
 		}
-		if pr.suggestion.dotted {
-			fact := fmt.Sprintf("%q is read as a path. For the field with this name, give the collection an alias, as in: as d where d.%s", path, QuoteName(path))
-			hint = new(NewHint(UnknownField, strings.Clone(path), "", fact))
+		if field.suggestion.dotted {
+			message := fmt.Sprintf("%q is read as a path. For the field with this name, give the collection an alias, as in: as d where d.%s", path, QuoteName(path))
+			hint = new(NewHint(UnknownField, strings.Clone(path), "", message))
 			return nil
 		}
 		in := ""
 		if c.Name != "" {
-			in = " in " + pr.suggestion.collection
+			in = " in " + field.suggestion.collection
 		}
-		fact := fmt.Sprintf("No document%s has the field %q.", in, path)
+		message := fmt.Sprintf("No document%s has the field %q.", in, path)
 		if found == unknown {
 			// Without a similar name, this is more likely a rare field than a mistake.
-			if pr.suggestion.path == "" {
+			if field.suggestion.path == "" {
 				return nil
 			}
-			fact = fmt.Sprintf("The field %q was not found in a sample of the documents%s.", path, in)
+			message = fmt.Sprintf("The field %q was not found in a sample of the documents%s.", path, in)
 		}
-		hint = new(NewHint(UnknownField, strings.Clone(path), pr.suggestion.path, fact))
+		hint = new(NewHint(UnknownField, strings.Clone(path), field.suggestion.path, message))
 		return nil
 	})
 	return hint, err

@@ -13,7 +13,7 @@ const (
 	pathBytesMax = 1024
 	// objectFieldsMax limits the fields of one nested object, so that an object with data as keys
 	// leaves room for the rest of the document.
-	namesMax = 256
+	objectFieldsMax = 256
 	// DepthMax is the maximum nesting depth of described fields. itemsMax is the number of items of
 	// an array that are examined.
 	DepthMax = 8
@@ -32,16 +32,16 @@ const (
 	// partsMax is the maximum number of equal parts into which a collection is divided for
 	// sampling. Finding a part skips over the preceding keys, which takes a few milliseconds per
 	// million. skippedKeysMax limits the keys skipped for all parts together.
-	partsMax  = 32
-	passedMax = 16_000_000
+	partsMax       = 32
+	skippedKeysMax = 16_000_000
 	// partSampleMin is the minimum number of documents sampled from each part, so that small
 	// samples use few parts.
 	partSampleMin = 32
 
 	// fieldStatesMax and cachedHintsMax limit the number of fields and of queries that a Presence
 	// caches.
-	proofsMax   = 4096
-	verdictsMax = 4096
+	fieldStatesMax = 4096
+	cachedHintsMax = 4096
 	// probeSize is the size of the sample that is tried before a long scan. Suggestions come from a
 	// sample of the same size.
 	probeSize = 256
@@ -49,8 +49,8 @@ const (
 	// read for one field, which takes a few milliseconds, and at most queryScanMax for all fields
 	// together.
 	HintsMax     = 8
-	hintScanMax  = 10_000
-	hintScansMax = 50_000
+	fieldScanMax = 10_000
+	queryScanMax = 50_000
 	// recheckAfter is the interval at which the work for a hint is repeated at most: resuming an
 	// unfinished scan, computing a suggestion, and rechecking a query that had no mistakes.
 	recheckAfter = time.Second

@@ -16,29 +16,29 @@ type Presence struct {
 	store *docstore.Store
 	view  func(func(*storage.ReadTx) error) error
 
-	mu       sync.RWMutex
-	proofs   map[place]*proof
-	verdicts map[uint64]verdict // by QueryFields.NamesHash; see hints.go
+	mu        sync.RWMutex
+	fields    map[fieldKey]*fieldState
+	hintCache map[uint64]cachedHints // by QueryFields.NamesHash; see hints.go
 }
 
 // NewPresence returns an empty Presence. view must run its argument on the latest snapshot of
 // store.
 func NewPresence(store *docstore.Store, view func(func(*storage.ReadTx) error) error) *Presence {
-	return &Presence{store: store, view: view, proofs: map[place]*proof{}, verdicts: map[uint64]verdict{}}
+	return &Presence{store: store, view: view, fields: map[fieldKey]*fieldState{}, hintCache: map[uint64]cachedHints{}}
 }
 
 // Source identifies the documents to examine.
 type Source struct {
 	Collection string          // case-insensitive; empty for all documents
-	Past       *storage.ReadTx // an older snapshot, or nil for the latest
+	Snapshot   *storage.ReadTx // an older snapshot, or nil for the latest
 }
 
 // fieldKey identifies a field of a collection, with both spelled as in the query.
-type place struct{ collection, path string }
+type fieldKey struct{ collection, path string }
 
 // fieldState is what is known about one field.
-type proof struct {
-	turn chan struct{} // a lock, as a channel of capacity 1, that guards the fields below
+type fieldState struct {
+	sem chan struct{} // a lock, as a channel of capacity 1, that guards the fields below
 	scan
 	pausedAt   int64 // the last period in which a scan for a hint reached its limit
 	suggestion suggestion
@@ -48,30 +48,30 @@ type proof struct {
 // higher etag, so once no document up to absentUpTo has the field, that remains true in all later
 // snapshots.
 type scan struct {
-	clear   int64 // no document up to this etag has the field
-	witness int64 // etag of a document that had the field; 0 if none is known
-	probed  bool  // a sample has been tried
-	proven  state // the last state in which no document had the field
-	read    int64 // total number of documents examined
+	absentUpTo    int64           // no document up to this etag has the field
+	matchEtag     int64           // etag of a document that had the field; 0 if none is known
+	probed        bool            // a sample has been tried
+	absentIn      collectionState // the last state in which no document had the field
+	documentsRead int64           // total number of documents examined
 }
 
 // collectionState identifies a version of a collection. A put raises lastEtag, and deletes without
 // a put lower the count.
-type state struct{ documents, newest int64 }
+type collectionState struct{ documents, lastEtag int64 }
 
 // scanResult is the result of a scan.
-type finding uint8
+type scanResult uint8
 
 const (
-	unknown finding = iota // the scan reached its limit
+	unknown scanResult = iota // the scan reached its limit
 	present
 	absent
 )
 
 // IsEmpty reports whether source has no documents.
-func (p *Presence) IsEmpty(from Source) (empty bool, err error) {
-	err = p.in(from, func(c Collection) error {
-		documents, _, err := c.state()
+func (p *Presence) IsEmpty(source Source) (empty bool, err error) {
+	err = p.withCollection(source, func(c Collection) error {
+		documents, _, err := c.stats()
 		empty = documents == 0
 		return err
 	})
@@ -81,20 +81,20 @@ func (p *Presence) IsEmpty(from Source) (empty bool, err error) {
 // IsAbsent reports whether no document has a value at path, as defined by jsondoc.Value.Has. The
 // first call for an absent field reads the whole collection. If ctx interrupts the scan, the next
 // call resumes it.
-func (p *Presence) IsAbsent(ctx context.Context, from Source, path string) (is bool, err error) {
-	err = p.with(ctx, from, path, func(c Collection, pr *proof) error {
-		found, err := pr.look(ctx, c, path, math.MaxInt64)
-		is = found == absent
+func (p *Presence) IsAbsent(ctx context.Context, source Source, path string) (missing bool, err error) {
+	err = p.withField(ctx, source, path, func(c Collection, field *fieldState) error {
+		found, err := field.resume(ctx, c, path, math.MaxInt64)
+		missing = found == absent
 		return err
 	})
-	return is, err
+	return missing, err
 }
 
-func (p *Presence) in(from Source, fn func(Collection) error) error {
-	if from.Past != nil {
-		return Collection{Tx: from.Past, Store: p.store, Name: from.Collection}.apart(fn)
+func (p *Presence) withCollection(source Source, fn func(Collection) error) error {
+	if source.Snapshot != nil {
+		return Collection{Tx: source.Snapshot, Store: p.store, Name: source.Collection}.withOwnTx(fn)
 	}
-	return p.view(func(tx *storage.ReadTx) error { return fn(Collection{Tx: tx, Store: p.store, Name: from.Collection}) })
+	return p.view(func(tx *storage.ReadTx) error { return fn(Collection{Tx: tx, Store: p.store, Name: source.Collection}) })
 }
 
 // withField locks the state of a field and runs fn on it.
@@ -102,61 +102,61 @@ func (p *Presence) in(from Source, fn func(Collection) error) error {
 // The latest snapshot is opened after the lock is taken, so it is never older than the state. If
 // source.Snapshot has a different version of the collection, fn gets a temporary copy of only those
 // parts of the state that are also valid for older snapshots.
-func (p *Presence) with(ctx context.Context, from Source, path string, fn func(Collection, *proof) error) error {
-	pr := p.proofOf(place{from.Collection, path})
+func (p *Presence) withField(ctx context.Context, source Source, path string, fn func(Collection, *fieldState) error) error {
+	field := p.fieldStateFor(fieldKey{source.Collection, path})
 	select {
-	case pr.turn <- struct{}{}:
-		defer func() { <-pr.turn }()
+	case field.sem <- struct{}{}:
+		defer func() { <-field.sem }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if from.Past == nil {
-		return p.in(from, func(c Collection) error { return fn(c, pr) })
+	if source.Snapshot == nil {
+		return p.withCollection(source, func(c Collection) error { return fn(c, field) })
 	}
 	return p.view(func(tx *storage.ReadTx) error {
-		now, then := Collection{Tx: tx, Store: p.store, Name: from.Collection}, Collection{Tx: from.Past, Store: p.store, Name: from.Collection}
-		a, err := now.stateNow()
+		latest, past := Collection{Tx: tx, Store: p.store, Name: source.Collection}, Collection{Tx: source.Snapshot, Store: p.store, Name: source.Collection}
+		a, err := latest.currentState()
 		if err != nil {
 			return err
 		}
-		b, err := then.stateNow()
+		b, err := past.currentState()
 		switch {
 		case err != nil:
 			return err
 		case a == b:
-			return fn(now, pr)
+			return fn(latest, field)
 		}
-		older := &proof{scan: scan{witness: pr.witness, proven: pr.proven}, suggestion: pr.suggestion}
-		return then.apart(func(c Collection) error { return fn(c, older) })
+		older := &fieldState{scan: scan{matchEtag: field.matchEtag, absentIn: field.absentIn}, suggestion: field.suggestion}
+		return past.withOwnTx(func(c Collection) error { return fn(c, older) })
 	})
 }
 
-func (c Collection) stateNow() (s state, err error) {
-	s.documents, s.newest, err = c.state()
+func (c Collection) currentState() (s collectionState, err error) {
+	s.documents, s.lastEtag, err = c.stats()
 	return s, err
 }
 
-func (p *Presence) proofOf(at place) *proof {
+func (p *Presence) fieldStateFor(key fieldKey) *fieldState {
 	p.mu.RLock()
-	pr := p.proofs[at]
+	field := p.fields[key]
 	p.mu.RUnlock()
-	if pr != nil {
-		return pr
+	if field != nil {
+		return field
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if pr = p.proofs[at]; pr == nil {
-		makeRoom(p.proofs, proofsMax)
-		pr = &proof{turn: make(chan struct{}, 1)}
+	if field = p.fields[key]; field == nil {
+		evictIfFull(p.fields, fieldStatesMax)
+		field = &fieldState{sem: make(chan struct{}, 1)}
 		// Clone the strings, or they would keep a possibly long query text alive.
-		p.proofs[place{strings.Clone(at.collection), strings.Clone(at.path)}] = pr
+		p.fields[fieldKey{strings.Clone(key.collection), strings.Clone(key.path)}] = field
 	}
-	return pr
+	return field
 }
 
 // evictIfFull deletes an arbitrary entry if m has limit entries or more.
-func makeRoom[K comparable, V any](m map[K]V, most int) {
-	if len(m) < most {
+func evictIfFull[K comparable, V any](m map[K]V, limit int) {
+	if len(m) < limit {
 		return
 	}
 	for k := range m {
@@ -166,52 +166,52 @@ func makeRoom[K comparable, V any](m map[K]V, most int) {
 }
 
 // resume continues the search, scanning at most limit documents.
-func (s *scan) look(ctx context.Context, c Collection, path string, most int64) (finding, error) {
-	now, err := c.stateNow()
+func (s *scan) resume(ctx context.Context, c Collection, path string, limit int64) (scanResult, error) {
+	current, err := c.currentState()
 	if err != nil {
 		return unknown, err
 	}
-	if now == s.proven || now.newest <= s.clear {
-		s.proven = now
+	if current == s.absentIn || current.lastEtag <= s.absentUpTo {
+		s.absentIn = current
 		return absent, nil
 	}
-	if found, err := s.probe(c, now, path); found || err != nil {
+	if found, err := s.probe(c, current, path); found || err != nil {
 		return present, err
 	}
-	for doc, err := range c.after(s.clear) {
-		if err == nil && s.read%256 == 0 {
+	for doc, err := range c.after(s.absentUpTo) {
+		if err == nil && s.documentsRead%256 == 0 {
 			err = ctx.Err()
 		}
-		if most--; err != nil || most < 0 {
+		if limit--; err != nil || limit < 0 {
 			return unknown, err
 		}
-		if s.meets(doc, path) {
+		if s.check(doc, path) {
 			return present, nil
 		}
-		s.clear = doc.Etag
+		s.absentUpTo = doc.Etag
 	}
-	s.proven = now
+	s.absentIn = current
 	return absent, nil
 }
 
 // probe checks the documents most likely to have the field: the one that had it last time, the
 // newest one, and, only once, a sample.
-func (s *scan) probe(c Collection, now state, path string) (found bool, err error) {
-	for _, etag := range [...]int64{s.witness, now.newest} {
+func (s *scan) probe(c Collection, current collectionState, path string) (found bool, err error) {
+	for _, etag := range [...]int64{s.matchEtag, current.lastEtag} {
 		if etag == 0 {
 			continue
 		}
 		doc, err := first(c.after(etag - 1))
-		if err != nil || doc.Etag != 0 && s.meets(doc, path) {
+		if err != nil || doc.Etag != 0 && s.check(doc, path) {
 			return err == nil, err
 		}
 	}
-	s.witness = 0
-	if s.probed || now.documents <= hintScanMax {
+	s.matchEtag = 0
+	if s.probed || current.documents <= fieldScanMax {
 		return false, nil
 	}
-	for doc, err := range c.sample(now.documents, probeSize) {
-		if err != nil || s.meets(doc, path) {
+	for doc, err := range c.sample(current.documents, probeSize) {
+		if err != nil || s.check(doc, path) {
 			return err == nil, err
 		}
 	}
@@ -220,11 +220,11 @@ func (s *scan) probe(c Collection, now state, path string) (found bool, err erro
 }
 
 // check reports whether doc has the field, and if so remembers its etag.
-func (s *scan) meets(doc docstore.Document, path string) bool {
-	s.read++
+func (s *scan) check(doc docstore.Document, path string) bool {
+	s.documentsRead++
 	if !doc.Data.Root().Has(path) {
 		return false
 	}
-	s.witness = doc.Etag
+	s.matchEtag = doc.Etag
 	return true
 }

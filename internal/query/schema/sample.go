@@ -16,7 +16,7 @@ type Collection struct {
 }
 
 // stats returns the number of documents and the etag of the newest one.
-func (c Collection) state() (documents, newest int64, err error) {
+func (c Collection) stats() (documents, newest int64, err error) {
 	if c.Name != "" {
 		return c.Store.CollectionState(c.Tx, c.Name)
 	}
@@ -29,7 +29,7 @@ func (c Collection) state() (documents, newest int64, err error) {
 func (c Collection) after(etag int64) iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		for from, more := etag, true; more; {
-			c.release()
+			c.releasePages()
 			docs := c.Store.Since(c.Tx, from, 0)
 			if c.Name != "" {
 				docs = c.Store.InCollection(c.Tx, c.Name, from)
@@ -50,15 +50,15 @@ func (c Collection) after(etag int64) iter.Seq2[docstore.Document, error] {
 // releasePages releases the pages that Tx has read, once they reach heldBytesMax. In an encrypted
 // database those pages take memory, which is limited for each transaction. Tx must therefore not be
 // shared with other code; see withOwnTx.
-func (c Collection) release() {
+func (c Collection) releasePages() {
 	if c.Tx.HeldBytes() >= heldBytesMax {
-		c.Tx.Forget()
+		c.Tx.ReleasePages()
 	}
 }
 
 // withOwnTx runs fn in a separate transaction on the same snapshot.
-func (c Collection) apart(fn func(Collection) error) error {
-	c.Tx = c.Tx.Again()
+func (c Collection) withOwnTx(fn func(Collection) error) error {
+	c.Tx = c.Tx.Clone()
 	defer c.Tx.Close()
 	return fn(c)
 }
@@ -82,17 +82,17 @@ func (c Collection) sample(total, size int64) iter.Seq2[docstore.Document, error
 		return c.after(0)
 	}
 	return func(yield func(docstore.Document, error) bool) {
-		parts := max(1, min(partsMax, size/partSampleMin, 2*passedMax/total))
-		chance := rand.New(rand.NewPCG(uint64(total), uint64(size)))
+		parts := max(1, min(partsMax, size/partSampleMin, 2*skippedKeysMax/total))
+		rng := rand.New(rand.NewPCG(uint64(total), uint64(size)))
 		oldest, err := first(c.after(0))
 		from := oldest.Etag - 1
 		for i := int64(0); i < parts && err == nil; i++ {
-			c.release()
+			c.releasePages()
 			var last docstore.Document
-			if last, err = first(c.Store.NewestPast(c.Tx, c.Name, int(total-total*(i+1)/parts))); err != nil {
+			if last, err = first(c.Store.NewestSkipping(c.Tx, c.Name, int(total-total*(i+1)/parts))); err != nil {
 				break
 			}
-			if !c.samplePart(from, last.Etag, size*(i+1)/parts-size*i/parts, chance, yield) {
+			if !c.samplePart(from, last.Etag, size*(i+1)/parts-size*i/parts, rng, yield) {
 				return
 			}
 			from = last.Etag
@@ -106,8 +106,8 @@ func (c Collection) sample(total, size int64) iter.Seq2[docstore.Document, error
 // samplePart yields count documents with etags in the range (from, last]. The steps have random
 // jitter, because with equal steps the sample could contain only one of two alternating kinds of
 // documents.
-func (c Collection) samplePart(from, last, share int64, chance *rand.Rand, yield func(docstore.Document, error) bool) (more bool) {
-	taken := make(map[int64]bool, share)
+func (c Collection) samplePart(from, last, count int64, rng *rand.Rand, yield func(docstore.Document, error) bool) (more bool) {
+	taken := make(map[int64]bool, count)
 	take := func(doc docstore.Document, err error) bool {
 		if err == nil && taken[doc.Etag] {
 			return true
@@ -115,11 +115,11 @@ func (c Collection) samplePart(from, last, share int64, chance *rand.Rand, yield
 		taken[doc.Etag] = true
 		return yield(doc, err) && err == nil
 	}
-	step := float64(last-from) / float64(share)
-	for i := range share {
-		at := from + int64(step*(float64(i)+chance.Float64()))
+	step := float64(last-from) / float64(count)
+	for i := range count {
+		at := from + int64(step*(float64(i)+rng.Float64()))
 		// Always include the last document: a recently added field exists only in the newest ones.
-		if i == share-1 {
+		if i == count-1 {
 			at = last - 1
 		}
 		if !take(first(c.after(min(at, last-1)))) {
@@ -128,7 +128,7 @@ func (c Collection) samplePart(from, last, share int64, chance *rand.Rand, yield
 	}
 	// Make up for steps that fell into the same gap and found the same document.
 	for doc, err := range c.after(from) {
-		if err == nil && (int64(len(taken)) >= share || doc.Etag > last) {
+		if err == nil && (int64(len(taken)) >= count || doc.Etag > last) {
 			break
 		}
 		if !take(doc, err) {

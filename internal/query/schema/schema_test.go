@@ -18,29 +18,29 @@ import (
 )
 
 // fixture is a document store with the collection Things.
-type things struct {
+type fixture struct {
 	*schema.Presence
 	t     *testing.T
 	env   *storage.Env
 	store *docstore.Store
 }
 
-var all = schema.Source{Collection: "Things"}
+var thingsSource = schema.Source{Collection: "Things"}
 
-func newThings(t *testing.T) *things {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	return newThingsWith(t, storagetest.Options(memfs.New(memfs.WithoutCrashes())))
+	return newFixtureWith(t, storagetest.Options(memfs.New(memfs.WithoutCrashes())))
 }
 
-func newThingsWith(t *testing.T, o storage.Options) *things {
+func newFixtureWith(t *testing.T, o storage.Options) *fixture {
 	t.Helper()
-	s := &things{t: t, env: storagetest.OpenWith(t, o)}
+	s := &fixture{t: t, env: storagetest.OpenWith(t, o)}
 	s.store = docstore.New(docstore.Options{NodeTag: "A", DatabaseID: strings.Repeat("A", 22), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2))})
 	s.Presence = schema.NewPresence(s.store, s.env.View)
 	return s
 }
 
-func (s *things) must(err error) {
+func (s *fixture) must(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
@@ -49,7 +49,7 @@ func (s *things) must(err error) {
 
 // put writes n documents. doc returns the numeric part of each document's ID, and its fields as
 // JSON.
-func (s *things) put(n int, doc func(i int) (id int, fields string)) {
+func (s *fixture) put(n int, doc func(i int) (id int, fields string)) {
 	s.t.Helper()
 	s.must(s.env.Update(func(tx *storage.WriteTx) error {
 		for i := range n {
@@ -66,7 +66,7 @@ func (s *things) put(n int, doc func(i int) (id int, fields string)) {
 	}))
 }
 
-func (s *things) describe(sample int) (d *schema.Description, byPath map[string]*schema.Field) {
+func (s *fixture) describe(sample int) (d *schema.Description, byPath map[string]*schema.Field) {
 	s.t.Helper()
 	s.must(s.env.View(func(tx *storage.ReadTx) (err error) {
 		d, err = schema.Describe(s.t.Context(), schema.Collection{Tx: tx, Store: s.store, Name: "things"}, schema.Options{Sample: sample})
@@ -80,8 +80,8 @@ func (s *things) describe(sample int) (d *schema.Description, byPath map[string]
 }
 
 // One document consumes half of all etags, and the other documents alternate between two kinds.
-func TestDescribe_SamplesEveryAgeAlike(t *testing.T) {
-	s := newThings(t)
+func TestDescribe_SamplesOldAndNewDocumentsEvenly(t *testing.T) {
+	s := newFixture(t)
 	s.put(800, func(i int) (int, string) { return i, fmt.Sprintf(`"Quarter%d":1,"Kind%d":1`, i/200, i%2) })
 	s.put(800, func(int) (int, string) { return -1, `"Newest":1` })
 	d, fields := s.describe(200)
@@ -96,7 +96,7 @@ func TestDescribe_SamplesEveryAgeAlike(t *testing.T) {
 }
 
 func TestDescribe_IsBounded(t *testing.T) {
-	s := newThings(t)
+	s := newFixture(t)
 	names := func(n int) string {
 		list := make([]string, n)
 		for i := range list {
@@ -118,19 +118,19 @@ func TestDescribe_IsBounded(t *testing.T) {
 }
 
 func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
-	s := newThings(t)
+	s := newFixture(t)
 	f := func(want bool, readMax int64) {
 		t.Helper()
-		before := s.Read("Things", "Late")
-		got, err := s.IsAbsent(t.Context(), all, "Late")
-		if read := s.Read("Things", "Late") - before; got != want || err != nil || read > readMax {
+		before := s.DocumentsRead("Things", "Late")
+		got, err := s.IsAbsent(t.Context(), thingsSource, "Late")
+		if read := s.DocumentsRead("Things", "Late") - before; got != want || err != nil || read > readMax {
 			t.Errorf("absent: %t, %v, after %d documents; want %t after %d at most", got, err, read, want, readMax)
 		}
 	}
 	s.put(300, func(i int) (int, string) { return i, `"A":1` })
-	ended, cancel := context.WithCancel(t.Context())
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if absent, err := s.IsAbsent(ended, all, "Late"); absent || !errors.Is(err, context.Canceled) {
+	if absent, err := s.IsAbsent(canceled, thingsSource, "Late"); absent || !errors.Is(err, context.Canceled) {
 		t.Errorf("with a canceled context: %t, %v", absent, err)
 	}
 	f(true, 301)
@@ -148,14 +148,14 @@ func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
 func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
 	o := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
 	o.NoMapping, o.TxPageBytesMax = true, 2<<20
-	s := newThingsWith(t, o)
+	s := newFixtureWith(t, o)
 	for batch := range 8 {
 		s.put(200, func(i int) (int, string) { return batch*200 + i, `"A":"` + strings.Repeat("x", 1500) + `"` })
 	}
 	s.must(s.env.Close()) // Reopen, so that the pages are read from the file.
 	s.env = storagetest.OpenWith(t, o)
 	s.Presence = schema.NewPresence(s.store, s.env.View)
-	if absent, err := s.IsAbsent(t.Context(), all, "B"); !absent || err != nil {
+	if absent, err := s.IsAbsent(t.Context(), thingsSource, "B"); !absent || err != nil {
 		t.Errorf("absent: %t, %v", absent, err)
 	}
 	for _, size := range []int{1000, 1600} {
@@ -166,11 +166,11 @@ func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
 }
 
 // fieldPaths implements schema.QueryFields for a fixed list of paths.
-type paths []string
+type fieldPaths []string
 
-func (p paths) NamesHash() uint64 { return uint64(len(p[0])) }
+func (p fieldPaths) NamesHash() uint64 { return uint64(len(p[0])) }
 
-func (p paths) Mentions() (list []schema.Mention) {
+func (p fieldPaths) Mentions() (list []schema.Mention) {
 	for _, path := range p {
 		list = append(list, schema.Mention{Path: path})
 	}
@@ -178,19 +178,19 @@ func (p paths) Mentions() (list []schema.Mention) {
 }
 
 func TestHints_CostNothingWithoutMistakes(t *testing.T) {
-	s := newThings(t)
+	s := newFixture(t)
 	s.put(1, func(i int) (int, string) { return i, `"A":1` })
-	names, now, ctx := schema.Names(paths{"A"}), time.Now(), t.Context()
-	if allocs := testing.AllocsPerRun(10, func() { _, _ = s.Hints(ctx, all, names, now) }); allocs > 0 || s.Read("Things", "A") != 1 {
-		t.Errorf("%v allocations, %d documents read", allocs, s.Read("Things", "A"))
+	names, now, ctx := schema.QueryFields(fieldPaths{"A"}), time.Now(), t.Context()
+	if allocs := testing.AllocsPerRun(10, func() { _, _ = s.Hints(ctx, thingsSource, names, now) }); allocs > 0 || s.DocumentsRead("Things", "A") != 1 {
+		t.Errorf("%v allocations, %d documents read", allocs, s.DocumentsRead("Things", "A"))
 	}
 }
 
-func TestHints_SayNoDocumentOnlyAfterAll(t *testing.T) {
+func TestHints_ReportAbsenceOnlyAfterFullScan(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs more documents than a hint reads")
 	}
-	s := newThings(t)
+	s := newFixture(t)
 	s.put(15_000, func(i int) (int, string) {
 		if i == 14_000 {
 			return i, `"Prize":1,"Rare":1`
@@ -200,7 +200,7 @@ func TestHints_SayNoDocumentOnlyAfterAll(t *testing.T) {
 	now := time.Now()
 	f := func(want ...string) {
 		t.Helper()
-		hints, err := s.Hints(t.Context(), all, paths{"Prize", "Prise", "Rare", "Other"}, now)
+		hints, err := s.Hints(t.Context(), thingsSource, fieldPaths{"Prize", "Prise", "Rare", "Other"}, now)
 		var got []string
 		for _, h := range hints {
 			got = append(got, h.Message)

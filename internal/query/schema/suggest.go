@@ -12,9 +12,9 @@ import (
 
 // suggestion is the field that was probably meant instead of an absent one.
 type suggestion struct {
-	made       bool
+	computed   bool
 	period     int64
-	of         state
+	state      collectionState
 	collection string // spelled as in its documents
 	path       string // empty if no field is similar
 	dotted     bool   // a field has the whole dotted path as its name
@@ -22,9 +22,9 @@ type suggestion struct {
 
 // updateSuggestion brings the suggestion of a field up to date. That needs a sample, so it is done
 // at most once per period, and only if the collection has changed.
-func (h *hinter) suggest(ctx context.Context, c Collection, pr *proof, path string) error {
-	now, err := c.stateNow()
-	if s := pr.suggestion; err != nil || s.made && (s.period == h.period || s.of == now) {
+func (h *hintBuilder) updateSuggestion(ctx context.Context, c Collection, field *fieldState, path string) error {
+	current, err := c.currentState()
+	if s := field.suggestion; err != nil || s.computed && (s.period == h.period || s.state == current) {
 		return err
 	}
 	if h.sample == nil {
@@ -32,8 +32,8 @@ func (h *hinter) suggest(ctx context.Context, c Collection, pr *proof, path stri
 			return err
 		}
 	}
-	pr.suggestion = suggestion{made: true, period: h.period, of: now, collection: h.sample.Collection, path: h.sample.nearest(path)}
-	pr.suggestion.dotted = strings.Contains(path, ".") && h.sample.root.fields[path] != nil
+	field.suggestion = suggestion{computed: true, period: h.period, state: current, collection: h.sample.Collection, path: h.sample.nearest(path)}
+	field.suggestion.dotted = strings.Contains(path, ".") && h.sample.root.fields[path] != nil
 	return nil
 }
 
@@ -60,8 +60,8 @@ func (d *Description) nearest(path string) string {
 		}
 	}
 	for _, f := range d.Fields {
-		if inner := f.follow(names); inner != nil {
-			return inner.Path
+		if child := f.follow(names); child != nil {
+			return child.Path
 		}
 	}
 	return ""
@@ -74,14 +74,14 @@ func (f *Field) follow(names []string) *Field {
 		for f.fields == nil && f.items != nil { // Paths pass through arrays implicitly.
 			f = f.items
 		}
-		inner := f.fields[name]
-		if inner == nil && f.fields != nil {
-			inner = f.fields[spelling.Meant(name, slices.Sorted(maps.Keys(f.fields))...)]
+		child := f.fields[name]
+		if child == nil && f.fields != nil {
+			child = f.fields[spelling.Suggest(name, slices.Sorted(maps.Keys(f.fields))...)]
 		}
-		if inner == nil {
+		if child == nil {
 			return nil
 		}
-		f = inner
+		f = child
 	}
 	return f
 }

@@ -52,8 +52,8 @@ func (u *run) newLazy(v jsondoc.Value, id string) lib.TJSValue {
 	if isException(obj) {
 		return obj
 	}
-	lib.XJS_SetOpaque(r.tls, obj, r.objects+uintptr(len(u.objects)))
-	u.objects = append(u.objects, lazy{value: v, id: id, filled: v.Len() == 0})
+	lib.XJS_SetOpaque(r.tls, obj, r.objectBase+uintptr(len(u.objects)))
+	u.objects = append(u.objects, lazyObject{value: v, id: id, materialized: v.Len() == 0})
 	return obj
 }
 
@@ -83,7 +83,7 @@ func (u *run) buildArray(v jsondoc.Value) lib.TJSValue {
 
 // exactDigitsMax is the number of digits up to which distinct decimal numbers convert to distinct
 // float64 values.
-const digitsExactMax = 15
+const exactDigitsMax = 15
 
 func (u *run) buildNumber(v jsondoc.Value) lib.TJSValue {
 	if n, ok := v.Int64(); ok && n >= math.MinInt32 && n <= math.MaxInt32 && string(v.Raw()) != "-0" {
@@ -91,26 +91,26 @@ func (u *run) buildNumber(v jsondoc.Value) lib.TJSValue {
 	}
 	f, _ := v.Float64()
 	raw := v.Raw()
-	if len(raw) > digitsExactMax {
-		u.keepExact(f, string(raw))
-	} else if !u.in.Spelled {
+	if len(raw) > exactDigitsMax {
+		u.rememberExactText(f, string(raw))
+	} else if !u.in.PreserveNumberText {
 		return jsFloat(f)
 	}
 	u.numbers = append(u.numbers, v)
-	return jsFloatFrom(f, uint32(len(u.numbers)))
+	return jsFloatWithSource(f, uint32(len(u.numbers)))
 }
 
 // rememberExactText records the text of a number that may have more digits than a float64 holds, so
 // that a script can move and copy the number without loss. It also records long numbers that a
 // float64 holds exactly, so that they are not printed with the digits of another number.
-func (u *run) keepExact(f float64, raw string) {
-	if u.exact == nil {
-		u.exact = map[float64]string{}
+func (u *run) rememberExactText(f float64, raw string) {
+	if u.exactText == nil {
+		u.exactText = map[float64]string{}
 	}
-	if had, ok := u.exact[f]; ok && had != raw {
+	if previous, ok := u.exactText[f]; ok && previous != raw {
 		raw = "" // Two numbers round to the same float64, so it is unknown which one the script means.
 	}
-	u.exact[f] = raw
+	u.exactText[f] = raw
 }
 
 // appendNumber appends f as JSON.stringify does: according to Number::toString in ECMA-262, or as

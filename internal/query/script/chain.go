@@ -22,22 +22,22 @@ type Insertion struct {
 // compile, or a chain may stay strict. If the result does not compile, the caller should fall back
 // to the original source.
 func OptionalChains(source string) []Insertion {
-	c := chains{open: make([]chain, 1, 8)}
+	c := chainScanner{stack: make([]chain, 1, 8)}
 	for _, t := range javascript.Tokens(source) {
 		c.token(t)
 		c.last = t
 	}
 	c.end("")
-	slices.SortFunc(c.found, func(a, b Insertion) int { return a.Off - b.Off })
-	return c.found
+	slices.SortFunc(c.insertions, func(a, b Insertion) int { return a.Off - b.Off })
+	return c.insertions
 }
 
 // chainScanner finds the access chains in a sequence of tokens. It keeps a stack with one chain for
 // each open bracket.
-type chains struct {
-	last  javascript.Token
-	open  []chain
-	found []Insertion
+type chainScanner struct {
+	last       javascript.Token
+	stack      []chain
+	insertions []Insertion
 }
 
 // chain is a value followed by member accesses and calls, such as a.b[c].d(e).
@@ -46,19 +46,19 @@ type chain struct {
 	pending []Insertion
 }
 
-func (c *chains) top() *chain { return &c.open[len(c.open)-1] }
+func (c *chainScanner) top() *chain { return &c.stack[len(c.stack)-1] }
 
 // end finishes the chain of the innermost bracket. operator is the operator that follows it, if
 // any.
-func (c *chains) end(operator string) {
+func (c *chainScanner) end(operator string) {
 	t := c.top()
-	if !t.strict && !assigns(operator) {
-		c.found = append(c.found, t.pending...)
+	if !t.strict && !isAssignment(operator) {
+		c.insertions = append(c.insertions, t.pending...)
 	}
 	t.pending, t.strict = t.pending[:0], false
 }
 
-func assigns(operator string) bool {
+func isAssignment(operator string) bool {
 	switch operator {
 	case "==", "===", "!=", "!==", "<=", ">=", "=>", "":
 		return false
@@ -66,21 +66,21 @@ func assigns(operator string) bool {
 	return operator == "++" || operator == "--" || strings.HasSuffix(operator, "=")
 }
 
-func (c *chains) token(t javascript.Token) {
+func (c *chainScanner) token(t javascript.Token) {
 	switch t.Kind {
 	case javascript.Name:
 		c.name(t)
 	case javascript.Template:
 		c.template(t)
-	case javascript.Sign:
-		c.sign(t)
+	case javascript.Punctuator:
+		c.punctuator(t)
 	default:
 		c.begin()
 	}
 }
 
 // begin starts a new chain at the current token.
-func (c *chains) begin() {
+func (c *chainScanner) begin() {
 	if c.last.EndsValue { // The previous statement ended without a semicolon.
 		c.end("")
 	}
@@ -90,7 +90,7 @@ func (c *chains) begin() {
 }
 
 // name handles an identifier: a variable, a member name or a keyword.
-func (c *chains) name(t javascript.Token) {
+func (c *chainScanner) name(t javascript.Token) {
 	switch {
 	case c.last.Is("."):
 		c.top().pending = append(c.top().pending, Insertion{c.last.Off, "?"})
@@ -104,7 +104,7 @@ func (c *chains) name(t javascript.Token) {
 
 // template handles a text part of a template literal. The code between two parts is treated like
 // the inside of a bracket.
-func (c *chains) template(t javascript.Token) {
+func (c *chainScanner) template(t javascript.Token) {
 	if t.Text[0] == '}' {
 		c.close()
 	} else if c.last.EndsValue { // a tagged template
@@ -113,13 +113,13 @@ func (c *chains) template(t javascript.Token) {
 		c.begin()
 	}
 	if !t.EndsValue {
-		c.open = append(c.open, chain{})
+		c.stack = append(c.stack, chain{})
 	}
 }
 
 // punctuator handles a bracket or an operator. A dot continues the chain, and so does a bracket
 // after a value. Anything else ends it.
-func (c *chains) sign(t javascript.Token) {
+func (c *chainScanner) punctuator(t javascript.Token) {
 	switch t.Text {
 	case "(", "[", "{":
 		switch {
@@ -128,7 +128,7 @@ func (c *chains) sign(t javascript.Token) {
 		case t.Text == "[":
 			c.top().pending = append(c.top().pending, Insertion{t.Off, "?."})
 		}
-		c.open = append(c.open, chain{})
+		c.stack = append(c.stack, chain{})
 	case ")", "]", "}":
 		c.close()
 		if t.Text == "}" {
@@ -150,9 +150,9 @@ func (c *chains) sign(t javascript.Token) {
 }
 
 // close pops the innermost bracket.
-func (c *chains) close() {
+func (c *chainScanner) close() {
 	c.end("")
-	if len(c.open) > 1 { // If brackets are unbalanced, the engine reports the error.
-		c.open = c.open[:len(c.open)-1]
+	if len(c.stack) > 1 { // If brackets are unbalanced, the engine reports the error.
+		c.stack = c.stack[:len(c.stack)-1]
 	}
 }

@@ -51,7 +51,7 @@ func TestOptionalChains(t *testing.T) {
 }
 
 // If all members exist, the original and the rewritten source give the same result.
-func TestOptionalChains_ChangeNothingElse(t *testing.T) {
+func TestOptionalChains_PreserveResults(t *testing.T) {
 	e := newEngine(t, 1)
 	in := script.Input{Document: parse(t, order())}
 	for _, source := range []string{

@@ -16,15 +16,15 @@ func (r *runtime) nativeEmit(args []lib.TJSValue) lib.TJSValue {
 	u := r.run
 	host, ok := u.in.Host.(Emitter)
 	if !ok || len(args) != 2 || tagOf(args[0]) != lib.EJS_TAG_INT {
-		return u.throwHostError(&NotOfferedError{Name: "$emit"})
+		return u.throwHostError(&UnavailableFunctionError{Name: "$emit"})
 	}
-	p := printer{u: u, nulls: u.in.Nulls, out: r.emitted[:0]}
-	r.emitted = nil // A getter of the value may call $emit too, and must not share the buffer.
-	text, err := p.whole(args[1])
+	p := printer{u: u, undefinedAsNull: u.in.UndefinedAsNull, out: r.emitBuf[:0]}
+	r.emitBuf = nil // A getter of the value may call $emit too, and must not share the buffer.
+	text, err := p.print(args[1])
 	if err == nil {
-		err = u.guarded(func() error { return host.Emit(int(intOf(args[0])), text) })
+		err = u.capturePanic(func() error { return host.Emit(int(intOf(args[0])), text) })
 	}
-	if r.emitted = p.out; err != nil {
+	if r.emitBuf = p.out; err != nil {
 		return u.throwHostError(err)
 	}
 	return jsUndefined()

@@ -21,17 +21,17 @@ type Options struct {
 
 // Engine compiles scripts and runs them on a pool of runtimes. It is safe for concurrent use.
 type Engine struct {
-	now    func() time.Time
-	slots  chan struct{} // semaphore with one token for each non-urgent run in progress
-	urgent chan struct{} // a separate semaphore for urgent runs
+	now         func() time.Time
+	slots       chan struct{} // semaphore with one token for each non-urgent run in progress
+	urgentSlots chan struct{} // a separate semaphore for urgent runs
 	// background holds a token for each background run that has a slot or is waiting for one.
 	// slotFreed wakes the waiting ones.
-	background, freed chan struct{}
-	prelude           []byte // bytecode; set by the first compilation, so before any program can run
+	background, slotFreed chan struct{}
+	prelude               []byte // bytecode; set by the first compilation, so before any program can run
 
 	mu       sync.Mutex
 	idle     []*runtime // a stack: the most recently used runtime is reused first, because its memory is warm
-	made     int        // runtimes created since New
+	created  int        // runtimes created since New
 	closed   bool
 	programs map[programKey]*Program
 	// programBytes is the total size of the cached programs.
@@ -68,8 +68,8 @@ func New(o Options) *Engine {
 	}
 	half := max(1, o.RuntimesMax/2)
 	return &Engine{
-		now: o.Now, slots: make(chan struct{}, o.RuntimesMax), urgent: make(chan struct{}, goruntime.GOMAXPROCS(0)),
-		background: make(chan struct{}, half), freed: make(chan struct{}, half),
+		now: o.Now, slots: make(chan struct{}, o.RuntimesMax), urgentSlots: make(chan struct{}, goruntime.GOMAXPROCS(0)),
+		background: make(chan struct{}, half), slotFreed: make(chan struct{}, half),
 		programs: map[programKey]*Program{}, programsMax: o.ProgramsMax,
 	}
 }
@@ -96,7 +96,7 @@ func (e *Engine) Close() {
 func (e *Engine) Stats() Stats {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return Stats{Idle: len(e.idle), Made: e.made, Programs: len(e.programs)}
+	return Stats{Idle: len(e.idle), Made: e.created, Programs: len(e.programs)}
 }
 
 // Compile compiles source, or returns the cached program for the same source and kind. It returns a
@@ -104,7 +104,7 @@ func (e *Engine) Stats() Stats {
 // deeply.
 func (e *Engine) Compile(source string, kind Kind) (*Program, error) {
 	if len(source) > SourceBytesMax {
-		return nil, (&run{}).overLimit(SourceBytes)
+		return nil, (&run{}).limitError(SourceBytes)
 	}
 	key := programKey{kind, source}
 	e.mu.Lock()
@@ -179,27 +179,27 @@ func (e *Engine) compile(source string, kind Kind) (p *Program, err error) {
 //   - an *EngineError if the engine failed;
 //   - the host's error, unchanged, if it is one that scripts cannot catch (see Host).
 func (e *Engine) Run(ctx context.Context, p *Program, in Input) (Result, error) {
-	if result, ok := p.quick(&in); ok {
+	if result, ok := p.runFast(&in); ok {
 		return result, nil
 	}
 	if err := e.acquire(ctx, &in); err != nil {
 		return Result{}, err
 	}
 	defer e.release(&in)
-	r, err := e.take()
+	r, err := e.getRuntime()
 	if err != nil {
 		return Result{}, err
 	}
 	if in.Now.IsZero() {
 		in.Now = e.now()
 	}
-	result, clean, err := r.execute(ctx, p, in)
-	e.give(r, clean)
+	result, reusable, err := r.execute(ctx, p, in)
+	e.putRuntime(r, reusable)
 	return result, err
 }
 
 // getRuntime returns an idle runtime, or creates one.
-func (e *Engine) take() (*runtime, error) {
+func (e *Engine) getRuntime() (*runtime, error) {
 	e.mu.Lock()
 	if e.closed {
 		e.mu.Unlock()
@@ -211,7 +211,7 @@ func (e *Engine) take() (*runtime, error) {
 		e.mu.Unlock()
 		return r, nil
 	}
-	e.made++
+	e.created++
 	e.mu.Unlock()
 	r, err := newRuntime()
 	if err != nil {
@@ -225,9 +225,9 @@ func (e *Engine) take() (*runtime, error) {
 }
 
 // putRuntime returns r to the pool if it is reusable, and discards it otherwise.
-func (e *Engine) give(r *runtime, clean bool) {
+func (e *Engine) putRuntime(r *runtime, reusable bool) {
 	e.mu.Lock()
-	keep := clean && !e.closed
+	keep := reusable && !e.closed
 	if keep {
 		e.idle = append(e.idle, r)
 	}

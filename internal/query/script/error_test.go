@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-func TestCompile_SaysWhereItStopped(t *testing.T) {
+func TestCompile_ReportsErrorPosition(t *testing.T) {
 	e := newEngine(t, 1)
 	f := func(source string, line, col int, caret string) {
 		t.Helper()
@@ -32,7 +32,7 @@ func TestCompile_SaysWhereItStopped(t *testing.T) {
 	f("if (this.x) {", 1, 14, "  if (this.x) {\n               ^")
 }
 
-func TestRun_SaysWhereItThrew(t *testing.T) {
+func TestRun_ReportsExceptionPosition(t *testing.T) {
 	e := newEngine(t, 1)
 	_, err := patch(t, e, "function f(x) {\n  x.y.z = 1;\n}\noutput('before', {a: 1});\nf({});", script.Input{})
 	se := new(script.ScriptError)
@@ -58,14 +58,14 @@ func TestRun_SaysWhereItThrew(t *testing.T) {
 }
 
 // fakeHost returns fixed results and records the calls that it receives.
-type host struct {
+type fakeHost struct {
 	t     *testing.T
 	calls []string
 }
 
 var errDisk = errors.New("disk is gone")
 
-func (h *host) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
+func (h *fakeHost) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	call := name
 	for _, a := range args {
 		call += " " + string(a.Doc.Text())
@@ -83,13 +83,13 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 	case "panic":
 		panic("host")
 	default:
-		return script.Value{}, &script.NotOfferedError{Name: name}
+		return script.Value{}, &script.UnavailableFunctionError{Name: name}
 	}
 }
 
 func TestRun_CallsItsHost(t *testing.T) {
 	e := newEngine(t, 1)
-	h := &host{t: t}
+	h := &fakeHost{t: t}
 	got, err := patch(t, e, `
 		const other = load('users/2');
 		this.r = [id(this), id(other), id({}), id(other.o), put('users/', {v: this.x, w: other}, null)];
@@ -119,11 +119,11 @@ func TestRun_CallsItsHost(t *testing.T) {
 // A host error that scripts may not handle ends the run, even inside try and catch.
 func TestRun_ReturnsFatalErrorsOfItsHost(t *testing.T) {
 	e := newEngine(t, 1)
-	_, err := patch(t, e, `try { counter('a', 'b') } catch (e) {} finally { this.x = 1 }`, script.Input{Host: &host{t: t}})
+	_, err := patch(t, e, `try { counter('a', 'b') } catch (e) {} finally { this.x = 1 }`, script.Input{Host: &fakeHost{t: t}})
 	if !errors.Is(err, errDisk) {
 		t.Errorf("got %v, want %v", err, errDisk)
 	}
-	wantUntouched(t, e)
+	wantCleanRuntime(t, e)
 }
 
 func TestRun_IsDeterministic(t *testing.T) {

@@ -101,11 +101,11 @@ func (e *LimitError) Error() string {
 
 // UnavailableFunctionError reports a call of a function that is not available in the context in
 // which the script runs.
-type NotOfferedError struct{ Name string }
+type UnavailableFunctionError struct{ Name string }
 
-func (e *NotOfferedError) Kind() fault.Kind { return fault.Invalid }
+func (e *UnavailableFunctionError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *NotOfferedError) Error() string {
+func (e *UnavailableFunctionError) Error() string {
 	return e.Name + "() is not offered where this script runs"
 }
 
@@ -135,7 +135,7 @@ func excerpt(text string, line, col int) string {
 		_, text, _ = strings.Cut(text, "\n")
 	}
 	text, _, _ = strings.Cut(text, "\n")
-	chars := []rune(strings.Map(visible, strings.TrimSuffix(text, "\r")))
+	chars := []rune(strings.Map(sanitizeRune, strings.TrimSuffix(text, "\r")))
 	at := min(max(col-1, 0), len(chars))
 	from, to := max(0, at-excerptCharsMax), min(len(chars), at+excerptCharsMax)
 	shown := string(chars[from:to])
@@ -148,7 +148,7 @@ const excerptCharsMax = 60
 
 // sanitizeRune replaces characters that would misalign the caret or move the terminal's cursor with
 // a space.
-func visible(r rune) rune {
+func sanitizeRune(r rune) rune {
 	if r < ' ' || r == 0x7f || r == utf8.RuneError {
 		return ' '
 	}

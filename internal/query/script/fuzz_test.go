@@ -33,7 +33,7 @@ var grammar = map[string][]string{
 }
 
 // generate expands symbol randomly. depth limits the recursion.
-func program(r *rand.Rand, symbol string, depth int) string {
+func generate(r *rand.Rand, symbol string, depth int) string {
 	forms := grammar[symbol]
 	form := forms[r.IntN(len(forms))]
 	if depth <= 0 && symbol == "e" {
@@ -53,7 +53,7 @@ func program(r *rand.Rand, symbol string, depth int) string {
 			form = rest
 			continue
 		}
-		part := program(r, rest[:1], depth-1)
+		part := generate(r, rest[:1], depth-1)
 		if rest[:1] == "n" && strings.ContainsAny(part, " 0") {
 			part = "z"
 		}
@@ -70,7 +70,7 @@ func FuzzRun(f *testing.F) {
 	}
 	e := newEngine(f, 1)
 	f.Fuzz(func(t *testing.T, seed uint64) {
-		source := program(rand.New(rand.NewPCG(seed, 1)), "s", 7)
+		source := generate(rand.New(rand.NewPCG(seed, 1)), "s", 7)
 		doc := parse(t, `{"a":1.0,"b":{"a":{"b":9007199254740993}},"list":[1,2.0,{"a":[]}],"length":3}`)
 		got, err := patch(t, e, source, script.Input{Document: doc, Args: doc, Limits: script.Limits{
 			Steps: 2000, Time: 2 * time.Second, MemoryBytes: 4 << 20, OutputBytes: 4096, ResultBytes: 1 << 20,
@@ -86,6 +86,6 @@ func FuzzRun(f *testing.F) {
 		case fault.Of(err) == fault.Internal || errors.As(err, new(*script.EngineError)):
 			t.Errorf("seed %d: %s\nended with %v", seed, source, err)
 		}
-		wantUntouched(t, e)
+		wantCleanRuntime(t, e)
 	})
 }

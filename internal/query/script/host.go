@@ -39,7 +39,7 @@ type Action struct {
 
 // isWriteFunction reports whether the named host function writes, so that its calls are recorded as
 // actions.
-func writes(name string) bool {
+func isWriteFunction(name string) bool {
 	return slices.Contains([]string{
 		"put", "del", "incrementCounter", "deleteCounter", "timeseries.append", "timeseries.delete", "timeseries.increment",
 		"attachments.delete", "attachments.copyFrom", "attachments.remote", "archived.archiveAt", "archived.unarchive",
@@ -56,17 +56,17 @@ func (r *runtime) natives() []func(args []lib.TJSValue) lib.TJSValue {
 
 // newFunction wraps f as a JavaScript function.
 func (r *runtime) newFunction(f func(args []lib.TJSValue) lib.TJSValue) lib.TJSValue {
-	enter := func(_ *libc.TLS, _ uintptr, _ lib.TJSValue, argc int32, argv uintptr) lib.TJSValue {
+	trampoline := func(_ *libc.TLS, _ uintptr, _ lib.TJSValue, argc int32, argv uintptr) lib.TJSValue {
 		if r.run == nil {
 			return jsUndefined()
 		}
 		args := make([]lib.TJSValue, argc)
 		for i := range args {
-			args[i] = *(*lib.TJSValue)(at(argv + uintptr(i*valueBytes)))
+			args[i] = *(*lib.TJSValue)(pointerAt(argv + uintptr(i*valueBytes)))
 		}
 		return f(args)
 	}
-	return lib.XJS_NewCFunction2(r.tls, r.ctx, r.callback(enter), copyIn(r, ""), 0, lib.EJS_CFUNC_generic, 0)
+	return lib.XJS_NewCFunction2(r.tls, r.ctx, r.callback(trampoline), copyIn(r, ""), 0, lib.EJS_CFUNC_generic, 0)
 }
 
 // nativeID returns the document ID if its argument is the root object of a document, and undefined
@@ -90,10 +90,10 @@ func (r *runtime) nativeRandom([]lib.TJSValue) lib.TJSValue { return jsFloat(r.r
 // nativeOutput records one line of output, which the prelude has converted to a string.
 func (r *runtime) nativeOutput(args []lib.TJSValue) lib.TJSValue {
 	u := r.run
-	line, _ := r.text(args[0])
+	line, _ := r.toString(args[0])
 	if u.outputBytes += len(line) + 1; u.outputBytes > u.limits.OutputBytes {
-		u.stop = u.overLimit(OutputBytes)
-		return r.throwFatal(u.stop.Error())
+		u.stopErr = u.limitError(OutputBytes)
+		return r.throwFatal(u.stopErr.Error())
 	}
 	u.output = append(u.output, line)
 	return jsUndefined()
@@ -111,7 +111,7 @@ func (r *runtime) nativeRaw(args []lib.TJSValue) lib.TJSValue {
 	}
 	v := o.value
 	for _, arg := range args[1:] {
-		name, _ := r.text(arg)
+		name, _ := r.toString(arg)
 		field, ok := v.Field(name)
 		if !ok {
 			return jsUndefined()
@@ -127,7 +127,7 @@ func (r *runtime) nativeRaw(args []lib.TJSValue) lib.TJSValue {
 // nativeClass returns the engine's internal class of its argument, which a script cannot fake.
 func (r *runtime) nativeClass(args []lib.TJSValue) lib.TJSValue {
 	// Scripts that fill arrays pass through here, so sample the memory use.
-	r.run.mostBytes = max(r.run.mostBytes, r.usedBytes())
+	r.run.peakBytes = max(r.run.peakBytes, r.usedBytes())
 	class := "other"
 	if len(args) > 0 && isObject(args[0]) {
 		switch id := int(lib.XJS_GetClassID(r.tls, args[0])); {
@@ -148,9 +148,9 @@ func (r *runtime) nativeClass(args []lib.TJSValue) lib.TJSValue {
 // check the time limit and the context periodically.
 func (r *runtime) nativeVisit(args []lib.TJSValue) lib.TJSValue {
 	u := r.run
-	*r.counter()++ // Do not count this call as a step of the script.
-	if u.visits++; u.visits%visitsSliceMax == 0 && (u.late.Load() || u.ctx.Err() != nil) {
-		return r.throwFatal(u.exhausted().Error())
+	*r.stepCounter()++ // Do not count this call as a step of the script.
+	if u.visits++; u.visits%visitsPerCheckMax == 0 && (u.timedOut.Load() || u.ctx.Err() != nil) {
+		return r.throwFatal(u.checkStop().Error())
 	}
 	return r.dup(args[1])
 }
@@ -161,22 +161,22 @@ func (r *runtime) nativeHost(args []lib.TJSValue) lib.TJSValue {
 	if len(args) == 0 {
 		return jsUndefined()
 	}
-	name, _ := r.text(args[0])
+	name, _ := r.toString(args[0])
 	if u.hostCalls++; u.hostCalls > u.limits.HostCalls {
-		u.stop = u.overLimit(HostCalls)
-		return r.throwFatal(u.stop.Error())
+		u.stopErr = u.limitError(HostCalls)
+		return r.throwFatal(u.stopErr.Error())
 	}
-	values, err := u.values(args[1:])
+	values, err := u.hostValues(args[1:])
 	if err == nil {
-		var answer Value
-		if answer, err = u.callHost(name, values); err == nil {
-			if writes(name) {
+		var result Value
+		if result, err = u.callHost(name, values); err == nil {
+			if isWriteFunction(name) {
 				u.actions = append(u.actions, Action{Name: name, Args: values})
 			}
-			if answer.Doc == nil {
+			if result.Doc == nil {
 				return jsUndefined()
 			}
-			return u.root(answer.Doc, answer.ID)
+			return u.root(result.Doc, result.ID)
 		}
 	}
 	return u.throwHostError(err)
@@ -184,7 +184,7 @@ func (r *runtime) nativeHost(args []lib.TJSValue) lib.TJSValue {
 
 // hostValues converts args by printing and parsing them, so that the host gets no references to the
 // engine's memory.
-func (u *run) values(args []lib.TJSValue) ([]Value, error) {
+func (u *run) hostValues(args []lib.TJSValue) ([]Value, error) {
 	values := make([]Value, len(args))
 	for i, arg := range args {
 		text, err := u.print(arg, false)
@@ -203,9 +203,9 @@ func (u *run) values(args []lib.TJSValue) ([]Value, error) {
 
 func (u *run) callHost(name string, args []Value) (v Value, err error) {
 	if u.in.Host == nil {
-		return Value{}, &NotOfferedError{Name: name}
+		return Value{}, &UnavailableFunctionError{Name: name}
 	}
-	err = u.guarded(func() (err error) {
+	err = u.capturePanic(func() (err error) {
 		v, err = u.in.Host.Call(u.ctx, name, args)
 		return err
 	})
@@ -215,12 +215,12 @@ func (u *run) callHost(name string, args []Value) (v Value, err error) {
 // capturePanic runs call. If call panics, capturePanic records the value before it panics again, so
 // that execute can distinguish a panic of the host from a failure of the engine, and pass it on to
 // the caller of Run.
-func (u *run) guarded(call func() error) error {
+func (u *run) capturePanic(call func() error) error {
 	returned := false
 	defer func() {
 		if !returned {
-			u.panicked = recover()
-			panic(u.panicked)
+			u.hostPanic = recover()
+			panic(u.hostPanic)
 		}
 	}()
 	err := call()
@@ -231,15 +231,15 @@ func (u *run) guarded(call func() error) error {
 // throwHostError throws err as an exception in the script. The exception is uncatchable unless err
 // is of a kind that scripts may handle.
 func (u *run) throwHostError(err error) lib.TJSValue {
-	if u.stop != nil {
-		return u.r.throwFatal(u.stop.Error())
+	if u.stopErr != nil {
+		return u.r.throwFatal(u.stopErr.Error())
 	}
 	switch fault.Of(err) {
 	case fault.Invalid, fault.NotFound, fault.Conflict:
 		u.hostError = err
 		return u.r.throw("Error", err.Error())
 	default:
-		u.stop = err
+		u.stopErr = err
 		return u.r.throwFatal(err.Error())
 	}
 }

@@ -19,7 +19,7 @@ import (
 // the expected one.
 var hostileLimits = script.Limits{Time: time.Second, ResultBytes: 4 << 20}
 
-const hostilePatience = time.Minute
+const generousTimeLimit = time.Minute
 
 // TestRun_ContainsHostileScripts runs each script in testdata/hostile, whose first line states the
 // expected outcome. The next run on the same pool must be correct and unaffected.
@@ -41,25 +41,25 @@ func TestRun_ContainsHostileScripts(t *testing.T) {
 			_, want, _ := strings.Cut(head, "expect: ")
 			in := script.Input{Document: parse(t, `{"a":1.0,"big":{"b":[{"c":2}]}}`), Limits: hostileLimits}
 			if !strings.Contains(want, "time") && !strings.Contains(want, "any") {
-				in.Limits.Time = hostilePatience
+				in.Limits.Time = generousTimeLimit
 			} else if testing.Short() {
 				in.Limits.Time /= 8
 			}
 			_, err = patch(t, e, source, in)
-			if got := ending(err); !strings.Contains(want, got) && !strings.Contains(want, "any") {
+			if got := outcome(err); !strings.Contains(want, got) && !strings.Contains(want, "any") {
 				t.Errorf("ended with %s: %v; want %s", got, err, want)
 			}
-			if got := ending(err); got == "engine" || got == "time" && !strings.Contains(want, "time") && !strings.Contains(want, "any") {
+			if got := outcome(err); got == "engine" || got == "time" && !strings.Contains(want, "time") && !strings.Contains(want, "any") {
 				t.Errorf("ended with %s: %v", got, err)
 			}
-			wantUntouched(t, e)
+			wantCleanRuntime(t, e)
 		})
 	}
 }
 
 // outcome classifies the result of a run, in the terms used by the first lines of the hostile
 // scripts.
-func ending(err error) string {
+func outcome(err error) string {
 	limits := map[script.Limit]string{
 		script.Steps: "steps", script.Time: "time", script.Memory: "memory", script.StackDepth: "depth",
 		script.OutputBytes: "output", script.ResultBytes: "result", script.HostCalls: "calls",
@@ -85,7 +85,7 @@ func ending(err error) string {
 
 // wantCleanRuntime runs a script that uses many of the built-ins that the previous script could
 // have corrupted.
-func wantUntouched(t *testing.T, e *script.Engine) {
+func wantCleanRuntime(t *testing.T, e *script.Engine) {
 	t.Helper()
 	const source = `
 		this.a += [3, 1, 2].sort().map((x) => x * 2).reduce((x, y) => x + y, 0);
@@ -100,7 +100,7 @@ func wantUntouched(t *testing.T, e *script.Engine) {
 }
 
 // While one runtime is stopped repeatedly, another keeps running scripts correctly.
-func TestRun_GoesOnBesideHostileScripts(t *testing.T) {
+func TestRun_ContinuesAlongsideHostileScripts(t *testing.T) {
 	tiertest.Medium(t)
 	e := newEngine(t, 2)
 	done := make(chan struct{})
@@ -120,18 +120,18 @@ func TestRun_GoesOnBesideHostileScripts(t *testing.T) {
 			}
 			return
 		default:
-			wantUntouched(t, e)
+			wantCleanRuntime(t, e)
 		}
 	}
 }
 
 // The memory that a stopped run held outside the Go heap is freed.
-func TestRun_ManyStopsLeakNothing(t *testing.T) {
+func TestRun_StoppedRunsDoNotLeak(t *testing.T) {
 	e := newEngine(t, 1)
 	stop := func(n int) {
 		for range n {
 			_, err := patch(t, e, `this.a.push(new Uint8Array(1e5)); for (;;) {}`, script.Input{Document: parse(t, `{"a":[]}`)})
-			if ending(err) != "steps" {
+			if outcome(err) != "steps" {
 				t.Fatal(err)
 			}
 		}
@@ -147,7 +147,7 @@ func TestRun_ManyStopsLeakNothing(t *testing.T) {
 	if grown := residentBytes(t) - before; grown > 32<<20 {
 		t.Errorf("resident memory grew by %d bytes in %d stopped runs", grown, n)
 	}
-	wantUntouched(t, e)
+	wantCleanRuntime(t, e)
 }
 
 // residentBytes returns the resident set size of the process. It skips the test on systems other
@@ -165,30 +165,30 @@ func residentBytes(t *testing.T) int {
 	return pages * os.Getpagesize()
 }
 
-func TestRun_EndsWithItsContext(t *testing.T) {
+func TestRun_StopsWhenContextIsCanceled(t *testing.T) {
 	e := newEngine(t, 1)
 	p, err := e.Compile(`for (;;) {}`, script.PatchBody)
 	if err != nil {
 		t.Fatal(err)
 	}
-	why := errors.New("canceled by the test")
+	cause := errors.New("canceled by the test")
 	ctx, cancel := context.WithCancelCause(context.Background())
-	cancel(why)
+	cancel(cause)
 	// A slot is free, so Run may not notice the cancellation while acquiring it. The run itself
 	// then has to.
 	_, err = e.Run(ctx, p, script.Input{Limits: script.Limits{Steps: 1 << 40}})
-	if !errors.Is(err, why) {
-		t.Errorf("got %v, want %v", err, why)
+	if !errors.Is(err, cause) {
+		t.Errorf("got %v, want %v", err, cause)
 	}
 }
 
-func TestRun_EndsAtItsTime(t *testing.T) {
+func TestRun_StopsAtTimeLimit(t *testing.T) {
 	e := newEngine(t, 1)
 	f := func(source string) {
 		t.Helper()
 		start := time.Now()
 		_, err := patch(t, e, source, script.Input{Limits: script.Limits{Steps: 1 << 40, Time: 50 * time.Millisecond}})
-		if ending(err) != "time" {
+		if outcome(err) != "time" {
 			t.Errorf("%s: got %v", source, err)
 		}
 		t.Logf("%s: %v", source, time.Since(start))
@@ -196,5 +196,5 @@ func TestRun_EndsAtItsTime(t *testing.T) {
 	f(`for (;;) {}`)
 	f(`/(a+)+$/.test("a".repeat(60) + "b")`)
 	f(`for (;;) "x".repeat(1e6).split("")`) // few steps, but each is slow
-	wantUntouched(t, e)
+	wantCleanRuntime(t, e)
 }

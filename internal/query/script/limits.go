@@ -56,7 +56,7 @@ const (
 
 	// loadedProgramsMax is the number of programs that a runtime keeps loaded. At the limit, it
 	// unloads all of them; loading one again takes about 10 µs.
-	loadedMax = 128
+	loadedProgramsMax = 128
 
 	// atomsMax is the number of property names whose atoms a runtime caches.
 	atomsMax = 1024
@@ -70,10 +70,10 @@ const (
 	// stepsPerCheckMax is the maximum number of steps between checks of the time limit and the
 	// context. It must be below 10,000, the value to which the engine resets its counter, so that
 	// runtime.interrupt can distinguish the two.
-	stepsSliceMax = 1000
+	stepsPerCheckMax = 1000
 	// visitsPerCheckMax is the number of values that JSON.stringify writes between checks of the
 	// time limit.
-	visitsSliceMax = 1024
+	visitsPerCheckMax = 1024
 	// regexpSteps is the number of steps charged for each interrupt from inside a regular
 	// expression. The engine interrupts after backtracking over 10,000 characters, which takes
 	// about as long as 1,000 loop iterations. The default step limit therefore allows at most 100
@@ -81,11 +81,11 @@ const (
 	regexpSteps = 100
 	// interruptInterval is the interval at which a run that has timed out is interrupted, until it
 	// stops.
-	nudgeInterval = 5 * time.Millisecond
+	interruptInterval = 5 * time.Millisecond
 
 	// backgroundYieldMax is how long a background run yields to other runs. It is short because the
 	// caller may hold a snapshot meanwhile.
-	backgroundPatience = 10 * time.Millisecond
+	backgroundYieldMax = 10 * time.Millisecond
 
 	// garbageBytesMax is how much a runtime's memory may grow during a run before garbage is
 	// collected. If the growth still exceeds it after the collection, the runtime is discarded.

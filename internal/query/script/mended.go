@@ -7,19 +7,19 @@ import (
 
 // RewrittenSource is a script's source with insertions that make it behave as users of a more
 // lenient engine expect. Insertions never change line numbers.
-type Mended struct {
-	Original string
-	Inserted []Insertion // sorted by offset
+type RewrittenSource struct {
+	Original   string
+	Insertions []Insertion // sorted by offset
 }
 
 // Text returns the source with the insertions applied.
-func (m *Mended) Text() string {
-	if len(m.Inserted) == 0 {
+func (m *RewrittenSource) Text() string {
+	if len(m.Insertions) == 0 {
 		return m.Original
 	}
 	var b strings.Builder
 	off := 0
-	for _, i := range m.Inserted {
+	for _, i := range m.Insertions {
 		b.WriteString(m.Original[off:i.Off] + i.Text)
 		off = i.Off
 	}
@@ -29,8 +29,8 @@ func (m *Mended) Text() string {
 
 // OriginalColumn maps a column of the rewritten text to the column in the same line of the
 // original.
-func (m *Mended) Column(line, col int) int {
-	if len(m.Inserted) == 0 {
+func (m *RewrittenSource) OriginalColumn(line, col int) int {
+	if len(m.Insertions) == 0 {
 		return col
 	}
 	start := 0
@@ -41,7 +41,7 @@ func (m *Mended) Column(line, col int) int {
 		}
 	}
 	end := start + lineLen(m.Original[start:])
-	for _, i := range m.Inserted {
+	for _, i := range m.Insertions {
 		if i.Off >= start && i.Off <= end && utf8.RuneCountInString(m.Original[start:i.Off])+1 < col {
 			col -= len(i.Text)
 		}

@@ -13,12 +13,12 @@ import (
 // script only reads it, it has no properties of its own, and each read is served from the document.
 // The first modification materializes it. From then on it behaves as an ordinary object, and only
 // its origin is remembered.
-type lazy struct {
-	value    jsondoc.Value
-	id       string // the document ID, if this is the root of a document
-	filled   bool
-	sealed   bool    // Object.preventExtensions was called
-	children []child // nested arrays and objects read before materialization, cached to preserve their identity
+type lazyObject struct {
+	value        jsondoc.Value
+	id           string // the document ID, if this is the root of a document
+	materialized bool
+	sealed       bool    // Object.preventExtensions was called
+	children     []child // nested arrays and objects read before materialization, cached to preserve their identity
 }
 
 // child is an array or object nested in a lazy object. The run holds a reference to it.
@@ -31,20 +31,20 @@ type child struct {
 // The engine calls its methods only for properties that the object does not have as ordinary ones.
 // The methods that read must not materialize the object, because the engine may be counting its
 // properties.
-func (r *runtime) defineExotic() {
+func (r *runtime) defineLazyClass() {
 	type def = lib.TJSClassDef
 	type methods = lib.TJSClassExoticMethods
 	name := "Object\x00"
 	n := int(unsafe.Sizeof(def{}) + unsafe.Sizeof(methods{}))
-	r.exotic = libc.Xcalloc(r.tls, 1, lib.Tsize_t(n+len(name)))
-	if r.exotic == 0 {
+	r.lazyClassDef = libc.Xcalloc(r.tls, 1, lib.Tsize_t(n+len(name)))
+	if r.lazyClassDef == 0 {
 		panic("BUG: script: no memory for a class")
 	}
-	class := (*def)(at(r.exotic))
-	m := (*methods)(at(r.exotic + unsafe.Sizeof(def{})))
-	copy(bytesAt(r.exotic+uintptr(n), len(name)), name)
-	class.Fclass_name = r.exotic + uintptr(n)
-	class.Fexotic = r.exotic + unsafe.Sizeof(def{})
+	class := (*def)(pointerAt(r.lazyClassDef))
+	m := (*methods)(pointerAt(r.lazyClassDef + unsafe.Sizeof(def{})))
+	copy(bytesAt(r.lazyClassDef+uintptr(n), len(name)), name)
+	class.Fclass_name = r.lazyClassDef + uintptr(n)
+	class.Fexotic = r.lazyClassDef + unsafe.Sizeof(def{})
 	m.Fget_own_property = r.callback(r.getOwnProperty)
 	m.Fget_own_property_names = r.callback(r.getOwnPropertyNames)
 	m.Fdelete_property = r.callback(r.deleteProperty)
@@ -54,17 +54,17 @@ func (r *runtime) defineExotic() {
 
 	id := r.tls.Alloc(4)
 	defer r.tls.Free(4)
-	*(*uint32)(at(id)) = 0
+	*(*uint32)(pointerAt(id)) = 0
 	r.classID = lib.XJS_NewClassID(r.tls, id)
-	lib.XJS_NewClass(r.tls, r.rt, r.classID, r.exotic)
+	lib.XJS_NewClass(r.tls, r.rt, r.classID, r.lazyClassDef)
 	lib.XJS_SetClassProto(r.tls, r.ctx, r.classID, lib.XJS_GetClassProto(r.tls, r.ctx, lib.EJS_CLASS_OBJECT))
 }
 
 // lazyOf returns the state of the lazy object v. It returns nil if v is not a lazy object or was
 // created by another run.
-func (r *runtime) lazyOf(v lib.TJSValue) *lazy {
+func (r *runtime) lazyOf(v lib.TJSValue) *lazyObject {
 	n := lib.XJS_GetOpaque(r.tls, v, r.classID)
-	i := n - r.objects
+	i := n - r.objectBase
 	if n == 0 || i == 0 || r.run == nil || i >= uintptr(len(r.run.objects)) {
 		return nil
 	}
@@ -74,17 +74,17 @@ func (r *runtime) lazyOf(v lib.TJSValue) *lazy {
 // materialize defines the properties of the lazy object obj, if that has not been done, and returns
 // its state. If memory runs out, it returns nil and raises an uncatchable exception, because the
 // script must not continue with an incomplete object.
-func (r *runtime) filled(obj lib.TJSValue) *lazy {
+func (r *runtime) materialize(obj lib.TJSValue) *lazyObject {
 	o := r.lazyOf(obj)
 	if o == nil {
-		return &lazy{filled: true}
+		return &lazyObject{materialized: true}
 	}
-	if o.filled {
+	if o.materialized {
 		return o
 	}
-	o.filled = true
-	if !r.run.fill(obj, o) {
-		r.run.stop = r.run.overLimit(Memory)
+	o.materialized = true
+	if !r.run.defineProperties(obj, o) {
+		r.run.stopErr = r.run.limitError(Memory)
 		lib.XJS_SetUncatchableException(r.tls, r.ctx, 1)
 		return nil
 	}
@@ -92,7 +92,7 @@ func (r *runtime) filled(obj lib.TJSValue) *lazy {
 }
 
 // defineProperties defines the fields of o as properties of obj.
-func (u *run) fill(obj lib.TJSValue, o *lazy) bool {
+func (u *run) defineProperties(obj lib.TJSValue, o *lazyObject) bool {
 	r := u.r
 	value, children := o.value, o.children
 	o.children = nil
@@ -103,7 +103,7 @@ func (u *run) fill(obj lib.TJSValue, o *lazy) bool {
 		if atom == 0 {
 			return false
 		}
-		v := u.childOr(children, field)
+		v := u.childOrBuild(children, field)
 		ok := !isException(v) && lib.XJS_DefinePropertyValue(r.tls, r.ctx, obj, atom, v, lib.MJS_PROP_C_W_E|lib.MJS_PROP_NO_EXOTIC) >= 0
 		lib.XJS_FreeAtom(r.tls, r.ctx, atom)
 		if !ok {
@@ -114,7 +114,7 @@ func (u *run) fill(obj lib.TJSValue, o *lazy) bool {
 }
 
 // childOrBuild returns the child that was built from field, or builds a new value.
-func (u *run) childOr(children []child, field jsondoc.Value) lib.TJSValue {
+func (u *run) childOrBuild(children []child, field jsondoc.Value) lib.TJSValue {
 	if len(children) > 0 {
 		start, _ := field.Span()
 		for _, c := range children {
@@ -128,8 +128,8 @@ func (u *run) childOr(children []child, field jsondoc.Value) lib.TJSValue {
 
 // readField returns the value of a field of lazy object number i. It caches arrays and objects as
 // children.
-func (u *run) read(i uintptr, field jsondoc.Value) lib.TJSValue {
-	v := u.childOr(u.objects[i].children, field)
+func (u *run) readField(i uintptr, field jsondoc.Value) lib.TJSValue {
+	v := u.childOrBuild(u.objects[i].children, field)
 	if isObject(v) {
 		start, _ := field.Span()
 		for _, c := range u.objects[i].children {
@@ -150,7 +150,7 @@ func (u *run) hold(v lib.TJSValue) lib.TJSValue {
 
 func (r *runtime) getOwnProperty(_ *libc.TLS, _, desc uintptr, obj lib.TJSValue, prop lib.TJSAtom) int32 {
 	o := r.lazyOf(obj)
-	if o == nil || o.filled {
+	if o == nil || o.materialized {
 		return 0
 	}
 	name, ok := r.nameOf(prop)
@@ -164,11 +164,11 @@ func (r *runtime) getOwnProperty(_ *libc.TLS, _, desc uintptr, obj lib.TJSValue,
 	if desc == 0 {
 		return 1
 	}
-	v := r.run.read(lib.XJS_GetOpaque(r.tls, obj, r.classID)-r.objects, field)
+	v := r.run.readField(lib.XJS_GetOpaque(r.tls, obj, r.classID)-r.objectBase, field)
 	if isException(v) {
 		return -1
 	}
-	*(*lib.TJSPropertyDescriptor)(at(desc)) = lib.TJSPropertyDescriptor{
+	*(*lib.TJSPropertyDescriptor)(pointerAt(desc)) = lib.TJSPropertyDescriptor{
 		Fflags: lib.MJS_PROP_C_W_E, Fvalue: v, Fgetter: jsUndefined(), Fsetter: jsUndefined(),
 	}
 	return 1
@@ -176,10 +176,10 @@ func (r *runtime) getOwnProperty(_ *libc.TLS, _, desc uintptr, obj lib.TJSValue,
 
 // getOwnPropertyNames returns a table of atoms, which the engine frees.
 func (r *runtime) getOwnPropertyNames(_ *libc.TLS, _, tab, count uintptr, obj lib.TJSValue) int32 {
-	*(*uintptr)(at(tab)) = 0
-	*(*uint32)(at(count)) = 0
+	*(*uintptr)(pointerAt(tab)) = 0
+	*(*uint32)(pointerAt(count)) = 0
 	o := r.lazyOf(obj)
-	if o == nil || o.filled {
+	if o == nil || o.materialized {
 		return 0
 	}
 	n := o.value.Len()
@@ -187,7 +187,7 @@ func (r *runtime) getOwnPropertyNames(_ *libc.TLS, _, tab, count uintptr, obj li
 	if p == 0 {
 		return -1
 	}
-	names := unsafe.Slice((*lib.TJSPropertyEnum)(at(p)), n)
+	names := unsafe.Slice((*lib.TJSPropertyEnum)(pointerAt(p)), n)
 	for i := range names {
 		name, _ := o.value.Entry(i)
 		names[i] = lib.TJSPropertyEnum{Fis_enumerable: 1, Fatom: r.atomOf(name.Bytes(nil))}
@@ -196,23 +196,23 @@ func (r *runtime) getOwnPropertyNames(_ *libc.TLS, _, tab, count uintptr, obj li
 			return -1
 		}
 	}
-	*(*uintptr)(at(tab)) = p
-	*(*uint32)(at(count)) = uint32(n)
+	*(*uintptr)(pointerAt(tab)) = p
+	*(*uint32)(pointerAt(count)) = uint32(n)
 	return 0
 }
 
 func (r *runtime) deleteProperty(_ *libc.TLS, _ uintptr, obj lib.TJSValue, prop lib.TJSAtom) int32 {
-	if o := r.lazyOf(obj); o == nil || o.filled {
+	if o := r.lazyOf(obj); o == nil || o.materialized {
 		return 1 // The engine has already searched the ordinary properties.
 	}
-	if r.filled(obj) == nil {
+	if r.materialize(obj) == nil {
 		return -1
 	}
 	return lib.XJS_DeleteProperty(r.tls, r.ctx, obj, prop, 0)
 }
 
 func (r *runtime) defineOwnProperty(_ *libc.TLS, _ uintptr, obj lib.TJSValue, prop lib.TJSAtom, v, getter, setter lib.TJSValue, flags int32) int32 {
-	o := r.filled(obj)
+	o := r.materialize(obj)
 	if o == nil {
 		return -1
 	}
@@ -231,7 +231,7 @@ func (r *runtime) isExtensible(_ *libc.TLS, _ uintptr, obj lib.TJSValue) int32 {
 }
 
 func (r *runtime) preventExtensions(_ *libc.TLS, _ uintptr, obj lib.TJSValue) int32 {
-	o := r.filled(obj)
+	o := r.materialize(obj)
 	if o == nil {
 		return -1
 	}

@@ -13,13 +13,13 @@ func paramsOf(source string) (names []string) {
 	if !strings.Contains(source, "$") {
 		return nil
 	}
-	var own []string
+	var declared []string
 	var last javascript.Token
 	for _, t := range javascript.Tokens(source) {
 		if t.Kind == javascript.Name && len(t.Text) > 1 && t.Text[0] == '$' && !last.Is(".") && !last.Is("?.") {
 			switch last.Text {
 			case "const", "let", "var", "function", "class":
-				own = append(own, t.Text)
+				declared = append(declared, t.Text)
 			}
 			if !slices.Contains(names, t.Text[1:]) {
 				names = append(names, t.Text[1:])
@@ -27,7 +27,7 @@ func paramsOf(source string) (names []string) {
 		}
 		last = t
 	}
-	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(own, "$"+name) })
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(declared, "$"+name) })
 }
 
 // paramScope returns the code to put around a source so that each of names is a variable $name in

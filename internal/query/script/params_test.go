@@ -8,7 +8,7 @@ import (
 )
 
 // $name means args.name, unless the script declares a variable of that name.
-func TestPatch_ParametersHaveNames(t *testing.T) {
+func TestPatch_DollarNamesReferToArgs(t *testing.T) {
 	e := newEngine(t, 1)
 	in := script.Input{Document: parse(t, `{"notes":[1]}`), Args: parse(t, `{"note":5,"other":[2]}`)}
 	f := func(source, want string) {
@@ -34,7 +34,7 @@ func TestPatch_ParametersHaveNames(t *testing.T) {
 
 // Reading or calling a member of a missing value does nothing. Assigning to one is an error,
 // because the write would be lost.
-func TestPatch_WhatIsMissingHasNoMembers(t *testing.T) {
+func TestPatch_MembersOfMissingValuesAreUndefined(t *testing.T) {
 	e := newEngine(t, 1)
 	in := script.Input{Document: parse(t, `{"a":1}`)}
 	for _, source := range []string{`this.items.push(1)`, `this.items.splice(0, 1);`, `if (this.b.c) this.a = 2`, `this.items.filter(x => x > 1).forEach(x => { this.a = x })`} {

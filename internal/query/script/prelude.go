@@ -12,29 +12,29 @@ var preludeSource string
 // prepare readies r for running scripts. It registers the class of lazy objects and runs the
 // prelude, passing it the native functions and the limits that it enforces.
 func (r *runtime) prepare(prelude []byte) error {
-	r.defineExotic()
+	r.defineLazyClass()
 	f := r.evaluate(prelude)
 	defer r.free(f)
 	var args []lib.TJSValue
 	for _, native := range r.natives() {
 		args = append(args, r.newFunction(native))
 	}
-	for _, bound := range []int32{elementsMax, textWorkMax, textEasyMax} {
-		args = append(args, jsInt(bound))
+	for _, limit := range []int32{elementsMax, textWorkMax, textEasyMax} {
+		args = append(args, jsInt(limit))
 	}
-	done := jsException()
+	result := jsException()
 	if !isException(f) {
-		done = r.call(f, jsUndefined(), args...)
+		result = r.call(f, jsUndefined(), args...)
 	}
 	for _, arg := range args {
 		r.free(arg)
 	}
-	if isException(done) {
+	if isException(result) {
 		thrown := lib.XJS_GetException(r.tls, r.ctx)
 		defer r.free(thrown)
-		return &EngineError{Msg: "prelude: " + r.describe(thrown, &Mended{}).Error()}
+		return &EngineError{Msg: "prelude: " + r.toScriptError(thrown, &RewrittenSource{}).Error()}
 	}
-	r.visit = done
-	r.collect()
+	r.visit = result
+	r.runGC()
 	return nil
 }

@@ -12,22 +12,22 @@ import (
 // the source document. It compares modified parts with their originals, so that numbers whose value
 // is unchanged keep their text.
 type printer struct {
-	u     *run
-	out   []byte
-	depth int
-	seen  int  // values printed so far
-	nulls bool // print undefined properties as null instead of omitting them
+	u               *run
+	out             []byte
+	depth           int
+	valueCount      int  // values printed so far
+	undefinedAsNull bool // print undefined properties as null instead of omitting them
 }
 
 // print returns v as JSON, or nil if v has no JSON form, as for undefined and functions. The error
 // is a *LimitError, a *ResultError, or an exception from one of the script's getters.
-func (u *run) print(v lib.TJSValue, nulls bool) ([]byte, error) {
-	p := printer{u: u, nulls: nulls}
-	return p.whole(v)
+func (u *run) print(v lib.TJSValue, undefinedAsNull bool) ([]byte, error) {
+	p := printer{u: u, undefinedAsNull: undefinedAsNull}
+	return p.print(v)
 }
 
 // print is like run.print, but uses the printer's buffer.
-func (p *printer) whole(v lib.TJSValue) ([]byte, error) {
+func (p *printer) print(v lib.TJSValue) ([]byte, error) {
 	ok, err := p.value(v, jsondoc.Value{}, false)
 	if err != nil || !ok {
 		return nil, err
@@ -37,8 +37,8 @@ func (p *printer) whole(v lib.TJSValue) ([]byte, error) {
 
 // value appends v. If hasOrigin is true, origin is the value that the source document had in the
 // same place. If v has no JSON form, value appends nothing and returns false.
-func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, known bool) (ok bool, err error) {
-	if err := p.check(); err != nil {
+func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, hasOrigin bool) (ok bool, err error) {
+	if err := p.checkLimits(); err != nil {
 		return false, err
 	}
 	switch tagOf(v) {
@@ -51,7 +51,7 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, known bool) (ok bo
 		}
 		p.out = append(p.out, text...)
 	case lib.EJS_TAG_INT:
-		p.number(float64(intOf(v)), origin, known)
+		p.number(float64(intOf(v)), origin, hasOrigin)
 	case lib.EJS_TAG_FLOAT64:
 		f := floatOf(v)
 		// An index out of range comes from a number that a function kept from an earlier run.
@@ -61,7 +61,7 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, known bool) (ok bo
 				return true, nil
 			}
 		}
-		p.number(f, origin, known)
+		p.number(f, origin, hasOrigin)
 	case lib.EJS_TAG_STRING, lib.EJS_TAG_STRING_ROPE:
 		return true, p.string(v)
 	case lib.EJS_TAG_BIG_INT, lib.EJS_TAG_SHORT_BIG_INT:
@@ -76,29 +76,29 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, known bool) (ok bo
 
 // checkLimits checks the result size on every call, and the time limit and the context
 // periodically.
-func (p *printer) check() error {
+func (p *printer) checkLimits() error {
 	u := p.u
 	if len(p.out) > u.limits.ResultBytes {
-		u.stop = u.overLimit(ResultBytes)
-		return u.stop
+		u.stopErr = u.limitError(ResultBytes)
+		return u.stopErr
 	}
-	if p.seen++; p.seen%1024 == 0 && (u.late.Load() || u.ctx.Err() != nil) {
-		return u.exhausted()
+	if p.valueCount++; p.valueCount%1024 == 0 && (u.timedOut.Load() || u.ctx.Err() != nil) {
+		return u.checkStop()
 	}
 	return nil
 }
 
 func equals(v jsondoc.Value, f float64) bool {
-	was, ok := v.Float64()
-	return ok && was == f
+	have, ok := v.Float64()
+	return ok && have == f
 }
 
-func (p *printer) number(f float64, origin jsondoc.Value, known bool) {
-	if known && equals(origin, f) {
+func (p *printer) number(f float64, origin jsondoc.Value, hasOrigin bool) {
+	if hasOrigin && equals(origin, f) {
 		p.out = origin.AppendJSON(p.out)
 		return
 	}
-	if raw := p.u.exact[f]; raw != "" {
+	if raw := p.u.exactText[f]; raw != "" {
 		p.out = append(p.out, raw...)
 		return
 	}
@@ -110,7 +110,7 @@ func (p *printer) number(f float64, origin jsondoc.Value, known bool) {
 const bigIntDigitsMax = 300
 
 func (p *printer) bigInt(v lib.TJSValue) error {
-	text, ok := p.u.r.text(v)
+	text, ok := p.u.r.toString(v)
 	if !ok || len(text) > bigIntDigitsMax {
 		return &ResultError{Msg: "a BigInt is too large for a JSON number"}
 	}
@@ -124,15 +124,15 @@ func (p *printer) string(v lib.TJSValue) error {
 	defer r.tls.Free(8)
 	text := lib.XJS_ToCStringLen2(r.tls, r.ctx, n, v, 0)
 	if text == 0 {
-		return p.u.failure()
+		return p.u.takeException()
 	}
 	defer lib.XJS_FreeCString(r.tls, r.ctx, text)
-	size := int(*(*lib.Tsize_t)(at(n)))
+	size := int(*(*lib.Tsize_t)(pointerAt(n)))
 	if len(p.out)+size > p.u.limits.ResultBytes {
-		p.u.stop = p.u.overLimit(ResultBytes)
-		return p.u.stop
+		p.u.stopErr = p.u.limitError(ResultBytes)
+		return p.u.stopErr
 	}
-	p.out = jsondoc.AppendString(p.out, unsafe.String((*byte)(at(text)), size))
+	p.out = jsondoc.AppendString(p.out, unsafe.String((*byte)(pointerAt(text)), size))
 	return nil
 }
 
@@ -143,8 +143,8 @@ func (p *printer) object(v lib.TJSValue) (bool, error) {
 	defer func() { p.depth-- }()
 	r := p.u.r
 	if o := r.lazyOf(v); o != nil {
-		if !o.filled {
-			return true, p.unfilled(o)
+		if !o.materialized {
+			return true, p.lazyObject(o)
 		}
 		return true, p.fields(v, o.value)
 	}
@@ -154,13 +154,13 @@ func (p *printer) object(v lib.TJSValue) (bool, error) {
 	case lib.EJS_CLASS_ARRAY:
 		return true, p.array(v)
 	default:
-		return p.foreign(v)
+		return p.stringify(v)
 	}
 }
 
 // lazyObject appends an object that has not been materialized. Its fields are those of the
 // document, and only nested arrays and objects can have changed.
-func (p *printer) unfilled(o *lazy) error {
+func (p *printer) lazyObject(o *lazyObject) error {
 	if len(o.children) == 0 {
 		p.out = o.value.AppendJSON(p.out)
 		return nil
@@ -202,19 +202,19 @@ func (p *printer) fields(v lib.TJSValue, origin jsondoc.Value) error {
 	defer free()
 	p.out = append(p.out, '{')
 	first := true
-	for _, f := range inOrder(list, origin) {
+	for _, f := range inOriginalOrder(list, origin) {
 		start := len(p.out)
 		if !first {
 			p.out = append(p.out, ',')
 		}
 		p.out = append(jsondoc.AppendString(p.out, f.name), ':')
-		was, known := origin.Field(f.name)
+		original, hasOrigin := origin.Field(f.name)
 		item := lib.XJS_GetPropertyInternal(r.tls, r.ctx, v, f.atom, v, 0)
 		if isException(item) {
-			return p.u.failure()
+			return p.u.takeException()
 		}
-		ok, err := p.value(item, was, known)
-		isNull := p.nulls && isUndefined(item)
+		ok, err := p.value(item, original, hasOrigin)
+		isNull := p.undefinedAsNull && isUndefined(item)
 		r.free(item)
 		switch {
 		case err != nil:
@@ -238,11 +238,11 @@ func (u *run) properties(v lib.TJSValue) (list []field, free func(), err error) 
 	out := r.tls.Alloc(16)
 	defer r.tls.Free(16)
 	if lib.XJS_GetOwnPropertyNames(r.tls, r.ctx, out, out+8, v, lib.MJS_GPN_STRING_MASK|lib.MJS_GPN_ENUM_ONLY) < 0 {
-		return nil, nil, u.failure()
+		return nil, nil, u.takeException()
 	}
-	tab, n := *(*uintptr)(at(out)), *(*uint32)(at(out + 8))
+	tab, n := *(*uintptr)(pointerAt(out)), *(*uint32)(pointerAt(out + 8))
 	list = make([]field, 0, n)
-	for _, e := range unsafe.Slice((*lib.TJSPropertyEnum)(at(tab)), n) {
+	for _, e := range unsafe.Slice((*lib.TJSPropertyEnum)(pointerAt(tab)), n) {
 		if name, ok := r.nameOf(e.Fatom); ok {
 			list = append(list, field{name, e.Fatom})
 		}
@@ -253,29 +253,29 @@ func (u *run) properties(v lib.TJSValue) (list []field, free func(), err error) 
 // inOriginalOrder returns list in the field order of origin, followed by the new fields. JavaScript
 // keeps insertion order except that it moves integer keys to the front, so there is work to do only
 // if origin has such keys.
-func inOrder(list []field, origin jsondoc.Value) []field {
-	numbers := false
+func inOriginalOrder(list []field, origin jsondoc.Value) []field {
+	hasNumericNames := false
 	for i := range origin.Len() {
 		name, _ := origin.Entry(i)
 		raw := name.Raw()
-		numbers = numbers || raw[1] >= '0' && raw[1] <= '9'
+		hasNumericNames = hasNumericNames || raw[1] >= '0' && raw[1] <= '9'
 	}
-	if !numbers {
+	if !hasNumericNames {
 		return list
 	}
-	where := make(map[string]int, len(list))
+	indexOf := make(map[string]int, len(list))
 	for i, f := range list {
-		where[f.name] = i
+		indexOf[f.name] = i
 	}
 	sorted := make([]field, 0, len(list))
 	for name := range origin.Fields() {
-		if i, ok := where[name]; ok {
+		if i, ok := indexOf[name]; ok {
 			sorted = append(sorted, list[i])
-			delete(where, name)
+			delete(indexOf, name)
 		}
 	}
 	for _, f := range list {
-		if _, ok := where[f.name]; ok {
+		if _, ok := indexOf[f.name]; ok {
 			sorted = append(sorted, f)
 		}
 	}
@@ -298,10 +298,10 @@ func (p *printer) array(v lib.TJSValue) error {
 		}
 		item := lib.XJS_GetPropertyUint32(r.tls, r.ctx, v, i)
 		if isException(item) {
-			return p.u.failure()
+			return p.u.takeException()
 		}
-		was, known := element(origin, int(i), item, &numbers)
-		ok, err := p.value(item, was, known)
+		original, hasOrigin := originalElement(origin, int(i), item, &numbers)
+		ok, err := p.value(item, original, hasOrigin)
 		r.free(item)
 		if err != nil {
 			return err
@@ -317,7 +317,7 @@ func (p *printer) array(v lib.TJSValue) error {
 func (u *run) length(array lib.TJSValue) (uint32, error) {
 	v := u.r.property(array, "length")
 	if isException(v) {
-		return 0, u.failure()
+		return 0, u.takeException()
 	}
 	if tagOf(v) == lib.EJS_TAG_INT {
 		return uint32(intOf(v)), nil
@@ -328,7 +328,7 @@ func (u *run) length(array lib.TJSValue) (uint32, error) {
 // originalElement returns the element of origin that item, the number at index i, came from, if
 // any. That is the element at the same index or, because elements shift when others are removed,
 // any element with the same value. *numbers is an index of origin by value, built on first use.
-func element(origin jsondoc.Value, i int, item lib.TJSValue, numbers *map[float64]jsondoc.Value) (was jsondoc.Value, known bool) {
+func originalElement(origin jsondoc.Value, i int, item lib.TJSValue, numbers *map[float64]jsondoc.Value) (original jsondoc.Value, hasOrigin bool) {
 	var f float64
 	switch tagOf(item) {
 	case lib.EJS_TAG_INT:
@@ -339,9 +339,9 @@ func element(origin jsondoc.Value, i int, item lib.TJSValue, numbers *map[float6
 		return jsondoc.Value{}, false
 	}
 	if i < origin.Len() {
-		was = origin.At(i)
-		if have, ok := was.Float64(); ok && have == f {
-			return was, true
+		original = origin.At(i)
+		if have, ok := original.Float64(); ok && have == f {
+			return original, true
 		}
 	}
 	if *numbers == nil {
@@ -352,26 +352,26 @@ func element(origin jsondoc.Value, i int, item lib.TJSValue, numbers *map[float6
 			}
 		}
 	}
-	was, known = (*numbers)[f]
-	return was, known
+	original, hasOrigin = (*numbers)[f]
+	return original, hasOrigin
 }
 
 // stringify appends an object that is neither a plain object nor an array, such as a Date, a Proxy
 // or a Map, using JSON.stringify.
-func (p *printer) foreign(v lib.TJSValue) (bool, error) {
+func (p *printer) stringify(v lib.TJSValue) (bool, error) {
 	r := p.u.r
 	text := lib.XJS_JSONStringify(r.tls, r.ctx, v, r.visit, jsUndefined())
 	defer r.free(text)
 	if isException(text) {
-		return false, p.u.failure()
+		return false, p.u.takeException()
 	}
 	if isUndefined(text) {
 		return false, nil
 	}
-	raw, ok := r.text(text)
+	raw, ok := r.toString(text)
 	if !ok {
-		p.u.stop = p.u.overLimit(Memory)
-		return false, p.u.stop
+		p.u.stopErr = p.u.limitError(Memory)
+		return false, p.u.stopErr
 	}
 	doc, err := jsondoc.Parse([]byte(raw)) // Canonicalize the text: the engine escapes some characters differently.
 	if err != nil {

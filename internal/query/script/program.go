@@ -27,17 +27,17 @@ const (
 	// it would a Function, but the body runs only when a runtime does not have that function yet.
 	// State that the function keeps between runs can be lost at any time, and other goroutines may
 	// use other instances.
-	Maker
+	Factory
 )
 
 // Program is a compiled script. It is not tied to a runtime, and any number of runs can use it
 // concurrently.
 type Program struct {
-	kind     Kind
-	source   string
-	mended   Mended // the text that was compiled; its Original is source
-	bytecode []byte
-	steps    []quickStep // set if the program can run on the fast path, without the engine
+	kind      Kind
+	source    string
+	rewritten RewrittenSource // the text that was compiled; its Original is source
+	bytecode  []byte
+	fastSteps []fastStep // set if the program can run on the fast path, without the engine
 }
 
 // Source returns the source that was passed to Compile.
@@ -52,17 +52,17 @@ const headLines = 1
 // wrappers returns source wrapped in a function, in two ways. run is executed, and check is only
 // compiled. The two use different brackets, so a source that escapes its wrapper by closing
 // brackets and opening new ones can compile in one of them, but not in both.
-func wrappers(source string, kind Kind) (run, proof string) {
+func wrappers(source string, kind Kind) (run, check string) {
 	head, tail := "", "\n"
 	if kind == Expression {
 		head, tail = "return (", "\n);"
 	}
-	proof = `(class{static m(args){` + head + "\n" + source + tail + "}})"
+	check = `(class{static m(args){` + head + "\n" + source + tail + "}})"
 	if kind == PatchBody {
 		scope, end := paramScope(paramsOf(source))
 		head, tail = scope, tail+end
 	}
-	return `(function(args){"use strict";` + head + "\n" + source + tail + "})", proof
+	return `(function(args){"use strict";` + head + "\n" + source + tail + "})", check
 }
 
 // compiler is a runtime with eval enabled, which compiling requires. The runtimes that run scripts
@@ -81,17 +81,17 @@ func newCompiler() (*compiler, error) {
 
 // compile compiles source to a program. The error is a *ParseError or a *LimitError.
 func (c *compiler) compile(source string, kind Kind) (*Program, error) {
-	out := &Program{kind: kind, source: source, mended: Mended{Original: source}}
+	out := &Program{kind: kind, source: source, rewritten: RewrittenSource{Original: source}}
 	if kind == PatchBody {
-		out.steps = quickSteps(source)
-		out.mended.Inserted = OptionalChains(source)
+		out.fastSteps = parseFastSteps(source)
+		out.rewritten.Insertions = OptionalChains(source)
 	}
-	err := c.fill(out)
+	err := c.compileRewritten(out)
 	// Retry without the insertions. Either they caused the error, or the error now refers to the
 	// original source.
-	if err != nil && len(out.mended.Inserted) > 0 {
-		out.mended.Inserted = nil
-		err = c.fill(out)
+	if err != nil && len(out.rewritten.Insertions) > 0 {
+		out.rewritten.Insertions = nil
+		err = c.compileRewritten(out)
 	}
 	if err != nil {
 		return nil, err
@@ -100,11 +100,11 @@ func (c *compiler) compile(source string, kind Kind) (*Program, error) {
 }
 
 // compileRewritten compiles the rewritten source of p and sets p.bytecode.
-func (c *compiler) fill(p *Program) (err error) {
+func (c *compiler) compileRewritten(p *Program) (err error) {
 	c.r.limitMemory(c.r.usedBytes() + compileBytesMax)
-	text, proof := wrappers(p.mended.Text(), p.kind)
+	text, check := wrappers(p.rewritten.Text(), p.kind)
 	if p.bytecode, err = c.bytecode(scriptName, text, p.source); err == nil {
-		_, err = c.bytecode(scriptName, proof, p.source)
+		_, err = c.bytecode(scriptName, check, p.source)
 	}
 	return err
 }
@@ -131,7 +131,7 @@ func (c *compiler) bytecode(file, text, source string) ([]byte, error) {
 		return nil, c.parseError(source)
 	}
 	defer lib.Xjs_free(r.tls, r.ctx, p)
-	return append([]byte(nil), bytesAt(p, int(*(*lib.Tsize_t)(at(size))))...), nil
+	return append([]byte(nil), bytesAt(p, int(*(*lib.Tsize_t)(pointerAt(size))))...), nil
 }
 
 // parseError clears the pending exception and converts it to an error.
@@ -140,7 +140,7 @@ func (c *compiler) parseError(source string) error {
 	thrown := lib.XJS_GetException(r.tls, r.ctx)
 	defer r.free(thrown)
 	r.limitMemory(r.usedBytes() + compileBytesMax)
-	e := r.describe(thrown, &Mended{})
+	e := r.toScriptError(thrown, &RewrittenSource{})
 	switch e.Msg {
 	case "out of memory":
 		return &LimitError{Limit: Memory, Value: strconv.Itoa(compileBytesMax) + " bytes"}
@@ -160,23 +160,23 @@ func (c *compiler) parseError(source string) error {
 const scriptName = "script"
 
 // framePosition matches the line and column in a stack frame, such as " at f (script:3:14)".
-var place = regexp.MustCompile(`\b` + scriptName + `:(\d+)(?::(\d+))?`)
+var framePosition = regexp.MustCompile(`\b` + scriptName + `:(\d+)(?::(\d+))?`)
 
 // toScriptError extracts what it can from a value thrown by source. It may run the script's getters
 // and toString methods, and ignores their exceptions.
-func (r *runtime) describe(thrown lib.TJSValue, text *Mended) *ScriptError {
+func (r *runtime) toScriptError(thrown lib.TJSValue, source *RewrittenSource) *ScriptError {
 	e := &ScriptError{}
 	if !isObject(thrown) || lib.XJS_IsError(r.tls, r.ctx, thrown) == 0 {
-		e.Msg, _ = r.text(thrown)
-		e.Msg = firstBytes(e.Msg)
+		e.Msg, _ = r.toString(thrown)
+		e.Msg = truncateMessage(e.Msg)
 		return e
 	}
-	e.Name = firstBytes(r.stringProperty(thrown, "name"))
-	e.Msg = firstBytes(r.stringProperty(thrown, "message"))
+	e.Name = truncateMessage(r.stringProperty(thrown, "name"))
+	e.Msg = truncateMessage(r.stringProperty(thrown, "message"))
 	e.Line, e.Col = r.intProperty(thrown, "lineNumber")-headLines, r.intProperty(thrown, "columnNumber")
 	var frames []string
-	for frame := range strings.Lines(firstBytes(r.stringProperty(thrown, "stack"))) {
-		m := place.FindStringSubmatchIndex(frame)
+	for frame := range strings.Lines(truncateMessage(r.stringProperty(thrown, "stack"))) {
+		m := framePosition.FindStringSubmatchIndex(frame)
 		if m == nil {
 			continue // a frame of the prelude or of a built-in
 		}
@@ -188,7 +188,7 @@ func (r *runtime) describe(thrown lib.TJSValue, text *Mended) *ScriptError {
 		col, shown, rest := 0, "", frame[m[3]:]
 		if m[4] >= 0 {
 			col, _ = strconv.Atoi(frame[m[4]:m[5]])
-			col = text.Column(line, col)
+			col = source.OriginalColumn(line, col)
 			shown, rest = ":"+strconv.Itoa(col), frame[m[5]:]
 		}
 		if len(frames) == 0 {
@@ -205,7 +205,7 @@ func (r *runtime) describe(thrown lib.TJSValue, text *Mended) *ScriptError {
 // script's memory.
 const messageBytesMax = 8 << 10
 
-func firstBytes(s string) string {
+func truncateMessage(s string) string {
 	if len(s) > messageBytesMax {
 		return strings.ToValidUTF8(s[:messageBytesMax], "") + "…"
 	}
@@ -220,7 +220,7 @@ func (r *runtime) stringProperty(v lib.TJSValue, name string) string {
 	case lib.EJS_TAG_EXCEPTION:
 		r.free(lib.XJS_GetException(r.tls, r.ctx))
 	case lib.EJS_TAG_STRING, lib.EJS_TAG_STRING_ROPE:
-		s, _ := r.text(p)
+		s, _ := r.toString(p)
 		return s
 	}
 	return ""
@@ -244,8 +244,8 @@ func (r *runtime) load(p *Program) (lib.TJSValue, error) {
 	if f, ok := r.loaded[p]; ok {
 		return f, nil
 	}
-	if len(r.loaded) >= loadedMax {
-		r.forgetPrograms()
+	if len(r.loaded) >= loadedProgramsMax {
+		r.unloadPrograms()
 	}
 	f := r.evaluate(p.bytecode)
 	if isException(f) {

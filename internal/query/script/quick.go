@@ -16,73 +16,73 @@ import (
 // TestRun_FastPathMatchesEngine compares the two.
 
 // fastStep is one statement of a fast-path program.
-type quickStep struct {
-	act  quickAct
-	path []string // path of the field, relative to this
-	by   quickTerm
+type fastStep struct {
+	op      fastOp
+	path    []string // path of the field, relative to this
+	operand fastOperand
 }
 
 // fastOperand is the right-hand operand of a statement: a field of args, or a literal.
-type quickTerm struct {
+type fastOperand struct {
 	arg     string
 	literal jsondoc.Doc // if nil, the operand is args[arg]
 }
 
-type quickAct byte
+type fastOp byte
 
 const (
-	quickSet      quickAct = '=' // this.path = operand
-	quickAddOr    quickAct = '?' // this.path = this.path ? this.path + operand : operand
-	quickAdd      quickAct = '+' // this.path += operand, this.path = this.path + operand, this.path++
-	quickSubtract quickAct = '-'
-	quickMultiply quickAct = '*'
-	quickDivide   quickAct = '/'
+	opSet      fastOp = '=' // this.path = operand
+	opAddOrSet fastOp = '?' // this.path = this.path ? this.path + operand : operand
+	opAdd      fastOp = '+' // this.path += operand, this.path = this.path + operand, this.path++
+	opSubtract fastOp = '-'
+	opMultiply fastOp = '*'
+	opDivide   fastOp = '/'
 
-	quickDigits = digitsExactMax
+	fastDigitsMax = exactDigitsMax
 	// The fast path rewrites the document for each statement. The engine prints it only once, which
 	// is better for larger documents.
-	quickBytes   = 1 << 20
-	quickStepMax = 8
+	fastDocumentBytesMax = 1 << 20
+	fastStepsMax         = 8
 )
 
 const (
-	quickName = `[A-Za-z_$][\w$]*`
-	quickPath = `(` + quickName + `(?:\.` + quickName + `)+)`
-	quickBy   = `(-?\d+(?:\.\d+)?|'[^'\\\x00-\x1f]*'|"[^"\\\x00-\x1f]*"|` + quickName + `(?:\.` + quickName + `)?)`
+	namePattern    = `[A-Za-z_$][\w$]*`
+	pathPattern    = `(` + namePattern + `(?:\.` + namePattern + `)+)`
+	operandPattern = `(-?\d+(?:\.\d+)?|'[^'\\\x00-\x1f]*'|"[^"\\\x00-\x1f]*"|` + namePattern + `(?:\.` + namePattern + `)?)`
 )
 
 // The statement forms. Go's regular expressions have no backreferences, so parseStep checks that
 // repeated paths are equal.
 var (
-	quickConst     = regexp.MustCompile(`^const (` + quickName + `) ?= ?(this|args\.` + quickName + `)$`)
-	quickSetForm   = regexp.MustCompile(`^` + quickPath + ` ?= ?` + quickBy + `$`)
-	quickAddOrForm = regexp.MustCompile(`^` + quickPath + ` = ` + quickPath + ` \? ` + quickPath + ` \+ ` + quickBy + ` : ` + quickBy + `$`)
-	quickOneForm   = regexp.MustCompile(`^` + quickPath + `(\+\+|--)$`)
-	quickByForm    = regexp.MustCompile(`^` + quickPath + ` ?([-+*/])= ?` + quickBy + `$`)
-	quickAgainForm = regexp.MustCompile(`^` + quickPath + ` ?= ?` + quickPath + ` ?([-+*/]) ?` + quickBy + `$`)
+	constStatement          = regexp.MustCompile(`^const (` + namePattern + `) ?= ?(this|args\.` + namePattern + `)$`)
+	assignStatement         = regexp.MustCompile(`^` + pathPattern + ` ?= ?` + operandPattern + `$`)
+	addOrSetStatement       = regexp.MustCompile(`^` + pathPattern + ` = ` + pathPattern + ` \? ` + pathPattern + ` \+ ` + operandPattern + ` : ` + operandPattern + `$`)
+	incrementStatement      = regexp.MustCompile(`^` + pathPattern + `(\+\+|--)$`)
+	compoundAssignStatement = regexp.MustCompile(`^` + pathPattern + ` ?([-+*/])= ?` + operandPattern + `$`)
+	arithmeticStatement     = regexp.MustCompile(`^` + pathPattern + ` ?= ?` + pathPattern + ` ?([-+*/]) ?` + operandPattern + `$`)
 )
 
 // fastConstants maps the constants that a program declares to their values: this, or a field of
 // args.
-type quickNames map[string]string
+type fastConstants map[string]string
 
 // parseFastSteps returns the statements of source if all of them qualify for the fast path, and nil
 // otherwise.
-func quickSteps(source string) []quickStep {
-	var steps []quickStep
-	names := quickNames{}
+func parseFastSteps(source string) []fastStep {
+	var steps []fastStep
+	constants := fastConstants{}
 	for statement := range strings.FieldsFuncSeq(withoutBlock(source), func(c rune) bool { return c == ';' || c == '\n' }) {
 		statement = strings.Trim(statement, " \r\t")
 		if statement == "" {
 			continue
 		}
 		// A block may redeclare a constant. That disqualifies the program.
-		if m := quickConst.FindStringSubmatch(statement); m != nil && names[m[1]] == "" {
-			names[m[1]] = m[2]
+		if m := constStatement.FindStringSubmatch(statement); m != nil && constants[m[1]] == "" {
+			constants[m[1]] = m[2]
 			continue
 		}
-		step, ok := names.step(statement)
-		if !ok || len(steps) == quickStepMax || slices.ContainsFunc(steps, step.meets) {
+		step, ok := constants.parseStep(statement)
+		if !ok || len(steps) == fastStepsMax || slices.ContainsFunc(steps, step.overlaps) {
 			return nil
 		}
 		steps = append(steps, step)
@@ -105,62 +105,62 @@ func withoutBlock(source string) string {
 // overlaps reports whether one of the two steps writes a field that the other reads or writes. In
 // that case the engine's output depends on the document as it was before both steps, which the fast
 // path does not reproduce.
-func (s quickStep) meets(other quickStep) bool {
+func (s fastStep) overlaps(other fastStep) bool {
 	n := min(len(s.path), len(other.path))
 	return slices.Equal(s.path[:n], other.path[:n])
 }
 
-func (n quickNames) step(statement string) (quickStep, bool) {
-	if m := quickSetForm.FindStringSubmatch(statement); m != nil {
-		return n.makeStep(quickSet, m[1], m[2])
+func (n fastConstants) parseStep(statement string) (fastStep, bool) {
+	if m := assignStatement.FindStringSubmatch(statement); m != nil {
+		return n.makeStep(opSet, m[1], m[2])
 	}
-	if m := quickOneForm.FindStringSubmatch(statement); m != nil {
-		return n.makeStep(quickAct(m[2][0]), m[1], "1")
+	if m := incrementStatement.FindStringSubmatch(statement); m != nil {
+		return n.makeStep(fastOp(m[2][0]), m[1], "1")
 	}
-	if m := quickByForm.FindStringSubmatch(statement); m != nil {
-		return n.makeStep(quickAct(m[2][0]), m[1], m[3])
+	if m := compoundAssignStatement.FindStringSubmatch(statement); m != nil {
+		return n.makeStep(fastOp(m[2][0]), m[1], m[3])
 	}
-	if m := quickAgainForm.FindStringSubmatch(statement); m != nil && m[1] == m[2] {
-		return n.makeStep(quickAct(m[3][0]), m[1], m[4])
+	if m := arithmeticStatement.FindStringSubmatch(statement); m != nil && m[1] == m[2] {
+		return n.makeStep(fastOp(m[3][0]), m[1], m[4])
 	}
-	if m := quickAddOrForm.FindStringSubmatch(statement); m != nil && m[1] == m[2] && m[1] == m[3] && m[4] == m[5] {
-		return n.makeStep(quickAddOr, m[1], m[4])
+	if m := addOrSetStatement.FindStringSubmatch(statement); m != nil && m[1] == m[2] && m[1] == m[3] && m[4] == m[5] {
+		return n.makeStep(opAddOrSet, m[1], m[4])
 	}
-	return quickStep{}, false
+	return fastStep{}, false
 }
 
-func (n quickNames) makeStep(act quickAct, path, by string) (step quickStep, ok bool) {
+func (n fastConstants) makeStep(op fastOp, path, operand string) (step fastStep, ok bool) {
 	names := strings.Split(path, ".")
 	if names[0] != "this" && n[names[0]] != "this" {
 		return step, false
 	}
-	step = quickStep{act: act, path: names[1:]}
-	step.by, ok = n.term(by)
-	return step, ok && !inherited(step.by.arg) && !slices.ContainsFunc(step.path, inherited)
+	step = fastStep{op: op, path: names[1:]}
+	step.operand, ok = n.parseOperand(operand)
+	return step, ok && !isInherited(step.operand.arg) && !slices.ContainsFunc(step.path, isInherited)
 }
 
-func (n quickNames) term(text string) (t quickTerm, ok bool) {
+func (n fastConstants) parseOperand(text string) (t fastOperand, ok bool) {
 	if known, ok := n[text]; ok {
 		text = known
 	}
 	if arg, ok := strings.CutPrefix(text, "args."); ok {
-		return quickTerm{arg: arg}, true
+		return fastOperand{arg: arg}, true
 	}
 	if text[0] == '$' && len(text) > 1 && !strings.Contains(text, ".") {
-		return quickTerm{arg: text[1:]}, true
+		return fastOperand{arg: text[1:]}, true
 	}
 	switch c := text[0]; {
 	case c == '\'' || c == '"':
 		text = string(jsondoc.AppendString(nil, text[1:len(text)-1]))
-	case (c == '-' || c >= '0' && c <= '9') && len(text) > quickDigits:
+	case (c == '-' || c >= '0' && c <= '9') && len(text) > fastDigitsMax:
 		return t, false
 	}
 	literal, err := jsondoc.Parse([]byte(text)) // This fails for any identifier except null, true and false.
-	return quickTerm{literal: literal}, err == nil
+	return fastOperand{literal: literal}, err == nil
 }
 
 // isInherited reports whether every object inherits a property of that name.
-func inherited(name string) bool {
+func isInherited(name string) bool {
 	switch name {
 	case "constructor", "toString", "toLocaleString", "valueOf", "hasOwnProperty", "isPrototypeOf", "propertyIsEnumerable", "__proto__":
 		return true
@@ -169,19 +169,19 @@ func inherited(name string) bool {
 }
 
 // runFast runs p without the engine. If that is not possible, it returns false and has no effect.
-func (p *Program) quick(in *Input) (Result, bool) {
-	if len(p.steps) == 0 || len(in.Document) == 0 || len(in.Document) > quickBytes || in.Document.Root().Kind() != jsondoc.Object {
+func (p *Program) runFast(in *Input) (Result, bool) {
+	if len(p.fastSteps) == 0 || len(in.Document) == 0 || len(in.Document) > fastDocumentBytesMax || in.Document.Root().Kind() != jsondoc.Object {
 		return Result{}, false
 	}
 	doc := in.Document
-	for i := range p.steps {
-		next, ok := p.steps[i].apply(doc, in.Args)
+	for i := range p.fastSteps {
+		next, ok := p.fastSteps[i].apply(doc, in.Args)
 		if !ok {
 			return Result{}, false
 		}
 		doc = next
 	}
-	result := Result{Steps: len(p.steps)}
+	result := Result{Steps: len(p.fastSteps)}
 	if &doc[0] == &in.Document[0] {
 		result.Document = append([]byte(nil), doc.Text()...)
 		return result, true
@@ -193,7 +193,7 @@ func (p *Program) quick(in *Input) (Result, bool) {
 
 // apply returns doc with the statement applied. It returns doc itself if nothing changes, and false
 // if the statement needs the engine.
-func (s *quickStep) apply(doc, args jsondoc.Doc) (jsondoc.Doc, bool) {
+func (s *fastStep) apply(doc, args jsondoc.Doc) (jsondoc.Doc, bool) {
 	parent := doc.Root()
 	for _, name := range s.path[:len(s.path)-1] {
 		parent, _ = parent.Field(name)
@@ -202,12 +202,12 @@ func (s *quickStep) apply(doc, args jsondoc.Doc) (jsondoc.Doc, bool) {
 		}
 	}
 	old, exists := parent.Field(s.path[len(s.path)-1])
-	by, ok := s.by.value(args)
+	operand, ok := s.operand.value(args)
 	if !ok {
 		return nil, false
 	}
 	var buf [32]byte
-	text, ok := s.value(buf[:0], old, exists, by)
+	text, ok := s.newValue(buf[:0], old, exists, operand)
 	if !ok {
 		return nil, false
 	}
@@ -219,7 +219,7 @@ func (s *quickStep) apply(doc, args jsondoc.Doc) (jsondoc.Doc, bool) {
 }
 
 // value returns the value of the operand, or false if it is undefined.
-func (t *quickTerm) value(args jsondoc.Doc) (v jsondoc.Value, ok bool) {
+func (t *fastOperand) value(args jsondoc.Doc) (v jsondoc.Value, ok bool) {
 	if t.literal != nil {
 		return t.literal.Root(), true
 	}
@@ -231,37 +231,37 @@ func (t *quickTerm) value(args jsondoc.Doc) (v jsondoc.Value, ok bool) {
 
 // newValue returns the JSON text of the field's new value, using buf as scratch space. It returns
 // false if the statement needs the engine.
-func (s *quickStep) value(buf []byte, old jsondoc.Value, exists bool, by jsondoc.Value) ([]byte, bool) {
-	if s.act == quickSet || s.act == quickAddOr && (!exists || isFalsy(old)) {
-		if by.Kind() != jsondoc.Number {
-			return by.Raw(), true
+func (s *fastStep) newValue(buf []byte, old jsondoc.Value, exists bool, operand jsondoc.Value) ([]byte, bool) {
+	if s.op == opSet || s.op == opAddOrSet && (!exists || isFalsy(old)) {
+		if operand.Kind() != jsondoc.Number {
+			return operand.Raw(), true
 		}
-		f, _ := by.Float64()
-		if raw := by.Raw(); len(raw) > quickDigits {
+		f, _ := operand.Float64()
+		if raw := operand.Raw(); len(raw) > fastDigitsMax {
 			return raw, true
 		}
-		return quickNumber(buf, f, old, exists), true
+		return formatNumber(buf, f, old, exists), true
 	}
 	a, ok := shortNumber(old)
-	b, isNumber := shortNumber(by)
+	b, isNumber := shortNumber(operand)
 	if !exists || !ok || !isNumber {
 		return nil, false
 	}
-	switch s.act {
-	case quickSubtract:
+	switch s.op {
+	case opSubtract:
 		a -= b
-	case quickMultiply:
+	case opMultiply:
 		a *= b
-	case quickDivide:
+	case opDivide:
 		a /= b
 	default:
 		a += b
 	}
-	return quickNumber(buf, a, old, exists), true
+	return formatNumber(buf, a, old, exists), true
 }
 
 // formatNumber formats f as printer does: if f equals the old value, it keeps the old text.
-func quickNumber(buf []byte, f float64, old jsondoc.Value, exists bool) []byte {
+func formatNumber(buf []byte, f float64, old jsondoc.Value, exists bool) []byte {
 	if was, ok := old.Float64(); exists && ok && was == f {
 		return old.Raw()
 	}
@@ -270,7 +270,7 @@ func quickNumber(buf []byte, f float64, old jsondoc.Value, exists bool) []byte {
 
 // shortNumber returns v if it is a number short enough for a float64 to hold all of its digits.
 func shortNumber(v jsondoc.Value) (float64, bool) {
-	if v.Kind() != jsondoc.Number || len(v.Raw()) > quickDigits {
+	if v.Kind() != jsondoc.Number || len(v.Raw()) > fastDigitsMax {
 		return 0, false
 	}
 	return v.Float64()

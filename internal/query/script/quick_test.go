@@ -12,7 +12,7 @@ import (
 
 // TestRun_FastPathMatchesEngine runs random simple statements twice: unchanged, and after a
 // statement that forces the use of the engine.
-func TestRun_QuickIsTheSame(tt *testing.T) {
+func TestRun_FastPathMatchesEngine(tt *testing.T) {
 	e := newEngine(tt, 1)
 	values := []string{
 		"0", "0.0", "1", "1.0", "1.50", "-0", "7e2", "2147483647", "9007199254740993", "0.1", "0.2", "1e-7", "12345678901234567890.5", "1e300",
@@ -60,7 +60,7 @@ func TestRun_QuickIsTheSame(tt *testing.T) {
 }
 
 // The most common patches of client libraries and of patches by query must take the fast path.
-func TestRun_KnowsWhatNeedsNoEngine(t *testing.T) {
+func TestRun_UsesFastPathForCommonPatches(t *testing.T) {
 	e := newEngine(t, 1)
 	in := script.Input{Document: parse(t, `{"a":1,"b":{"c":2}}`), Args: parse(t, `{"p":5}`)}
 	f := func(source, want string) {

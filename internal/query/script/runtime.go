@@ -24,33 +24,33 @@ type runtime struct {
 	scratch      uintptr // for passing strings to the engine, and for results returned by pointer
 	scratchBytes int
 	callbacks    []any // Go functions whose addresses the engine holds
-	exotic       uintptr
+	lazyClassDef uintptr
 	classID      uint32
 
-	atoms  map[string]lib.TJSAtom // cache of atoms by name; it owns a reference to each
-	names  map[lib.TJSAtom]string
-	loaded map[*Program]lib.TJSValue
-	made   map[*Program]lib.TJSValue // the functions that Factory programs returned
-	visit  lib.TJSValue              // nativeVisit as a JavaScript function
+	atoms     map[string]lib.TJSAtom // cache of atoms by name; it owns a reference to each
+	names     map[lib.TJSAtom]string
+	loaded    map[*Program]lib.TJSValue
+	instances map[*Program]lib.TJSValue // the functions that Factory programs returned
+	visit     lib.TJSValue              // nativeVisit as a JavaScript function
 
-	run     *run   // the current run, or nil
-	emitted []byte // reusable buffer for the text passed to an Emitter
-	lazies  []lazy // backing array of run.objects, reused by the next run
+	run            *run         // the current run, or nil
+	emitBuf        []byte       // reusable buffer for the text passed to an Emitter
+	lazyObjectsBuf []lazyObject // backing array of run.objects, reused by the next run
 	// objectBase is the number of lazy objects in all earlier runs. Numbering continues across
 	// runs, so that an object that a function kept from an earlier run is recognized as stale.
-	objects uintptr
+	objectBase uintptr
 }
 
 // newRuntime returns a runtime with only the core language: no eval, no Function constructor for
 // source text, no modules and no std library.
 func newRuntime() (*runtime, error) {
 	r := &runtime{
-		tls:    libc.NewTLS(),
-		atoms:  map[string]lib.TJSAtom{},
-		names:  map[lib.TJSAtom]string{},
-		loaded: map[*Program]lib.TJSValue{},
-		made:   map[*Program]lib.TJSValue{},
-		visit:  jsUndefined(),
+		tls:       libc.NewTLS(),
+		atoms:     map[string]lib.TJSAtom{},
+		names:     map[lib.TJSAtom]string{},
+		loaded:    map[*Program]lib.TJSValue{},
+		instances: map[*Program]lib.TJSValue{},
+		visit:     jsUndefined(),
 	}
 	r.rt = lib.XJS_NewRuntime(r.tls)
 	if r.rt == 0 {
@@ -101,7 +101,7 @@ func (r *runtime) callback(f any) uintptr {
 func (r *runtime) close() {
 	if r.ctx != 0 {
 		r.free(r.visit)
-		r.forgetPrograms()
+		r.unloadPrograms()
 		for _, atom := range r.atoms {
 			lib.XJS_FreeAtom(r.tls, r.ctx, atom)
 		}
@@ -109,13 +109,13 @@ func (r *runtime) close() {
 	}
 	lib.XJS_FreeRuntime(r.tls, r.rt)
 	libc.Xfree(r.tls, r.scratch)
-	libc.Xfree(r.tls, r.exotic)
+	libc.Xfree(r.tls, r.lazyClassDef)
 	r.tls.Close()
 	r.callbacks = nil
 }
 
-func (r *runtime) forgetPrograms() {
-	for _, all := range []map[*Program]lib.TJSValue{r.loaded, r.made} {
+func (r *runtime) unloadPrograms() {
+	for _, all := range []map[*Program]lib.TJSValue{r.loaded, r.instances} {
 		for _, f := range all {
 			r.free(f)
 		}
@@ -129,26 +129,26 @@ func (r *runtime) usedBytes() int {
 	return int(engineRuntime(r.rt).Fmalloc_ctx.Fmalloc_state.Fmalloc_size)
 }
 func (r *runtime) jobsPending() bool { return lib.XJS_IsJobPending(r.tls, r.rt) != 0 }
-func (r *runtime) collect()          { lib.XJS_RunGC(r.tls, r.rt) }
+func (r *runtime) runGC()            { lib.XJS_RunGC(r.tls, r.rt) }
 func (r *runtime) limitMemory(n int) { lib.XJS_SetMemoryLimit(r.tls, r.rt, lib.Tsize_t(n)) }
 
 func (r *runtime) limitDepth(n int)           { lib.XJS_SetMaxStackSize(r.tls, r.rt, lib.Tsize_t(n)) }
-func (r *runtime) counter() *int32            { return &engineContext(r.ctx).Finterrupt_counter }
-func engineRuntime(p uintptr) *lib.TJSRuntime { return (*lib.TJSRuntime)(at(p)) }
-func engineContext(p uintptr) *lib.TJSContext { return (*lib.TJSContext)(at(p)) }
+func (r *runtime) stepCounter() *int32        { return &engineContext(r.ctx).Finterrupt_counter }
+func engineRuntime(p uintptr) *lib.TJSRuntime { return (*lib.TJSRuntime)(pointerAt(p)) }
+func engineContext(p uintptr) *lib.TJSContext { return (*lib.TJSContext)(pointerAt(p)) }
 func isException(v lib.TJSValue) bool         { return tagOf(v) == lib.EJS_TAG_EXCEPTION }
 func isObject(v lib.TJSValue) bool            { return tagOf(v) == lib.EJS_TAG_OBJECT }
 func isUndefined(v lib.TJSValue) bool         { return tagOf(v) == lib.EJS_TAG_UNDEFINED }
 
 // pointerAt converts an address in the engine's memory, which the Go garbage collector does not
 // manage, to a pointer.
-func at(p uintptr) unsafe.Pointer { return *(*unsafe.Pointer)(unsafe.Pointer(&p)) }
+func pointerAt(p uintptr) unsafe.Pointer { return *(*unsafe.Pointer)(unsafe.Pointer(&p)) }
 
 // bytesAt returns the n bytes at p without copying them.
-func bytesAt(p uintptr, n int) []byte { return unsafe.Slice((*byte)(at(p)), n) }
+func bytesAt(p uintptr, n int) []byte { return unsafe.Slice((*byte)(pointerAt(p)), n) }
 
 // scratchSpace returns at least n bytes of scratch memory, which are valid until the next call.
-func (r *runtime) space(n int) uintptr {
+func (r *runtime) scratchSpace(n int) uintptr {
 	if n > r.scratchBytes {
 		libc.Xfree(r.tls, r.scratch)
 		r.scratchBytes = max(n, 2*r.scratchBytes, 4096)
@@ -162,8 +162,8 @@ func (r *runtime) space(n int) uintptr {
 
 // shrink frees scratch buffers that have grown large.
 func (r *runtime) shrink() {
-	if cap(r.emitted) > 1<<20 {
-		r.emitted = nil
+	if cap(r.emitBuf) > 1<<20 {
+		r.emitBuf = nil
 	}
 	if r.scratchBytes > 1<<20 {
 		libc.Xfree(r.tls, r.scratch)
@@ -174,7 +174,7 @@ func (r *runtime) shrink() {
 // copyIn copies text to scratch memory and adds the terminating NUL that the engine's parsers
 // require.
 func copyIn[T string | []byte](r *runtime, text T) (p uintptr) {
-	p = r.space(len(text) + 1)
+	p = r.scratchSpace(len(text) + 1)
 	b := bytesAt(p, len(text)+1)
 	copy(b, text)
 	b[len(text)] = 0
@@ -194,7 +194,7 @@ func (r *runtime) atom(name string) lib.TJSAtom {
 		return lib.XJS_DupAtom(r.tls, r.ctx, a)
 	}
 	a := lib.XJS_NewAtomLen(r.tls, r.ctx, copyIn(r, name), lib.Tsize_t(len(name)))
-	r.remember(a, name)
+	r.cacheAtom(a, name)
 	return a
 }
 
@@ -207,7 +207,7 @@ func (r *runtime) atomOf(name []byte) lib.TJSAtom {
 }
 
 // cacheAtom adds an atom to the cache, if there is room.
-func (r *runtime) remember(a lib.TJSAtom, name string) {
+func (r *runtime) cacheAtom(a lib.TJSAtom, name string) {
 	if a == 0 || len(name) > atomBytesMax || len(r.atoms) >= atomsMax {
 		return
 	}
@@ -228,16 +228,16 @@ func (r *runtime) nameOf(a lib.TJSAtom) (name string, ok bool) {
 	if tagOf(v) != lib.EJS_TAG_STRING {
 		return "", false
 	}
-	text, ok := r.text(v)
+	text, ok := r.toString(v)
 	if ok {
-		r.remember(a, text)
+		r.cacheAtom(a, text)
 	}
 	return text, ok
 }
 
 // toString returns the content of a string as WTF-8, or the result of toString for any other value.
 // If the conversion throws, ok is false and the exception is discarded.
-func (r *runtime) text(v lib.TJSValue) (s string, ok bool) {
+func (r *runtime) toString(v lib.TJSValue) (s string, ok bool) {
 	n := r.tls.Alloc(8)
 	defer r.tls.Free(8)
 	p := lib.XJS_ToCStringLen2(r.tls, r.ctx, n, v, 0)
@@ -246,7 +246,7 @@ func (r *runtime) text(v lib.TJSValue) (s string, ok bool) {
 		return "", false
 	}
 	defer lib.XJS_FreeCString(r.tls, r.ctx, p)
-	return string(bytesAt(p, int(*(*lib.Tsize_t)(at(n))))), true
+	return string(bytesAt(p, int(*(*lib.Tsize_t)(pointerAt(n))))), true
 }
 
 // property returns v[name]; the caller owns it. It may run getters.
@@ -294,6 +294,6 @@ func (r *runtime) call(f, this lib.TJSValue, args ...lib.TJSValue) lib.TJSValue 
 func (r *runtime) arguments(args []lib.TJSValue) (argv uintptr, free func()) {
 	n := valueBytes * len(args)
 	argv = r.tls.Alloc(n)
-	copy(unsafe.Slice((*lib.TJSValue)(at(argv)), len(args)), args)
+	copy(unsafe.Slice((*lib.TJSValue)(pointerAt(argv)), len(args)), args)
 	return argv, func() { r.tls.Free(n) }
 }

@@ -9,21 +9,21 @@ import (
 func (e *Engine) acquire(ctx context.Context, in *Input) error {
 	switch {
 	case in.Urgent:
-		return enter(ctx, e.urgent)
+		return acquireSlot(ctx, e.urgentSlots)
 	case !in.Background:
-		return enter(ctx, e.slots)
+		return acquireSlot(ctx, e.slots)
 	}
-	if err := enter(ctx, e.background); err != nil {
+	if err := acquireSlot(ctx, e.background); err != nil {
 		return err
 	}
-	err := e.enterBehind(ctx)
+	err := e.acquireLowPriority(ctx)
 	if err != nil {
 		<-e.background
 	}
 	return err
 }
 
-func enter(ctx context.Context, slots chan<- struct{}) error {
+func acquireSlot(ctx context.Context, slots chan<- struct{}) error {
 	select {
 	case slots <- struct{}{}:
 		return nil
@@ -35,21 +35,21 @@ func enter(ctx context.Context, slots chan<- struct{}) error {
 // acquireLowPriority takes a slot only when no other run is waiting for one. It relies on a channel
 // giving freed space to blocked senders first. After backgroundYieldMax it queues like any other
 // run, so that background work makes progress on a busy server.
-func (e *Engine) enterBehind(ctx context.Context) error {
-	var patience <-chan time.Time
+func (e *Engine) acquireLowPriority(ctx context.Context) error {
+	var deadline <-chan time.Time
 	for {
 		select {
 		case e.slots <- struct{}{}:
 			return nil
 		default:
 		}
-		if patience == nil {
-			patience = time.After(backgroundPatience)
+		if deadline == nil {
+			deadline = time.After(backgroundYieldMax)
 		}
 		select {
-		case <-e.freed:
-		case <-patience:
-			return enter(ctx, e.slots)
+		case <-e.slotFreed:
+		case <-deadline:
+			return acquireSlot(ctx, e.slots)
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -58,7 +58,7 @@ func (e *Engine) enterBehind(ctx context.Context) error {
 
 func (e *Engine) release(in *Input) {
 	if in.Urgent {
-		<-e.urgent
+		<-e.urgentSlots
 		return
 	}
 	<-e.slots
@@ -67,7 +67,7 @@ func (e *Engine) release(in *Input) {
 	}
 	if len(e.background) > 0 {
 		select {
-		case e.freed <- struct{}{}:
+		case e.slotFreed <- struct{}{}:
 		default: // Every background run already has a pending wake-up.
 		}
 	}

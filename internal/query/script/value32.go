@@ -38,19 +38,19 @@ func jsBool(b bool) lib.TJSValue {
 
 func jsFloat(f float64) lib.TJSValue {
 	if math.IsNaN(f) {
-		return lib.TJSValue(shifted(floatNaN))
+		return lib.TJSValue(boxFloat(floatNaN))
 	}
-	return lib.TJSValue(shifted(math.Float64bits(f)))
+	return lib.TJSValue(boxFloat(math.Float64bits(f)))
 }
 
 // jsFloatWithSource is the same as jsFloat, because a 32-bit value has no room for the source
 // index.
-func jsFloatFrom(f float64, _ uint32) lib.TJSValue { return jsFloat(f) }
+func jsFloatWithSource(f float64, _ uint32) lib.TJSValue { return jsFloat(f) }
 
 func sourceOf(lib.TJSValue) uint32 { return 0 }
 
 // boxFloat applies the offset to the bits of a float. It may wrap around, as it does in QuickJS.
-func shifted(bits uint64) uint64 { return bits - floatAddend }
+func boxFloat(bits uint64) uint64 { return bits - floatAddend }
 
 func tagOf(v lib.TJSValue) int32 {
 	tag := int32(uint64(v) >> 32)

@@ -38,7 +38,7 @@ func jsFloat(f float64) lib.TJSValue { return makeValue(lib.EJS_TAG_FLOAT64, mat
 // jsFloatWithSource is like jsFloat, but stores n, the number's index in run.numbers counted from
 // 1, in the upper half of the tag. The engine examines only the lower half of a tag and copies
 // values whole, so n survives copies, while computed values get a new tag without it.
-func jsFloatFrom(f float64, n uint32) lib.TJSValue {
+func jsFloatWithSource(f float64, n uint32) lib.TJSValue {
 	return makeValue(int64(n)<<32|lib.EJS_TAG_FLOAT64, math.Float64bits(f))
 }
 

@@ -11,9 +11,9 @@ import (
 )
 
 // condition is the RQL text of a condition, with a function that evaluates it.
-type claim[T any] struct {
-	text  string
-	holds func(T) bool
+type condition[T any] struct {
+	text    string
+	matches func(T) bool
 }
 
 // field is a field that conditions can refer to: its name in the query, a function that returns its
@@ -25,7 +25,7 @@ type field[T any] struct {
 	exists func(T) bool // if nil, the field exists wherever it has values
 }
 
-func (f field[T]) isIn(x T) bool {
+func (f field[T]) existsIn(x T) bool {
 	if f.exists != nil {
 		return f.exists(x)
 	}
@@ -33,7 +33,7 @@ func (f field[T]) isIn(x T) bool {
 }
 
 // orderFields returns the fields of orders that queries use, with the alias o.
-func fieldsOfOrders() []field[document] {
+func orderFields() []field[document] {
 	at := func(path string, pool []string) field[document] {
 		return field[document]{"o." + path, func(d document) []any { return valuesAt(d.body, path) }, pool, func(d document) bool { return existsAt(d.body, path) }}
 	}
@@ -43,52 +43,52 @@ func fieldsOfOrders() []field[document] {
 }
 
 // drawCondition draws a condition nested at most depth levels.
-func claimOf[T any](t *rapid.T, fields []field[T], deep int) claim[T] {
+func drawCondition[T any](t *rapid.T, fields []field[T], depth int) condition[T] {
 	shape := 0
-	if deep > 0 {
+	if depth > 0 {
 		shape = rapid.IntRange(0, 7).Draw(t, "shape")
 	}
 	switch shape {
 	case 5, 6:
-		a, b := claimOf(t, fields, deep-1), claimOf(t, fields, deep-1)
+		a, b := drawCondition(t, fields, depth-1), drawCondition(t, fields, depth-1)
 		if shape == 5 {
-			return claim[T]{"(" + a.text + ") and (" + b.text + ")", func(x T) bool { return a.holds(x) && b.holds(x) }}
+			return condition[T]{"(" + a.text + ") and (" + b.text + ")", func(x T) bool { return a.matches(x) && b.matches(x) }}
 		}
-		return claim[T]{"(" + a.text + ") or (" + b.text + ")", func(x T) bool { return a.holds(x) || b.holds(x) }}
+		return condition[T]{"(" + a.text + ") or (" + b.text + ")", func(x T) bool { return a.matches(x) || b.matches(x) }}
 	case 7:
-		a := claimOf(t, fields, deep-1)
-		return claim[T]{"not (" + a.text + ")", func(x T) bool { return !a.holds(x) }}
+		a := drawCondition(t, fields, depth-1)
+		return condition[T]{"not (" + a.text + ")", func(x T) bool { return !a.matches(x) }}
 	}
-	return comparison(t, oneOf(t, fields, "field"))
+	return drawComparison(t, oneOf(t, fields, "field"))
 }
 
-func comparison[T any](t *rapid.T, f field[T]) claim[T] {
+func drawComparison[T any](t *rapid.T, f field[T]) condition[T] {
 	// Arrays are equal to nothing, so skip them. The empty string is a bound like any other.
 	pool := slices.DeleteFunc(slices.Clone(f.pool), func(v string) bool { return v[0] == '[' })
 	a := oneOf(t, pool, "value")
-	some := func(holds func(v any) bool) func(T) bool {
+	anyValue := func(holds func(v any) bool) func(T) bool {
 		return func(x T) bool { return slices.ContainsFunc(f.values(x), holds) }
 	}
-	equal := some(func(v any) bool { return equals(v, decode(a)) })
+	equal := anyValue(func(v any) bool { return equals(v, decode(a)) })
 	operators := []string{"=", "=", "=", "!=", "in", "<", "<=", ">", ">=", "exists"}
 	if strings.HasSuffix(f.name, ")") { // exists applies only to fields, not to function calls.
 		operators = operators[:9]
 	}
 	switch op := oneOf(t, operators, "operator"); op {
 	case "=":
-		return claim[T]{f.name + " = " + a, equal}
+		return condition[T]{f.name + " = " + a, equal}
 	case "!=":
-		return claim[T]{f.name + " != " + a, func(x T) bool { return f.isIn(x) && !equal(x) }}
+		return condition[T]{f.name + " != " + a, func(x T) bool { return f.existsIn(x) && !equal(x) }}
 	case "in":
 		b := oneOf(t, pool, "other value")
-		return claim[T]{f.name + " in (" + a + ", " + b + ")", some(func(v any) bool { return equals(v, decode(a)) || equals(v, decode(b)) })}
+		return condition[T]{f.name + " in (" + a + ", " + b + ")", anyValue(func(v any) bool { return equals(v, decode(a)) || equals(v, decode(b)) })}
 	case "exists":
-		return claim[T]{"exists(" + f.name + ")", f.isIn}
+		return condition[T]{"exists(" + f.name + ")", f.existsIn}
 	default:
 		if a == "null" {
 			a = "7"
 		}
-		return claim[T]{f.name + " " + op + " " + a, some(func(v any) bool {
+		return condition[T]{f.name + " " + op + " " + a, anyValue(func(v any) bool {
 			c, ok := compare(v, decode(a))
 			return ok && (c < 0 && op[0] == '<' || c > 0 && op[0] == '>' || c == 0 && strings.HasSuffix(op, "="))
 		})}
@@ -120,21 +120,21 @@ func compare(v, wanted any) (c int, ok bool) {
 }
 
 // ordering is one item of an order by clause, with a function that returns the sort key.
-type order[T any] struct {
+type ordering[T any] struct {
 	text string
-	rank func(T) rank
+	key  func(T) sortKey
 }
 
 var digits = regexp.MustCompile(`[0-9]+`)
 
-func orderBy[T any](t *rapid.T, f field[T]) order[T] {
+func drawOrdering[T any](t *rapid.T, f field[T]) ordering[T] {
 	as := oneOf(t, []string{"", " as string", " as long", " as double", " as alphaNumeric"}, "as")
 	byNumber := as == " as long" || as == " as double"
-	return order[T]{f.name + as, func(x T) rank {
+	return ordering[T]{f.name + as, func(x T) sortKey {
 		if as == "" {
-			return rankByValue(f.values(x))
+			return defaultSortKey(f.values(x))
 		}
-		r := rankOf(f.values(x), byNumber, as == " as long")
+		r := typedSortKey(f.values(x), byNumber, as == " as long")
 		if as == " as alphaNumeric" {
 			r.text = digits.ReplaceAllStringFunc(r.text, func(run string) string { return fmt.Sprintf("%40s", run) })
 			r.text = strings.ReplaceAll(r.text, " ", "0") // No generated string contains spaces.
@@ -145,7 +145,7 @@ func orderBy[T any](t *rapid.T, f field[T]) order[T] {
 
 // orderByClause draws a direction for each ordering. It returns the order by clause and a function
 // that returns the sort keys of a value.
-func ordered[T any](t *rapid.T, orders []order[T]) (text string, ranks func(T) []rank) {
+func orderByClause[T any](t *rapid.T, orders []ordering[T]) (text string, keys func(T) []sortKey) {
 	text = " order by "
 	desc := make([]bool, len(orders))
 	for i, o := range orders {
@@ -160,20 +160,20 @@ func ordered[T any](t *rapid.T, orders []order[T]) (text string, ranks func(T) [
 	if len(orders) == 0 {
 		text = ""
 	}
-	return text, func(x T) []rank {
-		all := make([]rank, len(orders))
+	return text, func(x T) []sortKey {
+		all := make([]sortKey, len(orders))
 		for i, o := range orders {
-			all[i] = o.rank(x)
+			all[i] = o.key(x)
 			all[i].desc = desc[i]
 		}
 		return all
 	}
 }
 
-func whole(n int) rank { return rank{there: true, number: big.NewRat(int64(n), 1)} }
+func intKey(n int) sortKey { return sortKey{present: true, number: big.NewRat(int64(n), 1)} }
 
 // drawPage draws the page of results that the query requests, if any.
-func (q *Question) page(t *rapid.T) {
+func (q *Query) drawPage(t *rapid.T) {
 	q.Size = -1
 	if chance(t, 3, "a page") {
 		q.Start, q.Size = rapid.IntRange(0, 6).Draw(t, "start"), rapid.IntRange(0, 6).Draw(t, "size")

@@ -16,20 +16,20 @@ type Definition struct {
 	Reduce string   // empty for a map index
 	Stored []string // the stored fields
 
-	items  []mapped
-	lines  bool // one index entry for each line of an order
-	picky  bool // only orders with a positive Size are indexed
-	common bool // a second map indexes the companies
-	keys   int  // number of leading items that form the group key; 0 for a map index
+	items    []indexField
+	fanOut   bool // one index entry for each line of an order
+	filtered bool // only orders with a positive Size are indexed
+	multiMap bool // a second map indexes the companies
+	keyCount int  // number of leading items that form the group key; 0 for a map index
 }
 
 // indexField is a field of an index: its expression in each language, and a function that computes
 // its value.
-type mapped struct {
-	name, sharp, script string // the field's name, its C# expression and its JavaScript expression
-	pool                []string
-	of                  func(s *Shop, d document, line any) (v any, ok bool)
-	company             string // the company field that the second map puts here, or "id" for the company's ID
+type indexField struct {
+	name, csharp, script string // the field's name, its C# expression and its JavaScript expression
+	pool                 []string
+	value                func(s *Shop, d document, line any) (v any, ok bool)
+	company              string // the company field that the second map puts here, or "id" for the company's ID
 }
 
 func ofOrder(value func(*Shop, document) (any, bool)) func(*Shop, document, any) (any, bool) {
@@ -46,16 +46,16 @@ func ofLine(name string) func(*Shop, document, any) (any, bool) {
 // The fields that an index can have. The first of indexOrderFields loads another document. In a
 // map-reduce index, the group keys are taken from indexKeyFields and indexLineFields.
 var (
-	keysOfIndexes = []mapped{
-		{"Company", "o.Company", "o.Company", companies, ofOrder(member("Company")), "id"},
-		{"City", "o.ShipTo.City", "o.ShipTo.City", cities, ofOrder(member("ShipTo", "City")), "Name"},
+	indexKeyFields = []indexField{
+		{"Company", "o.Company", "o.Company", companies, ofOrder(fieldAt("Company")), "id"},
+		{"City", "o.ShipTo.City", "o.ShipTo.City", cities, ofOrder(fieldAt("ShipTo", "City")), "Name"},
 	}
-	mappedOfOrders = []mapped{
+	indexOrderFields = []indexField{
 		{"Boss", `LoadDocument(o.Via, "Companies").Name`, "load(o.Via, 'Companies').Name", cities, func(s *Shop, d document, _ any) (any, bool) {
 			v, ok := s.load(d.body["Via"])["Name"]
 			return v, ok
 		}, ""},
-		{"Tags", "o.Tags", "o.Tags", []string{`"x"`, `"Y"`, `1`, `null`}, ofOrder(member("Tags")), ""},
+		{"Tags", "o.Tags", "o.Tags", []string{`"x"`, `"Y"`, `1`, `null`}, ofOrder(fieldAt("Tags")), ""},
 		{"Twice", "(o.Size ?? 0) * 2", "(o.Size || 0) * 2", numbers, func(_ *Shop, d document, _ any) (any, bool) {
 			return number(times(numberOr0(d.body["Size"]), big.NewRat(2, 1))), true
 		}, ""},
@@ -63,7 +63,7 @@ var (
 			return numberOr0(d.body["Size"]).Cmp(big.NewRat(5, 1)) > 0, true
 		}, ""},
 		{"Label", `o.ShipTo.City + "!"`, "(o.ShipTo.City || '') + '!'", []string{`"ulm!"`, `"!"`, `"k"`}, func(s *Shop, d document, _ any) (any, bool) {
-			v, _ := member("ShipTo", "City")(s, d)
+			v, _ := fieldAt("ShipTo", "City")(s, d)
 			city, _ := v.(string)
 			return city + "!", true
 		}, ""},
@@ -76,7 +76,7 @@ var (
 		}), ""},
 		{"Order", "Id(o)", "id(o)", []string{`"orders/1"`, `"ORDERS/2"`, `"orders/13"`}, func(_ *Shop, d document, _ any) (any, bool) { return d.id, true }, ""},
 	}
-	mappedOfLines = []mapped{{"P", "l.P", "l.P", products, ofLine("P"), ""}, {"N", "l.N", "l.N", numbers, ofLine("N"), ""}}
+	indexLineFields = []indexField{{"P", "l.P", "l.P", products, ofLine("P"), ""}, {"N", "l.N", "l.N", numbers, ofLine("N"), ""}}
 )
 
 func numberOr0(v any) *big.Rat {
@@ -87,18 +87,18 @@ func numberOr0(v any) *big.Rat {
 }
 
 // DrawDefinition draws an index definition and adds it to the shop.
-func (s *Shop) Define(t *rapid.T) Definition {
-	d := Definition{Name: fmt.Sprintf("Orders/%d", len(s.definitions)+1), lines: chance(t, 2, "a row for each line"), picky: chance(t, 3, "picky"), common: chance(t, 3, "companies")}
+func (s *Shop) DrawDefinition(t *rapid.T) Definition {
+	d := Definition{Name: fmt.Sprintf("Orders/%d", len(s.definitions)+1), fanOut: chance(t, 2, "a row for each line"), filtered: chance(t, 3, "picky"), multiMap: chance(t, 3, "companies")}
 	grouped, script := chance(t, 2, "groups"), chance(t, 2, "JavaScript")
-	d.items = rapid.Permutation(keysOfIndexes).Draw(t, "keys")
-	if d.lines && !d.common {
-		d.items = rapid.Permutation(append(d.items, mappedOfLines...)).Draw(t, "keys")
+	d.items = rapid.Permutation(indexKeyFields).Draw(t, "keys")
+	if d.fanOut && !d.multiMap {
+		d.items = rapid.Permutation(append(d.items, indexLineFields...)).Draw(t, "keys")
 	}
 	if grouped {
-		d.keys = rapid.IntRange(1, 2).Draw(t, "how many keys")
-		d.items = d.items[:d.keys]
+		d.keyCount = rapid.IntRange(1, 2).Draw(t, "how many keys")
+		d.items = d.items[:d.keyCount]
 	} else {
-		others := mappedOfOrders
+		others := indexOrderFields
 		// Favor the field that depends on another document: an index can stay wrong there for a
 		// long time.
 		if chance(t, 2, "with what is loaded") {
@@ -114,17 +114,17 @@ func (s *Shop) Define(t *rapid.T) Definition {
 	if script {
 		d.writeScript()
 	} else {
-		d.writeSharp()
+		d.writeCSharp()
 	}
 	s.definitions = append(s.definitions, d)
 	return d
 }
 
 // writeCSharp generates Maps and Reduce in C#.
-func (d *Definition) writeSharp() {
+func (d *Definition) writeCSharp() {
 	var fields, ofCompany []string
 	for _, item := range d.items {
-		fields = append(fields, item.name+" = "+item.sharp)
+		fields = append(fields, item.name+" = "+item.csharp)
 		if item.company == "id" {
 			ofCompany = append(ofCompany, item.name+" = Id(c)")
 		} else if item.company != "" {
@@ -132,28 +132,28 @@ func (d *Definition) writeSharp() {
 		}
 	}
 	from := "from o in docs.Orders"
-	if d.lines {
+	if d.fanOut {
 		from += " from l in o.Lines"
 	}
-	if d.picky {
+	if d.filtered {
 		from += " where o.Size > 0"
 	}
-	if d.keys > 0 {
+	if d.keyCount > 0 {
 		amount := "1"
-		if d.lines {
+		if d.fanOut {
 			amount = "Math.Floor((l.N ?? 0) * 2)"
 		}
 		fields = append(fields, "Count = 1", "Sum = "+amount, "Most = "+amount)
 		ofCompany = append(ofCompany, "Count = 1", "Sum = 5", "Most = 5")
 		key, keys := "r."+d.items[0].name, []string{d.items[0].name + " = g.Key"}
-		if d.keys > 1 {
+		if d.keyCount > 1 {
 			key = "new { r." + d.items[0].name + ", r." + d.items[1].name + " }"
 			keys = []string{"g.Key." + d.items[0].name, "g.Key." + d.items[1].name}
 		}
 		d.Reduce = "from r in results group r by " + key + " into g select new { " + strings.Join(keys, ", ") + ", Count = g.Sum(x => x.Count), Sum = g.Sum(x => x.Sum), Most = g.Max(x => x.Most) }"
 	}
 	d.Maps = []string{from + " select new { " + strings.Join(fields, ", ") + " }"}
-	if d.common {
+	if d.multiMap {
 		d.Maps = append(d.Maps, "from c in docs.Companies select new { "+strings.Join(ofCompany, ", ")+" }")
 	}
 }
@@ -169,15 +169,15 @@ func (d *Definition) writeScript() {
 			ofCompany = append(ofCompany, item.name+": c."+item.company)
 		}
 	}
-	if d.keys > 0 {
+	if d.keyCount > 0 {
 		amount := "1"
-		if d.lines {
+		if d.fanOut {
 			amount = "Math.floor((l.N || 0) * 2)"
 		}
 		fields = append(fields, "Count: 1", "Sum: "+amount, "Most: "+amount)
 		ofCompany = append(ofCompany, "Count: 1", "Sum: 5", "Most: 5")
 		key, keys := "x."+d.items[0].name, d.items[0].name+": g.key"
-		if d.keys > 1 {
+		if d.keyCount > 1 {
 			a, b := d.items[0].name, d.items[1].name
 			key = fmt.Sprintf("({ %s: x.%s, %s: x.%s })", a, a, b, b)
 			keys = fmt.Sprintf("%s: g.key.%s, %s: g.key.%s", a, a, b, b)
@@ -185,32 +185,32 @@ func (d *Definition) writeScript() {
 		d.Reduce = "groupBy(x => " + key + ").aggregate(g => ({ " + keys + ", Count: g.values.reduce((a, v) => a + v.Count, 0), Sum: g.values.reduce((a, v) => a + v.Sum, 0), Most: g.values.reduce((a, v) => Math.max(a, v.Most), -1000) }))"
 	}
 	row := "({ " + strings.Join(fields, ", ") + " })"
-	if d.lines {
+	if d.fanOut {
 		row = "(o.Lines || []).map(l => " + row + ")"
 	}
-	if d.picky {
+	if d.filtered {
 		row = "{ if (!(o.Size > 0)) return null; return " + row + "; }"
 	}
 	d.Maps = []string{"map('Orders', o => " + row + ")"}
-	if d.common {
+	if d.multiMap {
 		d.Maps = append(d.Maps, "map('Companies', c => ({ "+strings.Join(ofCompany, ", ")+" }))")
 	}
 }
 
 // indexEntries returns the entries that the index must contain, each with the ID of its document
 // and its fields. Reduce results have no ID.
-func (s *Shop) rowsOf(d *Definition) []document {
+func (s *Shop) indexEntries(d *Definition) []document {
 	var all []document
 	add := func(doc document, line any) {
 		row := object{}
 		for _, item := range d.items {
-			if v, ok := item.of(s, doc, line); ok {
+			if v, ok := item.value(s, doc, line); ok {
 				row[item.name] = v
 			}
 		}
-		if d.keys > 0 {
+		if d.keyCount > 0 {
 			amount := big.NewRat(1, 1)
-			if d.lines {
+			if d.fanOut {
 				n := line.(object)["N"]
 				amount = floor(times(numberOr0(n), big.NewRat(2, 1)))
 			}
@@ -219,10 +219,10 @@ func (s *Shop) rowsOf(d *Definition) []document {
 		all = append(all, document{id: doc.id, body: row})
 	}
 	for _, doc := range s.orders() {
-		if n := numberOf(doc.body["Size"]); d.picky && (n == nil || n.Sign() <= 0) {
+		if n := numberOf(doc.body["Size"]); d.filtered && (n == nil || n.Sign() <= 0) {
 			continue
 		}
-		if !d.lines {
+		if !d.fanOut {
 			add(doc, nil)
 			continue
 		}
@@ -231,11 +231,11 @@ func (s *Shop) rowsOf(d *Definition) []document {
 			add(doc, line)
 		}
 	}
-	if d.common {
-		all = append(all, s.companyRows(d)...)
+	if d.multiMap {
+		all = append(all, s.companyEntries(d)...)
 	}
-	if d.keys > 0 {
-		return reduced(all, d.items[:d.keys])
+	if d.keyCount > 0 {
+		return reduce(all, d.items[:d.keyCount])
 	}
 	// An entry without fields is not indexed.
 	return slices.DeleteFunc(all, func(row document) bool { return len(row.body) == 0 })
@@ -247,7 +247,7 @@ func floor(r *big.Rat) *big.Rat {
 	return new(big.Rat).SetInt(n)
 }
 
-func (s *Shop) companyRows(d *Definition) (all []document) {
+func (s *Shop) companyEntries(d *Definition) (all []document) {
 	for _, c := range s.collection("companies/") {
 		row := object{}
 		for _, item := range d.items {
@@ -257,7 +257,7 @@ func (s *Shop) companyRows(d *Definition) (all []document) {
 				row[item.name] = v
 			}
 		}
-		if d.keys > 0 {
+		if d.keyCount > 0 {
 			row["Sum"] = number(big.NewRat(5, 1))
 		}
 		all = append(all, document{id: c.id, body: row})
@@ -266,20 +266,20 @@ func (s *Shop) companyRows(d *Definition) (all []document) {
 }
 
 // reduce combines the entries that have the same keys into one result each.
-func reduced(rows []document, keys []mapped) (all []document) {
-	at := map[string]int{}
+func reduce(rows []document, keys []indexField) (all []document) {
+	indexOf := map[string]int{}
 	for _, row := range rows {
-		to := object{}
+		result := object{}
 		for _, k := range keys {
-			to[k.name] = row.body[k.name] // A missing key is null.
+			result[k.name] = row.body[k.name] // A missing key is null.
 		}
-		name := canonical(to)
-		i, ok := at[name]
+		name := canonical(result)
+		i, ok := indexOf[name]
 		if !ok {
 			i = len(all)
-			at[name] = i
-			to["Count"], to["Sum"], to["Most"] = number(new(big.Rat)), number(new(big.Rat)), row.body["Sum"]
-			all = append(all, document{body: to})
+			indexOf[name] = i
+			result["Count"], result["Sum"], result["Most"] = number(new(big.Rat)), number(new(big.Rat)), row.body["Sum"]
+			all = append(all, document{body: result})
 		}
 		group := all[i].body
 		n := numberOf(row.body["Sum"])
@@ -292,7 +292,7 @@ func reduced(rows []document, keys []mapped) (all []document) {
 	return all
 }
 
-func (s *Shop) definition(t *rapid.T) *Definition {
+func (s *Shop) pickDefinition(t *rapid.T) *Definition {
 	return &s.definitions[rapid.IntRange(0, len(s.definitions)-1).Draw(t, "index")]
 }
 
@@ -304,8 +304,8 @@ func (d *Definition) fields() (all []field[document]) {
 	for _, item := range d.items {
 		at(item.name, item.pool)
 	}
-	if d.keys > 0 {
-		for _, name := range sumsOfIndexes {
+	if d.keyCount > 0 {
+		for _, name := range aggregateFields {
 			at(name, numbers[:11])
 		}
 	}
@@ -313,12 +313,12 @@ func (d *Definition) fields() (all []field[document]) {
 }
 
 // aggregateFields lists the fields of a reduce result other than its keys.
-var sumsOfIndexes = []string{"Sum", "Count", "Most"}
+var aggregateFields = []string{"Sum", "Count", "Most"}
 
 // numericFields returns the fields that can be summed.
-func (d *Definition) numbers() (all []string) {
-	if d.keys > 0 {
-		return sumsOfIndexes
+func (d *Definition) numericFields() (all []string) {
+	if d.keyCount > 0 {
+		return aggregateFields
 	}
 	for _, item := range d.items {
 		if item.name == "N" || item.name == "Twice" {
@@ -329,83 +329,83 @@ func (d *Definition) numbers() (all []string) {
 }
 
 // drawIndexQuery draws a query on one of the static indexes.
-func (s *Shop) defined(t *rapid.T) Question {
-	d := s.definition(t)
-	rows, fields := s.rowsOf(d), d.fields()
+func (s *Shop) drawIndexQuery(t *rapid.T) Query {
+	d := s.pickDefinition(t)
+	rows, fields := s.indexEntries(d), d.fields()
 	text, found := "from index '"+d.Name+"' as o", rows
 	if chance(t, 3, "where") {
-		c := claimOf(t, fields, 2)
-		if d.lines && d.keys == 0 && chance(t, 3, "intersect") {
-			c = intersection(rows, c, claimOf(t, fields, 1))
+		c := drawCondition(t, fields, 2)
+		if d.fanOut && d.keyCount == 0 && chance(t, 3, "intersect") {
+			c = intersection(rows, c, drawCondition(t, fields, 1))
 		}
-		found = slices.DeleteFunc(slices.Clone(rows), func(d document) bool { return !c.holds(d) })
+		found = slices.DeleteFunc(slices.Clone(rows), func(d document) bool { return !c.matches(d) })
 		text += " where " + c.text
 	}
-	var orders []order[document]
+	var orders []ordering[document]
 	for range rapid.IntRange(0, 2).Draw(t, "orderings") {
-		orders = append(orders, orderBy(t, oneOf(t, fields, "by")))
+		orders = append(orders, drawOrdering(t, oneOf(t, fields, "by")))
 	}
-	by, ranks := ordered(t, orders)
-	q := Question{Text: text + by, Size: -1}
-	q.Repeated = d.lines && chance(t, 2, "repeated")
-	once := d.lines && d.keys == 0 && !q.Repeated
-	if !once {
-		q.page(t)
+	by, ranks := orderByClause(t, orders)
+	q := Query{Text: text + by, Size: -1}
+	q.KeepDuplicates = d.fanOut && chance(t, 2, "repeated")
+	deduplicate := d.fanOut && d.keyCount == 0 && !q.KeepDuplicates
+	if !deduplicate {
+		q.drawPage(t)
 	}
 	var columns []string
-	if d.keys == 0 && !once {
+	if d.keyCount == 0 && !deduplicate {
 		columns = append(columns, d.Stored...)
 	}
 	if len(columns) > 0 {
 		q.Text += " select o." + strings.Join(columns, ", o.")
 	}
 	for _, r := range found {
-		one := row{id: r.id, ranks: ranks(r)}
-		if d.keys > 0 {
-			one.shown = r.body
+		want := row{id: r.id, sortKeys: ranks(r)}
+		if d.keyCount > 0 {
+			want.projection = r.body
 		}
 		if len(columns) > 0 {
-			one.shown = s.storedOf(r, columns)
+			want.projection = s.storedValues(r, columns)
 		}
-		q.Want.rows = append(q.Want.rows, one)
+		q.Want.rows = append(q.Want.rows, want)
 	}
-	if once {
-		q.Want.matches = len(found)
-		q.Want.rows = firstOfEach(q.Want.rows)
+	if deduplicate {
+		q.Want.total = len(found)
+		q.Want.rows = firstPerDocument(q.Want.rows)
 	}
 	return q
 }
 
 // storedValues returns the stored values of an entry for the given columns. A value that the entry
 // lacks is taken from the document.
-func (s *Shop) storedOf(r document, columns []string) object {
-	to := object{}
+func (s *Shop) storedValues(r document, columns []string) object {
+	values := object{}
 	for _, name := range columns {
 		v, ok := r.body[name]
 		if !ok {
 			v = s.docs[r.id].body[name]
 		}
-		to[name] = v
+		values[name] = v
 	}
-	return to
+	return values
 }
 
 // firstPerDocument keeps only the first row of each document, in sort order.
-func firstOfEach(rows []row) []row {
+func firstPerDocument(rows []row) []row {
 	slices.SortStableFunc(rows, compareRows)
 	seen := map[string]bool{}
 	return slices.DeleteFunc(rows, func(r row) bool {
-		was := seen[r.id]
+		duplicate := seen[r.id]
 		seen[r.id] = true
-		return was
+		return duplicate
 	})
 }
 
 // intersection returns the condition intersect(a, b). It matches all entries of the documents that
 // have one entry matching a and one matching b.
-func intersection(rows []document, a, b claim[document]) claim[document] {
-	some := func(id string, c claim[document]) bool {
-		return slices.ContainsFunc(rows, func(d document) bool { return d.id == id && c.holds(d) })
+func intersection(rows []document, a, b condition[document]) condition[document] {
+	some := func(id string, c condition[document]) bool {
+		return slices.ContainsFunc(rows, func(d document) bool { return d.id == id && c.matches(d) })
 	}
-	return claim[document]{"intersect(" + a.text + ", " + b.text + ")", func(d document) bool { return some(d.id, a) && some(d.id, b) }}
+	return condition[document]{"intersect(" + a.text + ", " + b.text + ")", func(d document) bool { return some(d.id, a) && some(d.id, b) }}
 }

@@ -21,7 +21,7 @@ type bucket struct {
 
 // facetSource is the input of a facet query: documents or index entries, whose fields have the
 // alias o.
-type source struct {
+type facetSource struct {
 	from    string
 	rows    []document
 	fields  []field[document]
@@ -29,29 +29,29 @@ type source struct {
 }
 
 // drawFacetQuery draws a query with one or two facets.
-func (s *Shop) facets(t *rapid.T) Question {
-	from := source{"from Orders as o", s.orders(), fieldsOfOrders(), []string{"Freight", "Size"}}
+func (s *Shop) drawFacetQuery(t *rapid.T) Query {
+	from := facetSource{"from Orders as o", s.orders(), orderFields(), []string{"Freight", "Size"}}
 	if len(s.definitions) > 0 && chance(t, 2, "defined") {
-		d := s.definition(t)
-		from = source{"from index '" + d.Name + "' as o", s.rowsOf(d), d.fields(), d.numbers()}
+		d := s.pickDefinition(t)
+		from = facetSource{"from index '" + d.Name + "' as o", s.indexEntries(d), d.fields(), d.numericFields()}
 	}
 	text, found := from.from, from.rows
 	if chance(t, 3, "where") {
-		c := claimOf(t, from.fields, 1)
-		found = slices.DeleteFunc(slices.Clone(found), func(d document) bool { return !c.holds(d) })
+		c := drawCondition(t, from.fields, 1)
+		found = slices.DeleteFunc(slices.Clone(found), func(d document) bool { return !c.matches(d) })
 		text += " where " + c.text
 	}
-	q := Question{Size: -1, Want: Want{nearly: true}}
+	q := Query{Size: -1, Want: Want{approximate: true}}
 	for i := range rapid.IntRange(1, 2).Draw(t, "facets") {
-		one, shown := from.facet(t, found, i)
-		text += [...]string{" select ", ", "}[i] + one
-		q.Want.rows = append(q.Want.rows, row{shown: shown, ranks: []rank{whole(i)}})
+		clause, result := from.drawFacet(t, found, i)
+		text += [...]string{" select ", ", "}[i] + clause
+		q.Want.rows = append(q.Want.rows, row{projection: result, sortKeys: []sortKey{intKey(i)}})
 	}
 	q.Text, q.Params = text, `{"desc":{"TermSortMode":"ValueDesc"},"most":{"TermSortMode":"CountDesc","PageSize":2,"IncludeRemainingTerms":true},"few":{"termSortMode":"CountAsc","start":1}}`
 	return q
 }
 
-func (from *source) facet(t *rapid.T, found []document, i int) (text string, shown object) {
+func (from *facetSource) drawFacet(t *rapid.T, found []document, i int) (text string, result object) {
 	var buckets []bucket
 	var arguments []string
 	name, mode := "@AllResults", ""
@@ -61,7 +61,7 @@ func (from *source) facet(t *rapid.T, found []document, i int) (text string, sho
 		buckets = []bucket{{"@AllResults", found}}
 	case len(from.numbers) > 0 && kind == 1:
 		name = "o." + from.numbers[0]
-		buckets = rangesOf(found, from.numbers[0])
+		buckets = rangeBuckets(found, from.numbers[0])
 		for _, b := range buckets {
 			arguments = append(arguments, b.text)
 		}
@@ -69,7 +69,7 @@ func (from *source) facet(t *rapid.T, found []document, i int) (text string, sho
 		f := oneOf(t, from.fields, "facet of")
 		name = strings.TrimPrefix(f.name, "o.")
 		arguments = []string{f.name}
-		buckets = bucketsOf(found, f)
+		buckets = termBuckets(found, f)
 		mode = oneOf(t, []string{"", "desc", "most", "few"}, "options")
 	}
 	sums := from.numbers[:rapid.IntRange(0, len(from.numbers)).Draw(t, "sums")]
@@ -86,13 +86,13 @@ func (from *source) facet(t *rapid.T, found []document, i int) (text string, sho
 	if i == 1 {
 		text, name = text+" as Second", "Second"
 	}
-	return text, showFacet(name, buckets, sums, mode)
+	return text, facetResult(name, buckets, sums, mode)
 }
 
 // rangeBuckets returns a bucket for each of three ranges. Two conditions joined by "and" may be
 // satisfied by different values of one row, whereas between needs a single value that satisfies
 // both bounds.
-func rangesOf(found []document, path string) []bucket {
+func rangeBuckets(found []document, path string) []bucket {
 	low, seven, ten := big.NewRat(1, 10), big.NewRat(7, 1), big.NewRat(10, 1)
 	some := func(d document, holds func(*big.Rat) bool) bool {
 		return slices.ContainsFunc(valuesAt(d.body, path), func(v any) bool { n := numberOf(v); return n != nil && holds(n) })
@@ -114,7 +114,7 @@ func rangesOf(found []document, path string) []bucket {
 
 // termBuckets returns a bucket for each term that the orders have in field f, and one for null and
 // missing values, sorted by term.
-func bucketsOf(found []document, f field[document]) []bucket {
+func termBuckets(found []document, f field[document]) []bucket {
 	by := map[string][]document{}
 	for _, d := range found {
 		var in []string
@@ -143,7 +143,7 @@ func bucketsOf(found []document, f field[document]) []bucket {
 
 // facetResult returns the expected result of a facet. It sorts and pages the buckets according to
 // the options named by mode, and computes the aggregations.
-func showFacet(name string, buckets []bucket, sums []string, mode string) object {
+func facetResult(name string, buckets []bucket, sums []string, mode string) object {
 	byCount := func(a, b bucket) int { return cmp.Compare(len(a.orders), len(b.orders)) }
 	var rest []bucket
 	switch mode {
@@ -159,13 +159,13 @@ func showFacet(name string, buckets []bucket, sums []string, mode string) object
 	}
 	values, remaining, hits := []any{}, []any{}, 0
 	for _, b := range buckets {
-		base := object{"Name": nil, "Range": b.text, "Count": whole64(len(b.orders)), "Sum": nil, "Min": nil, "Max": nil, "Average": nil}
+		base := object{"Name": nil, "Range": b.text, "Count": jsonInt(len(b.orders)), "Sum": nil, "Min": nil, "Max": nil, "Average": nil}
 		if len(sums) == 0 {
 			values = append(values, base)
 		}
 		for _, path := range sums {
 			v := maps.Clone(base)
-			addUp(v, b.orders, path)
+			aggregate(v, b.orders, path)
 			values = append(values, v)
 		}
 	}
@@ -173,10 +173,10 @@ func showFacet(name string, buckets []bucket, sums []string, mode string) object
 		remaining = append(remaining, b.text)
 		hits += len(b.orders)
 	}
-	return object{"Name": name, "Values": values, "RemainingTerms": remaining, "RemainingTermsCount": whole64(len(rest)), "RemainingHits": whole64(hits)}
+	return object{"Name": name, "Values": values, "RemainingTerms": remaining, "RemainingTermsCount": jsonInt(len(rest)), "RemainingHits": jsonInt(hits)}
 }
 
-func addUp(v object, orders []document, path string) {
+func aggregate(v object, orders []document, path string) {
 	var all []*big.Rat
 	total := new(big.Rat)
 	for _, d := range orders {
@@ -195,4 +195,4 @@ func addUp(v object, orders []document, path string) {
 	}
 }
 
-func whole64(n int) json.Number { return json.Number(strconv.Itoa(n)) }
+func jsonInt(n int) json.Number { return json.Number(strconv.Itoa(n)) }

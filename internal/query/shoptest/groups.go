@@ -12,28 +12,28 @@ import (
 
 // group is the aggregate of the rows that have the same keys.
 type group struct {
-	keys []any
-	rows int
-	sums []*big.Rat
+	keys  []any
+	count int
+	sums  []*big.Rat
 }
 
 // groupKey is a key of group by. path is relative to an order, or to one of its lines if perLine is
 // true.
-type key struct {
-	text  string // the key as written in group by
-	path  string
-	lines bool
-	whole bool
+type groupKey struct {
+	text       string // the key as written in group by
+	path       string
+	perLine    bool
+	wholeArray bool
 }
 
-var keysOfOrders = []key{
+var groupKeys = []groupKey{
 	{text: "o.Company", path: "Company"},
 	{text: "o.ShipTo.City", path: "ShipTo.City"},
 	{text: "o.Size", path: "Size"},
-	{text: "o.Lines[].P", path: "P", lines: true},
-	{text: "o.Lines[].N", path: "N", lines: true},
+	{text: "o.Lines[].P", path: "P", perLine: true},
+	{text: "o.Lines[].N", path: "N", perLine: true},
 	{text: "o.Tags", path: "Tags"},
-	{text: "array(o.Lines[].P)", path: "Lines.P", whole: true},
+	{text: "array(o.Lines[].P)", path: "Lines.P", wholeArray: true},
 	{text: "o.At.Year", path: "At.Year"},
 }
 
@@ -42,77 +42,77 @@ var keysOfOrders = []key{
 var groupings = [][]int{{0}, {1}, {3}, {6}, {7}, {3, 4}, {0, 2}, {5, 3}}
 
 // summedFields lists the fields that group queries sum.
-var sumsOfOrders = []struct {
+var summedFields = []struct {
 	text, path string
 	lines      bool
 }{{"o.Freight", "Freight", false}, {"o.Lines[].N", "N", true}}
 
 // drawGroupQuery draws a query with group by.
-func (s *Shop) groups(t *rapid.T) Question {
-	var keys []key
+func (s *Shop) drawGroupQuery(t *rapid.T) Query {
+	var keys []groupKey
 	var names []string
 	for _, k := range oneOf(t, groupings, "grouping") {
-		keys, names = append(keys, keysOfOrders[k]), append(names, keysOfOrders[k].text)
+		keys, names = append(keys, groupKeys[k]), append(names, groupKeys[k].text)
 	}
 	text := "from Orders as o group by " + strings.Join(names, ", ")
 	groups := groupsOf(s.orders(), keys)
-	count := field[group]{"count()", func(g group) []any { return []any{json.Number(strconv.Itoa(g.rows))} }, []string{"1", "2", "3"}, nil}
+	count := field[group]{"count()", func(g group) []any { return []any{json.Number(strconv.Itoa(g.count))} }, []string{"1", "2", "3"}, nil}
 	fields := []field[group]{count}
-	for i, sum := range sumsOfOrders {
+	for i, sum := range summedFields {
 		fields = append(fields, field[group]{"sum(" + sum.text + ")", func(g group) []any { return []any{number(g.sums[i])} }, numbers[:11], nil})
 	}
 	aggregates := len(fields)
 	for i, k := range keys {
-		if !k.whole {
+		if !k.wholeArray {
 			fields = append(fields, field[group]{k.text, func(g group) []any { return g.keys[i : i+1] }, slices.Concat(companies[:7], cities, products), nil})
 		}
 	}
 	if chance(t, 3, "where") {
-		c := claimOf(t, fields, 1)
-		groups = slices.DeleteFunc(groups, func(g group) bool { return !c.holds(g) })
+		c := drawCondition(t, fields, 1)
+		groups = slices.DeleteFunc(groups, func(g group) bool { return !c.matches(g) })
 		text += " where " + c.text
 	}
-	var orders []order[group]
+	var orders []ordering[group]
 	for range rapid.IntRange(0, 2).Draw(t, "orderings") {
 		i := rapid.IntRange(0, len(fields)-1).Draw(t, "by")
-		o := orderBy(t, fields[i])
+		o := drawOrdering(t, fields[i])
 		// Aggregates sort as numbers unless the query specifies a type.
 		if i < aggregates && !strings.Contains(o.text, " as ") {
-			o.rank = func(g group) rank { return rankOf(fields[i].values(g), true, false) }
+			o.key = func(g group) sortKey { return typedSortKey(fields[i].values(g), true, false) }
 		}
 		orders = append(orders, o)
 	}
-	by, ranks := ordered(t, orders)
-	q := Question{Text: text + by + " select key() as K, count() as N, sum(o.Freight) as F, sum(o.Lines[].N) as L"}
-	q.page(t)
+	by, ranks := orderByClause(t, orders)
+	q := Query{Text: text + by + " select key() as K, count() as N, sum(o.Freight) as F, sum(o.Lines[].N) as L"}
+	q.drawPage(t)
 	for _, g := range groups {
-		shown := object{"K": g.keys[0], "N": json.Number(strconv.Itoa(g.rows)), "F": number(g.sums[0]), "L": number(g.sums[1])}
+		projection := object{"K": g.keys[0], "N": json.Number(strconv.Itoa(g.count)), "F": number(g.sums[0]), "L": number(g.sums[1])}
 		if len(keys) > 1 {
 			all := object{}
 			for i, k := range keys {
 				all[strings.Replace(k.text, "o.", "", 1)] = g.keys[i]
 			}
-			shown["K"] = all
+			projection["K"] = all
 		}
-		q.Want.rows = append(q.Want.rows, row{shown: shown, ranks: ranks(g)})
+		q.Want.rows = append(q.Want.rows, row{projection: projection, sortKeys: ranks(g)})
 	}
 	return q
 }
 
 // groupsOf adds each order to the groups of its keys. If any key refers to lines, it adds each line
 // of the order separately.
-func groupsOf(orders []document, keys []key) (all []group) {
-	at := map[string]int{}
+func groupsOf(orders []document, keys []groupKey) (all []group) {
+	indexOf := map[string]int{}
 	add := func(keys []any, d document, line any) {
 		name := canonical(keys)
-		i, ok := at[name]
+		i, ok := indexOf[name]
 		if !ok {
 			i = len(all)
-			at[name] = i
+			indexOf[name] = i
 			all = append(all, group{keys: keys, sums: []*big.Rat{new(big.Rat), new(big.Rat)}})
 		}
-		all[i].rows++
-		for k, sum := range sumsOfOrders {
+		all[i].count++
+		for k, sum := range summedFields {
 			values := valuesAt(d.body, sum.path)
 			if sum.lines {
 				values = valuesAt(line, sum.path)
@@ -124,7 +124,7 @@ func groupsOf(orders []document, keys []key) (all []group) {
 			}
 		}
 	}
-	byLine := slices.ContainsFunc(keys, func(k key) bool { return k.lines })
+	byLine := slices.ContainsFunc(keys, func(k groupKey) bool { return k.perLine })
 	for _, d := range orders {
 		lines := []any{d.body["Lines"]} // By default, all lines count as one row.
 		if list, ok := d.body["Lines"].([]any); ok && byLine && len(list) > 0 {
@@ -140,17 +140,17 @@ func groupsOf(orders []document, keys []key) (all []group) {
 }
 
 // combinations returns the Cartesian product of the values of the keys.
-func combinations(d document, line any, keys []key) [][]any {
+func combinations(d document, line any, keys []groupKey) [][]any {
 	if len(keys) == 0 {
 		return [][]any{nil}
 	}
 	k := keys[0]
 	var from any = d.body
-	if k.lines {
+	if k.perLine {
 		from = line
 	}
 	values := valuesAt(from, k.path)
-	if k.whole && values != nil {
+	if k.wholeArray && values != nil {
 		values = []any{values}
 	}
 	if len(values) == 0 {

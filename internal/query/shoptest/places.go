@@ -11,13 +11,13 @@ import (
 )
 
 // point is a location with exact coordinates in degrees.
-type corner struct{ x, y *big.Rat }
+type point struct{ x, y *big.Rat }
 
 // shape is a polygon, a line string or a single point. The path of a polygon is closed and does not
 // cross itself.
 type shape struct {
-	way  []corner
-	area bool
+	path      []point
+	isPolygon bool
 }
 
 // areas lists the values of an order's Area. Some are concave, so a straight line between two of
@@ -28,14 +28,14 @@ var areas = []string{
 }
 
 // parseWKT parses the simple WKT used in areas.
-func shapeOf(text string) shape {
+func parseWKT(text string) shape {
 	kind, list, _ := strings.Cut(strings.Trim(text, ")"), "(")
-	s := shape{area: kind == "POLYGON"}
-	for place := range strings.SplitSeq(strings.Trim(list, "("), ", ") {
-		x, y, _ := strings.Cut(place, " ")
+	s := shape{isPolygon: kind == "POLYGON"}
+	for pair := range strings.SplitSeq(strings.Trim(list, "("), ", ") {
+		x, y, _ := strings.Cut(pair, " ")
 		a, _ := new(big.Rat).SetString(x)
 		b, _ := new(big.Rat).SetString(y)
-		s.way = append(s.way, corner{a, b})
+		s.path = append(s.path, point{a, b})
 	}
 	return s
 }
@@ -45,24 +45,24 @@ func times(a, b *big.Rat) *big.Rat { return new(big.Rat).Mul(a, b) }
 
 // orientation returns 1 if p is to the left of the line from a to b, -1 if it is to the right, and
 // 0 if it is on the line.
-func side(a, b, p corner) int {
+func orientation(a, b, p point) int {
 	return times(minus(b.x, a.x), minus(p.y, a.y)).Cmp(times(minus(b.y, a.y), minus(p.x, a.x)))
 }
 
 func isBetween(a, b, p *big.Rat) bool { return a.Cmp(p)*p.Cmp(b) >= 0 }
 
 // containsPoint reports whether p is inside s or on its boundary.
-func (s shape) has(p corner) bool {
+func (s shape) containsPoint(p point) bool {
 	inside := false
-	for i, a := range s.way {
-		b := s.way[(i+1)%len(s.way)]
-		if i == len(s.way)-1 {
+	for i, a := range s.path {
+		b := s.path[(i+1)%len(s.path)]
+		if i == len(s.path)-1 {
 			b = a
 		}
-		if side(a, b, p) == 0 && isBetween(a.x, b.x, p.x) && isBetween(a.y, b.y, p.y) {
+		if orientation(a, b, p) == 0 && isBetween(a.x, b.x, p.x) && isBetween(a.y, b.y, p.y) {
 			return true
 		}
-		if s.area && (a.y.Cmp(p.y) > 0) != (b.y.Cmp(p.y) > 0) && side(a, b, p) > 0 == (b.y.Cmp(a.y) > 0) {
+		if s.isPolygon && (a.y.Cmp(p.y) > 0) != (b.y.Cmp(p.y) > 0) && orientation(a, b, p) > 0 == (b.y.Cmp(a.y) > 0) {
 			inside = !inside
 		}
 	}
@@ -72,22 +72,22 @@ func (s shape) has(p corner) bool {
 // samplePoints splits the path of s wherever it meets the path of other, so that each segment is
 // entirely inside other, outside it, or on its boundary. It returns the midpoint and the endpoints
 // of every segment.
-func (s shape) pieces(other shape) (all []corner) {
-	for i, a := range s.way {
+func (s shape) samplePoints(other shape) (all []point) {
+	for i, a := range s.path {
 		all = append(all, a)
 		if i == 0 {
 			continue
 		}
-		from := s.way[i-1]
+		from := s.path[i-1]
 		cuts := []*big.Rat{new(big.Rat), big.NewRat(1, 1)}
-		for k := 1; k < len(other.way); k++ {
-			cuts = append(cuts, meetings(from, a, other.way[k-1], other.way[k])...)
+		for k := 1; k < len(other.path); k++ {
+			cuts = append(cuts, crossings(from, a, other.path[k-1], other.path[k])...)
 		}
 		slices.SortFunc(cuts, (*big.Rat).Cmp)
 		for k := 1; k < len(cuts); k++ {
 			middle := times(new(big.Rat).Add(cuts[k-1], cuts[k]), big.NewRat(1, 2))
 			for _, t := range []*big.Rat{middle, cuts[k]} {
-				all = append(all, corner{new(big.Rat).Add(from.x, times(t, minus(a.x, from.x))), new(big.Rat).Add(from.y, times(t, minus(a.y, from.y)))})
+				all = append(all, point{new(big.Rat).Add(from.x, times(t, minus(a.x, from.x))), new(big.Rat).Add(from.y, times(t, minus(a.y, from.y)))})
 			}
 		}
 	}
@@ -97,8 +97,8 @@ func (s shape) pieces(other shape) (all []corner) {
 // crossings returns the positions, as fractions from 0 to 1, at which the segment from a to b must
 // be split for the segment from c to d: where the two lines intersect or, if they are parallel,
 // level with c and d.
-func meetings(a, b, c, d corner) (all []*big.Rat) {
-	along := func(p corner) {
+func crossings(a, b, c, d point) (all []*big.Rat) {
+	along := func(p point) {
 		t := new(big.Rat)
 		if a.x.Cmp(b.x) != 0 {
 			t.Quo(minus(p.x, a.x), minus(b.x, a.x))
@@ -109,43 +109,43 @@ func meetings(a, b, c, d corner) (all []*big.Rat) {
 			all = append(all, t)
 		}
 	}
-	slope := minus(times(minus(b.x, a.x), minus(d.y, c.y)), times(minus(b.y, a.y), minus(d.x, c.x)))
-	if slope.Sign() == 0 {
+	cross := minus(times(minus(b.x, a.x), minus(d.y, c.y)), times(minus(b.y, a.y), minus(d.x, c.x)))
+	if cross.Sign() == 0 {
 		along(c)
 		along(d)
 		return all
 	}
 	t := minus(times(minus(c.x, a.x), minus(d.y, c.y)), times(minus(c.y, a.y), minus(d.x, c.x)))
-	t.Quo(t, slope)
-	along(corner{new(big.Rat).Add(a.x, times(t, minus(b.x, a.x))), new(big.Rat).Add(a.y, times(t, minus(b.y, a.y)))})
+	t.Quo(t, cross)
+	along(point{new(big.Rat).Add(a.x, times(t, minus(b.x, a.x))), new(big.Rat).Add(a.y, times(t, minus(b.y, a.y)))})
 	return all
 }
 
 // isWithin reports whether s is entirely inside other. No shape has holes, so it is enough to test
 // the path of s.
 func (s shape) isWithin(other shape) bool {
-	return (other.area || !s.area) && !slices.ContainsFunc(s.pieces(other), func(p corner) bool { return !other.has(p) })
+	return (other.isPolygon || !s.isPolygon) && !slices.ContainsFunc(s.samplePoints(other), func(p point) bool { return !other.containsPoint(p) })
 }
 
-func (s shape) meets(other shape) bool {
-	return slices.ContainsFunc(s.pieces(other), other.has) || slices.ContainsFunc(other.pieces(s), s.has)
+func (s shape) intersects(other shape) bool {
+	return slices.ContainsFunc(s.samplePoints(other), other.containsPoint) || slices.ContainsFunc(other.samplePoints(s), s.containsPoint)
 }
 
 // distanceKm returns the great-circle distance between two points in kilometres, by the haversine
 // formula.
-func kilometres(a, b corner) float64 {
+func distanceKm(a, b point) float64 {
 	radians := func(r *big.Rat) float64 { f, _ := r.Float64(); return f * math.Pi / 180 }
-	up, right := math.Sin((radians(b.y)-radians(a.y))/2), math.Sin((radians(b.x)-radians(a.x))/2)
-	return 2 * 6371.0088 * math.Asin(math.Sqrt(up*up+math.Cos(radians(a.y))*math.Cos(radians(b.y))*right*right))
+	sinLat, sinLng := math.Sin((radians(b.y)-radians(a.y))/2), math.Sin((radians(b.x)-radians(a.x))/2)
+	return 2 * 6371.0088 * math.Asin(math.Sqrt(sinLat*sinLat+math.Cos(radians(a.y))*math.Cos(radians(b.y))*sinLng*sinLng))
 }
 
 // locationOf returns the location of an order, from its Lat and Lng.
-func placeOf(d document) (shape, bool) {
+func locationOf(d document) (shape, bool) {
 	lat, lng := valuesAt(d.body, "Lat"), valuesAt(d.body, "Lng")
 	if len(lat) == 0 || len(lng) == 0 || numberOf(lat[0]) == nil || numberOf(lng[0]) == nil {
 		return shape{}, false
 	}
-	return shape{way: []corner{{numberOf(lng[0]), numberOf(lat[0])}}}, true
+	return shape{path: []point{{numberOf(lng[0]), numberOf(lat[0])}}}, true
 }
 
 func areaOf(d document) (shape, bool) {
@@ -153,28 +153,28 @@ func areaOf(d document) (shape, bool) {
 	if !ok {
 		return shape{}, false
 	}
-	return shapeOf(text), true
+	return parseWKT(text), true
 }
 
 // drawSpatialQuery draws a query that filters by a spatial relation, orders by distance, or both.
-func (s *Shop) places(t *rapid.T) Question {
-	field, where := "spatial.point(o.Lat, o.Lng)", placeOf
+func (s *Shop) drawSpatialQuery(t *rapid.T) Query {
+	field, shapeFor := "spatial.point(o.Lat, o.Lng)", locationOf
 	if chance(t, 2, "areas") {
-		field, where = "spatial.wkt(o.Area)", areaOf
+		field, shapeFor = "spatial.wkt(o.Area)", areaOf
 	}
-	q := Question{Text: "from Orders as o", Size: -1, Want: Want{unsure: map[string]bool{}}}
+	q := Query{Text: "from Orders as o", Size: -1, Want: Want{optional: map[string]bool{}}}
 	found := s.orders()
 	if form := rapid.IntRange(0, 4).Draw(t, "form"); form == 4 {
-		found = q.inCircle(t, found)
+		found = q.drawCircleCondition(t, found)
 	} else if form > 0 {
 		relation := oneOf(t, []string{"within", "intersects", "disjoint", "contains"}, "relation")
 		text := strings.Trim(oneOf(t, areas[:len(areas)-1], "shape"), `"`)
-		wanted := shapeOf(text)
+		wanted := parseWKT(text)
 		if chance(t, 4, "sides") {
-			text, wanted = "1 0 3 3", shapeOf("POLYGON((1 0, 3 0, 3 3, 1 3, 1 0))")
+			text, wanted = "1 0 3 3", parseWKT("POLYGON((1 0, 3 0, 3 3, 1 3, 1 0))")
 		}
-		holds := func(d document) bool {
-			at, ok := where(d)
+		matches := func(d document) bool {
+			at, ok := shapeFor(d)
 			switch {
 			case !ok:
 				return false
@@ -183,36 +183,36 @@ func (s *Shop) places(t *rapid.T) Question {
 			case relation == "contains":
 				return wanted.isWithin(at)
 			}
-			return at.meets(wanted) == (relation == "intersects")
+			return at.intersects(wanted) == (relation == "intersects")
 		}
-		condition := fmt.Sprintf("spatial.%s(%s, spatial.wkt('%s'))", relation, field, text)
+		clause := fmt.Sprintf("spatial.%s(%s, spatial.wkt('%s'))", relation, field, text)
 		if chance(t, 4, "not") {
-			condition = "not " + condition
-			found = slices.DeleteFunc(found, holds)
+			clause = "not " + clause
+			found = slices.DeleteFunc(found, matches)
 		} else {
-			found = slices.DeleteFunc(found, func(d document) bool { return !holds(d) })
+			found = slices.DeleteFunc(found, func(d document) bool { return !matches(d) })
 		}
-		q.Text += " where " + condition
+		q.Text += " where " + clause
 	}
-	var orders []order[document]
+	var orders []ordering[document]
 	if chance(t, 2, "near") {
 		orders = append(orders, byDistance(t))
 	}
-	by, ranks := ordered(t, orders)
+	by, ranks := orderByClause(t, orders)
 	q.Text += by
-	if len(q.Want.unsure) == 0 {
-		q.page(t)
+	if len(q.Want.optional) == 0 {
+		q.drawPage(t)
 	}
 	for _, d := range found {
-		q.Want.rows = append(q.Want.rows, row{id: d.id, ranks: ranks(d)})
+		q.Want.rows = append(q.Want.rows, row{id: d.id, sortKeys: ranks(d)})
 	}
 	return q
 }
 
 // drawCircleCondition adds a condition with a circle to q, and returns the documents that match.
 // Points within half a percent of the boundary may or may not match.
-func (q *Question) inCircle(t *rapid.T, found []document) []document {
-	radius, middle := oneOf(t, []int{0, 100, 112, 250, 400}, "radius"), shapeOf("POINT(2 1)").way[0]
+func (q *Query) drawCircleCondition(t *rapid.T, found []document) []document {
+	radius, center := oneOf(t, []int{0, 100, 112, 250, 400}, "radius"), parseWKT("POINT(2 1)").path[0]
 	relation := oneOf(t, []string{"within", "disjoint", "intersects"}, "relation")
 	unit, factor := "", 1.0
 	if chance(t, 3, "miles") {
@@ -220,34 +220,34 @@ func (q *Question) inCircle(t *rapid.T, found []document) []document {
 	}
 	q.Text += fmt.Sprintf(" where spatial.%s(spatial.point(o.Lat, o.Lng), spatial.circle(%d, 1, 2%s))", relation, radius, unit)
 	return slices.DeleteFunc(slices.Clone(found), func(d document) bool {
-		at, ok := placeOf(d)
+		at, ok := locationOf(d)
 		if !ok {
 			return true
 		}
-		far, border := kilometres(at.way[0], middle), float64(radius)*factor
-		if far > 0 && math.Abs(far-border) < border/200 {
-			q.Want.unsure[d.id] = true
+		distance, border := distanceKm(at.path[0], center), float64(radius)*factor
+		if distance > 0 && math.Abs(distance-border) < border/200 {
+			q.Want.optional[d.id] = true
 			return true
 		}
-		return (far <= border) == (relation == "disjoint")
+		return (distance <= border) == (relation == "disjoint")
 	})
 }
 
-func byDistance(t *rapid.T) order[document] {
-	from := shapeOf("POINT(1 2)").way[0]
+func byDistance(t *rapid.T) ordering[document] {
+	from := parseWKT("POINT(1 2)").path[0]
 	text, round := "spatial.distance(spatial.point(o.Lat, o.Lng), spatial.point(2, 1)", 0.0
 	if chance(t, 3, "rounded") {
 		text, round = text+", 150", 150
 	}
-	return order[document]{text + ")", func(d document) rank {
-		at, ok := placeOf(d)
+	return ordering[document]{text + ")", func(d document) sortKey {
+		at, ok := locationOf(d)
 		if !ok {
-			return rank{there: true, number: big.NewRat(1e9, 1)} // Orders without a location sort after all others.
+			return sortKey{present: true, number: big.NewRat(1e9, 1)} // Orders without a location sort after all others.
 		}
-		far := kilometres(from, at.way[0])
+		distance := distanceKm(from, at.path[0])
 		if round > 0 {
-			far = math.Floor(far/round) * round
+			distance = math.Floor(distance/round) * round
 		}
-		return rank{there: true, number: new(big.Rat).SetFloat64(math.Round(far*1e6) / 1e6)}
+		return sortKey{present: true, number: new(big.Rat).SetFloat64(math.Round(distance*1e6) / 1e6)}
 	}}
 }

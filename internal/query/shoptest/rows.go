@@ -17,14 +17,14 @@ type column struct {
 	value      func(s *Shop, d document) (any, bool)
 }
 
-func columnsOfOrders() []column {
+func orderColumns() []column {
 	return []column{
-		{"o.Company", "Company", member("Company")},
-		{"o.Freight as F", "F", member("Freight")},
-		{"o.ShipTo.City", "ShipTo.City", member("ShipTo", "City")},
+		{"o.Company", "Company", fieldAt("Company")},
+		{"o.Freight as F", "F", fieldAt("Freight")},
+		{"o.ShipTo.City", "ShipTo.City", fieldAt("ShipTo", "City")},
 		{"o.Lines[].P as Products", "Products", productsOf},
-		{"o.Tags", "Tags", member("Tags")},
-		{"o.At.Month as Month", "Month", func(_ *Shop, d document) (any, bool) { return memberOf(d.body["At"], "Month") }},
+		{"o.Tags", "Tags", fieldAt("Tags")},
+		{"o.At.Month as Month", "Month", func(_ *Shop, d document) (any, bool) { return fieldOf(d.body["At"], "Month") }},
 		{"id() as Id", "Id", func(_ *Shop, d document) (any, bool) { return d.id, true }},
 		{"7.50 as Seven", "Seven", func(*Shop, document) (any, bool) { return json.Number("7.5"), true }},
 		{"c.Name as Boss", "Boss", func(s *Shop, d document) (any, bool) {
@@ -37,7 +37,7 @@ func columnsOfOrders() []column {
 
 // fieldAt returns a function that reads a nested field. The path passes only through objects, not
 // arrays.
-func member(names ...string) func(*Shop, document) (any, bool) {
+func fieldAt(names ...string) func(*Shop, document) (any, bool) {
 	return func(_ *Shop, d document) (any, bool) {
 		var v any = d.body
 		for _, name := range names {
@@ -77,7 +77,7 @@ func (s *Shop) company(d document) object {
 	return nil
 }
 
-const aboutText = "declare function about(o) { return o.Lines ? o.Lines.length + ' lines' : id(o); }\n"
+const aboutDeclaration = "declare function about(o) { return o.Lines ? o.Lines.length + ' lines' : id(o); }\n"
 
 func about(d document) string {
 	if lines, ok := d.body["Lines"].([]any); ok {
@@ -87,47 +87,47 @@ func about(d document) string {
 }
 
 // drawDocumentQuery draws a query for documents or for projections of them.
-func (s *Shop) rows(t *rapid.T) Question {
-	fields := fieldsOfOrders()
+func (s *Shop) drawDocumentQuery(t *rapid.T) Query {
+	fields := orderFields()
 	text, found := "from Orders as o", s.orders()
-	keep := func(c claim[document]) {
-		found = slices.DeleteFunc(found, func(d document) bool { return !c.holds(d) })
+	keep := func(c condition[document]) {
+		found = slices.DeleteFunc(found, func(d document) bool { return !c.matches(d) })
 	}
-	inOrder := true // Results are in the order of their last writes, unless an index serves the query.
+	writeOrder := true // Results are in the order of their last writes, unless an index serves the query.
 	if chance(t, 3, "where") {
-		c := claimOf(t, fields, 2)
+		c := drawCondition(t, fields, 2)
 		keep(c)
 		text += " where " + c.text
-		inOrder = false
+		writeOrder = false
 	}
-	var orders []order[document]
+	var orders []ordering[document]
 	for range rapid.IntRange(0, 2).Draw(t, "orderings") {
-		orders = append(orders, orderBy(t, oneOf(t, fields, "by")))
+		orders = append(orders, drawOrdering(t, oneOf(t, fields, "by")))
 	}
 	if chance(t, 4, "by id") {
-		orders = append(orders, order[document]{"id()", func(d document) rank { return rank{there: true, text: d.id} }})
+		orders = append(orders, ordering[document]{"id()", func(d document) sortKey { return sortKey{present: true, text: d.id} }})
 	}
-	by, ranks := ordered(t, orders)
+	by, ranks := orderByClause(t, orders)
 	text += by + " load o.Company as c"
 	if chance(t, 4, "filter") {
-		c := claimOf(t, fields, 1)
+		c := drawCondition(t, fields, 1)
 		if chance(t, 3, "by function") {
-			c = claim[document]{"about(o) = '2 lines'", func(d document) bool { return about(d) == "2 lines" }}
+			c = condition[document]{"about(o) = '2 lines'", func(d document) bool { return about(d) == "2 lines" }}
 		} else if chance(t, 3, "of what is loaded") {
-			c = claim[document]{"c.Rank > 0", func(d document) bool {
+			c = condition[document]{"c.Rank > 0", func(d document) bool {
 				return slices.ContainsFunc(valuesAt(s.company(d), "Rank"), func(v any) bool { n := numberOf(v); return n != nil && n.Sign() > 0 })
 			}}
 		}
 		keep(c)
 		text += " filter " + c.text
 	}
-	q := Question{}
-	selected := s.selection(t, &q.Want)
+	q := Query{}
+	selected := s.drawProjection(t, &q.Want)
 	text += selected.text
 	if strings.Contains(text, "about(") {
-		text = aboutText + text
+		text = aboutDeclaration + text
 	}
-	q.page(t)
+	q.drawPage(t)
 	if !q.Want.distinct && q.Size < 0 && chance(t, 3, "include") {
 		text += " include o.Company"
 		q.Want.included = s.companiesOf(found)
@@ -136,9 +136,9 @@ func (s *Shop) rows(t *rapid.T) Question {
 		text += fmt.Sprintf(" limit %d, %d", q.Start, q.Size)
 	}
 	for _, d := range found {
-		r := row{id: d.id, shown: selected.of(d), ranks: ranks(d)}
-		if inOrder && len(orders) == 0 {
-			r.ranks = []rank{whole(d.at)}
+		r := row{id: d.id, projection: selected.apply(d), sortKeys: ranks(d)}
+		if writeOrder && len(orders) == 0 {
+			r.sortKeys = []sortKey{intKey(d.writeNumber)}
 		}
 		q.Want.rows = append(q.Want.rows, r)
 	}
@@ -161,17 +161,17 @@ func (s *Shop) companiesOf(orders []document) []string {
 }
 
 // projection is a select clause, with a function that applies it to a document.
-type selected struct {
-	text string
-	of   func(document) any
+type projection struct {
+	text  string
+	apply func(document) any
 }
 
-func (s *Shop) selection(t *rapid.T, w *Want) selected {
+func (s *Shop) drawProjection(t *rapid.T, w *Want) projection {
 	form := rapid.IntRange(0, 3).Draw(t, "select")
 	if form == 0 {
-		return selected{"", func(document) any { return nil }}
+		return projection{"", func(document) any { return nil }}
 	}
-	columns := rapid.Permutation(columnsOfOrders()).Draw(t, "columns")[:rapid.IntRange(1, 3).Draw(t, "how many")]
+	columns := rapid.Permutation(orderColumns()).Draw(t, "columns")[:rapid.IntRange(1, 3).Draw(t, "how many")]
 	if w.distinct = chance(t, 3, "distinct"); w.distinct {
 		columns = columns[:1]
 	}
@@ -198,11 +198,11 @@ func (s *Shop) selection(t *rapid.T, w *Want) selected {
 	if script {
 		text += " }"
 	}
-	return selected{text, func(d document) any {
-		to := object{}
+	return projection{text, func(d document) any {
+		result := object{}
 		for _, c := range columns {
-			to[c.name], _ = c.value(s, d)
+			result[c.name], _ = c.value(s, d)
 		}
-		return to
+		return result
 	}}
 }

@@ -13,14 +13,14 @@ import (
 // Shop is the model of a database: the orders and companies that it should contain.
 type Shop struct {
 	docs        map[string]document // by lower-case ID
-	written     int                 // number of writes so far
+	writeCount  int                 // number of writes so far
 	definitions []Definition
 }
 
 type document struct {
-	id   string
-	body object
-	at   int // sequence number of its last write
+	id          string
+	body        object
+	writeNumber int // sequence number of its last write
 }
 
 // Write is a put or a delete of one document.
@@ -46,13 +46,13 @@ func oneOf[T any](t *rapid.T, list []T, label string) T {
 }
 
 // chance draws a boolean that is true about one time in n. It shrinks to false.
-func chance(t *rapid.T, of int, label string) bool {
-	return rapid.IntRange(0, of-1).Draw(t, label) == of-1
+func chance(t *rapid.T, n int, label string) bool {
+	return rapid.IntRange(0, n-1).Draw(t, label) == n-1
 }
 
 // DrawWrites draws some puts and deletes, at most one for each document. It applies them to the
 // shop and returns them.
-func (s *Shop) Change(t *rapid.T) []Write {
+func (s *Shop) DrawWrites(t *rapid.T) []Write {
 	if s.docs == nil {
 		s.docs = map[string]document{}
 	}
@@ -65,13 +65,13 @@ func (s *Shop) Change(t *rapid.T) []Write {
 		if slices.ContainsFunc(writes, func(w Write) bool { return w.ID == id }) {
 			continue
 		}
-		s.written++
+		s.writeCount++
 		w := Write{ID: id}
-		if _, there := s.docs[id]; there && chance(t, 3, "delete") {
+		if _, exists := s.docs[id]; exists && chance(t, 3, "delete") {
 			delete(s.docs, id)
 		} else {
 			w.Text = draw(t)
-			s.docs[id] = document{id: id, body: decode(w.Text).(object), at: s.written}
+			s.docs[id] = document{id: id, body: decode(w.Text).(object), writeNumber: s.writeCount}
 		}
 		writes = append(writes, w)
 	}
@@ -80,19 +80,19 @@ func (s *Shop) Change(t *rapid.T) []Write {
 
 // objectBuilder builds the fields of a JSON object from drawn values. It omits some fields at
 // random.
-type members struct {
+type objectBuilder struct {
 	t    *rapid.T
 	text strings.Builder
 }
 
-func (m *members) add(name string, values []string) {
+func (m *objectBuilder) add(name string, values []string) {
 	if !chance(m.t, 8, "without "+name) {
 		fmt.Fprintf(&m.text, ",%q:%s", name, oneOf(m.t, values, name))
 	}
 }
 
 func drawOrder(t *rapid.T) string {
-	m := members{t: t}
+	m := objectBuilder{t: t}
 	cities := cities
 	// Put a company's value into City. A group key must depend on which field a value is in.
 	if chance(t, 6, "mixed up") {
@@ -116,7 +116,7 @@ func drawOrder(t *rapid.T) string {
 func drawLines(t *rapid.T) string {
 	lines := make([]string, rapid.IntRange(0, 3).Draw(t, "lines"))
 	for i := range lines {
-		m := members{t: t}
+		m := objectBuilder{t: t}
 		m.add("P", products)
 		m.add("N", numbers[:12])
 		lines[i] = "{" + strings.TrimPrefix(m.text.String(), ",") + "}"
@@ -125,7 +125,7 @@ func drawLines(t *rapid.T) string {
 }
 
 func drawCompany(t *rapid.T) string {
-	m := members{t: t}
+	m := objectBuilder{t: t}
 	m.add("Name", cities)
 	m.add("Rank", numbers[:12])
 	return `{"@metadata":{"@collection":"Companies"}` + m.text.String() + `}`
@@ -134,7 +134,7 @@ func drawCompany(t *rapid.T) string {
 // collection returns the documents whose IDs begin with prefix, in the order of their last writes.
 func (s *Shop) collection(prefix string) []document {
 	all := slices.DeleteFunc(slices.Collect(maps.Values(s.docs)), func(d document) bool { return !strings.HasPrefix(d.id, prefix) })
-	slices.SortFunc(all, func(a, b document) int { return a.at - b.at })
+	slices.SortFunc(all, func(a, b document) int { return a.writeNumber - b.writeNumber })
 	return all
 }
 
@@ -148,14 +148,14 @@ func (s *Shop) load(id any) object {
 
 // AllFieldsQuery refers to every field that conditions and orderings on orders use. An auto-index
 // that serves it also serves most of the other queries.
-const Everything = "from Orders as o where exists(o.Company) or exists(o.Freight) or exists(o.Size) or exists(o.ShipTo.City) or exists(o.Lines[].P) or exists(o.Tags) or exists(o.At.Year)" +
+const AllFieldsQuery = "from Orders as o where exists(o.Company) or exists(o.Freight) or exists(o.Size) or exists(o.ShipTo.City) or exists(o.Lines[].P) or exists(o.Tags) or exists(o.At.Year)" +
 	" or spatial.within(spatial.point(o.Lat, o.Lng), spatial.circle(1, 1, 1)) or spatial.within(spatial.wkt(o.Area), spatial.circle(1, 1, 1))"
 
 // DrawQuery draws a query with its expected results.
-func (s *Shop) Question(t *rapid.T) Question {
-	kinds := []func(*rapid.T) Question{s.rows, s.rows, s.groups, s.groups, s.facets, s.places}
+func (s *Shop) DrawQuery(t *rapid.T) Query {
+	kinds := []func(*rapid.T) Query{s.drawDocumentQuery, s.drawDocumentQuery, s.drawGroupQuery, s.drawGroupQuery, s.drawFacetQuery, s.drawSpatialQuery}
 	if len(s.definitions) > 0 {
-		kinds = append(kinds, s.defined, s.defined, s.defined)
+		kinds = append(kinds, s.drawIndexQuery, s.drawIndexQuery, s.drawIndexQuery)
 	}
 	q := oneOf(t, kinds, "kind of question")(t)
 	if q.Params == "" {

@@ -38,16 +38,16 @@ func valuesAt(v any, path string) (all []any) {
 		return []any{v}
 	}
 	name, rest, _ := strings.Cut(path, ".")
-	if member, ok := memberOf(v, name); ok {
+	if member, ok := fieldOf(v, name); ok {
 		return valuesAt(member, rest)
 	}
 	return nil
 }
 
 // fieldOf returns a field of an object, or the Year or Month of a date string.
-func memberOf(v any, name string) (any, bool) {
-	text, isText := v.(string)
-	if !isText {
+func fieldOf(v any, name string) (any, bool) {
+	text, isString := v.(string)
+	if !isString {
 		members, _ := v.(object)
 		member, ok := members[strings.TrimSuffix(name, "[]")]
 		return member, ok
@@ -75,7 +75,7 @@ func existsAt(v any, path string) bool {
 		return slices.ContainsFunc(list, func(item any) bool { return existsAt(item, path) })
 	}
 	name, rest, _ := strings.Cut(path, ".")
-	member, ok := memberOf(v, name)
+	member, ok := fieldOf(v, name)
 	return ok && existsAt(member, rest)
 }
 
@@ -134,24 +134,24 @@ func number(r *big.Rat) json.Number {
 }
 
 // sortKey is the value that a row is sorted by: a number, a string, or none, which sorts first.
-type rank struct {
-	there  bool
-	number *big.Rat
-	text   string
-	desc   bool
+type sortKey struct {
+	present bool
+	number  *big.Rat
+	text    string
+	desc    bool
 }
 
-func (a rank) compare(b rank) int {
+func (a sortKey) compare(b sortKey) int {
 	c := 0
 	switch {
-	case a.there != b.there:
+	case a.present != b.present:
 		c = 1
-		if b.there {
+		if b.present {
 			c = -1
 		}
 	case a.number != nil && b.number != nil:
 		c = a.number.Cmp(b.number)
-	case (a.number != nil) != (b.number != nil) && a.there:
+	case (a.number != nil) != (b.number != nil) && a.present:
 		c = 1
 		if a.number != nil {
 			c = -1
@@ -167,8 +167,8 @@ func (a rank) compare(b rank) int {
 
 // defaultSortKey returns the key for an ordering without a type, from the first value that is not
 // null. Numbers sort before strings.
-func rankByValue(values []any) rank {
-	r := rankOf(values, false, false)
+func defaultSortKey(values []any) sortKey {
+	r := typedSortKey(values, false, false)
 	for _, v := range values {
 		if _, ok := textOf(v); ok {
 			r.number = numberOf(v)
@@ -180,18 +180,18 @@ func rankByValue(values []any) rank {
 
 // typedSortKey returns the key for the first value that is a number if byNumber is true, or that
 // has a string form otherwise.
-func rankOf(values []any, byNumber, whole bool) rank {
+func typedSortKey(values []any, byNumber, truncate bool) sortKey {
 	for _, v := range values {
 		if !byNumber {
 			if text, ok := textOf(v); ok {
-				return rank{there: true, text: text}
+				return sortKey{present: true, text: text}
 			}
 		} else if n := numberOf(v); n != nil {
-			if whole {
+			if truncate {
 				n = new(big.Rat).SetInt(new(big.Int).Quo(n.Num(), n.Denom()))
 			}
-			return rank{there: true, number: n}
+			return sortKey{present: true, number: n}
 		}
 	}
-	return rank{}
+	return sortKey{}
 }

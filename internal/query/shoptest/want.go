@@ -11,14 +11,14 @@ import (
 )
 
 // Query is a generated query with its expected results.
-type Question struct {
+type Query struct {
 	Text   string
 	Params string // a JSON object
 	Start  int    // offset of the page
 	Size   int    // size of the page; negative for no limit
 	// KeepDuplicates requests a document once for each of its matching index entries.
-	Repeated bool
-	Want     Want
+	KeepDuplicates bool
+	Want           Want
 }
 
 // Want holds all expected results of a query, regardless of paging.
@@ -31,19 +31,19 @@ type Want struct {
 	included []string
 	// optional holds the IDs of rows that may be present or absent: points so close to a boundary
 	// that the result depends on rounding.
-	unsure map[string]bool
+	optional map[string]bool
 	// total is the expected total if one row can represent several matches, and 0 otherwise.
-	matches int
+	total int
 	// approximate is true if numbers are compared by their first 11 digits only, because sums are
 	// rounded.
-	nearly bool
+	approximate bool
 }
 
 // row is one expected result.
 type row struct {
-	id    string // lower-case document ID; empty if the result has none
-	shown any    // the result of select; nil for the document itself
-	ranks []rank
+	id         string // lower-case document ID; empty if the result has none
+	projection any    // the result of select; nil for the document itself
+	sortKeys   []sortKey
 }
 
 // Got is the response of the database under test.
@@ -53,13 +53,13 @@ type Got struct {
 	Included []string
 }
 
-func compareRows(a, b row) int { return slices.CompareFunc(a.ranks, b.ranks, rank.compare) }
+func compareRows(a, b row) int { return slices.CompareFunc(a.sortKeys, b.sortKeys, sortKey.compare) }
 
 // rowText returns the string by which a row is compared.
-func (w *Want) text(id string, shown any) string {
-	text := canonical(shown)
-	if w.nearly {
-		text = canonical(rounded(shown))
+func (w *Want) rowText(id string, projection any) string {
+	text := canonical(projection)
+	if w.approximate {
+		text = canonical(rounded(projection))
 	}
 	if id == "" || w.distinct {
 		return text
@@ -96,79 +96,79 @@ func rounded(v any) any {
 
 // tieGroups returns the expected rows in order, in groups. The rows of a group are equal under all
 // orderings, and may appear in any order.
-func (w *Want) classes() (all [][]string) {
+func (w *Want) tieGroups() (all [][]string) {
 	rows := slices.Clone(w.rows)
 	slices.SortStableFunc(rows, compareRows)
 	seen := map[string]bool{}
 	for i := 0; i < len(rows); {
-		class, first := []string{}, rows[i]
+		group, first := []string{}, rows[i]
 		for ; i < len(rows) && compareRows(first, rows[i]) == 0; i++ {
-			text := w.text(rows[i].id, rows[i].shown)
+			text := w.rowText(rows[i].id, rows[i].projection)
 			if !w.distinct || !seen[text] {
-				class = append(class, text)
+				group = append(group, text)
 			}
 			seen[text] = true
 		}
-		all = append(all, class)
+		all = append(all, group)
 	}
 	return all
 }
 
 // Check fails the test if got does not have exactly the expected rows, or has them in the wrong
 // order. It also checks the total and the includes.
-func (q *Question) Check(t rapid.TB, got Got) {
+func (q *Query) Check(t rapid.TB, got Got) {
 	t.Helper()
 	w := &q.Want
 	fail := func(format string, args ...any) {
 		t.Helper()
-		t.Fatalf("%s\nwith %s, from %d, at most %d\n%s\ngot  %s\nwant %q", q.Text, q.Params, q.Start, q.Size, fmt.Sprintf(format, args...), got.Rows, w.classes())
+		t.Fatalf("%s\nwith %s, from %d, at most %d\n%s\ngot  %s\nwant %q", q.Text, q.Params, q.Start, q.Size, fmt.Sprintf(format, args...), got.Rows, w.tieGroups())
 	}
 	var texts []string
 	for _, raw := range got.Rows {
-		id, shown := "", decode(string(raw))
-		if members, ok := shown.(object); ok {
+		id, projection := "", decode(string(raw))
+		if members, ok := projection.(object); ok {
 			meta, _ := members["@metadata"].(object)
 			id, _ = meta["@id"].(string)
 			delete(members, "@metadata")
 			if projected, _ := meta["@projection"].(bool); !projected && id != "" {
-				shown = nil
+				projection = nil
 			}
 		}
-		if id = strings.ToLower(id); !w.unsure[id] {
-			texts = append(texts, w.text(id, shown))
+		if id = strings.ToLower(id); !w.optional[id] {
+			texts = append(texts, w.rowText(id, projection))
 		}
 	}
 	total, at := 0, 0
-	for _, class := range w.classes() {
+	for _, group := range w.tieGroups() {
 		// Find the part of the group that is on the page.
-		from, to := max(q.Start-total, 0), len(class)
+		from, to := max(q.Start-total, 0), len(group)
 		if q.Size >= 0 {
 			to = min(to, q.Start+q.Size-total)
 		}
-		total += len(class)
+		total += len(group)
 		if from >= to {
 			continue
 		}
 		if at+to-from > len(texts) {
 			fail("got only %d rows, want more", len(texts))
 		}
-		left := slices.Clone(class)
+		unmatched := slices.Clone(group)
 		for _, text := range texts[at : at+to-from] {
-			i := slices.Index(left, text)
+			i := slices.Index(unmatched, text)
 			if i < 0 {
 				fail("row %s is unexpected or in the wrong position", text)
 			}
-			left = slices.Delete(left, i, i+1)
+			unmatched = slices.Delete(unmatched, i, i+1)
 		}
 		at += to - from
 	}
 	if at < len(texts) {
 		fail("unexpected extra row %s", texts[at])
 	}
-	if w.matches > 0 {
-		total = w.matches
+	if w.total > 0 {
+		total = w.total
 	}
-	if len(w.unsure) == 0 && got.Total != total {
+	if len(w.optional) == 0 && got.Total != total {
 		fail("got a total of %d, want %d", got.Total, total)
 	}
 	if w.included == nil {

@@ -15,42 +15,42 @@ type Term struct {
 
 // Analyzer splits text into terms. It is immutable and safe for concurrent use.
 type Analyzer struct {
-	name string
-	cuts string // the name of the equivalent tokenizer in a Recipe
+	name          string
+	tokenizerName string // the name of the equivalent tokenizer in a Recipe
 	// nextToken returns the first token that begins at or after from. A token with end 0 means that
 	// there is none.
-	next  func(text []byte, from int) word
-	lower bool // convert terms to lower case
-	whole bool // the whole text is one term, with no length limit
-	stop  bool // drop stopWords
+	nextToken  func(text []byte, from int) token
+	lower      bool // convert terms to lower case
+	singleTerm bool // the whole text is one term, with no length limit
+	stop       bool // drop stopWords
 	// gramMin and gramMax are the lengths, in characters, of the n-grams that each token is split
 	// into. If they are 0, tokens are not split.
 	gramMin, gramMax int
-	edges            bool // produce only the n-grams at the start of a token
+	edgeGrams        bool // produce only the n-grams at the start of a token
 
 	// The remaining fields are set for composed analyzers. filters replaces lower, stop and the
 	// n-gram settings. searchAnalyzer analyzes the words of a search, and wildcardAnalyzer the
 	// words that have a wildcard.
-	steps          []step
-	searcher, wild *Analyzer
+	filters                          []tokenFilter
+	searchAnalyzer, wildcardAnalyzer *Analyzer
 }
 
 // token is a word of the text, before it is normalized to a term.
-type word struct {
+type token struct {
 	start, end int
-	form       form
+	form       tokenForm
 }
 
 var analyzers = [...]Analyzer{
-	{name: "RavenStandard", cuts: "Standard", next: standardWord, lower: true, stop: true},
-	{name: "Standard", cuts: "Standard", next: standardWord, lower: true, stop: true},
-	{name: "Simple", cuts: "Letter", next: letterWord, lower: true},
-	{name: "Stop", cuts: "Letter", next: letterWord, lower: true, stop: true},
-	{name: "Whitespace", cuts: "Whitespace", next: blankWord},
-	{name: "LowerCaseWhitespace", cuts: "Whitespace", next: blankWord, lower: true},
-	{name: "Keyword", cuts: "Keyword", next: wholeText, whole: true},
-	{name: "LowerCaseKeyword", cuts: "Keyword", next: wholeText, whole: true, lower: true},
-	{name: "NGram", cuts: "Standard", next: standardWord, lower: true, stop: true, gramMin: 2, gramMax: 6},
+	{name: "RavenStandard", tokenizerName: "Standard", nextToken: standardToken, lower: true, stop: true},
+	{name: "Standard", tokenizerName: "Standard", nextToken: standardToken, lower: true, stop: true},
+	{name: "Simple", tokenizerName: "Letter", nextToken: letterToken, lower: true},
+	{name: "Stop", tokenizerName: "Letter", nextToken: letterToken, lower: true, stop: true},
+	{name: "Whitespace", tokenizerName: "Whitespace", nextToken: whitespaceToken},
+	{name: "LowerCaseWhitespace", tokenizerName: "Whitespace", nextToken: whitespaceToken, lower: true},
+	{name: "Keyword", tokenizerName: "Keyword", nextToken: keywordToken, singleTerm: true},
+	{name: "LowerCaseKeyword", tokenizerName: "Keyword", nextToken: keywordToken, singleTerm: true, lower: true},
+	{name: "NGram", tokenizerName: "Standard", nextToken: standardToken, lower: true, stop: true, gramMin: 2, gramMax: 6},
 }
 
 // Default returns the analyzer for full-text fields that specify none.
@@ -92,12 +92,12 @@ func cutPrefixFold(s, prefix string) string {
 // NGram returns an analyzer like the one named NGram, with n-grams of minChars to maxChars
 // characters. minChars is clamped to the range from 1 to 32, and maxChars to the range from
 // minChars to 32.
-func NGram(lowest, highest int) *Analyzer {
+func NGram(minChars, maxChars int) *Analyzer {
 	a, _ := Find("NGram")
-	own := *a
-	own.gramMin = min(max(lowest, 1), gramsMax)
-	own.gramMax = min(max(highest, own.gramMin), gramsMax)
-	return &own
+	custom := *a
+	custom.gramMin = min(max(minChars, 1), gramCharsMax)
+	custom.gramMax = min(max(maxChars, custom.gramMin), gramCharsMax)
+	return &custom
 }
 
 // Name returns the name of the analyzer, without the suffix "Analyzer".
@@ -107,20 +107,20 @@ func (a *Analyzer) Name() string { return a.name }
 // composed analyzer also allocates for each token that its filters change.
 func (a *Analyzer) Terms(text []byte) iter.Seq[Term] {
 	return func(yield func(Term) bool) {
-		if a.searcher != nil || a.steps != nil {
-			a.stepped(text, yield)
+		if a.searchAnalyzer != nil || a.filters != nil {
+			a.filteredTerms(text, yield)
 			return
 		}
 		var buf []byte
 		position := 0
-		for w := a.next(text, 0); w.end > 0; w = a.next(text, w.end) {
+		for w := a.nextToken(text, 0); w.end > 0; w = a.nextToken(text, w.end) {
 			t := Term{Position: position, Start: w.start, End: w.end}
 			position++
-			t.Text, buf = a.term(buf, text[w.start:w.end], w.form)
+			t.Text, buf = a.normalize(buf, text[w.start:w.end], w.form)
 			if len(t.Text) == 0 || a.stop && isStopWord(t.Text) {
 				continue
 			}
-			if a.gramMin == 0 && !yield(t) || a.gramMin > 0 && !a.grams(t, yield) {
+			if a.gramMin == 0 && !yield(t) || a.gramMin > 0 && !a.yieldGrams(t, yield) {
 				return
 			}
 		}
@@ -129,9 +129,9 @@ func (a *Analyzer) Terms(text []byte) iter.Seq[Term] {
 
 // normalize converts the token w to a term. The term aliases w if nothing changes, and is built in
 // buf otherwise. newBuf is the buffer for the next call.
-func (a *Analyzer) term(buf, w []byte, f form) (term, rest []byte) {
-	if !a.whole {
-		w = cut(w, TermBytesMax)
+func (a *Analyzer) normalize(buf, w []byte, f tokenForm) (term, newBuf []byte) {
+	if !a.singleTerm {
+		w = truncate(w, TermBytesMax)
 	}
 	if f == plainForm && (!a.lower || isLower(w)) {
 		return w, buf
@@ -140,14 +140,14 @@ func (a *Analyzer) term(buf, w []byte, f form) (term, rest []byte) {
 	if a.lower {
 		buf = lowerInPlace(buf)
 	}
-	if !a.whole {
-		return cut(buf, TermBytesMax), buf // Some lower-case letters take more bytes than their upper-case forms.
+	if !a.singleTerm {
+		return truncate(buf, TermBytesMax), buf // Some lower-case letters take more bytes than their upper-case forms.
 	}
 	return buf, buf
 }
 
 // truncate returns the longest prefix of s that has at most n bytes and does not split a character.
-func cut(s []byte, n int) []byte {
+func truncate(s []byte, n int) []byte {
 	if len(s) <= n {
 		return s
 	}
@@ -158,9 +158,9 @@ func cut(s []byte, n int) []byte {
 }
 
 // yieldGrams yields the n-grams of t, all with the position of t. It returns false if yield does.
-func (a *Analyzer) grams(t Term, yield func(Term) bool) bool {
+func (a *Analyzer) yieldGrams(t Term, yield func(Term) bool) bool {
 	whole := t.Text
-	for start := 0; start < len(whole) && (start == 0 || !a.edges); start += runeLen(whole[start:]) {
+	for start := 0; start < len(whole) && (start == 0 || !a.edgeGrams); start += runeLen(whole[start:]) {
 		end, chars := start, 0
 		for end < len(whole) && chars < a.gramMax {
 			end += runeLen(whole[end:])

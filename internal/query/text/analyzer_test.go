@@ -26,7 +26,7 @@ func terms(a *text.Analyzer, s string) string {
 	return strings.Join(all, "|")
 }
 
-func TestTerms_OneSentenceEachWay(t *testing.T) {
+func TestTerms_BuiltInAnalyzers(t *testing.T) {
 	f := func(name, want string) {
 		t.Helper()
 		if got := terms(find(t, name), "The Herons, seen at dawn: Ana@mail.example 40719."); got != want {
@@ -82,7 +82,7 @@ func TestTerms_NGram(t *testing.T) {
 	}
 }
 
-func TestTerms_TellWhereTheyStand(t *testing.T) {
+func TestTerms_ReportPositionsAndOffsets(t *testing.T) {
 	const in = "The Öl, of Ana's U.S. mill"
 	var got []string
 	for term := range text.Default().Terms([]byte(in)) {
@@ -115,7 +115,7 @@ func TestFind(t *testing.T) {
 	f("", "")
 }
 
-func TestTerms_AllocatesOnceAText(t *testing.T) {
+func TestTerms_AllocatesOneBufferPerText(t *testing.T) {
 	in := []byte(strings.Repeat("The Herons, seen AT dawn: Ana@mail.example 40719. ", 20))
 	for _, name := range []string{"Standard", "Simple", "Whitespace", "LowerCaseWhitespace", "NGram"} {
 		a := find(t, name)

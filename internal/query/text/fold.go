@@ -9,7 +9,7 @@ import (
 
 // specialFoldings holds the usual ASCII replacements of characters that Unicode does not decompose
 // into a base letter and a mark.
-var unfoldable = map[rune]string{
+var specialFoldings = map[rune]string{
 	'Æ': "AE", 'æ': "ae", 'Œ': "OE", 'œ': "oe", 'ß': "ss", 'ẞ': "SS", 'Ø': "O", 'ø': "o", 'Đ': "D", 'đ': "d", 'Ð': "D", 'ð': "d",
 	'Þ': "TH", 'þ': "th", 'Ł': "L", 'ł': "l", 'Ħ': "H", 'ħ': "h", 'ı': "i", 'Ŧ': "T", 'ŧ': "t", 'Ŋ': "N", 'ŋ': "n", 'ĸ': "q",
 	'‘': "'", '’': "'", '“': `"`, '”': `"`, '–': "-", '—': "-", '‐': "-",
@@ -34,21 +34,21 @@ func fold(w []byte) []byte {
 }
 
 func appendFolded(dst []byte, r rune) []byte {
-	if s, ok := unfoldable[r]; ok {
+	if s, ok := specialFoldings[r]; ok {
 		return append(dst, s...)
 	}
-	plain := norm.NFKD.String(string(r))
-	first, size := utf8.DecodeRuneInString(plain)
-	if s, ok := unfoldable[first]; ok {
+	decomposed := norm.NFKD.String(string(r))
+	first, size := utf8.DecodeRuneInString(decomposed)
+	if s, ok := specialFoldings[first]; ok {
 		return append(dst, s...)
 	}
 	if first >= utf8.RuneSelf {
 		return utf8.AppendRune(dst, r)
 	}
 	dst = utf8.AppendRune(dst, first)
-	for _, more := range plain[size:] { // the marks, or the remaining letters of a ligature
-		if !unicode.IsMark(more) {
-			dst = appendFolded(dst, more)
+	for _, next := range decomposed[size:] { // the marks, or the remaining letters of a ligature
+		if !unicode.IsMark(next) {
+			dst = appendFolded(dst, next)
 		}
 	}
 	return dst

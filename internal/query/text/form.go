@@ -7,7 +7,7 @@ import (
 )
 
 // appendForm appends the token w, without the characters that its form f removes.
-func appendForm(dst, w []byte, f form) []byte {
+func appendForm(dst, w []byte, f tokenForm) []byte {
 	switch f {
 	case acronymForm:
 		for _, b := range w {
@@ -27,8 +27,8 @@ func appendForm(dst, w []byte, f form) []byte {
 			dst = append(dst, w[i])
 			i++
 		}
-		own := dst[start:]
-		if bytes.HasSuffix(own, []byte("'s")) || bytes.HasSuffix(own, []byte("'S")) {
+		appended := dst[start:]
+		if bytes.HasSuffix(appended, []byte("'s")) || bytes.HasSuffix(appended, []byte("'S")) {
 			dst = dst[:len(dst)-2]
 		}
 		return dst

@@ -7,11 +7,11 @@ const TermBytesMax = 255
 
 // gramCharsMax is the maximum length of an n-gram, so that a token never produces more than about
 // 8,000 of them.
-const gramsMax = 32
+const gramCharsMax = 32
 
 // RecipeBytesMax is the maximum size of a recipe as JSON, enough for a few thousand stop words. An
 // index stores the recipe for each field that uses it.
 const RecipeBytesMax = 32 << 10
 
 // filtersMax is the maximum number of filters in a recipe. Every token passes through all of them.
-const stepsMax = 16
+const filtersMax = 16

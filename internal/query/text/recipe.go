@@ -29,9 +29,9 @@ type Step struct {
 }
 
 // RecipeError reports an invalid recipe. Its message says what is allowed instead.
-type RecipeError struct{ Why string }
+type RecipeError struct{ Reason string }
 
-func (e *RecipeError) Error() string { return e.Why }
+func (e *RecipeError) Error() string { return e.Reason }
 
 // UnmarshalJSON parses either JSON form of a step. It returns a *RecipeError for anything else.
 func (s *Step) UnmarshalJSON(text []byte) error {
@@ -42,14 +42,14 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &step); err != nil || len(step) != 1 {
 		return &RecipeError{fmt.Sprintf(`a filter is a name or an object with one member, such as {"Length":[2,50]}, and not %s`, text)}
 	}
-	for name, with := range step {
+	for name, args := range step {
 		s.Name = name
-		if json.Unmarshal(with, &s.Numbers) == nil {
+		if json.Unmarshal(args, &s.Numbers) == nil {
 			return nil
 		}
 		s.Numbers = nil
-		if json.Unmarshal(with, &s.Words) != nil {
-			return &RecipeError{fmt.Sprintf("the filter %s works with a list of words or of numbers, and not with %s", name, with)}
+		if json.Unmarshal(args, &s.Words) != nil {
+			return &RecipeError{fmt.Sprintf("the filter %s works with a list of words or of numbers, and not with %s", name, args)}
 		}
 	}
 	return nil
@@ -91,14 +91,14 @@ func (r Recipe) String() string {
 
 // Recipe returns a recipe that composes an analyzer equivalent to a.
 func (a *Analyzer) Recipe() Recipe {
-	if a.searcher != nil {
+	if a.searchAnalyzer != nil {
 		r, err := ParseRecipe([]byte(a.name))
 		if err != nil {
 			panic("BUG: the name of a composed analyzer is not a valid recipe: " + err.Error())
 		}
 		return r
 	}
-	r := Recipe{Tokenizer: a.cuts}
+	r := Recipe{Tokenizer: a.tokenizerName}
 	if a.lower {
 		r.Filters = append(r.Filters, Step{Name: "LowerCase"})
 	}
@@ -112,40 +112,40 @@ func (a *Analyzer) Recipe() Recipe {
 }
 
 // tokenizers holds the tokenizers that a recipe can name.
-var tokenizers = map[string]func(text []byte, from int) word{
-	"Standard":   standardWord, // see standard.go
-	"Letter":     letterWord,
-	"Whitespace": blankWord,
-	"Keyword":    wholeText, // the whole text is one token
+var tokenizers = map[string]func(text []byte, from int) token{
+	"Standard":   standardToken, // see standard.go
+	"Letter":     letterToken,
+	"Whitespace": whitespaceToken,
+	"Keyword":    keywordToken, // the whole text is one token
 }
 
 // tokenFilter passes zero or more terms derived from t to next, and returns false if next does. It
 // never modifies t.Text in place.
-type step func(t Term, next func(Term) bool) bool
+type tokenFilter func(t Term, next func(Term) bool) bool
 
 // filterKind describes a filter that a recipe can name.
 type filterKind struct {
-	make func(s Step) step
+	build func(s Step) tokenFilter
 	// checkArgs returns "" if the arguments of s are valid, and otherwise describes the expected
 	// ones. It is nil for filters without arguments.
-	takes func(s Step) string
+	checkArgs func(s Step) string
 	// forWildcards is true if the filter treats part of a word as it does a whole word, so that it
 	// also applies to search words with *.
-	part bool
+	forWildcards bool
 	// makesGrams is true if the filter splits a token into n-grams. Searches skip such a filter, or
 	// a search word would match everything that shares an n-gram with it.
-	pieces bool
+	makesGrams bool
 }
 
-var filters = map[string]filterKind{
-	"LowerCase":    {part: true, make: func(Step) step { return changed(lowerCase) }},
-	"AsciiFolding": {part: true, make: func(Step) step { return changed(fold) }},
-	"PorterStem":   {make: func(Step) step { return changed(stem) }},
-	"Reverse":      {make: func(Step) step { return changed(reversed) }},
-	"Stop":         {make: stopStep, takes: onlyWords},
-	"Length":       {make: lengthStep, takes: twoNumbers(1, TermBytesMax)},
-	"NGram":        {make: gramStep(false), takes: twoNumbers(1, gramsMax), pieces: true},
-	"EdgeNGram":    {make: gramStep(true), takes: twoNumbers(1, gramsMax), pieces: true},
+var filterKinds = map[string]filterKind{
+	"LowerCase":    {forWildcards: true, build: func(Step) tokenFilter { return mapFilter(lowerCase) }},
+	"AsciiFolding": {forWildcards: true, build: func(Step) tokenFilter { return mapFilter(fold) }},
+	"PorterStem":   {build: func(Step) tokenFilter { return mapFilter(stem) }},
+	"Reverse":      {build: func(Step) tokenFilter { return mapFilter(reversed) }},
+	"Stop":         {build: stopFilter, checkArgs: onlyWords},
+	"Length":       {build: lengthFilter, checkArgs: twoNumbers(1, TermBytesMax)},
+	"NGram":        {build: gramFilter(false), checkArgs: twoNumbers(1, gramCharsMax), makesGrams: true},
+	"EdgeNGram":    {build: gramFilter(true), checkArgs: twoNumbers(1, gramCharsMax), makesGrams: true},
 }
 
 func onlyWords(s Step) string {
@@ -167,49 +167,49 @@ func twoNumbers(lowest, highest int) func(Step) string {
 // Compose returns the analyzer that r describes. Its name is r.String(). The error is a
 // *RecipeError.
 func Compose(r Recipe) (*Analyzer, error) {
-	cut := tokenizers[r.Tokenizer]
-	if cut == nil {
+	tokenizer := tokenizers[r.Tokenizer]
+	if tokenizer == nil {
 		return nil, &RecipeError{fmt.Sprintf("there is no tokenizer %q; there are %s", r.Tokenizer, namesOf(tokenizers))}
 	}
-	if len(r.Filters) > stepsMax {
-		return nil, &RecipeError{fmt.Sprintf("%d filters are more than %d", len(r.Filters), stepsMax)}
+	if len(r.Filters) > filtersMax {
+		return nil, &RecipeError{fmt.Sprintf("%d filters are more than %d", len(r.Filters), filtersMax)}
 	}
-	a := &Analyzer{name: r.String(), next: cut, whole: r.Tokenizer == "Keyword"}
+	a := &Analyzer{name: r.String(), nextToken: tokenizer, singleTerm: r.Tokenizer == "Keyword"}
 	if len(a.name) > RecipeBytesMax {
 		return nil, &RecipeError{fmt.Sprintf("the recipe has %d bytes, more than %d", len(a.name), RecipeBytesMax)}
 	}
-	search, wild := *a, *a
-	pieces := 0
+	search, wildcard := *a, *a
+	gramFilters := 0
 	for _, s := range r.Filters {
-		kind, ok := filters[s.Name]
+		kind, ok := filterKinds[s.Name]
 		if !ok {
-			return nil, &RecipeError{fmt.Sprintf("there is no filter %q; there are %s", s.Name, namesOf(filters))}
+			return nil, &RecipeError{fmt.Sprintf("there is no filter %q; there are %s", s.Name, namesOf(filterKinds))}
 		}
-		if why := kind.wrong(s); why != "" {
-			return nil, &RecipeError{fmt.Sprintf("the filter %s works with %s", s.Name, why)}
+		if expected := kind.validate(s); expected != "" {
+			return nil, &RecipeError{fmt.Sprintf("the filter %s works with %s", s.Name, expected)}
 		}
-		do := kind.make(s)
-		a.steps = append(a.steps, do)
-		if kind.pieces {
-			pieces++
+		filter := kind.build(s)
+		a.filters = append(a.filters, filter)
+		if kind.makesGrams {
+			gramFilters++
 		} else {
-			search.steps = append(search.steps, do)
+			search.filters = append(search.filters, filter)
 		}
-		if kind.part {
-			wild.steps = append(wild.steps, do)
+		if kind.forWildcards {
+			wildcard.filters = append(wildcard.filters, filter)
 		}
 	}
-	if pieces > 1 {
+	if gramFilters > 1 {
 		return nil, &RecipeError{"only one filter can make pieces of words"}
 	}
-	wild.next, wild.whole = wholeText, true
-	a.searcher, a.wild = &search, &wild
+	wildcard.nextToken, wildcard.singleTerm = keywordToken, true
+	a.searchAnalyzer, a.wildcardAnalyzer = &search, &wildcard
 	return a, nil
 }
 
-func (k *filterKind) wrong(s Step) string {
-	if k.takes != nil {
-		return k.takes(s)
+func (k *filterKind) validate(s Step) string {
+	if k.checkArgs != nil {
+		return k.checkArgs(s)
 	}
 	if s.Words != nil || s.Numbers != nil {
 		return "nothing but the word itself"
@@ -222,30 +222,30 @@ func namesOf[V any](table map[string]V) string {
 }
 
 // filteredTerms yields the tokens of text after passing them through the filters.
-func (a *Analyzer) stepped(text []byte, yield func(Term) bool) {
+func (a *Analyzer) filteredTerms(text []byte, yield func(Term) bool) {
 	emit := func(t Term) bool {
-		if !a.whole {
-			t.Text = cut(t.Text, TermBytesMax)
+		if !a.singleTerm {
+			t.Text = truncate(t.Text, TermBytesMax)
 		}
 		return len(t.Text) == 0 || yield(t)
 	}
-	for _, do := range slices.Backward(a.steps) {
+	for _, filter := range slices.Backward(a.filters) {
 		next := emit
-		emit = func(t Term) bool { return do(t, next) }
+		emit = func(t Term) bool { return filter(t, next) }
 	}
 	var buf []byte
 	position := 0
-	for w := a.next(text, 0); w.end > 0; w = a.next(text, w.end) {
+	for w := a.nextToken(text, 0); w.end > 0; w = a.nextToken(text, w.end) {
 		t := Term{Position: position, Start: w.start, End: w.end}
 		position++
-		if t.Text, buf = a.term(buf, text[w.start:w.end], w.form); !emit(t) {
+		if t.Text, buf = a.normalize(buf, text[w.start:w.end], w.form); !emit(t) {
 			return
 		}
 	}
 }
 
 // mapFilter returns a filter that replaces the text of each term with change(text).
-func changed(change func([]byte) []byte) step {
+func mapFilter(change func([]byte) []byte) tokenFilter {
 	return func(t Term, next func(Term) bool) bool {
 		t.Text = change(t.Text)
 		return next(t)
@@ -266,7 +266,7 @@ func reversed(w []byte) []byte {
 }
 
 // stopFilter returns a filter that drops stop words.
-func stopStep(s Step) step {
+func stopFilter(s Step) tokenFilter {
 	words := stopWords
 	if s.Words != nil {
 		words = make(map[string]bool, len(s.Words))
@@ -278,7 +278,7 @@ func stopStep(s Step) step {
 }
 
 // lengthFilter returns a filter that drops terms whose length is outside the range in s.Numbers.
-func lengthStep(s Step) step {
+func lengthFilter(s Step) tokenFilter {
 	return func(t Term, next func(Term) bool) bool {
 		n := 0
 		for i := 0; i < len(t.Text) && n <= s.Numbers[1]; i += runeLen(t.Text[i:]) {
@@ -290,9 +290,9 @@ func lengthStep(s Step) step {
 
 // gramFilter returns the constructor of a filter that splits terms into n-grams. If edges is true,
 // it produces only the n-grams at the start of a term.
-func gramStep(edges bool) func(Step) step {
-	return func(s Step) step {
-		pieces := &Analyzer{gramMin: s.Numbers[0], gramMax: s.Numbers[1], edges: edges}
-		return func(t Term, next func(Term) bool) bool { return pieces.grams(t, next) }
+func gramFilter(edges bool) func(Step) tokenFilter {
+	return func(s Step) tokenFilter {
+		splitter := &Analyzer{gramMin: s.Numbers[0], gramMax: s.Numbers[1], edgeGrams: edges}
+		return func(t Term, next func(Term) bool) bool { return splitter.yieldGrams(t, next) }
 	}
 }

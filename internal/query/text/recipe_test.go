@@ -65,27 +65,27 @@ func TestPorterStem(t *testing.T) {
 }
 
 // Every built-in analyzer has an equivalent recipe.
-func TestRecipe_ComposesTheSame(t *testing.T) {
+func TestRecipe_ComposesEquivalentAnalyzer(t *testing.T) {
 	for _, name := range []string{"Standard", "Simple", "Stop", "Whitespace", "LowerCaseWhitespace", "Keyword", "LowerCaseKeyword", "NGram"} {
 		a := find(t, name)
-		again := compose(t, a.Recipe().String())
+		composed := compose(t, a.Recipe().String())
 		rapid.Check(t, func(t *rapid.T) {
 			in := rapid.StringOfN(rapid.SampledFrom([]rune("aAäÄ the.'-@_1 ß東")), 0, 40, -1).Draw(t, "in")
-			if got, want := terms(again, in), terms(a, in); got != want {
+			if got, want := terms(composed, in), terms(a, in); got != want {
 				t.Fatalf("%s of %q: got %s, want %s", name, in, got, want)
 			}
 		})
-		if again.Recipe().String() != a.Recipe().String() {
-			t.Errorf("%s: recipe %s", name, again.Recipe())
+		if composed.Recipe().String() != a.Recipe().String() {
+			t.Errorf("%s: recipe %s", name, composed.Recipe())
 		}
 	}
 }
 
 func TestComposed_IsFoundByItsRecipe(t *testing.T) {
 	a := compose(t, `{ "Tokenizer": "Letter", "Filters": [ "LowerCase", {"Length": [2, 9]} ] }`)
-	again, ok := text.Find(a.Name())
-	if !ok || again.Name() != a.Name() {
-		t.Fatalf("got %v %v, want %s", again, ok, a.Name())
+	composed, ok := text.Find(a.Name())
+	if !ok || composed.Name() != a.Name() {
+		t.Fatalf("got %v %v, want %s", composed, ok, a.Name())
 	}
 }
 
@@ -98,10 +98,10 @@ func TestComposed_Searches(t *testing.T) {
 		var got []string
 		for _, w := range a.Search(in) {
 			s := string(w.Terms[0].Text)
-			if w.Ends {
+			if w.Suffix {
 				s = "*" + s
 			}
-			if w.Begins {
+			if w.Prefix {
 				s += "*"
 			}
 			got = append(got, s)
@@ -114,7 +114,7 @@ func TestComposed_Searches(t *testing.T) {
 	f("Ölings* *Öl", "olings* *ol")
 }
 
-func TestCompose_SaysWhatIsWrong(t *testing.T) {
+func TestCompose_RejectsInvalidRecipes(t *testing.T) {
 	f := func(recipe, want string) {
 		t.Helper()
 		r, err := text.ParseRecipe([]byte(recipe))
@@ -141,8 +141,8 @@ func TestCompose_SaysWhatIsWrong(t *testing.T) {
 	f(`{"Tokenizer":"Letter"} 7`, "behind the recipe")
 	f(`{"Tokenizer":"Letter","Filters":[`+strings.Repeat(`"Reverse",`, 16)+`"Reverse"]}`, "17 filters are more than 16")
 	f(`{"Tokenizer":"Letter","Filters":[{"Stop":["`+strings.Repeat("x", text.RecipeBytesMax)+`"]}]}`, "more than 32768")
-	var wrong *text.RecipeError
-	if _, err := text.Compose(text.Recipe{}); !errors.As(err, &wrong) {
+	var recipeErr *text.RecipeError
+	if _, err := text.Compose(text.Recipe{}); !errors.As(err, &recipeErr) {
 		t.Errorf("got %v, want a *RecipeError", err)
 	}
 }

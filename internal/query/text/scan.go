@@ -7,25 +7,25 @@ import (
 
 // charClass classifies a character for the tokenizers. The values are bits, so that several classes
 // can be tested at once.
-type class uint8
+type charClass uint8
 
 const (
-	other     class = 1 << iota
-	blank           // white space
-	letter          // letters and combining marks
-	digit           // decimal digits
-	ideograph       // characters of scripts without spaces between words; the standard tokenizer makes each a token
+	other     charClass = 1 << iota
+	space               // white space
+	letter              // letters and combining marks
+	digit               // decimal digits
+	ideograph           // characters of scripts without spaces between words; the standard tokenizer makes each a token
 )
 
 // asciiClasses holds the classes of the ASCII characters.
-var ascii = func() (table [utf8.RuneSelf]class) {
+var asciiClasses = func() (table [utf8.RuneSelf]charClass) {
 	for c := range table {
 		table[c] = classOf(rune(c))
 	}
 	return table
 }()
 
-func classOf(r rune) class {
+func classOf(r rune) charClass {
 	switch {
 	case unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Bopomofo):
 		return ideograph
@@ -34,53 +34,55 @@ func classOf(r rune) class {
 	case unicode.IsDigit(r):
 		return digit
 	case unicode.IsSpace(r):
-		return blank
+		return space
 	}
 	return other
 }
 
 // classAt returns the class and the size in bytes of the character at offset i. Past the end of
 // text, it returns other and 0.
-func classAt(text []byte, i int) (c class, size int) {
+func classAt(text []byte, i int) (c charClass, size int) {
 	if i >= len(text) {
 		return other, 0
 	}
 	if b := text[i]; b < utf8.RuneSelf {
-		return ascii[b], 1
+		return asciiClasses[b], 1
 	}
 	r, size := utf8.DecodeRune(text[i:])
 	return classOf(r), size
 }
 
 // letterToken returns the next run of letters.
-func letterWord(text []byte, from int) word { return nextRun(text, from, letter|ideograph) }
+func letterToken(text []byte, from int) token { return nextRun(text, from, letter|ideograph) }
 
 // whitespaceToken returns the next run of characters that are not white space.
-func blankWord(text []byte, from int) word { return nextRun(text, from, other|letter|digit|ideograph) }
+func whitespaceToken(text []byte, from int) token {
+	return nextRun(text, from, other|letter|digit|ideograph)
+}
 
 // keywordToken returns all of text as one token.
-func wholeText(text []byte, from int) word {
+func keywordToken(text []byte, from int) token {
 	if from > 0 {
-		return word{}
+		return token{}
 	}
-	return word{end: len(text)}
+	return token{end: len(text)}
 }
 
 // nextRun returns the next run of characters that belong to classes.
-func nextRun(text []byte, from int, classes class) word {
+func nextRun(text []byte, from int, classes charClass) token {
 	start := skip(text, from, ^classes)
 	end := skip(text, start, classes)
 	if start == end {
-		return word{}
+		return token{}
 	}
-	return word{start: start, end: end}
+	return token{start: start, end: end}
 }
 
 // skip returns the offset of the first character at or after i that does not belong to classes.
-func skip(text []byte, i int, classes class) int {
+func skip(text []byte, i int, classes charClass) int {
 	for i < len(text) {
 		if b := text[i]; b < utf8.RuneSelf {
-			if ascii[b]&classes == 0 {
+			if asciiClasses[b]&classes == 0 {
 				return i
 			}
 			i++

@@ -14,7 +14,7 @@ type Word struct {
 	// begins with the text. With Suffix, as in *on, it matches any term that ends with the text.
 	// With both, it matches any term that contains the text. A pattern has exactly one term, which
 	// is not tokenized and may be empty.
-	Begins, Ends bool
+	Prefix, Suffix bool
 }
 
 // Search parses the text of a search into words, in order. Words are separated by white space, and
@@ -25,7 +25,7 @@ func (a *Analyzer) Search(query string) []Word {
 		var part string
 		var quoted bool
 		part, query, quoted = cutWord(query)
-		if w := a.word(part, quoted); len(w.Terms) > 0 {
+		if w := a.analyzeWord(part, quoted); len(w.Terms) > 0 {
 			words = append(words, w)
 		}
 	}
@@ -55,16 +55,16 @@ func cutWord(query string) (part, rest string, quoted bool) {
 	return query, "", false
 }
 
-func (a *Analyzer) word(part string, quoted bool) Word {
+func (a *Analyzer) analyzeWord(part string, quoted bool) Word {
 	if !quoted {
-		if w, ok := a.wildWord(part); ok {
+		if w, ok := a.wildcardWord(part); ok {
 			return w
 		}
 	}
 	searcher := a
 	switch {
-	case a.searcher != nil:
-		searcher = a.searcher
+	case a.searchAnalyzer != nil:
+		searcher = a.searchAnalyzer
 	case a.gramMin > 0:
 		searcher = Default() // N-grams of the search word would match everything that shares one of them.
 	}
@@ -80,7 +80,7 @@ func (a *Analyzer) word(part string, quoted bool) Word {
 }
 
 // wildcardWord parses a word that begins or ends with *. It returns false for any other word.
-func (a *Analyzer) wildWord(part string) (Word, bool) {
+func (a *Analyzer) wildcardWord(part string) (Word, bool) {
 	start, end := 0, len(part)
 	for start < end && part[start] == '*' {
 		start++
@@ -95,10 +95,10 @@ func (a *Analyzer) wildWord(part string) (Word, bool) {
 	if a.lower {
 		t.Text = lowerInPlace(t.Text)
 	}
-	if a.wild != nil {
-		for part := range a.wild.Terms(t.Text) {
+	if a.wildcardAnalyzer != nil {
+		for part := range a.wildcardAnalyzer.Terms(t.Text) {
 			t.Text = part.Text
 		}
 	}
-	return Word{Terms: []Term{t}, Begins: end < len(part) || end == start, Ends: start > 0}, true
+	return Word{Terms: []Term{t}, Prefix: end < len(part) || end == start, Suffix: start > 0}, true
 }

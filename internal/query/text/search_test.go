@@ -20,10 +20,10 @@ func words(a *text.Analyzer, query string) string {
 			}
 			s += string(t.Text)
 		}
-		if w.Ends {
+		if w.Suffix {
 			s = "*" + s
 		}
-		if w.Begins {
+		if w.Prefix {
 			s += "*"
 		}
 		all = append(all, s)
@@ -81,8 +81,8 @@ func wantTerms(t *testing.T, a *text.Analyzer, s string) {
 		}
 		// Analyzing a term's source text alone must give the same term, so that a search for it
 		// matches.
-		if own := terms(a, s[term.Start:term.End]); !strings.Contains("|"+own+"|", "|"+string(term.Text)+"|") {
-			t.Fatalf("%s, %q: %q gives %s by itself", a.Name(), s, s[term.Start:term.End], own)
+		if alone := terms(a, s[term.Start:term.End]); !strings.Contains("|"+alone+"|", "|"+string(term.Text)+"|") {
+			t.Fatalf("%s, %q: %q gives %s by itself", a.Name(), s, s[term.Start:term.End], alone)
 		}
 		last = term
 	}

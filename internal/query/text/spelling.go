@@ -17,33 +17,33 @@ func Similarity(a, b []byte) float64 {
 	if len(short) == 0 || len(long) >= 2*len(short) {
 		return 0 // The distance is at least the length of the shorter string.
 	}
-	return max(0, 1-float64(edits(short, long))/float64(len(short)))
+	return max(0, 1-float64(editDistance(short, long))/float64(len(short)))
 }
 
 // IsSimilar reports whether Similarity(a, b) is at least threshold. It tolerates floating-point
 // error, so 0.9 always allows one of 10 characters to differ.
-func SpeltAlike(a, b []byte, least float64) bool {
-	const rounding = 1e-9
-	return Similarity(a, b) >= least-rounding
+func IsSimilar(a, b []byte, threshold float64) bool {
+	const epsilon = 1e-9
+	return Similarity(a, b) >= threshold-epsilon
 }
 
 // editDistance returns the Levenshtein distance, keeping one row of the table at a time (Wagner and
 // Fischer, "The String-to-String Correction Problem", 1974).
-func edits(a, b []rune) int {
+func editDistance(a, b []rune) int {
 	row := make([]int, len(b)+1) // row[j] is the distance between the processed prefix of a and b[:j].
 	for j := range row {
 		row[j] = j
 	}
 	for i, have := range a {
-		corner := row[0] // the distance between a[:i] and b[:j]
+		diagonal := row[0] // the distance between a[:i] and b[:j]
 		row[0] = i + 1
 		for j, want := range b {
-			replaced := corner
+			replaced := diagonal
 			if have != want {
 				replaced++
 			}
-			corner = row[j+1]
-			row[j+1] = min(replaced, corner+1, row[j]+1)
+			diagonal = row[j+1]
+			row[j+1] = min(replaced, diagonal+1, row[j]+1)
 		}
 	}
 	return row[len(b)]

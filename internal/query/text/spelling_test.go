@@ -6,11 +6,11 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-func TestSpeltAlike(t *testing.T) {
-	f := func(a, b string, least float64, want bool) {
+func TestIsSimilar(t *testing.T) {
+	f := func(a, b string, threshold float64, want bool) {
 		t.Helper()
-		if got := text.SpeltAlike([]byte(a), []byte(b), least); got != want || text.SpeltAlike([]byte(b), []byte(a), least) != want {
-			t.Errorf("%q and %q at %v (similarity %v): want %v in both argument orders", a, b, least, text.Similarity([]byte(a), []byte(b)), want)
+		if got := text.IsSimilar([]byte(a), []byte(b), threshold); got != want || text.IsSimilar([]byte(b), []byte(a), threshold) != want {
+			t.Errorf("%q and %q at %v (similarity %v): want %v in both argument orders", a, b, threshold, text.Similarity([]byte(a), []byte(b)), want)
 		}
 	}
 	f("tree", "tree", 1, true)

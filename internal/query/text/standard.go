@@ -18,18 +18,18 @@ import "unicode/utf8"
 // Each ideograph is a token by itself.
 
 // tokenForm specifies which characters are removed when a token is converted to a term.
-type form uint8
+type tokenForm uint8
 
 const (
-	plainForm      form = iota
-	apostropheForm      // remove a final 's, and normalize apostrophes to '
-	acronymForm         // remove the dots
+	plainForm      tokenForm = iota
+	apostropheForm           // remove a final 's, and normalize apostrophes to '
+	acronymForm              // remove the dots
 )
 
 // run is a sequence of letters and digits.
 type run struct {
 	start, end int
-	classes    class // union of the classes of its characters
+	classes    charClass // union of the classes of its characters
 }
 
 // runAt returns the run that begins at offset i, which is empty if there is no letter or digit
@@ -37,7 +37,7 @@ type run struct {
 func runAt(text []byte, i int) run {
 	r := run{start: i, end: i}
 	for r.end < len(text) {
-		c, size := ascii[text[r.end]&(utf8.RuneSelf-1)], 1
+		c, size := asciiClasses[text[r.end]&(utf8.RuneSelf-1)], 1
 		if text[r.end] >= utf8.RuneSelf {
 			c, size = classAt(text, r.end)
 		}
@@ -51,55 +51,55 @@ func runAt(text []byte, i int) run {
 }
 
 // onlyLetters reports whether the run consists of one or more letters and no digits.
-func (r run) letters() bool { return r.classes == letter }
+func (r run) onlyLetters() bool { return r.classes == letter }
 
 // hasDigit reports whether the run contains a digit.
-func (r run) digits() bool { return r.classes&digit != 0 }
+func (r run) hasDigit() bool { return r.classes&digit != 0 }
 
 func (r run) empty() bool { return r.start == r.end }
 
 // standardToken returns the next token according to the rules above.
-func standardWord(text []byte, from int) word {
-	start := skip(text, from, other|blank)
+func standardToken(text []byte, from int) token {
+	start := skip(text, from, other|space)
 	if first := runAt(text, start); !first.empty() {
-		return joined(text, first)
+		return longestToken(text, first)
 	}
 	if _, size := classAt(text, start); size > 0 {
-		return word{start: start, end: start + size} // an ideograph
+		return token{start: start, end: start + size} // an ideograph
 	}
-	return word{}
+	return token{}
 }
 
 // longestToken returns the longest token that begins with the run first.
-func joined(text []byte, first run) word {
-	longest := word{start: first.start, end: first.end}
-	if first.end == len(text) || !joins(text[first.end]) {
+func longestToken(text []byte, first run) token {
+	longest := token{start: first.start, end: first.end}
+	if first.end == len(text) || !isJoiner(text[first.end]) {
 		return longest
 	}
-	window := text[:reach(text, first)]
-	take := func(end int, f form) {
+	window := text[:lookaheadEnd(text, first)]
+	take := func(end int, f tokenForm) {
 		if end > longest.end {
 			longest.end, longest.form = end, f
 		}
 	}
-	take(apostrophes(window, first), apostropheForm)
-	take(acronym(window, first), acronymForm)
-	take(company(window, first), plainForm)
-	take(address(window, first), plainForm)
-	take(host(window, first), plainForm)
-	take(serial(window, first), plainForm)
+	take(matchApostrophes(window, first), apostropheForm)
+	take(matchAcronym(window, first), acronymForm)
+	take(matchCompany(window, first), plainForm)
+	take(matchEmail(window, first), plainForm)
+	take(matchHost(window, first), plainForm)
+	take(matchSerial(window, first), plainForm)
 	return longest
 }
 
 // lookaheadEnd returns the offset up to which the rules may scan for a token that begins with
 // first: the end of the last run that fits in TermBytesMax. Without this limit, a text such as
 // a-a-a-… would be scanned to its end from every a.
-func reach(text []byte, first run) int {
+func lookaheadEnd(text []byte, first run) int {
 	end := first.start + TermBytesMax
 	if end >= len(text) {
 		return len(text)
 	}
-	for end > first.end && !joins(text[end-1]) {
+	for end > first.end && !isJoiner(text[end-1]) {
 		end--
 	}
 	return max(end, first.end)
@@ -107,7 +107,7 @@ func reach(text []byte, first run) int {
 
 // isJoiner reports whether b can join two runs of a token. 0xE2 is the first byte of the
 // typographic apostrophe.
-func joins(b byte) bool {
+func isJoiner(b byte) bool {
 	switch b {
 	case '\'', '.', '&', '@', '-', '_', '/', ',', 0xE2:
 		return true
@@ -128,10 +128,10 @@ func apostropheAt(text []byte, i int) int {
 
 // runAfter returns the run after the byte at offset i if that byte is one of joiners, and an empty
 // run otherwise.
-func follows(text []byte, i int, joints string) run {
+func runAfter(text []byte, i int, joiners string) run {
 	if i < len(text) {
-		for k := range len(joints) {
-			if text[i] == joints[k] {
+		for k := range len(joiners) {
+			if text[i] == joiners[k] {
 				return runAt(text, i+1)
 			}
 		}
@@ -142,9 +142,9 @@ func follows(text []byte, i int, joints string) run {
 // Each of the following functions implements one rule. It returns the end offset of the match, or
 // first.end if the rule does not match.
 
-func apostrophes(text []byte, first run) int {
+func matchApostrophes(text []byte, first run) int {
 	end := first.end
-	for r := first; r.letters(); {
+	for r := first; r.onlyLetters(); {
 		end = r.end
 		size := apostropheAt(text, end)
 		if size == 0 {
@@ -157,10 +157,10 @@ func apostrophes(text []byte, first run) int {
 	return end
 }
 
-func acronym(text []byte, first run) int {
+func matchAcronym(text []byte, first run) int {
 	r := first
-	for utf8.RuneCount(text[r.start:r.end]) == 1 && r.letters() {
-		next := follows(text, r.end, ".")
+	for utf8.RuneCount(text[r.start:r.end]) == 1 && r.onlyLetters() {
+		next := runAfter(text, r.end, ".")
 		if next.empty() {
 			return r.end
 		}
@@ -169,44 +169,44 @@ func acronym(text []byte, first run) int {
 	return first.end
 }
 
-func company(text []byte, first run) int {
-	if r := follows(text, first.end, "&@"); first.letters() && r.letters() && !r.empty() {
+func matchCompany(text []byte, first run) int {
+	if r := runAfter(text, first.end, "&@"); first.onlyLetters() && r.onlyLetters() && !r.empty() {
 		return r.end
 	}
 	return first.end
 }
 
-func address(text []byte, first run) int {
+func matchEmail(text []byte, first run) int {
 	r := first
-	for next := r; !next.empty(); next = follows(text, r.end, ".-_") {
+	for next := r; !next.empty(); next = runAfter(text, r.end, ".-_") {
 		r = next
 	}
-	domain := follows(text, r.end, "@")
+	domain := runAfter(text, r.end, "@")
 	if domain.empty() {
 		return first.end
 	}
 	end := first.end
-	for next := follows(text, domain.end, ".-"); !next.empty(); next = follows(text, end, ".-") {
+	for next := runAfter(text, domain.end, ".-"); !next.empty(); next = runAfter(text, end, ".-") {
 		end = next.end
 	}
 	return end
 }
 
-func host(text []byte, first run) int {
+func matchHost(text []byte, first run) int {
 	end := first.end
-	for r := follows(text, end, "."); !r.empty(); r = follows(text, end, ".") {
+	for r := runAfter(text, end, "."); !r.empty(); r = runAfter(text, end, ".") {
 		end = r.end
 	}
 	return end
 }
 
-func serial(text []byte, first run) int {
+func matchSerial(text []byte, first run) int {
 	end := first.end
 	// every[0] is true while all odd-numbered runs have a digit, and every[1] while all
 	// even-numbered runs do.
-	every := [2]bool{first.digits(), true}
-	for n, r := 1, follows(text, end, "_-/.,"); !r.empty(); n, r = n+1, follows(text, end, "_-/.,") {
-		every[n%2] = every[n%2] && r.digits()
+	every := [2]bool{first.hasDigit(), true}
+	for n, r := 1, runAfter(text, end, "_-/.,"); !r.empty(); n, r = n+1, runAfter(text, end, "_-/.,") {
+		every[n%2] = every[n%2] && r.hasDigit()
 		if !every[0] && !every[1] {
 			break
 		}

@@ -14,38 +14,38 @@ func stem(w []byte) []byte {
 		return w
 	}
 	s := stemmer(bytes.Clone(w))
-	s.plural()
-	s.past()
-	if s.ends("y") && s[:len(s)-1].hasVowel() {
+	s.removePlural()
+	s.removeEdOrIng()
+	if s.hasSuffix("y") && s[:len(s)-1].hasVowel() {
 		s[len(s)-1] = 'i'
 	}
-	s.swap(0, secondEndings)
-	s.swap(0, thirdEndings)
-	s.swap(1, fourthEndings)
-	s.last()
+	s.replaceSuffix(0, step2Rules)
+	s.replaceSuffix(0, step3Rules)
+	s.replaceSuffix(1, step4Rules)
+	s.tidyEnding()
 	return s
 }
 
 // stemmer is a word that is being stemmed.
 type stemmer []byte
 
-func (s stemmer) ends(suffix string) bool { return bytes.HasSuffix(s, []byte(suffix)) }
+func (s stemmer) hasSuffix(suffix string) bool { return bytes.HasSuffix(s, []byte(suffix)) }
 
 // isVowel reports whether the letter at i is a vowel. The letter y is a vowel if it follows a
 // consonant.
-func (s stemmer) vowel(i int) bool {
+func (s stemmer) isVowel(i int) bool {
 	switch s[i] {
 	case 'a', 'e', 'i', 'o', 'u':
 		return true
 	case 'y':
-		return i > 0 && !s.vowel(i-1)
+		return i > 0 && !s.isVowel(i-1)
 	}
 	return false
 }
 
 func (s stemmer) hasVowel() bool {
 	for i := range s {
-		if s.vowel(i) {
+		if s.isVowel(i) {
 			return true
 		}
 	}
@@ -54,52 +54,52 @@ func (s stemmer) hasVowel() bool {
 
 // measure returns Porter's m: the number of times that a consonant follows a vowel.
 func (s stemmer) measure() (m int) {
-	before := false
+	previous := false
 	for i := range s {
-		now := s.vowel(i)
-		if before && !now {
+		current := s.isVowel(i)
+		if previous && !current {
 			m++
 		}
-		before = now
+		previous = current
 	}
 	return m
 }
 
 // endsCVC reports whether the word ends in consonant, vowel, consonant, where the last letter is
 // not w, x or y.
-func (s stemmer) short() bool {
+func (s stemmer) endsCVC() bool {
 	n := len(s)
-	return n >= 3 && !s.vowel(n-3) && s.vowel(n-2) && !s.vowel(n-1) && s[n-1] != 'w' && s[n-1] != 'x' && s[n-1] != 'y'
+	return n >= 3 && !s.isVowel(n-3) && s.isVowel(n-2) && !s.isVowel(n-1) && s[n-1] != 'w' && s[n-1] != 'x' && s[n-1] != 'y'
 }
 
-func (s stemmer) doubled() bool {
+func (s stemmer) endsDoubleConsonant() bool {
 	n := len(s)
-	return n >= 2 && s[n-1] == s[n-2] && !s.vowel(n-1)
+	return n >= 2 && s[n-1] == s[n-2] && !s.isVowel(n-1)
 }
 
-func (s *stemmer) plural() {
+func (s *stemmer) removePlural() {
 	switch {
-	case s.ends("sses"), s.ends("ies"):
+	case s.hasSuffix("sses"), s.hasSuffix("ies"):
 		*s = (*s)[:len(*s)-2]
-	case s.ends("s") && !s.ends("ss"):
+	case s.hasSuffix("s") && !s.hasSuffix("ss"):
 		*s = (*s)[:len(*s)-1]
 	}
 }
 
-func (s *stemmer) past() {
-	if s.ends("eed") {
+func (s *stemmer) removeEdOrIng() {
+	if s.hasSuffix("eed") {
 		if (*s)[:len(*s)-3].measure() > 0 {
 			*s = (*s)[:len(*s)-1]
 		}
 		return
 	}
 	for _, suffix := range [...]string{"ed", "ing"} {
-		if !s.ends(suffix) {
+		if !s.hasSuffix(suffix) {
 			continue
 		}
 		if rest := (*s)[:len(*s)-len(suffix)]; rest.hasVowel() {
 			*s = rest
-			s.mendEnd()
+			s.restoreEnding()
 		}
 		return
 	}
@@ -107,23 +107,23 @@ func (s *stemmer) past() {
 
 // restoreEnding repairs a stem after "ed" or "ing" was removed: it restores a final e, or undoubles
 // a consonant.
-func (s *stemmer) mendEnd() {
+func (s *stemmer) restoreEnding() {
 	switch {
-	case s.ends("at"), s.ends("bl"), s.ends("iz"):
+	case s.hasSuffix("at"), s.hasSuffix("bl"), s.hasSuffix("iz"):
 		*s = append(*s, 'e')
-	case s.doubled() && !s.ends("l") && !s.ends("s") && !s.ends("z"):
+	case s.endsDoubleConsonant() && !s.hasSuffix("l") && !s.hasSuffix("s") && !s.hasSuffix("z"):
 		*s = (*s)[:len(*s)-1]
-	case s.measure() == 1 && s.short():
+	case s.measure() == 1 && s.endsCVC():
 		*s = append(*s, 'e')
 	}
 }
 
 // suffixRule is a suffix and its replacement.
-type ending struct{ from, to string }
+type suffixRule struct{ from, to string }
 
 // The rules of steps 2 to 4. Where two suffixes can both match, the longer one comes first.
 var (
-	secondEndings = []ending{
+	step2Rules = []suffixRule{
 		{"ational", "ate"},
 		{"tional", "tion"},
 		{"enci", "ence"},
@@ -146,10 +146,10 @@ var (
 		{"biliti", "ble"},
 		{"logi", "log"},
 	}
-	thirdEndings = []ending{
+	step3Rules = []suffixRule{
 		{"icate", "ic"}, {"ative", ""}, {"alize", "al"}, {"iciti", "ic"}, {"ical", "ic"}, {"ful", ""}, {"ness", ""},
 	}
-	fourthEndings = []ending{
+	step4Rules = []suffixRule{
 		{"al", ""},
 		{"ance", ""},
 		{"ence", ""},
@@ -175,9 +175,9 @@ var (
 
 // replaceSuffix finds the first rule whose suffix matches, and applies it if the measure of the
 // remaining stem is greater than measure.
-func (s *stemmer) swap(measure int, endings []ending) {
-	for _, e := range endings {
-		if !s.ends(e.from) {
+func (s *stemmer) replaceSuffix(measure int, rules []suffixRule) {
+	for _, e := range rules {
+		if !s.hasSuffix(e.from) {
 			continue
 		}
 		kept := (*s)[:len(*s)-len(e.from)]
@@ -193,14 +193,14 @@ func (s *stemmer) swap(measure int, endings []ending) {
 }
 
 // tidyEnding is step 5: it removes a silent final e, and reduces a final ll to l.
-func (s *stemmer) last() {
-	if s.ends("e") {
+func (s *stemmer) tidyEnding() {
+	if s.hasSuffix("e") {
 		rest := (*s)[:len(*s)-1]
-		if m := rest.measure(); m > 1 || m == 1 && !rest.short() {
+		if m := rest.measure(); m > 1 || m == 1 && !rest.endsCVC() {
 			*s = rest
 		}
 	}
-	if s.ends("ll") && s.measure() > 1 {
+	if s.hasSuffix("ll") && s.measure() > 1 {
 		*s = (*s)[:len(*s)-1]
 	}
 }

@@ -11,17 +11,17 @@ func JaroWinkler(a, b []byte) float64 {
 	if len(y) == 0 {
 		return 1
 	}
-	jaro := jaroOf(x, y)
+	jaro := jaroSimilarity(x, y)
 	const (
-		prefixMax    = 4
-		prefixWeight = 0.1
-		jaroLeast    = 0.7 // below this, a common prefix is considered accidental
+		prefixMax      = 4
+		prefixWeight   = 0.1
+		boostThreshold = 0.7 // below this, a common prefix is considered accidental
 	)
 	prefix := 0
 	for prefix < min(prefixMax, len(x)) && x[prefix] == y[prefix] {
 		prefix++
 	}
-	if jaro < jaroLeast {
+	if jaro < boostThreshold {
 		return jaro
 	}
 	return jaro + float64(prefix)*prefixWeight*(1-jaro)
@@ -29,14 +29,14 @@ func JaroWinkler(a, b []byte) float64 {
 
 // jaroSimilarity returns the Jaro similarity of two strings, the shorter of which must be first
 // (Jaro, 1989).
-func jaroOf(short, long []rune) float64 {
-	reach := max(0, len(long)/2-1)
-	taken := make([]bool, len(long))
+func jaroSimilarity(short, long []rune) float64 {
+	window := max(0, len(long)/2-1)
+	matched := make([]bool, len(long))
 	var common []rune
 	for i, r := range short {
-		for k := max(0, i-reach); k < min(len(long), i+reach+1); k++ {
-			if !taken[k] && long[k] == r {
-				taken[k] = true
+		for k := max(0, i-window); k < min(len(long), i+window+1); k++ {
+			if !matched[k] && long[k] == r {
+				matched[k] = true
 				common = append(common, r)
 				break
 			}
@@ -45,42 +45,42 @@ func jaroOf(short, long []rune) float64 {
 	if len(common) == 0 {
 		return 0
 	}
-	moved, i := 0, 0
+	transposed, i := 0, 0
 	for k, r := range long {
-		if taken[k] {
+		if matched[k] {
 			if r != common[i] {
-				moved++
+				transposed++
 			}
 			i++
 		}
 	}
 	n := float64(len(common))
-	return (n/float64(len(short)) + n/float64(len(long)) + (n-float64(moved)/2)/n) / 3
+	return (n/float64(len(short)) + n/float64(len(long)) + (n-float64(transposed)/2)/n) / 3
 }
 
 // BigramSimilarity returns Dice's coefficient of the character bigrams of a and b, from 0 to 1 for
 // equal strings. The start of a string counts as a character (Kondrak, "N-Gram Similarity and
 // Distance", 2005).
-func SharedPairs(a, b []byte) float64 {
-	x, y := pairsOf(a), pairsOf(b)
+func BigramSimilarity(a, b []byte) float64 {
+	x, y := bigrams(a), bigrams(b)
 	if len(x)+len(y) == 0 {
 		return 1
 	}
-	left := map[[2]rune]int{}
+	unmatched := map[[2]rune]int{}
 	for _, pair := range x {
-		left[pair]++
+		unmatched[pair]++
 	}
 	shared := 0
 	for _, pair := range y {
-		if left[pair] > 0 {
-			left[pair]--
+		if unmatched[pair] > 0 {
+			unmatched[pair]--
 			shared++
 		}
 	}
 	return 2 * float64(shared) / float64(len(x)+len(y))
 }
 
-func pairsOf(s []byte) [][2]rune {
+func bigrams(s []byte) [][2]rune {
 	var pairs [][2]rune
 	last := rune(-1)
 	for _, r := range string(s) {

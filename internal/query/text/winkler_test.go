@@ -26,10 +26,10 @@ func TestJaroWinkler(t *testing.T) {
 	f("é", "é", 1)
 }
 
-func TestSharedPairs(t *testing.T) {
+func TestBigramSimilarity(t *testing.T) {
 	f := func(a, b string, want float64) {
 		t.Helper()
-		if got := text.SharedPairs([]byte(a), []byte(b)); math.Abs(got-want) > 1e-9 {
+		if got := text.BigramSimilarity([]byte(a), []byte(b)); math.Abs(got-want) > 1e-9 {
 			t.Errorf("%s and %s: got %f, want %f", a, b, got, want)
 		}
 	}

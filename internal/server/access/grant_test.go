@@ -29,7 +29,7 @@ func TestMay(t *testing.T) {
 	f(access.Grant{Clearance: access.ClusterAdmin}, access.AdminCluster)
 }
 
-func TestMayManage_NobodyAboveThemselves(t *testing.T) {
+func TestMayManage_RejectsHigherClearance(t *testing.T) {
 	ranks := []access.Grant{user(nil), {Clearance: access.Operator}, {Clearance: access.ClusterNode}}
 	for i, g := range ranks {
 		for j, other := range ranks {

@@ -13,17 +13,17 @@ import (
 )
 
 const (
-	byPersistentRecord = "dns-persist-01" // draft-ietf-acme-dns-persist
-	byHook             = "dns-01"
-	byHTTP             = "http-01"
+	challengeDNSPersist = "dns-persist-01" // draft-ietf-acme-dns-persist
+	challengeDNS        = "dns-01"
+	challengeHTTP       = "http-01"
 )
 
 // solveChallenges has the CA validate all names of an order. It sets all DNS records before it asks
 // for any validation, because a wildcard and its base domain use the same record name.
-func (a *attempt) prove(ctx context.Context, o protocol.Order) error {
+func (a *attempt) solveChallenges(ctx context.Context, o protocol.Order) error {
 	var ready []protocol.Challenge
 	var records []record
-	var unproved []string
+	var unsolvedNames []string
 	for _, url := range o.Authorizations {
 		authz, err := a.ca.GetAuthorization(ctx, a.account, url)
 		if err != nil {
@@ -32,17 +32,17 @@ func (a *attempt) prove(ctx context.Context, o protocol.Order) error {
 		if authz.Status != protocol.StatusPending || slices.ContainsFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Status == protocol.StatusProcessing }) {
 			continue
 		}
-		c, lacks := a.choose(ctx, authz)
+		c, unsolved := a.chooseChallenge(ctx, authz)
 		switch {
-		case lacks != "":
-			unproved = append(unproved, lacks)
-		case c.Type == byHook:
+		case unsolved != "":
+			unsolvedNames = append(unsolvedNames, unsolved)
+		case c.Type == challengeDNS:
 			records = append(records, record{c.DNS01TXTRecordName(), c.DNS01KeyAuthorization()})
 		}
 		ready = append(ready, c)
 	}
-	if unproved != nil {
-		return mistake.ACMENoChallenge.Errorf("cannot prove control of %s", strings.Join(unproved, ", "))
+	if unsolvedNames != nil {
+		return mistake.ACMENoChallenge.Errorf("cannot prove control of %s", strings.Join(unsolvedNames, ", "))
 	}
 	if err := a.setRecords(ctx, records); err != nil {
 		return err
@@ -63,7 +63,7 @@ func (a *attempt) prove(ctx context.Context, o protocol.Order) error {
 // chooseChallenge returns the first challenge that the client can solve, trying the persistent DNS
 // record, the DNS hook and HTTP in that order. If there is none, unsolved holds the domain name
 // and, if the CA offers that challenge, the persistent record that would satisfy it.
-func (a *attempt) choose(ctx context.Context, authz protocol.Authorization) (c protocol.Challenge, lacks string) {
+func (a *attempt) chooseChallenge(ctx context.Context, authz protocol.Authorization) (c protocol.Challenge, unsolved string) {
 	offered := func(kind string) bool {
 		i := slices.IndexFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Type == kind })
 		if i >= 0 {
@@ -71,19 +71,19 @@ func (a *attempt) choose(ctx context.Context, authz protocol.Authorization) (c p
 		}
 		return i >= 0
 	}
-	lacks = authz.IdentifierValue()
-	if offered(byPersistentRecord) && len(c.IssuerDomainNames) > 0 {
-		p := persistent{issuers: c.IssuerDomainNames, account: a.account.Location, wildcard: authz.Wildcard, now: a.o.Now()}
+	unsolved = authz.IdentifierValue()
+	if offered(challengeDNSPersist) && len(c.IssuerDomainNames) > 0 {
+		p := persistentRecord{issuers: c.IssuerDomainNames, account: a.account.Location, wildcard: authz.Wildcard, now: a.o.Now()}
 		name := "_validation-persist." + authz.Identifier.Value
-		if a.lacking(ctx, name, p.accepts) == "" {
+		if a.resolverMissingRecord(ctx, name, p.accepts) == "" {
 			return c, ""
 		}
-		lacks += fmt.Sprintf(" (its persistent record is: %s. IN TXT %q)", name, p.text())
+		unsolved += fmt.Sprintf(" (its persistent record is: %s. IN TXT %q)", name, p.text())
 	}
-	if a.o.Hook.Path != "" && offered(byHook) || a.o.HTTPAddress != "" && offered(byHTTP) {
+	if a.o.Hook.Path != "" && offered(challengeDNS) || a.o.HTTPAddress != "" && offered(challengeHTTP) {
 		return c, ""
 	}
-	return c, lacks
+	return c, unsolved
 }
 
 // setRecords creates the TXT records through the hook, and waits until all resolvers return them.
@@ -103,23 +103,23 @@ func (a *attempt) setRecords(ctx context.Context, records []record) error {
 		return err
 	}
 	for _, r := range records {
-		if err := a.hook(ctx, "SetTxt", r); err != nil {
+		if err := a.runHook(ctx, "SetTxt", r); err != nil {
 			return err
 		}
 	}
 	limited, cancel := context.WithTimeout(ctx, a.o.DNSTimeout)
 	defer cancel()
 	for _, r := range records {
-		var where string
+		var missingAt string
 		err := poll(limited, func() (bool, error) {
-			where = a.lacking(limited, r.Name, func(text string) bool { return text == r.Value })
-			return where == "", nil
+			missingAt = a.resolverMissingRecord(limited, r.Name, func(text string) bool { return text == r.Value })
+			return missingAt == "", nil
 		})
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if err != nil {
-			return mistake.ACMERecordMissing.Errorf("%s does not have the record %s. IN TXT %q", where, r.Name, r.Value)
+			return mistake.ACMERecordMissing.Errorf("%s does not have the record %s. IN TXT %q", missingAt, r.Name, r.Value)
 		}
 	}
 	return nil
@@ -129,14 +129,14 @@ func (a *attempt) setRecords(ctx context.Context, records []record) error {
 // leftover record is harmless.
 func (a *attempt) removeRecords(ctx context.Context) {
 	for _, r := range a.state.Order.Records {
-		if err := a.hook(ctx, "RemoveTxt", r); err != nil {
+		if err := a.runHook(ctx, "RemoveTxt", r); err != nil {
 			a.o.Logger.Warn("failed to remove DNS challenge record", "name", r.Name, "err", err)
 		}
 	}
 }
 
-func (a *attempt) hook(ctx context.Context, operation string, r record) error {
-	if _, err := a.o.Hook.Ask(ctx, program.Request{Operation: operation, Name: r.Name, Value: r.Value}, 0); err != nil {
+func (a *attempt) runHook(ctx context.Context, operation string, r record) error {
+	if _, err := a.o.Hook.Call(ctx, program.Request{Operation: operation, Name: r.Name, Value: r.Value}, 0); err != nil {
 		return mistake.ProgramFailed.Errorf("%s for %s: %v", operation, r.Name, err)
 	}
 	return nil
@@ -151,11 +151,11 @@ func (a *attempt) awaitAuthorization(ctx context.Context, url string) error {
 	if err != nil || authz.Status == protocol.StatusValid {
 		return err
 	}
-	var why *protocol.Problem
+	var problem *protocol.Problem
 	for _, c := range authz.Challenges {
 		if c.Error != nil {
-			why = c.Error
+			problem = c.Error
 		}
 	}
-	return a.abandon(ctx, mistake.ACMERejected.Errorf("the authority could not validate %s (%s)", authz.IdentifierValue(), describe(why)))
+	return a.abandon(ctx, mistake.ACMERejected.Errorf("the authority could not validate %s (%s)", authz.IdentifierValue(), describeProblem(problem)))
 }

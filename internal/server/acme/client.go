@@ -93,10 +93,10 @@ func (c *Client) Obtain(ctx context.Context, store Store) (State, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, AttemptTimeout)
 	defer cancel()
-	a := &attempt{Client: c, store: store, state: state, tap: &tap{next: c.o.Transport}}
-	a.ca = &protocol.Client{Directory: c.o.Directory, UserAgent: "rookery", HTTPClient: &http.Client{Transport: a.tap, Timeout: requestTimeout}}
+	a := &attempt{Client: c, store: store, state: state, recorder: &responseRecorder{next: c.o.Transport}}
+	a.ca = &protocol.Client{Directory: c.o.Directory, UserAgent: "rookery", HTTPClient: &http.Client{Transport: a.recorder, Timeout: requestTimeout}}
 	if err := a.run(ctx); err != nil {
-		err = a.explain(ctx, err)
+		err = a.classifyError(ctx, err)
 		return a.state, err
 	}
 	return a.state, nil
@@ -105,17 +105,17 @@ func (c *Client) Obtain(ctx context.Context, store Store) (State, error) {
 // attempt holds the state of one call to Obtain.
 type attempt struct {
 	*Client
-	store   Store
-	state   State
-	tap     *tap
-	ca      *protocol.Client
-	account protocol.Account
+	store    Store
+	state    State
+	recorder *responseRecorder
+	ca       *protocol.Client
+	account  protocol.Account
 }
 
 func (a *attempt) run(ctx context.Context) error {
 	s, now := &a.state, a.o.Now()
 	if s.Order == nil && now.Before(s.RenewAt) && !now.Before(s.AskAt) {
-		if err := a.schedule(ctx); err != nil {
+		if err := a.scheduleRenewal(ctx); err != nil {
 			return err
 		}
 	}
@@ -125,13 +125,13 @@ func (a *attempt) run(ctx context.Context) error {
 	if now.Before(s.NotBefore) {
 		return mistake.ACMERateLimit.Errorf("the authority accepts no orders before %s", s.NotBefore.Format(time.RFC3339))
 	}
-	if err := a.signIn(ctx); err != nil {
+	if err := a.ensureAccount(ctx); err != nil {
 		return err
 	}
 	if err := a.order(ctx); err != nil {
 		return err
 	}
-	return a.schedule(ctx)
+	return a.scheduleRenewal(ctx)
 }
 
 func (a *attempt) save(ctx context.Context) error { return save(ctx, a.store, a.StateName(), a.state) }
@@ -139,7 +139,7 @@ func (a *attempt) save(ctx context.Context) error { return save(ctx, a.store, a.
 // ensureAccount finds or creates the ACME account. It saves the account key before registering it.
 // The same key always yields the same account (RFC 8555, section 7.3.1), and registering it again
 // also recreates an account that the CA has lost.
-func (a *attempt) signIn(ctx context.Context) error {
+func (a *attempt) ensureAccount(ctx context.Context) error {
 	var saved account
 	err := load(a.store, a.accountName(), &saved)
 	if err == nil && saved.Key == nil {
@@ -163,32 +163,32 @@ func (a *attempt) signIn(ctx context.Context) error {
 
 // classifyError converts err to a *mistake.Error if it recognizes the cause. If err is a rate
 // limit, it also saves the time at which the limit ends.
-func (a *attempt) explain(ctx context.Context, err error) error {
-	if _, named := errors.AsType[*mistake.Error](err); named || ctx.Err() != nil {
+func (a *attempt) classifyError(ctx context.Context, err error) error {
+	if _, classified := errors.AsType[*mistake.Error](err); classified || ctx.Err() != nil {
 		return err
 	}
-	problem, answered := errors.AsType[protocol.Problem](err)
-	if answered && problem.Type == protocol.ProblemTypeRateLimited {
-		wait := a.tap.retryAfter(a.o.Now())
+	problem, isProblem := errors.AsType[protocol.Problem](err)
+	if isProblem && problem.Type == protocol.ProblemTypeRateLimited {
+		wait := a.recorder.retryAfter(a.o.Now())
 		if wait <= 0 {
-			wait = limitedDefault
+			wait = rateLimitWaitDefault
 		}
-		a.state.NotBefore = a.o.Now().Add(min(wait, limitedMax))
-		return errors.Join(mistake.ACMERateLimit.Errorf("the authority accepts no orders before %s (%s)", a.state.NotBefore.Format(time.RFC3339), describe(&problem)), a.save(ctx))
+		a.state.NotBefore = a.o.Now().Add(min(wait, rateLimitWaitMax))
+		return errors.Join(mistake.ACMERateLimit.Errorf("the authority accepts no orders before %s (%s)", a.state.NotBefore.Format(time.RFC3339), describeProblem(&problem)), a.save(ctx))
 	}
-	if answered {
-		return mistake.ACMERejected.Errorf("the authority rejected the request (%s)", describe(&problem))
+	if isProblem {
+		return mistake.ACMERejected.Errorf("the authority rejected the request (%s)", describeProblem(&problem))
 	}
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		return mistake.ACMEUnreachable.Errorf("cannot reach %s (%v)", failed.URL, failed.Err)
 	}
-	if !a.tap.understood() {
+	if !a.recorder.looksLikeACME() {
 		return mistake.ACMEUnreachable.Errorf("%s does not respond like an ACME server (%.200s)", a.o.Directory, err)
 	}
 	return err
 }
 
-func describe(p *protocol.Problem) string {
+func describeProblem(p *protocol.Problem) string {
 	if p == nil {
 		return "no reason given"
 	}
@@ -202,8 +202,8 @@ func describe(p *protocol.Problem) string {
 // poll calls done, with exponential backoff, until it returns true or an error, or until ctx is
 // canceled.
 func poll(ctx context.Context, done func() (bool, error)) error {
-	backoff := retry.Backoff{Min: pollFirst, Max: pollMax}
-	for pause := pollFirst; ; pause = backoff.Next(pause) {
+	backoff := retry.Backoff{Min: pollIntervalFirst, Max: pollIntervalMax}
+	for pause := pollIntervalFirst; ; pause = backoff.Next(pause) {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}

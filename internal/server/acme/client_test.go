@@ -22,23 +22,23 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-func wantMistake(t *testing.T, err error, want *mistake.Mistake) {
+func wantErrorCode(t *testing.T, err error, want *mistake.Descriptor) {
 	t.Helper()
-	if got, ok := errors.AsType[*mistake.Error](err); !ok || got.Mistake != want {
+	if got, ok := errors.AsType[*mistake.Error](err); !ok || got.Descriptor != want {
 		t.Fatalf("got %v, want %s", err, want.Code)
 	}
 }
 
-func TestNew_RefusesWhatNoAuthorityTakes(t *testing.T) {
+func TestNew_RejectsInvalidNamesAndURL(t *testing.T) {
 	for _, name := range []string{"", "localhost", "192.0.2.1", "::1", "*", "a.*.test", "*a.test", "a..test", "-a.test", "bücher.test", "a.test:443", strings.Repeat("a.", 130) + "test"} {
 		_, err := acme.New(acme.Options{ACME: config.ACME{Directory: "https://ca.test", Names: []string{name}}})
-		wantMistake(t, err, mistake.ACMEName)
+		wantErrorCode(t, err, mistake.ACMEName)
 	}
 	_, err := acme.New(acme.Options{ACME: config.ACME{Directory: "http://ca.test", Names: []string{"a.test"}}})
-	wantMistake(t, err, mistake.ACMEUnreachable)
+	wantErrorCode(t, err, mistake.ACMEUnreachable)
 }
 
-func TestObtain_NamesAWrongServer(t *testing.T) {
+func TestObtain_ReportsMisconfiguration(t *testing.T) {
 	web := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") }))
 	defer web.Close()
 	store := acme.Dir{FS: vfs.OS(), Path: t.TempDir()}
@@ -52,19 +52,19 @@ func TestObtain_NamesAWrongServer(t *testing.T) {
 		}
 		return err
 	}
-	wantMistake(t, obtain(web.Client().Transport), mistake.ACMEUnreachable)
+	wantErrorCode(t, obtain(web.Client().Transport), mistake.ACMEUnreachable)
 
 	guarded, err := acme.NewTransport(outgoing.Policy{Connect: func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("dialed") }}, vfs.OS(), "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	err = obtain(guarded)
-	if wantMistake(t, err, mistake.ACMEUnreachable); !strings.Contains(err.Error(), "Outgoing.AllowLoopback") {
+	if wantErrorCode(t, err, mistake.ACMEUnreachable); !strings.Contains(err.Error(), "Outgoing.AllowLoopback") {
 		t.Error(err)
 	}
 
 	files, _ := filepath.Glob(filepath.Join(store.Path, "account-*"))
 	if runtime.GOOS != "windows" && os.Chmod(files[0], 0o644) == nil {
-		wantMistake(t, obtain(guarded), mistake.SharedFile)
+		wantErrorCode(t, obtain(guarded), mistake.FilePermissions)
 	}
 }

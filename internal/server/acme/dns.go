@@ -26,7 +26,7 @@ func resolverAt(address string) resolver {
 // resolverMissingRecord returns the name of the first resolver that has no TXT record for name that
 // satisfies accepts, or "" if every resolver has one. Checking first is worthwhile because a failed
 // validation counts against the CA's rate limits, while a DNS lookup does not.
-func (c *Client) lacking(ctx context.Context, name string, accepts func(string) bool) string {
+func (c *Client) resolverMissingRecord(ctx context.Context, name string, accepts func(string) bool) string {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	for _, r := range c.resolvers {
@@ -39,7 +39,7 @@ func (c *Client) lacking(ctx context.Context, name string, accepts func(string) 
 }
 
 // persistentRecord describes the required content of a dns-persist-01 TXT record.
-type persistent struct {
+type persistentRecord struct {
 	issuers  []string // the record must name one of these issuers
 	account  string
 	wildcard bool
@@ -47,7 +47,7 @@ type persistent struct {
 }
 
 // text returns the value of a TXT record that meets the requirements.
-func (p persistent) text() string {
+func (p persistentRecord) text() string {
 	text := p.issuers[0] + "; accounturi=" + p.account
 	if p.wildcard {
 		text += "; policy=wildcard"
@@ -57,7 +57,7 @@ func (p persistent) text() string {
 
 // accepts reports whether the TXT record text meets the requirements and has not expired. The
 // syntax is defined in RFC 8659, section 4.2.
-func (p persistent) accepts(text string) bool {
+func (p persistentRecord) accepts(text string) bool {
 	issuer, rest, _ := strings.Cut(text, ";")
 	params := map[string]string{}
 	for param := range strings.SplitSeq(rest, ";") {

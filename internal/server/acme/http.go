@@ -42,14 +42,14 @@ func (c *Client) Listen(_ context.Context, store Store) (stop func(), err error)
 		}),
 	}
 	server.SetKeepAlivesEnabled(false)
-	ended := make(chan struct{})
+	done := make(chan struct{})
 	go func() {
-		defer close(ended)
+		defer close(done)
 		_ = server.Serve(l) // returns when stop closes the server
 	}()
 	return func() {
 		_ = server.Close() // failing to close a listener loses no data
-		<-ended
+		<-done
 	}, nil
 }
 

@@ -29,7 +29,7 @@ func TestRenewAt_StaysWithinTheLifetime(t *testing.T) {
 }
 
 func FuzzPersistentRecord(f *testing.F) {
-	p := persistent{issuers: []string{"ca.test"}, account: "https://ca.test/a?n=1", wildcard: true, now: noon}
+	p := persistentRecord{issuers: []string{"ca.test"}, account: "https://ca.test/a?n=1", wildcard: true, now: noon}
 	for text, want := range map[string]bool{
 		p.text(): true, "CA.test. ;policy=Wildcard;accounturi=" + p.account: true, p.text() + "; persistUntil=4000000000": true,
 		p.text() + "; persistUntil=1": false, "ca.test; accounturi=" + p.account: false, "other." + p.text(): false, strings.Replace(p.text(), "n=1", "n=2", 1): false,

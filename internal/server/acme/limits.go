@@ -13,14 +13,14 @@ const (
 	namesMax = 100
 	// orderSearchMax limits the search for an order whose response was lost. It bounds both the
 	// pages of the account's order list and the orders that are fetched.
-	searchedMax = 20
+	orderSearchMax = 20
 
 	// The interval between polls doubles from pollIntervalFirst up to pollIntervalMax.
-	pollFirst, pollMax = 100 * time.Millisecond, 5 * time.Second
+	pollIntervalFirst, pollIntervalMax = 100 * time.Millisecond, 5 * time.Second
 	// The renewal window (ARI) is fetched as often as the CA requests, within these bounds (RFC
 	// 9773, section 4.3.2).
-	askShortest, askDefault, askMax = time.Minute, 6 * time.Hour, 24 * time.Hour
+	ariIntervalMin, ariIntervalDefault, ariIntervalMax = time.Minute, 6 * time.Hour, 24 * time.Hour
 	// After a rate limit error, the client waits as long as the CA requests, up to
 	// rateLimitWaitMax. It waits rateLimitWaitDefault if the CA gives no duration.
-	limitedDefault, limitedMax = time.Hour, 7 * 24 * time.Hour
+	rateLimitWaitDefault, rateLimitWaitMax = time.Hour, 7 * 24 * time.Hour
 )

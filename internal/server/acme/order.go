@@ -18,15 +18,15 @@ import (
 
 // order resumes or places an order, and drives it from its current status to a saved certificate.
 func (a *attempt) order(ctx context.Context) error {
-	o, err := a.resume(ctx)
+	o, err := a.resumeOrder(ctx)
 	if err == nil && o.Location == "" {
-		o, err = a.place(ctx)
+		o, err = a.placeOrder(ctx)
 	}
 	if err != nil {
 		return err
 	}
 	if o.Status == protocol.StatusPending {
-		if err := a.prove(ctx, o); err != nil {
+		if err := a.solveChallenges(ctx, o); err != nil {
 			return err
 		}
 		if o, err = a.awaitOrder(ctx, o); err != nil {
@@ -44,20 +44,20 @@ func (a *attempt) order(ctx context.Context) error {
 		}
 	}
 	if o.Status != protocol.StatusValid {
-		return a.abandon(ctx, mistake.ACMERejected.Errorf("the order is %s (%s)", o.Status, describe(o.Error)))
+		return a.abandon(ctx, mistake.ACMERejected.Errorf("the order is %s (%s)", o.Status, describeProblem(o.Error)))
 	}
 	return a.download(ctx, o)
 }
 
 // resumeOrder returns the order in progress, or the zero value if there is none that can still
 // succeed.
-func (a *attempt) resume(ctx context.Context) (none protocol.Order, err error) {
+func (a *attempt) resumeOrder(ctx context.Context) (none protocol.Order, err error) {
 	saved := a.state.Order
 	if saved == nil {
 		return none, nil
 	}
 	if saved.URL == "" {
-		if saved.URL, err = a.findLost(ctx); saved.URL == "" {
+		if saved.URL, err = a.findLostOrder(ctx); saved.URL == "" {
 			return none, err
 		}
 		if err := a.save(ctx); err != nil {
@@ -88,19 +88,19 @@ func (a *attempt) getOrder(ctx context.Context, url string) (protocol.Order, err
 // findLostOrder searches the account's order list (RFC 8555, section 7.1.2.1) for an order that was
 // placed but whose URL was not saved. It returns "" if it finds none. Let's Encrypt has no such
 // list; it returns the pending order when the same order is placed again.
-func (a *attempt) findLost(ctx context.Context) (url string, err error) {
+func (a *attempt) findLostOrder(ctx context.Context) (url string, err error) {
 	var all []string
-	for page, n := a.account.Orders, 0; page != "" && n < searchedMax; page, n = a.tap.nextPage(), n+1 {
+	for page, n := a.account.Orders, 0; page != "" && n < orderSearchMax; page, n = a.recorder.nextPage(), n+1 {
 		var list struct{ Orders []string }
 		// a page is requested just like an order, and the recorder keeps the response
 		_, err := a.getOrder(ctx, page)
 		if _, refused := errors.AsType[protocol.Problem](err); err != nil && !refused {
 			return "", err
 		}
-		_ = json.Unmarshal(a.tap.body, &list) // treat anything but a list as an empty list
+		_ = json.Unmarshal(a.recorder.body, &list) // treat anything but a list as an empty list
 		all = append(all, list.Orders...)
 	}
-	for _, url := range all[max(0, len(all)-searchedMax):] {
+	for _, url := range all[max(0, len(all)-orderSearchMax):] {
 		o, err := a.getOrder(ctx, url)
 		if err != nil && !isGone(err) {
 			return "", err
@@ -118,7 +118,7 @@ func (a *attempt) findLost(ctx context.Context) (url string, err error) {
 }
 
 // placeOrder saves the intent to order along with a new key, places the order, and saves its URL.
-func (a *attempt) place(ctx context.Context) (o protocol.Order, err error) {
+func (a *attempt) placeOrder(ctx context.Context) (o protocol.Order, err error) {
 	key, err := newKey()
 	if err != nil {
 		return o, err
@@ -127,12 +127,12 @@ func (a *attempt) place(ctx context.Context) (o protocol.Order, err error) {
 	if err := a.save(ctx); err != nil {
 		return o, err
 	}
-	wanted := protocol.Order{Profile: a.o.Profile, Replaces: a.replaces(ctx)}
+	wanted := protocol.Order{Profile: a.o.Profile, Replaces: a.replacedCertID(ctx)}
 	for _, name := range a.o.Names {
 		wanted.Identifiers = append(wanted.Identifiers, protocol.Identifier{Type: "dns", Value: name})
 	}
-	a.tap.once = true
-	defer func() { a.tap.once = false }()
+	a.recorder.noRetry = true
+	defer func() { a.recorder.noRetry = false }()
 	o, err = a.ca.NewOrder(ctx, a.account, wanted)
 	if p, ok := errors.AsType[protocol.Problem](err); ok && wanted.Replaces != "" && p.Type != protocol.ProblemTypeRateLimited {
 		wanted.Replaces = "" // an abandoned order may already be registered as the certificate's replacement
@@ -203,8 +203,8 @@ func (a *attempt) download(ctx context.Context, o protocol.Order) error {
 
 // abandon discards an order that cannot succeed. It returns cause, joined with any error from
 // saving the state.
-func (a *attempt) abandon(ctx context.Context, why error) error {
+func (a *attempt) abandon(ctx context.Context, cause error) error {
 	a.removeRecords(ctx)
 	a.state.Order = nil
-	return errors.Join(why, a.save(ctx))
+	return errors.Join(cause, a.save(ctx))
 }

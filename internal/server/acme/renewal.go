@@ -16,17 +16,17 @@ import (
 
 // scheduleRenewal asks the CA for the renewal window (ARI, RFC 9773), and saves the resulting
 // renewal time. If the CA does not provide a window, the renewal time is unchanged.
-func (a *attempt) schedule(ctx context.Context) error {
+func (a *attempt) scheduleRenewal(ctx context.Context) error {
 	s := &a.state
 	pair, err := s.Pair()
 	if pair == nil {
 		return err
 	}
-	wait := askDefault
+	wait := ariIntervalDefault
 	switch info, err := a.ca.GetRenewalInfo(ctx, pair.Leaf); {
 	case err == nil:
 		s.RenewAt = s.renewAt(pair.Leaf, info.SuggestedWindow.Start, info.SuggestedWindow.End)
-		wait = min(max(cmp.Or(a.tap.retryAfter(a.o.Now()), wait), askShortest), askMax)
+		wait = min(max(cmp.Or(a.recorder.retryAfter(a.o.Now()), wait), ariIntervalMin), ariIntervalMax)
 	case ctx.Err() != nil:
 		return err
 	case !errors.Is(err, protocol.ErrUnsupported):
@@ -40,16 +40,16 @@ func (a *attempt) schedule(ctx context.Context) error {
 // there is no valid window. The time is derived from the certificate's hash, so it differs between
 // certificates but is stable across calls for the same one.
 func (s *State) renewAt(c *x509.Certificate, start, end time.Time) time.Time {
-	at, life := cert.RenewAt(c), c.NotAfter.Sub(c.NotBefore)
+	at, lifetime := cert.RenewAt(c), c.NotAfter.Sub(c.NotBefore)
 	if !start.IsZero() && end.After(start) {
 		sum := sha256.Sum256(c.Raw)
 		at = start.Add(time.Duration(binary.BigEndian.Uint64(sum[:]) % uint64(end.Sub(start))))
 	}
-	if last := c.NotAfter.Add(-life / 10); at.After(last) { // leave time for retries
+	if last := c.NotAfter.Add(-lifetime / 10); at.After(last) { // leave time for retries
 		at = last
 	}
 	// a wrong clock or window must not cause back-to-back orders
-	if first := s.IssuedAt.Add(min(life/100, time.Hour)); at.Before(first) {
+	if first := s.IssuedAt.Add(min(lifetime/100, time.Hour)); at.Before(first) {
 		at = first
 	}
 	return at
@@ -58,7 +58,7 @@ func (s *State) renewAt(c *x509.Certificate, start, end time.Time) time.Time {
 // replacedCertID returns the ARI identifier of the certificate that the next order renews, which
 // exempts the order from rate limits. It returns "" if there is no certificate or the CA does not
 // support ARI.
-func (a *attempt) replaces(ctx context.Context) string {
+func (a *attempt) replacedCertID(ctx context.Context) string {
 	pair, _ := a.state.Pair() // a corrupt certificate is renewed anyway
 	if directory, err := a.ca.GetDirectory(ctx); pair == nil || err != nil || directory.RenewalInfo == "" {
 		return ""

@@ -38,7 +38,7 @@ func (d Dir) Load(name string) ([]byte, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil
 	case err == nil && info.Shared:
-		return nil, mistake.SharedFile.Errorf("other users can read %s", file)
+		return nil, mistake.FilePermissions.Errorf("other users can read %s", file)
 	}
 	return vfs.ReadFile(d.FS, file)
 }

@@ -21,34 +21,34 @@ import (
 // NewTransport returns the HTTP transport for requests to the CA. It trusts the root certificates
 // in the file caPath, or the system roots if caPath is empty.
 func NewTransport(policy outgoing.Policy, disk vfs.FS, caPath string) (*http.Transport, error) {
-	settings := &tls.Config{}
+	tlsConfig := &tls.Config{}
 	if caPath != "" {
 		text, err := vfs.ReadFile(disk, caPath)
 		if err != nil {
 			return nil, mistake.NoCertificateFile.Errorf("cannot read the root certificate of the ACME server (%v)", err)
 		}
-		if settings.RootCAs = x509.NewCertPool(); !settings.RootCAs.AppendCertsFromPEM(text) {
+		if tlsConfig.RootCAs = x509.NewCertPool(); !tlsConfig.RootCAs.AppendCertsFromPEM(text) {
 			return nil, mistake.BadFile.Errorf("%s has no certificate in PEM format", caPath)
 		}
 	}
-	return policy.Transport(settings), nil
+	return policy.Transport(tlsConfig), nil
 }
 
 // responseRecorder is an http.RoundTripper that limits the size of responses and keeps the last
 // one. The ACME library exposes neither the Retry-After header nor an account's order list.
-type tap struct {
+type responseRecorder struct {
 	next   http.RoundTripper
 	header http.Header
 	body   []byte
 
-	once bool // after a lost response, fail all further requests, because the library would resend the request
+	noRetry bool // after a lost response, fail all further requests, because the library would resend the request
 	// stickyErr is the error of the request that failed while noRetry was set.
-	lost error
+	stickyErr error
 }
 
-func (t *tap) RoundTrip(req *http.Request) (*http.Response, error) {
-	if t.lost != nil {
-		return nil, t.lost
+func (t *responseRecorder) RoundTrip(req *http.Request) (*http.Response, error) {
+	if t.stickyErr != nil {
+		return nil, t.stickyErr
 	}
 	resp, err := t.next.RoundTrip(req)
 	var body []byte
@@ -57,8 +57,8 @@ func (t *tap) RoundTrip(req *http.Request) (*http.Response, error) {
 		err = errors.Join(err, resp.Body.Close())
 	}
 	if err != nil {
-		if t.once {
-			t.lost = err
+		if t.noRetry {
+			t.stickyErr = err
 		}
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func (t *tap) RoundTrip(req *http.Request) (*http.Response, error) {
 var nextLink = regexp.MustCompile(`<([^>]+)>;\s*rel="next"`)
 
 // nextPage returns the URL of the page after the last response, or "" if there is none.
-func (t *tap) nextPage() string {
+func (t *responseRecorder) nextPage() string {
 	if found := nextLink.FindStringSubmatch(strings.Join(t.header.Values("Link"), ",")); found != nil {
 		return found[1]
 	}
@@ -78,13 +78,13 @@ func (t *tap) nextPage() string {
 
 // looksLikeACME reports whether the last response could have come from an ACME server, as opposed
 // to, say, a web page.
-func (t *tap) understood() bool {
+func (t *responseRecorder) looksLikeACME() bool {
 	return len(t.body) == 0 || json.Valid(t.body) || bytes.HasPrefix(t.body, []byte("-----BEGIN"))
 }
 
 // retryAfter returns the delay from the Retry-After header of the last response, or 0 if there is
 // none.
-func (t *tap) retryAfter(now time.Time) time.Duration {
+func (t *responseRecorder) retryAfter(now time.Time) time.Duration {
 	text := t.header.Get("Retry-After")
 	if seconds, err := strconv.ParseUint(text, 10, 31); err == nil {
 		return time.Duration(seconds) * time.Second

@@ -26,21 +26,21 @@ func isBelow(permission, other string) bool {
 
 // minPermission returns the lowest permission that a route may require. It is independent of the
 // route table, so it catches a route that requires too little.
-func leastPermission(method, route string) string {
+func minPermission(method, route string) string {
 	public := strings.Fields("/ /build/version /debug/routes /openapi.json /.well-known/rookery-login /login /studio-session /replication/connect")
 	postedReads := strings.Fields("/docs /multi_get /queries /streams/queries /indexes/has-changed /indexes/test /analyzers/test /attachments /attachments/bulk /smuggler/export")
 	administration := []string{
 		"DELETE /indexes", "RESET /indexes", "POST /indexes/set-lock", "POST /indexes/set-priority", "POST /smuggler/import", "POST /revisions/revert",
 		"POST /transactions/replay", "POST /timeseries/names/config", "GET /debug/txinfo", "GET /debug/info-package",
 	}
-	path, ofDatabase := strings.CutPrefix(route, "/databases/{db}")
+	path, isDatabaseRoute := strings.CutPrefix(route, "/databases/{db}")
 	reads := (method == "GET" || method == "HEAD") && path != "/hilo/next" || path == "/snapshots" || method == "POST" && slices.Contains(postedReads, path)
 	switch admin := strings.HasPrefix(path, "/admin/"); {
-	case ofDatabase && (admin || slices.Contains(administration, method+" "+path)):
+	case isDatabaseRoute && (admin || slices.Contains(administration, method+" "+path)):
 		return "database admin"
-	case ofDatabase && reads:
+	case isDatabaseRoute && reads:
 		return "database read"
-	case ofDatabase:
+	case isDatabaseRoute:
 		return "database write"
 	case slices.Contains(public, path):
 		return "anyone"
@@ -56,7 +56,7 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)
 	callers := n.CallerKinds(t)
-	h := api.NewWithoutEffects(api.Options{Server: n.Server, Now: time.Now, Logger: n.Log})
+	h := api.NewWithNoopHandlers(api.Options{Server: n.Server, Now: time.Now, Logger: n.Log})
 	var table strings.Builder
 	table.WriteString("route\taudited")
 	for _, c := range callers {
@@ -70,8 +70,8 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 			reached := a.Status == http.StatusNoContent
 			cells += map[bool]string{true: "\tyes", false: "\t-"}[reached]
 			switch {
-			case reached && isBelow(c.Permission, leastPermission(method, route)):
-				t.Errorf("%s reaches %s %s, which should need %q", c.Name, method, route, leastPermission(method, route))
+			case reached && isBelow(c.Permission, minPermission(method, route)):
+				t.Errorf("%s reaches %s %s, which should need %q", c.Name, method, route, minPermission(method, route))
 			case reached == isBelow(c.Permission, needs), !reached && a.Status != http.StatusForbidden:
 				t.Errorf("%s gets %d from %s %s, which needs %q", c.Name, a.Status, method, route, needs)
 			case !reached && strings.ReplaceAll(n.DoTLS(h, c.Sign, method, strings.Replace(route, "{db}", "Missing9", 1), "").Body, "Missing9", "DB1") != a.Body:
@@ -80,7 +80,7 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 		}
 		if last := lastAuditEntries(n, 1)[0]; last.Action == method+" "+route && last.Outcome == audit.Succeeded {
 			audited = "yes"
-		} else if method != "GET" && !isBelow(leastPermission(method, route), "database admin") {
+		} else if method != "GET" && !isBelow(minPermission(method, route), "database admin") {
 			t.Errorf("%s %s is an administrative route but is not audited", method, route)
 		}
 		fmt.Fprintf(&table, "\n%s %s\t%s%s", method, route, audited, cells)
@@ -102,7 +102,7 @@ func TestAPIKeys_OnEveryRoute(t *testing.T) {
 	n := apitest.StartSecured(t)
 	f := func(v apitest.RemoteClient, highest string) {
 		t.Helper()
-		v.Handler, v.Disconnected = api.NewWithoutEffects(api.Options{Server: n.Server, Now: time.Now, Logger: n.Log}), highest == "anyone"
+		v.Handler, v.Disconnected = api.NewWithNoopHandlers(api.Options{Server: n.Server, Now: time.Now, Logger: n.Log}), highest == "anyone"
 		for _, rt := range api.Routes() {
 			allowed := slices.Index(permissionOrder, rt.Permission.String()) <= slices.Index(permissionOrder, highest)
 			if got := v.Do(rt.Method, strings.Replace(rt.Path, "{db}", "db1", 1), "").Status; got != map[bool]int{true: 204, false: 403}[allowed] {
@@ -110,10 +110,10 @@ func TestAPIKeys_OnEveryRoute(t *testing.T) {
 			}
 		}
 	}
-	for members, highest := range map[string]string{
+	for grant, highest := range map[string]string{
 		`"SecurityClearance":"ValidUser","Permissions":{"db2":"Admin"}`: "valid user", apitest.ReaderGrant: "database read", apitest.OperatorGrant: "operator",
 	} {
-		id, key := n.CreateAPIKey(members)
+		id, key := n.CreateAPIKey(grant)
 		v := n.NewRemoteClient(t)
 		studio, _ := v.SignIn(key)
 		v = v.WithToken(v.Token(key))

@@ -19,7 +19,7 @@ import (
 // extraAuditedRoutes lists the routes that are audited although they are not administrative
 // changes. They expose data in bulk, a key or server internals, define indexes or subscriptions,
 // disconnect subscription workers, or retry or discard dead letters.
-var alsoAudited = []string{
+var extraAuditedRoutes = []string{
 	"GET /databases/{db}/smuggler/export", "POST /databases/{db}/smuggler/export", "PUT /databases/{db}/indexes",
 	"PUT /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/update", "DELETE /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/drop",
 	"POST /databases/{db}/subscriptions/dead-letters/retry", "POST /databases/{db}/subscriptions/dead-letters/discard",
@@ -75,7 +75,7 @@ func (h *Handler) endAudit(r *web.Request, err error) {
 // message.
 func refusalReason(err error) string {
 	if m, ok := errors.AsType[*mistake.Error](err); ok {
-		return m.Mistake.Code + ": " + m.What
+		return m.Descriptor.Code + ": " + m.What
 	}
 	return err.Error()
 }
@@ -85,5 +85,7 @@ func isAudited(rt *web.Route) bool {
 	if rt.Permission >= access.AdminDatabase && rt.Method != http.MethodGet && rt.Method != http.MethodHead {
 		return true
 	}
-	return slices.ContainsFunc(alsoAudited, func(at string) bool { return strings.HasSuffix(at, rt.Path) && at == rt.Method+" "+rt.Path })
+	return slices.ContainsFunc(extraAuditedRoutes, func(pattern string) bool {
+		return strings.HasSuffix(pattern, rt.Path) && pattern == rt.Method+" "+rt.Path
+	})
 }

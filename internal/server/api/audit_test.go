@@ -14,9 +14,9 @@ import (
 )
 
 // lastAuditEntries returns the newest entries of the audit log.
-func lastAuditEntries(n *apitest.Node, most int) []audit.Entry {
+func lastAuditEntries(n *apitest.Node, limit int) []audit.Entry {
 	n.T.Helper()
-	list, err := n.Server.AuditLog().List(n.T.Context(), 0, most)
+	list, err := n.Server.AuditLog().List(n.T.Context(), 0, limit)
 	if err != nil {
 		n.T.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func TestAudit_IsOffWithoutTLSOrADirectory(t *testing.T) {
 	}
 }
 
-func TestAudit_HasTheStartBeforeTheWork(t *testing.T) {
+func TestAudit_RecordsStartBeforeHandlerRuns(t *testing.T) {
 	t.Parallel()
 	var n *apitest.Node
 	var during audit.Entry

@@ -11,12 +11,12 @@ import (
 // route. Until done is called, the request's connection is closed if the caller loses that
 // permission.
 func (h *Handler) authorize(r *web.Request, rt *web.Route, database string) (done func(), err error) {
-	sec, asked := h.server.Security(), r.HTTP
-	if h.env.IsUnsecured(asked) {
+	sec, req := h.server.Security(), r.HTTP
+	if h.env.IsUnsecured(req) {
 		r.Caller = access.Unsecured()
 		return func() {}, nil
 	}
-	if r.Caller, err = h.env.Identify(asked, rt.Permission); rt.Permission == access.Anyone {
+	if r.Caller, err = h.env.Identify(req, rt.Permission); rt.Permission == access.Anyone {
 		return func() {}, nil
 	}
 	if err == nil {
@@ -25,13 +25,13 @@ func (h *Handler) authorize(r *web.Request, rt *web.Route, database string) (don
 	if err != nil {
 		return nil, err
 	}
-	conn, ok := asked.Context().Value(web.ConnKey{}).(net.Conn)
+	conn, ok := req.Context().Value(web.ConnKey{}).(net.Conn)
 	if !ok {
 		return func() {}, nil
 	}
 	via, id := r.Caller.Via, r.Caller.ID
 	return sec.Watch(conn, func() error {
-		caller, err := h.env.Reidentify(asked, via, id)
+		caller, err := h.env.Reidentify(req, via, id)
 		if err != nil {
 			return err
 		}

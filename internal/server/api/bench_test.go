@@ -16,14 +16,14 @@ func BenchmarkGetDocument(b *testing.B) {
 	for i := range 1000 {
 		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("%s?id=orders/%d", apitest.DocsPath, i), apitest.OrderJSON(i))
 	}
-	benchRequests(b, n, "GET", "", orderAt)
+	benchRequests(b, n, "GET", "", orderPath)
 }
 
 func BenchmarkPutDocument(b *testing.B) {
-	benchRequests(b, apitest.Start(b), "PUT", apitest.OrderJSON(1), orderAt)
+	benchRequests(b, apitest.Start(b), "PUT", apitest.OrderJSON(1), orderPath)
 }
 
-func orderAt(i int) string { return fmt.Sprintf("%s?id=orders/%d", apitest.DocsPath, i) }
+func orderPath(i int) string { return fmt.Sprintf("%s?id=orders/%d", apitest.DocsPath, i) }
 
 // BenchmarkQuery_GroupBy fetches all 1,000 groups, as a report would, in a response of 100 KB. The
 // number of documents in each group does not affect the result.

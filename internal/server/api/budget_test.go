@@ -13,7 +13,7 @@ import (
 
 // Parsing a large body takes many times its length in memory, so the request waits while the budget
 // is exhausted. Small requests do not wait.
-func TestPutDocument_WaitsForRoomForALargeBody(t *testing.T) {
+func TestPutDocument_LargeBodyWaitsForMemoryBudget(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	release := api.FillParseBudget(n.Handler)

@@ -14,7 +14,7 @@ import (
 
 // After each of these requests, the same connection must serve the next one, so unread bodies must
 // have been drained.
-func TestConnection_GoesOnAfterAnError(t *testing.T) {
+func TestConnection_IsReusableAfterError(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
@@ -50,7 +50,7 @@ func TestConnection_GoesOnAfterAnError(t *testing.T) {
 }
 
 // A truncated or malformed body is never stored as a document.
-func TestConnection_BrokenBodies(t *testing.T) {
+func TestConnection_RejectsMalformedBodies(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(status int, head, body string) {
@@ -73,7 +73,7 @@ func TestConnection_BrokenBodies(t *testing.T) {
 	f(413, fmt.Sprintf("Content-Length: %d\r\n", web.BodyBytesMax+1), `{`) // too large
 }
 
-func TestConnection_OddRequestLines(t *testing.T) {
+func TestConnection_UnusualRequestTargets(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(status int, target string) {
@@ -103,7 +103,7 @@ func TestConnection_OddRequestLines(t *testing.T) {
 	f(400, apitest.DocsPath+"?id=a b") // an unescaped space ends the target
 }
 
-func TestAnswers_AllHaveTheVersion(t *testing.T) {
+func TestResponses_HaveVersionAndAllowHeaders(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, path := range []string{"/", "/nothing", apitest.DocsPath + "?id=none", "/databases/nope/stats", apitest.DocsPath + "?pageSize=x"} {

@@ -14,11 +14,11 @@ import (
 )
 
 // A panic in a handler produces a normal error response, and its stack trace is logged.
-func TestServeHTTP_AnswersAfterAPanic(t *testing.T) {
+func TestServeHTTP_RecoversFromPanic(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
 	n := apitest.Start(t)
-	h := api.NewWithDefect(api.Options{Server: n.Server, Now: time.Now, Logger: slog.New(slog.NewTextHandler(&log, nil))}, func() {
+	h := api.NewWithFailingRoutes(api.Options{Server: n.Server, Now: time.Now, Logger: slog.New(slog.NewTextHandler(&log, nil))}, func() {
 		panic("test panic")
 	})
 	w := httptest.NewRecorder()
@@ -35,10 +35,10 @@ func TestServeHTTP_AnswersAfterAPanic(t *testing.T) {
 }
 
 // A panic in one inner request of a multi_get does not affect the others.
-func TestMultiGet_AnswersTheOthersAfterAPanic(t *testing.T) {
+func TestMultiGet_PanicFailsOnlyOneRequest(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	h := api.NewWithDefect(api.Options{Server: n.Server, Now: time.Now, Logger: slog.New(slog.DiscardHandler)}, func() { panic("test panic") })
+	h := api.NewWithFailingRoutes(api.Options{Server: n.Server, Now: time.Now, Logger: slog.New(slog.DiscardHandler)}, func() { panic("test panic") })
 	w := httptest.NewRecorder()
 	body := `{"Requests":[{"Url":"/databases/db1/defect"},{"Url":"/databases/db1/stats"}]}`
 	h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "POST", "/databases/db1/multi_get", strings.NewReader(body)))

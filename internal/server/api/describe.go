@@ -13,52 +13,52 @@ import (
 
 // Describe returns the OpenAPI description of routes. Groups appear in the order of their first
 // route.
-func Describe(list []web.Route, version string) *openapi.Surface {
-	s := &openapi.Surface{
+func Describe(routes []web.Route, version string) *openapi.Spec {
+	s := &openapi.Spec{
 		Title:   "Rookery",
 		Version: version,
 		Summary: "A distributed JSON document database. Paths and parameter names are case-insensitive.",
-		Types:   slices.Concat(types(), taskapi.BackupTypes(), taskapi.ReplicationTypes(), taskapi.ETLTypes()),
+		Types:   slices.Concat(sharedTypes(), taskapi.BackupTypes(), taskapi.ReplicationTypes(), taskapi.ETLTypes()),
 		Headers: requestHeaders(),
 		Failure: "Failure",
 	}
-	for _, rt := range list {
+	for _, rt := range routes {
 		i := slices.IndexFunc(s.Groups, func(g openapi.Group) bool { return g.Name == rt.Group })
 		if i < 0 {
 			i = len(s.Groups)
 			s.Groups = append(s.Groups, openapi.Group{Name: rt.Group})
 		}
 		s.Groups[i].Routes = append(s.Groups[i].Routes, openapi.Route{
-			At:      rt.Method + " " + rt.Path,
-			Does:    rt.Summary,
-			Needs:   rt.Permission.String(),
-			Query:   rt.Query,
-			Headers: rt.Headers,
-			Takes:   rt.Bodies,
-			Gives:   rt.Responses,
+			Pattern:    rt.Method + " " + rt.Path,
+			Summary:    rt.Summary,
+			Permission: rt.Permission.String(),
+			Query:      rt.Query,
+			Headers:    rt.Headers,
+			Bodies:     rt.Bodies,
+			Responses:  rt.Responses,
 		})
 	}
 	return s
 }
 
 // openAPIDocument is the encoded OpenAPI document of a node, with its ETag.
-type contract struct {
+type openAPIDocument struct {
 	text []byte
 	etag string
 }
 
 // lazyOpenAPIDocument returns a function that builds the document on its first call and caches it.
-func newContract(list []web.Route, version string) func() (contract, error) {
-	return sync.OnceValues(func() (contract, error) {
-		text, err := openapi.Document(Describe(list, version))
+func lazyOpenAPIDocument(routes []web.Route, version string) func() (openAPIDocument, error) {
+	return sync.OnceValues(func() (openAPIDocument, error) {
+		text, err := openapi.Document(Describe(routes, version))
 		sum := sha256.Sum256(text)
-		return contract{text: text, etag: hex.EncodeToString(sum[:8])}, err
+		return openAPIDocument{text: text, etag: hex.EncodeToString(sum[:8])}, err
 	})
 }
 
 // getOpenAPI responds with the OpenAPI document of all routes.
 func (h *Handler) getOpenAPI(r *web.Request) error {
-	c, err := h.contract()
+	c, err := h.openAPI()
 	if err != nil || r.NotModified(c.etag) {
 		return err
 	}

@@ -18,25 +18,25 @@ func TestOpenAPI_IsServed(t *testing.T) {
 }
 
 // The contract checker must report requests and responses that deviate from the OpenAPI document.
-func TestContract_FindsWhatIsNotDescribed(t *testing.T) {
+func TestContract_DetectsViolations(t *testing.T) {
 	t.Parallel()
 	c, err := apitest.NewContract()
 	if err != nil {
 		t.Fatal(err)
 	}
-	const at = "/databases/a/revisions/count"
+	const path = "/databases/a/revisions/count"
 	for _, x := range []struct {
 		apitest.RoundTrip
 		want string
 	}{
-		{apitest.RoundTrip{Target: at + "?ID=a", Answer: `{"RevisionsCount":1}`}, ""},
-		{apitest.RoundTrip{Target: at, Answer: `{"RevisionsCount":1}`}, "parameter id is missing"},
-		{apitest.RoundTrip{Target: at + "?id=a&odd=1", Answer: `{"RevisionsCount":1}`}, "parameter odd"},
-		{apitest.RoundTrip{Target: at + "?id=a", Answer: `{"RevisionsCount":"1"}`}, "want integer"},
-		{apitest.RoundTrip{Target: at + "?id=a", Answer: `{}`}, "missing property 'RevisionsCount'"},
-		{apitest.RoundTrip{Target: at + "?id=a", Answer: `{"RevisionsCount":1,"Odd":1}`}, "'Odd' not allowed"},
-		{apitest.RoundTrip{Target: at + "?id=a", Status: 202}, "status 202"},
-		{apitest.RoundTrip{Target: at + "?id=a", Status: 500, Answer: `{"Type":"x"}`}, "missing properties"},
+		{apitest.RoundTrip{Target: path + "?ID=a", Answer: `{"RevisionsCount":1}`}, ""},
+		{apitest.RoundTrip{Target: path, Answer: `{"RevisionsCount":1}`}, "parameter id is missing"},
+		{apitest.RoundTrip{Target: path + "?id=a&odd=1", Answer: `{"RevisionsCount":1}`}, "parameter odd"},
+		{apitest.RoundTrip{Target: path + "?id=a", Answer: `{"RevisionsCount":"1"}`}, "want integer"},
+		{apitest.RoundTrip{Target: path + "?id=a", Answer: `{}`}, "missing property 'RevisionsCount'"},
+		{apitest.RoundTrip{Target: path + "?id=a", Answer: `{"RevisionsCount":1,"Odd":1}`}, "'Odd' not allowed"},
+		{apitest.RoundTrip{Target: path + "?id=a", Status: 202}, "status 202"},
+		{apitest.RoundTrip{Target: path + "?id=a", Status: 500, Answer: `{"Type":"x"}`}, "missing properties"},
 		{apitest.RoundTrip{Target: "/databases?start=x", Answer: `{"Databases":[]}`}, "parameter start"},
 	} {
 		x.Method, x.AnswerType = "GET", "application/json; charset=utf-8"

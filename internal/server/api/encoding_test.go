@@ -22,7 +22,7 @@ import (
 )
 
 // compress returns text compressed with encoding.
-func packed(t *testing.T, encoding, text string) string {
+func compress(t *testing.T, encoding, text string) string {
 	t.Helper()
 	var out bytes.Buffer
 	var w io.WriteCloser
@@ -58,7 +58,7 @@ func TestBodies_MayBeCompressed(t *testing.T) {
 		header := []string{"Content-Encoding", strings.TrimPrefix(encoding, "bare ")}
 		send := func(status int, method, path, body string, more ...string) {
 			t.Helper()
-			n.Want(status, method, path, packed(t, encoding, body), append(more, header...)...)
+			n.Want(status, method, path, compress(t, encoding, body), append(more, header...)...)
 		}
 		send(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"Name":"`+encoding+`"}`)
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, encoding, "Results", 0, "Name")
@@ -71,7 +71,7 @@ func TestBodies_MayBeCompressed(t *testing.T) {
 		}
 		n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=a", "{}", header...)
 	}
-	twice := packed(t, "zstd", packed(t, "gzip", `{"Name":"twice"}`))
+	twice := compress(t, "zstd", compress(t, "gzip", `{"Name":"twice"}`))
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", twice, "Content-Encoding", "gzip, zstd")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`, "Content-Encoding", "identity")
 	n.Want(http.StatusNotImplemented, "PUT", apitest.DocsPath+"?id=a", `{}`, "Content-Encoding", "br").WantError(t, "NotSupportedException", "zstd")
@@ -80,14 +80,14 @@ func TestBodies_MayBeCompressed(t *testing.T) {
 
 // A small compressed body is rejected once it expands beyond the share of the server's memory that
 // one body may use.
-func TestBodies_RefusedBeyondTheirPartOfMemory(t *testing.T) {
+func TestBodies_RejectsDecompressionBomb(t *testing.T) {
 	t.Parallel()
 	cfg, _, err := config.Parse([]string{"--DataDir=data", "--Memory.LimitInMb=256"}, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	machine := memory.Look(os.DirFS("/")).Within(cfg.Memory.LimitBytes)
+	machine := memory.Detect(os.DirFS("/")).WithLimit(cfg.Memory.LimitBytes)
 	n := apitest.StartWithOptions(t, api.New, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Machine: &machine})
-	bomb := packed(t, "gzip", `{"x":"`+strings.Repeat("x", 40<<20)+`"}`)
+	bomb := compress(t, "gzip", `{"x":"`+strings.Repeat("x", 40<<20)+`"}`)
 	n.Want(http.StatusRequestEntityTooLarge, "PUT", apitest.DocsPath+"?id=a", bomb, "Content-Encoding", "gzip").WantError(t, "BadRequestException", "Memory.LimitInMb")
 }

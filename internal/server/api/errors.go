@@ -45,7 +45,7 @@ import (
 
 // exceptionPrefix starts the exception type names in error responses. Official clients choose their
 // exception class by the last segment of a name with this prefix.
-const exceptions = "Raven.Client.Exceptions."
+const exceptionPrefix = "Raven.Client.Exceptions."
 
 // statusByKind maps the kind of an error to its default HTTP status and exception type. statusFor
 // refines the default; handlers never choose the status of an error.
@@ -53,109 +53,109 @@ const exceptions = "Raven.Client.Exceptions."
 // Clients treat 408, 502, 503 and 504 as a sign that the node is down, and fail over to the next
 // node. Therefore 503 is used only for requests that another node could serve, and the other three
 // are never used. Clients treat 404 as "does not exist", never as a failure.
-var statuses = map[fault.Kind]web.ErrorStatus{
-	fault.Internal:        {Code: http.StatusInternalServerError, Type: exceptions + "RavenException"},
-	fault.Invalid:         {Code: http.StatusBadRequest, Type: exceptions + "BadRequestException"},
-	fault.Unauthenticated: {Code: http.StatusForbidden, Type: exceptions + "Security.AuthenticationException"},
-	fault.Forbidden:       {Code: http.StatusForbidden, Type: exceptions + "Security.AuthorizationException"},
-	fault.NotFound:        {Code: http.StatusNotFound, Type: exceptions + "RavenException"},
-	fault.Conflict:        {Code: http.StatusConflict, Type: exceptions + "ConcurrencyException"},
-	fault.TooLarge:        {Code: http.StatusRequestEntityTooLarge, Type: exceptions + "BadRequestException"},
-	fault.Timeout:         {Code: http.StatusInternalServerError, Type: exceptions + "RavenTimeoutException"},
-	fault.Unavailable:     {Code: http.StatusServiceUnavailable, Type: exceptions + "Database.DatabaseLoadFailureException"},
-	fault.Corrupt:         {Code: http.StatusInternalServerError, Type: exceptions + "VoronUnrecoverableErrorException"},
+var statusByKind = map[fault.Kind]web.ErrorStatus{
+	fault.Internal:        {Code: http.StatusInternalServerError, Type: exceptionPrefix + "RavenException"},
+	fault.Invalid:         {Code: http.StatusBadRequest, Type: exceptionPrefix + "BadRequestException"},
+	fault.Unauthenticated: {Code: http.StatusForbidden, Type: exceptionPrefix + "Security.AuthenticationException"},
+	fault.Forbidden:       {Code: http.StatusForbidden, Type: exceptionPrefix + "Security.AuthorizationException"},
+	fault.NotFound:        {Code: http.StatusNotFound, Type: exceptionPrefix + "RavenException"},
+	fault.Conflict:        {Code: http.StatusConflict, Type: exceptionPrefix + "ConcurrencyException"},
+	fault.TooLarge:        {Code: http.StatusRequestEntityTooLarge, Type: exceptionPrefix + "BadRequestException"},
+	fault.Timeout:         {Code: http.StatusInternalServerError, Type: exceptionPrefix + "RavenTimeoutException"},
+	fault.Unavailable:     {Code: http.StatusServiceUnavailable, Type: exceptionPrefix + "Database.DatabaseLoadFailureException"},
+	fault.Corrupt:         {Code: http.StatusInternalServerError, Type: exceptionPrefix + "VoronUnrecoverableErrorException"},
 }
 
 // statusFor returns the HTTP status and exception type for err. It goes by the error's type if
 // clients have an exception class for it, and otherwise by its kind.
 func statusFor(err error) web.ErrorStatus {
-	a, ofSubscription := subscriptionStatusFor(err)
+	status, isSubscriptionError := subscriptionStatusFor(err)
 	switch {
-	case ofSubscription:
+	case isSubscriptionError:
 	case web.IsError[*state.DatabaseMissingError](err):
-		a = web.ErrorStatus{Code: http.StatusServiceUnavailable, Type: exceptions + "Database.DatabaseDoesNotExistException"}
+		status = web.ErrorStatus{Code: http.StatusServiceUnavailable, Type: exceptionPrefix + "Database.DatabaseDoesNotExistException"}
 	case web.IsError[*replica.ElsewhereError](err): // 410 makes clients look for the nodes that host the database.
-		a = web.ErrorStatus{Code: http.StatusGone, Type: exceptions + "Database.DatabaseNotRelevantException"}
+		status = web.ErrorStatus{Code: http.StatusGone, Type: exceptionPrefix + "Database.DatabaseNotRelevantException"}
 	case web.IsError[*raft.NoLeaderError](err):
-		a.Type = exceptions + "Cluster.NoLeaderException"
+		status.Type = exceptionPrefix + "Cluster.NoLeaderException"
 	case cluster.IsUnsafeChange(err):
-		a.Type = exceptions + "Cluster.UnsafeMembershipChangeException"
+		status.Type = exceptionPrefix + "Cluster.UnsafeMembershipChangeException"
 	case web.IsError[*cluster.ExcludedError](err):
-		a.Type = exceptions + "Cluster.NodeIsPassiveException"
+		status.Type = exceptionPrefix + "Cluster.NodeIsPassiveException"
 	case web.IsError[*replica.DisabledError](err):
-		a = web.ErrorStatus{Code: http.StatusServiceUnavailable, Type: exceptions + "Database.DatabaseDisabledException"}
+		status = web.ErrorStatus{Code: http.StatusServiceUnavailable, Type: exceptionPrefix + "Database.DatabaseDisabledException"}
 	case storage.IsDiskFull(err):
-		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "DiskFullException"}
+		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "DiskFullException"}
 	case web.IsError[*storage.FailedError](err):
-		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "VoronUnrecoverableErrorException"}
+		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "VoronUnrecoverableErrorException"}
 	case web.IsError[*docstore.InConflictError](err):
-		a.Type = exceptions + "Documents.DocumentConflictException"
+		status.Type = exceptionPrefix + "Documents.DocumentConflictException"
 	case web.IsError[*docstore.MissingDocumentError](err):
-		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "Documents.DocumentDoesNotExistException"}
+		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.DocumentDoesNotExistException"}
 	case web.IsError[*attachment.MissingError](err):
-		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "Documents.Attachments.AttachmentDoesNotExistException"}
+		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Attachments.AttachmentDoesNotExistException"}
 	case web.IsError[*counter.OverflowError](err):
-		a.Type = exceptions + "Documents.Counters.CounterOverflowException"
+		status.Type = exceptionPrefix + "Documents.Counters.CounterOverflowException"
 	case web.IsError[*docstore.PolicyError](err), web.IsError[*timeseries.InvalidError](err), web.IsError[*expiry.InvalidError](err):
-		a.Type = "System.InvalidOperationException"
+		status.Type = "System.InvalidOperationException"
 	case web.IsError[*docstore.CollectionMismatchError](err):
-		a.Type = exceptions + "Documents.DocumentCollectionMismatchException"
+		status.Type = exceptionPrefix + "Documents.DocumentCollectionMismatchException"
 	case web.IsError[*jsondoc.SyntaxError](err):
-		a.Type = exceptions + "Documents.DocumentParseException"
+		status.Type = exceptionPrefix + "Documents.DocumentParseException"
 	case web.IsError[*query.SorterCodeError](err):
-		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "Documents.Compilation.SorterCompilationException"}
+		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Compilation.SorterCompilationException"}
 	case web.IsError[*index.AnalyzerError](err):
-		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "Documents.Compilation.AnalyzerCompilationException"}
-	case isOfScript(err):
-		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "Documents.Patching.JavaScriptException"}
+		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Compilation.AnalyzerCompilationException"}
+	case isScriptError(err):
+		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Patching.JavaScriptException"}
 	case web.IsError[*rql.SyntaxError](err), web.IsError[*query.ParameterError](err), web.IsError[*query.InvalidError](err), web.IsError[*query.MissingFieldError](err), web.IsError[*inverted.QueryError](err):
-		a.Type = exceptions + "InvalidQueryException"
+		status.Type = exceptionPrefix + "InvalidQueryException"
 	case web.IsError[*query.SorterError](err):
-		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "Documents.Sorters.SorterDoesNotExistException"}
+		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Sorters.SorterDoesNotExistException"}
 	case web.IsError[*dbdef.CompileError](err), web.IsError[*index.DefinitionError](err):
-		a.Type = exceptions + "Documents.Compilation.IndexCompilationException"
+		status.Type = exceptionPrefix + "Documents.Compilation.IndexCompilationException"
 	case web.IsError[*index.MissingError](err), web.IsError[*dbdef.MissingIndexError](err):
-		a.Type = exceptions + "Documents.Indexes.IndexDoesNotExistException"
-	case web.IsError[*index.FailingError](err), web.IsError[*index.FaultyError](err), web.IsError[*index.RemovedError](err):
+		status.Type = exceptionPrefix + "Documents.Indexes.IndexDoesNotExistException"
+	case web.IsError[*index.TooManyFailuresError](err), web.IsError[*index.FaultyError](err), web.IsError[*index.RemovedError](err):
 		// Not 503, which would make clients treat the node as down.
-		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "Documents.Indexes.IndexInvalidException"}
+		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Indexes.IndexInvalidException"}
 	case web.IsError[*web.UnsupportedError](err), web.IsError[*web.MissingFeatureError](err), web.IsError[*dbrecord.UnsupportedError](err):
-		a = web.ErrorStatus{Code: http.StatusNotImplemented, Type: exceptions + "NotSupportedException"}
+		status = web.ErrorStatus{Code: http.StatusNotImplemented, Type: exceptionPrefix + "NotSupportedException"}
 	case web.IsError[*values.CompareExchangeKeyTooLongError](err):
-		a.Type = exceptions + "CompareExchangeKeyTooBigException"
-	case web.IsError[*database.LeaseOverError](err), web.IsError[*index.PastError](err):
+		status.Type = exceptionPrefix + "CompareExchangeKeyTooBigException"
+	case web.IsError[*database.LeaseOverError](err), web.IsError[*index.PointInTimeError](err):
 		// Not 404, which means that the document does not exist.
-		a = web.ErrorStatus{Code: http.StatusPreconditionFailed, Type: exceptions + "SnapshotOverException"}
+		status = web.ErrorStatus{Code: http.StatusPreconditionFailed, Type: exceptionPrefix + "SnapshotOverException"}
 	case web.IsError[*running.KilledError](err):
-		a.Type = exceptions + "RavenException" // not a timeout, which clients may retry
-	case web.IsError[*database.LeasesError](err), web.IsError[*web.BodyMemoryError](err), web.IsError[*operation.BusyError](err), web.IsError[*executor.OthersFoundError](err):
+		status.Type = exceptionPrefix + "RavenException" // not a timeout, which clients may retry
+	case web.IsError[*database.LeasesError](err), web.IsError[*web.BodyMemoryError](err), web.IsError[*operation.BusyError](err), web.IsError[*executor.SharedMemoryLimitError](err):
 		// Not 503, which would make clients treat the node as down.
-		a = web.ErrorStatus{Code: http.StatusTooManyRequests, Type: exceptions + "RavenException"}
+		status = web.ErrorStatus{Code: http.StatusTooManyRequests, Type: exceptionPrefix + "RavenException"}
 	case web.IsError[*throttle.BusyError](err):
-		a.Code = http.StatusTooManyRequests
+		status.Code = http.StatusTooManyRequests
 	case web.IsError[*values.TransactionConflictError](err), web.IsError[*clustertx.StaleDocumentError](err):
-		a.Type = exceptions + "ClusterTransactionConcurrencyException"
+		status.Type = exceptionPrefix + "ClusterTransactionConcurrencyException"
 	case web.IsError[*docapi.IncompleteIDError](err), web.IsError[*values.GuardWriteError](err), web.IsError[*docstore.UnsavedError](err):
-		a.Type = exceptions + "RavenException"
+		status.Type = exceptionPrefix + "RavenException"
 	case errors.Is(err, context.Canceled) && web.IsError[*docapi.BulkInsertError](err):
-		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "Documents.BulkInsert.BulkInsertAbortedException"}
+		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.BulkInsert.BulkInsertAbortedException"}
 	case web.IsError[*routeError](err):
-		a.Type = exceptions + "Routing.RouteNotFoundException"
+		status.Type = exceptionPrefix + "Routing.RouteNotFoundException"
 	case web.IsError[*database.BehindError](err), web.IsError[*database.UnsafeRetryError](err):
 		// The node is healthy, but another replica may be more up to date.
-		a = web.ErrorStatus{Code: http.StatusTooEarly, Type: exceptions + "ReplicaBehindException"}
+		status = web.ErrorStatus{Code: http.StatusTooEarly, Type: exceptionPrefix + "ReplicaBehindException"}
 	case web.IsError[*docapi.RangeError](err):
-		a.Code = http.StatusRequestedRangeNotSatisfiable
+		status.Code = http.StatusRequestedRangeNotSatisfiable
 	}
-	return a
+	return status
 }
 
 // isScriptError reports whether a script itself caused err: it failed to parse, threw an exception,
 // exceeded a limit or returned an invalid result. If the database rejected an operation of the
 // script, the result is false, so that the error is reported as it would be without a script.
-func isOfScript(err error) bool {
+func isScriptError(err error) bool {
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok {
-		return thrown.Cause == nil || web.IsError[*script.NotOfferedError](thrown.Cause) || web.IsError[*patch.ArgumentError](thrown.Cause)
+		return thrown.Cause == nil || web.IsError[*script.UnavailableFunctionError](thrown.Cause) || web.IsError[*patch.ArgumentError](thrown.Cause)
 	}
 	return web.IsError[*script.ParseError](err) || web.IsError[*script.LimitError](err) || web.IsError[*script.ResultError](err)
 }
@@ -163,18 +163,18 @@ func isOfScript(err error) bool {
 // fail replaces the buffered response with the error response for err. It also logs internal errors
 // and corruption, with the stack trace if err came from a panic.
 func (h *Handler) fail(r *web.Request, err error) {
-	a := statusFor(err)
+	status := statusFor(err)
 	header := r.Response.ExtraHeaders
 	r.Reset()
 	r.Response.ExtraHeaders = header[:0]
-	r.Status = a.Code
+	r.Status = status.Code
 	if r.DBName != "" {
 		h.addRefreshHeaders(r)
 	}
 	message := err.Error()
 	if kind := fault.Of(err); kind == fault.Internal || kind == fault.Corrupt {
 		log := h.log
-		if stack := stackOf(err); stack != "" {
+		if stack := panicStack(err); stack != "" {
 			log = log.With("stack", stack)
 		}
 		log.Error("request failed", "method", r.Method, "url", r.Path, "err", err)
@@ -185,18 +185,18 @@ func (h *Handler) fail(r *web.Request, err error) {
 	if web.IsError[*replica.CompactingError](err) || web.IsError[*state.RestoringError](err) {
 		r.SetHeader("Retry-After", retryAfterSeconds)
 	}
-	if moved, ok := errors.AsType[*taskapi.RedirectError](err); ok {
-		r.SetHeader("Location", moved.Location)
+	if redirect, ok := errors.AsType[*taskapi.RedirectError](err); ok {
+		r.SetHeader("Location", redirect.Location)
 	}
-	if wrong, ok := errors.AsType[*routeError](err); ok && wrong.allowed != "" {
+	if routeErr, ok := errors.AsType[*routeError](err); ok && routeErr.allowed != "" {
 		r.Status = http.StatusMethodNotAllowed
-		r.SetHeader("Allow", wrong.allowed)
+		r.SetHeader("Allow", routeErr.allowed)
 	}
-	appendError(r, a.Type, message, err)
+	appendError(r, status.Type, message, err)
 }
 
 // panicStack returns the stack trace of a recovered panic, or "" for any other error.
-func stackOf(err error) string {
+func panicStack(err error) string {
 	if p, ok := errors.AsType[*web.PanicError](err); ok {
 		return string(p.Stack)
 	}
@@ -213,8 +213,8 @@ func appendError(r *web.Request, typ, message string, err error) {
 	if r.RawQuery != "" {
 		url += "?" + r.RawQuery
 	}
-	if moved, ok := errors.AsType[*taskapi.RedirectError](err); ok {
-		url = moved.Location
+	if redirect, ok := errors.AsType[*taskapi.RedirectError](err); ok {
+		url = redirect.Location
 	}
 	r.Str(`{"Url":`)
 	r.Quote(url)
@@ -238,7 +238,7 @@ func appendError(r *web.Request, typ, message string, err error) {
 		r.IntField(`,"LargestEtag":`, c.LargestEtag)
 	}
 	if m, ok := errors.AsType[*database.MovedError](err); ok {
-		docapi.WriteMoved(r, m)
+		docapi.WriteReadSetConflict(r, m)
 	}
 	if s, ok := errors.AsType[*transfer.StoppedError](err); ok {
 		r.Str(`,"Import":`)
@@ -280,7 +280,7 @@ func maskSecrets(r *web.Request, err error) {
 	if !ok || invalid.JSON == "" || r.Route == nil {
 		return
 	}
-	if r.Route.Permission == access.Anyone || r.Route.Permission >= access.AdminDatabase && config.Shown(invalid.JSON, invalid.JSON) != invalid.JSON {
+	if r.Route.Permission == access.Anyone || r.Route.Permission >= access.AdminDatabase && config.Redact(invalid.JSON, invalid.JSON) != invalid.JSON {
 		invalid.JSON = hidden.Mask
 	}
 }

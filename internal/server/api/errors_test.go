@@ -12,7 +12,7 @@ import (
 
 // An error describes the problem in terms of the request: the name of the property or parameter,
 // its value, and what was expected.
-func TestErrors_SayWhatIsWrong(t *testing.T) {
+func TestErrors_DescribeInvalidInput(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const db = "/databases/db1"
@@ -41,16 +41,16 @@ func TestErrors_SayWhatIsWrong(t *testing.T) {
 }
 
 // These errors must not get a status that makes clients treat the node as down and fail over.
-func TestStatusFor_ChangesByQuery(t *testing.T) {
+func TestStatusFor_PatchAndDeleteByQueryErrors(t *testing.T) {
 	t.Parallel()
 	for _, x := range []struct {
 		err    error
 		status int
 		class  string
 	}{
-		{&executor.OthersFoundError{}, http.StatusTooManyRequests, "RavenException"},
-		{&executor.TooManyFoundError{}, http.StatusRequestEntityTooLarge, "BadRequestException"},
-		{&executor.GroupsError{}, http.StatusBadRequest, "BadRequestException"},
+		{&executor.SharedMemoryLimitError{}, http.StatusTooManyRequests, "RavenException"},
+		{&executor.TooManyMatchesError{}, http.StatusRequestEntityTooLarge, "BadRequestException"},
+		{&executor.MapReduceError{}, http.StatusBadRequest, "BadRequestException"},
 	} {
 		if status, class := api.StatusFor(x.err); status != x.status || class != "Raven.Client.Exceptions."+x.class {
 			t.Errorf("%T maps to %d %s", x.err, status, class)

@@ -18,7 +18,7 @@ func checkExclusion(r *web.Request, excluded error, database string) error {
 	if excluded == nil {
 		return nil
 	}
-	if asksForHealth(r) {
+	if isHealthCheck(r) {
 		if r.IsAnonymous() {
 			return &cluster.ExcludedError{Reason: "see its log"}
 		}
@@ -31,7 +31,7 @@ func checkExclusion(r *web.Request, excluded error, database string) error {
 }
 
 // isHealthCheck reports whether the request is a health check of the node or of a database.
-func asksForHealth(r *web.Request) bool {
+func isHealthCheck(r *web.Request) bool {
 	switch r.Route.Path {
 	case "/databases/{db}/healthcheck":
 		return true

@@ -20,17 +20,17 @@ func OwnRoutes() []web.Route {
 }
 
 // NewWithNoopHandlers is like New, but every route responds with 204 and does nothing.
-func NewWithoutEffects(o Options) *Handler {
+func NewWithNoopHandlers(o Options) *Handler {
 	h := New(o)
-	for i := range h.list { // the router points into this slice
-		h.list[i].Handler = func(r *web.Request) error { r.NoContent(); return nil }
+	for i := range h.routeTable { // the router points into this slice
+		h.routeTable[i].Handler = func(r *web.Request) error { r.NoContent(); return nil }
 	}
 	return h
 }
 
 // NewWithFailingRoutes is like New, but adds GET /defect and GET /databases/{db}/defect. Their
 // handler writes part of a response and then calls fail.
-func NewWithDefect(o Options, fail func()) *Handler {
+func NewWithFailingRoutes(o Options, fail func()) *Handler {
 	defect := func(r *web.Request) error {
 		r.SetHeader("X-Half", "done")
 		r.Str(`{"half":`)
@@ -38,7 +38,7 @@ func NewWithDefect(o Options, fail func()) *Handler {
 		return nil
 	}
 	h := New(o)
-	h.router = web.NewRouter(append(h.list,
+	h.router = web.NewRouter(append(h.routeTable,
 		web.Route{Method: "GET", Path: "/defect", Permission: access.Anyone, Handler: defect},
 		web.Route{Method: "GET", Path: "/databases/{db}/defect", Permission: access.ReadDatabase, Handler: defect},
 	))

@@ -52,7 +52,7 @@ func TestFault_FullDisk(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
 	n := apitest.StartOn(t, disk)
-	body := `{"s":"` + noise(100_000) + `"}`
+	body := `{"s":"` + incompressibleText(100_000) + `"}`
 	stored := 0
 	for range 2 {
 		disk.SetSizeBytesMax(disk.UsedBytes() + 2<<20)
@@ -80,7 +80,7 @@ func TestFault_FullDisk(t *testing.T) {
 }
 
 // incompressibleText returns n pseudo-random characters that need no escaping in a JSON string.
-func noise(n int) string {
+func incompressibleText(n int) string {
 	b := make([]byte, n)
 	x := uint32(1)
 	for i := range b {

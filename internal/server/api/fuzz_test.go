@@ -33,13 +33,13 @@ func FuzzHandler(f *testing.F) {
 	f.Add("POST", "/databases/db1/queries", "", "", `{"Query":"from @all_docs where startsWith(id(), 'a')"}`)
 
 	n := apitest.Start(f)
-	asked := 0
+	requests := 0
 	f.Fuzz(func(t *testing.T, method, path, query, condition, body string) {
 		if strings.HasPrefix(strings.ToLower(path), "/admin") && method != http.MethodGet {
 			t.Skip("the request could delete or disable db1")
 		}
 		fuzzOnce(t, n.Handler, method, path, query, condition, body)
-		if asked++; asked%100 == 0 {
+		if requests++; requests%100 == 0 {
 			n.T = t
 			n.CheckStorage()
 		}

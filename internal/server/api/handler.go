@@ -20,8 +20,8 @@ type Options struct {
 	Server *server.Server
 	Now    func() time.Time
 	Logger *slog.Logger
-	Logs   *logbook.Book // the buffer that Logger writes to; if nil, the log routes show nothing
-	Stop   func()        // ends the process as an operator would; nil for an embedded node
+	Logs   *logbook.Handler // the buffer that Logger writes to; if nil, the log routes show nothing
+	Stop   func()           // ends the process as an operator would; nil for an embedded node
 
 	FeedTiming web.FeedTiming // zero means web.DefaultFeedTiming
 }
@@ -32,9 +32,9 @@ type Handler struct {
 	server *server.Server
 	log    *slog.Logger
 
-	list     []web.Route
-	router   *web.Router
-	contract func() (contract, error) // returns the body of /openapi.json
+	routeTable []web.Route
+	router     *web.Router
+	openAPI    func() (openAPIDocument, error) // returns the body of /openapi.json
 
 	hosts   *hostGuard
 	traffic *monitorapi.Traffic
@@ -60,16 +60,16 @@ func New(o Options) *Handler {
 		parseBudget:    web.NewParseBudget(memoryBytes),
 		receiveBudget:  web.NewReceiveBudget(memoryBytes),
 		responseBudget: web.NewResponseBudget(memoryBytes),
-		idleTimeout:    o.Server.Config().StalledClientAfter,
+		idleTimeout:    o.Server.Config().StalledClientTimeout,
 	}
 	h.env.Dispatcher = dispatcher{h}
 	if o.FeedTiming != (web.FeedTiming{}) {
 		h.env.FeedTiming = o.FeedTiming
 	}
 	times, _ := o.Server.Monitor().CPUTimes()
-	h.list = h.routes(o.Stop, monitorapi.Options{Traffic: h.traffic, Logs: o.Logs, ProcessorTimes: times})
-	h.router = web.NewRouter(h.list)
-	h.contract = newContract(h.list, web.PublicVersion(o.Server))
+	h.routeTable = h.routes(o.Stop, monitorapi.Options{Traffic: h.traffic, Logs: o.Logs, ProcessorTimes: times})
+	h.router = web.NewRouter(h.routeTable)
+	h.openAPI = lazyOpenAPIDocument(h.routeTable, web.PublicVersion(o.Server))
 	return h
 }
 
@@ -93,17 +93,17 @@ func (d dispatcher) StatusFor(err error) web.ErrorStatus { return statusFor(err)
 // ServeHTTP serves one request.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	buf := web.GetBuffer()
-	rep := web.Response{Buf: *buf, Budget: h.responseBudget}
-	rep.Conn.ResponseWriter, rep.Conn.Request, rep.Conn.Timeout = w, hr, h.idleTimeout
-	rep.Writer = &rep.Conn
+	resp := web.Response{Buf: *buf, Budget: h.responseBudget}
+	resp.Conn.ResponseWriter, resp.Conn.Request, resp.Conn.Timeout = w, hr, h.idleTimeout
+	resp.Writer = &resp.Conn
 	r := web.Request{
-		Response: &rep, Method: hr.Method, Path: hr.URL.Path, RawQuery: hr.URL.RawQuery, Params: web.ParseParams(hr.URL.RawQuery),
+		Response: &resp, Method: hr.Method, Path: hr.URL.Path, RawQuery: hr.URL.RawQuery, Params: web.ParseParams(hr.URL.RawQuery),
 		Header: hr.Header, Body: hr.Body, ContentLength: hr.ContentLength, HTTP: hr, ParseBudget: h.parseBudget, ReceiveBudget: h.receiveBudget,
 	}
-	begun, whole := h.traffic.Begin(), false
-	rep.StartedAt = begun
+	start, completed := h.traffic.Begin(), false
+	resp.StartedAt = start
 	defer func() {
-		h.traffic.End(&r, begun, whole)
+		h.traffic.End(&r, start, completed)
 		if hr.TLS == nil && h.server.Security() != nil {
 			h.traffic.Unsecured.Add(1)
 		}
@@ -115,9 +115,9 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 		w.Header().Set(diskHeader, "hangs")
 	}
 	h.serve(&r)
-	rep.Send(hr.Method == http.MethodHead)
-	whole = true
-	web.PutBuffer(buf, rep.Buf)
+	resp.Send(hr.Method == http.MethodHead)
+	completed = true
+	web.PutBuffer(buf, resp.Buf)
 }
 
 // serve dispatches r and leaves the result or the error in r's response. It aborts the connection
@@ -160,7 +160,7 @@ func (h *Handler) dispatch(r *web.Request) error {
 		return err
 	}
 	if rt.Permission >= access.Operate && r.HTTP.TLS != nil { // Only these routes handle encryption keys.
-		r.HTTP = r.HTTP.WithContext(server.OverTLS(r.HTTP.Context()))
+		r.HTTP = r.HTTP.WithContext(server.WithTLS(r.HTTP.Context()))
 	}
 	if h.env.Silenced.Load() && rt.Path != clusterapi.ConsolePath {
 		return &clusterapi.SilencedError{}
@@ -168,11 +168,11 @@ func (h *Handler) dispatch(r *web.Request) error {
 	if err := checkExclusion(r, h.server.Cluster().Excluded(), name); err != nil {
 		return err
 	}
-	known, err := h.awaitRaftIndex(r)
+	raftIndex, err := h.awaitRaftIndex(r)
 	if err != nil {
 		return err
 	}
-	if err := chooseSnapshot(r, rt); err != nil {
+	if err := parseSnapshotHeader(r, rt); err != nil {
 		return err
 	}
 	if err := checkWriteID(r, rt); err != nil {
@@ -180,9 +180,9 @@ func (h *Handler) dispatch(r *web.Request) error {
 	}
 	if name != "" {
 		r.DBName = name
-		db, err := h.server.ClusterTx().DatabaseAt(r.HTTP.Context(), name, known)
+		db, err := h.server.ClusterTx().DatabaseAt(r.HTTP.Context(), name, raftIndex)
 		if err != nil {
-			return h.unlessRestoring(r, err)
+			return h.serveFromBackup(r, err)
 		}
 		r.DB, r.Source = db, db
 		h.addRefreshHeaders(r)

@@ -22,7 +22,7 @@ import (
 // a single origin. Such a request still carries the page's name in its Host header.
 type hostGuard struct {
 	names    map[string]bool // allowed host names, in lower case
-	all      bool
+	allowAll bool
 	embedded bool
 }
 
@@ -31,7 +31,7 @@ func newHostGuard(c config.Config) *hostGuard {
 	for _, name := range c.HostNames() {
 		g.names[canonicalHost(name)] = true
 	}
-	g.all = g.names["*"]
+	g.allowAll = g.names["*"]
 	if name, err := os.Hostname(); err == nil {
 		name = canonicalHost(name)
 		short, _, _ := strings.Cut(name, ".")
@@ -44,7 +44,7 @@ func newHostGuard(c config.Config) *hostGuard {
 // check returns a *hostError if the Host header of r does not name this node.
 func (g *hostGuard) check(r *http.Request) error {
 	// Browsers always send Host, and reject a certificate issued for another name.
-	if g.all || r.Host == "" || r.TLS != nil && !g.embedded {
+	if g.allowAll || r.Host == "" || r.TLS != nil && !g.embedded {
 		return nil
 	}
 	host := web.HostOf(r.Host)
@@ -54,7 +54,7 @@ func (g *hostGuard) check(r *http.Request) error {
 	if _, err := netip.ParseAddr(host); err == nil {
 		return nil // an IP address cannot be rebound
 	}
-	if name := canonicalHost(host); g.names[name] || strings.HasSuffix(name, ".localhost") || g.isElsewhere(r, name) {
+	if name := canonicalHost(host); g.names[name] || strings.HasSuffix(name, ".localhost") || g.allowsUnlisted(r, name) {
 		return nil
 	}
 	return &hostError{host: host}
@@ -67,7 +67,7 @@ func (g *hostGuard) check(r *http.Request) error {
 //     on the internet has such a name.
 //   - It arrived on a non-loopback address of an embedded node. Only the embedding program knows
 //     the names under which it listens.
-func (g *hostGuard) isElsewhere(r *http.Request, name string) bool {
+func (g *hostGuard) allowsUnlisted(r *http.Request, name string) bool {
 	local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
 	return !ok || !local.IP.IsLoopback() && (g.embedded || !strings.Contains(name, "."))
 }

@@ -17,7 +17,7 @@ import (
 
 // With DNS rebinding, the browser considers a web page and the node to have the same origin. The
 // page's requests still carry its own name in the Host header.
-func TestHosts_RefusesThoseThatAreNotThisNode(t *testing.T) {
+func TestHosts_RejectsUnknownHosts(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--PublicServerUrl=http://public.example", "--Security.AllowedHosts=proxy.example; Other.Example.")
 	machine, err := os.Hostname()
@@ -60,13 +60,13 @@ func TestHosts_StarAllowsAll(t *testing.T) {
 
 // A container can be reached by its name, and an embedded node under any name of its program,
 // except over loopback, where the request could come from a web page.
-func TestHosts_AllowsNamesThatOnlyOthersKnow(t *testing.T) {
+func TestHosts_AllowsContainerAndEmbeddedNames(t *testing.T) {
 	t.Parallel()
-	inProgram, err := config.ParseSettings(map[string]string{"RunInMemory": "true"})
+	embeddedConfig, err := config.ParseSettings(map[string]string{"RunInMemory": "true"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	alone, embedded := apitest.Start(t), apitest.StartWithOptions(t, api.New, server.Options{Config: inProgram})
+	standalone, embedded := apitest.Start(t), apitest.StartWithOptions(t, api.New, server.Options{Config: embeddedConfig})
 	f := func(status int, n *apitest.Node, local net.Addr, host string) {
 		t.Helper()
 		ctx := t.Context()
@@ -80,9 +80,9 @@ func TestHosts_AllowsNamesThatOnlyOthersKnow(t *testing.T) {
 		}
 	}
 	loopback, network := &net.TCPAddr{IP: net.IPv6loopback}, &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}
-	f(http.StatusOK, alone, network, "database:8080")
-	f(http.StatusForbidden, alone, loopback, "database:8080")
-	f(http.StatusForbidden, alone, network, "page.example")
+	f(http.StatusOK, standalone, network, "database:8080")
+	f(http.StatusForbidden, standalone, loopback, "database:8080")
+	f(http.StatusForbidden, standalone, network, "page.example")
 	f(http.StatusOK, embedded, network, "app.example")
 	f(http.StatusForbidden, embedded, loopback, "page.example")
 	f(http.StatusOK, embedded, nil, "app.example")

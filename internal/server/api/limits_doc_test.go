@@ -26,8 +26,8 @@ const limitsPage = "../../../docs/limits.md"
 
 // limit is a documented limit, with a request that exceeds it.
 type limit struct {
-	what         string
-	bound        int
+	name         string
+	value        int
 	unit         string
 	method, path string
 	body         string
@@ -78,7 +78,7 @@ func limits() []limit {
 
 // docs/limits.md shows the error response for exceeding each limit. This test exceeds each one and
 // compares the response with the page.
-func TestLimits_AreToldAsTheyAre(t *testing.T) {
+func TestLimits_MatchDocumentation(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
@@ -87,21 +87,21 @@ func TestLimits_AreToldAsTheyAre(t *testing.T) {
 	}
 	b := &strings.Builder{}
 	b.WriteString("| what | at most | beyond it | |\n|---|---|---|---|\n")
-	fmt.Fprintf(b, "| body of a request | %s | %s |\n", amount(web.BodyBytesMax, "bytes"), refusal(t, askHuge(n)))
+	fmt.Fprintf(b, "| body of a request | %s | %s |\n", formatAmount(web.BodyBytesMax, "bytes"), errorCells(t, sendOversizedRequest(n)))
 	for _, l := range limits() {
 		a := n.Do(l.method, l.path, l.body)
 		if a.Status < 400 || a.Status >= 500 && !strings.Contains(a.Body, "JavaScriptException") {
-			t.Errorf("%s: status %d beyond the limit: %.300s", l.what, a.Status, a.Body)
+			t.Errorf("%s: status %d beyond the limit: %.300s", l.name, a.Status, a.Body)
 			continue
 		}
-		fmt.Fprintf(b, "| %s | %s | %s |\n", l.what, amount(l.bound, l.unit), refusal(t, a))
+		fmt.Fprintf(b, "| %s | %s | %s |\n", l.name, formatAmount(l.value, l.unit), errorCells(t, a))
 	}
 	content, err := os.ReadFile(limitsPage)
 	if err != nil {
 		t.Fatal(err)
 	}
 	page := strings.ReplaceAll(string(content), "\r\n", "\n")
-	want := between(t, page, "limits", b.String())
+	want := replaceBetweenMarkers(t, page, "limits", b.String())
 	if *update && page != want {
 		if err := os.WriteFile(limitsPage, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
@@ -113,7 +113,7 @@ func TestLimits_AreToldAsTheyAre(t *testing.T) {
 
 // sendOversizedRequest sends a request whose Content-Length exceeds the limit, without sending the
 // body.
-func askHuge(n *apitest.Node) apitest.Response {
+func sendOversizedRequest(n *apitest.Node) apitest.Response {
 	r := httptest.NewRequestWithContext(n.T.Context(), "PUT", apitest.DocsPath+"?id=a", http.NoBody)
 	r.ContentLength = web.BodyBytesMax + 1
 	w := httptest.NewRecorder()
@@ -123,17 +123,17 @@ func askHuge(n *apitest.Node) apitest.Response {
 
 // errorCells formats the status, exception class and message of an error response as Markdown table
 // cells.
-func refusal(t *testing.T, a apitest.Response) string {
+func errorCells(t *testing.T, a apitest.Response) string {
 	t.Helper()
 	class, _ := a.Get(t, "Type").(string)
 	message, _ := a.Get(t, "Message").(string)
 	for strings.Contains(message, "xxxxxxxxx") {
 		message = strings.ReplaceAll(message, "xxxxxxxxx", "xxxx")
 	}
-	return fmt.Sprintf("%d `%s` | %s", a.Status, class[strings.LastIndexByte(class, '.')+1:], cell(strings.ReplaceAll(message, "\n", " ")))
+	return fmt.Sprintf("%d `%s` | %s", a.Status, class[strings.LastIndexByte(class, '.')+1:], escapeCell(strings.ReplaceAll(message, "\n", " ")))
 }
 
-func amount(n int, unit string) string {
+func formatAmount(n int, unit string) string {
 	switch {
 	case unit == "bytes" && n >= 1<<20 && n%(1<<20) == 0:
 		return fmt.Sprintf("%d MiB", n>>20)

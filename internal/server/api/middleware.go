@@ -19,11 +19,11 @@ var crossOrigin http.CrossOriginProtection
 // checkOrigin applies crossOrigin to r. A GET that writes, such as the request for a HiLo range, is
 // checked like a POST.
 func checkOrigin(r *web.Request) error {
-	asked := r.HTTP
+	req := r.HTTP
 	if r.Route != nil && r.Route.Permission == access.WriteDatabase && r.Route.Method == http.MethodGet {
-		asked = &http.Request{Method: http.MethodPost, URL: asked.URL, Host: asked.Host, Header: asked.Header}
+		req = &http.Request{Method: http.MethodPost, URL: req.URL, Host: req.Host, Header: req.Header}
 	}
-	if crossOrigin.Check(asked) != nil {
+	if crossOrigin.Check(req) != nil {
 		return &web.OriginError{What: "send " + r.Method + " to", Origin: web.FirstValue(r.Header["Origin"]), Host: r.HTTP.Host}
 	}
 	return nil
@@ -84,7 +84,7 @@ func awaitPosition(r *web.Request) error {
 // supportsSnapshot reports whether a route accepts the snapshot header. The other routes read data
 // that is not part of a snapshot. They reject the header, so that a client cannot mistake the
 // latest state for the one it requested.
-func readsSnapshot(rt *web.Route) bool {
+func supportsSnapshot(rt *web.Route) bool {
 	switch rt.Method + " " + rt.Path {
 	case "GET /databases/{db}/docs", "POST /databases/{db}/docs", "HEAD /databases/{db}/docs", "POST /databases/{db}/multi_get",
 		"GET /databases/{db}/queries", "POST /databases/{db}/queries",
@@ -101,12 +101,12 @@ func readsSnapshot(rt *web.Route) bool {
 }
 
 // parseSnapshotHeader validates the snapshot header, if there is one, and stores its token in r.
-func chooseSnapshot(r *web.Request, rt *web.Route) error {
-	token, named := r.Header[web.SnapshotHeader]
+func parseSnapshotHeader(r *web.Request, rt *web.Route) error {
+	token, present := r.Header[web.SnapshotHeader]
 	switch {
-	case !named:
+	case !present:
 		return nil
-	case !readsSnapshot(rt):
+	case !supportsSnapshot(rt):
 		return &web.SnapshotRouteError{Method: r.Method, Path: r.Path}
 	case web.FirstValue(token) == "":
 		return &web.InvalidError{What: "header " + web.SnapshotHeader, Want: "the token of a snapshot"}
@@ -127,16 +127,16 @@ func (h *Handler) addRefreshHeaders(r *web.Request) {
 	if !ok {
 		return
 	}
-	if older(topology, st.DatabaseTopologyEtag(db)) {
+	if isStaleEtag(topology, st.DatabaseTopologyEtag(db)) {
 		r.SetHeader("Refresh-Topology", "true")
 	}
-	if c := st.ClientConfiguration(db); c != nil && older(client, c.Etag) {
+	if c := st.ClientConfiguration(db); c != nil && isStaleEtag(client, c.Etag) {
 		r.SetHeader("Refresh-Client-Configuration", "true")
 	}
 }
 
 // isStaleEtag reports whether the etag in a header, which may be quoted, is less than current.
-func older(header []string, current uint64) bool {
+func isStaleEtag(header []string, current uint64) bool {
 	if len(header) == 0 {
 		return false
 	}

@@ -32,9 +32,9 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 	if list.Len() > multiGetCountMax {
 		return &web.InvalidError{What: "the length of Requests", Value: strconv.Itoa(list.Len()), Want: "at most " + strconv.Itoa(multiGetCountMax)}
 	}
-	var indexes executor.Bundle
+	var indexes executor.IndexSnapshotSet
 	defer indexes.Close()
-	opened := make([]*executor.Opened, list.Len())
+	opened := make([]*executor.IndexSnapshot, list.Len())
 	for i := range opened {
 		opened[i] = h.openIndex(r, &indexes, list.At(i))
 	}
@@ -46,10 +46,10 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 			if i > 0 {
 				r.Str(`,`)
 			}
-			if err := h.multiGetElement(r, list.At(i), opened[i]); err != nil {
+			if err := h.appendInnerResponse(r, list.At(i), opened[i]); err != nil {
 				return err
 			}
-			tx.Forget() // The response has been copied, so the next inner request gets the full page budget.
+			tx.ReleasePages() // The response has been copied, so the next inner request gets the full page budget.
 		}
 		r.Str(`]}`)
 		return nil
@@ -58,7 +58,7 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 
 // openIndex opens the index that an inner request queries, and returns nil if it needs none. Errors
 // are ignored here; they are reported when the inner request runs.
-func (h *Handler) openIndex(outer *web.Request, indexes *executor.Bundle, v jsondoc.Value) (o *executor.Opened) {
+func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotSet, v jsondoc.Value) (o *executor.IndexSnapshot) {
 	inner, err := innerRequest(outer, v, &web.Response{})
 	rt, name, _ := h.router.Find(inner.Method, inner.Path)
 	if err != nil || outer.SnapshotToken != "" || rt == nil || rt.Permission != access.ReadDatabase || !strings.HasSuffix(rt.Path, "/queries") ||
@@ -84,11 +84,11 @@ func (h *Handler) openIndex(outer *web.Request, indexes *executor.Bundle, v json
 }
 
 // appendInnerResponse runs one inner request and appends its response to the outer response.
-func (h *Handler) multiGetElement(outer *web.Request, v jsondoc.Value, opened *executor.Opened) error {
+func (h *Handler) appendInnerResponse(outer *web.Request, v jsondoc.Value, opened *executor.IndexSnapshot) error {
 	buf := web.GetBuffer()
-	rep := web.Response{Buf: *buf}
-	defer func() { web.PutBuffer(buf, rep.Buf) }()
-	inner, err := innerRequest(outer, v, &rep)
+	resp := web.Response{Buf: *buf}
+	defer func() { web.PutBuffer(buf, resp.Buf) }()
+	inner, err := innerRequest(outer, v, &resp)
 	inner.QueryIndex = opened
 	if err == nil {
 		err = web.CallWithRecover(inner, h.serveInner)
@@ -98,20 +98,20 @@ func (h *Handler) multiGetElement(outer *web.Request, v jsondoc.Value, opened *e
 	}
 	outer.Str(`{"Result":`)
 	// Clients recognize a missing index by a null result.
-	if rep.Status == http.StatusNotModified || len(rep.Buf) == 0 || web.IsError[*index.MissingError](err) {
+	if resp.Status == http.StatusNotModified || len(resp.Buf) == 0 || web.IsError[*index.MissingError](err) {
 		outer.Str(`null`)
 	} else {
-		outer.Raw(rep.Buf)
+		outer.Raw(resp.Buf)
 	}
 	outer.Str(`,"StatusCode":`)
-	if rep.Status == 0 {
-		rep.Status = http.StatusOK
+	if resp.Status == 0 {
+		resp.Status = http.StatusOK
 	}
-	outer.Int(int64(rep.Status))
+	outer.Int(int64(resp.Status))
 	outer.Str(`,"Headers":{`)
-	if rep.ETag != "" {
+	if resp.ETag != "" {
 		outer.Str(`"ETag":`)
-		outer.Quote(`"` + rep.ETag + `"`)
+		outer.Quote(`"` + resp.ETag + `"`)
 	}
 	outer.Str(`}}`)
 	return outer.FlushIfFull()
@@ -128,7 +128,7 @@ func (h *Handler) serveInner(r *web.Request) error {
 		return &web.UnsupportedError{What: r.Method + " " + r.Path + " inside multi_get", Hint: "reads of the same database can be bundled"}
 	case web.FirstValue(r.Header[web.SnapshotHeader]) != "":
 		return &web.InvalidError{What: "header " + web.SnapshotHeader + " inside multi_get", Want: "it on multi_get itself, for all that it bundles"}
-	case r.SnapshotToken != "" && !readsSnapshot(rt):
+	case r.SnapshotToken != "" && !supportsSnapshot(rt):
 		return &web.SnapshotRouteError{Method: r.Method, Path: r.Path}
 	}
 	r.Route = rt
@@ -137,9 +137,9 @@ func (h *Handler) serveInner(r *web.Request) error {
 
 // innerRequest builds the request that v, an element of Requests, describes. It returns a request
 // even on error, so that the caller can write an error response to it.
-func innerRequest(outer *web.Request, v jsondoc.Value, rep *web.Response) (*web.Request, error) {
+func innerRequest(outer *web.Request, v jsondoc.Value, resp *web.Response) (*web.Request, error) {
 	r := &web.Request{
-		Response: rep, Method: http.MethodGet, HTTP: outer.HTTP, DB: outer.DB, DBName: outer.DBName, Header: http.Header{},
+		Response: resp, Method: http.MethodGet, HTTP: outer.HTTP, DB: outer.DB, DBName: outer.DBName, Header: http.Header{},
 		Caller: outer.Caller, SnapshotToken: outer.SnapshotToken, Tx: outer.Tx,
 	}
 	if v.Kind() != jsondoc.Object {
@@ -157,8 +157,8 @@ func innerRequest(outer *web.Request, v jsondoc.Value, rep *web.Response) (*web.
 	if method != "" {
 		r.Method = strings.ToUpper(method)
 	}
-	url, inURL, _ := strings.Cut(url, "?")
-	r.Path, r.RawQuery = decodePath(url), cmp.Or(strings.TrimPrefix(query, "?"), inURL)
+	url, urlQuery, _ := strings.Cut(url, "?")
+	r.Path, r.RawQuery = decodePath(url), cmp.Or(strings.TrimPrefix(query, "?"), urlQuery)
 	if !strings.HasPrefix(strings.ToLower(r.Path), "/databases/") { // The path may be relative to the database.
 		r.Path = "/databases/" + outer.DBName + r.Path
 	}

@@ -58,9 +58,9 @@ func TestMultiGet_BrokenElementsFailAlone(t *testing.T) {
 	for i, want := range []float64{200, 400, 400, 400, 400, 400, 400, 501, 501, 400, 400, 405, 200, 200, 400, 400, 404} {
 		a.WantField(t, want, "Results", i, "StatusCode")
 		if want >= 400 && want != 404 {
-			for _, member := range []string{"Url", "Type", "Message", "Error"} {
-				if _, ok := a.Get(t, "Results", i, "Result", member).(string); !ok {
-					t.Errorf("result %d has no %s", i, member)
+			for _, property := range []string{"Url", "Type", "Message", "Error"} {
+				if _, ok := a.Get(t, "Results", i, "Result", property).(string); !ok {
+					t.Errorf("result %d has no %s", i, property)
 				}
 			}
 		}
@@ -83,7 +83,7 @@ func TestMultiGet_IsOneSnapshot(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=large", `{"text":"`+strings.Repeat("x", 1<<20)+`"}`)
 	body := `{"Requests":[{"Url":"/databases/db1/docs","Query":"?id=large"},{"Url":"/databases/db1/docs","Query":"?id=a"}]}`
-	w := &meddler{ResponseRecorder: httptest.NewRecorder(), meddle: sync.OnceFunc(func() {
+	w := &hookRecorder{ResponseRecorder: httptest.NewRecorder(), beforeWrite: sync.OnceFunc(func() {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
 	})}
 	n.Handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "POST", "/databases/db1/multi_get", strings.NewReader(body)))
@@ -108,7 +108,7 @@ func TestMultiGet_QueriesShareTheSnapshot(t *testing.T) {
 		{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"from Letters where"}},
 		{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"from index 'None'"}},
 		{"Url":"/databases/db1/queries","Query":"?debug=explain","Method":"POST","Content":{"Query":"from Letters where other = 1"}}]}`
-	w := &meddler{ResponseRecorder: httptest.NewRecorder(), meddle: sync.OnceFunc(func() {
+	w := &hookRecorder{ResponseRecorder: httptest.NewRecorder(), beforeWrite: sync.OnceFunc(func() {
 		put("a", "2")
 		put("b", "3")
 		n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Letters where v > 0"`+fresh).WantField(t, 2.0, "TotalResults")
@@ -127,13 +127,13 @@ func TestMultiGet_QueriesShareTheSnapshot(t *testing.T) {
 
 // hookRecorder is a ResponseRecorder that calls beforeWrite each time a part of the response is
 // sent.
-type meddler struct {
+type hookRecorder struct {
 	*httptest.ResponseRecorder
 
-	meddle func()
+	beforeWrite func()
 }
 
-func (m *meddler) Write(b []byte) (int, error) {
-	m.meddle()
+func (m *hookRecorder) Write(b []byte) (int, error) {
+	m.beforeWrite()
 	return m.ResponseRecorder.Write(b)
 }

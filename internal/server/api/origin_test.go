@@ -9,7 +9,7 @@ import (
 
 // A third-party page can make a browser send requests with the user's certificate. The browser
 // keeps the page from reading the responses; the server must keep it from writing.
-func TestHandler_RefusesWritesOfOtherOrigins(t *testing.T) {
+func TestHandler_RejectsCrossOriginWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	defer n.CheckStorage()

@@ -38,11 +38,11 @@ func TestAccess_InsideRoutes(t *testing.T) {
 	for _, c := range n.CallerKinds(t) {
 		callers[c.Name] = c.Sign
 	}
-	as := func(t *testing.T, who string, status int, method, path, body string, headers ...string) apitest.Response {
+	as := func(t *testing.T, caller string, status int, method, path, body string, headers ...string) apitest.Response {
 		t.Helper()
-		a := n.DoTLS(n.Handler, callers[who], method, path, body, headers...)
+		a := n.DoTLS(n.Handler, callers[caller], method, path, body, headers...)
 		if status != 0 && a.Status != status {
-			t.Fatalf("%s: %s %s: status %d, want %d: %s", who, method, path, a.Status, status, a.Body)
+			t.Fatalf("%s: %s %s: status %d, want %d: %s", caller, method, path, a.Status, status, a.Body)
 		}
 		return a
 	}
@@ -72,10 +72,10 @@ func TestAccess_InsideRoutes(t *testing.T) {
 	})
 
 	t.Run("a reader changes nothing", func(t *testing.T) {
-		look := func() string {
+		dumpState := func() string {
 			return as(t, "admin", 200, "GET", "/databases/db1/smuggler/export?compression=none", "").Body + as(t, "admin", 200, "GET", "/databases/db1/admin/record", "").Body
 		}
-		before := look()
+		before := dumpState()
 		for _, script := range []string{"put('b', {})", "del('a')", "incrementCounter('a', 'c', 1)", "timeseries('a', 't').append(new Date(), [1])"} {
 			query := `{"Query":"declare function f(c) { ` + script + `; return {} } from Cats as c select f(c)"}`
 			as(t, "read", 0, "POST", apitest.QueriesPath, query)
@@ -95,7 +95,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 				}
 			}
 		}
-		if after := look(); after != before {
+		if after := dumpState(); after != before {
 			t.Errorf("before: %s\nafter: %s", before, after)
 		}
 	})
@@ -131,21 +131,21 @@ func TestAccess_InsideRoutes(t *testing.T) {
 
 	t.Run("operations are visible only to callers that may start them", func(t *testing.T) {
 		const at = "/databases/db1/operations"
-		f := func(a apitest.Response, sees, blind string) {
+		f := func(a apitest.Response, allowed, denied string) {
 			t.Helper()
 			id := fmt.Sprintf("%.0f", a.Get(t, "OperationId"))
-			as(t, sees, 200, "GET", at+"/state?id="+id, "")
-			as(t, blind, 404, "GET", at+"/state?id="+id, "")
-			if !strings.Contains(as(t, sees, 200, "GET", at, "").Body, id) || strings.Contains(as(t, blind, 200, "GET", at, "").Body, id) {
+			as(t, allowed, 200, "GET", at+"/state?id="+id, "")
+			as(t, denied, 404, "GET", at+"/state?id="+id, "")
+			if !strings.Contains(as(t, allowed, 200, "GET", at, "").Body, id) || strings.Contains(as(t, denied, 200, "GET", at, "").Body, id) {
 				t.Errorf("operation %s is in the wrong lists", id)
 			}
-			if kill := as(t, blind, 0, "POST", at+"/kill?id="+id, ""); kill.Status != 404 && kill.Status != 403 {
-				t.Errorf("%s kills it: %d", blind, kill.Status)
+			if kill := as(t, denied, 0, "POST", at+"/kill?id="+id, ""); kill.Status != 404 && kill.Status != 403 {
+				t.Errorf("%s kills it: %d", denied, kill.Status)
 			}
-			if !feedTells(n, callers[sees], id) || feedTells(n, callers[blind], id) {
+			if !feedReportsOperation(n, callers[allowed], id) || feedReportsOperation(n, callers[denied], id) {
 				t.Errorf("operation %s is in the wrong changes feeds", id)
 			}
-			as(t, sees, 204, "POST", at+"/kill?id="+id, "")
+			as(t, allowed, 204, "POST", at+"/kill?id="+id, "")
 		}
 		f(as(t, "read-write", 202, "DELETE", apitest.QueriesPath, `{"Query":"from Dogs"}`), "read-write", "read")
 		f(as(t, "admin", 202, "POST", "/databases/db1/admin/revisions/config/enforce", `{}`), "admin", "read-write")
@@ -250,17 +250,17 @@ func TestAccess_InsideRoutes(t *testing.T) {
 
 // feedReportsOperation reports whether a caller that watches an operation on the changes feed is
 // notified of its status.
-func feedTells(n *apitest.Node, sign func(*http.Request), id string) bool {
+func feedReportsOperation(n *apitest.Node, sign func(*http.Request), id string) bool {
 	n.T.Helper()
-	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.TLS = new(tls.ConnectionState)
 		sign(r)
 		n.Handler.ServeHTTP(w, r)
 	}))
-	defer web.Close()
+	defer srv.Close()
 	ctx, cancel := context.WithTimeout(n.T.Context(), time.Minute)
 	defer cancel()
-	conn, _, err := websocket.Dial(ctx, web.URL+"/databases/db1/changes", &websocket.DialOptions{HTTPClient: web.Client()}) //nolint:bodyclose // the connection owns it
+	conn, _, err := websocket.Dial(ctx, srv.URL+"/databases/db1/changes", &websocket.DialOptions{HTTPClient: srv.Client()}) //nolint:bodyclose // the connection owns it
 	if err != nil {
 		n.T.Fatal(err)
 	}
@@ -270,13 +270,13 @@ func feedTells(n *apitest.Node, sign func(*http.Request), id string) bool {
 			n.T.Fatal(err)
 		}
 	}
-	var heard string
-	for !strings.Contains(heard, `"CommandId":2`) {
+	var received string
+	for !strings.Contains(received, `"CommandId":2`) {
 		_, text, err := conn.Read(ctx)
 		if err != nil {
 			n.T.Fatal(err)
 		}
-		heard += string(text)
+		received += string(text)
 	}
-	return strings.Contains(heard, "OperationStatusChange")
+	return strings.Contains(received, "OperationStatusChange")
 }

@@ -28,7 +28,7 @@ func TestTraffic(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	told, count := map[string]bool{}, 0
+	reported, count := map[string]bool{}, 0
 	for _, name := range files {
 		f, err := os.Open(name)
 		if err != nil {
@@ -44,10 +44,10 @@ func TestTraffic(t *testing.T) {
 			count++
 			for _, problem := range c.Check(&x) {
 				key := apitest.FindRoute(x.Method, strings.SplitN(x.Target, "?", 2)[0]) + problem
-				if !told[key] {
+				if !reported[key] {
 					t.Errorf("%s %s: %d: %s", x.Method, x.Target, x.Status, problem)
 				}
-				told[key] = true
+				reported[key] = true
 			}
 		}
 		if err := lines.Err(); err != nil {

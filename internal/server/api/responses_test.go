@@ -9,17 +9,17 @@ import (
 
 // Clients read these properties without checking that they exist, so they must be present even if
 // they are empty or null.
-func TestAnswers_HaveWhatClientsRead(t *testing.T) {
+func TestResponses_HavePropertiesThatClientsRequire(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Put("a", "As")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[{"Name":"I","Maps":["map('As', a => ({n: a.n}))"]}]}`)
-	f := func(method, path, body string, at []any, names ...string) {
+	f := func(method, path, body string, jsonPath []any, names ...string) {
 		t.Helper()
 		a := n.Want(http.StatusOK, method, path, body)
-		members, ok := a.Get(t, at...).(map[string]any)
+		properties, ok := a.Get(t, jsonPath...).(map[string]any)
 		for _, name := range names {
-			if _, has := members[name]; !ok || !has {
+			if _, has := properties[name]; !ok || !has {
 				t.Errorf("%s %s: no %s in %s", method, path, name, a.Body)
 			}
 		}

@@ -12,7 +12,7 @@ import (
 
 // canReadFromBackup reports whether a request to a database that is being restored can be served
 // from its backup. Only plain loads of documents by ID can.
-func readsFromBackup(r *web.Request) bool {
+func canReadFromBackup(r *web.Request) bool {
 	return r.Route.Method == http.MethodGet && r.Route.Path == "/databases/{db}/docs" && r.SnapshotToken == "" && r.Params.Has("id") &&
 		!slices.ContainsFunc(r.Params, func(p web.QueryParam) bool { return !web.ContainsFold([]string{"id", "metadataOnly"}, p.Name) })
 }
@@ -20,8 +20,8 @@ func readsFromBackup(r *web.Request) bool {
 // serveFromBackup handles a request whose database failed to open with err. If the database is
 // being restored and the request qualifies, it reads the documents from the backup. Otherwise it
 // returns err.
-func (h *Handler) unlessRestoring(r *web.Request, err error) error {
-	if !web.IsError[*state.RestoringError](err) || !readsFromBackup(r) {
+func (h *Handler) serveFromBackup(r *web.Request, err error) error {
+	if !web.IsError[*state.RestoringError](err) || !canReadFromBackup(r) {
 		return err
 	}
 	metadataOnly, err := r.BoolParam("metadataOnly")

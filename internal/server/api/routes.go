@@ -38,7 +38,7 @@ func Routes() []web.Route {
 // getRoutes lists every route with the permission that it requires.
 func (h *Handler) getRoutes(r *web.Request) error {
 	r.Str(`{"Routes":[`)
-	for i, rt := range h.list {
+	for i, rt := range h.routeTable {
 		if i > 0 {
 			r.Str(`,`)
 		}

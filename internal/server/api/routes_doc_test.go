@@ -19,19 +19,19 @@ const httpPage = "../../../docs/http.md"
 
 // docs/http.md has a section for each route. It starts with text generated from the route's
 // description, between markers, and continues with prose that is not generated.
-func TestDocument_TellsOfEveryRoute(t *testing.T) {
+func TestDocument_CoversEveryRoute(t *testing.T) {
 	t.Parallel()
 	content, err := os.ReadFile(httpPage)
 	if err != nil {
 		t.Fatal(err)
 	}
-	surface := api.Describe(api.Routes(), "test")
+	spec := api.Describe(api.Routes(), "test")
 	page := strings.ReplaceAll(string(content), "\r\n", "\n")
-	want := between(t, page, "routes", routeList(surface))
-	want = between(t, want, "types", typeList(surface))
-	for _, g := range surface.Groups {
+	want := replaceBetweenMarkers(t, page, "routes", routeList(spec))
+	want = replaceBetweenMarkers(t, want, "types", typeList(spec))
+	for _, g := range spec.Groups {
 		for i := range g.Routes {
-			want = section(t, want, &g.Routes[i])
+			want = updateSection(t, want, &g.Routes[i])
 		}
 	}
 	if *update && page != want {
@@ -49,52 +49,52 @@ func TestDocument_TellsOfEveryRoute(t *testing.T) {
 }
 
 // replaceBetweenMarkers returns page with text in place of the content between the named markers.
-func between(t *testing.T, page, name, text string) string {
+func replaceBetweenMarkers(t *testing.T, page, name, text string) string {
 	t.Helper()
-	begins, ends := "<!-- "+name+": make golden -->\n", "<!-- end of "+name+" -->"
-	before, rest, ok1 := strings.Cut(page, begins)
-	_, after, ok2 := strings.Cut(rest, ends)
+	startMarker, endMarker := "<!-- "+name+": make golden -->\n", "<!-- end of "+name+" -->"
+	before, rest, ok1 := strings.Cut(page, startMarker)
+	_, after, ok2 := strings.Cut(rest, endMarker)
 	if !ok1 || !ok2 {
 		t.Fatalf("the markers around the %s are missing", name)
 	}
-	return before + begins + "\n" + text + "\n" + ends + after
+	return before + startMarker + "\n" + text + "\n" + endMarker + after
 }
 
 // updateSection returns page with the generated text at the start of r's section brought up to
 // date.
-func section(t *testing.T, page string, r *openapi.Route) string {
+func updateSection(t *testing.T, page string, r *openapi.Route) string {
 	t.Helper()
-	const begins, ends = "<!-- described -->\n", "<!-- end -->\n"
-	heading := "### `" + r.At + "`\n"
+	const startMarker, endMarker = "<!-- described -->\n", "<!-- end -->\n"
+	heading := "### `" + r.Pattern + "`\n"
 	before, after, ok := strings.Cut(page, heading)
 	if !ok {
 		t.Errorf("docs/http.md has no section %s: add one that covers what the route's description does not", strings.TrimSpace(heading))
 		return page
 	}
 	after = strings.TrimPrefix(after, "\n")
-	if rest, ok := strings.CutPrefix(after, begins); ok {
-		if _, after, ok = strings.Cut(rest, ends); !ok {
-			t.Fatalf("section %s is missing the marker %s", r.At, ends)
+	if rest, ok := strings.CutPrefix(after, startMarker); ok {
+		if _, after, ok = strings.Cut(rest, endMarker); !ok {
+			t.Fatalf("section %s is missing the marker %s", r.Pattern, endMarker)
 		}
 		after = strings.TrimPrefix(after, "\n")
 	}
-	return before + heading + "\n" + begins + describe(r) + ends + "\n" + after
+	return before + heading + "\n" + startMarker + routeMarkdown(r) + endMarker + "\n" + after
 }
 
 // routeMarkdown renders the description of a route as Markdown.
-func describe(r *openapi.Route) string {
+func routeMarkdown(r *openapi.Route) string {
 	b := &strings.Builder{}
-	fmt.Fprintf(b, "%s Open to: %s.\n\n", r.Does, r.Needs)
+	fmt.Fprintf(b, "%s Open to: %s.\n\n", r.Summary, r.Permission)
 	if len(r.Query) > 0 {
 		b.WriteString("| parameter | type | |\n|---|---|---|\n")
 	}
 	for _, p := range r.Query {
 		name, required := strings.CutSuffix(p[0], "!")
-		means := p[2]
+		description := p[2]
 		if required {
-			means += "; required"
+			description += "; required"
 		}
-		fmt.Fprintf(b, "| `%s` | %s | %s |\n", name, cell(code(p[1])), cell(means))
+		fmt.Fprintf(b, "| `%s` | %s | %s |\n", name, escapeCell(inlineCode(p[1])), escapeCell(description))
 	}
 	if len(r.Query) > 0 {
 		b.WriteString("\n")
@@ -102,48 +102,48 @@ func describe(r *openapi.Route) string {
 	if len(r.Headers) > 0 {
 		fmt.Fprintf(b, "- headers: `%s`\n", strings.Join(r.Headers, "`, `"))
 	}
-	if len(r.Takes) > 0 {
-		fmt.Fprintf(b, "- takes: %s\n", code(strings.Join(r.Takes, "`, or `")))
+	if len(r.Bodies) > 0 {
+		fmt.Fprintf(b, "- takes: %s\n", inlineCode(strings.Join(r.Bodies, "`, or `")))
 	}
-	answers := make([]string, len(r.Gives))
-	for i, answer := range r.Gives {
-		status, body, _ := strings.Cut(answer, " ")
-		answers[i] = status
+	responses := make([]string, len(r.Responses))
+	for i, response := range r.Responses {
+		status, body, _ := strings.Cut(response, " ")
+		responses[i] = status
 		if body != "" {
-			answers[i] += " " + code(body)
+			responses[i] += " " + inlineCode(body)
 		}
 	}
-	fmt.Fprintf(b, "- gives: %s\n", strings.Join(answers, "; "))
+	fmt.Fprintf(b, "- gives: %s\n", strings.Join(responses, "; "))
 	return b.String()
 }
 
 // inlineCode formats a type as a Markdown code span on one line.
-func code(text string) string { return "`" + strings.Join(strings.Fields(text), " ") + "`" }
+func inlineCode(text string) string { return "`" + strings.Join(strings.Fields(text), " ") + "`" }
 
 // escapeCell escapes the pipe characters in text, which would end a Markdown table cell.
-func cell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
+func escapeCell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
 
-func routeList(s *openapi.Surface) string {
+func routeList(s *openapi.Spec) string {
 	b := &strings.Builder{}
 	b.WriteString("| method | path | needs | |\n|---|---|---|---|\n")
-	about := map[string]string{}
+	summaries := map[string]string{}
 	for _, g := range s.Groups {
 		for _, r := range g.Routes {
-			about[r.At] = r.Does
+			summaries[r.Pattern] = r.Summary
 		}
 	}
 	for _, r := range api.Routes() {
-		fmt.Fprintf(b, "| %s | `%s` | %s | %s |\n", r.Method, r.Path, r.Permission.String(), about[r.Method+" "+r.Path])
+		fmt.Fprintf(b, "| %s | `%s` | %s | %s |\n", r.Method, r.Path, r.Permission.String(), summaries[r.Method+" "+r.Path])
 	}
 	return b.String()
 }
 
-func typeList(s *openapi.Surface) string {
+func typeList(s *openapi.Spec) string {
 	b := &strings.Builder{}
 	b.WriteString("```ts\n")
 	for _, typ := range s.Types {
-		if typ.Means != "" {
-			b.WriteString("// " + typ.Means + "\n")
+		if typ.Description != "" {
+			b.WriteString("// " + typ.Description + "\n")
 		}
 		for i, line := range strings.Split("type "+typ.Name+" = "+typ.Is, "\n") {
 			if i > 0 {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestMissingDatabase_LooksAsClientsExpect(t *testing.T) {
+func TestMissingDatabase_RespondsAsClientsExpect(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, path := range []string{"/databases/nope/docs?id=a", "/topology?name=nope", "/databases/nope/stats?failure=check"} {
@@ -21,7 +21,7 @@ func TestMissingDatabase_LooksAsClientsExpect(t *testing.T) {
 	}
 }
 
-func TestRoutes_UnknownOnesAreTold(t *testing.T) {
+func TestRoutes_ReportsUnknownRoutes(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/nothing", "").WantError(t, "RouteNotFoundException", "/nothing")
@@ -50,8 +50,8 @@ func TestRoutes_MissingFeaturesAreNamed(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/etlx", "").WantError(t, "RouteNotFoundException", "")
 	for _, path := range api.MissingFeaturePaths() {
 		for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
-			if at := apitest.FindRoute(method, strings.Replace(path, "{db}", "/databases/db1", 1)); at != "" {
-				t.Errorf("route %s exists but is listed as a missing feature", at)
+			if route := apitest.FindRoute(method, strings.Replace(path, "{db}", "/databases/db1", 1)); route != "" {
+				t.Errorf("route %s exists but is listed as a missing feature", route)
 			}
 		}
 	}

@@ -11,33 +11,33 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-const subscriptionExceptions = exceptions + "Documents.Subscriptions."
+const subscriptionExceptionPrefix = exceptionPrefix + "Documents.Subscriptions."
 
 // subscriptionStatusFor is the part of statusFor that handles subscription errors. For any other
 // error, it returns the default status for the error's kind and false.
-func subscriptionStatusFor(err error) (a web.ErrorStatus, ok bool) {
-	a = statuses[fault.Of(err)]
+func subscriptionStatusFor(err error) (status web.ErrorStatus, ok bool) {
+	status = statusByKind[fault.Of(err)]
 	switch {
 	case web.IsError[*state.SubscriptionMissingError](err), web.IsError[*subscription.MissingError](err):
 		// Not 404, which clients turn into null.
-		a = web.ErrorStatus{Code: http.StatusBadRequest, Type: subscriptionExceptions + "SubscriptionDoesNotExistException"}
+		status = web.ErrorStatus{Code: http.StatusBadRequest, Type: subscriptionExceptionPrefix + "SubscriptionDoesNotExistException"}
 	case web.IsError[*state.SubscriptionExistsError](err), web.IsError[*subscriptions.InvalidError](err):
 		// Not 409, for which clients ignore the exception type.
-		a = web.ErrorStatus{Code: http.StatusBadRequest, Type: subscriptionExceptions + "SubscriptionException"}
+		status = web.ErrorStatus{Code: http.StatusBadRequest, Type: subscriptionExceptionPrefix + "SubscriptionException"}
 	case web.IsError[*subscription.InvalidError](err):
-		a.Type = subscriptionExceptions + "SubscriptionInvalidStateException"
+		status.Type = subscriptionExceptionPrefix + "SubscriptionInvalidStateException"
 	case web.IsError[*subscription.InUseError](err):
-		a.Type = subscriptionExceptions + "SubscriptionInUseException"
+		status.Type = subscriptionExceptionPrefix + "SubscriptionInUseException"
 	case web.IsError[*subscription.ClosedError](err):
-		a.Type = subscriptionExceptions + "SubscriptionClosedException"
+		status.Type = subscriptionExceptionPrefix + "SubscriptionClosedException"
 	case web.IsError[*taskapi.RedirectError](err):
-		a = web.ErrorStatus{Code: http.StatusTemporaryRedirect, Type: subscriptionExceptions + "SubscriptionDoesNotBelongToNodeException"}
+		status = web.ErrorStatus{Code: http.StatusTemporaryRedirect, Type: subscriptionExceptionPrefix + "SubscriptionDoesNotBelongToNodeException"}
 	case web.IsError[*subscription.ElsewhereError](err), web.IsError[*subscriptions.OwnerUnreachableError](err):
-		a.Type = subscriptionExceptions + "SubscriptionDoesNotBelongToNodeException"
+		status.Type = subscriptionExceptionPrefix + "SubscriptionDoesNotBelongToNodeException"
 	case web.IsError[*subscription.BatchExpiredError](err):
-		a.Type = subscriptionExceptions + "SubscriptionBatchExpiredException"
+		status.Type = subscriptionExceptionPrefix + "SubscriptionBatchExpiredException"
 	default:
-		return a, false
+		return status, false
 	}
-	return a, true
+	return status, true
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // logFile identifies one file of the log. All entries in a file are from the same day.
-type file struct {
+type logFile struct {
 	name  string
 	first uint64    // number of the file's first entry
 	day   time.Time // midnight UTC of that day
@@ -25,14 +25,14 @@ const fileSuffix = ".ndjson"
 
 // fileFor returns the file that starts with e. Its name starts with the entry number rather than
 // the date, because clocks can go backward.
-func fileFor(e Entry) file {
-	return file{name: fmt.Sprintf("%012d-%s%s", e.Number, e.Time.Format(time.DateOnly), fileSuffix), first: e.Number, day: dayOf(e.Time)}
+func fileFor(e Entry) logFile {
+	return logFile{name: fmt.Sprintf("%012d-%s%s", e.Number, e.Time.Format(time.DateOnly), fileSuffix), first: e.Number, day: dayOf(e.Time)}
 }
 
 func dayOf(t time.Time) time.Time { return t.Truncate(24 * time.Hour) }
 
 // listFiles returns the log files in dir, oldest first. It ignores files with other names.
-func listFiles(disk vfs.FS, dir string) (files []file, err error) {
+func listFiles(disk vfs.FS, dir string) (files []logFile, err error) {
 	names, err := disk.List(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("list the audit log: %w", err)
@@ -43,16 +43,16 @@ func listFiles(disk vfs.FS, dir string) (files []file, err error) {
 		first, err1 := strconv.ParseUint(number, 10, 64)
 		day, err2 := time.Parse(time.DateOnly, date)
 		if ok && err1 == nil && err2 == nil && first > 0 && first <= numberMax/2 {
-			files = append(files, file{name, first, day})
+			files = append(files, logFile{name, first, day})
 		}
 	}
-	slices.SortStableFunc(files, func(a, b file) int { return cmp.Compare(a.first, b.first) })
+	slices.SortStableFunc(files, func(a, b logFile) int { return cmp.Compare(a.first, b.first) })
 	return files, nil
 }
 
 // read returns the content of f. It reads at most fileBytesMax+1 bytes, which is enough to detect
 // an oversized file.
-func (f file) read(disk vfs.FS, dir string) ([]byte, error) {
+func (f logFile) read(disk vfs.FS, dir string) ([]byte, error) {
 	in, err := disk.Open(path.Join(dir, f.name), 0)
 	if err != nil {
 		return nil, fmt.Errorf("read the audit log: %w", err)
@@ -70,7 +70,7 @@ func (f file) read(disk vfs.FS, dir string) ([]byte, error) {
 
 // writeAt truncates f to off, writes line there and syncs. It is safe to retry after a failure,
 // because the retry rewrites all the data that it syncs.
-func (f file) writeAt(disk vfs.FS, dir string, line []byte, off int64) error {
+func (f logFile) writeAt(disk vfs.FS, dir string, line []byte, off int64) error {
 	if off == 0 {
 		if err := disk.MkdirAll(dir); err != nil {
 			return err

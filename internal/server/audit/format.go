@@ -55,9 +55,9 @@ type Anchor struct {
 // encode returns the line for e, including the trailing newline.
 func encode(e Entry) []byte {
 	var line bytes.Buffer
-	to := json.NewEncoder(&line)
-	to.SetEscapeHTML(false)
-	if err := to.Encode(e); err != nil {
+	enc := json.NewEncoder(&line)
+	enc.SetEscapeHTML(false)
+	if err := enc.Encode(e); err != nil {
 		panic("BUG: cannot encode audit entry as JSON: " + err.Error())
 	}
 	return line.Bytes()
@@ -79,27 +79,27 @@ func hashOf(line []byte) string {
 
 // credentialPattern matches an API key, access token or join token, which a client may have sent in
 // place of its ID.
-var credentialText = regexp.MustCompile(`rk[jt]?1[-.][\w.+/=-]{44,}`)
+var credentialPattern = regexp.MustCompile(`rk[jt]?1[-.][\w.+/=-]{44,}`)
 
 // sanitized returns e with its strings truncated, stripped of credentials, and safe to print on a
 // terminal.
-func (e Entry) cleaned() Entry {
+func (e Entry) sanitized() Entry {
 	for _, text := range []*string{&e.Caller, &e.Credential, &e.Via, &e.From, &e.Action, &e.Reason} {
-		*text = clean(*text, textBytesMax)
+		*text = sanitize(*text, textBytesMax)
 	}
 	if e.Outcome == Refused && e.Start == 0 {
-		e.Target = clean(e.Target, textBytesMax)
+		e.Target = sanitize(e.Target, textBytesMax)
 	} else {
-		e.Target = clean(e.Target, TargetBytesMax)
+		e.Target = sanitize(e.Target, TargetBytesMax)
 	}
 	return e
 }
 
-func clean(text string, most int) string {
-	const more = "..."
-	text = text[:min(len(text), 2*most)]
+func sanitize(text string, bytesMax int) string {
+	const ellipsis = "..."
+	text = text[:min(len(text), 2*bytesMax)]
 	if strings.Contains(text, "rk") {
-		text = credentialText.ReplaceAllString(text, "***")
+		text = credentialPattern.ReplaceAllString(text, "***")
 	}
 	text = strings.Map(func(c rune) rune {
 		if !unicode.IsPrint(c) {
@@ -107,8 +107,8 @@ func clean(text string, most int) string {
 		}
 		return c
 	}, text)
-	if len(text) > most {
-		return strings.ToValidUTF8(text[:most-len(more)], "") + more
+	if len(text) > bytesMax {
+		return strings.ToValidUTF8(text[:bytesMax-len(ellipsis)], "") + ellipsis
 	}
 	return strings.Clone(text) // do not retain the memory of a large request
 }

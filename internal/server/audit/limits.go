@@ -22,7 +22,7 @@ const (
 	BacklogMax = 1000
 	// Refusals are dropped at a smaller backlog, so that unauthenticated callers cannot stall the
 	// log. Entries for completed and critical actions are only dropped at a larger one.
-	refusalRoom, vitalRoom = BacklogMax / 2, 2 * BacklogMax
+	refusalBacklogMax, criticalBacklogMax = BacklogMax / 2, 2 * BacklogMax
 	// PageSizeMax limits the number of entries that one call to Log.List returns.
 	PageSizeMax = 1000
 	// problemsMax limits the number of problems in a Report.
@@ -30,14 +30,14 @@ const (
 
 	// maintainInterval is how long an entry may remain unanchored. Each anchor costs a cluster
 	// command; an idle log stores none.
-	maintainEvery = 10 * time.Second
+	maintainInterval = 10 * time.Second
 
 	// sourcesMax is the number of refusal sources that are tracked at a time. Authenticated and
 	// unauthenticated callers each have this many.
 	sourcesMax = 100
 	// newSourceInterval is the time between new sources once a burst of sourcesMax is used up.
-	newSourceEvery = time.Minute
+	newSourceInterval = time.Minute
 	// A source that keeps being refused gets a summary entry after summaryIntervalFirst. The
 	// interval then quadruples each time, up to summaryIntervalMax.
-	summaryEveryFirst, summaryEveryMax = time.Minute, time.Hour
+	summaryIntervalFirst, summaryIntervalMax = time.Minute, time.Hour
 )

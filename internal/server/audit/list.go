@@ -9,17 +9,17 @@ import (
 )
 
 // List is like the package-level List, for the files of this log.
-func (l *Log) List(ctx context.Context, before uint64, most int) ([]Entry, error) {
-	l.deleting.RLock()
-	defer l.deleting.RUnlock()
-	return List(ctx, l.o.FS, l.o.Dir, before, most)
+func (l *Log) List(ctx context.Context, before uint64, limit int) ([]Entry, error) {
+	l.deleteMu.RLock()
+	defer l.deleteMu.RUnlock()
+	return List(ctx, l.o.FS, l.o.Dir, before, limit)
 }
 
 // List returns the newest entries numbered below before, newest first; a before of 0 means no
 // bound. It returns at most limit entries, and never more than PageSizeMax. It skips invalid lines,
 // and the Started entry of an action whose outcome is in the same file or the next. It does not
 // verify the hash chain.
-func List(ctx context.Context, disk vfs.FS, dir string, before uint64, most int) (list []Entry, err error) {
+func List(ctx context.Context, disk vfs.FS, dir string, before uint64, limit int) (list []Entry, err error) {
 	files, err := listFiles(disk, dir)
 	if err != nil {
 		return nil, err
@@ -27,10 +27,10 @@ func List(ctx context.Context, disk vfs.FS, dir string, before uint64, most int)
 	if before == 0 {
 		before = numberMax + 1
 	}
-	if i := slices.IndexFunc(files, func(f file) bool { return f.first >= before }); i >= 0 {
+	if i := slices.IndexFunc(files, func(f logFile) bool { return f.first >= before }); i >= 0 {
 		files = files[:i+1]
 	}
-	ended := map[uint64]bool{}
+	hasOutcome := map[uint64]bool{}
 	for _, f := range slices.Backward(files) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
@@ -40,15 +40,15 @@ func List(ctx context.Context, disk vfs.FS, dir string, before uint64, most int)
 			return nil, err
 		}
 		for _, line := range slices.Backward(slices.Collect(bytes.Lines(data))) {
-			if len(list) >= min(most, PageSizeMax) {
+			if len(list) >= min(limit, PageSizeMax) {
 				return list, nil
 			}
 			e, ok := decode(line)
 			if !ok {
 				continue
 			}
-			if ended[e.Start] = true; e.Number < before && (e.Outcome != Started || !ended[e.Number]) {
-				list = append(list, e.cleaned())
+			if hasOutcome[e.Start] = true; e.Number < before && (e.Outcome != Started || !hasOutcome[e.Number]) {
+				list = append(list, e.sanitized())
 			}
 		}
 	}

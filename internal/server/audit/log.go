@@ -12,24 +12,24 @@ import (
 // Log is the audit log of one node. It is safe for concurrent use.
 type Log struct {
 	o        Options
-	refusals refusals
+	refusals refusalLimiter
 
-	maintaining sync.Mutex // held by Maintain; guards the next two fields
-	reported    Anchor     // last anchor that did not match the files
-	announced   uint64     // the deletion of entries before this number has been recorded
+	maintainMu        sync.Mutex // held by Maintain; guards the next two fields
+	reportedMismatch  Anchor     // last anchor that did not match the files
+	retentionRecorded uint64     // the deletion of entries before this number has been recorded
 
-	deleting sync.RWMutex // read-locked by readers of the files, so that Maintain does not delete them
+	deleteMu sync.RWMutex // read-locked by readers of the files, so that Maintain does not delete them
 
 	// Guards the fields below. It is held while a line is written, because each line depends on the
 	// previous one.
-	writing sync.Mutex
-	lock    io.Closer // lock on the directory; nil after Close
-	head    Anchor    // newest durable entry
-	file    file      // file that contains head
-	size    int64     // size of file
-	backlog []Entry   // entries not yet written, oldest first
-	failure error     // error that keeps the backlog from being written
-	lost    uint64    // number of entries dropped because the backlog was full
+	writeMu  sync.Mutex
+	dirLock  io.Closer // lock on the directory; nil after Close
+	head     Anchor    // newest durable entry
+	file     logFile   // file that contains head
+	size     int64     // size of file
+	backlog  []Entry   // entries not yet written, oldest first
+	writeErr error     // error that keeps the backlog from being written
+	dropped  uint64    // number of entries dropped because the backlog was full
 }
 
 // Record appends an entry. Repeated refusals are only counted and later summarized, so that a flood
@@ -37,12 +37,12 @@ type Log struct {
 func (l *Log) Record(e Entry) {
 	e.Time = l.o.Now().UTC()
 	if e.Outcome == Refused && e.Start == 0 {
-		if e = e.cleaned(); l.refusals.admit(e) {
-			l.add(e, refusalRoom)
+		if e = e.sanitized(); l.refusals.admit(e) {
+			l.add(e, refusalBacklogMax)
 		}
 		return
 	}
-	l.add(e.cleaned(), vitalRoom)
+	l.add(e.sanitized(), criticalBacklogMax)
 }
 
 // Begin records that an action is starting, and returns the value for Entry.Start of the entry with
@@ -51,38 +51,38 @@ func (l *Log) Record(e Entry) {
 // If the disk has been unwritable for so long that the backlog is full, Begin returns a
 // *StalledError, and the action must not start. A critical action is allowed regardless, because it
 // may be the one that frees disk space.
-func (l *Log) Begin(e Entry, vital bool) (start uint64, err error) {
+func (l *Log) Begin(e Entry, critical bool) (start uint64, err error) {
 	e.Time, e.Outcome = l.o.Now().UTC(), Started
-	l.writing.Lock()
-	defer l.writing.Unlock()
-	if l.flushLocked(); len(l.backlog) >= BacklogMax && !vital {
-		return 0, &StalledError{Cause: l.failure}
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
+	if l.flushLocked(); len(l.backlog) >= BacklogMax && !critical {
+		return 0, &StalledError{Cause: l.writeErr}
 	}
-	return l.addLocked(e.cleaned(), vitalRoom), nil
+	return l.addLocked(e.sanitized(), criticalBacklogMax), nil
 }
 
 // add writes e. If the disk is not writable, it queues e, unless the backlog already has backlogMax
 // entries.
-func (l *Log) add(e Entry, room int) {
-	l.writing.Lock()
-	defer l.writing.Unlock()
+func (l *Log) add(e Entry, backlogMax int) {
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
 	l.flushLocked()
-	l.addLocked(e, room)
+	l.addLocked(e, backlogMax)
 }
 
-func (l *Log) addLocked(e Entry, room int) (number uint64) {
-	if len(l.backlog) < room {
+func (l *Log) addLocked(e Entry, backlogMax int) (number uint64) {
+	if len(l.backlog) < backlogMax {
 		l.backlog = append(l.backlog, e)
 		number = l.head.Number + uint64(len(l.backlog))
 	} else {
-		l.lost++
+		l.dropped++
 	}
-	if l.failure == nil {
+	if l.writeErr == nil {
 		l.flushLocked()
 	}
-	if l.failure != nil { // a crash would lose the backlog, and the server log may be on another disk
+	if l.writeErr != nil { // a crash would lose the backlog, and the server log may be on another disk
 		l.o.Logger.Error("failed to write audit entry", "caller", e.Caller, "credential", e.Credential, "from", e.From, "action", e.Action, "target", e.Target,
-			"outcome", e.Outcome, "kept_in_memory", number != 0, "err", l.failure)
+			"outcome", e.Outcome, "kept_in_memory", number != 0, "err", l.writeErr)
 	}
 	return number
 }
@@ -90,29 +90,29 @@ func (l *Log) addLocked(e Entry, room int) (number uint64) {
 // flushLocked writes the backlog until it is empty or a write fails.
 func (l *Log) flushLocked() {
 	for len(l.backlog) > 0 {
-		if l.failure = l.writeLocked(l.backlog[0]); l.failure != nil {
+		if l.writeErr = l.writeLocked(l.backlog[0]); l.writeErr != nil {
 			return
 		}
-		if l.backlog = l.backlog[1:]; l.lost > 0 {
-			l.backlog = append(l.backlog, l.damage(fmt.Sprintf("%d entries were lost while the log could not be written", l.lost)))
-			l.lost = 0
+		if l.backlog = l.backlog[1:]; l.dropped > 0 {
+			l.backlog = append(l.backlog, l.damageEntry(fmt.Sprintf("%d entries were lost while the log could not be written", l.dropped)))
+			l.dropped = 0
 		}
 	}
 }
 
-func (l *Log) damage(reason string) Entry {
+func (l *Log) damageEntry(reason string) Entry {
 	return Entry{Time: l.o.Now().UTC(), Action: "check audit log", Outcome: Damaged, Reason: reason}
 }
 
 // writeLocked appends one entry and syncs it. It opens the file by name every time, so that entries
 // never go to an unlinked file after the file has been replaced.
 func (l *Log) writeLocked(e Entry) error {
-	if l.lock == nil {
+	if l.dirLock == nil {
 		return fmt.Errorf("the audit log in %s is closed", l.o.Dir)
 	}
 	e.Number, e.Previous = l.head.Number+1, l.head.Hash
 	line := encode(e)
-	if l.failure == nil && !l.fitsLocked(e, len(line)) { // a retry writes the same line at the same offset
+	if l.writeErr == nil && !l.fitsLocked(e, len(line)) { // a retry writes the same line at the same offset
 		l.file, l.size = fileFor(e), 0
 	}
 	if err := l.file.writeAt(l.o.FS, l.o.Dir, line, l.size); err != nil {
@@ -134,20 +134,20 @@ func (l *Log) fitsLocked(e Entry, bytes int) bool {
 
 // state returns the newest durable entry, the length of the backlog, and the error that keeps the
 // backlog from being written.
-func (l *Log) state() (head Anchor, waiting int, failure error) {
-	l.writing.Lock()
-	defer l.writing.Unlock()
-	return l.head, len(l.backlog), l.failure
+func (l *Log) state() (head Anchor, waiting int, writeErr error) {
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
+	return l.head, len(l.backlog), l.writeErr
 }
 
 // Close writes summaries for the refusals that have only been counted, and releases the directory.
 // Entries that still cannot be written are lost, but appear in the server log.
 func (l *Log) Close() error {
 	l.flush(true)
-	l.writing.Lock()
-	defer l.writing.Unlock()
-	lock := l.lock
-	if l.lock = nil; lock == nil {
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
+	lock := l.dirLock
+	if l.dirLock = nil; lock == nil {
 		return nil
 	}
 	return lock.Close()
@@ -157,10 +157,10 @@ func (l *Log) Close() error {
 // pending summary.
 func (l *Log) flush(all bool) {
 	for _, e := range l.refusals.summaries(l.o.Now().UTC(), all) {
-		l.add(e, refusalRoom)
+		l.add(e, refusalBacklogMax)
 	}
-	l.writing.Lock()
-	defer l.writing.Unlock()
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
 	l.flushLocked()
 }
 

@@ -22,30 +22,30 @@ import (
 const day = 24 * time.Hour
 
 // fixture is a log with its disk, a fake clock, and a fake cluster that stores the anchor.
-type world struct {
+type fixture struct {
 	*audit.Log
 	t         testing.TB
 	disk      vfs.FS
 	now       time.Time
 	keepBytes int64
 
-	anchor  audit.Anchor
-	version uint64
-	away    error // returned by CatchUp, to simulate an unavailable cluster
+	anchor     audit.Anchor
+	version    uint64
+	clusterErr error // returned by CatchUp, to simulate an unavailable cluster
 }
 
-func newWorld(t testing.TB, disk vfs.FS) *world {
+func newFixture(t testing.TB, disk vfs.FS) *fixture {
 	t.Helper()
-	w := &world{t: t, disk: disk, now: time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC), keepBytes: 1 << 30}
+	w := &fixture{t: t, disk: disk, now: time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC), keepBytes: 1 << 30}
 	w.reopen()
 	return w
 }
 
-func (w *world) options() audit.Options {
+func (w *fixture) options() audit.Options {
 	return audit.Options{FS: w.disk, Dir: "audit", KeepFor: 30 * day, KeepBytes: w.keepBytes, Anchors: w, Now: func() time.Time { return w.now }, Logger: slog.New(slog.DiscardHandler)}
 }
 
-func (w *world) reopen() {
+func (w *fixture) reopen() {
 	w.t.Helper()
 	if w.Log != nil {
 		_ = w.Close() // the old disk may have failed
@@ -55,10 +55,10 @@ func (w *world) reopen() {
 	w.must(err)
 }
 
-func (w *world) Load() (audit.Anchor, uint64)  { return w.anchor, w.version }
-func (w *world) CatchUp(context.Context) error { return w.away }
+func (w *fixture) Load() (audit.Anchor, uint64)  { return w.anchor, w.version }
+func (w *fixture) CatchUp(context.Context) error { return w.clusterErr }
 
-func (w *world) Store(_ context.Context, a audit.Anchor, version uint64) error {
+func (w *fixture) Store(_ context.Context, a audit.Anchor, version uint64) error {
 	if version != w.version {
 		return errors.New("version mismatch")
 	}
@@ -66,27 +66,27 @@ func (w *world) Store(_ context.Context, a audit.Anchor, version uint64) error {
 	return nil
 }
 
-func (w *world) must(err error) {
+func (w *fixture) must(err error) {
 	w.t.Helper()
 	if err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-func (w *world) record(n int) {
+func (w *fixture) record(n int) {
 	for i := range n {
 		w.Record(audit.Entry{Caller: "ann", Action: "act", Target: fmt.Sprint("thing ", i), Outcome: audit.Succeeded})
 	}
 }
 
-func (w *world) maintain() {
+func (w *fixture) maintain() {
 	w.t.Helper()
 	w.must(w.Maintain(w.t.Context()))
 }
 
 // wantProblem verifies the log, and fails the test unless some problem contains part. An empty part
 // means that there must be no problems.
-func (w *world) want(part string) audit.Report {
+func (w *fixture) wantProblem(part string) audit.Report {
 	w.t.Helper()
 	r, err := w.Verify(w.t.Context())
 	w.must(err)
@@ -96,14 +96,14 @@ func (w *world) want(part string) audit.Report {
 	return r
 }
 
-func (w *world) list(before uint64, most int) []audit.Entry {
+func (w *fixture) list(before uint64, limit int) []audit.Entry {
 	w.t.Helper()
-	list, err := w.List(w.t.Context(), before, most)
+	list, err := w.List(w.t.Context(), before, limit)
 	w.must(err)
 	return list
 }
 
-func (w *world) files() (names []string) {
+func (w *fixture) files() (names []string) {
 	all, err := w.disk.List("audit")
 	w.must(err)
 	for _, name := range all {
@@ -114,8 +114,8 @@ func (w *world) files() (names []string) {
 	return names
 }
 
-func TestLog_ListsActionsOnceAndInPages(t *testing.T) {
-	w := newWorld(t, memfs.New())
+func TestLog_ListPagesAndShowsEachActionOnce(t *testing.T) {
+	w := newFixture(t, memfs.New())
 	for i := range 4 {
 		e := audit.Entry{Action: fmt.Sprint("act ", i)}
 		var err error
@@ -134,30 +134,30 @@ func TestLog_ListsActionsOnceAndInPages(t *testing.T) {
 	if want := []string{"7 act 3 Succeeded", "5 act 2 Started", "4 act 1 Succeeded", "2 act 0 Succeeded"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	w.want("")
+	w.wantProblem("")
 }
 
-func TestLog_TakesAnyText(t *testing.T) {
-	w := newWorld(t, memfs.New())
+func TestLog_SanitizesArbitraryText(t *testing.T) {
+	w := newFixture(t, memfs.New())
 	key := "rk1-" + strings.Repeat("k", 80)
 	for _, text := range []string{"a\n{\"Number\":9}\n\x1b[2J\xff\u2028", strings.Repeat(`"`, 1<<20), strings.Repeat("\xff", 9000), "id=" + key} {
 		w.Record(audit.Entry{Caller: text, Credential: text, Via: text, From: text, Action: text, Target: text, Reason: text, Outcome: audit.Failed})
 	}
 	data, err := vfs.ReadFile(w.disk, w.files()[0])
-	if w.must(err); w.want("").Entries != 4 || strings.Contains(string(data), `\u001b`) || strings.Contains(string(data), key[:20]) {
+	if w.must(err); w.wantProblem("").Entries != 4 || strings.Contains(string(data), `\u001b`) || strings.Contains(string(data), key[:20]) {
 		t.Errorf("the file is %.2000s", data)
 	}
 }
 
-func TestLog_IsOneChainForManyWriters(t *testing.T) {
-	w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
+func TestLog_ConcurrentWritersFormOneChain(t *testing.T) {
+	w := newFixture(t, memfs.New(memfs.WithoutCrashes()))
 	var writers sync.WaitGroup
 	for range 4 {
 		writers.Go(func() { w.record(50) })
 	}
 	w.maintain()
-	w.want("")
-	if writers.Wait(); w.want("").Entries != 200 {
+	w.wantProblem("")
+	if writers.Wait(); w.wantProblem("").Entries != 200 {
 		t.Error("entries are missing")
 	}
 	if _, err := audit.Open(w.options()); err == nil {
@@ -168,7 +168,7 @@ func TestLog_IsOneChainForManyWriters(t *testing.T) {
 func TestLog_SurvivesPowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	// run writes entries, and returns the number of the last one that was confirmed as durable.
-	run := func(w *world) (confirmed uint64) {
+	run := func(w *fixture) (confirmed uint64) {
 		w.keepBytes = 8 << 10
 		var err error
 		if w.Log, err = audit.Open(w.options()); err != nil {
@@ -186,10 +186,10 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 		return confirmed
 	}
 	whole := memfs.New(memfs.Record())
-	run(&world{t: t, disk: whole, now: time.Unix(1e9, 0)})
+	run(&fixture{t: t, disk: whole, now: time.Unix(1e9, 0)})
 	for i := range whole.OpCount() {
 		disk := memfs.New(memfs.DieAtOp(i))
-		before := world{t: t, disk: disk, now: time.Unix(1e9, 0)}
+		before := fixture{t: t, disk: disk, now: time.Unix(1e9, 0)}
 		confirmed := run(&before)
 		for _, mode := range memfs.CrashModes() {
 			w := before
@@ -200,7 +200,7 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 				t.Errorf("the next entry is %d, and %d were confirmed", got, confirmed)
 			}
 			w.maintain()
-			if w.want(""); t.Failed() {
+			if w.wantProblem(""); t.Failed() {
 				t.Fatalf("after a cut at operation %d, %v", i, mode)
 			}
 		}
@@ -210,11 +210,11 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 func TestLog_LosesNothingToOneFailedOperation(t *testing.T) {
 	for i := range 30 {
 		disk := errorfs.New(memfs.New())
-		w := newWorld(t, disk)
+		w := newFixture(t, disk)
 		disk.Fail(errorfs.Nth(i, &errorfs.PartialError{Bytes: 10, Err: vfs.ErrNoSpace}))
 		w.record(4)
 		disk.Fail(nil)
-		if w.maintain(); w.want("").Entries != 4 {
+		if w.maintain(); w.wantProblem("").Entries != 4 {
 			t.Errorf("operation %d failed, and entries are missing", i)
 		}
 	}
@@ -222,7 +222,7 @@ func TestLog_LosesNothingToOneFailedOperation(t *testing.T) {
 
 func TestLog_OnAFullDisk(t *testing.T) {
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
-	w := newWorld(t, disk)
+	w := newFixture(t, disk)
 	w.record(1)
 	disk.Fail(errorfs.From(0, vfs.ErrNoSpace, errorfs.WriteAt))
 	for i := range 2 * audit.BacklogMax {
@@ -239,30 +239,30 @@ func TestLog_OnAFullDisk(t *testing.T) {
 	}
 	start, err := w.Begin(audit.Entry{Action: "delete"}, true)
 	w.must(err)
-	w.want("waiting in memory")
+	w.wantProblem("waiting in memory")
 
 	disk.Fail(nil)
 	w.maintain()
-	w.want("entries were lost")
+	w.wantProblem("entries were lost")
 	if got := w.list(start+1, 1)[0]; got.Action != "delete" {
 		t.Errorf("entry %d is %+v", start, got)
 	}
 }
 
 func TestRetention_KeepsTheChainValid(t *testing.T) {
-	w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
+	w := newFixture(t, memfs.New(memfs.WithoutCrashes()))
 	for range 3 {
 		w.record(2)
 		w.maintain()
 		w.now = w.now.Add(15 * day)
 	}
-	w.away = errors.New("no majority")
+	w.clusterErr = errors.New("no majority")
 	if err := w.Maintain(t.Context()); err == nil || !strings.Contains(w.files()[0], "001-") {
 		t.Errorf("without a new anchor: %v, %v", err, w.files())
 	}
-	w.away = nil
+	w.clusterErr = nil
 	w.maintain()
-	if w.want(""); w.anchor.First != 3 || w.list(0, 1)[0].Target != "entries 1 to 2" || !strings.Contains(w.files()[0], "003-") {
+	if w.wantProblem(""); w.anchor.First != 3 || w.list(0, 1)[0].Target != "entries 1 to 2" || !strings.Contains(w.files()[0], "003-") {
 		t.Errorf("by age: %+v, %v", w.anchor, w.files())
 	}
 	version := w.version
@@ -274,16 +274,16 @@ func TestRetention_KeepsTheChainValid(t *testing.T) {
 	w.reopen()
 	w.record(500)
 	w.maintain()
-	if r := w.want(""); r.Entries < 20 || r.Entries > 50 {
+	if r := w.wantProblem(""); r.Entries < 20 || r.Entries > 50 {
 		t.Errorf("by size: %d entries are left", r.Entries)
 	}
 }
 
-func TestRefusals_AreCountedExactlyAndTakeLittleRoom(t *testing.T) {
+func TestRefusals_AreCountedExactlyInFewEntries(t *testing.T) {
 	// f records refusals for a whole day, and one refusal of an authenticated user halfway through.
-	f := func(name string, from func(i int) string, most int) {
+	f := func(name string, from func(i int) string, entriesMax int) {
 		t.Helper()
-		w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
+		w := newFixture(t, memfs.New(memfs.WithoutCrashes()))
 		const sent = 24 * 60 * 20
 		for i := range sent {
 			w.Record(audit.Entry{From: from(i), Action: fmt.Sprint("GET /", i), Outcome: audit.Refused})
@@ -302,7 +302,7 @@ func TestRefusals_AreCountedExactlyAndTakeLittleRoom(t *testing.T) {
 				entries, counted, known = entries+1, counted+int(max(e.Count, 1)), known+len(e.Credential)
 			}
 		}
-		if t.Logf("%s: %d entries", name, entries); entries > most || counted != sent+1 || known == 0 {
+		if t.Logf("%s: %d entries", name, entries); entries > entriesMax || counted != sent+1 || known == 0 {
 			t.Errorf("%s: %d entries count %d of %d refusals; known caller: %t", name, entries, counted, sent+1, known > 0)
 		}
 	}

@@ -22,7 +22,7 @@ type Anchors interface {
 
 // Run calls Maintain periodically until ctx is canceled.
 func (l *Log) Run(ctx context.Context) {
-	tick := time.NewTicker(maintainEvery)
+	tick := time.NewTicker(maintainInterval)
 	defer tick.Stop()
 	for failing := false; ; {
 		select {
@@ -44,14 +44,14 @@ func (l *Log) Run(ctx context.Context) {
 // The anchor is stored before any file is deleted. It records the first entry of the log, so that
 // verification can distinguish retention from any other deletion of files.
 func (l *Log) Maintain(ctx context.Context) error {
-	l.maintaining.Lock()
-	defer l.maintaining.Unlock()
+	l.maintainMu.Lock()
+	defer l.maintainMu.Unlock()
 	l.flush(false)
 	files, err := listFiles(l.o.FS, l.o.Dir)
 	if err != nil {
 		return err
 	}
-	expired, err := l.expired(files)
+	expired, err := l.countExpired(files)
 	if err != nil {
 		return err
 	}
@@ -59,15 +59,15 @@ func (l *Log) Maintain(ctx context.Context) error {
 	if len(files) > 0 {
 		first = files[expired].first
 	}
-	if expired > 0 && first != l.announced {
-		l.announced = first
+	if expired > 0 && first != l.retentionRecorded {
+		l.retentionRecorded = first
 		l.Record(Entry{Action: "apply audit log retention", Target: fmt.Sprintf("entries %d to %d", files[0].first, first-1), Outcome: Succeeded})
 	}
-	if err := l.anchor(ctx, first); err != nil || expired == 0 {
+	if err := l.updateAnchor(ctx, first); err != nil || expired == 0 {
 		return err
 	}
-	l.deleting.Lock()
-	defer l.deleting.Unlock()
+	l.deleteMu.Lock()
+	defer l.deleteMu.Unlock()
 	for _, f := range files[:expired] {
 		if err := l.o.FS.Remove(path.Join(l.o.Dir, f.name)); err != nil {
 			return fmt.Errorf("delete an old audit file: %w", err)
@@ -81,7 +81,7 @@ func (l *Log) Maintain(ctx context.Context) error {
 
 // countExpired returns how many of the oldest files retention should delete. The file with the
 // newest entry is always kept, because the chain continues from it.
-func (l *Log) expired(files []file) (count int, err error) {
+func (l *Log) countExpired(files []logFile) (count int, err error) {
 	head, _, _ := l.state()
 	sizes, total := make([]int64, len(files)), int64(0)
 	for i, f := range files {
@@ -103,7 +103,7 @@ func (l *Log) expired(files []file) (count int, err error) {
 // updateAnchor stores a new anchor, with first as the oldest entry to keep. If the files do not
 // match the old anchor, it first appends a Damaged entry; otherwise a restart and the new anchor
 // would hide the tampering.
-func (l *Log) anchor(ctx context.Context, first uint64) error {
+func (l *Log) updateAnchor(ctx context.Context, first uint64) error {
 	if l.o.Anchors == nil {
 		return nil
 	}
@@ -116,18 +116,18 @@ func (l *Log) anchor(ctx context.Context, first uint64) error {
 		return err
 	}
 	old, version := l.o.Anchors.Load()
-	problem, err := l.compare(old)
+	problem, err := l.checkAnchor(old)
 	if err != nil {
 		return err
 	}
-	if problem != "" && old != l.reported {
-		l.reported = old
+	if problem != "" && old != l.reportedMismatch {
+		l.reportedMismatch = old
 		l.o.Logger.Error("audit log does not match its anchor", "dir", l.o.Dir, "problem", problem)
-		l.add(l.damage(problem), 2*vitalRoom) // queued even if the backlog is full
+		l.add(l.damageEntry(problem), 2*criticalBacklogMax) // queued even if the backlog is full
 	}
-	next, waiting, failure := l.state()
+	next, waiting, writeErr := l.state()
 	if problem != "" && waiting > 0 {
-		return failure
+		return writeErr
 	}
 	if next.First = first; first == 0 { // there were no files yet
 		next.First = next.Number
@@ -137,13 +137,13 @@ func (l *Log) anchor(ctx context.Context, first uint64) error {
 
 // checkAnchor describes how the files differ from a, or returns "" if they match. It only checks
 // both ends of the log: a change in between breaks the hash chain permanently.
-func (l *Log) compare(a Anchor) (problem string, err error) {
+func (l *Log) checkAnchor(a Anchor) (problem string, err error) {
 	files, err := listFiles(l.o.FS, l.o.Dir)
 	if err != nil || a.Number == 0 {
 		return "", err
 	}
 	if len(files) > 0 && files[0].first > a.First {
-		return missing(a.First, files[0].first-1), nil
+		return describeMissing(a.First, files[0].first-1), nil
 	}
 	for _, f := range slices.Backward(files) {
 		if f.first > a.Number {

@@ -33,8 +33,8 @@ func Open(o Options) (*Log, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lock the audit log, which only one node can use: %w", err)
 	}
-	l := &Log{o: o, lock: lock}
-	if err := l.findEnd(); err != nil {
+	l := &Log{o: o, dirLock: lock}
+	if err := l.recoverHead(); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
 	return l, nil
@@ -42,7 +42,7 @@ func Open(o Options) (*Log, error) {
 
 // recoverHead finds the newest entry. It removes the partial line that a crash can leave after that
 // entry; such a line was never acknowledged as written.
-func (l *Log) findEnd() error {
+func (l *Log) recoverHead() error {
 	files, err := listFiles(l.o.FS, l.o.Dir)
 	if err != nil {
 		return err
@@ -52,34 +52,34 @@ func (l *Log) findEnd() error {
 		if err != nil {
 			return err
 		}
-		var size, good int
+		var size, validBytes int
 		var last Anchor
 		for line := range bytes.Lines(data) {
 			size += len(line)
 			// a forged number must not exhaust the number space
 			if e, ok := decode(line); ok && e.Number < f.first+fileBytesMax {
-				good, last = size, Anchor{Number: e.Number, Hash: hashOf(line)}
+				validBytes, last = size, Anchor{Number: e.Number, Hash: hashOf(line)}
 			}
 		}
 		switch {
-		case size-good > lineBytesMax || size > fileBytesMax || good > 0 && last.Number < f.first:
+		case size-validBytes > lineBytesMax || size > fileBytesMax || validBytes > 0 && last.Number < f.first:
 			// a crash cannot cause this, so preserve the file and start a new one
 			l.head = Anchor{Number: max(last.Number, f.first), Hash: last.Hash}
 			return nil
-		case good == 0:
+		case validBytes == 0:
 			if err := errors.Join(l.o.FS.Remove(path.Join(l.o.Dir, f.name)), l.o.FS.SyncDir(l.o.Dir)); err != nil {
 				return fmt.Errorf("remove an incomplete file of the audit log: %w", err)
 			}
 			continue
-		case good < size:
-			l.o.Logger.Warn("removed an incomplete entry from the end of the audit log", "file", f.name, "bytes", size-good)
+		case validBytes < size:
+			l.o.Logger.Warn("removed an incomplete entry from the end of the audit log", "file", f.name, "bytes", size-validBytes)
 		}
 		// A crashed process may have left its last entry unsynced. Sync it now, because new entries
 		// must not be chained to one that could still be lost.
-		if err := errors.Join(f.writeAt(l.o.FS, l.o.Dir, nil, int64(good)), l.o.FS.SyncDir(l.o.Dir)); err != nil {
+		if err := errors.Join(f.writeAt(l.o.FS, l.o.Dir, nil, int64(validBytes)), l.o.FS.SyncDir(l.o.Dir)); err != nil {
 			return fmt.Errorf("open the audit log: %w", err)
 		}
-		l.head, l.file, l.size = last, f, int64(good)
+		l.head, l.file, l.size = last, f, int64(validBytes)
 		return nil
 	}
 	return nil

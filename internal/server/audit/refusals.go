@@ -11,17 +11,17 @@ import (
 // refusalLimiter decides which refusals get their own entry. The first refusal from a source does;
 // later ones are counted and written as summaries. Authenticated and anonymous callers have
 // separate budgets, so that a flood of anonymous requests cannot hide a user's attempts.
-type refusals struct {
-	mu               sync.Mutex // guards both budgets
-	known, strangers budget
+type refusalLimiter struct {
+	mu                       sync.Mutex // guards both budgets
+	authenticated, anonymous sourceBudget
 }
 
 // sourceBudget tracks the sources of refusals for one class of callers. It limits both the number
 // of sources and, like a token bucket, the rate at which new ones are added.
-type budget struct {
-	sources map[source]*tally
-	others  tally     // counts refusals from sources that exceed the budget
-	repaid  time.Time // when the token bucket is full again; each new source adds newSourceInterval
+type sourceBudget struct {
+	sources    map[source]*refusalCounter
+	others     refusalCounter // counts refusals from sources that exceed the budget
+	refilledAt time.Time      // when the token bucket is full again; each new source adds newSourceInterval
 }
 
 // source is the key under which refusals are counted together. Anonymous callers are identified by
@@ -29,18 +29,18 @@ type budget struct {
 type source struct{ network, credential, action string }
 
 // refusalCounter counts the refusals from one source since its last entry.
-type tally struct {
-	last  Entry
-	count uint64
-	every time.Duration
-	due   time.Time
+type refusalCounter struct {
+	last     Entry
+	count    uint64
+	interval time.Duration
+	due      time.Time
 }
 
 // admit reports whether e should be written now. If not, it counts e for a later summary.
-func (r *refusals) admit(e Entry) bool {
-	b, key := &r.strangers, source{network: networkOf(e.From)}
+func (r *refusalLimiter) admit(e Entry) bool {
+	b, key := &r.anonymous, source{network: networkOf(e.From)}
 	if e.Credential != "" {
-		b, key.credential, key.action = &r.known, e.Credential, e.Action
+		b, key.credential, key.action = &r.authenticated, e.Credential, e.Action
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -49,30 +49,30 @@ func (r *refusals) admit(e Entry) bool {
 		t.count++
 		return false
 	}
-	if b.repaid.Before(e.Time) {
-		b.repaid = e.Time
+	if b.refilledAt.Before(e.Time) {
+		b.refilledAt = e.Time
 	}
-	if len(b.sources) >= sourcesMax || b.repaid.Sub(e.Time) >= sourcesMax*newSourceEvery {
+	if len(b.sources) >= sourcesMax || b.refilledAt.Sub(e.Time) >= sourcesMax*newSourceInterval {
 		if b.others.count++; b.others.count == 1 {
-			b.others.due = e.Time.Add(summaryEveryFirst)
+			b.others.due = e.Time.Add(summaryIntervalFirst)
 		}
 		b.others.last = e
 		return false
 	}
 	if b.sources == nil {
-		b.sources = map[source]*tally{}
+		b.sources = map[source]*refusalCounter{}
 	}
-	b.repaid = b.repaid.Add(newSourceEvery)
-	b.sources[key] = &tally{every: summaryEveryFirst, due: e.Time.Add(summaryEveryFirst)}
+	b.refilledAt = b.refilledAt.Add(newSourceInterval)
+	b.sources[key] = &refusalCounter{interval: summaryIntervalFirst, due: e.Time.Add(summaryIntervalFirst)}
 	return true
 }
 
 // summaries returns a summary entry for each counter that is due, or for every counter if all is
 // set. It forgets the sources that had no refusals since their last entry.
-func (r *refusals) summaries(now time.Time, all bool) (list []Entry) {
+func (r *refusalLimiter) summaries(now time.Time, all bool) (list []Entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, b := range []*budget{&r.known, &r.strangers} {
+	for _, b := range []*sourceBudget{&r.authenticated, &r.anonymous} {
 		for key, t := range b.sources {
 			switch {
 			case !all && now.Before(t.due):
@@ -80,8 +80,8 @@ func (r *refusals) summaries(now time.Time, all bool) (list []Entry) {
 				delete(b.sources, key)
 			default:
 				list = append(list, t.take())
-				t.every = min(4*t.every, summaryEveryMax)
-				t.due = now.Add(t.every)
+				t.interval = min(4*t.interval, summaryIntervalMax)
+				t.due = now.Add(t.interval)
 			}
 		}
 		if b.others.count > 0 && (all || !now.Before(b.others.due)) {
@@ -97,7 +97,7 @@ func (r *refusals) summaries(now time.Time, all bool) (list []Entry) {
 }
 
 // take returns the last refusal with its Count set, and resets the count.
-func (t *tally) take() Entry {
+func (t *refusalCounter) take() Entry {
 	e := t.last
 	e.Count, t.count = t.count, 0
 	return e

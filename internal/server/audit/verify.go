@@ -28,16 +28,16 @@ func (r *Report) add(format string, args ...any) {
 // Verify checks the files against the hash chain, the anchor, and the newest entry that this
 // process has written.
 func (l *Log) Verify(ctx context.Context) (Report, error) {
-	l.deleting.RLock()
-	defer l.deleting.RUnlock()
+	l.deleteMu.RLock()
+	defer l.deleteMu.RUnlock()
 	var anchor Anchor
 	if l.o.Anchors != nil {
 		anchor, _ = l.o.Anchors.Load()
 	}
-	head, waiting, failure := l.state()
+	head, waiting, writeErr := l.state()
 	report, err := verify(ctx, l.o.FS, l.o.Dir, anchor, head)
 	if waiting > 0 {
-		report.add("%d entries are waiting in memory: %v", waiting, failure)
+		report.add("%d entries are waiting in memory: %v", waiting, writeErr)
 	}
 	return report, err
 }
@@ -57,7 +57,7 @@ func verify(ctx context.Context, disk vfs.FS, dir string, anchor, head Anchor) (
 	if len(files) > 0 {
 		v.last.Number, v.linked = files[0].first-1, files[0].first == 1
 		if anchor.First != 0 && files[0].first > anchor.First {
-			v.add("%s", missing(anchor.First, v.last.Number))
+			v.add("%s", describeMissing(anchor.First, v.last.Number))
 		}
 	}
 	for i, f := range files {
@@ -68,10 +68,10 @@ func verify(ctx context.Context, disk vfs.FS, dir string, anchor, head Anchor) (
 		if err != nil {
 			return Report{}, err
 		}
-		v.file(f, data, i == len(files)-1)
+		v.checkFile(f, data, i == len(files)-1)
 	}
 	if end := max(anchor.Number, head.Number); v.last.Number < end {
-		v.add("the end of the log was cut off: %s", missing(v.last.Number+1, end))
+		v.add("the end of the log was cut off: %s", describeMissing(v.last.Number+1, end))
 	} else if v.Anchored != anchor.Number && len(v.Problems) == 0 {
 		v.add("entry %d, which has the anchor, is missing", anchor.Number)
 	}
@@ -85,7 +85,7 @@ type verifier struct {
 	linked       bool // whether last.Hash is known
 }
 
-func (v *verifier) file(f file, data []byte, newest bool) {
+func (v *verifier) checkFile(f logFile, data []byte, newest bool) {
 	if len(data) > fileBytesMax {
 		v.add("%s is larger than the server makes its files", f.name)
 	}
@@ -102,7 +102,7 @@ func (v *verifier) file(f file, data []byte, newest bool) {
 			v.last.Number, v.linked = v.last.Number+1, false
 			continue
 		case e.Number > v.last.Number+1:
-			v.add("%s", missing(v.last.Number+1, e.Number-1))
+			v.add("%s", describeMissing(v.last.Number+1, e.Number-1))
 		case e.Number <= v.last.Number:
 			v.add("entry %d in %s comes after entry %d", e.Number, f.name, v.last.Number)
 		case v.linked && e.Previous != v.last.Hash:
@@ -110,11 +110,11 @@ func (v *verifier) file(f file, data []byte, newest bool) {
 		case n == 1 && e.Number != f.first:
 			v.add("%s begins with entry %d", f.name, e.Number)
 		}
-		v.entry(e, hashOf(line))
+		v.checkEntry(e, hashOf(line))
 	}
 }
 
-func (v *verifier) entry(e Entry, hash string) {
+func (v *verifier) checkEntry(e Entry, hash string) {
 	v.Entries++
 	v.last, v.linked = Anchor{Number: e.Number, Hash: hash}, true
 	switch {
@@ -126,11 +126,11 @@ func (v *verifier) entry(e Entry, hash string) {
 		v.Anchored = e.Number
 	}
 	if e.Outcome == Damaged {
-		v.add("entry %d reports damage at %s: %s", e.Number, e.Time.Format(time.RFC3339), clean(e.Reason, textBytesMax))
+		v.add("entry %d reports damage at %s: %s", e.Number, e.Time.Format(time.RFC3339), sanitize(e.Reason, textBytesMax))
 	}
 }
 
-func missing(from, to uint64) string {
+func describeMissing(from, to uint64) string {
 	if from == to {
 		return fmt.Sprintf("entry %d is missing", from)
 	}

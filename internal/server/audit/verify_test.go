@@ -15,22 +15,22 @@ import (
 
 // threeDayLog returns an anchored log with three files of three entries each. The first entry has
 // the given caller.
-func threeDays(t testing.TB, who string) *world {
+func threeDayLog(t testing.TB, caller string) *fixture {
 	t.Helper()
-	w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
+	w := newFixture(t, memfs.New(memfs.WithoutCrashes()))
 	for i := range 3 {
 		if i > 0 {
 			w.now = w.now.Add(day)
 		}
-		w.Record(audit.Entry{Caller: who, Action: "act", Outcome: audit.Succeeded})
+		w.Record(audit.Entry{Caller: caller, Action: "act", Outcome: audit.Succeeded})
 		w.record(2)
-		who = "ann"
+		caller = "ann"
 	}
 	w.maintain()
 	return w
 }
 
-func (w *world) edit(file int, change func(lines []string) []string) {
+func (w *fixture) edit(file int, change func(lines []string) []string) {
 	data, err := vfs.ReadFile(w.disk, w.files()[file])
 	w.must(err)
 	w.must(vfs.WriteFileDurable(w.disk, w.files()[file], []byte(strings.Join(change(slices.Collect(strings.Lines(string(data)))), ""))))
@@ -38,15 +38,15 @@ func (w *world) edit(file int, change func(lines []string) []string) {
 
 // Verify detects damage immediately, and still does after more entries and anchors are written,
 // whether or not the node restarts in between.
-func TestVerify_FindsDamageForGood(t *testing.T) {
-	f := func(name, want string, byChain bool, damage func(w *world)) {
+func TestVerify_DamageStaysDetectable(t *testing.T) {
+	f := func(name, want string, byChain bool, damage func(w *fixture)) {
 		t.Helper()
 		t.Run(name, func(t *testing.T) {
 			for _, restart := range []bool{false, true} {
-				w := threeDays(t, "ann")
-				w.want("")
+				w := threeDayLog(t, "ann")
+				w.wantProblem("")
 				damage(w)
-				w.want(want)
+				w.wantProblem(want)
 				if r, err := audit.Verify(t.Context(), w.disk, "audit", audit.Anchor{}); err != nil || len(r.Problems) > 0 != byChain {
 					t.Errorf("without an anchor: %v, %v", r.Problems, err)
 				}
@@ -58,20 +58,20 @@ func TestVerify_FindsDamageForGood(t *testing.T) {
 					w.record(12)
 					w.maintain()
 				}
-				if w.want("entr"); w.anchor.Number < 24 {
+				if w.wantProblem("entr"); w.anchor.Number < 24 {
 					t.Errorf("the anchor did not advance: %+v", w.anchor)
 				}
 			}
 		})
 	}
-	lines := func(file int, change func([]string) []string) func(*world) {
-		return func(w *world) { w.edit(file, change) }
+	lines := func(file int, change func([]string) []string) func(*fixture) {
+		return func(w *fixture) { w.edit(file, change) }
 	}
 	rename := func(i int) func([]string) []string {
 		return func(l []string) []string { l[i] = strings.Replace(l[i], "ann", "bob", 1); return l }
 	}
-	remove := func(files ...int) func(*world) {
-		return func(w *world) {
+	remove := func(files ...int) func(*fixture) {
+		return func(w *fixture) {
 			names := w.files()
 			for _, i := range files {
 				w.must(w.disk.Remove(names[i]))
@@ -94,8 +94,8 @@ func TestVerify_FindsDamageForGood(t *testing.T) {
 	f("removed middle file", "entries 4 to 6 are missing", true, remove(1))
 	f("removed last file", "cut off: entries 7 to 9", false, remove(2))
 	f("removed all files", "cut off: entries 1 to 9", false, remove(0, 1, 2))
-	f("recomputed chain", "entry 9 does not match its anchor", false, func(w *world) {
-		for forged := threeDays(w.t, "bob"); len(forged.files()) > 0; {
+	f("recomputed chain", "entry 9 does not match its anchor", false, func(w *fixture) {
+		for forged := threeDayLog(w.t, "bob"); len(forged.files()) > 0; {
 			name := forged.files()[0]
 			data, err := vfs.ReadFile(forged.disk, name)
 			w.must(err)
@@ -106,7 +106,7 @@ func TestVerify_FindsDamageForGood(t *testing.T) {
 }
 
 func TestVerify_FindsEveryChangedByte(t *testing.T) {
-	w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
+	w := newFixture(t, memfs.New(memfs.WithoutCrashes()))
 	w.record(3)
 	w.maintain()
 	name := w.files()[0]
@@ -122,8 +122,8 @@ func TestVerify_FindsEveryChangedByte(t *testing.T) {
 	}
 }
 
-func TestFormat_IsAsThePageSays(t *testing.T) {
-	w := newWorld(t, memfs.New())
+func TestFormat_MatchesDocumentation(t *testing.T) {
+	w := newFixture(t, memfs.New())
 	e := audit.Entry{Caller: "admin", Credential: "4C1F", Via: "certificate", From: "192.0.2.7", Action: "PUT /admin/databases", Target: "name=Shop"}
 	var err error
 	e.Start, err = w.Begin(e, false)
@@ -140,14 +140,14 @@ func TestFormat_IsAsThePageSays(t *testing.T) {
 
 // Whatever a file contains, the log opens, accepts an entry, and lists it.
 func FuzzOpen(f *testing.F) {
-	w := threeDays(f, "ann")
+	w := threeDayLog(f, "ann")
 	data, err := vfs.ReadFile(w.disk, w.files()[1])
 	w.must(err)
 	for _, seed := range []string{string(data), string(data[:200]), "", "\n", `{"Number":1}` + "\n", `{"Number":18446744073709551615}` + "\n", `{"Number":999999999999999999}` + "\n"} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
+		w := newFixture(t, memfs.New(memfs.WithoutCrashes()))
 		w.must(vfs.WriteFileDurable(w.disk, "audit/000000000004-2030-01-02.ndjson", data))
 		w.reopen()
 		w.Record(audit.Entry{Action: "after the damage", Outcome: audit.Succeeded})

@@ -30,7 +30,7 @@ func (s *Service) findBackup(ctx context.Context, database string, ref taskconfi
 }
 
 // Put creates a backup task for a database, or replaces the task with the ID task.TaskID.
-func (s *Service) Put(ctx context.Context, database string, task definition.Task, by ChangeOptions) (taskconfig.Result, error) {
+func (s *Service) Put(ctx context.Context, database string, task definition.Task, opts ChangeOptions) (taskconfig.Result, error) {
 	d, err := s.taskConfig.SyncedState(ctx).Find(database)
 	if err != nil {
 		return taskconfig.Result{}, err
@@ -52,7 +52,7 @@ func (s *Service) Put(ctx context.Context, database string, task definition.Task
 		_, err := taskconfig.Ref{Name: name}.FindBackup(d)
 		return err == nil
 	}))
-	b, err := s.prepareBackup(d, old, task, by.ByOperator)
+	b, err := s.prepareBackup(d, old, task, opts.ByOperator)
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
@@ -60,7 +60,7 @@ func (s *Service) Put(ctx context.Context, database string, task definition.Task
 	if cmd.Assign, err = taskconfig.Reassign(d, old.Task(), assignmentOf(task)); err != nil {
 		return taskconfig.Result{}, err
 	}
-	return s.proposeBackup(ctx, by, b.ID, cmd)
+	return s.proposeBackup(ctx, opts, b.ID, cmd)
 }
 
 func serverWideError(b state.Backup) error {
@@ -74,11 +74,11 @@ func assignmentOf(task definition.Task) state.Assignment {
 	return taskconfig.NewAssignment(*task.MentorNode, task.PinToMentorNode)
 }
 
-func (s *Service) proposeBackup(ctx context.Context, by ChangeOptions, id uint64, cmd state.Command) (taskconfig.Result, error) {
-	if by.CheckOnly {
+func (s *Service) proposeBackup(ctx context.Context, opts ChangeOptions, id uint64, cmd state.Command) (taskconfig.Result, error) {
+	if opts.CheckOnly {
 		return taskconfig.Result{}, nil
 	}
-	result, err := s.node.Propose(ctx, by.RequestID, cmd)
+	result, err := s.node.Propose(ctx, opts.RequestID, cmd)
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
@@ -101,8 +101,8 @@ func (s *Service) prepareBackup(d *state.Database, old state.Backup, task defini
 	if err != nil {
 		return state.Backup{}, err
 	}
-	shown, secrets := def.Split()
-	b := state.Backup{ID: old.ID, Etag: old.Etag, Name: task.Name, ByOperator: byOperator || old.ByOperator, Definition: state.MustMarshal(shown)}
+	redacted, secrets := def.Split()
+	b := state.Backup{ID: old.ID, Etag: old.Etag, Name: task.Name, ByOperator: byOperator || old.ByOperator, Definition: state.MustMarshal(redacted)}
 	b.Secrets, err = s.taskConfig.SealSecrets(d, secrets, oldSecrets, old.Secrets)
 	return b, err
 }
@@ -112,17 +112,17 @@ func (s *Service) prepareBackup(d *state.Database, old state.Backup, task defini
 func (s *Service) completeDefinition(
 	d *state.Database, old state.Backup, def definition.Definition, byOperator bool,
 ) (_ definition.Definition, oldSecrets definition.Secrets, err error) {
-	was, _ := definition.Parse(old.Definition) // a new task has no old definition
-	oldSecrets, unread := s.backupSecrets(d, old)
-	if def, err = def.WithSecretsOf(was.Definition, oldSecrets); err != nil {
-		return def, nil, cmp.Or(unread, err)
+	oldTask, _ := definition.Parse(old.Definition) // a new task has no old definition
+	oldSecrets, secretsErr := s.backupSecrets(d, old)
+	if def, err = def.WithSecretsOf(oldTask.Definition, oldSecrets); err != nil {
+		return def, nil, cmp.Or(secretsErr, err)
 	}
 	var approved definition.Definition
 	if old.ByOperator {
-		approved = was.Definition
+		approved = oldTask.Definition
 	}
-	shown, _ := def.Split()
-	return def, oldSecrets, s.checkPrivileges(shown, approved, byOperator)
+	redacted, _ := def.Split()
+	return def, oldSecrets, s.checkPrivileges(redacted, approved, byOperator)
 }
 
 // checkPrivileges prevents the administrator of a database from using the node's files, programs
@@ -141,7 +141,7 @@ func (s *Service) checkApproved(b state.Backup, def definition.Definition) error
 }
 
 // SetDisabled disables or enables a backup task of a database.
-func (s *Service) SetDisabled(ctx context.Context, database string, ref taskconfig.Ref, disable bool, by ChangeOptions) (taskconfig.Result, error) {
+func (s *Service) SetDisabled(ctx context.Context, database string, ref taskconfig.Ref, disable bool, opts ChangeOptions) (taskconfig.Result, error) {
 	d, b, err := s.findBackup(ctx, database, ref)
 	switch {
 	case err != nil:
@@ -149,17 +149,17 @@ func (s *Service) SetDisabled(ctx context.Context, database string, ref taskconf
 	case b.ServerWide:
 		return taskconfig.Result{}, serverWideError(b)
 	case !disable:
-		b.ByOperator = b.ByOperator || by.ByOperator
-		if err := s.checkEnabled(d, b); err != nil {
+		b.ByOperator = b.ByOperator || opts.ByOperator
+		if err := s.checkCanEnable(d, b); err != nil {
 			return taskconfig.Result{}, err
 		}
 	}
-	return s.proposeBackup(ctx, by, b.ID, state.PutBackup{Name: d.Name, DatabaseID: d.ID, Backup: b, Paused: &disable})
+	return s.proposeBackup(ctx, opts, b.ID, state.PutBackup{Name: d.Name, DatabaseID: d.ID, Backup: b, Paused: &disable})
 }
 
 // checkCanEnable returns an error if the task could not run once it is enabled.
-func (s *Service) checkEnabled(d *state.Database, b state.Backup) error {
-	def, err := s.wholeDefinition(d, b)
+func (s *Service) checkCanEnable(d *state.Database, b state.Backup) error {
+	def, err := s.definitionWithSecrets(d, b)
 	if err != nil {
 		return err
 	}
@@ -167,7 +167,7 @@ func (s *Service) checkEnabled(d *state.Database, b state.Backup) error {
 }
 
 // Delete deletes a backup task of a database. The backups that the task has made are kept.
-func (s *Service) Delete(ctx context.Context, database string, ref taskconfig.Ref, by ChangeOptions) (taskconfig.Result, error) {
+func (s *Service) Delete(ctx context.Context, database string, ref taskconfig.Ref, opts ChangeOptions) (taskconfig.Result, error) {
 	d, err := s.taskConfig.SyncedState(ctx).Find(database)
 	if err != nil {
 		return taskconfig.Result{}, err
@@ -178,7 +178,7 @@ func (s *Service) Delete(ctx context.Context, database string, ref taskconfig.Re
 		return taskconfig.Result{}, err
 	}
 	id := cmp.Or(b.ID, ref.ID)
-	return s.proposeBackup(ctx, by, id, state.DeleteBackup{Name: d.Name, DatabaseID: d.ID, ID: id})
+	return s.proposeBackup(ctx, opts, id, state.DeleteBackup{Name: d.Name, DatabaseID: d.ID, ID: id})
 }
 
 // ListServerWide returns the server-wide backup tasks that ref selects. The zero ref selects all.
@@ -195,40 +195,40 @@ func (s *Service) findServerWide(ctx context.Context, ref taskconfig.Ref) (state
 
 // PutServerWide creates a backup task for all databases, or replaces the task with the ID
 // task.TaskID or, if that is zero, the task with the same name.
-func (s *Service) PutServerWide(ctx context.Context, task definition.Task, by ChangeOptions) (taskconfig.Result, error) {
+func (s *Service) PutServerWide(ctx context.Context, task definition.Task, opts ChangeOptions) (taskconfig.Result, error) {
 	old, err := s.findServerWide(ctx, taskconfig.Ref{ID: task.TaskID, Name: task.Name})
 	if err != nil && task.TaskID != 0 {
 		return taskconfig.Result{}, err
 	}
 	task.Name = cmp.Or(task.Name, old.Name, task.FreeName(taskconfig.ServerWideBackups(s.cluster.State()).HasName))
-	b, err := s.prepareBackup(nil, old.Backup, task, by.ByOperator)
+	b, err := s.prepareBackup(nil, old.Backup, task, opts.ByOperator)
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
-	wide := state.ServerWideBackup{Backup: b, Paused: task.Disabled, Assign: assignmentOf(task), Excluded: task.ExcludedDatabases}
-	return s.proposeBackup(ctx, by, b.ID, state.PutServerWideBackup{Backup: wide})
+	serverWide := state.ServerWideBackup{Backup: b, Paused: task.Disabled, Assign: assignmentOf(task), Excluded: task.ExcludedDatabases}
+	return s.proposeBackup(ctx, opts, b.ID, state.PutServerWideBackup{Backup: serverWide})
 }
 
 // SetServerWideDisabled disables or enables a server-wide backup task.
-func (s *Service) SetServerWideDisabled(ctx context.Context, name string, disable bool, by ChangeOptions) (taskconfig.Result, error) {
+func (s *Service) SetServerWideDisabled(ctx context.Context, name string, disable bool, opts ChangeOptions) (taskconfig.Result, error) {
 	b, err := s.findServerWide(ctx, taskconfig.Ref{Name: name})
 	if err == nil && !disable {
-		err = s.checkEnabled(nil, b.Backup)
+		err = s.checkCanEnable(nil, b.Backup)
 	}
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
 	b.Paused = disable
-	return s.proposeBackup(ctx, by, b.ID, state.PutServerWideBackup{Backup: b})
+	return s.proposeBackup(ctx, opts, b.ID, state.PutServerWideBackup{Backup: b})
 }
 
 // DeleteServerWide deletes a server-wide backup task. The backups that the task has made are kept.
-func (s *Service) DeleteServerWide(ctx context.Context, name string, by ChangeOptions) (taskconfig.Result, error) {
+func (s *Service) DeleteServerWide(ctx context.Context, name string, opts ChangeOptions) (taskconfig.Result, error) {
 	b, err := s.findServerWide(ctx, taskconfig.Ref{Name: name})
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
-	return s.proposeBackup(ctx, by, b.ID, state.DeleteServerWideBackup{ID: b.ID})
+	return s.proposeBackup(ctx, opts, b.ID, state.DeleteServerWideBackup{ID: b.ID})
 }
 
 // backupSecrets returns the decrypted secrets of a backup task of d. d may be nil for a server-wide
@@ -245,7 +245,7 @@ func (s *Service) backupSecrets(d *state.Database, b state.Backup) (definition.S
 }
 
 // definitionWithSecrets returns the definition of a backup task, including its secrets.
-func (s *Service) wholeDefinition(d *state.Database, b state.Backup) (definition.Definition, error) {
+func (s *Service) definitionWithSecrets(d *state.Database, b state.Backup) (definition.Definition, error) {
 	stored, err := definition.Parse(b.Definition)
 	if err != nil {
 		return stored.Definition, err

@@ -38,71 +38,71 @@ type TargetTestResult struct {
 // Test tests a definition, which may be incomplete, without saving it. database is empty for a
 // server-wide task. It returns an error only if the request is invalid; failures of targets are in
 // the result.
-func (s *Service) Test(ctx context.Context, database string, task definition.Task, byOperator bool) (trial TestResult, err error) {
+func (s *Service) Test(ctx context.Context, database string, task definition.Task, byOperator bool) (result TestResult, err error) {
 	var d *state.Database
 	var old state.Backup
 	switch ref := (taskconfig.Ref{ID: task.TaskID}); {
 	case task.TaskID == 0:
 	case database == "":
-		var wide state.ServerWideBackup
-		wide, err = s.findServerWide(ctx, ref)
-		old = wide.Backup
+		var serverWide state.ServerWideBackup
+		serverWide, err = s.findServerWide(ctx, ref)
+		old = serverWide.Backup
 	default:
 		if d, old, err = s.findBackup(ctx, database, ref); old.ServerWide {
 			err = serverWideError(old)
 		}
 	}
 	if err != nil {
-		return trial, err
+		return result, err
 	}
 	task.BackupEncryptionSettings = nil
 	def, _, err := s.completeDefinition(d, old, task.Definition, byOperator)
 	if err != nil {
-		return trial, err
+		return result, err
 	}
 	zone, err := cron.Zone(def.TimeZone)
-	if trial.TimeZoneError = textOf(err); err != nil {
+	if result.TimeZoneError = errorText(err); err != nil {
 		zone = time.UTC
 	}
-	trial.Full = s.tryTimes("FullBackupFrequency", def.FullBackupFrequency, zone)
-	trial.Incremental = s.tryTimes("IncrementalBackupFrequency", def.IncrementalBackupFrequency, zone)
-	trial.Targets = make([]TargetTestResult, len(def.Enabled()))
-	var trying sync.WaitGroup
+	result.Full = s.testSchedule("FullBackupFrequency", def.FullBackupFrequency, zone)
+	result.Incremental = s.testSchedule("IncrementalBackupFrequency", def.IncrementalBackupFrequency, zone)
+	result.Targets = make([]TargetTestResult, len(def.Enabled()))
+	var wg sync.WaitGroup
 	for i, to := range def.Enabled() {
-		trying.Go(func() {
-			trial.Targets[i] = TargetTestResult{Target: string(to.Kind()), Location: to.Location(), Error: textOf(s.tryTarget(ctx, to))}
+		wg.Go(func() {
+			result.Targets[i] = TargetTestResult{Target: string(to.Kind()), Location: to.Location(), Error: errorText(s.testTarget(ctx, to))}
 		})
 	}
-	trying.Wait()
-	return trial, nil
+	wg.Wait()
+	return result, nil
 }
 
-func textOf(err error) *string {
+func errorText(err error) *string {
 	if err == nil {
 		return nil
 	}
 	return new(err.Error())
 }
 
-func (s *Service) tryTimes(property string, text *string, zone *time.Location) ScheduleTestResult {
+func (s *Service) testSchedule(property string, text *string, zone *time.Location) ScheduleTestResult {
 	times, err := definition.ParseTimes(property, text, zone)
-	trial := ScheduleTestResult{Next: []time.Time{}, Error: textOf(err)}
-	for at := times.Next(s.now()); !at.IsZero() && len(trial.Next) < trialTimes; at = times.Next(at) {
-		trial.Next = append(trial.Next, at)
+	result := ScheduleTestResult{Next: []time.Time{}, Error: errorText(err)}
+	for at := times.Next(s.now()); !at.IsZero() && len(result.Next) < scheduleTestTimes; at = times.Next(at) {
+		result.Next = append(result.Next, at)
 	}
-	return trial
+	return result
 }
 
 // testTarget performs each operation that a backup needs on a target: it writes a file, reads it
 // back and lists it. Backups do not need the permission to delete, so a failure to remove the file
 // is ignored.
-func (s *Service) tryTarget(ctx context.Context, to target.Destination) error {
+func (s *Service) testTarget(ctx context.Context, to target.Destination) error {
 	if to.Local != nil {
 		if err := s.taskConfig.CheckTargets(target.Settings{Local: to.Local}); err != nil {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, trialWait)
+	ctx, cancel := context.WithTimeout(ctx, targetTestTimeout)
 	defer cancel()
 	o := s.targets
 	o.Backoff.Attempts = 1 // do not retry while a user is waiting

@@ -4,7 +4,7 @@ import "time"
 
 const (
 	// pinWaitMax is how long retention waits for a restore that is still listing its target.
-	pinWait = 5 * time.Second
+	pinWaitMax = 5 * time.Second
 
 	// pinAwayMax is how long an unreachable node can postpone retention. Without this limit, a lost
 	// node would cause the targets to fill up.
@@ -13,29 +13,29 @@ const (
 	// unprotectedProblemLinger is how long the problem of unprotected writes is still reported
 	// after the writes are safe, so that a target that is slightly too slow does not flood the
 	// logs.
-	backupProblemStays = time.Minute
+	unprotectedProblemLinger = time.Minute
 
 	// unprovenCheckInterval is how often the watcher looks for databases without a proven backup,
 	// that is, one that has passed a restore drill. It is also the delay before the first check.
 	// The warning for the same databases is repeated every unprovenWarnInterval.
-	unprovenLookEvery = time.Hour
-	unprovenTellEvery = 24 * time.Hour
+	unprovenCheckInterval = time.Hour
+	unprovenWarnInterval  = 24 * time.Hour
 
 	// unprovenNamesMax is the maximum number of databases that one such warning names.
 	unprovenNamesMax = 5
 
 	// unprovenGraceMax is how long a running or queued backup postpones the warning that the last
 	// proven backup is too old.
-	provingMax = 24 * time.Hour
+	unprovenGraceMax = 24 * time.Hour
 
 	// targetTestTimeout is how long the test of a backup target may take. scheduleTestTimes is the
 	// number of upcoming times that the test of a schedule returns.
-	trialWait  = 20 * time.Second
-	trialTimes = 5
+	targetTestTimeout = 20 * time.Second
+	scheduleTestTimes = 5
 
 	// retryInterval is how often a node retries deleting the database of an interrupted restore.
-	retryEvery = 2 * time.Second
+	retryInterval = 2 * time.Second
 
 	// watchInterval is how often the backup tasks of this node are checked for problems.
-	watchEvery = time.Second
+	watchInterval = time.Second
 )

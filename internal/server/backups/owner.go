@@ -26,12 +26,12 @@ const PeerService = "backup task"
 
 // Request types, which are the values of backupRequest.Ask.
 const (
-	askStatus    = "Status"
-	askStart     = "Start"
-	askDelay     = "Delay"
-	askOperation = "Operation"
-	askCancel    = "Cancel"
-	askPins      = "Pins" // sent to every node; names no database
+	requestStatus    = "Status"
+	requestStart     = "Start"
+	requestDelay     = "Delay"
+	requestOperation = "Operation"
+	requestCancel    = "Cancel"
+	requestPins      = "Pins" // sent to every node; names no database
 )
 
 // backupRequest is a request to PeerService. Ask is the request type, which determines the other
@@ -86,16 +86,16 @@ func (s *Service) Start(ctx context.Context, database string, ref taskconfig.Ref
 	if err != nil {
 		return "", 0, err
 	}
-	if owner, err = s.ownerOfBackup(d, b); err != nil {
+	if owner, err = s.taskOwner(d, b); err != nil {
 		return "", 0, err
 	}
-	answer, err := s.askOfBackups(ctx, owner, d, backupRequest{Ask: askStart, TaskID: b.ID, Etag: b.Etag, Kind: kind})
-	return owner, answer.OperationID, err
+	resp, err := s.sendRequest(ctx, owner, d, backupRequest{Ask: requestStart, TaskID: b.ID, Etag: b.Etag, Kind: kind})
+	return owner, resp.OperationID, err
 }
 
 // taskOwner returns the tag of the node that runs a backup task. It returns a
 // *state.BackupConflictError if the task is disabled or has no owner.
-func (s *Service) ownerOfBackup(d *state.Database, b state.Backup) (string, error) {
+func (s *Service) taskOwner(d *state.Database, b state.Backup) (string, error) {
 	t := d.Task(b.Task())
 	switch owner := s.cluster.State().TaskOwner(d, t); {
 	case t.Paused:
@@ -109,16 +109,16 @@ func (s *Service) ownerOfBackup(d *state.Database, b state.Backup) (string, erro
 
 // Delay cancels the running backup of a task and schedules it again after the delay. id is the ID
 // of the task or of the backup's operation.
-func (s *Service) Delay(ctx context.Context, database string, id uint64, by time.Duration) error {
+func (s *Service) Delay(ctx context.Context, database string, id uint64, delay time.Duration) error {
 	all, err := s.Status(ctx, database)
 	if err != nil {
 		return err
 	}
 	for _, t := range all.Tasks {
 		if r := t.Status.Running; t.ID == id || r != nil && uint64(r.OperationID) == id {
-			owner, err := s.ownerOfBackup(all.Record, t.Backup)
+			owner, err := s.taskOwner(all.Record, t.Backup)
 			if err == nil {
-				_, err = s.askOfBackups(ctx, owner, all.Record, backupRequest{Ask: askDelay, TaskID: t.ID, Delay: by})
+				_, err = s.sendRequest(ctx, owner, all.Record, backupRequest{Ask: requestDelay, TaskID: t.ID, Delay: delay})
 			}
 			return err
 		}
@@ -130,132 +130,132 @@ func (s *Service) Delay(ctx context.Context, database string, id uint64, by time
 // because clients may send their request to any node. If shouldCancel is true, it also cancels the
 // operation. The error is an *operation.MissingError, or reports that a node that may have the
 // operation does not respond.
-func (s *Service) Operation(ctx context.Context, database string, id operation.ID, cancels bool) (operation.Status, error) {
-	var failed error = &operation.MissingError{ID: id}
-	now := s.cluster.State()
-	d, ok := now.Database(database)
-	if !ok || now.ClusterVersion() < state.BackupsVersion {
-		return operation.Status{}, failed
+func (s *Service) Operation(ctx context.Context, database string, id operation.ID, shouldCancel bool) (operation.Status, error) {
+	var notFoundErr error = &operation.MissingError{ID: id}
+	st := s.cluster.State()
+	d, ok := st.Database(database)
+	if !ok || st.ClusterVersion() < state.BackupsVersion {
+		return operation.Status{}, notFoundErr
 	}
-	q := backupRequest{Ask: askOperation, OperationID: id}
-	if cancels {
-		q.Ask = askCancel
+	req := backupRequest{Ask: requestOperation, OperationID: id}
+	if shouldCancel {
+		req.Ask = requestCancel
 	}
 	owners := map[string]bool{}
 	for _, b := range d.Backups {
-		owners[now.TaskOwner(d, d.Task(b.Task())).Tag] = true
+		owners[st.TaskOwner(d, d.Task(b.Task())).Tag] = true
 	}
 	tags := append(
 		slices.Sorted(maps.Keys(owners)),
 		slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return owners[tag] })...,
 	) // Try the other members after the owners, because a task may have moved.
 	for _, tag := range tags {
-		if node, ok := now.Node(tag); !ok || tag == s.cluster.Tag() || node.IsAway() {
+		if node, ok := st.Node(tag); !ok || tag == s.cluster.Tag() || node.IsAway() {
 			continue
 		}
-		bounded, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
-		answer, err := s.askOfBackups(bounded, tag, d, q)
+		callCtx, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
+		resp, err := s.sendRequest(callCtx, tag, d, req)
 		cancel()
-		if told := answer.Operation; told != nil {
+		if remote := resp.Operation; remote != nil {
 			status := operation.Status{
-				ID: id, Spec: operation.Spec{Database: d.Name, Kind: told.Kind, Needs: access.AdminDatabase},
-				State: told.State, Progress: told.Progress, Result: told.Result,
+				ID: id, Spec: operation.Spec{Database: d.Name, Kind: remote.Kind, Permission: access.AdminDatabase},
+				State: remote.State, Progress: remote.Progress, Result: remote.Result,
 			}
-			if told.Error != nil {
-				status.Err = told.Error
+			if remote.Error != nil {
+				status.Err = remote.Error
 			}
 			return status, nil
 		}
 		if err != nil && owners[tag] {
-			failed = err
+			notFoundErr = err
 		}
 	}
-	return operation.Status{}, failed
+	return operation.Status{}, notFoundErr
 }
 
 // sendRequest sends a request about the database d to the node with the given tag, which may be
 // this node.
-func (s *Service) askOfBackups(ctx context.Context, tag string, d *state.Database, q backupRequest) (answer backupResponse, err error) {
-	q.Database, q.DatabaseID = d.Name, d.ID
+func (s *Service) sendRequest(ctx context.Context, tag string, d *state.Database, req backupRequest) (resp backupResponse, err error) {
+	req.Database, req.DatabaseID = d.Name, d.ID
 	if tag == s.cluster.Tag() {
-		return s.answerBackupQuestion(ctx, q)
+		return s.handleRequest(ctx, req)
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout+noderpc.StatusTimeout)
 	defer cancel()
-	err = noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: PeerService}, q, &answer)
+	err = noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: PeerService}, req, &resp)
 	if err != nil {
 		return backupResponse{}, &remoteError{Of: fault.Unavailable, Text: fmt.Sprintf("node %s owns the backup task and does not respond: %v", tag, err)}
 	}
-	if answer.Error != nil {
-		return answer, answer.Error
+	if resp.Error != nil {
+		return resp, resp.Error
 	}
-	return answer, nil
+	return resp, nil
 }
 
 // ServePeer handles a connection to PeerService.
 func (s *Service) ServePeer(ctx context.Context, conn *transport.Conn) {
-	noderpc.Serve(conn, func(q backupRequest) (backupResponse, bool) {
-		response, err := s.answerBackupQuestion(ctx, q)
+	noderpc.Serve(conn, func(req backupRequest) (backupResponse, bool) {
+		response, err := s.handleRequest(ctx, req)
 		response.Error = newRemoteError(err)
 		return response, true
 	})
 }
 
-func (s *Service) answerBackupQuestion(ctx context.Context, q backupRequest) (answer backupResponse, err error) {
-	if q.Ask == askPins {
-		ctx, cancel := context.WithTimeout(ctx, pinWait)
+func (s *Service) handleRequest(ctx context.Context, req backupRequest) (resp backupResponse, err error) {
+	if req.Ask == requestPins {
+		ctx, cancel := context.WithTimeout(ctx, pinWaitMax)
 		defer cancel()
 		pins, err := s.pins.List(ctx)
 		return backupResponse{Pins: pins, PinsPending: err != nil}, nil
 	}
-	if q.Ask == askOperation || q.Ask == askCancel {
-		answer.Operation = s.tellOperation(q)
-		return answer, nil
+	if req.Ask == requestOperation || req.Ask == requestCancel {
+		resp.Operation = s.handleOperationRequest(req)
+		return resp, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
-	if q.Ask == askStart { // The database may be as new as the task, so wait until this node has opened it.
-		if _, err := s.node.DatabaseAt(ctx, q.Database, q.Etag); err != nil {
-			return answer, err
+	if req.Ask == requestStart { // The database may be as new as the task, so wait until this node has opened it.
+		if _, err := s.node.DatabaseAt(ctx, req.Database, req.Etag); err != nil {
+			return resp, err
 		}
 	}
-	switch rep := s.replicas.Find(q.Database, q.DatabaseID); {
+	switch rep := s.replicas.Find(req.Database, req.DatabaseID); {
 	case rep == nil:
-		return answer, &schedule.NotHeldError{Node: s.cluster.Tag()}
-	case q.Ask == askStatus:
-		if status, ok := rep.backups.Status(q.TaskID); ok {
-			answer.Status = &status
+		return resp, &schedule.NotHeldError{Node: s.cluster.Tag()}
+	case req.Ask == requestStatus:
+		if status, ok := rep.backups.Status(req.TaskID); ok {
+			resp.Status = &status
 		}
-	case q.Ask == askStart && backupOperationKinds[q.Kind] != "":
-		id, err := rep.backups.Start(ctx, q.TaskID, q.Etag, q.Kind)
+	case req.Ask == requestStart && backupOperationKinds[req.Kind] != "":
+		id, err := rep.backups.Start(ctx, req.TaskID, req.Etag, req.Kind)
 		return backupResponse{OperationID: operation.ID(id)}, err
-	case q.Ask != askDelay:
-		return answer, errors.New("the question is unknown: upgrade all nodes")
-	case !rep.backups.Delay(q.TaskID, q.Delay):
-		return answer, &remoteError{Of: fault.Conflict, Text: "the backup task is not making a backup that could be delayed"}
+	case req.Ask != requestDelay:
+		return resp, errors.New("the question is unknown: upgrade all nodes")
+	case !rep.backups.Delay(req.TaskID, req.Delay):
+		return resp, &remoteError{Of: fault.Conflict, Text: "the backup task is not making a backup that could be delayed"}
 	}
-	return answer, nil
+	return resp, nil
 }
 
 // handleOperationRequest returns the status of the requested operation, and cancels the operation
 // if the request says so. It returns nil if the operation does not exist or does not belong to a
 // backup.
-func (s *Service) tellOperation(q backupRequest) *remoteOperation {
-	status, err := s.operations.Status(q.Database, q.OperationID)
+func (s *Service) handleOperationRequest(req backupRequest) *remoteOperation {
+	status, err := s.operations.Status(req.Database, req.OperationID)
 	if err != nil {
 		return nil
 	}
 	if status.Kind == "" { // the operation is queued, or was canceled while it was queued
 		status.Kind = backupOperationKinds[schedule.Full]
-		if rep := s.replicas.Find(q.Database, q.DatabaseID); status.State == operation.InProgress && (rep == nil || !rep.backups.IsInLine(int64(q.OperationID))) {
+		if rep := s.replicas.Find(req.Database, req.DatabaseID); status.State == operation.InProgress && (rep == nil || !rep.backups.IsPending(int64(req.OperationID))) {
 			return nil
 		}
 	}
 	if !slices.Contains(slices.Collect(maps.Values(backupOperationKinds)), status.Kind) {
 		return nil
 	}
-	if q.Ask == askCancel {
-		backupOperations{s, q.Database}.Cancel(int64(q.OperationID))
+	if req.Ask == requestCancel {
+		backupOperations{s, req.Database}.Cancel(int64(req.OperationID))
 	}
 	return &remoteOperation{Kind: status.Kind, State: status.State, Progress: status.Progress, Result: status.Result, Error: newRemoteError(status.Err)}
 }

@@ -16,7 +16,7 @@ import (
 // not respond, because that node may be in the middle of a restore, unless the node has been away
 // for longer than pinAwayMax. See ADR 0112.
 func (s *Service) pinnedBackups(ctx context.Context) ([]archive.ID, error) {
-	ctx, cancel := context.WithTimeout(ctx, pinWait+noderpc.StatusTimeout)
+	ctx, cancel := context.WithTimeout(ctx, pinWaitMax+noderpc.StatusTimeout)
 	defer cancel()
 	nodes := s.cluster.State().Nodes
 	pinned, failures := make([][]archive.ID, len(nodes)), make([]error, len(nodes))
@@ -26,14 +26,14 @@ func (s *Service) pinnedBackups(ctx context.Context) ([]archive.ID, error) {
 			continue
 		}
 		requests.Go(func() {
-			switch answer, err := s.askOfBackups(ctx, node.Tag, &state.Database{}, backupRequest{Ask: askPins}); {
-			case answer.Error != nil: // An older build does not know this request, and has no pins.
+			switch resp, err := s.sendRequest(ctx, node.Tag, &state.Database{}, backupRequest{Ask: requestPins}); {
+			case resp.Error != nil: // An older build does not know this request, and has no pins.
 			case err != nil:
 				failures[i] = fmt.Errorf("node %s does not respond", node.Tag)
-			case answer.PinsPending:
+			case resp.PinsPending:
 				failures[i] = fmt.Errorf("a restore on node %s is still choosing its backup", node.Tag)
 			default:
-				pinned[i] = answer.Pins
+				pinned[i] = resp.Pins
 			}
 		})
 	}

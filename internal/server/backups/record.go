@@ -18,28 +18,28 @@ import (
 // RedactedBackup returns a backup task of d as clients read it, with masks in place of secrets.
 func RedactedBackup(d *state.Database, b state.Backup) definition.Task {
 	t := d.Task(b.Task())
-	shown := shownTask(b, t.Paused, state.Assignment{Mentor: t.Mentor, Pinned: t.Pinned})
+	redacted := redactedTask(b, t.Paused, state.Assignment{Mentor: t.Mentor, Pinned: t.Pinned})
 	if b.ServerWide {
-		shown.Definition = shown.InDatabase(backupFolder(d))
+		redacted.Definition = redacted.InDatabase(backupFolder(d))
 	}
-	return shown
+	return redacted
 }
 
 // RedactedServerWideBackup is like RedactedBackup for a server-wide task.
 func RedactedServerWideBackup(b state.ServerWideBackup) definition.Task {
-	shown := shownTask(b.Backup, b.Paused, b.Assign)
-	shown.ExcludedDatabases = append([]string{}, b.Excluded...)
-	return shown
+	redacted := redactedTask(b.Backup, b.Paused, b.Assign)
+	redacted.ExcludedDatabases = append([]string{}, b.Excluded...)
+	return redacted
 }
 
-func shownTask(b state.Backup, paused bool, to state.Assignment) definition.Task {
+func redactedTask(b state.Backup, paused bool, assign state.Assignment) definition.Task {
 	stored, _ := definition.Parse(b.Definition) // an invalid definition is reported when the task runs
 	t := definition.Task{
-		TaskID: b.ID, Name: b.Name, Disabled: paused, PinToMentorNode: to.Pinned,
+		TaskID: b.ID, Name: b.Name, Disabled: paused, PinToMentorNode: assign.Pinned,
 		CreatedAt: b.CreatedAt.UTC().Format("2006-01-02T15:04:05.0000000Z"),
 	}
-	if t.Definition, _ = stored.Split(); to.Mentor != "" {
-		t.MentorNode = &to.Mentor
+	if t.Definition, _ = stored.Split(); assign.Mentor != "" {
+		t.MentorNode = &assign.Mentor
 	}
 	return t
 }
@@ -50,13 +50,13 @@ func AddToRecord(d *state.Database) *state.Database {
 	if len(d.Backups) == 0 {
 		return d
 	}
-	var list, kept []json.RawMessage
+	var list, inactive []json.RawMessage
 	for _, b := range d.Backups {
 		list = append(list, state.MustMarshal(RedactedBackup(d, b)))
 	}
 	// a value that is not an array cannot be merged with the tasks
-	_ = json.Unmarshal(d.Field(state.RecordBackups), &kept)
-	return d.WithField(state.RecordBackups, state.MustMarshal(append(list, kept...)))
+	_ = json.Unmarshal(d.Field(state.RecordBackups), &inactive)
+	return d.WithField(state.RecordBackups, state.MustMarshal(append(list, inactive...)))
 }
 
 // RemoveFromRecord undoes AddToRecord for a record that a client sends back. It returns an error if
@@ -66,21 +66,21 @@ func RemoveFromRecord(d *state.Database, record json.RawMessage) (json.RawMessag
 		if name != state.RecordBackups || value.Kind() != jsondoc.Array {
 			return value.Raw(), nil
 		}
-		return onlyKeptBackups(d, value)
+		return filterInactiveTasks(d, value)
 	})
 }
 
 // filterInactiveTasks returns the JSON array tasks without the entries that AddToRecord has added.
 // It returns an error if one of these entries was modified.
-func onlyKeptBackups(d *state.Database, member jsondoc.Value) ([]byte, error) {
-	kept := []json.RawMessage{}
-	for item := range member.Items() {
+func filterInactiveTasks(d *state.Database, tasks jsondoc.Value) ([]byte, error) {
+	inactive := []json.RawMessage{}
+	for item := range tasks.Items() {
 		task, _ := definition.Parse(item.Raw())
-		b, isOurs := d.BackupByID(task.TaskID)
-		isKept := slices.Contains(taskconfig.InactiveTasks(d, state.RecordBackups), taskconfig.InactiveTask{task.TaskID, task.Name, task.Disabled})
+		b, isActive := d.BackupByID(task.TaskID)
+		isInactive := slices.Contains(taskconfig.InactiveTasks(d, state.RecordBackups), taskconfig.InactiveTask{task.TaskID, task.Name, task.Disabled})
 		switch {
-		case !isOurs || isKept && task.Name != b.Name:
-			kept = append(kept, item.Raw())
+		case !isActive || isInactive && task.Name != b.Name:
+			inactive = append(inactive, item.Raw())
 		case !isSameTask(task, RedactedBackup(d, b)):
 			return nil, &state.BackupConflictError{
 				Name: b.Name,
@@ -88,20 +88,20 @@ func onlyKeptBackups(d *state.Database, member jsondoc.Value) ([]byte, error) {
 			}
 		}
 	}
-	return state.MustMarshal(kept), nil
+	return state.MustMarshal(inactive), nil
 }
 
 // isSameTask reports whether two tasks agree in the properties that every client sends back
 // unchanged. Clients with typed records drop the properties that they do not know.
 func isSameTask(a, b definition.Task) bool {
-	known := func(t definition.Task) []byte {
-		var places []string
+	commonFields := func(t definition.Task) []byte {
+		var locations []string
 		for _, to := range t.Enabled() {
 			if to.SFTP == nil {
-				places = append(places, to.Location())
+				locations = append(locations, to.Location())
 			}
 		}
-		return state.MustMarshal([]any{t.Name, t.Disabled, t.BackupType, t.FullBackupFrequency, t.IncrementalBackupFrequency, places})
+		return state.MustMarshal([]any{t.Name, t.Disabled, t.BackupType, t.FullBackupFrequency, t.IncrementalBackupFrequency, locations})
 	}
-	return bytes.Equal(known(a), known(b))
+	return bytes.Equal(commonFields(a), commonFields(b))
 }

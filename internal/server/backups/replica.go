@@ -29,7 +29,7 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 	rep.backups = schedule.New(schedule.Options{
 		Database: rep.Record.Name, NodeTag: s.cluster.Tag(), Now: s.now, Logger: s.log, Operations: backupOperations{s, rep.Record.Name},
 		Open: func(b state.Backup, confirm func(context.Context) error, onBackup func(backup.Result, error)) (schedule.Runner, definition.Timetable, error) {
-			def, err := s.wholeDefinition(rep.Record, b)
+			def, err := s.definitionWithSecrets(rep.Record, b)
 			if err == nil {
 				err = cmp.Or(def.ValidateSchedule(), s.checkApproved(b, def))
 			}
@@ -37,7 +37,7 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 				return nil, definition.Timetable{}, err
 			}
 			times, _ := def.Timetable() // the schedule was validated above
-			runner, err := rep.newRunner(s, b, def, backup.Options{Confirm: confirm, OnBackup: onBackup})
+			runner, err := rep.newRunner(s, b, def, backup.Options{ConfirmOwnership: confirm, OnBackup: onBackup})
 			return runner, times, err
 		},
 		Sweep: func(ctx context.Context, keep func(uint64) bool) error {
@@ -54,10 +54,10 @@ func (rep *Replica) Close() { rep.backups.Close() }
 // be nil if the job is only used to list tasks.
 func Job(r *Replica) job.Job {
 	return job.Job{
-		Name:   state.BackupKind,
-		Place:  job.OneNode,
-		Tasks:  r.definitions,
-		Failed: "backup task stopped, and starts again",
+		Name:           state.BackupKind,
+		Placement:      job.OneNode,
+		Tasks:          r.definitions,
+		FailureMessage: "backup task stopped, and starts again",
 	}
 }
 
@@ -67,7 +67,7 @@ func (rep *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
 		plan := func(o job.Options) (job.Plan, error) {
 			// The schedule reports its own progress to the task.
 			pass := func(ctx context.Context) (int64, error) { return 0, rep.backups.Run(ctx, b, o.Task) }
-			return job.Plan{Every: job.RestartPauseMax, Pass: pass}, nil
+			return job.Plan{Interval: job.RestartPauseMax, Pass: pass}, nil
 		}
 		list = append(list, job.Definition{Name: b.Name, Etag: b.Etag, Plan: plan})
 	}
@@ -87,7 +87,7 @@ func (rep *Replica) newRunner(s *Service, b state.Backup, def definition.Definit
 		c.BytesPerSecond = min(cmp.Or(c.BytesPerSecond, limit), limit)
 	}
 	o.DB, o.Cluster, o.NodeTag, o.Open, o.FS, o.Dir = rep.DB, s.cluster, s.cluster.Tag(), s.openTarget, s.fs, s.databaseDir(rep.Record.Name)
-	o.Now, o.Random, o.Logger, o.Turn = s.now, s.random, s.log, s.backupTurn
+	o.Now, o.Random, o.Logger, o.AcquireSlot = s.now, s.random, s.log, s.acquireBackupSlot
 	o.Pinned = s.pinnedBackups
 	o.DatabaseKey, o.Keys = rep.Key, rep.ExternalKeys()
 	o.TempFS, o.TempDir = s.backupTemp()
@@ -96,10 +96,10 @@ func (rep *Replica) newRunner(s *Service, b state.Backup, def definition.Definit
 
 // acquireBackupSlot waits until this node may run one more backup. The caller must call release
 // when the backup has ended.
-func (s *Service) backupTurn(ctx context.Context) (done func(), err error) {
+func (s *Service) acquireBackupSlot(ctx context.Context) (release func(), err error) {
 	select {
-	case s.backupTurns <- struct{}{}:
-		return func() { <-s.backupTurns }, nil
+	case s.backupSlots <- struct{}{}:
+		return func() { <-s.backupSlots }, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -128,7 +128,7 @@ func (s *Service) backupKey(d *state.Database, def definition.Definition) (*arch
 }
 
 var errNoDatabaseKey = &definition.InvalidError{
-	Why: "the EncryptionMode UseDatabaseKey needs one encrypted database. Use UseProvidedKey with a Key, or leave out BackupEncryptionSettings: then each encrypted database uses its own key",
+	Reason: "the EncryptionMode UseDatabaseKey needs one encrypted database. Use UseProvidedKey with a Key, or leave out BackupEncryptionSettings: then each encrypted database uses its own key",
 }
 
 // StartOnce starts a one-time full backup on this node, which belongs to no task. id is a reserved
@@ -140,7 +140,7 @@ func (s *Service) StartOnce(ctx context.Context, database string, def definition
 		return 0, err
 	}
 	if def.Continuous {
-		return 0, &definition.InvalidError{Why: "a one-time backup cannot be Continuous: create a backup task"}
+		return 0, &definition.InvalidError{Reason: "a one-time backup cannot be Continuous: create a backup task"}
 	}
 	if def, err = def.WithSecretsOf(definition.Definition{}, nil); err != nil {
 		return 0, err
@@ -160,7 +160,7 @@ func (s *Service) StartOnce(ctx context.Context, database string, def definition
 	if id == 0 {
 		id = operation.ID(operations.Reserve())
 	}
-	rep.backups.Once(int64(id), runner)
+	rep.backups.RunOnce(int64(id), runner)
 	return id, nil
 }
 
@@ -178,7 +178,7 @@ var backupOperationKinds = map[schedule.Kind]string{
 func (o backupOperations) Reserve() int64 { return int64(o.service.operations.Reserve(o.database)) }
 
 func (o backupOperations) Run(ctx context.Context, id int64, kind schedule.Kind, task string, work func(context.Context, func(any)) (any, error)) error {
-	spec := operation.Spec{Database: o.database, Kind: backupOperationKinds[kind], Description: task, Needs: access.AdminDatabase}
+	spec := operation.Spec{Database: o.database, Kind: backupOperationKinds[kind], Description: task, Permission: access.AdminDatabase}
 	_, err := o.service.operations.Run(ctx, operation.ID(id), spec, work)
 	return err
 }

@@ -81,11 +81,11 @@ func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (ope
 		r.release()
 		return 0, err
 	}
-	ids := s.node.NewRand()
-	r.id = state.NewDatabaseID(ids)
+	rng := s.node.NewRand()
+	r.id = state.NewDatabaseID(rng)
 	r.running = s.restores.begin(r.id)
 	begin := state.BeginRestore{
-		Name: r.name, Tag: s.cluster.Tag(), Encrypted: r.encrypted, DatabaseID: r.id, TopologyID: state.NewDatabaseID(ids), ClusterTransactionID: state.NewDatabaseID(ids),
+		Name: r.name, Tag: s.cluster.Tag(), Encrypted: r.encrypted, DatabaseID: r.id, TopologyID: state.NewDatabaseID(rng), ClusterTransactionID: state.NewDatabaseID(rng),
 	}
 	if len(r.exports) == 0 {
 		begin.Backup = string(r.path.Last().ID)
@@ -121,7 +121,7 @@ type restoration struct {
 	// the key of a snapshot's pages, or nil if they are not encrypted.
 	key, sourceKey *[archive.KeyBytes]byte
 
-	from   state.Origin
+	origin state.Origin
 	copied restore.Progress
 	result RestoreResult
 }
@@ -158,20 +158,20 @@ func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
 	if _, err := r.s.node.Database(r.s.node.Context(), r.name); err != nil {
 		return nil, fmt.Errorf("database %q was restored, but is not available on this node yet: %w", r.name, err)
 	}
-	r.s.log.Info("database restored", "db", r.name, "source", r.from.Database, "timeline", r.from.Timeline, "tx", r.from.Transaction, "as_of", r.from.Time)
-	return r.told(), nil
+	r.s.log.Info("database restored", "db", r.name, "source", r.origin.Database, "timeline", r.origin.Timeline, "tx", r.origin.Transaction, "as_of", r.origin.Time)
+	return r.finalResult(), nil
 }
 
 // finish commits FinishRestore, which pauses the restored tasks and makes the database available.
 // The files must already be durable.
 func (r *restoration) finish(ctx context.Context) error {
-	now := r.s.cluster.State()
-	record, err := now.Find(r.name)
+	st := r.s.cluster.State()
+	record, err := st.Find(r.name)
 	if err != nil {
 		return err
 	}
-	cmd := state.FinishRestore{Name: r.name, DatabaseID: r.id, From: r.from, ReplicationFactor: r.request.ReplicationFactor}
-	for _, t := range r.s.node.Tasks(now, record) {
+	cmd := state.FinishRestore{Name: r.name, DatabaseID: r.id, From: r.origin, ReplicationFactor: r.request.ReplicationFactor}
+	for _, t := range r.s.node.Tasks(st, record) {
 		// A server-wide task belongs to this cluster and not to the original database, so it keeps
 		// running.
 		if b, ok := record.Backup(t.Task.Name); ok && b.ServerWide && b.Task() == t.Task.TaskName {
@@ -208,18 +208,18 @@ func (r *restoration) abandon() (finished bool) {
 	return false
 }
 
-func (r *restoration) told() RestoreResult {
-	t, from := r.result, r.from
-	t.DatabaseName, t.DatabaseID, t.Encrypted, t.Files, t.Bytes = r.name, r.id, r.encrypted, r.copied.Files, r.copied.Bytes
-	t.SourceDatabase, t.SourceDatabaseID, t.Timeline, t.Transaction, t.Time = from.Database, from.DatabaseID, from.Timeline, from.Transaction, from.Time
-	t.TasksOff, t.Notes = append([]string{}, t.TasksOff...), append([]string{}, t.Notes...)
-	point := plan.Point{Timeline: from.Timeline, Tx: r.path.Point.Tx, Time: from.Time, FileName: t.LastFileName}
-	t.Message = fmt.Sprintf("Restored %q from %s of database %q. Its tasks are off until you resume them.", r.name, point, cmp.Or(from.Database, "unknown"))
-	return t
+func (r *restoration) finalResult() RestoreResult {
+	result, origin := r.result, r.origin
+	result.DatabaseName, result.DatabaseID, result.Encrypted, result.Files, result.Bytes = r.name, r.id, r.encrypted, r.copied.Files, r.copied.Bytes
+	result.SourceDatabase, result.SourceDatabaseID, result.Timeline, result.Transaction, result.Time = origin.Database, origin.DatabaseID, origin.Timeline, origin.Transaction, origin.Time
+	result.TasksOff, result.Notes = append([]string{}, result.TasksOff...), append([]string{}, result.Notes...)
+	point := plan.Point{Timeline: origin.Timeline, Tx: r.path.Point.Tx, Time: origin.Time, FileName: result.LastFileName}
+	result.Message = fmt.Sprintf("Restored %q from %s of database %q. Its tasks are off until you resume them.", r.name, point, cmp.Or(origin.Database, "unknown"))
+	return result
 }
 
-func (r *restoration) stage(name string) {
+func (r *restoration) reportStage(name string) {
 	r.report(RestoreProgress{Stage: name, Message: name, Progress: r.copied})
 }
 
-func (r *restoration) note(notes ...string) { r.result.Notes = append(r.result.Notes, notes...) }
+func (r *restoration) addNotes(notes ...string) { r.result.Notes = append(r.result.Notes, notes...) }

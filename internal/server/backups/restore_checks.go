@@ -18,7 +18,7 @@ import (
 // prepare finds the backup, and rejects a request that would fail later. It changes neither the
 // cluster state nor any file.
 func (r *restoration) prepare(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{r.checkRequest, r.checkName, r.find, r.chooseKeys, r.checkRoom} {
+	for _, step := range []func(context.Context) error{r.checkRequest, r.checkName, r.find, r.chooseKeys, r.checkDiskSpace} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -27,21 +27,21 @@ func (r *restoration) prepare(ctx context.Context) error {
 }
 
 func (r *restoration) checkRequest(context.Context) error {
-	q := &r.request
+	req := &r.request
 	switch nodes := len(r.s.cluster.State().Nodes); {
-	case q.DatabaseName == "":
+	case req.DatabaseName == "":
 		return restore.Invalidf("DatabaseName is missing: give a name for the new database")
-	case q.DataDirectory != "":
+	case req.DataDirectory != "":
 		return restore.Invalidf("DataDirectory is not supported: all databases are in the server's DataDir")
-	case q.ReplicationFactor < 0 || q.ReplicationFactor > nodes:
-		return restore.Invalidf("ReplicationFactor is %d, but must be between 1 and the number of nodes, %d", q.ReplicationFactor, nodes)
-	case q.EncryptionKey == "":
+	case req.ReplicationFactor < 0 || req.ReplicationFactor > nodes:
+		return restore.Invalidf("ReplicationFactor is %d, but must be between 1 and the number of nodes, %d", req.ReplicationFactor, nodes)
+	case req.EncryptionKey == "":
 		return nil
-	case q.Encrypted != nil && !*q.Encrypted:
+	case req.Encrypted != nil && !*req.Encrypted:
 		return restore.Invalidf("EncryptionKey is the key of the new database, but Encrypted is false: the key of the backup is BackupEncryptionSettings.Key")
 	}
 	r.key = new([archive.KeyBytes]byte)
-	return restore.ParseKey(r.key, q.EncryptionKey, "EncryptionKey")
+	return restore.ParseKey(r.key, req.EncryptionKey, "EncryptionKey")
 }
 
 // checkName checks that the name of the new database is valid and unused. The database's directory
@@ -50,13 +50,13 @@ func (r *restoration) checkName(context.Context) error {
 	if err := state.ValidateName(r.name); err != nil {
 		return err
 	}
-	now := r.s.cluster.State()
-	if _, exists := now.DatabaseID(r.name); exists {
-		taken := &state.DatabaseExistsError{Name: r.name}
-		if _, lives := now.Database(r.name); !lives {
-			taken.Deleting = now.Deleting(r.name)
+	st := r.s.cluster.State()
+	if _, exists := st.DatabaseID(r.name); exists {
+		existsErr := &state.DatabaseExistsError{Name: r.name}
+		if _, active := st.Database(r.name); !active {
+			existsErr.Deleting = st.DeletingNodes(r.name)
 		}
-		return taken
+		return existsErr
 	}
 	dir := r.s.databaseDir(r.name)
 	names, err := r.s.fs.List(dir)
@@ -86,9 +86,9 @@ func (r *restoration) find(ctx context.Context) (err error) {
 	if r.path, err = r.backup.Find(); err != nil {
 		return fmt.Errorf("%s: %w", r.backup.Target.Location(), err)
 	}
-	r.note(r.path.Notes...)
+	r.addNotes(r.path.Notes...)
 	if last := r.path.Last(); r.request.BackupEncryptionSettings.Key != "" && !last.Encrypted && !last.DatabaseEncrypted {
-		r.note("A key was given for the backup, but the backup is not encrypted.")
+		r.addNotes("A key was given for the backup, but the backup is not encrypted.")
 	}
 	if r.request.SkipIndexes {
 		r.path.Indexes = nil
@@ -103,14 +103,14 @@ func (r *restoration) isSnapshot() bool {
 // chooseKeys decides whether the new database is encrypted, and with which key. Data that was
 // encrypted is never written in plaintext unless the request explicitly asks for that.
 func (r *restoration) chooseKeys(ctx context.Context) error {
-	was := len(r.exports) == 0 && r.path.Last().DatabaseEncrypted
+	wasEncrypted := len(r.exports) == 0 && r.path.Last().DatabaseEncrypted
 	if r.isSnapshot() && r.path.Documents.Identity.Encrypted {
-		was, r.sourceKey = true, new([archive.KeyBytes]byte)
+		wasEncrypted, r.sourceKey = true, new([archive.KeyBytes]byte)
 		if err := r.backup.DatabaseKey(r.path, r.sourceKey); err != nil {
 			return err
 		}
 	}
-	if r.encrypted = was || r.key != nil; r.request.Encrypted != nil {
+	if r.encrypted = wasEncrypted || r.key != nil; r.request.Encrypted != nil {
 		r.encrypted = *r.request.Encrypted
 	}
 	if !r.encrypted {
@@ -125,7 +125,7 @@ func (r *restoration) chooseKeys(ctx context.Context) error {
 	case r.key == nil:
 		return restore.Invalidf("without TLS, nodes do not send each other keys: give an EncryptionKey, and store it on the nodes of the other replicas afterwards")
 	default:
-		r.note(fmt.Sprintf(
+		r.addNotes(fmt.Sprintf(
 			"Without TLS, nodes do not send each other keys: store the database's key on the nodes of the other replicas (POST /admin/secrets?name=%s).",
 			r.name,
 		))
@@ -135,25 +135,25 @@ func (r *restoration) chooseKeys(ctx context.Context) error {
 
 // needsConversion reports whether the pages of a snapshot must be rewritten, because their
 // encryption differs from the new database's.
-func (r *restoration) converts() bool {
+func (r *restoration) needsConversion() bool {
 	if r.sourceKey == nil {
 		return r.encrypted
 	}
 	return !r.encrypted || *r.key != *r.sourceKey
 }
 
-func (r *restoration) checkRoom(context.Context) error {
+func (r *restoration) checkDiskSpace(context.Context) error {
 	needed := int64(replica.InitialBytes)
 	for _, e := range r.exports {
 		if e.Full {
 			needed += e.Size
 		}
 	}
-	if r.isSnapshot() && r.converts() {
+	if r.isSnapshot() && r.needsConversion() {
 		r.path.Indexes = nil // the indexes are rebuilt after a conversion
 		needed += r.path.Documents.DataBytes
 	}
-	needed += restore.Room(r.path)
+	needed += restore.RequiredBytes(r.path)
 	if free, known := vfs.FreeBytes(r.s.fs, r.s.databasesDir); known && free < needed {
 		return &storage.DiskFullError{Err: fmt.Errorf(
 			"restoring database %q needs at least %d MiB, and %d MiB are free: %w", r.name, needed>>20, free>>20,

@@ -50,19 +50,19 @@ type DocumentsResult struct {
 	browse.Result
 }
 
-func (q *DocumentsRequest) check() error {
+func (req *DocumentsRequest) check() error {
 	switch {
-	case (len(q.IDs) == 0) == (q.Collection == ""):
+	case (len(req.IDs) == 0) == (req.Collection == ""):
 		return restore.Invalidf("give either Ids, a list of document IDs, or Collection")
-	case len(q.IDs) > browse.IDsMax:
+	case len(req.IDs) > browse.IDsMax:
 		return restore.Invalidf(
 			"Ids has %d entries, but may have %d at most: send several requests, or restore the Collection with OnlyMissing",
-			len(q.IDs), browse.IDsMax,
+			len(req.IDs), browse.IDsMax,
 		)
-	case q.Into == "" && !q.Preview:
+	case req.Into == "" && !req.Preview:
 		return restore.Invalidf("Into is missing: name the database that gets the documents, or set Preview to look at them")
 	}
-	for i, id := range q.IDs {
+	for i, id := range req.IDs {
 		if id == "" {
 			return restore.Invalidf("Ids[%d] is empty", i)
 		}
@@ -81,17 +81,17 @@ type documentsSource struct {
 
 // findDocuments finds the restore point and the destination of a request. It returns the errors
 // that can be detected before any page is fetched. The caller closes the result.
-func (s *Service) findDocuments(ctx context.Context, q *DocumentsRequest) (d *documentsSource, err error) {
-	if err := q.check(); err != nil {
+func (s *Service) findDocuments(ctx context.Context, req *DocumentsRequest) (d *documentsSource, err error) {
+	if err := req.check(); err != nil {
 		return nil, err
 	}
-	d = &documentsSource{DocumentsRequest: q}
-	if q.Into != "" {
-		if d.into, err = s.node.Database(ctx, q.Into); err != nil {
+	d = &documentsSource{DocumentsRequest: req}
+	if req.Into != "" {
+		if d.into, err = s.node.Database(ctx, req.Into); err != nil {
 			return nil, err
 		}
 	}
-	if d.backup, err = s.openBackup(ctx, q.Source, &s.pins); err != nil {
+	if d.backup, err = s.openBackup(ctx, req.Source, &s.pins); err != nil {
 		return nil, err
 	}
 	if err := d.find(); err != nil {
@@ -105,12 +105,12 @@ func (d *documentsSource) find() (err error) {
 	if d.path, err = d.backup.Find(); err != nil {
 		return fmt.Errorf("%s: %w", d.backup.Target.Location(), err)
 	}
-	last, sealedPages := d.path.Last(), d.path.Documents.Identity.Encrypted
-	if (last.DatabaseEncrypted || sealedPages) && !d.Preview && !d.into.Env().Identity().Encrypted {
+	last, pagesEncrypted := d.path.Last(), d.path.Documents.Identity.Encrypted
+	if (last.DatabaseEncrypted || pagesEncrypted) && !d.Preview && !d.into.Env().Identity().Encrypted {
 		return restore.Invalidf("database %q was encrypted, and %q is not: its documents would be stored in clear. Name an encrypted database, "+
 			"or restore the whole backup with Encrypted set to false", last.Database, d.into.Name())
 	}
-	if sealedPages {
+	if pagesEncrypted {
 		d.key = new([archive.KeyBytes]byte)
 		return d.backup.DatabaseKey(d.path, d.key)
 	}
@@ -126,7 +126,7 @@ func (d *documentsSource) close() {
 
 // withDocuments opens the restore point, calls fn with it, and closes it.
 func (s *Service) withDocuments(ctx context.Context, d *documentsSource, fn func(*browse.Backup, DocumentsPoint) error) error {
-	b, done, err := s.openPoint(ctx, d.backup.Target, d.backup.Key, d.path, d.key, d.selection())
+	b, done, err := s.openRestorePoint(ctx, d.backup.Target, d.backup.Key, d.path, d.key, d.selection())
 	if err != nil {
 		return err
 	}
@@ -138,14 +138,14 @@ func (s *Service) withDocuments(ctx context.Context, d *documentsSource, fn func
 	})
 }
 
-func (q *DocumentsRequest) selection() browse.Selection {
-	return browse.Selection{IDs: q.IDs, Collection: q.Collection}
+func (req *DocumentsRequest) selection() browse.Selection {
+	return browse.Selection{IDs: req.IDs, Collection: req.Collection}
 }
 
 // openRestorePoint opens a restore point as a database in a scratch directory. The caller calls
 // done to close and remove it. pagesKey is nil unless the pages of a snapshot are encrypted.
-func (s *Service) openPoint(
-	ctx context.Context, t target.Target, key *archive.Key, p plan.Path, pagesKey *[archive.KeyBytes]byte, only browse.Selection,
+func (s *Service) openRestorePoint(
+	ctx context.Context, t target.Target, key *archive.Key, p plan.Path, pagesKey *[archive.KeyBytes]byte, selection browse.Selection,
 ) (b *browse.Backup, done func(), err error) {
 	random, last := s.node.NewRand(), p.Last()
 	fs, temp := s.backupTemp()
@@ -163,9 +163,9 @@ func (s *Service) openPoint(
 			return nil, nil, err
 		}
 	}
-	if b, err = browse.Open(ctx, browse.Options{Target: t, Key: key, Path: p, Database: o, Only: only}); err != nil {
+	if b, err = browse.Open(ctx, browse.Options{Target: t, Key: key, Path: p, Database: o, Only: selection}); err != nil {
 		o.DestroyKey()
-		return nil, nil, explainKey(err)
+		return nil, nil, explainKeyError(err)
 	}
 	return b, func() {
 		if err := b.Close(); err != nil {
@@ -178,31 +178,31 @@ func (s *Service) openPoint(
 // scratchEncryption returns the encryption options for a scratch database. They use a copy of key
 // or, if key is nil, a random key that is never stored.
 func (s *Service) scratchEncryption(key *[archive.KeyBytes]byte) (*storage.Encryption, error) {
-	own := new([archive.KeyBytes]byte)
+	keyCopy := new([archive.KeyBytes]byte)
 	if key != nil {
-		*own = *key
-	} else if _, err := io.ReadFull(s.random, own[:]); err != nil {
+		*keyCopy = *key
+	} else if _, err := io.ReadFull(s.random, keyCopy[:]); err != nil {
 		return nil, err
 	}
-	sealed, err := secret.Seal(own, s.random, secret.Options{MustLock: s.config.Encryption.MustLock})
-	return &storage.Encryption{Key: sealed, Memory: s.decrypted, Random: s.random}, err
+	sealed, err := secret.Seal(keyCopy, s.random, secret.Options{MustLock: s.config.Encryption.MustLock})
+	return &storage.Encryption{Key: sealed, Memory: s.pageMemory, Random: s.random}, err
 }
 
 // PreviewDocuments calls show with the restore point that req selects and with the database
 // req.Into, which is nil if req names none. It does not check the caller's permissions.
-func (s *Service) PreviewDocuments(ctx context.Context, q DocumentsRequest, show func(backup, current *database.DB, at DocumentsPoint) error) error {
-	d, err := s.findDocuments(ctx, &q)
+func (s *Service) PreviewDocuments(ctx context.Context, req DocumentsRequest, show func(backup, current *database.DB, point DocumentsPoint) error) error {
+	d, err := s.findDocuments(ctx, &req)
 	if err != nil {
 		return err
 	}
 	defer d.close()
-	return s.withDocuments(ctx, d, func(b *browse.Backup, at DocumentsPoint) error { return show(b.DB, d.into, at) })
+	return s.withDocuments(ctx, d, func(b *browse.Backup, point DocumentsPoint) error { return show(b.DB, d.into, point) })
 }
 
 // StartDocumentsRestore starts a server operation that writes documents from a backup into a
 // database, as new versions.
-func (s *Service) StartDocumentsRestore(ctx context.Context, q DocumentsRequest) (operation.ID, error) {
-	d, err := s.findDocuments(ctx, &q)
+func (s *Service) StartDocumentsRestore(ctx context.Context, req DocumentsRequest) (operation.ID, error) {
+	d, err := s.findDocuments(ctx, &req)
 	if err != nil {
 		return 0, err
 	}
@@ -225,8 +225,8 @@ func (s *Service) StartDocumentsRestore(ctx context.Context, q DocumentsRequest)
 func (s *Service) restoreDocuments(ctx context.Context, d *documentsSource, report func(any)) (result DocumentsResult, err error) {
 	var data clusterdata.Data
 	dataErr := d.backup.ClusterData(ctx, d.path, data.Add)
-	err = s.withDocuments(ctx, d, func(b *browse.Backup, at DocumentsPoint) (err error) {
-		result.DocumentsPoint = at
+	err = s.withDocuments(ctx, d, func(b *browse.Backup, point DocumentsPoint) (err error) {
+		result.DocumentsPoint = point
 		if dataErr != nil { // the documents are useful even without the cluster data
 			result.Notes = append(result.Notes, fmt.Sprintf("Some documents may lack their atomic guards: %v.", dataErr))
 		}
@@ -237,7 +237,7 @@ func (s *Service) restoreDocuments(ctx context.Context, d *documentsSource, repo
 				for i, id := range ids {
 					guards[i].ID = id
 				}
-				return values.RestoreGuards(ctx, d.into.Name(), guards, s.executor.InCluster(d.into).Propose)
+				return values.RestoreGuards(ctx, d.into.Name(), guards, s.executor.ClusterAccess(d.into).Propose)
 			},
 			Progress: func(r browse.Result) { report(struct{ Processed, Total int64 }{r.Processed(), r.Total}) },
 		})

@@ -23,7 +23,7 @@ type restoreReads struct {
 
 // enableReads lets ViewRestoring read the documents of a snapshot until the returned function is
 // called. The caller must call it before the backup is released.
-func (r *restoration) offerReads(ctx context.Context) (end func()) {
+func (r *restoration) enableReads(ctx context.Context) (disable func()) {
 	if !r.isSnapshot() { // a logical backup has no index to look up a document by ID
 		return func() {}
 	}
@@ -32,7 +32,7 @@ func (r *restoration) offerReads(ctx context.Context) (end func()) {
 	reads.mu.Lock()
 	defer reads.mu.Unlock()
 	reads.open = func() (*browse.Backup, func(), error) {
-		return r.s.openPoint(ctx, r.backup.Target, r.backup.Key, point, r.sourceKey, browse.Selection{})
+		return r.s.openRestorePoint(ctx, r.backup.Target, r.backup.Key, point, r.sourceKey, browse.Selection{})
 	}
 	return func() {
 		cancel()

@@ -26,22 +26,22 @@ import (
 
 // convertDirName is the subdirectory of a database's directory that holds a snapshot while it is
 // converted to a different encryption.
-const convertedName = "restore"
+const convertDirName = "restore"
 
 // write restores the files of the database and its part of the cluster state. The restore has
 // exclusive access to the database meanwhile, and write closes it before it returns.
 func (r *restoration) write(ctx context.Context) (err error) {
 	defer close(r.running.idle)
 	defer r.release()
-	defer r.offerReads(ctx)()
-	r.stage("Copying")
+	defer r.enableReads(ctx)()
+	r.reportStage("Copying")
 	// Read the cluster data first: it is small, and an error in it should not surface only after
 	// hours of copying.
 	data, err := r.readClusterData(ctx)
 	if err != nil {
 		return err
 	}
-	o, err := r.options(ctx)
+	o, err := r.databaseOptions(ctx)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (r *restoration) write(ctx context.Context) (err error) {
 	}
 	db, err := database.Open(o)
 	if err != nil {
-		return explainKey(err)
+		return explainKeyError(err)
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	if r.isSnapshot() {
@@ -93,7 +93,7 @@ func (r *restoration) readClusterData(ctx context.Context) (data *clusterdata.Da
 
 // databaseOptions stores the chosen key of the new database, if any, and returns the options to
 // open the database.
-func (r *restoration) options(ctx context.Context) (database.Options, error) {
+func (r *restoration) databaseOptions(ctx context.Context) (database.Options, error) {
 	record, err := r.s.cluster.State().Find(r.name)
 	if err != nil {
 		return database.Options{}, err
@@ -108,8 +108,8 @@ func (r *restoration) options(ctx context.Context) (database.Options, error) {
 
 func (r *restoration) copySnapshot(ctx context.Context, o database.Options) error {
 	from := o
-	if r.converts() {
-		from.Dir, from.Encryption = path.Join(o.Dir, convertedName), nil
+	if r.needsConversion() {
+		from.Dir, from.Encryption = path.Join(o.Dir, convertDirName), nil
 	}
 	copied, err := restore.Copy{
 		Target: r.backup.Target, Key: r.backup.Key, FS: o.FS, Dir: from.Dir, DropDamagedIndexes: true,
@@ -119,41 +119,41 @@ func (r *restoration) copySnapshot(ctx context.Context, o database.Options) erro
 		return err
 	}
 	r.setOrigin()
-	r.from.Transaction, r.from.Hash, r.path.Point.Tx, r.copied = uint64(copied.Point.Tx), copied.Point.Hash, copied.Point.Tx, copied.Progress
+	r.origin.Transaction, r.origin.Hash, r.path.Point.Tx, r.copied = uint64(copied.Point.Tx), copied.Point.Hash, copied.Point.Tx, copied.Progress
 	if !copied.Point.Time.IsZero() {
-		r.from.Time = copied.Point.Time
+		r.origin.Time = copied.Point.Time
 	}
-	r.note(copied.Notes...)
-	if r.converts() {
+	r.addNotes(copied.Notes...)
+	if r.needsConversion() {
 		return r.convert(ctx, from, o)
 	}
-	r.stage("Recovering")
+	r.reportStage("Recovering")
 	return database.AdoptIndexes(o)
 }
 
 func (r *restoration) setOrigin() {
 	last := r.path.Last()
-	r.from = state.Origin{Database: last.Database, DatabaseID: last.DatabaseID, Timeline: r.path.Point.Timeline, Time: r.path.Point.Time}
+	r.origin = state.Origin{Database: last.Database, DatabaseID: last.DatabaseID, Timeline: r.path.Point.Timeline, Time: r.path.Point.Time}
 	r.result.Kind, r.result.LastFileName = last.Kind, last.FileName()
 }
 
 // convert copies the snapshot at from into the new database at to, changing its encryption, and
 // then removes the snapshot.
 func (r *restoration) convert(ctx context.Context, from, to database.Options) error {
-	r.stage("Converting")
+	r.reportStage("Converting")
 	if r.sourceKey != nil {
 		key, err := secret.Seal(r.sourceKey, r.s.random, secret.Options{MustLock: r.s.config.Encryption.MustLock})
 		if err != nil {
 			return err
 		}
-		from.Encryption = &storage.Encryption{Key: key, Memory: r.s.decrypted, Random: r.s.random}
+		from.Encryption = &storage.Encryption{Key: key, Memory: r.s.pageMemory, Random: r.s.random}
 		defer from.DestroyKey()
 	}
 	err := database.CopyTo(ctx, from, to, func(p storage.CopyProgress) {
 		r.report(RestoreProgress{Stage: "Converting", Message: fmt.Sprintf("Converting: %d of %d entries", p.Entries, p.Total), Progress: r.copied})
 	})
 	if err != nil {
-		return explainKey(err)
+		return explainKeyError(err)
 	}
 	if err := from.FS.RemoveAll(from.Dir); err != nil {
 		return err
@@ -163,7 +163,7 @@ func (r *restoration) convert(ctx context.Context, from, to database.Options) er
 
 // explainKeyError replaces a *storage.KeyError, which names only a directory, with an error that
 // says which key was wrong. It returns other errors unchanged.
-func explainKey(err error) error {
+func explainKeyError(err error) error {
 	if _, wrong := errors.AsType[*storage.KeyError](err); wrong {
 		return restore.Invalidf("wrong key: the snapshot can only be read with the key of the original database. Give that as BackupEncryptionSettings.Key")
 	}
@@ -173,7 +173,7 @@ func explainKey(err error) error {
 // adoptSnapshot verifies a snapshot after recovery, and records that this replica has the writes of
 // the replica that the snapshot was taken from.
 func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error {
-	r.stage("Checking")
+	r.reportStage("Checking")
 	if err := db.Env().CheckAll(ctx.Err); err != nil {
 		return err
 	}
@@ -184,39 +184,39 @@ func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error 
 	if _, err := changevector.Parse(last.Node + ":1-" + last.ReplicaID); err != nil {
 		return &archive.DamagedError{Name: last.Name(), Damage: archive.Changed, Detail: "it names no valid replica"}
 	}
-	return db.Do(ctx, &inherit{tag: last.Node, replicaID: last.ReplicaID})
+	return db.Do(ctx, &inheritWrites{tag: last.Node, replicaID: last.ReplicaID})
 }
 
 // inheritWrites is a database.Command that records that a database has all writes of the replica
 // whose files it was restored from. A replica stores how much it has received from other replicas,
 // but not from itself. Without this command, the restored replica would treat its own documents as
 // writes that it has not seen, and so would the replicas that it fills.
-type inherit struct{ tag, replicaID string }
+type inheritWrites struct{ tag, replicaID string }
 
 // Run adds the last etag of the original replica to the change vector of known writes.
-func (c *inherit) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (c *inheritWrites) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	last, err := store.LastEtag(tx)
 	if err != nil || last == 0 {
 		return err
 	}
-	made, err := store.Made(tx)
+	written, err := store.AuthoredVector(tx)
 	if err != nil {
 		return err
 	}
-	epochs := made.OfReplica(c.tag, c.replicaID)
-	return store.Learn(tx, epochs.With(c.tag, last, epochs.Latest(c.tag, c.replicaID).DatabaseID))
+	epochs := written.OfReplica(c.tag, c.replicaID)
+	return store.AdvanceKnown(tx, epochs.With(c.tag, last, epochs.Latest(c.tag, c.replicaID).DatabaseID))
 }
 
 // SizeBytes returns 0, because the command carries no data.
-func (c *inherit) SizeBytes() int { return 0 }
+func (c *inheritWrites) SizeBytes() int { return 0 }
 
 // importFiles imports logical backups, or exports, into the empty database.
 func (r *restoration) importFiles(ctx context.Context, db *database.DB, data *clusterdata.Data) error {
-	o := logical.RestoreOptions{SkipIndexes: r.request.SkipIndexes, Note: func(text string) { r.note(text) }}
+	o := logical.RestoreOptions{SkipIndexes: r.request.SkipIndexes, Note: func(text string) { r.addNotes(text) }}
 	if data == nil {
-		o.Cluster = importingCluster{InCluster: r.s.executor.InCluster(db), s: r.s, db: db}
+		o.Cluster = importingCluster{ClusterAccess: r.s.executor.ClusterAccess(db), s: r.s, db: db}
 	} else {
-		compress(db, data.Member("DocumentsCompression"))
+		setCompression(db, data.RecordField("DocumentsCompression"))
 	}
 	files := r.logicalFiles(ctx)
 	var opens []logical.File
@@ -228,7 +228,7 @@ func (r *restoration) importFiles(ctx context.Context, db *database.DB, data *cl
 			if err != nil {
 				return nil, err
 			}
-			return r.counted(from, f.Size), nil
+			return r.withProgress(from, f.Size), nil
 		})
 	}
 	err := logical.Restore(ctx, db, o, opens...)
@@ -238,11 +238,11 @@ func (r *restoration) importFiles(ctx context.Context, db *database.DB, data *cl
 	}
 	f, err := files[failed.File], failed.Err
 	// Read the file again to its end, because only its hash shows whether it is damaged.
-	if again, unread := f.open(); unread == nil {
-		err = restore.Explain(again, err)
-		_ = again.Close() // an error is already being returned
+	if reopened, openErr := f.open(); openErr == nil {
+		err = restore.DrainAndCheck(reopened, err)
+		_ = reopened.Close() // an error is already being returned
 	}
-	if _, named := errors.AsType[*archive.DamagedError](err); named {
+	if _, damaged := errors.AsType[*archive.DamagedError](err); damaged {
 		return err
 	}
 	return fmt.Errorf("backup file %q: %w", f.Name, err)
@@ -258,10 +258,10 @@ type logicalFile struct {
 func (r *restoration) logicalFiles(ctx context.Context) (files []logicalFile) {
 	for _, e := range r.exports {
 		files = append(files, logicalFile{e.Name, e.Size, func() (io.ReadCloser, error) { return r.backup.Target.Get(ctx, e.Name, 0, -1) }})
-		r.from, r.result.Kind, r.result.LastFileName = state.Origin{Database: e.Database, Time: e.Time}, archive.Logical, path.Base(e.Name)
+		r.origin, r.result.Kind, r.result.LastFileName = state.Origin{Database: e.Database, Time: e.Time}, archive.Logical, path.Base(e.Name)
 	}
 	if len(files) > 0 {
-		r.note("These files have no manifest, so their hashes were not verified, and a missing incremental backup may go unnoticed.")
+		r.addNotes("These files have no manifest, so their hashes were not verified, and a missing incremental backup may go unnoticed.")
 		return files
 	}
 	for _, b := range r.path.Backups {
@@ -273,22 +273,22 @@ func (r *restoration) logicalFiles(ctx context.Context) (files []logicalFile) {
 
 // withProgress wraps a file of the given size so that reading it reports the progress of the
 // restore.
-func (r *restoration) counted(file io.ReadCloser, size int64) io.ReadCloser {
-	at := RestoreProgress{Stage: "Importing", Message: "Importing", Progress: r.copied}
+func (r *restoration) withProgress(file io.ReadCloser, size int64) io.ReadCloser {
+	progress := RestoreProgress{Stage: "Importing", Message: "Importing", Progress: r.copied}
 	r.copied.Files++
 	r.copied.Bytes += size
 	end := r.copied.Bytes
 	return target.ReadCloser(func(p []byte) (int, error) {
 		n, err := file.Read(p)
-		at.Bytes = min(at.Bytes+int64(n), end)
-		r.report(at)
+		progress.Bytes = min(progress.Bytes+int64(n), end)
+		r.report(progress)
 		return n, err
 	}, file.Close)
 }
 
 // setCompression makes db compress documents as they are written. An invalid configuration is
 // ignored here, and logged when the database is loaded.
-func compress(db *database.DB, configuration []byte) {
+func setCompression(db *database.DB, configuration []byte) {
 	if policy, err := docstore.ParseCompressionPolicy(configuration); err == nil {
 		db.Store().SetCompressionPolicy(policy)
 	}
@@ -298,7 +298,7 @@ func compress(db *database.DB, configuration []byte) {
 // passes the settings that the rest of the import depends on to the database, because the server
 // does not apply the record to a database that is being restored.
 type importingCluster struct {
-	executor.InCluster
+	executor.ClusterAccess
 	s  *Service
 	db *database.DB
 }
@@ -306,37 +306,37 @@ type importingCluster struct {
 // Propose commits cmd, and then applies the record's compression configuration and analyzers to the
 // database.
 func (c importingCluster) Propose(ctx context.Context, cmd state.Command) error {
-	if err := c.InCluster.Propose(ctx, cmd); err != nil {
+	if err := c.ClusterAccess.Propose(ctx, cmd); err != nil {
 		return err
 	}
 	record, err := c.Record()
 	if err != nil {
 		return err
 	}
-	compress(c.db, record.Field("DocumentsCompression"))
+	setCompression(c.db, record.Field("DocumentsCompression"))
 	// An index that needs an invalid analyzer is skipped with a note.
-	_ = c.db.Indexes().TakeAnalyzers(c.s.cluster.State().Code(record, state.Analyzers))
+	_ = c.db.Indexes().SetAnalyzers(c.s.cluster.State().Code(record, state.Analyzers))
 	return nil
 }
 
 func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, o database.Options, data *clusterdata.Data) error {
 	if data == nil {
-		return clusterdata.GuardDocuments(ctx, r.s.executor.InCluster(db), db)
+		return clusterdata.GuardDocuments(ctx, r.s.executor.ClusterAccess(db), db)
 	}
-	r.stage("Applying cluster data")
-	into := clusterdata.Into{Cluster: r.s.executor.InCluster(db), DB: db, Random: r.s.random, State: r.s.cluster.State(), SkipIndexes: r.request.SkipIndexes}
-	into.OlderNodes = into.State.ClusterVersion() < state.DurabilityVersion && !r.s.cluster.IsAlone()
-	into.Point = clusterdata.Point{BeforeTx: r.path.Point.Tx + 1, Time: r.path.Want.Time}
-	if r.path.Want.Tx != 0 { // Changes after that commit may be the mistake that the user wants to undo.
-		into.Point.BeforeTx = r.path.Point.Tx
+	r.reportStage("Applying cluster data")
+	applyOpts := clusterdata.ApplyOptions{Cluster: r.s.executor.ClusterAccess(db), DB: db, Random: r.s.random, State: r.s.cluster.State(), SkipIndexes: r.request.SkipIndexes}
+	applyOpts.OlderNodes = applyOpts.State.ClusterVersion() < state.DurabilityVersion && !r.s.cluster.IsAlone()
+	applyOpts.Point = clusterdata.Point{BeforeTx: r.path.Point.Tx + 1, Time: r.path.Request.Time}
+	if r.path.Request.Tx != 0 { // Changes after that commit may be the mistake that the user wants to undo.
+		applyOpts.Point.BeforeTx = r.path.Point.Tx
 	}
 	if o.Encryption != nil {
-		into.Keys = func() *crypt.Outside {
+		applyOpts.Keys = func() *crypt.ExternalKeys {
 			defer o.Encryption.Key.Close()
-			return crypt.NewOutside(o.Encryption.Key.Open(), r.id)
+			return crypt.NewExternalKeys(o.Encryption.Key.Open(), r.id)
 		}
 	}
-	notes, err := data.Apply(ctx, into)
-	r.note(notes...)
+	notes, err := data.Apply(ctx, applyOpts)
+	r.addNotes(notes...)
 	return err
 }

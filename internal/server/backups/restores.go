@@ -15,7 +15,7 @@ import (
 // therefore left over from a crash, and the node proposes to delete the database. See ADR 0086.
 
 // restoreRegistry holds the restores that are running on this node, by database ID.
-type restores struct {
+type restoreRegistry struct {
 	mu      sync.Mutex // guards running
 	running map[string]*runningRestore
 }
@@ -30,31 +30,31 @@ type runningRestore struct {
 
 // begin registers a restore. It must be called before the database is proposed to the cluster, so
 // that WatchRestore does not mistake the restore for an interrupted one.
-func (l *restores) begin(id string) *runningRestore {
+func (reg *restoreRegistry) begin(id string) *runningRestore {
 	r := &runningRestore{idle: make(chan struct{}), ended: make(chan struct{})}
 	r.stopped, r.stop = context.WithCancel(context.Background())
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.running == nil {
-		l.running = map[string]*runningRestore{}
+	reg.mu.Lock()
+	defer reg.mu.Unlock()
+	if reg.running == nil {
+		reg.running = map[string]*runningRestore{}
 	}
-	l.running[id] = r
+	reg.running[id] = r
 	return r
 }
 
-func (l *restores) end(id string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	r := l.running[id]
-	delete(l.running, id)
+func (reg *restoreRegistry) end(id string) {
+	reg.mu.Lock()
+	defer reg.mu.Unlock()
+	r := reg.running[id]
+	delete(reg.running, id)
 	r.stop()
 	close(r.ended)
 }
 
-func (l *restores) find(id string) *runningRestore {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.running[id]
+func (reg *restoreRegistry) find(id string) *runningRestore {
+	reg.mu.Lock()
+	defer reg.mu.Unlock()
+	return reg.running[id]
 }
 
 // StopRestore cancels the restore of the database with this ID, if there is one, and returns when
@@ -76,7 +76,7 @@ func (s *Service) WatchRestore(ctx context.Context, record *state.Database) {
 			return
 		}
 	}
-	retry := time.NewTicker(retryEvery)
+	retry := time.NewTicker(retryInterval)
 	defer retry.Stop()
 	for {
 		if d, ok := s.cluster.State().Database(record.Name); !ok || d.ID != record.ID || !d.IsRestoring() {

@@ -48,7 +48,7 @@ type Node interface {
 	// AwaitRemoval waits until a deleted database is gone from this node.
 	AwaitRemoval(ctx context.Context, name string) error
 	// Tasks returns the status of all tasks of a database. It needs no open replica.
-	Tasks(now *state.State, d *state.Database) []job.TaskStatus
+	Tasks(st *state.State, d *state.Database) []job.TaskStatus
 	// NewRand returns a generator that the caller owns.
 	NewRand() *rand.Rand
 	// Context returns a context that ends when the server begins to close.
@@ -91,7 +91,7 @@ type Service struct {
 	fs           vfs.FS
 	databasesDir string
 	keys         *keyring.Keyring
-	decrypted    *secret.Arena
+	pageMemory   *secret.Arena
 	profile      memory.Profile
 	executor     *executor.Executor
 	operations   *operation.Registry
@@ -100,9 +100,9 @@ type Service struct {
 	now          func() time.Time
 	log          *slog.Logger
 
-	backupTurns chan struct{}                   // semaphore with one element for each running backup or drill
+	backupSlots chan struct{}                   // semaphore with one element for each running backup or drill
 	problems    atomic.Pointer[[]peers.Problem] // problems of the backup tasks that this node owns
-	restores    restores
+	restores    restoreRegistry
 	pins        restore.Pins
 }
 
@@ -119,7 +119,7 @@ func New(o Options) *Service {
 		fs:           o.FS,
 		databasesDir: o.DatabasesDir,
 		keys:         o.Keyring,
-		decrypted:    o.PageMemory,
+		pageMemory:   o.PageMemory,
 		profile:      o.Profile,
 		executor:     o.Executor,
 		operations:   o.Operations,
@@ -127,7 +127,7 @@ func New(o Options) *Service {
 		random:       o.Random,
 		now:          o.Now,
 		log:          o.Logger,
-		backupTurns:  make(chan struct{}, max(1, o.Config.Backup.ConcurrentMax)),
+		backupSlots:  make(chan struct{}, max(1, o.Config.Backup.ConcurrentMax)),
 	}
 }
 

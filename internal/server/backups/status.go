@@ -35,59 +35,59 @@ type Task struct {
 
 // SavedStatus returns the status of a database's backups from what this node knows. It never waits,
 // and needs no replica on this node.
-func (s *Service) SavedStatus(now *state.State, d *state.Database) Status {
-	all, rep := Status{Record: d}, s.replicas.Find(d.Name, d.ID)
+func (s *Service) SavedStatus(st *state.State, d *state.Database) Status {
+	status, rep := Status{Record: d}, s.replicas.Find(d.Name, d.ID)
 	var jobs *job.Set
 	if rep != nil {
 		jobs = rep.Jobs
 	}
-	all.Unknown = rep == nil && d.Encrypted && len(d.Backups) > 0
+	status.Unknown = rep == nil && d.Encrypted && len(d.Backups) > 0
 	for _, b := range d.Backups {
-		t := Task{Backup: b, Task: jobs.Status(now, d, b.Task())}
+		t := Task{Backup: b, Task: jobs.Status(st, d, b.Task())}
 		if rep != nil {
 			t.Status, t.Live = rep.backups.Status(b.ID)
 		}
 		if !t.Live {
-			t.Status = schedule.ParseStatus(t.Task.Progress.Position, b.ID).Follow(b, s.now().UTC())
+			t.Status = schedule.ParseStatus(t.Task.Progress.Position, b.ID).Resume(b, s.now().UTC())
 			if r := t.Status.Running; r != nil && (r.Node != t.Task.Owner.Tag || t.Task.Task.Paused) {
 				t.Status.Running = nil
 			}
 			if !d.Disabled { // a disabled database accepts no writes, so none are unprotected
 				hasMoved := t.Status.Node != t.Task.Owner.Tag // the new owner has not saved a status yet
-				t.Status = t.Status.Unattended(s.now(), hasMoved || t.Task.State == job.Stopped || t.Task.State == job.Paused)
+				t.Status = t.Status.Extrapolate(s.now(), hasMoved || t.Task.State == job.Stopped || t.Task.State == job.Paused)
 			}
 		}
-		all.Tasks = append(all.Tasks, t)
+		status.Tasks = append(status.Tasks, t)
 	}
-	s.judge(&all)
-	return all
+	s.summarize(&status)
+	return status
 }
 
 // Status is like SavedStatus, but uses the live status from each owner that responds. The error is
 // a *state.DatabaseMissingError.
 func (s *Service) Status(ctx context.Context, database string) (Status, error) {
-	now := s.taskConfig.SyncedState(ctx)
-	d, err := now.Find(database)
+	st := s.taskConfig.SyncedState(ctx)
+	d, err := st.Find(database)
 	if err != nil {
 		return Status{}, err
 	}
-	all := s.SavedStatus(now, d)
+	status := s.SavedStatus(st, d)
 	ctx, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
 	defer cancel()
-	var asking sync.WaitGroup
-	for i := range all.Tasks {
-		t := &all.Tasks[i]
+	var wg sync.WaitGroup
+	for i := range status.Tasks {
+		t := &status.Tasks[i]
 		if owner := t.Task.Owner.Tag; !t.Live && owner != "" && !t.Task.Task.Paused {
-			asking.Go(func() {
-				if answer, err := s.askOfBackups(ctx, owner, d, backupRequest{Ask: askStatus, TaskID: t.ID}); err == nil && answer.Status != nil {
-					t.Status, t.Live = *answer.Status, true
+			wg.Go(func() {
+				if resp, err := s.sendRequest(ctx, owner, d, backupRequest{Ask: requestStatus, TaskID: t.ID}); err == nil && resp.Status != nil {
+					t.Status, t.Live = *resp.Status, true
 				}
 			})
 		}
 	}
-	asking.Wait()
-	s.judge(&all)
-	return all, nil
+	wg.Wait()
+	s.summarize(&status)
+	return status, nil
 }
 
 // Find returns one of the tasks. The error is a *state.BackupMissingError.
@@ -107,26 +107,26 @@ func (s *Service) LastProven(d *state.Database) time.Time {
 }
 
 // summarize computes HasSchedule, LastProven and Warnings from the tasks.
-func (s *Service) judge(all *Status) {
+func (s *Service) summarize(status *Status) {
 	now, isBusy := s.now(), false
-	all.Warnings = []schedule.Warning{}
+	status.Warnings = []schedule.Warning{}
 	warn := func(kind schedule.WarningKind, id uint64, format string, args ...any) {
-		all.Warnings = append(all.Warnings, schedule.Warning{Kind: kind, TaskID: id, Text: fmt.Sprintf(format, args...)})
+		status.Warnings = append(status.Warnings, schedule.Warning{Kind: kind, TaskID: id, Text: fmt.Sprintf(format, args...)})
 	}
-	for _, t := range all.Tasks {
-		if proven := t.Status.LastProven(); proven.After(all.LastProven) {
-			all.LastProven = proven
+	for _, t := range status.Tasks {
+		if proven := t.Status.LastProven(); proven.After(status.LastProven) {
+			status.LastProven = proven
 		}
 		if t.Task.Task.Paused {
 			continue
 		}
-		all.HasSchedule, isBusy = true, isBusy || t.Status.Running != nil
-		if t.Task.State == job.Stopped && !all.Record.Disabled {
+		status.HasSchedule, isBusy = true, isBusy || t.Status.Running != nil
+		if t.Task.State == job.Stopped && !status.Record.Disabled {
 			warn(schedule.NotRunning, t.ID, "Backup task %q runs nowhere: %s.", t.Name, t.Task.Owner.Why)
 		}
-		all.Warnings = append(all.Warnings, t.Status.Warnings(t.Name, now)...)
+		status.Warnings = append(status.Warnings, t.Status.Warnings(t.Name, now)...)
 	}
-	for _, k := range taskconfig.InactiveTasks(all.Record, state.RecordBackups) {
+	for _, k := range taskconfig.InactiveTasks(status.Record, state.RecordBackups) {
 		if !k.Disabled {
 			warn(
 				schedule.NotRunning, 0,
@@ -138,30 +138,30 @@ func (s *Service) judge(all *Status) {
 	}
 	switch after := s.config.Backup.WarnAfter; {
 	case after == 0:
-	case len(all.Tasks) == 0:
+	case len(status.Tasks) == 0:
 		warn(schedule.NoSchedule, 0, "This database has no backup task.")
-	case !all.HasSchedule:
+	case !status.HasSchedule:
 		warn(schedule.NoSchedule, 0, "All backup tasks of this database are disabled.")
-	case all.Unknown && all.LastProven.IsZero():
-	case all.LastProven.IsZero():
+	case status.Unknown && status.LastProven.IsZero():
+	case status.LastProven.IsZero():
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill yet.")
-	case now.Sub(all.LastProven) > after && (!isBusy || now.Sub(all.LastProven)-after > provingMax):
+	case now.Sub(status.LastProven) > after && (!isBusy || now.Sub(status.LastProven)-after > unprovenGraceMax):
 		// A running backup postpones the warning, because the drill of a weekly backup takes place
 		// just after the week is over.
-		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill since %s.", all.LastProven.UTC().Format(time.DateOnly))
+		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill since %s.", status.LastProven.UTC().Format(time.DateOnly))
 	}
-	schedule.SortWarnings(all.Warnings)
+	schedule.SortWarnings(status.Warnings)
 }
 
 // Unprotected returns for how long the database has had writes that have not reached any target of
 // a continuous backup task. ok is false if the database has no such task.
-func (b *Status) Unprotected() (least time.Duration, ok bool) {
+func (b *Status) Unprotected() (shortest time.Duration, ok bool) {
 	for _, t := range b.Tasks {
 		for _, to := range t.Status.Targets {
-			if to.Continuous && !t.Task.Task.Paused && (!ok || to.UnprotectedFor < least) {
-				least, ok = to.UnprotectedFor, true
+			if to.Continuous && !t.Task.Task.Paused && (!ok || to.UnprotectedFor < shortest) {
+				shortest, ok = to.UnprotectedFor, true
 			}
 		}
 	}
-	return least, ok
+	return shortest, ok
 }

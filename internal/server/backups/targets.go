@@ -48,22 +48,22 @@ func (s *Service) RemoveTempFiles() {
 
 // taskSource returns a target of a backup task, and the key of its files, which is nil if they are
 // not encrypted. kind selects the target by its kind; the empty string selects the first target.
-func (s *Service) taskSource(ctx context.Context, database string, taskID uint64, which string) (target.Destination, *archive.Key, error) {
+func (s *Service) taskSource(ctx context.Context, database string, taskID uint64, kind string) (target.Destination, *archive.Key, error) {
 	d, b, err := s.findBackup(ctx, database, taskconfig.Ref{ID: taskID})
 	if err != nil {
 		return target.Destination{}, nil, err
 	}
-	def, err := s.wholeDefinition(d, b)
+	def, err := s.definitionWithSecrets(d, b)
 	if err != nil {
 		return target.Destination{}, nil, err
 	}
 	for _, to := range destinationsOf(d, b, def) {
-		if which == "" || strings.EqualFold(which, string(to.Kind())) {
+		if kind == "" || strings.EqualFold(kind, string(to.Kind())) {
 			key, err := s.backupKey(d, def)
 			return to, key, err
 		}
 	}
-	return target.Destination{}, nil, target.Invalidf("backup task %q has no enabled target %q: it has %q", b.Name, which, def.TargetKinds())
+	return target.Destination{}, nil, target.Invalidf("backup task %q has no enabled target %q: it has %q", b.Name, kind, def.TargetKinds())
 }
 
 // destinationsOf returns the enabled targets of a backup task. For a server-wide task, each

@@ -22,16 +22,16 @@ var backupProblemNames = map[peers.ProblemKind]string{
 // problemKindOf returns the kind of node problem that corresponds to a backup warning. The monitor
 // of each node turns these problems into events.
 func problemKindOf(kind schedule.WarningKind) peers.ProblemKind {
-	return peers.OfBackups + peers.ProblemKind(kind)
+	return peers.BackupKindPrefix + peers.ProblemKind(kind)
 }
 
 // backupWatcher detects and reports problems with the backups of this node's databases.
 type backupWatcher struct {
-	service  *Service
-	problems map[problemKey]seenProblem
-	lookedAt time.Time // last check for databases without a proven backup
-	toldAt   time.Time
-	unproven []string // sorted names of the databases in the warning at warnedAt
+	service   *Service
+	problems  map[problemKey]seenProblem
+	checkedAt time.Time // last check for databases without a proven backup
+	warnedAt  time.Time
+	unproven  []string // sorted names of the databases in the warning at warnedAt
 }
 
 type problemKey struct {
@@ -40,19 +40,19 @@ type problemKey struct {
 }
 
 type seenProblem struct {
-	text string
-	at   time.Time
+	text     string
+	lastSeen time.Time
 }
 
 // RunWatcher checks the backup tasks of this node for problems once a second, until ctx ends.
 func (s *Service) RunWatcher(ctx context.Context) {
-	w := backupWatcher{service: s, problems: map[problemKey]seenProblem{}, lookedAt: s.now()}
-	ticker := time.NewTicker(watchEvery)
+	w := backupWatcher{service: s, problems: map[problemKey]seenProblem{}, checkedAt: s.now()}
+	ticker := time.NewTicker(watchInterval)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ticker.C:
-			w.look()
+			w.check()
 		case <-ctx.Done():
 			return
 		}
@@ -72,31 +72,31 @@ func (s *Service) Problems() []peers.Problem {
 // empty string for any other kind.
 func (s *Service) ProblemName(kind peers.ProblemKind) string { return backupProblemNames[kind] }
 
-func (w *backupWatcher) look() {
+func (w *backupWatcher) check() {
 	s := w.service
-	decided, now := s.cluster.State(), s.now()
-	if decided.ClusterVersion() >= state.BackupsVersion { // an older cluster cannot have backup tasks
+	st, now := s.cluster.State(), s.now()
+	if st.ClusterVersion() >= state.BackupsVersion { // an older cluster cannot have backup tasks
 		for rep := range s.replicas.All() {
-			if d, ok := decided.Database(rep.Record.Name); ok && d.ID == rep.Record.ID {
-				w.lookAt(decided, d, rep, now)
+			if d, ok := st.Database(rep.Record.Name); ok && d.ID == rep.Record.ID {
+				w.checkDatabase(st, d, rep, now)
 			}
 		}
 		w.publish(now)
 	}
-	if now.Sub(w.lookedAt).Abs() >= unprovenLookEvery {
-		w.lookedAt = now
-		w.tellUnproven(decided, now)
+	if now.Sub(w.checkedAt).Abs() >= unprovenCheckInterval {
+		w.checkedAt = now
+		w.warnUnproven(st, now)
 	}
 }
 
 // checkDatabase releases the journals and tombstones that are retained for tasks that no longer run
 // on this node, and records the warnings of the tasks that do.
-func (w *backupWatcher) lookAt(decided *state.State, d *state.Database, rep *Replica, now time.Time) {
+func (w *backupWatcher) checkDatabase(st *state.State, d *state.Database, rep *Replica, now time.Time) {
 	s := w.service
 	var keep []uint64
 	for _, b := range d.Backups {
 		// A task without an owner may return to this node.
-		if t := d.Task(b.Task()); !t.Paused && cmp.Or(decided.TaskOwner(d, t).Tag, s.cluster.Tag()) == s.cluster.Tag() {
+		if t := d.Task(b.Task()); !t.Paused && cmp.Or(st.TaskOwner(d, t).Tag, s.cluster.Tag()) == s.cluster.Tag() {
 			keep = append(keep, b.ID)
 		}
 		status, isHeld := rep.backups.Status(b.ID)
@@ -108,17 +108,17 @@ func (w *backupWatcher) lookAt(decided *state.State, d *state.Database, rep *Rep
 			if _, known := w.problems[key]; !known {
 				s.log.Warn("backup problem", "db", d.Name, "problem", warning.Kind, "detail", warning.Text)
 			}
-			w.problems[key] = seenProblem{text: warning.Text, at: now}
+			w.problems[key] = seenProblem{text: warning.Text, lastSeen: now}
 		}
 	}
-	rep.backups.Keep(keep)
+	rep.backups.ReleaseExcept(keep)
 }
 
 // publish drops the problems that have ended, and stores the others for Service.Problems.
 func (w *backupWatcher) publish(now time.Time) {
 	var list []peers.Problem
 	for key, p := range w.problems {
-		if over := now.Sub(p.at).Abs(); over > 0 && (key.kind != schedule.Unprotected || over >= backupProblemStays) {
+		if age := now.Sub(p.lastSeen).Abs(); age > 0 && (key.kind != schedule.Unprotected || age >= unprotectedProblemLinger) {
 			w.service.log.Info("backup problem resolved", "db", key.database, "problem", key.kind)
 			delete(w.problems, key)
 			continue
@@ -133,14 +133,14 @@ func (w *backupWatcher) publish(now time.Time) {
 
 // warnUnproven logs a single warning, and records an event, for all databases without a recent
 // proven backup. It does so when a new database is among them, and otherwise once a day.
-func (w *backupWatcher) tellUnproven(decided *state.State, now time.Time) {
+func (w *backupWatcher) warnUnproven(st *state.State, now time.Time) {
 	s := w.service
 	if s.config.Backup.WarnAfter == 0 || s.config.RunInMemory {
 		return
 	}
 	var names []string
-	for d := range decided.Databases() {
-		if s.replicas.Find(d.Name, d.ID) != nil && s.isUnproven(s.SavedStatus(decided, d), now) {
+	for d := range st.Databases() {
+		if s.replicas.Find(d.Name, d.ID) != nil && s.isUnproven(s.SavedStatus(st, d), now) {
 			names = append(names, d.Name)
 		}
 	}
@@ -148,7 +148,7 @@ func (w *backupWatcher) tellUnproven(decided *state.State, now time.Time) {
 		_, known := slices.BinarySearch(w.unproven, name)
 		return !known
 	}
-	if len(names) == 0 || !slices.ContainsFunc(names, isNew) && now.Sub(w.toldAt).Abs() < unprovenTellEvery {
+	if len(names) == 0 || !slices.ContainsFunc(names, isNew) && now.Sub(w.warnedAt).Abs() < unprovenWarnInterval {
 		return
 	}
 	text := strings.Join(names[:min(len(names), unprovenNamesMax)], ", ")
@@ -160,16 +160,16 @@ func (w *backupWatcher) tellUnproven(decided *state.State, now time.Time) {
 		Kind: eventlog.TaskEvent, Severity: eventlog.Warning, Node: s.cluster.Tag(),
 		Text: "Databases without a recent proven backup: " + text,
 	})
-	w.toldAt, w.unproven = now, slices.Sorted(slices.Values(names))
+	w.warnedAt, w.unproven = now, slices.Sorted(slices.Values(names))
 }
 
 // isUnproven reports whether a database should be named in the warning about unproven backups. A
 // new task is given time to make its first backup.
-func (s *Service) isUnproven(all Status, now time.Time) bool {
+func (s *Service) isUnproven(status Status, now time.Time) bool {
 	isNew := func(t Task) bool {
 		return !t.Task.Task.Paused && now.Sub(t.CreatedAt) < s.config.Backup.WarnAfter
 	}
-	return slices.ContainsFunc(all.Warnings, func(w schedule.Warning) bool {
-		return w.Kind == schedule.NoSchedule || w.Kind == schedule.NotProven && !(all.LastProven.IsZero() && slices.ContainsFunc(all.Tasks, isNew))
+	return slices.ContainsFunc(status.Warnings, func(w schedule.Warning) bool {
+		return w.Kind == schedule.NoSchedule || w.Kind == schedule.NotProven && !(status.LastProven.IsZero() && slices.ContainsFunc(status.Tasks, isNew))
 	})
 }

@@ -11,7 +11,7 @@ const (
 
 	// retainedBufferBytesMax is the largest buffer that is kept after the large command that needed
 	// it has been consumed.
-	keepBytesMax = 4 << 20
+	retainedBufferBytesMax = 4 << 20
 
 	// emptyReadsMax is the number of consecutive reads without data or error after which the
 	// underlying reader is considered broken.

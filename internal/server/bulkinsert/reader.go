@@ -17,14 +17,14 @@ type Command struct {
 
 // Reader reads the commands of one stream.
 type Reader struct {
-	in   io.Reader
-	buf  []byte // buf[next:] has been read but not yet consumed
-	next int
-	off  int64 // offset of buf[next] in the stream
-	no   int   // number of the last command returned
-	raw  int64 // unread raw bytes that follow the last command
+	in           io.Reader
+	buf          []byte // buf[next:] has been read but not yet consumed
+	next         int
+	off          int64 // offset of buf[next] in the stream
+	no           int   // number of the last command returned
+	rawRemaining int64 // unread raw bytes that follow the last command
 
-	begun, ended bool
+	started, ended bool
 
 	commandBytesMax int
 }
@@ -35,7 +35,7 @@ func NewReader(in io.Reader) *Reader {
 }
 
 // SetCommandBytesMax limits commands to n bytes, or to CommandBytesMax if that is less.
-func (r *Reader) Bound(n int64) { r.commandBytesMax = int(min(n, CommandBytesMax)) }
+func (r *Reader) SetCommandBytesMax(n int64) { r.commandBytesMax = int(min(n, CommandBytesMax)) }
 
 // Next returns the next command. The comma between commands is optional. Next returns io.EOF as
 // soon as it sees the closing bracket of the stream; it neither waits for nor examines anything
@@ -44,57 +44,57 @@ func (r *Reader) Bound(n int64) { r.commandBytesMax = int(min(n, CommandBytesMax
 // Any other error is a *SyntaxError or comes from the underlying reader. After an error, the Reader
 // must not be read further.
 func (r *Reader) Next() (Command, error) {
-	if err := r.dropRaw(); err != nil {
+	if err := r.discardRaw(); err != nil {
 		return Command{}, err
 	}
 	if r.ended {
 		return Command{}, io.EOF
 	}
 	c, err := r.peek()
-	if err == nil && !r.begun {
+	if err == nil && !r.started {
 		if c != '[' {
-			return Command{}, r.wrong("a bulk insert begins with a bracket: [")
+			return Command{}, r.syntaxError("a bulk insert begins with a bracket: [")
 		}
-		r.begun = true
-		r.use(1)
+		r.started = true
+		r.advance(1)
 		c, err = r.peek()
 	} else if err == nil && c == ',' && r.no > 0 {
-		r.use(1)
+		r.advance(1)
 		if c, err = r.peek(); c == ']' {
-			return Command{}, r.wrong("there must be a command behind a comma")
+			return Command{}, r.syntaxError("there must be a command behind a comma")
 		}
 	}
 	switch {
 	case err != nil:
 		return Command{}, err
 	case c == ']':
-		r.use(1)
+		r.advance(1)
 		r.ended = true
 		return Command{}, io.EOF
 	case c != '{':
-		return Command{}, r.wrong("a command is a JSON object, and begins with a brace: {")
+		return Command{}, r.syntaxError("a command is a JSON object, and begins with a brace: {")
 	}
-	return r.command()
+	return r.readCommand()
 }
 
 // readCommand reads the command that starts at the next byte.
-func (r *Reader) command() (Command, error) {
-	var s scan
-	n := s.end(r.buf[r.next:])
+func (r *Reader) readCommand() (Command, error) {
+	var s scanner
+	n := s.findEnd(r.buf[r.next:])
 	for n == 0 {
 		if s.i >= r.commandBytesMax {
-			err := r.wrong(fmt.Sprintf("a command is larger than %d MiB", r.commandBytesMax>>20))
+			err := r.syntaxError(fmt.Sprintf("a command is larger than %d MiB", r.commandBytesMax>>20))
 			err.tooLarge = true
 			return Command{}, err
 		}
 		if err := r.fill(); err != nil {
 			return Command{}, err
 		}
-		n = s.end(r.buf[r.next:])
+		n = s.findEnd(r.buf[r.next:])
 	}
 	r.no++
 	c := Command{No: r.no, Off: r.off, Text: r.buf[r.next : r.next+n : r.next+n]}
-	r.use(n)
+	r.advance(n)
 	return c, nil
 }
 
@@ -102,7 +102,7 @@ func (r *Reader) command() (Command, error) {
 // follows its command in this way. The reader is valid until the next call to Next, which skips any
 // bytes that were not read.
 func (r *Reader) Raw(n int64) io.Reader {
-	r.raw = n
+	r.rawRemaining = n
 	return (*rawReader)(r)
 }
 
@@ -110,7 +110,7 @@ func (r *Reader) Raw(n int64) io.Reader {
 type rawReader Reader
 
 func (r *rawReader) Read(p []byte) (int, error) {
-	if r.raw == 0 {
+	if r.rawRemaining == 0 {
 		return 0, io.EOF
 	}
 	if len(p) == 0 {
@@ -118,23 +118,23 @@ func (r *rawReader) Read(p []byte) (int, error) {
 	}
 	if r.next == len(r.buf) {
 		err := (*Reader)(r).fill()
-		if _, cut := errors.AsType[*SyntaxError](err); cut {
+		if _, truncated := errors.AsType[*SyntaxError](err); truncated {
 			err = fault.Errorf(fault.Invalid,
 				"the stream ends in the content behind the command, of which %d bytes are missing (is ContentLength right?)",
-				r.raw)
+				r.rawRemaining)
 		}
 		if err != nil {
 			return 0, err
 		}
 	}
-	n := copy(p[:min(int64(len(p)), r.raw)], r.buf[r.next:])
-	(*Reader)(r).use(n)
-	r.raw -= int64(n)
+	n := copy(p[:min(int64(len(p)), r.rawRemaining)], r.buf[r.next:])
+	(*Reader)(r).advance(n)
+	r.rawRemaining -= int64(n)
 	return n, nil
 }
 
-func (r *Reader) dropRaw() error {
-	if r.raw == 0 {
+func (r *Reader) discardRaw() error {
+	if r.rawRemaining == 0 {
 		return nil
 	}
 	_, err := io.Copy(io.Discard, (*rawReader)(r))
@@ -147,7 +147,7 @@ func (r *Reader) peek() (byte, error) {
 		for r.next < len(r.buf) {
 			switch c := r.buf[r.next]; c {
 			case ' ', '\t', '\n', '\r':
-				r.use(1)
+				r.advance(1)
 			default:
 				return c, nil
 			}
@@ -158,7 +158,7 @@ func (r *Reader) peek() (byte, error) {
 	}
 }
 
-func (r *Reader) use(n int) {
+func (r *Reader) advance(n int) {
 	r.next += n
 	r.off += int64(n)
 }
@@ -166,7 +166,7 @@ func (r *Reader) use(n int) {
 // fill appends more input to the buffer. It retries reads that return neither data nor an error,
 // which io.Reader permits.
 func (r *Reader) fill() error {
-	r.makeRoom()
+	r.prepareBuffer()
 	for range emptyReadsMax {
 		n, err := r.in.Read(r.buf[len(r.buf):cap(r.buf)])
 		r.buf = r.buf[:len(r.buf)+n]
@@ -174,7 +174,7 @@ func (r *Reader) fill() error {
 		case n > 0: // the next Read returns the error again, if there was one
 			return nil
 		case errors.Is(err, io.EOF):
-			return r.wrong("the stream ends before its closing bracket: ]")
+			return r.syntaxError("the stream ends before its closing bracket: ]")
 		case err != nil:
 			return err
 		}
@@ -185,10 +185,10 @@ func (r *Reader) fill() error {
 // prepareBuffer makes enough space in the buffer for a large read, by compacting or growing it. It
 // moves the unconsumed bytes only when the cost is amortized by the bytes consumed before them or
 // by the space gained after them, so each byte of a long command is copied only a few times.
-func (r *Reader) makeRoom() {
+func (r *Reader) prepareBuffer() {
 	rest := r.buf[r.next:]
 	switch {
-	case len(rest) <= bufferBytes/2 && cap(r.buf) > keepBytesMax: // release the buffer of a very large command
+	case len(rest) <= bufferBytes/2 && cap(r.buf) > retainedBufferBytesMax: // release the buffer of a very large command
 		r.buf = append(make([]byte, 0, bufferBytes), rest...)
 	case len(rest) == 0 || cap(r.buf)-len(r.buf) < bufferBytes/4 && len(rest) <= cap(r.buf)/2:
 		r.buf = r.buf[:copy(r.buf[:cap(r.buf)], rest)]
@@ -200,6 +200,6 @@ func (r *Reader) makeRoom() {
 	r.next = 0
 }
 
-func (r *Reader) wrong(msg string) *SyntaxError {
+func (r *Reader) syntaxError(msg string) *SyntaxError {
 	return &SyntaxError{No: r.no + 1, Off: r.off, Msg: msg}
 }

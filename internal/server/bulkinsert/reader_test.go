@@ -17,10 +17,10 @@ import (
 
 // splitResult is the result of reading a stream: each command followed by its raw bytes, the
 // commands' offsets, and how the stream ended.
-type pieces struct {
-	Texts []string
-	Offs  []int64
-	Whole bool // whether the closing bracket was seen
+type splitResult struct {
+	Texts    []string
+	Offs     []int64
+	Complete bool // whether the closing bracket was seen
 }
 
 // rawBytes returns how many raw bytes follow a command in these tests: the number after "raw":, of
@@ -38,14 +38,14 @@ func rawBytes(text string) int {
 
 // split reads a whole stream. It fails the test if Next returns an error other than io.EOF or a
 // *SyntaxError.
-func split(t *testing.T, in io.Reader) pieces {
+func split(t *testing.T, in io.Reader) splitResult {
 	t.Helper()
-	var p pieces
+	var p splitResult
 	r := bulkinsert.NewReader(in)
 	for {
 		c, err := r.Next()
 		if errors.Is(err, io.EOF) {
-			p.Whole = true
+			p.Complete = true
 			return p
 		}
 		if err != nil {
@@ -69,7 +69,7 @@ func split(t *testing.T, in io.Reader) pieces {
 
 // naiveSplit is the reference implementation of split. It has the whole stream in memory, and scans
 // it byte by byte.
-func naive(stream string) (p pieces) {
+func naiveSplit(stream string) (p splitResult) {
 	i := 0
 	space := func() {
 		for i < len(stream) && strings.IndexByte(" \t\r\n", stream[i]) >= 0 {
@@ -84,7 +84,7 @@ func naive(stream string) (p pieces) {
 	for {
 		space()
 		if at(']') {
-			p.Whole = true
+			p.Complete = true
 			return p
 		}
 		if at(',') && len(p.Texts) > 0 {
@@ -139,7 +139,7 @@ func FuzzReader_AgreesWithNaive(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, stream string) {
-		want := naive(stream)
+		want := naiveSplit(stream)
 		if diff := cmp.Diff(want, split(t, strings.NewReader(stream))); diff != "" {
 			t.Errorf("%q: -naive +got:\n%s", stream, diff)
 		}
@@ -149,7 +149,7 @@ func FuzzReader_AgreesWithNaive(f *testing.F) {
 	})
 }
 
-func TestReader_ErrorsTellWhere(t *testing.T) {
+func TestReader_ErrorsReportPosition(t *testing.T) {
 	f := func(stream, want string) {
 		t.Helper()
 		r := bulkinsert.NewReader(strings.NewReader(stream))
@@ -169,15 +169,15 @@ func TestReader_ErrorsTellWhere(t *testing.T) {
 
 // The reader must not read past the closing bracket, because a client may wait for the response
 // before it ends its request.
-func TestReader_DoesNotWaitBehindTheEnd(t *testing.T) {
+func TestReader_StopsAtClosingBracket(t *testing.T) {
 	in := io.MultiReader(strings.NewReader(`[{}]`), iotest.ErrReader(errors.New("read past the end")))
-	if p := split(t, in); !p.Whole {
+	if p := split(t, in); !p.Complete {
 		t.Errorf("got %+v", p)
 	}
 }
 
 // Errors of the underlying reader are returned unchanged.
-func TestReader_PassesErrorsOn(t *testing.T) {
+func TestReader_PropagatesReadErrors(t *testing.T) {
 	broken := errors.New("broken")
 	r := bulkinsert.NewReader(io.MultiReader(strings.NewReader(`[{}`), iotest.ErrReader(broken)))
 	if _, err := r.Next(); err != nil {
@@ -203,8 +203,8 @@ func TestReader_LongCommands(t *testing.T) {
 	}
 	stream.WriteString("]")
 	p := split(t, &slowReader{in: &stream})
-	if !p.Whole || !cmp.Equal(p.Texts, want) {
-		t.Errorf("%d commands, whole: %v", len(p.Texts), p.Whole)
+	if !p.Complete || !cmp.Equal(p.Texts, want) {
+		t.Errorf("%d commands, whole: %v", len(p.Texts), p.Complete)
 	}
 }
 

@@ -7,22 +7,22 @@ import (
 
 // scanner finds the end of a JSON object. It resumes where it stopped when more input arrives, so
 // it scans each byte only once.
-type scan struct {
-	i       int  // index of the next byte to scan
-	depth   int  // number of open brackets and braces
-	quoted  bool // whether the scanner is inside a string
-	escaped bool // whether the previous byte started an escape sequence in that string
+type scanner struct {
+	i        int  // index of the next byte to scan
+	depth    int  // number of open brackets and braces
+	inString bool // whether the scanner is inside a string
+	escaped  bool // whether the previous byte started an escape sequence in that string
 }
 
 // findEnd returns the length of the object at the start of text, or 0 if text ends before the
 // object does.
-func (s *scan) end(text []byte) int {
+func (s *scanner) findEnd(text []byte) int {
 	for s.i < len(text) {
-		if !s.escaped && s.words(text) {
+		if !s.escaped && s.scanWords(text) {
 			return s.i
 		}
 		for stop := min(s.i+8, len(text)); s.i < stop; {
-			if s.i++; s.take(text[s.i-1]) {
+			if s.i++; s.scanByte(text[s.i-1]) {
 				return s.i
 			}
 		}
@@ -31,13 +31,13 @@ func (s *scan) end(text []byte) int {
 }
 
 // scanByte processes one byte, and reports whether it ends the object.
-func (s *scan) take(c byte) bool {
+func (s *scanner) scanByte(c byte) bool {
 	switch {
 	case s.escaped:
 		s.escaped = false
 	case c == '"':
-		s.quoted = !s.quoted
-	case s.quoted:
+		s.inString = !s.inString
+	case s.inString:
 		s.escaped = c == '\\'
 	case c == '{' || c == '[':
 		s.depth++
@@ -57,20 +57,20 @@ const ones = 0x0101_0101_0101_0101
 // A byte is inside a string if an odd number of quotes precedes it (Langdale and Lemire, "Parsing
 // Gigabytes of JSON per Second", 2019). Multiplying the quote mask by ones computes that prefix
 // count for all eight bytes at once.
-func (s *scan) words(text []byte) (ended bool) {
-	i, before := s.i, uint64(0) // carry equals ones if the word starts inside a string
-	if s.quoted {
-		before = ones
+func (s *scanner) scanWords(text []byte) (ended bool) {
+	i, carry := s.i, uint64(0) // carry equals ones if the word starts inside a string
+	if s.inString {
+		carry = ones
 	}
 	for ; i+8 <= len(text); i += 8 {
 		word := binary.LittleEndian.Uint64(text[i:])
-		if bytesOf(word, '\\') != 0 {
+		if matchBytes(word, '\\') != 0 {
 			break
 		}
-		inside := bytesOf(word, '"')*ones&ones ^ before
+		inside := matchBytes(word, '"')*ones&ones ^ carry
 		word |= ('{' - '[') * ones // map square brackets to braces
-		opening := bytesOf(word, '{')
-		for brackets := (opening | bytesOf(word, '}')) &^ inside; brackets != 0; brackets &= brackets - 1 {
+		opening := matchBytes(word, '{')
+		for brackets := (opening | matchBytes(word, '}')) &^ inside; brackets != 0; brackets &= brackets - 1 {
 			if brackets&-brackets&opening != 0 {
 				s.depth++
 			} else if s.depth--; s.depth == 0 {
@@ -78,14 +78,14 @@ func (s *scan) words(text []byte) (ended bool) {
 				return true
 			}
 		}
-		before = inside >> 56 * ones
+		carry = inside >> 56 * ones
 	}
-	s.i, s.quoted = i, before != 0
+	s.i, s.inString = i, carry != 0
 	return false
 }
 
 // matchBytes returns a mask in which the lowest bit of a byte is set if that byte of word equals c.
-func bytesOf(word uint64, c byte) uint64 {
+func matchBytes(word uint64, c byte) uint64 {
 	const low = 0x7f * ones
 	x := word ^ uint64(c)*ones
 	return ^(x&low + low | x) >> 7 & ones

@@ -68,7 +68,7 @@ func (p *Pair) SignSuccessor(next *x509.Certificate) (*x509.Certificate, error) 
 
 // NewForJoin returns a new key with a self-signed certificate, which a node presents until it has
 // joined a cluster.
-func NewStranger(now time.Time) (*Pair, error) {
+func NewForJoin(now time.Time) (*Pair, error) {
 	return NewSelfSigned("Rookery node that is joining", now, now.Add(NodeLifetime))
 }
 

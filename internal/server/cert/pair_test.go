@@ -18,14 +18,14 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func TestParsePair_FilesAsPeopleHaveThem(t *testing.T) {
+func TestParsePair_HandlesRealWorldFiles(t *testing.T) {
 	now := time.Now()
 	ca := must(cert.NewAuthority(now))
 	ada := must(ca.IssueClient("Ada", must(cert.NewKey()), now, now.Add(time.Hour)))
-	f := func(data []byte, password string, want *mistake.Mistake) {
+	f := func(data []byte, password string, want *mistake.Descriptor) {
 		t.Helper()
 		p, err := cert.ParsePair(data, password, "the file")
-		if e, ok := errors.AsType[*mistake.Error](err); ok && e.Mistake == want {
+		if e, ok := errors.AsType[*mistake.Error](err); ok && e.Descriptor == want {
 			return
 		}
 		if err != nil || want != nil || !p.Leaf.Equal(ada.Leaf) || len(p.Issuers) != 1 || !p.Issuers[0].Equal(ca.Leaf) {

@@ -19,8 +19,8 @@ import (
 type Guards struct {
 	Index uint64 // Raft index at which the guards were read
 
-	id string            // ID of the database's cluster-wide transactions in change vectors
-	of map[string]uint64 // Raft index of each existing guard, by the guard's key
+	clusterTxID string            // ID of the database's cluster-wide transactions in change vectors
+	indexByKey  map[string]uint64 // Raft index of each existing guard, by the guard's key
 
 	restored   map[string]bool // keys of the guards that values.RestoreGuards has written
 	epochStart uint64          // entries before this index may have been lost in a recovery of the cluster
@@ -36,7 +36,7 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 	if err := s.checkComplete(d); err != nil {
 		return Guards{}, err
 	}
-	g := Guards{id: d.Topology.ClusterTransactionID, of: make(map[string]uint64, len(ids))}
+	g := Guards{clusterTxID: d.Topology.ClusterTransactionID, indexByKey: make(map[string]uint64, len(ids))}
 	g.restored, g.epochStart = map[string]bool{}, state.EpochStart(s.cluster.State().Index)
 	err := s.cluster.ViewValues(name, func(v *values.View) error {
 		var err error
@@ -52,7 +52,7 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 				return err
 			}
 			if ok {
-				g.of[values.GuardKey(id)] = value.Index
+				g.indexByKey[values.GuardKey(id)] = value.Index
 				g.restored[values.GuardKey(id)] = value.IsRestoredGuard()
 			}
 		}
@@ -66,8 +66,8 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 // It differs if the guard was restored, or if a user has changed or removed it directly.
 func (g *Guards) Vector(id, changeVector string) string {
 	v, err := changevector.Parse(changeVector)
-	guard := int64(g.of[values.GuardKey(id)])
-	written := v.Etag(docstore.DecisionTag, g.id)
+	guard := int64(g.indexByKey[values.GuardKey(id)])
+	written := v.Etag(docstore.ClusterTxTag, g.clusterTxID)
 	// In the last case, the document was written after the guard was read.
 	if err != nil || written == guard || written > int64(g.Index) {
 		return changeVector
@@ -76,19 +76,21 @@ func (g *Guards) Vector(id, changeVector string) string {
 		return changeVector
 	}
 	if guard != 0 {
-		return v.With(docstore.DecisionTag, guard, g.id).String()
+		return v.With(docstore.ClusterTxTag, guard, g.clusterTxID).String()
 	}
-	return slices.DeleteFunc(v, func(e changevector.Entry) bool { return e.Tag == docstore.DecisionTag && e.DatabaseID == g.id }).String()
+	return slices.DeleteFunc(v, func(e changevector.Entry) bool {
+		return e.Tag == docstore.ClusterTxTag && e.DatabaseID == g.clusterTxID
+	}).String()
 }
 
 // ForMissing returns the guard that remains for a missing document, and a change vector with which
 // the document can be created again. ok is false if there is no guard.
-func (g *Guards) OfMissing(id string) (index uint64, changeVector string, ok bool) {
-	index, ok = g.of[values.GuardKey(id)]
+func (g *Guards) ForMissing(id string) (index uint64, changeVector string, ok bool) {
+	index, ok = g.indexByKey[values.GuardKey(id)]
 	if !ok {
 		return 0, "", false
 	}
-	return index, changevector.Vector{}.With(docstore.DecisionTag, int64(index), g.id).String(), true
+	return index, changevector.Vector{}.With(docstore.ClusterTxTag, int64(index), g.clusterTxID).String(), true
 }
 
 // setGuards sets the guard that each document write in cmd expects, based on the change vectors in
@@ -97,7 +99,7 @@ func (g *Guards) OfMissing(id string) (index uint64, changeVector string, ok boo
 //
 // This check runs on this node before the transaction is committed. An ordinary write that happens
 // between the check and the commit is overwritten.
-func (s *Service) guard(ctx context.Context, cmd *values.Transaction, seen []string) error {
+func (s *Service) setGuards(ctx context.Context, cmd *values.Transaction, seen []string) error {
 	if cmd.Unguarded || len(cmd.Documents) == 0 {
 		return nil
 	}
@@ -123,7 +125,7 @@ func (s *Service) guard(ctx context.Context, cmd *values.Transaction, seen []str
 			return err
 		}
 		// Another transaction may write the documents meanwhile, so they are read again afterwards.
-		if err := values.RestoreGuards(ctx, cmd.Name, missing, s.executor.InCluster(db).Propose); err != nil {
+		if err := values.RestoreGuards(ctx, cmd.Name, missing, s.executor.ClusterAccess(db).Propose); err != nil {
 			return err
 		}
 	}
@@ -162,7 +164,7 @@ func (g *Guards) setConditions(
 		if err != nil {
 			return nil, err
 		}
-		guard := g.of[values.GuardKey(w.ID)]
+		guard := g.indexByKey[values.GuardKey(w.ID)]
 		w.Guard = 0
 		switch {
 		case seen[i] == "" && w.Document == nil:
@@ -170,7 +172,7 @@ func (g *Guards) setConditions(
 		case g.isOutdated(w.ID, stored.vector) && (stored.exists || guard != 0):
 			missing = append(missing, values.MissingGuard{ID: w.ID, Index: guard})
 		case seen[i] != "":
-			if w.Guard, err = g.expected(w.ID, seen[i], stored); err != nil {
+			if w.Guard, err = g.expectedGuard(w.ID, seen[i], stored); err != nil {
 				return nil, err
 			}
 		case !stored.exists && g.indexIn(stored.vector) <= g.Index:
@@ -186,7 +188,7 @@ func (g *Guards) setConditions(
 // log, so that the document's guard does not reflect it. That happens if the documents come from
 // another database, or if replication delivered a transaction that a recovery then lost.
 func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
-	guard, written := g.of[values.GuardKey(id)], g.indexIn(v)
+	guard, written := g.indexByKey[values.GuardKey(id)], g.indexIn(v)
 	if written == 0 {
 		return guard == 0 && g.isInherited(v)
 	}
@@ -195,21 +197,21 @@ func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
 
 // indexIn returns the index of this database's last transaction in v, or 0 if there is none.
 func (g *Guards) indexIn(v changevector.Vector) uint64 {
-	return uint64(v.Etag(docstore.DecisionTag, g.id))
+	return uint64(v.Etag(docstore.ClusterTxTag, g.clusterTxID))
 }
 
 // isInherited reports whether v has an entry for a cluster-wide transaction of a database that this
 // one was restored from.
 func (g *Guards) isInherited(v changevector.Vector) bool {
 	return slices.ContainsFunc(v, func(e changevector.Entry) bool {
-		return e.Tag == docstore.DecisionTag && e.DatabaseID != g.id
+		return e.Tag == docstore.ClusterTxTag && e.DatabaseID != g.clusterTxID
 	})
 }
 
 // expectedGuard returns the guard that corresponds to seen, the change vector with which the caller
 // loaded a document. It returns a *StaleDocumentError if the document has changed in a way that the
 // guard would not reveal.
-func (g *Guards) expected(id, seen string, stored storedVersion) (uint64, error) {
+func (g *Guards) expectedGuard(id, seen string, stored storedVersion) (uint64, error) {
 	stale := &StaleDocumentError{ID: id, Seen: seen}
 	known, err := changevector.Parse(seen)
 	if stored.exists {
@@ -219,7 +221,7 @@ func (g *Guards) expected(id, seen string, stored storedVersion) (uint64, error)
 		return 0, stale // Clients can send any string, and an invalid change vector matches no document.
 	}
 	index := g.indexIn(known)
-	order := changevector.Compare(g.ordinary(stored.vector), g.ordinary(known))
+	order := changevector.Compare(g.withoutClusterTx(stored.vector), g.withoutClusterTx(known))
 	if !stored.exists {
 		// A transaction that deletes a document also removes its guard. If the caller expects no
 		// guard either, comparing guards cannot detect the delete. Only the tombstone reveals it
@@ -236,16 +238,16 @@ func (g *Guards) expected(id, seen string, stored storedVersion) (uint64, error)
 	}
 	// Queries and ordinary loads return the stored change vector, which lacks a restored guard.
 	key := values.GuardKey(id)
-	if g.restored[key] && index == g.indexIn(stored.vector) && index < g.of[key] {
-		return g.of[key], nil
+	if g.restored[key] && index == g.indexIn(stored.vector) && index < g.indexByKey[key] {
+		return g.indexByKey[key], nil
 	}
 	return index, nil
 }
 
 // withoutClusterTx returns a copy of v without the entries of this database's cluster-wide
 // transactions.
-func (g *Guards) ordinary(v changevector.Vector) changevector.Vector {
+func (g *Guards) withoutClusterTx(v changevector.Vector) changevector.Vector {
 	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool {
-		return e.DatabaseID == g.id && (e.Tag == docstore.DecisionTag || e.Tag == docstore.OrderTag)
+		return e.DatabaseID == g.clusterTxID && (e.Tag == docstore.ClusterTxTag || e.Tag == docstore.OrderTag)
 	})
 }

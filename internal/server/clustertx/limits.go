@@ -6,10 +6,10 @@ const (
 	// applyInterval is how often the node checks for stored cluster-wide transactions. It applies
 	// the ones that no request is waiting for, and confirms the applied ones, so that the cluster
 	// can delete them.
-	transactionsLookEvery = 2 * time.Second
+	applyInterval = 2 * time.Second
 
 	// applyBatchBytesMax and applyBatchTransactionsMax limit the total size and the number of
 	// cluster-wide transactions that are applied in one batch.
-	transactionsBytes = 8 << 20
-	transactionsMax   = 1024
+	applyBatchBytesMax        = 8 << 20
+	applyBatchTransactionsMax = 1024
 )

@@ -64,11 +64,11 @@ type Replica struct {
 	*replica.Replica
 	service *Service
 
-	writing chan struct{} // holds an element while transactions are being applied
-	written atomic.Uint64 // the database has at least all transactions up to this Raft index
+	applyLock    chan struct{} // holds an element while transactions are being applied
+	appliedIndex atomic.Uint64 // the database has at least all transactions up to this Raft index
 }
 
 // NewReplica returns the service's state for a replica that was just opened.
 func (s *Service) NewReplica(r *replica.Replica) *Replica {
-	return &Replica{Replica: r, service: s, writing: make(chan struct{}, 1)}
+	return &Replica{Replica: r, service: s, applyLock: make(chan struct{}, 1)}
 }

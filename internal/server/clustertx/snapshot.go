@@ -25,11 +25,11 @@ type Snapshot struct {
 // View performs a linearizable read of the documents with the given IDs. It calls read once, with a
 // snapshot that has every cluster-wide transaction committed before the call, and in which these
 // documents show each transaction either completely or not at all. holding has the same meaning as
-// in database.DB.ViewBy.
+// in database.DB.ViewHeld.
 //
 // View returns the errors of cluster.Cluster.Barrier, Node.Database and read, or an
 // *IncompleteReplicaError.
-func (s *Service) View(ctx context.Context, name string, ids []string, holding *database.Holding, read func(Snapshot) error) error {
+func (s *Service) View(ctx context.Context, name string, ids []string, holding *database.SnapshotHold, read func(Snapshot) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	// Replication can deliver a document ahead of the Raft log, without the rest of its
@@ -52,7 +52,7 @@ func (s *Service) View(ctx context.Context, name string, ids []string, holding *
 			return err
 		}
 		var ahead uint64
-		err = db.ViewBy(holding, "", func(tx *storage.ReadTx) (err error) {
+		err = db.ViewHeld(holding, "", func(tx *storage.ReadTx) (err error) {
 			v := Snapshot{DB: db, Tx: tx, Guards: guards}
 			if ahead, err = v.aheadOfLog(ids); err != nil || ahead > awaited {
 				return err
@@ -73,7 +73,7 @@ func (v *Snapshot) aheadOfLog(ids []string) (ahead uint64, err error) {
 		return 0, nil
 	}
 	store := v.DB.Store().Documents()
-	applied, err := store.LastDecision(v.Tx, v.Guards.id)
+	applied, err := store.LastClusterTx(v.Tx, v.Guards.clusterTxID)
 	if err != nil {
 		return 0, err
 	}
@@ -85,7 +85,7 @@ func (v *Snapshot) aheadOfLog(ids []string) (ahead uint64, err error) {
 		if index > max(uint64(applied), v.Guards.Index) {
 			ahead = max(ahead, index)
 		}
-		v.Tx.Forget()
+		v.Tx.ReleasePages()
 	}
 	return ahead, nil
 }
@@ -110,7 +110,7 @@ func (g *Guards) writtenAt(tx *storage.ReadTx, store *docstore.Store, id string)
 		return 0, err
 	}
 	v, err := changevector.Parse(vector)
-	return uint64(v.Etag(docstore.DecisionTag, g.id)), err
+	return uint64(v.Etag(docstore.ClusterTxTag, g.clusterTxID)), err
 }
 
 // checkComplete returns an error if this node's replica is still being filled, or is leaving. Such
@@ -121,7 +121,7 @@ func (s *Service) checkComplete(d *state.Database) error {
 		return &IncompleteReplicaError{Name: d.Name, Tag: tag}
 	}
 	// A leaving replica stays open briefly, and may never have been filled completely.
-	if _, leaves := d.Topology.Leaves(s.cluster.Tag()); leaves {
+	if _, leaving := d.Topology.LeavingReplica(s.cluster.Tag()); leaving {
 		return &replica.ElsewhereError{Name: d.Name, Nodes: d.Topology.Members}
 	}
 	return nil

@@ -37,10 +37,10 @@ func (s *Service) Transact(
 	defer cancel()
 	err := s.checkLogIsCurrent(ctx, &cmd)
 	if err == nil {
-		err = s.guard(ctx, &cmd, seen)
+		err = s.setGuards(ctx, &cmd, seen)
 	}
 	if err != nil {
-		if err := s.unlessRepeated(ctx, requestID, err); err != nil {
+		if err := s.rejectUnlessRetry(ctx, requestID, err); err != nil {
 			return cluster.Result{}, nil, err
 		}
 	}
@@ -81,16 +81,16 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 	if err != nil {
 		return err
 	}
-	guards := Guards{id: d.Topology.ClusterTransactionID}
+	guards := Guards{clusterTxID: d.Topology.ClusterTransactionID}
 	var newest uint64
 	err = db.View(func(tx *storage.ReadTx) error {
-		last, err := db.Store().LastDecision(tx, guards.id)
+		last, err := db.Store().LastClusterTx(tx, guards.clusterTxID)
 		newest = uint64(last)
 		for i := 0; err == nil && i < len(cmd.Documents); i++ {
 			var index uint64
 			index, err = guards.writtenAt(tx, db.Store().Documents(), cmd.Documents[i].ID)
 			newest = max(newest, index)
-			tx.Forget()
+			tx.ReleasePages()
 		}
 		return err
 	})
@@ -128,23 +128,23 @@ func recordBases(db *database.DB, writes []values.DocumentWrite, seen []string) 
 // rejectUnlessRetry returns rejection, this node's reason not to propose a transaction. It returns
 // nil if the cluster already has a result for requestID: a retry gets the original result, whatever
 // has happened to the documents since.
-func (s *Service) unlessRepeated(ctx context.Context, requestID string, refusal error) error {
-	if _, stale := errors.AsType[*StaleDocumentError](refusal); stale && requestID != "" && !s.cluster.KnowsRequest(requestID) {
+func (s *Service) rejectUnlessRetry(ctx context.Context, requestID string, rejection error) error {
+	if _, stale := errors.AsType[*StaleDocumentError](rejection); stale && requestID != "" && !s.cluster.HasRequestResult(requestID) {
 		if err := s.cluster.Barrier(ctx); err != nil { // replicated documents can arrive before their log entry
 			return err
 		}
 	}
-	if s.cluster.KnowsRequest(requestID) {
+	if s.cluster.HasRequestResult(requestID) {
 		return nil
 	}
-	return refusal
+	return rejection
 }
 
 // DatabaseAt returns an open database once it has the documents of all cluster-wide transactions up
 // to a log index.
 func (s *Service) DatabaseAt(ctx context.Context, name string, index uint64) (*database.DB, error) {
 	rep, err := s.replicas.Await(ctx, name)
-	if err == nil && rep.written.Load() < index {
+	if err == nil && rep.appliedIndex.Load() < index {
 		err = rep.ApplyUpTo(ctx, index)
 	}
 	if err != nil {
@@ -166,16 +166,16 @@ func (rep *Replica) CatchUp(ctx context.Context) {
 func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 	s := rep.service
 	select {
-	case rep.writing <- struct{}{}:
-		defer func() { <-rep.writing }()
+	case rep.applyLock <- struct{}{}:
+		defer func() { <-rep.applyLock }()
 	case <-ctx.Done():
 		return fmt.Errorf("wait for the cluster-wide transactions of database %q: %w", rep.Record.Name, ctx.Err())
 	}
 	if err := s.cluster.WaitIndex(ctx, index); err != nil {
 		return err
 	}
-	for rep.written.Load() < index {
-		now := s.cluster.State().Index // all transactions up to this index are readable
+	for rep.appliedIndex.Load() < index {
+		appliedIndex := s.cluster.State().Index // all transactions up to this index are readable
 		batch, more, err := rep.nextTransactions(s.cluster)
 		if err == nil && len(batch.Commands) > 0 {
 			err = rep.DB.Do(ctx, batch)
@@ -184,7 +184,7 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 			return err
 		}
 		if !more {
-			rep.written.Store(now)
+			rep.appliedIndex.Store(appliedIndex)
 		}
 	}
 	return nil
@@ -193,7 +193,7 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 // nextTransactions returns the next batch of transactions that the database has not applied, and
 // reports whether more may follow.
 func (rep *Replica) nextTransactions(c *cluster.Cluster) (batch *database.Batch, more bool, err error) {
-	last, err := rep.DB.LastDecision(rep.Record.Topology.ClusterTransactionID)
+	last, err := rep.DB.LastClusterTx(rep.Record.Topology.ClusterTransactionID)
 	if err != nil {
 		return nil, false, err
 	}
@@ -204,12 +204,12 @@ func (rep *Replica) nextTransactions(c *cluster.Cluster) (batch *database.Batch,
 			if err != nil {
 				return err
 			}
-			cmd, err := decided(t, rep.Record.Topology.ClusterTransactionID)
+			cmd, err := newApplyCommand(t, rep.Record.Topology.ClusterTransactionID)
 			if err != nil {
 				return err
 			}
 			batch.Commands = append(batch.Commands, cmd)
-			if n += cmd.SizeBytes(); n >= transactionsBytes || len(batch.Commands) == transactionsMax {
+			if n += cmd.SizeBytes(); n >= applyBatchBytesMax || len(batch.Commands) == applyBatchTransactionsMax {
 				more = true
 				break
 			}
@@ -220,13 +220,13 @@ func (rep *Replica) nextTransactions(c *cluster.Cluster) (batch *database.Batch,
 }
 
 // newApplyCommand returns the database command that writes the documents of t.
-func decided(t values.PendingTransaction, id string) (*database.Decided, error) {
-	cmd := &database.Decided{
-		Decision: docstore.Decision{Index: int64(t.Index), ID: id, At: t.At},
-		Writes:   make([]database.DecidedWrite, len(t.Documents)),
+func newApplyCommand(t values.PendingTransaction, clusterTxID string) (*database.ApplyClusterTx, error) {
+	cmd := &database.ApplyClusterTx{
+		Tx:     docstore.ClusterTx{Index: int64(t.Index), ID: clusterTxID, At: t.At},
+		Writes: make([]database.ClusterTxWrite, len(t.Documents)),
 	}
 	for i, d := range t.Documents {
-		cmd.Writes[i] = database.DecidedWrite{ID: d.ID, SaveBefore: d.SaveBefore, Base: d.Base}
+		cmd.Writes[i] = database.ClusterTxWrite{ID: d.ID, SaveBefore: d.SaveBefore, Base: d.Base}
 		if d.Document == nil {
 			continue
 		}
@@ -240,11 +240,11 @@ func decided(t values.PendingTransaction, id string) (*database.Decided, error) 
 
 // RunApplier calls ApplyPending periodically until ctx ends.
 func (s *Service) RunApplier(ctx context.Context) {
-	clock := time.NewTicker(transactionsLookEvery)
-	defer clock.Stop()
+	ticker := time.NewTicker(applyInterval)
+	defer ticker.Stop()
 	for {
 		select {
-		case <-clock.C:
+		case <-ticker.C:
 			s.ApplyPending(ctx)
 		case <-ctx.Done():
 			return
@@ -256,20 +256,20 @@ func (s *Service) RunApplier(ctx context.Context) {
 // cluster which ones this node no longer needs.
 func (s *Service) ApplyPending(ctx context.Context) {
 	defer s.announceAppliedTransactions()
-	first, err := s.cluster.DatabasesWithTransactions()
+	oldest, err := s.cluster.DatabasesWithTransactions()
 	if err != nil {
 		s.log.Error("failed to read cluster-wide transactions", "err", err)
 		return
 	}
-	if len(first) == 0 {
+	if len(oldest) == 0 {
 		return
 	}
 	for d := range s.cluster.State().Databases() {
-		index, ok := first[d.ID]
+		index, ok := oldest[d.ID]
 		if !ok || !d.Topology.Has(s.cluster.Tag()) || d.IsRestoring() {
 			continue
 		}
-		if err := s.settle(ctx, d, index); err != nil && ctx.Err() == nil {
+		if err := s.applyAndConfirm(ctx, d, index); err != nil && ctx.Err() == nil {
 			s.log.Warn("cluster-wide transactions are pending", "db", d.Name, "err", err)
 		}
 	}
@@ -279,7 +279,7 @@ func (s *Service) ApplyPending(ctx context.Context) {
 // to the cluster. oldest is the index of the oldest transaction that still has a row. Nothing is
 // confirmed until the database has applied that transaction, or while this node holds the rows for
 // a backup.
-func (s *Service) settle(ctx context.Context, d *state.Database, first uint64) error {
+func (s *Service) applyAndConfirm(ctx context.Context, d *state.Database, oldest uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	db, err := s.DatabaseAt(ctx, d.Name, s.cluster.State().Index)
@@ -289,8 +289,8 @@ func (s *Service) settle(ctx context.Context, d *state.Database, first uint64) e
 	if err != nil {
 		return err
 	}
-	last, err := db.LastDecision(d.Topology.ClusterTransactionID)
-	if err != nil || uint64(last) < first || db.GroupID() != d.ID || s.cluster.HoldsTransactions(d.ID) {
+	last, err := db.LastClusterTx(d.Topology.ClusterTransactionID)
+	if err != nil || uint64(last) < oldest || db.GroupID() != d.ID || s.cluster.HoldsTransactions(d.ID) {
 		return err
 	}
 	_, err = s.node.ProposeValues(ctx, "", values.ConfirmTransactions{Name: d.Name, DatabaseID: d.ID, Tag: s.cluster.Tag(), Index: uint64(last)})
@@ -301,11 +301,11 @@ func (s *Service) settle(ctx context.Context, d *state.Database, first uint64) e
 // applied to the replication of each open database. The tombstones of a transaction are purged only
 // after that.
 func (s *Service) announceAppliedTransactions() {
-	now := s.cluster.State()
-	if now.ClusterVersion() < state.DurabilityVersion {
+	st := s.cluster.State()
+	if st.ClusterVersion() < state.DurabilityVersion {
 		return
 	}
-	for d := range now.Databases() {
+	for d := range st.Databases() {
 		rep := s.replicas.Find(d.Name, d.ID)
 		if rep == nil || len(d.Topology.Nodes()) == 1 {
 			continue
@@ -320,7 +320,7 @@ func (rep *Replica) announceAppliedTransactions(c *cluster.Cluster) error {
 	return c.ViewValues(rep.Record.Name, func(v *values.View) error {
 		index, err := v.ConfirmedTransactions()
 		if err == nil && index > 0 {
-			rep.Links.SetAppliedTransactions(docstore.DecisionsUpTo(rep.Record.Topology.ClusterTransactionID, int64(index)))
+			rep.Links.SetAppliedTransactions(docstore.ClusterTxsUpTo(rep.Record.Topology.ClusterTransactionID, int64(index)))
 		}
 		return err
 	})

@@ -11,15 +11,15 @@ import (
 // RunExpiration calls ExpireValues periodically while this node is the leader, until ctx ends. It
 // returns at once if the settings turn expiration off.
 func (s *Service) RunExpiration(ctx context.Context) {
-	every := s.config.Cluster.ExpireValuesEvery
-	if every <= 0 {
+	interval := s.config.Cluster.ValueExpirationInterval
+	if interval <= 0 {
 		return
 	}
-	clock := time.NewTicker(every)
-	defer clock.Stop()
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
 	for {
 		select {
-		case <-clock.C:
+		case <-ticker.C:
 			// one node is enough, and the clocks of several would disagree
 			if s.cluster.Leadership().Role == raft.Leader {
 				s.ExpireValues(ctx)

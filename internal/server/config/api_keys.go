@@ -12,13 +12,13 @@ func apiKeySettings() []Setting {
 // PlainHTTPIsOpen reports whether the node's http addresses grant full access without
 // authentication. On a secured node, that requires Security.UnsecuredAccessAllowed to be set
 // explicitly.
-func (c Config) PlainIsOpen() bool {
+func (c Config) PlainHTTPIsOpen() bool {
 	return !c.Secured() || c.UnsecuredAccess != AccessNone && c.Origin("Security.UnsecuredAccessAllowed").Source != Default
 }
 
 // plainHTTPNeedsKey reports whether the node's http addresses only serve callers with an API key.
 // If so, they may listen on any network.
-func (c Config) plainNeedsKey() bool { return c.Security.KeysOverHTTP && !c.PlainIsOpen() }
+func (c Config) plainHTTPNeedsKey() bool { return c.Security.KeysOverHTTP && !c.PlainHTTPIsOpen() }
 
 // checkKeysOverHTTP rejects Security.ApiKeys.AllowHttp on an unsecured node, where it would suggest
 // a protection that does not exist.
@@ -26,5 +26,5 @@ func (c Config) checkKeysOverHTTP() error {
 	if !c.Security.KeysOverHTTP || c.Secured() {
 		return nil
 	}
-	return c.refusal("Security.ApiKeys.AllowHttp", "only a secured server has API keys, and this one would be open to every caller: add an https address to ServerUrl")
+	return c.unsupportedError("Security.ApiKeys.AllowHttp", "only a secured server has API keys, and this one would be open to every caller: add an https address to ServerUrl")
 }

@@ -18,7 +18,7 @@ func TestPlainAddress_IsNeverOpenByAccident(t *testing.T) {
 		if err == nil {
 			err = config.CheckExposure(c, nil)
 		}
-		got := map[bool]string{true: "is open", false: "needs a key"}[c.PlainIsOpen()]
+		got := map[bool]string{true: "is open", false: "needs a key"}[c.PlainHTTPIsOpen()]
 		if err != nil {
 			got = "refused: " + err.Error()
 		}

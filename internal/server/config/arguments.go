@@ -5,13 +5,13 @@ import "strings"
 // readArguments parses command-line arguments into settings and the path of the settings file. It
 // accepts --Key=Value (split at the first "="), --Key Value, a bare --Key for a Bool, and
 // --config-path FILE or -c FILE.
-func readArguments(args []string, t *table) (list []given, path string, err error) {
-	other := flags()
+func readArguments(args []string, t *table) (list []rawSetting, path string, err error) {
+	ignored := ignoredFlags()
 	for len(args) > 0 {
 		arg := args[0]
 		args = args[1:]
 		name, text, hasText := strings.Cut(arg, "=")
-		takesValue, isFlag := other[strings.ToLower(name)]
+		takesValue, isFlag := ignored[strings.ToLower(name)]
 		switch {
 		case strings.EqualFold(name, "--config-path") || name == "-c":
 			if path, args, err = argumentValue(name, text, hasText, args); err != nil {
@@ -23,7 +23,7 @@ func readArguments(args []string, t *table) (list []given, path string, err erro
 			}
 		case isFlag:
 		case !strings.HasPrefix(name, "--") || len(name) == 2:
-			return nil, "", &ArgumentError{Arg: shownArgument(arg), Want: "settings are written --Key=Value"}
+			return nil, "", &ArgumentError{Arg: redactArgument(arg), Want: "settings are written --Key=Value"}
 		default:
 			key := name[2:]
 			if !hasText {
@@ -31,7 +31,7 @@ func readArguments(args []string, t *table) (list []given, path string, err erro
 					return nil, "", err
 				}
 			}
-			list = append(list, given{key: key, text: text, origin: Origin{Source: CommandLine}})
+			list = append(list, rawSetting{key: key, text: text, origin: Origin{Source: CommandLine}})
 		}
 	}
 	return list, path, nil

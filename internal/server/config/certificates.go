@@ -20,7 +20,7 @@ const LetsEncryptURL = "https://acme-v02.api.letsencrypt.org/directory"
 type Certificates struct {
 	Path, Password string
 	// External programs. The Path of a program that is not configured is empty.
-	AskPassword, Load, Renew, Change program.Program
+	PasswordProgram, Load, Renew, Change program.Program
 
 	AdminThumbprints []string // SHA-1 or SHA-256 thumbprints, in upper-case hex
 	AdminIssuers     []string // file names, or base64-encoded DER certificates
@@ -62,7 +62,7 @@ func certificateSettings() []Setting {
 			text(prefix+"Path", "PFX or PEM file with a [server certificate](certificates.md) and its key. Reloaded when it changes.", func(c *Certificates) *string { return &c.Path }),
 			{Key: prefix + "Password", Class: Loud, Type: Secret, Doc: "Password of the PFX file.", store: func(c *Config, v value) { c.Certificates.Password = v.text }},
 		},
-		exec("Password", "Program that prints that password.", func(c *Certificates) *program.Program { return &c.AskPassword }),
+		exec("Password", "Program that prints that password.", func(c *Certificates) *program.Program { return &c.PasswordProgram }),
 		exec("Load", "Program that prints a server certificate and its key. Runs at startup and every hour.", func(c *Certificates) *program.Program { return &c.Load }),
 		exec("Renew", "Program that prints a server certificate for all nodes. Runs every hour on the leader.", func(c *Certificates) *program.Program { return &c.Renew }),
 		exec("Change", "Program that receives a replaced server certificate on standard input, as a PFX file in base64.", func(c *Certificates) *program.Program { return &c.Change }),
@@ -71,8 +71,8 @@ func certificateSettings() []Setting {
 			{
 				Key: prefix + "Exec.TimeoutInSec", Class: Loud, Type: Int, Unit: Seconds, Default: "30", Min: 1, Max: 86_400, Doc: "Timeout for each of these programs.",
 				store: func(c *Config, v value) {
-					all := &c.Certificates
-					for _, p := range []*program.Program{&all.AskPassword, &all.Load, &all.Renew, &all.Change, &all.ACME.Hook} {
+					certs := &c.Certificates
+					for _, p := range []*program.Program{&certs.PasswordProgram, &certs.Load, &certs.Renew, &certs.Change, &certs.ACME.Hook} {
 						p.Timeout = v.duration()
 					}
 				},
@@ -126,42 +126,42 @@ func certificateSettings() []Setting {
 // connections. It must run before completeSecurity. Most values are only validated on a secured
 // node, because earlier releases accepted any value.
 func (c *Config) completeCertificates() error {
-	for _, text := range splitList(c.text("Outgoing.AllowedHosts")) {
+	for _, text := range splitList(c.rawValue("Outgoing.AllowedHosts")) {
 		rule, ok := outgoing.ParseRule(text)
 		if !ok {
-			return c.invalid("Outgoing.AllowedHosts", "host names, IP addresses or networks without a port, separated by ;")
+			return c.invalidError("Outgoing.AllowedHosts", "host names, IP addresses or networks without a port, separated by ;")
 		}
 		c.Outgoing.Allowed = append(c.Outgoing.Allowed, rule)
 	}
-	all := &c.Certificates
-	all.ACME.Enabled = strings.EqualFold(strings.TrimSpace(c.text("Setup.Mode")), "LetsEncrypt")
-	c.Security.Required = c.Security.Required || all.Configured() || all.ACME.Enabled
+	certs := &c.Certificates
+	certs.ACME.Enabled = strings.EqualFold(strings.TrimSpace(c.rawValue("Setup.Mode")), "LetsEncrypt")
+	c.Security.Required = c.Security.Required || certs.Configured() || certs.ACME.Enabled
 	switch {
 	case !c.Security.Required && !c.Secured():
 		return nil
-	case all.Path != "" && all.Load.Path != "":
-		return c.refusal("Security.Certificate.Load.Exec", "Security.Certificate.Path is set too: remove one of the two")
-	case all.Password != "" && all.AskPassword.Path != "":
-		return c.refusal("Security.Certificate.Password.Exec", "Security.Certificate.Password is set too: remove one of the two")
+	case certs.Path != "" && certs.Load.Path != "":
+		return c.unsupportedError("Security.Certificate.Load.Exec", "Security.Certificate.Path is set too: remove one of the two")
+	case certs.Password != "" && certs.PasswordProgram.Path != "":
+		return c.unsupportedError("Security.Certificate.Password.Exec", "Security.Certificate.Password is set too: remove one of the two")
 	}
-	for i, text := range all.AdminThumbprints {
+	for i, text := range certs.AdminThumbprints {
 		sum, err := hex.DecodeString(strings.ReplaceAll(text, ":", ""))
 		if err != nil || len(sum) != 20 && len(sum) != 32 {
-			return c.invalid("Security.WellKnownCertificates.Admin", "thumbprints of 40 or 64 hexadecimal digits, separated by ;")
+			return c.invalidError("Security.WellKnownCertificates.Admin", "thumbprints of 40 or 64 hexadecimal digits, separated by ;")
 		}
-		all.AdminThumbprints[i] = strings.ToUpper(hex.EncodeToString(sum))
+		certs.AdminThumbprints[i] = strings.ToUpper(hex.EncodeToString(sum))
 	}
-	if err := c.completeCipherSuites(); err != nil || !all.ACME.Enabled {
+	if err := c.completeCipherSuites(); err != nil || !certs.ACME.Enabled {
 		return err
 	}
-	if u, err := url.Parse(c.PublicURL); len(all.ACME.Names) == 0 && err == nil && u.Hostname() != "" {
-		all.ACME.Names = []string{u.Hostname()}
+	if u, err := url.Parse(c.PublicURL); len(certs.ACME.Names) == 0 && err == nil && u.Hostname() != "" {
+		certs.ACME.Names = []string{u.Hostname()}
 	}
-	if len(all.ACME.Names) == 0 {
-		return c.refusal("Setup.Mode", "a public certificate needs a DNS name: set PublicServerUrl or Security.Certificate.LetsEncrypt.Names")
+	if len(certs.ACME.Names) == 0 {
+		return c.unsupportedError("Setup.Mode", "a public certificate needs a DNS name: set PublicServerUrl or Security.Certificate.LetsEncrypt.Names")
 	}
-	if _, _, err := net.SplitHostPort(all.ACME.HTTPAddress); err != nil && all.ACME.HTTPAddress != "" {
-		return c.invalid("Security.Certificate.LetsEncrypt.HttpAddress", "an address with a port, such as :80")
+	if _, _, err := net.SplitHostPort(certs.ACME.HTTPAddress); err != nil && certs.ACME.HTTPAddress != "" {
+		return c.invalidError("Security.Certificate.LetsEncrypt.HttpAddress", "an address with a port, such as :80")
 	}
 	return nil
 }
@@ -169,14 +169,14 @@ func (c *Config) completeCertificates() error {
 func (c *Config) completeCipherSuites() error {
 	const key = "Security.TlsCipherSuites"
 	known := slices.DeleteFunc(tls.CipherSuites(), func(s *tls.CipherSuite) bool { return strings.Contains(s.Name, "_CBC_") })
-	for _, name := range splitList(strings.ReplaceAll(c.text(key), ",", ";")) {
+	for _, name := range splitList(strings.ReplaceAll(c.rawValue(key), ",", ";")) {
 		i := slices.IndexFunc(known, func(s *tls.CipherSuite) bool { return strings.EqualFold(s.Name, name) })
 		if i < 0 {
 			var names []string
 			for _, s := range known {
 				names = append(names, s.Name)
 			}
-			return c.invalid(key, "some of "+strings.Join(names, ";"))
+			return c.invalidError(key, "some of "+strings.Join(names, ";"))
 		}
 		// crypto/tls ignores TLS 1.3 suites here
 		c.Certificates.CipherSuites = append(c.Certificates.CipherSuites, known[i].ID)
@@ -184,10 +184,10 @@ func (c *Config) completeCipherSuites() error {
 	return nil
 }
 
-func (c *Config) text(key string) string { return c.byKey[strings.ToLower(key)].Value }
+func (c *Config) rawValue(key string) string { return c.byKey[strings.ToLower(key)].Value }
 
-func (c *Config) invalid(key, want string) error {
-	return &InvalidSettingError{Key: key, Value: c.text(key), Origin: c.Origin(key), Want: want}
+func (c *Config) invalidError(key, want string) error {
+	return &InvalidSettingError{Key: key, Value: c.rawValue(key), Origin: c.Origin(key), Want: want}
 }
 
 func splitList(text string) (list []string) {

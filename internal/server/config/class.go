@@ -23,7 +23,7 @@ func (c Class) String() string { return [...]string{"", "Local", "Loud", "Silent
 // class returns the class of s. A setting that has no effect cannot be wrong, so it counts as
 // Local.
 func (s *Setting) class() Class {
-	if s.Effect != Acts {
+	if s.Effect != Active {
 		return Local
 	}
 	return s.Class
@@ -31,13 +31,13 @@ func (s *Setting) class() Class {
 
 // ComparedSettings returns the values of the Silent settings by key, and the keys whose values must
 // match for a node to join. The values are normalized, so that equal values are equal strings.
-func (c Config) Compared() (values map[string]string, equalAtJoin []string) {
+func (c Config) ComparedSettings() (values map[string]string, mustMatchOnJoin []string) {
 	values = map[string]string{}
 	for _, s := range settings() {
 		if s.class() != Silent {
 			continue
 		}
-		v, _ := s.read(c.byKey[strings.ToLower(s.Key)].Value) // Parse has validated the value
+		v, _ := s.parse(c.byKey[strings.ToLower(s.Key)].Value) // Parse has validated the value
 		switch {
 		case v.text == "":
 			values[s.Key] = "unset"
@@ -50,9 +50,9 @@ func (c Config) Compared() (values map[string]string, equalAtJoin []string) {
 		default:
 			panic("BUG: the value of " + s.Key + " may be a secret, and cannot be compared between nodes")
 		}
-		if s.equalAtJoin {
-			equalAtJoin = append(equalAtJoin, s.Key)
+		if s.mustMatchOnJoin {
+			mustMatchOnJoin = append(mustMatchOnJoin, s.Key)
 		}
 	}
-	return values, equalAtJoin
+	return values, mustMatchOnJoin
 }

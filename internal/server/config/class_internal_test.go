@@ -13,23 +13,23 @@ func TestTable_EveryKeyHasAClass(t *testing.T) {
 			t.Errorf("%s has no class: add Class: Local, Loud or Silent to its row (timeouts and limits are Silent)", s.Key)
 		case s.class() == Silent && !slices.Contains([]Type{Int, Bool, Choice}, s.Type):
 			t.Errorf("%s is Silent, so its value goes to other nodes, and it is text, which may hold a secret", s.Key)
-		case s.equalAtJoin && s.class() != Silent:
+		case s.mustMatchOnJoin && s.class() != Silent:
 			t.Errorf("%s must be equal at a join, but only Silent settings are compared", s.Key)
 		}
 	}
 }
 
-func TestCompared_SpellsEqualValuesAlike(t *testing.T) {
+func TestComparedSettings_NormalizesValues(t *testing.T) {
 	c, _, err := Parse([]string{"--cluster.operationtimeoutinsec=+015", "--Security.Production=FALSE", "--DataDir=elsewhere", "--License=secret"}, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, equalAtJoin := c.Compared()
-	want, _ := Defaults().Compared()
+	got, mustMatchOnJoin := c.ComparedSettings()
+	want, _ := Defaults().ComparedSettings()
 	if !maps.Equal(got, want) || got["Cluster.OperationTimeoutInSec"] != "15" {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if !slices.Contains(equalAtJoin, "Cluster.ElectionTimeoutInMs") {
-		t.Errorf("only %v must be equal at a join", equalAtJoin)
+	if !slices.Contains(mustMatchOnJoin, "Cluster.ElectionTimeoutInMs") {
+		t.Errorf("only %v must be equal at a join", mustMatchOnJoin)
 	}
 }

@@ -19,31 +19,31 @@ type Config struct {
 	UnsecuredAccess Access
 	AllowedHosts    []string // host names of the server besides the ones in its URLs; "*" allows any name
 	// the node is embedded in a program, and only that program knows its addresses
-	Embedded             bool
-	ConcurrentLoads      int           // at least 1
-	CleanTombstonesEvery time.Duration // positive
-	HeldTombstonesMax    int64         // tombstones kept for a disconnected replica; at least 0
-	ParentProcessID      int           // 0 means that no parent process is watched
-	WorkersMax           int           // subscription workers per database
-	StalledClientAfter   time.Duration // positive
-	Storage              Storage
-	Encryption           Encryption
-	Security             Security
-	Production           bool
-	Audit                Audit
-	Backup               Backup
-	ETL                  ETL
-	Certificates         Certificates
-	SecretsDir           string // if empty, secrets come only from the cluster's store
-	Outgoing             outgoing.Policy
-	Memory               Memory
-	Cluster              Cluster
-	Consistency          Consistency
-	Patching             Patching
-	Logs                 Logs
+	Embedded                 bool
+	ConcurrentLoads          int           // at least 1
+	TombstoneCleanupInterval time.Duration // positive
+	HeldTombstonesMax        int64         // tombstones kept for a disconnected replica; at least 0
+	ParentProcessID          int           // 0 means that no parent process is watched
+	WorkersMax               int           // subscription workers per database
+	StalledClientTimeout     time.Duration // positive
+	Storage                  Storage
+	Encryption               Encryption
+	Security                 Security
+	Production               bool
+	Audit                    Audit
+	Backup                   Backup
+	ETL                      ETL
+	Certificates             Certificates
+	SecretsDir               string // if empty, secrets come only from the cluster's store
+	Outgoing                 outgoing.Policy
+	Memory                   Memory
+	Cluster                  Cluster
+	Consistency              Consistency
+	Patching                 Patching
+	Logs                     Logs
 
-	given []Entry          // every setting of the table, then the keys with an accepted prefix, in a stable order
-	byKey map[string]Entry // the same entries, by lower-case key
+	entries []Entry          // every setting of the table, then the keys with an accepted prefix, in a stable order
+	byKey   map[string]Entry // the same entries, by lower-case key
 }
 
 // Entry is one setting with its effective value.
@@ -56,7 +56,7 @@ type Entry struct {
 	Effect  Effect
 	Class   Class
 
-	OfDatabases bool // whether a database may override the value
+	PerDatabase bool // whether a database may override the value
 }
 
 // Origin returns where the value of key came from. For an unknown key, the source is Default.
@@ -66,7 +66,7 @@ func (c Config) Origin(key string) Origin { return c.byKey[strings.ToLower(key)]
 // given with an accepted prefix.
 func (c Config) Entries() iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
-		for _, e := range c.given {
+		for _, e := range c.entries {
 			if !yield(e) {
 				return
 			}
@@ -83,8 +83,8 @@ const (
 	Environment
 	File
 	CommandLine
-	Record  // the settings in a database's record
-	Program // the program that embeds the node
+	DatabaseRecord   // the settings in a database's record
+	EmbeddingProgram // the program that embeds the node
 )
 
 // Origin identifies where a value came from.

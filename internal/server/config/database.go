@@ -13,38 +13,38 @@ import (
 // record may hold keys that only other versions know.
 //
 // Invalid values are skipped. The returned error joins one *InvalidSettingError for each.
-func (c Config) OfDatabase(own map[string]string) (Config, error) {
+func (c Config) ForDatabase(overrides map[string]string) (Config, error) {
 	t := newTable()
-	c.given, c.byKey = slices.Clone(c.given), maps.Clone(c.byKey)
-	var wrong []error
-	for _, key := range slices.Sorted(maps.Keys(own)) {
+	c.entries, c.byKey = slices.Clone(c.entries), maps.Clone(c.byKey)
+	var errs []error
+	for _, key := range slices.Sorted(maps.Keys(overrides)) {
 		s, ok := t.byKey[strings.ToLower(key)]
-		if !ok || !s.OfDatabases || own[key] == "" {
+		if !ok || !s.PerDatabase || overrides[key] == "" {
 			continue
 		}
-		g := given{key: key, text: own[key], origin: Origin{Source: Record}}
-		v, want := s.read(g.text)
+		g := rawSetting{key: key, text: overrides[key], origin: Origin{Source: DatabaseRecord}}
+		v, want := s.parse(g.text)
 		if want != "" {
-			wrong = append(wrong, &InvalidSettingError{Key: s.Key, Value: s.shown(g.text), Origin: g.origin, Want: want})
+			errs = append(errs, &InvalidSettingError{Key: s.Key, Value: s.redact(g.text), Origin: g.origin, Want: want})
 			continue
 		}
 		s.store(&c, v)
 		e := s.entry(g)
 		c.byKey[strings.ToLower(s.Key)] = e
-		c.given[slices.IndexFunc(c.given, func(e Entry) bool { return e.Key == s.Key })] = e
+		c.entries[slices.IndexFunc(c.entries, func(e Entry) bool { return e.Key == s.Key })] = e
 	}
-	return c, errors.Join(wrong...)
+	return c, errors.Join(errs...)
 }
 
 // IgnoredInDatabase returns a warning for each of a database's own settings that has no effect,
 // sorted by key. The warnings contain no values, which may be secrets.
-func IgnoredInDatabase(own map[string]string) (warnings []string) {
+func IgnoredInDatabase(overrides map[string]string) (warnings []string) {
 	t := newTable()
-	for _, key := range slices.Sorted(maps.Keys(own)) {
+	for _, key := range slices.Sorted(maps.Keys(overrides)) {
 		s, known := t.byKey[strings.ToLower(key)]
 		switch {
-		case own[key] == "" || known && s.OfDatabases:
-		case known && s.Effect == Acts:
+		case overrides[key] == "" || known && s.PerDatabase:
+		case known && s.Effect == Active:
 			warnings = append(warnings, fmt.Sprintf("setting %q has no effect in a database record: set it on the server", key))
 		case known:
 			warnings = append(warnings, fmt.Sprintf("setting %q has no effect in this version", key))

@@ -19,7 +19,7 @@ func TestEncryption_Settings(t *testing.T) {
 		}
 	}
 	f(config.Encryption{MasterKeyTimeout: 30 * time.Second, MustLock: true}, nil)
-	f(config.Encryption{MasterKeyTimeout: 30 * time.Second, MasterKeyPath: "k", Unsecured: true}, nil,
+	f(config.Encryption{MasterKeyTimeout: 30 * time.Second, MasterKeyPath: "k", AllowWithoutTLS: true}, nil,
 		"--Security.MasterKey.Path=k", "--Security.UnsecuredEncryption.Allowed",
 		"--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
 	f(config.Encryption{MasterKeyTimeout: 5 * time.Second, MasterKeyProgram: "vault", MasterKeyArguments: "get key", MustLock: true}, nil,

@@ -23,7 +23,7 @@ func (a Access) String() string {
 	return [...]string{"None", "Local", "PrivateNetwork", "PublicNetwork"}[a]
 }
 
-func accessOf(name string) Access {
+func parseAccess(name string) Access {
 	for a := AccessNone; a <= AccessPublicNetwork; a++ {
 		if a.String() == name {
 			return a
@@ -35,12 +35,12 @@ func accessOf(name string) Access {
 // Permits reports whether a allows listening on addr without authentication. An unspecified address
 // (0.0.0.0 or ::) covers every present and future network of the machine, so only
 // AccessPublicNetwork permits it.
-func (a Access) Permits(addr netip.Addr) bool { return neededFor(addr) <= a }
+func (a Access) Permits(addr netip.Addr) bool { return requiredAccess(addr) <= a }
 
 // requiredAccess returns the lowest level that permits addr. The ranges are defined in RFC 1122
 // 3.2.1.3 and RFC 4291 2.5.3 (loopback), RFC 1918 and RFC 4193 (private), and RFC 3927 and RFC 4291
 // 2.5.6 (link-local).
-func neededFor(addr netip.Addr) Access {
+func requiredAccess(addr netip.Addr) Access {
 	addr = addr.Unmap() // treat ::ffff:127.0.0.1 as 127.0.0.1
 	switch {
 	case addr.IsLoopback():
@@ -74,10 +74,10 @@ func CheckExposure(c Config, lookup func(host string) ([]netip.Addr, error)) err
 }
 
 func (c *Config) checkEndpoint(key string, e Endpoint, lookup func(host string) ([]netip.Addr, error)) error {
-	if c.UnsecuredAccess == AccessPublicNetwork || e.IsTLS() || c.plainNeedsKey() || e.Scheme == "tcp" && c.Secured() {
+	if c.UnsecuredAccess == AccessPublicNetwork || e.IsTLS() || c.plainHTTPNeedsKey() || e.Scheme == "tcp" && c.Secured() {
 		return nil
 	}
-	needed, reason := exposureOf(e.Host, lookup)
+	needed, reason := hostExposure(e.Host, lookup)
 	if needed <= c.UnsecuredAccess {
 		return nil
 	}
@@ -88,9 +88,9 @@ func (c *Config) checkEndpoint(key string, e Endpoint, lookup func(host string) 
 
 // hostExposure returns the level that host requires, and a description of its exposure for error
 // messages.
-func exposureOf(host string, lookup func(host string) ([]netip.Addr, error)) (Access, string) {
+func hostExposure(host string, lookup func(host string) ([]netip.Addr, error)) (Access, string) {
 	if addr, err := netip.ParseAddr(host); err == nil {
-		return neededFor(addr), reasonOf(addr)
+		return requiredAccess(addr), describeExposure(addr)
 	}
 	addrs, err := lookup(host)
 	if err != nil {
@@ -99,17 +99,17 @@ func exposureOf(host string, lookup func(host string) ([]netip.Addr, error)) (Ac
 	if len(addrs) == 0 {
 		return AccessPublicNetwork, "is a name without an address, so it may reach anywhere"
 	}
-	widest := slices.MaxFunc(addrs, func(a, b netip.Addr) int { return int(neededFor(a)) - int(neededFor(b)) })
-	return neededFor(widest), fmt.Sprintf("resolves to %s, which %s", widest, reasonOf(widest))
+	widest := slices.MaxFunc(addrs, func(a, b netip.Addr) int { return int(requiredAccess(a)) - int(requiredAccess(b)) })
+	return requiredAccess(widest), fmt.Sprintf("resolves to %s, which %s", widest, describeExposure(widest))
 }
 
-func reasonOf(addr netip.Addr) string {
+func describeExposure(addr netip.Addr) string {
 	switch {
 	case addr.Unmap().IsUnspecified():
 		return "reaches every network of this machine"
-	case neededFor(addr) == AccessLocal:
+	case requiredAccess(addr) == AccessLocal:
 		return "is reachable from this machine"
-	case neededFor(addr) == AccessPrivateNetwork:
+	case requiredAccess(addr) == AccessPrivateNetwork:
 		return "is reachable from a private network"
 	}
 	return "may be reachable from anywhere"

@@ -3,22 +3,22 @@ package config
 import "net/netip"
 
 // BoundAddress is an address on which a node listens without TLS and authentication.
-type Bound struct {
+type BoundAddress struct {
 	Key    string // key of the setting that the address came from
 	Scheme string
 	Addr   netip.AddrPort
 }
 
-func (b Bound) String() string { return b.Scheme + "://" + b.Addr.String() }
+func (b BoundAddress) String() string { return b.Scheme + "://" + b.Addr.String() }
 
 // Exposure returns the lowest level that permits b, which describes from where b is reachable.
-func (b Bound) Reach() Access { return neededFor(b.Addr.Addr()) }
+func (b BoundAddress) Exposure() Access { return requiredAccess(b.Addr.Addr()) }
 
 // CheckBound is like CheckExposure, for an address that has been bound. The host name may have
 // resolved to a different address during the earlier check.
-func (c Config) CheckBound(b Bound) error {
+func (c Config) CheckBound(b BoundAddress) error {
 	if c.UnsecuredAccess.Permits(b.Addr.Addr()) {
 		return nil
 	}
-	return &ExposureError{Key: b.Key, URL: b.String(), Origin: c.Origin(b.Key), Reason: reasonOf(b.Addr.Addr()), Allowed: c.UnsecuredAccess, Needed: b.Reach()}
+	return &ExposureError{Key: b.Key, URL: b.String(), Origin: c.Origin(b.Key), Reason: describeExposure(b.Addr.Addr()), Allowed: c.UnsecuredAccess, Needed: b.Exposure()}
 }

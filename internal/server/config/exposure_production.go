@@ -4,7 +4,7 @@ import "strings"
 
 // developmentOnly lists the settings that must be unset or false under Security.Production, each
 // with the reason. A key that ends with a dot matches all keys with that prefix.
-var developmentOnly = []struct{ key, why string }{
+var developmentOnly = []struct{ key, reason string }{
 	{"RunInMemory", "all data would be lost when the process exits"},
 	{"Security.ApiKeys.AllowHttp", "tokens would cross the network unencrypted"},
 	{"Storage.Dangerous.", "it can lose data without an error"},
@@ -26,15 +26,15 @@ func (c Config) checkProduction() error {
 	}
 	origin := c.Origin("Security.Production")
 	mode := "Security.Production is set (" + origin.String() + "), and "
-	if c.HasPlainURL() && origin.Source != Program {
-		return c.refusal("ServerUrl", mode+"an http address gives full access without authentication: start the server with --secure and https addresses only")
+	if c.HasPlainURL() && origin.Source != EmbeddingProgram {
+		return c.unsupportedError("ServerUrl", mode+"an http address gives full access without authentication: start the server with --secure and https addresses only")
 	}
 	for e := range c.Entries() {
 		for _, d := range developmentOnly {
 			key, want := strings.ToLower(e.Key), strings.ToLower(d.key)
 			matches := key == want || strings.HasSuffix(want, ".") && strings.HasPrefix(key, want)
 			if matches && e.Value != "" && !strings.EqualFold(strings.TrimSpace(e.Value), "false") {
-				return c.refusal(e.Key, mode+d.why+": remove one of the two settings")
+				return c.unsupportedError(e.Key, mode+d.reason+": remove one of the two settings")
 			}
 		}
 	}

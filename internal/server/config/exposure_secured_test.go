@@ -9,10 +9,10 @@ import (
 
 // startupError returns the error that prevents a server with these arguments from starting, or ""
 // if there is none.
-func refusal(args string) string {
+func startupError(args string) string {
 	c, _, err := config.Parse(strings.Fields(args), nil, nil)
 	if err == nil {
-		err = config.CheckExposure(c, names)
+		err = config.CheckExposure(c, fakeLookup)
 	}
 	if err != nil {
 		return err.Error()
@@ -23,7 +23,7 @@ func refusal(args string) string {
 func TestStart_WithTLSAndProductionMode(t *testing.T) {
 	f := func(args, want string) {
 		t.Helper()
-		if got := refusal(strings.ReplaceAll(args, "--allow=", "--Security.UnsecuredAccessAllowed=")); (got == "") != (want == "") || !strings.Contains(got, want) {
+		if got := startupError(strings.ReplaceAll(args, "--allow=", "--Security.UnsecuredAccessAllowed=")); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", args, got, want)
 		}
 	}
@@ -59,7 +59,7 @@ func TestStart_WithTLSAndProductionMode(t *testing.T) {
 	f(secured+"--storage.dangerous.SkipChecksums=1", "can lose data")
 }
 
-func TestProduction_OfAnEmbeddedNode(t *testing.T) {
+func TestProduction_EmbeddedNode(t *testing.T) {
 	if _, err := config.ParseSettings(map[string]string{"Security.Production": "true"}); err != nil {
 		t.Errorf("an embedded node has no listener, but was rejected: %v", err)
 	}
@@ -68,7 +68,7 @@ func TestProduction_OfAnEmbeddedNode(t *testing.T) {
 	}
 }
 
-func TestParse_WarnsOfSecretsInArguments(t *testing.T) {
+func TestParse_WarnsAboutSecretsInArguments(t *testing.T) {
 	f := func(args, env, want string) {
 		t.Helper()
 		_, warnings, err := config.Parse(strings.Fields(args), []string{env}, nil)

@@ -11,7 +11,7 @@ import (
 )
 
 // fakeLookup resolves host names for these tests.
-func names(host string) ([]netip.Addr, error) {
+func fakeLookup(host string) ([]netip.Addr, error) {
 	known := map[string][]string{
 		"localhost":    {"127.0.0.1", "::1"},
 		"intranet":     {"192.168.1.7"},
@@ -45,7 +45,7 @@ func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 					args = append(args, "--ServerUrl.Tcp=tcp://"+host+":2")
 				}
 				c, _ := mustParse(t, args, nil, "")
-				err := config.CheckExposure(c, names)
+				err := config.CheckExposure(c, fakeLookup)
 				if (err == nil) != (i >= first) {
 					t.Errorf("%s=%s with %s: %v, want refused below %s", key, host, level, err, levels[first])
 					continue
@@ -96,9 +96,9 @@ func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 	f("*", public)
 }
 
-func TestCheckExposure_SaysWhatToDo(t *testing.T) {
+func TestCheckExposure_ErrorExplainsRemedy(t *testing.T) {
 	c, _ := mustParse(t, []string{"--ServerUrl=http://0.0.0.0:8080"}, nil, "")
-	err := config.CheckExposure(c, names)
+	err := config.CheckExposure(c, fakeLookup)
 	want := "ServerUrl=http://0.0.0.0:8080 (command line) reaches every network of this machine, and this server has no authentication: " +
 		"anyone there could read, change and delete all data. Start it with --secure and an https address, bind ServerUrl to http://127.0.0.1:8080 or another loopback address, or, " +
 		"if that network is protected by other means, set Security.UnsecuredAccessAllowed=PublicNetwork (now Local)"
@@ -107,8 +107,8 @@ func TestCheckExposure_SaysWhatToDo(t *testing.T) {
 	}
 }
 
-func TestCheckExposure_DefaultIsFine(t *testing.T) {
-	if err := config.CheckExposure(config.Defaults(), names); err != nil {
+func TestCheckExposure_AcceptsDefaults(t *testing.T) {
+	if err := config.CheckExposure(config.Defaults(), fakeLookup); err != nil {
 		t.Errorf("the default is refused: %v", err)
 	}
 }

@@ -12,5 +12,5 @@ const (
 	suggestDistanceMax = 6
 	// typoDistanceMax is the largest edit distance at which an unknown key with an accepted prefix
 	// is considered a typo for an Active setting, and rejected.
-	misspeltDistanceMax = 2
+	typoDistanceMax = 2
 )

@@ -10,12 +10,12 @@ func Markdown() string {
 	var b strings.Builder
 	b.WriteString(markdownHead)
 	list := settings()
-	for _, effect := range []Effect{Acts, Harmless, Inactive} {
+	for _, effect := range []Effect{Active, NotNeeded, NotImplemented} {
 		fmt.Fprintf(&b, "\n## %s\n\n| setting | value | default | class | meaning |\n|---|---|---|---|---|\n", markdownTitles[effect])
 		for i := range list {
 			if s := &list[i]; s.Effect == effect {
 				doc := s.Doc
-				if s.OfDatabases {
+				if s.PerDatabase {
 					doc += " A database may have its own."
 				}
 				fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", s.Key, s.markdownValue(), s.markdownDefault(), strings.ToLower(s.class().String()), doc)
@@ -24,7 +24,7 @@ func Markdown() string {
 	}
 	b.WriteString("\nAny key under these prefixes is accepted and has no effect either; one that is nearly the key of a setting that\n" +
 		"acts is refused as a misspelling: ")
-	for i, prefix := range groups() {
+	for i, prefix := range acceptedPrefixes() {
 		if i > 0 {
 			b.WriteString(", ")
 		}
@@ -36,9 +36,9 @@ func Markdown() string {
 
 // markdownTitles holds the section heading for each Effect.
 var markdownTitles = [...]string{
-	Acts:     "Active settings",
-	Harmless: "Accepted: not needed",
-	Inactive: "Accepted: not implemented in this version",
+	Active:         "Active settings",
+	NotNeeded:      "Accepted: not needed",
+	NotImplemented: "Accepted: not implemented in this version",
 }
 
 const markdownHead = `# Settings

@@ -13,7 +13,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite docs/settings.md")
 
-func TestMarkdown_IsDocsSettings(t *testing.T) {
+func TestMarkdown_MatchesDocs(t *testing.T) {
 	const path = "../../../docs/settings.md"
 	if *update {
 		if err := os.WriteFile(path, []byte(config.Markdown()), 0o644); err != nil {
@@ -29,7 +29,7 @@ func TestMarkdown_IsDocsSettings(t *testing.T) {
 	}
 }
 
-func TestTable_EveryKeyOnceWithADoc(t *testing.T) {
+func TestTable_KeysAreUniqueAndHaveNoUnderscore(t *testing.T) {
 	seen := map[string]bool{}
 	for e := range config.Defaults().Entries() {
 		if lower := strings.ToLower(e.Key); seen[lower] {

@@ -9,7 +9,7 @@ import (
 )
 
 // rawSetting is an unparsed key and value from one source.
-type given struct {
+type rawSetting struct {
 	key    string // the key as written
 	text   string
 	origin Origin
@@ -23,23 +23,23 @@ type given struct {
 // *InvalidSettingError, fault.Invalid, *ArgumentError, *FileError.
 func Parse(args, env []string, readFile func(string) ([]byte, error)) (Config, []Warning, error) {
 	t := newTable()
-	p := parser{table: t, chosen: map[string]given{}}
+	p := parser{table: t, values: map[string]rawSetting{}}
 
 	fromArgs, path, err := readArguments(args, t)
 	if err != nil {
 		return Config{}, nil, err
 	}
 	for _, g := range readEnvironment(env) {
-		p.takeEnvironment(g)
+		p.addEnvironment(g)
 	}
 	if path != "" {
 		list, err := readSettingsFile(path, readFile)
 		if err != nil {
 			return Config{}, nil, err
 		}
-		p.takeAll(list)
+		p.addAll(list)
 	}
-	p.takeAll(fromArgs)
+	p.addAll(fromArgs)
 	p.warnSecretArguments(fromArgs)
 	if p.err != nil {
 		return Config{}, nil, p.err
@@ -50,15 +50,15 @@ func Parse(args, env []string, readFile func(string) ([]byte, error)) (Config, [
 // ParseSettings builds the Config of an embedded node from a map of values by key, and uses no
 // other source. It returns the same errors as Parse.
 func ParseSettings(settings map[string]string) (Config, error) {
-	p := parser{table: newTable(), chosen: map[string]given{}}
+	p := parser{table: newTable(), values: map[string]rawSetting{}}
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
-		if err := p.take(given{key: key, text: settings[key], origin: Origin{Source: Program}}); err != nil {
+		if err := p.add(rawSetting{key: key, text: settings[key], origin: Origin{Source: EmbeddingProgram}}); err != nil {
 			return Config{}, err
 		}
 	}
 	c, _, err := p.finish()
 	if c.Embedded = true; err == nil && c.Secured() {
-		err = c.refusal("ServerUrl", "an embedded node does not listen, so it cannot be secured: serve its handler behind your own TLS and authentication")
+		err = c.unsupportedError("ServerUrl", "an embedded node does not listen, so it cannot be secured: serve its handler behind your own TLS and authentication")
 	}
 	return c, err
 }
@@ -66,23 +66,23 @@ func ParseSettings(settings map[string]string) (Config, error) {
 // parser collects the effective value of each key. It keeps the first error.
 type parser struct {
 	table    *table
-	chosen   map[string]given // by lower-case key
-	extra    []string         // lower-case keys with an accepted prefix, in order of first occurrence
+	values   map[string]rawSetting // by lower-case key
+	extra    []string              // lower-case keys with an accepted prefix, in order of first occurrence
 	warnings []Warning
 	err      error
 }
 
-func (p *parser) takeAll(list []given) {
+func (p *parser) addAll(list []rawSetting) {
 	for _, g := range list {
 		if p.err == nil {
-			p.err = p.take(g)
+			p.err = p.add(g)
 		}
 	}
 }
 
 // addEnvironment is like add, for an environment variable. An unknown key only causes a warning.
-func (p *parser) takeEnvironment(g given) {
-	if p.take(g) == nil {
+func (p *parser) addEnvironment(g rawSetting) {
+	if p.add(g) == nil {
 		return
 	}
 	text := "is not a known setting and is ignored"
@@ -92,17 +92,17 @@ func (p *parser) takeEnvironment(g given) {
 	p.warnings = append(p.warnings, Warning{Key: g.key, Origin: g.origin, Text: text})
 }
 
-func (p *parser) take(g given) error {
+func (p *parser) add(g rawSetting) error {
 	key := strings.ToLower(g.key)
 	if _, ok := p.table.byKey[key]; !ok {
-		if !p.table.accepted(key) {
+		if !p.table.hasAcceptedPrefix(key) {
 			return &UnknownSettingError{Key: g.key, Origin: g.origin, Suggestion: p.table.suggest(g.key)}
 		}
-		if _, ok := p.chosen[key]; !ok {
+		if _, ok := p.values[key]; !ok {
 			p.extra = append(p.extra, key)
 		}
 	}
-	p.chosen[key] = g
+	p.values[key] = g
 	return nil
 }
 
@@ -116,9 +116,9 @@ func (p *parser) finish() (Config, []Warning, error) {
 		}
 	}
 	for _, key := range p.extra {
-		g := p.chosen[key]
-		p.keep(&c, Entry{Key: g.key, Value: g.text, Origin: g.origin, Effect: Inactive, Class: Local})
-		p.warnInactive(g.key, g.origin)
+		g := p.values[key]
+		p.addEntry(&c, Entry{Key: g.key, Value: g.text, Origin: g.origin, Effect: NotImplemented, Class: Local})
+		p.warnNoEffect(g.key, g.origin)
 	}
 	if err := c.completeCertificates(); err != nil {
 		return Config{}, nil, err
@@ -136,57 +136,57 @@ func (p *parser) finish() (Config, []Warning, error) {
 }
 
 func (p *parser) set(c *Config, s *Setting) error {
-	g, isGiven := p.chosen[strings.ToLower(s.Key)]
+	g, isGiven := p.values[strings.ToLower(s.Key)]
 	if !isGiven || g.text == "" {
-		g = given{text: s.Default} // the zero origin has the source Default
+		g = rawSetting{text: s.Default} // the zero origin has the source Default
 	}
-	if why := s.whyRefused(c, g); why != "" {
-		return fault.Errorf(fault.Invalid, "setting %s=%s (%s) is refused: %s", s.Key, s.shown(g.text), g.origin, why)
+	if reason := s.unsupportedReason(c, g); reason != "" {
+		return fault.Errorf(fault.Invalid, "setting %s=%s (%s) is refused: %s", s.Key, s.redact(g.text), g.origin, reason)
 	}
-	v, want := s.read(g.text)
-	if want != "" && s.onceText {
+	v, want := s.parse(g.text)
+	if want != "" && s.lenient {
 		p.warnings = append(p.warnings, Warning{Key: s.Key, Origin: g.origin, Text: "is ignored, because it is not " + want})
-		v, want = s.read(s.Default) // the entry still lists the value as given, as in earlier releases
+		v, want = s.parse(s.Default) // the entry still lists the value as given, as in earlier releases
 	}
 	if want != "" {
-		return &InvalidSettingError{Key: s.Key, Value: s.shown(g.text), Origin: g.origin, Want: want}
+		return &InvalidSettingError{Key: s.Key, Value: s.redact(g.text), Origin: g.origin, Want: want}
 	}
 	if s.store != nil {
 		s.store(c, v)
 	}
-	p.keep(c, s.entry(g))
-	if s.Effect == Inactive && g.origin.Source != Default {
-		p.warnInactive(s.Key, g.origin)
+	p.addEntry(c, s.entry(g))
+	if s.Effect == NotImplemented && g.origin.Source != Default {
+		p.warnNoEffect(s.Key, g.origin)
 	}
 	return nil
 }
 
-func (s *Setting) entry(g given) Entry {
-	return Entry{Key: s.Key, Value: s.shown(g.text), Default: s.Default, Origin: g.origin, Doc: s.Doc, Effect: s.Effect, Class: s.class(), OfDatabases: s.OfDatabases}
+func (s *Setting) entry(g rawSetting) Entry {
+	return Entry{Key: s.Key, Value: s.redact(g.text), Default: s.Default, Origin: g.origin, Doc: s.Doc, Effect: s.Effect, Class: s.class(), PerDatabase: s.PerDatabase}
 }
 
 // unsupportedReason returns why this version rejects g, or "" if it accepts g.
-func (s *Setting) whyRefused(c *Config, g given) string {
+func (s *Setting) unsupportedReason(c *Config, g rawSetting) string {
 	if s.environmentOnly && g.text != "" && (g.origin.Source == File || g.origin.Source == CommandLine) {
 		return "other users could read it there: set it in the environment only"
 	}
-	if s.refuse == nil {
+	if s.reject == nil {
 		return ""
 	}
-	return s.refuse(c, g.text)
+	return s.reject(c, g.text)
 }
 
-func (p *parser) warnInactive(key string, o Origin) {
+func (p *parser) warnNoEffect(key string, o Origin) {
 	p.warnings = append(p.warnings, Warning{Key: key, Origin: o, Text: "is accepted and has no effect in this version"})
 }
 
-func (p *parser) keep(c *Config, e Entry) {
-	c.given = append(c.given, e)
+func (p *parser) addEntry(c *Config, e Entry) {
+	c.entries = append(c.entries, e)
 	c.byKey[strings.ToLower(e.Key)] = e
 }
 
 // redact returns text in a form that is safe for messages and listings: masked if s is a Secret.
-func (s *Setting) shown(text string) string {
+func (s *Setting) redact(text string) string {
 	if s.Type == Secret && text != "" {
 		return "***"
 	}
@@ -195,7 +195,7 @@ func (s *Setting) shown(text string) string {
 
 // Redact returns value in a form that is safe for listings: masked if the name of key suggests a
 // secret. The key need not be a known setting.
-func Shown(key, value string) string {
+func Redact(key, value string) string {
 	if key = strings.ToLower(key); key == "security.apikeys.allowhttp" { // a boolean, despite its name
 		return value
 	}

@@ -43,12 +43,12 @@ func TestParse_DefaultsAreSafeAndLocal(t *testing.T) {
 	if c.UnsecuredAccess != config.AccessLocal || c.RunInMemory || c.DataDir == "" || c.ConcurrentLoads != 8 {
 		t.Errorf("defaults = %+v", c)
 	}
-	want := config.Storage{CompressAboveBytes: 4096, SyncEvery: 30 * time.Second, SlowIOAfter: time.Second, HeldBackBytesMax: 512 << 20}
+	want := config.Storage{CompressAboveBytes: 4096, SyncInterval: 30 * time.Second, SlowIOThreshold: time.Second, RetainedBytesMax: 512 << 20}
 	if c.Storage != want {
 		t.Errorf("Storage = %+v, want %+v", c.Storage, want)
 	}
 	c.Cluster.Observer = config.Observer{} // docs/settings.md pins these defaults
-	if want := (config.Cluster{ElectionTimeout: 300 * time.Millisecond, OperationTimeout: 15 * time.Second, CommandBytesMax: 128 << 20, ExpireValuesEvery: time.Minute}); c.Cluster != want {
+	if want := (config.Cluster{ElectionTimeout: 300 * time.Millisecond, OperationTimeout: 15 * time.Second, CommandBytesMax: 128 << 20, ValueExpirationInterval: time.Minute}); c.Cluster != want {
 		t.Errorf("Cluster = %+v, want %+v", c.Cluster, want)
 	}
 	if got := c.Origin("DataDir"); got != (config.Origin{}) {
@@ -119,7 +119,7 @@ func TestParse_Values(t *testing.T) {
 	}
 }
 
-func TestParse_AcceptsWhatDriversPass(t *testing.T) {
+func TestParse_AcceptsTestDriverArguments(t *testing.T) {
 	f := func(args ...string) {
 		t.Helper()
 		if _, warnings := mustParse(t, args, []string{`RAVEN_License={"Id":"x","Keys":[1,2]} any = text`}, `{}`); len(warnings) > 0 {
@@ -134,7 +134,7 @@ func TestParse_AcceptsWhatDriversPass(t *testing.T) {
 	f(append(common, "-n", "--log-to-console", "--service-name", "x", "--ServerUrl=http://127.0.0.1:10001")...)
 }
 
-func TestParse_WarnsOfWhatHasNoEffect(t *testing.T) {
+func TestParse_WarnsAboutIneffectiveSettings(t *testing.T) {
 	_, warnings := mustParse(t, []string{"--Indexing.Some.Key=1", "--Logs.Path", "x"},
 		[]string{"ROOKERY_DataDri=x", "ROOKERY_Zzz=1", "RAVEN_Cluster_ElectionTimeoutInMS=500"}, "")
 	got := make([]string, len(warnings))
@@ -152,7 +152,7 @@ func TestParse_WarnsOfWhatHasNoEffect(t *testing.T) {
 	}
 }
 
-func TestParse_Refuses(t *testing.T) {
+func TestParse_RejectsInvalidInput(t *testing.T) {
 	f := func(want string, file string, args ...string) {
 		t.Helper()
 		_, _, err := config.Parse(args, nil, oneFile(file))
@@ -250,12 +250,12 @@ func FuzzParse_File(f *testing.F) {
 	})
 }
 
-func TestParse_MemoryIsFoundOutUnlessSet(t *testing.T) {
-	if got, want := config.Defaults().Memory, (config.Memory{IdleFor: 15 * time.Second}); got != want {
+func TestParse_MemoryLimitsAreAutomaticUnlessSet(t *testing.T) {
+	if got, want := config.Defaults().Memory, (config.Memory{ScavengeAfterIdle: 15 * time.Second}); got != want {
 		t.Errorf("Memory = %+v, want %+v", got, want)
 	}
 	c, _ := mustParse(t, []string{"--Memory.LimitInMb=512", "--Memory.LowMemoryLimitInMb=40", "--memory.givebackafteridleinsec=1"}, nil, "")
-	if want := (config.Memory{LimitBytes: 512 << 20, LowBytes: 40 << 20, IdleFor: time.Second}); c.Memory != want {
+	if want := (config.Memory{LimitBytes: 512 << 20, LowBytes: 40 << 20, ScavengeAfterIdle: time.Second}); c.Memory != want {
 		t.Errorf("Memory = %+v, want %+v", c.Memory, want)
 	}
 }

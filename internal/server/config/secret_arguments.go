@@ -4,10 +4,10 @@ import "strings"
 
 // warnSecretArguments warns about secrets in the command-line arguments, which every user of the
 // machine can read. A join token is exempt, because it is short-lived and meant to be pasted there.
-func (p *parser) warnSecretArguments(arguments []given) {
+func (p *parser) warnSecretArguments(arguments []rawSetting) {
 	for _, g := range arguments {
 		s, known := p.table.byKey[strings.ToLower(g.key)]
-		if g.text == "" || known && s.Key == "Cluster.Token" || known && s.Type != Secret || !known && Shown(g.key, g.text) == g.text {
+		if g.text == "" || known && s.Key == "Cluster.Token" || known && s.Type != Secret || !known && Redact(g.key, g.text) == g.text {
 			continue
 		}
 		variable := "ROOKERY_" + strings.ReplaceAll(g.key, ".", "_")
@@ -21,9 +21,9 @@ func (p *parser) warnSecretArguments(arguments []given) {
 
 // redactArgument returns arg in a form that is safe for messages, even if it is not a valid
 // setting.
-func shownArgument(arg string) string {
+func redactArgument(arg string) string {
 	if key, value, ok := strings.Cut(arg, "="); ok {
-		return key + "=" + Shown(key, value)
+		return key + "=" + Redact(key, value)
 	}
 	return arg
 }

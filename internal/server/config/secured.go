@@ -37,15 +37,15 @@ func (c *Config) completeSecurity() error {
 	slices.SortStableFunc(c.ServerURLs, func(a, b Endpoint) int { return strings.Compare(b.Scheme, a.Scheme) })
 	switch {
 	case c.Security.Required && !c.Secured():
-		return c.refusal("ServerUrl", "a secured server needs an https address")
+		return c.unsupportedError("ServerUrl", "a secured server needs an https address")
 	case c.PublicURL != "" && strings.HasPrefix(c.PublicURL, "https:") != c.Secured():
-		return c.refusal("PublicServerUrl", "it must be https if ServerUrl is, and http otherwise")
+		return c.unsupportedError("PublicServerUrl", "it must be https if ServerUrl is, and http otherwise")
 	case c.Cluster.Join != "" && !joinsSecured && (c.Secured() || c.Cluster.Token != ""):
-		return c.refusal("Cluster.Join", "a secured node can only join a secured cluster: use its https URL")
+		return c.unsupportedError("Cluster.Join", "a secured node can only join a secured cluster: use its https URL")
 	case c.Cluster.Join == "" && c.Cluster.Token != "":
-		return c.refusal("Cluster.Token", "it needs the URL of the cluster: add --join URL")
+		return c.unsupportedError("Cluster.Token", "it needs the URL of the cluster: add --join URL")
 	case c.Secured():
-		return c.CheckPlainIsMeant()
+		return c.CheckPlainHTTPAllowed()
 	}
 	return c.checkKeysOverHTTP()
 }
@@ -54,15 +54,15 @@ func (c *Config) completeSecurity() error {
 // without authentication, unless Security.UnsecuredAccessAllowed is set explicitly or the address
 // requires API keys. An embedded node is exempt, because the embedding program can read its files
 // anyway.
-func (c Config) CheckPlainIsMeant() error {
-	if !c.HasPlainURL() || c.Embedded || c.plainNeedsKey() || c.Origin("Security.UnsecuredAccessAllowed").Source != Default {
+func (c Config) CheckPlainHTTPAllowed() error {
+	if !c.HasPlainURL() || c.Embedded || c.plainHTTPNeedsKey() || c.Origin("Security.UnsecuredAccessAllowed").Source != Default {
 		return nil
 	}
-	return c.refusal("ServerUrl", "this node is secured, and an http address would give full access without authentication: "+
+	return c.unsupportedError("ServerUrl", "this node is secured, and an http address would give full access without authentication: "+
 		"start it with --secure and https addresses only, or set Security.UnsecuredAccessAllowed=Local if you mean it")
 }
 
-func (c Config) refusal(key, why string) error {
+func (c Config) unsupportedError(key, reason string) error {
 	return fault.Errorf(fault.Invalid, "setting %s=%s (%s) is refused: %s",
-		key, c.byKey[strings.ToLower(key)].Value, c.Origin(key), why)
+		key, c.byKey[strings.ToLower(key)].Value, c.Origin(key), reason)
 }

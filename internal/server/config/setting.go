@@ -53,9 +53,9 @@ type Effect uint8
 
 // The effects.
 const (
-	Acts     Effect = iota // the server uses the value
-	Harmless               // accepted so that existing start scripts work; the server has no need for it
-	Inactive               // accepted and listed, but has no effect, which causes a warning
+	Active         Effect = iota // the server uses the value
+	NotNeeded                    // accepted so that existing start scripts work; the server has no need for it
+	NotImplemented               // accepted and listed, but has no effect, which causes a warning
 )
 
 // String returns the description of the effect in the documentation.
@@ -77,15 +77,15 @@ type Setting struct {
 	Min, Max int64    // range of an Int, in Unit
 
 	// PerDatabase means that a database may override the value in its record.
-	OfDatabases bool
+	PerDatabase bool
 
 	// mustMatchOnJoin means that differing values are so dangerous that a node with another value
 	// cannot join the cluster. The class must be Silent.
-	equalAtJoin bool
+	mustMatchOnJoin bool
 
 	// lenient means that an invalid value causes a warning instead of an error, because earlier
 	// releases accepted any text.
-	onceText bool
+	lenient bool
 
 	// environmentOnly means that the value must not come from the command line, which every process
 	// on the machine can read, or from the settings file, which tends to be copied and shared.
@@ -94,7 +94,7 @@ type Setting struct {
 	// stores the value in the Config; nil if no field takes it directly
 	store func(c *Config, v value)
 	// returns why this version does not support a well-formed text, or ""
-	refuse func(c *Config, text string) (why string)
+	reject func(c *Config, text string) (reason string)
 }
 
 // value is a setting's text, parsed according to its type.

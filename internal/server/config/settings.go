@@ -10,7 +10,7 @@ import (
 // settings come first.
 func settings() []Setting {
 	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(), observerSettings(), consistencySettings(), logSettings(),
-		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(), auditSettings(), backupSettings(), etlSettings(), licenceSettings(), acceptedSettings())
+		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(), auditSettings(), backupSettings(), etlSettings(), licenseSettings(), acceptedSettings())
 }
 
 func serverSettings() []Setting {
@@ -63,7 +63,7 @@ func serverSettings() []Setting {
 		{
 			Key: "Tombstones.CleanupIntervalInMin", Class: Local, Type: Int, Unit: Minutes, Default: "5", Min: 1, Max: 525_600,
 			Doc:   "Interval of the tombstone cleanup. Tombstones are removed once all indexes and other consumers of the change feed have processed them.",
-			store: func(c *Config, v value) { c.CleanTombstonesEvery = v.duration() },
+			store: func(c *Config, v value) { c.TombstoneCleanupInterval = v.duration() },
 		},
 		{
 			Key: "Replication.MaxHeldTombstones", Class: Silent, Type: Int, Default: "1000000", Min: 0, Max: math.MaxInt64,
@@ -75,7 +75,7 @@ func serverSettings() []Setting {
 			Key: "Http.StalledClientTimeoutInSec", Class: Silent, Type: Int, Unit: Seconds, Default: "120", Min: 1, Max: 86_400,
 			Doc: "Disconnect a client that accepts nothing of a response, or sends nothing of a request body, for this long. Slow clients that make progress are not " +
 				"affected, nor are bulk inserts, imports and the changes feed.",
-			store: func(c *Config, v value) { c.StalledClientAfter = v.duration() },
+			store: func(c *Config, v value) { c.StalledClientTimeout = v.duration() },
 		},
 		{
 			Key: "Testing.ParentProcessId", Class: Local, Type: Int, Default: "0", Min: 0, Max: math.MaxInt32,
@@ -88,14 +88,14 @@ func serverSettings() []Setting {
 func storageSettings() []Setting {
 	return []Setting{
 		{
-			Key: "Storage.CompressTxAboveSizeInKb", Class: Local, Type: Int, Unit: Kibibytes, Default: "4", Min: 1, Max: 1 << 20, OfDatabases: true,
+			Key: "Storage.CompressTxAboveSizeInKb", Class: Local, Type: Int, Unit: Kibibytes, Default: "4", Min: 1, Max: 1 << 20, PerDatabase: true,
 			Doc:   "Transactions larger than this are compressed in the journal. Higher values use more disk space, lower values more CPU.",
 			store: func(c *Config, v value) { c.Storage.CompressAboveBytes = int(v.scaled) },
 		},
 		{
-			Key: "Storage.TimeToSyncAfterFlushInSec", Class: Local, Type: Int, Unit: Seconds, Default: "30", Min: 1, Max: 3600, OfDatabases: true,
+			Key: "Storage.TimeToSyncAfterFlushInSec", Class: Local, Type: Int, Unit: Seconds, Default: "30", Min: 1, Max: 3600, PerDatabase: true,
 			Doc:   "Maximum time between a flush to the data file and its sync. Higher values keep more journals and slow down recovery.",
-			store: func(c *Config, v value) { c.Storage.SyncEvery = v.duration() },
+			store: func(c *Config, v value) { c.Storage.SyncInterval = v.duration() },
 		},
 		{
 			Key: "Storage.ForceUsing32BitsPager", Class: Local, Type: Bool, Default: "false",
@@ -103,15 +103,15 @@ func storageSettings() []Setting {
 			store: func(c *Config, v value) { c.Storage.NoMapping = v.flag },
 		},
 		{
-			Key: "Storage.SlowIoInMs", Class: Local, Type: Int, Unit: Milliseconds, Default: "1000", Min: 1, Max: 3_600_000, OfDatabases: true,
+			Key: "Storage.SlowIoInMs", Class: Local, Type: Int, Unit: Milliseconds, Default: "1000", Min: 1, Max: 3_600_000, PerDatabase: true,
 			Doc:   "Disk writes and syncs that take longer are logged, counted and reported as a performance hint.",
-			store: func(c *Config, v value) { c.Storage.SlowIOAfter = v.duration() },
+			store: func(c *Config, v value) { c.Storage.SlowIOThreshold = v.duration() },
 		},
 		{
-			Key: "Storage.MaxHeldBackInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "512", Min: 16, Max: 1 << 20, OfDatabases: true,
+			Key: "Storage.MaxHeldBackInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "512", Min: 16, Max: 1 << 20, PerDatabase: true,
 			Doc: "While a client reads a long response or an open snapshot, the journals of newer writes stay on the disk. A reader that holds back more than this " +
 				"is ended, and one that holds back 1/16 of it if the disk is full.",
-			store: func(c *Config, v value) { c.Storage.HeldBackBytesMax = v.scaled },
+			store: func(c *Config, v value) { c.Storage.RetainedBytesMax = v.scaled },
 		},
 		{
 			Key: "Storage.Dangerous.IgnoreInvalidJournalErrors", Class: Local, Type: Bool, Default: "false",
@@ -123,11 +123,11 @@ func storageSettings() []Setting {
 
 func clusterSettings() []Setting {
 	ms := func(key, fallback, doc string) Setting {
-		return Setting{Key: key, Type: Int, Unit: Milliseconds, Default: fallback, Min: 1, Max: 3_600_000, Doc: doc, Effect: Harmless}
+		return Setting{Key: key, Type: Int, Unit: Milliseconds, Default: fallback, Min: 1, Max: 3_600_000, Doc: doc, Effect: NotNeeded}
 	}
 	return []Setting{
 		{
-			Key: "Cluster.ElectionTimeoutInMs", Class: Silent, Type: Int, Unit: Milliseconds, Default: "300", Min: 10, Max: 600_000, equalAtJoin: true,
+			Key: "Cluster.ElectionTimeoutInMs", Class: Silent, Type: Int, Unit: Milliseconds, Default: "300", Min: 10, Max: 600_000, mustMatchOnJoin: true,
 			Doc:   "How long a node waits for the leader before it starts an election. A node with another value cannot join. Use 3000 to 5000 across regions.",
 			store: func(c *Config, v value) { c.Cluster.ElectionTimeout = v.duration() },
 		},
@@ -156,30 +156,30 @@ func clusterSettings() []Setting {
 		{
 			Key: "Cluster.CompareExchangeExpiredDeleteFrequencyInSec", Class: Silent, Type: Int, Unit: Seconds, Default: "60", Min: 0, Max: 31_536_000,
 			Doc:   "How often expired compare-exchange values are removed; 0 never removes them.",
-			store: func(c *Config, v value) { c.Cluster.ExpireValuesEvery = v.duration() },
+			store: func(c *Config, v value) { c.Cluster.ValueExpirationInterval = v.duration() },
 		},
 		{
 			Key: "Cluster.CompareExchangeTombstonesCleanupIntervalInMin", Type: Int, Unit: Minutes, Default: "10", Min: 1, Max: 525_600,
-			Doc: "How often compare-exchange tombstones are removed.", Effect: Harmless,
+			Doc: "How often compare-exchange tombstones are removed.", Effect: NotNeeded,
 		},
 		{
 			Key: "Cluster.TcpReceiveBufferSizeInBytes", Type: Int, Unit: Bytes, Default: "32768", Min: 1024, Max: 1 << 30,
-			Doc: "Receive buffer of connections between nodes.", Effect: Harmless,
+			Doc: "Receive buffer of connections between nodes.", Effect: NotNeeded,
 		},
 		{
 			Key: "Cluster.TcpSendBufferSizeInBytes", Type: Int, Unit: Bytes, Default: "32768", Min: 1024, Max: 1 << 30,
-			Doc: "Send buffer of connections between nodes.", Effect: Harmless,
+			Doc: "Send buffer of connections between nodes.", Effect: NotNeeded,
 		},
 		{
 			Key: "Cluster.LogHistoryMaxEntries", Type: Int, Default: "2048", Min: 0, Max: math.MaxInt32,
-			Doc: "Number of applied commands to keep for diagnostics.", Effect: Inactive,
+			Doc: "Number of applied commands to keep for diagnostics.", Effect: NotImplemented,
 		},
 		{
 			Key: "Cluster.DisableAtomicDocumentWrites", Type: Bool, Default: "false",
-			Doc: "Cluster-wide transactions without atomic guards.", Effect: Inactive,
+			Doc: "Cluster-wide transactions without atomic guards.", Effect: NotImplemented,
 		},
 		{
-			Key: "Cluster.MaximalAllowedClusterVersion", Class: Silent, Type: Int, Min: 1, Max: math.MaxInt32, onceText: true,
+			Key: "Cluster.MaximalAllowedClusterVersion", Class: Silent, Type: Int, Min: 1, Max: math.MaxInt32, lenient: true,
 			Doc:   "Highest [cluster version](upgrading.md#cluster-version) that this node agrees to switch to. Set it to keep the way back to an older build open. Default: no limit.",
 			store: func(c *Config, v value) { c.Cluster.VersionMax = int(v.number) },
 		},
@@ -195,22 +195,22 @@ func logSettings() []Setting {
 		},
 		{
 			Key: "Logs.Path", Type: Text,
-			Doc: "Directory for log files. Default: log to standard error.", Effect: Inactive,
+			Doc: "Directory for log files. Default: log to standard error.", Effect: NotImplemented,
 		},
-		{Key: "Logs.UseUtcTime", Type: Bool, Default: "true", Doc: "Use UTC for log timestamps.", Effect: Harmless},
+		{Key: "Logs.UseUtcTime", Type: Bool, Default: "true", Doc: "Use UTC for log timestamps.", Effect: NotNeeded},
 		{
 			Key: "Logs.RetentionTimeInHrs", Type: Int, Unit: Hours, Default: "72", Min: 24, Max: math.MaxInt32,
-			Doc: "Maximum age of log files.", Effect: Inactive,
+			Doc: "Maximum age of log files.", Effect: NotImplemented,
 		},
 		{
 			Key: "Logs.RetentionSizeInMb", Type: Int, Unit: Mebibytes, Min: 256, Max: math.MaxInt32,
-			Doc: "Maximum total size of log files.", Effect: Inactive,
+			Doc: "Maximum total size of log files.", Effect: NotImplemented,
 		},
 		{
 			Key: "Logs.MaxFileSizeInMb", Type: Int, Unit: Mebibytes, Default: "128", Min: 16, Max: math.MaxInt32,
-			Doc: "Maximum size of a single log file.", Effect: Inactive,
+			Doc: "Maximum size of a single log file.", Effect: NotImplemented,
 		},
-		{Key: "Logs.Compress", Type: Bool, Default: "false", Doc: "Compress completed log files.", Effect: Inactive},
+		{Key: "Logs.Compress", Type: Bool, Default: "false", Doc: "Compress completed log files.", Effect: NotImplemented},
 	}
 }
 
@@ -225,11 +225,11 @@ func firstURL(list []Endpoint) string {
 // each, so the numbers are never zero.
 type Storage struct {
 	CompressAboveBytes   int
-	SyncEvery            time.Duration
-	SlowIOAfter          time.Duration
+	SyncInterval         time.Duration
+	SlowIOThreshold      time.Duration
 	NoMapping            bool
 	IgnoreInvalidJournal bool
-	HeldBackBytesMax     int64
+	RetainedBytesMax     int64
 }
 
 // Cluster holds the settings for consensus between nodes.
@@ -242,8 +242,8 @@ type Cluster struct {
 	VersionMax       int // highest cluster version that this node agrees to; 0 means no limit
 	// ValueExpirationInterval is the time between scans for expired compare-exchange values; 0
 	// disables them.
-	ExpireValuesEvery time.Duration
-	Observer          Observer
+	ValueExpirationInterval time.Duration
+	Observer                Observer
 }
 
 // LogMode is the verbosity of the log.

@@ -6,7 +6,7 @@ func securitySettings() []Setting {
 			Key: "Security.UnsecuredAccessAllowed", Class: Loud, Type: Choice, Default: "Local",
 			Choices: []string{"None", "Local", "PrivateNetwork", "PublicNetwork"},
 			Doc:     "Who may access the server without authentication: nobody, the local machine, private networks, or everyone.",
-			store:   func(c *Config, v value) { c.UnsecuredAccess = accessOf(v.text) },
+			store:   func(c *Config, v value) { c.UnsecuredAccess = parseAccess(v.text) },
 		},
 		{
 			Key: "Security.AllowedHosts", Class: Loud, Type: Hosts,
@@ -15,7 +15,7 @@ func securitySettings() []Setting {
 				"so that a malicious web page could reach the server through its visitor's browser (DNS rebinding).",
 			store: func(c *Config, v value) { c.AllowedHosts = v.hosts },
 		},
-		{Key: "Security.AuditLog.Compress", Type: Bool, Default: "false", Doc: "Compress audit logs.", Effect: Inactive},
+		{Key: "Security.AuditLog.Compress", Type: Bool, Default: "false", Doc: "Compress audit logs.", Effect: NotImplemented},
 		{
 			Key: "Security.DisableHttpsRedirection", Class: Local, Type: Bool, Default: "false", Doc: "Do not redirect browsers that use http on an https port.",
 			store: func(c *Config, v value) { c.Security.NoRedirect = v.flag },
@@ -23,20 +23,20 @@ func securitySettings() []Setting {
 	}
 }
 
-func licenceSettings() []Setting {
-	free := func(key string, t Type, doc string) Setting {
-		return Setting{Key: key, Type: t, Doc: doc, Effect: Harmless}
+func licenseSettings() []Setting {
+	ignored := func(key string, t Type, doc string) Setting {
+		return Setting{Key: key, Type: t, Doc: doc, Effect: NotNeeded}
 	}
 	return []Setting{
-		free("License", Secret, "License text of other products. Ignored: no license is needed."),
-		free("License.Path", Text, "License file of other products. Ignored."),
-		free("License.Eula.Accepted", Text, "Ignored: there is no license agreement."),
-		free("License.CanActivate", Text, "Ignored: there is no license activation."),
-		free("License.CanForceUpdate", Text, "Ignored: there are no license updates."),
-		free("License.SkipLeasingErrorsLogging", Text, "Ignored: there are no leased licenses."),
+		ignored("License", Secret, "License text of other products. Ignored: no license is needed."),
+		ignored("License.Path", Text, "License file of other products. Ignored."),
+		ignored("License.Eula.Accepted", Text, "Ignored: there is no license agreement."),
+		ignored("License.CanActivate", Text, "Ignored: there is no license activation."),
+		ignored("License.CanForceUpdate", Text, "Ignored: there are no license updates."),
+		ignored("License.SkipLeasingErrorsLogging", Text, "Ignored: there are no leased licenses."),
 		{
 			Key: "Features.Availability", Type: Choice, Default: "Stable", Choices: []string{"Stable", "Experimental"},
-			Doc: "Ignored: experimental features are always available.", Effect: Harmless,
+			Doc: "Ignored: experimental features are always available.", Effect: NotNeeded,
 		},
 	}
 }
@@ -45,16 +45,16 @@ func licenceSettings() []Setting {
 // of such keys are listed in acceptedPrefixes.
 func acceptedSettings() []Setting {
 	engines := []string{"Lucene", "Corax"}
-	text := func(key, doc string) Setting { return Setting{Key: key, Type: Text, Doc: doc, Effect: Inactive} }
+	text := func(key, doc string) Setting { return Setting{Key: key, Type: Text, Doc: doc, Effect: NotImplemented} }
 	return []Setting{
 		text("ExternalIp", "Address of this machine as seen from outside."),
 		{
 			Key: "ThrowIfAnyIndexCannotBeOpened", Type: Bool, Default: "false",
-			Doc: "Refuse to open a database with a broken index.", Effect: Inactive,
+			Doc: "Refuse to open a database with a broken index.", Effect: NotImplemented,
 		},
 		{
 			Key: "TrafficWatch.Mode", Type: Choice, Default: "Off", Choices: []string{"Off", "ToLogFile"},
-			Doc: "Log of every request.", Effect: Inactive,
+			Doc: "Log of every request.", Effect: NotImplemented,
 		},
 		text("TrafficWatch.Databases", "Its filter on databases."),
 		text("TrafficWatch.StatusCodes", "Its filter on status codes."),
@@ -65,23 +65,23 @@ func acceptedSettings() []Setting {
 		text("TrafficWatch.ChangeTypes", "Its filter on kinds of change."),
 		{
 			Key: "Indexing.Static.SearchEngineType", Type: Choice, Default: "Lucene", Choices: engines,
-			Doc: "One engine serves both names.", Effect: Harmless,
+			Doc: "One engine serves both names.", Effect: NotNeeded,
 		},
 		{
 			Key: "Indexing.Auto.SearchEngineType", Type: Choice, Default: "Lucene", Choices: engines,
-			Doc: "One engine serves both names.", Effect: Harmless,
+			Doc: "One engine serves both names.", Effect: NotNeeded,
 		},
 		{
 			Key: "Storage.MaxScratchBufferSizeInMb", Type: Int, Unit: Mebibytes, Default: "256", Min: 1, Max: 1 << 20,
-			Doc: "Memory for pages not yet written to the data file.", Effect: Inactive,
+			Doc: "Memory for pages not yet written to the data file.", Effect: NotImplemented,
 		},
-		{Key: "Storage.TempPath", Type: Text, Doc: "Directory of temporary files.", Effect: Inactive},
+		{Key: "Storage.TempPath", Type: Text, Doc: "Directory of temporary files.", Effect: NotImplemented},
 	}
 }
 
 // acceptedPrefixes returns the prefixes under which any key is accepted and has no effect. They
 // belong to components that take their settings from the database record, or that have none yet.
-func groups() []string {
+func acceptedPrefixes() []string {
 	return []string{
 		"Indexing.", "Query.", "Patching.", "Databases.", "Memory.", "Storage.", "Http.", "Tombstones.", "Replication.",
 		"Etl.", "Backup.", "Server.", "Monitoring.", "Migration.", "PerformanceHints.", "Integrations.PostgreSQL.",
@@ -91,7 +91,7 @@ func groups() []string {
 
 // ignoredFlags returns the flags in other products' start scripts that are not settings, each with
 // whether it takes a value.
-func flags() map[string]bool {
+func ignoredFlags() map[string]bool {
 	return map[string]bool{
 		"-n": false, "--non-interactive": false, "--browser": false, "--run-as-service": false, "--print-id": false,
 		"-l": false, "--log-to-console": false, "--service-name": true,

@@ -15,8 +15,8 @@ func encryptionSettings() []Setting {
 			Doc: "Program that prints the master key in one of these formats and exits with 0. It receives a JSON request on standard input, " +
 				"and runs when the key is first needed.",
 			store: func(c *Config, v value) { c.Encryption.MasterKeyProgram = v.text },
-			refuse: func(c *Config, text string) string {
-				return twoMasterKeys(text, "Security.MasterKey.Path", c.Encryption.MasterKeyPath)
+			reject: func(c *Config, text string) string {
+				return masterKeyConflict(text, "Security.MasterKey.Path", c.Encryption.MasterKeyPath)
 			},
 		},
 		{
@@ -43,18 +43,18 @@ func encryptionSettings() []Setting {
 			Doc: "The master key as base64. Can only be set in the environment, as `ROOKERY_MASTER_KEY`. Prefer a file or a program: " +
 				"other processes of the same user, and anyone who can inspect the container, can read the environment.",
 			store: func(c *Config, v value) { c.Encryption.MasterKeyText = v.text },
-			refuse: func(c *Config, text string) string {
-				if why := twoMasterKeys(text, "Security.MasterKey.Path", c.Encryption.MasterKeyPath); why != "" {
-					return why
+			reject: func(c *Config, text string) string {
+				if reason := masterKeyConflict(text, "Security.MasterKey.Path", c.Encryption.MasterKeyPath); reason != "" {
+					return reason
 				}
-				return twoMasterKeys(text, "Security.MasterKey.Exec", c.Encryption.MasterKeyProgram)
+				return masterKeyConflict(text, "Security.MasterKey.Exec", c.Encryption.MasterKeyProgram)
 			},
 		},
 		{
 			Key: "Security.UnsecuredEncryption.Allowed", Class: Loud, Type: Bool, Default: "false",
 			Doc: "Allow encrypted databases on a server without TLS. Data is encrypted on disk, but not on the network. For " +
 				"development, and for servers that only accept local connections.",
-			store: func(c *Config, v value) { c.Encryption.Unsecured = v.flag },
+			store: func(c *Config, v value) { c.Encryption.AllowWithoutTLS = v.flag },
 		},
 		{
 			Key: "Security.DoNotConsiderMemoryLockFailureAsCatastrophicError", Class: Local, Type: Bool, Default: "false",
@@ -68,7 +68,7 @@ func encryptionSettings() []Setting {
 
 // masterKeyConflict returns the reason to reject a second source of the master key, or "" if text
 // or other is empty. With two sources, it would be ambiguous which one applies.
-func twoMasterKeys(text, otherKey, other string) string {
+func masterKeyConflict(text, otherKey, other string) string {
 	if text == "" || other == "" {
 		return ""
 	}
@@ -83,6 +83,6 @@ type Encryption struct {
 	MasterKeyArguments string
 	MasterKeyTimeout   time.Duration
 	MasterKeyText      string // the master key in base64; a secret
-	Unsecured          bool   // allow creating encrypted databases without TLS
+	AllowWithoutTLS    bool   // allow creating encrypted databases without TLS
 	MustLock           bool   // fail if keys cannot be locked in memory
 }

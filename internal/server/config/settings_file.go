@@ -11,7 +11,7 @@ import (
 
 // readSettingsFile reads the file at path, which holds a JSON object with dotted keys, nested
 // objects, or both.
-func readSettingsFile(path string, readFile func(string) ([]byte, error)) ([]given, error) {
+func readSettingsFile(path string, readFile func(string) ([]byte, error)) ([]rawSetting, error) {
 	text, err := readFile(path)
 	if err != nil {
 		return nil, &FileError{Path: path, Cause: err}
@@ -28,7 +28,7 @@ func readSettingsFile(path string, readFile func(string) ([]byte, error)) ([]giv
 
 // decodeSettings returns the settings in text, in order of appearance. On error, off is the byte
 // offset of the error.
-func decodeSettings(text []byte, origin Origin) (list []given, off int64, err error) {
+func decodeSettings(text []byte, origin Origin) (list []rawSetting, off int64, err error) {
 	text = bytes.TrimPrefix(text, []byte("\uFEFF")) // some editors start every file with a byte order mark
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.UseNumber()
@@ -45,7 +45,7 @@ type fileDecoder struct {
 	dec    *json.Decoder
 	origin Origin
 	seen   map[string]bool // lower-case keys
-	list   []given
+	list   []rawSetting
 }
 
 func (d *fileDecoder) file() error {
@@ -83,13 +83,13 @@ func (d *fileDecoder) object(prefix string, depth int) error {
 		if !ok || name == "" {
 			return errors.New("expected the name of a setting")
 		}
-		if err := d.member(prefix+name, depth); err != nil {
+		if err := d.property(prefix+name, depth); err != nil {
 			return err
 		}
 	}
 }
 
-func (d *fileDecoder) member(key string, depth int) error {
+func (d *fileDecoder) property(key string, depth int) error {
 	token, err := d.token()
 	if err != nil {
 		return err
@@ -132,7 +132,7 @@ func (d *fileDecoder) add(key, text string) error {
 		return fmt.Errorf("setting %s is listed twice", key)
 	}
 	d.seen[lower] = true
-	d.list = append(d.list, given{key: key, text: text, origin: d.origin})
+	d.list = append(d.list, rawSetting{key: key, text: text, origin: d.origin})
 	return nil
 }
 

@@ -5,9 +5,9 @@ import "time"
 // Memory holds the settings for the memory of the process. If LimitBytes or LowBytes is zero, the
 // server determines it automatically.
 type Memory struct {
-	LimitBytes int64
-	LowBytes   int64
-	IdleFor    time.Duration // idle time before unused memory is returned to the operating system
+	LimitBytes        int64
+	LowBytes          int64
+	ScavengeAfterIdle time.Duration // idle time before unused memory is returned to the operating system
 }
 
 func memorySettings() []Setting {
@@ -26,19 +26,19 @@ func memorySettings() []Setting {
 		{
 			Key: "Memory.GiveBackAfterIdleInSec", Class: Local, Type: Int, Unit: Seconds, Default: "15", Min: 1, Max: 86_400,
 			Doc:   "Idle time before unused memory is returned to the operating system. Lower values cause more garbage collections.",
-			store: func(c *Config, v value) { c.Memory.IdleFor = v.duration() },
+			store: func(c *Config, v value) { c.Memory.ScavengeAfterIdle = v.duration() },
 		},
 		{
 			Key: "Memory.LowMemoryCommitLimitInMb", Type: Int, Unit: Mebibytes, Default: "512", Min: 0, Max: 1 << 24,
-			Doc: "Address space that the system must still promise. Nothing here depends on promises.", Effect: Harmless,
+			Doc: "Address space that the system must still promise. Nothing here depends on promises.", Effect: NotNeeded,
 		},
 		{
 			Key: "Memory.MinimumFreeCommittedMemoryPercentage", Type: Text, Default: "0.05",
-			Doc: "As above, as a share.", Effect: Harmless,
+			Doc: "As above, as a share.", Effect: NotNeeded,
 		},
 		{
 			Key: "Memory.MaxFreeCommittedMemoryToKeepInMb", Type: Int, Unit: Mebibytes, Default: "128", Min: 0, Max: 1 << 24,
-			Doc: "Unused memory that is kept. All of it is given back when the server is idle.", Effect: Harmless,
+			Doc: "Unused memory that is kept. All of it is given back when the server is idle.", Effect: NotNeeded,
 		},
 	}
 }

@@ -16,17 +16,17 @@ type Patching struct {
 func patchingSettings() []Setting {
 	return []Setting{
 		{
-			Key: "Patching.MaxStepsForScript", Class: Silent, Type: Int, Default: "10000", Min: 1, Max: math.MaxInt32 / 2, OfDatabases: true,
+			Key: "Patching.MaxStepsForScript", Class: Silent, Type: Int, Default: "10000", Min: 1, Max: math.MaxInt32 / 2, PerDatabase: true,
 			Doc:   "Maximum number of loop iterations and function calls in a script, per document.",
 			store: func(c *Config, v value) { c.Patching.StepsMax = int(v.number) },
 		},
 		{
-			Key: "Patching.MaxTimeForScriptInMs", Class: Silent, Type: Int, Unit: Milliseconds, Default: "1000", Min: 1, Max: 30_000, OfDatabases: true,
+			Key: "Patching.MaxTimeForScriptInMs", Class: Silent, Type: Int, Unit: Milliseconds, Default: "1000", Min: 1, Max: 30_000, PerDatabase: true,
 			Doc:   "Maximum run time of a script, per document. Other writes continue in the meantime.",
 			store: func(c *Config, v value) { c.Patching.TimeMax = v.duration() },
 		},
 		{
-			Key: "Patching.MaxMemoryForScriptInMb", Class: Silent, Type: Int, Unit: Mebibytes, Default: "32", Min: 1, Max: 1024, OfDatabases: true,
+			Key: "Patching.MaxMemoryForScriptInMb", Class: Silent, Type: Int, Unit: Mebibytes, Default: "32", Min: 1, Max: 1024, PerDatabase: true,
 			Doc:   "Maximum memory of a script, per document.",
 			store: func(c *Config, v value) { c.Patching.MemoryBytesMax = int(v.scaled) },
 		},
@@ -37,11 +37,11 @@ func patchingSettings() []Setting {
 		},
 		{
 			Key: "Patching.StrictMode", Type: Bool, Default: "true",
-			Doc: "Scripts are always in strict mode.", Effect: Inactive,
+			Doc: "Scripts are always in strict mode.", Effect: NotImplemented,
 		},
 		{
 			Key: "Patching.AllowStringCompilation", Type: Bool, Default: "false",
-			Doc: "Scripts cannot use `eval`.", Effect: Inactive,
+			Doc: "Scripts cannot use `eval`.", Effect: NotImplemented,
 		},
 	}
 }

@@ -24,20 +24,20 @@ func newTable() *table {
 // hasAcceptedPrefix reports whether key, which is in lower case and not in the table, is accepted
 // because of its prefix. It reports false for a key that is very close to the key of an Active
 // setting, because ignoring that key would hide a typo.
-func (t *table) accepted(key string) bool {
-	for _, prefix := range groups() {
+func (t *table) hasAcceptedPrefix(key string) bool {
+	for _, prefix := range acceptedPrefixes() {
 		prefix = strings.ToLower(prefix)
 		if strings.HasPrefix(key, prefix) && len(key) > len(prefix) {
-			return !t.misspelt(key)
+			return !t.isLikelyTypo(key)
 		}
 	}
 	return false
 }
 
-func (t *table) misspelt(key string) bool {
+func (t *table) isLikelyTypo(key string) bool {
 	for i := range t.list {
 		s := &t.list[i]
-		if s.Effect == Acts && spelling.Distance(key, s.Key) <= misspeltDistanceMax {
+		if s.Effect == Active && spelling.Distance(key, s.Key) <= typoDistanceMax {
 			return true
 		}
 	}

@@ -12,28 +12,28 @@ import (
 
 // parse converts text to a value of the setting's type. If text is invalid, want describes the
 // valid values; otherwise want is empty. Empty text yields the zero value for every type.
-func (s *Setting) read(text string) (v value, want string) {
+func (s *Setting) parse(text string) (v value, want string) {
 	v.text = text
 	if text == "" {
 		return v, ""
 	}
 	switch s.Type {
 	case Bool:
-		return s.readBool(v)
+		return s.parseBool(v)
 	case Int:
-		return s.readInt(v)
+		return s.parseInt(v)
 	case Choice:
-		return s.readChoice(v)
+		return s.parseChoice(v)
 	case Endpoints:
-		return s.readEndpoints(v)
+		return s.parseEndpoints(v)
 	case Hosts:
-		return readHosts(v)
+		return parseHosts(v)
 	case Text, Secret:
 	}
 	return v, ""
 }
 
-func (s *Setting) readBool(v value) (value, string) {
+func (s *Setting) parseBool(v value) (value, string) {
 	switch strings.ToLower(strings.TrimSpace(v.text)) {
 	case "true":
 		v.flag = true
@@ -44,7 +44,7 @@ func (s *Setting) readBool(v value) (value, string) {
 	return v, ""
 }
 
-func (s *Setting) readInt(v value) (value, string) {
+func (s *Setting) parseInt(v value) (value, string) {
 	n, err := strconv.ParseInt(strings.TrimSpace(v.text), 10, 64)
 	if err != nil || n < s.Min || n > s.Max {
 		return v, s.wantInt()
@@ -69,7 +69,7 @@ func (s *Setting) wantInt() string {
 	return fmt.Sprintf("an integer from %d to %d%s", s.Min, s.Max, unit)
 }
 
-func (s *Setting) readChoice(v value) (value, string) {
+func (s *Setting) parseChoice(v value) (value, string) {
 	for _, choice := range s.Choices {
 		if strings.EqualFold(choice, strings.TrimSpace(v.text)) {
 			v.text = choice
@@ -79,7 +79,7 @@ func (s *Setting) readChoice(v value) (value, string) {
 	return v, "one of " + strings.Join(s.Choices, ", ")
 }
 
-func (s *Setting) readEndpoints(v value) (value, string) {
+func (s *Setting) parseEndpoints(v value) (value, string) {
 	isTCP := strings.HasSuffix(strings.ToLower(s.Key), ".tcp")
 	for part := range strings.SplitSeq(v.text, ";") {
 		if part = strings.TrimSpace(part); part == "" {
@@ -97,7 +97,7 @@ func (s *Setting) readEndpoints(v value) (value, string) {
 	return v, ""
 }
 
-func readHosts(v value) (value, string) {
+func parseHosts(v value) (value, string) {
 	for part := range strings.SplitSeq(v.text, ";") {
 		if part = strings.TrimSpace(part); part == "" {
 			continue

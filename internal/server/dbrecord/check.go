@@ -21,10 +21,10 @@ type Request struct {
 	ReplicationFactor int
 	// Stored is the database whose record is being replaced. ClientView is the same database as
 	// clients read it, with its tasks included in the record. Both are nil for a new database.
-	Stored, Shown *state.Database
+	Stored, ClientView *state.Database
 	// ClientIndexes is the stored property Indexes as clients read it, with the defaults filled in.
-	ShownIndexes []byte
-	Config       config.Config
+	ClientIndexes []byte
+	Config        config.Config
 	// CheckPolicy validates a property that this version implements, such as Revisions. It returns
 	// nil for a property that it does not know.
 	CheckPolicy func(property string, value []byte) error
@@ -65,11 +65,11 @@ func Check(r Request) (Result, error) {
 	c := checker{Request: r, result: Result{ReplicationFactor: r.ReplicationFactor}}
 	var properties map[string]json.RawMessage
 	_ = json.Unmarshal(r.Record, &properties) // an empty record has no properties
-	if r.Shown != nil {
-		c.shown, _ = decode(r.Shown.AppendRecord(nil, r.ShownIndexes)).(map[string]any)
+	if r.ClientView != nil {
+		c.clientView, _ = decode(r.ClientView.AppendRecord(nil, r.ClientIndexes)).(map[string]any)
 	}
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
-		if err := c.property(name, properties[name]); err != nil {
+		if err := c.checkProperty(name, properties[name]); err != nil {
 			return Result{}, err
 		}
 	}
@@ -79,28 +79,28 @@ func Check(r Request) (Result, error) {
 // checker holds the state of one call of Check.
 type checker struct {
 	Request
-	shown  map[string]any // properties of the stored record, as clients read it
-	result Result
+	clientView map[string]any // properties of the stored record, as clients read it
+	result     Result
 }
 
 func (c *checker) warnf(format string, args ...any) {
 	c.result.Warnings = append(c.result.Warnings, fmt.Sprintf(format, args...))
 }
 
-func (c *checker) property(name string, text json.RawMessage) error {
+func (c *checker) checkProperty(name string, text json.RawMessage) error {
 	value := decode(text)
 	if value == nil {
 		return nil
 	}
 	// Node.js clients change the case of the first letter when they send and receive a record.
-	stored := lookup(c.shown, name)
+	stored := lookup(c.clientView, name)
 	canonical, known := canonicalName(name)
 	if feature, ok := unsupportedFeatures[canonical]; ok {
-		return c.unsupported(canonical, feature, value, stored)
+		return c.checkUnsupported(canonical, feature, value, stored)
 	}
 	switch {
 	case !known:
-		c.unknown("", name, value, knownProperties())
+		c.warnUnknown("", name, value, knownProperties())
 		return nil
 	case slices.Contains(statusProperties, canonical):
 		if !isDefaultStatus(value) && !addsNothing(value, stored) {
@@ -113,23 +113,23 @@ func (c *checker) property(name string, text json.RawMessage) error {
 		}
 		return nil
 	case name != canonical:
-		if isEmpty(value) || c.shown[name] != nil {
+		if isEmpty(value) || c.clientView[name] != nil {
 			return nil
 		}
 		return &state.InvalidCommandError{Field: "Record." + name, Why: "would be ignored: spell it " + canonical}
 	case name == "Settings":
-		return c.settings(text)
+		return c.checkSettings(text)
 	case name == "Topology":
-		c.topology(text)
+		c.checkTopology(text)
 		return nil
 	case taskRoutes[name] != "":
-		return c.tasks(name, value)
+		return c.checkTasks(name, value)
 	case slices.Contains(definitionProperties, name):
-		return c.definitions(name, text, stored)
+		return c.checkDefinitions(name, text, stored)
 	case name == "Client":
-		c.separator(text)
+		c.checkSeparator(text)
 	}
-	c.nested(name, value, policySchemas()[name])
+	c.checkNested(name, value, policySchemas()[name])
 	if stored != nil && addsNothing(value, stored) {
 		return nil
 	}
@@ -140,7 +140,7 @@ func (c *checker) property(name string, text json.RawMessage) error {
 }
 
 // checkDefinitions rejects new or changed definitions that are invalid.
-func (c *checker) definitions(property string, text json.RawMessage, stored any) error {
+func (c *checker) checkDefinitions(property string, text json.RawMessage, stored any) error {
 	var entries map[string]json.RawMessage
 	if json.Unmarshal(text, &entries) != nil && !addsNothing(decode(text), stored) {
 		return &state.InvalidCommandError{Field: "Record." + property, Why: "is not an object of definitions by name"}
@@ -166,7 +166,7 @@ func (c *checker) definitions(property string, text json.RawMessage, stored any)
 }
 
 // checkSeparator warns about an IdentityPartsSeparator that the server would not use.
-func (c *checker) separator(text json.RawMessage) {
+func (c *checker) checkSeparator(text json.RawMessage) {
 	client, _ := decode(text).(map[string]any)
 	wanted, _ := lookup(client, "IdentityPartsSeparator").(string)
 	used := (&state.ClientConfiguration{JSON: text}).Separator()
@@ -175,7 +175,7 @@ func (c *checker) separator(text json.RawMessage) {
 	}
 }
 
-func (c *checker) unsupported(name, feature string, value, stored any) error {
+func (c *checker) checkUnsupported(name, feature string, value, stored any) error {
 	switch {
 	case !isActive(name, value):
 		return nil
@@ -188,12 +188,12 @@ func (c *checker) unsupported(name, feature string, value, stored any) error {
 
 // checkTasks rejects new tasks, because a task only runs if it is created through its own route.
 // For tasks that already run, the server compares them with their entries in the record.
-func (c *checker) tasks(name string, value any) error {
+func (c *checker) checkTasks(name string, value any) error {
 	tasks, isList := value.([]any)
 	if !isList {
 		tasks = []any{value}
 	}
-	shown, _ := c.shown[name].([]any)
+	visible, _ := c.clientView[name].([]any)
 	var inactive []any // stored by an earlier release, or disabled
 	if c.Stored != nil {
 		inactive, _ = decode(c.Stored.Field(name)).([]any)
@@ -202,7 +202,7 @@ func (c *checker) tasks(name string, value any) error {
 		isSame := func(other any) bool { return isSameTask(task, other) }
 		i := slices.IndexFunc(inactive, isSame)
 		switch {
-		case i < 0 && slices.ContainsFunc(shown, isSame):
+		case i < 0 && slices.ContainsFunc(visible, isSame):
 		case isEmpty(task) || i >= 0 && !isEmpty(inactive[i]):
 			c.warnf("task %q in %s is only stored, and never runs: create it with %s", taskName(task), name, taskRoutes[name])
 		default:
@@ -217,7 +217,7 @@ func (c *checker) tasks(name string, value any) error {
 }
 
 // checkSettings rejects new invalid values, and warns about keys that have no effect.
-func (c *checker) settings(text json.RawMessage) error {
+func (c *checker) checkSettings(text json.RawMessage) error {
 	settings, _ := state.ParseSettings(text) // the cluster rejects anything but an object of strings
 	c.result.Warnings = append(c.result.Warnings, config.IgnoredInDatabase(settings)...)
 	if c.Stored != nil {
@@ -230,13 +230,13 @@ func (c *checker) settings(text json.RawMessage) error {
 			return false
 		})
 	}
-	_, err := c.Config.OfDatabase(settings)
+	_, err := c.Config.ForDatabase(settings)
 	return err
 }
 
 // checkTopology applies the replication factor of a new record, and warns about the parts of a
 // topology that a record cannot set.
-func (c *checker) topology(text json.RawMessage) {
+func (c *checker) checkTopology(text json.RawMessage) {
 	var t struct {
 		Members, Promotables, Rehabs, PriorityOrder []string
 		PredefinedMentors                           map[string]string

@@ -47,30 +47,30 @@ func policySchemas() map[string]schema {
 
 // checkNested warns about the properties below path that are not in s. Like the parsers of the
 // policies, it matches names case-insensitively.
-func (c *checker) nested(path string, value any, s schema) {
+func (c *checker) checkNested(path string, value any, s schema) {
 	if s == nil {
 		return
 	}
 	list, _ := value.([]any)
 	for _, item := range list {
-		c.nested(path, item, s)
+		c.checkNested(path, item, s)
 	}
 	object, _ := value.(map[string]any)
 	known := slices.Sorted(maps.Keys(s))
 	for _, name := range slices.Sorted(maps.Keys(object)) {
 		i := slices.IndexFunc(known, func(k string) bool { return k == anyName || strings.EqualFold(k, name) })
 		if i < 0 {
-			c.unknown(path+".", name, object[name], known)
+			c.warnUnknown(path+".", name, object[name], known)
 			continue
 		}
-		c.nested(path+"."+name, object[name], s[known[i]])
+		c.checkNested(path+"."+name, object[name], s[known[i]])
 	}
 }
 
 // warnUnknown warns about a property that is not in known. An empty value may be the default of a
 // newer client, so it is only reported if the name looks misspelled; even an empty value can
 // matter, as in "Default":{}.
-func (c *checker) unknown(prefix, name string, value any, known []string) {
+func (c *checker) warnUnknown(prefix, name string, value any, known []string) {
 	const editsMax = 2
 	const message = "property %s%s of the database record is unknown to this version: it is stored, and has no effect"
 	switch nearest := spelling.Nearest(name, editsMax, known...); {

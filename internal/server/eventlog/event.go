@@ -29,25 +29,25 @@ type Severity string
 // sanitized returns e exactly as it would be read back from a slot, with its strings truncated to
 // fit. It also replaces terminal control characters, because the strings may come from other nodes
 // and from users.
-func (e Event) fitted() Event {
+func (e Event) sanitized() Event {
 	e.At = time.Unix(0, e.At.UnixNano()).UTC()
-	e.Kind, e.Severity = Kind(fit(string(e.Kind), wordBytesMax)), Severity(fit(string(e.Severity), wordBytesMax))
-	e.Node, e.Database = fit(e.Node, wordBytesMax), fit(e.Database, databaseBytesMax)
-	e.Text = fit(e.Text, textsBytesMax-len(e.Kind)-len(e.Severity)-len(e.Node)-len(e.Database))
+	e.Kind, e.Severity = Kind(sanitize(string(e.Kind), labelBytesMax)), Severity(sanitize(string(e.Severity), labelBytesMax))
+	e.Node, e.Database = sanitize(e.Node, labelBytesMax), sanitize(e.Database, databaseBytesMax)
+	e.Text = sanitize(e.Text, textsBytesMax-len(e.Kind)-len(e.Severity)-len(e.Node)-len(e.Database))
 	return e
 }
 
-func fit(text string, bytesMax int) string {
-	const more = "…"
+func sanitize(text string, bytesMax int) string {
+	const ellipsis = "…"
 	text = Printable(text[:min(len(text), utf8.UTFMax*slotBytes)])
 	if len(text) <= bytesMax {
 		return strings.Clone(text) // do not retain the memory of a longer string
 	}
-	end := bytesMax - len(more)
+	end := bytesMax - len(ellipsis)
 	for !utf8.RuneStart(text[end]) {
 		end--
 	}
-	return text[:end] + more
+	return text[:end] + ellipsis
 }
 
 // Printable returns text as one line of valid UTF-8. It replaces control characters, including

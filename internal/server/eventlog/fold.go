@@ -6,7 +6,7 @@ import (
 )
 
 // repeatCounter counts the repeats of an event.
-type fold struct {
+type repeatCounter struct {
 	event  Event // the event, without its time and count
 	count  uint32
 	period time.Duration
@@ -17,35 +17,35 @@ type fold struct {
 // immediately, and only counts identical ones. Tick later logs their count as one event.
 func (l *Log) AddRepeated(e Event) {
 	now := l.o.Now()
-	e = e.fitted()
+	e = e.sanitized()
 	e.At = time.Time{}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	find := func() int { return slices.IndexFunc(l.folds, func(f *fold) bool { return f.event == e }) }
-	if find() < 0 && len(l.folds) >= foldsMax {
+	find := func() int { return slices.IndexFunc(l.repeats, func(f *repeatCounter) bool { return f.event == e }) }
+	if find() < 0 && len(l.repeats) >= repeatCountersMax {
 		e = Event{Kind: e.Kind, Severity: e.Severity, Text: "More events of this kind, too many to list: see the server log"}
 	}
 	if i := find(); i >= 0 {
-		l.folds[i].count++
+		l.repeats[i].count++
 		return
 	}
-	l.folds = append(l.folds, &fold{event: e, period: foldFirst, until: now.Add(foldFirst)})
+	l.repeats = append(l.repeats, &repeatCounter{event: e, period: repeatPeriodFirst, until: now.Add(repeatPeriodFirst)})
 	e.At = now
-	l.add(e.fitted())
+	l.addLocked(e.sanitized())
 }
 
 // Tick logs a summary for each repeated event whose counting period has ended. Call it about once
 // per second.
-func (l *Log) Tick() { l.unfold(false) }
+func (l *Log) Tick() { l.flushRepeats(false) }
 
 // FlushRepeats logs summaries for all repeats counted so far. Call it before the node stops.
-func (l *Log) Unfold() { l.unfold(true) }
+func (l *Log) FlushRepeats() { l.flushRepeats(true) }
 
-func (l *Log) unfold(all bool) {
+func (l *Log) flushRepeats(all bool) {
 	now := l.o.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.folds = slices.DeleteFunc(l.folds, func(f *fold) bool {
+	l.repeats = slices.DeleteFunc(l.repeats, func(f *repeatCounter) bool {
 		if !all && now.Before(f.until) {
 			return false
 		}
@@ -54,8 +54,8 @@ func (l *Log) unfold(all bool) {
 		}
 		e := f.event
 		e.At, e.Count = now, f.count
-		l.add(e.fitted())
-		f.count, f.period = 0, min(2*f.period, foldLast)
+		l.addLocked(e.sanitized())
+		f.count, f.period = 0, min(2*f.period, repeatPeriodMax)
 		f.until = now.Add(f.period)
 		return false
 	})

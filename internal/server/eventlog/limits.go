@@ -10,19 +10,19 @@ const (
 	FileBytes = EventsMax * slotBytes
 	// labelBytesMax limits the kind, severity and node of an event, and databaseBytesMax limits its
 	// database name. The text gets the rest of the slot.
-	wordBytesMax     = 16
+	labelBytesMax    = 16
 	databaseBytesMax = 160
 	// retryInterval is the time between attempts to write the file after a failure.
-	retryEvery = 5 * time.Second
+	retryInterval = 5 * time.Second
 	// closeTimeout is how long Close waits for a stalled disk.
-	closePatience = 2 * time.Second
+	closeTimeout = 2 * time.Second
 	// repeatPeriodFirst is how long repeats of an event are counted before their count is logged.
 	// While the repeats continue, the period doubles up to repeatPeriodMax, so a full day of them
 	// takes 30 slots.
-	foldFirst = time.Minute
-	foldLast  = time.Hour
+	repeatPeriodFirst = time.Minute
+	repeatPeriodMax   = time.Hour
 	// repeatCountersMax is the number of distinct repeating events that are counted separately.
 	// Further ones are counted by kind, so that an unauthenticated peer cannot push the history out
 	// of the log.
-	foldsMax = 16
+	repeatCountersMax = 16
 )

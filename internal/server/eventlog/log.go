@@ -25,16 +25,16 @@ type Options struct {
 // Log is the event log of one node. It is safe for concurrent use. Only Open and Close wait for the
 // disk.
 type Log struct {
-	o       Options
-	added   chan struct{} // wakes the writer; capacity 1
-	closing chan struct{}
-	done    chan struct{} // closed when the writer has exited
-	close   func()
+	o         Options
+	added     chan struct{} // wakes the writer; capacity 1
+	closing   chan struct{}
+	done      chan struct{} // closed when the writer has exited
+	closeOnce func()
 
-	mu     sync.Mutex // guards the fields below
-	ring   []Event    // indexed by slot
-	status Status
-	folds  []*fold
+	mu      sync.Mutex // guards the fields below
+	ring    []Event    // indexed by slot
+	status  Status
+	repeats []*repeatCounter
 }
 
 // Status describes the progress of the log.
@@ -48,8 +48,8 @@ type Status struct {
 // log leaves it untouched and keeps new events only in memory.
 func Open(o Options) *Log {
 	l := &Log{o: o, added: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan struct{})}
-	l.close = sync.OnceFunc(l.shutDown)
-	file, err := read(o.FS, o.Path)
+	l.closeOnce = sync.OnceFunc(l.shutDown)
+	file, err := readFile(o.FS, o.Path)
 	if err != nil {
 		l.fail(fmt.Errorf("read the event log: %w", err))
 		close(l.done)
@@ -57,11 +57,11 @@ func Open(o Options) *Log {
 	}
 	l.ring, l.status.Last = decodeFile(file)
 	l.status.Saved = l.status.Last
-	go l.write()
+	go l.writeLoop()
 	return l
 }
 
-func read(fsys vfs.FS, name string) ([]byte, error) {
+func readFile(fsys vfs.FS, name string) ([]byte, error) {
 	f, err := fsys.Open(name, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -80,11 +80,11 @@ func read(fsys vfs.FS, name string) ([]byte, error) {
 
 // Close writes the remaining events, waiting at most closeTimeout. The log can still be read
 // afterward.
-func (l *Log) Close() { l.close() }
+func (l *Log) Close() { l.closeOnce() }
 
 func (l *Log) shutDown() {
 	close(l.closing)
-	timer := time.NewTimer(closePatience)
+	timer := time.NewTimer(closeTimeout)
 	defer timer.Stop()
 	select {
 	case <-l.done:
@@ -97,13 +97,13 @@ func (l *Log) Add(e Event) {
 	if e.At.IsZero() {
 		e.At = l.o.Now()
 	}
-	e = e.fitted()
+	e = e.sanitized()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.add(e)
+	l.addLocked(e)
 }
 
-func (l *Log) add(e Event) {
+func (l *Log) addLocked(e Event) {
 	l.status.Last++
 	e.Number = l.status.Last
 	l.ring = put(l.ring, e)
@@ -137,14 +137,14 @@ func (l *Log) List(q Query) ([]Event, Status) {
 			number = after + i + 1
 		}
 		// an event with a different number means that this one was lost in a crash
-		if e := &l.ring[min(slotOf(number), len(l.ring)-1)]; e.Number == number && q.chooses(e) {
+		if e := &l.ring[min(slotOf(number), len(l.ring)-1)]; e.Number == number && q.matches(e) {
 			list = append(list, *e)
 		}
 	}
 	return list, l.status
 }
 
-func (q *Query) chooses(e *Event) bool {
+func (q *Query) matches(e *Event) bool {
 	return !e.At.Before(q.Since) && (len(q.Kinds) == 0 || slices.Contains(q.Kinds, e.Kind)) && (q.Severity == "" || q.Severity == e.Severity) &&
 		(q.Node == "" || strings.EqualFold(q.Node, e.Node)) && (q.Database == "" || strings.EqualFold(q.Database, e.Database)) &&
 		(q.Text == "" || strings.Contains(strings.ToLower(e.Text), q.Text))

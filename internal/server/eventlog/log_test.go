@@ -44,7 +44,7 @@ func numbers(l *Log, q Query) (list []uint64) {
 	return list
 }
 
-func TestLog_KeepsTheNewestInAFixedSize(t *testing.T) {
+func TestLog_KeepsNewestEventsInFixedSizeFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New(memfs.WithoutCrashes())
 		for _, n := range []int{1, EventsMax - 3, 5, 2*EventsMax + 7} {
@@ -72,7 +72,7 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 			l := open(t, base)
 			add(l, before)
 			l.Close()
-			for op, isThrough := 0, false; !isThrough; op++ {
+			for op, completed := 0, false; !completed; op++ {
 				disk := base.AfterCrash(memfs.CrashModes()[0], 0, memfs.DieAtOp(op))
 				l := open(t, disk)
 				for _, n := range []int{1, 4} {
@@ -80,11 +80,11 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 				}
 				l.Close()
 				saved := l.Status().Saved
-				isThrough = l.Status().Err == nil
+				completed = l.Status().Err == nil
 				for _, mode := range memfs.CrashModes() {
-					again := open(t, disk.AfterCrash(mode, uint64(op)))
-					list, _ := again.List(Query{Limit: 12})
-					again.Close()
+					reopened := open(t, disk.AfterCrash(mode, uint64(op)))
+					list, _ := reopened.List(Query{Limit: 12})
+					reopened.Close()
 					for n := saved; n > 0 && n+5 > saved; n-- {
 						if !slices.ContainsFunc(list, func(e Event) bool { return e.Number == n }) {
 							t.Fatalf("cut at operation %d, %v: event %d was saved, and is gone", op, mode, n)
@@ -99,12 +99,12 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 	})
 }
 
-func TestLog_DropsOnlyWhatIsDamaged(t *testing.T) {
+func TestLog_DropsOnlyCorruptSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New()
 		add(open(t, disk), 4)
 		disk.Corrupt("events", func(b []byte) []byte {
-			b[slotBytes+textsAt+3] ^= 1
+			b[slotBytes+textsOffset+3] ^= 1
 			return b[:3*slotBytes+100]
 		})
 		l := open(t, disk)
@@ -115,7 +115,7 @@ func TestLog_DropsOnlyWhatIsDamaged(t *testing.T) {
 	})
 }
 
-func TestLog_GoesOnWhenTheDiskDoesNot(t *testing.T) {
+func TestLog_ToleratesDiskFailures(t *testing.T) {
 	want := func(t *testing.T, l *Log, last, saved uint64, fails bool) {
 		t.Helper()
 		if s := l.Status(); s.Last != last || s.Saved != saved || (s.Err != nil) != fails {
@@ -128,16 +128,16 @@ func TestLog_GoesOnWhenTheDiskDoesNot(t *testing.T) {
 		add(l, 3)
 		want(t, l, 3, 0, true)
 		disk.SetSizeBytesMax(FileBytes)
-		<-time.After(retryEvery + time.Second)
+		<-time.After(retryInterval + time.Second)
 		want(t, l, 3, 3, false)
 		add(l, 100) // the disk is full, but the file is preallocated
 		want(t, l, 103, 103, false)
 
 		faulty := errorfs.New(disk)
 		faulty.Fail(errorfs.From(0, errors.New("disk on fire"), errorfs.ReadAt))
-		blind := open(t, faulty)
-		add(blind, 1)
-		want(t, blind, 1, 0, true)
+		unreadable := open(t, faulty)
+		add(unreadable, 1)
+		want(t, unreadable, 1, 0, true)
 		faulty.Fail(nil)
 
 		l = open(t, faulty)
@@ -151,7 +151,7 @@ func TestLog_GoesOnWhenTheDiskDoesNot(t *testing.T) {
 	})
 }
 
-func TestLog_ListChooses(t *testing.T) {
+func TestLog_ListFilters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, memfs.New())
 		add(l, 3)
@@ -176,7 +176,7 @@ func TestLog_ListChooses(t *testing.T) {
 	})
 }
 
-func TestLog_FoldsRepeats(t *testing.T) {
+func TestLog_CoalescesRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, memfs.New(memfs.WithoutCrashes()))
 		const times = 24 * 60
@@ -191,13 +191,13 @@ func TestLog_FoldsRepeats(t *testing.T) {
 			<-time.After(time.Minute)
 			l.Tick()
 		}
-		l.Unfold()
+		l.FlushRepeats()
 		list, _ := l.List(Query{})
 		sum := 0
 		for _, e := range list {
 			sum += max(1, int(e.Count))
 		}
-		if sum != 2*times+1000 || len(list) > 31+foldsMax+1 {
+		if sum != 2*times+1000 || len(list) > 31+repeatCountersMax+1 {
 			t.Errorf("%d events summarize %d occurrences", len(list), sum)
 		}
 	})
@@ -208,7 +208,7 @@ func TestFormat_IsAsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, at := range map[string]int{"checksum": checksumAt, "format": formatAt, "number": numberAt, "time": timeAt, "term": termAt, "count": countAt, "texts": textsAt} {
+	for name, at := range map[string]int{"checksum": checksumOffset, "format": formatOffset, "number": numberOffset, "time": timeOffset, "term": termOffset, "count": countOffset, "texts": textsOffset} {
 		if row := fmt.Sprintf("| %d | %s |", at, name); !strings.Contains(string(page), row) {
 			t.Errorf("the page lacks %q", row)
 		}
@@ -222,7 +222,7 @@ func FuzzDecodeSlot(f *testing.F) {
 		decodeFile(data)
 		slot := make([]byte, slotBytes)
 		copy(slot, data)
-		binary.LittleEndian.PutUint32(slot, crc32.Checksum(slot[formatAt:], castagnoli))
+		binary.LittleEndian.PutUint32(slot, crc32.Checksum(slot[formatOffset:], castagnoli))
 		e, ok := decodeSlot(slot)
 		if !ok {
 			return

@@ -9,7 +9,7 @@ import (
 )
 
 // writeLoop writes new events to the file until the log is closed.
-func (l *Log) write() {
+func (l *Log) writeLoop() {
 	defer close(l.done)
 	w := writer{fs: l.o.FS, path: l.o.Path}
 	defer w.close()
@@ -32,7 +32,7 @@ func (l *Log) write() {
 			// file and rewrites these events.
 			w.close()
 			l.fail(fmt.Errorf("write the event log: %w", err))
-			added, retry = nil, time.After(retryEvery)
+			added, retry = nil, time.After(retryInterval)
 			continue
 		}
 		l.mu.Lock()

@@ -14,16 +14,16 @@ import (
 var authority = &x509.Certificate{RawSubjectPublicKeyInfo: []byte("key")}
 
 // validToken is a valid token for authority.
-const known = "rkj1-fryock32azdpsitz6qt4pm4oom2nrzjy-aaaqeayeaudaocajbifqydiob4ibdqbd"
+const validToken = "rkj1-fryock32azdpsitz6qt4pm4oom2nrzjy-aaaqeayeaudaocajbifqydiob4ibdqbd"
 
-func TestToken_SurvivesCopying(t *testing.T) {
+func TestToken_ToleratesWhitespaceAndCase(t *testing.T) {
 	token := join.NewToken(authority)
 	for _, text := range []string{token.Text(), " " + token.Text() + "\r\n", strings.ToUpper(token.Text())} {
-		if got, err := join.ParseToken(text); err != nil || got != token || !got.Names(authority) {
+		if got, err := join.ParseToken(text); err != nil || got != token || !got.MatchesAuthority(authority) {
 			t.Errorf("%q: got %v, %v", text, got, err)
 		}
 	}
-	if token.Names(&x509.Certificate{}) || token.Hash() == join.NewToken(authority).Hash() {
+	if token.MatchesAuthority(&x509.Certificate{}) || token.Hash() == join.NewToken(authority).Hash() {
 		t.Error("the token matches another CA, or two tokens have the same hash")
 	}
 	if got := fmt.Sprint(token); got != "rkj1-***" {
@@ -31,17 +31,17 @@ func TestToken_SurvivesCopying(t *testing.T) {
 	}
 }
 
-func TestToken_TyposAreFound(t *testing.T) {
-	if token, err := join.ParseToken(known); err != nil || !token.Names(authority) {
+func TestToken_DetectsTypos(t *testing.T) {
+	if token, err := join.ParseToken(validToken); err != nil || !token.MatchesAuthority(authority) {
 		t.Fatalf("got %v", err)
 	}
-	for i := range known {
+	for i := range validToken {
 		other := "a"
-		if known[i] == 'a' {
+		if validToken[i] == 'a' {
 			other = "b"
 		}
-		for _, text := range []string{known[:i], known[:i] + other + known[i+1:]} {
-			if _, err := join.ParseToken(text); mistake.Of(err) != mistake.TokenTypo {
+		for _, text := range []string{validToken[:i], validToken[:i] + other + validToken[i+1:]} {
+			if _, err := join.ParseToken(text); mistake.Of(err) != mistake.TokenMalformed {
 				t.Errorf("%q: got %v", text, err)
 			}
 		}
@@ -50,7 +50,7 @@ func TestToken_TyposAreFound(t *testing.T) {
 
 func FuzzReceive(f *testing.F) {
 	var request, refusal bytes.Buffer
-	_ = join.Send(&request, join.Request{Token: known})
+	_ = join.Send(&request, join.Request{Token: validToken})
 	join.Refuse(&refusal, mistake.TokenExpired.Errorf("too late"))
 	f.Add(request.Bytes())
 	f.Add(refusal.Bytes())

@@ -64,10 +64,10 @@ type refusal struct{ Code, Message string }
 func Send(w io.Writer, message any) error { return write(w, envelope{Body: message}) }
 
 // Refuse sends the peer the reason why the exchange is being aborted. It ignores write errors.
-func Refuse(w io.Writer, why error) {
-	r := &refusal{Message: why.Error()}
-	if e, ok := errors.AsType[*mistake.Error](why); ok {
-		r.Code, r.Message = e.Mistake.Code, e.What
+func Refuse(w io.Writer, cause error) {
+	r := &refusal{Message: cause.Error()}
+	if e, ok := errors.AsType[*mistake.Error](cause); ok {
+		r.Code, r.Message = e.Descriptor.Code, e.What
 	}
 	_ = write(w, envelope{Refused: r}) // the caller already has the more important error
 }
@@ -84,11 +84,11 @@ func write(w io.Writer, e envelope) error {
 // Receive reads the next message into the value that message points to. If the peer sent a refusal,
 // Receive returns it as an error, which is a *mistake.Error if the refusal has a known code.
 func Receive(r io.Reader, message any) error {
-	var head [4]byte
-	if _, err := io.ReadFull(r, head[:]); err != nil {
+	var header [4]byte
+	if _, err := io.ReadFull(r, header[:]); err != nil {
 		return err
 	}
-	n := binary.BigEndian.Uint32(head[:])
+	n := binary.BigEndian.Uint32(header[:])
 	if n > messageBytesMax {
 		return fmt.Errorf("a message of %d bytes is too long for joining", n)
 	}

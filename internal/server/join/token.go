@@ -20,7 +20,7 @@ const (
 	checksumBytes  = 2
 )
 
-var alphabet = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
+var tokenEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
 // Token authorizes a node to join one cluster. It also identifies that cluster's CA to the node.
 type Token struct {
@@ -39,21 +39,21 @@ func NewToken(authority *x509.Certificate) Token {
 // text.
 func ParseToken(text string) (t Token, err error) {
 	rest, ok := strings.CutPrefix(strings.ToLower(strings.TrimSpace(text)), tokenPrefix)
-	raw, err := alphabet.DecodeString(strings.Replace(rest, "-", "", 1))
+	raw, err := tokenEncoding.DecodeString(strings.Replace(rest, "-", "", 1))
 	if !ok || err != nil || len(raw) != authorityBytes+secretBytes+checksumBytes {
-		return t, mistake.TokenTypo.Errorf("a join token is %q and two groups of 32 characters, and this one has %d characters in all", tokenPrefix, len(text))
+		return t, mistake.TokenMalformed.Errorf("a join token is %q and two groups of 32 characters, and this one has %d characters in all", tokenPrefix, len(text))
 	}
 	copy(t.authority[:], raw)
 	copy(t.secret[:], raw[authorityBytes:])
 	if !bytes.HasSuffix(raw, t.sum()[:checksumBytes]) {
-		return Token{}, mistake.TokenTypo.Errorf("the join token has a typo")
+		return Token{}, mistake.TokenMalformed.Errorf("the join token has a typo")
 	}
 	return t, nil
 }
 
 // Text returns the token as the secret string that is given to the user.
 func (t Token) Text() string {
-	return tokenPrefix + alphabet.EncodeToString(t.authority[:]) + "-" + alphabet.EncodeToString(slices.Concat(t.secret[:], t.sum()[:checksumBytes]))
+	return tokenPrefix + tokenEncoding.EncodeToString(t.authority[:]) + "-" + tokenEncoding.EncodeToString(slices.Concat(t.secret[:], t.sum()[:checksumBytes]))
 }
 
 // String returns a masked form, which keeps the token out of logs.
@@ -64,7 +64,9 @@ func (Token) String() string { return tokenPrefix + "***" }
 func (t Token) Hash() string { return hex.EncodeToString(t.sum()[checksumBytes:]) }
 
 // MatchesAuthority reports whether the token belongs to the cluster with the given CA.
-func (t Token) Names(authority *x509.Certificate) bool { return t.authority == hashOf(authority) }
+func (t Token) MatchesAuthority(authority *x509.Certificate) bool {
+	return t.authority == hashOf(authority)
+}
 
 func (t Token) sum() []byte {
 	sum := sha256.Sum256(slices.Concat(t.authority[:], t.secret[:]))

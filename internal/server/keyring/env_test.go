@@ -16,12 +16,12 @@ import (
 
 // Database IDs.
 var (
-	idA = base64.RawStdEncoding.EncodeToString(numbered(1)[:16])
-	idB = base64.RawStdEncoding.EncodeToString(numbered(2)[:16])
+	idA = base64.RawStdEncoding.EncodeToString(sequentialKey(1)[:16])
+	idB = base64.RawStdEncoding.EncodeToString(sequentialKey(2)[:16])
 )
 
 // sequentialKey returns a key whose bytes count up from first.
-func numbered(first byte) *[32]byte {
+func sequentialKey(first byte) *[32]byte {
 	var key [32]byte
 	for i := range key {
 		key[i] = first + byte(i)
@@ -44,7 +44,7 @@ func newClock() *clock { return &clock{now: time.Date(2026, 1, 2, 3, 4, 5, 0, ti
 func options(fsys vfs.FS) keyring.Options {
 	return keyring.Options{
 		FS: fsys, Databases: "data/Databases", Random: rand.NewChaCha8([32]byte{1}), Now: func() time.Time { return newClock().now },
-		Master: keyring.Master{Path: "data/master.key", MakeFile: true},
+		Master: keyring.MasterSource{Path: "data/master.key", CreateIfMissing: true},
 	}
 }
 
@@ -67,7 +67,7 @@ func open(t *testing.T, o keyring.Options) *keyring.Keyring {
 // withText is like options, but passes the given master key as text.
 func withText(fsys vfs.FS, master *[32]byte) keyring.Options {
 	o := options(fsys)
-	o.Master = keyring.Master{Text: encoded(master)}
+	o.Master = keyring.MasterSource{Text: encoded(master)}
 	return o
 }
 
@@ -128,6 +128,6 @@ func writeFile(t *testing.T, fsys vfs.FS, name string, b []byte) {
 }
 
 // containsKey reports whether b contains key, either raw or in base64.
-func holds(b []byte, key [32]byte) bool {
+func containsKey(b []byte, key [32]byte) bool {
 	return bytes.Contains(b, key[:]) || bytes.Contains(b, []byte(encoded(&key)))
 }

@@ -28,7 +28,7 @@ const (
 
 // SourceError reports that a key, usually the master key, could not be obtained from its source.
 type SourceError struct {
-	Source string // description of the source, such as: master key file "/etc/rookery/master.key"
+	Source string // description of the source, such as: master key file "/etc/rookery/masterKey.key"
 	Reason Reason
 	Bytes  int    // number of bytes received, for TooShort, TooLong and WrongLength
 	Said   string // the end of the program's standard error output
@@ -50,7 +50,7 @@ func (e *SourceError) Unwrap() error { return e.Err }
 
 func (e *SourceError) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s", e.Source, e.what())
+	fmt.Fprintf(&b, "%s: %s", e.Source, e.describeReason())
 	if e.Err != nil {
 		fmt.Fprintf(&b, ": %v", e.Err)
 	}
@@ -60,7 +60,7 @@ func (e *SourceError) Error() string {
 	return b.String()
 }
 
-func (e *SourceError) what() string {
+func (e *SourceError) describeReason() string {
 	const want = "want 32 bytes, or 44 characters of base64 and a line end"
 	switch e.Reason {
 	case Missing:

@@ -14,7 +14,7 @@ func DecodeKeyFile(b []byte) ([]byte, error) {
 var Layout = struct{ Head, Slot map[string][2]int }{
 	Head: map[string][2]int{
 		"magic": {magicOff, versionOff - magicOff}, "version": {versionOff, slotsOff - versionOff}, "slots": {slotsOff, 1},
-		"zero": {slotsOff + 1, databaseOff - slotsOff - 1}, "database": {databaseOff, headBytes - databaseOff},
+		"zero": {slotsOff + 1, databaseOff - slotsOff - 1}, "database": {databaseOff, headerBytes - databaseOff},
 	},
 	Slot: map[string][2]int{
 		"master": {masterOff, nonceOff - masterOff}, "nonce": {nonceOff, wrappedOff - nonceOff},

@@ -24,7 +24,7 @@ const (
 	versionOff  = 8  // u16
 	slotsOff    = 10 // u8: number of slots after the header; 1, or 2 during a master key rotation
 	databaseOff = 16 // 16 bytes: the database ID; zero until it is known
-	headBytes   = 32
+	headerBytes = 32
 
 	// Offsets within a slot.
 	masterOff  = 0  // 8 bytes: the ID of the master key
@@ -52,12 +52,12 @@ type slot struct {
 
 // appendKeyFile appends the encoding of f to dst.
 func appendKeyFile(dst []byte, f *keyFile) []byte {
-	head := make([]byte, headBytes)
-	copy(head[magicOff:], magic)
-	binary.LittleEndian.PutUint16(head[versionOff:], formatVersion)
-	head[slotsOff] = byte(len(f.slots))
-	copy(head[databaseOff:], f.database[:])
-	dst = append(dst, head...)
+	header := make([]byte, headerBytes)
+	copy(header[magicOff:], magic)
+	binary.LittleEndian.PutUint16(header[versionOff:], formatVersion)
+	header[slotsOff] = byte(len(f.slots))
+	copy(header[databaseOff:], f.database[:])
+	dst = append(dst, header...)
 	for i := range f.slots {
 		s := &f.slots[i]
 		dst = slices.Concat(dst, s.master[:], s.nonce[:], s.wrapped[:])
@@ -68,23 +68,23 @@ func appendKeyFile(dst []byte, f *keyFile) []byte {
 // decodeKeyFile decodes the output of appendKeyFile. The error is a *KeyFileError or a
 // *NewerFormatError.
 func decodeKeyFile(b []byte, name string) (*keyFile, error) {
-	if len(b) < headBytes || string(b[magicOff:versionOff]) != magic {
+	if len(b) < headerBytes || string(b[magicOff:versionOff]) != magic {
 		return nil, &KeyFileError{Name: name, What: "it is none, or damaged"}
 	}
 	if version := binary.LittleEndian.Uint16(b[versionOff:]); version != formatVersion {
 		return nil, &NewerFormatError{Name: name, Found: version}
 	}
 	n := int(b[slotsOff])
-	if n == 0 || n > slotsMax || len(b) != headBytes+n*slotBytes {
+	if n == 0 || n > slotsMax || len(b) != headerBytes+n*slotBytes {
 		return nil, &KeyFileError{Name: name, What: "it is damaged: its length does not agree"}
 	}
 	f := &keyFile{database: [idBytes]byte(b[databaseOff:]), slots: make([]slot, n)}
 	for i := range f.slots {
-		at := b[headBytes+i*slotBytes:]
+		raw := b[headerBytes+i*slotBytes:]
 		f.slots[i] = slot{
-			master:  [crypt.MasterIDBytes]byte(at[masterOff:]),
-			nonce:   [crypt.WrapNonceBytes]byte(at[nonceOff:]),
-			wrapped: [crypt.WrappedBytes]byte(at[wrappedOff:]),
+			master:  [crypt.MasterIDBytes]byte(raw[masterOff:]),
+			nonce:   [crypt.WrapNonceBytes]byte(raw[nonceOff:]),
+			wrapped: [crypt.WrappedBytes]byte(raw[wrappedOff:]),
 		}
 	}
 	return f, nil
@@ -92,7 +92,7 @@ func decodeKeyFile(b []byte, name string) (*keyFile, error) {
 
 // associatedData returns the AEAD associated data, which binds a wrapped key to the format version,
 // the database ID and the name of the database's directory.
-func (f *keyFile) associated(dirName string) []byte {
+func (f *keyFile) associatedData(dirName string) []byte {
 	b := append([]byte(magic), formatVersion, 0)
 	b = append(b, f.database[:]...)
 	return append(b, dirName...)
@@ -108,4 +108,4 @@ func parseID(text string) (id [idBytes]byte) {
 	return id
 }
 
-func printID(id [idBytes]byte) string { return base64.RawStdEncoding.EncodeToString(id[:]) }
+func formatID(id [idBytes]byte) string { return base64.RawStdEncoding.EncodeToString(id[:]) }

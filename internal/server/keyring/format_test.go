@@ -12,7 +12,7 @@ import (
 )
 
 // The offsets in docs/format/key.md match the code.
-func TestFormat_AgreesWithTheDocument(t *testing.T) {
+func TestFormat_MatchesDocumentation(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/format/key.md")
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 
 // A key file of format version 1 must remain readable forever. Its master key is sequentialKey(9),
 // and its database key is sequentialKey(7).
-func TestFormat_StaysTheSame(t *testing.T) {
+func TestFormat_ReadsVersion1File(t *testing.T) {
 	disk := newDisk(t)
 	if err := disk.MkdirAll("data/Databases/shop"); err != nil {
 		t.Fatal(err)
@@ -51,7 +51,7 @@ func TestFormat_StaysTheSame(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeFile(t, disk, "data/Databases/shop/key", file)
-	wantKey(t, open(t, withText(disk, numbered(9))), database("shop", idA), *numbered(7))
+	wantKey(t, open(t, withText(disk, sequentialKey(9))), database("shop", idA), *sequentialKey(7))
 }
 
 // Decoding never panics, and every accepted input encodes back to the same bytes.

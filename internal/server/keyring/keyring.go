@@ -21,26 +21,26 @@ type Keyring struct {
 
 	// sem is a lock on the master key. It holds one element while it is unlocked: receive to lock,
 	// send to unlock. Unlike with a mutex, a caller can stop waiting when its context is canceled.
-	turn chan struct{}
+	sem chan struct{}
 	// The following fields are guarded by sem.
-	master      *master   // nil until first use
-	failed      error     // error of the last attempt to fetch the master key
-	failedUntil time.Time // until this time, fetchErr is returned without a new attempt
+	master        *masterKey // nil until first use
+	fetchErr      error      // error of the last attempt to fetch the master key
+	fetchErrUntil time.Time  // until this time, fetchErr is returned without a new attempt
 }
 
 // New returns a keyring, which reads nothing until a key is needed. The caller must call Close.
 func New(o Options) *Keyring {
 	o.check()
-	k := &Keyring{options: o, turn: make(chan struct{}, 1)}
-	k.turn <- struct{}{}
+	k := &Keyring{options: o, sem: make(chan struct{}, 1)}
+	k.sem <- struct{}{}
 	return k
 }
 
 // Close erases the master key from memory. Keys that were already returned remain valid.
 func (k *Keyring) Close() {
-	<-k.turn
-	k.use(nil)
-	k.turn <- struct{}{}
+	<-k.sem
+	k.setMaster(nil)
+	k.sem <- struct{}{}
 }
 
 // Create generates a random key for db, and returns it once the key file is durable. The caller
@@ -78,7 +78,7 @@ func (k *Keyring) Replace(ctx context.Context, db Database, key *[crypt.KeyBytes
 func (k *Keyring) Load(ctx context.Context, db Database) (*secret.Sealed, error) {
 	key := new([crypt.KeyBytes]byte)
 	defer clear(key[:])
-	err := k.withMaster(ctx, func(m *master) error {
+	err := k.withMaster(ctx, func(m *masterKey) error {
 		return k.withKey(db, m, key, func(file *keyFile) error { return k.bind(db, file, key, m) })
 	})
 	if err != nil {
@@ -99,11 +99,11 @@ func (k *Keyring) Has(db Database) (bool, error) {
 // Ready fetches the master key unless it is already in memory, so that the caller can detect
 // problems before it creates an encrypted database. The error is a *SourceError or an I/O error.
 func (k *Keyring) Ready(ctx context.Context) error {
-	return k.withMaster(ctx, func(*master) error { return nil })
+	return k.withMaster(ctx, func(*masterKey) error { return nil })
 }
 
 func (k *Keyring) store(ctx context.Context, db Database, key *[crypt.KeyBytes]byte, replace bool) error {
-	return k.withMaster(ctx, func(m *master) error {
+	return k.withMaster(ctx, func(m *masterKey) error {
 		has, err := k.Has(db)
 		switch {
 		case err != nil:
@@ -120,7 +120,7 @@ func (k *Keyring) store(ctx context.Context, db Database, key *[crypt.KeyBytes]b
 
 // bind checks that file belongs to db. If the key was stored before db was created, bind rewrites
 // the file with db's ID.
-func (k *Keyring) bind(db Database, file *keyFile, key *[crypt.KeyBytes]byte, m *master) error {
+func (k *Keyring) bind(db Database, file *keyFile, key *[crypt.KeyBytes]byte, m *masterKey) error {
 	id := parseID(db.ID)
 	switch {
 	case db.ID == "" || file.database == id:
@@ -128,19 +128,19 @@ func (k *Keyring) bind(db Database, file *keyFile, key *[crypt.KeyBytes]byte, m 
 	case file.database == [idBytes]byte{}:
 		return k.write(db, id, key, m)
 	default:
-		return &OtherDatabaseError{Name: db.Name, Found: printID(file.database), Want: db.ID}
+		return &OtherDatabaseError{Name: db.Name, Found: formatID(file.database), Want: db.ID}
 	}
 }
 
 // write durably replaces the key file of db, with one slot for each of masters.
-func (k *Keyring) write(db Database, id [idBytes]byte, key *[crypt.KeyBytes]byte, masters ...*master) error {
+func (k *Keyring) write(db Database, id [idBytes]byte, key *[crypt.KeyBytes]byte, masters ...*masterKey) error {
 	file := &keyFile{database: id}
 	for _, m := range masters {
 		s := slot{master: m.id}
 		if _, err := io.ReadFull(k.options.Random, s.nonce[:]); err != nil {
 			return fmt.Errorf("draw a nonce: %w", err)
 		}
-		crypt.AppendWrapped(s.wrapped[:0], m.key.Open(), key, &s.nonce, file.associated(path.Base(db.Dir)))
+		crypt.AppendWrapped(s.wrapped[:0], m.key.Open(), key, &s.nonce, file.associatedData(path.Base(db.Dir)))
 		m.key.Close()
 		file.slots = append(file.slots, s)
 	}
@@ -163,7 +163,7 @@ func (k *Keyring) read(db Database) (*keyFile, error) {
 }
 
 // unwrap decrypts the slot of f that is wrapped under m into key.
-func (f *keyFile) open(key *[crypt.KeyBytes]byte, m *master, db Database) error {
+func (f *keyFile) unwrap(key *[crypt.KeyBytes]byte, m *masterKey, db Database) error {
 	i := slices.IndexFunc(f.slots, func(s slot) bool { return s.master == m.id })
 	if i < 0 {
 		wrong := &WrongMasterError{Name: db.Name, Have: m.id}
@@ -174,19 +174,19 @@ func (f *keyFile) open(key *[crypt.KeyBytes]byte, m *master, db Database) error 
 	}
 	s := &f.slots[i]
 	defer m.key.Close()
-	if !crypt.Unwrap(key, m.key.Open(), &s.nonce, s.wrapped[:], f.associated(path.Base(db.Dir))) {
+	if !crypt.Unwrap(key, m.key.Open(), &s.nonce, s.wrapped[:], f.associatedData(path.Base(db.Dir))) {
 		return &KeyFileError{Name: db.Name, What: fmt.Sprintf("it does not open: it is damaged, or was made for another directory than %q", path.Base(db.Dir))}
 	}
 	return nil
 }
 
 // withKey unwraps the key of db into key, and calls fn. The caller must zero key afterward.
-func (k *Keyring) withKey(db Database, m *master, key *[crypt.KeyBytes]byte, fn func(file *keyFile) error) error {
+func (k *Keyring) withKey(db Database, m *masterKey, key *[crypt.KeyBytes]byte, fn func(file *keyFile) error) error {
 	file, err := k.read(db)
 	if err != nil {
 		return err
 	}
-	if err := file.open(key, m, db); err != nil {
+	if err := file.unwrap(key, m, db); err != nil {
 		return err
 	}
 	return fn(file)

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
-func TestCreate_IsThereAfterARestart(t *testing.T) {
+func TestCreate_KeySurvivesRestart(t *testing.T) {
 	disk := newDisk(t)
 	k := open(t, options(disk))
 	a, b := create(t, k, database("a", idA)), create(t, k, database("b", idB))
@@ -26,7 +26,7 @@ func TestCreate_IsThereAfterARestart(t *testing.T) {
 	wantKey(t, again, database("a", idA), a)
 	wantKey(t, again, database("b", idB), b)
 	for _, name := range disk.Files() {
-		if bytes := readFile(t, disk, name); holds(bytes, a) || holds(bytes, b) {
+		if bytes := readFile(t, disk, name); containsKey(bytes, a) || containsKey(bytes, b) {
 			t.Errorf("%s contains a plaintext key", name)
 		}
 	}
@@ -38,18 +38,18 @@ func TestCreate_NeverReplacesAKey(t *testing.T) {
 	key := create(t, k, database("a", idA))
 	_, err := k.Create(t.Context(), database("a", idA))
 	wantError[*keyring.KeyExistsError](t, err, fault.Conflict)
-	err = k.Store(t.Context(), database("a", ""), numbered(7))
+	err = k.Store(t.Context(), database("a", ""), sequentialKey(7))
 	wantError[*keyring.KeyExistsError](t, err, fault.Conflict)
 	wantKey(t, k, database("a", idA), key)
 }
 
-func TestStore_WaitsForItsDatabase(t *testing.T) {
+func TestStore_BindsKeyOnFirstLoad(t *testing.T) {
 	k := open(t, options(newDisk(t)))
-	if err := k.Store(t.Context(), database("a", ""), numbered(7)); err != nil {
+	if err := k.Store(t.Context(), database("a", ""), sequentialKey(7)); err != nil {
 		t.Fatal(err)
 	}
-	wantKey(t, k, database("a", ""), *numbered(7)) // loading without an ID does not bind the key
-	wantKey(t, k, database("a", idA), *numbered(7))
+	wantKey(t, k, database("a", ""), *sequentialKey(7)) // loading without an ID does not bind the key
+	wantKey(t, k, database("a", idA), *sequentialKey(7))
 	// From now on, the key is bound to that database.
 	_, err := load(t, k, database("a", idB))
 	wantError[*keyring.OtherDatabaseError](t, err, fault.Conflict)
@@ -57,12 +57,12 @@ func TestStore_WaitsForItsDatabase(t *testing.T) {
 	if other.Found != idA || other.Want != idB {
 		t.Errorf("%+v", other)
 	}
-	wantKey(t, k, database("a", idA), *numbered(7))
+	wantKey(t, k, database("a", idA), *sequentialKey(7))
 	// An operator can unbind the key by replacing it.
-	if err := k.Replace(t.Context(), database("a", ""), numbered(7)); err != nil {
+	if err := k.Replace(t.Context(), database("a", ""), sequentialKey(7)); err != nil {
 		t.Fatal(err)
 	}
-	wantKey(t, k, database("a", idB), *numbered(7))
+	wantKey(t, k, database("a", idB), *sequentialKey(7))
 }
 
 func TestLoad_WithoutAKey(t *testing.T) {
@@ -80,7 +80,7 @@ func TestLoad_WithoutAKey(t *testing.T) {
 
 func TestLoad_WithTheWrongMasterKey(t *testing.T) {
 	disk := newDisk(t)
-	right, wrong := numbered(1), numbered(2)
+	right, wrong := sequentialKey(1), sequentialKey(2)
 	key := create(t, open(t, withText(disk, right)), database("a", idA))
 	before := readFile(t, disk, "data/Databases/a/key")
 
@@ -99,7 +99,7 @@ func TestLoad_WithTheWrongMasterKey(t *testing.T) {
 }
 
 // A modified key file is rejected. It never yields a different key.
-func TestLoad_FindsEveryFlippedBit(t *testing.T) {
+func TestLoad_DetectsEveryFlippedBit(t *testing.T) {
 	disk := newDisk(t)
 	k := open(t, options(disk))
 	key := create(t, k, database("a", idA))
@@ -129,7 +129,7 @@ func TestLoad_FindsEveryFlippedBit(t *testing.T) {
 	wantKey(t, k, database("a", idA), key)
 }
 
-func TestLoad_RefusesWhatIsNotItsKey(t *testing.T) {
+func TestLoad_RejectsCopiedOrNewerKeyFile(t *testing.T) {
 	disk := newDisk(t)
 	k := open(t, options(disk))
 	create(t, k, database("a", idA))
@@ -207,7 +207,7 @@ func TestCreate_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-func TestKeyring_ServesManyAtOnce(t *testing.T) {
+func TestKeyring_ConcurrentUse(t *testing.T) {
 	disk := newDisk(t)
 	k := open(t, options(disk))
 	var users sync.WaitGroup
@@ -229,7 +229,7 @@ func TestKeyring_ServesManyAtOnce(t *testing.T) {
 	users.Wait()
 }
 
-func TestKeyring_WaitsNoLongerThanItsCaller(t *testing.T) {
+func TestKeyring_HonorsCanceledContext(t *testing.T) {
 	k := open(t, options(newDisk(t)))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

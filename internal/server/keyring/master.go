@@ -15,22 +15,22 @@ import (
 )
 
 // masterKey is the master key in memory.
-type master struct {
+type masterKey struct {
 	id  [crypt.MasterIDBytes]byte
 	key *secret.Sealed
 }
 
 // withMaster calls fn with the master key while holding k.sem. It first fetches the key from its
 // source if necessary.
-func (k *Keyring) withMaster(ctx context.Context, fn func(m *master) error) error {
+func (k *Keyring) withMaster(ctx context.Context, fn func(m *masterKey) error) error {
 	select {
-	case <-k.turn:
+	case <-k.sem:
 	case <-ctx.Done():
 		return fmt.Errorf("wait for the keyring: %w", ctx.Err())
 	}
-	defer func() { k.turn <- struct{}{} }()
+	defer func() { k.sem <- struct{}{} }()
 	if k.master == nil {
-		if err := k.fetch(ctx); err != nil {
+		if err := k.fetchMaster(ctx); err != nil {
 			return err
 		}
 	}
@@ -39,18 +39,18 @@ func (k *Keyring) withMaster(ctx context.Context, fn func(m *master) error) erro
 
 // fetchMaster reads the master key from its source. If the last attempt failed less than retryAfter
 // ago, it returns that error instead.
-func (k *Keyring) fetch(ctx context.Context) error {
-	if k.failed != nil && k.options.Now().Before(k.failedUntil) {
-		return k.failed
+func (k *Keyring) fetchMaster(ctx context.Context) error {
+	if k.fetchErr != nil && k.options.Now().Before(k.fetchErrUntil) {
+		return k.fetchErr
 	}
 	key := new([crypt.KeyBytes]byte)
 	defer clear(key[:])
-	k.failed = k.readMaster(ctx, key)
-	if k.failed != nil {
-		err := k.failed
+	k.fetchErr = k.readMaster(ctx, key)
+	if k.fetchErr != nil {
+		err := k.fetchErr
 		// do not cache a cancellation, which says nothing about the source
-		if k.failedUntil = k.options.Now().Add(retryAfter); ctx.Err() != nil {
-			k.failed = nil
+		if k.fetchErrUntil = k.options.Now().Add(retryAfter); ctx.Err() != nil {
+			k.fetchErr = nil
 		}
 		return err
 	}
@@ -58,12 +58,12 @@ func (k *Keyring) fetch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	k.use(m)
+	k.setMaster(m)
 	return nil
 }
 
 // setMaster destroys the current master key and replaces it with m, which may be nil.
-func (k *Keyring) use(m *master) {
+func (k *Keyring) setMaster(m *masterKey) {
 	if k.master != nil {
 		k.master.key.Destroy()
 	}
@@ -71,8 +71,8 @@ func (k *Keyring) use(m *master) {
 }
 
 // newMaster seals key in a masterKey, and takes ownership of key.
-func (k *Keyring) newMaster(key *[crypt.KeyBytes]byte) (*master, error) {
-	m := &master{id: crypt.MasterID(key)}
+func (k *Keyring) newMaster(key *[crypt.KeyBytes]byte) (*masterKey, error) {
+	m := &masterKey{id: crypt.MasterID(key)}
 	var err error
 	m.key, err = secret.Seal(key, k.options.Random, k.options.Memory)
 	if err != nil {
@@ -99,7 +99,7 @@ func (k *Keyring) readMasterFile(key *[crypt.KeyBytes]byte) error {
 	info, err := from.FS.Stat(from.Path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return k.makeMasterFile(key)
+		return k.createMasterFile(key)
 	case err != nil:
 		return &SourceError{Source: source, Reason: Unreadable, Err: err}
 	case info.Shared:
@@ -118,12 +118,12 @@ func (k *Keyring) readMasterFile(key *[crypt.KeyBytes]byte) error {
 // createMasterFile generates a new master key, but only if the options allow it and no wrapped key
 // exists: the loss of a master key must be reported, not hidden by a new one. The file is the only
 // copy of the new key, so the key is lost with the disk unless an operator backs it up.
-func (k *Keyring) makeMasterFile(key *[crypt.KeyBytes]byte) error {
+func (k *Keyring) createMasterFile(key *[crypt.KeyBytes]byte) error {
 	wrapped, err := k.databases()
 	if err != nil {
 		return err
 	}
-	if len(wrapped) > 0 || !k.options.Master.MakeFile {
+	if len(wrapped) > 0 || !k.options.Master.CreateIfMissing {
 		return &SourceError{Source: fileSource(k.options.Master.Path), Reason: Missing}
 	}
 	if _, err := io.ReadFull(k.options.Random, key[:]); err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-func TestMasterFile_IsMadeOnce(t *testing.T) {
+func TestMasterFile_IsCreatedOnce(t *testing.T) {
 	disk := newDisk(t)
 	k := open(t, options(disk))
 	if len(disk.Files()) != 0 {
@@ -34,7 +34,7 @@ func TestMasterFile_IsMadeOnce(t *testing.T) {
 }
 
 // A new master key would unwrap none of the existing keys, and would hide the loss of the old one.
-func TestMasterFile_ThatIsLostIsNotMadeAnew(t *testing.T) {
+func TestMasterFile_IsNotRecreatedWhenLost(t *testing.T) {
 	disk := newDisk(t)
 	create(t, open(t, options(disk)), database("a", idA))
 	if err := disk.Remove("data/master.key"); err != nil {
@@ -61,15 +61,15 @@ func wantReason(t *testing.T, err error, reason keyring.Reason, kind fault.Kind,
 	}
 }
 
-func TestMasterFile_ThatWasNamedMustBeThere(t *testing.T) {
+func TestMasterFile_ExplicitPathMustExist(t *testing.T) {
 	o := options(newDisk(t))
-	o.Master = keyring.Master{Path: "elsewhere.key"}
+	o.Master = keyring.MasterSource{Path: "elsewhere.key"}
 	wantReason(t, open(t, o).Ready(t.Context()), keyring.Missing, fault.Unavailable, `"elsewhere.key"`)
 }
 
 func TestMasterFile_IsReadInEitherForm(t *testing.T) {
 	disk := newDisk(t)
-	master := numbered(9)
+	master := sequentialKey(9)
 	key := create(t, open(t, withText(disk, master)), database("a", idA))
 	for _, text := range []string{string(master[:]), encoded(master), encoded(master) + "\n", encoded(master) + "\r\n"} {
 		writeFile(t, disk, "data/master.key", []byte(text))
@@ -77,14 +77,14 @@ func TestMasterFile_IsReadInEitherForm(t *testing.T) {
 	}
 }
 
-func TestMasterFile_ThatIsNoKey(t *testing.T) {
+func TestMasterFile_RejectsInvalidContent(t *testing.T) {
 	f := func(text string, reason keyring.Reason, words ...string) {
 		t.Helper()
 		disk := newDisk(t)
 		writeFile(t, disk, "data/master.key", []byte(text))
 		wantReason(t, open(t, options(disk)).Ready(t.Context()), reason, fault.Invalid, append(words, "data/master.key")...)
 	}
-	whole := encoded(numbered(1))
+	whole := encoded(sequentialKey(1))
 	f("", keyring.TooShort, "0 bytes")
 	f(strings.Repeat("x", 31), keyring.TooShort, "31 bytes")
 	f(whole[:43]+"\n", keyring.WrongLength, "44 bytes")
@@ -98,7 +98,7 @@ func TestMasterFile_ThatIsNoKey(t *testing.T) {
 
 func TestMasterText(t *testing.T) {
 	o := options(newDisk(t))
-	o.Master = keyring.Master{Text: "secret but short"}
+	o.Master = keyring.MasterSource{Text: "secret but short"}
 	err := open(t, o).Ready(t.Context())
 	wantReason(t, err, keyring.TooShort, fault.Invalid, "Master.Key")
 	if strings.Contains(err.Error(), "secret but short") {
@@ -106,10 +106,10 @@ func TestMasterText(t *testing.T) {
 	}
 }
 
-func TestMasterFile_ErrorsOfTheDiskComeBack(t *testing.T) {
+func TestMasterFile_ReturnsIOErrors(t *testing.T) {
 	for n := range 3 {
 		disk := errorfs.New(newDisk(t))
-		writeFile(t, disk, "data/master.key", numbered(1)[:])
+		writeFile(t, disk, "data/master.key", sequentialKey(1)[:])
 		disk.Fail(errorfs.Nth(n, syscall.EIO))
 		err := open(t, options(disk)).Ready(t.Context())
 		if err == nil {
@@ -122,7 +122,7 @@ func TestMasterFile_ErrorsOfTheDiskComeBack(t *testing.T) {
 	}
 }
 
-func TestKeyring_WithoutChance(t *testing.T) {
+func TestKeyring_FailsWithoutEntropy(t *testing.T) {
 	o := options(newDisk(t))
 	o.Random = strings.NewReader("")
 	if err := open(t, o).Ready(t.Context()); !errors.Is(err, io.EOF) {
@@ -133,8 +133,8 @@ func TestKeyring_WithoutChance(t *testing.T) {
 	}
 }
 
-func TestMasterID_TellsMastersApart(t *testing.T) {
-	if crypt.MasterID(numbered(1)) == crypt.MasterID(numbered(2)) {
+func TestMasterID_DiffersBetweenKeys(t *testing.T) {
+	if crypt.MasterID(sequentialKey(1)) == crypt.MasterID(sequentialKey(2)) {
 		t.Error("two keys have one id")
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // A master key file that other users can read is rejected, with an error that explains the fix.
-func TestMasterFile_MustBeItsOwnersAlone(t *testing.T) {
+func TestMasterFile_RejectsGroupOrOtherAccess(t *testing.T) {
 	dir := filepath.ToSlash(t.TempDir())
 	o := options(vfs.OS())
 	o.Databases, o.Master.Path = dir+"/Databases", dir+"/master.key"

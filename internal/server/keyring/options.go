@@ -16,13 +16,13 @@ type Options struct {
 	Others    []Database // keys outside that directory that are also wrapped under the master key, if they exist
 	Random    io.Reader  // must be cryptographically secure, such as crypto/rand.Reader
 	Now       func() time.Time
-	Master    Master
+	Master    MasterSource
 	Memory    secret.Options // how keys are protected in memory
 }
 
 // MasterSource specifies where the master key comes from: Program if it is set, otherwise Text if
 // it is set, otherwise the file at Path.
-type Master struct {
+type MasterSource struct {
 	// FS is the file system of Path; nil means Options.FS. It is separate so that an in-memory
 	// server can still read its master key from disk.
 	FS vfs.FS
@@ -31,7 +31,7 @@ type Master struct {
 	Path string
 	// CreateIfMissing generates a new key if the file does not exist. Set it only for a path at
 	// which the user is not expected to provide a key.
-	MakeFile bool
+	CreateIfMissing bool
 
 	Program   string        // prints the key in either form, and exits with status 0
 	Arguments string        // separated by spaces; quotes preserve spaces

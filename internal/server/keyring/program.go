@@ -10,9 +10,9 @@ import (
 )
 
 // run runs the master key program, and parses its output into key.
-func (m *Master) run(ctx context.Context, key *[crypt.KeyBytes]byte) error {
-	keeper := program.Program{Path: m.Program, Arguments: m.Arguments, Timeout: m.Timeout}
-	out, err := keeper.Ask(ctx, program.Request{Operation: "LoadMasterKey"}, masterTextBytesMax)
+func (m *MasterSource) run(ctx context.Context, key *[crypt.KeyBytes]byte) error {
+	provider := program.Program{Path: m.Program, Arguments: m.Arguments, Timeout: m.Timeout}
+	out, err := provider.Call(ctx, program.Request{Operation: "LoadMasterKey"}, masterTextBytesMax)
 	defer clear(out)
 	if err == nil {
 		return readKey(key, out, m.programSource())
@@ -21,18 +21,18 @@ func (m *Master) run(ctx context.Context, key *[crypt.KeyBytes]byte) error {
 	if !ok {
 		return err
 	}
-	why := &SourceError{Source: m.programSource(), Said: failure.Said, Err: failure.Err}
+	sourceErr := &SourceError{Source: m.programSource(), Said: failure.Stderr, Err: failure.Err}
 	switch failure.Reason {
 	case program.TimedOut:
-		why.Reason = TimedOut
+		sourceErr.Reason = TimedOut
 	case program.TooLong:
-		why.Reason, why.Bytes = TooLong, masterTextBytesMax
+		sourceErr.Reason, sourceErr.Bytes = TooLong, masterTextBytesMax
 	case program.Failed:
-		why.Reason = Failed
+		sourceErr.Reason = Failed
 	case program.CannotStart:
-		why.Reason = CannotStart
+		sourceErr.Reason = CannotStart
 	}
-	return why
+	return sourceErr
 }
 
-func (m *Master) programSource() string { return fmt.Sprintf("master key program %q", m.Program) }
+func (m *MasterSource) programSource() string { return fmt.Sprintf("master key program %q", m.Program) }

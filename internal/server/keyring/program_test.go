@@ -18,14 +18,14 @@ func TestMain(m *testing.M) {
 	if os.Getenv("ROOKERY_TEST_KEEPER") == "" {
 		os.Exit(m.Run())
 	}
-	os.Exit(keeper(os.Args[1:]))
+	os.Exit(fakeKeyProgram(os.Args[1:]))
 }
 
 // fakeKeyProgram prints a master key, or misbehaves in the way that args[0] selects. It returns the
 // exit status.
-func keeper(args []string) int {
-	asked, _ := io.ReadAll(os.Stdin)
-	key := numbered(9)
+func fakeKeyProgram(args []string) int {
+	request, _ := io.ReadAll(os.Stdin)
+	key := sequentialKey(9)
 	// any other value names a file in which the test counts the runs
 	if file := os.Getenv("ROOKERY_TEST_KEEPER"); file != "yes" {
 		f, _ := os.OpenFile(file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
@@ -38,8 +38,8 @@ func keeper(args []string) int {
 	case "text":
 		fmt.Fprintln(os.Stdout, encoded(key))
 	case "asked": // succeeds only for the expected request and arguments
-		if string(asked) != `{"Version":1,"Operation":"LoadMasterKey"}`+"\n" || strings.Join(args, "|") != "asked|two words|three" {
-			fmt.Fprintf(os.Stderr, "asked %q with %q", asked, args)
+		if string(request) != `{"Version":1,"Operation":"LoadMasterKey"}`+"\n" || strings.Join(args, "|") != "asked|two words|three" {
+			fmt.Fprintf(os.Stderr, "asked %q with %q", request, args)
 			return 1
 		}
 		fmt.Fprintf(os.Stdout, "%s", key[:])
@@ -76,25 +76,25 @@ func withProgram(t *testing.T, arguments string) keyring.Options {
 		t.Fatal(err)
 	}
 	o := options(newDisk(t))
-	o.Master = keyring.Master{Program: self, Arguments: arguments}
+	o.Master = keyring.MasterSource{Program: self, Arguments: arguments}
 	return o
 }
 
-func TestProgram_GivesTheKey(t *testing.T) {
+func TestProgram_ProvidesMasterKey(t *testing.T) {
 	for _, arguments := range []string{"raw", "text", `asked "two words" three`} {
 		o := withProgram(t, arguments)
 		key := create(t, open(t, o), database("a", idA))
-		wantKey(t, open(t, withText(o.FS, numbered(9))), database("a", idA), key)
+		wantKey(t, open(t, withText(o.FS, sequentialKey(9))), database("a", idA), key)
 	}
 }
 
-func TestProgram_ThatGivesNone(t *testing.T) {
+func TestProgram_ReportsFailureOrInvalidOutput(t *testing.T) {
 	f := func(arguments string, reason keyring.Reason, kind fault.Kind, words ...string) {
 		t.Helper()
 		o := withProgram(t, arguments)
 		err := open(t, o).Ready(t.Context())
 		wantReason(t, err, reason, kind, append(words, "program")...)
-		if strings.Contains(err.Error(), encoded(numbered(9))) || strings.ContainsAny(err.Error(), "\n\x1b") {
+		if strings.Contains(err.Error(), encoded(sequentialKey(9))) || strings.ContainsAny(err.Error(), "\n\x1b") {
 			t.Errorf("the message shows what it must not: %q", err)
 		}
 		if len(err.Error()) > 2000 {
@@ -109,15 +109,15 @@ func TestProgram_ThatGivesNone(t *testing.T) {
 	f("silent", keyring.TooShort, fault.Invalid, "0 bytes")
 }
 
-func TestProgram_ThatTakesTooLong(t *testing.T) {
+func TestProgram_TimesOut(t *testing.T) {
 	o := withProgram(t, "slow")
 	o.Master.Timeout = 300 * time.Millisecond
 	wantReason(t, open(t, o).Ready(t.Context()), keyring.TimedOut, fault.Unavailable, "Security.MasterKey.Exec.TimeoutInSec")
 }
 
-func TestProgram_ThatIsNotThere(t *testing.T) {
+func TestProgram_ReportsMissingExecutable(t *testing.T) {
 	o := options(newDisk(t))
-	o.Master = keyring.Master{Program: "/no/such/program"}
+	o.Master = keyring.MasterSource{Program: "/no/such/program"}
 	wantReason(t, open(t, o).Ready(t.Context()), keyring.CannotStart, fault.Unavailable, "/no/such/program", "no such file")
 }
 

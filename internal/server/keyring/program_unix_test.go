@@ -22,7 +22,7 @@ func TestProgram_IsStoppedWithItsChildren(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := options(newDisk(t))
-	o.Master = keyring.Master{Program: dir + "/keeper", Timeout: 500 * time.Millisecond}
+	o.Master = keyring.MasterSource{Program: dir + "/keeper", Timeout: 500 * time.Millisecond}
 	wantReason(t, open(t, o).Ready(t.Context()), keyring.TimedOut, fault.Unavailable)
 	text, err := os.ReadFile(dir + "/child")
 	if err != nil {
@@ -32,11 +32,11 @@ func TestProgram_IsStoppedWithItsChildren(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	patience := time.After(10 * time.Second) // killing a process takes a moment
-	for look := time.NewTicker(5 * time.Millisecond); !isDead(child); {
+	deadline := time.After(10 * time.Second) // killing a process takes a moment
+	for ticker := time.NewTicker(5 * time.Millisecond); !isDead(child); {
 		select {
-		case <-look.C:
-		case <-patience:
+		case <-ticker.C:
+		case <-deadline:
 			t.Fatalf("process %d still runs", child)
 		}
 	}

@@ -33,14 +33,14 @@ func (k *Keyring) Rotate(ctx context.Context) error {
 	}
 	// hold the lock for all passes, or a key created in between would only be wrapped under the old
 	// master key
-	return k.withMaster(ctx, func(now *master) error {
-		if _, err := k.admit(ctx, now, next); err != nil {
+	return k.withMaster(ctx, func(current *masterKey) error {
+		if _, err := k.addMasterKey(ctx, current, next); err != nil {
 			return err
 		}
-		if err := k.adopt(next); err != nil {
+		if err := k.switchMaster(next); err != nil {
 			return err
 		}
-		_, err := k.settle(ctx, k.master)
+		_, err := k.dropOtherMasterKeys(ctx, k.master)
 		return err
 	})
 }
@@ -49,44 +49,44 @@ func (k *Keyring) Rotate(ctx context.Context) error {
 // unwrap it, and returns the number of keys. Afterward the operator can replace the old master key
 // with next at its source, and call DropOtherMasterKeys. If AddMasterKey is interrupted, the old
 // master key still unwraps all keys.
-func (k *Keyring) Admit(ctx context.Context, next *[crypt.KeyBytes]byte) (count int, err error) {
-	err = k.withMaster(ctx, func(now *master) (err error) {
-		count, err = k.admit(ctx, now, next)
+func (k *Keyring) AddMasterKey(ctx context.Context, next *[crypt.KeyBytes]byte) (count int, err error) {
+	err = k.withMaster(ctx, func(current *masterKey) (err error) {
+		count, err = k.addMasterKey(ctx, current, next)
 		return err
 	})
 	return count, err
 }
 
-func (k *Keyring) admit(ctx context.Context, now *master, next *[crypt.KeyBytes]byte) (count int, err error) {
+func (k *Keyring) addMasterKey(ctx context.Context, current *masterKey, next *[crypt.KeyBytes]byte) (count int, err error) {
 	copied := *next
-	admitted, err := k.newMaster(&copied)
+	added, err := k.newMaster(&copied)
 	if err != nil {
 		return 0, err
 	}
-	defer admitted.key.Destroy()
-	if now.id == admitted.id {
-		return k.rewrap(ctx, now, now)
+	defer added.key.Destroy()
+	if current.id == added.id {
+		return k.rewrap(ctx, current, current)
 	}
-	return k.rewrap(ctx, now, now, admitted)
+	return k.rewrap(ctx, current, current, added)
 }
 
 // DropOtherMasterKeys removes the slots of all master keys except the configured one, and returns
 // the number of keys. It removes nothing unless the configured master key can unwrap every key.
-func (k *Keyring) Settle(ctx context.Context) (count int, err error) {
-	err = k.withMaster(ctx, func(now *master) (err error) {
-		count, err = k.settle(ctx, now)
+func (k *Keyring) DropOtherMasterKeys(ctx context.Context) (count int, err error) {
+	err = k.withMaster(ctx, func(current *masterKey) (err error) {
+		count, err = k.dropOtherMasterKeys(ctx, current)
 		return err
 	})
 	return count, err
 }
 
-func (k *Keyring) settle(ctx context.Context, now *master) (count int, err error) {
-	return k.rewrap(ctx, now, now)
+func (k *Keyring) dropOtherMasterKeys(ctx context.Context, current *masterKey) (count int, err error) {
+	return k.rewrap(ctx, current, current)
 }
 
 // rewrap unwraps every key with current, and rewrites its file with one slot for each of masters.
 // It checks that all keys can be unwrapped before it changes any file.
-func (k *Keyring) rewrap(ctx context.Context, now *master, masters ...*master) (count int, err error) {
+func (k *Keyring) rewrap(ctx context.Context, current *masterKey, masters ...*masterKey) (count int, err error) {
 	key := new([crypt.KeyBytes]byte)
 	defer clear(key[:])
 	list, err := k.databases()
@@ -95,7 +95,7 @@ func (k *Keyring) rewrap(ctx context.Context, now *master, masters ...*master) (
 	}
 	var problems error
 	for _, db := range list {
-		problems = errors.Join(problems, k.withKey(db, now, key, func(*keyFile) error { return nil }))
+		problems = errors.Join(problems, k.withKey(db, current, key, func(*keyFile) error { return nil }))
 	}
 	if problems != nil {
 		return 0, problems
@@ -105,7 +105,7 @@ func (k *Keyring) rewrap(ctx context.Context, now *master, masters ...*master) (
 			return count, err
 		}
 		rewrite := func(file *keyFile) error { return k.write(db, file.database, key, masters...) }
-		if err := k.withKey(db, now, key, rewrite); err != nil {
+		if err := k.withKey(db, current, key, rewrite); err != nil {
 			return count, err
 		}
 		count++
@@ -140,7 +140,7 @@ func (k *Keyring) databases() ([]Database, error) {
 }
 
 // switchMaster writes next to the master key file, and makes it the current master key.
-func (k *Keyring) adopt(next *[crypt.KeyBytes]byte) error {
+func (k *Keyring) switchMaster(next *[crypt.KeyBytes]byte) error {
 	if err := k.writeMasterFile(next); err != nil {
 		return err
 	}
@@ -148,11 +148,11 @@ func (k *Keyring) adopt(next *[crypt.KeyBytes]byte) error {
 	if err != nil {
 		return err
 	}
-	k.use(m)
+	k.setMaster(m)
 	return nil
 }
 
-func (m *Master) describe() string {
+func (m *MasterSource) describe() string {
 	switch {
 	case m.Program != "":
 		return m.programSource()

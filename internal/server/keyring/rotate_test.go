@@ -34,11 +34,11 @@ func wantKeys(t *testing.T, k *keyring.Keyring, want map[string][32]byte) {
 	}
 }
 
-func TestRotate_ChangesTheMasterKeyAndNoOther(t *testing.T) {
+func TestRotate_ChangesOnlyTheMasterKey(t *testing.T) {
 	disk := newDisk(t)
 	k := open(t, options(disk))
 	keys := createAll(t, k)
-	if err := k.Store(t.Context(), database("waiting", ""), numbered(7)); err != nil {
+	if err := k.Store(t.Context(), database("waiting", ""), sequentialKey(7)); err != nil {
 		t.Fatal(err)
 	}
 	old := readFile(t, disk, "data/master.key")
@@ -51,10 +51,10 @@ func TestRotate_ChangesTheMasterKeyAndNoOther(t *testing.T) {
 	wantKeys(t, k, keys) // the open keyring still works
 	again := open(t, options(disk))
 	wantKeys(t, again, keys) // and so does a reopened one
-	wantKey(t, again, database("waiting", idB), *numbered(7))
+	wantKey(t, again, database("waiting", idB), *sequentialKey(7))
 	// The old master key no longer unwraps anything.
 	o := options(disk)
-	o.Master = keyring.Master{Text: strings.TrimSpace(string(old))}
+	o.Master = keyring.MasterSource{Text: strings.TrimSpace(string(old))}
 	_, err := load(t, open(t, o), database("a", idA))
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
 	if n := len(readFile(t, disk, "data/Databases/a/key")); n != 112 {
@@ -121,9 +121,9 @@ func TestRotate_AnyStepMayFail(t *testing.T) {
 
 // This test rotates an externally managed master key. Between the two steps, both master keys
 // unwrap all keys.
-func TestAdmitAndSettle(t *testing.T) {
+func TestAddAndDropMasterKeys(t *testing.T) {
 	disk := newDisk(t)
-	old, next, third := numbered(1), numbered(2), numbered(3)
+	old, next, third := sequentialKey(1), sequentialKey(2), sequentialKey(3)
 	k := open(t, withText(disk, old))
 	keys := createAll(t, k)
 	if err := k.Rotate(t.Context()); err == nil {
@@ -132,24 +132,24 @@ func TestAdmitAndSettle(t *testing.T) {
 		wantError[*keyring.ReadOnlySourceError](t, err, fault.Invalid)
 	}
 	for range 2 { // AddMasterKey is idempotent
-		if n, err := k.Admit(t.Context(), next); n != 3 || err != nil {
+		if n, err := k.AddMasterKey(t.Context(), next); n != 3 || err != nil {
 			t.Fatalf("%d, %v", n, err)
 		}
 		wantKeys(t, open(t, withText(disk, old)), keys)
 		wantKeys(t, open(t, withText(disk, next)), keys)
 	}
 	// Calling DropOtherMasterKeys before the source has changed removes the new master key again.
-	if n, err := k.Settle(t.Context()); n != 3 || err != nil {
+	if n, err := k.DropOtherMasterKeys(t.Context()); n != 3 || err != nil {
 		t.Fatalf("%d, %v", n, err)
 	}
 	_, err := load(t, open(t, withText(disk, next)), database("a", idA))
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
 
-	if _, err := k.Admit(t.Context(), next); err != nil {
+	if _, err := k.AddMasterKey(t.Context(), next); err != nil {
 		t.Fatal(err)
 	}
 	changed := open(t, withText(disk, next))
-	if n, err := changed.Settle(t.Context()); n != 3 || err != nil {
+	if n, err := changed.DropOtherMasterKeys(t.Context()); n != 3 || err != nil {
 		t.Fatalf("%d, %v", n, err)
 	}
 	wantKeys(t, changed, keys)
@@ -160,17 +160,17 @@ func TestAdmitAndSettle(t *testing.T) {
 }
 
 // If one key file lacks the new master key, all other key files keep the old one.
-func TestSettle_DropsNothingUnlessAllOpens(t *testing.T) {
+func TestDropOtherMasterKeys_RequiresAllKeysToUnwrap(t *testing.T) {
 	disk := newDisk(t)
-	old, next := numbered(1), numbered(2)
+	old, next := sequentialKey(1), sequentialKey(2)
 	k := open(t, withText(disk, old))
 	keys := createAll(t, k)
 	backup := readFile(t, disk, "data/Databases/b/key")
-	if _, err := k.Admit(t.Context(), next); err != nil {
+	if _, err := k.AddMasterKey(t.Context(), next); err != nil {
 		t.Fatal(err)
 	}
 	writeFile(t, disk, "data/Databases/b/key", backup) // restored from an earlier backup
-	_, err := open(t, withText(disk, next)).Settle(t.Context())
+	_, err := open(t, withText(disk, next)).DropOtherMasterKeys(t.Context())
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
 	if wrong, _ := errors.AsType[*keyring.WrongMasterError](err); wrong.Name != "b" {
 		t.Errorf("%+v", wrong)

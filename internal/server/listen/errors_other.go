@@ -4,4 +4,4 @@ package listen
 
 import "syscall"
 
-const errTaken, errNoSuchAddress, errNoSuchFamily = syscall.EADDRINUSE, syscall.EADDRNOTAVAIL, syscall.EAFNOSUPPORT
+const errAddrInUse, errAddrNotAvailable, errFamilyNotSupported = syscall.EADDRINUSE, syscall.EADDRNOTAVAIL, syscall.EAFNOSUPPORT

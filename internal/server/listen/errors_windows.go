@@ -3,4 +3,4 @@ package listen
 import "golang.org/x/sys/windows"
 
 // Package syscall defines the POSIX error names on Windows too, but no system call returns them.
-const errTaken, errNoSuchAddress, errNoSuchFamily = windows.WSAEADDRINUSE, windows.WSAEADDRNOTAVAIL, windows.WSAEAFNOSUPPORT
+const errAddrInUse, errAddrNotAvailable, errFamilyNotSupported = windows.WSAEADDRINUSE, windows.WSAEADDRNOTAVAIL, windows.WSAEAFNOSUPPORT

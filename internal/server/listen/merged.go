@@ -8,24 +8,24 @@ import (
 
 // multiListener accepts connections from several listeners. It returns them unwrapped, because
 // callers set socket options on them.
-type merged struct {
-	parts []net.Listener
+type multiListener struct {
+	listeners []net.Listener
 	// unbuffered, so that no listener accepts faster than the caller, even if it keeps failing
-	accepted chan acceptance
+	accepted chan acceptResult
 	closed   chan struct{}
 	running  sync.WaitGroup
 	once     sync.Once
 	closeErr error
 }
 
-type acceptance struct {
+type acceptResult struct {
 	conn net.Conn
 	err  error
 }
 
-func merge(parts ...net.Listener) *merged {
-	m := &merged{parts: parts, accepted: make(chan acceptance), closed: make(chan struct{})}
-	for _, l := range parts {
+func newMultiListener(listeners ...net.Listener) *multiListener {
+	m := &multiListener{listeners: listeners, accepted: make(chan acceptResult), closed: make(chan struct{})}
+	for _, l := range listeners {
 		m.running.Go(func() { m.forward(l) })
 	}
 	return m
@@ -33,11 +33,11 @@ func merge(parts ...net.Listener) *merged {
 
 // forward passes the results of l.Accept to Accept. That includes errors, because the caller knows
 // which ones are temporary.
-func (m *merged) forward(l net.Listener) {
+func (m *multiListener) forward(l net.Listener) {
 	for {
 		conn, err := l.Accept()
 		select {
-		case m.accepted <- acceptance{conn, err}:
+		case m.accepted <- acceptResult{conn, err}:
 		case <-m.closed:
 			if conn != nil {
 				_ = conn.Close() // as the kernel does with connections still in the backlog
@@ -48,7 +48,7 @@ func (m *merged) forward(l net.Listener) {
 }
 
 // Accept returns the next connection or error from any of the listeners.
-func (m *merged) Accept() (net.Conn, error) {
+func (m *multiListener) Accept() (net.Conn, error) {
 	select {
 	case a := <-m.accepted:
 		return a.conn, a.err
@@ -57,10 +57,10 @@ func (m *merged) Accept() (net.Conn, error) {
 	}
 }
 
-func (m *merged) Close() error {
+func (m *multiListener) Close() error {
 	m.once.Do(func() {
 		close(m.closed)
-		for _, l := range m.parts {
+		for _, l := range m.listeners {
 			m.closeErr = errors.Join(m.closeErr, l.Close())
 		}
 		m.running.Wait()
@@ -69,4 +69,4 @@ func (m *merged) Close() error {
 }
 
 // Addr returns the address of the first listener.
-func (m *merged) Addr() net.Addr { return m.parts[0].Addr() }
+func (m *multiListener) Addr() net.Addr { return m.listeners[0].Addr() }

@@ -16,7 +16,7 @@ const freePortAttemptsMax = 16
 // binder binds a TCP address, like net.Listen. Tests use binders that fail.
 type binder func(address string) (net.Listener, error)
 
-func system(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+func systemBind(address string) (net.Listener, error) { return net.Listen("tcp", address) }
 
 // IsLocalhost reports whether host is the name "localhost", which refers to both loopback addresses
 // regardless of the resolver (RFC 6761, section 6.3).
@@ -28,7 +28,7 @@ func IsLocalhost(host string) bool {
 // localhost, it binds the same port on 127.0.0.1 and ::1, or on the only one of them that the
 // machine has. The port must be free on both, because otherwise some clients would reach another
 // program.
-func TCP(address string) (net.Listener, error) { return binder(system).tcp(address) }
+func TCP(address string) (net.Listener, error) { return binder(systemBind).tcp(address) }
 
 func (bind binder) tcp(address string) (net.Listener, error) {
 	host, port, err := net.SplitHostPort(address)
@@ -37,7 +37,7 @@ func (bind binder) tcp(address string) (net.Listener, error) {
 	}
 	for attempt := 1; ; attempt++ {
 		v4, err := bind(net.JoinHostPort(loopback4, port))
-		if errors.Is(err, errNoSuchAddress) || errors.Is(err, errNoSuchFamily) {
+		if errors.Is(err, errAddrNotAvailable) || errors.Is(err, errFamilyNotSupported) {
 			return bind(net.JoinHostPort(loopback6, port))
 		}
 		if err != nil {
@@ -56,18 +56,18 @@ func (bind binder) tcp(address string) (net.Listener, error) {
 
 // WithIPv6 extends a listener on 127.0.0.1 to the same port on ::1, if the machine has IPv6. If
 // that port is in use, it returns l along with the error.
-func WithIPv6(l net.Listener) (net.Listener, error) { return binder(system).withIPv6(l) }
+func WithIPv6(l net.Listener) (net.Listener, error) { return binder(systemBind).withIPv6(l) }
 
 func (bind binder) withIPv6(v4 net.Listener) (net.Listener, error) {
 	v6, err := bind(net.JoinHostPort(loopback6, strconv.Itoa(v4.Addr().(*net.TCPAddr).Port)))
 	switch {
 	case err == nil:
-		return merge(v4, v6), nil
-	case IsTaken(err):
+		return newMultiListener(v4, v6), nil
+	case IsAddrInUse(err):
 		return v4, err
 	}
 	return v4, nil // systems and sandboxes report missing IPv6 with many different errors
 }
 
 // IsAddrInUse reports whether err means that another socket has the port.
-func IsTaken(err error) bool { return errors.Is(err, errTaken) }
+func IsAddrInUse(err error) bool { return errors.Is(err, errAddrInUse) }

@@ -13,7 +13,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func needIPv6(t *testing.T) {
 	t.Helper()
-	l, err := system("[::1]:0")
+	l, err := systemBind("[::1]:0")
 	if err != nil {
 		t.Skipf("no IPv6 here: %v", err)
 	}
@@ -31,7 +31,7 @@ func open(t *testing.T, bind binder, address string) (l net.Listener, port strin
 	return l, port
 }
 
-func wantAnswers(t *testing.T, l net.Listener, hosts ...string) {
+func wantAccepts(t *testing.T, l net.Listener, hosts ...string) {
 	t.Helper()
 	_, port, _ := net.SplitHostPort(l.Addr().String())
 	for _, host := range hosts {
@@ -52,21 +52,21 @@ func wantAnswers(t *testing.T, l net.Listener, hosts ...string) {
 }
 
 // failingBinder returns a binder whose first times attempts to bind host fail with err.
-func failing(host string, times int, err error) binder {
+func failingBinder(host string, times int, err error) binder {
 	return func(address string) (net.Listener, error) {
 		if strings.Contains(address, host) && times > 0 {
 			times--
 			return nil, &net.OpError{Op: "listen", Err: err}
 		}
-		return system(address)
+		return systemBind(address)
 	}
 }
 
-func TestTCP_LocalhostAnswersOnBothAddresses(t *testing.T) {
+func TestTCP_LocalhostListensOnBothAddresses(t *testing.T) {
 	needIPv6(t)
 	for _, address := range []string{"localhost:0", "LocalHost.:0"} {
-		l, _ := open(t, system, address)
-		wantAnswers(t, l, loopback6, loopback4, loopback6)
+		l, _ := open(t, systemBind, address)
+		wantAccepts(t, l, loopback6, loopback4, loopback6)
 		if err := l.Close(); err != nil {
 			t.Error(err)
 		}
@@ -76,33 +76,33 @@ func TestTCP_LocalhostAnswersOnBothAddresses(t *testing.T) {
 	}
 }
 
-func TestTCP_AnAddressMeansOnlyItself(t *testing.T) {
-	l, _ := open(t, system, "127.0.0.1:0")
+func TestTCP_IPAddressBindsOneSocket(t *testing.T) {
+	l, _ := open(t, systemBind, "127.0.0.1:0")
 	if _, ok := l.(*net.TCPListener); !ok {
 		t.Errorf("got a %T, want one socket", l)
 	}
 }
 
-func TestTCP_TakesWhatTheMachineHas(t *testing.T) {
-	for _, missing := range []error{errNoSuchAddress, errNoSuchFamily} {
-		l, _ := open(t, failing(loopback6, 1, missing), "localhost:0")
-		wantAnswers(t, l, loopback4)
+func TestTCP_FallsBackToAvailableFamily(t *testing.T) {
+	for _, missing := range []error{errAddrNotAvailable, errFamilyNotSupported} {
+		l, _ := open(t, failingBinder(loopback6, 1, missing), "localhost:0")
+		wantAccepts(t, l, loopback4)
 	}
 	needIPv6(t)
-	l, _ := open(t, failing(loopback4, 1, errNoSuchAddress), "localhost:0")
-	wantAnswers(t, l, loopback6)
+	l, _ := open(t, failingBinder(loopback4, 1, errAddrNotAvailable), "localhost:0")
+	wantAccepts(t, l, loopback6)
 }
 
 func TestTCP_NeedsThePortOnBothAddresses(t *testing.T) {
 	needIPv6(t)
-	l, _ := open(t, failing(loopback6, 3, errTaken), "localhost:0")
-	wantAnswers(t, l, loopback4, loopback6)
+	l, _ := open(t, failingBinder(loopback6, 3, errAddrInUse), "localhost:0")
+	wantAccepts(t, l, loopback4, loopback6)
 
-	if _, err := failing(loopback6, freePortAttemptsMax, errTaken).tcp("localhost:0"); !IsTaken(err) {
+	if _, err := failingBinder(loopback6, freePortAttemptsMax, errAddrInUse).tcp("localhost:0"); !IsAddrInUse(err) {
 		t.Errorf("no port is free: got %v", err)
 	}
-	_, port := open(t, system, "[::1]:0")
-	if _, err := TCP("localhost:" + port); !IsTaken(err) {
+	_, port := open(t, systemBind, "[::1]:0")
+	if _, err := TCP("localhost:" + port); !IsAddrInUse(err) {
 		t.Errorf("another program has the port on ::1: got %v", err)
 	}
 }

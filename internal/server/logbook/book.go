@@ -34,68 +34,68 @@ type Line struct {
 
 // Handler is the slog.Handler of a node. Handlers derived from it with WithAttrs and WithGroup
 // share its level and its retained lines.
-type Book struct {
-	*shared
+type Handler struct {
+	*sharedState
 	next slog.Handler // writes the actual log
 	text slog.Handler // formats records into sharedState.line
 }
 
-type shared struct {
+type sharedState struct {
 	level slog.LevelVar
 	mu    sync.Mutex // guards line
 	line  bytes.Buffer
 	lines *tail.Log[Line]
 
-	repeats *repeats
+	repeats *repeatLimiter
 }
 
 // New returns a handler that forwards records at or above level to next, and retains records at or
 // above slog.LevelInfo.
-func New(next slog.Handler, level slog.Level) *Book {
-	s := &shared{lines: tail.New[Line](linesMax), repeats: newRepeats()}
+func New(next slog.Handler, level slog.Level) *Handler {
+	s := &sharedState{lines: tail.New[Line](linesMax), repeats: newRepeats()}
 	s.level.Set(level)
-	return &Book{shared: s, next: next, text: slog.NewTextHandler(&s.line, nil)}
+	return &Handler{sharedState: s, next: next, text: slog.NewTextHandler(&s.line, nil)}
 }
 
 // Level returns the minimum level of the records that are forwarded.
-func (b *Book) Level() slog.Level { return b.level.Level() }
+func (b *Handler) Level() slog.Level { return b.level.Level() }
 
 // SetLevel sets the minimum level of forwarded records, for all handlers that share state with this
 // one.
-func (b *Book) SetLevel(level slog.Level) { b.level.Set(level) }
+func (b *Handler) SetLevel(level slog.Level) { b.level.Set(level) }
 
 // Lines returns the retained lines.
-func (b *Book) Lines() *tail.Log[Line] { return b.lines }
+func (b *Handler) Lines() *tail.Log[Line] { return b.lines }
 
 // Enabled reports whether a record at level would be retained or forwarded.
-func (b *Book) Enabled(ctx context.Context, level slog.Level) bool {
-	return level >= slog.LevelInfo || b.passes(ctx, level)
+func (b *Handler) Enabled(ctx context.Context, level slog.Level) bool {
+	return level >= slog.LevelInfo || b.forwards(ctx, level)
 }
 
-func (b *Book) passes(ctx context.Context, level slog.Level) bool {
+func (b *Handler) forwards(ctx context.Context, level slog.Level) bool {
 	return level >= b.level.Level() && b.next.Enabled(ctx, level)
 }
 
 // Handle retains and forwards r according to its level. Frequently repeated warnings and errors are
 // counted instead.
-func (b *Book) Handle(ctx context.Context, r slog.Record) error {
-	if b.isRepeated(ctx, r) {
+func (b *Handler) Handle(ctx context.Context, r slog.Record) error {
+	if b.isSuppressed(ctx, r) {
 		return nil
 	}
 	return b.log(ctx, r)
 }
 
-func (b *Book) log(ctx context.Context, r slog.Record) error {
+func (b *Handler) log(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelInfo {
-		b.remember(ctx, r)
+		b.retain(ctx, r)
 	}
-	if !b.passes(ctx, r.Level) {
+	if !b.forwards(ctx, r.Level) {
 		return nil
 	}
 	return b.next.Handle(ctx, r)
 }
 
-func (b *Book) remember(ctx context.Context, r slog.Record) {
+func (b *Handler) retain(ctx context.Context, r slog.Record) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	text := b.render(ctx, r)
@@ -103,20 +103,20 @@ func (b *Book) remember(ctx context.Context, r slog.Record) {
 }
 
 // render formats r as a line, which is valid until the next call. The caller must hold mu.
-func (b *Book) render(ctx context.Context, r slog.Record) []byte {
+func (b *Handler) render(ctx context.Context, r slog.Record) []byte {
 	b.line.Reset()
 	_ = b.text.Handle(ctx, r) // writing to a buffer cannot fail
 	return bytes.TrimSuffix(b.line.Bytes(), []byte("\n"))
 }
 
 // WithAttrs returns a handler that adds attrs to both forwarded and retained records.
-func (b *Book) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return &Book{shared: b.shared, next: b.next.WithAttrs(attrs), text: b.text.WithAttrs(attrs)}
+func (b *Handler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return &Handler{sharedState: b.sharedState, next: b.next.WithAttrs(attrs), text: b.text.WithAttrs(attrs)}
 }
 
 // WithGroup returns a handler that applies the group to both forwarded and retained records.
-func (b *Book) WithGroup(name string) slog.Handler {
-	return &Book{shared: b.shared, next: b.next.WithGroup(name), text: b.text.WithGroup(name)}
+func (b *Handler) WithGroup(name string) slog.Handler {
+	return &Handler{sharedState: b.sharedState, next: b.next.WithGroup(name), text: b.text.WithGroup(name)}
 }
 
 // Mode is a log level with the name that settings and clients use for it.

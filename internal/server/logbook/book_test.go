@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/logbook"
 )
 
-func TestBook_WritesByLevelAndRemembersMore(t *testing.T) {
+func TestHandler_RetainsLinesBelowForwardingLevel(t *testing.T) {
 	var out strings.Builder
 	b := logbook.New(slog.NewTextHandler(&out, nil), slog.LevelWarn)
 	log := slog.New(b).With("node", "A").WithGroup("disk")

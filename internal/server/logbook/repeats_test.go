@@ -13,7 +13,7 @@ import (
 
 // A warning that repeats with different numbers is logged a few times, followed by one line with
 // the count.
-func TestBook_CountsRepeatedWarnings(t *testing.T) {
+func TestHandler_CountsRepeatedWarnings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
 		log := slog.New(logbook.New(slog.NewTextHandler(&out, nil), slog.LevelInfo)).With("db", "a")

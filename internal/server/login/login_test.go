@@ -32,13 +32,13 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-func known() (v vectors) {
+func loadVectors() (v vectors) {
 	err := json.Unmarshal(must(os.ReadFile("testdata/vectors.json")), &v)
 	return must(v, err)
 }
 
 func (v vectors) server() *Server {
-	return &Server{pair: newPair(must(kem.NewPrivateKey(v.ServerPrivate)), now)}
+	return &Server{pair: newKeyPair(must(kem.NewPrivateKey(v.ServerPrivate)), now)}
 }
 
 func (v vectors) accepts(s *Server, message []byte, origin string) bool {
@@ -46,8 +46,8 @@ func (v vectors) accepts(s *Server, message []byte, origin string) bool {
 	return err == nil && r.Accept(v.Public)
 }
 
-func TestLogin_MatchesKnownAnswers(t *testing.T) {
-	v := known()
+func TestLogin_MatchesTestVectors(t *testing.T) {
+	v := loadVectors()
 	key, ok := ParseKey(v.Key)
 	if !ok || !bytes.Equal(key.Public(), v.Public) || !bytes.Equal(key.Proof(), v.Proof) {
 		t.Fatal("the key differs")
@@ -67,7 +67,7 @@ func TestLogin_MatchesKnownAnswers(t *testing.T) {
 	}
 }
 
-func TestLogin_MessagesHaveOneSizeAndNoSecret(t *testing.T) {
+func TestLogin_MessagesHaveFixedSizeAndLeakNoSecret(t *testing.T) {
 	var s Server
 	logins := 1000
 	if testing.Short() {
@@ -89,9 +89,9 @@ func TestLogin_MessagesHaveOneSizeAndNoSecret(t *testing.T) {
 	}
 }
 
-func TestLogin_RefusesReplaysAndChanges(t *testing.T) {
+func TestLogin_RejectsReplaysAndTampering(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	v := known()
+	v := loadVectors()
 	s := v.server()
 	for i := range v.Request {
 		changed := bytes.Clone(v.Request)
@@ -115,8 +115,8 @@ func TestLogin_RefusesReplaysAndChanges(t *testing.T) {
 
 // An impostor presents its own public key, so it can decrypt a request and re-encrypt it for the
 // real server.
-func TestLogin_IsUselessToAFalseServer(t *testing.T) {
-	v := known()
+func TestLogin_CannotBeRelayedByImpostor(t *testing.T) {
+	v := loadVectors()
 	var other Server
 	if v.accepts(&other, logintest.Seal(t, must(other.PublicKey(now)), v.RequestContent), v.Origin) {
 		t.Error("a signature for one server is accepted by another")
@@ -129,8 +129,8 @@ func TestLogin_IsUselessToAFalseServer(t *testing.T) {
 }
 
 func TestServer_ForgetsLoginsOnlyWithItsKey(t *testing.T) {
-	v := known()
-	if _, err := v.server().Open(now.Add(pairLifetime), v.Request, v.Origin); !errors.Is(err, ErrStale) {
+	v := loadVectors()
+	if _, err := v.server().Open(now.Add(keyPairLifetime), v.Request, v.Origin); !errors.Is(err, ErrStale) {
 		t.Errorf("after a day: %v", err)
 	}
 	s := v.server()
@@ -144,8 +144,8 @@ func TestServer_ForgetsLoginsOnlyWithItsKey(t *testing.T) {
 	}
 }
 
-func TestToken_RefusesChangesAndOtherUses(t *testing.T) {
-	v := known()
+func TestToken_RejectsTamperingAndOtherUses(t *testing.T) {
+	v := loadVectors()
 	token, _ := ParseToken(v.Token)
 	if token.Verify(Session, v.TokenSecret) || token.Verify(Bearer, v.Proof) {
 		t.Error("valid for another use or secret")
@@ -158,8 +158,8 @@ func TestToken_RefusesChangesAndOtherUses(t *testing.T) {
 	}
 }
 
-func TestKey_FindsTyposAndHidesItsSecret(t *testing.T) {
-	text := known().Key
+func TestKey_DetectsTyposAndMasksSecret(t *testing.T) {
+	text := loadVectors().Key
 	for i := range len(text) {
 		if _, ok := ParseKey(text[:i] + string(text[i]^1) + text[i+1:]); ok {
 			t.Errorf("a typo at %d was not detected", i)
@@ -172,8 +172,8 @@ func TestKey_FindsTyposAndHidesItsSecret(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add(known().Key)
-	f.Add(known().Token)
+	f.Add(loadVectors().Key)
+	f.Add(loadVectors().Token)
 	f.Add(tokenPrefix + strings.Repeat("\n", 96))
 	f.Fuzz(func(t *testing.T, text string) {
 		if key, ok := ParseKey(text); ok && key.Text() != text {
@@ -191,7 +191,7 @@ func FuzzParse(f *testing.F) {
 // The input is tried both as a message and as the plaintext of one, since any client can encrypt to
 // the server.
 func FuzzOpen(f *testing.F) {
-	v := known()
+	v := loadVectors()
 	f.Add(v.Request)
 	f.Add(v.RequestContent)
 	f.Add(make([]byte, len(v.RequestContent)))

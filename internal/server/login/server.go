@@ -31,8 +31,8 @@ const (
 	// logins (about 2 MiB) for replay detection. Requests for the old pair can then no longer be
 	// decrypted, so the server can forget those logins. This is why replay protection needs no
 	// clock on the client.
-	pairLifetime = 24 * time.Hour
-	loginsMax    = 1 << 16
+	keyPairLifetime = 24 * time.Hour
+	loginsMax       = 1 << 16
 )
 
 // Errors returned by Server.Open.
@@ -47,36 +47,36 @@ var kem = hpke.DHKEM(ecdh.X25519())
 // only in memory. The zero value is ready to use, and safe for concurrent use.
 type Server struct {
 	mu   sync.Mutex // guards pair, and the logins of every keyPair
-	pair *pair
+	pair *keyPair
 }
 
-type pair struct {
-	private hpke.PrivateKey
-	public  []byte
-	made    time.Time
-	logins  map[[16]byte]struct{} // accepted logins, by the first 16 bytes of the client's ephemeral public key
+type keyPair struct {
+	private   hpke.PrivateKey
+	public    []byte
+	createdAt time.Time
+	logins    map[[16]byte]struct{} // accepted logins, by the first 16 bytes of the client's ephemeral public key
 }
 
-func newPair(private hpke.PrivateKey, now time.Time) *pair {
-	return &pair{private: private, public: private.PublicKey().Bytes(), made: now, logins: map[[16]byte]struct{}{}}
+func newKeyPair(private hpke.PrivateKey, now time.Time) *keyPair {
+	return &keyPair{private: private, public: private.PublicKey().Bytes(), createdAt: now, logins: map[[16]byte]struct{}{}}
 }
 
-func (s *Server) current(now time.Time) (*pair, error) {
+func (s *Server) currentKeyPair(now time.Time) (*keyPair, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p := s.pair; p == nil || now.Sub(p.made) >= pairLifetime || len(p.logins) >= loginsMax {
+	if p := s.pair; p == nil || now.Sub(p.createdAt) >= keyPairLifetime || len(p.logins) >= loginsMax {
 		private, err := kem.GenerateKey()
 		if err != nil {
 			return nil, err
 		}
-		s.pair = newPair(private, now)
+		s.pair = newKeyPair(private, now)
 	}
 	return s.pair, nil
 }
 
 // PublicKey returns the key to which clients encrypt their requests.
 func (s *Server) PublicKey(now time.Time) ([]byte, error) {
-	p, err := s.current(now)
+	p, err := s.currentKeyPair(now)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ type Request struct {
 	Key ID
 
 	server            *Server
-	pair              *pair
+	pair              *keyPair
 	message           []byte
 	client            hpke.PublicKey
 	signed, signature []byte
@@ -101,7 +101,7 @@ func (s *Server) Open(now time.Time, message []byte, origin string) (*Request, e
 	if len(message) != RequestBytes {
 		return nil, ErrMalformed
 	}
-	p, err := s.current(now)
+	p, err := s.currentKeyPair(now)
 	if err != nil {
 		return nil, err
 	}

@@ -22,10 +22,10 @@ const tokenPrefix = "rkt1."
 
 // Offsets in a token, which starts with the ID of its API key.
 const (
-	tokenExpiresAt = 16 // Unix time in seconds, big-endian
-	tokenNonceAt   = 24
-	tokenMACAt     = 40 // HMAC-SHA256 of the use and all preceding bytes
-	tokenBytes     = 72
+	tokenExpiresOffset = 16 // Unix time in seconds, big-endian
+	tokenNonceOffset   = 24
+	tokenMACOffset     = 40 // HMAC-SHA256 of the use and all preceding bytes
+	tokenBytes         = 72
 )
 
 // Token proves that its bearer has logged in with an API key. Its fields must not be trusted until
@@ -35,9 +35,9 @@ type Token [tokenBytes]byte
 // NewToken returns a token that can be verified with secret.
 func NewToken(use Use, key ID, expires time.Time, secret []byte) (t Token) {
 	copy(t[:], key[:])
-	binary.BigEndian.PutUint64(t[tokenExpiresAt:], uint64(expires.Unix()))
-	_, _ = rand.Read(t[tokenNonceAt:tokenMACAt]) // never fails
-	copy(t[tokenMACAt:], mac(secret, []byte(use), t[:tokenMACAt]))
+	binary.BigEndian.PutUint64(t[tokenExpiresOffset:], uint64(expires.Unix()))
+	_, _ = rand.Read(t[tokenNonceOffset:tokenMACOffset]) // never fails
+	copy(t[tokenMACOffset:], mac(secret, []byte(use), t[:tokenMACOffset]))
 	return t
 }
 
@@ -55,17 +55,17 @@ func ParseToken(text string) (t Token, ok bool) {
 func (t Token) Text() string { return tokenPrefix + base64.RawURLEncoding.EncodeToString(t[:]) }
 
 // Key returns the ID of the API key that the token was issued for.
-func (t Token) Key() ID { return ID(t[:tokenExpiresAt]) }
+func (t Token) Key() ID { return ID(t[:tokenExpiresOffset]) }
 
 // Expires returns the first moment at which the token is invalid.
 func (t Token) Expires() time.Time {
-	return time.Unix(int64(binary.BigEndian.Uint64(t[tokenExpiresAt:])), 0).UTC()
+	return time.Unix(int64(binary.BigEndian.Uint64(t[tokenExpiresOffset:])), 0).UTC()
 }
 
 // Nonce returns the random bytes that make the token unique. They are not secret.
-func (t Token) Nonce() []byte { return t[tokenNonceAt:tokenMACAt] }
+func (t Token) Nonce() []byte { return t[tokenNonceOffset:tokenMACOffset] }
 
 // Verify reports whether the token was created with secret for the given use.
 func (t Token) Verify(use Use, secret []byte) bool {
-	return hmac.Equal(t[tokenMACAt:], mac(secret, []byte(use), t[:tokenMACAt]))
+	return hmac.Equal(t[tokenMACOffset:], mac(secret, []byte(use), t[:tokenMACOffset]))
 }

@@ -15,16 +15,16 @@ import (
 // other's new addresses to elect a leader. On a single node, which commits at once, it waits for
 // the first attempt.
 func (s *Service) Announce(url, address string) {
-	nodes := s.cluster.State()
-	if node, _ := nodes.Node(s.cluster.Tag()); url == "" || node.URL == url && (address == "" || node.Address == address) {
+	st := s.cluster.State()
+	if node, _ := st.Node(s.cluster.Tag()); url == "" || node.URL == url && (address == "" || node.Address == address) {
 		return
 	}
-	tried := make(chan struct{})
+	firstAttemptDone := make(chan struct{})
 	s.node.Go(func(ctx context.Context) {
-		retry := time.NewTicker(retryEvery)
+		retry := time.NewTicker(announceRetryInterval)
 		defer retry.Stop()
 		err := s.proposeURL(ctx, url, address)
-		close(tried)
+		close(firstAttemptDone)
 		if err != nil && ctx.Err() == nil {
 			s.log.Warn("failed to announce the address of this node, retrying", "url", url, "err", err)
 		}
@@ -38,7 +38,7 @@ func (s *Service) Announce(url, address string) {
 		}
 	})
 	if s.cluster.IsAlone() {
-		<-tried
+		<-firstAttemptDone
 	}
 }
 

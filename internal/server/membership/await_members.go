@@ -27,11 +27,11 @@ func (s *Service) AwaitMembers(ctx context.Context, name string, at changevector
 	if err != nil {
 		return 0, err
 	}
-	switch _, id := rep.DB.Store().Owner(); at.DatabaseID {
+	switch _, id := rep.DB.Store().LastWriter(); at.DatabaseID {
 	case id:
 	case "":
 		err = rep.DB.View(func(tx *storage.ReadTx) (err error) { at.Etag, err = rep.DB.Store().LastEtag(tx); return err })
-		at.Tag, at.DatabaseID = rep.DB.Store().Owner()
+		at.Tag, at.DatabaseID = rep.DB.Store().LastWriter()
 	default:
 		err = rep.DB.AwaitKnown(ctx, changevector.Vector{at})
 	}

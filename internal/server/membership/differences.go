@@ -17,7 +17,7 @@ func (s *Service) RunComparison(ctx context.Context) {
 	}
 	var differences []cluster.Difference
 	var upgrade string
-	for pause(ctx, compareEvery) {
+	for sleep(ctx, compareInterval) {
 		differences, upgrade = s.reportDifferences(differences), s.reportUpgrade(upgrade)
 	}
 }
@@ -25,8 +25,8 @@ func (s *Service) RunComparison(ctx context.Context) {
 // reportDifferences returns the settings that currently differ between nodes. It reports the
 // differences that have appeared or disappeared since the previous result, before.
 func (s *Service) reportDifferences(before []cluster.Difference) []cluster.Difference {
-	now := s.cluster.Differences()
-	for _, d := range now {
+	current := s.cluster.Differences()
+	for _, d := range current {
 		if !slices.Contains(before, d) {
 			s.log.Warn(
 				"a setting differs between nodes: give all of them the same value", "setting", d.Key, "node", d.Node,
@@ -37,12 +37,12 @@ func (s *Service) reportDifferences(before []cluster.Difference) []cluster.Diffe
 	}
 	for i, d := range before {
 		same := func(other cluster.Difference) bool { return other.Key == d.Key }
-		if slices.IndexFunc(before, same) == i && !slices.ContainsFunc(now, same) {
+		if slices.IndexFunc(before, same) == i && !slices.ContainsFunc(current, same) {
 			s.log.Info("a setting is the same on all nodes again", "setting", d.Key)
 			s.events.Add(eventlog.Event{Kind: eventlog.SettingsEvent, Severity: eventlog.Good, Text: fmt.Sprintf("%s is the same on all nodes again", d.Key)})
 		}
 	}
-	return now
+	return current
 }
 
 // reportUpgrade returns a description of what an unfinished upgrade is waiting for, or the empty

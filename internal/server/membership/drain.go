@@ -20,9 +20,9 @@ import (
 // It returns when the drain has begun. Errors: *state.NodeMissingError, *state.VersionError,
 // *MaintenanceError, and those of Node.Propose.
 func (s *Service) Drain(ctx context.Context, requestID, tag string, moveReplicas bool) error {
-	now := s.cluster.State()
-	if _, ok := now.Node(tag); ok && !slices.ContainsFunc(now.Nodes, func(n state.Node) bool { return n.Tag != tag && !n.Draining }) {
-		return &MaintenanceError{Tag: tag, Act: "drained", Reason: "no other node is in service", Remedy: "add a node, or resume one that is draining"}
+	st := s.cluster.State()
+	if _, ok := st.Node(tag); ok && !slices.ContainsFunc(st.Nodes, func(n state.Node) bool { return n.Tag != tag && !n.Draining }) {
+		return &MaintenanceError{Tag: tag, Action: "drained", Reason: "no other node is in service", Remedy: "add a node, or resume one that is draining"}
 	}
 	_, err := s.node.Propose(ctx, requestID, state.SetDraining{Tag: tag, Draining: true, MoveReplicas: moveReplicas})
 	return err
@@ -37,33 +37,33 @@ func (s *Service) Resume(ctx context.Context, requestID, tag string) error {
 
 // RunDrain hands over leadership and moves replicas whenever this node is draining, until ctx ends.
 func (s *Service) RunDrain(ctx context.Context) {
-	var offered time.Time
+	var lastOffer time.Time
 	for ctx.Err() == nil {
-		now, changed := s.cluster.Changed()
-		own, _ := now.Node(s.cluster.Tag())
-		if !own.Draining {
+		st, changed := s.cluster.Changed()
+		self, _ := st.Node(s.cluster.Tag())
+		if !self.Draining {
 			select {
 			case <-changed:
 			case <-ctx.Done():
 			}
 			continue
 		}
-		staying := s.stayingNodes(ctx, now)
-		if s.cluster.Leadership().Role == raft.Leader && s.now().Sub(offered) >= offerLeadAfter*s.config.Cluster.ElectionTimeout {
-			offered = s.now()
+		available := s.availableNodes(ctx, st)
+		if s.cluster.Leadership().Role == raft.Leader && s.now().Sub(lastOffer) >= offerRetryElectionTimeouts*s.config.Cluster.ElectionTimeout {
+			lastOffer = s.now()
 			// fails only when the node is stopping
-			_ = s.cluster.OfferLead(ctx, func(tag string) bool { return staying[tag] })
+			_ = s.cluster.OfferLeadership(ctx, func(tag string) bool { return available[tag] })
 		}
-		if own.MovesReplicas {
-			s.moveReplicas(ctx, staying)
+		if self.MovesReplicas {
+			s.moveReplicas(ctx, available)
 		}
-		pause(ctx, peersLookEvery)
+		sleep(ctx, peerPollInterval)
 	}
 }
 
 // sleep waits for d. It returns false if ctx ends first.
-func pause(ctx context.Context, length time.Duration) bool {
-	timer := time.NewTimer(length)
+func sleep(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -75,31 +75,31 @@ func pause(ctx context.Context, length time.Duration) bool {
 
 // availableNodes returns the tags of the other nodes that can take over from this one: they are
 // reachable, and neither away nor draining.
-func (s *Service) stayingNodes(ctx context.Context, now *state.State) map[string]bool {
-	away, staying := s.Unreachable(ctx), map[string]bool{}
-	for _, n := range now.Nodes {
-		if n.Tag != s.cluster.Tag() && !away[n.Tag] && !n.IsAway() && !n.Draining {
-			staying[n.Tag] = true
+func (s *Service) availableNodes(ctx context.Context, st *state.State) map[string]bool {
+	unreachable, available := s.Unreachable(ctx), map[string]bool{}
+	for _, n := range st.Nodes {
+		if n.Tag != s.cluster.Tag() && !unreachable[n.Tag] && !n.IsAway() && !n.Draining {
+			available[n.Tag] = true
 		}
 	}
-	return staying
+	return available
 }
 
 // moveReplicas takes the next step in moving each replica off this node. It stops at the first
 // error, and the next call tries again.
-func (s *Service) moveReplicas(ctx context.Context, staying map[string]bool) {
+func (s *Service) moveReplicas(ctx context.Context, available map[string]bool) {
 	tag := s.cluster.Tag()
 	for listed := range s.cluster.State().Databases() {
-		now := s.cluster.State() // includes the earlier steps, so that replicas spread over the nodes
-		d, ok := now.Database(listed.Name)
-		if own, _ := now.Node(tag); !ok || !own.MovesReplicas || !d.Topology.Has(tag) {
+		st := s.cluster.State() // includes the earlier steps, so that replicas spread over the nodes
+		d, ok := st.Database(listed.Name)
+		if self, _ := st.Node(tag); !ok || !self.MovesReplicas || !d.Topology.Has(tag) {
 			continue
 		}
 		var err error
-		switch step := planMove(now, d, tag, staying); {
-		case step.addOn != "":
-			_, err = s.node.Propose(ctx, "", state.MoveReplica{Name: d.Name, From: tag, To: step.addOn})
-		case step.drops:
+		switch step := planMove(st, d, tag, available); {
+		case step.target != "":
+			_, err = s.node.Propose(ctx, "", state.MoveReplica{Name: d.Name, From: tag, To: step.target})
+		case step.drop:
 			err = s.dropReplicas(ctx, tag, []string{d.Name}, s.Unreachable(ctx), true)
 		}
 		if err != nil {
@@ -112,56 +112,56 @@ func (s *Service) moveReplicas(ctx context.Context, staying map[string]bool) {
 // moveStep is the next step in moving a replica off a draining node. If neither target nor drop is
 // set, the replica has to wait.
 type moveStep struct {
-	addOn string // the node that gets a new replica, if any
-	drops bool   // the replica on the draining node can be deleted
-	lost  bool   // with drop: no node is left to hold a replacement
-	why   string // why the replica is still on the node; shown to users
+	target       string // the node that gets a new replica, if any
+	drop         bool   // the replica on the draining node can be deleted
+	losesReplica bool   // with drop: no node is left to hold a replacement
+	reason       string // why the replica is still on the node; shown to users
 }
 
 // planMove returns the next step for the replica of d on the node with this tag. A move adds a
 // replica on the available node with the fewest replicas, waits until the new replica is a member,
 // and then drops the old one.
-func planMove(now *state.State, d *state.Database, tag string, staying map[string]bool) moveStep {
+func planMove(st *state.State, d *state.Database, tag string, available map[string]bool) moveStep {
 	t := &d.Topology
 	to, isMoving := t.MovesTo(tag)
-	hasMember := slices.ContainsFunc(t.Members, func(other string) bool { return staying[other] })
+	hasMember := slices.ContainsFunc(t.Members, func(other string) bool { return available[other] })
 	switch {
 	case d.Disabled:
-		return moveStep{why: "it is disabled, and cannot move until you enable it"}
+		return moveStep{reason: "it is disabled, and cannot move until you enable it"}
 	case isMoving && !slices.Contains(t.Members, to):
-		return moveStep{why: fmt.Sprintf("its new replica on node %s is being filled", to)}
+		return moveStep{reason: fmt.Sprintf("its new replica on node %s is being filled", to)}
 	case isMoving && hasMember:
-		return moveStep{drops: true, why: "it has moved to node " + to}
+		return moveStep{drop: true, reason: "it has moved to node " + to}
 	case isMoving:
-		return moveStep{why: "its other members are unreachable or draining"}
+		return moveStep{reason: "its other members are unreachable or draining"}
 	}
 	var step moveStep
 	fewest := 0
-	for _, n := range now.Nodes {
-		_, leaves := t.Leaves(n.Tag)
+	for _, n := range st.Nodes {
+		_, isLeaving := t.LeavingReplica(n.Tag)
 		switch {
 		case n.Draining || t.Has(n.Tag):
-		case leaves || !staying[n.Tag]:
-			if step.addOn == "" {
-				step.why = fmt.Sprintf("node %s cannot take a replica yet", n.Tag)
+		case isLeaving || !available[n.Tag]:
+			if step.target == "" {
+				step.reason = fmt.Sprintf("node %s cannot take a replica yet", n.Tag)
 			}
 		default:
-			if count := replicasOn(now, n.Tag); step.addOn == "" || count < fewest {
-				step, fewest = moveStep{addOn: n.Tag, why: "it is moving to node " + n.Tag}, count
+			if count := replicaCount(st, n.Tag); step.target == "" || count < fewest {
+				step, fewest = moveStep{target: n.Tag, reason: "it is moving to node " + n.Tag}, count
 			}
 		}
 	}
 	switch {
-	case step.why != "":
+	case step.reason != "":
 		return step
 	case hasMember:
-		return moveStep{drops: true, lost: true, why: "all other nodes have a replica already"}
+		return moveStep{drop: true, losesReplica: true, reason: "all other nodes have a replica already"}
 	}
-	return moveStep{why: "no other node is a member that stays"}
+	return moveStep{reason: "no other node is a member that stays"}
 }
 
-func replicasOn(now *state.State, tag string) (n int) {
-	for d := range now.Databases() {
+func replicaCount(st *state.State, tag string) (n int) {
+	for d := range st.Databases() {
 		if d.Topology.Has(tag) {
 			n++
 		}
@@ -171,10 +171,10 @@ func replicasOn(now *state.State, tag string) (n int) {
 
 // MaintenanceError reports a node that cannot be drained or replaced in the cluster's current
 // state.
-type MaintenanceError struct{ Tag, Act, Reason, Remedy string }
+type MaintenanceError struct{ Tag, Action, Reason, Remedy string }
 
 func (e *MaintenanceError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *MaintenanceError) Error() string {
-	return fmt.Sprintf("node %s cannot be %s because %s: %s", e.Tag, e.Act, e.Reason, e.Remedy)
+	return fmt.Sprintf("node %s cannot be %s because %s: %s", e.Tag, e.Action, e.Reason, e.Remedy)
 }

@@ -49,76 +49,76 @@ const (
 // DrainProgress returns the progress of a node's drain. It takes up to drainCheckTimeout while
 // replicas lag. The error is a *state.NodeMissingError.
 func (s *Service) DrainProgress(ctx context.Context, tag string) (DrainProgress, error) {
-	now := s.cluster.State()
-	node, ok := now.Node(tag)
-	p := progressOf(node)
+	st := s.cluster.State()
+	node, ok := st.Node(tag)
+	p := newDrainProgress(node)
 	switch {
 	case !ok:
 		return p, &state.NodeMissingError{Tag: tag}
 	case !node.Draining:
 		return p, nil
 	case tag == s.cluster.Tag():
-		return s.ownDrainProgress(ctx), nil
+		return s.localDrainProgress(ctx), nil
 	}
-	if err := s.askDrainProgress(ctx, tag, now.Index, &p); err != nil {
-		p = progressOf(node)
+	if err := s.fetchDrainProgress(ctx, tag, st.Index, &p); err != nil {
+		p = newDrainProgress(node)
 		p.Waiting = append(p.Waiting, fmt.Sprintf("node %s does not respond: %v", tag, err))
 	}
 	return p, nil
 }
 
-func progressOf(n state.Node) DrainProgress {
+func newDrainProgress(n state.Node) DrainProgress {
 	return DrainProgress{
 		NodeTag: n.Tag, Draining: n.Draining, MoveReplicas: n.MovesReplicas, Waiting: []string{},
 		Warnings: []string{}, Databases: []DrainedDatabase{},
 	}
 }
 
-func (s *Service) askDrainProgress(ctx context.Context, tag string, index uint64, p *DrainProgress) error {
-	ctx, cancel := context.WithTimeout(ctx, 3*drainLookFor)
+func (s *Service) fetchDrainProgress(ctx context.Context, tag string, index uint64, p *DrainProgress) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*drainCheckTimeout)
 	defer cancel()
 	return noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: DrainService}, index, p)
 }
 
 // ServeDrainProgress handles a connection to DrainService.
 func (s *Service) ServeDrainProgress(ctx context.Context, conn *transport.Conn) {
-	ctx, cancel := context.WithTimeout(ctx, 3*drainLookFor)
+	ctx, cancel := context.WithTimeout(ctx, 3*drainCheckTimeout)
 	defer cancel()
 	noderpc.Serve(conn, func(index uint64) (DrainProgress, bool) {
 		if s.cluster.WaitIndex(ctx, index) != nil {
 			return DrainProgress{}, false
 		}
-		return s.ownDrainProgress(ctx), true
+		return s.localDrainProgress(ctx), true
 	})
 }
 
-func (s *Service) ownDrainProgress(ctx context.Context) DrainProgress {
-	now := s.cluster.State()
-	own, _ := now.Node(s.cluster.Tag())
-	p := progressOf(own)
-	if !own.Draining {
+func (s *Service) localDrainProgress(ctx context.Context) DrainProgress {
+	st := s.cluster.State()
+	self, _ := st.Node(s.cluster.Tag())
+	p := newDrainProgress(self)
+	if !self.Draining {
 		return p
 	}
-	ctx, cancel := context.WithTimeout(ctx, drainLookFor)
+	ctx, cancel := context.WithTimeout(ctx, drainCheckTimeout)
 	defer cancel()
-	staying := s.stayingNodes(ctx, now)
-	p.judgeVotes(now, own, staying)
-	if s.cluster.Leadership().Role == raft.Leader && now.Voters() > 1 {
+	available := s.availableNodes(ctx, st)
+	p.checkQuorum(st, self, available)
+	if s.cluster.Leadership().Role == raft.Leader && st.Voters() > 1 {
 		p.Waiting = append(p.Waiting, "it is still the leader")
 	}
-	for d := range now.Databases() {
-		_, leaves := d.Topology.Leaves(own.Tag)
+	for d := range st.Databases() {
+		_, isLeaving := d.Topology.LeavingReplica(self.Tag)
 		switch {
-		case leaves:
-			p.wait(d, drainHandingOver, "it hands over its last writes")
-		case !d.Topology.Has(own.Tag):
-		case own.MovesReplicas:
-			step := planMove(now, d, own.Tag, staying)
-			if p.wait(d, drainMoving, step.why); step.lost {
-				p.Warnings = append(p.Warnings, fmt.Sprintf("database %q loses a replica: %s", d.Name, step.why))
+		case isLeaving:
+			p.addWaiting(d, drainHandingOver, "it hands over its last writes")
+		case !d.Topology.Has(self.Tag):
+		case self.MovesReplicas:
+			step := planMove(st, d, self.Tag, available)
+			if p.addWaiting(d, drainMoving, step.reason); step.losesReplica {
+				p.Warnings = append(p.Warnings, fmt.Sprintf("database %q loses a replica: %s", d.Name, step.reason))
 			}
 		default:
-			s.judgeReplica(ctx, &p, d, staying)
+			s.checkReplica(ctx, &p, d, available)
 		}
 	}
 	p.SafeToStop = len(p.Waiting) == 0
@@ -126,17 +126,17 @@ func (s *Service) ownDrainProgress(ctx context.Context) DrainProgress {
 }
 
 // checkQuorum records in p whether the cluster keeps its majority without the node self.
-func (p *DrainProgress) judgeVotes(now *state.State, own state.Node, staying map[string]bool) {
+func (p *DrainProgress) checkQuorum(st *state.State, self state.Node, available map[string]bool) {
 	var missing []string
-	for _, n := range now.Nodes {
-		if n.Role == state.Member && n.Tag != own.Tag && !staying[n.Tag] {
+	for _, n := range st.Nodes {
+		if n.Role == state.Member && n.Tag != self.Tag && !available[n.Tag] {
 			missing = append(missing, n.Tag)
 		}
 	}
-	switch voters := now.Voters(); {
-	case own.Role != state.Member || 2*(voters-1-len(missing)) > voters:
+	switch voters := st.Voters(); {
+	case self.Role != state.Member || 2*(voters-1-len(missing)) > voters:
 	case len(missing) == 0: // waiting would not help
-		p.Warnings = append(p.Warnings, fmt.Sprintf("the cluster has no majority while node %s is down", own.Tag))
+		p.Warnings = append(p.Warnings, fmt.Sprintf("the cluster has no majority while node %s is down", self.Tag))
 	default:
 		p.Waiting = append(p.Waiting, "the cluster would lose its majority; unreachable or draining: "+strings.Join(missing, ", "))
 	}
@@ -144,69 +144,69 @@ func (p *DrainProgress) judgeVotes(now *state.State, own state.Node, staying map
 
 // checkReplica records in p whether the available members have all writes to this node's replica of
 // d, and whether tasks still have to move. It waits for lagging members until ctx ends.
-func (s *Service) judgeReplica(ctx context.Context, p *DrainProgress, d *state.Database, staying map[string]bool) {
+func (s *Service) checkReplica(ctx context.Context, p *DrainProgress, d *state.Database, available map[string]bool) {
 	others := slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return tag == p.NodeTag })
 	switch {
 	case len(others) == 0:
-		p.warn(d, drainOnlyHere, fmt.Sprintf("has no member on another node, and is unavailable while node %s is down", p.NodeTag))
+		p.addWarning(d, drainOnlyHere, fmt.Sprintf("has no member on another node, and is unavailable while node %s is down", p.NodeTag))
 		return
 	case d.Disabled:
-		p.warn(d, drainDisabled, "is disabled: writes that it has not replicated stay on this node")
+		p.addWarning(d, drainDisabled, "is disabled: writes that it has not replicated stay on this node")
 		return
 	}
-	if others = slices.DeleteFunc(others, func(tag string) bool { return !staying[tag] }); len(others) == 0 {
-		p.wait(d, drainReplicating, "its other members are unreachable or draining")
+	if others = slices.DeleteFunc(others, func(tag string) bool { return !available[tag] }); len(others) == 0 {
+		p.addWaiting(d, drainReplicating, "its other members are unreachable or draining")
 		return
 	}
 	if err := s.node.AwaitLoad(ctx, d.Name); err != nil {
-		p.wait(d, drainReplicating, "it is being loaded")
+		p.addWaiting(d, drainReplicating, "it is being loaded")
 		return
 	}
-	var last int64
+	var lastEtag int64
 	rep, err := s.replicas.Await(ctx, d.Name)
 	if err == nil {
-		err = rep.DB.View(func(tx *storage.ReadTx) (err error) { last, err = rep.DB.Store().LastEtag(tx); return err })
+		err = rep.DB.View(func(tx *storage.ReadTx) (err error) { lastEtag, err = rep.DB.Store().LastEtag(tx); return err })
 	}
 	if err != nil {
-		p.warn(d, drainFailed, fmt.Sprintf("cannot be read: writes that it has not replicated stay on this node (%v)", err))
+		p.addWarning(d, drainFailed, fmt.Sprintf("cannot be read: writes that it has not replicated stay on this node (%v)", err))
 		return
 	}
-	now, jobs := s.cluster.State(), rep.Jobs.States()
+	st, jobs := s.cluster.State(), rep.Jobs.States()
 	for _, t := range d.Tasks {
 		// a disabled task keeps its holder
 		runs := t.Kind == state.SubscriptionKind || slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == t.Name && j.Enabled })
-		if next := now.TaskOwner(d, *t).Tag; runs && t.Holder == p.NodeTag && next != p.NodeTag && next != "" {
+		if next := st.TaskOwner(d, *t).Tag; runs && t.Holder == p.NodeTag && next != p.NodeTag && next != "" {
 			p.Waiting = append(p.Waiting, fmt.Sprintf("database %q: task %s is moving to node %s", d.Name, t.Name, next))
 		}
 	}
 	for {
 		links := rep.Links.States()
 		if slices.ContainsFunc(links, func(l replication.LinkState) bool {
-			return slices.Contains(others, l.Tag) && s.now().Sub(l.LastWrite) < drainQuietFor
+			return slices.Contains(others, l.Tag) && s.now().Sub(l.LastWrite) < drainQuietPeriod
 		}) {
-			p.wait(d, drainReplicating, "clients still write to this node")
+			p.addWaiting(d, drainReplicating, "clients still write to this node")
 			return
 		}
 		lagging := slices.DeleteFunc(slices.Clone(others), func(tag string) bool {
-			return slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && l.Connected && l.Confirmed >= last })
+			return slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && l.Connected && l.Confirmed >= lastEtag })
 		})
 		if len(lagging) == 0 {
 			p.Databases = append(p.Databases, DrainedDatabase{Name: d.Name, State: drainReplicated})
 			return
 		}
-		if !pause(ctx, replicaPollEvery) {
-			p.wait(d, drainReplicating, "its last writes have not reached "+strings.Join(lagging, ", "))
+		if !sleep(ctx, replicaPollInterval) {
+			p.addWaiting(d, drainReplicating, "its last writes have not reached "+strings.Join(lagging, ", "))
 			return
 		}
 	}
 }
 
 // addWaiting lists d with a status, and adds a reason why the node is not safe to stop.
-func (p *DrainProgress) wait(d *state.Database, as, why string) {
-	p.Databases, p.Waiting = append(p.Databases, DrainedDatabase{Name: d.Name, State: as}), append(p.Waiting, fmt.Sprintf("database %q: %s", d.Name, why))
+func (p *DrainProgress) addWaiting(d *state.Database, status, reason string) {
+	p.Databases, p.Waiting = append(p.Databases, DrainedDatabase{Name: d.Name, State: status}), append(p.Waiting, fmt.Sprintf("database %q: %s", d.Name, reason))
 }
 
 // addWarning lists d with a status, and adds a warning, which does not affect SafeToStop.
-func (p *DrainProgress) warn(d *state.Database, as, what string) {
-	p.Databases, p.Warnings = append(p.Databases, DrainedDatabase{Name: d.Name, State: as}), append(p.Warnings, fmt.Sprintf("database %q %s", d.Name, what))
+func (p *DrainProgress) addWarning(d *state.Database, status, text string) {
+	p.Databases, p.Warnings = append(p.Databases, DrainedDatabase{Name: d.Name, State: status}), append(p.Warnings, fmt.Sprintf("database %q %s", d.Name, text))
 }

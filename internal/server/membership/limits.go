@@ -5,34 +5,34 @@ import "time"
 const (
 	// offerRetryElectionTimeouts is the number of election timeouts between two attempts of a
 	// draining leader to transfer leadership. The cluster commits nothing during an attempt.
-	offerLeadAfter = 3
+	offerRetryElectionTimeouts = 3
 
 	// drainCheckTimeout is how long a draining node waits for the other members to catch up before
 	// it reports that they lag.
-	drainLookFor = 2 * time.Second
+	drainCheckTimeout = 2 * time.Second
 
 	// drainQuietPeriod is how long a draining node must have received no writes from clients before
 	// it is safe to stop.
-	drainQuietFor = 2 * time.Second
+	drainQuietPeriod = 2 * time.Second
 
 	// downDetectionDelay is the time, in addition to the idle timeout of its connections, until a
 	// stopped node counts as unreachable.
-	downNoticedAfter = 3 * time.Second
+	downDetectionDelay = 3 * time.Second
 
 	// nodeInfoBytesMax bounds the NodeInfo that is read from another node.
-	infoBytesMax = 64 << 10
+	nodeInfoBytesMax = 64 << 10
 
 	// announceRetryInterval is how often a node retries to announce its address.
-	retryEvery = 2 * time.Second
+	announceRetryInterval = 2 * time.Second
 
 	// peerPollInterval is how often a caller that waits for other nodes checks whether they are
 	// reachable.
-	peersLookEvery = 200 * time.Millisecond
+	peerPollInterval = 200 * time.Millisecond
 
 	// replicaPollInterval is how often a draining node checks whether other replicas have its last
 	// writes.
-	replicaPollEvery = 20 * time.Millisecond
+	replicaPollInterval = 20 * time.Millisecond
 
 	// compareInterval is how often the settings and builds of the nodes are compared.
-	compareEvery = time.Second
+	compareInterval = time.Second
 )

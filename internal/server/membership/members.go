@@ -27,7 +27,7 @@ import (
 // PublishAddress informs the cluster that this node listens for other nodes at address, a host with
 // a port, and that its HTTP API is at url.
 func (s *Service) PublishAddress(url, address string) {
-	s.cluster.TellAddress(address)
+	s.cluster.SetListenAddress(address)
 	s.Announce(url, address)
 }
 
@@ -48,26 +48,26 @@ func (s *Service) AddNode(ctx context.Context, requestID, nodeURL, tag string, w
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	nodeURL = strings.TrimRight(nodeURL, "/")
-	info, err := s.nodeInfoOf(ctx, nodeURL)
+	info, err := s.fetchNodeInfo(ctx, nodeURL)
 	var result cluster.MemberResult
 	if err == nil {
 		result, err = s.addNode(ctx, requestID, cluster.NewNode{Address: info.NodeAddress, URL: nodeURL, Tag: tag, Watcher: watcher})
 	}
 	if err != nil {
-		s.noteRefusedJoin(nodeURL, err.Error())
+		s.recordRefusedJoin(nodeURL, err.Error())
 	}
 	return result, err
 }
 
 // ServeJoins accepts nodes that join with a token, until l is closed. This node must be secured.
 func (s *Service) ServeJoins(l net.Listener) {
-	s.security.ServeJoins(l, security.Joins{
+	s.security.ServeJoins(l, security.JoinHooks{
 		Add: func(ctx context.Context, n cluster.NewNode) (cluster.MemberResult, error) {
 			return s.addNode(ctx, "", n)
 		},
 		Audit: func(e audit.Entry) {
 			if e.Outcome == audit.Refused {
-				s.noteRefusedJoin(e.From, e.Reason)
+				s.recordRefusedJoin(e.From, e.Reason)
 			}
 			s.node.Audit(e)
 		},
@@ -76,10 +76,10 @@ func (s *Service) ServeJoins(l net.Listener) {
 
 func (s *Service) addNode(ctx context.Context, requestID string, n cluster.NewNode) (cluster.MemberResult, error) {
 	// not checked in state.Apply, because older builds would reach a different result
-	if tag := strings.ToUpper(n.Tag); changevector.IsCrossedTag(tag) || tag == changevector.DecisionTag || tag == changevector.OrderTag {
+	if tag := strings.ToUpper(n.Tag); changevector.IsExternalTag(tag) || tag == changevector.RaftTag || tag == changevector.TransactionTag {
 		return cluster.MemberResult{}, &state.InvalidCommandError{Field: "Tag", Why: tag + " has a meaning of its own in change vectors: choose another"}
 	}
-	if err := s.reachableFrom(n.Address); err != nil {
+	if err := s.checkReachableFrom(n.Address); err != nil {
 		return cluster.MemberResult{}, err
 	}
 	return s.ChangeMembers(ctx, cluster.MemberChange{Request: requestID, Add: &n})
@@ -92,7 +92,7 @@ func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) 
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	nodeURL = strings.TrimRight(nodeURL, "/")
-	info, err := s.nodeInfoOf(ctx, nodeURL)
+	info, err := s.fetchNodeInfo(ctx, nodeURL)
 	if err != nil {
 		return cluster.MemberResult{}, err
 	}
@@ -107,9 +107,9 @@ func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) 
 // nodeURL. isBehind reports that the cluster was recovered without this node, which must join
 // again.
 func (s *Service) Discover(ctx context.Context, nodeURL string) (isBehind bool, err error) {
-	info, err := s.nodeInfoOf(ctx, strings.TrimRight(nodeURL, "/"))
+	info, err := s.fetchNodeInfo(ctx, strings.TrimRight(nodeURL, "/"))
 	if err == nil && s.security == nil { // on a secured node, fetchNodeInfo has done the handshake already
-		_, err = s.cluster.Meet(ctx, info.NodeAddress)
+		_, err = s.cluster.HandshakeAddress(ctx, info.NodeAddress)
 	}
 	refused, ok := errors.AsType[*transport.RefusedError](err)
 	return ok && refused.Behind, err
@@ -134,15 +134,15 @@ func (s *Service) Reelect(ctx context.Context) error {
 
 // checkReachableFrom rejects a node on another machine while this node advertises a loopback URL,
 // which the other node could not reach.
-func (s *Service) reachableFrom(address string) error {
-	own, _ := s.cluster.State().Node(s.cluster.Tag())
-	here, err := url.Parse(own.URL)
-	if err != nil || !security.IsLoopback(here.Hostname()) {
+func (s *Service) checkReachableFrom(address string) error {
+	self, _ := s.cluster.State().Node(s.cluster.Tag())
+	selfURL, err := url.Parse(self.URL)
+	if err != nil || !security.IsLoopback(selfURL.Hostname()) {
 		return nil
 	}
 	if host, _, err := net.SplitHostPort(address); err == nil && !security.IsLoopback(host) {
 		return &cluster.JoinError{
-			Node: address, Reason: fmt.Sprintf("it is on another machine, and would be told that this node is at %s", own.URL),
+			Node: address, Reason: fmt.Sprintf("it is on another machine, and would be told that this node is at %s", self.URL),
 			Remedy: "set ServerUrl, or PublicServerUrl, of this node to an address that others can reach, and restart it",
 		}
 	}
@@ -151,15 +151,15 @@ func (s *Service) reachableFrom(address string) error {
 
 // fetchNodeInfo returns the identity of the node at nodeURL, and the address at which it listens
 // for other nodes.
-func (s *Service) nodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
+func (s *Service) fetchNodeInfo(ctx context.Context, nodeURL string) (NodeInfo, error) {
 	if s.security == nil {
-		return plainNodeInfoOf(ctx, nodeURL)
+		return fetchNodeInfoHTTP(ctx, nodeURL)
 	}
 	address, err := TLSAddressOf(nodeURL)
 	if err != nil {
 		return NodeInfo{}, err
 	}
-	peer, err := s.cluster.Meet(ctx, address)
+	peer, err := s.cluster.HandshakeAddress(ctx, address)
 	return NodeInfo{NodeAddress: address, NodeTag: peer.Tag, ServerID: peer.Instance}, err
 }
 
@@ -174,7 +174,7 @@ func TLSAddressOf(nodeURL string) (string, error) {
 }
 
 // fetchNodeInfoHTTP reads the NodeInfo of an unsecured node from its HTTP API.
-func plainNodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
+func fetchNodeInfoHTTP(ctx context.Context, nodeURL string) (NodeInfo, error) {
 	fail := func(reason, remedy string) (NodeInfo, error) {
 		return NodeInfo{}, &cluster.JoinError{Node: nodeURL, Reason: reason, Remedy: remedy}
 	}
@@ -191,7 +191,7 @@ func plainNodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
 		return fail(fmt.Sprintf("no answer: %v", err), "check the URL, and that the node is running")
 	}
 	defer func() { _ = response.Body.Close() }()
-	text, err := io.ReadAll(io.LimitReader(response.Body, infoBytesMax))
+	text, err := io.ReadAll(io.LimitReader(response.Body, nodeInfoBytesMax))
 	var info NodeInfo
 	if err == nil {
 		err = json.Unmarshal(text, &info)
@@ -236,22 +236,22 @@ func (s *Service) TransferLeadership(ctx context.Context) {
 }
 
 // RecordFailedJoin records why this node cannot join the cluster of the node at seed.
-func (s *Service) RecordFailedJoin(seed string, why error) {
+func (s *Service) RecordFailedJoin(seed string, cause error) {
 	s.events.AddRepeated(eventlog.Event{
 		Kind: eventlog.RefusalEvent, Severity: eventlog.Warning,
-		Text: withoutPassword(seed, fmt.Sprintf("This node cannot join the cluster at %s: %v", seed, why)),
+		Text: redactPassword(seed, fmt.Sprintf("This node cannot join the cluster at %s: %v", seed, cause)),
 	})
 }
 
-func (s *Service) noteRefusedJoin(from, why string) {
+func (s *Service) recordRefusedJoin(from, reason string) {
 	s.events.AddRepeated(eventlog.Event{
 		Kind: eventlog.RefusalEvent, Severity: eventlog.Warning,
-		Text: withoutPassword(from, fmt.Sprintf("The node at %s was not added: %s", from, why)),
+		Text: redactPassword(from, fmt.Sprintf("The node at %s was not added: %s", from, reason)),
 	})
 }
 
 // redactPassword returns text with the password masked wherever text contains the URL address.
-func withoutPassword(address, text string) string {
+func redactPassword(address, text string) string {
 	if u, err := url.Parse(address); err == nil && u.User != nil {
 		return strings.ReplaceAll(text, address, u.Redacted())
 	}

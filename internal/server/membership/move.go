@@ -15,11 +15,11 @@ import (
 // the new replicas were added, and that the old ones can be removed once a new one is a member.
 // Other errors are those of state.AddReplica, state.DeleteDatabases and state.ReorderMembers.
 func (s *Service) MoveDatabase(ctx context.Context, requestID, name string, nodes []string) (index uint64, err error) {
-	step := func(what string, cmd state.Command) error {
+	step := func(stepID string, cmd state.Command) error {
 		if requestID != "" {
-			what = requestID + "/" + what
+			stepID = requestID + "/" + stepID
 		}
-		result, err := s.node.Propose(ctx, what, cmd)
+		result, err := s.node.Propose(ctx, stepID, cmd)
 		index = max(index, result.Index)
 		return err
 	}
@@ -38,12 +38,12 @@ func (s *Service) MoveDatabase(ctx context.Context, requestID, name string, node
 			}
 		}
 	}
-	gone := slices.DeleteFunc(d.Topology.Nodes(), func(tag string) bool { return slices.Contains(nodes, tag) })
-	if len(gone) > 0 {
-		if err := s.CheckLastMember(name, gone); err != nil {
+	removed := slices.DeleteFunc(d.Topology.Nodes(), func(tag string) bool { return slices.Contains(nodes, tag) })
+	if len(removed) > 0 {
+		if err := s.CheckLastMember(name, removed); err != nil {
 			return 0, err
 		}
-		if err := step("delete", state.DeleteDatabases{Names: []string{name}, FromNodes: gone, HardDelete: true}); err != nil {
+		if err := step("delete", state.DeleteDatabases{Names: []string{name}, FromNodes: removed, HardDelete: true}); err != nil {
 			return 0, err
 		}
 	}

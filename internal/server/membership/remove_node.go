@@ -51,48 +51,48 @@ func (s *Service) checkRemoval(ctx context.Context, removal Removal) error {
 
 func (s *Service) removeNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
-	left, err := s.vacate(ctx, tag)
+	pending, err := s.leaveDatabaseGroups(ctx, tag)
 	if err != nil {
 		return result, nil, err
 	}
 	result, err = s.ChangeMembers(ctx, cluster.MemberChange{Remove: tag, Request: removal.RequestID, Force: removal.Force})
-	if err != nil || len(left) == 0 {
+	if err != nil || len(pending) == 0 {
 		return result, nil, err
 	}
-	s.log.Warn("removed an unreachable node: writes that it had not replicated are lost to the cluster", "node", tag, "databases", left)
+	s.log.Warn("removed an unreachable node: writes that it had not replicated are lost to the cluster", "node", tag, "databases", pending)
 	return result, []string{fmt.Sprintf("node %s was unreachable: any writes to %s that it had not replicated are lost to the cluster. "+
-		"They are still in its data directory, where 'rookery salvage' can read them", tag, strings.Join(left, ", "))}, nil
+		"They are still in its data directory, where 'rookery salvage' can read them", tag, strings.Join(pending, ", "))}, nil
 }
 
 // leaveDatabaseGroups removes a node from the database groups that have other replicas, and waits
 // until the node has handed over its writes (see server/handover.go). It returns the databases that
 // were not handed over because the node is unreachable.
-func (s *Service) vacate(ctx context.Context, tag string) (left []string, err error) {
+func (s *Service) leaveDatabaseGroups(ctx context.Context, tag string) (pending []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	if err := s.cluster.Barrier(ctx); err != nil {
 		return nil, err
 	}
-	look := time.NewTicker(peersLookEvery)
-	defer look.Stop()
+	ticker := time.NewTicker(peerPollInterval)
+	defer ticker.Stop()
 	for {
-		now, changed := s.cluster.Changed()
-		if node, ok := now.Node(tag); !ok || node.Role == state.Member && now.Voters() == 1 {
+		st, changed := s.cluster.Changed()
+		if node, ok := st.Node(tag); !ok || node.Role == state.Member && st.Voters() == 1 {
 			return nil, nil // the removal will be rejected, so the node must keep its replicas
 		}
-		held, leaving := sharedDatabases(now, tag)
-		away := s.Unreachable(ctx)
-		if left = slices.Concat(held, leaving); len(left) == 0 || away[tag] {
-			return left, nil
+		serving, leaving := sharedDatabases(st, tag)
+		unreachable := s.Unreachable(ctx)
+		if pending = slices.Concat(serving, leaving); len(pending) == 0 || unreachable[tag] {
+			return pending, nil
 		}
-		if err := s.dropReplicas(ctx, tag, held, away, false); err != nil {
+		if err := s.dropReplicas(ctx, tag, serving, unreachable, false); err != nil {
 			return nil, err
 		}
 		select {
 		case <-changed:
-		case <-look.C:
+		case <-ticker.C:
 		case <-ctx.Done():
-			return nil, &DrainError{Tag: tag, Reason: "it is still handing over " + strings.Join(left, ", "), Remedy: "repeat the command"}
+			return nil, &DrainError{Tag: tag, Reason: "it is still handing over " + strings.Join(pending, ", "), Remedy: "repeat the command"}
 		}
 	}
 }
@@ -100,31 +100,31 @@ func (s *Service) vacate(ctx context.Context, tag string) (left []string, err er
 // sharedDatabases returns the databases that have a replica both on the node with this tag and on
 // other nodes. serving lists the databases that the node still serves, and leaving lists the ones
 // that it is handing over.
-func sharedDatabases(now *state.State, tag string) (held, leaving []string) {
-	for d := range now.Databases() {
-		switch _, leaves := d.Topology.Leaves(tag); {
+func sharedDatabases(st *state.State, tag string) (serving, leaving []string) {
+	for d := range st.Databases() {
+		switch _, isLeaving := d.Topology.LeavingReplica(tag); {
 		case d.Deletion != state.NotDeleting:
-		case leaves:
+		case isLeaving:
 			leaving = append(leaving, d.Name)
 		case d.Topology.Has(tag) && len(d.Topology.Nodes()) > 1:
-			held = append(held, d.Name)
+			serving = append(serving, d.Name)
 		}
 	}
-	return held, leaving
+	return serving, leaving
 }
 
 // Unreachable maps the tags of the other nodes to whether the last connection to them has failed.
 func (s *Service) Unreachable(ctx context.Context) map[string]bool {
-	away := map[string]bool{}
+	unreachable := map[string]bool{}
 	for _, p := range s.cluster.Peers(ctx) {
-		away[p.Tag] = p.IsDown()
+		unreachable[p.Tag] = p.IsDown()
 	}
-	return away
+	return unreachable
 }
 
 // dropReplicas proposes to delete a node's replicas of the named databases. It deletes none of them
 // if any database has no other member that can receive the node's writes.
-func (s *Service) dropReplicas(ctx context.Context, tag string, names []string, away map[string]bool, erase bool) error {
+func (s *Service) dropReplicas(ctx context.Context, tag string, names []string, unreachable map[string]bool, hardDelete bool) error {
 	if len(names) == 0 {
 		return nil
 	}
@@ -137,11 +137,11 @@ func (s *Service) dropReplicas(ctx context.Context, tag string, names []string, 
 			return err
 		case d.Disabled:
 			return &DrainError{Tag: tag, Reason: fmt.Sprintf("database %q is disabled, and does not replicate", name), Remedy: "enable it"}
-		case !slices.ContainsFunc(d.Topology.Members, func(other string) bool { return other != tag && !away[other] }):
+		case !slices.ContainsFunc(d.Topology.Members, func(other string) bool { return other != tag && !unreachable[other] }):
 			return &DrainError{Tag: tag, Reason: fmt.Sprintf("no other member of database %q is reachable", name), Remedy: "start one, or add a replica"}
 		}
 	}
-	_, err := s.node.Propose(ctx, "", state.DeleteDatabases{Names: names, FromNodes: []string{tag}, IgnoreLock: true, HardDelete: erase})
+	_, err := s.node.Propose(ctx, "", state.DeleteDatabases{Names: names, FromNodes: []string{tag}, IgnoreLock: true, HardDelete: hardDelete})
 	return err
 }
 
@@ -162,9 +162,9 @@ func (s *Service) CheckLastMember(name string, from []string) error {
 	if !ok {
 		return nil // the cluster reports the missing database
 	}
-	goes := func(tag string) bool { return slices.Contains(from, tag) }
-	filling := slices.DeleteFunc(slices.Concat(d.Topology.Promotables, d.Topology.Rehabs), goes)
-	if len(from) > 0 && len(filling) > 0 && !slices.ContainsFunc(d.Topology.Members, func(tag string) bool { return !goes(tag) }) {
+	isRemoved := func(tag string) bool { return slices.Contains(from, tag) }
+	filling := slices.DeleteFunc(slices.Concat(d.Topology.Promotables, d.Topology.Rehabs), isRemoved)
+	if len(from) > 0 && len(filling) > 0 && !slices.ContainsFunc(d.Topology.Members, func(tag string) bool { return !isRemoved(tag) }) {
 		return &LastMemberError{Name: d.Name, Filling: filling}
 	}
 	return nil

@@ -32,14 +32,14 @@ func (s *Service) ReplaceNode(ctx context.Context, removal Removal, nodeURL stri
 	if err != nil {
 		return result, nil, err
 	}
-	now := s.cluster.State()
-	if r, ok := now.Reservation(tag); ok {
+	st := s.cluster.State()
+	if r, ok := st.Reservation(tag); ok {
 		s.events.Add(eventlog.Event{
 			Kind: eventlog.MembershipEvent, Severity: eventlog.Info, Node: tag,
 			Text: fmt.Sprintf("The next node that joins from %s replaces node %s", r.URL, tag),
 		})
 	}
-	if _, ok := now.Node(tag); !ok {
+	if _, ok := st.Node(tag); !ok {
 		return cluster.MemberResult{Index: reserved.Index, Tag: tag}, nil, nil
 	}
 	return s.removeNode(ctx, removal)
@@ -56,15 +56,15 @@ func (s *Service) scheme() string {
 // *MaintenanceError if it keeps responding. It waits because a node that has just stopped may still
 // appear to be reachable.
 func (s *Service) awaitDown(ctx context.Context, tag string) error {
-	ctx, cancel := context.WithTimeout(ctx, s.pulseSilence+2*s.config.Cluster.ElectionTimeout+downNoticedAfter)
+	ctx, cancel := context.WithTimeout(ctx, s.heartbeatIdleTimeout+2*s.config.Cluster.ElectionTimeout+downDetectionDelay)
 	defer cancel()
 	for tag != s.cluster.Tag() {
 		if _, ok := s.cluster.State().Node(tag); !ok || s.Unreachable(ctx)[tag] {
 			return nil
 		}
-		if !pause(ctx, peersLookEvery) {
+		if !sleep(ctx, peerPollInterval) {
 			break
 		}
 	}
-	return &MaintenanceError{Tag: tag, Act: "replaced", Reason: "it is running", Remedy: "drain it and stop it first"}
+	return &MaintenanceError{Tag: tag, Action: "replaced", Reason: "it is running", Remedy: "drain it and stop it first"}
 }

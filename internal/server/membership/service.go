@@ -29,42 +29,42 @@ type Node interface {
 // Options holds the dependencies of a Service. All are required unless their comment says
 // otherwise.
 type Options struct {
-	Node         Node
-	Replicas     replica.Source[*replica.Replica]
-	Config       config.Config
-	Cluster      *cluster.Cluster
-	Security     *security.Service // nil on a node without TLS
-	Events       *eventlog.Log
-	PulseSilence time.Duration // time after which the connection to a silent node is reopened
-	Now          func() time.Time
-	Logger       *slog.Logger
+	Node                 Node
+	Replicas             replica.Source[*replica.Replica]
+	Config               config.Config
+	Cluster              *cluster.Cluster
+	Security             *security.Service // nil on a node without TLS
+	Events               *eventlog.Log
+	HeartbeatIdleTimeout time.Duration // time after which the connection to a silent node is reopened
+	Now                  func() time.Time
+	Logger               *slog.Logger
 }
 
 // Service changes the members of the cluster and of its database groups on behalf of one node. Its
 // methods are safe for concurrent use.
 type Service struct {
-	node         Node
-	replicas     replica.Source[*replica.Replica]
-	config       config.Config
-	cluster      *cluster.Cluster
-	security     *security.Service
-	events       *eventlog.Log
-	pulseSilence time.Duration
-	now          func() time.Time
-	log          *slog.Logger
+	node                 Node
+	replicas             replica.Source[*replica.Replica]
+	config               config.Config
+	cluster              *cluster.Cluster
+	security             *security.Service
+	events               *eventlog.Log
+	heartbeatIdleTimeout time.Duration
+	now                  func() time.Time
+	log                  *slog.Logger
 }
 
 // New returns a Service. It starts no goroutines.
 func New(o Options) *Service {
 	return &Service{
-		node:         o.Node,
-		replicas:     o.Replicas,
-		config:       o.Config,
-		cluster:      o.Cluster,
-		security:     o.Security,
-		events:       o.Events,
-		pulseSilence: o.PulseSilence,
-		now:          o.Now,
-		log:          o.Logger,
+		node:                 o.Node,
+		replicas:             o.Replicas,
+		config:               o.Config,
+		cluster:              o.Cluster,
+		security:             o.Security,
+		events:               o.Events,
+		heartbeatIdleTimeout: o.HeartbeatIdleTimeout,
+		now:                  o.Now,
+		log:                  o.Logger,
 	}
 }

@@ -14,29 +14,29 @@ import (
 
 // Errors that end a connection before its first request.
 var (
-	Unreachable = &Mistake{"unreachable", fault.Unavailable, "The server is not running, or a firewall closes its port.", "check that the server runs and that the port is open"}
-	PlainOnTLS  = &Mistake{"http-on-tls-port", fault.Invalid, "The URL begins with http://, and the port uses TLS.", "use https:// in the URL"}
-	TLSOnPlain  = &Mistake{"tls-on-http-port", fault.Invalid, "The URL begins with https://, and the port does not use TLS.", "use the https port, or start the server with --secure"}
-	UnknownCA   = &Mistake{
+	Unreachable = &Descriptor{"unreachable", fault.Unavailable, "The server is not running, or a firewall closes its port.", "check that the server runs and that the port is open"}
+	PlainOnTLS  = &Descriptor{"http-on-tls-port", fault.Invalid, "The URL begins with http://, and the port uses TLS.", "use https:// in the URL"}
+	TLSOnPlain  = &Descriptor{"tls-on-http-port", fault.Invalid, "The URL begins with https://, and the port does not use TLS.", "use the https port, or start the server with --secure"}
+	UnknownCA   = &Descriptor{
 		"unknown-ca", fault.Forbidden, "The client does not trust the authority that signed the server's certificate.",
 		"give the client certificates/ca.pem from the server's data directory, or a PFX file of this cluster",
 	}
-	WrongName = &Mistake{
+	WrongName = &Descriptor{
 		"wrong-name", fault.Forbidden, "The server's certificate lacks the name or address in the URL.", "use one of its names, or add this one to Security.AllowedHosts and restart the server",
 	}
-	ServerExpired  = &Mistake{"server-certificate-expired", fault.Forbidden, "The server's certificate was not renewed, or a clock is wrong.", "check the server's log and both clocks"}
-	ServerRejected = &Mistake{
+	ServerExpired  = &Descriptor{"server-certificate-expired", fault.Forbidden, "The server's certificate was not renewed, or a clock is wrong.", "check the server's log and both clocks"}
+	ServerRejected = &Descriptor{
 		"server-certificate-rejected", fault.Forbidden, "The client ended the handshake without naming the reason.",
 		"check that the client trusts certificates/ca.pem, and uses a name that the certificate has",
 	}
-	OldTLS = &Mistake{"old-tls", fault.Invalid, "The client supports only old TLS versions or ciphers.", "use a client that supports TLS 1.2 with an AEAD cipher, or TLS 1.3"}
+	OldTLS = &Descriptor{"old-tls", fault.Invalid, "The client supports only old TLS versions or ciphers.", "use a client that supports TLS 1.2 with an AEAD cipher, or TLS 1.3"}
 )
 
-var ofConnections = []*Mistake{Unreachable, PlainOnTLS, TLSOnPlain, UnknownCA, WrongName, ServerExpired, ServerRejected, OldTLS}
+var connectionCodes = []*Descriptor{Unreachable, PlainOnTLS, TLSOnPlain, UnknownCA, WrongName, ServerExpired, ServerRejected, OldTLS}
 
 // FromDialError converts an error from connecting to address into an *Error that explains it. It
 // returns err unchanged if it does not recognize the cause.
-func OfDial(address string, err error) error {
+func FromDialError(address string, err error) error {
 	if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "dial" {
 		return Unreachable.Errorf("cannot connect to %s: %v", address, e.Err)
 	}
@@ -57,17 +57,17 @@ func OfDial(address string, err error) error {
 
 // FromHandshakeError is like FromDialError, for the server side of a TLS handshake. It has to match
 // error text, because crypto/tls reports the peer's alerts only as text.
-func OfHandshake(err error) error {
-	says := func(text string) bool { return strings.Contains(err.Error(), text) }
+func FromHandshakeError(err error) error {
+	contains := func(text string) bool { return strings.Contains(err.Error(), text) }
 	switch {
-	case says("unknown certificate authority"):
+	case contains("unknown certificate authority"):
 		return UnknownCA.Errorf("the client does not trust this server's authority")
-	case says("expired certificate"):
+	case contains("expired certificate"):
 		return ServerExpired.Errorf("the client takes this server's certificate for expired")
-	case says("bad certificate"), says("unknown certificate"), says("bad record MAC"):
+	case contains("bad certificate"), contains("unknown certificate"), contains("bad record MAC"):
 		// "bad record MAC" occurs because OpenSSL sends its alert unencrypted
 		return ServerRejected.Errorf("the client rejected this server's certificate")
-	case says("unsupported versions"), says("no cipher suite"):
+	case contains("unsupported versions"), contains("no cipher suite"):
 		return OldTLS.Errorf("%v", err)
 	}
 	return err

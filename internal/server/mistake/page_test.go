@@ -13,7 +13,7 @@ import (
 var update = flag.Bool("update", false, "rewrite the table in docs/security.md")
 
 // The table of error codes must be the last thing in docs/security.md.
-func TestPage_ListsAllMistakes(t *testing.T) {
+func TestDocs_ListAllErrorCodes(t *testing.T) {
 	const page, head = "../../../docs/security.md", "| code | cause | fix |\n|---|---|---|\n"
 	text, err := os.ReadFile(page)
 	if err != nil {

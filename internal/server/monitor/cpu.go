@@ -22,14 +22,14 @@ func (s *Service) CPUTimes() (t CPUTimes, ok bool) {
 
 // SharesSince returns the shares of all CPUs that this process and the whole machine have used
 // since an earlier reading. They are nil if the system does not provide CPU times.
-func (t CPUTimes) SharesSince(was CPUTimes) (process, machine *float64) {
-	all := t.Machine - was.Machine
-	if all <= 0 {
+func (t CPUTimes) SharesSince(prev CPUTimes) (process, machine *float64) {
+	total := t.Machine - prev.Machine
+	if total <= 0 {
 		return nil, nil
 	}
-	own := min(1, float64(t.Process-was.Process)/float64(all))
-	every := min(1, max(0, 1-float64(t.Idle-was.Idle)/float64(all)))
-	return &own, &every
+	processShare := min(1, float64(t.Process-prev.Process)/float64(total))
+	machineShare := min(1, max(0, 1-float64(t.Idle-prev.Idle)/float64(total)))
+	return &processShare, &machineShare
 }
 
 // readCPUTimes parses /proc/stat and /proc/self/stat in the Linux format; see proc(5). Their times
@@ -43,11 +43,11 @@ func readCPUTimes(root fs.FS) (t CPUTimes, ok bool) {
 	}
 	first, _, _ := strings.Cut(string(machine), "\n")
 	fields := strings.Fields(first)
-	const user, idle, waiting, stolen = 1, 4, 5, 8
+	const user, idle, ioWait, steal = 1, 4, 5, 8
 	// the command name may contain any character, even ')'
-	own := strings.Fields(string(process[strings.LastIndexByte(string(process), ')')+1:]))
+	processFields := strings.Fields(string(process[strings.LastIndexByte(string(process), ')')+1:]))
 	const userTime, systemTime = 11, 12
-	if len(fields) <= stolen || fields[0] != "cpu" || len(own) <= systemTime {
+	if len(fields) <= steal || fields[0] != "cpu" || len(processFields) <= systemTime {
 		return t, false
 	}
 	ticks := func(text string) time.Duration {
@@ -56,10 +56,10 @@ func readCPUTimes(root fs.FS) (t CPUTimes, ok bool) {
 		return time.Duration(n) * tick
 	}
 	ok = true
-	for i := user; i <= stolen; i++ {
+	for i := user; i <= steal; i++ {
 		t.Machine += ticks(fields[i])
 	}
-	t.Idle = ticks(fields[idle]) + ticks(fields[waiting])
-	t.Process = ticks(own[userTime]) + ticks(own[systemTime])
+	t.Idle = ticks(fields[idle]) + ticks(fields[ioWait])
+	t.Process = ticks(processFields[userTime]) + ticks(processFields[systemTime])
 	return t, ok
 }

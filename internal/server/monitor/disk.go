@@ -15,10 +15,10 @@ const (
 	// stallTimeoutMin is the lower bound for the time after which a durable write counts as
 	// stalled. With a probe at half this interval and an election of up to 0.6 s, a leader with a
 	// stalled disk is replaced within 2 s.
-	diskPatienceMin = 900 * time.Millisecond
+	stallTimeoutMin = 900 * time.Millisecond
 	// stallCooldown is how long a disk is still treated as stalled after a stall has ended, because
 	// a slow disk stalls again on the next write.
-	diskSickFor = 5 * time.Second
+	stallCooldown = 5 * time.Second
 )
 
 // DiskStalledError reports that a durable write of this node is overdue, or was a moment ago.
@@ -41,7 +41,7 @@ type Disk struct {
 // time that a write may take grows with electionTimeout, because a longer election timeout
 // indicates slower machines.
 func NewDisk(fs vfs.FS, probePath string, electionTimeout time.Duration) *Disk {
-	stallAfter := max(diskPatienceMin, 3*electionTimeout)
+	stallAfter := max(stallTimeoutMin, 3*electionTimeout)
 	return &Disk{fs: watchfs.New(fs, stallAfter), probePath: probePath, stallAfter: stallAfter}
 }
 
@@ -52,10 +52,10 @@ func (d *Disk) FS() vfs.FS { return d.fs }
 func (d *Disk) StallAfter() time.Duration { return d.stallAfter }
 
 // StalledRecently reports whether a durable write is overdue, or was in the last few seconds.
-func (d *Disk) StalledRecently() bool { return d.fs.HungWithin(diskSickFor) }
+func (d *Disk) StalledRecently() bool { return d.fs.StalledWithin(stallCooldown) }
 
 // DiskStalled reports whether a durable write is overdue right now.
-func (s *Service) DiskStalled() bool { return s.disk.fs.Hangs() }
+func (s *Service) DiskStalled() bool { return s.disk.fs.Stalled() }
 
 // DiskProblem returns a *DiskStalledError while clients and tasks should prefer another node. It
 // always returns nil in a cluster of one node.
@@ -70,13 +70,13 @@ func (s *Service) DiskProblem() error {
 // several voters. A leader probes because it would not notice a stalled disk while it is idle. A
 // node with a stalled disk probes because it receives no other writes that would show its recovery.
 func (s *Service) RunDiskProbe(ctx context.Context) {
-	clock := time.NewTicker(s.disk.stallAfter / 2)
-	defer clock.Stop()
+	ticker := time.NewTicker(s.disk.stallAfter / 2)
+	defer ticker.Stop()
 	var file vfs.File
 	var block []byte
 	for {
 		select {
-		case <-clock.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			if file != nil {
 				_ = file.Close() // the file holds no data worth keeping

@@ -27,7 +27,7 @@ func RecordStart(events *eventlog.Log, tag, version string) {
 
 // RecordStop adds the clean shutdown of a node to its event log. No event may follow it.
 func RecordStop(events *eventlog.Log, tag string) {
-	events.Unfold()
+	events.FlushRepeats()
 	events.Add(eventlog.Event{Kind: eventlog.NodeEvent, Severity: eventlog.Info, Node: tag, Text: stoppedText(tag)})
 }
 

@@ -23,31 +23,31 @@ func (s *Service) RunHealthReports(ctx context.Context) {
 	var sampling sync.WaitGroup
 	defer sampling.Wait()
 	sampling.Go(func() {
-		l := healthSampler{service: s, at: s.now(), databases: map[string]seen{}}
-		l.times, _ = s.CPUTimes()
-		for everySecond(ctx, nil) {
-			latest.Store(&healthSample{at: s.now(), record: l.record()})
+		hs := healthSampler{service: s, at: s.now(), databases: map[string]databaseSample{}}
+		hs.cpuTimes, _ = s.CPUTimes()
+		for waitForNextReport(ctx, nil) {
+			latest.Store(&healthSample{at: s.now(), record: hs.sample()})
 		}
 	})
-	for again := true; again; again = everySecond(ctx, s.reportNow) {
-		l := latest.Load()
-		r := l.record
-		if took := s.now().Sub(l.at); took > stuckAfter {
+	for again := true; again; again = waitForNextReport(ctx, s.reportNow) {
+		hs := latest.Load()
+		r := hs.record
+		if age := s.now().Sub(hs.at); age > sampleAgeMax {
 			r.Problems = append(
 				slices.Clip(r.Problems),
-				peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: fmt.Sprintf("The disk has not responded for %v.", took.Round(time.Second))},
+				peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: fmt.Sprintf("The disk has not responded for %v.", age.Round(time.Second))},
 			)
 		} else if err := s.DiskProblem(); err != nil {
 			r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: err.Error()})
 		}
-		r.Unreached = s.cutNodes()
+		r.Unreached = s.partitionedNodes()
 		r.CatchingUp = s.node.CatchUps()
-		if err := s.cluster.Tell(r); err != nil {
+		if err := s.cluster.PublishStatus(r); err != nil {
 			s.log.Error("failed to publish the health report of this node", "err", err)
 			return
 		}
 		if len(r.CatchingUp) > 0 {
-			s.cluster.TellLeader()
+			s.cluster.PushStatusToLeader()
 		}
 	}
 }
@@ -62,13 +62,13 @@ func (s *Service) ReportNow() {
 
 // waitForNextReport waits for reportInterval or for a signal on wake, which may be nil. It returns
 // false if ctx ends first.
-func everySecond(ctx context.Context, news <-chan struct{}) bool {
-	timer := time.NewTimer(tellEvery)
+func waitForNextReport(ctx context.Context, wake <-chan struct{}) bool {
+	timer := time.NewTimer(reportInterval)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
 		return true
-	case <-news:
+	case <-wake:
 		return true
 	case <-ctx.Done():
 		return false
@@ -84,26 +84,26 @@ type healthSample struct {
 // healthSampler measures the health of this node. It keeps the counters of the previous sample,
 // from which it computes rates. Only the sampling goroutine uses it.
 type healthSampler struct {
-	service   *Service
-	at        time.Time // time of the previous sample
-	requests  uint64
-	times     CPUTimes
-	databases map[string]seen // the databases that were open at the previous sample, by name
-	slow      uint64          // number of slow disk operations since the current problem began
-	slowAt    time.Time       // when the last slow disk operation was noticed
+	service    *Service
+	at         time.Time // time of the previous sample
+	requests   uint64
+	cpuTimes   CPUTimes
+	databases  map[string]databaseSample // the databases that were open at the previous sample, by name
+	slowOps    uint64                    // number of slow disk operations since the current problem began
+	lastSlowOp time.Time                 // when the last slow disk operation was noticed
 }
 
 // databaseSample caches the statistics of an open database. They are read again only after a
 // commit.
-type seen struct {
+type databaseSample struct {
 	tx     storage.TxID
 	slowIO uint64
 	peers.Database
 }
 
 // sample returns the current problems, load and databases of this node.
-func (l *healthSampler) record() peers.Record {
-	s, now := l.service, l.service.now()
+func (hs *healthSampler) sample() peers.Record {
+	s, now := hs.service, hs.service.now()
 	r := peers.Record{Started: s.startedAt.UTC(), Version: s.version}
 	if err := s.cluster.Failed(); err != nil {
 		r.Problems = append(r.Problems, peers.Problem{Kind: peers.LogFailed, Text: err.Error()})
@@ -111,55 +111,55 @@ func (l *healthSampler) record() peers.Record {
 	if err := s.cluster.Excluded(); err != nil {
 		r.Problems = append(r.Problems, peers.Problem{Kind: peers.Excluded, Text: err.Error()})
 	}
-	l.readDatabases(&r)
+	hs.readDatabases(&r)
 	r.Problems = append(r.Problems, s.problems.Problems()...)
-	if l.slow > 0 && now.Sub(l.slowAt) < slowShownFor {
+	if hs.slowOps > 0 && now.Sub(hs.lastSlowOp) < slowIOReportPeriod {
 		r.Problems = append(
 			r.Problems,
-			peers.Problem{Kind: peers.SlowDisk, Text: fmt.Sprintf("%d disk operations took longer than %v.", l.slow, s.config.Storage.SlowIOAfter)},
+			peers.Problem{Kind: peers.SlowDisk, Text: fmt.Sprintf("%d disk operations took longer than %v.", hs.slowOps, s.config.Storage.SlowIOThreshold)},
 		)
 	} else {
-		l.slow = 0
+		hs.slowOps = 0
 	}
 	status := s.memory.Status()
 	if status.Severity != memory.Normal {
 		r.Problems = append(r.Problems, peers.Problem{Kind: peers.LowMemory, Text: fmt.Sprintf("%d MiB of memory are available.", status.AvailableBytes>>20)})
 	}
 	times, _ := s.CPUTimes()
-	r.Load.CPU, r.Load.MachineCPU = times.SharesSince(l.times)
+	r.Load.CPU, r.Load.MachineCPU = times.SharesSince(hs.cpuTimes)
 	requests := s.node.Requests()
-	r.Load.RequestsPerSecond = float64(requests-l.requests) / max(now.Sub(l.at), time.Millisecond).Seconds()
+	r.Load.RequestsPerSecond = float64(requests-hs.requests) / max(now.Sub(hs.at), time.Millisecond).Seconds()
 	r.Load.MemoryBytes, r.Load.AvailableBytes = memory.ReadNow(os.DirFS("/")).ResidentBytes, status.AvailableBytes
-	l.at, l.times, l.requests = now, times, requests
+	hs.at, hs.cpuTimes, hs.requests = now, times, requests
 	return r
 }
 
 // readDatabases adds the databases of this node and their problems to r, sorted by database name.
-func (l *healthSampler) readDatabases(r *peers.Record) {
-	open := map[string]seen{}
-	r.Problems = append(r.Problems, l.service.node.LoadFailures()...)
-	for rep := range l.service.replicas.All() {
+func (hs *healthSampler) readDatabases(r *peers.Record) {
+	open := map[string]databaseSample{}
+	r.Problems = append(r.Problems, hs.service.node.LoadFailures()...)
+	for rep := range hs.service.replicas.All() {
 		name := rep.Record.Name
-		if p, ok := problemOf(rep); ok {
+		if p, ok := writeProblem(rep); ok {
 			r.Problems = append(r.Problems, p)
 		}
-		d, err := l.read(rep, r)
+		d, err := hs.readDatabase(rep, r)
 		if err != nil {
 			continue // the database is closing, or has failed, which is reported as a problem already
 		}
 		open[name] = d
 		r.Databases = append(r.Databases, d.Database)
 	}
-	l.databases = open
+	hs.databases = open
 	slices.SortFunc(r.Databases, func(a, b peers.Database) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortFunc(r.Problems, func(a, b peers.Problem) int { return cmp.Compare(a.Database, b.Database) })
 }
 
 // writeProblem returns the problem that keeps an open database from accepting writes, and reports
 // whether there is one.
-func problemOf(rep *Replica) (peers.Problem, bool) {
+func writeProblem(rep *Replica) (peers.Problem, bool) {
 	err := rep.DB.Failed()
-	if err == nil && rep.DB.Refused() != nil {
+	if err == nil && rep.DB.LastRefusal() != nil {
 		err = rep.DB.CanWrite() // checks whether disk space is available again
 	}
 	if err == nil {
@@ -174,18 +174,18 @@ func problemOf(rep *Replica) (peers.Problem, bool) {
 
 // readDatabase returns the sample of an open database, and adds its pending writes to the load in
 // r.
-func (l *healthSampler) read(rep *Replica, r *peers.Record) (d seen, err error) {
+func (hs *healthSampler) readDatabase(rep *Replica, r *peers.Record) (d databaseSample, err error) {
 	stats := rep.DB.StorageStats()
-	d, known := l.databases[rep.Record.Name]
+	d, known := hs.databases[rep.Record.Name]
 	if known && stats.SlowIO > d.slowIO {
-		l.slow, l.slowAt = l.slow+stats.SlowIO-d.slowIO, l.service.now()
+		hs.slowOps, hs.lastSlowOp = hs.slowOps+stats.SlowIO-d.slowIO, hs.service.now()
 	}
 	if !known || stats.Tx != d.tx {
-		now, err := rep.DB.Stats()
+		dbStats, err := rep.DB.Stats()
 		if err != nil {
 			return d, err
 		}
-		d = seen{tx: stats.Tx, Database: peers.Database{Name: rep.Record.Name, Etag: now.Documents.LastEtag, Documents: now.Documents.Documents}}
+		d = databaseSample{tx: stats.Tx, Database: peers.Database{Name: rep.Record.Name, Etag: dbStats.Documents.LastEtag, Documents: dbStats.Documents.Documents}}
 		if err := rep.Links.Measure(); err != nil {
 			return d, err
 		}
@@ -193,7 +193,7 @@ func (l *healthSampler) read(rep *Replica, r *peers.Record) (d seen, err error) 
 	d.slowIO, d.Links = stats.SlowIO, nil
 	r.Load.PendingWrites += rep.DB.WritesQueued()
 	for _, s := range rep.Links.States() {
-		link := peers.Link{To: s.Tag, IsDown: !s.Connected, Items: s.Behind.Items, Bytes: s.Behind.Bytes, Lag: s.Behind.For}
+		link := peers.Link{To: s.Tag, IsDown: !s.Connected, Items: s.Behind.Items, Bytes: s.Behind.Bytes, Lag: s.Behind.Duration}
 		link.Relays = s.Relays
 		if s.Err != nil {
 			link.Error = s.Err.Error()

@@ -34,11 +34,11 @@ func (s *Service) NewReplica(r *replica.Replica, onSample func(now time.Time, la
 
 // RunHistory samples the open databases until ctx ends.
 func (s *Service) RunHistory(ctx context.Context) {
-	clock := time.NewTicker(samples.Interval)
-	defer clock.Stop()
+	ticker := time.NewTicker(samples.Interval)
+	defer ticker.Stop()
 	for {
 		select {
-		case <-clock.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}

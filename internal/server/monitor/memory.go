@@ -15,12 +15,12 @@ import (
 // unused memory to the operating system. The memory that leased snapshots retain is freed when they
 // expire.
 type memoryMonitor struct {
-	service   *Service
-	watch     *memory.Watch
-	giveBack  *memory.GiveBack
-	addresses memory.AddressWatch
-	givenBack uint64
-	noted     time.Time // when the last ProcessSample was taken
+	service    *Service
+	pressure   *memory.PressureMonitor
+	scavenger  *memory.Scavenger
+	addresses  memory.AddressMonitor
+	releases   uint64
+	lastSample time.Time // when the last ProcessSample was taken
 }
 
 // MemoryLoop takes a first reading of memory, so that MemoryStatus is valid from now on, and
@@ -30,72 +30,72 @@ func (s *Service) MemoryLoop() func(context.Context) { return newMemoryMonitor(s
 // newMemoryMonitor returns a monitor that has run its first check, so that a status is available at
 // once.
 func newMemoryMonitor(s *Service) *memoryMonitor {
-	k := &memoryMonitor{service: s, watch: memory.NewWatch(s.profile.LowBytes), giveBack: memory.NewGiveBack(s.config.Memory.IdleFor)}
-	k.look(s.now())
-	return k
+	m := &memoryMonitor{service: s, pressure: memory.NewPressureMonitor(s.profile.LowBytes), scavenger: memory.NewScavenger(s.config.Memory.ScavengeAfterIdle)}
+	m.check(s.now())
+	return m
 }
 
 // run checks memory and expires snapshots periodically until ctx ends.
-func (k *memoryMonitor) run(ctx context.Context) {
-	clock := time.NewTicker(min(memoryLookEvery, k.service.config.Memory.IdleFor/4))
-	defer clock.Stop()
+func (m *memoryMonitor) run(ctx context.Context) {
+	ticker := time.NewTicker(min(memoryCheckInterval, m.service.config.Memory.ScavengeAfterIdle/4))
+	defer ticker.Stop()
 	for {
 		select {
-		case <-clock.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
-		k.look(k.service.now())
-		for rep := range k.service.replicas.All() {
-			rep.DB.YieldLeases()
+		m.check(m.service.now())
+		for rep := range m.service.replicas.All() {
+			rep.DB.ExpireSnapshots()
 		}
 	}
 }
 
 // check reads the heap size, the available memory and the address space, reacts to them, and
 // publishes the status. It also takes a ProcessSample if one is due.
-func (k *memoryMonitor) look(now time.Time) {
-	if k.giveBack.Step(memory.AllocatedBytes(), now) {
-		k.give()
+func (m *memoryMonitor) check(now time.Time) {
+	if m.scavenger.Step(memory.AllocatedBytes(), now) {
+		m.releaseMemory()
 	}
-	before := k.watch.Status().Severity
-	if available, ok := k.service.machine.AvailableBytes(); ok && k.watch.Step(available, now) {
-		k.changed(before, k.watch.Status())
+	before := m.pressure.Status().Severity
+	if available, ok := m.service.machine.AvailableBytes(); ok && m.pressure.Step(available, now) {
+		m.onSeverityChange(before, m.pressure.Status())
 	}
-	if space := memory.ReadAddressSpace(os.DirFS("/")); k.addresses.Step(space) {
-		k.service.log.Warn("address space nearly used up", "used_bytes", space.UsedBytes, "limit_bytes", space.LimitBytes)
+	if space := memory.ReadAddressSpace(os.DirFS("/")); m.addresses.Step(space) {
+		m.service.log.Warn("address space nearly used up", "used_bytes", space.UsedBytes, "limit_bytes", space.LimitBytes)
 	}
-	status := k.watch.Status()
-	status.GivenBack, status.AddressWarning = k.givenBack, k.addresses.Warned()
-	k.service.memory.Publish(status)
-	if now.Sub(k.noted) >= samples.Interval {
-		k.service.processSamples.Add(k.service.sampleProcess())
-		k.noted = now
+	status := m.pressure.Status()
+	status.GivenBack, status.AddressWarning = m.releases, m.addresses.Warned()
+	m.service.memory.Publish(status)
+	if now.Sub(m.lastSample) >= samples.Interval {
+		m.service.processSamples.Add(m.service.sampleProcess())
+		m.lastSample = now
 	}
 }
 
 // onSeverityChange logs the new severity of memory pressure, and releases memory if the severity
 // has increased.
-func (k *memoryMonitor) changed(before memory.Severity, s memory.Status) {
+func (m *memoryMonitor) onSeverityChange(before memory.Severity, s memory.Status) {
 	if s.Severity == memory.Normal {
-		k.service.log.Warn("memory is no longer low", "available_bytes", s.AvailableBytes)
+		m.service.log.Warn("memory is no longer low", "available_bytes", s.AvailableBytes)
 		return
 	}
-	k.service.log.Warn("memory is low", "severity", s.Severity.String(), "available_bytes", s.AvailableBytes, "low_bytes", s.LowBytes)
+	m.service.log.Warn("memory is low", "severity", s.Severity.String(), "available_bytes", s.AvailableBytes, "low_bytes", s.LowBytes)
 	if s.Severity > before {
-		k.give()
-		k.giveBack.Ahead()
+		m.releaseMemory()
+		m.scavenger.MarkReleased()
 	}
 }
 
 // releaseMemory drops the memory that databases keep for reuse, and returns the unused heap to the
 // operating system.
-func (k *memoryMonitor) give() {
-	for rep := range k.service.replicas.All() {
+func (m *memoryMonitor) releaseMemory() {
+	for rep := range m.service.replicas.All() {
 		rep.DB.Trim()
 	}
 	debug.FreeOSMemory()
-	k.givenBack++
+	m.releases++
 }
 
 // MemoryStatus returns the result of the last check of memory.
@@ -123,7 +123,7 @@ func (s *Service) MemoryProfile() memory.Profile { return s.profile }
 
 // MemoryReport returns a breakdown of this process's memory. It takes a few milliseconds.
 func (s *Service) MemoryReport() memory.Report {
-	return memory.ReportNow(os.DirFS("/"), absolute(s.config.DataDir), s.decrypted.Stats().Bytes)
+	return memory.ReportNow(os.DirFS("/"), resolvePath(s.config.DataDir), s.pageMemory.Stats().Bytes)
 }
 
 // DatabaseMemory is the memory that the pages of one open database use.
@@ -145,7 +145,7 @@ func (s *Service) DatabaseMemory() []DatabaseMemory {
 
 // resolvePath returns dir as an absolute path without symbolic links, which is how the operating
 // system lists memory-mapped files.
-func absolute(dir string) string {
+func resolvePath(dir string) string {
 	if full, err := filepath.Abs(dir); err == nil {
 		dir = full
 	}

@@ -20,21 +20,21 @@ type ClusterOverview struct {
 
 // NodeOverview is one node of the cluster.
 type NodeOverview struct {
-	Tag      string
-	Heard    time.Time // when the last report arrived, by the local clock; zero if none has since this node started
-	Responds bool      // the last report is recent
-	Record   peers.Record
-	Err      error  // the error from decoding Record, if any
-	life     uint64 // changes each time the node starts
+	Tag        string
+	LastReport time.Time // when the last report arrived, by the local clock; zero if none has since this node started
+	Responsive bool      // the last report is recent
+	Record     peers.Record
+	Err        error  // the error from decoding Record, if any
+	generation uint64 // changes each time the node starts
 }
 
 // ClusterOverview returns the cluster as this node knows it at the moment.
 func (s *Service) ClusterOverview() ClusterOverview {
-	o, told := s.heard()
+	o, statuses := s.overviewWithoutRecords()
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
-		if j := slices.IndexFunc(told, func(t cluster.Told) bool { return t.Tag == n.Tag }); j >= 0 {
-			n.Record, n.Err = peers.DecodeRecord(told[j].Text)
+		if j := slices.IndexFunc(statuses, func(t cluster.PeerStatus) bool { return t.Tag == n.Tag }); j >= 0 {
+			n.Record, n.Err = peers.DecodeRecord(statuses[j].Payload)
 		}
 	}
 	s.addDifferences(&o)
@@ -43,19 +43,19 @@ func (s *Service) ClusterOverview() ClusterOverview {
 
 // overviewWithoutRecords returns the overview without the Record of each node, together with the
 // encoded reports. Decoding the reports of many nodes is slow, so it is left to the caller.
-func (s *Service) heard() (ClusterOverview, []cluster.Told) {
+func (s *Service) overviewWithoutRecords() (ClusterOverview, []cluster.PeerStatus) {
 	o := ClusterOverview{State: s.cluster.State(), Leadership: s.cluster.Leadership()}
-	told := s.cluster.Told()
+	statuses := s.cluster.PeerStatuses()
 	for _, n := range o.State.Nodes {
-		one := NodeOverview{Tag: n.Tag}
-		if i := slices.IndexFunc(told, func(t cluster.Told) bool { return t.Tag == n.Tag }); i >= 0 {
-			t := told[i]
-			one.Heard, one.life = t.At, t.Life
-			one.Responds = s.now().Sub(t.At) < time.Duration(silentRounds+bits.Len(uint(len(o.State.Nodes))))*tellEvery
+		node := NodeOverview{Tag: n.Tag}
+		if i := slices.IndexFunc(statuses, func(t cluster.PeerStatus) bool { return t.Tag == n.Tag }); i >= 0 {
+			t := statuses[i]
+			node.LastReport, node.generation = t.At, t.Generation
+			node.Responsive = s.now().Sub(t.At) < time.Duration(missedReportsBase+bits.Len(uint(len(o.State.Nodes))))*reportInterval
 		}
-		o.Nodes = append(o.Nodes, one)
+		o.Nodes = append(o.Nodes, node)
 	}
-	return o, told
+	return o, statuses
 }
 
 // Node returns the overview of the node with this tag, and reports whether there is one.
@@ -80,5 +80,5 @@ func (s *Service) addDifferences(o *ClusterOverview) {
 
 // IsSuspect reports whether the last report of a node is too old for the observer to use.
 func (s *Service) IsSuspect(n NodeOverview) bool {
-	return s.now().Sub(n.Heard) > s.reportAgeMax
+	return s.now().Sub(n.LastReport) > s.reportAgeMax
 }

@@ -12,13 +12,13 @@ type ProcessSample struct {
 	At time.Time
 	memory.Reading
 	AvailableBytes int64 // available on the machine, or to the control group of the process
-	Processor      CPUTimes
+	CPU            CPUTimes
 }
 
 // sampleProcess returns the current memory and CPU usage of the process.
 func (s *Service) sampleProcess() ProcessSample {
 	m := ProcessSample{At: s.now().UTC(), Reading: memory.ReadNow(os.DirFS("/")), AvailableBytes: s.memory.Status().AvailableBytes}
-	m.Processor, _ = s.CPUTimes()
+	m.CPU, _ = s.CPUTimes()
 	return m
 }
 

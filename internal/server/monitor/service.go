@@ -56,16 +56,16 @@ type Service struct {
 	disk         *Disk
 	machine      *memory.Machine
 	profile      memory.Profile
-	decrypted    *secret.Arena
+	pageMemory   *secret.Arena
 	reportAgeMax time.Duration
 	version      string
 	startedAt    time.Time
 	now          func() time.Time
 	log          *slog.Logger
 
-	memory         memory.Board
+	memory         memory.StatusHolder
 	processSamples *tail.Log[ProcessSample]
-	cut            atomic.Pointer[[]string] // see partitionedNodes
+	partitioned    atomic.Pointer[[]string] // see partitionedNodes
 	reportNow      chan struct{}            // capacity 1; see ReportNow
 }
 
@@ -81,7 +81,7 @@ func New(o Options) *Service {
 		disk:           o.Disk,
 		machine:        o.Machine,
 		profile:        o.Profile,
-		decrypted:      o.PageMemory,
+		pageMemory:     o.PageMemory,
 		reportAgeMax:   o.ReportAgeMax,
 		version:        o.Version,
 		startedAt:      o.StartedAt,

@@ -29,7 +29,7 @@ import (
 )
 
 // certFixture is an organization's own CA, and a node that uses certificates from it.
-type site struct {
+type certFixture struct {
 	*node.Node
 	t            *testing.T
 	ca           *cert.Pair
@@ -37,22 +37,22 @@ type site struct {
 	kill         func()
 }
 
-func newSite(t *testing.T) *site {
+func newCertFixture(t *testing.T) *certFixture {
 	t.Helper()
 	t.Parallel()
-	s := &site{t: t, dir: t.TempDir()}
-	s.ca = s.authority()
+	s := &certFixture{t: t, dir: t.TempDir()}
+	s.ca = s.newCA()
 	return s
 }
 
-func (s *site) must(err error) {
+func (s *certFixture) must(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-func (s *site) authority() *cert.Pair {
+func (s *certFixture) newCA() *cert.Pair {
 	ca, err := cert.NewAuthority(time.Now())
 	s.must(err)
 	return ca
@@ -60,7 +60,7 @@ func (s *site) authority() *cert.Pair {
 
 // issue returns a server and client certificate for db.test that expires in the given number of
 // days. Both key and change may be nil.
-func (s *site) issue(ca *cert.Pair, days int, key crypto.Signer, change func(*x509.Certificate)) *cert.Pair {
+func (s *certFixture) issue(ca *cert.Pair, days int, key crypto.Signer, change func(*x509.Certificate)) *cert.Pair {
 	var err error
 	if key == nil {
 		key, err = cert.NewKey()
@@ -78,19 +78,19 @@ func (s *site) issue(ca *cert.Pair, days int, key crypto.Signer, change func(*x5
 	return &cert.Pair{Key: key, Leaf: leaf, Issuers: []*x509.Certificate{ca.Leaf}}
 }
 
-func (s *site) fresh() *cert.Pair { return s.issue(s.ca, 30, nil, nil) }
+func (s *certFixture) newCert() *cert.Pair { return s.issue(s.ca, 30, nil, nil) }
 
-func only(usage x509.ExtKeyUsage) func(*x509.Certificate) {
+func withUsage(usage x509.ExtKeyUsage) func(*x509.Certificate) {
 	return func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{usage} }
 }
 
-func (s *site) pfx(pair *cert.Pair, password string) []byte {
+func (s *certFixture) pfx(pair *cert.Pair, password string) []byte {
 	data, err := pair.PFX(password)
 	s.must(err)
 	return data
 }
 
-func (s *site) write(name string, data []byte) string {
+func (s *certFixture) write(name string, data []byte) string {
 	file := filepath.Join(s.dir, name)
 	s.must(os.WriteFile(file+".tmp", data, 0o700))
 	s.must(os.Rename(file+".tmp", file))
@@ -99,13 +99,13 @@ func (s *site) write(name string, data []byte) string {
 
 // writeServerCert writes pair to the server's certificate file, and returns the setting that refers
 // to the file.
-func (s *site) path(pair *cert.Pair) string {
+func (s *certFixture) writeServerCert(pair *cert.Pair) string {
 	return "--Security.Certificate.Path=" + s.write("server.pfx", s.pfx(pair, ""))
 }
 
 // script writes a shell script that runs in the fixture's directory, and returns the settings that
 // make it the certificate program with the given name.
-func (s *site) script(name, text string) []string {
+func (s *certFixture) script(name, text string) []string {
 	if runtime.GOOS == "windows" {
 		s.t.Skip("needs a shell")
 	}
@@ -114,7 +114,7 @@ func (s *site) script(name, text string) []string {
 }
 
 // tryStart starts the node, in memory unless settings override that.
-func (s *site) try(settings ...string) error {
+func (s *certFixture) tryStart(settings ...string) error {
 	cfg, _, err := config.Parse(append([]string{"--DataDir=" + filepath.Join(s.dir, "data"), "--RunInMemory=true", "--ServerUrl=https://127.0.0.1:0"}, settings...), nil, nil)
 	if err != nil {
 		return err
@@ -131,22 +131,22 @@ func (s *site) try(settings ...string) error {
 
 // transport returns a transport that verifies the server as db.test. Like a browser, it only sends
 // a client certificate whose issuer the server lists.
-func (s *site) transport(who *cert.Pair) *http.Transport {
-	c := &tls.Config{ServerName: "db.test", RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{*who.TLS()}}
+func (s *certFixture) transport(client *cert.Pair) *http.Transport {
+	c := &tls.Config{ServerName: "db.test", RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{*client.TLS()}}
 	c.RootCAs.AddCert(s.ca.Leaf)
 	return &http.Transport{TLSClientConfig: c, DisableKeepAlives: true}
 }
 
 // send sends a request, and returns the status, headers and body as one string, or the text of the
 // error.
-func (s *site) send(via *http.Transport, method, path string, body any) string {
+func (s *certFixture) send(transport *http.Transport, method, path string, body any) string {
 	text, _ := json.Marshal(body)
 	req, _ := http.NewRequestWithContext(s.t.Context(), method, "https://"+s.address+path, strings.NewReader(string(text)))
 	if body == nil {
 		// keep net/http from hiding a broken connection by retrying
 		req.Body, req.ContentLength, req.GetBody = io.NopCloser(strings.NewReader("")), -1, nil
 	}
-	resp, err := via.RoundTrip(req)
+	resp, err := transport.RoundTrip(req)
 	if err == nil {
 		defer resp.Body.Close()
 		text, err = io.ReadAll(resp.Body)
@@ -157,44 +157,44 @@ func (s *site) send(via *http.Transport, method, path string, body any) string {
 	return fmt.Sprintf("status %d %v %s", resp.StatusCode, resp.Header, text)
 }
 
-func (s *site) want(who *cert.Pair, method, path string, body any, want string) {
+func (s *certFixture) want(client *cert.Pair, method, path string, body any, want string) {
 	s.t.Helper()
-	wantText(s.t, s.send(s.transport(who), method, path, body), want)
+	wantText(s.t, s.send(s.transport(client), method, path, body), want)
 }
 
-func (s *site) wantCaller(who *cert.Pair, want string) {
+func (s *certFixture) wantCaller(client *cert.Pair, want string) {
 	s.t.Helper()
-	via := s.transport(who)
+	transport := s.transport(client)
 	// always send the certificate, so that a rejection is about that certificate
 	if !strings.HasPrefix(want, "Cluster") {
-		via.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return who.TLS(), nil }
+		transport.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return client.TLS(), nil }
 	}
-	wantText(s.t, s.send(via, "GET", "/certificates/whoami", nil), want)
+	wantText(s.t, s.send(transport, "GET", "/certificates/whoami", nil), want)
 }
 
-func (s *site) shows(pair *cert.Pair, name string, protocols ...string) bool {
+func (s *certFixture) presents(pair *cert.Pair, name string, protocols ...string) bool {
 	conn, err := tls.Dial("tcp", s.address, &tls.Config{ServerName: name, NextProtos: append(protocols, "http/1.1"), InsecureSkipVerify: true})
 	s.must(err)
 	defer conn.Close()
 	return conn.ConnectionState().PeerCertificates[0].Equal(pair.Leaf)
 }
 
-func (s *site) awaitShown(pair *cert.Pair) {
+func (s *certFixture) awaitPresented(pair *cert.Pair) {
 	s.t.Helper()
-	acmetest.Await(s.t, "the certificate", func() bool { return s.shows(pair, "db.test") })
+	acmetest.Await(s.t, "the certificate", func() bool { return s.presents(pair, "db.test") })
 }
 
 const refreshPath, replacePath = "/admin/certificates/refresh", "/admin/certificates/replace-cluster-cert?replaceImmediately=true"
 
-func TestCertificateFile_IsShownForItsNamesAndReloaded(t *testing.T) {
-	s := newSite(t)
-	first := s.fresh()
-	s.must(s.try(s.path(first)))
-	if !s.shows(first, "db.test") || s.shows(first, "other.test") || s.shows(first, "") || s.shows(first, "db.test", "rookery-any/1") {
+func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
+	s := newCertFixture(t)
+	first := s.newCert()
+	s.must(s.tryStart(s.writeServerCert(first)))
+	if !s.presents(first, "db.test") || s.presents(first, "other.test") || s.presents(first, "") || s.presents(first, "db.test", "rookery-any/1") {
 		t.Error("the certificate is not presented for exactly its name, or is presented to a node")
 	}
 	s.wantCaller(first, "ClusterNode")
-	s.wantCaller(s.fresh(), mistake.Unregistered.Code)
+	s.wantCaller(s.newCert(), mistake.Unregistered.Code)
 	s.want(first, "GET", "/admin/certificates/server", nil, `"Source":"Settings"`)
 	s.want(first, "GET", "/databases", nil, "Strict-Transport-Security")
 	if _, err := os.Stat(filepath.Join(s.dir, "data")); err == nil {
@@ -203,38 +203,38 @@ func TestCertificateFile_IsShownForItsNamesAndReloaded(t *testing.T) {
 
 	s.write("server.pfx", []byte("half a file"))
 	s.want(first, "POST", refreshPath, nil, mistake.BadFile.Code)
-	s.path(s.issue(s.ca, -1, nil, nil))
+	s.writeServerCert(s.issue(s.ca, -1, nil, nil))
 	s.want(first, "POST", refreshPath, nil, mistake.NotCurrent.Code)
 
 	second := s.issue(s.ca, 30, nil, func(c *x509.Certificate) { c.DNSNames = nil })
-	s.path(second)
-	s.awaitShown(second)
-	if !s.shows(second, "") || s.shows(second, "other.test") || s.shows(second, "", "rookery-any/1") {
+	s.writeServerCert(second)
+	s.awaitPresented(second)
+	if !s.presents(second, "") || s.presents(second, "other.test") || s.presents(second, "", "rookery-any/1") {
 		t.Error("a certificate without names is not presented for its common name and for an empty name")
 	}
 	public := s.issue(s.ca, 30, nil, func(c *x509.Certificate) {
 		c.ExtKeyUsage, c.IPAddresses = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, []net.IP{net.IPv4(127, 0, 0, 1)}
 	})
-	s.path(public)
+	s.writeServerCert(public)
 	s.must(s.Server.Security().Refresh(t.Context()))
 	s.wantCaller(first, mistake.Unregistered.Code)
 	s.wantCaller(public, mistake.Unregistered.Code)
-	if !s.shows(public, "") {
+	if !s.presents(public, "") {
 		t.Error("the certificate is not presented for its address")
 	}
 }
 
-func TestCertificateSettings_MistakesEndTheStart(t *testing.T) {
-	s := newSite(t)
+func TestCertificateSettings_ErrorsPreventStartup(t *testing.T) {
+	s := newCertFixture(t)
 	f := func(want string, settings ...string) {
 		t.Helper()
-		wantText(t, fmt.Sprint(s.try(settings...)), want)
+		wantText(t, fmt.Sprint(s.tryStart(settings...)), want)
 	}
 	const prefix = "--Security.Certificate."
 	f(mistake.NoCertificateFile.Code, prefix+"Path="+filepath.Join(s.dir, "missing"))
-	f(mistake.BadPassword.Code, prefix+"Path="+s.write("locked.pfx", s.pfx(s.fresh(), "secret")))
-	f(mistake.NotForServers.Code, s.path(s.issue(s.ca, 1, nil, only(x509.ExtKeyUsageClientAuth))))
-	f(mistake.NotAnIssuer.Code, "--Security.WellKnownIssuers.Admin="+s.write("leaf.pem", cert.PEM(s.fresh().Leaf)))
+	f(mistake.BadPassword.Code, prefix+"Path="+s.write("locked.pfx", s.pfx(s.newCert(), "secret")))
+	f(mistake.NotForServers.Code, s.writeServerCert(s.issue(s.ca, 1, nil, withUsage(x509.ExtKeyUsageClientAuth))))
+	f(mistake.NotAnIssuer.Code, "--Security.WellKnownIssuers.Admin="+s.write("leaf.pem", cert.PEM(s.newCert().Leaf)))
 	f("40 or 64 hexadecimal digits", "--Security.WellKnownCertificates.Admin=ABCD")
 	f("some of TLS_", "--Security.TlsCipherSuites=TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA")
 	f("without a port", "--Outgoing.AllowedHosts=a.test:1")
@@ -246,31 +246,31 @@ func TestCertificateSettings_MistakesEndTheStart(t *testing.T) {
 }
 
 func TestCertificatePrograms_LoadRenewAndStore(t *testing.T) {
-	s := newSite(t)
-	first, renewed := s.fresh(), s.issue(s.ca, 60, nil, nil)
+	s := newCertFixture(t)
+	first, renewed := s.newCert(), s.issue(s.ca, 60, nil, nil)
 	s.write("vault", base64.StdEncoding.AppendEncode(nil, s.pfx(first, "open sesame")))
 	s.write("renewed", s.pfx(renewed, "open sesame"))
 	settings := append(s.script("Load", "grep -q LoadCertificate && cat vault"), s.script("Password", "echo >>asked; echo open sesame")...)
-	s.must(s.try(settings...))
+	s.must(s.tryStart(settings...))
 	s.want(first, "POST", refreshPath, nil, "status 204")
 	if asked, _ := os.ReadFile(filepath.Join(s.dir, "asked")); len(asked) != 1 {
 		t.Errorf("the password was asked for %d times", len(asked))
 	}
 	s.kill()
 
-	s.must(s.try(append(append(s.script("Renew", "cat renewed"), s.script("Change", "cat >next && mv next vault && touch stored")...), settings...)...))
-	s.awaitShown(renewed)
+	s.must(s.tryStart(append(append(s.script("Renew", "cat renewed"), s.script("Change", "cat >next && mv next vault && touch stored")...), settings...)...))
+	s.awaitPresented(renewed)
 	acmetest.Await(t, "Change.Exec", func() bool { _, err := os.Stat(filepath.Join(s.dir, "stored")); return err == nil })
 	s.kill()
-	s.must(s.try(settings...))
+	s.must(s.tryStart(settings...))
 	s.wantCaller(renewed, "ClusterNode")
 }
 
 func TestReplace_TheLastChangeWins(t *testing.T) {
-	s := newSite(t)
-	first, uploaded, last := s.fresh(), s.fresh(), s.fresh()
-	settings := []string{s.path(first), fmt.Sprint("--RunInMemory=", testing.Short())}
-	s.must(s.try(settings...))
+	s := newCertFixture(t)
+	first, uploaded, last := s.newCert(), s.newCert(), s.newCert()
+	settings := []string{s.writeServerCert(first), fmt.Sprint("--RunInMemory=", testing.Short())}
+	s.must(s.tryStart(settings...))
 	for _, bad := range [][]byte{nil, []byte("text"), cert.PEM(uploaded.Leaf), s.pfx(s.issue(s.ca, -1, nil, nil), "")} {
 		s.want(first, "POST", replacePath, map[string]any{"Certificate": bad}, "Unable to load the provided certificate")
 	}
@@ -279,60 +279,60 @@ func TestReplace_TheLastChangeWins(t *testing.T) {
 		t.Helper()
 		if !testing.Short() {
 			s.kill()
-			s.must(s.try(settings...))
+			s.must(s.tryStart(settings...))
 		}
-		if !s.shows(want, "db.test") {
+		if !s.presents(want, "db.test") {
 			t.Error("the wrong certificate is presented")
 		}
 		s.wantCaller(want, "ClusterNode")
 		s.wantCaller(gone, mistake.Unregistered.Code)
 	}
 	check(uploaded, first)
-	s.path(last)
+	s.writeServerCert(last)
 	s.want(uploaded, "POST", refreshPath, nil, "status ")
 	check(last, uploaded)
 }
 
 func TestWellKnown_AreAdministrators(t *testing.T) {
-	s := newSite(t)
-	admins, named := s.authority(), s.issue(s.authority(), 1, nil, nil)
-	server := s.path(s.fresh())
-	s.must(s.try(server, "--Security.WellKnownIssuers.Admin="+base64.StdEncoding.EncodeToString(admins.Leaf.Raw), "--Security.DisableHsts=true"))
+	s := newCertFixture(t)
+	admins, named := s.newCA(), s.issue(s.newCA(), 1, nil, nil)
+	server := s.writeServerCert(s.newCert())
+	s.must(s.tryStart(server, "--Security.WellKnownIssuers.Admin="+base64.StdEncoding.EncodeToString(admins.Leaf.Raw), "--Security.DisableHsts=true"))
 	admin := s.issue(admins, 1, nil, nil)
 	s.wantCaller(admin, "ClusterAdmin")
 	if got := s.send(s.transport(admin), "GET", "/databases", nil); strings.Contains(got, "Strict-Transport") {
 		t.Error(got)
 	}
-	between := s.issue(admins, 1, nil, func(c *x509.Certificate) { c.IsCA, c.BasicConstraintsValid, c.Subject.CommonName = true, true, "team" })
-	s.wantCaller(s.issue(between, 1, nil, nil), "ClusterAdmin")
+	intermediate := s.issue(admins, 1, nil, func(c *x509.Certificate) { c.IsCA, c.BasicConstraintsValid, c.Subject.CommonName = true, true, "team" })
+	s.wantCaller(s.issue(intermediate, 1, nil, nil), "ClusterAdmin")
 	s.wantCaller(s.issue(admins, -1, nil, nil), "status 403")
-	s.wantCaller(s.issue(admins, 1, nil, only(x509.ExtKeyUsageServerAuth)), "status 403")
-	s.wantCaller(s.issue(s.namesake(admins), 1, nil, nil), "status 403")
+	s.wantCaller(s.issue(admins, 1, nil, withUsage(x509.ExtKeyUsageServerAuth)), "status 403")
+	s.wantCaller(s.issue(s.lookalikeCA(admins), 1, nil, nil), "status 403")
 	s.wantCaller(named, "status 403")
 	s.kill()
 
 	const suite = tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
-	s.must(s.try(server, "--Security.WellKnownCertificates.Admin="+strings.ToLower(cert.Thumbprint(named.Leaf)), "--Security.TlsCipherSuites="+tls.CipherSuiteName(suite)))
+	s.must(s.tryStart(server, "--Security.WellKnownCertificates.Admin="+strings.ToLower(cert.Thumbprint(named.Leaf)), "--Security.TlsCipherSuites="+tls.CipherSuiteName(suite)))
 	s.wantCaller(named, "ClusterAdmin")
 	s.wantCaller(admin, "status 403")
 	for offered, want := range map[uint16]string{suite: "status 200", tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256: "handshake failure"} {
-		via := s.transport(named)
-		via.TLSClientConfig.MaxVersion, via.TLSClientConfig.CipherSuites = tls.VersionTLS12, []uint16{offered}
-		wantText(t, s.send(via, "GET", "/databases", nil), want)
+		transport := s.transport(named)
+		transport.TLSClientConfig.MaxVersion, transport.TLSClientConfig.CipherSuites = tls.VersionTLS12, []uint16{offered}
+		wantText(t, s.send(transport, "GET", "/databases", nil), want)
 	}
 }
 
 // lookalikeCA returns a CA with the same name as ca but a different key.
-func (s *site) namesake(ca *cert.Pair) *cert.Pair {
-	return s.issue(s.authority(), 1, nil, func(c *x509.Certificate) {
+func (s *certFixture) lookalikeCA(ca *cert.Pair) *cert.Pair {
+	return s.issue(s.newCA(), 1, nil, func(c *x509.Certificate) {
 		c.IsCA, c.BasicConstraintsValid, c.RawSubject = true, true, ca.Leaf.RawSubject
 	})
 }
 
 func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
-	s := newSite(t)
-	admin, users := s.fresh(), s.authority()
-	s.must(s.try(s.path(admin)))
+	s := newCertFixture(t)
+	admin, users := s.newCert(), s.newCA()
+	s.must(s.tryStart(s.writeServerCert(admin)))
 	register := func(chain ...*x509.Certificate) {
 		t.Helper()
 		s.want(admin, "PUT", "/admin/certificates", map[string]any{"Name": "app", "SecurityClearance": "Operator", "Certificate": cert.PEM(chain...)}, "status 204")
@@ -345,14 +345,14 @@ func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
 	s.wantCaller(renewed, "Operator")
 	s.wantCaller(old, mistake.Expired.Code)
 	s.wantCaller(s.issue(users, 30, nil, nil), mistake.Unregistered.Code)
-	s.wantCaller(s.issue(s.namesake(users), 30, old.Key, nil), mistake.UnknownIssuer.Code)
+	s.wantCaller(s.issue(s.lookalikeCA(users), 30, old.Key, nil), mistake.UnknownIssuer.Code)
 	s.wantCaller(s.issue(users, 30, old.Key, func(c *x509.Certificate) { c.Subject.CommonName = "other" }), mistake.UnknownIssuer.Code)
 
 	register(renewed.Leaf, users.Leaf)
 	s.want(admin, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(renewed.Leaf), nil, "status 204")
 	s.wantCaller(renewed, "status 403")
 
-	own := s.authority() // the certificate's holder is also its issuer
+	own := s.newCA() // the certificate's holder is also its issuer
 	self := s.issue(own, 1, own.Key, nil)
 	register(self.Leaf, own.Leaf)
 	s.wantCaller(s.issue(own, 30, own.Key, nil), mistake.UnknownIssuer.Code)
@@ -360,25 +360,25 @@ func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
 
 // Half of the clients reuse their connection, and the others open a new one for each request.
 func TestReload_FailsNoRequest(t *testing.T) {
-	s := newSite(t)
-	reloads, between := 50, 200
+	s := newCertFixture(t)
+	reloads, requestsPerReload := 50, 200
 	if testing.Short() {
-		reloads, between = 10, 16
+		reloads, requestsPerReload = 10, 16
 	}
-	user := s.fresh()
-	s.must(s.try(s.path(s.fresh()), "--Security.WellKnownCertificates.Admin="+cert.Thumbprint(user.Leaf)))
-	turns := make(chan struct{})
+	user := s.newCert()
+	s.must(s.tryStart(s.writeServerCert(s.newCert()), "--Security.WellKnownCertificates.Admin="+cert.Thumbprint(user.Leaf)))
+	requests := make(chan struct{})
 	var clients sync.WaitGroup
 	var served, connections atomic.Int64
 	for i := range 8 {
-		via := s.transport(user)
-		if via.DisableKeepAlives = i%2 == 0; !via.DisableKeepAlives {
-			via.TLSClientConfig.VerifyConnection = func(tls.ConnectionState) error { connections.Add(1); return nil }
+		transport := s.transport(user)
+		if transport.DisableKeepAlives = i%2 == 0; !transport.DisableKeepAlives {
+			transport.TLSClientConfig.VerifyConnection = func(tls.ConnectionState) error { connections.Add(1); return nil }
 		}
 		clients.Go(func() {
-			defer via.CloseIdleConnections()
-			for range turns {
-				if got := s.send(via, "GET", "/databases", nil); strings.HasPrefix(got, "status 200") {
+			defer transport.CloseIdleConnections()
+			for range requests {
+				if got := s.send(transport, "GET", "/databases", nil); strings.HasPrefix(got, "status 200") {
 					served.Add(1)
 				} else {
 					t.Error(got)
@@ -388,19 +388,19 @@ func TestReload_FailsNoRequest(t *testing.T) {
 	}
 	var reloading sync.WaitGroup
 	for range reloads {
-		next := s.fresh()
-		s.path(next)
+		next := s.newCert()
+		s.writeServerCert(next)
 		reloading.Go(func() { s.want(user, "POST", refreshPath, nil, "status 204") })
-		for range between {
-			turns <- struct{}{}
+		for range requestsPerReload {
+			requests <- struct{}{}
 		}
-		if reloading.Wait(); !s.shows(next, "db.test") {
+		if reloading.Wait(); !s.presents(next, "db.test") {
 			t.Error("not reloaded")
 		}
 	}
-	close(turns)
+	close(requests)
 	if clients.Wait(); connections.Load() > 4 {
 		t.Errorf("4 clients have needed %d connections", connections.Load())
 	}
-	t.Logf("%d of %d requests succeeded over %d reloads", served.Load(), reloads*between, reloads)
+	t.Logf("%d of %d requests succeeded over %d reloads", served.Load(), reloads*requestsPerReload, reloads)
 }

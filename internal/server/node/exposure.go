@@ -11,32 +11,32 @@ import (
 
 // exposureWarnInterval is how often the warning is repeated, so that it appears in whichever part
 // of the log an operator reads.
-const warnEvery = time.Hour
+const exposureWarnInterval = time.Hour
 
 // checkExposure rejects unauthenticated listeners that are reachable from a wider network than the
 // settings allow. It warns about the allowed ones that are reachable from other machines, and about
 // all of them on a secured node, immediately and then periodically until the server closes.
-func (n *Node) guardExposure(o Options) error {
-	var open []config.Bound
-	for _, b := range plainAddresses(o, n.nodes) {
+func (n *Node) checkExposure(o Options) error {
+	var open []config.BoundAddress
+	for _, b := range plainAddresses(o, n.nodeListener) {
 		if err := o.Config.CheckBound(b); err != nil {
 			return err
 		}
-		if b.Reach() > config.AccessLocal || o.Config.Secured() {
+		if b.Exposure() > config.AccessLocal || o.Config.Secured() {
 			open = append(open, b)
 		}
 	}
 	if len(open) == 0 {
 		return nil
 	}
-	warnOpen(n.log, open)
+	warnExposed(n.log, open)
 	go func() {
-		tick := time.NewTicker(warnEvery)
+		tick := time.NewTicker(exposureWarnInterval)
 		defer tick.Stop()
 		for {
 			select {
 			case <-tick.C:
-				warnOpen(n.log, open)
+				warnExposed(n.log, open)
 			case <-n.Server.Closing():
 				return
 			}
@@ -47,15 +47,15 @@ func (n *Node) guardExposure(o Options) error {
 
 // plainAddresses returns the addresses on which the node listens without TLS and authentication.
 // The listener nodes may be nil, and is ignored on a secured node, where it uses TLS.
-func plainAddresses(o Options, nodes net.Listener) (list []config.Bound) {
+func plainAddresses(o Options, nodes net.Listener) (list []config.BoundAddress) {
 	add := func(key, scheme string, l net.Listener) {
 		if at, ok := l.Addr().(*net.TCPAddr); ok {
 			addr := at.AddrPort()
-			list = append(list, config.Bound{Key: key, Scheme: scheme, Addr: netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())})
+			list = append(list, config.BoundAddress{Key: key, Scheme: scheme, Addr: netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())})
 		}
 	}
 	for i, l := range o.Listeners {
-		if !o.Config.ServerURLs[i].IsTLS() && o.Config.PlainIsOpen() { // otherwise the address requires an API key
+		if !o.Config.ServerURLs[i].IsTLS() && o.Config.PlainHTTPIsOpen() { // otherwise the address requires an API key
 			add("ServerUrl", "http", l)
 		}
 	}
@@ -65,9 +65,9 @@ func plainAddresses(o Options, nodes net.Listener) (list []config.Bound) {
 	return list
 }
 
-func warnOpen(log *slog.Logger, open []config.Bound) {
+func warnExposed(log *slog.Logger, open []config.BoundAddress) {
 	for _, b := range open {
 		log.Warn("anyone who reaches this address has full access without authentication: use --secure with https addresses only",
-			"url", b.String(), "reach", b.Reach().String())
+			"url", b.String(), "reach", b.Exposure().String())
 	}
 }

@@ -14,41 +14,43 @@ import (
 )
 
 // fakeAddrListener is an in-memory listener that reports a TCP address.
-type boundTo struct {
+type fakeAddrListener struct {
 	*node.Pipe
 	addr string
 }
 
-func (b boundTo) Addr() net.Addr { return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(b.addr)) }
+func (b fakeAddrListener) Addr() net.Addr {
+	return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(b.addr))
+}
 
 // exposureWarnings is a log writer that sends one element for each warning about an unauthenticated
 // address.
-type warnings chan struct{}
+type exposureWarnings chan struct{}
 
-func (w warnings) Write(line []byte) (int, error) {
+func (w exposureWarnings) Write(line []byte) (int, error) {
 	if strings.Contains(string(line), "full access without authentication") {
 		w <- struct{}{}
 	}
 	return len(line), nil
 }
 
-func TestStart_JudgesTheAddressesThatAreBound(t *testing.T) {
-	f := func(settings string, bound []string, perHour int, refusal string) {
+func TestStart_ChecksExposureOfBoundAddresses(t *testing.T) {
+	f := func(settings string, bound []string, perHour int, wantErr string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			cfg, _, err := config.Parse(strings.Fields("--RunInMemory --Cluster.ElectionTimeoutInMs=600000 --DataDir="+t.TempDir()+" "+settings), nil, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
-			warned := make(warnings, 100)
+			warned := make(exposureWarnings, 100)
 			o := node.Options{Config: cfg, Logger: slog.New(slog.NewTextHandler(warned, nil))}
 			for _, addr := range bound {
-				o.Listeners = append(o.Listeners, boundTo{node.NewPipe(), addr})
+				o.Listeners = append(o.Listeners, fakeAddrListener{node.NewPipe(), addr})
 			}
 			n, err := node.Start(o)
-			if err != nil || refusal != "" {
-				if err == nil || refusal == "" || !strings.Contains(err.Error(), refusal) {
-					t.Fatalf("%v: got %v, want %q", bound, err, refusal)
+			if err != nil || wantErr != "" {
+				if err == nil || wantErr == "" || !strings.Contains(err.Error(), wantErr) {
+					t.Fatalf("%v: got %v, want %q", bound, err, wantErr)
 				}
 				return
 			}

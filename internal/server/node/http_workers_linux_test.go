@@ -15,16 +15,16 @@ import (
 
 // A filter on the worker's own socket drops all incoming packets, which simulates a host that has
 // lost power.
-func TestStream_NoticesAVanishedHost(t *testing.T) {
+func TestStream_DetectsDeadPeer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for kernel timers in real time")
 	}
 	n := nodetest.Start(t, t.TempDir())
-	standby := securedShop(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin)})
+	standby := newSecuredShopClient(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin)})
 	standby.create(1, "")
 	standby.put("a", "")
 	var conn *net.TCPConn
-	vanishing := securedShop(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin), DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+	vanishing := newSecuredShopClient(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin), DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := new(net.Dialer).DialContext(ctx, network, address)
 		conn, _ = c.(*net.TCPConn)
 		return c, err
@@ -34,15 +34,15 @@ func TestStream_NoticesAVanishedHost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var refused error
+	var filterErr error
 	err = raw.Control(func(fd uintptr) {
-		refused = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}})
+		filterErr = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}})
 	})
-	if err := errors.Join(err, refused); err != nil {
+	if err := errors.Join(err, filterErr); err != nil {
 		t.Skipf("this kernel does not support socket filters: %v", err)
 	}
-	begun := time.Now()
+	start := time.Now()
 	standby.http.Timeout = time.Minute // TCP alone would take 15 minutes to notice
 	standby.stream("&strategy=WaitForFree").want(`"@id":"a"`)
-	t.Logf("the standby has the batch after %v", time.Since(begun))
+	t.Logf("the standby has the batch after %v", time.Since(start))
 }

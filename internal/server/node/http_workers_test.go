@@ -23,7 +23,7 @@ import (
 )
 
 // shopClient is an HTTP client for the database Shop, which has a subscription named "s".
-type shop struct {
+type shopClient struct {
 	t    *testing.T
 	url  string // URL of the node
 	http *http.Client
@@ -33,7 +33,7 @@ type shop struct {
 // withSynctestNode runs test against an in-memory node in a synctest bubble, where time only
 // advances when all goroutines are blocked. The string options holds additional JSON properties of
 // the subscription.
-func inBubble(t *testing.T, options string, test func(*shop)) {
+func withSynctestNode(t *testing.T, options string, test func(*shopClient)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		cfg, _, err := config.Parse([]string{"--RunInMemory=true"}, nil, nil)
@@ -45,21 +45,21 @@ func inBubble(t *testing.T, options string, test func(*shop)) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := &shop{t: t, url: "http://127.0.0.1", http: pipe.HTTPClient(), stop: sync.OnceValue(n.Stop)}
+		s := &shopClient{t: t, url: "http://127.0.0.1", http: pipe.HTTPClient(), stop: sync.OnceValue(n.Stop)}
 		defer func() { _ = s.stop() }()
 		s.create(1, options)
 		test(s)
 	})
 }
 
-func (s *shop) create(replicas int, options string) {
+func (s *shopClient) create(replicas int, options string) {
 	s.t.Helper()
 	s.want(http.StatusCreated, "PUT", fmt.Sprint("/admin/databases?name=Shop&replicationFactor=", replicas), `{"DatabaseName":"Shop"}`)
 	s.want(http.StatusCreated, "PUT", "/databases/Shop/subscriptions", `{"Name":"s","Query":"from Orders include Company"`+options+`}`)
 }
 
 // send sends a request. A path without a leading slash is relative to the subscription routes.
-func (s *shop) send(method, path, body string) *http.Response {
+func (s *shopClient) send(method, path, body string) *http.Response {
 	s.t.Helper()
 	if !strings.HasPrefix(path, "/") {
 		path = "/databases/Shop/subscriptions/" + path
@@ -75,7 +75,7 @@ func (s *shop) send(method, path, body string) *http.Response {
 	return response
 }
 
-func (s *shop) want(status int, method, path, body string, parts ...string) string {
+func (s *shopClient) want(status int, method, path, body string, parts ...string) string {
 	s.t.Helper()
 	response := s.send(method, path, body)
 	defer response.Body.Close()
@@ -96,30 +96,30 @@ func wantParts(t *testing.T, text string, parts ...string) {
 	}
 }
 
-func (s *shop) put(id, members string) {
+func (s *shopClient) put(id, properties string) {
 	s.t.Helper()
-	s.want(http.StatusCreated, "PUT", "/databases/Shop/docs?id="+id, `{`+members+`"@metadata":{"@collection":"Orders"}}`)
+	s.want(http.StatusCreated, "PUT", "/databases/Shop/docs?id="+id, `{`+properties+`"@metadata":{"@collection":"Orders"}}`)
 }
 
-type lines struct {
+type streamReader struct {
 	t *testing.T
 	*bufio.Reader
 	io.Closer
 }
 
-func (s *shop) stream(query string) *lines {
+func (s *shopClient) stream(query string) *streamReader {
 	s.t.Helper()
 	response := s.send("POST", "stream?name=s"+query, "")
 	s.t.Cleanup(func() { response.Body.Close() })
 	if response.StatusCode != http.StatusOK || response.Header.Get("Content-Type") != "application/x-ndjson" {
 		s.t.Fatalf("stream: %s %v", response.Status, response.Header)
 	}
-	return &lines{s.t, bufio.NewReader(response.Body), response.Body}
+	return &streamReader{s.t, bufio.NewReader(response.Body), response.Body}
 }
 
 // want reads to the end of a batch or of the stream, checks that the text contains all parts, and
 // returns the ID of the batch.
-func (l *lines) want(parts ...string) (batch string) {
+func (l *streamReader) want(parts ...string) (batch string) {
 	l.t.Helper()
 	text := ""
 	for heartbeats := 0; heartbeats < 100; {
@@ -141,13 +141,13 @@ func (l *lines) want(parts ...string) (batch string) {
 	return ""
 }
 
-func pass(d time.Duration) {
+func advanceTime(d time.Duration) {
 	time.Sleep(d) //nolint:forbidigo // of the bubble: no time passes
 	synctest.Wait()
 }
 
-func TestStream_AcknowledgesWhatItHasSent(t *testing.T) {
-	inBubble(t, "", func(s *shop) {
+func TestStream_AcknowledgesAutomatically(t *testing.T) {
+	withSynctestNode(t, "", func(s *shopClient) {
 		s.want(http.StatusCreated, "PUT", "/databases/Shop/docs?id=c", `{"Name":"Acme"}`)
 		s.put("a", "\n"+`"Company":"c","Text":"two\nlines",`)
 		s.put("large", `"Text":"`+strings.Repeat("x", 300_000)+`",`)
@@ -155,13 +155,13 @@ func TestStream_AcknowledgesWhatItHasSent(t *testing.T) {
 		first.want(`"Size":2}`, `{"Item":{"Company":"c","Text":"two\nlines",`, `"Try":1}`, `{"Includes":{"c":{"Name":"Acme"`)
 		first.want(`SubscriptionClosedException"`, `"CanReconnect":false,"NoDocsLeft":true}`)
 
-		second, begun := s.stream(""), time.Now()
+		second, start := s.stream(""), time.Now()
 		for range 4 {
 			if line, err := second.ReadString('\n'); line != "\n" {
 				s.t.Fatalf("got %q, %v", line, err)
 			}
 		}
-		if took := time.Since(begun); took != 3*time.Second {
+		if took := time.Since(start); took != 3*time.Second {
 			s.t.Errorf("four heartbeats took %v", took)
 		}
 		s.want(http.StatusConflict, "POST", "stream?name=s", "", "SubscriptionInUseException")
@@ -175,7 +175,7 @@ func TestStream_AcknowledgesWhatItHasSent(t *testing.T) {
 }
 
 func TestStream_WaitsForAcknowledgements(t *testing.T) {
-	inBubble(t, `,"Retries":2,"VisibilityTimeout":"00:00:10"`, func(s *shop) {
+	withSynctestNode(t, `,"Retries":2,"VisibilityTimeout":"00:00:10"`, func(s *shopClient) {
 		s.put("a", "")
 		lost := s.stream("&ack=explicit")
 		batch := lost.want(`"@id":"a"`)
@@ -186,7 +186,7 @@ func TestStream_WaitsForAcknowledgements(t *testing.T) {
 		w := s.stream("&ack=explicit")
 		batch = w.want(`"@id":"a"`)
 		s.want(http.StatusNoContent, "POST", "extend?name=s&batch="+batch+"&by=00:00:20", "")
-		pass(15 * time.Second)
+		advanceTime(15 * time.Second)
 		s.want(http.StatusBadRequest, "POST", "ack?name=s&batch="+batch, `{"failed":[{"Id":"a"}]}`, "expected Failed")
 		s.want(http.StatusNoContent, "POST", "ack?name=s&batch="+batch, "")
 
@@ -201,8 +201,8 @@ func TestStream_WaitsForAcknowledgements(t *testing.T) {
 	})
 }
 
-func TestStop_EndsWorkersAtOnce(t *testing.T) {
-	inBubble(t, "", func(s *shop) {
+func TestStop_DisconnectsWorkersPromptly(t *testing.T) {
+	withSynctestNode(t, "", func(s *shopClient) {
 		s.put("large", `"Text":"`+strings.Repeat("x", 100_000)+`",`)
 		s.stream("&strategy=Concurrent") // this worker reads nothing, so the server's write blocks
 		synctest.Wait()
@@ -213,16 +213,16 @@ func TestStop_EndsWorkersAtOnce(t *testing.T) {
 			s.want(http.StatusServiceUnavailable, "POST", "stream?name=s&strategy=WaitForFree", "", "the server is stopping")
 		})
 		synctest.Wait()
-		begun := time.Now()
-		if err := s.stop(); err != nil || time.Since(begun) > 3*time.Second {
-			s.t.Errorf("stopped after %v: %v", time.Since(begun), err)
+		start := time.Now()
+		if err := s.stop(); err != nil || time.Since(start) > 3*time.Second {
+			s.t.Errorf("stopped after %v: %v", time.Since(start), err)
 		}
 		workers.Wait()
 	})
 }
 
 func TestNext_WaitsAndExpires(t *testing.T) {
-	inBubble(t, "", func(s *shop) {
+	withSynctestNode(t, "", func(s *shopClient) {
 		next := func(query string, parts ...string) string {
 			s.t.Helper()
 			var got struct{ Batch string }
@@ -231,10 +231,10 @@ func TestNext_WaitsAndExpires(t *testing.T) {
 			}
 			return got.Batch
 		}
-		begun := time.Now()
+		start := time.Now()
 		s.want(http.StatusNoContent, "POST", "next?name=s", "")
 		s.want(http.StatusNoContent, "POST", "next?name=s&wait=7", "")
-		if took := time.Since(begun).Truncate(time.Second); took != 7*time.Second {
+		if took := time.Since(start).Truncate(time.Second); took != 7*time.Second {
 			s.t.Errorf("waited for %v", took)
 		}
 		s.put("a", "")
@@ -246,10 +246,10 @@ func TestNext_WaitsAndExpires(t *testing.T) {
 	})
 }
 
-func securedShop(t *testing.T, n *nodetest.Node, transport *http.Transport) *shop {
+func newSecuredShopClient(t *testing.T, n *nodetest.Node, transport *http.Transport) *shopClient {
 	t.Helper()
 	t.Cleanup(transport.CloseIdleConnections)
-	return &shop{t: t, url: n.URL, http: &http.Client{Transport: transport}}
+	return &shopClient{t: t, url: n.URL, http: &http.Client{Transport: transport}}
 }
 
 func TestStream_EndsWhenRightsAreRevoked(t *testing.T) {
@@ -257,15 +257,15 @@ func TestStream_EndsWhenRightsAreRevoked(t *testing.T) {
 		t.Skip("starts a secured node")
 	}
 	n := nodetest.Start(t, t.TempDir())
-	admin := securedShop(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin)})
+	admin := newSecuredShopClient(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin)})
 	admin.create(1, "")
 	grant := func(level access.Level) access.Grant {
 		return access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"Shop": level}}
 	}
-	who := n.Register(nodetest.Stranger(t, time.Now().Add(-time.Minute)), grant(access.ReadWrite))
-	user := securedShop(t, n, &http.Transport{TLSClientConfig: n.TLS(who)})
+	userCert := n.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), grant(access.ReadWrite))
+	user := newSecuredShopClient(t, n, &http.Transport{TLSClientConfig: n.TLS(userCert)})
 	w := user.stream("")
-	n.Register(who, grant(access.Read))
+	n.Register(userCert, grant(access.Read))
 	// the server sends one heartbeat byte per second
 	if rest, err := io.ReadAll(io.LimitReader(w, 30)); err == nil {
 		t.Errorf("the stream continued with %q", rest)
@@ -273,13 +273,13 @@ func TestStream_EndsWhenRightsAreRevoked(t *testing.T) {
 	user.want(http.StatusForbidden, "POST", "stream?name=s", "")
 }
 
-func TestStream_LeadsToTheOwner(t *testing.T) {
+func TestStream_RedirectsToOwner(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs a cluster in real time")
 	}
 	nodes := nodetest.Start(t, t.TempDir()).Grow(1)
 	first, owner := nodes[0], nodes[1]
-	s := securedShop(t, first, &http.Transport{TLSClientConfig: first.TLS(first.Admin)})
+	s := newSecuredShopClient(t, first, &http.Transport{TLSClientConfig: first.TLS(first.Admin)})
 	s.create(2, `,"MentorNode":"`+owner.Server.NodeTag()+`"`)
 	owner.CatchUp(first)
 	s.put("a", "")
@@ -292,7 +292,7 @@ func TestStream_LeadsToTheOwner(t *testing.T) {
 	w.want(`"Url":"` + first.URL + `","CanReconnect":true`)
 }
 
-func TestSecret_ComesFromTheStoreBeforeTheDirectory(t *testing.T) {
+func TestSecret_StoreTakesPrecedenceOverDirectory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a secured node")
 	}

@@ -18,34 +18,34 @@ import (
 
 const (
 	// joinRetryInterval is the time between attempts to join. The seed node may not be running yet.
-	joinEvery = 500 * time.Millisecond
+	joinRetryInterval = 500 * time.Millisecond
 	// joinTimeout is how long the seed node may take to add this node.
 	joinTimeout = 20 * time.Second
 	// joinResponseBytesMax limits how much of the seed node's response is read.
-	joinAnswerBytes = 64 << 10
+	joinResponseBytesMax = 64 << 10
 )
 
 // join asks the node at seed to add this node, reachable at ownURL, to its cluster. It retries
 // until it succeeds, fails permanently, or ctx is canceled. A node that is already in a cluster
 // with other nodes uses seed to find them, and only joins again if the cluster has recovered
 // without it.
-func (n *Node) join(ctx context.Context, seed, own string) {
-	said := ""
+func (n *Node) join(ctx context.Context, seed, ownURL string) {
+	lastLogged := ""
 	for {
-		isDone, err := n.tryJoin(ctx, seed, own)
+		isDone, err := n.tryJoin(ctx, seed, ownURL)
 		if isDone || ctx.Err() != nil {
 			return
 		}
-		if isFinal(err) {
-			n.giveUp(seed, err)
+		if isPermanent(err) {
+			n.abortJoin(seed, err)
 			return
 		}
-		if err != nil && err.Error() != said {
-			said = err.Error()
+		if err != nil && err.Error() != lastLogged {
+			lastLogged = err.Error()
 			n.log.Warn("cannot join the cluster yet", "seed", seed, "err", err)
 			n.Server.Membership().RecordFailedJoin(seed, err)
 		}
-		timer := time.NewTimer(joinEvery)
+		timer := time.NewTimer(joinRetryInterval)
 		select {
 		case <-timer.C:
 		case <-ctx.Done():
@@ -56,28 +56,28 @@ func (n *Node) join(ctx context.Context, seed, own string) {
 }
 
 // tryJoin makes one attempt to join, and reports whether there is nothing more to do.
-func (n *Node) tryJoin(ctx context.Context, seed, own string) (isDone bool, err error) {
+func (n *Node) tryJoin(ctx context.Context, seed, ownURL string) (isDone bool, err error) {
 	c := n.Server.Cluster()
 	switch {
 	case n.Server.Security() != nil:
-		return n.tryJoinSecured(ctx, seed, own)
+		return n.tryJoinSecured(ctx, seed, ownURL)
 	case len(c.State().Nodes) == 1:
 		// not done until the Raft log arrives, because the seed may itself join another cluster
 		// first
-		return false, requestJoin(ctx, seed, own)
+		return false, requestJoin(ctx, seed, ownURL)
 	case c.IsForming():
 		return false, nil // another node is joining this one, which may still join a third
 	}
 	isBehind, err := n.Server.Membership().Discover(ctx, seed)
 	if isBehind {
-		return false, requestJoin(ctx, seed, own)
+		return false, requestJoin(ctx, seed, ownURL)
 	}
 	return err == nil || c.Leadership().Leader != "", err
 }
 
 // tryJoinSecured is like tryJoin, but joins with a token. A node that is already a member only uses
 // the token if the other nodes reject its certificate, or have recovered without it.
-func (n *Node) tryJoinSecured(ctx context.Context, seed, own string) (isDone bool, err error) {
+func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone bool, err error) {
 	c, sec := n.Server.Cluster(), n.Server.Security()
 	if !sec.NeedsToJoin() {
 		if c.IsAlone() || c.Leadership().Leader != "" {
@@ -91,31 +91,31 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, own string) (isDone boo
 	}
 	address, err := membership.TLSAddressOf(seed)
 	if err == nil {
-		err = sec.Join(ctx, address, own)
+		err = sec.Join(ctx, address, ownURL)
 	}
 	return false, err
 }
 
 // isPermanent reports whether err means that retrying with the same token cannot succeed.
-func isFinal(err error) bool {
+func isPermanent(err error) bool {
 	m := mistake.Of(err)
-	return m != nil && slices.Contains([]*mistake.Mistake{mistake.TokenMissing, mistake.TokenTypo, mistake.TokenUnknown, mistake.TokenExpired, mistake.TokenUsedUp, mistake.TokenForeign}, m)
+	return m != nil && slices.Contains([]*mistake.Descriptor{mistake.TokenMissing, mistake.TokenMalformed, mistake.TokenUnknown, mistake.TokenExpired, mistake.TokenUsedUp, mistake.TokenOfOtherCluster}, m)
 }
 
 // abortJoin reports a permanent failure to join. A node that has nothing to serve also signals
 // Failed, whereas a node that has data keeps running.
-func (n *Node) giveUp(seed string, why error) {
-	n.log.Error("cannot join the cluster", "seed", seed, "err", why)
-	n.Server.Membership().RecordFailedJoin(seed, why)
+func (n *Node) abortJoin(seed string, cause error) {
+	n.log.Error("cannot join the cluster", "seed", seed, "err", cause)
+	n.Server.Membership().RecordFailedJoin(seed, cause)
 	if n.Server.Security().NeedsToJoin() {
-		n.failed <- fmt.Errorf("join %s: %w", seed, why)
+		n.failed <- fmt.Errorf("join %s: %w", seed, cause)
 	}
 }
 
-func requestJoin(ctx context.Context, seed, own string) error {
+func requestJoin(ctx context.Context, seed, ownURL string) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodPut, strings.TrimRight(seed, "/")+"/admin/cluster/node?url="+url.QueryEscape(own), nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodPut, strings.TrimRight(seed, "/")+"/admin/cluster/node?url="+url.QueryEscape(ownURL), nil)
 	if err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func requestJoin(ctx context.Context, seed, own string) error {
 		return err
 	}
 	defer func() { _ = response.Body.Close() }()
-	text, err := io.ReadAll(io.LimitReader(response.Body, joinAnswerBytes))
+	text, err := io.ReadAll(io.LimitReader(response.Body, joinResponseBytesMax))
 	if err != nil || response.StatusCode == http.StatusOK {
 		return err
 	}
@@ -136,7 +136,7 @@ func requestJoin(ctx context.Context, seed, own string) error {
 }
 
 // startJoin starts joining the cluster at seed in the background. It does nothing if seed is empty.
-func (n *Node) startJoin(seed, own string) {
+func (n *Node) startJoin(seed, ownURL string) {
 	if seed == "" {
 		return
 	}
@@ -144,7 +144,7 @@ func (n *Node) startJoin(seed, own string) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		n.join(ctx, seed, own)
+		n.join(ctx, seed, ownURL)
 	}()
 	n.stopJoin = func() { cancel(); <-done }
 	n.log.Info("joining a cluster", "seed", seed)

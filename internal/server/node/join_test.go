@@ -20,15 +20,15 @@ import (
 )
 
 // wantLogged waits until every node has logged the error code of m.
-func wantLogged(t *testing.T, m *mistake.Mistake, nodes ...*nodetest.Node) {
+func wantLogged(t *testing.T, m *mistake.Descriptor, nodes ...*nodetest.Node) {
 	t.Helper()
 	for _, n := range nodes {
 		n.Log.Await(t, "["+m.Code+"]")
 	}
 }
 
-func ahead(by time.Duration) func(*node.Options) {
-	return func(o *node.Options) { o.Now = func() time.Time { return time.Now().Add(by) } }
+func withClockOffset(offset time.Duration) func(*node.Options) {
+	return func(o *node.Options) { o.Now = func() time.Time { return time.Now().Add(offset) } }
 }
 
 func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
@@ -38,7 +38,7 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 	a.Want(a.Admin, 201, "PUT", "/admin/databases?name=Vault&replicationFactor=2", `{"DatabaseName":"Vault","Encrypted":true}`)
 	a.Want(a.Admin, 201, "PUT", "/databases/Vault/docs?id=a", `{"Text":"only for replicas"}`)
 
-	c := b.Invite(t.TempDir(), b.Token(`{"Role":"Watcher"}`), nil, "--ServerUrl.Tcp=tcp://127.0.0.1:0")
+	c := b.StartJoining(t.TempDir(), b.Token(`{"Role":"Watcher"}`), nil, "--ServerUrl.Tcp=tcp://127.0.0.1:0")
 	c.Await("it has joined", func() bool { return len(c.Server.Cluster().State().Nodes) == 3 })
 	if self, _ := c.Server.Cluster().State().Node("C"); self.Role != "Watcher" {
 		t.Errorf("a token for a watcher made a %q", self.Role)
@@ -48,7 +48,7 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 		d, ok := c.Server.Cluster().State().Database("Vault")
 		return ok && len(d.Topology.Members) == 3
 	})
-	reader := b.Register(nodetest.Stranger(t, time.Now()), access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"Vault": access.Read}})
+	reader := b.Register(nodetest.ForeignCertificate(t, time.Now()), access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"Vault": access.Read}})
 	c.CatchUp(b)
 	wantText(t, c.Want(reader, 200, "GET", "/databases/Vault/docs?id=a", ""), "only for replicas")
 	wantText(t, c.Want(reader, 200, "GET", "/topology?name=Vault", ""), b.URL)
@@ -61,17 +61,19 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 	wantText(t, a.Want(a.Admin, 400, "PUT", "/admin/cluster/node?url=http://127.0.0.1:1", ""), mistake.TokenMissing.Code)
 }
 
-func TestJoin_BothEndsNameARefusal(t *testing.T) {
+func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	t.Parallel()
-	var late atomic.Int64
-	clock := func(o *node.Options) { o.Now = func() time.Time { return time.Now().Add(time.Duration(late.Load())) } }
+	var clockOffset atomic.Int64
+	clock := func(o *node.Options) {
+		o.Now = func() time.Time { return time.Now().Add(time.Duration(clockOffset.Load())) }
+	}
 	a, err := nodetest.TryStart(t, t.TempDir(), clock)
 	if err != nil {
 		t.Fatal(err)
 	}
-	refused := func(m *mistake.Mistake, token string, change func(*node.Options)) *nodetest.Node {
+	refused := func(m *mistake.Descriptor, token string, change func(*node.Options)) *nodetest.Node {
 		t.Helper()
-		n := a.Invite(t.TempDir(), token, change)
+		n := a.StartJoining(t.TempDir(), token, change)
 		wantLogged(t, m, n, a)
 		if log := n.Log.Await(t, "") + a.Log.Await(t, ""); strings.Contains(log, token[len(token)-32:]) {
 			t.Errorf("the token is in a log:\n%s", log)
@@ -79,33 +81,33 @@ func TestJoin_BothEndsNameARefusal(t *testing.T) {
 		return n
 	}
 	once, brief := a.Token(`{"MaxUses":1,"Role":"Watcher"}`), a.Token(`{"ValidForSec":30}`)
-	late.Store(int64(time.Minute))
+	clockOffset.Store(int64(time.Minute))
 	if err := <-refused(mistake.TokenExpired, brief, nil).Failed(); mistake.Of(err) != mistake.TokenExpired {
 		t.Errorf("the node fails with %v", err)
 	}
-	late.Store(0)
+	clockOffset.Store(0)
 	refused(mistake.TokenUnknown, join.NewToken(a.Admin.Issuers[0]).Text(), nil)
-	refused(mistake.TokenForeign, join.NewToken(nodetest.Stranger(t, time.Now()).Issuers[0]).Text(), nil)
-	refused(mistake.ClockOff, once, ahead(time.Hour)).Close()
-	hidden := refused(mistake.NoWayBack, once, func(o *node.Options) { o.URL = a.URL })
-	wantLogged(t, mistake.NotAMember, hidden.Invite(t.TempDir(), once, nil))
-	hidden.Close()
+	refused(mistake.TokenOfOtherCluster, join.NewToken(nodetest.ForeignCertificate(t, time.Now()).Issuers[0]).Text(), nil)
+	refused(mistake.ClockSkew, once, withClockOffset(time.Hour)).Close()
+	unreachable := refused(mistake.UnreachableFromCluster, once, func(o *node.Options) { o.URL = a.URL })
+	wantLogged(t, mistake.NotAMember, unreachable.StartJoining(t.TempDir(), once, nil))
+	unreachable.Close()
 
-	a.Invite(t.TempDir(), once, nil) // none of the failures above used up the token
+	a.StartJoining(t.TempDir(), once, nil) // none of the failures above used up the token
 	a.Log.Await(t, "a node has joined")
 	refused(mistake.TokenUsedUp, once, nil)
 	for _, part := range []string{"receive node credentials", "node B at https://", mistake.TokenExpired.Code} {
 		wantText(t, a.Want(a.Admin, 200, "GET", "/admin/audit", ""), part)
 	}
 
-	fails := func(m *mistake.Mistake, dir, token string) {
+	fails := func(m *mistake.Descriptor, dir, token string) {
 		t.Helper()
 		if _, err := nodetest.TryStart(t, dir, nil, "--Cluster.Join="+a.URL, "--Cluster.Token="+token); mistake.Of(err) != m {
 			t.Errorf("got %v, want %s", err, m.Code)
 		}
 	}
 	fails(mistake.TokenMissing, t.TempDir(), "")
-	fails(mistake.TokenTypo, t.TempDir(), once[:40])
+	fails(mistake.TokenMalformed, t.TempDir(), once[:40])
 	a.Close()
 	other := nodetest.Start(t, t.TempDir())
 	other.Close()
@@ -130,12 +132,12 @@ func TestJoin_KilledNodesJoinWithTheSameCommand(t *testing.T) {
 	token := a.Token(`{"MaxUses":6}`)
 	var nodes []*nodetest.Node
 	for range 6 {
-		nodes = append(nodes, a.Invite(t.TempDir(), token, nil))
+		nodes = append(nodes, a.StartJoining(t.TempDir(), token, nil))
 		<-time.After(time.Duration(random.IntN(15_000)) * time.Microsecond) // kill the node at an arbitrary moment
 		nodes[len(nodes)-1].Close()
 	}
 	for i, n := range nodes {
-		nodes[i] = a.Invite(n.Dir, token, nil)
+		nodes[i] = a.StartJoining(n.Dir, token, nil)
 	}
 	for _, n := range nodes {
 		n.AwaitVoters(7)
@@ -143,7 +145,7 @@ func TestJoin_KilledNodesJoinWithTheSameCommand(t *testing.T) {
 	wantText(t, a.Want(a.Admin, 200, "GET", "/admin/join-tokens", ""), `"Uses":6`)
 }
 
-func TestNodes_BothEndsNameARefusedCertificate(t *testing.T) {
+func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -152,7 +154,7 @@ func TestNodes_BothEndsNameARefusedCertificate(t *testing.T) {
 
 	// The node's clock is so far ahead that it renews its certificate, which is then not yet valid
 	// for the other nodes.
-	c = a.Invite(c.Dir, "", ahead(100*24*time.Hour), "--ServerUrl="+c.URL)
+	c = a.StartJoining(c.Dir, "", withClockOffset(100*24*time.Hour), "--ServerUrl="+c.URL)
 	wantLogged(t, mistake.NodeExpired, c, a)
 	c.Close()
 
@@ -168,11 +170,11 @@ func TestNodes_BothEndsNameARefusedCertificate(t *testing.T) {
 	if err := os.WriteFile(file, borrowed, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c = a.Invite(c.Dir, "", nil)
+	c = a.StartJoining(c.Dir, "", nil)
 	c.Want(a.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
 }
 
-func TestRotation_WaitsForANodeThatIsAway(t *testing.T) {
+func TestRotation_WaitsForOfflineNode(t *testing.T) {
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -182,7 +184,7 @@ func TestRotation_WaitsForANodeThatIsAway(t *testing.T) {
 	wantText(t, b.Want(a.Admin, 200, "POST", rotate, ""), `"State":"Trusted"`)
 	wantText(t, b.Want(a.Admin, 400, "POST", rotate, ""), "still waits for node "+c.Server.NodeTag())
 
-	c = a.Invite(c.Dir, "", nil)
+	c = a.StartJoining(c.Dir, "", nil)
 	c.Await("the old authority is retired", func() bool {
 		all := c.Server.Security().Authorities()
 		return len(all) == 2 && all[1].State == "Retired"
@@ -192,10 +194,10 @@ func TestRotation_WaitsForANodeThatIsAway(t *testing.T) {
 		all := c.Server.Security().Authorities()
 		return len(all) == 3 && all[1].State == "Retired"
 	})
-	b.Invite(t.TempDir(), token, nil).AwaitVoters(4) // the token refers to the first CA
+	b.StartJoining(t.TempDir(), token, nil).AwaitVoters(4) // the token refers to the first CA
 }
 
-func TestRotation_NowLocksOutWhoIsAway(t *testing.T) {
+func TestRotation_NowLocksOutOfflineNode(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
@@ -208,12 +210,12 @@ func TestRotation_NowLocksOutWhoIsAway(t *testing.T) {
 	wantText(t, a.Want(a.Admin, 200, "POST", "/admin/certificates/authority/rotate?now=true", ""), `"State":"Retired"`)
 	nodes[1].CatchUp(a)
 
-	c = a.Invite(c.Dir, old, nil)
+	c = a.StartJoining(c.Dir, old, nil)
 	wantLogged(t, mistake.NodeRetired, a, c)
 	wantLogged(t, mistake.TokenUnknown, a, c)
 	c.Close()
 
-	c = a.Invite(c.Dir, a.Token("{}"), nil)
+	c = a.StartJoining(c.Dir, a.Token("{}"), nil)
 	c.CatchUp(a)
 	c.AwaitVoters(3)
 	c.Want(a.Admin, 200, "GET", "/databases/Shop/docs?id=kept", "")
@@ -227,7 +229,7 @@ func TestRotation_IsDueAfterNineYears(t *testing.T) {
 	if log := n.Log.Await(t, ""); strings.Contains(log, warning) {
 		t.Errorf("got an expiration warning for a new CA:\n%s", log)
 	}
-	old, err := nodetest.TryStart(t, n.Dir, ahead(cert.AuthorityLifetime-24*time.Hour))
+	old, err := nodetest.TryStart(t, n.Dir, withClockOffset(cert.AuthorityLifetime-24*time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -238,17 +240,17 @@ func TestRemoval_TheNodeNeedsANewToken(t *testing.T) {
 	t.Parallel()
 	a := nodetest.Start(t, t.TempDir())
 	once := a.Token(`{"MaxUses":1}`)
-	b := a.Invite(t.TempDir(), once, nil)
+	b := a.StartJoining(t.TempDir(), once, nil)
 	b.AwaitVoters(2)
 	a.Want(a.Admin, 200, "DELETE", "/admin/cluster/node?nodeTag=B", "")
 	b.Await("it has left", b.Server.Security().NeedsToJoin)
 	b.Want(a.Admin, 403, "GET", "/databases", "")
 	b.Close()
 
-	b = a.Invite(b.Dir, once, nil)
+	b = a.StartJoining(b.Dir, once, nil)
 	wantLogged(t, mistake.TokenUsedUp, a, b)
 	b.Close()
-	b = a.Invite(b.Dir, a.Token("{}"), nil)
+	b = a.StartJoining(b.Dir, a.Token("{}"), nil)
 	b.AwaitVoters(2)
 	wantText(t, b.Want(a.Admin, 200, "GET", "/cluster/topology", ""), fmt.Sprintf(`"C":%q`, b.URL))
 }

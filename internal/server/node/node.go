@@ -43,7 +43,7 @@ const (
 type Options struct {
 	Config    config.Config
 	Logger    *slog.Logger
-	Logs      *logbook.Book // the handler behind Logger; nil if an embedding program manages the log itself
+	Logs      *logbook.Handler // the handler behind Logger; nil if an embedding program manages the log itself
 	Version   string
 	URL       string         // URL at which clients reach the node, which is published to the cluster
 	Listeners []net.Listener // one for each of Config.ServerURLs; Start takes ownership of them, even if it fails
@@ -68,14 +68,14 @@ type Options struct {
 
 // Node is a running server with its listeners.
 type Node struct {
-	Server  *server.Server
-	http    *http.Server
-	served  chan error     // results of http.Server.Serve; buffered for all listeners, so that none blocks on exit
-	failed  chan error     // capacity 1
-	nodes   net.Listener   // the TCP port if it has no TLS; owned by an element of ports
-	joins   sync.WaitGroup // goroutines that accept TCP workers, and nodes that join with a token
-	ports   []*tlsport.Port
-	workers *tcpapi.Server
+	Server       *server.Server
+	http         *http.Server
+	served       chan error     // results of http.Server.Serve; buffered for all listeners, so that none blocks on exit
+	failed       chan error     // capacity 1
+	nodeListener net.Listener   // the TCP port if it has no TLS; owned by an element of ports
+	acceptors    sync.WaitGroup // goroutines that accept TCP workers, and nodes that join with a token
+	ports        []*tlsport.Port
+	workers      *tcpapi.Server
 	// stopJoin stops the attempts to join a cluster, and waits for them to end.
 	stopJoin func()
 	log      *slog.Logger
@@ -106,7 +106,7 @@ func Start(o Options) (*Node, error) {
 	if err := n.serveNodes(o); err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners), s.Close())
 	}
-	if err := n.guardExposure(o); err != nil {
+	if err := n.checkExposure(o); err != nil {
 		return nil, errors.Join(err, n.closePorts(), CloseAll(o.Listeners), s.Close())
 	}
 	n.http = &http.Server{
@@ -133,7 +133,7 @@ func (n *Node) serveNodes(o Options) error {
 		return nil
 	case o.Config.SharesTLSPort():
 		address, err := membership.TLSAddressOf(o.URL)
-		if u, bad := url.Parse(o.Config.PublicTCPURL); bad == nil && u.Host != "" {
+		if u, parseErr := url.Parse(o.Config.PublicTCPURL); parseErr == nil && u.Host != "" {
 			address = u.Host
 		}
 		if err == nil {
@@ -152,9 +152,9 @@ func (n *Node) serveNodes(o Options) error {
 		return n.openPort(l, o, n.Server.Subscriptions().WorkerCertificate).Close()
 	}
 	port := tlsport.WithoutTLS(l, o.Logger)
-	n.nodes, n.ports = l, append(n.ports, port)
+	n.nodeListener, n.ports = l, append(n.ports, port)
 	go n.acceptNodes(port.Listener(tlsport.Nodes))
-	n.joins.Go(func() { n.workers.Serve(port.Listener(tlsport.Workers)) })
+	n.acceptors.Go(func() { n.workers.Serve(port.Listener(tlsport.Workers)) })
 	return nil
 }
 

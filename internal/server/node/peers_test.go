@@ -25,13 +25,13 @@ type dialFunc func(ctx context.Context, address string) (net.Conn, error)
 func (f dialFunc) Dial(ctx context.Context, address string) (net.Conn, error) { return f(ctx, address) }
 
 // dialAs connects to n with the node protocol, using an arbitrary certificate and instance ID.
-func callAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service string) (*transport.Conn, error) {
+func dialAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service string) (*transport.Conn, error) {
 	t.Helper()
-	settings := n.TLS(pair)
-	settings.NextProtos = []string{security.NodeProtocol}
+	tlsConfig := n.TLS(pair)
+	tlsConfig.NextProtos = []string{security.NodeProtocol}
 	e := transport.New(transport.Options{
 		Network: dialFunc(func(ctx context.Context, address string) (net.Conn, error) {
-			return (&tls.Dialer{Config: settings}).DialContext(ctx, "tcp", address)
+			return (&tls.Dialer{Config: tlsConfig}).DialContext(ctx, "tcp", address)
 		}),
 		Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
 		Self: func() transport.Identity {
@@ -42,7 +42,7 @@ func callAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service s
 	return e.DialAddress(t.Context(), strings.TrimPrefix(n.URL, "https://"), service)
 }
 
-func TestPeers_OnlyMembersGetIn(t *testing.T) {
+func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(1)
 	a, b := nodes[0], nodes[1]
@@ -66,10 +66,10 @@ func TestPeers_OnlyMembersGetIn(t *testing.T) {
 		}
 		return &cert.Pair{Key: copied.Key, Leaf: leaf}
 	}
-	refused := func(m *mistake.Mistake, pair *cert.Pair, instance string) {
+	refused := func(m *mistake.Descriptor, pair *cert.Pair, instance string) {
 		t.Helper()
 		for _, service := range []string{"members", "join"} {
-			if _, err := callAs(t, a, pair, instance, service); err == nil || !strings.Contains(err.Error(), m.Code) {
+			if _, err := dialAs(t, a, pair, instance, service); err == nil || !strings.Contains(err.Error(), m.Code) {
 				t.Errorf("%s: got %v, want %s", service, err, m.Code)
 			}
 		}
@@ -82,7 +82,7 @@ func TestPeers_OnlyMembersGetIn(t *testing.T) {
 	refused(mistake.OtherCluster, foreign(cert.Node{ClusterID: "other", Instance: self.Instance}), self.Instance)
 	a.Want(copied, 403, "GET", "/databases", "") // a node certificate is not a user credential
 
-	conn, err := callAs(t, a, copied, self.Instance, "members")
+	conn, err := dialAs(t, a, copied, self.Instance, "members")
 	if err != nil {
 		t.Fatal(err)
 	}

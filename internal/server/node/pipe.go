@@ -10,15 +10,15 @@ import (
 // Pipe is an in-memory net.Listener without a network address. Connections to it are made with
 // Dial. It is safe for concurrent use.
 type Pipe struct {
-	conns  chan net.Conn // unbuffered, so that Dial returns only when the server has accepted the connection
-	closed chan struct{}
-	close  func()
+	conns     chan net.Conn // unbuffered, so that Dial returns only when the server has accepted the connection
+	closed    chan struct{}
+	closeOnce func()
 }
 
 // NewPipe returns a pipe that accepts connections until it is closed.
 func NewPipe() *Pipe {
 	p := &Pipe{conns: make(chan net.Conn), closed: make(chan struct{})}
-	p.close = sync.OnceFunc(func() { close(p.closed) })
+	p.closeOnce = sync.OnceFunc(func() { close(p.closed) })
 	return p
 }
 
@@ -34,7 +34,7 @@ func (p *Pipe) Accept() (net.Conn, error) {
 
 // Close stops accepting connections. Established connections stay open.
 func (p *Pipe) Close() error {
-	p.close()
+	p.closeOnce()
 	return nil
 }
 
@@ -48,10 +48,10 @@ func (pipeAddr) String() string  { return "in this process" }
 
 // Dial opens a connection to the pipe. After Close, it returns an error that wraps net.ErrClosed.
 func (p *Pipe) Dial(ctx context.Context) (net.Conn, error) {
-	ours, theirs := net.Pipe()
+	clientConn, serverConn := net.Pipe()
 	select {
-	case p.conns <- theirs:
-		return ours, nil
+	case p.conns <- serverConn:
+		return clientConn, nil
 	case <-p.closed:
 		return nil, &net.OpError{Op: "dial", Net: "pipe", Addr: pipeAddr{}, Err: net.ErrClosed}
 	case <-ctx.Done():

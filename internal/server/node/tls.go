@@ -36,8 +36,8 @@ func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientH
 	n.ports = append(n.ports, port)
 	if o.ListenNodes != nil {
 		go n.acceptNodes(security.NodeListener(port.Listener(security.NodeProtocol)))
-		n.joins.Go(func() { n.Server.Membership().ServeJoins(port.Listener(join.Protocol)) })
-		n.joins.Go(func() { n.workers.Serve(port.Listener(tlsport.Workers)) })
+		n.acceptors.Go(func() { n.Server.Membership().ServeJoins(port.Listener(join.Protocol)) })
+		n.acceptors.Go(func() { n.workers.Serve(port.Listener(tlsport.Workers)) })
 	}
 	return port.Listener(tlsport.HTTP)
 }
@@ -47,6 +47,6 @@ func (n *Node) closePorts() (err error) {
 		err = errors.Join(err, port.Close())
 	}
 	n.workers.Close()
-	n.joins.Wait()
+	n.acceptors.Wait()
 	return err
 }

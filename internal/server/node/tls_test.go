@@ -29,7 +29,7 @@ func wantText(t *testing.T, got, want string) {
 	}
 }
 
-func TestSecured_OnlyRegisteredCertificatesGetIn(t *testing.T) {
+func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
 	t.Parallel()
 	n, now := nodetest.Start(t, t.TempDir()), time.Now()
 	for _, name := range []string{"Hidden", "Shop"} {
@@ -39,11 +39,11 @@ func TestSecured_OnlyRegisteredCertificatesGetIn(t *testing.T) {
 	const stats = "/databases/Shop/stats"
 	n.Want(nil, 200, "GET", "/build/version", "")
 	wantText(t, n.Want(nil, 403, "GET", stats, ""), mistake.NoCredentials.Code)
-	wantText(t, n.Want(nodetest.Stranger(t, now), 403, "GET", stats, ""), mistake.Unregistered.Code)
-	wantText(t, n.Want(n.Register(nodetest.Stranger(t, now.Add(-2*time.Hour)), reads), 403, "GET", stats, ""), mistake.Expired.Code)
-	wantText(t, n.Want(n.Register(nodetest.Stranger(t, now.Add(time.Hour)), reads), 403, "GET", stats, ""), mistake.NotYetValid.Code)
+	wantText(t, n.Want(nodetest.ForeignCertificate(t, now), 403, "GET", stats, ""), mistake.Unregistered.Code)
+	wantText(t, n.Want(n.Register(nodetest.ForeignCertificate(t, now.Add(-2*time.Hour)), reads), 403, "GET", stats, ""), mistake.Expired.Code)
+	wantText(t, n.Want(n.Register(nodetest.ForeignCertificate(t, now.Add(time.Hour)), reads), 403, "GET", stats, ""), mistake.NotYetValid.Code)
 
-	reader := n.Register(nodetest.Stranger(t, now), reads)
+	reader := n.Register(nodetest.ForeignCertificate(t, now), reads)
 	wantText(t, n.Want(reader, 200, "GET", "/topology?name=Shop", ""), n.URL)
 	wantText(t, n.Want(reader, 200, "GET", "/databases?namesOnly=true", ""), `["Shop"]`)
 	wantText(t, n.Want(reader, 403, "PUT", "/databases/Shop/docs?id=a", "{}"), mistake.NotPermitted.Code)
@@ -72,7 +72,7 @@ func TestSecured_OnlyRegisteredCertificatesGetIn(t *testing.T) {
 	}
 }
 
-func TestSecured_BothEndsNameAFailedConnection(t *testing.T) {
+func TestSecured_BothSidesExplainConnectionFailure(t *testing.T) {
 	t.Parallel()
 	n := nodetest.Start(t, t.TempDir())
 	get := func(url, accept string, change func(*tls.Config)) string {
@@ -82,7 +82,7 @@ func TestSecured_BothEndsNameAFailedConnection(t *testing.T) {
 		req.Header.Set("Accept", accept)
 		resp, err := (&http.Transport{TLSClientConfig: c}).RoundTrip(req)
 		if err != nil {
-			return mistake.OfDial(url, err).Error()
+			return mistake.FromDialError(url, err).Error()
 		}
 		defer func() { _ = resp.Body.Close() }()
 		return resp.Status + resp.Header.Get("Location")
@@ -94,7 +94,7 @@ func TestSecured_BothEndsNameAFailedConnection(t *testing.T) {
 	wantText(t, get(n.URL, "", func(c *tls.Config) { c.ServerName = "other.invalid" }), mistake.WrongName.Code)
 	wantText(t, get(n.URL, "", func(c *tls.Config) { c.Time = func() time.Time { return time.Now().AddDate(1, 0, 0) } }), mistake.ServerExpired.Code)
 	wantText(t, get(n.URL, "", func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS11, tls.VersionTLS11 }), "protocol version")
-	for _, m := range []*mistake.Mistake{mistake.PlainOnTLS, mistake.ServerRejected, mistake.OldTLS} {
+	for _, m := range []*mistake.Descriptor{mistake.PlainOnTLS, mistake.ServerRejected, mistake.OldTLS} {
 		n.Log.Await(t, m.Code)
 	}
 	other := httptest.NewServer(nil)
@@ -126,6 +126,6 @@ func TestSecured_StaysSecuredAfterARestart(t *testing.T) {
 	refused("start it with --secure")
 	refused("choose another DataDir", "--Setup.Mode=Secured", "--RunInMemory=true")
 	if runtime.GOOS != "windows" && os.Chmod(dir+"/certificates/node.pem", 0o644) == nil {
-		refused(mistake.SharedFile.Code, "--Setup.Mode=Secured")
+		refused(mistake.FilePermissions.Code, "--Setup.Mode=Secured")
 	}
 }

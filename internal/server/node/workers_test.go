@@ -36,29 +36,29 @@ type tcpWorker struct {
 
 // dialWorker connects to the Url in info, a response of /info/tcp, and sends text. It uses TLS
 // unless tlsConfig is nil.
-func dialWorker(t *testing.T, info string, secured *tls.Config, text string) *tcpWorker {
+func dialWorker(t *testing.T, info string, tlsConfig *tls.Config, text string) *tcpWorker {
 	t.Helper()
-	var told struct{ URL, Certificate string }
-	if err := json.Unmarshal([]byte(info), &told); err != nil {
+	var tcpInfo struct{ URL, Certificate string }
+	if err := json.Unmarshal([]byte(info), &tcpInfo); err != nil {
 		t.Fatal(err)
 	}
-	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", strings.TrimPrefix(told.URL, "tcp://"))
+	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", strings.TrimPrefix(tcpInfo.URL, "tcp://"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
 	_ = conn.SetDeadline(time.Now().Add(time.Minute)) // so that a missing message does not hang the test
 	w := &tcpWorker{Conn: conn, t: t}
-	if secured != nil {
+	if tlsConfig != nil {
 		// the official Go client requires this version
-		secured.ServerName, secured.MaxVersion = "127.0.0.1", tls.VersionTLS12
-		secured.VerifyConnection = func(s tls.ConnectionState) error {
-			if base64.StdEncoding.EncodeToString(s.PeerCertificates[0].Raw) != told.Certificate {
+		tlsConfig.ServerName, tlsConfig.MaxVersion = "127.0.0.1", tls.VersionTLS12
+		tlsConfig.VerifyConnection = func(s tls.ConnectionState) error {
+			if base64.StdEncoding.EncodeToString(s.PeerCertificates[0].Raw) != tcpInfo.Certificate {
 				t.Error("the node presents a different certificate than it advertised")
 			}
 			return nil
 		}
-		w.Conn = tls.Client(conn, secured)
+		w.Conn = tls.Client(conn, tlsConfig)
 	}
 	w.in = json.NewDecoder(w)
 	_, _ = io.WriteString(w, text) // a failure shows up in want
@@ -76,7 +76,7 @@ func (w *tcpWorker) want(parts ...string) {
 	}
 }
 
-func TestSecured_WorkersFollowTheRulesOfHTTP(t *testing.T) {
+func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 	t.Parallel()
 	// this setting only opens http addresses
 	n := nodetest.Start(t, t.TempDir(), "--Security.UnsecuredAccessAllowed=Local")
@@ -86,7 +86,7 @@ func TestSecured_WorkersFollowTheRulesOfHTTP(t *testing.T) {
 	info := n.Want(n.Admin, http.StatusOK, "GET", ownerPath, "")
 	wantText(t, info, `"tcp://`+strings.TrimPrefix(n.URL, "https://"))
 	user := func(database string, a access.Level) *cert.Pair {
-		return n.Register(nodetest.Stranger(t, time.Now().Add(-time.Minute)), access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{database: a}})
+		return n.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{database: a}})
 	}
 	const opening = workerHeader + `{"SubscriptionName":"feed"}`
 	refused := func(secured *tls.Config, code string) {
@@ -105,12 +105,12 @@ func TestSecured_WorkersFollowTheRulesOfHTTP(t *testing.T) {
 	wantText(t, plain.Body.String(), "/subscriptions/stream")
 	wantText(t, n.Want(n.Admin, http.StatusOK, "GET", "/admin/audit", ""), `"Action":"TCP Subscription","Target":"database=Shop"`)
 	refused(n.TLS(nil), "worker-needs-certificate")
-	stranger := nodetest.Stranger(t, time.Now().Add(-time.Minute))
+	stranger := nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute))
 	for range 6 {
 		refused(n.TLS(stranger), "unregistered-certificate")
 	}
-	began := time.Now()
-	if refused(n.TLS(stranger), "unregistered-certificate"); time.Since(began) < 100*time.Millisecond {
+	start := time.Now()
+	if refused(n.TLS(stranger), "unregistered-certificate"); time.Since(start) < 100*time.Millisecond {
 		t.Error("repeated refusals are not slowed")
 	}
 	reader := user("Shop", access.Read)
@@ -129,7 +129,7 @@ func TestSecured_WorkersFollowTheRulesOfHTTP(t *testing.T) {
 
 // startPlain starts an unsecured in-memory node. It also returns a function that sends the node a
 // request with the given host name.
-func startPlain(t *testing.T, withPort bool, settings ...string) (n *node.Node, ask func(host, method, path, body string) string) {
+func startPlain(t *testing.T, withPort bool, settings ...string) (n *node.Node, send func(host, method, path, body string) string) {
 	t.Helper()
 	cfg, _, err := config.Parse(append(settings, "--RunInMemory=true", "--Security.AllowedHosts=*"), nil, nil)
 	if err != nil {
@@ -148,23 +148,23 @@ func startPlain(t *testing.T, withPort bool, settings ...string) (n *node.Node, 
 	if n, err = node.Start(o); err != nil {
 		t.Fatal(err)
 	}
-	ask = func(host, method, path, body string) string {
+	send = func(host, method, path, body string) string {
 		got := httptest.NewRecorder()
 		n.Handler().ServeHTTP(got, httptest.NewRequestWithContext(t.Context(), method, "http://"+host+path, strings.NewReader(body)))
 		return got.Body.String()
 	}
-	wantText(t, ask("localhost", "GET", ownerPath, ""), "DatabaseDoesNotExistException")
-	ask("localhost", "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
-	ask("localhost", "PUT", "/databases/Shop/subscriptions", `{"Name":"feed","Query":"from Users"}`)
-	return n, ask
+	wantText(t, send("localhost", "GET", ownerPath, ""), "DatabaseDoesNotExistException")
+	send("localhost", "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
+	send("localhost", "PUT", "/databases/Shop/subscriptions", `{"Name":"feed","Query":"from Users"}`)
+	return n, send
 }
 
-func TestUnsecured_ServesWorkersOnThePortOfNodes(t *testing.T) {
+func TestUnsecured_ServesWorkersOnNodePort(t *testing.T) {
 	t.Parallel()
-	n, ask := startPlain(t, true)
-	info := ask("localhost", "GET", ownerPath, "")
+	n, send := startPlain(t, true)
+	info := send("localhost", "GET", ownerPath, "")
 	wantText(t, info, `"Url":"tcp://127.0.0.1:`)
-	wantText(t, ask("db.test:80", "GET", ownerPath, ""), `"Url":"tcp://db.test:`)
+	wantText(t, send("db.test:80", "GET", ownerPath, ""), `"Url":"tcp://db.test:`)
 
 	const opening = workerHeader + `{"SubscriptionName":"feed"}`
 	fromBrowser := fmt.Sprintf("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s", len(opening), opening)
@@ -185,12 +185,12 @@ func TestUnsecured_ServesWorkersOnThePortOfNodes(t *testing.T) {
 	}
 }
 
-func TestUnsecured_TellsWorkersWhereToGo(t *testing.T) {
+func TestUnsecured_AdvertisesWorkerAddress(t *testing.T) {
 	t.Parallel()
 	f := func(want string, withPort bool, settings ...string) {
 		t.Helper()
-		n, ask := startPlain(t, withPort, settings...)
-		wantText(t, ask("db.test", "GET", ownerPath, ""), want)
+		n, send := startPlain(t, withPort, settings...)
+		wantText(t, send("db.test", "GET", ownerPath, ""), want)
 		if err := n.Stop(); err != nil {
 			t.Error(err)
 		}

@@ -17,11 +17,11 @@ type peer func(int) (int, bool)
 func (handle peer) Dial(context.Context, string, string) (*transport.Conn, error) {
 	client, server := net.Pipe()
 	go func() {
-		conn := transport.Over(server, time.Minute)
+		conn := transport.Wrap(server, time.Minute)
 		defer func() { _ = conn.Close() }()
 		noderpc.Serve(conn, handle)
 	}()
-	return transport.Over(client, time.Minute), nil
+	return transport.Wrap(client, time.Minute), nil
 }
 
 func TestCall_ReturnsResponseOrError(t *testing.T) {

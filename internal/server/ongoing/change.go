@@ -45,7 +45,7 @@ func (e unknownTaskError) Kind() fault.Kind { return fault.Invalid }
 
 func (e unknownTaskError) Unwrap() error { return e.error }
 
-func asUnknown(err error) error {
+func asUnknownTask(err error) error {
 	if _, ok := errors.AsType[*state.OngoingMissingError](err); ok {
 		return unknownTaskError{err}
 	}
@@ -66,14 +66,14 @@ func (s *Service) Find(ctx context.Context, database string, ref taskconfig.Ref)
 // Put creates or replaces an ongoing task of any kind. It does not connect to the task's
 // destination or source.
 func (s *Service) Put(ctx context.Context, database string, c Change) (taskconfig.Result, error) {
-	now := s.taskConfig.SyncedState(ctx)
-	d, err := now.Find(database)
+	st := s.taskConfig.SyncedState(ctx)
+	d, err := st.Find(database)
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
-	result, isRepeated := now.Repeats(c.RequestID)
-	if !isRepeated {
-		cmd, err := s.prepareOngoing(d, c)
+	result, isRetry := st.RequestResult(c.RequestID)
+	if !isRetry {
+		cmd, err := s.preparePut(d, c)
 		if err != nil {
 			return taskconfig.Result{}, err
 		}
@@ -83,35 +83,35 @@ func (s *Service) Put(ctx context.Context, database string, c Change) (taskconfi
 		}
 		result = state.Result{Index: proposed.Index, Outcomes: proposed.Outcomes}
 	}
-	done := taskconfig.NewResult(result.Index, result.Index, result.Outcomes)
+	taskResult := taskconfig.NewResult(result.Index, result.Index, result.Outcomes)
 	if kind, _ := state.FindOngoingKind(c.Kind); !kind.IsEtl {
 		if d, ok := s.cluster.State().Database(database); ok {
-			t, _ := d.OngoingByName(done.Name)
-			done.ID = cmp.Or(t.ID, c.ID, done.ID)
+			t, _ := d.OngoingByName(taskResult.Name)
+			taskResult.ID = cmp.Or(t.ID, c.ID, taskResult.ID)
 		}
 	}
-	return done, nil
+	return taskResult, nil
 }
 
 // Check returns the error that Put would return, as far as this node can know it. It changes
 // nothing.
 func (s *Service) Check(d *state.Database, c Change) error {
-	_, err := s.prepareOngoing(d, c)
+	_, err := s.preparePut(d, c)
 	return err
 }
 
 // preparePut validates c and returns the command that stores the task. It checks as much as it can,
 // because proposing the command may raise the cluster version of a single node, which an invalid
 // request must not do.
-func (s *Service) prepareOngoing(d *state.Database, c Change) (cmd state.PutOngoingTask, err error) {
+func (s *Service) preparePut(d *state.Database, c Change) (cmd state.PutOngoingTask, err error) {
 	kind, _ := state.FindOngoingKind(c.Kind)
-	old, err := c.replaced(d, kind)
+	old, err := c.findReplaced(d, kind)
 	if err != nil {
 		return cmd, err
 	}
 	t := state.OngoingTask{
 		Key: old.Key, ID: old.ID, Etag: cmp.Or(c.Etag, old.Etag), Kind: c.Kind,
-		Name: cmp.Or(c.Name, old.Name, c.freeName(d, kind)), Definition: c.Definition,
+		Name: cmp.Or(c.Name, old.Name, c.defaultName(d, kind)), Definition: c.Definition,
 	}
 	if kind.Connection != "" {
 		t.ConnectionString = state.ConnectionName{Type: kind.Connection, Name: c.ConnectionString}
@@ -122,12 +122,12 @@ func (s *Service) prepareOngoing(d *state.Database, c Change) (cmd state.PutOngo
 	if _, ok := d.ConnectionString(t.ConnectionString); !ok && kind.Connection != "" {
 		return cmd, d.MissingConnection(t.ConnectionString)
 	}
-	oldSecrets, unread := s.secretsOf(d, old)
+	oldSecrets, secretsErr := s.taskSecrets(d, old)
 	if c.Secrets, err = withStoredSecrets(c.Secrets, oldSecrets); err != nil {
-		return cmd, cmp.Or(unread, err)
+		return cmd, cmp.Or(secretsErr, err)
 	}
 	if check := kindOf(c.Kind).Check; check != nil {
-		if err := check(s.ongoingOf(d, t), old, &c); err != nil {
+		if err := check(s.bindTask(d, t), old, &c); err != nil {
 			return cmd, err
 		}
 	}
@@ -141,7 +141,7 @@ func (s *Service) prepareOngoing(d *state.Database, c Change) (cmd state.PutOngo
 }
 
 // findReplaced returns the task that c replaces, or the zero task if c creates a new one.
-func (c *Change) replaced(d *state.Database, kind state.OngoingKind) (old state.OngoingTask, err error) {
+func (c *Change) findReplaced(d *state.Database, kind state.OngoingKind) (old state.OngoingTask, err error) {
 	switch {
 	case c.ID != 0:
 		if old, err = (taskconfig.Ref{Kind: c.Kind, ID: c.ID}).FindOngoing(d); err != nil &&
@@ -154,7 +154,7 @@ func (c *Change) replaced(d *state.Database, kind state.OngoingKind) (old state.
 	if old.ServerWide {
 		return old, &state.OngoingConflictError{Name: old.Name, Why: state.IsServerWide}
 	}
-	return old, asUnknown(err)
+	return old, asUnknownTask(err)
 }
 
 func (c *Change) assignment() state.Assignment {
@@ -163,7 +163,7 @@ func (c *Change) assignment() state.Assignment {
 
 // defaultName returns an unused name for a task that was put without one. It returns the empty
 // string for a hub, because sinks identify a hub by its name.
-func (c *Change) freeName(d *state.Database, kind state.OngoingKind) string {
+func (c *Change) defaultName(d *state.Database, kind state.OngoingKind) string {
 	var name string
 	switch {
 	case kind.IsEtl:
@@ -186,20 +186,20 @@ func (c *Change) freeName(d *state.Database, kind state.OngoingKind) string {
 // withStoredSecrets returns sent with each mask replaced by the stored secret. A mask without a
 // stored secret is an error.
 func withStoredSecrets(sent, stored map[string]string) (map[string]string, error) {
-	whole := map[string]string{}
+	secrets := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(sent)) {
-		if whole[name] = sent[name]; sent[name] != hidden.Mask {
+		if secrets[name] = sent[name]; sent[name] != hidden.Mask {
 			continue
 		}
-		if whole[name] = stored[name]; stored[name] == "" {
+		if secrets[name] = stored[name]; stored[name] == "" {
 			return nil, &state.InvalidCommandError{Field: name, Why: fmt.Sprintf("is %s, which only stands for a stored secret: send the secret itself", hidden.Mask)}
 		}
 	}
-	return whole, nil
+	return secrets, nil
 }
 
 // taskSecrets returns the decrypted secrets of a task of d, by property name.
-func (s *Service) secretsOf(d *state.Database, t state.OngoingTask) (map[string]string, error) {
+func (s *Service) taskSecrets(d *state.Database, t state.OngoingTask) (map[string]string, error) {
 	secrets, err := s.taskConfig.OpenSecrets(d, t.Secrets)
 	if err != nil {
 		return nil, fmt.Errorf("the credentials of task %q cannot be read: %w", t.Name, err)
@@ -211,7 +211,7 @@ func (s *Service) secretsOf(d *state.Database, t state.OngoingTask) (map[string]
 func (s *Service) SetDisabled(ctx context.Context, requestID, database string, ref taskconfig.Ref, disable bool) (taskconfig.Result, error) {
 	d, t, err := s.Find(ctx, database, ref)
 	if err != nil {
-		return taskconfig.Result{}, asUnknown(err)
+		return taskconfig.Result{}, asUnknownTask(err)
 	}
 	result, err := s.node.Propose(ctx, requestID, state.ChangeTask{Name: d.Name, DatabaseID: d.ID, Task: t.Task(), Paused: &disable})
 	return taskconfig.Result{ID: t.ID, Index: result.Index, Name: t.Name}, err
@@ -221,11 +221,11 @@ func (s *Service) SetDisabled(ctx context.Context, requestID, database string, r
 // its dead letters are removed a little later.
 func (s *Service) Delete(ctx context.Context, requestID, database string, ref taskconfig.Ref) (taskconfig.Result, error) {
 	d, t, err := s.Find(ctx, database, ref)
-	if before, ok := s.cluster.State().Repeats(requestID); ok {
+	if before, ok := s.cluster.State().RequestResult(requestID); ok {
 		return taskconfig.NewResult(ref.ID, before.Index, before.Outcomes), nil
 	}
 	if err != nil {
-		return taskconfig.Result{}, asUnknown(err)
+		return taskconfig.Result{}, asUnknownTask(err)
 	}
 	result, err := s.node.Propose(ctx, requestID, state.DeleteOngoingTask{Name: d.Name, DatabaseID: d.ID, Key: t.Key})
 	return taskconfig.NewResult(t.ID, result.Index, result.Outcomes), err

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-func nameOfConnection(c connection.String) state.ConnectionName {
+func connectionName(c connection.String) state.ConnectionName {
 	return state.ConnectionName{Type: string(c.Type), Name: c.Name}
 }
 
@@ -20,7 +20,7 @@ func (s *Service) PutConnectionString(ctx context.Context, requestID, database s
 	if err != nil {
 		return cluster.Result{}, err
 	}
-	old, _ := d.ConnectionString(nameOfConnection(c))
+	old, _ := d.ConnectionString(connectionName(c))
 	stored, err := s.prepareConnection(d, old, c, byOperator)
 	if err != nil {
 		return cluster.Result{}, err
@@ -34,16 +34,16 @@ func (s *Service) PutConnectionString(ctx context.Context, requestID, database s
 func (s *Service) prepareConnection(
 	d *state.Database, old state.ConnectionString, c connection.String, byOperator bool,
 ) (stored state.ConnectionString, err error) {
-	stored.ConnectionName = nameOfConnection(c)
+	stored.ConnectionName = connectionName(c)
 	if c.HasMasks() || !byOperator {
 		stored.Etag = old.Etag
 	}
 	if c, stored.ByOperator, err = s.completeConnection(d, old, c, byOperator); err != nil {
 		return stored, err
 	}
-	shown, secrets := c.Split()
+	redacted, secrets := c.Split()
 	oldSecrets, _ := s.connectionSecrets(d, old) // old secrets that cannot be decrypted are not kept
-	stored.Definition = shown.JSON()
+	stored.Definition = redacted.JSON()
 	stored.Secrets, err = s.taskConfig.SealSecrets(d, secrets, oldSecrets, old.Secrets)
 	return stored, cmp.Or(err, stored.Check())
 }
@@ -61,31 +61,31 @@ func (s *Service) completeConnection(
 	if err := c.Validate(); err != nil {
 		return c, false, err
 	}
-	was := RedactedConnection(d, old)
-	secrets, unread := s.connectionSecrets(d, old)
-	if c, err = c.WithSecretsOf(was, secrets); err != nil {
-		return c, false, cmp.Or(unread, err)
+	prev := RedactedConnection(d, old)
+	secrets, secretsErr := s.connectionSecrets(d, old)
+	if c, err = c.WithSecretsOf(prev, secrets); err != nil {
+		return c, false, cmp.Or(secretsErr, err)
 	}
-	was, _ = was.Join(secrets) // if secrets are missing, prev does not compare equal to c
-	approved = byOperator || old.ByOperator && c.IsSame(was)
-	return c, approved, cmp.Or(c.Validate(), s.checkConnection(c, approved), s.taskConfig.CheckTargets(c.Settings))
+	prev, _ = prev.Join(secrets) // if secrets are missing, prev does not compare equal to c
+	approved = byOperator || old.ByOperator && c.EqualIgnoringSecrets(prev)
+	return c, approved, cmp.Or(c.Validate(), s.checkPrivileges(c, approved), s.taskConfig.CheckTargets(c.Settings))
 }
 
 // checkPrivileges prevents the administrator of a database from using the node's files, programs,
 // secrets and certificate beyond what an operator has approved.
-func (s *Service) checkConnection(c connection.String, approved bool) error {
+func (s *Service) checkPrivileges(c connection.String, approved bool) error {
 	return s.taskConfig.CheckPrivileges(c.Privileges(), c.Settings, approved)
 }
 
 // DeleteConnectionString deletes a connection string that no task uses.
 func (s *Service) DeleteConnectionString(ctx context.Context, requestID, database string, name state.ConnectionName) (cluster.Result, error) {
-	now := s.taskConfig.SyncedState(ctx)
-	d, err := now.Find(database)
+	st := s.taskConfig.SyncedState(ctx)
+	d, err := st.Find(database)
 	if err != nil {
 		return cluster.Result{}, err
 	}
 	// an invalid request must not raise the cluster version of a single node
-	if missing := d.MissingConnection(name); now.ClusterVersion() < state.OngoingVersion && !missing.IsKept {
+	if missing := d.MissingConnection(name); st.ClusterVersion() < state.OngoingVersion && !missing.IsKept {
 		return cluster.Result{}, missing
 	}
 	return s.node.Propose(ctx, requestID, state.DeleteConnectionString{Name: d.Name, DatabaseID: d.ID, String: name})

@@ -29,7 +29,7 @@ func (s *Service) Connection(d *state.Database, name state.ConnectionName) (conn
 		return connection.String{}, err
 	}
 	// this node's settings may differ from those of the node that accepted the connection string
-	if err := s.checkConnection(c, stored.ByOperator || s.security == nil); err != nil {
+	if err := s.checkPrivileges(c, stored.ByOperator || s.security == nil); err != nil {
 		return connection.String{}, fmt.Errorf("an operator has to save the connection string %q: %w", c.Name, err)
 	}
 	return c, nil
@@ -48,11 +48,11 @@ func (s *Service) connectionSecrets(d *state.Database, stored state.ConnectionSt
 
 // checkCredentials returns an error if a task lacks its connection string, or a sink its
 // certificate. That happens to tasks that come from a backup or an export.
-func lacksConnection(d *state.Database, t state.OngoingTask) error {
+func checkCredentials(d *state.Database, t state.OngoingTask) error {
 	if _, ok := d.ConnectionString(t.ConnectionString); !ok {
 		return d.MissingConnection(t.ConnectionString)
 	}
-	if len(t.Secrets) == 0 && t.Kind == state.SinkKind && membersOf(t.Definition)["CertificateWithPrivateKey"] != nil {
+	if len(t.Secrets) == 0 && t.Kind == state.SinkKind && propertiesOf(t.Definition)["CertificateWithPrivateKey"] != nil {
 		return &state.OngoingConflictError{Name: t.Name, Why: "lacks its certificate, because backups and exports do not contain secrets: put the task again with it"}
 	}
 	return nil
@@ -60,14 +60,14 @@ func lacksConnection(d *state.Database, t state.OngoingTask) error {
 
 // loadNode returns the resources of this node that c may use. c is a stored connection string, as
 // Connection returns it.
-func (s *Service) nodeFor(d *state.Database, c connection.String) connection.Node {
-	stored, _ := d.ConnectionString(nameOfConnection(c))
-	return s.nodeWith(d, c, stored.ByOperator)
+func (s *Service) loadNode(d *state.Database, c connection.String) connection.Node {
+	stored, _ := d.ConnectionString(connectionName(c))
+	return s.newLoadNode(d, c, stored.ByOperator)
 }
 
 // newLoadNode is like loadNode for a connection string that need not be stored. The node's
 // certificate is included only if an operator has approved c.
-func (s *Service) nodeWith(d *state.Database, c connection.String, approved bool) connection.Node {
+func (s *Service) newLoadNode(d *state.Database, c connection.String, approved bool) connection.Node {
 	node := connection.Node{Policy: s.config.Outgoing, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name)}
 	if s.security != nil {
 		if node.RootCAs = s.security.RootCAs(); approved && c.UsesNodeCertificate() {
@@ -75,7 +75,7 @@ func (s *Service) nodeWith(d *state.Database, c connection.String, approved bool
 		}
 	}
 	if c.Type == connection.Raven {
-		node.Policy.Nodes = s.nodesOnLoopback()
+		node.Policy.Nodes = s.loopbackNodes()
 	}
 	return node
 }
@@ -83,14 +83,14 @@ func (s *Service) nodeWith(d *state.Database, c connection.String, approved bool
 // loopbackNodes returns the loopback addresses of the cluster's nodes, so that tasks can reach the
 // other databases of a cluster that runs on one machine. This gives a task no more access than its
 // author has, because a cluster authenticates either all callers or none.
-func (s *Service) nodesOnLoopback() (list []netip.AddrPort) {
+func (s *Service) loopbackNodes() (list []netip.AddrPort) {
 	for _, n := range s.cluster.State().Nodes {
 		u, err := url.Parse(n.URL)
 		if err != nil || s.security != nil && u.Scheme != "https" {
 			continue
 		}
-		if at, err := netip.ParseAddrPort(strings.Replace(u.Host, "localhost:", "127.0.0.1:", 1)); err == nil && at.Addr().IsLoopback() {
-			list = append(list, at)
+		if addr, err := netip.ParseAddrPort(strings.Replace(u.Host, "localhost:", "127.0.0.1:", 1)); err == nil && addr.Addr().IsLoopback() {
+			list = append(list, addr)
 		}
 	}
 	return list
@@ -125,14 +125,14 @@ func (s *Service) TestConnection(ctx context.Context, database string, test Conn
 	var node connection.Node
 	if test.Sent == nil {
 		c, err = s.Connection(d, test.Stored)
-		node = s.nodeFor(d, c)
+		node = s.loadNode(d, c)
 	} else {
 		sent := *test.Sent
 		sent.Name = cmp.Or(sent.Name, "(test)")
-		old, _ := d.ConnectionString(nameOfConnection(sent))
+		old, _ := d.ConnectionString(connectionName(sent))
 		var approved bool
 		c, approved, err = s.completeConnection(d, old, sent, test.ByOperator)
-		node = s.nodeWith(d, c, approved)
+		node = s.newLoadNode(d, c, approved)
 	}
 	if err != nil {
 		return load.Report{}, err
@@ -151,17 +151,17 @@ func (s *Service) TestConnection(ctx context.Context, database string, test Conn
 }
 
 func (s *Service) tryConnection(ctx context.Context, d *state.Database, c connection.String, node connection.Node, kind string) (load.Report, error) {
-	if own := kindOf(kind).Test; own != nil {
-		return own(ctx, s, d, c, node), nil
+	if test := kindOf(kind).Test; test != nil {
+		return test(ctx, s, d, c, node), nil
 	}
 	driver, err := s.driverFor(c)
 	if err != nil {
 		return load.Report{}, err
 	}
-	to, err := driver(load.Options{Connection: c, Task: "connection-test", Source: "/databases/" + d.Name, Node: node})
+	dest, err := driver(load.Options{Connection: c, Task: "connection-test", Source: "/databases/" + d.Name, Node: node})
 	if err != nil {
 		return load.Report{}, err
 	}
-	defer to.Close()
-	return to.Check(ctx), nil
+	defer dest.Close()
+	return dest.Check(ctx), nil
 }

@@ -19,12 +19,12 @@ import (
 )
 
 // etlKind returns the hooks that all five kinds of ETL share.
-func etlKind() ongoingKind {
-	return ongoingKind{Check: checkETL, Run: runETL, Lag: lagOfETL, Position: positionOfETL, Seek: seekETL, Details: detailsOfETL, Members: membersOfETL}
+func etlKind() kindHooks {
+	return kindHooks{Check: checkETL, Run: runETL, Lag: etlLag, Position: etlPosition, Seek: seekETL, Details: etlDetails, AddProperties: addETLProperties}
 }
 
 // newETLRunner returns the runner for the ETL tasks of an open replica.
-func (s *Service) newETL(rep *replica.Replica) *etl.Runner {
+func (s *Service) newETLRunner(rep *replica.Replica) *etl.Runner {
 	c := s.config.ETL
 	return etl.New(etl.Options{
 		DB: rep.DB, DatabaseID: rep.Record.ID, Replicas: rep.Links, Scripts: s.scripts, Budget: s.etlBudget, Now: s.now, Logger: s.log,
@@ -32,7 +32,7 @@ func (s *Service) newETL(rep *replica.Replica) *etl.Runner {
 			DocumentsMax: c.DocumentsMax, FileDocumentsMax: c.FileDocumentsMax, BatchBytesMax: c.BatchBytesMax, TransformTimeMax: c.TransformTimeMax, BackoffMax: c.BackoffMax,
 			FailedThreshold: c.FailedThreshold,
 		},
-		Note: func(e etl.Event) {
+		OnEvent: func(e etl.Event) {
 			severity := eventlog.Warning
 			if e.Recovered {
 				severity = eventlog.Good
@@ -56,7 +56,7 @@ func (o boundTask) etlTask() (task etl.Task, err error) {
 	if d.CommandTimeout == nil && d.EtlType == connection.SQL && c.CommandTimeoutSeconds > 0 {
 		d.CommandTimeout = &c.CommandTimeoutSeconds
 	}
-	if task.Connection, task.Node, err = o.connect(); err != nil {
+	if task.Connection, task.Node, err = o.resolveConnection(); err != nil {
 		return task, err
 	}
 	task.Driver, err = o.s.driverFor(task.Connection)
@@ -79,7 +79,7 @@ func checkETL(o boundTask, _ state.OngoingTask, change *Change) error {
 	err = etl.Validate(o.s.scripts, o.d.Name, task)
 	// a ParseError would become a server error, as clients expect for patches
 	if _, ok := errors.AsType[*script.ParseError](err); ok {
-		return &definition.Error{Why: err.Error()}
+		return &definition.Error{Reason: err.Error()}
 	}
 	return err
 }
@@ -93,28 +93,28 @@ func (o boundTask) withBroker(d definition.Definition) ([]byte, error) {
 	case !ok || d.EtlType != connection.Queue || d.BrokerType == broker:
 		return o.def.Definition, nil
 	case d.BrokerType != "" && d.BrokerType != "None":
-		return nil, &definition.Error{Member: "BrokerType", Why: "the connection string is for " + string(broker)}
+		return nil, &definition.Error{Member: "BrokerType", Reason: "the connection string is for " + string(broker)}
 	}
-	m := membersOf(o.def.Definition)
+	m := propertiesOf(o.def.Definition)
 	m.set("BrokerType", broker)
 	return state.MustMarshal(m), nil
 }
 
-func runETL(ctx context.Context, o boundTask, hold *job.Task) error {
+func runETL(ctx context.Context, o boundTask, handle *job.Task) error {
 	task, err := o.etlTask()
 	if err != nil {
 		return err
 	}
-	return o.replica.etl.Run(ctx, task, hold)
+	return o.replica.etl.Run(ctx, task, handle)
 }
 
 func seekETL(o boundTask, position, from string) (string, error) {
-	return o.restartETL(position, "", from)
+	return o.resetPosition(position, "", from)
 }
 
 // resetPosition returns position with one transform reset to the point from. The empty transform
 // name means all transforms.
-func (o boundTask) restartETL(position, transform, from string) (string, error) {
+func (o boundTask) resetPosition(position, transform, from string) (string, error) {
 	d, err := etl.DefinitionOf(o.def)
 	if err != nil {
 		return "", err
@@ -123,14 +123,14 @@ func (o boundTask) restartETL(position, transform, from string) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	progress, err := etl.ReadProgress(position).Restarted(o.replica.DB, transforms, job.FeedPoint(from))
+	progress, err := etl.ReadProgress(position).Reset(o.replica.DB, transforms, job.FeedPoint(from))
 	return progress.String(), err
 }
 
 // FeedTasks returns the transforms of all ETL tasks of d at their saved positions, for the
 // replica's feed.Follower. It also drops the state of deleted ETL tasks.
 func (rep *Replica) FeedTasks(d *state.Database) (list []feed.Task) {
-	rep.etl.Forget(func(key uint64) bool {
+	rep.etl.Prune(func(key uint64) bool {
 		_, ok := d.OngoingByKey(key)
 		return ok
 	})
@@ -153,7 +153,7 @@ func (s *Service) PutETL(ctx context.Context, requestID, database string, id uin
 	c.ID, c.RequestID = id, requestID
 	if old, err := (taskconfig.Ref{ID: id}).FindOngoing(d); id != 0 && err == nil &&
 		(!bytes.Equal(old.Definition, c.Definition) || old.ConnectionString.Name != c.ConnectionString) {
-		if o := s.ongoingOf(d, old); o.replica != nil && etl.ReadProgress(o.replica.Jobs.SavedPosition(d, old.Task())).HasPaused() {
+		if o := s.bindTask(d, old); o.replica != nil && etl.ReadProgress(o.replica.Jobs.SavedPosition(d, old.Task())).HasPaused() {
 			c.Disabled = false
 		}
 	}
@@ -177,12 +177,12 @@ func (s *Service) parseETL(ctx context.Context, database string, text []byte) (*
 // Errors: those of FindETL and Node.Propose, *definition.TransformMissingError and
 // *feed.StartError.
 func (s *Service) ResetETL(ctx context.Context, requestID, database, name, transform, from string) (cluster.Result, error) {
-	o, err := s.openETL(ctx, database, name)
+	o, err := s.bindETL(ctx, database, name)
 	if err != nil {
 		return cluster.Result{}, err
 	}
 	status := o.replica.Jobs.Status(s.cluster.State(), o.d, o.def.Task())
-	position, err := o.restartETL(status.Progress.Position, transform, from)
+	position, err := o.resetPosition(status.Progress.Position, transform, from)
 	if err != nil {
 		return cluster.Result{}, err
 	}
@@ -196,13 +196,13 @@ func (s *Service) ResetETL(ctx context.Context, requestID, database, name, trans
 // FindETL returns the ETL task with this name. Errors: those of replica.Source.Await, and
 // *state.OngoingMissingError.
 func (s *Service) FindETL(ctx context.Context, database, name string) (state.OngoingTask, error) {
-	o, err := s.openETL(ctx, database, name)
+	o, err := s.bindETL(ctx, database, name)
 	return o.def, err
 }
 
 // bindETL is like bindDatabase, and sets def to the ETL task with this name.
-func (s *Service) openETL(ctx context.Context, database, name string) (o boundTask, err error) {
-	if o, err = s.openOngoing(ctx, database); err != nil {
+func (s *Service) bindETL(ctx context.Context, database, name string) (o boundTask, err error) {
+	if o, err = s.bindDatabase(ctx, database); err != nil {
 		return o, err
 	}
 	var ok bool
@@ -214,7 +214,7 @@ func (s *Service) openETL(ctx context.Context, database, name string) (o boundTa
 
 // bindDatabase waits until a database is open on this node, and returns a boundTask for it whose
 // def is not set.
-func (s *Service) openOngoing(ctx context.Context, database string) (boundTask, error) {
+func (s *Service) bindDatabase(ctx context.Context, database string) (boundTask, error) {
 	d, err := s.taskConfig.Record(ctx, database)
 	if err != nil {
 		return boundTask{}, err
@@ -226,7 +226,7 @@ func (s *Service) openOngoing(ctx context.Context, database string) (boundTask, 
 // ETLTask returns a task and its runner for a dry run or a check. The task is the one defined in
 // text, which need not be stored, or the one with this name if text is empty.
 func (s *Service) ETLTask(ctx context.Context, database, name string, text []byte) (*etl.Runner, etl.Task, error) {
-	o, err := s.openETL(ctx, database, name)
+	o, err := s.bindETL(ctx, database, name)
 	if _, missing := errors.AsType[*state.OngoingMissingError](err); len(text) > 0 && (err == nil || missing) {
 		o, err = o.withDraft(ctx, text)
 	}
@@ -245,7 +245,7 @@ func (o boundTask) withDraft(ctx context.Context, text []byte) (boundTask, error
 	}
 	old, _ := taskconfig.Ref{Kind: c.Kind, ID: c.ID, Name: c.Name}.FindOngoing(d)
 	c.ID = old.ID
-	cmd, err := o.s.prepareOngoing(d, c)
+	cmd, err := o.s.preparePut(d, c)
 	o.d, o.def = d, cmd.Task
 	return o, err
 }

@@ -15,7 +15,7 @@ import (
 type ETLStatus struct {
 	state.OngoingTask
 	Owner      string
-	Sum        etl.Status
+	Aggregate  etl.Status
 	Transforms []etl.Status
 }
 
@@ -25,11 +25,11 @@ func (s *Service) ETLStatuses(ctx context.Context, database, name string) (list 
 	var o boundTask
 	var tasks []state.OngoingTask
 	if name == "" {
-		if o, err = s.openOngoing(ctx, database); err == nil {
+		if o, err = s.bindDatabase(ctx, database); err == nil {
 			tasks = o.d.Ongoing
 		}
 	} else {
-		o, err = s.openETL(ctx, database, name)
+		o, err = s.bindETL(ctx, database, name)
 		tasks = append(tasks, o.def)
 	}
 	if err != nil {
@@ -44,7 +44,7 @@ func (s *Service) ETLStatuses(ctx context.Context, database, name string) (list 
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, ETLStatus{OngoingTask: o.def, Owner: status.Owner.Tag, Sum: etl.Sum(transforms), Transforms: transforms})
+		list = append(list, ETLStatus{OngoingTask: o.def, Owner: status.Owner.Tag, Aggregate: etl.Aggregate(transforms), Transforms: transforms})
 	}
 	return list, nil
 }
@@ -59,13 +59,13 @@ func (o boundTask) etlStatus(status job.TaskStatus) ([]etl.Status, error) {
 	} else {
 		list, err = etl.SavedStatus(o.def, status.Progress.Position, status.Task.Paused, o.s.now())
 	}
-	whole := detailsOf(status)
-	isOwn := slices.ContainsFunc(list, func(s etl.Status) bool { return s.State == etl.Retrying }) && status.State != job.Stopped
-	missing := lacksConnection(o.d, o.def)
+	overall := baseDetails(status)
+	isTransformError := slices.ContainsFunc(list, func(s etl.Status) bool { return s.State == etl.Retrying }) && status.State != job.Stopped
+	missing := checkCredentials(o.d, o.def)
 	for i := range list {
 		s := &list[i]
-		if whole.Status == Retrying && !isOwn && s.State != etl.Paused {
-			s.State, s.Reason = etl.Retrying, whole.Reason
+		if overall.Status == Retrying && !isTransformError && s.State != etl.Paused {
+			s.State, s.Reason = etl.Retrying, overall.Reason
 		}
 		if missing != nil {
 			s.Reason = missing.Error()
@@ -77,27 +77,27 @@ func (o boundTask) etlStatus(status job.TaskStatus) ([]etl.Status, error) {
 	return list, err
 }
 
-func detailsOfETL(o boundTask, status job.TaskStatus, details *Details) {
+func etlDetails(o boundTask, status job.TaskStatus, details *Details) {
 	transforms, err := o.etlStatus(status)
 	if err != nil {
 		details.Reason = cmp.Or(details.Reason, err.Error())
 		return
 	}
-	sum := etl.Sum(transforms)
+	sum := etl.Aggregate(transforms)
 	details.Status, details.Reason, details.NextTry, details.Guarantee, details.Note = string(sum.State), sum.Reason, sum.NextTry, sum.Guarantee, sum.Note
 	if o.replica != nil {
 		details.DeadLetters, details.HeldTombstones = new(int64(sum.DeadLetters)), &sum.HeldTombstones
 	}
 }
 
-func lagOfETL(o boundTask, position string) (job.Lag, error) {
+func etlLag(o boundTask, position string) (job.Lag, error) {
 	lag, err := o.replica.etl.Lag(o.def, position)
 	return job.Lag{Items: lag.Documents, More: lag.AtLeast, Since: lag.Oldest}, err
 }
 
 // etlPosition returns the change vector of a task with one transform. It returns the empty string
 // for several transforms, because no single vector describes their positions.
-func positionOfETL(_ boundTask, position string) string {
+func etlPosition(_ boundTask, position string) string {
 	if progress := etl.ReadProgress(position); len(progress) == 1 {
 		return feed.ChangeVector(progress[0].Position)
 	}
@@ -106,9 +106,9 @@ func positionOfETL(_ boundTask, position string) string {
 
 // addETLProperties adds the first URL of a Raven destination, which is the URL that the task tries
 // first.
-func membersOfETL(o boundTask, _ job.TaskStatus, members map[string]any) {
+func addETLProperties(o boundTask, _ job.TaskStatus, properties map[string]any) {
 	stored, _ := o.d.ConnectionString(o.def.ConnectionString)
 	if to := RedactedConnection(o.d, stored); o.def.Kind == state.RavenEtlKind && len(to.URLs) > 0 {
-		members["DestinationUrl"] = to.URLs[0]
+		properties["DestinationUrl"] = to.URLs[0]
 	}
 }

@@ -24,11 +24,11 @@ import (
 
 // InboundPeer is another cluster that has connected to replicate with a database.
 type InboundPeer struct {
-	Database   string
-	DatabaseID string          // the database ID that the peer expects; empty matches any
-	Hub        string          // empty for an external replication, in which the peer only sends
-	Mode       definition.Mode // the mode that a sink requests
-	Here       bool            // set if the peer cannot reach the hub's preferred node
+	Database        string
+	DatabaseID      string          // the database ID that the peer expects; empty matches any
+	Hub             string          // empty for an external replication, in which the peer only sends
+	Mode            definition.Mode // the mode that a sink requests
+	IgnorePreferred bool            // set if the peer cannot reach the hub's preferred node
 
 	Address string
 	TLS     bool
@@ -40,18 +40,18 @@ type InboundPeer struct {
 
 // Admission holds the response to an InboundPeer and the terms on which it may replicate.
 type Admission struct {
-	Answer dial.Answer   // if Why is set, this node does not serve the peer
-	Caller access.Caller // for the audit log; has no grant if the peer uses a sink's certificate
+	Response dial.Response // if Why is set, this node does not serve the peer
+	Caller   access.Caller // for the audit log; has no grant if the peer uses a sink's certificate
 
-	service   *Service
-	replica   *Replica
-	applicant InboundPeer
-	terms     terms
+	service *Service
+	replica *Replica
+	peer    InboundPeer
+	terms   sessionTerms
 }
 
 // sessionTerms holds everything that determines how an inbound peer is served. A session ends when
 // its terms change.
-type terms struct {
+type sessionTerms struct {
 	record *state.Database
 	caller access.Caller
 	task   state.OngoingTask // the hub's task; zero for an external replication
@@ -61,7 +61,7 @@ type terms struct {
 	mode   definition.Mode
 }
 
-func (t terms) equal(other terms) bool {
+func (t sessionTerms) equal(other sessionTerms) bool {
 	return t.record.ID == other.record.ID && t.task.Etag == other.task.Etag && t.mentor == other.mentor && t.mode == other.mode &&
 		t.caller.Name == other.caller.Name &&
 		slices.Equal(t.rights.HubToSink, other.rights.HubToSink) && slices.Equal(t.rights.SinkToHub, other.rights.SinkToHub)
@@ -69,20 +69,20 @@ func (t terms) equal(other terms) bool {
 
 // Admit decides whether a peer may replicate with a database. A peer without permission learns
 // nothing, not even whether the database exists.
-func (s *Service) Admit(ctx context.Context, a InboundPeer) (*Admission, error) {
-	now := s.cluster.State()
-	t, err := s.termsFor(now, a)
+func (s *Service) Admit(ctx context.Context, peer InboundPeer) (*Admission, error) {
+	st := s.cluster.State()
+	t, err := s.termsFor(st, peer)
 	if err != nil {
 		return nil, err
 	}
-	admission := &Admission{Answer: s.answerFor(now, t, a.Here), Caller: t.caller, service: s, applicant: a, terms: t}
-	if admission.Answer.Why != "" {
+	admission := &Admission{Response: s.responseFor(st, t, peer.IgnorePreferred), Caller: t.caller, service: s, peer: peer, terms: t}
+	if admission.Response.Why != "" {
 		return admission, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	// the first replication with another cluster; see state.StartsReplication
-	if now.ClusterVersion() < state.OngoingVersion {
+	if st.ClusterVersion() < state.OngoingVersion {
 		if err := s.cluster.PreferVersion(ctx, state.DurabilityVersion); err != nil {
 			return nil, err
 		}
@@ -96,32 +96,32 @@ func (s *Service) Admit(ctx context.Context, a InboundPeer) (*Admission, error) 
 	if admission.replica.Record.ID != t.record.ID { // The name belongs to another database now.
 		return nil, &state.DatabaseMissingError{Name: t.record.Name}
 	}
-	return admission, admission.replica.external.hasRoom()
+	return admission, admission.replica.external.checkCapacity()
 }
 
 // termsFor authenticates and authorizes a peer, and returns the terms on which it may replicate in
 // the state st.
-func (s *Service) termsFor(now *state.State, a InboundPeer) (t terms, err error) {
-	t.record, _ = now.Database(a.Database)
-	if t.record != nil && a.Hub != "" {
-		t.task, _ = hubNamed(t.record, a.Hub)
+func (s *Service) termsFor(st *state.State, peer InboundPeer) (t sessionTerms, err error) {
+	t.record, _ = st.Database(peer.Database)
+	if t.record != nil && peer.Hub != "" {
+		t.task, _ = hubByName(t.record, peer.Hub)
 	}
-	registered, isRegistered, err := s.identifyApplicant(&t, a)
+	registered, isRegistered, err := s.identifyPeer(&t, peer)
 	switch {
 	case err != nil:
 		return t, err
-	case t.record == nil || a.DatabaseID != "" && a.DatabaseID != t.record.ID:
-		return t, &state.DatabaseMissingError{Name: a.Database}
+	case t.record == nil || peer.DatabaseID != "" && peer.DatabaseID != t.record.ID:
+		return t, &state.DatabaseMissingError{Name: peer.Database}
 	case t.record.Disabled:
 		return t, &replica.DisabledError{Name: t.record.Name}
-	case t.record.Encrypted && !a.TLS:
-		return t, &kindError{Of: fault.Forbidden, Text: fmt.Sprintf("database %q is encrypted, and replicates only over TLS: use the https address", t.record.Name)}
-	case a.Hub == "":
+	case t.record.Encrypted && !peer.TLS:
+		return t, &kindError{FaultKind: fault.Forbidden, Text: fmt.Sprintf("database %q is encrypted, and replicates only over TLS: use the https address", t.record.Name)}
+	case peer.Hub == "":
 		return t, nil
 	case t.task.Key == 0:
-		return t, missingHub(t.record, a.Hub)
+		return t, errMissingHub(t.record, peer.Hub)
 	case t.record.Task(t.task.Task()).Paused:
-		return t, &kindError{Of: fault.Unavailable, Text: fmt.Sprintf("hub %q is disabled", t.task.Name)}
+		return t, &kindError{FaultKind: fault.Unavailable, Text: fmt.Sprintf("hub %q is disabled", t.task.Name)}
 	}
 	t.mentor = t.record.Task(t.task.Task()).Mentor
 	if t.hub, err = definition.ParseHub(t.task.Definition); err != nil {
@@ -132,66 +132,66 @@ func (s *Service) termsFor(now *state.State, a InboundPeer) (t terms, err error)
 		t.rights = t.hub.RightsOf(registered)
 	case t.hub.WithFiltering:
 		return t, errNoHubAccess(t.task.Name, "it filters")
-	case t.caller.May(access.WriteDatabase, a.Database):
+	case t.caller.May(access.WriteDatabase, peer.Database):
 		t.rights.Mode = definition.HubToSink | definition.SinkToHub
 	default:
 		t.rights.Mode = definition.HubToSink
 	}
-	t.mode, err = t.hub.Grant(t.rights, a.Mode)
+	t.mode, err = t.hub.Grant(t.rights, peer.Mode)
 	return t, err
 }
 
 // identifyPeer sets t.caller and checks its permission. A certificate that is registered for the
 // hub gets the rights of that registration, whatever other permissions it has.
-func (s *Service) identifyApplicant(t *terms, a InboundPeer) (paths definition.Paths, isRegistered bool, err error) {
+func (s *Service) identifyPeer(t *sessionTerms, peer InboundPeer) (paths definition.Paths, isRegistered bool, err error) {
 	if t.task.Key != 0 && s.security != nil {
-		if found, ok, err := s.security.IdentifySink(hubOf(t.record, t.task), a.Chain); ok {
+		if found, ok, err := s.security.IdentifySink(hubID(t.record, t.task), peer.Chain); ok {
 			t.caller = access.Caller{Via: access.ViaCertificate, ID: found.Thumbprint, Name: found.Name}
 			return definition.Paths{HubToSink: found.HubToSink, SinkToHub: found.SinkToHub}, true, err
 		}
 	}
-	t.caller, err = a.Caller()
+	t.caller, err = peer.Caller()
 	switch {
-	case a.Hub != "" && mistake.Of(err) == mistake.Unregistered:
-		return paths, false, errNoHubAccess(a.Hub, "it does not exist, or this one is not registered or was revoked")
+	case peer.Hub != "" && mistake.Of(err) == mistake.Unregistered:
+		return paths, false, errNoHubAccess(peer.Hub, "it does not exist, or this one is not registered or was revoked")
 	case err != nil:
 		return paths, false, err
-	case a.Hub == "":
-		return paths, false, t.caller.Check(access.WriteDatabase, a.Database)
+	case peer.Hub == "":
+		return paths, false, t.caller.Check(access.WriteDatabase, peer.Database)
 	}
-	return paths, false, t.caller.Check(access.ReadDatabase, a.Database)
+	return paths, false, t.caller.Check(access.ReadDatabase, peer.Database)
 }
 
-func errNoHubAccess(hub, why string) error {
+func errNoHubAccess(hub, reason string) error {
 	return &kindError{
-		Of:   fault.Forbidden,
-		Text: fmt.Sprintf("hub %.128q refuses these credentials, as %s: ask its administrator to run 'rookery replication hub grant'", hub, why),
+		FaultKind: fault.Forbidden,
+		Text:      fmt.Sprintf("hub %.128q refuses these credentials, as %s: ask its administrator to run 'rookery replication hub grant'", hub, reason),
 	}
 }
 
-func hubOf(d *state.Database, def state.OngoingTask) security.Hub {
+func hubID(d *state.Database, def state.OngoingTask) security.Hub {
 	return security.Hub{DatabaseID: d.ID, Key: def.Key}
 }
 
-func hubNamed(d *state.Database, name string) (state.OngoingTask, bool) {
+func hubByName(d *state.Database, name string) (state.OngoingTask, bool) {
 	def, err := taskconfig.Ref{Kind: state.HubKind, Name: name}.FindOngoing(d)
 	return def, err == nil
 }
 
-func missingHub(d *state.Database, name string) error {
+func errMissingHub(d *state.Database, name string) error {
 	text := fmt.Sprintf("database %q has no hub %.128q", d.Name, name)
 	if i := slices.IndexFunc(d.Ongoing, func(def state.OngoingTask) bool { return def.Kind == state.HubKind }); i >= 0 {
 		text += fmt.Sprintf("; there is %q", d.Ongoing[i].Name)
 	}
-	return &kindError{Of: fault.Invalid, Text: text} // some clients treat a 404 as success, even for a revocation
+	return &kindError{FaultKind: fault.Invalid, Text: text} // some clients treat a 404 as success, even for a revocation
 }
 
 // responseFor returns the nodes that can serve a peer, and the reason if this node will not. Any
 // member can serve it, unless the hub is pinned, because a peer behind a tunnel can reach only one
 // node.
-func (s *Service) answerFor(now *state.State, t terms, here bool) dial.Answer {
-	own := s.cluster.Tag()
-	answer, tags, hub := dial.Answer{DatabaseID: t.record.ID, NodeTag: own, Mode: t.mode}, slices.Clone(t.record.Topology.Members), t.record.Task(t.task.Task())
+func (s *Service) responseFor(st *state.State, t sessionTerms, ignorePreferred bool) dial.Response {
+	self := s.cluster.Tag()
+	response, tags, hub := dial.Response{DatabaseID: t.record.ID, NodeTag: self, Mode: t.mode}, slices.Clone(t.record.Topology.Members), t.record.Task(t.task.Task())
 	if i := slices.Index(tags, hub.Mentor); i >= 0 {
 		tags[0], tags[i] = tags[i], tags[0]
 	}
@@ -199,19 +199,19 @@ func (s *Service) answerFor(now *state.State, t terms, here bool) dial.Answer {
 		tags = slices.DeleteFunc(tags, func(tag string) bool { return tag != hub.Mentor })
 	}
 	for _, tag := range tags[:min(len(tags), dial.LearnedMax)] {
-		if n, ok := now.Node(tag); ok && n.URL != "" {
-			answer.URLs = append(answer.URLs, n.URL)
+		if n, ok := st.Node(tag); ok && n.URL != "" {
+			response.URLs = append(response.URLs, n.URL)
 		}
 	}
-	switch preferred, _ := now.Node(hub.Mentor); {
-	case hub.Pinned && hub.Mentor != own:
-		answer.Why = fmt.Sprintf("the hub is pinned to node %s, and this is node %s", hub.Mentor, own)
-	case !slices.Contains(tags, own):
-		answer.Why = fmt.Sprintf("node %s has no up-to-date replica of the database: connect to node %s", own, strings.Join(tags, " or "))
-	case !here && hub.Mentor != own && tags[0] == hub.Mentor && preferred.URL != "":
-		answer.Why, answer.Otherwise = "the hub prefers node "+hub.Mentor, true
+	switch preferred, _ := st.Node(hub.Mentor); {
+	case hub.Pinned && hub.Mentor != self:
+		response.Why = fmt.Sprintf("the hub is pinned to node %s, and this is node %s", hub.Mentor, self)
+	case !slices.Contains(tags, self):
+		response.Why = fmt.Sprintf("node %s has no up-to-date replica of the database: connect to node %s", self, strings.Join(tags, " or "))
+	case !ignorePreferred && hub.Mentor != self && tags[0] == hub.Mentor && preferred.URL != "":
+		response.Why, response.Otherwise = "the hub prefers node "+hub.Mentor, true
 	}
-	return answer
+	return response
 }
 
 // Serve replicates on conn until replication fails or the terms change. It closes conn.
@@ -223,15 +223,15 @@ func (a *Admission) Serve(ctx context.Context, conn net.Conn) {
 		err = rep.external.run(ctx, s, a.check, func(ctx context.Context) error { return rep.Links.Exchange(ctx, conn, session) })
 	}
 	if _, refused := errors.AsType[*replication.RefusedError](err); refused {
-		s.log.Warn("replication with another cluster refused", "db", rep.Record.Name, "from", a.applicant.Address, "err", err)
+		s.log.Warn("replication with another cluster refused", "db", rep.Record.Name, "from", a.peer.Address, "err", err)
 	} else {
-		s.log.Debug("replication with another cluster ended", "db", rep.Record.Name, "from", a.applicant.Address, "err", err)
+		s.log.Debug("replication with another cluster ended", "db", rep.Record.Name, "from", a.peer.Address, "err", err)
 	}
 }
 
 func (a *Admission) session() (replication.Session, error) {
 	t := a.terms
-	session := replication.Session{Peer: t.caller.Name, Address: a.applicant.Address}
+	session := replication.Session{Peer: t.caller.Name, Address: a.peer.Address}
 	if t.task.Key == 0 {
 		session.Receive = &replication.Flow{}
 		return session, nil
@@ -246,9 +246,9 @@ func (a *Admission) session() (replication.Session, error) {
 }
 
 // check returns an error unless the peer would be admitted in the state st, and on the same terms.
-func (a *Admission) check(now *state.State) error {
-	t, err := a.service.termsFor(now, a.applicant)
-	if err == nil && (!t.equal(a.terms) || a.service.answerFor(now, t, true).Why != "") {
+func (a *Admission) check(st *state.State) error {
+	t, err := a.service.termsFor(st, a.peer)
+	if err == nil && (!t.equal(a.terms) || a.service.responseFor(st, t, true).Why != "") {
 		return errTermsChanged
 	}
 	return err

@@ -23,7 +23,7 @@ import (
 const SinksService = "hub sinks"
 
 var errHubsUnsecured = &kindError{
-	Of: fault.Invalid, Text: "filters and certificates of hubs need a secured server (--secure); this one lets every sink in: connect it by the URL and the name of the hub",
+	FaultKind: fault.Invalid, Text: "filters and certificates of hubs need a secured server (--secure); this one lets every sink in: connect it by the URL and the name of the hub",
 }
 
 func (s *Service) findHub(ctx context.Context, database, name string) (*state.Database, state.OngoingTask, error) {
@@ -31,9 +31,9 @@ func (s *Service) findHub(ctx context.Context, database, name string) (*state.Da
 	if err != nil {
 		return nil, state.OngoingTask{}, err
 	}
-	def, ok := hubNamed(d, name)
+	def, ok := hubByName(d, name)
 	if !ok {
-		return nil, def, missingHub(d, name)
+		return nil, def, errMissingHub(d, name)
 	}
 	return d, def, nil
 }
@@ -44,7 +44,7 @@ func (s *Service) HubAccesses(ctx context.Context, database, hub string) ([]secu
 	if err != nil || s.security == nil {
 		return nil, err
 	}
-	return s.security.HubAccesses(hubOf(d, def)), nil
+	return s.security.HubAccesses(hubID(d, def)), nil
 }
 
 // PutHubAccess allows a certificate to connect to a hub, or changes its name and paths.
@@ -61,12 +61,12 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub, na
 		return errHubsUnsecured
 	case parsed.WithFiltering && paths.Directions() == 0:
 		return &kindError{
-			Of:   fault.Invalid,
-			Text: fmt.Sprintf(`hub %q filters: give AllowedHubToSinkPaths or AllowedSinkToHubPaths, ["*"] for all documents`, def.Name),
+			FaultKind: fault.Invalid,
+			Text:      fmt.Sprintf(`hub %q filters: give AllowedHubToSinkPaths or AllowedSinkToHubPaths, ["*"] for all documents`, def.Name),
 		}
 	}
-	a := security.HubAccess{Hub: hubOf(d, def), Name: name, HubToSink: paths.HubToSink, SinkToHub: paths.SinkToHub}
-	return s.afterAccessChange(ctx, s.security.PutHubAccess(ctx, requestID, a, c))
+	a := security.HubAccess{Hub: hubID(d, def), Name: name, HubToSink: paths.HubToSink, SinkToHub: paths.SinkToHub}
+	return s.awaitAccessChange(ctx, s.security.PutHubAccess(ctx, requestID, a, c))
 }
 
 // DeleteHubAccess revokes the access of a certificate to a hub.
@@ -78,12 +78,12 @@ func (s *Service) DeleteHubAccess(ctx context.Context, requestID, database, hub,
 	if s.security == nil {
 		return errHubsUnsecured
 	}
-	return s.afterAccessChange(ctx, s.security.DeleteHubAccess(ctx, requestID, hubOf(d, def), thumbprint))
+	return s.awaitAccessChange(ctx, s.security.DeleteHubAccess(ctx, requestID, hubID(d, def), thumbprint))
 }
 
 // awaitAccessChange returns err, the result of a change of hub access, if it is not nil. Otherwise
 // it waits until this node has canceled the sessions that the change affects.
-func (s *Service) afterAccessChange(ctx context.Context, err error) error {
+func (s *Service) awaitAccessChange(ctx context.Context, err error) error {
 	if err != nil {
 		return err
 	}
@@ -110,19 +110,19 @@ type ConnectedSink struct {
 }
 
 // sinksRequest is the request of SinksService. Link is the linkName of the hub.
-type sinksQuestion struct{ Database, DatabaseID, Link string }
+type sinksRequest struct{ Database, DatabaseID, Link string }
 
 // ConnectedSinks returns the sinks that are connected to a hub on any member of the database group.
 // A member that does not respond in time counts as having none.
 func (s *Service) ConnectedSinks(ctx context.Context, d *state.Database, hub state.OngoingTask) []ConnectedSink {
 	ctx, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
 	defer cancel()
-	q, lists := sinksQuestion{d.Name, d.ID, linkName(hub)}, make([][]ConnectedSink, len(d.Topology.Members))
-	var asking sync.WaitGroup
+	req, lists := sinksRequest{d.Name, d.ID, linkName(hub)}, make([][]ConnectedSink, len(d.Topology.Members))
+	var wg sync.WaitGroup
 	for i, tag := range d.Topology.Members {
-		asking.Go(func() { lists[i] = s.askOfSinks(ctx, tag, q) })
+		wg.Go(func() { lists[i] = s.fetchSinks(ctx, tag, req) })
 	}
-	asking.Wait()
+	wg.Wait()
 	all := slices.Concat(lists...)
 	slices.SortFunc(all, func(a, b ConnectedSink) int {
 		return cmp.Or(cmp.Compare(a.Access, b.Access), cmp.Compare(a.Database, b.Database), a.Since.Compare(b.Since))
@@ -130,11 +130,11 @@ func (s *Service) ConnectedSinks(ctx context.Context, d *state.Database, hub sta
 	return all
 }
 
-func (s *Service) askOfSinks(ctx context.Context, tag string, q sinksQuestion) (list []ConnectedSink) {
+func (s *Service) fetchSinks(ctx context.Context, tag string, req sinksRequest) (list []ConnectedSink) {
 	if tag == s.cluster.Tag() {
-		return s.ownSinks(q)
+		return s.localSinks(req)
 	}
-	if noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: SinksService}, q, &list) != nil {
+	if noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: SinksService}, req, &list) != nil {
 		return nil
 	}
 	return list
@@ -142,18 +142,18 @@ func (s *Service) askOfSinks(ctx context.Context, tag string, q sinksQuestion) (
 
 // ServeSinks handles a connection to SinksService.
 func (s *Service) ServeSinks(conn *transport.Conn) {
-	noderpc.Serve(conn, func(q sinksQuestion) ([]ConnectedSink, bool) { return s.ownSinks(q), true })
+	noderpc.Serve(conn, func(req sinksRequest) ([]ConnectedSink, bool) { return s.localSinks(req), true })
 }
 
-func (s *Service) ownSinks(q sinksQuestion) (list []ConnectedSink) {
-	rep := s.replicas.Find(q.Database, q.DatabaseID)
+func (s *Service) localSinks(req sinksRequest) (list []ConnectedSink) {
+	rep := s.replicas.Find(req.Database, req.DatabaseID)
 	if rep == nil {
 		return nil
 	}
-	for _, p := range rep.Links.Peers(q.Link) {
+	for _, p := range rep.Links.Peers(req.Link) {
 		if p.Connected {
 			list = append(list, ConnectedSink{
-				Node: s.cluster.Tag(), Access: p.Peer, Address: p.Address, Database: p.Database, Mode: modeOfSink(p), Since: p.Since,
+				Node: s.cluster.Tag(), Access: p.Peer, Address: p.Address, Database: p.Database, Mode: sinkMode(p), Since: p.Since,
 				Lag: p.Behind.Items, HeldTombstones: p.HeldTombstones,
 			})
 		}
@@ -161,7 +161,7 @@ func (s *Service) ownSinks(q sinksQuestion) (list []ConnectedSink) {
 	return list
 }
 
-func modeOfSink(p replication.PeerStatus) (m definition.Mode) {
+func sinkMode(p replication.PeerStatus) (m definition.Mode) {
 	if p.Sends {
 		m |= definition.HubToSink
 	}

@@ -20,19 +20,19 @@ import (
 // The properties of a sink's definition that hold secrets.
 const (
 	SinkCertificateProperty = "CertificateWithPrivateKey"
-	sinkPasswordMember      = "CertificatePassword"
+	sinkPasswordProperty    = "CertificatePassword"
 )
 
-func externalKind() ongoingKind {
-	return ongoingKind{Check: checkExternal, Run: runExternal, Lag: lagOfLink, Details: tellLink, Members: addExternalMembers}
+func externalKind() kindHooks {
+	return kindHooks{Check: checkExternal, Run: runExternal, Lag: linkLag, Details: addLinkDetails, AddProperties: addExternalProperties}
 }
 
-func hubKind() ongoingKind {
-	return ongoingKind{Check: checkHub, Lag: lagOfLink, Details: tellHub, Members: addHubMembers}
+func hubKind() kindHooks {
+	return kindHooks{Check: checkHub, Lag: linkLag, Details: addHubDetails, AddProperties: addHubProperties}
 }
 
-func sinkKind() ongoingKind {
-	return ongoingKind{Check: checkSink, Run: runSink, Lag: lagOfLink, Details: tellLink, Members: addSinkMembers}
+func sinkKind() kindHooks {
+	return kindHooks{Check: checkSink, Run: runSink, Lag: linkLag, Details: addLinkDetails, AddProperties: addSinkProperties}
 }
 
 func checkExternal(o boundTask, _ state.OngoingTask, change *Change) error {
@@ -56,12 +56,12 @@ func checkSink(o boundTask, old state.OngoingTask, change *Change) error {
 		return err
 	}
 	if _, sent := change.Secrets[SinkCertificateProperty]; !sent {
-		if change.Secrets, err = o.s.secretsOf(o.d, old); err != nil {
+		if change.Secrets, err = o.s.taskSecrets(o.d, old); err != nil {
 			return err
 		}
 	}
-	m := membersOf(change.Definition)
-	for _, name := range taskdef.SecretMembers {
+	m := propertiesOf(change.Definition)
+	for _, name := range taskdef.SecretProperties {
 		if delete(m, name); change.Secrets[SinkCertificateProperty] != "" && change.Secrets[name] != "" {
 			m.set(name, hidden.Mask)
 		}
@@ -77,20 +77,20 @@ func checkSink(o boundTask, old state.OngoingTask, change *Change) error {
 // checkTLS rejects a destination without TLS for an encrypted database. The dialer would reject it
 // too, but only when the task runs.
 func (o boundTask) checkTLS() error {
-	urls := o.shownTarget().URLs
+	urls := o.redactedTarget().URLs
 	if i := slices.IndexFunc(urls, func(u string) bool { return !strings.HasPrefix(strings.ToLower(u), "https://") }); i >= 0 && o.d.Encrypted {
-		return &kindError{Of: fault.Invalid, Text: fmt.Sprintf("database %q is encrypted, and %s does not use TLS: use an https address", o.d.Name, urls[i])}
+		return &kindError{FaultKind: fault.Invalid, Text: fmt.Sprintf("database %q is encrypted, and %s does not use TLS: use an https address", o.d.Name, urls[i])}
 	}
 	return nil
 }
 
 func (o boundTask) sinkCertificate() (*cert.Pair, error) {
-	secrets, err := o.s.secretsOf(o.d, o.def)
+	secrets, err := o.s.taskSecrets(o.d, o.def)
 	if err != nil {
 		return nil, err
 	}
 	if secrets[SinkCertificateProperty] == "" { // for example after a restore
-		return nil, &kindError{Of: fault.Invalid, Text: "the sink's certificate is not stored here: put the task again with " + SinkCertificateProperty}
+		return nil, &kindError{FaultKind: fault.Invalid, Text: "the sink's certificate is not stored here: put the task again with " + SinkCertificateProperty}
 	}
 	return parseSinkCertificate(secrets)
 }
@@ -98,22 +98,22 @@ func (o boundTask) sinkCertificate() (*cert.Pair, error) {
 func parseSinkCertificate(secrets map[string]string) (*cert.Pair, error) {
 	data, err := base64.StdEncoding.DecodeString(secrets[SinkCertificateProperty])
 	if err != nil {
-		return nil, &kindError{Of: fault.Invalid, Text: SinkCertificateProperty + " must be a PFX or PEM file in base64"}
+		return nil, &kindError{FaultKind: fault.Invalid, Text: SinkCertificateProperty + " must be a PFX or PEM file in base64"}
 	}
 	defer clear(data)
-	return cert.ParsePair(data, secrets[sinkPasswordMember], SinkCertificateProperty)
+	return cert.ParsePair(data, secrets[sinkPasswordProperty], SinkCertificateProperty)
 }
 
 // HubJSON is like TaskJSON for a hub, but adds the defaults of properties that the definition
 // omits.
 func HubJSON(d *state.Database, def state.OngoingTask) []byte {
-	m := membersOf(TaskJSON(d, def))
+	m := propertiesOf(TaskJSON(d, def))
 	hub, _ := definition.ParseHub(def.Definition) // validated when the task was put
 	m.set("Mode", hub.Mode)
 	m.set("WithFiltering", hub.WithFiltering)
 	m.set("PreventDeletionsMode", cmp.Or(hub.PreventDeletionsMode, "None"))
-	m.set("DelayReplicationFor", spanOf(hub.Delay.Duration()))
+	m.set("DelayReplicationFor", timeSpan(hub.Delay.Duration()))
 	return state.MustMarshal(m)
 }
 
-func spanOf(d time.Duration) timespan.Span { return timespan.Span(d) }
+func timeSpan(d time.Duration) timespan.Span { return timespan.Span(d) }

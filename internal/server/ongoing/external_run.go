@@ -25,10 +25,10 @@ import (
 // linkDetails is stored as JSON in the progress of a task that connects to another cluster, so that
 // every node can report the task's status, and its next owner can reuse the known addresses.
 type linkDetails struct {
-	Of    string     // a hash of the URLs and the database from which Known was learned
-	Known dial.Known `json:",omitzero"`
+	Of    string        // a hash of the URLs and the database from which Known was learned
+	Known dial.Topology `json:",omitzero"`
 
-	// The remaining fields are set only while the task is connected to Known.Last.
+	// The remaining fields are set only while the task is connected to Topology.Last.
 	From, To string          `json:",omitempty"` // the tags of the local and the remote node
 	Mode     definition.Mode `json:",omitzero"`  // the mode that the hub has granted
 }
@@ -41,79 +41,79 @@ func parseLinkDetails(text string) (details linkDetails) {
 // outgoingLink holds the state of one pass of an external replication or a sink.
 type outgoingLink struct {
 	boundTask
-	hold    *job.Task
+	handle  *job.Task
 	to      connection.String
 	query   url.Values
 	session func(granted definition.Mode) (replication.Session, error)
 
-	dialer *dial.Dialer
-	of     string
+	dialer     *dial.Dialer
+	targetHash string
 }
 
-func runExternal(ctx context.Context, o boundTask, hold *job.Task) error {
+func runExternal(ctx context.Context, o boundTask, handle *job.Task) error {
 	def, err := definition.ParseExternal(o.def.Definition)
 	if err != nil {
 		return err
 	}
-	l := outgoingLink{boundTask: o, hold: hold, session: func(definition.Mode) (replication.Session, error) {
+	l := outgoingLink{boundTask: o, handle: handle, session: func(definition.Mode) (replication.Session, error) {
 		return replication.Session{Send: &replication.Flow{}, Delay: def.Delay.Duration()}, nil
 	}}
-	return l.keepUp(ctx, "")
+	return l.reconnectLoop(ctx, "")
 }
 
-func runSink(ctx context.Context, o boundTask, hold *job.Task) error {
+func runSink(ctx context.Context, o boundTask, handle *job.Task) error {
 	def, err := definition.ParseSink(o.def.Definition)
 	if err != nil {
 		return err
 	}
-	var own []byte
+	var certPEM []byte
 	if def.Certificate != "" {
 		pair, err := o.sinkCertificate()
 		if err == nil {
-			own, err = pair.PEM()
+			certPEM, err = pair.PEM()
 		}
 		if err != nil {
 			return err
 		}
 	}
-	l := outgoingLink{boundTask: o, hold: hold, query: url.Values{"hub": {def.HubName}, "mode": {def.Mode.String()}}}
+	l := outgoingLink{boundTask: o, handle: handle, query: url.Values{"hub": {def.HubName}, "mode": {def.Mode.String()}}}
 	l.session = func(granted definition.Mode) (replication.Session, error) {
 		receive, err1 := flowOf(def.Mode&granted, definition.HubToSink, def.HubToSink)
 		send, err2 := flowOf(def.Mode&granted, definition.SinkToHub, def.SinkToHub)
 		return replication.Session{Send: send, Receive: receive}, cmp.Or(err1, err2)
 	}
-	return l.keepUp(ctx, string(own))
+	return l.reconnectLoop(ctx, string(certPEM))
 }
 
 // reconnectLoop runs sessions until ctx ends, and reconnects with a backoff after each.
 // certificate, if not empty, replaces the credentials of the connection string.
-func (l *outgoingLink) keepUp(ctx context.Context, certificate string) error {
+func (l *outgoingLink) reconnectLoop(ctx context.Context, certificate string) error {
 	if err := l.prepare(certificate); err != nil {
 		return err
 	}
 	defer l.dialer.Close()
 	defer l.replica.external.nextTry.Delete(l.def.Key)
-	jitter, failingSince, told := l.s.node.NewRand(), time.Now(), ""
+	jitter, failingSince, lastLogged := l.s.node.NewRand(), time.Now(), ""
 	for {
-		lasted, err := l.once(ctx)
-		if l.note(linkDetails{}); ctx.Err() != nil {
+		lasted, err := l.runSession(ctx)
+		if l.setDetails(linkDetails{}); ctx.Err() != nil {
 			return nil
 		}
-		if lasted >= linkSettledAfter {
-			failingSince, told = time.Now(), ""
+		if lasted >= backoffResetAfter {
+			failingSince, lastLogged = time.Now(), ""
 		}
 		// after errTermsChanged, the pass is about to end
 		if err = l.to.Redact(err); !errors.Is(err, errTermsChanged) {
-			if l.hold.Report(err); err.Error() != told {
-				told = err.Error()
+			if l.handle.Report(err); err.Error() != lastLogged {
+				lastLogged = err.Error()
 				l.s.log.Warn("replication with another cluster failed, retrying", "db", l.d.Name, "task", l.def.Name, "err", err)
 				l.publish(ctx)
 			}
 		}
-		pause := linkPause(time.Since(failingSince), jitter.Float64())
-		l.replica.external.nextTry.Store(l.def.Key, l.s.now().Add(pause))
+		backoff := reconnectBackoff(time.Since(failingSince), jitter.Float64())
+		l.replica.external.nextTry.Store(l.def.Key, l.s.now().Add(backoff))
 		select {
-		case <-time.After(pause):
+		case <-time.After(backoff):
 		case <-ctx.Done():
 			return nil
 		}
@@ -123,13 +123,13 @@ func (l *outgoingLink) keepUp(ctx context.Context, certificate string) error {
 // reconnectBackoff returns about a tenth of the time for which a task has been failing, so that an
 // outage lasts only a little longer than its cause. jitter, from 0 to 1, shortens the result by up
 // to a quarter, so that the sinks of one hub do not reconnect at the same time.
-func linkPause(failingFor time.Duration, chance float64) time.Duration {
-	pause := min(max(failingFor/10, linkPauseMin), linkPauseMax)
-	return pause - time.Duration(chance*float64(pause)/4)
+func reconnectBackoff(failingFor time.Duration, jitter float64) time.Duration {
+	backoff := min(max(failingFor/10, reconnectBackoffMin), reconnectBackoffMax)
+	return backoff - time.Duration(jitter*float64(backoff)/4)
 }
 
 func (l *outgoingLink) prepare(certificate string) error {
-	to, node, err := l.connect()
+	to, node, err := l.resolveConnection()
 	if err != nil {
 		return err
 	}
@@ -142,19 +142,19 @@ func (l *outgoingLink) prepare(certificate string) error {
 		return err
 	}
 	sum := sha256.Sum256(state.MustMarshal([]any{to.Database, to.URLs}))
-	l.to, l.of = to, hex.EncodeToString(sum[:8])
+	l.to, l.targetHash = to, hex.EncodeToString(sum[:8])
 	// otherwise the saved addresses belong to another destination
-	if saved := parseLinkDetails(l.hold.Details()); saved.Of == l.of {
+	if saved := parseLinkDetails(l.handle.Details()); saved.Of == l.targetHash {
 		l.dialer.Known = saved.Known
 	}
-	l.note(linkDetails{})
+	l.setDetails(linkDetails{})
 	return nil
 }
 
 // runSession connects once, and returns when the connection ends. lasted is how long the session
 // was established. The error is never nil.
-func (l *outgoingLink) once(ctx context.Context) (lasted time.Duration, err error) {
-	if err := l.hold.Confirm(ctx); err != nil {
+func (l *outgoingLink) runSession(ctx context.Context) (lasted time.Duration, err error) {
+	if err := l.handle.Confirm(ctx); err != nil {
 		return 0, err
 	}
 	conn, err := l.dialer.Connect(ctx, l.query)
@@ -175,8 +175,8 @@ func (l *outgoingLink) once(ctx context.Context) (lasted time.Duration, err erro
 	select {
 	case <-established:
 		since := time.Now()
-		l.note(linkDetails{From: l.s.cluster.Tag(), To: conn.NodeTag, Mode: conn.Mode})
-		l.hold.Connected()
+		l.setDetails(linkDetails{From: l.s.cluster.Tag(), To: conn.NodeTag, Mode: conn.Mode})
+		l.handle.Connected()
 		l.publish(ctx)
 		err = <-ended
 		lasted = time.Since(since)
@@ -192,8 +192,8 @@ func (l *outgoingLink) once(ctx context.Context) (lasted time.Duration, err erro
 
 // check returns errTermsChanged if the task was changed, paused or deleted. That ends the session
 // at once, whereas the pass is canceled a moment later.
-func (l *outgoingLink) check(now *state.State) error {
-	if d, ok := now.Database(l.d.Name); ok {
+func (l *outgoingLink) check(st *state.State) error {
+	if d, ok := st.Database(l.d.Name); ok {
 		if def, ok := d.OngoingByKey(l.def.Key); ok && def.Etag == l.def.Etag && !d.Task(def.Task()).Paused {
 			return nil
 		}
@@ -201,9 +201,9 @@ func (l *outgoingLink) check(now *state.State) error {
 	return errTermsChanged
 }
 
-func (l *outgoingLink) note(details linkDetails) {
-	details.Of, details.Known = l.of, l.dialer.Known
-	l.hold.SetDetails(string(state.MustMarshal(details)))
+func (l *outgoingLink) setDetails(details linkDetails) {
+	details.Of, details.Known = l.targetHash, l.dialer.Known
+	l.handle.SetDetails(string(state.MustMarshal(details)))
 }
 
 // publish saves the task's progress, so that all nodes report the new status at once and not after
@@ -211,5 +211,5 @@ func (l *outgoingLink) note(details linkDetails) {
 func (l *outgoingLink) publish(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
 	defer cancel()
-	_ = l.hold.Save(ctx) // on failure, a later save includes the status
+	_ = l.handle.Save(ctx) // on failure, a later save includes the status
 }

@@ -23,60 +23,60 @@ import (
 type externalSessions struct {
 	nextTry sync.Map // maps the key of a task that waits to reconnect to the time.Time of its next attempt
 
-	mu      sync.Mutex // guards the fields below
-	all     map[*externalSession]struct{}
-	basis   sessionsBasis // the inputs at the last call of revalidate
-	closed  bool
-	running sync.WaitGroup
+	mu         sync.Mutex // guards the fields below
+	all        map[*externalSession]struct{}
+	lastInputs sessionInputs // the inputs at the last call of revalidate
+	closed     bool
+	running    sync.WaitGroup
 }
 
 type externalSession struct {
-	check func(*state.State) error
-	end   context.CancelCauseFunc
+	check  func(*state.State) error
+	cancel context.CancelCauseFunc
 }
 
 // sessionInputs is the part of the cluster's state on which sessions depend. Sessions are
 // revalidated only when it changes.
-type sessionsBasis struct {
+type sessionInputs struct {
 	tasks    string
 	accesses *state.SecurityTable
 }
 
 var (
-	errTermsChanged = errors.New("its definition or its rights have changed")
-	errUnitClosed   = &kindError{Of: fault.Unavailable, Text: "the database is being closed"}
+	errTermsChanged  = errors.New("its definition or its rights have changed")
+	errReplicaClosed = &kindError{FaultKind: fault.Unavailable, Text: "the database is being closed"}
 )
 
 // run registers a session and calls exchange with a context that is canceled when check fails. The
 // error is never nil.
 func (x *externalSessions) run(ctx context.Context, s *Service, check func(*state.State) error, exchange func(context.Context) error) error {
-	ctx, end := context.WithCancelCause(ctx)
-	defer end(nil)
-	one := &externalSession{check: check, end: end}
-	if err := x.add(one); err != nil {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	session := &externalSession{check: check, cancel: cancel}
+	if err := x.add(session); err != nil {
 		return err
 	}
-	defer x.remove(one)
+	defer x.remove(session)
 	// revalidate has missed the changes between the caller's check and add
 	if err := check(s.cluster.State()); err != nil {
 		return err
 	}
-	var watching sync.WaitGroup
-	defer watching.Wait()
-	watching.Go(func() { end(one.watch(ctx, s)) })
-	end(exchange(ctx))
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { cancel(session.watch(ctx, s)) })
+	cancel(exchange(ctx))
 	return context.Cause(ctx)
 }
 
 // watch calls check periodically, and returns when it fails, the server stops or ctx ends. It
 // detects the changes that revalidate does not: expired certificates, and the rights of users.
-func (one *externalSession) watch(ctx context.Context, s *Service) error {
-	ticker := time.NewTicker(sessionCheckEvery)
+func (session *externalSession) watch(ctx context.Context, s *Service) error {
+	ticker := time.NewTicker(sessionCheckInterval)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ticker.C:
-			if err := one.check(s.cluster.State()); err != nil {
+			if err := session.check(s.cluster.State()); err != nil {
 				return err
 			}
 		case <-s.node.Stopping():
@@ -87,69 +87,69 @@ func (one *externalSession) watch(ctx context.Context, s *Service) error {
 	}
 }
 
-func (x *externalSessions) add(one *externalSession) error {
+func (x *externalSessions) add(session *externalSession) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if err := x.refusal(); err != nil {
+	if err := x.checkCapacityLocked(); err != nil {
 		return err
 	}
 	if x.all == nil {
 		x.all = map[*externalSession]struct{}{}
 	}
-	x.all[one] = struct{}{}
+	x.all[session] = struct{}{}
 	x.running.Add(1)
 	return nil
 }
 
 // checkCapacity returns the error that add would return now, if any.
-func (x *externalSessions) hasRoom() error {
+func (x *externalSessions) checkCapacity() error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.refusal()
+	return x.checkCapacityLocked()
 }
 
-func (x *externalSessions) refusal() error {
+func (x *externalSessions) checkCapacityLocked() error {
 	switch {
 	case x.closed:
-		return errUnitClosed
+		return errReplicaClosed
 	case len(x.all) >= externalSessionsMax:
 		return &kindError{
-			Of:   fault.Unavailable,
-			Text: fmt.Sprintf("the database has %d connections with other clusters on this node, which is the limit", externalSessionsMax),
+			FaultKind: fault.Unavailable,
+			Text:      fmt.Sprintf("the database has %d connections with other clusters on this node, which is the limit", externalSessionsMax),
 		}
 	}
 	return nil
 }
 
-func (x *externalSessions) remove(one *externalSession) {
+func (x *externalSessions) remove(session *externalSession) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	delete(x.all, one)
+	delete(x.all, session)
 	x.running.Done()
 }
 
 // revalidate cancels the sessions that the new state st no longer allows. It runs before the
 // request that changed the state gets its response.
-func (x *externalSessions) follow(now *state.State, d *state.Database, tag string) {
-	var due []*externalSession
+func (x *externalSessions) revalidate(st *state.State, d *state.Database, tag string) {
+	var toCheck []*externalSession
 	x.mu.Lock()
 	if len(x.all) == 0 {
-		x.basis = sessionsBasis{}
-	} else if basis := basisOfSessions(now, d, tag); basis != x.basis {
-		x.basis = basis
-		for one := range x.all {
-			due = append(due, one)
+		x.lastInputs = sessionInputs{}
+	} else if inputs := currentSessionInputs(st, d, tag); inputs != x.lastInputs {
+		x.lastInputs = inputs
+		for session := range x.all {
+			toCheck = append(toCheck, session)
 		}
 	}
 	x.mu.Unlock()
-	for _, one := range due {
-		if err := one.check(now); err != nil {
-			one.end(err)
+	for _, session := range toCheck {
+		if err := session.check(st); err != nil {
+			session.cancel(err)
 		}
 	}
 }
 
-func basisOfSessions(now *state.State, d *state.Database, tag string) sessionsBasis {
+func currentSessionInputs(st *state.State, d *state.Database, tag string) sessionInputs {
 	var text strings.Builder
 	fmt.Fprint(&text, slices.Contains(d.Topology.Members, tag))
 	for _, def := range d.Ongoing {
@@ -158,15 +158,15 @@ func basisOfSessions(now *state.State, d *state.Database, tag string) sessionsBa
 			fmt.Fprintln(&text, def.Etag, t.Paused, t.Mentor, t.Pinned)
 		}
 	}
-	return sessionsBasis{tasks: text.String(), accesses: now.Security(security.HubAccessKind)}
+	return sessionInputs{tasks: text.String(), accesses: st.Security(security.HubAccessKind)}
 }
 
 // close ends all sessions, and waits for them.
 func (x *externalSessions) close() {
 	x.mu.Lock()
 	x.closed = true
-	for one := range x.all {
-		one.end(errUnitClosed)
+	for session := range x.all {
+		session.cancel(errReplicaClosed)
 	}
 	x.mu.Unlock()
 	x.running.Wait()
@@ -197,7 +197,7 @@ func externalLink(def state.OngoingTask) (link replication.Link, ok bool) {
 	switch def.Kind {
 	case state.HubKind:
 		hub, err := definition.ParseHub(def.Definition)
-		link.Many, link.Sends = true, err != nil || hub.Mode.Has(definition.HubToSink)
+		link.IsHub, link.Sends = true, err != nil || hub.Mode.Has(definition.HubToSink)
 	case state.SinkKind:
 		sink, err := definition.ParseSink(def.Definition)
 		link.Sends = err != nil || sink.Mode.Has(definition.SinkToHub)

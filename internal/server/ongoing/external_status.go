@@ -27,7 +27,7 @@ func (o boundTask) sends() bool {
 	return link.Sends
 }
 
-func (o boundTask) shownTarget() connection.RavenSettings {
+func (o boundTask) redactedTarget() connection.RavenSettings {
 	stored, ok := o.d.ConnectionString(o.def.ConnectionString)
 	if !ok {
 		return connection.RavenSettings{}
@@ -37,31 +37,31 @@ func (o boundTask) shownTarget() connection.RavenSettings {
 
 // linkLag returns the lag of the remote database that is furthest behind. A sink that only receives
 // cannot know its own lag.
-func lagOfLink(o boundTask, _ string) (job.Lag, error) {
+func linkLag(o boundTask, _ string) (job.Lag, error) {
 	if !o.sends() {
 		return job.Lag{}, errNoLag
 	}
-	var most replication.Behind
+	var worst replication.Lag
 	for _, p := range o.peers() {
-		most.Items, most.For = max(most.Items, p.Behind.Items), max(most.For, p.Behind.For)
+		worst.Items, worst.Duration = max(worst.Items, p.Behind.Items), max(worst.Duration, p.Behind.Duration)
 	}
-	lag := job.Lag{Items: most.Items}
-	if most.Items > 0 {
-		lag.Since = o.s.now().Add(-most.For)
+	lag := job.Lag{Items: worst.Items}
+	if worst.Items > 0 {
+		lag.Since = o.s.now().Add(-worst.Duration)
 	}
 	return lag, nil
 }
 
 // activeLink returns the details of a task's connection; ok is false if the task is not connected.
 // Details that a previous owner has saved do not count.
-func connected(status job.TaskStatus) (link linkDetails, ok bool) {
+func activeLink(status job.TaskStatus) (link linkDetails, ok bool) {
 	link = parseLinkDetails(status.Progress.Details)
 	return link, status.State == job.Active && link.From != "" && link.From == status.Owner.Tag
 }
 
-func tellLink(o boundTask, status job.TaskStatus, details *Details) {
+func addLinkDetails(o boundTask, status job.TaskStatus, details *Details) {
 	var notes []string
-	switch link, ok := connected(status); {
+	switch link, ok := activeLink(status); {
 	case ok:
 		notes = append(notes, fmt.Sprintf("Connected to %s (node %s).", link.Known.Last, link.To))
 		if sink, err := definition.ParseSink(o.def.Definition); err == nil && link.Mode != 0 && link.Mode != sink.Mode {
@@ -75,23 +75,23 @@ func tellLink(o boundTask, status job.TaskStatus, details *Details) {
 			details.NextTry, _ = at.(time.Time)
 		}
 	}
-	o.tellPeers(o.peers(), notes, details)
+	o.addPeerDetails(o.peers(), notes, details)
 }
 
-func tellHub(o boundTask, _ job.TaskStatus, details *Details) {
-	peers, here := o.peers(), 0
+func addHubDetails(o boundTask, _ job.TaskStatus, details *Details) {
+	peers, connectedCount := o.peers(), 0
 	for _, p := range peers {
 		if p.Connected {
-			here++
+			connectedCount++
 		}
 	}
-	if here == 0 && details.Status == Running {
+	if connectedCount == 0 && details.Status == Running {
 		details.Status = Idle
 	}
-	o.tellPeers(peers, []string{fmt.Sprintf("Sinks connected to node %s: %d.", o.s.cluster.Tag(), here)}, details)
+	o.addPeerDetails(peers, []string{fmt.Sprintf("Sinks connected to node %s: %d.", o.s.cluster.Tag(), connectedCount)}, details)
 }
 
-func (o boundTask) tellPeers(peers []replication.PeerStatus, notes []string, details *Details) {
+func (o boundTask) addPeerDetails(peers []replication.PeerStatus, notes []string, details *Details) {
 	if o.replica != nil && o.sends() {
 		details.HeldTombstones = new(int64)
 		for _, p := range peers {
@@ -110,35 +110,35 @@ func (o boundTask) tellPeers(peers []replication.PeerStatus, notes []string, det
 }
 
 // addLinkProperties adds the properties of GET /task that external replications and sinks share.
-func addLinkMembers(status job.TaskStatus, members map[string]any) {
-	switch link, ok := connected(status); {
+func addLinkProperties(status job.TaskStatus, properties map[string]any) {
+	switch link, ok := activeLink(status); {
 	case ok:
-		members["DestinationUrl"] = link.Known.Last
-	case members["TaskConnectionStatus"] == "Active":
-		members["TaskConnectionStatus"] = "NotActive"
+		properties["DestinationUrl"] = link.Known.Last
+	case properties["TaskConnectionStatus"] == "Active":
+		properties["TaskConnectionStatus"] = "NotActive"
 		fallthrough
 	default:
-		members["DestinationUrl"] = nil
+		properties["DestinationUrl"] = nil
 	}
 }
 
-func addExternalMembers(o boundTask, status job.TaskStatus, members map[string]any) {
-	addLinkMembers(status, members)
+func addExternalProperties(o boundTask, status job.TaskStatus, properties map[string]any) {
+	addLinkProperties(status, properties)
 	def, _ := definition.ParseExternal(o.def.Definition) // validated when the task was put
-	members["DelayReplicationFor"] = spanOf(def.Delay.Duration())
+	properties["DelayReplicationFor"] = timeSpan(def.Delay.Duration())
 }
 
-func addSinkMembers(o boundTask, status job.TaskStatus, members map[string]any) {
-	addLinkMembers(status, members)
+func addSinkProperties(o boundTask, status job.TaskStatus, properties map[string]any) {
+	addLinkProperties(status, properties)
 	def, _ := definition.ParseSink(o.def.Definition) // validated when the task was put
-	members["HubName"], members["HubDefinitionName"], members["Mode"], members["AccessName"] = def.HubName, def.HubName, def.Mode, def.AccessName
-	members["AllowedHubToSinkPaths"], members["AllowedSinkToHubPaths"], members["CertificatePublicKey"] = def.HubToSink, def.SinkToHub, nil
+	properties["HubName"], properties["HubDefinitionName"], properties["Mode"], properties["AccessName"] = def.HubName, def.HubName, def.Mode, def.AccessName
+	properties["AllowedHubToSinkPaths"], properties["AllowedSinkToHubPaths"], properties["CertificatePublicKey"] = def.HubToSink, def.SinkToHub, nil
 	if pair, err := o.sinkCertificate(); err == nil {
-		members["CertificatePublicKey"] = base64.StdEncoding.EncodeToString(pair.Leaf.Raw)
+		properties["CertificatePublicKey"] = base64.StdEncoding.EncodeToString(pair.Leaf.Raw)
 	}
 }
 
-func addHubMembers(o boundTask, _ job.TaskStatus, members map[string]any) {
+func addHubProperties(o boundTask, _ job.TaskStatus, properties map[string]any) {
 	def, _ := definition.ParseHub(o.def.Definition) // validated when the task was put
-	members["Mode"], members["DelayReplicationFor"], members["DestinationUrl"], members["DestinationDatabase"] = def.Mode, spanOf(def.Delay.Duration()), nil, nil
+	properties["Mode"], properties["DelayReplicationFor"], properties["DestinationUrl"], properties["DestinationDatabase"] = def.Mode, timeSpan(def.Delay.Duration()), nil, nil
 }

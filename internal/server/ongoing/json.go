@@ -12,13 +12,15 @@ import (
 )
 
 // propertyMap holds the JSON properties of a definition, by name.
-type members taskdef.Members
+type propertyMap taskdef.Properties
 
-func membersOf(text []byte) members { return members(taskdef.MembersOf(text)) }
+func propertiesOf(text []byte) propertyMap { return propertyMap(taskdef.PropertiesOf(text)) }
 
-func (m members) take(name string, value any) error { return taskdef.Members(m).Take(name, value) }
+func (m propertyMap) take(name string, value any) error {
+	return taskdef.Properties(m).Take(name, value)
+}
 
-func (m members) set(name string, value any) { taskdef.Members(m).Set(name, value) }
+func (m propertyMap) set(name string, value any) { taskdef.Properties(m).Set(name, value) }
 
 // Parse reads a Change for a task of this kind from a client's JSON. See taskdef.Parse.
 func Parse(kind string, text []byte) (Change, error) {
@@ -34,7 +36,7 @@ func TaskJSON(d *state.Database, t state.OngoingTask) json.RawMessage { return t
 // ETLKind returns the kind of the ETL task in text, from its EtlType or else from the type of its
 // connection string.
 func ETLKind(d *state.Database, text []byte) (string, error) {
-	m, err := taskdef.ParseMembers(text)
+	m, err := taskdef.ParseProperties(text)
 	var etlType, name string
 	if err == nil {
 		err = errors.Join(m.Take("EtlType", &etlType), m.Take("ConnectionStringName", &name))
@@ -60,7 +62,7 @@ func ETLKind(d *state.Database, text []byte) (string, error) {
 // StoredJSON returns what TaskJSON would return after c was put, because the check of a kind may
 // complete a definition. An invalid definition is returned unchanged.
 func (s *Service) StoredJSON(d *state.Database, c Change) json.RawMessage {
-	cmd, err := s.prepareOngoing(d, c)
+	cmd, err := s.preparePut(d, c)
 	if err != nil {
 		kind, _ := state.FindOngoingKind(c.Kind)
 		cmd.Task = state.OngoingTask{

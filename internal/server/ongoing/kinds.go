@@ -10,7 +10,7 @@ import (
 )
 
 // kindOf returns the hooks of a kind of ongoing task. All hooks are nil for an unknown kind.
-func kindOf(kind string) ongoingKind {
+func kindOf(kind string) kindHooks {
 	switch kind {
 	case state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind, state.QueueEtlKind:
 		return etlKind()
@@ -27,12 +27,12 @@ func kindOf(kind string) ongoingKind {
 	case state.SinkKind:
 		return sinkKind()
 	}
-	return ongoingKind{}
+	return kindHooks{}
 }
 
 // kindHooks holds the behavior that is specific to one kind of ongoing task. Each function may be
 // nil.
-type ongoingKind struct {
+type kindHooks struct {
 	// Check validates a definition that is being put, without connecting. o.def is the task as it
 	// will be stored, but without its sealed secrets; it has a Key only if it replaces old. The
 	// masks in change.Secrets have been replaced already. Check may modify change.Definition and
@@ -40,7 +40,7 @@ type ongoingKind struct {
 	Check func(o boundTask, old state.OngoingTask, change *Change) error
 	// Run transfers data until ctx ends. After an error it is called again. The caller redacts
 	// secrets from the error. If Run is nil, the task has no work of its own.
-	Run func(ctx context.Context, o boundTask, hold *job.Task) error
+	Run func(ctx context.Context, o boundTask, handle *job.Task) error
 	// Lag returns the work that remains for a task at position, according to this node's replica.
 	Lag func(o boundTask, position string) (job.Lag, error)
 	// Position formats a position for operators. If it is nil, no position is shown.
@@ -52,7 +52,7 @@ type ongoingKind struct {
 	// blocks.
 	Details func(o boundTask, status job.TaskStatus, details *Details)
 	// AddProperties adds or replaces properties in the response of GET /task.
-	Members func(o boundTask, status job.TaskStatus, members map[string]any)
+	AddProperties func(o boundTask, status job.TaskStatus, properties map[string]any)
 	// Test tests a connection string for this kind of task, instead of the Check method of its
 	// driver.
 	Test func(ctx context.Context, s *Service, d *state.Database, to connection.String, node connection.Node) load.Report
@@ -69,12 +69,12 @@ type boundTask struct {
 
 // resolveConnection returns the task's connection string with its secrets, and the resources of the
 // node that it may use. It does not connect.
-func (o boundTask) connect() (connection.String, connection.Node, error) {
+func (o boundTask) resolveConnection() (connection.String, connection.Node, error) {
 	to, err := o.s.Connection(o.d, o.def.ConnectionString)
 	if err != nil {
 		return to, connection.Node{}, err
 	}
-	node := o.s.nodeFor(o.d, to)
-	node.RequireTLS = node.RequireTLS && string(membersOf(o.def.Definition)["AllowEtlOnNonEncryptedChannel"]) != "true"
+	node := o.s.loadNode(o.d, to)
+	node.RequireTLS = node.RequireTLS && string(propertiesOf(o.def.Definition)["AllowEtlOnNonEncryptedChannel"]) != "true"
 	return to, node, nil
 }

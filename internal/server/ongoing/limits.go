@@ -9,13 +9,13 @@ const (
 
 	// sessionCheckInterval is how often the credentials of such a connection are checked, and thus
 	// how long the connection may outlive them.
-	sessionCheckEvery = time.Second
+	sessionCheckInterval = time.Second
 
 	// reconnectBackoffMin and reconnectBackoffMax bound the delay between two attempts to connect.
 	// The delay is reset after a connection that has lasted backoffResetAfter.
-	linkPauseMin     = 200 * time.Millisecond
-	linkPauseMax     = 30 * time.Second
-	linkSettledAfter = 5 * time.Second
+	reconnectBackoffMin = 200 * time.Millisecond
+	reconnectBackoffMax = 30 * time.Second
+	backoffResetAfter   = 5 * time.Second
 
 	// connectionTestTimeout bounds the duration of the test of a connection string.
 	connectionTestTimeout = 20 * time.Second

@@ -18,12 +18,12 @@ import (
 )
 
 // queueSinkKind returns the hooks of queue sinks.
-func queueSinkKind() ongoingKind {
-	return ongoingKind{Check: checkQueueSink, Run: runQueueSink, Lag: queueSinkLag, Seek: seekQueueSink, Details: queueSinkDetails, Members: queueSinkMembers}
+func queueSinkKind() kindHooks {
+	return kindHooks{Check: checkQueueSink, Run: runQueueSink, Lag: queueSinkLag, Seek: seekQueueSink, Details: queueSinkDetails, AddProperties: addQueueSinkProperties}
 }
 
 func checkQueueSink(o boundTask, _ state.OngoingTask, change *Change) error {
-	m, mentor := membersOf(change.Definition), ""
+	m, mentor := propertiesOf(change.Definition), ""
 	if err := m.take("MentorName", &mentor); err != nil { // the Node.js client uses this property name
 		return err
 	}
@@ -37,21 +37,21 @@ func checkQueueSink(o boundTask, _ state.OngoingTask, change *Change) error {
 	}
 	broker := o.queueSink().BrokerType
 	if def.BrokerType != "" && def.BrokerType != "None" && !strings.EqualFold(string(def.BrokerType), string(broker)) {
-		return &queuesink.DefinitionError{Member: "BrokerType", Why: "the connection string is for " + string(broker)}
+		return &queuesink.DefinitionError{Field: "BrokerType", Reason: "the connection string is for " + string(broker)}
 	}
 	_ = m.take("BrokerType", &def.BrokerType) // cannot fail, because Parse has read the property
 	m.set("BrokerType", broker)
 	change.Definition = state.MustMarshal(m)
-	to, node, err := o.connect()
+	to, node, err := o.resolveConnection()
 	if err == nil {
-		_, err = o.consumer(to, node, nil)
+		_, err = o.newConsumer(to, node, nil)
 	}
 	if err != nil {
 		return nil //nolint:nilerr // what is wrong with the connection string alone is for the task to tell: it is corrected apart, and differs between environments
 	}
 	for i, s := range def.Scripts {
-		if _, err := o.consumer(to, node, s.Queues); err != nil {
-			return &queuesink.DefinitionError{Member: fmt.Sprintf("Scripts[%d].Queues", i), Why: to.RedactText(err.Error())}
+		if _, err := o.newConsumer(to, node, s.Queues); err != nil {
+			return &queuesink.DefinitionError{Field: fmt.Sprintf("Scripts[%d].Queues", i), Reason: to.RedactText(err.Error())}
 		}
 	}
 	return nil
@@ -68,7 +68,7 @@ func (o boundTask) queueSink() queuesink.Definition {
 }
 
 // newConsumer returns a consumer for the queues of a script. It does not connect.
-func (o boundTask) consumer(to connection.String, node connection.Node, queues []string) (consume.Consumer, error) {
+func (o boundTask) newConsumer(to connection.String, node connection.Node, queues []string) (consume.Consumer, error) {
 	name, err := to.Driver()
 	if err != nil {
 		return nil, err
@@ -79,12 +79,12 @@ func (o boundTask) consumer(to connection.String, node connection.Node, queues [
 	return o.s.consumers[name](consume.Options{Connection: to, Queues: queues, Name: "rookery-" + o.d.Name + "-" + o.def.Name, Node: node})
 }
 
-func runQueueSink(ctx context.Context, o boundTask, hold *job.Task) error {
+func runQueueSink(ctx context.Context, o boundTask, handle *job.Task) error {
 	def, err := queuesink.Parse(o.def.Definition)
 	if err != nil {
 		return err
 	}
-	to, node, err := o.connect()
+	to, node, err := o.resolveConnection()
 	if err != nil {
 		return err
 	}
@@ -93,18 +93,18 @@ func runQueueSink(ctx context.Context, o boundTask, hold *job.Task) error {
 	}
 	node.Logger = o.s.log.With("db", o.d.Name, "task", o.def.Name)
 	return queuesink.Run(ctx, queuesink.Options{
-		DB: o.replica.DB, Values: executor.ValuesOf(o.s.cluster, o.d.Name, o.d.ID), Now: o.s.now, Key: o.def.Key, Definition: def, Task: hold, Replicas: o.replica.Links,
-		Consumer: func(queues []string) (consume.Consumer, error) { return o.consumer(to, node, queues) }, Redact: to.Redact, Logger: node.Logger,
+		DB: o.replica.DB, Values: executor.ValuesOf(o.s.cluster, o.d.Name, o.d.ID), Now: o.s.now, Key: o.def.Key, Definition: def, Task: handle, Replicas: o.replica.Links,
+		Consumer: func(queues []string) (consume.Consumer, error) { return o.newConsumer(to, node, queues) }, Redact: to.Redact, Logger: node.Logger,
 	})
 }
 
 // queueSinkLag returns the backlog that the task's owner last saw at the broker.
 func queueSinkLag(_ boundTask, position string) (job.Lag, error) {
-	told := queuesink.StatusOf(position)
-	if told.Reason != "" { // the lag is unknown
-		return job.Lag{}, errors.New(told.Reason)
+	sinkStatus := queuesink.StatusOf(position)
+	if sinkStatus.Reason != "" { // the lag is unknown
+		return job.Lag{}, errors.New(sinkStatus.Reason)
 	}
-	return job.Lag{Items: told.Backlog}, nil
+	return job.Lag{Items: sinkStatus.Backlog}, nil
 }
 
 func seekQueueSink(o boundTask, _, from string) (string, error) {
@@ -118,11 +118,11 @@ func seekQueueSink(o boundTask, _, from string) (string, error) {
 }
 
 func queueSinkDetails(o boundTask, status job.TaskStatus, details *Details) {
-	def, told := o.queueSink(), queuesink.StatusOf(status.Progress.Position)
-	if details.Status == Retrying && details.Reason == told.Reason {
-		details.NextTry = told.NextTry
+	def, sinkStatus := o.queueSink(), queuesink.StatusOf(status.Progress.Position)
+	if details.Status == Retrying && details.Reason == sinkStatus.Reason {
+		details.NextTry = sinkStatus.NextTry
 	}
-	details.Guarantee, details.Note = def.Guarantee(told)
+	details.Guarantee, details.Note = def.Guarantee(sinkStatus)
 	if o.replica == nil {
 		return
 	}
@@ -131,32 +131,32 @@ func queueSinkDetails(o boundTask, status job.TaskStatus, details *Details) {
 	}
 }
 
-func queueSinkMembers(o boundTask, _ job.TaskStatus, members map[string]any) {
+func addQueueSinkProperties(o boundTask, _ job.TaskStatus, properties map[string]any) {
 	if stored, ok := o.d.ConnectionString(o.def.ConnectionString); ok {
 		to := RedactedConnection(o.d, stored)
-		members["BrokerType"], members["Url"] = to.BrokerType, to.Location()
+		properties["BrokerType"], properties["Url"] = to.BrokerType, to.Location()
 	}
 }
 
 // TestQueueSink runs a script of a queue sink for one message on this node's replica, and writes
 // nothing. If script is empty, it runs the script that reads the message's queue, or else the first
 // one.
-func (s *Service) TestQueueSink(ctx context.Context, database string, o queuesink.Options, script string, m consume.Message) (queuesink.Trial, error) {
+func (s *Service) TestQueueSink(ctx context.Context, database string, o queuesink.Options, script string, m consume.Message) (queuesink.DryRun, error) {
 	d, err := s.cluster.State().Find(database)
 	if err != nil {
-		return queuesink.Trial{}, err
+		return queuesink.DryRun{}, err
 	}
 	if err := o.Definition.Check(s.scripts); err != nil {
-		return queuesink.Trial{}, err
+		return queuesink.DryRun{}, err
 	}
 	scripts := o.Definition.Scripts
-	at := max(0, slices.IndexFunc(scripts, func(one queuesink.Script) bool { return slices.Contains(one.Queues, m.Queue) }))
+	i := max(0, slices.IndexFunc(scripts, func(sc queuesink.Script) bool { return slices.Contains(sc.Queues, m.Queue) }))
 	if script != "" {
-		if at = slices.IndexFunc(scripts, func(one queuesink.Script) bool { return strings.EqualFold(one.Name, script) }); at < 0 {
-			return queuesink.Trial{}, &queuesink.DefinitionError{Member: "Script", Why: "the sink has none of that name; its first is " + scripts[0].Name}
+		if i = slices.IndexFunc(scripts, func(sc queuesink.Script) bool { return strings.EqualFold(sc.Name, script) }); i < 0 {
+			return queuesink.DryRun{}, &queuesink.DefinitionError{Field: "Script", Reason: "the sink has none of that name; its first is " + scripts[0].Name}
 		}
 	}
-	m.Queue = cmp.Or(m.Queue, scripts[at].Queues[0])
+	m.Queue = cmp.Or(m.Queue, scripts[i].Queues[0])
 	o.Values, o.Now = executor.ValuesOf(s.cluster, d.Name, d.ID), s.now
-	return queuesink.Try(ctx, o, &scripts[at], &m)
+	return queuesink.Try(ctx, o, &scripts[i], &m)
 }

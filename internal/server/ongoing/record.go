@@ -24,9 +24,9 @@ import (
 // AddToRecord returns a copy of d whose record lists its ongoing tasks and connection strings, with
 // masks in place of secrets. It returns d itself if there are none.
 func AddToRecord(d *state.Database) *state.Database {
-	shown := d
+	view := d
 	for _, kind := range state.OngoingKinds {
-		var list, kept []json.RawMessage
+		var list, inactive []json.RawMessage
 		for _, t := range d.Ongoing {
 			if t.Kind == kind.Name {
 				list = append(list, TaskJSON(d, t))
@@ -34,18 +34,18 @@ func AddToRecord(d *state.Database) *state.Database {
 		}
 		if list != nil {
 			// a value that is not a list cannot be merged, and is left out
-			_ = json.Unmarshal(d.Field(kind.Member), &kept)
-			shown = shown.WithField(kind.Member, state.MustMarshal(append(list, kept...)))
+			_ = json.Unmarshal(d.Field(kind.Member), &inactive)
+			view = view.WithField(kind.Member, state.MustMarshal(append(list, inactive...)))
 		}
 	}
-	for _, of := range state.ConnectionTypes {
-		if own, member := RedactedConnections(d, of), state.RecordConnections(of); len(own) > 0 {
-			all := membersOf(d.Field(member))
-			maps.Copy(all, own)
-			shown = shown.WithField(member, state.MustMarshal(all))
+	for _, typ := range state.ConnectionTypes {
+		if stored, property := RedactedConnections(d, typ), state.RecordConnections(typ); len(stored) > 0 {
+			all := propertiesOf(d.Field(property))
+			maps.Copy(all, stored)
+			view = view.WithField(property, state.MustMarshal(all))
 		}
 	}
-	return shown
+	return view
 }
 
 // RedactedConnections returns the connection strings of a type by name, with masks in place of
@@ -67,24 +67,24 @@ func (s *Service) PutRecord(
 	ctx context.Context, d *state.Database, record json.RawMessage,
 	propose func(json.RawMessage) (cluster.Result, error),
 ) (result cluster.Result, err error) {
-	var brought []connection.String
+	var toStore []connection.String
 	record, err = taskconfig.MapProperties(record, func(name string, value jsondoc.Value) ([]byte, error) {
 		if i := slices.IndexFunc(state.OngoingKinds, func(k state.OngoingKind) bool { return k.Member == name }); i >= 0 && value.Kind() == jsondoc.Array {
-			return withoutShownOngoing(d, state.OngoingKinds[i], value)
+			return stripOngoingTasks(d, state.OngoingKinds[i], value)
 		}
-		if of, ok := strings.CutSuffix(name, state.RecordConnections("")); ok && slices.Contains(state.ConnectionTypes, of) && value.Kind() == jsondoc.Object {
-			return s.withoutConnections(d, connection.Type(of), value, &brought)
+		if typ, ok := strings.CutSuffix(name, state.RecordConnections("")); ok && slices.Contains(state.ConnectionTypes, typ) && value.Kind() == jsondoc.Object {
+			return s.stripConnections(d, connection.Type(typ), value, &toStore)
 		}
 		return value.Raw(), nil
 	})
 	if err == nil {
 		result, err = propose(record)
 	}
-	for i := 0; err == nil && i < len(brought); i++ {
+	for i := 0; err == nil && i < len(toStore); i++ {
 		var put cluster.Result
 		// only operators may put records
-		if put, err = s.PutConnectionString(ctx, "", d.Name, brought[i], true); err != nil {
-			err = fmt.Errorf("the record of database %q is stored, but its connection string %q is not: %w", d.Name, brought[i].Name, err)
+		if put, err = s.PutConnectionString(ctx, "", d.Name, toStore[i], true); err != nil {
+			err = fmt.Errorf("the record of database %q is stored, but its connection string %q is not: %w", d.Name, toStore[i].Name, err)
 		}
 		result.Index = put.Index
 	}
@@ -94,7 +94,7 @@ func (s *Service) PutRecord(
 // stripOngoingTasks returns list without the tasks that AddToRecord has added. It returns an error
 // if the client has modified one of them, because ignoring the modification would look like a
 // success.
-func withoutShownOngoing(d *state.Database, kind state.OngoingKind, list jsondoc.Value) ([]byte, error) {
+func stripOngoingTasks(d *state.Database, kind state.OngoingKind, list jsondoc.Value) ([]byte, error) {
 	kept, before := []json.RawMessage{}, taskconfig.InactiveTasks(d, kind.Member)
 	for item := range list.Items() {
 		var sent taskconfig.InactiveTask
@@ -106,7 +106,7 @@ func withoutShownOngoing(d *state.Database, kind state.OngoingKind, list jsondoc
 		switch {
 		case missing != nil || slices.Contains(before, sent) && (sent.TaskID != t.ID || sent.Name != t.Name):
 			kept = append(kept, item.Raw())
-		case !agrees(item.Raw(), TaskJSON(d, t)):
+		case !equivalentJSON(item.Raw(), TaskJSON(d, t)):
 			return nil, &state.OngoingConflictError{
 				Name: t.Name,
 				Why:  "differs from the one in this record: read the record again, and change tasks with their own routes",
@@ -119,24 +119,24 @@ func withoutShownOngoing(d *state.Database, kind state.OngoingKind, list jsondoc
 // stripConnections returns the connection strings in named that stay in the record: the ones that
 // the record already contained, and the ones that cannot be stored as real connection strings. It
 // appends new and changed connection strings to toStore, and omits unchanged ones.
-func (s *Service) withoutConnections(d *state.Database, of connection.Type, named jsondoc.Value, brought *[]connection.String) ([]byte, error) {
-	kept, before := members{}, membersOf(d.Field(state.RecordConnections(string(of))))
+func (s *Service) stripConnections(d *state.Database, typ connection.Type, named jsondoc.Value, toStore *[]connection.String) ([]byte, error) {
+	kept, before := propertyMap{}, propertiesOf(d.Field(state.RecordConnections(string(typ))))
 	for name, value := range named.Fields() {
-		c, err := connection.ParseAs(value.Raw(), of, name)
-		old, exists := d.ConnectionString(state.ConnectionName{Type: string(of), Name: name})
-		if exists && agrees(value.Raw(), RedactedConnection(d, old).JSON()) {
+		c, err := connection.ParseAs(value.Raw(), typ, name)
+		old, exists := d.ConnectionString(state.ConnectionName{Type: string(typ), Name: name})
+		if exists && equivalentJSON(value.Raw(), RedactedConnection(d, old).JSON()) {
 			continue
 		}
-		if err == nil && (c.Type != of || !strings.EqualFold(c.Name, name)) {
+		if err == nil && (c.Type != typ || !strings.EqualFold(c.Name, name)) {
 			err = connection.Invalidf("%q stands in the record under another name or type", c.Name)
 		}
 		if err == nil {
 			_, _, err = s.completeConnection(d, old, c, true)
 		}
 		if err == nil {
-			err = (&state.ConnectionString{ConnectionName: nameOfConnection(c), Definition: c.JSON()}).Check()
+			err = (&state.ConnectionString{ConnectionName: connectionName(c), Definition: c.JSON()}).Check()
 		}
-		switch wasKept := before[name] != nil && agrees(value.Raw(), before[name]); {
+		switch wasKept := before[name] != nil && equivalentJSON(value.Raw(), before[name]); {
 		case exists && err != nil:
 			return nil, err
 		case err != nil && !wasKept && value.Kind() != jsondoc.Null: // no task could use this connection string
@@ -144,7 +144,7 @@ func (s *Service) withoutConnections(d *state.Database, of connection.Type, name
 		case !exists && (err != nil || wasKept || !s.node.HasVersion(state.OngoingVersion)):
 			kept[name] = value.Raw()
 		default:
-			*brought = append(*brought, c)
+			*toStore = append(*toStore, c)
 		}
 	}
 	if len(kept) == named.Len() {
@@ -156,29 +156,29 @@ func (s *Service) withoutConnections(d *state.Database, of connection.Type, name
 // equivalentJSON reports whether the JSON that a client has sent back is equivalent to the JSON
 // that it was shown. The comparison is lenient, because clients with typed records drop the
 // properties that they do not know, and add their own defaults.
-func agrees(sent, shown []byte) bool {
+func equivalentJSON(sent, shown []byte) bool {
 	var a, b any
-	return json.Unmarshal(sent, &a) == nil && json.Unmarshal(shown, &b) == nil && valuesAgree("", a, b)
+	return json.Unmarshal(sent, &a) == nil && json.Unmarshal(shown, &b) == nil && equivalentValues("", a, b)
 }
 
-func valuesAgree(member string, sent, shown any) bool {
+func equivalentValues(property string, sent, shown any) bool {
 	switch sent := sent.(type) {
 	case nil:
 		return true
 	case map[string]any:
 		known, ok := shown.(map[string]any)
 		for name, value := range sent {
-			if was, has := known[name]; has && !valuesAgree(name, value, was) {
+			if shownValue, has := known[name]; has && !equivalentValues(name, value, shownValue) {
 				return false
 			}
 		}
 		return ok || len(sent) == 0
 	case []any:
 		known, _ := shown.([]any)
-		return slices.EqualFunc(sent, known, func(a, b any) bool { return valuesAgree(member, a, b) })
+		return slices.EqualFunc(sent, known, func(a, b any) bool { return equivalentValues(property, a, b) })
 	case string:
 		known, _ := shown.(string)
-		isFlags := strings.HasSuffix(member, "Mode") // a list of flags, such as "HubToSink, SinkToHub"
+		isFlags := strings.HasSuffix(property, "Mode") // a list of flags, such as "HubToSink, SinkToHub"
 		return sent == known || shown == nil && sent == "00:00:00" || isFlags && strings.ReplaceAll(sent, " ", "") == strings.ReplaceAll(known, " ", "")
 	}
 	return sent == shown || shown == nil && (sent == false || sent == 0.0)

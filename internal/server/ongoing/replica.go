@@ -21,13 +21,13 @@ type Replica struct {
 // NewReplica returns the service's state for a replica that was just opened. The caller closes it
 // before the replica's links.
 func (s *Service) NewReplica(r *replica.Replica) *Replica {
-	return &Replica{Replica: r, service: s, etl: s.newETL(r)}
+	return &Replica{Replica: r, service: s, etl: s.newETLRunner(r)}
 }
 
 // Reconcile ends the sessions with other clusters that the new state st no longer allows. d is the
 // replica's record in that state.
-func (rep *Replica) Follow(now *state.State, d *state.Database) {
-	rep.external.follow(now, d, rep.service.cluster.Tag())
+func (rep *Replica) Reconcile(st *state.State, d *state.Database) {
+	rep.external.revalidate(st, d, rep.service.cluster.Tag())
 }
 
 // Close ends all sessions with other clusters, and waits for them.
@@ -40,10 +40,10 @@ func Jobs(r *Replica) []job.Job {
 	var jobs []job.Job
 	for _, kind := range state.OngoingKinds {
 		jobs = append(jobs, job.Job{
-			Name:   kind.Name,
-			Place:  job.OneNode,
-			Tasks:  func(d *state.Database) iter.Seq[job.Definition] { return r.definitions(d, kind.Name) },
-			Failed: "task failed, restarting",
+			Name:           kind.Name,
+			Placement:      job.OneNode,
+			Tasks:          func(d *state.Database) iter.Seq[job.Definition] { return r.definitions(d, kind.Name) },
+			FailureMessage: "task failed, restarting",
 		})
 	}
 	return jobs
@@ -62,10 +62,10 @@ func (rep *Replica) definitions(d *state.Database, kind string) iter.Seq[job.Def
 	return job.SortedByName(list)
 }
 
-func (rep *Replica) plan(def state.OngoingTask, hold *job.Task) job.Plan {
+func (rep *Replica) plan(def state.OngoingTask, handle *job.Task) job.Plan {
 	// Each call uses the newest record, which has the current connection string.
 	bind := func() boundTask { return boundTask{s: rep.service, replica: rep, d: rep.Latest(), def: def} }
-	plan := job.LongPass(func(ctx context.Context) error { return bind().run(ctx, hold) })
+	plan := job.LongPass(func(ctx context.Context) error { return bind().run(ctx, handle) })
 	plan.Lag = func(position string) (job.Lag, error) { return bind().lag(position) }
 	plan.Seek = func(position, from string) (string, error) { return bind().seek(position, from) }
 	return plan

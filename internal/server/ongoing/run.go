@@ -9,27 +9,27 @@ import (
 
 // run runs one pass of the task with the Run hook of its kind, and redacts the secrets of the
 // connection string from the error.
-func (o boundTask) run(ctx context.Context, hold *job.Task) error {
+func (o boundTask) run(ctx context.Context, handle *job.Task) error {
 	run := kindOf(o.def.Kind).Run
 	if run == nil {
 		<-ctx.Done()
 		return nil
 	}
 	if o.def.ConnectionString.Type == "" {
-		return run(ctx, o, hold)
+		return run(ctx, o, handle)
 	}
 	// only a change of the cluster's state can fix this, and that change ends the pass
-	if err := lacksConnection(o.d, o.def); err != nil {
+	if err := checkCredentials(o.d, o.def); err != nil {
 		o.s.log.Warn("task is waiting for its credentials", "db", o.d.Name, "task", o.def.Name, "err", err)
-		hold.Report(err)
+		handle.Report(err)
 		<-ctx.Done()
 		return nil
 	}
-	to, _, err := o.connect()
+	to, _, err := o.resolveConnection()
 	if err != nil {
 		return err
 	}
-	return to.Redact(run(ctx, o, hold))
+	return to.Redact(run(ctx, o, handle))
 }
 
 var errNoLag = errors.New("this kind of task has no lag")

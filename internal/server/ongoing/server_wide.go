@@ -20,20 +20,20 @@ func (s *Service) ListServerWide(ctx context.Context, name string) []state.Serve
 // RedactedServerWideReplication returns a server-wide replication in the form in which clients put
 // it, with masks in place of secrets.
 func RedactedServerWideReplication(r state.ServerWideReplication) json.RawMessage {
-	m := membersOf(RedactedConnection(nil, r.To).JSON())
+	m := propertiesOf(RedactedConnection(nil, r.To).JSON())
 	delete(m, "Type")
 	delete(m, "Database")
-	maps.Copy(m, membersOf(r.Task.Definition))
-	taskdef.Members(m).SetCommon(r.Task, r.Paused, r.Assign)
+	maps.Copy(m, propertiesOf(r.Task.Definition))
+	taskdef.Properties(m).SetCommon(r.Task, r.Paused, r.Assign)
 	m.set("ExcludedDatabases", append([]string{}, r.Excluded...))
 	return state.MustMarshal(m)
 }
 
-func findReplication(now *state.State, ref taskconfig.Ref) (state.ServerWideReplication, error) {
-	if r, ok := taskconfig.ServerWideReplications(now).Find(ref); ok {
+func findReplication(st *state.State, ref taskconfig.Ref) (state.ServerWideReplication, error) {
+	if r, ok := taskconfig.ServerWideReplications(st).Find(ref); ok {
 		return r, nil
 	}
-	return state.ServerWideReplication{}, asUnknown(&state.OngoingMissingError{
+	return state.ServerWideReplication{}, asUnknownTask(&state.OngoingMissingError{
 		TaskName: state.TaskName{Kind: "server-wide replication", Name: ref.Name}, ID: ref.ID,
 	})
 }
@@ -46,20 +46,20 @@ func (s *Service) PutServerWide(ctx context.Context, requestID string, text []by
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
-	now := s.taskConfig.SyncedState(ctx)
-	old, err := findReplication(now, taskconfig.Ref{ID: c.ID, Name: c.Name})
+	st := s.taskConfig.SyncedState(ctx)
+	old, err := findReplication(st, taskconfig.Ref{ID: c.ID, Name: c.Name})
 	if err != nil && c.ID != 0 {
 		return taskconfig.Result{}, err
 	}
 	r := state.ServerWideReplication{Paused: c.Disabled, Assign: c.assignment()}
-	m, to := membersOf(c.Definition), connection.String{Type: connection.Raven}
+	m, to := propertiesOf(c.Definition), connection.String{Type: connection.Raven}
 	err = cmp.Or(m.take("ExcludedDatabases", &r.Excluded), m.take("TopologyDiscoveryUrls", &to.URLs), m.take("ApiKey", &to.APIKey), m.take("Certificate", &to.Certificate),
 		m.take("Authority", &to.Authority), m.take("Database", new(string)))
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
 	to.Database = "*" // each database replicates to the database of the same name
-	to.Name = cmp.Or(c.Name, old.Task.Name, taskconfig.FreeName("External Replication", taskconfig.ServerWideReplications(now).HasName))
+	to.Name = cmp.Or(c.Name, old.Task.Name, taskconfig.FreeName("External Replication", taskconfig.ServerWideReplications(st).HasName))
 	if r.To, err = s.prepareConnection(nil, old.To, to, true); err != nil {
 		return taskconfig.Result{}, err
 	}
@@ -93,11 +93,11 @@ func (s *Service) SetServerWideDisabled(ctx context.Context, requestID, name str
 
 // DeleteServerWide deletes an external replication for all databases.
 func (s *Service) DeleteServerWide(ctx context.Context, requestID, name string) (taskconfig.Result, error) {
-	now := s.taskConfig.SyncedState(ctx)
-	if before, ok := now.Repeats(requestID); ok {
+	st := s.taskConfig.SyncedState(ctx)
+	if before, ok := st.RequestResult(requestID); ok {
 		return taskconfig.NewResult(0, before.Index, before.Outcomes), nil
 	}
-	r, err := findReplication(now, taskconfig.Ref{Name: name})
+	r, err := findReplication(st, taskconfig.Ref{Name: name})
 	if err != nil {
 		return taskconfig.Result{}, err
 	}

@@ -37,51 +37,51 @@ type Status struct {
 	Details          Details
 }
 
-func (s *Service) ongoingOf(d *state.Database, def state.OngoingTask) boundTask {
+func (s *Service) bindTask(d *state.Database, def state.OngoingTask) boundTask {
 	return boundTask{s: s, replica: s.replicas.Find(d.Name, d.ID), d: d, def: def}
 }
 
 // Status returns the status of an ongoing task without its lag. It never waits, and needs no
 // replica on this node.
-func (s *Service) Status(now *state.State, d *state.Database, def state.OngoingTask) Status {
+func (s *Service) Status(st *state.State, d *state.Database, def state.OngoingTask) Status {
 	var jobs *job.Set
 	if rep := s.replicas.Find(d.Name, d.ID); rep != nil {
 		jobs = rep.Jobs
 	}
-	return s.Describe(d, def, jobs.Status(now, d, def.Task()))
+	return s.Describe(d, def, jobs.Status(st, d, def.Task()))
 }
 
 // Describe is like Status, for a caller that already has the task's job.TaskStatus.
 func (s *Service) Describe(d *state.Database, def state.OngoingTask, status job.TaskStatus) Status {
-	o, kind := s.ongoingOf(d, def), kindOf(def.Kind)
-	told := Status{OngoingTask: def, Status: status, Details: detailsOf(status)}
-	told.Status.Seekable = kind.Seek != nil
+	o, kind := s.bindTask(d, def), kindOf(def.Kind)
+	result := Status{OngoingTask: def, Status: status, Details: baseDetails(status)}
+	result.Status.Seekable = kind.Seek != nil
 	if kind.Position != nil {
-		told.Position = kind.Position(o, status.Progress.Position)
+		result.Position = kind.Position(o, status.Progress.Position)
 	}
 	if kind.Details != nil {
-		kind.Details(o, status, &told.Details)
+		kind.Details(o, status, &result.Details)
 	}
 	if status.Task.Paused {
-		told.Details.Status, told.Details.NextTry = Paused, time.Time{}
+		result.Details.Status, result.Details.NextTry = Paused, time.Time{}
 	}
 	if def.ConnectionString.Type == "" {
-		return told
+		return result
 	}
 	if stored, ok := d.ConnectionString(def.ConnectionString); ok {
 		to := RedactedConnection(d, stored)
-		told.Location = to.Location()
-		told.Driver, _ = to.Driver() // a connection string without a driver is reported when the task runs
+		result.Location = to.Location()
+		result.Driver, _ = to.Driver() // a connection string without a driver is reported when the task runs
 	}
 	// reported even while the task is paused, for example after a restore
-	if err := lacksConnection(d, def); err != nil {
-		told.Details.Reason = err.Error()
+	if err := checkCredentials(d, def); err != nil {
+		result.Details.Reason = err.Error()
 	}
-	return told
+	return result
 }
 
 // baseDetails returns the details that follow from the job's status alone, for any kind of task.
-func detailsOf(status job.TaskStatus) Details {
+func baseDetails(status job.TaskStatus) Details {
 	details := Details{Status: Running}
 	switch {
 	case status.Progress.Failing:
@@ -96,8 +96,8 @@ func detailsOf(status job.TaskStatus) Details {
 
 // AddProperties adds the properties that are specific to the task's kind to a response of GET
 // /task.
-func (s *Service) AddProperties(d *state.Database, t Status, members map[string]any) {
-	if add := kindOf(t.Kind).Members; add != nil {
-		add(s.ongoingOf(d, t.OngoingTask), t.Status, members)
+func (s *Service) AddProperties(d *state.Database, t Status, properties map[string]any) {
+	if add := kindOf(t.Kind).AddProperties; add != nil {
+		add(s.bindTask(d, t.OngoingTask), t.Status, properties)
 	}
 }

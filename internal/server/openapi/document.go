@@ -12,8 +12,8 @@ import (
 )
 
 // Document returns the OpenAPI 3.1 document for s, as JSON.
-func Document(s *Surface) ([]byte, error) {
-	w := writer{surface: s}
+func Document(s *Spec) ([]byte, error) {
+	w := writer{spec: s}
 	doc := schema{
 		"openapi":    "3.1.0",
 		"info":       schema{"title": s.Title, "version": s.Version, "description": s.Summary},
@@ -30,11 +30,11 @@ func Document(s *Surface) ([]byte, error) {
 // writer builds the document. It collects all errors in the descriptions, so that they are reported
 // together.
 type writer struct {
-	surface *Surface
-	err     error
+	spec *Spec
+	err  error
 }
 
-func (w *writer) typed(where, text string) schema {
+func (w *writer) schemaFor(where, text string) schema {
 	s, err := parseType(text)
 	if err != nil {
 		w.err = errors.Join(w.err, fmt.Errorf("%s: %w", where, err))
@@ -44,7 +44,7 @@ func (w *writer) typed(where, text string) schema {
 
 func (w *writer) tags() []any {
 	var out []any
-	for _, g := range w.surface.Groups {
+	for _, g := range w.spec.Groups {
 		out = append(out, schema{"name": g.Name})
 	}
 	return out
@@ -52,10 +52,10 @@ func (w *writer) tags() []any {
 
 func (w *writer) types() schema {
 	out := schema{}
-	for _, t := range w.surface.Types {
-		s := w.typed(t.Name, t.Is)
-		if t.Means != "" {
-			described := schema{"description": t.Means}
+	for _, t := range w.spec.Types {
+		s := w.schemaFor(t.Name, t.Is)
+		if t.Description != "" {
+			described := schema{"description": t.Description}
 			maps.Copy(described, s) // copy s, because it may be shared
 			s = described
 		}
@@ -66,7 +66,7 @@ func (w *writer) types() schema {
 
 func (w *writer) headers() schema {
 	out := schema{}
-	for _, h := range w.surface.Headers {
+	for _, h := range w.spec.Headers {
 		out[h[0]] = w.parameter("header "+h[0], "header", h)
 	}
 	return out
@@ -74,20 +74,20 @@ func (w *writer) headers() schema {
 
 func (w *writer) paths() schema {
 	out := schema{}
-	for _, g := range w.surface.Groups {
+	for _, g := range w.spec.Groups {
 		for i := range g.Routes {
-			method, path, _ := strings.Cut(g.Routes[i].At, " ")
+			method, path, _ := strings.Cut(g.Routes[i].Pattern, " ")
 			item, ok := out[path].(schema)
 			if !ok {
 				item = schema{}
 				if strings.Contains(path, "{db}") {
 					item["parameters"] = []any{schema{
-						"name": "db", "in": "path", "required": true, "description": "the name of the database", "schema": plain["string"],
+						"name": "db", "in": "path", "required": true, "description": "the name of the database", "schema": builtinTypes["string"],
 					}}
 				}
 				out[path] = item
 			}
-			item[MethodMember(method)] = w.operation(g.Name, &g.Routes[i])
+			item[OperationKey(method)] = w.operation(g.Name, &g.Routes[i])
 		}
 	}
 	return out
@@ -96,7 +96,7 @@ func (w *writer) paths() schema {
 // OperationKey returns the key under which an OpenAPI path item describes an HTTP method: the
 // method's name in lower case. OpenAPI supports a fixed list of methods, so any other becomes an
 // "x-" extension.
-func MethodMember(method string) string {
+func OperationKey(method string) string {
 	method = strings.ToLower(method)
 	if slices.Contains([]string{"get", "put", "post", "delete", "options", "head", "patch", "trace"}, method) {
 		return method
@@ -105,10 +105,10 @@ func MethodMember(method string) string {
 }
 
 func (w *writer) operation(group string, r *Route) schema {
-	op := schema{"operationId": operationID(r.At), "tags": []any{group}, "summary": r.Does, "x-needs": r.Needs}
+	op := schema{"operationId": operationID(r.Pattern), "tags": []any{group}, "summary": r.Summary, "x-needs": r.Permission}
 	var params []any
 	for _, p := range r.Query {
-		params = append(params, w.parameter(r.At, "query", p))
+		params = append(params, w.parameter(r.Pattern, "query", p))
 	}
 	for _, name := range r.Headers {
 		params = append(params, schema{"$ref": "#/components/parameters/" + name})
@@ -116,14 +116,14 @@ func (w *writer) operation(group string, r *Route) schema {
 	if params != nil {
 		op["parameters"] = params
 	}
-	if len(r.Takes) > 0 {
+	if len(r.Bodies) > 0 {
 		content := schema{}
-		for _, text := range r.Takes {
-			w.content(r.At, text, content)
+		for _, text := range r.Bodies {
+			w.addContent(r.Pattern, text, content)
 		}
 		op["requestBody"] = schema{"content": content}
 	}
-	op["responses"] = w.answers(r)
+	op["responses"] = w.responses(r)
 	return op
 }
 
@@ -131,14 +131,14 @@ func (w *writer) operation(group string, r *Route) schema {
 func (w *writer) parameter(where, in string, p Param) schema {
 	name, required := strings.CutSuffix(p[0], "!")
 	text, fallback, hasDefault := strings.Cut(p[1], " = ")
-	s := w.typed(where+" "+name, text)
+	s := w.schemaFor(where+" "+name, text)
 	if hasDefault {
-		with := schema{"default": fallback}
+		withDefault := schema{"default": fallback}
 		if n, err := strconv.Atoi(fallback); err == nil {
-			with["default"] = n
+			withDefault["default"] = n
 		}
-		maps.Copy(with, s)
-		s = with
+		maps.Copy(withDefault, s)
+		s = withDefault
 	}
 	out := schema{"name": name, "in": in, "description": p[2], "schema": s}
 	if required {
@@ -148,49 +148,49 @@ func (w *writer) parameter(where, in string, p Param) schema {
 }
 
 // responses returns the responses of r, plus a default response for all other errors.
-func (w *writer) answers(r *Route) schema {
+func (w *writer) responses(r *Route) schema {
 	out := schema{}
-	for _, text := range r.Gives {
+	for _, text := range r.Responses {
 		status, body, _ := strings.Cut(text, " ")
 		code, err := strconv.Atoi(status)
 		if err != nil {
-			w.err = errors.Join(w.err, fmt.Errorf("%s: answer %q begins with no status", r.At, text))
+			w.err = errors.Join(w.err, fmt.Errorf("%s: answer %q begins with no status", r.Pattern, text))
 		}
-		answer, ok := out[status].(schema)
+		response, ok := out[status].(schema)
 		if !ok {
-			answer = schema{"description": http.StatusText(code)}
-			out[status] = answer
+			response = schema{"description": http.StatusText(code)}
+			out[status] = response
 		}
 		if body != "" {
-			content, ok := answer["content"].(schema)
+			content, ok := response["content"].(schema)
 			if !ok {
 				content = schema{}
-				answer["content"] = content
+				response["content"] = content
 			}
-			w.content(r.At, body, content)
+			w.addContent(r.Pattern, body, content)
 		}
 	}
-	out["default"] = schema{"description": "what went wrong", "content": schema{"application/json": schema{"schema": w.typed("Failure", w.surface.Failure)}}}
+	out["default"] = schema{"description": "what went wrong", "content": schema{"application/json": schema{"schema": w.schemaFor("Failure", w.spec.Failure)}}}
 	return out
 }
 
 // addContent adds a body to the content map of a request or response.
-func (w *writer) content(where, text string, to schema) {
-	media, is := "application/json", text
+func (w *writer) addContent(where, text string, to schema) {
+	media, typeText := "application/json", text
 	if first, rest, _ := strings.Cut(text, " "); strings.Contains(first, "/") {
-		media, is = first, rest
+		media, typeText = first, rest
 	}
-	if is == "" {
+	if typeText == "" {
 		to[media] = schema{}
 		return
 	}
-	to[media] = schema{"schema": w.typed(where, is)}
+	to[media] = schema{"schema": w.schemaFor(where, typeText)}
 }
 
 // operationID returns the operation's name for generated clients. For example, "GET
 // /databases/{db}/docs" becomes getDatabaseDocs.
-func operationID(at string) string {
-	method, path, _ := strings.Cut(at, " ")
+func operationID(pattern string) string {
+	method, path, _ := strings.Cut(pattern, " ")
 	path = strings.Replace(path, "/databases/{db}/", "/database/", 1)
 	if path == "/" {
 		path = "/root"

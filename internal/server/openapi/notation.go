@@ -9,7 +9,7 @@ import (
 type schema = map[string]any
 
 // builtinTypes maps the names of the built-in types to their schemas.
-var plain = map[string]schema{
+var builtinTypes = map[string]schema{
 	"string": {"type": "string"},
 	"int":    {"type": "integer"},
 	"number": {"type": "number"},
@@ -24,18 +24,18 @@ var plain = map[string]schema{
 // typeError reports a syntax error in the type of a description.
 type typeError struct {
 	text, want string
-	at         int
+	offset     int
 }
 
 func (e *typeError) Error() string {
-	return fmt.Sprintf("type %q: expected %s at byte %d", e.text, e.want, e.at)
+	return fmt.Sprintf("type %q: expected %s at byte %d", e.text, e.want, e.offset)
 }
 
 // parseType parses a type in the notation described in the package comment.
 func parseType(text string) (schema, error) {
 	p := typeParser{text: text}
 	s := p.union()
-	if p.skip(); p.err == nil && p.at < len(text) {
+	if p.skipSpace(); p.err == nil && p.pos < len(text) {
 		p.fail("the end")
 	}
 	return s, p.err
@@ -44,35 +44,35 @@ func parseType(text string) (schema, error) {
 // typeParser is a single-pass recursive descent parser. It stops at the first error.
 type typeParser struct {
 	text string
-	at   int
+	pos  int
 	err  error
 }
 
 func (p *typeParser) fail(want string) {
 	if p.err == nil {
-		p.err = &typeError{text: p.text, want: want, at: p.at}
+		p.err = &typeError{text: p.text, want: want, offset: p.pos}
 	}
-	p.at = len(p.text)
+	p.pos = len(p.text)
 }
 
-func (p *typeParser) skip() {
-	for p.at < len(p.text) && strings.IndexByte(" \t\n", p.text[p.at]) >= 0 {
-		p.at++
+func (p *typeParser) skipSpace() {
+	for p.pos < len(p.text) && strings.IndexByte(" \t\n", p.text[p.pos]) >= 0 {
+		p.pos++
 	}
 }
 
 // accept consumes token if it comes next, and reports whether it did.
-func (p *typeParser) take(token string) bool {
-	p.skip()
-	if !strings.HasPrefix(p.text[p.at:], token) {
+func (p *typeParser) accept(token string) bool {
+	p.skipSpace()
+	if !strings.HasPrefix(p.text[p.pos:], token) {
 		return false
 	}
-	p.at += len(token)
+	p.pos += len(token)
 	return true
 }
 
-func (p *typeParser) need(token string) {
-	if !p.take(token) {
+func (p *typeParser) expect(token string) {
+	if !p.accept(token) {
 		p.fail(token)
 	}
 }
@@ -80,23 +80,23 @@ func (p *typeParser) need(token string) {
 // word consumes and returns the text up to the next white space or punctuation character of the
 // notation.
 func (p *typeParser) word() string {
-	p.skip()
-	end := strings.IndexAny(p.text[p.at:], " \t\n{}[]()|,:?'")
+	p.skipSpace()
+	end := strings.IndexAny(p.text[p.pos:], " \t\n{}[]()|,:?'")
 	if end < 0 {
-		end = len(p.text) - p.at
+		end = len(p.text) - p.pos
 	}
 	if end == 0 {
 		p.fail("a name")
 		return ""
 	}
-	p.at += end
-	return p.text[p.at-end : p.at]
+	p.pos += end
+	return p.text[p.pos-end : p.pos]
 }
 
 // union parses one or more types separated by "|".
 func (p *typeParser) union() schema {
 	all := []schema{p.postfix()}
-	for p.take("|") {
+	for p.accept("|") {
 		all = append(all, p.postfix())
 	}
 	if len(all) == 1 {
@@ -136,31 +136,31 @@ func oneOf(all []schema) schema {
 
 // postfix parses a type followed by any number of "[]", each of which makes an array.
 func (p *typeParser) postfix() schema {
-	s := p.single()
-	for p.take("[]") {
+	s := p.primary()
+	for p.accept("[]") {
 		s = schema{"type": "array", "items": s}
 	}
 	return s
 }
 
-func (p *typeParser) single() schema {
+func (p *typeParser) primary() schema {
 	switch {
-	case p.take("("):
+	case p.accept("("):
 		s := p.union()
-		p.need(")")
+		p.expect(")")
 		return s
-	case p.take("{"):
+	case p.accept("{"):
 		return p.object()
-	case p.take("'"):
-		value, _, ok := strings.Cut(p.text[p.at:], "'")
+	case p.accept("'"):
+		value, _, ok := strings.Cut(p.text[p.pos:], "'")
 		if !ok {
 			p.fail("a closing quote")
 		}
-		p.at = min(p.at+len(value)+1, len(p.text))
+		p.pos = min(p.pos+len(value)+1, len(p.text))
 		return schema{"const": value}
 	}
 	name := p.word()
-	if s, ok := plain[name]; ok {
+	if s, ok := builtinTypes[name]; ok {
 		return s
 	}
 	return schema{"$ref": "#/components/schemas/" + name}
@@ -168,31 +168,31 @@ func (p *typeParser) single() schema {
 
 // object parses properties up to the closing brace.
 func (p *typeParser) object() schema {
-	s, members, required := schema{"type": "object"}, schema{}, []string{}
-	for !p.take("}") && p.err == nil {
+	s, properties, required := schema{"type": "object"}, schema{}, []string{}
+	for !p.accept("}") && p.err == nil {
 		switch {
-		case p.take("..."):
+		case p.accept("..."):
 			s["additionalProperties"] = true
-		case p.take("["):
+		case p.accept("["):
 			p.word()
-			p.need("]")
-			p.need(":")
+			p.expect("]")
+			p.expect(":")
 			s["additionalProperties"] = p.union()
 		default:
 			name := p.word()
-			if !p.take("?") {
+			if !p.accept("?") {
 				required = append(required, name)
 			}
-			p.need(":")
-			members[name] = p.union()
+			p.expect(":")
+			properties[name] = p.union()
 		}
-		if !p.take(",") {
-			p.need("}")
+		if !p.accept(",") {
+			p.expect("}")
 			break
 		}
 	}
-	if len(members) > 0 || s["additionalProperties"] == nil {
-		s["properties"] = members
+	if len(properties) > 0 || s["additionalProperties"] == nil {
+		s["properties"] = properties
 	}
 	if len(required) > 0 {
 		s["required"] = required

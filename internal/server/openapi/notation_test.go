@@ -32,7 +32,7 @@ func TestParseType(t *testing.T) {
 	}
 }
 
-func TestParseType_SaysWhereASlipIs(t *testing.T) {
+func TestParseType_ReportsErrorPosition(t *testing.T) {
 	for text, want := range map[string]string{
 		``: "a name at byte 0", `{a: int`: "} at byte 7", `int]`: "the end at byte 3", `'a`: "a closing quote", `{a int}`: ": at byte 3", `(int`: ")", `int |`: "a name", `{[id: int}`: "]",
 	} {
@@ -42,10 +42,10 @@ func TestParseType_SaysWhereASlipIs(t *testing.T) {
 	}
 }
 
-func TestDocument_TellsOfAllSlips(t *testing.T) {
-	_, err := Document(&Surface{
+func TestDocument_ReportsAllErrors(t *testing.T) {
+	_, err := Document(&Spec{
 		Failure: "object", Types: []Type{{Name: "Broken", Is: "{"}},
-		Groups: []Group{{Routes: []Route{{At: "GET /a", Query: []Param{{"x", "(", ""}}, Gives: []string{"fine"}}}}},
+		Groups: []Group{{Routes: []Route{{Pattern: "GET /a", Query: []Param{{"x", "(", ""}}, Responses: []string{"fine"}}}}},
 	})
 	for _, want := range []string{"Broken", "GET /a x", "no status"} {
 		if err == nil || !strings.Contains(err.Error(), want) {

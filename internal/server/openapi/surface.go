@@ -1,7 +1,7 @@
 package openapi
 
 // Spec is the complete description of an HTTP API.
-type Surface struct {
+type Spec struct {
 	Title, Version, Summary string
 
 	Types   []Type
@@ -12,8 +12,8 @@ type Surface struct {
 
 // Type defines a named type.
 type Type struct {
-	Name, Is string
-	Means    string // one sentence; may be empty
+	Name, Is    string
+	Description string // one sentence; may be empty
 }
 
 // Group is a set of routes about one topic, which forms a chapter of the documentation.
@@ -24,15 +24,15 @@ type Group struct {
 
 // Route describes one method on one path.
 type Route struct {
-	At      string   // method and path, such as "GET /databases/{db}/docs"
-	Does    string   // one sentence
-	Needs   string   // permission that the caller needs
-	Query   []Param  // query string parameters
-	Headers []string // request headers besides the ones that every route accepts, by their names in Spec.Headers
+	Pattern    string   // method and path, such as "GET /databases/{db}/docs"
+	Summary    string   // one sentence
+	Permission string   // permission that the caller needs
+	Query      []Param  // query string parameters
+	Headers    []string // request headers besides the ones that every route accepts, by their names in Spec.Headers
 	// request bodies: a type for JSON, a media type and a type ("text/plain string"), or only a
 	// media type
-	Takes []string
-	Gives []string // a status, optionally followed by a body as in Bodies: "200 Results", "204"
+	Bodies    []string
+	Responses []string // a status, optionally followed by a body as in Bodies: "200 Results", "204"
 }
 
 // Param describes a parameter by its name, type and description. A name that ends with "!" marks a

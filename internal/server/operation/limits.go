@@ -5,10 +5,10 @@ import "time"
 const (
 	// finishedRetention is how long the status of a finished operation remains available. Clients
 	// poll every half second.
-	keptFor = time.Hour
+	finishedRetention = time.Hour
 	// finishedMax limits the number of finished operations that are retained. The oldest are
 	// dropped first.
-	endedMax = 1000
+	finishedMax = 1000
 	// runningMax limits the number of concurrent operations. Each has a goroutine, and most are
 	// expensive.
 	runningMax = 1000

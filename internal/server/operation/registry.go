@@ -32,11 +32,11 @@ type Registry struct {
 	running sync.WaitGroup
 
 	mu       sync.Mutex // guards the fields below; never held while a Work runs
-	last     ID
+	lastID   ID
 	reserved []reservation           // ordered by ID
-	active   map[ID]*active          // running operations
-	ended    []Status                // ordered by end time
-	watched  map[string]*changes.Hub // by database, for the databases that have subscribers
+	active   map[ID]*activeOperation // running operations
+	finished []Status                // ordered by end time
+	hubs     map[string]*changes.Hub // by database, for the databases that have subscribers
 	closed   bool
 }
 
@@ -47,26 +47,26 @@ type reservation struct {
 }
 
 // activeOperation is a running operation.
-type active struct {
+type activeOperation struct {
 	status Status
 	cancel context.CancelFunc
 }
 
 // New returns an empty registry.
 func New(o Options) *Registry {
-	return &Registry{now: o.Now, log: o.Logger, last: ID(max(0, o.Now().UnixMilli())), active: map[ID]*active{}, watched: map[string]*changes.Hub{}}
+	return &Registry{now: o.Now, log: o.Logger, lastID: ID(max(0, o.Now().UnixMilli())), active: map[ID]*activeOperation{}, hubs: map[string]*changes.Hub{}}
 }
 
 // Reserve issues an ID for an operation of database that will be started later with StartAs or Run.
 func (r *Registry) Reserve(database string) ID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.last++
+	r.lastID++
 	if len(r.reserved) >= reservedMax {
 		r.reserved = slices.Delete(r.reserved, 0, 1)
 	}
-	r.reserved = append(r.reserved, reservation{id: r.last, database: database})
-	return r.last
+	r.reserved = append(r.reserved, reservation{id: r.lastID, database: database})
+	return r.lastID
 }
 
 // Start begins an operation in a goroutine of its own. It does not end with the request that asked
@@ -76,7 +76,7 @@ func (r *Registry) Reserve(database string) ID {
 func (r *Registry) Start(spec Spec, work Work) (ID, error) {
 	id, err := r.start(spec, work)
 	if err == nil {
-		r.tell(spec.Database, id)
+		r.notify(spec.Database, id)
 	}
 	return id, err
 }
@@ -84,12 +84,12 @@ func (r *Registry) Start(spec Spec, work Work) (ID, error) {
 func (r *Registry) start(spec Spec, work Work) (ID, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err := r.mayStartLocked(); err != nil {
+	if err := r.checkCanStartLocked(); err != nil {
 		return 0, err
 	}
-	r.last++
-	r.startLocked(r.last, spec, work)
-	return r.last, nil
+	r.lastID++
+	r.startLocked(r.lastID, spec, work)
+	return r.lastID, nil
 }
 
 // StartAs is like Start, but uses an ID that Reserve issued for the same database. It returns an
@@ -97,7 +97,7 @@ func (r *Registry) start(spec Spec, work Work) (ID, error) {
 func (r *Registry) StartAs(id ID, spec Spec, work Work) error {
 	err := r.startAs(id, spec, work)
 	if err == nil {
-		r.tell(spec.Database, id)
+		r.notify(spec.Database, id)
 	}
 	return err
 }
@@ -105,7 +105,7 @@ func (r *Registry) StartAs(id ID, spec Spec, work Work) error {
 func (r *Registry) startAs(id ID, spec Spec, work Work) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err := r.takeLocked(id, spec.Database); err != nil {
+	if err := r.claimLocked(id, spec.Database); err != nil {
 		return err
 	}
 	r.startLocked(id, spec, work)
@@ -113,8 +113,8 @@ func (r *Registry) startAs(id ID, spec Spec, work Work) error {
 }
 
 // claimLocked consumes the reservation of id for an operation that is about to start.
-func (r *Registry) takeLocked(id ID, database string) error {
-	if err := r.mayStartLocked(); err != nil {
+func (r *Registry) claimLocked(id ID, database string) error {
+	if err := r.checkCanStartLocked(); err != nil {
 		return err
 	}
 	i := slices.Index(r.reserved, reservation{id: id, database: database})
@@ -128,19 +128,19 @@ func (r *Registry) takeLocked(id ID, database string) error {
 // Run is like StartAs, but runs work in the caller's goroutine, and also cancels it when ctx is
 // canceled. By the time Run returns the outcome, Status reports the same outcome.
 func (r *Registry) Run(ctx context.Context, id ID, spec Spec, work Work) (result any, err error) {
-	ctx, a, err := r.beginHere(ctx, id, spec)
+	ctx, a, err := r.beginInline(ctx, id, spec)
 	if err != nil {
 		return nil, err
 	}
 	defer r.running.Done()
-	r.tell(spec.Database, id)
+	r.notify(spec.Database, id)
 	return r.run(ctx, a, work)
 }
 
-func (r *Registry) beginHere(ctx context.Context, id ID, spec Spec) (context.Context, *active, error) {
+func (r *Registry) beginInline(ctx context.Context, id ID, spec Spec) (context.Context, *activeOperation, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err := r.takeLocked(id, spec.Database); err != nil {
+	if err := r.claimLocked(id, spec.Database); err != nil {
 		return nil, nil, err
 	}
 	r.running.Add(1)
@@ -148,7 +148,7 @@ func (r *Registry) beginHere(ctx context.Context, id ID, spec Spec) (context.Con
 	return ctx, a, nil
 }
 
-func (r *Registry) mayStartLocked() error {
+func (r *Registry) checkCanStartLocked() error {
 	if r.closed {
 		return fault.Errorf(fault.Unavailable, "the server is shutting down: no new operations can start")
 	}
@@ -164,24 +164,24 @@ func (r *Registry) startLocked(id ID, spec Spec, work Work) {
 }
 
 // beginLocked registers a running operation, and returns its cancelable context.
-func (r *Registry) beginLocked(ctx context.Context, id ID, spec Spec) (context.Context, *active) {
+func (r *Registry) beginLocked(ctx context.Context, id ID, spec Spec) (context.Context, *activeOperation) {
 	ctx, cancel := context.WithCancel(ctx)
-	a := &active{status: Status{ID: id, Spec: spec, StartedAt: r.now()}, cancel: cancel}
+	a := &activeOperation{status: Status{ID: id, Spec: spec, StartedAt: r.now()}, cancel: cancel}
 	r.active[id] = a
 	return ctx, a
 }
 
 // run calls work, records the outcome, and notifies subscribers.
-func (r *Registry) run(ctx context.Context, a *active, work Work) (result any, err error) {
+func (r *Registry) run(ctx context.Context, a *activeOperation, work Work) (result any, err error) {
 	defer a.cancel()
-	result, err = guarded(ctx, work, func(progress any) { r.report(a, progress) })
-	r.end(a, result, err)
-	r.tell(a.status.Database, a.status.ID)
+	result, err = runRecovering(ctx, work, func(progress any) { r.report(a, progress) })
+	r.finish(a, result, err)
+	r.notify(a.status.Database, a.status.ID)
 	return result, err
 }
 
 // runRecovering calls work, and converts a panic into a *PanicError.
-func guarded(ctx context.Context, work Work, report func(any)) (result any, err error) {
+func runRecovering(ctx context.Context, work Work, report func(any)) (result any, err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = &PanicError{Value: v, Stack: debug.Stack()}
@@ -190,14 +190,14 @@ func guarded(ctx context.Context, work Work, report func(any)) (result any, err 
 	return work(ctx, report)
 }
 
-func (r *Registry) report(a *active, progress any) {
+func (r *Registry) report(a *activeOperation, progress any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	a.status.Progress = progress
 }
 
 // finish records the outcome of an operation, and moves it to the finished ones.
-func (r *Registry) end(a *active, result any, err error) {
+func (r *Registry) finish(a *activeOperation, result any, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := &a.status
@@ -208,16 +208,16 @@ func (r *Registry) end(a *active, result any, err error) {
 		s.State, s.Err = Canceled, err
 	default:
 		s.State, s.Err = Faulted, err
-		r.logLocked(s)
+		r.logFailureLocked(s)
 	}
 	s.EndedAt, s.Cancelling = r.now(), false
 	delete(r.active, s.ID)
-	r.ended = append(r.ended, *s)
-	r.forgetLocked()
+	r.finished = append(r.finished, *s)
+	r.pruneLocked()
 }
 
 // logFailureLocked logs a failed operation, because its status may never be requested.
-func (r *Registry) logLocked(s *Status) {
+func (r *Registry) logFailureLocked(s *Status) {
 	level := slog.LevelWarn
 	if kind := fault.Of(s.Err); kind == fault.Internal || kind == fault.Corrupt {
 		level = slog.LevelError
@@ -230,13 +230,13 @@ func (r *Registry) logLocked(s *Status) {
 }
 
 // pruneLocked drops the finished operations that exceed finishedRetention or finishedMax.
-func (r *Registry) forgetLocked() {
-	old := max(0, len(r.ended)-endedMax)
+func (r *Registry) pruneLocked() {
+	old := max(0, len(r.finished)-finishedMax)
 	now := r.now()
-	for old < len(r.ended) && now.Sub(r.ended[old].EndedAt) > keptFor {
+	for old < len(r.finished) && now.Sub(r.finished[old].EndedAt) > finishedRetention {
 		old++
 	}
-	r.ended = slices.Delete(r.ended, 0, old)
+	r.finished = slices.Delete(r.finished, 0, old)
 }
 
 // Status returns the status of an operation of database, or of the server if database is empty. It
@@ -244,12 +244,12 @@ func (r *Registry) forgetLocked() {
 func (r *Registry) Status(database string, id ID) (Status, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.forgetLocked()
+	r.pruneLocked()
 	if a, ok := r.active[id]; ok && a.status.Database == database {
 		return a.status, nil
 	}
-	if i := slices.IndexFunc(r.ended, func(s Status) bool { return s.ID == id && s.Database == database }); i >= 0 {
-		return r.ended[i], nil
+	if i := slices.IndexFunc(r.finished, func(s Status) bool { return s.ID == id && s.Database == database }); i >= 0 {
+		return r.finished[i], nil
 	}
 	if slices.Contains(r.reserved, reservation{id: id, database: database}) {
 		return Status{ID: id, Spec: Spec{Database: database}}, nil
@@ -261,14 +261,14 @@ func (r *Registry) Status(database string, id ID) (Status, error) {
 func (r *Registry) List(database string) []Status {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.forgetLocked()
+	r.pruneLocked()
 	var list []Status
 	for _, a := range r.active {
 		if a.status.Database == database {
 			list = append(list, a.status)
 		}
 	}
-	for _, s := range r.ended {
+	for _, s := range r.finished {
 		if s.Database == database {
 			list = append(list, s)
 		}
@@ -284,7 +284,7 @@ func (r *Registry) List(database string) []Status {
 func (r *Registry) Kill(database string, id ID) error {
 	ended, err := r.kill(database, id)
 	if ended {
-		r.tell(database, id)
+		r.notify(database, id)
 	}
 	return err
 }
@@ -302,12 +302,12 @@ func (r *Registry) kill(database string, id ID) (ended bool, err error) {
 	if i := slices.Index(r.reserved, reservation{id: id, database: database}); i >= 0 {
 		r.reserved = slices.Delete(r.reserved, i, i+1)
 		now := r.now()
-		r.ended = append(r.ended, Status{
+		r.finished = append(r.finished, Status{
 			ID: id, Spec: Spec{Database: database}, State: Canceled, StartedAt: now, EndedAt: now, Err: context.Canceled,
 		})
 		return true, nil
 	}
-	if slices.ContainsFunc(r.ended, func(s Status) bool { return s.ID == id && s.Database == database }) {
+	if slices.ContainsFunc(r.finished, func(s Status) bool { return s.ID == id && s.Database == database }) {
 		return false, nil
 	}
 	return false, &MissingError{ID: id}

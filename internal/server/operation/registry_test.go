@@ -50,7 +50,7 @@ func wantKind(t *testing.T, err error, want fault.Kind) {
 }
 
 // waitForCancel is a Work that blocks until its context is canceled.
-func untilEnd(ctx context.Context, _ func(any)) (any, error) {
+func waitForCancel(ctx context.Context, _ func(any)) (any, error) {
 	<-ctx.Done()
 	return nil, fmt.Errorf("work: %w", ctx.Err())
 }
@@ -76,7 +76,7 @@ func TestStart_ReportsAndCompletes(t *testing.T) {
 	})
 }
 
-func TestStart_FailuresAndDefectsAreFaults(t *testing.T) {
+func TestStart_ErrorsAndPanicsAreFaulted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t)
 		broken := errors.New("broken")
@@ -90,11 +90,11 @@ func TestStart_FailuresAndDefectsAreFaults(t *testing.T) {
 	})
 }
 
-func TestKill_EndsTheWork(t *testing.T) {
+func TestKill_CancelsWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t)
-		id := mustStart(t, r, untilEnd)
-		other := mustStart(t, r, untilEnd)
+		id := mustStart(t, r, waitForCancel)
+		other := mustStart(t, r, waitForCancel)
 		if err := r.Kill("", id); err != nil {
 			t.Error(err)
 		}
@@ -128,7 +128,7 @@ func TestKill_TooLate(t *testing.T) {
 	})
 }
 
-func TestReserve_GivesIDsForLaterWork(t *testing.T) {
+func TestReserve_IssuesIDsForLaterWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t)
 		id := r.Reserve("Shop")
@@ -136,26 +136,26 @@ func TestReserve_GivesIDsForLaterWork(t *testing.T) {
 			t.Errorf("reserved: %+v, %v", s, err)
 		}
 		imports := operation.Spec{Database: "Shop", Kind: "Import"}
-		wantKind(t, r.StartAs(id, operation.Spec{Database: "Other"}, untilEnd), fault.Conflict)
-		if err := r.StartAs(id, imports, untilEnd); err != nil {
+		wantKind(t, r.StartAs(id, operation.Spec{Database: "Other"}, waitForCancel), fault.Conflict)
+		if err := r.StartAs(id, imports, waitForCancel); err != nil {
 			t.Fatal(err)
 		}
-		wantKind(t, r.StartAs(id, imports, untilEnd), fault.Conflict)
-		wantKind(t, r.StartAs(id+1, imports, untilEnd), fault.Conflict)
+		wantKind(t, r.StartAs(id, imports, waitForCancel), fault.Conflict)
+		wantKind(t, r.StartAs(id+1, imports, waitForCancel), fault.Conflict)
 		killed := r.Reserve("Shop")
 		if err := r.Kill("Shop", killed); err != nil {
 			t.Fatal(err)
 		}
-		wantKind(t, r.StartAs(killed, imports, untilEnd), fault.Conflict)
+		wantKind(t, r.StartAs(killed, imports, waitForCancel), fault.Conflict)
 		if s, err := r.Status("Shop", killed); err != nil || s.State != operation.Canceled {
 			t.Errorf("killed: %+v, %v", s, err)
 		}
 	})
 }
 
-func TestStatus_OfOneDatabaseIsHiddenFromOthers(t *testing.T) {
+func TestStatus_IsScopedToDatabase(t *testing.T) {
 	r := start(t)
-	id, err := r.Start(operation.Spec{Database: "Shop"}, untilEnd)
+	id, err := r.Start(operation.Spec{Database: "Shop"}, waitForCancel)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,11 +172,11 @@ func TestStatus_OfOneDatabaseIsHiddenFromOthers(t *testing.T) {
 	}
 }
 
-func TestStatus_EndedOnesAreForgottenAfterAWhile(t *testing.T) {
+func TestStatus_FinishedOperationsExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t)
 		id := mustStart(t, r, func(context.Context, func(any)) (any, error) { return nil, nil })
-		long := mustStart(t, r, untilEnd)
+		long := mustStart(t, r, waitForCancel)
 		time.Sleep(59 * time.Minute) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
 		wantState(t, r, id, operation.Completed)
 		time.Sleep(2 * time.Minute) //nolint:forbidigo // as above
@@ -186,7 +186,7 @@ func TestStatus_EndedOnesAreForgottenAfterAWhile(t *testing.T) {
 	})
 }
 
-func TestIDs_NeverRepeatAndOutliveRestarts(t *testing.T) {
+func TestIDs_AreUniqueAcrossRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		before := start(t)
 		var mu sync.Mutex
@@ -213,21 +213,21 @@ func TestIDs_NeverRepeatAndOutliveRestarts(t *testing.T) {
 	})
 }
 
-func TestClose_EndsAllAndStartsNone(t *testing.T) {
+func TestClose_CancelsAllAndRejectsNewOperations(t *testing.T) {
 	r := start(t)
-	id := mustStart(t, r, untilEnd)
+	id := mustStart(t, r, waitForCancel)
 	r.Close()
 	wantState(t, r, id, operation.Canceled)
-	_, err := r.Start(compact, untilEnd)
+	_, err := r.Start(compact, waitForCancel)
 	wantKind(t, err, fault.Unavailable)
 }
 
 func TestStart_IsBounded(t *testing.T) {
 	r := start(t)
 	for range 1000 {
-		mustStart(t, r, untilEnd)
+		mustStart(t, r, waitForCancel)
 	}
-	_, err := r.Start(compact, untilEnd)
+	_, err := r.Start(compact, waitForCancel)
 	wantKind(t, err, fault.Unavailable)
 }
 
@@ -243,7 +243,7 @@ func TestRun_InTheCallersGoroutine(t *testing.T) {
 		if s, _ := r.Status("Shop", id); !errors.Is(err, broken) || s.State != operation.Faulted {
 			t.Errorf("got %v, and %+v", err, s)
 		}
-		_, err = r.Run(t.Context(), id, insert, untilEnd)
+		_, err = r.Run(t.Context(), id, insert, waitForCancel)
 		wantKind(t, err, fault.Conflict)
 
 		killed := r.Reserve("Shop")
@@ -253,13 +253,13 @@ func TestRun_InTheCallersGoroutine(t *testing.T) {
 				t.Error(err)
 			}
 		}()
-		_, err = r.Run(t.Context(), killed, insert, untilEnd)
+		_, err = r.Run(t.Context(), killed, insert, waitForCancel)
 		if s, _ := r.Status("Shop", killed); !errors.Is(err, context.Canceled) || s.State != operation.Canceled {
 			t.Errorf("got %v, and %+v", err, s)
 		}
 		ended, end := context.WithCancel(t.Context())
 		end()
-		if _, err := r.Run(ended, r.Reserve("Shop"), insert, untilEnd); !errors.Is(err, context.Canceled) {
+		if _, err := r.Run(ended, r.Reserve("Shop"), insert, waitForCancel); !errors.Is(err, context.Canceled) {
 			t.Errorf("got %v", err)
 		}
 	})

@@ -33,7 +33,7 @@ type Spec struct {
 	Description string // human-readable description
 	// Permission is required to start such an operation, and therefore also to see or kill this
 	// one. Zero restricts that to operators.
-	Needs access.Permission
+	Permission access.Permission
 }
 
 // Status is a snapshot of an operation.

@@ -8,10 +8,10 @@ import "github.com/rookerydb/rookery/internal/documents/changes"
 func (r *Registry) Join(database string, s *changes.Subscription) (leave func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	hub, ok := r.watched[database]
+	hub, ok := r.hubs[database]
 	if !ok {
 		hub = &changes.Hub{}
-		r.watched[database] = hub
+		r.hubs[database] = hub
 	}
 	hub.Join(s)
 	return func() { r.leave(database, s) }
@@ -21,22 +21,22 @@ func (r *Registry) Join(database string, s *changes.Subscription) (leave func())
 func (r *Registry) leave(database string, s *changes.Subscription) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	hub, ok := r.watched[database]
+	hub, ok := r.hubs[database]
 	if !ok {
 		return
 	}
 	hub.Leave(s)
-	if !hub.Watched() {
-		delete(r.watched, database)
+	if !hub.HasSubscribers() {
+		delete(r.hubs, database)
 	}
 }
 
 // notify publishes that an operation has started or ended. It does so without holding r.mu, so
 // notifications may be reordered. They therefore carry only the ID, and the subscriber fetches the
 // current status.
-func (r *Registry) tell(database string, id ID) {
+func (r *Registry) notify(database string, id ID) {
 	r.mu.Lock()
-	hub := r.watched[database]
+	hub := r.hubs[database]
 	r.mu.Unlock()
 	if hub != nil {
 		hub.Publish([]changes.Change{changes.Operation{ID: int64(id)}})

@@ -40,13 +40,13 @@ func (r *Replica) SwapLatest(record *state.Database) *state.Database { return r.
 
 // ExternalKeys returns a function that derives the keys for data that leaves the database's files,
 // such as messages to other replicas. It returns nil if the database is not encrypted.
-func (r *Replica) ExternalKeys() func() *crypt.Outside {
+func (r *Replica) ExternalKeys() func() *crypt.ExternalKeys {
 	if r.Key == nil {
 		return nil
 	}
-	return func() *crypt.Outside {
+	return func() *crypt.ExternalKeys {
 		defer r.Key.Close()
-		return crypt.NewOutside(r.Key.Open(), r.Record.ID)
+		return crypt.NewExternalKeys(r.Key.Open(), r.Record.ID)
 	}
 }
 

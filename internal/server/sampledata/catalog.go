@@ -36,7 +36,7 @@ type shipper struct {
 // categories yields the categories in ID order.
 func (g *generator) categories() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
-		for i, s := range shelves {
+		for i, s := range categorySpecs {
 			if !yield(id("categories", i+1), category{s.name, s.description, metadata{"Categories"}}) {
 				return
 			}
@@ -47,14 +47,14 @@ func (g *generator) categories() iter.Seq2[string, any] {
 // products generates and yields the products. It shuffles them, so that each category's products
 // are spread over the list as if they had been added over the years.
 func (g *generator) products() iter.Seq2[string, any] {
-	for i, s := range shelves {
+	for i, s := range categorySpecs {
 		for _, noun := range s.goods {
-			g.priceList = append(g.priceList, g.newProduct(i, noun))
+			g.allProducts = append(g.allProducts, g.newProduct(i, noun))
 		}
 	}
-	g.rand.Shuffle(len(g.priceList), func(i, j int) { g.priceList[i], g.priceList[j] = g.priceList[j], g.priceList[i] })
+	g.rand.Shuffle(len(g.allProducts), func(i, j int) { g.allProducts[i], g.allProducts[j] = g.allProducts[j], g.allProducts[i] })
 	return func(yield func(string, any) bool) {
-		for i, p := range g.priceList {
+		for i, p := range g.allProducts {
 			if !yield(id("products", i+1), p) {
 				return
 			}
@@ -62,12 +62,12 @@ func (g *generator) products() iter.Seq2[string, any] {
 	}
 }
 
-func (g *generator) newProduct(shelf int, noun string) product {
-	s := shelves[shelf]
+func (g *generator) newProduct(categoryIndex int, noun string) product {
+	s := categorySpecs[categoryIndex]
 	p := product{
 		Name:            pick(g, adjectives) + " " + noun,
 		Supplier:        id("suppliers", g.between(1, supplierCount)),
-		Category:        id("categories", shelf+1),
+		Category:        id("categories", categoryIndex+1),
 		QuantityPerUnit: fmt.Sprintf(pick(g, s.packs), pick(g, []int{6, 10, 12, 16, 20, 24, 36, 48})),
 		PricePerUnit:    cents(g.between(s.priceLow, s.priceHigh) * 5),
 		UnitsInStock:    g.between(0, 125),
@@ -84,7 +84,7 @@ func (g *generator) newProduct(shelf int, noun string) product {
 // shippers yields the shippers.
 func (g *generator) shippers() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
-		for i, name := range carriers {
+		for i, name := range shipperNames {
 			doc := shipper{name, fmt.Sprintf("(503) 555-01%02d", 31+7*i), metadata{"Shippers"}}
 			if !yield(id("shippers", i+1), doc) {
 				return

@@ -42,7 +42,7 @@ func Documents() iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		g := newGenerator()
 		for _, each := range []func() iter.Seq2[string, any]{
-			g.categories, g.suppliers, g.products, g.regions, g.employees, g.shippers, g.companies, g.orders, idCounters,
+			g.categories, g.suppliers, g.products, g.regions, g.employees, g.shippers, g.companies, g.orders, hiloDocuments,
 		} {
 			for id, doc := range each() {
 				if !yield(id, encode(doc)) {
@@ -55,10 +55,10 @@ func Documents() iter.Seq2[string, []byte] {
 
 // generator holds the random source, and the generated data that later documents refer to.
 type generator struct {
-	rand      *rand.Rand
-	surnames  []string // unused surnames, shuffled; each names at most one company or supplier
-	priceList []product
-	customers []company
+	rand        *rand.Rand
+	surnames    []string // unused surnames, shuffled; each names at most one company or supplier
+	allProducts []product
+	customers   []company
 }
 
 func newGenerator() *generator {

@@ -22,7 +22,7 @@ import (
 // change fragment, because guides quote these documents.
 const goldenHash = "fd6d2c05ea63fbd0d7ff236a56b166dbe15be370a8d8df6c9b5965728e3aef3a"
 
-func all(t *testing.T) map[string]map[string]any {
+func allDocuments(t *testing.T) map[string]map[string]any {
 	t.Helper()
 	docs := map[string]map[string]any{}
 	for id, text := range sampledata.Documents() {
@@ -46,7 +46,7 @@ func collection(doc map[string]any) string {
 
 func TestDocuments_HasTheCountsThatClientsExpect(t *testing.T) {
 	got := map[string]int{}
-	for _, doc := range all(t) {
+	for _, doc := range allDocuments(t) {
 		got[collection(doc)]++
 	}
 	want := map[string]int{
@@ -65,7 +65,7 @@ func TestDocuments_HasTheCountsThatClientsExpect(t *testing.T) {
 	}
 }
 
-func TestDocuments_IsTheSameEveryTime(t *testing.T) {
+func TestDocuments_IsDeterministic(t *testing.T) {
 	hash := func() string {
 		h := sha256.New()
 		for id, text := range sampledata.Documents() {
@@ -107,15 +107,15 @@ func TestDocuments_ReferToEarlierDocuments(t *testing.T) {
 	if references < 830*4 {
 		t.Errorf("only %d references found: the test looks at the wrong thing", references)
 	}
-	for id, doc := range all(t) {
+	for id, doc := range allDocuments(t) {
 		if to, ok := doc["ReportsTo"].(string); ok && (!seen[to] || to == id) {
 			t.Errorf("%s reports to %s", id, to)
 		}
 	}
 }
 
-func TestDocuments_KeepCountersOfIdsAboveEveryId(t *testing.T) {
-	docs := all(t)
+func TestDocuments_HiLoCoversEveryID(t *testing.T) {
+	docs := allDocuments(t)
 	highest := map[string]float64{}
 	for id := range docs {
 		prefix, rest, _ := strings.Cut(id, "/")
@@ -136,7 +136,7 @@ func TestDocuments_KeepCountersOfIdsAboveEveryId(t *testing.T) {
 
 // Documentation and courses rely on these property names, and a rename would break them silently.
 func TestDocuments_HaveTheKnownShapes(t *testing.T) {
-	docs := all(t)
+	docs := allDocuments(t)
 	f := func(id, want string) {
 		t.Helper()
 		names := slices.Sorted(maps.Keys(docs[id]))
@@ -163,9 +163,9 @@ func TestDocuments_HaveTheKnownShapes(t *testing.T) {
 	}
 }
 
-func TestDocuments_GiveEachCompanyItsOwnNames(t *testing.T) {
+func TestDocuments_CompanyNamesAreUnique(t *testing.T) {
 	names, externals := map[any]string{}, map[any]string{}
-	for id, doc := range all(t) {
+	for id, doc := range allDocuments(t) {
 		if collection(doc) != "Companies" {
 			continue
 		}
@@ -182,9 +182,9 @@ func TestDocuments_GiveEachCompanyItsOwnNames(t *testing.T) {
 	}
 }
 
-func TestDocuments_OrderEachProductAtMostOnceAnOrder(t *testing.T) {
+func TestDocuments_OrderLinesHaveDistinctProducts(t *testing.T) {
 	ordered := map[string]bool{}
-	for id, doc := range all(t) {
+	for id, doc := range allDocuments(t) {
 		if collection(doc) != "Orders" {
 			continue
 		}
@@ -202,7 +202,7 @@ func TestDocuments_OrderEachProductAtMostOnceAnOrder(t *testing.T) {
 	}
 }
 
-func TestDocuments_StopsWhenAskedTo(t *testing.T) {
+func TestDocuments_StopsOnBreak(t *testing.T) {
 	n := 0
 	for range sampledata.Documents() {
 		if n++; n == 40 {
@@ -237,7 +237,7 @@ func stringsIn(v any) []string {
 
 // Clients expect 17 distinct attachment contents, and each must belong to a sample document.
 func TestPictures_BelongToDocuments(t *testing.T) {
-	docs, contents := all(t), map[string]bool{}
+	docs, contents := allDocuments(t), map[string]bool{}
 	for p := range sampledata.Pictures() {
 		if docs[p.DocumentID] == nil {
 			t.Errorf("%s belongs to %s, which does not exist", p.Name, p.DocumentID)

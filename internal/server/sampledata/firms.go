@@ -56,7 +56,7 @@ func (g *generator) companies() iter.Seq2[string, any] {
 	taken := map[string]bool{}
 	for range companyCount {
 		surname := g.takeSurname()
-		name := fmt.Sprintf(pick(g, firmNames), surname)
+		name := fmt.Sprintf(pick(g, companyNames), surname)
 		p := pick(g, places)
 		g.customers = append(g.customers, company{
 			ExternalID: externalID(name, taken),
@@ -84,7 +84,7 @@ func (g *generator) suppliers() iter.Seq2[string, any] {
 			surname := g.takeSurname()
 			p := pick(g, places)
 			doc := supplier{
-				Name:     fmt.Sprintf(pick(g, makerNames), surname),
+				Name:     fmt.Sprintf(pick(g, supplierNames), surname),
 				Contact:  g.newContact(),
 				Address:  g.newAddress(p),
 				Phone:    g.newPhone(p),
@@ -156,7 +156,7 @@ func postalCode(g *generator, pattern string) string {
 }
 
 func (g *generator) newPhone(p place) string {
-	return fmt.Sprintf("(%s) 555-01%02d", p.dial, g.rand.IntN(100))
+	return fmt.Sprintf("(%s) 555-01%02d", p.areaCode, g.rand.IntN(100))
 }
 
 // newFax returns a fax number, or nil in one third of the cases.

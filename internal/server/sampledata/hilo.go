@@ -7,14 +7,14 @@ import "iter"
 const rangeSize = 32
 
 // hiloDocument is the document from which clients reserve ID ranges for one collection.
-type idCounter struct {
+type hiloDocument struct {
 	Max      int      // the highest number reserved so far
 	Metadata metadata `json:"@metadata"`
 }
 
 // hiloDocuments yields one HiLo document for each collection. Its Max covers every number that the
 // collection uses.
-func idCounters() iter.Seq2[string, any] {
+func hiloDocuments() iter.Seq2[string, any] {
 	counts := []struct {
 		prefix string
 		used   int
@@ -31,7 +31,7 @@ func idCounters() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
 		for _, c := range counts {
 			ranges := (c.used + rangeSize - 1) / rangeSize
-			if !yield("Raven/Hilo/"+c.prefix, idCounter{Max: ranges * rangeSize, Metadata: metadata{"@hilo"}}) {
+			if !yield("Raven/Hilo/"+c.prefix, hiloDocument{Max: ranges * rangeSize, Metadata: metadata{"@hilo"}}) {
 				return
 			}
 		}

@@ -15,12 +15,12 @@ type order struct {
 	ShipTo    address
 	ShipVia   string
 	Freight   cents
-	Lines     []line
+	Lines     []orderLine
 	Metadata  metadata `json:"@metadata"`
 }
 
 // orderLine is one product in an order.
-type line struct {
+type orderLine struct {
 	Product      string
 	ProductName  string
 	PricePerUnit cents
@@ -73,23 +73,23 @@ func (g *generator) newOrder(n int) order {
 //
 // The other lines follow at a fixed step. Their products are distinct, because 77 is coprime to 1
 // through 5, so up to five equal steps never return to an earlier product.
-func (g *generator) newLines(n int) []line {
+func (g *generator) newLines(n int) []orderLine {
 	step := g.between(1, productCount-1)
-	var lines []line
+	var lines []orderLine
 	for k := range pick(g, []int{1, 2, 2, 2, 3, 3, 3, 4, 5, 6}) {
 		lines = append(lines, g.newLine(n, (n+k*step)%productCount))
 	}
 	return lines
 }
 
-func (g *generator) newLine(n, at int) line {
-	p := g.priceList[at]
+func (g *generator) newLine(n, productIndex int) orderLine {
+	p := g.allProducts[productIndex]
 	price := p.PricePerUnit
 	if n < orderCount/3 {
 		price -= price / 5 // the earliest orders had 20% lower prices
 	}
-	return line{
-		Product:      id("products", at+1),
+	return orderLine{
+		Product:      id("products", productIndex+1),
 		ProductName:  p.Name,
 		PricePerUnit: price,
 		Quantity:     pick(g, []int{1, 2, 3, 4, 5, 6, 8, 10, 12, 15, 16, 18, 20, 20, 21, 24, 25, 28, 30, 30, 35, 40, 50, 60, 70, 120}),

@@ -17,13 +17,13 @@ const PictureType = "image/svg+xml"
 
 // colors are the background colors, which the pictures use in turn. All are dark enough for white
 // letters.
-var colours = []string{"#7a3e9d", "#2f6f4f", "#a3402f", "#2b5f9e", "#8a6414", "#9c2f5c", "#4b6b1f", "#2c7580", "#5b4bb0"}
+var colors = []string{"#7a3e9d", "#2f6f4f", "#a3402f", "#2b5f9e", "#8a6414", "#9c2f5c", "#4b6b1f", "#2c7580", "#5b4bb0"}
 
 // Pictures yields an icon for each category and an avatar with initials for each employee. There
 // are 17 distinct pictures, and their bytes are always the same.
 func Pictures() iter.Seq[Picture] {
 	return func(yield func(Picture) bool) {
-		for i, s := range shelves {
+		for i, s := range categorySpecs {
 			if !yield(newPicture(id("categories", i+1), "image.svg", square, i, s.name[:1])) {
 				return
 			}
@@ -42,7 +42,7 @@ const (
 )
 
 func newPicture(documentID, name, shape string, i int, letters string) Picture {
-	text := fmt.Appendf(nil, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 96 96">`+shape, colours[i%len(colours)])
+	text := fmt.Appendf(nil, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 96 96">`+shape, colors[i%len(colors)])
 	text = fmt.Appendf(text, `<text x="48" y="62" font-family="sans-serif" font-size="40" text-anchor="middle" fill="#fff">%s</text></svg>`+"\n", letters)
 	return Picture{documentID, name, text}
 }

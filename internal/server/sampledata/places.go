@@ -3,7 +3,7 @@ package sampledata
 // place is a city that addresses are generated in.
 type place struct {
 	city, region, postal, country string // postal is a pattern for postalCode
-	dial                          string
+	areaCode                      string
 	latitude, longitude           degrees // the city center, rounded to a hundredth of a degree
 }
 

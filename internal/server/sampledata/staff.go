@@ -45,11 +45,11 @@ func territoryCode(region, i int) string { return fmt.Sprintf("%d%03d", region, 
 // regions yields the four regions, named after compass directions, with their territories.
 func (g *generator) regions() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
-		for i, name := range quarters {
+		for i, name := range regionNames {
 			doc := region{Name: name, Metadata: metadata{"Regions"}}
 			for k := range territoriesPerRegion {
 				p := places[(i*territoriesPerRegion+k)%len(places)]
-				doc.Territories = append(doc.Territories, territory{territoryCode(i+1, k), p.city, p.dial})
+				doc.Territories = append(doc.Territories, territory{territoryCode(i+1, k), p.city, p.areaCode})
 			}
 			if !yield(id("regions", i+1), doc) {
 				return
@@ -62,7 +62,7 @@ func (g *generator) regions() iter.Seq2[string, any] {
 // office, and all others report to one of these two.
 func (g *generator) employees() iter.Seq2[string, any] {
 	boss := id("employees", 2)
-	office := id("employees", 5)
+	salesManager := id("employees", 5)
 	return func(yield func(string, any) bool) {
 		for i, s := range staff {
 			p := places[i%2*7] // employees alternate between two offices
@@ -84,7 +84,7 @@ func (g *generator) employees() iter.Seq2[string, any] {
 			case i < 5 || i == 7:
 				doc.ReportsTo = &boss
 			default:
-				doc.ReportsTo = &office
+				doc.ReportsTo = &salesManager
 			}
 			if !yield(id("employees", i+1), doc) {
 				return

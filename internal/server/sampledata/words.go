@@ -2,7 +2,7 @@ package sampledata
 
 // categorySpec describes a category and its products: their names, their packaging, and their price
 // range in units of 5 cents.
-type shelf struct {
+type categorySpec struct {
 	name, description   string
 	goods               []string
 	packs               []string // format strings, with %d for the number of pieces
@@ -10,7 +10,7 @@ type shelf struct {
 }
 
 // categorySpecs has 77 products in total.
-var shelves = []shelf{
+var categorySpecs = []categorySpec{
 	{
 		"Beverages", "What one drinks, hot or cold: coffee, tea, juice, beer and wine",
 		[]string{"Breakfast Tea", "Filter Coffee", "Pale Ale", "Stout", "Cider", "Apple Juice", "Ginger Beer", "Elderflower Cordial", "Red Wine", "White Wine", "Herb Liqueur", "Spring Water"},
@@ -66,21 +66,21 @@ var adjectives = []string{
 	"North Wind", "Copper Kettle", "Long Meadow", "White Gate", "Early Bird", "Foxglove", "Stonebridge", "Silver Birch", "Market Day",
 }
 
-var carriers = []string{"Swift & Sons", "Parcel Bridge", "Harbour Line"}
+var shipperNames = []string{"Swift & Sons", "Parcel Bridge", "Harbour Line"}
 
-var quarters = []string{"Eastern", "Western", "Northern", "Southern"}
+var regionNames = []string{"Eastern", "Western", "Northern", "Southern"}
 
 var titles = []string{
 	"Owner", "Owner and Buyer", "Sales Agent", "Sales Associate", "Sales Manager", "Sales Representative", "Marketing Manager",
 	"Marketing Assistant", "Accounting Manager", "Order Administrator", "Purchasing Manager", "Export Administrator",
 }
 
-var firmNames = []string{
+var companyNames = []string{
 	"%s Provisions", "%s & Daughters", "The %s Pantry", "%s Grocers", "Casa %s", "%s Food Hall", "%s Imports", "Bistro %s", "%s Trading",
 	"%s's Corner", "Maison %s", "%s Delicatessen", "Hotel %s", "%s Wholesale",
 }
 
-var makerNames = []string{
+var supplierNames = []string{
 	"%s Farms", "%s Brewery", "%s Dairy", "%s Bakery", "%s Fisheries", "%s Orchards", "%s Confectioners", "%s Spice Works", "%s Cellars",
 }
 

@@ -24,28 +24,28 @@ type sampleRun[T comparable] struct {
 }
 
 // Add records a sample, and drops the samples that have become too old.
-func (r *Window[T]) Add(at time.Time, value T) {
+func (w *Window[T]) Add(at time.Time, value T) {
 	// The value of a missed sample is unknown, so a gap ends the run.
-	if n := len(r.runs); n > 0 && r.runs[n-1].value == value && at.Sub(r.runs[n-1].last).Abs() < Interval*3/2 {
-		r.runs[n-1].last = at
+	if n := len(w.runs); n > 0 && w.runs[n-1].value == value && at.Sub(w.runs[n-1].last).Abs() < Interval*3/2 {
+		w.runs[n-1].last = at
 	} else {
-		r.runs = append(r.runs, sampleRun[T]{at, at, value})
+		w.runs = append(w.runs, sampleRun[T]{at, at, value})
 	}
-	kept := slices.IndexFunc(r.runs, func(run sampleRun[T]) bool { return at.Sub(run.last) <= retention })
-	r.runs = slices.Delete(r.runs, 0, max(kept, len(r.runs)-samplesMax))
+	kept := slices.IndexFunc(w.runs, func(run sampleRun[T]) bool { return at.Sub(run.last) <= retention })
+	w.runs = slices.Delete(w.runs, 0, max(kept, len(w.runs)-samplesMax))
 }
 
 // Newest returns the last value. ok is false if there is none.
-func (r *Window[T]) Newest() (value T, ok bool) {
-	if len(r.runs) == 0 {
+func (w *Window[T]) Newest() (value T, ok bool) {
+	if len(w.runs) == 0 {
 		return value, false
 	}
-	return r.runs[len(r.runs)-1].value, true
+	return w.runs[len(w.runs)-1].value, true
 }
 
 // Samples returns the samples, oldest first.
-func (r *Window[T]) Samples() (list []Sample[T]) {
-	for _, run := range slices.Backward(r.runs) {
+func (w *Window[T]) Samples() (list []Sample[T]) {
+	for _, run := range slices.Backward(w.runs) {
 		for at := run.last; run.first.Sub(at) < Interval/2; at = at.Add(-Interval) {
 			if len(list) == samplesMax || len(list) > 0 && list[0].At.Sub(at) > retention {
 				break

@@ -20,7 +20,7 @@ import (
 )
 
 // JoinHooks holds the server functions that ServeJoins calls for a joining node.
-type Joins struct {
+type JoinHooks struct {
 	// adds a node that has received its credentials to the cluster
 	Add   func(context.Context, cluster.NewNode) (cluster.MemberResult, error)
 	Audit func(audit.Entry)
@@ -28,22 +28,22 @@ type Joins struct {
 
 // ServeJoins admits nodes that present a valid join token, until l is closed. The listener must
 // return *tls.Conn values.
-func (s *Service) ServeJoins(l net.Listener, server Joins) {
+func (s *Service) ServeJoins(l net.Listener, hooks JoinHooks) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	turns := make(chan struct{}, joinsMax)
+	slots := make(chan struct{}, joinsMax)
 	for l = NodeListener(l); ; {
 		conn, err := l.Accept()
 		if err != nil {
 			return
 		}
 		select {
-		case turns <- struct{}{}:
+		case slots <- struct{}{}:
 			work.Go(func() {
-				s.serveJoin(ctx, conn, server)
-				<-turns
+				s.serveJoin(ctx, conn, hooks)
+				<-slots
 			})
 		default:
 			_ = conn.Close() // the joining node will retry
@@ -51,7 +51,7 @@ func (s *Service) ServeJoins(l net.Listener, server Joins) {
 	}
 }
 
-func (s *Service) serveJoin(ctx context.Context, conn net.Conn, server Joins) {
+func (s *Service) serveJoin(ctx context.Context, conn net.Conn, hooks JoinHooks) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
@@ -60,14 +60,14 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, server Joins) {
 		return
 	}
 	entry := audit.Entry{Action: "join the cluster", Via: "join token", From: hostOf(conn.RemoteAddr().String()), Outcome: audit.Succeeded}
-	switch node, err := s.admitNode(ctx, conn, server, &entry); {
+	switch node, err := s.admitNode(ctx, conn, hooks, &entry); {
 	case err == nil:
 		entry.Target = "node " + node.Tag + " at " + node.URL
-		server.Audit(entry)
+		hooks.Audit(entry)
 		s.o.Logger.Info("a node has joined with a token", "node", node.Tag, "url", node.URL)
 	case !errors.Is(err, io.EOF):
 		entry.Outcome, entry.Reason = audit.Refused, err.Error()
-		server.Audit(entry)
+		hooks.Audit(entry)
 		join.Refuse(conn, err)
 		s.o.Logger.Warn("failed to admit joining node", "from", entry.From, "err", err)
 	}
@@ -75,8 +75,8 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, server Joins) {
 
 // admitNode runs the member's side of the join exchange. It records the token's name and ID in
 // entry.
-func (s *Service) admitNode(ctx context.Context, conn net.Conn, server Joins, entry *audit.Entry) (node cluster.NewNode, err error) {
-	request, j, err := s.hearRequest(conn)
+func (s *Service) admitNode(ctx context.Context, conn net.Conn, hooks JoinHooks, entry *audit.Entry) (node cluster.NewNode, err error) {
+	request, j, err := s.receiveJoinRequest(conn)
 	if err != nil {
 		return node, err
 	}
@@ -84,9 +84,9 @@ func (s *Service) admitNode(ctx context.Context, conn net.Conn, server Joins, en
 		return node, err
 	}
 	if _, _, err := s.checkToken(j); err != nil {
-		return node, s.refuse(ctx, conn.RemoteAddr().String(), "", err)
+		return node, s.failLogin(ctx, conn.RemoteAddr().String(), "", err)
 	}
-	if err := s.callBack(ctx, conn, request.Address, j.keyHash); err != nil {
+	if err := s.checkReachable(ctx, conn, request.Address, j.keyHash); err != nil {
 		return node, err
 	}
 	token, err := s.useToken(ctx, j)
@@ -96,9 +96,9 @@ func (s *Service) admitNode(ctx context.Context, conn net.Conn, server Joins, en
 	entry.Caller, entry.Credential = token.Name, token.ID
 	// audited separately, because a node that disconnects now has the keys without becoming a
 	// member
-	handedOver := *entry
-	handedOver.Action, handedOver.Target = "receive node credentials", request.URL
-	server.Audit(handedOver)
+	credentialsEntry := *entry
+	credentialsEntry.Action, credentialsEntry.Target = "receive node credentials", request.URL
+	hooks.Audit(credentialsEntry)
 	if err := s.sendCredentials(conn, request); err != nil {
 		return node, err
 	}
@@ -106,29 +106,29 @@ func (s *Service) admitNode(ctx context.Context, conn net.Conn, server Joins, en
 		return node, err
 	}
 	node = cluster.NewNode{Address: request.Address, URL: request.URL, Watcher: token.Watcher}
-	result, err := server.Add(ctx, node)
+	result, err := hooks.Add(ctx, node)
 	if node.Tag = result.Tag; err != nil {
 		return node, err
 	}
 	return node, join.Send(conn, join.Joined{Tag: node.Tag})
 }
 
-func (s *Service) hearRequest(conn net.Conn) (request join.Request, j joiner, err error) {
+func (s *Service) receiveJoinRequest(conn net.Conn) (request join.Request, j joinCandidate, err error) {
 	hello := join.Hello{Now: s.o.Now()}
-	for _, r := range s.authorities.in(s.state()) {
+	for _, r := range s.authorities.rows(s.state()) {
 		hello.Authorities = append(hello.Authorities, r.value.Certificate)
 	}
-	if err := errors.Join(conn.SetReadDeadline(time.Now().Add(strangerTimeout)), join.Send(conn, hello)); err != nil {
+	if err := errors.Join(conn.SetReadDeadline(time.Now().Add(preAuthTimeout)), join.Send(conn, hello)); err != nil {
 		return request, j, err
 	}
 	if err := join.Receive(conn, &request); err != nil {
 		return request, j, err
 	}
-	chain := chainOf(conn)
+	chain := peerChain(conn)
 	if len(chain) == 0 {
 		return request, j, mistake.NotANode.Errorf("the new node has no certificate")
 	}
-	j = joiner{instance: request.Instance, keyHash: cert.KeyHash(chain[0])}
+	j = joinCandidate{instance: request.Instance, keyHash: cert.KeyHash(chain[0])}
 	if j.token, err = join.ParseToken(request.Token); err != nil {
 		return request, j, err
 	}
@@ -137,28 +137,28 @@ func (s *Service) hearRequest(conn net.Conn) (request join.Request, j joiner, er
 
 // checkReachable dials back to the address that the new node advertises, and checks that the same
 // key answers there. It runs before the join consumes a use of the token.
-func (s *Service) callBack(ctx context.Context, from net.Conn, address, keyHash string) error {
+func (s *Service) checkReachable(ctx context.Context, from net.Conn, address, keyHash string) error {
 	if IsLoopback(hostOf(address)) && !IsLoopback(hostOf(from.RemoteAddr().String())) {
-		return mistake.NoWayBack.Errorf("the new node is on another machine, and announces %.100s", address)
+		return mistake.UnreachableFromCluster.Errorf("the new node is on another machine, and announces %.100s", address)
 	}
-	ctx, cancel := context.WithTimeout(ctx, callBackTimeout)
+	ctx, cancel := context.WithTimeout(ctx, dialBackTimeout)
 	defer cancel()
 	conn, err := s.dial(ctx, address, join.Protocol)
 	if e, ok := errors.AsType[*mistake.Error](err); ok {
-		return mistake.NoWayBack.Errorf("the cluster cannot connect back to the new node (%s)", e.What)
+		return mistake.UnreachableFromCluster.Errorf("the cluster cannot connect back to the new node (%s)", e.What)
 	} else if err != nil {
-		return mistake.NoWayBack.Errorf("the cluster cannot connect back to the new node at %.100s (%v)", address, err)
+		return mistake.UnreachableFromCluster.Errorf("the cluster cannot connect back to the new node at %.100s (%v)", address, err)
 	}
 	defer func() { _ = conn.Close() }()
-	if cert.KeyHash(chainOf(conn)[0]) != keyHash {
-		return mistake.NoWayBack.Errorf("the new node announces %.100s, and another server is there", address)
+	if cert.KeyHash(peerChain(conn)[0]) != keyHash {
+		return mistake.UnreachableFromCluster.Errorf("the new node announces %.100s, and another server is there", address)
 	}
 	return nil
 }
 
 func (s *Service) sendCredentials(conn net.Conn, request join.Request) error {
 	node := cert.Node{ClusterID: s.state().ClusterID, Instance: request.Instance, Admission: rand.Text(), Hosts: request.Hosts}
-	chain, err := s.issueNode(node, chainOf(conn)[0].PublicKey)
+	chain, err := s.issueNode(node, peerChain(conn)[0].PublicKey)
 	if err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (s *Service) sendCredentials(conn net.Conn, request join.Request) error {
 	key := slices.Clone(sealed.Open()[:])
 	sealed.Close()
 	defer clear(key)
-	return join.Send(conn, join.Admitted{Chain: rawAll(chain), Authorities: rawAll(s.trusted().authorities), ClusterKey: key})
+	return join.Send(conn, join.Admitted{Chain: rawCertificates(chain), Authorities: rawCertificates(s.trusted().authorities), ClusterKey: key})
 }
 
 func hostOf(address string) string {

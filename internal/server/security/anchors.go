@@ -28,7 +28,7 @@ func (s *Service) AuditAnchors() *AuditAnchors {
 // All returns the anchors of all nodes, by node ID.
 func (a *AuditAnchors) All() map[string]NodeAnchor {
 	all := map[string]NodeAnchor{}
-	for id, r := range a.table.in(a.s.state()) {
+	for id, r := range a.table.rows(a.s.state()) {
 		all[id] = r.value
 	}
 	return all
@@ -36,7 +36,7 @@ func (a *AuditAnchors) All() map[string]NodeAnchor {
 
 // Load returns the local node's anchor and its version, or zero values if there is none.
 func (a *AuditAnchors) Load() (anchor audit.Anchor, version uint64) {
-	r := a.table.in(a.s.state())[a.s.o.Cluster.NodeID()]
+	r := a.table.rows(a.s.state())[a.s.o.Cluster.NodeID()]
 	return r.value.Anchor, r.etag
 }
 

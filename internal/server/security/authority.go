@@ -28,8 +28,8 @@ type authority struct {
 
 // signingRecord returns the record of the CA that issues certificates. There is none on a node that
 // is joining or was removed.
-func (s *Service) signing(now *state.State) (name string, r row[authority], ok bool) {
-	for name, r := range s.authorities.in(now) {
+func (s *Service) signingRecord(st *state.State) (name string, r row[authority], ok bool) {
+	for name, r := range s.authorities.rows(st) {
 		if r.value.Sealed != nil {
 			return name, r, true
 		}
@@ -39,11 +39,11 @@ func (s *Service) signing(now *state.State) (name string, r row[authority], ok b
 
 // HasAuthority reports whether the cluster has a CA, which means that its nodes authenticate each
 // other with certificates.
-func HasAuthority(now *state.State) bool { return now.Security(authorityKind) != nil }
+func HasAuthority(st *state.State) bool { return st.Security(authorityKind) != nil }
 
 // canSign reports whether the cluster has a CA that issues certificates.
 func (s *Service) canSign() bool {
-	_, _, ok := s.signing(s.state())
+	_, _, ok := s.signingRecord(s.state())
 	return ok
 }
 
@@ -54,7 +54,7 @@ func errNoAuthority() error {
 // signer returns the certificate and key of the signing CA. Its Issuers are the cross-signed chain
 // to its predecessors.
 func (s *Service) signer() (*cert.Pair, error) {
-	name, r, ok := s.signing(s.state())
+	name, r, ok := s.signingRecord(s.state())
 	if !ok {
 		return nil, errNoAuthority()
 	}
@@ -65,7 +65,7 @@ func (s *Service) signer() (*cert.Pair, error) {
 	defer clear(text)
 	ca, err := cert.ParsePair(text, "", "the cluster's authority")
 	if err == nil {
-		ca.Issuers, err = parseAll(r.value.Chain)
+		ca.Issuers, err = parseCertificates(r.value.Chain)
 	}
 	return ca, err
 }
@@ -96,19 +96,19 @@ func (s *Service) bootstrap(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	signs, err := s.putSigner(ca, nil)
+	signerChange, err := s.putSigner(ca, nil)
 	if err != nil {
 		return err
 	}
 	if s.needsNoAdmin() {
-		return s.propose(ctx, "", signs)
+		return s.propose(ctx, "", signerChange)
 	}
 	admin, err := s.writeAdmin(ca)
 	if err != nil {
 		return err
 	}
-	s.founded = true
-	return s.propose(ctx, "", signs, s.clients.put(cert.Fingerprint(admin.Leaf), newClient("admin", admin.Leaf, access.Grant{Clearance: access.ClusterAdmin})))
+	s.createdAuthority = true
+	return s.propose(ctx, "", signerChange, s.clients.put(cert.Fingerprint(admin.Leaf), newClient("admin", admin.Leaf, access.Grant{Clearance: access.ClusterAdmin})))
 }
 
 // writeAdmin issues an administrator certificate, and writes it to files for the operator to
@@ -136,7 +136,7 @@ func (s *Service) writeAdmin(ca *cert.Pair) (*cert.Pair, error) {
 	return admin, nil
 }
 
-func parseAll(list [][]byte) (all []*x509.Certificate, err error) {
+func parseCertificates(list [][]byte) (all []*x509.Certificate, err error) {
 	all = make([]*x509.Certificate, len(list))
 	for i, der := range list {
 		if all[i], err = x509.ParseCertificate(der); err != nil {
@@ -146,7 +146,7 @@ func parseAll(list [][]byte) (all []*x509.Certificate, err error) {
 	return all, nil
 }
 
-func rawAll(list []*x509.Certificate) (all [][]byte) {
+func rawCertificates(list []*x509.Certificate) (all [][]byte) {
 	for _, c := range list {
 		all = append(all, c.Raw)
 	}

@@ -56,7 +56,7 @@ func (s *Service) findClient(chain []*x509.Certificate) (Client, error) {
 	if clearance := s.clearanceBySettings(chain); clearance != "" {
 		return Client{Grant: access.Grant{Clearance: clearance}, Name: leaf.Subject.CommonName, Thumbprint: cert.Thumbprint(leaf)}, nil
 	}
-	if r, ok := s.clients.in(s.state())[cert.Fingerprint(leaf)]; ok {
+	if r, ok := s.clients.rows(s.state())[cert.Fingerprint(leaf)]; ok {
 		return r.value, nil
 	}
 	return s.findRenewed(leaf)
@@ -64,9 +64,9 @@ func (s *Service) findClient(chain []*x509.Certificate) (Client, error) {
 
 // issuerHints caches the result of Issuers for one version of the registered certificates.
 type issuerHints struct {
-	from *state.SecurityTable
-	own  *x509.Certificate
-	pool *x509.CertPool
+	source    *state.SecurityTable
+	adminCert *x509.Certificate
+	pool      *x509.CertPool
 }
 
 // Issuers returns the names of the issuers of all accepted client certificates, for the TLS
@@ -78,12 +78,12 @@ func (s *Service) Issuers() *x509.CertPool {
 	if len(s.o.Config.Certificates.AdminThumbprints) > 0 {
 		return nil
 	}
-	now := s.state()
-	from, own := now.Security(s.clients.kind), s.shown().admin
-	if last := s.issuers.Load(); last != nil && last.from == from && last.own == own {
+	st := s.state()
+	source, adminCert := st.Security(s.clients.kind), s.currentCerts().admin
+	if last := s.issuers.Load(); last != nil && last.source == source && last.adminCert == adminCert {
 		return last.pool
 	}
-	hints := &issuerHints{from: from, own: own, pool: x509.NewCertPool()}
+	hints := &issuerHints{source: source, adminCert: adminCert, pool: x509.NewCertPool()}
 	seen, size := map[string]bool{}, 0
 	add := func(name []byte) {
 		if !seen[string(name)] {
@@ -92,14 +92,14 @@ func (s *Service) Issuers() *x509.CertPool {
 			hints.pool.AddCert(&x509.Certificate{Raw: name, RawSubject: name})
 		}
 	}
-	for _, r := range s.clients.in(now) {
+	for _, r := range s.clients.rows(st) {
 		add(r.value.Issuer)
 	}
 	for _, issuer := range s.serving.wellKnown.issuers {
 		add(issuer.RawSubject)
 	}
-	if own != nil {
-		add(own.RawIssuer)
+	if adminCert != nil {
+		add(adminCert.RawIssuer)
 	}
 	if size > issuerHintBytesMax {
 		hints.pool = nil

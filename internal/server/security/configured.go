@@ -23,15 +23,15 @@ import (
 const passwordBytesMax = 4096
 
 // configuredCert holds the server certificate from Security.Certificate.Path or Load.Exec.
-type configured struct {
+type configuredCert struct {
 	pair     atomic.Pointer[cert.Pair] // nil if neither setting is used
 	password atomic.Pointer[string]    // the last output of Password.Exec
 
 	// held during a load, so that an older certificate cannot overwrite a newer one; guards the
 	// fields below
-	loading sync.Mutex
-	seen    [sha256.Size]byte // hash of the content when it was last read
-	retryAt time.Time         // when to retry the same content; zero unless the last load failed
+	loadMu   sync.Mutex
+	lastHash [sha256.Size]byte // hash of the content when it was last read
+	retryAt  time.Time         // when to retry the same content; zero unless the last load failed
 }
 
 // Refresh reloads the configured server certificate immediately. On error, the previous certificate
@@ -40,7 +40,7 @@ func (s *Service) Refresh(ctx context.Context) error {
 	if err := s.reload(ctx, true); err != nil {
 		return err
 	}
-	return s.updateShown(ctx)
+	return s.updateServingCerts(ctx)
 }
 
 // reloadIfChanged reloads the configured certificate if its content has changed. The next
@@ -50,29 +50,29 @@ func (s *Service) reloadIfChanged(ctx context.Context) error { return s.reload(c
 // reload loads the configured certificate. Unless force is set, it skips content that has not
 // changed. It compares content rather than modification times, which also works when a symlink is
 // swapped, as with Kubernetes secrets.
-func (s *Service) reload(ctx context.Context, always bool) error {
+func (s *Service) reload(ctx context.Context, force bool) error {
 	c, settings := &s.serving.configured, &s.o.Config.Certificates
 	if !settings.Configured() {
 		return nil
 	}
-	c.loading.Lock()
-	defer c.loading.Unlock()
+	c.loadMu.Lock()
+	defer c.loadMu.Unlock()
 	data, source, shared, err := s.fetchConfigured(ctx)
 	if err != nil {
 		return err
 	}
 	defer clear(data)
 	sum, now := sha256.Sum256(data), s.o.Now()
-	if !always && sum == c.seen && (c.retryAt.IsZero() || now.Before(c.retryAt)) {
+	if !force && sum == c.lastHash && (c.retryAt.IsZero() || now.Before(c.retryAt)) {
 		return nil
 	}
-	c.seen, c.retryAt = sum, now.Add(retryEvery)
-	pair, err := s.openWithPassword(ctx, data, source)
+	c.lastHash, c.retryAt = sum, now.Add(retryInterval)
+	pair, err := s.parseWithPassword(ctx, data, source)
 	if err != nil {
 		return err
 	}
 	old := c.pair.Load()
-	if err := checkCurrent(pair.Leaf, now, source); err != nil && old != nil {
+	if err := checkValidityPeriod(pair.Leaf, now, source); err != nil && old != nil {
 		return err
 	} else if err != nil {
 		// start anyway: the node's own certificate works, and an upload may have replaced this one
@@ -83,16 +83,16 @@ func (s *Service) reload(ctx context.Context, always bool) error {
 		return nil
 	}
 	if shared { // only a warning, because test drivers and container platforms provide such files
-		s.o.Logger.Warn("server certificate file is readable by other users", "err", mistake.SharedFile.Errorf("other users can read %s", source))
+		s.o.Logger.Warn("server certificate file is readable by other users", "err", mistake.FilePermissions.Errorf("other users can read %s", source))
 	}
-	s.o.Logger.Info("server certificate loaded", "from", source, "thumbprint", cert.Thumbprint(pair.Leaf), "expires", pair.Leaf.NotAfter, "admin", isCredential(pair.Leaf))
+	s.o.Logger.Info("server certificate loaded", "from", source, "thumbprint", cert.Thumbprint(pair.Leaf), "expires", pair.Leaf.NotAfter, "admin", allowsClientAuth(pair.Leaf))
 	return nil
 }
 
 func (s *Service) fetchConfigured(ctx context.Context) (data []byte, source string, shared bool, err error) {
 	settings := &s.o.Config.Certificates
 	if settings.Path == "" {
-		data, err = ask(ctx, settings.Load, "LoadCertificate", certificateBytesMax)
+		data, err = runProgram(ctx, settings.Load, "LoadCertificate", certificateBytesMax)
 		return data, outputOf(settings.Load), false, err
 	}
 	info, err := s.o.Disk.Stat(settings.Path)
@@ -110,13 +110,13 @@ func (s *Service) fetchConfigured(ctx context.Context) (data []byte, source stri
 
 // parseWithPassword parses a server certificate. It runs Password.Exec only if the last password
 // does not work, because the program may prompt a user.
-func (s *Service) openWithPassword(ctx context.Context, data []byte, source string) (*cert.Pair, error) {
+func (s *Service) parseWithPassword(ctx context.Context, data []byte, source string) (*cert.Pair, error) {
 	pair, err := parseServerPair(data, s.password(), source)
-	keeper := s.o.Config.Certificates.AskPassword
-	if e, ok := errors.AsType[*mistake.Error](err); !ok || e.Mistake != mistake.BadPassword || keeper.Path == "" {
+	passwordProgram := s.o.Config.Certificates.PasswordProgram
+	if e, ok := errors.AsType[*mistake.Error](err); !ok || e.Descriptor != mistake.BadPassword || passwordProgram.Path == "" {
 		return pair, err
 	}
-	out, err := ask(ctx, keeper, "LoadCertificatePassword", passwordBytesMax)
+	out, err := runProgram(ctx, passwordProgram, "LoadCertificatePassword", passwordBytesMax)
 	if err != nil {
 		return nil, err
 	}
@@ -126,8 +126,8 @@ func (s *Service) openWithPassword(ctx context.Context, data []byte, source stri
 }
 
 func (s *Service) password() string {
-	if asked := s.serving.configured.password.Load(); asked != nil {
-		return *asked
+	if cached := s.serving.configured.password.Load(); cached != nil {
+		return *cached
 	}
 	return s.o.Config.Certificates.Password
 }
@@ -146,8 +146,8 @@ func parseServerPair(data []byte, password, source string) (*cert.Pair, error) {
 	return pair, err
 }
 
-func ask(ctx context.Context, p program.Program, operation string, bytesMax int) ([]byte, error) {
-	out, err := p.Ask(ctx, program.Request{Operation: operation}, bytesMax)
+func runProgram(ctx context.Context, p program.Program, operation string, bytesMax int) ([]byte, error) {
+	out, err := p.Call(ctx, program.Request{Operation: operation}, bytesMax)
 	if err != nil {
 		return nil, mistake.ProgramFailed.Errorf("%s: %v", operation, err)
 	}

@@ -21,12 +21,12 @@ func (s *Service) checkJoin() error {
 	if c.Join == "" || !s.o.Cluster.IsAlone() || c.Token == "" && s.canSign() {
 		return nil
 	}
-	token, err := s.token()
+	token, err := s.configuredToken()
 	if err != nil {
 		return err
 	}
-	for _, r := range s.authorities.in(s.state()) {
-		if ca, err := x509.ParseCertificate(r.value.Certificate); err == nil && token.Names(ca) {
+	for _, r := range s.authorities.rows(s.state()) {
+		if ca, err := x509.ParseCertificate(r.value.Certificate); err == nil && token.MatchesAuthority(ca) {
 			return nil
 		}
 	}
@@ -39,7 +39,7 @@ func (s *Service) checkJoin() error {
 	return nil
 }
 
-func (s *Service) token() (join.Token, error) {
+func (s *Service) configuredToken() (join.Token, error) {
 	if c := s.o.Config.Cluster; c.Token == "" {
 		return join.Token{}, mistake.TokenMissing.Errorf("joining %s needs a token", c.Join)
 	}
@@ -49,7 +49,7 @@ func (s *Service) token() (join.Token, error) {
 // isCatchingUp reports whether the node has been added to the cluster that issued its certificate,
 // even if that cluster has not sent its state yet.
 func (s *Service) isCatchingUp() bool {
-	pair := s.node.Load()
+	pair := s.nodeCert.Load()
 	if pair == nil || s.o.Cluster.IsAlone() {
 		return false
 	}
@@ -60,15 +60,15 @@ func (s *Service) isCatchingUp() bool {
 // ensureJoinKey creates a key and a self-signed certificate for a node that is about to join,
 // unless it has one. The key is durable before the first attempt, so that the cluster recognizes a
 // retry.
-func (s *Service) becomeStranger() error {
-	if s.node.Load() != nil {
+func (s *Service) ensureJoinKey() error {
+	if s.nodeCert.Load() != nil {
 		return nil
 	}
-	pair, err := cert.NewStranger(s.o.Now())
+	pair, err := cert.NewForJoin(s.o.Now())
 	if err != nil {
 		return err
 	}
-	return s.useNode(pair)
+	return s.installNodeCert(pair)
 }
 
 // NeedsToJoin reports whether the node is not yet part of any secured cluster.
@@ -77,7 +77,7 @@ func (s *Service) NeedsToJoin() bool { return s.o.Cluster.IsAlone() && !s.canSig
 // Join asks the member at address to admit this node, using the token from the settings. The url is
 // this node's own URL. If the node is already a member, it receives a new certificate.
 func (s *Service) Join(ctx context.Context, address, url string) error {
-	token, err := s.token()
+	token, err := s.configuredToken()
 	if err != nil {
 		return err
 	}
@@ -94,16 +94,16 @@ func (s *Service) Join(ctx context.Context, address, url string) error {
 	}
 	request := join.Request{Token: token.Text(), Instance: s.o.Cluster.NodeID(), URL: url, Address: s.o.Cluster.NodeAddress(), Hosts: s.o.Hosts}
 	var admitted join.Admitted
-	if err := exchange(conn, request, &admitted); err != nil {
+	if err := roundTrip(conn, request, &admitted); err != nil {
 		return err
 	}
-	if err := s.useCredentials(ctx, admitted); err != nil {
+	if err := s.installCredentials(ctx, admitted); err != nil {
 		return err
 	}
-	return exchange(conn, join.Ready{}, &join.Joined{})
+	return roundTrip(conn, join.Ready{}, &join.Joined{})
 }
 
-func exchange(conn net.Conn, send, receive any) error {
+func roundTrip(conn net.Conn, send, receive any) error {
 	if err := join.Send(conn, send); err != nil {
 		return err
 	}
@@ -117,18 +117,18 @@ func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) 
 	if err := join.Receive(conn, &hello); err != nil {
 		return err
 	}
-	roots, err := parseAll(hello.Authorities)
+	roots, err := parseCertificates(hello.Authorities)
 	if err != nil {
 		return err
 	}
-	roots = slices.DeleteFunc(roots, func(ca *x509.Certificate) bool { return !token.Names(ca) })
+	roots = slices.DeleteFunc(roots, func(ca *x509.Certificate) bool { return !token.MatchesAuthority(ca) })
 	if skew := s.o.Now().Sub(hello.Now); len(roots) > 0 && skew.Abs() > clockSkewMax {
-		return mistake.ClockOff.Errorf("the clock of the new node differs from that of %s by %s", address, skew.Round(time.Minute))
+		return mistake.ClockSkew.Errorf("the clock of the new node differs from that of %s by %s", address, skew.Round(time.Minute))
 	}
-	chain := chainOf(conn)
+	chain := peerChain(conn)
 	member, isNode := cert.NodeOf(chain[0])
 	if !isNode || verifyChain(chain, roots, s.o.Now()) != nil {
-		return mistake.TokenForeign.Errorf("the join token is not for the cluster at %s", address)
+		return mistake.TokenOfOtherCluster.Errorf("the join token is not for the cluster at %s", address)
 	}
 	if own := s.state().ClusterID; !s.NeedsToJoin() && member.ClusterID != own {
 		return mistake.OtherCluster.Errorf("the node that is to join belongs to cluster %s, and %s to cluster %s", own, address, member.ClusterID)
@@ -138,24 +138,24 @@ func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) 
 
 // installCredentials stores the credentials from an admission. It stores the node certificate last,
 // so that a node that has the certificate also has everything else.
-func (s *Service) useCredentials(ctx context.Context, a join.Admitted) error {
+func (s *Service) installCredentials(ctx context.Context, a join.Admitted) error {
 	defer clear(a.ClusterKey)
-	chain, err1 := parseAll(a.Chain)
-	authorities, err2 := parseAll(a.Authorities)
+	chain, err1 := parseCertificates(a.Chain)
+	authorities, err2 := parseCertificates(a.Authorities)
 	if err := errors.Join(err1, err2); err != nil || len(chain) == 0 || len(a.ClusterKey) != secret.KeyBytes {
 		return errors.Join(errors.New("the cluster sent incomplete credentials"), err)
 	}
 	s.filesMu.Lock()
 	defer s.filesMu.Unlock()
-	own := s.node.Load()
+	own := s.nodeCert.Load()
 	if cert.KeyHash(own.Leaf) != cert.KeyHash(chain[0]) {
 		return errors.New("the node's key was renewed in the meantime")
 	}
-	if err := s.useClusterKey(ctx, (*[secret.KeyBytes]byte)(a.ClusterKey)); err != nil {
+	if err := s.installClusterKey(ctx, (*[secret.KeyBytes]byte)(a.ClusterKey)); err != nil {
 		return err
 	}
-	if err := s.keepTold(authorities); err != nil {
+	if err := s.saveAuthorities(authorities); err != nil {
 		return err
 	}
-	return s.useNode(&cert.Pair{Key: own.Key, Leaf: chain[0], Issuers: chain[1:]})
+	return s.installNodeCert(&cert.Pair{Key: own.Key, Leaf: chain[0], Issuers: chain[1:]})
 }

@@ -34,15 +34,15 @@ type HubAccess struct {
 	HubToSink, SinkToHub []string `json:",omitempty"` // allowed document paths for each direction
 }
 
-func (h Hub) recordOf(c *x509.Certificate) string {
+func (h Hub) recordName(c *x509.Certificate) string {
 	return fmt.Sprintf("%s/%d/%s", h.DatabaseID, h.Key, cert.Fingerprint(c))
 }
 
 // HubAccesses returns the accesses of a hub, sorted by name.
 func (s *Service) HubAccesses(h Hub) (list []HubAccess) {
-	for _, one := range s.sinks.in(s.state()) {
-		if one.value.Hub == h {
-			list = append(list, one.value)
+	for _, r := range s.sinks.rows(s.state()) {
+		if r.value.Hub == h {
+			list = append(list, r.value)
 		}
 	}
 	slices.SortFunc(list, func(a, b HubAccess) int {
@@ -57,19 +57,19 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID string, a HubAcces
 	if err := checkName(a.Name); err != nil {
 		return err
 	}
-	now, record := s.state(), a.Hub.recordOf(c)
+	st, record := s.state(), a.Hub.recordName(c)
 	a.Thumbprint, a.Certificate = cert.Thumbprint(c), c.Raw
 	put := s.sinks.put(record, a)
 	if len(put.Value) > hubAccessBytesMax {
 		return &RequestError{fmt.Sprintf("the certificate and the paths take more than %d KiB: use prefixes such as orders/*", hubAccessBytesMax>>10)}
 	}
 	var changes []state.SecurityChange
-	hubs, inDatabase := hubsOf(now), 0
-	for name, one := range s.sinks.in(now) {
+	hubs, inDatabase := existingHubs(st), 0
+	for name, r := range s.sinks.rows(st) {
 		switch {
-		case !hubs[one.value.Hub]:
+		case !hubs[r.value.Hub]:
 			changes = append(changes, s.sinks.remove(name))
-		case one.value.Hub.DatabaseID == a.Hub.DatabaseID && name != record:
+		case r.value.Hub.DatabaseID == a.Hub.DatabaseID && name != record:
 			inDatabase++
 		}
 	}
@@ -79,9 +79,9 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID string, a HubAcces
 	return s.change(ctx, requestID, append(changes, put)...)
 }
 
-func hubsOf(now *state.State) map[Hub]bool {
+func existingHubs(st *state.State) map[Hub]bool {
 	hubs := map[Hub]bool{}
-	for d := range now.AllDatabases() {
+	for d := range st.AllDatabases() {
 		for _, t := range d.Ongoing {
 			if t.Kind == state.HubKind {
 				hubs[Hub{d.ID, t.Key}] = true
@@ -94,8 +94,8 @@ func hubsOf(now *state.State) map[Hub]bool {
 // DeleteHubAccess revokes a certificate's access to a hub. An unknown thumbprint is an error, so
 // that a typo does not look like a successful revocation.
 func (s *Service) DeleteHubAccess(ctx context.Context, requestID string, h Hub, thumbprint string) error {
-	for name, one := range s.sinks.in(s.state()) {
-		if one.value.Hub == h && strings.EqualFold(one.value.Thumbprint, thumbprint) {
+	for name, r := range s.sinks.rows(s.state()) {
+		if r.value.Hub == h && strings.EqualFold(r.value.Thumbprint, thumbprint) {
 			return s.change(ctx, requestID, s.sinks.remove(name))
 		}
 	}
@@ -109,15 +109,15 @@ func (s *Service) IdentifySink(h Hub, chain []*x509.Certificate) (a HubAccess, f
 		return a, false, nil
 	}
 	leaf := chain[0]
-	one, found := s.sinks.in(s.state())[h.recordOf(leaf)]
-	switch a, now := one.value, s.o.Now(); {
+	r, found := s.sinks.rows(s.state())[h.recordName(leaf)]
+	switch a, now := r.value, s.o.Now(); {
 	case !found:
 	case now.After(leaf.NotAfter):
 		err = mistake.Expired.Errorf("certificate %q (%s) expired at %s", a.Name, a.Thumbprint, leaf.NotAfter.Format(time.RFC3339))
 	case now.Before(leaf.NotBefore):
 		err = mistake.NotYetValid.Errorf("certificate %q (%s) is not valid before %s", a.Name, a.Thumbprint, leaf.NotBefore.Format(time.RFC3339))
 	}
-	return one.value, found, err
+	return r.value, found, err
 }
 
 // IssueSink creates a certificate with a new key, without registering it. A zero lifetime means

@@ -26,8 +26,8 @@ type apiKeys struct {
 	uses     table[time.Time]
 	signOuts table[signOuts]
 
-	server login.Server
-	opened sync.Map // maps IDs to *unsealedKey, for the keys that were presented to this node
+	server   login.Server
+	unsealed sync.Map // maps IDs to *unsealedKey, for the keys that were presented to this node
 }
 
 func (k *apiKeys) init() {
@@ -56,16 +56,18 @@ const tokenSecretBytes = 32
 // higher clearance than its own.
 type Keys struct {
 	s         *Service
-	by        access.Caller
+	caller    access.Caller
 	requestID string
 }
 
 // Keys returns the API key manager for one request of caller. The requestID may be empty.
-func (s *Service) Keys(by access.Caller, requestID string) *Keys { return &Keys{s, by, requestID} }
+func (s *Service) Keys(caller access.Caller, requestID string) *Keys {
+	return &Keys{s, caller, requestID}
+}
 
 // List returns all keys, sorted by account and then by creation time.
 func (k *Keys) List() (list []APIKey) {
-	for id, r := range k.s.keys.records.in(k.s.state()) {
+	for id, r := range k.s.keys.records.rows(k.s.state()) {
 		r.value.LastUsed = k.s.lastUse(id)
 		list = append(list, r.value.APIKey)
 	}
@@ -121,7 +123,7 @@ func (k *Keys) Revoke(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	if id = old.value.ID; id == k.by.ID {
+	if id = old.value.ID; id == k.caller.ID {
 		return &RequestError{"you cannot revoke the API key that you are using: create its replacement, and revoke it with that one"}
 	}
 	all := &k.s.keys
@@ -134,12 +136,12 @@ func (k *Keys) find(ctx context.Context, text string) (row[keyRecord], error) {
 	if !ok { // do not quote text in the error, since it may be a whole key
 		return row[keyRecord]{}, &RequestError{"the ID of an API key has 32 hexadecimal digits: see rookery api-key list"}
 	}
-	if _, ok := k.s.keys.records.in(k.s.state())[id.String()]; !ok {
+	if _, ok := k.s.keys.records.rows(k.s.state())[id.String()]; !ok {
 		if err := k.s.catchUp(ctx); err != nil {
 			return row[keyRecord]{}, err
 		}
 	}
-	r, ok := k.s.keys.records.in(k.s.state())[id.String()]
+	r, ok := k.s.keys.records.rows(k.s.state())[id.String()]
 	if !ok {
 		return r, &RequestError{fmt.Sprintf("no API key has the ID %s: see rookery api-key list", id)}
 	}
@@ -159,10 +161,10 @@ func (k *Keys) check(key APIKey) error {
 }
 
 func (k *Keys) mayManage(g access.Grant) error {
-	if k.by.MayManage(g) {
+	if k.caller.MayManage(g) {
 		return nil
 	}
-	return mistake.NotPermitted.Errorf("the clearance %s cannot manage API keys with the clearance %s", k.by.Clearance, g.Clearance)
+	return mistake.NotPermitted.Errorf("the clearance %s cannot manage API keys with the clearance %s", k.caller.Clearance, g.Clearance)
 }
 
 func (k *APIKey) expired(now time.Time) bool { return !k.NotAfter.IsZero() && now.After(k.NotAfter) }

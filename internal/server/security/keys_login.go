@@ -20,12 +20,12 @@ const (
 	tokenLifetime = 30 * time.Minute
 	// catchUpTimeout is how long the node waits to catch up with the cluster before it rejects a
 	// key.
-	catchUpMax = 2 * time.Second
+	catchUpTimeout = 2 * time.Second
 )
 
 // dummyKey is verified in place of a key that does not exist, so that the time to reject it reveals
 // nothing.
-var decoy = sync.OnceValue(func() *keyRecord { return &keyRecord{Public: login.NewKey().Public()} })
+var dummyKey = sync.OnceValue(func() *keyRecord { return &keyRecord{Public: login.NewKey().Public()} })
 
 // errKeyRefused is the single error for all callers that fail to prove possession of a key, so that
 // it does not reveal whether the key ID exists.
@@ -39,12 +39,12 @@ func (s *Service) LoginKey() ([]byte, error) { return s.keys.server.PublicKey(s.
 func (s *Service) Login(ctx context.Context, source, origin string, message []byte) (response []byte, caller access.Caller, err error) {
 	request, err := s.keys.server.Open(s.o.Now(), message, origin)
 	if errors.Is(err, login.ErrMalformed) {
-		return nil, caller, s.refuse(ctx, source, "", errKeyRefused)
+		return nil, caller, s.failLogin(ctx, source, "", errKeyRefused)
 	}
 	if err != nil {
 		return nil, caller, err
 	}
-	key, caller, err := s.logIn(ctx, source, request.Key, access.ViaKey, func(r *keyRecord) bool { return request.Accept(r.Public) })
+	key, caller, err := s.completeLogin(ctx, source, request.Key, access.ViaKey, func(r *keyRecord) bool { return request.Accept(r.Public) })
 	if err != nil {
 		return nil, caller, err
 	}
@@ -64,11 +64,11 @@ func (s *Service) checkOrigin(origin string) error {
 	u, err := url.Parse(origin)
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https":
-		return mistake.KeyRelayed.Errorf("the login is for %.100q, which is not a server URL", origin)
+		return mistake.KeyWrongHost.Errorf("the login is for %.100q, which is not a server URL", origin)
 	case u.Scheme == "http" && !s.o.Config.Security.KeysOverHTTP:
-		return mistake.KeyInClear.Errorf("the client has connected to %.100q", origin)
+		return mistake.KeyOverHTTP.Errorf("the client has connected to %.100q", origin)
 	case u.Scheme == "https" && !s.hasName(u.Hostname()):
-		return mistake.KeyRelayed.Errorf("the client has connected to %.100q, which is not this server", origin)
+		return mistake.KeyWrongHost.Errorf("the client has connected to %.100q, which is not this server", origin)
 	}
 	return nil
 }
@@ -78,30 +78,30 @@ func (s *Service) hasName(host string) bool {
 	if slices.ContainsFunc(s.o.Config.HostNames(), func(name string) bool { return strings.EqualFold(name, host) }) {
 		return true
 	}
-	shown, err := s.ServerCertificate(&tls.ClientHelloInfo{ServerName: host})
-	return err == nil && shown != nil && shown.Leaf != nil && shown.Leaf.VerifyHostname(host) == nil
+	served, err := s.ServerCertificate(&tls.ClientHelloInfo{ServerName: host})
+	return err == nil && served != nil && served.Leaf != nil && served.Leaf.VerifyHostname(host) == nil
 }
 
 // completeLogin authenticates a caller as the holder of the key id, and records the successful
 // login. The function verify checks the caller's proof against the key's record.
-func (s *Service) logIn(ctx context.Context, source string, id login.ID, via access.Via, proves func(*keyRecord) bool) (*openKey, access.Caller, error) {
-	r, err := s.prove(ctx, source, id, proves)
+func (s *Service) completeLogin(ctx context.Context, source string, id login.ID, via access.Via, verify func(*keyRecord) bool) (*unsealedKey, access.Caller, error) {
+	r, err := s.authenticateKey(ctx, source, id, verify)
 	if err != nil {
 		return nil, access.Caller{}, err
 	}
-	s.logins.Succeeded(source, r.ID)
-	return s.admit(r, via)
+	s.loginThrottle.Succeeded(source, r.ID)
+	return s.acceptKey(r, via)
 }
 
 // authenticateKey returns the record of the key id if verify accepts it. Only failed attempts are
 // throttled: a 256-bit key cannot be guessed, and a flood of wrong keys must not lock out valid
 // ones from the same address.
-func (s *Service) prove(ctx context.Context, source string, id login.ID, proves func(*keyRecord) bool) (*keyRecord, error) {
+func (s *Service) authenticateKey(ctx context.Context, source string, id login.ID, verify func(*keyRecord) bool) (*keyRecord, error) {
 	name := id.String()
 	try := func() *keyRecord {
-		if r, ok := s.keys.records.in(s.state())[name]; !ok {
-			proves(decoy())
-		} else if proves(&r.value) {
+		if r, ok := s.keys.records.rows(s.state())[name]; !ok {
+			verify(dummyKey())
+		} else if verify(&r.value) {
 			return &r.value
 		}
 		return nil
@@ -109,15 +109,15 @@ func (s *Service) prove(ctx context.Context, source string, id login.ID, proves 
 	if r := try(); r != nil {
 		return r, nil
 	}
-	if err := s.logins.Wait(ctx, source, name); err != nil {
+	if err := s.loginThrottle.Wait(ctx, source, name); err != nil {
 		return nil, busyOr(err, errKeyRefused)
 	}
-	behind := s.catchUp(ctx)
+	catchUpErr := s.catchUp(ctx)
 	if r := try(); r != nil {
 		return r, nil
 	}
-	if s.logins.Failed(source, name); behind != nil {
-		return nil, behind
+	if s.loginThrottle.Failed(source, name); catchUpErr != nil {
+		return nil, catchUpErr
 	}
 	return nil, errKeyRefused
 }
@@ -125,7 +125,7 @@ func (s *Service) prove(ctx context.Context, source string, id login.ID, proves 
 // catchUp waits until this node has applied all committed changes. It is used for an unknown key,
 // which another node may have just created.
 func (s *Service) catchUp(ctx context.Context) error {
-	limited, cancel := context.WithTimeout(ctx, catchUpMax)
+	limited, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	if s.o.Cluster.Barrier(limited) != nil && ctx.Err() == nil {
 		return &keysUnavailableError{errors.New("it cannot reach the majority of the cluster")}
@@ -135,12 +135,12 @@ func (s *Service) catchUp(ctx context.Context) error {
 
 // acceptKey checks that an authenticated key has not expired, and records its use. It returns the
 // key's secrets and the caller.
-func (s *Service) admit(r *keyRecord, via access.Via) (*openKey, access.Caller, error) {
+func (s *Service) acceptKey(r *keyRecord, via access.Via) (*unsealedKey, access.Caller, error) {
 	now := s.o.Now()
 	if r.expired(now) {
 		return nil, access.Caller{}, mistake.KeyExpired.Errorf("API key %q (%s) expired at %s", r.fullName(), r.ID, r.NotAfter.Format(time.RFC3339))
 	}
-	key, err := s.open(r)
+	key, err := s.unsealKey(r)
 	if err != nil {
 		return nil, access.Caller{}, err
 	}

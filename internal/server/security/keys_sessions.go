@@ -26,7 +26,7 @@ const (
 	signOutAttempts = 5
 )
 
-var errSessionOver = mistake.SessionOver.Errorf("the Studio session has ended")
+var errSessionEnded = mistake.SessionEnded.Errorf("the Studio session has ended")
 
 // signOuts records the sessions of one key that were ended before they expired.
 type signOuts struct {
@@ -64,10 +64,10 @@ func (s *Service) SessionCookie() string {
 func (s *Service) SignIn(ctx context.Context, source, text string) (cookie string, caller access.Caller, err error) {
 	key, ok := login.ParseKey(strings.TrimSpace(text))
 	if !ok {
-		return "", caller, s.refuse(ctx, source, "", mistake.KeyFormat.Errorf("this is not an API key"))
+		return "", caller, s.failLogin(ctx, source, "", mistake.KeyFormat.Errorf("this is not an API key"))
 	}
 	public := key.Public()
-	secrets, caller, err := s.logIn(ctx, source, key.ID, access.ViaSession, func(r *keyRecord) bool { return subtle.ConstantTimeCompare(public, r.Public) == 1 })
+	secrets, caller, err := s.completeLogin(ctx, source, key.ID, access.ViaSession, func(r *keyRecord) bool { return subtle.ConstantTimeCompare(public, r.Public) == 1 })
 	if err != nil {
 		return "", caller, err
 	}
@@ -77,28 +77,28 @@ func (s *Service) SignIn(ctx context.Context, source, text string) (cookie strin
 // IdentifySession authenticates a session cookie that was sent from the peer address source. A
 // rejection may be delayed by throttling.
 func (s *Service) IdentifySession(ctx context.Context, source, cookie string) (access.Caller, error) {
-	token, r, err := s.proveToken(ctx, source, cookie, login.Session, errSessionOver)
+	token, r, err := s.authenticateToken(ctx, source, cookie, login.Session, errSessionEnded)
 	if err != nil {
 		return access.Caller{}, err
 	}
-	return s.admitSession(token, r)
+	return s.acceptSession(token, r)
 }
 
 // RecheckSession is like IdentifySession, but never waits and does not count failures.
 func (s *Service) RecheckSession(cookie string) (access.Caller, error) {
 	token, ok := login.ParseToken(cookie)
-	r, exists := s.keys.records.in(s.state())[token.Key().String()]
-	if !ok || !exists || !s.verifies(&r.value, token, login.Session) {
-		return access.Caller{}, errSessionOver
+	r, exists := s.keys.records.rows(s.state())[token.Key().String()]
+	if !ok || !exists || !s.verifyToken(&r.value, token, login.Session) {
+		return access.Caller{}, errSessionEnded
 	}
-	return s.admitSession(token, &r.value)
+	return s.acceptSession(token, &r.value)
 }
 
-func (s *Service) admitSession(token login.Token, r *keyRecord) (access.Caller, error) {
-	if !s.o.Now().Before(token.Expires()) || s.keys.signOuts.in(s.state())[r.ID].value.has(token) {
-		return access.Caller{}, errSessionOver
+func (s *Service) acceptSession(token login.Token, r *keyRecord) (access.Caller, error) {
+	if !s.o.Now().Before(token.Expires()) || s.keys.signOuts.rows(s.state())[r.ID].value.has(token) {
+		return access.Caller{}, errSessionEnded
 	}
-	_, caller, err := s.admit(r, access.ViaSession)
+	_, caller, err := s.acceptKey(r, access.ViaSession)
 	return caller, err
 }
 
@@ -111,7 +111,7 @@ func (s *Service) SignOut(ctx context.Context, cookie string) (err error) {
 		if invalid != nil {
 			return nil
 		}
-		old := s.keys.signOuts.in(s.state())[caller.ID]
+		old := s.keys.signOuts.rows(s.state())[caller.ID]
 		if err = s.change(ctx, "", s.keys.signOuts.put(caller.ID, old.value.with(token, s.o.Now())).If(old.etag)); fault.Of(err) != fault.Conflict {
 			break
 		}

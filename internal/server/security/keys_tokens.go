@@ -19,48 +19,48 @@ func (s *Service) IdentifyBearer(ctx context.Context, source, text string) (acce
 	if strings.HasPrefix(text, login.KeyPrefix) {
 		return access.Caller{}, mistake.KeyAsToken.Errorf("an API key is not a bearer token")
 	}
-	token, r, err := s.proveToken(ctx, source, text, login.Bearer, errBearerRefused)
+	token, r, err := s.authenticateToken(ctx, source, text, login.Bearer, errBearerRefused)
 	if err != nil {
 		return access.Caller{}, err
 	}
 	if !s.o.Now().Before(token.Expires()) {
 		return access.Caller{}, mistake.BearerExpired.Errorf("the bearer token expired at %s", token.Expires().Format(time.RFC3339))
 	}
-	_, caller, err := s.admit(r, access.ViaKey)
+	_, caller, err := s.acceptKey(r, access.ViaKey)
 	return caller, err
 }
 
 // RecheckKey returns the caller for the key id with its current grant. It is for requests that
 // started with a valid bearer token, and may outlive that token.
 func (s *Service) RecheckKey(id string) (access.Caller, error) {
-	r, ok := s.keys.records.in(s.state())[id]
+	r, ok := s.keys.records.rows(s.state())[id]
 	if !ok {
 		return access.Caller{}, errKeyRefused
 	}
-	_, caller, err := s.admit(&r.value, access.ViaKey)
+	_, caller, err := s.acceptKey(&r.value, access.ViaKey)
 	return caller, err
 }
 
 // authenticateToken verifies a token, and returns it with the record of its key. It does not check
 // whether the token has expired. For an invalid token, it returns refusal.
-func (s *Service) proveToken(ctx context.Context, source, text string, use login.Use, refusal error) (login.Token, *keyRecord, error) {
+func (s *Service) authenticateToken(ctx context.Context, source, text string, use login.Use, refusal error) (login.Token, *keyRecord, error) {
 	token, ok := login.ParseToken(text)
 	if !ok {
-		_ = s.refuse(ctx, source, "", nil)
+		_ = s.failLogin(ctx, source, "", nil)
 		return token, nil, refusal
 	}
-	r, err := s.prove(ctx, source, token.Key(), func(r *keyRecord) bool { return s.verifies(r, token, use) })
+	r, err := s.authenticateKey(ctx, source, token.Key(), func(r *keyRecord) bool { return s.verifyToken(r, token, use) })
 	if err != nil && fault.Of(err) != fault.Unavailable {
 		err = refusal // even instead of a *throttle.BusyError, because this error makes clients log in again
 	}
 	return token, r, err
 }
 
-func (s *Service) verifies(r *keyRecord, token login.Token, use login.Use) bool {
-	if r == decoy() {
+func (s *Service) verifyToken(r *keyRecord, token login.Token, use login.Use) bool {
+	if r == dummyKey() {
 		token.Verify(use, r.Public)
 		return false
 	}
-	key, err := s.open(r)
+	key, err := s.unsealKey(r)
 	return err == nil && token.Verify(use, key.tokenSecret)
 }

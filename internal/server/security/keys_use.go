@@ -13,7 +13,7 @@ import (
 const (
 	// keyUseInterval is how often a node publishes which keys it has seen. That costs one Raft log
 	// entry, unless no key was used.
-	keyUseEvery = time.Minute
+	keyUseInterval = time.Minute
 	// keyUsesMax limits the number of keys in that entry. The remaining keys are published in the
 	// next interval.
 	keyUsesMax = 2000
@@ -21,30 +21,30 @@ const (
 
 // unsealedKey caches the decrypted secrets of a key, so that a request costs one HMAC and no
 // decryption.
-type openKey struct {
+type unsealedKey struct {
 	tokenSecret, proof []byte
 	lastUse            atomic.Int64 // last use on this node, as Unix time in seconds
 }
 
-func (s *Service) open(r *keyRecord) (*openKey, error) {
-	known, ok := s.keys.opened.Load(r.ID)
+func (s *Service) unsealKey(r *keyRecord) (*unsealedKey, error) {
+	known, ok := s.keys.unsealed.Load(r.ID)
 	if !ok {
 		secrets, err := s.unseal("API key "+r.ID, r.Sealed)
 		if err != nil {
 			return nil, &keysUnavailableError{err}
 		}
-		known, _ = s.keys.opened.LoadOrStore(r.ID, &openKey{tokenSecret: secrets[:tokenSecretBytes], proof: secrets[tokenSecretBytes:]})
+		known, _ = s.keys.unsealed.LoadOrStore(r.ID, &unsealedKey{tokenSecret: secrets[:tokenSecretBytes], proof: secrets[tokenSecretBytes:]})
 	}
-	return known.(*openKey), nil
+	return known.(*unsealedKey), nil
 }
 
 // lastUse returns when the key id was last used. That is exact for uses on this node, and lags by
 // up to keyUseInterval for uses on other nodes.
 func (s *Service) lastUse(id string) time.Time {
-	last := s.keys.uses.in(s.state())[id].value
-	if known, ok := s.keys.opened.Load(id); ok {
-		if here := known.(*openKey).lastUse.Load(); here > max(last.Unix(), 0) {
-			return time.Unix(here, 0).UTC()
+	last := s.keys.uses.rows(s.state())[id].value
+	if known, ok := s.keys.unsealed.Load(id); ok {
+		if local := known.(*unsealedKey).lastUse.Load(); local > max(last.Unix(), 0) {
+			return time.Unix(local, 0).UTC()
 		}
 	}
 	return last
@@ -53,12 +53,12 @@ func (s *Service) lastUse(id string) time.Time {
 // RunKeyUse calls PublishKeyUse periodically until ctx is canceled. It is separate from Run, which
 // must not wait for a quorum.
 func (s *Service) RunKeyUse(ctx context.Context) {
-	tick := time.NewTicker(keyUseEvery)
+	tick := time.NewTicker(keyUseInterval)
 	defer tick.Stop()
 	for {
 		select {
 		case <-tick.C:
-			if err := s.ShareKeyUse(ctx); err != nil {
+			if err := s.PublishKeyUse(ctx); err != nil {
 				s.o.Logger.Debug("failed to store last use of API keys", "err", err) // retried at the next tick
 			}
 		case <-ctx.Done():
@@ -69,19 +69,19 @@ func (s *Service) RunKeyUse(ctx context.Context) {
 
 // PublishKeyUse stores in the cluster state when this node last saw each key, and discards the
 // state of revoked keys.
-func (s *Service) ShareKeyUse(ctx context.Context) error {
-	now := s.state()
-	records, uses := s.keys.records.in(now), s.keys.uses.in(now)
+func (s *Service) PublishKeyUse(ctx context.Context) error {
+	st := s.state()
+	records, uses := s.keys.records.rows(st), s.keys.uses.rows(st)
 	var changes []state.SecurityChange
 	for id := range uses {
 		if _, ok := records[id]; !ok { // the key was revoked while its first use was being published
 			changes = append(changes, s.keys.uses.remove(id))
 		}
 	}
-	for name := range s.keys.opened.Range {
+	for name := range s.keys.unsealed.Range {
 		id := name.(string)
 		if _, ok := records[id]; !ok {
-			s.keys.opened.Delete(id)
+			s.keys.unsealed.Delete(id)
 		} else if last := s.lastUse(id); last.After(uses[id].value) {
 			changes = append(changes, s.keys.uses.put(id, last).If(uses[id].etag))
 		}

@@ -7,15 +7,15 @@ const (
 	nameLengthMax = 64
 	// recheckInterval is how often the permissions of running requests are rechecked, which limits
 	// how long a stream can outlive its caller's permission.
-	recheckEvery = time.Second
+	recheckInterval = time.Second
 	// renewCheckInterval is how often a node checks whether its certificate is due for renewal.
-	renewCheckEvery = time.Minute
+	renewCheckInterval = time.Minute
 	// TokenLifetime is the default lifetime of a join token, and tokenLifetimeMax is the longest.
 	TokenLifetime    = time.Hour
 	tokenLifetimeMax = 365 * 24 * time.Hour
 	// expiredTokenRetention is how long an expired join token is kept, so that it is rejected as
 	// expired rather than unknown.
-	tokenKeptFor = 7 * 24 * time.Hour
+	expiredTokenRetention = 7 * 24 * time.Hour
 	// tokenUsesMax limits the number of nodes that can join with one token, because the token's
 	// record lists their keys.
 	tokenUsesMax = 1000
@@ -24,19 +24,19 @@ const (
 	clockSkewMax = 5 * time.Minute
 	// joinTimeout limits one attempt to join, and preAuthTimeout limits its steps before the token
 	// has been checked.
-	joinTimeout     = 40 * time.Second
-	strangerTimeout = 10 * time.Second
+	joinTimeout    = 40 * time.Second
+	preAuthTimeout = 10 * time.Second
 	// joinsMax limits the number of join attempts that a node serves concurrently.
 	joinsMax = 256
 	// dialBackTimeout is how long a joining node may take to respond at its advertised address.
-	callBackTimeout = 3 * time.Second
+	dialBackTimeout = 3 * time.Second
 	// chainMax is the number of CA rotations after which a client that only trusts an old CA can
 	// still verify the nodes.
 	chainMax = 4
 	// Nodes start to warn authorityWarnBefore ahead of the CA's expiration, and repeat the warning
 	// every authorityWarnInterval.
-	authorityWarnBefore = 365 * 24 * time.Hour
-	authorityWarnEvery  = 24 * time.Hour
+	authorityWarnBefore   = 365 * 24 * time.Hour
+	authorityWarnInterval = 24 * time.Hour
 	// retiredMax is the number of retired CAs that are kept. All of them are sent to a joining
 	// node.
 	retiredMax = 32

@@ -15,12 +15,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-func (s *Service) loadNode() error {
+func (s *Service) loadNodeCert() error {
 	pair, err := readPair(s.o.FS, s.File(nodeFile), "")
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	s.node.Store(pair)
+	s.nodeCert.Store(pair)
 	return err
 }
 
@@ -32,7 +32,7 @@ func readPair(disk vfs.FS, name, password string) (*cert.Pair, error) {
 		return nil, err
 	}
 	if info.Shared {
-		return nil, mistake.SharedFile.Errorf("other users can read %s", name)
+		return nil, mistake.FilePermissions.Errorf("other users can read %s", name)
 	}
 	data, err := vfs.ReadFile(disk, name)
 	if err != nil {
@@ -53,29 +53,29 @@ func admissionName(n cert.Node) string { return n.Instance + "/" + n.Admission }
 
 // maintainNodeCert renews the node's certificate when it is due, and performs this node's part of a
 // CA rotation, until ctx is canceled.
-func (s *Service) tendNode(ctx context.Context) {
-	clock := time.NewTicker(renewCheckEvery)
-	defer clock.Stop()
-	var warned time.Time
-	for said := ""; ; {
+func (s *Service) maintainNodeCert(ctx context.Context) {
+	ticker := time.NewTicker(renewCheckInterval)
+	defer ticker.Stop()
+	var warnedAt time.Time
+	for lastLogged := ""; ; {
 		seen := s.state()
-		if now := s.o.Now(); now.Sub(warned) >= authorityWarnEvery && s.warnOfOldAuthority() {
-			warned = now
+		if now := s.o.Now(); now.Sub(warnedAt) >= authorityWarnInterval && s.warnIfAuthorityExpiring() {
+			warnedAt = now
 		}
-		if err := s.renewNode(); err != nil {
-			s.o.Logger.Warn("failed to renew node certificate", "expires", s.node.Load().Leaf.NotAfter, "err", err)
+		if err := s.renewNodeCert(); err != nil {
+			s.o.Logger.Warn("failed to renew node certificate", "expires", s.nodeCert.Load().Leaf.NotAfter, "err", err)
 		}
 		err := errors.Join(s.recordAdmission(ctx), s.finishRotation(ctx))
-		if err != nil && ctx.Err() == nil && err.Error() != said {
-			said = err.Error()
+		if err != nil && ctx.Err() == nil && err.Error() != lastLogged {
+			lastLogged = err.Error()
 			s.o.Logger.Info("failed to record node certificate or finish CA rotation; retrying", "err", err)
 		}
-		wait := clock.C
+		wait := ticker.C
 		// poll, because leadership can change without a change of the cluster state
 		if err != nil || s.isRotating() {
-			wait = time.After(recheckEvery)
+			wait = time.After(recheckInterval)
 		}
-		if !s.awaitNews(ctx, seen, wait) {
+		if !s.waitForChange(ctx, seen, wait) {
 			return
 		}
 	}
@@ -83,16 +83,16 @@ func (s *Service) tendNode(ctx context.Context) {
 
 // waitForChange waits until the members, CAs or admissions differ from seen, or until timeout
 // fires. It returns false if ctx is canceled.
-func (s *Service) awaitNews(ctx context.Context, seen *state.State, until <-chan time.Time) bool {
+func (s *Service) waitForChange(ctx context.Context, seen *state.State, timeout <-chan time.Time) bool {
 	for {
-		now, changed := s.o.Cluster.Changed()
-		differs := func(kind string) bool { return now.Security(kind) != seen.Security(kind) }
-		if now.TopologyEtag != seen.TopologyEtag || differs(s.authorities.kind) || differs(s.admissions.kind) {
+		st, changed := s.o.Cluster.Changed()
+		differs := func(kind string) bool { return st.Security(kind) != seen.Security(kind) }
+		if st.TopologyEtag != seen.TopologyEtag || differs(s.authorities.kind) || differs(s.admissions.kind) {
 			return ctx.Err() == nil
 		}
 		select {
 		case <-changed:
-		case <-until:
+		case <-timeout:
 			return true
 		case <-ctx.Done():
 			return false
@@ -102,17 +102,17 @@ func (s *Service) awaitNews(ctx context.Context, seen *state.State, until <-chan
 
 // renewNodeCert gives the node a new key and certificate, unless its current certificate is still
 // adequate. New connections use the new certificate immediately.
-func (s *Service) renewNode() error {
+func (s *Service) renewNodeCert() error {
 	s.filesMu.Lock()
 	defer s.filesMu.Unlock()
 	if !s.canSign() {
 		return nil
 	}
 	self := cert.Node{ClusterID: s.state().ClusterID, Instance: s.o.Cluster.NodeID(), Hosts: s.o.Hosts}
-	if pair := s.node.Load(); pair != nil {
-		if was, _ := cert.NodeOf(pair.Leaf); was.ClusterID == self.ClusterID && was.Instance == self.Instance {
-			if self.Admission = was.Admission; !s.isDue(pair) {
-				return s.keepTold(s.trusted().authorities)
+	if pair := s.nodeCert.Load(); pair != nil {
+		if previous, _ := cert.NodeOf(pair.Leaf); previous.ClusterID == self.ClusterID && previous.Instance == self.Instance {
+			if self.Admission = previous.Admission; !s.needsRenewal(pair) {
+				return s.saveAuthorities(s.trusted().authorities)
 			}
 		}
 	}
@@ -124,22 +124,22 @@ func (s *Service) renewNode() error {
 	if err != nil {
 		return err
 	}
-	if err := s.useNode(&cert.Pair{Key: key, Leaf: chain[0], Issuers: chain[1:]}); err != nil {
+	if err := s.installNodeCert(&cert.Pair{Key: key, Leaf: chain[0], Issuers: chain[1:]}); err != nil {
 		return err
 	}
 	s.o.Logger.Info("node certificate issued", "hosts", s.o.Hosts, "expires", chain[0].NotAfter)
-	return s.keepTold(s.trusted().authorities)
+	return s.saveAuthorities(s.trusted().authorities)
 }
 
 // needsRenewal reports whether the node's certificate must be replaced. A certificate from a CA
 // that is not yet in the local state is kept as long as it is valid.
-func (s *Service) isDue(pair *cert.Pair) bool {
-	now, decided, leaf := s.o.Now(), s.state(), pair.Leaf
+func (s *Service) needsRenewal(pair *cert.Pair) bool {
+	now, st, leaf := s.o.Now(), s.state(), pair.Leaf
 	if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
 		return true
 	}
-	signer, _, _ := s.signing(decided)
-	issuer, known := s.issuerOf(decided, leaf)
+	signer, _, _ := s.signingRecord(st)
+	issuer, known := s.issuerOf(st, leaf)
 	if !known {
 		return s.o.Cluster.IsAlone() // a node that is alone will never learn of that CA
 	}
@@ -158,7 +158,7 @@ func (s *Service) issueNode(n cert.Node, key crypto.PublicKey) ([]*x509.Certific
 }
 
 // installNodeCert durably saves pair as the node's certificate, and starts using it.
-func (s *Service) useNode(pair *cert.Pair) error {
+func (s *Service) installNodeCert(pair *cert.Pair) error {
 	text, err := pair.PEM()
 	if err != nil {
 		return err
@@ -169,19 +169,19 @@ func (s *Service) useNode(pair *cert.Pair) error {
 	if err := vfs.WriteFileDurable(s.o.FS, s.File(nodeFile), text); err != nil {
 		return err
 	}
-	s.node.Store(pair)
+	s.nodeCert.Store(pair)
 	return nil
 }
 
 // recordAdmission publishes this member's current certificate in the cluster state, unless it is
 // already recorded.
 func (s *Service) recordAdmission(ctx context.Context) error {
-	now, leaf := s.state(), s.node.Load().Leaf
+	st, leaf := s.state(), s.nodeCert.Load().Leaf
 	self, _ := cert.NodeOf(leaf)
-	issuer, known := s.issuerOf(now, leaf)
+	issuer, known := s.issuerOf(st, leaf)
 	want := admission{RaftID: s.o.Cluster.RaftID(), Authority: issuer, NotAfter: leaf.NotAfter}
-	has := s.admissions.in(now)[admissionName(self)].value
-	if _, isMember := now.NodeByID(want.RaftID); !known || !isMember || has.RaftID == want.RaftID && has.Authority == issuer && has.NotAfter.Equal(want.NotAfter) {
+	recorded := s.admissions.rows(st)[admissionName(self)].value
+	if _, isMember := st.NodeByID(want.RaftID); !known || !isMember || recorded.RaftID == want.RaftID && recorded.Authority == issuer && recorded.NotAfter.Equal(want.NotAfter) {
 		return nil
 	}
 	return s.change(ctx, "", s.admissions.put(admissionName(self), want))

@@ -9,10 +9,10 @@ import (
 // as this node. That is the configured server certificate if it is also valid for client
 // authentication, and otherwise the node certificate.
 func (s *Service) OwnCertificate() *tls.Certificate {
-	if shown := s.shown(); shown.admin != nil {
-		return shown.list[0].tls
+	if certs := s.currentCerts(); certs.admin != nil {
+		return certs.list[0].tls
 	}
-	return s.node.Load().TLS()
+	return s.nodeCert.Load().TLS()
 }
 
 // RootCAs returns the certificates that tasks trust when they connect to other systems: the system
@@ -25,8 +25,8 @@ func (s *Service) RootCAs() *x509.CertPool {
 	for _, ca := range s.trusted().authorities {
 		pool.AddCert(ca)
 	}
-	for _, own := range s.shown().list {
-		pool.AddCert(own.Leaf)
+	for _, served := range s.currentCerts().list {
+		pool.AddCert(served.Leaf)
 	}
 	return pool
 }

@@ -15,7 +15,7 @@ import (
 const NodeProtocol = "rookery-node/1"
 
 // Peers secures the connections between nodes with mutual TLS. It is a transport.Network and a
-// transport.Guard.
+// transport.Authenticator.
 //
 // Peers is created before the Service, because the Service needs the cluster, which in turn needs
 // Peers. Dial therefore blocks until Open has attached the Service.
@@ -48,16 +48,16 @@ func (p *Peers) Dial(ctx context.Context, address string) (net.Conn, error) {
 
 // Verify returns an error unless the peer of conn has a valid node certificate of this cluster.
 func (p *Peers) Verify(conn net.Conn) error {
-	_, err := p.s.verifyNode(chainOf(conn))
+	_, err := p.s.verifyNode(peerChain(conn))
 	return err
 }
 
 // Identify is like Verify, and also checks that the certificate belongs to the node that the peer
 // claims to be.
-func (p *Peers) Identify(conn net.Conn, who transport.Identity) error {
-	n, err := p.s.verifyNode(chainOf(conn))
-	if err == nil && n.Instance != who.Instance {
-		return mistake.NotANode.Errorf("node %.4s has the certificate of another node", who.Tag)
+func (p *Peers) Identify(conn net.Conn, peer transport.Identity) error {
+	n, err := p.s.verifyNode(peerChain(conn))
+	if err == nil && n.Instance != peer.Instance {
+		return mistake.NotANode.Errorf("node %.4s has the certificate of another node", peer.Tag)
 	}
 	return err
 }
@@ -65,10 +65,10 @@ func (p *Peers) Identify(conn net.Conn, who transport.Identity) error {
 // CheckRevoked returns an error if the peer's certificate belongs to a node that was removed. An
 // unknown node passes, because it may have joined while this node was offline.
 func (p *Peers) CheckRevoked(conn net.Conn) error {
-	n, _ := cert.NodeOf(chainOf(conn)[0]) // Identify has already validated the chain
-	now := p.s.state()
-	if r, known := p.s.admissions.in(now)[admissionName(n)]; known {
-		if _, isMember := now.NodeByID(r.value.RaftID); !isMember {
+	n, _ := cert.NodeOf(peerChain(conn)[0]) // Identify has already validated the chain
+	st := p.s.state()
+	if r, known := p.s.admissions.rows(st)[admissionName(n)]; known {
+		if _, isMember := st.NodeByID(r.value.RaftID); !isMember {
 			return mistake.NodeRemoved.Errorf("the certificate belongs to node %s, which is no longer a member", n.Instance)
 		}
 	}
@@ -80,14 +80,14 @@ func (p *Peers) CheckRevoked(conn net.Conn) error {
 func (s *Service) dial(ctx context.Context, address, protocol string) (net.Conn, error) {
 	raw, err := s.o.Peers.network.Dial(ctx, address)
 	if err != nil {
-		return nil, mistake.OfDial(address, err)
+		return nil, mistake.FromDialError(address, err)
 	}
 	conn := tls.Client(raw, &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, InsecureSkipVerify: true, DynamicRecordSizingDisabled: true,
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return s.node.Load().TLS(), nil },
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return s.nodeCert.Load().TLS(), nil },
 	})
 	if err = conn.HandshakeContext(ctx); err != nil {
-		err = mistake.OfDial(address, err)
+		err = mistake.FromDialError(address, err)
 	} else if conn.ConnectionState().NegotiatedProtocol != protocol {
 		err = mistake.NotAMember.Errorf("%s is not a node, or a proxy ends its TLS connections", address)
 	}
@@ -118,9 +118,9 @@ type nodeConn struct{ *tls.Conn }
 
 func (c nodeConn) Close() error { return c.NetConn().Close() }
 
-func chainOf(conn net.Conn) []*x509.Certificate {
-	if secured, ok := conn.(nodeConn); ok {
-		return secured.ConnectionState().PeerCertificates
+func peerChain(conn net.Conn) []*x509.Certificate {
+	if tlsConn, ok := conn.(nodeConn); ok {
+		return tlsConn.ConnectionState().PeerCertificates
 	}
 	return nil
 }

@@ -19,32 +19,32 @@ const (
 	orderRetryFirst, orderRetryMax = 2 * time.Minute, time.Hour
 	// expiredStateRetention is how long the state of an expired certificate is kept if no node
 	// orders its names anymore.
-	forgetAfter = 30 * 24 * time.Hour
+	expiredStateRetention = 30 * 24 * time.Hour
 )
 
 // acmeState manages the public certificates from ACME. Accounts, orders and certificates are
 // encrypted records in the cluster state, so every node can serve the certificates, and any node
 // with the same settings can resume an order.
-type public struct {
+type acmeState struct {
 	records table[sealedValue]
-	leases  table[lease] // by acme.Client.StateName
+	leases  table[orderLease] // by acme.Client.StateName
 
-	client    *acme.Client // nil unless ACME is enabled on this node
-	transport *http.Transport
-	failure   atomic.Pointer[string] // error of this node's last attempt
+	client      *acme.Client // nil unless ACME is enabled on this node
+	transport   *http.Transport
+	lastFailure atomic.Pointer[string] // error of this node's last attempt
 }
 
 type sealedValue struct{ Sealed []byte }
 
 // orderLease records which node is working on an order. It only avoids duplicate work. Correctness
 // relies on the etag condition of each change.
-type lease struct {
+type orderLease struct {
 	Node  string // tag of the node
 	Until time.Time
 }
 
-func (s *Service) openPublic() (err error) {
-	p, settings := &s.serving.public, s.o.Config.Certificates.ACME
+func (s *Service) openACME() (err error) {
+	p, settings := &s.serving.acme, s.o.Config.Certificates.ACME
 	p.records.kind, p.leases.kind = "acme", "acme lease"
 	if !settings.Enabled {
 		return nil
@@ -59,21 +59,21 @@ func (s *Service) openPublic() (err error) {
 // OrderFailure returns the error of this node's last attempt to obtain a public certificate, or ""
 // if that attempt did not fail.
 func (s *Service) OrderFailure() string {
-	if text := s.serving.public.failure.Load(); text != nil {
+	if text := s.serving.acme.lastFailure.Load(); text != nil {
 		return *text
 	}
 	return ""
 }
 
 // runACME orders and renews the public certificate until ctx is canceled.
-func (s *Service) runPublic(ctx context.Context) {
-	p := &s.serving.public
+func (s *Service) runACME(ctx context.Context) {
+	p := &s.serving.acme
 	defer p.transport.CloseIdleConnections()
-	ticker := time.NewTicker(lookEvery)
+	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	var stopListening func()
 	var retryAt time.Time
-	for pause := orderRetryFirst; ctx.Err() == nil; {
+	for backoff := orderRetryFirst; ctx.Err() == nil; {
 		if !s.o.Now().Before(retryAt) {
 			var err error
 			if stopListening == nil {
@@ -83,11 +83,11 @@ func (s *Service) runPublic(ctx context.Context) {
 				err = s.orderIfDue(ctx)
 			}
 			if err == nil {
-				pause = orderRetryFirst
-				p.failure.Store(nil)
+				backoff = orderRetryFirst
+				p.lastFailure.Store(nil)
 			} else if ctx.Err() == nil {
-				retryAt, pause = s.o.Now().Add(pause), min(2*pause, orderRetryMax)
-				p.failure.Store(new(err.Error()))
+				retryAt, backoff = s.o.Now().Add(backoff), min(2*backoff, orderRetryMax)
+				p.lastFailure.Store(new(err.Error()))
 				s.o.Logger.Error("failed to obtain public certificate", "retry", retryAt, "err", err)
 			}
 		}
@@ -104,36 +104,36 @@ func (s *Service) runPublic(ctx context.Context) {
 // orderIfDue takes the lease and calls acme.Client.Obtain if the saved state is due, unless another
 // node holds the lease.
 func (s *Service) orderIfDue(ctx context.Context) error {
-	p, now, at := &s.serving.public, s.o.Now(), s.state()
-	if _, noKey := s.cipher(); noKey != nil || !s.canSign() {
+	p, now, snapshot := &s.serving.acme, s.o.Now(), s.state()
+	if _, keyErr := s.cipher(); keyErr != nil || !s.canSign() {
 		return nil // the node is still joining
 	}
 	name, self := p.client.StateName(), s.o.Cluster.Tag()
-	saved, err := acme.LoadState(&sealedStore{s: s, at: at}, name)
-	held := p.leases.in(at)[name]
-	if err != nil || !saved.Due(now) || held.value.Node != self && now.Before(held.value.Until) {
+	saved, err := acme.LoadState(&sealedStore{s: s, snapshot: snapshot}, name)
+	current := p.leases.rows(snapshot)[name]
+	if err != nil || !saved.Due(now) || current.value.Node != self && now.Before(current.value.Until) {
 		return err
 	}
-	mine := lease{self, now.Add(acme.AttemptTimeout)}
-	if s.change(ctx, "", p.leases.put(name, mine).If(held.etag)) != nil {
+	newLease := orderLease{self, now.Add(acme.AttemptTimeout)}
+	if s.change(ctx, "", p.leases.put(name, newLease).If(current.etag)) != nil {
 		return nil // another node took the lease first, or there is no quorum, which the cluster reports itself
 	}
-	at = s.state()
-	if held = p.leases.in(at)[name]; held.value.Node != self {
+	snapshot = s.state()
+	if current = p.leases.rows(snapshot)[name]; current.value.Node != self {
 		return nil
 	}
-	_, err = p.client.Obtain(ctx, &sealedStore{s: s, at: at})
+	_, err = p.client.Obtain(ctx, &sealedStore{s: s, snapshot: snapshot})
 	// if this fails, the lease expires on its own
-	_ = s.change(ctx, "", append(s.forgotten(name), p.leases.remove(name).If(held.etag))...)
-	return errors.Join(err, s.updateShown(ctx))
+	_ = s.change(ctx, "", append(s.expiredStateRemovals(name), p.leases.remove(name).If(current.etag))...)
+	return errors.Join(err, s.updateServingCerts(ctx))
 }
 
 // expiredStateRemovals returns the changes that remove the states whose certificates expired long
 // ago, other than the state named except.
-func (s *Service) forgotten(except string) (changes []state.SecurityChange) {
-	at, records := s.state(), &s.serving.public.records
-	for name, r := range records.in(at) {
-		if c, _ := s.publicCertificate(at, name); name != except && c.Leaf != nil && s.o.Now().Sub(c.Leaf.NotAfter) > forgetAfter {
+func (s *Service) expiredStateRemovals(except string) (changes []state.SecurityChange) {
+	snapshot, records := s.state(), &s.serving.acme.records
+	for name, r := range records.rows(snapshot) {
+		if c, _ := s.publicCertificate(snapshot, name); name != except && c.Leaf != nil && s.o.Now().Sub(c.Leaf.NotAfter) > expiredStateRetention {
 			changes = append(changes, records.remove(name).If(r.etag))
 		}
 	}
@@ -142,11 +142,11 @@ func (s *Service) forgotten(except string) (changes []state.SecurityChange) {
 
 // publicCertificates returns the ACME certificates: first the one for this node's settings, and
 // then the others, newest first.
-func (s *Service) publicCertificates(at *state.State) (list []Served, err error) {
-	p := &s.serving.public
-	var own []Served
-	for name := range p.records.in(at) {
-		switch c, failure := s.publicCertificate(at, name); {
+func (s *Service) publicCertificates(snapshot *state.State) (list []ServedCertificate, err error) {
+	p := &s.serving.acme
+	var own []ServedCertificate
+	for name := range p.records.rows(snapshot) {
+		switch c, failure := s.publicCertificate(snapshot, name); {
 		case c.Leaf == nil:
 			err = errors.Join(err, failure)
 		case p.client != nil && name == p.client.StateName():
@@ -155,25 +155,25 @@ func (s *Service) publicCertificates(at *state.State) (list []Served, err error)
 			list = append(list, c)
 		}
 	}
-	slices.SortFunc(list, func(a, b Served) int { return b.Leaf.NotBefore.Compare(a.Leaf.NotBefore) })
+	slices.SortFunc(list, func(a, b ServedCertificate) int { return b.Leaf.NotBefore.Compare(a.Leaf.NotBefore) })
 	return append(own, list...), err
 }
 
 // publicCertificate returns the certificate in the record name, or the zero value if the record has
 // none.
-func (s *Service) publicCertificate(at *state.State, name string) (Served, error) {
+func (s *Service) publicCertificate(snapshot *state.State, name string) (ServedCertificate, error) {
 	if !strings.HasPrefix(name, acme.StatePrefix) {
-		return Served{}, nil
+		return ServedCertificate{}, nil
 	}
-	saved, err := acme.LoadState(&sealedStore{s: s, at: at}, name)
+	saved, err := acme.LoadState(&sealedStore{s: s, snapshot: snapshot}, name)
 	if err != nil {
-		return Served{}, err
+		return ServedCertificate{}, err
 	}
 	pair, err := saved.Pair()
 	if pair == nil {
-		return Served{}, err
+		return ServedCertificate{}, err
 	}
-	return Served{Source: FromACME, Leaf: pair.Leaf, RenewAt: saved.RenewAt, tls: pair.TLS()}, nil
+	return ServedCertificate{Source: FromACME, Leaf: pair.Leaf, RenewAt: saved.RenewAt, tls: pair.TLS()}, nil
 }
 
 // sealedStore is an acme.Store that keeps encrypted records in the cluster state. Save only
@@ -183,15 +183,15 @@ type sealedStore struct {
 	s *Service
 	// state as of the store's last change; if nil, the store is read-only and reads the latest
 	// state
-	at *state.State
+	snapshot *state.State
 }
 
 func (st *sealedStore) Load(name string) ([]byte, error) {
-	at := st.at
-	if at == nil {
-		at = st.s.state()
+	snapshot := st.snapshot
+	if snapshot == nil {
+		snapshot = st.s.state()
 	}
-	r, ok := st.s.serving.public.records.in(at)[name]
+	r, ok := st.s.serving.acme.records.rows(snapshot)[name]
 	if !ok {
 		return nil, nil
 	}
@@ -199,19 +199,19 @@ func (st *sealedStore) Load(name string) ([]byte, error) {
 }
 
 func (st *sealedStore) Save(ctx context.Context, name string, data []byte) error {
-	records := &st.s.serving.public.records
+	records := &st.s.serving.acme.records
 	sealed, err := st.s.seal("acme "+name, data)
 	if err != nil {
 		return err
 	}
-	seen := records.in(st.at)
+	seen := records.rows(st.snapshot)
 	if err := st.s.change(ctx, "", records.put(name, sealedValue{sealed}).If(seen[name].etag)); err != nil {
 		return err
 	}
-	at := st.s.state()
-	if !slices.Equal(records.in(at)[name].value.Sealed, sealed) {
+	snapshot := st.s.state()
+	if !slices.Equal(records.rows(snapshot)[name].value.Sealed, sealed) {
 		return &state.SecurityConflictError{Of: records.kind, Name: name}
 	}
-	st.at = at
+	st.snapshot = snapshot
 	return nil
 }

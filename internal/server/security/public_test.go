@@ -29,16 +29,16 @@ import (
 
 // testCluster is three nodes that share a cluster key and a clock. Only the server certificate part
 // of their services is open.
-type trio struct {
-	t     *testing.T
-	nodes []*Service
-	stop  []func()
-	ahead atomic.Int64
+type testCluster struct {
+	t           *testing.T
+	nodes       []*Service
+	stop        []func()
+	clockOffset atomic.Int64
 }
 
-func newTrio(t *testing.T, settings ...string) *trio {
+func newTestCluster(t *testing.T, settings ...string) *testCluster {
 	t.Helper()
-	c, network := &trio{t: t}, &clustertest.Network{}
+	c, network := &testCluster{t: t}, &clustertest.Network{}
 	cfg, _, err := config.Parse(append([]string{"--DataDir=data", "--Setup.Mode=Secured"}, settings...), nil, nil)
 	c.must(err)
 	ca, err := cert.NewAuthority(time.Now())
@@ -46,32 +46,32 @@ func newTrio(t *testing.T, settings ...string) *trio {
 	list := []state.Node{{Tag: "A", Address: "a"}, {Tag: "B", Address: "b"}, {Tag: "C", Address: "c"}}
 	for i, n := range list {
 		disk, ticks, port, log := memfs.New(), time.NewTicker(30*time.Millisecond), network.Join(n.Address), slog.New(slog.DiscardHandler)
-		clustertest.Found(t, disk, "System", n.Tag, list...)
+		clustertest.Bootstrap(t, disk, "System", n.Tag, list...)
 		c.must(disk.MkdirAll("data/" + DirName))
 		member, err := cluster.Open(cluster.Options{FS: disk, Dir: "System", Now: time.Now, Rand: mathrand.New(mathrand.NewPCG(uint64(i), 1)), Logger: log, Ticks: ticks.C, Network: port})
 		c.must(err)
-		member.TellAddress(n.Address)
+		member.SetListenAddress(n.Address)
 		go func() { _ = member.Serve(port) }()
-		s := &Service{o: Options{Config: cfg, FS: disk, Disk: vfs.OS(), Cluster: member, Logger: log, Now: func() time.Time { return time.Now().Add(time.Duration(c.ahead.Load())) }}}
+		s := &Service{o: Options{Config: cfg, FS: disk, Disk: vfs.OS(), Cluster: member, Logger: log, Now: func() time.Time { return time.Now().Add(time.Duration(c.clockOffset.Load())) }}}
 		key, err := secret.Seal(&[secret.KeyBytes]byte{1}, rand.Reader, secret.Options{})
 		c.must(err)
 		s.clusterKey.Store(key)
-		s.node.Store(ca)
+		s.nodeCert.Store(ca)
 		s.authorities.kind = "authority"
 		c.must(s.openServing(t.Context()))
 		c.nodes, c.stop = append(c.nodes, s), append(c.stop, sync.OnceFunc(func() { _, _ = member.Close(), port.Close(); ticks.Stop() }))
 		t.Cleanup(c.stop[i])
 	}
-	signs, err := c.nodes[0].putSigner(ca, nil)
+	signerChange, err := c.nodes[0].putSigner(ca, nil)
 	c.must(err)
-	c.must(c.nodes[0].propose(t.Context(), "", signs))
+	c.must(c.nodes[0].propose(t.Context(), "", signerChange))
 	for _, n := range c.nodes {
 		c.must(n.o.Cluster.WaitIndex(t.Context(), c.nodes[0].state().Index))
 	}
 	return c
 }
 
-func (c *trio) must(err error) {
+func (c *testCluster) must(err error) {
 	c.t.Helper()
 	if err != nil {
 		c.t.Fatal(err)
@@ -79,7 +79,7 @@ func (c *trio) must(err error) {
 }
 
 // run starts the background loops of node i, and returns a function that kills the node.
-func (c *trio) run(i int) (kill func()) {
+func (c *testCluster) run(i int) (kill func()) {
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var work sync.WaitGroup
 	work.Go(func() { c.nodes[i].runServing(ctx) })
@@ -90,12 +90,12 @@ func (c *trio) run(i int) (kill func()) {
 
 // awaitPresented waits until each of nodes presents a certificate that is valid for name and
 // differs from old, and returns that certificate.
-func (c *trio) awaitShown(name string, old *x509.Certificate, nodes ...int) (leaf *x509.Certificate) {
+func (c *testCluster) awaitPresented(name string, old *x509.Certificate, nodes ...int) (leaf *x509.Certificate) {
 	c.t.Helper()
 	for _, i := range nodes {
 		acmetest.Await(c.t, "a certificate for "+name, func() bool {
-			shown, _ := c.nodes[i].ServerCertificate(&tls.ClientHelloInfo{ServerName: name})
-			leaf = shown.Leaf
+			presented, _ := c.nodes[i].ServerCertificate(&tls.ClientHelloInfo{ServerName: name})
+			leaf = presented.Leaf
 			return leaf.VerifyHostname(name) == nil && !leaf.Equal(old)
 		})
 	}
@@ -104,67 +104,67 @@ func (c *trio) awaitShown(name string, old *x509.Certificate, nodes ...int) (lea
 
 func TestPebble_RenewalOutlivesTheNodeThatOrdered(t *testing.T) {
 	p := acmetest.Start(t)
-	c := newTrio(t, p.Arguments("*.db.test")...)
+	c := newTestCluster(t, p.Arguments("*.db.test")...)
 	kill := c.run(0)
-	first := c.awaitShown("a.db.test", nil, 0)
+	first := c.awaitPresented("a.db.test", nil, 0)
 	c.run(1)
 	c.run(2)
-	if shared := c.awaitShown("b.db.test", nil, 1, 2); !shared.Equal(first) || p.Orders() != 1 {
+	if shared := c.awaitPresented("b.db.test", nil, 1, 2); !shared.Equal(first) || p.Orders() != 1 {
 		t.Fatalf("the nodes have placed %d orders", p.Orders())
 	}
 	if caller, err := c.nodes[1].Identify([]*x509.Certificate{first}); err == nil || caller.May(access.AnyUser, "") {
 		t.Error("the public certificate is a credential")
 	}
 	kill()
-	c.ahead.Store(int64(82 * 24 * time.Hour))
-	if c.awaitShown("b.db.test", first, 1, 2); p.Orders() != 2 {
+	c.clockOffset.Store(int64(82 * 24 * time.Hour))
+	if c.awaitPresented("b.db.test", first, 1, 2); p.Orders() != 2 {
 		t.Errorf("%d orders, want 2", p.Orders())
 	}
 }
 
 func TestPebble_AnotherNodeResumesTheOrder(t *testing.T) {
 	p := acmetest.Start(t)
-	c := newTrio(t, p.Arguments("db.test")...)
+	c := newTestCluster(t, p.Arguments("db.test")...)
 	stuck := p.Settings("db.test")
 	stuck.Hook.Path = "true" // the TXT record never appears
 	a := c.nodes[0]
 	var err error
-	a.serving.public.client, err = acme.New(acme.Options{ACME: stuck, Transport: a.serving.public.transport, Now: a.o.Now, Logger: a.o.Logger})
+	a.serving.acme.client, err = acme.New(acme.Options{ACME: stuck, Transport: a.serving.acme.transport, Now: a.o.Now, Logger: a.o.Logger})
 	c.must(err)
 	kill := c.run(0)
 	acmetest.Await(t, "the order", func() bool { return p.Orders() == 1 })
 	kill()
 	c.run(1)
 	c.run(2)
-	c.ahead.Store(int64(acme.AttemptTimeout + time.Minute))
-	if c.awaitShown("db.test", nil, 1, 2); p.Orders() != 1 {
+	c.clockOffset.Store(int64(acme.AttemptTimeout + time.Minute))
+	if c.awaitPresented("db.test", nil, 1, 2); p.Orders() != 1 {
 		t.Errorf("%d orders, want 1", p.Orders())
 	}
 }
 
-func TestSealedStore_RefusesANodeThatFellBehind(t *testing.T) {
+func TestSealedStore_RejectsStaleWriter(t *testing.T) {
 	t.Parallel()
-	c := newTrio(t)
+	c := newTestCluster(t)
 	a, b := &sealedStore{c.nodes[0], c.nodes[0].state()}, &sealedStore{c.nodes[1], c.nodes[1].state()}
-	const planted = "a private key"
+	const secretText = "a private key"
 	c.must(a.Save(t.Context(), "order", []byte("first")))
-	c.must(a.Save(t.Context(), "order", []byte(planted)))
+	c.must(a.Save(t.Context(), "order", []byte(secretText)))
 	if err := b.Save(t.Context(), "order", []byte("late")); !errors.As(err, new(*state.SecurityConflictError)) {
 		t.Errorf("got %v, want a conflict", err)
 	}
-	if got, err := a.Load("order"); string(got) != planted || bytes.Contains(a.s.serving.public.records.in(a.at)["order"].value.Sealed, got) {
+	if got, err := a.Load("order"); string(got) != secretText || bytes.Contains(a.s.serving.acme.records.rows(a.snapshot)["order"].value.Sealed, got) {
 		t.Errorf("got %q, %v, or it is not sealed", got, err)
 	}
 }
 
 func TestReplace_ReachesAllNodes(t *testing.T) {
 	t.Parallel()
-	c := newTrio(t)
+	c := newTestCluster(t)
 	pair := &cert.Pair{}
 	var err error
 	pair.Key, err = cert.NewKey()
 	c.must(err)
-	pair.Leaf, err = c.nodes[0].node.Load().IssueNode(cert.Node{ClusterID: "other", Hosts: []string{"db.test"}}, pair.Key.Public(), time.Now())
+	pair.Leaf, err = c.nodes[0].nodeCert.Load().IssueNode(cert.Node{ClusterID: "other", Hosts: []string{"db.test"}}, pair.Key.Public(), time.Now())
 	c.must(err)
 	text, err := pair.PEM()
 	c.must(err)
@@ -175,23 +175,23 @@ func TestReplace_ReachesAllNodes(t *testing.T) {
 	c.must(c.nodes[2].startServing(t.Context()))
 	c.nodes[2].clusterKey.Store(key)
 	c.run(2)
-	c.awaitShown("db.test", nil, 0, 1, 2)
+	c.awaitPresented("db.test", nil, 0, 1, 2)
 	if _, err := c.nodes[1].Identify([]*x509.Certificate{pair.Leaf}); err == nil {
 		t.Error("an upload that replaces no configured certificate is a credential")
 	}
 
 	c.must(c.nodes[0].checkExpiry(t.Context()))
-	c.ahead.Store(int64(85 * 24 * time.Hour))
+	c.clockOffset.Store(int64(85 * 24 * time.Hour))
 	if c.nodes[0].checkExpiry(t.Context()) == nil {
 		t.Error("no warning five days before the end")
 	}
 	newer := &cert.Pair{Key: pair.Key}
-	newer.Leaf, err = c.nodes[0].node.Load().IssueNode(cert.Node{ClusterID: "other", Hosts: []string{"db.test"}}, pair.Key.Public(), c.nodes[0].o.Now())
+	newer.Leaf, err = c.nodes[0].nodeCert.Load().IssueNode(cert.Node{ClusterID: "other", Hosts: []string{"db.test"}}, pair.Key.Public(), c.nodes[0].o.Now())
 	c.must(err)
 	late := &Service{o: c.nodes[0].o} // a node that has never seen the upload
 	late.o.FS = memfs.New()
 	c.must(late.openServing(t.Context()))
-	if got, err := late.chooseOwn(late.state(), newer); got != newer {
+	if got, err := late.chooseServerCert(late.state(), newer); got != newer {
 		t.Errorf("an old upload has replaced a newer file: %v", err)
 	}
 }

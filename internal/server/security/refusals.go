@@ -11,17 +11,17 @@ import (
 
 // failLogin counts a failed login, and returns refusal after the throttling delay for earlier
 // failures. If too many attempts are already waiting, it returns a *throttle.BusyError instead.
-func (s *Service) refuse(ctx context.Context, source, name string, refusal error) error {
-	err := s.logins.Wait(ctx, source, name)
-	s.logins.Failed(source, name)
+func (s *Service) failLogin(ctx context.Context, source, name string, refusal error) error {
+	err := s.loginThrottle.Wait(ctx, source, name)
+	s.loginThrottle.Failed(source, name)
 	return busyOr(err, refusal)
 }
 
 // busyOr returns waitErr if it is a *throttle.BusyError, and refusal otherwise. A caller that
 // disconnects during the delay thus still counts as refused.
-func busyOr(waited, refusal error) error {
-	if _, busy := errors.AsType[*throttle.BusyError](waited); busy {
-		return waited
+func busyOr(waitErr, refusal error) error {
+	if _, busy := errors.AsType[*throttle.BusyError](waitErr); busy {
+		return waitErr
 	}
 	return refusal
 }
@@ -30,5 +30,5 @@ func busyOr(waited, refusal error) error {
 // the throttling delay.
 func (s *Service) DelayUnknown(ctx context.Context, source string, leaf *x509.Certificate) {
 	// the caller's own error is more informative than a *throttle.BusyError
-	_ = s.refuse(ctx, source, cert.Fingerprint(leaf), nil)
+	_ = s.failLogin(ctx, source, cert.Fingerprint(leaf), nil)
 }

@@ -21,19 +21,19 @@ import (
 // delete a certificate with a higher clearance than its own.
 type Registry struct {
 	s         *Service
-	by        access.Caller
+	caller    access.Caller
 	requestID string
 }
 
 // Registry returns the certificate registry for one request of caller. The requestID may be empty.
-func (s *Service) Registry(by access.Caller, requestID string) *Registry {
-	return &Registry{s, by, requestID}
+func (s *Service) Registry(caller access.Caller, requestID string) *Registry {
+	return &Registry{s, caller, requestID}
 }
 
 // List returns all registered certificates, sorted by name.
 func (r *Registry) List() (list []Client) {
-	for _, one := range r.s.clients.in(r.s.state()) {
-		list = append(list, one.value)
+	for _, record := range r.s.clients.rows(r.s.state()) {
+		list = append(list, record.value)
 	}
 	slices.SortFunc(list, func(a, b Client) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Thumbprint, b.Thumbprint))
@@ -67,7 +67,7 @@ func (r *Registry) Issue(name string, g access.Grant, until time.Time) (*cert.Pa
 // certificate's issuer is among issuers, renewals of the certificate are accepted too.
 func (r *Registry) Put(ctx context.Context, name string, c *x509.Certificate, g access.Grant, issuers ...*x509.Certificate) error {
 	key := cert.Fingerprint(c)
-	old := r.s.clients.in(r.s.state())[key]
+	old := r.s.clients.rows(r.s.state())[key]
 	if err := cmp.Or(r.check(name, g), r.mayManage(old.value.Grant)); err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (r *Registry) Delete(ctx context.Context, thumbprint string) error {
 	if err != nil {
 		return err
 	}
-	if old.value.Thumbprint == r.by.ID {
+	if old.value.Thumbprint == r.caller.ID {
 		return &RequestError{"you cannot delete the certificate that you are using: create its replacement, and delete it with that one"}
 	}
 	return r.s.change(ctx, r.requestID, r.s.removeClient(key, old)...)
@@ -99,9 +99,9 @@ func (r *Registry) Delete(ctx context.Context, thumbprint string) error {
 
 // find returns the certificate with the given thumbprint, if the caller may manage it.
 func (r *Registry) find(thumbprint string) (key string, found row[Client], err error) {
-	for key, one := range r.s.clients.in(r.s.state()) {
-		if strings.EqualFold(one.value.Thumbprint, thumbprint) {
-			return key, one, r.mayManage(one.value.Grant)
+	for key, record := range r.s.clients.rows(r.s.state()) {
+		if strings.EqualFold(record.value.Thumbprint, thumbprint) {
+			return key, record, r.mayManage(record.value.Grant)
 		}
 	}
 	return "", found, &RequestError{fmt.Sprintf("no certificate has the thumbprint %.64q", thumbprint)}
@@ -119,15 +119,15 @@ func checkName(name string) error {
 }
 
 func (r *Registry) mayManage(g access.Grant) error {
-	if r.by.MayManage(g) {
+	if r.caller.MayManage(g) {
 		return nil
 	}
-	return mistake.NotPermitted.Errorf("the clearance %s cannot manage certificates with the clearance %s", r.by.Clearance, g.Clearance)
+	return mistake.NotPermitted.Errorf("the clearance %s cannot manage certificates with the clearance %s", r.caller.Clearance, g.Clearance)
 }
 
 // RequestError reports an invalid request to change credentials.
-type RequestError struct{ Why string }
+type RequestError struct{ Reason string }
 
 func (e *RequestError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *RequestError) Error() string { return e.Why }
+func (e *RequestError) Error() string { return e.Reason }

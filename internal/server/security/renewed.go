@@ -24,16 +24,16 @@ func (c Client) withIssuer(leaf *x509.Certificate, candidates []*x509.Certificat
 // keyIndex maps each key hash to the registered certificate with that key that expires last. It is
 // valid for one version of the certificate table.
 type keyIndex struct {
-	from   *state.SecurityTable
+	source *state.SecurityTable
 	latest map[string]Client
 }
 
 func (s *Service) latestWithKey(keyHash string) (Client, bool) {
-	now := s.state()
+	st := s.state()
 	index := s.serving.byKey.Load()
-	if from := now.Security(s.clients.kind); index == nil || index.from != from {
-		index = &keyIndex{from: from, latest: map[string]Client{}}
-		for _, r := range s.clients.in(now) {
+	if source := st.Security(s.clients.kind); index == nil || index.source != source {
+		index = &keyIndex{source: source, latest: map[string]Client{}}
+		for _, r := range s.clients.rows(st) {
 			c, other := r.value, index.latest[r.value.KeyHash]
 			if c.NotAfter.After(other.NotAfter) || c.NotAfter.Equal(other.NotAfter) && c.Thumbprint > other.Thumbprint {
 				index.latest[c.KeyHash] = c
@@ -53,10 +53,10 @@ func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
 	if !ok || !leaf.NotAfter.After(old.NotAfter) {
 		return old, mistake.Unregistered.Errorf("certificate %.64q (%s) is not registered", leaf.Subject.CommonName, cert.Thumbprint(leaf))
 	}
-	verified := len(old.IssuerCertificate) > 0 && s.serving.verdicts.of(cert.Fingerprint(leaf)+old.Thumbprint, s.o.Now(), func() bool {
+	verified := len(old.IssuerCertificate) > 0 && s.serving.verifyCache.check(cert.Fingerprint(leaf)+old.Thumbprint, s.o.Now(), func() bool {
 		issuer, err1 := x509.ParseCertificate(old.IssuerCertificate)
-		before, err2 := x509.ParseCertificate(old.Certificate)
-		return err1 == nil && err2 == nil && bytes.Equal(leaf.RawSubject, before.RawSubject) && leaf.CheckSignatureFrom(issuer) == nil
+		registered, err2 := x509.ParseCertificate(old.Certificate)
+		return err1 == nil && err2 == nil && bytes.Equal(leaf.RawSubject, registered.RawSubject) && leaf.CheckSignatureFrom(issuer) == nil
 	})
 	if !verified {
 		return old, mistake.UnknownIssuer.Errorf("certificate %.64q (%s) is not registered, and does not count as a renewal of %s", leaf.Subject.CommonName, cert.Thumbprint(leaf), old.Thumbprint)
@@ -66,10 +66,10 @@ func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
 
 // removeClient returns the changes that revoke a certificate. They also disable renewal for older
 // certificates with the same key, so that the revoked one is not accepted as their renewal.
-func (s *Service) removeClient(key string, gone row[Client]) []state.SecurityChange {
-	changes := []state.SecurityChange{s.clients.remove(key).If(gone.etag)}
-	for name, r := range s.clients.in(s.state()) {
-		if c := r.value; c.IssuerCertificate != nil && c.KeyHash == gone.value.KeyHash && c.NotAfter.Before(gone.value.NotAfter) {
+func (s *Service) removeClient(key string, removed row[Client]) []state.SecurityChange {
+	changes := []state.SecurityChange{s.clients.remove(key).If(removed.etag)}
+	for name, r := range s.clients.rows(s.state()) {
+		if c := r.value; c.IssuerCertificate != nil && c.KeyHash == removed.value.KeyHash && c.NotAfter.Before(removed.value.NotAfter) {
 			c.IssuerCertificate = nil
 			changes = append(changes, s.clients.put(name, c).If(r.etag))
 		}

@@ -18,13 +18,13 @@ import (
 const (
 	uploadedName  = "uploaded"
 	uploadedLabel = "uploaded server certificate"
-	marksFile     = "replaced.json"
+	markerFile    = "replaced.json"
 )
 
 // replacementState manages the server certificate that was uploaded for all nodes.
-type replacement struct {
+type replacementState struct {
 	records table[upload]
-	marks   *marks // nil until loaded; guarded by servingState.mu
+	marker  *uploadMarker // nil until loaded; guarded by servingState.mu
 
 	// earliest next runs of Renew.Exec and Change.Exec; each is only used by the goroutine that
 	// runs the program
@@ -37,7 +37,7 @@ type upload struct {
 }
 
 // uploadMarker is a node's durable record of how it has handled the latest upload.
-type marks struct {
+type uploadMarker struct {
 	Upload    uint64 // etag of the upload
 	Replaced  string // fingerprint of the configured certificate that the upload replaced on this node
 	Announced string // fingerprint of the last certificate that Change.Exec accepted
@@ -49,7 +49,7 @@ func (s *Service) Replace(ctx context.Context, requestID string, data []byte, pa
 	const source = "the request"
 	pair, err := parseServerPair(data, password, source)
 	if err == nil {
-		err = checkCurrent(pair.Leaf, s.o.Now(), source)
+		err = checkValidityPeriod(pair.Leaf, s.o.Now(), source)
 	}
 	if err != nil {
 		// applications match this text
@@ -72,13 +72,13 @@ func (s *Service) upload(ctx context.Context, requestID string, pair *cert.Pair)
 		return err
 	}
 	s.o.Logger.Info("server certificate replaced", "thumbprint", cert.Thumbprint(pair.Leaf), "names", pair.Leaf.DNSNames, "expires", pair.Leaf.NotAfter)
-	return s.updateShown(ctx)
+	return s.updateServingCerts(ctx)
 }
 
 // chooseServerCert returns the uploaded or the configured certificate, whichever this node received
 // last, or nil if there is neither. The caller must hold s.serving.mu.
-func (s *Service) chooseOwn(now *state.State, configured *cert.Pair) (*cert.Pair, error) {
-	record, ok := s.serving.replacement.records.in(now)[uploadedName]
+func (s *Service) chooseServerCert(st *state.State, configured *cert.Pair) (*cert.Pair, error) {
+	record, ok := s.serving.replacement.records.rows(st)[uploadedName]
 	// the file is newer than the upload, as on a node that joined or returned much later
 	if !ok || configured != nil && configured.Leaf.NotBefore.After(record.value.At) {
 		return configured, nil
@@ -87,7 +87,7 @@ func (s *Service) chooseOwn(now *state.State, configured *cert.Pair) (*cert.Pair
 	if configured != nil {
 		fingerprint = cert.Fingerprint(configured.Leaf)
 	}
-	m, err := s.changeMarks(func(m *marks) {
+	m, err := s.updateMarker(func(m *uploadMarker) {
 		if m.Upload != record.etag {
 			m.Upload, m.Replaced = record.etag, fingerprint
 		}
@@ -106,26 +106,26 @@ func (s *Service) chooseOwn(now *state.State, configured *cert.Pair) (*cert.Pair
 
 // updateMarker applies change to the upload marker, and returns the result once it is durable. The
 // caller must hold s.serving.mu.
-func (s *Service) changeMarks(change func(*marks)) (m marks, err error) {
+func (s *Service) updateMarker(change func(*uploadMarker)) (m uploadMarker, err error) {
 	r := &s.serving.replacement
-	if r.marks == nil {
-		text, err := vfs.ReadFile(s.o.FS, s.File(marksFile))
+	if r.marker == nil {
+		text, err := vfs.ReadFile(s.o.FS, s.File(markerFile))
 		if err == nil {
 			err = json.Unmarshal(text, &m)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return m, fmt.Errorf("read %s: %w", s.File(marksFile), err)
+			return m, fmt.Errorf("read %s: %w", s.File(markerFile), err)
 		}
-		r.marks = new(m)
+		r.marker = new(m)
 	}
-	m = *r.marks
-	if change(&m); m == *r.marks {
+	m = *r.marker
+	if change(&m); m == *r.marker {
 		return m, nil
 	}
-	if err := vfs.WriteFileDurable(s.o.FS, s.File(marksFile), state.MustMarshal(m)); err != nil {
+	if err := vfs.WriteFileDurable(s.o.FS, s.File(markerFile), state.MustMarshal(m)); err != nil {
 		return m, err
 	}
-	*r.marks = m
+	*r.marker = m
 	return m, nil
 }
 
@@ -133,23 +133,23 @@ func (s *Service) changeMarks(change func(*marks)) (m marks, err error) {
 // certificate if it expires later, so that an outdated vault cannot undo a replacement.
 func (s *Service) renewIfDue(ctx context.Context) error {
 	r, renewer, now := &s.serving.replacement, s.o.Config.Certificates.Renew, s.o.Now()
-	if _, noKey := s.cipher(); noKey != nil || now.Before(r.renewAt) || s.o.Cluster.Leadership().Leader != s.o.Cluster.Tag() {
+	if _, keyErr := s.cipher(); keyErr != nil || now.Before(r.renewAt) || s.o.Cluster.Leadership().Leader != s.o.Cluster.Tag() {
 		return nil // a joining node has no cluster key, and nothing to renew
 	}
-	r.renewAt = now.Add(programsEvery)
-	data, err := ask(ctx, renewer, "RenewCertificate", certificateBytesMax)
+	r.renewAt = now.Add(programInterval)
+	data, err := runProgram(ctx, renewer, "RenewCertificate", certificateBytesMax)
 	if err != nil || len(data) == 0 {
 		return err
 	}
 	defer clear(data)
-	pair, err := s.openWithPassword(ctx, data, outputOf(renewer))
+	pair, err := s.parseWithPassword(ctx, data, outputOf(renewer))
 	if err != nil {
 		return err
 	}
-	if list := s.shown().list; len(list) > 0 && list[0].Source != FromACME && !pair.Leaf.NotAfter.After(list[0].Leaf.NotAfter) {
+	if list := s.currentCerts().list; len(list) > 0 && list[0].Source != FromACME && !pair.Leaf.NotAfter.After(list[0].Leaf.NotAfter) {
 		return nil
 	}
-	if err := checkCurrent(pair.Leaf, s.o.Now(), outputOf(renewer)); err != nil {
+	if err := checkValidityPeriod(pair.Leaf, s.o.Now(), outputOf(renewer)); err != nil {
 		return err
 	}
 	return s.upload(ctx, "", pair)
@@ -158,20 +158,20 @@ func (s *Service) renewIfDue(ctx context.Context) error {
 // announceReplacement passes an uploaded certificate to Change.Exec. Later calls retry until the
 // program succeeds.
 func (s *Service) announceReplacement(ctx context.Context) error {
-	r, pair := &s.serving.replacement, s.shown().uploaded
+	r, pair := &s.serving.replacement, s.currentCerts().uploaded
 	if pair == nil || s.o.Now().Before(r.announceAt) {
 		return nil
 	}
-	mark := func(change func(*marks)) (marks, error) {
+	update := func(change func(*uploadMarker)) (uploadMarker, error) {
 		s.serving.mu.Lock()
 		defer s.serving.mu.Unlock()
-		return s.changeMarks(change)
+		return s.updateMarker(change)
 	}
 	fingerprint := cert.Fingerprint(pair.Leaf)
-	if m, err := mark(func(*marks) {}); err != nil || m.Announced == fingerprint {
+	if m, err := update(func(*uploadMarker) {}); err != nil || m.Announced == fingerprint {
 		return err
 	}
-	r.announceAt = s.o.Now().Add(retryEvery)
+	r.announceAt = s.o.Now().Add(retryInterval)
 	pfx, err := pair.PFX(s.password())
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func (s *Service) announceReplacement(ctx context.Context) error {
 	if _, err := s.o.Config.Certificates.Change.Run(ctx, base64.StdEncoding.AppendEncode(nil, pfx), 0); err != nil {
 		return mistake.ProgramFailed.Errorf("%v", err)
 	}
-	if _, err := mark(func(m *marks) { m.Announced = fingerprint }); err != nil {
+	if _, err := update(func(m *uploadMarker) { m.Announced = fingerprint }); err != nil {
 		return err
 	}
 	r.announceAt = time.Time{}

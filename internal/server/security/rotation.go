@@ -38,7 +38,7 @@ type NodeStatus struct {
 	Authority string // ID of the issuing CA; empty if the node has not published its certificate yet
 	NotAfter  time.Time
 	Current   bool // whether the certificate is from the signing CA
-	votes     bool
+	isVoter   bool
 }
 
 // authorityIDLength is the length of the prefix of its key hash that identifies a CA, both here and
@@ -47,7 +47,7 @@ const authorityIDLength = 12
 
 // Authorities returns the cluster's CAs, newest first.
 func (s *Service) Authorities() (list []AuthorityStatus) {
-	for name, r := range s.authorities.in(s.state()) {
+	for name, r := range s.authorities.rows(s.state()) {
 		a := AuthorityStatus{ID: name[:authorityIDLength], State: Trusted}
 		if r.value.Retired {
 			a.State = Retired
@@ -69,18 +69,18 @@ func (s *Service) Authorities() (list []AuthorityStatus) {
 // Nodes returns the certificate status of the members, ordered by tag.
 func (s *Service) Nodes() []NodeStatus { return s.nodesIn(s.state()) }
 
-func (s *Service) nodesIn(now *state.State) (list []NodeStatus) {
-	signer, _, _ := s.signing(now)
+func (s *Service) nodesIn(st *state.State) (list []NodeStatus) {
+	signer, _, _ := s.signingRecord(st)
 	newest := map[uint64]row[admission]{}
-	for _, r := range s.admissions.in(now) {
+	for _, r := range s.admissions.rows(st) {
 		if r.etag > newest[r.value.RaftID].etag {
 			newest[r.value.RaftID] = r
 		}
 	}
-	for _, n := range now.Nodes {
+	for _, n := range st.Nodes {
 		a := newest[n.ID()].value
 		list = append(list, NodeStatus{
-			Tag: n.Tag, Authority: a.Authority[:min(len(a.Authority), authorityIDLength)], NotAfter: a.NotAfter, Current: signer != "" && a.Authority == signer, votes: n.Role == state.Member,
+			Tag: n.Tag, Authority: a.Authority[:min(len(a.Authority), authorityIDLength)], NotAfter: a.NotAfter, Current: signer != "" && a.Authority == signer, isVoter: n.Role == state.Member,
 		})
 	}
 	return list
@@ -88,10 +88,10 @@ func (s *Service) nodesIn(now *state.State) (list []NodeStatus) {
 
 // nodesNotRenewed returns the tags of the nodes that have no certificate from the signing CA yet,
 // and how many of them are voters.
-func (s *Service) waitingFor(now *state.State) (tags []string, voters int) {
-	for _, n := range s.nodesIn(now) {
+func (s *Service) nodesNotRenewed(st *state.State) (tags []string, voters int) {
+	for _, n := range s.nodesIn(st) {
 		if !n.Current {
-			if tags = append(tags, n.Tag); n.votes {
+			if tags = append(tags, n.Tag); n.isVoter {
 				voters++
 			}
 		}
@@ -105,15 +105,15 @@ func (s *Service) Rotate(ctx context.Context) error {
 	if err := s.barrier(ctx); err != nil {
 		return err
 	}
-	if tags, _ := s.waitingFor(s.state()); s.isRotating() && len(tags) > 0 {
+	if tags, _ := s.nodesNotRenewed(s.state()); s.isRotating() && len(tags) > 0 {
 		return &RequestError{fmt.Sprintf("the last rotation still waits for node %s: start or remove it, or rotate with --now", strings.Join(tags, ", "))}
 	}
 	if err := s.replaceSigner(ctx); err != nil {
 		return err
 	}
-	if now := s.awaitRenewals(ctx); s.isRotating() {
-		if tags, _ := s.waitingFor(now); len(tags) == 0 {
-			return s.retire(ctx, now)
+	if st := s.awaitRenewals(ctx); s.isRotating() {
+		if tags, _ := s.nodesNotRenewed(st); len(tags) == 0 {
+			return s.retire(ctx, st)
 		}
 	}
 	return nil
@@ -128,17 +128,17 @@ func (s *Service) RotateNow(ctx context.Context) error {
 	if err := s.replaceSigner(ctx, s.removeTokens(func(JoinToken) bool { return true })...); err != nil {
 		return err
 	}
-	now := s.awaitRenewals(ctx)
-	if tags, voters := s.waitingFor(now); 2*voters >= now.Voters() {
+	st := s.awaitRenewals(ctx)
+	if tags, voters := s.nodesNotRenewed(st); 2*voters >= st.Voters() {
 		return &RequestError{fmt.Sprintf("the old authority is still trusted, because the cluster would lose its majority without node %s: check its log, and rotate again", strings.Join(tags, ", "))}
 	}
-	return s.retire(ctx, now)
+	return s.retire(ctx, st)
 }
 
 // replaceSigner creates the next CA and deletes the private key of the current one, atomically with
 // the changes in extra.
-func (s *Service) replaceSigner(ctx context.Context, also ...state.SecurityChange) error {
-	name, old, _ := s.signing(s.state())
+func (s *Service) replaceSigner(ctx context.Context, extra ...state.SecurityChange) error {
+	name, old, _ := s.signingRecord(s.state())
 	ca, err := s.signer() // if the signing CA has changed since, the etag condition rejects the change
 	if err != nil {
 		return err
@@ -147,16 +147,16 @@ func (s *Service) replaceSigner(ctx context.Context, also ...state.SecurityChang
 	if err != nil {
 		return err
 	}
-	link, err := ca.SignSuccessor(next.Leaf)
+	crossSigned, err := ca.SignSuccessor(next.Leaf)
 	if err != nil {
 		return err
 	}
-	chain := slices.Concat([][]byte{link.Raw}, old.value.Chain)
-	signs, err := s.putSigner(next, chain[:min(len(chain), chainMax)])
+	chain := slices.Concat([][]byte{crossSigned.Raw}, old.value.Chain)
+	signerChange, err := s.putSigner(next, chain[:min(len(chain), chainMax)])
 	if err != nil {
 		return err
 	}
-	return s.change(ctx, "", append(also, signs, s.authorities.put(name, authority{Certificate: old.value.Certificate}).If(old.etag))...)
+	return s.change(ctx, "", append(extra, signerChange, s.authorities.put(name, authority{Certificate: old.value.Certificate}).If(old.etag))...)
 }
 
 // awaitRenewals waits until all nodes that this node can reach have renewed their certificates, or
@@ -165,13 +165,13 @@ func (s *Service) awaitRenewals(ctx context.Context) *state.State {
 	ctx, cancel := context.WithTimeout(ctx, renewAllTimeout)
 	defer cancel()
 	for {
-		now := s.state()
-		tags, _ := s.waitingFor(now)
+		st := s.state()
+		tags, _ := s.nodesNotRenewed(st)
 		for _, peer := range s.o.Cluster.Peers(ctx) {
 			tags = slices.DeleteFunc(tags, func(tag string) bool { return tag == peer.Tag && peer.IsDown() })
 		}
-		if len(tags) == 0 || !s.awaitNews(ctx, now, time.After(recheckEvery)) {
-			return now
+		if len(tags) == 0 || !s.waitForChange(ctx, st, time.After(recheckInterval)) {
+			return st
 		}
 	}
 }
@@ -179,7 +179,7 @@ func (s *Service) awaitRenewals(ctx context.Context) *state.State {
 // warnIfAuthorityExpiring logs a warning if the signing CA expires soon, and reports whether it
 // did. Rotation is left to an operator, because clients must get the new CA before the old one
 // expires.
-func (s *Service) warnOfOldAuthority() bool {
+func (s *Service) warnIfAuthorityExpiring() bool {
 	all := s.Authorities()
 	if len(all) == 0 || all[0].Certificate.NotAfter.Sub(s.o.Now()) > authorityWarnBefore {
 		return false
@@ -189,7 +189,7 @@ func (s *Service) warnOfOldAuthority() bool {
 }
 
 func (s *Service) isRotating() bool {
-	for _, r := range s.authorities.in(s.state()) {
+	for _, r := range s.authorities.rows(s.state()) {
 		if r.value.Sealed == nil && !r.value.Retired {
 			return true
 		}
@@ -199,19 +199,19 @@ func (s *Service) isRotating() bool {
 
 // finishRotation retires the old CA once no node needs it anymore. Only the leader does this.
 func (s *Service) finishRotation(ctx context.Context) error {
-	now := s.state()
-	if tags, _ := s.waitingFor(now); len(tags) > 0 || s.o.Cluster.Leadership().Role != raft.Leader {
+	st := s.state()
+	if tags, _ := s.nodesNotRenewed(st); len(tags) > 0 || s.o.Cluster.Leadership().Role != raft.Leader {
 		return nil
 	}
-	return s.retire(ctx, now)
+	return s.retire(ctx, st)
 }
 
 // retire marks the CAs that do not sign in st as retired, so that they are no longer trusted, and
 // removes the oldest retired ones.
-func (s *Service) retire(ctx context.Context, now *state.State) error {
+func (s *Service) retire(ctx context.Context, st *state.State) error {
 	var changes []state.SecurityChange
 	var retired []uint64
-	rows := s.authorities.in(now)
+	rows := s.authorities.rows(st)
 	for name, r := range rows {
 		if r.value.Retired {
 			retired = append(retired, r.etag)
@@ -229,7 +229,7 @@ func (s *Service) retire(ctx context.Context, now *state.State) error {
 		}
 	}
 	err := s.change(ctx, "", changes...)
-	if _, lost := errors.AsType[*state.SecurityConflictError](err); lost {
+	if _, conflict := errors.AsType[*state.SecurityConflictError](err); conflict {
 		return s.barrier(ctx) // another node has retired them first
 	}
 	return err

@@ -6,44 +6,44 @@ import (
 )
 
 // watchSet tracks the requests and streams in progress, so that their permissions can be rechecked.
-type running struct {
-	mu  sync.Mutex // guards watches
-	all map[*watch]struct{}
+type watchSet struct {
+	mu      sync.Mutex // guards watches
+	watches map[*connWatch]struct{}
 }
 
-type watch struct {
+type connWatch struct {
 	conn  io.Closer
 	check func() error
-	old   bool // whether the watch existed at the previous recheck; guarded by watchSet.mu
+	seen  bool // whether the watch existed at the previous recheck; guarded by watchSet.mu
 }
 
 // Watch calls check periodically until done is called, and closes conn within two seconds of check
 // starting to fail. This ends a stream when its caller loses permission.
 func (s *Service) Watch(conn io.Closer, check func() error) (done func()) {
-	r, w := &s.running, &watch{conn: conn, check: check}
+	r, w := &s.watches, &connWatch{conn: conn, check: check}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.all == nil {
-		r.all = map[*watch]struct{}{}
+	if r.watches == nil {
+		r.watches = map[*connWatch]struct{}{}
 	}
-	r.all[w] = struct{}{}
+	r.watches[w] = struct{}{}
 	return func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		delete(r.all, w)
+		delete(r.watches, w)
 	}
 }
 
 // recheck closes the connections whose check fails. It skips watches that were added since the
 // previous call, so that a request that revokes its own certificate still gets its response.
-func (r *running) recheck() {
-	var due []*watch
+func (r *watchSet) recheck() {
+	var due []*connWatch
 	r.mu.Lock()
-	for w := range r.all {
-		if w.old {
+	for w := range r.watches {
+		if w.seen {
 			due = append(due, w)
 		}
-		w.old = true
+		w.seen = true
 	}
 	r.mu.Unlock()
 	for _, w := range due {

@@ -32,10 +32,10 @@ func (s *Service) newClusterKey(ctx context.Context) error {
 	key := new([secret.KeyBytes]byte)
 	defer clear(key[:])
 	_, _ = rand.Read(key[:]) // rand.Read crashes the process instead of returning an error
-	return s.useClusterKey(ctx, key)
+	return s.installClusterKey(ctx, key)
 }
 
-func (s *Service) useClusterKey(ctx context.Context, key *[secret.KeyBytes]byte) error {
+func (s *Service) installClusterKey(ctx context.Context, key *[secret.KeyBytes]byte) error {
 	if err := s.o.Keys.Replace(ctx, ClusterKey(s.o.Config.DataDir), key); err != nil {
 		return err
 	}

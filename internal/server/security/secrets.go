@@ -51,7 +51,7 @@ func secretLabel(name string) string { return "secret " + name }
 
 // Put creates or replaces a secret. The argument updatedBy is the caller's name, and requestID may
 // be empty.
-func (x *Secrets) Put(ctx context.Context, requestID, by, name string, value hidden.Value) error {
+func (x *Secrets) Put(ctx context.Context, requestID, updatedBy, name string, value hidden.Value) error {
 	if err := CheckSecretName(name); err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (x *Secrets) Put(ctx context.Context, requestID, by, name string, value hid
 	if err != nil {
 		return err
 	}
-	return x.s.change(ctx, requestID, x.table.put(name, storedSecret{Sealed: sealed, UpdatedAt: x.s.o.Now().UTC(), UpdatedBy: by}))
+	return x.s.change(ctx, requestID, x.table.put(name, storedSecret{Sealed: sealed, UpdatedAt: x.s.o.Now().UTC(), UpdatedBy: updatedBy}))
 }
 
 // Secret returns the decrypted value of the named secret.
@@ -89,7 +89,7 @@ func (x *Secrets) Delete(ctx context.Context, requestID, name string) error {
 
 // List returns the metadata of all secrets, sorted by name.
 func (x *Secrets) List() (list []SecretInfo) {
-	for name, r := range x.table.in(x.s.state()) {
+	for name, r := range x.table.rows(x.s.state()) {
 		list = append(list, SecretInfo{Name: name, UpdatedAt: r.value.UpdatedAt, UpdatedBy: r.value.UpdatedBy})
 	}
 	slices.SortFunc(list, func(a, b SecretInfo) int { return cmp.Compare(a.Name, b.Name) })
@@ -97,7 +97,7 @@ func (x *Secrets) List() (list []SecretInfo) {
 }
 
 func (x *Secrets) find(name string) (row[storedSecret], error) {
-	r, ok := x.table.in(x.s.state())[name]
+	r, ok := x.table.rows(x.s.state())[name]
 	if !ok {
 		return r, cmp.Or(CheckSecretName(name), mistake.UnknownSecret.Errorf("secret %q does not exist", name))
 	}

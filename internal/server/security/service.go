@@ -50,25 +50,25 @@ type Options struct {
 type Service struct {
 	o Options
 
-	authorities table[authority] // by key hash
-	admissions  table[admission] // by admissionName
-	tokens      table[JoinToken] // by token hash
-	founded     bool             // whether Open created the cluster's CA
+	authorities      table[authority] // by key hash
+	admissions       table[admission] // by admissionName
+	tokens           table[JoinToken] // by token hash
+	createdAuthority bool             // whether Open created the cluster's CA
 
-	filesMu    sync.Mutex // held while the node's credentials are replaced
-	node       atomic.Pointer[cert.Pair]
-	told       atomic.Pointer[[]*x509.Certificate] // the content of AuthoritiesFile
-	trust      atomic.Pointer[trust]
-	clusterKey atomic.Pointer[secret.Sealed]
+	filesMu          sync.Mutex // held while the node's credentials are replaced
+	nodeCert         atomic.Pointer[cert.Pair]
+	savedAuthorities atomic.Pointer[[]*x509.Certificate] // the content of AuthoritiesFile
+	trust            atomic.Pointer[trustStore]
+	clusterKey       atomic.Pointer[secret.Sealed]
 
 	clients table[Client]    // by fingerprint
 	sinks   table[HubAccess] // by Hub.recordName
 	issuers atomic.Pointer[issuerHints]
-	running running
-	serving serving
+	watches watchSet
+	serving servingState
 
-	keys   apiKeys
-	logins throttle.Throttle
+	keys          apiKeys
+	loginThrottle throttle.Throttle
 }
 
 // Open loads the node's credentials. On the first start of a node that is alone and not configured
@@ -90,7 +90,7 @@ func Open(ctx context.Context, o Options) (*Service, error) {
 // openNode ensures that the node has a certificate. How depends on whether the node is a member, is
 // about to join, or starts a new cluster.
 func (s *Service) openNode(ctx context.Context) error {
-	err := cmp.Or(s.loadNode(), s.loadTold(), s.checkJoin())
+	err := cmp.Or(s.loadNodeCert(), s.loadSavedAuthorities(), s.checkJoin())
 	switch {
 	case err != nil:
 	case s.canSign() || s.isCatchingUp():
@@ -98,18 +98,18 @@ func (s *Service) openNode(ctx context.Context) error {
 	case !s.o.Cluster.IsAlone():
 		err = errors.New("it belongs to an unsecured cluster: remove the other nodes, secure this one, and let them join with a token")
 	case s.o.Config.Cluster.Join != "":
-		err = s.becomeStranger()
+		err = s.ensureJoinKey()
 	default:
 		err = s.bootstrap(ctx)
 	}
 	if err != nil {
 		return err
 	}
-	return s.renewNode()
+	return s.renewNodeCert()
 }
 
 // CreatedAuthority reports whether Open created the cluster's CA during this start.
-func (s *Service) Founded() bool { return s.founded }
+func (s *Service) CreatedAuthority() bool { return s.createdAuthority }
 
 // Run keeps the node's credentials up to date, and ends requests whose callers have lost their
 // permission, until ctx is canceled.
@@ -117,13 +117,13 @@ func (s *Service) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { s.runServing(ctx) })
-	work.Go(func() { s.tendNode(ctx) })
-	recheck := time.NewTicker(recheckEvery)
+	work.Go(func() { s.maintainNodeCert(ctx) })
+	recheck := time.NewTicker(recheckInterval)
 	defer recheck.Stop()
 	for {
 		select {
 		case <-recheck.C:
-			s.running.recheck()
+			s.watches.recheck()
 		case <-ctx.Done():
 			return
 		}

@@ -21,12 +21,12 @@ const (
 	nodeProtocolPrefix = "rookery-"
 	// pollInterval is how often a node checks the certificate file and the cluster state for
 	// changes.
-	lookEvery = time.Second
+	pollInterval = time.Second
 	// retryInterval is the delay after a certificate file or program has failed.
-	retryEvery = time.Minute
+	retryInterval = time.Minute
 	// programInterval is how often Load.Exec and Renew.Exec run, and how often an expiring
 	// certificate is logged.
-	programsEvery = time.Hour
+	programInterval = time.Hour
 	// warnBeforeMax limits how long before its expiration the warnings start for a long-lived
 	// certificate.
 	warnBeforeMax = 30 * 24 * time.Hour
@@ -47,7 +47,7 @@ const (
 )
 
 // ServedCertificate is a server certificate that the node presents to clients.
-type Served struct {
+type ServedCertificate struct {
 	Source  Source
 	Leaf    *x509.Certificate
 	RenewAt time.Time // zero if the server does not renew the certificate itself
@@ -56,25 +56,25 @@ type Served struct {
 
 // servingState holds the state for certificates that are not issued by the cluster's own CA. See
 // ADR 0069.
-type serving struct {
-	configured  configured
-	replacement replacement
-	public      public
+type servingState struct {
+	configured  configuredCert
+	replacement replacementState
+	acme        acmeState
 
-	wellKnown wellKnown
-	verdicts  verdicts
-	byKey     atomic.Pointer[keyIndex]
+	wellKnown   wellKnownIssuers
+	verifyCache verifyCache
+	byKey       atomic.Pointer[keyIndex]
 
-	mu    sync.Mutex // held while current is recomputed; guards inputs and replacement.marker
-	basis basis
-	shown atomic.Pointer[shown]
+	mu      sync.Mutex // held while current is recomputed; guards inputs and replacement.marker
+	inputs  servingInputs
+	current atomic.Pointer[servingCerts]
 }
 
 // servingCerts is an immutable snapshot of the server certificates in use.
-type shown struct {
-	list     []Served          // in order of preference; the first match is presented
-	admin    *x509.Certificate // the server certificate that is also accepted as a client certificate; may be nil
-	uploaded *cert.Pair        // the uploaded certificate, if it is in list
+type servingCerts struct {
+	list     []ServedCertificate // in order of preference; the first match is presented
+	admin    *x509.Certificate   // the server certificate that is also accepted as a client certificate; may be nil
+	uploaded *cert.Pair          // the uploaded certificate, if it is in list
 }
 
 // ServerCertificate selects the certificate to present to a client. Other nodes always get the node
@@ -87,32 +87,32 @@ func (s *Service) ServerCertificate(hello *tls.ClientHelloInfo) (*tls.Certificat
 // a certificate that is valid for host.
 func (s *Service) CertificateFor(hello *tls.ClientHelloInfo, host string) *tls.Certificate {
 	if hello != nil && !slices.ContainsFunc(hello.SupportedProtos, func(p string) bool { return strings.HasPrefix(p, nodeProtocolPrefix) }) {
-		for _, c := range s.shown().list {
-			fits := covers(c.Leaf, hello) || hello.ServerName == "" && host != "" && c.Leaf.VerifyHostname(host) == nil
-			if fits && checkCurrent(c.Leaf, s.o.Now(), "") == nil {
+		for _, c := range s.currentCerts().list {
+			matches := matchesHello(c.Leaf, hello) || hello.ServerName == "" && host != "" && c.Leaf.VerifyHostname(host) == nil
+			if matches && checkValidityPeriod(c.Leaf, s.o.Now(), "") == nil {
 				return c.tls
 			}
 		}
 	}
-	return s.node.Load().TLS()
+	return s.nodeCert.Load().TLS()
 }
 
 // Served returns the server certificates in order of preference.
-func (s *Service) Served() []Served {
-	own := s.node.Load().Leaf
-	return append(slices.Clone(s.shown().list), Served{Source: FromCluster, Leaf: own, RenewAt: cert.RenewAt(own)})
+func (s *Service) Served() []ServedCertificate {
+	own := s.nodeCert.Load().Leaf
+	return append(slices.Clone(s.currentCerts().list), ServedCertificate{Source: FromCluster, Leaf: own, RenewAt: cert.RenewAt(own)})
 }
 
-func (s *Service) shown() *shown {
-	if now := s.serving.shown.Load(); now != nil {
-		return now
+func (s *Service) currentCerts() *servingCerts {
+	if certs := s.serving.current.Load(); certs != nil {
+		return certs
 	}
-	return &shown{}
+	return &servingCerts{}
 }
 
 // matchesHello reports whether c is valid for the server name in hello. A client that connects to
 // an IP address sends no name, so the connection's local address is used instead.
-func covers(c *x509.Certificate, hello *tls.ClientHelloInfo) bool {
+func matchesHello(c *x509.Certificate, hello *tls.ClientHelloInfo) bool {
 	name := hello.ServerName
 	// only a common name, as in the certificates of the official clients' test drivers
 	if len(c.DNSNames)+len(c.IPAddresses) == 0 {
@@ -130,7 +130,7 @@ func hasUsage(c *x509.Certificate, usage x509.ExtKeyUsage) bool {
 	return len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 || slices.Contains(c.ExtKeyUsage, usage) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
-func checkCurrent(c *x509.Certificate, now time.Time, source string) error {
+func checkValidityPeriod(c *x509.Certificate, now time.Time, source string) error {
 	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
 		return mistake.NotCurrent.Errorf("the certificate in %s is valid from %s to %s", source, c.NotBefore.Format(time.RFC3339), c.NotAfter.Format(time.RFC3339))
 	}
@@ -141,7 +141,7 @@ func checkCurrent(c *x509.Certificate, now time.Time, source string) error {
 // nor a secured cluster, and writes nothing.
 func (s *Service) openServing(ctx context.Context) error {
 	s.serving.replacement.records.kind = "server certificate"
-	if err := s.openPublic(); err != nil {
+	if err := s.openACME(); err != nil {
 		return err
 	}
 	if err := s.loadWellKnown(); err != nil {
@@ -156,32 +156,32 @@ func (s *Service) runServing(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	settings := &s.o.Config.Certificates
-	every := func(pause time.Duration, failure string, step func(context.Context) error) {
-		work.Go(func() { s.repeat(ctx, pause, failure, step) })
+	every := func(interval time.Duration, task string, step func(context.Context) error) {
+		work.Go(func() { s.runPeriodically(ctx, interval, task, step) })
 	}
-	every(lookEvery, "read the certificates of the cluster", s.updateShown)
-	every(programsEvery, "keep the certificates current", s.checkExpiry)
+	every(pollInterval, "read the certificates of the cluster", s.updateServingCerts)
+	every(programInterval, "keep the certificates current", s.checkExpiry)
 	if settings.Path != "" {
-		every(lookEvery, "reload the certificate file", s.reloadIfChanged)
+		every(pollInterval, "reload the certificate file", s.reloadIfChanged)
 	}
 	if settings.Load.Path != "" {
-		every(programsEvery, "run Load.Exec", s.Refresh)
+		every(programInterval, "run Load.Exec", s.Refresh)
 	}
 	if settings.Renew.Path != "" {
-		every(lookEvery, "run Renew.Exec", s.renewIfDue)
+		every(pollInterval, "run Renew.Exec", s.renewIfDue)
 	}
 	if settings.Change.Path != "" {
-		every(lookEvery, "run Change.Exec", s.announceReplacement)
+		every(pollInterval, "run Change.Exec", s.announceReplacement)
 	}
 	if settings.ACME.Enabled {
-		work.Go(func() { s.runPublic(ctx) })
+		work.Go(func() { s.runACME(ctx) })
 	}
 }
 
 // runPeriodically calls step at every interval until ctx is canceled. It logs a persistent error
 // about twice an hour.
-func (s *Service) repeat(ctx context.Context, pause time.Duration, doing string, step func(context.Context) error) {
-	ticker := time.NewTicker(pause)
+func (s *Service) runPeriodically(ctx context.Context, interval time.Duration, task string, step func(context.Context) error) {
+	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	var last string
 	var logged time.Time
@@ -191,9 +191,9 @@ func (s *Service) repeat(ctx context.Context, pause time.Duration, doing string,
 		case <-ctx.Done():
 			return
 		}
-		if err := step(ctx); err != nil && ctx.Err() == nil && (err.Error() != last || time.Since(logged) >= programsEvery/2) {
+		if err := step(ctx); err != nil && ctx.Err() == nil && (err.Error() != last || time.Since(logged) >= programInterval/2) {
 			last, logged = err.Error(), time.Now()
-			s.o.Logger.Warn("problem with a server certificate", "task", doing, "err", err)
+			s.o.Logger.Warn("problem with a server certificate", "task", task, "err", err)
 		}
 	}
 }
@@ -202,7 +202,7 @@ func (s *Service) repeat(ctx context.Context, pause time.Duration, doing string,
 // have been renewed long before. It ignores ACME certificates that have already expired, because
 // their names may no longer be in use.
 func (s *Service) checkExpiry(context.Context) (err error) {
-	for _, c := range s.shown().list {
+	for _, c := range s.currentCerts().list {
 		left := c.Leaf.NotAfter.Sub(s.o.Now())
 		if left < min(c.Leaf.NotAfter.Sub(c.Leaf.NotBefore)/9, warnBeforeMax) && (left > 0 || c.Source != FromACME) {
 			err = errors.Join(err, mistake.NotCurrent.Errorf("the server certificate %s is only valid until %s", cert.Thumbprint(c.Leaf), c.Leaf.NotAfter.Format(time.RFC3339)))

@@ -11,7 +11,7 @@ import (
 
 // servingInputs holds the inputs from which servingCerts is computed, so that changes can be
 // detected.
-type basis struct {
+type servingInputs struct {
 	configured       *cert.Pair
 	uploaded, public *state.SecurityTable
 }
@@ -19,40 +19,40 @@ type basis struct {
 // startServing calls updateServingCerts for Open, and ignores errors. A joining node cannot read
 // the cluster's certificates yet, and runServing retries.
 func (s *Service) startServing(ctx context.Context) error {
-	_ = s.updateShown(ctx) // runServing logs the error if it persists
+	_ = s.updateServingCerts(ctx) // runServing logs the error if it persists
 	return nil
 }
 
 // updateServingCerts recomputes the certificates that are presented to clients, if their inputs
 // have changed. On error, it serves the certificates that it could read, except for one that may
 // have been replaced.
-func (s *Service) updateShown(context.Context) error {
+func (s *Service) updateServingCerts(context.Context) error {
 	v := &s.serving
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	now := s.state()
-	from := basis{v.configured.pair.Load(), now.Security(v.replacement.records.kind), now.Security(v.public.records.kind)}
-	if from == v.basis {
+	st := s.state()
+	inputs := servingInputs{v.configured.pair.Load(), st.Security(v.replacement.records.kind), st.Security(v.acme.records.kind)}
+	if inputs == v.inputs {
 		return nil
 	}
-	own, err1 := s.chooseOwn(now, from.configured)
-	public, err2 := s.publicCertificates(now)
-	next := &shown{}
+	own, err1 := s.chooseServerCert(st, inputs.configured)
+	public, err2 := s.publicCertificates(st)
+	next := &servingCerts{}
 	if own != nil {
 		source := FromSettings
-		if own != from.configured {
+		if own != inputs.configured {
 			source, next.uploaded = FromUpload, own
 		}
-		next.list = []Served{{Source: source, Leaf: own.Leaf, tls: own.TLS()}}
-		if from.configured != nil && isCredential(own.Leaf) {
+		next.list = []ServedCertificate{{Source: source, Leaf: own.Leaf, tls: own.TLS()}}
+		if inputs.configured != nil && allowsClientAuth(own.Leaf) {
 			next.admin = own.Leaf
 		}
 	}
 	next.list = append(next.list, public...)
-	v.shown.Store(next)
+	v.current.Store(next)
 	err := errors.Join(err1, err2)
-	if v.basis = from; err != nil {
-		v.basis = basis{}
+	if v.inputs = inputs; err != nil {
+		v.inputs = servingInputs{}
 	}
 	return err
 }
@@ -60,12 +60,12 @@ func (s *Service) updateShown(context.Context) error {
 // allowsClientAuth reports whether a configured server certificate also authenticates its holder as
 // a client. Public CAs omit the client authentication usage, so a certificate file from ACME, which
 // may be shared with web servers, grants no access.
-func isCredential(c *x509.Certificate) bool { return hasUsage(c, x509.ExtKeyUsageClientAuth) }
+func allowsClientAuth(c *x509.Certificate) bool { return hasUsage(c, x509.ExtKeyUsageClientAuth) }
 
 // needsNoAdmin reports whether a new cluster can skip creating the first administrator. Test
 // drivers start many in-memory servers concurrently in one directory, and authenticate with the
 // server certificate, so an RSA key and its files would only slow them down.
 func (s *Service) needsNoAdmin() bool {
 	pair := s.serving.configured.pair.Load()
-	return s.o.Config.RunInMemory && pair != nil && isCredential(pair.Leaf)
+	return s.o.Config.RunInMemory && pair != nil && allowsClientAuth(pair.Leaf)
 }

@@ -40,7 +40,7 @@ func (s *Service) NewJoinToken(ctx context.Context, t JoinToken, validFor time.D
 	case t.MaxUses < 0 || t.MaxUses > tokenUsesMax:
 		return t, "", &RequestError{fmt.Sprintf("a join token can be limited to 1 to %d uses", tokenUsesMax)}
 	}
-	_, signer, ok := s.signing(s.state())
+	_, signer, ok := s.signingRecord(s.state())
 	if !ok {
 		return t, "", errNoAuthority()
 	}
@@ -50,7 +50,7 @@ func (s *Service) NewJoinToken(ctx context.Context, t JoinToken, validFor time.D
 	}
 	token, now := join.NewToken(ca), s.o.Now()
 	t.ID, t.NotAfter = token.Hash()[:tokenIDLength], now.Add(validFor).UTC()
-	changes := s.removeTokens(func(old JoinToken) bool { return now.Sub(old.NotAfter) > tokenKeptFor })
+	changes := s.removeTokens(func(old JoinToken) bool { return now.Sub(old.NotAfter) > expiredTokenRetention })
 	return t, token.Text(), s.change(ctx, "", append(changes, s.tokens.put(token.Hash(), t))...)
 }
 
@@ -64,7 +64,7 @@ func JoinCommand(url, token string) string {
 
 // JoinTokens returns the tokens that have not expired, latest expiration first.
 func (s *Service) JoinTokens() (list []JoinToken) {
-	for _, r := range s.tokens.in(s.state()) {
+	for _, r := range s.tokens.rows(s.state()) {
 		if s.o.Now().Before(r.value.NotAfter) {
 			list = append(list, r.value)
 		}
@@ -86,7 +86,7 @@ func (s *Service) RevokeJoinToken(ctx context.Context, id string) error {
 }
 
 func (s *Service) removeTokens(match func(JoinToken) bool) (changes []state.SecurityChange) {
-	for hash, r := range s.tokens.in(s.state()) {
+	for hash, r := range s.tokens.rows(s.state()) {
 		if match(r.value) {
 			changes = append(changes, s.tokens.remove(hash))
 		}
@@ -95,7 +95,7 @@ func (s *Service) removeTokens(match func(JoinToken) bool) (changes []state.Secu
 }
 
 // joinCandidate is a node that presents a join token.
-type joiner struct {
+type joinCandidate struct {
 	token             join.Token
 	instance, keyHash string
 }
@@ -103,33 +103,33 @@ type joiner struct {
 // checkToken returns the record of j's token, or an error if the token does not admit j. The result
 // isRetry reports that the use is already counted, because the node has used the token before and
 // has not been removed since.
-func (s *Service) checkToken(j joiner) (r row[JoinToken], isRepeat bool, err error) {
-	now := s.state()
-	r, ok := s.tokens.in(now)[j.token.Hash()]
+func (s *Service) checkToken(j joinCandidate) (r row[JoinToken], isRetry bool, err error) {
+	st := s.state()
+	r, ok := s.tokens.rows(st)[j.token.Hash()]
 	t := &r.value
-	isRepeat = slices.Contains(t.UsedBy, j.keyHash) && !slices.ContainsFunc(now.Removed, func(n state.Node) bool { return n.Instance == j.instance })
+	isRetry = slices.Contains(t.UsedBy, j.keyHash) && !slices.ContainsFunc(st.Removed, func(n state.Node) bool { return n.Instance == j.instance })
 	switch {
 	case !ok:
 		err = mistake.TokenUnknown.Errorf("the cluster does not know this join token")
 	case !s.o.Now().Before(t.NotAfter):
 		err = mistake.TokenExpired.Errorf("join token %s expired at %s", t.ID, t.NotAfter.Format(time.RFC3339))
-	case !isRepeat && len(t.UsedBy) >= cmp.Or(t.MaxUses, tokenUsesMax):
+	case !isRetry && len(t.UsedBy) >= cmp.Or(t.MaxUses, tokenUsesMax):
 		err = mistake.TokenUsedUp.Errorf("join token %s was used %d of %[2]d times", t.ID, len(t.UsedBy))
 	}
-	return r, isRepeat, err
+	return r, isRetry, err
 }
 
 // useToken records a use of j's token. The change is conditional on the record's etag, so only one
 // of several competing nodes gets the last use.
-func (s *Service) useToken(ctx context.Context, j joiner) (JoinToken, error) {
+func (s *Service) useToken(ctx context.Context, j joinCandidate) (JoinToken, error) {
 	for {
-		r, isRepeat, err := s.checkToken(j)
-		if err != nil || isRepeat {
+		r, isRetry, err := s.checkToken(j)
+		if err != nil || isRetry {
 			return r.value, err
 		}
 		r.value.UsedBy = append(slices.Clip(r.value.UsedBy), j.keyHash)
 		err = s.change(ctx, "", s.tokens.put(j.token.Hash(), r.value).If(r.etag))
-		if _, lost := errors.AsType[*state.SecurityConflictError](err); !lost {
+		if _, conflict := errors.AsType[*state.SecurityConflictError](err); !conflict {
 			return r.value, err
 		}
 		if err := s.barrier(ctx); err != nil {

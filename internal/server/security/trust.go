@@ -19,8 +19,8 @@ import (
 
 // trustStore holds the CAs that are trusted for node certificates. It is valid for one version of
 // the table of CAs and one certificate of this node.
-type trust struct {
-	from        *state.SecurityTable
+type trustStore struct {
+	source      *state.SecurityTable
 	own         *cert.Pair
 	authorities []*x509.Certificate
 	// fingerprints of verified certificates; cached because connections are rechecked every second
@@ -30,21 +30,21 @@ type trust struct {
 // trusted returns the CAs that are not retired. A node that has just joined may have a certificate
 // from a CA that its state does not contain yet. Such a node trusts the CAs that it received when
 // it joined.
-func (s *Service) trusted() *trust {
-	now := s.state()
-	t := &trust{from: now.Security(s.authorities.kind), own: s.node.Load()}
-	if last := s.trust.Load(); last != nil && last.from == t.from && last.own == t.own {
+func (s *Service) trusted() *trustStore {
+	st := s.state()
+	t := &trustStore{source: st.Security(s.authorities.kind), own: s.nodeCert.Load()}
+	if last := s.trust.Load(); last != nil && last.source == t.source && last.own == t.own {
 		return last
 	}
-	if _, known := s.issuerOf(now, t.own.Leaf); known {
-		rows := s.authorities.in(now)
+	if _, known := s.issuerOf(st, t.own.Leaf); known {
+		rows := s.authorities.rows(st)
 		for _, name := range slices.Sorted(maps.Keys(rows)) {
 			if c, err := x509.ParseCertificate(rows[name].value.Certificate); err == nil && !rows[name].value.Retired {
 				t.authorities = append(t.authorities, c)
 			}
 		}
-	} else if told := s.told.Load(); told != nil {
-		t.authorities = *told
+	} else if saved := s.savedAuthorities.Load(); saved != nil {
+		t.authorities = *saved
 	}
 	s.trust.Store(t)
 	return t
@@ -52,8 +52,8 @@ func (s *Service) trusted() *trust {
 
 // issuerOf returns the record name of the cluster's CA that signed leaf, whether or not that CA is
 // retired.
-func (s *Service) issuerOf(now *state.State, leaf *x509.Certificate) (name string, known bool) {
-	for name, r := range s.authorities.in(now) {
+func (s *Service) issuerOf(st *state.State, leaf *x509.Certificate) (name string, known bool) {
+	for name, r := range s.authorities.rows(st) {
 		if ca, err := x509.ParseCertificate(r.value.Certificate); err == nil && bytes.Equal(ca.RawSubject, leaf.RawIssuer) && leaf.CheckSignatureFrom(ca) == nil {
 			return name, true
 		}
@@ -97,11 +97,11 @@ func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 // verifyChain checks that chain is a server certificate that chains to one of roots. It ignores
 // host names, because the addresses of nodes change.
 func verifyChain(chain, roots []*x509.Certificate, now time.Time) error {
-	_, err := chain[0].Verify(x509.VerifyOptions{Roots: poolOf(roots), Intermediates: poolOf(chain[1:]), CurrentTime: now})
+	_, err := chain[0].Verify(x509.VerifyOptions{Roots: newCertPool(roots), Intermediates: newCertPool(chain[1:]), CurrentTime: now})
 	return err
 }
 
-func poolOf(list []*x509.Certificate) *x509.CertPool {
+func newCertPool(list []*x509.Certificate) *x509.CertPool {
 	pool := x509.NewCertPool()
 	for _, c := range list {
 		pool.AddCert(c)
@@ -110,7 +110,7 @@ func poolOf(list []*x509.Certificate) *x509.CertPool {
 }
 
 // loadSavedAuthorities reads the CAs that this node last trusted from AuthoritiesFile.
-func (s *Service) loadTold() error {
+func (s *Service) loadSavedAuthorities() error {
 	text, err := vfs.ReadFile(s.o.FS, s.File(AuthoritiesFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -121,18 +121,18 @@ func (s *Service) loadTold() error {
 			all = append(all, c)
 		}
 	}
-	s.told.Store(&all)
+	s.savedAuthorities.Store(&all)
 	return nil
 }
 
 // saveAuthorities writes authorities to AuthoritiesFile, unless the file is up to date.
-func (s *Service) keepTold(authorities []*x509.Certificate) error {
-	if slices.EqualFunc(*s.told.Load(), authorities, (*x509.Certificate).Equal) {
+func (s *Service) saveAuthorities(authorities []*x509.Certificate) error {
+	if slices.EqualFunc(*s.savedAuthorities.Load(), authorities, (*x509.Certificate).Equal) {
 		return nil
 	}
 	if err := vfs.WriteFileDurable(s.o.FS, s.File(AuthoritiesFile), cert.PEM(authorities...)); err != nil {
 		return err
 	}
-	s.told.Store(&authorities)
+	s.savedAuthorities.Store(&authorities)
 	return nil
 }

@@ -19,11 +19,11 @@ const (
 	chainLengthMax = 5
 	// The result of a signature verification is cached for verifyCacheTTL, so that it is not
 	// repeated for every request.
-	verdictsLast, verdictsMax = time.Minute, 1024
+	verifyCacheTTL, verifyCacheEntriesMax = time.Minute, 1024
 )
 
 // wellKnownIssuers holds the CAs from Security.WellKnownIssuers.Admin. It is immutable after Open.
-type wellKnown struct {
+type wellKnownIssuers struct {
 	issuers []*x509.Certificate
 	roots   *x509.CertPool
 }
@@ -46,7 +46,7 @@ func (s *Service) loadWellKnown() error {
 		if !issuer.IsCA {
 			return mistake.NotAnIssuer.Errorf("%q in Security.WellKnownIssuers.Admin is not a certificate authority", issuer.Subject.CommonName)
 		}
-		if _, own := s.authorities.in(s.state())[cert.KeyHash(issuer)]; own {
+		if _, own := s.authorities.rows(s.state())[cert.KeyHash(issuer)]; own {
 			return mistake.NotAnIssuer.Errorf("Security.WellKnownIssuers.Admin has the cluster's own authority, which would make every user an administrator")
 		}
 		w.issuers = append(w.issuers, issuer)
@@ -60,7 +60,7 @@ func (s *Service) loadWellKnown() error {
 // clearance.
 func (s *Service) clearanceBySettings(chain []*x509.Certificate) access.Clearance {
 	leaf, thumbprints := chain[0], s.o.Config.Certificates.AdminThumbprints
-	switch own := s.shown().admin; {
+	switch own := s.currentCerts().admin; {
 	case own != nil && own.Equal(leaf):
 		return access.ClusterNode
 	case len(thumbprints) > 0 && (slices.Contains(thumbprints, cert.Thumbprint(leaf)) || slices.Contains(thumbprints, strings.ToUpper(cert.Fingerprint(leaf)))):
@@ -76,17 +76,17 @@ func (s *Service) hasWellKnownIssuer(chain []*x509.Certificate) bool {
 	for _, c := range chain {
 		key += cert.Fingerprint(c)
 	}
-	return s.serving.verdicts.of(key, now, func() bool {
-		between := x509.NewCertPool()
+	return s.serving.verifyCache.check(key, now, func() bool {
+		intermediates := x509.NewCertPool()
 		for _, c := range chain[1:] {
-			between.AddCert(c)
+			intermediates.AddCert(c)
 		}
 		paths, _ := chain[0].Verify(x509.VerifyOptions{ // paths is empty on error
-			Roots: s.serving.wellKnown.roots, Intermediates: between, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+			Roots: s.serving.wellKnown.roots, Intermediates: intermediates, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 		})
 		return slices.ContainsFunc(paths, func(path []*x509.Certificate) bool {
 			// a joining node only learns the cluster's CAs after Open has checked the issuers
-			_, own := s.authorities.in(s.state())[cert.KeyHash(path[len(path)-1])]
+			_, own := s.authorities.rows(s.state())[cert.KeyHash(path[len(path)-1])]
 			return !own
 		})
 	})
@@ -94,24 +94,24 @@ func (s *Service) hasWellKnownIssuer(chain []*x509.Certificate) bool {
 
 // verifyCache caches the results of signature verifications. It is cleared when it is full or older
 // than verifyCacheTTL.
-type verdicts struct {
-	mu    sync.Mutex // guards the fields below
-	since time.Time
-	known map[string]bool
+type verifyCache struct {
+	mu      sync.Mutex // guards the fields below
+	since   time.Time
+	results map[string]bool
 }
 
-func (v *verdicts) of(key string, now time.Time, verify func() bool) bool {
+func (v *verifyCache) check(key string, now time.Time, verify func() bool) bool {
 	v.mu.Lock()
-	if v.known == nil || len(v.known) >= verdictsMax || now.Sub(v.since).Abs() > verdictsLast {
-		v.known, v.since = map[string]bool{}, now
+	if v.results == nil || len(v.results) >= verifyCacheEntriesMax || now.Sub(v.since).Abs() > verifyCacheTTL {
+		v.results, v.since = map[string]bool{}, now
 	}
-	known := v.known
-	ok, found := known[key]
+	results := v.results
+	ok, found := results[key]
 	v.mu.Unlock()
 	if !found {
 		ok = verify()
 		v.mu.Lock()
-		known[key] = ok
+		results[key] = ok
 		v.mu.Unlock()
 	}
 	return ok

@@ -7,4 +7,4 @@ package silence
 import "time"
 
 // Timeout is how long a host may leave packets unacknowledged before it is considered dead.
-const Max = 3500 * time.Millisecond
+const Timeout = 3500 * time.Millisecond

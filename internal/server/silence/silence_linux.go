@@ -12,7 +12,7 @@ import (
 //
 // TCP_USER_TIMEOUT is not an alternative: it would also close a connection whose peer process
 // merely stops reading for a few seconds, as a busy Node.js process does.
-func Is(socket net.Conn) (silent bool) {
+func Detect(socket net.Conn) (dead bool) {
 	tcp, ok := socket.(*net.TCPConn)
 	if !ok {
 		return false
@@ -24,7 +24,7 @@ func Is(socket net.Conn) (silent bool) {
 	_ = raw.Control(func(fd uintptr) { // fails only for a closed socket
 		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 		// A single zero-window probe may be in flight to a healthy peer.
-		silent = err == nil && (info.Retransmits > 0 || info.Probes > 1) && time.Duration(info.Last_ack_recv)*time.Millisecond >= Max
+		dead = err == nil && (info.Retransmits > 0 || info.Probes > 1) && time.Duration(info.Last_ack_recv)*time.Millisecond >= Timeout
 	})
-	return silent
+	return dead
 }

@@ -6,4 +6,4 @@ import "net"
 
 // Detect always reports false, because it cannot query the kernel on this system. A dead host is
 // only noticed when TCP gives up.
-func Is(net.Conn) bool { return false }
+func Detect(net.Conn) bool { return false }

@@ -52,14 +52,14 @@ func (e *InvalidError) Unwrap() error { return e.Cause }
 // exists. Errors: those of replica.Source.Await, Node.Propose and state.CreateSubscription, and
 // *InvalidError.
 func (s *Service) Create(ctx context.Context, requestID, dbName string, c Change) (Result, error) {
-	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (Result, error) { return e.create(ctx, c) })
+	return s.retryEdit(ctx, requestID, dbName, func(e *editAttempt) (Result, error) { return e.create(ctx, c) })
 }
 
 // Update changes a subscription. If it does not exist and createNew is true, Update creates it;
 // without a name, the requested ID becomes its name. Errors: those of Create and
 // state.UpdateSubscription.
 func (s *Service) Update(ctx context.Context, requestID, dbName string, c Change, createNew bool) (Result, error) {
-	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (Result, error) {
+	return s.retryEdit(ctx, requestID, dbName, func(e *editAttempt) (Result, error) {
 		c := c
 		old, err := c.FindSubscription(e.record)
 		if err != nil && createNew {
@@ -81,7 +81,7 @@ func (s *Service) Update(ctx context.Context, requestID, dbName string, c Change
 // Delete deletes a subscription, unless check returns an error for its definition. Errors: those of
 // replica.Source.Await, Node.Propose and state.DeleteSubscription.
 func (s *Service) Delete(ctx context.Context, requestID, dbName string, ref taskconfig.Ref, check func(state.Subscription) error) (Result, error) {
-	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (Result, error) {
+	return s.retryEdit(ctx, requestID, dbName, func(e *editAttempt) (Result, error) {
 		def, err := ref.FindSubscription(e.record)
 		if err == nil {
 			err = check(def)
@@ -94,36 +94,36 @@ func (s *Service) Delete(ctx context.Context, requestID, dbName string, ref task
 }
 
 // editAttempt is one attempt to change a subscription, based on one state of the cluster.
-type subscriptionEdit struct {
+type editAttempt struct {
 	subscriptionView
 	requestID string
 }
 
 // retryEdit calls attempt with the current state, and retries if a concurrent request has changed
 // or created the subscription. It makes at most editAttemptsMax attempts.
-func (s *Service) decideSubscription(
-	ctx context.Context, requestID, dbName string, try func(*subscriptionEdit) (Result, error),
-) (done Result, err error) {
-	for range subscriptionTriesMax {
-		e := subscriptionEdit{requestID: requestID}
+func (s *Service) retryEdit(
+	ctx context.Context, requestID, dbName string, attempt func(*editAttempt) (Result, error),
+) (result Result, err error) {
+	for range editAttemptsMax {
+		e := editAttempt{requestID: requestID}
 		if e.subscriptionView, err = s.viewSubscriptions(ctx, dbName); err != nil {
-			return done, err
+			return result, err
 		}
-		done, err = try(&e)
-		_, changed := errors.AsType[*state.SubscriptionConflictError](err)
+		result, err = attempt(&e)
+		_, raced := errors.AsType[*state.SubscriptionConflictError](err)
 		exists, taken := errors.AsType[*state.SubscriptionExistsError](err)
 		if taken {
-			_, knew := e.record.Subscription(exists.Name)
-			changed = !knew
+			_, existedBefore := e.record.Subscription(exists.Name)
+			raced = !existedBefore
 		}
-		if !changed {
+		if !raced {
 			break
 		}
 	}
-	return done, err
+	return result, err
 }
 
-func (e *subscriptionEdit) create(ctx context.Context, c Change) (Result, error) {
+func (e *editAttempt) create(ctx context.Context, c Change) (Result, error) {
 	def, err := c.Define(state.Subscription{Name: c.Name})
 	if err != nil {
 		return Result{}, err
@@ -144,13 +144,13 @@ func (e *subscriptionEdit) create(ctx context.Context, c Change) (Result, error)
 	if c.From == nil {
 		c.From = new("")
 	}
-	if cmd.Progress, err = e.start(job.Progress{}, *c.From); err != nil {
+	if cmd.Progress, err = e.progressAt(job.Progress{}, *c.From); err != nil {
 		return Result{}, err
 	}
 	return e.propose(ctx, 0, cmd)
 }
 
-func (e *subscriptionEdit) update(ctx context.Context, old state.Subscription, c Change) (Result, error) {
+func (e *editAttempt) update(ctx context.Context, old state.Subscription, c Change) (Result, error) {
 	def, err := c.Define(old)
 	if err != nil {
 		return Result{}, err
@@ -163,16 +163,16 @@ func (e *subscriptionEdit) update(ctx context.Context, old state.Subscription, c
 	if c.Disabled != nil && *c.Disabled != t.Task.Paused {
 		cmd.Paused = c.Disabled
 	}
-	was := state.Assignment{Mentor: t.Task.Mentor, Pinned: t.Task.Pinned}
-	assigned, err := e.assignment(was, c)
-	if assigned != was {
+	prev := state.Assignment{Mentor: t.Task.Mentor, Pinned: t.Task.Pinned}
+	assigned, err := e.assignment(prev, c)
+	if assigned != prev {
 		cmd.Assign = &assigned
 	}
 	if err == nil && !old.SameDefinition(def) {
 		err = e.check(def)
 	}
 	if err == nil && c.From != nil {
-		cmd.Restart, err = e.start(t.Progress, *c.From)
+		cmd.Restart, err = e.progressAt(t.Progress, *c.From)
 	}
 	switch {
 	case err != nil:
@@ -185,7 +185,7 @@ func (e *subscriptionEdit) update(ctx context.Context, old state.Subscription, c
 
 // check rejects a definition that cannot run. Like all checks in this file, it precedes the
 // proposal, because a proposal may raise the cluster version of a single node.
-func (e *subscriptionEdit) check(def state.Subscription) error {
+func (e *editAttempt) check(def state.Subscription) error {
 	return Check(e.replica.DB, def)
 }
 
@@ -196,22 +196,22 @@ func Check(db *database.DB, def state.Subscription) error {
 	}
 	scripts, _ := db.Scripts()
 	_, err := query.NewMatcher(def.Query, query.MatcherOptions{OrderBy: def.OrderBy, Scripts: scripts})
-	return blameSubscription(err)
+	return asInvalidError(err)
 }
 
 // progressAt returns p, encoded, with its position set to the starting point from.
-func (e *subscriptionEdit) start(p job.Progress, from string) ([]byte, error) {
+func (e *editAttempt) progressAt(p job.Progress, from string) ([]byte, error) {
 	position, err := feed.Start(e.replica.DB, job.FeedPoint(from))
 	if err != nil {
-		return nil, blameSubscription(err)
+		return nil, asInvalidError(err)
 	}
 	task := state.Task{TaskName: state.TaskName{Kind: state.SubscriptionKind}}
 	progress, err := e.replica.Jobs.WithPosition(job.TaskStatus{Task: task, Progress: p}, position)
-	return progress, blameSubscription(err)
+	return progress, asInvalidError(err)
 }
 
 // asInvalidError wraps err in an *InvalidError if its kind is Invalid or TooLarge.
-func blameSubscription(err error) error {
+func asInvalidError(err error) error {
 	if kind := fault.Of(err); err != nil && (kind == fault.Invalid || kind == fault.TooLarge) {
 		return &InvalidError{Cause: err}
 	}
@@ -219,8 +219,8 @@ func blameSubscription(err error) error {
 }
 
 // assignment returns the mentor and the pinning of a subscription after the change c.
-func (e *subscriptionEdit) assignment(was state.Assignment, c Change) (state.Assignment, error) {
-	to := was
+func (e *editAttempt) assignment(prev state.Assignment, c Change) (state.Assignment, error) {
+	to := prev
 	if c.Mentor != nil {
 		to.Mentor, to.Pinned = *c.Mentor, to.Pinned && *c.Mentor != ""
 	}
@@ -228,21 +228,21 @@ func (e *subscriptionEdit) assignment(was state.Assignment, c Change) (state.Ass
 		to.Pinned = *c.Pinned
 	}
 	switch {
-	case to != was && to.Mentor != "" && !e.record.Topology.Has(to.Mentor):
-		return was, &state.NodeMissingError{Tag: to.Mentor, Database: e.record.Name}
+	case to != prev && to.Mentor != "" && !e.record.Topology.Has(to.Mentor):
+		return prev, &state.NodeMissingError{Tag: to.Mentor, Database: e.record.Name}
 	case to.Pinned && to.Mentor == "":
-		return was, &state.InvalidCommandError{Field: "PinToMentorNode", Why: "needs a MentorNode"}
+		return prev, &state.InvalidCommandError{Field: "PinToMentorNode", Why: "needs a MentorNode"}
 	}
 	return to, nil
 }
 
-func (e *subscriptionEdit) unchanged(def state.Subscription) Result {
-	return Result{Ref: taskconfig.Ref{ID: def.ID, Name: def.Name}, Index: e.now.Index}
+func (e *editAttempt) unchanged(def state.Subscription) Result {
+	return Result{Ref: taskconfig.Ref{ID: def.ID, Name: def.Name}, Index: e.clusterState.Index}
 }
 
 // propose commits cmd, which changes the subscription with this ID. id is 0 for a new subscription,
 // whose ID is the log index of cmd.
-func (e *subscriptionEdit) propose(ctx context.Context, id uint64, cmd state.Command) (Result, error) {
+func (e *editAttempt) propose(ctx context.Context, id uint64, cmd state.Command) (Result, error) {
 	result, err := e.service.node.Propose(ctx, e.requestID, cmd)
 	switch {
 	case err != nil:
@@ -263,7 +263,7 @@ func HasWritesOf(db *database.DB, text string) bool {
 		return false
 	}
 	var known changevector.Vector
-	if db.View(func(tx *storage.ReadTx) (err error) { known, err = db.Store().Known(tx); return err }) != nil {
+	if db.View(func(tx *storage.ReadTx) (err error) { known, err = db.Store().KnownVector(tx); return err }) != nil {
 		return false // the caller's next write reports the error
 	}
 	order := changevector.Compare(position.Local(), known)

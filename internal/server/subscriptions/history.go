@@ -35,12 +35,12 @@ func (rep *Replica) Sample(now time.Time, lastEtag int64) {
 	if err != nil {
 		return // The database was deleted.
 	}
-	rep.history.add(now, v.deliveries(lastEtag, now.Add(historyLagTimeMax)))
+	rep.history.add(now, v.sampleDeliveries(lastEtag, now.Add(historyLagTimeMax)))
 }
 
 // sampleDeliveries returns a sample of each subscription that this node owns, by ID. It computes no
 // more lag after deadline.
-func (v *subscriptionView) deliveries(etag int64, until time.Time) map[uint64]Delivery {
+func (v *subscriptionView) sampleDeliveries(etag int64, deadline time.Time) map[uint64]Delivery {
 	all := map[uint64]Delivery{}
 	for _, def := range v.record.Subscriptions {
 		t := v.task(def)
@@ -48,9 +48,9 @@ func (v *subscriptionView) deliveries(etag int64, until time.Time) map[uint64]De
 			continue
 		}
 		d := Delivery{Delivered: t.Progress.Processed, etag: etag, position: t.Progress.Position}
-		if was := v.replica.history.lastDelivery(def.ID); was.hasLagOf(d) {
-			d = was
-		} else if !v.service.now().After(until) {
+		if prev := v.replica.history.lastDelivery(def.ID); prev.lagStillValid(d) {
+			d = prev
+		} else if !v.service.now().After(deadline) {
 			if lag := v.replica.Jobs.WithLag(t).Lag; lag != nil {
 				d.Lag, d.LagKnown = *lag, true
 			}
@@ -63,7 +63,7 @@ func (v *subscriptionView) deliveries(etag int64, until time.Time) map[uint64]De
 // lagStillValid reports whether the lag of d also holds for next. That is the case if the
 // subscription has not advanced, and either the database has no new writes or the lag had already
 // reached the limit at which counting stops.
-func (d Delivery) hasLagOf(next Delivery) bool {
+func (d Delivery) lagStillValid(next Delivery) bool {
 	return d.LagKnown && d.Delivered == next.Delivered && d.position == next.position && (d.etag == next.etag || d.Lag.More)
 }
 
@@ -91,7 +91,7 @@ func (h *history) add(at time.Time, deliveries map[uint64]Delivery) {
 	h.deliveries = kept
 }
 
-func (h *history) of(def state.Subscription) []samples.Sample[Delivery] {
+func (h *history) samplesOf(def state.Subscription) []samples.Sample[Delivery] {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if r := h.deliveries[def.ID]; r != nil {
@@ -112,7 +112,7 @@ func (s *Service) DeliveryHistory(ctx context.Context, database string, ref task
 	if err != nil {
 		return nil, "", err
 	}
-	one := Subscription{Subscription: def, Status: v.task(def)}
-	answers, errs := v.askOwners(ctx, []Subscription{one}, workersQuestion{History: true})
-	return answers[0].History, one.Status.Owner.Tag, errs[0]
+	sub := Subscription{Subscription: def, Status: v.task(def)}
+	responses, errs := v.callOwners(ctx, []Subscription{sub}, workersRequest{History: true})
+	return responses[0].History, sub.Status.Owner.Tag, errs[0]
 }

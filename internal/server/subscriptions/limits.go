@@ -9,5 +9,5 @@ const (
 
 	// editAttemptsMax bounds the attempts to change a subscription that other requests change
 	// concurrently.
-	subscriptionTriesMax = 8
+	editAttemptsMax = 8
 )

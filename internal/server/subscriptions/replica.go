@@ -61,11 +61,11 @@ func (rep *Replica) Close() { rep.hub.Close() }
 // only used to list tasks.
 func Job(r *Replica) job.Job {
 	return job.Job{
-		Name:   state.SubscriptionKind,
-		Place:  job.OneNode,
-		Tasks:  r.definitions,
-		Seek:   func(o job.Options, from string) (string, error) { return feed.Start(o.DB, job.FeedPoint(from)) },
-		Failed: "subscription failed, restarting",
+		Name:           state.SubscriptionKind,
+		Placement:      job.OneNode,
+		Tasks:          r.definitions,
+		Seek:           func(o job.Options, from string) (string, error) { return feed.Start(o.DB, job.FeedPoint(from)) },
+		FailureMessage: "subscription failed, restarting",
 	}
 }
 
@@ -96,8 +96,8 @@ func (rep *Replica) plan(o job.Options, def state.Subscription) job.Plan {
 		if err != nil {
 			return job.Lag{}, err
 		}
-		behind, err := feed.LagOf(o.DB, from, position)
-		return job.Lag{Items: behind.Documents, More: behind.AtLeast, Since: behind.Oldest}, err
+		lag, err := feed.LagOf(o.DB, from, position)
+		return job.Lag{Items: lag.Documents, More: lag.AtLeast, Since: lag.Oldest}, err
 	}
 	return plan
 }

@@ -22,7 +22,7 @@ const WorkersService = "subscription workers"
 
 // workersRequest is the request of WorkersService. By default it asks for the status of the named
 // subscriptions; with Drop it disconnects their workers instead.
-type workersQuestion struct {
+type workersRequest struct {
 	Database, DatabaseID string
 	Names                []string
 	Drop                 bool   `json:",omitempty"`
@@ -31,7 +31,7 @@ type workersQuestion struct {
 }
 
 // workersResponse is the owner's response for one subscription.
-type served struct {
+type workersResponse struct {
 	subscription.Status
 	// computed from the owner's position, which may be ahead of the saved one
 	Lag     *job.Lag                   `json:",omitempty"`
@@ -42,9 +42,9 @@ type served struct {
 // if that is known.
 type LiveStatus struct {
 	Subscription
-	Served    subscription.Status // zero if the subscription has no owner, or the owner does not respond
-	Unreached error               // why the owner did not respond, or nil
-	Failed    deadletter.Counts   // retries and dead letters, according to this node's replica
+	OwnerStatus subscription.Status // zero if the subscription has no owner, or the owner does not respond
+	OwnerErr    error               // why the owner did not respond, or nil
+	Failures    deadletter.Counts   // retries and dead letters, according to this node's replica
 }
 
 // Status is like Find, but adds the live status from the owner of each subscription.
@@ -57,14 +57,14 @@ func (s *Service) Status(ctx context.Context, database string, ref taskconfig.Re
 	if err != nil {
 		return nil, err
 	}
-	answers, errs := v.askOwners(ctx, found, workersQuestion{})
+	responses, errs := v.callOwners(ctx, found, workersRequest{})
 	list, withLag := make([]LiveStatus, len(found)), v.replica.LagCounter(s.now)
-	for i, one := range found {
-		if one.Status.Lag = answers[i].Lag; errs[i] != nil || one.Status.Owner.Tag == "" {
-			one.Status = withLag(one.Status)
+	for i, sub := range found {
+		if sub.Status.Lag = responses[i].Lag; errs[i] != nil || sub.Status.Owner.Tag == "" {
+			sub.Status = withLag(sub.Status)
 		}
-		list[i] = LiveStatus{Subscription: one, Served: answers[i].Status, Unreached: errs[i]}
-		if list[i].Failed, err = v.replica.Failures.For(v.record, one.ID).Count(deadletter.List{DB: v.replica.DB, Task: one.ID}); err != nil {
+		list[i] = LiveStatus{Subscription: sub, OwnerStatus: responses[i].Status, OwnerErr: errs[i]}
+		if list[i].Failures, err = v.replica.Failures.For(v.record, sub.ID).Count(deadletter.List{DB: v.replica.DB, Task: sub.ID}); err != nil {
 			return nil, err
 		}
 	}
@@ -82,86 +82,86 @@ func (s *Service) DropWorkers(ctx context.Context, database string, ref taskconf
 	if err != nil {
 		return err
 	}
-	_, errs := v.askOwners(ctx, []Subscription{{Subscription: def, Status: v.task(def)}}, workersQuestion{Drop: true, WorkerID: workerID})
+	_, errs := v.callOwners(ctx, []Subscription{{Subscription: def, Status: v.task(def)}}, workersRequest{Drop: true, WorkerID: workerID})
 	return errs[0]
 }
 
 // callOwners sends req to the owners of the subscriptions in list, concurrently and once per owner.
 // Both results are parallel to list. The elements for a subscription without an owner are zero.
-func (v *subscriptionView) askOwners(ctx context.Context, list []Subscription, q workersQuestion) ([]served, []error) {
-	places := map[string][]int{} // indexes into list, by owner tag
-	for i, one := range list {
-		if tag := one.Status.Owner.Tag; tag != "" {
-			places[tag] = append(places[tag], i)
+func (v *subscriptionView) callOwners(ctx context.Context, list []Subscription, req workersRequest) ([]workersResponse, []error) {
+	byOwner := map[string][]int{} // indexes into list, by owner tag
+	for i, sub := range list {
+		if tag := sub.Status.Owner.Tag; tag != "" {
+			byOwner[tag] = append(byOwner[tag], i)
 		}
 	}
-	answers, errs := make([]served, len(list)), make([]error, len(list))
-	var asking sync.WaitGroup
-	for tag, its := range places {
-		q := q
-		q.Database, q.DatabaseID = v.record.Name, v.record.ID
-		for _, i := range its {
-			q.Names = append(q.Names, list[i].Name)
+	responses, errs := make([]workersResponse, len(list)), make([]error, len(list))
+	var wg sync.WaitGroup
+	for tag, indexes := range byOwner {
+		req := req
+		req.Database, req.DatabaseID = v.record.Name, v.record.ID
+		for _, i := range indexes {
+			req.Names = append(req.Names, list[i].Name)
 		}
-		asking.Go(func() {
-			told, err := v.askOwner(ctx, tag, q)
-			for n, i := range its {
+		wg.Go(func() {
+			results, err := v.callOwner(ctx, tag, req)
+			for n, i := range indexes {
 				if err != nil {
 					errs[i] = &OwnerUnreachableError{Tag: tag, Cause: err}
 				} else {
-					answers[i] = told[n]
+					responses[i] = results[n]
 				}
 			}
 		})
 	}
-	asking.Wait()
-	return answers, errs
+	wg.Wait()
+	return responses, errs
 }
 
-func (v *subscriptionView) askOwner(ctx context.Context, tag string, q workersQuestion) (told []served, err error) {
+func (v *subscriptionView) callOwner(ctx context.Context, tag string, req workersRequest) (responses []workersResponse, err error) {
 	if tag == v.service.cluster.Tag() {
-		return v.answer(q), nil
+		return v.handleRequest(req), nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
 	defer cancel()
-	err = noderpc.Call(ctx, v.service.cluster, noderpc.Endpoint{Tag: tag, Service: WorkersService}, q, &told)
-	if err == nil && len(told) != len(q.Names) {
-		err = fmt.Errorf("it tells of %d subscriptions, not of %d", len(told), len(q.Names))
+	err = noderpc.Call(ctx, v.service.cluster, noderpc.Endpoint{Tag: tag, Service: WorkersService}, req, &responses)
+	if err == nil && len(responses) != len(req.Names) {
+		err = fmt.Errorf("it tells of %d subscriptions, not of %d", len(responses), len(req.Names))
 	}
-	return told, err
+	return responses, err
 }
 
 // ServeWorkers handles a connection to WorkersService. It does not respond if the database is not
 // open.
 func (s *Service) ServeWorkers(conn *transport.Conn) {
-	noderpc.Serve(conn, func(q workersQuestion) ([]served, bool) {
-		rep := s.replicas.Find(q.Database, q.DatabaseID)
-		if rep == nil || len(q.Names) > state.SubscriptionsMax {
+	noderpc.Serve(conn, func(req workersRequest) ([]workersResponse, bool) {
+		rep := s.replicas.Find(req.Database, req.DatabaseID)
+		if rep == nil || len(req.Names) > state.SubscriptionsMax {
 			return nil, false
 		}
 		v, err := rep.viewSubscriptions(s)
 		if err != nil {
 			return nil, false
 		}
-		return v.answer(q), true
+		return v.handleRequest(req), true
 	})
 }
 
 // handleRequest executes req on this node, and returns one response for each of req.Names.
-func (v *subscriptionView) answer(q workersQuestion) []served {
-	told, withLag := make([]served, len(q.Names)), v.replica.LagCounter(v.service.now)
-	for i, name := range q.Names {
+func (v *subscriptionView) handleRequest(req workersRequest) []workersResponse {
+	responses, withLag := make([]workersResponse, len(req.Names)), v.replica.LagCounter(v.service.now)
+	for i, name := range req.Names {
 		switch def, ok := v.record.Subscription(name); {
 		case !ok: // the requesting node has a newer or an older state
-		case q.History:
-			told[i].History = v.replica.history.of(def)
-		case q.Drop:
-			v.replica.hub.Drop(def.Name, q.WorkerID)
+		case req.History:
+			responses[i].History = v.replica.history.samplesOf(def)
+		case req.Drop:
+			v.replica.hub.Drop(def.Name, req.WorkerID)
 		default:
-			told[i] = served{Status: v.replica.hub.Status(def.Name), Lag: withLag(v.task(def)).Lag}
+			responses[i] = workersResponse{Status: v.replica.hub.Status(def.Name), Lag: withLag(v.task(def)).Lag}
 		}
 	}
-	return told
+	return responses
 }
 
 // OwnerUnreachableError reports that the node that owns a subscription did not respond.

@@ -39,10 +39,10 @@ func (s *Service) Find(ctx context.Context, database string, ref taskconfig.Ref)
 // subscriptionView is a view of the subscriptions of a database that is open on this node, in one
 // state of the cluster.
 type subscriptionView struct {
-	service *Service
-	replica *Replica
-	now     *state.State
-	record  *state.Database
+	service      *Service
+	replica      *Replica
+	clusterState *state.State
+	record       *state.Database
 }
 
 // viewSubscriptions returns a view of the subscriptions of a database. It first catches up with the
@@ -58,16 +58,16 @@ func (s *Service) viewSubscriptions(ctx context.Context, database string) (subsc
 }
 
 func (rep *Replica) viewSubscriptions(s *Service) (subscriptionView, error) {
-	now := s.cluster.State()
-	d, ok := now.Database(rep.Record.Name)
+	st := s.cluster.State()
+	d, ok := st.Database(rep.Record.Name)
 	if !ok || d.ID != rep.Record.ID {
 		return subscriptionView{}, &state.DatabaseMissingError{Name: rep.Record.Name}
 	}
-	return subscriptionView{service: s, replica: rep, now: now, record: d}, nil
+	return subscriptionView{service: s, replica: rep, clusterState: st, record: d}, nil
 }
 
 func (v *subscriptionView) task(def state.Subscription) job.TaskStatus {
-	return v.replica.Jobs.Status(v.now, v.record, def.Task())
+	return v.replica.Jobs.Status(v.clusterState, v.record, def.Task())
 }
 
 func (v *subscriptionView) find(ref taskconfig.Ref) ([]Subscription, error) {

@@ -37,21 +37,21 @@ func (s *Service) OwnWorkerPort(local net.Addr) WorkerPort {
 	}
 	hello := &tls.ClientHelloInfo{}
 	if local != nil {
-		hello.Conn = arrivingAt{local: local}
+		hello.Conn = localAddrConn{local: local}
 	}
-	shown, _ := s.WorkerCertificate(hello) // never fails
-	p.Certificate = shown.Certificate[0]
+	certificate, _ := s.WorkerCertificate(hello) // never fails
+	p.Certificate = certificate.Certificate[0]
 	return p
 }
 
 // localAddrConn is a stub connection for a simulated TLS handshake. Selecting a certificate needs
 // only the local address.
-type arrivingAt struct {
+type localAddrConn struct {
 	net.Conn
 	local net.Addr
 }
 
-func (c arrivingAt) LocalAddr() net.Addr { return c.local }
+func (c localAddrConn) LocalAddr() net.Addr { return c.local }
 
 // WorkerCertificate chooses the certificate for a handshake on the port for workers. If that is not
 // the https port, a client that sends no host name is assumed to have used the node's published
@@ -73,7 +73,7 @@ func (s *Service) WorkerPortOf(ctx context.Context, tag string, local net.Addr) 
 	case s.security == nil:
 		return WorkerPort{NodeTag: tag, ServerID: node.Instance, Address: node.Address}
 	default:
-		p, err := s.askWorkerPort(ctx, tag)
+		p, err := s.fetchWorkerPort(ctx, tag)
 		if err == nil {
 			return p
 		}
@@ -82,7 +82,7 @@ func (s *Service) WorkerPortOf(ctx context.Context, tag string, local net.Addr) 
 	return s.OwnWorkerPort(local)
 }
 
-func (s *Service) askWorkerPort(ctx context.Context, tag string) (p WorkerPort, err error) {
+func (s *Service) fetchWorkerPort(ctx context.Context, tag string) (p WorkerPort, err error) {
 	ctx, cancel := context.WithTimeout(ctx, workerPortTimeout)
 	defer cancel()
 	err = noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: WorkerPortService}, nil, &p)
@@ -99,15 +99,15 @@ func (s *Service) ServeWorkerPort(conn *transport.Conn) {
 // or if the subscription does not exist. Owner needs no replica on this node. The error is a
 // *state.DatabaseMissingError.
 func (s *Service) Owner(ctx context.Context, database, name string) (string, error) {
-	for asked := false; ; asked = true {
-		now := s.cluster.State()
-		d, err := now.Find(database)
+	for synced := false; ; synced = true {
+		st := s.cluster.State()
+		d, err := st.Find(database)
 		if err == nil {
 			if def, ok := d.Subscription(name); ok {
-				return now.TaskOwner(d, d.Task(def.Task())).Tag, nil
+				return st.TaskOwner(d, d.Task(def.Task())).Tag, nil
 			}
 		}
-		if asked {
+		if synced {
 			return "", err
 		}
 		bounded, cancel := context.WithTimeout(ctx, workerPortTimeout)

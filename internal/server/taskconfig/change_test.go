@@ -37,7 +37,7 @@ func TestServerWide_SelectsByIDBeforeName(t *testing.T) {
 	}
 }
 
-func TestReassign_RefusesMentorWithoutReplica(t *testing.T) {
+func TestReassign_RejectsMentorWithoutReplica(t *testing.T) {
 	d := &state.Database{Name: "db", Topology: state.Topology{Members: []string{"A"}}}
 	f := func(mentor string, want *state.Assignment, wantErr bool) {
 		t.Helper()

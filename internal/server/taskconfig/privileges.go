@@ -31,8 +31,8 @@ func (s *Service) isInDataDir(folder string) bool {
 	isIn := func(dir, path string) bool {
 		dir, _ = filepath.Abs(dir) // without a working directory, both paths become empty and compare equal
 		path, _ = filepath.Abs(path)
-		below, err := filepath.Rel(strings.ToLower(dir), strings.ToLower(path))
-		return err == nil && filepath.IsLocal(below)
+		rel, err := filepath.Rel(strings.ToLower(dir), strings.ToLower(path))
+		return err == nil && filepath.IsLocal(rel)
 	}
 	return isIn(s.config.DataDir, folder) && isIn(s.config.Backup.LocalRoot, s.config.DataDir)
 }

@@ -16,9 +16,9 @@ type InactiveTask struct {
 
 // InactiveTasks returns the tasks in a property of the record of d. It returns none if the property
 // is not a list.
-func InactiveTasks(d *state.Database, member string) (list []InactiveTask) {
+func InactiveTasks(d *state.Database, property string) (list []InactiveTask) {
 	// the property may be any JSON value; one that is not a list has no tasks
-	_ = json.Unmarshal(d.Field(member), &list)
+	_ = json.Unmarshal(d.Field(property), &list)
 	return list
 }
 

@@ -13,9 +13,9 @@ import (
 // The secrets of backup tasks, ongoing tasks and connection strings are all sealed in the same way,
 // under the labels of backup tasks. The first byte of the stored form identifies the key. See ADR 0088.
 const (
-	byClusterKey  = 'c' // in a secured cluster
-	byDatabaseKey = 'd' // in an unsecured cluster, for a task of an encrypted database
-	byNoKey       = 'p' // otherwise, because there is no key that all nodes share
+	sealedWithClusterKey  = 'c' // in a secured cluster
+	sealedWithDatabaseKey = 'd' // in an unsecured cluster, for a task of an encrypted database
+	storedAsPlaintext     = 'p' // otherwise, because there is no key that all nodes share
 )
 
 // secretsOwner returns the label that binds sealed secrets to one database, so that they cannot be
@@ -36,27 +36,27 @@ func (s *Service) seal(d *state.Database, secrets map[string]string) ([]byte, er
 	switch {
 	case s.security != nil:
 		sealed, err := s.security.SealBackup(secretsOwner(d), plain)
-		return append([]byte{byClusterKey}, sealed...), err
+		return append([]byte{sealedWithClusterKey}, sealed...), err
 	case d == nil || !d.Encrypted:
-		return append([]byte{byNoKey}, plain...), nil
+		return append([]byte{storedAsPlaintext}, plain...), nil
 	}
-	var nonce [crypt.OutsideNonceBytes]byte
+	var nonce [crypt.ExternalNonceBytes]byte
 	if _, err := io.ReadFull(s.random, nonce[:]); err != nil {
 		return nil, err
 	}
-	keys, err := s.outsideKeys(d)
+	keys, err := s.externalKeys(d)
 	if err != nil {
 		return nil, err
 	}
 	defer keys.Wipe()
-	return keys.AppendValue([]byte{byDatabaseKey}, plain, &nonce, []byte("backup task")), nil
+	return keys.AppendValue([]byte{sealedWithDatabaseKey}, plain, &nonce, []byte("backup task")), nil
 }
 
 // SealSecrets encrypts the secrets of a task or connection string of d, which is nil for a
 // server-wide one. old and stored are the previous secrets in plain and in sealed form. If they are
 // still valid, it returns stored, so that a task whose definition has not changed is not restarted.
 func (s *Service) SealSecrets(d *state.Database, secrets, old map[string]string, stored []byte) ([]byte, error) {
-	if len(secrets) > 0 && maps.Equal(secrets, old) && (s.security == nil || stored[0] == byClusterKey) {
+	if len(secrets) > 0 && maps.Equal(secrets, old) && (s.security == nil || stored[0] == sealedWithClusterKey) {
 		return stored, nil
 	}
 	return s.seal(d, secrets)
@@ -68,12 +68,12 @@ func (s *Service) OpenSecrets(d *state.Database, stored []byte) (secrets map[str
 		return nil, nil
 	}
 	var plain []byte
-	switch by, sealed := stored[0], stored[1:]; {
-	case by == byNoKey:
+	switch format, sealed := stored[0], stored[1:]; {
+	case format == storedAsPlaintext:
 		plain = append(plain, sealed...)
-	case by == byClusterKey && s.security != nil:
+	case format == sealedWithClusterKey && s.security != nil:
 		plain, err = s.security.UnsealBackup(secretsOwner(d), sealed)
-	case by == byDatabaseKey && d != nil:
+	case format == sealedWithDatabaseKey && d != nil:
 		plain, err = s.openWithDatabaseKey(d, sealed)
 	default:
 		err = errors.New("this node runs without the cluster key")
@@ -87,7 +87,7 @@ func (s *Service) OpenSecrets(d *state.Database, stored []byte) (secrets map[str
 }
 
 func (s *Service) openWithDatabaseKey(d *state.Database, sealed []byte) ([]byte, error) {
-	keys, err := s.outsideKeys(d)
+	keys, err := s.externalKeys(d)
 	if err != nil {
 		return nil, err
 	}
@@ -99,11 +99,11 @@ func (s *Service) openWithDatabaseKey(d *state.Database, sealed []byte) ([]byte,
 	return plain, nil
 }
 
-func (s *Service) outsideKeys(d *state.Database) (*crypt.Outside, error) {
+func (s *Service) externalKeys(d *state.Database) (*crypt.ExternalKeys, error) {
 	key, err := s.node.DatabaseKey(d)
 	if err != nil {
 		return nil, err
 	}
 	defer key.Close()
-	return crypt.NewOutside(key.Open(), d.ID), nil
+	return crypt.NewExternalKeys(key.Open(), d.ID), nil
 }

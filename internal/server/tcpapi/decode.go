@@ -46,11 +46,11 @@ func (d *decoder) decode(v any) error {
 		return err
 	}
 	err := json.Unmarshal(d.text, v)
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return &protocolError{fmt.Sprintf("%s must be of type %s", wrong.Field, wrong.Type)}
+	if jsonErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return &protocolError{fmt.Sprintf("%s must be of type %s", jsonErr.Field, jsonErr.Type)}
 	}
-	if wrong, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return &protocolError{fmt.Sprintf("invalid JSON at byte %d: %v", wrong.Offset, wrong)}
+	if jsonErr, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return &protocolError{fmt.Sprintf("invalid JSON at byte %d: %v", jsonErr.Offset, jsonErr)}
 	}
 	return err
 }
@@ -90,8 +90,8 @@ func (d *decoder) readObject() error {
 }
 
 // protocolError reports a message that violates the protocol.
-type protocolError struct{ why string }
+type protocolError struct{ reason string }
 
 func (e *protocolError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *protocolError) Error() string { return "invalid message from the worker: " + e.why }
+func (e *protocolError) Error() string { return "invalid message from the worker: " + e.reason }

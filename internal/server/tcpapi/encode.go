@@ -17,12 +17,12 @@ import (
 var errStalled = errors.New("the worker has stopped reading")
 
 // bufferPool holds the write buffers, so that an idle worker does not need one.
-var buffers = sync.Pool{New: func() any { return new(make([]byte, 0, writeBytes)) }}
+var bufferPool = sync.Pool{New: func() any { return new(make([]byte, 0, writeBytes)) }}
 
 // encoder writes the server's messages. It is safe for concurrent use.
 type encoder struct {
-	conn  net.Conn
-	stall time.Duration // timeout of one write
+	conn         net.Conn
+	writeTimeout time.Duration // timeout of one write
 
 	mu  sync.Mutex // held while a message or batch is written; guards the fields below
 	buf []byte
@@ -66,31 +66,31 @@ func (e *encoder) heartbeat() error {
 // sendBatch sets unacknowledged, and then writes the messages of b that the protocol version
 // supports.
 func (e *encoder) sendBatch(b *subscription.Batch, version int, unacknowledged *atomic.Bool) error {
-	buf := buffers.Get().(*[]byte)
-	defer buffers.Put(buf)
+	buf := bufferPool.Get().(*[]byte)
+	defer bufferPool.Put(buf)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	unacknowledged.Store(true)
 	e.buf = *buf
 	for i := range b.Items {
 		e.add(`{"Type":"Data","Data":`, b.Items[i].Data)
-		if why := b.Items[i].Exception; why != "" {
-			e.add(`,"Exception":`, jsondoc.AppendString(nil, why))
+		if exception := b.Items[i].Exception; exception != "" {
+			e.add(`,"Exception":`, jsondoc.AppendString(nil, exception))
 		}
 		e.add("}\n", nil)
 	}
-	if version >= versionIncludes && hasMembers(b.Includes) {
+	if version >= versionIncludes && hasProperties(b.Includes) {
 		e.add(`{"Type":"Includes","Includes":`, b.Includes)
 		e.add("}\n", nil)
 	}
-	if version >= versionCounters && hasMembers(b.CounterIncludes) {
+	if version >= versionCounters && hasProperties(b.CounterIncludes) {
 		e.add(`{"Type":"CounterIncludes","CounterIncludes":`, b.CounterIncludes)
 		if len(b.IncludedCounterNames) > 0 {
 			e.add(`,"IncludedCounterNames":`, b.IncludedCounterNames)
 		}
 		e.add("}\n", nil)
 	}
-	if version >= versionTimeSeries && hasMembers(b.TimeSeriesIncludes) {
+	if version >= versionTimeSeries && hasProperties(b.TimeSeriesIncludes) {
 		e.add(`{"Type":"TimeSeriesIncludes","TimeSeriesIncludes":`, b.TimeSeriesIncludes)
 		e.add("}\n", nil)
 	}
@@ -102,7 +102,7 @@ func (e *encoder) sendBatch(b *subscription.Batch, version int, unacknowledged *
 
 // hasProperties reports whether a JSON object is not empty. Empty includes are not sent, because
 // applications would count them.
-func hasMembers(object []byte) bool { return len(object) > len("{}") }
+func hasProperties(object []byte) bool { return len(object) > len("{}") }
 
 // add appends text and value to the buffer, and flushes the buffer whenever it is full.
 func (e *encoder) add(text string, value []byte) {
@@ -127,11 +127,11 @@ func (e *encoder) write(b []byte) {
 	if e.err != nil {
 		return
 	}
-	_ = e.conn.SetWriteDeadline(time.Now().Add(e.stall)) // the write reports a broken connection
+	_ = e.conn.SetWriteDeadline(time.Now().Add(e.writeTimeout)) // the write reports a broken connection
 	switch _, err := e.conn.Write(b); {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		e.err = fmt.Errorf("%w for %v (Http.StalledClientTimeoutInSec)", errStalled, e.stall)
+		e.err = fmt.Errorf("%w for %v (Http.StalledClientTimeoutInSec)", errStalled, e.writeTimeout)
 	case err != nil:
-		e.err = fmt.Errorf("%w: %w", errGone, err)
+		e.err = fmt.Errorf("%w: %w", errDisconnected, err)
 	}
 }

@@ -29,7 +29,7 @@ type headerReply struct {
 }
 
 // errHandshakeFailed ends a connection whose client needs no further message.
-var errToldAlready = errors.New("the handshake has failed")
+var errHandshakeFailed = errors.New("the handshake has failed")
 
 // negotiate authorizes the client for its database, agrees on a protocol version, and returns the
 // client's last header. Until done is called, the session ends if the client loses its permission.
@@ -45,7 +45,7 @@ func (s *session) negotiate(ctx context.Context) (h header, done func(), err err
 		if h.Operation == "Drop" {
 			break
 		}
-		if done, err = s.server.node.permit(ctx, s.conn, h.DatabaseName, s.revoke); err != nil {
+		if done, err = s.server.node.authorize(ctx, s.conn, h.DatabaseName, s.revoke); err != nil {
 			return h, nil, s.refuse("AuthorizationFailed", err.Error())
 		}
 		reply := replyTo(h)
@@ -59,17 +59,17 @@ func (s *session) negotiate(ctx context.Context) (h header, done func(), err err
 			break
 		}
 	}
-	return h, nil, errToldAlready
+	return h, nil, errHandshakeFailed
 }
 
-func (s *session) refuse(status, why string) error {
-	return errors.Join(errToldAlready, s.out.send(headerReply{Status: status, Message: &why, Version: versionNone}))
+func (s *session) refuse(status, reason string) error {
+	return errors.Join(errHandshakeFailed, s.out.send(headerReply{Status: status, Message: &reason, Version: versionNone}))
 }
 
 // replyTo accepts the version in h, or offers the newest supported version below it.
 func replyTo(h header) headerReply {
-	mismatch := func(offer int, why string) headerReply {
-		return headerReply{Status: "TcpVersionMismatch", Message: &why, Version: offer}
+	mismatch := func(offer int, reason string) headerReply {
+		return headerReply{Status: "TcpVersionMismatch", Message: &reason, Version: offer}
 	}
 	i := slices.IndexFunc(versions, func(v int) bool { return v <= h.OperationVersion })
 	switch {

@@ -13,7 +13,7 @@ const (
 	handshakesMax = 1000
 	// heartbeatInterval is the time between heartbeats. They keep proxies from closing the
 	// connection, and provide the packets by which a dead host is detected.
-	heartbeatEvery = time.Second
+	heartbeatInterval = time.Second
 	// writeBytes is the largest single write of a batch. Each write gets the full
 	// Http.StalledClientTimeoutInSec, and no worker needs a second copy of a large batch.
 	writeBytes = 256 << 10

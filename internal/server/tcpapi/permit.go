@@ -18,16 +18,16 @@ import (
 //
 // An unsecured node requires no credentials. A secured node always requires a client certificate,
 // even if it also has an http address without authentication.
-func (n serving) permit(ctx context.Context, conn net.Conn, database string, revoke func()) (done func(), err error) {
+func (n serverNode) authorize(ctx context.Context, conn net.Conn, database string, revoke func()) (done func(), err error) {
 	sec := n.Security()
 	if sec == nil {
 		return func() {}, nil
 	}
-	var session tls.ConnectionState
-	if secured, ok := conn.(interface{ ConnectionState() tls.ConnectionState }); ok {
-		session = secured.ConnectionState()
+	var tlsState tls.ConnectionState
+	if tlsConn, ok := conn.(interface{ ConnectionState() tls.ConnectionState }); ok {
+		tlsState = tlsConn.ConnectionState()
 	}
-	chain := session.PeerCertificates
+	chain := tlsState.PeerCertificates
 	check := func() (access.Caller, error) {
 		if len(chain) == 0 {
 			return access.Caller{}, mistake.WorkerWithoutCertificate.Errorf("this server requires authentication")
@@ -40,7 +40,7 @@ func (n serving) permit(ctx context.Context, conn net.Conn, database string, rev
 	}
 	caller, err := check()
 	if err == nil {
-		return sec.Watch(closer(revoke), func() error { _, err := check(); return err }), nil
+		return sec.Watch(closerFunc(revoke), func() error { _, err := check(); return err }), nil
 	}
 	if mistake.Of(err) == mistake.Unregistered {
 		sec.DelayUnknown(ctx, conn.RemoteAddr().String(), chain[0])
@@ -58,14 +58,14 @@ func refusalEntry(caller access.Caller, conn net.Conn, database string, refusal 
 		e.From = host // the audit log groups refusals by host
 	}
 	if m, ok := errors.AsType[*mistake.Error](refusal); ok {
-		e.Reason = m.Mistake.Code + ": " + m.What
+		e.Reason = m.Descriptor.Code + ": " + m.What
 	}
 	return e
 }
 
-type closer func()
+type closerFunc func()
 
-func (c closer) Close() error {
+func (c closerFunc) Close() error {
 	c()
 	return nil
 }

@@ -19,9 +19,9 @@ import (
 // node is the part of the server that sessions use. The protocol tests provide a fake.
 type node interface {
 	NodeTag() string
-	permit(ctx context.Context, conn net.Conn, database string, revoke func()) (done func(), err error)
+	authorize(ctx context.Context, conn net.Conn, database string, revoke func()) (done func(), err error)
 	connect(ctx context.Context, database, name string, o subscription.WorkerOptions) (worker, error)
-	isOfRevisions(database, name string) bool
+	isRevisionsSubscription(database, name string) bool
 }
 
 // worker is the part of *subscription.Worker that sessions use.
@@ -35,13 +35,13 @@ type worker interface {
 }
 
 // serverNode implements node for a running server.
-type serving struct{ *server.Server }
+type serverNode struct{ *server.Server }
 
-func (n serving) connect(ctx context.Context, database, name string, o subscription.WorkerOptions) (worker, error) {
+func (n serverNode) connect(ctx context.Context, database, name string, o subscription.WorkerOptions) (worker, error) {
 	hub, err := n.Subscriptions().Hub(ctx, database)
 	if _, elsewhere := errors.AsType[*replica.ElsewhereError](err); elsewhere {
-		owner, missing := n.Subscriptions().Owner(ctx, database, name)
-		return nil, cmp.Or[error](missing, &subscription.ElsewhereError{Name: name, Tag: owner, Why: err.Error()})
+		owner, ownerErr := n.Subscriptions().Owner(ctx, database, name)
+		return nil, cmp.Or[error](ownerErr, &subscription.ElsewhereError{Name: name, Tag: owner, Why: err.Error()})
 	}
 	if err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func (n serving) connect(ctx context.Context, database, name string, o subscript
 	return w, nil
 }
 
-func (n serving) isOfRevisions(database, name string) bool {
+func (n serverNode) isRevisionsSubscription(database, name string) bool {
 	d, ok := n.Cluster().State().Database(database)
 	if !ok {
 		return false
@@ -65,24 +65,24 @@ func (n serving) isOfRevisions(database, name string) bool {
 
 // Server serves the TCP workers of one node. It is safe for concurrent use.
 type Server struct {
-	node  node
-	stall time.Duration
-	log   *slog.Logger
-	work  sync.WaitGroup
+	node         node
+	writeTimeout time.Duration
+	log          *slog.Logger
+	work         sync.WaitGroup
 
-	mu       sync.Mutex // guards the fields below
-	sessions map[*session]struct{}
-	shaking  []*session // sessions that have not received the worker's options yet, oldest first
-	stopped  bool
+	mu          sync.Mutex // guards the fields below
+	sessions    map[*session]struct{}
+	handshaking []*session // sessions that have not received the worker's options yet, oldest first
+	stopped     bool
 }
 
 // New returns a server without connections. The caller must call Close before it closes s.
 func New(s *server.Server, log *slog.Logger) *Server {
-	return newServer(serving{s}, s.Config().StalledClientAfter, log)
+	return newServer(serverNode{s}, s.Config().StalledClientTimeout, log)
 }
 
-func newServer(n node, stall time.Duration, log *slog.Logger) *Server {
-	return &Server{node: n, stall: stall, log: log, sessions: map[*session]struct{}{}}
+func newServer(n node, writeTimeout time.Duration, log *slog.Logger) *Server {
+	return &Server{node: n, writeTimeout: writeTimeout, log: log, sessions: map[*session]struct{}{}}
 }
 
 // Serve accepts connections from l until l fails or is closed. A TLS connection must have completed
@@ -107,25 +107,25 @@ func (s *Server) start(conn net.Conn) {
 		return
 	}
 	s.sessions[c] = struct{}{}
-	if s.shaking = append(s.shaking, c); len(s.shaking) > handshakesMax {
-		s.shaking[0].abort(errCrowded)
-		s.shaking = s.shaking[1:]
+	if s.handshaking = append(s.handshaking, c); len(s.handshaking) > handshakesMax {
+		s.handshaking[0].abort(errTooManyHandshakes)
+		s.handshaking = s.handshaking[1:]
 	}
 	s.work.Go(func() {
-		defer s.forget(c)
+		defer s.removeSession(c)
 		c.run(ctx)
 	})
 }
 
 // finishHandshake removes c from the sessions that are still in their handshake.
-func (s *Server) admit(c *session) {
+func (s *Server) finishHandshake(c *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.shaking = slices.DeleteFunc(s.shaking, func(other *session) bool { return other == c })
+	s.handshaking = slices.DeleteFunc(s.handshaking, func(other *session) bool { return other == c })
 }
 
-func (s *Server) forget(c *session) {
-	s.admit(c)
+func (s *Server) removeSession(c *session) {
+	s.finishHandshake(c)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.sessions, c)
@@ -141,7 +141,7 @@ func (s *Server) Close() { s.stop(func(c *session) { c.abort(errStopping) }) }
 func (s *Server) stop(end func(*session)) {
 	s.mu.Lock()
 	s.stopped = true
-	for _, c := range s.shaking {
+	for _, c := range s.handshaking {
 		c.abort(errStopping)
 	}
 	for c := range s.sessions {

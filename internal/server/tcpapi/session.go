@@ -19,12 +19,12 @@ import (
 
 // The reasons why a session ends, other than errors of its subscription.
 var (
-	errGone     = errors.New("the worker has disconnected")
-	errSilent   = errors.New("the host of the worker does not respond")
-	errSlow     = errors.New("the handshake has taken too long")
-	errCrowded  = errors.New("too many handshakes are in progress")
-	errStopping = errors.New("the server is shutting down")
-	errRevoked  = errors.New("the client certificate has lost its access to the database")
+	errDisconnected      = errors.New("the worker has disconnected")
+	errPeerDead          = errors.New("the host of the worker does not respond")
+	errHandshakeTimeout  = errors.New("the handshake has taken too long")
+	errTooManyHandshakes = errors.New("too many handshakes are in progress")
+	errStopping          = errors.New("the server is shutting down")
+	errRevoked           = errors.New("the client certificate has lost its access to the database")
 )
 
 // session serves one worker connection.
@@ -53,12 +53,12 @@ func newSession(s *Server, conn net.Conn, end context.CancelCauseFunc) *session 
 		}
 		socket = outer.NetConn()
 	}
-	return &session{server: s, conn: conn, socket: socket, in: newDecoder(conn), out: &encoder{conn: conn, stall: s.stall}, end: end, acks: make(chan struct{}, 1)}
+	return &session{server: s, conn: conn, socket: socket, in: newDecoder(conn), out: &encoder{conn: conn, writeTimeout: s.writeTimeout}, end: end, acks: make(chan struct{}, 1)}
 }
 
 // abort ends the session and closes its socket. It does not block.
-func (s *session) abort(why error) {
-	s.end(why)
+func (s *session) abort(cause error) {
+	s.end(cause)
 	_ = s.socket.Close() // the socket may already be closed
 }
 
@@ -66,59 +66,59 @@ func (s *session) revoke() { s.end(errRevoked) }
 
 // run serves the connection from start to finish. Calling s.end cancels ctx.
 func (s *session) run(ctx context.Context) {
-	open, closed := context.WithCancel(context.WithoutCancel(ctx))
-	s.work.Go(func() { s.watch(ctx, open, closed) })
-	err := s.serve(ctx, open)
-	if ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, errGone)) {
+	connCtx, closeConn := context.WithCancel(context.WithoutCancel(ctx))
+	s.work.Go(func() { s.watch(ctx, connCtx, closeConn) })
+	err := s.serve(ctx, connCtx)
+	if ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, errDisconnected)) {
 		err = context.Cause(ctx)
 	}
 	s.end(err)
 	level := slog.LevelDebug
-	if errors.Is(err, errSilent) || errors.Is(err, errStalled) {
+	if errors.Is(err, errPeerDead) || errors.Is(err, errStalled) {
 		level = slog.LevelWarn
-	} else if isDefect(err) {
+	} else if isInternalError(err) {
 		level = slog.LevelError
 	}
-	s.server.log.Log(open, level, "worker connection ended", "db", s.database, "subscription", s.name, "from", s.conn.RemoteAddr().String(), "err", err)
-	s.sayWhy(err)
-	closed()
+	s.server.log.Log(connCtx, level, "worker connection ended", "db", s.database, "subscription", s.name, "from", s.conn.RemoteAddr().String(), "err", err)
+	s.sendFinalMessage(err)
+	closeConn()
 	s.work.Wait()
 }
 
 // watch closes the socket when connCtx is canceled, or closeTimeout after ctx is canceled at the
 // latest. It also closes the socket if the worker's host is dead.
-func (s *session) watch(ctx, open context.Context, closed func()) {
-	defer s.abort(errGone)
-	defer closed()
-	tick := time.NewTicker(heartbeatEvery)
+func (s *session) watch(ctx, connCtx context.Context, closeConn func()) {
+	defer s.abort(errDisconnected)
+	defer closeConn()
+	tick := time.NewTicker(heartbeatInterval)
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		select {
 		case <-tick.C:
-			if silence.Is(s.socket) {
-				s.abort(errSilent)
+			if silence.Detect(s.socket) {
+				s.abort(errPeerDead)
 			}
 		case <-ctx.Done():
 		}
 	}
 	select {
 	case <-time.After(closeTimeout):
-	case <-open.Done():
+	case <-connCtx.Done():
 	}
 }
 
 // serve runs the protocol, and returns the reason why the connection must end. The context connCtx
 // briefly outlives ctx, so that an acknowledgment is saved even if the worker disconnects right
 // after sending it.
-func (s *session) serve(ctx, open context.Context) (err error) {
+func (s *session) serve(ctx, connCtx context.Context) (err error) {
 	defer func() {
 		if v := recover(); v != nil { // as in net/http, a bug ends one connection rather than the whole node
 			s.server.log.Error("panic while serving a worker", "panic", v, "stack", string(debug.Stack()))
 			err = fmt.Errorf("internal server error: %v", v)
 		}
 	}()
-	patience := time.AfterFunc(handshakeTimeout, func() { s.abort(errSlow) })
-	defer patience.Stop()
+	handshakeTimer := time.AfterFunc(handshakeTimeout, func() { s.abort(errHandshakeTimeout) })
+	defer handshakeTimer.Stop()
 	h, done, err := s.negotiate(ctx)
 	if err != nil {
 		return err
@@ -128,16 +128,16 @@ func (s *session) serve(ctx, open context.Context) (err error) {
 	if err := s.read(&o); err != nil {
 		return err
 	}
-	patience.Stop()
-	s.server.admit(s)
+	handshakeTimer.Stop()
+	s.server.finishHandshake(s)
 	s.database, s.name, s.drained = h.DatabaseName, o.SubscriptionName, make(chan struct{})
-	s.work.Go(s.listen)
-	s.work.Go(func() { s.beat(ctx) })
+	s.work.Go(s.readLoop)
+	s.work.Go(func() { s.heartbeatLoop(ctx) })
 	w, err := s.connect(ctx, o)
 	if err != nil {
 		return err
 	}
-	err = s.deliver(ctx, open, w, h.OperationVersion)
+	err = s.deliver(ctx, connCtx, w, h.OperationVersion)
 	s.awaitHandler(ctx)
 	return err
 }
@@ -147,7 +147,7 @@ func (s *session) connect(ctx context.Context, o workerOptions) (worker, error) 
 		ID: o.WorkerID, Strategy: subscription.Strategy(o.Strategy), MaxDocs: o.MaxDocsPerBatch, CloseWhenNoDocsLeft: o.CloseWhenNoDocsLeft,
 		Protocol: "TCP", Address: s.conn.RemoteAddr().String(),
 	}
-	began := time.Now()
+	start := time.Now()
 	w, err := s.server.node.connect(ctx, s.database, s.name, options)
 	if _, inUse := errors.AsType[*subscription.InUseError](err); inUse {
 		select {
@@ -157,13 +157,13 @@ func (s *session) connect(ctx context.Context, o workerOptions) (worker, error) 
 		}
 	}
 	if err != nil {
-		return nil, &waitedError{error: err, waited: time.Since(began)}
+		return nil, &waitedError{error: err, waited: time.Since(start)}
 	}
 	return w, nil
 }
 
 // deliver sends batches until the worker disconnects or its subscription ends, and then closes w.
-func (s *session) deliver(ctx, open context.Context, w worker, version int) error {
+func (s *session) deliver(ctx, connCtx context.Context, w worker, version int) error {
 	defer w.Close()
 	if err := s.out.send(message{Type: "ConnectionStatus", Status: "Accepted"}); err != nil {
 		return err
@@ -177,12 +177,12 @@ func (s *session) deliver(ctx, open context.Context, w worker, version int) erro
 			err = s.awaitAck(ctx, w)
 		}
 		if err != nil {
-			if why := context.Cause(ctx); errors.Is(why, errStopping) || errors.Is(why, errRevoked) {
+			if cause := context.Cause(ctx); errors.Is(cause, errStopping) || errors.Is(cause, errRevoked) {
 				w.Release(b.ID) // otherwise Close would count the batch as a failed delivery
 			}
 			return err
 		}
-		if err := w.Ack(open, b.ID, nil); err != nil {
+		if err := w.Ack(connCtx, b.ID, nil); err != nil {
 			// a replaced worker must learn that it was replaced, not just that its batch expired
 			return cmp.Or(w.Err(), err)
 		}
@@ -237,11 +237,11 @@ func (s *session) read(v any) error {
 	if _, invalid := errors.AsType[*protocolError](err); err == nil || invalid {
 		return err
 	}
-	return fmt.Errorf("%w: %w", errGone, err)
+	return fmt.Errorf("%w: %w", errDisconnected, err)
 }
 
 // readLoop handles the messages that the worker sends after its options.
-func (s *session) listen() {
+func (s *session) readLoop() {
 	defer close(s.drained)
 	var err error
 	for err == nil {
@@ -249,7 +249,7 @@ func (s *session) listen() {
 		switch err = s.read(&m); {
 		case err != nil, m.Type == "None":
 		case m.Type == "DisposedNotification":
-			err = errGone
+			err = errDisconnected
 		case m.Type != "Acknowledge":
 			err = &protocolError{fmt.Sprintf("Type is %.40q: expected Acknowledge", m.Type)}
 		case s.unacknowledged.CompareAndSwap(true, false):
@@ -264,8 +264,8 @@ func (s *session) listen() {
 
 func (s *session) drain() { _, _ = io.Copy(io.Discard, s.in.in) } // returns when the connection is closed
 
-func (s *session) beat(ctx context.Context) {
-	tick := time.NewTicker(heartbeatEvery)
+func (s *session) heartbeatLoop(ctx context.Context) {
+	tick := time.NewTicker(heartbeatInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -281,9 +281,9 @@ func (s *session) beat(ctx context.Context) {
 
 // sendFinalMessage sends the reason for closing, and waits for the client to close the connection.
 // Closing with unread data would reset the connection, and the message might be lost.
-func (s *session) sayWhy(why error) {
-	m, ok := lastMessage(why, s.server.node.NodeTag())
-	if again, _ := m.Data["CanReconnect"].(bool); again && s.server.node.isOfRevisions(s.database, s.name) {
+func (s *session) sendFinalMessage(cause error) {
+	m, ok := finalMessage(cause, s.server.node.NodeTag())
+	if canReconnect, _ := m.Data["CanReconnect"].(bool); canReconnect && s.server.node.isRevisionsSubscription(s.database, s.name) {
 		// a Node.js worker for revisions treats every Data as a pair of revisions, so it would miss
 		// CanReconnect and stop permanently
 		m.Status = "ConcurrencyReconnect"

@@ -19,38 +19,38 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-const testStall = time.Minute
+const testWriteTimeout = time.Minute
 
 // fakeNode is a node with a single worker, whose batches and end are controlled by the test.
-type stage struct {
+type fakeNode struct {
 	t      *testing.T
 	server *Server
 
 	batches          chan *subscription.Batch
 	acked            chan string
 	ended            chan struct{}
-	why              error // set before ended is closed
+	cause            error // set before ended is closed
 	closed, released atomic.Bool
 
-	mu       sync.Mutex
-	refusals []error // errors to return from the next calls to connect
-	options  subscription.WorkerOptions
-	revoke   func()
+	mu          sync.Mutex
+	connectErrs []error // errors to return from the next calls to connect
+	options     subscription.WorkerOptions
+	revoke      func()
 }
 
-func newStage(t *testing.T, refusals ...error) *stage {
+func newFakeNode(t *testing.T, connectErrs ...error) *fakeNode {
 	t.Helper()
-	s := &stage{t: t, batches: make(chan *subscription.Batch, 1), acked: make(chan string, 10), ended: make(chan struct{}), refusals: refusals}
-	s.server = newServer(s, testStall, slog.New(slog.DiscardHandler))
+	s := &fakeNode{t: t, batches: make(chan *subscription.Batch, 1), acked: make(chan string, 10), ended: make(chan struct{}), connectErrs: connectErrs}
+	s.server = newServer(s, testWriteTimeout, slog.New(slog.DiscardHandler))
 	t.Cleanup(s.server.Close)
 	return s
 }
 
-func (s *stage) NodeTag() string { return "A" }
+func (s *fakeNode) NodeTag() string { return "A" }
 
-func (s *stage) isOfRevisions(_, _ string) bool { return false }
+func (s *fakeNode) isRevisionsSubscription(_, _ string) bool { return false }
 
-func (s *stage) permit(_ context.Context, _ net.Conn, database string, revoke func()) (func(), error) {
+func (s *fakeNode) authorize(_ context.Context, _ net.Conn, database string, revoke func()) (func(), error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.revoke = revoke; database == "Secret" {
@@ -59,27 +59,27 @@ func (s *stage) permit(_ context.Context, _ net.Conn, database string, revoke fu
 	return func() {}, nil
 }
 
-func (s *stage) connect(_ context.Context, _, _ string, o subscription.WorkerOptions) (_ worker, err error) {
+func (s *fakeNode) connect(_ context.Context, _, _ string, o subscription.WorkerOptions) (_ worker, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.options = o; len(s.refusals) > 0 {
-		err, s.refusals = s.refusals[0], s.refusals[1:]
+	if s.options = o; len(s.connectErrs) > 0 {
+		err, s.connectErrs = s.connectErrs[0], s.connectErrs[1:]
 	}
 	return s, err
 }
 
-func (s *stage) Next(ctx context.Context) (*subscription.Batch, error) {
+func (s *fakeNode) Next(ctx context.Context) (*subscription.Batch, error) {
 	select {
 	case b := <-s.batches:
 		return b, nil
 	case <-s.ended:
-		return nil, s.why
+		return nil, s.cause
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-func (s *stage) Ack(ctx context.Context, id string, _ []subscription.Failure) error {
+func (s *fakeNode) Ack(ctx context.Context, id string, _ []subscription.Failure) error {
 	err := ctx.Err()
 	if err == nil {
 		s.acked <- id
@@ -87,17 +87,17 @@ func (s *stage) Ack(ctx context.Context, id string, _ []subscription.Failure) er
 	return err
 }
 
-func (s *stage) Done() <-chan struct{} { return s.ended }
-func (s *stage) Err() error            { return s.why }
-func (s *stage) Release(string)        { s.released.Store(true) }
-func (s *stage) Close()                { s.closed.Store(true) }
+func (s *fakeNode) Done() <-chan struct{} { return s.ended }
+func (s *fakeNode) Err() error            { return s.cause }
+func (s *fakeNode) Release(string)        { s.released.Store(true) }
+func (s *fakeNode) Close()                { s.closed.Store(true) }
 
-func (s *stage) end(why error) {
-	s.why = why
+func (s *fakeNode) end(cause error) {
+	s.cause = cause
 	close(s.ended)
 }
 
-func (s *stage) wantClosed(want bool) {
+func (s *fakeNode) wantClosed(want bool) {
 	s.t.Helper()
 	if synctest.Wait(); s.closed.Load() != want {
 		s.t.Fatalf("the worker is closed: %t, want %t", !want, want)
@@ -110,7 +110,7 @@ type client struct {
 	in *json.Decoder
 }
 
-func (s *stage) dial() *client {
+func (s *fakeNode) dial() *client {
 	ours, theirs := net.Pipe()
 	s.server.start(theirs)
 	return &client{Conn: ours, t: s.t, in: json.NewDecoder(ours)}
@@ -121,17 +121,17 @@ func headerOf(version int) string {
 }
 
 // open connects a client, and sends the header and the options.
-func (s *stage) open(version int) *client {
+func (s *fakeNode) open(version int) *client {
 	s.t.Helper()
 	c := s.dial()
-	c.say(headerOf(version))
+	c.send(headerOf(version))
 	c.want(fmt.Sprintf(`{"Status":"Ok","Message":null,"Version":%d,"LicensedFeatures":{"DataCompression":false}}`, version))
-	c.say(`{"SubscriptionName":"feed","TimeToWaitBeforeConnectionRetry":"00:00:05.0000000","Strategy":"TakeOver","MaxDocsPerBatch":7,"CloseWhenNoDocsLeft":true,"WorkerId":"w1"}` + "\n")
+	c.send(`{"SubscriptionName":"feed","TimeToWaitBeforeConnectionRetry":"00:00:05.0000000","Strategy":"TakeOver","MaxDocsPerBatch":7,"CloseWhenNoDocsLeft":true,"WorkerId":"w1"}` + "\n")
 	return c
 }
 
 // openWithBatch returns a client that has read a batch and not yet acknowledged it.
-func (s *stage) busy() *client {
+func (s *fakeNode) openWithBatch() *client {
 	s.t.Helper()
 	c := s.open(versionBase)
 	s.batches <- &subscription.Batch{ID: "1", Items: []subscription.Item{{Data: []byte(`{}`)}}}
@@ -139,7 +139,7 @@ func (s *stage) busy() *client {
 	return c
 }
 
-func (c *client) say(text string) {
+func (c *client) send(text string) {
 	c.t.Helper()
 	if _, err := io.WriteString(c, text); err != nil {
 		c.t.Fatal(err)
@@ -148,7 +148,7 @@ func (c *client) say(text string) {
 
 func (c *client) ack() {
 	c.t.Helper()
-	c.say(`{"ChangeVector":"A:9-kR0","Type":"Acknowledge"}`)
+	c.send(`{"ChangeVector":"A:9-kR0","Type":"Acknowledge"}`)
 }
 
 // want reads one message for each of parts, checks that the message contains that part, and returns
@@ -174,12 +174,12 @@ func (c *client) wantEnd() {
 }
 
 // runCase runs a subtest with a new fakeNode in virtual time.
-func each(t *testing.T, name string, run func(*stage)) {
+func runCase(t *testing.T, name string, run func(*fakeNode)) {
 	t.Helper()
-	t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { run(newStage(t)) }) })
+	t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { run(newFakeNode(t)) }) })
 }
 
-func TestSession_SendsWhatAVersionKnows(t *testing.T) {
+func TestSession_SendsOnlyMessagesOfNegotiatedVersion(t *testing.T) {
 	extras := []string{
 		`{"Type":"Includes","Includes":{"a/1":null}}`,
 		`{"Type":"CounterIncludes","CounterIncludes":{"u/1":[null]},"IncludedCounterNames":{"u/1":["likes"]}}`,
@@ -187,7 +187,7 @@ func TestSession_SendsWhatAVersionKnows(t *testing.T) {
 	}
 	large := `{"Text":"` + strings.Repeat("0123456789", writeBytes/4) + `"}`
 	for version, known := range map[int]int{40: 0, 41_400: 1, 50_000: 2, 51_000: 3, 53_000: 3} {
-		each(t, fmt.Sprint(version), func(s *stage) {
+		runCase(t, fmt.Sprint(version), func(s *fakeNode) {
 			c := s.open(version)
 			c.want(`{"Type":"ConnectionStatus","Status":"Accepted"}`)
 			if want := (subscription.WorkerOptions{ID: "w1", Strategy: "TakeOver", MaxDocs: 7, CloseWhenNoDocsLeft: true, Protocol: "TCP", Address: "pipe"}); s.options != want {
@@ -212,7 +212,7 @@ func TestSession_SendsWhatAVersionKnows(t *testing.T) {
 
 func TestSession_Negotiates(t *testing.T) {
 	f := func(name, sent, want string) {
-		each(t, name, func(s *stage) {
+		runCase(t, name, func(s *fakeNode) {
 			c := s.dial()
 			go func() { _, _ = io.WriteString(c, sent) }()
 			if want != "" {
@@ -230,19 +230,19 @@ func TestSession_Negotiates(t *testing.T) {
 	f("too long", `{"Info":"`+strings.Repeat("x", messageBytesMax)+`"}`, "longer than 65536 bytes")
 	f("cut off", `{"Operation":`, "")
 
-	each(t, "newer", func(s *stage) {
+	runCase(t, "newer", func(s *fakeNode) {
 		c := s.dial()
-		c.say(headerOf(62_000))
+		c.send(headerOf(62_000))
 		c.want(`use 53000","Version":53000`)
-		c.say(headerOf(52_000))
+		c.send(headerOf(52_000))
 		c.want(`{"Status":"TcpVersionMismatch","Message":"version 52000 is not supported: use 51000","Version":51000`)
-		c.say(headerOf(51_000))
+		c.send(headerOf(51_000))
 		c.want(`"Ok"`)
 	})
 }
 
-func TestSession_TellsWhyItEnds(t *testing.T) {
-	f := func(why error, parts ...string) {
+func TestSession_SendsReasonForClosing(t *testing.T) {
+	f := func(cause error, parts ...string) {
 		check := func(c *client) {
 			got := c.want("")
 			for _, part := range parts {
@@ -252,14 +252,14 @@ func TestSession_TellsWhyItEnds(t *testing.T) {
 			}
 			c.wantEnd()
 		}
-		each(t, fmt.Sprintf("%T at first", why), func(s *stage) {
-			s.refusals = []error{why, why}
+		runCase(t, fmt.Sprintf("%T at first", cause), func(s *fakeNode) {
+			s.connectErrs = []error{cause, cause}
 			check(s.open(versionBase))
 		})
-		each(t, fmt.Sprintf("%T later", why), func(s *stage) {
+		runCase(t, fmt.Sprintf("%T later", cause), func(s *fakeNode) {
 			c := s.open(versionBase)
 			c.want("Accepted")
-			s.end(why)
+			s.end(cause)
 			check(c)
 			s.wantClosed(true)
 		})
@@ -277,10 +277,10 @@ func TestSession_TellsWhyItEnds(t *testing.T) {
 }
 
 func TestSession_Ends(t *testing.T) {
-	each(t, "an acknowledgement right before the end counts", func(s *stage) {
+	runCase(t, "an acknowledgement right before the end counts", func(s *fakeNode) {
 		for range 20 { // repeat, because select chooses at random
-			s = newStage(s.t)
-			c := s.busy()
+			s = newFakeNode(s.t)
+			c := s.openWithBatch()
 			c.ack()
 			c.Close()
 			if s.wantClosed(true); len(s.acked) != 1 {
@@ -288,50 +288,50 @@ func TestSession_Ends(t *testing.T) {
 			}
 		}
 	})
-	each(t, "the worker closes immediately, but the final message waits for the handler", func(s *stage) {
-		c := s.busy()
+	runCase(t, "the worker closes immediately, but the final message waits for the handler", func(s *fakeNode) {
+		c := s.openWithBatch()
 		s.end(&subscription.ClosedError{CanReconnect: true})
 		s.wantClosed(true)
-		began := time.Now()
+		start := time.Now()
 		time.AfterFunc(time.Minute, c.ack)
-		if c.want("Closed"); time.Since(began) != time.Minute || len(s.acked) > 0 {
-			s.t.Errorf("got the final message after %v, with %d acknowledgements", time.Since(began), len(s.acked))
+		if c.want("Closed"); time.Since(start) != time.Minute || len(s.acked) > 0 {
+			s.t.Errorf("got the final message after %v, with %d acknowledgements", time.Since(start), len(s.acked))
 		}
 	})
-	each(t, "a worker that stops reading", func(s *stage) {
+	runCase(t, "a worker that stops reading", func(s *fakeNode) {
 		s.open(versionBase).want("Accepted")
 		s.batches <- &subscription.Batch{Items: []subscription.Item{{Data: []byte(`{}`)}}}
-		<-time.After(testStall - time.Second)
+		<-time.After(testWriteTimeout - time.Second)
 		s.wantClosed(false)
 		<-time.After(time.Second)
 		s.wantClosed(true)
 	})
-	each(t, "a lost permission", func(s *stage) {
-		c := s.busy()
+	runCase(t, "a lost permission", func(s *fakeNode) {
+		c := s.openWithBatch()
 		s.revoke()
 		c.want("lost its access")
 		s.wantClosed(true)
 	})
-	each(t, "an unknown message", func(s *stage) {
-		c := s.busy()
-		c.say(`{"Type":"None"} {"Type":"Hello"}`)
+	runCase(t, "an unknown message", func(s *fakeNode) {
+		c := s.openWithBatch()
+		c.send(`{"Type":"None"} {"Type":"Hello"}`)
 		c.want("expected Acknowledge")
 		c.wantEnd()
 	})
-	each(t, "a shutdown accepts a last acknowledgment", func(s *stage) {
-		c := s.busy()
+	runCase(t, "a shutdown accepts a last acknowledgment", func(s *fakeNode) {
+		c := s.openWithBatch()
 		go s.server.Shutdown()
 		<-time.After(stopGrace / 2)
 		c.ack()
 		c.want("Confirm", `"Redirect"`)
 		s.dial().wantEnd()
 	})
-	each(t, "a shutdown does not wait for a worker that hangs", func(s *stage) {
-		s.busy()
+	runCase(t, "a shutdown does not wait for a worker that hangs", func(s *fakeNode) {
+		s.openWithBatch()
 		s.dial()
-		began := time.Now()
-		if s.server.Shutdown(); time.Since(began) > closeTimeout {
-			s.t.Errorf("took %v", time.Since(began))
+		start := time.Now()
+		if s.server.Shutdown(); time.Since(start) > closeTimeout {
+			s.t.Errorf("took %v", time.Since(start))
 		}
 		if s.wantClosed(true); !s.released.Load() {
 			s.t.Error("the batch counts as failed")
@@ -339,20 +339,20 @@ func TestSession_Ends(t *testing.T) {
 	})
 }
 
-func TestSession_WaitsAMomentForTheLastWorker(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { newStage(t, &subscription.InUseError{}).open(versionBase).want("Accepted") })
+func TestSession_WaitsBrieflyForPreviousWorker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { newFakeNode(t, &subscription.InUseError{}).open(versionBase).want("Accepted") })
 }
 
 func TestSession_StaysOpenWhileIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newStage(t)
+		s := newFakeNode(t)
 		c := s.open(versionBase)
 		c.want("Accepted")
-		began, beats := time.Now(), make([]byte, 2*30)
-		if _, err := io.ReadFull(c, beats); err != nil || string(beats) != strings.Repeat("\r\n", 30) || time.Since(began) != 30*time.Second {
-			t.Fatalf("got %q, %v after %v", beats, err, time.Since(began))
+		start, beats := time.Now(), make([]byte, 2*30)
+		if _, err := io.ReadFull(c, beats); err != nil || string(beats) != strings.Repeat("\r\n", 30) || time.Since(start) != 30*time.Second {
+			t.Fatalf("got %q, %v after %v", beats, err, time.Since(start))
 		}
-		c.say(`{"Type":"Acknowledge"}`)
+		c.send(`{"Type":"Acknowledge"}`)
 		if c.want("Confirm"); len(s.acked) > 0 {
 			t.Error("an acknowledgement without a batch has counted")
 		}
@@ -361,17 +361,17 @@ func TestSession_StaysOpenWhileIdle(t *testing.T) {
 
 func TestServer_BoundsHandshakes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newStage(t)
-		working, began := s.busy(), time.Now()
+		s := newFakeNode(t)
+		working, start := s.openWithBatch(), time.Now()
 		oldest, second := s.dial(), s.dial()
 		for range handshakesMax - 1 {
 			s.dial()
 		}
-		if oldest.wantEnd(); time.Since(began) != 0 {
-			t.Errorf("the oldest has stayed for %v", time.Since(began))
+		if oldest.wantEnd(); time.Since(start) != 0 {
+			t.Errorf("the oldest has stayed for %v", time.Since(start))
 		}
-		if second.wantEnd(); time.Since(began) != handshakeTimeout {
-			t.Errorf("the second has stayed for %v", time.Since(began))
+		if second.wantEnd(); time.Since(start) != handshakeTimeout {
+			t.Errorf("the second has stayed for %v", time.Since(start))
 		}
 		working.ack()
 		working.want("Confirm")

@@ -14,9 +14,9 @@ import (
 
 // connectBySocket returns a fake node, and a client whose worker it has accepted over a loopback
 // socket.
-func connectBySocket(t *testing.T) (*stage, *client) {
+func connectBySocket(t *testing.T) (*fakeNode, *client) {
 	t.Helper()
-	s := newStage(t)
+	s := newFakeNode(t)
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -29,12 +29,12 @@ func connectBySocket(t *testing.T) (*stage, *client) {
 	}
 	t.Cleanup(func() { conn.Close() })
 	c := &client{Conn: conn, t: t, in: json.NewDecoder(conn)}
-	c.say(headerOf(versionBase) + "{}")
+	c.send(headerOf(versionBase) + "{}")
 	c.want("Ok", "Accepted")
 	return s, c
 }
 
-func TestSession_TellsAVanishedHostFromABusyOne(t *testing.T) {
+func TestSession_DistinguishesDeadHostFromBusyOne(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for the kernel")
 	}
@@ -54,15 +54,15 @@ func TestSession_TellsAVanishedHostFromABusyOne(t *testing.T) {
 	}); failed != nil || err != nil {
 		t.Skip("no socket filters:", failed, err)
 	}
-	began := time.Now()
+	start := time.Now()
 	for tick := time.Tick(10 * time.Millisecond); !vanished.closed.Load(); <-tick {
-		if time.Since(began) > testStall/2 {
+		if time.Since(start) > testWriteTimeout/2 {
 			t.Fatal("the vanished host is not noticed")
 		}
 	}
-	t.Log("noticed after", time.Since(began))
+	t.Log("noticed after", time.Since(start))
 
-	<-time.After(2 * heartbeatEvery)
+	<-time.After(2 * heartbeatInterval)
 	reading.want(`"Data"`, "EndOfBatch")
 	reading.ack()
 	reading.want("Confirm")

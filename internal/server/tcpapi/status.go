@@ -11,7 +11,7 @@ import (
 )
 
 // exceptionPrefix is the common prefix of the exception names by which clients distinguish errors.
-const exceptions = "Raven.Client.Exceptions."
+const exceptionPrefix = "Raven.Client.Exceptions."
 
 // message is any message that the server sends after the handshake, except for the messages of a
 // batch.
@@ -33,25 +33,25 @@ func (e *waitedError) Unwrap() error { return e.error }
 
 // finalMessage returns the message that explains to the client why its connection ends. It returns
 // false if no message should be sent.
-func lastMessage(err error, tag string) (m message, ok bool) {
+func finalMessage(err error, tag string) (m message, ok bool) {
 	status := func(name string, data map[string]any) (message, bool) {
 		return message{Type: "ConnectionStatus", Status: name, Message: err.Error(), Exception: err.Error(), Data: data}, true
 	}
 	failure := func(exception string) (message, bool) {
-		return message{Type: "Error", Message: err.Error(), Exception: exceptions + exception + ": " + err.Error()}, true
+		return message{Type: "Error", Message: err.Error(), Exception: exceptionPrefix + exception + ": " + err.Error()}, true
 	}
 	if closed, ok := errors.AsType[*subscription.ClosedError](err); ok {
 		return status("Closed", map[string]any{"CanReconnect": closed.CanReconnect})
 	}
 	if elsewhere, ok := errors.AsType[*subscription.ElsewhereError](err); ok {
-		return status("Redirect", redirect(tag, elsewhere.Tag, err))
+		return status("Redirect", redirectData(tag, elsewhere.Tag, err))
 	}
 	switch {
-	case isOfConnection(err):
+	case isConnectionError(err):
 		return message{}, false
 	case errors.Is(err, errStopping), is[*replica.ServerClosedError](err):
 		// not the status Closed, after which some clients never reconnect
-		return status("Redirect", redirect(tag, "", err))
+		return status("Redirect", redirectData(tag, "", err))
 	case errors.Is(err, errRevoked):
 		// the next attempt is then rejected with the error type and reason that clients recognize
 		return status("Closed", map[string]any{"CanReconnect": true})
@@ -74,26 +74,26 @@ func lastMessage(err error, tag string) (m message, ok bool) {
 // redirectData returns the Data of a Redirect status. Its properties appear in both spellings,
 // because the Node.js client reads them in camel case, and only prints the reasons. The tag to is
 // empty if the target node is unknown.
-func redirect(from, to string, why error) map[string]any {
+func redirectData(from, to string, cause error) map[string]any {
 	var target any
 	if to != "" {
 		target = to
 	}
 	var waited time.Duration
-	if refusal, ok := errors.AsType[*waitedError](why); ok {
+	if refusal, ok := errors.AsType[*waitedError](cause); ok {
 		waited = refusal.waited
 	}
 	return map[string]any{
-		"CurrentTag": from, "RedirectedTag": target, "Reasons": map[string]string{from: why.Error()},
-		"currentTag": from, "redirectedTag": target, "reasons": why.Error(),
+		"CurrentTag": from, "RedirectedTag": target, "Reasons": map[string]string{from: cause.Error()},
+		"currentTag": from, "redirectedTag": target, "reasons": cause.Error(),
 		"RegisterConnectionDurationInTicks": waited.Nanoseconds() / 100,
 	}
 }
 
 // isConnectionError reports whether err means that the connection can no longer deliver a final
 // message, or needs none.
-func isOfConnection(err error) bool {
-	for _, other := range []error{errToldAlready, errGone, errSilent, errStalled, errSlow, errCrowded} {
+func isConnectionError(err error) bool {
+	for _, other := range []error{errHandshakeFailed, errDisconnected, errPeerDead, errStalled, errHandshakeTimeout, errTooManyHandshakes} {
 		if errors.Is(err, other) {
 			return true
 		}
@@ -103,10 +103,10 @@ func isOfConnection(err error) bool {
 
 // isInternalError reports whether err indicates a bug or corruption that an operator should
 // investigate.
-func isDefect(err error) bool {
-	m, told := lastMessage(err, "")
+func isInternalError(err error) bool {
+	m, ok := finalMessage(err, "")
 	kind := fault.Of(err)
-	return told && m.Type == "Error" && (kind == fault.Internal || kind == fault.Corrupt)
+	return ok && m.Type == "Error" && (kind == fault.Internal || kind == fault.Corrupt)
 }
 
 func is[E error](err error) bool {

@@ -8,11 +8,11 @@ const (
 	freeFailures = 5
 	delayFirst   = 100 * time.Millisecond
 	delayMax     = 5 * time.Second
-	forgetAfter  = time.Minute
+	failureTTL   = time.Minute
 
 	// successTTL is how long a successful login exempts a source from the failures that other
 	// sources have with the same name. It spans several token renewals.
-	trustFor = time.Hour
+	successTTL = time.Hour
 
 	// entriesMax limits the size of each table. A full table evicts the oldest of evictionSample
 	// randomly chosen entries.
@@ -21,6 +21,6 @@ const (
 
 	// These limit the number of delayed attempts, each of which holds a connection. The limit per
 	// source keeps one source from taking all slots, and from guessing in parallel.
-	waitingMax         = 256
-	waitingOfSourceMax = 16
+	waitingMax          = 256
+	waitingPerSourceMax = 16
 )

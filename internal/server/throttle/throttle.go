@@ -17,22 +17,22 @@ import (
 // header, which the caller could forge. A name is the identity that the caller claims, such as the
 // ID of a key, or empty if there is none.
 type Throttle struct {
-	mu             sync.Mutex // guards the fields below
-	sources, names table      // recent failures
-	trusted        table      // recent successes, by source and name
+	mu             sync.Mutex   // guards the fields below
+	sources, names counterTable // recent failures
+	trusted        counterTable // recent successes, by source and name
 	waiting        map[string]int
-	waitingAll     int
+	waitingTotal   int
 }
 
 // Wait delays an attempt according to the recent failures of its source and name. It returns a
 // *BusyError if too many attempts are already waiting, or ctx.Err() if ctx is canceled.
 func (t *Throttle) Wait(ctx context.Context, source, name string) error {
-	source = network(source)
-	delay, err := t.enter(source, name)
+	source = sourceKey(source)
+	delay, err := t.acquireSlot(source, name)
 	if delay == 0 || err != nil {
 		return err
 	}
-	defer t.leave(source)
+	defer t.releaseSlot(source)
 	return retry.Sleep(ctx, delay)
 }
 
@@ -40,9 +40,9 @@ func (t *Throttle) Wait(ctx context.Context, source, name string) error {
 func (t *Throttle) Failed(source, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.sources.add(network(source), forgetAfter)
+	t.sources.add(sourceKey(source), failureTTL)
 	if name != "" {
-		t.names.add(name, forgetAfter)
+		t.names.add(name, failureTTL)
 	}
 }
 
@@ -52,12 +52,12 @@ func (t *Throttle) Failed(source, name string) {
 func (t *Throttle) Succeeded(source, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.trusted.add(network(source)+" "+name, trustFor)
+	t.trusted.add(sourceKey(source)+" "+name, successTTL)
 }
 
 // acquireSlot returns the delay for an attempt. If the delay is not zero, the attempt holds a
 // waiting slot, which the caller must free with releaseSlot.
-func (t *Throttle) enter(source, name string) (time.Duration, error) {
+func (t *Throttle) acquireSlot(source, name string) (time.Duration, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	failures := t.sources.count(source)
@@ -67,21 +67,21 @@ func (t *Throttle) enter(source, name string) (time.Duration, error) {
 	if failures < freeFailures {
 		return 0, nil
 	}
-	if t.waitingAll >= waitingMax || t.waiting[source] >= waitingOfSourceMax {
+	if t.waitingTotal >= waitingMax || t.waiting[source] >= waitingPerSourceMax {
 		return 0, &BusyError{}
 	}
 	if t.waiting == nil {
 		t.waiting = map[string]int{}
 	}
 	t.waiting[source]++
-	t.waitingAll++
+	t.waitingTotal++
 	return min(delayFirst<<min(failures-freeFailures, 16), delayMax), nil
 }
 
-func (t *Throttle) leave(source string) {
+func (t *Throttle) releaseSlot(source string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.waitingAll--
+	t.waitingTotal--
 	if t.waiting[source]--; t.waiting[source] == 0 {
 		delete(t.waiting, source)
 	}
@@ -89,7 +89,7 @@ func (t *Throttle) leave(source string) {
 
 // sourceKey returns the key under which a source is counted: its IPv4 address, or its IPv6 /64
 // prefix, because a single host can choose any address in that range.
-func network(source string) string {
+func sourceKey(source string) string {
 	addr, err := netip.ParseAddr(source)
 	if err != nil {
 		withPort, err := netip.ParseAddrPort(source)
@@ -106,38 +106,38 @@ func network(source string) string {
 
 // counterTable holds expiring counters. They are keyed by the hash of a string, so that long names
 // take no extra memory.
-type table map[[sha256.Size]byte]entry
+type counterTable map[[sha256.Size]byte]entry
 
 type entry struct {
-	count int
-	until time.Time
+	count   int
+	expires time.Time
 }
 
-func (t *table) count(text string) int {
-	if e := (*t)[sha256.Sum256([]byte(text))]; time.Now().Before(e.until) {
+func (t *counterTable) count(text string) int {
+	if e := (*t)[sha256.Sum256([]byte(text))]; time.Now().Before(e.expires) {
 		return e.count
 	}
 	return 0
 }
 
-func (t *table) add(text string, keep time.Duration) {
+func (t *counterTable) add(text string, ttl time.Duration) {
 	if *t == nil {
-		*t = table{}
+		*t = counterTable{}
 	}
 	key := sha256.Sum256([]byte(text))
 	if _, known := (*t)[key]; !known && len(*t) >= entriesMax {
 		t.evict()
 	}
-	(*t)[key] = entry{count: t.count(text) + 1, until: time.Now().Add(keep)}
+	(*t)[key] = entry{count: t.count(text) + 1, expires: time.Now().Add(ttl)}
 }
 
 // evict removes the oldest entry of a sample. It relies on the random iteration order of maps for
 // the sample.
-func (t *table) evict() {
+func (t *counterTable) evict() {
 	var oldest [sha256.Size]byte
 	seen := 0
 	for key, e := range *t {
-		if seen == 0 || e.until.Before((*t)[oldest].until) {
+		if seen == 0 || e.expires.Before((*t)[oldest].expires) {
 			oldest = key
 		}
 		if seen++; seen == evictionSample {

@@ -18,9 +18,9 @@ func (t *Throttle) fail(n int, source, name string) {
 // wantDelay checks how long Wait takes, in the virtual time of synctest.
 func wantDelay(t *testing.T, th *Throttle, source, name string, want time.Duration) {
 	t.Helper()
-	begun := time.Now()
-	if err := th.Wait(t.Context(), source, name); err != nil || time.Since(begun) != want {
-		t.Errorf("%s as %q: waited %v (%v), want %v", source, name, time.Since(begun), err, want)
+	start := time.Now()
+	if err := th.Wait(t.Context(), source, name); err != nil || time.Since(start) != want {
+		t.Errorf("%s as %q: waited %v (%v), want %v", source, name, time.Since(start), err, want)
 	}
 }
 
@@ -34,7 +34,7 @@ func TestThrottle_DoublesTheDelayAndForgets(t *testing.T) {
 		th.fail(100, "192.0.2.1", "")
 		wantDelay(t, &th, "192.0.2.1", "", delayMax)
 		wantDelay(t, &th, "192.0.2.2", "", 0)
-		<-time.After(forgetAfter)
+		<-time.After(failureTTL)
 		th.Failed("192.0.2.1", "")
 		wantDelay(t, &th, "192.0.2.1", "", 0)
 	})
@@ -57,7 +57,7 @@ func TestThrottle_CountsSourcesAndNames(t *testing.T) {
 	})
 }
 
-func TestThrottle_BoundsThoseThatWait(t *testing.T) {
+func TestThrottle_LimitsWaitingAttempts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var th Throttle
 		th.fail(5, "first", "ann")
@@ -75,8 +75,8 @@ func TestThrottle_BoundsThoseThatWait(t *testing.T) {
 				t.Errorf("%s got a waiting slot", next)
 			}
 		}
-		fill(waitingOfSourceMax, func(int) string { return "first" }, "first")
-		fill(waitingMax-waitingOfSourceMax, func(i int) string { return fmt.Sprint(i) }, "last")
+		fill(waitingPerSourceMax, func(int) string { return "first" }, "first")
+		fill(waitingMax-waitingPerSourceMax, func(i int) string { return fmt.Sprint(i) }, "last")
 		wantDelay(t, &th, "last", "bob", 0)
 		cancel()
 		synctest.Wait()

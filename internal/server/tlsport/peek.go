@@ -7,20 +7,20 @@ import (
 )
 
 // peekedConn is a connection whose first byte has already been read. Read returns that byte again.
-type peeked struct {
+type peekedConn struct {
 	net.Conn
 	first []byte
 }
 
-func peek(conn net.Conn) (*peeked, error) {
-	c := &peeked{Conn: conn, first: make([]byte, 1)}
+func peek(conn net.Conn) (*peekedConn, error) {
+	c := &peekedConn{Conn: conn, first: make([]byte, 1)}
 	_, err := io.ReadFull(conn, c.first)
 	return c, err
 }
 
-func (c *peeked) isJSON() bool { return c.first[0] == '{' }
+func (c *peekedConn) isJSON() bool { return c.first[0] == '{' }
 
-func (c *peeked) Read(b []byte) (int, error) {
+func (c *peekedConn) Read(b []byte) (int, error) {
 	if len(c.first) == 0 {
 		return c.Conn.Read(b)
 	}
@@ -30,15 +30,15 @@ func (c *peeked) Read(b []byte) (int, error) {
 }
 
 // NetConn returns the underlying connection, like tls.Conn.NetConn.
-func (c *peeked) NetConn() net.Conn { return c.Conn }
+func (c *peekedConn) NetConn() net.Conn { return c.Conn }
 
 // peekedTLSConn is a peekedConn on top of TLS. It adds the methods that net/http looks for on a
 // connection that is not a *tls.Conn.
-type peekedTLS struct {
-	*peeked
-	secured *tls.Conn
+type peekedTLSConn struct {
+	*peekedConn
+	tlsConn *tls.Conn
 }
 
-func (c peekedTLS) ConnectionState() tls.ConnectionState { return c.secured.ConnectionState() }
+func (c peekedTLSConn) ConnectionState() tls.ConnectionState { return c.tlsConn.ConnectionState() }
 
-func (c peekedTLS) CloseWrite() error { return c.secured.CloseWrite() }
+func (c peekedTLSConn) CloseWrite() error { return c.tlsConn.CloseWrite() }

@@ -17,15 +17,15 @@ const plainBytesMax = 64 << 10
 
 // respondPlainHTTP responds to a client that sent plain HTTP to the TLS port. Browsers are
 // redirected to https, and other clients get an error response. It returns the error to log.
-func (p *Port) answerPlain(conn net.Conn) error {
-	why := mistake.PlainOnTLS.Errorf("this port only accepts TLS")
+func (p *Port) respondPlainHTTP(conn net.Conn) error {
+	cause := mistake.PlainOnTLS.Errorf("this port only accepts TLS")
 	in := bufio.NewReader(io.LimitReader(conn, plainBytesMax))
 	req, err := http.ReadRequest(in)
 	if err != nil {
-		return why
+		return cause
 	}
 	body, _ := json.Marshal(map[string]string{ // encoding a map of strings cannot fail
-		"Url": req.URL.Path, "Type": "Raven.Client.Exceptions.BadRequestException", "Message": why.Error(), "Error": why.Error(),
+		"Url": req.URL.Path, "Type": "Raven.Client.Exceptions.BadRequestException", "Message": cause.Error(), "Error": cause.Error(),
 	})
 	resp := http.Response{
 		StatusCode: http.StatusBadRequest, ProtoMajor: 1, ProtoMinor: 1, Close: true, Request: req,
@@ -40,5 +40,5 @@ func (p *Port) answerPlain(conn net.Conn) error {
 		// closing with unread data would reset the connection before the client reads the response
 		_, _ = io.Copy(io.Discard, req.Body)
 	}
-	return why
+	return cause
 }

@@ -31,7 +31,7 @@ const (
 	// idle connections cannot lock clients out.
 	handshakesMax = 1000
 	// acceptRetryDelay is the delay after Accept fails, for example with too many open files.
-	acceptPause = 50 * time.Millisecond
+	acceptRetryDelay = 50 * time.Millisecond
 	// recordHandshake is the first byte of every TLS connection (RFC 8446, 5.1).
 	recordHandshake = 0x16
 )
@@ -51,15 +51,15 @@ type Options struct {
 
 // Port accepts connections on one listener, and distributes them to one listener per protocol.
 type Port struct {
-	o      Options
-	inner  net.Listener
-	config *tls.Config       // nil without TLS
-	queues map[string]*queue // by protocol
-	stop   context.CancelFunc
-	work   sync.WaitGroup
+	o         Options
+	inner     net.Listener
+	config    *tls.Config                  // nil without TLS
+	listeners map[string]*protocolListener // by protocol
+	stop      context.CancelFunc
+	work      sync.WaitGroup
 
-	mu      sync.Mutex // guards handshaking
-	shaking []net.Conn // connections with a handshake in progress, oldest first
+	mu          sync.Mutex // guards handshaking
+	handshaking []net.Conn // connections with a handshake in progress, oldest first
 }
 
 // New starts accepting TLS connections from l, and takes ownership of l.
@@ -76,10 +76,10 @@ func WithoutTLS(l net.Listener, log *slog.Logger) *Port {
 
 func start(l net.Listener, o Options, config *tls.Config, protocols ...string) *Port {
 	ctx, stop := context.WithCancel(context.Background())
-	p := &Port{o: o, inner: l, config: config, queues: map[string]*queue{}, stop: stop}
+	p := &Port{o: o, inner: l, config: config, listeners: map[string]*protocolListener{}, stop: stop}
 	for _, protocol := range slices.Concat(protocols, []string{Workers}) {
 		open, cancel := context.WithCancel(ctx)
-		p.queues[protocol] = &queue{addr: l.Addr(), conns: make(chan net.Conn), closed: open.Done(), close: cancel}
+		p.listeners[protocol] = &protocolListener{addr: l.Addr(), conns: make(chan net.Conn), closed: open.Done(), close: cancel}
 	}
 	p.work.Go(func() { p.accept(ctx) })
 	return p
@@ -99,9 +99,9 @@ func newConfig(o Options) *tls.Config {
 		}
 	}
 	c.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		now := c.Clone()
-		now.ClientCAs = o.Issuers()
-		return now, nil
+		clientConfig := c.Clone()
+		clientConfig.ClientCAs = o.Issuers()
+		return clientConfig, nil
 	}
 	return c
 }
@@ -109,7 +109,7 @@ func newConfig(o Options) *tls.Config {
 // Listener returns the listener for the connections of protocol, which have completed their
 // handshake. For Options.Protocols, the connections are of type *tls.Conn. Other connections have a
 // ConnectionState method if they use TLS. Closing the listener leaves the other listeners open.
-func (p *Port) Listener(protocol string) net.Listener { return p.queues[protocol] }
+func (p *Port) Listener(protocol string) net.Listener { return p.listeners[protocol] }
 
 // Close closes the port and its listeners. Connections that were already accepted stay open.
 func (p *Port) Close() error {
@@ -128,39 +128,39 @@ func (p *Port) accept(ctx context.Context) {
 		}
 		if err != nil {
 			p.o.Logger.Warn("cannot accept a connection", "err", err)
-			<-time.After(acceptPause)
+			<-time.After(acceptRetryDelay)
 			continue
 		}
-		p.enter(conn)
+		p.beginHandshake(conn)
 		p.work.Go(func() {
-			if !p.serve(ctx, conn) {
+			if !p.dispatch(ctx, conn) {
 				_ = conn.Close() // no listener has taken the connection
 			}
 		})
 	}
 }
 
-func (p *Port) enter(conn net.Conn) {
+func (p *Port) beginHandshake(conn net.Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout)) // the first read reports a broken connection
-	if p.shaking = append(p.shaking, conn); len(p.shaking) > handshakesMax {
+	if p.handshaking = append(p.handshaking, conn); len(p.handshaking) > handshakesMax {
 		// fails its handshake, whose goroutine then closes the connection
-		_ = p.shaking[0].SetDeadline(time.Unix(1, 0))
-		p.shaking = p.shaking[1:]
+		_ = p.handshaking[0].SetDeadline(time.Unix(1, 0))
+		p.handshaking = p.handshaking[1:]
 	}
 }
 
-func (p *Port) leave(conn net.Conn) {
+func (p *Port) endHandshake(conn net.Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.shaking = slices.DeleteFunc(p.shaking, func(other net.Conn) bool { return other == conn })
+	p.handshaking = slices.DeleteFunc(p.handshaking, func(other net.Conn) bool { return other == conn })
 	_ = conn.SetDeadline(time.Time{}) // the next read reports a broken connection
 }
 
 // dispatch performs the handshake, and passes conn to the listener of its protocol. It reports
 // whether that listener accepted it.
-func (p *Port) serve(ctx context.Context, conn net.Conn) bool {
+func (p *Port) dispatch(ctx context.Context, conn net.Conn) bool {
 	ready, protocol, err := p.handshake(ctx, conn)
 	if err != nil {
 		level := slog.LevelDebug // usually port scans and health checks of load balancers
@@ -172,7 +172,7 @@ func (p *Port) serve(ctx context.Context, conn net.Conn) bool {
 		p.o.Logger.Log(ctx, level, "handshake failed", "from", host, "err", err)
 		return false
 	}
-	q := p.queues[protocol]
+	q := p.listeners[protocol]
 	select {
 	case q.conns <- ready:
 		return true
@@ -184,7 +184,7 @@ func (p *Port) serve(ctx context.Context, conn net.Conn) bool {
 // handshake determines which protocol conn speaks, and returns the connection to pass to that
 // protocol's listener.
 func (p *Port) handshake(ctx context.Context, conn net.Conn) (ready net.Conn, protocol string, err error) {
-	defer p.leave(conn)
+	defer p.endHandshake(conn)
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	in, err := peek(conn)
 	switch {
@@ -195,39 +195,39 @@ func (p *Port) handshake(ctx context.Context, conn net.Conn) (ready net.Conn, pr
 	case p.config == nil:
 		return in, Nodes, nil
 	case in.first[0] != recordHandshake:
-		return nil, "", p.answerPlain(in)
+		return nil, "", p.respondPlainHTTP(in)
 	}
-	secured := tls.Server(in, p.config)
-	if err := secured.Handshake(); err != nil {
-		return nil, "", mistake.OfHandshake(err)
+	tlsConn := tls.Server(in, p.config)
+	if err := tlsConn.Handshake(); err != nil {
+		return nil, "", mistake.FromHandshakeError(err)
 	}
-	if named := secured.ConnectionState().NegotiatedProtocol; named != "" {
-		return secured, named, nil
+	if negotiated := tlsConn.ConnectionState().NegotiatedProtocol; negotiated != "" {
+		return tlsConn, negotiated, nil
 	}
 	if !p.o.Workers {
-		return secured, HTTP, nil
+		return tlsConn, HTTP, nil
 	}
 	// A client that sends nothing in time has opened the connection for later use, so treat it as
 	// HTTP. The HTTP server has its own timeout for that, and encounters any other error again when
 	// it reads.
-	if in, err = peek(secured); err != nil {
-		return secured, HTTP, nil
+	if in, err = peek(tlsConn); err != nil {
+		return tlsConn, HTTP, nil
 	}
 	if in.isJSON() {
-		return peekedTLS{in, secured}, Workers, nil
+		return peekedTLSConn{in, tlsConn}, Workers, nil
 	}
-	return peekedTLS{in, secured}, HTTP, nil
+	return peekedTLSConn{in, tlsConn}, HTTP, nil
 }
 
 // protocolListener is the net.Listener for one protocol.
-type queue struct {
+type protocolListener struct {
 	addr   net.Addr
 	conns  chan net.Conn
 	closed <-chan struct{}
 	close  func()
 }
 
-func (q *queue) Accept() (net.Conn, error) {
+func (q *protocolListener) Accept() (net.Conn, error) {
 	select {
 	case conn := <-q.conns:
 		return conn, nil
@@ -236,9 +236,9 @@ func (q *queue) Accept() (net.Conn, error) {
 	}
 }
 
-func (q *queue) Close() error {
+func (q *protocolListener) Close() error {
 	q.close()
 	return nil
 }
 
-func (q *queue) Addr() net.Addr { return q.addr }
+func (q *protocolListener) Addr() net.Addr { return q.addr }

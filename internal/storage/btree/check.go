@@ -38,16 +38,16 @@ type checker struct {
 	found   State // counts of the pages and entries reached
 }
 
-func (c *checker) problem(err error) {
+func (c *checker) reportErr(err error) {
 	c.damaged = true
 	if !c.stopped {
 		c.stopped = !c.yield(err)
 	}
 }
 
-func (c *checker) report(no page.No, reason string) { c.problem(corrupt(no, reason)) }
+func (c *checker) report(no page.No, reason string) { c.reportErr(corrupt(no, reason)) }
 
-func (c *checker) reached(no page.No, pages int) {
+func (c *checker) markReached(no page.No, pages int) {
 	if c.visit != nil {
 		c.visit(no, pages)
 	}
@@ -65,11 +65,11 @@ func (c *checker) walk(no page.No, height int, low, high []byte) {
 	}
 	n, err := load(c.view.pages, no, kindAt(height))
 	if err != nil {
-		c.problem(err)
+		c.reportErr(err)
 		return
 	}
-	c.reached(no, 1)
-	if reason := n.fault(low, high); reason != "" {
+	c.markReached(no, 1)
+	if reason := n.validate(low, high); reason != "" {
 		c.report(no, reason)
 		return
 	}
@@ -110,10 +110,10 @@ func (c *checker) walkRuns(leaf node) {
 		var err error
 		page.Within(c.view.pages, func() { _, err = loadRun(c.view.pages, r) })
 		if err != nil {
-			c.problem(err)
+			c.reportErr(err)
 			continue
 		}
-		c.reached(r.no, page.RunPages(r.bytes))
+		c.markReached(r.no, page.RunPages(r.bytes))
 		c.found.OverflowPages += uint64(page.RunPages(r.bytes))
 	}
 }
@@ -125,22 +125,22 @@ func (c *checker) compareCounts() {
 	}
 	s, f := c.view.state, c.found
 	for _, count := range [...]struct {
-		name        string
-		says, found uint64
+		name            string
+		recorded, found uint64
 	}{
 		{"entries", s.Entries, f.Entries},
 		{"leaf pages", s.LeafPages, f.LeafPages},
 		{"branch pages", s.BranchPages, f.BranchPages},
 		{"overflow pages", s.OverflowPages, f.OverflowPages},
 	} {
-		if count.says != count.found {
-			c.report(0, fmt.Sprintf("state says %d %s, found %d", count.says, count.name, count.found))
+		if count.recorded != count.found {
+			c.report(0, fmt.Sprintf("state says %d %s, found %d", count.recorded, count.name, count.found))
 		}
 	}
 }
 
 // validate describes the first problem with the entries of n, or returns "" if there is none.
-func (n node) fault(low, high []byte) string {
+func (n node) validate(low, high []byte) string {
 	bytesUsed, last := 0, low
 	for i := range n.count() {
 		if !n.isBranch() && n.isGap(i) {

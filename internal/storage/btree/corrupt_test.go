@@ -16,7 +16,7 @@ import (
 )
 
 // exerciseTree calls every operation on a tree that may be corrupt. None of them may panic or hang.
-func useAll(t testing.TB, pages *memPages, state btree.State, key []byte) {
+func exerciseTree(t testing.TB, pages *memPages, state btree.State, key []byte) {
 	t.Helper()
 	view := btree.NewView(pages, state)
 	for err := range btree.Check(view, nil) {
@@ -48,7 +48,7 @@ func useAll(t testing.TB, pages *memPages, state btree.State, key []byte) {
 	_ = btree.Drop(pages, tree.State())
 }
 
-func useAllFixed(t testing.TB, pages *memPages, state btree.FixedState, key uint64) {
+func exerciseFixedTree(t testing.TB, pages *memPages, state btree.FixedState, key uint64) {
 	t.Helper()
 	view := btree.NewFixedView(pages, state)
 	for err := range btree.CheckFixed(view, nil) {
@@ -104,11 +104,11 @@ func fuzzSeed(f *testing.F) []byte {
 			f.Fatal(err)
 		}
 	}
-	return rowOf(pages)
+	return concatPages(pages)
 }
 
 // concatPages concatenates the pages in page number order.
-func rowOf(pages *memPages) []byte {
+func concatPages(pages *memPages) []byte {
 	var row []byte
 	for no := page.No(3); no < pages.next; no++ {
 		row = append(row, pages.runs[no]...)
@@ -124,7 +124,7 @@ func FuzzTree(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, depth, root uint8, key []byte) {
 		for _, kinds := range [][]page.Kind{{page.Leaf}, {page.Branch}, {page.Branch, page.Leaf, page.Overflow}} {
 			state := btree.State{Root: page.No(root), Depth: depth, Entries: 10, LeafPages: 2}
-			useAll(t, pagesOf(data, kinds...), state, key)
+			exerciseTree(t, pagesOf(data, kinds...), state, key)
 		}
 	})
 }
@@ -138,11 +138,11 @@ func FuzzFixedTree(f *testing.F) {
 			f.Fatal(err)
 		}
 	}
-	f.Add(rowOf(pages), uint8(2), uint8(5), uint8(8), uint64(600))
+	f.Add(concatPages(pages), uint8(2), uint8(5), uint8(8), uint64(600))
 	f.Fuzz(func(t *testing.T, data []byte, depth, root, valueBytes uint8, key uint64) {
 		for _, kinds := range [][]page.Kind{{page.FixedLeaf}, {page.FixedBranch}, {page.FixedBranch, page.FixedLeaf}} {
 			state := btree.State{Root: page.No(root), Depth: depth, Entries: 10, LeafPages: 2}
-			useAllFixed(t, pagesOf(data, kinds...), btree.FixedState{State: state, ValueBytes: valueBytes % 65}, key)
+			exerciseFixedTree(t, pagesOf(data, kinds...), btree.FixedState{State: state, ValueBytes: valueBytes % 65}, key)
 		}
 	})
 }
@@ -195,7 +195,7 @@ func TestTree_SurvivesDamage(t *testing.T) {
 				p[at] ^= byte(1 + random.IntN(255))
 			}
 		}
-		useAll(t, pages, tree.State(), []byte(fmt.Sprintf("%0900d", random.IntN(60))))
+		exerciseTree(t, pages, tree.State(), []byte(fmt.Sprintf("%0900d", random.IntN(60))))
 	}
 }
 
@@ -210,7 +210,7 @@ func TestCheck_FindsDamage(t *testing.T) {
 			mustPut(t, tree, fmt.Sprintf("key/%06d", i), strings.Repeat("v", i%40*100))
 		}
 		state := tree.State()
-		wantSound(t, pages, state)
+		wantValid(t, pages, state)
 		damage(pages, &state)
 		var got []string
 		for err := range btree.Check(btree.NewView(pages, state), nil) {
@@ -290,7 +290,7 @@ func TestCheckFixed_FindsDamage(t *testing.T) {
 			}
 		}
 		state := tree.State()
-		wantFixedSound(t, pages, state)
+		wantFixedValid(t, pages, state)
 		damage(pages, &state)
 		var got []string
 		for err := range btree.CheckFixed(btree.NewFixedView(pages, state), nil) {

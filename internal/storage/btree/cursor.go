@@ -14,14 +14,14 @@ import (
 // copying it in loops.
 type Cursor struct {
 	view  View
-	steps [depthMax]step // from the root to the parent of leaf
+	path  [depthMax]step // from the root to the parent of leaf
 	leaf  node
 	no    page.No // page number of leaf
 	i, n  int     // a slot of entry in leaf, and the number of slots in leaf
 	entry entry   // the entry at slot i
-	at    place
+	pos   cursorPos
 	err   error
-	seen  uint64 // result of prefetch loads, stored so that they are not optimized away
+	sink  uint64 // result of prefetch loads, stored so that they are not optimized away
 }
 
 // A step is one page on the path from the root, with the index of the child that was followed.
@@ -31,10 +31,10 @@ type step struct {
 }
 
 // cursorPos describes where a cursor is positioned.
-type place uint8
+type cursorPos uint8
 
 const (
-	nowhere place = iota
+	unpositioned cursorPos = iota
 	onEntry
 	beforeFirst
 	afterLast
@@ -44,7 +44,7 @@ const (
 func (v View) Cursor() Cursor { return Cursor{view: v} }
 
 // Valid reports whether the cursor is positioned on an entry.
-func (c *Cursor) Valid() bool { return c.at == onEntry }
+func (c *Cursor) Valid() bool { return c.pos == onEntry }
 
 // Err returns the error that stopped the cursor, or nil.
 func (c *Cursor) Err() error { return c.err }
@@ -76,7 +76,7 @@ func (c *Cursor) Last() bool { return c.descendEdge(beforeFirst, 0, c.view.state
 // Seek moves to the first entry whose key is greater than or equal to key. If there is none, it
 // returns false and positions the cursor after the last entry, from where Prev moves to that entry.
 func (c *Cursor) Seek(key []byte) bool {
-	c.at, c.err = afterLast, nil
+	c.pos, c.err = afterLast, nil
 	no := c.view.state.Root
 	if no == 0 {
 		return false
@@ -90,9 +90,9 @@ func (c *Cursor) Seek(key []byte) bool {
 		if !ok {
 			return c.fail(corrupt(no, entryReason))
 		}
-		c.steps[level] = step{no, i}
+		c.path[level] = step{no, i}
 		if no, ok = n.child(i); !ok {
-			return c.fail(corrupt(c.steps[level].no, entryReason))
+			return c.fail(corrupt(c.path[level].no, entryReason))
 		}
 	}
 	if !c.enterLeaf(no) {
@@ -103,24 +103,24 @@ func (c *Cursor) Seek(key []byte) bool {
 		return c.fail(corrupt(no, entryReason))
 	}
 	if i == c.n { // the next leaf starts above key
-		return c.hop(1)
+		return c.nextLeaf(1)
 	}
-	return c.stand(i)
+	return c.setEntry(i)
 }
 
 // Next moves to the next entry. At the end it returns false, and Prev then moves back to the last
 // entry. From before the first entry, Next moves to the first.
 func (c *Cursor) Next() bool {
 	switch {
-	case c.at == beforeFirst:
+	case c.pos == beforeFirst:
 		return c.First()
-	case c.at != onEntry:
+	case c.pos != onEntry:
 		return false
 	default:
-		if i := c.leaf.behind(c.i); i < c.n {
-			return c.stand(i)
+		if i := c.leaf.nextEntrySlot(c.i); i < c.n {
+			return c.setEntry(i)
 		}
-		return c.hop(1)
+		return c.nextLeaf(1)
 	}
 }
 
@@ -134,21 +134,21 @@ type Pair struct {
 // goes beyond the current leaf. It is the fast way to iterate over many entries.
 //
 // The cursor must be Valid. A result of 0 means that an error occurred; see Err.
-func (c *Cursor) Group(group []Pair, by int) int {
+func (c *Cursor) NextBatch(batch []Pair, dir int) int {
 	n, last, at := 0, 0, c.i // last is the offset of the previous entry, or 0
-	for i := c.i; n < len(group) && i >= 0 && i < c.n; i += by {
+	for i := c.i; n < len(batch) && i >= 0 && i < c.n; i += dir {
 		off := c.leaf.off(i)
 		if off == last {
 			continue // a gap
 		}
-		if !c.leaf.pair(off, &group[n]) {
+		if !c.leaf.readPair(off, &batch[n]) {
 			c.fail(corrupt(c.no, entryReason))
 			return 0
 		}
 		n, last, at = n+1, off, i
 	}
 	if n > 1 {
-		c.stand(at)
+		c.setEntry(at)
 	}
 	return n
 }
@@ -157,15 +157,15 @@ func (c *Cursor) Group(group []Pair, by int) int {
 // first entry. From after the last entry, Prev moves to the last.
 func (c *Cursor) Prev() bool {
 	switch {
-	case c.at == afterLast:
+	case c.pos == afterLast:
 		return c.Last()
-	case c.at != onEntry:
+	case c.pos != onEntry:
 		return false
 	default:
-		if i := c.leaf.first(c.i); i > 0 {
-			return c.stand(i - 1)
+		if i := c.leaf.firstSlot(c.i); i > 0 {
+			return c.setEntry(i - 1)
 		}
-		return c.hop(-1)
+		return c.nextLeaf(-1)
 	}
 }
 
@@ -174,15 +174,15 @@ func (c *Cursor) branchLevels() int { return max(0, min(int(c.view.state.Depth),
 
 // Skip is equivalent to n calls of Next if dir is 1, or of Prev if dir is -1, but only counts the
 // entries of the leaves in between. The cursor must be Valid, and n must not be negative.
-func (c *Cursor) Skip(n, by int) bool {
-	for left := c.left(by); n > left; left = c.left(by) {
-		if !c.leap(by) {
+func (c *Cursor) Skip(n, dir int) bool {
+	for left := c.remaining(dir); n > left; left = c.remaining(dir) {
+		if !c.nextLeafNoPrefetch(dir) {
 			return false
 		}
 		n -= left + 1
 	}
 	step := c.Next
-	if by < 0 {
+	if dir < 0 {
 		step = c.Prev
 	}
 	for range n {
@@ -194,9 +194,9 @@ func (c *Cursor) Skip(n, by int) bool {
 }
 
 // remaining returns the number of entries in the leaf that follow the current one in direction dir.
-func (c *Cursor) left(by int) int {
+func (c *Cursor) remaining(dir int) int {
 	n, last := 0, c.leaf.off(c.i)
-	for i := c.i; i >= 0 && i < c.n; i += by {
+	for i := c.i; i >= 0 && i < c.n; i += dir {
 		if off := c.leaf.off(i); off != last {
 			n, last = n+1, off
 		}
@@ -206,11 +206,11 @@ func (c *Cursor) left(by int) int {
 
 // nextLeaf moves to the nearest entry of the next leaf if dir is 1, or of the previous leaf if dir
 // is -1. It prefetches that leaf, which is about to be scanned.
-func (c *Cursor) hop(by int) bool {
-	if !c.leap(by) {
+func (c *Cursor) nextLeaf(dir int) bool {
+	if !c.nextLeafNoPrefetch(dir) {
 		return false
 	}
-	c.seen += touch(c.leaf)
+	c.sink += prefetchLeaf(c.leaf)
 	return true
 }
 
@@ -218,54 +218,54 @@ func (c *Cursor) hop(by int) bool {
 //
 // A corrupt tree may refer to the same page twice. Requiring the first keys of successive leaves to
 // be strictly ordered guarantees that a scan terminates.
-func (c *Cursor) leap(by int) bool {
+func (c *Cursor) nextLeafNoPrefetch(dir int) bool {
 	old, ok := c.leaf.entry(0)
 	if !ok {
 		return c.fail(corrupt(c.no, entryReason))
 	}
 	for level := c.branchLevels() - 1; level >= 0; level-- {
-		s := &c.steps[level]
+		s := &c.path[level]
 		n, err := load(c.view.pages, s.no, page.Branch)
 		if err != nil {
 			return c.fail(err)
 		}
-		if s.i+by < 0 || s.i+by >= n.count() {
+		if s.i+dir < 0 || s.i+dir >= n.count() {
 			continue
 		}
-		s.i += by
+		s.i += dir
 		child, ok := n.child(s.i)
 		if !ok {
 			return c.fail(corrupt(s.no, entryReason))
 		}
-		if !c.descendEdge(nowhere, level+1, child, by < 0) {
+		if !c.descendEdge(unpositioned, level+1, child, dir < 0) {
 			return false
 		}
 		first, ok := c.leaf.entry(0)
-		if !ok || bytes.Compare(first.key, old.key)*by <= 0 {
+		if !ok || bytes.Compare(first.key, old.key)*dir <= 0 {
 			return c.fail(corrupt(c.no, "leaves are out of order"))
 		}
 		return true
 	}
-	if c.at = afterLast; by < 0 {
-		c.at = beforeFirst
+	if c.pos = afterLast; dir < 0 {
+		c.pos = beforeFirst
 	}
 	return false
 }
 
 // prefetchLeaf loads a whole leaf into the CPU cache in address order. Entries are not stored in
 // key order, so a scan would otherwise wait for each one separately. The result is meaningless.
-func touch(n node) (seen uint64) {
+func prefetchLeaf(n node) (sink uint64) {
 	const lineBytes = 64 // cache line size of current CPUs
 	for off := 0; off < page.SizeBytes; off += lineBytes {
-		seen += uint64(n[off])
+		sink += uint64(n[off])
 	}
-	return seen
+	return sink
 }
 
 // descendEdge descends from page no, at the given level, to the first or last entry of its subtree.
 // If the tree is empty, it sets the cursor's position to empty.
-func (c *Cursor) descendEdge(empty place, level int, no page.No, last bool) bool {
-	c.at, c.err = empty, nil
+func (c *Cursor) descendEdge(empty cursorPos, level int, no page.No, last bool) bool {
+	c.pos, c.err = empty, nil
 	if no == 0 && level == 0 {
 		return false
 	}
@@ -278,7 +278,7 @@ func (c *Cursor) descendEdge(empty place, level int, no page.No, last bool) bool
 		if last {
 			i = n.count() - 1
 		}
-		c.steps[level] = step{no, i}
+		c.path[level] = step{no, i}
 		child, ok := n.child(i)
 		if !ok {
 			return c.fail(corrupt(no, entryReason))
@@ -289,9 +289,9 @@ func (c *Cursor) descendEdge(empty place, level int, no page.No, last bool) bool
 		return false
 	}
 	if last {
-		return c.stand(c.n - 1)
+		return c.setEntry(c.n - 1)
 	}
-	return c.stand(0)
+	return c.setEntry(0)
 }
 
 // enterLeaf makes page no the cursor's leaf.
@@ -305,16 +305,16 @@ func (c *Cursor) enterLeaf(no page.No) bool {
 }
 
 // setEntry positions the cursor on slot i of its leaf.
-func (c *Cursor) stand(i int) bool {
+func (c *Cursor) setEntry(i int) bool {
 	e, ok := c.leaf.entry(i)
 	if !ok {
 		return c.fail(corrupt(c.no, entryReason))
 	}
-	c.entry, c.i, c.at = e, i, onEntry
+	c.entry, c.i, c.pos = e, i, onEntry
 	return true
 }
 
 func (c *Cursor) fail(err error) bool {
-	c.err, c.at, c.entry = err, nowhere, entry{}
+	c.err, c.pos, c.entry = err, unpositioned, entry{}
 	return false
 }

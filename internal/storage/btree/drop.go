@@ -10,13 +10,13 @@ func Drop(pages Pages, state State) error {
 	if state.Root == 0 {
 		return nil
 	}
-	return dropBelow(&Tree{pages: pages, state: state}, state.Root, int(state.Depth)-1)
+	return dropSubtree(&Tree{pages: pages, state: state}, state.Root, int(state.Depth)-1)
 }
 
 // dropSubtree frees the descendants of page no, which is height levels above the leaves, and then
 // the page itself. It terminates on a corrupt tree too, because Pages fails when a freed page is
 // reached again.
-func dropBelow(t *Tree, no page.No, height int) error {
+func dropSubtree(t *Tree, no page.No, height int) error {
 	n, err := load(t.pages, no, kindAt(height))
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func dropEntry(t *Tree, n node, i, height int) error {
 		if !ok {
 			return corrupt(page.Number(n), entryReason)
 		}
-		return dropBelow(t, child, height-1)
+		return dropSubtree(t, child, height-1)
 	}
 	e, ok := n.entry(i)
 	if !ok {

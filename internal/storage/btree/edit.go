@@ -45,12 +45,12 @@ func (n node) write(off int, e entry) {
 // remove removes entry i, and returns false if the page is malformed. In a leaf, i must be the
 // entry's first slot, and its slots become gaps unless they are at the end.
 func (n node) remove(i int) bool {
-	if !n.bury(i) {
+	if !n.releaseEntry(i) {
 		return false
 	}
 	end, lower := i+1, page.Lower(n)
 	if !n.isBranch() {
-		end = n.behind(i)
+		end = n.nextEntrySlot(i)
 	}
 	switch {
 	case n.isBranch() || end == n.count():
@@ -73,7 +73,7 @@ func (n node) fillSlots(i, end, off int) {
 
 // releaseEntry marks the bytes of entry i as dead, or adds them to the contiguous free space if
 // they are adjacent to it. It does not change the slot.
-func (n node) bury(i int) bool {
+func (n node) releaseEntry(i int) bool {
 	e, ok := n.entry(i)
 	if !ok {
 		return false
@@ -95,11 +95,11 @@ func (n node) replace(i int, old, e entry) (fits, ok bool) {
 		page.SetDead(n, page.Dead(n)+spare)
 		return true, page.Dead(n) <= page.SizeBytes-page.Upper(n)
 	}
-	if n.gap() < e.size() {
+	if n.contiguousFree() < e.size() {
 		return false, true
 	}
-	end := n.behind(i)
-	if !n.bury(i) {
+	end := n.nextEntrySlot(i)
+	if !n.releaseEntry(i) {
 		return false, false
 	}
 	off := page.Upper(n) - e.size()
@@ -111,9 +111,9 @@ func (n node) replace(i int, old, e entry) (fits, ok bool) {
 
 // truncate removes all entries from position from on, which must be at least 1. The page must have
 // no gaps. It returns false if one of these entries is malformed.
-func (n node) cut(from int) bool {
+func (n node) truncate(from int) bool {
 	for i := from; i < n.count(); i++ {
-		if !n.bury(i) {
+		if !n.releaseEntry(i) {
 			return false
 		}
 	}
@@ -124,7 +124,7 @@ func (n node) cut(from int) bool {
 // defragment rewrites all entries without dead bytes between them, in key order from the end of the
 // page downward. That is the layout that ascending inserts produce. scratch must be one page long.
 // It returns false if the page is malformed.
-func (n node) rebuild(scratch []byte) bool {
+func (n node) defragment(scratch []byte) bool {
 	old := node(scratch[:page.SizeBytes])
 	defer clear(old) // the page may hold decrypted data, and scratch outlives the transaction
 	copy(old, n)

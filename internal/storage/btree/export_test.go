@@ -4,9 +4,9 @@ import "github.com/rookerydb/rookery/internal/storage/page"
 
 // The page search algorithms that BenchmarkLookups compares.
 var (
-	ByWholeKeys = func(n node, from int, key []byte) (int, bool, bool) { return n.bisect(from, n.count(), key) }
-	ByProbes    = node.search
-	ByHalving   = node.halve
+	ByWholeKeys  = func(n node, from int, key []byte) (int, bool, bool) { return n.bisect(from, n.count(), key) }
+	ByProbes     = node.search
+	ByBranchless = node.searchBranchless
 )
 
 // Has reports whether key exists, using the given search algorithms for branches and leaves. The
@@ -16,7 +16,7 @@ func (v View) Has(key []byte, inBranch, inLeaf func(node, int, []byte) (int, boo
 	for range v.state.Depth - 1 {
 		n, _ := load(v.pages, no, page.Branch)
 		i, found, _ := inBranch(n, 1, key)
-		no, _ = n.child(i - one(!found))
+		no, _ = n.child(i - boolToInt(!found))
 	}
 	n, _ := load(v.pages, no, page.Leaf)
 	_, found, _ := inLeaf(n, 0, key)
@@ -24,13 +24,13 @@ func (v View) Has(key []byte, inBranch, inLeaf func(node, int, []byte) (int, boo
 }
 
 // searchBranchless runs a single branchlessSearch.
-func (n node) halve(from int, key []byte) (i int, found, ok bool) {
-	var h halving
+func (n node) searchBranchless(from int, key []byte) (i int, found, ok bool) {
+	var h branchlessSearch
 	if !h.begin(n, from, key) {
 		return 0, false, false
 	}
-	for h.left > 1 {
-		h.step(headBehind(h.p, h.middle(), h.skip))
+	for h.remaining > 1 {
+		h.step(headAfter(h.p, h.middle(), h.skip))
 	}
-	return h.end(key)
+	return h.finish(key)
 }

@@ -39,11 +39,11 @@ func (c *fixedChecker) walk(no page.No, height int, low uint64, high *uint64) {
 	}
 	n, err := c.fixed.load(no, fixedKindAt(height))
 	if err != nil {
-		c.problem(err)
+		c.reportErr(err)
 		return
 	}
-	c.reached(no, 1)
-	if reason := n.fault(low, high); reason != "" {
+	c.markReached(no, 1)
+	if reason := n.validate(low, high); reason != "" {
 		c.report(no, reason)
 		return
 	}
@@ -64,7 +64,7 @@ func (c *fixedChecker) walk(no page.No, height int, low uint64, high *uint64) {
 }
 
 // validate describes the first problem with the keys of n, or returns "" if there is none.
-func (n fixedNode) fault(low uint64, high *uint64) string {
+func (n fixedNode) validate(low uint64, high *uint64) string {
 	for i := range n.count() {
 		switch key := n.key(i); {
 		case key < low, i > 0 && key <= n.key(i-1):
@@ -81,19 +81,19 @@ func DropFixed(pages Pages, state FixedState) error {
 	if state.Root == 0 {
 		return nil
 	}
-	return dropFixedBelow(&FixedTree{pages: pages, state: state}, state.Root, int(state.Depth)-1)
+	return dropFixedSubtree(&FixedTree{pages: pages, state: state}, state.Root, int(state.Depth)-1)
 }
 
 // dropFixedSubtree frees the descendants of page no, which is height levels above the leaves, and
 // then the page itself.
-func dropFixedBelow(t *FixedTree, no page.No, height int) error {
+func dropFixedSubtree(t *FixedTree, no page.No, height int) error {
 	n, err := t.load(no, fixedKindAt(height))
 	if err != nil {
 		return err
 	}
 	if height > 0 {
 		for i := range n.count() {
-			if err := dropFixedBelow(t, n.child(i), height-1); err != nil {
+			if err := dropFixedSubtree(t, n.child(i), height-1); err != nil {
 				return err
 			}
 		}

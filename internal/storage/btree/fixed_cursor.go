@@ -8,20 +8,20 @@ import "github.com/rookerydb/rookery/internal/storage/page"
 // It is a separate type because fixed-size entries are addressed by index and cannot be malformed,
 // whereas Cursor has to validate every entry.
 type FixedCursor struct {
-	view  FixedView
-	steps [depthMax]step // from the root to the parent of leaf
-	leaf  fixedNode
-	no    page.No // page number of leaf
-	i, n  int     // index in leaf, and the number of entries in leaf
-	at    place
-	err   error
+	view FixedView
+	path [depthMax]step // from the root to the parent of leaf
+	leaf fixedNode
+	no   page.No // page number of leaf
+	i, n int     // index in leaf, and the number of entries in leaf
+	pos  cursorPos
+	err  error
 }
 
 // Cursor returns a new cursor on the view.
 func (v FixedView) Cursor() FixedCursor { return FixedCursor{view: v} }
 
 // Valid reports whether the cursor is positioned on an entry.
-func (c *FixedCursor) Valid() bool { return c.at == onEntry }
+func (c *FixedCursor) Valid() bool { return c.pos == onEntry }
 
 // Err returns the error that stopped the cursor, or nil.
 func (c *FixedCursor) Err() error { return c.err }
@@ -35,20 +35,20 @@ func (c *FixedCursor) Value() []byte { return c.leaf.value(c.i) }
 
 // First moves to the first entry. It returns false if the tree is empty.
 func (c *FixedCursor) First() bool {
-	c.at, c.err = afterLast, nil
+	c.pos, c.err = afterLast, nil
 	return c.view.state.Root != 0 && c.descendEdge(0, c.view.state.Root, false)
 }
 
 // Last moves to the last entry. It returns false if the tree is empty.
 func (c *FixedCursor) Last() bool {
-	c.at, c.err = beforeFirst, nil
+	c.pos, c.err = beforeFirst, nil
 	return c.view.state.Root != 0 && c.descendEdge(0, c.view.state.Root, true)
 }
 
 // Seek moves to the first entry whose key is greater than or equal to key. If there is none, it
 // returns false and positions the cursor after the last entry, from where Prev moves to that entry.
 func (c *FixedCursor) Seek(key uint64) bool {
-	c.at, c.err = afterLast, nil
+	c.pos, c.err = afterLast, nil
 	no := c.view.state.Root
 	if no == 0 {
 		return false
@@ -58,17 +58,17 @@ func (c *FixedCursor) Seek(key uint64) bool {
 		if err != nil {
 			return c.fail(err)
 		}
-		c.steps[level] = step{no, n.childFor(key)}
-		no = n.child(c.steps[level].i)
+		c.path[level] = step{no, n.childFor(key)}
+		no = n.child(c.path[level].i)
 	}
 	if !c.enterLeaf(no) {
 		return false
 	}
 	i, _ := c.leaf.search(0, key)
 	if i == c.n { // the next leaf starts above key
-		return c.hop(1)
+		return c.nextLeaf(1)
 	}
-	c.i, c.at = i, onEntry
+	c.i, c.pos = i, onEntry
 	return true
 }
 
@@ -76,15 +76,15 @@ func (c *FixedCursor) Seek(key uint64) bool {
 // entry. From before the first entry, Next moves to the first.
 func (c *FixedCursor) Next() bool {
 	switch {
-	case c.at == beforeFirst:
+	case c.pos == beforeFirst:
 		return c.First()
-	case c.at != onEntry:
+	case c.pos != onEntry:
 		return false
 	case c.i+1 < c.n:
 		c.i++
 		return true
 	default:
-		return c.hop(1)
+		return c.nextLeaf(1)
 	}
 }
 
@@ -92,43 +92,43 @@ func (c *FixedCursor) Next() bool {
 // first entry. From after the last entry, Prev moves to the last.
 func (c *FixedCursor) Prev() bool {
 	switch {
-	case c.at == afterLast:
+	case c.pos == afterLast:
 		return c.Last()
-	case c.at != onEntry:
+	case c.pos != onEntry:
 		return false
 	case c.i > 0:
 		c.i--
 		return true
 	default:
-		return c.hop(-1)
+		return c.nextLeaf(-1)
 	}
 }
 
 // Skip is like Cursor.Skip.
-func (c *FixedCursor) Skip(n, by int) bool {
-	for left := c.left(by); n > left; left = c.left(by) {
-		if !c.hop(by) {
+func (c *FixedCursor) Skip(n, dir int) bool {
+	for left := c.remaining(dir); n > left; left = c.remaining(dir) {
+		if !c.nextLeaf(dir) {
 			return false
 		}
 		n -= left + 1
 	}
-	c.i += n * by
+	c.i += n * dir
 	return true
 }
 
 // CountRemaining moves to the end and returns the number of entries from the current one on. It
 // reads only the entry count of each leaf.
-func (c *FixedCursor) CountOn() (n int) {
+func (c *FixedCursor) CountRemaining() (n int) {
 	for c.Valid() {
 		n += c.n - c.i
-		c.hop(1)
+		c.nextLeaf(1)
 	}
 	return n
 }
 
 // remaining returns the number of entries in the leaf that follow the current one in direction dir.
-func (c *FixedCursor) left(by int) int {
-	if by < 0 {
+func (c *FixedCursor) remaining(dir int) int {
+	if dir < 0 {
 		return c.i
 	}
 	return c.n - 1 - c.i
@@ -140,28 +140,28 @@ func (c *FixedCursor) branchLevels() int { return max(0, min(int(c.view.state.De
 // nextLeaf moves to the nearest entry of the next leaf if dir is 1, or of the previous leaf if dir
 // is -1. As in Cursor, the first keys of successive leaves must be strictly ordered, so that a scan
 // of a corrupt tree terminates.
-func (c *FixedCursor) hop(by int) bool {
+func (c *FixedCursor) nextLeaf(dir int) bool {
 	old := c.leaf.key(0)
 	for level := c.branchLevels() - 1; level >= 0; level-- {
-		s := &c.steps[level]
+		s := &c.path[level]
 		n, err := c.view.load(s.no, page.FixedBranch)
 		if err != nil {
 			return c.fail(err)
 		}
-		if s.i+by < 0 || s.i+by >= n.count() {
+		if s.i+dir < 0 || s.i+dir >= n.count() {
 			continue
 		}
-		s.i += by
-		if !c.descendEdge(level+1, n.child(s.i), by < 0) {
+		s.i += dir
+		if !c.descendEdge(level+1, n.child(s.i), dir < 0) {
 			return false
 		}
-		if first := c.leaf.key(0); first == old || (first > old) != (by > 0) {
+		if first := c.leaf.key(0); first == old || (first > old) != (dir > 0) {
 			return c.fail(corrupt(c.no, "leaves are out of order"))
 		}
 		return true
 	}
-	if c.at = afterLast; by < 0 {
-		c.at = beforeFirst
+	if c.pos = afterLast; dir < 0 {
+		c.pos = beforeFirst
 	}
 	return false
 }
@@ -177,13 +177,13 @@ func (c *FixedCursor) descendEdge(level int, no page.No, last bool) bool {
 		if last {
 			i = n.count() - 1
 		}
-		c.steps[level] = step{no, i}
+		c.path[level] = step{no, i}
 		no = n.child(i)
 	}
 	if !c.enterLeaf(no) {
 		return false
 	}
-	c.i, c.at = 0, onEntry
+	c.i, c.pos = 0, onEntry
 	if last {
 		c.i = c.n - 1
 	}
@@ -201,6 +201,6 @@ func (c *FixedCursor) enterLeaf(no page.No) bool {
 }
 
 func (c *FixedCursor) fail(err error) bool {
-	c.err, c.at = err, nowhere
+	c.err, c.pos = err, unpositioned
 	return false
 }

@@ -13,12 +13,12 @@ func (t *FixedTree) Delete(key uint64) (bool, error) {
 		return false, err
 	}
 	t.state.Entries--
-	return true, t.take(leaf, int(t.state.Depth)-1, i)
+	return true, t.removeEntry(leaf, int(t.state.Depth)-1, i)
 }
 
 // removeEntry removes entry i from n, the page at the given level of t.path. A page that would
 // become empty is freed.
-func (t *FixedTree) take(n fixedNode, level, i int) error {
+func (t *FixedTree) removeEntry(n fixedNode, level, i int) error {
 	if n.count() == 1 {
 		return t.unlink(level)
 	}
@@ -33,9 +33,9 @@ func (t *FixedTree) take(n fixedNode, level, i int) error {
 	n.remove(i)
 	switch {
 	case level == 0:
-		return t.lowerRoot(n)
+		return t.collapseRoot(n)
 	case n.count() < n.capacity()/3:
-		return t.join(level)
+		return t.rebalance(level)
 	default:
 		return nil
 	}
@@ -55,11 +55,11 @@ func (t *FixedTree) unlink(level int) error {
 	if err != nil {
 		return err
 	}
-	return t.take(parent, level-1, t.path[level-1].i)
+	return t.removeEntry(parent, level-1, t.path[level-1].i)
 }
 
 // collapseRoot replaces the root with its child for as long as it has only one.
-func (t *FixedTree) lowerRoot(root fixedNode) error {
+func (t *FixedTree) collapseRoot(root fixedNode) error {
 	for root.isBranch() && root.count() == 1 {
 		child := root.child(0)
 		if err := t.freePage(t.state.Root, page.FixedBranch); err != nil {
@@ -78,7 +78,7 @@ func (t *FixedTree) lowerRoot(root fixedNode) error {
 // rebalance merges the page at the given level of t.path with a sibling, if both fit into one page
 // with an eighth to spare. Otherwise a leaf borrows entries from a sibling. An underfull branch is
 // left alone, which wastes a page but does not affect readers.
-func (t *FixedTree) join(level int) error {
+func (t *FixedTree) rebalance(level int) error {
 	parent, err := t.load(t.path[level-1].no, page.FixedBranch)
 	if err != nil {
 		return err
@@ -90,7 +90,7 @@ func (t *FixedTree) join(level int) error {
 		if i < 1 || i >= parent.count() {
 			continue
 		}
-		left, right, err := t.pair(parent, i, kind)
+		left, right, err := t.loadSiblings(parent, i, kind)
 		if err != nil {
 			return err
 		}
@@ -108,7 +108,7 @@ func (t *FixedTree) join(level int) error {
 }
 
 // loadSiblings returns children i-1 and i of parent, which must be pages of the given kind.
-func (t *FixedTree) pair(parent fixedNode, i int, kind page.Kind) (left, right fixedNode, err error) {
+func (t *FixedTree) loadSiblings(parent fixedNode, i int, kind page.Kind) (left, right fixedNode, err error) {
 	if parent.child(i-1) == parent.child(i) {
 		return left, right, corrupt(page.Number(parent.page), "two entries have the same child")
 	}
@@ -124,7 +124,7 @@ func (t *FixedTree) pair(parent fixedNode, i int, kind page.Kind) (left, right f
 // so it is a valid separator in the merged page too.
 func (t *FixedTree) merge(parent fixedNode, level, i int) error {
 	leftNo, rightNo := parent.child(i-1), parent.child(i)
-	left, right, err := t.pair(parent, i, fixedKindAt(int(t.state.Depth)-1-level))
+	left, right, err := t.loadSiblings(parent, i, fixedKindAt(int(t.state.Depth)-1-level))
 	if err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func (t *FixedTree) merge(parent fixedNode, level, i int) error {
 	if err := t.freePage(rightNo, page.KindOf(left.page)); err != nil {
 		return err
 	}
-	return t.take(parent, level-1, i)
+	return t.removeEntry(parent, level-1, i)
 }
 
 // borrow evens out the entries of parent's leaves i-1 and i, and updates their separator.

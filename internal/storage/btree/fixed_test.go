@@ -20,7 +20,7 @@ func fixedValue(key uint64, round, size int) string {
 	return string(bytes.Repeat(value, size/8+1)[:size])
 }
 
-func wantFixedSound(t testing.TB, pages *memPages, state btree.FixedState) {
+func wantFixedValid(t testing.TB, pages *memPages, state btree.FixedState) {
 	t.Helper()
 	reached := map[page.No]int{}
 	for err := range btree.CheckFixed(btree.NewFixedView(pages, state), func(no page.No, n int) { reached[no] += n }) {
@@ -35,7 +35,7 @@ func wantFixedSound(t testing.TB, pages *memPages, state btree.FixedState) {
 	}
 }
 
-func wantFixedSame(t fatalHelper, view btree.FixedView, model map[uint64]string) {
+func wantFixedContents(t fatalHelper, view btree.FixedView, model map[uint64]string) {
 	t.Helper()
 	keys := slices.Sorted(maps.Keys(model))
 	c := view.Cursor()
@@ -146,9 +146,9 @@ func TestFixedTree_MatchesMap(t *testing.T) {
 				}
 				tree = btree.NewFixed(pages, state)
 			},
-			"": func(rt *rapid.T) { wantFixedSound(t, pages, tree.State()) },
+			"": func(rt *rapid.T) { wantFixedValid(t, pages, tree.State()) },
 		})
-		wantFixedSame(rt, tree.View(), model)
+		wantFixedContents(rt, tree.View(), model)
 		for key := range model {
 			remove(key)
 		}
@@ -158,7 +158,7 @@ func TestFixedTree_MatchesMap(t *testing.T) {
 	})
 }
 
-func TestFixedTree_LeavesFullPagesBehind(t *testing.T) {
+func TestFixedTree_SequentialInsertsFillPages(t *testing.T) {
 	const count, valueBytes = 100_000, 8
 	f := func(name string, key func(i int) uint64) {
 		t.Helper()
@@ -171,10 +171,10 @@ func TestFixedTree_LeavesFullPagesBehind(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		wantFixedSound(t, pages, tree.State())
-		wantFixedSame(t, tree.View(), model)
-		if got, most := tree.State().LeafPages, uint64(count/(page.PayloadBytes/16)+1); got > most {
-			t.Errorf("%s: %d leaves, want at most %d", name, got, most)
+		wantFixedValid(t, pages, tree.State())
+		wantFixedContents(t, tree.View(), model)
+		if got, limit := tree.State().LeafPages, uint64(count/(page.PayloadBytes/16)+1); got > limit {
+			t.Errorf("%s: %d leaves, want at most %d", name, got, limit)
 		}
 		if err := btree.DropFixed(pages, tree.State()); err != nil || len(pages.runs) != 0 {
 			t.Errorf("%s: %d pages left after drop, %v", name, len(pages.runs), err)
@@ -203,8 +203,8 @@ func TestFixedDelete_FreesLeavesWithOneEntry(t *testing.T) {
 		t.Fatal(ok, err)
 	}
 	delete(model, 1)
-	wantFixedSound(t, pages, tree.State())
-	wantFixedSame(t, tree.View(), model)
+	wantFixedValid(t, pages, tree.State())
+	wantFixedContents(t, tree.View(), model)
 }
 
 func TestFixedPut_AppendTouchesFewBytes(t *testing.T) {
@@ -241,7 +241,7 @@ func TestFixedPut_AppendTouchesFewBytes(t *testing.T) {
 	}
 }
 
-func TestFixedPut_RefusesValuesOfAnotherLength(t *testing.T) {
+func TestFixedPut_RejectsWrongValueSize(t *testing.T) {
 	tree := btree.NewFixed(newMemPages(), btree.FixedState{ValueBytes: 8})
 	f := func(bytes int, want fault.Kind) {
 		t.Helper()
@@ -255,7 +255,7 @@ func TestFixedPut_RefusesValuesOfAnotherLength(t *testing.T) {
 }
 
 // TestFixedTree_PropagatesPageErrors fails the page operations of a workload one at a time.
-func TestFixedTree_PassesErrorsOfTheVerbsOn(t *testing.T) {
+func TestFixedTree_PropagatesPageErrors(t *testing.T) {
 	workload := func(pages *memPages) error {
 		tree := btree.NewFixed(pages, btree.FixedState{ValueBytes: 64})
 		for i := range uint64(1500) {

@@ -47,7 +47,7 @@ func (t *FixedTree) Put(key uint64, value []byte) error {
 		return &DepthError{Depth: int(t.state.Depth)}
 	}
 	if t.state.Root == 0 {
-		return t.plant(key, value)
+		return t.createRoot(key, value)
 	}
 	leaf, i, found, err := t.descend(key)
 	if err != nil {
@@ -61,7 +61,7 @@ func (t *FixedTree) Put(key uint64, value []byte) error {
 }
 
 // createRoot creates the first leaf of an empty tree.
-func (t *FixedTree) plant(key uint64, value []byte) error {
+func (t *FixedTree) createRoot(key uint64, value []byte) error {
 	no, n, err := t.newPage(page.FixedLeaf)
 	if err != nil {
 		return err
@@ -123,15 +123,15 @@ func (t *FixedTree) insert(n fixedNode, i int, key uint64, value []byte) error {
 			n.insert(i, key, value)
 			return nil
 		}
-		right, divider, err := t.split(n, no, i, key, value)
+		right, sep, err := t.split(n, no, i, key, value)
 		if err != nil {
 			return err
 		}
 		if level == 0 {
-			return t.growRoot(divider, right)
+			return t.growRoot(sep, right)
 		}
 		binary.LittleEndian.PutUint64(child[:], uint64(right))
-		i, key, value = t.path[level-1].i+1, divider, child[:]
+		i, key, value = t.path[level-1].i+1, sep, child[:]
 		if n, err = t.load(t.path[level-1].no, page.FixedBranch); err != nil {
 			return err
 		}
@@ -173,7 +173,7 @@ func (t *FixedTree) split(n fixedNode, no page.No, i int, key uint64, value []by
 }
 
 // growRoot creates a new root above the old root and right, the page that was split off from it.
-func (t *FixedTree) growRoot(divider uint64, right page.No) error {
+func (t *FixedTree) growRoot(sep uint64, right page.No) error {
 	no, n, err := t.newPage(page.FixedBranch)
 	if err != nil {
 		return err
@@ -181,7 +181,7 @@ func (t *FixedTree) growRoot(divider uint64, right page.No) error {
 	n.setCount(2)
 	n.setKey(0, 0)
 	n.setChild(0, t.state.Root)
-	n.setKey(1, divider)
+	n.setKey(1, sep)
 	n.setChild(1, right)
 	t.state.Root = no
 	t.state.Depth++

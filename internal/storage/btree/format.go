@@ -33,20 +33,20 @@ const (
 )
 
 // An overflowRef refers to an overflow run.
-type ref struct {
+type overflowRef struct {
 	no    page.No
 	bytes int
 }
 
 // put encodes r into dst, which must be refBytes long.
-func (r ref) put(dst []byte) {
+func (r overflowRef) put(dst []byte) {
 	binary.LittleEndian.PutUint64(dst[refNoOff:], uint64(r.no))
 	binary.LittleEndian.PutUint32(dst[refBytesOff:], uint32(r.bytes))
 }
 
 // decodeRef is the inverse of overflowRef.put. src must be refBytes long.
-func decodeRef(src []byte) ref {
-	return ref{
+func decodeRef(src []byte) overflowRef {
+	return overflowRef{
 		no:    page.No(binary.LittleEndian.Uint64(src[refNoOff:])),
 		bytes: int(binary.LittleEndian.Uint32(src[refBytesOff:])),
 	}

@@ -39,7 +39,7 @@ func documentTable(t *testing.T, first string) [][2]string {
 	return rows
 }
 
-func TestState_IsWhereTheDocumentSays(t *testing.T) {
+func TestState_MatchesDocumentedFormat(t *testing.T) {
 	state := btree.FixedState{
 		State:      btree.State{Root: 0x11, Depth: 2, Entries: 0x33, LeafPages: 0x44, BranchPages: 0x55, OverflowPages: 0x66},
 		ValueBytes: 7,
@@ -61,7 +61,7 @@ func TestState_IsWhereTheDocumentSays(t *testing.T) {
 	}
 }
 
-func TestEntry_IsWhereTheDocumentSays(t *testing.T) {
+func TestEntry_MatchesDocumentedFormat(t *testing.T) {
 	want := [][2]string{{"0", "2"}, {"2", "2"}, {"4", "K"}, {"4 + K", "V"}}
 	if diff := cmp.Diff(want, documentTable(t, "entry offset")); diff != "" {
 		t.Fatalf("the documented offsets have changed:\n%s", diff)
@@ -87,7 +87,7 @@ func TestEntry_IsWhereTheDocumentSays(t *testing.T) {
 	}
 }
 
-func TestFixedPage_IsAsTheDocumentSays(t *testing.T) {
+func TestFixedPage_MatchesDocumentedFormat(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.NewFixed(pages, btree.FixedState{ValueBytes: 4})
 	for _, key := range []uint64{9, 5} {

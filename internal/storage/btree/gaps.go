@@ -17,13 +17,13 @@ import (
 
 // gapDistanceMax is how many slots away an insert looks for a gap. Beyond that, shifting all slots
 // costs no more than searching further.
-const gapReach = 64
+const gapDistanceMax = 64
 
 // isGap reports whether slot i duplicates the previous slot.
 func (n node) isGap(i int) bool { return i > 0 && n.off(i) == n.off(i-1) }
 
 // firstSlot returns the first slot of the entry that slot i belongs to.
-func (n node) first(i int) int {
+func (n node) firstSlot(i int) int {
 	for n.isGap(i) {
 		i--
 	}
@@ -32,7 +32,7 @@ func (n node) first(i int) int {
 
 // nextEntrySlot returns the first slot of the entry after the one at slot i, or count() if there is
 // none.
-func (n node) behind(i int) int {
+func (n node) nextEntrySlot(i int) int {
 	off := n.off(i)
 	for i++; i < n.count() && n.off(i) == off; {
 		i++
@@ -52,7 +52,7 @@ func (n node) entries() int {
 }
 
 // hasOneEntry reports whether n has exactly one entry.
-func (n node) isSingle() bool { return n.off(0) == n.off(n.count()-1) }
+func (n node) hasOneEntry() bool { return n.off(0) == n.off(n.count()-1) }
 
 // openSlot opens a slot for a new entry before slot i of a leaf, by shifting slots toward the
 // nearest gap, and returns its index. If there is no gap nearby, it changes nothing and returns
@@ -60,12 +60,12 @@ func (n node) isSingle() bool { return n.off(0) == n.off(n.count()-1) }
 func (n node) openSlot(i int) (at int, ok bool) {
 	count := n.count()
 	if n.isGap(i) { // a gap of the preceding entry, so take that entry's last slot
-		return n.behind(i) - 1, true
+		return n.nextEntrySlot(i) - 1, true
 	}
-	if !n.hasGap(max(1, i-gapReach), min(count, i+gapReach+1)) {
+	if !n.hasGap(max(1, i-gapDistanceMax), min(count, i+gapDistanceMax+1)) {
 		return 0, false
 	}
-	for d := 1; d <= gapReach; d++ {
+	for d := 1; d <= gapDistanceMax; d++ {
 		if j := i + d; j < count && n.isGap(j) {
 			copy(n[slotOff(i+1):slotOff(j+1)], n[slotOff(i):slotOff(j)])
 			return i, true
@@ -97,7 +97,7 @@ func (n node) hasGap(from, to int) bool {
 }
 
 // removeGaps removes all gaps, and returns the new index of slot i, which may be count().
-func (n node) tidy(i int) int {
+func (n node) removeGaps(i int) int {
 	count, kept, at := n.count(), 0, 0
 	last := 0
 	for j := range count {
@@ -119,13 +119,13 @@ func (n node) tidy(i int) int {
 // addGaps defragments the leaf n and spreads gaps evenly between its slots, one for each further
 // entry of average size that fits. scratch must be one page long. It returns false if the page is
 // malformed.
-func (n node) spread(scratch []byte) bool {
-	n.tidy(0)
-	if !n.rebuild(scratch) {
+func (n node) addGaps(scratch []byte) bool {
+	n.removeGaps(0)
+	if !n.defragment(scratch) {
 		return false
 	}
 	count := n.count()
-	gaps := min(n.free()*count/n.used(), n.gap()/slotBytes)
+	gaps := min(n.free()*count/n.used(), n.contiguousFree()/slotBytes)
 	if count+gaps > page.PayloadBytes/slotBytes {
 		return false // valid entries cannot be this small
 	}

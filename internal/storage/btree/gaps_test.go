@@ -128,7 +128,7 @@ func changedBytes(before, after []byte) (n int) {
 }
 
 // A Put or Delete may reuse the result of the immediately preceding Get, but of no earlier one.
-func TestPut_GoesOnFromTheLastGetOnly(t *testing.T) {
+func TestPut_ReusesOnlyTheLastLookup(t *testing.T) {
 	do := map[string]func(tree *btree.Tree, pages *memPages, key string){
 		"get":    func(tree *btree.Tree, _ *memPages, key string) { _, _, _ = tree.Get([]byte(key)) },
 		"put":    func(tree *btree.Tree, _ *memPages, key string) { mustPut(t, tree, key, "new") },
@@ -154,7 +154,7 @@ func TestPut_GoesOnFromTheLastGetOnly(t *testing.T) {
 		if got := tree.State().Entries; got != want {
 			t.Errorf("%s %v: %d entries, want %d", key, steps, got, want)
 		}
-		wantSound(t, pages, tree.State())
+		wantValid(t, pages, tree.State())
 	}
 	f("key/3001", 2001, "get", "put")
 	f("key/3001", 2001, "get", "put", "put")
@@ -170,7 +170,7 @@ func TestPut_GoesOnFromTheLastGetOnly(t *testing.T) {
 
 // A gap may duplicate the slot of an entry that has an overflow run. Check, Drop and every other
 // walk must count that run only once.
-func TestDrop_FreesARunBehindAGapOnce(t *testing.T) {
+func TestDrop_FreesOverflowRunBehindGapOnce(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
 	for i := range 300 {
@@ -182,7 +182,7 @@ func TestDrop_FreesARunBehindAGapOnce(t *testing.T) {
 			mustDelete(t, tree, fmt.Sprintf("key/%04d", i))
 		}
 	}
-	wantSound(t, pages, tree.State())
+	wantValid(t, pages, tree.State())
 	if err := btree.Drop(pages, tree.State()); err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ func (t *Tree) Delete(key []byte) (bool, error) {
 		return false, nil
 	}
 	leaf, i, found, err := t.find(key)
-	t.last.key = t.last.key[:0]
+	t.lastGet.key = t.lastGet.key[:0]
 	if err != nil || !found {
 		return false, err
 	}
@@ -26,14 +26,14 @@ func (t *Tree) Delete(key []byte) (bool, error) {
 		return false, err
 	}
 	t.state.Entries--
-	return true, t.take(leaf, level, i)
+	return true, t.removeEntry(leaf, level, i)
 }
 
 // removeEntry removes entry i from n, the page at the given level of t.path. A page that would
 // become empty is freed.
-func (t *Tree) take(n node, level, i int) error {
+func (t *Tree) removeEntry(n node, level, i int) error {
 	no := t.path[level].no
-	if n.isSingle() {
+	if n.hasOneEntry() {
 		return t.unlink(level)
 	}
 	n, err := t.copyAny(no)
@@ -41,21 +41,21 @@ func (t *Tree) take(n node, level, i int) error {
 		return err
 	}
 	if n.isBranch() && i == 0 { // the second child becomes the first, whose key must stay empty
-		return t.takeFirstChild(n, level)
+		return t.removeFirstChild(n, level)
 	}
 	if !n.remove(i) {
 		return corrupt(no, entryReason)
 	}
-	return t.shrink(n, level)
+	return t.afterRemove(n, level)
 }
 
 // removeFirstChild removes the first child of n.
-func (t *Tree) takeFirstChild(n node, level int) error {
+func (t *Tree) removeFirstChild(n node, level int) error {
 	second, ok := n.child(1)
 	if !ok || !n.remove(1) || !n.setChild(0, second) {
 		return corrupt(t.path[level].no, entryReason)
 	}
-	return t.shrink(n, level)
+	return t.afterRemove(n, level)
 }
 
 // setChild sets the page number of child i. It returns false if the entry is malformed.
@@ -71,7 +71,7 @@ func (n node) setChild(i int, no page.No) bool {
 // unlink frees the page at the given level of t.path, whose last entry is being removed, and
 // removes it from its parent.
 func (t *Tree) unlink(level int) error {
-	t.near = false
+	t.sameLeaf = false
 	height := int(t.state.Depth) - 1 - level
 	if err := t.freePage(t.path[level].no, kindAt(height)); err != nil {
 		return err
@@ -84,24 +84,24 @@ func (t *Tree) unlink(level int) error {
 	if err != nil {
 		return err
 	}
-	return t.take(parent, level-1, t.path[level-1].i)
+	return t.removeEntry(parent, level-1, t.path[level-1].i)
 }
 
 // afterRemove rebalances n, the page at the given level of t.path, if removing an entry has left it
 // underfull.
-func (t *Tree) shrink(n node, level int) error {
+func (t *Tree) afterRemove(n node, level int) error {
 	switch {
 	case level == 0:
-		return t.lowerRoot(n)
-	case n.used() < joinBelowBytes:
-		return t.join(level)
+		return t.collapseRoot(n)
+	case n.used() < mergeBelowBytes:
+		return t.rebalance(level)
 	default:
 		return nil
 	}
 }
 
 // collapseRoot replaces the root with its child for as long as it has only one.
-func (t *Tree) lowerRoot(root node) error {
+func (t *Tree) collapseRoot(root node) error {
 	for root.isBranch() && root.count() == 1 {
 		child, ok := root.child(0)
 		if !ok {
@@ -121,34 +121,34 @@ func (t *Tree) lowerRoot(root node) error {
 }
 
 // siblings describes two adjacent children of one parent.
-type pair struct {
+type siblings struct {
 	parent          node
 	i               int // index of right in parent
 	leftNo, rightNo page.No
 	left, right     node
-	divider         []byte // the key of right in parent
+	sep             []byte // the key of right in parent
 }
 
 // rebalance merges the page at the given level of t.path with a sibling, if both fit into one page.
 // Otherwise a leaf borrows entries from a sibling. An underfull branch is left alone, which wastes
 // a page but does not affect readers.
-func (t *Tree) join(level int) error {
-	t.near = false
+func (t *Tree) rebalance(level int) error {
+	t.sameLeaf = false
 	parent, err := load(t.pages, t.path[level-1].no, page.Branch)
 	if err != nil {
 		return err
 	}
-	var borrow *pair
+	var borrow *siblings
 	at := t.path[level-1].i
 	for _, i := range [...]int{at, at + 1} { // try the left sibling first, then the right one
 		if i < 1 || i >= parent.count() {
 			continue
 		}
-		p, err := t.pair(parent, level, i)
+		p, err := t.loadSiblings(parent, level, i)
 		if err != nil {
 			return err
 		}
-		if p.mergedBytes() <= joinedBytesMax {
+		if p.mergedBytes() <= mergedBytesMax {
 			return t.merge(p, level)
 		}
 		if borrow == nil && !p.left.isBranch() {
@@ -162,35 +162,35 @@ func (t *Tree) join(level int) error {
 }
 
 // loadSiblings returns children i-1 and i of parent. The children are at the given level.
-func (t *Tree) pair(parent node, level, i int) (pair, error) {
-	p := pair{parent: parent, i: i}
+func (t *Tree) loadSiblings(parent node, level, i int) (siblings, error) {
+	p := siblings{parent: parent, i: i}
 	e, ok := parent.entry(i)
 	left, leftOK := parent.child(i - 1)
 	right, rightOK := parent.child(i)
 	if !ok || !leftOK || !rightOK || left == right {
-		return pair{}, corrupt(page.Number(parent), entryReason)
+		return siblings{}, corrupt(page.Number(parent), entryReason)
 	}
-	p.divider, p.leftNo, p.rightNo = e.key, left, right
+	p.sep, p.leftNo, p.rightNo = e.key, left, right
 	kind := kindAt(int(t.state.Depth) - 1 - level)
 	var err error
 	if p.left, err = load(t.pages, left, kind); err != nil {
-		return pair{}, err
+		return siblings{}, err
 	}
 	p.right, err = load(t.pages, right, kind)
 	return p, err
 }
 
 // mergedBytes returns the space that the entries of both pages would take in one.
-func (p *pair) mergedBytes() int {
+func (p *siblings) mergedBytes() int {
 	n := p.left.used() + p.right.used()
 	if p.left.isBranch() {
-		n += len(p.divider) // the separator moves down as the key of right's first child
+		n += len(p.sep) // the separator moves down as the key of right's first child
 	}
 	return n
 }
 
 // merge appends all entries of p.right to p.left, and frees p.right.
-func (t *Tree) merge(p pair, level int) error {
+func (t *Tree) merge(p siblings, level int) error {
 	left, err := t.copyAny(p.leftNo)
 	if err != nil {
 		return err
@@ -204,29 +204,29 @@ func (t *Tree) merge(p pair, level int) error {
 			return corrupt(p.rightNo, entryReason)
 		}
 		if j == 0 && left.isBranch() {
-			e.key = p.divider
+			e.key = p.sep
 		}
-		if err := t.fit(left, left.count(), e); err != nil {
+		if err := t.insertDefragmenting(left, left.count(), e); err != nil {
 			return err
 		}
 	}
 	if err := t.freePage(p.rightNo, page.KindOf(left)); err != nil {
 		return err
 	}
-	return t.take(p.parent, level-1, p.i)
+	return t.removeEntry(p.parent, level-1, p.i)
 }
 
 // borrow moves entries between two leaves until they are about equally full, and updates their
 // separator. It moves nothing if the parent has no space for the new separator.
-func (t *Tree) borrow(p pair) (err error) {
+func (t *Tree) borrow(p siblings) (err error) {
 	if p.left, _, err = t.withoutGaps(p.left, 0); err != nil {
 		return err
 	}
 	if p.right, _, err = t.withoutGaps(p.right, 0); err != nil {
 		return err
 	}
-	s := evening{left: p.left, right: p.right}
-	at, ok := halve(s.left.count()+s.right.count(), s.entry)
+	s := rebalancer{left: p.left, right: p.right}
+	at, ok := midpoint(s.left.count()+s.right.count(), s.entry)
 	if !ok {
 		return corrupt(p.leftNo, entryReason)
 	}
@@ -235,8 +235,8 @@ func (t *Tree) borrow(p pair) (err error) {
 	if !ok || !ok2 {
 		return corrupt(p.rightNo, entryReason)
 	}
-	divider := append(t.separators[t.turn][:0], separator(last.key, first.key)...)
-	if p.parent.free()+len(p.divider) < len(divider) || at == p.left.count() {
+	sep := append(t.separators[t.sepIndex][:0], separator(last.key, first.key)...)
+	if p.parent.free()+len(p.sep) < len(sep) || at == p.left.count() {
 		return nil
 	}
 	if err := t.moveBetween(p, at); err != nil {
@@ -246,18 +246,18 @@ func (t *Tree) borrow(p pair) (err error) {
 	if err != nil {
 		return err
 	}
-	child := t.children[t.turn][:]
+	child := t.children[t.sepIndex][:]
 	binary.LittleEndian.PutUint64(child, uint64(p.rightNo))
 	if !parent.remove(p.i) {
 		return corrupt(page.Number(parent), entryReason)
 	}
-	return t.fit(parent, p.i, entry{key: divider, value: child})
+	return t.insertDefragmenting(parent, p.i, entry{key: sep, value: child})
 }
 
 // rebalancer presents the entries of two siblings as one sequence.
-type evening struct{ left, right node }
+type rebalancer struct{ left, right node }
 
-func (s *evening) entry(j int) (entry, bool) {
+func (s *rebalancer) entry(j int) (entry, bool) {
 	if n := s.left.count(); j >= n {
 		return s.right.entry(j - n)
 	}
@@ -265,7 +265,7 @@ func (s *evening) entry(j int) (entry, bool) {
 }
 
 // moveBetween moves entries between two sibling leaves until the left one has at entries.
-func (t *Tree) moveBetween(p pair, at int) error {
+func (t *Tree) moveBetween(p siblings, at int) error {
 	left, err := t.copyAny(p.leftNo)
 	if err != nil {
 		return err
@@ -293,10 +293,10 @@ func (t *Tree) move(to node, i int, from node, j int) error {
 	if !ok {
 		return corrupt(page.Number(from), entryReason)
 	}
-	if to.free() < e.room() {
+	if to.free() < e.sizeWithSlot() {
 		return corrupt(page.Number(to), "entries take more bytes than the header says")
 	}
-	if err := t.fit(to, i, e); err != nil {
+	if err := t.insertDefragmenting(to, i, e); err != nil {
 		return err
 	}
 	if !from.remove(j) {

@@ -22,8 +22,8 @@ const (
 	// children.
 	depthMax = 24
 	// mergeBelowBytes is the fill level below which a delete tries to merge a page with a sibling.
-	joinBelowBytes = page.PayloadBytes / 3
+	mergeBelowBytes = page.PayloadBytes / 3
 	// mergedBytesMax limits the fill level of a merged page. An eighth stays free, so that the next
 	// Put does not split it again.
-	joinedBytesMax = page.PayloadBytes / 8 * 7
+	mergedBytesMax = page.PayloadBytes / 8 * 7
 )

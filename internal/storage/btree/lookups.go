@@ -14,9 +14,9 @@ type Lookups struct {
 	Keys   [LookupsMax][]byte
 	Values [LookupsMax][]byte // these point into pages; see View.Get
 
-	spots    [LookupsMax]page.Spot
-	searches [LookupsMax]halving
-	seen     uint64 // result of prefetch loads, stored so that they are not optimized away
+	locations [LookupsMax]page.Location
+	searches  [LookupsMax]branchlessSearch
+	sink      uint64 // result of prefetch loads, stored so that they are not optimized away
 }
 
 // GetMany is a fast path that looks up l.Keys[:n] and stores the results in l.Values. It does not
@@ -27,84 +27,84 @@ type Lookups struct {
 // each step for all keys before the next one, so that their cache misses overlap.
 func (v View) GetMany(l *Lookups, n int) {
 	clear(l.Values[:n])
-	pages, ok := v.pages.(page.Toucher)
+	pages, ok := v.pages.(page.Prefetcher)
 	if !ok || !pages.InMemory() || v.state.Root == 0 {
 		return
 	}
 	for k := range n {
-		l.spots[k] = page.Spot{Page: v.state.Root, Off: page.HeaderBytes}
+		l.locations[k] = page.Location{Page: v.state.Root, Off: page.HeaderBytes}
 	}
 	for height := min(int(v.state.Depth), depthMax) - 1; height >= 0; height-- {
 		if height == 0 {
-			l.seen += pages.Touch(l.spots[:n])
+			l.sink += pages.Prefetch(l.locations[:n])
 		}
-		l.halve(l.begin(v.pages, n, kindAt(height)), n)
-		l.end(n, height == 0)
+		l.runSteps(l.begin(v.pages, n, kindAt(height)), n)
+		l.finish(n, height == 0)
 	}
 }
 
 // begin starts the search for each key in the page that it has reached, and returns the largest
 // number of entries that any search has to consider. An abandoned search has a nil page.
-func (l *Lookups) begin(pages Reader, n int, kind page.Kind) (most int) {
+func (l *Lookups) begin(pages Reader, n int, kind page.Kind) (remainingMax int) {
 	for k := range n {
 		h := &l.searches[k]
-		*h = halving{}
-		if no := l.spots[k].Page; no != 0 {
+		*h = branchlessSearch{}
+		if no := l.locations[k].Page; no != 0 {
 			if p, err := load(pages, no, kind); err == nil {
 				h.p = (*[page.SizeBytes]byte)(p)
 			}
 		}
 	}
 	if kind == page.Leaf {
-		l.touchEnds(n)
+		l.prefetchEnds(n)
 	}
 	for k := range n {
 		h := &l.searches[k]
-		if h.p != nil && !h.begin(h.p[:], one(kind == page.Branch), l.Keys[k]) {
-			*h = halving{}
+		if h.p != nil && !h.begin(h.p[:], boolToInt(kind == page.Branch), l.Keys[k]) {
+			*h = branchlessSearch{}
 		}
-		most = max(most, h.left)
+		remainingMax = max(remainingMax, h.remaining)
 	}
-	return most
+	return remainingMax
 }
 
 // prefetchEnds prefetches the first and last entry of each page.
-func (l *Lookups) touchEnds(n int) {
-	var seen uint64
+func (l *Lookups) prefetchEnds(n int) {
+	var sink uint64
 	for k := range n {
 		if p := l.searches[k].p; p != nil {
 			leaf := node(p[:])
-			seen += uint64(p[leaf.off(0)%page.SizeBytes]) + uint64(p[leaf.off(leaf.count()-1)%page.SizeBytes])
+			sink += uint64(p[leaf.off(0)%page.SizeBytes]) + uint64(p[leaf.off(leaf.count()-1)%page.SizeBytes])
 		}
 	}
-	l.seen += seen
+	l.sink += sink
 }
 
 // runSteps runs all searches to completion, interleaving their steps.
-func (l *Lookups) halve(most, n int) {
-	for ; most > 1; most -= most >> 1 {
+func (l *Lookups) runSteps(remainingMax, n int) {
+	for ; remainingMax > 1; remainingMax -= remainingMax >> 1 {
 		for k := range l.searches[:n] {
-			if h := &l.searches[k]; h.left > 0 {
-				h.step(headBehind(h.p, h.middle(), h.skip))
+			if h := &l.searches[k]; h.remaining > 0 {
+				h.step(headAfter(h.p, h.middle(), h.skip))
 			}
 		}
 	}
 }
 
 // finish resolves each search to a child page or, in a leaf, to its value.
-func (l *Lookups) end(n int, leaves bool) {
+func (l *Lookups) finish(n int, leaves bool) {
 	for k := range n {
 		h := &l.searches[k]
-		if l.spots[k].Page = 0; h.p == nil {
+		if l.locations[k].Page = 0; h.p == nil {
 			continue
 		}
 		p := node(h.p[:])
-		i, found, ok := h.end(l.Keys[k])
+		i, found, ok := h.finish(l.Keys[k])
 		var pair Pair
 		switch {
 		case ok && !leaves:
-			l.spots[k].Page, _ = p.child(i - one(!found)) // 0 if the entry is malformed
-		case ok && found && p.pair(p.off(i), &pair):
+			l.locations[k].Page, _ = p.child(i - boolToInt(!found)) // 0 if the entry is malformed
+		case ok && found && p.readPair(p.off(i), &pair):
 			l.Values[k] = pair.Value
 		}
 	}

@@ -10,30 +10,30 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-func (m *memPages) InMemory() bool           { return true }
-func (m *memPages) Touch([]page.Spot) uint64 { return 0 }
+func (m *memPages) InMemory() bool                  { return true }
+func (m *memPages) Prefetch([]page.Location) uint64 { return 0 }
 
 func (s *slicePages) InMemory() bool { return true }
 
-func (s *slicePages) Touch(at []page.Spot) (seen uint64) {
-	for _, spot := range at {
-		seen += uint64(s.pages[spot.Page][0]) + uint64(s.pages[spot.Page][spot.Off])
+func (s *slicePages) Prefetch(at []page.Location) (seen uint64) {
+	for _, loc := range at {
+		seen += uint64(s.pages[loc.Page][0]) + uint64(s.pages[loc.Page][loc.Off])
 	}
 	return seen
 }
 
 // wantGetManyMatchesGet checks that GetMany returns the same values as Get, and nil only for
 // missing keys and long values.
-func wantManyAsOne(t fatalHelper, view btree.View, keys []string) {
+func wantGetManyMatchesGet(t fatalHelper, view btree.View, keys []string) {
 	t.Helper()
 	const shortBytes = 2000
 	var l btree.Lookups
-	for some := range slices.Chunk(keys, btree.LookupsMax) {
-		for i, key := range some {
+	for chunk := range slices.Chunk(keys, btree.LookupsMax) {
+		for i, key := range chunk {
 			l.Keys[i] = []byte(key)
 		}
-		view.GetMany(&l, len(some))
-		for i, key := range some {
+		view.GetMany(&l, len(chunk))
+		for i, key := range chunk {
 			want, ok, _ := view.Get([]byte(key))
 			got := l.Values[i]
 			if got == nil && ok && len(want) < shortBytes || got != nil && (!ok || string(got) != string(want)) {
@@ -77,8 +77,8 @@ func benchLookups(b *testing.B, all int) {
 		find func(ids [][]byte) bool
 	}{
 		{"1-bisect", each(func(id []byte) bool { return view.Has(id, btree.ByWholeKeys, btree.ByWholeKeys) })},
-		{"2-branchless", each(func(id []byte) bool { return view.Has(id, btree.ByHalving, btree.ByHalving) })},
-		{"3-probes", each(func(id []byte) bool { return view.Has(id, btree.ByHalving, btree.ByProbes) })},
+		{"2-branchless", each(func(id []byte) bool { return view.Has(id, btree.ByBranchless, btree.ByBranchless) })},
+		{"3-probes", each(func(id []byte) bool { return view.Has(id, btree.ByBranchless, btree.ByProbes) })},
 		{"4-together", func(ids [][]byte) bool {
 			view.GetMany(&l, copy(l.Keys[:], ids))
 			return l.Values[0] != nil

@@ -10,25 +10,25 @@ import (
 //
 // It may return a *CorruptError or an error from reading a page.
 func Measure(v View) (usedBytes uint64, err error) {
-	m := measuring{left: v.state.BranchPages + v.state.LeafPages}
+	m := measurer{pagesLeft: v.state.BranchPages + v.state.LeafPages}
 	err = m.walk(v.state, func(no page.No, height int) error { return m.node(v, no, height) })
 	return m.used, err
 }
 
 // MeasureFixed is Measure for fixed-size trees.
 func MeasureFixed(v FixedView) (usedBytes uint64, err error) {
-	m := measuring{left: v.state.BranchPages + v.state.LeafPages}
+	m := measurer{pagesLeft: v.state.BranchPages + v.state.LeafPages}
 	err = m.walk(v.state.State, func(no page.No, height int) error { return m.fixedNode(v, no, height) })
 	return m.used, err
 }
 
 // measurer holds the state of one run of Measure.
-type measuring struct {
-	used uint64
-	left uint64 // pages in the State not yet visited; bounds the walk if a corrupt tree repeats a page
+type measurer struct {
+	used      uint64
+	pagesLeft uint64 // pages in the State not yet visited; bounds the walk if a corrupt tree repeats a page
 }
 
-func (m *measuring) walk(s State, root func(no page.No, height int) error) error {
+func (m *measurer) walk(s State, root func(no page.No, height int) error) error {
 	switch {
 	case s.Root == 0:
 		return nil
@@ -39,19 +39,19 @@ func (m *measuring) walk(s State, root func(no page.No, height int) error) error
 }
 
 // addPage counts page no, whose entries take the given number of bytes.
-func (m *measuring) meet(no page.No, bytes int) error {
-	if m.left == 0 {
+func (m *measurer) addPage(no page.No, bytes int) error {
+	if m.pagesLeft == 0 {
 		return corrupt(no, "the tree has more pages than its state says")
 	}
-	m.left--
+	m.pagesLeft--
 	m.used += page.HeaderBytes + uint64(bytes)
 	return nil
 }
 
-func (m *measuring) node(v View, no page.No, height int) error {
+func (m *measurer) node(v View, no page.No, height int) error {
 	n, err := load(v.pages, no, kindAt(height))
 	if err == nil {
-		err = m.meet(no, n.used())
+		err = m.addPage(no, n.used())
 	}
 	if err != nil {
 		return err
@@ -82,10 +82,10 @@ func (m *measuring) node(v View, no page.No, height int) error {
 	return nil
 }
 
-func (m *measuring) fixedNode(v FixedView, no page.No, height int) error {
+func (m *measurer) fixedNode(v FixedView, no page.No, height int) error {
 	n, err := v.load(no, fixedKindAt(height))
 	if err == nil {
-		err = m.meet(no, n.count()*(fixedKeyBytes+n.valueBytes))
+		err = m.addPage(no, n.count()*(fixedKeyBytes+n.valueBytes))
 	}
 	if err != nil || height == 0 {
 		return err

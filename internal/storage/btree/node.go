@@ -20,7 +20,7 @@ type entry struct {
 func (e entry) size() int { return entryHeaderBytes + len(e.key) + len(e.value) }
 
 // sizeWithSlot returns the space that the entry takes in a page, including its slot.
-func (e entry) room() int { return slotBytes + e.size() }
+func (e entry) sizeWithSlot() int { return slotBytes + e.size() }
 
 // load returns page no. It returns a *CorruptError unless that is a non-empty page of the given
 // kind.
@@ -70,10 +70,10 @@ func (n node) isBranch() bool { return page.KindOf(n) == page.Branch }
 func (n node) count() int { return (page.Lower(n) - page.HeaderBytes) / slotBytes }
 
 // contiguousFree returns the number of bytes between the slot array and the entries.
-func (n node) gap() int { return page.Upper(n) - page.Lower(n) }
+func (n node) contiguousFree() int { return page.Upper(n) - page.Lower(n) }
 
 // free returns the space available for new slots and entries, which may require defragment.
-func (n node) free() int { return n.gap() + page.Dead(n) }
+func (n node) free() int { return n.contiguousFree() + page.Dead(n) }
 
 // used returns the space taken by slots and entries.
 func (n node) used() int { return page.PayloadBytes - n.free() }
@@ -113,7 +113,7 @@ func (n node) entry(i int) (entry, bool) {
 
 // readPair is like entry, but takes an offset and is meant for tight loops. It sets the fields of
 // pair individually, because returning and copying a struct would cause a store-forwarding stall.
-func (n node) pair(off int, pair *Pair) bool {
+func (n node) readPair(off int, pair *Pair) bool {
 	if off < page.Upper(n) || off > page.SizeBytes-entryHeaderBytes {
 		return false
 	}

@@ -18,7 +18,7 @@ func readValue(r Reader, e entry) ([]byte, error) {
 }
 
 // loadRun returns the overflow run that r refers to, after checking its kind and length.
-func loadRun(pages Reader, r ref) ([]byte, error) {
+func loadRun(pages Reader, r overflowRef) ([]byte, error) {
 	run, err := pages.Page(r.no)
 	if err != nil {
 		return nil, err
@@ -33,32 +33,32 @@ func loadRun(pages Reader, r ref) ([]byte, error) {
 }
 
 // makeRun writes value to a new overflow run.
-func (t *Tree) makeRun(value []byte) (ref, error) {
+func (t *Tree) makeRun(value []byte) (overflowRef, error) {
 	pages := page.RunPages(len(value))
 	no, run, err := t.pages.Alloc(pages)
 	if err != nil {
-		return ref{}, err
+		return overflowRef{}, err
 	}
 	page.Init(run, no, page.Overflow)
 	page.SetOverflowBytes(run, len(value))
 	copy(page.Payload(run), value)
 	t.state.OverflowPages += uint64(pages)
-	return ref{no: no, bytes: len(value)}, nil
+	return overflowRef{no: no, bytes: len(value)}, nil
 }
 
 // rewriteRun overwrites the overflow run r, which must have exactly as many pages as value needs.
 // Compared with a new run, fewer bytes change and no pages are allocated or freed.
-func (t *Tree) rewriteRun(r ref, value []byte) (ref, error) {
+func (t *Tree) rewriteRun(r overflowRef, value []byte) (overflowRef, error) {
 	if _, err := loadRun(t.pages, r); err != nil {
-		return ref{}, err
+		return overflowRef{}, err
 	}
 	run, err := t.pages.Copy(r.no)
 	if err != nil {
-		return ref{}, err
+		return overflowRef{}, err
 	}
 	page.SetOverflowBytes(run, len(value))
 	copy(page.Payload(run), value)
-	return ref{no: r.no, bytes: len(value)}, nil
+	return overflowRef{no: r.no, bytes: len(value)}, nil
 }
 
 // freeRun frees the overflow run of e, if it has one.

@@ -81,7 +81,7 @@ func (m *memPages) Copy(no page.No) ([]byte, error) {
 	m.copied[no] = true
 	m.copies++
 	m.runs[no] = bytes.Clone(run)
-	spoil(run)
+	poison(run)
 	return m.runs[no], nil
 }
 
@@ -93,7 +93,7 @@ func (m *memPages) Free(no page.No) error {
 	if !ok {
 		return errUnknown
 	}
-	spoil(run)
+	poison(run)
 	delete(m.runs, no)
 	delete(m.copied, no)
 	delete(m.sums, no)
@@ -101,7 +101,7 @@ func (m *memPages) Free(no page.No) error {
 	return nil
 }
 
-func spoil(b []byte) {
+func poison(b []byte) {
 	for i := range b {
 		b[i] = 0xDB
 	}

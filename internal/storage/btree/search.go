@@ -17,12 +17,12 @@ import (
 // key order, so narrow loads several at once and overlaps the misses. If the remaining keys share a
 // prefix, the search repeats with the eight bytes after that prefix.
 func (n node) search(from int, key []byte) (i int, found, ok bool) {
-	if n.count()-from <= fewEntries {
+	if n.count()-from <= smallSearchMax {
 		return n.bisect(from, n.count(), key)
 	}
-	lo, hi := n.narrow(from, n.count(), 0, head(key))
+	lo, hi := n.narrow(from, n.count(), 0, keyHead(key))
 	for skip := 0; hi-lo > 1; {
-		more, order, ok := n.alike(lo, hi, key)
+		common, order, ok := n.commonPrefix(lo, hi, key)
 		switch {
 		case !ok:
 			return 0, false, false
@@ -30,37 +30,37 @@ func (n node) search(from int, key []byte) (i int, found, ok bool) {
 			return hi, false, true
 		case order > 0:
 			return lo, false, true
-		case more == skip: // no progress: heads cannot distinguish these keys
+		case common == skip: // no progress: heads cannot distinguish these keys
 			return n.bisect(lo, hi, key)
 		}
-		skip = more
-		lo, hi = n.narrow(lo, hi, skip, head(key[min(skip, len(key)):]))
+		skip = common
+		lo, hi = n.narrow(lo, hi, skip, keyHead(key[min(skip, len(key)):]))
 	}
 	return n.bisect(lo, hi, key)
 }
 
 // smallSearchMax is the number of entries up to which a search compares full keys right away.
-const fewEntries = 8
+const smallSearchMax = 8
 
 // slotsPerCacheLine is the number of slots in one cache line.
-const lineSlots = 64 / slotBytes
+const slotsPerCacheLine = 64 / slotBytes
 
 // narrow returns the subrange of [lo, hi) whose heads, taken skip bytes into the keys, may equal
 // want. Earlier entries have smaller heads, and later entries have greater ones.
 func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
 	p := (*[page.SizeBytes]byte)(n)
 	var heads [16]uint64
-	if lines := hi / lineSlots; lo <= 1 && lines >= 2 && lines <= len(heads) {
+	if lines := hi / slotsPerCacheLine; lo <= 1 && lines >= 2 && lines <= len(heads) {
 		// Probe the last slot of each cache line. These positions are fixed, so the CPU can load
 		// them before it knows the slot count.
-		below, above := compareHeads(p, probes{-1, lineSlots, 0, skip}, heads[:lines], want)
+		below, above := compareHeads(p, probes{-1, slotsPerCacheLine, 0, skip}, heads[:lines], want)
 		if below+above == 0 {
 			return lo, hi // all probes are equal, so the keys share a prefix
 		}
 		if above > 0 {
-			hi = (lines-above+1)*lineSlots - 1
+			hi = (lines-above+1)*slotsPerCacheLine - 1
 		}
-		lo = max(lo, below*lineSlots)
+		lo = max(lo, below*slotsPerCacheLine)
 	}
 	for hi-lo > 4 {
 		count, shift := hi-lo, 2 // divide the range into quarters or eighths
@@ -95,12 +95,12 @@ func compareHeads(p *[page.SizeBytes]byte, at probes, heads []uint64, want uint6
 		}
 	} else {
 		for k := range heads {
-			heads[k] = headBehind(p, at.base+(k+1)*at.step>>at.shift, at.skip)
+			heads[k] = headAfter(p, at.base+(k+1)*at.step>>at.shift, at.skip)
 		}
 	}
 	for _, h := range heads {
-		below += one(h < want)
-		above += one(h > want)
+		below += boolToInt(h < want)
+		above += boolToInt(h > want)
 	}
 	return below, above
 }
@@ -114,7 +114,7 @@ func (n node) bisect(lo, hi int, key []byte) (i int, found, ok bool) {
 		case !ok:
 			return 0, false, false
 		case order == 0:
-			return n.first(mid), true, true
+			return n.firstSlot(mid), true, true
 		case order < 0:
 			lo = mid + 1
 		default:
@@ -127,7 +127,7 @@ func (n node) bisect(lo, hi int, key []byte) (i int, found, ok bool) {
 // commonPrefix returns the length of the prefix shared by the keys in [lo, hi), which must contain
 // at least two entries. If the prefix alone determines how all of them compare with key, order is
 // that nonzero result.
-func (n node) alike(lo, hi int, key []byte) (common, order int, ok bool) {
+func (n node) commonPrefix(lo, hi int, key []byte) (common, order int, ok bool) {
 	first, ok1 := n.keyAt(n.off(lo))
 	last, ok2 := n.keyAt(n.off(hi - 1))
 	if !ok1 || !ok2 {
@@ -144,8 +144,8 @@ func (n node) alike(lo, hi int, key []byte) (common, order int, ok bool) {
 }
 
 // boolToInt returns 1 for true and 0 for false. It compiles to branch-free code.
-func one(is bool) int {
-	if is {
+func boolToInt(b bool) int {
+	if b {
 		return 1
 	}
 	return 0
@@ -162,7 +162,7 @@ func headAt(p *[page.SizeBytes]byte, i int) uint64 {
 }
 
 // headAfter is like headAt, but skips the first skip bytes of the key.
-func headBehind(p *[page.SizeBytes]byte, i, skip int) uint64 {
+func headAfter(p *[page.SizeBytes]byte, i, skip int) uint64 {
 	off := min(int(binary.LittleEndian.Uint16(p[page.HeaderBytes+slotBytes*i:])), page.SizeBytes-entryHeaderBytes)
 	at := min(off+keyOff+skip, page.SizeBytes-8)
 	left := max(int(binary.LittleEndian.Uint16(p[off+keyBytesOff:]))-skip, 0)
@@ -187,7 +187,7 @@ func (n node) keyAt(off int) ([]byte, bool) {
 
 // keyHead returns the first eight bytes of key, padded with zeros, as a big-endian integer.
 // Different heads are ordered like their keys; equal heads imply nothing.
-func head(key []byte) uint64 {
+func keyHead(key []byte) uint64 {
 	if len(key) >= 8 {
 		return binary.BigEndian.Uint64(key)
 	}

@@ -16,14 +16,14 @@ import (
 // per page.
 func TestGet_FindsKeysOfEveryShape(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		alike := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 'a'}), 0, 20).Draw(t, "beginning")
+		prefix := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 'a'}), 0, 20).Draw(t, "beginning")
 		draw := rapid.Custom(func(t *rapid.T) string {
-			n := rapid.IntRange(0, len(alike)).Draw(t, "common")
+			n := rapid.IntRange(0, len(prefix)).Draw(t, "common")
 			if rapid.IntRange(0, 3).Draw(t, "whole") > 0 {
-				n = len(alike)
+				n = len(prefix)
 			}
 			end := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 1, 'a', 'b', 'z', 255}), 1, 12).Draw(t, "end")
-			return string(append(bytes.Clone(alike[:n]), end...))
+			return string(append(bytes.Clone(prefix[:n]), end...))
 		})
 		keys := rapid.SliceOfNDistinct(draw, 1, 400, func(s string) string { return s }).Draw(t, "keys")
 		tree := btree.New(newMemPages(), btree.State{})
@@ -34,7 +34,7 @@ func TestGet_FindsKeysOfEveryShape(t *testing.T) {
 		}
 		slices.Sort(keys)
 		view := tree.View()
-		wantManyAsOne(t, view, append(slices.Clone(keys), draw.Draw(t, "missing")))
+		wantGetManyMatchesGet(t, view, append(slices.Clone(keys), draw.Draw(t, "missing")))
 		for _, key := range append(slices.Clone(keys), draw.Draw(t, "another")) {
 			at, want := slices.BinarySearch(keys, key)
 			value, ok, err := view.Get([]byte(key))
@@ -51,7 +51,7 @@ func TestGet_FindsKeysOfEveryShape(t *testing.T) {
 
 // A scan in batches of any size returns the same entries as a scan entry by entry, in both
 // directions.
-func TestCursorGroup_WalksLikeNextAndPrev(t *testing.T) {
+func TestCursorNextBatch_MatchesNextAndPrev(t *testing.T) {
 	tree := btree.New(newMemPages(), btree.State{})
 	var want []string
 	for i := range 3000 {
@@ -67,23 +67,23 @@ func TestCursorGroup_WalksLikeNextAndPrev(t *testing.T) {
 		want = append(want, key+"="+value)
 	}
 	for _, size := range []int{1, 2, 63, 64} {
-		for _, by := range []int{1, -1} {
+		for _, dir := range []int{1, -1} {
 			group, c := make([]btree.Pair, size), tree.View().Cursor()
 			var got []string
 			begin, step := c.First, c.Next
-			if by < 0 {
+			if dir < 0 {
 				begin, step = c.Last, c.Prev
 			}
 			for more := begin(); more; more = step() {
-				for _, p := range group[:c.Group(group, by)] {
+				for _, p := range group[:c.NextBatch(group, dir)] {
 					got = append(got, string(p.Key)+"="+string(p.Value))
 				}
 			}
-			if by < 0 {
+			if dir < 0 {
 				slices.Reverse(got)
 			}
 			if err := c.Err(); err != nil || !slices.Equal(got, want) {
-				t.Fatalf("groups of %d by %d: got %d entries, %v, want %d", size, by, len(got), err, len(want))
+				t.Fatalf("groups of %d by %d: got %d entries, %v, want %d", size, dir, len(got), err, len(want))
 			}
 		}
 	}

@@ -10,18 +10,18 @@ import (
 )
 
 // anyCursor is implemented by both Cursor and FixedCursor.
-type steps interface {
+type anyCursor interface {
 	First() bool
 	Last() bool
 	Next() bool
 	Prev() bool
-	Skip(n, by int) bool
+	Skip(n, dir int) bool
 	Valid() bool
 	Err() error
 }
 
 // Skip ends where repeated single steps would, in both directions, in multi-level trees with gaps.
-func TestSkip_IsManySteps(t *testing.T) {
+func TestSkip_MatchesRepeatedSteps(t *testing.T) {
 	tree, fixed := btree.New(newMemPages(), btree.State{}), btree.NewFixed(newMemPages(), btree.FixedState{ValueBytes: 64})
 	const entries = 20_000
 	for i := range entries {
@@ -33,19 +33,19 @@ func TestSkip_IsManySteps(t *testing.T) {
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		begin, n := rapid.IntRange(0, entries-1).Draw(t, "begin"), rapid.OneOf(rapid.IntRange(0, 300), rapid.IntRange(0, 2*entries)).Draw(t, "n")
-		by := rapid.SampledFrom([]int{1, -1}).Draw(t, "by")
-		want := begin + n*by
-		f := func(c steps, at func() string, name func(int) string) {
+		dir := rapid.SampledFrom([]int{1, -1}).Draw(t, "by")
+		want := begin + n*dir
+		f := func(c anyCursor, at func() string, name func(int) string) {
 			t.Helper()
-			found := c.Skip(n, by)
+			found := c.Skip(n, dir)
 			if inside := want >= 0 && want < entries; found != inside || c.Valid() != inside || c.Err() != nil || inside && at() != name(want) {
-				t.Fatalf("%d steps from %d: %v, %v, want %v and %s", n*by, begin, found, c.Err(), inside, name(want))
+				t.Fatalf("%d steps from %d: %v, %v, want %v and %s", n*dir, begin, found, c.Err(), inside, name(want))
 			}
 			if found {
 				return
 			}
 			back, edge := c.Prev, entries-1
-			if by < 0 {
+			if dir < 0 {
 				back, edge = c.Next, 0
 			}
 			if !back() || at() != name(edge) {

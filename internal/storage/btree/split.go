@@ -11,10 +11,10 @@ import (
 // for index i between n and a new right sibling. It returns the parent's entry for the new page.
 // The bytes of that entry survive the next split, but not the one after it.
 func (t *Tree) split(n node, level, i int, e entry) (up entry, err error) {
-	t.near = false
+	t.sameLeaf = false
 	no := t.path[level].no
-	s := splitting{n: n, i: i, e: e}
-	at, ok := s.point()
+	s := splitter{n: n, i: i, e: e}
+	at, ok := s.splitPoint()
 	if !ok {
 		return entry{}, corrupt(no, entryReason)
 	}
@@ -22,28 +22,28 @@ func (t *Tree) split(n node, level, i int, e entry) (up entry, err error) {
 	if err != nil {
 		return entry{}, err
 	}
-	up = t.separate(s, at, page.Number(right))
+	up = t.parentEntry(s, at, page.Number(right))
 	if err := t.keepLeft(s, at, no); err != nil || !s.halved {
 		return up, err
 	}
-	return up, t.spreadBoth(no, right)
+	return up, t.addGapsToBoth(no, right)
 }
 
 // addGapsToBoth adds gaps to both halves of a leaf that was split in the middle, because it is
 // likely to receive more inserts in the middle.
-func (t *Tree) spreadBoth(no page.No, right node) error {
+func (t *Tree) addGapsToBoth(no page.No, right node) error {
 	left, err := t.copyAny(no)
 	if err != nil {
 		return err
 	}
-	if !left.spread(t.scratchPage()) || !right.spread(t.scratchPage()) {
+	if !left.addGaps(t.scratchPage()) || !right.addGaps(t.scratchPage()) {
 		return corrupt(no, entryReason)
 	}
 	return nil
 }
 
 // splitter presents a page without gaps and a new entry as one sequence of n.count()+1 entries.
-type splitting struct {
+type splitter struct {
 	n      node
 	i      int // index of e in the sequence
 	e      entry
@@ -51,7 +51,7 @@ type splitting struct {
 }
 
 // entry returns entry j of the sequence.
-func (s *splitting) entry(j int) (entry, bool) {
+func (s *splitter) entry(j int) (entry, bool) {
 	switch {
 	case j < s.i:
 		return s.n.entry(j)
@@ -70,7 +70,7 @@ func (s *splitting) entry(j int) (entry, bool) {
 //   - If ascending keys are being inserted in the middle of the page, the split comes after the new
 //     entry, which moves the later entries out of the way once.
 //   - Otherwise each side gets half of the bytes.
-func (s *splitting) point() (at int, ok bool) {
+func (s *splitter) splitPoint() (at int, ok bool) {
 	count, first := s.n.count(), 0
 	if s.n.isBranch() {
 		first = 1 // a new child always follows an existing one
@@ -80,8 +80,8 @@ func (s *splitting) point() (at int, ok bool) {
 		return count, true
 	case s.i == first:
 		return s.i + 1, true
-	case !s.n.isBranch() && s.inRun():
-		return s.afterRun()
+	case !s.n.isBranch() && s.isSequential():
+		return s.afterNewEntry()
 	default:
 		s.halved = !s.n.isBranch()
 		return s.half()
@@ -91,17 +91,17 @@ func (s *splitting) point() (at int, ok bool) {
 // isSequential reports whether the entry before the new one was the page's most recent insert, in
 // which case it has the lowest offset. Each page thus detects ascending inserts by itself, however
 // many such sequences are interleaved in the tree.
-func (s *splitting) inRun() bool { return s.i > 0 && s.n.off(s.i-1) == page.Upper(s.n) }
+func (s *splitter) isSequential() bool { return s.i > 0 && s.n.off(s.i-1) == page.Upper(s.n) }
 
 // afterNewEntry splits after the new entry, or before it if it does not fit on the left.
-func (s *splitting) afterRun() (at int, ok bool) {
-	left := s.e.room()
+func (s *splitter) afterNewEntry() (at int, ok bool) {
+	left := s.e.sizeWithSlot()
 	for j := range s.i {
 		e, ok := s.n.entry(j)
 		if !ok {
 			return 0, false
 		}
-		left += e.room()
+		left += e.sizeWithSlot()
 	}
 	if left <= page.PayloadBytes {
 		return s.i + 1, true
@@ -110,7 +110,7 @@ func (s *splitting) afterRun() (at int, ok bool) {
 }
 
 // half splits where the sizes of the two sides differ least.
-func (s *splitting) half() (at int, ok bool) { return halve(s.n.count()+1, s.entry) }
+func (s *splitter) half() (at int, ok bool) { return midpoint(s.n.count()+1, s.entry) }
 
 // midpoint returns how many of count entries to put on the left so that both sides have nearly the
 // same size: at least one, and not all. count must be at least 2. It returns false if an entry is
@@ -120,20 +120,20 @@ func (s *splitting) half() (at int, ok bool) { return halve(s.n.count()+1, s.ent
 // and a third, so they total at most 12,190 bytes. No entry exceeds 4062 bytes (see
 // inlineBytesMax), so the larger side has at most half the total plus half an entry, which is 8126
 // bytes.
-func halve(count int, entry func(j int) (entry, bool)) (at int, ok bool) {
+func midpoint(count int, entry func(j int) (entry, bool)) (at int, ok bool) {
 	total := 0
 	for j := range count {
 		e, ok := entry(j)
 		if !ok {
 			return 0, false
 		}
-		total += e.room()
+		total += e.sizeWithSlot()
 	}
 	left := 0
 	for j := range count - 1 {
 		e, _ := entry(j)
 		before := left
-		left += e.room()
+		left += e.sizeWithSlot()
 		switch {
 		case left*2 < total:
 			continue
@@ -147,7 +147,7 @@ func halve(count int, entry func(j int) (entry, bool)) (at int, ok bool) {
 }
 
 // splitOff copies the entries from index at on to a new page.
-func (t *Tree) splitOff(s splitting, at int) (node, error) {
+func (t *Tree) splitOff(s splitter, at int) (node, error) {
 	_, right, err := t.newPage(page.KindOf(s.n))
 	if err != nil {
 		return nil, err
@@ -160,7 +160,7 @@ func (t *Tree) splitOff(s splitting, at int) (node, error) {
 		if j == at && s.n.isBranch() {
 			e.key = nil // the key moves up to the parent; a branch's first key is empty
 		}
-		if !ok || right.gap() < e.room() {
+		if !ok || right.contiguousFree() < e.sizeWithSlot() {
 			return nil, corrupt(page.Number(s.n), entryReason)
 		}
 		right.insert(j-at, e)
@@ -170,23 +170,23 @@ func (t *Tree) splitOff(s splitting, at int) (node, error) {
 
 // parentEntry returns the parent's entry for the new page right: the separator key at index at, and
 // the page number.
-func (t *Tree) separate(s splitting, at int, right page.No) entry {
-	t.turn = 1 - t.turn
+func (t *Tree) parentEntry(s splitter, at int, right page.No) entry {
+	t.sepIndex = 1 - t.sepIndex
 	last, _ := s.entry(at - 1) // both were validated by splitOff and splitPoint
 	first, _ := s.entry(at)
 	key := first.key
 	if !s.n.isBranch() {
 		key = separator(last.key, first.key)
 	}
-	key = append(t.separators[t.turn][:0], key...)
-	child := t.children[t.turn][:]
+	key = append(t.separators[t.sepIndex][:0], key...)
+	child := t.children[t.sepIndex][:]
 	binary.LittleEndian.PutUint64(child, uint64(right))
 	return entry{key: key, value: child}
 }
 
 // keepLeft removes the entries that moved right from page no, and inserts the new entry if it
 // belongs on the left. It does not touch a page whose entries are unchanged.
-func (t *Tree) keepLeft(s splitting, at int, no page.No) error {
+func (t *Tree) keepLeft(s splitter, at int, no page.No) error {
 	old := at // number of existing entries that stay
 	if s.i < at {
 		old--
@@ -202,11 +202,11 @@ func (t *Tree) keepLeft(s splitting, at int, no page.No) error {
 		page.SetLower(n, page.HeaderBytes)
 		page.SetUpper(n, page.SizeBytes)
 		page.SetDead(n, 0)
-	} else if !n.cut(old) {
+	} else if !n.truncate(old) {
 		return corrupt(no, entryReason)
 	}
 	if s.i < at {
-		return t.fit(n, s.i, s.e)
+		return t.insertDefragmenting(n, s.i, s.e)
 	}
 	return nil
 }

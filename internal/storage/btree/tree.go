@@ -12,21 +12,21 @@ import (
 // After making changes, the caller must store State with the transaction. After an error, the
 // transaction must be rolled back.
 type Tree struct {
-	pages Pages
-	state State
-	path  [depthMax]step // path of the last descend: the page and the index in it for each level, from the root
-	last  lookup
-	near  bool // the last two keys were in the same leaf and path still leads there, so try that leaf first
+	pages    Pages
+	state    State
+	path     [depthMax]step // path of the last descend: the page and the index in it for each level, from the root
+	lastGet  lookup
+	sameLeaf bool // the last two keys were in the same leaf and path still leads there, so try that leaf first
 	// recentLeaves are the last leaves searched, which are probably in the CPU cache. There are two
 	// because an update deletes at one end of an index and inserts at the other.
-	cached [2]page.No
+	recentLeaves [2]page.No
 
 	// Buffers for the entry that a split passes up to the parent. They are used alternately,
 	// selected by sepIndex, because one level's separator is still needed while the next level's is
 	// built.
 	separators [2][KeyBytesMax]byte
 	children   [2][childBytes]byte
-	turn       int
+	sepIndex   int
 
 	scratch []byte // one page for defragment, allocated on first use
 }
@@ -56,7 +56,7 @@ func (t *Tree) Get(key []byte) (value []byte, ok bool, err error) {
 	if err != nil {
 		return nil, false, err
 	}
-	t.last.key, t.last.found = append(t.last.key[:0], key...), found
+	t.lastGet.key, t.lastGet.found = append(t.lastGet.key[:0], key...), found
 	if !found {
 		return nil, false, nil
 	}
@@ -70,12 +70,12 @@ func (t *Tree) Get(key []byte) (value []byte, ok bool, err error) {
 
 // find is like descend, but reuses the result of the last Get if that was for the same key.
 func (t *Tree) find(key []byte) (leaf node, i int, found bool, err error) {
-	if len(t.last.key) == 0 || !bytes.Equal(t.last.key, key) {
+	if len(t.lastGet.key) == 0 || !bytes.Equal(t.lastGet.key, key) {
 		return t.descend(key)
 	}
 	at := t.path[t.state.Depth-1]
 	leaf, err = load(t.pages, at.no, page.Leaf)
-	return leaf, at.i, t.last.found, err
+	return leaf, at.i, t.lastGet.found, err
 }
 
 // Put inserts or replaces the value of key. It copies both slices, which must not point into this
@@ -94,10 +94,10 @@ func (t *Tree) Put(key, value []byte) error {
 		return &DepthError{Depth: int(t.state.Depth)}
 	}
 	if t.state.Root == 0 {
-		return t.plant(key, value)
+		return t.createRoot(key, value)
 	}
 	leaf, i, found, err := t.find(key)
-	t.last.key = t.last.key[:0]
+	t.lastGet.key = t.lastGet.key[:0]
 	if err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func (t *Tree) Put(key, value []byte) error {
 }
 
 // createRoot creates the first leaf of an empty tree.
-func (t *Tree) plant(key, value []byte) error {
+func (t *Tree) createRoot(key, value []byte) error {
 	e, err := t.newEntry(key, value)
 	if err != nil {
 		return err
@@ -130,20 +130,20 @@ func (t *Tree) plant(key, value []byte) error {
 // descend finds the leaf whose range contains key, and the index of key in it. It records the path
 // in t.path.
 func (t *Tree) descend(key []byte) (leaf node, i int, found bool, err error) {
-	t.last.key = t.last.key[:0] // the cached lookup depends on the path, which is about to change
+	t.lastGet.key = t.lastGet.key[:0] // the cached lookup depends on the path, which is about to change
 	no := t.state.Root
 	last := int(t.state.Depth) - 1
 	if last < 0 || last >= depthMax {
 		return nil, 0, false, corrupt(no, depthReason)
 	}
-	near, err := t.isNear(key)
+	inLeaf, err := t.inCurrentLeaf(key)
 	if err != nil {
 		return nil, 0, false, err
 	}
-	if near {
-		return t.enter(t.path[last].no, key)
+	if inLeaf {
+		return t.searchLeaf(t.path[last].no, key)
 	}
-	before := t.path[last].no
+	prevLeaf := t.path[last].no
 	for level := range last {
 		n, err := load(t.pages, no, page.Branch)
 		if err != nil {
@@ -158,22 +158,22 @@ func (t *Tree) descend(key []byte) (leaf node, i int, found bool, err error) {
 			return nil, 0, false, corrupt(t.path[level].no, entryReason)
 		}
 	}
-	t.near = no == before
-	return t.enter(no, key)
+	t.sameLeaf = no == prevLeaf
+	return t.searchLeaf(no, key)
 }
 
 // searchLeaf finds the index of key in leaf no, and records it as the last step of t.path.
-func (t *Tree) enter(no page.No, key []byte) (leaf node, i int, found bool, err error) {
+func (t *Tree) searchLeaf(no page.No, key []byte) (leaf node, i int, found bool, err error) {
 	leaf, err = load(t.pages, no, page.Leaf)
 	if err != nil {
 		return nil, 0, false, err
 	}
 	var ok bool
-	if no == t.cached[0] || no == t.cached[1] {
+	if no == t.recentLeaves[0] || no == t.recentLeaves[1] {
 		i, found, ok = leaf.bisect(0, leaf.count(), key)
 	} else {
 		i, found, ok = leaf.search(0, key)
-		t.cached = [2]page.No{no, t.cached[0]}
+		t.recentLeaves = [2]page.No{no, t.recentLeaves[0]}
 	}
 	t.path[t.state.Depth-1] = step{no, i}
 	return leaf, i, found, entryErrorUnless(ok, no)
@@ -182,8 +182,8 @@ func (t *Tree) enter(no page.No, key []byte) (leaf node, i int, found bool, err 
 // inCurrentLeaf reports whether key is in the range of the leaf at the end of t.path, which lets
 // sequential keys skip the descent. It consults only the leaf's parent, so it reports false for a
 // first or last child, whose bounds are stored higher up.
-func (t *Tree) isNear(key []byte) (bool, error) {
-	if !t.near || t.state.Depth < 2 {
+func (t *Tree) inCurrentLeaf(key []byte) (bool, error) {
+	if !t.sameLeaf || t.state.Depth < 2 {
 		return false, nil
 	}
 	at := t.path[t.state.Depth-2]
@@ -209,7 +209,7 @@ func (t *Tree) newEntry(key, value []byte) (entry, error) {
 }
 
 // refEntry returns the entry of a key whose value is in an overflow run.
-func refEntry(key []byte, r ref) entry {
+func refEntry(key []byte, r overflowRef) entry {
 	value := make([]byte, refBytes)
 	r.put(value)
 	return entry{key: key, value: value, overflow: true}
@@ -225,7 +225,7 @@ func (t *Tree) replace(leaf node, i int, value []byte) error {
 	if !old.overflow && bytes.Equal(old.value, value) {
 		return nil
 	}
-	e, err := t.succeed(old, value)
+	e, err := t.replacementEntry(old, value)
 	if err != nil {
 		return err
 	}
@@ -241,7 +241,7 @@ func (t *Tree) replace(leaf node, i int, value []byte) error {
 	if fits || !ok {
 		return entryErrorUnless(ok, no)
 	}
-	if leaf.isSingle() { // the only entry always fits once its old bytes are dropped
+	if leaf.hasOneEntry() { // the only entry always fits once its old bytes are dropped
 		page.SetLower(leaf, page.HeaderBytes)
 		page.SetUpper(leaf, page.SizeBytes)
 		page.SetDead(leaf, 0)
@@ -256,8 +256,8 @@ func (t *Tree) replace(leaf node, i int, value []byte) error {
 
 // replacementEntry returns the entry that replaces old with the new value. It overwrites or frees
 // old's overflow run. The returned key is a copy, so changes to the page do not affect it.
-func (t *Tree) succeed(old entry, value []byte) (entry, error) {
-	key := append(t.separators[t.turn][:0], old.key...)
+func (t *Tree) replacementEntry(old entry, value []byte) (entry, error) {
+	key := append(t.separators[t.sepIndex][:0], old.key...)
 	if old.overflow && len(value) > inlineBytesMax {
 		r := decodeRef(old.value)
 		if page.RunPages(r.bytes) == page.RunPages(len(value)) {
@@ -277,14 +277,14 @@ func (t *Tree) succeed(old entry, value []byte) (entry, error) {
 func (t *Tree) insert(n node, i int, e entry) error {
 	for level := int(t.state.Depth) - 1; ; level-- {
 		no := t.path[level].no
-		if n.free() >= e.room() {
+		if n.free() >= e.sizeWithSlot() {
 			return t.insertCopied(no, i, e)
 		}
 		var err error
 		if n, i, err = t.withoutGaps(n, i); err != nil {
 			return err
 		}
-		if n.free() >= e.room() { // removing the gaps has freed enough space
+		if n.free() >= e.sizeWithSlot() { // removing the gaps has freed enough space
 			return t.insertCopied(no, i, e)
 		}
 		up, err := t.split(n, level, i, e)
@@ -311,7 +311,7 @@ func (t *Tree) withoutGaps(n node, i int) (node, int, error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	i = n.tidy(i)
+	i = n.removeGaps(i)
 	return n, i, nil
 }
 
@@ -322,14 +322,14 @@ func (t *Tree) insertCopied(no page.No, i int, e entry) error {
 	if err != nil {
 		return err
 	}
-	return t.fit(n, i, e)
+	return t.insertDefragmenting(n, i, e)
 }
 
 // insertDefragmenting inserts e at index i of the writable node n, defragmenting it first if
 // necessary.
-func (t *Tree) fit(n node, i int, e entry) error {
-	if n.gap() < e.room() {
-		if !n.rebuild(t.scratchPage()) || n.gap() < e.room() {
+func (t *Tree) insertDefragmenting(n node, i int, e entry) error {
+	if n.contiguousFree() < e.sizeWithSlot() {
+		if !n.defragment(t.scratchPage()) || n.contiguousFree() < e.sizeWithSlot() {
 			return corrupt(page.Number(n), "entries take more bytes than the header says")
 		}
 	}

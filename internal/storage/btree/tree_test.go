@@ -35,7 +35,7 @@ func mustDelete(t testing.TB, tree *btree.Tree, key string) {
 
 // wantValid fails the test if Check finds a problem, or if the allocated pages differ from the
 // reachable ones.
-func wantSound(t testing.TB, pages *memPages, state btree.State) {
+func wantValid(t testing.TB, pages *memPages, state btree.State) {
 	t.Helper()
 	reached := map[page.No]int{}
 	for err := range btree.Check(btree.NewView(pages, state), func(no page.No, n int) { reached[no] += n }) {
@@ -51,7 +51,7 @@ func wantSound(t testing.TB, pages *memPages, state btree.State) {
 }
 
 // wantContents fails the test unless forward scans, backward scans and Get all match the model.
-func wantSame(t testing.TB, view btree.View, model map[string]string) {
+func wantContents(t testing.TB, view btree.View, model map[string]string) {
 	t.Helper()
 	keys := slices.Sorted(maps.Keys(model))
 	c := view.Cursor()
@@ -80,7 +80,7 @@ func wantSame(t testing.TB, view btree.View, model map[string]string) {
 			t.Fatalf("Get(%.40q) = %d bytes, %v, %v; want %d bytes", key, len(got), ok, err, len(want))
 		}
 	}
-	wantManyAsOne(t, view, append(keys, "\x00", "none", "\xff\xff\xff"))
+	wantGetManyMatchesGet(t, view, append(keys, "\x00", "none", "\xff\xff\xff"))
 	if got, want := view.Entries(), uint64(len(model)); got != want {
 		t.Fatalf("Entries() = %d, want %d", got, want)
 	}
@@ -167,9 +167,9 @@ func TestTree_MatchesMap(t *testing.T) {
 				}
 				tree = btree.New(pages, state)
 			},
-			"": func(rt *rapid.T) { wantSound(t, pages, tree.State()) },
+			"": func(rt *rapid.T) { wantValid(t, pages, tree.State()) },
 		})
-		wantSame(t, tree.View(), model)
+		wantContents(t, tree.View(), model)
 		for key := range model {
 			mustDelete(t, tree, key)
 		}
@@ -225,7 +225,7 @@ func TestPut_RefusesKeysAndValuesOutOfBounds(t *testing.T) {
 	}
 }
 
-func TestGet_OfImpossibleKeysFindsNothing(t *testing.T) {
+func TestGet_InvalidKeysAreNotFound(t *testing.T) {
 	tree := btree.New(newMemPages(), btree.State{})
 	mustPut(t, tree, "k", "v")
 	for _, key := range [][]byte{nil, make([]byte, 10_000)} {
@@ -238,7 +238,7 @@ func TestGet_OfImpossibleKeysFindsNothing(t *testing.T) {
 	}
 }
 
-func TestPut_LeavesFullPagesBehind(t *testing.T) {
+func TestPut_SequentialInsertsFillPages(t *testing.T) {
 	const count = 20_000
 	f := func(name string, key func(i int) uint64) {
 		t.Helper()
@@ -247,10 +247,10 @@ func TestPut_LeavesFullPagesBehind(t *testing.T) {
 		for i := range count {
 			mustPut(t, tree, string(binary.BigEndian.AppendUint64(nil, key(i))), "12345678")
 		}
-		wantSound(t, pages, tree.State())
+		wantValid(t, pages, tree.State())
 		const perPage = page.PayloadBytes / (8 + 8 + 4 + 2)
-		if got, most := tree.State().LeafPages, uint64(count/perPage+count/perPage/20+8); got > most {
-			t.Errorf("%s: %d leaves, want at most %d", name, got, most)
+		if got, limit := tree.State().LeafPages, uint64(count/perPage+count/perPage/20+8); got > limit {
+			t.Errorf("%s: %d leaves, want at most %d", name, got, limit)
 		}
 	}
 	f("ascending", func(i int) uint64 { return uint64(i) })
@@ -265,13 +265,13 @@ func TestPut_TouchesFewPagesAndBytes(t *testing.T) {
 	for i := range 5000 {
 		mustPut(t, tree, fmt.Sprintf("key/%06d", i*2), "value of one length")
 	}
-	changed := func(act func()) (pageCount, byteCount int) {
+	changed := func(op func()) (pageCount, byteCount int) {
 		pages.commit(t)
 		before := map[page.No][]byte{}
 		for no, run := range pages.runs {
 			before[no] = bytes.Clone(run)
 		}
-		act()
+		op()
 		for no, run := range pages.runs {
 			count := 0
 			for i, b := range run {
@@ -286,9 +286,9 @@ func TestPut_TouchesFewPagesAndBytes(t *testing.T) {
 		}
 		return pageCount, byteCount
 	}
-	f := func(name string, pagesMax, bytesMax int, act func()) {
+	f := func(name string, pagesMax, bytesMax int, op func()) {
 		t.Helper()
-		if gotPages, gotBytes := changed(act); gotPages > pagesMax || gotBytes > bytesMax {
+		if gotPages, gotBytes := changed(op); gotPages > pagesMax || gotBytes > bytesMax {
 			t.Errorf("%s: %d pages and %d bytes changed, want at most %d and %d", name, gotPages, gotBytes, pagesMax, bytesMax)
 		}
 	}
@@ -304,7 +304,7 @@ func TestPut_TouchesFewPagesAndBytes(t *testing.T) {
 	f("a key in the middle", 1, 600, func() { mustPut(t, tree, "key/009991", "value of one length") })
 }
 
-func TestPut_GrowsAValueAloneAmongDeadBytes(t *testing.T) {
+func TestPut_GrowsOnlyEntryOfFragmentedPage(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
 	model := map[string]string{}
@@ -319,18 +319,18 @@ func TestPut_GrowsAValueAloneAmongDeadBytes(t *testing.T) {
 		mustPut(t, tree, "3", model["3"])
 		mustPut(t, tree, "3", model["3"][:500])
 		mustPut(t, tree, "3", model["3"])
-		wantSound(t, pages, tree.State())
-		wantSame(t, tree.View(), model)
+		wantValid(t, pages, tree.State())
+		wantContents(t, tree.View(), model)
 	}
 }
 
-func TestDecodeState_RefusesWhatCannotBe(t *testing.T) {
-	sound := btree.FixedState{
+func TestDecodeState_RejectsInvalidState(t *testing.T) {
+	valid := btree.FixedState{
 		State:      btree.State{Root: 0x0102030405060708, Depth: 3, Entries: 4, LeafPages: 5, BranchPages: 6, OverflowPages: 7},
 		ValueBytes: 8,
 	}
-	data := btree.AppendFixedState(nil, sound)
-	if got, rest, err := btree.DecodeFixedState(append(data, 9)); err != nil || got != sound || !bytes.Equal(rest, []byte{9}) {
+	data := btree.AppendFixedState(nil, valid)
+	if got, rest, err := btree.DecodeFixedState(append(data, 9)); err != nil || got != valid || !bytes.Equal(rest, []byte{9}) {
 		t.Errorf("got %+v, rest %v, %v", got, rest, err)
 	}
 	f := func(name string, data []byte) {
@@ -353,7 +353,7 @@ func TestDecodeState_RefusesWhatCannotBe(t *testing.T) {
 	f("values of 65 bytes", change(41, 65))
 }
 
-func TestErrors_SayWhatAndHowMuch(t *testing.T) {
+func TestErrors_IncludeDetails(t *testing.T) {
 	f := func(err error, want string) {
 		t.Helper()
 		if got := err.Error(); !strings.Contains(got, want) {
@@ -379,8 +379,8 @@ func TestPut_KeepsOverflowRunOfTheSameLength(t *testing.T) {
 		pages.commit(t)
 		value := strings.Repeat("b", size)
 		mustPut(t, tree, "k", value)
-		wantSound(t, pages, tree.State())
-		wantSame(t, tree.View(), map[string]string{"k": value})
+		wantValid(t, pages, tree.State())
+		wantContents(t, tree.View(), map[string]string{"k": value})
 		if got := tree.State().OverflowPages; got != wantPages {
 			t.Errorf("value of %d bytes: %d overflow pages, want %d", size, got, wantPages)
 		}
@@ -393,7 +393,7 @@ func TestPut_KeepsOverflowRunOfTheSameLength(t *testing.T) {
 	f(50_000, 7)
 }
 
-func TestDelete_JoinsPages(t *testing.T) {
+func TestDelete_MergesPages(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
 	model := map[string]string{}
@@ -410,10 +410,10 @@ func TestDelete_JoinsPages(t *testing.T) {
 		mustDelete(t, tree, key)
 		delete(model, key)
 	}
-	wantSound(t, pages, tree.State())
-	wantSame(t, tree.View(), model)
-	if got, most := tree.State().LeafPages, full.LeafPages*3/10; got > most {
-		t.Errorf("a tenth of the entries take %d of %d leaves, want at most %d", got, full.LeafPages, most)
+	wantValid(t, pages, tree.State())
+	wantContents(t, tree.View(), model)
+	if got, limit := tree.State().LeafPages, full.LeafPages*3/10; got > limit {
+		t.Errorf("a tenth of the entries take %d of %d leaves, want at most %d", got, full.LeafPages, limit)
 	}
 }
 
@@ -433,8 +433,8 @@ func TestDelete_FreesLeavesWithOneEntry(t *testing.T) {
 			key := keys[(first+i)%12]
 			mustDelete(t, tree, key)
 			delete(model, key)
-			wantSound(t, pages, tree.State())
-			wantSame(t, tree.View(), model)
+			wantValid(t, pages, tree.State())
+			wantContents(t, tree.View(), model)
 		}
 	}
 }
@@ -459,8 +459,8 @@ func TestDelete_BorrowsNothingWhenTheBranchIsFull(t *testing.T) {
 	}
 	mustDelete(t, tree, "b2")
 	delete(model, "b2")
-	wantSound(t, pages, tree.State())
-	wantSame(t, tree.View(), model)
+	wantValid(t, pages, tree.State())
+	wantContents(t, tree.View(), model)
 }
 
 // TestDelete_BorrowsAmongEntriesOfHalfAPage makes underfull leaves borrow from siblings whose
@@ -482,8 +482,8 @@ func TestDelete_BorrowsAmongEntriesOfHalfAPage(t *testing.T) {
 		for _, key := range rapid.Permutation(slices.Sorted(maps.Keys(model))).Draw(rt, "order") {
 			mustDelete(t, tree, key)
 			delete(model, key)
-			wantSound(t, pages, tree.State())
-			wantSame(t, tree.View(), model)
+			wantValid(t, pages, tree.State())
+			wantContents(t, tree.View(), model)
 		}
 	})
 }
@@ -506,7 +506,7 @@ func TestDrop_FreesAllPages(t *testing.T) {
 }
 
 // TestTree_PropagatesPageErrors fails the page operations of a workload one at a time.
-func TestTree_PassesErrorsOfTheVerbsOn(t *testing.T) {
+func TestTree_PropagatesPageErrors(t *testing.T) {
 	workload := func(pages *memPages) error {
 		tree := btree.New(pages, btree.State{})
 		for i := range 400 {

@@ -8,7 +8,7 @@ type background struct {
 	mu      sync.Mutex // guards the fields below, except done
 	stopped bool
 	running bool
-	again   bool // training was requested since the goroutine last checked
+	pending bool // training was requested since the goroutine last checked
 	done    sync.WaitGroup
 }
 
@@ -20,7 +20,7 @@ func (s *Service) trainSoon() {
 	if b.stopped || s.opts.ManualTraining || s.opts.ReadOnly {
 		return
 	}
-	b.again = true
+	b.pending = true
 	if !b.running {
 		b.running = true
 		b.done.Go(s.runTrainer)
@@ -29,11 +29,11 @@ func (s *Service) trainSoon() {
 
 // shouldContinue reports whether the goroutine should run another round. If not, it marks the
 // goroutine as exited.
-func (b *background) goesOn() bool {
+func (b *background) shouldContinue() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.running = b.again && !b.stopped
-	b.again = false
+	b.running = b.pending && !b.stopped
+	b.pending = false
 	return b.running
 }
 
@@ -52,7 +52,7 @@ func (b *background) stop() {
 }
 
 func (s *Service) runTrainer() {
-	for s.background.goesOn() {
+	for s.background.shouldContinue() {
 		if _, err := s.Train(); err != nil {
 			s.opts.Logger.Warn("failed to train dictionary", "dir", s.opts.Dir, "err", err)
 		}

@@ -20,14 +20,14 @@ type decoderCache struct {
 }
 
 type cachedDecoder struct {
-	decoder *zdict.Decoder
-	since   storage.TxID // transaction that registered the dictionary; 0 if the registry is corrupt
-	used    atomic.Bool
+	decoder      *zdict.Decoder
+	registeredTx storage.TxID // transaction that registered the dictionary; 0 if the registry is corrupt
+	used         atomic.Bool
 }
 
 // init initializes the cache with the decoder for values without a dictionary, which is never
 // evicted.
-func (c *decoderCache) start(plain *zdict.Decoder) {
+func (c *decoderCache) init(plain *zdict.Decoder) {
 	c.current.Store(&map[uint32]*cachedDecoder{0: {decoder: plain}})
 }
 

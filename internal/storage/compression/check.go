@@ -15,9 +15,9 @@ import (
 func Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{tx: tx, yield: yield, names: map[uint32]string{}}
-		c.dictionaries()
-		c.current()
-		c.usages()
+		c.checkDictionaries()
+		c.checkCurrent()
+		c.checkUsages()
 	}
 }
 
@@ -35,13 +35,13 @@ func CheckCounts(tx storage.Tx, counted map[uint32]uint64) iter.Seq[error] {
 				c.report(&zdict.UnknownDictionaryError{ID: id})
 			}
 			if err == nil && found && u.values != n {
-				c.report(&CorruptError{Dictionary: id, Why: fmt.Sprintf("%d values need it, and %d are counted", n, u.values)})
+				c.report(&CorruptError{Dictionary: id, Reason: fmt.Sprintf("%d values need it, and %d are counted", n, u.values)})
 			}
 		}
 		for d, err := range dictionariesIn(tx) {
 			u, _, usageErr := usageIn(tx, d.ID)
 			if _, known := counted[d.ID]; err == nil && usageErr == nil && !known && u.values != 0 {
-				c.report(&CorruptError{Dictionary: d.ID, Why: fmt.Sprintf("no value needs it, and %d are counted", u.values)})
+				c.report(&CorruptError{Dictionary: d.ID, Reason: fmt.Sprintf("no value needs it, and %d are counted", u.values)})
 			}
 		}
 	}
@@ -61,8 +61,8 @@ func (c *checker) report(err error) {
 	}
 }
 
-func (c *checker) dictionaries() {
-	next, err := nextIn(c.tx)
+func (c *checker) checkDictionaries() {
+	next, err := nextIDIn(c.tx)
 	c.report(err)
 	for d, err := range dictionariesIn(c.tx) {
 		if err != nil {
@@ -71,13 +71,13 @@ func (c *checker) dictionaries() {
 		}
 		c.names[d.ID] = d.Name
 		if _, found, err := dictionaryIn(c.tx, d.ID); err != nil || !found {
-			c.report(errors.Join(&CorruptError{Dictionary: d.ID, Why: "it stands under another id"}, err))
+			c.report(errors.Join(&CorruptError{Dictionary: d.ID, Reason: "it stands under another id"}, err))
 		}
 		if _, found, err := usageIn(c.tx, d.ID); err != nil || !found {
-			c.report(errors.Join(&CorruptError{Dictionary: d.ID, Why: "it has no count"}, err))
+			c.report(errors.Join(&CorruptError{Dictionary: d.ID, Reason: "it has no count"}, err))
 		}
 		if d.ID >= next {
-			c.report(&CorruptError{Dictionary: d.ID, Why: "its id may be given again"})
+			c.report(&CorruptError{Dictionary: d.ID, Reason: "its id may be given again"})
 		}
 		if _, err := zdict.NewDecoder(&d, zdict.DecoderOptions{}); err != nil {
 			c.report(err)
@@ -86,7 +86,7 @@ func (c *checker) dictionaries() {
 }
 
 // checkCurrent checks that the current dictionary of each name exists and belongs to that name.
-func (c *checker) current() {
+func (c *checker) checkCurrent() {
 	tree, found := c.tx.Tree(registryTree)
 	if !found {
 		return
@@ -96,23 +96,23 @@ func (c *checker) current() {
 		name := string(cursor.Key()[1:])
 		id, err := decodeID(cursor.Value())
 		c.report(err)
-		if of, whole := c.names[id]; err == nil && (!whole || of != name) {
-			c.report(&CorruptError{Dictionary: id, Why: fmt.Sprintf("%q uses it, which has no such dictionary", name)})
+		if dictName, exists := c.names[id]; err == nil && (!exists || dictName != name) {
+			c.report(&CorruptError{Dictionary: id, Reason: fmt.Sprintf("%q uses it, which has no such dictionary", name)})
 		}
 	}
 	c.report(cursor.Err())
 }
 
 // checkUsages looks for reference counts of missing dictionaries.
-func (c *checker) usages() {
+func (c *checker) checkUsages() {
 	tree, found := c.tx.FixedTree(valuesTree)
 	if !found {
 		return
 	}
 	cursor := tree.Cursor()
 	for ok := cursor.First(); ok; ok = cursor.Next() {
-		if _, whole := c.names[uint32(cursor.Key())]; !whole || cursor.Key()>>32 != 0 {
-			c.report(&CorruptError{Why: fmt.Sprintf("there is a count for dictionary %d, which is missing", cursor.Key())})
+		if _, exists := c.names[uint32(cursor.Key())]; !exists || cursor.Key()>>32 != 0 {
+			c.report(&CorruptError{Reason: fmt.Sprintf("there is a count for dictionary %d, which is missing", cursor.Key())})
 		}
 	}
 	c.report(cursor.Err())
@@ -137,7 +137,7 @@ func Dump(w io.Writer, tx storage.Tx) error {
 			use = "new values"
 		}
 		if _, err := fmt.Fprintf(w, "dictionary %d of %q, for %s: %d bytes, trained %s on %d samples, ratio %.3f, registered by %d, needed by %d\n",
-			d.ID, d.Name, use, len(d.Bytes), d.Trained.Format("2006-01-02T15:04:05.000Z"), d.Samples, d.Ratio, u.since, u.values); err != nil {
+			d.ID, d.Name, use, len(d.Bytes), d.Trained.Format("2006-01-02T15:04:05.000Z"), d.Samples, d.Ratio, u.registeredTx, u.values); err != nil {
 			return err
 		}
 	}

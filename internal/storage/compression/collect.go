@@ -9,69 +9,69 @@ import (
 // A reservoir holds a uniform random sample of the values offered to it (Vitter, "Random Sampling
 // with a Reservoir", ACM TOMS 1985, algorithm R). It keeps at most samplesMax values of up to
 // zdict.SampleBytesMax each.
-type samples struct {
-	seen uint64
-	kept [][]byte
+type reservoir struct {
+	seen  uint64
+	items [][]byte
 }
 
 // offer may add a copy of value to the sample. For a long value, it keeps a randomly placed part.
-func (s *samples) offer(value []byte, chance rand.Source) {
+func (s *reservoir) offer(value []byte, rng rand.Source) {
 	s.seen++
-	place := uint64(len(s.kept))
-	if place >= samplesMax {
-		if place = chance.Uint64() % s.seen; place >= samplesMax {
+	slot := uint64(len(s.items))
+	if slot >= samplesMax {
+		if slot = rng.Uint64() % s.seen; slot >= samplesMax {
 			return
 		}
 	}
-	if beyond := len(value) - zdict.SampleBytesMax; beyond > 0 {
-		from := int(chance.Uint64() % uint64(beyond+1))
+	if excess := len(value) - zdict.SampleBytesMax; excess > 0 {
+		from := int(rng.Uint64() % uint64(excess+1))
 		value = value[from : from+zdict.SampleBytesMax]
 	}
-	if place == uint64(len(s.kept)) {
-		s.kept = append(s.kept, nil)
+	if slot == uint64(len(s.items)) {
+		s.items = append(s.items, nil)
 	}
-	s.kept[place] = append(s.kept[place][:0], value...)
+	s.items[slot] = append(s.items[slot][:0], value...)
 }
 
 // merge moves the samples of t into s, and leaves t empty. Once s is full, each of its slots is
 // replaced with a probability equal to t's share of all values seen.
-func (s *samples) merge(t *samples, chance rand.Source) {
+func (s *reservoir) merge(t *reservoir, rng rand.Source) {
 	seen := s.seen + t.seen
-	for len(s.kept) < samplesMax && len(t.kept) > 0 {
-		s.kept = append(s.kept, t.take(chance))
+	for len(s.items) < samplesMax && len(t.items) > 0 {
+		s.items = append(s.items, t.popRandom(rng))
 	}
-	for i := range s.kept {
-		if len(t.kept) == 0 {
+	for i := range s.items {
+		if len(t.items) == 0 {
 			break
 		}
-		if chance.Uint64()%seen < t.seen {
-			s.kept[i] = t.take(chance)
+		if rng.Uint64()%seen < t.seen {
+			s.items[i] = t.popRandom(rng)
 		}
 	}
 	s.seen = seen
-	t.kept, t.seen = nil, 0
+	t.items, t.seen = nil, 0
 }
 
 // popRandom removes and returns a random sample.
-func (s *samples) take(chance rand.Source) []byte {
-	i, last := int(chance.Uint64()%uint64(len(s.kept))), len(s.kept)-1
-	taken := s.kept[i]
-	s.kept[i], s.kept[last] = s.kept[last], nil
-	s.kept = s.kept[:last]
+func (s *reservoir) popRandom(rng rand.Source) []byte {
+	i, last := int(rng.Uint64()%uint64(len(s.items))), len(s.items)-1
+	taken := s.items[i]
+	s.items[i], s.items[last] = s.items[last], nil
+	s.items = s.items[:last]
 	return taken
 }
 
 // shuffled shuffles the samples and returns them. Without that, the earliest values would come
 // first.
-func (s *samples) shuffled(chance rand.Source) [][]byte {
-	rand.New(chance).Shuffle(len(s.kept), func(i, j int) { s.kept[i], s.kept[j] = s.kept[j], s.kept[i] })
-	return s.kept
+func (s *reservoir) shuffled(rng rand.Source) [][]byte {
+	rand.New(rng).Shuffle(len(s.items), func(i, j int) { s.items[i], s.items[j] = s.items[j], s.items[i] })
+	return s.items
 }
 
 // wipe overwrites the samples.
-func (s *samples) wipe() {
-	for _, b := range s.kept {
+func (s *reservoir) wipe() {
+	for _, b := range s.items {
 		clear(b[:cap(b)])
 	}
-	s.kept = nil
+	s.items = nil
 }

@@ -23,7 +23,7 @@ import (
 
 // Readers run while values are written and dictionaries are trained in the background and
 // registered. No goroutine may outlive Close.
-func TestService_ReadersBesideTraining(t *testing.T) {
+func TestService_ReadsDuringBackgroundTraining(t *testing.T) {
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	disk := memfs.New(memfs.WithoutCrashes())
 	env, err := storage.Open(storagetest.Options(disk))
@@ -58,11 +58,11 @@ func TestService_ReadersBesideTraining(t *testing.T) {
 	orders := compressiontest.NewOrders(1)
 	for era := range 2 { // write until the background has trained a dictionary for each era
 		orders.Era = era
-		for n := 0; s.dictionaries() <= era; n++ {
+		for n := 0; s.highestDictionary() <= era; n++ {
 			if n == 50_000 {
 				t.Fatalf("the background has no dictionary for era %d", era)
 			}
-			s.update(t, func(w *write) {
+			s.update(t, func(w *writeTx) {
 				for i := range 32 {
 					w.put(t, "Orders", fmt.Sprintf("orders/%d", i), orders.Next())
 				}
@@ -80,7 +80,7 @@ func TestService_ReadersBesideTraining(t *testing.T) {
 }
 
 // highestDictionary returns the highest ID of any current dictionary.
-func (s *store) dictionaries() int {
+func (s *store) highestDictionary() int {
 	highest := 0
 	for _, n := range s.svc.Stats().Names {
 		highest = max(highest, int(n.Dictionary))
@@ -205,7 +205,7 @@ func TestService_KeepsABoundedNumberOfCoders(t *testing.T) {
 	const names = compression.DecodersCachedMax + 6
 	put := func(i, n int) {
 		t.Helper()
-		s.update(t, func(w *write) {
+		s.update(t, func(w *writeTx) {
 			for k := range n {
 				key := fmt.Sprintf("%d/%d", i, k)
 				all[key] = orders.Next()
@@ -221,7 +221,7 @@ func TestService_KeepsABoundedNumberOfCoders(t *testing.T) {
 	for range 2 {
 		s.wantAll(t, all)
 	}
-	s.update(t, func(w *write) { // all names in one transaction
+	s.update(t, func(w *writeTx) { // all names in one transaction
 		for i := range names {
 			key := fmt.Sprintf("%d/last", i)
 			all[key] = orders.Next()
@@ -232,7 +232,7 @@ func TestService_KeepsABoundedNumberOfCoders(t *testing.T) {
 		}
 	})
 	s.wantAll(t, all)
-	decoders, encoders := s.svc.Kept()
+	decoders, encoders := s.svc.CachedCoders()
 	if decoders > compression.DecodersCachedMax+1 || encoders > compression.EncodersMax || decoders < 2 || encoders < 2 {
 		t.Errorf("%d decoders and %d encoders are kept", decoders, encoders)
 	}

@@ -34,7 +34,7 @@ func readCopy(fsys vfs.FS, name string, sealer zdict.Sealer) (zdict.Copies, erro
 		return zdict.Copies{}, err
 	}
 	if info.SizeBytes > zdict.CopiesBytesMax {
-		return zdict.Copies{}, &zdict.CorruptError{What: "file with copies of dictionaries", Why: "it is too long"}
+		return zdict.Copies{}, &zdict.CorruptError{What: "file with copies of dictionaries", Reason: "it is too long"}
 	}
 	file, err := vfs.ReadFile(fsys, name)
 	if err != nil {
@@ -45,7 +45,7 @@ func readCopy(fsys vfs.FS, name string, sealer zdict.Sealer) (zdict.Copies, erro
 
 // coversRegistry reports whether c contains every dictionary that is registered in tx. It reports
 // false if the registry is corrupt.
-func holdsAll(c zdict.Copies, tx storage.Tx) bool {
+func coversRegistry(c zdict.Copies, tx storage.Tx) bool {
 	known := map[uint32]bool{}
 	for _, d := range c.Dictionaries {
 		known[d.ID] = true
@@ -65,7 +65,7 @@ func holdsAll(c zdict.Copies, tx storage.Tx) bool {
 // has dropped is still committed. The files therefore contain every dictionary that values need,
 // whichever transaction is the last to survive a crash.
 func (s *Service) writeCopies(added *zdict.Dictionary) error {
-	c, err := s.copies(added)
+	c, err := s.collectCopies(added)
 	if err != nil {
 		return err
 	}
@@ -82,11 +82,11 @@ func (s *Service) writeCopies(added *zdict.Dictionary) error {
 }
 
 // collectCopies gathers the dictionaries that the files must contain.
-func (s *Service) copies(added *zdict.Dictionary) (zdict.Copies, error) {
+func (s *Service) collectCopies(added *zdict.Dictionary) (zdict.Copies, error) {
 	s.mu.Lock()
 	c := zdict.Copies{Next: s.nextID}
-	for _, waits := range s.ready {
-		c.Dictionaries = append(c.Dictionaries, waits.dictionary)
+	for _, pending := range s.candidates {
+		c.Dictionaries = append(c.Dictionaries, pending.dictionary)
 	}
 	s.mu.Unlock()
 	if added != nil {

@@ -30,7 +30,7 @@ func (usagePart) Copy(b *storage.Batch) (done bool, err error) {
 	c := from.Cursor()
 	for ok := c.First(); ok; ok = c.Next() {
 		u := decodeUsage(c.Value())
-		u.since = b.To.ID()
+		u.registeredTx = b.To.ID()
 		if err := to.Put(c.Key(), appendUsage(nil, u)); err != nil {
 			return false, err
 		}

@@ -24,7 +24,7 @@ type history struct {
 
 // recordHistory writes two eras of orders under a few keys, with trainings, rollbacks and dropped
 // dictionaries in between.
-func record(t *testing.T) *history {
+func recordHistory(t *testing.T) *history {
 	t.Helper()
 	h := &history{disk: memfs.New(memfs.Record()), states: []map[string][]byte{{}}}
 	s := openStore(t, h.disk, compression.Options{TrainAfterValues: 64})
@@ -85,7 +85,7 @@ func (h *history) allowed(op int) (from, to int) {
 // also with either file of copies as the crash left it.
 func TestCommit_DictionariesSurvivePowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	h := record(t)
+	h := recordHistory(t)
 	images := 2000
 	if testing.Short() {
 		images = 250
@@ -94,8 +94,8 @@ func TestCommit_DictionariesSurvivePowerCut(t *testing.T) {
 		op := h.disk.OpCount() * i / images
 		mode := memfs.CrashModes()[i%4]
 		from, to := h.allowed(op)
-		left := h.disk.CrashAt(op, mode, uint64(i))
-		found := wantOneOf(t, fmt.Sprintf("image %d, operation %d, %v", i, op, mode), left, h.states[from:to+1])
+		crashed := h.disk.CrashAt(op, mode, uint64(i))
+		found := wantOneOf(t, fmt.Sprintf("image %d, operation %d, %v", i, op, mode), crashed, h.states[from:to+1])
 		if t.Failed() {
 			t.Fatalf("image %d, operation %d, %v: %d commits confirmed, state %d found", i, op, mode, from, from+found)
 		}
@@ -110,7 +110,7 @@ func wantOneOf(t *testing.T, image string, disk *memfs.FS, states []map[string][
 	if err != nil {
 		t.Fatalf("%s: %v", image, err)
 	}
-	beforeMending(t, disk, env)
+	checkCopiesBeforeRepair(t, disk, env)
 	if err := env.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func wantOneOf(t *testing.T, image string, disk *memfs.FS, states []map[string][
 }
 
 // checkCopiesBeforeRepair checks the copies as the crash left them, before Open can repair them.
-func beforeMending(t *testing.T, disk *memfs.FS, env *storage.Env) {
+func checkCopiesBeforeRepair(t *testing.T, disk *memfs.FS, env *storage.Env) {
 	t.Helper()
 	s := &store{disk: disk, env: env}
 	s.view(t, func(tx *storage.ReadTx) {

@@ -29,12 +29,12 @@ const pageBytes = 8192 // page size of the data file
 
 // fallbackCounter is a slog.Handler that counts how often the service reads a dictionary from a
 // copy.
-type rescues struct{ count int }
+type fallbackCounter struct{ count int }
 
-func (r *rescues) Enabled(context.Context, slog.Level) bool { return true }
-func (r *rescues) WithAttrs([]slog.Attr) slog.Handler       { return r }
-func (r *rescues) WithGroup(string) slog.Handler            { return r }
-func (r *rescues) Handle(_ context.Context, record slog.Record) error {
+func (r *fallbackCounter) Enabled(context.Context, slog.Level) bool { return true }
+func (r *fallbackCounter) WithAttrs([]slog.Attr) slog.Handler       { return r }
+func (r *fallbackCounter) WithGroup(string) slog.Handler            { return r }
+func (r *fallbackCounter) Handle(_ context.Context, record slog.Record) error {
 	if record.Message == "dictionary read from a copy" {
 		r.count++
 	}
@@ -43,7 +43,7 @@ func (r *rescues) Handle(_ context.Context, record slog.Record) error {
 
 // flushedDisk returns a disk whose data file holds values without a dictionary and values for each
 // of two dictionaries.
-func onDisk(t *testing.T) (*memfs.FS, map[string][]byte) {
+func flushedDisk(t *testing.T) (*memfs.FS, map[string][]byte) {
 	t.Helper()
 	disk := memfs.New()
 	s := openStore(t, disk, compression.Options{})
@@ -58,32 +58,32 @@ func onDisk(t *testing.T) (*memfs.FS, map[string][]byte) {
 
 // The test destroys each page in turn. Every value whose own pages survive must be readable,
 // through the registry or the copies.
-func TestDamage_CopiesStandInForTheRegistry(t *testing.T) {
-	disk, all := onDisk(t)
+func TestDamage_FallsBackToCopies(t *testing.T) {
+	disk, all := flushedDisk(t)
 	const data = storagetest.Dir + "/data"
 	info, err := disk.Stat(data)
 	if err != nil {
 		t.Fatal(err)
 	}
-	log := &rescues{}
+	log := &fallbackCounter{}
 	readable, lost := 0, 0
 	for no := range info.SizeBytes / pageBytes {
 		if testing.Short() && no%4 != 0 {
 			continue
 		}
-		left := disk.AfterCrash(memfs.SyncedOnly, 0)
-		left.Corrupt(data, func(b []byte) []byte {
+		damaged := disk.AfterCrash(memfs.SyncedOnly, 0)
+		damaged.Corrupt(data, func(b []byte) []byte {
 			for i := range pageBytes {
 				b[int(no)*pageBytes+i] ^= 0x5a
 			}
 			return b
 		})
-		env, err := storage.Open(storagetest.Options(left))
+		env, err := storage.Open(storagetest.Options(damaged))
 		if err != nil {
 			continue // a free space page or a recently written one; the tests of package storage cover these
 		}
 		svc, err := compression.Open(compression.Options{
-			Env: env, FS: left, Dir: storagetest.Dir, Logger: slog.New(log), ManualTraining: true,
+			Env: env, FS: damaged, Dir: storagetest.Dir, Logger: slog.New(log), ManualTraining: true,
 			Now: func() time.Time { return time.Unix(0, 0) }, Rand: seeded(),
 		})
 		if err != nil {
@@ -132,7 +132,7 @@ func readAllPossible(t *testing.T, svc *compression.Service, env *storage.Env, a
 // A tool without an open environment can read all values with either file of copies, and both files
 // match the registry.
 func TestDamage_EachCopyIsEnough(t *testing.T) {
-	disk, all := onDisk(t)
+	disk, all := flushedDisk(t)
 	s := openStore(t, disk, compression.Options{})
 	defer s.close(t)
 	for _, name := range zdict.CopyNames() {
@@ -172,22 +172,22 @@ func TestDamage_EachCopyIsEnough(t *testing.T) {
 }
 
 // Open rewrites copies that are missing, corrupt or outdated. They are not needed until then.
-func TestOpen_MendsCopies(t *testing.T) {
-	disk, all := onDisk(t)
+func TestOpen_RepairsCopies(t *testing.T) {
+	disk, all := flushedDisk(t)
 	one, two := storagetest.Dir+"/"+zdict.CopyNames()[0], storagetest.Dir+"/"+zdict.CopyNames()[1]
-	f := func(what string, spoil func(disk *memfs.FS)) {
+	f := func(what string, corrupt func(disk *memfs.FS)) {
 		t.Helper()
-		left := disk.AfterCrash(memfs.SyncedOnly, 0)
-		spoil(left)
-		_, before := compression.ReadCopies(left, storagetest.Dir, nil)
+		damaged := disk.AfterCrash(memfs.SyncedOnly, 0)
+		corrupt(damaged)
+		_, before := compression.ReadCopies(damaged, storagetest.Dir, nil)
 		if fault.Of(before) != fault.Corrupt && !isMissing(before) {
 			t.Errorf("%s: reading the copies gave %v", what, before)
 		}
-		s := openStore(t, left, compression.Options{})
+		s := openStore(t, damaged, compression.Options{})
 		defer s.close(t)
 		s.wantAll(t, all)
 		s.check(t)
-		if _, err := compression.ReadCopies(left, storagetest.Dir, nil); err != nil {
+		if _, err := compression.ReadCopies(damaged, storagetest.Dir, nil); err != nil {
 			t.Errorf("%s: after opening: %v", what, err)
 		}
 	}
@@ -218,7 +218,7 @@ func TestOpen_MendsCopies(t *testing.T) {
 // Copies in a newer format must not be repaired as if they were corrupt, because that would destroy
 // them.
 func TestOpen_LeavesNewerCopiesAlone(t *testing.T) {
-	disk, _ := onDisk(t)
+	disk, _ := flushedDisk(t)
 	name := storagetest.Dir + "/" + zdict.CopyNames()[0]
 	disk.Corrupt(name, func(b []byte) []byte {
 		binary.LittleEndian.PutUint32(b[8:], 2)

@@ -35,18 +35,18 @@ func (s *Service) decoder(tx storage.Tx, id uint32) (*zdict.Decoder, error) {
 	if c == nil {
 		return s.loadDecoder(tx, id)
 	}
-	if c.since > tx.ID() { // a value is never older than its dictionary, so the stored bytes are corrupt
-		return nil, &CorruptError{Dictionary: id, Why: "a value needs it that is older than it is"}
+	if c.registeredTx > tx.ID() { // a value is never older than its dictionary, so the stored bytes are corrupt
+		return nil, &CorruptError{Dictionary: id, Reason: "a value needs it that is older than it is"}
 	}
 	return c.decoder, nil
 }
 
 // loadDecoder creates the decoder for a dictionary that is not in the cache.
 func (s *Service) loadDecoder(tx storage.Tx, id uint32) (*zdict.Decoder, error) {
-	d, since, found, err := registered(tx, id)
+	d, registeredTx, found, err := lookupRegistered(tx, id)
 	switch {
 	case fault.Of(err) == fault.Corrupt:
-		d, since, err = s.rescue(id, err)
+		d, registeredTx, err = s.loadFromCopies(id, err)
 	case err == nil && !found:
 		// do not fall back to the copies, which may contain dictionaries that were never registered
 		err = &zdict.UnknownDictionaryError{ID: id}
@@ -54,33 +54,33 @@ func (s *Service) loadDecoder(tx storage.Tx, id uint32) (*zdict.Decoder, error) 
 	if err != nil {
 		return nil, err
 	}
-	if since >= tx.ID() {
+	if registeredTx >= tx.ID() {
 		// registered by this transaction, which may still roll back, so do not cache it
-		if _, own := tx.(*storage.WriteTx); own {
-			return s.ownDecoder(d)
+		if _, isWriter := tx.(*storage.WriteTx); isWriter {
+			return s.uncommittedDecoder(d)
 		}
 	}
 	dec, err := zdict.NewDecoder(&d, s.decoderOptions())
 	if err != nil {
 		return nil, err
 	}
-	s.decoders.add(id, &cachedDecoder{decoder: dec, since: since})
+	s.decoders.add(id, &cachedDecoder{decoder: dec, registeredTx: registeredTx})
 	return dec, nil
 }
 
 // lookupRegistered returns a dictionary from the registry, and the transaction that registered it.
-func registered(tx storage.Tx, id uint32) (d zdict.Dictionary, since storage.TxID, found bool, err error) {
+func lookupRegistered(tx storage.Tx, id uint32) (d zdict.Dictionary, registeredTx storage.TxID, found bool, err error) {
 	d, found, err = dictionaryIn(tx, id)
 	if err != nil || !found {
 		return d, 0, found, err
 	}
 	u, _, err := usageIn(tx, id)
-	return d, u.since, true, err
+	return d, u.registeredTx, true, err
 }
 
 // loadFromCopies looks for a dictionary in the copies, after reading the registry has failed with
 // cause.
-func (s *Service) rescue(id uint32, cause error) (zdict.Dictionary, storage.TxID, error) {
+func (s *Service) loadFromCopies(id uint32, cause error) (zdict.Dictionary, storage.TxID, error) {
 	copies, err := ReadCopies(s.opts.FS, s.opts.Dir, s.opts.Sealer)
 	for _, d := range copies.Dictionaries {
 		if d.ID == id {
@@ -93,9 +93,9 @@ func (s *Service) rescue(id uint32, cause error) (zdict.Dictionary, storage.TxID
 
 // uncommittedDecoder returns the decoder for a dictionary that the calling transaction has
 // registered itself.
-func (s *Service) ownDecoder(d zdict.Dictionary) (*zdict.Decoder, error) {
+func (s *Service) uncommittedDecoder(d zdict.Dictionary) (*zdict.Decoder, error) {
 	s.mu.Lock()
-	c := s.ready[d.Name]
+	c := s.candidates[d.Name]
 	s.mu.Unlock()
 	if c != nil && c.dictionary.ID == d.ID {
 		return c.decoder, nil

@@ -52,10 +52,10 @@ func TestDrift_RatioRecoversAfterRetraining(t *testing.T) {
 }
 
 // Training on incompressible data gains nothing, and must not be repeated constantly.
-func TestDrift_TrainingInVainWaits(t *testing.T) {
+func TestDrift_BacksOffAfterTrainingWithoutGain(t *testing.T) {
 	s, orders, all := trainedStore(t)
 	for n := range 30 {
-		s.update(t, func(w *write) {
+		s.update(t, func(w *writeTx) {
 			for i := range 128 {
 				key := "noise" + string(rune('a'+n)) + string(rune('0'+i))
 				all[key] = orders.Noise(300)
@@ -133,7 +133,7 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 	}
 	s.wantAll(t, all)
 	// Deleting the values of the early dictionaries makes space for another one.
-	s.update(t, func(w *write) {
+	s.update(t, func(w *writeTx) {
 		for key := range all {
 			if key[3] < 'h' {
 				w.delete(t, key)
@@ -149,7 +149,7 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 }
 
 // Many names share the memory for samples, and none of them is starved.
-func TestDrift_NamesTakeTurnsToCollect(t *testing.T) {
+func TestDrift_NamesShareCollectorSlots(t *testing.T) {
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64})
 	defer s.close(t)
 	orders := compressiontest.NewOrders(1)
@@ -157,7 +157,7 @@ func TestDrift_NamesTakeTurnsToCollect(t *testing.T) {
 	const names = 24
 	for range 12 {
 		for i := range names {
-			s.update(t, func(w *write) {
+			s.update(t, func(w *writeTx) {
 				for range 16 {
 					w.put(t, name(i), "key"+name(i), orders.Next())
 				}

@@ -37,7 +37,7 @@ type store struct {
 	svc  *compression.Service
 	opts compression.Options // options that the test overrides
 
-	writing *write // the open transaction, if any; a failed test must roll it back, or Close would block
+	writing *writeTx // the open transaction, if any; a failed test must roll it back, or Close would block
 }
 
 func openStore(t tester, disk vfs.FS, opts compression.Options) *store {
@@ -92,23 +92,23 @@ func (s *store) reopen(t tester) {
 }
 
 // writeTx is a write transaction of a store.
-type write struct {
+type writeTx struct {
 	*store
 	tx      *storage.WriteTx
 	session *compression.Session
 }
 
-func (s *store) begin(t tester) *write {
+func (s *store) begin(t tester) *writeTx {
 	t.Helper()
 	tx, err := s.env.Write()
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.writing = &write{store: s, tx: tx, session: s.svc.Begin(tx)}
+	s.writing = &writeTx{store: s, tx: tx, session: s.svc.Begin(tx)}
 	return s.writing
 }
 
-func (w *write) commit(t tester) {
+func (w *writeTx) commit(t tester) {
 	t.Helper()
 	if err := w.tx.Commit(); err != nil {
 		t.Fatal(err)
@@ -117,24 +117,24 @@ func (w *write) commit(t tester) {
 	w.writing = nil
 }
 
-func (w *write) rollback() {
+func (w *writeTx) rollback() {
 	w.writing = nil
 	w.session.Drop()
 	w.tx.Rollback()
 }
 
 // put compresses value under name and stores it under key.
-func (w *write) put(t tester, name, key string, value []byte) {
+func (w *writeTx) put(t tester, name, key string, value []byte) {
 	t.Helper()
 	w.release(t, key)
 	stored, err := w.session.Compress(nil, name, value)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.place(t, key, stored)
+	w.putStored(t, key, stored)
 }
 
-func (w *write) place(t tester, key string, stored []byte) {
+func (w *writeTx) putStored(t tester, key string, stored []byte) {
 	t.Helper()
 	tree, err := w.tx.WriteTree(valuesTree)
 	if err == nil {
@@ -146,7 +146,7 @@ func (w *write) place(t tester, key string, stored []byte) {
 }
 
 // remove deletes key without releasing its dictionary.
-func (w *write) remove(t tester, key string) {
+func (w *writeTx) remove(t tester, key string) {
 	t.Helper()
 	tree, err := w.tx.WriteTree(valuesTree)
 	if err == nil {
@@ -157,13 +157,13 @@ func (w *write) remove(t tester, key string) {
 	}
 }
 
-func (w *write) delete(t tester, key string) {
+func (w *writeTx) delete(t tester, key string) {
 	t.Helper()
 	w.release(t, key)
 	w.remove(t, key)
 }
 
-func (w *write) release(t tester, key string) {
+func (w *writeTx) release(t tester, key string) {
 	t.Helper()
 	if old := storedIn(t, w.tx, key); old != nil {
 		h, _, err := zdict.DecodeHeader(old)
@@ -194,7 +194,7 @@ func storedIn(t tester, tx storage.Tx, key string) []byte {
 }
 
 // update runs fn in a transaction and commits it.
-func (s *store) update(t tester, fn func(w *write)) {
+func (s *store) update(t tester, fn func(w *writeTx)) {
 	t.Helper()
 	w := s.begin(t)
 	fn(w)
@@ -214,7 +214,7 @@ func (s *store) putMany(t tester, name, prefix string, orders *compressiontest.O
 	t.Helper()
 	put := map[string][]byte{}
 	for len(put) < n {
-		s.update(t, func(w *write) {
+		s.update(t, func(w *writeTx) {
 			for range min(64, n-len(put)) {
 				key := prefix + string(rune('a'+len(put)%26)) + string(rune('0'+len(put)/26))
 				put[key] = orders.Next()

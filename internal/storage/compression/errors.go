@@ -10,16 +10,16 @@ import (
 // which it was found.
 type CorruptError struct {
 	Dictionary uint32 // 0 if the error is not about one dictionary
-	Why        string
+	Reason     string
 }
 
 func (*CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string {
 	if e.Dictionary == 0 {
-		return "registry of dictionaries is corrupt: " + e.Why
+		return "registry of dictionaries is corrupt: " + e.Reason
 	}
-	return fmt.Sprintf("dictionary %d: %s", e.Dictionary, e.Why)
+	return fmt.Sprintf("dictionary %d: %s", e.Dictionary, e.Reason)
 }
 
 // NameError reports a name that is empty or too long.

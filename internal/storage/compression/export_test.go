@@ -17,7 +17,7 @@ const (
 )
 
 // CachedCoders returns the number of decoders and encoders that the service has cached.
-func (s *Service) Kept() (decoders, encoders int) {
+func (s *Service) CachedCoders() (decoders, encoders int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(*s.decoders.current.Load()), len(s.encoders)

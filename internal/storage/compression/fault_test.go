@@ -21,7 +21,7 @@ import (
 func seeded() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
 
 // If the copies cannot be written, the new dictionary is not used, and nothing else is affected.
-func TestTrain_FailsWithTheDiskAndTriesAgain(t *testing.T) {
+func TestTrain_RetriesAfterDiskError(t *testing.T) {
 	errDisk := errors.New("disk says no")
 	failed := 0
 	for i := 0; ; i++ {
@@ -29,19 +29,19 @@ func TestTrain_FailsWithTheDiskAndTriesAgain(t *testing.T) {
 		s := openStore(t, disk, compression.Options{TrainAfterValues: 64})
 		orders := compressiontest.NewOrders(1)
 		all := s.putMany(t, "Orders", "old", orders, 70)
-		left := i
+		remaining := i
 		disk.Fail(func(op errorfs.Op) error {
 			if !strings.Contains(op.Name, "dictionaries.") && !op.In(errorfs.SyncDir) {
 				return nil
 			}
-			if left--; left == -1 {
+			if remaining--; remaining == -1 {
 				return errDisk
 			}
 			return nil
 		})
 		n, err := s.svc.Train()
 		disk.Fail(nil)
-		if err == nil && n == 1 && left >= 0 {
+		if err == nil && n == 1 && remaining >= 0 {
 			s.close(t)
 			break // every operation has failed once
 		}
@@ -100,13 +100,13 @@ func TestCommit_FullDiskLosesNoDictionary(t *testing.T) {
 }
 
 // xorSealer is a fake for the environment's encryption.
-type xorSealer struct{ refuse error }
+type xorSealer struct{ err error }
 
 func (s *xorSealer) Seal(dst, plain, _ []byte) ([]byte, error) {
 	for _, b := range plain {
 		dst = append(dst, b^0x5a)
 	}
-	return dst, s.refuse
+	return dst, s.err
 }
 
 func (s *xorSealer) Unseal(dst, sealed, _ []byte) ([]byte, error) { return s.Seal(dst, sealed, nil) }
@@ -116,11 +116,11 @@ func TestSealer_CopiesAreEncrypted(t *testing.T) {
 	s := openStore(t, disk, compression.Options{Sealer: sealer, Wipe: true})
 	orders := compressiontest.NewOrders(1)
 	all := s.putMany(t, "Orders", "old", orders, 300)
-	sealer.refuse = errors.New("no key")
-	if _, err := s.svc.Train(); !errors.Is(err, sealer.refuse) {
+	sealer.err = errors.New("no key")
+	if _, err := s.svc.Train(); !errors.Is(err, sealer.err) {
 		t.Errorf("training without key: got %v", err)
 	}
-	sealer.refuse = nil
+	sealer.err = nil
 	for n := 0; s.statsOf(t, "Orders").Dictionary == 0; n++ {
 		if n == 40 {
 			t.Fatal("no dictionary, though there is a key again")

@@ -36,20 +36,20 @@ const (
 
 // usage is the registry's bookkeeping for one dictionary.
 type usage struct {
-	values uint64       // number of values that need the dictionary
-	since  storage.TxID // transaction that registered it
+	values       uint64       // number of values that need the dictionary
+	registeredTx storage.TxID // transaction that registered it
 }
 
 func appendUsage(dst []byte, u usage) []byte {
 	dst = binary.BigEndian.AppendUint64(dst, u.values)
-	return binary.BigEndian.AppendUint64(dst, uint64(u.since))
+	return binary.BigEndian.AppendUint64(dst, uint64(u.registeredTx))
 }
 
 // decodeUsage decodes a value of the fixed-size tree, which guarantees its length.
 func decodeUsage(b []byte) usage {
 	return usage{
-		values: binary.BigEndian.Uint64(b[usageValuesOff:]),
-		since:  storage.TxID(binary.BigEndian.Uint64(b[usageSinceOff:])),
+		values:       binary.BigEndian.Uint64(b[usageValuesOff:]),
+		registeredTx: storage.TxID(binary.BigEndian.Uint64(b[usageSinceOff:])),
 	}
 }
 
@@ -70,14 +70,14 @@ func decodeState(b []byte) (next uint32, err error) {
 		return 0, &zdict.NewerFormatError{What: "registry of dictionaries", Found: uint32(b[0]), Readable: stateVersion}
 	}
 	if len(b) != stateBytes || b[0] != stateVersion {
-		return 0, &CorruptError{Why: "its state is of an unknown version"}
+		return 0, &CorruptError{Reason: "its state is of an unknown version"}
 	}
 	return binary.BigEndian.Uint32(b[stateNextOff:]), nil
 }
 
 func decodeID(b []byte) (uint32, error) {
 	if len(b) != idBytes {
-		return 0, &CorruptError{Why: "an id does not have 4 bytes"}
+		return 0, &CorruptError{Reason: "an id does not have 4 bytes"}
 	}
 	return binary.BigEndian.Uint32(b), nil
 }

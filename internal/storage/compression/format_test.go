@@ -18,20 +18,20 @@ func TestFormat_Bytes(t *testing.T) {
 	f("key of a dictionary", appendDictionaryKey(nil, 0x01020304), "d\x01\x02\x03\x04")
 	f("key of a name", appendNameKey(nil, "Orders"), "nOrders")
 	f("state", appendState(nil, 0x01020304), "\x01\x01\x02\x03\x04")
-	f("count", appendUsage(nil, usage{values: 5, since: 258}), "\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x01\x02")
-	if got := decodeUsage(appendUsage(nil, usage{values: 5, since: 258})); got.values != 5 || got.since != 258 {
+	f("count", appendUsage(nil, usage{values: 5, registeredTx: 258}), "\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x01\x02")
+	if got := decodeUsage(appendUsage(nil, usage{values: 5, registeredTx: 258})); got.values != 5 || got.registeredTx != 258 {
 		t.Errorf("count became %+v", got)
 	}
 	text, err := os.ReadFile("../../../docs/format/compression.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, says := range []string{
+	for _, phrase := range []string{
 		"| `" + registryTree + "` | `d`, then the id (4 bytes) |", "| `n`, then a name |", "| `" + stateKey + "` | version, 1 (1 byte)",
 		"| `" + valuesTree + "`, fixed-size, 16 bytes | id |",
 	} {
-		if !strings.Contains(string(text), says) {
-			t.Errorf("the document does not say %q", says)
+		if !strings.Contains(string(text), phrase) {
+			t.Errorf("the document does not say %q", phrase)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 func (s *Service) candidateFor(name string, current uint32) *candidate {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c := s.ready[name]; c != nil && c.replaces == current {
+	if c := s.candidates[name]; c != nil && c.replaces == current {
 		return c
 	}
 	return nil
@@ -19,15 +19,15 @@ func (s *Service) candidateFor(name string, current uint32) *candidate {
 
 // expectedRatio returns the compression ratio expected of name's current dictionary, or 1 if there
 // is none.
-func (s *Service) ratioOf(tx storage.Tx, name string, current uint32) (float64, error) {
+func (s *Service) expectedRatio(tx storage.Tx, name string, current uint32) (float64, error) {
 	if current == 0 {
 		return 1, nil
 	}
 	s.mu.Lock()
-	w := s.names[name]
+	m := s.names[name]
 	s.mu.Unlock()
-	if w != nil && w.current == current {
-		return w.promised, nil
+	if m != nil && m.current == current {
+		return m.expected, nil
 	}
 	d, _, err := dictionaryIn(tx, current)
 	return d.Ratio, err
@@ -37,43 +37,43 @@ func (s *Service) ratioOf(tx storage.Tx, name string, current uint32) (float64, 
 func (s *Service) wantsSamples(name string, current uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	w := s.watchLocked(name)
-	if w == nil || w.current != current {
+	m := s.monitorLocked(name)
+	if m == nil || m.current != current {
 		return false // the monitor switches dictionaries only after a commit
 	}
-	s.startCollectingLocked(w)
-	return w.collecting
+	s.startCollectingLocked(m)
+	return m.collecting
 }
 
 // monitorLocked returns the monitor for name, creating it if necessary. It returns nil if there are
 // too many names or the service is closed.
-func (s *Service) watchLocked(name string) *watch {
-	w := s.names[name]
-	if w == nil && len(s.names) < namesMax && !s.background.isStopped() {
-		w = &watch{promised: 1}
-		s.names[name] = w
+func (s *Service) monitorLocked(name string) *monitor {
+	m := s.names[name]
+	if m == nil && len(s.names) < namesMax && !s.background.isStopped() {
+		m = &monitor{expected: 1}
+		s.names[name] = m
 	}
-	return w
+	return m
 }
 
 // startCollectingLocked starts collecting samples for m, if m needs them and a collector slot is
 // free. It takes the slots of idle collectors away.
-func (s *Service) startCollectingLocked(w *watch) {
-	if w.collecting || !w.wantsSamples(s.opts.RetrainBelow) {
+func (s *Service) startCollectingLocked(m *monitor) {
+	if m.collecting || !m.wantsSamples(s.opts.RetrainBelow) {
 		return
 	}
-	places := collectorsMax
+	freeSlots := collectorsMax
 	for _, other := range s.names {
 		if !other.collecting {
 			continue
 		}
-		if places--; s.offered-other.fed > collectorIdleValues {
+		if freeSlots--; s.committedValues-other.lastSampledAt > collectorIdleValues {
 			other.stopCollecting()
-			places++
+			freeSlots++
 		}
 	}
-	if places > 0 {
-		w.collecting, w.fed = true, s.offered
+	if freeSlots > 0 {
+		m.collecting, m.lastSampledAt = true, s.committedValues
 	}
 }
 
@@ -90,24 +90,24 @@ func (s *Service) learn(session *Session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	due := false
-	for _, l := range session.lanes {
+	for _, l := range session.names {
 		s.counts.values += uint64(l.values)
 		s.counts.rawBytes += uint64(l.raw)
 		s.counts.storedBytes += uint64(l.stored)
-		s.offered += uint64(l.values)
-		s.forgetCommittedLocked(tx, l.name)
-		w := s.watchLocked(l.name)
-		if w == nil {
+		s.committedValues += uint64(l.values)
+		s.dropStaleCandidateLocked(tx, l.name)
+		m := s.monitorLocked(l.name)
+		if m == nil {
 			continue
 		}
-		w.use(l.current, l.ratio)
-		w.see(l)
-		s.startCollectingLocked(w)
-		if w.collecting && l.samples.seen > 0 {
-			w.samples.merge(&l.samples, &session.chance)
-			w.fed = s.offered
+		m.setDictionary(l.current, l.ratio)
+		m.observe(l)
+		s.startCollectingLocked(m)
+		if m.collecting && l.samples.seen > 0 {
+			m.samples.merge(&l.samples, &session.rng)
+			m.lastSampledAt = s.committedValues
 		}
-		due = due || w.due(s.opts.TrainAfterValues)
+		due = due || m.due(s.opts.TrainAfterValues)
 	}
 	if due {
 		s.trainSoon()
@@ -116,12 +116,12 @@ func (s *Service) learn(session *Session) {
 
 // dropStaleCandidateLocked drops name's candidate once the committed state has a different current
 // dictionary than the one it was meant to replace.
-func (s *Service) forgetCommittedLocked(tx storage.Tx, name string) {
-	c := s.ready[name]
+func (s *Service) dropStaleCandidateLocked(tx storage.Tx, name string) {
+	c := s.candidates[name]
 	if c == nil {
 		return
 	}
 	if current, err := currentIn(tx, name); err == nil && current != c.replaces {
-		delete(s.ready, name)
+		delete(s.candidates, name)
 	}
 }

@@ -30,15 +30,15 @@ const (
 	averageValues = 256
 	// monitorValuesMin is the number of values that a dictionary must compress before its ratio is
 	// evaluated.
-	watchValuesMin = 2 * averageValues
+	monitorValuesMin = 2 * averageValues
 	// acceptPercentMax is the largest size, as a percentage of the current dictionary's result, to
 	// which a new dictionary may compress the held-out samples and still be accepted. With so few
 	// samples a smaller gain may be noise, and each dictionary is stored three times at 32 KiB
 	// each.
-	betterPercent = 95
+	acceptPercentMax = 95
 	// After a training without result, a name waits for backoffFactor times
 	// Options.TrainAfterValues values. The wait doubles each time that there is nothing to gain, up
 	// to a factor of 2^failuresMax.
-	waitFactor  = 4
-	failuresMax = 10
+	backoffFactor = 4
+	failuresMax   = 10
 )

@@ -94,7 +94,7 @@ func TestService_MatchesMap(t *testing.T) {
 type model struct {
 	store     *store
 	orders    *compressiontest.Orders
-	write     *write // nil if no transaction is open
+	write     *writeTx // nil if no transaction is open
 	committed map[string][]byte
 	pending   map[string][]byte // committed plus the changes of write
 	snapshots []snapshot
@@ -160,7 +160,7 @@ func (m *model) closeAll(t *rapid.T) {
 }
 
 // begin returns the open transaction, starting one if necessary.
-func (m *model) begin(t *rapid.T) *write {
+func (m *model) begin(t *rapid.T) *writeTx {
 	t.Helper()
 	if m.write == nil {
 		m.write, m.pending = m.store.begin(t), maps.Clone(m.committed)
@@ -215,7 +215,7 @@ func (m *model) move(t *rapid.T) {
 	stored := storedIn(t, w.tx, from)
 	w.release(t, to)
 	w.remove(t, from)
-	w.place(t, to, stored)
+	w.putStored(t, to, stored)
 	m.pending[to] = m.pending[from]
 	delete(m.pending, from)
 }

@@ -21,7 +21,7 @@ func dictionaryIn(tx storage.Tx, id uint32) (d zdict.Dictionary, found bool, err
 		return d, false, err
 	}
 	if d.ID != id {
-		return d, false, &CorruptError{Dictionary: id, Why: "its record is of another one"}
+		return d, false, &CorruptError{Dictionary: id, Reason: "its record is of another one"}
 	}
 	return d, true, nil
 }
@@ -37,7 +37,7 @@ func currentIn(tx storage.Tx, name string) (uint32, error) {
 }
 
 // nextIDIn returns the lowest ID that is above all IDs ever registered.
-func nextIn(tx storage.Tx) (uint32, error) {
+func nextIDIn(tx storage.Tx) (uint32, error) {
 	value, found, err := registryValue(tx, []byte(stateKey))
 	if err != nil || !found {
 		return 1, err
@@ -56,7 +56,7 @@ func usageIn(tx storage.Tx, id uint32) (u usage, found bool, err error) {
 		return u, false, err
 	}
 	if len(value) != usageBytes {
-		return u, false, &CorruptError{Dictionary: id, Why: "its count does not have 16 bytes"}
+		return u, false, &CorruptError{Dictionary: id, Reason: "its count does not have 16 bytes"}
 	}
 	return decodeUsage(value), true, nil
 }
@@ -96,7 +96,7 @@ func dictionariesIn(tx storage.Tx) iter.Seq2[zdict.Dictionary, error] {
 
 // register makes d the dictionary for new values of its name.
 func register(tx *storage.WriteTx, d zdict.Dictionary) error {
-	next, err := nextIn(tx)
+	next, err := nextIDIn(tx)
 	if err != nil {
 		return err
 	}
@@ -118,11 +118,11 @@ func register(tx *storage.WriteTx, d zdict.Dictionary) error {
 	if err != nil {
 		return err
 	}
-	return values.Put(uint64(d.ID), appendUsage(nil, usage{since: tx.ID()}))
+	return values.Put(uint64(d.ID), appendUsage(nil, usage{registeredTx: tx.ID()}))
 }
 
 // adjustRefCount increments or decrements the reference count of dictionary id.
-func countValue(tx *storage.WriteTx, id uint32, more bool) error {
+func adjustRefCount(tx *storage.WriteTx, id uint32, increment bool) error {
 	values, err := tx.WriteFixedTree(valuesTree, usageBytes)
 	if err != nil {
 		return err
@@ -136,15 +136,15 @@ func countValue(tx *storage.WriteTx, id uint32, more bool) error {
 	}
 	u := decodeUsage(stored)
 	switch {
-	case more:
+	case increment:
 		u.values++
 	case u.values == 0:
-		return &CorruptError{Dictionary: id, Why: "more values were released than were compressed with it"}
+		return &CorruptError{Dictionary: id, Reason: "more values were released than were compressed with it"}
 	default:
 		u.values--
 	}
-	var room [usageBytes]byte
-	return values.Put(uint64(id), appendUsage(room[:0], u))
+	var buf [usageBytes]byte
+	return values.Put(uint64(id), appendUsage(buf[:0], u))
 }
 
 // dropUnused removes the dictionaries that have no references and are not current, and returns

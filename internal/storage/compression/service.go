@@ -17,15 +17,15 @@ type Service struct {
 	decoders   decoderCache
 	background background
 
-	trainTurn sync.Mutex // held while a dictionary is trained and the copies are written
+	trainMu sync.Mutex // held while a dictionary is trained and the copies are written
 
-	mu       sync.Mutex // guards the fields below
-	names    map[string]*watch
-	ready    map[string]*candidate // by name: trained and saved in the copies, but not yet known to be committed
-	nextID   uint32                // no dictionary with this or a higher ID has ever been created
-	encoders []*zdict.Encoder      // idle encoders, most recently used last
-	offered  uint64                // number of values committed under all names
-	counts   counts
+	mu              sync.Mutex // guards the fields below
+	names           map[string]*monitor
+	candidates      map[string]*candidate // by name: trained and saved in the copies, but not yet known to be committed
+	nextID          uint32                // no dictionary with this or a higher ID has ever been created
+	encoders        []*zdict.Encoder      // idle encoders, most recently used last
+	committedValues uint64                // number of values committed under all names
+	counts          counters
 }
 
 // A candidate is a trained dictionary that is waiting for a write transaction to register it.
@@ -43,12 +43,12 @@ type candidate struct {
 // returns a *zdict.NewerFormatError if a newer release wrote the registry or the copies.
 func Open(opts Options) (*Service, error) {
 	opts = opts.withDefaults()
-	s := &Service{opts: opts, names: map[string]*watch{}, ready: map[string]*candidate{}}
+	s := &Service{opts: opts, names: map[string]*monitor{}, candidates: map[string]*candidate{}}
 	plain, err := zdict.NewDecoder(nil, s.decoderOptions())
 	if err != nil {
 		return nil, err
 	}
-	s.decoders.start(plain)
+	s.decoders.init(plain)
 	if err := s.openCopies(); err != nil {
 		return nil, fmt.Errorf("open dictionaries of %q: %w", opts.Dir, err)
 	}
@@ -64,7 +64,7 @@ func (s *Service) openCopies() error {
 		return err
 	}
 	defer tx.Close()
-	next, err := nextIn(tx)
+	next, err := nextIDIn(tx)
 	// writing anything would destroy data in the newer format
 	if newer := errors.Join(copiesErr, err); isNewer(newer) {
 		return newer
@@ -74,7 +74,7 @@ func (s *Service) openCopies() error {
 		return nil
 	}
 	s.nextID = max(s.nextID, next)
-	if s.opts.ReadOnly || next == 1 || copiesErr == nil && holdsAll(copies, tx) {
+	if s.opts.ReadOnly || next == 1 || copiesErr == nil && coversRegistry(copies, tx) {
 		return nil
 	}
 	if _, ok := errors.AsType[*zdict.SealedError](copiesErr); ok {
@@ -113,8 +113,8 @@ func (s *Service) Begin(tx *storage.WriteTx) *Session {
 	invariant.Assert(!s.opts.ReadOnly, "session started on a read-only service")
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	session := &Session{service: s, tx: tx, id: tx.ID(), byName: map[string]*lane{}}
-	session.chance = *rand.NewPCG(s.opts.Rand.Uint64(), s.opts.Rand.Uint64())
+	session := &Session{service: s, tx: tx, id: tx.ID(), byName: map[string]*nameState{}}
+	session.rng = *rand.NewPCG(s.opts.Rand.Uint64(), s.opts.Rand.Uint64())
 	return session
 }
 

@@ -17,15 +17,15 @@ type Session struct {
 	service  *Service
 	tx       *storage.WriteTx
 	id       storage.TxID
-	lanes    []*lane // in order of first use
-	byName   map[string]*lane
+	names    []*nameState // in order of first use
+	byName   map[string]*nameState
 	encoders []*zdict.Encoder // most recently used last
-	chance   rand.PCG
+	rng      rand.PCG
 	ended    bool
 }
 
 // nameState is a session's state for one name.
-type lane struct {
+type nameState struct {
 	name       string
 	current    uint32  // dictionary for new values, or 0 for none
 	ratio      float64 // the ratio expected of current
@@ -33,7 +33,7 @@ type lane struct {
 	raw        int     // their total size before compression
 	stored     int     // their total size after compression
 	collecting bool
-	samples    samples
+	samples    reservoir
 }
 
 // Compress appends the stored form of value to dst. It compresses the value with name's dictionary
@@ -43,7 +43,7 @@ type lane struct {
 // On error, Compress returns dst unchanged, with a *NameError or a storage error. After a storage
 // error, the transaction can only be rolled back.
 func (s *Session) Compress(dst []byte, name string, value []byte) ([]byte, error) {
-	l, err := s.lane(name)
+	l, err := s.stateFor(name)
 	if err != nil {
 		return dst, err
 	}
@@ -58,11 +58,11 @@ func (s *Session) Compress(dst []byte, name string, value []byte) ([]byte, error
 	start := len(dst)
 	dst = e.Append(dst, value)
 	if h, _, _ := zdict.DecodeHeader(dst[start:]); h.Dictionary != 0 && !planted.Is(planted.ForgetUse) {
-		if err := countValue(s.tx, id, true); err != nil {
+		if err := adjustRefCount(s.tx, id, true); err != nil {
 			return dst[:start], err
 		}
 	}
-	l.note(value, len(dst)-start, &s.chance)
+	l.record(value, len(dst)-start, &s.rng)
 	return dst, nil
 }
 
@@ -77,12 +77,12 @@ func (s *Session) Copied(dictionary uint32) error { return s.count(dictionary, t
 // *zdict.UnknownDictionaryError or a storage error.
 func (s *Session) Release(dictionary uint32) error { return s.count(dictionary, false) }
 
-func (s *Session) count(dictionary uint32, more bool) error {
+func (s *Session) count(dictionary uint32, increment bool) error {
 	invariant.Assert(!s.ended, "reference count changed after the session ended")
 	if dictionary == 0 {
 		return nil
 	}
-	return countValue(s.tx, dictionary, more)
+	return adjustRefCount(s.tx, dictionary, increment)
 }
 
 // DropUnused removes the dictionaries that no value needs any more, and returns their number. They
@@ -109,7 +109,7 @@ func (s *Session) Drop() {
 
 func (s *Session) end() {
 	s.ended = true
-	for _, l := range s.lanes {
+	for _, l := range s.names {
 		if s.service.opts.Wipe {
 			l.samples.wipe()
 		}
@@ -117,12 +117,12 @@ func (s *Session) end() {
 	for _, e := range s.encoders {
 		s.service.putEncoder(e)
 	}
-	s.tx, s.lanes, s.byName, s.encoders = nil, nil, nil, nil
+	s.tx, s.names, s.byName, s.encoders = nil, nil, nil, nil
 }
 
 // stateFor returns the session's state for name. On first use, it looks up the current dictionary
 // in the transaction, and registers a waiting candidate.
-func (s *Session) lane(name string) (*lane, error) {
+func (s *Session) stateFor(name string) (*nameState, error) {
 	invariant.Assert(!s.ended, "Compress called after the session ended")
 	if l := s.byName[name]; l != nil {
 		return l, nil
@@ -140,12 +140,12 @@ func (s *Session) lane(name string) (*lane, error) {
 		}
 		current = c.dictionary.ID
 	}
-	ratio, err := s.service.ratioOf(s.tx, name, current)
+	ratio, err := s.service.expectedRatio(s.tx, name, current)
 	if err != nil {
 		return nil, err
 	}
-	l := &lane{name: name, current: current, ratio: ratio, collecting: s.service.wantsSamples(name, current)}
-	s.lanes, s.byName[name] = append(s.lanes, l), l
+	l := &nameState{name: name, current: current, ratio: ratio, collecting: s.service.wantsSamples(name, current)}
+	s.names, s.byName[name] = append(s.names, l), l
 	return l, nil
 }
 
@@ -185,14 +185,14 @@ func (s *Session) encoder(id uint32) (*zdict.Encoder, error) {
 }
 
 // record adds a stored value to the statistics and the samples.
-func (l *lane) note(value []byte, stored int, chance rand.Source) {
-	if len(value) < zdict.WorthBytesMin || len(value) > zdict.DictionaryValueBytesMax {
+func (l *nameState) record(value []byte, stored int, rng rand.Source) {
+	if len(value) < zdict.CompressBytesMin || len(value) > zdict.DictionaryValueBytesMax {
 		return
 	}
 	l.values++
 	l.raw += len(value)
 	l.stored += stored
 	if l.collecting {
-		l.samples.offer(value, chance)
+		l.samples.offer(value, rng)
 	}
 }

@@ -53,7 +53,7 @@ func TestCompress_UsesADictionaryOnceThereIsOne(t *testing.T) {
 
 // This guards against a bug known from other databases: the dictionary of a rolled back transaction
 // stays in memory, and values written later become unreadable.
-func TestCompress_ForgetsWhatWasRolledBack(t *testing.T) {
+func TestCompress_DiscardsRolledBackRegistration(t *testing.T) {
 	s := newStore(t)
 	orders := compressiontest.NewOrders(1)
 	all := s.putMany(t, "Orders", "old", orders, 300)
@@ -80,7 +80,7 @@ func TestCompress_ForgetsWhatWasRolledBack(t *testing.T) {
 
 // This is the same scenario with a restart in between. IDs that appear in the copies must not be
 // assigned to other dictionaries.
-func TestCompress_GivesNoIDTwice(t *testing.T) {
+func TestCompress_NeverReusesDictionaryID(t *testing.T) {
 	s := newStore(t)
 	orders := compressiontest.NewOrders(1)
 	all := s.putMany(t, "Orders", "old", orders, 300)
@@ -119,11 +119,11 @@ func merged(all map[string][]byte, key string, value []byte) map[string][]byte {
 func TestCompress_MovedValuesKeepTheirBytes(t *testing.T) {
 	s, _, all := trainedStore(t)
 	moved := map[string][]byte{}
-	s.update(t, func(w *write) {
+	s.update(t, func(w *writeTx) {
 		for key, value := range all {
 			stored := storedIn(t, w.tx, key)
 			w.remove(t, key)
-			w.place(t, "moved/"+key, stored)
+			w.putStored(t, "moved/"+key, stored)
 			if got := storedIn(t, w.tx, "moved/"+key); !bytes.Equal(got, stored) {
 				t.Errorf("%q changed on its way", key)
 			}
@@ -141,7 +141,7 @@ func TestCompress_TakesValuesOfAnyLength(t *testing.T) {
 		"edge": bytes.Repeat([]byte("edge"), zdict.DictionaryValueBytesMax/4),
 		"over": bytes.Repeat([]byte("edge"), zdict.DictionaryValueBytesMax/4+1),
 	}
-	s.update(t, func(w *write) {
+	s.update(t, func(w *writeTx) {
 		for key, value := range values {
 			w.put(t, "Orders", key, value)
 		}
@@ -160,9 +160,9 @@ func TestCompress_TakesValuesOfAnyLength(t *testing.T) {
 func TestCompress_OldValuesAreReadableWhenOff(t *testing.T) {
 	s, orders, all := trainedStore(t)
 	s.reopen(t)
-	s.update(t, func(w *write) {
+	s.update(t, func(w *writeTx) {
 		all["plain"] = orders.Next()
-		w.place(t, "plain", zdict.AppendPlain(nil, all["plain"]))
+		w.putStored(t, "plain", zdict.AppendPlain(nil, all["plain"]))
 		w.delete(t, "newa0")
 		delete(all, "newa0")
 	})
@@ -170,7 +170,7 @@ func TestCompress_OldValuesAreReadableWhenOff(t *testing.T) {
 	s.check(t)
 }
 
-func TestCompress_RefusesNames(t *testing.T) {
+func TestCompress_RejectsInvalidNames(t *testing.T) {
 	s := newStore(t)
 	w := s.begin(t)
 	defer w.rollback()
@@ -188,7 +188,7 @@ func TestCompress_RefusesNames(t *testing.T) {
 
 func TestRelease_CountsDown(t *testing.T) {
 	s, _, all := trainedStore(t)
-	s.update(t, func(w *write) {
+	s.update(t, func(w *writeTx) {
 		for key := range all {
 			if strings.HasPrefix(key, "new") {
 				w.delete(t, key)
@@ -217,7 +217,7 @@ func TestRelease_CountsDown(t *testing.T) {
 // A value that is stored twice holds two references to its dictionary.
 func TestCopied_CountsUp(t *testing.T) {
 	s, _, all := trainedStore(t)
-	s.update(t, func(w *write) {
+	s.update(t, func(w *writeTx) {
 		for key := range all {
 			stored := storedIn(t, w.tx, key)
 			h, _, err := zdict.DecodeHeader(stored)
@@ -227,18 +227,18 @@ func TestCopied_CountsUp(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			w.place(t, "copy of "+key, stored)
+			w.putStored(t, "copy of "+key, stored)
 		}
 	})
 	s.check(t)
 }
 
 // A dictionary is dropped only when no value needs it and it is no longer current.
-func TestDropUnused_KeepsWhatValuesNeed(t *testing.T) {
+func TestDropUnused_KeepsReferencedDictionaries(t *testing.T) {
 	s, orders, all := trainedStore(t)
 	drop := func(want int) {
 		t.Helper()
-		s.update(t, func(w *write) {
+		s.update(t, func(w *writeTx) {
 			if got, err := w.session.DropUnused(); err != nil || got != want {
 				t.Errorf("dropped %d, %v, want %d", got, err, want)
 			}
@@ -254,8 +254,8 @@ func TestDropUnused_KeepsWhatValuesNeed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	then := maps.Clone(all)
-	s.update(t, func(w *write) {
+	snapshotValues := maps.Clone(all)
+	s.update(t, func(w *writeTx) {
 		for key := range all {
 			if h, _, _ := zdict.DecodeHeader(storedIn(t, w.tx, key)); h.Dictionary == 1 {
 				w.delete(t, key)
@@ -265,7 +265,7 @@ func TestDropUnused_KeepsWhatValuesNeed(t *testing.T) {
 	})
 	drop(1)
 	drop(0)
-	s.wantAllIn(t, before, then) // an older snapshot still contains it
+	s.wantAllIn(t, before, snapshotValues) // an older snapshot still contains it
 	before.Close()
 	s.reopen(t)
 	s.wantAll(t, all)

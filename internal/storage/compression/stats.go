@@ -25,8 +25,8 @@ type NameStats struct {
 }
 
 // counters holds the running totals behind Stats.
-type counts struct {
-	values, rawBytes, storedBytes, trainings, inVain, postponed uint64
+type counters struct {
+	values, rawBytes, storedBytes, trainings, noGain, postponed uint64
 }
 
 // Stats returns the service's statistics, with the names sorted.
@@ -36,11 +36,11 @@ func (s *Service) Stats() Stats {
 	c := s.counts
 	stats := Stats{
 		Values: c.values, RawBytes: c.rawBytes, StoredBytes: c.storedBytes,
-		Trainings: c.trainings, InVain: c.inVain, Postponed: c.postponed,
+		Trainings: c.trainings, InVain: c.noGain, Postponed: c.postponed,
 	}
 	for name, w := range s.names {
 		stats.Names = append(stats.Names, NameStats{
-			Name: name, Dictionary: w.current, Ratio: w.ratio(), PromisedRatio: w.promised, Values: w.values, Collecting: w.collecting,
+			Name: name, Dictionary: w.current, Ratio: w.ratio(), PromisedRatio: w.expected, Values: w.values, Collecting: w.collecting,
 		})
 	}
 	slices.SortFunc(stats.Names, func(a, b NameStats) int { return cmp.Compare(a.Name, b.Name) })

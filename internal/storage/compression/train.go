@@ -19,34 +19,34 @@ import (
 // It returns errors from storage, from writing the copies, and from the Sealer. The affected name
 // keeps its dictionary and is retried later.
 func (s *Service) Train() (int, error) {
-	s.trainTurn.Lock()
-	defer s.trainTurn.Unlock()
-	made := 0
+	s.trainMu.Lock()
+	defer s.trainMu.Unlock()
+	trained := 0
 	var failures error
 	for _, name := range s.dueNames() {
-		kept := s.takeSamples(name)
-		came, err := s.trainFor(name, kept)
+		sampled := s.takeSamples(name)
+		result, err := s.trainFor(name, sampled)
 		if err != nil {
 			failures = errors.Join(failures, fmt.Errorf("train a dictionary for %q: %w", name, err))
 		}
-		if came == better {
-			made++
+		if result == improved {
+			trained++
 		}
-		s.trainingEnded(name, came)
+		s.trainingEnded(name, result)
 		if s.opts.Wipe {
-			kept.wipe()
+			sampled.wipe()
 		}
 	}
-	return made, failures
+	return trained, failures
 }
 
 // trainOutcome is the result of one training.
-type outcome uint8
+type trainOutcome uint8
 
 const (
-	postponed outcome = iota // the registry is full, or an error occurred
-	inVain                   // no better than the current dictionary
-	better                   // ready to be registered
+	postponed trainOutcome = iota // the registry is full, or an error occurred
+	noGain                        // no better than the current dictionary
+	improved                      // ready to be registered
 )
 
 // dueNames returns the sorted names that have enough samples.
@@ -54,8 +54,8 @@ func (s *Service) dueNames() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var due []string
-	for name, w := range s.names {
-		if w.due(s.opts.TrainAfterValues) && s.ready[name] == nil {
+	for name, m := range s.names {
+		if m.due(s.opts.TrainAfterValues) && s.candidates[name] == nil {
 			due = append(due, name)
 		}
 	}
@@ -65,21 +65,21 @@ func (s *Service) dueNames() []string {
 
 // trainFor trains a dictionary for name on the samples, and makes it a candidate if it is good
 // enough.
-func (s *Service) trainFor(name string, kept samples) (outcome, error) {
-	current, room, err := s.currentOf(name)
-	if err != nil || !room {
+func (s *Service) trainFor(name string, sampled reservoir) (trainOutcome, error) {
+	current, hasCapacity, err := s.currentOf(name)
+	if err != nil || !hasCapacity {
 		return postponed, err
 	}
-	id := s.giveID()
-	t, err := zdict.Train(id, kept.kept, current)
+	id := s.allocateID()
+	t, err := zdict.Train(id, sampled.items, current)
 	if _, untrainable := errors.AsType[*zdict.UntrainableError](err); untrainable {
-		return inVain, nil // nothing to gain, which is not a failure
+		return noGain, nil // nothing to gain, which is not a failure
 	}
 	if err != nil {
 		return postponed, err
 	}
-	if t.StoredBytes*100 > t.CurrentBytes*betterPercent {
-		return inVain, nil
+	if t.StoredBytes*100 > t.CurrentBytes*acceptPercentMax {
+		return noGain, nil
 	}
 	c := &candidate{dictionary: zdict.Dictionary{
 		ID: id, Name: name, Trained: s.opts.Now().UTC(), Samples: uint32(t.Samples), Ratio: t.Ratio(), Bytes: t.Bytes,
@@ -87,47 +87,47 @@ func (s *Service) trainFor(name string, kept samples) (outcome, error) {
 	if current != nil {
 		c.replaces = current.ID
 	}
-	if err := s.prepare(c); err != nil {
+	if err := s.saveCandidate(c); err != nil {
 		return postponed, err
 	}
-	return better, nil
+	return improved, nil
 }
 
 // takeSamples takes the samples from name's monitor, and shuffles them.
-func (s *Service) takeSamples(name string) samples {
+func (s *Service) takeSamples(name string) reservoir {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	w := s.names[name]
-	kept := w.samples
-	kept.shuffled(rand.NewPCG(s.opts.Rand.Uint64(), s.opts.Rand.Uint64()))
-	w.collecting, w.samples, w.training = false, samples{}, true
-	return kept
+	m := s.names[name]
+	sampled := m.samples
+	sampled.shuffled(rand.NewPCG(s.opts.Rand.Uint64(), s.opts.Rand.Uint64()))
+	m.collecting, m.samples, m.training = false, reservoir{}, true
+	return sampled
 }
 
 // trainingEnded lets name collect samples again, after a backoff if the training had no result.
-func (s *Service) trainingEnded(name string, came outcome) {
+func (s *Service) trainingEnded(name string, result trainOutcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counts.trainings++
-	w := s.names[name]
-	if w == nil {
+	m := s.names[name]
+	if m == nil {
 		return // the service was closed in the meantime
 	}
-	w.training = false
-	switch came {
-	case inVain:
-		s.counts.inVain++
-		w.inVain(s.opts.TrainAfterValues)
+	m.training = false
+	switch result {
+	case noGain:
+		s.counts.noGain++
+		m.recordNoGain(s.opts.TrainAfterValues)
 	case postponed:
 		s.counts.postponed++
-		w.postpone(s.opts.TrainAfterValues)
-	case better:
+		m.postpone(s.opts.TrainAfterValues)
+	case improved:
 	}
 }
 
 // currentOf returns name's committed dictionary, or nil if it has none, and whether the registry
 // has capacity for another.
-func (s *Service) currentOf(name string) (current *zdict.Dictionary, room bool, err error) {
+func (s *Service) currentOf(name string) (current *zdict.Dictionary, hasCapacity bool, err error) {
 	err = s.opts.Env.View(func(tx *storage.ReadTx) error {
 		id, err := currentIn(tx, name)
 		if err != nil {
@@ -154,14 +154,14 @@ func (s *Service) currentOf(name string) (current *zdict.Dictionary, room bool, 
 				current = &d
 			}
 		}
-		room = ofName < dictionariesPerNameMax && all < dictionariesMax
+		hasCapacity = ofName < dictionariesPerNameMax && all < dictionariesMax
 		return nil
 	})
-	return current, room, err
+	return current, hasCapacity, err
 }
 
 // allocateID returns a dictionary ID that has never been used.
-func (s *Service) giveID() uint32 {
+func (s *Service) allocateID() uint32 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	id := s.nextID
@@ -171,7 +171,7 @@ func (s *Service) giveID() uint32 {
 }
 
 // saveCandidate durably adds c to the copies, and only then offers it for registration.
-func (s *Service) prepare(c *candidate) error {
+func (s *Service) saveCandidate(c *candidate) error {
 	var err error
 	if c.decoder, err = zdict.NewDecoder(&c.dictionary, s.decoderOptions()); err != nil {
 		return err
@@ -181,6 +181,6 @@ func (s *Service) prepare(c *candidate) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ready[c.dictionary.Name] = c
+	s.candidates[c.dictionary.Name] = c
 	return nil
 }

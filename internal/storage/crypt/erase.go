@@ -12,22 +12,22 @@ import (
 // crypto/cipher and chacha20poly1305. It ignores any other type; a test then fails, but the program
 // keeps working.
 type eraser struct {
-	shape reflect.Type // nil if the type cannot be cleared
+	typ   reflect.Type // nil if the type cannot be cleared
 	bytes uintptr
 }
 
 // eraserFor returns the eraser for ciphers of the same type as example.
 func eraserFor(example any) eraser {
-	shape := reflect.TypeOf(example)
-	if shape == nil || shape.Kind() != reflect.Pointer || !isFlat(shape.Elem()) {
+	typ := reflect.TypeOf(example)
+	if typ == nil || typ.Kind() != reflect.Pointer || !isFlat(typ.Elem()) {
 		return eraser{}
 	}
-	return eraser{shape: shape, bytes: shape.Elem().Size()}
+	return eraser{typ: typ, bytes: typ.Elem().Size()}
 }
 
 // erase zeroes the struct that cipher points to. The cipher must not be used afterwards.
 func (e eraser) erase(cipher any) {
-	if reflect.TypeOf(cipher) != e.shape || e.shape == nil {
+	if reflect.TypeOf(cipher) != e.typ || e.typ == nil {
 		return
 	}
 	wipe(unsafe.Slice((*byte)(reflect.ValueOf(cipher).UnsafePointer()), e.bytes))

@@ -17,7 +17,7 @@ import (
 // TestErase_SupportsCurrentCipherTypes fails if a new version of Go or x/crypto changes its cipher
 // types so that they cannot be cleared. erase.go must then be updated; until it is, page keys would
 // remain in garbage memory.
-func TestErase_KnowsTheCiphersOfThisGo(t *testing.T) {
+func TestErase_SupportsCurrentCipherTypes(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		memory, erase := k.SealingCipher(7)
@@ -92,7 +92,7 @@ func TestKeys_StayOutOfTheHeap(t *testing.T) {
 		}
 		fresh := crypt.NewKeys(k.Algorithm(), databaseKey, numbered(16, 1))
 		secrets := map[string][]byte{"database key": maskedCopy(databaseKey, mask)}
-		crypt.Passing(secrets, databaseKey, numbered(16, 1), func(b []byte) []byte { return maskedCopy(b, mask) })
+		crypt.AddIntermediateSecrets(secrets, databaseKey, numbered(16, 1), func(b []byte) []byte { return maskedCopy(b, mask) })
 		clear(databaseKey)
 		addPageKey(secrets, fresh, mask)
 		if len(secrets) != 4 {
@@ -166,7 +166,7 @@ func inHeap(t *testing.T, secrets map[string][]byte, mask byte) (found []string)
 }
 
 // The size constants must match the cipher libraries.
-func TestKeyBytes_IsWhatTheCiphersTake(t *testing.T) {
+func TestKeyBytes_MatchesCiphers(t *testing.T) {
 	if _, err := aes.NewCipher(make([]byte, crypt.KeyBytes)); err != nil {
 		t.Error(err)
 	}

@@ -18,7 +18,7 @@ func HKDF(secret, salt []byte, info string) [KeyBytes]byte {
 }
 
 // AddIntermediateSecrets adds masked copies of the temporary values of key derivation to secrets.
-func Passing(secrets map[string][]byte, databaseKey, envID []byte, mask func(b []byte) []byte) {
+func AddIntermediateSecrets(secrets map[string][]byte, databaseKey, envID []byte, mask func(b []byte) []byte) {
 	var extracted [KeyBytes]byte
 	hkdfExtract(&extracted, envID, databaseKey)
 	secrets["extracted key"] = mask(extracted[:])
@@ -30,9 +30,9 @@ func Passing(secrets map[string][]byte, databaseKey, envID []byte, mask func(b [
 }
 
 // AddIntermediateWrapSecrets does the same for key wrapping.
-func PassingWrap(secrets map[string][]byte, master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte, mask func(b []byte) []byte) {
+func AddIntermediateWrapSecrets(secrets map[string][]byte, master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte, mask func(b []byte) []byte) {
 	var wrapping [KeyBytes]byte
-	fromMaster(&wrapping, master, wrapInfo)
+	deriveFromMaster(&wrapping, master, wrapInfo)
 	secrets["wrapping key"] = mask(wrapping[:])
 	key, _ := chacha20.HChaCha20(wrapping[:], nonce[:16])
 	secrets["key of one nonce"] = mask(key)
@@ -59,7 +59,7 @@ func NewNoncesUpTo(limit uint32, random io.Reader) *Nonces {
 }
 
 // AssociatedBytes is the length of the authenticated but unencrypted part of a page header.
-const Associated = associatedBytes
+const AssociatedBytes = associatedBytes
 
 // Secrets returns slices that alias the memory of k's keys, so they also show the effect of Wipe.
 func (k *Keys) Secrets() map[string][]byte {
@@ -88,7 +88,7 @@ func (k *Keys) DerivingBlock(key [KeyBytes]byte) (memory []byte, erase func()) {
 
 // memoryOf returns the memory that e would clear, or nil if e does not support the cipher's type.
 func memoryOf(e eraser, cipher any) []byte {
-	if e.shape == nil {
+	if e.typ == nil {
 		return nil
 	}
 	// an interface value is a type word followed by a data pointer

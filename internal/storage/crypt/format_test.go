@@ -23,7 +23,7 @@ import (
 
 // referenceKey is an independent implementation of the key derivation for one page or record,
 // written from the format documentation.
-func obviousKey(t *testing.T, a crypt.Algorithm, purpose string, number uint64) []byte {
+func referenceKey(t *testing.T, a crypt.Algorithm, purpose string, number uint64) []byte {
 	t.Helper()
 	secret, err := hkdf.Key(sha256.New, numbered(32, 0), numbered(16, 100), purpose, 32)
 	if err != nil {
@@ -50,7 +50,7 @@ func obviousKey(t *testing.T, a crypt.Algorithm, purpose string, number uint64) 
 	return key
 }
 
-func obviousSeal(t *testing.T, a crypt.Algorithm, key, nonce, plain, associated []byte) (sealed, tag []byte) {
+func referenceSeal(t *testing.T, a crypt.Algorithm, key, nonce, plain, associated []byte) (sealed, tag []byte) {
 	t.Helper()
 	var aead cipher.AEAD
 	var err error
@@ -67,13 +67,13 @@ func obviousSeal(t *testing.T, a crypt.Algorithm, key, nonce, plain, associated 
 	return out[:len(plain)], out[len(plain):]
 }
 
-func TestSealPage_IsTheFormatOfTheDocument(t *testing.T) {
+func TestSealPage_MatchesDocumentedFormat(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		for _, pages := range []int{1, 3} {
 			plain, got := plainRun(7, pages), sealedRun(k, 7, pages)
-			key, nonce := obviousKey(t, k.Algorithm(), "rookery pages 1", 7), nonce(1)
-			sealed, tag := obviousSeal(t, k.Algorithm(), key, nonce[:], plain[64:], plain[:36])
+			key, nonce := referenceKey(t, k.Algorithm(), "rookery pages 1", 7), nonce(1)
+			sealed, tag := referenceSeal(t, k.Algorithm(), key, nonce[:], plain[64:], plain[:36])
 			want := bytes.Join([][]byte{plain[:36], tag, nonce[:], sealed}, nil)
 			if !bytes.Equal(got, want) {
 				t.Errorf("%d pages: sealed bytes differ, headers: got %x, want %x", pages, got[:64], want[:64])
@@ -82,12 +82,12 @@ func TestSealPage_IsTheFormatOfTheDocument(t *testing.T) {
 	})
 }
 
-func TestSealRecord_IsTheFormatOfTheDocument(t *testing.T) {
+func TestSealRecord_MatchesDocumentedFormat(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		got, associated, nonce := []byte("payload of a record"), []byte("header"), nonce(9)
-		key := obviousKey(t, k.Algorithm(), "rookery journal 1", 55)
-		want, wantTag := obviousSeal(t, k.Algorithm(), key, nonce[:], got, associated)
+		key := referenceKey(t, k.Algorithm(), "rookery journal 1", 55)
+		want, wantTag := referenceSeal(t, k.Algorithm(), key, nonce[:], got, associated)
 		var gotTag [16]byte
 		k.SealRecord(got, &gotTag, nonce, 55, associated)
 		if !bytes.Equal(got, want) || !bytes.Equal(gotTag[:], wantTag) {
@@ -96,7 +96,7 @@ func TestSealRecord_IsTheFormatOfTheDocument(t *testing.T) {
 	})
 }
 
-func TestHeaderMAC_IsTheFormatOfTheDocument(t *testing.T) {
+func TestHeaderMAC_MatchesDocumentedFormat(t *testing.T) {
 	secret, err := hkdf.Key(sha256.New, numbered(32, 0), numbered(16, 100), "rookery header 1", 32)
 	if err != nil {
 		t.Fatal(err)
@@ -156,8 +156,8 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 		return strconv.Itoa(off) + " " + strconv.Itoa(bytes) + " " + word
 	}
 	want := []string{
-		row(0, crypt.Associated, "clear"), row(crypt.Associated, crypt.TagBytes, "tag"),
-		row(crypt.Associated+crypt.TagBytes, crypt.NonceBytes, "nonce"), row(page.HeaderBytes, page.PayloadBytes, "encrypted"),
+		row(0, crypt.AssociatedBytes, "clear"), row(crypt.AssociatedBytes, crypt.TagBytes, "tag"),
+		row(crypt.AssociatedBytes+crypt.TagBytes, crypt.NonceBytes, "nonce"), row(page.HeaderBytes, page.PayloadBytes, "encrypted"),
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("code (-) and document (+) differ:\n%s", diff)

@@ -32,11 +32,11 @@ func hmacSHA256(sum *[sha256.Size]byte, key []byte, parts ...[]byte) {
 }
 
 // keyedHash hashes key, zero-padded to one block and XORed with pad, followed by the parts.
-func keyedHash(h hash.Hash, sum *[sha256.Size]byte, key []byte, around byte, parts [][]byte) {
+func keyedHash(h hash.Hash, sum *[sha256.Size]byte, key []byte, pad byte, parts [][]byte) {
 	var block [sha256.BlockSize]byte
 	copy(block[:], key)
 	for i := range block {
-		block[i] ^= around
+		block[i] ^= pad
 	}
 	h.Reset()
 	_, _ = h.Write(block[:]) // a hash never fails

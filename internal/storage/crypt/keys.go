@@ -19,7 +19,7 @@ type Keys struct {
 
 // scratchPool holds idle *scratch values. It is global because Keys live only as long as the
 // transactions that use them.
-var scratches sync.Pool
+var scratchPool sync.Pool
 
 // NewKeys derives the keys of environment envID from databaseKey, which must be KeyBytes long. It
 // uses HKDF-SHA256 with the environment ID as the salt and each key's purpose as the info. The
@@ -71,8 +71,8 @@ type scratch struct {
 	sealed  []byte // the ciphertext followed by the tag, as cipher.AEAD requires
 }
 
-func takeScratch(plainBytes int) *scratch {
-	s, ok := scratches.Get().(*scratch)
+func getScratch(plainBytes int) *scratch {
+	s, ok := scratchPool.Get().(*scratch)
 	if !ok {
 		s = new(scratch)
 	}
@@ -82,19 +82,19 @@ func takeScratch(plainBytes int) *scratch {
 	return s
 }
 
-func giveScratch(s *scratch) {
+func putScratch(s *scratch) {
 	if cap(s.sealed) > scratchBytesMax {
 		s.sealed = nil
 	}
-	scratches.Put(s)
+	scratchPool.Put(s)
 }
 
 // seal encrypts plain in place with the key for number, and writes the tag.
 func (k *Keys) seal(d *deriver, number uint64, plain, tag, nonce, associated []byte) {
-	sweepStack()
-	defer sweepStack()
-	s := takeScratch(len(plain))
-	defer giveScratch(s)
+	wipeStack()
+	defer wipeStack()
+	s := getScratch(len(plain))
+	defer putScratch(s)
 	copy(s.nonce[:], nonce)
 	aead := k.cipherOf(s, d, number)
 	defer k.aeads.erase(aead)
@@ -106,10 +106,10 @@ func (k *Keys) seal(d *deriver, number uint64, plain, tag, nonce, associated []b
 // open decrypts sealed into dst, which has the same length and may be the same memory. If
 // authentication fails, it zeroes dst and returns false.
 func (k *Keys) open(d *deriver, number uint64, dst, sealed, tag, nonce, associated []byte) bool {
-	sweepStack()
-	defer sweepStack()
-	s := takeScratch(len(sealed))
-	defer giveScratch(s)
+	wipeStack()
+	defer wipeStack()
+	s := getScratch(len(sealed))
+	defer putScratch(s)
 	copy(s.nonce[:], nonce)
 	s.sealed = append(append(s.sealed[:0], sealed...), tag...)
 	aead := k.cipherOf(s, d, number)

@@ -24,7 +24,7 @@ func TestAlgorithm_RecognizesKnownCiphers(t *testing.T) {
 }
 
 // Concurrent goroutines must never see each other's pages.
-func TestKeys_ServeManyAtOnce(t *testing.T) {
+func TestKeys_AreSafeForConcurrentUse(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		var workers sync.WaitGroup
@@ -43,15 +43,15 @@ func TestKeys_ServeManyAtOnce(t *testing.T) {
 	})
 }
 
-func TestKeys_RefuseMistakes(t *testing.T) {
-	f := func(name string, mistake func()) {
+func TestKeys_PanicOnMisuse(t *testing.T) {
+	f := func(name string, misuse func()) {
 		t.Helper()
 		defer func() {
 			if recover() == nil {
 				t.Errorf("%s: accepted", name)
 			}
 		}()
-		mistake()
+		misuse()
 	}
 	f("a short key", func() { crypt.NewKeys(crypt.AESGCM, make([]byte, 31), make([]byte, 16)) })
 	f("no algorithm", func() { crypt.NewKeys(0, make([]byte, 32), make([]byte, 16)) })

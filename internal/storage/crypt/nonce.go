@@ -24,8 +24,8 @@ type Nonces struct {
 	random io.Reader
 	limit  uint32
 
-	flushMu sync.Mutex // guards count
-	count   uint32
+	mu    sync.Mutex // guards count
+	count uint32
 }
 
 // NewNonces returns a generator that reads from random, which must be cryptographically secure:
@@ -34,8 +34,8 @@ func NewNonces(random io.Reader) *Nonces { return &Nonces{random: random, limit:
 
 // Next returns the nonce for the next flush. It returns a *NonceExhaustedError if the counter is
 // exhausted, or an error from the random source.
-func (n *Nonces) Flush() (nonce [NonceBytes]byte, err error) {
-	count, err := n.next()
+func (n *Nonces) Next() (nonce [NonceBytes]byte, err error) {
+	count, err := n.nextCount()
 	if err != nil {
 		return nonce, err
 	}
@@ -49,9 +49,9 @@ func (n *Nonces) Flush() (nonce [NonceBytes]byte, err error) {
 	return nonce, nil
 }
 
-func (n *Nonces) next() (uint32, error) {
-	n.flushMu.Lock()
-	defer n.flushMu.Unlock()
+func (n *Nonces) nextCount() (uint32, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
 	if n.count == n.limit {
 		return 0, &NonceExhaustedError{Flushes: n.count}
 	}

@@ -22,12 +22,12 @@ func TestNonces_AreRandomBytesAndTheCount(t *testing.T) {
 		{1, 2, 3, 4, 5, 6, 7, 8, 1, 0, 0, 0},
 		{9, 10, 11, 12, 13, 14, 15, 16, 2, 0, 0, 0},
 	} {
-		got, err := n.Flush()
+		got, err := n.Next()
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
 			t.Errorf("%v, %s", err, diff)
 		}
 	}
-	if _, err := n.Flush(); !errors.Is(err, io.EOF) {
+	if _, err := n.Next(); !errors.Is(err, io.EOF) {
 		t.Errorf("with the random source exhausted: got %v, want EOF", err)
 	}
 }
@@ -35,12 +35,12 @@ func TestNonces_AreRandomBytesAndTheCount(t *testing.T) {
 func TestNonces_EndBeforeTheyRepeat(t *testing.T) {
 	n := crypt.NewNoncesUpTo(2, newRandom(1))
 	for range 2 {
-		if _, err := n.Flush(); err != nil {
+		if _, err := n.Next(); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for range 2 { // the error is permanent
-		_, err := n.Flush()
+		_, err := n.Next()
 		var exhausted *crypt.NonceExhaustedError
 		if !errors.As(err, &exhausted) || exhausted.Flushes != 2 || fault.Of(err) != fault.Unavailable {
 			t.Errorf("got %v, want *NonceExhaustedError after 2", err)
@@ -49,10 +49,10 @@ func TestNonces_EndBeforeTheyRepeat(t *testing.T) {
 }
 
 // If the random source fails partway, no partial nonce is returned.
-func TestNonces_GiveNoneWhenChanceFails(t *testing.T) {
+func TestNonces_FailWhenEntropyFails(t *testing.T) {
 	broken := errors.New("no entropy")
 	n := crypt.NewNonces(io.MultiReader(bytes.NewReader(numbered(3, 1)), iotest.ErrReader(broken)))
-	if got, err := n.Flush(); !errors.Is(err, broken) || got != [12]byte{} {
+	if got, err := n.Next(); !errors.Is(err, broken) || got != [12]byte{} {
 		t.Errorf("got %x, %v", got, err)
 	}
 }
@@ -67,34 +67,34 @@ func TestNonces_NeverRepeatForAPage(t *testing.T) {
 	}
 	const seed = 7
 	t.Logf("seed %d", seed)
-	world, chance := rand.New(rand.NewPCG(seed, 0)), newRandom(seed)
+	rng, entropy := rand.New(rand.NewPCG(seed, 0)), newRandom(seed)
 	// hashes of page and nonce; 10 million 64-bit hashes collide by accident once in 370,000 runs
 	seals := make([]uint64, 0, writes)
-	nextPage, kept := uint64(1), uint64(1)
-	nonces, opened := crypt.NewNonces(chance), 1
+	nextPage, backupPage := uint64(1), uint64(1)
+	nonces, opened := crypt.NewNonces(entropy), 1
 	for len(seals) < writes {
-		if opened < opens && world.IntN(writes/opens) < 4 {
-			nonces, opened = crypt.NewNonces(chance), opened+1
-			switch world.IntN(10) {
+		if opened < opens && rng.IntN(writes/opens) < 4 {
+			nonces, opened = crypt.NewNonces(entropy), opened+1
+			switch rng.IntN(10) {
 			case 0: // restore a backup
-				nextPage = kept
+				nextPage = backupPage
 			case 1:
-				kept = nextPage
+				backupPage = nextPage
 			}
 		}
-		nonce, err := nonces.Flush()
+		nonce, err := nonces.Next()
 		if err != nil {
 			t.Fatal(err)
 		}
 		// a hot page, then other pages that are written more than once
-		for range min(1+world.IntN(6), writes-len(seals)) {
+		for range min(1+rng.IntN(6), writes-len(seals)) {
 			var seal [20]byte
 			binary.LittleEndian.PutUint64(seal[:], nextPage/4)
 			copy(seal[8:], nonce[:])
 			seals = append(seals, xxh3.Hash(seal[:]))
 			nextPage += 4
 		}
-		nextPage -= uint64(world.IntN(8))
+		nextPage -= uint64(rng.IntN(8))
 	}
 	if opened < opens*9/10 {
 		t.Errorf("only %d of %d openings", opened, opens)

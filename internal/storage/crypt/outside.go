@@ -9,7 +9,7 @@ import (
 
 // ExternalNonceBytes is the length of a sealed value's nonce, which is long enough to be chosen at
 // random.
-const OutsideNonceBytes = 24
+const ExternalNonceBytes = 24
 
 // NameTagBytes is the number of bytes that sealing adds to a name.
 const NameTagBytes = 16
@@ -17,63 +17,63 @@ const NameTagBytes = 16
 // ExternalKeys holds the keys for data of an encrypted database that is stored outside its files,
 // such as in the cluster's log. They depend only on the database, so all its replicas can read that
 // data. ExternalKeys is not safe for concurrent use.
-type Outside struct {
+type ExternalKeys struct {
 	nameTag, nameText, value [KeyBytes]byte
 }
 
 // NewExternalKeys derives the keys from a database's key and ID. The caller must call Wipe when it
 // is done.
-func NewOutside(databaseKey *[KeyBytes]byte, databaseID string) *Outside {
+func NewExternalKeys(databaseKey *[KeyBytes]byte, databaseID string) *ExternalKeys {
 	var extracted [KeyBytes]byte
 	defer wipe(extracted[:])
 	hkdfExtract(&extracted, []byte(databaseID), databaseKey[:])
-	o := new(Outside)
-	hkdfExpand(&o.nameTag, &extracted, nameTagInfo)
-	hkdfExpand(&o.nameText, &extracted, nameTextInfo)
-	hkdfExpand(&o.value, &extracted, valueInfo)
-	return o
+	k := new(ExternalKeys)
+	hkdfExpand(&k.nameTag, &extracted, nameTagInfo)
+	hkdfExpand(&k.nameText, &extracted, nameTextInfo)
+	hkdfExpand(&k.value, &extracted, valueInfo)
+	return k
 }
 
 // Wipe erases the keys. They must not be used afterwards.
-func (o *Outside) Wipe() {
-	wipe(o.nameTag[:])
-	wipe(o.nameText[:])
-	wipe(o.value[:])
+func (k *ExternalKeys) Wipe() {
+	wipe(k.nameTag[:])
+	wipe(k.nameText[:])
+	wipe(k.value[:])
 }
 
 // AppendName encrypts name deterministically and appends the result, which is NameTagBytes longer
 // than name, to dst. It uses a synthetic IV (Rogaway and Shrimpton, "Deterministic
 // Authenticated-Encryption", 2006) with HMAC-SHA256 and ChaCha20.
-func (o *Outside) AppendName(dst, name []byte) []byte {
-	tag := o.tagOf(name)
-	return o.appendCombined(append(dst, tag[:]...), name, &tag)
+func (k *ExternalKeys) AppendName(dst, name []byte) []byte {
+	tag := k.tagOf(name)
+	return k.appendXORKeyStream(append(dst, tag[:]...), name, &tag)
 }
 
 // OpenName decrypts the output of AppendName and appends the name to dst. If sealed was modified or
 // sealed with another key, it returns dst unchanged and false.
-func (o *Outside) OpenName(dst, sealed []byte) (name []byte, ok bool) {
+func (k *ExternalKeys) OpenName(dst, sealed []byte) (name []byte, ok bool) {
 	if len(sealed) < NameTagBytes {
 		return dst, false
 	}
 	tag := [NameTagBytes]byte(sealed)
-	name = o.appendCombined(dst, sealed[NameTagBytes:], &tag)
-	if again := o.tagOf(name[len(dst):]); subtle.ConstantTimeCompare(again[:], tag[:]) == 0 {
+	name = k.appendXORKeyStream(dst, sealed[NameTagBytes:], &tag)
+	if computed := k.tagOf(name[len(dst):]); subtle.ConstantTimeCompare(computed[:], tag[:]) == 0 {
 		wipe(name[len(dst):])
 		return dst, false
 	}
 	return name, true
 }
 
-func (o *Outside) tagOf(name []byte) [NameTagBytes]byte {
+func (k *ExternalKeys) tagOf(name []byte) [NameTagBytes]byte {
 	var sum [sha256.Size]byte
-	hmacSHA256(&sum, o.nameTag[:], name)
+	hmacSHA256(&sum, k.nameTag[:], name)
 	return [NameTagBytes]byte(sum[:])
 }
 
 // appendXORKeyStream appends text XORed with the key stream for tag, which both encrypts and
 // decrypts. It discards the AEAD's own tag, because the name's tag already authenticates the text.
-func (o *Outside) appendCombined(dst, text []byte, tag *[NameTagBytes]byte) []byte {
-	aead, erase := newXChaCha(&o.nameText, tag[:])
+func (k *ExternalKeys) appendXORKeyStream(dst, text []byte, tag *[NameTagBytes]byte) []byte {
+	aead, erase := newXChaCha(&k.nameText, tag[:])
 	defer erase()
 	n := len(dst) + len(text)
 	return aead.Seal(dst, make([]byte, NonceBytes), text, nil)[:n]
@@ -81,22 +81,22 @@ func (o *Outside) appendCombined(dst, text []byte, tag *[NameTagBytes]byte) []by
 
 // AppendValue seals value with XChaCha20-Poly1305. It appends the nonce, which must be random, and
 // len(value)+TagBytes further bytes to dst.
-func (o *Outside) AppendValue(dst, value []byte, nonce *[OutsideNonceBytes]byte, associated []byte) []byte {
-	aead, erase := newXChaCha(&o.value, nonce[:16])
+func (k *ExternalKeys) AppendValue(dst, value []byte, nonce *[ExternalNonceBytes]byte, associated []byte) []byte {
+	aead, erase := newXChaCha(&k.value, nonce[:16])
 	defer erase()
 	return aead.Seal(append(dst, nonce[:]...), shortNonce(nonce), value, associated)
 }
 
 // OpenValue decrypts the output of AppendValue and appends the value to dst. If sealed or
 // associated has changed, or the key is wrong, it returns dst unchanged and false.
-func (o *Outside) OpenValue(dst, sealed, associated []byte) (value []byte, ok bool) {
-	if len(sealed) < OutsideNonceBytes+chacha20poly1305.Overhead {
+func (k *ExternalKeys) OpenValue(dst, sealed, associated []byte) (value []byte, ok bool) {
+	if len(sealed) < ExternalNonceBytes+chacha20poly1305.Overhead {
 		return dst, false
 	}
-	nonce := [OutsideNonceBytes]byte(sealed)
-	aead, erase := newXChaCha(&o.value, nonce[:16])
+	nonce := [ExternalNonceBytes]byte(sealed)
+	aead, erase := newXChaCha(&k.value, nonce[:16])
 	defer erase()
-	value, err := aead.Open(dst, shortNonce(&nonce), sealed[OutsideNonceBytes:], associated)
+	value, err := aead.Open(dst, shortNonce(&nonce), sealed[ExternalNonceBytes:], associated)
 	if err != nil {
 		return dst, false
 	}

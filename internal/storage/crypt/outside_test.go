@@ -13,15 +13,15 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-func outside(t *testing.T, databaseKey [32]byte, id string) *crypt.Outside {
+func newExternalKeys(t *testing.T, databaseKey [32]byte, id string) *crypt.ExternalKeys {
 	t.Helper()
-	o := crypt.NewOutside(&databaseKey, id)
+	o := crypt.NewExternalKeys(&databaseKey, id)
 	t.Cleanup(o.Wipe)
 	return o
 }
 
 // An independent implementation with the library ciphers must produce the same bytes.
-func TestOutside_IsMadeOfKnownParts(t *testing.T) {
+func TestExternalKeys_MatchReferenceImplementation(t *testing.T) {
 	key, nonce := [32]byte(numbered(32, 1)), [24]byte(numbered(24, 50))
 	derived := func(info string) []byte {
 		t.Helper()
@@ -31,7 +31,7 @@ func TestOutside_IsMadeOfKnownParts(t *testing.T) {
 		}
 		return k
 	}
-	o := outside(t, key, "an id")
+	o := newExternalKeys(t, key, "an id")
 
 	aead, err := chacha20poly1305.NewX(derived("rookery outside value 1"))
 	if err != nil {
@@ -57,9 +57,9 @@ func TestOutside_IsMadeOfKnownParts(t *testing.T) {
 	}
 }
 
-func TestOutside_OpensOnlyWhatItHasSealed(t *testing.T) {
+func TestExternalKeys_DetectTampering(t *testing.T) {
 	key, nonce := [32]byte(numbered(32, 1)), [24]byte(numbered(24, 50))
-	o := outside(t, key, "an id")
+	o := newExternalKeys(t, key, "an id")
 	for _, length := range []int{0, 1, 15, 64, 65, 1000} {
 		plain := numbered(length, 3)
 		name, value := o.AppendName(nil, plain), o.AppendValue(nil, plain, &nonce, []byte("name"))
@@ -71,7 +71,7 @@ func TestOutside_OpensOnlyWhatItHasSealed(t *testing.T) {
 		}
 	}
 	name, value := o.AppendName(nil, []byte("users/1")), o.AppendValue(nil, []byte("Ada"), &nonce, []byte("name"))
-	refused := func(what string, o *crypt.Outside, name, value, associated []byte) {
+	refused := func(what string, o *crypt.ExternalKeys, name, value, associated []byte) {
 		t.Helper()
 		if got, ok := o.OpenName([]byte("x"), name); name != nil && (ok || string(got) != "x") {
 			t.Errorf("%s: a name opens: %q", what, got)
@@ -80,8 +80,8 @@ func TestOutside_OpensOnlyWhatItHasSealed(t *testing.T) {
 			t.Errorf("%s: a value opens: %q", what, got)
 		}
 	}
-	refused("another key", outside(t, [32]byte(numbered(32, 2)), "an id"), name, value, []byte("name"))
-	refused("another database", outside(t, key, "no id"), name, value, []byte("name"))
+	refused("another key", newExternalKeys(t, [32]byte(numbered(32, 2)), "an id"), name, value, []byte("name"))
+	refused("another database", newExternalKeys(t, key, "no id"), name, value, []byte("name"))
 	refused("another name", o, nil, value, []byte("eman"))
 	refused("too short", o, name[:15], value[:39], []byte("name"))
 	refused("cut", o, name[:len(name)-1], value[:len(value)-1], []byte("name"))

@@ -8,10 +8,10 @@ const stackBytes = 2048
 // because growing a stack leaves the old copy unwiped.
 //
 //go:noinline
-func sweepStack() {
-	var room [stackBytes]byte
-	keep(&room)
+func wipeStack() {
+	var buf [stackBytes]byte
+	keepAlive(&buf)
 }
 
 //go:noinline
-func keep(room *[stackBytes]byte) { room[stackBytes-1] = 0 }
+func keepAlive(buf *[stackBytes]byte) { buf[stackBytes-1] = 0 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-func TestOpenPage_GivesWhatWasSealed(t *testing.T) {
+func TestOpenPage_RoundTrips(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		for _, pages := range []int{1, 2, 5, 200} { // 200 pages exceed the pooled scratch buffer
@@ -58,7 +58,7 @@ func TestOpenPage_FindsEveryFlippedBit(t *testing.T) {
 	})
 }
 
-func TestOpenPage_SaysWhatIsWrong(t *testing.T) {
+func TestOpenPage_ReportsReason(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		f := func(run []byte, no page.No, want crypt.TamperError, wantText string) {
@@ -176,7 +176,7 @@ func TestSealPage_EqualPagesDiffer(t *testing.T) {
 // Sealed pages of zeros must look random. The chi-square statistic over 256 byte values has a mean
 // of 255 and a standard deviation of 22.6, and the bounds are five deviations away. The keys are
 // fixed, so the test is deterministic.
-func TestSealPage_BytesAreFlat(t *testing.T) {
+func TestSealPage_OutputIsUniform(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
 		var count [256]float64

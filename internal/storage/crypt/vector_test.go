@@ -98,7 +98,7 @@ func TestHKDF_PublishedVectors(t *testing.T) {
 	f(strings.Repeat("0b", 22), "", "", "8da4e775a563c18f715f802a063c5a31 b8a11f5c5ee1879ec3454e5f3c738d2d")
 }
 
-func TestHKDF_IsThatOfTheStandardLibrary(t *testing.T) {
+func TestHKDF_MatchesStandardLibrary(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		secret := rapid.SliceOfN(rapid.Byte(), 0, 100).Draw(t, "secret")
 		salt := rapid.SliceOfN(rapid.Byte(), 0, 64).Draw(t, "salt")

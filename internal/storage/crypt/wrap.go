@@ -25,7 +25,7 @@ const (
 // MasterID returns an identifier for a master key, which reveals nothing about the key.
 func MasterID(master *[KeyBytes]byte) [MasterIDBytes]byte {
 	var id [KeyBytes]byte
-	fromMaster(&id, master, masterIDInfo)
+	deriveFromMaster(&id, master, masterIDInfo)
 	return [MasterIDBytes]byte(id[:])
 }
 
@@ -54,7 +54,7 @@ func Unwrap(key, master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte, wrapped, a
 func newWrapper(master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte) (cipher.AEAD, func()) {
 	var wrapping [KeyBytes]byte
 	defer wipe(wrapping[:])
-	fromMaster(&wrapping, master, wrapInfo)
+	deriveFromMaster(&wrapping, master, wrapInfo)
 	return newXChaCha(&wrapping, nonce[:16])
 }
 
@@ -73,7 +73,7 @@ func newXChaCha(from *[KeyBytes]byte, nonce []byte) (cipher.AEAD, func()) {
 // its last eight bytes.
 func shortNonce(nonce *[WrapNonceBytes]byte) []byte { return append(make([]byte, 4), nonce[16:]...) }
 
-func fromMaster(dst, master *[KeyBytes]byte, info string) {
+func deriveFromMaster(dst, master *[KeyBytes]byte, info string) {
 	var extracted [KeyBytes]byte
 	hkdfExtract(&extracted, nil, master[:])
 	hkdfExpand(dst, &extracted, info)

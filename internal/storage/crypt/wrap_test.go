@@ -75,7 +75,7 @@ func TestWrap_LeavesNoKeyInTheHeap(t *testing.T) {
 		master[i], key[i] = byte(random.Uint32()), byte(random.Uint32())
 	}
 	secrets := map[string][]byte{"master key": maskedCopy(master[:], mask), "key": maskedCopy(key[:], mask)}
-	crypt.PassingWrap(secrets, master, &nonce, func(b []byte) []byte { return maskedCopy(b, mask) })
+	crypt.AddIntermediateWrapSecrets(secrets, master, &nonce, func(b []byte) []byte { return maskedCopy(b, mask) })
 	wrapped := crypt.AppendWrapped(nil, master, key, &nonce, nil)
 	if len(inHeap(t, secrets, mask)) != 2 {
 		t.Error("the search misses keys that are known to be in the heap")

@@ -19,14 +19,14 @@ func (e *RunSizeError) Error() string {
 // NotAllocatedError reports an attempt to free pages that are not allocated: they were freed
 // already, were never in use, or cannot form a run. It means that one of the caller's pages holds
 // an invalid reference, so the file is corrupt.
-type NotBusyError struct {
+type NotAllocatedError struct {
 	No    page.No
 	Pages int
 }
 
-func (e *NotBusyError) Kind() fault.Kind { return fault.Corrupt }
+func (e *NotAllocatedError) Kind() fault.Kind { return fault.Corrupt }
 
-func (e *NotBusyError) Error() string {
+func (e *NotAllocatedError) Error() string {
 	return fmt.Sprintf("pages %d to %d were freed, but are not all in use", e.No, uint64(e.No)+uint64(max(e.Pages, 1))-1)
 }
 

@@ -9,7 +9,7 @@ type Run struct{ Start, Count int }
 func (r Run) end() int { return r.Start + r.Count }
 
 // noRun is the value of an "open run" position while no run extends into the next word.
-const none = -1
+const noRun = -1
 
 // Runs iterates over the free runs of a bitmap in ascending order, reading one word at a time. It
 // is a plain value: a copy continues from the same position. RunsBack iterates in the opposite
@@ -19,8 +19,8 @@ type Runs struct {
 	At    int // next cell to examine
 	// number of cells in the bitmap, at most those in Cells; 0 if Cells is a prefix of a bitmap of
 	// unknown length
-	Total int
-	Looks int // words read so far, a measure of the cost of the search
+	Total     int
+	WordsRead int // words read so far, a measure of the cost of the search
 }
 
 // Next returns the next maximal run. If the length of the bitmap is unknown (Total is 0), a run
@@ -30,14 +30,14 @@ func (r *Runs) Next() (Run, bool) { return r.next(1, r.end()) }
 // next returns the next run of at least n cells that begins in a word below cell limit. It reads
 // each word once, and a second time if a returned run ends in that word.
 func (r *Runs) next(n, limit int) (Run, bool) {
-	end, open := r.end(), none
+	end, open := r.end(), noRun
 	i := r.At / wordBits
-	for ; i*wordBits < end && (open != none || i*wordBits < limit); i++ {
-		free, first := r.look(i, end), i*wordBits
-		if free == 0 && open == none {
+	for ; i*wordBits < end && (open != noRun || i*wordBits < limit); i++ {
+		free, first := r.freeBits(i, end), i*wordBits
+		if free == 0 && open == noRun {
 			continue
 		}
-		if open != none {
+		if open != noRun {
 			if free == allFree {
 				continue
 			}
@@ -45,11 +45,11 @@ func (r *Runs) next(n, limit int) (Run, bool) {
 				r.At = run.end()
 				return run, true
 			}
-			if open = none; first >= limit { // this word was read only to find the end of the run
+			if open = noRun; first >= limit { // this word was read only to find the end of the run
 				break
 			}
 		}
-		if starts := startsOf(n, free); starts != 0 {
+		if starts := runStarts(n, free); starts != 0 {
 			start := bits.TrailingZeros64(starts)
 			count := bits.TrailingZeros64(^(free >> start))
 			if start+count < wordBits {
@@ -62,7 +62,7 @@ func (r *Runs) next(n, limit int) (Run, bool) {
 		}
 	}
 	r.At = min(i*wordBits, end)
-	if open == none || r.Total == 0 || end-open < n {
+	if open == noRun || r.Total == 0 || end-open < n {
 		return Run{}, false
 	}
 	return Run{open, end - open}, true
@@ -78,14 +78,14 @@ func (r *Runs) end() int {
 
 // freeBits returns word i with a bit set for each free cell, excluding the cells before At and
 // those at or after end.
-func (r *Runs) look(i, end int) uint64 {
-	r.Looks++
+func (r *Runs) freeBits(i, end int) uint64 {
+	r.WordsRead++
 	free, first := ^r.Cells.word(i), i*wordBits
 	if first < r.At {
 		free = free >> (r.At - first) << (r.At - first)
 	}
-	if behind := first + wordBits - end; behind > 0 {
-		free = free << behind >> behind
+	if excess := first + wordBits - end; excess > 0 {
+		free = free << excess >> excess
 	}
 	return free
 }
@@ -98,7 +98,7 @@ const allFree = ^uint64(0)
 //
 // After each step, a bit is still set only if it starts a run of at least have free cells. ANDing
 // the word with itself shifted by have doubles that length, so the loop takes about log2(n) steps.
-func startsOf(n int, free uint64) uint64 {
+func runStarts(n int, free uint64) uint64 {
 	if n > wordBits {
 		return 0
 	}

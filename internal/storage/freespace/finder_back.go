@@ -6,10 +6,10 @@ import "math/bits"
 // It is a plain value: a copy continues from the same position. Runs iterates in the opposite
 // direction.
 type RunsBack struct {
-	Cells Cells
-	At    int  // the cells before this one remain to be examined; a value past the end means all cells
-	Open  bool // Cells is a suffix of a bitmap whose start is unknown
-	Looks int  // words read so far, a measure of the cost of the search
+	Cells     Cells
+	At        int  // the cells before this one remain to be examined; a value past the end means all cells
+	Open      bool // Cells is a suffix of a bitmap whose start is unknown
+	WordsRead int  // words read so far, a measure of the cost of the search
 }
 
 // Next returns the next maximal run. If the start of the bitmap is unknown (Open is set), a run
@@ -19,15 +19,15 @@ func (r *RunsBack) Next() (Run, bool) { return r.next(1, 0) }
 // next returns the next run of at least n cells that ends in a word above cell limit. It reads each
 // word once, and a second time if a returned run begins in that word.
 func (r *RunsBack) next(n, limit int) (Run, bool) {
-	open := none // end (exclusive) of the run that extends into the next lower word
+	open := noRun // end (exclusive) of the run that extends into the next lower word
 	r.At = min(r.At, r.Cells.words()*wordBits)
 	i := (r.At+wordBits-1)/wordBits - 1
-	for ; i >= 0 && (open != none || (i+1)*wordBits > limit); i-- {
-		free, first := r.look(i), i*wordBits
-		if free == 0 && open == none {
+	for ; i >= 0 && (open != noRun || (i+1)*wordBits > limit); i-- {
+		free, first := r.freeBits(i), i*wordBits
+		if free == 0 && open == noRun {
 			continue
 		}
-		if open != none {
+		if open != noRun {
 			if free == allFree {
 				continue
 			}
@@ -36,11 +36,11 @@ func (r *RunsBack) next(n, limit int) (Run, bool) {
 				r.At = start
 				return run, true
 			}
-			if open = none; first+wordBits <= limit { // this word was read only to find the start of the run
+			if open = noRun; first+wordBits <= limit { // this word was read only to find the start of the run
 				break
 			}
 		}
-		if starts := startsOf(n, free); starts != 0 {
+		if starts := runStarts(n, free); starts != 0 {
 			end := bits.Len64(starts) + n - 1
 			count := bits.LeadingZeros64(^(free << (wordBits - end)))
 			if count < end {
@@ -53,18 +53,18 @@ func (r *RunsBack) next(n, limit int) (Run, bool) {
 		}
 	}
 	r.At = (i + 1) * wordBits
-	if open == none || r.Open || open < n {
+	if open == noRun || r.Open || open < n {
 		return Run{}, false
 	}
 	return Run{0, open}, true
 }
 
 // freeBits returns word i with a bit set for each free cell, excluding the cells at or after At.
-func (r *RunsBack) look(i int) uint64 {
-	r.Looks++
+func (r *RunsBack) freeBits(i int) uint64 {
+	r.WordsRead++
 	free := ^r.Cells.word(i)
-	if behind := (i+1)*wordBits - r.At; behind > 0 {
-		free = free << behind >> behind
+	if excess := (i+1)*wordBits - r.At; excess > 0 {
+		free = free << excess >> excess
 	}
 	return free
 }

@@ -21,7 +21,7 @@ func piecesBack(runs freespace.RunsBack, n int) []int {
 	return found
 }
 
-func TestFinderBack_CutsRunsOfAWordFromTheEnd(t *testing.T) {
+func TestFinderBack_SplitsRunsFromTheirEnd(t *testing.T) {
 	f := func(n int, want ...int) {
 		t.Helper()
 		got := piecesBack(freespace.RunsBack{Cells: cellsOf(exampleWord), At: 64}, n)
@@ -41,7 +41,7 @@ func TestFinderBack_CutsRunsOfAWordFromTheEnd(t *testing.T) {
 		28, 27, 23, 22, 21, 19, 18, 17, 16, 15, 14, 12, 8, 7, 6, 4, 3, 2, 1)
 }
 
-func TestFinderBack_CrossesWordBorders(t *testing.T) {
+func TestFinderBack_CrossesWordBoundaries(t *testing.T) {
 	f := func(name string, runs freespace.RunsBack, n int, want ...int) {
 		t.Helper()
 		if diff := cmp.Diff(want, piecesBack(runs, n)); diff != "" {
@@ -58,7 +58,7 @@ func TestFinderBack_CrossesWordBorders(t *testing.T) {
 	f("nothing", freespace.RunsBack{}, 1)
 }
 
-func TestFinderBack_GoesOnFromACopy(t *testing.T) {
+func TestFinderBack_CopyResumesAtSamePosition(t *testing.T) {
 	finder := freespace.FinderBack{Runs: freespace.RunsBack{Cells: cellsOf(exampleWord), At: 64}, N: 2}
 	for range 5 {
 		finder.Next()
@@ -91,7 +91,7 @@ func naiveRunsBack(cells freespace.Cells, at int, open bool) []freespace.Run {
 	return runs
 }
 
-func TestRunsBack_AgreesWithANaiveBackwardScan(t *testing.T) {
+func TestRunsBack_MatchesNaiveBackwardScan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cells := drawCells(t)
 		at := rapid.IntRange(0, len(cells)*8).Draw(t, "at")
@@ -125,7 +125,7 @@ func TestRunsBack_AgreesWithANaiveBackwardScan(t *testing.T) {
 	})
 }
 
-func TestRuns_AgreesWithANaiveScanFromAnywhere(t *testing.T) {
+func TestRuns_MatchesNaiveScanFromAnyPosition(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cells := drawCells(t)
 		total := rapid.IntRange(1, len(cells)*8).Draw(t, "total")
@@ -161,7 +161,7 @@ func mirrored(cells freespace.Cells) freespace.Cells {
 	return cellsOf(words...)
 }
 
-func TestFinderBack_IsTheMirrorOfFinder(t *testing.T) {
+func TestFinderBack_MirrorsFinder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cells := drawCells(t)
 		all := len(cells) * 8

@@ -33,7 +33,7 @@ func pieces(cells freespace.Cells, total, n int) []int {
 // 47+8 (start+count), and a run from 56 that reaches the end of the word.
 const exampleWord = 0x80520A27102E21
 
-func TestFinder_CutsClosedRunsOfAWord(t *testing.T) {
+func TestFinder_SplitsClosedRunsWithinWord(t *testing.T) {
 	f := func(n int, want ...int) {
 		t.Helper()
 		if diff := cmp.Diff(want, pieces(cellsOf(exampleWord), 0, n)); diff != "" {
@@ -51,7 +51,7 @@ func TestFinder_CutsClosedRunsOfAWord(t *testing.T) {
 		36, 37, 38, 39, 40, 42, 43, 45, 47, 48, 49, 50, 51, 52, 53, 54)
 }
 
-func TestFinder_ReportsTheOpenRunOnceTheEndIsKnown(t *testing.T) {
+func TestFinder_ReturnsTrailingRunIfLengthIsKnown(t *testing.T) {
 	f := func(total, n int, want ...int) {
 		t.Helper()
 		if diff := cmp.Diff(want, pieces(cellsOf(exampleWord), total, n)); diff != "" {
@@ -64,7 +64,7 @@ func TestFinder_ReportsTheOpenRunOnceTheEndIsKnown(t *testing.T) {
 	f(50, 3, 1, 6, 14, 17, 21, 30, 36, 47)
 }
 
-func TestFinder_CrossesWordBorders(t *testing.T) {
+func TestFinder_CrossesWordBoundaries(t *testing.T) {
 	cells := cellsOf(exampleWord, 0xE0000E00020, 0x1A40027F025802C8, 0xEE6ACAE56C6C3DCC)
 	if diff := cmp.Diff([]int{56, 70, 88, 108}, pieces(cells, 0, 13)); diff != "" {
 		t.Errorf("pieces of 13:\n%s", diff)
@@ -78,7 +78,7 @@ func TestFinder_CrossesWordBorders(t *testing.T) {
 	}
 }
 
-func TestFinder_GoesOnFromACopy(t *testing.T) {
+func TestFinder_CopyResumesAtSamePosition(t *testing.T) {
 	finder := freespace.Finder{Runs: freespace.Runs{Cells: cellsOf(exampleWord)}, N: 2}
 	for range 5 {
 		finder.Next()
@@ -133,7 +133,7 @@ func naiveRuns(cells freespace.Cells, total int) []freespace.Run {
 	return runs
 }
 
-func TestFinderAndFit_AgreeWithANaiveScan(t *testing.T) {
+func TestFinderAndFit_MatchNaiveScan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cells := drawCells(t)
 		total := rapid.IntRange(1, len(cells)*8).Draw(t, "total")
@@ -163,12 +163,12 @@ func TestFinderAndFit_AgreeWithANaiveScan(t *testing.T) {
 
 func BenchmarkFit_OneCellInASpan(b *testing.B) {
 	cells := make(freespace.Cells, freespace.SpanPages/8)
-	for _, busy := range []int{0, 1, 64} {
-		b.Run(fmt.Sprintf("free=%d", busy), func(b *testing.B) {
+	for _, freeCells := range []int{0, 1, 64} {
+		b.Run(fmt.Sprintf("free=%d", freeCells), func(b *testing.B) {
 			for i := range cells {
 				cells[i] = 0xFF
 			}
-			for i := range busy {
+			for i := range freeCells {
 				cells[len(cells)-1-i] = 0x7F
 			}
 			for b.Loop() {

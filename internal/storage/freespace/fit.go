@@ -20,7 +20,7 @@ func Fit(cells Cells, total, n, near int) (cell int, ok bool) {
 }
 
 // fit implements Fit. It returns the whole run and the number of words that it read.
-func fit(cells Cells, total, n, near int) (best Run, looks int, ok bool) {
+func fit(cells Cells, total, n, near int) (best Run, wordsRead int, ok bool) {
 	if n > total {
 		return Run{}, 0, false
 	}
@@ -28,13 +28,13 @@ func fit(cells Cells, total, n, near int) (best Run, looks int, ok bool) {
 	above := Runs{Cells: cells, At: from, Total: total}
 	best, ok = tightestAbove(&above, n)
 	if ok {
-		return best, above.Looks, true
+		return best, above.WordsRead, true
 	}
 	// A run that straddles from has fewer than n cells at or above from; otherwise the upward
 	// search would have found it.
 	below := RunsBack{Cells: cells, At: min(total, from+n)}
 	best, ok = tightestBelow(&below, n, from)
-	return best, above.Looks + below.Looks, ok
+	return best, above.WordsRead + below.WordsRead, ok
 }
 
 // tightestAbove returns the best run of at least n cells at or after runs.At.

@@ -37,7 +37,7 @@ func naiveFit(cells freespace.Cells, total, n, near int) (int, bool) {
 	return best.start, found
 }
 
-func TestFit_FollowsItsRule(t *testing.T) {
+func TestFit_MatchesNaiveImplementation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cells := drawCells(t)
 		total := rapid.IntRange(0, len(cells)*8).Draw(t, "total")
@@ -51,7 +51,7 @@ func TestFit_FollowsItsRule(t *testing.T) {
 }
 
 func TestFit_PrefersTheNearestBelow(t *testing.T) {
-	cells := filled(freespace.SpanPages)
+	cells := allBusyCells(freespace.SpanPages)
 	for _, cell := range []int{100, 5000, 60_000} {
 		clearCells(cells, cell, 10)
 	}
@@ -73,8 +73,8 @@ func TestFit_PrefersTheNearestBelow(t *testing.T) {
 
 // A run that turns out to be too short can lead the search into a word beyond the distance limit.
 // Runs that begin in that word must not become candidates.
-func TestFit_StopsWhereItShould(t *testing.T) {
-	cells := filled(384)
+func TestFit_IgnoresRunsBeyondDistanceLimit(t *testing.T) {
+	cells := allBusyCells(384)
 	clearCells(cells, 129, 63)
 	clearCells(cells, 262, 58)
 	clearCells(cells, 321, 59)
@@ -83,8 +83,8 @@ func TestFit_StopsWhereItShould(t *testing.T) {
 	}
 }
 
-func TestFit_FindsRunsAcrossTheStart(t *testing.T) {
-	cells := filled(256)
+func TestFit_FindsRunsStraddlingStartPosition(t *testing.T) {
+	cells := allBusyCells(256)
 	clearCells(cells, 60, 8)
 	for near := range 256 {
 		for n := 1; n <= 8; n++ {
@@ -100,25 +100,25 @@ func TestFit_FindsRunsAcrossTheStart(t *testing.T) {
 
 // wordsReadMax bounds the words that one search reads in a span: every word once, the run at the
 // preferred position at most twice, and one more read for each run that is long enough (see Fit).
-const looksMax = 2*freespace.SpanPages/64 + 1 + 450
+const wordsReadMax = 2*freespace.SpanPages/64 + 1 + 450
 
-func TestFit_LooksAtABoundedNumberOfWords(t *testing.T) {
-	most := 0
+func TestFit_ReadsBoundedNumberOfWords(t *testing.T) {
+	worst := 0
 	f := func(name string, cells freespace.Cells, n, near int) {
 		t.Helper()
-		_, looks, _ := freespace.FitLooks(cells, freespace.SpanPages, n, near)
-		if most = max(most, looks); looks > looksMax {
-			t.Errorf("%s: Fit(%d near %d) read %d words, want at most %d", name, n, near, looks, looksMax)
+		_, wordsRead, _ := freespace.FitWithCost(cells, freespace.SpanPages, n, near)
+		if worst = max(worst, wordsRead); wordsRead > wordsReadMax {
+			t.Errorf("%s: Fit(%d near %d) read %d words, want at most %d", name, n, near, wordsRead, wordsReadMax)
 		}
 	}
-	places := []int{0, 1, 64, 1000, freespace.SpanPages / 2, freespace.SpanPages - 65, freespace.SpanPages}
+	positions := []int{0, 1, 64, 1000, freespace.SpanPages / 2, freespace.SpanPages - 65, freespace.SpanPages}
 	for _, n := range []int{1, 2, 3, 8, 63, 64, 65, 1000, freespace.SpanPages} {
-		for _, near := range places {
+		for _, near := range positions {
 			f("all free", make(freespace.Cells, freespace.SpanPages/8), n, near)
-			f("all busy", filled(freespace.SpanPages), n, near)
-			f("every other", everyOther(), n, near)
-			f("always too long, upwards", tooLong(n, near, 1), n, near)
-			f("always too long, downwards", tooLong(n, near, -1), n, near)
+			f("all busy", allBusyCells(freespace.SpanPages), n, near)
+			f("every other", alternatingCells(), n, near)
+			f("always too long, upwards", worstCaseCells(n, near, 1), n, near)
+			f("always too long, downwards", worstCaseCells(n, near, -1), n, near)
 		}
 	}
 	random := rand.New(rand.NewPCG(3, 4))
@@ -134,14 +134,14 @@ func TestFit_LooksAtABoundedNumberOfWords(t *testing.T) {
 		}
 		f("random", cells, 1+random.IntN(70), random.IntN(freespace.SpanPages))
 	}
-	t.Logf("at most %d words in one search, of %d in a span", most, freespace.SpanPages/64)
-	if most < freespace.SpanPages/64 {
+	t.Logf("at most %d words in one search, of %d in a span", worst, freespace.SpanPages/64)
+	if worst < freespace.SpanPages/64 {
 		t.Error("no search scanned the whole span")
 	}
 }
 
 // allBusyCells returns n busy cells.
-func filled(n int) freespace.Cells {
+func allBusyCells(n int) freespace.Cells {
 	cells := make(freespace.Cells, n/8)
 	for i := range cells {
 		cells[i] = 0xFF
@@ -149,7 +149,7 @@ func filled(n int) freespace.Cells {
 	return cells
 }
 
-func everyOther() freespace.Cells {
+func alternatingCells() freespace.Cells {
 	cells := make(freespace.Cells, freespace.SpanPages/8)
 	for i := range cells {
 		cells[i] = 0x55
@@ -166,8 +166,8 @@ func clearCells(cells freespace.Cells, cell, n int) {
 // worstCaseCells returns a span on which Fit performs worst. In the given direction from near, each
 // run wastes just enough cells for the search to continue, and the runs are packed as densely as
 // that allows.
-func tooLong(n, near, direction int) freespace.Cells {
-	cells := filled(freespace.SpanPages)
+func worstCaseCells(n, near, direction int) freespace.Cells {
+	cells := allBusyCells(freespace.SpanPages)
 	from := near / 64 * 64
 	if direction > 0 {
 		for at := from; ; {

@@ -50,12 +50,12 @@ func (c Cells) busy(cell int) bool { return c[cell/8]&(1<<(cell%8)) != 0 }
 // nextBusy returns the first busy cell at or after at, or the number of cells if there is none.
 func (c Cells) nextBusy(at int) int {
 	for i := at / wordBits; i < c.words(); i++ {
-		wanted := c.word(i)
+		w := c.word(i)
 		if i == at/wordBits {
-			wanted = wanted >> (at % wordBits) << (at % wordBits)
+			w = w >> (at % wordBits) << (at % wordBits)
 		}
-		if wanted != 0 {
-			return i*wordBits + bits.TrailingZeros64(wanted)
+		if w != 0 {
+			return i*wordBits + bits.TrailingZeros64(w)
 		}
 	}
 	return c.words() * wordBits
@@ -77,29 +77,29 @@ func (c Cells) lastBusy(end int) int {
 
 // forEachWord calls fn for every word that overlaps the n cells starting at cell, passing a mask of
 // those cells. If fn returns false, forEachWord stops and returns false.
-func each(cell, n int, do func(i int, mask uint64) bool) bool {
+func forEachWord(cell, n int, fn func(i int, mask uint64) bool) bool {
 	for n > 0 {
 		from := cell % wordBits
-		taken := min(n, wordBits-from)
-		if !do(cell/wordBits, ^uint64(0)>>(wordBits-taken)<<from) {
+		count := min(n, wordBits-from)
+		if !fn(cell/wordBits, ^uint64(0)>>(wordBits-count)<<from) {
 			return false
 		}
-		cell, n = cell+taken, n-taken
+		cell, n = cell+count, n-count
 	}
 	return true
 }
 
 // allBusy reports whether the n cells starting at cell are all busy.
 func (c Cells) allBusy(cell, n int) bool {
-	return each(cell, n, func(i int, mask uint64) bool { return c.word(i)&mask == mask })
+	return forEachWord(cell, n, func(i int, mask uint64) bool { return c.word(i)&mask == mask })
 }
 
 // set marks the n cells starting at cell as busy.
 func (c Cells) set(cell, n int) {
-	each(cell, n, func(i int, mask uint64) bool { c.setWord(i, c.word(i)|mask); return true })
+	forEachWord(cell, n, func(i int, mask uint64) bool { c.setWord(i, c.word(i)|mask); return true })
 }
 
 // clear marks the n cells starting at cell as free.
 func (c Cells) clear(cell, n int) {
-	each(cell, n, func(i int, mask uint64) bool { c.setWord(i, c.word(i)&^mask); return true })
+	forEachWord(cell, n, func(i int, mask uint64) bool { c.setWord(i, c.word(i)&^mask); return true })
 }

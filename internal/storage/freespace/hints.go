@@ -11,25 +11,25 @@ type Hints struct{ spans []hint }
 // hint holds what is known about one span.
 type hint struct {
 	fullWords int // number of leading words that have no free cell
-	noRunOver int // upper bound on the length of a free run
+	runMax    int // upper bound on the length of a free run
 }
 
 // Drop discards all hints.
 func (h *Hints) Drop() { h.spans = h.spans[:0] }
 
 // forSpan returns the hint for a span. The pointer is valid until the next call.
-func (h *Hints) of(span int) *hint {
+func (h *Hints) forSpan(span int) *hint {
 	for len(h.spans) <= span {
-		h.spans = append(h.spans, hint{noRunOver: SpanPages})
+		h.spans = append(h.spans, hint{runMax: SpanPages})
 	}
 	return &h.spans[span]
 }
 
 // recordMiss records that the span has no free run of n cells.
-func (h *hint) missed(n int) { h.noRunOver = min(h.noRunOver, n-1) }
+func (h *hint) recordMiss(n int) { h.runMax = min(h.runMax, n-1) }
 
 // recordAlloc advances fullWords after some of cells were marked busy.
-func (h *hint) taken(cells Cells) {
+func (h *hint) recordAlloc(cells Cells) {
 	for h.fullWords < cells.words() && cells.word(h.fullWords) == ^uint64(0) {
 		h.fullWords++
 	}
@@ -37,7 +37,7 @@ func (h *hint) taken(cells Cells) {
 
 // recordFree records that the n cells starting at cell are now free. They may join two runs of the
 // maximum length.
-func (h *hint) freed(cell, n int) {
+func (h *hint) recordFree(cell, n int) {
 	h.fullWords = min(h.fullWords, cell/wordBits)
-	h.noRunOver = min(2*h.noRunOver+n, SpanPages)
+	h.runMax = min(2*h.runMax+n, SpanPages)
 }

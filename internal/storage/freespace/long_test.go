@@ -33,7 +33,7 @@ func newLedger(t *testing.T) *ledger {
 }
 
 // freeCount returns the number of free pages below the end of the file.
-func (l *ledger) free() int {
+func (l *ledger) freeCount() int {
 	return int(l.space.NextPage()) - int(freespace.FirstPage) - l.pages.created - l.count
 }
 
@@ -56,7 +56,7 @@ func (l *ledger) fits(n int, next page.No) bool {
 // into a new span.
 func (l *ledger) alloc(t *testing.T, n int, near page.No) {
 	t.Helper()
-	next, bitmaps, free := l.space.NextPage(), l.pages.created, l.free()
+	next, bitmaps, free := l.space.NextPage(), l.pages.created, l.freeCount()
 	no := alloc(t, l.space, n, near)
 	for i := no; i < no+page.No(n); i++ {
 		if int(i) >= len(l.busy) {
@@ -134,25 +134,25 @@ func historyLength(t *testing.T) int {
 
 // The history oscillates between a nearly empty file and one in which the last page of the last
 // span is allocated. Near the top, it allocates single pages until none is left.
-func TestSpace_LosesNothingInALongHistory(t *testing.T) {
+func TestSpace_LeaksNoPagesInLongHistory(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 1))
 	l, ops := newLedger(t), historyLength(t)
 	const spans = 2
-	brims, growing := 0, true
+	timesFull, growing := 0, true
 	for op := range ops {
-		full := l.free() == 0 && l.space.NextPage() == freespace.FirstPage+spans*freespace.SpanPages
+		full := l.freeCount() == 0 && l.space.NextPage() == freespace.FirstPage+spans*freespace.SpanPages
 		switch {
 		case full:
-			brims++
+			timesFull++
 			l.check(t)
 			growing = false
 		case l.count < 1000:
 			growing = true
 		}
 		if !full && growing == (random.IntN(8) > 0) || len(l.runs) == 0 {
-			l.alloc(t, l.wish(random, spans), page.No(random.Uint64N(uint64(l.space.NextPage()))))
+			l.alloc(t, l.drawRunLen(random, spans), page.No(random.Uint64N(uint64(l.space.NextPage()))))
 		} else {
 			l.freeOne(t, random.IntN(len(l.runs)))
 		}
@@ -160,10 +160,10 @@ func TestSpace_LosesNothingInALongHistory(t *testing.T) {
 			l.check(t)
 		}
 	}
-	if brims == 0 {
+	if timesFull == 0 {
 		t.Error("the file was never full")
 	}
-	t.Logf("%d operations; the file was full %d times", ops, brims)
+	t.Logf("%d operations; the file was full %d times", ops, timesFull)
 	for len(l.runs) > 0 {
 		l.freeOne(t, len(l.runs)-1)
 	}
@@ -175,7 +175,7 @@ func TestSpace_LosesNothingInALongHistory(t *testing.T) {
 
 // drawRunLen picks the number of pages to allocate: usually few, sometimes many, but never so many
 // that the file outgrows the given number of spans.
-func (l *ledger) wish(random *rand.Rand, spans int) int {
+func (l *ledger) drawRunLen(random *rand.Rand, spans int) int {
 	n := 1 + random.IntN(4)
 	if random.IntN(256) == 0 {
 		n = 1 + random.IntN(3000)
@@ -186,7 +186,7 @@ func (l *ledger) wish(random *rand.Rand, spans int) int {
 	return n
 }
 
-func TestSpace_AssertsThatItDoesNotReenterItself(t *testing.T) {
+func TestSpace_PanicsOnReentrantCall(t *testing.T) {
 	f := func(name string, outer, inner func(s *freespace.Space)) {
 		t.Helper()
 		pages := &flatPages{bitmaps: map[page.No][]byte{}}
@@ -200,15 +200,15 @@ func TestSpace_AssertsThatItDoesNotReenterItself(t *testing.T) {
 				t.Errorf("%s: recovered %q, want a BUG panic", name, text)
 			}
 		}()
-		pages.inside = func() { inner(s) }
+		pages.onWrite = func() { inner(s) }
 		outer(s)
 	}
-	take := func(s *freespace.Space) { _, _ = s.Alloc(1, 0) }
-	takeSpan := func(s *freespace.Space) { _, _ = s.Alloc(freespace.RunPagesMax, 0) }
-	give := func(s *freespace.Space) { _ = s.Free(50, 1) }
-	f("alloc within alloc", take, take)
-	f("free within alloc", take, give)
-	f("alloc within free", give, take)
-	f("free within free", give, give)
-	f("alloc while creating a span", takeSpan, take)
+	allocPage := func(s *freespace.Space) { _, _ = s.Alloc(1, 0) }
+	allocSpan := func(s *freespace.Space) { _, _ = s.Alloc(freespace.RunPagesMax, 0) }
+	freePage := func(s *freespace.Space) { _ = s.Free(50, 1) }
+	f("alloc within alloc", allocPage, allocPage)
+	f("free within alloc", allocPage, freePage)
+	f("alloc within free", freePage, allocPage)
+	f("free within free", freePage, freePage)
+	f("alloc while creating a span", allocSpan, allocPage)
 }

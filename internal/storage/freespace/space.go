@@ -34,7 +34,7 @@ type Space struct {
 // Create initializes the first bitmap page of a new file. All pages after it are free.
 func Create(pages Pages) (*Space, error) {
 	s := New(pages, FirstPage, &Hints{})
-	return s, s.openSpan(0)
+	return s, s.createSpan(0)
 }
 
 // New returns the Space described by the bitmap in pages. next is the lowest page number that has
@@ -59,17 +59,17 @@ func (s *Space) Alloc(n int, near page.No) (page.No, error) {
 	if n < 1 || n > RunPagesMax {
 		return 0, &RunSizeError{Pages: n}
 	}
-	s.begin()
-	defer s.end()
+	s.beginChange()
+	defer s.endChange()
 	near = min(max(near, FirstPage), s.view.Next-1)
-	if no, ok, err := s.reuse(spanOf(near), n, cellOf(near)); ok || err != nil {
+	if no, ok, err := s.allocInSpan(spanOf(near), n, cellOf(near)); ok || err != nil {
 		return no, err
 	}
 	for span := range s.view.spans() {
 		if span == spanOf(near) {
 			continue
 		}
-		if no, ok, err := s.reuse(span, n, 0); ok || err != nil {
+		if no, ok, err := s.allocInSpan(span, n, 0); ok || err != nil {
 			return no, err
 		}
 	}
@@ -77,18 +77,18 @@ func (s *Space) Alloc(n int, near page.No) (page.No, error) {
 }
 
 // beginChange marks the start of Alloc or Free, and asserts that neither is already running.
-func (s *Space) begin() {
+func (s *Space) beginChange() {
 	invariant.Assert(!s.changing, "re-entrant change of the free space")
 	s.changing = true
 }
 
-func (s *Space) end() { s.changing = false }
+func (s *Space) endChange() { s.changing = false }
 
 // allocInSpan allocates n cells of a span close to cell near. It returns false if the span has no
 // such run below NextPage.
-func (s *Space) reuse(span, n, near int) (page.No, bool, error) {
-	h := s.hints.of(span)
-	if h.noRunOver < n {
+func (s *Space) allocInSpan(span, n, near int) (page.No, bool, error) {
+	h := s.hints.forSpan(span)
+	if h.runMax < n {
 		return 0, false, nil
 	}
 	cells, err := s.view.cells(span)
@@ -97,10 +97,10 @@ func (s *Space) reuse(span, n, near int) (page.No, bool, error) {
 	}
 	cell, ok := Fit(cells, s.view.total(span), n, max(near, h.fullWords*wordBits))
 	if !ok {
-		h.missed(n)
+		h.recordMiss(n)
 		return 0, false, nil
 	}
-	no, err := s.take(span, cell, n)
+	no, err := s.markBusy(span, cell, n)
 	return no, err == nil, err
 }
 
@@ -114,19 +114,19 @@ func (s *Space) grow(n int) (page.No, error) {
 		return 0, err
 	}
 	if end := cells.lastBusy(s.view.total(span)) + 1; end+n <= SpanPages {
-		return s.take(span, end, n)
+		return s.markBusy(span, end, n)
 	}
 	if rest := SpanPages - s.view.total(span); rest > 0 {
-		s.hints.of(span).freed(s.view.total(span), rest)
+		s.hints.forSpan(span).recordFree(s.view.total(span), rest)
 	}
-	if err := s.openSpan(span + 1); err != nil {
+	if err := s.createSpan(span + 1); err != nil {
 		return 0, err
 	}
-	return s.take(span+1, 1, n)
+	return s.markBusy(span+1, 1, n)
 }
 
 // createSpan creates the bitmap page of a span that the file is growing into.
-func (s *Space) openSpan(span int) error {
+func (s *Space) createSpan(span int) error {
 	no := bitmapOf(span)
 	p, err := s.pages.Create(no)
 	if err != nil {
@@ -141,7 +141,7 @@ func (s *Space) openSpan(span int) error {
 // markBusy marks n free cells of a span as busy and returns the first page number. It returns a
 // *BitmapError if they are not free, which can happen only if the bitmap is corrupt: cells at or
 // after NextPage must be clear.
-func (s *Space) take(span, cell, n int) (page.No, error) {
+func (s *Space) markBusy(span, cell, n int) (page.No, error) {
 	cells, err := s.copyCells(span)
 	if err != nil {
 		return 0, err
@@ -150,7 +150,7 @@ func (s *Space) take(span, cell, n int) (page.No, error) {
 		return 0, &BitmapError{No: bitmapOf(span)}
 	}
 	cells.set(cell, n)
-	s.hints.of(span).taken(cells)
+	s.hints.forSpan(span).recordAlloc(cells)
 	no := bitmapOf(span) + page.No(cell)
 	s.view.Next = max(s.view.Next, no+page.No(n))
 	return no, nil
@@ -161,23 +161,23 @@ func (s *Space) take(span, cell, n int) (page.No, error) {
 func (s *Space) Free(no page.No, n int) error {
 	if no < FirstPage || n < 1 || n > RunPagesMax || no >= s.view.Next || page.No(n) > s.view.Next-no ||
 		cellOf(no) == 0 || cellOf(no)+n > SpanPages {
-		return &NotBusyError{No: no, Pages: n}
+		return &NotAllocatedError{No: no, Pages: n}
 	}
-	s.begin()
-	defer s.end()
+	s.beginChange()
+	defer s.endChange()
 	span, cell := spanOf(no), cellOf(no)
 	cells, err := s.view.cells(span)
 	if err != nil {
 		return err
 	}
 	if !cells.allBusy(cell, n) {
-		return &NotBusyError{No: no, Pages: n}
+		return &NotAllocatedError{No: no, Pages: n}
 	}
 	if cells, err = s.copyCells(span); err != nil {
 		return err
 	}
 	cells.clear(cell, n)
-	s.hints.of(span).freed(cell, n)
+	s.hints.forSpan(span).recordFree(cell, n)
 	return nil
 }
 

@@ -14,21 +14,21 @@ import (
 type flatPages struct {
 	bitmaps map[page.No][]byte
 	created int
-	inside  func() // if not nil, called by Copy and Create
+	onWrite func() // if not nil, called by Copy and Create
 }
 
 func (m *flatPages) Page(no page.No) ([]byte, error) { return m.bitmaps[no], nil }
 
 func (m *flatPages) Copy(no page.No) ([]byte, error) {
-	if m.inside != nil {
-		m.inside()
+	if m.onWrite != nil {
+		m.onWrite()
 	}
 	return m.bitmaps[no], nil
 }
 
 func (m *flatPages) Create(no page.No) ([]byte, error) {
-	if m.inside != nil {
-		m.inside()
+	if m.onWrite != nil {
+		m.onWrite()
 	}
 	m.bitmaps[no] = make([]byte, page.SizeBytes)
 	m.created++

@@ -19,14 +19,14 @@ var errInjected = errors.New("injected")
 
 // memPages is an in-memory Pages with transactions: rollback restores the bytes of the last commit.
 type memPages struct {
-	now, committed map[page.No][]byte
-	copied         map[page.No]bool
-	created        []page.No
-	failAt         int // fail the failAt-th page operation from now; 0 means never
+	current, committed map[page.No][]byte
+	copied             map[page.No]bool
+	created            []page.No
+	failAt             int // fail the failAt-th page operation from now; 0 means never
 }
 
 func newMemPages() *memPages {
-	return &memPages{now: map[page.No][]byte{}, committed: map[page.No][]byte{}, copied: map[page.No]bool{}}
+	return &memPages{current: map[page.No][]byte{}, committed: map[page.No][]byte{}, copied: map[page.No]bool{}}
 }
 
 func (m *memPages) fail() bool {
@@ -38,7 +38,7 @@ func (m *memPages) Page(no page.No) ([]byte, error) {
 	if m.fail() {
 		return nil, errInjected
 	}
-	return m.now[no], nil
+	return m.current[no], nil
 }
 
 func (m *memPages) Copy(no page.No) ([]byte, error) {
@@ -46,25 +46,25 @@ func (m *memPages) Copy(no page.No) ([]byte, error) {
 		return nil, errInjected
 	}
 	if !m.copied[no] {
-		m.now[no], m.copied[no] = slices.Clone(m.now[no]), true
+		m.current[no], m.copied[no] = slices.Clone(m.current[no]), true
 	}
-	return m.now[no], nil
+	return m.current[no], nil
 }
 
 func (m *memPages) Create(no page.No) ([]byte, error) {
 	if m.fail() {
 		return nil, errInjected
 	}
-	if m.now[no] != nil {
+	if m.current[no] != nil {
 		return nil, fmt.Errorf("page %d exists", no)
 	}
-	m.now[no], m.copied[no] = make([]byte, page.SizeBytes), true
+	m.current[no], m.copied[no] = make([]byte, page.SizeBytes), true
 	m.created = append(m.created, no)
-	return m.now[no], nil
+	return m.current[no], nil
 }
 
-func (m *memPages) commit()   { m.committed, m.copied = maps.Clone(m.now), map[page.No]bool{} }
-func (m *memPages) rollback() { m.now, m.copied = maps.Clone(m.committed), map[page.No]bool{} }
+func (m *memPages) commit()   { m.committed, m.copied = maps.Clone(m.current), map[page.No]bool{} }
+func (m *memPages) rollback() { m.current, m.copied = maps.Clone(m.committed), map[page.No]bool{} }
 
 func newSpace(t testing.TB) (*freespace.Space, *memPages) {
 	t.Helper()
@@ -92,7 +92,7 @@ func free(t testing.TB, s *freespace.Space, no page.No, n int) {
 	}
 }
 
-func TestAlloc_TakesPagesInOrder(t *testing.T) {
+func TestAlloc_AllocatesPagesInOrder(t *testing.T) {
 	s, _ := newSpace(t)
 	for want := page.No(3); want < 500; want++ {
 		if got := alloc(t, s, 1, 0); got != want {
@@ -127,7 +127,7 @@ func TestAlloc_UsesFreedPagesFirst(t *testing.T) {
 	}
 }
 
-func TestAlloc_GoesBackToTheStartForPagesFreedThere(t *testing.T) {
+func TestAlloc_ReusesPagesFreedBeforeHintPosition(t *testing.T) {
 	s, _ := newSpace(t)
 	alloc(t, s, 1000, 0)
 	free(t, s, 100, 1)
@@ -185,7 +185,7 @@ func TestAlloc_NeverCrossesABitmapPage(t *testing.T) {
 	}
 }
 
-func TestAlloc_RefusesImpossibleRuns(t *testing.T) {
+func TestAlloc_RejectsInvalidRunLengths(t *testing.T) {
 	s, _ := newSpace(t)
 	for _, n := range []int{-1, 0, freespace.RunPagesMax + 1} {
 		_, err := s.Alloc(n, 0)
@@ -196,7 +196,7 @@ func TestAlloc_RefusesImpossibleRuns(t *testing.T) {
 	}
 }
 
-func TestFree_RefusesPagesNotInUse(t *testing.T) {
+func TestFree_RejectsUnallocatedPages(t *testing.T) {
 	s, _ := newSpace(t)
 	alloc(t, s, freespace.RunPagesMax, 0)
 	alloc(t, s, 20, 0)
@@ -205,7 +205,7 @@ func TestFree_RefusesPagesNotInUse(t *testing.T) {
 	f := func(no page.No, n int) {
 		t.Helper()
 		err := s.Free(no, n)
-		var busyErr *freespace.NotBusyError
+		var busyErr *freespace.NotAllocatedError
 		if !errors.As(err, &busyErr) || busyErr.No != no || fault.Of(err) != fault.Corrupt {
 			t.Errorf("Free(%d, %d): %v, want *NotAllocatedError", no, n, err)
 		}
@@ -225,12 +225,12 @@ func TestFree_RefusesPagesNotInUse(t *testing.T) {
 	f(^page.No(0), 5)
 }
 
-func TestSpace_TellsDamagedBitmaps(t *testing.T) {
+func TestSpace_DetectsCorruptBitmap(t *testing.T) {
 	f := func(name string, damage func(p []byte)) {
 		t.Helper()
 		s, pages := newSpace(t)
 		alloc(t, s, 1, 0)
-		damage(pages.now[freespace.FirstPage])
+		damage(pages.current[freespace.FirstPage])
 		_, err := s.Alloc(1, 0)
 		for _, err := range []error{err, s.Free(3, 1)} {
 			var bitmapErr *freespace.BitmapError
@@ -244,11 +244,11 @@ func TestSpace_TellsDamagedBitmaps(t *testing.T) {
 	f("own cell", func(p []byte) { page.Payload(p)[0] &^= 1 })
 }
 
-func TestAlloc_TellsBusyCellsBehindTheEnd(t *testing.T) {
+func TestAlloc_DetectsBusyCellsPastEndOfFile(t *testing.T) {
 	for _, cell := range []int{2, 5, 64, 100} { // cell 2 is the first page that was never used
 		s, pages := newSpace(t)
 		alloc(t, s, 1, 0)
-		page.Payload(pages.now[freespace.FirstPage])[cell/8] |= 1 << (cell % 8)
+		page.Payload(pages.current[freespace.FirstPage])[cell/8] |= 1 << (cell % 8)
 		var bitmapErr *freespace.BitmapError
 		if _, err := s.Alloc(200, 0); !errors.As(err, &bitmapErr) {
 			t.Errorf("cell %d: %v, want *BitmapError", cell, err)
@@ -256,7 +256,7 @@ func TestAlloc_TellsBusyCellsBehindTheEnd(t *testing.T) {
 	}
 }
 
-func TestSpace_PassesErrorsOfTheVerbsOn(t *testing.T) {
+func TestSpace_PropagatesPageErrors(t *testing.T) {
 	workload := func(pages *memPages) error {
 		s, err := freespace.Create(pages)
 		if err != nil {
@@ -316,25 +316,25 @@ func (m *model) fits(n int) bool {
 	return false
 }
 
-func TestSpace_MatchesANaiveScan(t *testing.T) {
+func TestSpace_MatchesNaiveScan(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s, pages := newSpace(t)
 		hints := &freespace.Hints{}
 		s = freespace.New(pages, s.NextPage(), hints)
-		now := &model{busy: map[page.No]bool{freespace.FirstPage: true}, next: 3, runs: map[page.No]int{}}
+		current := &model{busy: map[page.No]bool{freespace.FirstPage: true}, next: 3, runs: map[page.No]int{}}
 		pages.commit()
-		committed := now.clone()
-		take := func(rt *rapid.T, n int, near page.No) {
-			mustReuse := now.fits(n)
+		committed := current.clone()
+		allocRun := func(rt *rapid.T, n int, near page.No) {
+			mustReuse := current.fits(n)
 			bitmaps := len(pages.created)
 			no := alloc(t, s, n, near)
 			for i := range page.No(n) {
-				if now.busy[no+i] {
+				if current.busy[no+i] {
 					rt.Fatalf("Alloc(%d) = %d: page %d is busy", n, no, no+i)
 				}
-				now.busy[no+i] = true
+				current.busy[no+i] = true
 			}
-			if mustReuse && s.NextPage() != now.next {
+			if mustReuse && s.NextPage() != current.next {
 				rt.Fatalf("Alloc(%d) = %d grew the file although a free run was available", n, no)
 			}
 			if (no-freespace.FirstPage)/freespace.SpanPages != (no+page.No(n)-1-freespace.FirstPage)/freespace.SpanPages {
@@ -345,37 +345,37 @@ func TestSpace_MatchesANaiveScan(t *testing.T) {
 				if len(pages.created) != bitmaps+1 || no != bitmap+1 {
 					rt.Fatalf("Alloc(%d) = %d made bitmap pages %v", n, no, pages.created[bitmaps:])
 				}
-				now.busy[bitmap] = true
+				current.busy[bitmap] = true
 			}
-			now.next = max(now.next, no+page.No(n))
-			now.runs[no] = n
-			if s.NextPage() != now.next {
-				rt.Fatalf("NextPage() = %d, want %d", s.NextPage(), now.next)
+			current.next = max(current.next, no+page.No(n))
+			current.runs[no] = n
+			if s.NextPage() != current.next {
+				rt.Fatalf("NextPage() = %d, want %d", s.NextPage(), current.next)
 			}
 		}
 		rt.Repeat(map[string]func(*rapid.T){
 			"alloc": func(rt *rapid.T) {
-				take(rt, rapid.IntRange(1, 5).Draw(rt, "n"), page.No(rapid.Uint64Range(0, 200).Draw(rt, "near")))
+				allocRun(rt, rapid.IntRange(1, 5).Draw(rt, "n"), page.No(rapid.Uint64Range(0, 200).Draw(rt, "near")))
 			},
 			"alloc long": func(rt *rapid.T) {
-				take(rt, rapid.SampledFrom([]int{60, 64, 65, 130, 30_000}).Draw(rt, "n"), 0)
+				allocRun(rt, rapid.SampledFrom([]int{60, 64, 65, 130, 30_000}).Draw(rt, "n"), 0)
 			},
 			"free some": func(rt *rapid.T) {
-				starts := slices.Sorted(maps.Keys(now.runs))
+				starts := slices.Sorted(maps.Keys(current.runs))
 				if len(starts) == 0 {
 					return
 				}
 				bitmaps := len(pages.created)
 				for range rapid.IntRange(1, 4).Draw(rt, "count") {
 					no := rapid.SampledFrom(starts).Draw(rt, "run")
-					n, ok := now.runs[no]
+					n, ok := current.runs[no]
 					if !ok {
 						continue
 					}
 					free(t, s, no, n)
-					delete(now.runs, no)
+					delete(current.runs, no)
 					for i := range page.No(n) {
-						delete(now.busy, no+i)
+						delete(current.busy, no+i)
 					}
 				}
 				if len(pages.created) != bitmaps {
@@ -384,22 +384,22 @@ func TestSpace_MatchesANaiveScan(t *testing.T) {
 			},
 			"commit": func(*rapid.T) {
 				pages.commit()
-				committed = now.clone()
-				s = freespace.New(pages, now.next, hints)
+				committed = current.clone()
+				s = freespace.New(pages, current.next, hints)
 			},
 			"rollback": func(*rapid.T) {
 				pages.rollback()
 				hints.Drop()
-				now = committed.clone()
-				s = freespace.New(pages, now.next, hints)
+				current = committed.clone()
+				s = freespace.New(pages, current.next, hints)
 			},
 			"": func(rt *rapid.T) {
 				count, err := s.View().FreePages()
-				if want := uint64(now.next-freespace.FirstPage) - uint64(len(now.busy)); err != nil || count != want {
+				if want := uint64(current.next-freespace.FirstPage) - uint64(len(current.busy)); err != nil || count != want {
 					rt.Fatalf("FreePages() = %d, %v; want %d", count, err, want)
 				}
 				for no := range page.No(200) {
-					want := no >= now.next || (no >= freespace.FirstPage && !now.busy[no])
+					want := no >= current.next || (no >= freespace.FirstPage && !current.busy[no])
 					if got, err := s.IsFree(no); err != nil || got != want {
 						rt.Fatalf("IsFree(%d) = %v, %v; want %v", no, got, err, want)
 					}
@@ -409,7 +409,7 @@ func TestSpace_MatchesANaiveScan(t *testing.T) {
 	})
 }
 
-func TestFreeRuns_EndWhereSpansDo(t *testing.T) {
+func TestFreeRuns_EndAtSpanBoundaries(t *testing.T) {
 	s, _ := newSpace(t)
 	first := alloc(t, s, freespace.RunPagesMax, 0)
 	second := alloc(t, s, 100, 0)
@@ -428,14 +428,14 @@ func TestFreeRuns_EndWhereSpansDo(t *testing.T) {
 	}
 }
 
-func TestErrors_SayWhichPages(t *testing.T) {
+func TestErrors_NameThePages(t *testing.T) {
 	f := func(err error, want string) {
 		t.Helper()
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q does not contain %q", err, want)
 		}
 	}
-	f(&freespace.NotBusyError{No: 5, Pages: 3}, "pages 5 to 7")
+	f(&freespace.NotAllocatedError{No: 5, Pages: 3}, "pages 5 to 7")
 	f(&freespace.RunSizeError{Pages: 70_000}, "70000 pages")
 	f(&freespace.BitmapError{No: 2}, "page 2")
 }

@@ -3,12 +3,12 @@ package iometrics
 import "time"
 
 // BusyTime holds, for each Kind, the time that operations of that kind were running.
-type Spent [kindEnd]time.Duration
+type BusyTime [kindEnd]time.Duration
 
 // During returns how much of the interval between from and to was spent in each kind of operation.
 // It includes operations that are still running, but not events that have already left the ring
 // buffer.
-func (r *Recorder) During(from, to time.Time) (spent Spent) {
+func (r *Recorder) During(from, to time.Time) (spent BusyTime) {
 	add := func(kind Kind, start, end time.Time) {
 		spent[kind] += max(0, min(end.Sub(from), to.Sub(from))-max(0, start.Sub(from)))
 	}
@@ -19,7 +19,7 @@ func (r *Recorder) During(from, to time.Time) (spent Spent) {
 	var events []Event
 	for last := r.Last(); last > 0; last -= min(last, copyEventsMax) {
 		var lost uint64
-		events, lost = r.copySome(last-min(last, copyEventsMax), int(min(last, copyEventsMax)), events[:0])
+		events, lost = r.copyBatch(last-min(last, copyEventsMax), int(min(last, copyEventsMax)), events[:0])
 		for _, e := range events {
 			if e.Sequence <= last {
 				add(e.Kind, e.Start, e.End())

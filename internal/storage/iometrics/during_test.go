@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-func TestDuring_CountsWhatLiesBetween(t *testing.T) {
+func TestDuring_CountsOnlyTimeWithinInterval(t *testing.T) {
 	clock := newClock()
 	r, start := iometrics.New(iometrics.Options{Now: clock.read}), clock.now
 	at := func(ms time.Duration) time.Time { return start.Add(ms * time.Millisecond) }
@@ -16,11 +16,11 @@ func TestDuring_CountsWhatLiesBetween(t *testing.T) {
 			r.Begin(iometrics.Sync, "data", 0) // never ends
 		}
 		op := r.Begin(iometrics.JournalWrite, "1.journal", 4096)
-		clock.pass(time.Millisecond)
+		clock.advance(time.Millisecond)
 		op.Done(nil)
-		clock.pass(time.Millisecond)
+		clock.advance(time.Millisecond)
 	}
-	var want iometrics.Spent
+	var want iometrics.BusyTime
 	want[iometrics.JournalWrite], want[iometrics.Sync] = 149500*time.Microsecond, 50*time.Millisecond
 	if got := r.During(at(50).Add(time.Millisecond/2), at(350)); got != want {
 		t.Errorf("got %v, want %v", got, want)

@@ -34,9 +34,9 @@ func AppendHead(dst []byte, x Export) []byte {
 	dst = append(dst, `{"Format":"`+FormatName+`","Version":`...)
 	dst = strconv.AppendInt(dst, FormatVersion, 10)
 	dst = append(dst, `,"Database":`...)
-	dst = appendText(dst, x.Database)
+	dst = appendString(dst, x.Database)
 	dst = append(dst, `,"Node":`...)
-	dst = appendText(dst, x.Node)
+	dst = appendString(dst, x.Node)
 	dst = append(dst, `,"Taken":`...)
 	dst = AppendTime(dst, x.Taken)
 	return append(dst, "}\n"...)
@@ -46,11 +46,11 @@ func AppendHead(dst []byte, x Export) []byte {
 // events, each with AppendEvent and a newline.
 func AppendEnvironment(dst []byte, env Environment) []byte {
 	dst = append(dst, `{"Environment":`...)
-	dst = appendText(dst, env.Name)
+	dst = appendString(dst, env.Name)
 	dst = append(dst, `,"Type":`...)
-	dst = appendText(dst, env.Type)
+	dst = appendString(dst, env.Type)
 	dst = append(dst, `,"Path":`...)
-	dst = appendText(dst, env.Path)
+	dst = appendString(dst, env.Path)
 	dst = append(dst, `,"Lost":`...)
 	dst = strconv.AppendUint(dst, env.Lost, 10)
 	return append(dst, "}\n"...)
@@ -103,7 +103,7 @@ func (d *decoder) decode(text []byte) (reason string) {
 	if d.ended {
 		return "something follows the last line"
 	}
-	var l anyLine
+	var l bodyLine
 	if err := json.Unmarshal(text, &l); err != nil {
 		return err.Error()
 	}
@@ -137,7 +137,7 @@ func (d *decoder) head(text []byte) (reason string) {
 	return ""
 }
 
-func (d *decoder) environment(l *anyLine) (reason string) {
+func (d *decoder) environment(l *bodyLine) (reason string) {
 	if len(d.export.Environments) == environmentsMax {
 		return fmt.Sprintf("more than %d environments", environmentsMax)
 	}
@@ -145,7 +145,7 @@ func (d *decoder) environment(l *anyLine) (reason string) {
 	return ""
 }
 
-func (d *decoder) event(l *anyLine) (reason string) {
+func (d *decoder) event(l *bodyLine) (reason string) {
 	if len(d.export.Environments) == 0 {
 		return "an event stands before the first environment"
 	}

@@ -32,7 +32,7 @@ func sample() iometrics.Export {
 }
 
 // The example in docs/format/iometrics.md must be exactly the encoding of sample.
-func TestExport_TextIsThatOfTheDocument(t *testing.T) {
+func TestExport_MatchesDocumentedFormat(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/format/iometrics.md")
 	if err != nil {
 		t.Fatal(err)
@@ -48,7 +48,7 @@ func TestExport_TextIsThatOfTheDocument(t *testing.T) {
 	}
 }
 
-func TestExport_ComesBackAsItWas(t *testing.T) {
+func TestExport_RoundTrips(t *testing.T) {
 	check := func(t interface {
 		Helper()
 		Fatalf(string, ...any)
@@ -90,7 +90,7 @@ func drawExport(t *rapid.T) iometrics.Export {
 	return x
 }
 
-func TestReadExport_TellsWhatIsWrong(t *testing.T) {
+func TestReadExport_ReportsLineAndReason(t *testing.T) {
 	whole := string(appendExport(nil, sample()))
 	f := func(line int, reason, text string) {
 		t.Helper()
@@ -144,7 +144,7 @@ func FuzzReadExport(f *testing.F) {
 			t.Errorf("%v: %s", err, diff)
 		}
 		var picture strings.Builder
-		if err := (iometrics.Picture{}).Draw(&picture, x); err != nil {
+		if err := (iometrics.Timeline{}).Draw(&picture, x); err != nil {
 			t.Error(err)
 		}
 	})

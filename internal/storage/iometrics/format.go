@@ -26,7 +26,7 @@ type headLine struct {
 
 // bodyLine is any line after the first. The properties that are present determine whether it
 // describes an environment, an event or the end of the file.
-type anyLine struct {
+type bodyLine struct {
 	Environment *string
 	Path        string
 	Lost        uint64
@@ -51,7 +51,7 @@ func AppendEvent(dst []byte, e Event) []byte {
 	dst = append(dst, `,"Type":"`...)
 	dst = append(dst, e.Kind.String()...)
 	dst = append(dst, `","File":`...)
-	dst = appendText(dst, e.File)
+	dst = appendString(dst, e.File)
 	dst = append(dst, `,"Start":`...)
 	dst = AppendTime(dst, e.Start)
 	dst = append(dst, `,"Duration":`...)
@@ -89,13 +89,13 @@ func AppendMilliseconds(dst []byte, d time.Duration) []byte {
 }
 
 // appendString appends s as a JSON string.
-func appendText(dst []byte, s string) []byte {
+func appendString(dst []byte, s string) []byte {
 	quoted, _ := json.Marshal(s) // marshaling a string never fails
 	return append(dst, quoted...)
 }
 
 // event converts the line to an Event. If the line is invalid, it returns the reason instead.
-func (l *anyLine) event() (e Event, reason string) {
+func (l *bodyLine) event() (e Event, reason string) {
 	kind, ok := parseKind(l.Type)
 	took := math.Round(l.Duration * float64(time.Millisecond))
 	switch {

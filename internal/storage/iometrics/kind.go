@@ -55,7 +55,7 @@ func parseKind(name string) (Kind, bool) {
 
 // IsSingleCall reports whether operations of this kind are a single file system call. Only these
 // can count as slow or hanging, because the duration of a flush mostly reflects the amount of work.
-func (k Kind) Single() bool { return k < Flush }
+func (k Kind) IsSingleCall() bool { return k < Flush }
 
 // Track identifies the row of a timeline on which a kind is drawn.
 type Track uint8

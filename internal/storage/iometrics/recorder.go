@@ -26,7 +26,7 @@ type Recorder struct {
 
 	mu      sync.Mutex // guards the fields below; never held longer than it takes to copy copyEventsMax events
 	ring    ring
-	figures [kindEnd]figures
+	stats   [kindEnd]kindStats
 	running runningOps
 	slow    slowList
 }
@@ -75,12 +75,12 @@ func (op Op) DoneBytes(bytes int64, err error) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	known := r.running.remove(op.slot)
+	countedAsSlow := r.running.remove(op.slot)
 	r.ring.add(s)
-	f := &r.figures[op.kind]
+	f := &r.stats[op.kind]
 	f.add(&s)
-	if took >= r.slowAfter && op.kind.Single() {
-		if !known {
+	if took >= r.slowAfter && op.kind.IsSingleCall() {
+		if !countedAsSlow {
 			f.totals.Slow++
 		}
 		r.slow.add(r.ring.at(r.ring.last))
@@ -101,7 +101,7 @@ func (r *Recorder) Since(sequence uint64, limit int, dst []Event) (events []Even
 	for limit > 0 {
 		var missing uint64
 		before := len(dst)
-		dst, missing = r.copySome(sequence, min(limit, copyEventsMax), dst)
+		dst, missing = r.copyBatch(sequence, min(limit, copyEventsMax), dst)
 		lost += missing
 		sequence += missing + uint64(len(dst)-before)
 		limit -= len(dst) - before
@@ -113,7 +113,7 @@ func (r *Recorder) Since(sequence uint64, limit int, dst []Event) (events []Even
 }
 
 // copyBatch implements Since for one batch of events, which it copies while holding the lock.
-func (r *Recorder) copySome(sequence uint64, limit int, dst []Event) (events []Event, lost uint64) {
+func (r *Recorder) copyBatch(sequence uint64, limit int, dst []Event) (events []Event, lost uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	next := max(sequence+1, r.ring.oldest())

@@ -18,11 +18,11 @@ func newClock() *clock { return &clock{time.Date(2026, 3, 1, 12, 0, 0, 0, time.U
 
 func (c *clock) read() time.Time { return c.now }
 
-func (c *clock) pass(d time.Duration) { c.now = c.now.Add(d) }
+func (c *clock) advance(d time.Duration) { c.now = c.now.Add(d) }
 
 // However operations overlap, the recorder retains the newest events and has correct statistics for
 // all of them.
-func TestRecorder_MatchesAList(t *testing.T) {
+func TestRecorder_MatchesListOfEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		clock := newClock()
 		m := &model{t: t, clock: clock, recorder: iometrics.New(iometrics.Options{Now: clock.read}), totals: map[iometrics.Kind]iometrics.Totals{}}
@@ -42,7 +42,7 @@ type model struct {
 type runningOp struct {
 	op      iometrics.Op
 	event   iometrics.Event
-	watched bool // a slot was free when the operation began
+	tracked bool // a slot was free when the operation began
 }
 
 func (m *model) begin(t *rapid.T) {
@@ -59,7 +59,7 @@ func (m *model) end(t *rapid.T) {
 		t.Skip("nothing runs")
 	}
 	i := rapid.IntRange(0, len(m.running)-1).Draw(t, "which")
-	m.clock.pass(time.Duration(rapid.Int64Range(0, int64(3*time.Second)).Draw(t, "passes")))
+	m.clock.advance(time.Duration(rapid.Int64Range(0, int64(3*time.Second)).Draw(t, "passes")))
 	r := m.running[i]
 	m.running = append(m.running[:i], m.running[i+1:]...)
 	var err error
@@ -76,7 +76,7 @@ func (m *model) burst(t *rapid.T) {
 	for range rapid.IntRange(1, iometrics.EventsMax).Draw(t, "events") {
 		e.Start = m.clock.now
 		op := m.recorder.Begin(e.Kind, e.File, 0)
-		m.clock.pass(100 * time.Microsecond)
+		m.clock.advance(100 * time.Microsecond)
 		op.DoneBytes(e.Bytes, nil)
 		m.ended(e)
 	}
@@ -98,7 +98,7 @@ func (m *model) ended(e iometrics.Event) {
 		total.Slow++
 	}
 	for i := range total.Histogram {
-		if e.Duration < iometrics.UpTo(i) || i == len(total.Histogram)-1 {
+		if e.Duration < iometrics.BucketBound(i) || i == len(total.Histogram)-1 {
 			total.Histogram[i]++
 			break
 		}
@@ -135,7 +135,7 @@ func (m *model) check(t *rapid.T) {
 	}
 	watched := 0
 	for _, r := range m.running {
-		if r.watched {
+		if r.tracked {
 			watched++
 		}
 	}
@@ -146,12 +146,12 @@ func (m *model) check(t *rapid.T) {
 
 // A minute's statistics are kept for an hour, and are not confused with those of the minute an hour
 // later, which reuses the slot.
-func TestRecorder_MinutesCountByTheEnd(t *testing.T) {
+func TestRecorder_AssignsEventsToMinuteOfTheirEnd(t *testing.T) {
 	clock := newClock()
 	r := iometrics.New(iometrics.Options{Now: clock.read})
 	record := func(took time.Duration, bytes int64) {
 		op := r.Begin(iometrics.DataWrite, "data", bytes)
-		clock.pass(took)
+		clock.advance(took)
 		op.Done(nil)
 	}
 	record(time.Second, 10)
@@ -165,7 +165,7 @@ func TestRecorder_MinutesCountByTheEnd(t *testing.T) {
 	if diff := cmp.Diff(want, r.Minutes()); diff != "" {
 		t.Error(diff)
 	}
-	clock.pass(59 * time.Minute)
+	clock.advance(59 * time.Minute)
 	if diff := cmp.Diff(want[1:], r.Minutes()); diff != "" {
 		t.Errorf("an hour after the first: %s", diff)
 	}
@@ -177,7 +177,7 @@ func TestRecorder_MinutesCountByTheEnd(t *testing.T) {
 }
 
 // Concurrent readers see every event of many concurrent writers exactly once.
-func TestRecorder_ManyAtOnce(t *testing.T) {
+func TestRecorder_IsSafeForConcurrentUse(t *testing.T) {
 	const writers, each = 20, 300 // more writers than can be tracked, but fewer events than the ring holds
 	r := iometrics.New(iometrics.Options{Now: time.Now})
 	var writing, reading sync.WaitGroup
@@ -236,39 +236,39 @@ func TestRecorder_DoesNotAllocate(t *testing.T) {
 }
 
 // A Watch reports an operation once while it hangs, and once when it completes after being slow.
-func TestWatch_TellsOfEachOnce(t *testing.T) {
+func TestWatch_ReportsEachSlowOperationOnce(t *testing.T) {
 	clock := newClock()
 	r := iometrics.New(iometrics.Options{Now: clock.read, SlowAfter: 5 * time.Second})
 	watch := r.Watch()
-	look := func(hanging, ended int) {
+	poll := func(hanging, ended int) {
 		t.Helper()
-		h, e := watch.Look()
+		h, e := watch.Poll()
 		if len(h) != hanging || len(e) != ended {
 			t.Errorf("hanging %v, ended %v; want %d and %d", h, e, hanging, ended)
 		}
 	}
 	hangs := r.Begin(iometrics.Sync, "data", 0)
 	flush := r.Begin(iometrics.Flush, "data", 0)
-	look(0, 0)
-	clock.pass(5 * time.Second)
+	poll(0, 0)
+	clock.advance(5 * time.Second)
 	if r.SlowCount() != 0 {
 		t.Error("counted as slow before the first poll")
 	}
-	look(1, 0)
-	look(0, 0)
+	poll(1, 0)
+	poll(0, 0)
 	if r.SlowCount() != 1 {
 		t.Errorf("%d slow operations, one hangs", r.SlowCount())
 	}
 	hangs.Done(nil)
 	flush.Done(nil) // a flush never counts as slow: its duration depends on the amount of work
-	look(0, 1)
-	look(0, 0)
+	poll(0, 1)
+	poll(0, 0)
 	for range iometrics.SlowMax + 5 {
 		op := r.Begin(iometrics.Sync, "data", 0)
-		clock.pass(time.Minute)
+		clock.advance(time.Minute)
 		op.Done(nil)
 	}
-	look(0, iometrics.SlowMax)
+	poll(0, iometrics.SlowMax)
 	if n := r.SlowCount(); n != iometrics.SlowMax+6 {
 		t.Errorf("%d slow operations, want %d", n, iometrics.SlowMax+6)
 	}

@@ -93,8 +93,8 @@ func (r *Recorder) Slow() []Event {
 func (r *Recorder) SlowCount() (n uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for i := range r.figures {
-		n += r.figures[i].totals.Slow
+	for i := range r.stats {
+		n += r.stats[i].totals.Slow
 	}
 	return n
 }
@@ -115,18 +115,18 @@ func (r *Recorder) Watch() *Watch { return &Watch{recorder: r} }
 // Poll returns the operations that have become slow since the previous call: those still running
 // (each is reported as hanging only once), and those that have completed. Calls must not be
 // concurrent.
-func (w *Watch) Look() (hanging []Running, ended []Event) {
+func (w *Watch) Poll() (hanging []Running, ended []Event) {
 	r := w.recorder
 	now := r.now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i := range r.running.ops {
 		op := &r.running.ops[i]
-		if r.running.used&(1<<i) == 0 || op.slow || !op.kind.Single() || now.Sub(op.start) < r.slowAfter {
+		if r.running.used&(1<<i) == 0 || op.slow || !op.kind.IsSingleCall() || now.Sub(op.start) < r.slowAfter {
 			continue
 		}
 		op.slow = true
-		r.figures[op.kind].totals.Slow++
+		r.stats[op.kind].totals.Slow++
 		hanging = append(hanging, Running{Kind: op.kind, File: op.file, Start: op.start.UTC(), Bytes: op.bytes, Slow: true})
 	}
 	ended = r.slow.since(w.seen)

@@ -13,7 +13,7 @@ import (
 
 // Timeline renders a recording as text. Its fields select the part of the recording and the width
 // of the output.
-type Picture struct {
+type Timeline struct {
 	Width int           // number of time columns, from 10 to 1000; 0 means 100
 	Last  time.Duration // draw only this much time before the end of the last event; 0 means the whole recording
 }
@@ -25,47 +25,47 @@ var shades = []rune(" ▁▂▃▄▅▆▇█")
 // Draw writes x to w as text. For each environment it writes one row per track, in which each
 // column covers an equal time slice and shows how busy the disk was. The rows are followed by
 // statistics per kind of operation, and by the longest and the failed operations.
-func (p Picture) Draw(w io.Writer, x Export) error {
+func (p Timeline) Draw(w io.Writer, x Export) error {
 	if p.Width == 0 {
 		p.Width = 100
 	}
 	p.Width = min(max(p.Width, 10), timelineWidthMax)
 	var b strings.Builder
-	fmt.Fprintf(&b, "database %s on node %s, recorded %s\n", plain(x.Database), plain(x.Node), clock(x.Taken))
+	fmt.Fprintf(&b, "database %s on node %s, recorded %s\n", printable(x.Database), printable(x.Node), formatTime(x.Taken))
 	for _, env := range x.Environments {
-		fmt.Fprintf(&b, "\n%s (%s) in %s\n", plain(env.Name), plain(env.Type), plain(env.Path))
-		p.environment(&b, env)
+		fmt.Fprintf(&b, "\n%s (%s) in %s\n", printable(env.Name), printable(env.Type), printable(env.Path))
+		p.drawEnvironment(&b, env)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-func (p Picture) environment(b *strings.Builder, env Environment) {
-	events := p.chosen(env.Events)
+func (p Timeline) drawEnvironment(b *strings.Builder, env Environment) {
+	events := p.visibleEvents(env.Events)
 	if len(events) == 0 {
 		b.WriteString("  no events\n")
 		return
 	}
-	from, to := span(events)
+	from, to := timeRange(events)
 	if env.Lost > 0 && len(events) == len(env.Events) {
 		fmt.Fprintf(b, "  %d events before these were not kept\n", env.Lost)
 	}
-	p.tracks(b, events, from, to)
-	writeFigures(b, events)
+	p.drawTracks(b, events, from, to)
+	writeStats(b, events)
 	writeLongest(b, events)
 }
 
 // visibleEvents returns the events that end within the time range being drawn.
-func (p Picture) chosen(events []Event) []Event {
+func (p Timeline) visibleEvents(events []Event) []Event {
 	if p.Last == 0 || len(events) == 0 {
 		return events
 	}
-	_, to := span(events)
+	_, to := timeRange(events)
 	return slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.End().Before(to.Add(-p.Last)) })
 }
 
 // timeRange returns the earliest start and the latest end of events, which must not be empty.
-func span(events []Event) (from, to time.Time) {
+func timeRange(events []Event) (from, to time.Time) {
 	from, to = events[0].Start, events[0].End()
 	for _, e := range events {
 		if e.Start.Before(from) {
@@ -79,14 +79,14 @@ func span(events []Event) (from, to time.Time) {
 }
 
 // drawTracks draws the time axis and, below it, one row per track.
-func (p Picture) tracks(b *strings.Builder, events []Event, from, to time.Time) {
+func (p Timeline) drawTracks(b *strings.Builder, events []Event, from, to time.Time) {
 	width := time.Duration(p.Width)
 	column := max(to.Sub(from)/width, 1)
 	if column*width < to.Sub(from) {
 		column++ // round up, so that the last event falls into the last column
 	}
-	left, right := clock(from), "+"+brief(to.Sub(from))
-	fmt.Fprintf(b, "  %s%s%s, %s a column\n", left, strings.Repeat(" ", max(1, p.Width+10-len(left)-len(right))), right, brief(column))
+	left, right := formatTime(from), "+"+formatDuration(to.Sub(from))
+	fmt.Fprintf(b, "  %s%s%s, %s a column\n", left, strings.Repeat(" ", max(1, p.Width+10-len(left)-len(right))), right, formatDuration(column))
 	for track := range trackEnd {
 		line, busy := drawTrack(events, track, from, column, p.Width)
 		if busy {
@@ -127,10 +127,10 @@ func drawTrack(events []Event, track Track, from time.Time, column time.Duration
 }
 
 // writeStats writes a table with one row per kind of operation.
-func writeFigures(b *strings.Builder, events []Event) {
+func writeStats(b *strings.Builder, events []Event) {
 	fmt.Fprintf(b, "  %-13s %8s %10s %10s %10s %10s %10s\n", "", "count", "bytes", "time", "half below", "99% below", "longest")
 	for _, kind := range Kinds() {
-		var f figures
+		var f kindStats
 		for _, e := range events {
 			if e.Kind == kind {
 				f.add(&slot{start: e.Start.UnixNano(), duration: int64(e.Duration), bytes: e.Bytes, failed: e.Failed})
@@ -140,8 +140,8 @@ func writeFigures(b *strings.Builder, events []Event) {
 		if t.Count == 0 {
 			continue
 		}
-		fmt.Fprintf(b, "  %-13s %8d %10s %10s %10s %10s %10s\n", kind, t.Count, size(t.Bytes), brief(t.Time),
-			brief(t.Histogram.Below(0.5)), brief(t.Histogram.Below(0.99)), brief(t.Longest))
+		fmt.Fprintf(b, "  %-13s %8d %10s %10s %10s %10s %10s\n", kind, t.Count, formatBytes(t.Bytes), formatDuration(t.Time),
+			formatDuration(t.Histogram.Quantile(0.5)), formatDuration(t.Histogram.Quantile(0.99)), formatDuration(t.Longest))
 	}
 }
 
@@ -150,7 +150,7 @@ const longestShown = 5
 
 // writeLongest lists the longest single-call operations, and then all failed operations.
 func writeLongest(b *strings.Builder, events []Event) {
-	single := slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return !e.Kind.Single() })
+	single := slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return !e.Kind.IsSingleCall() })
 	slices.SortStableFunc(single, func(a, b Event) int { return cmp.Compare(b.Duration, a.Duration) })
 	b.WriteString("  longest:\n")
 	for _, e := range single[:min(longestShown, len(single))] {
@@ -169,34 +169,34 @@ func writeLongest(b *strings.Builder, events []Event) {
 }
 
 func writeEvent(b *strings.Builder, e Event) {
-	fmt.Fprintf(b, "    %s %10s %10s  %-13s %s\n", clock(e.Start), brief(e.Duration), size(e.Bytes), e.Kind, plain(e.File))
+	fmt.Fprintf(b, "    %s %10s %10s  %-13s %s\n", formatTime(e.Start), formatDuration(e.Duration), formatBytes(e.Bytes), e.Kind, printable(e.File))
 }
 
 // formatTime formats t in UTC with millisecond precision.
-func clock(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05.000Z") }
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05.000Z") }
 
 // formatDuration formats d with three significant digits.
-func brief(d time.Duration) string {
+func formatDuration(d time.Duration) string {
 	for _, unit := range []time.Duration{time.Second, time.Millisecond, time.Microsecond} {
 		if d >= unit {
-			return trimmed(float64(d)/float64(unit)) + map[time.Duration]string{time.Second: " s", time.Millisecond: " ms", time.Microsecond: " µs"}[unit]
+			return formatThreeDigits(float64(d)/float64(unit)) + map[time.Duration]string{time.Second: " s", time.Millisecond: " ms", time.Microsecond: " µs"}[unit]
 		}
 	}
 	return fmt.Sprintf("%d ns", int64(d))
 }
 
 // formatBytes formats a size in bytes with three significant digits.
-func size(n int64) string {
+func formatBytes(n int64) string {
 	units := []string{" GiB", " MiB", " KiB"}
 	for i, unit := range []int64{1 << 30, 1 << 20, 1 << 10} {
 		if n >= unit {
-			return trimmed(float64(n)/float64(unit)) + units[i]
+			return formatThreeDigits(float64(n)/float64(unit)) + units[i]
 		}
 	}
 	return fmt.Sprintf("%d B", n)
 }
 
-func trimmed(x float64) string {
+func formatThreeDigits(x float64) string {
 	switch {
 	case x >= 100:
 		return fmt.Sprintf("%.0f", x)
@@ -209,7 +209,7 @@ func trimmed(x float64) string {
 
 // printable replaces unprintable characters, so that strings from an untrusted file cannot send
 // escape sequences to the terminal.
-func plain(s string) string {
+func printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r

@@ -10,7 +10,7 @@ import (
 )
 
 // The workload is one second of commits, a concurrent flush, and the sync that follows the flush.
-func TestPicture_OfAKnownLoad(t *testing.T) {
+func TestTimeline_DrawsKnownWorkload(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	const ms = time.Millisecond
 	var events []iometrics.Event
@@ -31,7 +31,7 @@ func TestPicture_OfAKnownLoad(t *testing.T) {
 	x := iometrics.Export{Database: "Northwind", Node: "A", Taken: at.Add(time.Minute), Environments: []iometrics.Environment{
 		{Name: "documents", Type: "Documents", Path: "data\x1b[2J/northwind", Lost: 7, Events: events}, {Name: "idle", Type: "Index", Path: "x"},
 	}}
-	f := func(p iometrics.Picture, want string) {
+	f := func(p iometrics.Timeline, want string) {
 		t.Helper()
 		var got strings.Builder
 		if err := p.Draw(&got, x); err != nil {
@@ -41,7 +41,7 @@ func TestPicture_OfAKnownLoad(t *testing.T) {
 			t.Error(diff)
 		}
 	}
-	f(iometrics.Picture{Width: 20}, `
+	f(iometrics.Timeline{Width: 20}, `
 database Northwind on node A, recorded 2026-03-01 12:01:00.000Z
 
 documents (Documents) in data?[2J/northwind

@@ -20,7 +20,7 @@ type Totals struct {
 type Histogram [histogramBuckets]uint64
 
 // BucketBound returns the exclusive upper bound of histogram bucket i.
-func UpTo(i int) time.Duration { return time.Microsecond << i }
+func BucketBound(i int) time.Duration { return time.Microsecond << i }
 
 // Add counts one duration.
 func (h *Histogram) Add(d time.Duration) {
@@ -29,15 +29,15 @@ func (h *Histogram) Add(d time.Duration) {
 
 // Quantile returns an upper bound for the q-quantile of the durations, where q is between 0 and 1:
 // the BucketBound of the bucket that contains it. It returns 0 if the histogram is empty.
-func (h *Histogram) Below(share float64) time.Duration {
+func (h *Histogram) Quantile(q float64) time.Duration {
 	var all, seen uint64
 	for _, n := range h {
 		all += n
 	}
 	for i, n := range h {
 		seen += n
-		if n > 0 && float64(seen) >= share*float64(all) {
-			return UpTo(i)
+		if n > 0 && float64(seen) >= q*float64(all) {
+			return BucketBound(i)
 		}
 	}
 	return 0
@@ -53,7 +53,7 @@ type Minute struct {
 }
 
 // kindStats holds the statistics of one kind of operation. It is guarded by Recorder.mu.
-type figures struct {
+type kindStats struct {
 	totals  Totals
 	minutes *[MinutesMax]minute // allocated on the first event, because most kinds are rare
 }
@@ -66,7 +66,7 @@ type minute struct {
 	time, longest int64
 }
 
-func (f *figures) add(s *slot) {
+func (f *kindStats) add(s *slot) {
 	t := &f.totals
 	t.Count++
 	t.Bytes += s.bytes
@@ -97,7 +97,7 @@ func (r *Recorder) Totals() []Totals {
 	list := make([]Totals, 0, kindEnd)
 	for _, kind := range Kinds() {
 		r.mu.Lock()
-		t := r.figures[kind].totals
+		t := r.stats[kind].totals
 		r.mu.Unlock()
 		if t.Count+t.Slow > 0 {
 			t.Kind = kind
@@ -129,7 +129,7 @@ func (r *Recorder) Minutes() []Minute {
 func (r *Recorder) minute(kind Kind, number int64) (minute, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	minutes := r.figures[kind].minutes
+	minutes := r.stats[kind].minutes
 	if minutes == nil {
 		return minute{}, false
 	}

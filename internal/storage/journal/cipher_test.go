@@ -29,10 +29,10 @@ func (c xorCipher) OpenRecord(payload []byte, tag [journal.TagBytes]byte, nonce 
 
 // A decoder with a cipher rejects plaintext records, and a decoder without one rejects encrypted
 // records.
-func TestDecoder_TakesWhatItsCipherSealedOnly(t *testing.T) {
+func TestDecoder_RejectsMismatchedEncryption(t *testing.T) {
 	payload := []byte("a payload")
-	plain, _, _ := journal.AppendRecord(nil, sampleHeader, payload, never, nil)
-	sealed, _, err := journal.AppendRecord(nil, sampleHeader, payload, never, xorCipher{})
+	plain, _, _ := journal.AppendRecord(nil, sampleHeader, payload, neverCompress, nil)
+	sealed, _, err := journal.AppendRecord(nil, sampleHeader, payload, neverCompress, xorCipher{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,8 +18,8 @@ const mergeGapBytes = 16
 // there on, only one word every strideBytes is compared, until one is equal. The bytes in between
 // are written whether or not they changed.
 const (
-	longBytes   = 128
-	strideBytes = 64
+	longDiffBytes = 128
+	strideBytes   = 64
 )
 
 // compareBytes is the number of bytes compared at once while searching for a difference.
@@ -155,7 +155,7 @@ func differenceEnd(a, b []byte, off int) int {
 	for i := off &^ 7; i+8 <= len(b); i += 8 {
 		x := binary.LittleEndian.Uint64(a[i:]) ^ binary.LittleEndian.Uint64(b[i:])
 		if x != 0 {
-			for i-off >= longBytes && i+strideBytes+8 <= len(b) {
+			for i-off >= longDiffBytes && i+strideBytes+8 <= len(b) {
 				ahead := binary.LittleEndian.Uint64(a[i+strideBytes:]) ^ binary.LittleEndian.Uint64(b[i+strideBytes:])
 				if ahead == 0 {
 					break

@@ -21,14 +21,14 @@ func TestDiff_TurnsBeforeIntoAfter(t *testing.T) {
 				after[i] = byte(random.Uint32N(3))
 			}
 		}
-		wantSame(t, journal.AppendDiff(nil, before, after), before, after)
-		wantSame(t, journal.AppendNew(nil, after), make([]byte, len(after)), after)
+		wantApplies(t, journal.AppendDiff(nil, before, after), before, after)
+		wantApplies(t, journal.AppendNew(nil, after), make([]byte, len(after)), after)
 	}
 }
 
 // wantApplies checks that applying ranges to a copy of before produces after. It applies them
 // twice, as recovery may.
-func wantSame(t *testing.T, ranges, before, after []byte) {
+func wantApplies(t *testing.T, ranges, before, after []byte) {
 	t.Helper()
 	got := bytes.Clone(before)
 	for range 2 {
@@ -70,17 +70,17 @@ func TestDiff_IsSmallForSmallChanges(t *testing.T) {
 	f(1+3+300, func(p []byte) { copy(p, bytes.Repeat([]byte{1}, 300)) })
 }
 
-func TestAppendNew_WritesARunUpToItsLastByte(t *testing.T) {
+func TestAppendNew_EncodesRunUpToLastNonzeroByte(t *testing.T) {
 	run := make([]byte, 3*journal.PageBytes)
 	run[5], run[9000] = 1, 2
 	ranges := journal.AppendNew(nil, run)
 	if got, want := len(ranges), 1+2+1+9001; got != want {
 		t.Errorf("%d bytes, want %d", got, want)
 	}
-	wantSame(t, ranges, make([]byte, len(run)), run)
+	wantApplies(t, ranges, make([]byte, len(run)), run)
 }
 
-func TestApply_RefusesRangesOutsideOfThePage(t *testing.T) {
+func TestApply_RejectsMalformedRanges(t *testing.T) {
 	f := func(src []byte) {
 		t.Helper()
 		_, err := journal.Apply(make([]byte, 16), src)
@@ -107,7 +107,7 @@ func FuzzApplyDiff(f *testing.F) {
 		_, _ = journal.Apply(make([]byte, 100), ranges)
 		n := min(len(before), len(after)) &^ 7
 		before, after = before[:n], after[:n]
-		wantSame(t, journal.AppendDiff(nil, before, after), before, after)
+		wantApplies(t, journal.AppendDiff(nil, before, after), before, after)
 	})
 }
 

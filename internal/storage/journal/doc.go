@@ -11,7 +11,7 @@
 //
 // The package sees pages only as page numbers and runs of PageBytes bytes. It leaves failure
 // handling to the caller, which must not append again after an error from Append, unless the error
-// came from creating a file and is transient according to vfs.Passes.
+// came from creating a file and is transient according to vfs.IsTransient.
 //
 // The only lock is pool.mu, which is not held during file operations. The only goroutines are those
 // of Replay, which applies one record while it reads the next.

@@ -13,7 +13,7 @@ import (
 const (
 	suffix      = ".journal"
 	sparePrefix = "spare-"
-	makingName  = "making.new" // a file that is being filled with zeros; discarded after a crash
+	tempName    = "making.new" // a file that is being filled with zeros; discarded after a crash
 	nameDigits  = 19           // digits of the largest int64, so that names sort numerically
 )
 
@@ -25,16 +25,16 @@ type file struct {
 
 // listing describes the contents of a journal directory.
 type listing struct {
-	journals []file // sorted by number
-	spares   []file // in the order of their names
-	rest     []string
+	journals  []file // sorted by number
+	spares    []file // in the order of their names
+	tempFiles []string
 }
 
 func fileName(number uint64) string  { return fmt.Sprintf("%0*d%s", nameDigits, number, suffix) }
 func spareName(number uint64) string { return sparePrefix + strconv.FormatUint(number, 10) + suffix }
 
 // listFiles reads a journal directory. It ignores files with names that this package does not use.
-func list(fsys vfs.FS, dir string) (listing, error) {
+func listFiles(fsys vfs.FS, dir string) (listing, error) {
 	names, err := fsys.List(dir)
 	if err != nil {
 		return listing{}, fmt.Errorf("list journals: %w", err)
@@ -43,8 +43,8 @@ func list(fsys vfs.FS, dir string) (listing, error) {
 	for _, name := range names {
 		stem, isJournal := strings.CutSuffix(name, suffix)
 		if !isJournal {
-			if name == makingName {
-				l.rest = append(l.rest, name)
+			if name == tempName {
+				l.tempFiles = append(l.tempFiles, name)
 			}
 			continue
 		}

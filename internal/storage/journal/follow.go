@@ -24,13 +24,13 @@ type Follower struct {
 	opts    Options
 	at      Start // the position may precede the next record, and may be in a file that no longer exists
 	end     Position
-	window  window
+	window  fileWindow
 	numbers []uint64 // numbers of the files up to end; loaded on first use
 }
 
 // Follow returns a Follower for the records between from and end. The caller must close it.
 func Follow(opts Options, from Start, end Position) *Follower {
-	return &Follower{opts: opts, at: from, end: end, window: window{mode: vfs.ReadOnce}}
+	return &Follower{opts: opts, at: from, end: end, window: fileWindow{mode: vfs.ReadOnce}}
 }
 
 // At returns the point just after the last record read.
@@ -52,7 +52,7 @@ func (f *Follower) Next() (Header, []byte, error) {
 			f.at = Start{Position: p, Tx: h.Tx, Hash: h.Hash}
 			return h, record, nil
 		}
-		if err := f.list(); err != nil {
+		if err := f.loadFileNumbers(); err != nil {
 			return Header{}, nil, err
 		}
 		i, _ := slices.BinarySearch(f.numbers, p.Journal+1)
@@ -68,7 +68,7 @@ func (f *Follower) Next() (Header, []byte, error) {
 // more if its successor is the first record of a file. Seek returns ErrNoSuccessor if the position
 // is not in the journals.
 func (f *Follower) Seek(tx uint64) error {
-	if err := f.list(); err != nil {
+	if err := f.loadFileNumbers(); err != nil {
 		return err
 	}
 	for _, number := range slices.Backward(f.numbers) {
@@ -107,19 +107,19 @@ func (f *Follower) read(p Position) (Header, []byte, error) {
 		f.window.size = min(f.window.size, f.end.Off)
 	}
 	head, err := f.window.bytes(p.Off, BlockBytes)
-	if err != nil || !f.opts.ours(head, p.Journal) {
+	if err != nil || !f.opts.matchesHeader(head, p.Journal) {
 		return Header{}, nil, err
 	}
-	stored, bad := storedBytes(head)
-	if bad != nil {
+	stored, decodeErr := storedBytes(head)
+	if decodeErr != nil {
 		return Header{}, nil, nil //nolint:nilerr // what is no record is not an error of reading
 	}
 	record, err := f.window.bytes(p.Off, HeaderBytes+stored)
 	if err != nil {
 		return Header{}, nil, err
 	}
-	h, bad := ReadUnpadded(record)
-	if bad != nil {
+	h, decodeErr := ReadUnpadded(record)
+	if decodeErr != nil {
 		return Header{}, nil, nil //nolint:nilerr // likewise
 	}
 	return h, record, nil
@@ -127,7 +127,7 @@ func (f *Follower) read(p Position) (Header, []byte, error) {
 
 // loadFileNumbers loads f.numbers on first use. It looks only at file names, because files may be
 // created and renamed concurrently.
-func (f *Follower) list() error {
+func (f *Follower) loadFileNumbers() error {
 	if f.numbers != nil {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // The offsets in docs/format/journal.md must match those in the code.
-func TestFormat_AgreesWithTheDocument(t *testing.T) {
+func TestFormat_MatchesDocumentedFormat(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/format/journal.md")
 	if err != nil {
 		t.Fatal(err)

@@ -32,11 +32,11 @@ func (l *Log) BytesBetween(from, to Position) (total int64) {
 // disk.
 func (l *Log) Remove(before uint64) error {
 	for {
-		used, _, ok := l.pool.takeUsed(before)
+		used, _, ok := l.pool.popRetirable(before)
 		if !ok {
 			return nil
 		}
-		if err := l.pool.putAway(used, false); err != nil {
+		if err := l.pool.retireFile(used, false); err != nil {
 			return err
 		}
 	}
@@ -45,7 +45,7 @@ func (l *Log) Remove(before uint64) error {
 // RemoveBefore deletes the journals in dir whose numbers are below before, and returns how many it
 // deleted. No Log may be open on dir.
 func RemoveBefore(fsys vfs.FS, dir string, before uint64) (removed int, err error) {
-	found, err := list(fsys, dir)
+	found, err := listFiles(fsys, dir)
 	if err != nil {
 		return 0, err
 	}

@@ -47,7 +47,7 @@ type Log struct {
 }
 
 // AppendResult describes a record that Append has written.
-type Appended struct {
+type AppendResult struct {
 	End   Position // position just after the record
 	Hash  uint64
 	Bytes int // bytes written, including padding
@@ -57,7 +57,7 @@ type Appended struct {
 // hash that the first record stores as its predecessor's.
 //
 // Existing journals remain until they are retired, and existing spares are reused. If the returned
-// error is transient according to vfs.Passes, Create may be called again.
+// error is transient according to vfs.IsTransient, Create may be called again.
 func Create(opts Options, prev uint64) (*Log, error) {
 	p, err := newPool(opts)
 	if err != nil {
@@ -77,12 +77,12 @@ func (l *Log) End() Position { return Position{Journal: l.number, Off: l.off} }
 // Append writes one record with the changes in payload, and returns once it is durable. It fills in
 // the header's Env, Journal, Prev and Hash.
 //
-// If the error is transient according to vfs.Passes and is not a *WriteError, nothing was written
+// If the error is transient according to vfs.IsTransient and is not a *WriteError, nothing was written
 // and Append may be called again. After a *WriteError the contents of the disk are unknown. The log
 // must not be used after any error that is not transient.
-func (l *Log) Append(h Header, payload []byte) (Appended, error) {
+func (l *Log) Append(h Header, payload []byte) (AppendResult, error) {
 	if len(payload) > PayloadBytesMax {
-		return Appended{}, &TooLargeError{Bytes: len(payload)}
+		return AppendResult{}, &TooLargeError{Bytes: len(payload)}
 	}
 	l.buf = growAligned(l.buf[:0], recordBytesMax(len(payload), l.opts.CompressAbove))
 	record := l.buf[:cap(l.buf)]
@@ -90,19 +90,19 @@ func (l *Log) Append(h Header, payload []byte) (Appended, error) {
 	record = record[:paddedBytes(HeaderBytes+stored)]
 	if l.off+int64(len(record)) > l.size {
 		if err := l.rotate(int64(len(record))); err != nil {
-			return Appended{}, err
+			return AppendResult{}, err
 		}
 	}
 	h.Env, h.Journal, h.Prev = l.opts.Env, l.number, l.prev
-	hash, err := seal(record, h, body{stored: stored, raw: len(payload), flags: flags}, l.opts.Cipher)
+	hash, err := seal(record, h, payloadInfo{stored: stored, raw: len(payload), flags: flags}, l.opts.Cipher)
 	if err != nil {
-		return Appended{}, err
+		return AppendResult{}, err
 	}
 	if planted.Is(planted.LoseRecord) && h.Tx%16 == 9 {
 		clear(record)
 	}
 	if _, err := l.current.WriteAt(record, l.off); err != nil {
-		return Appended{}, &WriteError{At: l.End(), Err: err}
+		return AppendResult{}, &WriteError{At: l.End(), Err: err}
 	}
 	l.off += int64(len(record))
 	l.prev = hash
@@ -112,13 +112,13 @@ func (l *Log) Append(h Header, payload []byte) (Appended, error) {
 	if cap(l.buf) > bufferKeepBytesMax {
 		l.buf = nil
 	}
-	return Appended{End: l.End(), Hash: hash, Bytes: len(record)}, nil
+	return AppendResult{End: l.End(), Hash: hash, Bytes: len(record)}, nil
 }
 
 // rotate switches to the next file, which must hold at least need bytes. If no such file can be
 // obtained, the current file stays in use.
 func (l *Log) rotate(need int64) error {
-	next, err := l.pool.take(need)
+	next, err := l.pool.takeNext(need)
 	if err != nil {
 		return err
 	}
@@ -161,4 +161,4 @@ func (e *WriteError) Unwrap() error { return e.Err }
 func (o *Options) path(name string) string { return path.Join(o.Dir, name) }
 
 // NeedsPrepare reports whether Prepare has work to do.
-func (l *Log) WantsNext() bool { return l.pool.wantsNext.Load() }
+func (l *Log) NeedsPrepare() bool { return l.pool.needsNext.Load() }

@@ -26,7 +26,7 @@ func newDisk(t *testing.T, opts ...memfs.Option) *memfs.FS {
 }
 
 func options(fs vfs.FS) journal.Options {
-	return journal.Options{FS: fs, Dir: dir, Env: journal.EnvID{7}, BytesMin: 8 << 10, BytesMax: 32 << 10, CompressAbove: never}
+	return journal.Options{FS: fs, Dir: dir, Env: journal.EnvID{7}, BytesMin: 8 << 10, BytesMax: 32 << 10, CompressAbove: neverCompress}
 }
 
 func create(t *testing.T, opts journal.Options) *journal.Log {
@@ -40,7 +40,7 @@ func create(t *testing.T, opts journal.Options) *journal.Log {
 }
 
 // write appends a record whose payload is size bytes of text.
-func write(t *testing.T, log *journal.Log, tx, size int) journal.Appended {
+func write(t *testing.T, log *journal.Log, tx, size int) journal.AppendResult {
 	t.Helper()
 	a, err := log.Append(journal.Header{Tx: uint64(tx), NextPage: 3, State: fmt.Append(nil, "state ", tx)}, payload(tx, size))
 	if err != nil {
@@ -54,7 +54,7 @@ func payload(tx, size int) []byte {
 }
 
 // replay replays the log and returns one line of text per record.
-func replay(opts journal.Options, from journal.Start) (lines []string, end journal.End, err error) {
+func replay(opts journal.Options, from journal.Start) (lines []string, end journal.ReplayResult, err error) {
 	end, err = journal.Replay(opts, from, func(r journal.Record) error {
 		lines = append(lines, fmt.Sprintf("%d %s %d", r.Tx, r.State, len(r.Payload)))
 		return nil
@@ -62,12 +62,12 @@ func replay(opts journal.Options, from journal.Start) (lines []string, end journ
 	return lines, end, err
 }
 
-func TestReplay_FindsWhatWasAppended(t *testing.T) {
+func TestReplay_ReturnsAppendedRecords(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
 	log := create(t, options(disk))
 	var want []string
-	var last journal.Appended
+	var last journal.AppendResult
 	for tx := 1; tx <= 30; tx++ {
 		size := tx * 997 // up to 30 KB, which is larger than the first files
 		last = write(t, log, tx, size)
@@ -92,11 +92,11 @@ func TestReplay_FindsWhatWasAppended(t *testing.T) {
 	}
 }
 
-func TestReplay_BeginsWhereItIsTold(t *testing.T) {
+func TestReplay_StartsAtGivenPosition(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
 	log := create(t, options(disk))
-	var middle journal.Appended
+	var middle journal.AppendResult
 	for tx := 1; tx <= 9; tx++ {
 		if a := write(t, log, tx, 3000); tx == 5 {
 			middle = a
@@ -133,7 +133,7 @@ func TestReplay_EndsAtATornRecord(t *testing.T) {
 	}
 }
 
-func TestReplay_RefusesAHoleInTheMiddle(t *testing.T) {
+func TestReplay_RejectsGapInLog(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	f := func(name string, damage func(disk *memfs.FS)) {
 		t.Helper()
@@ -228,7 +228,7 @@ func prevHash(t *testing.T, disk vfs.FS, number uint64) uint64 {
 	return firstRecord(t, disk, number).Prev
 }
 
-func TestAppend_GoesOnAfterAFullDisk(t *testing.T) {
+func TestAppend_RecoversFromFullDisk(t *testing.T) {
 	disk := newDisk(t)
 	log := create(t, options(disk))
 	write(t, log, 1, 3000)
@@ -268,7 +268,7 @@ func TestAppend_KeepsTheNextFileForSmallerRecords(t *testing.T) {
 	}
 }
 
-func TestAppend_RefusesWhatNoRecordHolds(t *testing.T) {
+func TestAppend_RejectsOversizedPayload(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs 1 GiB of address space")
 	}
@@ -309,8 +309,8 @@ func TestReplay_AfterPowerCut(t *testing.T) {
 		disk := memfs.New(memfs.DieAtOp(i))
 		acked := workload(disk)
 		for _, mode := range memfs.CrashModes() {
-			left := disk.AfterCrash(mode, random.Uint64())
-			got, _, err := replay(options(left), journal.Start{Position: journal.Position{Journal: 1}})
+			crashed := disk.AfterCrash(mode, random.Uint64())
+			got, _, err := replay(options(crashed), journal.Start{Position: journal.Position{Journal: 1}})
 			if err != nil {
 				if acked == 0 {
 					continue // the first file did not have its name yet
@@ -325,7 +325,7 @@ func TestReplay_AfterPowerCut(t *testing.T) {
 }
 
 // Keeping the files of huge records as spares could waste gigabytes forever.
-func TestRetire_KeepsNoFileOfAHugeRecord(t *testing.T) {
+func TestRetire_DeletesOversizedFiles(t *testing.T) {
 	disk := newDisk(t)
 	opts := options(disk)
 	log := create(t, opts)
@@ -343,7 +343,7 @@ func TestRetire_KeepsNoFileOfAHugeRecord(t *testing.T) {
 
 // A valid record of the next transaction that does not store its predecessor's hash belongs to a
 // different log, one that was restarted from a different header.
-func TestReplay_TakesNoRecordOfAnotherChain(t *testing.T) {
+func TestReplay_RejectsRecordFromAnotherHashChain(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
 	log := create(t, options(disk))

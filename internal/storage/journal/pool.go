@@ -17,23 +17,23 @@ import (
 type pool struct {
 	opts Options
 
-	wantsNext atomic.Bool // can be checked after each commit without taking mu
+	needsNext atomic.Bool // can be checked after each commit without taking mu
 
-	mu        sync.Mutex
-	changed   *sync.Cond // signaled when next or creating changes
-	files     []file     // files in use, sorted by number; the last is the current one
-	spares    []file
-	next      *ready
-	making    bool
-	lastName  uint64 // highest number that any file has had
-	madeBytes int64  // bytes of zeros written to new files
-	recycled  uint64 // number of spares reused
-	rotations uint64
+	mu          sync.Mutex
+	changed     *sync.Cond // signaled when next or creating changes
+	files       []file     // files in use, sorted by number; the last is the current one
+	spares      []file
+	next        *preparedFile
+	creating    bool
+	lastNumber  uint64 // highest number that any file has had
+	filledBytes int64  // bytes of zeros written to new files
+	recycled    uint64 // number of spares reused
+	rotations   uint64
 }
 
 // preparedFile is a file that is ready for records: all its blocks have been written, and its name
 // is durable.
-type ready struct {
+type preparedFile struct {
 	file
 	handle vfs.File
 }
@@ -42,11 +42,11 @@ type ready struct {
 // may be retired later; those above it become spares. It deletes any temporary file left by a
 // crash.
 func newPool(opts Options) (*pool, error) {
-	found, err := list(opts.FS, opts.Dir)
+	found, err := listFiles(opts.FS, opts.Dir)
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range found.rest {
+	for _, name := range found.tempFiles {
 		if err := opts.FS.Remove(opts.path(name)); err != nil {
 			return nil, fmt.Errorf("remove half made journal: %w", err)
 		}
@@ -54,14 +54,14 @@ func newPool(opts Options) (*pool, error) {
 	p := &pool{opts: opts, files: found.journals, spares: found.spares}
 	p.changed = sync.NewCond(&p.mu)
 	for _, f := range slices.Concat(found.journals, found.spares) {
-		p.lastName = max(p.lastName, f.Number)
+		p.lastNumber = max(p.lastNumber, f.Number)
 	}
-	return p, p.takeUnused()
+	return p, p.recycleUnused()
 }
 
 // recycleUnused turns the files that were prepared but never used into spares. This lets a log
 // start even if the disk has no space for another file.
-func (p *pool) takeUnused() error {
+func (p *pool) recycleUnused() error {
 	if p.opts.Replayed == 0 {
 		return nil
 	}
@@ -76,23 +76,23 @@ func (p *pool) takeUnused() error {
 }
 
 // takeNext returns the next file. If no prepared file can hold need bytes, it creates one now.
-func (p *pool) take(need int64) (*ready, error) {
+func (p *pool) takeNext(need int64) (*preparedFile, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.waitMakingLocked()
+	p.waitForCreateLocked()
 	if p.next != nil && p.next.SizeBytes < need {
 		if err := p.replaceNextLocked(need); err != nil {
 			return nil, err
 		}
 	}
 	if p.next == nil {
-		if err := p.makeLocked(need); err != nil {
+		if err := p.createNextLocked(need); err != nil {
 			return nil, err
 		}
 	}
 	taken := p.next
 	p.next = nil
-	p.wantsNext.Store(true)
+	p.needsNext.Store(true)
 	p.files = append(p.files, taken.file)
 	p.rotations++
 	return taken, nil
@@ -102,14 +102,14 @@ func (p *pool) take(need int64) (*ready, error) {
 func (p *pool) prepare() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.next != nil || p.making {
+	if p.next != nil || p.creating {
 		return nil
 	}
-	return p.makeLocked(0)
+	return p.createNextLocked(0)
 }
 
-func (p *pool) waitMakingLocked() {
-	for p.making {
+func (p *pool) waitForCreateLocked() {
+	for p.creating {
 		p.changed.Wait()
 	}
 }
@@ -120,9 +120,9 @@ func (p *pool) waitMakingLocked() {
 func (p *pool) replaceNextLocked(need int64) error {
 	small := p.next
 	p.next = nil
-	if err := p.makeLocked(need); err != nil {
+	if err := p.createNextLocked(need); err != nil {
 		p.next = small
-		p.wantsNext.Store(false)
+		p.needsNext.Store(false)
 		return err
 	}
 	p.files = append(p.files, small.file)
@@ -131,29 +131,29 @@ func (p *pool) replaceNextLocked(need int64) error {
 
 // createNextLocked creates the next file with space for at least need bytes, reusing a spare if one
 // is large enough. It releases mu while it works.
-func (p *pool) makeLocked(need int64) error {
+func (p *pool) createNextLocked(need int64) error {
 	size := p.nextSizeLocked(need)
-	p.lastName++
-	number := p.lastName
+	p.lastNumber++
+	number := p.lastNumber
 	spare, found := p.takeSpareLocked(size, need)
-	p.making = true
+	p.creating = true
 	p.mu.Unlock()
-	made, err := p.makeFile(number, size, spare, found)
-	if least := p.leastSize(need); errors.Is(err, vfs.ErrNoSpace) && size > least && !found {
-		made, err = p.makeFile(number, least, spare, found) // a small file is better than none
+	made, err := p.createFile(number, size, spare, found)
+	if minSize := p.minFileSize(need); errors.Is(err, vfs.ErrNoSpace) && size > minSize && !found {
+		made, err = p.createFile(number, minSize, spare, found) // a small file is better than none
 	}
 	p.mu.Lock()
-	p.making = false
+	p.creating = false
 	p.changed.Broadcast()
 	if err != nil {
 		return err
 	}
 	p.next = made
-	p.wantsNext.Store(false)
+	p.needsNext.Store(false)
 	if found {
 		p.recycled++
 	} else {
-		p.madeBytes += made.SizeBytes
+		p.filledBytes += made.SizeBytes
 	}
 	return nil
 }
@@ -165,12 +165,12 @@ func (p *pool) nextSizeLocked(need int64) int64 {
 	if n := len(p.files); n > 0 && p.rotations > 0 {
 		size = min(2*p.files[n-1].SizeBytes, p.opts.BytesMax)
 	}
-	return max(size, p.leastSize(need))
+	return max(size, p.minFileSize(need))
 }
 
 // minFileSize returns the smallest file size, BytesMin times a power of two, that holds a record of
 // need bytes.
-func (p *pool) leastSize(need int64) int64 {
+func (p *pool) minFileSize(need int64) int64 {
 	size := p.opts.BytesMin
 	for size < need {
 		size *= 2
@@ -196,13 +196,13 @@ func (p *pool) takeSpareLocked(size, need int64) (file, bool) {
 	return spare, true
 }
 
-func (p *pool) makeFile(number uint64, size int64, spare file, recycle bool) (*ready, error) {
+func (p *pool) createFile(number uint64, size int64, spare file, recycle bool) (*preparedFile, error) {
 	name := p.opts.path(fileName(number))
-	from := p.opts.path(makingName)
+	from := p.opts.path(tempName)
 	if recycle {
 		from, size = p.opts.path(spareName(spare.Number)), spare.SizeBytes
 	} else if err := p.fill(from, size); err != nil {
-		return nil, fmt.Errorf("make journal %d: %w", number, errors.Join(err, p.removeIfThere(from)))
+		return nil, fmt.Errorf("make journal %d: %w", number, errors.Join(err, p.removeIfExists(from)))
 	}
 	if err := p.opts.FS.Rename(from, name); err != nil {
 		if recycle {
@@ -211,7 +211,7 @@ func (p *pool) makeFile(number uint64, size int64, spare file, recycle bool) (*r
 		return nil, fmt.Errorf("name journal %d: %w", number, err)
 	}
 	if err := p.opts.FS.SyncDir(p.opts.Dir); errors.Is(err, vfs.ErrExhausted) { // the sync was not attempted
-		p.unname(file{Number: number, SizeBytes: size})
+		p.revertToSpare(file{Number: number, SizeBytes: size})
 		return nil, fmt.Errorf("sync the journal directory: %w", err)
 	} else if err != nil {
 		// fatal even if the disk is merely full, because the name may be lost
@@ -220,15 +220,15 @@ func (p *pool) makeFile(number uint64, size int64, spare file, recycle bool) (*r
 	}
 	handle, err := p.opts.FS.Open(name, vfs.Write|vfs.WriteThrough)
 	if err != nil {
-		p.unname(file{Number: number, SizeBytes: size})
+		p.revertToSpare(file{Number: number, SizeBytes: size})
 		return nil, fmt.Errorf("open journal %d: %w", number, err)
 	}
-	return &ready{file: file{Number: number, SizeBytes: size}, handle: handle}, nil
+	return &preparedFile{file: file{Number: number, SizeBytes: size}, handle: handle}, nil
 }
 
 // revertToSpare turns a file that already has its journal name, but cannot be used now, into a
 // spare. If the rename fails, the file is left to be retired; it holds no records.
-func (p *pool) unname(f file) {
+func (p *pool) revertToSpare(f file) {
 	if p.opts.FS.Rename(p.opts.path(fileName(f.Number)), p.opts.path(spareName(f.Number))) == nil {
 		p.putBack(&p.spares, f)
 		return
@@ -258,7 +258,7 @@ func (p *pool) fill(name string, size int64) (err error) {
 	return f.Sync()
 }
 
-func (p *pool) removeIfThere(name string) error {
+func (p *pool) removeIfExists(name string) error {
 	if _, err := p.opts.FS.Stat(name); err != nil {
 		return nil
 	}
@@ -269,11 +269,11 @@ func (p *pool) removeIfThere(name string) error {
 // of them and deletes the others.
 func (p *pool) retire(before uint64) error {
 	for {
-		used, keep, ok := p.takeUsed(before)
+		used, keep, ok := p.popRetirable(before)
 		if !ok {
 			return nil
 		}
-		if err := p.putAway(used, keep); err != nil {
+		if err := p.retireFile(used, keep); err != nil {
 			return err
 		}
 	}
@@ -281,7 +281,7 @@ func (p *pool) retire(before uint64) error {
 
 // popRetirable removes the first file from the list if its number is below before. keep reports
 // whether the file is worth keeping as a spare.
-func (p *pool) takeUsed(before uint64) (used file, keep, ok bool) {
+func (p *pool) popRetirable(before uint64) (used file, keep, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.files) == 0 || p.files[0].Number >= before {
@@ -304,7 +304,7 @@ func (p *pool) smallestSpareLocked() int64 {
 
 // retireFile deletes used or, if keep is set, renames it to a spare. If that makes too many spares,
 // it deletes the smallest.
-func (p *pool) putAway(used file, keep bool) error {
+func (p *pool) retireFile(used file, keep bool) error {
 	name := p.opts.path(fileName(used.Number))
 	if !keep {
 		if err := p.opts.FS.Remove(name); err != nil {
@@ -358,7 +358,7 @@ func (p *pool) takeSurplusLocked() (file, bool) {
 func (p *pool) close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.waitMakingLocked()
+	p.waitForCreateLocked()
 	if p.next == nil {
 		return nil
 	}

@@ -41,7 +41,7 @@ func (r *Rebuilder) Add(record []byte) error {
 		return err
 	}
 	if r.file == nil || h.Journal != r.last.Journal {
-		if err := r.begin(fileName(h.Journal)); err != nil {
+		if err := r.startFile(fileName(h.Journal)); err != nil {
 			return err
 		}
 	}
@@ -65,8 +65,8 @@ func checkFollows(h Header, env EnvID, before Start) error {
 }
 
 // startFile finishes the current file and creates another.
-func (r *Rebuilder) begin(name string) (err error) {
-	if err := r.end(); err != nil {
+func (r *Rebuilder) startFile(name string) (err error) {
+	if err := r.finishFile(); err != nil {
 		return err
 	}
 	if r.file, err = r.fs.Open(path.Join(r.dir, name), vfs.Write|vfs.Create|vfs.Exclusive); err != nil {
@@ -78,7 +78,7 @@ func (r *Rebuilder) begin(name string) (err error) {
 }
 
 // finishFile flushes, syncs and closes the current file, if any.
-func (r *Rebuilder) end() error {
+func (r *Rebuilder) finishFile() error {
 	if r.file == nil {
 		return nil
 	}
@@ -97,15 +97,15 @@ func (r *Rebuilder) Finish(env EnvID, from Start) error {
 			return err
 		}
 	}
-	err := r.end()
+	err := r.finishFile()
 	switch {
 	case err != nil:
 	case r.first.Journal != from.Journal: // Replay requires the starting file to exist
-		if err = r.begin(fileName(from.Journal)); err == nil {
-			err = r.end()
+		if err = r.startFile(fileName(from.Journal)); err == nil {
+			err = r.finishFile()
 		}
 	case from.Off > 0:
-		err = r.shift(from.Position)
+		err = r.shiftRecords(from.Position)
 	}
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ func (r *Rebuilder) Finish(env EnvID, from Start) error {
 
 // shiftRecords moves the records of a file to the offset at which Replay expects them. It writes
 // zeros before them instead of leaving a hole, because the file will later be reused as a spare.
-func (r *Rebuilder) shift(to Position) error {
+func (r *Rebuilder) shiftRecords(to Position) error {
 	name := path.Join(r.dir, fileName(to.Journal))
 	records, err := r.fs.Open(name, 0)
 	if err != nil {
@@ -123,7 +123,7 @@ func (r *Rebuilder) shift(to Position) error {
 	}
 	size, err := records.Size()
 	if err == nil {
-		err = r.begin(makingName)
+		err = r.startFile(tempName)
 	}
 	for off := int64(0); off < to.Off && err == nil; off += BlockBytes {
 		_, err = r.out.Write(padding[:])
@@ -131,10 +131,10 @@ func (r *Rebuilder) shift(to Position) error {
 	if err == nil {
 		_, err = r.out.ReadFrom(io.NewSectionReader(records, 0, size))
 	}
-	if err = errors.Join(err, records.Close(), r.end()); err != nil {
+	if err = errors.Join(err, records.Close(), r.finishFile()); err != nil {
 		return err
 	}
-	return r.fs.Rename(path.Join(r.dir, makingName), name)
+	return r.fs.Rename(path.Join(r.dir, tempName), name)
 }
 
 // Close closes the open file, if any. It is idempotent.

@@ -44,7 +44,7 @@ func AppendRecord(dst []byte, h Header, payload []byte, compressAbove int, c Cip
 	record = dst[base:cap(dst)]
 	stored, flags := putPayload(record[HeaderBytes:], payload, compressAbove)
 	record = record[:paddedBytes(HeaderBytes+stored)]
-	hash, err = seal(record, h, body{stored: stored, raw: len(payload), flags: flags}, c)
+	hash, err = seal(record, h, payloadInfo{stored: stored, raw: len(payload), flags: flags}, c)
 	return dst[:base+len(record)], hash, err
 }
 
@@ -83,7 +83,7 @@ func (d *Decoder) Decode(src []byte) (Record, error) {
 
 // detach copies the parts of r, a result of Decode, that point into the source bytes. r then stays
 // valid until the next call of Decode, even if the source is overwritten.
-func (d *Decoder) keep(r *Record) {
+func (d *Decoder) detach(r *Record) {
 	d.state = append(d.state[:0], r.State...)
 	r.State = d.state
 	if n := len(r.Payload); n > 0 && (len(d.raw) == 0 || &r.Payload[0] != &d.raw[0]) {
@@ -125,9 +125,9 @@ func NewerVersion(head []byte, read func(n int) ([]byte, error)) (found uint16, 
 	if found <= Version {
 		return 0, nil
 	}
-	ours := append([]byte(nil), head[:HeaderBytes]...)
-	binary.LittleEndian.PutUint16(ours[versionOff:], Version)
-	stored, err := storedBytes(ours)
+	patched := append([]byte(nil), head[:HeaderBytes]...)
+	binary.LittleEndian.PutUint16(patched[versionOff:], Version)
+	stored, err := storedBytes(patched)
 	if err != nil {
 		return found, nil //nolint:nilerr // what makes no sense in our version does in another
 	}
@@ -136,9 +136,9 @@ func NewerVersion(head []byte, read func(n int) ([]byte, error)) (found uint16, 
 		return found, err
 	}
 	h := xxh3.New()
-	_, _ = h.Write(ours[versionOff:])
+	_, _ = h.Write(patched[versionOff:])
 	_, _ = h.Write(whole[HeaderBytes:])
-	if h.Sum64() == binary.LittleEndian.Uint64(ours[hashOff:]) {
+	if h.Sum64() == binary.LittleEndian.Uint64(patched[hashOff:]) {
 		return 0, nil
 	}
 	return found, nil
@@ -218,23 +218,23 @@ func (d *Decoder) decompress(head, payload []byte) ([]byte, error) {
 // stored length and the header flags.
 func putPayload(dst, payload []byte, compressAbove int) (stored int, flags uint16) {
 	if len(payload) > compressAbove {
-		packed := len(s2.Encode(dst, payload)) // dst is long enough, so Encode writes into it
-		if paddedBytes(HeaderBytes+packed) < paddedBytes(HeaderBytes+len(payload)) {
-			return packed, flagCompressed
+		compressed := len(s2.Encode(dst, payload)) // dst is long enough, so Encode writes into it
+		if paddedBytes(HeaderBytes+compressed) < paddedBytes(HeaderBytes+len(payload)) {
+			return compressed, flagCompressed
 		}
 	}
 	return copy(dst, payload), 0
 }
 
 // payloadInfo describes the payload that follows a header.
-type body struct {
+type payloadInfo struct {
 	stored, raw int // length of the payload as stored, and before compression
 	flags       uint16
 }
 
 // seal completes a record whose payload is already in place. It writes the header, clears the
 // padding, encrypts the payload if c is not nil, and returns the record's hash.
-func seal(record []byte, h Header, b body, c Cipher) (uint64, error) {
+func seal(record []byte, h Header, b payloadInfo, c Cipher) (uint64, error) {
 	invariant.Assert(len(h.State) <= StateBytesMax, "state of %d bytes", len(h.State))
 	clear(record[:HeaderBytes])
 	clear(record[HeaderBytes+b.stored:])

@@ -16,9 +16,9 @@ var sampleHeader = journal.Header{
 	State: []byte("the state after it"),
 }
 
-const never = journal.PayloadBytesMax
+const neverCompress = journal.PayloadBytesMax
 
-func TestRecord_KeepsEveryField(t *testing.T) {
+func TestRecord_RoundTrips(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	noise := make([]byte, 20_000)
 	for i := range noise {
@@ -40,16 +40,16 @@ func TestRecord_KeepsEveryField(t *testing.T) {
 			t.Errorf("%d bytes, want %d", len(record), wantBytes)
 		}
 	}
-	f([]byte("x"), never, 4096)
-	f(noise[:4096-256], never, 4096)
-	f(noise[:4096-255], never, 8192)
+	f([]byte("x"), neverCompress, 4096)
+	f(noise[:4096-256], neverCompress, 4096)
+	f(noise[:4096-255], neverCompress, 8192)
 	f(bytes.Repeat([]byte("ab"), 10_000), 4096, 4096)
-	f(bytes.Repeat([]byte("ab"), 10_000), never, 20_480)
+	f(bytes.Repeat([]byte("ab"), 10_000), neverCompress, 20_480)
 	f(noise, 4096, 20_480) // stored uncompressed, because compression saves nothing
 }
 
-func TestDecodeRecord_FindsEveryFlippedBit(t *testing.T) {
-	record, _, _ := journal.AppendRecord(nil, sampleHeader, []byte("a payload"), never, nil)
+func TestDecodeRecord_DetectsEveryFlippedBit(t *testing.T) {
+	record, _, _ := journal.AppendRecord(nil, sampleHeader, []byte("a payload"), neverCompress, nil)
 	for bit := range (journal.HeaderBytes + len("a payload")) * 8 {
 		record[bit/8] ^= 1 << (bit % 8)
 		if _, err := journal.DecodeRecord(record); err == nil {
@@ -59,7 +59,7 @@ func TestDecodeRecord_FindsEveryFlippedBit(t *testing.T) {
 	}
 }
 
-func TestChange_KeepsEveryField(t *testing.T) {
+func TestChange_RoundTrips(t *testing.T) {
 	before, after := make([]byte, journal.PageBytes), make([]byte, journal.PageBytes)
 	copy(before[100:], "before")
 	copy(after[100:], "behind")
@@ -84,7 +84,7 @@ func TestChange_KeepsEveryField(t *testing.T) {
 	}
 }
 
-func TestDecodeChange_RefusesNonsense(t *testing.T) {
+func TestDecodeChange_RejectsMalformedInput(t *testing.T) {
 	for _, src := range [][]byte{
 		nil,
 		{1},
@@ -107,7 +107,7 @@ func TestDecodeChange_RefusesNonsense(t *testing.T) {
 
 // FuzzDecodeRecord checks that decoding never panics, and that any payload survives a round trip.
 func FuzzDecodeRecord(f *testing.F) {
-	record, _, _ := journal.AppendRecord(nil, sampleHeader, []byte("a payload"), never, nil)
+	record, _, _ := journal.AppendRecord(nil, sampleHeader, []byte("a payload"), neverCompress, nil)
 	packed, _, _ := journal.AppendRecord(nil, sampleHeader, bytes.Repeat([]byte("a payload"), 1000), 100, nil)
 	f.Add(record, 10)
 	f.Add(packed, 10)

@@ -20,7 +20,7 @@ type Start struct {
 }
 
 // ReplayResult describes where a replay ended.
-type End struct {
+type ReplayResult struct {
 	Start                    // the point just after the last record applied
 	Records    int           // number of records applied
 	Bytes      int64         // total size of the records applied
@@ -42,52 +42,52 @@ type End struct {
 // Records point into buffers that are reused, so apply must copy what it keeps. apply is called
 // from one goroutine at a time, though not always the same one, and never after Replay has
 // returned.
-func Replay(opts Options, from Start, apply func(Record) error) (End, error) {
-	found, err := list(opts.FS, opts.Dir)
+func Replay(opts Options, from Start, apply func(Record) error) (ReplayResult, error) {
+	found, err := listFiles(opts.FS, opts.Dir)
 	if err != nil {
-		return End{}, err
+		return ReplayResult{}, err
 	}
-	r := &replay{opts: opts, files: found.journals, end: End{Start: from, TxSeen: from.Tx}}
-	r.decode[0].Cipher, r.decode[1].Cipher = opts.Cipher, opts.Cipher
+	r := &replayer{opts: opts, files: found.journals, end: ReplayResult{Start: from, TxSeen: from.Tx}}
+	r.decoders[0].Cipher, r.decoders[1].Cipher = opts.Cipher, opts.Cipher
 	if n := len(r.files); n > 0 {
 		r.end.LastNumber = r.files[n-1].Number
 	}
 	defer r.window.close()
 	defer r.wipe()
 	if err := r.run(apply); err != nil {
-		return End{}, err
+		return ReplayResult{}, err
 	}
 	return r.end, nil
 }
 
 // replayer holds the state of one call to Replay.
-type replay struct {
-	opts   Options
-	files  []file
-	window window
-	decode [2]Decoder // two, because the next record is read while the previous one is applied
-	turn   int        // index of the decoder for the next record
-	end    End
+type replayer struct {
+	opts        Options
+	files       []file
+	window      fileWindow
+	decoders    [2]Decoder // two, because the next record is read while the previous one is applied
+	nextDecoder int        // index of the decoder for the next record
+	end         ReplayResult
 }
 
-func (r *replay) wipe() {
-	for i := range r.decode {
-		r.decode[i].Wipe()
+func (r *replayer) wipe() {
+	for i := range r.decoders {
+		r.decoders[i].Wipe()
 	}
 }
 
-func (r *replay) run(apply func(Record) error) error {
-	if !r.has(r.end.Journal) {
+func (r *replayer) run(apply func(Record) error) error {
+	if !r.hasFile(r.end.Journal) {
 		if err := r.corrupt("the file is missing"); err != nil {
 			return err
 		}
 		return r.checkEnd() // find the highest transaction
 	}
-	applied := finished
+	waitApplied := noWait
 	for {
 		record, ok, err := r.successor()
-		if failed := applied(); failed != nil {
-			return failed // takes precedence over any error from reading the next record
+		if applyErr := waitApplied(); applyErr != nil {
+			return applyErr // takes precedence over any error from reading the next record
 		}
 		if err != nil {
 			return err
@@ -95,7 +95,7 @@ func (r *replay) run(apply func(Record) error) error {
 		if !ok {
 			return r.checkEnd()
 		}
-		applied = r.apply(record, apply)
+		waitApplied = r.apply(record, apply)
 		r.end.Off += int64(record.Bytes)
 		r.end.Tx, r.end.Hash = record.Tx, record.Hash
 		r.end.TxSeen = max(r.end.TxSeen, record.Tx)
@@ -104,12 +104,12 @@ func (r *replay) run(apply func(Record) error) error {
 	}
 }
 
-func finished() error { return nil }
+func noWait() error { return nil }
 
 // apply starts applying record in another goroutine, and returns a function that waits for the
 // result. Reading the next record in the meantime halves the recovery time if a second processor is
 // idle. With a cipher, apply runs synchronously, because the cipher must not be used concurrently.
-func (r *replay) apply(record Record, apply func(Record) error) (wait func() error) {
+func (r *replayer) apply(record Record, apply func(Record) error) (wait func() error) {
 	run := func() error {
 		if err := apply(record); err != nil {
 			return fmt.Errorf("apply transaction %d: %w", record.Tx, err)
@@ -120,8 +120,8 @@ func (r *replay) apply(record Record, apply func(Record) error) (wait func() err
 		err := run()
 		return func() error { return err }
 	}
-	r.decode[r.turn].keep(&record)
-	r.turn = 1 - r.turn
+	r.decoders[r.nextDecoder].detach(&record)
+	r.nextDecoder = 1 - r.nextDecoder
 	done := make(chan error, 1)
 	go func() { done <- run() }()
 	return func() error { return <-done }
@@ -130,14 +130,14 @@ func (r *replay) apply(record Record, apply func(Record) error) (wait func() err
 // successor returns the valid record that follows the last one, either directly after it or at the
 // start of a later file. It skips files that never held a record, such as one that was too small
 // for a large record.
-func (r *replay) successor() (Record, bool, error) {
-	record, ok, err := r.at(r.end.Position)
+func (r *replayer) successor() (Record, bool, error) {
+	record, ok, err := r.recordAt(r.end.Position)
 	if err != nil || (ok && r.follows(record)) {
 		return record, ok, err
 	}
-	for _, f := range r.files[r.after(r.end.Journal):] {
+	for _, f := range r.files[r.indexAfter(r.end.Journal):] {
 		first := Position{Journal: f.Number}
-		record, ok, err = r.at(first)
+		record, ok, err = r.recordAt(first)
 		if err != nil {
 			return Record{}, false, err
 		}
@@ -149,22 +149,22 @@ func (r *replay) successor() (Record, bool, error) {
 	return Record{}, false, nil
 }
 
-func (r *replay) follows(next Record) bool {
+func (r *replayer) follows(next Record) bool {
 	return next.Tx == r.end.Tx+1 && next.Prev == r.end.Hash
 }
 
 // recordAt reads the record at p. It returns false if there is no valid record for this environment
 // and file.
-func (r *replay) at(p Position) (Record, bool, error) {
+func (r *replayer) recordAt(p Position) (Record, bool, error) {
 	if err := r.window.open(&r.opts, p.Journal); err != nil {
 		return Record{}, false, err
 	}
 	head, err := r.window.bytes(p.Off, BlockBytes)
-	if err != nil || !r.opts.ours(head, p.Journal) {
+	if err != nil || !r.opts.matchesHeader(head, p.Journal) {
 		return Record{}, false, err
 	}
 	if binary.LittleEndian.Uint16(head[versionOff:]) > Version {
-		return Record{}, false, r.refuseNewer(head, p)
+		return Record{}, false, r.checkNewerVersion(head, p)
 	}
 	stored, err := storedBytes(head)
 	if err != nil || p.Off+int64(paddedBytes(HeaderBytes+stored)) > r.window.size {
@@ -174,14 +174,14 @@ func (r *replay) at(p Position) (Record, bool, error) {
 	if err != nil {
 		return Record{}, false, err
 	}
-	record, err := r.decode[r.turn].Decode(whole)
+	record, err := r.decoders[r.nextDecoder].Decode(whole)
 	return record, err == nil, nil
 }
 
 // checkNewerVersion returns a *NewerVersionError if the record at p, which starts with head, has a
 // newer version. Such a record holds a committed transaction, so it must not be mistaken for the
 // end of the log.
-func (r *replay) refuseNewer(head []byte, p Position) error {
+func (r *replayer) checkNewerVersion(head []byte, p Position) error {
 	found, err := NewerVersion(head, func(n int) ([]byte, error) { return r.window.bytes(p.Off, n) })
 	if err == nil && found > 0 {
 		err = &NewerVersionError{At: p, Found: found}
@@ -191,19 +191,19 @@ func (r *replay) refuseNewer(head []byte, p Position) error {
 
 // matchesHeader reports whether head claims to start a record of this environment and of the given
 // file. It is the cheap part of validation and does not check the hash.
-func (o *Options) ours(head []byte, number uint64) bool {
+func (o *Options) matchesHeader(head []byte, number uint64) bool {
 	return len(head) >= HeaderBytes && binary.LittleEndian.Uint64(head) == magic &&
 		EnvID(head[envOff:envOff+16]) == o.Env && binary.LittleEndian.Uint64(head[journalOff:]) == number
 }
 
 // checkEnd verifies that no valid record of a later transaction exists anywhere past the end of the
 // log.
-func (r *replay) checkEnd() error {
+func (r *replayer) checkEnd() error {
 	if planted.Is(planted.AcceptGap) {
 		return nil
 	}
 	off := r.end.Off
-	for i := r.after(r.end.Journal - 1); i < len(r.files); i++ {
+	for i := r.indexAfter(r.end.Journal - 1); i < len(r.files); i++ {
 		if r.files[i].Number != r.end.Journal {
 			off = 0
 		}
@@ -224,12 +224,12 @@ func (r *replay) checkEnd() error {
 // scan searches from p to the end of its file for a valid record of a later transaction.
 //
 // With IgnoreInvalid it continues past the first match, to find the highest transaction.
-func (r *replay) scan(p Position) (tx uint64, found bool, err error) {
+func (r *replayer) scan(p Position) (tx uint64, found bool, err error) {
 	if err := r.window.open(&r.opts, p.Journal); err != nil {
 		return 0, false, err
 	}
 	for ; p.Off < r.window.size; p.Off += BlockBytes {
-		record, ok, err := r.at(p)
+		record, ok, err := r.recordAt(p)
 		if err != nil {
 			return 0, false, err
 		}
@@ -246,7 +246,7 @@ func (r *replay) scan(p Position) (tx uint64, found bool, err error) {
 
 // corrupt returns a *CorruptError for the current position. With IgnoreInvalid, it records the
 // first such error and returns nil instead.
-func (r *replay) corrupt(reason string) error {
+func (r *replayer) corrupt(reason string) error {
 	e := &CorruptError{At: r.end.Position, Reason: reason}
 	if !r.opts.IgnoreInvalid {
 		return e
@@ -257,13 +257,13 @@ func (r *replay) corrupt(reason string) error {
 	return nil
 }
 
-func (r *replay) has(number uint64) bool {
-	i := r.after(number - 1)
+func (r *replayer) hasFile(number uint64) bool {
+	i := r.indexAfter(number - 1)
 	return i < len(r.files) && r.files[i].Number == number
 }
 
 // indexAfter returns the index of the first file whose number is above number.
-func (r *replay) after(number uint64) int {
+func (r *replayer) indexAfter(number uint64) int {
 	i, _ := slices.BinarySearchFunc(r.files, number+1, func(f file, n uint64) int {
 		switch {
 		case f.Number < n:
@@ -277,7 +277,7 @@ func (r *replay) after(number uint64) int {
 }
 
 // fileWindow provides buffered random access to one journal file at a time.
-type window struct {
+type fileWindow struct {
 	handle vfs.File
 	number uint64
 	size   int64 // size of the file, rounded down to whole blocks
@@ -289,7 +289,7 @@ type window struct {
 // windowBytes is the number of bytes that a fileWindow reads ahead.
 const windowBytes = 1 << 20
 
-func (w *window) open(opts *Options, number uint64) error {
+func (w *fileWindow) open(opts *Options, number uint64) error {
 	if w.handle != nil && w.number == number {
 		return nil
 	}
@@ -310,7 +310,7 @@ func (w *window) open(opts *Options, number uint64) error {
 
 // bytes returns the n bytes at off, or fewer at the end of the file. They are valid until the next
 // call.
-func (w *window) bytes(off int64, n int) ([]byte, error) {
+func (w *fileWindow) bytes(off int64, n int) ([]byte, error) {
 	if off >= w.size {
 		return nil, nil
 	}
@@ -324,7 +324,7 @@ func (w *window) bytes(off int64, n int) ([]byte, error) {
 	return w.buf[at : at+n], nil
 }
 
-func (w *window) read(off int64, n int) error {
+func (w *fileWindow) read(off int64, n int) error {
 	want := int(min(int64(max(n, windowBytes)), w.size-off))
 	if cap(w.buf) < want {
 		w.buf = make([]byte, want)
@@ -337,7 +337,7 @@ func (w *window) read(off int64, n int) error {
 	return nil
 }
 
-func (w *window) close() {
+func (w *fileWindow) close() {
 	if w.handle != nil {
 		_ = w.handle.Close() // the file was only opened for reading
 		w.handle = nil

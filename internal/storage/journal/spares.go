@@ -10,7 +10,7 @@ import (
 // RemoveSpares deletes the spare files in dir, which a log keeps for reuse. No Log may be open on
 // dir.
 func RemoveSpares(fsys vfs.FS, dir string) error {
-	found, err := list(fsys, dir)
+	found, err := listFiles(fsys, dir)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ func (l *Log) Stats() Stats {
 	p := l.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s := Stats{Files: len(p.files), Spares: len(p.spares), Recycled: p.recycled, Rotations: p.rotations, MadeBytes: p.madeBytes}
+	s := Stats{Files: len(p.files), Spares: len(p.spares), Recycled: p.recycled, Rotations: p.rotations, MadeBytes: p.filledBytes}
 	for _, f := range p.files {
 		s.Bytes += f.SizeBytes
 	}

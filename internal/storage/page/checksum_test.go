@@ -27,7 +27,7 @@ func sealedRun(no page.No, pages int) []byte {
 	return run
 }
 
-func TestVerify_FindsEveryFlippedBit(t *testing.T) {
+func TestVerify_DetectsEveryFlippedBit(t *testing.T) {
 	for _, pages := range []int{1, 2, 5} {
 		run := sealedRun(7, pages)
 		if err := page.Verify(run, 7); err != nil {
@@ -47,7 +47,7 @@ func TestVerify_FindsEveryFlippedBit(t *testing.T) {
 	}
 }
 
-func TestVerify_SaysWhatIsWrong(t *testing.T) {
+func TestVerify_ReportsReason(t *testing.T) {
 	f := func(run []byte, no page.No, want page.Reason) {
 		t.Helper()
 		err := page.Verify(run, no)
@@ -74,7 +74,7 @@ func TestVerify_SaysWhatIsWrong(t *testing.T) {
 
 // Because the checksum covers the page number, a tool that does not know where a page belongs can
 // trust the number in its header.
-func TestSeal_CoversTheNumber(t *testing.T) {
+func TestSeal_CoversPageNumber(t *testing.T) {
 	for pages := 1; pages <= 2; pages++ {
 		run := sealedRun(7, pages)
 		run[0]++ // the least significant byte of the page number

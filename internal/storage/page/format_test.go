@@ -40,7 +40,7 @@ func fill(b []byte) {
 	}
 }
 
-func TestFormat_AgreesWithTheDocument(t *testing.T) {
+func TestFormat_MatchesDocumentedFormat(t *testing.T) {
 	var got []string
 	for _, f := range fields {
 		p := make([]byte, page.SizeBytes)
@@ -67,7 +67,7 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 	}
 }
 
-func TestKinds_AgreeWithTheDocument(t *testing.T) {
+func TestKinds_MatchDocumentedFormat(t *testing.T) {
 	rows := tableRows(t, "../../../docs/format/page.md", "kind")
 	for i, row := range rows {
 		n, err := strconv.Atoi(row[0])
@@ -114,7 +114,7 @@ func tableRows(t *testing.T, name, first string) [][]string {
 	return rows
 }
 
-func TestHeader_KeepsEveryField(t *testing.T) {
+func TestHeader_RoundTrips(t *testing.T) {
 	p := make([]byte, page.SizeBytes)
 	page.SetTx(p, 0x1112131415161718)
 	page.SetOwner(p, 0x2122232425262728)
@@ -137,7 +137,7 @@ func TestHeader_KeepsEveryField(t *testing.T) {
 	}
 }
 
-func TestInit_LeavesTransactionAndOwner(t *testing.T) {
+func TestInit_PreservesTransactionAndOwner(t *testing.T) {
 	p := make([]byte, page.SizeBytes)
 	fill(p)
 	page.SetTx(p, 5)

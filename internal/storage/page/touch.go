@@ -2,17 +2,17 @@ package page
 
 // Prefetcher is an optional interface for page readers that can load pages into the CPU cache
 // before they are needed.
-type Toucher interface {
+type Prefetcher interface {
 	// InMemory reports whether pages are already in memory, so that reading one does not copy it.
 	InMemory() bool
 	// Prefetch loads the start of each page and the byte at its Off. It issues all loads before it
 	// waits for any, so that their cache misses overlap. It skips pages that do not exist. The
 	// result has no meaning.
-	Touch(at []Spot) (seen uint64)
+	Prefetch(at []Location) (seen uint64)
 }
 
 // Location identifies a byte within a page.
-type Spot struct {
+type Location struct {
 	Page No
 	Off  int // less than SizeBytes
 }

@@ -30,16 +30,16 @@ type Stats struct {
 // NewArena returns an empty Arena.
 func NewArena(o Options) *Arena { return &Arena{options: o} }
 
-// Take lends n bytes, a multiple of FrameBytes above zero. What they hold is of no meaning. The
+// Alloc lends n bytes, a multiple of FrameBytes above zero. What they hold is of no meaning. The
 // borrower owns them until Give. Errors are of kind fault.Unavailable, and *LockError when
 // Options.MustLock.
-func (a *Arena) Take(n int) ([]byte, error) {
+func (a *Arena) Alloc(n int) ([]byte, error) {
 	invariant.Assert(n > 0 && n%FrameBytes == 0, "allocation size is not a positive multiple of the frame size")
 	a.chunksMu.Lock()
 	defer a.chunksMu.Unlock()
 	frames := n / FrameBytes
 	for _, c := range a.chunks {
-		if b := c.take(frames); b != nil {
+		if b := c.alloc(frames); b != nil {
 			a.usedFrames += int64(frames)
 			return b, nil
 		}
@@ -49,12 +49,12 @@ func (a *Arena) Take(n int) ([]byte, error) {
 		return nil, err
 	}
 	a.usedFrames += int64(frames)
-	return c.take(frames), nil
+	return c.alloc(frames), nil
 }
 
 // grow adds a chunk that is large enough for a run of the given number of frames.
 func (a *Arena) grow(frames int) (*chunk, error) {
-	memory, err := takeRegion(max(frames, chunkFrames)*FrameBytes, a.options)
+	memory, err := allocRegion(max(frames, chunkFrames)*FrameBytes, a.options)
 	if !a.options.MustLock {
 		memory.leaveHeadroom()
 	}
@@ -72,7 +72,7 @@ func (a *Arena) grow(frames int) (*chunk, error) {
 
 // Free wipes and frees b, which must be exactly the slice that Alloc returned. It panics if b was
 // already freed or did not come from Alloc.
-func (a *Arena) Give(b []byte) {
+func (a *Arena) Free(b []byte) {
 	wipe(b)
 	a.chunksMu.Lock()
 	defer a.chunksMu.Unlock()
@@ -82,10 +82,10 @@ func (a *Arena) Give(b []byte) {
 	}
 	invariant.Assert(i >= 0, "freed memory does not belong to this arena")
 	c := a.chunks[i]
-	a.usedFrames -= int64(c.give(b))
+	a.usedFrames -= int64(c.freeRun(b))
 	// the chunk was sized for one long run, and the next such run will have a different length
 	if c.isEmpty() && c.frames() > chunkFrames {
-		a.drop(i)
+		a.releaseChunk(i)
 	}
 }
 
@@ -98,7 +98,7 @@ func (a *Arena) Shrink() {
 		unused := c.isEmpty() && c.idle
 		c.idle = c.isEmpty()
 		if unused {
-			c.memory.give()
+			c.memory.release()
 		}
 		return unused
 	})
@@ -110,7 +110,7 @@ func (a *Arena) Close() {
 	defer a.chunksMu.Unlock()
 	invariant.Assert(a.usedFrames == 0, "arena closed with memory still allocated")
 	for _, c := range a.chunks {
-		c.memory.give()
+		c.memory.release()
 	}
 	a.chunks = nil
 }
@@ -130,8 +130,8 @@ func (a *Arena) Stats() Stats {
 }
 
 // releaseChunk returns chunk i to the system.
-func (a *Arena) drop(i int) {
-	a.chunks[i].memory.give()
+func (a *Arena) releaseChunk(i int) {
+	a.chunks[i].memory.release()
 	a.chunks = slices.Delete(a.chunks, i, i+1)
 }
 

@@ -21,9 +21,9 @@ func newArena(t *testing.T) *secret.Arena {
 	return a
 }
 
-func take(t *testing.T, a *secret.Arena, n int) []byte {
+func mustAlloc(t *testing.T, a *secret.Arena, n int) []byte {
 	t.Helper()
-	b, err := a.Take(n)
+	b, err := a.Alloc(n)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,21 +33,21 @@ func take(t *testing.T, a *secret.Arena, n int) []byte {
 	return b
 }
 
-func TestArena_WipesWhatIsGiven(t *testing.T) {
+func TestArena_WipesFreedMemory(t *testing.T) {
 	a := newArena(t)
-	kept := take(t, a, frame) // keeps the chunk mapped, so that the freed memory can be inspected
-	b := take(t, a, 3*frame)
+	kept := mustAlloc(t, a, frame) // keeps the chunk mapped, so that the freed memory can be inspected
+	b := mustAlloc(t, a, 3*frame)
 	for i := range b {
 		b[i] = 'x'
 	}
-	a.Give(b)
+	a.Free(b)
 	if bytes.IndexByte(b, 'x') >= 0 {
 		t.Error("the bytes were not wiped by Free")
 	}
-	a.Give(kept)
+	a.Free(kept)
 }
 
-func TestArena_CountsWhatItHas(t *testing.T) {
+func TestArena_ReportsStats(t *testing.T) {
 	a := newArena(t)
 	want := func(bytes, used int64) {
 		t.Helper()
@@ -62,46 +62,46 @@ func TestArena_CountsWhatItHas(t *testing.T) {
 		}
 	}
 	want(0, 0)
-	one, three := take(t, a, frame), take(t, a, 3*frame)
+	one, three := mustAlloc(t, a, frame), mustAlloc(t, a, 3*frame)
 	want(secret.ChunkBytes, 4*frame)
-	long := take(t, a, secret.ChunkBytes+frame) // gets its own chunk, which is released as soon as it is freed
+	long := mustAlloc(t, a, secret.ChunkBytes+frame) // gets its own chunk, which is released as soon as it is freed
 	want(2*secret.ChunkBytes+frame, secret.ChunkBytes+5*frame)
-	a.Give(long)
+	a.Free(long)
 	want(secret.ChunkBytes, 4*frame)
-	a.Give(one)
-	a.Give(three)
+	a.Free(one)
+	a.Free(three)
 	want(secret.ChunkBytes, 0)
 }
 
-func TestArena_ReusesMemoryBeforeItTakesMore(t *testing.T) {
+func TestArena_ReusesMemoryBeforeGrowing(t *testing.T) {
 	a := newArena(t)
-	var lent [][]byte
+	var allocated [][]byte
 	for range secret.ChunkBytes / frame {
-		lent = append(lent, take(t, a, frame))
+		allocated = append(allocated, mustAlloc(t, a, frame))
 	}
 	for _, i := range []int{3, 4, 5, 9} {
-		a.Give(lent[i])
+		a.Free(allocated[i])
 	}
-	run := take(t, a, 3*frame)
-	single := take(t, a, frame)
+	run := mustAlloc(t, a, 3*frame)
+	single := mustAlloc(t, a, frame)
 	if got := a.Stats().Bytes; got != secret.ChunkBytes {
 		t.Errorf("%d bytes for what fits in %d", got, secret.ChunkBytes)
 	}
-	another := take(t, a, frame)
+	another := mustAlloc(t, a, frame)
 	if got := a.Stats().Bytes; got != 2*secret.ChunkBytes {
 		t.Errorf("%d bytes for more than fits in a chunk", got)
 	}
-	for i, b := range lent {
+	for i, b := range allocated {
 		if i < 3 || i > 5 && i != 9 {
-			a.Give(b)
+			a.Free(b)
 		}
 	}
 	for _, b := range [][]byte{run, single, another} {
-		a.Give(b)
+		a.Free(b)
 	}
 }
 
-func TestShrink_ReturnsWhatWasEmptyForAWhile(t *testing.T) {
+func TestShrink_ReleasesIdleChunks(t *testing.T) {
 	a := newArena(t)
 	want := func(chunks int64) {
 		t.Helper()
@@ -109,37 +109,37 @@ func TestShrink_ReturnsWhatWasEmptyForAWhile(t *testing.T) {
 			t.Errorf("%d bytes, want %d chunks", got, chunks)
 		}
 	}
-	first, second := take(t, a, secret.ChunkBytes), take(t, a, frame)
-	a.Give(first)
+	first, second := mustAlloc(t, a, secret.ChunkBytes), mustAlloc(t, a, frame)
+	a.Free(first)
 	a.Shrink()
 	want(2) // empty, but not yet known to be idle
-	a.Give(take(t, a, secret.ChunkBytes))
+	a.Free(mustAlloc(t, a, secret.ChunkBytes))
 	a.Shrink()
 	want(2) // used since the last Shrink
 	a.Shrink()
 	want(1)
 	a.Shrink()
 	want(1) // in use
-	a.Give(second)
+	a.Free(second)
 	a.Shrink()
 	a.Shrink()
 	want(0)
 }
 
-func TestArena_FindsMistakes(t *testing.T) {
+func TestArena_PanicsOnMisuse(t *testing.T) {
 	a := newArena(t)
-	one, three := take(t, a, frame), take(t, a, 3*frame)
-	wantPanic(t, "a part of a run", func() { a.Give(three[frame:]) })
-	wantPanic(t, "less than was allocated", func() { a.Give(three[:frame]) })
-	wantPanic(t, "not the start of a frame", func() { a.Give(three[1:]) })
-	wantPanic(t, "foreign memory", func() { a.Give(make([]byte, frame)) })
-	wantPanic(t, "no whole frame", func() { _, _ = a.Take(frame + 1) })
-	wantPanic(t, "nothing", func() { _, _ = a.Take(0) })
+	one, three := mustAlloc(t, a, frame), mustAlloc(t, a, 3*frame)
+	wantPanic(t, "a part of a run", func() { a.Free(three[frame:]) })
+	wantPanic(t, "less than was allocated", func() { a.Free(three[:frame]) })
+	wantPanic(t, "not the start of a frame", func() { a.Free(three[1:]) })
+	wantPanic(t, "foreign memory", func() { a.Free(make([]byte, frame)) })
+	wantPanic(t, "no whole frame", func() { _, _ = a.Alloc(frame + 1) })
+	wantPanic(t, "nothing", func() { _, _ = a.Alloc(0) })
 	wantPanic(t, "an arena that is in use", a.Close)
-	a.Give(one)
-	wantPanic(t, "the same twice", func() { a.Give(one) })
-	a.Give(three)
-	wantPanic(t, "the same run twice", func() { a.Give(three) })
+	a.Free(one)
+	wantPanic(t, "the same twice", func() { a.Free(one) })
+	a.Free(three)
+	wantPanic(t, "the same run twice", func() { a.Free(three) })
 }
 
 // A slice used after Free must not read as zeros, which would look like a new page.
@@ -148,17 +148,17 @@ func TestArena_PoisonsUnderInvariants(t *testing.T) {
 		t.Skip("built without invariants")
 	}
 	a := newArena(t)
-	kept, b := take(t, a, frame), take(t, a, frame)
-	a.Give(b)
+	kept, b := mustAlloc(t, a, frame), mustAlloc(t, a, frame)
+	a.Free(b)
 	if b[0] != 0xDB || b[frame-1] != 0xDB {
 		t.Errorf("%x", b[0])
 	}
-	a.Give(kept)
+	a.Free(kept)
 }
 
 // TestArena_AllocationsDoNotOverlap runs random histories and checks that every allocation keeps
 // what its owner wrote.
-func TestArena_LendsNothingTwice(t *testing.T) {
+func TestArena_AllocationsDoNotOverlap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := secret.NewArena(secret.Options{})
 		defer a.Close()
@@ -166,29 +166,29 @@ func TestArena_LendsNothingTwice(t *testing.T) {
 			bytes []byte
 			mark  byte
 		}
-		var lent []loan
+		var allocated []loan
 		var used int64
-		give := func(i int) {
-			b := lent[i].bytes
+		free := func(i int) {
+			b := allocated[i].bytes
 			for off := 0; off < len(b); off += frame {
-				if b[off] != lent[i].mark || b[off+frame-1] != lent[i].mark {
-					t.Fatalf("loan %d of %d bytes was overwritten at %d", lent[i].mark, len(b), off)
+				if b[off] != allocated[i].mark || b[off+frame-1] != allocated[i].mark {
+					t.Fatalf("loan %d of %d bytes was overwritten at %d", allocated[i].mark, len(b), off)
 				}
 			}
 			used -= int64(len(b))
-			a.Give(b)
-			lent = append(lent[:i], lent[i+1:]...)
+			a.Free(b)
+			allocated = append(allocated[:i], allocated[i+1:]...)
 		}
 		defer func() {
-			for len(lent) > 0 {
-				give(0)
+			for len(allocated) > 0 {
+				free(0)
 			}
 		}()
 		mark := byte(0)
 		t.Repeat(map[string]func(*rapid.T){
 			"take": func(t *rapid.T) {
 				frames := rapid.OneOf(rapid.IntRange(1, 4), rapid.IntRange(1, 140)).Draw(t, "frames")
-				b, err := a.Take(frames * frame)
+				b, err := a.Alloc(frames * frame)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -196,13 +196,13 @@ func TestArena_LendsNothingTwice(t *testing.T) {
 				for off := 0; off < len(b); off += frame {
 					b[off], b[off+frame-1] = mark, mark
 				}
-				lent, used = append(lent, loan{b, mark}), used+int64(len(b))
+				allocated, used = append(allocated, loan{b, mark}), used+int64(len(b))
 			},
 			"give": func(t *rapid.T) {
-				if len(lent) == 0 {
+				if len(allocated) == 0 {
 					t.Skip("nothing is allocated")
 				}
-				give(rapid.IntRange(0, len(lent)-1).Draw(t, "loan"))
+				free(rapid.IntRange(0, len(allocated)-1).Draw(t, "loan"))
 			},
 			"shrink": func(*rapid.T) { a.Shrink() },
 			"": func(t *rapid.T) {
@@ -214,14 +214,14 @@ func TestArena_LendsNothingTwice(t *testing.T) {
 	})
 }
 
-func TestArena_ServesManyAtOnce(t *testing.T) {
+func TestArena_IsSafeForConcurrentUse(t *testing.T) {
 	a := newArena(t)
 	var users sync.WaitGroup
 	for id := range byte(8) {
 		users.Go(func() {
 			random := rand.New(rand.NewPCG(1, uint64(id)))
 			for range 500 {
-				b, err := a.Take((1 + random.IntN(40)) * frame)
+				b, err := a.Alloc((1 + random.IntN(40)) * frame)
 				if err != nil {
 					t.Error(err)
 					return
@@ -233,7 +233,7 @@ func TestArena_ServesManyAtOnce(t *testing.T) {
 				if b[0] != id || b[len(b)-1] != id {
 					t.Errorf("goroutine %d: allocation was overwritten", id)
 				}
-				a.Give(b)
+				a.Free(b)
 			}
 		})
 	}
@@ -247,16 +247,16 @@ func BenchmarkTakeGive(b *testing.B) {
 	a := secret.NewArena(secret.Options{})
 	b.ReportAllocs()
 	for b.Loop() {
-		p, err := a.Take(frame)
+		p, err := a.Alloc(frame)
 		if err != nil {
 			b.Fatal(err)
 		}
-		a.Give(p)
+		a.Free(p)
 	}
 }
 
 func BenchmarkOpenClose(b *testing.B) {
-	s, err := secret.Seal(newKey(), padding(), secret.Options{})
+	s, err := secret.Seal(newKey(), fixedPad(), secret.Options{})
 	if err != nil {
 		b.Fatal(err)
 	}

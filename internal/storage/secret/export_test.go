@@ -5,7 +5,7 @@ package secret
 func (s *Sealed) Memory() (memory []byte, pad *[KeyBytes]byte) { return s.memory.bytes, s.pad }
 
 // IsReleased reports whether the memory of a destroyed key has been returned to the system.
-func (s *Sealed) IsGone() bool { return s.memory.bytes == nil }
+func (s *Sealed) IsReleased() bool { return s.memory.bytes == nil }
 
 // ChunkBytes is the amount of memory that an Arena obtains from the system at once.
 const ChunkBytes = chunkFrames * FrameBytes

@@ -46,10 +46,10 @@ func flagsOf(t *testing.T, address uintptr) string {
 	return ""
 }
 
-func TestMemory_IsLockedAndLeftOutOfDumps(t *testing.T) {
+func TestMemory_IsLockedAndExcludedFromCoreDumps(t *testing.T) {
 	a, s := newArena(t), sealed(t)
-	b := take(t, a, frame)
-	defer a.Give(b)
+	b := mustAlloc(t, a, frame)
+	defer a.Free(b)
 	key, _ := s.Memory()
 	for name, memory := range map[string][]byte{"frame": b, "key": key} {
 		flags := mappingFlags(t, memory)
@@ -64,9 +64,9 @@ func TestMemory_IsLockedAndLeftOutOfDumps(t *testing.T) {
 
 // A key is wiped even if its owner forgets to call Destroy, or cannot know when its last user is
 // done.
-func TestSealed_ThatNobodyRefersToIsDestroyed(t *testing.T) {
+func TestSealed_IsDestroyedWhenUnreachable(t *testing.T) {
 	address := func() uintptr {
-		s, err := secret.Seal(newKey(), padding(), secret.Options{})
+		s, err := secret.Seal(newKey(), fixedPad(), secret.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -84,7 +84,7 @@ func TestSealed_ThatNobodyRefersToIsDestroyed(t *testing.T) {
 
 // TestMemory_WithLowLockLimit runs each of the TestChild tests below in a process that may lock
 // little or no memory.
-func TestMemory_ThatCannotBeLocked(t *testing.T) {
+func TestMemory_WithLowLockLimit(t *testing.T) {
 	for _, name := range []string{"TestChild_WorksOnWithoutLocks", "TestChild_RefusesWhenItMustLock", "TestChild_LeavesHeadroomForKeys"} {
 		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+name+"$", "-test.v")
 		child.Env = append(os.Environ(), "ROOKERY_TEST_LOCK=little")
@@ -97,7 +97,7 @@ func TestMemory_ThatCannotBeLocked(t *testing.T) {
 
 // limitLockedMemory limits the memory that this process may lock, and drops the capability that
 // lets root ignore the limit. Capabilities are per thread, so it locks the test to its thread.
-func lockAtMost(t *testing.T, bytes uint64) {
+func limitLockedMemory(t *testing.T, bytes uint64) {
 	t.Helper()
 	if os.Getenv("ROOKERY_TEST_LOCK") != "little" {
 		t.Skip("runs in a child process")
@@ -107,21 +107,21 @@ func lockAtMost(t *testing.T, bytes uint64) {
 		t.Fatal(err)
 	}
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
-	var rights [2]unix.CapUserData
-	if err := unix.Capget(&header, &rights[0]); err != nil {
+	var capabilities [2]unix.CapUserData
+	if err := unix.Capget(&header, &capabilities[0]); err != nil {
 		t.Fatal(err)
 	}
-	rights[unix.CAP_IPC_LOCK/32].Effective &^= 1 << (unix.CAP_IPC_LOCK % 32)
-	if err := unix.Capset(&header, &rights[0]); err != nil {
+	capabilities[unix.CAP_IPC_LOCK/32].Effective &^= 1 << (unix.CAP_IPC_LOCK % 32)
+	if err := unix.Capset(&header, &capabilities[0]); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func TestChild_WorksOnWithoutLocks(t *testing.T) {
-	lockAtMost(t, 0)
+	limitLockedMemory(t, 0)
 	a, s := newArena(t), sealed(t)
-	b := take(t, a, frame)
-	defer a.Give(b)
+	b := mustAlloc(t, a, frame)
+	defer a.Free(b)
 	if got := a.Stats(); got.LockedBytes != 0 || got.LockFailures != 1 || got.Bytes != secret.ChunkBytes {
 		t.Errorf("%+v", got)
 	}
@@ -132,12 +132,12 @@ func TestChild_WorksOnWithoutLocks(t *testing.T) {
 }
 
 func TestChild_RefusesWhenItMustLock(t *testing.T) {
-	lockAtMost(t, 0)
+	limitLockedMemory(t, 0)
 	a := secret.NewArena(secret.Options{MustLock: true})
 	defer a.Close()
-	_, takeErr := a.Take(frame)
+	_, takeErr := a.Alloc(frame)
 	key := newKey()
-	_, sealErr := secret.Seal(key, padding(), secret.Options{MustLock: true})
+	_, sealErr := secret.Seal(key, fixedPad(), secret.Options{MustLock: true})
 	for _, err := range []error{takeErr, sealErr} {
 		var lock *secret.LockError
 		if !errors.As(err, &lock) || fault.Of(err) != fault.Unavailable || lock.Bytes == 0 {
@@ -160,16 +160,16 @@ func TestChild_RefusesWhenItMustLock(t *testing.T) {
 // Decrypted pages never use up the locked memory quota, so that another database's key can still be
 // locked.
 func TestChild_LeavesHeadroomForKeys(t *testing.T) {
-	lockAtMost(t, 2*secret.ChunkBytes+100<<10) // two chunks would fit, but leave too little headroom
+	limitLockedMemory(t, 2*secret.ChunkBytes+100<<10) // two chunks would fit, but leave too little headroom
 	a := newArena(t)
 	for range 4 {
-		defer a.Give(take(t, a, secret.ChunkBytes))
+		defer a.Free(mustAlloc(t, a, secret.ChunkBytes))
 	}
 	if got := a.Stats(); got.Bytes != 4*secret.ChunkBytes || got.LockedBytes != secret.ChunkBytes || got.LockFailures != 3 {
 		t.Errorf("%+v", got)
 	}
 	for range 60 {
-		s, err := secret.Seal(newKey(), padding(), secret.Options{MustLock: true})
+		s, err := secret.Seal(newKey(), fixedPad(), secret.Options{MustLock: true})
 		if err != nil {
 			t.Fatal(err)
 		}

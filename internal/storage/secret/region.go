@@ -9,12 +9,12 @@ type region struct {
 	lockErr error // nil if the memory is locked
 }
 
-// takeRegion takes n bytes, rounded up to pages of the system. fault.Unavailable, or *LockError
+// allocRegion takes n bytes, rounded up to pages of the system. fault.Unavailable, or *LockError
 // when o.MustLock; of the latter the region without bytes tells too.
-func takeRegion(n int, o Options) (region, error) {
+func allocRegion(n int, o Options) (region, error) {
 	page := systemPageBytes()
 	n = (n + page - 1) / page * page
-	bytes, err := systemTake(n)
+	bytes, err := systemAlloc(n)
 	if err != nil {
 		return region{}, fault.Errorf(fault.Unavailable, "take %d bytes outside the heap: %w", n, err)
 	}
@@ -22,7 +22,7 @@ func takeRegion(n int, o Options) (region, error) {
 	if err := systemLock(bytes); err != nil {
 		r.lockErr = &LockError{Bytes: n, Err: err}
 		if o.MustLock {
-			r.give()
+			r.release()
 			return r, r.lockErr
 		}
 	}
@@ -35,7 +35,7 @@ func (r *region) leaveHeadroom() {
 	if r.lockErr != nil {
 		return
 	}
-	probe, err := takeRegion(headroomBytes, Options{})
+	probe, err := allocRegion(headroomBytes, Options{})
 	if err != nil {
 		return // the next allocation will report that memory is exhausted
 	}
@@ -43,12 +43,12 @@ func (r *region) leaveHeadroom() {
 		systemUnlock(r.bytes)
 		r.lockErr = probe.lockErr
 	}
-	probe.give()
+	probe.release()
 }
 
 // release wipes the region and returns it to the system. Slices of it must not be used afterwards.
-func (r *region) give() {
+func (r *region) release() {
 	clear(r.bytes)
-	systemGive(r.bytes)
+	systemFree(r.bytes)
 	r.bytes = nil
 }

@@ -16,15 +16,15 @@ type Sealed struct {
 
 	stateMu   sync.Mutex // guards the fields below
 	memory    region     // the masked key, followed by space for the plaintext key
-	opened    int        // number of Open calls without a matching Close
+	openCount int        // number of Open calls without a matching Close
 	destroyed bool
-	unneeded  runtime.Cleanup // destroys memory and pad when the Sealed becomes unreachable
+	cleanup   runtime.Cleanup // destroys memory and pad when the Sealed becomes unreachable
 }
 
 // Offsets in Sealed.memory, a cache line apart.
 const (
-	combinedOff = 0
-	clearOff    = 64
+	maskedOff    = 0
+	plaintextOff = 64
 )
 
 // Seal takes over key: it is wiped. The pad is drawn from random, which must be fit for keys.
@@ -38,11 +38,11 @@ func Seal(key *[KeyBytes]byte, random io.Reader, o Options) (*Sealed, error) {
 		return nil, fmt.Errorf("draw a pad: %w", err)
 	}
 	var err error
-	if s.memory, err = takeRegion(clearOff+KeyBytes, o); err != nil {
+	if s.memory, err = allocRegion(plaintextOff+KeyBytes, o); err != nil {
 		return nil, err
 	}
-	combine(s.combined(), key, s.pad)
-	s.unneeded = runtime.AddCleanup(s, sealedRest.destroy, sealedRest{pad: s.pad, memory: s.memory})
+	xorKeys(s.masked(), key, s.pad)
+	s.cleanup = runtime.AddCleanup(s, sealedResources.destroy, sealedResources{pad: s.pad, memory: s.memory})
 	return s, nil
 }
 
@@ -52,22 +52,22 @@ func (s *Sealed) Open() *[KeyBytes]byte {
 	s.stateMu.Lock()
 	defer s.stateMu.Unlock()
 	invariant.Assert(!s.destroyed, "Open of a destroyed key")
-	if s.opened == 0 {
-		combine(s.inClear(), s.combined(), s.pad)
+	if s.openCount == 0 {
+		xorKeys(s.plaintext(), s.masked(), s.pad)
 	}
-	s.opened++
-	return s.inClear()
+	s.openCount++
+	return s.plaintext()
 }
 
 // Close ends one Open. The last Close wipes the plaintext key.
 func (s *Sealed) Close() {
 	s.stateMu.Lock()
 	defer s.stateMu.Unlock()
-	invariant.Assert(s.opened > 0, "Close of a key that is not open")
-	s.opened--
-	if s.opened == 0 {
-		clear(s.inClear()[:])
-		s.giveIfDestroyed()
+	invariant.Assert(s.openCount > 0, "Close of a key that is not open")
+	s.openCount--
+	if s.openCount == 0 {
+		clear(s.plaintext()[:])
+		s.releaseIfDestroyed()
 	}
 }
 
@@ -80,38 +80,38 @@ func (s *Sealed) Destroy() {
 		return
 	}
 	s.destroyed = true
-	s.giveIfDestroyed()
+	s.releaseIfDestroyed()
 }
 
 // Locked reports whether the key's memory is locked against swapping.
 func (s *Sealed) Locked() bool { return s.memory.lockErr == nil }
 
-func (s *Sealed) giveIfDestroyed() {
-	if s.destroyed && s.opened == 0 {
-		s.unneeded.Stop()
-		sealedRest{pad: s.pad, memory: s.memory}.destroy()
+func (s *Sealed) releaseIfDestroyed() {
+	if s.destroyed && s.openCount == 0 {
+		s.cleanup.Stop()
+		sealedResources{pad: s.pad, memory: s.memory}.destroy()
 		s.memory.bytes = nil
 	}
 }
 
 // sealedResources holds what must be wiped to destroy a key. It does not refer to the Sealed, so it
 // can be the argument of its cleanup.
-type sealedRest struct {
+type sealedResources struct {
 	pad    *[KeyBytes]byte
 	memory region
 }
 
-func (r sealedRest) destroy() {
+func (r sealedResources) destroy() {
 	clear(r.pad[:])
-	r.memory.give()
+	r.memory.release()
 }
 
-func (s *Sealed) combined() *[KeyBytes]byte { return (*[KeyBytes]byte)(s.memory.bytes[combinedOff:]) }
+func (s *Sealed) masked() *[KeyBytes]byte { return (*[KeyBytes]byte)(s.memory.bytes[maskedOff:]) }
 
-func (s *Sealed) inClear() *[KeyBytes]byte { return (*[KeyBytes]byte)(s.memory.bytes[clearOff:]) }
+func (s *Sealed) plaintext() *[KeyBytes]byte { return (*[KeyBytes]byte)(s.memory.bytes[plaintextOff:]) }
 
 // xorKeys sets dst to a XOR b.
-func combine(dst, a, b *[KeyBytes]byte) {
+func xorKeys(dst, a, b *[KeyBytes]byte) {
 	for i := range dst {
 		dst[i] = a[i] ^ b[i]
 	}

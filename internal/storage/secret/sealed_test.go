@@ -20,11 +20,11 @@ func newKey() *[secret.KeyBytes]byte {
 }
 
 // fixedPad returns a deterministic replacement for a source of randomness.
-func padding() io.Reader { return bytes.NewReader(bytes.Repeat([]byte{0xA5}, secret.KeyBytes)) }
+func fixedPad() io.Reader { return bytes.NewReader(bytes.Repeat([]byte{0xA5}, secret.KeyBytes)) }
 
 func sealed(t *testing.T) *secret.Sealed {
 	t.Helper()
-	s, err := secret.Seal(newKey(), padding(), secret.Options{})
+	s, err := secret.Seal(newKey(), fixedPad(), secret.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,11 +43,11 @@ func wantPanic(t *testing.T, mistake string, f func()) {
 	f()
 }
 
-func TestSealed_IsInClearOnlyWhileOpen(t *testing.T) {
+func TestSealed_HoldsPlaintextOnlyWhileOpen(t *testing.T) {
 	s := sealed(t)
 	memory, pad := s.Memory()
-	inClear := func() bool { return bytes.Contains(memory, newKey()[:]) || bytes.Contains(pad[:], newKey()[:]) }
-	if inClear() {
+	hasPlaintext := func() bool { return bytes.Contains(memory, newKey()[:]) || bytes.Contains(pad[:], newKey()[:]) }
+	if hasPlaintext() {
 		t.Error("plaintext key present before Open")
 	}
 	key := s.Open()
@@ -56,11 +56,11 @@ func TestSealed_IsInClearOnlyWhileOpen(t *testing.T) {
 	}
 	again := s.Open() // a second user, which keeps the key open longer
 	s.Close()
-	if *again != *newKey() || !inClear() {
+	if *again != *newKey() || !hasPlaintext() {
 		t.Error("key wiped while still open")
 	}
 	s.Close()
-	if inClear() {
+	if hasPlaintext() {
 		t.Error("plaintext key present after the last Close")
 	}
 	if key := s.Open(); *key != *newKey() {
@@ -69,9 +69,9 @@ func TestSealed_IsInClearOnlyWhileOpen(t *testing.T) {
 	s.Close()
 }
 
-func TestSeal_WipesTheKeyThatItTakesOver(t *testing.T) {
+func TestSeal_WipesSourceKey(t *testing.T) {
 	key := newKey()
-	s, err := secret.Seal(key, padding(), secret.Options{})
+	s, err := secret.Seal(key, fixedPad(), secret.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func TestSeal_WipesTheKeyThatItTakesOver(t *testing.T) {
 	}
 }
 
-func TestDestroy_WaitsForWhoHasTheKeyOpen(t *testing.T) {
+func TestDestroy_IsDeferredUntilLastClose(t *testing.T) {
 	s := sealed(t)
 	key := s.Open()
 	s.Destroy()
@@ -98,14 +98,14 @@ func TestDestroy_WaitsForWhoHasTheKeyOpen(t *testing.T) {
 	wantPanic(t, "open after Destroy", func() { s.Open() })
 	s.Close()
 	_, pad := s.Memory()
-	if !s.IsGone() || *pad != [secret.KeyBytes]byte{} {
+	if !s.IsReleased() || *pad != [secret.KeyBytes]byte{} {
 		t.Error("still there after the last Close")
 	}
 	s.Destroy() // Destroy is idempotent
 	wantPanic(t, "one Close too many", s.Close)
 }
 
-func TestSealed_ServesManyAtOnce(t *testing.T) {
+func TestSealed_IsSafeForConcurrentUse(t *testing.T) {
 	s := sealed(t)
 	var users sync.WaitGroup
 	for range 8 {

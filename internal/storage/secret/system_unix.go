@@ -6,7 +6,7 @@ import "golang.org/x/sys/unix"
 
 func systemPageBytes() int { return unix.Getpagesize() }
 
-func systemTake(n int) ([]byte, error) {
+func systemAlloc(n int) ([]byte, error) {
 	b, err := unix.Mmap(-1, 0, n, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	if err != nil {
 		return nil, err
@@ -21,4 +21,4 @@ func systemUnlock(b []byte) { _ = unix.Munlock(b) }
 
 // systemFree returns b to the system, which also unlocks it. That can fail only for memory that
 // systemAlloc did not return, which then stays mapped but has been wiped.
-func systemGive(b []byte) { _ = unix.Munmap(b) }
+func systemFree(b []byte) { _ = unix.Munmap(b) }

@@ -11,7 +11,7 @@ const lockHint = `raise the minimum working set of the process, or give its user
 
 func systemPageBytes() int { return windows.Getpagesize() }
 
-func systemTake(n int) ([]byte, error) {
+func systemAlloc(n int) ([]byte, error) {
 	address, err := windows.VirtualAlloc(0, uintptr(n), windows.MEM_COMMIT|windows.MEM_RESERVE, windows.PAGE_READWRITE)
 	if err != nil {
 		return nil, err
@@ -29,11 +29,11 @@ func systemLock(b []byte) error {
 	if !errors.Is(err, windows.ERROR_WORKING_SET_QUOTA) {
 		return err
 	}
-	var least, most uintptr
+	var minSize, maxSize uintptr
 	var flags uint32
 	process := windows.CurrentProcess()
-	windows.GetProcessWorkingSetSizeEx(process, &least, &most, &flags)
-	if windows.SetProcessWorkingSetSizeEx(process, least+n, most+n, flags) != nil {
+	windows.GetProcessWorkingSetSizeEx(process, &minSize, &maxSize, &flags)
+	if windows.SetProcessWorkingSetSizeEx(process, minSize+n, maxSize+n, flags) != nil {
 		return err
 	}
 	return windows.VirtualLock(address, n)
@@ -45,6 +45,6 @@ func systemUnlock(b []byte) {
 
 // systemFree returns b to the system, which also unlocks it. That can fail only for memory that
 // systemAlloc did not return, which then stays mapped but has been wiped.
-func systemGive(b []byte) {
+func systemFree(b []byte) {
 	_ = windows.VirtualFree(uintptr(unsafe.Pointer(unsafe.SliceData(b))), 0, windows.MEM_RELEASE)
 }

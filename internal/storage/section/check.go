@@ -17,10 +17,10 @@ import (
 // overflow run of each large row.
 func Check(v View, visit func(no page.No, pages int)) iter.Seq[error] {
 	return func(yield func(error) bool) {
-		c := checker{view: v, visit: visit, yield: yield, best: map[page.No]uint8{}}
+		c := checker{view: v, visit: visit, yield: yield, pendingLevels: map[page.No]uint8{}}
 		c.sections()
-		for list := range v.state.Room {
-			c.list(uint8(list) + someRoom)
+		for list := range v.state.FreeLists {
+			c.freeList(uint8(list) + level1KiB)
 		}
 		c.compareCounts()
 	}
@@ -28,16 +28,16 @@ func Check(v View, visit func(no page.No, pages int)) iter.Seq[error] {
 
 // checker holds the state of one call to Check.
 type checker struct {
-	view    View
-	visit   func(no page.No, pages int)
-	yield   func(error) bool
-	stopped bool              // yield has returned false
-	damaged bool              // a problem was found, so the walk may be incomplete and its counts are meaningless
-	best    map[page.No]uint8 // highest level of each section that has not yet been seen in a free list
-	found   State
+	view          View
+	visit         func(no page.No, pages int)
+	yield         func(error) bool
+	stopped       bool              // yield has returned false
+	damaged       bool              // a problem was found, so the walk may be incomplete and its counts are meaningless
+	pendingLevels map[page.No]uint8 // highest level of each section that has not yet been seen in a free list
+	found         State
 }
 
-func (c *checker) problem(err error) {
+func (c *checker) report(err error) {
 	c.damaged = true
 	if !c.stopped {
 		c.stopped = !c.yield(err)
@@ -47,7 +47,7 @@ func (c *checker) problem(err error) {
 // expect reports a problem on page no unless ok is true.
 func (c *checker) expect(ok bool, no page.No, reason string) {
 	if !ok {
-		c.problem(corrupt(no, reason))
+		c.report(corrupt(no, reason))
 	}
 }
 
@@ -59,30 +59,30 @@ func (c *checker) reached(no page.No, pages int) {
 
 // sections walks the list of all sections.
 func (c *checker) sections() {
-	before := page.No(0)
-	c.found.First, c.found.Room = c.view.state.First, c.view.state.Room
+	prev := page.No(0)
+	c.found.First, c.found.FreeLists = c.view.state.First, c.view.state.FreeLists
 	for no := c.view.state.First; no != 0 && !c.stopped; {
 		next := page.No(0)
-		page.Within(c.view.reader, func() { next = c.listed(no, before) })
-		before, no = no, next
+		page.Within(c.view.reader, func() { next = c.checkLinkedSection(no, prev) })
+		prev, no = no, next
 	}
 }
 
 // checkLinkedSection checks section no, which follows section prev in the list of all sections. It
 // returns the next section, or zero if there is none or it cannot be determined.
-func (c *checker) listed(no, before page.No) (next page.No) {
-	if _, again := c.best[no]; again {
-		c.problem(corrupt(no, "the list of sections is a ring"))
+func (c *checker) checkLinkedSection(no, prev page.No) (next page.No) {
+	if _, again := c.pendingLevels[no]; again {
+		c.report(corrupt(no, "the list of sections is a ring"))
 		return 0
 	}
 	h, err := readHeader(c.view.reader, no)
 	if err != nil {
-		c.problem(err)
+		c.report(err)
 		return 0
 	}
 	c.expect(h.no() == no && page.Owner(h) == uint64(no), no, "header of another section")
-	c.expect(h.link(previousOff) == before, no, "the section before does not lead here")
-	c.best[no] = h.best()
+	c.expect(h.link(previousOff) == prev, no, "the section before does not lead here")
+	c.pendingLevels[no] = h.highestLevel()
 	c.section(h, no)
 	return h.link(nextOff)
 }
@@ -91,11 +91,11 @@ func (c *checker) section(h headerPage, no page.No) {
 	c.reached(no, h.pages())
 	c.found.Sections++
 	c.found.Pages += uint64(h.pages())
-	for i := range h.made() {
+	for i := range h.created() {
 		page.Within(c.view.reader, func() { c.data(h, no, i) })
 	}
-	c.expect(!slices.ContainsFunc(h[levelsOff+h.made():levelsOff+SectionPagesMax-1], notZero), no, "levels of pages that are not made")
-	c.expect(h.made() > 0 && !h.empty(), no, "a section without rows")
+	c.expect(!slices.ContainsFunc(h[levelsOff+h.created():levelsOff+SectionPagesMax-1], notZero), no, "levels of pages that are not made")
+	c.expect(h.created() > 0 && !h.empty(), no, "a section without rows")
 }
 
 func notZero(b byte) bool { return b != 0 }
@@ -104,13 +104,13 @@ func (c *checker) data(h headerPage, header page.No, i int) {
 	no := header + 1 + page.No(i)
 	d, err := readData(c.view.reader, no)
 	if err != nil {
-		c.problem(err)
+		c.report(err)
 		return
 	}
 	c.expect(page.Number(d) == no && d.header() == header, no, "data page of another section")
 	if no == c.view.state.Active {
 		c.found.Active = no
-		c.expect(h.levels()[i] == noRoom, no, "the active page is offered to others")
+		c.expect(h.levels()[i] == levelFull, no, "the active page is offered to others")
 	} else {
 		c.expect(h.levels()[i] == d.level(), no, "the header has another level of room")
 	}
@@ -129,7 +129,7 @@ func (c *checker) cells(d dataPage, no page.No) {
 		}
 		cell, stub, ok := d.cell(slot)
 		if !ok {
-			c.problem(corrupt(no, "a cell leaves the page"))
+			c.report(corrupt(no, "a cell leaves the page"))
 			continue
 		}
 		if off, _ := d.slot(slot); len(cell) > 0 {
@@ -157,7 +157,7 @@ func (c *checker) row(d dataPage, no page.No, cell []byte, stub bool) {
 	runNo := stubRun(cell)
 	run, err := readRun(c.view.reader, runNo)
 	if err != nil {
-		c.problem(err)
+		c.report(err)
 		return
 	}
 	n := page.OverflowBytes(run)
@@ -173,13 +173,13 @@ func (c *checker) freeSlots(d dataPage, no page.No) {
 	next := d.firstFree()
 	for range d.slotCount() - min(d.rows(), d.slotCount()) {
 		if next == 0 || next > d.slotCount() {
-			c.problem(corrupt(no, "a free slot is not in the chain"))
+			c.report(corrupt(no, "a free slot is not in the chain"))
 			return
 		}
 		off := 0
 		off, next = d.slot(next - 1)
 		if off != 0 {
-			c.problem(corrupt(no, "a slot in the chain is not free"))
+			c.report(corrupt(no, "a slot in the chain is not free"))
 			return
 		}
 	}
@@ -187,42 +187,42 @@ func (c *checker) freeSlots(d dataPage, no page.No) {
 }
 
 // freeList walks the list of sections with the given free space level.
-func (c *checker) list(level uint8) {
-	before := page.No(0)
-	for no := c.view.state.Room[level-someRoom]; no != 0 && !c.stopped; {
+func (c *checker) freeList(level uint8) {
+	prev := page.No(0)
+	for no := c.view.state.FreeLists[level-level1KiB]; no != 0 && !c.stopped; {
 		next := page.No(0)
-		page.Within(c.view.reader, func() { next = c.listedWithRoom(no, before, level) })
-		before, no = no, next
+		page.Within(c.view.reader, func() { next = c.checkFreeListEntry(no, prev, level) })
+		prev, no = no, next
 	}
 }
 
 // checkFreeListEntry is like checkLinkedSection, for the list of sections with the given free space
 // level.
-func (c *checker) listedWithRoom(no, before page.No, level uint8) (next page.No) {
-	best, known := c.best[no]
+func (c *checker) checkFreeListEntry(no, prev page.No, level uint8) (next page.No) {
+	best, known := c.pendingLevels[no]
 	if !known {
-		c.problem(corrupt(no, "listed more than once, or not a section at all"))
+		c.report(corrupt(no, "listed more than once, or not a section at all"))
 		return 0
 	}
-	delete(c.best, no)
+	delete(c.pendingLevels, no)
 	h, err := readHeader(c.view.reader, no)
 	if err != nil {
-		c.problem(err)
+		c.report(err)
 		return 0
 	}
-	c.expect(best == level && h.listed() == level, no, "in the list of another level of room")
-	c.expect(h.link(prevRoomOff) == before, no, "the section before in the list does not lead here")
-	return h.link(nextRoomOff)
+	c.expect(best == level && h.listLevel() == level, no, "in the list of another level of room")
+	c.expect(h.link(prevInListOff) == prev, no, "the section before in the list does not lead here")
+	return h.link(nextInListOff)
 }
 
 func (c *checker) compareCounts() {
 	if c.stopped {
 		return
 	}
-	for _, no := range slices.Sorted(maps.Keys(c.best)) { // the sections that are in no free list
-		best := c.best[no]
+	for _, no := range slices.Sorted(maps.Keys(c.pendingLevels)) { // the sections that are in no free list
+		best := c.pendingLevels[no]
 		h, err := readHeader(c.view.reader, no) // reads only one page per section
-		c.expect(err == nil && best == noRoom && h.listed() == noRoom, no, "has room and is in no list")
+		c.expect(err == nil && best == levelFull && h.listLevel() == levelFull, no, "has room and is in no list")
 	}
 	if !c.damaged {
 		c.expect(c.found == c.view.state, 0, "the counts of the state are wrong")

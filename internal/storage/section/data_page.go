@@ -89,18 +89,18 @@ func (d dataPage) cell(i int) (cell []byte, stub, ok bool) {
 }
 
 // freeBytes returns the space available for new cells and slots, including dead bytes.
-func (d dataPage) room() int { return page.Upper(d) - page.Lower(d) + page.Dead(d) }
+func (d dataPage) freeBytes() int { return page.Upper(d) - page.Lower(d) + page.Dead(d) }
 
 // level returns the page's free space level, as the section header should record it.
 func (d dataPage) level() uint8 {
 	if d.rows() == 0 {
-		return emptyPage
+		return levelEmpty
 	}
 	if d.firstFree() == 0 && d.slotCount() == slotsMax {
-		return noRoom
+		return levelFull
 	}
-	level, room := uint8(anyRoom), d.room()
-	for levelBytes[level] > room {
+	level, free := uint8(levelAnyCell), d.freeBytes()
+	for levelBytes[level] > free {
 		level--
 	}
 	return level
@@ -109,14 +109,14 @@ func (d dataPage) level() uint8 {
 // fits reports whether the page has space for a new cell of n bytes.
 func (d dataPage) fits(n int) bool {
 	if d.firstFree() != 0 {
-		return n <= d.room()
+		return n <= d.freeBytes()
 	}
-	return d.slotCount() < slotsMax && n+slotBytes <= d.room()
+	return d.slotCount() < slotsMax && n+slotBytes <= d.freeBytes()
 }
 
 // allocCell allocates a slot and a cell of n bytes, which must fit. The cell's contents are
 // unspecified. It returns false if the page is inconsistent.
-func (d dataPage) place(n int) (slot int, cell []byte, ok bool) {
+func (d dataPage) allocCell(n int) (slot int, cell []byte, ok bool) {
 	needed := n
 	if d.firstFree() == 0 {
 		needed += slotBytes
@@ -124,7 +124,7 @@ func (d dataPage) place(n int) (slot int, cell []byte, ok bool) {
 	if page.Upper(d)-page.Lower(d) < needed && !d.compact() {
 		return 0, nil, false
 	}
-	slot, ok = d.takeSlot()
+	slot, ok = d.allocSlot()
 	if !ok || page.Upper(d)-page.Lower(d) < n {
 		return 0, nil, false
 	}
@@ -132,7 +132,7 @@ func (d dataPage) place(n int) (slot int, cell []byte, ok bool) {
 	return slot, d.putCell(slot, n), true
 }
 
-func (d dataPage) takeSlot() (int, bool) {
+func (d dataPage) allocSlot() (int, bool) {
 	if free := d.firstFree(); free != 0 {
 		off, next := d.slot(free - 1)
 		d.setFirstFree(next)
@@ -181,9 +181,9 @@ func (d dataPage) dropCell(slot int) {
 }
 
 // canResize reports whether the cell in slot can be resized to n bytes within this page.
-func (d dataPage) resizable(slot, n int) bool {
+func (d dataPage) canResize(slot, n int) bool {
 	_, length := d.slot(slot)
-	return n <= d.room()+length&^stubBit
+	return n <= d.freeBytes()+length&^stubBit
 }
 
 // resize resizes the cell in slot to n bytes and clears its stub flag. canResize must be true. A

@@ -10,7 +10,7 @@ import "github.com/rookerydb/rookery/internal/storage/page"
 func Drop(pages Pages, state State) error {
 	s := New(pages, state)
 	return s.eachSection(func(h headerPage) error {
-		for i := range h.made() {
+		for i := range h.created() {
 			if err := s.dropRuns(h.data(i)); err != nil {
 				return err
 			}

@@ -15,8 +15,8 @@ func Dump(w io.Writer, v View) error {
 		return err
 	}
 	return v.eachSection(func(h headerPage) error {
-		_, err := fmt.Fprintf(w, "section %d pages %d made %d list %d\n", h.no(), h.pages(), h.made(), h.listed())
-		for i := 0; i < h.made() && err == nil; i++ {
+		_, err := fmt.Fprintf(w, "section %d pages %d made %d list %d\n", h.no(), h.pages(), h.created(), h.listLevel())
+		for i := 0; i < h.created() && err == nil; i++ {
 			err = v.dumpPage(w, h, i)
 		}
 		return err
@@ -28,7 +28,7 @@ func (v View) dumpPage(w io.Writer, h headerPage, i int) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(w, "  page %d level %d room %d rows %d slots %d\n", h.data(i), h.levels()[i], d.room(), d.rows(), d.slotCount())
+	_, err = fmt.Fprintf(w, "  page %d level %d room %d rows %d slots %d\n", h.data(i), h.levels()[i], d.freeBytes(), d.rows(), d.slotCount())
 	for slot := 0; slot < d.slotCount() && err == nil; slot++ {
 		err = v.dumpRow(w, d, rowID(h.data(i), slot))
 	}

@@ -14,23 +14,23 @@ func Fields() map[string][2]int {
 		"length": {slotLengthOff, 2},
 
 		"pages":              {pagesOff, 2},
-		"made":               {madeOff, 2},
-		"listed":             {listedOff, 1},
+		"made":               {createdOff, 2},
+		"listed":             {listLevelOff, 1},
 		"next":               {nextOff, 8},
 		"previous":           {previousOff, 8},
-		"next with room":     {nextRoomOff, 8},
-		"previous with room": {prevRoomOff, 8},
+		"next with room":     {nextInListOff, 8},
+		"previous with room": {prevInListOff, 8},
 		"levels":             {levelsOff, SectionPagesMax - 1},
 	}
 }
 
 // SamplePage returns a data page with rows in slots 0 and 2, and a free slot between them.
-func PageBytes() []byte {
+func SamplePage() []byte {
 	p := make([]byte, page.SizeBytes)
 	d := initData(p, 9, 3)
 	for i, cell := range []string{"first", "gone", "third"} {
-		_, room, _ := d.place(len(cell))
-		copy(room, cell)
+		_, buf, _ := d.allocCell(len(cell))
+		copy(buf, cell)
 		if i == 2 {
 			d.remove(1)
 		}

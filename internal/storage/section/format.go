@@ -42,37 +42,37 @@ const (
 //	96  u64  previous section in the free list
 //	104 511 bytes: the level of each data page; 0 for the active page and uninitialized pages
 const (
-	pagesOff    = page.HeaderBytes
-	madeOff     = 66
-	listedOff   = 68
-	nextOff     = 72
-	previousOff = 80
-	nextRoomOff = 88
-	prevRoomOff = 96
-	levelsOff   = 104
+	pagesOff      = page.HeaderBytes
+	createdOff    = 66
+	listLevelOff  = 68
+	nextOff       = 72
+	previousOff   = 80
+	nextInListOff = 88
+	prevInListOff = 96
+	levelsOff     = 104
 )
 
 // Free space levels of a data page. A cell and its slot are guaranteed to fit in a page if they
 // need no more than the levelBytes of its level. There are only a few levels, so that headers
 // rarely change.
 const (
-	noRoom    = iota // less than 1 KiB
-	someRoom         // at least 1 KiB
-	goodRoom         // at least 2 KiB
-	anyRoom          // enough for the largest cell
-	emptyPage        // no rows
+	levelFull    = iota // less than 1 KiB
+	level1KiB           // at least 1 KiB
+	level2KiB           // at least 2 KiB
+	levelAnyCell        // enough for the largest cell
+	levelEmpty          // no rows
 
 	// one free list each for level1KiB, level2KiB and levelAnyCell; empty pages count as
 	// levelAnyCell
-	listCount = anyRoom
+	listCount = levelAnyCell
 )
 
 // levelBytes is the minimum free space of a page at each level.
-var levelBytes = [...]int{noRoom: 0, someRoom: 1 << 10, goodRoom: 2 << 10, anyRoom: CellBytesMax + slotBytes}
+var levelBytes = [...]int{levelFull: 0, level1KiB: 1 << 10, level2KiB: 2 << 10, levelAnyCell: CellBytesMax + slotBytes}
 
 // levelFor returns the lowest level at which a cell of n bytes is guaranteed to fit.
 func levelFor(n int) uint8 {
-	level := uint8(someRoom)
+	level := uint8(level1KiB)
 	for levelBytes[level] < n+slotBytes {
 		level++
 	}

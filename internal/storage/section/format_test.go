@@ -32,7 +32,7 @@ func docFields(t *testing.T) map[string][2]int {
 	return fields
 }
 
-func TestFormat_DocumentSaysTheSame(t *testing.T) {
+func TestFormat_MatchesDocumentedFormat(t *testing.T) {
 	if diff := cmp.Diff(docFields(t), section.Fields()); diff != "" {
 		t.Errorf("-document +code\n%s", diff)
 	}
@@ -41,7 +41,7 @@ func TestFormat_DocumentSaysTheSame(t *testing.T) {
 // TestFormat_DataPage pins the exact bytes of a data page. A format change must update both this
 // test and the document.
 func TestFormat_DataPage(t *testing.T) {
-	p := section.PageBytes()
+	p := section.SamplePage()
 	got := map[string][]byte{
 		"lower, upper, dead": p[10:16],
 		"first free, rows":   p[64:68],

@@ -35,16 +35,16 @@ func (p DataPage) Cell(slot int) (row []byte, run page.No, ok bool) {
 // Remnants finds each occurrence of magic outside all live cells, and yields the rest of the page
 // from there. Such a position may hold the remains of a row that was deleted or moved. magic must
 // not be empty.
-func (p DataPage) Remains(mark []byte) iter.Seq[[]byte] {
+func (p DataPage) Remnants(magic []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		starts := p.starts()
+		starts := p.cellStarts()
 		for at := page.Lower(p.d); ; at++ {
-			next := bytes.Index(p.d[at:], mark)
+			next := bytes.Index(p.d[at:], magic)
 			if next < 0 {
 				return
 			}
 			at += next
-			if starts[at/8]&(1<<(at%8)) == 0 && !p.covers(at) && !yield(p.d[at:]) {
+			if starts[at/8]&(1<<(at%8)) == 0 && !p.inCell(at) && !yield(p.d[at:]) {
 				return
 			}
 		}
@@ -52,7 +52,7 @@ func (p DataPage) Remains(mark []byte) iter.Seq[[]byte] {
 }
 
 // cellStarts returns a bitmap of the page offsets at which a cell begins.
-func (p DataPage) starts() (bits [page.SizeBytes / 8]uint8) {
+func (p DataPage) cellStarts() (bits [page.SizeBytes / 8]uint8) {
 	for i := range p.Slots() {
 		if off, _ := p.d.slot(i); off != 0 && off < page.SizeBytes {
 			bits[off/8] |= 1 << (off % 8)
@@ -62,7 +62,7 @@ func (p DataPage) starts() (bits [page.SizeBytes / 8]uint8) {
 }
 
 // inCell reports whether the byte at off belongs to a live cell.
-func (p DataPage) covers(off int) bool {
+func (p DataPage) inCell(off int) bool {
 	for i := range p.Slots() {
 		start, length := p.d.slot(i)
 		if start != 0 && start <= off && off < start+length&^stubBit {
@@ -76,10 +76,10 @@ func (p DataPage) covers(off int) bool {
 // pages in the section, including the header, and the number of data pages that have been created.
 // These directly follow the header, and the pages after them are uninitialized. It returns a
 // *CorruptError if p is not a section header.
-func ReadHeader(p []byte, no page.No) (pages, made int, err error) {
+func ReadHeader(p []byte, no page.No) (pages, created int, err error) {
 	h, err := checkHeader(p, no)
 	if err != nil {
 		return 0, 0, err
 	}
-	return h.pages(), h.made(), nil
+	return h.pages(), h.created(), nil
 }

@@ -8,25 +8,25 @@ import (
 
 // BatchMax is the maximum number of rows in one call to GetBatch. It is about twice the number of
 // cache misses that a processor can have outstanding.
-const GroupMax = 64
+const BatchMax = 64
 
 // BatchSize returns the number of rows to look up at once: BatchMax if the pages are in memory, and
 // otherwise 1, so that no page is read before its row is needed.
-func (v View) GroupSize() int {
-	if t, ok := v.reader.(page.Toucher); ok && t.InMemory() {
-		return GroupMax
+func (v View) BatchSize() int {
+	if t, ok := v.reader.(page.Prefetcher); ok && t.InMemory() {
+		return BatchMax
 	}
 	return 1
 }
 
 // Batch holds the input, output and scratch space of GetBatch. The zero value is ready to use. It
 // is large, so reuse one for a whole scan.
-type Group struct {
-	IDs  [GroupMax]RowID
-	Rows [GroupMax][]byte // point into pages; see View.Get
+type Batch struct {
+	IDs  [BatchMax]RowID
+	Rows [BatchMax][]byte // point into pages; see View.Get
 
-	spots [GroupMax]page.Spot
-	seen  uint64 // accumulates prefetched bytes, so that the compiler does not remove the loads
+	locations [BatchMax]page.Location
+	sink      uint64 // accumulates prefetched bytes, so that the compiler does not remove the loads
 }
 
 // GetBatch is like Get for the rows b.IDs[:n]. It stores the rows that precede the first error in
@@ -36,64 +36,64 @@ type Group struct {
 // on cache misses. GetBatch performs each step for the whole batch before it starts the next, which
 // lets the misses overlap. It first prefetches the page header and slot of every row, and then the
 // first two cache lines of every row.
-func (v View) GetGroup(g *Group, n int) (got int, err error) {
-	v.touchPages(g, n)
+func (v View) GetBatch(b *Batch, n int) (got int, err error) {
+	v.prefetchPages(b, n)
 	pages := 0
 	for ; pages < n && err == nil; pages++ {
-		g.Rows[pages], err = v.reader.Page(g.IDs[pages].Page())
+		b.Rows[pages], err = v.reader.Page(b.IDs[pages].Page())
 	}
 	if err != nil {
 		pages--
 	}
 	for got < pages {
-		row, failed := v.rowIn(g.Rows[got], g.IDs[got])
-		if failed != nil {
-			err = failed // this row precedes any page that failed to load
+		row, rowErr := v.rowIn(b.Rows[got], b.IDs[got])
+		if rowErr != nil {
+			err = rowErr // this row precedes any page that failed to load
 			break
 		}
-		g.Rows[got] = row
+		b.Rows[got] = row
 		got++
 	}
-	g.touchRows(got)
+	b.prefetchRows(got)
 	return got, err
 }
 
 // prefetchPages prefetches the page header and the slot of each row.
-func (v View) touchPages(g *Group, n int) {
-	t, ok := v.reader.(page.Toucher)
+func (v View) prefetchPages(b *Batch, n int) {
+	t, ok := v.reader.(page.Prefetcher)
 	if !ok {
 		return
 	}
-	for i, id := range g.IDs[:n] {
-		g.spots[i] = page.Spot{Page: id.Page(), Off: slotsOff + slotBytes*id.Slot()}
+	for i, id := range b.IDs[:n] {
+		b.locations[i] = page.Location{Page: id.Page(), Off: slotsOff + slotBytes*id.Slot()}
 	}
-	g.seen += t.Touch(g.spots[:n])
+	b.sink += t.Prefetch(b.locations[:n])
 }
 
 // cacheLineBytes is the size of a cache line on current processors.
-const lineBytes = 64
+const cacheLineBytes = 64
 
 // prefetchRows prefetches the first two cache lines of each row.
-func (g *Group) touchRows(n int) {
-	for _, row := range g.Rows[:n] {
-		if len(row) >= lineBytes+8 {
-			g.seen += binary.LittleEndian.Uint64(row) ^ binary.LittleEndian.Uint64(row[lineBytes:])
+func (b *Batch) prefetchRows(n int) {
+	for _, row := range b.Rows[:n] {
+		if len(row) >= cacheLineBytes+8 {
+			b.sink += binary.LittleEndian.Uint64(row) ^ binary.LittleEndian.Uint64(row[cacheLineBytes:])
 		}
 	}
 }
 
 // prefetchBytesMax limits how much of a row PrefetchRest loads. In a longer row, the hardware
 // prefetcher takes over.
-const wholeBytesMax = 2 << 10
+const prefetchBytesMax = 2 << 10
 
 // PrefetchRest prefetches the remainder of the first n rows. Call it when they are about to be
 // copied.
-func (g *Group) TouchWhole(n int) {
-	var seen uint64
-	for _, row := range g.Rows[:n] {
-		for off := 2 * lineBytes; off < min(len(row), wholeBytesMax); off += lineBytes {
-			seen += uint64(row[off])
+func (b *Batch) PrefetchRest(n int) {
+	var sum uint64
+	for _, row := range b.Rows[:n] {
+		for off := 2 * cacheLineBytes; off < min(len(row), prefetchBytesMax); off += cacheLineBytes {
+			sum += uint64(row[off])
 		}
 	}
-	g.seen += seen
+	b.sink += sum
 }

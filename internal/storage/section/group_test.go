@@ -10,36 +10,36 @@ import (
 )
 
 // countingPrefetcher is a page.Prefetcher that counts the locations it is asked to prefetch.
-type touching struct {
+type countingPrefetcher struct {
 	*memPages
-	spots int
+	locations int
 }
 
-func (r *touching) InMemory() bool { return true }
+func (r *countingPrefetcher) InMemory() bool { return true }
 
-func (r *touching) Touch(at []page.Spot) uint64 {
-	r.spots += len(at)
+func (r *countingPrefetcher) Prefetch(at []page.Location) uint64 {
+	r.locations += len(at)
 	return 0
 }
 
-func TestGetGroup_IsGetOfEach(t *testing.T) {
+func TestGetBatch_MatchesGet(t *testing.T) {
 	f := newFixture(t)
 	var ids []section.RowID
-	for i := range section.GroupMax {
+	for i := range section.BatchMax {
 		ids = append(ids, f.insert(i*100)) // the longest rows have overflow runs
 	}
-	reader := &touching{memPages: f.pages}
+	reader := &countingPrefetcher{memPages: f.pages}
 	view := section.NewView(reader, f.State())
-	if got := view.GroupSize(); got != section.GroupMax {
-		t.Errorf("batch size %d, want %d for pages in memory", got, section.GroupMax)
+	if got := view.BatchSize(); got != section.BatchMax {
+		t.Errorf("batch size %d, want %d for pages in memory", got, section.BatchMax)
 	}
-	if got := f.GroupSize(); got != 1 {
+	if got := f.BatchSize(); got != 1 {
 		t.Errorf("batch size %d, want 1 for a reader without prefetching", got)
 	}
-	var g section.Group
-	for n := range section.GroupMax + 1 {
+	var g section.Batch
+	for n := range section.BatchMax + 1 {
 		copy(g.IDs[:], ids)
-		got, err := view.GetGroup(&g, n)
+		got, err := view.GetBatch(&g, n)
 		if err != nil || got != n {
 			t.Fatalf("%d rows: got %d, %v", n, got, err)
 		}
@@ -49,21 +49,21 @@ func TestGetGroup_IsGetOfEach(t *testing.T) {
 			}
 		}
 	}
-	if want := section.GroupMax * (section.GroupMax + 1) / 2; reader.spots != want {
-		t.Errorf("prefetched %d locations, want %d", reader.spots, want)
+	if want := section.BatchMax * (section.BatchMax + 1) / 2; reader.locations != want {
+		t.Errorf("prefetched %d locations, want %d", reader.locations, want)
 	}
 }
 
 // An error in one row does not hide the rows before it.
-func TestGetGroup_EndsAtTheFirstError(t *testing.T) {
+func TestGetBatch_StopsAtFirstError(t *testing.T) {
 	f := newFixture(t)
 	first, second := f.insert(10), f.insert(5000)
 	missing := first + 1000
 	far := section.RowID(1<<40) << 10
 	try := func(want int, ids ...section.RowID) error {
 		t.Helper()
-		var g section.Group
-		got, err := f.GetGroup(&g, copy(g.IDs[:], ids))
+		var g section.Batch
+		got, err := f.GetBatch(&g, copy(g.IDs[:], ids))
 		if got != want || err == nil {
 			t.Errorf("%v: got %d rows, %v, want %d and an error", ids, got, err, want)
 		}

@@ -16,7 +16,7 @@ func checkHeader(p []byte, no page.No) (headerPage, error) {
 		return nil, corrupt(no, "not a section header")
 	}
 	h := headerPage(p)
-	if h.pages() < SectionPagesMin || h.pages() > SectionPagesMax || h.made() >= h.pages() || h.listed() > listCount {
+	if h.pages() < SectionPagesMin || h.pages() > SectionPagesMax || h.created() >= h.pages() || h.listLevel() > listCount {
 		return nil, corrupt(no, "impossible section header")
 	}
 	return h, nil
@@ -37,27 +37,27 @@ func (h headerPage) no() page.No { return page.Number(h) }
 func (h headerPage) pages() int { return int(binary.LittleEndian.Uint16(h[pagesOff:])) }
 
 // created returns the number of data pages created so far.
-func (h headerPage) made() int     { return int(binary.LittleEndian.Uint16(h[madeOff:])) }
-func (h headerPage) setMade(n int) { binary.LittleEndian.PutUint16(h[madeOff:], uint16(n)) }
+func (h headerPage) created() int     { return int(binary.LittleEndian.Uint16(h[createdOff:])) }
+func (h headerPage) setCreated(n int) { binary.LittleEndian.PutUint16(h[createdOff:], uint16(n)) }
 
 // allCreated reports whether all data pages have been created.
-func (h headerPage) whole() bool { return h.made() == h.pages()-1 }
+func (h headerPage) allCreated() bool { return h.created() == h.pages()-1 }
 
 // data returns the page number of the i-th data page, counting from 0.
 func (h headerPage) data(i int) page.No { return h.no() + 1 + page.No(i) }
 
 // indexOf returns the index of page no among the data pages, or false if it is not a created data
 // page of this section.
-func (h headerPage) place(no page.No) (int, bool) {
+func (h headerPage) indexOf(no page.No) (int, bool) {
 	i := no - h.no() - 1 // wraps around if no precedes the first data page
-	return int(i), i < page.No(h.made())
+	return int(i), i < page.No(h.created())
 }
 
 // levels returns the free space levels of the data pages created so far.
-func (h headerPage) levels() []byte { return h[levelsOff:][:h.made()] }
+func (h headerPage) levels() []byte { return h[levelsOff:][:h.created()] }
 
-func (h headerPage) listed() uint8         { return h[listedOff] }
-func (h headerPage) setListed(level uint8) { h[listedOff] = level }
+func (h headerPage) listLevel() uint8         { return h[listLevelOff] }
+func (h headerPage) setListLevel(level uint8) { h[listLevelOff] = level }
 
 // link returns the link to another section's header that is stored at off, one of the four link
 // offsets.
@@ -75,30 +75,30 @@ func (h headerPage) find(level uint8) int {
 			return i
 		}
 	}
-	if h.whole() {
+	if h.allCreated() {
 		return -1
 	}
-	return h.made()
+	return h.created()
 }
 
 // highestLevel returns the level of the free list in which the section belongs: the highest level
 // of its pages, capped at levelAnyCell.
-func (h headerPage) best() uint8 {
-	if !h.whole() {
-		return anyRoom
+func (h headerPage) highestLevel() uint8 {
+	if !h.allCreated() {
+		return levelAnyCell
 	}
-	best := uint8(noRoom)
+	best := uint8(levelFull)
 	for _, l := range h.levels() {
 		best = max(best, l)
 	}
-	return min(best, anyRoom)
+	return min(best, levelAnyCell)
 }
 
 // empty reports whether no data page has rows. The active page has level 0, so it counts as having
 // rows.
 func (h headerPage) empty() bool {
 	for _, l := range h.levels() {
-		if l != emptyPage {
+		if l != levelEmpty {
 			return false
 		}
 	}

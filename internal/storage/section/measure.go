@@ -18,8 +18,8 @@ func Measure(v View) (Usage, error) {
 	s := v.state
 	u := Usage{RowBytes: s.Bytes}
 	err := v.eachSection(func(h headerPage) (err error) {
-		u.UnmadeBytes += uint64(h.pages()-1-h.made()) * page.SizeBytes
-		for i := 0; i < h.made() && err == nil; i++ {
+		u.UnmadeBytes += uint64(h.pages()-1-h.created()) * page.SizeBytes
+		for i := 0; i < h.created() && err == nil; i++ {
 			page.Within(v.reader, func() { err = v.measurePage(h.data(i), &u) })
 		}
 		return err

@@ -106,21 +106,21 @@ func TestSections_MatchMap(t *testing.T) {
 				s = section.New(pages, state)
 			},
 			"": func(t *rapid.T) {
-				wantSound(t, pages, s.View)
+				wantValid(t, pages, s.View)
 				wantRows(t, s.View, model)
 			},
 		})
 		must(t, section.Drop(pages, s.State()))
-		if len(pages.taken) != 0 {
-			t.Fatalf("after Drop, runs are left: %v", pages.taken)
+		if len(pages.allocated) != 0 {
+			t.Fatalf("after Drop, runs are left: %v", pages.allocated)
 		}
 	})
 }
 
 // TestSections_PropagatesPageErrors fails each page operation in turn, and checks that the error is
 // returned without a panic.
-func TestSections_AnyVerbMayFail(t *testing.T) {
-	story := func(m *memPages) error {
+func TestSections_PropagatesPageErrors(t *testing.T) {
+	workload := func(m *memPages) error {
 		s := section.New(m, section.State{})
 		var ids []section.RowID
 		for i := range 40 {
@@ -150,12 +150,12 @@ func TestSections_AnyVerbMayFail(t *testing.T) {
 		return section.Drop(m, s.State())
 	}
 	clean := newMemPages()
-	must(t, story(clean))
-	for i := range clean.verbs {
+	must(t, workload(clean))
+	for i := range clean.ops {
 		broken := newMemPages()
 		broken.failAt = i
-		if err := story(broken); !errors.Is(err, errBroken) {
-			t.Fatalf("page operation %d of %d failed: got error %v", i, clean.verbs, err)
+		if err := workload(broken); !errors.Is(err, errInjected) {
+			t.Fatalf("page operation %d of %d failed: got error %v", i, clean.ops, err)
 		}
 	}
 }

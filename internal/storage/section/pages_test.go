@@ -12,39 +12,39 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-var errBroken = errors.New("injected page error")
+var errInjected = errors.New("injected page error")
 
 // memPages is an in-memory section.Pages for a series of write transactions. It is as strict as
 // possible: committed pages must not be modified, and pages that were not created must not be read.
 type memPages struct {
 	committed map[page.No][]byte
-	sealed    map[page.No][]byte // a second copy of committed, to detect writes to it
+	pristine  map[page.No][]byte // a second copy of committed, to detect writes to it
 	changed   map[page.No][]byte
-	taken     map[page.No]int // lengths of the allocated runs, by first page
+	allocated map[page.No]int // lengths of the allocated runs, by first page
 	next      page.No
 
-	verbs   int // number of page operations so far
+	ops     int // number of page operations so far
 	failAt  int // index of the operation that fails; -1 for none
 	created int // pages created since the last commit
 }
 
 func newMemPages() *memPages {
 	return &memPages{
-		committed: map[page.No][]byte{}, sealed: map[page.No][]byte{}, changed: map[page.No][]byte{},
-		taken: map[page.No]int{}, next: 3, failAt: -1,
+		committed: map[page.No][]byte{}, pristine: map[page.No][]byte{}, changed: map[page.No][]byte{},
+		allocated: map[page.No]int{}, next: 3, failAt: -1,
 	}
 }
 
-func (m *memPages) verb() error {
-	m.verbs++
-	if m.verbs-1 == m.failAt {
-		return errBroken
+func (m *memPages) countOp() error {
+	m.ops++
+	if m.ops-1 == m.failAt {
+		return errInjected
 	}
 	return nil
 }
 
 func (m *memPages) Page(no page.No) ([]byte, error) {
-	if err := m.verb(); err != nil {
+	if err := m.countOp(); err != nil {
 		return nil, err
 	}
 	for _, versions := range []map[page.No][]byte{m.changed, m.committed} {
@@ -67,20 +67,20 @@ func (m *memPages) Copy(no page.No) ([]byte, error) {
 }
 
 func (m *memPages) AllocRun(pages int) (page.No, error) {
-	if err := m.verb(); err != nil {
+	if err := m.countOp(); err != nil {
 		return 0, err
 	}
 	no := m.next
 	m.next += page.No(pages)
-	m.taken[no] = pages
+	m.allocated[no] = pages
 	return no, nil
 }
 
 func (m *memPages) Create(no page.No) ([]byte, error) {
-	if err := m.verb(); err != nil {
+	if err := m.countOp(); err != nil {
 		return nil, err
 	}
-	if m.changed[no] != nil || m.committed[no] != nil || !m.takes(no) {
+	if m.changed[no] != nil || m.committed[no] != nil || !m.isAllocated(no) {
 		return nil, fmt.Errorf("page %d already exists or is not allocated", no)
 	}
 	m.created++
@@ -88,8 +88,8 @@ func (m *memPages) Create(no page.No) ([]byte, error) {
 	return m.changed[no], nil
 }
 
-func (m *memPages) takes(no page.No) bool {
-	for first, pages := range m.taken {
+func (m *memPages) isAllocated(no page.No) bool {
+	for first, pages := range m.allocated {
 		if no >= first && no < first+page.No(pages) {
 			return true
 		}
@@ -115,15 +115,15 @@ func (m *memPages) Free(no page.No) error {
 }
 
 func (m *memPages) FreeRun(first page.No, pages int) error {
-	if err := m.verb(); err != nil {
+	if err := m.countOp(); err != nil {
 		return err
 	}
-	if m.taken[first] != pages {
-		return fmt.Errorf("freeing %d pages at %d, where %d are allocated", pages, first, m.taken[first])
+	if m.allocated[first] != pages {
+		return fmt.Errorf("freeing %d pages at %d, where %d are allocated", pages, first, m.allocated[first])
 	}
-	delete(m.taken, first)
+	delete(m.allocated, first)
 	for no := first; no < first+page.No(pages); no++ {
-		for _, versions := range []map[page.No][]byte{m.changed, m.committed, m.sealed} {
+		for _, versions := range []map[page.No][]byte{m.changed, m.committed, m.pristine} {
 			delete(versions, no)
 		}
 	}
@@ -134,12 +134,12 @@ func (m *memPages) FreeRun(first page.No, pages int) error {
 func (m *memPages) commit(t failer) {
 	t.Helper()
 	for no, p := range m.committed {
-		if !bytes.Equal(p, m.sealed[no]) {
+		if !bytes.Equal(p, m.pristine[no]) {
 			t.Fatalf("committed page %d was written to", no)
 		}
 	}
 	for no, p := range m.changed {
-		m.committed[no], m.sealed[no] = p, bytes.Clone(p)
+		m.committed[no], m.pristine[no] = p, bytes.Clone(p)
 	}
 	clear(m.changed)
 	m.created = 0
@@ -160,14 +160,14 @@ func must(t failer, err error) {
 }
 
 // wantValid checks that Check finds no problem, and reaches every allocated page exactly once.
-func wantSound(t failer, m *memPages, v section.View) {
+func wantValid(t failer, m *memPages, v section.View) {
 	t.Helper()
 	reached := map[page.No]int{}
 	for err := range section.Check(v, func(no page.No, pages int) { reached[no] += pages }) {
 		t.Fatalf("Check: %v", err)
 	}
-	if !maps.Equal(reached, m.taken) {
-		t.Fatalf("reached runs %v, allocated are %v", reached, m.taken)
+	if !maps.Equal(reached, m.allocated) {
+		t.Fatalf("reached runs %v, allocated are %v", reached, m.allocated)
 	}
 }
 

@@ -4,7 +4,7 @@ import "github.com/rookerydb/rookery/internal/storage/page"
 
 // activePageFor returns the active page, writable and with space for a cell of n bytes. If the
 // current active page is too full, it activates another.
-func (s *Sections) activeFor(n int) (dataPage, error) {
+func (s *Sections) activePageFor(n int) (dataPage, error) {
 	if s.state.Active == 0 {
 		return s.activateNew()
 	}
@@ -36,16 +36,16 @@ func (s *Sections) retireActive(d dataPage) error {
 // the section preferred, because its pages are nearby and its header is being modified anyway. Next
 // it tries the first section of the lowest sufficient free list, and finally it creates a new
 // section.
-func (s *Sections) activate(first page.No, level uint8) (dataPage, error) {
-	h, err := readHeader(s.pages, first)
+func (s *Sections) activate(preferred page.No, level uint8) (dataPage, error) {
+	h, err := readHeader(s.pages, preferred)
 	if err != nil {
 		return nil, err
 	}
 	if i := h.find(level); i >= 0 {
-		return s.activateAt(first, i)
+		return s.activateAt(preferred, i)
 	}
-	for list := level; list <= anyRoom; list++ {
-		no := s.state.Room[list-someRoom]
+	for list := level; list <= levelAnyCell; list++ {
+		no := s.state.FreeLists[list-level1KiB]
 		if no == 0 {
 			continue
 		}
@@ -76,8 +76,8 @@ func (s *Sections) activateAt(header page.No, i int) (dataPage, error) {
 	}
 	no := h.data(i)
 	s.state.Active = no
-	if i < h.made() {
-		if err := s.setLevel(header, i, noRoom); err != nil {
+	if i < h.created() {
+		if err := s.setLevel(header, i, levelFull); err != nil {
 			return nil, err
 		}
 		p, err := s.pages.Copy(no)
@@ -90,14 +90,14 @@ func (s *Sections) activateAt(header page.No, i int) (dataPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	h.setMade(i + 1)
-	h.levels()[i] = noRoom
+	h.setCreated(i + 1)
+	h.levels()[i] = levelFull
 	return initData(p, no, header), s.relist(h)
 }
 
 // updateLevel records the free space level of data page no in its section's header, if the level
 // has changed. It frees a section that has lost its last row.
-func (s *Sections) noteRoom(no page.No, d dataPage) error {
+func (s *Sections) updateLevel(no page.No, d dataPage) error {
 	if no == s.state.Active {
 		return nil // the header is updated when another page becomes active
 	}
@@ -115,7 +115,7 @@ func (s *Sections) headerOf(no page.No, d dataPage) (headerPage, int, error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	i, ok := h.place(no)
+	i, ok := h.indexOf(no)
 	if !ok {
 		return nil, 0, corrupt(no, "not a page of the section that it names")
 	}
@@ -136,7 +136,7 @@ func (s *Sections) setLevel(header page.No, i int, level uint8) error {
 		return err
 	}
 	h.levels()[i] = level
-	if level == emptyPage && h.empty() {
+	if level == levelEmpty && h.empty() {
 		return s.freeSection(h)
 	}
 	return s.relist(h)
@@ -144,28 +144,28 @@ func (s *Sections) setLevel(header page.No, i int, level uint8) error {
 
 // relist moves a section to the free list for its highest level.
 func (s *Sections) relist(h headerPage) error {
-	best := h.best()
-	if best == h.listed() {
+	best := h.highestLevel()
+	if best == h.listLevel() {
 		return nil
 	}
 	if err := s.unlist(h); err != nil {
 		return err
 	}
-	if best == noRoom {
+	if best == levelFull {
 		return nil
 	}
-	h.setListed(best)
-	return s.link(h, &s.state.Room[best-someRoom], nextRoomOff, prevRoomOff)
+	h.setListLevel(best)
+	return s.link(h, &s.state.FreeLists[best-level1KiB], nextInListOff, prevInListOff)
 }
 
 // unlist removes a section from its free list, if it is in one.
 func (s *Sections) unlist(h headerPage) error {
-	listed := h.listed()
-	if listed == noRoom {
+	listed := h.listLevel()
+	if listed == levelFull {
 		return nil
 	}
-	h.setListed(noRoom)
-	return s.unlink(h, &s.state.Room[listed-someRoom], nextRoomOff, prevRoomOff)
+	h.setListLevel(levelFull)
+	return s.unlink(h, &s.state.FreeLists[listed-level1KiB], nextInListOff, prevInListOff)
 }
 
 // newSection allocates a new section, twice as large as the previous one, up to SectionPagesMax.

@@ -29,33 +29,33 @@ func New(pages Pages, state State) *Sections {
 // Insert stores row, which may be empty, and returns its ID. It returns a *RowSizeError if row is
 // longer than RowBytesMax.
 func (s *Sections) Insert(row []byte) (RowID, error) {
-	id, room, err := s.InsertRoom(len(row))
+	id, buf, err := s.ReserveInsert(len(row))
 	if err != nil {
 		return 0, err
 	}
-	copy(room, row)
+	copy(buf, row)
 	return id, nil
 }
 
 // ReserveInsert is like Insert, but returns a buffer of n bytes into which the caller writes the
 // row. The buffer's initial contents are unspecified. It may be written until the next modification
 // of the sections.
-func (s *Sections) InsertRoom(n int) (RowID, []byte, error) {
+func (s *Sections) ReserveInsert(n int) (RowID, []byte, error) {
 	if n > RowBytesMax {
 		return 0, nil, &RowSizeError{Bytes: n}
 	}
-	d, err := s.activeFor(cellBytes(n))
+	d, err := s.activePageFor(cellBytes(n))
 	if err != nil {
 		return 0, nil, err
 	}
-	slot, cell, ok := d.place(cellBytes(n))
+	slot, cell, ok := d.allocCell(cellBytes(n))
 	if !ok {
 		return 0, nil, corrupt(s.state.Active, "room in the page is not where its header says")
 	}
 	s.state.Rows++
 	s.state.Bytes += uint64(n)
-	room, err := s.rowRoom(d, slot, cell, n)
-	return rowID(s.state.Active, slot), room, err
+	buf, err := s.rowBuffer(d, slot, cell, n)
+	return rowID(s.state.Active, slot), buf, err
 }
 
 // cellBytes returns the size of the cell that a row of n bytes needs in its data page.
@@ -68,7 +68,7 @@ func cellBytes(n int) int {
 
 // rowBuffer returns the buffer for a row of n bytes. For a small row this is its new cell. For a
 // large row it is a new overflow run, and the cell becomes a stub that points to it.
-func (s *Sections) rowRoom(d dataPage, slot int, cell []byte, n int) ([]byte, error) {
+func (s *Sections) rowBuffer(d dataPage, slot int, cell []byte, n int) ([]byte, error) {
 	if n <= CellBytesMax {
 		return cell, nil
 	}
@@ -111,44 +111,44 @@ func (s *Sections) freeRun(no page.No) (int, error) {
 // same if the new row fits in the same page. Otherwise the row moves, and the old ID becomes
 // invalid. Replace returns the same errors as Insert and Get.
 func (s *Sections) Replace(id RowID, row []byte) (RowID, error) {
-	newID, room, err := s.ReplaceRoom(id, len(row))
+	newID, buf, err := s.ReserveReplace(id, len(row))
 	if err != nil {
 		return 0, err
 	}
-	copy(room, row)
+	copy(buf, row)
 	return newID, nil
 }
 
 // ReserveReplace is like Replace, but returns a buffer of n bytes into which the caller writes the
 // row. See ReserveInsert.
-func (s *Sections) ReplaceRoom(id RowID, n int) (RowID, []byte, error) {
+func (s *Sections) ReserveReplace(id RowID, n int) (RowID, []byte, error) {
 	if n > RowBytesMax {
 		return 0, nil, &RowSizeError{Bytes: n}
 	}
-	d, cell, stub, err := look(s.pages, id)
+	d, cell, stub, err := findCell(s.pages, id)
 	if err != nil {
 		return 0, nil, err
 	}
 	if stub && n > CellBytesMax {
-		room, ok, err := s.rewriteRun(stubRun(cell), n)
+		buf, ok, err := s.rewriteRun(stubRun(cell), n)
 		if ok || err != nil {
-			return id, room, err
+			return id, buf, err
 		}
 	}
-	if d.resizable(id.Slot(), cellBytes(n)) {
-		room, err := s.resize(id, n)
-		return id, room, err
+	if d.canResize(id.Slot(), cellBytes(n)) {
+		buf, err := s.resize(id, n)
+		return id, buf, err
 	}
-	newID, room, err := s.InsertRoom(n)
+	newID, buf, err := s.ReserveInsert(n)
 	if err != nil {
 		return 0, nil, err
 	}
-	return newID, room, s.Delete(id)
+	return newID, buf, s.Delete(id)
 }
 
 // rewriteRun reuses a row's overflow run for a new row of n bytes, and returns the buffer. ok is
 // false if the new row needs a different number of pages.
-func (s *Sections) rewriteRun(no page.No, n int) (room []byte, ok bool, err error) {
+func (s *Sections) rewriteRun(no page.No, n int) (buf []byte, ok bool, err error) {
 	run, err := readRun(s.pages, no)
 	if err != nil || page.RunLen(run) != page.RunPages(n) {
 		return nil, false, err
@@ -164,7 +164,7 @@ func (s *Sections) rewriteRun(no page.No, n int) (room []byte, ok bool, err erro
 
 // resize resizes the row with the given ID to n bytes within the same slot, and returns its buffer.
 func (s *Sections) resize(id RowID, n int) ([]byte, error) {
-	d, before, err := s.release(id)
+	d, oldLen, err := s.release(id)
 	if err != nil {
 		return nil, err
 	}
@@ -172,18 +172,18 @@ func (s *Sections) resize(id RowID, n int) ([]byte, error) {
 	if !ok {
 		return nil, corrupt(id.Page(), "room in the page is not where its header says")
 	}
-	s.state.Bytes += uint64(n) - uint64(before)
-	room, err := s.rowRoom(d, id.Slot(), cell, n)
+	s.state.Bytes += uint64(n) - uint64(oldLen)
+	buf, err := s.rowBuffer(d, id.Slot(), cell, n)
 	if err != nil {
 		return nil, err
 	}
-	return room, s.noteRoom(id.Page(), d)
+	return buf, s.updateLevel(id.Page(), d)
 }
 
 // release frees a row's overflow run, if it has one. It returns the row's data page, writable, and
 // the row's length.
 func (s *Sections) release(id RowID) (dataPage, int, error) {
-	_, cell, stub, err := look(s.pages, id)
+	_, cell, stub, err := findCell(s.pages, id)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -208,5 +208,5 @@ func (s *Sections) Delete(id RowID) error {
 	d.remove(id.Slot())
 	s.state.Rows--
 	s.state.Bytes -= uint64(n)
-	return s.noteRoom(id.Page(), d)
+	return s.updateLevel(id.Page(), d)
 }

@@ -27,7 +27,7 @@ func newFixture(t *testing.T) *fixture {
 	f.Sections = section.New(f.pages, section.State{})
 	t.Cleanup(func() {
 		if !t.Failed() {
-			wantSound(t, f.pages, f.View)
+			wantValid(t, f.pages, f.View)
 		}
 	})
 	return f
@@ -43,7 +43,7 @@ func (f *fixture) want(id section.RowID, n int) {
 	wantRow(f, f.View, id, row(n, n))
 }
 
-func TestInsert_SteadyStateTouchesOnePageAndNoHeap(t *testing.T) {
+func TestInsert_ModifiesOnePageWithoutAllocating(t *testing.T) {
 	f := newFixture(t)
 	data := row(1, 200)
 	insert(f, f.Sections, data)
@@ -68,7 +68,7 @@ func TestInsert_SteadyStateTouchesOnePageAndNoHeap(t *testing.T) {
 	}
 }
 
-func TestInsert_MakesPagesOnlyWhenNeeded(t *testing.T) {
+func TestInsert_CreatesPagesLazily(t *testing.T) {
 	f := newFixture(t)
 	f.insert(10)
 	if f.pages.created != 2 { // the header and one data page, out of eight allocated pages
@@ -84,9 +84,9 @@ func TestInsert_SectionsDouble(t *testing.T) {
 	var got []uint64
 	for pages := uint64(0); len(got) < 8; {
 		f.insert(section.CellBytesMax)
-		if now := f.State().Pages; now != pages {
-			got = append(got, now-pages)
-			pages = now
+		if current := f.State().Pages; current != pages {
+			got = append(got, current-pages)
+			pages = current
 		}
 	}
 	if diff := cmp.Diff([]uint64{8, 16, 32, 64, 128, 256, 512, 512}, got); diff != "" {
@@ -120,21 +120,21 @@ func TestInsert_EmptyRowsUseAllSlots(t *testing.T) {
 	wantRow(t, f.View, last, nil)
 }
 
-func TestInsert_RefusesRowsOverTheLongestRun(t *testing.T) {
+func TestInsert_RejectsOversizedRow(t *testing.T) {
 	f := newFixture(t)
-	_, _, err := f.InsertRoom(section.RowBytesMax + 1)
+	_, _, err := f.ReserveInsert(section.RowBytesMax + 1)
 	var size *section.RowSizeError
 	if !errors.As(err, &size) || fault.Of(err) != fault.TooLarge {
 		t.Errorf("got %v, want *RowSizeError", err)
 	}
 	id := f.insert(1)
-	if _, _, err := f.ReplaceRoom(id, section.RowBytesMax+1); !errors.As(err, &size) {
+	if _, _, err := f.ReserveReplace(id, section.RowBytesMax+1); !errors.As(err, &size) {
 		t.Errorf("got %v, want *RowSizeError", err)
 	}
 	f.want(id, 1)
 }
 
-func TestReplace_KeepsIDWhileThereIsRoom(t *testing.T) {
+func TestReplace_KeepsIDWhileRowFitsPage(t *testing.T) {
 	f := newFixture(t)
 	id, neighbour := f.insert(3000), f.insert(3000)
 	for _, n := range []int{3000, 100, 5000, 0, 4000, 20_000, 21_000, 50_000, 7, 4058, 4059} {
@@ -145,7 +145,7 @@ func TestReplace_KeepsIDWhileThereIsRoom(t *testing.T) {
 		}
 		f.want(id, n)
 		f.want(neighbour, 3000)
-		wantSound(t, f.pages, f.View)
+		wantValid(t, f.pages, f.View)
 	}
 }
 
@@ -185,7 +185,7 @@ func TestReplace_LongRowInPlaceChangesItsRunOnly(t *testing.T) {
 	}
 }
 
-func TestReplace_GrowsToTheLastByteOfRoom(t *testing.T) {
+func TestReplace_UsesLastFreeByteOfPage(t *testing.T) {
 	f := newFixture(t)
 	id, neighbour := f.insert(100), f.insert(3500)
 	all := page.SizeBytes - 68 - 3*4 // slots begin at offset 68 and take 4 bytes each
@@ -205,7 +205,7 @@ func TestReplace_GrowsToTheLastByteOfRoom(t *testing.T) {
 	f.want(neighbour, 3500)
 }
 
-func TestReplace_MovesCellsAndStubsOfOthers(t *testing.T) {
+func TestReplace_CompactsCellsAndStubs(t *testing.T) {
 	f := newFixture(t)
 	var ids []section.RowID
 	lengths := []int{1000, 9000, 1000, 0, 1000, 20_000, 1000}
@@ -229,7 +229,7 @@ func TestReplace_MovesCellsAndStubsOfOthers(t *testing.T) {
 	}
 }
 
-func TestDelete_GivesRoomBack(t *testing.T) {
+func TestDelete_MakesSpaceReusable(t *testing.T) {
 	for _, n := range []int{1000, 1900, 3000, section.CellBytesMax} {
 		f := newFixture(t)
 		var ids []section.RowID
@@ -238,14 +238,14 @@ func TestDelete_GivesRoomBack(t *testing.T) {
 		}
 		pages := f.State().Pages
 		for round := range 60 { // each round empties different pages
-			mine := func(i int) bool { return i/10%20 == round%20 }
+			inRound := func(i int) bool { return i/10%20 == round%20 }
 			for i := range ids {
-				if mine(i) {
+				if inRound(i) {
 					must(t, f.Delete(ids[i]))
 				}
 			}
 			for i := range ids {
-				if mine(i) {
+				if inRound(i) {
 					ids[i] = f.insert(n)
 				}
 			}
@@ -259,7 +259,7 @@ func TestDelete_GivesRoomBack(t *testing.T) {
 	}
 }
 
-func TestDelete_FreesEmptySectionsButTheActive(t *testing.T) {
+func TestDelete_FreesEmptySectionsExceptActive(t *testing.T) {
 	f := newFixture(t)
 	var ids []section.RowID
 	for range 500 {
@@ -268,7 +268,7 @@ func TestDelete_FreesEmptySectionsButTheActive(t *testing.T) {
 	for _, id := range ids {
 		must(t, f.Delete(id))
 	}
-	if got := f.State(); got.Sections != 1 || got.Rows != 0 || got.Bytes != 0 || len(f.pages.taken) != 1 {
+	if got := f.State(); got.Sections != 1 || got.Rows != 0 || got.Bytes != 0 || len(f.pages.allocated) != 1 {
 		t.Errorf("after deleting all rows: %+v", got)
 	}
 	f.want(f.insert(10), 10)
@@ -291,7 +291,7 @@ func TestDelete_NoSuchRow(t *testing.T) {
 	}
 }
 
-func TestRows_StopsWhenToldTo(t *testing.T) {
+func TestRows_StopsOnBreak(t *testing.T) {
 	f := newFixture(t)
 	for range 20 {
 		f.insert(1000)
@@ -326,9 +326,9 @@ section 3 pages 8 made 1 list 3
 	}
 }
 
-func TestDecodeState_RefusesNonsense(t *testing.T) {
+func TestDecodeState_RejectsInconsistentState(t *testing.T) {
 	good := section.State{
-		First: 3, Active: 4, Room: [3]page.No{5, 6, 7},
+		First: 3, Active: 4, FreeLists: [3]page.No{5, 6, 7},
 		Sections: 8, Rows: 9, Bytes: 10, Pages: 11, OverflowPages: 12,
 	}
 	encoded := section.AppendState(nil, good)
@@ -351,14 +351,14 @@ func TestDecodeState_RefusesNonsense(t *testing.T) {
 
 // TestCheck_DetectsCorruptMetadata changes, one at a time, each byte that describes the location of
 // rows and pages.
-func TestCheck_FindsChangedStructure(t *testing.T) {
+func TestCheck_DetectsCorruptMetadata(t *testing.T) {
 	f := newFixture(t)
 	for i := range 30 {
 		f.insert(1 + 500*(i%9))
 	}
 	f.pages.commit(t)
 	for no, p := range f.pages.committed {
-		for _, off := range structure(p) {
+		for _, off := range metadataOffsets(p) {
 			p[off]++
 			if len(problems(f.View)) == 0 {
 				t.Errorf("page %d (%v), byte %d changed: Check found nothing", no, page.KindOf(p), off)
@@ -382,7 +382,7 @@ func problems(v section.View) []error {
 
 // metadataOffsets returns the offsets of the bytes in p that describe structure rather than row
 // contents.
-func structure(p []byte) []int {
+func metadataOffsets(p []byte) []int {
 	var offs []int
 	add := func(from, to int) {
 		for off := from; off < to; off++ {

@@ -14,7 +14,7 @@ const StateBytes = 10 * 8
 type State struct {
 	First         page.No            // header page of the newest section; zero if there is none
 	Active        page.No            // data page that receives new rows; zero if there is none
-	Room          [listCount]page.No // first section of each free list: for 1 KiB, for 2 KiB, and for any row
+	FreeLists     [listCount]page.No // first section of each free list: for 1 KiB, for 2 KiB, and for any row
 	Sections      uint64
 	Rows          uint64
 	Bytes         uint64 // total length of all rows
@@ -26,7 +26,7 @@ type State struct {
 // order.
 func AppendState(dst []byte, s State) []byte {
 	for _, n := range [...]uint64{
-		uint64(s.First), uint64(s.Active), uint64(s.Room[0]), uint64(s.Room[1]), uint64(s.Room[2]),
+		uint64(s.First), uint64(s.Active), uint64(s.FreeLists[0]), uint64(s.FreeLists[1]), uint64(s.FreeLists[2]),
 		s.Sections, s.Rows, s.Bytes, s.Pages, s.OverflowPages,
 	} {
 		dst = binary.LittleEndian.AppendUint64(dst, n)
@@ -43,8 +43,8 @@ func DecodeState(src []byte) (State, []byte, error) {
 	number := func(i int) uint64 { return binary.LittleEndian.Uint64(src[8*i:]) }
 	s := State{
 		First: page.No(number(0)), Active: page.No(number(1)),
-		Room:     [listCount]page.No{page.No(number(2)), page.No(number(3)), page.No(number(4))},
-		Sections: number(5), Rows: number(6), Bytes: number(7), Pages: number(8), OverflowPages: number(9),
+		FreeLists: [listCount]page.No{page.No(number(2)), page.No(number(3)), page.No(number(4))},
+		Sections:  number(5), Rows: number(6), Bytes: number(7), Pages: number(8), OverflowPages: number(9),
 	}
 	if (s.First == 0) != (s.Sections == 0) || (s.First == 0) != (s.Active == 0) || s.First == 0 && s.Rows != 0 {
 		return State{}, nil, corrupt(s.First, "the state contradicts itself")

@@ -56,7 +56,7 @@ func (v View) rowIn(p []byte, id RowID) ([]byte, error) {
 }
 
 // findCell returns the data page and the cell of a row.
-func look(pages Reader, id RowID) (d dataPage, cell []byte, stub bool, err error) {
+func findCell(pages Reader, id RowID) (d dataPage, cell []byte, stub bool, err error) {
 	if d, err = readData(pages, id.Page()); err != nil {
 		return nil, nil, false, err
 	}
@@ -120,7 +120,7 @@ type Row struct {
 func (v View) Rows() iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		err := v.eachSection(func(h headerPage) error {
-			for i := range h.made() {
+			for i := range h.created() {
 				if err := v.pageRows(h.data(i), yield); err != nil {
 					return err
 				}

@@ -78,7 +78,7 @@ func (e *Env) MustUpdate(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 }
 
 // MustRollBack runs fn in a write transaction and rolls it back.
-func (e *Env) Drop(t rapid.TB, fn func(tx *storage.WriteTx)) {
+func (e *Env) MustRollBack(t rapid.TB, fn func(tx *storage.WriteTx)) {
 	t.Helper()
 	errDropped := errors.New("dropped by the test")
 	if err := e.Update(func(tx *storage.WriteTx) error { fn(tx); return errDropped }); !errors.Is(err, errDropped) {

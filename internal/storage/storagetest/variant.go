@@ -37,9 +37,9 @@ func (s *sharedRandom) Read(p []byte) (int, error) {
 
 // PlainOnly skips the test if the helpers create encrypted environments. It is for tests that count
 // something that encryption changes.
-func PlainOnly(t testing.TB, why string) {
+func PlainOnly(t testing.TB, reason string) {
 	t.Helper()
 	if Encrypted {
-		t.Skip(why)
+		t.Skip(reason)
 	}
 }

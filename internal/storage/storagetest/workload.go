@@ -110,7 +110,7 @@ func (w *Workload) change(tx *storage.WriteTx, random *rand.Rand) error {
 }
 
 func (w *Workload) putTree(tx *storage.WriteTx, random *rand.Rand) error {
-	key, value := fmt.Sprintf("key %03d", random.IntN(400)), text(random)
+	key, value := fmt.Sprintf("key %03d", random.IntN(400)), randomText(random)
 	tree, err := tx.WriteTree(treeName)
 	if err != nil {
 		return err
@@ -121,12 +121,12 @@ func (w *Workload) putTree(tx *storage.WriteTx, random *rand.Rand) error {
 
 func (w *Workload) deleteTree(tx *storage.WriteTx, random *rand.Rand) error {
 	tree, err := tx.WriteTree(treeName)
-	key, found := pick(w.tree, random)
+	key, found := randomKey(w.tree, random)
 	if err != nil || !found {
 		return err
 	}
 	delete(w.tree, key)
-	return mustBeThere(tree.Delete([]byte(key)))
+	return requireFound(tree.Delete([]byte(key)))
 }
 
 func (w *Workload) putFixed(tx *storage.WriteTx, random *rand.Rand) error {
@@ -141,17 +141,17 @@ func (w *Workload) putFixed(tx *storage.WriteTx, random *rand.Rand) error {
 
 func (w *Workload) deleteFixed(tx *storage.WriteTx, random *rand.Rand) error {
 	fixed, err := tx.WriteFixedTree(fixedName, fixedBytes)
-	key, found := pick(w.fixed, random)
+	key, found := randomKey(w.fixed, random)
 	if err != nil || !found {
 		return err
 	}
 	delete(w.fixed, key)
-	return mustBeThere(fixed.Delete(key))
+	return requireFound(fixed.Delete(key))
 }
 
 // putRow inserts a row, or replaces the row with the same name, as a table does.
 func (w *Workload) putRow(tx *storage.WriteTx, random *rand.Rand) error {
-	name, content := fmt.Sprintf("row %03d", random.IntN(300)), text(random)
+	name, content := fmt.Sprintf("row %03d", random.IntN(300)), randomText(random)
 	rows, err := tx.WriteSections(rowsName)
 	if err != nil {
 		return err
@@ -178,7 +178,7 @@ func (w *Workload) putRow(tx *storage.WriteTx, random *rand.Rand) error {
 }
 
 func (w *Workload) deleteRow(tx *storage.WriteTx, random *rand.Rand) error {
-	name, found := pick(w.rows, random)
+	name, found := randomKey(w.rows, random)
 	if !found {
 		return nil
 	}
@@ -194,7 +194,7 @@ func (w *Workload) deleteRow(tx *storage.WriteTx, random *rand.Rand) error {
 		return err
 	}
 	delete(w.rows, name)
-	return mustBeThere(index.Delete([]byte(name)))
+	return requireFound(index.Delete([]byte(name)))
 }
 
 // fillOrDrop fills or drops structures that the digest ignores, so that their pages are freed and
@@ -215,10 +215,10 @@ func (w *Workload) fillOrDrop(tx *storage.WriteTx, random *rand.Rand) error {
 		return err
 	}
 	for i := range 8 {
-		if err := tree.Put(fmt.Append(nil, i), []byte(text(random))); err != nil {
+		if err := tree.Put(fmt.Append(nil, i), []byte(randomText(random))); err != nil {
 			return err
 		}
-		if _, err := rows.Insert([]byte(text(random))); err != nil {
+		if _, err := rows.Insert([]byte(randomText(random))); err != nil {
 			return err
 		}
 	}
@@ -227,7 +227,7 @@ func (w *Workload) fillOrDrop(tx *storage.WriteTx, random *rand.Rand) error {
 
 // randomText returns a string that is usually short, and sometimes longer than a page. Some results
 // compress well.
-func text(random *rand.Rand) string {
+func randomText(random *rand.Rand) string {
 	n := random.IntN(300)
 	switch random.IntN(20) {
 	case 0:
@@ -244,7 +244,7 @@ func text(random *rand.Rand) string {
 }
 
 // randomKey returns a random key of m, or false if m is empty.
-func pick[K string | uint64, V any](m map[K]V, random *rand.Rand) (key K, found bool) {
+func randomKey[K string | uint64, V any](m map[K]V, random *rand.Rand) (key K, found bool) {
 	if len(m) == 0 {
 		return key, false
 	}
@@ -252,7 +252,7 @@ func pick[K string | uint64, V any](m map[K]V, random *rand.Rand) (key K, found 
 	return keys[random.IntN(len(keys))], true
 }
 
-func mustBeThere(found bool, err error) error {
+func requireFound(found bool, err error) error {
 	if err == nil && !found {
 		return fmt.Errorf("an entry that must be there was not found")
 	}

@@ -12,16 +12,16 @@ import (
 
 // RollBack makes random changes, determined by seed, in a transaction that it rolls back. The
 // workload's expected state does not change.
-func (w *Workload) RollBack(env *storage.Env, chance uint64) error {
-	random := rand.New(rand.NewPCG(w.seed, ^chance))
-	unseen := &Workload{tree: maps.Clone(w.tree), fixed: maps.Clone(w.fixed), rows: maps.Clone(w.rows)}
+func (w *Workload) RollBack(env *storage.Env, seed uint64) error {
+	random := rand.New(rand.NewPCG(w.seed, ^seed))
+	scratch := &Workload{tree: maps.Clone(w.tree), fixed: maps.Clone(w.fixed), rows: maps.Clone(w.rows)}
 	tx, err := env.Write()
 	if err != nil {
 		return err
 	}
 	defer tx.Rollback()
 	for range 1 + random.IntN(12) {
-		if err := unseen.change(tx, random); err != nil {
+		if err := scratch.change(tx, random); err != nil {
 			return fmt.Errorf("a transaction to be rolled back: %w", err)
 		}
 	}
@@ -32,18 +32,18 @@ func (w *Workload) RollBack(env *storage.Env, chance uint64) error {
 func Parts() []storage.Part {
 	return []storage.Part{
 		storage.TreePart(treeName), storage.FixedTreePart(fixedName), storage.TreePart(tempName),
-		&rowsPart{}, &looseRowsPart{},
+		&rowsPart{}, &unindexedRowsPart{},
 	}
 }
 
 // ReloadRowIDs updates the workload's row IDs after its environment was compacted, which changes
 // them.
-func (w *Workload) Moved(env *storage.Env) error {
+func (w *Workload) ReloadRowIDs(env *storage.Env) error {
 	return env.View(func(tx *storage.ReadTx) error {
 		index, _ := tx.Tree(indexName)
 		for name, r := range w.rows {
 			id, found, err := index.Get([]byte(name))
-			if err := mustBeThere(found, err); err != nil {
+			if err := requireFound(found, err); err != nil {
 				return err
 			}
 			w.rows[name] = row{section.RowID(binary.BigEndian.Uint64(id)), r.text}
@@ -118,19 +118,19 @@ func (p *rowsPart) resume(c cursor, entries uint64) bool {
 
 // unindexedRowsPart handles the temporary rows, which no index refers to. Since they cannot be
 // looked up, it inserts the same number of placeholder rows instead of copying them.
-type looseRowsPart struct{ copied uint64 }
+type unindexedRowsPart struct{ copied uint64 }
 
 // Names returns the name of the temporary rows.
-func (*looseRowsPart) Names() []string { return []string{tempRowsName} }
+func (*unindexedRowsPart) Names() []string { return []string{tempRowsName} }
 
 // Entries returns the number of temporary rows.
-func (*looseRowsPart) Entries(from storage.Tx) uint64 {
+func (*unindexedRowsPart) Entries(from storage.Tx) uint64 {
 	rows, _ := from.Sections(tempRowsName)
 	return rows.State().Rows
 }
 
 // Copy inserts placeholder rows until the batch is full.
-func (p *looseRowsPart) Copy(b *storage.Batch) (done bool, err error) {
+func (p *unindexedRowsPart) Copy(b *storage.Batch) (done bool, err error) {
 	rows, err := b.To.WriteSections(tempRowsName)
 	for total := p.Entries(b.From); err == nil && p.copied < total; p.copied++ {
 		if b.Full() {

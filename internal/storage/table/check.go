@@ -18,7 +18,7 @@ import (
 func (t *Table) Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{table: t, tx: tx, yield: yield}
-		if c.isSound() {
+		if c.isConsistent() {
 			return
 		}
 		c.rows()
@@ -70,7 +70,7 @@ func (c *checker) orphans() {
 		}
 		var row Row
 		if err == nil {
-			err = c.table.accept(r.ID, r.Data, &row)
+			err = c.table.parseRow(r.ID, r.Data, &row)
 		}
 		if err == nil {
 			err = c.hasEntry(&c.table.primary, binary.BigEndian.AppendUint64(nil, uint64(r.ID)), &row)
@@ -92,7 +92,7 @@ func (c *checker) entries(ix *index) {
 
 // row loads and verifies the row that an entry points to, and checks that it has the entry's key.
 func (c *checker) row(ix *index, e entry) (row Row, ok bool) {
-	row, err := c.table.follow(c.table.sections(c.tx), ix, e.key, e.id)
+	row, err := c.table.loadEntryRow(c.table.sections(c.tx), ix, e.key, e.id)
 	if err == nil {
 		err = row.Verify()
 	}
@@ -102,7 +102,7 @@ func (c *checker) row(ix *index, e entry) (row Row, ok bool) {
 	}
 	c.key = ix.appendKey(c.key[:0], &row)
 	if !bytes.Equal(c.key, e.key) {
-		c.report(c.problem(ix, e.key, fmt.Sprintf("leads to a row whose key is %q", c.key)))
+		c.report(c.indexError(ix, e.key, fmt.Sprintf("leads to a row whose key is %q", c.key)))
 		return row, false
 	}
 	return row, true
@@ -112,7 +112,7 @@ func (c *checker) row(ix *index, e entry) (row Row, ok bool) {
 func (c *checker) hasEntry(ix *index, id []byte, row *Row) error {
 	c.key = ix.appendKey(c.key[:0], row)
 	n := len(c.key)
-	if ix.repeats() {
+	if ix.allowsDuplicates() {
 		c.key = append(c.key, id...)
 	}
 	value, ok, err := ix.lookup(c.tx, c.key)
@@ -120,15 +120,15 @@ func (c *checker) hasEntry(ix *index, id []byte, row *Row) error {
 	case err != nil:
 		return err
 	case !ok:
-		return c.problem(ix, c.key[:n], "the row's entry is missing")
-	case !ix.repeats() && !bytes.Equal(value, id):
-		return c.problem(ix, c.key[:n], "the row's entry leads to another row")
+		return c.indexError(ix, c.key[:n], "the row's entry is missing")
+	case !ix.allowsDuplicates() && !bytes.Equal(value, id):
+		return c.indexError(ix, c.key[:n], "the row's entry leads to another row")
 	}
 	return nil
 }
 
-func (c *checker) problem(ix *index, key []byte, why string) error {
-	return &CorruptIndexError{Table: c.table.schema.Name, Index: ix.Name, Key: bytes.Clone(key), Why: why}
+func (c *checker) indexError(ix *index, key []byte, reason string) error {
+	return &CorruptIndexError{Table: c.table.schema.Name, Index: ix.Name, Key: bytes.Clone(key), Reason: reason}
 }
 
 // isConsistent is the fast path of Check: it reports whether the table has no problems. It avoids
@@ -137,93 +137,93 @@ func (c *checker) problem(ix *index, key []byte, why string) error {
 // If the entries of an index are distinct and each points to a row with the entry's key, then no
 // two entries point to the same row. If there are also as many entries as rows, every row has its
 // entry. When isConsistent returns false, Check finds the specific problems with lookups.
-func (c *checker) isSound() bool {
-	rows, sound := 0, true
+func (c *checker) isConsistent() bool {
+	rows, valid := 0, true
 	if sections, ok := c.tx.Sections(c.table.rows); ok {
 		for _, err := range sections.Rows() {
 			rows++
-			sound = sound && err == nil
+			valid = valid && err == nil
 		}
 	}
-	sound = sound && c.isOneToOne(&c.table.primary, rows)
+	valid = valid && c.isOneToOne(&c.table.primary, rows)
 	for i := range c.table.indexes {
-		sound = sound && c.isOneToOne(&c.table.indexes[i], rows)
+		valid = valid && c.isOneToOne(&c.table.indexes[i], rows)
 	}
-	return sound
+	return valid
 }
 
 // isOneToOne reports whether ix has exactly rows entries, in strictly ascending order, each
 // pointing to a valid row with the entry's key.
 func (c *checker) isOneToOne(ix *index, rows int) bool {
-	sweep := sweep{checker: c, index: ix, rows: c.table.sections(c.tx)}
-	sweep.group = c.table.groups.Get().(*section.Group)
-	defer c.table.groups.Put(sweep.group)
-	unreported := c.yield
-	defer func() { c.yield = unreported }()
+	verifier := batchVerifier{checker: c, index: ix, rows: c.table.sections(c.tx)}
+	verifier.batch = c.table.batchPool.Get().(*section.Batch)
+	defer c.table.batchPool.Put(verifier.batch)
+	savedYield := c.yield
+	defer func() { c.yield = savedYield }()
 	// suppress errors from the walk; the slow path will report them
-	c.yield = func(error) bool { sweep.broken = true; return true }
+	c.yield = func(error) bool { verifier.failed = true; return true }
 	for e := range c.walk(ix) {
-		if sweep.add(e); sweep.broken {
+		if verifier.add(e); verifier.failed {
 			return false
 		}
 	}
-	sweep.finish()
-	return !sweep.broken && sweep.entries == rows
+	verifier.flush()
+	return !verifier.failed && verifier.entries == rows
 }
 
 // batchVerifier verifies the entries of an index in batches, because fetching rows in batches is
 // several times faster.
-type sweep struct {
+type batchVerifier struct {
 	checker *checker
 	index   *index
 	rows    section.View
-	group   *section.Group
+	batch   *section.Batch
 
 	last    []byte // key of the previous entry, including the row ID in a non-unique index
 	keys    []byte // concatenated keys of the entries in the batch
-	ends    [section.GroupMax]int
+	ends    [section.BatchMax]int
 	n       int // number of entries in the batch
 	entries int // total number of entries
-	broken  bool
+	failed  bool
 }
 
-func (s *sweep) add(e entry) {
+func (s *batchVerifier) add(e entry) {
 	if len(e.id) != rowIDBytes {
-		s.broken = true
+		s.failed = true
 		return
 	}
 	s.checker.key = append(s.checker.key[:0], e.key...)
-	if s.index.repeats() {
+	if s.index.allowsDuplicates() {
 		s.checker.key = append(s.checker.key, e.id...)
 	}
 	if s.entries > 0 && bytes.Compare(s.checker.key, s.last) <= 0 {
-		s.broken = true
+		s.failed = true
 	}
 	s.last = append(s.last[:0], s.checker.key...)
 	s.keys = append(s.keys, e.key...)
-	s.group.IDs[s.n] = section.RowID(binary.BigEndian.Uint64(e.id))
+	s.batch.IDs[s.n] = section.RowID(binary.BigEndian.Uint64(e.id))
 	s.ends[s.n] = len(s.keys)
 	s.n++
 	s.entries++
-	if s.n == s.rows.GroupSize() {
-		s.finish()
+	if s.n == s.rows.BatchSize() {
+		s.flush()
 	}
 }
 
 // flush fetches and verifies the rows of the current batch, and empties it.
-func (s *sweep) finish() {
-	got, err := s.rows.GetGroup(s.group, s.n)
-	s.broken = s.broken || err != nil
+func (s *batchVerifier) flush() {
+	got, err := s.rows.GetBatch(s.batch, s.n)
+	s.failed = s.failed || err != nil
 	from := 0
-	for i, b := range s.group.Rows[:got] {
+	for i, b := range s.batch.Rows[:got] {
 		var row Row
-		if s.checker.table.accept(s.group.IDs[i], b, &row) != nil || row.Verify() != nil {
-			s.broken = true
+		if s.checker.table.parseRow(s.batch.IDs[i], b, &row) != nil || row.Verify() != nil {
+			s.failed = true
 			return
 		}
 		s.checker.key = s.index.appendKey(s.checker.key[:0], &row)
 		if !bytes.Equal(s.checker.key, s.keys[from:s.ends[i]]) {
-			s.broken = true
+			s.failed = true
 		}
 		from = s.ends[i]
 	}

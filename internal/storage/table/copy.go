@@ -18,7 +18,7 @@ import (
 // the source, and that row's leading key leads to its ID in the copy. No per-row state is needed,
 // however large the table is, and every tree is filled in key order, which produces full pages.
 func (t *Table) Part() storage.Part {
-	p := &copying{table: t, leading: &t.primary}
+	p := &tableCopier{table: t, leading: &t.primary}
 	for i := range t.indexes {
 		if t.indexes[i].Uint64 { // usually the order of writes, so rows that were adjacent stay adjacent
 			p.leading = &t.indexes[i]
@@ -26,7 +26,7 @@ func (t *Table) Part() storage.Part {
 		}
 	}
 	p.order = append(p.order, p.leading)
-	for _, ix := range t.all() {
+	for _, ix := range t.allIndexes() {
 		if ix != p.leading {
 			p.order = append(p.order, ix)
 		}
@@ -35,7 +35,7 @@ func (t *Table) Part() storage.Part {
 }
 
 // allIndexes returns all indexes, starting with the primary one.
-func (t *Table) all() []*index {
+func (t *Table) allIndexes() []*index {
 	list := []*index{&t.primary}
 	for i := range t.indexes {
 		list = append(list, &t.indexes[i])
@@ -44,7 +44,7 @@ func (t *Table) all() []*index {
 }
 
 // tableCopier is the storage.Part of a table. It holds the progress of the copy between batches.
-type copying struct {
+type tableCopier struct {
 	table   *Table
 	leading *index
 	order   []*index // the leading index comes first
@@ -54,7 +54,7 @@ type copying struct {
 }
 
 // Names returns the names of the table's sections and index trees.
-func (p *copying) Names() []string {
+func (p *tableCopier) Names() []string {
 	names := []string{p.table.rows}
 	for _, ix := range p.order {
 		names = append(names, ix.tree)
@@ -63,7 +63,7 @@ func (p *copying) Names() []string {
 }
 
 // Entries returns the total number of entries in all indexes.
-func (p *copying) Entries(from storage.Tx) (n uint64) {
+func (p *tableCopier) Entries(from storage.Tx) (n uint64) {
 	for _, ix := range p.order {
 		n += ix.entries(from)
 	}
@@ -71,7 +71,7 @@ func (p *copying) Entries(from storage.Tx) (n uint64) {
 }
 
 // Copy copies index entries, and the rows of the leading index, until the batch is full.
-func (p *copying) Copy(b *storage.Batch) (done bool, err error) {
+func (p *tableCopier) Copy(b *storage.Batch) (done bool, err error) {
 	for p.done < len(p.order) {
 		s, err := p.begin(b)
 		if err != nil {
@@ -87,16 +87,16 @@ func (p *copying) Copy(b *storage.Batch) (done bool, err error) {
 		p.done++
 		p.last = nil
 	}
-	return true, p.compare(b.From)
+	return true, p.checkCounts(b.From)
 }
 
 // checkCounts returns an error unless every index has exactly one entry per row. Otherwise the copy
 // would silently lack rows or entries.
-func (p *copying) compare(from storage.Tx) error {
+func (p *tableCopier) checkCounts(from storage.Tx) error {
 	rows := p.table.sections(from).State().Rows
 	for _, ix := range p.order {
 		if n := ix.entries(from); n != rows {
-			return &CorruptIndexError{Table: p.table.schema.Name, Index: ix.Name, Why: fmt.Sprintf("it has %d entries for %d rows", n, rows)}
+			return &CorruptIndexError{Table: p.table.schema.Name, Index: ix.Name, Reason: fmt.Sprintf("it has %d entries for %d rows", n, rows)}
 		}
 	}
 	return nil
@@ -113,8 +113,8 @@ func (ix *index) entries(tx storage.Tx) uint64 {
 }
 
 // indexCopier copies one index within one batch.
-type stretch struct {
-	*copying
+type indexCopier struct {
+	*tableCopier
 	batch *storage.Batch
 	ix    *index
 	from  section.View
@@ -124,8 +124,8 @@ type stretch struct {
 
 // begin opens the structures needed to copy the current index. It creates them in the destination
 // even if they will stay empty.
-func (p *copying) begin(b *storage.Batch) (*stretch, error) {
-	s := &stretch{copying: p, batch: b, ix: p.order[p.done], from: p.table.sections(b.From)}
+func (p *tableCopier) begin(b *storage.Batch) (*indexCopier, error) {
+	s := &indexCopier{tableCopier: p, batch: b, ix: p.order[p.done], from: p.table.sections(b.From)}
 	var err error
 	if s.to, err = b.To.WriteSections(p.table.rows); err != nil {
 		return nil, err
@@ -140,7 +140,7 @@ func (p *copying) begin(b *storage.Batch) (*stretch, error) {
 
 // run copies entries until the batch is full or the index ends. ended reports whether the index is
 // complete.
-func (s *stretch) run() (ended bool, err error) {
+func (s *indexCopier) run() (ended bool, err error) {
 	if s.ix.Uint64 {
 		return s.runFixed()
 	}
@@ -150,8 +150,8 @@ func (s *stretch) run() (ended bool, err error) {
 	}
 	c := tree.Cursor()
 	for ok := s.resume(&c); ok; ok = c.Next() {
-		own, id := s.ix.split(c.Key(), c.Value())
-		if err := s.entry(own, id); err != nil {
+		key, id := s.ix.split(c.Key(), c.Value())
+		if err := s.copyEntry(key, id); err != nil {
 			return false, err
 		}
 		if s.batch.Full() {
@@ -162,7 +162,7 @@ func (s *stretch) run() (ended bool, err error) {
 	return true, c.Err()
 }
 
-func (s *stretch) resume(c *btree.Cursor) bool {
+func (s *indexCopier) resume(c *btree.Cursor) bool {
 	if s.last == nil {
 		return c.First()
 	}
@@ -170,7 +170,7 @@ func (s *stretch) resume(c *btree.Cursor) bool {
 }
 
 // runFixed implements run for an index stored in a fixed-size tree.
-func (s *stretch) runFixed() (ended bool, err error) {
+func (s *indexCopier) runFixed() (ended bool, err error) {
 	tree, ok := s.batch.From.FixedTree(s.ix.tree)
 	if !ok {
 		return true, nil
@@ -179,7 +179,7 @@ func (s *stretch) runFixed() (ended bool, err error) {
 	c := tree.Cursor()
 	for ok := s.resumeFixed(&c); ok; ok = c.Next() {
 		binary.BigEndian.PutUint64(key[:], c.Key())
-		if err := s.entry(key[:], c.Value()); err != nil {
+		if err := s.copyEntry(key[:], c.Value()); err != nil {
 			return false, err
 		}
 		if s.batch.Full() {
@@ -190,7 +190,7 @@ func (s *stretch) runFixed() (ended bool, err error) {
 	return true, c.Err()
 }
 
-func (s *stretch) resumeFixed(c *btree.FixedCursor) bool {
+func (s *indexCopier) resumeFixed(c *btree.FixedCursor) bool {
 	if s.last == nil {
 		return c.First()
 	}
@@ -198,8 +198,8 @@ func (s *stretch) resumeFixed(c *btree.FixedCursor) bool {
 }
 
 // copyEntry copies the entry for key, which points to the source row with the encoded ID id.
-func (s *stretch) entry(key, id []byte) error {
-	row, err := s.table.follow(s.from, s.ix, key, id)
+func (s *indexCopier) copyEntry(key, id []byte) error {
+	row, err := s.table.loadEntryRow(s.from, s.ix, key, id)
 	if err != nil {
 		return err
 	}
@@ -210,7 +210,7 @@ func (s *stretch) entry(key, id []byte) error {
 	if s.ix == s.leading {
 		rowID, err = s.copyRow(&row)
 	} else {
-		rowID, err = s.copied(&row)
+		rowID, err = s.copiedRowID(&row)
 	}
 	if err != nil {
 		return err
@@ -220,7 +220,7 @@ func (s *stretch) entry(key, id []byte) error {
 }
 
 // copyRow verifies row and inserts it into the destination.
-func (s *stretch) copyRow(row *Row) (section.RowID, error) {
+func (s *indexCopier) copyRow(row *Row) (section.RowID, error) {
 	if err := row.Verify(); err != nil {
 		return 0, err
 	}
@@ -228,7 +228,7 @@ func (s *stretch) copyRow(row *Row) (section.RowID, error) {
 }
 
 // copiedRowID returns the ID that row received in the destination.
-func (s *stretch) copied(row *Row) (section.RowID, error) {
+func (s *indexCopier) copiedRowID(row *Row) (section.RowID, error) {
 	s.key = s.leading.appendKey(s.key[:0], row)
 	value, ok, err := s.leading.lookup(s.batch.To, s.key)
 	if err != nil {
@@ -241,7 +241,7 @@ func (s *stretch) copied(row *Row) (section.RowID, error) {
 }
 
 // put adds the entry to the destination's index.
-func (s *stretch) put(key []byte, id section.RowID) error {
+func (s *indexCopier) put(key []byte, id section.RowID) error {
 	var idBytes [rowIDBytes]byte
 	binary.BigEndian.PutUint64(idBytes[:], uint64(id))
 	switch {
@@ -255,6 +255,6 @@ func (s *stretch) put(key []byte, id section.RowID) error {
 	}
 }
 
-func (s *stretch) corrupt(key []byte, why string) error {
-	return &CorruptIndexError{Table: s.table.schema.Name, Index: s.ix.Name, Key: bytes.Clone(key), Why: why}
+func (s *indexCopier) corrupt(key []byte, reason string) error {
+	return &CorruptIndexError{Table: s.table.schema.Name, Index: s.ix.Name, Key: bytes.Clone(key), Reason: reason}
 }

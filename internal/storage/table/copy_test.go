@@ -84,7 +84,7 @@ func openSmall(t rapid.TB) *storagetest.Env {
 }
 
 // A table without a Uint64 index is copied in primary key order.
-func TestPart_LedByThePrimaryKey(t *testing.T) {
+func TestPart_UsesPrimaryKeyAsLeadingIndex(t *testing.T) {
 	e := storagetest.NewEnv(t)
 	defer e.MustClose(t)
 	plain := func() *table.Table {
@@ -119,7 +119,7 @@ func fields(list ...string) (out [][]byte) {
 }
 
 // Copying an inconsistent table fails, rather than silently omitting data.
-func TestPart_RefusesDamage(t *testing.T) {
+func TestPart_RejectsCorruptTable(t *testing.T) {
 	f := func(name string, damage func(tx *storage.WriteTx) error) {
 		t.Helper()
 		c := &churn{Env: storagetest.NewEnv(t), table: newPeople(), random: rand.New(rand.NewPCG(1, 1)), sizes: []int{10}}

@@ -12,7 +12,7 @@ const countStride = 1024
 
 // CountPrefix counts the rows whose keys in the index start with prefix and are at least from. It
 // reads no rows. It stops once the count reaches limit, and may then return slightly more.
-func (t *Table) CountPrefix(tx storage.Tx, index string, prefix, from []byte, most int64) (int64, error) {
+func (t *Table) CountPrefix(tx storage.Tx, index string, prefix, from []byte, limit int64) (int64, error) {
 	tree, ok := tx.Tree(t.mustFind(index).tree)
 	if !ok {
 		return 0, nil
@@ -22,13 +22,13 @@ func (t *Table) CountPrefix(tx storage.Tx, index string, prefix, from []byte, mo
 		return 0, c.Err()
 	}
 	n := int64(1)
-	for stride := countStride; stride > 0 && n < most; {
-		ahead := c
-		if ahead.Skip(stride, 1) && bytes.HasPrefix(ahead.Key(), prefix) {
-			c, n = ahead, n+int64(stride)
+	for stride := countStride; stride > 0 && n < limit; {
+		probe := c
+		if probe.Skip(stride, 1) && bytes.HasPrefix(probe.Key(), prefix) {
+			c, n = probe, n+int64(stride)
 			continue
 		}
-		if err := ahead.Err(); err != nil {
+		if err := probe.Err(); err != nil {
 			return 0, err
 		}
 		stride /= 2

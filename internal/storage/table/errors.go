@@ -9,15 +9,15 @@ import (
 // CorruptRowError reports stored bytes that are not a row of this table. A row of the table that
 // fails its checksum is reported as a *row.CorruptError instead.
 type CorruptRowError struct {
-	Table string
-	RowID uint64 // 0 if unknown
-	Why   string
+	Table  string
+	RowID  uint64 // 0 if unknown
+	Reason string
 }
 
 func (e *CorruptRowError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptRowError) Error() string {
-	return fmt.Sprintf("table %q: row %#x is corrupt: %s", e.Table, e.RowID, e.Why)
+	return fmt.Sprintf("table %q: row %#x is corrupt: %s", e.Table, e.RowID, e.Reason)
 }
 
 // CorruptIndexError reports an index that is inconsistent with the rows. Check yields it, and so
@@ -25,13 +25,13 @@ func (e *CorruptRowError) Error() string {
 type CorruptIndexError struct {
 	Table, Index string
 	Key          []byte // key of the index entry
-	Why          string
+	Reason       string
 }
 
 func (e *CorruptIndexError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptIndexError) Error() string {
-	return fmt.Sprintf("table %q: index %q, key %q: %s", e.Table, e.Index, e.Key, e.Why)
+	return fmt.Sprintf("table %q: index %q, key %q: %s", e.Table, e.Index, e.Key, e.Reason)
 }
 
 // DuplicateKeyError reports a put that was rejected because another row has the same key in a

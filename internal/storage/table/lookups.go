@@ -15,12 +15,12 @@ const LookupsMax = btree.LookupsMax
 // is large, so reuse one for many calls.
 type Lookups struct {
 	tree  btree.Lookups
-	rows  section.Group
+	rows  section.Batch
 	found [LookupsMax][]byte
 }
 
 // SetKey sets the primary key of lookup i.
-func (l *Lookups) Ask(i int, key []byte) { l.tree.Keys[i] = key }
+func (l *Lookups) SetKey(i int, key []byte) { l.tree.Keys[i] = key }
 
 // GetMany looks up the first n keys of l as a batch, and prefetches their rows into the CPU cache;
 // see btree.View.GetMany. Call Found to retrieve each row.
@@ -31,23 +31,23 @@ func (t *Table) GetMany(tx storage.Tx, l *Lookups, n int) {
 		return
 	}
 	tree.GetMany(&l.tree, n)
-	var places [LookupsMax]int
+	var positions [LookupsMax]int
 	count := 0
 	for i, value := range l.tree.Values[:n] {
 		if len(value) == rowIDBytes {
-			l.rows.IDs[count], places[count] = section.RowID(binary.BigEndian.Uint64(value)), i
+			l.rows.IDs[count], positions[count] = section.RowID(binary.BigEndian.Uint64(value)), i
 			count++
 		}
 	}
-	got, _ := t.sections(tx).GetGroup(&l.rows, count) // the caller's fallback to Get will report the error
-	l.rows.TouchWhole(got)
+	got, _ := t.sections(tx).GetBatch(&l.rows, count) // the caller's fallback to Get will report the error
+	l.rows.PrefetchRest(got)
 	for i, b := range l.rows.Rows[:got] {
-		l.found[places[i]] = b
+		l.found[positions[i]] = b
 	}
 }
 
 // Found sets row to the result of lookup i and returns true. If it returns false, the caller must
 // call Get, which distinguishes a missing row from an error.
 func (t *Table) Found(l *Lookups, i int, row *Row) bool {
-	return l.found[i] != nil && t.accept(0, l.found[i], row) == nil
+	return l.found[i] != nil && t.parseRow(0, l.found[i], row) == nil
 }

@@ -21,7 +21,7 @@ func (t *Table) Get(tx storage.Tx, key []byte) (Row, bool, error) {
 // if the index is not unique.
 func (t *Table) GetBy(tx storage.Tx, index string, key []byte) (Row, bool, error) {
 	ix := t.mustFind(index)
-	invariant.Assert(!ix.repeats(), "table %q: GetBy with the repeating index %q", t.schema.Name, index)
+	invariant.Assert(!ix.allowsDuplicates(), "table %q: GetBy with the repeating index %q", t.schema.Name, index)
 	return t.get(tx, ix, key)
 }
 
@@ -62,8 +62,8 @@ func (ix *index) lookup(tx storage.Tx, key []byte) (value []byte, ok bool, err e
 	if len(key) == 0 || len(key) > KeyBytesMax {
 		return nil, false, nil // no row can have such a key
 	}
-	if writing, ok := tx.(*storage.WriteTx); ok {
-		if tree := writing.OpenTree(ix.tree); tree != nil {
+	if writeTx, ok := tx.(*storage.WriteTx); ok {
+		if tree := writeTx.OpenTree(ix.tree); tree != nil {
 			return tree.Get(key)
 		}
 	}
@@ -78,18 +78,18 @@ func (ix *index) lookup(tx storage.Tx, key []byte) (value []byte, ok bool, err e
 func (t *Table) sections(tx storage.Tx) section.View {
 	rows, ok := tx.Sections(t.rows)
 	if !ok {
-		return section.NewView(noRows{table: t.schema.Name}, section.State{})
+		return section.NewView(missingSections{table: t.schema.Name}, section.State{})
 	}
 	return rows
 }
 
 // missingSections is the page reader of a table whose sections do not exist. Any attempt to read a
 // row through it comes from a corrupt index.
-type noRows struct{ table string }
+type missingSections struct{ table string }
 
 // Page always returns a *CorruptRowError.
-func (n noRows) Page(storage.PageNo) ([]byte, error) {
-	return nil, &CorruptRowError{Table: n.table, Why: "the table has indexes, but no rows"}
+func (n missingSections) Page(storage.PageNo) ([]byte, error) {
+	return nil, &CorruptRowError{Table: n.table, Reason: "the table has indexes, but no rows"}
 }
 
 // load sets row to the row with the given ID.
@@ -98,20 +98,20 @@ func (t *Table) load(rows section.View, id section.RowID, row *Row) error {
 	if err != nil {
 		return err
 	}
-	return t.accept(id, b, row)
+	return t.parseRow(id, b, row)
 }
 
 // parseRow parses b into row, and checks that it belongs to this table.
-func (t *Table) accept(id section.RowID, b []byte, row *Row) error {
-	why := row.Parse(b)
-	if why == "" && row.Kind() != t.schema.Kind {
-		why = "a row of another table"
+func (t *Table) parseRow(id section.RowID, b []byte, row *Row) error {
+	reason := row.Parse(b)
+	if reason == "" && row.Kind() != t.schema.Kind {
+		reason = "a row of another table"
 	}
-	if why == "" && row.Fields() != t.schema.Fields {
-		why = "another number of fields than the table's rows have"
+	if reason == "" && row.Fields() != t.schema.Fields {
+		reason = "another number of fields than the table's rows have"
 	}
-	if why != "" {
-		return &CorruptRowError{Table: t.schema.Name, RowID: uint64(id), Why: why}
+	if reason != "" {
+		return &CorruptRowError{Table: t.schema.Name, RowID: uint64(id), Reason: reason}
 	}
 	return nil
 }
@@ -119,13 +119,13 @@ func (t *Table) accept(id section.RowID, b []byte, row *Row) error {
 // rowID decodes value, the row ID that ix stores for key.
 func (t *Table) rowID(ix *index, key, value []byte) (section.RowID, error) {
 	if len(value) != rowIDBytes {
-		return 0, t.noRowID(ix, key)
+		return 0, t.badRowIDError(ix, key)
 	}
 	return section.RowID(binary.BigEndian.Uint64(value)), nil
 }
 
-func (t *Table) noRowID(ix *index, key []byte) error {
-	return &CorruptIndexError{Table: t.schema.Name, Index: ix.Name, Key: bytes.Clone(key), Why: "the entry holds no row id"}
+func (t *Table) badRowIDError(ix *index, key []byte) error {
+	return &CorruptIndexError{Table: t.schema.Name, Index: ix.Name, Key: bytes.Clone(key), Reason: "the entry holds no row id"}
 }
 
 // appendKey appends row's key in ix to dst, without the row ID that follows it in a non-unique

@@ -18,11 +18,11 @@ import (
 // churn is a table whose rows are repeatedly replaced by others with the same size distribution.
 type churn struct {
 	*storagetest.Env
-	table  *table.Table
-	random *rand.Rand
-	sizes  []int // body sizes to choose from
-	made   uint64
-	live   []person
+	table    *table.Table
+	random   *rand.Rand
+	sizes    []int // body sizes to choose from
+	inserted uint64
+	live     []person
 }
 
 func (c *churn) add(t rapid.TB, n int) {
@@ -30,10 +30,10 @@ func (c *churn) add(t rapid.TB, n int) {
 	for chunk := range slices.Chunk(make([]struct{}, n), 200) {
 		c.MustUpdate(t, func(tx *storage.WriteTx) error {
 			for range chunk {
-				c.made++
+				c.inserted++
 				p := person{
-					key: fmt.Sprintf("people/%d", c.made*2654435761%1_000_003), number: c.made, town: fmt.Sprintf("%02d", c.made%50),
-					name: fmt.Sprint(c.made), body: strings.Repeat("b", c.sizes[c.random.IntN(len(c.sizes))]),
+					key: fmt.Sprintf("people/%d", c.inserted*2654435761%1_000_003), number: c.inserted, town: fmt.Sprintf("%02d", c.inserted%50),
+					name: fmt.Sprint(c.inserted), body: strings.Repeat("b", c.sizes[c.random.IntN(len(c.sizes))]),
 				}
 				if err := c.table.Put(tx, p.fields()); err != nil {
 					return err

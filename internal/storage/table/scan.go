@@ -17,38 +17,38 @@ import (
 //
 // In a write transaction, the table must not be modified during the iteration.
 func (t *Table) Ascend(tx storage.Tx, index string, from []byte) iter.Seq2[Row, error] {
-	return t.scan(tx, t.mustFind(index), scan{from: from})
+	return t.scan(tx, t.mustFind(index), scanSpec{from: from})
 }
 
 // AscendPrefix is like Ascend, for the rows whose keys start with prefix.
 func (t *Table) AscendPrefix(tx storage.Tx, index string, prefix []byte) iter.Seq2[Row, error] {
 	ix := t.mustFind(index)
 	invariant.Assert(!ix.Uint64, "table %q: prefix of a number in index %q", t.schema.Name, index)
-	return t.scan(tx, ix, scan{from: prefix, prefix: prefix})
+	return t.scan(tx, ix, scanSpec{from: prefix, prefix: prefix})
 }
 
 // Descend is like Ascend in descending order. It starts with the last row whose key is at most
 // from, or with the last row if from is nil. In a non-unique index, it includes all rows whose key
 // equals from.
 func (t *Table) Descend(tx storage.Tx, index string, from []byte) iter.Seq2[Row, error] {
-	return t.scan(tx, t.mustFind(index), scan{from: from, falling: true})
+	return t.scan(tx, t.mustFind(index), scanSpec{from: from, descending: true})
 }
 
 // DescendPast is like Descend, but omits the first skip rows. It skips their index entries without
 // reading the rows.
 func (t *Table) DescendPast(tx storage.Tx, index string, from []byte, skip int) iter.Seq2[Row, error] {
-	return t.scan(tx, t.mustFind(index), scan{from: from, falling: true, skip: skip})
+	return t.scan(tx, t.mustFind(index), scanSpec{from: from, descending: true, skip: skip})
 }
 
 // scanSpec describes the range and direction of an index scan.
-type scan struct {
-	from    []byte // nil starts at the first entry in scan order
-	prefix  []byte // required prefix of all keys; never set for a Uint64 index
-	falling bool
-	skip    int // number of entries to skip at the start
+type scanSpec struct {
+	from       []byte // nil starts at the first entry in scan order
+	prefix     []byte // required prefix of all keys; never set for a Uint64 index
+	descending bool
+	skip       int // number of entries to skip at the start
 }
 
-func (t *Table) scan(tx storage.Tx, ix *index, s scan) iter.Seq2[Row, error] {
+func (t *Table) scan(tx storage.Tx, ix *index, s scanSpec) iter.Seq2[Row, error] {
 	if ix.Uint64 {
 		return t.scanFixed(tx, ix, s)
 	}
@@ -56,18 +56,18 @@ func (t *Table) scan(tx storage.Tx, ix *index, s scan) iter.Seq2[Row, error] {
 }
 
 // scanTree scans an index that is stored in a B+tree.
-func (t *Table) scanTree(tx storage.Tx, ix *index, s scan) iter.Seq2[Row, error] {
+func (t *Table) scanTree(tx storage.Tx, ix *index, s scanSpec) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		tree, ok := tx.Tree(ix.tree)
 		if !ok {
 			return
 		}
 		c := tree.Cursor()
-		more := s.begin(ix, &c) && (s.skip == 0 || c.Skip(s.skip, s.by()))
-		var entries [section.GroupMax]btree.Pair
-		t.each(t.sections(tx), yield, func(ids []section.RowID) (n int, err error) {
+		more := s.seek(ix, &c) && (s.skip == 0 || c.Skip(s.skip, s.direction()))
+		var entries [section.BatchMax]btree.Pair
+		t.yieldRows(t.sections(tx), yield, func(ids []section.RowID) (n int, err error) {
 			for n < len(ids) && more {
-				for _, e := range entries[:c.Group(entries[:len(ids)-n], s.by())] {
+				for _, e := range entries[:c.NextBatch(entries[:len(ids)-n], s.direction())] {
 					key, value := ix.split(e.Key, e.Value)
 					if len(s.prefix) > 0 && !bytes.HasPrefix(key, s.prefix) {
 						more = false
@@ -86,20 +86,20 @@ func (t *Table) scanTree(tx storage.Tx, ix *index, s scan) iter.Seq2[Row, error]
 }
 
 // direction returns 1 for an ascending scan and -1 for a descending one.
-func (s *scan) by() int {
-	if s.falling {
+func (s *scanSpec) direction() int {
+	if s.descending {
 		return -1
 	}
 	return 1
 }
 
 // seek positions c on the first entry of the scan.
-func (s *scan) begin(ix *index, c *btree.Cursor) bool {
+func (s *scanSpec) seek(ix *index, c *btree.Cursor) bool {
 	switch {
-	case s.falling && s.from == nil:
+	case s.descending && s.from == nil:
 		return c.Last()
-	case s.falling:
-		return s.beginFalling(ix, c)
+	case s.descending:
+		return s.seekDescending(ix, c)
 	case len(s.from) == 0:
 		return c.First()
 	}
@@ -107,9 +107,9 @@ func (s *scan) begin(ix *index, c *btree.Cursor) bool {
 }
 
 // seekDescending positions c on the last entry whose key is at most from.
-func (s *scan) beginFalling(ix *index, c *btree.Cursor) bool {
+func (s *scanSpec) seekDescending(ix *index, c *btree.Cursor) bool {
 	last := s.from
-	if ix.repeats() {
+	if ix.allowsDuplicates() {
 		// sorts after every row ID
 		last = append(bytes.Clone(s.from), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
 	}
@@ -119,8 +119,8 @@ func (s *scan) beginFalling(ix *index, c *btree.Cursor) bool {
 	return c.Err() == nil && c.Prev()
 }
 
-func (s *scan) step(c *btree.Cursor) bool {
-	if s.falling {
+func (s *scanSpec) step(c *btree.Cursor) bool {
+	if s.descending {
 		return c.Prev()
 	}
 	return c.Next()
@@ -128,27 +128,27 @@ func (s *scan) step(c *btree.Cursor) bool {
 
 // split separates an entry's key from its row ID. The ID is a suffix of the key in a non-unique
 // index, and the value otherwise.
-func (ix *index) split(key, value []byte) (ownKey, id []byte) {
-	if !ix.repeats() || len(key) < rowIDBytes {
+func (ix *index) split(key, value []byte) (indexKey, id []byte) {
+	if !ix.allowsDuplicates() || len(key) < rowIDBytes {
 		return key, value
 	}
 	return key[:len(key)-rowIDBytes], key[len(key)-rowIDBytes:]
 }
 
 // scanFixed scans an index that is stored in a fixed-size tree.
-func (t *Table) scanFixed(tx storage.Tx, ix *index, s scan) iter.Seq2[Row, error] {
+func (t *Table) scanFixed(tx storage.Tx, ix *index, s scanSpec) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		tree, ok := tx.FixedTree(ix.tree)
 		if !ok {
 			return
 		}
 		c := tree.Cursor()
-		more := s.beginFixed(&c) && (s.skip == 0 || c.Skip(s.skip, s.by()))
-		t.each(t.sections(tx), yield, func(ids []section.RowID) (n int, err error) {
+		more := s.seekFixed(&c) && (s.skip == 0 || c.Skip(s.skip, s.direction()))
+		t.yieldRows(t.sections(tx), yield, func(ids []section.RowID) (n int, err error) {
 			for ; n < len(ids) && more; more = s.stepFixed(&c) {
 				value := c.Value()
 				if len(value) != rowIDBytes {
-					return n, t.noRowID(ix, binary.BigEndian.AppendUint64(nil, c.Key()))
+					return n, t.badRowIDError(ix, binary.BigEndian.AppendUint64(nil, c.Key()))
 				}
 				ids[n] = section.RowID(binary.BigEndian.Uint64(value))
 				n++
@@ -159,30 +159,30 @@ func (t *Table) scanFixed(tx storage.Tx, ix *index, s scan) iter.Seq2[Row, error
 }
 
 // seekFixed positions c on the first entry of the scan.
-func (s *scan) beginFixed(c *btree.FixedCursor) bool {
+func (s *scanSpec) seekFixed(c *btree.FixedCursor) bool {
 	if s.from == nil {
-		if s.falling {
+		if s.descending {
 			return c.Last()
 		}
 		return c.First()
 	}
 	from := binary.BigEndian.Uint64(s.from)
 	found := c.Seek(from)
-	if !s.falling || found && c.Key() == from {
+	if !s.descending || found && c.Key() == from {
 		return found
 	}
 	return c.Err() == nil && c.Prev()
 }
 
-func (s *scan) stepFixed(c *btree.FixedCursor) bool {
-	if s.falling {
+func (s *scanSpec) stepFixed(c *btree.FixedCursor) bool {
+	if s.descending {
 		return c.Prev()
 	}
 	return c.Next()
 }
 
 // loadEntryRow returns the row that an entry of ix points to.
-func (t *Table) follow(rows section.View, ix *index, key, value []byte) (row Row, err error) {
+func (t *Table) loadEntryRow(rows section.View, ix *index, key, value []byte) (row Row, err error) {
 	id, err := t.rowID(ix, key, value)
 	if err == nil {
 		err = t.load(rows, id, &row)

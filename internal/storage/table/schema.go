@@ -48,14 +48,14 @@ type index struct {
 
 	// uniqueness need not be checked, because a duplicate key would also be a duplicate in an
 	// earlier unique index
-	implied bool
+	uniqueImplied bool
 }
 
 // impliesUnique reports whether the key of in contains all fields of a unique index that t already
 // has.
-func (t *Table) implies(in Index) bool {
+func (t *Table) impliesUnique(in Index) bool {
 	for _, ix := range append([]index{t.primary}, t.indexes...) {
-		if !ix.repeats() && !slices.ContainsFunc(ix.Fields, func(f int) bool { return !slices.Contains(in.Fields, f) }) {
+		if !ix.allowsDuplicates() && !slices.ContainsFunc(ix.Fields, func(f int) bool { return !slices.Contains(in.Fields, f) }) {
 			return true
 		}
 	}
@@ -64,7 +64,7 @@ func (t *Table) implies(in Index) bool {
 
 // allowsDuplicates reports whether the index is non-unique, in which case the row ID is appended to
 // each key.
-func (ix *index) repeats() bool { return !ix.Unique && !ix.Uint64 }
+func (ix *index) allowsDuplicates() bool { return !ix.Unique && !ix.Uint64 }
 
 // newIndex validates in and derives the name of its tree.
 func newIndex(s Schema, in Index) index {

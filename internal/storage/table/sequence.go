@@ -43,7 +43,7 @@ func (s *Sequence) Next() (key uint64, ok bool) {
 // false if yield returned false, or after it has yielded an error. The Sequence must not be used
 // after that.
 func (s *Sequence) Take(last uint64, yield func(key uint64, row Row, err error) bool) (more bool) {
-	var keys [section.GroupMax]uint64 // keys of the batch being yielded
+	var keys [section.BatchMax]uint64 // keys of the batch being yielded
 	i := 0
 	more = true
 	each := func(row Row, err error) bool {
@@ -51,11 +51,11 @@ func (s *Sequence) Take(last uint64, yield func(key uint64, row Row, err error) 
 		i++
 		return more
 	}
-	s.table.each(s.rows, each, func(ids []section.RowID) (n int, err error) {
+	s.table.yieldRows(s.rows, each, func(ids []section.RowID) (n int, err error) {
 		for i = 0; n < len(ids) && s.cursor.Valid() && s.cursor.Key() <= last; s.cursor.Next() {
 			value := s.cursor.Value()
 			if len(value) != rowIDBytes {
-				return n, s.table.noRowID(s.index, binary.BigEndian.AppendUint64(nil, s.cursor.Key()))
+				return n, s.table.badRowIDError(s.index, binary.BigEndian.AppendUint64(nil, s.cursor.Key()))
 			}
 			keys[n], ids[n] = s.cursor.Key(), section.RowID(binary.BigEndian.Uint64(value))
 			n++
@@ -74,6 +74,6 @@ func (t *Table) CountFrom(tx storage.Tx, index string, from uint64) (int64, erro
 	}
 	c := tree.Cursor()
 	c.Seek(from)
-	n := c.CountOn()
+	n := c.CountRemaining()
 	return int64(n), c.Err()
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // However a Sequence is split into ranges, it yields the same rows as Ascend, each with its key.
-func TestSequence_IsAWalkInPieces(t *testing.T) {
+func TestSequence_MatchesAscend(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e, rows := storagetest.NewEnv(t), newPeople()
 		defer e.MustClose(t)

@@ -16,12 +16,12 @@ import (
 // Table is a schema together with scratch memory for writes. It holds no data: the rows are in the
 // environment of the transaction passed to each method.
 type Table struct {
-	schema  Schema
-	rows    string // name of the rows' sections in the environment
-	primary index
-	indexes []index
-	writing write     // reused by the single writer
-	groups  sync.Pool // holds *section.Batch values for scans
+	schema     Schema
+	rows       string // name of the rows' sections in the environment
+	primary    index
+	indexes    []index
+	writeState writeOp   // reused by the single writer
+	batchPool  sync.Pool // holds *section.Batch values for scans
 }
 
 // New returns a Table with schema s. It panics if the schema is invalid.
@@ -30,15 +30,15 @@ func New(s Schema) *Table {
 	invariant.Assert(s.Fields >= 1 && s.Fields <= FieldsMax, "table %q with %d fields", s.Name, s.Fields)
 	s.Primary.Unique = true
 	t := &Table{schema: s, rows: s.Name, primary: newIndex(s, s.Primary)}
-	t.groups.New = func() any { return new(section.Group) }
+	t.batchPool.New = func() any { return new(section.Batch) }
 	invariant.Assert(!s.Primary.Uint64, "table %q: the primary index is a B+tree", s.Name)
 	for _, in := range s.Indexes {
 		invariant.Assert(t.find(in.Name) == nil, "table %q: two indexes are called %q", s.Name, in.Name)
 		ix := newIndex(s, in)
-		ix.implied = t.implies(in)
+		ix.uniqueImplied = t.impliesUnique(in)
 		t.indexes = append(t.indexes, ix)
 	}
-	t.writing = write{table: t, trees: make([]indexTree, len(t.indexes))}
+	t.writeState = writeOp{table: t, trees: make([]indexTree, len(t.indexes))}
 	return t
 }
 
@@ -58,25 +58,25 @@ func (t *Table) Structures() []string {
 // from storage.
 func (t *Table) Put(tx *storage.WriteTx, fields [][]byte) error {
 	w := t.startWrite(tx)
-	w.makeRow(fields)
-	w.makeKeys(fields)
+	w.encodeRow(fields)
+	w.buildKeys(fields)
 	w.findOld()
 	w.store()
-	return w.done()
+	return w.finish()
 }
 
 // Insert is like Put, but skips the lookup of the primary key. The caller must have verified in tx
 // that no row has that key.
 func (t *Table) Insert(tx *storage.WriteTx, fields [][]byte) error {
 	w := t.startWrite(tx)
-	w.makeRow(fields)
-	w.makeKeys(fields)
+	w.encodeRow(fields)
+	w.buildKeys(fields)
 	if invariant.Enabled {
 		w.findOld()
 		invariant.Assert(!w.replaces, "table %q: Insert of a key that has a row", t.schema.Name)
 	}
 	w.store()
-	return w.done()
+	return w.finish()
 }
 
 // Delete removes the row with the given primary key, and reports whether it existed.
@@ -90,19 +90,19 @@ func (t *Table) Delete(tx *storage.WriteTx, key []byte) (bool, error) {
 	w.deleteIndexes()
 	w.deletePrimary()
 	w.deleteRow()
-	return w.replaces, w.done()
+	return w.replaces, w.finish()
 }
 
 // writeOp is the state of a Put or Delete in progress. Each step does nothing once err is set. The
 // slices are reused between operations, so that a write does not allocate in the steady state.
-type write struct {
+type writeOp struct {
 	table   *Table
 	rows    *section.Sections
 	primary *btree.Tree
 	trees   []indexTree // one per secondary index
 	row     []byte      // the new row, encoded
 	key     []byte      // the row's primary key
-	joined  []byte      // backing memory for the keys that are not simply one of the caller's fields
+	keyBuf  []byte      // backing memory for the keys that are not simply one of the caller's fields
 	id      section.RowID
 	idBytes [rowIDBytes]byte // id in the encoding that the trees store
 	oldID   section.RowID
@@ -113,15 +113,15 @@ type write struct {
 
 // indexTree is the state of one index during a write. Exactly one of tree and fixed is set.
 type indexTree struct {
-	tree     *btree.Tree
-	fixed    *btree.FixedTree
-	key, old []byte // keys of the new and the replaced row, without the row ID suffix of a non-unique index
+	tree        *btree.Tree
+	fixed       *btree.FixedTree
+	key, oldKey []byte // keys of the new and the replaced row, without the row ID suffix of a non-unique index
 }
 
 // startWrite opens the table's sections and trees in tx, which creates them on the first write.
-func (t *Table) startWrite(tx *storage.WriteTx) *write {
-	w := &t.writing
-	w.row, w.joined, w.replaces, w.err = w.row[:0], w.joined[:0], false, nil
+func (t *Table) startWrite(tx *storage.WriteTx) *writeOp {
+	w := &t.writeState
+	w.row, w.keyBuf, w.replaces, w.err = w.row[:0], w.keyBuf[:0], false, nil
 	w.rows, w.err = tx.WriteSections(t.rows)
 	if w.err == nil {
 		w.primary, w.err = tx.WriteTree(t.primary.tree)
@@ -142,7 +142,7 @@ func (t *Table) startWrite(tx *storage.WriteTx) *write {
 
 // encodeRow copies the fields into a new row. It must run before the first write, which may move
 // the pages that some fields point into.
-func (w *write) makeRow(fields [][]byte) {
+func (w *writeOp) encodeRow(fields [][]byte) {
 	if w.err != nil {
 		return
 	}
@@ -162,29 +162,29 @@ func (w *write) makeRow(fields [][]byte) {
 }
 
 // buildKeys computes the new row's key in each index.
-func (w *write) makeKeys(fields [][]byte) {
+func (w *writeOp) buildKeys(fields [][]byte) {
 	if w.err != nil {
 		return
 	}
-	w.key = w.makeKey(&w.table.primary, fields)
+	w.key = w.buildKey(&w.table.primary, fields)
 	for i := range w.table.indexes {
-		w.trees[i].key = w.makeKey(&w.table.indexes[i], fields)
+		w.trees[i].key = w.buildKey(&w.table.indexes[i], fields)
 	}
 }
 
 // buildKey returns the key in ix of a row with the given fields. A single-field key is returned
 // without copying.
-func (w *write) makeKey(ix *index, fields [][]byte) []byte {
+func (w *writeOp) buildKey(ix *index, fields [][]byte) []byte {
 	key := fields[ix.Fields[0]]
 	if len(ix.Fields) > 1 {
-		start := len(w.joined)
+		start := len(w.keyBuf)
 		for _, f := range ix.Fields {
-			w.joined = append(w.joined, fields[f]...)
+			w.keyBuf = append(w.keyBuf, fields[f]...)
 		}
-		key = w.joined[start:len(w.joined):len(w.joined)]
+		key = w.keyBuf[start:len(w.keyBuf):len(w.keyBuf)]
 	}
 	limit := KeyBytesMax
-	if ix.repeats() {
+	if ix.allowsDuplicates() {
 		limit -= rowIDBytes
 	}
 	if len(key) > limit {
@@ -198,7 +198,7 @@ func (w *write) makeKey(ix *index, fields [][]byte) []byte {
 
 // findOld looks up the primary key. If a row exists, it records the row's ID and its keys in the
 // secondary indexes.
-func (w *write) findOld() {
+func (w *writeOp) findOld() {
 	if w.err != nil {
 		return
 	}
@@ -217,19 +217,19 @@ func (w *write) findOld() {
 	}
 	w.replaces = true
 	for i := range w.table.indexes {
-		w.trees[i].old = w.copyKey(&w.table.indexes[i], &old)
+		w.trees[i].oldKey = w.copyKey(&w.table.indexes[i], &old)
 	}
 }
 
 // copyKey returns a stored row's key in ix, copied out of its page.
-func (w *write) copyKey(ix *index, row *Row) []byte {
-	start := len(w.joined)
-	w.joined = ix.appendKey(w.joined, row)
-	return w.joined[start:len(w.joined):len(w.joined)]
+func (w *writeOp) copyKey(ix *index, row *Row) []byte {
+	start := len(w.keyBuf)
+	w.keyBuf = ix.appendKey(w.keyBuf, row)
+	return w.keyBuf[start:len(w.keyBuf):len(w.keyBuf)]
 }
 
 // store writes the row and its index entries.
-func (w *write) store() {
+func (w *writeOp) store() {
 	w.checkUnique()
 	w.putRow()
 	w.putPrimary()
@@ -237,17 +237,17 @@ func (w *write) store() {
 }
 
 // checkUnique fails the write if another row has the same key in a unique index.
-func (w *write) checkUnique() {
+func (w *writeOp) checkUnique() {
 	for i := range w.trees {
 		ix, t := &w.table.indexes[i], &w.trees[i]
 		if w.err != nil {
 			return
 		}
-		if ix.repeats() || ix.implied || w.replaces && bytes.Equal(t.key, t.old) {
+		if ix.allowsDuplicates() || ix.uniqueImplied || w.replaces && bytes.Equal(t.key, t.oldKey) {
 			continue
 		}
-		taken, err := t.has(t.key)
-		if err == nil && taken {
+		exists, err := t.has(t.key)
+		if err == nil && exists {
 			err = &DuplicateKeyError{Table: w.table.schema.Name, Index: ix.Name, Key: bytes.Clone(t.key)}
 		}
 		w.err = err
@@ -255,7 +255,7 @@ func (w *write) checkUnique() {
 }
 
 // putRow writes the row. A replaced row keeps its ID if the new one fits in its page.
-func (w *write) putRow() {
+func (w *writeOp) putRow() {
 	if w.err != nil {
 		return
 	}
@@ -270,21 +270,21 @@ func (w *write) putRow() {
 	binary.BigEndian.PutUint64(w.idBytes[:], uint64(w.id))
 }
 
-func (w *write) putPrimary() {
+func (w *writeOp) putPrimary() {
 	if w.err == nil && !(w.replaces && w.id == w.oldID) {
 		w.err = w.primary.Put(w.key, w.idBytes[:])
 	}
 }
 
 // putIndexes updates every secondary index from the old row to the new one.
-func (w *write) putIndexes() {
+func (w *writeOp) putIndexes() {
 	for i := range w.trees {
 		ix, t := &w.table.indexes[i], &w.trees[i]
-		same := w.replaces && bytes.Equal(t.key, t.old)
+		same := w.replaces && bytes.Equal(t.key, t.oldKey)
 		if w.err != nil || same && w.id == w.oldID {
 			continue
 		}
-		if w.replaces && (!same || ix.repeats()) {
+		if w.replaces && (!same || ix.allowsDuplicates()) {
 			w.removeEntry(ix, t)
 		}
 		w.putEntry(ix, t)
@@ -292,7 +292,7 @@ func (w *write) putIndexes() {
 }
 
 // putEntry adds an entry from t's new key to the new row.
-func (w *write) putEntry(ix *index, t *indexTree) {
+func (w *writeOp) putEntry(ix *index, t *indexTree) {
 	if w.err != nil {
 		return
 	}
@@ -302,38 +302,38 @@ func (w *write) putEntry(ix *index, t *indexTree) {
 	case ix.Unique:
 		w.err = t.tree.Put(t.key, w.idBytes[:])
 	default:
-		w.err = t.tree.Put(w.repeatingKey(t.key, w.id), nil)
+		w.err = t.tree.Put(w.keyWithRowID(t.key, w.id), nil)
 	}
 }
 
 // removeEntry removes the old row's entry from t.
-func (w *write) removeEntry(ix *index, t *indexTree) {
+func (w *writeOp) removeEntry(ix *index, t *indexTree) {
 	if w.err != nil {
 		return
 	}
 	var found bool
 	switch {
 	case ix.Uint64:
-		found, w.err = t.fixed.Delete(binary.BigEndian.Uint64(t.old))
+		found, w.err = t.fixed.Delete(binary.BigEndian.Uint64(t.oldKey))
 	case ix.Unique:
-		found, w.err = t.tree.Delete(t.old)
+		found, w.err = t.tree.Delete(t.oldKey)
 	default:
-		found, w.err = t.tree.Delete(w.repeatingKey(t.old, w.oldID))
+		found, w.err = t.tree.Delete(w.keyWithRowID(t.oldKey, w.oldID))
 	}
 	if w.err == nil && !found {
-		w.err = &CorruptIndexError{Table: w.table.schema.Name, Index: ix.Name, Key: bytes.Clone(t.old), Why: "the row's entry is missing"}
+		w.err = &CorruptIndexError{Table: w.table.schema.Name, Index: ix.Name, Key: bytes.Clone(t.oldKey), Reason: "the row's entry is missing"}
 	}
 }
 
 // keyWithRowID returns key followed by the row ID, as stored in a non-unique index.
-func (w *write) repeatingKey(key []byte, id section.RowID) []byte {
-	start := len(w.joined)
-	w.joined = append(w.joined, key...)
-	w.joined = binary.BigEndian.AppendUint64(w.joined, uint64(id))
-	return w.joined[start:]
+func (w *writeOp) keyWithRowID(key []byte, id section.RowID) []byte {
+	start := len(w.keyBuf)
+	w.keyBuf = append(w.keyBuf, key...)
+	w.keyBuf = binary.BigEndian.AppendUint64(w.keyBuf, uint64(id))
+	return w.keyBuf[start:]
 }
 
-func (w *write) deleteIndexes() {
+func (w *writeOp) deleteIndexes() {
 	if !w.replaces {
 		return
 	}
@@ -342,13 +342,13 @@ func (w *write) deleteIndexes() {
 	}
 }
 
-func (w *write) deletePrimary() {
+func (w *writeOp) deletePrimary() {
 	if w.err == nil && w.replaces {
 		_, w.err = w.primary.Delete(w.key)
 	}
 }
 
-func (w *write) deleteRow() {
+func (w *writeOp) deleteRow() {
 	if w.err == nil && w.replaces {
 		w.err = w.rows.Delete(w.oldID)
 	}
@@ -356,7 +356,7 @@ func (w *write) deleteRow() {
 
 // finish drops all references to the transaction and to the caller's memory, and returns the first
 // error.
-func (w *write) done() error {
+func (w *writeOp) finish() error {
 	w.rows, w.primary, w.key = nil, nil, nil
 	clear(w.trees)
 	if cap(w.row) > scratchBytesMax {

@@ -77,7 +77,7 @@ type people struct {
 
 // expected returns the model's people whose index keys satisfy in, ordered by that index and then
 // by primary key.
-func (s *people) wanted(index string, in func(key string) bool) []person {
+func (s *people) expected(index string, in func(key string) bool) []person {
 	var list []person
 	for _, p := range s.model {
 		if in(p.indexKey(index)) {
@@ -102,13 +102,13 @@ func collect(rows iter.Seq2[table.Row, error]) (list []person, err error) {
 
 // wantRows compares the rows from an index with the model. Rows with equal keys arrive in row ID
 // order, which the model does not know, so they are sorted by primary key first.
-func (s *people) wantRows(t rapid.TB, index string, rows iter.Seq2[table.Row, error], falling bool, in func(key string) bool) {
+func (s *people) wantRows(t rapid.TB, index string, rows iter.Seq2[table.Row, error], descending bool, in func(key string) bool) {
 	t.Helper()
 	got, err := collect(rows)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if falling {
+	if descending {
 		slices.Reverse(got)
 	}
 	if !slices.IsSortedFunc(got, func(a, b person) int { return cmp.Compare(a.indexKey(index), b.indexKey(index)) }) {
@@ -117,13 +117,13 @@ func (s *people) wantRows(t rapid.TB, index string, rows iter.Seq2[table.Row, er
 	slices.SortStableFunc(got, func(a, b person) int {
 		return cmp.Or(cmp.Compare(a.indexKey(index), b.indexKey(index)), cmp.Compare(a.key, b.key))
 	})
-	if diff := gocmp.Diff(got, s.wanted(index, in), gocmp.AllowUnexported(person{})); diff != "" {
+	if diff := gocmp.Diff(got, s.expected(index, in), gocmp.AllowUnexported(person{})); diff != "" {
 		t.Fatalf("index %q (-got +want):\n%s", index, diff)
 	}
 }
 
 // conflict returns the unique index that would reject p.
-func (s *people) conflict(p person) (index string, refused bool) {
+func (s *people) conflict(p person) (index string, rejected bool) {
 	for _, index := range []string{byNumber, byName} {
 		for _, other := range s.model {
 			if other.key != p.key && other.indexKey(index) == p.indexKey(index) {
@@ -136,11 +136,11 @@ func (s *people) conflict(p person) (index string, refused bool) {
 
 func (s *people) put(t rapid.TB, tx *storage.WriteTx, p person) {
 	write := s.table.Put
-	if _, there := s.model[p.key]; !there && p.number%2 == 0 {
+	if _, exists := s.model[p.key]; !exists && p.number%2 == 0 {
 		write = s.table.Insert
 	}
 	err := write(tx, p.fields())
-	if index, refused := s.conflict(p); refused {
+	if index, rejected := s.conflict(p); rejected {
 		var duplicate *table.DuplicateKeyError
 		if !errors.As(err, &duplicate) || duplicate.Index != index || fault.Of(err) != fault.Conflict {
 			t.Fatalf("put %v: got error %v, want a duplicate key in %q", p, err, index)
@@ -162,7 +162,7 @@ func (s *people) delete(t rapid.TB, tx *storage.WriteTx, key string) {
 }
 
 // wantMatchesModel compares the count and every index with the model, and runs Check.
-func (s *people) wantSame(t rapid.TB, tx storage.Tx) {
+func (s *people) wantMatchesModel(t rapid.TB, tx storage.Tx) {
 	if got, want := s.table.Count(tx), uint64(len(s.model)); got != want {
 		t.Fatalf("count: got %d, want %d", got, want)
 	}
@@ -202,7 +202,7 @@ func (s *people) wantFound(t *rapid.T, tx storage.Tx) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := s.wanted(index, func(k string) bool { return k == p.indexKey(index) })
+		want := s.expected(index, func(k string) bool { return k == p.indexKey(index) })
 		if ok != (len(want) == 1) || ok && personOf(row) != want[0] {
 			t.Fatalf("get by %q %q: got %v, want %v", index, p.indexKey(index), ok, want)
 		}
@@ -233,30 +233,32 @@ func TestTable_MatchesMap(t *testing.T) {
 			"delete": func(t *rapid.T) {
 				s.MustUpdate(t, func(tx *storage.WriteTx) error { s.delete(t, tx, drawPerson(t).key); return nil })
 			},
-			"several": func(t *rapid.T) { s.MustUpdate(t, func(tx *storage.WriteTx) error { s.several(t, tx); return nil }) },
+			"several": func(t *rapid.T) {
+				s.MustUpdate(t, func(tx *storage.WriteTx) error { s.applySeveral(t, tx); return nil })
+			},
 			"dropped": func(t *rapid.T) {
 				before := cloneMap(s.model)
-				s.Drop(t, func(tx *storage.WriteTx) { s.several(t, tx) })
+				s.MustRollBack(t, func(tx *storage.WriteTx) { s.applySeveral(t, tx) })
 				s.model = before
 			},
 			"look": func(t *rapid.T) {
 				s.MustView(t, func(tx storage.Tx) { s.wantFound(t, tx); s.wantRanges(t, tx) })
 			},
 			"reopen": func(t *rapid.T) { s.Reopen(t); s.table = newPeople() },
-			"":       func(t *rapid.T) { s.MustView(t, func(tx storage.Tx) { s.wantSame(t, tx) }) },
+			"":       func(t *rapid.T) { s.MustView(t, func(tx storage.Tx) { s.wantMatchesModel(t, tx) }) },
 		})
 	})
 }
 
 // applySeveral makes several changes in one transaction, and checks the table after each.
-func (s *people) several(t *rapid.T, tx *storage.WriteTx) {
+func (s *people) applySeveral(t *rapid.T, tx *storage.WriteTx) {
 	for range rapid.IntRange(2, 5).Draw(t, "changes") {
 		if rapid.Bool().Draw(t, "put") {
 			s.put(t, tx, drawPerson(t))
 		} else {
 			s.delete(t, tx, drawPerson(t).key)
 		}
-		s.wantSame(t, tx)
+		s.wantMatchesModel(t, tx)
 	}
 }
 
@@ -277,14 +279,14 @@ func TestPut_MovesRowsThatGrow(t *testing.T) {
 			if length > 3500 {
 				p.number, p.town = uint64(i+100), "bb"
 			}
-			s.MustUpdate(t, func(tx *storage.WriteTx) error { s.put(t, tx, p); s.wantSame(t, tx); return nil })
+			s.MustUpdate(t, func(tx *storage.WriteTx) error { s.put(t, tx, p); s.wantMatchesModel(t, tx); return nil })
 		}
 	}
 	s.Reopen(t)
-	s.MustView(t, func(tx storage.Tx) { s.wantSame(t, tx) })
+	s.MustView(t, func(tx storage.Tx) { s.wantMatchesModel(t, tx) })
 }
 
-func TestPut_RefusesBeforeItWrites(t *testing.T) {
+func TestPut_RejectsBeforeWriting(t *testing.T) {
 	s := &people{Env: storagetest.NewEnv(t), table: newPeople(), model: map[string]person{}}
 	defer s.MustClose(t)
 	ann := person{key: "ann", number: 1, town: "aa", name: "Ann"}
@@ -295,7 +297,7 @@ func TestPut_RefusesBeforeItWrites(t *testing.T) {
 			if err := s.table.Put(tx, p.fields()); err == nil || fault.Of(err) != kind {
 				t.Errorf("got error %v, want one of kind %v", err, kind)
 			}
-			s.wantSame(t, tx)
+			s.wantMatchesModel(t, tx)
 			return nil
 		})
 	}
@@ -309,7 +311,7 @@ func TestPut_RefusesBeforeItWrites(t *testing.T) {
 	s.MustUpdate(t, func(tx *storage.WriteTx) error {
 		s.put(t, tx, person{key: long(table.KeyBytesMax), number: 3, town: long(table.KeyBytesMax - 8), name: "C"})
 		s.put(t, tx, person{key: "d", number: 4, town: "aa", name: long(table.KeyBytesMax - 2)})
-		s.wantSame(t, tx)
+		s.wantMatchesModel(t, tx)
 		return nil
 	})
 }
@@ -338,12 +340,12 @@ func TestNew_PanicsOnBadSchemas(t *testing.T) {
 
 // Check detects corruption that is injected by writing to the table's structures directly, or
 // through another table with the same names.
-func TestCheck_FindsPlantedDamage(t *testing.T) {
+func TestCheck_DetectsInjectedCorruption(t *testing.T) {
 	s := &people{Env: storagetest.NewEnv(t), table: newPeople(), model: map[string]person{}}
 	defer s.MustClose(t)
 	f := func(what string, plant func(tx *storage.WriteTx) error) {
 		t.Helper()
-		s.Drop(t, func(tx *storage.WriteTx) {
+		s.MustRollBack(t, func(tx *storage.WriteTx) {
 			for i := range 3 {
 				p := person{key: fmt.Sprint("k", i), number: uint64(i), town: "aa", name: fmt.Sprint("n", i), body: "b"}
 				if err := s.table.Put(tx, p.fields()); err != nil {
@@ -435,7 +437,7 @@ func TestCheck_FindsPlantedDamage(t *testing.T) {
 
 // Put skips the uniqueness check of an index whose fields include those of an earlier unique index.
 // Two indexes with the same fields must not each rely on the other.
-func TestPut_RefusesDuplicatesOfImpliedIndexes(t *testing.T) {
+func TestPut_RejectsDuplicatesWhenUniquenessIsImplied(t *testing.T) {
 	f := func(first, second table.Index) {
 		t.Helper()
 		people := table.New(table.Schema{

@@ -24,24 +24,24 @@ import (
 // is closed.
 func (t *Table) Walk(tx *storage.ReadTx, index string, from []byte) iter.Seq2[Row, error] {
 	ix := t.mustFind(index)
-	invariant.Assert(!ix.repeats(), "table %q: Walk by the repeating index %q", t.schema.Name, index)
+	invariant.Assert(!ix.allowsDuplicates(), "table %q: Walk by the repeating index %q", t.schema.Name, index)
 	return func(yield func(Row, error) bool) {
 		for next := from; ; {
-			leg := leg{table: t, index: ix, yield: yield}
-			if !leg.walk(tx, next) || !leg.beyond() {
+			segment := walkSegment{table: t, index: ix, yield: yield}
+			if !segment.walk(tx, next) || !segment.advanceKey() {
 				return
 			}
 			if err := tx.Renew(); err != nil {
 				yield(Row{}, err)
 				return
 			}
-			next = leg.next
+			next = segment.next
 		}
 	}
 }
 
 // walkSegment is the part of a Walk between two renewals of the transaction.
-type leg struct {
+type walkSegment struct {
 	table *Table
 	index *index
 	yield func(Row, error) bool
@@ -51,21 +51,21 @@ type leg struct {
 
 // walk yields rows until the segment has read its quota. It returns false if the whole Walk is
 // finished.
-func (l *leg) walk(tx *storage.ReadTx, from []byte) (more bool) {
+func (l *walkSegment) walk(tx *storage.ReadTx, from []byte) (more bool) {
 	for row, err := range l.table.Ascend(tx, l.index.Name, from) {
 		if err != nil {
 			l.yield(row, err)
 			return false
 		}
 		l.bytes += int64(len(row.Bytes()))
-		over := l.bytes >= tx.PulseBytes() || tx.HeldBytes() >= tx.PulseBytes()
-		if over {
+		exhausted := l.bytes >= tx.PulseBytes() || tx.HeldBytes() >= tx.PulseBytes()
+		if exhausted {
 			l.next = l.index.appendKey(nil, &row)
 		}
 		if !l.yield(row, nil) {
 			return false
 		}
-		if over {
+		if exhausted {
 			return true
 		}
 	}
@@ -74,7 +74,7 @@ func (l *leg) walk(tx *storage.ReadTx, from []byte) (more bool) {
 
 // advanceKey replaces next with the smallest key that is greater. It returns false if there is
 // none.
-func (l *leg) beyond() bool {
+func (l *walkSegment) advanceKey() bool {
 	if !l.index.Uint64 {
 		l.next = append(l.next, 0)
 		return true

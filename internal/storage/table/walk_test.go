@@ -13,7 +13,7 @@ import (
 )
 
 // newWalkTable returns a table that is indexed by name and by number.
-func walked() *table.Table {
+func newWalkTable() *table.Table {
 	return table.New(table.Schema{
 		Name: "walked", Kind: 7, Fields: 3,
 		Primary: table.Index{Name: "name", Fields: []int{0}},
@@ -21,7 +21,7 @@ func walked() *table.Table {
 	})
 }
 
-func openPulsing(t rapid.TB, pulseBytes int64) *storagetest.Env {
+func openWithPulse(t rapid.TB, pulseBytes int64) *storagetest.Env {
 	t.Helper()
 	opts := storagetest.InMemory()
 	opts.PulseBytes = pulseBytes
@@ -37,18 +37,18 @@ func putNumber(t rapid.TB, env *storagetest.Env, rows *table.Table, name string,
 
 // Unchanged rows are yielded exactly once, whatever is written concurrently and wherever the walk
 // renews its transaction.
-func TestWalk_YieldsWhatStaysExactlyOnce(t *testing.T) {
+func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		env, rows := openPulsing(t, int64(rapid.IntRange(1, 3000).Draw(t, "pulse"))), walked()
+		env, rows := openWithPulse(t, int64(rapid.IntRange(1, 3000).Draw(t, "pulse"))), newWalkTable()
 		defer env.MustClose(t)
-		stays := map[string]bool{}
+		unseen := map[string]bool{}
 		for i := range rapid.IntRange(0, 60).Draw(t, "rows") {
 			name := fmt.Sprintf("%03d", i*10)
 			putNumber(t, env, rows, name, uint64(i*10))
-			stays[name] = true
+			unseen[name] = true
 		}
 		putNumber(t, env, rows, "last", ^uint64(0))
-		stays["last"] = true
+		unseen["last"] = true
 		index := rapid.SampledFrom([]string{"", "number"}).Draw(t, "index")
 		tx, err := env.Read()
 		if err != nil {
@@ -65,7 +65,7 @@ func TestWalk_YieldsWhatStaysExactlyOnce(t *testing.T) {
 				t.Fatalf("%q after %q", name, previous)
 			}
 			previous = name
-			delete(stays, name)
+			delete(unseen, name)
 			for range rapid.IntRange(0, 2).Draw(t, "writes") {
 				n := rapid.IntRange(0, 600).Draw(t, "number")
 				if n%10 == 0 {
@@ -74,8 +74,8 @@ func TestWalk_YieldsWhatStaysExactlyOnce(t *testing.T) {
 				putNumber(t, env, rows, fmt.Sprintf("%03d", n), uint64(n))
 			}
 		}
-		if len(stays) > 0 {
-			t.Fatalf("not seen: %v", stays)
+		if len(unseen) > 0 {
+			t.Fatalf("not seen: %v", unseen)
 		}
 		if env.Stats().Tx > first+20 && tx.ID() == first && env.Stats().UsedPages > 0 {
 			t.Log("the walk never renewed its transaction") // PulseBytes was large
@@ -85,9 +85,9 @@ func TestWalk_YieldsWhatStaysExactlyOnce(t *testing.T) {
 
 // With a small PulseBytes, the walk's snapshot keeps up with new commits, so the data file can
 // advance. With a large one, the snapshot stays where it was.
-func TestWalk_HoldsBackNoMoreThanAPulse(t *testing.T) {
+func TestWalk_RenewsSnapshotAfterPulseBytes(t *testing.T) {
 	for pulse, wantMove := range map[int64]bool{1 << 10: true, 1 << 30: false} {
-		env, rows := openPulsing(t, pulse), walked()
+		env, rows := openWithPulse(t, pulse), newWalkTable()
 		for i := range 200 {
 			putNumber(t, env, rows, fmt.Sprintf("%03d", i), uint64(i))
 		}
@@ -116,8 +116,8 @@ func TestWalk_HoldsBackNoMoreThanAPulse(t *testing.T) {
 
 // After a row with the longest possible key, the resume key is longer than any key that can be
 // stored.
-func TestWalk_GoesOnBehindTheLongestKey(t *testing.T) {
-	env, rows := openPulsing(t, 1), walked()
+func TestWalk_ResumesAfterLongestKey(t *testing.T) {
+	env, rows := openWithPulse(t, 1), newWalkTable()
 	defer env.MustClose(t)
 	long := string(make([]byte, table.KeyBytesMax))
 	putNumber(t, env, rows, long, 1)

@@ -15,7 +15,7 @@ import (
 // and records a gap if some are missing.
 func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
 	began, upTo := time.Now(), s.position.Tx
-	v, err := s.surveyWhileSending(ctx, hold)
+	listing, err := s.listWhileSending(ctx, hold)
 	if err != nil {
 		return err
 	}
@@ -25,46 +25,46 @@ func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
 		return nil
 	}
 	// the listing may lack any file that was uploaded while it ran
-	if log := v.catalog.Log(s.timeline.Name()); log != nil && s.position.Tx > upTo {
+	if log := listing.catalog.Log(s.timeline.Name()); log != nil && s.position.Tx > upTo {
 		log.Files = slices.DeleteFunc(log.Files, func(f archive.LogFile) bool { return f.First > upTo })
-		v.read(s.d.memory.Damaged)
+		listing.analyze(s.d.state.Damaged)
 	}
-	after, gap := v.log.after, v.log.broken
-	if v.log.end < s.expected && s.after < s.expected {
+	after, gap := listing.log.after, listing.log.gap
+	if listing.log.end < s.auditedTx && s.contiguousAfter < s.auditedTx {
 		after, gap = s.position.Tx, nil
 	}
-	if after > s.after {
-		if s.after = after; gap == nil && !s.isWhole() && s.d.base != nil {
-			gap = &Gap{AfterTx: s.d.base.end.Tx, From: s.d.base.time, Reason: missingLog}
+	if after > s.contiguousAfter {
+		if s.contiguousAfter = after; gap == nil && !s.isRestorable() && s.d.base != nil {
+			gap = &Gap{AfterTx: s.d.base.end.Tx, From: s.d.base.time, Reason: reasonLogMissing}
 		}
 		if gap != nil {
-			s.nameGap(*gap)
+			s.recordGap(*gap)
 		}
 	}
-	s.audited, s.expected = time.Now().Add(max(0, auditPauseFactor*time.Since(began)-auditEvery)), s.position.Tx
-	s.settle()
+	s.lastAudit, s.auditedTx = time.Now().Add(max(0, auditPauseFactor*time.Since(began)-auditEvery)), s.position.Tx
+	s.updateSafePoint()
 	return nil
 }
 
 // listWhileSending lists the target and keeps shipping the log in the meantime, because listing
 // weeks of log files takes minutes.
-func (s *shipper) surveyWhileSending(ctx context.Context, hold *storage.LogHold) (*survey, error) {
-	var v *survey
+func (s *shipper) listWhileSending(ctx context.Context, hold *storage.LogHold) (*targetListing, error) {
+	var listing *targetListing
 	var err error
-	var listing sync.WaitGroup
-	unlisted, stop := context.WithCancel(ctx)
-	defer listing.Wait()
+	var wg sync.WaitGroup
+	listCtx, stop := context.WithCancel(ctx)
+	defer wg.Wait()
 	defer stop()
 	timeline := s.timeline
-	listing.Go(func() {
+	wg.Go(func() {
 		defer stop()
-		v, err = s.r.survey(unlisted, s.d, timeline)
+		listing, err = s.r.listTarget(listCtx, s.d, timeline)
 	})
-	for retry.Sleep(unlisted, shipEvery) == nil {
+	for retry.Sleep(listCtx, shipEvery) == nil {
 		if err := s.send(ctx, hold); err != nil {
 			return nil, err
 		}
 	}
-	listing.Wait()
-	return v, err
+	wg.Wait()
+	return listing, err
 }

@@ -25,159 +25,159 @@ import (
 // The error joins one *TargetError for each target in which the backup or its drill failed. The
 // Result covers all targets.
 func (r *Runner) Backup(ctx context.Context, full bool, progress func(Progress)) (Result, error) {
-	if err := r.check(); err != nil {
+	if err := r.checkConfig(); err != nil {
 		return Result{}, err
 	}
-	if err := r.turn.take(ctx); err != nil {
+	if err := r.runMu.lock(ctx); err != nil {
 		return Result{}, err
 	}
-	defer r.turn.give()
-	return (&run{Runner: r, full: full, report: progress}).backUp(ctx, r.destinations)
+	defer r.runMu.unlock()
+	return (&backupRun{Runner: r, full: full, report: progress}).backUp(ctx, r.destinations)
 }
 
 // backupRun holds the state of one backup of the task, across all its targets.
-type run struct {
+type backupRun struct {
 	*Runner
 	full bool
 	// forceSnapshot makes an incremental backup write a snapshot even if the log would suffice or
 	// nothing has changed.
-	forced bool
-	report func(Progress)
+	forceSnapshot bool
+	report        func(Progress)
 
-	patient  bool // do not drop a target for being slower than the others
-	started  time.Time
-	etag     int64
-	progress Progress
-	written  atomic.Int64
+	waitForSlow bool // do not drop a target for being slower than the others
+	started     time.Time
+	etag        int64
+	progress    Progress
+	written     atomic.Int64
 }
 
 // backUp backs up to the given destinations. Targets that were dropped from the first pass for
 // being slow get a second pass of their own. The caller holds Runner.runMu.
-func (u *run) backUp(ctx context.Context, destinations []*destination) (Result, error) {
+func (u *backupRun) backUp(ctx context.Context, destinations []*destination) (Result, error) {
 	u.started = u.o.Now()
-	defer u.idle()
-	if err := logical.Release(ctx, u.o.DB, func(hold string) bool { return u.isUnused(hold, u.holdsTombstones()) }); err != nil {
+	defer u.clearProgress()
+	if err := logical.Release(ctx, u.o.DB, func(hold string) bool { return u.isObsoleteHold(hold, u.holdsTombstones()) }); err != nil {
 		u.o.Logger.Warn("cannot release tombstones that a backup task no longer needs", "err", err)
 	}
-	legs := make([]*leg, len(destinations))
+	uploads := make([]*targetUpload, len(destinations))
 	for i, d := range destinations {
-		legs[i] = &leg{destination: d, result: TargetResult{Target: string(d.Kind()), Location: d.Location()}}
+		uploads[i] = &targetUpload{destination: d, result: TargetResult{Target: string(d.Kind()), Location: d.Location()}}
 	}
-	u.pass(ctx, legs)
-	if slow := slices.DeleteFunc(slices.Clone(legs), func(l *leg) bool { return !errors.Is(l.err, errLagging) }); len(slow) > 0 {
-		for _, l := range slow {
-			l.err = nil
+	u.runPass(ctx, uploads)
+	if slow := slices.DeleteFunc(slices.Clone(uploads), func(up *targetUpload) bool { return !errors.Is(up.err, errLagging) }); len(slow) > 0 {
+		for _, up := range slow {
+			up.err = nil
 		}
-		u.patient = true
-		u.pass(ctx, slow)
+		u.waitForSlow = true
+		u.runPass(ctx, slow)
 	}
 	result := Result{Started: u.started, Duration: u.o.Now().Sub(u.started)}
 	var failures []error
-	for _, l := range legs {
-		if l.err != nil {
-			failures = append(failures, &TargetError{Location: l.Location(), Err: l.err})
+	for _, up := range uploads {
+		if up.err != nil {
+			failures = append(failures, &TargetError{Location: up.Location(), Err: up.err})
 		}
-		result.Full = result.Full || l.result.Method == MethodFull
-		result.Targets = append(result.Targets, l.result)
+		result.Full = result.Full || up.result.Method == MethodFull
+		result.Targets = append(result.Targets, up.result)
 	}
 	return result, errors.Join(failures...)
 }
 
 // runPass performs all steps of a backup for the given targets, and records each target's error in
 // its targetUpload.
-func (u *run) pass(ctx context.Context, legs []*leg) {
-	u.begin(StagePreparing, 0, 0)
-	timeline := u.surveyAll(ctx, legs)
-	u.readEtag(legs)
-	for _, l := range alive(legs) {
-		u.choose(ctx, l)
+func (u *backupRun) runPass(ctx context.Context, uploads []*targetUpload) {
+	u.beginStage(StagePreparing, 0, 0)
+	timeline := u.listTargets(ctx, uploads)
+	u.readEtag(uploads)
+	for _, up := range activeUploads(uploads) {
+		u.chooseMethod(ctx, up)
 	}
-	for _, group := range groups(legs) {
+	for _, group := range groupUploads(uploads) {
 		if u.progress.Full = group[0].parent == nil; u.c.Kind == archive.Snapshot {
 			u.writeSnapshot(ctx, group, timeline)
 		} else {
 			u.writeLogical(ctx, group, timeline)
 		}
 	}
-	u.flushLogs(ctx, legs)
-	u.noteOutcomes(ctx, legs)
-	for _, l := range alive(legs) {
-		if u.c.Drill && l.result.Method == MethodFull {
-			u.begin(StageDrill, 0, 0)
-			if l.err = u.drill(ctx, l.destination, plan.Want{LastFileName: l.result.File}); is[*verify.NoRoomError](l.err) {
-				u.begin(StageRetention, 0, 0)
-				_ = u.retain(ctx, l) // retention may free the missing space; its errors go into the result
+	u.flushLogs(ctx, uploads)
+	u.recordOutcomes(ctx, uploads)
+	for _, up := range activeUploads(uploads) {
+		if u.c.Drill && up.result.Method == MethodFull {
+			u.beginStage(StageDrill, 0, 0)
+			if up.err = u.drill(ctx, up.destination, plan.Request{LastFileName: up.result.File}); is[*verify.NoSpaceError](up.err) {
+				u.beginStage(StageRetention, 0, 0)
+				_ = u.applyRetention(ctx, up) // retention may free the missing space; its errors go into the result
 			}
 		}
 	}
-	u.begin(StageRetention, 0, 0)
-	startStep(ctx, legs, u.retain).wait(true)
-	u.save()
+	u.beginStage(StageRetention, 0, 0)
+	startFanOut(ctx, uploads, u.applyRetention).wait(true)
+	u.saveState()
 }
 
 // listTargets lists the targets, and returns a timeline that none of them contradicts.
-func (u *run) surveyAll(ctx context.Context, legs []*leg) *archive.Timeline {
-	timeline := u.timeline()
+func (u *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *archive.Timeline {
+	timeline := u.currentTimeline()
 	var diverged atomic.Bool
-	startStep(ctx, legs, func(ctx context.Context, l *leg) (err error) {
-		shipping := u.isShipping(l.destination, timeline)
-		if l.survey, err = u.Runner.survey(ctx, l.destination, timeline); err != nil {
+	startFanOut(ctx, uploads, func(ctx context.Context, up *targetUpload) (err error) {
+		shipping := u.isShipping(up.destination, timeline)
+		if up.targetListing, err = u.Runner.listTarget(ctx, up.destination, timeline); err != nil {
 			return err
 		}
-		other := u.contradicts(l.survey)
-		if err = u.unlessClosed(); err == nil && !shipping {
-			other, err = u.diverged(ctx, l.destination, l.survey)
+		conflicting := u.contradicts(up.targetListing)
+		if err = u.checkOpen(); err == nil && !shipping {
+			conflicting, err = u.diverged(ctx, up.destination, up.targetListing)
 		}
-		if other && err == nil {
+		if conflicting && err == nil {
 			diverged.Store(true)
 		}
 		return err
-	}).wait(u.patient)
+	}).wait(u.waitForSlow)
 	if diverged.Load() {
-		timeline = u.leave(timeline, wentBack)
-		for _, l := range alive(legs) {
-			l.survey = &survey{target: l.target, catalog: l.catalog, timeline: timeline}
+		timeline = u.startTimeline(timeline, reasonRolledBack)
+		for _, up := range activeUploads(uploads) {
+			up.targetListing = &targetListing{target: up.target, catalog: up.catalog, timeline: timeline}
 		}
 	}
 	return timeline
 }
 
-func (u *run) readEtag(legs []*leg) {
+func (u *backupRun) readEtag(uploads []*targetUpload) {
 	stats, err := u.o.DB.Stats()
 	if u.etag = stats.Documents.LastEtag; err != nil {
-		fail(legs, err)
+		failUploads(uploads, err)
 	}
 }
 
 // chooseMethod decides which kind of backup a target gets, and on which parent it builds.
-func (u *run) choose(ctx context.Context, l *leg) {
-	if l.parent = l.head(); u.full || l.parent == nil || !u.lockLasts(l.parent.KeepUntil) {
-		l.parent = nil
+func (u *backupRun) chooseMethod(ctx context.Context, up *targetUpload) {
+	if up.parent = up.head(); u.full || up.parent == nil || !u.lockSuffices(up.parent.KeepUntil) {
+		up.parent = nil
 	}
-	if l.draft = u.resumable(l); l.draft != nil && l.draft.Manifest.Full() {
-		l.parent = nil
+	if up.draft = u.resumableDraft(up); up.draft != nil && up.draft.Manifest.Full() {
+		up.parent = nil
 	}
 	switch {
-	case l.parent == nil:
-		l.result.Method = MethodFull
-	case u.forced || u.c.Kind == archive.Logical:
-		l.result.Method = MethodIncremental
-	case u.isUnchanged(l):
-		u.settleFor(l, MethodUnchanged)
-	case l.draft == nil && u.logWillDo(ctx, l):
-		u.settleFor(l, MethodLog)
+	case up.parent == nil:
+		up.result.Method = MethodFull
+	case u.forceSnapshot || u.c.Kind == archive.Logical:
+		up.result.Method = MethodIncremental
+	case u.isUnchanged(up):
+		u.finishWithoutFiles(up, MethodUnchanged)
+	case up.draft == nil && u.logSuffices(ctx, up):
+		u.finishWithoutFiles(up, MethodLog)
 	default:
-		l.result.Method = MethodIncremental
+		up.result.Method = MethodIncremental
 	}
 }
 
 // finishWithoutFiles fills in the result of an incremental backup that writes no backup files.
-func (u *run) settleFor(l *leg, method Method) {
-	l.result.Summary = u.summary(&l.parent.Manifest, method)
-	l.result.Time = u.started
+func (u *backupRun) finishWithoutFiles(up *targetUpload, method Method) {
+	up.result.Summary = u.summary(&up.parent.Manifest, method)
+	up.result.Time = u.started
 }
 
-func (u *run) summary(m *archive.Manifest, method Method) Summary {
+func (u *backupRun) summary(m *archive.Manifest, method Method) Summary {
 	s := Summary{Method: method, Folder: m.Folder, File: m.FileName(), Time: m.Time, Duration: u.o.Now().Sub(u.started), Etag: u.etag}
 	if m.Documents != nil {
 		s.Tx = m.Documents.End.Tx
@@ -185,40 +185,40 @@ func (u *run) summary(m *archive.Manifest, method Method) Summary {
 	return s
 }
 
-func (u *run) isUnchanged(l *leg) bool {
-	return samePoint(l.parent.Documents.End, u.env.LastCommit()) && u.hasClusterData(l)
+func (u *backupRun) isUnchanged(up *targetUpload) bool {
+	return samePoint(up.parent.Documents.End, u.env.LastCommit()) && u.hasClusterData(up)
 }
 
 func samePoint(a, b storage.LogPoint) bool { return a.Tx == b.Tx && a.Hash == b.Hash }
 
 // groupUploads returns the uploads that need backup files, grouped so that the members of a group
 // receive identical files.
-func groups(legs []*leg) (all [][]*leg) {
-	places := map[string]int{}
-	for _, l := range alive(legs) {
-		if l.result.Method != MethodFull && l.result.Method != MethodIncremental {
+func groupUploads(uploads []*targetUpload) (all [][]*targetUpload) {
+	groupIndex := map[string]int{}
+	for _, up := range activeUploads(uploads) {
+		if up.result.Method != MethodFull && up.result.Method != MethodIncremental {
 			continue
 		}
 		// The key has the whole manifest and not just its ID, because a resumed backup ends
 		// differently in each target.
 		var parent *archive.Manifest
-		if l.parent != nil {
-			parent = &l.parent.Manifest
+		if up.parent != nil {
+			parent = &up.parent.Manifest
 		}
-		key, err := json.Marshal([]any{parent, l.draft})
-		if l.err = err; err != nil {
+		key, err := json.Marshal([]any{parent, up.draft})
+		if up.err = err; err != nil {
 			continue
 		}
-		if _, ok := places[string(key)]; !ok {
-			places[string(key)], all = len(all), append(all, nil)
+		if _, ok := groupIndex[string(key)]; !ok {
+			groupIndex[string(key)], all = len(all), append(all, nil)
 		}
-		all[places[string(key)]] = append(all[places[string(key)]], l)
+		all[groupIndex[string(key)]] = append(all[groupIndex[string(key)]], up)
 	}
 	return all
 }
 
 // newManifest starts the manifest of the backup for one group of uploads.
-func (u *run) newManifest(legs []*leg, timeline *archive.Timeline) archive.Manifest {
+func (u *backupRun) newManifest(uploads []*targetUpload, timeline *archive.Timeline) archive.Manifest {
 	m := archive.Manifest{
 		Kind: u.c.Kind, Owner: u.owner, Database: u.o.DB.Name(), Node: u.o.NodeTag, ReplicaID: u.o.DB.ID(), Timeline: timeline.Name(),
 		Encrypted: u.c.Key != nil, DatabaseEncrypted: timeline.Identity.Encrypted, Continuous: u.c.Continuous,
@@ -226,12 +226,12 @@ func (u *run) newManifest(legs []*leg, timeline *archive.Timeline) archive.Manif
 	now := u.o.Now()
 	stamp := now
 	// IDs must increase even if the clock goes back, because the newest backup is found by its ID.
-	for _, l := range legs {
-		if l.newest != nil && stamp.Sub(l.newest.ID.Time()) < time.Millisecond {
-			stamp = l.newest.ID.Time().Add(time.Millisecond)
+	for _, up := range uploads {
+		if up.newest != nil && stamp.Sub(up.newest.ID.Time()) < time.Millisecond {
+			stamp = up.newest.ID.Time().Add(time.Millisecond)
 		}
 	}
-	if parent := legs[0].parent; parent != nil {
+	if parent := uploads[0].parent; parent != nil {
 		m.Follow(&parent.Manifest, stamp, u.o.Random)
 		m.KeepUntil = parent.KeepUntil
 	} else {
@@ -243,66 +243,66 @@ func (u *run) newManifest(legs []*leg, timeline *archive.Timeline) archive.Manif
 
 // addSentBytes counts a file that was uploaded and verified. It is called from the goroutines of a
 // fanOut.
-func (u *run) count(l *leg, bytes int64) {
+func (u *backupRun) addSentBytes(up *targetUpload, bytes int64) {
 	u.written.Add(bytes)
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	l.result.SentBytes += bytes
+	up.result.SentBytes += bytes
 }
 
 // complete records a backup whose manifest has been stored in the target of up.
-func (u *run) complete(l *leg, m *archive.Manifest, mark *clusterdata.Mark) {
+func (u *backupRun) complete(up *targetUpload, m *archive.Manifest, mark *clusterdata.Mark) {
 	method, chainStart := MethodFull, m.Time
 	if !m.Full() {
-		method, chainStart = MethodIncremental, l.chain[0].Time
+		method, chainStart = MethodIncremental, up.chain[0].Time
 	}
 	summary := u.summary(m, method)
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	summary.SentBytes, summary.Resumed = l.result.SentBytes, l.result.Resumed
-	l.result.Summary, l.memory.Draft, l.memory.Manifest = summary, nil, m.Name()
-	if l.timeline != u.memory.Timeline {
+	summary.SentBytes, summary.Resumed = up.result.SentBytes, up.result.Resumed
+	up.result.Summary, up.state.Draft, up.state.Manifest = summary, nil, m.Name()
+	if up.timeline != u.state.Timeline {
 		return
 	}
-	l.setBase(baseOf(m, chainStart))
-	l.base.mark = mark
+	up.setBase(baseOf(m, chainStart))
+	up.base.mark = mark
 	if m.Documents != nil {
-		l.secure(m.Documents.End, m.Time)
+		up.advanceSafePoint(m.Documents.End, m.Time)
 	}
-	if s := l.shipper; s != nil {
+	if s := up.shipper; s != nil {
 		s.stale, s.bytes = false, 0
-		s.settle()
+		s.updateSafePoint()
 	}
 }
 
-func (u *run) noteOutcomes(ctx context.Context, legs []*leg) {
+func (u *backupRun) recordOutcomes(ctx context.Context, uploads []*targetUpload) {
 	now := u.o.Now()
 	u.mu.Lock()
-	for _, l := range legs {
-		switch summary := l.result.Summary; {
-		case errors.Is(l.err, errLagging):
+	for _, up := range uploads {
+		switch summary := up.result.Summary; {
+		case errors.Is(up.err, errLagging):
 			continue
-		case l.err != nil:
-			l.result.Error = l.err.Error()
+		case up.err != nil:
+			up.result.Error = up.err.Error()
 		case summary.Method == MethodFull:
-			l.memory.LastFull, l.memory.Undrilled = &summary, true
+			up.state.LastFull, up.state.Undrilled = &summary, true
 		default:
-			l.memory.LastIncremental = &summary
+			up.state.LastIncremental = &summary
 		}
-		if l.err == nil || ctx.Err() == nil { // a cancellation is not a failure of the target
-			l.memory.Error = failing(l.memory.Error, l.err, now)
+		if up.err == nil || ctx.Err() == nil { // a cancellation is not a failure of the target
+			up.state.Error = updateFailure(up.state.Error, up.err, now)
 		}
 	}
 	u.mu.Unlock()
-	u.save()
+	u.saveState()
 }
 
-func (u *run) begin(stage Stage, round int, totalBytes int64) {
+func (u *backupRun) beginStage(stage Stage, round int, totalBytes int64) {
 	u.progress = Progress{Stage: stage, Full: u.progress.Full || u.full && stage == StagePreparing, Round: round, TotalBytes: totalBytes}
-	u.advance(0)
+	u.reportProgress(0)
 }
 
-func (u *run) advance(readBytes int64) {
+func (u *backupRun) reportProgress(readBytes int64) {
 	u.progress.ReadBytes, u.progress.SentBytes = readBytes, u.written.Load()
 	p := u.progress
 	u.mu.Lock()
@@ -313,7 +313,7 @@ func (u *run) advance(readBytes int64) {
 	}
 }
 
-func (r *Runner) idle() {
+func (r *Runner) clearProgress() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.running = nil

@@ -32,8 +32,8 @@ func put(t testing.TB, id, text string) *database.Put {
 	return &database.Put{In: docstore.Put{ID: id, Expected: docstore.Any(), Data: doc}}
 }
 
-func TestBackup_ChainRestoresAtEachLink(t *testing.T) {
-	inWorld(t, 1, 2, func(w *world) {
+func TestBackup_RestoresEachBackupOfAChain(t *testing.T) {
+	withFixture(t, 1, 2, func(w *fixture) {
 		w.cluster = backuptest.Cluster(w.t, dbName)
 		w.start()
 		points := map[string]storage.LogPoint{}
@@ -43,7 +43,7 @@ func TestBackup_ChainRestoresAtEachLink(t *testing.T) {
 			points[w.backUp(false, method, method).Targets[0].File] = p
 		}
 		for file, p := range points {
-			w.wantPoint(w.targets[1], plan.Want{LastFileName: file}, p)
+			w.wantPoint(w.targets[1], plan.Request{LastFileName: file}, p)
 		}
 		if a, b := w.targets[0].Names(), w.targets[1].Names(); !slices.Equal(a, b) {
 			w.t.Errorf("the targets got different files:\n%q\n%q", a, b)
@@ -62,8 +62,8 @@ func TestBackup_ChainRestoresAtEachLink(t *testing.T) {
 }
 
 func TestBackup_KeepsIndexes(t *testing.T) {
-	long(t)
-	inWorld(t, 2, 1, func(w *world) {
+	skipIfShort(t)
+	withFixture(t, 2, 1, func(w *fixture) {
 		w.start()
 		backuptest.AddIndexes(w.t, w.db)
 		for _, method := range []Method{MethodFull, MethodIncremental} {
@@ -71,7 +71,7 @@ func TestBackup_KeepsIndexes(t *testing.T) {
 			backuptest.IndexDigest(w.t, w.db)
 			w.backUp(false, method)
 		}
-		p, err := plan.Find(w.catalog(w.targets[0]), plan.Want{})
+		p, err := plan.Find(w.catalog(w.targets[0]), plan.Request{})
 		must(w.t, err)
 		if x := p.Last().Indexes; len(x) != 2 || x[0].Since == 0 {
 			w.t.Fatalf("the increment has %d indexes, or all their pages", len(x))
@@ -95,10 +95,10 @@ func TestBackup_KeepsIndexes(t *testing.T) {
 
 // Commits, flushes and syncs happen between the files of a snapshot, enough of them to require
 // further rounds.
-func TestBackup_UnderLoadIsOneState(t *testing.T) {
+func TestBackup_IsConsistentUnderLoad(t *testing.T) {
 	rounds := 0
-	for seed := range uint64(count(t, "ROOKERY_BACKUP_LOADS", 1, 8)) {
-		inWorld(t, seed, 1, func(w *world) {
+	for seed := range uint64(iterations(t, "ROOKERY_BACKUP_LOADS", 1, 8)) {
+		withFixture(t, seed, 1, func(w *fixture) {
 			if w.encrypted = seed%2 == 1; w.encrypted {
 				w.config.Key = testKey()
 			}
@@ -122,9 +122,9 @@ func TestBackup_UnderLoadIsOneState(t *testing.T) {
 				}
 				<-done
 				must(w.t, err)
-				r, err := w.tryRestore(w.targets[0], plan.Want{})
+				r, err := w.tryRestore(w.targets[0], plan.Request{})
 				must(w.t, err)
-				if !w.wantSound(r) || r.point.Tx != result.Targets[0].Tx {
+				if !w.wantConsistent(r) || r.point.Tx != result.Targets[0].Tx {
 					w.t.Fatalf("the snapshot is of transaction %d, which is not known or not the reported %d", r.point.Tx, result.Targets[0].Tx)
 				}
 			}
@@ -136,7 +136,7 @@ func TestBackup_UnderLoadIsOneState(t *testing.T) {
 }
 
 func TestBackup_Resumes(t *testing.T) {
-	inWorld(t, 3, 1, func(w *world) {
+	withFixture(t, 3, 1, func(w *fixture) {
 		w.tuning.partPages = 4
 		w.start()
 		m := w.targets[0]
@@ -151,7 +151,7 @@ func TestBackup_Resumes(t *testing.T) {
 			w.change(3)
 			w.restart()
 		}
-		safe := w.runner.destinations[0].memory.Draft.Copy.Parts
+		safe := w.runner.destinations[0].state.Draft.Copy.Parts
 		m.SetFaults(nil)
 		calls := len(m.Calls())
 		if r := w.backUp(false, MethodFull); !r.Targets[0].Resumed || w.status(0).Error != nil {
@@ -171,7 +171,7 @@ func TestBackup_Resumes(t *testing.T) {
 
 // A writer that stores the manifest too early is most likely to miss the last file before it.
 func TestBackup_ManifestComesLast(t *testing.T) {
-	inWorld(t, 4, 1, func(w *world) {
+	withFixture(t, 4, 1, func(w *fixture) {
 		w.cluster = backuptest.Cluster(w.t, dbName)
 		w.start()
 		for _, fault := range []targettest.Fault{targettest.Lose, targettest.Flip, targettest.Shorten, targettest.FailAfter} {
@@ -187,7 +187,7 @@ func TestBackup_ManifestComesLast(t *testing.T) {
 }
 
 func TestBackup_TargetsDoNotStopEachOther(t *testing.T) {
-	long(t)
+	skipIfShort(t)
 	never := make(chan struct{})
 	for name, faults := range map[string]func() func(targettest.Call) targettest.Fault{
 		"fails": func() func(targettest.Call) targettest.Fault { return onPut(".part", 1, targettest.FailBefore, true) },
@@ -206,7 +206,7 @@ func TestBackup_TargetsDoNotStopEachOther(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, 5, 2, func(w *world) {
+			withFixture(t, 5, 2, func(w *fixture) {
 				w.start()
 				w.targets[0].SetFaults(faults())
 				result, err := w.runner.Backup(w.t.Context(), true, nil)
@@ -217,7 +217,7 @@ func TestBackup_TargetsDoNotStopEachOther(t *testing.T) {
 				if good.Duration > lagMax+2*abandonAfter {
 					w.t.Errorf("the good target took %v", good.Duration)
 				}
-				w.wantPoint(w.targets[1], plan.Want{}, w.note())
+				w.wantPoint(w.targets[1], plan.Request{}, w.recordState())
 				if w.targets[0].SetFaults(nil); name == "ignores its context" {
 					close(never)
 				}
@@ -229,9 +229,9 @@ func TestBackup_TargetsDoNotStopEachOther(t *testing.T) {
 	}
 }
 
-func TestBackup_SlowTargetGetsTheRestAfterwards(t *testing.T) {
-	long(t)
-	inWorld(t, 6, 2, func(w *world) {
+func TestBackup_SlowTargetGetsASecondPass(t *testing.T) {
+	skipIfShort(t)
+	withFixture(t, 6, 2, func(w *fixture) {
 		w.start()
 		w.targets[0].SetFaults(func(c targettest.Call) targettest.Fault {
 			if c.Verb == targettest.Put {
@@ -246,9 +246,9 @@ func TestBackup_SlowTargetGetsTheRestAfterwards(t *testing.T) {
 	})
 }
 
-func TestBackup_TargetsShareTheRate(t *testing.T) {
-	long(t)
-	inWorld(t, 7, 2, func(w *world) {
+func TestBackup_TargetsShareTheRateLimit(t *testing.T) {
+	skipIfShort(t)
+	withFixture(t, 7, 2, func(w *fixture) {
 		w.config.BytesPerSecond = 10_000
 		w.start()
 		r := w.backUp(true)
@@ -259,8 +259,8 @@ func TestBackup_TargetsShareTheRate(t *testing.T) {
 }
 
 func TestBackup_CancelLeavesNothingHeld(t *testing.T) {
-	long(t)
-	inWorld(t, 8, 1, func(w *world) {
+	skipIfShort(t)
+	withFixture(t, 8, 1, func(w *fixture) {
 		w.config.TaskID = 0
 		w.start()
 		ctx, cancel := context.WithCancel(w.t.Context())
@@ -276,28 +276,28 @@ func TestBackup_CancelLeavesNothingHeld(t *testing.T) {
 		w.backUp(false, MethodFull)
 		w.backUp(false, MethodFull)
 		w.stop()
-		if names, _ := w.disk.List(dbName + "/" + memoryDir); len(names)+len(w.db.Env().LogHolds()) > 0 {
+		if names, _ := w.disk.List(dbName + "/" + stateDir); len(names)+len(w.db.Env().LogHolds()) > 0 {
 			w.t.Errorf("a one-time backup left %q and %q", names, w.db.Env().LogHolds())
 		}
 	})
 }
 
-func TestBackup_StartsAnewWhenItCannotBuildOnTheChain(t *testing.T) {
-	long(t)
-	for name, upset := range map[string]func(w *world){
-		"a part is missing":   func(w *world) { w.targets[0].SetFile(newest(w.targets[0], ".part"), nil) },
-		"the key was changed": func(w *world) { w.config.Key = testKey() },
-		"the state file is damaged": func(w *world) {
-			w.disk.Corrupt(w.runner.memoryName(), func(b []byte) []byte { return bytes.Replace(b, []byte(`"Node":"A"`), []byte(`"Node":"B"`), 1) })
+func TestBackup_FallsBackToFullWhenChainIsUnusable(t *testing.T) {
+	skipIfShort(t)
+	for name, disrupt := range map[string]func(w *fixture){
+		"a part is missing":   func(w *fixture) { w.targets[0].SetFile(newestFile(w.targets[0], ".part"), nil) },
+		"the key was changed": func(w *fixture) { w.config.Key = testKey() },
+		"the state file is damaged": func(w *fixture) {
+			w.disk.Corrupt(w.runner.statePath(), func(b []byte) []byte { return bytes.Replace(b, []byte(`"Node":"A"`), []byte(`"Node":"B"`), 1) })
 		},
-		"the lock is running out": func(w *world) { w.wait(3*time.Hour + time.Second) },
-		"it was compacted": func(w *world) {
+		"the lock is running out": func(w *fixture) { w.wait(3*time.Hour + time.Second) },
+		"it was compacted": func(w *fixture) {
 			_, err := database.Compact(w.t.Context(), w.options(w.disk), nil)
 			must(w.t, err)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, 9, 1, func(w *world) {
+			withFixture(t, 9, 1, func(w *fixture) {
 				w.config.LockFor, w.config.FullEvery = 24*time.Hour, 2*time.Hour
 				w.start()
 				w.backUp(true)
@@ -309,7 +309,7 @@ func TestBackup_StartsAnewWhenItCannotBuildOnTheChain(t *testing.T) {
 					}
 				}
 				w.shutDown()
-				upset(w)
+				disrupt(w)
 				w.wait(time.Second)
 				w.start()
 				w.change(2)
@@ -320,8 +320,8 @@ func TestBackup_StartsAnewWhenItCannotBuildOnTheChain(t *testing.T) {
 	}
 }
 
-func TestBackup_OlderFilesBeginATimeline(t *testing.T) {
-	inWorld(t, 10, 1, func(w *world) {
+func TestBackup_RollbackStartsNewTimeline(t *testing.T) {
+	withFixture(t, 10, 1, func(w *fixture) {
 		w.start()
 		w.backUp(true)
 		older, timeline := w.disk.AfterCrash(memfs.AllWritten, 0), w.runner.Status().Timeline
@@ -336,13 +336,13 @@ func TestBackup_OlderFilesBeginATimeline(t *testing.T) {
 			w.t.Error("the timeline is the same")
 		}
 		w.wantNewest()
-		w.wantPoint(w.targets[0], plan.Want{LastFileName: file}, lost)
+		w.wantPoint(w.targets[0], plan.Request{LastFileName: file}, lost)
 	})
 }
 
-func TestBackup_DamagedPageIsNoSuccess(t *testing.T) {
-	long(t)
-	inWorld(t, 11, 1, func(w *world) {
+func TestBackup_FailsOnCorruptPage(t *testing.T) {
+	skipIfShort(t)
+	withFixture(t, 11, 1, func(w *fixture) {
 		w.start()
 		must(w.t, w.db.Do(w.t.Context(), put(w.t, "plain/1", `{"Text":"needle in a page"}`)))
 		w.backUp(true)
@@ -354,9 +354,9 @@ func TestBackup_DamagedPageIsNoSuccess(t *testing.T) {
 }
 
 func TestBackup_LeavesNoClearText(t *testing.T) {
-	long(t)
+	skipIfShort(t)
 	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
-		inWorld(t, 12, 1, func(w *world) {
+		withFixture(t, 12, 1, func(w *fixture) {
 			w.cluster, w.encrypted = backuptest.Cluster(w.t, dbName), true
 			w.config.Kind, w.config.Continuous, w.config.Compression = kind, false, archive.NoCompression
 			w.start()
@@ -386,9 +386,9 @@ func TestBackup_LeavesNoClearText(t *testing.T) {
 	}
 }
 
-func (w *world) wantLogical(m *targettest.Memory) {
+func (w *fixture) wantLogical(m *targettest.Memory) {
 	w.t.Helper()
-	p, err := plan.Find(w.catalog(m), plan.Want{})
+	p, err := plan.Find(w.catalog(m), plan.Request{})
 	must(w.t, err)
 	var files []logical.File
 	for _, b := range p.Backups {
@@ -403,8 +403,8 @@ func (w *world) wantLogical(m *targettest.Memory) {
 }
 
 func TestBackup_Logical(t *testing.T) {
-	long(t)
-	inWorld(t, 13, 2, func(w *world) {
+	skipIfShort(t)
+	withFixture(t, 13, 2, func(w *fixture) {
 		w.cluster = backuptest.Cluster(w.t, dbName)
 		w.config.Kind, w.config.Incremental = archive.Logical, true
 		w.start()
@@ -429,11 +429,11 @@ func TestBackup_Logical(t *testing.T) {
 		w.backUp(false, MethodFull, MethodFull)
 		w.wantLogical(w.targets[0])
 
-		w.runner.Forget()
+		w.runner.Cleanup()
 		w.stop()
 		consumers, err := w.db.Consumers()
 		must(w.t, err)
-		names, _ := w.disk.List(dbName + "/" + memoryDir)
+		names, _ := w.disk.List(dbName + "/" + stateDir)
 		if len(names) > 0 || slices.ContainsFunc(consumers, func(c database.ConsumerState) bool { return strings.Contains(c.Name, "7/") }) {
 			w.t.Errorf("Cleanup left %q and %+v", names, consumers)
 		}
@@ -457,12 +457,12 @@ func TestSpool_ReadsWhatWasWritten(t *testing.T) {
 	}
 }
 
-func TestYielding_PausesOnlyWhileClientsWrite(t *testing.T) {
-	inWorld(t, 14, 0, func(w *world) {
+func TestYieldingTarget_PausesOnlyWhileClientsWrite(t *testing.T) {
+	withFixture(t, 14, 0, func(w *fixture) {
 		w.open()
 		folder, err := target.Options{FS: memfs.New()}.Open(w.t.Context(), target.InFolder("/backups"))
 		must(w.t, err)
-		to := yielding{folder, w.db.Env()}
+		to := yieldingTarget{folder, w.db.Env()}
 		store := func(name string) time.Duration {
 			start := time.Now()
 			must(w.t, to.Put(w.t.Context(), name, target.Bytes(make([]byte, 2*yieldBytes-1)), time.Time{}))
@@ -472,15 +472,15 @@ func TestYielding_PausesOnlyWhileClientsWrite(t *testing.T) {
 		}
 		w.change(1)
 		busy := store("busy")
-		w.wait(busyFor)
-		if idle := store("idle"); idle != 0 || busy != 2*yieldFor { // one pause while writing, one while reading
+		w.wait(busyWindow)
+		if idle := store("idle"); idle != 0 || busy != 2*yieldPause { // one pause while writing, one while reading
 			w.t.Errorf("it paused for %v when idle, and for %v when busy", idle, busy)
 		}
 	})
 }
 
 func TestPacer_PausesOnlyWhileClientsWrite(t *testing.T) {
-	inWorld(t, 14, 0, func(w *world) {
+	withFixture(t, 14, 0, func(w *fixture) {
 		w.open()
 		p := pacer{env: w.db.Env()}
 		pauseAfterWork := func() time.Duration {
@@ -492,7 +492,7 @@ func TestPacer_PausesOnlyWhileClientsWrite(t *testing.T) {
 		idle := pauseAfterWork() + pauseAfterWork()
 		w.change(1)
 		busy := pauseAfterWork()
-		w.wait(busyFor)
+		w.wait(busyWindow)
 		synctest.Wait()
 		if idle += pauseAfterWork(); idle != 0 || busy != pauseFactor*time.Millisecond {
 			w.t.Errorf("it paused for %v when idle, and for %v when busy", idle, busy)

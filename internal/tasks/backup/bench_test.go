@@ -106,7 +106,7 @@ func storedMB(b *testing.B, t target.Target) (mb float64) {
 
 // openOnDisk creates a database of 150,000 documents on disk, and returns a function that writes a
 // snapshot of it to the same disk.
-func onDisk(b *testing.B) (db *database.DB, dir string, snapshot func(context.Context) error) {
+func openOnDisk(b *testing.B) (db *database.DB, dir string, snapshot func(context.Context) error) {
 	b.Helper()
 	dir = filepath.ToSlash(b.TempDir())
 	db = openOrders(b, vfs.OS(), dir+"/db", 150_000, rand.New(rand.NewPCG(1, 2)))
@@ -122,7 +122,7 @@ func onDisk(b *testing.B) (db *database.DB, dir string, snapshot func(context.Co
 // BenchmarkSnapshot compares a full snapshot of an idle database, including the read-back, with a
 // synced copy of its pages.
 func BenchmarkSnapshot(b *testing.B) {
-	db, dir, snapshot := onDisk(b)
+	db, dir, snapshot := openOnDisk(b)
 	size := int64(db.StorageStats().UsedPages) * archive.PageBytes
 	b.SetBytes(size)
 	var copying time.Duration
@@ -150,7 +150,7 @@ func BenchmarkSnapshot(b *testing.B) {
 // BenchmarkPutBesideSnapshot measures the put latency of one client, alternately during a snapshot
 // and for an equal time without one.
 func BenchmarkPutBesideSnapshot(b *testing.B) {
-	db, _, snapshot := onDisk(b)
+	db, _, snapshot := openOnDisk(b)
 	r := rand.New(rand.NewPCG(3, 4))
 	putUntil := func(done <-chan time.Time) (took []time.Duration) {
 		for len(done) == 0 {
@@ -161,7 +161,7 @@ func BenchmarkPutBesideSnapshot(b *testing.B) {
 		}
 		return took
 	}
-	var alone, beside []time.Duration
+	var alone, during []time.Duration
 	var backingUp time.Duration
 	for b.Loop() {
 		start, done := time.Now(), make(chan time.Time, 1)
@@ -171,7 +171,7 @@ func BenchmarkPutBesideSnapshot(b *testing.B) {
 			}
 			done <- time.Now()
 		}()
-		beside = append(beside, putUntil(done)...)
+		during = append(during, putUntil(done)...)
 		took := (<-done).Sub(start)
 		time.AfterFunc(took, func() { done <- time.Now() })
 		alone, backingUp = append(alone, putUntil(done)...), backingUp+took
@@ -181,6 +181,6 @@ func BenchmarkPutBesideSnapshot(b *testing.B) {
 		return float64(all[len(all)*99/100].Microseconds())
 	}
 	b.ReportMetric(p99(alone), "p99-µs-alone")
-	b.ReportMetric(p99(beside), "p99-µs-beside")
+	b.ReportMetric(p99(during), "p99-µs-beside")
 	b.ReportMetric(backingUp.Seconds()/float64(b.N), "s/snapshot")
 }

@@ -26,12 +26,12 @@ func (r *Runner) record() (*state.Database, bool) {
 
 // lastClusterTx returns the index of the last cluster-wide transaction that the database has
 // applied. Every later state of the database includes it.
-func (r *Runner) lastDecision() (uint64, error) {
+func (r *Runner) lastClusterTx() (uint64, error) {
 	d, ok := r.record()
 	if !ok {
 		return 0, nil
 	}
-	index, err := r.o.DB.LastDecision(d.Topology.ClusterTransactionID)
+	index, err := r.o.DB.LastClusterTx(d.Topology.ClusterTransactionID)
 	return uint64(index), err
 }
 
@@ -65,21 +65,21 @@ func (r *Runner) recordChanges() *values.Recorder {
 	if !ok {
 		return nil
 	}
-	return r.o.Cluster.RecordValues(d.ID, func() values.Moment {
-		return values.Moment{Tx: r.env.LastCommit().Tx, Time: r.o.Now().UTC()}
+	return r.o.Cluster.RecordValues(d.ID, func() values.CommitPoint {
+		return values.CommitPoint{Tx: r.env.LastCommit().Tx, Time: r.o.Now().UTC()}
 	})
 }
 
 // hasClusterData reports whether the parent backup of up is known to contain the current cluster
 // data.
-func (r *Runner) hasClusterData(l *leg) bool {
+func (r *Runner) hasClusterData(up *targetUpload) bool {
 	if r.o.Cluster == nil {
 		return true
 	}
 	r.mu.Lock()
-	b := l.base
+	b := up.base
 	r.mu.Unlock()
-	if b == nil || b.id != l.parent.ID {
+	if b == nil || b.id != up.parent.ID {
 		return false
 	}
 	changed, err := clusterdata.Changed(r.source(), b.mark)
@@ -87,20 +87,20 @@ func (r *Runner) hasClusterData(l *leg) bool {
 }
 
 // clusterCapture is the cluster data of one backup. It is nil if the Runner has no cluster.
-type captured struct {
+type clusterCapture struct {
 	spool  *spool
 	stream archive.Stream
 	mark   *clusterdata.Mark
 }
 
-func (r *Runner) capture(ctx context.Context, lastDecision uint64) (_ *captured, err error) {
+func (r *Runner) capture(ctx context.Context, lastClusterTx uint64) (_ *clusterCapture, err error) {
 	if r.o.Cluster == nil {
 		return nil, nil
 	}
 	r.awaitClusterLog(ctx)
-	c := &captured{spool: &spool{runner: r}}
+	c := &clusterCapture{spool: &spool{runner: r}}
 	w := archive.NewStreamWriter(c.spool, r.packing)
-	if c.mark, err = clusterdata.Capture(r.source(), nil, lastDecision, w); err == nil {
+	if c.mark, err = clusterdata.Capture(r.source(), nil, lastClusterTx, w); err == nil {
 		c.stream, err = w.Finish()
 	}
 	if err != nil {
@@ -111,20 +111,20 @@ func (r *Runner) capture(ctx context.Context, lastDecision uint64) (_ *captured,
 }
 
 // addTo adds the file to m and returns its description.
-func (c *captured) addTo(m *archive.Manifest) archive.Object {
+func (c *clusterCapture) addTo(m *archive.Manifest) archive.Object {
 	c.stream.Name = m.ClusterName(c.stream)
 	m.Cluster, m.ClusterIndex = &c.stream, c.mark.Index()
 	return c.stream.Object
 }
 
-func (c *captured) markOrNil() *clusterdata.Mark {
+func (c *clusterCapture) markOrNil() *clusterdata.Mark {
 	if c == nil {
 		return nil
 	}
 	return c.mark
 }
 
-func (c *captured) close() {
+func (c *clusterCapture) close() {
 	if c != nil {
 		c.spool.close()
 	}
@@ -139,8 +139,8 @@ type clusterLog struct {
 	covered storage.TxID // the stored files have the values of all documents up to this commit
 
 	// The time and size of the last full file, and the number and size of the deltas since.
-	wholeAt    time.Time
-	wholeBytes int64
+	fullAt     time.Time
+	fullBytes  int64
 	deltas     int
 	deltaBytes int64
 }
@@ -172,7 +172,7 @@ func (s *shipper) sendCluster(ctx context.Context) error {
 		s.clusterErr = s.packCluster()
 		err = s.shipCluster(ctx)
 	}
-	if isSpoiled(err) {
+	if isBadUpload(err) {
 		s.clusterErr = err
 		return nil
 	}
@@ -191,15 +191,15 @@ func (s *shipper) packCluster() error {
 		return err
 	}
 	since, now := c.mark, r.o.Now()
-	if c.deltas >= deltasMax || c.deltaBytes > c.wholeBytes || now.Sub(c.wholeAt) > wholeEvery {
+	if c.deltas >= deltasMax || c.deltaBytes > c.fullBytes || now.Sub(c.fullAt) > fullClusterDataEvery {
 		since = nil
 	}
-	decision, err := r.lastDecision()
+	lastClusterTx, err := r.lastClusterTx()
 	if err != nil {
 		return err
 	}
 	var data bytes.Buffer
-	mark, err := clusterdata.Capture(source, since, decision, &data)
+	mark, err := clusterdata.Capture(source, since, lastClusterTx, &data)
 	if err != nil {
 		return fmt.Errorf("read cluster data: %w", err)
 	}
@@ -226,8 +226,8 @@ func (s *shipper) shipCluster(ctx context.Context) error {
 	}
 	err := s.d.putBytes(ctx, s.target, p.Object, p.bytes, r.keepUntil(r.o.Now()))
 	switch {
-	case isSpoiled(err):
-		r.noteDamage(s.d, p.Name)
+	case isBadUpload(err):
+		r.recordDamage(s.d, p.Name)
 		*c = clusterLog{index: p.Index}
 		return err
 	case err != nil:
@@ -235,7 +235,7 @@ func (s *shipper) shipCluster(ctx context.Context) error {
 	case p.Delta:
 		c.index, c.mark, c.pending, c.deltas, c.deltaBytes = p.Index, p.mark, nil, c.deltas+1, c.deltaBytes+p.Size
 	default:
-		*c = clusterLog{index: p.Index, mark: p.mark, wholeAt: p.Time, wholeBytes: p.Size}
+		*c = clusterLog{index: p.Index, mark: p.mark, fullAt: p.Time, fullBytes: p.Size}
 	}
 	if s.changes != nil {
 		s.changes.Discard(p.mark.ValuesIndex())

@@ -21,18 +21,18 @@ type destination struct {
 	hold string // name of the hold that retains journals or tombstones for this target
 	sent atomic.Int64
 
-	opening turn // guards opened
-	opened  target.Target
+	openMu ctxMutex // guards opened
+	opened target.Target
 
 	// Guarded by Runner.mu.
-	memory   *targetMemory
-	base     *base // nil if there is none, or the target has not been listed yet
-	baseSets int   // incremented by setBase, to detect a change during a listing
-	shipper  *shipper
+	state       *targetState
+	base        *baseBackup // nil if there is none, or the target has not been listed yet
+	baseVersion int         // incremented by setBase, to detect a change during a listing
+	shipper     *shipper
 }
 
 // baseBackup is the backup in a target on which the next incremental backup and the log build.
-type base struct {
+type baseBackup struct {
 	id           archive.ID
 	name, folder string
 	end          storage.LogPoint
@@ -42,8 +42,8 @@ type base struct {
 	mark         *clusterdata.Mark // position of its cluster data; nil unless this Runner wrote it
 }
 
-func baseOf(m *archive.Manifest, chainStart time.Time) *base {
-	b := &base{id: m.ID, name: m.Name(), folder: m.Folder, time: m.Time, chainStart: chainStart, keepUntil: m.KeepUntil}
+func baseOf(m *archive.Manifest, chainStart time.Time) *baseBackup {
+	b := &baseBackup{id: m.ID, name: m.Name(), folder: m.Folder, time: m.Time, chainStart: chainStart, keepUntil: m.KeepUntil}
 	if m.Documents != nil {
 		b.end = m.Documents.End
 	}
@@ -52,27 +52,27 @@ func baseOf(m *archive.Manifest, chainStart time.Time) *base {
 
 func newDestination(d target.Destination, task uint64) *destination {
 	sum := sha256.Sum256([]byte(d.Location()))
-	return &destination{Destination: d, hold: fmt.Sprintf("%d/%s-%x", task, d.Kind(), sum[:4]), opening: newTurn()}
+	return &destination{Destination: d, hold: fmt.Sprintf("%d/%s-%x", task, d.Kind(), sum[:4]), openMu: newCtxMutex()}
 }
 
-func (d *destination) setBase(b *base) {
+func (d *destination) setBase(b *baseBackup) {
 	d.base = b
-	d.baseSets++
+	d.baseVersion++
 }
 
 // open returns the target, opening it on first use. The target is wrapped in the task's rate limit
 // and a watchdog.
 func (r *Runner) open(ctx context.Context, d *destination) (target.Target, error) {
-	if err := d.opening.take(ctx); err != nil {
+	if err := d.openMu.lock(ctx); err != nil {
 		return nil, err
 	}
-	defer d.opening.give()
+	defer d.openMu.unlock()
 	if d.opened == nil {
 		t, err := r.o.Open(ctx, d.Destination)
 		if err != nil {
 			return nil, err
 		}
-		d.opened = target.Throttle(&watched{Target: t}, r.limiter)
+		d.opened = target.Throttle(&watchdogTarget{Target: t}, r.limiter)
 	}
 	return d.opened, nil
 }
@@ -90,8 +90,8 @@ func (d *destination) close() error {
 func (d *destination) put(ctx context.Context, t target.Target, o archive.Object, content io.ReaderAt, keepUntil time.Time) error {
 	err := archive.PutVerified(ctx, t, o, content, keepUntil)
 	if is[*archive.DamagedError](err) {
-		if again := archive.PutVerified(ctx, t, o, content, keepUntil); !isSpoiled(err) || !isSpoiled(again) {
-			err = again
+		if retryErr := archive.PutVerified(ctx, t, o, content, keepUntil); !isBadUpload(err) || !isBadUpload(retryErr) {
+			err = retryErr
 		}
 	}
 	if err == nil {

@@ -39,7 +39,7 @@ func allSince(p storage.LogPoint) []pageRange { return []pageRange{{End: noEnd, 
 
 // remainingRanges returns the ranges that remain to be copied once an export that began at start
 // has reached page end.
-func after(ranges []pageRange, start storage.LogPoint, end storage.PageNo) []pageRange {
+func remainingRanges(ranges []pageRange, start storage.LogPoint, end storage.PageNo) []pageRange {
 	for len(ranges) > 0 && ranges[0].End <= end {
 		ranges = ranges[1:]
 	}
@@ -48,38 +48,38 @@ func after(ranges []pageRange, start storage.LogPoint, end storage.PageNo) []pag
 
 // canResume reports whether the copy is of the named environment, and env's history includes all
 // points from which the copy continues.
-func (c *envCopy) isOf(name string, env *storage.Env) bool {
+func (c *envCopy) canResume(name string, env *storage.Env) bool {
 	return c.Name == name && c.ID == env.Identity().ID &&
-		!slices.ContainsFunc(c.Ranges, func(r pageRange) bool { return r.Since.Tx != 0 && !env.Continues(r.Since) })
+		!slices.ContainsFunc(c.Ranges, func(r pageRange) bool { return r.Since.Tx != 0 && !env.DescendsFrom(r.Since) })
 }
 
 // resumableDraft returns the interrupted snapshot to resume in a target, or nil. An interrupted
 // full backup is resumed even if an incremental one was requested. A draft that cannot be resumed
 // is discarded.
-func (u *run) resumable(l *leg) *draft {
+func (u *backupRun) resumableDraft(up *targetUpload) *draft {
 	u.mu.Lock()
-	d := l.memory.Draft
+	d := up.state.Draft
 	u.mu.Unlock()
 	if d == nil {
 		return nil
 	}
 	m := &d.Manifest
 	switch {
-	case m.Timeline != l.timeline.Name() || m.Continuous != u.c.Continuous || !u.lockLasts(m.KeepUntil):
-	case u.o.Now().Sub(m.ID.Time()) > draftAgeMax || l.newest != nil && l.newest.ID >= m.ID:
-	case !m.Full() && (l.parent == nil || l.parent.ID != m.Parent):
-	case slices.ContainsFunc(l.catalog.Unreadable, func(f archive.Unreadable) bool { return f.ID == m.ID }):
-	case d.isIn(l.catalog):
+	case m.Timeline != up.timeline.Name() || m.Continuous != u.c.Continuous || !u.lockSuffices(m.KeepUntil):
+	case u.o.Now().Sub(m.ID.Time()) > draftAgeMax || up.newest != nil && up.newest.ID >= m.ID:
+	case !m.Full() && (up.parent == nil || up.parent.ID != m.Parent):
+	case slices.ContainsFunc(up.catalog.Unreadable, func(f archive.Unreadable) bool { return f.ID == m.ID }):
+	case d.isListedIn(up.catalog):
 		return d
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	l.memory.Draft = nil
+	up.state.Draft = nil
 	return nil
 }
 
 // isListedIn reports whether c lists all files of the draft with their expected sizes.
-func (d *draft) isIn(c *archive.Catalog) bool {
+func (d *draft) isListedIn(c *archive.Catalog) bool {
 	sizes := map[string]int64{}
 	for _, loose := range c.Loose {
 		if loose.ID == d.Manifest.ID {

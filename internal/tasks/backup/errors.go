@@ -33,13 +33,13 @@ func (*InvalidError) Kind() fault.Kind { return fault.Invalid }
 func (e *InvalidError) Error() string { return e.Reason }
 
 var (
-	errLagging  = errors.New("the target is slower than the others")
-	errNoneLeft = errors.New("all targets have failed")
+	errLagging          = errors.New("the target is slower than the others")
+	errAllTargetsFailed = errors.New("all targets have failed")
 )
 
 // isBadUpload reports whether err means that the target holds different bytes under the name of an
 // upload. Files are never overwritten, so that name cannot be used again.
-func isSpoiled(err error) bool {
+func isBadUpload(err error) bool {
 	if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
 		return damage.Damage != archive.Missing
 	}

@@ -29,10 +29,10 @@ const (
 	// also work without a quorum.
 	barrierTimeout = 2 * time.Second
 	// shipEvery leaves more than half of the promised 10 seconds for the upload.
-	shipEvery    = 4 * time.Second
-	logFileBytes = 4 << 20         // bytes of records per log file; each target has one such file in memory
-	finishWithin = 2 * time.Second // time allowed for shipping the last commits when the task stops
-	auditEvery   = 10 * time.Minute
+	shipEvery        = 4 * time.Second
+	logFileBytes     = 4 << 20         // bytes of records per log file; each target has one such file in memory
+	finalShipTimeout = 2 * time.Second // time allowed for shipping the last commits when the task stops
+	auditEvery       = 10 * time.Minute
 	// The pause between audits is at least auditPauseFactor times the duration of the last listing,
 	// so that a long log is not listed continuously.
 	auditPauseFactor = 100
@@ -41,20 +41,20 @@ const (
 	replayBytesMax = 2 << 30
 	// compareLogBytesMin is the log size below which it is not worth reading the data file to find
 	// out whether the changed pages are smaller.
-	weighBytesMin = 32 << 20
-	deltasMax     = 256            // consecutive deltas of cluster data; a restore fetches each one
-	wholeEvery    = 24 * time.Hour // retention can delete only deltas that are followed by a full file
-	retryMin      = 5 * time.Second
-	retryMax      = 10 * time.Minute
+	compareLogBytesMin   = 32 << 20
+	deltasMax            = 256            // consecutive deltas of cluster data; a restore fetches each one
+	fullClusterDataEvery = 24 * time.Hour // retention can delete only deltas that are followed by a full file
+	retryMin             = 5 * time.Second
+	retryMax             = 10 * time.Minute
 )
 
 // tuning holds the limits that tests reduce.
 type tuning struct {
-	partPages, logFileBytes                     int
-	tailBytesMax, replayBytesMax, weighBytesMin int64
+	partPages, logFileBytes                          int
+	tailBytesMax, replayBytesMax, compareLogBytesMin int64
 }
 
-var usualTuning = tuning{partPages, logFileBytes, tailBytesMax, replayBytesMax, weighBytesMin}
+var defaultTuning = tuning{partPages, logFileBytes, tailBytesMax, replayBytesMax, compareLogBytesMin}
 
 // Targets that are slow or hang.
 const (
@@ -72,26 +72,26 @@ const (
 
 // Pacing; see pacer.
 const (
-	busyFor     = 100 * time.Millisecond
+	busyWindow  = 100 * time.Millisecond
 	pauseFactor = 3
 	// gentlePauseFactor applies to the first round of a snapshot, which does most of the work and
 	// needs no log. Later rounds must catch up with the writers.
-	gentleFactor = 11
-	yieldBytes   = 128 << 10 // bytes read back between two pauses
-	yieldFor     = 3 * time.Millisecond
-	pauseMin     = time.Millisecond // the resolution of timers
-	pauseMax     = time.Second
+	gentlePauseFactor = 11
+	yieldBytes        = 128 << 10 // bytes read back between two pauses
+	yieldPause        = 3 * time.Millisecond
+	pauseMin          = time.Millisecond // the resolution of timers
+	pauseMax          = time.Second
 )
 
 // Verification, and limits of the task's state.
 const (
-	watchEvery   = 10 * time.Minute
-	verifyEvery  = time.Hour
-	drillRetry   = 6 * time.Hour
-	drillEvery   = 24 * time.Hour
-	verifyWithin = 30 * 24 * time.Hour
-	sweepAfter   = 24 * time.Hour
-	gapsMax      = 20
-	damagedMax   = 1000
-	namesShown   = 20 // applies to damaged files and refused deletions
+	watchEvery       = 10 * time.Minute
+	verifyEvery      = time.Hour
+	drillRetry       = 6 * time.Hour
+	drillEvery       = 24 * time.Hour
+	verifyWithin     = 30 * 24 * time.Hour
+	sweepAfter       = 24 * time.Hour
+	gapsMax          = 20
+	damagedMax       = 1000
+	reportedNamesMax = 20 // applies to damaged files and refused deletions
 )

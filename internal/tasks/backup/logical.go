@@ -13,27 +13,27 @@ import (
 
 // logicalBackup is one logical backup in progress. The export is a single file that is spooled and
 // then uploaded, so an interrupted one starts over.
-type export struct {
-	*run
-	legs     []*leg
+type logicalBackup struct {
+	*backupRun
+	uploads  []*targetUpload
 	manifest archive.Manifest
 	spool    *spool
 	stream   *archive.StreamWriter
-	cluster  *captured
+	cluster  *clusterCapture
 }
 
-func (u *run) writeLogical(ctx context.Context, legs []*leg, timeline *archive.Timeline) {
-	x := &export{run: u, legs: legs, manifest: u.newManifest(legs, timeline)}
+func (u *backupRun) writeLogical(ctx context.Context, uploads []*targetUpload, timeline *archive.Timeline) {
+	x := &logicalBackup{backupRun: u, uploads: uploads, manifest: u.newManifest(uploads, timeline)}
 	err := x.write(ctx)
 	x.close()
-	if is[*logical.FullNeededError](err) && legs[0].parent != nil {
+	if is[*logical.FullNeededError](err) && uploads[0].parent != nil {
 		u.o.Logger.Info("taking a full backup instead of an incremental one", "reason", err)
-		for _, l := range legs {
-			l.parent, l.result.Method, u.progress.Full = nil, MethodFull, true
+		for _, up := range uploads {
+			up.parent, up.result.Method, u.progress.Full = nil, MethodFull, true
 		}
-		u.writeLogical(ctx, legs, timeline)
+		u.writeLogical(ctx, uploads, timeline)
 	} else if err != nil {
-		fail(legs, err)
+		failUploads(uploads, err)
 	}
 }
 
@@ -43,14 +43,14 @@ func (r *Runner) holdsTombstones() bool {
 	return r.c.Kind == archive.Logical && r.c.Incremental && r.c.TaskID != 0
 }
 
-func (x *export) write(ctx context.Context) error {
+func (x *logicalBackup) write(ctx context.Context) error {
 	result, err := x.read(ctx)
 	if err != nil {
 		return err
 	}
-	if result.Unchanged && x.hasClusterData(x.legs[0]) {
-		for _, l := range x.legs {
-			x.settleFor(l, MethodUnchanged)
+	if result.Unchanged && x.hasClusterData(x.uploads[0]) {
+		for _, up := range x.uploads {
+			x.finishWithoutFiles(up, MethodUnchanged)
 		}
 		return nil
 	}
@@ -66,14 +66,14 @@ func (x *export) write(ctx context.Context) error {
 	m.Export, m.Finished = &stream, x.o.Now()
 	m.Counts = map[string]int64{"Documents": result.Counts.Documents, "Revisions": result.Counts.Revisions, "Versions": result.Counts.Versions}
 	x.cluster.addTo(m)
-	x.begin(StageUploading, 0, stream.Size)
-	startStep(ctx, x.legs, x.send).wait(true)
-	for _, l := range alive(x.legs) {
-		x.complete(l, m, x.cluster.mark)
+	x.beginStage(StageUploading, 0, stream.Size)
+	startFanOut(ctx, x.uploads, x.send).wait(true)
+	for _, up := range activeUploads(x.uploads) {
+		x.complete(up, m, x.cluster.mark)
 		if !x.holdsTombstones() {
 			continue
 		}
-		if err := logical.Advance(ctx, x.o.DB, l.hold, result.Point); err != nil {
+		if err := logical.Advance(ctx, x.o.DB, up.hold, result.Point); err != nil {
 			x.o.Logger.Warn("cannot record the end of a logical backup; the next one will be a full backup", "err", err)
 		}
 	}
@@ -81,9 +81,9 @@ func (x *export) write(ctx context.Context) error {
 }
 
 // read exports the database into the spool, and captures the cluster data.
-func (x *export) read(ctx context.Context) (logical.Result, error) {
+func (x *logicalBackup) read(ctx context.Context) (logical.Result, error) {
 	var after logical.Point
-	if parent := x.legs[0].parent; parent != nil {
+	if parent := x.uploads[0].parent; parent != nil {
 		if err := json.Unmarshal(parent.Resume, &after); err != nil || after.IsZero() {
 			return logical.Result{}, &logical.FullNeededError{Why: "the last backup does not say where it ends"}
 		}
@@ -92,19 +92,19 @@ func (x *export) read(ctx context.Context) (logical.Result, error) {
 	src := logical.Source{
 		DB: x.o.DB, Cluster: x.o.Cluster, Encrypted: x.c.Key != nil, ClearText: x.c.AllowClearText, FS: x.o.TempFS, TempDir: x.o.TempDir,
 		Compression: map[archive.Compression]dump.Compression{archive.Zstd: dump.Zstd, archive.NoCompression: dump.Plain}[x.c.Compression],
-		Progress:    func(p logical.Progress) { x.advance(p.Bytes) },
+		Progress:    func(p logical.Progress) { x.reportProgress(p.Bytes) },
 	}
-	for _, l := range x.legs {
+	for _, up := range x.uploads {
 		if x.holdsTombstones() {
-			src.Holds = append(src.Holds, l.hold)
+			src.Holds = append(src.Holds, up.hold)
 		}
 	}
-	x.begin(StageDocuments, 0, 0)
-	result, err := logical.Write(ctx, src, after, func(lastDecision uint64) (w io.Writer, err error) {
+	x.beginStage(StageDocuments, 0, 0)
+	result, err := logical.Write(ctx, src, after, func(lastClusterTx uint64) (w io.Writer, err error) {
 		x.close()
 		x.manifest.Time, x.spool = x.o.Now(), &spool{runner: x.Runner}
 		x.stream = archive.NewStreamWriter(x.spool, archive.Packing{Compression: archive.NoCompression, Key: x.c.Key})
-		x.cluster, err = x.capture(ctx, lastDecision)
+		x.cluster, err = x.capture(ctx, lastClusterTx)
 		return writerFunc(func(b []byte) (int, error) {
 			if err := pace.step(ctx); err != nil {
 				return 0, err
@@ -123,19 +123,19 @@ type writerFunc func([]byte) (int, error)
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
 // send uploads all files to one target, independently of the other targets.
-func (x *export) send(ctx context.Context, l *leg) error {
+func (x *logicalBackup) send(ctx context.Context, up *targetUpload) error {
 	m := &x.manifest
-	if err := l.put(ctx, yielding{l.target, x.env}, m.Export.Object, x.spool, m.KeepUntil); err != nil {
+	if err := up.put(ctx, yieldingTarget{up.target, x.env}, m.Export.Object, x.spool, m.KeepUntil); err != nil {
 		return err
 	}
-	if err := l.put(ctx, l.target, m.Cluster.Object, x.cluster.spool, m.KeepUntil); err != nil {
+	if err := up.put(ctx, up.target, m.Cluster.Object, x.cluster.spool, m.KeepUntil); err != nil {
 		return err
 	}
-	x.count(l, m.Bytes())
-	return m.Put(ctx, l.target, x.c.Key)
+	x.addSentBytes(up, m.Bytes())
+	return m.Put(ctx, up.target, x.c.Key)
 }
 
-func (x *export) close() {
+func (x *logicalBackup) close() {
 	x.spool.close()
 	x.cluster.close()
 }

@@ -18,25 +18,25 @@ import (
 )
 
 const (
-	memoryDir     = "backups" // relative to the database's directory
-	memoryVersion = 1
+	stateDir     = "backups" // relative to the database's directory
+	stateVersion = 1
 )
 
 // taskState is the state that a task keeps on its node, in backups/<task>.json. It contains no key
 // and no database content. If it is incomplete or outdated, for example because older files were
 // copied back, the worst outcome is a full backup.
-type memory struct {
+type taskState struct {
 	Timeline *archive.Timeline `json:",omitempty"` // immutable; replaced as a whole
 	Kind     archive.Kind
-	KeyID    string                   `json:",omitempty"`
-	Targets  map[string]*targetMemory // keyed by the name of the target's hold
+	KeyID    string                  `json:",omitempty"`
+	Targets  map[string]*targetState // keyed by the name of the target's hold
 
-	forgotten bool
+	discarded bool
 }
 
 // targetState is the task's state for one target. The values that its pointers refer to are
 // immutable.
-type targetMemory struct {
+type targetState struct {
 	LastFull, LastIncremental *Summary `json:",omitempty"`
 	Error                     *Failure `json:",omitempty"`
 	// name of the newest backup's manifest, to which no other file refers
@@ -64,80 +64,80 @@ type targetMemory struct {
 
 // stateFile is the format of the file. It has a checksum because a draft names files that are not
 // read again before they are listed in a manifest.
-type storedMemory struct {
+type stateFile struct {
 	Version int
 	CRC32   uint32
 	Memory  json.RawMessage
 }
 
-func (r *Runner) memoryName() string {
-	return path.Join(r.o.Dir, memoryDir, strconv.FormatUint(r.c.TaskID, 10)+".json")
+func (r *Runner) statePath() string {
+	return path.Join(r.o.Dir, stateDir, strconv.FormatUint(r.c.TaskID, 10)+".json")
 }
 
-func (r *Runner) load() {
+func (r *Runner) loadState() {
 	if r.c.TaskID != 0 {
-		b, err := vfs.ReadFile(r.o.FS, r.memoryName())
+		b, err := vfs.ReadFile(r.o.FS, r.statePath())
 		if err == nil {
-			r.memory, err = decodeMemory(b)
+			r.state, err = decodeState(b)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			r.o.Logger.Warn("cannot read the state of a backup task; its next backup is a full one", "err", err)
 		}
 	}
-	known := r.memory.Targets
-	r.memory.Targets = map[string]*targetMemory{}
+	known := r.state.Targets
+	r.state.Targets = map[string]*targetState{}
 	for _, d := range r.destinations {
-		d.memory = cmp.Or(known[d.hold], &targetMemory{})
-		r.memory.Targets[d.hold] = d.memory
+		d.state = cmp.Or(known[d.hold], &targetState{})
+		r.state.Targets[d.hold] = d.state
 	}
 }
 
-func decodeMemory(b []byte) (memory, error) {
-	var stored storedMemory
+func decodeState(b []byte) (taskState, error) {
+	var stored stateFile
 	if err := json.Unmarshal(b, &stored); err != nil {
-		return memory{}, err
+		return taskState{}, err
 	}
-	if stored.Version != memoryVersion || stored.CRC32 != crc32.ChecksumIEEE(stored.Memory) {
-		return memory{}, fmt.Errorf("it is damaged, or not of format %d", memoryVersion)
+	if stored.Version != stateVersion || stored.CRC32 != crc32.ChecksumIEEE(stored.Memory) {
+		return taskState{}, fmt.Errorf("it is damaged, or not of format %d", stateVersion)
 	}
-	var m memory
+	var m taskState
 	if err := json.Unmarshal(stored.Memory, &m); err != nil {
-		return memory{}, err
+		return taskState{}, err
 	}
 	return m, nil
 }
 
 // saveState writes the state file and only logs a failure: a full disk must not stop a backup.
-func (r *Runner) save() {
-	if err := r.write(); err != nil {
+func (r *Runner) saveState() {
+	if err := r.writeState(); err != nil {
 		r.o.Logger.Warn("cannot save the state of a backup task", "err", err)
 	}
 }
 
-func (r *Runner) write() error {
-	r.saving.Lock()
-	defer r.saving.Unlock()
+func (r *Runner) writeState() error {
+	r.saveMu.Lock()
+	defer r.saveMu.Unlock()
 	r.mu.Lock()
-	b, err := json.Marshal(&r.memory)
-	wanted := r.c.TaskID != 0 && !r.memory.forgotten && r.memory.Timeline != nil
+	b, err := json.Marshal(&r.state)
+	wanted := r.c.TaskID != 0 && !r.state.discarded && r.state.Timeline != nil
 	r.mu.Unlock()
 	if err != nil || !wanted {
 		return err
 	}
-	if b, err = json.Marshal(storedMemory{Version: memoryVersion, CRC32: crc32.ChecksumIEEE(b), Memory: b}); err != nil {
+	if b, err = json.Marshal(stateFile{Version: stateVersion, CRC32: crc32.ChecksumIEEE(b), Memory: b}); err != nil {
 		return err
 	}
 	if _, err := r.o.FS.Stat(r.o.Dir); err != nil {
 		return err // do not recreate the directory of a deleted database
 	}
-	if err := r.o.FS.MkdirAll(path.Dir(r.memoryName())); err != nil {
+	if err := r.o.FS.MkdirAll(path.Dir(r.statePath())); err != nil {
 		return err
 	}
-	return vfs.WriteFileDurable(r.o.FS, r.memoryName(), b)
+	return vfs.WriteFileDurable(r.o.FS, r.statePath(), b)
 }
 
-func removeMemories(fsys vfs.FS, dir string, unwanted func(name string) bool) error {
-	dir = path.Join(dir, memoryDir)
+func removeStateFiles(fsys vfs.FS, dir string, unwanted func(name string) bool) error {
+	dir = path.Join(dir, stateDir)
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -152,7 +152,7 @@ func removeMemories(fsys vfs.FS, dir string, unwanted func(name string) bool) er
 
 // addDamaged records a damaged file. Beyond damagedMax it keeps only the newest names, since only
 // they can belong to the current chain.
-func (m *targetMemory) noteDamage(name string) (isNew bool) {
+func (m *targetState) addDamaged(name string) (isNew bool) {
 	at, known := slices.BinarySearch(m.Damaged, name)
 	if !known {
 		m.Damaged = slices.Insert(m.Damaged, at, name)
@@ -163,7 +163,7 @@ func (m *targetMemory) noteDamage(name string) (isNew bool) {
 
 // openGap records a new gap. If a gap is already open, it only extends that gap back to the start
 // of g.
-func (m *targetMemory) openGap(g Gap) {
+func (m *targetState) openGap(g Gap) {
 	if n := len(m.Gaps); n > 0 && m.Gaps[n-1].To.IsZero() {
 		if g.From.Before(m.Gaps[n-1].From) {
 			m.Gaps[n-1] = g
@@ -173,7 +173,7 @@ func (m *targetMemory) openGap(g Gap) {
 	m.Gaps = append(m.Gaps[max(0, len(m.Gaps)+1-gapsMax):], g)
 }
 
-func (m *targetMemory) closeGap(at time.Time) {
+func (m *targetState) closeGap(at time.Time) {
 	if n := len(m.Gaps); n > 0 && m.Gaps[n-1].To.IsZero() {
 		m.Gaps[n-1].To = at
 	}

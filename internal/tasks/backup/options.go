@@ -28,7 +28,7 @@ type Options struct {
 	// with Config.Key. Keys returns the keys of the database's values in the cluster, for a single
 	// use.
 	DatabaseKey *secret.Sealed
-	Keys        func() *crypt.Outside
+	Keys        func() *crypt.ExternalKeys
 
 	FS  vfs.FS // the database's file system
 	Dir string // the database's directory; the Runner keeps its state file below it
@@ -42,13 +42,13 @@ type Options struct {
 
 	// ConfirmOwnership returns nil only if this node still owns the task. Retention calls it before
 	// it deletes anything. If it is nil, the node is assumed to own the task.
-	Confirm func(ctx context.Context) error
+	ConfirmOwnership func(ctx context.Context) error
 	// Pinned returns the backups that restores on any node are reading. Retention calls it before
 	// each removal, and stops if it fails. Nil means that there are none.
 	Pinned func(ctx context.Context) ([]archive.ID, error)
 	// AcquireSlot, if not nil, is called before each backup that Ship starts and each drill that
 	// Watch starts, and may block. The done function that it returns is called afterwards.
-	Turn func(ctx context.Context) (done func(), err error)
+	AcquireSlot func(ctx context.Context) (done func(), err error)
 	// OnBackup, if not nil, is called with the outcome of each backup that Ship starts.
 	OnBackup func(Result, error)
 }

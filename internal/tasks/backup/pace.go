@@ -15,22 +15,22 @@ import (
 // below a millisecond. Pauses are proportional to the measured duration of the work, so the pacer
 // suits slow and fast disks and CPUs alike.
 type pacer struct {
-	env      *storage.Env
-	gentle   bool
-	tx       storage.TxID
-	seen     bool
-	lastBusy time.Time
-	working  time.Time // start of the current slice of work; zero before the first step
+	env       *storage.Env
+	gentle    bool
+	tx        storage.TxID
+	seen      bool
+	lastBusy  time.Time
+	workStart time.Time // start of the current slice of work; zero before the first step
 }
 
 // resetWork starts a new slice of work. Call it after waiting for something else, so that the wait
 // does not count as work.
-func (p *pacer) rest() { p.working = time.Now() }
+func (p *pacer) resetWork() { p.workStart = time.Now() }
 
 // factor returns the ratio of pause time to work time.
 func (p *pacer) factor() time.Duration {
 	if p.gentle {
-		return gentleFactor
+		return gentlePauseFactor
 	}
 	return pauseFactor
 }
@@ -43,46 +43,46 @@ func (p *pacer) step(ctx context.Context) error {
 		p.lastBusy = now
 	}
 	p.tx, p.seen = tx, true
-	if p.working.IsZero() || now.Sub(p.lastBusy) > busyFor {
-		p.working = now
-	} else if owed := now.Sub(p.working) * p.factor(); owed >= pauseMin {
+	if p.workStart.IsZero() || now.Sub(p.lastBusy) > busyWindow {
+		p.workStart = now
+	} else if owed := now.Sub(p.workStart) * p.factor(); owed >= pauseMin {
 		_ = retry.Sleep(ctx, min(owed, pauseMax))
-		p.rest()
+		p.resetWork()
 	}
 	return context.Cause(ctx)
 }
 
 // yieldingTarget is a target that pauses between the chunks of an upload or a download while
 // clients write.
-type yielding struct {
+type yieldingTarget struct {
 	target.Target
 	env *storage.Env
 }
 
 // yieldFunc returns the yield function for one file. The function pauses if the last commit was
 // within busyWindow, and reports whether it did.
-func (t yielding) yielder(ctx context.Context) func() bool {
+func (t yieldingTarget) yieldFunc(ctx context.Context) func() bool {
 	return func() bool {
 		age := time.Since(t.env.LastCommit().Time)
-		busy := age.Abs() < busyFor
+		busy := age.Abs() < busyWindow
 		if busy {
-			_ = retry.Sleep(ctx, yieldFor)
+			_ = retry.Sleep(ctx, yieldPause)
 		}
 		return busy
 	}
 }
 
-func (t yielding) Put(ctx context.Context, name string, c target.Content, keepUntil time.Time) error {
-	c.Yield = t.yielder(ctx)
+func (t yieldingTarget) Put(ctx context.Context, name string, c target.Content, keepUntil time.Time) error {
+	c.Yield = t.yieldFunc(ctx)
 	return t.Target.Put(ctx, name, c, keepUntil)
 }
 
-func (t yielding) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+func (t yieldingTarget) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	r, err := t.Target.Get(ctx, name, from, length)
 	if err != nil {
 		return nil, err
 	}
-	return &yieldingReader{ReadCloser: r, yield: t.yielder(ctx)}, nil
+	return &yieldingReader{ReadCloser: r, yield: t.yieldFunc(ctx)}, nil
 }
 
 type yieldingReader struct {

@@ -17,16 +17,16 @@ import (
 // with the database. It waits while a backup is running. The error joins one *TargetError for each
 // target that fails. Status reports the outcome for all targets.
 func (r *Runner) Drill(ctx context.Context) error {
-	if err := r.check(); err != nil {
+	if err := r.checkConfig(); err != nil {
 		return err
 	}
-	if err := r.turn.take(ctx); err != nil {
+	if err := r.runMu.lock(ctx); err != nil {
 		return err
 	}
-	defer r.turn.give()
+	defer r.runMu.unlock()
 	var failures []error
 	for _, d := range r.destinations {
-		if err := r.drill(ctx, d, plan.Want{}); err != nil {
+		if err := r.drill(ctx, d, plan.Request{}); err != nil {
 			failures = append(failures, &TargetError{Location: d.Location(), Err: err})
 		}
 	}
@@ -35,27 +35,27 @@ func (r *Runner) Drill(ctx context.Context) error {
 
 // drill runs a restore drill for one target and records the outcome. The caller holds runMu, so
 // that retention cannot delete files during the drill.
-func (r *Runner) drill(ctx context.Context, d *destination, want plan.Want) error {
+func (r *Runner) drill(ctx context.Context, d *destination, want plan.Request) error {
 	r.mu.Lock()
-	round := d.memory.Drills
+	round := d.state.Drills
 	r.mu.Unlock()
 	var result verify.DrillResult
 	t, err := r.open(ctx, d)
 	if err == nil {
 		result, err = verify.Drill(ctx, verify.DrillOptions{
-			Target: t, Key: r.c.Key, Owner: r.owner, Want: want, DB: r.o.DB, Cluster: r.source(), FS: r.o.TempFS, TempDir: r.o.TempDir, Round: round, Now: r.o.Now,
+			Target: t, Key: r.c.Key, Owner: r.owner, Request: want, DB: r.o.DB, Cluster: r.source(), FS: r.o.TempFS, TempDir: r.o.TempDir, Round: round, Now: r.o.Now,
 		})
 	}
-	if err != nil && (ctx.Err() != nil || r.unlessClosed() != nil) {
+	if err != nil && (ctx.Err() != nil || r.checkOpen() != nil) {
 		return err // the error is no fault of the backup
 	}
 	if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
-		r.noteFinding(d, damage.Name, damage.Damage)
+		r.recordProblem(d, damage.Name, damage.Damage)
 	}
 	outcome := &Drill{Time: r.o.Now(), Duration: result.Duration, Summary: strings.Join(append([]string{result.Summary}, result.Notes...), " ")}
 	r.mu.Lock()
-	m, b := d.memory, d.base
-	m.NoRoom = is[*verify.NoRoomError](err)
+	m, b := d.state, d.base
+	m.NoRoom = is[*verify.NoSpaceError](err)
 	if m.LastDrill, m.Drills, m.Undrilled = outcome, round+1, false; err != nil {
 		outcome.Error = err.Error()
 	} else if result.Proven {
@@ -64,9 +64,9 @@ func (r *Runner) drill(ctx context.Context, d *destination, want plan.Want) erro
 	r.mu.Unlock()
 	if is[*verify.MismatchError](err) && b != nil && b.id == result.Backup {
 		// No single file is damaged, but an incremental backup on this base would be just as wrong.
-		r.noteDamage(d, b.name)
+		r.recordDamage(d, b.name)
 	}
-	r.save()
+	r.saveState()
 	return err
 }
 
@@ -78,7 +78,7 @@ func (r *Runner) drill(ctx context.Context, d *destination, want plan.Want) erro
 // The error joins one *TargetError for each target that has damaged files or cannot be read. The
 // result is the sum over all targets.
 func (r *Runner) Verify(ctx context.Context, budgetBytes int64) (Verification, error) {
-	if err := r.check(); err != nil {
+	if err := r.checkConfig(); err != nil {
 		return Verification{}, err
 	}
 	all := Verification{Time: r.o.Now()}
@@ -102,10 +102,10 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 	o := verify.Options{Owner: &r.owner, BudgetBytes: budgetBytes}
 	r.mu.Lock()
 	if budgetBytes > 0 {
-		o.Cursor = d.memory.VerifiedUpTo
+		o.Cursor = d.state.VerifiedUpTo
 	}
-	manifest := d.memory.Manifest
-	o.Expect = r.expect(d)
+	manifest := d.state.Manifest
+	o.Expect = r.expectedFiles(d)
 	r.mu.Unlock()
 	var report verify.Report
 	t, err := r.open(ctx, d)
@@ -115,49 +115,49 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 	if ctx.Err() != nil {
 		return Verification{}, context.Cause(ctx)
 	}
-	read := err == nil
+	readOK := err == nil
 	// not recorded in the state, since the first backup resolves it
-	if read && manifest == "" && report.TotalFiles+report.ProblemCount == 0 {
+	if readOK && manifest == "" && report.TotalFiles+report.ProblemCount == 0 {
 		return Verification{}, &InvalidError{Reason: "there is no backup of this task to verify"}
 	}
 	// retention may have deleted the expected files in the meantime
-	if read && report.ProblemCount > 0 && !r.isNewest(d, manifest) {
+	if readOK && report.ProblemCount > 0 && !r.isNewest(d, manifest) {
 		o.Expect = verify.Expect{}
 		report, err = verify.Files(ctx, t, r.c.Key, o)
-		read = err == nil
+		readOK = err == nil
 	}
-	v := Verification{Time: r.o.Now(), Files: report.Files, Bytes: report.Bytes, Warnings: report.Warnings[:min(len(report.Warnings), namesShown)]}
+	v := Verification{Time: r.o.Now(), Files: report.Files, Bytes: report.Bytes, Warnings: report.Warnings[:min(len(report.Warnings), reportedNamesMax)]}
 	for i, p := range report.Problems {
-		if r.noteFinding(d, p.File, p.Damage); i < namesShown {
+		if r.recordProblem(d, p.File, p.Damage); i < reportedNamesMax {
 			v.Damaged = append(v.Damaged, p.File)
 		}
 	}
-	if read {
+	if readOK {
 		err = report.Err()
 	}
 	if err != nil {
 		v.Error = err.Error()
 	}
 	r.mu.Lock()
-	if d.memory.LastVerification = &v; read {
-		d.memory.VerifiedUpTo, d.memory.StoredBytes = report.Cursor, report.TotalBytes
+	if d.state.LastVerification = &v; readOK {
+		d.state.VerifiedUpTo, d.state.StoredBytes = report.Cursor, report.TotalBytes
 	}
 	r.mu.Unlock()
-	r.save()
+	r.saveState()
 	return v, err
 }
 
 // expectedFiles describes the files whose loss a listing cannot reveal, because no other file
 // refers to them. The caller holds Runner.mu.
-func (r *Runner) expect(d *destination) verify.Expect {
-	e := verify.Expect{LogSince: later(time.Unix(1, 0), later(d.memory.LogSince, r.logSince()))}
-	if name := d.memory.Manifest; name != "" {
+func (r *Runner) expectedFiles(d *destination) verify.Expect {
+	e := verify.Expect{LogSince: later(time.Unix(1, 0), later(d.state.LogSince, r.logSince()))}
+	if name := d.state.Manifest; name != "" {
 		e.Backups = []string{name}
 	}
 	if s := d.shipper; s.isConnected() {
 		e.Timeline, e.ClusterIndex = s.timeline.Name(), s.clusterIndex
-		if s.isWhole() && s.position.Tx > d.base.end.Tx { // otherwise retention may have deleted the last log file
-			e.Tx, s.verified = s.position.Tx, s.position.Tx
+		if s.isRestorable() && s.position.Tx > d.base.end.Tx { // otherwise retention may have deleted the last log file
+			e.Tx, s.verifiedTx = s.position.Tx, s.position.Tx
 		}
 	}
 	return e
@@ -175,65 +175,65 @@ func (r *Runner) logSince() time.Time {
 func (r *Runner) isNewest(d *destination, manifest string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return d.memory.Manifest == manifest
+	return d.state.Manifest == manifest
 }
 
 // recordProblem is like recordDamage, but for a file that may be missing. A missing file is not
 // recorded, because every listing shows that it is missing until it is put back.
-func (r *Runner) noteFinding(d *destination, name string, damage archive.Damage) {
+func (r *Runner) recordProblem(d *destination, name string, damage archive.Damage) {
 	if damage != archive.Missing && name != "" {
-		r.noteDamage(d, name)
+		r.recordDamage(d, name)
 		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	d.shipper.suspect(name)
+	d.shipper.requestAudit(name)
 }
 
 // recordDamage records that a file differs from what was written, so that no backup builds on it.
-func (r *Runner) noteDamage(d *destination, name string) {
+func (r *Runner) recordDamage(d *destination, name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !d.memory.noteDamage(name) {
+	if !d.state.addDamaged(name) {
 		return
 	}
 	if d.base != nil && inFolder(name, d.base.folder) {
-		d.loseBase()
+		d.invalidateBase()
 	}
-	d.shipper.suspect(name)
+	d.shipper.requestAudit(name)
 }
 
 // requestAudit makes the shipper list the target at its next step, because of a problem with the
 // named file. The caller holds Runner.mu.
-func (s *shipper) suspect(name string) {
+func (s *shipper) requestAudit(name string) {
 	if !s.isConnected() {
 		return
 	}
-	s.doubted = true
-	if inFolder(name, s.timeline.Folder+"/cluster") && !slices.Contains(s.badCluster, name) && len(s.badCluster) < damagedMax {
-		s.stale, s.badCluster = true, append(s.badCluster, name) // a snapshot contains all cluster data
+	s.auditRequested = true
+	if inFolder(name, s.timeline.Folder+"/cluster") && !slices.Contains(s.damagedClusterFiles, name) && len(s.damagedClusterFiles) < damagedMax {
+		s.stale, s.damagedClusterFiles = true, append(s.damagedClusterFiles, name) // a snapshot contains all cluster data
 	}
 }
 
 // damagedNames returns the names of files that are known to be damaged or missing: the last
 // reportedNamesMax in sort order, which are the newest.
-func (m *targetMemory) damaged() []string {
+func (m *targetState) damagedNames() []string {
 	names := slices.Clone(m.Damaged)
 	if m.LastVerification != nil {
 		names = append(names, m.LastVerification.Damaged...)
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
-	return names[max(0, len(names)-namesShown):]
+	return names[max(0, len(names)-reportedNamesMax):]
 }
 
 // Watch checks the backups periodically until ctx is done. Every hour it verifies some files, so
 // that each file is read again within 30 days. If Config.Drill is set, it runs a daily drill for a
 // continuous task, and repeats a drill that was interrupted or failed. Status reports the outcomes.
 func (r *Runner) Watch(ctx context.Context) {
-	for r.check() == nil && retry.Sleep(ctx, watchEvery) == nil {
+	for r.checkConfig() == nil && retry.Sleep(ctx, watchEvery) == nil {
 		for _, d := range r.destinations {
-			budgetBytes, drill := r.due(d)
+			budgetBytes, drill := r.dueChecks(d)
 			if budgetBytes > 0 {
 				if _, err := r.verify(ctx, d, budgetBytes); err != nil && ctx.Err() == nil {
 					r.o.Logger.Warn("verification of backup files failed", "target", d.Location(), "err", err)
@@ -242,12 +242,12 @@ func (r *Runner) Watch(ctx context.Context) {
 			if !drill {
 				continue
 			}
-			done, err := r.takeTurns(ctx)
+			done, err := r.acquireRun(ctx)
 			if err != nil {
 				continue
 			}
-			if _, drill = r.due(d); drill { // a full backup, with its own drill, may have run while Watch waited
-				err = r.drill(ctx, d, plan.Want{})
+			if _, drill = r.dueChecks(d); drill { // a full backup, with its own drill, may have run while Watch waited
+				err = r.drill(ctx, d, plan.Request{})
 			}
 			if done(); err != nil && ctx.Err() == nil {
 				r.o.Logger.Warn("restore drill failed", "target", d.Location(), "err", err)
@@ -258,11 +258,11 @@ func (r *Runner) Watch(ctx context.Context) {
 
 // dueChecks returns how many bytes of a target are due for verification, and whether a drill is
 // due.
-func (r *Runner) due(d *destination) (budgetBytes int64, drill bool) {
+func (r *Runner) dueChecks(d *destination) (budgetBytes int64, drill bool) {
 	now := r.o.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	m := d.memory
+	m := d.state
 	if m.LastFull == nil {
 		return 0, false
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
 )
 
-func TestRetention_WaitsForProof(t *testing.T) {
-	inWorld(t, 1, 1, func(w *world) {
+func TestRetention_WaitsForPassingDrill(t *testing.T) {
+	withFixture(t, 1, 1, func(w *fixture) {
 		w.config.Retention, w.config.Drill = plan.Rule{MinimumChains: 1}, true
 		w.tuning.partPages = 1000
 		w.start()
@@ -56,9 +56,9 @@ func TestRetention_WaitsForProof(t *testing.T) {
 	})
 }
 
-func TestRetention_RemovesOnlyWhatItMay(t *testing.T) {
-	long(t)
-	inWorld(t, 2, 1, func(w *world) {
+func TestRetention_RemovesOnlyOwnFilesWhenSafe(t *testing.T) {
+	skipIfShort(t)
+	withFixture(t, 2, 1, func(w *fixture) {
 		m, other := w.targets[0], w.config
 		w.config.TaskID++
 		w.start()
@@ -98,20 +98,20 @@ func TestRetention_RemovesOnlyWhatItMay(t *testing.T) {
 	})
 }
 
-func TestVerify_NextBackupIsWholeAgain(t *testing.T) {
-	long(t)
+func TestVerify_DamageForcesFullBackup(t *testing.T) {
+	skipIfShort(t)
 	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
-		inWorld(t, 3, 2, func(w *world) {
+		withFixture(t, 3, 2, func(w *fixture) {
 			w.cluster, w.config.Kind, w.config.Incremental = backuptest.Cluster(w.t, dbName), kind, true
 			w.config.Drill, w.config.Retention = true, plan.Rule{MinimumChains: 2}
 			w.start()
 			w.backUp(true)
-			sound := w.status(0).LastFull.Folder
+			intact := w.status(0).LastFull.Folder
 			w.wait(time.Second)
 			w.backUp(true)
 			m := w.targets[0]
-			name := newest(m, map[archive.Kind]string{archive.Snapshot: ".part", archive.Logical: "-full-backup"}[kind])
-			flip(m, name)
+			name := newestFile(m, map[archive.Kind]string{archive.Snapshot: ".part", archive.Logical: "-full-backup"}[kind])
+			flipBit(m, name)
 			if v, err := w.runner.Verify(w.t.Context(), 0); err == nil || !slices.Equal(v.Damaged, []string{name}) {
 				w.t.Fatalf("got %v and %+v, want %s", err, v, name)
 			}
@@ -119,7 +119,7 @@ func TestVerify_NextBackupIsWholeAgain(t *testing.T) {
 			w.change(2)
 			w.backUp(false, MethodFull, MethodIncremental)
 			must(w.t, w.runner.Drill(w.t.Context()))
-			if !slices.ContainsFunc(w.catalog(m).Backups, func(b *archive.Backup) bool { return b.Folder == sound }) {
+			if !slices.ContainsFunc(w.catalog(m).Backups, func(b *archive.Backup) bool { return b.Folder == intact }) {
 				w.t.Error("retention kept the damaged chain instead of an intact one")
 			}
 		})
@@ -127,22 +127,22 @@ func TestVerify_NextBackupIsWholeAgain(t *testing.T) {
 }
 
 func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
-	long(t)
-	for _, ending := range []string{".part", ".log", ".cluster"} {
-		t.Run(ending, func(t *testing.T) {
-			inWorld(t, 4, 1, func(w *world) {
+	skipIfShort(t)
+	for _, suffix := range []string{".part", ".log", ".cluster"} {
+		t.Run(suffix, func(t *testing.T) {
+			withFixture(t, 4, 1, func(w *fixture) {
 				w.cluster, w.config.Drill, w.tuning.partPages = backuptest.Cluster(w.t, dbName), true, 1000
 				w.ship()
 				w.change(3)
 				backuptest.ChangeCluster(w.t, w.cluster, dbName, w.rng, 4)
-				w.wait(promised)
+				w.wait(shipDeadline)
 				m, name := w.targets[0], ""
 				for _, n := range m.Names() {
-					if strings.HasSuffix(n, ending) && (ending == ".part" || strings.Contains(n, "-log/")) {
+					if strings.HasSuffix(n, suffix) && (suffix == ".part" || strings.Contains(n, "-log/")) {
 						name = n
 					}
 				}
-				flip(m, name)
+				flipBit(m, name)
 				ctx, cancel := context.WithCancel(w.t.Context())
 				var wg sync.WaitGroup
 				defer wg.Wait()
@@ -150,7 +150,7 @@ func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 				wg.Go(func() { w.runner.Watch(ctx) })
 				for i := 0; i < 10 && len(w.status(0).Damaged) == 0; i++ {
 					w.runner.mu.Lock()
-					w.runner.destinations[0].memory.LastVerification = nil // make the verification due
+					w.runner.destinations[0].state.LastVerification = nil // make the verification due
 					w.runner.mu.Unlock()
 					w.wait(watchEvery + time.Minute)
 				}
@@ -160,12 +160,12 @@ func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 				w.wantProtected()
 				w.wantClusterData(m)
 				w.wantBackups(0, 2)
-				if ending != ".log" {
+				if suffix != ".log" {
 					return
 				}
 				w.change(1)
 				w.runner.mu.Lock() // backdate the drill: simulating a whole day takes seconds
-				w.runner.destinations[0].memory.LastDrill = &Drill{Time: time.Now().Add(-drillEvery)}
+				w.runner.destinations[0].state.LastDrill = &Drill{Time: time.Now().Add(-drillEvery)}
 				w.runner.mu.Unlock()
 				w.wait(watchEvery)
 				if s := w.status(0); time.Since(s.LastProven) > watchEvery || s.LastDrill.Error != "" {
@@ -177,9 +177,9 @@ func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 	}
 }
 
-func TestVerify_MissesNoFileAndBlamesNoRetention(t *testing.T) {
-	long(t)
-	inWorld(t, 5, 1, func(w *world) {
+func TestVerify_ReportsLostFilesButNotExpiredOnes(t *testing.T) {
+	skipIfShort(t)
+	withFixture(t, 5, 1, func(w *fixture) {
 		w.cluster, w.config.Retention = backuptest.Cluster(w.t, dbName), plan.Rule{MinimumChains: 3, PointInTimeFor: time.Minute}
 		w.tuning.partPages = 1000
 		w.ship()
@@ -187,7 +187,7 @@ func TestVerify_MissesNoFileAndBlamesNoRetention(t *testing.T) {
 		work := func() {
 			w.change(2)
 			backuptest.ChangeCluster(w.t, w.cluster, dbName, w.rng, 4)
-			w.wait(promised)
+			w.wait(shipDeadline)
 		}
 		for range 4 {
 			work()
@@ -223,10 +223,10 @@ func TestVerify_MissesNoFileAndBlamesNoRetention(t *testing.T) {
 
 // An unmounted file system looks like an empty folder, and no other file refers to the newest
 // backup.
-func TestVerify_MissesBackupsAfterARestart(t *testing.T) {
-	long(t)
+func TestVerify_ReportsLostBackupsAfterRestart(t *testing.T) {
+	skipIfShort(t)
 	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
-		inWorld(t, 6, 1, func(w *world) {
+		withFixture(t, 6, 1, func(w *fixture) {
 			w.cluster, w.config.Kind = backuptest.Cluster(w.t, dbName), kind
 			w.start()
 			if _, err := w.runner.Verify(w.t.Context(), 0); err == nil || w.status(0).LastVerification != nil {

@@ -14,29 +14,29 @@ import (
 
 // applyRetention applies the retention rule in a target whose backup succeeded. Errors go into the
 // result and do not fail the backup, so it always returns nil.
-func (u *run) retain(ctx context.Context, l *leg) error {
+func (u *backupRun) applyRetention(ctx context.Context, up *targetUpload) error {
 	if u.c.TaskID == 0 {
 		return nil
 	}
-	if err := u.removeExpired(ctx, l); err != nil {
-		l.result.RetentionError = err.Error()
-		u.o.Logger.Warn("cannot apply retention in a backup target", "target", l.Location(), "err", err)
+	if err := u.removeExpired(ctx, up); err != nil {
+		up.result.RetentionError = err.Error()
+		u.o.Logger.Warn("cannot apply retention in a backup target", "target", up.Location(), "err", err)
 	}
-	if l.result.Method == MethodFull {
-		if err := l.target.Sweep(ctx, u.o.Now().Add(-sweepAfter)); err != nil {
-			u.o.Logger.Debug("cannot remove unfinished uploads from a backup target", "target", l.Location(), "err", err)
+	if up.result.Method == MethodFull {
+		if err := up.target.Sweep(ctx, u.o.Now().Add(-sweepAfter)); err != nil {
+			u.o.Logger.Debug("cannot remove unfinished uploads from a backup target", "target", up.Location(), "err", err)
 		}
 	}
 	return nil
 }
 
-func (u *run) removeExpired(ctx context.Context, l *leg) error {
-	own := plan.Own{Owner: u.owner, Timeline: l.timeline.Name()}
+func (u *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
+	own := plan.TaskInfo{Owner: u.owner, Timeline: up.timeline.Name()}
 	u.mu.Lock()
-	m := *l.memory
+	m := *up.state
 	m.Damaged = slices.Clone(m.Damaged)
-	if l.base != nil {
-		own.Keep = append(own.Keep, l.base.id)
+	if up.base != nil {
+		own.Keep = append(own.Keep, up.base.id)
 	}
 	u.mu.Unlock()
 	if u.c.Drill && m.LastDrill != nil && m.LastDrill.Error != "" && !m.NoRoom && !planted.Is(planted.RetainUnproven) {
@@ -48,10 +48,10 @@ func (u *run) removeExpired(ctx context.Context, l *leg) error {
 	if m.Draft != nil {
 		own.Keep = append(own.Keep, m.Draft.Manifest.ID)
 	}
-	catalog := l.catalog
-	if l.result.Method == MethodFull || l.result.Method == MethodIncremental {
+	catalog := up.catalog
+	if up.result.Method == MethodFull || up.result.Method == MethodIncremental {
 		var err error
-		if catalog, err = archive.ListOwn(ctx, l.target, u.c.Key, u.owner); err != nil {
+		if catalog, err = archive.ListOwn(ctx, up.target, u.c.Key, u.owner); err != nil {
 			return err
 		}
 	}
@@ -59,40 +59,40 @@ func (u *run) removeExpired(ctx context.Context, l *leg) error {
 	expired := plan.Retain(catalog, u.c.Retention, own, u.o.Now())
 	if len(expired.Remove) > 0 {
 		var err error
-		if own.Read, err = u.pinned(ctx); err != nil {
+		if own.Pinned, err = u.pinned(ctx); err != nil {
 			return err
 		}
 		expired = plan.Retain(catalog, u.c.Retention, own, u.o.Now())
 	}
-	l.result.RetentionNotes = expired.Warnings
+	up.result.RetentionNotes = expired.Warnings
 	if len(expired.Remove) == 0 {
 		return nil
 	}
-	if u.o.Confirm != nil {
-		if err := u.o.Confirm(ctx); err != nil {
+	if u.o.ConfirmOwnership != nil {
+		if err := u.o.ConfirmOwnership(ctx); err != nil {
 			return fmt.Errorf("confirm that this node still runs the task: %w", err)
 		}
 	}
 	u.mu.Lock()
-	l.memory.LogSince = later(l.memory.LogSince, u.logSince())
+	up.state.LogSince = later(up.state.LogSince, u.logSince())
 	u.mu.Unlock()
-	return u.removeAll(ctx, l, expired.Remove, own.Read)
+	return u.removeAll(ctx, up, expired.Remove, own.Pinned)
 }
 
 // removeAll carries out removals that were planned to spare the pinned backups. That can take a
 // long time, so it stops when a restore pins another backup; the next run of retention continues.
-func (u *run) removeAll(ctx context.Context, l *leg, removals []plan.Removal, pinned []archive.ID) error {
+func (u *backupRun) removeAll(ctx context.Context, up *targetUpload, removals []plan.Removal, pinned []archive.ID) error {
 	for i, removal := range removals {
 		if i > 0 {
-			now, err := u.pinned(ctx)
+			current, err := u.pinned(ctx)
 			if err != nil {
 				return err
 			}
-			if slices.ContainsFunc(now, func(id archive.ID) bool { return !slices.Contains(pinned, id) }) {
+			if slices.ContainsFunc(current, func(id archive.ID) bool { return !slices.Contains(pinned, id) }) {
 				return errors.New("a restore has begun to read a backup of this task")
 			}
 		}
-		if err := u.remove(ctx, l, removal); err != nil {
+		if err := u.remove(ctx, up, removal); err != nil {
 			return err
 		}
 	}
@@ -143,27 +143,27 @@ func markDamage(c *archive.Catalog, damaged []string) {
 
 // remove deletes the files of one removal in order. It stops at the first file that cannot be
 // deleted, because that file still needs the ones after it.
-func (u *run) remove(ctx context.Context, l *leg, removal plan.Removal) error {
+func (u *backupRun) remove(ctx context.Context, up *targetUpload, removal plan.Removal) error {
 	for i, name := range removal.Files {
-		err := l.target.Remove(ctx, name)
+		err := up.target.Remove(ctx, name)
 		if is[*target.RefusedError](err) {
-			if l.result.RefusedCount += len(removal.Files) - i; len(l.result.Refused) < namesShown {
-				l.result.Refused = append(l.result.Refused, fmt.Sprintf("%s: %v", removal.What, err))
+			if up.result.RefusedCount += len(removal.Files) - i; len(up.result.Refused) < reportedNamesMax {
+				up.result.Refused = append(up.result.Refused, fmt.Sprintf("%s: %v", removal.What, err))
 			}
 			return nil
 		} else if err != nil {
 			return err
 		}
-		l.result.Removed++
+		up.result.Removed++
 		u.mu.Lock()
-		l.memory.Damaged = slices.DeleteFunc(l.memory.Damaged, func(damaged string) bool { return damaged == name })
+		up.state.Damaged = slices.DeleteFunc(up.state.Damaged, func(damaged string) bool { return damaged == name })
 		u.mu.Unlock()
 		// Check that the first file is really gone. A target that only pretends to delete a
 		// manifest would be left with a backup that lacks its files.
 		if i == 0 && len(removal.Files) > 1 {
-			if there, err := archive.Exists(ctx, l.target, name); err != nil {
+			if exists, err := archive.Exists(ctx, up.target, name); err != nil {
 				return err
-			} else if there {
+			} else if exists {
 				return fmt.Errorf("%q is still there after it was removed", name)
 			}
 		}

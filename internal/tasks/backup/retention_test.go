@@ -14,18 +14,18 @@ import (
 
 // Users keep copies of a chain, and file servers show their own snapshots as a subfolder.
 func TestRetention_LeavesCopiesAlone(t *testing.T) {
-	long(t)
+	skipIfShort(t)
 	for _, copyOf := range []func(string) string{
 		func(name string) string { return ".snapshot/hourly.0/" + name },
 		func(name string) string { return "year end/" + name },
 		func(name string) string { return strings.Replace(name, "/", " - Copy/", 1) },
 	} {
-		inWorld(t, 6, 1, func(w *world) {
+		withFixture(t, 6, 1, func(w *fixture) {
 			w.config.Retention, w.config.Continuous = plan.Rule{MinimumChains: 2}, true
 			w.start()
-			w.wait(promised)
+			w.wait(shipDeadline)
 			w.change(2)
-			w.wait(promised)
+			w.wait(shipDeadline)
 			m, first := w.targets[0], w.status(0).LastFull.Folder
 			w.backUp(true)
 			var copies []string
@@ -34,7 +34,7 @@ func TestRetention_LeavesCopiesAlone(t *testing.T) {
 				copies = append(copies, copyOf(name))
 			}
 			w.change(2)
-			w.wait(promised)
+			w.wait(shipDeadline)
 			w.wantNewest()
 			if r := w.backUp(false).Targets[0]; r.Removed > 0 || r.Folder != w.status(0).LastFull.Folder {
 				w.t.Errorf("with a copy of %q: %+v", copyOf(first+"/"), r)
@@ -48,28 +48,28 @@ func TestRetention_LeavesCopiesAlone(t *testing.T) {
 	}
 }
 
-func TestRetention_TrimsTheLogBesideBackupsWithAnEarlierKey(t *testing.T) {
-	long(t)
-	inWorld(t, 7, 1, func(w *world) {
+func TestRetention_TrimsLogDespiteBackupsWithOlderKey(t *testing.T) {
+	skipIfShort(t)
+	withFixture(t, 7, 1, func(w *fixture) {
 		w.config.Retention, w.config.Continuous, w.config.Key = plan.Rule{MinimumChains: 1}, true, testKey()
 		w.start()
-		w.wait(promised)
+		w.wait(shipDeadline)
 		w.change(2)
-		w.wait(promised)
+		w.wait(shipDeadline)
 		w.stop()
 		m := w.targets[0]
 		earlier := m.Names()
 		w.config.Key = archive.NewKey(&[archive.KeyBytes]byte{8})
 		w.start()
-		w.wait(promised)
+		w.wait(shipDeadline)
 		w.change(2)
-		w.wait(promised)
-		log := newest(m, ".log")
+		w.wait(shipDeadline)
+		log := newestFile(m, ".log")
 		if w.backUp(true); m.File(log) != nil {
 			w.t.Errorf("%s stays, although no chain needs it", log)
 		}
 		w.shutDown()
-		w.wait(2 * plan.UnfinishedFor)
+		w.wait(2 * plan.UnfinishedAgeMax)
 		w.start()
 		w.wait(time.Minute)
 		w.backUp(true)
@@ -80,20 +80,20 @@ func TestRetention_TrimsTheLogBesideBackupsWithAnEarlierKey(t *testing.T) {
 }
 
 // fullDisk has no space for a restored copy.
-type crampedDisk struct{ vfs.FS }
+type fullDisk struct{ vfs.FS }
 
-func (crampedDisk) FreeBytes(string) (int64, bool) { return 1, true }
+func (fullDisk) FreeBytes(string) (int64, bool) { return 1, true }
 
 // Otherwise a disk that is too full for a drill would only get fuller.
-func TestRetention_DoesNotWaitForADrillWithoutRoom(t *testing.T) {
-	long(t)
-	inWorld(t, 8, 1, func(w *world) {
+func TestRetention_RunsWhenDrillLacksDiskSpace(t *testing.T) {
+	skipIfShort(t)
+	withFixture(t, 8, 1, func(w *fixture) {
 		w.config.Retention, w.config.Drill = plan.Rule{MinimumChains: 1}, true
 		w.start()
 		proven := w.backUp(true).Targets[0].Folder
-		w.runner.o.TempFS = crampedDisk{w.disk}
+		w.runner.o.TempFS = fullDisk{w.disk}
 		for range 3 {
-			if _, err := w.runner.Backup(w.t.Context(), true, nil); !is[*verify.NoRoomError](err) {
+			if _, err := w.runner.Backup(w.t.Context(), true, nil); !is[*verify.NoSpaceError](err) {
 				w.t.Fatalf("got %v", err)
 			}
 		}

@@ -31,15 +31,15 @@ type Runner struct {
 	packing      archive.Packing
 	limiter      *target.Limiter
 	destinations []*destination
-	made         time.Time
+	created      time.Time
 	tuning       tuning
 
 	// held during a backup or a drill
-	turn   turn
-	saving sync.Mutex // held while the state file is written
+	runMu  ctxMutex
+	saveMu sync.Mutex // held while the state file is written
 
 	mu      sync.Mutex // guards the fields below, and the marked fields of destination and shipper
-	memory  memory
+	state   taskState
 	running *Progress
 }
 
@@ -52,19 +52,19 @@ func New(o Options, c Config) *Runner {
 	if o.TempFS == nil {
 		o.TempFS = o.FS
 	}
-	o.TempDir = cmp.Or(o.TempDir, path.Join(o.Dir, memoryDir, "temp"))
+	o.TempDir = cmp.Or(o.TempDir, path.Join(o.Dir, stateDir, "temp"))
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler)).With("db", o.DB.Name(), "task", c.Name)
 	c.FullEvery = cmp.Or(c.FullEvery, c.LockFor)
 	r := &Runner{
-		o: o, c: c, env: o.DB.Env(), owner: archive.Owner{DatabaseID: o.DB.GroupID(), Task: c.TaskID}, made: o.Now(), turn: newTurn(), tuning: usualTuning,
+		o: o, c: c, env: o.DB.Env(), owner: archive.Owner{DatabaseID: o.DB.GroupID(), Task: c.TaskID}, created: o.Now(), runMu: newCtxMutex(), tuning: defaultTuning,
 		packing: archive.Packing{Compression: c.Compression, Key: c.Key}, limiter: target.NewLimiter(c.BytesPerSecond),
 	}
 	for _, d := range c.Destinations {
 		r.destinations = append(r.destinations, newDestination(d, c.TaskID))
 	}
-	r.load()
+	r.loadState()
 	r.removeSpools()
-	if err := releaseLogs(r.env, func(hold string) bool { return r.isUnused(hold, c.Continuous) }); err != nil {
+	if err := releaseLogs(r.env, func(hold string) bool { return r.isObsoleteHold(hold, c.Continuous) }); err != nil {
 		o.Logger.Warn("cannot release journals that a backup task no longer needs", "err", err)
 	}
 	return r
@@ -72,7 +72,7 @@ func New(o Options, c Config) *Runner {
 
 // isObsoleteHold reports whether a hold belongs to this task but is no longer needed, because the
 // task's definition has changed. wanted says that the task still uses this kind of hold.
-func (r *Runner) isUnused(hold string, wanted bool) bool {
+func (r *Runner) isObsoleteHold(hold string, wanted bool) bool {
 	task, ok := taskOf(hold)
 	return ok && task == r.c.TaskID && !(wanted && slices.ContainsFunc(r.destinations, func(d *destination) bool { return d.hold == hold }))
 }
@@ -80,7 +80,7 @@ func (r *Runner) isUnused(hold string, wanted bool) bool {
 // Close saves the task's state and closes the connections to the targets. All other methods must
 // have returned. Journals and tombstones remain held for the task's next Runner.
 func (r *Runner) Close() {
-	r.save()
+	r.saveState()
 	for _, d := range r.destinations {
 		if err := d.close(); err != nil {
 			r.o.Logger.Debug("cannot close a backup target", "target", d.Location(), "err", err)
@@ -91,11 +91,11 @@ func (r *Runner) Close() {
 // Cleanup releases the task's holds in the database and deletes its state file. Call it for a task
 // that was deleted or has moved to another node. It does not touch the targets. It may be called
 // before or after Close. Anything that it fails to release is left for Sweep.
-func (r *Runner) Forget() {
-	r.saving.Lock()
-	defer r.saving.Unlock()
+func (r *Runner) Cleanup() {
+	r.saveMu.Lock()
+	defer r.saveMu.Unlock()
 	r.mu.Lock()
-	r.memory.forgotten = true
+	r.state.discarded = true
 	r.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), stallMax)
 	defer cancel()
@@ -111,7 +111,7 @@ func Sweep(ctx context.Context, db *database.DB, fsys vfs.FS, dir string, keep f
 		task, ok := taskOf(name)
 		return ok && !keep(task)
 	}
-	return errors.Join(releaseLogs(db.Env(), unwanted), logical.Release(ctx, db, unwanted), removeMemories(fsys, dir, unwanted))
+	return errors.Join(releaseLogs(db.Env(), unwanted), logical.Release(ctx, db, unwanted), removeStateFiles(fsys, dir, unwanted))
 }
 
 func releaseLogs(env *storage.Env, unwanted func(hold string) bool) (err error) {
@@ -138,14 +138,14 @@ func (r *Runner) Status() Status {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := Status{Running: r.running}
-	if l := r.memory.Timeline; l != nil {
-		s.Timeline = l.Name()
+	if timeline := r.state.Timeline; timeline != nil {
+		s.Timeline = timeline.Name()
 	}
 	for _, d := range r.destinations {
-		m := d.memory
+		m := d.state
 		t := TargetStatus{
 			Target: string(d.Kind()), Location: d.Location(), LastFull: m.LastFull, LastIncremental: m.LastIncremental, Error: m.Error, SentBytes: d.sent.Load(),
-			LastDrill: m.LastDrill, LastProven: m.LastProven, LastVerification: m.LastVerification, Damaged: m.damaged(),
+			LastDrill: m.LastDrill, LastProven: m.LastProven, LastVerification: m.LastVerification, Damaged: m.damagedNames(),
 		}
 		if r.c.Continuous {
 			t.Log = r.logStatus(d, last, now)
@@ -156,7 +156,7 @@ func (r *Runner) Status() Status {
 }
 
 // checkConfig returns an *InvalidError if the Config cannot be used.
-func (r *Runner) check() error {
+func (r *Runner) checkConfig() error {
 	switch {
 	case len(r.destinations) == 0:
 		return &InvalidError{Reason: fmt.Sprintf("backup task %q has no target: add a folder, a bucket, a container or an SFTP server", r.c.Name)}
@@ -183,16 +183,16 @@ func (r *Runner) keepUntil(now time.Time) time.Time {
 
 // lockSuffices reports whether an object lock that ends at until protects a restore point taken now
 // for at least LockFor.
-func (r *Runner) lockLasts(until time.Time) bool {
+func (r *Runner) lockSuffices(until time.Time) bool {
 	return r.c.LockFor == 0 || !until.Before(r.o.Now().Add(r.c.LockFor))
 }
 
 // ctxMutex is a mutex whose lock method gives up when its context is done.
-type turn chan struct{}
+type ctxMutex chan struct{}
 
-func newTurn() turn { return make(turn, 1) }
+func newCtxMutex() ctxMutex { return make(ctxMutex, 1) }
 
-func (t turn) take(ctx context.Context) error {
+func (t ctxMutex) lock(ctx context.Context) error {
 	select {
 	case t <- struct{}{}:
 		return nil
@@ -201,11 +201,11 @@ func (t turn) take(ctx context.Context) error {
 	}
 }
 
-func (t turn) give() { <-t }
+func (t ctxMutex) unlock() { <-t }
 
 // updateFailure returns the Failure that follows before after an attempt with outcome err. It is
 // nil after a success, and keeps Since across consecutive failures.
-func failing(before *Failure, err error, now time.Time) *Failure {
+func updateFailure(before *Failure, err error, now time.Time) *Failure {
 	if err == nil {
 		return nil
 	}

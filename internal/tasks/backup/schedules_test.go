@@ -22,62 +22,62 @@ import (
 
 // faultInjector injects faults into random calls of the targets, and cuts the power during one of
 // the calls.
-type trouble struct {
-	*world
+type faultInjector struct {
+	*fixture
 	seen map[string]int
 
-	mu      sync.Mutex // guards the fields below
-	chance  *rand.Rand
-	faults  []targettest.Fault
-	percent int
-	cutIn   int // calls until the power cut; negative means never
-	cut     *image
-	damaged bool // a target has stored wrong bytes
+	mu        sync.Mutex // guards the fields below
+	faultRand *rand.Rand
+	faults    []targettest.Fault
+	percent   int
+	cutIn     int // calls until the power cut; negative means never
+	cut       *crashImage
+	damaged   bool // a target has stored wrong bytes
 }
 
 // crashImage is the node's disk and its targets after a power cut, and the status that the node had
 // reported until then.
-type image struct {
+type crashImage struct {
 	status  Status
 	disk    *memfs.FS
 	targets []*targettest.Memory
 }
 
-func (x *trouble) fault(c targettest.Call) targettest.Fault {
+func (x *faultInjector) fault(c targettest.Call) targettest.Fault {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.cutIn--; x.cutIn == -1 {
 		x.cutPower()
 	}
-	if x.chance.IntN(100) >= x.percent {
+	if x.faultRand.IntN(100) >= x.percent {
 		return targettest.None
 	}
-	f := x.faults[x.chance.IntN(len(x.faults))]
-	if f == targettest.Lose && c.Verb != targettest.Put || c.Verb == targettest.Get && (f == targettest.Flip || f == targettest.Shorten) && x.chance.IntN(2) == 0 {
+	f := x.faults[x.faultRand.IntN(len(x.faults))]
+	if f == targettest.Lose && c.Verb != targettest.Put || c.Verb == targettest.Get && (f == targettest.Flip || f == targettest.Shorten) && x.faultRand.IntN(2) == 0 {
 		return targettest.None
 	}
 	x.damaged = x.damaged || f == targettest.Flip || f == targettest.Shorten
 	return f
 }
 
-func (x *trouble) cutPower() {
-	x.cut = &image{status: x.runner.Status(), disk: x.disk.AfterCrash(memfs.CrashModes()[x.chance.IntN(4)], x.chance.Uint64())}
+func (x *faultInjector) cutPower() {
+	x.cut = &crashImage{status: x.runner.Status(), disk: x.disk.AfterCrash(memfs.CrashModes()[x.faultRand.IntN(4)], x.faultRand.Uint64())}
 	for _, m := range x.targets {
 		x.cut.targets = append(x.cut.targets, m.Clone())
 	}
 }
 
-func (x *trouble) isCut() bool {
+func (x *faultInjector) isCut() bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return x.cut != nil
 }
 
 // runUntilPowerCut starts the node, runs random steps until a power cut, and checks what remains.
-func (x *trouble) life() {
+func (x *faultInjector) runUntilPowerCut() {
 	x.start()
 	x.mu.Lock()
-	x.cutIn, x.cut = x.chance.IntN(120), nil
+	x.cutIn, x.cut = x.faultRand.IntN(120), nil
 	x.mu.Unlock()
 	for _, m := range x.targets {
 		m.SetFaults(x.fault)
@@ -95,19 +95,19 @@ func (x *trouble) life() {
 	x.mu.Unlock()
 	x.shutDown()
 	x.disk, x.targets = cut.disk, cut.targets
-	x.wantPromises(cut.status)
+	x.wantReportedPoints(cut.status)
 	if x.wait(time.Second); x.rng.IntN(10) == 0 {
 		_, err := database.Compact(x.t.Context(), x.options(x.disk), nil)
 		must(x.t, err)
 	}
 }
 
-func (x *trouble) step() {
+func (x *faultInjector) step() {
 	switch x.rng.IntN(7) {
 	case 0, 1:
 		ctx, cancel := context.WithTimeout(x.t.Context(), []time.Duration{time.Second, time.Hour}[x.rng.IntN(2)])
 		defer cancel()
-		x.note()
+		x.recordState()
 		result, _ := x.runner.Backup(ctx, x.rng.IntN(3) == 0, nil)
 		for _, t := range result.Targets {
 			if t.Error == "" {
@@ -136,18 +136,18 @@ func (x *trouble) step() {
 
 // wantReportedPoints restores the points that the status reported as safe, and one point that the
 // listing offers.
-func (x *trouble) wantPromises(s Status) {
+func (x *faultInjector) wantReportedPoints(s Status) {
 	for i, t := range s.Targets {
 		m := x.targets[i]
-		var wants []plan.Want
+		var wants []plan.Request
 		if last := t.LastFull; t.Log == nil && last != nil {
 			if next := t.LastIncremental; next != nil && !next.Time.Before(last.Time) && next.Folder == last.Folder {
 				last = next
 			}
-			wants = append(wants, plan.Want{LastFileName: last.File})
+			wants = append(wants, plan.Request{LastFileName: last.File})
 		}
 		if t.Log != nil && t.Log.Tx != 0 {
-			wants = append(wants, plan.Want{Timeline: s.Timeline, Tx: t.Log.Tx})
+			wants = append(wants, plan.Request{Timeline: s.Timeline, Tx: t.Log.Tx})
 			x.seen["a gap"] += len(t.Log.Gaps)
 		}
 		for _, want := range wants {
@@ -158,22 +158,22 @@ func (x *trouble) wantPromises(s Status) {
 			if err != nil || want.Tx != 0 && r.point.Tx != want.Tx {
 				x.t.Fatalf("%s: restore %+v: transaction %d, %v\nstatus %+v\nlog %+v", t.Location, want, r.point.Tx, err, t, t.Log)
 			}
-			if x.wantSound(r) {
+			if x.wantConsistent(r) {
 				x.seen["a reported point compared"]++
 			}
 		}
-		x.wantOffer(m)
+		x.wantListedPoint(m)
 	}
 }
 
 // isSuperseded reports whether a target has a later backup, in which case retention may have
 // deleted this one.
-func (x *trouble) isSuperseded(m *targettest.Memory, file string) bool {
+func (x *faultInjector) isSuperseded(m *targettest.Memory, file string) bool {
 	all := x.catalog(m).Backups
 	return x.config.Retention != plan.Rule{} && len(all) > 0 && all[len(all)-1].FileName() > file
 }
 
-func (x *trouble) wantOffer(m *targettest.Memory) {
+func (x *faultInjector) wantListedPoint(m *targettest.Memory) {
 	points := plan.Points(x.catalog(m))
 	for _, b := range points.Backups {
 		if len(b.Faults) > 0 {
@@ -184,7 +184,7 @@ func (x *trouble) wantOffer(m *targettest.Memory) {
 		return
 	}
 	span := points.Spans[x.rng.IntN(len(points.Spans))]
-	want := plan.Want{Timeline: span.From.Timeline, Tx: span.From.Tx + storage.TxID(x.rng.Uint64N(uint64(span.To.Tx-span.From.Tx)+1))}
+	want := plan.Request{Timeline: span.From.Timeline, Tx: span.From.Tx + storage.TxID(x.rng.Uint64N(uint64(span.To.Tx-span.From.Tx)+1))}
 	r, err := x.tryRestore(m, want)
 	if is[*archive.DamagedError](err) && x.damaged { // a listing cannot detect corrupt content
 		return
@@ -192,32 +192,32 @@ func (x *trouble) wantOffer(m *targettest.Memory) {
 	if err != nil || r.point.Tx != want.Tx {
 		x.t.Fatalf("%s: restore %+v: transaction %d, %v", m.Location(), want, r.point.Tx, err)
 	}
-	x.wantSound(r)
+	x.wantConsistent(r)
 }
 
 // ROOKERY_BACKUP_SCHEDULES sets the number of random schedules, and SEED the first seed.
-func TestRunner_KeepsItsPromisesUnderFaults(t *testing.T) {
+func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
 	first, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
-	schedules, seen := count(t, "ROOKERY_BACKUP_SCHEDULES", 0, 30), map[string]int{}
+	schedules, seen := iterations(t, "ROOKERY_BACKUP_SCHEDULES", 0, 30), map[string]int{}
 	for seed := first; seed < first+uint64(schedules) && !t.Failed(); seed++ {
-		inWorld(t, seed, 1+int(seed%2), func(w *world) {
-			x := &trouble{world: w, seen: seen, chance: rand.New(rand.NewPCG(seed, 3)), percent: []int{0, 2, 5, 15}[w.rng.IntN(4)]}
+		withFixture(t, seed, 1+int(seed%2), func(w *fixture) {
+			x := &faultInjector{fixture: w, seen: seen, faultRand: rand.New(rand.NewPCG(seed, 3)), percent: []int{0, 2, 5, 15}[w.rng.IntN(4)]}
 			x.faults = []targettest.Fault{targettest.FailBefore, targettest.FailAfter, targettest.Lose, targettest.Stale, targettest.Refuse, targettest.Hang}
 			if w.rng.IntN(2) == 0 {
 				x.faults = append(x.faults, targettest.Flip, targettest.Shorten)
 			}
 			x.configure()
 			for range 2 {
-				x.life()
+				x.runUntilPowerCut()
 			}
 			// Once the faults stop, the task recovers by itself.
 			w.start()
 			w.change(1)
 			if w.config.Continuous {
 				w.wait(time.Minute)
-				w.note()
+				w.recordState()
 				w.wantProtected()
 			} else {
 				w.backUp(false)
@@ -227,7 +227,7 @@ func TestRunner_KeepsItsPromisesUnderFaults(t *testing.T) {
 				w.wantClusterData(w.targets[0])
 			}
 			w.stop()
-			if w.runner.Forget(); len(w.db.Env().LogHolds()) > 0 {
+			if w.runner.Cleanup(); len(w.db.Env().LogHolds()) > 0 {
 				w.t.Errorf("%q are still held", w.db.Env().LogHolds())
 			}
 		})
@@ -244,7 +244,7 @@ func TestRunner_KeepsItsPromisesUnderFaults(t *testing.T) {
 	}
 }
 
-func (x *trouble) configure() {
+func (x *faultInjector) configure() {
 	x.config.Continuous = x.rng.IntN(3) > 0
 	x.storage.HeldLogBytesMax = []int64{128 << 10, 0}[x.rng.IntN(2)]
 	x.tuning.replayBytesMax = []int64{20_000, replayBytesMax}[x.rng.IntN(2)]

@@ -17,7 +17,7 @@ import (
 // the full backup of a new timeline, and the incremental backup that closes a gap. It keeps running
 // when targets fail, and Status reports the failures. Only one call may run at a time.
 func (r *Runner) Ship(ctx context.Context) error {
-	if err := r.check(); err != nil {
+	if err := r.checkConfig(); err != nil {
 		return err
 	}
 	if !r.c.Continuous {
@@ -29,33 +29,33 @@ func (r *Runner) Ship(ctx context.Context) error {
 		s := newShipper(r, d)
 		wg.Go(func() { s.run(ctx) })
 	}
-	wg.Go(func() { r.catchUp(ctx) })
-	for retry.Sleep(ctx, pollEvery) == nil && !is[*storage.ClosedError](r.unlessClosed()) {
-		r.observe()
+	wg.Go(func() { r.runBaseBackups(ctx) })
+	for retry.Sleep(ctx, pollEvery) == nil && !is[*storage.ClosedError](r.checkOpen()) {
+		r.refreshLogStatus()
 	}
 	cancel()
 	wg.Wait()
-	r.observe()
+	r.refreshLogStatus()
 	r.mu.Lock()
 	for _, d := range r.destinations {
 		d.shipper = nil
 	}
 	r.mu.Unlock()
-	r.save()
+	r.saveState()
 	return nil
 }
 
 // refreshLogStatus keeps the status current while a shipper is blocked on its target. It advances
 // SafeAt for an idle database, and detects that held journals were discarded.
-func (r *Runner) observe() {
+func (r *Runner) refreshLogStatus() {
 	now := r.o.Now()
 	last := r.env.LastCommit()
 	for _, d := range r.destinations {
 		r.mu.Lock()
-		if d.memory.Safe.Tx != 0 && samePoint(d.memory.Safe, last) {
-			d.memory.SafeAt = now
+		if d.state.Safe.Tx != 0 && samePoint(d.state.Safe, last) {
+			d.state.SafeAt = now
 		}
-		s, late := d.shipper, now.Sub(d.memory.SafeAt) > 2*shipEvery
+		s, late := d.shipper, now.Sub(d.state.SafeAt) > 2*shipEvery
 		hold := s.hold
 		r.mu.Unlock()
 		if hold == nil || !late {
@@ -63,7 +63,7 @@ func (r *Runner) observe() {
 		}
 		for _, err := range hold.Records() {
 			if gone, ok := errors.AsType[*storage.LogGoneError](err); ok {
-				s.lose(hold, gone)
+				s.dropHold(hold, gone)
 			}
 			break
 		}
@@ -72,13 +72,13 @@ func (r *Runner) observe() {
 
 // runBaseBackups takes backups for the targets whose log needs one, with exponential backoff, until
 // ctx is done.
-func (r *Runner) catchUp(ctx context.Context) {
+func (r *Runner) runBaseBackups(ctx context.Context) {
 	for wait, delay := pollEvery, retryMin; retry.Sleep(ctx, wait) == nil; {
-		if wait = pollEvery; len(r.needy()) == 0 {
+		if wait = pollEvery; len(r.targetsNeedingBackup()) == 0 {
 			delay = retryMin
 			continue
 		}
-		result, err := r.backUpNeedy(ctx)
+		result, err := r.backUpForLog(ctx)
 		if ctx.Err() != nil {
 			return
 		}
@@ -90,7 +90,7 @@ func (r *Runner) catchUp(ctx context.Context) {
 		}
 		// Back off after a success too: a target that corrupts every file must not cause an endless
 		// series of backups.
-		for until := time.Now().Add(delay); time.Now().Before(until) && !r.hasNewNeed(result) && retry.Sleep(ctx, pollEvery) == nil; {
+		for until := time.Now().Add(delay); time.Now().Before(until) && !r.otherTargetNeedsBackup(result) && retry.Sleep(ctx, pollEvery) == nil; {
 		}
 		delay = retry.Backoff{Min: retryMin, Max: retryMax}.Next(delay)
 	}
@@ -98,13 +98,13 @@ func (r *Runner) catchUp(ctx context.Context) {
 
 // otherTargetNeedsBackup reports whether a target that was not part of the last backup needs one.
 // Such a target does not have to wait for the backoff of the failed ones.
-func (r *Runner) hasNewNeed(last Result) bool {
-	return len(last.Targets) > 0 && slices.ContainsFunc(r.needy(), func(d *destination) bool {
+func (r *Runner) otherTargetNeedsBackup(last Result) bool {
+	return len(last.Targets) > 0 && slices.ContainsFunc(r.targetsNeedingBackup(), func(d *destination) bool {
 		return !slices.ContainsFunc(last.Targets, func(t TargetResult) bool { return t.Location == d.Location() })
 	})
 }
 
-func (r *Runner) needy() (list []*destination) {
+func (r *Runner) targetsNeedingBackup() (list []*destination) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, d := range r.destinations {
@@ -115,47 +115,47 @@ func (r *Runner) needy() (list []*destination) {
 	return list
 }
 
-func (r *Runner) backUpNeedy(ctx context.Context) (Result, error) {
-	done, err := r.takeTurns(ctx)
+func (r *Runner) backUpForLog(ctx context.Context) (Result, error) {
+	done, err := r.acquireRun(ctx)
 	if err != nil {
 		return Result{}, err
 	}
 	defer done()
-	needy := r.needy() // a scheduled backup may have run in the meantime
-	if len(needy) == 0 {
+	targets := r.targetsNeedingBackup() // a scheduled backup may have run in the meantime
+	if len(targets) == 0 {
 		return Result{}, nil
 	}
-	return (&run{Runner: r, forced: true}).backUp(ctx, needy)
+	return (&backupRun{Runner: r, forceSnapshot: true}).backUp(ctx, targets)
 }
 
 // acquireRun acquires the node's backup slot and then runMu, in the same order as a scheduled
 // backup. done releases both.
-func (r *Runner) takeTurns(ctx context.Context) (done func(), err error) {
+func (r *Runner) acquireRun(ctx context.Context) (done func(), err error) {
 	release := func() {}
-	if r.o.Turn != nil {
-		if release, err = r.o.Turn(ctx); err != nil {
+	if r.o.AcquireSlot != nil {
+		if release, err = r.o.AcquireSlot(ctx); err != nil {
 			return nil, err
 		}
 	}
-	if err := r.turn.take(ctx); err != nil {
+	if err := r.runMu.lock(ctx); err != nil {
 		release()
 		return nil, err
 	}
-	return func() { r.turn.give(); release() }, nil
+	return func() { r.runMu.unlock(); release() }, nil
 }
 
 // isShipping reports whether a shipper has already confirmed that the target's log of the timeline
 // belongs to the database's history.
-func (r *Runner) isShipping(d *destination, l *archive.Timeline) bool {
+func (r *Runner) isShipping(d *destination, timeline *archive.Timeline) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return d.shipper.isConnected() && d.shipper.timeline == l
+	return d.shipper.isConnected() && d.shipper.timeline == timeline
 }
 
 // advanceSafePoint records that commit p of the timeline can be restored, and that no later commit
 // was made before at. The caller holds Runner.mu.
-func (d *destination) secure(p storage.LogPoint, at time.Time) {
-	if m := d.memory; p.Tx >= m.Safe.Tx {
+func (d *destination) advanceSafePoint(p storage.LogPoint, at time.Time) {
+	if m := d.state; p.Tx >= m.Safe.Tx {
 		if m.Safe = p; at.After(m.SafeAt) {
 			m.SafeAt = at
 		}
@@ -163,11 +163,11 @@ func (d *destination) secure(p storage.LogPoint, at time.Time) {
 }
 
 func (r *Runner) logStatus(d *destination, last storage.LogPoint, now time.Time) *LogStatus {
-	m := d.memory
+	m := d.state
 	s := &LogStatus{Tx: m.Safe.Tx, Time: m.SafeAt, Gaps: slices.Clone(m.Gaps)}
 	switch {
 	case m.SafeAt.IsZero():
-		s.UnprotectedFor = now.Sub(r.made)
+		s.UnprotectedFor = now.Sub(r.created)
 	case samePoint(m.Safe, last):
 		s.Time = now
 	default:
@@ -183,29 +183,29 @@ func (r *Runner) logStatus(d *destination, last storage.LogPoint, now time.Time)
 
 // logSuffices reports whether the shipped log can serve as the incremental backup. After scattered
 // writes the log is far smaller than the changed pages, and it is already in the target.
-func (u *run) logWillDo(ctx context.Context, l *leg) bool {
+func (u *backupRun) logSuffices(ctx context.Context, up *targetUpload) bool {
 	u.mu.Lock()
-	s := l.shipper
-	whole := s.isConnected() && s.failure == nil && !s.needsBackup()
+	s := up.shipper
+	healthy := s.isConnected() && s.failure == nil && !s.needsBackup()
 	u.mu.Unlock()
 	rule := u.c.Retention
 	switch {
-	case !whole || l.log.bytes > u.tuning.replayBytesMax:
+	case !healthy || up.log.bytes > u.tuning.replayBytesMax:
 		return false
-	case rule.PointInTimeFor > 0 && u.started.Sub(l.parent.Time) >= min(rule.PointInTimeFor, 24*time.Hour)-lockSlack:
+	case rule.PointInTimeFor > 0 && u.started.Sub(up.parent.Time) >= min(rule.PointInTimeFor, 24*time.Hour)-lockSlack:
 		// Retention deletes the log earlier than the backups, and must leave a restore point for
 		// each day.
 		return false
 	}
-	return l.log.bytes < u.tuning.weighBytesMin || !u.pagesAreSmaller(ctx, l)
+	return up.log.bytes < u.tuning.compareLogBytesMin || !u.pagesAreSmaller(ctx, up)
 }
 
 // pagesAreSmaller reports whether the changed pages are smaller than the shipped log, assuming that
 // they compress like the pages of the full backup. After a read error it returns true, so that the
 // snapshot reports the error.
-func (u *run) pagesAreSmaller(ctx context.Context, l *leg) bool {
+func (u *backupRun) pagesAreSmaller(ctx context.Context, up *targetUpload) bool {
 	packed, pages := 1.0, 0.0
-	for _, p := range l.chain[0].Documents.Parts {
+	for _, p := range up.chain[0].Documents.Parts {
 		packed, pages = packed+float64(p.Size), pages+float64(p.Pages)
 	}
 	x, err := u.env.Export()
@@ -214,8 +214,8 @@ func (u *run) pagesAreSmaller(ctx context.Context, l *leg) bool {
 	}
 	defer x.Close()
 	pace, buf := pacer{env: u.env}, make([]byte, archive.FrameBytes)
-	for left := float64(l.log.bytes) * pages / packed; left > 0; {
-		_, changed, err := x.Next(l.parent.Documents.Start.Tx, buf)
+	for left := float64(up.log.bytes) * pages / packed; left > 0; {
+		_, changed, err := x.Next(up.parent.Documents.Start.Tx, buf)
 		if err != nil || pace.step(ctx) != nil { // usually io.EOF
 			return true
 		}
@@ -226,24 +226,24 @@ func (u *run) pagesAreSmaller(ctx context.Context, l *leg) bool {
 
 // flushLogs ships the log up to the last commit to the targets in which it serves as the
 // incremental backup.
-func (u *run) flushLogs(ctx context.Context, legs []*leg) {
-	legs = slices.DeleteFunc(alive(legs), func(l *leg) bool { return l.result.Method != MethodLog })
-	startStep(ctx, legs, func(ctx context.Context, l *leg) error {
+func (u *backupRun) flushLogs(ctx context.Context, uploads []*targetUpload) {
+	uploads = slices.DeleteFunc(activeUploads(uploads), func(up *targetUpload) bool { return up.result.Method != MethodLog })
+	startFanOut(ctx, uploads, func(ctx context.Context, up *targetUpload) error {
 		last := u.env.LastCommit()
 		u.mu.Lock()
-		s := l.shipper
+		s := up.shipper
 		u.mu.Unlock()
 		if s == nil {
 			return errors.New("the continuous log has stopped")
 		}
-		if err := s.work(ctx); err != nil {
+		if err := s.shipNow(ctx); err != nil {
 			return err
 		}
 		u.mu.Lock()
 		defer u.mu.Unlock()
-		if l.result.Tx = l.memory.Safe.Tx; l.result.Tx < last.Tx || l.timeline != u.memory.Timeline {
+		if up.result.Tx = up.state.Safe.Tx; up.result.Tx < last.Tx || up.timeline != u.state.Timeline {
 			return errors.New("the continuous log has a gap; the next backup closes it")
 		}
 		return nil
-	}).wait(u.patient)
+	}).wait(u.waitForSlow)
 }

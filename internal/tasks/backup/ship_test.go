@@ -20,19 +20,19 @@ import (
 )
 
 // shipDeadline is the promised time within which a commit reaches each target.
-const promised = 10 * time.Second
+const shipDeadline = 10 * time.Second
 
 // ship starts a continuous task, and waits for its first backup.
-func (w *world) ship() {
+func (w *fixture) ship() {
 	w.t.Helper()
 	w.config.Continuous = true
 	w.start()
-	w.wait(promised)
+	w.wait(shipDeadline)
 }
 
 // wantProtected checks that each target is reported as up to date, and restores to the newest
 // commit.
-func (w *world) wantProtected() {
+func (w *fixture) wantProtected() {
 	w.t.Helper()
 	for i := range w.targets {
 		if s := w.status(i).Log; s.UnprotectedFor != 0 || s.Error != nil || s.HeldBytes != 0 || slices.ContainsFunc(s.Gaps, func(g Gap) bool { return g.To.IsZero() }) {
@@ -42,7 +42,7 @@ func (w *world) wantProtected() {
 	w.wantNewest()
 }
 
-func (w *world) wantBackups(i, n int) {
+func (w *fixture) wantBackups(i, n int) {
 	w.t.Helper()
 	if got := len(w.catalog(w.targets[i]).Backups); got != n {
 		w.t.Fatalf("target %d has %d backups, want %d", i, got, n)
@@ -50,9 +50,9 @@ func (w *world) wantBackups(i, n int) {
 }
 
 func TestShip_RestoresToRandomPointsInTime(t *testing.T) {
-	points := count(t, "ROOKERY_BACKUP_POINTS", 4, 200)
+	points := iterations(t, "ROOKERY_BACKUP_POINTS", 4, 200)
 	for seed := uint64(0); points > 0; seed, points = seed+1, points-50 {
-		inWorld(t, seed, 1, func(w *world) {
+		withFixture(t, seed, 1, func(w *fixture) {
 			if w.encrypted = seed%4 == 3; seed%2 == 1 {
 				w.config.Key = testKey()
 			}
@@ -66,7 +66,7 @@ func TestShip_RestoresToRandomPointsInTime(t *testing.T) {
 			for range min(points, 50) {
 				w.change(1 + w.rng.IntN(2))
 				w.wait(time.Duration(1+w.rng.IntN(3000)) * time.Millisecond)
-				moments = append(moments, moment{time.Now(), w.note()})
+				moments = append(moments, moment{time.Now(), w.recordState()})
 				switch w.wait(time.Microsecond); w.rng.IntN(20) {
 				case 0:
 					w.backUp(w.rng.IntN(2) == 0)
@@ -80,15 +80,15 @@ func TestShip_RestoresToRandomPointsInTime(t *testing.T) {
 				}
 			}
 			w.change(1)
-			w.wait(promised)
+			w.wait(shipDeadline)
 			if w.wantProtected(); len(w.status(0).Log.Gaps) > 0 {
 				w.t.Errorf("gaps: %+v", w.status(0).Log.Gaps)
 			}
 			for i, m := range moments {
-				if want := (plan.Want{Time: m.at}); i%4 != 3 {
+				if want := (plan.Request{Time: m.at}); i%4 != 3 {
 					w.wantPoint(w.targets[0], want, m.point)
 				} else {
-					w.wantPoint(w.targets[0], plan.Want{Tx: m.point.Tx}, m.point)
+					w.wantPoint(w.targets[0], plan.Request{Tx: m.point.Tx}, m.point)
 				}
 			}
 		})
@@ -96,21 +96,21 @@ func TestShip_RestoresToRandomPointsInTime(t *testing.T) {
 }
 
 func TestShip_KeepsUpAndThenUploadsNothing(t *testing.T) {
-	inWorld(t, 1, 1, func(w *world) {
+	withFixture(t, 1, 1, func(w *fixture) {
 		w.cluster = backuptest.Cluster(w.t, dbName)
 		w.ship()
 		m := w.targets[0]
 		for range 3 {
 			backuptest.ChangeCluster(w.t, w.cluster, dbName, w.rng, 4)
-			w.wait(promised)
+			w.wait(shipDeadline)
 			w.wantClusterData(m)
 		}
 		backuptest.Propose(w.t, w.cluster, state.PutRecordFields{Name: dbName, Fields: json.RawMessage(`{"Expiration":{"Disabled":false}}`)})
-		w.wait(promised) // the database record has changed, but no value has
+		w.wait(shipDeadline) // the database record has changed, but no value has
 		w.wantClusterData(m)
 		m.SetFaults(onPut(".log", 0, targettest.FailBefore, false))
 		w.change(2)
-		w.wait(promised)
+		w.wait(shipDeadline)
 		w.wantProtected()
 		calls := len(m.Calls())
 		w.wait(auditEvery + time.Minute)
@@ -122,42 +122,42 @@ func TestShip_KeepsUpAndThenUploadsNothing(t *testing.T) {
 	})
 }
 
-func TestShip_OutlastsAnOutage(t *testing.T) {
-	long(t)
+func TestShip_SurvivesTargetOutage(t *testing.T) {
+	skipIfShort(t)
 	for _, fault := range []targettest.Fault{targettest.FailBefore, targettest.FailAfter, targettest.Lose, targettest.Hang} {
-		inWorld(t, 2, 2, func(w *world) {
+		withFixture(t, 2, 2, func(w *fixture) {
 			w.ship()
 			w.targets[0].SetFaults(targettest.Every(targettest.Put, fault))
 			w.wait(time.Hour)
 			middle := w.change(5)
 			w.wait(5 * time.Minute)
-			w.wantPoint(w.targets[1], plan.Want{}, middle)
+			w.wantPoint(w.targets[1], plan.Request{}, middle)
 			if s := w.status(0).Log; (s.UnprotectedFor-5*time.Minute).Abs() > pollEvery || s.Error == nil || s.HeldBytes == 0 || w.status(1).Log.UnprotectedFor != 0 {
 				w.t.Errorf("fault %d: %+v, and of the other target %+v", fault, s, w.status(1).Log)
 			}
 			w.restart()
 			w.change(5)
 			w.targets[0].SetFaults(nil)
-			w.wait(stallMax + promised)
+			w.wait(stallMax + shipDeadline)
 			w.wantProtected()
-			w.wantPoint(w.targets[0], plan.Want{Tx: middle.Tx}, middle)
+			w.wantPoint(w.targets[0], plan.Request{Tx: middle.Tx}, middle)
 			w.wantBackups(0, 1)
 		})
 	}
 }
 
-func TestShip_NamesAndClosesAGap(t *testing.T) {
-	long(t)
+func TestShip_ReportsAndClosesAGap(t *testing.T) {
+	skipIfShort(t)
 	for _, fault := range []targettest.Fault{targettest.FailBefore, targettest.Hang} {
-		inWorld(t, 3, 1, func(w *world) {
+		withFixture(t, 3, 1, func(w *fixture) {
 			w.storage.HeldLogBytesMax = 256 << 10
 			w.ship()
 			before := w.change(1)
-			w.wait(promised)
+			w.wait(shipDeadline)
 			m, from := w.targets[0], time.Now()
 			m.SetFaults(targettest.From(0, fault))
 			inGap := w.change(1)
-			w.wait(promised)
+			w.wait(shipDeadline)
 			for range 6 {
 				w.change(20)
 				must(w.t, errors.Join(w.db.Env().Flush(), w.db.Env().Sync()))
@@ -168,46 +168,46 @@ func TestShip_NamesAndClosesAGap(t *testing.T) {
 				w.t.Fatalf("fault %d: %+v", fault, s)
 			}
 			m.SetFaults(nil)
-			w.wait(stallMax + promised)
+			w.wait(stallMax + shipDeadline)
 			w.change(1)
-			w.wait(promised)
+			w.wait(shipDeadline)
 			w.wantProtected()
 			if all := w.catalog(m).Backups; len(all) != 2 || all[1].Full() || len(w.status(0).Log.Gaps) != 1 {
 				w.t.Errorf("%d backups and the gaps %+v, want an increment and one gap", len(all), w.status(0).Log.Gaps)
 			}
-			w.wantPoint(m, plan.Want{Tx: before.Tx}, before)
-			if _, err := w.tryRestore(m, plan.Want{Tx: inGap.Tx}); !is[*plan.NoPointError](err) {
+			w.wantPoint(m, plan.Request{Tx: before.Tx}, before)
+			if _, err := w.tryRestore(m, plan.Request{Tx: inGap.Tx}); !is[*plan.NoPointError](err) {
 				w.t.Errorf("a restore into the gap: %v", err)
 			}
 		})
 	}
 }
 
-func TestShip_NoticesWhatTheTargetLoses(t *testing.T) {
-	long(t)
-	for name, lose := range map[string]func(w *world, m *targettest.Memory){
-		"a log file is damaged on its way": func(w *world, m *targettest.Memory) {
+func TestShip_DetectsLostFiles(t *testing.T) {
+	skipIfShort(t)
+	for name, lose := range map[string]func(w *fixture, m *targettest.Memory){
+		"a log file is damaged on its way": func(w *fixture, m *targettest.Memory) {
 			m.SetFaults(onPut(".log", 0, targettest.Flip, false))
 			w.change(1)
 		},
-		"a log file is deleted":        func(w *world, m *targettest.Memory) { m.SetFile(newest(m, ".log"), nil); w.change(1) },
-		"the last log file is deleted": func(_ *world, m *targettest.Memory) { m.SetFile(newest(m, ".log"), nil) },
-		"the last log file is damaged": func(w *world, m *targettest.Memory) {
-			flip(m, newest(m, ".log"))
+		"a log file is deleted":        func(w *fixture, m *targettest.Memory) { m.SetFile(newestFile(m, ".log"), nil); w.change(1) },
+		"the last log file is deleted": func(_ *fixture, m *targettest.Memory) { m.SetFile(newestFile(m, ".log"), nil) },
+		"the last log file is damaged": func(w *fixture, m *targettest.Memory) {
+			flipBit(m, newestFile(m, ".log"))
 			w.restart()
 		},
-		"everything is deleted": func(_ *world, m *targettest.Memory) {
+		"everything is deleted": func(_ *fixture, m *targettest.Memory) {
 			for _, name := range m.Names() {
 				m.SetFile(name, nil)
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, 4, 1, func(w *world) {
+			withFixture(t, 4, 1, func(w *fixture) {
 				w.ship()
 				for range 2 {
 					w.change(2)
-					w.wait(promised)
+					w.wait(shipDeadline)
 				}
 				lose(w, w.targets[0])
 				w.wait(2*auditEvery + time.Minute)
@@ -219,22 +219,22 @@ func TestShip_NoticesWhatTheTargetLoses(t *testing.T) {
 	}
 }
 
-func TestShip_BeginsATimeline(t *testing.T) {
-	long(t)
-	for name, upset := range map[string]func(w *world, older *memfs.FS){
-		"after a compaction": func(w *world, _ *memfs.FS) {
+func TestShip_StartsNewTimeline(t *testing.T) {
+	skipIfShort(t)
+	for name, disrupt := range map[string]func(w *fixture, older *memfs.FS){
+		"after a compaction": func(w *fixture, _ *memfs.FS) {
 			w.shutDown()
 			_, err := database.Compact(w.t.Context(), w.options(w.disk), nil)
 			must(w.t, err)
 		},
-		"after the task was elsewhere": func(w *world, _ *memfs.FS) {
+		"after the task was elsewhere": func(w *fixture, _ *memfs.FS) {
 			w.stop()
-			if w.runner.Forget(); len(w.db.Env().LogHolds()) > 0 {
+			if w.runner.Cleanup(); len(w.db.Env().LogHolds()) > 0 {
 				w.t.Errorf("%q are still held", w.db.Env().LogHolds())
 			}
 		},
-		"after older files were put back": func(w *world, older *memfs.FS) { w.shutDown(); w.disk = older },
-		"after they were written beyond the log": func(w *world, older *memfs.FS) {
+		"after older files were put back": func(w *fixture, older *memfs.FS) { w.shutDown(); w.disk = older },
+		"after they were written beyond the log": func(w *fixture, older *memfs.FS) {
 			w.shutDown()
 			w.disk = older
 			w.open()
@@ -242,31 +242,31 @@ func TestShip_BeginsATimeline(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, 5, 1, func(w *world) {
+			withFixture(t, 5, 1, func(w *fixture) {
 				w.ship()
 				m, timeline, older := w.targets[0], w.runner.Status().Timeline, w.disk.AfterCrash(memfs.AllWritten, 0)
 				last := w.change(4)
 				w.stop()
 				calls, names := len(m.Calls()), m.Names()
-				upset(w, older)
+				disrupt(w, older)
 				w.ship()
 				w.change(2)
-				w.wait(promised)
+				w.wait(shipDeadline)
 				if w.wantProtected(); w.runner.Status().Timeline == timeline {
 					w.t.Error("the timeline is the same")
 				}
 				if slices.ContainsFunc(puts(m, calls), func(name string) bool { return slices.Contains(names, name) }) {
 					w.t.Errorf("a name was used again: %q", puts(m, calls))
 				}
-				w.wantPoint(m, plan.Want{Timeline: timeline, Tx: last.Tx}, last)
+				w.wantPoint(m, plan.Request{Timeline: timeline, Tx: last.Tx}, last)
 			})
 		})
 	}
 }
 
-func TestBackup_IncrementIsTheLogsEnd(t *testing.T) {
-	long(t)
-	inWorld(t, 6, 1, func(w *world) {
+func TestBackup_UsesLogAsIncrementalBackup(t *testing.T) {
+	skipIfShort(t)
+	withFixture(t, 6, 1, func(w *fixture) {
 		w.config.Retention = plan.Rule{MinAge: 30 * 24 * time.Hour, PointInTimeFor: 2 * time.Hour}
 		w.ship()
 		if p := w.change(1); w.backUp(false, MethodLog).Targets[0].Tx != p.Tx {
@@ -274,14 +274,14 @@ func TestBackup_IncrementIsTheLogsEnd(t *testing.T) {
 		}
 		w.wantProtected()
 
-		w.runner.tuning.weighBytesMin = 1
+		w.runner.tuning.compareLogBytesMin = 1
 		for range 300 { // a lot of log, but few changed pages
 			must(w.t, w.db.Do(w.t.Context(), put(w.t, "hot/1", `{"N":1}`)))
 		}
-		w.wait(promised)
+		w.wait(shipDeadline)
 		w.backUp(false, MethodIncremental)
 		must(w.t, w.db.Do(w.t.Context(), put(w.t, "hot/1", `{"N":2}`)))
-		w.wait(promised)
+		w.wait(shipDeadline)
 		w.backUp(false, MethodLog)
 
 		w.wait(2 * time.Hour)
@@ -291,11 +291,11 @@ func TestBackup_IncrementIsTheLogsEnd(t *testing.T) {
 }
 
 func TestBackup_WorksOnAFullDisk(t *testing.T) {
-	long(t)
-	inWorld(t, 7, 1, func(w *world) {
+	skipIfShort(t)
+	withFixture(t, 7, 1, func(w *fixture) {
 		w.ship()
 		w.change(3)
-		w.wait(promised)
+		w.wait(shipDeadline)
 		w.stop()
 		w.change(3)
 		must(w.t, w.db.Env().Flush())
@@ -314,9 +314,9 @@ func TestBackup_WorksOnAFullDisk(t *testing.T) {
 }
 
 // Weeks of log take minutes to list.
-func TestShip_GoesOnWhileTheTargetIsListed(t *testing.T) {
-	long(t)
-	inWorld(t, 9, 1, func(w *world) {
+func TestShip_ContinuesDuringListing(t *testing.T) {
+	skipIfShort(t)
+	withFixture(t, 9, 1, func(w *fixture) {
 		w.ship()
 		var lists atomic.Int32
 		m, listed := w.targets[0], make(chan struct{})
@@ -331,9 +331,9 @@ func TestShip_GoesOnWhileTheTargetIsListed(t *testing.T) {
 		}
 		var late string
 		for range 2 {
-			late = newest(m, ".log")
+			late = newestFile(m, ".log")
 			w.change(2)
-			if w.wait(promised); w.status(0).Log.UnprotectedFor > 0 {
+			if w.wait(shipDeadline); w.status(0).Log.UnprotectedFor > 0 {
 				w.t.Errorf("during the listing: %+v", w.status(0).Log)
 			}
 		}
@@ -353,14 +353,14 @@ func TestShip_GoesOnWhileTheTargetIsListed(t *testing.T) {
 
 // If the node is lost between two uploads, the target must not have documents without their values.
 func TestShip_StoresClusterDataBeforeTheLog(t *testing.T) {
-	inWorld(t, 1, 1, func(w *world) {
+	withFixture(t, 1, 1, func(w *fixture) {
 		w.cluster = backuptest.Cluster(w.t, dbName)
 		w.ship()
 		m := w.targets[0]
 		from := len(m.Calls())
 		backuptest.Propose(w.t, w.cluster, values.SeedIdentity{Name: dbName, Identity: "users|", Value: 7})
 		w.change(1)
-		w.wait(promised)
+		w.wait(shipDeadline)
 		if got := puts(m, from); len(got) != 2 || !strings.HasSuffix(got[0], ".cluster") {
 			w.t.Errorf("got the uploads %q, want cluster data and then the log", got)
 		}

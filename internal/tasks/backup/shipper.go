@@ -17,10 +17,10 @@ import (
 
 // Reasons for gaps, other than the start of a new timeline.
 const (
-	damagedLog   = "a log file in the target is damaged"
-	damagedChain = "a file of a backup in the target is damaged or missing"
-	missingLog   = "a log file is missing from the target"
-	goneLog      = "the node could not keep its journals until they were shipped"
+	reasonLogDamaged   = "a log file in the target is damaged"
+	reasonChainDamaged = "a file of a backup in the target is damaged or missing"
+	reasonLogMissing   = "a log file is missing from the target"
+	reasonJournalsGone = "the node could not keep its journals until they were shipped"
 )
 
 // shipper ships the log to one target. It never waits for a backup: after a gap it continues from
@@ -30,7 +30,7 @@ type shipper struct {
 	r *Runner
 	d *destination
 
-	turn       turn // guards the fields below, up to auditedTx
+	shipMu     ctxMutex // guards the fields below, up to auditedTx
 	target     target.Target
 	writer     *archive.LogWriter
 	pending    *packedLog // retried unchanged, so that a lost response does not leave a second file
@@ -38,25 +38,25 @@ type shipper struct {
 	changes    *values.Recorder // nil if the runner has no cluster
 	clusterErr error            // why the current step could not store cluster data
 	afterGap   bool             // no log file in the target ends at position
-	shipped    time.Time
-	audited    time.Time    // the next audit is due auditEvery after this time
-	expected   storage.TxID // position at the last audit; even a stale listing must reach it
+	lastStep   time.Time
+	lastAudit  time.Time    // the next audit is due auditEvery after this time
+	auditedTx  storage.TxID // position at the last audit; even a stale listing must reach it
 
 	// The fields below are guarded by Runner.mu. Changing them also requires shipMu, except in
 	// dropHold, when damage is recorded, and when a backup completes.
-	timeline *archive.Timeline
-	hold     *storage.LogHold // nil until the target has been listed
-	after    storage.TxID     // the target has the log without gaps from after this commit up to position
-	position storage.LogPoint
-	upTo     time.Time // all commits before this time are at or before position
-	bytes    int64     // size of the log since the base backup
-	stale    bool      // a snapshot is needed although the log is restorable
-	failure  *Failure
+	timeline        *archive.Timeline
+	hold            *storage.LogHold // nil until the target has been listed
+	contiguousAfter storage.TxID     // the target has the log without gaps from after this commit up to position
+	position        storage.LogPoint
+	upTo            time.Time // all commits before this time are at or before position
+	bytes           int64     // size of the log since the base backup
+	stale           bool      // a snapshot is needed although the log is restorable
+	failure         *Failure
 
-	clusterIndex uint64       // index of the last cluster data that this shipper stored
-	doubted      bool         // damage was found, so an audit is due
-	verified     storage.TxID // position when the last verification began
-	badCluster   []string     // damaged files of cluster data for which a snapshot was already requested
+	clusterIndex        uint64       // index of the last cluster data that this shipper stored
+	auditRequested      bool         // damage was found, so an audit is due
+	verifiedTx          storage.TxID // position when the last verification began
+	damagedClusterFiles []string     // damaged files of cluster data for which a snapshot was already requested
 }
 
 type packedLog struct {
@@ -66,7 +66,7 @@ type packedLog struct {
 }
 
 func newShipper(r *Runner, d *destination) *shipper {
-	s := &shipper{r: r, d: d, turn: newTurn(), changes: r.recordChanges()}
+	s := &shipper{r: r, d: d, shipMu: newCtxMutex(), changes: r.recordChanges()}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	d.shipper = s
@@ -76,24 +76,24 @@ func newShipper(r *Runner, d *destination) *shipper {
 // The next four methods require Runner.mu.
 
 func (s *shipper) isConnected() bool {
-	return s != nil && s.hold != nil && s.timeline == s.r.memory.Timeline
+	return s != nil && s.hold != nil && s.timeline == s.r.state.Timeline
 }
 
 // isRestorable reports whether position can be restored: no gap lies between the base backup and
 // position.
-func (s *shipper) isWhole() bool { return s.d.base != nil && s.d.base.end.Tx >= s.after }
+func (s *shipper) isRestorable() bool { return s.d.base != nil && s.d.base.end.Tx >= s.contiguousAfter }
 
 func (s *shipper) needsBackup() bool {
-	return !s.isWhole() || s.stale || s.bytes > s.r.tuning.replayBytesMax || !s.r.lockLasts(s.d.base.keepUntil)
+	return !s.isRestorable() || s.stale || s.bytes > s.r.tuning.replayBytesMax || !s.r.lockSuffices(s.d.base.keepUntil)
 }
 
 // updateSafePoint advances the safe point and closes an open gap, if the log is restorable. Call it
 // after the position or the base backup has changed.
-func (s *shipper) settle() {
-	if s.isConnected() && s.isWhole() {
-		s.d.secure(s.d.base.end, s.d.base.time)
-		s.d.secure(s.position, s.upTo)
-		s.d.memory.closeGap(s.d.base.time)
+func (s *shipper) updateSafePoint() {
+	if s.isConnected() && s.isRestorable() {
+		s.d.advanceSafePoint(s.d.base.end, s.d.base.time)
+		s.d.advanceSafePoint(s.position, s.upTo)
+		s.d.state.closeGap(s.d.base.time)
 	}
 }
 
@@ -103,13 +103,13 @@ func (s *shipper) run(ctx context.Context) {
 	}
 	defer s.finish(ctx)
 	for ctx.Err() == nil {
-		if s.turn.take(ctx) != nil {
+		if s.shipMu.lock(ctx) != nil {
 			return
 		}
 		if s.isDue() {
 			_ = s.step(ctx) // Status reports the error
 		}
-		s.turn.give()
+		s.shipMu.unlock()
 		_ = retry.Sleep(ctx, pollEvery)
 	}
 }
@@ -118,12 +118,12 @@ func (s *shipper) run(ctx context.Context) {
 // change of owner, they would otherwise never be shipped.
 func (s *shipper) finish(ctx context.Context) {
 	s.r.mu.Lock()
-	works := s.isConnected() && s.failure == nil
+	healthy := s.isConnected() && s.failure == nil
 	s.r.mu.Unlock()
-	if works {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishWithin)
+	if healthy {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalShipTimeout)
 		defer cancel()
-		_ = s.work(ctx) // the hold retains any unshipped journals
+		_ = s.shipNow(ctx) // the hold retains any unshipped journals
 	}
 }
 
@@ -132,33 +132,33 @@ func (s *shipper) finish(ctx context.Context) {
 func (s *shipper) isDue() bool {
 	s.r.mu.Lock()
 	defer s.r.mu.Unlock()
-	return time.Since(s.shipped) >= shipEvery || s.failure == nil && (!s.isConnected() || s.hold.HeldBytes() >= 4*logFileBytes)
+	return time.Since(s.lastStep) >= shipEvery || s.failure == nil && (!s.isConnected() || s.hold.HeldBytes() >= 4*logFileBytes)
 }
 
 // shipNow ships all commits made so far.
-func (s *shipper) work(ctx context.Context) error {
-	if err := s.turn.take(ctx); err != nil {
+func (s *shipper) shipNow(ctx context.Context) error {
+	if err := s.shipMu.lock(ctx); err != nil {
 		return err
 	}
-	defer s.turn.give()
+	defer s.shipMu.unlock()
 	return s.step(ctx)
 }
 
 // step calls ship and records the outcome in s.failure. The caller holds shipMu.
 func (s *shipper) step(ctx context.Context) error {
 	r := s.r
-	s.shipped = time.Now()
+	s.lastStep = time.Now()
 	err := s.ship(ctx)
 	if ctx.Err() != nil || is[*storage.ClosedError](err) {
 		return err
 	}
 	r.mu.Lock()
 	before := s.failure
-	s.failure = failing(before, err, r.o.Now())
+	s.failure = updateFailure(before, err, r.o.Now())
 	r.mu.Unlock()
 	if err != nil && before == nil {
 		r.o.Logger.Warn("cannot ship the log to a backup target", "target", s.d.Location(), "err", err)
-		r.save()
+		r.saveState()
 	} else if err == nil && before != nil {
 		r.o.Logger.Info("log shipping to a backup target resumed", "target", s.d.Location())
 	}
@@ -168,7 +168,7 @@ func (s *shipper) step(ctx context.Context) error {
 // ship performs one cycle of log shipping: it connects if necessary, sends new commits, and audits
 // the target if that is due.
 func (s *shipper) ship(ctx context.Context) error {
-	hold, err := s.connected(ctx)
+	hold, err := s.ensureConnected(ctx)
 	if err != nil {
 		return err
 	}
@@ -176,11 +176,11 @@ func (s *shipper) ship(ctx context.Context) error {
 		return err
 	}
 	s.r.mu.Lock()
-	if s.doubted {
-		s.doubted, s.audited, s.expected, s.cluster.wholeAt = false, time.Time{}, max(s.expected, s.verified), time.Time{}
+	if s.auditRequested {
+		s.auditRequested, s.lastAudit, s.auditedTx, s.cluster.fullAt = false, time.Time{}, max(s.auditedTx, s.verifiedTx), time.Time{}
 	}
 	s.r.mu.Unlock()
-	if time.Since(s.audited) < auditEvery {
+	if time.Since(s.lastAudit) < auditEvery {
 		return nil
 	}
 	return s.audit(ctx, hold)
@@ -192,7 +192,7 @@ func (s *shipper) send(ctx context.Context, hold *storage.LogHold) error {
 	covered := s.cluster.covered
 	if err := s.shipRecords(ctx, hold); err != nil {
 		if gone, ok := errors.AsType[*storage.LogGoneError](err); ok {
-			s.lose(hold, gone)
+			s.dropHold(hold, gone)
 		}
 		return err
 	}
@@ -206,8 +206,8 @@ func (s *shipper) send(ctx context.Context, hold *storage.LogHold) error {
 
 // ensureConnected returns the shipper's hold on the journals, connecting first if necessary. It
 // starts a new timeline if the target's history has diverged from the database's.
-func (s *shipper) connected(ctx context.Context) (*storage.LogHold, error) {
-	timeline := s.r.timeline()
+func (s *shipper) ensureConnected(ctx context.Context) (*storage.LogHold, error) {
+	timeline := s.r.currentTimeline()
 	for {
 		s.r.mu.Lock()
 		hold, ok := s.hold, s.isConnected()
@@ -216,13 +216,13 @@ func (s *shipper) connected(ctx context.Context) (*storage.LogHold, error) {
 			return hold, nil
 		}
 		diverged, err := s.connect(ctx, timeline)
-		if err = cmp.Or(err, s.r.unlessClosed()); err != nil {
+		if err = cmp.Or(err, s.r.checkOpen()); err != nil {
 			return nil, err
 		}
 		if diverged {
-			s.r.leave(timeline, wentBack)
+			s.r.startTimeline(timeline, reasonRolledBack)
 		}
-		timeline = s.r.timeline()
+		timeline = s.r.currentTimeline()
 	}
 }
 
@@ -230,51 +230,51 @@ func (s *shipper) connected(ctx context.Context) (*storage.LogHold, error) {
 // journals are gone, it continues from the best point that is still available.
 func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (diverged bool, err error) {
 	r := s.r
-	v, err := r.survey(ctx, s.d, timeline)
+	listing, err := r.listTarget(ctx, s.d, timeline)
 	if err != nil {
 		return false, err
 	}
-	if r.contradicts(v) {
+	if r.contradicts(listing) {
 		return true, nil
 	}
-	end, hasLog, err := r.logEnd(ctx, s.d, v)
+	end, hasLog, err := r.logEnd(ctx, s.d, listing)
 	if err != nil {
 		return false, err
 	}
 	// The log can be restored without the timeline file, and a damaged one cannot be replaced.
-	if err := timeline.Put(ctx, v.target, r.c.Key, r.keepUntil(r.o.Now())); err != nil && !isSpoiled(err) {
+	if err := timeline.Put(ctx, listing.target, r.c.Key, r.keepUntil(r.o.Now())); err != nil && !isBadUpload(err) {
 		return false, err
 	}
 	var points []storage.LogPoint // points from which the log could continue, best first
 	if hasLog {
 		points = append(points, end)
 	}
-	if head := v.head(); head != nil && head.Documents.End.Tx >= v.log.end {
+	if head := listing.head(); head != nil && head.Documents.End.Tx >= listing.log.end {
 		points = append(points, head.Documents.End)
 	}
-	hold, at, err := s.holdFirst(points, v.log.end)
+	hold, at, err := s.holdFirst(points, listing.log.end)
 	if gone, ok := errors.AsType[*storage.LogGoneError](err); ok && gone.Diverged {
 		return true, nil
 	} else if err != nil {
 		return false, err
 	}
-	s.target, s.pending, s.writer, s.audited, s.expected = v.target, nil, nil, time.Now(), at.Tx
-	s.afterGap = v.log.end == 0 || at.Tx != v.log.end
-	s.cluster = clusterLogOf(v.catalog.Log(timeline.Name()))
-	s.begin(v, hold, at, end)
+	s.target, s.pending, s.writer, s.lastAudit, s.auditedTx = listing.target, nil, nil, time.Now(), at.Tx
+	s.afterGap = listing.log.end == 0 || at.Tx != listing.log.end
+	s.cluster = clusterLogOf(listing.catalog.Log(timeline.Name()))
+	s.resumeAt(listing, hold, at, end)
 	return false, nil
 }
 
 // holdFirst holds the journals from the first of points that is still available and not before
 // minTx, or else from the last commit.
-func (s *shipper) holdFirst(points []storage.LogPoint, least storage.TxID) (*storage.LogHold, storage.LogPoint, error) {
+func (s *shipper) holdFirst(points []storage.LogPoint, minTx storage.TxID) (*storage.LogHold, storage.LogPoint, error) {
 	for i := 0; ; i++ {
 		at := s.r.env.LastCommit()
 		if i < len(points) {
 			at = points[i]
 		}
 		hold, err := s.r.env.HoldLog(s.d.hold, at)
-		if gone, ok := errors.AsType[*storage.LogGoneError](err); ok && !gone.Diverged && i <= len(points) || err == nil && at.Tx < least {
+		if gone, ok := errors.AsType[*storage.LogGoneError](err); ok && !gone.Diverged && i <= len(points) || err == nil && at.Tx < minTx {
 			continue
 		}
 		return hold, at, err
@@ -283,41 +283,41 @@ func (s *shipper) holdFirst(points []storage.LogPoint, least storage.TxID) (*sto
 
 // resumeAt records that shipping continues after at, and records the gap before that point, if any.
 // end is the end of the target's log, or zero.
-func (s *shipper) begin(v *survey, hold *storage.LogHold, at, end storage.LogPoint) {
+func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, at, end storage.LogPoint) {
 	s.r.mu.Lock()
 	defer s.r.mu.Unlock()
-	s.timeline, s.hold, s.position, s.upTo, s.bytes, s.after = v.timeline, hold, at, at.Time, v.log.bytes, at.Tx
-	if s.verified, s.clusterIndex = 0, 0; v.timeline != s.r.memory.Timeline {
+	s.timeline, s.hold, s.position, s.upTo, s.bytes, s.contiguousAfter = listing.timeline, hold, at, at.Time, listing.log.bytes, at.Tx
+	if s.verifiedTx, s.clusterIndex = 0, 0; listing.timeline != s.r.state.Timeline {
 		return
 	}
-	gap := v.log.broken
-	switch head := v.head(); {
-	case at.Tx == v.log.end:
-		s.after = v.log.after
-	case v.log.end > end.Tx: // the last log file is damaged
-	case v.log.end > 0:
-		gap = &Gap{AfterTx: end.Tx, From: end.Time, Reason: goneLog}
+	gap := listing.log.gap
+	switch head := listing.head(); {
+	case at.Tx == listing.log.end:
+		s.contiguousAfter = listing.log.after
+	case listing.log.end > end.Tx: // the last log file is damaged
+	case listing.log.end > 0:
+		gap = &Gap{AfterTx: end.Tx, From: end.Time, Reason: reasonJournalsGone}
 	case head != nil && at.Tx > head.Documents.End.Tx:
-		gap = &Gap{AfterTx: head.Documents.End.Tx, From: head.Time, Reason: goneLog}
+		gap = &Gap{AfterTx: head.Documents.End.Tx, From: head.Time, Reason: reasonJournalsGone}
 	}
 	if gap != nil && s.d.base != nil {
-		s.nameGap(*gap)
+		s.recordGap(*gap)
 	}
-	s.settle()
+	s.updateSafePoint()
 }
 
 // recordGap records a gap in the log. Commits after the gap cannot be restored unless the base
 // backup is later, so the safe point may move back. The caller holds Runner.mu.
-func (s *shipper) nameGap(g Gap) {
-	m, b := s.d.memory, s.d.base
-	if !s.isWhole() && b != nil && m.Safe.Tx > g.AfterTx && m.Safe.Tx > b.end.Tx {
+func (s *shipper) recordGap(g Gap) {
+	m, b := s.d.state, s.d.base
+	if !s.isRestorable() && b != nil && m.Safe.Tx > g.AfterTx && m.Safe.Tx > b.end.Tx {
 		m.Safe, m.SafeAt = b.end, b.time
 		if g.AfterTx > b.end.Tx {
 			m.Safe, m.SafeAt = storage.LogPoint{Tx: g.AfterTx}, g.From
 		}
 	}
 	for _, known := range m.Gaps {
-		if known.AfterTx == g.AfterTx && (known.To.IsZero() || s.isWhole()) {
+		if known.AfterTx == g.AfterTx && (known.To.IsZero() || s.isRestorable()) {
 			return
 		}
 	}
@@ -327,18 +327,18 @@ func (s *shipper) nameGap(g Gap) {
 
 // dropHold records that the database has discarded journals that hold retained. The shipper has no
 // new hold until the target can be listed again.
-func (s *shipper) lose(hold *storage.LogHold, gone *storage.LogGoneError) {
+func (s *shipper) dropHold(hold *storage.LogHold, gone *storage.LogGoneError) {
 	s.r.mu.Lock()
 	known := s.hold != hold
 	if !known {
 		if s.isConnected() {
-			s.nameGap(Gap{AfterTx: s.position.Tx, From: cmp.Or(later(s.upTo, s.d.memory.SafeAt), s.r.made), Reason: fmt.Sprintf("%s: %s", goneLog, gone.Reason)})
+			s.recordGap(Gap{AfterTx: s.position.Tx, From: cmp.Or(later(s.upTo, s.d.state.SafeAt), s.r.created), Reason: fmt.Sprintf("%s: %s", reasonJournalsGone, gone.Reason)})
 		}
 		s.hold = nil
 	}
 	s.r.mu.Unlock()
 	if !known {
-		s.r.save()
+		s.r.saveState()
 	}
 }
 
@@ -365,7 +365,7 @@ func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error 
 	s.r.mu.Lock()
 	defer s.r.mu.Unlock()
 	s.upTo = now
-	s.settle()
+	s.updateSafePoint()
 	return nil
 }
 
@@ -414,21 +414,21 @@ func (s *shipper) sendPending(ctx context.Context, hold *storage.LogHold) error 
 		}
 	}
 	err := s.d.putBytes(ctx, s.target, p.Object, p.bytes, r.keepUntil(r.o.Now()))
-	spoiled := isSpoiled(err)
-	if spoiled {
-		r.noteDamage(s.d, p.Name)
-		err = r.write() // Persist the damage now, because after a restart only the last file is read again.
+	badUpload := isBadUpload(err)
+	if badUpload {
+		r.recordDamage(s.d, p.Name)
+		err = r.writeState() // Persist the damage now, because after a restart only the last file is read again.
 	}
 	if err != nil && !planted.Is(planted.ShipUnconfirmed) {
 		return err
 	}
 	r.mu.Lock()
 	s.pending, s.position, s.upTo, s.bytes = nil, p.last, later(s.upTo, p.last.Time), s.bytes+p.Size
-	if spoiled {
-		s.after = p.Last
-		s.nameGap(Gap{AfterTx: p.First - 1, From: p.Earliest, Reason: damagedLog})
+	if badUpload {
+		s.contiguousAfter = p.Last
+		s.recordGap(Gap{AfterTx: p.First - 1, From: p.Earliest, Reason: reasonLogDamaged})
 	}
-	s.settle()
+	s.updateSafePoint()
 	r.mu.Unlock()
 	return hold.Advance(p.last)
 }

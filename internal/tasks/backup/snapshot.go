@@ -18,49 +18,49 @@ import (
 
 // snapshot is one snapshot backup in progress. Its files are packed once for all its targets.
 type snapshot struct {
-	*run
-	legs   []*leg
-	parent *archive.Backup
-	draft  draft // the progress once all uploads in flight have finished
-	pacer  pacer
+	*backupRun
+	uploads []*targetUpload
+	parent  *archive.Backup
+	draft   draft // the progress once all uploads in flight have finished
+	pacer   pacer
 
-	flights []flight
+	inFlight []inFlightFile
 	// used in rotation, since a part stays in its writer's buffer until it is uploaded
-	writers [filesInFlight + 1]*archive.PartWriter
-	parts   int
-	saved   time.Time
-	cluster *captured
+	writers  [filesInFlight + 1]*archive.PartWriter
+	parts    int
+	lastSave time.Time
+	cluster  *clusterCapture
 }
 
 // inFlightFile is a file that is being uploaded, with the draft that holds once the upload has
 // succeeded.
-type flight struct {
-	*step
+type inFlightFile struct {
+	*fanOut
 	draft draft
 }
 
-func (u *run) writeSnapshot(ctx context.Context, legs []*leg, timeline *archive.Timeline) {
-	s := &snapshot{run: u, legs: legs, parent: legs[0].parent, pacer: pacer{env: u.env}, saved: time.Now()}
-	if d := legs[0].draft; d != nil {
+func (u *backupRun) writeSnapshot(ctx context.Context, uploads []*targetUpload, timeline *archive.Timeline) {
+	s := &snapshot{backupRun: u, uploads: uploads, parent: uploads[0].parent, pacer: pacer{env: u.env}, lastSave: time.Now()}
+	if d := uploads[0].draft; d != nil {
 		s.draft = *d
 		s.draft.Copy.Parts = slices.Clone(d.Copy.Parts)
-		for _, l := range legs {
-			l.result.Resumed = true
+		for _, up := range uploads {
+			up.result.Resumed = true
 		}
 	} else {
-		s.draft.Manifest = u.newManifest(legs, timeline)
+		s.draft.Manifest = u.newManifest(uploads, timeline)
 	}
 	err := s.write(ctx)
-	s.land(0)
+	s.awaitUploads(0)
 	s.cluster.close()
 	if err != nil {
-		fail(legs, err)
+		failUploads(uploads, err)
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	for _, l := range legs {
-		if isSpoiled(l.err) { // resuming would use the same file name again
-			l.memory.Draft = nil
+	for _, up := range uploads {
+		if isBadUpload(up.err) { // resuming would use the same file name again
+			up.state.Draft = nil
 		}
 	}
 }
@@ -74,15 +74,15 @@ func (s *snapshot) write(ctx context.Context) error {
 	var at time.Time
 	release := func() {}
 	defer func() { release() }()
-	documents, err := s.copyEnvironment(ctx, "", s.env, func() (fixed func() error, err error) {
+	documents, err := s.copyEnvironment(ctx, "", s.env, func() (afterEnd func() error, err error) {
 		release() // release the hold of an earlier round
 		release = s.holdTransactions()
 		at = s.o.Now()
-		decision, err := s.lastDecision()
+		lastClusterTx, err := s.lastClusterTx()
 		return func() (err error) {
 			defer release()
 			s.cluster.close()
-			s.cluster, err = s.capture(ctx, decision)
+			s.cluster, err = s.capture(ctx, lastClusterTx)
 			return err
 		}, err
 	})
@@ -91,7 +91,7 @@ func (s *snapshot) write(ctx context.Context) error {
 	}
 	m := s.draft.Manifest
 	m.Documents, m.Time = &documents, at
-	s.begin(StageUploading, 0, 0)
+	s.beginStage(StageUploading, 0, 0)
 	if s.cluster != nil {
 		if err := s.send(ctx, s.cluster.addTo(&m), s.cluster.spool); err != nil {
 			return err
@@ -102,12 +102,12 @@ func (s *snapshot) write(ctx context.Context) error {
 		key.Close()
 	}
 	if !planted.Is(planted.ManifestEarly) {
-		s.land(0)
+		s.awaitUploads(0)
 	}
 	m.Finished = s.o.Now()
-	startStep(ctx, s.legs, func(ctx context.Context, l *leg) error { return m.Put(ctx, l.target, s.c.Key) }).wait(s.patient)
-	for _, l := range alive(s.legs) {
-		s.complete(l, &m, s.cluster.markOrNil())
+	startFanOut(ctx, s.uploads, func(ctx context.Context, up *targetUpload) error { return m.Put(ctx, up.target, s.c.Key) }).wait(s.waitForSlow)
+	for _, up := range activeUploads(s.uploads) {
+		s.complete(up, &m, s.cluster.markOrNil())
 	}
 	return nil
 }
@@ -121,9 +121,11 @@ func (s *snapshot) copyIndexes(ctx context.Context) error {
 	}
 	m := &s.draft.Manifest
 	m.Indexes = slices.DeleteFunc(slices.Clone(m.Indexes), func(done archive.Environment) bool {
-		return !slices.ContainsFunc(all, func(x database.Environment) bool { return path.Base(x.Dir) == done.Name && continues(x.Env(), &done) })
+		return !slices.ContainsFunc(all, func(x database.Environment) bool {
+			return path.Base(x.Dir) == done.Name && descendsFrom(x.Env(), &done)
+		})
 	})
-	if s.draft.Copy.isOf("", s.env) {
+	if s.draft.Copy.canResume("", s.env) {
 		return nil // the copy of the documents has already begun
 	}
 	for _, x := range all {
@@ -136,7 +138,7 @@ func (s *snapshot) copyIndexes(ctx context.Context) error {
 		switch {
 		case err == nil:
 			m.Indexes = append(m.Indexes, e)
-		case ctx.Err() != nil || errors.Is(err, errNoneLeft):
+		case ctx.Err() != nil || errors.Is(err, errAllTargetsFailed):
 			return err
 		case !is[*storage.ClosedError](err): // a closed index was deleted or reset
 			s.o.Logger.Warn("snapshot skips an index, which a restore will rebuild", "index", x.Name, "err", err)
@@ -145,16 +147,16 @@ func (s *snapshot) copyIndexes(ctx context.Context) error {
 	return nil
 }
 
-func continues(env *storage.Env, e *archive.Environment) bool {
-	return e.Identity == env.Identity() && env.Continues(e.Start)
+func descendsFrom(env *storage.Env, e *archive.Environment) bool {
+	return e.Identity == env.Identity() && env.DescendsFrom(e.Start)
 }
 
 // parentStart returns the start of the parent backup's copy of an environment if an incremental
 // backup can build on it, and zero otherwise.
-func (s *snapshot) since(name string, env *storage.Env) storage.LogPoint {
+func (s *snapshot) parentStart(name string, env *storage.Env) storage.LogPoint {
 	if s.parent != nil {
 		for _, e := range append([]archive.Environment{*s.parent.Documents}, s.parent.Indexes...) {
-			if e.Name == name && continues(env, &e) {
+			if e.Name == name && descendsFrom(env, &e) {
 				return e.Start
 			}
 		}
@@ -164,14 +166,14 @@ func (s *snapshot) since(name string, env *storage.Env) storage.LogPoint {
 
 // An endHook is called just before the end of a copy is determined. The function that it returns is
 // called just after.
-type ending func() (fixed func() error, err error)
+type endHook func() (afterEnd func() error, err error)
 
 // copyEnvironment copies an environment in rounds. Each round copies the pages that changed during
 // the previous one, until little log remains for a restore to replay.
-func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storage.Env, end ending) (archive.Environment, error) {
+func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storage.Env, end endHook) (archive.Environment, error) {
 	c := &s.draft.Copy
-	if !c.isOf(name, env) {
-		since := s.since(name, env)
+	if !c.canResume(name, env) {
+		since := s.parentStart(name, env)
 		*c = envCopy{Name: name, ID: env.Identity().ID, Since: since.Tx, Ranges: allSince(since)}
 	}
 	for round := 1; ; round++ {
@@ -182,7 +184,7 @@ func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storag
 	}
 }
 
-func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, end ending) (e archive.Environment, done bool, err error) {
+func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, end endHook) (e archive.Environment, done bool, err error) {
 	x, err := env.Export()
 	if err != nil {
 		return e, false, fmt.Errorf("begin a snapshot: %w", err)
@@ -191,9 +193,9 @@ func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, e
 	journaled, c := env.Stats().JournaledBytes, &s.draft.Copy
 	e = archive.Environment{Name: c.Name, Identity: env.Identity(), DataBytes: int64(x.Pages()) * archive.PageBytes, Since: c.Since, Start: x.Start(), End: x.Start()}
 	if c.Name == "" {
-		s.begin(StageDocuments, round, e.DataBytes)
+		s.beginStage(StageDocuments, round, e.DataBytes)
 	} else {
-		s.begin(StageIndexes, round, e.DataBytes)
+		s.beginStage(StageIndexes, round, e.DataBytes)
 	}
 	s.pacer.gentle = round == 1
 	if err := s.copyPages(ctx, x); err != nil {
@@ -213,7 +215,7 @@ func (s *snapshot) copyPages(ctx context.Context, x *storage.Export) error {
 	c := &s.draft.Copy
 	ranges, buf := c.Ranges, make([]byte, archive.FrameBytes)
 	var at storage.PageNo
-	s.pacer.rest()
+	s.pacer.resetWork()
 	for _, r := range ranges {
 		if planted.Is(planted.ResumeBlind) && r.End != noEnd {
 			at = r.End
@@ -232,19 +234,19 @@ func (s *snapshot) copyPages(ctx context.Context, x *storage.Export) error {
 				return fmt.Errorf("copy pages: %w", err)
 			}
 			if s.writer().Pages() >= s.tuning.partPages {
-				if err := s.sendPart(ctx, after(ranges, x.Start(), at)); err != nil {
+				if err := s.sendPart(ctx, remainingRanges(ranges, x.Start(), at)); err != nil {
 					return err
 				}
 			}
 			if read := int64(at) * archive.PageBytes; read-s.progress.ReadBytes >= 1<<20 {
-				s.advance(min(read, s.progress.TotalBytes))
+				s.reportProgress(min(read, s.progress.TotalBytes))
 			}
 			if err := s.pacer.step(ctx); err != nil {
 				return err
 			}
 		}
 	}
-	s.advance(s.progress.TotalBytes)
+	s.reportProgress(s.progress.TotalBytes)
 	return s.sendPart(ctx, allSince(x.Start()))
 }
 
@@ -258,9 +260,9 @@ func (s *snapshot) writer() *archive.PartWriter {
 
 // sendPart uploads the packed pages, if there are any. remaining describes the pages that are still
 // to be copied after them.
-func (s *snapshot) sendPart(ctx context.Context, left []pageRange) error {
+func (s *snapshot) sendPart(ctx context.Context, remaining []pageRange) error {
 	c := &s.draft.Copy
-	if c.Ranges = left; s.writer().Pages() == 0 {
+	if c.Ranges = remaining; s.writer().Pages() == 0 {
 		return nil
 	}
 	part, b := s.writer().Finish()
@@ -272,10 +274,10 @@ func (s *snapshot) sendPart(ctx context.Context, left []pageRange) error {
 
 // copyTail uploads the log from the start of x up to the last commit, which becomes the end of the
 // copy.
-func (s *snapshot) copyTail(ctx context.Context, x *storage.Export, e *archive.Environment, end ending) (err error) {
-	fixed := func() error { return nil }
+func (s *snapshot) copyTail(ctx context.Context, x *storage.Export, e *archive.Environment, end endHook) (err error) {
+	afterEnd := func() error { return nil }
 	if end != nil {
-		if fixed, err = end(); err != nil {
+		if afterEnd, err = end(); err != nil {
 			return err
 		}
 	}
@@ -288,7 +290,7 @@ func (s *snapshot) copyTail(ctx context.Context, x *storage.Export, e *archive.E
 	}
 	for record, err := range x.Tail() {
 		if err == nil && e.End.Tx == e.Start.Tx {
-			err = fixed()
+			err = afterEnd()
 		}
 		if err == nil {
 			err = w.Add(record)
@@ -304,7 +306,7 @@ func (s *snapshot) copyTail(ctx context.Context, x *storage.Export, e *archive.E
 		}
 	}
 	if e.End.Tx == e.Start.Tx {
-		return fixed()
+		return afterEnd()
 	}
 	if w.Bytes() > 0 {
 		return flush()
@@ -315,15 +317,15 @@ func (s *snapshot) copyTail(ctx context.Context, x *storage.Export, e *archive.E
 // send starts uploading a file to all targets. It first waits until fewer than filesInFlight files
 // are in flight, and fails if all targets have failed.
 func (s *snapshot) send(ctx context.Context, o archive.Object, content io.ReaderAt) error {
-	defer s.pacer.rest()
-	if s.land(filesInFlight - 1); len(alive(s.legs)) == 0 {
-		return errNoneLeft
+	defer s.pacer.resetWork()
+	if s.awaitUploads(filesInFlight - 1); len(activeUploads(s.uploads)) == 0 {
+		return errAllTargetsFailed
 	}
 	keepUntil := s.draft.Manifest.KeepUntil
-	s.flights = append(s.flights, flight{draft: s.draft, step: startStep(ctx, s.legs, func(ctx context.Context, l *leg) error {
-		err := l.put(ctx, yielding{l.target, s.env}, o, content, keepUntil)
+	s.inFlight = append(s.inFlight, inFlightFile{draft: s.draft, fanOut: startFanOut(ctx, s.uploads, func(ctx context.Context, up *targetUpload) error {
+		err := up.put(ctx, yieldingTarget{up.target, s.env}, o, content, keepUntil)
 		if err == nil {
-			s.count(l, o.Size)
+			s.addSentBytes(up, o.Size)
 		}
 		return err
 	})})
@@ -332,19 +334,19 @@ func (s *snapshot) send(ctx context.Context, o archive.Object, content io.Reader
 
 // awaitUploads waits for the oldest files in flight until at most remaining are left, and records
 // the progress in each target's draft.
-func (s *snapshot) land(left int) {
-	for len(s.flights) > left {
-		f := s.flights[0]
-		s.flights = s.flights[1:]
-		f.wait(s.patient)
+func (s *snapshot) awaitUploads(remaining int) {
+	for len(s.inFlight) > remaining {
+		f := s.inFlight[0]
+		s.inFlight = s.inFlight[1:]
+		f.wait(s.waitForSlow)
 		s.mu.Lock()
-		for _, l := range alive(s.legs) {
-			l.memory.Draft = &f.draft
+		for _, up := range activeUploads(s.uploads) {
+			up.state.Draft = &f.draft
 		}
 		s.mu.Unlock()
-		if time.Since(s.saved) >= saveEvery {
-			s.save()
-			s.saved = time.Now()
+		if time.Since(s.lastSave) >= saveEvery {
+			s.saveState()
+			s.lastSave = time.Now()
 		}
 	}
 }

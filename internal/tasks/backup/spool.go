@@ -14,7 +14,7 @@ import (
 // temporary file. It receives the bytes as they are stored, so they are encrypted if the backup is.
 type spool struct {
 	runner *Runner
-	memory []byte
+	buf    []byte
 	file   vfs.File
 	name   string
 	size   int64 // bytes written to file; buf follows them
@@ -22,7 +22,7 @@ type spool struct {
 
 // Write appends b, and moves the buffer to the temporary file once it reaches spoolMemoryBytes.
 func (s *spool) Write(b []byte) (int, error) {
-	if s.memory = append(s.memory, b...); len(s.memory) < spoolMemoryBytes {
+	if s.buf = append(s.buf, b...); len(s.buf) < spoolMemoryBytes {
 		return len(b), nil
 	}
 	if err := s.spill(); err != nil {
@@ -36,15 +36,15 @@ func (s *spool) spill() (err error) {
 		if err := r.o.TempFS.MkdirAll(r.o.TempDir); err != nil {
 			return err
 		}
-		s.name = path.Join(r.o.TempDir, string(archive.NewID(r.owner, r.o.Now(), r.o.Random))+spoolEnding)
+		s.name = path.Join(r.o.TempDir, string(archive.NewID(r.owner, r.o.Now(), r.o.Random))+spoolSuffix)
 		if s.file, err = r.o.TempFS.Open(s.name, vfs.Write|vfs.Create|vfs.Exclusive); err != nil {
 			return err
 		}
 	}
-	if _, err := s.file.WriteAt(s.memory, s.size); err != nil {
+	if _, err := s.file.WriteAt(s.buf, s.size); err != nil {
 		return err
 	}
-	s.size, s.memory = s.size+int64(len(s.memory)), s.memory[:0]
+	s.size, s.buf = s.size+int64(len(s.buf)), s.buf[:0]
 	return nil
 }
 
@@ -55,7 +55,7 @@ func (s *spool) ReadAt(p []byte, off int64) (n int, err error) {
 			return n, err
 		}
 	}
-	more, err := bytes.NewReader(s.memory).ReadAt(p[n:], off+int64(n)-s.size)
+	more, err := bytes.NewReader(s.buf).ReadAt(p[n:], off+int64(n)-s.size)
 	return n + more, err
 }
 
@@ -69,7 +69,7 @@ func (s *spool) close() {
 	s.file = nil
 }
 
-const spoolEnding = ".spool"
+const spoolSuffix = ".spool"
 
 // removeSpools deletes this task's spool files that a crash left behind. One-time backups can run
 // concurrently, so their files are deleted only when they are old.
@@ -77,7 +77,7 @@ func (r *Runner) removeSpools() {
 	names, _ := r.o.TempFS.List(r.o.TempDir) // the directory usually does not exist
 	for _, name := range names {
 		id := archive.ID(name[:len(name)-len(path.Ext(name))])
-		if path.Ext(name) == spoolEnding && id.IsOf(r.owner) && (r.c.TaskID != 0 || r.o.Now().Sub(id.Time()) > draftAgeMax) {
+		if path.Ext(name) == spoolSuffix && id.IsOf(r.owner) && (r.c.TaskID != 0 || r.o.Now().Sub(id.Time()) > draftAgeMax) {
 			_ = r.o.TempFS.Remove(path.Join(r.o.TempDir, name)) // the next Runner tries again
 		}
 	}

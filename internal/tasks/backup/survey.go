@@ -15,7 +15,7 @@ import (
 )
 
 // targetListing is the task's files in a target, as seen by one listing.
-type survey struct {
+type targetListing struct {
 	target  target.Target
 	catalog *archive.Catalog
 
@@ -23,20 +23,20 @@ type survey struct {
 	timeline *archive.Timeline
 	newest   *archive.Backup   // the newest backup, whether or not it can be restored
 	chain    []*archive.Backup // from the full backup to newest; nil if one of their files is missing or damaged
-	log      stretch
+	log      logRange
 }
 
 // logRange is the final part of a shipped log in which no file is missing or damaged: the
 // transactions in (after, end].
-type stretch struct {
+type logRange struct {
 	after, end storage.TxID
 	last       *archive.LogFile // the newest file that is not damaged
-	broken     *Gap             // the gap before the range; nil if the range starts at the beginning of the log
+	gap        *Gap             // the gap before the range; nil if the range starts at the beginning of the log
 	bytes      int64            // size of the files that extend beyond the newest backup
 }
 
 // head returns the backup on which an incremental backup can build, or nil.
-func (s *survey) head() *archive.Backup {
+func (s *targetListing) head() *archive.Backup {
 	if len(s.chain) == 0 {
 		return nil
 	}
@@ -44,34 +44,34 @@ func (s *survey) head() *archive.Backup {
 }
 
 // listTarget lists a target, and updates the destination's base backup from the listing.
-func (r *Runner) survey(ctx context.Context, d *destination, l *archive.Timeline) (*survey, error) {
+func (r *Runner) listTarget(ctx context.Context, d *destination, timeline *archive.Timeline) (*targetListing, error) {
 	t, err := r.open(ctx, d)
 	if err != nil {
 		return nil, err
 	}
 	r.mu.Lock()
-	known, sets := d.base, d.baseSets
+	known, version := d.base, d.baseVersion
 	r.mu.Unlock()
-	s := &survey{target: t, catalog: &archive.Catalog{}, timeline: l}
+	s := &targetListing{target: t, catalog: &archive.Catalog{}, timeline: timeline}
 	if r.c.TaskID == 0 {
 		return s, nil
 	}
 	if s.catalog, err = archive.ListOwn(ctx, t, r.c.Key, r.owner); err != nil {
 		return nil, err
 	}
-	behind := false // a listing may not show the newest files yet
+	staleListing := false // a listing may not show the newest files yet
 	if known != nil && !slices.ContainsFunc(s.catalog.Backups, func(b *archive.Backup) bool { return b.ID == known.id }) &&
 		!slices.ContainsFunc(s.catalog.Unreadable, func(f archive.Unreadable) bool { return f.ID == known.id }) {
-		if behind, err = archive.Exists(ctx, t, known.name); err != nil {
+		if staleListing, err = archive.Exists(ctx, t, known.name); err != nil {
 			return nil, err
 		}
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s.read(d.memory.Damaged)
-	if head := s.head(); !behind && sets == d.baseSets && l == r.memory.Timeline {
+	s.analyze(d.state.Damaged)
+	if head := s.head(); !staleListing && version == d.baseVersion && timeline == r.state.Timeline {
 		if head == nil {
-			d.loseBase()
+			d.invalidateBase()
 		} else if d.base == nil || d.base.id != head.ID {
 			d.setBase(baseOf(&head.Manifest, s.chain[0].Time))
 		}
@@ -81,21 +81,21 @@ func (r *Runner) survey(ctx context.Context, d *destination, l *archive.Timeline
 
 // invalidateBase records that the current chain can no longer be relied on. The caller holds
 // Runner.mu.
-func (d *destination) loseBase() {
+func (d *destination) invalidateBase() {
 	if d.base == nil {
 		return
 	}
 	if d.shipper != nil {
-		d.memory.openGap(Gap{From: d.base.chainStart, Reason: damagedChain})
+		d.state.openGap(Gap{From: d.base.chainStart, Reason: reasonChainDamaged})
 	}
-	d.memory.Safe, d.memory.SafeAt = storage.LogPoint{}, d.base.chainStart
+	d.state.Safe, d.state.SafeAt = storage.LogPoint{}, d.base.chainStart
 	d.setBase(nil)
 }
 
 // analyze derives the timeline's newest backup, chain and log range from the catalog. damaged must
 // be sorted.
-func (s *survey) read(damaged []string) {
-	s.newest, s.chain, s.log = nil, nil, stretch{}
+func (s *targetListing) analyze(damaged []string) {
+	s.newest, s.chain, s.log = nil, nil, logRange{}
 	byID := map[archive.ID]*archive.Backup{}
 	for _, b := range s.catalog.Backups {
 		if b.Timeline == s.timeline.Name() && b.Owner == s.timeline.Owner && b.Encrypted == s.timeline.Encrypted {
@@ -106,7 +106,7 @@ func (s *survey) read(damaged []string) {
 		s.chain = chainOf(s.newest, byID)
 	}
 	if log := s.catalog.Log(s.timeline.Name()); log != nil {
-		s.readLog(log, damaged)
+		s.analyzeLog(log, damaged)
 	}
 }
 
@@ -122,26 +122,26 @@ func chainOf(b *archive.Backup, byID map[archive.ID]*archive.Backup) (chain []*a
 	return nil
 }
 
-func (s *survey) readLog(log *archive.LogFolder, damaged []string) {
-	short := map[string]bool{}
+func (s *targetListing) analyzeLog(log *archive.LogFolder, damaged []string) {
+	wrongSize := map[string]bool{}
 	for _, f := range log.Faults {
-		short[f.Name] = true
+		wrongSize[f.Name] = true
 	}
 	at, since := &s.log, time.Time{}
 	for i, f := range log.Files {
 		_, bad := slices.BinarySearch(damaged, f.Name)
 		switch {
-		case bad || short[f.Name]:
-			at.after, at.broken = max(at.after, f.Last), &Gap{AfterTx: f.First - 1, From: f.Earliest, Reason: damagedLog}
+		case bad || wrongSize[f.Name]:
+			at.after, at.gap = max(at.after, f.Last), &Gap{AfterTx: f.First - 1, From: f.Earliest, Reason: reasonLogDamaged}
 		case i == 0:
 			at.after = f.First - 1
 		case f.First > at.end+1:
-			at.after, at.broken = f.First-1, &Gap{AfterTx: at.end, From: since, Reason: missingLog}
+			at.after, at.gap = f.First-1, &Gap{AfterTx: at.end, From: since, Reason: reasonLogMissing}
 			if f.AfterGap {
-				at.broken.Reason = goneLog
+				at.gap.Reason = reasonJournalsGone
 			}
 		}
-		if !bad && !short[f.Name] && (at.last == nil || f.Last > at.last.Last) {
+		if !bad && !wrongSize[f.Name] && (at.last == nil || f.Last > at.last.Last) {
 			at.last = &log.Files[i]
 		}
 		if f.Last > at.end {
@@ -155,13 +155,13 @@ func (s *survey) readLog(log *archive.LogFolder, damaged []string) {
 
 // contradicts reports whether the backups or the names of the log files show a history that differs
 // from the database's.
-func (r *Runner) contradicts(s *survey) bool {
+func (r *Runner) contradicts(s *targetListing) bool {
 	last := r.env.LastCommit()
 	if planted.Is(planted.KeepTimeline) {
 		return false
 	}
 	if s.newest != nil && s.newest.Documents != nil {
-		if e := s.newest.Documents; !r.env.Continues(e.Start) || e.End.Tx > last.Tx {
+		if e := s.newest.Documents; !r.env.DescendsFrom(e.Start) || e.End.Tx > last.Tx {
 			return true
 		}
 	}
@@ -171,7 +171,7 @@ func (r *Runner) contradicts(s *survey) bool {
 // logEnd returns the last commit of the shipped log; ok is false if there is no log file. The last
 // file may never have been read back. If it is damaged, logEnd records that, updates s, and tries
 // the file before it.
-func (r *Runner) logEnd(ctx context.Context, d *destination, s *survey) (end storage.LogPoint, ok bool, err error) {
+func (r *Runner) logEnd(ctx context.Context, d *destination, s *targetListing) (end storage.LogPoint, ok bool, err error) {
 	for s.log.last != nil {
 		records, err := archive.ReadLogFile(ctx, s.target, r.c.Key, *s.log.last)
 		if is[*archive.DamagedError](err) {
@@ -185,9 +185,9 @@ func (r *Runner) logEnd(ctx context.Context, d *destination, s *survey) (end sto
 			return end, false, err
 		}
 		last := s.log.last
-		r.noteDamage(d, last.Name)
+		r.recordDamage(d, last.Name)
 		r.mu.Lock()
-		s.read(d.memory.Damaged)
+		s.analyze(d.state.Damaged)
 		r.mu.Unlock()
 		if s.log.last == last { // more files are damaged than the state can record
 			return end, false, err
@@ -198,9 +198,9 @@ func (r *Runner) logEnd(ctx context.Context, d *destination, s *survey) (end sto
 
 // diverged reports whether the target's history of the timeline differs from the database's. Use it
 // for a target to which no log is being shipped.
-func (r *Runner) diverged(ctx context.Context, d *destination, s *survey) (bool, error) {
+func (r *Runner) diverged(ctx context.Context, d *destination, s *targetListing) (bool, error) {
 	if r.contradicts(s) {
-		return true, r.unlessClosed()
+		return true, r.checkOpen()
 	}
 	end, ok, err := r.logEnd(ctx, d, s)
 	if !ok {
@@ -219,7 +219,7 @@ func (r *Runner) diverged(ctx context.Context, d *destination, s *survey) (bool,
 
 // checkOpen returns an error if the database is closing or has failed. Callers use it so that a
 // closed database is not mistaken for one that was rolled back.
-func (r *Runner) unlessClosed() error {
+func (r *Runner) checkOpen() error {
 	select {
 	case <-r.o.DB.Closing():
 		return &storage.ClosedError{Dir: r.o.Dir}

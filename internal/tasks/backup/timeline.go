@@ -7,46 +7,46 @@ import (
 
 // reasonRolledBack is the reason for a new timeline when a target has commits that are not in the
 // database's history.
-const wentBack = "the database went back to an earlier state"
+const reasonRolledBack = "the database went back to an earlier state"
 
 // currentTimeline returns the timeline to write to. It starts a new one if the last no longer
 // matches the database or the task.
-func (r *Runner) timeline() *archive.Timeline {
+func (r *Runner) currentTimeline() *archive.Timeline {
 	r.mu.Lock()
-	l, kind, keyID := r.memory.Timeline, r.memory.Kind, r.memory.KeyID
+	tl, kind, keyID := r.state.Timeline, r.state.Kind, r.state.KeyID
 	r.mu.Unlock()
 	switch {
-	case l == nil:
-		return r.leave(l, "the task began on this node")
-	case l.Owner != r.owner || l.ReplicaID != r.o.DB.ID():
-		return r.leave(l, "the database is another replica")
-	case l.Identity != r.env.Identity():
-		return r.leave(l, "the database was compacted")
+	case tl == nil:
+		return r.startTimeline(tl, "the task began on this node")
+	case tl.Owner != r.owner || tl.ReplicaID != r.o.DB.ID():
+		return r.startTimeline(tl, "the database is another replica")
+	case tl.Identity != r.env.Identity():
+		return r.startTimeline(tl, "the database was compacted")
 	case kind != r.c.Kind || keyID != r.c.Key.ID():
-		return r.leave(l, "the task's kind or encryption key was changed")
+		return r.startTimeline(tl, "the task's kind or encryption key was changed")
 	}
-	return l
+	return tl
 }
 
 // startTimeline starts a timeline that replaces old, and returns it. If another goroutine has
 // already replaced old, it returns that goroutine's timeline. No file name of the old timeline is
 // reused.
-func (r *Runner) leave(old *archive.Timeline, reason string) *archive.Timeline {
-	l := &archive.Timeline{
+func (r *Runner) startTimeline(old *archive.Timeline, reason string) *archive.Timeline {
+	tl := &archive.Timeline{
 		Owner: r.owner, Database: r.o.DB.Name(), Node: r.o.NodeTag, ReplicaID: r.o.DB.ID(), Identity: r.env.Identity(), Encrypted: r.c.Key != nil, Reason: reason,
 	}
 	if old == nil {
-		l.Parent = r.origin()
+		tl.Parent = r.origin()
 	}
-	l.Start(r.o.Now(), r.o.Random)
+	tl.Start(r.o.Now(), r.o.Random)
 	r.mu.Lock()
-	if current := r.memory.Timeline; current != old {
+	if current := r.state.Timeline; current != old {
 		r.mu.Unlock()
 		return current
 	}
-	r.memory.Timeline, r.memory.Kind, r.memory.KeyID = l, r.c.Kind, r.c.Key.ID()
+	r.state.Timeline, r.state.Kind, r.state.KeyID = tl, r.c.Kind, r.c.Key.ID()
 	for _, d := range r.destinations {
-		m := d.memory
+		m := d.state
 		if r.c.Continuous && !m.SafeAt.IsZero() {
 			m.openGap(Gap{AfterTx: m.Safe.Tx, From: m.SafeAt, Reason: reason})
 		}
@@ -54,13 +54,13 @@ func (r *Runner) leave(old *archive.Timeline, reason string) *archive.Timeline {
 		d.setBase(nil)
 	}
 	r.mu.Unlock()
-	if reason == wentBack {
-		r.o.Logger.Warn("the database is older than its backups; a new timeline begins with a full backup", "timeline", l.Name())
+	if reason == reasonRolledBack {
+		r.o.Logger.Warn("the database is older than its backups; a new timeline begins with a full backup", "timeline", tl.Name())
 	} else if old != nil {
-		r.o.Logger.Info("a new timeline begins with a full backup", "timeline", l.Name(), "reason", reason)
+		r.o.Logger.Info("a new timeline begins with a full backup", "timeline", tl.Name(), "reason", reason)
 	}
-	r.save()
-	return l
+	r.saveState()
+	return tl
 }
 
 // origin returns the point from which the database was restored, or nil.

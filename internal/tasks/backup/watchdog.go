@@ -15,36 +15,36 @@ import (
 // watchdogTarget wraps a target so that its calls always return: when they transfer no byte for
 // stallMax, and soon after their context is done. A call that ignores its context is abandoned, and
 // loses access to the caller's memory. Until it returns, further calls fail immediately.
-type watched struct {
+type watchdogTarget struct {
 	target.Target
 	abandoned atomic.Int32
 }
 
 // watchdog cancels one call if it stalls.
-type watch struct {
-	of     *watched
+type watchdog struct {
+	target *watchdogTarget
 	cancel context.CancelCauseFunc
 	timer  *time.Timer
 }
 
-func (t *watched) stalled() error {
+func (t *watchdogTarget) stallError() error {
 	return &target.UnavailableError{Location: t.Location(), Err: fmt.Errorf("it has not responded for %v", stallMax)}
 }
 
 // begin returns the context and the watchdog for a call. The caller must call the watchdog's
 // cancel.
-func (t *watched) begin(ctx context.Context) (context.Context, *watch) {
+func (t *watchdogTarget) begin(ctx context.Context) (context.Context, *watchdog) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	w := &watch{of: t, cancel: cancel, timer: time.AfterFunc(stallMax, func() { cancel(t.stalled()) })}
+	w := &watchdog{target: t, cancel: cancel, timer: time.AfterFunc(stallMax, func() { cancel(t.stallError()) })}
 	w.timer.Stop()
 	return ctx, w
 }
 
 // await runs do, one part of a call, in its own goroutine. If await returns an error, do may still
 // be running, so the caller must not read anything that do writes.
-func await[T any](ctx context.Context, w *watch, do func() (T, error)) (none T, err error) {
-	if w.of.abandoned.Load() > 0 {
-		return none, w.of.stalled()
+func await[T any](ctx context.Context, w *watchdog, do func() (T, error)) (zero T, err error) {
+	if w.target.abandoned.Load() > 0 {
+		return zero, w.target.stallError()
 	}
 	type outcome struct {
 		value T
@@ -58,7 +58,7 @@ func await[T any](ctx context.Context, w *watch, do func() (T, error)) (none T, 
 		done <- outcome{value, err}
 	}()
 	ended := ctx.Done()
-	var patience <-chan time.Time
+	var abandon <-chan time.Time
 	for {
 		select {
 		case o := <-done:
@@ -67,20 +67,20 @@ func await[T any](ctx context.Context, w *watch, do func() (T, error)) (none T, 
 			}
 			return o.value, o.err
 		case <-ended:
-			ended, patience = nil, time.After(abandonAfter)
-		case <-patience:
-			w.of.abandoned.Add(1)
+			ended, abandon = nil, time.After(abandonAfter)
+		case <-abandon:
+			w.target.abandoned.Add(1)
 			go func() {
 				<-done
-				w.of.abandoned.Add(-1)
+				w.target.abandoned.Add(-1)
 			}()
-			return none, context.Cause(ctx)
+			return zero, context.Cause(ctx)
 		}
 	}
 }
 
 // do runs a call that returns only an error.
-func (t *watched) do(ctx context.Context, call func(context.Context, *watch) error) error {
+func (t *watchdogTarget) do(ctx context.Context, call func(context.Context, *watchdog) error) error {
 	ctx, w := t.begin(ctx)
 	defer w.cancel(nil)
 	_, err := await(ctx, w, func() (struct{}, error) { return struct{}{}, call(ctx, w) })
@@ -88,22 +88,22 @@ func (t *watched) do(ctx context.Context, call func(context.Context, *watch) err
 }
 
 // Put stores a file. Each read of c counts as progress, and c is not read after Put returns.
-func (t *watched) Put(ctx context.Context, name string, c target.Content, keepUntil time.Time) error {
-	loan := &loan{}
-	defer loan.end()
-	return t.do(ctx, func(ctx context.Context, w *watch) error {
-		return t.Target.Put(ctx, name, c.Through(func(from io.ReaderAt) io.ReaderAt { return lent{from, loan, w.timer} }), keepUntil)
+func (t *watchdogTarget) Put(ctx context.Context, name string, c target.Content, keepUntil time.Time) error {
+	lease := &readLease{}
+	defer lease.end()
+	return t.do(ctx, func(ctx context.Context, w *watchdog) error {
+		return t.Target.Put(ctx, name, c.Wrap(func(from io.ReaderAt) io.ReaderAt { return leasedReader{from, lease, w.timer} }), keepUntil)
 	})
 }
 
 // readLease gives a call access to the caller's data until the lease ends. It keeps an abandoned
 // call from reading the content of a Put, or from calling the yield function of a List.
-type loan struct {
+type readLease struct {
 	mu    sync.RWMutex // guards ended, and is held while the content is read
 	ended bool
 }
 
-func (l *loan) end() {
+func (l *readLease) end() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.ended = true
@@ -111,16 +111,16 @@ func (l *loan) end() {
 
 // leasedReader reads from the content of a Put while the lease lasts, and resets the watchdog on
 // each read.
-type lent struct {
+type leasedReader struct {
 	from  io.ReaderAt
-	loan  *loan
+	lease *readLease
 	timer *time.Timer
 }
 
-func (l lent) ReadAt(p []byte, off int64) (int, error) {
-	l.loan.mu.RLock()
-	defer l.loan.mu.RUnlock()
-	if l.loan.ended {
+func (l leasedReader) ReadAt(p []byte, off int64) (int, error) {
+	l.lease.mu.RLock()
+	defer l.lease.mu.RUnlock()
+	if l.lease.ended {
 		return 0, context.Canceled
 	}
 	l.timer.Reset(stallMax)
@@ -128,7 +128,7 @@ func (l lent) ReadAt(p []byte, off int64) (int, error) {
 }
 
 // Get opens a file. The watchdog also covers each Read and the Close.
-func (t *watched) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+func (t *watchdogTarget) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	ctx, w := t.begin(ctx)
 	r, err := await(ctx, w, func() (io.ReadCloser, error) { return t.Target.Get(ctx, name, from, length) })
 	if err != nil {
@@ -156,41 +156,41 @@ func (t *watched) Get(ctx context.Context, name string, from, length int64) (io.
 }
 
 // List lists files. Time spent in the caller's loop body does not count as a stall.
-func (t *watched) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
+func (t *watchdogTarget) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
 	return func(yield func(target.Object, error) bool) {
-		loan, wanted := &loan{}, true
-		err := t.do(ctx, func(ctx context.Context, w *watch) error {
+		lease, wanted := &readLease{}, true
+		err := t.do(ctx, func(ctx context.Context, w *watchdog) error {
 			for o, err := range t.Target.List(ctx, prefix) {
 				if err != nil {
 					return err
 				}
-				loan.mu.RLock()
-				more := !loan.ended
+				lease.mu.RLock()
+				more := !lease.ended
 				if more {
 					w.timer.Stop()
 					wanted = yield(o, nil)
 					more = wanted
 					w.timer.Reset(stallMax)
 				}
-				loan.mu.RUnlock()
+				lease.mu.RUnlock()
 				if !more {
 					break
 				}
 			}
 			return nil
 		})
-		if loan.end(); err != nil && wanted {
+		if lease.end(); err != nil && wanted {
 			yield(target.Object{}, err)
 		}
 	}
 }
 
 // Remove deletes a file, under the watchdog.
-func (t *watched) Remove(ctx context.Context, name string) error {
-	return t.do(ctx, func(ctx context.Context, _ *watch) error { return t.Target.Remove(ctx, name) })
+func (t *watchdogTarget) Remove(ctx context.Context, name string) error {
+	return t.do(ctx, func(ctx context.Context, _ *watchdog) error { return t.Target.Remove(ctx, name) })
 }
 
 // Sweep deletes unfinished uploads, under the watchdog.
-func (t *watched) Sweep(ctx context.Context, before time.Time) error {
-	return t.do(ctx, func(ctx context.Context, _ *watch) error { return t.Target.Sweep(ctx, before) })
+func (t *watchdogTarget) Sweep(ctx context.Context, before time.Time) error {
+	return t.do(ctx, func(ctx context.Context, _ *watchdog) error { return t.Target.Sweep(ctx, before) })
 }

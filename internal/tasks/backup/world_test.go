@@ -28,7 +28,7 @@ import (
 const dbName = "shop"
 
 // fixture is a node with a database, a backup task and the task's targets. It runs in virtual time.
-type world struct {
+type fixture struct {
 	t       *testing.T
 	rng     *rand.Rand
 	disk    *memfs.FS
@@ -49,14 +49,14 @@ type world struct {
 }
 
 // withFixture runs test with a fixture that has not been started yet.
-func inWorld(t *testing.T, seed uint64, targets int, test func(w *world)) {
+func withFixture(t *testing.T, seed uint64, targets int, test func(w *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{
+		w := &fixture{
 			t: t, rng: rand.New(rand.NewPCG(seed, 21)), disk: memfs.New(), states: map[uint64]backuptest.Contents{}, stop: func() {},
 			config:  Config{TaskID: 7, Name: "nightly", Kind: archive.Snapshot},
 			storage: database.StorageOptions{JournalBytesMin: 64 << 10, JournalBytesMax: 64 << 10},
-			tuning:  tuning{partPages: 16, logFileBytes: 32 << 10, tailBytesMax: 128 << 10, replayBytesMax: replayBytesMax, weighBytesMin: weighBytesMin},
+			tuning:  tuning{partPages: 16, logFileBytes: 32 << 10, tailBytesMax: 128 << 10, replayBytesMax: replayBytesMax, compareLogBytesMin: compareLogBytesMin},
 		}
 		for i := range targets {
 			w.targets = append(w.targets, targettest.Named(fmt.Sprint("/target", i)))
@@ -70,7 +70,7 @@ func inWorld(t *testing.T, seed uint64, targets int, test func(w *world)) {
 	})
 }
 
-func (w *world) options(disk *memfs.FS) database.Options {
+func (w *fixture) options(disk *memfs.FS) database.Options {
 	o := backuptest.Options(disk, dbName)
 	o.Storage, o.Rand = w.storage, rand.New(rand.NewPCG(w.rng.Uint64(), 1))
 	if w.encrypted {
@@ -80,7 +80,7 @@ func (w *world) options(disk *memfs.FS) database.Options {
 }
 
 // open opens the database without starting its task. A new database gets some initial contents.
-func (w *world) open() database.Options {
+func (w *fixture) open() database.Options {
 	w.t.Helper()
 	o := w.options(w.disk)
 	db, err := database.Open(o)
@@ -90,12 +90,12 @@ func (w *world) open() database.Options {
 	if len(w.states) == 0 {
 		backuptest.Change(w.t, db, w.rng, 25)
 	}
-	w.note()
+	w.recordState()
 	return o
 }
 
 // start opens the database if it is closed, and runs the task.
-func (w *world) start() {
+func (w *fixture) start() {
 	w.t.Helper()
 	if w.db == nil {
 		w.open()
@@ -104,7 +104,7 @@ func (w *world) start() {
 	for _, m := range w.targets {
 		w.config.Destinations = append(w.config.Destinations, m.Destination())
 	}
-	o := Options{DB: w.db, Cluster: w.cluster, NodeTag: "A", Open: targettest.Opener(w.targets...), FS: w.disk, Dir: dbName, Confirm: w.confirm}
+	o := Options{DB: w.db, Cluster: w.cluster, NodeTag: "A", Open: targettest.Opener(w.targets...), FS: w.disk, Dir: dbName, ConfirmOwnership: w.confirm}
 	if w.encrypted {
 		o.DatabaseKey = storagetest.Encryption(0, 0).Key
 	}
@@ -123,7 +123,7 @@ func (w *world) start() {
 	synctest.Wait()
 }
 
-func (w *world) shutDown() {
+func (w *fixture) shutDown() {
 	w.t.Helper()
 	if w.stop(); w.db != nil {
 		must(w.t, w.db.Close())
@@ -131,14 +131,14 @@ func (w *world) shutDown() {
 	}
 }
 
-func (w *world) restart() {
+func (w *fixture) restart() {
 	w.t.Helper()
 	w.shutDown()
 	w.start()
 }
 
 // recordState records the database's contents at the last commit, and returns that commit.
-func (w *world) note() (p storage.LogPoint) {
+func (w *fixture) recordState() (p storage.LogPoint) {
 	w.t.Helper()
 	must(w.t, w.db.View(func(tx *storage.ReadTx) error {
 		if p = tx.Point(); w.states[p.Hash] == nil {
@@ -150,25 +150,25 @@ func (w *world) note() (p storage.LogPoint) {
 }
 
 // change makes n changes, and records the state after the last one.
-func (w *world) change(n int) storage.LogPoint {
+func (w *fixture) change(n int) storage.LogPoint {
 	w.t.Helper()
 	for before := w.db.Env().LastCommit(); before.Tx == w.db.Env().LastCommit().Tx; n = 1 {
 		backuptest.Change(w.t, w.db, w.rng, n)
 	}
 	synctest.Wait()
-	return w.note()
+	return w.recordState()
 }
 
-func (w *world) wait(d time.Duration) {
+func (w *fixture) wait(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
 }
 
 // backUp takes a backup, and checks that it succeeds in each target with the given methods.
-func (w *world) backUp(full bool, methods ...Method) Result {
+func (w *fixture) backUp(full bool, methods ...Method) Result {
 	w.t.Helper()
 	synctest.Wait()
-	w.note()
+	w.recordState()
 	result, err := w.runner.Backup(w.t.Context(), full, nil)
 	must(w.t, err)
 	for i, want := range methods {
@@ -179,9 +179,9 @@ func (w *world) backUp(full bool, methods ...Method) Result {
 	return result
 }
 
-func (w *world) status(i int) TargetStatus { return w.runner.Status().Targets[i] }
+func (w *fixture) status(i int) TargetStatus { return w.runner.Status().Targets[i] }
 
-func (w *world) catalog(m *targettest.Memory) *archive.Catalog {
+func (w *fixture) catalog(m *targettest.Memory) *archive.Catalog {
 	w.t.Helper()
 	c, err := archive.List(w.t.Context(), m.Clone(), w.config.Key)
 	must(w.t, err)
@@ -195,7 +195,7 @@ type restored struct {
 	point storage.LogPoint
 }
 
-func (w *world) tryRestore(m *targettest.Memory, want plan.Want) (r restored, err error) {
+func (w *fixture) tryRestore(m *targettest.Memory, want plan.Request) (r restored, err error) {
 	w.t.Helper()
 	if r.path, err = plan.Find(w.catalog(m), want); err != nil {
 		return r, err
@@ -216,7 +216,7 @@ func (w *world) tryRestore(m *targettest.Memory, want plan.Want) (r restored, er
 
 // wantConsistent checks a restored database, compares it with the original if that state was
 // recorded, and closes it.
-func (w *world) wantSound(r restored) (compared bool) {
+func (w *fixture) wantConsistent(r restored) (compared bool) {
 	w.t.Helper()
 	defer r.Close()
 	must(w.t, r.View(func(tx *storage.ReadTx) error {
@@ -234,38 +234,38 @@ func (w *world) wantSound(r restored) (compared bool) {
 }
 
 // wantPoint restores from m, and checks that the result is the state recorded at p.
-func (w *world) wantPoint(m *targettest.Memory, want plan.Want, p storage.LogPoint) {
+func (w *fixture) wantPoint(m *targettest.Memory, want plan.Request, p storage.LogPoint) {
 	w.t.Helper()
 	r, err := w.tryRestore(m, want)
 	if err != nil {
 		w.t.Fatalf("restore %+v from %s: %v", want, m.Location(), err)
 	}
-	if compared := w.wantSound(r); !compared || !samePoint(r.point, p) {
+	if compared := w.wantConsistent(r); !compared || !samePoint(r.point, p) {
 		w.t.Fatalf("restore %+v from %s gave transaction %d, want %d (recorded: %v)", want, m.Location(), r.point.Tx, p.Tx, compared)
 	}
 }
 
 // wantNewest checks that the newest restore point of each target is the current state of the
 // database.
-func (w *world) wantNewest() {
+func (w *fixture) wantNewest() {
 	w.t.Helper()
 	for _, m := range w.targets {
-		w.wantPoint(m, plan.Want{}, w.note())
+		w.wantPoint(m, plan.Request{}, w.recordState())
 	}
 }
 
 // wantClusterData checks that the newest restore point of a target has the current cluster data.
-func (w *world) wantClusterData(m *targettest.Memory) {
+func (w *fixture) wantClusterData(m *targettest.Memory) {
 	w.t.Helper()
 	b := restore.Backup{Target: m.Clone(), Key: w.config.Key}
-	p, err := plan.Find(w.catalog(m), plan.Want{})
+	p, err := plan.Find(w.catalog(m), plan.Request{})
 	must(w.t, err)
 	var got clusterdata.Data
 	must(w.t, b.ClusterData(w.t.Context(), p, got.Add))
-	var now strings.Builder
-	_, err = clusterdata.Capture(w.runner.source(), nil, 0, &now)
+	var current strings.Builder
+	_, err = clusterdata.Capture(w.runner.source(), nil, 0, &current)
 	must(w.t, err)
-	want, err := clusterdata.Read(strings.NewReader(now.String()))
+	want, err := clusterdata.Read(strings.NewReader(current.String()))
 	must(w.t, err)
 	if got.Digest() != want.Digest() {
 		w.t.Fatalf("%s has other cluster data than the cluster", m.Location())
@@ -298,16 +298,16 @@ func onPut(text string, n int, f targettest.Fault, all bool) func(targettest.Cal
 	}
 }
 
-func newest(m *targettest.Memory, ending string) (name string) {
+func newestFile(m *targettest.Memory, suffix string) (name string) {
 	for _, n := range m.Names() {
-		if strings.HasSuffix(n, ending) {
+		if strings.HasSuffix(n, suffix) {
 			name = n
 		}
 	}
 	return name
 }
 
-func flip(m *targettest.Memory, name string) {
+func flipBit(m *targettest.Memory, name string) {
 	b := m.File(name)
 	b[len(b)/2] ^= 1
 	m.SetFile(name, b)
@@ -317,7 +317,7 @@ func testKey() *archive.Key { return archive.NewKey(&[archive.KeyBytes]byte{7}) 
 
 // iterations returns the value of the environment variable if it is set, and otherwise short under
 // -short, or normal.
-func count(t *testing.T, variable string, short, usual int) int {
+func iterations(t *testing.T, variable string, short, normal int) int {
 	t.Helper()
 	if text := os.Getenv(variable); text != "" {
 		n, err := strconv.Atoi(text)
@@ -327,10 +327,10 @@ func count(t *testing.T, variable string, short, usual int) int {
 	if testing.Short() {
 		return short
 	}
-	return usual
+	return normal
 }
 
-func long(t *testing.T) {
+func skipIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("part of make backups")

@@ -75,26 +75,26 @@ var withSecrets = []struct{ text, driver, location string }{
 		"Certificate":{"CertificatesBase64":["hunter2"]}}}`, connection.ElasticsearchDriver, "https://es"},
 }
 
-func TestString_ShowsNoSecretAndLosesNone(t *testing.T) {
-	for _, one := range withSecrets {
-		c := parse(t, one.text)
+func TestString_RedactsAndRestoresSecrets(t *testing.T) {
+	for _, test := range withSecrets {
+		c := parse(t, test.text)
 		before := string(c.JSON())
-		shown, secrets := c.Split()
-		shown = parse(t, string(shown.JSON()))
-		if all := fmt.Sprintf("%s %v %+v %s", shown.JSON(), c, &c, c.RedactText(fmt.Sprint(secrets))); strings.Contains(all, "hunter2") {
-			t.Errorf("%s shows %s", one.text, all)
+		redacted, secrets := c.Split()
+		redacted = parse(t, string(redacted.JSON()))
+		if all := fmt.Sprintf("%s %v %+v %s", redacted.JSON(), c, &c, c.RedactText(fmt.Sprint(secrets))); strings.Contains(all, "hunter2") {
+			t.Errorf("%s shows %s", test.text, all)
 		}
 		driver, _ := c.Driver()
-		if err := errors.Join(c.Validate(), shown.Validate()); err != nil || driver != one.driver || strings.Trim(c.Location(), "*") != one.location {
-			t.Errorf("%s: got %q at %q, and %v", one.text, driver, c.Location(), err)
+		if err := errors.Join(c.Validate(), redacted.Validate()); err != nil || driver != test.driver || strings.Trim(c.Location(), "*") != test.location {
+			t.Errorf("%s: got %q at %q, and %v", test.text, driver, c.Location(), err)
 		}
-		joined, err := shown.Join(secrets)
-		putBack, err2 := shown.WithSecretsOf(shown, secrets)
+		joined, err := redacted.Join(secrets)
+		putBack, err2 := redacted.WithSecretsOf(redacted, secrets)
 		if string(joined.JSON()) != before || string(putBack.JSON()) != before || string(c.JSON()) != before {
 			t.Errorf("%s comes back as %s (%v) and %s (%v)", before, joined.JSON(), err, putBack.JSON(), err2)
 		}
-		if _, err := shown.WithSecretsOf(connection.String{}, nil); fault.Of(err) != fault.Invalid {
-			t.Errorf("%s without stored secrets: got %v", shown.JSON(), err)
+		if _, err := redacted.WithSecretsOf(connection.String{}, nil); fault.Of(err) != fault.Invalid {
+			t.Errorf("%s without stored secrets: got %v", redacted.JSON(), err)
 		}
 	}
 }
@@ -135,7 +135,7 @@ func TestString_KeepsASecretOnlyForTheSameRecipient(t *testing.T) {
 	f(`{"Type":"Olap","S3Settings":{"AwsSecretKey":"hunter2"}}`, `"CustomServerUrl":""`, `"CustomServerUrl":"https://other"`, false)
 }
 
-func TestString_RefusesWithAHint(t *testing.T) {
+func TestString_RejectsInvalidWithHint(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"Type":"Ai"}`:                                  "use Raven, Sql",
 		`{"Type":"Sql","ConnectionString":7}`:            "ConnectionString cannot be this number",
@@ -201,8 +201,8 @@ func FuzzPairs(f *testing.F) {
 
 // Split and Join round-trip any stored string, whatever its syntax.
 func FuzzSplit(f *testing.F) {
-	for _, one := range withSecrets {
-		f.Add(one.text)
+	for _, test := range withSecrets {
+		f.Add(test.text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		c, err := connection.Parse([]byte(text))
@@ -210,8 +210,8 @@ func FuzzSplit(f *testing.F) {
 			return
 		}
 		_, _, _ = c.Validate(), c.Location(), c.Privileges()
-		shown, secrets := c.Split()
-		if whole, err := shown.Join(secrets); err != nil || string(whole.JSON()) != string(c.JSON()) {
+		redacted, secrets := c.Split()
+		if whole, err := redacted.Join(secrets); err != nil || string(whole.JSON()) != string(c.JSON()) {
 			t.Errorf("%s comes back as %s and %v", c.JSON(), whole.JSON(), err)
 		}
 	})

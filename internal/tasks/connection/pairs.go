@@ -29,14 +29,14 @@ func (p Pair) Name() string {
 // error is of kind fault.Invalid, which has a position and never quotes the text.
 func Pairs(text string) (pairs []Pair, err error) {
 	for at := 0; ; {
-		if at = skip(text, at, blanks+";"); at == len(text) {
+		if at = skip(text, at, whitespace+";"); at == len(text) {
 			return pairs, nil
 		}
 		n := strings.IndexAny(text[at:], "=;")
 		if n <= 0 || text[at+n] == ';' {
 			return nil, Invalidf("ConnectionString has no key=value at byte %d: write it like Host=db;Database=dw, with quotes around a value that has a semicolon", at+1)
 		}
-		p := Pair{Key: strings.TrimSpace(text[at : at+n]), from: skip(text, at+n+1, blanks)}
+		p := Pair{Key: strings.TrimSpace(text[at : at+n]), from: skip(text, at+n+1, whitespace)}
 		if err := p.readValue(text); err != nil {
 			return nil, err
 		}
@@ -44,7 +44,7 @@ func Pairs(text string) (pairs []Pair, err error) {
 	}
 }
 
-const blanks = " \t\r\n"
+const whitespace = " \t\r\n"
 
 func skip(text string, at int, set string) int {
 	return len(text) - len(strings.TrimLeft(text[at:], set))
@@ -54,7 +54,7 @@ func (p *Pair) readValue(text string) error {
 	rest := text[p.from:]
 	if rest == "" || rest[0] != '"' && rest[0] != '\'' {
 		value, _, _ := strings.Cut(rest, ";")
-		p.Value = strings.TrimRight(value, blanks)
+		p.Value = strings.TrimRight(value, whitespace)
 		p.to = p.from + len(p.Value)
 		return nil
 	}
@@ -69,7 +69,7 @@ func (p *Pair) readValue(text string) error {
 		}
 	}
 	p.Value = strings.ReplaceAll(text[p.from+1:p.to-1], quote+quote, quote)
-	if next := skip(text, p.to, blanks); next < len(text) && text[next] != ';' {
+	if next := skip(text, p.to, whitespace); next < len(text) && text[next] != ';' {
 		return Invalidf("ConnectionString needs a semicolon at byte %d, after the closing quote: double a quote inside a value", next+1)
 	}
 	return nil
@@ -77,7 +77,7 @@ func (p *Pair) readValue(text string) error {
 
 // Quote quotes a value, if necessary, for use in a connection string in ADO.NET syntax.
 func Quote(value string) string {
-	if strings.ContainsAny(value, `;'"`) || strings.Trim(value, blanks) != value {
+	if strings.ContainsAny(value, `;'"`) || strings.Trim(value, whitespace) != value {
 		return `"` + strings.ReplaceAll(value, `"`, `""`) + `"`
 	}
 	return value

@@ -37,44 +37,44 @@ func Parse(text []byte) (String, error) { return ParseAs(text, "", "") }
 func ParseAs(text []byte, t Type, name string) (String, error) {
 	c := String{Type: t, Name: name}
 	err := json.Unmarshal(text, &c)
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		got, _, _ := strings.Cut(wrong.Value, " ") // drop the value itself, which may be a secret
-		if wrong.Field == "" {
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		got, _, _ := strings.Cut(typeErr.Value, " ") // drop the value itself, which may be a secret
+		if typeErr.Field == "" {
 			return String{}, Invalidf("it must be a JSON object, not a JSON %s", got)
 		}
-		return String{}, Invalidf("%s cannot be this %s (at byte %d)", wrong.Field[strings.LastIndexByte(wrong.Field, '.')+1:], got, wrong.Offset)
+		return String{}, Invalidf("%s cannot be this %s (at byte %d)", typeErr.Field[strings.LastIndexByte(typeErr.Field, '.')+1:], got, typeErr.Offset)
 	}
-	if broken, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return String{}, Invalidf("it is not valid JSON at byte %d", broken.Offset)
+	if syntaxErr, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return String{}, Invalidf("it is not valid JSON at byte %d", syntaxErr.Offset)
 	}
 	if err != nil {
 		return String{}, Invalidf("it is not valid JSON")
 	}
-	return c.ofItsType()
+	return c.normalize()
 }
 
-func (c String) ofItsType() (String, error) {
-	only := String{Name: c.Name}
-	switch only.Type, _ = ParseType(string(c.Type)); only.Type {
+func (c String) normalize() (String, error) {
+	result := String{Name: c.Name}
+	switch result.Type, _ = ParseType(string(c.Type)); result.Type {
 	case Raven:
-		only.RavenSettings = c.RavenSettings
+		result.RavenSettings = c.RavenSettings
 	case SQL:
-		only.SQLSettings = c.SQLSettings
+		result.SQLSettings = c.SQLSettings
 	case Olap:
-		only.Settings = c.Settings
+		result.Settings = c.Settings
 	case ElasticSearch:
-		only.ElasticSettings = c.ElasticSettings
+		result.ElasticSettings = c.ElasticSettings
 	case Queue:
-		only.QueueSettings = c.QueueSettings
+		result.QueueSettings = c.QueueSettings
 		for _, b := range []Broker{Kafka, RabbitMQ} {
 			if strings.EqualFold(string(b), string(c.BrokerType)) {
-				only.BrokerType = b
+				result.BrokerType = b
 			}
 		}
 	default:
-		return only, Invalidf("Type is %q: use Raven, Sql, Olap, ElasticSearch or Queue", c.Type)
+		return result, Invalidf("Type is %q: use Raven, Sql, Olap, ElasticSearch or Queue", c.Type)
 	}
-	return only, nil
+	return result, nil
 }
 
 // JSON returns c as clients read it, with only the properties of its type. It includes any secrets

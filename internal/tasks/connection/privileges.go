@@ -81,12 +81,12 @@ func privilegesIn(property, text string) (list []Privilege) {
 
 // EqualIgnoringSecrets reports whether c and other differ at most in individual secrets, in which
 // case an operator's approval of one applies to the other. Both must include their secrets.
-func (c String) IsSame(other String) bool {
-	a, mine := c.Split()
-	b, theirs := other.Split()
+func (c String) EqualIgnoringSecrets(other String) bool {
+	a, aSecrets := c.Split()
+	b, bSecrets := other.Split()
 	// these may be masked as a whole, which would hide other changes
-	for _, whole := range []string{"ConnectionString", "RabbitMqConnectionSettings.ConnectionString"} {
-		if mine[whole] != theirs[whole] {
+	for _, property := range []string{"ConnectionString", "RabbitMqConnectionSettings.ConnectionString"} {
+		if aSecrets[property] != bSecrets[property] {
 			return false
 		}
 	}

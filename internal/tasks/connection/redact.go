@@ -15,7 +15,7 @@ import (
 
 // shortSecretBytesMax is the length up to which a secret is masked only where it is a whole word.
 // Otherwise a password such as "a" would make messages unreadable.
-const wordBytesMax = 5
+const shortSecretBytesMax = 5
 
 // Redact returns err with the secrets of c masked in its text. All driver errors must pass through
 // it. errors.Is and errors.As still find the wrapped errors, whose own text is not redacted.
@@ -40,11 +40,11 @@ func (e *redactedError) Unwrap() error { return e.cause }
 
 // RedactText returns text with the secrets of c masked.
 func (c String) RedactText(text string) string {
-	for _, secret := range c.spellings() {
-		if len(secret) > wordBytesMax {
+	for _, secret := range c.secretEncodings() {
+		if len(secret) > shortSecretBytesMax {
 			text = strings.ReplaceAll(text, secret, hidden.Mask)
 		} else {
-			text = withoutWord(text, secret)
+			text = maskWord(text, secret)
 		}
 	}
 	return text
@@ -52,7 +52,7 @@ func (c String) RedactText(text string) string {
 
 // secretEncodings returns each secret in all forms in which a library or server may echo it,
 // longest first.
-func (c String) spellings() (list []string) {
+func (c String) secretEncodings() (list []string) {
 	_, secrets := c.Split()
 	for _, written := range secrets {
 		plain := []string{written}
@@ -77,7 +77,7 @@ func (c String) spellings() (list []string) {
 	return slices.DeleteFunc(slices.Compact(list), func(s string) bool { return s == "" })
 }
 
-func withoutWord(text, word string) string {
+func maskWord(text, word string) string {
 	isInWord := func(r rune, _ int) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 	var out strings.Builder
 	for at := 0; ; {

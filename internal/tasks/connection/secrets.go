@@ -29,14 +29,14 @@ func (c String) Split() (String, Secrets) {
 }
 
 // Join undoes Split. A secret that is not there is an error of kind fault.Invalid.
-func (c String) Join(secrets Secrets) (whole String, err error) {
-	whole = c.mapSecrets(func(property, _ string) string {
+func (c String) Join(secrets Secrets) (complete String, err error) {
+	complete = c.mapSecrets(func(property, _ string) string {
 		if secrets[property] == "" {
 			err = cmp.Or(err, Invalidf("%s of %q is not stored: put the connection string again", property, c.Name))
 		}
 		return secrets[property]
 	})
-	return whole, err
+	return complete, err
 }
 
 // HasMasks reports whether c has a mask in place of any secret.
@@ -52,14 +52,14 @@ func isMask(value string) bool {
 // WithSecretsOf returns c with each hidden.Mask replaced by the secret of the stored string old. It
 // is for a string that a client has read, changed and sent back. A secret is restored only for the
 // same server and account, so that a user who may edit a string cannot send its password elsewhere.
-func (c String) WithSecretsOf(old String, secrets Secrets) (whole String, err error) {
+func (c String) WithSecretsOf(old String, secrets Secrets) (complete String, err error) {
 	if c.Type == Olap {
 		old = old.mapSecrets(func(property, _ string) string { return secrets[property] })
 		c.Settings, err = c.Settings.WithSecretsOf(old.Settings)
 		return c, err
 	}
-	isSame := c.recipient() == old.recipient() && !c.changesHiddenRecipient(secrets)
-	whole = c.mapSecrets(func(property, value string) string {
+	isSame := c.recipient() == old.recipient() && !c.changesRecipientSecrets(secrets)
+	complete = c.mapSecrets(func(property, value string) string {
 		switch {
 		case !isMask(value):
 			return value
@@ -73,12 +73,12 @@ func (c String) WithSecretsOf(old String, secrets Secrets) (whole String, err er
 	if err != nil {
 		return String{}, err
 	}
-	return whole, nil
+	return complete, nil
 }
 
 // nonRoutingKeys are the keys of SQL connection strings that do not affect which server receives
 // the password. Any other key may, with some provider.
-var harmlessKeys = strings.Fields(`database db initialcatalog searchpath applicationname timeout connecttimeout connectiontimeout commandtimeout defaultcommandtimeout
+var nonRoutingKeys = strings.Fields(`database db initialcatalog searchpath applicationname timeout connecttimeout connectiontimeout commandtimeout defaultcommandtimeout
 	pooling minpoolsize maxpoolsize minimumpoolsize maximumpoolsize keepalive`)
 
 // recipient returns an encoding of all settings that determine which server and account receive the
@@ -88,7 +88,7 @@ func (c String) recipient() string {
 	parts := []any{c.Type, slices.Sorted(slices.Values(c.URLs)), c.Authority, c.Nodes, c.driver(), c.BrokerType, c.RabbitMQ}
 	if pairs, err := Pairs(c.ConnectionString); err == nil && !isURL(c.ConnectionString) {
 		for _, p := range pairs {
-			if !isSecretName(p.Key) && !slices.Contains(harmlessKeys, p.Name()) {
+			if !isSecretName(p.Key) && !slices.Contains(nonRoutingKeys, p.Name()) {
 				parts = append(parts, p.Name(), p.Value)
 			}
 		}
@@ -109,11 +109,11 @@ func (c String) recipient() string {
 // changesRecipientSecrets reports whether c changes an Elasticsearch secret that also determines
 // the recipient: the trusted authorities, or the part of a URL that is parsed as the password but
 // may contain another host.
-func (c String) changesHiddenRecipient(stored Secrets) bool {
+func (c String) changesRecipientSecrets(stored Secrets) bool {
 	_, sent := c.Split()
 	return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Keys(sent)), slices.Collect(maps.Keys(stored))), func(property string) bool {
-		hasSay := strings.HasPrefix(property, "Nodes[") || strings.HasPrefix(property, "Authentication.Certificate.")
-		return hasSay && !isMask(sent[property]) && sent[property] != stored[property]
+		affectsRecipient := strings.HasPrefix(property, "Nodes[") || strings.HasPrefix(property, "Authentication.Certificate.")
+		return affectsRecipient && !isMask(sent[property]) && sent[property] != stored[property]
 	})
 }
 
@@ -162,7 +162,7 @@ func mapSQL(text string, f visitor) string {
 	}
 	pairs, err := Pairs(text)
 	// the secret part cannot be located, so mask everything
-	if err != nil || isURL(text) || slices.ContainsFunc(pairs, hidesSecret) {
+	if err != nil || isURL(text) || slices.ContainsFunc(pairs, mayEmbedSecret) {
 		return f(property, text)
 	}
 	var out strings.Builder
@@ -178,7 +178,7 @@ func mapSQL(text string, f visitor) string {
 
 // mayEmbedSecret reports whether p comes from a string in another syntax that happens to contain
 // "=", such as user:password@host/db?tls=true, or host=db password=secret.
-func hidesSecret(p Pair) bool {
+func mayEmbedSecret(p Pair) bool {
 	nests := strings.Contains(p.Value, "=") && isSecretName(p.Value) || isURL(p.Value) && splitURL(p.Value).password != ""
 	return strings.ContainsAny(p.Key, ":/@") || nests && !isSecretName(p.Key)
 }

@@ -8,7 +8,7 @@ type urlParts struct {
 	scheme   string // including "://"; may be empty
 	user     string
 	password string // including the leading ":"; may be empty
-	place    string // including the leading "@", if the URL has one
+	hostPath string // including the leading "@", if the URL has one
 	query    string // including the leading "?"; may be empty
 }
 
@@ -28,14 +28,14 @@ func splitURL(text string) (u urlParts) {
 			u.user, u.password = u.user[:colon], u.user[colon:]
 		}
 	}
-	if u.place = text; strings.Contains(text, "?") {
+	if u.hostPath = text; strings.Contains(text, "?") {
 		n := strings.IndexByte(text, '?')
-		u.place, u.query = text[:n], text[n:]
+		u.hostPath, u.query = text[:n], text[n:]
 	}
 	return u
 }
 
-func (u urlParts) location() string { return u.scheme + strings.TrimPrefix(u.place, "@") }
+func (u urlParts) location() string { return u.scheme + strings.TrimPrefix(u.hostPath, "@") }
 
 // mapURL replaces the password of a URL and the secrets in its query with the results of f.
 func mapURL(property, text string, f visitor) string {
@@ -52,5 +52,5 @@ func mapURL(property, text string, f visitor) string {
 			parameters[i] = key + "=" + f(property+"."+strings.TrimPrefix(key, "?"), value)
 		}
 	}
-	return u.scheme + u.user + u.password + u.place + strings.Join(parameters, "&")
+	return u.scheme + u.user + u.password + u.hostPath + strings.Join(parameters, "&")
 }

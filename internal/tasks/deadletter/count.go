@@ -30,10 +30,10 @@ func (l List) Count(tx storage.Tx) (c Counts, err error) {
 // for concurrent use.
 type Counter struct {
 	mu   sync.Mutex // guards last
-	last counted
+	last cachedCounts
 }
 
-type counted struct {
+type cachedCounts struct {
 	list   List
 	etag   int64
 	counts Counts

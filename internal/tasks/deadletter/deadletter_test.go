@@ -112,7 +112,7 @@ func TestList_RetriesAndDiscards(t *testing.T) {
 	wantPage(t, db, deadletter.List{DB: db.DB, Task: 70}, "a:Dead:3")
 }
 
-func TestList_GoesBeyondOneTransaction(t *testing.T) {
+func TestList_HandlesMoreEntriesThanOneTransaction(t *testing.T) {
 	db, l := open(t)
 	var entries []deadletter.Entry
 	for i := range 600 {
@@ -253,8 +253,8 @@ func BenchmarkList(b *testing.B) {
 func FuzzEntry(f *testing.F) {
 	f.Add(`"Id":"a","State":"Dead","Tries":-1,"FailedAt":7`)
 	f.Add(`"Id":"A","State":"Retrying","Tries":1e99,"NextTry":"0000-01-01T00:00:00+14:00","Error":{},"Revision":1`)
-	f.Fuzz(func(t *testing.T, members string) {
-		data, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"@failed-deliveries"},` + members + `}`))
+	f.Fuzz(func(t *testing.T, properties string) {
+		data, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"@failed-deliveries"},` + properties + `}`))
 		if err != nil {
 			return
 		}

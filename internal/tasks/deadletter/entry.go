@@ -109,9 +109,9 @@ func (e *Entry) encode() (jsondoc.Doc, error) {
 	if e.Deleted {
 		text = append(text, `,"Deleted":true`...)
 	}
-	for _, member := range [...][2]string{{`,"OrderingKey":`, e.OrderingKey}, {`,"Script":`, e.Script}, {`,"Step":`, e.Step}, {`,"Input":`, e.Input}, {`,"Origin":`, e.Origin}} {
-		if member[1] != "" {
-			text = appendText(text, member[0], member[1])
+	for _, property := range [...][2]string{{`,"OrderingKey":`, e.OrderingKey}, {`,"Script":`, e.Script}, {`,"Step":`, e.Step}, {`,"Input":`, e.Input}, {`,"Origin":`, e.Origin}} {
+		if property[1] != "" {
+			text = appendText(text, property[0], property[1])
 		}
 	}
 	if e.Line > 0 {
@@ -119,7 +119,7 @@ func (e *Entry) encode() (jsondoc.Doc, error) {
 	}
 	text = appendText(text, `,"State":`, string(e.State()))
 	text = strconv.AppendInt(append(text, `,"Tries":`...), int64(e.Tries), 10)
-	text = appendText(text, `,"Error":`, shortened(e.Error))
+	text = appendText(text, `,"Error":`, truncateError(e.Error))
 	text = append(instant.Append(append(text, `,"FailedAt":"`...), e.FailedAt), '"')
 	if !e.Dead {
 		text = append(instant.Append(append(text, `,"NextTry":"`...), e.NextTry), '"')
@@ -127,11 +127,11 @@ func (e *Entry) encode() (jsondoc.Doc, error) {
 	return jsondoc.Parse(append(text, `,"@metadata":{"@collection":"`+Collection+`"}}`...))
 }
 
-func appendText(dst []byte, before, text string) []byte {
-	return jsondoc.AppendString(append(dst, before...), strings.ToValidUTF8(text, "\uFFFD"))
+func appendText(dst []byte, prefix, text string) []byte {
+	return jsondoc.AppendString(append(dst, prefix...), strings.ToValidUTF8(text, "\uFFFD"))
 }
 
-func shortened(message string) string {
+func truncateError(message string) string {
 	if len(message) <= ErrorBytesMax {
 		return message
 	}

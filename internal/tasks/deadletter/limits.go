@@ -9,5 +9,5 @@ const (
 	writesMax = 512
 	// changesScannedMax limits the writes that a Counter scans to check that its counts are still
 	// valid.
-	changesLookedAtMax = 4096
+	changesScannedMax = 4096
 )

@@ -59,7 +59,7 @@ func (l List) Since(tx storage.Tx, after int64) iter.Seq2[Entry, error] {
 // replica, which may already be the case. Errors are those of ctx, and *database.ClosedError.
 func (l List) Await(ctx context.Context, after int64) error {
 	for {
-		written, changed := l.DB.Written(Collection), false
+		written, changed := l.DB.NextWrite(Collection), false
 		err := l.DB.View(func(tx *storage.ReadTx) (err error) {
 			if changed, err = l.changed(tx, after); err == nil {
 				after, err = l.DB.Store().LastEtag(tx)
@@ -85,7 +85,7 @@ func (l List) changed(tx storage.Tx, after int64) (bool, error) {
 	if changed, err := store.CollectionChanged(tx, Collection, after); !changed || err != nil {
 		return false, err
 	}
-	return store.PrefixChanged(tx, l.prefix(), after, changesLookedAtMax)
+	return store.PrefixChanged(tx, l.prefix(), after, changesScannedMax)
 }
 
 func (l List) documents(tx storage.Tx) iter.Seq2[docstore.Document, error] {

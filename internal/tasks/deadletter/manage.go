@@ -37,11 +37,11 @@ func (l List) Discard(ctx context.Context, s Selection) (int, error) {
 	})
 }
 
-type act func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error
+type entryFunc func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error
 
 // change calls do for the selected entries. It selects them in one snapshot, so that it terminates
 // even if retried entries fail again in the meantime.
-func (l List) change(ctx context.Context, s Selection, do act) (count int, err error) {
+func (l List) change(ctx context.Context, s Selection, do entryFunc) (count int, err error) {
 	var ids []string
 	err = l.DB.View(func(tx *storage.ReadTx) (err error) {
 		ids, err = l.selected(tx, s)
@@ -50,8 +50,8 @@ func (l List) change(ctx context.Context, s Selection, do act) (count int, err e
 	if err != nil {
 		return 0, err
 	}
-	for some := range slices.Chunk(ids, writesMax) {
-		cmd := change{task: l.Task, ids: some, onlyDead: s.All, do: do}
+	for chunk := range slices.Chunk(ids, writesMax) {
+		cmd := changeCommand{task: l.Task, ids: chunk, onlyDead: s.All, do: do}
 		if err := l.DB.Do(ctx, &cmd); err != nil {
 			return count, err
 		}
@@ -111,16 +111,16 @@ func (l List) scriptPrefixes(tx storage.Tx) ([]string, error) {
 }
 
 // changeCommand is the command that applies a function to the current version of each entry.
-type change struct {
+type changeCommand struct {
 	task     uint64
 	ids      []string
 	onlyDead bool
-	do       act
+	do       entryFunc
 	count    int
 }
 
 // Run calls c.do for each entry that still exists and matches, and counts them.
-func (c *change) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (c *changeCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	c.count = 0 // a command may be run again
 	for _, id := range c.ids {
 		d, ok, err := store.Get(tx, id)
@@ -143,4 +143,4 @@ func (c *change) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 // SizeBytes estimates the size of the writes.
-func (c *change) SizeBytes() int { return len(c.ids) * 2 * entryBytes }
+func (c *changeCommand) SizeBytes() int { return len(c.ids) * 2 * entryBytes }

@@ -10,21 +10,21 @@ import (
 // Page returns up to size entries in a state, skipping the first start, and the total number of
 // entries in that state. The most recently written entry comes first.
 func (l List) Page(tx storage.Tx, state State, start, size int) (page []Entry, total int, err error) {
-	type place struct {
+	type entryRef struct {
 		written, etag int64
 		id            string
 	}
-	var places []place
+	var refs []entryRef
 	for d, err := range l.documents(tx) {
 		if err != nil {
 			return nil, 0, err
 		}
-		if is := stateOf(&d); is != AnyState && (state == AnyState || is == state) {
-			places = append(places, place{d.LastModified.UnixNano(), d.Etag, d.ID})
+		if entryState := stateOf(&d); entryState != AnyState && (state == AnyState || entryState == state) {
+			refs = append(refs, entryRef{d.LastModified.UnixNano(), d.Etag, d.ID})
 		}
 	}
-	slices.SortFunc(places, func(a, b place) int { return cmp.Or(cmp.Compare(b.written, a.written), cmp.Compare(b.etag, a.etag)) })
-	rest := places[min(start, len(places)):]
+	slices.SortFunc(refs, func(a, b entryRef) int { return cmp.Or(cmp.Compare(b.written, a.written), cmp.Compare(b.etag, a.etag)) })
+	rest := refs[min(start, len(refs)):]
 	for _, p := range rest[:min(size, len(rest))] {
 		d, _, err := l.DB.Store().Get(tx, p.id)
 		if err != nil {
@@ -34,5 +34,5 @@ func (l List) Page(tx storage.Tx, state State, start, size int) (page []Entry, t
 			page = append(page, e)
 		}
 	}
-	return page, len(places), nil
+	return page, len(refs), nil
 }

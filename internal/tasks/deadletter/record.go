@@ -85,7 +85,7 @@ func putOf(task uint64, e *Entry) (docstore.Put, error) {
 func replace(tx *storage.WriteTx, store *bundle.Store, in docstore.Put) error {
 	_, err := store.Put(tx, in)
 	// a stray document with this ID must not block the task forever
-	if _, taken := errors.AsType[*docstore.CollectionMismatchError](err); taken {
+	if _, mismatch := errors.AsType[*docstore.CollectionMismatchError](err); mismatch {
 		if _, _, err = store.Delete(tx, in.ID, docstore.Any()); err == nil {
 			_, err = store.Put(tx, in)
 		}

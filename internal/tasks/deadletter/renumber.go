@@ -18,25 +18,25 @@ func Renumber(ctx context.Context, db *database.DB, tasks map[uint64]uint64) err
 	if _, err := Sweep(ctx, db, func(task uint64) bool { return tasks[task] == 0 }); err != nil {
 		return err
 	}
-	const aside = 1 << 62 // larger than any log index, so temporary IDs cannot collide
-	there, back, collides := map[uint64]uint64{}, map[uint64]uint64{}, false
-	for old, now := range tasks {
-		there[old], back[aside+now] = aside+now, now
-		collides = collides || tasks[now] != 0
+	const tempBase = 1 << 62 // larger than any log index, so temporary IDs cannot collide
+	toTemp, fromTemp, collides := map[uint64]uint64{}, map[uint64]uint64{}, false
+	for old, newID := range tasks {
+		toTemp[old], fromTemp[tempBase+newID] = tempBase+newID, newID
+		collides = collides || tasks[newID] != 0
 	}
 	if !collides {
 		return move(ctx, db, tasks)
 	}
-	if err := move(ctx, db, there); err != nil {
+	if err := move(ctx, db, toTemp); err != nil {
 		return err
 	}
-	return move(ctx, db, back)
+	return move(ctx, db, fromTemp)
 }
 
 // move moves documents from old task IDs to new ones, preserving their order. No new ID may also be
 // an old one.
 func move(ctx context.Context, db *database.DB, tasks map[uint64]uint64) error {
-	for _, collection := range bookkeeping {
+	for _, collection := range taskCollections {
 		if err := moveIn(ctx, db, collection, tasks); err != nil {
 			return err
 		}

@@ -12,7 +12,7 @@ import (
 
 // taskCollections are the collections whose document IDs start with a task ID. The records that
 // queue sinks keep of their messages are removed and renumbered together with their dead letters.
-var bookkeeping = []string{Collection, docstore.QueueSinksCollection}
+var taskCollections = []string{Collection, docstore.QueueSinksCollection}
 
 func prefixIn(collection string, task uint64) string {
 	return collection + "/" + strconv.FormatUint(task, 10) + "/"
@@ -25,7 +25,7 @@ func prefixIn(collection string, task uint64) string {
 // An entry may arrive by replication before this node knows of its task. deleted must therefore
 // return false for an ID greater than the last log index that it knows.
 func Sweep(ctx context.Context, db *database.DB, deleted func(task uint64) bool) (count int, err error) {
-	for _, collection := range bookkeeping {
+	for _, collection := range taskCollections {
 		n, err := sweep(ctx, db, collection, deleted)
 		if count += n; err != nil {
 			return count, err

@@ -18,14 +18,14 @@ func tasks(stored map[string]string) []*deploy.Kind {
 		return regexp.MustCompile(`"Key": ?"[^"]*"`).ReplaceAll(text, []byte(`"Key":"***"`))
 	}
 	return []*deploy.Kind{{
-		Name: "Task", Folder: "tasks", Local: []string{"TaskId", "Disabled"}, Initial: []string{"Disabled"}, Terse: true,
+		Name: "Task", Folder: "tasks", Local: []string{"TaskId", "Disabled"}, Initial: []string{"Disabled"}, OmitZero: true,
 		List: func() (list []deploy.Stored, _ error) {
 			for name, text := range stored {
 				list = append(list, deploy.Stored{Name: name, Text: masked([]byte(text))})
 			}
 			return list, nil
 		},
-		Normal: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) { return masked(text), nil },
+		Normalize: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) { return masked(text), nil },
 		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
 			if c.Wanted["Script"] == "wrong" {
 				return errors.New("the script is wrong")
@@ -44,7 +44,7 @@ func tasks(stored map[string]string) []*deploy.Kind {
 	}}
 }
 
-func planOf(t *testing.T, stored map[string]string, prune bool, pairs ...string) (plan deploy.Plan, told []string) {
+func planOf(t *testing.T, stored map[string]string, prune bool, pairs ...string) (plan deploy.Plan, summary []string) {
 	t.Helper()
 	var files []deploy.File
 	for i := 0; i < len(pairs); i += 2 {
@@ -55,12 +55,12 @@ func planOf(t *testing.T, stored map[string]string, prune bool, pairs ...string)
 		t.Fatal(err)
 	}
 	for _, c := range plan {
-		told = append(told, strings.TrimSpace(fmt.Sprint(c.Action, " ", c.File, " ", c.Note)))
+		summary = append(summary, strings.TrimSpace(fmt.Sprint(c.Action, " ", c.File, " ", c.Note)))
 	}
-	return plan, told
+	return plan, summary
 }
 
-func TestExport_LeavesOutSecretsAndWhatIsLocal(t *testing.T) {
+func TestExport_OmitsSecretsAndLocalProperties(t *testing.T) {
 	files, err := deploy.Export(tasks(map[string]string{
 		"a/b": `{"TaskId":7,"Disabled":true,"Big":12345678901234567890,"Name":"a/b","Off":false,"To":{"Key":"s3cret","Off":false,"Port":null},"List":[]}`,
 		"a_b": `{}`, "../NUL": `{}`, "NUL": `{}`,
@@ -78,14 +78,14 @@ func TestExport_LeavesOutSecretsAndWhatIsLocal(t *testing.T) {
 	}
 }
 
-func TestPlan_AppliesOnceAndKeepsWhatIsLocal(t *testing.T) {
+func TestPlan_IsIdempotentAndKeepsLocalProperties(t *testing.T) {
 	stored := map[string]string{"Old": `{"Name":"Old"}`, "Same": `{"Name":"Same","TaskId":3}`, "Orders": `{"Name":"Orders","TaskId":7,"Disabled":true,"Script":"a\nb\nc","To":{"Key":"s3cret"}}`}
 	files := []string{
 		"tasks/same.json", `{"Name":"same","Off":false,"Disabled":true}`, "Tasks/new.json", `{"Name":"New","TaskId":7,"Disabled":true,"Key":"***"}`,
 		"tasks/any name.json", `{"Name":"Orders","Disabled":false,"Script":"a\nB\nc","To":{}}`,
 	}
-	kept, told := planOf(t, stored, false, files...)
-	if diff := cmp.Diff([]string{"Create Tasks/new.json", "Update tasks/any name.json", "Keep tasks/Old.json"}, told); diff != "" {
+	kept, summary := planOf(t, stored, false, files...)
+	if diff := cmp.Diff([]string{"Create Tasks/new.json", "Update tasks/any name.json", "Keep tasks/Old.json"}, summary); diff != "" {
 		t.Fatal(diff)
 	}
 	if !strings.Contains(kept[1].Diff, "\n     a\n-    b\n+    B\n     c\n") {
@@ -99,20 +99,20 @@ func TestPlan_AppliesOnceAndKeepsWhatIsLocal(t *testing.T) {
 	if diff := cmp.Diff(want, stored); diff != "" {
 		t.Error(diff)
 	}
-	if _, told := planOf(t, stored, true, files...); told != nil {
-		t.Errorf("the second plan has %q", told)
+	if _, summary := planOf(t, stored, true, files...); summary != nil {
+		t.Errorf("the second plan has %q", summary)
 	}
 }
 
-func TestPlan_NamesEachWrongFile(t *testing.T) {
-	plan, told := planOf(t, nil, false, "task/a.json", `{}`, "tasks/b.json", `[]`, "tasks/c.json", `{}`, "tasks/d.json", `{"Name":"d","Script":"wrong"}`, "tasks/e.json", `{"Name":"D"}`,
+func TestPlan_ReportsEachInvalidFile(t *testing.T) {
+	plan, summary := planOf(t, nil, false, "task/a.json", `{}`, "tasks/b.json", `[]`, "tasks/c.json", `{}`, "tasks/d.json", `{"Name":"d","Script":"wrong"}`, "tasks/e.json", `{"Name":"D"}`,
 		"tasks/f.json", `{"Name":"f","To":{"Key":"s3cret"}}`)
 	want := []string{
 		"Refused task/a.json it is in none of the folders tasks", "Refused tasks/b.json a definition is a JSON object", "Refused tasks/c.json it has no Name",
 		"Refused tasks/d.json the script is wrong", "Refused tasks/e.json tasks/d.json has the same name",
 		"Refused tasks/f.json To.Key is a secret, which does not belong in a file: remove it, and set it in each environment",
 	}
-	if diff := cmp.Diff(want, told); diff != "" || !plan.IsRefused() || plan[5].Diff != "" {
+	if diff := cmp.Diff(want, summary); diff != "" || !plan.IsRefused() || plan[5].Diff != "" {
 		t.Error(diff, plan[5].Diff)
 	}
 }

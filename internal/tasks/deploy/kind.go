@@ -21,7 +21,7 @@ type Kind struct {
 	Local, Initial []string
 	// OmitZero is set if top-level properties that are false, zero or empty are equivalent to
 	// missing ones.
-	Terse bool
+	OmitZero bool
 	// Defaults maps properties to other values that are equivalent to a missing property.
 	Defaults map[string]string
 	// NamedByFile is set if a definition takes its name from the file name rather than from a
@@ -32,9 +32,9 @@ type Kind struct {
 	List func() ([]Stored, error)
 	// Normalize returns text as List would return it after it was stored. old is nil for a new
 	// definition.
-	Normal func(name string, text []byte, old *Stored) ([]byte, error)
+	Normalize func(name string, text []byte, old *Stored) ([]byte, error)
 	// Redact, if not nil, removes possible credentials from a definition before it is shown.
-	Hide func(Object)
+	Redact func(Object)
 	// Prepare rejects a change that cannot be applied. It may also amend the change's text and
 	// note, or mark it as Locked.
 	Prepare func(c *Change, all []*Change) error
@@ -68,7 +68,7 @@ func Export(kinds []*Kind) ([]File, error) {
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", paths[i], err)
 			}
-			files = append(files, File{Kind: k.Name, Name: s.Name, File: paths[i], Definition: []byte(k.shown(o, false))})
+			files = append(files, File{Kind: k.Name, Name: s.Name, File: paths[i], Definition: []byte(k.format(o, false))})
 		}
 	}
 	return files, nil
@@ -95,7 +95,7 @@ func (k *Kind) list() (list []Stored, paths []string, err error) {
 	return list, paths, nil
 }
 
-var deviceOfWindows = regexp.MustCompile(`(?i)^(con|prn|aux|nul|com\d|lpt\d)$`)
+var windowsDeviceName = regexp.MustCompile(`(?i)^(con|prn|aux|nul|com\d|lpt\d)$`)
 
 // fileName converts a name to a file name that is valid on every operating system and needs no
 // quoting in a shell.
@@ -106,7 +106,7 @@ func fileName(name string) string {
 		}
 		return '_'
 	}, name)
-	if name = strings.ToValidUTF8(name[:min(len(name), nameBytesMax)], ""); deviceOfWindows.MatchString(name) {
+	if name = strings.ToValidUTF8(name[:min(len(name), nameBytesMax)], ""); windowsDeviceName.MatchString(name) {
 		return name + "_"
 	}
 	return name

@@ -155,13 +155,13 @@ func (c *Change) compare() error {
 			delete(c.Wanted, name)
 		}
 	}
-	text, err := k.Normal(c.Name, c.Text(), c.Old)
+	text, err := k.Normalize(c.Name, c.Text(), c.Old)
 	if err != nil {
 		return err
 	}
 	normal, _ := parse(text) // portable reports the error below
-	if member := secretIn(c.Wanted, normal); member != "" {
-		return fmt.Errorf("%s is a secret, which does not belong in a file: remove it, and set it in each environment", member)
+	if property := secretIn(c.Wanted, normal); property != "" {
+		return fmt.Errorf("%s is a secret, which does not belong in a file: remove it, and set it in each environment", property)
 	}
 	if err := checkKnown(c.Wanted, normal); err != nil {
 		return err
@@ -178,7 +178,7 @@ func (c *Change) compare() error {
 }
 
 func (k *Kind) diff(file string, before, after Object) string {
-	return udiff.Unified("database/"+file, "files/"+file, k.shown(before, true), k.shown(after, true))
+	return udiff.Unified("database/"+file, "files/"+file, k.format(before, true), k.format(after, true))
 }
 
 // ID returns a hash that distinguishes the plan from any plan with different changes.

@@ -34,8 +34,8 @@ func (k *Kind) portable(text []byte) (Object, error) {
 	}
 	strip(o)
 	maps.DeleteFunc(o, func(name string, v any) bool {
-		usual, hasDefault := k.Defaults[name]
-		return slices.Contains(k.Local, name) || k.Terse && isZero(v) || hasDefault && v == usual
+		defaultValue, hasDefault := k.Defaults[name]
+		return slices.Contains(k.Local, name) || k.OmitZero && isZero(v) || hasDefault && v == defaultValue
 	})
 	return o, nil
 }
@@ -44,8 +44,8 @@ func (k *Kind) portable(text []byte) (Object, error) {
 func strip(v any) {
 	switch v := v.(type) {
 	case Object:
-		for name, member := range v {
-			if strip(member); member == nil || member == hidden.Mask {
+		for name, value := range v {
+			if strip(value); value == nil || value == hidden.Mask {
 				delete(v, name)
 			}
 		}
@@ -105,8 +105,8 @@ func checkKnown(given, normal Object) error {
 func keepMasks(o, old Object) {
 	for name, v := range old {
 		if inner, ok := o[name].(Object); ok {
-			before, _ := v.(Object)
-			keepMasks(inner, before)
+			oldInner, _ := v.(Object)
+			keepMasks(inner, oldInner)
 		} else if v == hidden.Mask && o[name] == nil {
 			o[name] = v
 		}
@@ -115,13 +115,13 @@ func keepMasks(o, old Object) {
 
 // format prints a definition in canonical form. If byLines is set, multi-line strings such as
 // scripts are printed line by line, which suits a diff but is not JSON.
-func (k *Kind) shown(o Object, byLines bool) string {
+func (k *Kind) format(o Object, byLines bool) string {
 	if o == nil {
 		return ""
 	}
-	if k.Hide != nil {
+	if k.Redact != nil {
 		o, _ = parse(marshal(o))
-		k.Hide(o)
+		k.Redact(o)
 	}
 	return string(appendValue(nil, o, "\n", byLines)) + "\n"
 }
@@ -140,13 +140,13 @@ func appendValue(dst []byte, v any, indent string, byLines bool) []byte {
 		for _, name := range names {
 			dst = append(appendValue(append(jsondoc.AppendString(append(dst, inner...), name), ": "...), v[name], inner, byLines), ',')
 		}
-		return closed(dst, indent, '}')
+		return closeList(dst, indent, '}')
 	case []any:
 		dst = append(dst, '[')
 		for _, item := range v {
 			dst = append(appendValue(append(dst, inner...), item, inner, byLines), ',')
 		}
-		return closed(dst, indent, ']')
+		return closeList(dst, indent, ']')
 	case string:
 		if byLines && strings.Contains(v, "\n") {
 			return append(dst, `"""`+inner+strings.NewReplacer("\n", inner, "\r", `\r`).Replace(v)+indent+`"""`...)
@@ -158,7 +158,7 @@ func appendValue(dst []byte, v any, indent string, byLines bool) []byte {
 }
 
 // closeList ends an object or array, and removes the comma after its last item.
-func closed(dst []byte, indent string, bracket byte) []byte {
+func closeList(dst []byte, indent string, bracket byte) []byte {
 	if last := len(dst) - 1; dst[last] == ',' {
 		dst = append(dst[:last], indent...)
 	}

@@ -11,15 +11,15 @@ import (
 // batch is a group of documents passed from the reader to the loader. An empty batch signals that
 // the reader has caught up.
 type batch struct {
-	items    []item
-	rendered load.Rendered // the items to send, rendered; nil if the loader must render them
-	caughtUp bool          // the feed had no more rows
-	stats    BatchStats
-	held     int           // reserved from the memory budget
-	done     chan struct{} // closed when the loader has finished with the batch
+	items         []item
+	rendered      load.Rendered // the items to send, rendered; nil if the loader must render them
+	caughtUp      bool          // the feed had no more rows
+	stats         BatchStats
+	reservedBytes int           // reserved from the memory budget
+	done          chan struct{} // closed when the loader has finished with the batch
 
 	// Used only by the loader.
-	judged        int // number of items already added to the failure window
+	inWindow      int // number of items already added to the failure window
 	hasNewLetters bool
 }
 
@@ -35,8 +35,8 @@ type item struct {
 	letter  deadletter.Key // key of the retried dead letter
 	failure *failure
 
-	isSettled bool
-	hadLetter bool // the document already had a dead letter
+	isSettled     bool
+	hadDeadLetter bool // the document already had a dead letter
 }
 
 // omitsSeries reports whether the item's document has time series that are sent as separate
@@ -107,20 +107,20 @@ func etagsOf(items []*item) []int64 {
 // newBatch reserves memory for a batch and its rendered form, and returns the size limit for its
 // items.
 func (s *session) newBatch() (b *batch, bytesMax int) {
-	most := s.o.Settings.BatchBytesMax
-	held := s.o.Budget.Grant(2*min(batchBytesMin, most), 2*most)
-	return &batch{held: held, done: make(chan struct{}), stats: BatchStats{Start: s.o.Now().UTC()}}, held / 2
+	limit := s.o.Settings.BatchBytesMax
+	reserved := s.o.Budget.Grant(2*min(batchBytesMin, limit), 2*limit)
+	return &batch{reservedBytes: reserved, done: make(chan struct{}), stats: BatchStats{Start: s.o.Now().UTC()}}, reserved / 2
 }
 
 // trimReservation returns the memory that a filled batch has not used to the budget, and records
 // the transform time.
-func (s *session) seal(b *batch, began time.Time) {
+func (s *session) trimReservation(b *batch, began time.Time) {
 	used := 2 * min(b.memory(), s.o.Settings.BatchBytesMax) // any excess is an attachment, which is streamed
-	s.o.Budget.Add(used - b.held)
-	b.held, b.stats.Transform = used, time.Since(began)
+	s.o.Budget.Add(used - b.reservedBytes)
+	b.reservedBytes, b.stats.Transform = used, time.Since(began)
 }
 
 func (s *session) release(b *batch) {
-	s.o.Budget.Add(-b.held)
+	s.o.Budget.Add(-b.reservedBytes)
 	close(b.done)
 }

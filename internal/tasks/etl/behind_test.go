@@ -13,39 +13,39 @@ import (
 // follow makes the replica follow the task's position, as a server does. The caller must close the
 // follower.
 func (n *node) follow(heldTombstonesMax int64) *feed.Follower {
-	task, outlines := state.OngoingTask{Key: taskKey, Kind: etl.KindOf(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}, etl.New(n.o)
-	now := make(chan struct{})
-	close(now)
+	task, runner := state.OngoingTask{Key: taskKey, Kind: etl.KindOf(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}, etl.New(n.o)
+	closed := make(chan struct{})
+	close(closed)
 	return feed.NewFollower(feed.FollowerOptions{
 		DB: n.db.DB, Logger: n.o.Logger, Prefixes: []string{etl.ConsumerPrefix}, HeldTombstonesMax: heldTombstonesMax,
 		Tasks: func() (_ []feed.Task, _ <-chan struct{}, ok bool) {
 			var position string
-			n.locked(func() { position = n.hold.position })
-			return outlines.Followed(task, position), now, true
+			n.locked(func() { position = n.ownership.position })
+			return runner.Followed(task, position), closed, true
 		},
 	})
 }
 
-func TestRun_SendsAgainWhatTheDestinationHasLost(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+func TestRun_ResendsBatchesThatTheDestinationLost(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.Transforms[0].Script = ""
-		n.store.Behave(func(b *loadtest.Behavior) { b.Fenced = true })
+		n.store.Configure(func(b *loadtest.Behavior) { b.Fenced = true })
 		defer n.follow(100).Close()
 		n.putMany(0, 5, good)
 		n.start()
-		n.want(5, 0)
-		failOver := n.store.Backup()
+		n.wantCounts(5, 0)
+		failOver := n.store.Snapshot()
 		n.putMany(5, 1100, good) // enough for a bookmark
 		n.put("orders/long", `"Long":true`)
-		n.want(1100, 1)
+		n.wantCounts(1100, 1)
 		n.start() // a step without a load must not count as a loss
-		n.want(1100, 1)
-		pass(time.Minute)
+		n.wantCounts(1100, 1)
+		advance(time.Minute)
 		failOver()
 		n.start()
-		n.want(1100, 1)
+		n.wantCounts(1100, 1)
 		n.start()
-		if n.want(1100, 1); len(n.events) != 1 {
+		if n.wantCounts(1100, 1); len(n.events) != 1 {
 			t.Errorf("got the events %v", n.events)
 		}
 	})

@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-func TestCheck_GivesDestinationsABlankScriptAsNone(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+func TestCheck_TreatsBlankScriptAsEmpty(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.Transforms[0].Script = " \n"
 		task := n.task()
 		task.Driver = func(o load.Options) (load.Destination, error) {

@@ -16,22 +16,22 @@ type Report struct {
 // Check checks that the destination of each transform is reachable and has everything that the task
 // needs. Errors are those of transform.Compile and of the driver.
 func (r *Runner) Check(ctx context.Context, task Task) (reports []Report, err error) {
-	pipes, err := r.o.origin().pipes(&task, "")
+	pipelines, err := r.o.sourceDB().newPipelines(&task, "")
 	if err != nil {
 		return nil, err
 	}
-	for _, p := range pipes {
+	for _, p := range pipelines {
 		// all transforms have the same server, and a failed connection may be slow
 		if len(reports) > 0 && !reports[0].Reachable {
 			reports = append(reports, Report{Transform: p.name, Report: reports[0].Report})
 			continue
 		}
-		l, err := p.open()
+		dest, err := p.open()
 		if err != nil {
 			return nil, task.Connection.Redact(err)
 		}
-		report, err := l.check(ctx)
-		if l.close(); err != nil {
+		report, err := dest.check(ctx)
+		if dest.close(); err != nil {
 			report = load.Report{Error: err.Error()}
 		}
 		report.Error, report.Note, report.Missing = task.Connection.RedactText(report.Error), task.Connection.RedactText(report.Note), append([]string{}, report.Missing...)
@@ -48,33 +48,33 @@ func (r *Runner) Check(ctx context.Context, task Task) (reports []Report, err er
 // report, because the string can be fixed separately and differs between environments. task.Driver
 // may be nil.
 func Validate(scripts *script.Engine, database string, task Task) error {
-	pipes, err := origin{scripts: scripts, name: database}.pipes(&task, "")
+	pipelines, err := sourceDB{scripts: scripts, name: database}.newPipelines(&task, "")
 	if err != nil || task.Driver == nil {
 		return err
 	}
-	bare, err := task.Driver(load.Options{Connection: task.Connection, Node: task.Node})
+	probe, err := task.Driver(load.Options{Connection: task.Connection, Node: task.Node})
 	if err != nil {
 		return nil //nolint:nilerr // see above
 	}
-	bare.Close()
-	for _, p := range pipes {
-		l, err := p.open()
+	probe.Close()
+	for _, p := range pipelines {
+		dest, err := p.open()
 		if err != nil {
 			return task.Connection.Redact(err)
 		}
-		l.close()
+		dest.close()
 	}
 	return nil
 }
 
-func (o origin) pipes(task *Task, name string) (pipes []*pipe, err error) {
+func (o sourceDB) newPipelines(task *Task, name string) (pipelines []*pipeline, err error) {
 	transforms, err := task.Definition.Select(name)
 	for _, t := range transforms {
-		p, err := o.newPipe(task, t)
+		p, err := o.newPipeline(task, t)
 		if err != nil {
 			return nil, err
 		}
-		pipes = append(pipes, p)
+		pipelines = append(pipelines, p)
 	}
-	return pipes, err
+	return pipelines, err
 }

@@ -14,8 +14,8 @@ type withoutContent struct{ load.Destination }
 
 func (withoutContent) Render(*load.Batch) (load.Rendered, error) { return nil, load.ErrChanged }
 
-func TestRun_TellsOfContentThatStaysMissing(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+func TestRun_ReportsPermanentlyMissingAttachment(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 3, good)
 		task := n.task()
 		task.Driver = func(o load.Options) (load.Destination, error) {
@@ -23,7 +23,7 @@ func TestRun_TellsOfContentThatStaysMissing(t *testing.T) {
 			return withoutContent{d}, err
 		}
 		n.startWith(task)
-		pass(time.Minute)
+		advance(time.Minute)
 		if s, begins := n.status(), n.store.Record().Begins; s.State != etl.Retrying || !strings.Contains(s.Reason, "attachment") || begins > 50 {
 			t.Errorf("%s for %q after %d connections", s.State, s.Reason, begins)
 		}

@@ -11,12 +11,12 @@ import (
 )
 
 // An import stores a definition without checking it.
-func TestRun_RefusesADefinitionThatAPutWould(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+func TestRun_RejectsInvalidImportedDefinition(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		// if enabled, it would run in a busy loop
 		n.def.EtlType, n.def.RunFrequency, n.def.Transforms[0].Disabled = connection.Olap, "now and then", true
 		n.start()
-		pass(time.Second)
+		advance(time.Second)
 		if _, ok := errors.AsType[*definition.Error](n.end()); !ok {
 			t.Error("Run accepted an invalid definition")
 		}

@@ -27,9 +27,9 @@ func (s *session) keyOf(it *item) deadletter.Key {
 // either sent or gets a new dead letter.
 func (s *session) clearOutdated(ctx context.Context, b *batch) error {
 	var keys []deadletter.Key
-	var again deadletter.Selection
+	var toRetry deadletter.Selection
 	err := s.o.DB.View(func(tx *storage.ReadTx) error {
-		if isEmpty, err := s.letters.IsEmpty(tx); isEmpty || err != nil {
+		if isEmpty, err := s.deadLetters.IsEmpty(tx); isEmpty || err != nil {
 			return err
 		}
 		for i := range b.items {
@@ -37,50 +37,50 @@ func (s *session) clearOutdated(ctx context.Context, b *batch) error {
 			if it.retry != "" {
 				continue
 			}
-			letter, ok, err := s.letters.Get(tx, s.keyOf(it))
+			letter, ok, err := s.deadLetters.Get(tx, s.keyOf(it))
 			if err != nil {
 				return err
 			}
-			switch it.hadLetter = ok; {
+			switch it.hadDeadLetter = ok; {
 			case !ok || it.failure != nil || it.partial || isOlder(it.change.ChangeVector, letter.ChangeVector):
 			case it.omitsSeries():
-				again.IDs = append(again.IDs, letter.ID)
+				toRetry.IDs = append(toRetry.IDs, letter.ID)
 			default:
 				keys = append(keys, letter.Key())
 			}
 		}
 		return nil
 	})
-	for some := range slices.Chunk(keys, writesMax) {
+	for chunk := range slices.Chunk(keys, writesMax) {
 		if err == nil {
-			err = s.write(ctx, &deadletter.Record{Task: s.task.Key, Remove: some})
+			err = s.write(ctx, &deadletter.Record{Task: s.task.Key, Remove: chunk})
 		}
 	}
 	// the failed change may be to a time series, and only a retry sends the whole series
-	if err == nil && len(again.IDs) > 0 {
-		_, err = s.letters.Retry(ctx, again, s.o.Now())
+	if err == nil && len(toRetry.IDs) > 0 {
+		_, err = s.deadLetters.Retry(ctx, toRetry, s.o.Now())
 	}
 	return err
 }
 
 // recordDeadLetters writes a dead letter for each failed item, and removes the dead letters of
 // retries that succeeded.
-func (s *session) record(ctx context.Context, b *batch, items []*item) error {
+func (s *session) recordDeadLetters(ctx context.Context, b *batch, items []*item) error {
 	items = slices.DeleteFunc(slices.Clone(items), func(it *item) bool { return it.failure == nil && it.retry == "" })
-	for some := range slices.Chunk(items, writesMax) {
+	for chunk := range slices.Chunk(items, writesMax) {
 		record := deadletter.Record{Task: s.task.Key}
 		if err := s.o.DB.View(func(tx *storage.ReadTx) error {
-			for _, it := range some {
+			for _, it := range chunk {
 				if it.failure == nil {
 					record.Remove = append(record.Remove, it.letter)
 					continue
 				}
-				letter, err := s.letterFor(tx, it)
+				letter, err := s.newDeadLetter(tx, it)
 				if err != nil {
 					return err
 				}
-				if record.Put = append(record.Put, letter); it.retry == "" && !it.hadLetter {
-					b.hasNewLetters, s.room = true, s.room-1
+				if record.Put = append(record.Put, letter); it.retry == "" && !it.hadDeadLetter {
+					b.hasNewLetters, s.deadLettersLeft = true, s.deadLettersLeft-1
 				}
 				s.lastFailure = letter.Error
 			}
@@ -98,7 +98,7 @@ func (s *session) record(ctx context.Context, b *batch, items []*item) error {
 // newDeadLetter returns the dead letter for a failed item. It reads the document again, so that
 // batches need not keep a copy of each. If the document has changed since, the dead letter has no
 // input, as the new version is about to replace it.
-func (s *session) letterFor(tx storage.Tx, it *item) (deadletter.Entry, error) {
+func (s *session) newDeadLetter(tx storage.Tx, it *item) (deadletter.Entry, error) {
 	c := &it.change
 	letter := deadletter.Entry{
 		ID: c.ID, ChangeVector: c.ChangeVector, Revision: s.keyOf(it).Revision != "", Deleted: c.Deleted, Origin: c.Collection, Script: s.pipe.name,
@@ -118,7 +118,7 @@ func (s *session) letterFor(tx storage.Tx, it *item) (deadletter.Entry, error) {
 
 // write runs a command on the source database, after confirming that this node still owns the task.
 func (s *session) write(ctx context.Context, cmd database.Command) error {
-	if err := s.hold.Confirm(ctx); err != nil {
+	if err := s.ownership.Confirm(ctx); err != nil {
 		return err
 	}
 	if err := s.o.DB.Do(ctx, cmd); err != nil {

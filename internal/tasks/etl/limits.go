@@ -5,17 +5,17 @@ import "time"
 // Batches.
 const (
 	// snapshotTimeMax limits how long one snapshot is read, so that the writer can reuse its pages.
-	visitMax = 5 * time.Millisecond
+	snapshotTimeMax = 5 * time.Millisecond
 	// batchIntervalMin is the minimum time between two batches that are not full. A write after an
 	// idle period is sent immediately; a steady trickle costs ten loads per second.
-	gatherTime = 100 * time.Millisecond
+	batchIntervalMin = 100 * time.Millisecond
 	// initialBatchSize is the number of documents in the first batch. The size doubles while a full
 	// batch loads in less than fastLoad, and shrinks down to slowBatchSize while a batch takes more
 	// than slowLoad.
-	firstSize = 512
-	slowSize  = 64
-	fastLoad  = time.Second
-	slowLoad  = 5 * time.Second
+	initialBatchSize = 512
+	slowBatchSize    = 64
+	fastLoad         = time.Second
+	slowLoad         = 5 * time.Second
 	// batchBytesMin is the memory that a batch gets when the node's budget is exhausted.
 	batchBytesMin = 256 << 10
 	// itemBytes is the approximate size of a document in a batch, excluding its rows.
@@ -23,7 +23,7 @@ const (
 	// retriesMax limits a batch of retried dead letters, because its checkpoint lists them all.
 	retriesMax = 256
 	// retryPollInterval is the time between checks of retries that are waiting for the feed.
-	retriesRest = time.Second
+	retryPollInterval = time.Second
 	// rereadsMax limits how many times in a row a batch is read again without backoff because an
 	// attachment has changed. By then the batch is down to one document, whose content is missing.
 	rereadsMax = 24
@@ -37,7 +37,7 @@ const (
 	backoffMin = time.Second
 	// outageFailuresMin is the number of consecutive failures that raise an event. A destination
 	// that occasionally drops a connection must not fill the event log.
-	outageAfter = 3
+	outageFailuresMin = 3
 	// beginTimeout, loadTimeout and fileTimeout cancel calls that a driver does not time out
 	// itself. fileTimeout is for Parquet files.
 	beginTimeout = 2 * time.Minute
@@ -47,7 +47,7 @@ const (
 	checkTimeout = 30 * time.Second
 	// abandonAfter is how long a call may continue after its context is done, before it is
 	// abandoned.
-	grace = time.Second
+	abandonAfter = time.Second
 )
 
 // Failing documents.
@@ -79,8 +79,8 @@ const (
 const (
 	// DryRunDocumentsMax limits the documents of a dry run. dryRunSample is the number that it uses
 	// if the request names none.
-	TrialDocumentsMax = 100
-	trialSample       = 3
+	DryRunDocumentsMax = 100
+	dryRunSample       = 3
 	// dryRunBytesMax limits the script output of one transform in a dry run.
-	trialBytesMax = 16 << 20
+	dryRunBytesMax = 16 << 20
 )

@@ -12,55 +12,55 @@ import (
 
 // guardedDestination wraps a destination so that it can neither block its caller forever nor crash
 // the process. Drivers are built on libraries that we do not control.
-type link struct {
+type guardedDestination struct {
 	destination load.Destination
 	calls       sync.WaitGroup
 }
 
-func (p *pipe) open() (*link, error) {
+func (p *pipeline) open() (*guardedDestination, error) {
 	destination, err := p.task.Driver(p.target)
 	if err != nil {
 		return nil, err
 	}
-	return &link{destination: destination}, nil
+	return &guardedDestination{destination: destination}, nil
 }
 
-func (l *link) begin(ctx context.Context, term uint64) (load.Resume, error) {
-	return call(ctx, l, beginTimeout, func(ctx context.Context) (load.Resume, error) { return l.destination.Begin(ctx, term) })
+func (g *guardedDestination) begin(ctx context.Context, term uint64) (load.Resume, error) {
+	return call(ctx, g, beginTimeout, func(ctx context.Context) (load.Resume, error) { return g.destination.Begin(ctx, term) })
 }
 
-func (l *link) check(ctx context.Context) (load.Report, error) {
-	return call(ctx, l, checkTimeout, func(ctx context.Context) (load.Report, error) { return l.destination.Check(ctx), nil })
+func (g *guardedDestination) check(ctx context.Context) (load.Report, error) {
+	return call(ctx, g, checkTimeout, func(ctx context.Context) (load.Report, error) { return g.destination.Check(ctx), nil })
 }
 
-func (l *link) render(ctx context.Context, b *load.Batch) (load.Rendered, error) {
-	return call(ctx, l, fileTimeout, func(context.Context) (load.Rendered, error) { return l.destination.Render(b) })
+func (g *guardedDestination) render(ctx context.Context, b *load.Batch) (load.Rendered, error) {
+	return call(ctx, g, fileTimeout, func(context.Context) (load.Rendered, error) { return g.destination.Render(b) })
 }
 
-func (l *link) load(ctx context.Context, timeout time.Duration, r load.Rendered, at load.Checkpoint) error {
-	_, err := call(ctx, l, timeout, func(ctx context.Context) (struct{}, error) { return struct{}{}, l.destination.Load(ctx, r, at) })
+func (g *guardedDestination) load(ctx context.Context, timeout time.Duration, r load.Rendered, at load.Checkpoint) error {
+	_, err := call(ctx, g, timeout, func(ctx context.Context) (struct{}, error) { return struct{}{}, g.destination.Load(ctx, r, at) })
 	return err
 }
 
 // close closes the destination once its last call has returned. It waits at most abandonAfter for
 // that.
-func (l *link) close() {
+func (g *guardedDestination) close() {
 	closed := make(chan struct{})
 	go func() {
 		defer close(closed)
 		defer func() { _ = recover() }() // a panic in Close no longer affects anything
-		l.calls.Wait()
-		l.destination.Close()
+		g.calls.Wait()
+		g.destination.Close()
 	}()
 	select {
 	case <-closed:
-	case <-time.After(grace):
+	case <-time.After(abandonAfter):
 	}
 }
 
 // call runs f in a new goroutine, and converts a panic to an error. It returns soon after ctx is
 // done or the timeout expires, even if f does not.
-func call[T any](ctx context.Context, l *link, timeout time.Duration, f func(context.Context) (T, error)) (T, error) {
+func call[T any](ctx context.Context, g *guardedDestination, timeout time.Duration, f func(context.Context) (T, error)) (T, error) {
 	type outcome struct {
 		value T
 		err   error
@@ -68,7 +68,7 @@ func call[T any](ctx context.Context, l *link, timeout time.Duration, f func(con
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	done := make(chan outcome, 1)
-	l.calls.Go(func() {
+	g.calls.Go(func() {
 		var o outcome
 		defer func() {
 			if cause := recover(); cause != nil {
@@ -84,7 +84,7 @@ func call[T any](ctx context.Context, l *link, timeout time.Duration, f func(con
 	case <-ctx.Done():
 		select {
 		case o = <-done:
-		case <-time.After(grace):
+		case <-time.After(abandonAfter):
 			o.err = ctx.Err()
 		}
 	}

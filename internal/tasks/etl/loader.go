@@ -13,7 +13,7 @@ import (
 func (s *session) deliver(ctx context.Context, b *batch) error {
 	if len(b.items) == 0 {
 		if b.caughtUp {
-			s.gotOn()
+			s.recordSuccess()
 		}
 		return s.advance(0)
 	}
@@ -22,19 +22,19 @@ func (s *session) deliver(ctx context.Context, b *batch) error {
 	if err := s.clearOutdated(ctx, b); err != nil {
 		return err
 	}
-	if err := s.finish(ctx, b, others); err != nil {
+	if err := s.settle(ctx, b, others); err != nil {
 		return err
 	}
 	if err := s.send(ctx, b, sent, b.rendered); err != nil {
 		return err
 	}
 	if b.caughtUp {
-		s.gotOn()
+		s.recordSuccess()
 	}
 	b.stats.Load = time.Since(began)
-	s.pace.loaded(len(b.items), b.stats.Load)
-	s.withTrace(s.task.Key, s.pipe.name, func(t *trace) {
-		t.size, t.batches = s.pace.get(), append(t.batches[max(0, len(t.batches)+1-batchesKept):], b.stats)
+	s.sizer.observeLoad(len(b.items), b.stats.Load)
+	s.withTransformState(s.task.Key, s.pipe.name, func(t *transformState) {
+		t.size, t.batches = s.sizer.get(), append(t.batches[max(0, len(t.batches)+1-batchesKept):], b.stats)
 	})
 	return nil
 }
@@ -47,13 +47,13 @@ func (s *session) send(ctx context.Context, b *batch, items []*item, rendered lo
 	for refusals := 1; len(items) > 0; refusals++ {
 		err := s.load(ctx, items, rendered)
 		if err == nil {
-			return s.loaded(ctx, b, items)
+			return s.settleLoaded(ctx, b, items)
 		}
 		refused, ok := errors.AsType[*load.RefusedError](err)
 		if !ok {
 			return err
 		}
-		rest, err := s.setAside(ctx, b, items, refused)
+		rest, err := s.settleRefused(ctx, b, items, refused)
 		if err != nil {
 			return err
 		}
@@ -70,59 +70,59 @@ func (s *session) send(ctx context.Context, b *batch, items []*item, rendered lo
 
 // settleRefused settles the items that a refusal identifies, and returns the items that remain to
 // be sent.
-func (s *session) setAside(ctx context.Context, b *batch, items []*item, refused *load.RefusedError) ([]*item, error) {
-	wrong, rest := s.blame(items, refused)
-	if len(wrong) == 0 {
+func (s *session) settleRefused(ctx context.Context, b *batch, items []*item, refused *load.RefusedError) ([]*item, error) {
+	failed, rest := s.markRefused(items, refused)
+	if len(failed) == 0 {
 		return rest, nil
 	}
-	s.gotOn()
-	b.stats.Failed += len(wrong)
+	s.recordSuccess()
+	b.stats.Failed += len(failed)
 	if refused.Loaded { // settle these first, since the failures may pause the task, and they would be sent again
-		if err := s.loaded(ctx, b, rest); err != nil {
+		if err := s.settleLoaded(ctx, b, rest); err != nil {
 			return nil, err
 		}
 		rest = nil
 	}
-	return rest, s.finish(ctx, b, wrong)
+	return rest, s.settle(ctx, b, failed)
 }
 
 // markRefused sets the failure of each refused item, and returns those items and the rest.
-func (s *session) blame(items []*item, refused *load.RefusedError) (wrong, rest []*item) {
+func (s *session) markRefused(items []*item, refused *load.RefusedError) (failed, rest []*item) {
 	for i, it := range items {
-		why := refused.Changes[i]
-		if why == nil && len(items) == 1 {
-			why = refused
+		cause := refused.Changes[i]
+		if cause == nil && len(items) == 1 {
+			cause = refused
 		}
-		if why == nil {
+		if cause == nil {
 			rest = append(rest, it)
 			continue
 		}
-		it.failure = &failure{step: loadStep, message: s.task.Connection.Redact(why).Error()}
-		wrong = append(wrong, it)
+		it.failure = &failure{step: loadStep, message: s.task.Connection.Redact(cause).Error()}
+		failed = append(failed, it)
 	}
-	return wrong, rest
+	return failed, rest
 }
 
 // load calls Destination.Load once, with the checkpoint that applies if the call succeeds.
 func (s *session) load(ctx context.Context, items []*item, rendered load.Rendered) (err error) {
 	if rendered == nil {
-		if rendered, err = s.link.render(ctx, changesOf(items)); err != nil {
+		if rendered, err = s.dest.render(ctx, changesOf(items)); err != nil {
 			return err
 		}
 	}
 	// Wait until another replica has these versions. If they were lost with this node, the next
 	// owner would not know that the destination has them.
-	if err := s.cursor.AwaitCopyOf(ctx, items[len(items)-1].etag); err != nil {
+	if err := s.cursor.AwaitReplicationOf(ctx, items[len(items)-1].etag); err != nil {
 		return err
 	}
 	at := s.checkpointAfter(items)
-	if err := s.hold.Confirm(ctx); err != nil {
+	if err := s.ownership.Confirm(ctx); err != nil {
 		return err
 	}
 	timeout, began := s.loadTimeout(), time.Now()
-	err = s.link.load(ctx, timeout, rendered, load.Checkpoint{Term: s.term, Number: s.nextNumber(), Position: at})
+	err = s.dest.load(ctx, timeout, rendered, load.Checkpoint{Term: s.term, Number: s.nextLoadNumber(), Position: at})
 	if _, busy := errors.AsType[*load.BusyError](err); busy || err != nil && time.Since(began) > slowLoad {
-		s.pace.set(len(items) / 2)
+		s.sizer.set(len(items) / 2)
 	}
 	if err == nil {
 		s.confirmed = s.sequence + 1
@@ -131,14 +131,14 @@ func (s *session) load(ctx context.Context, items []*item, rendered load.Rendere
 }
 
 func (s *session) checkpointAfter(items []*item) string {
-	c := checkpoint{Mark: s.standing(s.pipe.name).Mark}
+	c := checkpoint{Mark: s.progressOf(s.pipe.name).Mark}
 	c.Position, c.Sequence, c.Processed = s.cursor.PositionAfter(etagsOf(items)), s.sequence+1, c.Processed+int64(len(items))
 	for _, it := range items {
 		if it.retry != "" {
 			c.Retried = append(c.Retried, it.retry)
 		}
 	}
-	return jsonOf(c)
+	return marshalString(c)
 }
 
 // loadTimeout returns the timeout of a load. It is long enough for the driver to report its own
@@ -157,20 +157,20 @@ func (s *session) loadTimeout() time.Duration {
 }
 
 // settleLoaded settles items that the destination has accepted.
-func (s *session) loaded(ctx context.Context, b *batch, items []*item) error {
+func (s *session) settleLoaded(ctx context.Context, b *batch, items []*item) error {
 	if err := s.deleteProcessed(ctx, items); err != nil {
 		return err
 	}
-	s.gotOn()
-	return s.finish(ctx, b, items)
+	s.recordSuccess()
+	return s.settle(ctx, b, items)
 }
 
 // settle stores the outcome of items, and only then moves the position past them.
-func (s *session) finish(ctx context.Context, b *batch, items []*item) error {
+func (s *session) settle(ctx context.Context, b *batch, items []*item) error {
 	if len(items) == 0 {
 		return nil
 	}
-	if err := s.record(ctx, b, items); err != nil {
+	if err := s.recordDeadLetters(ctx, b, items); err != nil {
 		return err
 	}
 	var done, failed []*item
@@ -187,5 +187,5 @@ func (s *session) finish(ctx context.Context, b *batch, items []*item) error {
 	if err := s.advance(len(done)); err != nil {
 		return err
 	}
-	return s.judge(b)
+	return s.checkFailures(b)
 }

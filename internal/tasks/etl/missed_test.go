@@ -9,12 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 )
 
-func TestStatus_TellsOfMissedDeletesUntilAReset(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+func TestStatus_ReportsMissedDeletesUntilReset(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		defer n.follow(2).Close()
 		want := func(delivered int, missed bool) {
 			n.t.Helper()
-			if n.want(delivered, 0); strings.Contains(n.status().Note, "MaxHeldTombstones") != missed {
+			if n.wantCounts(delivered, 0); strings.Contains(n.status().Note, "MaxHeldTombstones") != missed {
 				n.t.Fatalf("the note is %q", n.status().Note)
 			}
 		}

@@ -37,7 +37,7 @@ func TestModel(t *testing.T) {
 	}
 	for seed := first; seed < first+count && !t.Failed(); seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			inBubble(t, etl.Settings{DocumentsMax: 6, BackoffMax: 4 * time.Second, FailedThreshold: 1}, func(n *node) {
+			withNode(t, etl.Settings{DocumentsMax: 6, BackoffMax: 4 * time.Second, FailedThreshold: 1}, func(n *node) {
 				m := &model{node: n, rand: rand.New(rand.NewPCG(seed, 1)), fenced: seed%4 != 0, resetAt: map[string]uint64{}}
 				m.run(rand.New(rand.NewPCG(seed, 2)), rand.New(rand.NewPCG(seed, 3)))
 			})
@@ -47,21 +47,21 @@ func TestModel(t *testing.T) {
 
 type model struct {
 	*node
-	rand    *rand.Rand
-	fenced  bool
-	version int
-	resetAt map[string]uint64 // the term of the last reset of each transform
-	zombies []func() error
-	mended  bool // the destination accepts long values; guarded by the store's lock
+	rand        *rand.Rand
+	fenced      bool
+	version     int
+	resetAt     map[string]uint64 // the term of the last reset of each transform
+	zombies     []func() error
+	acceptsLong bool // the destination accepts long values; guarded by the store's lock
 }
 
-func (m *model) run(faults, doubts *rand.Rand) {
+func (m *model) run(faults, confirmFaults *rand.Rand) {
 	m.def.Transforms = append(m.def.Transforms, definition.Transform{Name: "plain", Collections: []string{"Orders"}})
-	m.store.Behave(func(b *loadtest.Behavior) {
-		b.Fenced, b.Names = m.fenced, m.rand.IntN(2) == 0
-		b.Partly = !m.fenced && m.rand.IntN(2) == 0
-		b.OnlyFirst = !b.Partly && m.rand.IntN(2) == 0
-		b.Refuses = func(c *load.Change) bool { return !m.mended && isLong(c) }
+	m.store.Configure(func(b *loadtest.Behavior) {
+		b.Fenced, b.IdentifiesRefused = m.fenced, m.rand.IntN(2) == 0
+		b.LoadsOthers = !m.fenced && m.rand.IntN(2) == 0
+		b.StopsAtFirst = !b.LoadsOthers && m.rand.IntN(2) == 0
+		b.Refuses = func(c *load.Change) bool { return !m.acceptsLong && isLong(c) }
 		b.Fault = func(*load.Batch) loadtest.Fault {
 			kinds := []loadtest.Fault{loadtest.Down, loadtest.Busy, loadtest.Hangs, loadtest.LostCommit, loadtest.LostCommit, loadtest.LostCommit}
 			if i := faults.IntN(40); i < len(kinds) {
@@ -69,20 +69,20 @@ func (m *model) run(faults, doubts *rand.Rand) {
 			} else if i == len(kinds) && m.fenced { // only a fenced destination can reject a late load
 				return loadtest.Late
 			}
-			return loadtest.Works
+			return loadtest.NoFault
 		}
 	})
 	m.start()
 	for range 100 {
-		m.locked(func() { m.hold.doubts = func() bool { return doubts.IntN(20) == 0 } })
+		m.locked(func() { m.ownership.failConfirm = func() bool { return confirmFaults.IntN(20) == 0 } })
 		m.step()
 	}
-	m.store.Behave(func(b *loadtest.Behavior) { b.Fault = nil })
-	m.locked(func() { m.hold.doubts = nil })
+	m.store.Configure(func(b *loadtest.Behavior) { b.Fault = nil })
+	m.locked(func() { m.ownership.failConfirm = nil })
 	for _, stop := range m.zombies {
 		_ = stop()
 	}
-	pass(time.Hour) // let hung calls time out
+	advance(time.Hour) // let hung calls time out
 	m.checkState()
 	if m.fenced {
 		m.checkOnceAndInOrder()
@@ -91,32 +91,32 @@ func (m *model) run(faults, doubts *rand.Rand) {
 
 func (m *model) step() {
 	id := func() string { return fmt.Sprint("orders/", m.rand.IntN(modelDocuments)) }
-	switch act := m.rand.IntN(100); {
-	case act < 35:
+	switch action := m.rand.IntN(100); {
+	case action < 35:
 		for range 1 + m.rand.IntN(8) {
 			m.version++
 			m.put(id(), fmt.Sprintf(`"N":%d,"Bad":%t,"Long":%t`, m.version, m.rand.IntN(10) == 0, m.rand.IntN(5) == 0))
 		}
-	case act < 42:
+	case action < 42:
 		m.db.MustDo(&database.Delete{ID: id()})
-	case act < 68:
-		pass(time.Duration(m.rand.IntN(5000)) * time.Millisecond)
-	case act < 73:
-		_ = m.hold.Save(m.t.Context())
-	case act < 81: // a takeover that the old owner has not noticed yet
+	case action < 68:
+		advance(time.Duration(m.rand.IntN(5000)) * time.Millisecond)
+	case action < 73:
+		_ = m.ownership.Save(m.t.Context())
+	case action < 81: // a takeover that the old owner has not noticed yet
 		if m.zombies, m.stop = append(m.zombies, m.stop), nil; len(m.zombies) > 2 {
 			_, m.zombies = m.zombies[0](), m.zombies[1:]
 		}
 		m.takeOver()
 		m.start()
-	case act < 85:
+	case action < 85:
 		m.edit()
-	case act < 87:
+	case action < 87:
 		transform := []string{"main", "plain"}[m.rand.IntN(2)]
 		m.reset(transform, "")
-		m.resetAt[transform] = m.hold.term
-	case act < 92:
-		m.store.Behave(func(*loadtest.Behavior) { m.mended = !m.mended })
+		m.resetAt[transform] = m.ownership.term
+	case action < 92:
+		m.store.Configure(func(*loadtest.Behavior) { m.acceptsLong = !m.acceptsLong })
 	default:
 		m.retryAll()
 	}
@@ -126,7 +126,7 @@ func (m *model) step() {
 // transaction of a closed connection would have.
 func (m *model) edit() {
 	_ = m.end()
-	pass(loadtest.LateBy)
+	advance(loadtest.LateBy)
 	m.def.Transforms = []definition.Transform{m.def.Transforms[1], m.def.Transforms[0]}
 	m.start()
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 )
 
-func TestFollowed_NamesEachTransformApart(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+func TestFollowed_GivesEachTransformAUniqueName(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		nameOf := func(key uint64, task, transform string) string {
 			n.def.Transforms[0].Name = transform
 			return n.runner.Followed(state.OngoingTask{Key: key, Kind: state.QueueEtlKind, Name: task, Definition: state.MustMarshal(n.def)}, "")[0].Name

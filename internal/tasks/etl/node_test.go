@@ -30,20 +30,20 @@ import (
 const (
 	taskKey = 7
 	// throwingScript throws in its second line for documents with Bad set.
-	picky = "const n = this.N;\nif (this.Bad) throw new Error('bad order ' + n);\nloadToOrders({N: n, Long: this.Long});"
+	throwingScript = "const n = this.N;\nif (this.Bad) throw new Error('bad order ' + n);\nloadToOrders({N: n, Long: this.Long});"
 )
 
 // node is a Runner on a real database, in virtual time. The test acts as the cluster.
 type node struct {
-	t      *testing.T
-	db     *databasetest.DB
-	store  *loadtest.Store
-	o      etl.Options
-	runner *etl.Runner
-	def    definition.Definition
-	hold   *hold
-	stop   func() error // stops the current Run; nil if there is none
-	etag   uint64
+	t         *testing.T
+	db        *databasetest.DB
+	store     *loadtest.Store
+	o         etl.Options
+	runner    *etl.Runner
+	def       definition.Definition
+	ownership *fakeOwnership
+	stop      func() error // stops the current Run; nil if there is none
+	etag      uint64
 
 	mu     sync.Mutex // guards the fields below
 	term   uint64
@@ -52,7 +52,7 @@ type node struct {
 }
 
 // withNode runs test with a task that has the transform "main", and is not started yet.
-func inBubble(t *testing.T, s etl.Settings, test func(n *node)) {
+func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		engine := script.New(script.Options{})
@@ -61,17 +61,17 @@ func inBubble(t *testing.T, s etl.Settings, test func(n *node)) {
 		defer n.db.MustClose()
 		n.o = etl.Options{
 			DB: n.db.DB, DatabaseID: "id", Scripts: engine, Budget: memory.NewBudget(64 << 20), Settings: s, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
-			Note: func(e etl.Event) { n.locked(func() { n.events = append(n.events, e) }) },
+			OnEvent: func(e etl.Event) { n.locked(func() { n.events = append(n.events, e) }) },
 		}
-		n.def = definition.Definition{Name: "sales", ConnectionStringName: "dw", EtlType: connection.Queue, Transforms: []definition.Transform{{Name: "main", Collections: []string{"Orders"}, Script: picky}}}
+		n.def = definition.Definition{Name: "sales", ConnectionStringName: "dw", EtlType: connection.Queue, Transforms: []definition.Transform{{Name: "main", Collections: []string{"Orders"}, Script: throwingScript}}}
 		n.def.Queues = []definition.Queue{{Name: "Orders", SendDeletes: true}}
-		n.store.Behave(func(b *loadtest.Behavior) { b.Refuses = isLong })
+		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = isLong })
 		n.takeOver()
 		defer func() {
 			_ = n.end()
-			pass(loadtest.LateBy)
-			if r := n.store.Record(); len(r.Complaints) > 0 || r.Open != 0 || n.o.Budget.UsedBytes() != 0 {
-				t.Errorf("%d destinations are open, %d bytes are reserved; violations: %q", r.Open, n.o.Budget.UsedBytes(), r.Complaints)
+			advance(loadtest.LateBy)
+			if r := n.store.Record(); len(r.Violations) > 0 || r.Open != 0 || n.o.Budget.UsedBytes() != 0 {
+				t.Errorf("%d destinations are open, %d bytes are reserved; violations: %q", r.Open, n.o.Budget.UsedBytes(), r.Violations)
 			}
 		}()
 		test(n)
@@ -83,7 +83,7 @@ func isLong(c *load.Change) bool {
 }
 
 // advance lets virtual time pass.
-func pass(d time.Duration) {
+func advance(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
 }
@@ -104,7 +104,7 @@ func (n *node) task() etl.Task {
 func (n *node) takeOver() {
 	n.locked(func() {
 		n.term++
-		n.hold, n.runner = &hold{node: n, term: n.term, position: n.saved}, etl.New(n.o)
+		n.ownership, n.runner = &fakeOwnership{node: n, term: n.term, position: n.saved}, etl.New(n.o)
 	})
 }
 
@@ -114,9 +114,9 @@ func (n *node) start() { n.startWith(n.task()) }
 func (n *node) startWith(task etl.Task) {
 	_ = n.end()
 	ctx, cancel := context.WithCancel(n.t.Context())
-	ended, runner, hold := make(chan error, 1), n.runner, n.hold
-	n.locked(func() { hold.paused = nil })
-	go func() { ended <- runner.Run(ctx, task, hold) }()
+	ended, runner, ownership := make(chan error, 1), n.runner, n.ownership
+	n.locked(func() { ownership.paused = nil })
+	go func() { ended <- runner.Run(ctx, task, ownership) }()
 	n.stop = func() error {
 		cancel()
 		return <-ended
@@ -135,7 +135,7 @@ func (n *node) end() (err error) {
 func (n *node) reset(transform, from string) {
 	_ = n.end()
 	transforms, _ := n.def.Select(transform)
-	progress, err := etl.ReadProgress(n.hold.Position()).Restarted(n.db.DB, transforms, from)
+	progress, err := etl.ReadProgress(n.ownership.Position()).Reset(n.db.DB, transforms, from)
 	n.must(err)
 	n.locked(func() { n.saved = progress.String() })
 	n.takeOver()
@@ -169,7 +169,7 @@ func bad(int) string  { return `,"Bad":true` }
 
 func (n *node) list() deadletter.List { return deadletter.List{DB: n.db.DB, Task: taskKey} }
 
-func (n *node) letters() (page []deadletter.Entry) {
+func (n *node) deadLetters() (page []deadletter.Entry) {
 	n.db.MustView(func(tx *storage.ReadTx) (err error) {
 		page, _, err = n.list().Page(tx, deadletter.AnyState, 0, 1<<20)
 		return err
@@ -185,50 +185,53 @@ func (n *node) retryAll() {
 func (n *node) status() etl.Status {
 	n.etag++
 	task := state.OngoingTask{Key: taskKey, Etag: n.etag, Kind: etl.KindOf(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}
-	list, err := n.runner.Status(task, n.hold.Position(), n.hold.pausedFor() != nil)
+	list, err := n.runner.Status(task, n.ownership.Position(), n.ownership.pausedFor() != nil)
 	n.must(err)
 	return list[0]
 }
 
 // wantCounts waits a moment, and checks the numbers of delivered changes and of dead letters.
-func (n *node) want(delivered, letters int) {
+func (n *node) wantCounts(delivered, letters int) {
 	n.t.Helper()
-	pass(3 * time.Second)
-	if d, l := len(n.store.Record().Deliveries), len(n.letters()); d != delivered || l != letters {
-		n.t.Fatalf("%d delivered and %d dead letters, want %d and %d; the status is %+v", d, l, delivered, letters, n.status().Standing)
+	advance(3 * time.Second)
+	if d, l := len(n.store.Record().Deliveries), len(n.deadLetters()); d != delivered || l != letters {
+		n.t.Fatalf("%d delivered and %d dead letters, want %d and %d; the status is %+v", d, l, delivered, letters, n.status().TransformProgress)
 	}
 }
 
 // fakeOwnership is one owner's etl.Ownership. The node's lock guards it.
-type hold struct {
-	node     *node
-	term     uint64
-	position string
-	failing  error
-	paused   error
-	saves    int
-	doubts   func() bool // reports whether the leader fails to confirm
+type fakeOwnership struct {
+	node        *node
+	term        uint64
+	position    string
+	failing     error
+	paused      error
+	saves       int
+	failConfirm func() bool // reports whether the leader fails to confirm
 }
 
 var errFenced = errors.New("fenced")
 
-func (h *hold) Position() (p string)                 { h.node.locked(func() { p = h.position }); return p }
-func (h *hold) Advance(p string)                     { h.node.locked(func() { h.position = p }) }
-func (h *hold) Report(err error)                     { h.node.locked(func() { h.failing = err }) }
-func (h *hold) Count(int64)                          {}
-func (h *hold) Term(context.Context) (uint64, error) { return h.term, nil }
-func (h *hold) pausedFor() (why error)               { h.node.locked(func() { why = h.paused }); return why }
+func (h *fakeOwnership) Position() (p string)                 { h.node.locked(func() { p = h.position }); return p }
+func (h *fakeOwnership) Advance(p string)                     { h.node.locked(func() { h.position = p }) }
+func (h *fakeOwnership) Report(err error)                     { h.node.locked(func() { h.failing = err }) }
+func (h *fakeOwnership) Count(int64)                          {}
+func (h *fakeOwnership) Term(context.Context) (uint64, error) { return h.term, nil }
+func (h *fakeOwnership) pausedFor() (reason error) {
+	h.node.locked(func() { reason = h.paused })
+	return reason
+}
 
-func (h *hold) Confirm(ctx context.Context) (err error) {
+func (h *fakeOwnership) Confirm(ctx context.Context) (err error) {
 	h.node.locked(func() {
-		if err = ctx.Err(); h.term != h.node.term || h.doubts != nil && h.doubts() {
+		if err = ctx.Err(); h.term != h.node.term || h.failConfirm != nil && h.failConfirm() {
 			err = errFenced
 		}
 	})
 	return err
 }
 
-func (h *hold) Save(context.Context) (err error) {
+func (h *fakeOwnership) Save(context.Context) (err error) {
 	h.node.locked(func() {
 		if h.saves++; h.term == h.node.term {
 			h.node.saved = h.position
@@ -239,15 +242,15 @@ func (h *hold) Save(context.Context) (err error) {
 	return err
 }
 
-func (h *hold) Pause(ctx context.Context, why error) error {
+func (h *fakeOwnership) Pause(ctx context.Context, reason error) error {
 	if h.Save(ctx) == nil {
-		h.node.locked(func() { h.paused = why })
+		h.node.locked(func() { h.paused = reason })
 	}
-	return why
+	return reason
 }
 
 // reported returns the error that the task last reported.
-func (h *hold) reported() (err error) {
+func (h *fakeOwnership) reported() (err error) {
 	h.node.locked(func() { err = h.failing })
 	return err
 }

@@ -33,7 +33,7 @@ type Options struct {
 	Now        func() time.Time
 	Logger     *slog.Logger
 	// OnEvent receives events for the event log. It must not block.
-	Note func(Event)
+	OnEvent func(Event)
 }
 
 // Settings holds the node's ETL settings. Zero fields get their defaults.
@@ -71,7 +71,7 @@ type Task struct {
 }
 
 // Ownership is this node's ownership of a task. *job.Task implements it.
-type Hold interface {
+type Ownership interface {
 	Position() string
 	Advance(position string)
 	Count(n int64)
@@ -79,11 +79,11 @@ type Hold interface {
 	Confirm(ctx context.Context) error
 	Term(ctx context.Context) (uint64, error)
 	Save(ctx context.Context) error
-	Pause(ctx context.Context, why error) error
+	Pause(ctx context.Context, reason error) error
 }
 
 // pipeline is a compiled transform, with the options for creating its destination.
-type pipe struct {
+type pipeline struct {
 	task        *Task
 	name        string
 	transformer *transform.Transformer
@@ -91,16 +91,16 @@ type pipe struct {
 }
 
 // sourceDB identifies the database that tasks read, as their destinations see it.
-type origin struct {
+type sourceDB struct {
 	scripts           *script.Engine
 	name, id, replica string
 }
 
-func (o *Options) origin() origin {
-	return origin{scripts: o.Scripts, name: o.DB.Name(), id: o.DatabaseID, replica: o.DB.ID()}
+func (o *Options) sourceDB() sourceDB {
+	return sourceDB{scripts: o.Scripts, name: o.DB.Name(), id: o.DatabaseID, replica: o.DB.ID()}
 }
 
-func (o origin) newPipe(task *Task, t definition.Transform) (*pipe, error) {
+func (o sourceDB) newPipeline(task *Task, t definition.Transform) (*pipeline, error) {
 	transformer, err := transform.Compile(o.scripts, task.Definition, t)
 	if err != nil {
 		return nil, err
@@ -115,5 +115,5 @@ func (o origin) newPipe(task *Task, t definition.Transform) (*pipe, error) {
 		Source: "/databases/" + url.PathEscape(o.name) + "/etl/" + url.PathEscape(task.Definition.Name), SourceID: o.replica,
 	}
 	target.Targets, target.AnyTarget = transformer.Targets()
-	return &pipe{task: task, name: t.Name, transformer: transformer, target: target}, nil
+	return &pipeline{task: task, name: t.Name, transformer: transformer, target: target}, nil
 }

@@ -29,7 +29,7 @@ func DefinitionOf(t state.OngoingTask) (definition.Definition, error) {
 
 // taskInfo is what every replica knows about a task, whether or not it runs the task. It is
 // immutable.
-type outline struct {
+type taskInfo struct {
 	etag       uint64
 	definition definition.Definition
 	sources    []feed.Source // one for each transform
@@ -37,50 +37,50 @@ type outline struct {
 
 // taskInfoOf returns the taskInfo of a task. It compiles the scripts, which determine what the task
 // reads, once for each version of the definition.
-func (r *Runner) outlineOf(t state.OngoingTask) (o *outline, err error) {
+func (r *Runner) taskInfoOf(t state.OngoingTask) (o *taskInfo, err error) {
 	r.mu.Lock()
-	o = r.outlines[t.Key]
+	o = r.taskInfos[t.Key]
 	r.mu.Unlock()
 	if o != nil && o.etag == t.Etag {
 		return o, nil
 	}
-	o = &outline{etag: t.Etag}
+	o = &taskInfo{etag: t.Etag}
 	if o.definition, err = DefinitionOf(t); err != nil {
 		return nil, err
 	}
-	for _, each := range o.definition.Transforms {
+	for _, tr := range o.definition.Transforms {
 		// fallback for a script that does not compile: retain its deletes until it is fixed
-		source := feed.Source{Collections: each.Collections, Deletes: true}
-		if transformer, err := transform.Compile(r.o.Scripts, o.definition, each); err == nil {
+		source := feed.Source{Collections: tr.Collections, Deletes: true}
+		if transformer, err := transform.Compile(r.o.Scripts, o.definition, tr); err == nil {
 			source = transformer.Source()
 		}
 		o.sources = append(o.sources, source)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.outlines[t.Key] = o
+	r.taskInfos[t.Key] = o
 	return o, nil
 }
 
 // consumerName returns a name that is unique to a transform, even though task and transform names
 // may contain slashes.
 func consumerName(task, transform string) string {
-	return ConsumerPrefix + withoutSlashes.Replace(task) + "/" + transform
+	return ConsumerPrefix + slashEscaper.Replace(task) + "/" + transform
 }
 
-var withoutSlashes = strings.NewReplacer("%", "%25", "/", "%2F")
+var slashEscaper = strings.NewReplacer("%", "%25", "/", "%2F")
 
 // Followed returns the consumers that a feed.Follower must track for a task at its saved position:
 // one for each transform, including disabled ones.
 func (r *Runner) Followed(t state.OngoingTask, position string) []feed.Task {
-	o, err := r.outlineOf(t)
+	o, err := r.taskInfoOf(t)
 	if err != nil {
 		return nil // Run reports the error, and sends nothing
 	}
 	progress := ReadProgress(position)
 	tasks := make([]feed.Task, len(o.sources))
-	for i, each := range o.definition.Transforms {
-		tasks[i] = feed.Task{Name: consumerName(t.Name, each.Name), Source: o.sources[i], Position: progress.Of(each.Name).Position}
+	for i, tr := range o.definition.Transforms {
+		tasks[i] = feed.Task{Name: consumerName(t.Name, tr.Name), Source: o.sources[i], Position: progress.Of(tr.Name).Position}
 	}
 	return tasks
 }

@@ -12,45 +12,45 @@ import (
 
 // batchSizer adapts the number of documents per batch. The loader changes the size, and the reader
 // reads it.
-type pace struct {
+type batchSizer struct {
 	size    atomic.Int64
-	most    int
+	sizeMax int
 	isFixed bool // larger files are better, however long they take to write
 }
 
-func (p *pace) begin(most int) {
-	p.most = most
-	p.set(firstSize)
+func (p *batchSizer) initAdaptive(sizeMax int) {
+	p.sizeMax = sizeMax
+	p.set(initialBatchSize)
 }
 
-func (p *pace) fix(size int) {
-	p.most, p.isFixed = size, true
+func (p *batchSizer) initFixed(size int) {
+	p.sizeMax, p.isFixed = size, true
 	p.set(size)
 }
 
-func (p *pace) get() int { return int(p.size.Load()) }
+func (p *batchSizer) get() int { return int(p.size.Load()) }
 
-func (p *pace) set(size int) { p.size.Store(int64(min(max(size, 1), p.most))) }
+func (p *batchSizer) set(size int) { p.size.Store(int64(min(max(size, 1), p.sizeMax))) }
 
-func (p *pace) halve() { p.set(p.get() / 2) }
+func (p *batchSizer) halve() { p.set(p.get() / 2) }
 
 // observeLoad adjusts the size according to how long a batch took to load.
-func (p *pace) loaded(documents int, took time.Duration) {
+func (p *batchSizer) observeLoad(documents int, took time.Duration) {
 	switch size := p.get(); {
 	case took > slowLoad && !p.isFixed:
-		p.set(max(min(size, documents)/2, slowSize))
-	case p.isFixed, documents >= size && (took < fastLoad || size < slowSize):
+		p.set(max(min(size, documents)/2, slowBatchSize))
+	case p.isFixed, documents >= size && (took < fastLoad || size < slowBatchSize):
 		p.set(2 * size)
 	}
 }
 
 // backoff returns the delay after the given number of consecutive failures. It has up to 20%
 // jitter, so that the tasks of one destination do not all retry at once.
-func backoff(failures int, most time.Duration, err error) time.Duration {
-	wait := retry.Backoff{Min: backoffMin, Max: most}.Delay(failures)
+func backoff(failures int, limit time.Duration, err error) time.Duration {
+	wait := retry.Backoff{Min: backoffMin, Max: limit}.Delay(failures)
 	wait = retry.Jitter(wait, rand.Float64()/5)
 	if busy, ok := errors.AsType[*load.BusyError](err); ok {
-		wait = max(wait, min(busy.RetryAfter, most))
+		wait = max(wait, min(busy.RetryAfter, limit))
 	}
 	return wait
 }

@@ -30,8 +30,8 @@ func (s *session) deleteProcessed(ctx context.Context, items []*item) error {
 			sent = append(sent, c)
 		}
 	}
-	for some := range slices.Chunk(sent, writesMax) {
-		if err := s.write(ctx, some); err != nil {
+	for chunk := range slices.Chunk(sent, writesMax) {
+		if err := s.write(ctx, chunk); err != nil {
 			return err
 		}
 	}

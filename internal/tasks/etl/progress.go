@@ -15,11 +15,11 @@ import (
 
 // Progress is the state that the owner saves as the task's position. docs/format/position.md
 // describes its stored form.
-type Progress []Standing
+type Progress []TransformProgress
 
 // TransformProgress is the progress of one transform. A transform without one starts at the
 // beginning.
-type Standing struct {
+type TransformProgress struct {
 	Name string
 	Mark
 	Loaded uint64 `json:",omitempty"` // Sequence of the last checkpoint that the destination confirmed
@@ -69,8 +69,8 @@ func readCheckpoint(text, epoch string) (c checkpoint) {
 // supersedes reports whether m, the mark of a checkpoint, is a better place to resume than the
 // saved mark. For the same step the saved position is better, because it was taken later, unless it
 // fills over half of positionBytesMax and so may have omitted versions.
-func (m Mark) saysMore(saved Mark, roomBytes int) bool {
-	return m.Sequence > saved.Sequence || m.Sequence == saved.Sequence && m.Sequence > 0 && len(saved.Position) > roomBytes/2
+func (m Mark) supersedes(saved Mark, positionBytesMax int) bool {
+	return m.Sequence > saved.Sequence || m.Sequence == saved.Sequence && m.Sequence > 0 && len(saved.Position) > positionBytesMax/2
 }
 
 func newEpoch() string { return rand.Text()[:16] }
@@ -84,33 +84,33 @@ func ReadProgress(position string) Progress {
 	return p
 }
 
-func (p Progress) String() string { return jsonOf(p) }
+func (p Progress) String() string { return marshalString(p) }
 
-func jsonOf(v any) string {
+func marshalString(v any) string {
 	text, _ := json.Marshal(v) // cannot fail for plain fields
 	return string(text)
 }
 
 // Of returns the progress of a transform. The name is case-insensitive.
-func (p Progress) Of(name string) Standing {
+func (p Progress) Of(name string) TransformProgress {
 	if i := p.index(name); i >= 0 {
 		return p[i]
 	}
-	return Standing{Name: name}
+	return TransformProgress{Name: name}
 }
 
 func (p Progress) index(name string) int {
-	return slices.IndexFunc(p, func(s Standing) bool { return strings.EqualFold(s.Name, name) })
+	return slices.IndexFunc(p, func(s TransformProgress) bool { return strings.EqualFold(s.Name, name) })
 }
 
 // HasPaused reports whether a transform has paused the task, and has not resumed since.
 func (p Progress) HasPaused() bool {
-	return slices.ContainsFunc(p, func(s Standing) bool { return s.Paused })
+	return slices.ContainsFunc(p, func(s TransformProgress) bool { return s.Paused })
 }
 
 // Reset returns a copy of p in which the given transforms start a new epoch at from. It accepts the
 // same points, and returns the same errors, as feed.Start.
-func (p Progress) Restarted(db *database.DB, transforms []definition.Transform, from string) (Progress, error) {
+func (p Progress) Reset(db *database.DB, transforms []definition.Transform, from string) (Progress, error) {
 	p = slices.Clone(p)
 	for _, t := range transforms {
 		position, err := feed.Start(db, from)
@@ -118,7 +118,7 @@ func (p Progress) Restarted(db *database.DB, transforms []definition.Transform, 
 			return nil, err
 		}
 		if p.index(t.Name) < 0 {
-			p = append(p, Standing{Name: t.Name})
+			p = append(p, TransformProgress{Name: t.Name})
 		}
 		s := &p[p.index(t.Name)]
 		s.Mark, s.Loaded, s.Overdue, s.RanAt, s.NextTry = Mark{Epoch: newEpoch(), Position: position}, 0, false, time.Time{}, time.Time{}
@@ -128,7 +128,7 @@ func (p Progress) Restarted(db *database.DB, transforms []definition.Transform, 
 
 // truncateMessage truncates text so that it takes at most messageBytesMax in the progress, where it
 // is escaped twice as JSON within JSON.
-func message(text string) string {
+func truncateMessage(text string) string {
 	text = strings.ToValidUTF8(text, "\uFFFD")
 	size := 0
 	for i, r := range text {

@@ -18,9 +18,9 @@ import (
 type reader struct {
 	*session
 	retries
-	passed int64         // all rows up to this etag are in batches, or need none
-	carry  *item         // starts the next batch, because the previous one already had its document
-	last   chan struct{} // closed when the loader has finished all batches sent so far
+	readUpTo int64         // all rows up to this etag are in batches, or need none
+	carry    *item         // starts the next batch, because the previous one already had its document
+	lastDone chan struct{} // closed when the loader has finished all batches sent so far
 }
 
 // run sends batches until ctx is done or an error occurs. It returns nil when a scheduled run has
@@ -39,21 +39,21 @@ func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 		caughtUp := b.caughtUp
 		select {
 		case batches <- b:
-			r.last = b.done
+			r.lastDone = b.done
 		case <-ctx.Done():
 			r.release(b)
 			return ctx.Err()
 		}
 		switch {
 		case r.isScheduled():
-			if r.passed >= end && !r.hasRetriesForRun() {
+			if r.readUpTo >= end && !r.hasRetriesForRun() {
 				return nil
 			}
 		case caughtUp:
 			if err := r.await(ctx); err != nil {
 				return err
 			}
-			_ = retry.Sleep(ctx, gatherTime-time.Since(began))
+			_ = retry.Sleep(ctx, batchIntervalMin-time.Since(began))
 		}
 	}
 }
@@ -70,13 +70,13 @@ func (r *reader) next(ctx context.Context) (*batch, error) {
 	b, bytesMax := r.newBatch()
 	err := fill(ctx, b, bytesMax)
 	if sent, _ := b.split(); err == nil && len(sent) > 0 {
-		b.rendered, err = r.link.render(ctx, changesOf(sent))
+		b.rendered, err = r.dest.render(ctx, changesOf(sent))
 		// the loader identifies the refused items
 		if _, refused := errors.AsType[*load.RefusedError](err); refused {
 			b.rendered, err = nil, nil
 		}
 	}
-	if r.seal(b, began); err != nil {
+	if r.trimReservation(b, began); err != nil {
 		r.release(b)
 		return nil, err
 	}
@@ -86,18 +86,18 @@ func (r *reader) next(ctx context.Context) (*batch, error) {
 // fillFromFeed reads the feed in short-lived snapshots until the batch is full or the feed has no
 // more rows.
 func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error {
-	began, size, has := time.Now(), r.pace.get(), map[string]struct{}{}
+	began, size, seen := time.Now(), r.sizer.get(), map[string]struct{}{}
 	take := func(it item) {
 		if !it.partial && !r.pipe.target.Transform.Revisions {
 			id := string(docstore.Folded(it.change.ID))
-			if _, twice := has[id]; twice {
+			if _, twice := seen[id]; twice {
 				r.carry = &it
 				return
 			}
-			has[id] = struct{}{}
+			seen[id] = struct{}{}
 		}
 		b.add(it)
-		r.passed = it.etag
+		r.readUpTo = it.etag
 	}
 	isFull := func() bool {
 		return r.carry != nil || len(b.items) >= size || b.memory() >= bytesMax || b.stats.Failed >= windowSize
@@ -111,7 +111,7 @@ func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error
 			return err
 		}
 		if err := r.o.DB.View(func(tx *storage.ReadTx) (err error) {
-			b.caughtUp, err = r.visit(ctx, tx, func(it item) bool { take(it); return !isFull() })
+			b.caughtUp, err = r.readSnapshot(ctx, tx, func(it item) bool { take(it); return !isFull() })
 			return err
 		}); err != nil {
 			return err
@@ -122,21 +122,21 @@ func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error
 
 // readSnapshot transforms rows of one snapshot for up to snapshotTimeMax, or until take returns
 // false.
-func (r *reader) visit(ctx context.Context, tx *storage.ReadTx, take func(item) bool) (caughtUp bool, err error) {
+func (r *reader) readSnapshot(ctx context.Context, tx *storage.ReadTx, take func(item) bool) (caughtUp bool, err error) {
 	began := time.Now()
 	for row, err := range r.cursor.Read(tx) {
 		if err != nil {
 			return false, err
 		}
 		it, err := r.itemOf(ctx, tx, row)
-		if err != nil || !take(it) || time.Since(began) >= visitMax {
+		if err != nil || !take(it) || time.Since(began) >= snapshotTimeMax {
 			return false, err
 		}
 	}
 	if !r.cursor.CaughtUp() {
 		return false, nil
 	}
-	r.passed, err = r.o.DB.Store().LastEtag(tx)
+	r.readUpTo, err = r.o.DB.Store().LastEtag(tx)
 	return true, err
 }
 
@@ -144,8 +144,8 @@ func (r *reader) visit(ctx context.Context, tx *storage.ReadTx, take func(item) 
 func (r *reader) itemOf(ctx context.Context, tx *storage.ReadTx, row *feed.Row) (item, error) {
 	result, err := r.pipe.transformer.Apply(ctx, r.o.DB, tx, row)
 	it := item{change: result.Change, etag: row.Etag, bytes: result.Bytes, skip: result.Skip, partial: row.Part != nil}
-	if wrong, ok := errors.AsType[*transform.Error](err); ok && ctx.Err() == nil {
-		it.failure, err = &failure{step: transformStep, message: wrong.Message, line: wrong.Line}, nil
+	if scriptErr, ok := errors.AsType[*transform.Error](err); ok && ctx.Err() == nil {
+		it.failure, err = &failure{step: transformStep, message: scriptErr.Message, line: scriptErr.Line}, nil
 	}
 	if it.skip || it.failure != nil {
 		it.change, it.bytes = load.Change{ID: row.ID, Collection: row.Collection, ChangeVector: row.ChangeVector, Deleted: row.Deleted}, 0
@@ -155,15 +155,15 @@ func (r *reader) itemOf(ctx context.Context, tx *storage.ReadTx, row *feed.Row) 
 
 // await blocks until the feed or the dead letters may have something new.
 func (r *reader) await(ctx context.Context) error {
-	waiting, stop := context.WithCancel(ctx)
+	waitCtx, stop := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	defer watcher.Wait()
 	defer stop()
 	watcher.Go(func() {
 		defer stop()
-		r.awaitLetters(waiting)
+		r.awaitDeadLetters(waitCtx)
 	})
-	if err := r.cursor.Await(waiting); waiting.Err() == nil {
+	if err := r.cursor.Await(waitCtx); waitCtx.Err() == nil {
 		return err
 	}
 	return ctx.Err()

@@ -20,23 +20,23 @@ import (
 // of its document, and only once the feed has passed that version. Otherwise the feed sends it,
 // which also removes the dead letter.
 type retries struct {
-	due, later []deadletter.Key
-	lookAt     time.Time       // when deferred becomes due, by the monotonic clock
-	seenTo     int64           // dead letters up to this etag have been collected
-	written    <-chan struct{} // closed by the first commit to the dead letters after seenTo
-	lookedLast bool            // a scheduled run has checked deferred for the last time
+	due, deferred  []deadletter.Key
+	recheckAt      time.Time       // when deferred becomes due, by the monotonic clock
+	seenTo         int64           // dead letters up to this etag have been collected
+	written        <-chan struct{} // closed by the first commit to the dead letters after seenTo
+	finalCheckDone bool            // a scheduled run has checked deferred for the last time
 }
 
 // findRetries collects all pending retries, and returns the last etag of the database.
 func (r *reader) findRetries() (int64, error) {
-	err := r.look(func(tx *storage.ReadTx) entries { return r.letters.All(tx, deadletter.Retrying) })
+	err := r.collectRetries(func(tx *storage.ReadTx) entries { return r.deadLetters.All(tx, deadletter.Retrying) })
 	return r.seenTo, err
 }
 
-func (r *reader) look(in func(*storage.ReadTx) entries) error {
-	r.written = r.o.DB.Written(deadletter.Collection)
+func (r *reader) collectRetries(list func(*storage.ReadTx) entries) error {
+	r.written = r.o.DB.NextWrite(deadletter.Collection)
 	return r.o.DB.View(func(tx *storage.ReadTx) (err error) {
-		for e, err := range in(tx) {
+		for e, err := range list(tx) {
 			if err != nil {
 				return err
 			}
@@ -54,17 +54,17 @@ func (r *reader) look(in func(*storage.ReadTx) entries) error {
 func (r *reader) awaitRetries(ctx context.Context) (due bool, err error) {
 	select {
 	case <-r.written:
-		err = r.look(func(tx *storage.ReadTx) entries { return r.letters.Since(tx, r.seenTo) })
+		err = r.collectRetries(func(tx *storage.ReadTx) entries { return r.deadLetters.Since(tx, r.seenTo) })
 	default:
 	}
-	if len(r.due) == 0 && !time.Now().Before(r.lookAt) {
-		r.due, r.later = r.later, nil
+	if len(r.due) == 0 && !time.Now().Before(r.recheckAt) {
+		r.due, r.deferred = r.deferred, nil
 	}
-	if err != nil || len(r.due) == 0 || r.last == nil {
+	if err != nil || len(r.due) == 0 || r.lastDone == nil {
 		return false, err // the first batch comes from the feed, to find out how far the feed has been read
 	}
 	select {
-	case <-r.last:
+	case <-r.lastDone:
 		return true, nil
 	case <-ctx.Done():
 		return false, ctx.Err()
@@ -74,44 +74,44 @@ func (r *reader) awaitRetries(ctx context.Context) (due bool, err error) {
 // hasRetriesForRun reports whether a scheduled run that has finished the feed still has retries to
 // send.
 func (r *reader) hasRetriesForRun() bool {
-	if !r.lookedLast {
-		r.due, r.later, r.lookedLast = append(r.due, r.later...), nil, true
+	if !r.finalCheckDone {
+		r.due, r.deferred, r.finalCheckDone = append(r.due, r.deferred...), nil, true
 	}
 	return len(r.due) > 0
 }
 
 // awaitDeadLetters blocks until retries may be due.
-func (r *reader) awaitLetters(ctx context.Context) {
+func (r *reader) awaitDeadLetters(ctx context.Context) {
 	if len(r.due) > 0 {
 		return
 	}
-	var again <-chan time.Time
-	if len(r.later) > 0 {
-		again = time.After(time.Until(r.lookAt))
+	var recheck <-chan time.Time
+	if len(r.deferred) > 0 {
+		recheck = time.After(time.Until(r.recheckAt))
 	}
 	select {
 	case <-r.written:
-	case <-again:
+	case <-recheck:
 	case <-ctx.Done():
 	}
 }
 
 func (r *reader) fillWithRetries(ctx context.Context, b *batch, bytesMax int) error {
-	has := map[string]bool{}
+	seen := map[string]bool{}
 	wantsMore := func() bool {
-		return len(r.due) > 0 && len(b.items) < min(retriesMax, r.pace.get()) && b.memory() < bytesMax
+		return len(r.due) > 0 && len(b.items) < min(retriesMax, r.sizer.get()) && b.memory() < bytesMax
 	}
 	for wantsMore() {
 		began := time.Now()
 		if err := r.o.DB.View(func(tx *storage.ReadTx) error {
-			for wantsMore() && time.Since(began) < visitMax {
+			for wantsMore() && time.Since(began) < snapshotTimeMax {
 				key := r.due[0]
 				r.due = r.due[1:]
 				name := string(docstore.Folded(key.ID)) + "\x00" + key.Revision
-				if has[name] {
+				if seen[name] {
 					continue
 				}
-				has[name] = true
+				seen[name] = true
 				if err := r.addRetry(ctx, tx, b, key); err != nil {
 					return err
 				}
@@ -125,7 +125,7 @@ func (r *reader) fillWithRetries(ctx context.Context, b *batch, bytesMax int) er
 }
 
 func (r *reader) addRetry(ctx context.Context, tx *storage.ReadTx, b *batch, key deadletter.Key) error {
-	letter, ok, err := r.letters.Get(tx, key)
+	letter, ok, err := r.deadLetters.Get(tx, key)
 	if err != nil || !ok || letter.Dead {
 		return err
 	}
@@ -133,9 +133,9 @@ func (r *reader) addRetry(ctx context.Context, tx *storage.ReadTx, b *batch, key
 	switch {
 	case err != nil:
 		return err
-	case ok && (row.Etag > r.passed || isOlder(row.ChangeVector, letter.ChangeVector)):
+	case ok && (row.Etag > r.readUpTo || isOlder(row.ChangeVector, letter.ChangeVector)):
 		// the feed or another replica will deliver it
-		r.later, r.lookAt = append(r.later, key), time.Now().Add(retriesRest)
+		r.deferred, r.recheckAt = append(r.deferred, key), time.Now().Add(retryPollInterval)
 		return nil
 	case !ok: // its tombstone may have been purged
 		row = feed.Row{Deleted: true}
@@ -160,7 +160,7 @@ func (s *session) removeRetried(ctx context.Context, fingerprints []string) erro
 	}
 	record := deadletter.Record{Task: s.task.Key}
 	err := s.o.DB.View(func(tx *storage.ReadTx) error {
-		for e, err := range s.letters.All(tx, deadletter.Retrying) {
+		for e, err := range s.deadLetters.All(tx, deadletter.Retrying) {
 			if err != nil {
 				return err
 			}

@@ -17,18 +17,18 @@ import (
 type Runner struct {
 	o Options
 
-	mu       sync.Mutex          // guards the fields below, and the contents of states
-	outlines map[uint64]*outline // by task key
-	traces   map[traceKey]*trace
+	mu        sync.Mutex           // guards the fields below, and the contents of states
+	taskInfos map[uint64]*taskInfo // by task key
+	states    map[transformKey]*transformState
 }
 
-type traceKey struct {
+type transformKey struct {
 	task      uint64
 	transform string // in lower case
 }
 
 // transformState is the in-memory state of a transform that outlives a single Run.
-type trace struct {
+type transformState struct {
 	term, number uint64 // identify the last load; a changed definition starts another Run within the same term
 	size         int
 	batches      []BatchStats
@@ -45,64 +45,64 @@ type BatchStats struct {
 // New returns a Runner. It starts no goroutines, and does not need to be closed.
 func New(o Options) *Runner {
 	o.Settings = o.Settings.withDefaults()
-	return &Runner{o: o, outlines: map[uint64]*outline{}, traces: map[traceKey]*trace{}}
+	return &Runner{o: o, taskInfos: map[uint64]*taskInfo{}, states: map[transformKey]*transformState{}}
 }
 
 // Run runs a task. It returns when ctx is done, when it has paused the task, if the definition is
 // invalid, or if the cluster does not respond. It keeps retrying destinations that fail.
-func (r *Runner) Run(ctx context.Context, task Task, hold Hold) error {
+func (r *Runner) Run(ctx context.Context, task Task, ownership Ownership) error {
 	if err := task.Definition.Check(); err != nil { // an import or a restore stores definitions unchecked
 		return err
 	}
-	p := &pass{Runner: r, task: &task, hold: hold}
+	p := &taskRun{Runner: r, task: &task, ownership: ownership}
 	workers, err := p.begin(ctx)
 	if err != nil {
 		return err
 	}
-	working, stop := context.WithCancelCause(ctx)
+	workCtx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, w := range workers {
-		all.Go(func() { stop(w.run(working)) })
+		wg.Go(func() { stop(w.run(workCtx)) })
 	}
-	<-working.Done()
-	all.Wait()
-	sick, ok := errors.AsType[*sickError](context.Cause(working))
+	<-workCtx.Done()
+	wg.Wait()
+	tooMany, ok := errors.AsType[*tooManyFailuresError](context.Cause(workCtx))
 	if !ok {
 		return nil
 	}
-	p.change(sick.transform, func(s *Standing) {
-		s.Paused, s.NextTry, s.LastError = true, time.Time{}, Failure{At: r.o.Now().UTC(), Message: message(sick.Error())}
+	p.updateProgress(tooMany.transform, func(s *TransformProgress) {
+		s.Paused, s.NextTry, s.LastError = true, time.Time{}, Failure{At: r.o.Now().UTC(), Message: truncateMessage(tooMany.Error())}
 	})
-	r.o.Note(Event{Text: fmt.Sprintf("ETL task %s paused itself: %s", task.Definition.Name, sick.why)})
-	return hold.Pause(ctx, sick)
+	r.o.OnEvent(Event{Text: fmt.Sprintf("ETL task %s paused itself: %s", task.Definition.Name, tooMany.summary)})
+	return ownership.Pause(ctx, tooMany)
 }
 
 // Prune drops the in-memory state of deleted tasks.
-func (r *Runner) Forget(exists func(task uint64) bool) {
+func (r *Runner) Prune(exists func(task uint64) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.outlines, func(task uint64, _ *outline) bool { return !exists(task) })
-	maps.DeleteFunc(r.traces, func(key traceKey, _ *trace) bool { return !exists(key.task) })
+	maps.DeleteFunc(r.taskInfos, func(task uint64, _ *taskInfo) bool { return !exists(task) })
+	maps.DeleteFunc(r.states, func(key transformKey, _ *transformState) bool { return !exists(key.task) })
 }
 
-func (r *Runner) withTrace(task uint64, transform string, do func(*trace)) {
+func (r *Runner) withTransformState(task uint64, transform string, do func(*transformState)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	key := traceKey{task, strings.ToLower(transform)}
-	if r.traces[key] == nil {
-		r.traces[key] = &trace{}
+	key := transformKey{task, strings.ToLower(transform)}
+	if r.states[key] == nil {
+		r.states[key] = &transformState{}
 	}
-	do(r.traces[key])
+	do(r.states[key])
 }
 
 // taskRun is one call to Run: it lasts while this node owns the task and its definition is
 // unchanged.
-type pass struct {
+type taskRun struct {
 	*Runner
-	task *Task
-	hold Hold
-	term uint64
+	task      *Task
+	ownership Ownership
+	term      uint64
 
 	mu       sync.Mutex // guards progress, and is held while progress is passed to ownership
 	progress Progress   // in the order of the definition
@@ -111,11 +111,11 @@ type pass struct {
 // begin compiles the scripts and returns a worker for each enabled transform. It saves an epoch for
 // each transform first, because a destination must not receive an epoch that the next owner does
 // not know.
-func (p *pass) begin(ctx context.Context) (workers []*worker, err error) {
-	if p.term, err = p.hold.Term(ctx); err != nil {
+func (p *taskRun) begin(ctx context.Context) (workers []*worker, err error) {
+	if p.term, err = p.ownership.Term(ctx); err != nil {
 		return nil, err
 	}
-	saved := ReadProgress(p.hold.Position())
+	saved := ReadProgress(p.ownership.Position())
 	for _, t := range p.task.Definition.Transforms {
 		s := saved.Of(t.Name)
 		if s.Name = t.Name; s.Epoch == "" {
@@ -124,25 +124,25 @@ func (p *pass) begin(ctx context.Context) (workers []*worker, err error) {
 		if t.Disabled {
 			s.NextTry = time.Time{}
 		} else {
-			pipe, err := p.o.origin().newPipe(p.task, t)
+			compiled, err := p.o.sourceDB().newPipeline(p.task, t)
 			if err != nil {
 				return nil, err
 			}
-			workers = append(workers, newWorker(p, pipe, s))
+			workers = append(workers, newWorker(p, compiled, s))
 		}
 		p.progress = append(p.progress, s)
 	}
 	if err := p.clearRemoved(ctx, saved); err != nil {
 		return nil, err
 	}
-	p.hold.Advance(p.progress.String())
-	p.hold.Report(p.failure())
-	return workers, p.hold.Save(ctx)
+	p.ownership.Advance(p.progress.String())
+	p.ownership.Report(p.failure())
+	return workers, p.ownership.Save(ctx)
 }
 
 // clearRemoved removes the dead letters of transforms that the task no longer has, since nothing
 // could send them.
-func (p *pass) clearRemoved(ctx context.Context, saved Progress) error {
+func (p *taskRun) clearRemoved(ctx context.Context, saved Progress) error {
 	for _, s := range saved {
 		if s.Name == "" || p.progress.index(s.Name) >= 0 {
 			continue
@@ -154,7 +154,7 @@ func (p *pass) clearRemoved(ctx context.Context, saved Progress) error {
 	return nil
 }
 
-func (p *pass) standing(name string) Standing {
+func (p *taskRun) progressOf(name string) TransformProgress {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.progress.Of(name)
@@ -162,23 +162,23 @@ func (p *pass) standing(name string) Standing {
 
 // updateProgress applies update to the progress of a transform. If that changes it, the new
 // progress is passed to the ownership, which saves it asynchronously.
-func (p *pass) change(name string, to func(*Standing)) {
+func (p *taskRun) updateProgress(name string, update func(*TransformProgress)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := &p.progress[p.progress.index(name)]
 	before := *s
-	if to(s); *s == before {
+	if update(s); *s == before {
 		return
 	}
-	p.hold.Advance(p.progress.String())
+	p.ownership.Advance(p.progress.String())
 	if s.Processed > before.Processed {
-		p.hold.Count(s.Processed - before.Processed)
+		p.ownership.Count(s.Processed - before.Processed)
 	}
-	p.hold.Report(p.failure())
+	p.ownership.Report(p.failure())
 }
 
 // failure returns the error of the first transform that is backing off, or nil.
-func (p *pass) failure() error {
+func (p *taskRun) failure() error {
 	for _, s := range p.progress {
 		if !s.NextTry.IsZero() {
 			return fmt.Errorf("transform %s: %s", s.Name, s.LastError.Message)

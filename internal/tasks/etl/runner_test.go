@@ -21,55 +21,55 @@ import (
 
 // failWith injects a fault into all calls, or only into loads if onlyLoads is set.
 func (n *node) failWith(fault loadtest.Fault, onlyLoads bool) {
-	n.store.Behave(func(b *loadtest.Behavior) {
+	n.store.Configure(func(b *loadtest.Behavior) {
 		b.Fault = func(batch *load.Batch) loadtest.Fault {
 			if onlyLoads && batch == nil {
-				return loadtest.Works
+				return loadtest.NoFault
 			}
 			return fault
 		}
 	})
 }
 
-func TestRun_KeepsWrongDocumentsAsDeadLetters(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 40, func(i int) string { return map[int]string{3: `,"Bad":true`, 17: `,"Long":true`, 30: `,"Long":true`}[i] })
 		n.start()
-		n.want(37, 3)
+		n.wantCounts(37, 3)
 		var got []string
-		for _, e := range n.letters() {
+		for _, e := range n.deadLetters() {
 			got = append(got, fmt.Sprint(e.ID, " ", e.Step, " ", e.Line, " ", strings.Contains(e.Error, "bad order 3"), " ", e.Input[:7]))
 		}
 		if want := []string{`orders/30 Load 0 false {"N":30`, `orders/17 Load 0 false {"N":17`, `orders/3 Transform 2 true {"N":3,`}; !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 		n.put("orders/3", `"N":3`)
-		n.want(38, 2)
+		n.wantCounts(38, 2)
 		n.retryAll()
-		n.want(38, 2)
-		n.store.Behave(func(b *loadtest.Behavior) { b.Refuses = nil })
+		n.wantCounts(38, 2)
+		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
 		_, err := n.list().Discard(t.Context(), deadletter.Selection{IDs: []string{"orders/17"}})
 		n.must(err)
 		n.retryAll()
-		n.want(39, 0)
+		n.wantCounts(39, 0)
 		if s := n.status(); s.Processed != 39 || s.State != etl.Idle || s.Batches[0].Failed != 3 {
 			t.Errorf("got %+v", s)
 		}
 		n.put("orders/3", `"Bad":true`)
-		n.want(39, 1)
+		n.wantCounts(39, 1)
 		n.def.Transforms = []definition.Transform{{Name: "other", Collections: []string{"Users"}}}
 		n.start()
-		n.want(39, 0)
+		n.wantCounts(39, 0)
 	})
 }
 
 func TestRun_DoesNotSendTheWholeBatchForEachRefusal(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.Transforms[0].Script = ""
-		n.store.Behave(func(b *loadtest.Behavior) { b.Names, b.OnlyFirst = true, true })
+		n.store.Configure(func(b *loadtest.Behavior) { b.IdentifiesRefused, b.StopsAtFirst = true, true })
 		n.putMany(0, 400, func(i int) string { return map[int]string{0: `,"Long":true`}[i%4] })
 		n.start()
-		n.want(300, 100)
+		n.wantCounts(300, 100)
 		sent := 0
 		for _, size := range n.store.Record().Sizes {
 			sent += size
@@ -83,10 +83,10 @@ func TestRun_DoesNotSendTheWholeBatchForEachRefusal(t *testing.T) {
 func TestRun_PausesWhenMostDocumentsFail(t *testing.T) {
 	f := func(s etl.Settings, documents int, fields func(int) string, wantLetters int, wantReason string) {
 		t.Helper()
-		inBubble(t, s, func(n *node) {
+		withNode(t, s, func(n *node) {
 			n.putMany(0, documents, fields)
 			n.start()
-			pass(time.Second)
+			advance(time.Second)
 			status := n.status()
 			if status.DeadLetters != wantLetters || !strings.HasPrefix(status.Reason, wantReason) || (status.State == etl.Paused) != (wantReason != "") {
 				t.Fatalf("%d dead letters, %s for %q; want %d and %q", status.DeadLetters, status.State, status.Reason, wantLetters, wantReason)
@@ -99,7 +99,7 @@ func TestRun_PausesWhenMostDocumentsFail(t *testing.T) {
 			}
 			n.def.Transforms[0].Script = ""
 			n.start()
-			n.want(documents, 0)
+			n.wantCounts(documents, 0)
 		})
 	}
 	f(etl.Settings{}, 700, bad, 500, "500 of the last 500 documents failed")
@@ -110,52 +110,52 @@ func TestRun_PausesWhenMostDocumentsFail(t *testing.T) {
 	f(etl.Settings{DeadLettersMax: 10, DocumentsMax: 20}, 60, everyOther, 10, "transform main has 10 dead letters")
 }
 
-func TestRun_GoesOnWhenFewFailAfterARestart(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+func TestRun_ContinuesWhenFewFailAfterRestart(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 30, good)
 		n.start()
-		n.want(30, 0)
+		n.wantCounts(30, 0)
 		n.start()
 		n.putMany(30, 55, bad)
-		n.want(30, 25)
-		if why := n.hold.pausedFor(); why != nil {
-			t.Errorf("it has paused: %v", why)
+		n.wantCounts(30, 25)
+		if reason := n.ownership.pausedFor(); reason != nil {
+			t.Errorf("it has paused: %v", reason)
 		}
 	})
 }
 
 func TestRun_BacksOffAndHoldsNothing(t *testing.T) {
-	inBubble(t, etl.Settings{BackoffMax: time.Minute}, func(n *node) {
+	withNode(t, etl.Settings{BackoffMax: time.Minute}, func(n *node) {
 		n.putMany(0, 10, good)
 		n.failWith(loadtest.Down, true)
 		n.start()
-		for i, most := range []time.Duration{1, 2, 4, 8, 16, 32, 60, 60} {
+		for i, limit := range []time.Duration{1, 2, 4, 8, 16, 32, 60, 60} {
 			s, record := n.status(), n.store.Record()
 			wait := time.Until(s.NextTry)
-			if most *= time.Second; wait > most || wait < most*4/5 || record.Begins != i+1 || record.Open != 0 || n.o.Budget.UsedBytes() != 0 {
+			if limit *= time.Second; wait > limit || wait < limit*4/5 || record.Begins != i+1 || record.Open != 0 || n.o.Budget.UsedBytes() != 0 {
 				t.Fatalf("try %d: it waits for %v with %d connections and %d bytes", record.Begins, wait, record.Open, n.o.Budget.UsedBytes())
 			}
-			if s.State != etl.Retrying || s.Reason != "the *** is down" || n.hold.reported() == nil || s.Lag.Documents != 10 {
+			if s.State != etl.Retrying || s.Reason != "the *** is down" || n.ownership.reported() == nil || s.Lag.Documents != 10 {
 				t.Fatalf("got %+v", s)
 			}
-			pass(wait)
+			advance(wait)
 		}
 		n.failWith(loadtest.Busy, true)
 		n.start() // retries immediately
 		if wait := time.Until(n.status().NextTry); wait != loadtest.RetryAfter {
 			t.Errorf("it waits for %v", wait)
 		}
-		n.failWith(loadtest.Works, true)
-		pass(loadtest.RetryAfter)
-		n.want(10, 0)
-		if sizes := n.store.Record().Sizes; sizes[len(sizes)-1] != 5 || len(n.events) != 2 || !n.events[1].Recovered || n.hold.reported() != nil {
-			t.Errorf("batches of %v, events %v, failing for %v", sizes, n.events, n.hold.reported())
+		n.failWith(loadtest.NoFault, true)
+		advance(loadtest.RetryAfter)
+		n.wantCounts(10, 0)
+		if sizes := n.store.Record().Sizes; sizes[len(sizes)-1] != 5 || len(n.events) != 2 || !n.events[1].Recovered || n.ownership.reported() != nil {
+			t.Errorf("batches of %v, events %v, failing for %v", sizes, n.events, n.ownership.reported())
 		}
 	})
 }
 
-func TestRun_SurvivesItsDriver(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+func TestRun_SurvivesDriverPanicsAndHangs(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 3, good)
 		n.failWith(loadtest.Panics, false)
 		n.start()
@@ -164,7 +164,7 @@ func TestRun_SurvivesItsDriver(t *testing.T) {
 		}
 		n.failWith(loadtest.Hangs, true)
 		n.start()
-		pass(10*time.Minute + time.Millisecond)
+		advance(10*time.Minute + time.Millisecond)
 		if s := n.status(); !strings.HasSuffix(s.Reason, "has not answered within 10m0s") {
 			t.Errorf("got %+v", s)
 		}
@@ -180,11 +180,11 @@ func TestRun_SurvivesItsDriver(t *testing.T) {
 func TestRun_AdaptsBatches(t *testing.T) {
 	f := func(s etl.Settings, prepare func(n *node), want ...int) {
 		t.Helper()
-		inBubble(t, s, func(n *node) {
+		withNode(t, s, func(n *node) {
 			n.def.Transforms[0].Script = ""
 			prepare(n)
 			n.start()
-			pass(time.Hour)
+			advance(time.Hour)
 			if got := n.store.Record().Sizes; len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
 				t.Errorf("got batches of %v, want first %v", got, want)
 			}
@@ -206,72 +206,72 @@ func TestRun_AdaptsBatches(t *testing.T) {
 	}, 3, 3, 3, 1)
 }
 
-func TestRun_GathersATrickle(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+func TestRun_BatchesATrickleOfWrites(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		n.start()
-		pass(time.Second)
+		advance(time.Second)
 		for i := range 100 {
 			n.put(fmt.Sprint("orders/", i), `"N":1`)
-			if pass(10 * time.Millisecond); len(n.store.Record().Deliveries) == 0 {
+			if advance(10 * time.Millisecond); len(n.store.Record().Deliveries) == 0 {
 				t.Fatal("the first write has waited")
 			}
 		}
-		n.want(100, 0)
-		if loads := len(n.store.Record().Sizes); loads > 12 || n.hold.saves != 1 {
-			t.Errorf("%d loads and %d saves in a second", loads, n.hold.saves)
+		n.wantCounts(100, 0)
+		if loads := len(n.store.Record().Sizes); loads > 12 || n.ownership.saves != 1 {
+			t.Errorf("%d loads and %d saves in a second", loads, n.ownership.saves)
 		}
 	})
 }
 
-func TestRun_ResetsOneTransformWhateverTheDestinationKeeps(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
-		n.store.Behave(func(b *loadtest.Behavior) { b.Fenced = true })
+func TestRun_ResetOverridesDestinationCheckpoint(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
+		n.store.Configure(func(b *loadtest.Behavior) { b.Fenced = true })
 		n.def.Transforms = append(n.def.Transforms, definition.Transform{Name: "plain", Collections: []string{"Orders"}})
 		n.putMany(0, 5, good)
 		n.start()
-		n.want(10, 0)
+		n.wantCounts(10, 0)
 		n.takeOver() // nothing was saved
 		n.start()
-		n.want(10, 0)
+		n.wantCounts(10, 0)
 		n.reset("PLAIN", "")
-		n.want(15, 0)
+		n.wantCounts(15, 0)
 		_ = n.end()
 		n.putMany(5, 8, good)
 		n.reset("main", "LastDocument")
-		n.want(18, 0)
+		n.wantCounts(18, 0)
 	})
 }
 
-func TestRun_FollowsTheScheduleOfFiles(t *testing.T) {
-	inBubble(t, etl.Settings{FileDocumentsMax: 4}, func(n *node) {
+func TestRun_FollowsOlapSchedule(t *testing.T) {
+	withNode(t, etl.Settings{FileDocumentsMax: 4}, func(n *node) {
 		n.def.EtlType, n.def.RunFrequency, n.def.Transforms[0].Script = connection.Olap, "30 * * * *", ""
 		n.putMany(0, 10, func(i int) string { return map[int]string{9: `,"Long":true`}[i] })
 		n.start()
-		n.want(9, 1)
+		n.wantCounts(9, 1)
 		n.putMany(10, 12, good)
-		n.store.Behave(func(b *loadtest.Behavior) { b.Refuses = nil })
+		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
 		n.retryAll()
 		n.takeOver()
 		n.start()
-		n.want(9, 1)
+		n.wantCounts(9, 1)
 		s := n.status()
 		if s.State != etl.Idle || s.NextTry.Minute() != 30 || n.store.Record().Open != 0 {
 			t.Fatalf("got %+v", s)
 		}
-		pass(time.Until(s.NextTry))
-		n.want(12, 0)
+		advance(time.Until(s.NextTry))
+		n.wantCounts(12, 0)
 	})
 }
 
 func TestRun_DeletesOnlyTheVersionThatWasSent(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.Queues = []definition.Queue{{Name: "orders", DeleteProcessedDocuments: true}}
 		n.putMany(0, 3, good)
 		n.failWith(loadtest.Late, true)
 		n.start()
 		n.put("orders/1", `"Bad":true`)
-		pass(time.Minute)
-		n.want(3, 1)
+		advance(time.Minute)
+		n.wantCounts(3, 1)
 		for i := range 3 {
 			cmd := database.Delete{ID: fmt.Sprint("orders/", i)}
 			if n.db.MustDo(&cmd); cmd.Out.Existed != (i == 1) {
@@ -286,7 +286,7 @@ func TestProgress_FitsTheClusterState(t *testing.T) {
 	var p etl.Progress
 	for range definition.TransformsMax {
 		now := time.Now()
-		p = append(p, etl.Standing{
+		p = append(p, etl.TransformProgress{
 			Name: hostile[:definition.NameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.Message(hostile), RanAt: now, NextTry: now, Loaded: 1 << 60, Outage: true, Paused: true, Overdue: true, LastError: etl.Failure{At: now, Message: etl.Message(hostile)},
 			Mark: etl.Mark{Epoch: "0123456789abcdef", Sequence: 1 << 60, Processed: 1 << 60, Position: strings.Repeat("x", etl.PositionsBytesMax/definition.TransformsMax)},
 		})

@@ -15,7 +15,7 @@ import (
 )
 
 func TestRun_KeepsAFailedChangeOfASeriesWhenItsDocumentChanges(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.EtlType, n.def.Queues, n.def.Transforms[0].Script = connection.Raven, nil, ""
 		hasEntry := func(c *load.Change) bool {
 			series := c.Series
@@ -29,17 +29,17 @@ func TestRun_KeepsAFailedChangeOfASeriesWhenItsDocumentChanges(t *testing.T) {
 		n.put("orders/1", `"N":1`)
 		n.appendEntry(1)
 		n.start()
-		pass(time.Second)
-		n.store.Behave(func(b *loadtest.Behavior) { b.Refuses = hasEntry })
+		advance(time.Second)
+		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = hasEntry })
 		n.appendEntry(2)
-		if pass(time.Second); len(n.letters()) != 1 {
-			n.t.Fatalf("got the dead letters %v", n.letters())
+		if advance(time.Second); len(n.deadLetters()) != 1 {
+			n.t.Fatalf("got the dead letters %v", n.deadLetters())
 		}
-		n.store.Behave(func(b *loadtest.Behavior) { b.Refuses = nil })
+		n.store.Configure(func(b *loadtest.Behavior) { b.Refuses = nil })
 		n.put("orders/1", `"N":2`)
-		pass(time.Minute)
-		if !slices.ContainsFunc(n.store.Record().Deliveries, func(d loadtest.Delivery) bool { return hasEntry(&d.Change) }) || len(n.letters()) != 0 {
-			t.Errorf("the entry has not arrived, or there are dead letters: %v", n.letters())
+		advance(time.Minute)
+		if !slices.ContainsFunc(n.store.Record().Deliveries, func(d loadtest.Delivery) bool { return hasEntry(&d.Change) }) || len(n.deadLetters()) != 0 {
+			t.Errorf("the entry has not arrived, or there are dead letters: %v", n.deadLetters())
 		}
 	})
 }

@@ -25,7 +25,7 @@ const (
 
 // Status is the status of a transform, derived from the task's progress and this replica.
 type Status struct {
-	Standing // here NextTry can also be the time of the next scheduled run
+	TransformProgress // here NextTry can also be the time of the next scheduled run
 
 	State          State
 	Reason         string // why the transform is not running
@@ -43,14 +43,14 @@ const missedDeletes = "The task was more deletes behind than Replication.MaxHeld
 // Status returns the status of each transform of a task at a position. It reads for a few
 // milliseconds per transform.
 func (r *Runner) Status(t state.OngoingTask, position string, paused bool) ([]Status, error) {
-	o, err := r.outlineOf(t)
+	o, err := r.taskInfoOf(t)
 	if err != nil {
 		return nil, err
 	}
 	list := statusOf(o.definition, ReadProgress(position), paused, r.o.Now())
 	for i := range list {
 		s := &list[i]
-		if err := r.measure(t, o.sources[i], s); err != nil {
+		if err := r.addMetrics(t, o.sources[i], s); err != nil {
 			return nil, err
 		}
 		if s.State == Running && s.Lag.Documents == 0 {
@@ -68,14 +68,14 @@ func SavedStatus(t state.OngoingTask, position string, paused bool, now time.Tim
 
 func statusOf(d definition.Definition, progress Progress, paused bool, now time.Time) []Status {
 	list := make([]Status, len(d.Transforms))
-	for i, each := range d.Transforms {
+	for i, tr := range d.Transforms {
 		s := &list[i]
-		s.Standing = progress.Of(each.Name)
-		s.Name, s.State = each.Name, Running
-		switch next := NextRun(d.Schedule(), s.Standing); {
+		s.TransformProgress = progress.Of(tr.Name)
+		s.Name, s.State = tr.Name, Running
+		switch next := NextRun(d.Schedule(), s.TransformProgress); {
 		case paused && s.Paused:
 			s.State, s.Reason, s.NextTry = Paused, s.LastError.Message, time.Time{}
-		case each.Disabled:
+		case tr.Disabled:
 			s.State, s.Reason, s.NextTry = Paused, "the transform is disabled", time.Time{}
 		case paused:
 			s.State, s.NextTry = Paused, time.Time{}
@@ -89,9 +89,9 @@ func statusOf(d definition.Definition, progress Progress, paused bool, now time.
 }
 
 // addMetrics adds the metrics that this replica can compute to s.
-func (r *Runner) measure(t state.OngoingTask, source feed.Source, s *Status) (err error) {
+func (r *Runner) addMetrics(t state.OngoingTask, source feed.Source, s *Status) (err error) {
 	var counter *deadletter.Counter
-	r.withTrace(t.Key, s.Name, func(t *trace) { s.BatchSize, s.Batches, counter = t.size, slices.Clone(t.batches), &t.counter })
+	r.withTransformState(t.Key, s.Name, func(t *transformState) { s.BatchSize, s.Batches, counter = t.size, slices.Clone(t.batches), &t.counter })
 	counts, err := counter.Count(deadletter.List{DB: r.o.DB, Task: t.Key, Script: s.Name})
 	if s.DeadLetters = counts.Dead + counts.Retrying; err != nil {
 		return err
@@ -99,7 +99,7 @@ func (r *Runner) measure(t state.OngoingTask, source feed.Source, s *Status) (er
 	if s.Lag, err = feed.LagOf(r.o.DB, source, s.Position); err != nil {
 		return err
 	}
-	held, err := feed.HeldFor(r.o.DB, feed.Task{Name: consumerName(t.Name, s.Name), Source: source, Position: s.Position})
+	held, err := feed.RetentionOf(r.o.DB, feed.Task{Name: consumerName(t.Name, s.Name), Source: source, Position: s.Position})
 	if s.HeldTombstones = held.Tombstones; held.MayMissDeletes || s.Overdue {
 		s.Note = strings.TrimSpace(missedDeletes + " " + s.Note)
 	}
@@ -109,7 +109,7 @@ func (r *Runner) measure(t state.OngoingTask, source feed.Source, s *Status) (er
 // Aggregate returns the status of a task: the state of the transform that most needs attention,
 // with the metrics of all. It takes the maximum of HeldTombstones, since the transforms retain the
 // same tombstones.
-func Sum(transforms []Status) (sum Status) {
+func Aggregate(transforms []Status) (sum Status) {
 	rank := func(s Status) int {
 		if s.State == Paused && s.Paused {
 			return 4
@@ -130,16 +130,16 @@ func Sum(transforms []Status) (sum Status) {
 
 // Lag returns the combined backlog of a task's enabled transforms at a position.
 func (r *Runner) Lag(t state.OngoingTask, position string) (sum feed.Lag, err error) {
-	o, err := r.outlineOf(t)
+	o, err := r.taskInfoOf(t)
 	if err != nil {
 		return sum, err
 	}
 	progress := ReadProgress(position)
-	for i, each := range o.definition.Transforms {
-		if each.Disabled {
+	for i, tr := range o.definition.Transforms {
+		if tr.Disabled {
 			continue
 		}
-		lag, err := feed.LagOf(r.o.DB, o.sources[i], progress.Of(each.Name).Position)
+		lag, err := feed.LagOf(r.o.DB, o.sources[i], progress.Of(tr.Name).Position)
 		if err != nil {
 			return sum, err
 		}

@@ -19,7 +19,7 @@ import (
 
 // DryRun specifies the input of a dry run. If IDs and Documents are empty, the first few documents
 // of each transform are used.
-type Trial struct {
+type DryRun struct {
 	Transform string // empty means all transforms
 	IDs       []string
 	Documents []json.RawMessage // including their metadata; they need not be stored
@@ -27,14 +27,14 @@ type Trial struct {
 }
 
 // DryRunResult describes what one transform would send.
-type TrialResult struct {
+type DryRunResult struct {
 	Transform string
 	Steps     []load.Step
-	Documents []TrialDocument
+	Documents []DryRunDocument
 }
 
 // DryRunDocument is the outcome for one document in a dry run.
-type TrialDocument struct {
+type DryRunDocument struct {
 	ID     string `json:"Id"`
 	Rows   int
 	Output []string
@@ -42,67 +42,67 @@ type TrialDocument struct {
 }
 
 // DryRunError reports a dry run that cannot be performed.
-type TrialError struct {
-	Why  string
-	kind fault.Kind
+type DryRunError struct {
+	Reason string
+	kind   fault.Kind
 }
 
-func (e *TrialError) Kind() fault.Kind { return e.kind }
+func (e *DryRunError) Kind() fault.Kind { return e.kind }
 
-func (e *TrialError) Error() string { return e.Why }
+func (e *DryRunError) Error() string { return e.Reason }
 
 // DryRun transforms and renders documents as a batch would, but sends nothing. Errors are
 // *DryRunError, *definition.TransformMissingError, and those of transform.Compile and of the
 // driver.
-func (r *Runner) Try(ctx context.Context, task Task, trial Trial) (results []TrialResult, err error) {
-	if n := len(trial.IDs) + len(trial.Documents); n > TrialDocumentsMax {
-		return nil, &TrialError{Why: fmt.Sprintf("a dry run takes at most %d documents, not %d", TrialDocumentsMax, n), kind: fault.Invalid}
+func (r *Runner) DryRun(ctx context.Context, task Task, request DryRun) (results []DryRunResult, err error) {
+	if n := len(request.IDs) + len(request.Documents); n > DryRunDocumentsMax {
+		return nil, &DryRunError{Reason: fmt.Sprintf("a dry run takes at most %d documents, not %d", DryRunDocumentsMax, n), kind: fault.Invalid}
 	}
-	pipes, err := r.o.origin().pipes(&task, trial.Transform)
+	pipelines, err := r.o.sourceDB().newPipelines(&task, request.Transform)
 	if err != nil {
 		return nil, err
 	}
-	for _, p := range pipes {
-		d := dryRun{o: &r.o, pipe: p, trial: trial, TrialResult: TrialResult{Transform: p.name, Steps: []load.Step{}, Documents: []TrialDocument{}}}
+	for _, p := range pipelines {
+		d := dryRunner{o: &r.o, pipe: p, request: request, DryRunResult: DryRunResult{Transform: p.name, Steps: []load.Step{}, Documents: []DryRunDocument{}}}
 		if err := r.o.DB.View(func(tx *storage.ReadTx) error { return d.transform(ctx, tx) }); err != nil {
 			return nil, err
 		}
 		if err := d.render(ctx); err != nil {
 			return nil, task.Connection.Redact(err)
 		}
-		results = append(results, d.TrialResult)
+		results = append(results, d.DryRunResult)
 	}
-	for _, id := range trial.IDs {
-		has := func(r TrialResult) bool {
-			return slices.ContainsFunc(r.Documents, func(d TrialDocument) bool { return strings.EqualFold(d.ID, id) })
+	for _, id := range request.IDs {
+		has := func(r DryRunResult) bool {
+			return slices.ContainsFunc(r.Documents, func(d DryRunDocument) bool { return strings.EqualFold(d.ID, id) })
 		}
 		if !slices.ContainsFunc(results, has) {
-			return nil, &TrialError{Why: fmt.Sprintf("document %.200q does not exist in the collections of the task", id), kind: fault.NotFound}
+			return nil, &DryRunError{Reason: fmt.Sprintf("document %.200q does not exist in the collections of the task", id), kind: fault.NotFound}
 		}
 	}
 	return results, nil
 }
 
 // dryRunner performs the dry run of one transform.
-type dryRun struct {
-	TrialResult
-	o     *Options
-	pipe  *pipe
-	trial Trial
+type dryRunner struct {
+	DryRunResult
+	o       *Options
+	pipe    *pipeline
+	request DryRun
 
-	changes []load.Change
-	of      []int // for each change, the index of its document in Documents
-	bytes   int
+	changes       []load.Change
+	documentIndex []int // for each change, the index of its document in Documents
+	bytes         int
 }
 
-func (d *dryRun) transform(ctx context.Context, tx *storage.ReadTx) error {
+func (d *dryRunner) transform(ctx context.Context, tx *storage.ReadTx) error {
 	source := d.pipe.transformer.Source()
-	source.Deletes, source.Counters, source.TimeSeries = len(d.trial.IDs) > 0, false, false
+	source.Deletes, source.Counters, source.TimeSeries = len(d.request.IDs) > 0, false, false
 	for row, err := range d.rows(tx, source) {
 		if err != nil {
 			return err
 		}
-		if d.trial.Deleted {
+		if d.request.Deleted {
 			row.Deleted, row.Data = true, nil
 		}
 		result, err := d.pipe.transformer.Apply(ctx, d.o.DB, tx, row)
@@ -110,8 +110,8 @@ func (d *dryRun) transform(ctx context.Context, tx *storage.ReadTx) error {
 			return err
 		}
 	}
-	for _, doc := range d.trial.Documents {
-		result, err := d.pipe.transformer.ApplyDocument(ctx, d.o.DB, tx, doc, d.trial.Deleted)
+	for _, doc := range d.request.Documents {
+		result, err := d.pipe.transformer.ApplyDocument(ctx, d.o.DB, tx, doc, d.request.Deleted)
 		if err := d.add(result.Change.ID, result, err); err != nil {
 			return err
 		}
@@ -120,9 +120,9 @@ func (d *dryRun) transform(ctx context.Context, tx *storage.ReadTx) error {
 }
 
 // rows yields the stored documents of the request that belong to source.
-func (d *dryRun) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row, error] {
+func (d *dryRunner) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row, error] {
 	return func(yield func(*feed.Row, error) bool) {
-		if len(d.trial.IDs) > 0 {
+		if len(d.request.IDs) > 0 {
 			source.Revisions = false // an ID refers to the current version
 		}
 		cursor, err := feed.Open(d.o.DB, source, "", nil)
@@ -131,53 +131,53 @@ func (d *dryRun) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row, er
 			return
 		}
 		defer cursor.Close()
-		for i, id := range d.trial.IDs {
-			if slices.ContainsFunc(d.trial.IDs[:i], func(other string) bool { return strings.EqualFold(other, id) }) {
+		for i, id := range d.request.IDs {
+			if slices.ContainsFunc(d.request.IDs[:i], func(other string) bool { return strings.EqualFold(other, id) }) {
 				continue // a batch contains each document only once
 			}
 			if row, ok, err := cursor.Get(tx, id, 0); (ok || err != nil) && !yield(&row, err) {
 				return
 			}
 		}
-		if len(d.trial.IDs)+len(d.trial.Documents) > 0 {
+		if len(d.request.IDs)+len(d.request.Documents) > 0 {
 			return
 		}
 		for row, err := range cursor.Read(tx) {
 			if err == nil {
-				row.Again = true // include its counters and time series
+				row.Refetched = true // include its counters and time series
 			}
-			if !yield(row, err) || len(d.Documents) == trialSample {
+			if !yield(row, err) || len(d.Documents) == dryRunSample {
 				return
 			}
 		}
 	}
 }
 
-func (d *dryRun) add(id string, result transform.Result, err error) error {
-	wrong, failed := errors.AsType[*transform.Error](err)
+func (d *dryRunner) add(id string, result transform.Result, err error) error {
+	scriptErr, failed := errors.AsType[*transform.Error](err)
 	if err != nil && !failed {
 		return err
 	}
-	if d.bytes += result.Bytes; d.bytes > trialBytesMax {
-		return &TrialError{Why: fmt.Sprintf("the script makes more than %d MiB of these documents: try fewer", trialBytesMax>>20), kind: fault.TooLarge}
+	if d.bytes += result.Bytes; d.bytes > dryRunBytesMax {
+		return &DryRunError{Reason: fmt.Sprintf("the script makes more than %d MiB of these documents: try fewer", dryRunBytesMax>>20), kind: fault.TooLarge}
 	}
 	if !failed && !result.Skip {
-		d.changes, d.of = append(d.changes, result.Change), append(d.of, len(d.Documents))
+		d.changes, d.documentIndex = append(d.changes, result.Change), append(d.documentIndex, len(d.Documents))
 	}
-	d.Documents = append(d.Documents, TrialDocument{ID: id, Rows: len(result.Change.Rows), Output: append([]string{}, result.Output...), Error: wrong})
+	d.Documents = append(d.Documents, DryRunDocument{ID: id, Rows: len(result.Change.Rows), Output: append([]string{}, result.Output...), Error: scriptErr})
 	return nil
 }
 
 // render renders the changes. Like a real batch, it omits the ones that the destination would
 // refuse.
-func (d *dryRun) render(ctx context.Context) error {
-	l, err := d.pipe.open()
+func (d *dryRunner) render(ctx context.Context) error {
+	dest, err := d.pipe.open()
 	if err != nil {
 		return err
 	}
-	defer l.close()
+	defer dest.close()
 	for len(d.changes) > 0 {
-		rendered, err := l.render(ctx, &load.Batch{Changes: d.changes})
+		rendered, err := dest.render(ctx, &load.Batch{Changes: d.changes})
 		if err == nil {
 			d.Steps = append(d.Steps, rendered.Steps()...)
 			return nil
@@ -186,20 +186,20 @@ func (d *dryRun) render(ctx context.Context) error {
 		if !ok {
 			return err
 		}
-		wrong := 0
-		for wrong < len(d.changes) && refused.Changes[wrong] == nil {
-			wrong++
+		bad := 0
+		for bad < len(d.changes) && refused.Changes[bad] == nil {
+			bad++
 		}
-		if wrong < len(d.changes) {
-			err = refused.Changes[wrong]
+		if bad < len(d.changes) {
+			err = refused.Changes[bad]
 		} else { // find the first change that makes the batch fail
-			wrong = sort.Search(len(d.changes)-1, func(i int) bool {
-				_, err := l.render(ctx, &load.Batch{Changes: d.changes[:i+1]})
+			bad = sort.Search(len(d.changes)-1, func(i int) bool {
+				_, err := dest.render(ctx, &load.Batch{Changes: d.changes[:i+1]})
 				return err != nil
 			})
 		}
-		d.Documents[d.of[wrong]].Error = &transform.Error{Message: d.pipe.task.Connection.RedactText(err.Error())}
-		d.changes, d.of = slices.Delete(d.changes, wrong, wrong+1), slices.Delete(d.of, wrong, wrong+1)
+		d.Documents[d.documentIndex[bad]].Error = &transform.Error{Message: d.pipe.task.Connection.RedactText(err.Error())}
+		d.changes, d.documentIndex = slices.Delete(d.changes, bad, bad+1), slices.Delete(d.documentIndex, bad, bad+1)
 	}
 	return nil
 }

@@ -10,12 +10,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 )
 
-func TestTry_ShowsWhatIsSentAndSendsNothing(t *testing.T) {
-	inBubble(t, etl.Settings{}, func(n *node) {
+func TestDryRun_ShowsStepsAndSendsNothing(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 5, func(i int) string { return map[int]string{1: `,"Bad":true`}[i] })
-		f := func(trial etl.Trial, want string) {
+		f := func(request etl.DryRun, want string) {
 			t.Helper()
-			results, err := n.runner.Try(n.t.Context(), n.task(), trial)
+			results, err := n.runner.DryRun(n.t.Context(), n.task(), request)
 			var got []string
 			if err != nil {
 				got = append(got, fmt.Sprint(fault.Of(err) == fault.NotFound, " ", err))
@@ -34,13 +34,13 @@ func TestTry_ShowsWhatIsSentAndSendsNothing(t *testing.T) {
 				t.Errorf("got %s, want %s", text, want)
 			}
 		}
-		f(etl.Trial{}, `PUT {"N":0}; PUT {"N":2}; orders/1 fails in line 2`)
-		f(etl.Trial{IDs: []string{"ORDERS/4", "orders/4"}}, `PUT {"N":4}`)
-		f(etl.Trial{IDs: []string{"orders/4"}, Deleted: true}, `DELETE orders/4`)
-		f(etl.Trial{Documents: []json.RawMessage{[]byte(`{"N":9}`), []byte(`{"N":10}`)}}, `PUT {"N":9}; PUT {"N":10}`)
-		f(etl.Trial{IDs: []string{"orders/9"}}, `true document "orders/9" does not exist in the collections of the task`)
-		f(etl.Trial{Transform: "mian"}, `true transform "mian" does not exist: the task has main`)
-		f(etl.Trial{IDs: make([]string, 101)}, `false a dry run takes at most 100 documents, not 101`)
+		f(etl.DryRun{}, `PUT {"N":0}; PUT {"N":2}; orders/1 fails in line 2`)
+		f(etl.DryRun{IDs: []string{"ORDERS/4", "orders/4"}}, `PUT {"N":4}`)
+		f(etl.DryRun{IDs: []string{"orders/4"}, Deleted: true}, `DELETE orders/4`)
+		f(etl.DryRun{Documents: []json.RawMessage{[]byte(`{"N":9}`), []byte(`{"N":10}`)}}, `PUT {"N":9}; PUT {"N":10}`)
+		f(etl.DryRun{IDs: []string{"orders/9"}}, `true document "orders/9" does not exist in the collections of the task`)
+		f(etl.DryRun{Transform: "mian"}, `true transform "mian" does not exist: the task has main`)
+		f(etl.DryRun{IDs: make([]string, 101)}, `false a dry run takes at most 100 documents, not 101`)
 		if r := n.store.Record(); r.Begins+len(r.Sizes) > 0 {
 			t.Errorf("it has connected: %+v", r)
 		}

@@ -14,24 +14,24 @@ import (
 
 // worker runs one transform, and starts a new session after each failure.
 type worker struct {
-	*pass
-	pipe    *pipe
-	letters deadletter.List
+	*taskRun
+	pipe        *pipeline
+	deadLetters deadletter.List
 
-	pace     pace
-	window   window
+	sizer    batchSizer
+	window   failureWindow
 	failures int // consecutive sessions that ended without progress
 	rereads  int // consecutive sessions that ended with load.ErrChanged
 }
 
 var errNoContent = errors.New("the content of an attachment is missing on this node: put it again or delete it, or assign the task to another node")
 
-func newWorker(p *pass, pipe *pipe, s Standing) *worker {
-	w := &worker{pass: p, pipe: pipe, letters: deadletter.List{DB: p.o.DB, Task: p.task.Key, Script: pipe.name}}
+func newWorker(p *taskRun, pipe *pipeline, s TransformProgress) *worker {
+	w := &worker{taskRun: p, pipe: pipe, deadLetters: deadletter.List{DB: p.o.DB, Task: p.task.Key, Script: pipe.name}}
 	if w.isScheduled() {
-		w.pace.fix(p.o.Settings.FileDocumentsMax)
+		w.sizer.initFixed(p.o.Settings.FileDocumentsMax)
 	} else {
-		w.pace.begin(p.o.Settings.DocumentsMax)
+		w.sizer.initAdaptive(p.o.Settings.DocumentsMax)
 	}
 	if !s.Paused {
 		w.window.seed(s.Processed)
@@ -45,22 +45,22 @@ func (w *worker) isScheduled() bool { return w.task.Definition.Schedule() != "" 
 func (w *worker) run(ctx context.Context) error {
 	for w.awaitSchedule(ctx) {
 		began := w.o.Now().UTC()
-		err := w.work(ctx)
-		switch _, isSick := errors.AsType[*sickError](err); {
-		case isSick:
+		err := w.runSession(ctx)
+		switch _, isTooMany := errors.AsType[*tooManyFailuresError](err); {
+		case isTooMany:
 			return err
 		case ctx.Err() != nil:
 		case err == nil: // a scheduled run has finished
-			w.change(w.pipe.name, func(s *Standing) { s.RanAt = began })
-			_ = w.hold.Save(ctx) // on failure, it is saved within a few seconds anyway
+			w.updateProgress(w.pipe.name, func(s *TransformProgress) { s.RanAt = began })
+			_ = w.ownership.Save(ctx) // on failure, it is saved within a few seconds anyway
 		case errors.Is(err, load.ErrChanged) && w.rereads == rereadsMax:
-			_ = retry.Sleep(ctx, w.failed(errNoContent))
+			_ = retry.Sleep(ctx, w.recordFailure(errNoContent))
 		case errors.Is(err, load.ErrChanged):
 			w.rereads++
-			w.pace.halve() // otherwise a constantly changing document would hold back the others
-			_ = retry.Sleep(ctx, gatherTime)
+			w.sizer.halve() // otherwise a constantly changing document would hold back the others
+			_ = retry.Sleep(ctx, batchIntervalMin)
 		default:
-			_ = retry.Sleep(ctx, w.failed(err))
+			_ = retry.Sleep(ctx, w.recordFailure(err))
 		}
 	}
 	return ctx.Err()
@@ -70,7 +70,7 @@ func (w *worker) run(ctx context.Context) error {
 // due immediately, and so is a missed one.
 func (w *worker) awaitSchedule(ctx context.Context) bool {
 	for ctx.Err() == nil {
-		wait := NextRun(w.task.Definition.Schedule(), w.standing(w.pipe.name)).Sub(w.o.Now())
+		wait := NextRun(w.task.Definition.Schedule(), w.progressOf(w.pipe.name)).Sub(w.o.Now())
 		if wait <= 0 {
 			return true
 		}
@@ -81,7 +81,7 @@ func (w *worker) awaitSchedule(ctx context.Context) bool {
 
 // NextRun returns when a transform is next due according to a schedule. It returns zero if the
 // transform may run at any time.
-func NextRun(schedule string, s Standing) time.Time {
+func NextRun(schedule string, s TransformProgress) time.Time {
 	if s.RanAt.IsZero() {
 		return time.Time{}
 	}
@@ -93,42 +93,42 @@ func NextRun(schedule string, s Standing) time.Time {
 }
 
 // recordFailure records and reports an error, and returns how long to back off.
-func (w *worker) failed(err error) time.Duration {
+func (w *worker) recordFailure(err error) time.Duration {
 	w.failures++
 	wait, now := backoff(w.failures, w.o.Settings.BackoffMax, err), w.o.Now().UTC()
-	text, isNew, isOutage := message(w.task.Connection.Redact(err).Error()), false, false
-	w.change(w.pipe.name, func(s *Standing) {
+	text, isNew, isOutage := truncateMessage(w.task.Connection.Redact(err).Error()), false, false
+	w.updateProgress(w.pipe.name, func(s *TransformProgress) {
 		if isNew = s.NextTry.IsZero(); isNew || s.LastError.Message != text {
 			s.LastError = Failure{At: now, Message: text}
 		}
-		isOutage = !s.Outage && w.failures >= outageAfter
+		isOutage = !s.Outage && w.failures >= outageFailuresMin
 		s.NextTry, s.Outage = now.Add(wait), s.Outage || isOutage
 	})
 	if isNew {
 		w.o.Logger.Warn("ETL task failed to load and will retry", "db", w.o.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name, "err", text)
 	}
 	if isOutage {
-		w.o.Note(Event{Text: fmt.Sprintf("ETL task %s cannot load to %s, and keeps trying", w.task.Definition.Name, w.task.Connection.Name)})
+		w.o.OnEvent(Event{Text: fmt.Sprintf("ETL task %s cannot load to %s, and keeps trying", w.task.Definition.Name, w.task.Connection.Name)})
 	}
 	return wait
 }
 
 // recordSuccess clears the failure state. Call it when the destination has accepted or refused
 // documents, or is reachable and needs none.
-func (w *worker) gotOn() {
-	var was Standing
-	w.change(w.pipe.name, func(s *Standing) { was, s.NextTry, s.Outage = *s, time.Time{}, false })
-	if w.failures, w.rereads = 0, 0; !was.NextTry.IsZero() {
+func (w *worker) recordSuccess() {
+	var previous TransformProgress
+	w.updateProgress(w.pipe.name, func(s *TransformProgress) { previous, s.NextTry, s.Outage = *s, time.Time{}, false })
+	if w.failures, w.rereads = 0, 0; !previous.NextTry.IsZero() {
 		w.o.Logger.Info("ETL task resumed loading", "db", w.o.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name)
 	}
-	if was.Outage {
-		w.o.Note(Event{Text: fmt.Sprintf("ETL task %s loads to %s again", w.task.Definition.Name, w.task.Connection.Name), Recovered: true})
+	if previous.Outage {
+		w.o.OnEvent(Event{Text: fmt.Sprintf("ETL task %s loads to %s again", w.task.Definition.Name, w.task.Connection.Name), Recovered: true})
 	}
 }
 
 // nextLoadNumber returns the number of the next load in this term.
-func (w *worker) nextNumber() (n uint64) {
-	w.withTrace(w.task.Key, w.pipe.name, func(t *trace) {
+func (w *worker) nextLoadNumber() (n uint64) {
+	w.withTransformState(w.task.Key, w.pipe.name, func(t *transformState) {
 		if t.term != w.term {
 			t.term, t.number = w.term, 0
 		}

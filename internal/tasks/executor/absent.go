@@ -11,31 +11,31 @@ import (
 
 // absentFields tracks, for one query, the fields that no document has, so that they can be left out
 // of its auto-index. See docs/adr/0092-absent-fields.md.
-type absence struct {
-	past    *storage.ReadTx // the snapshot that the query reads, or nil for the latest
-	watch   *index.Watch    // nil until a field is checked
-	empty   bool            // the collection has no documents
-	paths   []string        // fields that no document has, and that the chosen index lacks
-	present []string        // fields that appeared while the query was waiting
+type absentFields struct {
+	past    *storage.ReadTx   // the snapshot that the query reads, or nil for the latest
+	watch   *index.FieldWatch // nil until a field is checked
+	empty   bool              // the collection has no documents
+	paths   []string          // fields that no document has, and that the chosen index lacks
+	present []string          // fields that appeared while the query was waiting
 }
 
 // check determines which fields of need are absent. A field counts as present if its absence cannot
 // be proven within absenceProofTimeout, because indexing a field is always correct.
-func (a *absence) check(ctx context.Context, set *index.Set, need index.Need) (err error) {
-	from := schema.Source{Collection: need.Collection, Past: a.past}
+func (a *absentFields) check(ctx context.Context, set *index.Set, need index.Requirements) (err error) {
+	from := schema.Source{Collection: need.Collection, Snapshot: a.past}
 	if a.empty, err = set.Presence().IsEmpty(from); a.empty || err != nil {
 		return err
 	}
 	// Start the watch first, so that every document is seen by either the watch or the proof.
-	a.watch = set.Watch(need)
-	within, cancel := context.WithTimeout(ctx, proofMax)
+	a.watch = set.WatchFields(need)
+	proofCtx, cancel := context.WithTimeout(ctx, absenceProofTimeout)
 	defer cancel()
 	for _, path := range a.watch.Paths() {
 		if slices.Contains(a.present, path) {
 			continue
 		}
-		absent, err := set.Presence().IsAbsent(within, from, path)
-		if err != nil && (within.Err() == nil || ctx.Err() != nil) {
+		absent, err := set.Presence().IsAbsent(proofCtx, from, path)
+		if err != nil && (proofCtx.Err() == nil || ctx.Err() != nil) {
 			return err
 		}
 		if absent {
@@ -48,10 +48,10 @@ func (a *absence) check(ctx context.Context, set *index.Set, need index.Need) (e
 // stillAbsent reports whether no document in the index snapshot that was just opened has one of the
 // absent fields. It adds any field that has appeared to a.present. An index that is read as of a
 // past snapshot contains exactly the documents that the proof covered.
-func (a *absence) holds() bool {
+func (a *absentFields) stillAbsent() bool {
 	before := len(a.present)
 	for _, path := range a.paths {
-		if a.past == nil && a.watch.Met(path) {
+		if a.past == nil && a.watch.Seen(path) {
 			a.present = append(a.present, path)
 		}
 	}
@@ -59,7 +59,7 @@ func (a *absence) holds() bool {
 }
 
 // reset closes the watch, and clears the results of check. It keeps a.present.
-func (a *absence) reset() {
+func (a *absentFields) reset() {
 	if a.watch != nil {
 		a.watch.Close()
 	}

@@ -11,15 +11,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-func fresh(text string) executor.Question {
-	in := executor.Ask(text, nil)
-	in.Fresh = executor.Freshness{Wanted: true, Most: time.Minute}
+func nonStaleRequest(text string) executor.Request {
+	in := executor.NewRequest(text, nil)
+	in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
 	return in
 }
 
 func (n *node) wantFound(text string, want int) {
 	n.t.Helper()
-	if ids := n.ask(fresh(text)); len(ids) != want {
+	if ids := n.queryIDs(nonStaleRequest(text)); len(ids) != want {
 		n.t.Errorf("%s: found %v, want %d", text, ids, want)
 	}
 }
@@ -48,7 +48,7 @@ func TestQuery_KeepsAbsentFieldsOutOfTheIndex(t *testing.T) {
 	n.wantFound("from Shops where City = 'Ulm' order by Size", 0)
 	n.wantFound("from Shops group by City", 0)
 	n.wantIndexes("")
-	n.shops()
+	n.putShops()
 	n.wantFound("from Shops where City = 'Ulm' and not exists(Closed)", 2)
 	n.wantFound("from Shops where Closed = true", 0)
 	n.wantFound("from Shops order by Closed", 3)
@@ -60,10 +60,10 @@ func TestQuery_KeepsAbsentFieldsOutOfTheIndex(t *testing.T) {
 
 // The field appears after it was proven absent, while the query is waiting for an index that lacks
 // it.
-func TestQuery_MeetsAFieldThatAppearsWhileItWaits(t *testing.T) {
+func TestQuery_DetectsFieldAddedWhileWaiting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
-		n.shops()
+		n.putShops()
 		n.wantFound("from Shops where City = 'Ulm'", 2)
 		n.db.Indexes().Pause()
 		n.put("shops/4", `{"City":"Bonn","@metadata":{"@collection":"Shops"}}`)
@@ -76,10 +76,10 @@ func TestQuery_MeetsAFieldThatAppearsWhileItWaits(t *testing.T) {
 	})
 }
 
-func TestQuery_ProvisionalIndexesGoAway(t *testing.T) {
+func TestQuery_ProvisionalIndexesExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
-		n.shops()
+		n.putShops()
 		after := func(d time.Duration, want string) {
 			t.Helper()
 			<-time.After(d)

@@ -19,35 +19,35 @@ import (
 // snapshot. The documents are then changed in batches, with one transaction for each batch.
 // Documents that are deleted in the meantime are skipped.
 type Change struct {
-	AllowStale bool          // use the index even if it is stale
-	Within     time.Duration // how long to wait for a stale index; WaitMax unless the caller changes it
-	PerSecond  int           // rate limit; 0 means unlimited
+	AllowStale         bool          // use the index even if it is stale
+	StaleTimeout       time.Duration // how long to wait for a stale index; WaitMax unless the caller changes it
+	DocumentsPerSecond int           // rate limit; 0 means unlimited
 	// OnChanged, if not nil, is called with the result for each document after its batch is
 	// written. Calls are serialized.
-	Tell func(Changed)
+	OnChanged func(ChangeResult)
 	// Hints holds the hints of the query after Run has returned.
 	Hints []schema.Hint
 
-	find    *Query
-	command func(id string) database.Command
-	explain func(error) error // adds the position in the query text to an error
+	query       *Query
+	command     func(id string) database.Command
+	locateError func(error) error // adds the position in the query text to an error
 }
 
 // ChangeResult is the result of a Change for one document.
-type Changed struct{ ID, ChangeVector, Status string }
+type ChangeResult struct{ ID, ChangeVector, Status string }
 
 // Progress reports how many of the matched documents have been processed.
 type Progress struct{ Processed, Total int64 }
 
 // Delete returns a Change that deletes all documents that a query matches. It returns the errors of
 // Executor.Query.
-func (e *Executor) Delete(from Source, in Question) (*Change, error) {
-	find, err := e.Query(from, in)
+func (e *Executor) Delete(from Source, req Request) (*Change, error) {
+	q, err := e.Query(from, req)
 	if err != nil {
 		return nil, err
 	}
 	return &Change{
-		Within: WaitMax, find: find, command: func(id string) database.Command { return &database.Delete{ID: id} }, explain: func(err error) error { return err },
+		StaleTimeout: WaitMax, query: q, command: func(id string) database.Command { return &database.Delete{ID: id} }, locateError: func(err error) error { return err },
 	}, nil
 }
 
@@ -61,31 +61,31 @@ type Update struct {
 
 // Update returns the operation for a query with an update clause. It returns the errors of
 // rql.Parse and query.NewUpdate.
-func (e *Executor) Update(from Source, in Question) (*Update, error) {
-	parsed, err := rql.Parse(in.Text)
+func (e *Executor) Update(from Source, req Request) (*Update, error) {
+	parsed, err := rql.Parse(req.Text)
 	if err != nil {
 		return nil, err
 	}
-	planned, err := query.NewUpdate(parsed, in.Parameters, e.outside(&from))
+	planned, err := query.NewUpdate(parsed, req.Parameters, e.planEnv(&from))
 	if err != nil {
-		return nil, rql.Show(err, in.Text)
+		return nil, rql.WithExcerpt(err, req.Text)
 	}
-	u := &Update{script: patch.Request{Change: patch.Change{Script: planned.Script, Args: in.Parameters}, Values: e.Values(from.DB)}}
+	u := &Update{script: patch.Request{Change: patch.Change{Script: planned.Script, Args: req.Parameters}, Values: e.Values(from.DB)}}
 	u.Change = Change{
-		Within: WaitMax, find: &Query{Question: in, Plan: planned.Plan, Source: from, of: e},
-		command: func(id string) database.Command { return u.patch(id) }, explain: planned.InQuery,
+		StaleTimeout: WaitMax, query: &Query{Request: req, Plan: planned.Plan, Source: from, executor: e},
+		command: func(id string) database.Command { return u.patch(id) }, locateError: planned.RelocateError,
 	}
 	return u, nil
 }
 
 func (u *Update) patch(id string) *database.Patch {
 	c := &database.Patch{In: u.script}
-	c.In.ID, c.In.AnySteps = id, u.AnySteps
+	c.In.ID, c.In.IgnoreStepLimit = id, u.AnySteps
 	return c
 }
 
 // DryRunResult describes what an update would do.
-type Trial struct {
+type DryRunResult struct {
 	Total     int64 // number of documents that it would change
 	IndexName string
 	Stale     bool
@@ -96,13 +96,13 @@ type Trial struct {
 
 // DryRun reports what the update would do to the document with the given ID or, if id is empty, to
 // the first match of the query. It writes nothing.
-func (u *Update) Test(ctx context.Context, id string) (t Trial, err error) {
-	find := *u.find
-	find.Page.Documents = true
-	err = find.Run(ctx, func(result *query.Result) error {
+func (u *Update) DryRun(ctx context.Context, id string) (t DryRunResult, err error) {
+	q := *u.query
+	q.Page.Documents = true
+	err = q.Run(ctx, func(result *query.Result) error {
 		for row, err := range result.Rows() {
 			if err == nil && !row.IsDocument() {
-				err = &GroupsError{Index: result.IndexName}
+				err = &MapReduceError{Index: result.IndexName}
 			}
 			if err != nil {
 				return err
@@ -112,7 +112,7 @@ func (u *Update) Test(ctx context.Context, id string) (t Trial, err error) {
 			}
 			break
 		}
-		t = Trial{Total: result.OnPage(), IndexName: result.IndexName, Stale: result.Stale, Hints: result.Hints}
+		t = DryRunResult{Total: result.PageCount(), IndexName: result.IndexName, Stale: result.Stale, Hints: result.Hints}
 		return nil
 	})
 	if err != nil || id == "" {
@@ -120,8 +120,8 @@ func (u *Update) Test(ctx context.Context, id string) (t Trial, err error) {
 	}
 	c := u.patch(id)
 	c.In.Show = patch.Show{Modified: true, Original: true}
-	if err := u.find.Source.DB.Test(ctx, c); err != nil {
-		return t, u.explain(err)
+	if err := u.query.Source.DB.DryRunPatch(ctx, c); err != nil {
+		return t, u.locateError(err)
 	}
 	t.ID, t.Outcome = cmp.Or(c.Out.ID, id), c.Out
 	return t, nil
@@ -136,35 +136,35 @@ func (u *Update) Test(ctx context.Context, id string) (t Trial, err error) {
 func (c *Change) Run(ctx context.Context, report func(Progress)) (total int64, err error) {
 	r := &changeRun{Change: c, report: report}
 	err = r.run(ctx)
-	return r.total, c.explain(err)
+	return r.total, c.locateError(err)
 }
 
 // changeRun holds the state of one call of Change.Run.
 type changeRun struct {
 	*Change
-	report func(Progress)
-	found  idList
-	begun  time.Time // when writing started
+	report     func(Progress)
+	matches    idList
+	writeStart time.Time // when writing started
 
 	mu    sync.Mutex // guards total, and is held during calls of OnChanged
 	total int64
 }
 
 func (r *changeRun) run(ctx context.Context) error {
-	r.found.all = &r.find.of.foundBytes
-	defer r.found.release()
-	if err := r.findAll(ctx); err != nil {
+	r.matches.sharedBytes = &r.query.executor.foundBytes
+	defer r.matches.release()
+	if err := r.collectMatches(ctx); err != nil {
 		return err
 	}
-	r.report(Progress{Total: r.found.count})
-	r.begun = r.find.of.now()
+	r.report(Progress{Total: r.matches.count})
+	r.writeStart = r.query.executor.now()
 	batches := make(chan []string)
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var workers sync.WaitGroup
 	workers.Go(func() {
 		defer close(batches)
-		if err := r.deal(ctx, batches); err != nil {
+		if err := r.dispatch(ctx, batches); err != nil {
 			stop(err)
 		}
 	})
@@ -176,7 +176,7 @@ func (r *changeRun) run(ctx context.Context) error {
 					stop(err)
 					return
 				}
-				r.report(Progress{Processed: total, Total: r.found.count})
+				r.report(Progress{Processed: total, Total: r.matches.count})
 			}
 		})
 	}
@@ -185,10 +185,10 @@ func (r *changeRun) run(ctx context.Context) error {
 }
 
 // collectMatches runs the query, and records the matching documents in r.matches.
-func (r *changeRun) findAll(ctx context.Context) error {
-	q := *r.find
-	q.Page.Repeated, q.Page.Documents = false, true
-	q.Fresh = Freshness{Wanted: !r.AllowStale, Most: r.Within}
+func (r *changeRun) collectMatches(ctx context.Context) error {
+	q := *r.query
+	q.Page.KeepDuplicates, q.Page.Documents = false, true
+	q.Freshness = Freshness{Wait: !r.AllowStale, Timeout: r.StaleTimeout}
 	return q.view(ctx, func(tx *storage.ReadTx, db query.Database) error {
 		result, err := q.run(ctx, tx, db)
 		if err != nil {
@@ -196,19 +196,19 @@ func (r *changeRun) findAll(ctx context.Context) error {
 		}
 		r.Hints = result.Hints
 		if result.Stale && !r.AllowStale {
-			return &StaleError{Index: result.IndexName, After: r.Within}
+			return &StaleError{Index: result.IndexName, After: r.StaleTimeout}
 		}
 		for row, err := range result.Rows() {
 			if err != nil {
 				return err
 			}
 			if !row.IsDocument() {
-				return &GroupsError{Index: result.IndexName}
+				return &MapReduceError{Index: result.IndexName}
 			}
-			if err := r.found.add(row.Document.ID, len(row.Document.Data)); err != nil {
+			if err := r.matches.add(row.Document.ID, len(row.Document.Data)); err != nil {
 				return err
 			}
-			if r.found.count%1024 == 0 && ctx.Err() != nil {
+			if r.matches.count%1024 == 0 && ctx.Err() != nil {
 				return ctx.Err()
 			}
 		}
@@ -217,18 +217,18 @@ func (r *changeRun) findAll(ctx context.Context) error {
 }
 
 // dispatch sends the matches to the writers in batches, within the rate limit.
-func (r *changeRun) deal(ctx context.Context, batches chan<- []string) error {
-	size := changeBatch
-	if r.PerSecond > 0 {
-		size = min(size, max(r.PerSecond/4, 1))
+func (r *changeRun) dispatch(ctx context.Context, batches chan<- []string) error {
+	size := changeBatchSize
+	if r.DocumentsPerSecond > 0 {
+		size = min(size, max(r.DocumentsPerSecond/4, 1))
 	}
-	dealt, bytes, ids := 0, 0, make([]string, 0, size)
-	for id, n := range r.found.each() {
+	dispatched, bytes, ids := 0, 0, make([]string, 0, size)
+	for id, n := range r.matches.entries() {
 		bytes += n
-		if ids = append(ids, id); len(ids) < size && bytes < changeBatchBytes && int64(dealt+len(ids)) < r.found.count {
+		if ids = append(ids, id); len(ids) < size && bytes < changeBatchBytes && int64(dispatched+len(ids)) < r.matches.count {
 			continue
 		}
-		if err := r.pace(ctx, dealt); err != nil {
+		if err := r.throttle(ctx, dispatched); err != nil {
 			return err
 		}
 		select {
@@ -236,19 +236,19 @@ func (r *changeRun) deal(ctx context.Context, batches chan<- []string) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		dealt += len(ids)
+		dispatched += len(ids)
 		bytes, ids = 0, make([]string, 0, size)
 	}
 	return nil
 }
 
 // throttle waits until the rate limit allows for the documents dispatched so far.
-func (r *changeRun) pace(ctx context.Context, dealt int) error {
-	if r.PerSecond == 0 {
+func (r *changeRun) throttle(ctx context.Context, dispatched int) error {
+	if r.DocumentsPerSecond == 0 {
 		return nil
 	}
-	due := r.begun.Add(time.Duration(float64(dealt) / float64(r.PerSecond) * float64(time.Second)))
-	timer := time.NewTimer(due.Sub(r.find.of.now()))
+	due := r.writeStart.Add(time.Duration(float64(dispatched) / float64(r.DocumentsPerSecond) * float64(time.Second)))
+	timer := time.NewTimer(due.Sub(r.query.executor.now()))
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -265,26 +265,26 @@ func (r *changeRun) write(ctx context.Context, ids []string) (total int64, err e
 	for i, id := range ids {
 		batch.Commands[i] = r.command(id)
 	}
-	if err := r.find.Source.DB.Do(ctx, batch); err != nil {
+	if err := r.query.Source.DB.Do(ctx, batch); err != nil {
 		return 0, err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.total += int64(len(ids))
-	if r.Tell != nil {
+	if r.OnChanged != nil {
 		for _, c := range batch.Commands {
-			r.Tell(changedBy(c))
+			r.OnChanged(resultOf(c))
 		}
 	}
 	return r.total, nil
 }
 
-func changedBy(c database.Command) Changed {
+func resultOf(c database.Command) ChangeResult {
 	switch c := c.(type) {
 	case *database.Patch:
-		return Changed{ID: c.Out.ID, ChangeVector: c.Out.ChangeVector, Status: string(c.Out.Status)}
+		return ChangeResult{ID: c.Out.ID, ChangeVector: c.Out.ChangeVector, Status: string(c.Out.Status)}
 	case *database.Delete:
-		return Changed{ID: c.ID, ChangeVector: c.Out.ChangeVector, Status: "Deleted"}
+		return ChangeResult{ID: c.ID, ChangeVector: c.Out.ChangeVector, Status: "Deleted"}
 	}
-	return Changed{}
+	return ChangeResult{}
 }

@@ -13,45 +13,45 @@ import (
 func ignore(executor.Progress) {}
 
 // The script can read compare-exchange values, and the caller receives progress reports.
-func TestUpdate_ChangesWhatAQueryFinds(t *testing.T) {
+func TestUpdate_PatchesMatchingDocuments(t *testing.T) {
 	n := startNode(t)
-	n.shops()
+	n.putShops()
 	put, err := values.NewPutCompareExchange("db1", "growth", 0, []byte(`100`), nil)
 	n.must(err)
 	_, err = n.Propose(t.Context(), "", put)
 	n.must(err)
-	u, err := n.Update(n.source(), executor.Ask("from Shops where City = 'Ulm' update { this.Size += cmpxchg('growth') }", nil))
+	u, err := n.Update(n.source(), executor.NewRequest("from Shops where City = 'Ulm' update { this.Size += cmpxchg('growth') }", nil))
 	n.must(err)
-	trial, err := u.Test(t.Context(), "")
+	trial, err := u.DryRun(t.Context(), "")
 	n.must(err)
 	if trial.Total != 2 || trial.ID != "shops/1" || len(trial.Outcome.Modified) == 0 {
 		t.Errorf("trial: %+v", trial)
 	}
 	var ids []string
-	u.Tell = func(c executor.Changed) { ids = append(ids, c.ID+" "+c.Status) }
+	u.OnChanged = func(c executor.ChangeResult) { ids = append(ids, c.ID+" "+c.Status) }
 	var last executor.Progress
 	total, err := u.Run(t.Context(), func(p executor.Progress) { last = p })
 	n.must(err)
 	if total != 2 || last != (executor.Progress{Processed: 2, Total: 2}) || !slices.Equal(ids, []string{"shops/1 Patched", "shops/3 Patched"}) {
 		t.Errorf("%d changed, %+v, %v", total, last, ids)
 	}
-	in := executor.Ask("from Shops where Size > 100", nil)
-	in.Fresh = executor.Freshness{Wanted: true, Most: time.Minute}
-	if ids := n.ask(in); len(ids) != 2 {
+	in := executor.NewRequest("from Shops where Size > 100", nil)
+	in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
+	if ids := n.queryIDs(in); len(ids) != 2 {
 		t.Errorf("found after the update: %v", ids)
 	}
 }
 
 func TestDelete_WaitsForTheIndex(t *testing.T) {
 	n := startNode(t)
-	n.shops()
-	in := executor.Ask("from Shops where City = 'Ulm'", nil)
-	n.ask(in)
+	n.putShops()
+	in := executor.NewRequest("from Shops where City = 'Ulm'", nil)
+	n.queryIDs(in)
 	n.db.Indexes().Pause()
 	n.put("shops/4", `{"City":"Ulm","@metadata":{"@collection":"Shops"}}`)
 	c, err := n.Delete(n.source(), in)
 	n.must(err)
-	c.Within = time.Millisecond
+	c.StaleTimeout = time.Millisecond
 	_, err = c.Run(t.Context(), ignore)
 	if stale, ok := errors.AsType[*executor.StaleError](err); !ok || stale.Index != "Auto/Shops/ByCity" {
 		t.Fatalf("with a paused index: %v", err)
@@ -61,7 +61,7 @@ func TestDelete_WaitsForTheIndex(t *testing.T) {
 		t.Errorf("with stale results allowed: %d, %v", total, err)
 	}
 	n.db.Indexes().Resume()
-	c.AllowStale, c.Within = false, time.Minute
+	c.AllowStale, c.StaleTimeout = false, time.Minute
 	if total, err := c.Run(t.Context(), ignore); total != 1 || err != nil {
 		t.Errorf("once it has caught up: %d, %v", total, err)
 	}
@@ -69,15 +69,15 @@ func TestDelete_WaitsForTheIndex(t *testing.T) {
 
 // One operation may match millions of documents and a thousand may run at once, so they share a
 // memory limit.
-func TestChange_SharesMemoryWithOthers(t *testing.T) {
+func TestChange_SharesMemoryLimit(t *testing.T) {
 	n := startNode(t)
-	n.shops()
-	c, err := n.Delete(n.source(), executor.Ask("from Shops", nil))
+	n.putShops()
+	c, err := n.Delete(n.source(), executor.NewRequest("from Shops", nil))
 	n.must(err)
 	held := n.FoundBytes()
 	held.Add(executor.FoundBytesMax - 20) // enough memory for only one or two shops
 	_, err = c.Run(t.Context(), ignore)
-	if _, full := errors.AsType[*executor.OthersFoundError](err); !full {
+	if _, full := errors.AsType[*executor.SharedMemoryLimitError](err); !full {
 		t.Fatalf("at the memory limit: %v", err)
 	}
 	held.Add(20 - executor.FoundBytesMax)

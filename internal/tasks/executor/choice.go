@@ -14,19 +14,19 @@ import (
 
 // Freshness specifies whether and how long a query waits for a stale index to catch up.
 type Freshness struct {
-	Wanted bool          // wait for non-stale results
-	Most   time.Duration // after this time, the query uses the stale index
+	Wait    bool          // wait for non-stale results
+	Timeout time.Duration // after this time, the query uses the stale index
 }
 
 // waitForIndex waits until x has indexed everything that was written before the call. fresh is
 // false if the wait timed out, or if f.Wait is false.
-func (f Freshness) await(ctx context.Context, x *index.Index) (fresh bool, err error) {
-	if !f.Wanted {
+func (f Freshness) waitForIndex(ctx context.Context, x *index.Index) (fresh bool, err error) {
+	if !f.Wait {
 		return false, nil
 	}
-	within, cancel := context.WithTimeout(ctx, f.Most)
+	waitCtx, cancel := context.WithTimeout(ctx, f.Timeout)
 	defer cancel()
-	err = x.Wait(within)
+	err = x.Wait(waitCtx)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		return false, nil
 	}
@@ -36,21 +36,21 @@ func (f Freshness) await(ctx context.Context, x *index.Index) (fresh bool, err e
 // readIndex chooses the index for the query, opens it with read, and stores the result in o. past
 // is the document snapshot that the query reads, or nil for the latest. An index can be replaced by
 // a wider or a newer one at any time; readIndex then retries with the replacement.
-func (q *Query) readIndex(ctx context.Context, o *Opened, past *storage.ReadTx, read func(*index.Index) (*index.Reading, error)) {
+func (q *Query) readIndex(ctx context.Context, o *IndexSnapshot, past *storage.ReadTx, read func(*index.Index) (*index.Snapshot, error)) {
 	const triesMax = 10 // Indexes are not replaced faster than they can be opened, unless something is wrong.
-	lacking := absence{past: past}
-	defer lacking.reset()
+	absent := absentFields{past: past}
+	defer absent.reset()
 	for tries := 0; tries < triesMax; {
-		lacking.reset()
+		absent.reset()
 		var x *index.Index
-		if x, o.err = q.chooseIndex(ctx, &lacking); lacking.empty {
-			o.emptyName, o.collection = q.Plan.IndexName(), q.Plan.Collection()
+		if x, o.err = q.chooseIndex(ctx, &absent); absent.empty {
+			o.emptyIndexName, o.emptyCollection = q.Plan.IndexName(), q.Plan.Collection()
 			return
 		}
 		if o.err == nil {
 			o.reading, o.err = read(x)
 		}
-		if o.err == nil && !lacking.holds() { // This happens at most once for each field.
+		if o.err == nil && !absent.stillAbsent() { // This happens at most once for each field.
 			o.reading.Close()
 			continue
 		}
@@ -59,24 +59,24 @@ func (q *Query) readIndex(ctx context.Context, o *Opened, past *storage.ReadTx, 
 		}
 		tries++
 	}
-	o.narrow = len(lacking.paths) > 0
+	o.omitsFields = len(absent.paths) > 0
 }
 
 // chooseIndex returns the index that the query names, or an auto-index that covers the query,
 // creating one if necessary. The query waits for an auto-index until its initial build is complete,
 // because a new index has only a small part of the results. No index is created for an empty
 // collection.
-func (q *Query) chooseIndex(ctx context.Context, lacking *absence) (x *index.Index, err error) {
+func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (x *index.Index, err error) {
 	set := q.Source.DB.Indexes()
 	if q.Plan.Index() != "" {
-		return set.Queried(q.Plan.Index())
+		return set.IndexForQuery(q.Plan.Index())
 	}
-	need := *q.Plan.Need()
+	need := *q.Plan.Requirements()
 	if x = set.Covering(need); x == nil {
-		if err := lacking.check(ctx, set, need); err != nil || lacking.empty {
+		if err := absent.check(ctx, set, need); err != nil || absent.empty {
 			return nil, err
 		}
-		if x, err = q.provideIndex(ctx, need, lacking); err != nil {
+		if x, err = q.findOrCreateIndex(ctx, need, absent); err != nil {
 			return nil, err
 		}
 	}
@@ -84,18 +84,18 @@ func (q *Query) chooseIndex(ctx context.Context, lacking *absence) (x *index.Ind
 	if x.Built() && !x.IsTemporary() {
 		return x, nil
 	}
-	_, err = Freshness{Wanted: true, Most: WaitDefault}.await(ctx, x)
+	_, err = Freshness{Wait: true, Timeout: WaitDefault}.waitForIndex(ctx, x)
 	return x, err
 }
 
 // findOrCreateIndex finds or creates an index for the fields of need that are not absent.
-func (q *Query) provideIndex(ctx context.Context, need index.Need, lacking *absence) (*index.Index, error) {
+func (q *Query) findOrCreateIndex(ctx context.Context, need index.Requirements, absent *absentFields) (*index.Index, error) {
 	set := q.Source.DB.Indexes()
-	anyAbsent, grouped := len(lacking.paths) > 0, len(need.GroupBy) > 0
+	anyAbsent, grouped := len(absent.paths) > 0, len(need.GroupBy) > 0
 	if grouped { // A group has its keys and sums even if no document has those fields.
-		lacking.paths = nil
+		absent.paths = nil
 	}
-	need = need.Without(lacking.paths)
+	need = need.Without(absent.paths)
 	x, missing := set.Find(need)
 	if x != nil {
 		return x, nil
@@ -105,7 +105,7 @@ func (q *Query) provideIndex(ctx context.Context, need index.Need, lacking *abse
 			return x, err
 		}
 	}
-	if err := q.of.makeIndex(ctx, q.Source.DB, missing); err != nil {
+	if err := q.executor.createAutoIndex(ctx, q.Source.DB, missing); err != nil {
 		return nil, err
 	}
 	if x, missing = set.Find(need); x == nil {
@@ -117,16 +117,16 @@ func (q *Query) provideIndex(ctx context.Context, need index.Need, lacking *abse
 // createAutoIndex proposes an auto-index to the cluster. When it returns, this node is building the
 // index. If the cluster cannot commit the proposal, the node scans the collection into a temporary
 // index instead, so that a partitioned node can still serve queries.
-func (e *Executor) makeIndex(ctx context.Context, db *database.DB, x *index.Automatic) error {
+func (e *Executor) createAutoIndex(ctx context.Context, db *database.DB, x *index.AutoDefinition) error {
 	if c := e.node.Cluster(); len(c.State().Nodes) > 1 && c.Leadership().Leader == "" {
-		return db.Indexes().Provide(x)
+		return db.Indexes().CreateTemporary(x)
 	}
-	within, cancel := context.WithTimeout(ctx, decisionMax)
+	proposeCtx, cancel := context.WithTimeout(ctx, indexProposalTimeout)
 	defer cancel()
-	_, err := e.propose(within, state.PutIndexes{Name: db.Name(), Automatic: index.AutomaticByName(x)})
-	_, cutOff := errors.AsType[*cluster.NoMajorityError](err)
-	if cutOff || err != nil && within.Err() != nil && ctx.Err() == nil {
-		return db.Indexes().Provide(x)
+	_, err := e.propose(proposeCtx, state.PutIndexes{Name: db.Name(), Automatic: index.AutoDefinitionsJSON(x)})
+	_, noQuorum := errors.AsType[*cluster.NoMajorityError](err)
+	if noQuorum || err != nil && proposeCtx.Err() != nil && ctx.Err() == nil {
+		return db.Indexes().CreateTemporary(x)
 	}
 	return err
 }

@@ -21,30 +21,30 @@ func (e *StaleError) Error() string {
 
 // MapReduceError reports a patch or delete by a query that returns map-reduce results instead of
 // documents.
-type GroupsError struct{ Index string }
+type MapReduceError struct{ Index string }
 
-func (*GroupsError) Kind() fault.Kind { return fault.Invalid }
+func (*MapReduceError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *GroupsError) Error() string {
+func (e *MapReduceError) Error() string {
 	return fmt.Sprintf("index %q is a map-reduce index, so its results cannot be patched or deleted: use a map index", e.Index)
 }
 
 // TooManyMatchesError reports a query that matches more documents than one operation can change.
-type TooManyFoundError struct{ Count int64 }
+type TooManyMatchesError struct{ Count int64 }
 
-func (*TooManyFoundError) Kind() fault.Kind { return fault.TooLarge }
+func (*TooManyMatchesError) Kind() fault.Kind { return fault.TooLarge }
 
-func (e *TooManyFoundError) Error() string {
+func (e *TooManyMatchesError) Error() string {
 	return fmt.Sprintf("the query matches more than %d documents, whose IDs exceed the memory limit of one operation: add a limit or a narrower condition, and repeat the operation", e.Count)
 }
 
 // SharedMemoryLimitError reports that an operation cannot hold the IDs of its matches, because the
 // running operations together have reached the memory limit.
-type OthersFoundError struct{}
+type SharedMemoryLimitError struct{}
 
-func (*OthersFoundError) Kind() fault.Kind { return fault.Unavailable }
+func (*SharedMemoryLimitError) Kind() fault.Kind { return fault.Unavailable }
 
-func (*OthersFoundError) Error() string {
+func (*SharedMemoryLimitError) Error() string {
 	return fmt.Sprintf("the running operations together need more than %d MiB for document IDs: nothing was changed, retry when other operations have completed",
-		foundBytesTogether>>20)
+		sharedFoundBytesMax>>20)
 }

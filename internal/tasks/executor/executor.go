@@ -37,7 +37,7 @@ type Options struct {
 type Executor struct {
 	node    Node
 	now     func() time.Time
-	queries running.Queries
+	queries running.Registry
 
 	foundBytes atomic.Int64 // memory that running Changes use for the IDs of their matches
 }
@@ -46,7 +46,7 @@ type Executor struct {
 func New(o Options) *Executor { return &Executor{node: o.Node, now: o.Now} }
 
 // Running returns the registry of running queries, for listing and killing them.
-func (e *Executor) Running() *running.Queries { return &e.queries }
+func (e *Executor) Running() *running.Registry { return &e.queries }
 
 // Values returns the compare-exchange values of a database.
 func (e *Executor) Values(db *database.DB) Values {
@@ -64,27 +64,27 @@ func (e *Executor) propose(ctx context.Context, cmd state.Command) (cluster.Resu
 // Code returns the custom analyzers or sorters that are available to a database, both its own and
 // the server-wide ones, sorted by name. If database is empty, it returns only the server-wide ones.
 func (e *Executor) Code(database string, kind state.CodeKind) ([]state.Code, error) {
-	decided := e.node.Cluster().State()
+	clusterState := e.node.Cluster().State()
 	var d *state.Database
 	if database != "" {
 		var ok bool
-		if d, ok = decided.Database(database); !ok {
+		if d, ok = clusterState.Database(database); !ok {
 			return nil, &state.DatabaseMissingError{Name: database}
 		}
 	}
-	var members map[string]state.Code
-	if err := json.Unmarshal(decided.Code(d, kind), &members); err != nil {
+	var byName map[string]state.Code
+	if err := json.Unmarshal(clusterState.Code(d, kind), &byName); err != nil {
 		return nil, err
 	}
 	list := []state.Code{}
-	for _, name := range slices.Sorted(maps.Keys(members)) {
-		list = append(list, state.Code{Name: name, Code: members[name].Code})
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		list = append(list, state.Code{Name: name, Code: byName[name].Code})
 	}
 	return list, nil
 }
 
 // sorterLookup returns a function that finds a database's custom sorter by name, ignoring case.
-func (e *Executor) sorters(database string) func(name string) (text string, ok bool) {
+func (e *Executor) sorterLookup(database string) func(name string) (text string, ok bool) {
 	return func(name string) (string, bool) {
 		list, _ := e.Code(database, state.Sorters) // on an error, the sorter counts as missing
 		i := slices.IndexFunc(list, func(c state.Code) bool { return state.Key(c.Name) == state.Key(name) })
@@ -96,7 +96,7 @@ func (e *Executor) sorters(database string) func(name string) (text string, ok b
 }
 
 // queryDatabase returns the view of db that queries run on.
-func (e *Executor) queried(db *database.DB) query.Database {
+func (e *Executor) queryDatabase(db *database.DB) query.Database {
 	engine, limits := db.Scripts()
 	return query.Database{Store: db.Store(), Scripts: engine, Limits: limits, Values: e.Values(db), Now: e.now()}
 }

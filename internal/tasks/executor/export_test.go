@@ -7,4 +7,4 @@ import "sync/atomic"
 func (e *Executor) FoundBytes() *atomic.Int64 { return &e.foundBytes }
 
 // FoundBytesMax is the memory limit for document IDs that all operations share.
-const FoundBytesMax = foundBytesTogether
+const FoundBytesMax = sharedFoundBytesMax

@@ -8,30 +8,30 @@ import (
 
 // idList is a compact list of document IDs and sizes.
 type idList struct {
-	bytes []byte // for each document: uvarint size, uvarint length of the ID, and the ID
-	count int64
-	all   *atomic.Int64 // total size of all lists on the node
+	bytes       []byte // for each document: uvarint size, uvarint length of the ID, and the ID
+	count       int64
+	sharedBytes *atomic.Int64 // total size of all lists on the node
 }
 
 func (l *idList) add(id string, size int) error {
 	if len(l.bytes) > foundBytesMax {
-		return &TooManyFoundError{Count: l.count}
+		return &TooManyMatchesError{Count: l.count}
 	}
 	before := len(l.bytes)
 	l.bytes = binary.AppendUvarint(l.bytes, uint64(size))
 	l.bytes = append(binary.AppendUvarint(l.bytes, uint64(len(id))), id...)
 	l.count++
-	if l.all.Add(int64(len(l.bytes)-before)) > foundBytesTogether {
-		return &OthersFoundError{}
+	if l.sharedBytes.Add(int64(len(l.bytes)-before)) > sharedFoundBytesMax {
+		return &SharedMemoryLimitError{}
 	}
 	return nil
 }
 
 // release subtracts the list's size from the shared total.
-func (l *idList) release() { l.all.Add(-int64(len(l.bytes))) }
+func (l *idList) release() { l.sharedBytes.Add(-int64(len(l.bytes))) }
 
 // entries yields each ID with the size of its document.
-func (l *idList) each() iter.Seq2[string, int] {
+func (l *idList) entries() iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		for rest := l.bytes; len(rest) > 0; {
 			size, n := binary.Uvarint(rest)

@@ -18,13 +18,13 @@ import (
 // An existing document that was explicitly stored under such an ID is not overwritten. Do tries the
 // next value instead, up to identityAttemptsMax times.
 func (e *Executor) Do(ctx context.Context, db *database.DB, cmd database.Command) error {
-	asked := e.prepareIDs(nil, db, cmd)
+	identityPuts := e.prepareIDs(nil, db, cmd)
 	for attempt := 1; ; attempt++ {
-		if err := e.takeIdentities(ctx, db, asked); err != nil {
+		if err := e.assignIdentities(ctx, db, identityPuts); err != nil {
 			return err
 		}
 		err := db.Do(ctx, cmd)
-		if attempt < identityAttemptsMax && isTaken(err, asked) {
+		if attempt < identityAttemptsMax && isIdentityConflict(err, identityPuts) {
 			continue
 		}
 		return err
@@ -34,47 +34,47 @@ func (e *Executor) Do(ctx context.Context, db *database.DB, cmd database.Command
 // Separator returns the character between the parts of server-generated IDs, according to the
 // client configuration in effect.
 func (e *Executor) Separator(db *database.DB) byte {
-	decided := e.node.Cluster().State()
-	d, _ := decided.Database(db.Name())
-	return decided.ClientConfiguration(d).Separator()
+	clusterState := e.node.Cluster().State()
+	d, _ := clusterState.Database(db.Name())
+	return clusterState.ClientConfiguration(d).Separator()
 }
 
 // identityPut is a put whose ID comes from an identity.
 type identityPut struct {
-	put  *database.Put
-	name string // name of the identity: the ID as the caller gave it
-	any  bool   // the caller set no precondition, so a value whose ID exists may be skipped
+	put           *database.Put
+	identity      string // name of the identity: the ID as the caller gave it
+	unconditional bool   // the caller set no precondition, so a value whose ID exists may be skipped
 }
 
 // prepareIDs sets the separator on each put of cmd that needs one. It appends the puts whose IDs
 // come from identities to identityPuts, and returns the result.
-func (e *Executor) prepareIDs(asked []identityPut, db *database.DB, cmd database.Command) []identityPut {
+func (e *Executor) prepareIDs(identityPuts []identityPut, db *database.DB, cmd database.Command) []identityPut {
 	switch cmd := cmd.(type) {
 	case *database.Put:
-		return e.prepareID(asked, db, cmd)
+		return e.prepareID(identityPuts, db, cmd)
 	case *database.Batch:
 		for _, c := range cmd.Commands {
-			asked = e.prepareIDs(asked, db, c)
+			identityPuts = e.prepareIDs(identityPuts, db, c)
 		}
 	}
-	return asked
+	return identityPuts
 }
 
-func (e *Executor) prepareID(asked []identityPut, db *database.DB, put *database.Put) []identityPut {
+func (e *Executor) prepareID(identityPuts []identityPut, db *database.DB, put *database.Put) []identityPut {
 	id := put.In.ID
 	if id == "" || isAlphanumeric(id[len(id)-1]) {
-		return asked
+		return identityPuts
 	}
 	put.In.Separator = e.Separator(db)
 	if id[len(id)-1] != '|' {
-		return asked
+		return identityPuts
 	}
 	put.Identity = true
-	p := identityPut{put: put, name: id, any: put.In.Expected == docstore.Any()}
-	if p.any {
+	p := identityPut{put: put, identity: id, unconditional: put.In.Expected == docstore.Any()}
+	if p.unconditional {
 		put.In.Expected = docstore.Missing()
 	}
-	return append(asked, p)
+	return append(identityPuts, p)
 }
 
 func isAlphanumeric(c byte) bool {
@@ -82,18 +82,18 @@ func isAlphanumeric(c byte) bool {
 }
 
 // assignIdentities reserves the next values of the identities, and sets the IDs of the puts.
-func (e *Executor) takeIdentities(ctx context.Context, db *database.DB, asked []identityPut) error {
-	if len(asked) == 0 {
+func (e *Executor) assignIdentities(ctx context.Context, db *database.DB, identityPuts []identityPut) error {
+	if len(identityPuts) == 0 {
 		return nil
 	}
 	cmd := values.NextIdentities{Name: db.Name()}
-	place := map[string]int{} // index in cmd.Takes, by lower-case identity name
-	for _, p := range asked {
-		i, ok := place[strings.ToLower(p.name)]
+	takeIndex := map[string]int{} // index in cmd.Takes, by lower-case identity name
+	for _, p := range identityPuts {
+		i, ok := takeIndex[strings.ToLower(p.identity)]
 		if !ok {
 			i = len(cmd.Takes)
-			place[strings.ToLower(p.name)] = i
-			cmd.Takes = append(cmd.Takes, values.IdentityTake{Identity: p.name})
+			takeIndex[strings.ToLower(p.identity)] = i
+			cmd.Takes = append(cmd.Takes, values.IdentityRequest{Identity: p.identity})
 		}
 		cmd.Takes[i].Count++
 	}
@@ -105,10 +105,10 @@ func (e *Executor) takeIdentities(ctx context.Context, db *database.DB, asked []
 	for i, take := range cmd.Takes {
 		next[i] = result.Numbers[i] - take.Count
 	}
-	for _, p := range asked {
-		i := place[strings.ToLower(p.name)]
+	for _, p := range identityPuts {
+		i := takeIndex[strings.ToLower(p.identity)]
 		next[i]++
-		prefix := strings.TrimSuffix(p.name, "|") + string(rune(p.put.In.Separator))
+		prefix := strings.TrimSuffix(p.identity, "|") + string(rune(p.put.In.Separator))
 		p.put.In.ID = prefix + strconv.FormatInt(next[i], 10)
 	}
 	return nil
@@ -116,13 +116,13 @@ func (e *Executor) takeIdentities(ctx context.Context, db *database.DB, asked []
 
 // isIdentityConflict reports whether a write failed because an ID generated from an identity
 // already exists.
-func isTaken(err error, asked []identityPut) bool {
+func isIdentityConflict(err error, identityPuts []identityPut) bool {
 	conflict, ok := errors.AsType[*docstore.ConflictError](err)
 	if !ok {
 		return false
 	}
-	for _, p := range asked {
-		if p.any && strings.EqualFold(p.put.In.ID, conflict.ID) {
+	for _, p := range identityPuts {
+		if p.unconditional && strings.EqualFold(p.put.In.ID, conflict.ID) {
 			return true
 		}
 	}

@@ -26,7 +26,7 @@ func TestDo_CompletesIDs(t *testing.T) {
 			t.Errorf("put %d has the id %q, want %q", i, puts[i].Out.ID, want)
 		}
 	}
-	n.must(n.InCluster(n.db).Propose(t.Context(), state.PutClientConfiguration{Name: "db1", Configuration: []byte(`{"IdentityPartsSeparator":"-"}`)}))
+	n.must(n.ClusterAccess(n.db).Propose(t.Context(), state.PutClientConfiguration{Name: "db1", Configuration: []byte(`{"IdentityPartsSeparator":"-"}`)}))
 	one := &database.Put{In: docstore.Put{ID: "users|", Data: n.parse(`{}`)}}
 	n.must(n.Do(t.Context(), n.db, one))
 	if one.Out.ID != "users-5" {
@@ -41,7 +41,7 @@ func TestDo_CompletesIDs(t *testing.T) {
 // Import and export use this interface to read and write the cluster-level state of a database.
 func TestInCluster_ReadsAndProposes(t *testing.T) {
 	n := startNode(t)
-	c := n.InCluster(n.db)
+	c := n.ClusterAccess(n.db)
 	n.must(c.Propose(t.Context(), values.SeedIdentity{Name: "db1", Identity: "users|", Value: 7}))
 	n.must(c.Propose(t.Context(), state.PutRecordFields{Name: "db1", Fields: []byte(`{"Expiration":{"Disabled":true}}`)}))
 	n.must(c.ViewValues(func(v *values.View) error {

@@ -9,17 +9,19 @@ import (
 )
 
 // ClusterAccess reads and writes the cluster state of one database. It implements transfer.Cluster.
-type InCluster struct {
-	of   *Executor
-	name string
+type ClusterAccess struct {
+	executor *Executor
+	name     string
 }
 
 // ClusterAccess returns an accessor for the cluster state of db.
-func (e *Executor) InCluster(db *database.DB) InCluster { return InCluster{of: e, name: db.Name()} }
+func (e *Executor) ClusterAccess(db *database.DB) ClusterAccess {
+	return ClusterAccess{executor: e, name: db.Name()}
+}
 
 // Record returns the database record.
-func (c InCluster) Record() (*state.Database, error) {
-	record, ok := c.of.node.Cluster().State().Database(c.name)
+func (c ClusterAccess) Record() (*state.Database, error) {
+	record, ok := c.executor.node.Cluster().State().Database(c.name)
 	if !ok {
 		return nil, &state.DatabaseMissingError{Name: c.name}
 	}
@@ -27,13 +29,13 @@ func (c InCluster) Record() (*state.Database, error) {
 }
 
 // ViewValues calls read with a snapshot of the compare-exchange values and identities.
-func (c InCluster) ViewValues(read func(*values.View) error) error {
-	return c.of.node.Cluster().ViewValues(c.name, read)
+func (c ClusterAccess) ViewValues(read func(*values.View) error) error {
+	return c.executor.node.Cluster().ViewValues(c.name, read)
 }
 
 // Propose commits cmd through Raft, and returns when it has taken effect on this node. The
 // documents of a cluster-wide transaction may be written slightly later.
-func (c InCluster) Propose(ctx context.Context, cmd state.Command) error {
-	_, err := c.of.propose(ctx, cmd)
+func (c ClusterAccess) Propose(ctx context.Context, cmd state.Command) error {
+	_, err := c.executor.propose(ctx, cmd)
 	return err
 }

@@ -9,10 +9,10 @@ const (
 	WaitMax = 24 * time.Hour
 	// indexProposalTimeout is how long a query waits for the cluster to commit the auto-index that
 	// it needs. It is longer than an election takes.
-	decisionMax = 3 * time.Second
+	indexProposalTimeout = 3 * time.Second
 	// absenceProofTimeout is how long a query searches for a document with a field before it
 	// indexes the field anyway. It is enough for about ten million documents.
-	proofMax = 5 * time.Second
+	absenceProofTimeout = 5 * time.Second
 	// changeBatchSize is the number of documents that a Change writes in one transaction.
 	// changeBatchBytes limits their size, which the last document may exceed. A batch is large
 	// enough to amortize the cost of the transaction, and small enough to fit in memory and let
@@ -20,7 +20,7 @@ const (
 	//
 	// changeWriters is the number of batches in flight: one being synced, one in the writer, one
 	// waiting for the writer, and one running its scripts.
-	changeBatch      = 256
+	changeBatchSize  = 256
 	changeBatchBytes = 2 << 20
 	changeWriters    = 4
 	// foundBytesMax limits the memory for the IDs and sizes of one Change's matches. 128 MiB holds
@@ -28,7 +28,7 @@ const (
 	foundBytesMax = 128 << 20
 	// sharedFoundBytesMax limits that memory for all running Changes together. Up to a thousand may
 	// run at once.
-	foundBytesTogether = 256 << 20
+	sharedFoundBytesMax = 256 << 20
 	// identityAttemptsMax limits how many identity values are tried when the generated IDs already
 	// exist. Each attempt costs a Raft command. With a longer run of such documents, the identity
 	// should be seeded.

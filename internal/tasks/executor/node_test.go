@@ -22,10 +22,10 @@ import (
 // without a server.
 type node struct {
 	*executor.Executor
-	t       *testing.T
-	cluster *cluster.Cluster
-	db      *database.DB
-	cutOff  bool // proposals block until their context is done
+	t           *testing.T
+	cluster     *cluster.Cluster
+	db          *database.DB
+	partitioned bool // proposals block until their context is done
 }
 
 func startNode(t *testing.T) *node {
@@ -54,7 +54,7 @@ func startNode(t *testing.T) *node {
 func (n *node) Cluster() *cluster.Cluster { return n.cluster }
 
 func (n *node) Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error) {
-	if n.cutOff {
+	if n.partitioned {
 		<-ctx.Done()
 		return cluster.Result{}, ctx.Err()
 	}
@@ -63,7 +63,7 @@ func (n *node) Propose(ctx context.Context, requestID string, cmd state.Command)
 		return result, err
 	}
 	record, _ := n.cluster.State().Database("db1")
-	return result, n.db.Indexes().Follow(record.Field("Indexes"), record.Field("AutoIndexes"))
+	return result, n.db.Indexes().ApplyDefinitions(record.Field("Indexes"), record.Field("AutoIndexes"))
 }
 
 func (n *node) ProposeValues(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error) {
@@ -90,7 +90,7 @@ func (n *node) put(id, text string) {
 }
 
 // putShops stores a few documents to query.
-func (n *node) shops() {
+func (n *node) putShops() {
 	n.t.Helper()
 	n.put("shops/1", `{"City":"Ulm","Size":7,"@metadata":{"@collection":"Shops"}}`)
 	n.put("shops/2", `{"City":"Bonn","Size":30,"@metadata":{"@collection":"Shops"}}`)
@@ -100,7 +100,7 @@ func (n *node) shops() {
 func (n *node) source() executor.Source { return executor.Source{DB: n.db} }
 
 // queryIDs runs a request and returns the IDs of the matching documents.
-func (n *node) ask(in executor.Question) (ids []string) {
+func (n *node) queryIDs(in executor.Request) (ids []string) {
 	n.t.Helper()
 	q, err := n.Query(n.source(), in)
 	n.must(err)

@@ -16,16 +16,16 @@ import (
 )
 
 // Request is the text of a query with its parameters, paging and staleness options.
-type Question struct {
+type Request struct {
 	Text       string
 	Parameters jsondoc.Doc // a JSON object, or nil if there are no parameters
 	Page       query.Page
-	Fresh      Freshness
+	Freshness  Freshness
 }
 
 // NewRequest returns a request for all results that does not wait for a stale index.
-func Ask(text string, parameters jsondoc.Doc) Question {
-	return Question{Text: text, Parameters: parameters, Page: query.Page{Size: math.MaxInt}}
+func NewRequest(text string, parameters jsondoc.Doc) Request {
+	return Request{Text: text, Parameters: parameters, Page: query.Page{Size: math.MaxInt}}
 }
 
 // Source selects the data that a query reads. Most callers set only DB, and read the latest state.
@@ -39,7 +39,7 @@ type Source struct {
 	Past bool
 	// Index is an index snapshot that was opened for the same request before the snapshot of View
 	// was taken. If Index is nil, the query opens its own.
-	Index *Opened
+	Index *IndexSnapshot
 }
 
 func (s *Source) view(fn func(*storage.ReadTx) error) error {
@@ -52,37 +52,37 @@ func (s *Source) view(fn func(*storage.ReadTx) error) error {
 // Query is a planned request that can be run any number of times. It is not safe for concurrent
 // use.
 type Query struct {
-	Question
+	Request
 	Plan   *query.Plan
 	Source Source
 
 	// Stream indicates that results are sent while the query runs, at the pace of the receiver.
 	//
 	// Unblock is called when the query is killed, and must interrupt any wait in the callback that
-	// received the View; see running.Queries.Begin. It may be nil if the callback waits only on its
+	// received the View; see running.Registry.Begin. It may be nil if the callback waits only on its
 	// context.
 	Stream  bool
 	Unblock func()
 
-	of *Executor
+	executor *Executor
 }
 
 // Query parses and plans a request. It returns the errors of rql.Parse and query.NewPlan.
-func (e *Executor) Query(from Source, in Question) (*Query, error) {
-	parsed, err := rql.Parse(in.Text)
+func (e *Executor) Query(from Source, req Request) (*Query, error) {
+	parsed, err := rql.Parse(req.Text)
 	if err != nil {
 		return nil, err
 	}
-	plan, err := query.NewPlanWith(parsed, in.Parameters, e.outside(&from))
+	plan, err := query.NewPlanWith(parsed, req.Parameters, e.planEnv(&from))
 	if err != nil {
-		return nil, rql.Show(err, in.Text)
+		return nil, rql.WithExcerpt(err, req.Text)
 	}
-	return &Query{Question: in, Plan: plan, Source: from, of: e}, nil
+	return &Query{Request: req, Plan: plan, Source: from, executor: e}, nil
 }
 
 // planEnv returns the planner's inputs other than the request itself.
-func (e *Executor) outside(from *Source) query.Outside {
-	return query.Outside{Now: e.now(), Values: e.Values(from.DB), Sorter: e.sorters(from.DB.Name()), Document: func(id string) (text jsondoc.Doc, found bool, err error) {
+func (e *Executor) planEnv(from *Source) query.PlanEnv {
+	return query.PlanEnv{Now: e.now(), Values: e.Values(from.DB), Sorter: e.sorterLookup(from.DB.Name()), Document: func(id string) (text jsondoc.Doc, found bool, err error) {
 		err = from.view(func(tx *storage.ReadTx) error {
 			doc, ok, err := from.DB.Store().Documents().Get(tx, id)
 			text, found = slices.Clone(doc.Data), ok
@@ -98,17 +98,17 @@ type View struct {
 	Tx      *storage.ReadTx // snapshot of the documents
 	Running *running.Query
 
-	ctx context.Context //nolint:containedctx // lives as long as the call that it is given to
-	db  query.Database
-	of  *Query
+	ctx   context.Context //nolint:containedctx // lives as long as the call that it is given to
+	db    query.Database
+	query *Query
 }
 
 // Run executes the query and returns a result whose rows are read sequentially. It may be called
 // more than once.
 func (v View) Run() (*query.Result, error) {
-	result, err := v.of.run(v.ctx, v.Tx, v.db)
+	result, err := v.query.run(v.ctx, v.Tx, v.db)
 	if err != nil {
-		return nil, rql.Show(err, v.of.Text)
+		return nil, rql.WithExcerpt(err, v.query.Text)
 	}
 	return result, nil
 }
@@ -121,7 +121,7 @@ func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) 
 	}
 	from := schema.Source{Collection: q.Plan.Collection()}
 	if q.Source.Past {
-		from.Past = tx
+		from.Snapshot = tx
 	}
 	hints, err := q.Source.DB.Indexes().Presence().Hints(ctx, from, q.Plan, db.Now)
 	result.AddHints(hints)
@@ -133,7 +133,7 @@ func (v View) Warnings() []string {
 	if v.db.Index == nil || !v.db.Index.Temporary {
 		return nil
 	}
-	return []string{"node " + v.of.of.node.Cluster().Tag() + " could not reach a majority of the cluster to create " + v.db.Index.Name +
+	return []string{"node " + v.query.executor.node.Cluster().Tag() + " could not reach a majority of the cluster to create " + v.db.Index.Name +
 		": it answered by a scan of its own documents, which it keeps as a temporary index"}
 }
 
@@ -156,19 +156,19 @@ func (q *Query) Run(ctx context.Context, fn func(*query.Result) error) error {
 // View returns errors from fn and from the index, or a *running.KilledError if the query was
 // killed.
 func (q *Query) View(ctx context.Context, fn func(View) error) (err error) {
-	spec := running.Spec{Database: q.Source.DB.Name(), Text: q.Text, StartedAt: q.of.now(), Stream: q.Stream}
+	spec := running.Spec{Database: q.Source.DB.Name(), Text: q.Text, StartedAt: q.executor.now(), Stream: q.Stream}
 	if q.Parameters != nil {
 		spec.Parameters = q.Parameters.Text()
 	}
-	ctx, runs := q.of.queries.Begin(ctx, spec, q.Unblock)
-	defer func() { err = runs.End(err) }()
+	ctx, entry := q.executor.queries.Begin(ctx, spec, q.Unblock)
+	defer func() { err = entry.End(err) }()
 	return q.view(ctx, func(tx *storage.ReadTx, db query.Database) error {
 		name := q.Plan.IndexName()
 		if db.Index != nil {
 			name = db.Index.Name
 		}
-		runs.AnsweredBy(name)
-		return fn(View{Tx: tx, Running: runs, ctx: ctx, db: db, of: q})
+		entry.SetIndex(name)
+		return fn(View{Tx: tx, Running: entry, ctx: ctx, db: db, query: q})
 	})
 }
 
@@ -176,7 +176,7 @@ func (q *Query) View(ctx context.Context, fn func(View) error) (err error) {
 // snapshot of an index.
 func (q *Query) view(ctx context.Context, fn func(*storage.ReadTx, query.Database) error) error {
 	from := &q.Source
-	db := q.of.queried(from.DB)
+	db := q.executor.queryDatabase(from.DB)
 	switch {
 	case !q.Plan.NeedsIndex():
 		return from.view(func(tx *storage.ReadTx) error { return fn(tx, db) })
@@ -185,16 +185,16 @@ func (q *Query) view(ctx context.Context, fn func(*storage.ReadTx, query.Databas
 	case from.Past:
 		return from.view(func(tx *storage.ReadTx) error { return q.viewPast(ctx, tx, db, fn) })
 	}
-	opened := q.open(ctx)
-	defer opened.close()
-	return opened.view(from.DB.View, db, fn)
+	snapshot := q.openIndex(ctx)
+	defer snapshot.close()
+	return snapshot.view(from.DB.View, db, fn)
 }
 
 // viewPast calls fn with the older snapshot tx, and with the index as it would be if nothing had
 // been written since tx.
 func (q *Query) viewPast(ctx context.Context, tx *storage.ReadTx, db query.Database, fn func(*storage.ReadTx, query.Database) error) error {
-	o := &Opened{fresh: true}
-	q.readIndex(ctx, o, tx, func(x *index.Index) (*index.Reading, error) { return x.ReadAt(ctx, tx) })
+	o := &IndexSnapshot{fresh: true}
+	q.readIndex(ctx, o, tx, func(x *index.Index) (*index.Snapshot, error) { return x.OpenSnapshotAt(ctx, tx) })
 	defer o.close()
 	return o.view(func(fn func(*storage.ReadTx) error) error { return fn(tx) }, db, fn)
 }
@@ -202,8 +202,8 @@ func (q *Query) viewPast(ctx context.Context, tx *storage.ReadTx, db query.Datab
 // Explain returns the name of the index that would serve the query, or "" if one would have to be
 // created. It creates no index. The list explains for each auto-index why it was chosen or
 // rejected. If the query names its index or needs none, the list has only that entry.
-func (q *Query) Explain(ctx context.Context) (answers string, list []index.Explanation, err error) {
-	need := q.Plan.Need()
+func (q *Query) Explain(ctx context.Context) (indexName string, list []index.Explanation, err error) {
+	need := q.Plan.Requirements()
 	switch {
 	case need != nil:
 	case q.Plan.Index() != "":
@@ -214,21 +214,21 @@ func (q *Query) Explain(ctx context.Context) (answers string, list []index.Expla
 	indexes := q.Source.DB.Indexes()
 	chosen := indexes.Covering(*need)
 	if chosen == nil {
-		var lacking absence
-		defer lacking.reset()
-		if err := lacking.check(ctx, indexes, *need); err != nil {
+		var absent absentFields
+		defer absent.reset()
+		if err := absent.check(ctx, indexes, *need); err != nil {
 			return "", nil, err
 		}
-		if lacking.empty {
+		if absent.empty {
 			return q.Plan.IndexName(), []index.Explanation{{Index: q.Plan.IndexName(), Reason: "the query needs no index: there are no documents"}}, nil
 		}
 		if len(need.GroupBy) == 0 {
-			need = new(need.Without(lacking.paths))
+			need = new(need.Without(absent.paths))
 			chosen = indexes.Covering(*need)
 		}
 	}
 	if chosen != nil {
-		answers = chosen.Name()
+		indexName = chosen.Name()
 	}
-	return answers, indexes.Explain(*need), nil
+	return indexName, indexes.Explain(*need), nil
 }

@@ -15,11 +15,11 @@ import (
 
 // A task needs only the executor to run a query: the executor selects the index, creates it through
 // the cluster and waits for it.
-func TestQuery_HasTheIndexMadeThatItNeeds(t *testing.T) {
+func TestQuery_CreatesAutoIndex(t *testing.T) {
 	n := startNode(t)
-	n.shops()
-	in := executor.Ask("from Shops where City = $city order by Size as long", n.parse(`{"city":"ulm"}`))
-	if ids := n.ask(in); !slices.Equal(ids, []string{"shops/1", "shops/3"}) {
+	n.putShops()
+	in := executor.NewRequest("from Shops where City = $city order by Size as long", n.parse(`{"city":"ulm"}`))
+	if ids := n.queryIDs(in); !slices.Equal(ids, []string{"shops/1", "shops/3"}) {
 		t.Errorf("found %v", ids)
 	}
 	all := n.db.Indexes().All()
@@ -27,11 +27,11 @@ func TestQuery_HasTheIndexMadeThatItNeeds(t *testing.T) {
 		t.Fatalf("indexes: %v", all)
 	}
 	n.put("shops/4", `{"City":"Ulm","Size":1,"@metadata":{"@collection":"Shops"}}`)
-	in.Fresh = executor.Freshness{Wanted: true, Most: time.Minute}
-	if ids := n.ask(in); !slices.Equal(ids, []string{"shops/4", "shops/1", "shops/3"}) {
+	in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
+	if ids := n.queryIDs(in); !slices.Equal(ids, []string{"shops/4", "shops/1", "shops/3"}) {
 		t.Errorf("non-stale query after a put: %v", ids)
 	}
-	if ids := n.ask(executor.Ask("from Shops order by id() desc limit 1", nil)); !slices.Equal(ids, []string{"shops/4"}) {
+	if ids := n.queryIDs(executor.NewRequest("from Shops order by id() desc limit 1", nil)); !slices.Equal(ids, []string{"shops/4"}) {
 		t.Errorf("without an index: %v", ids)
 	}
 }
@@ -41,25 +41,25 @@ func TestQuery_HasTheIndexMadeThatItNeeds(t *testing.T) {
 func TestQuery_NeedsNoMajority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
-		n.shops()
-		in := executor.Ask("from Shops where City = 'Ulm'", nil)
-		n.cutOff = true
-		if ids := n.ask(in); len(ids) != 2 {
+		n.putShops()
+		in := executor.NewRequest("from Shops where City = 'Ulm'", nil)
+		n.partitioned = true
+		if ids := n.queryIDs(in); len(ids) != 2 {
 			t.Errorf("found %v", ids)
 		}
 		n.put("shops/4", `{"City":"Ulm","@metadata":{"@collection":"Shops"}}`)
-		in.Fresh = executor.Freshness{Wanted: true, Most: time.Minute}
-		if ids := n.ask(in); len(ids) != 3 {
+		in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
+		if ids := n.queryIDs(in); len(ids) != 3 {
 			t.Errorf("found %v after a put", ids)
 		}
-		n.cutOff = false
-		if ids := n.ask(executor.Ask("from Shops where Size = 7", nil)); len(ids) != 1 {
+		n.partitioned = false
+		if ids := n.queryIDs(executor.NewRequest("from Shops where Size = 7", nil)); len(ids) != 1 {
 			t.Errorf("found %v", ids)
 		}
 		if all := n.db.Indexes().All(); len(all) != 1 || all[0].Name() != "Auto/Shops/ByCityAndSize" {
 			t.Errorf("the indexes are %v, want the one in the database record", all)
 		}
-		if ids := n.ask(in); len(ids) != 3 {
+		if ids := n.queryIDs(in); len(ids) != 3 {
 			t.Errorf("found %v after the partition healed", ids)
 		}
 	})
@@ -68,8 +68,8 @@ func TestQuery_NeedsNoMajority(t *testing.T) {
 // Queries run by tasks are listed among the running queries too, and can be killed.
 func TestQuery_CanBeKilled(t *testing.T) {
 	n := startNode(t)
-	n.shops()
-	q, err := n.Query(n.source(), executor.Ask("from Shops where City = 'Ulm'", nil))
+	n.putShops()
+	q, err := n.Query(n.source(), executor.NewRequest("from Shops where City = 'Ulm'", nil))
 	n.must(err)
 	unblocked := false
 	q.Unblock = func() { unblocked = true }
@@ -97,13 +97,13 @@ func TestQuery_CanBeKilled(t *testing.T) {
 // taken.
 func TestBundle_OpensEachIndexOnce(t *testing.T) {
 	n := startNode(t)
-	n.shops()
-	var b executor.Bundle
+	n.putShops()
+	var b executor.IndexSnapshotSet
 	defer b.Close()
 	var queries []*executor.Query
 	for i, text := range []string{"from Shops where Size > 10", "from Shops", "from Shops where Size < 10"} {
-		in := executor.Ask(text, nil)
-		in.Fresh = executor.Freshness{Wanted: true, Most: time.Minute}
+		in := executor.NewRequest(text, nil)
+		in.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
 		q, err := n.Query(n.source(), in)
 		n.must(err)
 		q.Source.Index = b.Open(t.Context(), q)

@@ -24,7 +24,7 @@ func ValuesOf(c *cluster.Cluster, name, id string) Values {
 // CompareExchange returns the object stored under key, and whether there is one. Keys are
 // case-insensitive.
 func (v Values) CompareExchange(key string) (object jsondoc.Doc, found bool, err error) {
-	err = v.View(func(x index.Exchange) error {
+	err = v.View(func(x index.CompareExchangeSnapshot) error {
 		object, _, found, err = x.Get(key)
 		return err
 	})
@@ -33,27 +33,27 @@ func (v Values) CompareExchange(key string) (object jsondoc.Doc, found bool, err
 
 // State returns the Raft log index up to which values are applied. It changes whenever a value may
 // have changed.
-func (v Values) State() (place uint64, err error) {
-	err = v.View(func(x index.Exchange) error {
-		place, err = x.Index()
+func (v Values) State() (logIndex uint64, err error) {
+	err = v.View(func(x index.CompareExchangeSnapshot) error {
+		logIndex, err = x.Index()
 		return err
 	})
-	return place, err
+	return logIndex, err
 }
 
 // View calls fn with a snapshot of the values.
-func (v Values) View(fn func(index.Exchange) error) error {
-	return v.cluster.ViewValues(v.name, func(view *values.View) error { return fn(exchange{view}) })
+func (v Values) View(fn func(index.CompareExchangeSnapshot) error) error {
+	return v.cluster.ViewValues(v.name, func(view *values.View) error { return fn(valuesSnapshot{view}) })
 }
 
-// Changed returns the sequence number of the last change to any value of the database.
-func (v Values) Changed() uint64 { return v.cluster.ValuesChanged(v.id) }
+// LastChange returns the sequence number of the last change to any value of the database.
+func (v Values) LastChange() uint64 { return v.cluster.ValuesChanged(v.id) }
 
-// valuesSnapshot adapts a values.View to index.Exchange.
-type exchange struct{ *values.View }
+// valuesSnapshot adapts a values.View to index.CompareExchangeSnapshot.
+type valuesSnapshot struct{ *values.View }
 
 // Get returns the object stored under key and the Raft index of its last change.
-func (x exchange) Get(key string) (object jsondoc.Doc, index uint64, found bool, err error) {
+func (x valuesSnapshot) Get(key string) (object jsondoc.Doc, index uint64, found bool, err error) {
 	value, found, err := x.View.Get(key)
 	if err != nil || !found {
 		return nil, 0, false, err

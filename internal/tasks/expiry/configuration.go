@@ -11,7 +11,7 @@ import (
 
 // Configuration holds a database's settings for either expiration or refresh.
 type Configuration struct {
-	Every    time.Duration
+	Interval time.Duration
 	ItemsMax int64 // documents processed per pass; 0 means no limit
 }
 
@@ -24,7 +24,7 @@ func (e *InvalidError) Error() string { return "configuration of expiration or r
 
 // ParseConfiguration parses a configuration in the JSON form that clients send. It returns nil if
 // the configuration is absent or disabled, and an *InvalidError if it is invalid.
-func ParseConfiguration(on docstore.Schedule, text []byte) (*Configuration, error) {
+func ParseConfiguration(schedule docstore.Schedule, text []byte) (*Configuration, error) {
 	if len(text) == 0 {
 		return nil, nil
 	}
@@ -35,21 +35,21 @@ func ParseConfiguration(on docstore.Schedule, text []byte) (*Configuration, erro
 		MaxItemsToProcess     *int64
 	}
 	if err := json.Unmarshal(text, &in); err != nil {
-		return nil, &InvalidError{Why: docstore.Misfit(err)}
+		return nil, &InvalidError{Why: docstore.DescribeJSONError(err)}
 	}
 	if in == nil {
 		return nil, nil
 	}
 	name, seconds := "DeleteFrequencyInSec", in.DeleteFrequencyInSec
-	if on == docstore.Refresh {
+	if schedule == docstore.Refresh {
 		name, seconds = "RefreshFrequencyInSec", in.RefreshFrequencyInSec
 	}
-	c := &Configuration{Every: everyDefault}
+	c := &Configuration{Interval: intervalDefault}
 	if seconds != nil {
-		if *seconds < 1 || *seconds > secondsMax {
-			return nil, &InvalidError{Why: fmt.Sprintf("%s is %d, wanted 1 to %d", name, *seconds, secondsMax)}
+		if *seconds < 1 || *seconds > intervalSecondsMax {
+			return nil, &InvalidError{Why: fmt.Sprintf("%s is %d, wanted 1 to %d", name, *seconds, intervalSecondsMax)}
 		}
-		c.Every = time.Duration(*seconds) * time.Second
+		c.Interval = time.Duration(*seconds) * time.Second
 	}
 	if in.MaxItemsToProcess != nil {
 		if c.ItemsMax = *in.MaxItemsToProcess; c.ItemsMax < 1 {

@@ -5,6 +5,6 @@
 // calls it at the configured interval. The store always indexes documents by these times
 // (docstore.Due), even if the feature is disabled.
 //
-// The writes run as database.MeetSchedule commands of bounded size, so that other writes can
+// The writes run as database.ApplySchedule commands of bounded size, so that other writes can
 // proceed in between. In a conflict, they lose to a concurrent write by a user (docstore.Origin).
 package expiry

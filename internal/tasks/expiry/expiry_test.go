@@ -24,7 +24,7 @@ func must(t rapid.TB, err error) {
 	}
 }
 
-var begin = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
+var baseTime = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
 
 // node is a test database with a fake clock.
 type node struct {
@@ -34,7 +34,7 @@ type node struct {
 
 func start(t rapid.TB) *node {
 	t.Helper()
-	return &node{databasetest.Open(t, begin), t}
+	return &node{databasetest.Open(t, baseTime), t}
 }
 
 func (n *node) put(id, metadata string) {
@@ -63,7 +63,7 @@ func (n *node) documents() map[string]int64 {
 	return all
 }
 
-func in(seconds int) time.Time { return begin.Add(time.Duration(seconds) * time.Second) }
+func secondsLater(seconds int) time.Time { return baseTime.Add(time.Duration(seconds) * time.Second) }
 
 // Under any interleaving of operations, each document is deleted once and refreshed once, at the
 // times that its latest version specifies.
@@ -80,7 +80,7 @@ func TestApply_MatchesModel(t *testing.T) {
 			if seconds < 0 {
 				return at, ""
 			}
-			at = in(seconds)
+			at = secondsLater(seconds)
 			format := rapid.SampledFrom([]string{"2006-01-02T15:04:05.0000000Z", "2006-01-02T15:04:05"}).Draw(t, "format")
 			return at, fmt.Sprintf(`,%q:%q`, key, at.Format(format))
 		}
@@ -148,14 +148,14 @@ func TestApply_MatchesModel(t *testing.T) {
 }
 
 // Apply splits its work into several transactions, and respects itemsMax.
-func TestApply_WorksInParts(t *testing.T) {
+func TestApply_UsesBoundedBatches(t *testing.T) {
 	n := start(t)
 	defer n.MustClose()
 	const documents = 600
 	for i := range documents {
 		n.put(fmt.Sprint("users/", i), `,"@expires":"2024-05-06T07:00:01Z"`)
 	}
-	n.SetNow(in(2))
+	n.SetNow(secondsLater(2))
 	if got := n.apply(docstore.Expiration, 10); got != 10 {
 		t.Errorf("deleted %d, 10 were allowed", got)
 	}
@@ -169,12 +169,12 @@ func TestApply_WorksInParts(t *testing.T) {
 }
 
 // Expiration and refresh are ordinary writes.
-func TestApply_IsUsualWrites(t *testing.T) {
+func TestApply_CreatesTombstonesAndRevisions(t *testing.T) {
 	n := start(t)
 	defer n.MustClose()
 	n.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	n.put("users/1", `,"@expires":"2024-05-06T07:00:01Z","@refresh":"2024-05-06T07:00:01Z","own":1`)
-	n.SetNow(in(1))
+	n.SetNow(secondsLater(1))
 	n.apply(docstore.Refresh, 0)
 	must(t, n.View(func(tx *storage.ReadTx) error {
 		d, _, err := n.Store().Get(tx, "users/1")

@@ -4,12 +4,12 @@ import "time"
 
 const (
 	// intervalDefault is the time between passes if the configuration sets none.
-	everyDefault = time.Minute
+	intervalDefault = time.Minute
 	// intervalSecondsMax limits the configured interval to one year.
-	secondsMax = 366 * 24 * 60 * 60
+	intervalSecondsMax = 366 * 24 * 60 * 60
 	// batchDocumentsMax is the number of documents that one transaction deletes or refreshes. It
 	// blocks other writes for a few milliseconds.
-	documentsMax = 256
+	batchDocumentsMax = 256
 	// backfillBatchMax is the number of documents that backfillDates scans in one transaction.
-	lookedAtMax = 1024
+	backfillBatchMax = 1024
 )

@@ -20,21 +20,21 @@ type Database interface {
 // Apply deletes or refreshes the documents that are due on schedule at time now, and returns their
 // number. It processes at most itemsMax documents; 0 means no limit. It stops early if ctx is
 // canceled.
-func Apply(ctx context.Context, db Database, on docstore.Schedule, now time.Time, itemsMax int64) (int64, error) {
-	if err := lookAtOld(ctx, db); err != nil {
+func Apply(ctx context.Context, db Database, schedule docstore.Schedule, now time.Time, itemsMax int64) (int64, error) {
+	if err := backfillDates(ctx, db); err != nil {
 		return 0, err
 	}
 	var done int64
 	for {
-		most := int64(documentsMax)
+		limit := int64(batchDocumentsMax)
 		if itemsMax > 0 {
-			most = min(most, itemsMax-done)
+			limit = min(limit, itemsMax-done)
 		}
-		due, err := isDue(db, on, now)
-		if err != nil || !due || most == 0 {
+		due, err := isDue(db, schedule, now)
+		if err != nil || !due || limit == 0 {
 			return done, err
 		}
-		cmd := database.MeetSchedule{On: on, Now: now, Most: int(most)}
+		cmd := database.ApplySchedule{Schedule: schedule, Now: now, Limit: int(limit)}
 		if err := db.Do(ctx, &cmd); err != nil {
 			return done, err
 		}
@@ -44,18 +44,18 @@ func Apply(ctx context.Context, db Database, on docstore.Schedule, now time.Time
 
 // CountDue counts the documents that are due at time now, up to limit, and returns the oldest due
 // time.
-func CountDue(db Database, on docstore.Schedule, now time.Time, most int64) (count int64, oldest time.Time, err error) {
+func CountDue(db Database, schedule docstore.Schedule, now time.Time, limit int64) (count int64, oldest time.Time, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
-		count, oldest, err = db.Store().CountDue(tx, on, now, most)
+		count, oldest, err = db.Store().CountDue(tx, schedule, now, limit)
 		return err
 	})
 	return count, oldest, err
 }
 
 // isDue reports whether any document is due. Checking first avoids an empty write transaction.
-func isDue(db Database, on docstore.Schedule, now time.Time) (due bool, err error) {
+func isDue(db Database, schedule docstore.Schedule, now time.Time) (due bool, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
-		for _, err := range db.Store().Due(tx, on, now) {
+		for _, err := range db.Store().Due(tx, schedule, now) {
 			due = err == nil
 			return err
 		}
@@ -66,15 +66,15 @@ func isDue(db Database, on docstore.Schedule, now time.Time) (due bool, err erro
 
 // backfillDates indexes the expiration and refresh times of documents that were stored before the
 // database tracked these times. It has work to do only once per database.
-func lookAtOld(ctx context.Context, db Database) error {
-	var known bool
+func backfillDates(ctx context.Context, db Database) error {
+	var complete bool
 	if err := db.View(func(tx *storage.ReadTx) (err error) {
-		known, err = db.Store().TracksAllDates(tx)
+		complete, err = db.Store().TracksAllDates(tx)
 		return err
-	}); err != nil || known {
+	}); err != nil || complete {
 		return err
 	}
-	cmd := database.TrackDates{Most: lookedAtMax}
+	cmd := database.TrackDates{Limit: backfillBatchMax}
 	for !cmd.Done {
 		cmd.After = cmd.Last
 		if err := db.Do(ctx, &cmd); err != nil {

@@ -16,57 +16,57 @@ type Replicas interface {
 	// here in the snapshot ending at that etag. It returns math.MaxInt64 if there are no other
 	// replicas. live reports whether the etag can be expected to advance soon. changed is closed
 	// when etag or live may have changed.
-	Copied() (etag int64, live bool, changed <-chan struct{})
+	Replicated() (etag int64, live bool, changed <-chan struct{})
 	// ReplicatedToAll is like Replicated, but returns the etag that every live replica has reached.
-	CopiedByAll() int64
+	ReplicatedToAll() int64
 }
 
 // noReplicas is the Replicas of a database that has a single replica.
-type alone struct{}
+type noReplicas struct{}
 
-func (alone) Copied() (int64, bool, <-chan struct{}) { return math.MaxInt64, true, nil }
+func (noReplicas) Replicated() (int64, bool, <-chan struct{}) { return math.MaxInt64, true, nil }
 
-func (alone) CopiedByAll() int64 { return math.MaxInt64 }
+func (noReplicas) ReplicatedToAll() int64 { return math.MaxInt64 }
 
 // Await blocks until Read may have new rows or Position may have advanced. Writes to other
 // collections do not wake it. It returns ctx.Err(), a *database.ClosedError or a storage error.
 func (c *Cursor) Await(ctx context.Context) error {
-	written := c.db.Written(c.source.bell())
+	written := c.db.NextWrite(c.source.watchedCollection())
 	if more, err := c.hasMore(); more || err != nil {
 		return err
 	}
-	var relayed <-chan time.Time
+	var relayTimer <-chan time.Time
 	for {
-		copied, _, changed := c.replicas.Copied()
+		replicated, _, changed := c.replicas.Replicated()
 		c.mu.Lock()
-		isRipe := len(c.offered) > 0 && c.offered[0].needs <= copied
-		c.accept(copied)
-		if len(c.offered) == 0 {
+		hasNewCut := len(c.pendingCuts) > 0 && c.pendingCuts[0].snapshotEtag <= replicated
+		c.promoteCuts(replicated)
+		if len(c.pendingCuts) == 0 {
 			changed = nil
-			if (len(c.beyond) > 0 || c.parts.isBehind()) && !c.lookedAgain && relayed == nil {
-				relayed = time.After(relayedAfter)
+			if (len(c.beyond) > 0 || c.parts.isBehind()) && !c.rescanned && relayTimer == nil {
+				relayTimer = time.After(relayDelay)
 			}
 		}
 		c.mu.Unlock()
-		if isRipe {
+		if hasNewCut {
 			return nil
 		}
 		select {
 		case <-changed:
 			continue
-		case <-relayed:
+		case <-relayTimer:
 			c.mu.Lock()
-			c.changed, c.lookedAgain = true, true
+			c.needsScan, c.rescanned = true, true
 			c.mu.Unlock()
 		case <-written:
-			if c.source.isPicky() {
-				written = c.db.Written("")
+			if c.source.needsWakeFilter() {
+				written = c.db.NextWrite("")
 				if more, err := c.hasMore(); more || err != nil {
 					return err
 				}
 				continue
 			}
-		case <-c.better:
+		case <-c.wake:
 		case <-c.db.Closing():
 			return &database.ClosedError{Name: c.db.Name()}
 		case <-ctx.Done():
@@ -78,7 +78,7 @@ func (c *Cursor) Await(ctx context.Context) error {
 // hasMore reports whether Read would visit any row.
 func (c *Cursor) hasMore() (more bool, err error) {
 	c.mu.Lock()
-	at, isRewound := c.at, c.at < c.upto
+	at, isRewound := c.readPos, c.readPos < c.readUpTo
 	c.mu.Unlock()
 	err = c.db.View(func(tx *storage.ReadTx) (err error) {
 		more, err = c.source.hasAfter(tx, c.db.Store(), at)
@@ -94,41 +94,41 @@ func (c *Cursor) hasMore() (more bool, err error) {
 // The wait is best effort, because no row is missed without it. AwaitReplication returns at once if
 // no other replica is live, and waits only once for a replica that is connected but unresponsive.
 // The only error is ctx.Err().
-func (c *Cursor) AwaitCopy(ctx context.Context) error { return c.AwaitCopyOf(ctx, 0) }
+func (c *Cursor) AwaitReplication(ctx context.Context) error { return c.AwaitReplicationOf(ctx, 0) }
 
 // AwaitReplicationOf is like AwaitReplication, but also waits for the open rows up to etag.
-func (c *Cursor) AwaitCopyOf(ctx context.Context, etag int64) error {
+func (c *Cursor) AwaitReplicationOf(ctx context.Context, etag int64) error {
 	c.mu.Lock()
-	last := max(c.newest, etag)
+	last := max(c.lastClosed, etag)
 	c.mu.Unlock()
-	if err := c.awaitCopies(ctx, last, false, copyWaitMax, &c.stalled[0]); err != nil {
+	if err := c.awaitReplicas(ctx, last, false, replicationWaitMax, &c.stalled[0]); err != nil {
 		return err
 	}
-	return c.awaitCopies(ctx, last, true, copiesWaitMax, &c.stalled[1])
+	return c.awaitReplicas(ctx, last, true, replicationWaitAllMax, &c.stalled[1])
 }
 
 // awaitReplicas waits up to timeout until one other replica, or every live one if all is set, has
 // reached the etag last. On a timeout it stores last in *stalled, and later calls do not wait until
 // replication has reached that etag.
-func (c *Cursor) awaitCopies(ctx context.Context, last int64, ofAll bool, most time.Duration, stalled *int64) error {
-	var patience <-chan time.Time
+func (c *Cursor) awaitReplicas(ctx context.Context, last int64, all bool, timeout time.Duration, stalled *int64) error {
+	var timer <-chan time.Time
 	for {
-		copied, live, changed := c.replicas.Copied()
-		if ofAll {
-			copied = c.replicas.CopiedByAll()
+		replicated, live, changed := c.replicas.Replicated()
+		if all {
+			replicated = c.replicas.ReplicatedToAll()
 		}
 		c.mu.Lock()
-		isStalled := copied < *stalled
+		isStalled := replicated < *stalled
 		c.mu.Unlock()
-		if copied >= last || !live || isStalled {
+		if replicated >= last || !live || isStalled {
 			return nil
 		}
-		if patience == nil {
-			patience = time.After(most)
+		if timer == nil {
+			timer = time.After(timeout)
 		}
 		select {
 		case <-changed:
-		case <-patience:
+		case <-timer:
 			c.mu.Lock()
 			*stalled = last
 			c.mu.Unlock()

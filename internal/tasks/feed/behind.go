@@ -24,7 +24,7 @@ import (
 // catchUp waits for the replica to receive everything in p.reach. If the wait times out, it
 // retracts the parts of p that the replica lacks.
 func (p *position) catchUp(db *database.DB) error {
-	known, isBehind, err := p.awaitReach(context.Background(), db, behindPatience, behindWaitMax)
+	known, isBehind, err := p.awaitReach(context.Background(), db, catchUpIdleTimeout, catchUpWaitMax)
 	if isBehind {
 		p.retract(known, db.ID())
 	}
@@ -41,13 +41,13 @@ func AwaitHandled(ctx context.Context, db *database.DB, source Source, text stri
 		err = db.View(func(tx *storage.ReadTx) error {
 			writers, err := writersIn(tx, db.Store())
 			for _, c := range p.cuts {
-				p.reach = changevector.Merge(p.reach, only(c.done, writers))
+				p.reach = changevector.Merge(p.reach, restrictTo(c.done, writers))
 			}
 			return err
 		})
 	}
 	if err == nil {
-		_, _, err = p.awaitReach(ctx, db, handledPatience, handledWaitMax)
+		_, _, err = p.awaitReach(ctx, db, handledIdleTimeout, handledWaitMax)
 	}
 	return err
 }
@@ -55,33 +55,33 @@ func AwaitHandled(ctx context.Context, db *database.DB, source Source, text stri
 // awaitReach waits until the replica has everything in p.reach. It gives up after idleTimeout
 // without progress, or after timeout in total, and then returns isBehind and the replica's known
 // vector.
-func (p *position) awaitReach(ctx context.Context, db *database.DB, patience, most time.Duration) (known vector, isBehind bool, err error) {
-	began := time.Now()
-	moved, progress := began, int64(-1)
+func (p *position) awaitReach(ctx context.Context, db *database.DB, idleTimeout, timeout time.Duration) (known vector, isBehind bool, err error) {
+	start := time.Now()
+	lastProgress, progress := start, int64(-1)
 	for len(p.reach) > 0 && !planted.Is(planted.TrustBehind) && ctx.Err() == nil {
 		var received int64
 		if err := db.View(func(tx *storage.ReadTx) (err error) {
 			if known, err = knownIn(tx, db.Store()); err == nil {
-				received, err = p.received(tx, db.Store(), known)
+				received, err = p.catchUpProgress(tx, db.Store(), known)
 			}
 			return err
 		}); err != nil || docstore.Contains(known, p.reach) {
 			return nil, false, err
 		}
 		if received != progress {
-			moved, progress = time.Now(), received
+			lastProgress, progress = time.Now(), received
 		}
-		if time.Since(moved) >= patience || time.Since(began) >= most {
+		if time.Since(lastProgress) >= idleTimeout || time.Since(start) >= timeout {
 			return known, true, nil
 		}
 		// Poll: the wait is rare and short, and not every awaited change sends a notification.
-		<-time.After(behindPatience / 50)
+		<-time.After(catchUpIdleTimeout / 50)
 	}
 	return nil, false, ctx.Err()
 }
 
 // catchUpProgress returns a number that increases while the missing writes are arriving.
-func (p *position) received(tx storage.Tx, store *bundle.Store, known vector) (sum int64, err error) {
+func (p *position) catchUpProgress(tx storage.Tx, store *bundle.Store, known vector) (sum int64, err error) {
 	for _, e := range p.reach {
 		if has := known.Etag(e.Tag, e.DatabaseID); !known.Includes(e) {
 			at, err := store.PositionOf(tx, e.DatabaseID)
@@ -97,33 +97,33 @@ func (p *position) received(tx storage.Tx, store *bundle.Store, known vector) (s
 // retract removes from p every claim outside the cuts that the replica may be unable to back, so
 // that those versions are delivered again.
 func (p *position) retract(known vector, replica string) {
-	p.beyond = slices.DeleteFunc(p.beyond, func(v vector) bool { return !docstore.Contains(known, only(v, p.reach)) })
+	p.beyond = slices.DeleteFunc(p.beyond, func(v vector) bool { return !docstore.Contains(known, restrictTo(v, p.reach)) })
 	p.read = slices.DeleteFunc(p.read, func(e changevector.Entry) bool { return !changevector.SameReplica(e.DatabaseID, replica) })
-	p.reach = withoutZeros(changevector.Least(p.reach, known))
+	p.reach = withoutZeros(changevector.Intersect(p.reach, known))
 }
 
 // restrictTo returns the entries of v for the replicas that have a nonzero entry in replicas.
-func only(v, replicas vector) vector {
+func restrictTo(v, replicas vector) vector {
 	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool { return replicas.Etag(e.Tag, e.DatabaseID) == 0 })
 }
 
 // writersIn returns a vector with an entry for each writer whose progress all replicas track. Other
 // entries, such as those in imported versions, are never waited for.
 func writersIn(tx storage.Tx, store *bundle.Store) (vector, error) {
-	known, err := store.Known(tx)
+	known, err := store.KnownVector(tx)
 	if err != nil {
 		return nil, err
 	}
-	made, err := store.Made(tx)
-	isFormer := func(e changevector.Entry) bool { return e.Tag != docstore.DecisionTag && e.Tag != docstore.OrderTag }
-	return changevector.Merge(known, slices.DeleteFunc(made, isFormer)), err
+	authored, err := store.AuthoredVector(tx)
+	isFormer := func(e changevector.Entry) bool { return e.Tag != docstore.ClusterTxTag && e.Tag != docstore.OrderTag }
+	return changevector.Merge(known, slices.DeleteFunc(authored, isFormer)), err
 }
 
 // isFinal reports whether a step remains handled no matter which replica takes over, so that a
 // bookmark may advance past it. read is this replica's etag in p.read.
-func (p *position) isFinal(s Source, step *step, with *parser, read int64) (bool, error) {
-	v, waits, err := p.waits(s, step, with)
-	if err != nil || waits && step.etag > read {
+func (p *position) isFinal(s Source, step *step, vectorParser *parser, read int64) (bool, error) {
+	v, pending, err := p.isPending(s, step, vectorParser)
+	if err != nil || pending && step.etag > read {
 		return false, err
 	}
 	return v.vector == nil || v.local || covered(p.cuts, v) || !docstore.Contains(p.reach, v.vector), nil
@@ -131,12 +131,12 @@ func (p *position) isFinal(s Source, step *step, with *parser, read int64) (bool
 
 // mergeInto returns the merge of top and v. It updates top in place if top already has an entry for
 // every replica in v, and adds no entries beyond replicasMax.
-func raise(top, v vector) vector {
+func mergeInto(top, v vector) vector {
 	for _, e := range v {
 		i := slices.IndexFunc(top, func(t changevector.Entry) bool { return sameReplica(t, e) })
 		if i >= 0 {
 			top[i].Etag = max(top[i].Etag, e.Etag)
-		} else if len(top) < namesMax {
+		} else if len(top) < replicasMax {
 			top = top.With(e.Tag, e.Etag, e.DatabaseID)
 		}
 	}

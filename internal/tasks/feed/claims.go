@@ -10,33 +10,33 @@ import (
 )
 
 // progress is the state from which a cursor builds its next position.
-type claims struct {
-	cuts      []cut
-	inherited int       // number of leading cuts that came from the initial position
-	offered   []offered // at most two: the oldest, so that one is promoted even under load, and the newest
-	beyond    []handled // oldest first
-	unlisted  vector    // upper bound of the handled versions that did not fit into beyond
-	known     vector    // the replica's known vector at the last scan
-	writers   vector    // writers seen up to the last scan; see writersIn
+type progress struct {
+	cuts        []cut
+	inherited   int              // number of leading cuts that came from the initial position
+	pendingCuts []pendingCut     // at most two: the oldest, so that one is promoted even under load, and the newest
+	beyond      []handledVersion // oldest first
+	unlisted    vector           // upper bound of the handled versions that did not fit into beyond
+	known       vector           // the replica's known vector at the last scan
+	writers     vector           // writers seen up to the last scan; see writersIn
 
-	changed     bool          // rows were closed since the last scan
-	lookedAgain bool          // a scan for relayed writes was triggered since a row was last closed
-	inSurvey    bool          // the background scan is running
-	better      chan struct{} // wakes Await; capacity 1
-	live        bool          // another replica was live at the last check
-	stalled     [2]int64      // etags on which AwaitReplication last timed out: for one replica, and for all
-	isClosed    bool
+	needsScan bool          // rows were closed since the last scan
+	rescanned bool          // a scan for relayed writes was triggered since a row was last closed
+	scanning  bool          // the background scan is running
+	wake      chan struct{} // wakes Await; capacity 1
+	live      bool          // another replica was live at the last check
+	stalled   [2]int64      // etags on which AwaitReplication last timed out: for one replica, and for all
+	isClosed  bool
 }
 
 // pendingCut is a cut that becomes safe once another replica has the writes of the snapshot that
 // ends at snapshotEtag.
-type offered struct {
+type pendingCut struct {
 	cut
-	needs int64
+	snapshotEtag int64
 }
 
 // handledVersion is a row that is done but not yet covered by a cut.
-type handled struct {
+type handledVersion struct {
 	version
 	etag int64 // 0 if the version came from the initial position
 	at   time.Time
@@ -50,10 +50,10 @@ type handled struct {
 // row that still needs delivery. The result is the same as long as nothing changes. Position may
 // read the database for a few milliseconds.
 func (c *Cursor) Position() (string, error) {
-	if err := c.surveyIfDue(); err != nil {
+	if err := c.scanIfDue(); err != nil {
 		return "", err
 	}
-	if err := c.markPartsIfIdle(); err != nil {
+	if err := c.checkpointPartsIfIdle(); err != nil {
 		return "", err
 	}
 	return c.position(nil, c.source.positionBytes()), nil
@@ -68,50 +68,50 @@ func (c *Cursor) PositionAfter(etags []int64) string { return c.position(etags, 
 // position encodes the current position in at most bytesMax bytes, treating the open rows with the
 // given etags as handled.
 func (c *Cursor) position(etags []int64, bytesMax int) string {
-	copied, live, _ := c.replicas.Copied()
-	tag, id := c.db.Store().Owner()
+	replicated, live, _ := c.replicas.Replicated()
+	tag, id := c.db.Store().LastWriter()
 	c.mu.Lock()
 	c.live = live
 	c.sweep()
 	front := c.front()
-	c.accept(copied)
+	c.promoteCuts(replicated)
 	c.prune(front)
-	p := position{epoch: c.taken.epoch, since: c.taken.since, cuts: slices.Clone(c.cuts), parts: c.parts.accept(front)}
+	p := position{epoch: c.initial.epoch, since: c.initial.since, cuts: slices.Clone(c.cuts), parts: c.parts.promote(front)}
 	beyond := make([]vector, len(c.beyond))
 	p.reach = slices.Clone(c.unlisted)
 	for i := range c.beyond {
 		if beyond[i] = c.beyond[i].vector; !c.beyond[i].isStray {
-			p.reach = raise(p.reach, beyond[i])
+			p.reach = mergeInto(p.reach, beyond[i])
 		}
 	}
 	if len(etags) > 0 {
 		var listed []vector
-		listed, front = c.without(etags)
+		listed, front = c.assumeDone(etags)
 		for _, v := range listed {
-			beyond, p.reach = append(beyond, v), raise(p.reach, v)
+			beyond, p.reach = append(beyond, v), mergeInto(p.reach, v)
 		}
 	}
-	p.reach = withoutZeros(only(p.reach, c.writers))
+	p.reach = withoutZeros(restrictTo(p.reach, c.writers))
 	c.mu.Unlock()
 	if planted.Is(planted.ForgetBeyond) {
 		beyond = nil
 	}
 	replaced := func(e changevector.Entry) bool { return e.Tag == tag }
-	p.read = withoutZeros(slices.DeleteFunc(slices.Clone(c.taken.read), replaced).With(tag, front, id))
+	p.read = withoutZeros(slices.DeleteFunc(slices.Clone(c.initial.read), replaced).With(tag, front, id))
 	return encodeWithin(bytesMax, p, beyond)
 }
 
 // assumeDone returns the vectors of the open rows with the given etags, and the etag up to which no
 // other row is open.
-func (c *Cursor) without(etags []int64) (vectors []vector, front int64) {
-	front = c.upto
+func (c *Cursor) assumeDone(etags []int64) (vectors []vector, front int64) {
+	front = c.readUpTo
 	for i := range c.rows {
 		r := &c.rows[i]
 		for len(etags) > 0 && etags[0] < r.etag {
 			etags = etags[1:]
 		}
 		switch {
-		case r.state != open:
+		case r.state != rowOpen:
 		case len(etags) == 0 || etags[0] != r.etag:
 			front = min(front, r.etag-1)
 		case len(r.vector) > 0:
@@ -123,68 +123,68 @@ func (c *Cursor) without(etags []int64) (vectors []vector, front int64) {
 
 // scanIfDue scans for a new cut if rows were closed since the last scan. A long scan continues in
 // the background; until it ends, positions list the handled rows individually.
-func (c *Cursor) surveyIfDue() error {
+func (c *Cursor) scanIfDue() error {
 	c.mu.Lock()
-	due := c.changed && !c.inSurvey
+	due := c.needsScan && !c.scanning
 	c.mu.Unlock()
 	if !due {
 		return nil
 	}
-	ended, err := c.survey()
+	ended, err := c.scan()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.changed = c.changed || err != nil; err == nil && !ended && !c.inSurvey && !c.isClosed {
-		c.inSurvey = true
-		c.surveyor.Go(c.surveyOn)
+	if c.needsScan = c.needsScan || err != nil; err == nil && !ended && !c.scanning && !c.isClosed {
+		c.scanning = true
+		c.scanWG.Go(c.scanInBackground)
 	}
 	return err
 }
 
-func (c *Cursor) surveyOn() {
-	for goOn := true; goOn; {
-		ended, err := c.survey()
+func (c *Cursor) scanInBackground() {
+	for more := true; more; {
+		ended, err := c.scan()
 		c.mu.Lock()
-		if goOn = !ended && err == nil && !c.isClosed; !goOn {
+		if more = !ended && err == nil && !c.isClosed; !more {
 			// after an error, the next call of Position scans again and returns it
-			c.inSurvey, c.changed = false, c.changed || !ended
-			c.ring()
+			c.scanning, c.needsScan = false, c.needsScan || !ended
+			c.notify()
 		}
 		c.mu.Unlock()
 	}
 }
 
-func (c *claims) ring() {
+func (c *progress) notify() {
 	select {
-	case c.better <- struct{}{}:
+	case c.wake <- struct{}{}:
 	default:
 	}
 }
 
 // addPendingCut records the result of a scan. The cut is not used until the snapshot that ends at
 // snapshotEtag is replicated.
-func (c *Cursor) offer(found cut, known, writers vector, needs int64) {
-	copied, _, _ := c.replicas.Copied()
+func (c *Cursor) addPendingCut(found cut, known, writers vector, snapshotEtag int64) {
+	replicated, _, _ := c.replicas.Replicated()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if planted.Is(planted.MergeSent) {
 		found = cut{done: slices.Clone(c.limiter.top), departures: true}
 	}
-	c.accept(copied)
+	c.promoteCuts(replicated)
 	c.writers = changevector.Merge(c.writers, writers)
-	c.offered, c.known = append(c.offered[:min(len(c.offered), 1)], offered{cut: found, needs: needs}), known
+	c.pendingCuts, c.known = append(c.pendingCuts[:min(len(c.pendingCuts), 1)], pendingCut{cut: found, snapshotEtag: snapshotEtag}), known
 }
 
 // promoteCuts moves the pending cuts whose snapshots another replica has to c.cuts, and removes the
 // cuts that they supersede.
-func (c *claims) accept(copied int64) {
-	for len(c.offered) > 0 && (c.offered[0].needs <= copied || planted.Is(planted.ClaimUncopied)) {
-		next := c.offered[0].cut
-		c.offered = c.offered[1:]
+func (c *progress) promoteCuts(replicated int64) {
+	for len(c.pendingCuts) > 0 && (c.pendingCuts[0].snapshotEtag <= replicated || planted.Is(planted.ClaimUncopied)) {
+		next := c.pendingCuts[0].cut
+		c.pendingCuts = c.pendingCuts[1:]
 		for i := len(c.cuts) - 1; i >= 0; i-- {
 			if planted.Is(planted.MergeCuts) {
 				next.done = changevector.Merge(next.done, c.cuts[i].done)
 			}
-			if next.replaces(&c.cuts[i]) {
+			if next.supersedes(&c.cuts[i]) {
 				c.removeCut(i)
 			}
 		}
@@ -197,7 +197,7 @@ func (c *claims) accept(copied int64) {
 	}
 }
 
-func (c *claims) removeCut(i int) {
+func (c *progress) removeCut(i int) {
 	if c.cuts = slices.Delete(c.cuts, i, i+1); i < c.inherited {
 		c.inherited--
 	}
@@ -205,7 +205,7 @@ func (c *claims) removeCut(i int) {
 
 // prune removes from beyond the versions that a cut or the front already covers, and those that no
 // cut has been able to cover for a long time.
-func (c *claims) prune(front int64) {
+func (c *progress) prune(front int64) {
 	now := time.Now()
 	kept := c.beyond[:0]
 	for _, h := range c.beyond {
@@ -220,7 +220,7 @@ func (c *claims) prune(front int64) {
 	}
 	clear(c.beyond[len(kept):])
 	c.beyond = kept
-	if c.unlisted != nil && covered(c.cuts, version{vector: only(c.unlisted, c.writers)}) {
+	if c.unlisted != nil && covered(c.cuts, version{vector: restrictTo(c.unlisted, c.writers)}) {
 		c.unlisted = nil
 	}
 	if len(c.beyond) == 0 && cap(c.beyond) > beyondAloneMax {

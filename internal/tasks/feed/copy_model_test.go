@@ -38,11 +38,11 @@ func TestModel_Copy(t *testing.T) {
 
 // mirroredDoc is the consumer's copy of a document. Its keys are "body", counter names and the
 // timestamps of time series entries.
-type copied map[string]string
+type mirroredDoc map[string]string
 
 type copyModel struct {
 	*model
-	copy map[string]copied
+	copy map[string]mirroredDoc
 }
 
 func newCopyModel(t *testing.T, seed uint64) *copyModel {
@@ -52,22 +52,22 @@ func newCopyModel(t *testing.T, seed uint64) *copyModel {
 	m.cursor = m.replicas[0].cursor(m.source, "")
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Log(strings.Join(m.story, "\n"))
+			t.Log(strings.Join(m.trace, "\n"))
 		}
 	})
-	return &copyModel{model: m, copy: map[string]copied{}}
+	return &copyModel{model: m, copy: map[string]mirroredDoc{}}
 }
 
 func (m *copyModel) run() {
-	acts := []func(){m.put, m.put, m.delete, m.count, m.count, m.count, m.measure, m.measure, m.measure, m.deliver, m.deliver, m.deliver, m.follow, m.move}
+	actions := []func(){m.put, m.put, m.delete, m.changeCounter, m.changeCounter, m.changeCounter, m.changeSeries, m.changeSeries, m.changeSeries, m.deliver, m.deliver, m.deliver, m.follow, m.move}
 	if m.rand.IntN(3) == 0 {
-		acts = append(acts, m.keepConflicts)
+		actions = append(actions, m.keepConflicts)
 	}
-	acts = append(acts, slices.Repeat([]func(){m.send}, 8)...)
+	actions = append(actions, slices.Repeat([]func(){m.send}, 8)...)
 	for range 40 + m.rand.IntN(200) { // vary the length, because later writes can mask a missed row
-		acts[m.rand.IntN(len(acts))]()
+		actions[m.rand.IntN(len(actions))]()
 	}
-	m.even()
+	m.converge()
 	m.deliverSome(all)
 	m.cursor.r.view(func(tx *storage.ReadTx) {
 		for i := range m.docs {
@@ -75,7 +75,7 @@ func (m *copyModel) run() {
 			if _, inConflict, _ := m.cursor.r.Store().ConflictStep(tx, "", id); inConflict {
 				continue
 			}
-			want := copied{}
+			want := mirroredDoc{}
 			if doc, ok, err := m.cursor.r.Store().Get(tx, id); ok && doc.Collection != "Third" {
 				want["body"] = string(doc.Data.Text())
 				m.setCounters(tx, id, want)
@@ -92,7 +92,7 @@ func (m *copyModel) run() {
 	m.saved = m.cursor.position()
 	for _, r := range m.replicas {
 		for _, row := range r.cursor(m.source, m.saved).read(all) {
-			if row.Part != nil && !m.fragile && docstore.Contains(r.known(), m.cursor.r.known()) {
+			if row.Part != nil && !m.degraded && docstore.Contains(r.known(), m.cursor.r.known()) {
 				m.t.Errorf("in the end %s repeats %s %+v", r.tag, row.ID, row.Part)
 			}
 		}
@@ -111,9 +111,9 @@ func (m *copyModel) wasNeverHere(tx storage.Tx, id string) bool {
 
 // put writes a document, and occasionally moves it to another collection.
 func (m *copyModel) put() {
-	r, id, collection := m.any(), m.anyID(), []string{"Items", "Items", "Others", "Third"}[m.rand.IntN(4)]
+	r, id, collection := m.anyReplica(), m.anyID(), []string{"Items", "Items", "Others", "Third"}[m.rand.IntN(4)]
 	put := func() error {
-		return r.Do(m.t.Context(), &database.Put{In: docstore.Put{ID: id, Data: body(collection, len(m.story))}})
+		return r.Do(m.t.Context(), &database.Put{In: docstore.Put{ID: id, Data: body(collection, len(m.trace))}})
 	}
 	m.elapsed.Add(1000)
 	err := put()
@@ -121,58 +121,58 @@ func (m *copyModel) put() {
 		r.delete(id)
 		err = put()
 	}
-	m.note("%s puts %s in %s: %v", r.tag, id, collection, err)
+	m.logf("%s puts %s in %s: %v", r.tag, id, collection, err)
 }
 
-func (m *copyModel) count() {
-	r, id := m.any(), m.anyID()
-	op := counter.Op{Act: []counter.Act{counter.Increment, counter.Increment, counter.Increment, counter.Delete}[m.rand.IntN(4)], Name: fmt.Sprint("c", m.rand.IntN(2)), Value: 1}
-	m.note("%s changes %s %+v: %v", r.tag, id, op, r.Do(m.t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{op}}))
+func (m *copyModel) changeCounter() {
+	r, id := m.anyReplica(), m.anyID()
+	op := counter.Op{Act: []counter.OpKind{counter.Increment, counter.Increment, counter.Increment, counter.Delete}[m.rand.IntN(4)], Name: fmt.Sprint("c", m.rand.IntN(2)), Value: 1}
+	m.logf("%s changes %s %+v: %v", r.tag, id, op, r.Do(m.t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{op}}))
 }
 
-func (m *copyModel) measure() {
-	r, at := m.any(), timeseries.Instant(m.rand.IntN(6))<<34 // in different segments
+func (m *copyModel) changeSeries() {
+	r, at := m.anyReplica(), timeseries.Instant(m.rand.IntN(6))<<34 // in different segments
 	change := bundle.SeriesChange{ID: m.anyID(), Name: "s"}
 	if m.rand.IntN(4) == 0 {
 		change.Deletes = []bundle.SeriesRange{{From: at, To: at + 1<<34}}
 	} else {
-		change.Appends = []timeseries.Entry{{At: at, Values: []float64{float64(len(m.story))}}}
+		change.Appends = []timeseries.Entry{{At: at, Values: []float64{float64(len(m.trace))}}}
 	}
-	m.note("%s changes %+v: %v", r.tag, change, r.Do(m.t.Context(), &database.ChangeSeries{In: change}))
+	m.logf("%s changes %+v: %v", r.tag, change, r.Do(m.t.Context(), &database.ChangeSeries{In: change}))
 }
 
 func (m *copyModel) move() {
-	if old := m.cursor.r; !m.fragile && m.rand.IntN(8) == 0 {
+	if old := m.cursor.r; !m.degraded && m.rand.IntN(8) == 0 {
 		m.sync() // otherwise the mirror would contain lost writes
-		m.fragile = true
+		m.degraded = true
 		i := slices.Index(m.replicas, old)
 		m.replicas[i] = m.newReplica(old.tag, memfs.New())
 		m.replicas[(i+1)%3].send(m.replicas[i], all, true)
-		m.note("%s is lost", old.tag)
+		m.logf("%s is lost", old.tag)
 	}
-	m.cursor = m.any().cursor(m.source, m.saved)
-	m.note("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
+	m.cursor = m.anyReplica().cursor(m.source, m.saved)
+	m.logf("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
 }
 
 func (m *copyModel) deliver() { m.deliverSome([]int{1, 3, all, all}[m.rand.IntN(4)]) }
 
-func (m *copyModel) deliverSome(most int) {
+func (m *copyModel) deliverSome(limit int) {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
 		for row, err := range m.cursor.Read(tx) {
 			must(m.t, err)
-			m.take(tx, row)
-			m.note("takes %d %v %+v: %v", row.Etag, stateOf(*row), row.Part, m.copy[row.ID])
-			if m.cursor.Done(row.Etag); most == 1 {
+			m.apply(tx, row)
+			m.logf("takes %d %v %+v: %v", row.Etag, versionOfRow(*row), row.Part, m.copy[row.ID])
+			if m.cursor.Done(row.Etag); limit == 1 {
 				break
 			}
-			most--
+			limit--
 		}
 	})
 	m.saved = m.cursor.position()
 }
 
 // apply updates the mirror with a row, as an ETL task and its destination would.
-func (m *copyModel) take(tx storage.Tx, row *feed.Row) {
+func (m *copyModel) apply(tx storage.Tx, row *feed.Row) {
 	doc, part := m.copy[row.ID], row.Part
 	switch {
 	case row.Deleted:
@@ -180,7 +180,7 @@ func (m *copyModel) take(tx storage.Tx, row *feed.Row) {
 		return
 	case part == nil || part.Early:
 		if doc == nil || !strings.Contains(doc["body"], row.Collection) {
-			doc = copied{}
+			doc = mirroredDoc{}
 		}
 		m.copy[row.ID], doc["body"] = doc, string(row.Data.Text())
 	case doc == nil:
@@ -215,14 +215,14 @@ func (m *copyModel) take(tx storage.Tx, row *feed.Row) {
 	}
 }
 
-func (m *copyModel) setCounters(tx storage.Tx, id string, doc copied) {
+func (m *copyModel) setCounters(tx storage.Tx, id string, doc mirroredDoc) {
 	for c, err := range m.cursor.r.Store().Counters(tx, id) {
 		must(m.t, err)
 		doc[c.Name] = fmt.Sprint(c.Total)
 	}
 }
 
-func (m *copyModel) setEntries(tx storage.Tx, id string, doc copied, from, to timeseries.Instant) {
+func (m *copyModel) setEntries(tx storage.Tx, id string, doc mirroredDoc, from, to timeseries.Instant) {
 	view, _, ok, err := m.cursor.r.Store().StoredSeries(tx, id, "s")
 	if must(m.t, err); !ok {
 		return

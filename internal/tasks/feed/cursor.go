@@ -23,42 +23,42 @@ type Cursor struct {
 	db       *database.DB
 	source   Source
 	replicas Replicas
-	taken    position // the position passed to Open; rows are compared with it, never with later progress
+	initial  position // the position passed to Open; rows are compared with it, never with later progress
 	parser   parser   // used only by Read
 
-	surveying sync.Mutex // guards ahead
-	ahead     ahead
-	surveyor  sync.WaitGroup
+	scanMu sync.Mutex // guards ahead
+	ahead  lookahead
+	scanWG sync.WaitGroup
 
-	mu       sync.Mutex // guards the fields below
-	upto     int64      // rows up to this etag were yielded or skipped
-	at       int64      // etag after which Read continues; below readUpTo after Rewind
-	rewinds  int
-	caughtUp bool
-	limiter  limiter
-	rows     []yielded // sorted by etag
-	closed   int       // number of closed entries in rows
-	newest   int64     // highest etag of a closed row
-	memory   vector    // backing memory for the vectors in rows
-	parts    partClaims
-	claims
+	mu          sync.Mutex // guards the fields below
+	readUpTo    int64      // rows up to this etag were yielded or skipped
+	readPos     int64      // etag after which Read continues; below readUpTo after Rewind
+	rewinds     int
+	caughtUp    bool
+	limiter     limiter
+	rows        []trackedRow // sorted by etag
+	closed      int          // number of closed entries in rows
+	lastClosed  int64        // highest etag of a closed row
+	vectorArena vector       // backing memory for the vectors in rows
+	parts       partProgress
+	progress
 }
 
 // trackedRow is a row that Read has yielded.
-type yielded struct {
+type trackedRow struct {
 	version
-	etag  int64
-	limit changevector.Entry // upper bound for cuts while the row is open
-	far   bool               // limit is far behind earlier rows; see stragglerGap
-	state rowState
+	etag        int64
+	limit       changevector.Entry // upper bound for cuts while the row is open
+	isStraggler bool               // limit is far behind earlier rows; see stragglerGap
+	state       rowState
 }
 
 type rowState uint8
 
 const (
-	open rowState = iota
-	done
-	dropped
+	rowOpen rowState = iota
+	rowDone
+	rowDropped
 )
 
 // Open returns a cursor that resumes from the position in text, which may have been saved by any
@@ -73,7 +73,7 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 		return nil, err
 	}
 	if replicas == nil {
-		replicas = alone{}
+		replicas = noReplicas{}
 	}
 	c := &Cursor{db: db, source: source, replicas: replicas}
 	var writers vector
@@ -82,7 +82,7 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 			return err
 		}
 		bookmark, read, err := p.resume(tx, db.Store(), source)
-		if c.upto = max(bookmark, read); err == nil {
+		if c.readUpTo = max(bookmark, read); err == nil {
 			writers, err = writersIn(tx, db.Store())
 		}
 		return err
@@ -95,15 +95,15 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 	if p.epoch == 0 {
 		p.epoch = newEpoch()
 	}
-	c.taken, c.at = p, c.upto
-	c.claims = claims{cuts: slices.Clone(p.cuts), inherited: len(p.cuts), unlisted: slices.Clone(p.reach), writers: changevector.Merge(writers, p.reach), changed: true, live: true, better: make(chan struct{}, 1)}
+	c.initial, c.readPos = p, c.readUpTo
+	c.progress = progress{cuts: slices.Clone(p.cuts), inherited: len(p.cuts), unlisted: slices.Clone(p.reach), writers: changevector.Merge(writers, p.reach), needsScan: true, live: true, wake: make(chan struct{}, 1)}
 	c.parts.handled = p.parts
 	for _, cut := range p.cuts {
 		c.limiter.top = changevector.Merge(c.limiter.top, cut.done)
 	}
 	now := time.Now()
 	for _, v := range p.beyond {
-		c.beyond = append(c.beyond, handled{version: version{vector: v}, at: now})
+		c.beyond = append(c.beyond, handledVersion{version: version{vector: v}, at: now})
 	}
 	return c, nil
 }
@@ -113,7 +113,7 @@ func (c *Cursor) Close() {
 	c.mu.Lock()
 	c.isClosed = true
 	c.mu.Unlock()
-	c.surveyor.Wait()
+	c.scanWG.Wait()
 }
 
 // Read yields the pending rows in etag order, continuing after the last row that it yielded. The
@@ -134,89 +134,89 @@ func (c *Cursor) read(tx storage.Tx, yield func(*Row, error) bool) error {
 		return err
 	}
 	c.mu.Lock()
-	from, rewinds := c.at, c.rewinds
+	from, rewinds := c.readPos, c.rewinds
 	c.caughtUp = false
 	c.mu.Unlock()
 	var row Row
 	var previous docstore.Document
-	passed := 0
+	skipped := 0
 	for step, err := range c.source.steps(tx, store, from) {
 		if err != nil {
 			return err
 		}
-		v, waits, err := c.taken.waits(c.source, step, &c.parser)
-		if err == nil && waits {
+		v, pending, err := c.initial.isPending(c.source, step, &c.parser)
+		if err == nil && pending {
 			err = c.source.decode(tx, store, step, &row, &previous)
 		}
 		if err != nil {
 			return err
 		}
-		if waits && c.opens(step.etag, v, rewinds) {
+		if pending && c.openRow(step.etag, v, rewinds) {
 			if !yield(&row, nil) {
 				return nil
 			}
-		} else if passed++; passed == visitRows {
-			c.pass(step.etag, rewinds, false)
+		} else if skipped++; skipped == scanRowsMax {
+			c.advance(step.etag, rewinds, false)
 			return nil
 		}
 	}
-	c.pass(last, rewinds, true)
-	return c.markParts(tx, last)
+	c.advance(last, rewinds, true)
+	return c.checkpointParts(tx, last)
 }
 
 // openRow advances to a row that the initial position does not cover, and reports whether Read
 // should yield it.
-func (c *Cursor) opens(etag int64, v version, rewinds int) bool {
+func (c *Cursor) openRow(etag int64, v version, rewinds int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if rewinds != c.rewinds {
 		return false
 	}
 	c.dropUnseen(etag - 1)
-	if c.at = etag; etag <= c.upto {
+	if c.readPos = etag; etag <= c.readUpTo {
 		i, ok := c.find(etag)
-		return ok && c.rows[i].state == open
+		return ok && c.rows[i].state == rowOpen
 	}
 	if v.part {
-		c.parts.reach, v.vector = raise(c.parts.reach, v.vector), nil
+		c.parts.reach, v.vector = mergeInto(c.parts.reach, v.vector), nil
 	}
-	if len(v.vector) > cap(c.memory)-len(c.memory) {
-		c.memory = make(vector, 0, max(len(v.vector), min(2*cap(c.memory), 256)))
+	if len(v.vector) > cap(c.vectorArena)-len(c.vectorArena) {
+		c.vectorArena = make(vector, 0, max(len(v.vector), min(2*cap(c.vectorArena), 256)))
 	}
-	c.memory = append(c.memory, v.vector...)
-	v.vector = slices.Clip(c.memory[len(c.memory)-len(v.vector):])
-	row := yielded{version: v, etag: etag}
+	c.vectorArena = append(c.vectorArena, v.vector...)
+	v.vector = slices.Clip(c.vectorArena[len(c.vectorArena)-len(v.vector):])
+	row := trackedRow{version: v, etag: etag}
 	if !v.local && !v.departure {
 		limit, gap := c.limiter.limit(v.vector)
-		row.limit, row.far = limit, gap > stragglerGap
+		row.limit, row.isStraggler = limit, gap > stragglerGap
 	}
-	c.upto, c.rows = etag, append(c.rows, row)
+	c.readUpTo, c.rows = etag, append(c.rows, row)
 	return true
 }
 
 // advance moves the read position to etag. No unread pending row may precede it.
-func (c *Cursor) pass(etag int64, rewinds int, isEnd bool) {
+func (c *Cursor) advance(etag int64, rewinds int, isEnd bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if rewinds == c.rewinds {
 		c.dropUnseen(etag)
-		c.at, c.upto, c.caughtUp = max(c.at, etag), max(c.upto, etag), isEnd
+		c.readPos, c.readUpTo, c.caughtUp = max(c.readPos, etag), max(c.readUpTo, etag), isEnd
 	}
 }
 
 // dropUnseen drops the open rows up to the given etag that a Read after Rewind did not encounter
 // again, which means that their documents have changed.
 func (c *Cursor) dropUnseen(upto int64) {
-	if c.at >= c.upto {
+	if c.readPos >= c.readUpTo {
 		return
 	}
-	for i, _ := c.find(c.at + 1); i < len(c.rows) && c.rows[i].etag <= upto; i++ {
-		c.closeRow(i, dropped)
+	for i, _ := c.find(c.readPos + 1); i < len(c.rows) && c.rows[i].etag <= upto; i++ {
+		c.closeRow(i, rowDropped)
 	}
 }
 
 func (c *Cursor) find(etag int64) (int, bool) {
-	return slices.BinarySearchFunc(c.rows, etag, func(r yielded, etag int64) int { return cmp.Compare(r.etag, etag) })
+	return slices.BinarySearchFunc(c.rows, etag, func(r trackedRow, etag int64) int { return cmp.Compare(r.etag, etag) })
 }
 
 // CaughtUp reports whether the last Read reached the end of its snapshot.
@@ -231,31 +231,31 @@ func (c *Cursor) CaughtUp() bool {
 func (c *Cursor) Rewind() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.at, c.caughtUp = c.front(), false
+	c.readPos, c.caughtUp = c.front(), false
 	c.rewinds++
-	c.ring()
+	c.notify()
 }
 
 // front returns the highest etag up to which no row is open.
 func (c *Cursor) front() int64 {
 	for i := range c.rows {
-		if c.rows[i].state == open {
+		if c.rows[i].state == rowOpen {
 			return c.rows[i].etag - 1
 		}
 	}
-	return c.upto
+	return c.readUpTo
 }
 
 // Done closes rows that the consumer has acknowledged or does not want. It ignores etags of rows
 // that are not open.
-func (c *Cursor) Done(etags ...int64) { c.close(etags, done) }
+func (c *Cursor) Done(etags ...int64) { c.closeRows(etags, rowDone) }
 
 // Drop closes rows that were not handled but are superseded by something in the database: a newer
 // version of the document, its deletion, or a retry entry. Other replicas skip such a row only
 // after one of them has also received the superseding write.
-func (c *Cursor) Drop(etags ...int64) { c.close(etags, dropped) }
+func (c *Cursor) Drop(etags ...int64) { c.closeRows(etags, rowDropped) }
 
-func (c *Cursor) close(etags []int64, as rowState) {
+func (c *Cursor) closeRows(etags []int64, state rowState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	// Fast path: usually the etag belongs to the last row, or to the row after the previous match.
@@ -266,20 +266,20 @@ func (c *Cursor) close(etags []int64, as rowState) {
 			i, ok = c.find(etag)
 		}
 		if ok {
-			c.closeRow(i, as)
+			c.closeRow(i, state)
 		}
 	}
-	if c.closed > visitRows && 2*c.closed > len(c.rows) {
+	if c.closed > scanRowsMax && 2*c.closed > len(c.rows) {
 		c.sweep()
 	}
 }
 
-func (c *Cursor) closeRow(i int, as rowState) {
-	if c.rows[i].state == open {
-		c.rows[i].state, c.changed, c.lookedAgain = as, true, false
-		c.closed, c.newest = c.closed+1, max(c.newest, c.rows[i].etag)
-		if c.rows[i].part && as == dropped {
-			c.parts.marks = nil // the superseding write is in a later snapshot
+func (c *Cursor) closeRow(i int, state rowState) {
+	if c.rows[i].state == rowOpen {
+		c.rows[i].state, c.needsScan, c.rescanned = state, true, false
+		c.closed, c.lastClosed = c.closed+1, max(c.lastClosed, c.rows[i].etag)
+		if c.rows[i].part && state == rowDropped {
+			c.parts.checkpoints = nil // the superseding write is in a later snapshot
 		}
 	}
 }
@@ -289,20 +289,20 @@ func (c *Cursor) sweep() {
 	if c.closed == 0 {
 		return
 	}
-	most, now := beyondMax, time.Now()
+	limit, now := beyondMax, time.Now()
 	if !c.live {
-		most = beyondAloneMax
+		limit = beyondAloneMax
 	}
 	kept := c.rows[:0]
 	for i := range c.rows {
 		switch r := &c.rows[i]; {
-		case r.state == open:
+		case r.state == rowOpen:
 			kept = append(kept, *r)
-		case r.state == dropped && !planted.Is(planted.TrustDropped), len(r.vector) == 0:
-		case len(c.beyond) < most:
-			c.beyond = append(c.beyond, handled{version: r.version, etag: r.etag, at: now})
+		case r.state == rowDropped && !planted.Is(planted.TrustDropped), len(r.vector) == 0:
+		case len(c.beyond) < limit:
+			c.beyond = append(c.beyond, handledVersion{version: r.version, etag: r.etag, at: now})
 		default:
-			c.unlisted = raise(c.unlisted, r.vector)
+			c.unlisted = mergeInto(c.unlisted, r.vector)
 		}
 	}
 	clear(c.rows[len(kept):])
@@ -334,10 +334,10 @@ func (c *Cursor) get(tx storage.Tx, id string, etag int64, changeVector string) 
 	} else {
 		found, ok, err = c.source.stepOf(tx, store, id)
 	}
-	if err != nil || !ok || !c.source.has(&found) {
+	if err != nil || !ok || !c.source.includes(&found) {
 		return row, false, err
 	}
 	err = c.source.decode(tx, store, &found, &row, previous)
-	row.Again = true
+	row.Refetched = true
 	return row, err == nil, err
 }

@@ -99,7 +99,7 @@ func TestStart(t *testing.T) {
 	g.sync()
 	for from, want := range wants {
 		for _, r := range g.replicas {
-			if got := r.cursor(items, starts[from]).take(all); strings.Join(slices.Sorted(slices.Values(got)), " ") != want {
+			if got := r.cursor(items, starts[from]).consume(all); strings.Join(slices.Sorted(slices.Values(got)), " ") != want {
 				t.Errorf("from %q, %s yields %q, want %s", from, r.tag, got, want)
 			}
 		}
@@ -112,14 +112,14 @@ func TestStart(t *testing.T) {
 }
 
 // An old version is skipped only when the new one can no longer be lost with the owner.
-func TestPosition_HidesNothingThatDiesWithTheOwner(t *testing.T) {
+func TestPosition_SafeIfOwnerIsLost(t *testing.T) {
 	g := newGroup(t, 2)
 	a, b := g.replicas[0], g.replicas[1]
 	a.put("Items", "changed", "other")
 	g.sync()
 	a.put("Items", "changed")
 	c := a.cursor(items, "")
-	c.take(1)
+	c.consume(1)
 	b.cursor(items, c.position()).want("changed")
 	g.sync()
 	b.cursor(items, c.position()).want("changed")
@@ -129,7 +129,7 @@ func TestPosition_HidesNothingThatDiesWithTheOwner(t *testing.T) {
 
 // A new owner that lacks a handled version delivers the older version that it has. The newer one
 // must then be delivered again, by any replica.
-func TestPosition_OwnerThatIsBehind(t *testing.T) {
+func TestPosition_LaggingOwnerRedelivers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, 2)
 		a, b := g.replicas[0], g.replicas[1]
@@ -146,7 +146,7 @@ func TestPosition_OwnerThatIsBehind(t *testing.T) {
 }
 
 // Each owner has handled one side of a conflict. The resolved version must still be delivered.
-func TestPosition_ResultOfAConflict(t *testing.T) {
+func TestPosition_DeliversResolvedConflict(t *testing.T) {
 	g := newGroup(t, 3)
 	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
 	a.put("Items", "torn")
@@ -157,29 +157,29 @@ func TestPosition_ResultOfAConflict(t *testing.T) {
 	position := first.position()
 	g.sync()
 	second := b.cursor(items, position)
-	second.take(1)
+	second.consume(1)
 	c.cursor(items, second.position()).want("torn")
 }
 
 // After older files are restored, etags are reused, under the same database ID or a new one.
-func TestPosition_FilesThatWerePutBack(t *testing.T) {
+func TestPosition_AfterFilesAreRolledBack(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	a.put("Items", "1", "2", "3")
 	c := a.cursor(items, "")
-	c.take(all)
+	c.consume(all)
 	position, id := c.position(), a.ID()
 	must(t, a.Close())
 	a.disk = memfs.New()
 	a.open(id)
 	a.put("Items", "1", "new")
 	c = a.cursor(items, position)
-	c.take(1)
+	c.consume(1)
 	position = c.position()
 	must(t, a.Close())
 	a.open("another000000000000000")
 	a.put("Items", "newer")
 	c = a.cursor(items, position)
-	if got := c.take(1); got[0] != "new" {
+	if got := c.consume(1); got[0] != "new" {
 		t.Errorf("the first document is %s", got)
 	}
 	a.cursor(items, c.position()).want("newer")
@@ -187,43 +187,43 @@ func TestPosition_FilesThatWerePutBack(t *testing.T) {
 
 // In a long backlog written by another replica, the position stays small, and the next owner
 // resumes at it without reading the earlier rows.
-func TestPosition_InALongBacklog(t *testing.T) {
+func TestPosition_LongBacklog(t *testing.T) {
 	const n = 17_500 // more than scanRowsMax
 	g := newGroup(t, 2)
 	a, b := g.replicas[0], g.replicas[1]
 	b.fill(0, n, "")
 	g.sync()
 	c := a.cursor(items, "")
-	c.take(100)
-	if got := b.cursor(items, c.position()).take(1); got[0] != "items/100" {
+	c.consume(100)
+	if got := b.cursor(items, c.position()).consume(1); got[0] != "items/100" {
 		t.Errorf("while the owner looks ahead, the next one begins with %s", got)
 	}
-	c.AwaitSurvey()
-	c.take(9900)
+	c.AwaitScan()
+	c.consume(9900)
 	position := c.position()
 	if len(position) > 250 {
 		t.Errorf("the position has %d bytes", len(position))
 	}
 	must(t, feed.FollowOnce(t.Context(), b.DB, feed.Task{Source: items, Position: position}))
 	next := b.cursor(items, position)
-	if after, got := next.StartsAfter(), next.take(1); after < 9900 || got[0] != "items/10000" {
+	if after, got := next.StartsAfter(), next.consume(1); after < 9900 || got[0] != "items/10000" {
 		t.Errorf("the next owner starts after %d, with %s", after, got)
 	}
 	for _, r := range g.replicas {
-		if lag, err := feed.LagOf(r.DB, items, position); err != nil || lag.Documents != n-10_000 || lag.AtLeast || lag.Oldest.Before(began) {
+		if lag, err := feed.LagOf(r.DB, items, position); err != nil || lag.Documents != n-10_000 || lag.AtLeast || lag.Oldest.Before(baseTime) {
 			t.Errorf("the lag on %s is %+v, %v", r.tag, lag, err)
 		}
 	}
 	restarted, err := feed.Start(a.DB, "")
 	must(t, err)
-	if got := b.cursor(items, a.cursor(items, restarted).position()).take(1); got[0] != "items/0" {
+	if got := b.cursor(items, a.cursor(items, restarted).position()).consume(1); got[0] != "items/0" {
 		t.Errorf("after a restart the first document is %s", got)
 	}
 }
 
 // startAsync runs f in a goroutine, and returns a function that reports whether f has returned once
 // all goroutines are idle.
-func returns(t *testing.T, f func(context.Context) error) func() bool {
+func startAsync(t *testing.T, f func(context.Context) error) func() bool {
 	t.Helper()
 	ended := make(chan struct{})
 	go func() {
@@ -246,16 +246,16 @@ func TestCursor_Await(t *testing.T) {
 		a := newGroup(t, 1).replicas[0]
 		c := a.cursor(withDeletes, "")
 		for _, write := range []func(){func() { a.put("ITEMS", "a") }, func() { a.delete("a") }, func() { a.put("Others", "a") }} {
-			c.take(all)
-			woken := returns(t, c.Await)
+			c.consume(all)
+			woken := startAsync(t, c.Await)
 			if a.put("Others", "other"); woken() {
 				t.Fatal("a write to another collection wakes the cursor")
 			}
-			if write(); !woken() || !returns(t, c.Await)() {
+			if write(); !woken() || !startAsync(t, c.Await)() {
 				t.Fatal("a write does not wake the cursor")
 			}
 		}
-		c.take(all)
+		c.consume(all)
 		a.Close()
 		if err := c.Await(t.Context()); err == nil {
 			t.Error("Await of a closed database succeeds")
@@ -264,60 +264,60 @@ func TestCursor_Await(t *testing.T) {
 }
 
 // fakeReplicas is a feed.Replicas whose progress the test controls.
-type gate struct {
-	state chan gateState
+type fakeReplicas struct {
+	state chan fakeReplicasState
 }
 
-type gateState struct {
+type fakeReplicasState struct {
 	etag    int64
 	live    bool
 	changed chan struct{}
 }
 
-func (g gate) Copied() (int64, bool, <-chan struct{}) {
+func (g fakeReplicas) Replicated() (int64, bool, <-chan struct{}) {
 	s := <-g.state
 	g.state <- s
 	return s.etag, s.live, s.changed
 }
 
-func (g gate) CopiedByAll() int64 {
-	etag, _, _ := g.Copied()
+func (g fakeReplicas) ReplicatedToAll() int64 {
+	etag, _, _ := g.Replicated()
 	return etag
 }
 
-func (g gate) set(etag int64, live bool) {
+func (g fakeReplicas) set(etag int64, live bool) {
 	before := <-g.state
-	g.state <- gateState{etag, live, make(chan struct{})}
+	g.state <- fakeReplicasState{etag, live, make(chan struct{})}
 	close(before.changed)
 }
 
-func TestCursor_AwaitCopy(t *testing.T) {
+func TestCursor_AwaitReplication(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, others := newGroup(t, 1).replicas[0], gate{make(chan gateState, 1)}
-		others.state <- gateState{live: true, changed: make(chan struct{})}
+		a, others := newGroup(t, 1).replicas[0], fakeReplicas{make(chan fakeReplicasState, 1)}
+		others.state <- fakeReplicasState{live: true, changed: make(chan struct{})}
 		opened, err := feed.Open(a.DB, items, "", others)
 		must(t, err)
 		c := cursor{opened, a}
 		a.put("Items", "a")
 		c.want("a")
 		early := feed.ChangeVector(c.position())
-		copied, better := returns(t, c.AwaitCopy), returns(t, c.Await)
-		if early != "" || copied() || better() {
+		replicated, woken := startAsync(t, c.AwaitReplication), startAsync(t, c.Await)
+		if early != "" || replicated() || woken() {
 			t.Error("the cursor did not wait for the other replica")
 		}
-		if others.set(1, true); !copied() || !better() || feed.ChangeVector(c.position()) == "" {
+		if others.set(1, true); !replicated() || !woken() || feed.ChangeVector(c.position()) == "" {
 			t.Error("the cursor did not advance after the row was replicated")
 		}
 		a.put("Items", "b")
 		c.want("b")
-		copied = returns(t, c.AwaitCopy)
-		if others.set(1, false); !copied() {
+		replicated = startAsync(t, c.AwaitReplication)
+		if others.set(1, false); !replicated() {
 			t.Error("the cursor waits although no other replica is live")
 		}
 		others.set(1, true)
-		must(t, c.AwaitCopy(t.Context()))
+		must(t, c.AwaitReplication(t.Context()))
 		a.put("Items", "c")
-		if c.want("c"); !returns(t, c.AwaitCopy)() {
+		if c.want("c"); !startAsync(t, c.AwaitReplication)() {
 			t.Error("the cursor waits a second time for an unresponsive replica")
 		}
 	})

@@ -23,10 +23,10 @@ func (e *StartError) Error() string {
 }
 
 // PositionError reports a position that cannot be decoded.
-type PositionError struct{ Why string }
+type PositionError struct{ Reason string }
 
 func (e *PositionError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *PositionError) Error() string {
-	return "the saved position cannot be read (" + e.Why + "): set a new starting point"
+	return "the saved position cannot be read (" + e.Reason + "): set a new starting point"
 }

@@ -14,12 +14,12 @@ func FollowOnce(ctx context.Context, db *database.DB, task Task) error {
 	defer f.Close()
 	for more := true; more; {
 		var err error
-		if more, err = f.pass(ctx, []Task{task}); err != nil {
+		if more, err = f.advanceAll(ctx, []Task{task}); err != nil {
 			return err
 		}
 	}
 	if t := f.tasks[task.Name]; t.position.epoch != 0 {
-		return db.Do(ctx, setBookmarks{t.key: t.at})
+		return db.Do(ctx, setBookmarks{t.key: t.etag})
 	}
 	return nil
 }
@@ -28,8 +28,8 @@ func FollowOnce(ctx context.Context, db *database.DB, task Task) error {
 func (c *Cursor) StartsAfter() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.at
+	return c.readPos
 }
 
 // AwaitScan waits for the cursor's background scan to finish.
-func (c *Cursor) AwaitSurvey() { c.surveyor.Wait() }
+func (c *Cursor) AwaitScan() { c.scanWG.Wait() }

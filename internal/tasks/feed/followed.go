@@ -10,30 +10,30 @@ import (
 )
 
 // taskTracker tracks how far a task's saved position extends in this replica's change feed.
-type followed struct {
-	o        *FollowerOptions
-	task     Task
-	position position
-	unread   bool // the position cannot be decoded, so the tracker does not advance
-	parser   parser
+type taskTracker struct {
+	o           *FollowerOptions
+	task        Task
+	position    position
+	undecodable bool // the position cannot be decoded, so the tracker does not advance
+	parser      parser
 
-	key    bundle.BookmarkKey
-	at     int64 // no row up to this etag is pending
-	passed int   // rows skipped since the last bookmark
+	key           bundle.BookmarkKey
+	etag          int64 // no row up to this etag is pending
+	sinceBookmark int   // rows skipped since the last bookmark
 
 	consumer *database.Consumer // nil unless tombstones are retained for the task
 	overdue  bool
 }
 
-func (t *followed) wantsTombstones() bool {
+func (t *taskTracker) wantsTombstones() bool {
 	return (t.task.Source.Deletes || t.task.Source.hasParts()) && !t.task.Source.Revisions
 }
 
 // update switches the tracker to the task's current source and position.
-func (t *followed) take(ctx context.Context, task Task) (err error) {
+func (t *taskTracker) update(ctx context.Context, task Task) (err error) {
 	if task.Position != t.task.Position {
 		t.position, err = decode(task.Position)
-		t.unread = err != nil
+		t.undecodable = err != nil
 	}
 	if t.task = task; !t.wantsTombstones() {
 		t.release()
@@ -43,12 +43,12 @@ func (t *followed) take(ctx context.Context, task Task) (err error) {
 	return err
 }
 
-func (t *followed) register(ctx context.Context) (err error) {
-	t.consumer, err = t.o.DB.Follow(ctx, t.task.Name)
+func (t *taskTracker) register(ctx context.Context) (err error) {
+	t.consumer, err = t.o.DB.OpenConsumer(ctx, t.task.Name)
 	return err
 }
 
-func (t *followed) release() {
+func (t *taskTracker) release() {
 	if t.consumer != nil {
 		t.consumer.Close()
 		t.consumer, t.overdue = nil, false
@@ -57,67 +57,67 @@ func (t *followed) release() {
 
 // advance skips handled rows, and adds a bookmark to marks once it has skipped enough of them. more
 // reports that it stopped before the end of the handled rows.
-func (t *followed) moveOn(ctx context.Context, marks setBookmarks) (more bool, err error) {
-	if t.unread {
+func (t *taskTracker) advance(ctx context.Context, marks setBookmarks) (more bool, err error) {
+	if t.undecodable {
 		return false, nil
 	}
 	if err := t.o.DB.View(func(tx *storage.ReadTx) (err error) {
-		more, err = t.visit(tx)
+		more, err = t.scan(tx)
 		return err
 	}); err != nil {
 		return false, err
 	}
 	if t.consumer != nil {
-		return more, t.hold(ctx)
+		return more, t.retainTombstones(ctx)
 	}
-	if t.passed >= bookmarkRows && t.position.epoch != 0 {
-		marks[t.key], t.passed = t.at, 0
+	if t.sinceBookmark >= bookmarkRows && t.position.epoch != 0 {
+		marks[t.key], t.sinceBookmark = t.etag, 0
 	}
 	return more, nil
 }
 
 // scan advances t.etag over at most scanRowsMax handled rows.
-func (t *followed) visit(tx storage.Tx) (more bool, err error) {
+func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 	store, source := t.o.DB.Store(), t.task.Source
 	bookmark, read, err := t.position.resume(tx, store, source)
 	if err != nil {
 		return false, err
 	}
-	if key := source.bookmark(t.position.epoch); key != t.key {
-		t.key, t.at, t.passed = key, 0, 0
+	if key := source.bookmarkKey(t.position.epoch); key != t.key {
+		t.key, t.etag, t.sinceBookmark = key, 0, 0
 	}
 	// with an empty reach, no owner can retract anything
-	if t.at = max(t.at, bookmark); len(t.position.reach) == 0 && read > t.at {
-		t.at, t.passed = read, t.passed+int(min(read-t.at, bookmarkRows))
+	if t.etag = max(t.etag, bookmark); len(t.position.reach) == 0 && read > t.etag {
+		t.etag, t.sinceBookmark = read, t.sinceBookmark+int(min(read-t.etag, bookmarkRows))
 	}
 	rows := 0
-	for step, err := range source.steps(tx, store, t.at) {
+	for step, err := range source.steps(tx, store, t.etag) {
 		if err != nil {
 			return false, err
 		}
 		if isFinal, err := t.position.isFinal(source, step, &t.parser, read); err != nil {
 			return false, err
 		} else if !isFinal {
-			t.at = step.etag - 1
+			t.etag = step.etag - 1
 			return false, nil
 		}
-		t.at = step.etag
-		t.passed++
-		if rows++; rows == visitRows {
+		t.etag = step.etag
+		t.sinceBookmark++
+		if rows++; rows == scanRowsMax {
 			return true, nil
 		}
 	}
 	last, err := store.LastEtag(tx)
-	t.at = max(t.at, last)
+	t.etag = max(t.etag, last)
 	return false, err
 }
 
 // retainTombstones retains the tombstones after the task's position, unless they exceed
 // HeldTombstonesMax.
-func (t *followed) hold(ctx context.Context) error {
-	if t.at < t.consumer.Position() { // the task was restarted, and a consumer cannot move backward
+func (t *taskTracker) retainTombstones(ctx context.Context) error {
+	if t.etag < t.consumer.Position() { // the task was restarted, and a consumer cannot move backward
 		t.release()
-		if err := t.o.DB.Unfollow(ctx, t.task.Name); err != nil {
+		if err := t.o.DB.RemoveConsumer(ctx, t.task.Name); err != nil {
 			return err
 		}
 		if err := t.register(ctx); err != nil {
@@ -125,22 +125,22 @@ func (t *followed) hold(ctx context.Context) error {
 		}
 	}
 	held, err := t.consumer.HeldBack()
-	if err == nil && t.at > t.consumer.Position() && (held > 0 || t.passed >= bookmarkRows) {
+	if err == nil && t.etag > t.consumer.Position() && (held > 0 || t.sinceBookmark >= bookmarkRows) {
 		marks := setBookmarks{}
 		if t.position.epoch != 0 {
-			marks[t.key] = t.at
+			marks[t.key] = t.etag
 		}
-		if err = t.consumer.Take(ctx, t.at, marks); err == nil {
-			t.passed = 0
+		if err = t.consumer.Acknowledge(ctx, t.etag, marks); err == nil {
+			t.sinceBookmark = 0
 			held, err = t.consumer.HeldBack()
 		}
 	}
 	if err != nil {
 		return err
 	}
-	overdue, why := held > t.o.HeldTombstonesMax, ""
+	overdue, reason := held > t.o.HeldTombstonesMax, ""
 	if overdue {
-		why = fmt.Sprintf("More than %d deletes behind: tombstones no longer stay for it", t.o.HeldTombstonesMax)
+		reason = fmt.Sprintf("More than %d deletes behind: tombstones no longer stay for it", t.o.HeldTombstonesMax)
 	}
 	if overdue && !t.overdue {
 		t.o.Logger.Warn("task is too far behind to retain its tombstones and may miss deletes", "db", t.o.DB.Name(), "task", t.task.Name, "tombstones", held)
@@ -151,7 +151,7 @@ func (t *followed) hold(ctx context.Context) error {
 		}
 	}
 	t.overdue = overdue
-	t.consumer.Stand(why)
-	t.consumer.Abandon(overdue)
+	t.consumer.SetStallReason(reason)
+	t.consumer.SetOverdue(overdue)
 	return nil
 }

@@ -41,19 +41,19 @@ type FollowerOptions struct {
 // a takeover does not depend on the size of the database. For tasks that need deletes, it also
 // retains the tombstones after the bookmark.
 type Follower struct {
-	o       FollowerOptions
-	wake    chan struct{} // capacity 1
-	stop    context.CancelFunc
-	running sync.WaitGroup
+	o    FollowerOptions
+	wake chan struct{} // capacity 1
+	stop context.CancelFunc
+	wg   sync.WaitGroup
 
-	tasks map[string]*followed // by name; owned by the run goroutine
+	tasks map[string]*taskTracker // by name; owned by the run goroutine
 }
 
 // NewFollower starts a Follower. It is idle while there are no tasks.
 func NewFollower(o FollowerOptions) *Follower {
 	ctx, stop := context.WithCancel(context.Background())
-	f := &Follower{o: o, wake: make(chan struct{}, 1), stop: stop, tasks: map[string]*followed{}}
-	f.running.Go(func() { f.run(ctx) })
+	f := &Follower{o: o, wake: make(chan struct{}, 1), stop: stop, tasks: map[string]*taskTracker{}}
+	f.wg.Go(func() { f.run(ctx) })
 	return f
 }
 
@@ -68,42 +68,42 @@ func (f *Follower) Wake() {
 // Close stops the Follower and waits for its goroutine. The tasks' tombstones remain retained.
 func (f *Follower) Close() {
 	f.stop()
-	f.running.Wait()
+	f.wg.Wait()
 	for _, t := range f.tasks {
 		t.release()
 	}
 }
 
 func (f *Follower) run(ctx context.Context) {
-	said := ""
+	lastError := ""
 	for ctx.Err() == nil {
-		written := f.o.DB.Written("")
+		written := f.o.DB.NextWrite("")
 		tasks, changed, ok := f.o.Tasks()
 		var more bool
 		var err error
 		if ok {
-			more, err = f.pass(ctx, tasks)
+			more, err = f.advanceAll(ctx, tasks)
 		}
-		if err != nil && err.Error() != said && ctx.Err() == nil {
-			said = err.Error()
+		if err != nil && err.Error() != lastError && ctx.Err() == nil {
+			lastError = err.Error()
 			f.o.Logger.Warn("failed to track task position on this replica", "db", f.o.DB.Name(), "err", err)
 		}
 		switch {
 		case more:
 		case err != nil:
-			f.rest(ctx)
+			f.sleep(ctx)
 		case ok && len(tasks) == 0:
 			f.await(ctx, nil, nil)
-		case f.rest(ctx):
+		case f.sleep(ctx):
 			f.await(ctx, changed, written)
 		}
 	}
 }
 
 // sleep waits for followInterval. It returns false if it was woken or canceled first.
-func (f *Follower) rest(ctx context.Context) bool {
+func (f *Follower) sleep(ctx context.Context) bool {
 	select {
-	case <-time.After(followEvery):
+	case <-time.After(followInterval):
 		return true
 	case <-f.wake:
 	case <-ctx.Done():
@@ -122,33 +122,33 @@ func (f *Follower) await(ctx context.Context, changed, written <-chan struct{}) 
 
 // advanceAll advances each task by one bounded scan. more reports that some task has further
 // handled rows to skip.
-func (f *Follower) pass(ctx context.Context, tasks []Task) (more bool, err error) {
+func (f *Follower) advanceAll(ctx context.Context, tasks []Task) (more bool, err error) {
 	before := f.tasks
-	f.tasks = make(map[string]*followed, len(tasks))
+	f.tasks = make(map[string]*taskTracker, len(tasks))
 	var errs []error
 	for _, task := range tasks {
 		t := before[task.Name]
 		if delete(before, task.Name); t == nil {
-			t = &followed{o: &f.o}
+			t = &taskTracker{o: &f.o}
 		}
 		f.tasks[task.Name] = t
-		errs = append(errs, t.take(ctx, task))
+		errs = append(errs, t.update(ctx, task))
 	}
 	for _, t := range before {
 		t.release()
 	}
 	marks := setBookmarks{}
 	for _, task := range tasks {
-		goesOn, err := f.tasks[task.Name].moveOn(ctx, marks)
-		more, errs = more || goesOn, append(errs, err)
+		hasMore, err := f.tasks[task.Name].advance(ctx, marks)
+		more, errs = more || hasMore, append(errs, err)
 	}
-	return more, errors.Join(append(errs, f.tidy(ctx, marks))...)
+	return more, errors.Join(append(errs, f.saveAndCleanUp(ctx, marks))...)
 }
 
 // saveAndCleanUp writes the bookmarks in marks, and removes the consumers and bookmarks that no
 // task needs any more, including those of tasks that changed while the database was closed.
-func (f *Follower) tidy(ctx context.Context, marks setBookmarks) error {
-	var gone []string
+func (f *Follower) saveAndCleanUp(ctx context.Context, marks setBookmarks) error {
+	var obsolete []string
 	err := f.o.DB.View(func(tx *storage.ReadTx) error {
 		for c, err := range f.o.DB.Store().Consumers(tx) {
 			if err != nil {
@@ -156,7 +156,7 @@ func (f *Follower) tidy(ctx context.Context, marks setBookmarks) error {
 			}
 			isTask := slices.ContainsFunc(f.o.Prefixes, func(prefix string) bool { return strings.HasPrefix(c.Name, prefix) })
 			if t := f.tasks[c.Name]; isTask && (t == nil || !t.wantsTombstones()) {
-				gone = append(gone, c.Name)
+				obsolete = append(obsolete, c.Name)
 			}
 		}
 		keys, err := f.o.DB.Store().Bookmarks(tx)
@@ -169,8 +169,8 @@ func (f *Follower) tidy(ctx context.Context, marks setBookmarks) error {
 		}
 		return err
 	})
-	for _, name := range gone {
-		err = errors.Join(err, f.o.DB.Unfollow(ctx, name))
+	for _, name := range obsolete {
+		err = errors.Join(err, f.o.DB.RemoveConsumer(ctx, name))
 	}
 	if err != nil || len(marks) == 0 {
 		return err

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-func TestFollower_HoldsTombstones(t *testing.T) {
+func TestFollower_RetainsTombstones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, 2)
 		a, b := g.replicas[0], g.replicas[1]
@@ -60,7 +60,7 @@ func TestFollower_HoldsTombstones(t *testing.T) {
 		remove("1", "2", "3")
 		want("tasks/d 3 false", 3)
 		c := a.cursor(withDeletes, "")
-		c.take(1)
+		c.consume(1)
 		follow(feed.Task{Name: "tasks/d", Source: withDeletes, Position: c.position()})
 		want("tasks/d 2 false", 2)
 		b.cursor(withDeletes, c.position()).want("-2", "-3")
@@ -70,7 +70,7 @@ func TestFollower_HoldsTombstones(t *testing.T) {
 		f = start()
 		remove("4", "5", "6")
 		want("tasks/d 0 true", 0) // over the limit
-		if held, err := feed.HeldFor(b.DB, feed.Task{Name: "tasks/d", Source: withDeletes, Position: c.position()}); !held.MayMissDeletes {
+		if held, err := feed.RetentionOf(b.DB, feed.Task{Name: "tasks/d", Source: withDeletes, Position: c.position()}); !held.MayMissDeletes {
 			t.Errorf("got %+v, %v after the tombstones were purged", held, err)
 		}
 		follow(feed.Task{Name: "tasks/d", Source: withDeletes})

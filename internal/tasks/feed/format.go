@@ -40,7 +40,7 @@ func encode(p position, beyond []vector) string { return encodeWithin(PositionBy
 // oldest cuts. Omitting either can only cause duplicates.
 func encodeWithin(bytesMax int, p position, beyond []vector) string {
 	for {
-		p.beyond = versionsOf(slices.Clone(beyond))
+		p.beyond = newVersionSet(slices.Clone(beyond))
 		data, ok := p.append(nil)
 		switch {
 		case ok && textEncoding.EncodedLen(len(data)) <= bytesMax:
@@ -58,7 +58,7 @@ func encodeWithin(bytesMax int, p position, beyond []vector) string {
 // append appends the binary form of p to dst. ok is false if p has more entries than decode
 // accepts.
 func (p *position) append(dst []byte) (_ []byte, ok bool) {
-	sets := []versions{setOf(p.read), setOf(p.reach), p.beyond, setOf(p.parts)}
+	sets := []versionSet{setOf(p.read), setOf(p.reach), p.beyond, setOf(p.parts)}
 	for _, c := range p.cuts {
 		sets = append(sets, setOf(c.done), c.owed)
 	}
@@ -102,17 +102,17 @@ func (p *position) append(dst []byte) (_ []byte, ok bool) {
 	return dst, true
 }
 
-func setOf(v vector) versions {
+func setOf(v vector) versionSet {
 	if len(v) == 0 {
 		return nil
 	}
-	return versions{v}
+	return versionSet{v}
 }
 
 func sameReplicas(a, b vector) bool { return slices.EqualFunc(a, b, sameReplica) }
 
-func appendSet(dst []byte, set versions, replicas vector) []byte {
-	var groups []versions
+func appendSet(dst []byte, set versionSet, replicas vector) []byte {
+	var groups []versionSet
 	for len(set) > 0 {
 		n := 1
 		for n < len(set) && sameReplicas(set[0], set[n]) {
@@ -132,7 +132,7 @@ func appendSet(dst []byte, set versions, replicas vector) []byte {
 	return dst
 }
 
-func appendGroup(dst []byte, group versions) []byte {
+func appendGroup(dst []byte, group versionSet) []byte {
 	difference := func(i, k int) int64 {
 		if i == 0 {
 			return group[0][k].Etag
@@ -170,56 +170,56 @@ func decode(text string) (p position, err error) {
 		return p, nil
 	}
 	if len(text) > PositionBytesMax {
-		return p, &PositionError{Why: "it is too long"}
+		return p, &PositionError{Reason: "it is too long"}
 	}
 	data, err := textEncoding.DecodeString(text)
 	if err != nil || len(data) < 9 {
-		return p, &PositionError{Why: "it is not base64, or too short"}
+		return p, &PositionError{Reason: "it is not base64, or too short"}
 	}
 	if data[0] != formatVersion && data[0] != formatWithParts {
-		return p, &PositionError{Why: "it has a format that this version does not know"}
+		return p, &PositionError{Reason: "it has a format that this version does not know"}
 	}
-	d := decoder{data: data[9:], entries: entriesMax}
+	d := decoder{data: data[9:], entriesLeft: entriesMax}
 	p.epoch = binary.BigEndian.Uint64(data[1:])
-	if since := d.number(1 << 62); since > 0 {
+	if since := d.uvarint(1 << 62); since > 0 {
 		p.since = docrow.TimeOf(since - 1)
 	}
-	n := d.number(int64(len(d.data)))
+	n := d.uvarint(int64(len(d.data)))
 	n = min(n, int64(len(d.data)))
 	d.replicas, err = changevector.Parse(string(d.data[:n]))
 	d.data, d.failed = d.data[n:], d.failed || err != nil
 	p.read, p.reach = d.vector(), d.vector()
-	for range d.number(cutsMax) {
-		p.cuts = append(p.cuts, cut{departures: d.number(1) == 1, done: d.vector(), owed: d.set()})
+	for range d.uvarint(cutsMax) {
+		p.cuts = append(p.cuts, cut{departures: d.uvarint(1) == 1, done: d.vector(), owed: d.set()})
 	}
 	if p.beyond = d.set(); data[0] == formatWithParts {
 		p.parts = d.vector()
 		d.failed = d.failed || len(p.parts) == 0
 	}
 	if d.failed || len(d.data) > 0 {
-		return position{}, &PositionError{Why: "it is damaged"}
+		return position{}, &PositionError{Reason: "it is damaged"}
 	}
 	return p, nil
 }
 
 // decoder reads the binary form of a position. After a failure, all reads return zero.
 type decoder struct {
-	data     []byte
-	replicas vector
-	entries  int64 // remaining budget of entriesMax
-	failed   bool
+	data        []byte
+	replicas    vector
+	entriesLeft int64 // remaining budget of entriesMax
+	failed      bool
 }
 
-func (d *decoder) number(most int64) int64 {
+func (d *decoder) uvarint(limit int64) int64 {
 	x, n := binary.Uvarint(d.data)
-	if d.failed = d.failed || n <= 0 || most < 0 || x > uint64(most); d.failed {
+	if d.failed = d.failed || n <= 0 || limit < 0 || x > uint64(limit); d.failed {
 		return 0
 	}
 	d.data = d.data[n:]
 	return int64(x)
 }
 
-func (d *decoder) difference() int64 {
+func (d *decoder) delta() int64 {
 	x, n := binary.Varint(d.data)
 	if d.failed = d.failed || n <= 0; d.failed {
 		return 0
@@ -236,11 +236,11 @@ func (d *decoder) vector() vector {
 	return set[0]
 }
 
-func (d *decoder) set() (set versions) {
-	for range d.number(int64(len(d.data))) {
-		shape := make(vector, d.number(int64(len(d.replicas))))
+func (d *decoder) set() (set versionSet) {
+	for range d.uvarint(int64(len(d.data))) {
+		shape := make(vector, d.uvarint(int64(len(d.replicas))))
 		for k := range shape {
-			shape[k] = d.replicas[d.number(int64(len(d.replicas)-1))]
+			shape[k] = d.replicas[d.uvarint(int64(len(d.replicas)-1))]
 			shape[k].Etag = 0
 			d.failed = d.failed || k > 0 && compareReplicas(shape[k-1], shape[k]) >= 0
 		}
@@ -257,20 +257,20 @@ func (d *decoder) set() (set versions) {
 
 // group decodes one group and appends its vectors to set. last lists the group's replicas, with
 // zero etags.
-func (d *decoder) group(set versions, last vector) versions {
-	count := d.number(d.entries / int64(len(last)))
-	d.entries -= count * int64(len(last))
+func (d *decoder) group(set versionSet, last vector) versionSet {
+	count := d.uvarint(d.entriesLeft / int64(len(last)))
+	d.entriesLeft -= count * int64(len(last))
 	memory := make(vector, 0, count*int64(len(last)))
 	differences, next := make([]int64, len(last)), make([]int64, len(last))
 	for left := count; left > 0 && !d.failed; {
 		isRun := left < count
 		for k := range next {
-			next[k] = d.difference()
+			next[k] = d.delta()
 			isRun = isRun && next[k] == 0
 		}
 		run := int64(1)
 		if isRun {
-			run = d.number(left)
+			run = d.uvarint(left)
 		} else {
 			copy(differences, next)
 		}

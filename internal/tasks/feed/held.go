@@ -9,7 +9,7 @@ import (
 )
 
 // Retention describes the tombstones that a Follower retains for a task on one replica.
-type Held struct {
+type Retention struct {
 	Tombstones int64
 	// MayMissDeletes reports that the task has exceeded the tombstone limit since its last restart,
 	// so tombstones that it needed may have been purged.
@@ -17,13 +17,13 @@ type Held struct {
 }
 
 // RetentionOf returns the Retention of a task. It returns the same errors as Open.
-func HeldFor(db *database.DB, task Task) (held Held, err error) {
+func RetentionOf(db *database.DB, task Task) (held Retention, err error) {
 	p, err := decode(task.Position)
 	if err != nil {
 		return held, err
 	}
 	err = db.View(func(tx *storage.ReadTx) error {
-		mark, err := db.Store().Bookmark(tx, overdueMark(task.Source.bookmark(p.epoch)))
+		mark, err := db.Store().Bookmark(tx, overdueMark(task.Source.bookmarkKey(p.epoch)))
 		if held.MayMissDeletes = mark != 0; err != nil {
 			return err
 		}

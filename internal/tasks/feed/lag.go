@@ -28,18 +28,18 @@ func LagOf(db *database.DB, source Source, text string) (lag Lag, err error) {
 		if err != nil {
 			return err
 		}
-		var with parser
-		passed := 0
+		var vectorParser parser
+		skipped := 0
 		for step, err := range source.steps(tx, store, max(bookmark, read)) {
-			waits := false
+			pending := false
 			if err == nil {
-				_, waits, err = p.waits(source, step, &with)
+				_, pending, err = p.isPending(source, step, &vectorParser)
 			}
 			if err != nil {
 				return err
 			}
-			if !waits {
-				if passed++; passed == 4*visitRows {
+			if !pending {
+				if skipped++; skipped == 4*scanRowsMax {
 					lag.AtLeast = true
 					return nil
 				}
@@ -48,7 +48,7 @@ func LagOf(db *database.DB, source Source, text string) (lag Lag, err error) {
 			if lag.Documents++; lag.Oldest.IsZero() && step.part == nil {
 				lag.Oldest = step.doc.Time()
 			}
-			if lag.Documents == lagRows {
+			if lag.Documents == lagRowsMax {
 				rest, err := source.count(tx, store, step.etag)
 				lag.Documents, lag.AtLeast = lag.Documents+rest, !source.isAll() && rest >= lagDocumentsMax || source.hasParts()
 				return err

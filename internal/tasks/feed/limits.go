@@ -28,47 +28,47 @@ const (
 	stragglerGap = 1024
 	// conflictVersionsMax limits the conflicting versions that a scan examines. If there are more,
 	// the scan produces no cut.
-	versionsMax = 8192
+	conflictVersionsMax = 8192
 	// strayAfter is the age at which a listed version is marked stray if the replica's known vector
 	// still does not contain it, because its writer is lost or it was imported. It is removed after
 	// twice that time.
 	strayAfter = 30 * time.Second
 	// relayDelay is the time after which a replica can expect to know about writes that others
 	// relayed to it: twice the replication delay, plus a margin.
-	relayedAfter = 3 * time.Second
+	relayDelay = 3 * time.Second
 	// replicationWaitMax limits how long an acknowledgement waits for a replica that is connected
 	// but unresponsive.
-	copyWaitMax = time.Second
+	replicationWaitMax = time.Second
 	// replicationWaitAllMax limits the additional wait for the remaining live replicas, which
 	// ensures that any successor has the confirmed rows.
-	copiesWaitMax = 250 * time.Millisecond
+	replicationWaitAllMax = 250 * time.Millisecond
 	// catchUpIdleTimeout is how long a new owner waits for missing handled versions while none
 	// arrive. catchUpWaitMax limits the total wait.
-	behindPatience = 100 * time.Millisecond
-	behindWaitMax  = 2 * time.Second
+	catchUpIdleTimeout = 100 * time.Millisecond
+	catchUpWaitMax     = 2 * time.Second
 	// handledIdleTimeout and handledWaitMax are the corresponding limits for AwaitHandled. A
 	// replica that has just come back may need seconds to detect that its connections are dead.
-	handledPatience = 15 * time.Second
-	handledWaitMax  = time.Minute
+	handledIdleTimeout = 15 * time.Second
+	handledWaitMax     = time.Minute
 )
 
 const (
 	// scanRowsMax limits the rows skipped in one snapshot, which takes a few milliseconds.
-	visitRows = 16 << 10
+	scanRowsMax = 16 << 10
 	// lagRowsMax is the number of pending rows that LagOf reads. It counts the rest in the index,
 	// up to lagDocumentsMax.
-	lagRows         = 1024
+	lagRowsMax      = 1024
 	lagDocumentsMax = 1_000_000
 	// followInterval is the pause between two passes of a Follower. A new owner has to skip the
 	// rows handled during that time.
-	followEvery = time.Second
+	followInterval = time.Second
 	// bookmarkRows is the number of handled rows after which a bookmark is written.
 	bookmarkRows = 1024
 	// mergeRowsMax limits the steps that are buffered per collection when a source has several.
 	mergeRowsMax = 256
 	// peekRowsMax is the number of unrelated rows that Await skips before it leaves the work to
 	// Read.
-	glanceRows = 256
+	peekRowsMax = 256
 	// replicasMax limits the replicas that a parser caches.
-	namesMax = 64
+	replicasMax = 64
 )

@@ -53,19 +53,19 @@ type model struct {
 	unsaved []feed.Row // done, but not yet covered by a saved position
 	saved   string
 
-	decisions []*database.Decided
-	fragile   bool // a replica was lost, and the others may not have converged since
+	clusterTxs []*database.ApplyClusterTx
+	degraded   bool // a replica was lost, and the others may not have converged since
 
 	written   map[string]bool // change vectors of all puts
-	handled   map[state]bool
-	confirmed map[state]*feed.Cursor // the cursor that confirmed each version
-	readAt    map[int64]int          // by etag, the trace line at which the cursor read the row
-	latest    map[string]delivery    // latest confirmed delivery of each document
-	story     []string
+	handled   map[docVersion]bool
+	confirmed map[docVersion]*feed.Cursor // the cursor that confirmed each version
+	readAt    map[int64]int               // by etag, the trace line at which the cursor read the row
+	latest    map[string]delivery         // latest confirmed delivery of each document
+	trace     []string
 }
 
 // docVersion identifies a version of a document.
-type state struct {
+type docVersion struct {
 	id, vector string
 	deleted    bool
 }
@@ -75,11 +75,11 @@ type delivery struct {
 	at     int
 }
 
-func stateOf(row feed.Row) state { return state{row.ID, row.ChangeVector, row.Deleted} }
+func versionOfRow(row feed.Row) docVersion { return docVersion{row.ID, row.ChangeVector, row.Deleted} }
 
 func newModel(t *testing.T, seed uint64) *model {
 	t.Helper()
-	m := &model{group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 0)), docs: []int{6, 40}[seed%2], readAt: map[int64]int{}, latest: map[string]delivery{}, written: map[string]bool{}, handled: map[state]bool{}, confirmed: map[state]*feed.Cursor{}}
+	m := &model{group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 0)), docs: []int{6, 40}[seed%2], readAt: map[int64]int{}, latest: map[string]delivery{}, written: map[string]bool{}, handled: map[docVersion]bool{}, confirmed: map[docVersion]*feed.Cursor{}}
 	m.source = []feed.Source{{Collection: "items"}, {Collection: "Items", Deletes: true}, {Deletes: true}, {Collection: "Items"}, {Collection: "Items", Revisions: true}}[seed%5]
 	for _, r := range m.replicas {
 		m.configure(r)
@@ -87,7 +87,7 @@ func newModel(t *testing.T, seed uint64) *model {
 	m.cursor = m.replicas[0].cursor(m.source, "")
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("%+v\n%s", m.source, strings.Join(m.story, "\n"))
+			t.Logf("%+v\n%s", m.source, strings.Join(m.trace, "\n"))
 		}
 	})
 	return m
@@ -99,24 +99,24 @@ func (m *model) configure(r *replica) {
 	}
 }
 
-func (m *model) note(format string, args ...any) {
-	m.story = append(m.story, fmt.Sprintf(format, args...))
+func (m *model) logf(format string, args ...any) {
+	m.trace = append(m.trace, fmt.Sprintf(format, args...))
 }
 
-func (m *model) any() *replica { return m.replicas[m.rand.IntN(len(m.replicas))] }
+func (m *model) anyReplica() *replica { return m.replicas[m.rand.IntN(len(m.replicas))] }
 
 func (m *model) anyID() string { return fmt.Sprint("docs/", m.rand.IntN(m.docs)) }
 
 func (m *model) run() {
-	acts := []struct {
+	actions := []struct {
 		weight int
 		run    func()
 	}{
 		{24, m.put},
 		{5, m.delete},
 		{4, m.increment},
-		{2, m.decide},
-		{4, m.applyDecision},
+		{2, m.addClusterTx},
+		{4, m.applyClusterTx},
 		{2, m.skipEtags},
 		{5, m.startEpoch},
 		{1, m.keepConflicts},
@@ -127,10 +127,10 @@ func (m *model) run() {
 		{1, m.rewind},
 		{3, m.follow},
 		{4, m.move},
-		{1, m.even},
+		{1, m.converge},
 	}
 	var choices []func()
-	for _, act := range acts {
+	for _, act := range actions {
 		choices = append(choices, slices.Repeat([]func(){act.run}, act.weight)...)
 	}
 	for range 400 {
@@ -141,64 +141,64 @@ func (m *model) run() {
 }
 
 func (m *model) put() {
-	r, id, collection := m.any(), m.anyID(), []string{"Items", "Items", "Items", "Others"}[m.rand.IntN(4)]
-	cmd := &database.Put{In: docstore.Put{ID: id, Data: body(collection, len(m.story))}}
+	r, id, collection := m.anyReplica(), m.anyID(), []string{"Items", "Items", "Items", "Others"}[m.rand.IntN(4)]
+	cmd := &database.Put{In: docstore.Put{ID: id, Data: body(collection, len(m.trace))}}
 	err := r.Do(m.t.Context(), cmd)
 	if other, ok := errors.AsType[*docstore.CollectionMismatchError](err); ok {
 		collection = other.Existing
-		cmd.In.Data = body(collection, len(m.story))
+		cmd.In.Data = body(collection, len(m.trace))
 		r.do(cmd)
 	} else {
 		must(m.t, err)
 	}
 	m.written[cmd.Out.ChangeVector] = true
-	m.note("%s puts %s in %s: %s", r.tag, id, collection, cmd.Out.ChangeVector)
+	m.logf("%s puts %s in %s: %s", r.tag, id, collection, cmd.Out.ChangeVector)
 }
 
 func (m *model) delete() {
-	r, id := m.any(), m.anyID()
+	r, id := m.anyReplica(), m.anyID()
 	r.delete(id)
-	m.note("%s deletes %s", r.tag, id)
+	m.logf("%s deletes %s", r.tag, id)
 }
 
 // increment changes a counter, which makes other replicas rewrite the document under the same
 // vector.
 func (m *model) increment() {
-	r, id := m.any(), m.anyID()
+	r, id := m.anyReplica(), m.anyID()
 	err := r.Do(m.t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: fmt.Sprint("c", m.rand.IntN(4)), Value: 1}}})
-	m.note("%s increments %s: %v", r.tag, id, err)
+	m.logf("%s increments %s: %v", r.tag, id, err)
 }
 
-func (m *model) decide() {
-	d := &database.Decided{Decision: docstore.Decision{Index: int64(len(m.decisions) + 1), ID: "decisions0000000000000", At: m.now()}}
+func (m *model) addClusterTx() {
+	d := &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: int64(len(m.clusterTxs) + 1), ID: "decisions0000000000000", At: m.now()}}
 	for i := range 1 + m.rand.IntN(2) {
-		d.Writes = append(d.Writes, database.DecidedWrite{ID: fmt.Sprint("decided/", 2*m.rand.IntN(3)+i), Data: body("Items", len(m.story))})
+		d.Writes = append(d.Writes, database.ClusterTxWrite{ID: fmt.Sprint("decided/", 2*m.rand.IntN(3)+i), Data: body("Items", len(m.trace))})
 	}
-	m.decisions = append(m.decisions, d)
+	m.clusterTxs = append(m.clusterTxs, d)
 }
 
-func (m *model) applyDecision() { m.applyOn(m.any()) }
+func (m *model) applyClusterTx() { m.applyOn(m.anyReplica()) }
 
 func (m *model) applyOn(r *replica) bool {
-	last, err := r.LastDecision("decisions0000000000000")
-	if must(m.t, err); int(last) < len(m.decisions) {
-		r.do(m.decisions[last])
-		m.note("%s applies cluster transaction %d", r.tag, last+1)
+	last, err := r.LastClusterTx("decisions0000000000000")
+	if must(m.t, err); int(last) < len(m.clusterTxs) {
+		r.do(m.clusterTxs[last])
+		m.logf("%s applies cluster transaction %d", r.tag, last+1)
 	}
-	return int(last) < len(m.decisions)
+	return int(last) < len(m.clusterTxs)
 }
 
 // skipEtags advances a replica's etag by thousands, by announcing a predecessor with the same tag.
 func (m *model) skipEtags() {
-	r := m.any()
+	r := m.anyReplica()
 	stats, err := r.Stats()
 	must(m.t, err)
-	r.do(&database.Replicated{Source: "none", Known: changevector.Vector{}.With(r.tag, stats.Documents.LastEtag+2000, "predecessor00000000000")})
+	r.do(&database.ReplicationBatch{Source: "none", Known: changevector.Vector{}.With(r.tag, stats.Documents.LastEtag+2000, "predecessor00000000000")})
 }
 
 func (m *model) startEpoch() {
-	r := m.any()
-	m.note("epoch on %s", r.tag)
+	r := m.anyReplica()
+	m.logf("epoch on %s", r.tag)
 	r.do(startEpoch(changevector.NewEpochID(r.ID(), m.rand)))
 }
 
@@ -206,50 +206,50 @@ func (m *model) startEpoch() {
 type startEpoch string
 
 func (id startEpoch) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	written, err := store.Written(tx)
+	written, err := store.WrittenVector(tx)
 	if err != nil {
 		return err
 	}
-	last := written.Latest(store.Owner())
+	last := written.Latest(store.LastWriter())
 	return store.EndEpoch(tx, last, docstore.Epoch{ID: string(id), After: last.Etag + 1000})
 }
 
 func (startEpoch) SizeBytes() int { return 0 }
 
 func (m *model) keepConflicts() {
-	r, keeps := m.any(), m.rand.IntN(2) == 0
+	r, keeps := m.anyReplica(), m.rand.IntN(2) == 0
 	r.Store().SetKeptConflicts(&docstore.KeptConflicts{All: keeps})
-	m.note("%s keeps conflicts: %t", r.tag, keeps)
+	m.logf("%s keeps conflicts: %t", r.tag, keeps)
 }
 
 func (m *model) send() {
-	if from, to := m.any(), m.any(); from != to {
-		most, relay := []int{1, 3, all}[m.rand.IntN(3)], m.rand.IntN(3) == 0
-		if from.send(to, most, relay) {
-			m.note("%s sends %d to %s, relays: %t", from.tag, most, to.tag, relay)
+	if from, to := m.anyReplica(), m.anyReplica(); from != to {
+		limit, relay := []int{1, 3, all}[m.rand.IntN(3)], m.rand.IntN(3) == 0
+		if from.send(to, limit, relay) {
+			m.logf("%s sends %d to %s, relays: %t", from.tag, limit, to.tag, relay)
 		}
 	}
 }
 
-func (m *model) even() {
+func (m *model) converge() {
 	m.sync()
-	m.fragile = false
-	m.note("all replicas converged")
+	m.degraded = false
+	m.logf("all replicas converged")
 }
 
 func (m *model) read() { m.readSome([]int{1, 2, 5, 100}[m.rand.IntN(4)]) }
 
-func (m *model) readSome(most int) {
-	for _, row := range m.cursor.read(most) {
-		m.note("read %d %v", row.Etag, stateOf(row))
+func (m *model) readSome(limit int) {
+	for _, row := range m.cursor.read(limit) {
+		m.logf("read %d %v", row.Etag, versionOfRow(row))
 		// A row that the replica rewrites under the same vector is delivered again by the same
 		// cursor. A departure may be too, because its vector belongs to a document in another
 		// collection.
 		isRewritten := row.Flags&(docstore.HasCounters|docstore.HasRevisions) != 0
-		if by := m.confirmed[stateOf(row)]; by != nil && !(by == m.cursor.Cursor && isRewritten) && !m.hasLeft(row) {
-			m.t.Fatalf("%v was confirmed, but delivered again", stateOf(row))
+		if by := m.confirmed[versionOfRow(row)]; by != nil && !(by == m.cursor.Cursor && isRewritten) && !m.hasLeft(row) {
+			m.t.Fatalf("%v was confirmed, but delivered again", versionOfRow(row))
 		}
-		m.open, m.readAt[row.Etag] = append(m.open, row), len(m.story)
+		m.open, m.readAt[row.Etag] = append(m.open, row), len(m.trace)
 	}
 }
 
@@ -272,12 +272,12 @@ func (m *model) handle() {
 			now, ok, err := m.cursor.Get(tx, row.ID, row.Etag)
 			if must(m.t, err); (!ok || now.Etag != row.Etag) && m.rand.IntN(4) > 0 {
 				m.cursor.Drop(row.Etag)
-				m.note("drop %d", row.Etag)
+				m.logf("drop %d", row.Etag)
 				return
 			}
 			m.cursor.Done(row.Etag)
-			m.handled[stateOf(row)], m.unsaved = true, append(m.unsaved, row)
-			m.note("done %d", row.Etag)
+			m.handled[versionOfRow(row)], m.unsaved = true, append(m.unsaved, row)
+			m.logf("done %d", row.Etag)
 		})
 	}
 }
@@ -285,49 +285,49 @@ func (m *model) handle() {
 func (m *model) save() {
 	m.saved = m.cursor.position()
 	for _, row := range m.unsaved {
-		m.confirmed[stateOf(row)] = m.cursor.Cursor
+		m.confirmed[versionOfRow(row)] = m.cursor.Cursor
 		if at := m.readAt[row.Etag]; at > m.latest[row.ID].at {
 			m.latest[row.ID] = delivery{row.ChangeVector, at}
 		}
 	}
 	m.unsaved = nil
-	m.note("saved %s", feed.ChangeVector(m.saved))
+	m.logf("saved %s", feed.ChangeVector(m.saved))
 }
 
 func (m *model) rewind() {
 	m.cursor.Rewind()
 	m.open = nil
-	m.note("rewind")
+	m.logf("rewind")
 }
 
 func (m *model) follow() {
-	r := m.any()
+	r := m.anyReplica()
 	must(m.t, feed.FollowOnce(m.t.Context(), r.DB, feed.Task{Name: "task", Source: m.source, Position: m.saved}))
-	m.note("%s follows", r.tag)
+	m.logf("%s follows", r.tag)
 }
 
 // move assigns the task to a random replica. Often the previous owner is lost and replaced by an
 // empty replica.
 func (m *model) move() {
-	if old := m.cursor.r; !m.fragile && m.rand.IntN(2) == 0 {
-		m.fragile = true
+	if old := m.cursor.r; !m.degraded && m.rand.IntN(2) == 0 {
+		m.degraded = true
 		i := slices.Index(m.replicas, old)
 		m.replicas[i] = m.newReplica(old.tag, memfs.New())
 		m.configure(m.replicas[i])
 		m.replicas[(i+1)%3].send(m.replicas[i], all, true)
-		m.note("%s is lost", old.tag)
+		m.logf("%s is lost", old.tag)
 	}
-	m.cursor, m.open, m.unsaved = m.any().cursor(m.source, m.saved), nil, nil
-	m.note("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
+	m.cursor, m.open, m.unsaved = m.anyReplica().cursor(m.source, m.saved), nil, nil
+	m.logf("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
 	known := m.cursor.r.known() // a real acknowledgement would have waited until the live replicas had the row
-	maps.DeleteFunc(m.confirmed, func(s state, _ *feed.Cursor) bool { return !docstore.Contains(known, parse(s.vector)) })
+	maps.DeleteFunc(m.confirmed, func(s docVersion, _ *feed.Cursor) bool { return !docstore.Contains(known, parse(s.vector)) })
 }
 
 func (r *replica) known() (v changevector.Vector) {
 	r.view(func(tx *storage.ReadTx) {
-		known, err := r.Store().Known(tx)
+		known, err := r.Store().KnownVector(tx)
 		must(r.g.t, err)
-		made, err := r.Store().Made(tx)
+		made, err := r.Store().AuthoredVector(tx)
 		must(r.g.t, err)
 		v = changevector.Merge(known, made)
 	})
@@ -341,25 +341,25 @@ func (m *model) finish() {
 			more = m.applyOn(r)
 		}
 	}
-	m.even()
+	m.converge()
 	for m.readSome(all); len(m.open) > 0; {
 		m.handle()
 	}
 	m.save()
 	for _, row := range m.cursor.r.cursor(m.source, "").read(all) {
 		if last := m.latest[row.ID].vector; last != "" && !m.source.Revisions && !m.hasLeft(row) && changevector.Compare(parse(last), parse(row.ChangeVector)) == changevector.Before {
-			m.t.Errorf("the consumer is left with %s instead of %v", last, stateOf(row))
+			m.t.Errorf("the consumer is left with %s instead of %v", last, versionOfRow(row))
 		}
-		if !m.handled[stateOf(row)] && !(m.hasLeft(row) && m.knowsItIsGone(row.ID)) && !m.isKeptLate(row) {
-			m.t.Errorf("%v was missed", stateOf(row))
+		if !m.handled[versionOfRow(row)] && !(m.hasLeft(row) && m.sawDelete(row.ID)) && !m.isLateRevision(row) {
+			m.t.Errorf("%v was missed", versionOfRow(row))
 		}
 	}
 	m.sync()
 	m.save()
 	for _, r := range m.replicas {
 		for _, row := range r.cursor(m.source, m.saved).read(all) {
-			if m.cursor.r = r; m.handled[stateOf(row)] && !m.hasLeft(row) && docstore.Contains(r.known(), parse(row.ChangeVector)) {
-				m.t.Errorf("in the end %s repeats %v", r.tag, stateOf(row))
+			if m.cursor.r = r; m.handled[versionOfRow(row)] && !m.hasLeft(row) && docstore.Contains(r.known(), parse(row.ChangeVector)) {
+				m.t.Errorf("in the end %s repeats %v", r.tag, versionOfRow(row))
 			}
 		}
 	}
@@ -367,7 +367,7 @@ func (m *model) finish() {
 
 // sawDelete reports whether every handled version of a document was followed by a handled delete.
 // An exact comparison is impossible, because the vector of a departure changes with the document.
-func (m *model) knowsItIsGone(id string) bool {
+func (m *model) sawDelete(id string) bool {
 	for put := range m.handled {
 		followed := put.id != id || put.deleted
 		for gone := range m.handled {
@@ -383,7 +383,7 @@ func (m *model) knowsItIsGone(id string) bool {
 // isLateRevision reports whether row is a revision that was created afterwards for a resolved
 // conflict. Its vector has only earlier writes, so a position may have covered it before it
 // existed.
-func (m *model) isKeptLate(row feed.Row) (late bool) {
+func (m *model) isLateRevision(row feed.Row) (late bool) {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
 		step, ok, err := m.cursor.r.Store().RevisionStep(tx, row.ID, row.Etag, "")
 		must(m.t, err)

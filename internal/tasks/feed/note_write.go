@@ -11,7 +11,7 @@ func (c *Cursor) NoteWrite() error {
 		last, err := c.db.Store().LastEtag(tx)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.newest = max(c.newest, last)
+		c.lastClosed = max(c.lastClosed, last)
 		return err
 	})
 }

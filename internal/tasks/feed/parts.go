@@ -36,7 +36,7 @@ type Part struct {
 	From, To timeseries.Instant
 	Cleared  bool
 
-	// BeforeDocument indicates that the document's own row comes later in the feed.
+	// Early indicates that the document's own row comes later in the feed.
 	Early bool
 }
 
@@ -71,7 +71,7 @@ func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, 
 	if found, ok, err := s.stepOf(tx, store, id); err != nil || ok {
 		return found, err
 	}
-	for _, name := range s.followed() {
+	for _, name := range s.collectionNames() {
 		if doc, ok, err := store.ConflictStep(tx, name, id); err != nil || ok {
 			return step{doc: &doc, collection: name}, err
 		}
@@ -107,50 +107,50 @@ func decodePart(store *bundle.Store, step *step, row *Row) (err error) {
 }
 
 // partProgress is the state from which a cursor computes position.parts.
-type partClaims struct {
-	handled vector
-	marks   []mark // at most two: the oldest, so that one is promoted even under load, and the newest
-	reach   vector // upper bound of the parts that were yielded
+type partProgress struct {
+	handled     vector
+	checkpoints []partCheckpoint // at most two: the oldest, so that one is promoted even under load, and the newest
+	reach       vector           // upper bound of the parts that were yielded
 }
 
 // partCheckpoint describes a snapshot whose rows have all been yielded.
-type mark struct {
+type partCheckpoint struct {
 	known vector
 	last  int64
 }
 
 // isBehind reports whether some yielded part has writes that p.handled does not contain yet.
-func (p *partClaims) isBehind() bool { return !docstore.Contains(p.handled, p.reach) }
+func (p *partProgress) isBehind() bool { return !docstore.Contains(p.handled, p.reach) }
 
 // promote applies the checkpoints up to front, the etag up to which no row is open, and returns the
 // handled vector.
-func (p *partClaims) accept(front int64) vector {
-	for len(p.marks) > 0 && p.marks[0].last <= front {
-		p.handled, p.marks = p.marks[0].known, p.marks[1:]
+func (p *partProgress) promote(front int64) vector {
+	for len(p.checkpoints) > 0 && p.checkpoints[0].last <= front {
+		p.handled, p.checkpoints = p.checkpoints[0].known, p.checkpoints[1:]
 	}
 	return p.handled
 }
 
 // checkpointParts records that Read has reached the end of the snapshot tx.
-func (c *Cursor) markParts(tx storage.Tx, last int64) error {
+func (c *Cursor) checkpointParts(tx storage.Tx, last int64) error {
 	if !c.source.hasParts() {
 		return nil
 	}
 	known, err := knownIn(tx, c.db.Store())
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err == nil && c.at >= c.upto { // otherwise the cursor was rewound in the meantime
-		c.parts.accept(c.front())
-		c.parts.marks = append(c.parts.marks[:min(len(c.parts.marks), 1)], mark{known: withoutZeros(known), last: last})
+	if err == nil && c.readPos >= c.readUpTo { // otherwise the cursor was rewound in the meantime
+		c.parts.promote(c.front())
+		c.parts.checkpoints = append(c.parts.checkpoints[:min(len(c.parts.checkpoints), 1)], partCheckpoint{known: withoutZeros(known), last: last})
 	}
 	return err
 }
 
 // checkpointPartsIfIdle picks up advances of the replica's known vector since the last Read,
 // provided that no row is open or pending.
-func (c *Cursor) markPartsIfIdle() error {
+func (c *Cursor) checkpointPartsIfIdle() error {
 	c.mu.Lock()
-	at, isDue := c.at, c.parts.isBehind() && c.front() == c.upto && c.at == c.upto
+	at, isDue := c.readPos, c.parts.isBehind() && c.front() == c.readUpTo && c.readPos == c.readUpTo
 	c.mu.Unlock()
 	if !isDue {
 		return nil
@@ -159,14 +159,14 @@ func (c *Cursor) markPartsIfIdle() error {
 		if more, err := c.source.hasAfter(tx, c.db.Store(), at); more || err != nil {
 			return err
 		}
-		return c.markParts(tx, at)
+		return c.checkpointParts(tx, at)
 	})
 }
 
 // takeOverParts adapts a position that another owner saved to this replica. See the comment at the
 // top of the file.
 func (p *position) takeOverParts(tx storage.Tx, store *bundle.Store, s Source) error {
-	tag, id := store.Owner()
+	tag, id := store.LastWriter()
 	if !s.hasParts() || !slices.ContainsFunc(p.read, func(e changevector.Entry) bool { return e.Tag != tag || e.DatabaseID != id }) {
 		return nil
 	}
@@ -177,9 +177,9 @@ func (p *position) takeOverParts(tx storage.Tx, store *bundle.Store, s Source) e
 	// Parts that arrive before their document are skipped, so the document must be delivered as a
 	// row when it arrives.
 	for i := range p.cuts {
-		p.cuts[i].done = withoutZeros(changevector.Least(p.cuts[i].done, known))
+		p.cuts[i].done = withoutZeros(changevector.Intersect(p.cuts[i].done, known))
 	}
 	p.beyond = slices.DeleteFunc(p.beyond, func(v vector) bool { return !docstore.Contains(known, v) })
-	p.parts, p.read, p.epoch = withoutZeros(changevector.Least(p.parts, known)), nil, 0
+	p.parts, p.read, p.epoch = withoutZeros(changevector.Intersect(p.parts, known)), nil, 0
 	return nil
 }

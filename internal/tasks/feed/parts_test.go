@@ -36,7 +36,7 @@ func TestCursor_SeveralCollections(t *testing.T) {
 	c.want("-2", "0", "-1")
 }
 
-func TestCursor_IsNotWokenByOthers(t *testing.T) {
+func TestCursor_IsNotWokenByOtherCollections(t *testing.T) {
 	for _, source := range []feed.Source{several, {NoSystem: true}} {
 		synctest.Test(t, func(t *testing.T) {
 			a := newGroup(t, 1).replicas[0]
@@ -62,7 +62,7 @@ func (r *replica) increment(id string) {
 }
 
 // wantTotals reads and closes all rows, and checks the values of the counter rows.
-func (c cursor) totals(want ...int64) {
+func (c cursor) wantTotals(want ...int64) {
 	c.r.g.t.Helper()
 	var got []int64
 	for _, row := range c.read(all) {
@@ -82,28 +82,28 @@ func TestCursor_CountersAfterAMove(t *testing.T) {
 	a.increment("x")
 	g.sync()
 	first := a.cursor(several, "")
-	first.totals(1)
-	b.cursor(several, first.position()).totals()
+	first.wantTotals(1)
+	b.cursor(several, first.position()).wantTotals()
 
 	a.increment("x")
 	a.send(c, all, false)
 	open := first.read(all)
-	c.cursor(several, first.position()).totals(2)
+	c.cursor(several, first.position()).wantTotals(2)
 	first.Done(open[0].Etag)
 	position := first.position()
-	c.cursor(several, position).totals()
+	c.cursor(several, position).wantTotals()
 	must(t, feed.FollowOnce(t.Context(), c.DB, feed.Task{Name: "t", Source: several, Position: position}))
 
 	// B lacks the second increment, so its document is delivered with the older value. Any replica
 	// that has the increment must deliver it again.
 	b.put("Items", "x")
 	second := b.cursor(several, position)
-	second.totals()
+	second.wantTotals()
 	for _, r := range []*replica{a, c} {
-		r.cursor(several, second.position()).totals(2)
+		r.cursor(several, second.position()).wantTotals(2)
 	}
 	a.send(b, all, false)
-	second.totals(2)
+	second.wantTotals(2)
 }
 
 func TestCursor_PositionBytes(t *testing.T) {

@@ -17,11 +17,11 @@ import (
 // version is valid on its own, so omitting one can cause duplicates but never a gap. The field
 // names match docs/format/position.md.
 type position struct {
-	epoch  uint64    // random, chosen when the task starts or restarts; 0 if it has not started
-	since  time.Time // versions last modified before this time are skipped; zero skips none
-	read   vector    // per replica, the local etag up to which its rows are closed; meaningless on other replicas
-	cuts   []cut     // oldest first
-	beyond versions  // handled versions that no cut covers
+	epoch  uint64     // random, chosen when the task starts or restarts; 0 if it has not started
+	since  time.Time  // versions last modified before this time are skipped; zero skips none
+	read   vector     // per replica, the local etag up to which its rows are closed; meaningless on other replicas
+	cuts   []cut      // oldest first
+	beyond versionSet // handled versions that no cut covers
 	// upper bound of all such versions, including any that did not fit into beyond; see catch_up.go
 	reach vector
 	parts vector // counter and time series writes contained in this vector are handled; see parts.go
@@ -35,7 +35,7 @@ type position struct {
 // of two cuts could contain it although no owner has seen it.
 type cut struct {
 	done       vector
-	owed       versions
+	owed       versionSet
 	departures bool // the cut also covers documents that have left the collection
 }
 
@@ -61,7 +61,7 @@ func (c *cut) covers(v version) bool {
 }
 
 // supersedes reports whether old can be discarded in favor of c with little loss of coverage.
-func (c *cut) replaces(old *cut) bool {
+func (c *cut) supersedes(old *cut) bool {
 	return (c.departures || !old.departures) && docstore.Contains(c.done, old.done)
 }
 
@@ -75,18 +75,18 @@ func covered(cuts []cut, v version) bool {
 }
 
 // isPending reports whether a step belongs to s and has not been handled yet.
-func (p *position) waits(s Source, step *step, with *parser) (v version, ok bool, err error) {
-	if !s.has(step) {
+func (p *position) isPending(s Source, step *step, vectorParser *parser) (v version, ok bool, err error) {
+	if !s.includes(step) {
 		return v, false, nil
 	}
 	if step.part != nil {
-		parsed, err := with.parse(step.part.VectorText())
+		parsed, err := vectorParser.parse(step.part.VectorText())
 		return version{vector: parsed, local: true, part: true}, len(parsed) == 0 || !docstore.Contains(p.parts, parsed), err
 	}
 	if !p.since.IsZero() && step.doc.Vector() != nil && step.doc.Time().Before(p.since) {
 		return v, false, nil
 	}
-	if v, err = versionOf(step.doc, with); err != nil {
+	if v, err = versionOf(step.doc, vectorParser); err != nil {
 		return v, false, err
 	}
 	return v, !covered(p.cuts, v) && (len(p.beyond) == 0 || !p.beyond.has(v.vector)), nil
@@ -99,7 +99,7 @@ func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmar
 	if err != nil {
 		return 0, 0, err
 	}
-	tag, id := store.Owner()
+	tag, id := store.LastWriter()
 	isAhead := func(v vector) bool { return v.Etag(tag, id) > last }
 	if isAhead(p.read) || isAhead(p.reach) || isAhead(p.parts) || slices.ContainsFunc(p.cuts, func(c cut) bool { return isAhead(c.done) }) {
 		*p = position{since: p.since} // older files were restored, so etags are being reused
@@ -108,7 +108,7 @@ func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmar
 		read = min(last, p.read[0].Etag)
 	}
 	if p.epoch != 0 {
-		bookmark, err = store.Bookmark(tx, s.bookmark(p.epoch))
+		bookmark, err = store.Bookmark(tx, s.bookmarkKey(p.epoch))
 	}
 	return bookmark, read, err
 }

@@ -25,26 +25,26 @@ func must(t testing.TB, err error) {
 	}
 }
 
-var began = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+var baseTime = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // group is a set of real databases. The test moves batches between them, following the rules of
 // replication.
 type group struct {
 	t        testing.TB
 	replicas []*replica
-	made     int          // number of replicas created so far
+	created  int          // number of replicas created so far
 	elapsed  atomic.Int64 // time since baseTime; atomic because followers read the clock too
 }
 
-func (g *group) now() time.Time { return began.Add(time.Duration(g.elapsed.Load())) }
+func (g *group) now() time.Time { return baseTime.Add(time.Duration(g.elapsed.Load())) }
 
 type replica struct {
 	*database.DB
-	g       *group
-	tag     string
-	disk    *memfs.FS
-	copied  map[*replica]int64 // per replica, the snapshot etag up to which it has this replica's writes
-	changed chan struct{}
+	g            *group
+	tag          string
+	disk         *memfs.FS
+	replicatedTo map[*replica]int64 // per replica, the snapshot etag up to which it has this replica's writes
+	changed      chan struct{}
 }
 
 func newGroup(t testing.TB, size int) *group {
@@ -57,9 +57,9 @@ func newGroup(t testing.TB, size int) *group {
 }
 
 func (g *group) newReplica(tag string, disk *memfs.FS) *replica {
-	g.made++
-	r := &replica{g: g, tag: tag, disk: disk, copied: map[*replica]int64{}, changed: make(chan struct{})}
-	r.open(fmt.Sprintf("r%09d000000000000", g.made))
+	g.created++
+	r := &replica{g: g, tag: tag, disk: disk, replicatedTo: map[*replica]int64{}, changed: make(chan struct{})}
+	r.open(fmt.Sprintf("r%09d000000000000", g.created))
 	g.t.Cleanup(func() { r.Close() })
 	return r
 }
@@ -71,18 +71,18 @@ func (r *replica) open(id string) {
 		Storage: database.StorageOptions{ManualFlush: true, JournalBytesMin: 64 << 10, JournalBytesMax: 1 << 20},
 	})
 	must(r.g.t, err)
-	must(r.g.t, r.Indexes().Follow(nil, nil))
+	must(r.g.t, r.Indexes().ApplyDefinitions(nil, nil))
 	r.Store().SetGrouped(true)
 }
 
-func (r *replica) Copied() (etag int64, live bool, changed <-chan struct{}) {
+func (r *replica) Replicated() (etag int64, live bool, changed <-chan struct{}) {
 	for _, other := range r.g.replicas {
-		etag = max(etag, r.copied[other])
+		etag = max(etag, r.replicatedTo[other])
 	}
 	return etag, true, r.changed
 }
 
-func (r *replica) CopiedByAll() int64 { return 0 }
+func (r *replica) ReplicatedToAll() int64 { return 0 }
 
 func (r *replica) do(cmd database.Command) {
 	r.g.t.Helper()
@@ -109,7 +109,7 @@ func body(collection string, value any) jsondoc.Doc {
 func (r *replica) put(collection string, ids ...string) {
 	r.g.t.Helper()
 	for _, id := range ids {
-		r.do(&database.Put{In: docstore.Put{ID: id, Data: body(collection, r.g.now().Sub(began))}})
+		r.do(&database.Put{In: docstore.Put{ID: id, Data: body(collection, r.g.now().Sub(baseTime))}})
 	}
 }
 
@@ -130,15 +130,15 @@ func (r *replica) fill(from, to int, value string) {
 
 // send replicates up to limit changes to another replica: r's own writes and, if relay is set,
 // writes from other replicas. It reports whether any change was new to the receiver.
-func (r *replica) send(to *replica, most int, relay bool) bool {
+func (r *replica) send(to *replica, limit int, relay bool) bool {
 	t, store := r.g.t, r.Store()
-	cmd := &database.Replicated{Source: r.ID()}
+	cmd := &database.ReplicationBatch{Source: r.ID()}
 	var theirs changevector.Vector
 	var err error
 	to.view(func(tx *storage.ReadTx) {
 		cmd.From, err = to.Store().PositionOf(tx, r.ID())
 		must(t, err)
-		theirs, err = to.Store().Known(tx)
+		theirs, err = to.Store().KnownVector(tx)
 		must(t, err)
 	})
 	cmd.To = cmd.From
@@ -147,7 +147,7 @@ func (r *replica) send(to *replica, most int, relay bool) bool {
 		must(t, err)
 		collect := func(at *int64, wanted func(bundle.Change, changevector.Vector) bool) (ended bool) {
 			for c, err := range store.Feed(tx, *at, bundle.Replicated) {
-				if must(t, err); len(cmd.Items) == most {
+				if must(t, err); len(cmd.Items) == limit {
 					return false
 				}
 				v, err := changevector.Parse(string(c.VectorText()))
@@ -168,13 +168,13 @@ func (r *replica) send(to *replica, most int, relay bool) bool {
 		if !collect(&cmd.To.Own, isOwn) {
 			return
 		}
-		r.copied[to] = last
-		cmd.Known, err = store.Written(tx)
+		r.replicatedTo[to] = last
+		cmd.Known, err = store.WrittenVector(tx)
 		must(t, err)
 		if relay && collect(&cmd.To.Relayed, func(c bundle.Change, v changevector.Vector) bool {
 			return c.IsLate() || !isOwn(c, v) && !docstore.Contains(theirs, v)
 		}) {
-			cmd.Known, err = store.Known(tx)
+			cmd.Known, err = store.KnownVector(tx)
 			must(t, err)
 		}
 	})
@@ -217,8 +217,8 @@ func (r *replica) cursor(source feed.Source, position string) cursor {
 }
 
 // read returns up to limit rows, without the fields that point into storage pages.
-func (c cursor) read(most int) (rows []feed.Row) {
-	for first := true; len(rows) < most && (first || !c.CaughtUp()); first = false {
+func (c cursor) read(limit int) (rows []feed.Row) {
+	for first := true; len(rows) < limit && (first || !c.CaughtUp()); first = false {
 		c.r.view(func(tx *storage.ReadTx) {
 			for row, err := range c.Read(tx) {
 				must(c.r.g.t, err)
@@ -226,7 +226,7 @@ func (c cursor) read(most int) (rows []feed.Row) {
 				if kept.Data, kept.Extensions = nil, (docstore.Extensions{}); row.Previous != nil {
 					kept.Previous = &docstore.Document{ChangeVector: row.Previous.ChangeVector}
 				}
-				if rows = append(rows, kept); len(rows) == most {
+				if rows = append(rows, kept); len(rows) == limit {
 					break
 				}
 			}
@@ -237,8 +237,8 @@ func (c cursor) read(most int) (rows []feed.Row) {
 
 // consume reads up to limit rows, marks them done and returns their IDs. Deletes have a leading
 // "-".
-func (c cursor) take(most int) (ids []string) {
-	for _, row := range c.read(most) {
+func (c cursor) consume(limit int) (ids []string) {
+	for _, row := range c.read(limit) {
 		if c.Done(row.Etag); row.Deleted {
 			row.ID = "-" + row.ID
 		}
@@ -251,7 +251,7 @@ const all = 1 << 30
 
 func (c cursor) want(ids ...string) {
 	c.r.g.t.Helper()
-	if got := c.take(all); !slices.Equal(got, ids) {
+	if got := c.consume(all); !slices.Equal(got, ids) {
 		c.r.g.t.Errorf("the cursor on %s yields %.20q, want %q", c.r.tag, got, ids)
 	}
 }

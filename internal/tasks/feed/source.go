@@ -41,14 +41,14 @@ type Row struct {
 	Part *Part
 	// Refetched indicates that the row came from Get. It then represents all rows of its document,
 	// including those with a Part.
-	Again bool
+	Refetched bool
 }
 
 // isAll reports whether s reads all collections.
 func (s Source) isAll() bool { return s.Collection == "" && len(s.Collections) == 0 }
 
 // collectionNames returns the collections of s. The empty name means all collections.
-func (s Source) followed() []string {
+func (s Source) collectionNames() []string {
 	if len(s.Collections) > 0 {
 		return s.Collections
 	}
@@ -56,19 +56,19 @@ func (s Source) followed() []string {
 }
 
 // hasCollection reports whether s names the given collection.
-func (s Source) names(collection string) bool {
+func (s Source) hasCollection(collection string) bool {
 	folded := docstore.Folded(collection)
-	return slices.ContainsFunc(s.followed(), func(name string) bool { return bytes.Equal(docstore.Folded(name), folded) })
+	return slices.ContainsFunc(s.collectionNames(), func(name string) bool { return bytes.Equal(docstore.Folded(name), folded) })
 }
 
 // isInCollections reports whether the row of a step is in one of s.Collections.
-func (s Source) holds(doc *docstore.Step) bool {
+func (s Source) isInCollections(doc *docstore.Step) bool {
 	return slices.ContainsFunc(s.Collections, func(name string) bool { return doc.IsIn(string(docstore.Folded(name))) })
 }
 
 // watchedCollection returns the collection whose writes wake the cursor, or "" for all collections.
-func (s Source) bell() string {
-	if names := s.followed(); len(names) == 1 {
+func (s Source) watchedCollection() string {
+	if names := s.collectionNames(); len(names) == 1 {
 		return names[0]
 	}
 	return ""
@@ -76,7 +76,7 @@ func (s Source) bell() string {
 
 // needsWakeFilter reports whether watchedCollection also matches writes that must not wake the
 // task. Those writes may be the task's own.
-func (s Source) isPicky() bool { return len(s.Collections) > 1 || s.isAll() && s.NoSystem }
+func (s Source) needsWakeFilter() bool { return len(s.Collections) > 1 || s.isAll() && s.NoSystem }
 
 func (s Source) positionBytes() int {
 	if s.PositionBytes <= 0 {
@@ -86,19 +86,19 @@ func (s Source) positionBytes() int {
 }
 
 // includes reports whether a step belongs to the source.
-func (s Source) has(step *step) bool {
+func (s Source) includes(step *step) bool {
 	doc := step.doc
 	switch {
-	case doc == nil, s.isAll() && (isOfServer(doc) || s.NoSystem && doc.IsInSystem()):
+	case doc == nil, s.isAll() && (isInternal(doc) || s.NoSystem && doc.IsInSystem()):
 		return false
-	case doc.Kind == docstore.StepLeft && len(s.Collections) > 1 && s.holds(doc):
+	case doc.Kind == docstore.StepLeft && len(s.Collections) > 1 && s.isInCollections(doc):
 		// the step in the other collection supersedes this one
 		return false
 	}
 	return s.Deletes || doc.Kind == docstore.StepWritten || doc.Kind == docstore.StepInConflict
 }
 
-func isOfServer(doc *docstore.Step) bool {
+func isInternal(doc *docstore.Step) bool {
 	return doc.IsIn(docstore.HiLoCollection) || doc.IsBookkeeping()
 }
 
@@ -129,7 +129,7 @@ func (s Source) decode(tx storage.Tx, store *bundle.Store, step *step, row *Row,
 
 // bookmarkKey returns the key under which each replica stores how far a position extends in its own
 // feed. The key changes with the epoch and with the source.
-func (s Source) bookmark(epoch uint64) bundle.BookmarkKey {
+func (s Source) bookmarkKey(epoch uint64) bundle.BookmarkKey {
 	text := fmt.Appendf(nil, "%d %t %t %s", epoch, s.Deletes, s.Revisions, docstore.Folded(s.Collection))
 	if len(s.Collections) > 0 || s.NoSystem || s.hasParts() {
 		text = fmt.Appendf(text, "\x00%t %t %t", s.NoSystem, s.Counters, s.TimeSeries)

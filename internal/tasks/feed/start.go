@@ -54,7 +54,7 @@ func (p *position) startAtEnd(tx storage.Tx, store *bundle.Store) error {
 		return err
 	}
 	p.cuts = []cut{{done: known, departures: true}}
-	tag, id := store.Owner()
+	tag, id := store.LastWriter()
 	for _, e := range known {
 		// use the etag up to which that replica has sent everything, which saves it a scan
 		if e.Tag != tag || e.DatabaseID != id {
@@ -83,11 +83,11 @@ func (p *position) startAfter(tx storage.Tx, store *bundle.Store, from string) e
 	if err != nil {
 		return err
 	}
-	tag, id := store.Owner()
+	tag, id := store.LastWriter()
 	lower(done, changevector.Entry{Tag: tag, Etag: last, DatabaseID: id})
 	p.cuts = []cut{{done: withoutZeros(done), departures: true}}
-	plain, err := isPlain(tx, store)
-	if etag := p.cuts[0].done.Etag(tag, id); plain && etag > 0 {
+	singleWriter, err := isSingleWriter(tx, store)
+	if etag := p.cuts[0].done.Etag(tag, id); singleWriter && etag > 0 {
 		p.read = vector{}.With(tag, etag, id)
 	}
 	return err
@@ -96,19 +96,19 @@ func (p *position) startAfter(tx storage.Tx, store *bundle.Store, from string) e
 // knownIn returns a vector such that the replica has every write in it, or a later version of the
 // same item.
 func knownIn(tx storage.Tx, store *bundle.Store) (vector, error) {
-	known, err := store.Known(tx)
+	known, err := store.KnownVector(tx)
 	if err != nil {
 		return nil, err
 	}
-	made, err := store.Made(tx)
-	return changevector.Merge(known, made), err
+	authored, err := store.AuthoredVector(tx)
+	return changevector.Merge(known, authored), err
 }
 
 // isSingleWriter reports whether the change vector of every document and tombstone contains its
 // local etag. That holds if nothing ever came from another replica or a cluster-wide transaction,
 // and the files have always had the same ID.
-func isPlain(tx storage.Tx, store *bundle.Store) (bool, error) {
-	made, err := store.Made(tx)
-	tag, id := store.Owner()
-	return err == nil && (len(made) == 0 || len(made) == 1 && made.Etag(tag, id) > 0) && !store.HasReceived(tx), err
+func isSingleWriter(tx storage.Tx, store *bundle.Store) (bool, error) {
+	authored, err := store.AuthoredVector(tx)
+	tag, id := store.LastWriter()
+	return err == nil && (len(authored) == 0 || len(authored) == 1 && authored.Etag(tag, id) > 0) && !store.HasReceived(tx), err
 }

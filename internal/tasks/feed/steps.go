@@ -20,17 +20,17 @@ type step struct {
 // between iterations.
 func (s Source) steps(tx storage.Tx, store *bundle.Store, after int64) iter.Seq2[*step, error] {
 	if len(s.Collections) <= 1 && !s.hasParts() {
-		return s.stepsIn(tx, store, s.bell(), after)
+		return s.stepsIn(tx, store, s.watchedCollection(), after)
 	}
 	return func(yield func(*step, error) bool) {
-		var lanes []*lane
-		for _, name := range s.followed() {
-			lanes = append(lanes, &lane{after: after, open: func(after int64) iter.Seq2[*step, error] { return s.stepsIn(tx, store, name, after) }})
+		var inputs []*mergeInput
+		for _, name := range s.collectionNames() {
+			inputs = append(inputs, &mergeInput{after: after, open: func(after int64) iter.Seq2[*step, error] { return s.stepsIn(tx, store, name, after) }})
 		}
 		if s.hasParts() {
-			lanes = append(lanes, &lane{after: after, open: func(after int64) iter.Seq2[*step, error] { return s.partSteps(tx, store, after) }})
+			inputs = append(inputs, &mergeInput{after: after, open: func(after int64) iter.Seq2[*step, error] { return s.partSteps(tx, store, after) }})
 		}
-		if err := s.merge(lanes, yield); err != nil {
+		if err := s.merge(inputs, yield); err != nil {
 			yield(nil, err)
 		}
 	}
@@ -56,14 +56,14 @@ func (s Source) stepsIn(tx storage.Tx, store *bundle.Store, collection string, a
 
 // merge yields the steps of all inputs in etag order. A write that moves a document between
 // collections is a step in both, and is yielded only once.
-func (s Source) merge(lanes []*lane, yield func(*step, error) bool) error {
+func (s Source) merge(inputs []*mergeInput, yield func(*step, error) bool) error {
 	for last := int64(-1); ; {
-		var first *lane
-		for _, l := range lanes {
+		var first *mergeInput
+		for _, l := range inputs {
 			if err := l.fill(); err != nil {
 				return err
 			}
-			if l.at < len(l.next) && (first == nil || l.etag() < first.etag() || l.etag() == first.etag() && s.has(l.head())) {
+			if l.pos < len(l.buffer) && (first == nil || l.etag() < first.etag() || l.etag() == first.etag() && s.includes(l.head())) {
 				first = l
 			}
 		}
@@ -71,7 +71,7 @@ func (s Source) merge(lanes []*lane, yield func(*step, error) bool) error {
 			return nil
 		}
 		next := first.head()
-		if first.at++; next.etag != last && !yield(next, nil) {
+		if first.pos++; next.etag != last && !yield(next, nil) {
 			return nil
 		}
 		last = next.etag
@@ -79,25 +79,25 @@ func (s Source) merge(lanes []*lane, yield func(*step, error) bool) error {
 }
 
 // mergeInput is one input of merge. It buffers its steps in chunks of increasing size.
-type lane struct {
-	open  func(after int64) iter.Seq2[*step, error]
-	after int64 // etag of the last buffered step
-	next  []keptStep
-	at    int // index of the current step in buffer
-	ended bool
+type mergeInput struct {
+	open   func(after int64) iter.Seq2[*step, error]
+	after  int64 // etag of the last buffered step
+	buffer []bufferedStep
+	pos    int // index of the current step in buffer
+	ended  bool
 }
 
 // bufferedStep is a step with its own copies of the values that it points to.
-type keptStep struct {
+type bufferedStep struct {
 	step
 	ownDoc  docstore.Step
 	ownPart bundle.Change
 }
 
-func (l *lane) etag() int64 { return l.next[l.at].etag }
+func (l *mergeInput) etag() int64 { return l.buffer[l.pos].etag }
 
-func (l *lane) head() *step {
-	k := &l.next[l.at]
+func (l *mergeInput) head() *step {
+	k := &l.buffer[l.pos]
 	if k.doc != nil {
 		k.doc = &k.ownDoc
 	}
@@ -107,24 +107,24 @@ func (l *lane) head() *step {
 	return &k.step
 }
 
-func (l *lane) fill() error {
-	if l.at < len(l.next) || l.ended {
+func (l *mergeInput) fill() error {
+	if l.pos < len(l.buffer) || l.ended {
 		return nil
 	}
-	most := min(max(2, 4*len(l.next)), mergeRowsMax)
-	l.next, l.at = l.next[:0], 0
+	limit := min(max(2, 4*len(l.buffer)), mergeRowsMax)
+	l.buffer, l.pos = l.buffer[:0], 0
 	for next, err := range l.open(l.after) {
 		if err != nil {
 			return err
 		}
-		k := keptStep{step: *next}
+		k := bufferedStep{step: *next}
 		if next.doc != nil {
 			k.ownDoc = *next.doc
 		}
 		if next.part != nil {
 			k.ownPart = *next.part
 		}
-		if l.next, l.after = append(l.next, k), next.etag; len(l.next) == most {
+		if l.buffer, l.after = append(l.buffer, k), next.etag; len(l.buffer) == limit {
 			return nil
 		}
 	}
@@ -134,9 +134,9 @@ func (l *lane) fill() error {
 
 // hasAfter reports whether Read may find a row after an etag.
 func (s Source) hasAfter(tx storage.Tx, store *bundle.Store, after int64) (bool, error) {
-	passed := 0
+	visited := 0
 	for next, err := range s.steps(tx, store, after) {
-		if passed++; err != nil || !s.isPicky() && !s.hasParts() || s.has(next) || passed == glanceRows {
+		if visited++; err != nil || !s.needsWakeFilter() && !s.hasParts() || s.includes(next) || visited == peekRowsMax {
 			return true, err
 		}
 	}
@@ -145,12 +145,12 @@ func (s Source) hasAfter(tx storage.Tx, store *bundle.Store, after int64) (bool,
 
 // stepOf returns the latest step of a document in the source's collections.
 func (s Source) stepOf(tx storage.Tx, store *bundle.Store, id string) (last step, found bool, err error) {
-	for _, name := range s.followed() {
+	for _, name := range s.collectionNames() {
 		doc, ok, err := store.StepOf(tx, name, id)
 		if err != nil {
 			return last, false, err
 		}
-		if next := (step{etag: doc.Etag, doc: &doc, collection: name}); ok && s.has(&next) && (!found || next.etag > last.etag) {
+		if next := (step{etag: doc.Etag, doc: &doc, collection: name}); ok && s.includes(&next) && (!found || next.etag > last.etag) {
 			last, found = next, true
 		}
 	}
@@ -164,7 +164,7 @@ func (s Source) revisionStep(tx storage.Tx, store *bundle.Store, id string, etag
 
 // count counts the documents and deletes after an etag, up to about lagDocumentsMax per collection.
 func (s Source) count(tx storage.Tx, store *bundle.Store, after int64) (total int64, err error) {
-	for _, name := range s.followed() {
+	for _, name := range s.collectionNames() {
 		n, err := store.CountSteps(tx, name, s.Deletes, s.Revisions, after, lagDocumentsMax)
 		if err != nil {
 			return 0, err

@@ -14,29 +14,29 @@ type vector = changevector.Vector
 // parser parses the change vectors of rows. It caches replica names, and does not allocate once it
 // has seen all of them.
 type parser struct {
-	names  vector
-	parsed vector
+	replicas vector
+	parsed   vector
 }
 
 // parse returns a vector that is valid until the next call. It omits the entries of other database
 // groups, because a write received from one also has an entry of the receiving replica.
 func (p *parser) parse(text []byte) (vector, error) {
-	if p.parseKnown(text) {
+	if p.parseCached(text) {
 		return p.parsed, nil
 	}
 	v, err := changevector.Parse(string(text))
-	if v = v.Local(); err == nil && len(p.names)+len(v) <= namesMax {
-		p.names = changevector.Union(p.names, v)
+	if v = v.Local(); err == nil && len(p.replicas)+len(v) <= replicasMax {
+		p.replicas = changevector.Union(p.replicas, v)
 	}
 	return v, err
 }
 
 // parseCached is the fast path of parse. It succeeds if text is in the format of Vector.AppendText
 // and names only cached replicas.
-func (p *parser) parseKnown(text []byte) bool {
+func (p *parser) parseCached(text []byte) bool {
 	const digitsMax = 18 // prevents int64 overflow
 	p.parsed = p.parsed[:0]
-	for names := p.names; len(text) > 0; names = names[1:] {
+	for names := p.replicas; len(text) > 0; names = names[1:] {
 		colon := bytes.IndexByte(text, ':')
 		dash, etag := colon+1, int64(0)
 		for ; dash < len(text) && text[dash]-'0' <= 9; dash++ {
@@ -82,15 +82,15 @@ func compareVectors(a, b vector) int {
 
 // versionSet is a set of change vectors, sorted by compareVectors. A vector identifies the same
 // version of the same document on all replicas.
-type versions []vector
+type versionSet []vector
 
 // newVersionSet sorts and deduplicates list in place.
-func versionsOf(list []vector) versions {
+func newVersionSet(list []vector) versionSet {
 	slices.SortFunc(list, compareVectors)
 	return slices.CompactFunc(list, slices.Equal[vector])
 }
 
-func (s versions) has(v vector) bool {
+func (s versionSet) has(v vector) bool {
 	_, ok := slices.BinarySearchFunc(s, v, compareVectors)
 	return ok
 }
@@ -120,7 +120,7 @@ func (l *limiter) limit(v vector) (limit changevector.Entry, gap int64) {
 		if at >= 0 {
 			behind += l.top[at].Etag
 			l.top[at].Etag = max(l.top[at].Etag, e.Etag)
-		} else if len(l.top) < namesMax {
+		} else if len(l.top) < replicasMax {
 			l.top = l.top.With(e.Tag, e.Etag, e.DatabaseID)
 		}
 		if e.Etag > 0 && (limit.Tag == "" || behind < gap) {

@@ -29,10 +29,10 @@ func must(t rapid.TB, err error) {
 	}
 }
 
-var begin = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
+var baseTime = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
 
 // docState holds the parts of a document that a revert restores.
-type state struct {
+type docState struct {
 	Text        string
 	Attachments map[string]string // content by name
 	Counters    map[string]int64
@@ -42,19 +42,19 @@ type state struct {
 type machine struct {
 	*databasetest.DB
 	t    rapid.TB
-	past []map[string]state // indexed by seconds since baseTime
+	past []map[string]docState // indexed by seconds since baseTime
 }
 
 func start(t rapid.TB) *machine {
 	t.Helper()
-	m := &machine{DB: databasetest.Open(t, begin), t: t, past: []map[string]state{{}}}
+	m := &machine{DB: databasetest.Open(t, baseTime), t: t, past: []map[string]docState{{}}}
 	m.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 	return m
 }
 
 // tick advances the clock by a second, and applies change to one document of the model, which need
 // not exist. The document is deleted if change returns false.
-func (m *machine) tick(id string, change func(state) (state, bool)) {
+func (m *machine) tick(id string, change func(docState) (docState, bool)) {
 	m.SetNow(m.Now().Add(time.Second))
 	all := maps.Clone(m.past[len(m.past)-1])
 	if s, stays := change(all[id]); stays {
@@ -67,7 +67,7 @@ func (m *machine) tick(id string, change func(state) (state, bool)) {
 
 func (m *machine) put(id, text string) {
 	m.t.Helper()
-	m.tick(id, func(s state) (state, bool) { s.Text = text; return s, true })
+	m.tick(id, func(s docState) (docState, bool) { s.Text = text; return s, true })
 	m.MustPut(id, text)
 }
 
@@ -89,14 +89,14 @@ func with[V comparable](all map[string]V, key string, value V) map[string]V {
 }
 
 // want checks the database's consistency, and compares its documents with a state of the model.
-func (m *machine) want(want map[string]state) {
+func (m *machine) want(want map[string]docState) {
 	m.t.Helper()
-	got := map[string]state{}
+	got := map[string]docState{}
 	m.MustView(func(tx *storage.ReadTx) error {
 		store := m.Store()
 		for d, err := range store.Newest(tx) {
 			must(m.t, err)
-			s := state{Text: string(d.Data.Text())}
+			s := docState{Text: string(d.Data.Text())}
 			for _, name := range []string{"a.txt", "b.txt"} {
 				a, ok, err := store.Attachment(tx, d.ID, name)
 				must(m.t, err)
@@ -139,7 +139,7 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 		drawID := func(t *rapid.T) string {
 			return rapid.SampledFrom([]string{"users/1", "users/2", "Users/30"}).Draw(t, "id")
 		}
-		latest := func() map[string]state { return m.past[len(m.past)-1] }
+		latest := func() map[string]docState { return m.past[len(m.past)-1] }
 		t.Repeat(map[string]func(*rapid.T){
 			"put": func(t *rapid.T) {
 				id := drawID(t)
@@ -151,7 +151,7 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 			},
 			"delete": func(t *rapid.T) {
 				id := drawID(t)
-				m.tick(id, func(state) (state, bool) { return state{}, false })
+				m.tick(id, func(docState) (docState, bool) { return docState{}, false })
 				m.MustDo(&database.Delete{ID: id})
 			},
 			"attach": func(t *rapid.T) {
@@ -160,7 +160,7 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 				if _, ok := latest()[id]; !ok {
 					return
 				}
-				m.tick(id, func(s state) (state, bool) { s.Attachments = with(s.Attachments, name, text); return s, true })
+				m.tick(id, func(s docState) (docState, bool) { s.Attachments = with(s.Attachments, name, text); return s, true })
 				if text == "" {
 					m.MustDo(&database.DeleteAttachment{DocumentID: id, Name: name})
 					return
@@ -180,18 +180,18 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 				if s.Counters[name] == 0 {
 					op.Act, op.Value = counter.Put, rapid.Int64Range(1, 3).Draw(t, "value")
 				}
-				m.tick(id, func(s state) (state, bool) { s.Counters = with(s.Counters, name, op.Value); return s, true })
+				m.tick(id, func(s docState) (docState, bool) { s.Counters = with(s.Counters, name, op.Value); return s, true })
 				m.MustDo(&database.ChangeCounters{ID: id, Ops: []counter.Op{op}})
 			},
 			"revert": func(t *rapid.T) {
 				second := rapid.IntRange(0, len(m.past)-1).Draw(t, "second")
-				to := history.Revert{To: begin.Add(time.Duration(second) * time.Second), Window: time.Hour}
+				to := history.RevertOptions{To: baseTime.Add(time.Duration(second) * time.Second), Window: time.Hour}
 				m.SetNow(m.Now().Add(time.Second))
 				m.past = append(m.past, m.past[second])
-				_, err := history.RevertTo(context.Background(), m.DB.DB, to, func(history.Reverted) {})
+				_, err := history.RevertTo(context.Background(), m.DB.DB, to, func(history.RevertProgress) {})
 				must(t, err)
 				m.want(latest())
-				again, err := history.RevertTo(context.Background(), m.DB.DB, to, func(history.Reverted) {})
+				again, err := history.RevertTo(context.Background(), m.DB.DB, to, func(history.RevertProgress) {})
 				if err != nil || again.Changed != 0 {
 					t.Fatalf("reverted again, %d documents changed: %v", again.Changed, err)
 				}
@@ -215,9 +215,9 @@ func TestRevertTo_WithLimitedHistory(t *testing.T) {
 		m.put("users/1", text(n, "Users"))
 		m.put("orders/1", text(n, "Orders"))
 	}
-	_, err := history.RevertTo(context.Background(), m.DB.DB, history.Revert{To: begin.Add(3 * time.Second), Collections: []string{"users"}}, func(history.Reverted) {})
+	_, err := history.RevertTo(context.Background(), m.DB.DB, history.RevertOptions{To: baseTime.Add(3 * time.Second), Collections: []string{"users"}}, func(history.RevertProgress) {})
 	must(t, err)
-	m.want(map[string]state{"users/1": {Text: text(3, "Users")}, "orders/1": {Text: text(4, "Orders")}})
+	m.want(map[string]docState{"users/1": {Text: text(3, "Users")}, "orders/1": {Text: text(4, "Orders")}})
 }
 
 // putMany advances the clock by a second, and writes the value n to many documents in one
@@ -242,8 +242,8 @@ func TestRevertTo_ManyDocuments(t *testing.T) {
 	m.putMany(documents, 1)
 	m.putMany(documents, 2)
 	m.putMany(documents, 3)
-	done, err := history.RevertTo(context.Background(), m.DB.DB, history.Revert{To: begin.Add(time.Second), Window: time.Hour}, func(history.Reverted) {})
-	if want := (history.Reverted{Revisions: 3 * documents, Documents: documents, Changed: documents}); done != want || err != nil {
+	done, err := history.RevertTo(context.Background(), m.DB.DB, history.RevertOptions{To: baseTime.Add(time.Second), Window: time.Hour}, func(history.RevertProgress) {})
+	if want := (history.RevertProgress{Revisions: 3 * documents, Documents: documents, Changed: documents}); done != want || err != nil {
 		t.Errorf("got %+v, %v, want %+v", done, err, want)
 	}
 }
@@ -257,7 +257,7 @@ func TestRevertTo_WhileOthersWrite(t *testing.T) {
 	m.putMany(documents, 1)
 	m.putMany(documents, 2)
 	wrote := false
-	_, err := history.RevertTo(context.Background(), m.DB.DB, history.Revert{To: begin.Add(time.Second), Window: time.Hour}, func(history.Reverted) {
+	_, err := history.RevertTo(context.Background(), m.DB.DB, history.RevertOptions{To: baseTime.Add(time.Second), Window: time.Hour}, func(history.RevertProgress) {
 		if !wrote { // between the first and the second transaction
 			wrote = true
 			m.putMany(documents, 3)
@@ -306,17 +306,17 @@ func TestEnforce(t *testing.T) {
 	m.MustDo(&database.SaveRevision{ID: "orders/1"})
 	two := int64(2)
 	m.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Collections: map[string]docstore.RevisionPolicy{"users": {Keep: &two, Disabled: true}}})
-	enforce := func(e docstore.Enforce, removed, users, orders int64) {
+	enforce := func(e docstore.EnforceOptions, removed, users, orders int64) {
 		t.Helper()
-		done, err := history.Enforce(context.Background(), m.DB.DB, e, func(history.Removed) {})
+		done, err := history.Enforce(context.Background(), m.DB.DB, e, func(history.RemoveProgress) {})
 		if err != nil || done.Revisions != removed || m.revisions("users/1") != users || m.revisions("orders/1") != orders {
 			t.Errorf("removed %+v, %v; there are %d and %d", done, err, m.revisions("users/1"), m.revisions("orders/1"))
 		}
 	}
-	enforce(docstore.Enforce{Collections: []string{"nobody", "user"}}, 0, 1500, 6)
-	enforce(docstore.Enforce{Collections: []string{"uSErs"}}, 1498, 2, 6)
-	enforce(docstore.Enforce{}, 5, 2, 1)
-	enforce(docstore.Enforce{Forced: true}, 1, 2, 0)
+	enforce(docstore.EnforceOptions{Collections: []string{"nobody", "user"}}, 0, 1500, 6)
+	enforce(docstore.EnforceOptions{Collections: []string{"uSErs"}}, 1498, 2, 6)
+	enforce(docstore.EnforceOptions{}, 5, 2, 1)
+	enforce(docstore.EnforceOptions{IncludeForced: true}, 1, 2, 0)
 }
 
 // Delete removes the revisions in a time range, using several transactions.
@@ -326,7 +326,7 @@ func TestDelete(t *testing.T) {
 	for n := range 2000 {
 		m.put("users/1", fmt.Sprintf(`{"n":%d}`, n))
 	}
-	n, err := history.Delete(context.Background(), m.DB.DB, []string{"users/404", "Users/1"}, docstore.States{From: begin.Add(100 * time.Second), To: begin.Add(1899 * time.Second)})
+	n, err := history.Delete(context.Background(), m.DB.DB, []string{"users/404", "Users/1"}, docstore.RevisionFilter{From: baseTime.Add(100 * time.Second), To: baseTime.Add(1899 * time.Second)})
 	if n != 1800 || err != nil || m.revisions("users/1") != 200 {
 		t.Errorf("removed %d, %v; %d are left", n, err, m.revisions("users/1"))
 	}

@@ -9,20 +9,20 @@ import (
 )
 
 // RemoveProgress counts the documents processed and the revisions removed so far.
-type Removed struct{ Documents, Revisions int64 }
+type RemoveProgress struct{ Documents, Revisions int64 }
 
 // Enforce removes all revisions that the configuration does not keep, including those of documents
 // that are no longer written. It also removes the revisions of collections that have no
 // configuration, except for explicitly created ones, which are removed only if e asks for it.
 // Enforce ignores the limit in e.
-func Enforce(ctx context.Context, db *database.DB, e docstore.Enforce, report func(Removed)) (Removed, error) {
-	var done Removed
+func Enforce(ctx context.Context, db *database.DB, e docstore.EnforceOptions, report func(RemoveProgress)) (RemoveProgress, error) {
+	var done RemoveProgress
 	for last := ""; ; {
-		ids, err := revised(db, last)
+		ids, err := nextIDsWithRevisions(db, last)
 		if err != nil || len(ids) == 0 {
 			return done, err
 		}
-		n, err := remove(ctx, db, database.RemoveRevisions{IDs: ids, Enforce: &e, Most: removedMax})
+		n, err := remove(ctx, db, database.RemoveRevisions{IDs: ids, Enforce: &e, Limit: removeBatchMax})
 		done.Revisions += n
 		if err != nil {
 			return done, err
@@ -34,13 +34,13 @@ func Enforce(ctx context.Context, db *database.DB, e docstore.Enforce, report fu
 }
 
 // nextIDsWithRevisions returns the next batch of IDs of documents that have revisions.
-func revised(db *database.DB, after string) (ids []string, err error) {
+func nextIDsWithRevisions(db *database.DB, after string) (ids []string, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
-		for id, err := range db.Store().Revised(tx, after) {
+		for id, err := range db.Store().IDsWithRevisions(tx, after) {
 			if err != nil {
 				return err
 			}
-			if ids = append(ids, id); len(ids) == removedMax {
+			if ids = append(ids, id); len(ids) == removeBatchMax {
 				return nil
 			}
 		}
@@ -50,8 +50,8 @@ func revised(db *database.DB, after string) (ids []string, err error) {
 }
 
 // Delete removes the revisions of the given documents that match filter, and returns their number.
-func Delete(ctx context.Context, db *database.DB, ids []string, states docstore.States) (int64, error) {
-	return remove(ctx, db, database.RemoveRevisions{IDs: ids, States: states, Most: removedMax})
+func Delete(ctx context.Context, db *database.DB, ids []string, filter docstore.RevisionFilter) (int64, error) {
+	return remove(ctx, db, database.RemoveRevisions{IDs: ids, Filter: filter, Limit: removeBatchMax})
 }
 
 // remove repeats cmd until there is nothing left to remove.
@@ -61,7 +61,7 @@ func remove(ctx context.Context, db *database.DB, cmd database.RemoveRevisions) 
 			return removed, err
 		}
 		removed += int64(cmd.Removed)
-		if cmd.Removed < cmd.Most {
+		if cmd.Removed < cmd.Limit {
 			return removed, nil
 		}
 	}

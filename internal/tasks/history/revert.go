@@ -12,7 +12,7 @@ import (
 )
 
 // RevertOptions selects the point in time and the collections to revert.
-type Revert struct {
+type RevertOptions struct {
 	To time.Time
 	// Window is how far past To the scan continues: it stops at the first revision that is older
 	// than To minus Window. The margin is needed because revisions from other nodes are not stored
@@ -23,18 +23,18 @@ type Revert struct {
 
 // RevertProgress counts the revisions scanned, the documents found and the documents changed so
 // far.
-type Reverted struct{ Revisions, Documents, Changed int64 }
+type RevertProgress struct{ Revisions, Documents, Changed int64 }
 
 // RevertTo restores all documents that have revisions to their state at in.To. It deletes documents
 // that were created later, and skips those that have not changed since. Documents that are written
 // concurrently may or may not be reverted.
-func RevertTo(ctx context.Context, db *database.DB, in Revert, report func(Reverted)) (Reverted, error) {
-	s := search{Revert: in, db: db}
+func RevertTo(ctx context.Context, db *database.DB, in RevertOptions, report func(RevertProgress)) (RevertProgress, error) {
+	s := revertScan{RevertOptions: in, db: db}
 	stats, err := db.Stats()
 	s.start, s.next = stats.Documents.LastEtag, stats.Documents.LastEtag
 	for err == nil && !s.ended {
 		cmd := database.RevertTo{At: in.To}
-		if cmd.IDs, err = s.changed(); err == nil && len(cmd.IDs) > 0 {
+		if cmd.IDs, err = s.nextIDs(); err == nil && len(cmd.IDs) > 0 {
 			err = db.Do(ctx, &cmd)
 		}
 		s.done.Changed += int64(cmd.Changed)
@@ -47,36 +47,36 @@ func RevertTo(ctx context.Context, db *database.DB, in Revert, report func(Rever
 }
 
 // revertScan iterates over revisions, newest first.
-type search struct {
-	Revert
+type revertScan struct {
+	RevertOptions
 	db          *database.DB
 	start, next int64 // etags of the newest revision to consider, and of the next one to visit
 	ended       bool
-	done        Reverted
+	done        RevertProgress
 }
 
 // nextIDs returns the next batch of documents that have changed since s.To. Each document is
 // returned once, when the scan reaches its newest revision.
-func (s *search) changed() (ids []string, err error) {
+func (s *revertScan) nextIDs() (ids []string, err error) {
 	err = s.db.View(func(tx *storage.ReadTx) error {
 		scanned := 0
-		for t, err := range s.db.Store().Traces(tx, s.next) {
+		for t, err := range s.db.Store().RevisionHeaders(tx, s.next) {
 			if err != nil {
 				return err
 			}
 			if t.LastModified.Before(s.To.Add(-s.Window)) {
 				break
 			}
-			if scanned == scannedMax || len(ids) == revertedMax {
+			if scanned == scanBatchMax || len(ids) == revertBatchMax {
 				s.next = t.Etag
 				return nil
 			}
 			scanned++
 			s.done.Revisions++
-			if !t.LastModified.After(s.To) || !s.covers(t) {
+			if !t.LastModified.After(s.To) || !s.includes(t) {
 				continue
 			}
-			newest, err := s.db.Store().IsNewest(tx, t, s.start)
+			newest, err := s.db.Store().IsNewestRevision(tx, t, s.start)
 			if err != nil {
 				return err
 			}
@@ -91,6 +91,6 @@ func (s *search) changed() (ids []string, err error) {
 	return ids, err
 }
 
-func (s *search) covers(t docstore.Trace) bool {
+func (s *revertScan) includes(t docstore.RevisionHeader) bool {
 	return len(s.Collections) == 0 || slices.ContainsFunc(s.Collections, func(c string) bool { return strings.EqualFold(c, t.Collection) })
 }

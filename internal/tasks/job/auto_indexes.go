@@ -12,7 +12,7 @@ import (
 
 // adoptionRetryDelay is the pause after a pass that proposed temporary indexes. The next pass
 // either retries, or finds the indexes that they supersede.
-const afterAdoption = 5 * time.Second
+const adoptionRetryDelay = 5 * time.Second
 
 // autoIndexCleanup proposes the removal of auto-indexes that the database no longer needs. Each
 // node decides from the queries that it has served; if two nodes agree, the second command has no
@@ -21,8 +21,8 @@ const afterAdoption = 5 * time.Second
 // Before that, the job asks the cluster to adopt the temporary indexes that this node built while
 // it was partitioned. That proposal waits for a leader.
 var autoIndexCleanup = Job{
-	Name: "AutoIndexCleanup", Place: EachNode,
-	Failed: "failed to delete unused auto-indexes",
+	Name: "AutoIndexCleanup", Placement: EachNode,
+	FailureMessage: "failed to delete unused auto-indexes",
 	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		var next time.Duration
 		pass := func(ctx context.Context) (int64, error) {
@@ -31,7 +31,7 @@ var autoIndexCleanup = Job{
 			}
 			cmd := state.PutIndexes{Name: o.DB.Name()}
 			if temporary := o.DB.Indexes().Temporary(); len(temporary) > 0 {
-				cmd.Automatic, next = index.AutomaticByName(temporary...), afterAdoption
+				cmd.Automatic, next = index.AutoDefinitionsJSON(temporary...), adoptionRetryDelay
 			} else if cmd.Remove, next = o.DB.Indexes().Obsolete(); len(cmd.Remove) == 0 {
 				return 0, nil
 			}

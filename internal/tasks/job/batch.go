@@ -12,49 +12,49 @@ import (
 // batcher groups the claims or saves of a database's tasks into Raft entries: items that arrive
 // while one entry is in flight share the next one. It proposes from its own goroutine, which runs
 // while items are queued, so that a caller that gives up does not cancel the other items.
-type batch[T any] struct {
+type batcher[T any] struct {
 	cluster   Cluster
 	timeout   time.Duration
 	command   func([]T) state.Command // builds a command whose result has one outcome per item
 	confirmed *confirmation
-	sending   sync.WaitGroup
+	wg        sync.WaitGroup
 
-	mu      sync.Mutex // guards the fields below
-	waiting []*request[T]
-	stop    context.CancelFunc // cancels the goroutine; nil if it is not running
-	closed  bool
+	mu     sync.Mutex // guards the fields below
+	queue  []*request[T]
+	stop   context.CancelFunc // cancels the goroutine; nil if it is not running
+	closed bool
 }
 
 // request is one queued item. index and err are set before done is closed.
 type request[T any] struct {
-	item     T
-	bytes    int
-	answered chan struct{}
-	index    uint64 // Raft index of the entry; 0 if the item was rejected
-	err      error
+	item  T
+	bytes int
+	done  chan struct{}
+	index uint64 // Raft index of the entry; 0 if the item was rejected
+	err   error
 }
 
-func newBatch[T any](o Options, confirmed *confirmation, command func([]T) state.Command) *batch[T] {
-	return &batch[T]{cluster: o.Cluster, timeout: proposeTimeouts * o.ElectionTimeout, command: command, confirmed: confirmed}
+func newBatcher[T any](o Options, confirmed *confirmation, command func([]T) state.Command) *batcher[T] {
+	return &batcher[T]{cluster: o.Cluster, timeout: proposeTimeouts * o.ElectionTimeout, command: command, confirmed: confirmed}
 }
 
 // add queues an item of the given size for proposal. It does not block.
-func (b *batch[T]) add(item T, bytes int) *request[T] {
-	r := &request[T]{item: item, bytes: bytes, answered: make(chan struct{})}
+func (b *batcher[T]) add(item T, bytes int) *request[T] {
+	r := &request[T]{item: item, bytes: bytes, done: make(chan struct{})}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
 		r.err = context.Canceled
-		close(r.answered)
+		close(r.done)
 		return r
 	}
-	b.waiting = append(b.waiting, r)
+	b.queue = append(b.queue, r)
 	if b.stop == nil {
 		ctx, stop := context.WithCancel(context.Background())
 		b.stop = stop
-		b.sending.Go(func() {
+		b.wg.Go(func() {
 			defer stop()
-			for next := b.take(); len(next) > 0; next = b.take() {
+			for next := b.dequeue(); len(next) > 0; next = b.dequeue() {
 				b.send(ctx, next)
 			}
 		})
@@ -66,7 +66,7 @@ func (b *batch[T]) add(item T, bytes int) *request[T] {
 // error, the item may still take effect.
 func (r *request[T]) await(ctx context.Context) (index uint64, err error) {
 	select {
-	case <-r.answered:
+	case <-r.done:
 		return r.index, r.err
 	case <-ctx.Done():
 		return 0, ctx.Err()
@@ -76,7 +76,7 @@ func (r *request[T]) await(ctx context.Context) (index uint64, err error) {
 // hasFailed reports whether the request has completed without success.
 func (r *request[T]) hasFailed() bool {
 	select {
-	case <-r.answered:
+	case <-r.done:
 		return r.index == 0
 	default:
 		return false
@@ -84,42 +84,42 @@ func (r *request[T]) hasFailed() bool {
 }
 
 // dequeue returns the requests for the next entry. If it returns none, the goroutine must exit.
-func (b *batch[T]) take() []*request[T] {
+func (b *batcher[T]) dequeue() []*request[T] {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	n := 0
-	for bytes := 0; n < len(b.waiting) && bytes < entryBytesMax; n++ {
-		bytes += b.waiting[n].bytes
+	for bytes := 0; n < len(b.queue) && bytes < entryBytesMax; n++ {
+		bytes += b.queue[n].bytes
 	}
-	next := b.waiting[:n:n]
-	if b.waiting = b.waiting[n:]; n == 0 {
-		b.waiting, b.stop = nil, nil
+	next := b.queue[:n:n]
+	if b.queue = b.queue[n:]; n == 0 {
+		b.queue, b.stop = nil, nil
 	}
 	return next
 }
 
-func (b *batch[T]) send(ctx context.Context, all []*request[T]) {
+func (b *batcher[T]) send(ctx context.Context, all []*request[T]) {
 	items := make([]T, len(all))
 	for i, r := range all {
 		items[i] = r.item
 	}
 	ctx, cancel := context.WithTimeout(ctx, b.timeout)
 	defer cancel()
-	asked := time.Now()
+	start := time.Now()
 	result, err := b.cluster.Propose(ctx, cluster.Proposal{Command: b.command(items)})
 	if err == nil {
-		b.confirmed.note(asked)
+		b.confirmed.record(start)
 	}
 	for i, r := range all {
 		if r.err = err; err == nil && result.Outcomes[i].Done {
 			r.index = result.Index
 		}
-		close(r.answered)
+		close(r.done)
 	}
 }
 
 // close cancels the proposals in flight and waits for the goroutine.
-func (b *batch[T]) close() {
+func (b *batcher[T]) close() {
 	b.mu.Lock()
 	b.closed = true
 	stop := b.stop
@@ -127,7 +127,7 @@ func (b *batch[T]) close() {
 	if stop != nil {
 		stop()
 	}
-	b.sending.Wait()
+	b.wg.Wait()
 }
 
 // confirmation records the latest time at which this node is known to have applied all committed
@@ -138,11 +138,11 @@ type confirmation struct {
 	at time.Time  // has a monotonic clock reading
 }
 
-func (c *confirmation) note(asked time.Time) {
+func (c *confirmation) record(start time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if asked.After(c.at) {
-		c.at = asked
+	if start.After(c.at) {
+		c.at = start
 	}
 }
 

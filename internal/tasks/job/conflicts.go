@@ -19,9 +19,9 @@ import (
 // configuration. On another replica or with another configuration, the task examines all conflicts
 // that are still open. An operator may omit the checksum.
 var conflictResolution = Job{
-	Name: "ConflictResolution", Place: OneNode,
-	Refused: "failed to apply the configuration of conflict resolution",
-	Failed:  "failed to resolve conflicts",
+	Name: "ConflictResolution", Placement: OneNode,
+	InvalidConfigMessage: "failed to apply the configuration of conflict resolution",
+	FailureMessage:       "failed to resolve conflicts",
 	Tasks: FromRecord("ConflictSolverConfig", func(o Options, text []byte) (Plan, error) {
 		c, err := resolution.Parse(text)
 		if err != nil || c == nil {
@@ -45,10 +45,10 @@ var conflictResolution = Job{
 		}
 		// count all open conflicts, because other replicas cannot know which the owner has seen
 		lag := func(string) (Lag, error) {
-			open, since, err := resolution.Open(o.DB, lagItemsMax)
+			open, since, err := resolution.CountConflicts(o.DB, lagItemsMax)
 			return lagOf(open, since), err
 		}
-		return Plan{Every: 250 * time.Millisecond, Pass: pass, Lag: lag}, nil
+		return Plan{Interval: 250 * time.Millisecond, Pass: pass, Lag: lag}, nil
 	}),
 	Seek: func(_ Options, from string) (string, error) {
 		if !conflictPosition.MatchString(from) {

@@ -11,10 +11,10 @@ import (
 // tasks. This cannot be done as part of the deletion, because a replica that was offline may
 // replicate more of them at any time.
 var deadLetterCleanup = Job{
-	Name: "DeadLetterCleanup", Place: EachNode,
-	Failed: "failed to remove dead letters",
+	Name: "DeadLetterCleanup", Placement: EachNode,
+	FailureMessage: "failed to remove dead letters",
 	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
-		return Plan{Every: time.Minute, Pass: func(ctx context.Context) (int64, error) {
+		return Plan{Interval: time.Minute, Pass: func(ctx context.Context) (int64, error) {
 			removed, err := deadletter.Sweep(ctx, o.DB, o.isDeleted)
 			return int64(removed), err
 		}}, nil
@@ -25,9 +25,9 @@ var deadLetterCleanup = Job{
 // Key, was deleted. Both are Raft indexes, so it can return false for a task whose creation this
 // node has not applied yet.
 func (o Options) isDeleted(id uint64) bool {
-	now, _ := o.Cluster.Changed()
-	d, ok := now.Database(o.DB.Name())
-	if !ok || d.ID != o.DatabaseID || id > now.Index {
+	cs, _ := o.Cluster.Changed()
+	d, ok := cs.Database(o.DB.Name())
+	if !ok || d.ID != o.DatabaseID || id > cs.Index {
 		return false
 	}
 	_, isSubscription := d.SubscriptionByID(id)

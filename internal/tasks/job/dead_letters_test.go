@@ -12,17 +12,17 @@ import (
 
 // The entries of a subscription that the node does not know yet are kept, because replication may
 // be ahead of the Raft log.
-func TestDeadLetterCleanup_RemovesThoseOfDeletedSubscriptions(t *testing.T) {
+func TestDeadLetterCleanup_RemovesEntriesOfDeletedSubscriptions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGroup(t, state.SubscriptionsVersion, "A")
+		g := newFakeCluster(t, state.SubscriptionsVersion, "A")
 		g.start([]job.Job{job.DeadLetterCleanup}, `{}`)
-		g.decide(state.CreateSubscription{Name: "db1", DatabaseID: groupID, Subscription: state.Subscription{Name: "s", Query: "from Orders"}})
+		g.commit(state.CreateSubscription{Name: "db1", DatabaseID: groupID, Subscription: state.Subscription{Name: "s", Query: "from Orders"}})
 		living, db := g.state().Index, g.nodes["A"].db
 		want := map[uint64]int{living - 1: 0, living: 1, living + 1: 1}
 		for task := range want {
 			db.MustDo(&deadletter.Record{Task: task, Put: []deadletter.Entry{{ID: "orders/1", Dead: true}}})
 		}
-		g.pass(61 * time.Second)
+		g.sleep(61 * time.Second)
 		for task, want := range want {
 			if got, err := new(deadletter.Counter).Count(deadletter.List{DB: db.DB, Task: task}); got.Dead != want || err != nil {
 				t.Errorf("task %d of a log that ends at %d has %d dead letters (%v), want %d", task, living, got.Dead, err, want)

@@ -10,31 +10,31 @@ import (
 
 // expiration deletes the documents whose @expires time has passed.
 var expiration = Job{
-	Name: "Expiration", Place: OneNode, Tasks: FromRecord("Expiration", onSchedule(docstore.Expiration)),
-	Refused: "failed to apply the expiration configuration",
-	Failed:  "failed to delete expired documents",
+	Name: "Expiration", Placement: OneNode, Tasks: FromRecord("Expiration", planSchedule(docstore.Expiration)),
+	InvalidConfigMessage: "failed to apply the expiration configuration",
+	FailureMessage:       "failed to delete expired documents",
 }
 
 // planSchedule returns the Job.Plan function for expiration or for refresh.
-func onSchedule(on docstore.Schedule) func(Options, []byte) (Plan, error) {
+func planSchedule(schedule docstore.Schedule) func(Options, []byte) (Plan, error) {
 	return func(o Options, text []byte) (Plan, error) {
-		c, err := expiry.ParseConfiguration(on, text)
+		c, err := expiry.ParseConfiguration(schedule, text)
 		if err != nil || c == nil {
 			return Plan{}, err
 		}
 		pass := func(ctx context.Context) (int64, error) {
 			now := o.Now()
-			done, err := expiry.Apply(ctx, o.ownedDB(), on, now, c.ItemsMax)
+			done, err := expiry.Apply(ctx, o.ownedDB(), schedule, now, c.ItemsMax)
 			if err == nil && done > 0 && done != c.ItemsMax {
 				o.Task.Advance(timePosition(now))
 			}
 			return done, err
 		}
 		lag := func(string) (Lag, error) {
-			due, since, err := expiry.CountDue(o.DB, on, o.Now(), lagItemsMax)
+			due, since, err := expiry.CountDue(o.DB, schedule, o.Now(), lagItemsMax)
 			return lagOf(due, since), err
 		}
-		return Plan{Every: c.Every, Pass: pass, Lag: lag}, nil
+		return Plan{Interval: c.Interval, Pass: pass, Lag: lag}, nil
 	}
 }
 

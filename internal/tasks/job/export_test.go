@@ -1,7 +1,7 @@
 package job
 
 // NewWithTable is like New, but takes a custom jobs table.
-var NewOf = newSet
+var NewWithTable = newSet
 
 // DeadLetterCleanup exports the job for tests.
 var DeadLetterCleanup = deadLetterCleanup

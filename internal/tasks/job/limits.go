@@ -7,7 +7,7 @@ import (
 const (
 	// saveInterval is the minimum time between two automatic saves of a task's progress. That much
 	// work is repeated if the owner is lost.
-	saveEvery = 5 * time.Second
+	saveInterval = 5 * time.Second
 	// saveGrace delays the automatic save of a subscription's progress, because an explicit Save
 	// usually follows.
 	saveGrace = 200 * time.Millisecond
@@ -19,7 +19,7 @@ const (
 	// into the next entry.
 	entryBytesMax = 512 << 10
 	// listedTasksMax limits the task names in the message of a TaskMissingError.
-	othersMax = 10
+	listedTasksMax = 10
 	// handOverTimeouts is the number of election timeouts that a new owner waits for a live holder
 	// to release a task. After that it claims the task anyway, and only the term fences the old
 	// holder.
@@ -29,11 +29,11 @@ const (
 	// promptRefreshSleepMin is the minimum time between two checks for due documents in prompt
 	// refresh mode. It limits both the cost in a busy database and how late a document is
 	// refreshed.
-	onTimeRest = 25 * time.Millisecond
+	promptRefreshSleepMin = 25 * time.Millisecond
 	// promptRefreshSleepMax is the maximum time between two checks, in case the clock is changed.
 	// promptRefreshRetryDelay is the pause after a failure.
-	onTimeSleepMax = 10 * time.Second
-	onTimeRestart  = 5 * time.Second
+	promptRefreshSleepMax   = 10 * time.Second
+	promptRefreshRetryDelay = 5 * time.Second
 	// lagItemsMax limits the items counted for a task's lag, which takes a few milliseconds.
 	lagItemsMax = 10_000
 	// errorBytesMax limits the error message in the saved progress.

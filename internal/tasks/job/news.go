@@ -12,21 +12,21 @@ import (
 //
 // A task may have seen an intermediate State that this goroutine skipped. Changes are therefore
 // detected by identity and by index, never by comparing contents.
-func (s *Set) spreadNews(ctx context.Context) {
-	var before *state.State
+func (s *Set) notifyTasks(ctx context.Context) {
+	var previous *state.State
 	var leaderBefore <-chan struct{}
 	for ctx.Err() == nil {
-		now, changed := s.o.Cluster.Changed()
+		current, changed := s.o.Cluster.Changed()
 		_, leaderChanged := s.o.Cluster.HasLeader()
 		switch {
-		case before == nil || leaderChanged != leaderBefore || !now.SameOwnersAs(before):
-			for _, w := range s.works.Load().list {
+		case previous == nil || leaderChanged != leaderBefore || !current.SameOwnersAs(previous):
+			for _, w := range s.runners.Load().list {
 				w.wake()
 			}
-		case !now.OnlyProgressSince(before.Index):
-			s.wakeChanged(s.tasksIn(before), s.tasksIn(now))
+		case !current.OnlyProgressSince(previous.Index):
+			s.wakeChanged(s.tasksIn(previous), s.tasksIn(current))
 		}
-		before, leaderBefore = now, leaderChanged
+		previous, leaderBefore = current, leaderChanged
 		select {
 		case <-changed:
 		case <-leaderChanged:
@@ -35,8 +35,8 @@ func (s *Set) spreadNews(ctx context.Context) {
 	}
 }
 
-func (s *Set) tasksIn(decided *state.State) []*state.Task {
-	if d, ok := decided.Database(s.o.DB.Name()); ok {
+func (s *Set) tasksIn(cs *state.State) []*state.Task {
+	if d, ok := cs.Database(s.o.DB.Name()); ok {
 		return d.Tasks
 	}
 	return nil
@@ -44,40 +44,40 @@ func (s *Set) tasksIn(decided *state.State) []*state.Task {
 
 // wakeChanged wakes the tasks whose *state.Task differs between the two sorted lists. Tasks that
 // were removed are stopped by Reconcile instead.
-func (s *Set) wakeChanged(before, now []*state.Task) {
-	works := s.works.Load().byName
-	for _, t := range now {
-		for len(before) > 0 && before[0] != t && before[0].Compare(t.TaskName) < 0 {
-			before = before[1:]
+func (s *Set) wakeChanged(previous, current []*state.Task) {
+	runners := s.runners.Load().byName
+	for _, t := range current {
+		for len(previous) > 0 && previous[0] != t && previous[0].Compare(t.TaskName) < 0 {
+			previous = previous[1:]
 		}
-		if len(before) > 0 && before[0] == t {
-			before = before[1:]
-		} else if w := works[t.TaskName]; w != nil {
+		if len(previous) > 0 && previous[0] == t {
+			previous = previous[1:]
+		} else if w := runners[t.TaskName]; w != nil {
 			w.wake()
 		}
 	}
 }
 
-func (w *work) wake() {
+func (w *runner) wake() {
 	t := w.o.Task
 	if t == nil {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.news != nil {
-		close(t.news)
-		t.news = nil
+	if t.changed != nil {
+		close(t.changed)
+		t.changed = nil
 	}
 }
 
 // nextChange returns a channel that is closed when the task's state in the cluster may have changed
 // after this call.
-func (t *Task) nextNews() <-chan struct{} {
+func (t *Task) nextChange() <-chan struct{} {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.news == nil {
-		t.news = make(chan struct{})
+	if t.changed == nil {
+		t.changed = make(chan struct{})
 	}
-	return t.news
+	return t.changed
 }

@@ -53,15 +53,15 @@ func (p *printer) want(t *testing.T, want string) {
 
 // startPrinting starts a task whose position is the last page printed. Node A owns it, if the
 // cluster version supports assignments.
-func startPrinting(g *group) *printer {
+func startPrinting(g *fakeCluster) *printer {
 	p := &printer{}
 	if g.state().ClusterVersion() >= state.ObserverVersion {
 		g.prefer(printing, "A")
 	}
 	g.start([]job.Job{{
-		Name: printing, Place: job.OneNode, Seek: func(_ job.Options, from string) (string, error) { return from, nil },
+		Name: printing, Placement: job.OneNode, Seek: func(_ job.Options, from string) (string, error) { return from, nil },
 		Tasks: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
-			return job.Plan{Every: time.Second, Pass: func(ctx context.Context) (int64, error) {
+			return job.Plan{Interval: time.Second, Pass: func(ctx context.Context) (int64, error) {
 				if err := o.Task.Confirm(ctx); err != nil {
 					return 0, err
 				}
@@ -75,7 +75,7 @@ func startPrinting(g *group) *printer {
 	return p
 }
 
-func wantStatus(t *testing.T, m *member, want string) {
+func wantStatus(t *testing.T, m *fakeNode, want string) {
 	t.Helper()
 	s := m.status()
 	if got := fmt.Sprintf("%s on %s (%s) at %s", s.State, s.Owner.Tag, s.Owner.Why, s.Progress.Position); got != want {
@@ -86,21 +86,21 @@ func wantStatus(t *testing.T, m *member, want string) {
 // No work is repeated after a planned move or a pause.
 func TestTask_IsHandedOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGroup(t, state.ObserverVersion, "A", "B", "C")
+		g := newFakeCluster(t, state.ObserverVersion, "A", "B", "C")
 		p := startPrinting(g)
-		g.pass(2 * time.Second)
+		g.sleep(2 * time.Second)
 		p.want(t, "A1 A2 A3")
 		g.prefer(printing, "B")
-		g.pass(time.Second)
+		g.sleep(time.Second)
 		p.want(t, "B4 B5")
-		g.change(printing, state.ChangeTask{Paused: new(true)})
-		g.pass(time.Minute)
+		g.changeTask(printing, state.ChangeTask{Paused: new(true)})
+		g.sleep(time.Minute)
 		p.want(t, "")
 		for _, m := range g.nodes {
 			wantStatus(t, m, "Paused on B (preferred node) at 5")
 		}
 		g.prefer(printing, "C")
-		g.change(printing, state.ChangeTask{Paused: new(false)})
+		g.changeTask(printing, state.ChangeTask{Paused: new(false)})
 		p.want(t, "C6")
 		if diff := cmp.Diff(g.nodes["A"].status(), g.nodes["C"].status()); diff != "" {
 			t.Errorf("the nodes differ (-A +C):\n%s", diff)
@@ -110,11 +110,11 @@ func TestTask_IsHandedOver(t *testing.T) {
 
 // An owner that loses its leader stops immediately. The next owner resumes from the last save, and
 // hands the task back later.
-func TestTask_GoesOnWhenItsOwnerIsLost(t *testing.T) {
+func TestTask_FailsOverWhenOwnerIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGroup(t, state.ObserverVersion, "A", "B")
+		g := newFakeCluster(t, state.ObserverVersion, "A", "B")
 		p := startPrinting(g)
-		g.pass(7500 * time.Millisecond)
+		g.sleep(7500 * time.Millisecond)
 		p.want(t, "A1 A2 A3 A4 A5 A6 A7 A8")
 		saved, _ := strconv.Atoi(g.nodes["B"].status().Progress.Position)
 		if saved < 5 || saved > 6 { // the save and a pass were due at the same time
@@ -124,14 +124,14 @@ func TestTask_GoesOnWhenItsOwnerIsLost(t *testing.T) {
 		if next := g.nodes["A"].States()[0].Next; !next.IsZero() {
 			t.Errorf("without a leader, a pass is planned for %v", next)
 		}
-		g.pass(time.Minute)
+		g.sleep(time.Minute)
 		p.want(t, "")
-		g.decide(state.SetAway{Tag: "A", Away: true})
-		g.pass(time.Second)
+		g.commit(state.SetAway{Tag: "A", Away: true})
+		g.sleep(time.Second)
 		p.want(t, fmt.Sprintf("B%d B%d", saved+1, saved+2))
 		g.nodes["A"].connect(true, true)
 		p.want(t, "")
-		g.decide(state.SetAway{Tag: "A"})
+		g.commit(state.SetAway{Tag: "A"})
 		p.want(t, fmt.Sprint("A", saved+3))
 	})
 }
@@ -140,13 +140,13 @@ func TestTask_GoesOnWhenItsOwnerIsLost(t *testing.T) {
 // is ignored.
 func TestTask_FencesAFrozenOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGroup(t, state.ObserverVersion, "A", "B")
+		g := newFakeCluster(t, state.ObserverVersion, "A", "B")
 		p := startPrinting(g)
-		g.pass(5500 * time.Millisecond)
+		g.sleep(5500 * time.Millisecond)
 		p.take()
 		g.nodes["A"].connect(false, true)
-		g.decide(state.SetAway{Tag: "A", Away: true})
-		g.pass(20 * time.Second)
+		g.commit(state.SetAway{Tag: "A", Away: true})
+		g.sleep(20 * time.Second)
 		if got := g.nodes["A"].status().Task.Holder; got != "A" {
 			t.Fatalf("A sees %q as the holder, want A: the test needs two holders", got)
 		}
@@ -164,25 +164,25 @@ func TestTask_FencesAFrozenOwner(t *testing.T) {
 // The new owner waits only briefly for a live holder that does not release the task.
 func TestTask_IsTakenFromAStuckHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGroup(t, state.ObserverVersion, "A", "B")
+		g := newFakeCluster(t, state.ObserverVersion, "A", "B")
 		p := startPrinting(g)
 		g.nodes["A"].Close()
 		g.prefer(printing, "B")
-		g.pass(9 * electionTimeout)
+		g.sleep(9 * electionTimeout)
 		p.want(t, "A1")
 		wantStatus(t, g.nodes["B"], "Moving on B (preferred node) at 1")
-		g.pass(electionTimeout)
+		g.sleep(electionTimeout)
 		p.want(t, "B2")
 	})
 }
 
-func TestTask_StaysWithTheNodeItIsPinnedTo(t *testing.T) {
+func TestTask_StaysOnPinnedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGroup(t, state.ObserverVersion, "A", "B")
+		g := newFakeCluster(t, state.ObserverVersion, "A", "B")
 		p := startPrinting(g)
-		g.change(printing, state.ChangeTask{Assign: &state.Assignment{Mentor: "A", Pinned: true}})
-		g.decide(state.SetAway{Tag: "A", Away: true})
-		g.pass(time.Minute)
+		g.changeTask(printing, state.ChangeTask{Assign: &state.Assignment{Mentor: "A", Pinned: true}})
+		g.commit(state.SetAway{Tag: "A", Away: true})
+		g.sleep(time.Minute)
 		p.want(t, "A1")
 		wantStatus(t, g.nodes["B"], "Stopped on  (pinned to A, which is away) at 1")
 	})
@@ -191,17 +191,17 @@ func TestTask_StaysWithTheNodeItIsPinnedTo(t *testing.T) {
 func TestTask_RestartsFromAPoint(t *testing.T) {
 	for _, tags := range [][]string{{"A"}, {"A", "B"}} {
 		synctest.Test(t, func(t *testing.T) {
-			g := newGroup(t, state.ObserverVersion, tags...)
+			g := newFakeCluster(t, state.ObserverVersion, tags...)
 			p, last := startPrinting(g), g.nodes[tags[len(tags)-1]]
-			g.pass(time.Second)
+			g.sleep(time.Second)
 			p.want(t, "A1 A2")
 			for _, c := range [][2]string{{"40", "A41 A42"}, {job.Beginning, "A1 A2"}} {
 				progress, err := last.Restart(last.status(), c[0])
 				if err != nil {
 					t.Fatal(err)
 				}
-				g.change(printing, state.ChangeTask{Restart: progress})
-				g.pass(time.Second)
+				g.changeTask(printing, state.ChangeTask{Restart: progress})
+				g.sleep(time.Second)
 				p.want(t, c[1])
 			}
 		})
@@ -210,15 +210,15 @@ func TestTask_RestartsFromAPoint(t *testing.T) {
 
 // A single node needs no Raft command to run a task, and at the first cluster version none is
 // proposed.
-func TestTask_RunsWithoutTheLog(t *testing.T) {
-	f := func(version int, refusal error, tags ...string) {
+func TestTask_RunsWithoutRaftLog(t *testing.T) {
+	f := func(version int, proposeErr error, tags ...string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
-			g := newGroup(t, version, tags...)
-			g.refusal = refusal
+			g := newFakeCluster(t, version, tags...)
+			g.proposeErr = proposeErr
 			g.nodes["A"].connect(true, false)
 			p := startPrinting(g)
-			g.pass(6 * time.Second)
+			g.sleep(6 * time.Second)
 			p.want(t, "A1 A2 A3 A4 A5 A6 A7")
 			if s := g.nodes["A"].status(); s.State != job.Active || s.Progress.Position != "7" || s.Task.Term != 0 {
 				t.Errorf("got %+v, want it active at 7, without a term", s)
@@ -233,15 +233,15 @@ func TestTask_RunsWithoutTheLog(t *testing.T) {
 // When the cluster version is raised, the task moves from the first member to its owner.
 func TestTask_IsClaimedAfterAnUpgrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGroup(t, state.FirstVersion, "A", "B")
+		g := newFakeCluster(t, state.FirstVersion, "A", "B")
 		p := startPrinting(g)
-		g.decide(state.RaiseVersion{To: state.ObserverVersion})
+		g.commit(state.RaiseVersion{To: state.ObserverVersion})
 		s := g.nodes["A"].status()
 		if s.State != job.Active || s.Task.Holder != s.Owner.Tag {
 			t.Errorf("got %+v, want it held by its owner", s)
 		}
 		p.take()
-		g.pass(3 * time.Second)
+		g.sleep(3 * time.Second)
 		if pages := p.take(); len(pages) != 3 {
 			t.Errorf("printed %v, want one page a second", pages)
 		}
@@ -251,10 +251,10 @@ func TestTask_IsClaimedAfterAnUpgrade(t *testing.T) {
 // Work covered by a successful Save is never repeated, and terms increase.
 func TestTask_SavesOnRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGroup(t, state.ObserverVersion, "A", "B")
+		g := newFakeCluster(t, state.ObserverVersion, "A", "B")
 		g.prefer(printing, "A")
 		held := make(chan *job.Task, 1)
-		g.start([]job.Job{{Name: printing, Place: job.OneNode, Tasks: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
+		g.start([]job.Job{{Name: printing, Placement: job.OneNode, Tasks: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
 			return job.Plan{Pass: func(ctx context.Context) (int64, error) { held <- o.Task; <-ctx.Done(); return 0, nil }}, nil
 		})}}, `{}`)
 		first := <-held
@@ -267,7 +267,7 @@ func TestTask_SavesOnRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 		g.nodes["A"].connect(false, true)
-		g.decide(state.SetAway{Tag: "A", Away: true})
+		g.commit(state.SetAway{Tag: "A", Away: true})
 		second := <-held
 		if term, err := second.Term(t.Context()); err != nil || term <= old || second.Position() != "3" {
 			t.Errorf("got term %d at %q, %v; want one after %d at 3", term, second.Position(), err, old)
@@ -282,12 +282,12 @@ func TestTask_SavesOnRequest(t *testing.T) {
 
 // A single node claims a task only when a caller needs a term. Concurrent callers wait for that
 // claim, but can be canceled.
-func TestTerm_CanBeGivenUpBehindAnotherClaim(t *testing.T) {
+func TestTerm_CanBeCanceledWhileAnotherClaimIsPending(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	synctest.Test(t, func(t *testing.T) {
-		g := newGroup(t, state.ObserverVersion, "A")
+		g := newFakeCluster(t, state.ObserverVersion, "A")
 		held := make(chan *job.Task, 1)
-		g.start([]job.Job{{Name: printing, Place: job.OneNode, Tasks: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
+		g.start([]job.Job{{Name: printing, Placement: job.OneNode, Tasks: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
 			return job.Plan{Pass: func(ctx context.Context) (int64, error) { held <- o.Task; <-ctx.Done(); return 0, nil }}, nil
 		})}}, `{}`)
 		task := <-held
@@ -319,14 +319,14 @@ func TestTerm_CanBeGivenUpBehindAnotherClaim(t *testing.T) {
 // idle.
 func TestExpiration_IsATask(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGroup(t, state.ObserverVersion, "A", "B")
+		g := newFakeCluster(t, state.ObserverVersion, "A", "B")
 		g.prefer("Expiration", "B")
 		g.start(nil, `{"Expiration":{"DeleteFrequencyInSec":10}}`)
 		due := time.Now().UTC()
 		for _, m := range g.nodes {
 			m.db.MustPut("a", fmt.Sprintf(`{"@metadata":{"@expires":%q}}`, due.Format(time.RFC3339)))
 		}
-		g.pass(16 * time.Second)
+		g.sleep(16 * time.Second)
 		// there is no replication in this test
 		for tag, want := range map[string]job.Lag{"A": {Items: 1, Since: due}, "B": {}} {
 			s := g.nodes[tag].status()
@@ -335,13 +335,13 @@ func TestExpiration_IsATask(t *testing.T) {
 			}
 		}
 		before := g.state().Index
-		g.pass(10 * time.Minute)
+		g.sleep(10 * time.Minute)
 		if got := g.state().Index - before; got != 0 {
 			t.Errorf("an idle task has made %d entries", got)
 		}
 		g.nodes["B"].db.MustPut("b", fmt.Sprintf(`{"@metadata":{"@expires":%q}}`, due.Format(time.RFC3339)))
 		g.nodes["B"].connect(false, true)
-		g.pass(time.Minute)
+		g.sleep(time.Minute)
 		if got := g.nodes["B"].status().Lag.Items; got != 1 {
 			t.Error("a document was deleted by a node that cannot confirm its ownership")
 		}
@@ -350,18 +350,18 @@ func TestExpiration_IsATask(t *testing.T) {
 
 // Every node reports the last error. It is stored encrypted for an encrypted database, and a
 // repeated error is saved only once.
-func TestTask_TellsItsError(t *testing.T) {
+func TestTask_ReportsLastError(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			g := newGroup(t, state.ObserverVersion, "A", "B")
+			g := newFakeCluster(t, state.ObserverVersion, "A", "B")
 			if encrypted {
-				g.keys = func() *crypt.Outside { return crypt.NewOutside(&[crypt.KeyBytes]byte{1}, groupID) }
+				g.keys = func() *crypt.ExternalKeys { return crypt.NewExternalKeys(&[crypt.KeyBytes]byte{1}, groupID) }
 			}
 			g.prefer("Counting", "A")
 			began := time.Now().UTC()
 			g.start([]job.Job{counting(func(context.Context) (int64, error) { return 0, errors.New("patients/7 is broken") })}, `{"Count":1}`)
 			before := g.state().Index
-			g.pass(time.Minute)
+			g.sleep(time.Minute)
 			s := g.nodes["B"].status()
 			if diff := cmp.Diff(job.Failure{At: began, Node: "A", Message: "patients/7 is broken"}, s.Progress.LastError); diff != "" || s.State != job.Failing {
 				t.Errorf("it is %s (-want +got):\n%s", s.State, diff)
@@ -380,7 +380,7 @@ func TestTask_TellsItsError(t *testing.T) {
 // lost node move.
 func TestTasks_SpreadOverTheNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newGroup(t, state.ObserverVersion, "A", "B", "C")
+		g := newFakeCluster(t, state.ObserverVersion, "A", "B", "C")
 		var mu sync.Mutex
 		running := map[string]string{} // node tags by task name
 		names := strings.Split("abcdefghijklmnopqrstuvwxyz", "")
@@ -398,7 +398,7 @@ func TestTasks_SpreadOverTheNodes(t *testing.T) {
 			}}
 		}
 		g.start([]job.Job{{
-			Name: "Feed", Place: job.OneNode,
+			Name: "Feed", Placement: job.OneNode,
 			Tasks: func(d *state.Database) iter.Seq[job.Definition] {
 				var all []job.Definition
 				for name := range strings.FieldsSeq(strings.Trim(string(d.Field("Feeds")), `"`)) {
@@ -416,7 +416,7 @@ func TestTasks_SpreadOverTheNodes(t *testing.T) {
 			return all
 		}
 		before := owners()
-		g.decide(state.SetAway{Tag: "B", Away: true})
+		g.commit(state.SetAway{Tag: "B", Away: true})
 		after := owners()
 		if len(before) != len(names) || len(after) != len(names) || strings.Count(before, "B") < 4 {
 			t.Fatalf("the tasks run on %s, then on %s", before, after)
@@ -427,7 +427,7 @@ func TestTasks_SpreadOverTheNodes(t *testing.T) {
 			}
 		}
 		for _, m := range g.nodes {
-			m.Follow(record{"Feeds": "a"}.database())
+			m.Reconcile(record{"Feeds": "a"}.database())
 		}
 		synctest.Wait()
 		if got := owners(); got != after[:1] {

@@ -14,15 +14,15 @@ type pausedError struct{ error }
 // Pause pauses the task until an operator resumes it, and records reason as its last error. It
 // always returns an error, which the pass must return. If the cluster cannot commit the pause, the
 // next pass starts as after any other failure.
-func (t *Task) Pause(ctx context.Context, why error) error {
-	run, tag := Run{Start: t.o.Now(), Err: why}, t.o.Cluster.Tag()
-	t.change(func(p Progress) Progress { return p.after(run, tag) })
+func (t *Task) Pause(ctx context.Context, reason error) error {
+	run, tag := Run{Start: t.o.Now(), Err: reason}, t.o.Cluster.Tag()
+	t.update(func(p Progress) Progress { return p.withRun(run, tag) })
 	if err := t.Save(ctx); err != nil { // Save also fences a node that has lost the task
-		return why
+		return reason
 	}
 	cmd := state.ChangeTask{Name: t.o.DB.Name(), DatabaseID: t.o.DatabaseID, Task: t.name, Paused: new(true)}
 	if _, err := t.o.Cluster.Propose(ctx, cluster.Proposal{Command: cmd}); err != nil && ctx.Err() == nil {
-		return why
+		return reason
 	}
-	return &pausedError{why}
+	return &pausedError{reason}
 }

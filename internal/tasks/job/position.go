@@ -22,7 +22,7 @@ func FeedPoint(from string) string {
 }
 
 // DisplayPosition returns the position in the form that operators see and can restart from.
-func (t *TaskStatus) ShownPosition() string {
+func (t *TaskStatus) DisplayPosition() string {
 	switch t.Task.Kind {
 	case state.SubscriptionKind:
 		return feed.ChangeVector(t.Progress.Position)

@@ -34,7 +34,7 @@ type Failure struct {
 
 // withRun returns p updated with the result of a pass on the node tag. A pass that did nothing, or
 // that failed in the same way as the previous one, leaves p unchanged and so costs no Raft entry.
-func (p Progress) after(run Run, tag string) Progress {
+func (p Progress) withRun(run Run, tag string) Progress {
 	if run.Done > 0 {
 		p.Processed, p.At = p.Processed+run.Done, run.Start.UTC()
 	}
@@ -56,7 +56,7 @@ func (o *Options) encode(name state.TaskName, p Progress) ([]byte, error) {
 	if err != nil || o.Keys == nil {
 		return text, err
 	}
-	var nonce [crypt.OutsideNonceBytes]byte
+	var nonce [crypt.ExternalNonceBytes]byte
 	if _, err := io.ReadFull(o.Random, nonce[:]); err != nil {
 		return nil, fmt.Errorf("seal the progress of task %s: %w", name.Name, err)
 	}
@@ -65,7 +65,7 @@ func (o *Options) encode(name state.TaskName, p Progress) ([]byte, error) {
 	return keys.AppendValue(nil, text, &nonce, name.SealedFor()), nil
 }
 
-var errOtherKey = errors.New("the replicas of this encrypted database have different keys: store the same key on all nodes")
+var errKeyMismatch = errors.New("the replicas of this encrypted database have different keys: store the same key on all nodes")
 
 // decode returns the saved progress of t.
 func (o *Options) decode(t state.Task) (p Progress, err error) {
@@ -78,7 +78,7 @@ func (o *Options) decode(t state.Task) (p Progress, err error) {
 		defer keys.Wipe()
 		var ok bool
 		if text, ok = keys.OpenValue(nil, text, t.SealedFor()); !ok {
-			return p, errOtherKey
+			return p, errKeyMismatch
 		}
 	}
 	if err := json.Unmarshal(text, &p); err != nil {

@@ -8,10 +8,10 @@ import (
 
 // receiptCleanup removes the idempotency receipts of clients that have not written for a long time.
 var receiptCleanup = Job{
-	Name: "ReceiptCleanup", Place: EachNode,
-	Failed: "failed to remove receipts",
+	Name: "ReceiptCleanup", Placement: EachNode,
+	FailureMessage: "failed to remove receipts",
 	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
-		return Plan{Every: receipt.Retention / 4, Pass: func(ctx context.Context) (int64, error) {
+		return Plan{Interval: receipt.Retention / 4, Pass: func(ctx context.Context) (int64, error) {
 			removed, err := o.DB.CleanReceipts(ctx)
 			return int64(removed), err
 		}}, nil

@@ -19,27 +19,27 @@ import (
 // task serves all such subscriptions, because two owners that refreshed a document at the same time
 // would create a conflict.
 var refresh = Job{
-	Name: "Refresh", Place: OneNode, Tasks: refreshTasks,
-	Refused: "failed to apply the refresh configuration",
-	Failed:  "failed to refresh documents",
+	Name: "Refresh", Placement: OneNode, Tasks: refreshTasks,
+	InvalidConfigMessage: "failed to apply the refresh configuration",
+	FailureMessage:       "failed to refresh documents",
 }
 
 // refreshTasks ignores the configuration in the record while the database has a Delayed
 // subscription.
 func refreshTasks(d *state.Database) iter.Seq[Definition] {
 	if !slices.ContainsFunc(d.Subscriptions, func(s state.Subscription) bool { return s.Delayed }) {
-		return FromRecord("Refresh", onSchedule(docstore.Refresh))(d)
+		return FromRecord("Refresh", planSchedule(docstore.Refresh))(d)
 	}
 	// This Config is not JSON, so it differs from every configuration in a record.
 	return slices.Values([]Definition{{Config: []byte("on time"), Plan: planRefreshOnTime}})
 }
 
 func planRefreshOnTime(o Options) (Plan, error) {
-	plan, err := onSchedule(docstore.Refresh)(o, []byte("{}")) // only for plan.Lag
-	plan.Every = onTimeRestart
+	plan, err := planSchedule(docstore.Refresh)(o, []byte("{}")) // only for plan.Lag
+	plan.Interval = promptRefreshRetryDelay
 	plan.Pass = func(ctx context.Context) (int64, error) {
 		for {
-			if err := refreshOnTime(ctx, o); err != nil {
+			if err := refreshPromptly(ctx, o); err != nil {
 				return 0, err // progress was reported through Task.Count
 			}
 		}
@@ -48,8 +48,8 @@ func planRefreshOnTime(o Options) (Plan, error) {
 }
 
 // refreshPromptly refreshes the documents that are due, and then blocks until more may be due.
-func refreshOnTime(ctx context.Context, o Options) error {
-	written, now := o.DB.Written(""), o.Now()
+func refreshPromptly(ctx context.Context, o Options) error {
+	written, now := o.DB.NextWrite(""), o.Now()
 	done, err := expiry.Apply(ctx, o.ownedDB(), docstore.Refresh, now, 0)
 	if done > 0 {
 		o.Task.Count(done)
@@ -58,24 +58,24 @@ func refreshOnTime(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	soon, first, err := expiry.CountDue(o.DB, docstore.Refresh, now.Add(onTimeSleepMax), 1)
+	soon, first, err := expiry.CountDue(o.DB, docstore.Refresh, now.Add(promptRefreshSleepMax), 1)
 	if err != nil {
 		return err
 	}
-	sleep := onTimeSleepMax
+	sleep := promptRefreshSleepMax
 	if soon > 0 {
 		sleep = first.Sub(o.Now())
 	}
-	due, rested := time.NewTimer(sleep), time.NewTimer(onTimeRest)
+	due, minSleep := time.NewTimer(sleep), time.NewTimer(promptRefreshSleepMin)
 	defer due.Stop()
-	defer rested.Stop()
+	defer minSleep.Stop()
 	select {
 	case <-due.C:
 	case <-written: // the new document may be due earlier
 	case <-ctx.Done():
 	}
 	select {
-	case <-rested.C:
+	case <-minSleep.C:
 	case <-ctx.Done():
 	}
 	return ctx.Err()

@@ -14,12 +14,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-func TestRefresh_IsOnTimeWhileASubscriptionIsDelayed(t *testing.T) {
+func TestRefresh_IsPromptWithDelayedSubscription(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := &bench{t: t, db: databasetest.Open(t, time.Now())}
+		b := &fixture{t: t, db: databasetest.Open(t, time.Now())}
 		b.Set = job.New(job.Options{
-			DB: b.db.DB, DatabaseID: groupID, Cluster: newGroup(t, state.FirstVersion, "A").nodes["A"], Now: time.Now, FirstLive: func() string { return "A" },
-			CleanTombstonesEvery: time.Minute, ElectionTimeout: time.Second, Logger: slog.New(slog.DiscardHandler),
+			DB: b.db.DB, DatabaseID: groupID, Cluster: newFakeCluster(t, state.FirstVersion, "A").nodes["A"], Now: time.Now, FirstLive: func() string { return "A" },
+			TombstoneCleanupInterval: time.Minute, ElectionTimeout: time.Second, Logger: slog.New(slog.DiscardHandler),
 		})
 		defer b.db.MustClose()
 		defer b.Close()
@@ -30,29 +30,29 @@ func TestRefresh_IsOnTimeWhileASubscriptionIsDelayed(t *testing.T) {
 			t.Helper()
 			b.db.MustView(func(tx *storage.ReadTx) error {
 				d, _, err := b.db.Store().Get(tx, id)
-				if got := docstore.AwaitsRefresh(d.Data); got != want {
+				if got := docstore.HasRefreshDate(d.Data); got != want {
 					t.Errorf("%s waits: %t, want %t", id, got, want)
 				}
 				return err
 			})
 		}
 		off := record{"Refresh": `{"Disabled":true}`}
-		b.Follow(off.database(state.Subscription{ID: 1, Etag: 1, Name: "jobs", Query: "from Jobs", SubscriptionOptions: state.SubscriptionOptions{Delayed: true}}))
+		b.Reconcile(off.database(state.Subscription{ID: 1, Etag: 1, Name: "jobs", Query: "from Jobs", SubscriptionOptions: state.SubscriptionOptions{Delayed: true}}))
 		delay("late", time.Minute)
-		b.pass(time.Second)
+		b.sleep(time.Second)
 		delay("early", 2*time.Second)
-		b.pass(2*time.Second - time.Millisecond)
+		b.sleep(2*time.Second - time.Millisecond)
 		wantWaiting("early", true)
-		b.pass(50 * time.Millisecond)
+		b.sleep(50 * time.Millisecond)
 		wantWaiting("early", false)
 		wantWaiting("late", true)
-		b.pass(57 * time.Second)
+		b.sleep(57 * time.Second)
 		wantWaiting("late", false)
 
-		b.Follow(off.database())
-		b.pass(0)
+		b.Reconcile(off.database())
+		b.sleep(0)
 		delay("never", time.Second)
-		b.pass(2 * time.Minute)
+		b.sleep(2 * time.Minute)
 		wantWaiting("never", true)
 	})
 }

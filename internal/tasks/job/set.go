@@ -13,26 +13,26 @@ import (
 type Set struct {
 	o         Options
 	table     []Job
-	claims    *batch[state.TaskClaim]
-	saves     *batch[state.TaskSave]
+	claims    *batcher[state.TaskClaim]
+	saves     *batcher[state.TaskSave]
 	confirmed confirmation
-	works     atomic.Pointer[works] // replaced while holding mu
-	running   sync.WaitGroup        // the runners' goroutines and notifyTasks
+	runners   atomic.Pointer[runnerList] // replaced while holding mu
+	wg        sync.WaitGroup             // the runners' goroutines and notifyTasks
 	closing   sync.Once
 
-	mu       sync.Mutex         // guards the fields below, and the runner fields marked as such
-	ending   []*work            // removed runners whose goroutines may not have exited yet
-	stopNews context.CancelFunc // nil until the first task starts
-	closed   bool
+	mu           sync.Mutex         // guards the fields below, and the runner fields marked as such
+	stopping     []*runner          // removed runners whose goroutines may not have exited yet
+	stopNotifier context.CancelFunc // nil until the first task starts
+	closed       bool
 }
 
 // runnerList holds the runners for one version of the database record. It is immutable.
-type works struct {
-	list   []*work // in table order
-	byName map[state.TaskName]*work
+type runnerList struct {
+	list   []*runner // in table order
+	byName map[state.TaskName]*runner
 }
 
-func (ws *works) add(w *work) {
+func (ws *runnerList) add(w *runner) {
 	ws.list, ws.byName[w.name] = append(ws.list, w), w
 }
 
@@ -41,81 +41,81 @@ func New(o Options, extra ...Job) *Set { return newSet(slices.Concat(builtin, ex
 
 func newSet(table []Job, o Options) *Set {
 	s := &Set{o: o, table: table}
-	s.claims = newBatch(o, &s.confirmed, func(all []state.TaskClaim) state.Command {
+	s.claims = newBatcher(o, &s.confirmed, func(all []state.TaskClaim) state.Command {
 		return state.ClaimTasks{Name: o.DB.Name(), DatabaseID: o.DatabaseID, Tag: o.Cluster.Tag(), Claims: all}
 	})
-	s.saves = newBatch(o, &s.confirmed, func(all []state.TaskSave) state.Command {
+	s.saves = newBatcher(o, &s.confirmed, func(all []state.TaskSave) state.Command {
 		return state.SaveTasks{Name: o.DB.Name(), DatabaseID: o.DatabaseID, Tag: o.Cluster.Tag(), Saves: all}
 	})
-	all := &works{byName: map[state.TaskName]*work{}}
+	all := &runnerList{byName: map[state.TaskName]*runner{}}
 	for i := range table {
 		for def := range table[i].definitions(&state.Database{}) { // the jobs that exist without configuration
-			all.add(s.newWork(&table[i], def.name))
+			all.add(s.newRunner(&table[i], def.name))
 		}
 	}
-	s.works.Store(all)
+	s.runners.Store(all)
 	return s
 }
 
-func (s *Set) newWork(j *Job, name state.TaskName) *work {
-	w := &work{job: j, name: name, o: s.o, cancel: func() {}, state: State{Name: name.Name, Place: j.Place}}
-	if j.Place == OneNode {
+func (s *Set) newRunner(j *Job, name state.TaskName) *runner {
+	w := &runner{job: j, name: name, o: s.o, cancel: func() {}, state: State{Name: name.Name, Placement: j.Placement}}
+	if j.Placement == OneNode {
 		w.o.Task = &Task{name: name, o: &s.o, claims: s.claims, saves: s.saves, confirmed: &s.confirmed, stop: func() {}}
-		w.o.Task.moved, w.o.Task.claiming = make(chan struct{}, 1), make(chan struct{}, 1)
+		w.o.Task.dirty, w.o.Task.claiming = make(chan struct{}, 1), make(chan struct{}, 1)
 	}
 	return w
 }
 
 // find returns the runner with the given name, or nil.
-func (s *Set) find(name state.TaskName) *work { return s.works.Load().byName[name] }
+func (s *Set) find(name state.TaskName) *runner { return s.runners.Load().byName[name] }
 
-// Follow starts and stops jobs to match the definitions in d. A job whose definition is unchanged
+// Reconcile starts and stops jobs to match the definitions in d. A job whose definition is unchanged
 // keeps running. So does a job whose new configuration cannot be read, which is logged. Follow does
 // not wait for passes: the first pass of a new definition begins when the previous pass has ended.
-func (s *Set) Follow(d *state.Database) {
+func (s *Set) Reconcile(d *state.Database) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
 		return
 	}
-	before := s.works.Load()
-	all := &works{list: make([]*work, 0, len(before.list)), byName: make(map[state.TaskName]*work, len(before.list))}
+	before := s.runners.Load()
+	all := &runnerList{list: make([]*runner, 0, len(before.list)), byName: make(map[state.TaskName]*runner, len(before.list))}
 	var changed []definition
 	for i := range s.table {
 		for def := range s.table[i].definitions(d) {
 			w := before.byName[def.name]
 			if w == nil {
-				w = s.newWork(&s.table[i], def.name)
+				w = s.newRunner(&s.table[i], def.name)
 			}
-			if all.add(w); !w.follows(def) {
+			if all.add(w); !w.hasConfig(def) {
 				changed = append(changed, def)
 			}
 		}
 	}
-	s.works.Store(all) // before starting them, so that they miss no notification
-	s.ending = slices.DeleteFunc(s.ending, (*work).hasEnded)
+	s.runners.Store(all) // before starting them, so that they miss no notification
+	s.stopping = slices.DeleteFunc(s.stopping, (*runner).isDone)
 	for _, w := range before.list {
-		if all.byName[w.name] == nil && !w.hasEnded() {
-			w.end()
-			s.ending = append(s.ending, w)
+		if all.byName[w.name] == nil && !w.isDone() {
+			w.stop()
+			s.stopping = append(s.stopping, w)
 		}
 	}
 	for _, def := range changed {
-		s.follow(all.byName[def.name], def)
+		s.reconfigure(all.byName[def.name], def)
 	}
 }
 
-func (s *Set) follow(w *work, def definition) {
+func (s *Set) reconfigure(w *runner, def definition) {
 	var after []<-chan struct{}
-	for _, old := range s.ending {
-		if def.succeeds(*old.followed) {
-			after = append(after, old.ended)
+	for _, old := range s.stopping {
+		if def.replaces(*old.def) {
+			after = append(after, old.done)
 		}
 	}
-	if started := w.follow(def, after, &s.running); started && w.o.Task != nil && s.stopNews == nil {
+	if started := w.configure(def, after, &s.wg); started && w.o.Task != nil && s.stopNotifier == nil {
 		ctx, stop := context.WithCancel(context.Background())
-		s.stopNews = stop
-		s.running.Go(func() { s.spreadNews(ctx) })
+		s.stopNotifier = stop
+		s.wg.Go(func() { s.notifyTasks(ctx) })
 	}
 }
 
@@ -123,34 +123,34 @@ func (s *Set) follow(w *work, def definition) {
 // database is closed.
 func (s *Set) Close() {
 	s.closing.Do(func() {
-		s.endAll()
-		s.running.Wait()
-		s.saveLast()
+		s.stopAll()
+		s.wg.Wait()
+		s.saveOnClose()
 		s.claims.close()
 		s.saves.close()
 	})
 }
 
-func (s *Set) endAll() {
+func (s *Set) stopAll() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closed = true
-	for _, w := range s.works.Load().list {
-		w.end()
+	for _, w := range s.runners.Load().list {
+		w.stop()
 	}
-	if s.stopNews != nil {
-		s.stopNews()
+	if s.stopNotifier != nil {
+		s.stopNotifier()
 	}
 }
 
 // saveOnClose saves the unsaved progress of all tasks concurrently, so that the saves are batched.
-func (s *Set) saveLast() {
+func (s *Set) saveOnClose() {
 	ctx, cancel := context.WithTimeout(context.Background(), s.o.ElectionTimeout)
 	defer cancel()
 	var saving sync.WaitGroup
-	for _, w := range s.works.Load().list {
+	for _, w := range s.runners.Load().list {
 		if t := w.o.Task; t != nil && !t.isSaved() {
-			saving.Go(func() { t.saveLast(ctx) })
+			saving.Go(func() { t.saveOnClose(ctx) })
 		}
 	}
 	saving.Wait()
@@ -160,10 +160,10 @@ func (s *Set) saveLast() {
 // see Tasks for those.
 func (s *Set) States() []State {
 	var list []State
-	for _, w := range s.works.Load().list {
+	for _, w := range s.runners.Load().list {
 		if w.name.Kind != state.SubscriptionKind && !w.name.IsOngoing() {
-			now, _ := w.current()
-			list = append(list, now)
+			current, _ := w.current()
+			list = append(list, current)
 		}
 	}
 	return list

@@ -33,27 +33,27 @@ func (r record) database(subscriptions ...state.Subscription) *state.Database {
 
 // fixture is a running Set whose log is captured. It runs in a synctest bubble, where time advances
 // only when all goroutines are blocked.
-type bench struct {
+type fixture struct {
 	*job.Set
 	t   *testing.T
 	db  *databasetest.DB
 	log bytes.Buffer
 
-	others atomic.Bool // makes node B the first live node, which runs the tasks
+	otherNodeIsFirst atomic.Bool // makes node B the first live node, which runs the tasks
 }
 
 // start creates a Set with the jobs of table, or with all jobs if table is nil.
-func start(t *testing.T, table []job.Job) *bench {
+func start(t *testing.T, table []job.Job) *fixture {
 	t.Helper()
-	b := &bench{t: t, db: databasetest.Open(t, time.Now())}
+	b := &fixture{t: t, db: databasetest.Open(t, time.Now())}
 	first := func() string {
-		if b.others.Load() {
+		if b.otherNodeIsFirst.Load() {
 			return "B"
 		}
 		return "A"
 	}
-	node := newGroup(t, state.FirstVersion, "A", "B").nodes["A"]
-	o := job.Options{DB: b.db.DB, DatabaseID: groupID, Cluster: node, Now: time.Now, FirstLive: first, CleanTombstonesEvery: time.Minute, Logger: slog.New(slog.NewTextHandler(&b.log, &slog.HandlerOptions{
+	node := newFakeCluster(t, state.FirstVersion, "A", "B").nodes["A"]
+	o := job.Options{DB: b.db.DB, DatabaseID: groupID, Cluster: node, Now: time.Now, FirstLive: first, TombstoneCleanupInterval: time.Minute, Logger: slog.New(slog.NewTextHandler(&b.log, &slog.HandlerOptions{
 		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 			if a.Key == slog.TimeKey {
 				return slog.Attr{}
@@ -62,7 +62,7 @@ func start(t *testing.T, table []job.Job) *bench {
 		},
 	}))}
 	if b.Set = job.New(o); table != nil {
-		b.Set = job.NewOf(table, o)
+		b.Set = job.NewWithTable(table, o)
 	}
 	t.Cleanup(b.db.MustClose)
 	t.Cleanup(b.Close)
@@ -70,12 +70,12 @@ func start(t *testing.T, table []job.Job) *bench {
 }
 
 // sleep advances the fake clock, and waits until all work that is due is done.
-func (b *bench) pass(d time.Duration) {
+func (b *fixture) sleep(d time.Duration) {
 	time.Sleep(d) //nolint:forbidigo // of the bubble: no time passes
 	synctest.Wait()
 }
 
-func (b *bench) wantLog(want string) {
+func (b *fixture) wantLog(want string) {
 	b.t.Helper()
 	if diff := cmp.Diff(want, b.log.String()); diff != "" {
 		b.t.Errorf("log (-want +got):\n%s", diff)
@@ -84,7 +84,7 @@ func (b *bench) wantLog(want string) {
 }
 
 // wantState checks the state of the only job.
-func (b *bench) wantState(want job.State) {
+func (b *fixture) wantState(want job.State) {
 	b.t.Helper()
 	if diff := cmp.Diff([]job.State{want}, b.States(), cmpopts.EquateErrors()); diff != "" {
 		b.t.Errorf("state (-want +got):\n%s", diff)
@@ -94,7 +94,7 @@ func (b *bench) wantState(want job.State) {
 // counting returns a job that runs pass at an interval, given in seconds by the record field Count.
 func counting(pass func(ctx context.Context) (int64, error)) job.Job {
 	return job.Job{
-		Name: "Counting", Place: job.OneNode, Refused: "count not configured", Failed: "not counted",
+		Name: "Counting", Placement: job.OneNode, InvalidConfigMessage: "count not configured", FailureMessage: "not counted",
 		Tasks: job.FromRecord("Count", func(_ job.Options, text []byte) (job.Plan, error) {
 			var seconds int
 			if len(text) == 0 {
@@ -103,13 +103,13 @@ func counting(pass func(ctx context.Context) (int64, error)) job.Job {
 			if err := json.Unmarshal(text, &seconds); err != nil || seconds == 0 {
 				return job.Plan{}, err
 			}
-			return job.Plan{Every: time.Duration(seconds) * time.Second, Pass: pass}, nil
+			return job.Plan{Interval: time.Duration(seconds) * time.Second, Pass: pass}, nil
 		}),
 	}
 }
 
 // A job runs at the interval of the latest valid configuration.
-func TestSet_FollowsConfigurations(t *testing.T) {
+func TestSet_AppliesConfigurationChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passes atomic.Int64
 		b := start(t, []job.Job{counting(func(context.Context) (int64, error) { passes.Add(1); return 1, nil })})
@@ -120,47 +120,47 @@ func TestSet_FollowsConfigurations(t *testing.T) {
 			}
 		}
 		follow := func(r record) {
-			b.Follow(r.database())
+			b.Reconcile(r.database())
 			synctest.Wait()
 		}
 		follow(record{})
-		b.pass(time.Minute)
+		b.sleep(time.Minute)
 		want(0)
 		follow(record{"Count": "10"})
 		want(1)
-		b.pass(25 * time.Second)
+		b.sleep(25 * time.Second)
 		want(2)
 		follow(record{"Count": "10", "Other": "1"})
 		want(0)
-		b.pass(5 * time.Second)
+		b.sleep(5 * time.Second)
 		want(1)
 		b.wantLog("")
 		follow(record{"Count": `"often"`})
 		b.wantLog("level=ERROR msg=\"count not configured\" db=db1 err=\"json: cannot unmarshal string into Go value of type int\"\n")
-		b.pass(10 * time.Second)
+		b.sleep(10 * time.Second)
 		want(1)
 		follow(record{"Count": "2"})
 		want(1)
-		b.pass(5 * time.Second)
+		b.sleep(5 * time.Second)
 		want(2)
 		follow(record{"Count": "0"})
-		b.pass(time.Hour)
+		b.sleep(time.Hour)
 		want(0)
 		follow(record{"Count": "2"})
 		want(1)
 		b.Close()
 		b.Close()
-		b.pass(time.Hour)
+		b.sleep(time.Hour)
 		follow(record{"Count": "3"})
 		want(0)
 	})
 }
 
 // A canceled pass is waited for, and does not count as failed.
-func TestSet_EndsInTheMiddleOfAPass(t *testing.T) {
-	for name, end := range map[string]func(*bench){
-		"close":     func(b *bench) { b.Close() },
-		"configure": func(b *bench) { b.Follow(record{}.database()); b.pass(time.Second) },
+func TestSet_CancelsRunningPass(t *testing.T) {
+	for name, end := range map[string]func(*fixture){
+		"close":     func(b *fixture) { b.Close() },
+		"configure": func(b *fixture) { b.Reconcile(record{}.database()); b.sleep(time.Second) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -172,14 +172,14 @@ func TestSet_EndsInTheMiddleOfAPass(t *testing.T) {
 					return 3, ctx.Err()
 				})})
 				began := time.Now()
-				b.Follow(record{"Count": "1"}.database())
-				b.pass(time.Minute)
-				b.wantState(job.State{Name: "Counting", Place: job.OneNode, Enabled: true})
+				b.Reconcile(record{"Count": "1"}.database())
+				b.sleep(time.Minute)
+				b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true})
 				end(b)
 				if !ended {
 					t.Error("the pass still runs")
 				}
-				b.wantState(job.State{Name: "Counting", Place: job.OneNode, Last: job.Run{Start: began, Duration: 61 * time.Second, Done: 3}})
+				b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Last: job.Run{Start: began, Duration: 61 * time.Second, Done: 3}})
 				b.wantLog("")
 			})
 		})
@@ -187,7 +187,7 @@ func TestSet_EndsInTheMiddleOfAPass(t *testing.T) {
 }
 
 // A failed pass is logged and recorded, and the next pass starts on schedule.
-func TestSet_GoesOnAfterAFailure(t *testing.T) {
+func TestSet_ContinuesAfterFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		full, passes := errors.New("disk full"), int64(0)
 		b := start(t, []job.Job{counting(func(context.Context) (int64, error) {
@@ -199,14 +199,14 @@ func TestSet_GoesOnAfterAFailure(t *testing.T) {
 		})})
 		began := time.Now()
 		at := func(second int) time.Time { return began.Add(time.Duration(second) * time.Second) }
-		b.Follow(record{"Count": "10"}.database())
-		b.pass(3 * time.Second)
+		b.Reconcile(record{"Count": "10"}.database())
+		b.sleep(3 * time.Second)
 		failed := job.Run{Start: began, Duration: 2 * time.Second, Err: full}
-		b.wantState(job.State{Name: "Counting", Place: job.OneNode, Enabled: true, Next: at(10), Last: failed, LastFailed: failed})
+		b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: at(10), Last: failed, LastFailed: failed})
 		b.wantLog("level=WARN msg=\"not counted\" db=db1 err=\"disk full\"\n")
-		b.pass(10 * time.Second)
+		b.sleep(10 * time.Second)
 		last := job.Run{Start: at(10), Duration: 2 * time.Second, Done: 2}
-		b.wantState(job.State{Name: "Counting", Place: job.OneNode, Enabled: true, Next: at(20), Last: last, LastFailed: failed})
+		b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: at(20), Last: last, LastFailed: failed})
 		b.wantLog("")
 	})
 }
@@ -220,13 +220,13 @@ func TestSet_LeavesWorkToAnotherNode(t *testing.T) {
 			return passes, nil
 		})})
 		began := time.Now()
-		b.others.Store(true)
-		b.Follow(record{"Count": "10"}.database())
-		b.pass(time.Second)
-		b.wantState(job.State{Name: "Counting", Place: job.OneNode, Enabled: true, Next: began.Add(10 * time.Second)})
-		b.others.Store(false)
-		b.pass(10 * time.Second)
-		b.wantState(job.State{Name: "Counting", Place: job.OneNode, Enabled: true, Next: began.Add(20 * time.Second), Last: job.Run{Start: began.Add(10 * time.Second), Done: 1}})
+		b.otherNodeIsFirst.Store(true)
+		b.Reconcile(record{"Count": "10"}.database())
+		b.sleep(time.Second)
+		b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: began.Add(10 * time.Second)})
+		b.otherNodeIsFirst.Store(false)
+		b.sleep(10 * time.Second)
+		b.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: began.Add(20 * time.Second), Last: job.Run{Start: began.Add(10 * time.Second), Done: 1}})
 	})
 }
 
@@ -242,10 +242,10 @@ func TestSet_WakesJobs(t *testing.T) {
 				Pass: func(context.Context) (int64, error) { passes = append(passes, time.Since(began)); return 0, nil },
 			}, nil
 		})}})
-		b.Follow(record{}.database())
-		b.pass(70 * time.Second)
+		b.Reconcile(record{}.database())
+		b.sleep(70 * time.Second)
 		wake <- struct{}{}
-		b.pass(200 * time.Second)
+		b.sleep(200 * time.Second)
 		if diff := cmp.Diff([]time.Duration{0, time.Minute, 70 * time.Second, 250 * time.Second}, passes); diff != "" {
 			t.Errorf("passes (-want +got):\n%s", diff)
 		}

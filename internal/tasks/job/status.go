@@ -61,8 +61,8 @@ func (e *TaskMissingError) Error() string {
 	if len(e.Others) == 0 {
 		return fmt.Sprintf("task %q does not exist: the database has no tasks", e.Name)
 	}
-	others := strings.Join(e.Others[:min(len(e.Others), othersMax)], ", ")
-	if more := len(e.Others) - othersMax; more > 0 {
+	others := strings.Join(e.Others[:min(len(e.Others), listedTasksMax)], ", ")
+	if more := len(e.Others) - listedTasksMax; more > 0 {
 		others += fmt.Sprintf(" and %d more", more)
 	}
 	return fmt.Sprintf("task %q does not exist: the database has %s", e.Name, others)
@@ -82,7 +82,7 @@ func (e *PointError) Error() string {
 func Tasks(s *state.State, d *state.Database, extra ...Job) []TaskStatus {
 	var list []TaskStatus
 	for _, j := range slices.Concat(builtin, extra) {
-		if j.Place != OneNode {
+		if j.Placement != OneNode {
 			continue
 		}
 		for def := range j.definitions(d) {
@@ -96,11 +96,11 @@ func Tasks(s *state.State, d *state.Database, extra ...Job) []TaskStatus {
 }
 
 // Tasks returns the tasks of the Set's database in table order, without their lag.
-func (s *Set) Tasks(now *state.State, d *state.Database) []TaskStatus {
+func (s *Set) Tasks(cs *state.State, d *state.Database) []TaskStatus {
 	var list []TaskStatus
-	for _, w := range s.works.Load().list {
+	for _, w := range s.runners.Load().list {
 		if current, _ := w.current(); w.o.Task != nil && current.Enabled {
-			list = append(list, s.status(w.job, now, d, w.name))
+			list = append(list, s.status(w.job, cs, d, w.name))
 		}
 	}
 	return list
@@ -122,9 +122,9 @@ func (s *Set) Status(now *state.State, d *state.Database, name state.TaskName) T
 }
 
 // status returns the status of a task, even if the Set has not reconciled it yet.
-func (s *Set) status(j *Job, now *state.State, d *state.Database, name state.TaskName) TaskStatus {
-	status := j.status(now, d, name, s.newest(now, d.Task(name)))
-	if modeOf(now) == firstLive {
+func (s *Set) status(j *Job, cs *state.State, d *state.Database, name state.TaskName) TaskStatus {
+	status := j.status(cs, d, name, s.latestProgress(cs, d.Task(name)))
+	if modeOf(cs) == modeFirstLive {
 		status.Owner.Tag = s.o.FirstLive()
 	}
 	return status
@@ -149,13 +149,13 @@ func (s *Set) WithLag(t TaskStatus) TaskStatus {
 // latestProgress returns the saved progress of a task, or this node's in-memory progress if that
 // may be newer. That is the case in modes that do not require saves, and on the holder of a
 // subscription or ongoing task, which delays saves that no caller waits for.
-func (s *Set) newest(now *state.State, saved state.Task) Progress {
+func (s *Set) latestProgress(cs *state.State, saved state.Task) Progress {
 	if w := s.find(saved.TaskName); w != nil {
 		t := w.o.Task
 		t.mu.Lock()
-		progress, known := t.progress, t.known
+		progress, known := t.progress, t.progressTerm
 		t.mu.Unlock()
-		if known == saved.Term && (modeOf(now) != byTerm || (saved.Kind == state.SubscriptionKind || saved.IsOngoing()) && saved.Holder == s.o.Cluster.Tag()) {
+		if known == saved.Term && (modeOf(cs) != modeClaimed || (saved.Kind == state.SubscriptionKind || saved.IsOngoing()) && saved.Holder == s.o.Cluster.Tag()) {
 			return progress
 		}
 	}
@@ -172,7 +172,7 @@ func (j *Job) status(s *state.State, d *state.Database, name state.TaskName, p P
 	switch {
 	case d.Disabled:
 		status.Owner = state.Ownership{Why: "the database is disabled"}
-	case mode == firstLive && len(d.Topology.Members) > 0:
+	case mode == modeFirstLive && len(d.Topology.Members) > 0:
 		status.Owner = state.Ownership{Tag: d.Topology.Members[0], Why: "first reachable member, until the cluster is upgraded"}
 	}
 	switch {
@@ -180,9 +180,9 @@ func (j *Job) status(s *state.State, d *state.Database, name state.TaskName, p P
 		status.State = Paused
 	case status.Owner.Tag == "":
 		status.State = Stopped
-	case mode == byTerm && t.Holder == "":
+	case mode == modeClaimed && t.Holder == "":
 		status.State = Starting
-	case mode == byTerm && t.Holder != status.Owner.Tag:
+	case mode == modeClaimed && t.Holder != status.Owner.Tag:
 		status.State = Moving
 	case p.Failing:
 		status.State = Failing

@@ -18,29 +18,29 @@ import (
 
 // subscriptionFixture is a cluster whose node A runs subscriptions with an idle pass, so that a
 // test can use their Task handles directly.
-type served struct {
-	*group
-	a      *member
+type subscriptionFixture struct {
+	*fakeCluster
+	a      *fakeNode
 	linger time.Duration // how long a canceled pass takes to return
 
 	mu     sync.Mutex // guards the fields below
-	holds  map[string]*job.Task
+	tasks  map[string]*job.Task
 	passes []string
 }
 
-func startServed(t *testing.T, names ...string) *served {
+func startSubscriptions(t *testing.T, names ...string) *subscriptionFixture {
 	t.Helper()
-	s := &served{group: newGroup(t, state.SubscriptionsVersion, "A", "B"), holds: map[string]*job.Task{}}
+	s := &subscriptionFixture{fakeCluster: newFakeCluster(t, state.SubscriptionsVersion, "A", "B"), tasks: map[string]*job.Task{}}
 	s.a = s.nodes["A"]
 	for _, name := range names {
 		s.create(name)
 	}
 	plan := func(o job.Options, def state.Subscription) job.Plan {
 		return job.Plan{Pass: func(ctx context.Context) (int64, error) {
-			s.note(def, o.Task, "begins at "+o.Task.Position())
+			s.record(def, o.Task, "begins at "+o.Task.Position())
 			<-ctx.Done()
 			<-time.After(s.linger)
-			s.note(def, nil, "ends")
+			s.record(def, nil, "ends")
 			return 0, nil
 		}}
 	}
@@ -54,35 +54,35 @@ func startServed(t *testing.T, names ...string) *served {
 		}
 		return slices.Values(all)
 	}
-	s.start([]job.Job{{Name: state.SubscriptionKind, Place: job.OneNode, Tasks: tasks}}, `{}`)
+	s.start([]job.Job{{Name: state.SubscriptionKind, Placement: job.OneNode, Tasks: tasks}}, `{}`)
 	s.passes = nil
 	return s
 }
 
-func (s *served) create(name string) {
-	s.decide(state.CreateSubscription{Name: "db1", DatabaseID: groupID, Subscription: state.Subscription{Name: name, Query: "q1"}, Assign: state.Assignment{Mentor: "A"}})
+func (s *subscriptionFixture) create(name string) {
+	s.commit(state.CreateSubscription{Name: "db1", DatabaseID: groupID, Subscription: state.Subscription{Name: name, Query: "q1"}, Assign: state.Assignment{Mentor: "A"}})
 }
 
-func (s *served) note(def state.Subscription, hold *job.Task, what string) {
+func (s *subscriptionFixture) record(def state.Subscription, hold *job.Task, what string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.holds[def.Name], s.passes = hold, append(s.passes, def.Name+" "+def.Query+" "+what)
+	s.tasks[def.Name], s.passes = hold, append(s.passes, def.Name+" "+def.Query+" "+what)
 }
 
-func (s *served) definition(name string) state.Subscription {
+func (s *subscriptionFixture) definition(name string) state.Subscription {
 	d, _ := s.state().Database("db1")
 	def, _ := d.Subscription(name)
 	return def
 }
 
-func (s *served) follow() {
+func (s *subscriptionFixture) reconcile() {
 	d, _ := s.state().Database("db1")
-	s.a.Follow(d)
+	s.a.Reconcile(d)
 }
 
-func (s *served) wantPasses(want ...string) {
+func (s *subscriptionFixture) wantPasses(want ...string) {
 	s.t.Helper()
-	s.pass(time.Minute)
+	s.sleep(time.Minute)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if fmt.Sprintf("%q", s.passes) != fmt.Sprintf("%q", want) {
@@ -91,39 +91,39 @@ func (s *served) wantPasses(want ...string) {
 	s.passes = nil
 }
 
-func (s *served) acknowledge(ctx context.Context, name, position string) error {
-	s.holds[name].Count(1)
-	s.holds[name].Advance(position)
-	return s.holds[name].Save(ctx)
+func (s *subscriptionFixture) acknowledge(ctx context.Context, name, position string) error {
+	s.tasks[name].Count(1)
+	s.tasks[name].Advance(position)
+	return s.tasks[name].Save(ctx)
 }
 
 // The passes of one subscription never overlap, none combines an old query with a new position, and
 // Reconcile does not wait for them.
 func TestSubscriptions_FollowTheirDefinitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := startServed(t, "a")
+		s := startSubscriptions(t, "a")
 		s.linger = 5 * time.Second
 		update := func(name, query, restart string) {
 			def := s.definition("a")
 			def.Name, def.Query = name, query
-			s.decide(state.UpdateSubscription{Name: "db1", DatabaseID: groupID, Subscription: def, Restart: []byte(restart)})
+			s.commit(state.UpdateSubscription{Name: "db1", DatabaseID: groupID, Subscription: def, Restart: []byte(restart)})
 		}
 		update("a", "q2", `{"Position":"7"}`)
 		s.wantPasses("a q1 ends")
-		s.follow()
+		s.reconcile()
 		s.wantPasses("a q2 begins at 7")
 
 		began := time.Now()
 		update("b", "q3", "")
-		if s.follow(); !time.Now().Equal(began) {
+		if s.reconcile(); !time.Now().Equal(began) {
 			t.Error("Reconcile blocked")
 		}
 		s.wantPasses("a q2 ends", "b q3 begins at 7")
 
-		s.decide(state.DeleteSubscription{Name: "db1", DatabaseID: groupID, ID: s.definition("b").ID})
-		s.follow()
+		s.commit(state.DeleteSubscription{Name: "db1", DatabaseID: groupID, ID: s.definition("b").ID})
+		s.reconcile()
 		s.create("b")
-		s.follow()
+		s.reconcile()
 		s.wantPasses("b q3 ends", "b q1 begins at ")
 	})
 }
@@ -136,42 +136,42 @@ func TestSubscriptions_SaveWithoutWakingOthers(t *testing.T) {
 		for i := range 50 {
 			names = append(names, strconv.Itoa(i))
 		}
-		s := startServed(t, names...)
-		index, looks := s.state().Index, s.a.looks.Load()
+		s := startSubscriptions(t, names...)
+		index, reads := s.state().Index, s.a.stateReads.Load()
 		for i := range acks {
-			if err := errors.Join(s.acknowledge(t.Context(), "0", strconv.Itoa(i)), s.holds["0"].Save(t.Context())); err != nil {
+			if err := errors.Join(s.acknowledge(t.Context(), "0", strconv.Itoa(i)), s.tasks["0"].Save(t.Context())); err != nil {
 				t.Fatal(err)
 			}
-			s.pass(time.Duration(i) * time.Second)
+			s.sleep(time.Duration(i) * time.Second)
 		}
 		if entries := s.state().Index - index; entries != acks {
 			t.Errorf("%d acknowledgements took %d entries", acks, entries)
 		}
-		s.change(state.SubscriptionKind+"x", state.ChangeTask{Paused: new(true)})
-		if got := s.a.looks.Load() - looks; got > 4*acks {
+		s.changeTask(state.SubscriptionKind+"x", state.ChangeTask{Paused: new(true)})
+		if got := s.a.stateReads.Load() - reads; got > 4*acks {
 			t.Errorf("the node read the state %d times", got)
 		}
 
-		s.holds["1"].Advance("unasked")
-		s.pass(time.Second)
+		s.tasks["1"].Advance("unasked")
+		s.sleep(time.Second)
 		d, _ := s.state().Database("db1")
 		if got := s.nodes["B"].Tasks(s.state(), d); got[0].Progress.Processed != acks || got[1].Progress.Position != "unasked" {
 			t.Errorf("another node reports %+v and %+v", got[0].Progress, got[1].Progress)
 		}
-		s.decide(state.ChangeTask{Name: "db1", DatabaseID: groupID, Task: s.definition("7").Task(), Paused: new(true)})
+		s.commit(state.ChangeTask{Name: "db1", DatabaseID: groupID, Task: s.definition("7").Task(), Paused: new(true)})
 		s.wantPasses("7 q1 ends")
 	})
 }
 
-func TestSubscriptions_TellAllNodesOfTrouble(t *testing.T) {
+func TestSubscriptions_ReportErrorsOnAllNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := startServed(t, "a")
+		s := startSubscriptions(t, "a")
 		for _, c := range []struct {
 			trouble error
 			want    job.TaskState
 		}{{errors.New("receiver down"), job.Failing}, {nil, job.Active}} {
-			s.holds["a"].Report(c.trouble)
-			s.pass(10 * time.Second)
+			s.tasks["a"].Report(c.trouble)
+			s.sleep(10 * time.Second)
 			if got := s.nodes["B"].status(); got.State != c.want || got.Progress.LastError.Message != "receiver down" {
 				t.Errorf("after the report of %v: %+v", c.trouble, got)
 			}
@@ -179,9 +179,9 @@ func TestSubscriptions_TellAllNodesOfTrouble(t *testing.T) {
 	})
 }
 
-func TestSubscriptions_AreSavedBesideOneWhoGivesUp(t *testing.T) {
+func TestSubscriptions_SaveSurvivesCanceledCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := startServed(t, "a", "b", "c")
+		s := startSubscriptions(t, "a", "b", "c")
 		s.a.connect(false, true)
 		leaving, leave := context.WithCancel(t.Context())
 		results := map[string]chan error{}

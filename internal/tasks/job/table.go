@@ -32,8 +32,8 @@ var builtin = []Job{
 
 // Job describes one kind of background job. It is a row of the jobs table.
 type Job struct {
-	Name  string // shown in status output
-	Place Place
+	Name      string // shown in status output
+	Placement Placement
 	// Tasks yields the definitions that a database has for this job, in the order in which they are
 	// listed. Most jobs yield exactly one (see FromRecord); a kind such as backups yields any
 	// number.
@@ -43,7 +43,7 @@ type Job struct {
 	Seek func(o Options, from string) (position string, err error)
 
 	// Constant log messages for a configuration that Plan rejects, and for a failed pass.
-	Refused, Failed string
+	InvalidConfigMessage, FailureMessage string
 }
 
 // Definition is the configuration of one instance of a job, such as one backup task. A Set restarts
@@ -95,8 +95,8 @@ type definition struct {
 	name state.TaskName
 }
 
-// succeeds reports whether def replaces old, because it has the same name or is the renamed task.
-func (def definition) succeeds(old definition) bool {
+// replaces reports whether def replaces old, because it has the same name or is the renamed task.
+func (def definition) replaces(old definition) bool {
 	isRenamed := def.Key != 0 && def.Key == old.Key
 	return def.name.Kind == old.name.Kind && (isRenamed || strings.EqualFold(def.name.Name, old.name.Name))
 }
@@ -121,17 +121,17 @@ func (j *Job) definitions(d *state.Database) iter.Seq[definition] {
 }
 
 // Placement determines which of the nodes that host a database run a job.
-type Place string
+type Placement string
 
 // The placements of a job.
 const (
-	EachNode Place = "EachNode" // every node maintains its own replica
-	OneNode  Place = "OneNode"  // one node writes on behalf of all replicas; the job is a task
+	EachNode Placement = "EachNode" // every node maintains its own replica
+	OneNode  Placement = "OneNode"  // one node writes on behalf of all replicas; the job is a task
 )
 
 // Plan describes how to run a job with one configuration.
 type Plan struct {
-	Every time.Duration // from the start of one pass to the start of the next
+	Interval time.Duration // from the start of one pass to the start of the next
 	// Pass does the work that is due, and returns the number of items processed. It must return
 	// soon after ctx is canceled; the next pass picks up any remaining work. A streaming task stays
 	// in a single pass.
@@ -162,11 +162,11 @@ type Options struct {
 	FirstLive func() string
 	// Keys returns single-use keys for encrypting progress, and Random supplies the nonces. Keys is
 	// nil if the database is not encrypted.
-	Keys   func() *crypt.Outside
+	Keys   func() *crypt.ExternalKeys
 	Random io.Reader
 
-	ElectionTimeout      time.Duration // the Raft election timeout
-	CleanTombstonesEvery time.Duration // must be longer than snapshots are held
+	ElectionTimeout          time.Duration // the Raft election timeout
+	TombstoneCleanupInterval time.Duration // must be longer than snapshots are held
 
 	// Task is set by the Set for jobs whose placement is OneNode.
 	Task *Task

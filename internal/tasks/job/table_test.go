@@ -17,7 +17,7 @@ import (
 )
 
 // done returns the number of items that each enabled job processed in its last pass, by job name.
-func (b *bench) done() map[string]int64 {
+func (b *fixture) done() map[string]int64 {
 	b.t.Helper()
 	all := map[string]int64{}
 	for _, s := range b.States() {
@@ -35,7 +35,7 @@ func (b *bench) done() map[string]int64 {
 func TestJobs_WorkByTheClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := start(t, nil)
-		if err := b.db.Indexes().Follow(nil, nil); err != nil {
+		if err := b.db.Indexes().ApplyDefinitions(nil, nil); err != nil {
 			t.Fatal(err)
 		}
 		want := func(want map[string]int64) {
@@ -54,7 +54,7 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 		}
 		b.db.MustDo(&database.ChangeSeries{In: bundle.SeriesChange{ID: "new/1", Name: "HR", Appends: []timeseries.Entry{{At: timeseries.InstantOf(began), Values: []float64{7}}}}})
 
-		b.Follow(record{}.database())
+		b.Reconcile(record{}.database())
 		synctest.Wait()
 		want(map[string]int64{"TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
 
@@ -62,14 +62,14 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 			"Expiration": `{"DeleteFrequencyInSec":100}`, "Refresh": `{"RefreshFrequencyInSec":110}`,
 			"TimeSeries": `{"PolicyCheckFrequency":"00:01:40","Collections":{"Users":{"Policies":[{"Name":"ByMinute","AggregationTime":{"Value":60,"Unit":"Second"},"RetentionTime":{"Value":864000,"Unit":"Second"}}]}}}`,
 		}
-		b.Follow(configured.database())
-		b.pass(99 * time.Second)
+		b.Reconcile(configured.database())
+		b.sleep(99 * time.Second)
 		want(map[string]int64{"TimeSeriesPolicies": 0, "Expiration": 0, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
-		b.pass(2 * time.Second)
+		b.sleep(2 * time.Second)
 		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
-		b.pass(10 * time.Second)
+		b.sleep(10 * time.Second)
 		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
-		b.pass(70 * time.Second) // one pass after the pass that first saw the tombstones
+		b.sleep(70 * time.Second) // one pass after the pass that first saw the tombstones
 		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 3, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
 		var left []string
 		b.db.MustView(func(tx *storage.ReadTx) error {
@@ -89,10 +89,10 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 }
 
 // Each invalid configuration is logged, and does not keep the other jobs from being configured.
-func TestJobs_RefuseConfigurations(t *testing.T) {
+func TestJobs_LogInvalidConfigurations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := start(t, nil)
-		b.Follow(record{"Expiration": `{"DeleteFrequencyInSec":0}`, "Refresh": `[]`, "TimeSeries": `{"Collections":{"Users":null}}`}.database())
+		b.Reconcile(record{"Expiration": `{"DeleteFrequencyInSec":0}`, "Refresh": `[]`, "TimeSeries": `{"Collections":{"Users":null}}`}.database())
 		b.wantLog(`level=ERROR msg="failed to apply the time series configuration" db=db1 err="the time series configuration of collection \"Users\" is empty"
 level=ERROR msg="failed to apply the expiration configuration" db=db1 err="configuration of expiration or refresh: DeleteFrequencyInSec is 0, wanted 1 to 31622400"
 level=ERROR msg="failed to apply the refresh configuration" db=db1 err="configuration of expiration or refresh: it is array, expected an object"
@@ -107,8 +107,8 @@ func TestJobs_AreNamed(t *testing.T) {
 		var names []string
 		for _, s := range start(t, nil).States() {
 			names = append(names, s.Name)
-			if s.Place != job.EachNode && s.Place != job.OneNode {
-				t.Errorf("%s runs at %q", s.Name, s.Place)
+			if s.Placement != job.EachNode && s.Placement != job.OneNode {
+				t.Errorf("%s runs at %q", s.Name, s.Placement)
 			}
 		}
 		if diff := cmp.Diff([]string{"TimeSeriesPolicies", "Expiration", "Refresh", "TombstoneCleanup", "ReceiptCleanup", "DeadLetterCleanup", "AutoIndexCleanup", "ConflictResolution"}, names); diff != "" {

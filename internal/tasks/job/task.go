@@ -17,9 +17,9 @@ import (
 type Task struct {
 	name   state.TaskName
 	o      *Options
-	claims *batch[state.TaskClaim]
-	saves  *batch[state.TaskSave]
-	moved  chan struct{} // signals that the progress has changed; capacity 1
+	claims *batcher[state.TaskClaim]
+	saves  *batcher[state.TaskSave]
+	dirty  chan struct{} // signals that the progress has changed; capacity 1
 
 	confirmed *confirmation
 	etag      atomic.Uint64 // etag of the definition that the passes execute; 0 if it has none
@@ -29,15 +29,15 @@ type Task struct {
 	// up.
 	claiming chan struct{}
 
-	mu       sync.Mutex // guards the fields below
-	term     uint64     // the term that this process has claimed; 0 if none
-	known    uint64     // the term from whose saved state progress continues
-	progress Progress
-	sequence uint64                   // incremented on each change of progress
-	saved    uint64                   // the latest sequence that the cluster has committed
-	saving   *request[state.TaskSave] // the latest save that carries progress
-	news     chan struct{}            // see nextChange; nil if there are no waiters
-	stop     func()                   // cancels the running passes
+	mu            sync.Mutex // guards the fields below
+	term          uint64     // the term that this process has claimed; 0 if none
+	progressTerm  uint64     // the term from whose saved state progress continues
+	progress      Progress
+	sequence      uint64                   // incremented on each change of progress
+	savedSequence uint64                   // the latest sequence that the cluster has committed
+	saving        *request[state.TaskSave] // the latest save that carries progress
+	changed       chan struct{}            // see nextChange; nil if there are no waiters
+	stop          func()                   // cancels the running passes
 }
 
 // FencedError reports that this node no longer holds a task.
@@ -58,7 +58,7 @@ func (t *Task) Position() string {
 // Advance records that all work up to position is done. The position is saved within saveInterval,
 // and when the task moves to another node.
 func (t *Task) Advance(position string) {
-	t.change(func(p Progress) Progress {
+	t.update(func(p Progress) Progress {
 		p.Position = position
 		return p
 	})
@@ -68,7 +68,7 @@ func (t *Task) Advance(position string) {
 // that number. The count is saved with the position.
 func (t *Task) Count(n int64) {
 	now := t.o.Now().UTC()
-	t.change(func(p Progress) Progress {
+	t.update(func(p Progress) Progress {
 		p.Processed, p.At, p.Failing = p.Processed+n, now, false
 		return p
 	})
@@ -77,7 +77,7 @@ func (t *Task) Count(n int64) {
 // SetDetails stores a short, kind-specific string that all nodes report in the task's status. It is
 // saved with the position, and counts toward the same size limit.
 func (t *Task) SetDetails(details string) {
-	t.change(func(p Progress) Progress {
+	t.update(func(p Progress) Progress {
 		p.Details = details
 		return p
 	})
@@ -93,7 +93,7 @@ func (t *Task) Details() string {
 // Connected records that a subscription has accepted a worker.
 func (t *Task) Connected() {
 	now := t.o.Now().UTC()
-	t.change(func(p Progress) Progress {
+	t.update(func(p Progress) Progress {
 		p.ConnectedAt, p.Failing = now, false
 		return p
 	})
@@ -102,22 +102,22 @@ func (t *Task) Connected() {
 // Report marks a pass that is still running as failing with err. A nil err clears the mark.
 func (t *Task) Report(err error) {
 	run, tag := Run{Start: t.o.Now(), Err: err}, t.o.Cluster.Tag()
-	t.change(func(p Progress) Progress { return p.after(run, tag) })
+	t.update(func(p Progress) Progress { return p.withRun(run, tag) })
 }
 
-func (t *Task) change(to func(Progress) Progress) {
+func (t *Task) update(fn func(Progress) Progress) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if next := to(t.progress); next != t.progress {
+	if next := fn(t.progress); next != t.progress {
 		t.progress = next
 		t.sequence++
-		t.ring()
+		t.notifyDirty()
 	}
 }
 
-func (t *Task) ring() {
+func (t *Task) notifyDirty() {
 	select {
-	case t.moved <- struct{}{}:
+	case t.dirty <- struct{}{}:
 	default:
 	}
 }
@@ -127,14 +127,14 @@ func (t *Task) ring() {
 // process that was frozen thus notices before it acts. Confirm adds no entry to the Raft log. If it
 // returns a *FencedError, the pass's context has been canceled.
 func (t *Task) Confirm(ctx context.Context) error {
-	if s, _ := t.o.Cluster.Changed(); modeOf(s) == byTerm && t.confirmed.age() >= t.o.ElectionTimeout/2 {
-		asked := time.Now()
+	if s, _ := t.o.Cluster.Changed(); modeOf(s) == modeClaimed && t.confirmed.age() >= t.o.ElectionTimeout/2 {
+		start := time.Now()
 		if err := t.o.Cluster.Barrier(ctx); err != nil {
 			return err
 		}
-		t.confirmed.note(asked)
+		t.confirmed.record(start)
 	}
-	if !t.mayRun(t.look()) {
+	if !t.mayRun(t.currentView()) {
 		return t.fence()
 	}
 	return ctx.Err()
@@ -166,13 +166,13 @@ func (t *Task) Term(ctx context.Context) (uint64, error) {
 	if term != 0 {
 		return term, nil
 	}
-	switch v := t.look(); {
-	case v.mode == byTerm: // the task was claimed before its first pass, so it has been released since
+	switch v := t.currentView(); {
+	case v.mode == modeClaimed: // the task was claimed before its first pass, so it has been released since
 		return 0, t.fence()
 	case v.task.Holder == v.self: // an earlier claim succeeded, but its response was lost
 		after = v.task.Term
 	}
-	term, err := t.propose(ctx, after)
+	term, err := t.proposeClaim(ctx, after)
 	if err != nil {
 		return 0, err
 	}
@@ -181,14 +181,14 @@ func (t *Task) Term(ctx context.Context) (uint64, error) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.term, t.known = term, term
+	t.term, t.progressTerm = term, term
 	return term, nil
 }
 
 func (t *Task) terms() (claimed, known uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.term, t.known
+	return t.term, t.progressTerm
 }
 
 // Save blocks until the cluster has committed the current position, so that no later owner repeats
@@ -218,7 +218,7 @@ func (t *Task) save(ctx context.Context, term uint64, release bool) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.saved = max(t.saved, r.item.Sequence)
+	t.savedSequence = max(t.savedSequence, r.item.Sequence)
 	return nil
 }
 
@@ -230,11 +230,11 @@ func (t *Task) beginSave(term uint64, release bool) (r *request[state.TaskSave],
 	save := state.TaskSave{Task: t.name, Term: term, Release: release}
 	switch last := t.saving; {
 	case t.term != term:
-	case !release && t.sequence == t.saved:
+	case !release && t.sequence == t.savedSequence:
 		return nil, nil
 	case !release && last != nil && last.item.Term == term && last.item.Sequence == t.sequence && !last.hasFailed():
 		return last, nil
-	case t.sequence > t.saved:
+	case t.sequence > t.savedSequence:
 		save.Sequence = t.sequence
 		save.Progress, err = t.o.encode(t.name, t.progress)
 		// otherwise the cluster would reject the whole batch, including other tasks' saves
@@ -256,7 +256,7 @@ func (t *Task) beginSave(term uint64, release bool) (r *request[state.TaskSave],
 func (t *Task) isSaved() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.sequence == t.saved
+	return t.sequence == t.savedSequence
 }
 
 // ownedDB wraps a database for the passes of a task. It confirms ownership before each write.

@@ -9,9 +9,9 @@ import (
 
 // timeSeriesPolicies rolls up time series, and removes entries that are past their retention time.
 var timeSeriesPolicies = Job{
-	Name: "TimeSeriesPolicies", Place: OneNode,
-	Refused: "failed to apply the time series configuration",
-	Failed:  "failed to apply time series policies",
+	Name: "TimeSeriesPolicies", Placement: OneNode,
+	InvalidConfigMessage: "failed to apply the time series configuration",
+	FailureMessage:       "failed to apply time series policies",
 	Tasks: FromRecord("TimeSeries", func(o Options, text []byte) (Plan, error) {
 		c, err := timeseries.ParseConfiguration(text)
 		if err != nil || c.IsIdle() {
@@ -26,6 +26,6 @@ var timeSeriesPolicies = Job{
 			return done, err
 		}
 		// no Lag, because computing it would read all series
-		return Plan{Every: c.CheckFrequency(), Pass: pass}, nil
+		return Plan{Interval: c.CheckFrequency(), Pass: pass}, nil
 	}),
 }

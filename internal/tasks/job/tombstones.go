@@ -8,11 +8,11 @@ import (
 
 // tombstoneCleanup purges tombstones at the interval given in the node's settings.
 var tombstoneCleanup = Job{
-	Name: "TombstoneCleanup", Place: EachNode,
-	Failed: "failed to remove tombstones",
+	Name: "TombstoneCleanup", Placement: EachNode,
+	FailureMessage: "failed to remove tombstones",
 	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		c := tombstone.Cleaner{DB: o.DB}
-		return Plan{Every: o.CleanTombstonesEvery, Pass: func(ctx context.Context) (int64, error) {
+		return Plan{Interval: o.TombstoneCleanupInterval, Pass: func(ctx context.Context) (int64, error) {
 			removed, err := c.Pass(ctx)
 			if err == nil && removed > 0 {
 				o.Logger.Debug("tombstones removed", "db", o.DB.Name(), "count", removed)

@@ -21,9 +21,11 @@ const Collection = docstore.QueueSinksCollection
 // checkpointStore accesses the documents in which one sink records what it has stored: topic
 // offsets and message receipts. Its value is their ID prefix, which is followed by hexadecimal
 // digits as in the IDs of dead letters.
-type books string
+type checkpointStore string
 
-func booksOf(task uint64) books { return books(Collection + "/" + strconv.FormatUint(task, 10) + "/") }
+func checkpointsOf(task uint64) checkpointStore {
+	return checkpointStore(Collection + "/" + strconv.FormatUint(task, 10) + "/")
+}
 
 // hash encodes strings for use in a document ID, which is limited in length and case-insensitive.
 func hash(texts ...string) string {
@@ -35,15 +37,17 @@ func hash(texts ...string) string {
 }
 
 // receiptID returns the ID of the document that records that a message with m's ID was stored.
-func (b books) receiptID(m *consume.Message) string { return string(b) + hash(m.Queue, m.Source, m.ID) }
+func (b checkpointStore) receiptID(m *consume.Message) string {
+	return string(b) + hash(m.Queue, m.Source, m.ID)
+}
 
 // receiptBody is the content of every receipt. A receipt's age is given by its modification time.
-var receipt, _ = jsondoc.Parse([]byte(`{"@metadata":{"@collection":"` + Collection + `"}}`))
+var receiptBody, _ = jsondoc.Parse([]byte(`{"@metadata":{"@collection":"` + Collection + `"}}`))
 
-func (b books) offsetsPrefix() string { return string(b) + "0/" }
+func (b checkpointStore) offsetsPrefix() string { return string(b) + "0/" }
 
 // topicOffsets is the document that records how far a topic has been stored.
-type offsets struct {
+type topicOffsets struct {
 	Topic    string
 	Log      string
 	Restart  string          `json:",omitempty"` // Status.Restart at the time when the offsets were stored
@@ -54,18 +58,18 @@ type offsets struct {
 }
 
 // offsets returns the stored offsets of a topic. Log is empty if there are none.
-func (b books) offsets(tx storage.Tx, store *bundle.Store, topic string) (o offsets, err error) {
+func (b checkpointStore) offsets(tx storage.Tx, store *bundle.Store, topic string) (o topicOffsets, err error) {
 	d, ok, err := store.Get(tx, b.offsetsPrefix()+hash(topic))
 	if err != nil || !ok {
-		return offsets{}, err
+		return topicOffsets{}, err
 	}
 	if json.Unmarshal(d.Data.Text(), &o) != nil { // starting over would apply all messages twice
-		return offsets{}, fmt.Errorf("document %s does not have the offsets of topic %q: repair it, or delete it to read the topic again", d.ID, topic)
+		return topicOffsets{}, fmt.Errorf("document %s does not have the offsets of topic %q: repair it, or delete it to read the topic again", d.ID, topic)
 	}
 	return o, nil
 }
 
-func (b books) putOffsets(tx *storage.WriteTx, store *bundle.Store, o *offsets) error {
+func (b checkpointStore) putOffsets(tx *storage.WriteTx, store *bundle.Store, o *topicOffsets) error {
 	o.Metadata.Collection = Collection
 	text, err := json.Marshal(o)
 	if err != nil {
@@ -75,10 +79,10 @@ func (b books) putOffsets(tx *storage.WriteTx, store *bundle.Store, o *offsets) 
 	if err != nil {
 		return err
 	}
-	return putOwn(tx, store, b.offsetsPrefix()+hash(o.Topic), data)
+	return putCheckpoint(tx, store, b.offsetsPrefix()+hash(o.Topic), data)
 }
 
-func putOwn(tx *storage.WriteTx, store *bundle.Store, id string, data jsondoc.Doc) error {
+func putCheckpoint(tx *storage.WriteTx, store *bundle.Store, id string, data jsondoc.Doc) error {
 	in := docstore.Put{ID: id, Data: data, Separator: docstore.NoSeparator}
 	_, err := store.Put(tx, in)
 	// a stray document with this ID must not block the task forever

@@ -18,10 +18,10 @@ type item struct {
 	program *program
 	retried *deadletter.Entry // the dead letter being retried; nil if the message came from the broker
 
-	plan    *patch.Plan // nil if the script has not run yet or has failed
-	failure error
-	final   bool // the failure holds regardless of the database's state at commit
-	refused bool // the failure came from a write
+	plan          *patch.Plan // nil if the script has not run yet or has failed
+	failure       error
+	final         bool // the failure holds regardless of the database's state at commit
+	writeRejected bool // the failure came from a write
 }
 
 // commit is a database.Command that stores items in order and updates the sink's checkpoints. It
@@ -30,27 +30,27 @@ type commit struct {
 	*sink
 	items []item
 
-	tally
-	refusedAt int // index of the item whose write failed the command, or -1
-	etag      int64
+	commitResult
+	rejectedAt int // index of the item whose write failed the command, or -1
+	etag       int64
 
-	topics map[string]*offsets
-	turn   patch.Turn
+	topics map[string]*topicOffsets
+	turn   patch.PlanState
 }
 
 // commitResult describes the outcome of a commit.
-type tally struct {
+type commitResult struct {
 	done       int    // number of leading items that were processed
 	duplicates int    // how many of those were duplicates
 	failed     []bool // for each other processed message, whether it failed
 }
 
-var errLate = errors.New("the time for scripts in the writer is over")
+var errScriptBudget = errors.New("the time for scripts in the writer is over")
 
 func (c *commit) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.tally, c.refusedAt, c.topics, c.turn = tally{}, -1, map[string]*offsets{}, patch.Turn{Left: urgentTimeMax, Urgent: true}
+	c.commitResult, c.rejectedAt, c.topics, c.turn = commitResult{}, -1, map[string]*topicOffsets{}, patch.PlanState{TimeLeft: urgentTimeMax, Urgent: true}
 	for ; c.done < len(c.items); c.done++ {
-		if err := c.take(tx, store, &c.items[c.done]); errors.Is(err, errLate) {
+		if err := c.storeItem(tx, store, &c.items[c.done]); errors.Is(err, errScriptBudget) {
 			break
 		} else if err != nil {
 			return err
@@ -60,7 +60,7 @@ func (c *commit) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 		if len(o.Next) == 0 {
 			continue
 		}
-		if err := c.books.putOffsets(tx, store, o); err != nil {
+		if err := c.checkpoints.putOffsets(tx, store, o); err != nil {
 			return err
 		}
 	}
@@ -70,16 +70,16 @@ func (c *commit) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 
 // storeItem stores an item, unless its offset, its ID or another retry shows that it was stored
 // before.
-func (c *commit) take(tx *storage.WriteTx, store *bundle.Store, it *item) error {
+func (c *commit) storeItem(tx *storage.WriteTx, store *bundle.Store, it *item) error {
 	if it.retried != nil {
-		now, waits, err := c.letters.Get(tx, it.retried.Key())
-		if err != nil || !waits || now.Dead {
+		entry, exists, err := c.letters.Get(tx, it.retried.Key())
+		if err != nil || !exists || entry.Dead {
 			return err
 		}
 		return c.apply(tx, store, it)
 	}
-	place := it.message.Place
-	if place == nil {
+	position := it.message.Place
+	if position == nil {
 		return c.apply(tx, store, it)
 	}
 	o, err := c.offsetsOf(tx, store, it.message)
@@ -87,7 +87,7 @@ func (c *commit) take(tx *storage.WriteTx, store *bundle.Store, it *item) error 
 		return err
 	}
 	// a previous owner's batch was replicated here after this one was read
-	if next, ok := o.Next[place.Partition]; ok && place.Offset < next {
+	if next, ok := o.Next[position.Partition]; ok && position.Offset < next {
 		return nil
 	}
 	if !it.message.Marker {
@@ -95,17 +95,17 @@ func (c *commit) take(tx *storage.WriteTx, store *bundle.Store, it *item) error 
 			return err
 		}
 	}
-	o.Next[place.Partition] = place.Offset + 1
+	o.Next[position.Partition] = position.Offset + 1
 	return nil
 }
 
-func (c *commit) offsetsOf(tx storage.Tx, store *bundle.Store, m *consume.Message) (*offsets, error) {
+func (c *commit) offsetsOf(tx storage.Tx, store *bundle.Store, m *consume.Message) (*topicOffsets, error) {
 	if o := c.topics[m.Queue]; o != nil {
 		return o, nil
 	}
-	o, err := c.books.offsets(tx, store, m.Queue)
-	if o.Log != m.Place.Log || o.Next == nil || !c.restart.follows(o.Restart) {
-		o = offsets{Topic: m.Queue, Log: m.Place.Log, Restart: string(c.restart), Next: map[int32]int64{}}
+	o, err := c.checkpoints.offsets(tx, store, m.Queue)
+	if o.Log != m.Place.Log || o.Next == nil || !c.restart.accepts(o.Restart) {
+		o = topicOffsets{Topic: m.Queue, Log: m.Place.Log, Restart: string(c.restart), Next: map[int32]int64{}}
 	}
 	c.topics[m.Queue] = &o
 	return &o, err
@@ -116,7 +116,7 @@ func (c *commit) offsetsOf(tx storage.Tx, store *bundle.Store, m *consume.Messag
 func (c *commit) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error {
 	receiptID, seen, err := c.isDuplicate(tx, it.message)
 	if err == nil && !seen {
-		err = c.settle(tx, store, it)
+		err = c.ensurePlan(tx, store, it)
 	}
 	if err != nil {
 		return err
@@ -126,22 +126,22 @@ func (c *commit) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error
 	case seen:
 		c.duplicates++
 	case it.failure != nil:
-		letter, err := it.letter(c.Now())
+		letter, err := it.deadLetter(c.Now())
 		if err != nil {
 			return err
 		}
 		c.failed, record.Put = append(c.failed, true), []deadletter.Entry{letter}
 		return record.Run(tx, store)
 	default:
-		if err := c.noteBeginning(tx, store); err != nil {
+		if err := c.recordFirstWrite(tx, store); err != nil {
 			return err
 		}
 		if _, err := it.plan.Apply(tx, store); err != nil {
-			c.refusedAt = c.done
+			c.rejectedAt = c.done
 			return err
 		}
 		if c.failed = append(c.failed, false); receiptID != "" {
-			if err := putOwn(tx, store, receiptID, receipt); err != nil {
+			if err := putCheckpoint(tx, store, receiptID, receiptBody); err != nil {
 				return err
 			}
 		}
@@ -153,36 +153,36 @@ func (c *commit) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error
 }
 
 // recordFirstWrite sets sink.firstWriteAfter before the pass's first script write.
-func (c *commit) noteBeginning(tx storage.Tx, store *bundle.Store) error {
-	if c.beganAt.Load() != nil {
+func (c *commit) recordFirstWrite(tx storage.Tx, store *bundle.Store) error {
+	if c.firstWriteAfter.Load() != nil {
 		return nil
 	}
 	etag, err := store.LastEtag(tx)
 	if err == nil {
-		c.beganAt.Store(&etag)
+		c.firstWriteAfter.Store(&etag)
 	}
 	return err
 }
 
 // ensurePlan gives the item either a plan that is still valid or a failure, running its script
 // again on the current state if necessary.
-func (c *commit) settle(tx *storage.WriteTx, store *bundle.Store, it *item) error {
+func (c *commit) ensurePlan(tx *storage.WriteTx, store *bundle.Store, it *item) error {
 	if it.final {
 		return nil
 	}
 	if it.plan != nil {
-		if holds, err := it.plan.Holds(tx, store); holds || err != nil {
+		if holds, err := it.plan.IsValid(tx, store); holds || err != nil {
 			return err
 		}
 	}
-	if c.turn.Left <= 0 {
-		return errLate
+	if c.turn.TimeLeft <= 0 {
+		return errScriptBudget
 	}
 	plan, err := it.program.plan(context.Background(), tx, it.message, &c.turn)
 	if limit, ok := errors.AsType[*script.LimitError](err); ok && limit.Limit == script.Time {
-		return errLate
+		return errScriptBudget
 	}
-	if err != nil && !isOfMessage(err) {
+	if err != nil && !isMessageFault(err) {
 		return err
 	}
 	it.plan, it.failure = plan, err

@@ -41,21 +41,21 @@ type Script struct {
 }
 
 // DefinitionError reports an invalid definition.
-type DefinitionError struct{ Member, Why string }
+type DefinitionError struct{ Field, Reason string }
 
 func (e *DefinitionError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *DefinitionError) Error() string { return e.Member + ": " + e.Why }
+func (e *DefinitionError) Error() string { return e.Field + ": " + e.Reason }
 
-func refuse(member, format string, args ...any) error {
-	return &DefinitionError{Member: member, Why: fmt.Sprintf(format, args...)}
+func invalidField(field, format string, args ...any) error {
+	return &DefinitionError{Field: field, Reason: fmt.Sprintf(format, args...)}
 }
 
 // Parse parses a definition in the JSON form that clients send, and assigns names to unnamed
 // scripts. Any error is a *DefinitionError.
 func Parse(text []byte) (d Definition, err error) {
 	if err := json.Unmarshal(text, &d); err != nil {
-		return Definition{}, refuse("queue sink", "%s", strings.TrimPrefix(err.Error(), "json: "))
+		return Definition{}, invalidField("queue sink", "%s", strings.TrimPrefix(err.Error(), "json: "))
 	}
 	for i := range d.Scripts {
 		if d.Scripts[i].Name == "" {
@@ -77,11 +77,11 @@ func (d *Definition) Window() time.Duration {
 func (d *Definition) Check(engine *script.Engine) error {
 	switch {
 	case len(d.Scripts) == 0:
-		return refuse("Scripts", `add at least one, such as {"Queues":["orders"],"Script":"put('orders/' + this.Id, this)"}`)
+		return invalidField("Scripts", `add at least one, such as {"Queues":["orders"],"Script":"put('orders/' + this.Id, this)"}`)
 	case len(d.Scripts) > ScriptsMax:
-		return refuse("Scripts", "there are %d, and the limit is %d", len(d.Scripts), ScriptsMax)
+		return invalidField("Scripts", "there are %d, and the limit is %d", len(d.Scripts), ScriptsMax)
 	case d.Window() > WindowMax:
-		return refuse("DeduplicationWindow", "the limit is %s", timespan.Span(WindowMax))
+		return invalidField("DeduplicationWindow", "the limit is %s", timespan.Span(WindowMax))
 	}
 	var queues []string
 	for i, s := range d.Scripts {
@@ -90,14 +90,14 @@ func (d *Definition) Check(engine *script.Engine) error {
 			return err
 		}
 		if slices.ContainsFunc(d.Scripts[:i], func(other Script) bool { return strings.EqualFold(other.Name, s.Name) }) {
-			return refuse(at+".Name", "%q is there twice; names are case-insensitive", s.Name)
+			return invalidField(at+".Name", "%q is there twice; names are case-insensitive", s.Name)
 		}
 		for _, queue := range s.Queues {
 			if s.Disabled {
 				break
 			}
 			if slices.Contains(queues, queue) {
-				return refuse(at+".Queues", "%q is read twice, but each message goes to one script: merge the scripts", queue)
+				return invalidField(at+".Queues", "%q is read twice, but each message goes to one script: merge the scripts", queue)
 			}
 			queues = append(queues, queue)
 		}
@@ -106,21 +106,21 @@ func (d *Definition) Check(engine *script.Engine) error {
 }
 
 func (s *Script) check(at string, engine *script.Engine) error {
-	isNoName := func(name string) bool {
+	isInvalidName := func(name string) bool {
 		return strings.TrimSpace(name) == "" || len(name) > nameBytesMax || strings.ContainsFunc(name, unicode.IsControl)
 	}
 	switch {
-	case isNoName(s.Name):
-		return refuse(at+".Name", "use 1 to %d bytes without control characters", nameBytesMax)
+	case isInvalidName(s.Name):
+		return invalidField(at+".Name", "use 1 to %d bytes without control characters", nameBytesMax)
 	case len(s.Queues) == 0 || len(s.Queues) > QueuesMax:
-		return refuse(at+".Queues", "name 1 to %d queues or topics", QueuesMax)
-	case slices.ContainsFunc(s.Queues, isNoName):
-		return refuse(at+".Queues", "each name needs 1 to %d bytes without control characters", nameBytesMax)
+		return invalidField(at+".Queues", "name 1 to %d queues or topics", QueuesMax)
+	case slices.ContainsFunc(s.Queues, isInvalidName):
+		return invalidField(at+".Queues", "each name needs 1 to %d bytes without control characters", nameBytesMax)
 	case strings.TrimSpace(s.Script) == "":
-		return refuse(at+".Script", `it is empty, so messages would be dropped: write one, such as "put('orders/' + this.Id, this)"`)
+		return invalidField(at+".Script", `it is empty, so messages would be dropped: write one, such as "put('orders/' + this.Id, this)"`)
 	}
 	if _, err := engine.Compile(s.Script, script.PatchBody); err != nil {
-		return refuse(at+".Script", "%v", err)
+		return invalidField(at+".Script", "%v", err)
 	}
 	return nil
 }

@@ -12,12 +12,12 @@ import (
 // expire deletes the receipts that are older than the deduplication window. It is suspended while
 // the broker is unreachable, because the broker may hold messages that were stored but not
 // acknowledged.
-func (s *sink) expire(ctx context.Context, works func(backlog int64)) error {
+func (s *sink) expire(ctx context.Context, onProgress func(backlog int64)) error {
 	for after, wasFailing := int64(0), false; ; {
-		if err := retry.Sleep(ctx, expireEvery); err != nil {
+		if err := retry.Sleep(ctx, expireInterval); err != nil {
 			return err
 		}
-		works(0)
+		onProgress(0)
 		isFailing := StatusOf(s.Task.Position()).Reason != ""
 		for more := !isFailing && !wasFailing; more; {
 			var batch database.Batch
@@ -42,12 +42,12 @@ func (s *sink) expire(ctx context.Context, works func(backlog int64)) error {
 // to continue. It stops at the first unexpired one, since receipts are in the order in which they
 // were written or replicated.
 func (s *sink) expired(tx storage.Tx, after int64) (deletes []database.Command, next int64, more bool, err error) {
-	before, looked := s.Now().Add(-s.Definition.Window()), 0
+	before, scanned := s.Now().Add(-s.Definition.Window()), 0
 	for d, err := range s.DB.Store().InCollection(tx, Collection, after) {
-		if looked++; err != nil || len(deletes) == expireMax || looked > expireLookMax {
+		if scanned++; err != nil || len(deletes) == expireBatchMax || scanned > expireScanMax {
 			return deletes, after, true, err
 		}
-		if strings.HasPrefix(d.ID, string(s.books)) && !strings.HasPrefix(d.ID, s.books.offsetsPrefix()) {
+		if strings.HasPrefix(d.ID, string(s.checkpoints)) && !strings.HasPrefix(d.ID, s.checkpoints.offsetsPrefix()) {
 			if d.LastModified.After(before) {
 				break
 			}

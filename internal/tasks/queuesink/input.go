@@ -28,25 +28,25 @@ type program struct {
 	readsMessage bool
 }
 
-var metadataMember = regexp.MustCompile("\\[\\s*['\"`]@metadata")
+var metadataAccess = regexp.MustCompile("\\[\\s*['\"`]@metadata")
 
 func (o *Options) program(s *Script) *program {
 	engine, limits := o.DB.Scripts()
 	return &program{
 		Script: s, runner: &patch.Runner{Engine: engine, Store: o.DB.Store(), Limits: limits, Now: o.Now}, values: o.Values,
-		setsMetadata: metadataMember.MatchString(s.Script), readsMessage: strings.Contains(s.Script, "$message") || strings.Contains(s.Script, "arg"),
+		setsMetadata: metadataAccess.MatchString(s.Script), readsMessage: strings.Contains(s.Script, "$message") || strings.Contains(s.Script, "arg"),
 	}
 }
 
 // MessageError reports a message that cannot be passed to a script.
-type MessageError struct{ Why string }
+type MessageError struct{ Reason string }
 
 func (e *MessageError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *MessageError) Error() string { return e.Why }
+func (e *MessageError) Error() string { return e.Reason }
 
 // plan runs the script for a message, and returns its writes without applying them.
-func (p *program) plan(ctx context.Context, tx storage.Tx, m *consume.Message, turn *patch.Turn) (*patch.Plan, error) {
+func (p *program) plan(ctx context.Context, tx storage.Tx, m *consume.Message, turn *patch.PlanState) (*patch.Plan, error) {
 	this, err := p.this(m)
 	if err != nil {
 		return nil, err
@@ -85,23 +85,23 @@ func (p *program) this(m *consume.Message) (jsondoc.Doc, error) {
 
 // argsOf returns the script arguments that provide $message.
 func argsOf(m *consume.Message) (jsondoc.Doc, error) {
-	told := map[string]any{"Queue": m.Queue, "Id": nil, "Key": nil, "Headers": struct{}{}, "Time": nil, "Partition": nil, "Offset": nil, "Tombstone": m.Tombstone}
+	fields := map[string]any{"Queue": m.Queue, "Id": nil, "Key": nil, "Headers": struct{}{}, "Time": nil, "Partition": nil, "Offset": nil, "Tombstone": m.Tombstone}
 	if m.ID != "" {
-		told["Id"] = m.ID
+		fields["Id"] = m.ID
 	}
 	if m.Key != "" {
-		told["Key"] = m.Key
+		fields["Key"] = m.Key
 	}
 	if m.Headers != nil {
-		told["Headers"] = m.Headers
+		fields["Headers"] = m.Headers
 	}
 	if !m.Time.IsZero() {
-		told["Time"] = string(instant.Append(nil, m.Time))
+		fields["Time"] = string(instant.Append(nil, m.Time))
 	}
 	if m.Place != nil {
-		told["Partition"], told["Offset"] = m.Place.Partition, m.Place.Offset
+		fields["Partition"], fields["Offset"] = m.Place.Partition, m.Place.Offset
 	}
-	text, err := json.Marshal(map[string]any{"message": told})
+	text, err := json.Marshal(map[string]any{"message": fields})
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func argsOf(m *consume.Message) (jsondoc.Doc, error) {
 
 // isMessageFault reports whether err was caused by the message or its script rather than by the
 // node. Only such errors create dead letters.
-func isOfMessage(err error) bool {
+func isMessageFault(err error) bool {
 	if _, limit := errors.AsType[*script.LimitError](err); limit {
 		return true
 	}

@@ -22,7 +22,7 @@ const (
 
 // deadLetterID returns the ID of a message's dead letter. IDs of different messages never collide,
 // and a redelivered message gets the same ID if it has an offset or a message ID.
-func letterID(m *consume.Message) string {
+func deadLetterID(m *consume.Message) string {
 	switch {
 	case m.Place != nil:
 		return fmt.Sprintf("%s/%d/%d-%s", m.Queue, m.Place.Partition, m.Place.Offset, hash(m.Queue, m.Place.Log)[:6])
@@ -34,7 +34,7 @@ func letterID(m *consume.Message) string {
 
 // deadLetter returns the dead letter for a failed item. It holds the whole message, because the
 // broker keeps no copy.
-func (it *item) letter(now time.Time) (deadletter.Entry, error) {
+func (it *item) deadLetter(now time.Time) (deadletter.Entry, error) {
 	e := deadletter.Entry{Script: it.program.Name, Tries: 1}
 	if it.retried != nil {
 		e = *it.retried
@@ -45,7 +45,7 @@ func (it *item) letter(now time.Time) (deadletter.Entry, error) {
 			return e, err
 		}
 		body := it.message.Body
-		e.ID, e.Origin, e.Input = letterID(it.message), string(origin), string(body[:min(len(body), inputBytesMax)])
+		e.ID, e.Origin, e.Input = deadLetterID(it.message), string(origin), string(body[:min(len(body), inputBytesMax)])
 	}
 	e.Dead, e.FailedAt, e.Error, e.Step, e.Line = true, now, it.failure.Error(), stepScript, 0
 	if thrown, ok := errors.AsType[*script.ScriptError](it.failure); ok {
@@ -54,7 +54,7 @@ func (it *item) letter(now time.Time) (deadletter.Entry, error) {
 	if _, ok := errors.AsType[*MessageError](it.failure); ok {
 		e.Step = stepParse
 	}
-	if it.refused {
+	if it.writeRejected {
 		e.Step = stepWrite
 	}
 	return e, nil

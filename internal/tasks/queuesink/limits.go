@@ -23,11 +23,11 @@ const (
 	WindowMax = 30 * 24 * time.Hour
 	// expireInterval is the time between two removals of expired receipts. The first removal waits
 	// as long, so that a sink that was stopped receives its unacknowledged messages first.
-	expireEvery = time.Minute
+	expireInterval = time.Minute
 	// expireBatchMax limits the receipts deleted in one transaction, and expireScanMax those
 	// scanned in one snapshot.
-	expireMax     = 512
-	expireLookMax = 8192
+	expireBatchMax = 512
+	expireScanMax  = 8192
 
 	// transactionBytesMax and planTimeMax split a batch into several transactions.
 	transactionBytesMax = 16 << 20
@@ -60,13 +60,13 @@ const (
 	catchUpMax = 30 * time.Second
 	// peerWritesWaitMax limits how long a new pass waits for disconnected replicas. It adds to the
 	// duration of each failover.
-	hearOthersMax = 2 * time.Second
+	peerWritesWaitMax = 2 * time.Second
 	// replicationWaitAllMax limits the wait for the remaining replicas once one has a batch. Any of
 	// them may become the next owner.
-	copiesWaitMax = 250 * time.Millisecond
+	replicationWaitAllMax = 250 * time.Millisecond
 	// ackGracePeriod is how long a canceled pass keeps trying to acknowledge the messages that it
 	// has stored.
-	farewellMax = time.Second
+	ackGracePeriod = time.Second
 	// reasonBytesMax limits the error message in the status.
 	reasonBytesMax = 1024
 )

@@ -22,7 +22,7 @@ type reader struct {
 }
 
 // read connects to the broker, and stores batches until an error occurs.
-func (r *reader) read(ctx context.Context, works func(backlog int64)) error {
+func (r *reader) read(ctx context.Context, onProgress func(backlog int64)) error {
 	consumer, err := r.Consumer(r.program.Queues)
 	if err != nil {
 		return err
@@ -34,7 +34,7 @@ func (r *reader) read(ctx context.Context, works func(backlog int64)) error {
 	for {
 		b, err := consumer.Receive(ctx)
 		if err == nil && len(b.Messages) > 0 {
-			err = r.take(ctx, consumer, b.Messages)
+			err = r.processBatch(ctx, consumer, b.Messages)
 		}
 		if err != nil {
 			return err
@@ -45,7 +45,7 @@ func (r *reader) read(ctx context.Context, works func(backlog int64)) error {
 			r.status.setDeliveries(r.program.Name, 0)
 		}
 		if !b.Draining {
-			works(b.Backlog)
+			onProgress(b.Backlog)
 		}
 	}
 }
@@ -91,11 +91,11 @@ func (r *reader) storedOffsets() (map[string]consume.Offsets, error) {
 	stored := map[string]consume.Offsets{}
 	return stored, r.DB.View(func(tx *storage.ReadTx) error {
 		for _, queue := range r.program.Queues {
-			switch o, err := r.books.offsets(tx, r.DB.Store(), queue); {
+			switch o, err := r.checkpoints.offsets(tx, r.DB.Store(), queue); {
 			case err != nil:
 				return err
 			case o.Log == "" && !r.isFresh:
-			case o.Log != "" && r.restart.follows(o.Restart):
+			case o.Log != "" && r.restart.accepts(o.Restart):
 				stored[queue] = consume.Offsets{Log: o.Log, Next: o.Next}
 			default:
 				stored[queue] = consume.Offsets{Start: r.restart.start()}
@@ -107,12 +107,12 @@ func (r *reader) storedOffsets() (map[string]consume.Offsets, error) {
 
 // processBatch stores messages, and acknowledges them once they would survive the loss of this
 // node.
-func (r *reader) take(ctx context.Context, consumer consume.Consumer, messages []consume.Message) error {
+func (r *reader) processBatch(ctx context.Context, consumer consume.Consumer, messages []consume.Message) error {
 	items := make([]item, len(messages))
 	for i := range messages {
 		m := &messages[i]
 		if len(m.Body) > MessageBytesMax {
-			return pauseError{fmt.Errorf("message %s has %d bytes, and the limit is %d: remove it at the broker, then resume the task", letterID(m), len(m.Body), MessageBytesMax)}
+			return pauseError{fmt.Errorf("message %s has %d bytes, and the limit is %d: remove it at the broker, then resume the task", deadLetterID(m), len(m.Body), MessageBytesMax)}
 		}
 		items[i] = item{message: m, program: r.program}
 	}
@@ -141,8 +141,8 @@ func (r *reader) take(ctx context.Context, consumer consume.Consumer, messages [
 // storeWithRetry stores items, and repeats the write for as long as it fails. The connection stays
 // open meanwhile: closing it would count as a failed delivery in RabbitMQ, and would lose the start
 // offsets of a Kafka topic that is read from its end.
-func (r *reader) storeWithRetry(ctx context.Context, items []item) (all tally, etag int64, err error) {
-	err = r.persist(ctx, r.name, func(ctx context.Context, _ func(int64)) error {
+func (r *reader) storeWithRetry(ctx context.Context, items []item) (all commitResult, etag int64, err error) {
+	err = r.runWithRetry(ctx, r.name, func(ctx context.Context, _ func(int64)) error {
 		part, last, err := r.store(ctx, items)
 		items = items[part.done:]
 		all.failed = append(all.failed, part.failed...)
@@ -156,38 +156,38 @@ func (r *reader) storeWithRetry(ctx context.Context, items []item) (all tally, e
 // after ctx is canceled, so that pausing, changing or moving a sink does not cause a stored batch
 // to be redelivered.
 func (r *reader) acknowledge(ctx context.Context, consumer consume.Consumer, etag int64) error {
-	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	graceCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
 		select {
-		case <-time.After(farewellMax):
+		case <-time.After(ackGracePeriod):
 			cancel()
-		case <-longer.Done():
+		case <-graceCtx.Done():
 		}
 	})()
-	if err := r.awaitCopies(longer, etag); err != nil {
+	if err := r.awaitReplication(graceCtx, etag); err != nil {
 		return err
 	}
-	return consumer.Acknowledge(longer)
+	return consumer.Acknowledge(graceCtx)
 }
 
 // awaitReplication blocks until another replica has the writes up to etag, or no other replica is
 // live. It never gives up on a slow replica: unlike a task that reads the database, a sink cannot
 // replay a message once it has acknowledged it. The remaining replicas get replicationWaitAllMax.
-func (r *reader) awaitCopies(ctx context.Context, etag int64) error {
-	var patience <-chan time.Time
+func (r *reader) awaitReplication(ctx context.Context, etag int64) error {
+	var timer <-chan time.Time
 	for r.Replicas != nil {
-		copied, live, changed := r.Replicas.Copied()
-		if byAll := r.Replicas.CopiedByAll(); !live || copied >= etag && (byAll >= etag || byAll < r.stalled) {
+		replicated, live, changed := r.Replicas.Replicated()
+		if byAll := r.Replicas.ReplicatedToAll(); !live || replicated >= etag && (byAll >= etag || byAll < r.stalled) {
 			break
 		}
-		if copied >= etag && patience == nil {
-			patience = time.After(copiesWaitMax)
+		if replicated >= etag && timer == nil {
+			timer = time.After(replicationWaitAllMax)
 		}
 		select {
 		case <-changed:
-		case <-patience:
-			r.stalled, patience = etag, nil
+		case <-timer:
+			r.stalled, timer = etag, nil
 		case <-ctx.Done():
 			return ctx.Err()
 		}

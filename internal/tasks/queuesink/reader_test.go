@@ -14,7 +14,7 @@ import (
 
 func TestRun_KeepsItsBatchWhileWritesFail(t *testing.T) {
 	source := counting + `; if (this.Other) put('user', { '@metadata': { '@collection': 'Other' } })`
-	run(t, source, func(w *world) {
+	run(t, source, func(w *fixture) {
 		w.db.MustPut("user", `{"@metadata":{"@collection":"Users"}}`)
 		confirms := 0
 		w.onConfirm = func() error { // The rejected write splits the batch, and its first part commits.
@@ -25,13 +25,13 @@ func TestRun_KeepsItsBatchWhileWritesFail(t *testing.T) {
 		}
 		w.send(`{"By":1}`, `{"By":10,"Other":true}`, `{"By":100}`)
 		w.start()
-		w.pass(time.Hour)
+		w.sleep(time.Hour)
 		w.want("count", `{"N":1}`)
 		if reason := w.status().Reason; w.opens != 1 || reason != `script "s": no leader` {
 			w.t.Fatalf("got %d connections and the reason %q", w.opens, reason)
 		}
 		w.set(func() { w.onConfirm = nil })
-		w.pass(time.Minute)
+		w.sleep(time.Minute)
 		w.want("count", `{"N":101}`)
 		w.wantAcked(3)
 		if reason := w.status().Reason; reason != "" {
@@ -41,37 +41,37 @@ func TestRun_KeepsItsBatchWhileWritesFail(t *testing.T) {
 }
 
 func TestRun_KeepsItsStartOffsetWhileWritesFail(t *testing.T) {
-	run(t, counting, func(w *world) {
+	run(t, counting, func(w *fixture) {
 		w.log, w.position = "log", queuesink.RestartAt(consume.Latest, time.Now())
 		w.onConfirm = func() error { return errors.New("no leader") }
 		w.start()
 		w.send(`{"By":1}`)
-		w.pass(time.Minute)
+		w.sleep(time.Minute)
 		w.set(func() { w.onConfirm = nil })
-		w.pass(time.Minute)
+		w.sleep(time.Minute)
 		w.want("count", `{"N":1}`)
 	})
 }
 
 func TestRun_TakesNoMessagesThatItCannotStore(t *testing.T) {
-	run(t, counting, func(w *world) {
+	run(t, counting, func(w *fixture) {
 		w.countDeliveries()
 		w.onConfirm = func() error { return errors.New("no leader") }
 		w.send(`{"By":1}`)
 		w.start()
-		if w.pass(time.Hour); w.opens != 0 {
+		if w.sleep(time.Hour); w.opens != 0 {
 			w.t.Errorf("got %d connections, want none", w.opens)
 		}
 	})
 }
 
 func TestRun_PausesBeforeTheDeliveryLimit(t *testing.T) {
-	run(t, counting, func(w *world) {
+	run(t, counting, func(w *fixture) {
 		w.countDeliveries()
 		w.ackFailure = errors.New("connection reset")
 		w.send(`a={"By":1}`)
 		w.start()
-		w.pass(time.Hour)
+		w.sleep(time.Hour)
 		if w.opens != 8 || !strings.Contains(fmt.Sprint(w.paused), "8 connections in a row") {
 			w.t.Fatalf("after %d connections, the task is paused with %v", w.opens, w.paused)
 		}
@@ -88,9 +88,9 @@ func TestRun_PausesBeforeTheDeliveryLimit(t *testing.T) {
 
 func TestRun_CountsDeliveriesAcrossCrashes(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	run(t, counting, func(w *world) {
+	run(t, counting, func(w *fixture) {
 		w.countDeliveries()
-		w.copied = 0 // No batch is ever acknowledged.
+		w.replicated = 0 // No batch is ever acknowledged.
 		w.send(`a={"By":1}`)
 		for range 9 {
 			w.stop()
@@ -103,13 +103,13 @@ func TestRun_CountsDeliveriesAcrossCrashes(t *testing.T) {
 	})
 }
 
-func TestRun_DoesNotPauseForAnAbsentBroker(t *testing.T) {
-	run(t, counting, func(w *world) {
+func TestRun_DoesNotPauseForUnreachableBroker(t *testing.T) {
+	run(t, counting, func(w *fixture) {
 		w.countDeliveries()
 		w.down = errors.New("connection refused")
 		w.send(`{"By":1}`)
 		w.start()
-		if w.pass(time.Hour); w.paused != nil {
+		if w.sleep(time.Hour); w.paused != nil {
 			w.t.Error(w.paused)
 		}
 	})

@@ -12,7 +12,7 @@ import (
 
 // retry runs the current scripts for the dead letters that a user has marked for retry. It does not
 // need the broker.
-func (s *sink) retry(ctx context.Context, works func(backlog int64)) error {
+func (s *sink) retry(ctx context.Context, onProgress func(backlog int64)) error {
 	for after := int64(0); ; {
 		var items []item
 		err := s.DB.View(func(tx *storage.ReadTx) (err error) {
@@ -32,7 +32,7 @@ func (s *sink) retry(ctx context.Context, works func(backlog int64)) error {
 			_, _, err = s.store(ctx, items)
 		}
 		if err == nil {
-			works(0)
+			onProgress(0)
 			err = s.letters.Await(ctx, after)
 		}
 		if err != nil {

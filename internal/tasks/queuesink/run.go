@@ -48,18 +48,18 @@ type Task interface {
 	Save(ctx context.Context) error
 	Count(n int64)
 	Report(err error)
-	Pause(ctx context.Context, why error) error
+	Pause(ctx context.Context, reason error) error
 }
 
 // sink holds the state of one call of Run.
 type sink struct {
 	Options
-	books   books
-	letters deadletter.List
-	restart Restart
-	isFresh bool // nothing was stored since the restart, so it also applies to topics without stored offsets
-	status  *status
-	beganAt atomic.Pointer[int64] // the database's last etag before the first script write; nil until then
+	checkpoints     checkpointStore
+	letters         deadletter.List
+	restart         Restart
+	isFresh         bool // nothing was stored since the restart, so it also applies to topics without stored offsets
+	status          *statusTracker
+	firstWriteAfter atomic.Pointer[int64] // the database's last etag before the first script write; nil until then
 }
 
 // pauseError is a failure that retrying cannot fix. It pauses the task.
@@ -68,16 +68,16 @@ type pauseError struct{ error }
 // Run stores messages until ctx is canceled or it pauses the task. It keeps retrying while the
 // broker is unreachable.
 func Run(ctx context.Context, o Options) error {
-	s := &sink{Options: o, books: booksOf(o.Key), letters: deadletter.List{DB: o.DB, Task: o.Key}, status: newStatus(o.Task)}
-	s.restart, s.isFresh = s.status.now.Restart, s.status.now.Written == ""
+	s := &sink{Options: o, checkpoints: checkpointsOf(o.Key), letters: deadletter.List{DB: o.DB, Task: o.Key}, status: newStatusTracker(o.Task)}
+	s.restart, s.isFresh = s.status.current.Restart, s.status.current.Written == ""
 	s.status.pruneDeliveries(o.Definition.Scripts)
 	s.catchUp(ctx)
-	s.hearOthers(ctx)
-	working, stop := context.WithCancelCause(ctx)
+	s.awaitPeerWrites(ctx)
+	runCtx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	var all sync.WaitGroup
-	start := func(name string, work func(ctx context.Context, works func(backlog int64)) error) {
-		all.Go(func() { stop(s.persist(working, name, work)) })
+	var wg sync.WaitGroup
+	start := func(name string, work func(ctx context.Context, onProgress func(backlog int64)) error) {
+		wg.Go(func() { stop(s.runWithRetry(runCtx, name, work)) })
 	}
 	for i := range o.Definition.Scripts {
 		if script := &o.Definition.Scripts[i]; !script.Disabled {
@@ -87,8 +87,8 @@ func Run(ctx context.Context, o Options) error {
 	}
 	start("retry dead letters", s.retry)
 	start("remove old message IDs", s.expire)
-	all.Wait()
-	if pause, ok := errors.AsType[pauseError](context.Cause(working)); ok {
+	wg.Wait()
+	if pause, ok := errors.AsType[pauseError](context.Cause(runCtx)); ok {
 		return o.Task.Pause(ctx, pause.error)
 	}
 	return ctx.Err()
@@ -97,32 +97,32 @@ func Run(ctx context.Context, o Options) error {
 // catchUp waits for the previous owner's writes to be replicated here. Without them, its messages
 // would be applied again.
 func (s *sink) catchUp(ctx context.Context) {
-	written, err := changevector.Parse(s.status.now.Written)
+	written, err := changevector.Parse(s.status.current.Written)
 	if err != nil || len(written) == 0 {
 		return
 	}
-	patience, cancel := context.WithTimeout(ctx, catchUpMax)
+	waitCtx, cancel := context.WithTimeout(ctx, catchUpMax)
 	defer cancel()
-	if err := s.DB.AwaitKnown(patience, written); err != nil && ctx.Err() == nil {
+	if err := s.DB.AwaitKnown(waitCtx, written); err != nil && ctx.Err() == nil {
 		s.Logger.Warn("queue sink continues without the last writes of its previous owner", "err", err)
-		s.status.change(func() { s.status.now.Written = "" })
+		s.status.update(func() { s.status.current.Written = "" })
 	}
 }
 
 // awaitPeerWrites waits briefly for the writes of the other replicas. A replica that starts at the
 // same time as this node may have stored a batch that it has neither replicated nor reported to the
 // cluster.
-func (s *sink) hearOthers(ctx context.Context) {
-	patience, cancel := context.WithTimeout(ctx, hearOthersMax)
+func (s *sink) awaitPeerWrites(ctx context.Context) {
+	waitCtx, cancel := context.WithTimeout(ctx, peerWritesWaitMax)
 	defer cancel()
 	for s.Replicas != nil {
 		written, complete, changed := s.Replicas.WrittenElsewhere()
-		if s.DB.AwaitKnown(patience, written) != nil || complete {
+		if s.DB.AwaitKnown(waitCtx, written) != nil || complete {
 			return
 		}
 		select {
 		case <-changed:
-		case <-patience.Done():
+		case <-waitCtx.Done():
 			return
 		}
 	}
@@ -130,12 +130,12 @@ func (s *sink) hearOthers(ctx context.Context) {
 
 // runWithRetry repeats work with backoff until it succeeds, ctx is canceled or the task has to
 // pause. work calls onProgress whenever it has made progress.
-func (s *sink) persist(ctx context.Context, name string, work func(ctx context.Context, works func(backlog int64)) error) error {
+func (s *sink) runWithRetry(ctx context.Context, name string, work func(ctx context.Context, onProgress func(backlog int64)) error) error {
 	backoff := retry.Backoff{Min: backoffMin, Max: backoffMax}
 	for pause := backoffMin; ; pause = backoff.Next(pause) {
 		err := work(ctx, func(backlog int64) {
 			pause = backoffMin
-			s.status.works(name, backlog)
+			s.status.recordSuccess(name, backlog)
 		})
 		if err == nil {
 			return nil
@@ -150,7 +150,7 @@ func (s *sink) persist(ctx context.Context, name string, work func(ctx context.C
 		if pause == backoffMin {
 			s.Logger.Warn("queue sink failed", "err", err)
 		}
-		s.status.fails(name, err, s.Now().Add(pause))
+		s.status.recordFailure(name, err, s.Now().Add(pause))
 		if err := retry.Sleep(ctx, pause); err != nil {
 			return err
 		}

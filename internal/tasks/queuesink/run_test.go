@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-func TestRun_AppliesAnIDOnceWithinItsWindow(t *testing.T) {
-	run(t, counting, func(w *world) {
+func TestRun_DeduplicatesWithinWindow(t *testing.T) {
+	run(t, counting, func(w *fixture) {
 		w.losesAcks = true
 		w.send(`a={"By":1}`, `A={"By":10}`, `a={"By":1}`, `{"By":100}`)
 		w.start()
@@ -27,10 +27,10 @@ func TestRun_AppliesAnIDOnceWithinItsWindow(t *testing.T) {
 			w.t.Errorf("%d duplicates, want 4", got)
 		}
 
-		w.pass(queuesink.WindowDefault - time.Minute)
+		w.sleep(queuesink.WindowDefault - time.Minute)
 		w.send(`a={"By":1}`, `b={"By":1000}`)
 		w.want("count", `{"N":1211}`)
-		w.pass(3 * time.Minute)
+		w.sleep(3 * time.Minute)
 		if got := w.count(queuesink.Collection); got != 1 {
 			w.t.Errorf("%d IDs are remembered, want only b", got)
 		}
@@ -39,8 +39,8 @@ func TestRun_AppliesAnIDOnceWithinItsWindow(t *testing.T) {
 	})
 }
 
-func TestRun_GoesOnFromItsOwnOffsets(t *testing.T) {
-	run(t, counting, func(w *world) {
+func TestRun_ResumesFromStoredOffsets(t *testing.T) {
+	run(t, counting, func(w *fixture) {
 		w.log, w.losesAcks = "first", true
 		w.send(`{"By":1}`, `{"By":10}`)
 		w.start()
@@ -50,7 +50,7 @@ func TestRun_GoesOnFromItsOwnOffsets(t *testing.T) {
 		w.set(func() { w.next = 0 }) // as if a previous owner's batch had been replicated late
 		w.send(`{"By":100}`)
 		w.want("count", `{"N":111}`)
-		w.pass(2 * queuesink.WindowDefault) // offsets do not expire
+		w.sleep(2 * queuesink.WindowDefault) // offsets do not expire
 		w.start()
 		w.want("count", `{"N":111}`)
 
@@ -68,7 +68,7 @@ func TestRun_GoesOnFromItsOwnOffsets(t *testing.T) {
 }
 
 func TestRun_RestartsASinkThatHasNeverRun(t *testing.T) {
-	run(t, counting, func(w *world) {
+	run(t, counting, func(w *fixture) {
 		w.log, w.position = "log", queuesink.RestartAt(consume.Latest, time.Now())
 		w.send(`{"By":1}`)
 		w.start()
@@ -77,58 +77,58 @@ func TestRun_RestartsASinkThatHasNeverRun(t *testing.T) {
 	})
 }
 
-func TestRun_AcknowledgesWhatAnotherReplicaHas(t *testing.T) {
-	run(t, counting, func(w *world) {
-		w.copied = 0
+func TestRun_AcknowledgesOnlyAfterReplication(t *testing.T) {
+	run(t, counting, func(w *fixture) {
+		w.replicated = 0
 		w.start()
 		w.send(`{"By":1}`)
-		w.pass(time.Hour)
+		w.sleep(time.Hour)
 		w.want("count", `{"N":1}`)
 		w.wantAcked(0)
-		w.set(func() { w.copied = 1 })
+		w.set(func() { w.replicated = 1 })
 		w.wantAcked(1)
 		w.send(`{"By":1}`)
 		w.wantAcked(1)
-		w.set(func() { w.copied = -1 }) // the other replica is no longer live
+		w.set(func() { w.replicated = -1 }) // the other replica is no longer live
 		w.wantAcked(2)
 
-		w.set(func() { w.copied = 0 })
+		w.set(func() { w.replicated = 0 })
 		w.send(`{"By":1}`)
 		go w.stop()
 		synctest.Wait()
-		w.set(func() { w.copied = 3 })
+		w.set(func() { w.replicated = 3 })
 		w.wantAcked(3)
 	})
 }
 
-func TestRun_WaitsForTheWritesOfTheOwnerBefore(t *testing.T) {
-	run(t, counting, func(w *world) {
+func TestRun_WaitsForPreviousOwnersWrites(t *testing.T) {
+	run(t, counting, func(w *fixture) {
 		w.position = `{"Written":"B:5-1123456789012345678901"}`
 		w.send(`{"By":1}`)
 		w.start()
 		w.want("count", "")
-		w.pass(time.Minute)
+		w.sleep(time.Minute)
 		w.want("count", `{"N":1}`)
 	})
 }
 
-func TestRun_TrustsAnotherOwnersIDsOnlyFromBeforeItsOwnWrites(t *testing.T) {
-	run(t, counting, func(w *world) {
+func TestRun_IgnoresReceiptsReplicatedAfterFirstWrite(t *testing.T) {
+	run(t, counting, func(w *fixture) {
 		w.connecting = true
 		w.send(`a={"By":1}`, `b={"By":10}`)
 		w.start()
-		w.db.MustDo(receipt{"a", 1})
+		w.db.MustDo(replicatedReceipt{"a", 1})
 		w.set(func() { w.connecting = false })
 		w.want("count", `{"N":10}`)
 
-		w.db.MustDo(receipt{"c", 2}) // the count that came with this receipt lost a conflict with the one above
+		w.db.MustDo(replicatedReceipt{"c", 2}) // the count that came with this receipt lost a conflict with the one above
 		w.send(`c={"By":100}`, `a={"By":1}`, `b={"By":10}`, `c={"By":100}`)
 		w.want("count", `{"N":110}`)
 	})
 }
 
 func TestRun_WritesNothingOnceDeposed(t *testing.T) {
-	run(t, counting, func(w *world) {
+	run(t, counting, func(w *fixture) {
 		w.onConfirm = func() error { return errors.New("deposed") }
 		w.send(`{"By":1}`)
 		w.start()
@@ -137,8 +137,8 @@ func TestRun_WritesNothingOnceDeposed(t *testing.T) {
 	})
 }
 
-func TestRun_SeesWritesThatComeBetween(t *testing.T) {
-	run(t, counting+`; put('orders/', this); incrementCounter('count', 'all'); put('seen', { N: counter('count', 'all') })`, func(w *world) {
+func TestRun_SeesConcurrentWrites(t *testing.T) {
+	run(t, counting+`; put('orders/', this); incrementCounter('count', 'all'); put('seen', { N: counter('count', 'all') })`, func(w *fixture) {
 		w.onConfirm = func() error {
 			w.db.MustPut("count", `{"N":1000}`)
 			return nil
@@ -153,8 +153,8 @@ func TestRun_SeesWritesThatComeBetween(t *testing.T) {
 	})
 }
 
-func TestRun_KeepsWhatFailsAndRetriesIt(t *testing.T) {
-	run(t, counting+";\nif (this.Throw) throw new Error('no');\nif (this.Other) put('user', { '@metadata': { '@collection': 'Other' } })", func(w *world) {
+func TestRun_StoresAndRetriesDeadLetters(t *testing.T) {
+	run(t, counting+";\nif (this.Throw) throw new Error('no');\nif (this.Other) put('user', { '@metadata': { '@collection': 'Other' } })", func(w *fixture) {
 		w.db.MustPut("user", `{"@metadata":{"@collection":"Users"}}`)
 		const thrown, refused, broken = `{"By":10,"Throw":true}`, `{"By":100,"Other":true}`, "{\"By\":\xff"
 		w.send(`{"By":1}`, "t="+thrown, refused, broken, `5`, `{"By":1}`)
@@ -185,14 +185,14 @@ func TestRun_KeepsWhatFailsAndRetriesIt(t *testing.T) {
 		}
 		w.set(func() { w.down = nil })
 		w.send("t=" + thrown)
-		w.pass(time.Minute)
+		w.sleep(time.Minute)
 		w.wantAcked(7)
 		w.want("count", `{"N":112}`)
 	})
 }
 
 func TestRun_PausesWhenMostFail(t *testing.T) {
-	run(t, counting, func(w *world) {
+	run(t, counting, func(w *fixture) {
 		w.send(repeat(450, "broken %d")...)
 		w.start()
 		if w.paused != nil {
@@ -206,17 +206,17 @@ func TestRun_PausesWhenMostFail(t *testing.T) {
 	})
 }
 
-func TestRun_BacksOffFromAnAbsentBroker(t *testing.T) {
-	run(t, counting, func(w *world) {
+func TestRun_BacksOffFromUnreachableBroker(t *testing.T) {
+	run(t, counting, func(w *fixture) {
 		w.down = errors.New("no answer for hunter2")
 		w.start()
-		w.pass(10 * time.Minute)
+		w.sleep(10 * time.Minute)
 		if s := w.status(); w.opens != 15 || s.Reason != `script "s": no answer for ***` || !s.NextTry.After(time.Now()) || w.failure == nil {
 			w.t.Errorf("after %d tries: %+v", w.opens, s)
 		}
 		w.set(func() { w.down = nil })
 		w.send(`{"By":1}`)
-		w.pass(time.Minute)
+		w.sleep(time.Minute)
 		w.want("count", `{"N":1}`)
 		if s := w.status(); s.Reason != "" || w.failure != nil {
 			w.t.Errorf("it still fails: %+v", s)
@@ -225,7 +225,7 @@ func TestRun_BacksOffFromAnAbsentBroker(t *testing.T) {
 }
 
 func TestTry_ShowsWhatAScriptDoes(t *testing.T) {
-	run(t, "", func(w *world) {
+	run(t, "", func(w *fixture) {
 		f := func(s queuesink.Script, m consume.Message, want string) {
 			w.t.Helper()
 			trial, err := queuesink.Try(w.t.Context(), w.options, &s, &m)
@@ -248,7 +248,7 @@ func TestTry_ShowsWhatAScriptDoes(t *testing.T) {
 }
 
 func TestDefinition_Check(t *testing.T) {
-	run(t, "", func(w *world) {
+	run(t, "", func(w *fixture) {
 		engine, _ := w.db.Scripts()
 		f := func(text, want string) {
 			w.t.Helper()
@@ -272,8 +272,8 @@ func TestDefinition_Check(t *testing.T) {
 	})
 }
 
-func TestBooks_FollowTheirTask(t *testing.T) {
-	run(t, counting, func(w *world) {
+func TestCheckpoints_AreRenumberedAndSweptWithTask(t *testing.T) {
+	run(t, counting, func(w *fixture) {
 		w.log = "log"
 		w.send(`a={"By":1}`, `{"By":10}`)
 		w.start()
@@ -293,11 +293,11 @@ func TestBooks_FollowTheirTask(t *testing.T) {
 	})
 }
 
-func TestRun_KeepsTheLargestMessageAndPausesBeyond(t *testing.T) {
+func TestRun_PausesAboveMessageSizeLimit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes some 20 MiB")
 	}
-	run(t, counting, func(w *world) {
+	run(t, counting, func(w *fixture) {
 		w.start()
 		w.send(strings.Repeat("x", queuesink.MessageBytesMax))
 		w.wantAcked(1)

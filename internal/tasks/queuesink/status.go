@@ -54,7 +54,7 @@ func RestartAt(start consume.Start, now time.Time) string {
 
 // accepts reports whether offsets that were stored under the given Restart are still valid. A
 // restored task has no Restart, and accepts any offsets in its database.
-func (r Restart) follows(stored string) bool { return r == "" || string(r) == stored }
+func (r Restart) accepts(stored string) bool { return r == "" || string(r) == stored }
 
 func (r Restart) start() consume.Start {
 	start, _, _ := strings.Cut(string(r), "@")
@@ -62,30 +62,30 @@ func (r Restart) start() consume.Start {
 }
 
 // statusTracker maintains the Status of a running sink, and reports it to the task.
-type status struct {
+type statusTracker struct {
 	task Task
 
 	mu       sync.Mutex // guards the fields below; held during calls to task, to keep updates in order
-	now      Status
-	backlogs map[string]int64   // by script
-	troubles map[string]trouble // by the name of the failing worker
+	current  Status
+	backlogs map[string]int64         // by script
+	failures map[string]workerFailure // by the name of the failing worker
 }
 
-type trouble struct {
+type workerFailure struct {
 	err     error
 	nextTry time.Time
 }
 
-func newStatus(task Task) *status {
-	return &status{task: task, now: StatusOf(task.Position()), backlogs: map[string]int64{}, troubles: map[string]trouble{}}
+func newStatusTracker(task Task) *statusTracker {
+	return &statusTracker{task: task, current: StatusOf(task.Position()), backlogs: map[string]int64{}, failures: map[string]workerFailure{}}
 }
 
 // recordCommit updates the status after a commit.
-func (s *status) stored(c *commit) {
-	tag, id := c.DB.Store().Owner()
-	s.change(func() {
-		s.now.Written = changevector.Vector{{Tag: tag, Etag: c.etag, DatabaseID: id}}.String()
-		s.now.Duplicates += int64(c.duplicates)
+func (s *statusTracker) recordCommit(c *commit) {
+	tag, id := c.DB.Store().LastWriter()
+	s.update(func() {
+		s.current.Written = changevector.Vector{{Tag: tag, Etag: c.etag, DatabaseID: id}}.String()
+		s.current.Duplicates += int64(c.duplicates)
 		if n := len(c.failed) + c.duplicates; n > 0 {
 			s.task.Count(int64(n))
 		}
@@ -93,65 +93,65 @@ func (s *status) stored(c *commit) {
 }
 
 // recordSuccess records that a script has received a response from its broker and stored it.
-func (s *status) works(name string, backlog int64) {
-	s.change(func() {
-		delete(s.troubles, name)
+func (s *statusTracker) recordSuccess(name string, backlog int64) {
+	s.update(func() {
+		delete(s.failures, name)
 		s.backlogs[name] = backlog
 	})
 }
 
 // deliveries returns a script's entry in Status.Deliveries.
-func (s *status) deliveries(script string) int {
+func (s *statusTracker) deliveries(script string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.now.Deliveries[script]
+	return s.current.Deliveries[script]
 }
 
-func (s *status) setDeliveries(script string, n int) {
+func (s *statusTracker) setDeliveries(script string, n int) {
 	if s.deliveries(script) == n {
 		return
 	}
-	s.change(func() {
+	s.update(func() {
 		if n == 0 {
-			delete(s.now.Deliveries, script)
+			delete(s.current.Deliveries, script)
 			return
 		}
-		if s.now.Deliveries == nil {
-			s.now.Deliveries = map[string]int{}
+		if s.current.Deliveries == nil {
+			s.current.Deliveries = map[string]int{}
 		}
-		s.now.Deliveries[script] = n
+		s.current.Deliveries[script] = n
 	})
 }
 
 // pruneDeliveries drops the counts of scripts that the sink no longer has.
-func (s *status) pruneDeliveries(scripts []Script) {
+func (s *statusTracker) pruneDeliveries(scripts []Script) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.now.Deliveries, func(name string, _ int) bool {
+	maps.DeleteFunc(s.current.Deliveries, func(name string, _ int) bool {
 		return !slices.ContainsFunc(scripts, func(script Script) bool { return script.Name == name })
 	})
 }
 
-func (s *status) fails(name string, err error, nextTry time.Time) {
-	s.change(func() { s.troubles[name] = trouble{err, nextTry.UTC()} })
+func (s *statusTracker) recordFailure(name string, err error, nextTry time.Time) {
+	s.update(func() { s.failures[name] = workerFailure{err, nextTry.UTC()} })
 }
 
-func (s *status) change(do func()) {
+func (s *statusTracker) update(do func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	do()
-	s.now.Backlog, s.now.Reason, s.now.NextTry = 0, "", time.Time{}
+	s.current.Backlog, s.current.Reason, s.current.NextTry = 0, "", time.Time{}
 	for _, n := range s.backlogs {
-		s.now.Backlog += n
+		s.current.Backlog += n
 	}
 	var failure error
-	if len(s.troubles) > 0 {
-		first := s.troubles[slices.Min(slices.Collect(maps.Keys(s.troubles)))]
+	if len(s.failures) > 0 {
+		first := s.failures[slices.Min(slices.Collect(maps.Keys(s.failures)))]
 		text := first.err.Error()
-		s.now.Reason, s.now.NextTry = strings.ToValidUTF8(text[:min(len(text), reasonBytesMax)], ""), first.nextTry
-		failure = errors.New(s.now.Reason)
+		s.current.Reason, s.current.NextTry = strings.ToValidUTF8(text[:min(len(text), reasonBytesMax)], ""), first.nextTry
+		failure = errors.New(s.current.Reason)
 	}
-	s.task.Advance(s.now.position())
+	s.task.Advance(s.current.position())
 	s.task.Report(failure)
 }
 

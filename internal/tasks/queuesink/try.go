@@ -13,7 +13,7 @@ import (
 )
 
 // DryRun describes what a script would do with a message.
-type Trial struct {
+type DryRun struct {
 	Commands []Command
 	Output   []string // lines printed by console.log
 	Error    *Failure
@@ -34,15 +34,15 @@ type Failure struct {
 }
 
 // Try runs a script for a message on a snapshot, without writing anything.
-func Try(ctx context.Context, o Options, s *Script, m *consume.Message) (Trial, error) {
-	t := Trial{Commands: []Command{}, Output: []string{}}
+func Try(ctx context.Context, o Options, s *Script, m *consume.Message) (DryRun, error) {
+	t := DryRun{Commands: []Command{}, Output: []string{}}
 	var plan *patch.Plan
 	err := o.DB.View(func(tx *storage.ReadTx) (err error) {
-		plan, err = o.program(s).plan(ctx, tx, m, &patch.Turn{Left: scriptTimeMax})
+		plan, err = o.program(s).plan(ctx, tx, m, &patch.PlanState{TimeLeft: scriptTimeMax})
 		return err
 	})
 	if err != nil {
-		if !isOfMessage(err) {
+		if !isMessageFault(err) {
 			return t, fmt.Errorf("run script %q: %w", s.Name, err)
 		}
 		t.Error = &Failure{Message: err.Error()}

@@ -30,7 +30,7 @@ const (
 
 // fixture has a database, and fakes a task, a broker with the queue "q" and another replica. It
 // runs in virtual time.
-type world struct {
+type fixture struct {
 	t       *testing.T
 	db      *databasetest.DB
 	options queuesink.Options
@@ -48,19 +48,19 @@ type world struct {
 	down        error
 	connecting  bool
 	losesAcks   bool
-	copied      int64
+	replicated  int64
 	position    string
 	failure     error
 	paused      error
 	onConfirm   func() error
 }
 
-func run(t *testing.T, source string, test func(w *world)) {
+func run(t *testing.T, source string, test func(w *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		engine := script.New(script.Options{})
 		defer engine.Close()
-		w := &world{t: t, db: databasetest.OpenWith(t, time.Now(), engine), changed: make(chan struct{}), copied: 1 << 60, stop: func() {}}
+		w := &fixture{t: t, db: databasetest.OpenWith(t, time.Now(), engine), changed: make(chan struct{}), replicated: 1 << 60, stop: func() {}}
 		defer w.db.MustClose()
 		w.options = queuesink.Options{
 			DB: w.db.DB, Now: time.Now, Key: taskKey, Task: w, Replicas: w, Logger: slog.New(slog.DiscardHandler),
@@ -74,7 +74,7 @@ func run(t *testing.T, source string, test func(w *world)) {
 }
 
 // start stops the running pass, starts a new one, and waits until that is idle.
-func (w *world) start() {
+func (w *fixture) start() {
 	w.stop()
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var pass sync.WaitGroup
@@ -84,7 +84,7 @@ func (w *world) start() {
 }
 
 // set changes the fixture, and waits until the sink has reacted.
-func (w *world) set(change func()) {
+func (w *fixture) set(change func()) {
 	w.locked(func() {
 		change()
 		close(w.changed)
@@ -93,20 +93,20 @@ func (w *world) set(change func()) {
 	synctest.Wait()
 }
 
-func (w *world) locked(do func()) {
+func (w *fixture) locked(do func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	do()
 }
 
-func (w *world) pass(d time.Duration) {
+func (w *fixture) sleep(d time.Duration) {
 	w.db.SetNow(time.Now().Add(d))
 	<-time.After(d)
 	synctest.Wait()
 }
 
 // send enqueues messages, each given as "body" or "id=body".
-func (w *world) send(texts ...string) {
+func (w *fixture) send(texts ...string) {
 	w.set(func() {
 		for _, text := range texts {
 			m := consume.Message{Queue: "q", Body: []byte(text)}
@@ -118,7 +118,7 @@ func (w *world) send(texts ...string) {
 	})
 }
 
-func (w *world) want(id, want string) {
+func (w *fixture) want(id, want string) {
 	w.t.Helper()
 	got := ""
 	w.db.MustView(func(tx *storage.ReadTx) error {
@@ -133,7 +133,7 @@ func (w *world) want(id, want string) {
 	}
 }
 
-func (w *world) wantAcked(want int) {
+func (w *fixture) wantAcked(want int) {
 	w.t.Helper()
 	var got int
 	if w.locked(func() { got = w.acked }); got != want {
@@ -141,7 +141,7 @@ func (w *world) wantAcked(want int) {
 	}
 }
 
-func (w *world) count(prefix string) (n int) {
+func (w *fixture) count(prefix string) (n int) {
 	w.db.MustView(func(tx *storage.ReadTx) error {
 		for range w.db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix}) {
 			n++
@@ -151,10 +151,10 @@ func (w *world) count(prefix string) (n int) {
 	return n
 }
 
-func (w *world) list() deadletter.List { return deadletter.List{DB: w.db.DB, Task: taskKey} }
+func (w *fixture) list() deadletter.List { return deadletter.List{DB: w.db.DB, Task: taskKey} }
 
 // letters returns the dead letters by their input.
-func (w *world) letters() map[string]deadletter.Entry {
+func (w *fixture) letters() map[string]deadletter.Entry {
 	all := map[string]deadletter.Entry{}
 	w.db.MustView(func(tx *storage.ReadTx) error {
 		for e, err := range w.list().All(tx, deadletter.AnyState) {
@@ -168,7 +168,7 @@ func (w *world) letters() map[string]deadletter.Entry {
 	return all
 }
 
-func (w *world) status() queuesink.Status { return queuesink.StatusOf(w.Position()) }
+func (w *fixture) status() queuesink.Status { return queuesink.StatusOf(w.Position()) }
 
 func repeat(n int, format string) (texts []string) {
 	for i := range n {
@@ -179,7 +179,7 @@ func repeat(n int, format string) (texts []string) {
 
 // The methods below implement consume.Consumer.
 
-func (w *world) Open(_ context.Context, stored map[string]consume.Offsets) (err error) {
+func (w *fixture) Open(_ context.Context, stored map[string]consume.Offsets) (err error) {
 	w.locked(func() {
 		w.opens, w.next, err = w.opens+1, w.acked, w.down
 		if o := stored["q"]; w.log != "" {
@@ -193,14 +193,14 @@ func (w *world) Open(_ context.Context, stored map[string]consume.Offsets) (err 
 	return err
 }
 
-func (w *world) Receive(ctx context.Context) (b consume.Batch, err error) {
+func (w *fixture) Receive(ctx context.Context) (b consume.Batch, err error) {
 	for {
 		var changed chan struct{}
 		w.locked(func() {
 			for changed, err = w.changed, w.down; w.next < len(w.messages) && len(b.Messages) < consume.BatchMax; w.next++ {
 				m := w.messages[w.next]
 				if w.log != "" {
-					m.Place = &consume.Place{Log: w.log, Offset: int64(w.next)}
+					m.Place = &consume.Position{Log: w.log, Offset: int64(w.next)}
 				}
 				b.Messages = append(b.Messages, m)
 				b.Redelivered = b.Redelivered || w.next < w.delivered
@@ -218,7 +218,7 @@ func (w *world) Receive(ctx context.Context) (b consume.Batch, err error) {
 	}
 }
 
-func (w *world) Acknowledge(context.Context) (err error) {
+func (w *fixture) Acknowledge(context.Context) (err error) {
 	w.locked(func() {
 		if err = w.ackFailure; err == nil && !w.losesAcks {
 			w.acked = w.next
@@ -227,47 +227,47 @@ func (w *world) Acknowledge(context.Context) (err error) {
 	return err
 }
 
-func (w *world) Close() {}
+func (w *fixture) Close() {}
 
 // countingBroker is the fake broker as a consume.Redeliverer.
-type countingBroker struct{ *world }
+type countingBroker struct{ *fixture }
 
 func (b countingBroker) HadBacklog() (had bool) {
 	b.locked(func() { had = b.acked < len(b.messages) })
 	return had
 }
 
-func (w *world) countDeliveries() {
+func (w *fixture) countDeliveries() {
 	w.options.Consumer = func([]string) (consume.Consumer, error) { return countingBroker{w}, nil }
 }
 
 // The methods below implement queuesink.Replicas.
 
-func (w *world) Copied() (etag int64, live bool, changed <-chan struct{}) {
-	w.locked(func() { etag, changed = w.copied, w.changed })
+func (w *fixture) Replicated() (etag int64, live bool, changed <-chan struct{}) {
+	w.locked(func() { etag, changed = w.replicated, w.changed })
 	return etag, etag >= 0, changed
 }
 
-func (w *world) CopiedByAll() int64 {
-	etag, _, _ := w.Copied()
+func (w *fixture) ReplicatedToAll() int64 {
+	etag, _, _ := w.Replicated()
 	return etag
 }
 
-func (w *world) WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{}) {
+func (w *fixture) WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{}) {
 	w.locked(func() { complete, changed = !w.connecting, w.changed })
 	return nil, complete, changed
 }
 
 // replicatedReceipt is a command that stores a message's receipt as if it came from the other
 // replica.
-type receipt struct {
+type replicatedReceipt struct {
 	id   string
 	etag int
 }
 
-func (r receipt) SizeBytes() int { return 0 }
+func (r replicatedReceipt) SizeBytes() int { return 0 }
 
-func (r receipt) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (r replicatedReceipt) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	data, _ := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"@queue-sinks"}}`))
 	_, err := store.Documents().Apply(tx, docstore.Incoming{
 		ID: queuesink.ReceiptID(taskKey, &consume.Message{Queue: "q", ID: r.id}), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", r.etag), At: time.Now(), Data: data,
@@ -277,7 +277,7 @@ func (r receipt) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // The methods below implement queuesink.Task.
 
-func (w *world) Confirm(context.Context) error {
+func (w *fixture) Confirm(context.Context) error {
 	var do func() error
 	if w.locked(func() { do = w.onConfirm }); do != nil {
 		return do()
@@ -285,21 +285,21 @@ func (w *world) Confirm(context.Context) error {
 	return nil
 }
 
-func (w *world) Position() (position string) {
+func (w *fixture) Position() (position string) {
 	w.locked(func() { position = w.position })
 	return position
 }
 
-func (w *world) Advance(position string) { w.locked(func() { w.position = position }) }
-func (w *world) Count(int64)             {}
-func (w *world) Report(err error)        { w.locked(func() { w.failure = err }) }
+func (w *fixture) Advance(position string) { w.locked(func() { w.position = position }) }
+func (w *fixture) Count(int64)             {}
+func (w *fixture) Report(err error)        { w.locked(func() { w.failure = err }) }
 
-func (w *world) Save(context.Context) error {
+func (w *fixture) Save(context.Context) error {
 	w.locked(func() { w.saved = w.position })
 	return nil
 }
 
-func (w *world) Pause(_ context.Context, why error) error {
+func (w *fixture) Pause(_ context.Context, why error) error {
 	w.locked(func() { w.paused = why })
 	return why
 }

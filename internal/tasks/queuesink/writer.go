@@ -18,29 +18,29 @@ var errContended = fmt.Errorf("other writes keep changing what the script reads,
 // store commits items, in one transaction unless they are large or slow or a write is rejected. It
 // returns the database's last etag after the commit. After an error, the first all.done items are
 // committed.
-func (s *sink) store(ctx context.Context, items []item) (all tally, etag int64, err error) {
-	for most, attempts := len(items), 0; len(items) > 0; {
-		n, err := s.planAhead(ctx, items[:min(most, len(items))])
+func (s *sink) store(ctx context.Context, items []item) (all commitResult, etag int64, err error) {
+	for limit, attempts := len(items), 0; len(items) > 0; {
+		n, err := s.planAhead(ctx, items[:min(limit, len(items))])
 		if err == nil {
 			err = s.Task.Confirm(ctx)
 		}
 		if err != nil {
 			return all, 0, err
 		}
-		cmd := commit{sink: s, items: items[:n], refusedAt: -1}
+		cmd := commit{sink: s, items: items[:n], rejectedAt: -1}
 		if err := s.DB.Do(ctx, &cmd); err != nil {
-			if cmd.refusedAt < 0 || !isOfMessage(err) {
+			if cmd.rejectedAt < 0 || !isMessageFault(err) {
 				return all, 0, err
 			}
-			it := &items[cmd.refusedAt]
+			it := &items[cmd.rejectedAt]
 			// End the next transaction at this item, so that earlier messages are not rolled back
 			// repeatedly.
-			it.plan, it.failure, it.final, it.refused, most = nil, err, true, true, cmd.refusedAt+1
+			it.plan, it.failure, it.final, it.writeRejected, limit = nil, err, true, true, cmd.rejectedAt+1
 			continue
 		}
-		s.status.stored(&cmd)
+		s.status.recordCommit(&cmd)
 		all.done += cmd.done
-		all.failed, etag, items, most = append(all.failed, cmd.failed...), cmd.etag, items[cmd.done:], 2*cmd.done+1
+		all.failed, etag, items, limit = append(all.failed, cmd.failed...), cmd.etag, items[cmd.done:], 2*cmd.done+1
 		if attempts++; cmd.done > 0 {
 			attempts = 0
 		} else if attempts == attemptsMax {
@@ -54,14 +54,14 @@ func (s *sink) store(ctx context.Context, items []item) (all tally, etag int64, 
 // the planned writes of the earlier ones. It returns the number of items that fit into one
 // transaction.
 func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
-	turn, began, bytes := patch.Turn{Background: true}, time.Now(), 0
+	turn, began, bytes := patch.PlanState{Background: true}, time.Now(), 0
 	planned := map[string]bool{} // by receipt ID
 	for ; n < len(items) && (n == 0 || bytes < transactionBytesMax && time.Since(began) < planTimeMax); n++ {
 		it := &items[n]
 		if it.message.Marker || it.final {
 			continue
 		}
-		it.plan, it.failure, turn.Left = nil, nil, scriptTimeMax
+		it.plan, it.failure, turn.TimeLeft = nil, nil, scriptTimeMax
 		err := s.DB.View(func(tx *storage.ReadTx) error {
 			receiptID, seen, err := s.isDuplicate(tx, it.message)
 			if err != nil || seen || planned[receiptID] {
@@ -75,7 +75,7 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 		switch {
 		case ctx.Err() != nil:
 			return 0, ctx.Err()
-		case err != nil && !isOfMessage(err):
+		case err != nil && !isMessageFault(err):
 			return 0, err
 		case err != nil:
 			// Only the first item read the real state. An exception in a later one may be due to
@@ -84,8 +84,8 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 			it.failure, it.final = err, n == 0 || !thrown
 		case it.plan != nil:
 			for w := range it.plan.Writes() {
-				if w.OfDocument() {
-					turn.Writes(w.ID, w.Data)
+				if w.IsDocument() {
+					turn.RecordWrite(w.ID, w.Data)
 				}
 			}
 		}
@@ -103,11 +103,11 @@ func (s *sink) isDuplicate(tx storage.Tx, m *consume.Message) (receiptID string,
 	if m.ID == "" || s.Definition.Window() == 0 {
 		return "", false, nil
 	}
-	receiptID = s.books.receiptID(m)
+	receiptID = s.checkpoints.receiptID(m)
 	d, seen, err := s.DB.Store().Get(tx, receiptID)
-	if began := s.beganAt.Load(); seen && began != nil && d.Etag > *began {
+	if began := s.firstWriteAfter.Load(); seen && began != nil && d.Etag > *began {
 		vector, _ := changevector.Parse(d.ChangeVector) // stored vectors are valid
-		seen = vector.Etag(s.DB.Store().Owner()) > *began
+		seen = vector.Etag(s.DB.Store().LastWriter()) > *began
 	}
 	return receiptID, seen, err
 }

@@ -14,7 +14,7 @@ import (
 // Client is an http.RoundTripper, so it does not follow redirects. It is safe for concurrent use.
 type Client struct {
 	transport  *http.Transport
-	tokens     *tokens // nil without an API key
+	tokens     *tokenCache // nil without an API key
 	requireTLS bool
 }
 
@@ -33,7 +33,7 @@ func New(to connection.RavenSettings, node connection.Node) (*Client, error) {
 		if !ok {
 			return nil, &SettingsError{"the ApiKey of the connection string is incomplete or has a typo: copy the whole key, which begins with rk1-"}
 		}
-		if c.tokens = (&tokens{key: key, now: node.Now, byOrigin: map[string]token{}}); node.Now == nil {
+		if c.tokens = (&tokenCache{key: key, now: node.Now, byOrigin: map[string]token{}}); node.Now == nil {
 			c.tokens.now = time.Now
 		}
 	}
@@ -41,14 +41,14 @@ func New(to connection.RavenSettings, node connection.Node) (*Client, error) {
 }
 
 func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config, error) {
-	roots := trusted(node)
+	roots := rootPool(node)
 	if to.Authority != "" && !roots.AppendCertsFromPEM([]byte(to.Authority)) {
 		return nil, &SettingsError{"the Authority of the connection string has no certificate in PEM format: use certificates/ca.pem of the other cluster"}
 	}
-	own := node.Certificate
+	clientCert := node.Certificate
 	switch {
 	case to.APIKey != "":
-		own = nil
+		clientCert = nil
 	case to.Certificate != "":
 		pair, err := tls.X509KeyPair([]byte(to.Certificate), []byte(to.Certificate))
 		if err != nil { // do not wrap err, which may quote the key
@@ -60,14 +60,14 @@ func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config
 				roots.AddCert(issuer)
 			}
 		}
-		own = func() *tls.Certificate { return &pair }
+		clientCert = func() *tls.Certificate { return &pair }
 	}
 	settings := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	// Send the certificate regardless of the issuers that the server lists: a hub does not list
 	// those of its sinks, and a server that sees the certificate can explain why it rejects it.
 	settings.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		if own != nil {
-			if c := own(); c != nil {
+		if clientCert != nil {
+			if c := clientCert(); c != nil {
 				return c, nil
 			}
 		}
@@ -77,7 +77,7 @@ func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config
 }
 
 // rootPool returns a copy of the trusted roots, which the caller may modify.
-func trusted(node connection.Node) *x509.CertPool {
+func rootPool(node connection.Node) *x509.CertPool {
 	if node.RootCAs != nil {
 		return node.RootCAs.Clone()
 	}
@@ -91,7 +91,7 @@ func trusted(node connection.Node) *x509.CertPool {
 // rejects the login.
 func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 	origin := req.URL.Scheme + "://" + req.URL.Host
-	bearer, err := c.admit(req, origin)
+	bearer, err := c.authorize(req, origin)
 	if err != nil {
 		if req.Body != nil {
 			_ = req.Body.Close() // required by http.RoundTripper
@@ -104,14 +104,14 @@ func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	resp, err := c.send(req)
 	if err == nil && bearer != "" && resp.StatusCode == http.StatusForbidden {
-		c.tokens.forget(origin)
+		c.tokens.invalidate(origin)
 	}
 	return resp, err
 }
 
 // authorize rejects an unencrypted request if TLS is required, and returns the bearer token if
 // there is an API key.
-func (c *Client) admit(req *http.Request, origin string) (bearer string, err error) {
+func (c *Client) authorize(req *http.Request, origin string) (bearer string, err error) {
 	if c.requireTLS && req.URL.Scheme != "https" {
 		return "", &SettingsError{"the database is encrypted, and " + origin + " does not use TLS: use an https address"}
 	}

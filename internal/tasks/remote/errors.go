@@ -14,11 +14,11 @@ import (
 )
 
 // SettingsError reports an unusable connection string.
-type SettingsError struct{ Why string }
+type SettingsError struct{ Reason string }
 
 func (e *SettingsError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *SettingsError) Error() string { return e.Why }
+func (e *SettingsError) Error() string { return e.Reason }
 
 // RefusedError reports an unexpected response from another server.
 type RefusedError struct {

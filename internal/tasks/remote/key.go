@@ -24,15 +24,15 @@ const (
 	grantBytes = tokenBytes + 8 // the token and its lifetime, which the server's proof covers
 )
 
-var errImpostor = errors.New("the server has not proved that it knows the API key: check the URL")
+var errServerProof = errors.New("the server has not proved that it knows the API key: check the URL")
 
-type key struct {
+type apiKey struct {
 	id     []byte
 	signer ed25519.PrivateKey
 	proof  []byte
 }
 
-func parseKey(text string) (k key, ok bool) {
+func parseKey(text string) (k apiKey, ok bool) {
 	parts := strings.SplitN(strings.TrimSpace(text), "-", 4)
 	if len(parts) != 4 || parts[0] != "rk1" {
 		return k, false
@@ -43,33 +43,33 @@ func parseKey(text string) (k key, ok bool) {
 	if err1 != nil || err2 != nil || len(id) != 16 || len(seed) != 32 || parts[3] != hex.EncodeToString(sum[:4]) {
 		return k, false
 	}
-	return key{id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proof: mac(seed, []byte("rookery key 1 proof"))}, true
+	return apiKey{id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proof: mac(seed, []byte("rookery key 1 proof"))}, true
 }
 
 // beginLogin returns a login request for the node with the public key server, and a function that
 // verifies the response and extracts the token.
-func (k key) begin(server []byte, origin string) (request []byte, finish func(response []byte) (string, error), err error) {
+func (k apiKey) beginLogin(server []byte, origin string) (request []byte, finish func(response []byte) (string, error), err error) {
 	kem := hpke.DHKEM(ecdh.X25519())
 	to, err := kem.NewPublicKey(server)
 	if err != nil {
-		return nil, nil, errImpostor
+		return nil, nil, errServerProof
 	}
-	own, err := kem.GenerateKey()
+	ephemeral, err := kem.GenerateKey()
 	if err != nil {
 		return nil, nil, err
 	}
-	fields := slices.Concat(k.id, own.PublicKey().Bytes())
+	fields := slices.Concat(k.id, ephemeral.PublicKey().Bytes())
 	signature := ed25519.Sign(k.signer, slices.Concat([]byte(requestLabel), server, fields, []byte(origin)))
 	sealed, err := hpke.Seal(to, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), slices.Concat(fields, signature))
 	if err != nil {
-		return nil, nil, errImpostor
+		return nil, nil, errServerProof
 	}
 	hint := sha256.Sum256(server)
 	request = slices.Concat(hint[:8], sealed)
 	return request, func(response []byte) (string, error) {
-		plain, err := hpke.Open(own, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), response)
+		plain, err := hpke.Open(ephemeral, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), response)
 		if err != nil || len(plain) < grantBytes || !hmac.Equal(plain[grantBytes:], mac(k.proof, request, plain[:grantBytes])) {
-			return "", errImpostor
+			return "", errServerProof
 		}
 		return "rkt1." + base64.RawURLEncoding.EncodeToString(plain[:tokenBytes]), nil
 	}, nil

@@ -12,5 +12,5 @@ const (
 	// handshakeTimeout limits the TLS handshake.
 	handshakeTimeout = 10 * time.Second
 	// tokenRenewAfter is how long a token is used. Tokens are valid for 30 minutes.
-	tokenUse = 20 * time.Minute
+	tokenRenewAfter = 20 * time.Minute
 )

@@ -15,8 +15,8 @@ import (
 
 // tokenCache holds the login tokens of one API key. It logs in to each node separately, because
 // every node must prove that it knows the key before it receives a request.
-type tokens struct {
-	key key
+type tokenCache struct {
+	key apiKey
 	now func() time.Time
 
 	mu       sync.Mutex // guards byOrigin
@@ -30,12 +30,12 @@ type token struct {
 
 type sender func(*http.Request) (*http.Response, error)
 
-func (t *tokens) get(ctx context.Context, origin string, send sender) (string, error) {
+func (t *tokenCache) get(ctx context.Context, origin string, send sender) (string, error) {
 	t.mu.Lock()
-	known, begun := t.byOrigin[origin], t.now()
+	cached, start := t.byOrigin[origin], t.now()
 	t.mu.Unlock()
-	if begun.Before(known.until) {
-		return known.text, nil
+	if start.Before(cached.until) {
+		return cached.text, nil
 	}
 	text, err := t.logIn(ctx, origin, send)
 	if err != nil {
@@ -43,32 +43,32 @@ func (t *tokens) get(ctx context.Context, origin string, send sender) (string, e
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.byOrigin[origin] = token{text: text, until: begun.Add(tokenUse)}
+	t.byOrigin[origin] = token{text: text, until: start.Add(tokenRenewAfter)}
 	return text, nil
 }
 
-func (t *tokens) forget(origin string) {
+func (t *tokenCache) invalidate(origin string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.byOrigin, origin)
 }
 
-func (t *tokens) logIn(ctx context.Context, origin string, send sender) (string, error) {
-	_, body, err := ask(ctx, send, http.MethodGet, origin+"/.well-known/rookery-login", nil)
+func (t *tokenCache) logIn(ctx context.Context, origin string, send sender) (string, error) {
+	_, body, err := doLoginRequest(ctx, send, http.MethodGet, origin+"/.well-known/rookery-login", nil)
 	if err != nil {
 		return "", err
 	}
 	for range loginAttemptsMax {
-		var shown struct{ PublicKey []byte }
-		if json.Unmarshal(body, &shown) != nil || len(shown.PublicKey) == 0 {
+		var published struct{ PublicKey []byte }
+		if json.Unmarshal(body, &published) != nil || len(published.PublicKey) == 0 {
 			return "", errors.New("the server has no public key for logins")
 		}
-		request, finish, err := t.key.begin(shown.PublicKey, origin)
+		request, finish, err := t.key.beginLogin(published.PublicKey, origin)
 		if err != nil {
 			return "", err
 		}
 		var status int
-		if status, body, err = ask(ctx, send, http.MethodPost, origin+"/login?origin="+url.QueryEscape(origin), request); err != nil {
+		if status, body, err = doLoginRequest(ctx, send, http.MethodPost, origin+"/login?origin="+url.QueryEscape(origin), request); err != nil {
 			return "", err
 		}
 		if status == http.StatusOK {
@@ -80,7 +80,7 @@ func (t *tokens) logIn(ctx context.Context, origin string, send sender) (string,
 
 // doLoginRequest sends one request of the login protocol. It accepts status 200, and status 421,
 // whose body has the node's new public key.
-func ask(ctx context.Context, send sender, method, address string, message []byte) (status int, body []byte, err error) {
+func doLoginRequest(ctx context.Context, send sender, method, address string, message []byte) (status int, body []byte, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
 	if err != nil {
 		return 0, nil, err

@@ -19,12 +19,12 @@ func dialTLS(ctx context.Context, policy outgoing.Policy, settings *tls.Config, 
 	if err != nil {
 		return nil, err
 	}
-	own := settings.Clone()
-	own.ServerName, own.InsecureSkipVerify = host, true
-	own.VerifyConnection = func(state tls.ConnectionState) error { return verify(state.PeerCertificates, settings.RootCAs, host) }
+	config := settings.Clone()
+	config.ServerName, config.InsecureSkipVerify = host, true
+	config.VerifyConnection = func(state tls.ConnectionState) error { return verify(state.PeerCertificates, settings.RootCAs, host) }
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	conn := tls.Client(plain, own)
+	conn := tls.Client(plain, config)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		_ = plain.Close() // the handshake error is the one to report
 		return nil, err
@@ -36,11 +36,11 @@ func dialTLS(ctx context.Context, policy outgoing.Policy, settings *tls.Config, 
 // trusted root may carry the host name only in its common name. The test drivers of the official
 // clients create such certificates.
 func verify(chain []*x509.Certificate, roots *x509.CertPool, host string) error {
-	leaf, between := chain[0], x509.NewCertPool() // crypto/tls rejects an empty chain
+	leaf, intermediates := chain[0], x509.NewCertPool() // crypto/tls rejects an empty chain
 	for _, c := range chain[1:] {
-		between.AddCert(c)
+		intermediates.AddCert(c)
 	}
-	paths, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: between})
+	paths, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates})
 	if err != nil {
 		return err
 	}

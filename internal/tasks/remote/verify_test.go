@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestVerify_NeedsTrustAndTheName(t *testing.T) {
+func TestVerify_RequiresTrustedChainAndHostName(t *testing.T) {
 	public, key, _ := ed25519.GenerateKey(nil)
 	issue := func(by *x509.Certificate, c x509.Certificate) *x509.Certificate {
 		c.NotAfter, c.BasicConstraintsValid = time.Now().Add(time.Hour), true

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-func (c *copyOf) names(t *testing.T, id string) (names []string) {
+func (c *testReplica) attachmentNames(t *testing.T, id string) (names []string) {
 	t.Helper()
 	err := c.db.View(func(tx *storage.ReadTx) error {
 		d, _, err := c.db.Store().Get(tx, id)
@@ -32,9 +32,9 @@ func (c *copyOf) names(t *testing.T, id string) (names []string) {
 
 // Attachments that replicas add concurrently all survive, even if one replica changes the document.
 // An attachment that one replica deletes is removed.
-func TestSet_AttachmentsOfVersionsThatMeet(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
-		t, a, b, c := g.t, g.copies[0], g.copies[1], g.copies[2]
+func TestSet_MergesAttachmentsOfConcurrentVersions(t *testing.T) {
+	withGroup(t, 3, func(g *group) {
+		t, a, b, c := g.t, g.replicas[0], g.replicas[1], g.replicas[2]
 		a.put(t, "docs/1", `{}`)
 		must(t, a.attach(t, "docs/1", "old.txt", "old"))
 		must(t, a.attach(t, "docs/1", "kept.txt", "kept"))
@@ -49,7 +49,7 @@ func TestSet_AttachmentsOfVersionsThatMeet(t *testing.T) {
 		g.network.Heal("B")
 		g.network.Heal("C")
 		g.wantSame()
-		got := fmt.Sprintf("%q", c.names(t, "docs/1"))
+		got := fmt.Sprintf("%q", c.attachmentNames(t, "docs/1"))
 		if !strings.Contains(got, "kept.txt") || strings.Contains(got, "old.txt") || strings.Count(got, "hoto") != 2 || strings.Count(got, "(conflict ") != 1 {
 			t.Errorf("the document has %s", got)
 		}
@@ -59,8 +59,8 @@ func TestSet_AttachmentsOfVersionsThatMeet(t *testing.T) {
 // One replica deletes a document while another adds an attachment to it. All replicas agree on the
 // winner, and a new document with that ID inherits nothing.
 func TestSet_AttachmentsOfDeletedDocuments(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
-		t, a, b := g.t, g.copies[0], g.copies[1]
+	withGroup(t, 3, func(g *group) {
+		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		a.put(t, "docs/1", `{}`)
 		g.wantSame()
 		g.network.Cut("B")
@@ -69,12 +69,12 @@ func TestSet_AttachmentsOfDeletedDocuments(t *testing.T) {
 		must(t, b.db.Do(t.Context(), &database.Delete{ID: "docs/1"}))
 		g.network.Heal("B")
 		g.wantSame()
-		if got := a.names(t, "docs/1"); len(got) > 0 {
+		if got := a.attachmentNames(t, "docs/1"); len(got) > 0 {
 			t.Errorf("a deleted document has %q", got)
 		}
-		g.copies[2].put(t, "docs/1", `{}`)
+		g.replicas[2].put(t, "docs/1", `{}`)
 		g.wantSame()
-		if got := b.names(t, "docs/1"); len(got) > 0 {
+		if got := b.attachmentNames(t, "docs/1"); len(got) > 0 {
 			t.Errorf("a new document has %q", got)
 		}
 	})
@@ -87,15 +87,15 @@ func TestSet_ContentsOfOneBatch(t *testing.T) {
 	configure := func(s *docstore.Store) {
 		s.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{Keep: &keep}})
 	}
-	inBubbleWith(t, 2, configure, func(g *group) {
-		t, a := g.t, g.copies[0]
+	withConfiguredGroup(t, 2, configure, func(g *group) {
+		t, a := g.t, g.replicas[0]
 		g.network.Cut("B")
 		a.put(t, "docs/1", `{}`)
 		a.put(t, "docs/2", `{}`)
 		must(t, a.attach(t, "docs/1", "a", "content"))
-		must(t, a.db.Do(t.Context(), &database.MoveAttachment{In: bundle.TakeAttachment{DocumentID: "docs/1", Name: "a", ToID: "docs/2", ToName: "b"}}))
+		must(t, a.db.Do(t.Context(), &database.MoveAttachment{In: bundle.AttachmentTransfer{DocumentID: "docs/1", Name: "a", ToID: "docs/2", ToName: "b"}}))
 		g.network.Heal("B")
-		if g.wantSame(); len(g.copies[1].names(t, "docs/2")) != 1 {
+		if g.wantSame(); len(g.replicas[1].attachmentNames(t, "docs/2")) != 1 {
 			t.Error("the attachment got lost")
 		}
 	})
@@ -103,16 +103,16 @@ func TestSet_ContentsOfOneBatch(t *testing.T) {
 
 // A source that restarts while sending a large attachment sends it again, along with the later
 // writes.
-func TestSet_LongAttachmentOfASourceThatRestarts(t *testing.T) {
+func TestSet_ResendsLargeAttachmentAfterSourceRestart(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, 2, func(g *group) {
-		t, a, b := g.t, g.copies[0], g.copies[1]
+	withGroup(t, 2, func(g *group) {
+		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		a.put(t, "docs/1", `{}`)
 		g.wantSame()
 		must(t, a.attach(t, "docs/1", "long", strings.Repeat("long content ", 400_000)))
 		a.put(t, "docs/2", `{}`)
 		g.stop(a)
-		if len(b.names(t, "docs/1")) > 0 {
+		if len(b.attachmentNames(t, "docs/1")) > 0 {
 			t.Error("the attachment arrived before its source stopped, so the test proves nothing")
 		}
 		g.start(a)

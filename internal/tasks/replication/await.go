@@ -71,7 +71,7 @@ func (s *Set) countHoldersLocked(at changevector.Entry, counts func(tag string) 
 
 // has reports whether the other replica has confirmed a position, or has written it itself.
 func (l *link) has(at changevector.Entry) bool {
-	tag, id := l.set.o.DB.Store().Owner()
+	tag, id := l.set.o.DB.Store().LastWriter()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if at.Tag == tag && at.DatabaseID == id && l.drained >= at.Etag {
@@ -82,12 +82,12 @@ func (l *link) has(at changevector.Entry) bool {
 
 // confirm records what the other replica has, and wakes the callers that wait for it.
 func (l *link) confirm(theirs changevector.Vector) {
-	tag, id := l.set.o.DB.Store().Owner()
+	tag, id := l.set.o.DB.Store().LastWriter()
 	now := l.set.o.Now()
-	l.note(func(s *LinkState) {
+	l.updateState(func(s *LinkState) {
 		s.Durable, l.known = max(s.Durable, theirs.Etag(tag, id)), theirs
 		l.flow.ackedAt = now
 		l.flow.stalled = false
 	})
-	l.set.ringConfirmed()
+	l.set.notifyConfirmed()
 }

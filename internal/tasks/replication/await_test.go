@@ -13,36 +13,36 @@ import (
 
 // await waits up to timeout until n other replicas have the writes of c, and verifies that as many
 // as reported really have the document id.
-func (g *group) await(c *copyOf, id string, n int, most time.Duration) (have int, err error) {
+func (g *group) await(c *testReplica, id string, n int, timeout time.Duration) (have int, err error) {
 	g.t.Helper()
-	ctx, cancel := context.WithTimeout(g.t.Context(), most)
+	ctx, cancel := context.WithTimeout(g.t.Context(), timeout)
 	defer cancel()
 	var last int64
 	must(g.t, c.db.View(func(tx *storage.ReadTx) (err error) { last, err = c.db.Store().LastEtag(tx); return err }))
 	have, err = c.set.Await(ctx, changevector.Entry{Tag: c.tag, Etag: last, DatabaseID: c.db.ID()}, n, func(string) bool { return true })
-	there := 0
-	for _, other := range g.copies {
+	holders := 0
+	for _, other := range g.replicas {
 		if other == c {
 			continue
 		}
 		must(g.t, other.db.View(func(tx *storage.ReadTx) error {
 			_, ok, err := other.db.Store().Get(tx, id)
 			if ok {
-				there++
+				holders++
 			}
 			return err
 		}))
 	}
-	if there < have {
-		g.t.Errorf("%d replicas have %s, but Await reported %d", there, id, have)
+	if holders < have {
+		g.t.Errorf("%d replicas have %s, but Await reported %d", holders, id, have)
 	}
 	return have, err
 }
 
 // Await returns when enough replicas have the write, and not before.
 func TestSet_Await(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
-		t, first := g.t, g.copies[0]
+	withGroup(t, 3, func(g *group) {
+		t, first := g.t, g.replicas[0]
 		for i := range 20 {
 			id := fmt.Sprint("docs/", i)
 			first.put(t, id, `{}`)

@@ -8,19 +8,19 @@ import (
 )
 
 // Lag describes the changes of this replica that another database lacks.
-type Behind struct {
-	Items int64         // number of changes
-	Bytes int64         // their approximate size
-	For   time.Duration // age of the oldest; too low by up to the interval between calls of Measure
+type Lag struct {
+	Items    int64         // number of changes
+	Bytes    int64         // their approximate size
+	Duration time.Duration // age of the oldest; too low by up to the interval between calls of Measure
 }
 
 // backlog samples the database's last etag over time, to estimate the size and age of the changes
 // after any etag.
-type backlog struct{ marks []mark }
+type backlog struct{ samples []backlogSample }
 
 // backlogSample records the database's write position at one time. The first sample of a backlog
 // represents the empty database, and is never removed.
-type mark struct {
+type backlogSample struct {
 	at    time.Time
 	etag  int64 // the last etag
 	bytes int64 // total bytes written
@@ -28,70 +28,70 @@ type mark struct {
 
 // backlogSamplesMax allows one sample per second for ten minutes. Beyond that, older samples are
 // thinned out.
-const marksMax = 600
+const backlogSamplesMax = 600
 
 // pageBytes is the page size of package storage.
 const pageBytes = 8 << 10
 
 // add appends a sample if something was written since the last one.
-func (b *backlog) note(now time.Time, etag, bytes int64) {
-	if etag <= b.marks[len(b.marks)-1].etag {
+func (b *backlog) add(now time.Time, etag, bytes int64) {
+	if etag <= b.samples[len(b.samples)-1].etag {
 		return
 	}
-	b.marks = append(b.marks, mark{now, etag, bytes})
-	if len(b.marks) <= marksMax {
+	b.samples = append(b.samples, backlogSample{now, etag, bytes})
+	if len(b.samples) <= backlogSamplesMax {
 		return
 	}
-	kept := b.marks[:1]
-	for i, m := range b.marks[1:] {
-		if i > marksMax/2 || i%2 == 0 { // the writes of a dropped sample are attributed to the next one
+	kept := b.samples[:1]
+	for i, m := range b.samples[1:] {
+		if i > backlogSamplesMax/2 || i%2 == 0 { // the writes of a dropped sample are attributed to the next one
 			kept = append(kept, m)
 		}
 	}
-	b.marks = kept
+	b.samples = kept
 }
 
 // trim drops the samples that are not needed for etags from upto on.
-func (b *backlog) forget(upto int64) {
-	i, _ := slices.BinarySearchFunc(b.marks, upto, compareMark)
-	if i = min(i, len(b.marks)-1); i > 2 {
-		b.marks = slices.Delete(b.marks, 1, i-1)
+func (b *backlog) trim(upto int64) {
+	i, _ := slices.BinarySearchFunc(b.samples, upto, compareSample)
+	if i = min(i, len(b.samples)-1); i > 2 {
+		b.samples = slices.Delete(b.samples, 1, i-1)
 	}
 }
 
 // lagAfter returns the lag of a replica that has all changes up to etag.
-func (b *backlog) after(etag int64, now time.Time) Behind {
-	i, _ := slices.BinarySearchFunc(b.marks, etag+1, compareMark)
-	if i == 0 || i == len(b.marks) {
-		return Behind{}
+func (b *backlog) lagAfter(etag int64, now time.Time) Lag {
+	i, _ := slices.BinarySearchFunc(b.samples, etag+1, compareSample)
+	if i == 0 || i == len(b.samples) {
+		return Lag{}
 	}
-	before, next, newest := b.marks[i-1], b.marks[i], b.marks[len(b.marks)-1]
+	before, next, newest := b.samples[i-1], b.samples[i], b.samples[len(b.samples)-1]
 	share := float64(etag-before.etag) / float64(next.etag-before.etag)
-	had := before.bytes + int64(share*float64(next.bytes-before.bytes))
-	return Behind{Items: newest.etag - etag, Bytes: max(0, newest.bytes-had), For: max(0, now.Sub(next.at))}
+	sentBytes := before.bytes + int64(share*float64(next.bytes-before.bytes))
+	return Lag{Items: newest.etag - etag, Bytes: max(0, newest.bytes-sentBytes), Duration: max(0, now.Sub(next.at))}
 }
 
 // lagLocked returns the lag after an etag. The difference of etags counts the changes, unless an
 // epoch began in between; then documents and tombstones are counted instead.
-func (s *Set) behindLocked(etag int64) Behind {
-	behind := s.backlog.after(etag, s.o.Now())
-	if behind.Items >= epochGapMin {
-		behind.Items = 1 // fallback if the database is closing
+func (s *Set) lagLocked(etag int64) Lag {
+	lag := s.backlog.lagAfter(etag, s.o.Now())
+	if lag.Items >= epochGapMin {
+		lag.Items = 1 // fallback if the database is closing
 		_ = s.o.DB.View(func(tx *storage.ReadTx) error {
 			count, err := s.o.DB.Store().CountSteps(tx, "", true, false, etag, 0)
-			behind.Items = max(1, count)
+			lag.Items = max(1, count)
 			return err
 		})
 	}
-	return behind
+	return lag
 }
 
 // isRelaying reports whether a link relays the changes of other replicas within relayLagMax.
 func (b *backlog) isRelaying(l *LinkState, now time.Time) bool {
-	return l.Connected && !l.Standby && !l.Feeding && b.after(l.Relayed, now).For < relayLagMax
+	return l.Connected && !l.Standby && !l.Feeding && b.lagAfter(l.Relayed, now).Duration < relayLagMax
 }
 
-func compareMark(m mark, etag int64) int { return int(min(1, max(-1, m.etag-etag))) }
+func compareSample(m backlogSample, etag int64) int { return int(min(1, max(-1, m.etag-etag))) }
 
 // Measure samples the database's write position, from which States computes the lag of other
 // replicas. Call it about once per second.
@@ -101,27 +101,27 @@ func (s *Set) Measure() error {
 	if err != nil {
 		return err
 	}
-	confirmed := s.outside.slowest(last)
+	confirmed := s.external.minPosition(last)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.backlog.marks == nil {
+	if s.backlog.samples == nil {
 		before := db.Batches().Bytes
 		if last > 0 { // estimate the writes before this node started by the size of the database
 			before -= int64(db.StorageStats().UsedPages) * pageBytes
 		}
-		s.backlog.marks = []mark{{at: s.o.Now(), bytes: before}}
+		s.backlog.samples = []backlogSample{{at: s.o.Now(), bytes: before}}
 	}
-	if newest := s.backlog.marks[len(s.backlog.marks)-1]; last > newest.etag {
-		s.backlog.note(s.o.Now(), last, db.Batches().Bytes)
+	if newest := s.backlog.samples[len(s.backlog.samples)-1]; last > newest.etag {
+		s.backlog.add(s.o.Now(), last, db.Batches().Bytes)
 	}
 	for _, l := range s.links {
-		if l.leaves {
+		if l.isLeaving {
 			continue
 		}
 		l.mu.Lock()
 		confirmed = min(confirmed, l.state.Confirmed, l.state.Relayed)
 		l.mu.Unlock()
 	}
-	s.backlog.forget(confirmed)
+	s.backlog.trim(confirmed)
 	return nil
 }

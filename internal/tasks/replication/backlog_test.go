@@ -12,10 +12,10 @@ import (
 
 // A partitioned replica lags by the writes made in the meantime, and has no lag after it
 // reconnects.
-func TestStates_Behind(t *testing.T) {
+func TestStates_ReportsLag(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, 2, func(g *group) {
-		t, a := g.t, g.copies[0]
+	withGroup(t, 2, func(g *group) {
+		t, a := g.t, g.replicas[0]
 		measure := func(seconds int) replication.LinkState {
 			t.Helper()
 			for range seconds {
@@ -32,7 +32,7 @@ func TestStates_Behind(t *testing.T) {
 			}
 		}
 		write(100)
-		if got := measure(20); !got.Connected || got.Behind != (replication.Behind{}) {
+		if got := measure(20); !got.Connected || got.Behind != (replication.Lag{}) {
 			t.Errorf("with a connection: %+v", got)
 		}
 		time.Sleep(time.Hour) //nolint:forbidigo // likewise: a quiet time is no lag
@@ -41,21 +41,21 @@ func TestStates_Behind(t *testing.T) {
 		measure(30)
 		write(20)
 		got := measure(30).Behind
-		if got.Items != 30 || got.Bytes < 30_000 || got.Bytes > 40_000 || got.For < 59*time.Second || got.For > 61*time.Second {
+		if got.Items != 30 || got.Bytes < 30_000 || got.Bytes > 40_000 || got.Duration < 59*time.Second || got.Duration > 61*time.Second {
 			t.Errorf("cut off for a minute: %+v", got)
 		}
 		g.network.Heal("B")
-		if got := measure(30); !got.Connected || got.Behind != (replication.Behind{}) {
+		if got := measure(30); !got.Connected || got.Behind != (replication.Lag{}) {
 			t.Errorf("with a connection again: %+v", got)
 		}
 	})
 }
 
 // Hours of writes take a bounded number of samples, and the estimate stays roughly correct.
-func TestStates_LongBehind(t *testing.T) {
+func TestStates_ReportsLongLag(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, 2, func(g *group) {
-		t, a := g.t, g.copies[0]
+	withGroup(t, 2, func(g *group) {
+		t, a := g.t, g.replicas[0]
 		g.network.Cut("B")
 		for i := range 2000 {
 			a.put(t, "docs/1", fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Docs"}}`, i))
@@ -64,7 +64,7 @@ func TestStates_LongBehind(t *testing.T) {
 			}
 			time.Sleep(10 * time.Second) //nolint:forbidigo // in the bubble it is the time of the copies
 		}
-		if got := a.set.States()[0].Behind; got.Items != 2000 || got.For < 19_000*time.Second {
+		if got := a.set.States()[0].Behind; got.Items != 2000 || got.Duration < 19_000*time.Second {
 			t.Errorf("after 20,000 s: %+v", got)
 		}
 	})

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-func TestCatchUp_HoldsOthersOnlyWhileABacklogArrives(t *testing.T) {
-	var c catchUp
+func TestBacklogDetector_HoldsOthersOnlyWhileABacklogArrives(t *testing.T) {
+	var c backlogDetector
 	now := time.Now()
 	f := func(source string, moreToCome, want bool) {
 		t.Helper()
-		if got := c.note(source, moreToCome, now); got != want {
+		if got := c.observe(source, moreToCome, now); got != want {
 			t.Errorf("%s is held: %t, want %t", source, got, want)
 		}
 	}

@@ -24,40 +24,40 @@ import (
 // unreplicated writes are not settled, and survive. See docs/adr/0054.
 
 // replicaVectors holds the known and settled vectors of a replica.
-type standing struct{ known, settled changevector.Vector }
+type replicaVectors struct{ known, settled changevector.Vector }
 
-func standingOf(tx *storage.ReadTx, store *bundle.Store) (s standing, err error) {
-	if s.known, err = store.Known(tx); err == nil {
-		s.settled, err = store.Settled(tx)
+func vectorsOf(tx *storage.ReadTx, store *bundle.Store) (s replicaVectors, err error) {
+	if s.known, err = store.KnownVector(tx); err == nil {
+		s.settled, err = store.SettledVector(tx)
 	}
 	return s, err
 }
 
 // needsCensus reports whether other replicas may have purged tombstones that this replica has not
 // seen. theirs is their settled vector. An empty replica never needs a census.
-func (s *standing) isBehind(theirs changevector.Vector) bool {
+func (s *replicaVectors) needsCensus(theirs changevector.Vector) bool {
 	return len(s.known) > 0 && !docstore.Contains(changevector.Merge(s.known, s.settled), theirs)
 }
 
 // errNeedsCensus ends a session in which this replica would send or accept changes before it has
 // had a census.
-var errBehind = errors.New("this replica was away for so long that it has to be compared with the others first")
+var errNeedsCensus = errors.New("this replica was away for so long that it has to be compared with the others first")
 
 // errCensusRan ends the sessions of other sources after a census, because their batches in flight
 // may contain documents that it deleted. They reconnect, and check whether they need a census
 // themselves.
-var errCounted = errors.New("this replica was compared with another one")
+var errCensusRan = errors.New("this replica was compared with another one")
 
 // checkNeedsCensus returns errNeedsCensus if this replica needs a census, given another replica's
 // settled vector.
-func (s *Set) checkBehind(theirs changevector.Vector) error {
+func (s *Set) checkNeedsCensus(theirs changevector.Vector) error {
 	if len(theirs) == 0 {
 		return nil
 	}
 	return s.o.DB.View(func(tx *storage.ReadTx) error {
-		here, err := standingOf(tx, s.o.DB.Store())
-		if err == nil && here.isBehind(theirs) {
-			err = errBehind
+		local, err := vectorsOf(tx, s.o.DB.Store())
+		if err == nil && local.needsCensus(theirs) {
+			err = errNeedsCensus
 		}
 		return err
 	})
@@ -65,62 +65,62 @@ func (s *Set) checkBehind(theirs changevector.Vector) error {
 
 // handshake opens an outgoing session, and sends a census if the receiver asks for one. outdated
 // reports that this replica has missed deletes, but continues anyway because it is handing over.
-func (l *link) greet(ctx context.Context, clear *transport.Conn) (conn *wire, there accept, outdated bool, err error) {
+func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *sealedConn, response openResponse, outdated bool, err error) {
 	db := l.set.o.DB
-	var here standing
-	if err := db.View(func(tx *storage.ReadTx) (err error) { here, err = standingOf(tx, db.Store()); return err }); err != nil {
-		return nil, there, false, err
+	var local replicaVectors
+	if err := db.View(func(tx *storage.ReadTx) (err error) { local, err = vectorsOf(tx, db.Store()); return err }); err != nil {
+		return nil, response, false, err
 	}
-	open := Open{Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: l.set.o.Tag, Nonce: l.set.drawNonce(), bid: l.bid(0)}
+	open := OpenRequest{Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: l.set.o.Tag, Nonce: l.set.newNonce(), turnRequest: l.turnRequest(0)}
 	// a census cannot vouch for settled writes that have not arrived here yet
-	open.Settled = changevector.Least(here.known, here.settled).String()
-	open.Received = here.known.Latest(l.member.Tag, l.member.Replica).Etag
+	open.Settled = changevector.Intersect(local.known, local.settled).String()
+	open.Received = local.known.Latest(l.member.Tag, l.member.Replica).Etag
 	text, err := json.Marshal(open)
 	if err != nil {
-		return nil, there, false, err
+		return nil, response, false, err
 	}
-	if err := clear.Send(openKind, text); err != nil {
-		return nil, there, false, err
+	if err := rawConn.Send(openKind, text); err != nil {
+		return nil, response, false, err
 	}
-	conn = l.set.wrap(clear, asking, answering, open.Nonce)
-	if err := l.awaitAccept(ctx, conn, &there); err != nil {
-		return conn, there, false, err
+	conn = l.set.wrap(rawConn, clientSide, serverSide, open.Nonce)
+	if err := l.awaitAccept(ctx, conn, &response); err != nil {
+		return conn, response, false, err
 	}
-	conn.session += there.Nonce
-	known, err := parse(there.Known)
+	conn.session += response.Nonce
+	known, err := parseVector(response.Known)
 	if err != nil {
-		return conn, there, false, err
+		return conn, response, false, err
 	}
-	if there.readFrom, err = l.set.epochs.verify(l.member, &there, known); err != nil {
-		return conn, there, false, err
+	if response.readFrom, err = l.set.epochs.verify(l.member, &response, known); err != nil {
+		return conn, response, false, err
 	}
-	l.set.epochs.noteTried(l.member.Replica)
+	l.set.epochs.recordAttempt(l.member.Replica)
 	if err := l.set.epochs.runFork(ctx); err != nil {
-		return conn, there, false, err
+		return conn, response, false, err
 	}
-	if there.Census {
-		if err := l.tellCensus(conn); err != nil {
-			return conn, there, false, err
+	if response.Census {
+		if err := l.sendCensus(conn); err != nil {
+			return conn, response, false, err
 		}
 	}
-	theirs, err := parse(there.Settled)
+	theirs, err := parseVector(response.Settled)
 	if err != nil {
-		return conn, there, false, err
+		return conn, response, false, err
 	}
 	// A replica that is handing over receives no census, and needs none. A census deletes only
 	// settled versions, which the receiver already knows and which are therefore not sent.
-	if err = l.set.checkBehind(theirs); errors.Is(err, errBehind) && l.set.handsOver() {
-		return conn, there, true, nil
+	if err = l.set.checkNeedsCensus(theirs); errors.Is(err, errNeedsCensus) && l.set.handsOver() {
+		return conn, response, true, nil
 	}
-	return conn, there, false, err
+	return conn, response, false, err
 }
 
 // sendCensus sends the IDs of all documents, in parts.
-func (l *link) tellCensus(conn *wire) error {
+func (l *link) sendCensus(conn *sealedConn) error {
 	l.set.o.Logger.Info("replica was offline for too long: comparing documents", "db", l.set.o.DB.Name(), "node", l.member.Tag)
 	for part := (bundle.Census{}); ; part.After = part.Upto {
 		err := l.set.o.DB.View(func(tx *storage.ReadTx) error {
-			ids, more, err := l.set.o.DB.Store().IDs(tx, part.After, censusMax)
+			ids, more, err := l.set.o.DB.Store().IDs(tx, part.After, censusIDsMax)
 			if part.IDs, part.Upto = ids, ""; more {
 				part.Upto = ids[len(ids)-1]
 			}
@@ -141,10 +141,10 @@ func (l *link) tellCensus(conn *wire) error {
 
 // receiveCensus receives the source's document IDs, and deletes the settled documents that are not
 // among them.
-func (r *receiver) takeCensus(ctx context.Context, conn *wire, settled changevector.Vector) error {
-	defer r.set.census.take()()
-	r.set.counts++
-	r.counts = r.set.counts
+func (r *receiver) receiveCensus(ctx context.Context, conn *sealedConn, settled changevector.Vector) error {
+	defer r.set.censusLock.lock()()
+	r.set.censusCount++
+	r.censusCount = r.set.censusCount
 	deleted := 0
 	for {
 		kind, text, err := conn.Receive()
@@ -165,7 +165,7 @@ func (r *receiver) takeCensus(ctx context.Context, conn *wire, settled changevec
 				return err
 			}
 		}
-		cmd := &database.TakeCensus{Part: part.Census, Settled: settled}
+		cmd := &database.ApplyCensus{Part: part.Census, Settled: settled}
 		if err := r.set.o.DB.Do(ctx, cmd); err != nil {
 			return err
 		}
@@ -173,7 +173,7 @@ func (r *receiver) takeCensus(ctx context.Context, conn *wire, settled changevec
 		if text, err = json.Marshal(censusReply{Deleted: cmd.Deleted}); err != nil {
 			return err
 		}
-		if err := conn.Send(countedKind, text); err != nil {
+		if err := conn.Send(censusReplyKind, text); err != nil {
 			return err
 		}
 		if cmd.Part.Upto == "" {
@@ -185,7 +185,7 @@ func (r *receiver) takeCensus(ctx context.Context, conn *wire, settled changevec
 
 // checkRetention counts the tombstones retained for a disconnected replica, and marks the replica
 // overdue if there are too many.
-func (l *link) holdBack(ctx context.Context, feed *database.Consumer) {
+func (l *link) checkRetention(ctx context.Context, feed *database.Consumer) {
 	if l.set.handsOver() {
 		return // a replica that is leaving must not advance the settled vector
 	}
@@ -193,15 +193,15 @@ func (l *link) holdBack(ctx context.Context, feed *database.Consumer) {
 	if err != nil {
 		return // the database is closing
 	}
-	defer l.set.census.take()() // a source accepted after this sees the settled vector without the overdue replica
-	overdue := (l.isOverdue() || held > l.set.o.HeldTombstonesMax) && !l.set.hears(l.member.Replica) && l.set.hasMost()
+	defer l.set.censusLock.lock()() // a source accepted after this sees the settled vector without the overdue replica
+	overdue := (l.isOverdue() || held > l.set.o.HeldTombstonesMax) && !l.set.isReceivingFrom(l.member.Replica) && l.set.reachesMajority()
 	if overdue && !l.isOverdue() {
 		l.set.o.Logger.Warn("replica is offline for too long: no longer retaining tombstones for it", "db", l.set.o.DB.Name(), "node", l.member.Tag, "tombstones", held)
 	}
-	feed.Abandon(overdue)
-	l.note(func(s *LinkState) { s.HeldBack, s.Overdue = held, overdue })
+	feed.SetOverdue(overdue)
+	l.updateState(func(s *LinkState) { s.HeldBack, s.Overdue = held, overdue })
 	if overdue {
-		if err := l.set.settleNow(ctx); err != nil && ctx.Err() == nil {
+		if err := l.set.refreshSettled(ctx); err != nil && ctx.Err() == nil {
 			l.set.o.Logger.Warn("failed to advance the settled vector: tombstones are retained for now", "db", l.set.o.DB.Name(), "err", err)
 		}
 	}
@@ -209,20 +209,20 @@ func (l *link) holdBack(ctx context.Context, feed *database.Consumer) {
 
 // addSource registers an incoming session of a replica, which is then no longer overdue. It reports
 // whether that replica has another session.
-func (s *Set) enter(replica string) (hasOther bool) {
+func (s *Set) addSource(replica string) (hasOther bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.sources[replica]++
 	for _, l := range s.links {
 		if l.member.Replica == replica {
-			l.note(func(st *LinkState) { st.Overdue = false })
+			l.updateState(func(st *LinkState) { st.Overdue = false })
 		}
 	}
 	return s.sources[replica] > 1
 }
 
 // removeSource undoes addSource.
-func (s *Set) leave(replica string) {
+func (s *Set) removeSource(replica string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.sources[replica]--
@@ -230,7 +230,7 @@ func (s *Set) leave(replica string) {
 
 // isReceivingFrom reports whether a replica has an incoming session. Its batches in flight may
 // predate deletes, so the tombstones must stay.
-func (s *Set) hears(replica string) bool {
+func (s *Set) isReceivingFrom(replica string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.sources[replica] > 0
@@ -240,22 +240,22 @@ func (s *Set) hears(replica string) bool {
 // group. Of two equal halves, the one with the lowest replica ID wins. Only a majority may purge
 // tombstones that others lack: if both sides of a partition did, they could no longer work out what
 // was deleted.
-func (s *Set) hasMost() bool {
+func (s *Set) reachesMajority() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	least, has, reached := s.o.DB.ID(), true, 1
+	lowestID, hasLowest, reached := s.o.DB.ID(), true, 1
 	for _, m := range s.members {
 		l := s.links[m.Tag]
-		isThere := l != nil && l.isConnected()
-		if isThere {
+		connected := l != nil && l.isConnected()
+		if connected {
 			reached++
 		}
-		if m.Replica < least {
-			least, has = m.Replica, isThere
+		if m.Replica < lowestID {
+			lowestID, hasLowest = m.Replica, connected
 		}
 	}
 	all := len(s.members) + 1
-	return 2*reached > all || 2*reached == all && has
+	return 2*reached > all || 2*reached == all && hasLowest
 }
 
 func (l *link) isConnected() bool {
@@ -266,10 +266,10 @@ func (l *link) isConnected() bool {
 
 // markConnected resets the link's state for a new session, and resumes retaining tombstones for the
 // replica.
-func (l *link) resume(feed *database.Consumer, confirmed int64) {
-	feed.Stand("")
-	feed.Abandon(false)
-	l.note(func(s *LinkState) {
+func (l *link) markConnected(feed *database.Consumer, confirmed int64) {
+	feed.SetStallReason("")
+	feed.SetOverdue(false)
+	l.updateState(func(s *LinkState) {
 		s.Connected, s.Confirmed, s.Err, s.HeldBack, s.Overdue = true, confirmed, nil, 0, false
 		s.Durable, l.drained = 0, 0 // The peer may have been rolled back.
 	})

@@ -14,9 +14,9 @@ import (
 
 // purgeTombstones makes every replica purge the tombstones that it need not retain, and returns
 // their total.
-func (g *group) forget() (n int) {
+func (g *group) purgeTombstones() (n int) {
 	g.t.Helper()
-	for _, c := range g.copies {
+	for _, c := range g.replicas {
 		removed, err := c.db.CleanTombstones(g.t.Context(), 1<<60)
 		must(g.t, err)
 		n += removed
@@ -26,12 +26,12 @@ func (g *group) forget() (n int) {
 
 // A replica that was offline beyond the tombstone limit applies the missed deletes and keeps its
 // own writes. All replicas end up equal.
-func TestSet_AwayForTooLong(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
-		t, a, c := g.t, g.copies[0], g.copies[2]
-		g.limit(5)
+func TestSet_CensusAfterLongOutage(t *testing.T) {
+	withGroup(t, 3, func(g *group) {
+		t, a, c := g.t, g.replicas[0], g.replicas[2]
+		g.setTombstoneLimit(5)
 		for i := range 20 {
-			g.copies[i%3].put(t, fmt.Sprint("docs/", i), `{}`)
+			g.replicas[i%3].put(t, fmt.Sprint("docs/", i), `{}`)
 		}
 		g.wantSame()
 		must(t, a.db.Do(t.Context(), &database.ChangeCounters{ID: "docs/1", Ops: []counter.Op{{Act: counter.Increment, Name: "likes", Value: 3}}}))
@@ -44,7 +44,7 @@ func TestSet_AwayForTooLong(t *testing.T) {
 		c.put(t, "docs/2", `{"changed":"away"}`)
 		c.put(t, "docs/new", `{}`)
 		time.Sleep(time.Minute) //nolint:forbidigo // of the bubble
-		if n := g.forget(); n < 18 {
+		if n := g.purgeTombstones(); n < 18 {
 			t.Errorf("purged %d tombstones, want those of two replicas", n)
 		}
 		states := a.set.States()
@@ -67,24 +67,24 @@ func TestSet_AwayForTooLong(t *testing.T) {
 
 // Replicas converge regardless of which ones are offline and how often tombstones are purged, and a
 // delete that had seen the latest version stays in effect.
-func TestSet_RandomAbsences(t *testing.T) {
+func TestSet_RandomOutages(t *testing.T) {
 	tiertest.Medium(t)
-	runs, first := numberFrom("ROOKERY_REPLICATION_RUNS", 20), numberFrom("ROOKERY_REPLICATION_SEED", 1)
+	runs, first := envUint("ROOKERY_REPLICATION_RUNS", 20), envUint("ROOKERY_REPLICATION_SEED", 1)
 	for seed := first; seed < first+runs; seed++ {
 		t.Run(fmt.Sprint("ROOKERY_REPLICATION_SEED=", seed), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 2))
-			inBubble(t, 2+rng.IntN(2), func(g *group) {
+			withGroup(t, 2+rng.IntN(2), func(g *group) {
 				h := &history{group: g, rng: rng}
-				g.limit(int64(rng.IntN(3)))
+				g.setTombstoneLimit(int64(rng.IntN(3)))
 				g.t.Cleanup(func() {
 					if g.t.Failed() {
-						g.t.Log(strings.Join(h.acts, "\n"))
+						g.t.Log(strings.Join(h.trace, "\n"))
 					}
 				})
 				for range 10 + rng.IntN(80) {
-					h.absence()
+					h.offlineStep()
 				}
-				for _, c := range g.copies {
+				for _, c := range g.replicas {
 					g.network.Heal(c.tag)
 				}
 				time.Sleep(time.Minute) //nolint:forbidigo // of the bubble
@@ -94,34 +94,34 @@ func TestSet_RandomAbsences(t *testing.T) {
 	}
 }
 
-func (h *history) absence() {
-	c, id := h.copies[h.rng.IntN(len(h.copies))], h.id()
+func (h *history) offlineStep() {
+	c, id := h.replicas[h.rng.IntN(len(h.replicas))], h.id()
 	switch h.rng.IntN(8) {
 	case 0:
-		h.note(c.tag, "cut")
+		h.logf(c.tag, "cut")
 		h.network.Cut(c.tag)
 	case 1:
-		h.note(c.tag, "heal")
+		h.logf(c.tag, "heal")
 		h.network.Heal(c.tag)
 	case 2:
 		pause := time.Duration(h.rng.IntN(20)) * time.Second
-		h.note("", "pause %s", pause)
+		h.logf("", "pause %s", pause)
 		time.Sleep(pause) //nolint:forbidigo // of the bubble
 	case 3:
-		h.note("", "purges %d tombstones", h.forget())
+		h.logf("", "purges %d tombstones", h.purgeTombstones())
 	case 4, 5:
-		h.note(c.tag, "delete %s", id)
+		h.logf(c.tag, "delete %s", id)
 		h.check(c.db.Do(h.t.Context(), &database.Delete{ID: id}))
 	default:
-		h.note(c.tag, "put %s", id)
-		c.put(h.t, id, fmt.Sprintf(`{"n":%d}`, len(h.acts)))
+		h.logf(c.tag, "put %s", id)
+		c.put(h.t, id, fmt.Sprintf(`{"n":%d}`, len(h.trace)))
 	}
 }
 
 // setTombstoneLimit sets HeldTombstonesMax, and restarts all replicas.
-func (g *group) limit(most int64) {
-	g.heldMax = most
-	for _, c := range g.copies {
+func (g *group) setTombstoneLimit(limit int64) {
+	g.heldMax = limit
+	for _, c := range g.replicas {
 		g.stop(c)
 		g.start(c)
 	}

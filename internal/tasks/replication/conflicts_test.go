@@ -12,10 +12,10 @@ import (
 )
 
 // A new replica receives all versions of a document in conflict.
-func TestSet_ConflictsComeToNewReplicas(t *testing.T) {
-	inBubble(t, 2, func(g *group) {
+func TestSet_ReplicatesConflictsToNewReplicas(t *testing.T) {
+	withGroup(t, 2, func(g *group) {
 		t := g.t
-		a, b := g.copies[0], g.copies[1]
+		a, b := g.replicas[0], g.replicas[1]
 		g.network.Cut("B")
 		a.put(t, "docs/1", `{"v":1,"@metadata":{"@collection":"Docs"}}`)
 		other, err := jsondoc.Parse([]byte(`{"v":2}`))

@@ -13,15 +13,15 @@ import (
 
 // sendChunks sends the content of an attachment in chunks, followed by an end message. It calls
 // onSent after each chunk.
-func sendPieces(content *database.Content, send func(kind byte, body []byte) error, sent func(bytes int)) error {
-	piece := make([]byte, contentPieceBytes)
+func sendChunks(content *database.ContentReader, send func(kind byte, body []byte) error, onSent func(bytes int)) error {
+	chunk := make([]byte, contentChunkBytes)
 	for {
-		n, err := content.Read(piece)
+		n, err := content.Read(chunk)
 		if n > 0 {
-			if err := send(pieceKind, piece[:n]); err != nil {
+			if err := send(chunkKind, chunk[:n]); err != nil {
 				return err
 			}
-			sent(n)
+			onSent(n)
 		}
 		if n == 0 || err != nil {
 			if failed := content.Err(); failed != nil {
@@ -34,14 +34,14 @@ func sendPieces(content *database.Content, send func(kind byte, body []byte) err
 
 // receiveContent stores the content that sendChunks sends. ok is false if the sender no longer has
 // it.
-func takeContent(ctx context.Context, uploads *database.Uploads, h blob.Hash, receive func() (kind byte, body []byte, err error)) (c bundle.Content, ok bool, err error) {
+func receiveContent(ctx context.Context, uploads *database.Uploads, h blob.Hash, receive func() (kind byte, body []byte, err error)) (c bundle.Content, ok bool, err error) {
 	upload := uploads.Begin()
 	for {
 		kind, body, err := receive()
 		switch {
 		case err != nil || kind == goneKind:
 			return c, false, err
-		case kind == pieceKind:
+		case kind == chunkKind:
 			if err := upload.Write(ctx, body); err != nil {
 				return c, false, err
 			}
@@ -57,7 +57,7 @@ func takeContent(ctx context.Context, uploads *database.Uploads, h blob.Hash, re
 	}
 }
 
-func contentsIn(contents map[blob.Hash]*bundle.Content) bundle.Contents {
+func contentsIn(contents map[blob.Hash]*bundle.Content) bundle.ContentLookup {
 	return func(h blob.Hash) (bundle.Content, bool) {
 		if c := contents[h]; c != nil {
 			return *c, true
@@ -67,8 +67,8 @@ func contentsIn(contents map[blob.Hash]*bundle.Content) bundle.Contents {
 }
 
 // retryWhileDiskFull repeats write with backoff for as long as it fails because the disk is full.
-func whileFull(ctx context.Context, write func() error) error {
-	for pause := retryFirst; ; pause = nextRetry(pause) {
+func retryWhileDiskFull(ctx context.Context, write func() error) error {
+	for pause := backoffMin; ; pause = nextRetry(pause) {
 		err := write()
 		if _, full := errors.AsType[*storage.DiskFullError](err); !full {
 			return err

@@ -10,18 +10,18 @@ import (
 // here in the snapshot ending at that etag. It returns math.MaxInt64 if there are no other
 // replicas. live reports whether some replica is connected and not being fed by a mentor. changed
 // is closed when etag or live may have changed.
-func (s *Set) Copied() (etag int64, live bool, changed <-chan struct{}) {
+func (s *Set) Replicated() (etag int64, live bool, changed <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.confirmed == nil {
 		s.confirmed = make(chan struct{})
 	}
-	if s.follows && len(s.members) == 0 {
+	if s.hasMembers && len(s.members) == 0 {
 		return math.MaxInt64, true, s.confirmed
 	}
 	for _, l := range s.links {
 		l.mu.Lock()
-		if l.state.Connected && !l.leaves {
+		if l.state.Connected && !l.isLeaving {
 			etag, live = max(etag, l.state.Durable, l.drained), live || !l.state.Feeding && !l.state.Standby
 		}
 		l.mu.Unlock()
@@ -30,13 +30,13 @@ func (s *Set) Copied() (etag int64, live bool, changed <-chan struct{}) {
 }
 
 // ReplicatedToAll is like Replicated, but returns the etag that every live replica has reached.
-func (s *Set) CopiedByAll() int64 {
+func (s *Set) ReplicatedToAll() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	etag := int64(math.MaxInt64)
 	for _, l := range s.links {
 		l.mu.Lock()
-		if l.state.Connected && !l.leaves && !l.state.Feeding && !l.state.Standby {
+		if l.state.Connected && !l.isLeaving && !l.state.Feeding && !l.state.Standby {
 			etag = min(etag, max(l.state.Durable, l.drained))
 		}
 		l.mu.Unlock()
@@ -53,7 +53,7 @@ func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, ch
 	if s.confirmed == nil {
 		s.confirmed = make(chan struct{})
 	}
-	complete = s.follows
+	complete = s.hasMembers
 	for tag, l := range s.links {
 		l.mu.Lock()
 		if l.state.Connected {
@@ -68,18 +68,18 @@ func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, ch
 // markDrained records that all local writes in the snapshot ending at etag have been sent and
 // acknowledged. LinkState.Durable is lower than that etag if the latest changes came from other
 // replicas.
-func (l *link) drain(etag int64) {
+func (l *link) markDrained(etag int64) {
 	l.mu.Lock()
-	isNews := etag > max(l.drained, l.state.Durable)
+	advanced := etag > max(l.drained, l.state.Durable)
 	l.drained = max(l.drained, etag)
 	l.mu.Unlock()
-	if isNews {
-		l.set.ringConfirmed()
+	if advanced {
+		l.set.notifyConfirmed()
 	}
 }
 
 // notifyConfirmed wakes the goroutines that wait for other replicas.
-func (s *Set) ringConfirmed() {
+func (s *Set) notifyConfirmed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.confirmed != nil {

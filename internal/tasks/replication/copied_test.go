@@ -7,22 +7,22 @@ import (
 
 // A snapshot counts as replicated at once if its last changes came from other replicas, and never
 // while its local writes have reached no other replica.
-func TestSet_Copied(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
-		t, a := g.t, g.copies[0]
+func TestSet_Replicated(t *testing.T) {
+	withGroup(t, 3, func(g *group) {
+		t, a := g.t, g.replicas[0]
 		want := func(byOne, byAll bool) {
 			t.Helper()
 			<-time.After(200 * time.Millisecond) // shorter than the relay delay
 			stats, err := a.db.Stats()
 			must(t, err)
-			one, _, _ := a.set.Copied()
-			if last, all := stats.Documents.LastEtag, a.set.CopiedByAll(); one >= last != byOne || all >= last != byAll {
+			one, _, _ := a.set.Replicated()
+			if last, all := stats.Documents.LastEtag, a.set.ReplicatedToAll(); one >= last != byOne || all >= last != byAll {
 				t.Errorf("of %d etags, one replica has %d, and all have %d", last, one, all)
 			}
 		}
 		a.put(t, "docs/1", `{}`)
 		g.wantSame()
-		g.copies[1].put(t, "docs/2", `{}`)
+		g.replicas[1].put(t, "docs/2", `{}`)
 		want(true, true)
 		g.network.Cut("B")
 		a.put(t, "docs/3", `{}`)

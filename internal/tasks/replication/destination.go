@@ -50,7 +50,7 @@ func (d *destination) streamOf(paths []string) *stream {
 }
 
 // advance raises the stream's positions to upto, and reports whether any of them changed.
-func (s *stream) raise(upto map[string]int64) (changed bool) {
+func (s *stream) advance(upto map[string]int64) (changed bool) {
 	for replica, etag := range upto {
 		if etag > s.Upto[replica] {
 			if s.Upto == nil {
@@ -64,9 +64,9 @@ func (s *stream) raise(upto map[string]int64) (changed bool) {
 
 // merge merges another record of the same destination into d, and reports whether d changed.
 func (d *destination) merge(other *destination) (changed bool) {
-	later := func(mine *time.Time, theirs time.Time) {
-		if theirs.After(*mine) {
-			*mine, changed = theirs, true
+	later := func(local *time.Time, theirs time.Time) {
+		if theirs.After(*local) {
+			*local, changed = theirs, true
 		}
 	}
 	later(&d.Seen, other.Seen)
@@ -87,9 +87,9 @@ func (d *destination) merge(other *destination) (changed bool) {
 	changed = mergeMarks(&d.Marks, other.Marks) || changed
 	changed = mergeMarks(&d.Received, other.Received) || changed
 	for _, theirs := range other.Streams {
-		if mine := d.streamOf(theirs.Paths); mine != nil {
-			later(&mine.Began, theirs.Began)
-			changed = mine.raise(theirs.Upto) || changed
+		if local := d.streamOf(theirs.Paths); local != nil {
+			later(&local.Began, theirs.Began)
+			changed = local.advance(theirs.Upto) || changed
 		} else if n := len(d.Streams); n < streamsMax || theirs.Began.After(d.Streams[n-1].Began) {
 			theirs.Upto = maps.Clone(theirs.Upto)
 			d.Streams, changed = append(d.Streams[:min(n, streamsMax-1)], theirs), true

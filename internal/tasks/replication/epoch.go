@@ -68,7 +68,7 @@ func newEpochGuard(s *Set) *epochGuard {
 	var written changevector.Vector
 	err := s.o.DB.View(func(tx *storage.ReadTx) (err error) { // After an error no peer confirms, which is safe.
 		if g.opened, err = store.LastEtag(tx); err == nil {
-			written, err = store.Made(tx)
+			written, err = store.AuthoredVector(tx)
 		}
 		return err
 	})
@@ -76,7 +76,7 @@ func newEpochGuard(s *Set) *epochGuard {
 		g.decided = true
 		return g
 	}
-	g.isNew = s.o.Epochs.IsNew && err == nil && written.Latest(store.Owner()).Etag == 0
+	g.isNew = s.o.Epochs.IsNew && err == nil && written.Latest(store.LastWriter()).Etag == 0
 	store.SetEpochPolicy(g.decide)
 	return g
 }
@@ -85,7 +85,7 @@ func newEpochGuard(s *Set) *epochGuard {
 func (g *epochGuard) decide() (docstore.Epoch, bool) {
 	o := &g.set.o
 	peers := g.set.linkedReplicas()
-	hasExternalPeers := g.set.outside.needsEpoch(len(peers) > 0)
+	hasExternalPeers := g.set.external.needsEpoch(len(peers) > 0)
 	if o.Epochs.HasUnverifiableReaders != nil && o.Epochs.HasUnverifiableReaders() {
 		hasExternalPeers = true
 	}
@@ -150,7 +150,7 @@ func (g *epochGuard) writerID() string {
 	case mayStartEpoch:
 		return next
 	}
-	_, id := o.DB.Store().Owner()
+	_, id := o.DB.Store().LastWriter()
 	return id
 }
 
@@ -164,14 +164,14 @@ func containsAll(set map[string]bool, keys []string) bool {
 }
 
 // recordSent records the end position of a batch before it is sent.
-func (g *epochGuard) noteSent(replica string, to bundle.Position) {
+func (g *epochGuard) recordSent(replica string, to bundle.Position) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.sent[replica] = max(g.sent[replica], to.Own, to.Relayed)
 }
 
 // recordAcknowledged records the end position of a batch that a peer has stored.
-func (g *epochGuard) noteAcknowledged(replica string, to bundle.Position) {
+func (g *epochGuard) recordAcknowledged(replica string, to bundle.Position) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.acknowledged[replica] = max(g.acknowledged[replica], to.Own)
@@ -179,7 +179,7 @@ func (g *epochGuard) noteAcknowledged(replica string, to bundle.Position) {
 
 // verify compares a peer's response to the handshake with what this replica has written, and
 // returns the position from which to read the change feed for that peer.
-func (g *epochGuard) verify(peer Member, response *accept, theirs changevector.Vector) (bundle.Position, error) {
+func (g *epochGuard) verify(peer Member, response *openResponse, theirs changevector.Vector) (bundle.Position, error) {
 	last, err := lastEtagOf(g.set.o.DB)
 	if err != nil {
 		return bundle.Position{}, err
@@ -194,7 +194,7 @@ func (g *epochGuard) verify(peer Member, response *accept, theirs changevector.V
 		g.confirmed[peer.Replica] = !response.Busy
 		return from, nil
 	}
-	g.noteLostLocked(peer.Tag, max(received, known))
+	g.recordLostLocked(peer.Tag, max(received, known))
 	if known > last { // Writes up to last prove nothing: another replica may have relayed them.
 		received = max(received, known)
 	}
@@ -207,11 +207,11 @@ func (g *epochGuard) verifySource(tag string, received int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !g.decided && received > g.opened {
-		g.noteLostLocked(tag, received)
+		g.recordLostLocked(tag, received)
 	}
 }
 
-func (g *epochGuard) noteLostLocked(tag string, etag int64) {
+func (g *epochGuard) recordLostLocked(tag string, etag int64) {
 	if g.lost == 0 {
 		g.set.o.Logger.Warn("the replica's files are older than what it has sent to another node: fetching the missing writes",
 			"db", g.set.o.DB.Name(), "node", tag, "last_etag", g.opened, "sent_etag", etag)
@@ -220,7 +220,7 @@ func (g *epochGuard) noteLostLocked(tag string, etag int64) {
 }
 
 // recordAttempt records that an attempt to connect to a peer has ended.
-func (g *epochGuard) noteTried(replica string) {
+func (g *epochGuard) recordAttempt(replica string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !g.tried[replica] {

@@ -7,18 +7,18 @@ const (
 	HelloKind  = openKind
 	RefuseKind = refuseKind
 	BatchKind  = batchKind
-	AnswerKind = ackKind
-	PieceKind  = pieceKind
+	AckKind    = ackKind
+	ChunkKind  = chunkKind
 	EndKind    = endKind
 	GoneKind   = goneKind
 )
 
 // Ack is the message that an importer sends.
-type Answer = answer
+type Ack = externalAck
 
 // BatchOf encodes items as a batch message.
 func BatchOf(items ...bundle.Item) []byte {
-	b := batch{header: header{To: bundle.Position{Own: 1}, Items: len(items)}}
+	b := batch{batchHeader: batchHeader{To: bundle.Position{Own: 1}, Items: len(items)}}
 	for i := range items {
 		b.items = bundle.AppendItem(b.items, &items[i])
 	}
@@ -26,10 +26,10 @@ func BatchOf(items ...bundle.Item) []byte {
 }
 
 // DecodeExternalBatch decodes and validates a batch from outside the group.
-var DecodeForeign = decodeForeign
+var DecodeExternalBatch = decodeExternalBatch
 
 // Negotiate checks a hello on behalf of a side that allows everything.
-func Agree(text []byte) error {
-	_, err := agree(&hello{GroupID: "own", Replica: "own"}, &Session{Send: &Flow{}, Receive: &Flow{}}, text)
+func Negotiate(text []byte) error {
+	_, err := negotiate(&hello{GroupID: "own", Replica: "own"}, &Session{Send: &Flow{}, Receive: &Flow{}}, text)
 	return err
 }

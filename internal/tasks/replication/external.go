@@ -18,7 +18,7 @@ type Link struct {
 	Sends bool
 	// IsHub indicates that the link has any number of destinations, each of which is tracked from
 	// its first session on.
-	Many bool
+	IsHub bool
 }
 
 // Flow describes what one side allows in one direction.
@@ -67,7 +67,7 @@ type PeerStatus struct {
 	// The fields below are available on all nodes, with a delay of a few seconds.
 	LastAcknowledged time.Time // when the peer last acknowledged changes
 	Acknowledged     int64     // this node's etag up to which the peer has acknowledged changes
-	Behind           Behind    // the changes that the peer lacks, before filtering
+	Behind           Lag       // the changes that the peer lacks, before filtering
 	HeldTombstones   int64     // tombstones retained for the peer on this node
 	Overdue          bool      // the peer would need more than Options.HeldTombstonesMax, so none are retained
 	MissedDeletes    bool      // tombstones were purged before the peer got them, so it may keep deleted documents
@@ -87,7 +87,7 @@ func (s *Set) SetLinks(links []Link) {
 	if len(links) > 0 {
 		s.o.DB.Store().SetExternal(true)
 	}
-	o := &s.outside
+	o := &s.external
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	named := make(map[string]Link, len(links))
@@ -96,7 +96,7 @@ func (s *Set) SetLinks(links []Link) {
 	}
 	if o.links == nil || !maps.Equal(o.links, named) {
 		o.links = named
-		o.keep()
+		o.wakeTrackerLocked()
 	}
 }
 
@@ -105,11 +105,11 @@ func (s *Set) SetLinks(links []Link) {
 // always has one entry.
 func (s *Set) Peers(link string) (list []PeerStatus) {
 	_ = s.Measure() // if the database is closing, the previous samples are used
-	o, own := &s.outside, s.o.DB.ID()
-	var gets []int // indexes in list of the peers that receive changes
+	o, own := &s.external, s.o.DB.ID()
+	var destinations []int // indexes in list of the peers that receive changes
 	o.mu.Lock()
 	l := o.links[link]
-	for i, p := range o.peersOf(link) {
+	for i, p := range o.peersOfLocked(link) {
 		list = append(list, PeerStatus{
 			Peer: p.Peer, Address: p.address, Database: p.Database, DatabaseID: p.DatabaseID, Node: p.node,
 			Connected: p.sessions > 0, Since: p.since, Sends: p.sends, Receives: p.receives, Err: p.err, Sent: p.sent, Received: p.received, LastReceived: p.lastReceived,
@@ -119,27 +119,27 @@ func (s *Set) Peers(link string) (list []PeerStatus) {
 			list[i].HeldTombstones = p.held
 		}
 		if len(p.Streams) > 0 && l.Sends {
-			gets = append(gets, i)
+			destinations = append(destinations, i)
 		}
 	}
 	o.mu.Unlock()
-	if len(list) == 0 && l.Sends && !l.Many {
-		list, gets = []PeerStatus{s.unmet()}, []int{0}
+	if len(list) == 0 && l.Sends && !l.IsHub {
+		list, destinations = []PeerStatus{s.neverConnectedStatus()}, []int{0}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, i := range gets {
-		if len(s.backlog.marks) > 0 {
-			list[i].Behind = s.behindLocked(list[i].Acknowledged)
+	for _, i := range destinations {
+		if len(s.backlog.samples) > 0 {
+			list[i].Behind = s.lagLocked(list[i].Acknowledged)
 		}
 	}
 	return list
 }
 
 // neverConnectedStatus returns the status of a destination that has never been reached.
-func (s *Set) unmet() (status PeerStatus) {
+func (s *Set) neverConnectedStatus() (status PeerStatus) {
 	_ = s.o.DB.View(func(tx *storage.ReadTx) (err error) { // fails only if the database is closing
-		status.HeldTombstones, err = s.o.DB.Store().CountTraces(tx, 0)
+		status.HeldTombstones, err = s.o.DB.Store().CountDeletionMarkers(tx, 0)
 		return err
 	})
 	if status.HeldTombstones > s.o.HeldTombstonesMax {

@@ -18,25 +18,25 @@ func parsed(t *testing.T, text string) jsondoc.Doc {
 }
 
 // applyClusterTx applies a cluster-wide transaction on one replica.
-func (g *group) decide(number int, index int64, writes ...database.DecidedWrite) {
+func (g *group) applyClusterTx(number int, index int64, writes ...database.ClusterTxWrite) {
 	g.t.Helper()
-	g.copies[number].do(g.t, &database.Decided{Decision: docstore.Decision{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: writes})
+	g.replicas[number].do(g.t, &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: writes})
 }
 
 // A partitioned node receives the successor of a cluster-wide transaction from outside the group
 // before it applies the transaction itself.
-func TestExchange_IsNotOverwrittenByALateDecision(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestExchange_LateClusterTxDoesNotOverwriteSuccessor(t *testing.T) {
+	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(2), w.add(1)
 		x.network.Cut("B")
-		write := database.DecidedWrite{ID: "docs/1", Data: parsed(t, `{"n":1}`)}
-		x.decide(0, 7, write)
+		write := database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, `{"n":1}`)}
+		x.applyClusterTx(0, 7, write)
 		w.replicate(x, y).connect(0, 0)
 		settle()
-		y.copies[0].put(t, "docs/1", `{"n":2}`)
+		y.replicas[0].put(t, "docs/1", `{"n":2}`)
 		w.replicate(y, x).connect(0, 1)
 		settle()
-		x.decide(1, 7, write)
+		x.applyClusterTx(1, 7, write)
 		x.network.Heal("B")
 		settle()
 		if lines := w.wantSame("", true, x, y); !strings.Contains(lines[0], `"n":2`) {

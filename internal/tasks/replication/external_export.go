@@ -12,25 +12,25 @@ import (
 // exporter is the sending half of an exchange.
 type exporter struct {
 	*exchange
-	reader   externalReader
-	heard    answer               // the latest acknowledgement
-	asked    int                  // number of batches and offers sent
-	sent     int64                // etag at which the last batch ended
-	contents []map[blob.Hash]bool // per unacknowledged request, the contents that the receiver may ask for
+	reader          externalReader
+	lastAck         externalAck          // the latest acknowledgement
+	requests        int                  // number of batches and offers sent
+	sentUpTo        int64                // etag at which the last batch ended
+	allowedContents []map[blob.Hash]bool // per unacknowledged request, the contents that the receiver may ask for
 }
 
 func newExporter(x *exchange) *exporter { return &exporter{exchange: x} }
 
 func (e *exporter) run(ctx context.Context) error {
 	select {
-	case e.heard = <-e.answers:
+	case e.lastAck = <-e.acks:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if err := e.begin(); err != nil {
+	if err := e.start(); err != nil {
 		return err
 	}
-	defer e.count(func(p *peer) { p.waiting = e.reader.waiting })
+	defer e.updatePeer(func(p *peer) { p.checkpoints = e.reader.ahead })
 	for {
 		pause, err := e.step(ctx)
 		if err != nil {
@@ -44,29 +44,29 @@ func (e *exporter) run(ctx context.Context) error {
 
 // start determines where to resume: at the group's saved position for the destination, or at the
 // position that the remote replica reports, if that is further.
-func (e *exporter) begin() error {
+func (e *exporter) start() error {
 	db := e.set.o.DB
-	at, earlier := e.set.outside.resume(e.peer, e.out.Paths)
+	at, earlier := e.set.external.resume(e.peer, e.out.Paths)
 	last, err := lastEtagOf(db)
 	if err != nil {
 		return err
 	}
 	// a position beyond our last etag means that older files were restored here
-	if e.heard.Answered != 0 || e.heard.Stored < 0 || e.heard.Stored > last {
-		e.heard = answer{}
+	if e.lastAck.Answered != 0 || e.lastAck.Stored < 0 || e.lastAck.Stored > last {
+		e.lastAck = externalAck{}
 	}
-	if e.heard.Safe = min(e.heard.Safe, e.heard.Stored); e.heard.Stored > at {
-		at, e.sent = e.heard.Stored, e.heard.Stored
+	if e.lastAck.Safe = min(e.lastAck.Safe, e.lastAck.Stored); e.lastAck.Stored > at {
+		at, e.sentUpTo = e.lastAck.Stored, e.lastAck.Stored
 	}
 	e.reader = externalReader{
 		set: e.set, flow: *e.out, delay: e.o.Delay, earlier: earlier, at: min(at, last), from: digest(db.GroupID()), to: digest(e.theirs.GroupID),
 		sendsOrigins: e.theirs.Origins, hasLostWrite: e.lostWrites(),
 	}
 	// the receiver may already have much of the backlog, from another sender or a backup
-	if !e.heard.IsEmpty && last-at > offerMax {
-		e.reader.offersUpto = last
+	if !e.lastAck.IsEmpty && last-at > offerMax {
+		e.reader.offersUpTo = last
 	}
-	e.count(func(p *peer) { e.reader.waiting, p.waiting = p.waiting, nil })
+	e.updatePeer(func(p *peer) { e.reader.ahead, p.checkpoints = p.checkpoints, nil })
 	return e.beginResend(last)
 }
 
@@ -74,35 +74,35 @@ func (e *exporter) begin() error {
 // acknowledgement arrives.
 func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 	r := &e.reader
-	defer e.noteProgress()
-	if e.asked-e.heard.Answered >= underwayMax {
-		return progressEvery, nil
+	defer e.recordProgress()
+	if e.requests-e.lastAck.Answered >= inFlightMax {
+		return progressInterval, nil
 	}
 	if r.needsOffer() {
-		return 0, e.offer(ctx)
+		return 0, e.sendOffer(ctx)
 	}
 	b, err := r.next()
 	if err != nil || b.Items == 0 {
 		return r.pause, err
 	}
 	text := appendBatch(nil, &b)
-	e.asked, e.sent, e.contents = e.asked+1, r.at, append(e.contents, r.contents)
-	e.count(func(p *peer) { p.sent.Rows, p.sent.Bytes = p.sent.Rows+int64(b.Items), p.sent.Bytes+int64(len(text)) })
+	e.requests, e.sentUpTo, e.allowedContents = e.requests+1, r.at, append(e.allowedContents, r.contents)
+	e.updatePeer(func(p *peer) { p.sent.Rows, p.sent.Bytes = p.sent.Rows+int64(b.Items), p.sent.Bytes+int64(len(text)) })
 	return 0, e.conn.Send(batchKind, text)
 }
 
 // recordProgress shares the destination's progress with the group. Skipped changes count once
 // everything before them is acknowledged.
-func (e *exporter) noteProgress() {
-	stored, safe := e.heard.Stored, e.heard.Safe
-	if stored >= e.sent {
+func (e *exporter) recordProgress() {
+	stored, safe := e.lastAck.Stored, e.lastAck.Safe
+	if stored >= e.sentUpTo {
 		stored = e.reader.at
 	}
-	if safe >= e.sent {
+	if safe >= e.sentUpTo {
 		safe = e.reader.at
 	}
-	copied, _, _ := e.set.Copied()
-	e.set.outside.advance(e.exchange, stored, e.reader.reached(safe, copied))
+	replicated, _, _ := e.set.Replicated()
+	e.set.external.advance(e.exchange, stored, e.reader.positions(safe, replicated))
 	e.endResend(safe)
 }
 
@@ -120,21 +120,21 @@ func (e *exporter) await(ctx context.Context, pause time.Duration) error {
 				<-waiting.Done()
 			}
 		}()
-		var a answer
+		var a externalAck
 		var ok bool
 		select {
-		case a, ok = <-e.answers:
+		case a, ok = <-e.acks:
 		case <-ended:
 		}
 		cancel()
 		if <-ended; ok {
-			if err := e.take(a); err != nil {
+			if err := e.handleAck(a); err != nil {
 				return err
 			}
 		}
 	}
-	for len(e.answers) > 0 {
-		if err := e.take(<-e.answers); err != nil {
+	for len(e.acks) > 0 {
+		if err := e.handleAck(<-e.acks); err != nil {
 			return err
 		}
 	}
@@ -142,22 +142,22 @@ func (e *exporter) await(ctx context.Context, pause time.Duration) error {
 }
 
 // handleAck records an acknowledgement, and sends the contents that it requests.
-func (e *exporter) take(a answer) error {
-	if a.Answered < e.heard.Answered || a.Answered > e.asked {
+func (e *exporter) handleAck(a externalAck) error {
+	if a.Answered < e.lastAck.Answered || a.Answered > e.requests {
 		return refused("an answer is about no batch that was sent")
 	}
-	if a.Answered > e.heard.Answered {
-		e.set.outside.acknowledged(e.peer)
-		e.noteMark(a.Mark)
+	if a.Answered > e.lastAck.Answered {
+		e.set.external.recordAck(e.peer)
+		e.recordMark(a.Mark)
 	}
-	e.contents = slices.Delete(e.contents, 0, a.Answered-e.heard.Answered)
-	e.heard.Answered, e.heard.Stored, e.heard.Safe = a.Answered, min(a.Stored, e.sent), min(a.Safe, e.sent)
+	e.allowedContents = slices.Delete(e.allowedContents, 0, a.Answered-e.lastAck.Answered)
+	e.lastAck.Answered, e.lastAck.Stored, e.lastAck.Safe = a.Answered, min(a.Stored, e.sentUpTo), min(a.Safe, e.sentUpTo)
 	if a.Has != nil {
-		e.heard.Has = a.Has
+		e.lastAck.Has = a.Has
 	}
 	for _, name := range a.Wants {
 		h, ok := blob.ParseHash(name)
-		if !ok || len(e.contents) == 0 || !e.contents[0][h] {
+		if !ok || len(e.allowedContents) == 0 || !e.allowedContents[0][h] {
 			return refused("a content was asked for that belongs to no document that was sent")
 		}
 		if err := e.sendContent(h); err != nil {
@@ -176,37 +176,37 @@ func (e *exporter) sendContent(h blob.Hash) error {
 		return err
 	}
 	defer content.Close()
-	e.count(func(p *peer) { p.sent.Contents++ })
-	return sendPieces(content, e.conn.Send, func(n int) { e.count(func(p *peer) { p.sent.ContentBytes += int64(n) }) })
+	e.updatePeer(func(p *peer) { p.sent.Contents++ })
+	return sendChunks(content, e.conn.Send, func(n int) { e.updatePeer(func(p *peer) { p.sent.ContentBytes += int64(n) }) })
 }
 
 // sendOffer asks which of the next documents the receiver already has, so that they need not be
 // read or sent.
-func (e *exporter) offer(ctx context.Context) error {
-	o, etags, err := e.reader.preview()
+func (e *exporter) sendOffer(ctx context.Context) error {
+	o, etags, err := e.reader.nextOffer()
 	if err != nil || len(etags) == 0 {
 		return err
 	}
-	e.asked, e.contents, e.heard.Has = e.asked+1, append(e.contents, nil), nil
-	if err := e.say(offerKind, o); err != nil {
+	e.requests, e.allowedContents, e.lastAck.Has = e.requests+1, append(e.allowedContents, nil), nil
+	if err := e.sendJSON(offerKind, o); err != nil {
 		return err
 	}
-	for e.heard.Answered < e.asked {
+	for e.lastAck.Answered < e.requests {
 		select {
-		case a := <-e.answers:
-			if err := e.take(a); err != nil {
+		case a := <-e.acks:
+			if err := e.handleAck(a); err != nil {
 				return err
 			}
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
-	if len(e.heard.Has) != len(etags) {
+	if len(e.lastAck.Has) != len(etags) {
 		return refused("an answer is about other documents")
 	}
-	for i, has := range e.heard.Has {
+	for i, has := range e.lastAck.Has {
 		if has != 0 {
-			e.reader.had = append(e.reader.had, etags[i])
+			e.reader.present = append(e.reader.present, etags[i])
 		}
 	}
 	return nil

@@ -14,12 +14,12 @@ import (
 // A subscription or ETL task at the destination moves between replicas. It receives each external
 // change once, including old versions that arrive after the paths are widened.
 func TestExchange_FeedsTasksOfTheDestination(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, hub, sink := w.t, w.add(1), w.add(2)
 		position := ""
 		deliver := func(owner int, want ...string) {
 			t.Helper()
-			c := sink.copies[owner]
+			c := sink.replicas[owner]
 			cursor, err := feed.Open(c.db, feed.Source{}, position, c.set)
 			must(t, err)
 			defer cursor.Close()
@@ -45,17 +45,17 @@ func TestExchange_FeedsTasksOfTheDestination(t *testing.T) {
 				t.Errorf("the position ends at %s: it has to list %s individually", done, v)
 			}
 		}
-		hub.copies[0].put(t, "old/1", `{}`)
+		hub.replicas[0].put(t, "old/1", `{}`)
 		var docs []string
 		for i := range 200 {
 			docs = append(docs, fmt.Sprint("docs/", i))
 		}
-		hub.copies[0].putTogether(t, "docs", len(docs), 1)
+		hub.replicas[0].putBatch(t, "docs", len(docs), 1)
 		l := w.sink(sink, hub, "docs/*").connect(0, 0)
 		settle()
 		deliver(1, docs...)
 		deliver(0)
-		l.serves.Send = flow(t)
+		l.serverSession.Send = flow(t)
 		l.connect(1, 0)
 		settle()
 		deliver(0, "old/1")

@@ -10,14 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-func TestExchange_GoesOnAfterCompaction(t *testing.T) {
+func TestExchange_KeepsProgressAfterCompaction(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1), w.add(1)
-		a, l := x.copies[0], w.replicate(x, y).connect(0, 0)
+		a, l := x.replicas[0], w.replicate(x, y).connect(0, 0)
 		a.put(t, "docs/1", `{}`)
 		settle()
-		l.cut()
+		l.disconnect()
 		x.stop(a)
 		_, err := database.Compact(t.Context(), database.Options{
 			Name: "db", Dir: "db", FS: a.fs, NodeTag: a.tag, DatabaseID: replicaID(x.base), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)), Logger: slog.New(slog.DiscardHandler),

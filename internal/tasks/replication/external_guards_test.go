@@ -22,10 +22,10 @@ import (
 )
 
 // mockPeer acts as a database outside the group, and sends whatever a test wants.
-type mock struct {
-	t     *testing.T
-	conn  *transport.Conn
-	asked int
+type mockPeer struct {
+	t       *testing.T
+	conn    *transport.Conn
+	batches int
 }
 
 const mockHello = `{"Oldest":1,"Newest":1,"Database":"mock","GroupID":"g","Replica":"r","Send":{"Paths":["*"]},"Receive":{"Paths":["*"]}}`
@@ -34,12 +34,12 @@ const mockHello = `{"Oldest":1,"Newest":1,"Database":"mock","GroupID":"g","Repli
 var mockWrite = "FRGN:1-" + replicaID(77)
 
 // dial connects a mockPeer to the first replica of a group.
-func dial(t *testing.T, g *group, session replication.Session) *mock {
+func dial(t *testing.T, g *group, session replication.Session) *mockPeer {
 	t.Helper()
 	a, b := net.Pipe()
-	set := g.copies[0].set
+	set := g.replicas[0].set
 	go func() { _ = set.Exchange(t.Context(), b, session) }() // the mockPeer receives the error as a refusal
-	m := &mock{t: t, conn: transport.Over(a, time.Minute)}
+	m := &mockPeer{t: t, conn: transport.Wrap(a, time.Minute)}
 	t.Cleanup(func() { _ = m.conn.Close() })
 	must(t, m.conn.Send(replication.HelloKind, []byte(mockHello)))
 	_, _, err := m.conn.Receive()
@@ -49,24 +49,24 @@ func dial(t *testing.T, g *group, session replication.Session) *mock {
 
 // send sends a batch, and waits until it is stored or refused. It reports every requested content
 // as gone.
-func (m *mock) send(items ...bundle.Item) error {
-	m.asked++
-	return m.ask(replication.BatchKind, replication.BatchOf(items...))
+func (m *mockPeer) send(items ...bundle.Item) error {
+	m.batches++
+	return m.roundTrip(replication.BatchKind, replication.BatchOf(items...))
 }
 
-func (m *mock) ask(kind byte, body []byte) error {
+func (m *mockPeer) roundTrip(kind byte, body []byte) error {
 	go func() { _ = m.conn.Send(kind, body) }() // a pipe is unbuffered, and the other side may be sending too
 	for {
 		kind, body, err := m.conn.Receive()
-		var a replication.Answer
+		var a replication.Ack
 		switch {
 		case err != nil:
 			return err
 		case kind == replication.RefuseKind:
 			_ = m.conn.Close()
-			return &replication.RefusedError{Why: string(body)}
-		case kind != replication.AnswerKind || json.Unmarshal(body, &a) != nil:
-		case m.asked > 0 && a.Answered == m.asked:
+			return &replication.RefusedError{Reason: string(body)}
+		case kind != replication.AckKind || json.Unmarshal(body, &a) != nil:
+		case m.batches > 0 && a.Answered == m.batches:
 			return nil
 		}
 		for range a.Wants {
@@ -90,14 +90,14 @@ func document(t testing.TB, id, vector, text string) bundle.Item {
 }
 
 // externalItems returns all items that a database would send out of its group.
-func outgoing(t testing.TB, db *database.DB) (items []bundle.Item) {
+func externalItems(t testing.TB, db *database.DB) (items []bundle.Item) {
 	t.Helper()
 	if err := db.View(func(tx *storage.ReadTx) error {
 		for c, err := range db.Store().Feed(tx, 0, bundle.External) {
 			if err != nil {
 				return err
 			}
-			item, ok, err := db.Store().Outgoing(tx, c, replicaID(78), replicaID(79))
+			item, ok, err := db.Store().ExternalItemOf(tx, c, replicaID(78), replicaID(79))
 			if err != nil {
 				return err
 			}
@@ -112,14 +112,14 @@ func outgoing(t testing.TB, db *database.DB) (items []bundle.Item) {
 	return items
 }
 
-func TestExchange_TrustsNoSink(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
+	withWorld(t, func(w *world) {
 		t, hub, other := w.t, w.add(2), w.add(1)
-		hub.copies[0].putWhole(t, "secret/1")
-		other.copies[0].putWhole(t, "secret/2")
+		hub.replicas[0].putWithExtensions(t, "secret/1")
+		other.replicas[0].putWithExtensions(t, "secret/2")
 		settle()
 		session := replication.Session{Link: "hub", Send: flow(t, "mine/*"), Receive: flow(t, "mine/*")}
-		before := hub.copies[0].text(t)
+		before := hub.replicas[0].dump(t)
 		var many changevector.Vector
 		for i := range 60 {
 			many = many.With(changevector.ForeignTag, 1, replicaID(5000+i))
@@ -140,31 +140,31 @@ func TestExchange_TrustsNoSink(t *testing.T) {
 		} {
 			wantRefusal(t, dial(t, hub, session).send(document(t, "mine/0", mockWrite, `{}`), c.item), c.want)
 		}
-		for _, item := range outgoing(t, other.copies[0].db) {
+		for _, item := range externalItems(t, other.replicas[0].db) {
 			if item.Kind != bundle.Documents {
 				item.ID = "" // the row itself names its document
 			}
 			wantRefusal(t, dial(t, hub, session).send(item), "outside the allowed paths")
 		}
-		if after := hub.copies[0].text(t); after != before {
+		if after := hub.replicas[0].dump(t); after != before {
 			t.Errorf("the hub has changed:\n%s", after)
 		}
 
-		secret := outgoing(t, hub.copies[0].db)
+		secret := externalItems(t, hub.replicas[0].db)
 		var attached []bundle.Attachment
 		for _, item := range secret {
 			attached = append(attached, item.Attachments...)
 		}
-		wish, err := json.Marshal(replication.Answer{Wants: []string{attached[0].Hash.String()}})
+		request, err := json.Marshal(replication.Ack{Wants: []string{attached[0].Hash.String()}})
 		must(t, err)
 		m := dial(t, hub, session)
-		must(t, m.conn.Send(replication.AnswerKind, []byte(`{}`)))
-		wantRefusal(t, m.ask(replication.AnswerKind, wish), "belongs to no document that was sent")
+		must(t, m.conn.Send(replication.AckKind, []byte(`{}`)))
+		wantRefusal(t, m.roundTrip(replication.AckKind, request), "belongs to no document that was sent")
 
 		claim := document(t, "mine/1", "FRGN:4000000000-"+replicaID(77), `{}`)
 		claim.Attachments = attached[:1]
 		must(t, dial(t, hub, session).send(claim, document(t, "mine/2", mockWrite, `{"@metadata":{"@collection":"@failed-deliveries"}}`)))
-		if d, _ := hub.copies[0].document(t, "mine/1"); d.ID == "" || d.Extensions.Attachments != nil || d.Etag > 100 || hub.copies[0].count(t, "mine") != 1 {
+		if d, _ := hub.replicas[0].document(t, "mine/1"); d.ID == "" || d.Extensions.Attachments != nil || d.Etag > 100 || hub.replicas[0].count(t, "mine") != 1 {
 			t.Errorf("the hub has %+v", d)
 		}
 	})
@@ -172,13 +172,13 @@ func TestExchange_TrustsNoSink(t *testing.T) {
 
 // If forged writes of the hub were stored, other sinks would treat the hub's real writes as
 // outdated.
-func TestExchange_TakesNoMadeUpWrites(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestExchange_IgnoresForgedWrites(t *testing.T) {
+	withWorld(t, func(w *world) {
 		t, hub, sink := w.t, w.add(2), w.add(1)
 		l := w.sink(sink, hub, "docs/*").connect(0, 0)
-		for i, c := range hub.copies {
+		for i, c := range hub.replicas {
 			id := fmt.Sprint("docs/", i)
-			must(t, dial(t, hub, l.serves).send(document(t, id, mockWrite+", FRGN:999-"+c.db.ID(), `{"n":1}`)))
+			must(t, dial(t, hub, l.serverSession).send(document(t, id, mockWrite+", FRGN:999-"+c.db.ID(), `{"n":1}`)))
 			settle()
 			c.put(t, id, `{"n":2}`)
 			c.do(t, increment(id))
@@ -187,29 +187,29 @@ func TestExchange_TakesNoMadeUpWrites(t *testing.T) {
 		w.wantSame("", true, hub, sink)
 
 		for range 50 { // push the sink's etags ahead of those of its twin
-			sink.copies[0].do(t, increment("docs/0"))
+			sink.replicas[0].do(t, increment("docs/0"))
 		}
 		twin := w.add(2, func(g *group) { g.base = sink.base })
-		for _, item := range outgoing(t, sink.copies[0].db) {
+		for _, item := range externalItems(t, sink.replicas[0].db) {
 			if item.Kind == bundle.Counters {
-				must(t, dial(t, twin, l.serves).send(item))
+				must(t, dial(t, twin, l.serverSession).send(item))
 			}
 		}
-		twin.copies[0].put(t, "docs/0", `{}`)
-		if text := twin.copies[0].text(t); strings.Contains(text, "counter") {
+		twin.replicas[0].put(t, "docs/0", `{}`)
+		if text := twin.replicas[0].dump(t); strings.Contains(text, "counter") {
 			t.Errorf("a replica has taken increments that it never made:\n%s", text)
 		}
 	})
 }
 
 func TestExchange_NeedsACommonVersion(t *testing.T) {
-	wantRefusal(t, replication.Agree([]byte(strings.Replace(mockHello, `"Oldest":1,"Newest":1`, `"Oldest":2,"Newest":3`, 1))), "update the older cluster")
-	must(t, replication.Agree([]byte(strings.Replace(mockHello, `"Newest":1`, `"Newest":3,"More":true`, 1))))
+	wantRefusal(t, replication.Negotiate([]byte(strings.Replace(mockHello, `"Oldest":1,"Newest":1`, `"Oldest":2,"Newest":3`, 1))), "update the older cluster")
+	must(t, replication.Negotiate([]byte(strings.Replace(mockHello, `"Newest":1`, `"Newest":3,"More":true`, 1))))
 }
 
 func FuzzHello(f *testing.F) {
 	f.Add([]byte(mockHello))
-	f.Fuzz(func(_ *testing.T, text []byte) { _ = replication.Agree(text) })
+	f.Fuzz(func(_ *testing.T, text []byte) { _ = replication.Negotiate(text) })
 }
 
 // FuzzForeignBatch checks that any accepted batch leaves a consistent database, which can forward
@@ -222,11 +222,11 @@ func FuzzForeignBatch(f *testing.F) {
 	for _, id := range []string{"docs/1", "docs/2"} {
 		source.MustPut(id, `{"@metadata":{"@collection":"Docs","@expires":"2050-01-01T00:00:00.0000000Z"}}`)
 		source.MustDo(increment(id))
-		source.MustDo(measure(id, 1))
+		source.MustDo(appendEntry(id, 1))
 	}
 	source.MustDo(&database.Delete{ID: "docs/2"})
 	kinds := map[bundle.Kind]bool{}
-	for _, item := range outgoing(f, source.DB) {
+	for _, item := range externalItems(f, source.DB) {
 		if item.ChangeVector = mockWrite; !kinds[item.Kind] {
 			// seed the fields separately, because the fuzzer cannot guess a row's checksum
 			if r, _, err := row.Decode(item.Row); err == nil {
@@ -238,11 +238,11 @@ func FuzzForeignBatch(f *testing.F) {
 	}
 	source.MustClose()
 	f.Fuzz(func(t *testing.T, body []byte, keepsDeleted bool, place, key, from, data []byte) {
-		_, list, err := replication.DecodeForeign(body, &replication.Flow{PreventDeletions: keepsDeleted})
+		_, list, err := replication.DecodeExternalBatch(body, &replication.Flow{PreventDeletions: keepsDeleted})
 		if len(list) == 1 && len(place) > 0 {
 			if r, _, notPart := row.Decode(list[0].Row); notPart == nil && r.Fields() == 5 {
 				list[0].Row = row.Append(nil, r.Kind(), place, key, r.Field(2), from, data)
-				_, list, err = replication.DecodeForeign(replication.BatchOf(list[0].Item), &replication.Flow{PreventDeletions: keepsDeleted})
+				_, list, err = replication.DecodeExternalBatch(replication.BatchOf(list[0].Item), &replication.Flow{PreventDeletions: keepsDeleted})
 			}
 		}
 		if err != nil {
@@ -252,13 +252,13 @@ func FuzzForeignBatch(f *testing.F) {
 		defer db.MustClose()
 		db.MustPut("docs/1", `{"@metadata":{"@collection":"Docs"}}`)
 		// the batch may be rejected
-		_ = db.Do(t.Context(), &database.Replicated{Source: "mock", To: bundle.Position{Own: 1}, Foreign: &bundle.Foreign{Arrivals: list}})
+		_ = db.Do(t.Context(), &database.ReplicationBatch{Source: "mock", To: bundle.Position{Own: 1}, External: &bundle.ExternalBatch{Items: list}})
 		must(t, db.View(func(tx *storage.ReadTx) error {
 			for err := range db.Store().Check(tx) {
 				return err
 			}
 			return nil
 		}))
-		outgoing(t, db.DB)
+		externalItems(t, db.DB)
 	})
 }

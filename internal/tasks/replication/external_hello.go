@@ -24,8 +24,8 @@ type hello struct {
 	Oldest, Newest    int
 	Database, GroupID string
 	Replica, Tag      string
-	Link              string     `json:",omitempty"`
-	Send, Receive     *allowance `json:",omitempty"`
+	Link              string    `json:",omitempty"`
+	Send, Receive     *wireFlow `json:",omitempty"`
 	// the replica's high-water mark; nil in messages from older builds
 	Mark *string `json:",omitempty"`
 	// Writer is the ID under which the replica writes from now on; empty from older builds.
@@ -35,16 +35,16 @@ type hello struct {
 }
 
 // wireFlow is the JSON form of a Flow.
-type allowance struct {
+type wireFlow struct {
 	Paths            []string
 	PreventDeletions bool `json:",omitempty"`
 }
 
-func allowanceOf(f *Flow) *allowance {
+func wireFlowOf(f *Flow) *wireFlow {
 	if f == nil {
 		return nil
 	}
-	return &allowance{Paths: f.Paths.List(), PreventDeletions: f.PreventDeletions}
+	return &wireFlow{Paths: f.Paths.List(), PreventDeletions: f.PreventDeletions}
 }
 
 func (s *Set) helloOf(o *Session) (hello, error) {
@@ -57,18 +57,18 @@ func (s *Set) helloOf(o *Session) (hello, error) {
 	})
 	return hello{
 		Oldest: protocolOldest, Newest: protocolNewest, Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: s.o.Tag, Link: o.Link,
-		Send: allowanceOf(o.Send), Receive: allowanceOf(o.Receive), Mark: &mark, Writer: writer, Origins: true,
+		Send: wireFlowOf(o.Send), Receive: wireFlowOf(o.Receive), Mark: &mark, Writer: writer, Origins: true,
 	}, err
 }
 
 // agreement is the result of the handshake.
-type terms struct {
+type agreement struct {
 	theirs  hello
 	out, in *Flow // nil if nothing flows in that direction
 }
 
 // negotiate parses and checks the other side's hello. Any error is a *RefusedError.
-func agree(mine *hello, o *Session, text []byte) (t terms, err error) {
+func negotiate(local *hello, o *Session, text []byte) (t agreement, err error) {
 	h := &t.theirs
 	if json.Unmarshal(text, h) != nil {
 		return t, refused("the other side does not speak Rookery's replication protocol")
@@ -77,17 +77,17 @@ func agree(mine *hello, o *Session, text []byte) (t terms, err error) {
 		return t, refused("one side speaks versions %d to %d of the replication protocol, the other %d to %d: update the older cluster", protocolOldest, protocolNewest, h.Oldest, h.Newest)
 	}
 	for _, name := range [...]string{h.Database, h.GroupID, h.Replica, h.Tag, h.Link} {
-		if len(name) > nameBytesMax || name != printable(name) || h.GroupID == "" || h.Replica == "" {
+		if len(name) > nameBytesMax || name != sanitize(name) || h.GroupID == "" || h.Replica == "" {
 			return t, refused("the other side does not say who it is")
 		}
 	}
-	if h.GroupID == mine.GroupID || h.Replica == mine.Replica {
+	if h.GroupID == local.GroupID || h.Replica == local.Replica {
 		return t, refused("both sides are the same database, or one runs on a copy of the other's files: name another database, or restore a backup instead of copying files")
 	}
-	if t.out, err = bothAllow(o.Send, h.Receive); err != nil {
+	if t.out, err = intersectFlows(o.Send, h.Receive); err != nil {
 		return t, err
 	}
-	if t.in, err = bothAllow(o.Receive, h.Send); err != nil {
+	if t.in, err = intersectFlows(o.Receive, h.Send); err != nil {
 		return t, err
 	}
 	if t.out != nil {
@@ -98,8 +98,8 @@ func agree(mine *hello, o *Session, text []byte) (t terms, err error) {
 	return t, nil
 }
 
-func bothAllow(mine *Flow, theirs *allowance) (*Flow, error) {
-	if mine == nil || theirs == nil {
+func intersectFlows(local *Flow, theirs *wireFlow) (*Flow, error) {
+	if local == nil || theirs == nil {
 		return nil, nil //nolint:nilnil // no flow is no failure
 	}
 	if len(theirs.Paths) > 2*PathsMax { // the list may be the intersection of two lists
@@ -109,7 +109,7 @@ func bothAllow(mine *Flow, theirs *allowance) (*Flow, error) {
 	if err != nil {
 		return nil, refused("%v", err)
 	}
-	return &Flow{Paths: mine.Paths.And(paths), PreventDeletions: mine.PreventDeletions}, nil
+	return &Flow{Paths: local.Paths.Intersect(paths), PreventDeletions: local.PreventDeletions}, nil
 }
 
 // digest hashes strings into a name that has the format of a database ID.
@@ -120,12 +120,12 @@ func digest(parts ...string) string {
 }
 
 func refused(format string, args ...any) error {
-	return &RefusedError{Why: fmt.Sprintf(format, args...)}
+	return &RefusedError{Reason: fmt.Sprintf(format, args...)}
 }
 
 // sanitize truncates a string from the other side and replaces unprintable characters, so that it
 // is safe to log.
-func printable(text string) string {
+func sanitize(text string) string {
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
 			return ' '

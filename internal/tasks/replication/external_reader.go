@@ -26,21 +26,21 @@ type externalReader struct {
 	set      *Set
 	flow     Flow
 	delay    time.Duration
-	from, to string    // holder IDs of the sending and the receiving group
-	earlier  []covered // what was sent under earlier path lists
+	from, to string      // holder IDs of the sending and the receiving group
+	earlier  []sentRange // what was sent under earlier path lists
 	at       int64
 
-	resendUpto   int64 // see exporter.beginResend
+	resendUpTo   int64 // see exporter.beginResend
 	sendsOrigins bool  // the receiver can decode origins
 
 	hasLostWrite func(changevector.Vector) bool // see exchange.lostWrites
 
-	waiting []moment // checkpoints that the reader has not reached yet, oldest first
-	passed  []moment // checkpoints that the reader has passed
-	notedAt time.Time
+	ahead          []feedCheckpoint // checkpoints that the reader has not reached yet, oldest first
+	behind         []feedCheckpoint // checkpoints that the reader has passed
+	checkpointedAt time.Time
 
-	offersUpto, offered int64   // see exporter.sendOffer
-	had                 []int64 // ascending etags of offered documents that the receiver has
+	offersUpTo, offered int64   // see exporter.sendOffer
+	present             []int64 // ascending etags of offered documents that the receiver has
 
 	// The fields below describe the last batch.
 	contents map[blob.Hash]bool
@@ -49,33 +49,33 @@ type externalReader struct {
 }
 
 // sentRange records that the destination has the changes that paths allow, up to an etag.
-type covered struct {
+type sentRange struct {
 	paths Paths
 	upto  int64
 }
 
 // feedCheckpoint records this replica's position at one time.
-type moment struct {
+type feedCheckpoint struct {
 	at     time.Time
 	etag   int64
 	others map[string]int64 // by replica ID, how far this replica had received that replica's feed
 	// needsEtag is the last etag at the time when the reader passed the checkpoint. Rows of the
 	// checkpoint may have been superseded by writes up to that etag, so other replicas may skip
 	// their copies of those rows only once a second replica has those writes.
-	needs int64
+	needsEtag int64
 }
 
 // errDelayed ends a batch at a change that is younger than the delay.
-var errUnripe = errors.New("the change is delayed")
+var errDelayed = errors.New("the change is delayed")
 
 // next returns the next batch, which may be empty.
 func (r *externalReader) next() (b batch, err error) {
 	store := r.set.o.DB.Store()
-	r.contents, r.pause, b.rowsMax = nil, progressEvery, batchItemsMax*skippedPerItem
+	r.contents, r.pause, b.rowsMax = nil, progressInterval, batchItemsMax*skippedPerItem
 	err = r.set.o.DB.View(func(tx *storage.ReadTx) error {
 		last, err := store.LastEtag(tx)
 		if err == nil {
-			err = r.note(tx, last)
+			err = r.addCheckpoint(tx, last)
 		}
 		if err == nil {
 			b.Mark, err = r.set.highWaterMark(tx)
@@ -84,16 +84,16 @@ func (r *externalReader) next() (b batch, err error) {
 			return err
 		}
 		upto := last
-		if r.at < r.offersUpto {
+		if r.at < r.offersUpTo {
 			upto = r.offered
 		}
 		ended, err := r.collect(tx, &b, upto)
-		if r.isAtEnd = ended && upto == last; errors.Is(err, errUnripe) {
+		if r.isAtEnd = ended && upto == last; errors.Is(err, errDelayed) {
 			err = nil
 		} else if !r.isAtEnd {
 			r.pause = 0
 		}
-		r.pass(last)
+		r.passCheckpoints(last)
 		return err
 	})
 	b.To.Own, r.isAtEnd = r.at, r.isAtEnd && b.Items == 0
@@ -109,8 +109,8 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 		items, bytes int
 		made         time.Time
 	}
-	ages := ages{reader: r, tx: tx, now: now}
-	ended, err = walk(store.Feed(tx, r.at, bundle.External), b, &r.at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
+	ages := writeTimes{reader: r, tx: tx, now: now}
+	ended, err = appendChanges(store.Feed(tx, r.at, bundle.External), b, &r.at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
 		if r.delay > 0 {
 			made, err := ages.of(c)
 			if err != nil {
@@ -121,10 +121,10 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 			}
 			if wait := made.Add(r.delay).Sub(now); wait > 0 {
 				// hold back the whole transaction
-				if r.pause = min(r.pause, wait); made.Sub(command.made) < commandSpan+r.step() {
+				if r.pause = min(r.pause, wait); made.Sub(command.made) < transactionSpanMax+r.checkpointInterval() {
 					r.at, b.Items, b.items = command.before, command.items, b.items[:command.bytes]
 				}
-				return item, false, errUnripe
+				return item, false, errDelayed
 			}
 		}
 		if !r.wants(c) {
@@ -135,10 +135,10 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 			return item, false, err
 		}
 		to := r.to
-		if c.Etag <= r.resendUpto || r.hasLostWrite(vector) {
+		if c.Etag <= r.resendUpTo || r.hasLostWrite(vector) {
 			to = "" // resend even changes that list the destination as a holder
 		}
-		if item, ok, err = store.Outgoing(tx, *c, r.from, to); ok && len(item.Attachments) > 0 {
+		if item, ok, err = store.ExternalItemOf(tx, *c, r.from, to); ok && len(item.Attachments) > 0 {
 			r.allowContents(&item)
 		}
 		if !r.sendsOrigins {
@@ -160,22 +160,24 @@ func (r *externalReader) allowContents(item *bundle.Item) {
 
 func (r *externalReader) wants(c *bundle.Change) bool {
 	id := c.DocumentID()
-	if _, had := slices.BinarySearch(r.had, c.Etag); had || !r.flow.Paths.Allows(id) || r.flow.PreventDeletions && c.Deletes() {
+	if _, had := slices.BinarySearch(r.present, c.Etag); had || !r.flow.Paths.Allows(id) || r.flow.PreventDeletions && c.Deletes() {
 		return false
 	}
-	return !slices.ContainsFunc(r.earlier, func(e covered) bool { return c.Etag <= e.upto && e.paths.Allows(id) })
+	return !slices.ContainsFunc(r.earlier, func(e sentRange) bool { return c.Etag <= e.upto && e.paths.Allows(id) })
 }
 
 // checkpointInterval returns the minimum time between two checkpoints.
-func (r *externalReader) step() time.Duration { return max(momentsEvery, r.delay/(momentsMax/2)) }
+func (r *externalReader) checkpointInterval() time.Duration {
+	return max(checkpointIntervalMin, r.delay/(checkpointsMax/2))
+}
 
 // addCheckpoint records a checkpoint, unless the last one is too recent.
-func (r *externalReader) note(tx *storage.ReadTx, last int64) error {
+func (r *externalReader) addCheckpoint(tx *storage.ReadTx, last int64) error {
 	now := r.set.o.Now()
-	if now.Sub(r.notedAt) < r.step() {
+	if now.Sub(r.checkpointedAt) < r.checkpointInterval() {
 		return nil
 	}
-	m := moment{at: now, etag: last, others: map[string]int64{}}
+	m := feedCheckpoint{at: now, etag: last, others: map[string]int64{}}
 	for _, replica := range r.set.replicas()[1:] {
 		at, err := r.set.o.DB.Store().PositionOf(tx, replica)
 		if err != nil {
@@ -185,46 +187,46 @@ func (r *externalReader) note(tx *storage.ReadTx, last int64) error {
 			m.others[replica] = last
 		}
 	}
-	if n := len(r.waiting); n > 0 && r.waiting[n-1].etag == last {
-		r.waiting[n-1].others = m.others
+	if n := len(r.ahead); n > 0 && r.ahead[n-1].etag == last {
+		r.ahead[n-1].others = m.others
 		return nil
 	}
-	r.notedAt, r.waiting = now, append(r.waiting[:min(len(r.waiting), momentsMax-1)], m)
+	r.checkpointedAt, r.ahead = now, append(r.ahead[:min(len(r.ahead), checkpointsMax-1)], m)
 	return nil
 }
 
 // passCheckpoints moves the checkpoints that the reader has reached from ahead to behind. last is
 // the last etag of the current snapshot.
-func (r *externalReader) pass(last int64) {
-	for len(r.waiting) > 0 && r.waiting[0].etag <= r.at {
-		m := r.waiting[0]
+func (r *externalReader) passCheckpoints(last int64) {
+	for len(r.ahead) > 0 && r.ahead[0].etag <= r.at {
+		m := r.ahead[0]
 		if m.etag < last {
-			m.needs = last
+			m.needsEtag = last
 		}
-		r.waiting, r.passed = r.waiting[1:], append(r.passed[:min(len(r.passed), underwayMax)], m)
+		r.ahead, r.behind = r.ahead[1:], append(r.behind[:min(len(r.behind), inFlightMax)], m)
 	}
 }
 
 // positions returns the destination's position in the feed of each replica, given that it safely
 // has this replica's feed up to the etag safe.
-func (r *externalReader) reached(safe, copied int64) map[string]int64 {
+func (r *externalReader) positions(safe, replicated int64) map[string]int64 {
 	upto := map[string]int64{}
-	for len(r.passed) > 0 && r.passed[0].etag <= safe && r.passed[0].needs <= copied {
-		upto, r.passed = r.passed[0].others, r.passed[1:]
+	for len(r.behind) > 0 && r.behind[0].etag <= safe && r.behind[0].needsEtag <= replicated {
+		upto, r.behind = r.behind[0].others, r.behind[1:]
 	}
 	upto[r.set.o.DB.ID()] = safe
 	return upto
 }
 
-func (r *externalReader) needsOffer() bool { return r.at < r.offersUpto && r.at >= r.offered }
+func (r *externalReader) needsOffer() bool { return r.at < r.offersUpTo && r.at >= r.offered }
 
 // nextOffer returns the next offer, and the etags of its documents.
-func (r *externalReader) preview() (o offer, etags []int64, err error) {
-	r.had, r.offered = r.had[:0], r.offersUpto
+func (r *externalReader) nextOffer() (o offer, etags []int64, err error) {
+	r.present, r.offered = r.present[:0], r.offersUpTo
 	rows, bytes := 0, 0
 	err = r.set.o.DB.View(func(tx *storage.ReadTx) error {
 		for c, err := range r.set.o.DB.Store().Feed(tx, r.at, bundle.KindsOf(bundle.Documents)) {
-			if err != nil || c.Etag > r.offersUpto {
+			if err != nil || c.Etag > r.offersUpTo {
 				return err
 			}
 			v, err := changevector.Parse(string(c.VectorText()))
@@ -247,45 +249,45 @@ func (r *externalReader) preview() (o offer, etags []int64, err error) {
 
 // writeTimes estimates when the rows of one snapshot were written. Rows must be passed in etag
 // order.
-type ages struct {
+type writeTimes struct {
 	reader *externalReader
 	tx     *storage.ReadTx
 	now    time.Time
 
 	nextEtag int64 // etag of the next locally written document, or the etag at which the search for one stopped
-	nextMade time.Time
+	nextTime time.Time
 }
 
 // of returns the modification time of c, or the time when this replica first saw it if that is
 // earlier, so that a clock which runs ahead cannot hold up all later changes. Counters and time
 // series have no modification time, but are older than the next document.
-func (a *ages) of(c *bundle.Change) (time.Time, error) {
-	made := a.now
-	waiting := a.reader.waiting
-	if i, _ := slices.BinarySearchFunc(waiting, c.Etag, func(m moment, etag int64) int { return cmp.Compare(m.etag, etag) }); i < len(waiting) {
-		made = waiting[i].at
+func (a *writeTimes) of(c *bundle.Change) (time.Time, error) {
+	written := a.now
+	waiting := a.reader.ahead
+	if i, _ := slices.BinarySearchFunc(waiting, c.Etag, func(m feedCheckpoint, etag int64) int { return cmp.Compare(m.etag, etag) }); i < len(waiting) {
+		written = waiting[i].at
 	}
 	if ticks, ok := c.Ticks(); ok {
-		return earlier(made, docrow.TimeOf(ticks)), nil
+		return minTime(written, docrow.TimeOf(ticks)), nil
 	}
 	if c.Etag > a.nextEtag {
 		if err := a.lookAhead(c.Etag); err != nil {
-			return made, err
+			return written, err
 		}
 	}
-	return earlier(made, a.nextMade), nil
+	return minTime(written, a.nextTime), nil
 }
 
-func (a *ages) lookAhead(after int64) error {
-	a.nextEtag, a.nextMade = math.MaxInt64, a.now
+func (a *writeTimes) lookAhead(after int64) error {
+	a.nextEtag, a.nextTime = math.MaxInt64, a.now
 	rows := 0
 	for c, err := range a.reader.set.o.DB.Store().Feed(a.tx, after, bundle.KindsOf(bundle.Documents, bundle.Tombstones)) {
 		if err != nil {
 			return err
 		}
 		v, err := changevector.Parse(string(c.VectorText()))
-		if ticks, _ := c.Ticks(); err == nil && v.Latest(a.reader.set.o.DB.Store().Owner()).Etag == c.Etag {
-			a.nextEtag, a.nextMade = c.Etag, docrow.TimeOf(ticks)
+		if ticks, _ := c.Ticks(); err == nil && v.Latest(a.reader.set.o.DB.Store().LastWriter()).Etag == c.Etag {
+			a.nextEtag, a.nextTime = c.Etag, docrow.TimeOf(ticks)
 			return nil
 		}
 		if rows++; rows == lookAheadRows || err != nil {
@@ -296,7 +298,7 @@ func (a *ages) lookAhead(after int64) error {
 	return nil
 }
 
-func earlier(a, b time.Time) time.Time {
+func minTime(a, b time.Time) time.Time {
 	if b.Before(a) {
 		return b
 	}

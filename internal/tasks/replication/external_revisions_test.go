@@ -11,12 +11,12 @@ import (
 
 // The version of a cluster-wide transaction's first document is a prefix of the versions of its
 // other documents.
-func TestExchange_RepeatsNoRevision(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestExchange_DoesNotDuplicateRevisions(t *testing.T) {
+	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1, keepingRevisions), w.add(1)
 		body := parsed(t, `{"@metadata":{"@collection":"Docs"}}`)
-		x.decide(0, 7, database.DecidedWrite{ID: "docs/1", Data: body}, database.DecidedWrite{ID: "docs/2", Data: body})
-		x.copies[0].put(t, "docs/1", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
+		x.applyClusterTx(0, 7, database.ClusterTxWrite{ID: "docs/1", Data: body}, database.ClusterTxWrite{ID: "docs/2", Data: body})
+		x.replicas[0].put(t, "docs/1", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
 		for range 2 {
 			w.replicate(x, y).connect(0, 0) // each new task sends everything
 			settle()
@@ -26,12 +26,12 @@ func TestExchange_RepeatsNoRevision(t *testing.T) {
 }
 
 // Every received revision is looked up before it is stored, and usually it is not found.
-func TestExchange_ReadsFewRevisionsToMissOne(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestExchange_LookupOfMissingRevisionIsCheap(t *testing.T) {
+	withWorld(t, func(w *world) {
 		const revisions = 300
 		t, x := w.t, w.add(1, keepingRevisions)
-		x.link(replication.Link{Name: "hub", Many: true})
-		a := x.copies[0]
+		x.link(replication.Link{Name: "hub", IsHub: true})
+		a := x.replicas[0]
 		for i := range revisions {
 			a.put(t, "docs/1", fmt.Sprintf(`{"n":%d}`, i))
 		}

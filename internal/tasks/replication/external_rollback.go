@@ -17,7 +17,7 @@ import (
 
 // highWaterMark returns this replica's high-water mark, encoded as a change vector.
 func (s *Set) highWaterMark(tx storage.Tx) (string, error) {
-	known, err := s.o.DB.Store().Known(tx)
+	known, err := s.o.DB.Store().KnownVector(tx)
 	return marksOf(known, s.o.Tag, s.o.DB.ID()).String(), err
 }
 
@@ -47,12 +47,12 @@ func (x *exchange) lostWrites() func(changevector.Vector) bool {
 }
 
 // detectRollbackLocked restarts the progress of p if the hello of x shows that p has lost changes.
-func (o *outside) detectRollbackLocked(x *exchange, p *peer) {
+func (o *externalState) detectRollbackLocked(x *exchange, p *peer) {
 	if x.theirs.Mark == nil || len(p.Streams) == 0 {
 		return
 	}
-	now, before := x.theirMark(*x.theirs.Mark), x.theirMark(p.Marks)
-	order := changevector.Compare(before, now)
+	current, before := x.theirMark(*x.theirs.Mark), x.theirMark(p.Marks)
+	order := changevector.Compare(before, current)
 	if (order == changevector.Before || order == changevector.Equal) && !x.lostWrites()(x.theirMark(p.Received)) {
 		return
 	}
@@ -60,29 +60,29 @@ func (o *outside) detectRollbackLocked(x *exchange, p *peer) {
 		"db", o.set.o.DB.Name(), "destination", p.Database, "node", x.theirs.Tag)
 	p.Rollbacks++
 	p.Streams = []stream{{Paths: p.Streams[0].Paths, Began: p.Streams[0].Began}}
-	p.Marks, p.Received = now.String(), ""
+	p.Marks, p.Received = current.String(), ""
 	p.stored, p.isChanged = 0, true
 }
 
 // recordMark records a high-water mark that the other side has reported.
-func (x *exchange) noteMark(text string) {
+func (x *exchange) recordMark(text string) {
 	if text == "" {
 		return
 	}
 	mark := x.theirMark(text).String()
-	x.count(func(p *peer) {
+	x.updatePeer(func(p *peer) {
 		if p.Rollbacks == x.rollbacks && mergeMarks(&p.Marks, mark) {
 			p.isChanged = true
 		}
 	})
 }
 
-// noteBatchMark is noteMark for a batch. It also records the mark for the other links that send to
+// noteBatchMark is recordMark for a batch. It also records the mark for the other links that send to
 // the same database, because those withhold the writes that came from there.
 func (x *exchange) noteBatchMark(text string) {
-	x.noteMark(text)
+	x.recordMark(text)
 	mark := x.theirMark(text).String()
-	o := &x.set.outside
+	o := &x.set.external
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, p := range o.peers {
@@ -94,10 +94,10 @@ func (x *exchange) noteBatchMark(text string) {
 
 // mergeMarks adds the marks in text to those in marks, and reports whether any was new.
 func mergeMarks(marks *string, text string) bool {
-	mine, _ := changevector.Parse(*marks)
+	current, _ := changevector.Parse(*marks)
 	more, _ := changevector.Parse(text)
-	merged := changevector.Merge(mine, more)
-	if len(merged) > marksPerDestinationMax || slices.Equal(merged, mine) {
+	merged := changevector.Merge(current, more)
+	if len(merged) > marksPerDestinationMax || slices.Equal(merged, current) {
 		return false
 	}
 	*marks = merged.String()
@@ -108,15 +108,15 @@ func mergeMarks(marks *string, text string) bool {
 // if the destination was rolled back and has not caught up since.
 func (e *exporter) beginResend(last int64) error {
 	var needed bool
-	e.count(func(p *peer) { needed = p.Resent < e.rollbacks })
+	e.updatePeer(func(p *peer) { needed = p.Resent < e.rollbacks })
 	if !needed {
 		return nil
 	}
-	e.reader.resendUpto = last
+	e.reader.resendUpTo = last
 	return e.set.o.DB.View(func(tx *storage.ReadTx) error {
-		forgotten, err := e.set.o.DB.Store().Store.Forgotten(tx)
-		if forgotten > e.reader.at && !e.heard.IsEmpty {
-			e.count(func(p *peer) { p.MissedDeletes, p.isChanged = true, true })
+		purged, err := e.set.o.DB.Store().Store.PurgedEtag(tx)
+		if purged > e.reader.at && !e.lastAck.IsEmpty {
+			e.updatePeer(func(p *peer) { p.MissedDeletes, p.isChanged = true, true })
 		}
 		return err
 	})
@@ -124,15 +124,15 @@ func (e *exporter) beginResend(last int64) error {
 
 // endResend records that the destination has caught up, once safe covers all that was to be resent.
 func (e *exporter) endResend(safe int64) {
-	if e.reader.resendUpto > 0 && safe >= e.reader.resendUpto {
-		e.reader.resendUpto = 0
-		e.count(func(p *peer) { p.Resent, p.isChanged = max(p.Resent, e.rollbacks), true })
+	if e.reader.resendUpTo > 0 && safe >= e.reader.resendUpTo {
+		e.reader.resendUpTo = 0
+		e.updatePeer(func(p *peer) { p.Resent, p.isChanged = max(p.Resent, e.rollbacks), true })
 	}
 }
 
 // needsEpoch reports whether a database outside the group may have changes of this replica that
 // neither its files nor another replica can account for.
-func (o *outside) needsEpoch(hasReplicas bool) bool {
+func (o *externalState) needsEpoch(hasReplicas bool) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, l := range o.links {

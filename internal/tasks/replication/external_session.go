@@ -17,7 +17,7 @@ import (
 // exchange is a session with a database outside the group. One goroutine reads the connection, and
 // dispatches each message to the exporter or the importer.
 type exchange struct {
-	terms
+	agreement
 	set  *Set
 	o    Session
 	conn *transport.Conn
@@ -25,10 +25,10 @@ type exchange struct {
 	// rollbacks is the peer's rollback count at the start of the session.
 	rollbacks int
 
-	answers chan answer  // to the exporter; capacity acksMax
-	work    chan message // batches and offers for the importer; capacity inFlightMax
-	pieces  chan message // to the importer, while it waits for contents
-	awaited atomic.Int64 // contents that were requested and are not complete yet
+	acks            chan externalAck // to the exporter; capacity acksMax
+	requests        chan message     // batches and offers for the importer; capacity inFlightMax
+	chunks          chan message     // to the importer, while it waits for contents
+	pendingContents atomic.Int64     // contents that were requested and are not complete yet
 }
 
 type message struct {
@@ -37,7 +37,7 @@ type message struct {
 }
 
 // externalAck is the only message that an importer sends. Its values are cumulative.
-type answer struct {
+type externalAck struct {
 	Answered int      // number of batches and offers processed in this session
 	Stored   int64    // the sender's etag up to which the receiver has stored all changes durably
 	Safe     int64    // like Stored, but also on a second replica if there is one
@@ -57,22 +57,22 @@ type answer struct {
 // rejected the other side or its data.
 func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err error) {
 	x := &exchange{
-		set: s, o: session, conn: transport.Over(conn, externalSilence),
-		answers: make(chan answer, answersMax), work: make(chan message, underwayMax), pieces: make(chan message),
+		set: s, o: session, conn: transport.Wrap(conn, externalIdleTimeout),
+		acks: make(chan externalAck, acksMax), requests: make(chan message, inFlightMax), chunks: make(chan message),
 	}
-	hangUp := func() { _ = x.conn.Close() } // the session's error gives the cause
-	if !s.outside.begin() {
-		hangUp()
+	closeConn := func() { _ = x.conn.Close() } // the session's error gives the cause
+	if !s.external.addGoroutine() {
+		closeConn()
 		return s.ctx.Err()
 	}
-	defer s.outside.running.Done()
-	defer hangUp()
+	defer s.external.running.Done()
+	defer closeConn()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()
-	defer context.AfterFunc(ctx, hangUp)()
-	if err = x.greet(); err == nil {
-		x.peer, err = s.outside.enter(x)
+	defer context.AfterFunc(ctx, closeConn)()
+	if err = x.handshake(); err == nil {
+		x.peer, err = s.external.startSession(x)
 	}
 	if err != nil {
 		return cmp.Or(ctx.Err(), err)
@@ -81,37 +81,37 @@ func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err
 		session.Established()
 	}
 	err = x.run(ctx)
-	s.outside.leave(x, cmp.Or(err, ctx.Err()), ctx.Err() != nil)
+	s.external.endSession(x, cmp.Or(err, ctx.Err()), ctx.Err() != nil)
 	return cmp.Or(ctx.Err(), err)
 }
 
 // handshake exchanges hello messages. Each side reaches the same result independently.
-func (x *exchange) greet() error {
+func (x *exchange) handshake() error {
 	// heartbeats alone must not keep the handshake alive
-	timer := time.AfterFunc(externalSilence, func() { _ = x.conn.Close() })
+	timer := time.AfterFunc(externalIdleTimeout, func() { _ = x.conn.Close() })
 	defer timer.Stop()
-	mine, err := x.set.helloOf(&x.o)
+	local, err := x.set.helloOf(&x.o)
 	if err != nil {
 		return err
 	}
-	said := make(chan error, 1)
-	go func() { said <- x.say(openKind, mine) }()
-	kind, text, err := x.conn.ReceiveUpto(controlBytesMax)
+	sent := make(chan error, 1)
+	go func() { sent <- x.sendJSON(openKind, local) }()
+	kind, text, err := x.conn.ReceiveLimited(controlBytesMax)
 	if err != nil {
 		_ = x.conn.Close() // unblocks sendJSON
 	}
-	if err := cmp.Or(err, <-said); err != nil {
+	if err := cmp.Or(err, <-sent); err != nil {
 		return err
 	}
 	if kind != openKind {
 		text = nil
 	}
-	x.terms, err = agree(&mine, &x.o, text)
+	x.agreement, err = negotiate(&local, &x.o, text)
 	return err
 }
 
-func (x *exchange) say(kind byte, what any) error {
-	text, err := json.Marshal(what)
+func (x *exchange) sendJSON(kind byte, v any) error {
+	text, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
@@ -122,12 +122,12 @@ func (x *exchange) say(kind byte, what any) error {
 func (x *exchange) run(ctx context.Context) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	var running sync.WaitGroup
-	heard := make(chan struct{})
+	readDone := make(chan struct{})
 	running.Go(func() {
-		defer close(heard)
-		fail(x.listen(ctx))
+		defer close(readDone)
+		fail(x.readLoop(ctx))
 		for { // Keep reading: closing with unread data could discard our refusal before the other side gets it.
-			if _, _, err := x.conn.ReceiveUpto(transport.MessageBytesMax); err != nil || !isOwnRefusal(context.Cause(ctx)) {
+			if _, _, err := x.conn.ReceiveLimited(transport.MessageBytesMax); err != nil || !isLocalRefusal(context.Cause(ctx)) {
 				return
 			}
 		}
@@ -140,10 +140,10 @@ func (x *exchange) run(ctx context.Context) error {
 	}
 	<-ctx.Done()
 	err := context.Cause(ctx)
-	if isOwnRefusal(err) {
+	if isLocalRefusal(err) {
 		timer := time.AfterFunc(refusalLinger, func() { _ = x.conn.Close() })
 		_ = x.conn.Send(refuseKind, []byte(err.Error())) // best effort
-		<-heard
+		<-readDone
 		timer.Stop()
 	}
 	_ = x.conn.Close()
@@ -153,44 +153,44 @@ func (x *exchange) run(ctx context.Context) error {
 
 // isLocalRefusal reports whether err is a refusal by this side. Only those errors are sent to the
 // other side, because others could reveal internal details.
-func isOwnRefusal(err error) bool {
+func isLocalRefusal(err error) bool {
 	r, ok := errors.AsType[*RefusedError](err)
-	return ok && !r.ByOther
+	return ok && !r.Remote
 }
 
 // readLoop reads and dispatches messages. Both directions share the connection, so it must never
 // block on a half that is itself waiting for the other side.
-func (x *exchange) listen(ctx context.Context) error {
+func (x *exchange) readLoop(ctx context.Context) error {
 	limit := controlBytesMax
 	if x.in != nil {
 		limit = transport.MessageBytesMax
 	}
 	for ctx.Err() == nil {
-		kind, body, err := x.conn.ReceiveUpto(limit)
+		kind, body, err := x.conn.ReceiveLimited(limit)
 		switch {
 		case err != nil:
 			return err
 		case kind != batchKind && len(body) > controlBytesMax:
 			return refused("a message of %d bytes is too long", len(body))
 		case kind == refuseKind:
-			return &RefusedError{Why: printable(string(body)), ByOther: true}
+			return &RefusedError{Reason: sanitize(string(body)), Remote: true}
 		case kind == ackKind && x.out != nil:
-			var a answer
+			var a externalAck
 			if json.Unmarshal(body, &a) != nil {
 				return refused("an answer cannot be read")
 			}
-			hand(ctx, x.answers, a)
+			sendOrDone(ctx, x.acks, a)
 		case (kind == batchKind || kind == offerKind) && x.in != nil:
 			select {
-			case x.work <- message{kind, bytes.Clone(body)}:
+			case x.requests <- message{kind, bytes.Clone(body)}:
 			default:
-				return refused("more than %d batches were sent without an answer", underwayMax)
+				return refused("more than %d batches were sent without an answer", inFlightMax)
 			}
-		case (kind == pieceKind || kind == endKind || kind == goneKind) && x.awaited.Load() > 0:
-			if kind != pieceKind {
-				x.awaited.Add(-1)
+		case (kind == chunkKind || kind == endKind || kind == goneKind) && x.pendingContents.Load() > 0:
+			if kind != chunkKind {
+				x.pendingContents.Add(-1)
 			}
-			hand(ctx, x.pieces, message{kind, bytes.Clone(body)})
+			sendOrDone(ctx, x.chunks, message{kind, bytes.Clone(body)})
 		default:
 			return refused("a message of kind %d was not expected", kind)
 		}
@@ -199,16 +199,16 @@ func (x *exchange) listen(ctx context.Context) error {
 }
 
 // sendOrDone sends v on a channel, or gives up when ctx is canceled.
-func hand[T any](ctx context.Context, to chan<- T, what T) {
+func sendOrDone[T any](ctx context.Context, to chan<- T, v T) {
 	select {
-	case to <- what:
+	case to <- v:
 	case <-ctx.Done():
 	}
 }
 
 // updatePeer calls change with the session's peer, while holding the lock that guards it.
-func (x *exchange) count(change func(*peer)) {
-	x.set.outside.mu.Lock()
-	defer x.set.outside.mu.Unlock()
+func (x *exchange) updatePeer(change func(*peer)) {
+	x.set.external.mu.Lock()
+	defer x.set.external.mu.Unlock()
 	change(x.peer)
 }

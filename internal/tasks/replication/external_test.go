@@ -32,17 +32,17 @@ func increment(id string) database.Command {
 	return &database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: "likes", Value: 1}}}
 }
 
-func measure(id string, at int) database.Command {
+func appendEntry(id string, at int) database.Command {
 	return &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "Pulse", Appends: []timeseries.Entry{{At: timeseries.Instant(at), Values: []float64{60}}}}}
 }
 
 // putWithExtensions writes a document with an attachment, a counter and a time series.
-func (c *copyOf) putWhole(t *testing.T, id string) {
+func (c *testReplica) putWithExtensions(t *testing.T, id string) {
 	t.Helper()
 	c.put(t, id, `{"n":1,"@metadata":{"@collection":"Docs"}}`)
 	must(t, c.attach(t, id, "photo", strings.Repeat("x", 300_000)))
 	c.do(t, increment(id))
-	c.do(t, measure(id, 1))
+	c.do(t, appendEntry(id, 1))
 }
 
 func wantLine(t *testing.T, lines []string, parts ...string) {
@@ -54,12 +54,12 @@ func wantLine(t *testing.T, lines []string, parts ...string) {
 	}
 }
 
-func TestExchange_CarriesEverything(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
+	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1, keepingRevisions), w.add(2)
-		a, l := x.copies[0], w.replicate(x, y)
-		a.putWhole(t, "docs/1")
-		a.putWhole(t, "docs/2")
+		a, l := x.replicas[0], w.replicate(x, y)
+		a.putWithExtensions(t, "docs/1")
+		a.putWithExtensions(t, "docs/2")
 		a.put(t, "docs/3", `{}`)
 		a.do(t, &database.Delete{ID: "docs/3"})
 		a.put(t, "letters/1", `{"@metadata":{"@collection":"@failed-deliveries"}}`)
@@ -71,20 +71,20 @@ func TestExchange_CarriesEverything(t *testing.T) {
 		if s := l.status(0); !s.Connected || s.Behind.Items != 0 || s.LastAcknowledged.IsZero() || s.Sent.Contents != 1 || s.Sent.ContentBytes != 300_000 || s.Node != "B" {
 			t.Errorf("the status is %+v", s)
 		}
-		if d, _ := y.copies[0].document(t, "docs/1"); !strings.Contains(y.copies[0].text(t), "docs/1 revision "+d.ChangeVector) {
+		if d, _ := y.replicas[0].document(t, "docs/1"); !strings.Contains(y.replicas[0].dump(t), "docs/1 revision "+d.ChangeVector) {
 			t.Errorf("no revision has the change vector of the document, %s", d.ChangeVector)
 		}
-		if pass(5 * time.Minute); !l.status(0).Connected {
+		if advanceTime(5 * time.Minute); !l.status(0).Connected {
 			t.Errorf("a quiet connection has ended: %v", l.status(0).Err)
 		}
 	})
 }
 
 func TestExchange_NeedsNoCommonKey(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		x, y := w.add(1, func(g *group) { g.key = 1 }), w.add(1, func(g *group) { g.key = 2 })
-		x.copies[0].putWhole(w.t, "docs/1")
-		y.copies[0].putWhole(w.t, "docs/2")
+		x.replicas[0].putWithExtensions(w.t, "docs/1")
+		y.replicas[0].putWithExtensions(w.t, "docs/2")
 		w.sink(x, y).connect(0, 0)
 		settle()
 		wantLine(w.t, w.wantSame("", true, x, y), "docs/1", "docs/2")
@@ -94,14 +94,14 @@ func TestExchange_NeedsNoCommonKey(t *testing.T) {
 // A range that one side has issued is not issued again by the other, and the HiLo document's change
 // vector does not grow.
 func TestExchange_RaisesHiLo(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, hub, sink := w.t, w.add(1), w.add(1)
-		hub.copies[0].put(t, "Raven/Hilo/users", `{"Max":32,"@metadata":{"@collection":"@hilo"}}`)
-		sink.copies[0].put(t, "Raven/Hilo/users", `{"Max":64,"@metadata":{"@collection":"@hilo"}}`)
+		hub.replicas[0].put(t, "Raven/Hilo/users", `{"Max":32,"@metadata":{"@collection":"@hilo"}}`)
+		sink.replicas[0].put(t, "Raven/Hilo/users", `{"Max":64,"@metadata":{"@collection":"@hilo"}}`)
 		w.sink(sink, hub).connect(0, 0)
 		settle()
 		for _, g := range w.groups {
-			if d, body := g.copies[0].document(t, "Raven/Hilo/users"); !strings.Contains(body, `"Max":64`) || strings.Contains(d.ChangeVector, ",") {
+			if d, body := g.replicas[0].document(t, "Raven/Hilo/users"); !strings.Contains(body, `"Max":64`) || strings.Contains(d.ChangeVector, ",") {
 				t.Errorf("group %d has %s under %s", g.base, body, d.ChangeVector)
 			}
 		}
@@ -111,12 +111,12 @@ func TestExchange_RaisesHiLo(t *testing.T) {
 func TestExchange_SendsNoEcho(t *testing.T) {
 	const rows = 4 // a document, its counters, its time series, and a tombstone
 	write := func(w *world, g *group, id string) {
-		g.copies[0].putWhole(w.t, id)
-		g.copies[0].put(w.t, id+"/gone", `{}`)
-		g.copies[0].do(w.t, &database.Delete{ID: id + "/gone"})
+		g.replicas[0].putWithExtensions(w.t, id)
+		g.replicas[0].put(w.t, id+"/gone", `{}`)
+		g.replicas[0].do(w.t, &database.Delete{ID: id + "/gone"})
 	}
 	t.Run("both ways, by other nodes", func(t *testing.T) {
-		inWorld(t, func(w *world) {
+		withWorld(t, func(w *world) {
 			x, y := w.add(2), w.add(2)
 			there, back := w.replicate(x, y), w.replicate(y, x)
 			write(w, x, "docs/1")
@@ -124,9 +124,9 @@ func TestExchange_SendsNoEcho(t *testing.T) {
 			there.connect(0, 0)
 			back.connect(1, 1)
 			settle()
-			y.copies[1].put(w.t, "docs/1", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
-			y.copies[1].do(w.t, increment("docs/1"))
-			y.copies[1].do(w.t, measure("docs/1", 2))
+			y.replicas[1].put(w.t, "docs/1", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
+			y.replicas[1].do(w.t, increment("docs/1"))
+			y.replicas[1].do(w.t, appendEntry("docs/1", 2))
 			settle()
 			w.wantSame("", true, x, y)
 			there.wantRows(rows, 0)
@@ -134,11 +134,11 @@ func TestExchange_SendsNoEcho(t *testing.T) {
 		})
 	})
 	t.Run("ring", func(t *testing.T) {
-		inWorld(t, func(w *world) {
+		withWorld(t, func(w *world) {
 			x, y, z := w.add(1), w.add(1), w.add(1)
 			write(w, x, "docs/1")
 			write(w, y, "docs/2")
-			lines := []*line{w.replicate(x, y).connect(0, 0), w.replicate(y, z).connect(0, 0), w.replicate(z, x).connect(0, 0)}
+			lines := []*externalTask{w.replicate(x, y).connect(0, 0), w.replicate(y, z).connect(0, 0), w.replicate(z, x).connect(0, 0)}
 			settle()
 			w.wantSame("", true, x, y, z)
 			for i, want := range []int64{rows, 2 * rows, rows} {
@@ -147,7 +147,7 @@ func TestExchange_SendsNoEcho(t *testing.T) {
 		})
 	})
 	t.Run("hub", func(t *testing.T) {
-		inWorld(t, func(w *world) {
+		withWorld(t, func(w *world) {
 			hub, x, y := w.add(1), w.add(1), w.add(1)
 			write(w, x, "docs/1")
 			first, second := w.sink(x, hub).connect(0, 0), w.sink(y, hub).connect(0, 0)
@@ -159,20 +159,20 @@ func TestExchange_SendsNoEcho(t *testing.T) {
 	})
 }
 
-func TestExchange_KeepsTransactionsWhole(t *testing.T) {
+func TestExchange_AppliesTransactionsAtomically(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it writes several batches")
 	}
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1), w.add(1)
 		l := w.replicate(x, y)
 		for _, prefix := range []string{"a", "b", "c"} {
-			x.copies[0].putTogether(t, prefix, 1500, 1)
+			x.replicas[0].putBatch(t, prefix, 1500, 1)
 		}
 		l.connect(0, 0)
 		for last := int64(0); last < 4500; {
 			var err error
-			last, err = y.copies[0].db.Await(t.Context(), last)
+			last, err = y.replicas[0].db.Await(t.Context(), last)
 			if must(t, err); last%1500 != 0 {
 				t.Fatalf("%d documents are visible, want whole transactions", last)
 			}
@@ -180,16 +180,16 @@ func TestExchange_KeepsTransactionsWhole(t *testing.T) {
 	})
 }
 
-func TestExchange_GoesOnFromAnyNode(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestExchange_ResumesFromAnyNode(t *testing.T) {
+	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(3), w.add(2)
 		l := w.replicate(x, y).connect(0, 0)
 		for i := range 6 {
-			x.copies[i%3].put(t, fmt.Sprint("docs/", i), `{}`)
+			x.replicas[i%3].put(t, fmt.Sprint("docs/", i), `{}`)
 		}
 		settle()
 		x.network.Cut("A")
-		x.copies[2].put(t, "docs/6", `{}`)
+		x.replicas[2].put(t, "docs/6", `{}`)
 		l.connect(1, 1)
 		settle()
 		l.wantRows(7, 0)
@@ -198,11 +198,11 @@ func TestExchange_GoesOnFromAnyNode(t *testing.T) {
 		// own writes must still be sent.
 		l.connect(0, 0)
 		for range 20 {
-			x.copies[0].put(t, "docs/7", `{}`)
+			x.replicas[0].put(t, "docs/7", `{}`)
 		}
-		x.copies[1].put(t, "docs/8", `{}`)
+		x.replicas[1].put(t, "docs/8", `{}`)
 		settle()
-		l.cut()
+		l.disconnect()
 		x.network.Heal("A")
 		settle()
 		l.connect(1, 1)
@@ -212,12 +212,12 @@ func TestExchange_GoesOnFromAnyNode(t *testing.T) {
 }
 
 // A replica of the destination is lost together with batches that only it has received.
-func TestExchange_RepeatsWhatOneReplicaAloneHas(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestExchange_ResendsUnreplicatedBatches(t *testing.T) {
+	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1), w.add(3)
 		y.network.Cut("A")
 		l := w.replicate(x, y).connect(0, 0)
-		x.copies[0].put(t, "docs/1", `{}`)
+		x.replicas[0].put(t, "docs/1", `{}`)
 		settle()
 		l.connect(0, 0)
 		settle()
@@ -232,40 +232,40 @@ func TestExchange_RepeatsWhatOneReplicaAloneHas(t *testing.T) {
 }
 
 // Another node takes over before the first has reached the end of the database.
-func TestExchange_AsksBeforeItSendsMuch(t *testing.T) {
+func TestExchange_OffersBeforeSendingLargeBacklog(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it writes several batches")
 	}
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1), w.add(1)
 		first := w.replicate(x, y).connect(0, 0)
-		x.copies[0].putTogether(t, "docs", 5000, 1)
+		x.replicas[0].putBatch(t, "docs", 5000, 1)
 		settle()
-		first.cut()
-		x.copies[0].put(t, "docs/new", `{}`)
+		first.disconnect()
+		x.replicas[0].put(t, "docs/new", `{}`)
 		second := w.replicate(x, y).connect(0, 0) // shares no progress with the first task
 		settle()
 		second.wantRows(1, 0)
 	})
 }
 
-func TestExchange_HoldsTombstones(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestExchange_RetainsTombstones(t *testing.T) {
+	withWorld(t, func(w *world) {
 		t, hub, sink := w.t, w.add(2, func(g *group) { g.heldMax = 3 }), w.add(2)
 		l := w.sink(sink, hub).connect(0, 0)
 		remove := func(from, to int) {
 			for i := from; i < to; i++ {
-				hub.copies[1].do(t, &database.Delete{ID: fmt.Sprint("docs/", i)})
+				hub.replicas[1].do(t, &database.Delete{ID: fmt.Sprint("docs/", i)})
 			}
 		}
-		sink.copies[1].putTogether(t, "docs", 6, 1)
+		sink.replicas[1].putBatch(t, "docs", 6, 1)
 		settle()
-		l.cut()
+		l.disconnect()
 		remove(0, 2)
-		hub.stop(hub.copies[1])
-		hub.start(hub.copies[1])
+		hub.stop(hub.replicas[1])
+		hub.start(hub.replicas[1])
 		hub.wantTombstones(2)
-		if s := hub.copies[1].set.Peers("hub")[0]; s.HeldTombstones != 2 || s.Overdue || s.Behind.Items == 0 || s.Connected {
+		if s := hub.replicas[1].set.Peers("hub")[0]; s.HeldTombstones != 2 || s.Overdue || s.Behind.Items == 0 || s.Connected {
 			t.Errorf("the status is %+v", s)
 		}
 		l.connect(1, 1)
@@ -273,22 +273,22 @@ func TestExchange_HoldsTombstones(t *testing.T) {
 		sink.wantTombstones(0)
 		sink.wantIDs("docs/2", "docs/3", "docs/4", "docs/5")
 
-		l.cut()
+		l.disconnect()
 		remove(2, 6)
 		hub.wantTombstones(0)
 		l.connect(0, 0)
 		settle()
 		hub.wantIDs() // the sink still has the documents, but knows that they came from the hub or were sent to it
-		for _, c := range hub.copies {
+		for _, c := range hub.replicas {
 			if s := c.set.Peers("hub")[0]; !s.MissedDeletes || s.Overdue {
 				t.Errorf("the status on %s is %+v", c.tag, s)
 			}
 		}
 
-		l.cut()
-		hub.copies[0].put(t, "docs/9", `{}`)
-		hub.copies[0].do(t, &database.Delete{ID: "docs/9"})
-		for _, c := range hub.copies {
+		l.disconnect()
+		hub.replicas[0].put(t, "docs/9", `{}`)
+		hub.replicas[0].do(t, &database.Delete{ID: "docs/9"})
+		for _, c := range hub.replicas {
 			c.set.SetLinks(nil)
 		}
 		hub.wantTombstones(0)
@@ -297,11 +297,11 @@ func TestExchange_HoldsTombstones(t *testing.T) {
 
 // The other side has obtained a document in a way that does not record its source, such as from a
 // backup.
-func TestExchange_LeavesDeletedWhatThisGroupWrote(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestExchange_DoesNotResurrectOwnDeletedDocument(t *testing.T) {
+	withWorld(t, func(w *world) {
 		t, x := w.t, w.add(1)
-		x.copies[0].put(t, "docs/1", `{}`)
-		x.copies[0].do(t, &database.Delete{ID: "docs/1"})
+		x.replicas[0].put(t, "docs/1", `{}`)
+		x.replicas[0].do(t, &database.Delete{ID: "docs/1"})
 		x.wantTombstones(0)
 		must(t, dial(t, x, replication.Session{Receive: flow(t)}).send(document(t, "docs/1", "FRGN:1-"+replicaID(x.base), `{}`)))
 		x.wantIDs()
@@ -309,23 +309,23 @@ func TestExchange_LeavesDeletedWhatThisGroupWrote(t *testing.T) {
 }
 
 func TestExchange_JoinsDatabasesRestoredFromOneBackup(t *testing.T) {
-	inWorld(t, func(w *world) {
-		t, original := w.t, w.add(1, keepingRevisions).copies[0]
+	withWorld(t, func(w *world) {
+		t, original := w.t, w.add(1, keepingRevisions).replicas[0]
 		for _, id := range []string{"docs/1", "docs/2", "docs/3"} {
-			original.putWhole(t, id)
+			original.putWithExtensions(t, id)
 		}
 		last, err := original.db.Await(t.Context(), 0)
 		must(t, err)
 		restore := func() *group {
 			g := w.add(1, keepingRevisions, func(g *group) { g.files = original.fs })
-			g.copies[0].do(t, &database.Replicated{Source: "backup", Known: changevector.Vector{}.With("A", last, original.db.ID())})
+			g.replicas[0].do(t, &database.ReplicationBatch{Source: "backup", Known: changevector.Vector{}.With("A", last, original.db.ID())})
 			return g
 		}
 		x, y := restore(), restore()
-		x.copies[0].do(t, &database.Delete{ID: "docs/1"})
-		x.copies[0].do(t, increment("docs/2"))
-		y.copies[0].do(t, increment("docs/2"))
-		y.copies[0].put(t, "docs/3", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
+		x.replicas[0].do(t, &database.Delete{ID: "docs/1"})
+		x.replicas[0].do(t, increment("docs/2"))
+		y.replicas[0].do(t, increment("docs/2"))
+		y.replicas[0].put(t, "docs/3", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
 		l := w.sink(x, y).connect(0, 0)
 		settle()
 		wantLine(t, w.wantSame("", true, x, y), "counter likes 3", `"n":2`)
@@ -336,55 +336,55 @@ func TestExchange_JoinsDatabasesRestoredFromOneBackup(t *testing.T) {
 	})
 }
 
-func TestExchange_ResolvesConflictsAlike(t *testing.T) {
+func TestExchange_ResolvesConflictsConsistently(t *testing.T) {
 	decide := func(t *testing.T, g *group, index int64, text string) {
 		t.Helper()
 		doc, err := jsondoc.Parse([]byte(text))
 		must(t, err)
-		g.copies[0].do(t, &database.Decided{Decision: docstore.Decision{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: []database.DecidedWrite{{ID: "docs/1", Data: doc}}})
+		g.replicas[0].do(t, &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: doc}}})
 	}
 	t.Run("a cluster-wide transaction wins, whatever the indexes of the other cluster", func(t *testing.T) {
-		inWorld(t, func(w *world) {
+		withWorld(t, func(w *world) {
 			t, x, y := w.t, w.add(1), w.add(1)
 			l := w.sink(x, y).connect(0, 0)
 			decide(t, x, 1000, `{"n":1}`)
 			settle()
-			l.cut()
+			l.disconnect()
 			decide(t, y, 5, `{"n":2}`)
-			pass(time.Second)
-			x.copies[0].put(t, "docs/1", `{"n":3}`)
+			advanceTime(time.Second)
+			x.replicas[0].put(t, "docs/1", `{"n":3}`)
 			l.connect(0, 0)
 			settle()
 			w.wantSame("", true, x, y)
-			if _, body := x.copies[0].document(t, "docs/1"); !strings.Contains(body, `"n":2`) {
+			if _, body := x.replicas[0].document(t, "docs/1"); !strings.Contains(body, `"n":2`) {
 				t.Errorf("%s has won", body)
 			}
 		})
 	})
 	t.Run("the settings of the destination apply", func(t *testing.T) {
-		inWorld(t, func(w *world) {
+		withWorld(t, func(w *world) {
 			t, x, y, z := w.t, w.add(1), w.add(1, keepingConflicts), w.add(1)
-			y.copies[0].put(t, "docs/1", `{"n":1}`)
-			pass(time.Second)
-			x.copies[0].put(t, "docs/1", `{"n":2}`)
+			y.replicas[0].put(t, "docs/1", `{"n":1}`)
+			advanceTime(time.Second)
+			x.replicas[0].put(t, "docs/1", `{"n":2}`)
 			w.replicate(x, y).connect(0, 0)
 			w.replicate(y, z).connect(0, 0)
 			settle()
-			if text := y.copies[0].text(t); strings.Count(text, " version ") != 2 {
+			if text := y.replicas[0].dump(t); strings.Count(text, " version ") != 2 {
 				t.Errorf("the database that keeps conflicts has:\n%s", text)
 			}
-			if _, body := z.copies[0].document(t, "docs/1"); !strings.Contains(body, `"n":2`) {
+			if _, body := z.replicas[0].document(t, "docs/1"); !strings.Contains(body, `"n":2`) {
 				t.Errorf("the downstream database has %s", body)
 			}
 		})
 	})
 	t.Run("two receiving replicas cause no conflict", func(t *testing.T) {
-		inWorld(t, func(w *world) {
+		withWorld(t, func(w *world) {
 			t, x, y := w.t, w.add(1), w.add(2, keepingConflicts)
 			y.network.Cut("A")
 			l := w.replicate(x, y)
 			for i := range 2 {
-				x.copies[0].put(t, "docs/1", fmt.Sprintf(`{"n":%d}`, i))
+				x.replicas[0].put(t, "docs/1", fmt.Sprintf(`{"n":%d}`, i))
 				l.connect(0, i)
 				settle()
 			}
@@ -396,12 +396,12 @@ func TestExchange_ResolvesConflictsAlike(t *testing.T) {
 	})
 }
 
-func TestExchange_RefusesWhatCannotWork(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestExchange_RefusesInvalidPairings(t *testing.T) {
+	withWorld(t, func(w *world) {
 		x, y := w.add(2), w.add(1)
 		itself, crossed := w.replicate(x, x), w.replicate(x, y)
-		crossed.serves = replication.Session{Send: flow(w.t)}
-		for want, l := range map[string]*line{"the same database": itself.connect(0, 1), "no common direction": crossed.connect(0, 0)} {
+		crossed.serverSession = replication.Session{Send: flow(w.t)}
+		for want, l := range map[string]*externalTask{"the same database": itself.connect(0, 1), "no common direction": crossed.connect(0, 0)} {
 			l.running.Wait()
 			for _, err := range l.errs {
 				wantRefusal(w.t, err, want)

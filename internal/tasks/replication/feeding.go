@@ -15,16 +15,16 @@ import (
 
 // feedStep performs one step of feeding a replica, at the pacer's rate. It sends a batch, after
 // asking which of the next documents an earlier mentor has already sent, if necessary.
-func (s *session) mentor(ctx context.Context) error {
+func (s *session) feedStep(ctx context.Context) error {
 	pacer, r := s.set.o.Pacer, &s.reader
 	paced := s.mentoring.Mentor != "" && s.set.pace(ctx, s.member.Tag)
 	// the mentor may have changed during the pause
-	if err := errors.Join(ctx.Err(), s.followMentoring()); err != nil {
+	if err := errors.Join(ctx.Err(), s.checkMentoring()); err != nil {
 		return err
 	}
-	r.paced, r.cutsAnywhere = paced, s.mentoring.IsNew
+	r.paced, r.splitsTransactions = paced, s.mentoring.IsNew
 	if r.offers && r.at.Relayed >= r.offered {
-		if err := s.offer(ctx); err != nil {
+		if err := s.sendOffer(ctx); err != nil {
 			return err
 		}
 	}
@@ -38,8 +38,8 @@ func (s *session) mentor(ctx context.Context) error {
 		pacer.spend(s.set.o.Now().Sub(began) * pacedItems / time.Duration(r.grown+pacedItems))
 	}
 	if !r.feeding {
-		r.buffer, r.had = nil, nil
-		s.note(func(st *LinkState) { st.Feeding = false })
+		r.buffer, r.present = nil, nil
+		s.updateState(func(st *LinkState) { st.Feeding = false })
 	}
 	return err
 }
@@ -59,7 +59,7 @@ func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, theirs cha
 	// receiver catches up at any write rate.
 	r.grown, r.seen = min(last-r.seen, transactionItemsMax), last
 	if b.rowsMax = batchItemsMax * skippedPerItem; r.paced {
-		b.itemsMax, b.cutsAnywhere = pacedItems+int(r.grown), r.cutsAnywhere
+		b.itemsMax, b.splitsTransactions = pacedItems+int(r.grown), r.splitsTransactions
 		b.rowsMax, b.items = b.itemsMax*skippedPerItem, r.buffer[:0]
 		defer func() { r.buffer = b.items }()
 	}
@@ -75,16 +75,16 @@ type offer struct{ IDs, Vectors []string }
 
 // sendOffer asks which of the next documents the receiver already has, so that they need not be
 // read or sent.
-func (s *session) offer(ctx context.Context) error {
-	o, etags, err := s.reader.preview(s.theirs)
+func (s *session) sendOffer(ctx context.Context) error {
+	o, etags, err := s.reader.nextOffer(s.theirs)
 	if err != nil || len(etags) == 0 {
 		return err
 	}
-	s.underway++
+	s.inFlight++
 	if err := sendJSON(s.conn, offerKind, o); err != nil {
-		return s.reason(err)
+		return s.preferRemoteError(err)
 	}
-	for s.has = nil; s.underway > 0; {
+	for s.has = nil; s.inFlight > 0; {
 		if err := s.await(ctx, nil); err != nil {
 			return err
 		}
@@ -94,15 +94,15 @@ func (s *session) offer(ctx context.Context) error {
 	}
 	for i, has := range s.has {
 		if has != 0 {
-			s.reader.had = append(s.reader.had, etags[i])
+			s.reader.present = append(s.reader.present, etags[i])
 		}
 	}
 	return nil
 }
 
 // nextOffer returns the next offer, and the etags of its documents.
-func (r *reader) preview(theirs changevector.Vector) (o offer, etags []int64, err error) {
-	r.had = r.had[:0]
+func (r *reader) nextOffer(theirs changevector.Vector) (o offer, etags []int64, err error) {
+	r.present = r.present[:0]
 	err = r.db.View(func(tx *storage.ReadTx) (err error) {
 		if r.offered, err = r.db.Store().LastEtag(tx); err != nil {
 			return err
@@ -131,13 +131,13 @@ func (r *reader) preview(theirs changevector.Vector) (o offer, etags []int64, er
 
 // isPresent reports whether the receiver has responded to an offer that it has the change with the
 // given etag.
-func (r *reader) hasOffered(etag int64) bool {
-	_, ok := slices.BinarySearch(r.had, etag)
+func (r *reader) isPresent(etag int64) bool {
+	_, ok := slices.BinarySearch(r.present, etag)
 	return ok
 }
 
 // handleOffer determines which of the offered documents are stored here.
-func (r *receiver) answerOffer(message []byte) (a ack, err error) {
+func (r *receiver) handleOffer(message []byte) (a ack, err error) {
 	var o offer
 	if json.Unmarshal(message, &o) != nil || len(o.IDs) != len(o.Vectors) || len(o.IDs) == 0 || len(o.IDs) > offerMax {
 		return a, &bundle.ItemError{Why: "an offer that cannot be read"}

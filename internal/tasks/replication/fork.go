@@ -50,7 +50,7 @@ func (g *epochGuard) isOvertakenLocked(theirs changevector.Vector) bool {
 	if err != nil || g.epochAfter == 0 || last <= g.epochAfter {
 		return false
 	}
-	tag, id := g.set.o.DB.Store().Owner()
+	tag, id := g.set.o.DB.Store().LastWriter()
 	return theirs.Etag(tag, id) == 0 && theirs.Includes(changevector.Entry{Tag: tag, Etag: last, DatabaseID: id})
 }
 
@@ -65,7 +65,7 @@ func (g *epochGuard) awaitsFork(settled changevector.Vector) bool {
 // planForkLocked plans a fork if a peer that is ahead has writes of the current epoch which the
 // replica never sent to it, or has overtaken that epoch. received is the peer's position.
 func (g *epochGuard) planForkLocked(peer Member, received int64, theirs changevector.Vector) {
-	tag, id := g.set.o.DB.Store().Owner()
+	tag, id := g.set.o.DB.Store().LastWriter()
 	common := max(g.opened, g.acknowledged[peer.Replica])
 	isReused := g.decided && received > g.epochAfter && theirs.Etag(tag, id) > common
 	if g.isOvertakenLocked(theirs) {

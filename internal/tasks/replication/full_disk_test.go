@@ -9,11 +9,11 @@ import (
 )
 
 // A replica whose disk is full at startup replicates once space is available.
-func TestSet_BeginsOnAFullDisk(t *testing.T) {
+func TestSet_StartsOnFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, 2, func(g *group) {
+	withGroup(t, 2, func(g *group) {
 		t := g.t
-		c := g.copies[0]
+		c := g.replicas[0]
 		c.put(g.t, "docs/1", `{}`)
 		g.wantSame()
 		g.stop(c)

@@ -32,7 +32,7 @@ import (
 )
 
 // testReplica is one replica of the database "db", on its own node.
-type copyOf struct {
+type testReplica struct {
 	tag      string
 	number   int
 	fs       *memfs.FS
@@ -41,13 +41,13 @@ type copyOf struct {
 	endpoint *transport.Endpoint
 	port     interface{ Close() error }
 
-	starts    uint64
-	clockSkew time.Duration // applied to the replication.Set from the next start on
-	handsOver bool
-	requests  atomic.Uint64                      // number of client requests that the node has served
-	filledBy  atomic.Pointer[replication.Member] // the member passed to the first call of OnCaughtUp
-	keys      func() *crypt.Outside
-	contents  atomic.Pointer[database.DB] // the database from which SendContent reads
+	starts       uint64
+	clockSkew    time.Duration // applied to the replication.Set from the next start on
+	handsOver    bool
+	requests     atomic.Uint64                      // number of client requests that the node has served
+	caughtUpFrom atomic.Pointer[replication.Member] // the member passed to the first call of OnCaughtUp
+	keys         func() *crypt.ExternalKeys
+	contents     atomic.Pointer[database.DB] // the database from which SendContent reads
 }
 
 func replicaID(i int) string { return fmt.Sprintf("%010d", i) + "00000000000A" }
@@ -56,7 +56,7 @@ func replicaID(i int) string { return fmt.Sprintf("%010d", i) + "00000000000A" }
 type group struct {
 	t         *testing.T
 	network   clustertest.Network
-	copies    []*copyOf
+	replicas  []*testReplica
 	heldMax   int64
 	base      int       // base of the replica IDs, which distinguishes groups
 	key       byte      // first byte of the encryption key of the files; 0 means unencrypted
@@ -77,20 +77,20 @@ func newGroup(t *testing.T, n int, configure func(*docstore.Store)) *group {
 func (g *group) open(n int) *group {
 	g.t.Helper()
 	for i := range n {
-		c := &copyOf{tag: string(rune('A' + i)), number: i, fs: memfs.New()}
+		c := &testReplica{tag: string(rune('A' + i)), number: i, fs: memfs.New()}
 		if g.files != nil {
 			c.fs = g.files.AfterCrash(memfs.CrashModes()[0], 1)
 		}
-		g.copies = append(g.copies, c)
+		g.replicas = append(g.replicas, c)
 	}
-	for _, c := range g.copies {
+	for _, c := range g.replicas {
 		g.start(c)
 	}
 	return g
 }
 
 // start opens a replica, and starts replicating with the others.
-func (g *group) start(c *copyOf) {
+func (g *group) start(c *testReplica) {
 	g.t.Helper()
 	var encryption *storage.Encryption
 	if g.key != 0 {
@@ -110,7 +110,7 @@ func (g *group) start(c *copyOf) {
 	if g.configure != nil {
 		g.configure(c.db.Store().Documents())
 	}
-	if err := c.db.Indexes().Follow(nil, nil); err != nil {
+	if err := c.db.Indexes().ApplyDefinitions(nil, nil); err != nil {
 		g.t.Fatal(err)
 	}
 	port := g.network.Join(c.tag)
@@ -120,7 +120,7 @@ func (g *group) start(c *copyOf) {
 	skew := c.clockSkew
 	now := func() time.Time { return time.Now().Add(skew) }
 	set := replication.New(replication.Options{
-		DB: c.db, Tag: c.tag, Now: now, Logger: slog.New(slog.DiscardHandler), Filled: func(from replication.Member) { c.filledBy.CompareAndSwap(nil, &from) },
+		DB: c.db, Tag: c.tag, Now: now, Logger: slog.New(slog.DiscardHandler), OnCaughtUp: func(from replication.Member) { c.caughtUpFrom.CompareAndSwap(nil, &from) },
 		HeldTombstonesMax: g.heldMax, Keys: c.keys, HandsOver: c.handsOver, Pacer: replication.NewPacer(time.Now, c.requests.Load),
 		Epochs: &replication.EpochOptions{
 			Allowed: func() bool { return true }, IsNew: c.starts == 1, Rand: rand.New(rand.NewPCG(c.starts, uint64(g.base+c.number))),
@@ -134,7 +134,7 @@ func (g *group) start(c *copyOf) {
 		Dial: func(ctx context.Context, tag, service string) (*transport.Conn, error) {
 			return c.endpoint.Dial(ctx, uint64(tag[0]-'A'+1), service)
 		},
-		Arrival: func(tag string) <-chan struct{} { return c.endpoint.Arrival(uint64(tag[0] - 'A' + 1)) },
+		Reachable: func(tag string) <-chan struct{} { return c.endpoint.NextHandshake(uint64(tag[0] - 'A' + 1)) },
 	})
 	c.set = set
 	var network transport.Network = port
@@ -142,24 +142,24 @@ func (g *group) start(c *copyOf) {
 		network = g.tap(c.number, port)
 	}
 	c.endpoint = transport.New(transport.Options{
-		Network: network, Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(2, uint64(c.number))), Silence: 3 * time.Second,
+		Network: network, Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(2, uint64(c.number))), IdleTimeout: 3 * time.Second,
 		Self: func() transport.Identity {
 			return transport.Identity{ClusterID: "c", RaftID: uint64(c.number + 1), Tag: c.tag, Instance: c.tag}
 		},
 		Addresses: func(id uint64) []string { return []string{string(rune('A' + id - 1))} },
 		Services: map[string]transport.Service{
 			replication.ChangesService: {Run: func(ctx context.Context, conn *transport.Conn) {
-				if o, err := replication.ReadOpen(conn); err == nil {
+				if o, err := replication.ReadOpenRequest(conn); err == nil {
 					replication.Refuse(conn, set.Receive(ctx, conn, o))
 				}
 			}},
 			replication.StagingService: {Run: func(ctx context.Context, conn *transport.Conn) {
-				if w, err := replication.ReadWanted(conn); err == nil {
+				if w, err := replication.ReadContentRequest(conn); err == nil {
 					_ = set.ReceiveStaging(ctx, conn, w)
 				}
 			}},
 			replication.ContentService: {Run: func(_ context.Context, conn *transport.Conn) {
-				if w, err := replication.ReadWanted(conn); err == nil {
+				if w, err := replication.ReadContentRequest(conn); err == nil {
 					_ = set.SendContent(conn, c.contents.Load(), w)
 				}
 			}},
@@ -168,16 +168,16 @@ func (g *group) start(c *copyOf) {
 	endpoint := c.endpoint
 	go func() { _ = endpoint.Serve(port) }() // returns when port is closed
 	var others []replication.Member
-	for _, other := range g.copies {
+	for _, other := range g.replicas {
 		if other != c {
 			others = append(others, replication.Member{Tag: other.tag, Replica: replicaID(g.base + other.number)})
 		}
 	}
-	set.Follow(others)
+	set.SetMembers(others)
 	set.SetLinks(g.links)
 }
 
-func (g *group) stop(c *copyOf) {
+func (g *group) stop(c *testReplica) {
 	g.t.Helper()
 	c.set.Close()
 	_ = c.port.Close()
@@ -188,12 +188,12 @@ func (g *group) stop(c *copyOf) {
 }
 
 func (g *group) close() {
-	for _, c := range g.copies {
+	for _, c := range g.replicas {
 		g.stop(c)
 	}
 }
 
-func (c *copyOf) put(t *testing.T, id, text string) {
+func (c *testReplica) put(t *testing.T, id, text string) {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
@@ -204,7 +204,7 @@ func (c *copyOf) put(t *testing.T, id, text string) {
 	}
 }
 
-func (c *copyOf) attach(t *testing.T, id, name, text string) error {
+func (c *testReplica) attach(t *testing.T, id, name, text string) error {
 	t.Helper()
 	uploads := c.db.NewUploads()
 	defer uploads.Close()
@@ -216,7 +216,7 @@ func (c *copyOf) attach(t *testing.T, id, name, text string) error {
 }
 
 // dump checks the replica's consistency, and returns its content as a string.
-func (c *copyOf) text(t *testing.T) string {
+func (c *testReplica) dump(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
 	err := c.db.View(func(tx *storage.ReadTx) error {
@@ -280,7 +280,7 @@ func writeDocuments(b *strings.Builder, tx *storage.ReadTx, store *bundle.Store)
 // writeRevisions writes the revisions of each document, in an order that is the same on all
 // replicas.
 func writeRevisions(b *strings.Builder, tx *storage.ReadTx, store *bundle.Store) error {
-	for id, err := range store.Revised(tx, "") {
+	for id, err := range store.IDsWithRevisions(tx, "") {
 		if err != nil {
 			return err
 		}
@@ -306,21 +306,21 @@ func writeSorted(b *strings.Builder, lines []string) {
 func (g *group) wantSame() string {
 	g.t.Helper()
 	time.Sleep(20 * time.Second) //nolint:forbidigo // in the bubble it is the time of the copies
-	want := g.copies[0].text(g.t)
-	for _, c := range g.copies[1:] {
-		if got := c.text(g.t); got != want {
+	want := g.replicas[0].dump(g.t)
+	for _, c := range g.replicas[1:] {
+		if got := c.dump(g.t); got != want {
 			g.t.Fatalf("node A (-) and %s (+) differ:\n%s", c.tag, cmp.Diff(strings.Split(want, "\n"), strings.Split(got, "\n")))
 		}
 	}
 	return want
 }
 
-func inBubble(t *testing.T, n int, test func(g *group)) {
+func withGroup(t *testing.T, n int, test func(g *group)) {
 	t.Helper()
-	inBubbleWith(t, n, nil, test)
+	withConfiguredGroup(t, n, nil, test)
 }
 
-func inBubbleWith(t *testing.T, n int, configure func(*docstore.Store), test func(g *group)) {
+func withConfiguredGroup(t *testing.T, n int, configure func(*docstore.Store), test func(g *group)) {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, 1)
 	synctest.Test(t, func(t *testing.T) {

@@ -18,17 +18,17 @@ const externalPrefix = "external/"
 
 // peerTracker is the goroutine that publishes and stores this replica's records of external
 // destinations, and retains tombstones for them. It runs while any link sends.
-type keeper struct {
-	*outside
-	feeds map[string]*database.Consumer // by link name
+type peerTracker struct {
+	*externalState
+	consumers map[string]*database.Consumer // by link name
 }
 
 // wakeTrackerLocked starts the peerTracker, or wakes it if it is running. The caller must hold
 // o.mu.
-func (o *outside) keep() {
-	if !o.isKept && o.links != nil && o.set.ctx.Err() == nil {
-		o.isKept = true
-		o.running.Go(func() { (&keeper{outside: o, feeds: map[string]*database.Consumer{}}).run(o.set.ctx) })
+func (o *externalState) wakeTrackerLocked() {
+	if !o.trackerRunning && o.links != nil && o.set.ctx.Err() == nil {
+		o.trackerRunning = true
+		o.running.Go(func() { (&peerTracker{externalState: o, consumers: map[string]*database.Consumer{}}).run(o.set.ctx) })
 		return
 	}
 	select {
@@ -37,19 +37,19 @@ func (o *outside) keep() {
 	}
 }
 
-func (k *keeper) run(ctx context.Context) {
+func (k *peerTracker) run(ctx context.Context) {
 	defer func() {
-		for _, feed := range k.feeds {
+		for _, feed := range k.consumers {
 			feed.Close()
 		}
 	}()
-	for said := ""; ; {
-		err := k.pass(ctx)
-		if err != nil && err.Error() != said && ctx.Err() == nil {
-			said = err.Error()
+	for lastError := ""; ; {
+		err := k.update(ctx)
+		if err != nil && err.Error() != lastError && ctx.Err() == nil {
+			lastError = err.Error()
 			k.set.o.Logger.Warn("failed to store external replication progress", "db", k.set.o.DB.Name(), "err", err)
 		}
-		if err == nil && k.ends() || !restUntil(ctx, progressEvery, k.wake) {
+		if err == nil && k.tryStop() || !sleepOrWake(ctx, progressInterval, k.wake) {
 			return
 		}
 	}
@@ -57,28 +57,28 @@ func (k *keeper) run(ctx context.Context) {
 
 // tryStop reports whether there is nothing left to track. If so, it marks the tracker as stopped,
 // and the goroutine must exit.
-func (k *keeper) ends() bool {
+func (k *peerTracker) tryStop() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.isKept = len(k.wake) > 0 || len(k.feeds) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(k.links)), func(l Link) bool { return l.Sends })
-	return !k.isKept
+	k.trackerRunning = len(k.wake) > 0 || len(k.consumers) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(k.links)), func(l Link) bool { return l.Sends })
+	return !k.trackerRunning
 }
 
-func (k *keeper) pass(ctx context.Context) error {
+func (k *peerTracker) update(ctx context.Context) error {
 	var holds map[string]int64
 	var stale []string
 	save := saveDestinations{}
 	err := k.set.o.DB.View(func(tx *storage.ReadTx) (err error) {
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		if err := k.load(); err != nil {
+		if err := k.loadLocked(); err != nil {
 			return err
 		}
-		k.sweep()
-		if holds, err = k.measure(tx); err != nil {
+		k.sweepLocked()
+		if holds, err = k.measureLocked(tx); err != nil {
 			return err
 		}
-		k.publish(save)
+		k.publishLocked(save)
 		for c, err := range k.set.o.DB.Store().Consumers(tx) {
 			if err != nil {
 				return err
@@ -96,12 +96,12 @@ func (k *keeper) pass(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return k.hold(ctx, holds, stale)
+	return k.updateConsumers(ctx, holds, stale)
 }
 
 // sweepLocked removes the peers of deleted links, and all but the most recent peer of a link that
 // is not a hub. The caller must hold k.mu.
-func (k *keeper) sweep() {
+func (k *peerTracker) sweepLocked() {
 	last := map[string]*peer{}
 	for _, p := range k.peers {
 		if before := last[p.Link]; before == nil || p.Seen.After(before.Seen) || p.Seen.Equal(before.Seen) && p.Key > before.Key {
@@ -109,49 +109,49 @@ func (k *keeper) sweep() {
 		}
 	}
 	for _, p := range k.peers {
-		if l, ok := k.links[p.Link]; p.sessions == 0 && p.Link != "" && (!ok || !l.Many && last[p.Link] != p) {
-			k.remove(p)
+		if l, ok := k.links[p.Link]; p.sessions == 0 && p.Link != "" && (!ok || !l.IsHub && last[p.Link] != p) {
+			k.removeLocked(p)
 		}
 	}
 }
 
 // measureLocked counts the tombstones retained for each destination. It returns, by link name, the
 // etag after which tombstones must be retained. The caller must hold k.mu.
-func (k *keeper) measure(tx *storage.ReadTx) (holds map[string]int64, err error) {
-	store, most := k.set.o.DB.Store(), k.set.o.HeldTombstonesMax
-	forgotten, err := store.Store.Forgotten(tx)
+func (k *peerTracker) measureLocked(tx *storage.ReadTx) (holds map[string]int64, err error) {
+	store, limit := k.set.o.DB.Store(), k.set.o.HeldTombstonesMax
+	purged, err := store.Store.PurgedEtag(tx)
 	if err != nil {
 		return nil, err
 	}
-	holds, met := map[string]int64{}, map[string]bool{}
+	holds, hasPeer := map[string]int64{}, map[string]bool{}
 	for _, p := range k.peers {
 		if len(p.Streams) == 0 || !k.links[p.Link].Sends {
 			p.held, p.isOverdue = 0, false
 			continue
 		}
 		at := p.position(k.set.o.DB.ID())
-		if p.isOverdue && forgotten > p.harmless && !p.MissedDeletes {
+		if p.isOverdue && purged > p.safeToPurge && !p.MissedDeletes {
 			p.MissedDeletes, p.isChanged = true, true
 		}
-		if p.held, err = store.CountTraces(tx, at); err != nil {
+		if p.held, err = store.CountDeletionMarkers(tx, at); err != nil {
 			return nil, err
 		}
-		if !p.isOverdue && p.held > most {
+		if !p.isOverdue && p.held > limit {
 			k.set.o.Logger.Warn("external destination is too far behind: no longer retaining tombstones for it", "db", k.set.o.DB.Name(), "destination", p.Database, "tombstones", p.held)
 		}
-		p.isOverdue, p.harmless, met[p.Link] = p.held > most, max(at, forgotten), true
+		p.isOverdue, p.safeToPurge, hasPeer[p.Link] = p.held > limit, max(at, purged), true
 		if before, ok := holds[p.Link]; !p.isOverdue && (!ok || at < before) {
 			holds[p.Link] = at
 		}
 	}
 	for _, l := range k.links {
 		// a destination that has never connected may have been seeded from a backup
-		if l.Sends && !l.Many && !met[l.Name] {
-			held, err := store.CountTraces(tx, 0)
+		if l.Sends && !l.IsHub && !hasPeer[l.Name] {
+			held, err := store.CountDeletionMarkers(tx, 0)
 			if err != nil {
 				return nil, err
 			}
-			if held <= most {
+			if held <= limit {
 				holds[l.Name] = 0
 			}
 		}
@@ -161,7 +161,7 @@ func (k *keeper) measure(tx *storage.ReadTx) (holds map[string]int64, err error)
 
 // publishLocked makes changed records available to the other replicas, and adds unstored records to
 // save. The caller must hold k.mu.
-func (k *keeper) publish(save saveDestinations) {
+func (k *peerTracker) publishLocked(save saveDestinations) {
 	before := k.published
 	for _, key := range k.removed {
 		save[key] = nil
@@ -171,19 +171,19 @@ func (k *keeper) publish(save saveDestinations) {
 		if p.isChanged && len(p.Streams) > 0 {
 			k.published++
 			p.record, _ = json.Marshal(&p.destination) // cannot fail for these field types
-			p.number, p.isChanged, p.isStored = k.published, false, false
+			p.publishSeq, p.isChanged, p.isStored = k.published, false, false
 		}
 		if p.record != nil && !p.isStored {
 			save[key] = p.record
 		}
 	}
-	if k.published > before && k.news != nil {
-		close(k.news)
-		k.news = nil
+	if k.published > before && k.publishedChanged != nil {
+		close(k.publishedChanged)
+		k.publishedChanged = nil
 	}
 }
 
-func (k *keeper) store(ctx context.Context, save saveDestinations) error {
+func (k *peerTracker) store(ctx context.Context, save saveDestinations) error {
 	if len(save) == 0 {
 		return nil
 	}
@@ -206,25 +206,25 @@ func (k *keeper) store(ctx context.Context, save saveDestinations) error {
 
 // updateConsumers advances the change feed consumers of the links in holds, and removes those of
 // the links in stale.
-func (k *keeper) hold(ctx context.Context, holds map[string]int64, stale []string) (err error) {
+func (k *peerTracker) updateConsumers(ctx context.Context, holds map[string]int64, stale []string) (err error) {
 	db := k.set.o.DB
 	for _, link := range stale {
-		if feed := k.feeds[link]; feed != nil {
+		if feed := k.consumers[link]; feed != nil {
 			feed.Close()
-			delete(k.feeds, link)
+			delete(k.consumers, link)
 		}
-		err = errors.Join(err, db.Unfollow(ctx, externalPrefix+link))
+		err = errors.Join(err, db.RemoveConsumer(ctx, externalPrefix+link))
 	}
 	for _, link := range slices.Sorted(maps.Keys(holds)) {
-		if k.feeds[link] == nil {
-			feed, failed := db.Follow(ctx, externalPrefix+link)
+		if k.consumers[link] == nil {
+			feed, failed := db.OpenConsumer(ctx, externalPrefix+link)
 			if err = errors.Join(err, failed); failed != nil {
 				continue
 			}
-			k.feeds[link] = feed
+			k.consumers[link] = feed
 		}
-		if feed := k.feeds[link]; holds[link] > feed.Position() {
-			err = errors.Join(err, feed.Take(ctx, holds[link]))
+		if feed := k.consumers[link]; holds[link] > feed.Position() {
+			err = errors.Join(err, feed.Acknowledge(ctx, holds[link]))
 		}
 	}
 	return err

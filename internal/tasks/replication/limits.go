@@ -13,9 +13,9 @@ const (
 	transactionItemsMax = 64 << 10
 	// inFlightMax limits the unacknowledged batches. With two, one is transferred while the other
 	// is applied.
-	underwayMax = 2
+	inFlightMax = 2
 	// censusIDsMax limits the document IDs in one census message.
-	censusMax = 4096
+	censusIDsMax = 4096
 	// probeGroupsMax is how many counter groups, of up to about 2 KiB each, one probe covers.
 	probeGroupsMax = 256
 	// probeSegmentsMax is how many time series segments, of thousands of entries each, one probe
@@ -28,8 +28,8 @@ const (
 	// twice relayDelay on a healthy link.
 	relayLagMax = 4 * relayDelay
 	// backoffMin and backoffMax bound the exponential backoff before a link is retried.
-	retryFirst = 100 * time.Millisecond
-	retryLast  = 5 * time.Second
+	backoffMin = 100 * time.Millisecond
+	backoffMax = 5 * time.Second
 	// handshakeWaitMax is how long incoming sessions wait for the first handshakes after the
 	// database is opened.
 	handshakeWaitMax = time.Second
@@ -41,18 +41,18 @@ const (
 	epochClockMax = 1<<52 - 1<<48
 	// consumerAckInterval is how often a link saves the receiver's position in its change feed
 	// consumer. Each save is a write.
-	takeEvery = 10 * time.Second
+	consumerAckInterval = 10 * time.Second
 	// contentChunkBytes is the size of the chunks in which an attachment's content is sent.
-	contentPieceBytes = 256 << 10
+	contentChunkBytes = 256 << 10
 
 	// mentorGrace is how long other members wait for the designated mentor before they start
 	// feeding a replica themselves.
 	mentorGrace = 2 * time.Second
 	// mentorIdleTimeout is how long a connected mentor may send nothing before another one takes
 	// over.
-	mentorSilence = 30 * time.Second
+	mentorIdleTimeout = 30 * time.Second
 	// standbyInterval is how often a source on standby asks for the mentor's turn.
-	standbyEvery = 200 * time.Millisecond
+	standbyInterval = 200 * time.Millisecond
 	// offerMax limits the documents in one offer.
 	offerMax = 2048
 	// skippedPerItem is the number of rows that can be skipped for the cost of sending one.
@@ -111,44 +111,44 @@ const (
 
 	// externalIdleTimeout closes a connection without traffic. Three heartbeats are sent in that
 	// time.
-	externalSilence = 30 * time.Second
+	externalIdleTimeout = 30 * time.Second
 	// refusalLinger is how long the connection stays open for the other side to read a refusal.
 	refusalLinger = 2 * time.Second
 	// aheadWaitMax is how long an external batch that contains a write of another local replica
 	// waits for that write to arrive directly.
-	aheadPatience = 3 * relayDelay
+	aheadWaitMax = 3 * relayDelay
 	// progressInterval is how often new progress is stored and shared with the other replicas.
 	// Without progress, a destination's record is refreshed every seenInterval.
-	progressEvery = time.Second
-	seenEvery     = time.Minute
+	progressInterval = time.Second
+	seenInterval     = time.Minute
 
 	// controlBytesMax limits every message other than a batch, externalHeaderBytesMax the header of
 	// a batch, refusalBytesMax the retained part of a refusal, and nameBytesMax each name in a
 	// hello.
-	controlBytesMax       = 2 << 20
-	foreignHeaderBytesMax = 1 << 10
-	refusalBytesMax       = 1 << 10
-	nameBytesMax          = 256
+	controlBytesMax        = 2 << 20
+	externalHeaderBytesMax = 1 << 10
+	refusalBytesMax        = 1 << 10
+	nameBytesMax           = 256
 	// escapedBytes is the maximum size of one byte after JSON escaping.
 	escapedBytes = 6
 	// acksMax exceeds the number of acknowledgements that a receiver can send before the sender has
 	// to read one.
-	answersMax = 8
+	acksMax = 8
 	// contentRequestsMax limits the contents requested at once. provenMax limits the received
 	// contents that a session remembers.
-	wantedMax = 4096
-	provenMax = 64 << 10
+	contentRequestsMax = 4096
+	provenMax          = 64 << 10
 	// recordsBytesMax is the approximate limit for the destination records in a batch within the
 	// group.
 	recordsBytesMax = 256 << 10
 
 	// checkpointIntervalMin is how often an externalReader takes a checkpoint. It keeps up to
 	// checkpointsMax, and spaces them further apart under a long delay.
-	momentsEvery = 250 * time.Millisecond
-	momentsMax   = 2048
+	checkpointIntervalMin = 250 * time.Millisecond
+	checkpointsMax        = 2048
 	// transactionSpanMax exceeds the spread of the estimated write times within one transaction. A
 	// delay uses it to hold back transactions as a whole.
-	commandSpan = 2 * time.Second
+	transactionSpanMax = 2 * time.Second
 	// lookAheadRows limits the documents that are scanned to estimate the age of counters and time
 	// series.
 	lookAheadRows = 1024

@@ -25,7 +25,7 @@ type link struct {
 	done   chan struct{}
 	// the replica is being deleted: it is sent nothing, but tombstones are retained until it has
 	// handed over
-	leaves bool
+	isLeaving bool
 
 	mentoring Mentoring // as last seen; owned by the run goroutine
 
@@ -50,7 +50,7 @@ type LinkState struct {
 	Whole     int64     // the receiver has all changes up to this etag, including those of other replicas
 	Relayed   int64     // the receiver needs no relayed changes from this node up to this etag
 	Relays    bool      // this node relays the changes of other replicas without much delay
-	Behind    Behind
+	Behind    Lag
 	HeldBack  int64 // tombstones retained for the receiver while it is disconnected
 	Overdue   bool  // the receiver has been offline for so long that no tombstones are retained for it
 	Err       error // why replication is interrupted
@@ -59,45 +59,45 @@ type LinkState struct {
 // run runs sessions, reconnecting with backoff, until ctx is canceled.
 func (l *link) run(ctx context.Context) {
 	defer close(l.done)
-	feed := l.follow(ctx)
+	feed := l.openConsumer(ctx)
 	if feed == nil {
 		return
 	}
 	defer feed.Close()
-	l.note(func(s *LinkState) { s.Confirmed = feed.Position() })
-	for l.leaves {
-		if l.holdBack(ctx, feed); retry.Sleep(ctx, retryLast) != nil {
+	l.updateState(func(s *LinkState) { s.Confirmed = feed.Position() })
+	for l.isLeaving {
+		if l.checkRetention(ctx, feed); retry.Sleep(ctx, backoffMax) != nil {
 			return
 		}
 	}
-	said := ""
-	for pause := retryFirst; ; pause = nextRetry(pause) {
+	lastError := ""
+	for backoff := backoffMin; ; backoff = nextRetry(backoff) {
 		began := l.set.o.Now()
-		err := l.send(ctx, feed)
+		err := l.runSession(ctx, feed)
 		if ctx.Err() != nil {
 			return
 		}
-		l.set.epochs.noteTried(l.member.Replica)
-		l.note(func(s *LinkState) { s.Feeding, s.Standby = false, false })
+		l.set.epochs.recordAttempt(l.member.Replica)
+		l.updateState(func(s *LinkState) { s.Feeding, s.Standby = false, false })
 		if errors.Is(err, errMentorChanged) {
 			continue
 		}
-		if l.set.o.Now().Sub(began) > retryLast {
-			pause = retryFirst
+		if l.set.o.Now().Sub(began) > backoffMax {
+			backoff = backoffMin
 		}
-		if text := err.Error(); text != said {
-			said = text
+		if text := err.Error(); text != lastError {
+			lastError = text
 			l.set.o.Logger.Warn("replication interrupted", "db", l.set.o.DB.Name(), "node", l.member.Tag, "err", err)
 		}
-		feed.Stand(err.Error())
-		l.note(func(s *LinkState) { s.Connected, s.Err = false, err })
-		l.set.ringConfirmed()
-		l.holdBack(ctx, feed)
-		var arrival <-chan struct{}
-		if away, ok := errors.AsType[*awayError](err); ok {
-			arrival = away.arrival
+		feed.SetStallReason(err.Error())
+		l.updateState(func(s *LinkState) { s.Connected, s.Err = false, err })
+		l.set.notifyConfirmed()
+		l.checkRetention(ctx, feed)
+		var reachable <-chan struct{}
+		if unreachable, ok := errors.AsType[*unreachableError](err); ok {
+			reachable = unreachable.reachable
 		}
-		if !restUntil(ctx, pause, arrival) {
+		if !sleepOrWake(ctx, backoff, reachable) {
 			return
 		}
 	}
@@ -105,52 +105,52 @@ func (l *link) run(ctx context.Context) {
 
 // nextRetry returns the pause that follows the given one while an operation keeps failing.
 func nextRetry(pause time.Duration) time.Duration {
-	return retry.Backoff{Min: retryFirst, Max: retryLast}.Next(pause)
+	return retry.Backoff{Min: backoffMin, Max: backoffMax}.Next(pause)
 }
 
 // unreachableError reports that the other node could not be reached.
-type awayError struct {
+type unreachableError struct {
 	error
-	arrival <-chan struct{} // closed when the node is reachable; obtained before the attempt, so no event is missed
+	reachable <-chan struct{} // closed when the node is reachable; obtained before the attempt, so no event is missed
 }
 
-func (e *awayError) Unwrap() error { return e.error }
+func (e *unreachableError) Unwrap() error { return e.error }
 
 // openConsumer registers the link as a change feed consumer. That takes a write, so it retries, for
 // example while the disk is full. It returns nil if ctx is canceled.
-func (l *link) follow(ctx context.Context) *database.Consumer {
-	said := ""
-	for pause := retryFirst; ; pause = nextRetry(pause) {
-		feed, err := l.set.o.DB.Follow(ctx, consumerPrefix+l.member.Tag)
+func (l *link) openConsumer(ctx context.Context) *database.Consumer {
+	lastError := ""
+	for backoff := backoffMin; ; backoff = nextRetry(backoff) {
+		feed, err := l.set.o.DB.OpenConsumer(ctx, consumerPrefix+l.member.Tag)
 		if err == nil {
 			return feed
 		}
-		if text := err.Error(); text != said && ctx.Err() == nil {
-			said = text
+		if text := err.Error(); text != lastError && ctx.Err() == nil {
+			lastError = text
 			l.set.o.Logger.Warn("failed to start replication", "db", l.set.o.DB.Name(), "node", l.member.Tag, "err", err)
 		}
-		l.note(func(s *LinkState) { s.Connected, s.Err = false, err })
-		if retry.Sleep(ctx, pause) != nil {
+		l.updateState(func(s *LinkState) { s.Connected, s.Err = false, err })
+		if retry.Sleep(ctx, backoff) != nil {
 			return nil
 		}
 	}
 }
 
-// restUntil waits for the pause, or until enough is ready. It reports false if ctx ends first.
-func restUntil(ctx context.Context, pause time.Duration, enough <-chan struct{}) bool {
+// sleepOrWake waits for the pause, or until enough is ready. It reports false if ctx ends first.
+func sleepOrWake(ctx context.Context, pause time.Duration, wake <-chan struct{}) bool {
 	timer := time.NewTimer(pause)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
 		return true
-	case <-enough:
+	case <-wake:
 		return ctx.Err() == nil
 	case <-ctx.Done():
 		return false
 	}
 }
 
-func (l *link) note(change func(*LinkState)) {
+func (l *link) updateState(change func(*LinkState)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	change(&l.state)
@@ -159,19 +159,19 @@ func (l *link) note(change func(*LinkState)) {
 // session is one connection of a link.
 type session struct {
 	*link
-	conn     *wire
-	reader   reader
-	feed     *database.Consumer
-	durable  int64      // the receiver needs no more changes up to this etag
-	taken    time.Time  // when the consumer was last advanced
-	answered chan ack   // capacity inFlightMax
-	failed   chan error // capacity 1
-	underway int        // unacknowledged batches and offers
-	theirs   changevector.Vector
+	conn            *sealedConn
+	reader          reader
+	consumer        *database.Consumer
+	durable         int64      // the receiver needs no more changes up to this etag
+	ackedConsumerAt time.Time  // when the consumer was last advanced
+	acks            chan ack   // capacity inFlightMax
+	failed          chan error // capacity 1
+	inFlight        int        // unacknowledged batches and offers
+	theirs          changevector.Vector
 	// from Set.nextKnownChange, obtained before the last batch was read so that no wakeup is lost
-	claims <-chan struct{}
-	has    []byte          // the response to the last offer
-	news   <-chan struct{} // closed when there are new destination records to send
+	knownChanged <-chan struct{}
+	has          []byte          // the response to the last offer
+	published    <-chan struct{} // closed when there are new destination records to send
 }
 
 // ack reports that the receiver has stored a batch durably.
@@ -185,44 +185,44 @@ type ack struct {
 }
 
 // runSession connects, and sends batches until an error occurs.
-func (l *link) send(ctx context.Context, feed *database.Consumer) error {
+func (l *link) runSession(ctx context.Context, feed *database.Consumer) error {
 	db := l.set.o.DB
-	arrival := l.set.o.Arrival(l.member.Tag)
+	reachable := l.set.o.Reachable(l.member.Tag)
 	conn, err := l.set.o.Dial(ctx, l.member.Tag, ChangesService)
 	if _, refused := errors.AsType[*transport.RefusedError](err); err != nil && !refused {
-		return &awayError{err, arrival}
+		return &unreachableError{err, reachable}
 	} else if err != nil {
 		return err
 	}
 	defer func() { _ = conn.Close() }() // the session's error gives the cause
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	wire, there, outdated, err := l.greet(ctx, conn)
+	wire, response, outdated, err := l.handshake(ctx, conn)
 	if wire != nil {
 		defer wire.wipe()
 	}
 	if err != nil {
 		return err
 	}
-	theirs, err := parse(there.Known)
+	theirs, err := parseVector(response.Known)
 	if err != nil {
 		return err
 	}
-	l.resume(feed, there.readFrom.Own)
+	l.markConnected(feed, response.readFrom.Own)
 	l.confirm(theirs)
 	s := &session{
-		link: l, conn: wire, feed: feed, theirs: theirs, answered: make(chan ack, underwayMax), failed: make(chan error, 1), taken: l.set.o.Now(),
-		reader: reader{db: db, outside: &l.set.outside, now: l.set.o.Now, at: there.readFrom, sent: there.Position, ripe: there.readFrom.Relayed, mark: there.readFrom.Relayed},
+		link: l, conn: wire, consumer: feed, theirs: theirs, acks: make(chan ack, inFlightMax), failed: make(chan error, 1), ackedConsumerAt: l.set.o.Now(),
+		reader: reader{db: db, external: &l.set.external, now: l.set.o.Now, at: response.readFrom, sent: response.Position, relayUpTo: response.readFrom.Relayed, nextRelayUpTo: response.readFrom.Relayed},
 	}
-	s.reader.early = conn.IsEarlyBuild()
-	s.reader.feeding, s.reader.offers = there.Feed, there.Partial
+	s.reader.isOldBuild = conn.IsEarlyBuild()
+	s.reader.feeding, s.reader.offers = response.Feed, response.Partial
 	if outdated {
-		s.reader.stale = theirs.Latest(db.Store().Owner()).Etag
+		s.reader.staleUpTo = theirs.Latest(db.Store().LastWriter()).Etag
 	}
-	l.note(func(s *LinkState) { s.Feeding, s.Standby = there.Feed, false })
+	l.updateState(func(s *LinkState) { s.Feeding, s.Standby = response.Feed, false })
 	listening := make(chan struct{})
 	go func() {
 		defer close(listening)
-		s.failed <- s.listen()
+		s.failed <- s.readLoop()
 	}()
 	err = s.run(ctx)
 	_ = conn.Close() // stops readLoop
@@ -231,7 +231,7 @@ func (l *link) send(ctx context.Context, feed *database.Consumer) error {
 }
 
 // readLoop forwards the receiver's acknowledgements to s.acks.
-func (s *session) listen() error {
+func (s *session) readLoop() error {
 	for {
 		kind, body, err := s.conn.Receive()
 		switch {
@@ -246,39 +246,41 @@ func (s *session) listen() error {
 		if err := json.Unmarshal(body, &a); err != nil {
 			return err
 		}
-		s.answered <- a // never blocks, because there are no more acknowledgements than batches in flight
+		s.acks <- a // never blocks, because there are no more acknowledgements than batches in flight
 	}
 }
 
 func (s *session) run(ctx context.Context) error {
 	for {
-		if s.underway == underwayMax {
+		if s.inFlight == inFlightMax {
 			if err := s.await(ctx, nil); err != nil {
 				return err
 			}
 			continue
 		}
-		if err := errors.Join(s.register(ctx), s.followMentoring()); err != nil {
+		if err := errors.Join(s.advanceConsumer(ctx), s.checkMentoring()); err != nil {
 			return err
 		}
 		if s.reader.feeding {
-			if err := s.mentor(ctx); err != nil {
+			if err := s.feedStep(ctx); err != nil {
 				return err
 			}
 			continue
 		}
-		s.news = s.set.outside.nextNews()
-		s.claims = s.set.claimed()
+		s.published = s.set.external.nextPublish()
+		s.knownChanged = s.set.nextKnownChange()
 		s.reader.applied = s.set.appliedTransactions()
 		b, ok, err := s.reader.next(s.theirs)
 		if err != nil {
 			return err
 		}
 		if !ok {
-			if s.underway == 0 { // the receiver also has everything that the reader skipped
+			if s.inFlight == 0 { // the receiver also has everything that the reader skipped
 				s.durable = min(s.reader.at.Own, s.reader.at.Relayed)
-				s.note(func(st *LinkState) { st.Confirmed, st.Relayed, st.Whole = s.reader.at.Own, s.durable, s.reader.whole })
-				s.drain(s.reader.at.Own)
+				s.updateState(func(st *LinkState) {
+					st.Confirmed, st.Relayed, st.Whole = s.reader.at.Own, s.durable, s.reader.wholeUpTo
+				})
+				s.markDrained(s.reader.at.Own)
 			}
 			if err := s.idle(ctx); err != nil {
 				return err
@@ -292,19 +294,19 @@ func (s *session) run(ctx context.Context) error {
 }
 
 func (s *session) sendBatch(b *batch) error {
-	if s.underway++; b.hasOwn {
-		s.note(func(st *LinkState) { st.LastWrite = s.set.o.Now() })
+	if s.inFlight++; b.hasOwn {
+		s.updateState(func(st *LinkState) { st.LastWrite = s.set.o.Now() })
 	}
-	s.set.epochs.noteSent(s.member.Replica, b.To)
+	s.set.epochs.recordSent(s.member.Replica, b.To)
 	if err := s.conn.Send(batchKind, appendBatch(nil, b)); err != nil {
-		return s.reason(err)
+		return s.preferRemoteError(err)
 	}
 	return nil
 }
 
 // preferRemoteError returns the error from readLoop if there is one, since a failed send is usually
 // its consequence. Otherwise it returns err.
-func (s *session) reason(err error) error {
+func (s *session) preferRemoteError(err error) error {
 	select {
 	case failed := <-s.failed:
 		s.failed <- failed
@@ -331,9 +333,9 @@ func (s *session) idle(ctx context.Context) error {
 // consumer.
 func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 	var due <-chan time.Time
-	wait, ok := s.reader.ripensIn()
-	if s.durable > s.feed.Position() {
-		if until := s.taken.Add(takeEvery).Sub(s.set.o.Now()); !ok || until < wait {
+	wait, ok := s.reader.nextRelayIn()
+	if s.durable > s.consumer.Position() {
+		if until := s.ackedConsumerAt.Add(consumerAckInterval).Sub(s.set.o.Now()); !ok || until < wait {
 			wait, ok = max(0, until), true
 		}
 	}
@@ -343,17 +345,17 @@ func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 		due = timer.C
 	}
 	select {
-	case a := <-s.answered:
-		return s.take(a)
+	case a := <-s.acks:
+		return s.handleAck(a)
 	case err := <-s.failed:
 		s.failed <- err
 		return err
 	case <-written:
 	case <-due:
-	case <-s.news:
-		s.news = nil
-	case <-s.claims: // the settled vector may have advanced
-		s.claims = nil
+	case <-s.published:
+		s.published = nil
+	case <-s.knownChanged: // the settled vector may have advanced
+		s.knownChanged = nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -361,33 +363,33 @@ func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 }
 
 // handleAck records the receiver's progress.
-func (s *session) take(a ack) error {
-	s.underway--
+func (s *session) handleAck(a ack) error {
+	s.inFlight--
 	if a.Has != nil {
 		s.has = a.Has
 		return nil
 	}
-	known, err := parse(a.Known)
+	known, err := parseVector(a.Known)
 	if err != nil {
 		return err
 	}
 	s.theirs = known
-	s.set.epochs.noteAcknowledged(s.member.Replica, a.To)
+	s.set.epochs.recordAcknowledged(s.member.Replica, a.To)
 	if a.Hold {
 		s.reader.heldUntil = s.set.o.Now().Add(relayDelay)
 	}
 	s.durable = min(a.To.Own, a.To.Relayed)
-	s.note(func(st *LinkState) { st.Confirmed, st.Relayed = a.To.Own, s.durable })
+	s.updateState(func(st *LinkState) { st.Confirmed, st.Relayed = a.To.Own, s.durable })
 	s.confirm(known) // last, because it wakes the loads that wait for Confirmed
 	return nil
 }
 
 // advanceConsumer saves the receiver's position in the change feed consumer, at most once per
 // consumerAckInterval.
-func (s *session) register(ctx context.Context) error {
-	if now := s.set.o.Now(); s.durable > s.feed.Position() && now.Sub(s.taken) >= takeEvery {
-		s.taken = now
-		if err := s.feed.Take(ctx, s.durable); !s.set.handsOver() { // an excluded node rejects the write
+func (s *session) advanceConsumer(ctx context.Context) error {
+	if now := s.set.o.Now(); s.durable > s.consumer.Position() && now.Sub(s.ackedConsumerAt) >= consumerAckInterval {
+		s.ackedConsumerAt = now
+		if err := s.consumer.Acknowledge(ctx, s.durable); !s.set.handsOver() { // an excluded node rejects the write
 			return err
 		}
 	}
@@ -395,15 +397,15 @@ func (s *session) register(ctx context.Context) error {
 }
 
 // roundTrip sends a JSON request, and decodes a response of the kind want.
-func ask(conn *wire, kind byte, question any, want byte, answer any) error {
-	if err := sendJSON(conn, kind, question); err != nil {
+func roundTrip(conn *sealedConn, kind byte, request any, want byte, response any) error {
+	if err := sendJSON(conn, kind, request); err != nil {
 		return err
 	}
 	got, text, err := conn.Receive()
-	return decodeAnswer(got, text, err, want, answer)
+	return decodeResponse(got, text, err, want, response)
 }
 
-func sendJSON(conn *wire, kind byte, message any) error {
+func sendJSON(conn *sealedConn, kind byte, message any) error {
 	text, err := json.Marshal(message)
 	if err != nil {
 		return err
@@ -413,7 +415,7 @@ func sendJSON(conn *wire, kind byte, message any) error {
 
 // decodeResponse decodes the results of Receive into response. It turns a refusal or a message of a
 // kind other than want into an error.
-func decodeAnswer(got byte, text []byte, err error, want byte, answer any) error {
+func decodeResponse(got byte, text []byte, err error, want byte, response any) error {
 	switch {
 	case err != nil:
 		return err
@@ -422,5 +424,5 @@ func decodeAnswer(got byte, text []byte, err error, want byte, answer any) error
 	case got != want:
 		return &bundle.ItemError{Why: "an answer of another kind"}
 	}
-	return json.Unmarshal(text, answer)
+	return json.Unmarshal(text, response)
 }

@@ -27,7 +27,7 @@ type Mentoring struct {
 }
 
 // takeoverDelay returns how long the node with the given tag leaves a vacant turn to others.
-func (m Mentoring) patience(tag string) time.Duration {
+func (m Mentoring) takeoverDelay(tag string) time.Duration {
 	switch {
 	case m.Mentor == tag || m.Mentor == "":
 		return 0
@@ -42,14 +42,14 @@ var errMentorChanged = errors.New("the replica has another mentor now")
 
 // turnRequest is a source's request for the turn. It is sent in the OpenRequest, and repeated while
 // the source is on standby.
-type bid struct {
+type turnRequest struct {
 	// the source regards the receiver as a promotable or in rehab, and waits for the turn
 	Filling bool `json:",omitempty"`
 	Take    bool `json:",omitempty"` // the source takes the turn if it is vacant
 }
 
 // standbyResponse is the response to a source that has to wait.
-type standby struct{ Vacant bool }
+type standbyResponse struct{ Vacant bool }
 
 func (s *Set) mentoringOf(tag string) Mentoring {
 	if s.o.Mentoring == nil {
@@ -59,31 +59,31 @@ func (s *Set) mentoringOf(tag string) Mentoring {
 }
 
 // turnRequest returns this node's request, given how long the turn has been vacant.
-func (l *link) bid(vacantFor time.Duration) bid {
+func (l *link) turnRequest(vacantFor time.Duration) turnRequest {
 	l.mentoring = l.set.mentoringOf(l.member.Tag)
-	return bid{Filling: l.mentoring.Mentor != "", Take: l.mentoring.Mentor != "" && vacantFor >= l.mentoring.patience(l.set.o.Tag)}
+	return turnRequest{Filling: l.mentoring.Mentor != "", Take: l.mentoring.Mentor != "" && vacantFor >= l.mentoring.takeoverDelay(l.set.o.Tag)}
 }
 
 // awaitAccept reads the response to the OpenRequest, staying on standby for as long as another
 // source has the turn.
-func (l *link) awaitAccept(ctx context.Context, conn *wire, there *accept) error {
-	for taken := l.set.o.Now(); ; {
+func (l *link) awaitAccept(ctx context.Context, conn *sealedConn, response *openResponse) error {
+	for occupiedAt := l.set.o.Now(); ; {
 		kind, text, err := conn.Receive()
 		if err != nil || kind != standbyKind {
-			return decodeAnswer(kind, text, err, acceptKind, there)
+			return decodeResponse(kind, text, err, acceptKind, response)
 		}
-		var answer standby
+		var answer standbyResponse
 		if err := json.Unmarshal(text, &answer); err != nil {
 			return err
 		}
 		if !answer.Vacant {
-			taken = l.set.o.Now()
+			occupiedAt = l.set.o.Now()
 		}
-		l.note(func(s *LinkState) { s.Connected, s.Standby, s.Err = true, true, nil })
-		if retry.Sleep(ctx, standbyEvery) != nil {
+		l.updateState(func(s *LinkState) { s.Connected, s.Standby, s.Err = true, true, nil })
+		if retry.Sleep(ctx, standbyInterval) != nil {
 			return ctx.Err()
 		}
-		if err := sendJSON(conn, standbyKind, l.bid(l.set.o.Now().Sub(taken))); err != nil {
+		if err := sendJSON(conn, standbyKind, l.turnRequest(l.set.o.Now().Sub(occupiedAt))); err != nil {
 			return err
 		}
 	}
@@ -91,10 +91,10 @@ func (l *link) awaitAccept(ctx context.Context, conn *wire, there *accept) error
 
 // checkMentoring returns errMentorChanged if the receiver has started to need a mentor, or if this
 // node should leave the feeding to another.
-func (s *session) followMentoring() error {
-	before, now, tag := s.mentoring, s.set.mentoringOf(s.member.Tag), s.set.o.Tag
-	s.mentoring = now
-	if before.Mentor == "" && now.Mentor != "" || s.reader.feeding && now.patience(tag) > before.patience(tag) {
+func (s *session) checkMentoring() error {
+	before, current, tag := s.mentoring, s.set.mentoringOf(s.member.Tag), s.set.o.Tag
+	s.mentoring = current
+	if before.Mentor == "" && current.Mentor != "" || s.reader.feeding && current.takeoverDelay(tag) > before.takeoverDelay(tag) {
 		return errMentorChanged
 	}
 	return nil
@@ -102,17 +102,17 @@ func (s *session) followMentoring() error {
 
 // awaitTurn blocks until the source may send. It sets r.isMentor if the source was granted the
 // turn.
-func (r *receiver) awaitTurn(conn *wire) error {
-	for b := r.source.bid; b.Filling; {
-		switch verdict := r.set.turn.ask(r, b.Take, r.set.o.Now()); verdict {
-		case granted:
-			r.feeds = true
+func (r *receiver) awaitTurn(conn *sealedConn) error {
+	for b := r.source.turnRequest; b.Filling; {
+		switch result := r.set.turn.request(r, b.Take, r.set.o.Now()); result {
+		case turnGranted:
+			r.isMentor = true
 			r.set.o.Logger.Info("catching up from a mentor", "db", r.set.o.DB.Name(), "node", r.source.Tag)
 			return nil
-		case needless:
+		case turnNotNeeded:
 			return nil
-		case vacant, occupied:
-			if err := errors.Join(r.set.ctx.Err(), sendJSON(conn, standbyKind, standby{Vacant: verdict == vacant})); err != nil {
+		case turnVacant, turnOccupied:
+			if err := errors.Join(r.set.ctx.Err(), sendJSON(conn, standbyKind, standbyResponse{Vacant: result == turnVacant})); err != nil {
 				return err
 			}
 		}
@@ -120,7 +120,7 @@ func (r *receiver) awaitTurn(conn *wire) error {
 		if err != nil {
 			return err
 		}
-		if b = (bid{}); kind != standbyKind || json.Unmarshal(text, &b) != nil {
+		if b = (turnRequest{}); kind != standbyKind || json.Unmarshal(text, &b) != nil {
 			return &bundle.ItemError{Why: "a message of another kind"}
 		}
 	}
@@ -128,64 +128,66 @@ func (r *receiver) awaitTurn(conn *wire) error {
 }
 
 // turnResult is the outcome of a request for the turn.
-type verdict uint8
+type turnResult uint8
 
 const (
-	granted  verdict = iota
-	needless         // the replica has caught up, so all sources may send
-	vacant
-	occupied
+	turnGranted   turnResult = iota
+	turnNotNeeded            // the replica has caught up, so all sources may send
+	turnVacant
+	turnOccupied
 )
 
 // mentorTurn tracks which source feeds this replica.
 type mentorTurn struct {
-	mu       sync.Mutex // guards the fields below
-	holder   *receiver  // nil if the turn is vacant
-	awaited  time.Time  // start of the wait for the holder's next message; zero while one is being processed
-	complete bool       // the holder has sent everything
-	partial  bool       // a holder has sent changes that the known vector does not cover yet
+	mu           sync.Mutex // guards the fields below
+	holder       *receiver  // nil if the turn is vacant
+	waitingSince time.Time  // start of the wait for the holder's next message; zero while one is being processed
+	complete     bool       // the holder has sent everything
+	partial      bool       // a holder has sent changes that the known vector does not cover yet
 }
 
-func (t *mentorTurn) ask(r *receiver, take bool, now time.Time) verdict {
+func (t *mentorTurn) request(r *receiver, take bool, now time.Time) turnResult {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.complete {
-		return needless
+		return turnNotNeeded
 	}
 	// the holder's disk may hang while its connection stays alive
-	isSilent := !t.awaited.IsZero() && now.Sub(t.awaited) >= mentorSilence
+	isSilent := !t.waitingSince.IsZero() && now.Sub(t.waitingSince) >= mentorIdleTimeout
 	if t.holder != nil && t.holder.source.Replica != r.source.Replica && !isSilent {
-		return occupied
+		return turnOccupied
 	}
 	if !take {
-		return vacant
+		return turnVacant
 	}
-	t.holder, t.awaited = r, time.Time{}
-	return granted
+	t.holder, t.waitingSince = r, time.Time{}
+	return turnGranted
 }
 
 // updateIfHolder calls fn with t.mu held, if r holds the turn.
-func (t *mentorTurn) change(r *receiver, how func()) {
+func (t *mentorTurn) updateIfHolder(r *receiver, fn func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.holder == r {
-		how()
+		fn()
 	}
 }
 
 // setWaiting records when the wait for r's next message began. The zero time means that the message
 // has arrived.
-func (t *mentorTurn) await(r *receiver, since time.Time) { t.change(r, func() { t.awaited = since }) }
+func (t *mentorTurn) setWaiting(r *receiver, since time.Time) {
+	t.updateIfHolder(r, func() { t.waitingSince = since })
+}
 
 // recordBatch records that a batch from r was stored.
-func (t *mentorTurn) stored(r *receiver, complete bool) {
-	t.change(r, func() { t.complete, t.partial = complete, !complete })
+func (t *mentorTurn) recordBatch(r *receiver, complete bool) {
+	t.updateIfHolder(r, func() { t.complete, t.partial = complete, !complete })
 }
 
 // release ends r's turn. Sources that connect afterwards have to request the turn again, because
 // the replica may have been partitioned in the meantime.
 func (t *mentorTurn) release(r *receiver) {
-	t.change(r, func() { t.holder, t.complete = nil, false })
+	t.updateIfHolder(r, func() { t.holder, t.complete = nil, false })
 }
 
 func (t *mentorTurn) isPartial() bool {

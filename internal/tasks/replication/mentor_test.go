@@ -19,7 +19,7 @@ const backlogEach = 400
 
 // prepareCatchUp makes A and B write while C is partitioned, and marks C as a new replica. It
 // returns a pointer through which the test can change C's mentor. C remains partitioned.
-func (g *group) filling(first string) *atomic.Pointer[string] {
+func (g *group) prepareCatchUp(first string) *atomic.Pointer[string] {
 	var mentor atomic.Pointer[string]
 	mentor.Store(&first)
 	g.mentoring = func(_, to string) (m replication.Mentoring) {
@@ -29,11 +29,11 @@ func (g *group) filling(first string) *atomic.Pointer[string] {
 		return m
 	}
 	g.network.Cut("C")
-	g.limit(g.heldMax)
-	g.copies[2].filledBy.Store(nil) // a member may have reached C before the partition, with nothing to send
+	g.setTombstoneLimit(g.heldMax)
+	g.replicas[2].caughtUpFrom.Store(nil) // a member may have reached C before the partition, with nothing to send
 	doc, err := jsondoc.Parse([]byte(`{}`))
 	must(g.t, err)
-	for _, c := range g.copies[:2] {
+	for _, c := range g.replicas[:2] {
 		batch := &database.Batch{Failed: -1}
 		for i := range backlogEach {
 			batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: fmt.Sprint("docs/", c.tag, i), Data: doc}})
@@ -46,79 +46,79 @@ func (g *group) filling(first string) *atomic.Pointer[string] {
 
 // serveUntil simulates client requests on A and B until done reports true, and returns how long
 // that took.
-func (g *group) serveUntil(is func() bool) time.Duration {
+func (g *group) serveUntil(done func() bool) time.Duration {
 	g.t.Helper()
 	began := time.Now()
-	for ; !is(); <-time.After(time.Millisecond) {
-		g.copies[0].requests.Add(1)
-		g.copies[1].requests.Add(1)
+	for ; !done(); <-time.After(time.Millisecond) {
+		g.replicas[0].requests.Add(1)
+		g.replicas[1].requests.Add(1)
 		if time.Since(began) > time.Minute {
-			g.t.Fatalf("timed out; C has received %+v", g.copies[2].set.Traffic())
+			g.t.Fatalf("timed out; C has received %+v", g.replicas[2].set.Traffic())
 		}
 	}
 	return time.Since(began)
 }
 
-func (c *copyOf) isFilled() bool { return c.filledBy.Load() != nil }
+func (c *testReplica) isCaughtUp() bool { return c.caughtUpFrom.Load() != nil }
 
-func (g *group) wantFilledOnceBy(tag string, changes int) {
+func (g *group) wantFedOnceBy(tag string, changes int) {
 	g.t.Helper()
-	c := g.copies[2]
+	c := g.replicas[2]
 	g.wantSame()
-	if by, got := c.filledBy.Load(), c.set.Traffic(); by == nil || by.Tag != tag || got.Changes != changes {
+	if by, got := c.caughtUpFrom.Load(), c.set.Traffic(); by == nil || by.Tag != tag || got.Changes != changes {
 		g.t.Errorf("C was filled by %v with %+v, want by %s with %d changes", by, got, tag, changes)
 	}
 }
 
 func TestMentor_FeedsAloneAndAtFullSpeedWhenIdle(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, 3, func(g *group) {
-		g.filling("B")
-		g.copies[2].put(g.t, "docs/own", `{}`) // a replica in rehab may have writes of its own
+	withGroup(t, 3, func(g *group) {
+		g.prepareCatchUp("B")
+		g.replicas[2].put(g.t, "docs/own", `{}`) // a replica in rehab may have writes of its own
 		g.network.Heal("C")
-		for g.copies[2].set.Traffic().Changes == 0 {
+		for g.replicas[2].set.Traffic().Changes == 0 {
 			<-time.After(time.Millisecond)
 		}
-		if got := g.copies[2].set.Traffic().Changes; got != 2*backlogEach {
+		if got := g.replicas[2].set.Traffic().Changes; got != 2*backlogEach {
 			g.t.Errorf("an idle mentor has paused after %d changes", got)
 		}
-		g.wantFilledOnceBy("B", 2*backlogEach)
+		g.wantFedOnceBy("B", 2*backlogEach)
 	})
 }
 
 func TestMentor_IsPacedAndCatchesUpWithWriters(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, 3, func(g *group) {
-		a, b, c := g.copies[0], g.copies[1], g.copies[2]
-		g.filling("B")
+	withGroup(t, 3, func(g *group) {
+		a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
+		g.prepareCatchUp("B")
 		g.network.Heal("C")
 		g.serveUntil(func() bool { return c.set.Traffic().Changes > 0 })
-		if fed, waits := b.set.States()[1], a.set.States()[1]; !fed.Feeding || waits.Feeding || c.isFilled() {
+		if fed, waits := b.set.States()[1], a.set.States()[1]; !fed.Feeding || waits.Feeding || c.isCaughtUp() {
 			g.t.Errorf("after the first batch B has %+v, and A %+v", fed, waits)
 		}
 		writes := 0
 		g.serveUntil(func() bool {
 			writes++
 			a.put(g.t, fmt.Sprint("new/", writes), `{}`)
-			return c.isFilled()
+			return c.isCaughtUp()
 		})
-		g.wantFilledOnceBy("B", 2*backlogEach+writes)
+		g.wantFedOnceBy("B", 2*backlogEach+writes)
 	})
 }
 
-func TestMentor_AnotherGoesOnWhereItWas(t *testing.T) {
+func TestMentor_SuccessorResumes(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	f := func(name string, end func(g *group, mentor *atomic.Pointer[string])) {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 3, func(g *group) {
-				c := g.copies[2]
-				mentor := g.filling("B")
+			withGroup(t, 3, func(g *group) {
+				c := g.replicas[2]
+				mentor := g.prepareCatchUp("B")
 				g.network.Heal("C")
 				g.serveUntil(func() bool { return c.set.Traffic().Changes > backlogEach })
 				end(g, mentor)
-				g.serveUntil(c.isFilled)
+				g.serveUntil(c.isCaughtUp)
 				g.network.Heal("B")
-				g.wantFilledOnceBy("A", 2*backlogEach)
+				g.wantFedOnceBy("A", 2*backlogEach)
 			})
 		})
 	}

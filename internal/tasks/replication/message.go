@@ -21,17 +21,17 @@ const (
 	refuseKind
 	batchKind
 	ackKind
-	pieceKind
+	chunkKind
 	endKind
 	censusKind
-	countedKind
+	censusReplyKind
 	goneKind // the requested attachment content no longer exists
 	standbyKind
 	offerKind
 )
 
 // OpenRequest is the first message that a source sends in a session.
-type Open struct {
+type OpenRequest struct {
 	Database string
 	GroupID  string // ID of the database
 	Replica  string // ID of the source's replica
@@ -39,12 +39,12 @@ type Open struct {
 	Nonce    string `json:",omitempty"` // set for an encrypted database; see sealedConn
 	Settled  string `json:",omitempty"` // the source's settled vector
 	Received int64  `json:",omitempty"` // the highest etag of the receiver's replica that the source has
-	bid
+	turnRequest
 }
 
 // openResponse accepts an OpenRequest. It carries the position from which to resume, and the
 // receiver's known vector.
-type accept struct {
+type openResponse struct {
 	Replica  string
 	Position bundle.Position
 	Known    string
@@ -60,7 +60,7 @@ type accept struct {
 }
 
 // batchHeader precedes the items of a batch.
-type header struct {
+type batchHeader struct {
 	From, To bundle.Position
 	Items    int
 	// change vector of the writes that the receiver has once it has stored this batch
@@ -79,19 +79,19 @@ type header struct {
 
 // batch is a sequence of encoded changes.
 type batch struct {
-	header
+	batchHeader
 	items  []byte
 	hasOwn bool // some changes were written on this node
 
-	itemsMax     int  // size of a paced batch; 0 means the regular limit
-	cutsAnywhere bool // the batch may end within a transaction
-	rowsMax      int  // limit on the rows scanned; 0 means no limit
+	itemsMax           int  // size of a paced batch; 0 means the regular limit
+	splitsTransactions bool // the batch may end within a transaction
+	rowsMax            int  // limit on the rows scanned; 0 means no limit
 }
 
 // appendBatch appends the encoding of b to dst: the header's length as a uvarint, the header as
 // JSON, and the items.
 func appendBatch(dst []byte, b *batch) []byte {
-	head, err := json.Marshal(b.header)
+	head, err := json.Marshal(b.batchHeader)
 	if err != nil {
 		panic("BUG: cannot marshal batch header: " + err.Error())
 	}
@@ -100,7 +100,7 @@ func appendBatch(dst []byte, b *batch) []byte {
 }
 
 // decodeBatch decodes the output of appendBatch. The items alias src.
-func decodeBatch(src []byte) (h header, items []bundle.Item, err error) {
+func decodeBatch(src []byte) (h batchHeader, items []bundle.Item, err error) {
 	n, used := binary.Uvarint(src)
 	if used <= 0 || n > uint64(len(src)-used) {
 		return h, nil, &bundle.ItemError{Why: "a batch without its header"}
@@ -126,7 +126,7 @@ func decodeBatch(src []byte) (h header, items []bundle.Item, err error) {
 }
 
 // parseVector parses a change vector from a message.
-func parse(text string) (changevector.Vector, error) {
+func parseVector(text string) (changevector.Vector, error) {
 	v, err := changevector.Parse(text)
 	if err != nil {
 		return nil, &bundle.ItemError{Why: err.Error()}

@@ -24,17 +24,17 @@ func storeOrigins(s *docstore.Store) { s.SetOrigins(true) }
 
 func storingOrigins(g *group) { g.configure = storeOrigins }
 
-func runSchedule(on docstore.Schedule) database.Command {
-	return &database.MeetSchedule{On: on, Now: time.Date(2060, 1, 1, 0, 0, 0, 0, time.UTC), Most: 2}
+func runSchedule(schedule docstore.Schedule) database.Command {
+	return &database.ApplySchedule{Schedule: schedule, Now: time.Date(2060, 1, 1, 0, 0, 0, 0, time.UTC), Limit: 2}
 }
 
 // putStale writes docs/1 with an attachment, a counter and a time series. It is due to expire.
-func (c *copyOf) putStale(t *testing.T) {
+func (c *testReplica) putStale(t *testing.T) {
 	t.Helper()
 	c.put(t, "docs/1", staleBody)
 	must(t, c.attach(t, "docs/1", "photo", "x"))
 	c.do(t, increment("docs/1"))
-	c.do(t, measure("docs/1", 1))
+	c.do(t, appendEntry("docs/1", 1))
 }
 
 // wantFresh checks that text shows the user's update, with the extensions that putStale wrote.
@@ -51,19 +51,19 @@ func wantFresh(t *testing.T, text string) {
 }
 
 // derivedWrites returns the writes of docs/1 that are not a user's change of its body.
-func derivedWrites(t *testing.T) map[string]func(*copyOf) {
+func derivedWrites(t *testing.T) map[string]func(*testReplica) {
 	t.Helper()
 	policies, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Docs":{"Policies":[{"Name":"BySecond",
 		"AggregationTime":{"Value":1,"Unit":"Second"},"RetentionTime":{"Value":2147483647,"Unit":"None"}}]}}}`))
 	must(t, err)
-	return map[string]func(*copyOf){
-		"rollup": func(c *copyOf) {
+	return map[string]func(*testReplica){
+		"rollup": func(c *testReplica) {
 			now := timeseries.InstantOf(time.Now())
 			c.do(t, &database.ApplySeriesPolicies{ID: "docs/1", Name: "Pulse", Policies: policies, Now: now})
 		},
-		"attachment": func(c *copyOf) { must(t, c.attach(t, "docs/1", "other", "y")) },
-		"refresh":    func(c *copyOf) { c.do(t, runSchedule(docstore.Refresh)) },
-		"expiration": func(c *copyOf) { c.do(t, runSchedule(docstore.Expiration)) },
+		"attachment": func(c *testReplica) { must(t, c.attach(t, "docs/1", "other", "y")) },
+		"refresh":    func(c *testReplica) { c.do(t, runSchedule(docstore.Refresh)) },
+		"expiration": func(c *testReplica) { c.do(t, runSchedule(docstore.Expiration)) },
 	}
 }
 
@@ -74,7 +74,7 @@ func TestExchange_DerivedWriteLosesToUserWrite(t *testing.T) {
 				if testing.Short() && !keep {
 					t.Skip("the case that keeps conflicts covers more")
 				}
-				inWorld(t, func(w *world) {
+				withWorld(t, func(w *world) {
 					t := w.t
 					configure := func(g *group) {
 						g.configure = func(s *docstore.Store) {
@@ -83,16 +83,16 @@ func TestExchange_DerivedWriteLosesToUserWrite(t *testing.T) {
 						}
 					}
 					x, y := w.add(2, configure), w.add(1, configure)
-					x.copies[0].putStale(t)
+					x.replicas[0].putStale(t)
 					l := w.sink(y, x, "docs/*").connect(0, 0)
 					settle()
-					l.cut()
+					l.disconnect()
 					x.network.Cut("B")
-					x.copies[0].put(t, "docs/1", freshBody)
-					pass(time.Second)
+					x.replicas[0].put(t, "docs/1", freshBody)
+					advanceTime(time.Second)
 					derive := derivedWrites(t)[name]
-					derive(x.copies[1])
-					derive(y.copies[0])
+					derive(x.replicas[1])
+					derive(y.replicas[0])
 					x.network.Heal("B")
 					l.connect(0, 1)
 					settle()
@@ -105,15 +105,15 @@ func TestExchange_DerivedWriteLosesToUserWrite(t *testing.T) {
 
 // A group that stores no origins must choose the same winner as one that does.
 func TestExchange_AgreesWithGroupWithoutOrigins(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1, storingOrigins), w.add(1)
-		x.copies[0].putStale(t)
+		x.replicas[0].putStale(t)
 		l := w.sink(y, x, "docs/*").connect(0, 0)
 		settle()
-		l.cut()
-		y.copies[0].put(t, "docs/1", freshBody)
-		pass(time.Second)
-		x.copies[0].do(t, runSchedule(docstore.Refresh))
+		l.disconnect()
+		y.replicas[0].put(t, "docs/1", freshBody)
+		advanceTime(time.Second)
+		x.replicas[0].do(t, runSchedule(docstore.Refresh))
 		l.connect(0, 0)
 		settle()
 		wantFresh(t, strings.Join(w.wantSame("", false, x, y), ""))
@@ -122,31 +122,31 @@ func TestExchange_AgreesWithGroupWithoutOrigins(t *testing.T) {
 
 // The source never learns that its expiration has lost, and completes the delete.
 func TestExchange_ExpirationSparesNewerVersionAtDestination(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1, storingOrigins), w.add(1, storingOrigins)
-		x.copies[0].putStale(t)
+		x.replicas[0].putStale(t)
 		w.replicate(x, y).connect(0, 0)
 		settle()
-		y.copies[0].put(t, "docs/1", freshBody)
-		pass(time.Second)
-		x.copies[0].do(t, runSchedule(docstore.Expiration))
+		y.replicas[0].put(t, "docs/1", freshBody)
+		advanceTime(time.Second)
+		x.replicas[0].do(t, runSchedule(docstore.Expiration))
 		x.wantTombstones(1)
 		x.wantTombstones(0)
-		wantFresh(t, y.copies[0].text(t))
+		wantFresh(t, y.replicas[0].dump(t))
 	})
 }
 
-func TestExchange_DerivedWriteDoesNotReviveForgottenDocument(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestExchange_DerivedWriteDoesNotRevivePurgedDocument(t *testing.T) {
+	withWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1, storingOrigins), w.add(1, storingOrigins)
-		x.copies[0].put(t, "docs/1", staleBody)
+		x.replicas[0].put(t, "docs/1", staleBody)
 		out := w.replicate(x, y).connect(0, 0)
 		settle()
-		y.copies[0].do(t, runSchedule(docstore.Refresh))
-		out.cut()
+		y.replicas[0].do(t, runSchedule(docstore.Refresh))
+		out.disconnect()
 		x.links = nil
-		x.copies[0].set.SetLinks(nil)
-		x.copies[0].do(t, &database.Delete{ID: "docs/1"})
+		x.replicas[0].set.SetLinks(nil)
+		x.replicas[0].do(t, &database.Delete{ID: "docs/1"})
 		x.wantTombstones(0)
 		w.replicate(y, x).connect(0, 0)
 		settle()
@@ -155,21 +155,21 @@ func TestExchange_DerivedWriteDoesNotReviveForgottenDocument(t *testing.T) {
 }
 
 func TestSet_DerivedWriteDuringLongAbsenceRevivesNothing(t *testing.T) {
-	inBubbleWith(t, 3, storeOrigins, func(g *group) {
-		t, a, c := g.t, g.copies[0], g.copies[2]
-		g.limit(0)
+	withConfiguredGroup(t, 3, storeOrigins, func(g *group) {
+		t, a, c := g.t, g.replicas[0], g.replicas[2]
+		g.setTombstoneLimit(0)
 		a.put(t, "docs/1", staleBody)
 		a.put(t, "docs/2", staleBody)
 		g.wantSame()
 		g.network.Cut("C")
 		a.do(t, &database.Delete{ID: "docs/1"})
 		a.do(t, &database.Delete{ID: "docs/2"})
-		pass(time.Minute)
-		if n := g.forget(); n != 4 {
+		advanceTime(time.Minute)
+		if n := g.purgeTombstones(); n != 4 {
 			t.Fatalf("%d tombstones were removed, want 4", n)
 		}
 		a.put(t, "docs/2", freshBody)
-		pass(time.Second)
+		advanceTime(time.Second)
 		c.do(t, runSchedule(docstore.Refresh))
 		g.network.Heal("C")
 		g.wantSame()
@@ -182,8 +182,8 @@ func TestSet_DerivedWriteDuringLongAbsenceRevivesNothing(t *testing.T) {
 
 func TestSet_ExpirationDeletesExtensionsInTheEnd(t *testing.T) {
 	for _, recreate := range []bool{false, true} {
-		inBubbleWith(t, 2, storeOrigins, func(g *group) {
-			t, a, b := g.t, g.copies[0], g.copies[1]
+		withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
+			t, a, b := g.t, g.replicas[0], g.replicas[1]
 			a.putStale(t)
 			settle()
 			b.do(t, runSchedule(docstore.Expiration))
@@ -212,8 +212,8 @@ func TestSet_ExpirationPurgesRevisionsOnlyIfItWins(t *testing.T) {
 		s.SetOrigins(true)
 		s.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{PurgeOnDelete: true}})
 	}
-	inBubbleWith(t, 2, configure, func(g *group) {
-		t, a, b := g.t, g.copies[0], g.copies[1]
+	withConfiguredGroup(t, 2, configure, func(g *group) {
+		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		a.put(t, "docs/1", staleBody)
 		a.put(t, "docs/2", staleBody)
 		settle()
@@ -234,17 +234,17 @@ func TestSet_ResolutionLosesToUserWrite(t *testing.T) {
 		s.SetOrigins(true)
 		s.SetKeptConflicts(&docstore.KeptConflicts{All: true})
 	}
-	inBubbleWith(t, 2, configure, func(g *group) {
-		t, a, b := g.t, g.copies[0], g.copies[1]
+	withConfiguredGroup(t, 2, configure, func(g *group) {
+		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		g.network.Cut("B")
 		b.put(t, "docs/1", `{"n":"other"}`)
-		pass(time.Second)
+		advanceTime(time.Second)
 		a.put(t, "docs/1", staleBody)
 		stale, _ := a.document(t, "docs/1")
 		stale.Data = parsed(t, staleBody)
 		b.do(t, &database.AddConflict{In: docstore.Version{Document: stale}})
 		a.put(t, "docs/1", freshBody)
-		pass(time.Second)
+		advanceTime(time.Second)
 		_, err := (&resolution.Resolver{DB: b.db, Config: &resolution.Configuration{}}).Pass(t.Context())
 		must(t, err)
 		g.network.Heal("B")
@@ -256,13 +256,13 @@ func TestSet_ResolutionLosesToUserWrite(t *testing.T) {
 }
 
 func TestSet_ImportBeatsDerivedWrite(t *testing.T) {
-	inBubbleWith(t, 2, storeOrigins, func(g *group) {
-		t, a, b := g.t, g.copies[0], g.copies[1]
+	withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
+		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		a.put(t, "docs/1", staleBody)
 		settle()
 		g.network.Cut("B")
-		old := docstore.Restored{At: time.Unix(1000, 0)}
-		a.do(t, &database.Put{In: docstore.Put{ID: "docs/1", Data: parsed(t, freshBody), Restored: old}})
+		old := docstore.RestoreOptions{At: time.Unix(1000, 0)}
+		a.do(t, &database.Put{In: docstore.Put{ID: "docs/1", Data: parsed(t, freshBody), Restore: old}})
 		b.do(t, increment("docs/1"))
 		g.network.Heal("B")
 		g.wantSame()
@@ -273,14 +273,14 @@ func TestSet_ImportBeatsDerivedWrite(t *testing.T) {
 }
 
 func TestSet_IndexOutputLosesToUserWrite(t *testing.T) {
-	inBubbleWith(t, 2, storeOrigins, func(g *group) {
-		t, a, b := g.t, g.copies[0], g.copies[1]
+	withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
+		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		g.network.Cut("B")
 		a.put(t, "docs/1", freshBody)
 		a.put(t, "docs/2", freshBody)
-		pass(time.Second)
+		advanceTime(time.Second)
 		for _, id := range []string{"docs/1", "docs/2"} {
-			b.do(t, &database.Put{In: docstore.Put{ID: id, Data: parsed(t, `{}`), Made: true}})
+			b.do(t, &database.Put{In: docstore.Put{ID: id, Data: parsed(t, `{}`), IndexOutput: true}})
 		}
 		b.do(t, deleteOutput{"docs/2"})
 		g.network.Heal("B")
@@ -293,8 +293,8 @@ func TestSet_IndexOutputLosesToUserWrite(t *testing.T) {
 }
 
 func TestSet_FailedRetryLosesToDiscard(t *testing.T) {
-	inBubbleWith(t, 2, storeOrigins, func(g *group) {
-		t, a, b := g.t, g.copies[0], g.copies[1]
+	withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
+		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		fail := func(tries int) {
 			entry := deadletter.Entry{ID: "docs/1", ChangeVector: "A:1-" + replicaID(0), Tries: tries}
 			b.do(t, &deadletter.Record{Task: 1, Put: []deadletter.Entry{entry}})
@@ -304,7 +304,7 @@ func TestSet_FailedRetryLosesToDiscard(t *testing.T) {
 		g.network.Cut("B")
 		_, err := deadletter.List{DB: a.db, Task: 1}.Discard(t.Context(), deadletter.Selection{IDs: []string{"docs/1"}})
 		must(t, err)
-		pass(time.Second)
+		advanceTime(time.Second)
 		fail(2)
 		g.network.Heal("B")
 		settle()
@@ -314,32 +314,32 @@ func TestSet_FailedRetryLosesToDiscard(t *testing.T) {
 
 // applyClusterTxOverCurrent applies on all replicas a cluster-wide transaction that is based on the
 // first replica's version of the document.
-func (g *group) decideOver(write database.DecidedWrite) {
+func (g *group) applyClusterTxOverCurrent(write database.ClusterTxWrite) {
 	g.t.Helper()
-	base, _ := g.copies[0].document(g.t, write.ID)
+	base, _ := g.replicas[0].document(g.t, write.ID)
 	write.Base = &base.ChangeVector
-	for i := range g.copies {
-		g.decide(i, 7, write)
+	for i := range g.replicas {
+		g.applyClusterTx(i, 7, write)
 	}
 }
 
 func TestSet_VersionThatLosesToTransactionIsRevision(t *testing.T) {
 	f := func(data string, concurrent bool) {
 		t.Helper()
-		inBubbleWith(t, 2, storeOrigins, func(g *group) {
+		withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
 			t := g.t
-			g.copies[0].put(t, "docs/1", staleBody)
+			g.replicas[0].put(t, "docs/1", staleBody)
 			settle()
 			g.network.Cut("B")
-			g.copies[1].do(t, increment("docs/1"))
+			g.replicas[1].do(t, increment("docs/1"))
 			if concurrent {
-				g.copies[1].put(t, "docs/1", `{"n":"ordinary","@metadata":{"@collection":"Docs"}}`)
+				g.replicas[1].put(t, "docs/1", `{"n":"ordinary","@metadata":{"@collection":"Docs"}}`)
 			}
-			write := database.DecidedWrite{ID: "docs/1"}
+			write := database.ClusterTxWrite{ID: "docs/1"}
 			if data != "" {
 				write.Data = parsed(t, data)
 			}
-			g.decideOver(write)
+			g.applyClusterTxOverCurrent(write)
 			g.network.Heal("B")
 			text := g.wantSame()
 			if strings.Contains(text, `"ordinary"`) != concurrent || strings.Contains(text, `"stale"`) {
@@ -353,13 +353,13 @@ func TestSet_VersionThatLosesToTransactionIsRevision(t *testing.T) {
 }
 
 func TestSet_TransactionOverrulesExpiration(t *testing.T) {
-	inBubbleWith(t, 2, storeOrigins, func(g *group) {
+	withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
 		t := g.t
-		g.copies[0].putStale(t)
+		g.replicas[0].putStale(t)
 		settle()
 		g.network.Cut("B")
-		g.copies[1].do(t, runSchedule(docstore.Expiration))
-		g.decideOver(database.DecidedWrite{ID: "docs/1", Data: parsed(t, freshBody)})
+		g.replicas[1].do(t, runSchedule(docstore.Expiration))
+		g.applyClusterTxOverCurrent(database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, freshBody)})
 		g.network.Heal("B")
 		wantFresh(t, g.wantSame())
 	})

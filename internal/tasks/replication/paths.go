@@ -19,7 +19,7 @@ type Paths struct {
 // empty list allows nothing. Any error is a *PathError.
 func ParsePaths(list []string) (Paths, error) {
 	if len(list) > PathsMax {
-		return Paths{}, &PathError{Path: list[PathsMax], Why: fmt.Sprintf("a list may have %d paths: use prefixes such as orders/*", PathsMax)}
+		return Paths{}, &PathError{Path: list[PathsMax], Reason: fmt.Sprintf("a list may have %d paths: use prefixes such as orders/*", PathsMax)}
 	}
 	return parsePaths(list)
 }
@@ -29,11 +29,11 @@ func parsePaths(list []string) (Paths, error) {
 	for i, path := range list {
 		switch {
 		case path == "":
-			return Paths{}, &PathError{Why: "it is empty: use an ID, or a prefix such as orders/*"}
+			return Paths{}, &PathError{Reason: "it is empty: use an ID, or a prefix such as orders/*"}
 		case len(path) > docstore.IDBytesMax:
-			return Paths{}, &PathError{Path: path[:docstore.IDBytesMax], Why: fmt.Sprintf("it is longer than %d bytes", docstore.IDBytesMax)}
+			return Paths{}, &PathError{Path: path[:docstore.IDBytesMax], Reason: fmt.Sprintf("it is longer than %d bytes", docstore.IDBytesMax)}
 		case strings.Contains(stem(path), "*"):
-			return Paths{}, &PathError{Path: path, Why: "* may only be the last character"}
+			return Paths{}, &PathError{Path: path, Reason: "* may only be the last character"}
 		}
 		folded[i] = string(docstore.Folded(path))
 	}
@@ -89,7 +89,7 @@ func (p Paths) find(id string) (path string, ok bool) {
 }
 
 // Intersect returns the paths that both p and other allow.
-func (p Paths) And(other Paths) Paths {
+func (p Paths) Intersect(other Paths) Paths {
 	switch {
 	case !p.limited:
 		return other
@@ -118,8 +118,8 @@ func (p Paths) List() []string {
 }
 
 // PathError reports an invalid path.
-type PathError struct{ Path, Why string }
+type PathError struct{ Path, Reason string }
 
 func (e *PathError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *PathError) Error() string { return fmt.Sprintf("invalid path %q: %s", e.Path, e.Why) }
+func (e *PathError) Error() string { return fmt.Sprintf("invalid path %q: %s", e.Path, e.Reason) }

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-func TestPaths_AllowWhatBothListsDo(t *testing.T) {
+func TestPaths_IntersectMatchesModel(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	word := func() (text string) {
 		for range 1 + rng.IntN(3) {
@@ -34,7 +34,7 @@ func TestPaths_AllowWhatBothListsDo(t *testing.T) {
 	for range 1000 {
 		a, first := draw()
 		b, second := draw()
-		both, err := replication.ParsePaths(first.And(second).List())
+		both, err := replication.ParsePaths(first.Intersect(second).List())
 		must(t, err)
 		for range 20 {
 			if id := word(); first.Allows(id) != allows(a, id) || both.Allows(id) != (allows(a, id) && allows(b, id)) {
@@ -44,7 +44,7 @@ func TestPaths_AllowWhatBothListsDo(t *testing.T) {
 	}
 }
 
-func TestParsePaths_RefusesWhatIsNoPath(t *testing.T) {
+func TestParsePaths_RejectsInvalidPaths(t *testing.T) {
 	for _, list := range [][]string{{""}, {"a*b"}, {"a**"}, {strings.Repeat("a", 513)}, slices.Repeat([]string{"a"}, replication.PathsMax+1)} {
 		if _, err := replication.ParsePaths(list); err == nil {
 			t.Errorf("%.20q was accepted", list[0])

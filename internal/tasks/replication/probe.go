@@ -27,12 +27,12 @@ type censusReply struct {
 }
 
 // sendCensusPart sends a part, and answers probes until the receiver confirms it.
-func (l *link) sendCensusPart(conn *wire, part bundle.Census) error {
+func (l *link) sendCensusPart(conn *sealedConn, part bundle.Census) error {
 	db := l.set.o.DB
 	var message any = censusPart{Census: part, AnswersProbes: true}
 	for {
 		var reply censusReply
-		if err := ask(conn, censusKind, message, countedKind, &reply); err != nil || reply.Probe == nil {
+		if err := roundTrip(conn, censusKind, message, censusReplyKind, &reply); err != nil || reply.Probe == nil {
 			return err
 		}
 		err := db.View(func(tx *storage.ReadTx) (err error) {
@@ -47,7 +47,7 @@ func (l *link) sendCensusPart(conn *wire, part bundle.Census) error {
 
 // probeExtensions removes the settled counter parts and time series entries that the source has
 // deleted.
-func (r *receiver) probeExtensions(ctx context.Context, conn *wire, settled changevector.Vector) error {
+func (r *receiver) probeExtensions(ctx context.Context, conn *sealedConn, settled changevector.Vector) error {
 	store := r.set.o.DB.Store()
 	err := r.sendProbes(ctx, conn, func(tx storage.Tx, from []byte) (bundle.Probe, []byte, error) {
 		return store.NextCounterProbe(tx, from, probeGroupsMax, settled)
@@ -66,7 +66,7 @@ type probeReader func(tx storage.Tx, from []byte) (probe bundle.Probe, next []by
 
 // sendProbes sends all probes of a reader, and removes the data that the source lacks. It sends
 // empty probes too, which show the source that the receiver is making progress.
-func (r *receiver) sendProbes(ctx context.Context, conn *wire, read probeReader) error {
+func (r *receiver) sendProbes(ctx context.Context, conn *sealedConn, read probeReader) error {
 	db := r.set.o.DB
 	var next []byte
 	for {
@@ -79,7 +79,7 @@ func (r *receiver) sendProbes(ctx context.Context, conn *wire, read probeReader)
 			return err
 		}
 		cmd := &database.RemoveMissing{}
-		if err := ask(conn, countedKind, censusReply{Probe: &probe}, censusKind, &cmd.Missing); err != nil {
+		if err := roundTrip(conn, censusReplyKind, censusReply{Probe: &probe}, censusKind, &cmd.Missing); err != nil {
 			return err
 		}
 		if len(cmd.Missing.Counters) > 0 || len(cmd.Missing.Segments) > 0 {

@@ -13,13 +13,13 @@ import (
 const sensor = "sensors/1"
 
 // deleteEntries deletes the entries in the range [first, end), given in seconds.
-func (c *copyOf) deleteEntries(t *testing.T, name string, first, end int) {
+func (c *testReplica) deleteEntries(t *testing.T, name string, first, end int) {
 	t.Helper()
 	within := bundle.SeriesRange{From: timeseries.Instant(first * 1000), To: timeseries.Instant(end*1000 - 1)}
 	c.do(t, &database.ChangeSeries{In: bundle.SeriesChange{ID: sensor, Name: name, Deletes: []bundle.SeriesRange{within}}})
 }
 
-func (c *copyOf) wantEntries(t *testing.T, name string, want int) {
+func (c *testReplica) wantEntries(t *testing.T, name string, want int) {
 	t.Helper()
 	must(t, c.db.View(func(tx *storage.ReadTx) error {
 		_, record, _, err := c.db.Store().Series(tx, sensor, name)
@@ -35,14 +35,14 @@ func (c *copyOf) wantEntries(t *testing.T, name string, want int) {
 // and returns the content on which all replicas agree afterwards.
 func (g *group) rollBackPast(lost, alone func()) string {
 	g.t.Helper()
-	c := g.copies[2]
+	c := g.replicas[2]
 	g.wantSame()
 	snapshot := c.snapshot()
 	lost()
-	pass(time.Minute)
-	g.forget()
-	must(g.t, g.copies[0].db.View(func(tx *storage.ReadTx) error {
-		if n := g.copies[0].db.Store().SeriesStats(tx).DeletedRanges; n != 0 {
+	advanceTime(time.Minute)
+	g.purgeTombstones()
+	must(g.t, g.replicas[0].db.View(func(tx *storage.ReadTx) error {
+		if n := g.replicas[0].db.Store().SeriesStats(tx).DeletedRanges; n != 0 {
 			g.t.Errorf("%d deleted ranges were not removed", n)
 		}
 		return nil
@@ -58,42 +58,42 @@ func TestCensus_DeletesTimeSeriesAgainAfterRollback(t *testing.T) {
 	names := []string{"Heat", "INC:Heat"}
 	tests := []struct {
 		name string
-		lost func(t *testing.T, a *copyOf)
+		lost func(t *testing.T, a *testReplica)
 		want int
 	}{
-		{"range", func(t *testing.T, a *copyOf) {
+		{"range", func(t *testing.T, a *testReplica) {
 			t.Helper()
 			for _, name := range names {
 				a.deleteEntries(t, name, 2, 5)
 			}
 		}, 7},
-		{"whole series", func(t *testing.T, a *copyOf) {
+		{"whole series", func(t *testing.T, a *testReplica) {
 			t.Helper()
 			for _, name := range names {
 				a.deleteEntries(t, name, 0, 10)
 			}
 		}, 0},
-		{"recreated series", func(t *testing.T, a *copyOf) {
+		{"recreated series", func(t *testing.T, a *testReplica) {
 			t.Helper()
 			for _, name := range names {
 				a.deleteEntries(t, name, 0, 10)
 				a.appendEntries(t, sensor, name, 4, 6)
 			}
 		}, 2},
-		{"recreated document", func(t *testing.T, a *copyOf) {
+		{"recreated document", func(t *testing.T, a *testReplica) {
 			t.Helper()
 			a.do(t, &database.Delete{ID: sensor})
 			a.put(t, sensor, `{}`)
 		}, 0},
-		{"deleted document", func(t *testing.T, a *copyOf) {
+		{"deleted document", func(t *testing.T, a *testReplica) {
 			t.Helper()
 			a.do(t, &database.Delete{ID: sensor})
 		}, 0},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inBubble(t, 3, func(g *group) {
-				t, a, c := g.t, g.copies[0], g.copies[2]
+			withGroup(t, 3, func(g *group) {
+				t, a, c := g.t, g.replicas[0], g.replicas[2]
 				a.put(t, sensor, `{}`)
 				for _, name := range names {
 					a.appendEntries(t, sensor, name, 0, 10)
@@ -116,8 +116,8 @@ func TestCensus_DeletesTimeSeriesAgainAfterRollback(t *testing.T) {
 
 func TestCensus_KeepsEntriesWrittenAfterRollback(t *testing.T) {
 	const nextYear = 365 * 24 * 3600 // too far away to share a segment with the first entries
-	inBubble(t, 3, func(g *group) {
-		t, a, c := g.t, g.copies[0], g.copies[2]
+	withGroup(t, 3, func(g *group) {
+		t, a, c := g.t, g.replicas[0], g.replicas[2]
 		a.put(t, sensor, `{}`)
 		names := []string{"Shared", "INC:Shared", "Apart", "INC:Apart"}
 		for _, name := range names {
@@ -142,8 +142,8 @@ func TestCensus_KeepsEntriesWrittenAfterRollback(t *testing.T) {
 
 func TestCensus_ProbesAllSegments(t *testing.T) {
 	const month, months = 30 * 24 * 3600, 150 // Each entry has its own segment, so there are several probes.
-	inBubble(t, 3, func(g *group) {
-		t, a := g.t, g.copies[0]
+	withGroup(t, 3, func(g *group) {
+		t, a := g.t, g.replicas[0]
 		a.put(t, sensor, `{}`)
 		var entries []timeseries.Entry
 		for i := range months {
@@ -167,9 +167,9 @@ func TestCensus_RepairsRollupsAfterRollback(t *testing.T) {
 		"Policies":[{"Name":"Minute","AggregationTime":{"Value":60,"Unit":"Second"},
 			"RetentionTime":{"Value":2147483647,"Unit":"None"}}]}}}`))
 	must(t, err)
-	inBubble(t, 3, func(g *group) {
-		t, a, c := g.t, g.copies[0], g.copies[2]
-		apply := func(replica *copyOf, second timeseries.Instant) {
+	withGroup(t, 3, func(g *group) {
+		t, a, c := g.t, g.replicas[0], g.replicas[2]
+		apply := func(replica *testReplica, second timeseries.Instant) {
 			for _, name := range []string{"Deleted", "Expired"} {
 				replica.do(t, &database.ApplySeriesPolicies{ID: sensor, Name: name, Policies: policies, Now: second * 1000})
 			}
@@ -183,8 +183,8 @@ func TestCensus_RepairsRollupsAfterRollback(t *testing.T) {
 			a.deleteEntries(t, "Deleted", 0, 120)
 			apply(a, 600)
 			apply(a, 7200)
-			pass(time.Minute)
-			apply(g.copies[1], 7200)
+			advanceTime(time.Minute)
+			apply(g.replicas[1], 7200)
 		}, func() {})
 		wantContent(t, got, nil, []string{"Deleted"})
 		apply(c, 7200)

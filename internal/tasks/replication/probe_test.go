@@ -12,14 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-func (c *copyOf) increment(t *testing.T, id, name string, by int64) {
+func (c *testReplica) increment(t *testing.T, id, name string, by int64) {
 	t.Helper()
 	ops := []counter.Op{{Act: counter.Increment, Name: name, Value: by}}
 	must(t, c.db.Do(t.Context(), &database.ChangeCounters{ID: id, Ops: ops}))
 }
 
 // appendEntries appends one entry per second in the range [first, end), given in seconds.
-func (c *copyOf) appendEntries(t *testing.T, id, name string, first, end int) {
+func (c *testReplica) appendEntries(t *testing.T, id, name string, first, end int) {
 	t.Helper()
 	var entries []timeseries.Entry
 	for i := first; i < end; i++ {
@@ -34,16 +34,16 @@ func (c *copyOf) appendEntries(t *testing.T, id, name string, first, end int) {
 
 // whileOffline partitions node C, calls change, makes the others purge their tombstones, calls
 // recreate and reconnects node C. It returns the content on which all replicas agree.
-func (g *group) whileAway(change, recreate func()) string {
+func (g *group) whileOffline(change, recreate func()) string {
 	g.t.Helper()
-	a := g.copies[0]
+	a := g.replicas[0]
 	a.put(g.t, "other", `{}`)
 	g.wantSame()
 	g.network.Cut("C")
 	must(g.t, a.db.Do(g.t.Context(), &database.Delete{ID: "other"}))
 	change()
 	time.Sleep(time.Minute) //nolint:forbidigo // of the bubble
-	if g.forget() == 0 {
+	if g.purgeTombstones() == 0 {
 		g.t.Fatal("no tombstones were removed")
 	}
 	recreate()
@@ -71,9 +71,9 @@ func TestCensus_RecreatedDocumentHasNoOldExtensions(t *testing.T) {
 	// not.
 	for creator := range 2 {
 		t.Run(fmt.Sprint("replica ", creator), func(t *testing.T) {
-			inBubble(t, 3, func(g *group) {
-				t, a := g.t, g.copies[0]
-				g.limit(0)
+			withGroup(t, 3, func(g *group) {
+				t, a := g.t, g.replicas[0]
+				g.setTombstoneLimit(0)
 				a.put(t, "carts/1", `{}`)
 				must(t, a.attach(t, "carts/1", "old.txt", "text"))
 				a.increment(t, "carts/1", "oldCounter", 5)
@@ -82,11 +82,11 @@ func TestCensus_RecreatedDocumentHasNoOldExtensions(t *testing.T) {
 				a.appendEntries(t, "carts/1", "both", 0, 3)
 				a.appendEntries(t, "carts/1", "INC:both", 0, 3)
 				g.wantSame()
-				g.copies[2].increment(t, "carts/1", "both", 100)
-				got := g.whileAway(func() {
+				g.replicas[2].increment(t, "carts/1", "both", 100)
+				got := g.whileOffline(func() {
 					must(t, a.db.Do(t.Context(), &database.Delete{ID: "carts/1"}))
 				}, func() {
-					n := g.copies[creator]
+					n := g.replicas[creator]
 					n.put(t, "carts/1", `{"new":true}`)
 					n.increment(t, "carts/1", "both", 1)
 					n.appendEntries(t, "carts/1", "both", 2, 4)
@@ -102,15 +102,15 @@ func TestCensus_KeepsCountersThatWereNotDeleted(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes hundreds of documents")
 	}
-	inBubble(t, 3, func(g *group) {
-		t, a, c := g.t, g.copies[0], g.copies[2]
-		g.limit(0)
+	withGroup(t, 3, func(g *group) {
+		t, a, c := g.t, g.replicas[0], g.replicas[2]
+		g.setTombstoneLimit(0)
 		for i := range 300 { // more than one probe
 			id := fmt.Sprint("pages/", i)
 			a.put(t, id, `{}`)
 			a.increment(t, id, "views", 1)
 		}
-		got := g.whileAway(func() {
+		got := g.whileOffline(func() {
 			for _, id := range []string{"pages/0", "pages/99"} { // the first and the last ID
 				must(t, a.db.Do(t.Context(), &database.Delete{ID: id}))
 			}

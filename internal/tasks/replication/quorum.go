@@ -27,7 +27,7 @@ func (q *Quorum) counts(tag string) bool { return slices.Contains(q.Tags, tag) }
 // SetQuorum replaces the quorum. The change also applies to writes that are already waiting.
 func (s *Set) SetQuorum(q Quorum) {
 	s.quorum.Store(&q)
-	s.ringConfirmed()
+	s.notifyConfirmed()
 }
 
 // RequiresMajority reports whether the write concern is Majority.
@@ -66,7 +66,7 @@ func (s *Set) AwaitMajority(ctx context.Context, w database.Writes) error {
 // from the current replicas. In a group of up to three, this replica and the author are a majority.
 func (s *Set) positionsOf(ctx context.Context, w database.Writes) ([]changevector.Entry, error) {
 	db := s.o.DB
-	tag, id := db.Store().Owner()
+	tag, id := db.Store().LastWriter()
 	positions := []changevector.Entry{{Tag: tag, Etag: w.Etag, DatabaseID: id}}
 	if !w.HasNoOp || s.quorum.Load().Needed == 0 {
 		return positions, nil
@@ -76,7 +76,7 @@ func (s *Set) positionsOf(ctx context.Context, w database.Writes) ([]changevecto
 	}
 	var known changevector.Vector
 	err := db.View(func(tx *storage.ReadTx) (err error) {
-		known, err = db.Store().Known(tx)
+		known, err = db.Store().KnownVector(tx)
 		return err
 	})
 	others := s.replicas()[1:]
@@ -126,7 +126,7 @@ func (s *Set) currentLinksLocked(q *Quorum) (links []*link) {
 
 // isActiveLocked reports whether the link is sending changes and gets acknowledgements.
 func (l *link) isActiveLocked() bool {
-	return l.state.Connected && !l.state.Standby && !l.leaves && !l.flow.stalled
+	return l.state.Connected && !l.state.Standby && !l.isLeaving && !l.flow.stalled
 }
 
 // UnconfirmedError reports a write that this replica has committed and that no majority has

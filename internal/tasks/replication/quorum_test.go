@@ -14,9 +14,9 @@ import (
 
 // requireMajority gives every replica the write concern Majority.
 func (g *group) requireMajority() {
-	for _, c := range g.copies {
-		q := replication.Quorum{Needed: len(g.copies) / 2, Required: true, Timeout: 5 * time.Second}
-		for _, other := range g.copies {
+	for _, c := range g.replicas {
+		q := replication.Quorum{Needed: len(g.replicas) / 2, Required: true, Timeout: 5 * time.Second}
+		for _, other := range g.replicas {
 			if other != c {
 				q.Tags = append(q.Tags, other.tag)
 			}
@@ -27,10 +27,10 @@ func (g *group) requireMajority() {
 
 // A delete of a document that another replica has already deleted waits until that earlier delete
 // has a majority.
-func TestAwaitMajority_NoOpWaitsForTheWriteThatItRestsOn(t *testing.T) {
-	inBubble(t, 5, func(g *group) {
-		t, a, b := g.t, g.copies[0], g.copies[1]
-		remove := func(c *copyOf) error {
+func TestAwaitMajority_NoOpWaitsForEarlierWrite(t *testing.T) {
+	withGroup(t, 5, func(g *group) {
+		t, a, b := g.t, g.replicas[0], g.replicas[1]
+		remove := func(c *testReplica) error {
 			return c.db.WithWriteConcern(t.Context(), func(ctx context.Context) error {
 				return c.db.Do(ctx, &database.Delete{ID: "docs/1"})
 			})
@@ -41,7 +41,7 @@ func TestAwaitMajority_NoOpWaitsForTheWriteThatItRestsOn(t *testing.T) {
 		for _, tag := range []string{"C", "D", "E"} {
 			g.network.Cut(tag)
 		}
-		for _, c := range []*copyOf{a, b} {
+		for _, c := range []*testReplica{a, b} {
 			got, ok := errors.AsType[*replication.UnconfirmedError](remove(c))
 			if !ok || got.Have != 2 || got.Majority != 3 {
 				t.Errorf("node %s: got %v, want that 2 of 3 replicas have the delete", c.tag, got)
@@ -57,9 +57,9 @@ func TestMentor_DoesNotPaceAReplicaThatWritesDependOn(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	f := func(name string, wantPaced bool, prepare func(g *group)) {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 3, func(g *group) {
-				c := g.copies[2]
-				g.filling("B")
+			withGroup(t, 3, func(g *group) {
+				c := g.replicas[2]
+				g.prepareCatchUp("B")
 				g.requireMajority()
 				prepare(g)
 				g.network.Heal("C")
@@ -77,7 +77,7 @@ func TestMentor_DoesNotPaceAReplicaThatWritesDependOn(t *testing.T) {
 		<-time.After(10 * time.Second)
 	})
 	f("a write waits for all replicas", false, func(g *group) {
-		b := g.copies[1]
+		b := g.replicas[1]
 		at := changevector.Entry{Tag: b.tag, Etag: backlogEach, DatabaseID: b.db.ID()}
 		go func() { _, _ = b.set.Await(g.t.Context(), at, 2, func(string) bool { return true }) }()
 		<-time.After(2 * time.Second)

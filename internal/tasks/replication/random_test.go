@@ -27,8 +27,8 @@ import (
 // power.
 type history struct {
 	*group
-	rng  *rand.Rand
-	acts []string
+	rng   *rand.Rand
+	trace []string
 
 	schedules bool // also run expiration and refresh
 }
@@ -39,7 +39,7 @@ func (h *history) id() string { return fmt.Sprint("docs/", h.rng.IntN(6)) }
 
 // randomWrite returns a random write and its description. The write may be rejected if the document
 // does not exist.
-func (h *history) act() (string, database.Command) {
+func (h *history) randomWrite() (string, database.Command) {
 	if h.schedules && h.rng.IntN(6) == 0 {
 		on := docstore.Schedule(h.rng.IntN(2))
 		return fmt.Sprint("run schedule ", on), runSchedule(on)
@@ -53,13 +53,13 @@ func (h *history) act() (string, database.Command) {
 	case 6:
 		return "detach " + id + " " + name, &database.DeleteAttachment{DocumentID: id, Name: name}
 	case 7:
-		take := bundle.TakeAttachment{DocumentID: id, Name: name, ToID: h.id(), ToName: h.pick("a", "b", "c")}
+		take := bundle.AttachmentTransfer{DocumentID: id, Name: name, ToID: h.id(), ToName: h.pick("a", "b", "c")}
 		if h.rng.IntN(2) == 0 {
 			return fmt.Sprint("copy ", take), &database.CopyAttachment{In: take}
 		}
 		return fmt.Sprint("move ", take), &database.MoveAttachment{In: take}
 	case 8, 9:
-		op := counter.Op{Act: counter.Act(1 + h.rng.IntN(3)), Name: name, Value: int64(h.rng.IntN(9))}
+		op := counter.Op{Act: counter.OpKind(1 + h.rng.IntN(3)), Name: name, Value: int64(h.rng.IntN(9))}
 		return fmt.Sprint("count ", id, " ", op), &database.ChangeCounters{ID: id, Ops: []counter.Op{op}}
 	case 10, 11, 12:
 		return h.seriesOf(id)
@@ -111,24 +111,24 @@ func (h *history) seriesOf(id string) (string, database.Command) {
 
 // step performs one random action on a random replica.
 func (h *history) step() {
-	c := h.copies[h.rng.IntN(len(h.copies))]
+	c := h.replicas[h.rng.IntN(len(h.replicas))]
 	switch n := h.rng.IntN(40); {
 	case n < 4:
 		pause := time.Duration(h.rng.IntN(4000)) * time.Millisecond
-		h.note("", "pause %s", pause)
+		h.logf("", "pause %s", pause)
 		time.Sleep(pause) //nolint:forbidigo // of the bubble
 	case n == 4:
-		h.note(c.tag, "cut")
+		h.logf(c.tag, "cut")
 		h.network.Cut(c.tag)
 	case n < 7:
-		h.note(c.tag, "heal")
+		h.logf(c.tag, "heal")
 		h.network.Heal(c.tag)
 	case n == 7:
-		h.note(c.tag, "restart")
+		h.logf(c.tag, "restart")
 		h.stop(c)
 		h.start(c)
 	case n == 8:
-		h.note(c.tag, "power cut")
+		h.logf(c.tag, "power cut")
 		synctest.Wait() // a real replica could not write or send between the power cut and its stop
 		left := c.fs.AfterCrash(memfs.CrashModes()[h.rng.IntN(len(memfs.CrashModes()))], h.rng.Uint64())
 		h.stop(c)
@@ -136,17 +136,17 @@ func (h *history) step() {
 		h.start(c)
 	case n < 12:
 		id, name, text := h.id(), h.pick("a", "b"), strings.Repeat(h.pick("x", "y"), h.rng.IntN(3000))
-		h.note(c.tag, "attach %s %s, %d bytes", id, name, len(text))
+		h.logf(c.tag, "attach %s %s, %d bytes", id, name, len(text))
 		h.check(c.attach(h.t, id, name, text))
 	default:
-		what, cmd := h.act()
-		h.note(c.tag, "%s", what)
+		what, cmd := h.randomWrite()
+		h.logf(c.tag, "%s", what)
 		h.check(c.db.Do(h.t.Context(), cmd))
 	}
 }
 
-func (h *history) note(tag, format string, args ...any) {
-	h.acts = append(h.acts, fmt.Sprintf("%s %s "+format, append([]any{time.Now().Format("05.000"), tag}, args...)...))
+func (h *history) logf(tag, format string, args ...any) {
+	h.trace = append(h.trace, fmt.Sprintf("%s %s "+format, append([]any{time.Now().Format("05.000"), tag}, args...)...))
 }
 
 // check fails the test unless err is nil or a legitimate rejection of the write.
@@ -160,14 +160,14 @@ func (h *history) check(err error) {
 	default:
 		h.t.Fatal(err)
 	}
-	h.acts = append(h.acts, "    "+err.Error())
+	h.trace = append(h.trace, "    "+err.Error())
 }
 
 // Replicas converge after any history. ROOKERY_REPLICATION_RUNS sets the number of histories, and
 // ROOKERY_REPLICATION_SEED the first seed.
 func TestSet_RandomHistories(t *testing.T) {
 	tiertest.Medium(t)
-	runs, first := numberFrom("ROOKERY_REPLICATION_RUNS", 40), numberFrom("ROOKERY_REPLICATION_SEED", 1)
+	runs, first := envUint("ROOKERY_REPLICATION_RUNS", 40), envUint("ROOKERY_REPLICATION_SEED", 1)
 	for seed := first; seed < first+runs; seed++ {
 		t.Run(fmt.Sprint("ROOKERY_REPLICATION_SEED=", seed), func(t *testing.T) { playHistory(t, seed) })
 	}
@@ -189,23 +189,23 @@ func playHistory(t *testing.T, seed uint64) {
 			s.SetKeptConflicts(&docstore.KeptConflicts{All: true})
 		}
 	}
-	inBubbleWith(t, 2+rng.IntN(2), configure, func(g *group) {
+	withConfiguredGroup(t, 2+rng.IntN(2), configure, func(g *group) {
 		h := &history{group: g, rng: rng, schedules: usesOrigins(seed)}
 		g.t.Cleanup(func() {
 			if g.t.Failed() {
-				g.t.Logf("keeps %d revisions: %v\n%s", keep, policies.Default != nil, strings.Join(h.acts, "\n"))
+				g.t.Logf("keeps %d revisions: %v\n%s", keep, policies.Default != nil, strings.Join(h.trace, "\n"))
 			}
 		})
 		for range 10 + rng.IntN(60) {
 			h.step()
 		}
-		for _, c := range g.copies {
+		for _, c := range g.replicas {
 			g.network.Heal(c.tag)
 		}
 		if g.wantSame(); !keepsConflicts {
 			return
 		}
-		resolver := g.copies[rng.IntN(len(g.copies))]
+		resolver := g.replicas[rng.IntN(len(g.replicas))]
 		if _, err := (&resolution.Resolver{DB: resolver.db, Config: &resolution.Configuration{}}).Pass(g.t.Context()); err != nil {
 			g.t.Fatal(err)
 		}
@@ -219,11 +219,11 @@ func playHistory(t *testing.T, seed uint64) {
 // versions.
 func usesOrigins(seed uint64) bool { return seed%5 != 1 }
 
-func numberFrom(variable string, usual uint64) uint64 {
+func envUint(variable string, fallback uint64) uint64 {
 	if n, err := strconv.ParseUint(os.Getenv(variable), 10, 64); err == nil {
 		return n
 	} else if !errors.Is(err, strconv.ErrSyntax) {
 		panic(err)
 	}
-	return usual
+	return fallback
 }

@@ -27,14 +27,14 @@ type reader struct {
 	sent bundle.Position
 	// Changes of other replicas may be relayed up to the etag relayUpTo. nextRelayUpTo was the last
 	// etag at the time relayAdvancedAt, and becomes the limit relayDelay later.
-	ripe, mark int64
-	markedAt   time.Time
-	heldUntil  time.Time // nothing is relayed before this time
-	lookedAt   time.Time // when receiverHasDelayed last scanned the feed
+	relayUpTo, nextRelayUpTo int64
+	relayAdvancedAt          time.Time
+	heldUntil                time.Time // nothing is relayed before this time
+	checkedAt                time.Time // when receiverHasDelayed last scanned the feed
 
 	// with the last batch read, the receiver has all changes up to this etag, including relayed
 	// ones
-	whole          int64
+	wholeUpTo      int64
 	known, settled string // the vectors last sent
 
 	applied     string // Set.appliedTransactions, read before the snapshot of the next batch
@@ -42,29 +42,29 @@ type reader struct {
 
 	// the receiver is an old build, which has no use for receipts and removed revisions and would
 	// disconnect
-	early bool
+	isOldBuild bool
 
-	outside *outside
-	told    int64 // sequence number of the last destination record sent
+	external    *externalState
+	sentRecords int64 // sequence number of the last destination record sent
 
-	first    int64 // the last etag at the start of the session
-	complete bool  // all changes up to initialEtag have been sent
+	initialEtag int64 // the last etag at the start of the session
+	complete    bool  // all changes up to initialEtag have been sent
 
 	// staleUpTo is set if this replica is handing over, and has missed deletes whose tombstones the
 	// receiver may have purged. The receiver has already had the changes up to this etag. Those
 	// that are normally sent regardless of their vectors are withheld, because they could resurrect
 	// deleted documents.
-	stale int64
+	staleUpTo int64
 
 	// The fields below are used by a mentor; see feeding.go.
-	feeding             bool // true until everything has been sent
-	paced, cutsAnywhere bool
-	seen, grown         int64 // the last etag at the previous batch, and its growth since the batch before
+	feeding                   bool // true until everything has been sent
+	paced, splitsTransactions bool
+	seen, grown               int64 // the last etag at the previous batch, and its growth since the batch before
 	// reused by paced batches, because more frequent garbage collection would affect clients
 	buffer  []byte
 	offers  bool    // ask the receiver which documents it has before sending them
 	offered int64   // documents up to this etag have been offered
-	had     []int64 // ascending etags of offered documents that the receiver has
+	present []int64 // ascending etags of offered documents that the receiver has
 }
 
 // next returns the next batch for a receiver whose known vector is theirs. ok is false if the batch
@@ -76,8 +76,8 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 		if err != nil {
 			return err
 		}
-		r.ripen(last)
-		r.first = cmp.Or(r.first, last)
+		r.advanceRelayLimit(last)
+		r.initialEtag = cmp.Or(r.initialEtag, last)
 		if r.feeding {
 			r.seen = cmp.Or(r.seen, last)
 			all, err := r.collectAll(tx, &b, last, theirs)
@@ -85,13 +85,13 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 				return err
 			}
 			if b.Complete = all; all {
-				r.feeding, r.whole, r.ripe, r.mark = false, last, last, last
+				r.feeding, r.wholeUpTo, r.relayUpTo, r.nextRelayUpTo = false, last, last, last
 			}
-			return r.tell(tx, &b, all, all)
+			return r.addVectors(tx, &b, all, all)
 		}
 		own, err := r.collect(tx, &b, &r.at.Own, last, func(c *bundle.Change, v changevector.Vector) bool {
 			isOwn := r.isOwn(v, theirs)
-			b.hasOwn = b.hasOwn || isOwn && !isDecided(v)
+			b.hasOwn = b.hasOwn || isOwn && !isClusterTxOnly(v)
 			return isOwn || isHiLo(c) && !docstore.Contains(theirs, v)
 		})
 		if err != nil {
@@ -99,30 +99,30 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 		}
 		relayed := false
 		if own && !r.now().Before(r.heldUntil) {
-			relayed, err = r.collect(tx, &b, &r.at.Relayed, r.ripe, func(_ *bundle.Change, v changevector.Vector) bool {
+			relayed, err = r.collect(tx, &b, &r.at.Relayed, r.relayUpTo, func(_ *bundle.Change, v changevector.Vector) bool {
 				return !r.isOwn(v, theirs) && !docstore.Contains(theirs, v)
 			})
 			if err != nil {
 				return err
 			}
 		}
-		all := relayed && r.ripe == last
+		all := relayed && r.relayUpTo == last
 		if relayed && !all {
-			if all, err = r.hasRest(tx, theirs); err != nil {
+			if all, err = r.receiverHasDelayed(tx, theirs); err != nil {
 				return err
 			}
 		}
 		if all {
-			r.whole = last
+			r.wholeUpTo = last
 		}
-		b.Complete = r.complete || all || relayed && r.at.Relayed >= r.first
-		return r.tell(tx, &b, own, all)
+		b.Complete = r.complete || all || relayed && r.at.Relayed >= r.initialEtag
+		return r.addVectors(tx, &b, own, all)
 	})
 	b.To = r.at
-	b.Destinations, r.told = r.outside.since(r.told)
+	b.Destinations, r.sentRecords = r.external.recordsSince(r.sentRecords)
 	// The receiver may be sending to an external destination, and then needs our position; see
 	// externalReader.
-	isAwaited := len(b.Destinations) > 0 || b.To.Relayed != b.From.Relayed && r.outside.sendsAny()
+	isAwaited := len(b.Destinations) > 0 || b.To.Relayed != b.From.Relayed && r.external.sendsAny()
 	if ok = err == nil && (isAwaited || b.Items > 0 || b.Known != "" || b.Transactions != "" || b.Settled != "" || b.Complete != r.complete); ok {
 		r.sent, r.complete = b.To, b.Complete
 	}
@@ -132,11 +132,11 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 // receiverHasDelayed reports whether the receiver already has all changes of other replicas that
 // are still waiting for the relay delay. That requires reading about a second of changes, so it
 // checks at most once per relayDelay, and returns false in between.
-func (r *reader) hasRest(tx *storage.ReadTx, theirs changevector.Vector) (bool, error) {
-	if r.now().Sub(r.lookedAt) < relayDelay {
+func (r *reader) receiverHasDelayed(tx *storage.ReadTx, theirs changevector.Vector) (bool, error) {
+	if r.now().Sub(r.checkedAt) < relayDelay {
 		return false, nil
 	}
-	r.lookedAt = r.now()
+	r.checkedAt = r.now()
 	for c, err := range r.db.Store().Feed(tx, r.at.Relayed, bundle.Replicated) {
 		if err != nil {
 			return false, err
@@ -150,16 +150,16 @@ func (r *reader) hasRest(tx *storage.ReadTx, theirs changevector.Vector) (bool, 
 }
 
 // advanceRelayLimit advances relayUpTo once per relayDelay.
-func (r *reader) ripen(last int64) {
-	if now := r.now(); now.Sub(r.markedAt) >= relayDelay {
-		r.ripe, r.mark, r.markedAt = r.mark, last, now
+func (r *reader) advanceRelayLimit(last int64) {
+	if now := r.now(); now.Sub(r.relayAdvancedAt) >= relayDelay {
+		r.relayUpTo, r.nextRelayUpTo, r.relayAdvancedAt = r.nextRelayUpTo, last, now
 	}
 }
 
 // nextRelayIn returns the time until the relay limit advances. ok is false if no changes are
 // waiting to be relayed.
-func (r *reader) ripensIn() (wait time.Duration, ok bool) {
-	return max(0, r.markedAt.Add(relayDelay).Sub(r.now())), r.at.Relayed < r.mark || r.mark < r.at.Own
+func (r *reader) nextRelayIn() (wait time.Duration, ok bool) {
+	return max(0, r.relayAdvancedAt.Add(relayDelay).Sub(r.now())), r.at.Relayed < r.nextRelayUpTo || r.nextRelayUpTo < r.at.Own
 }
 
 // isOwn reports whether this replica is responsible for sending a change at once. That is the case
@@ -168,19 +168,19 @@ func (r *reader) ripensIn() (wait time.Duration, ok bool) {
 // the receiver may lack the result until it knows the transaction (see transactions.go).
 func (r *reader) isOwn(v, theirs changevector.Vector) bool {
 	isMissing := func(e changevector.Entry) bool { return r.isOwnEntry(e) && !theirs.Includes(e) }
-	return slices.ContainsFunc(v, isMissing) || isDecided(v) && !docstore.Contains(theirs, v)
+	return slices.ContainsFunc(v, isMissing) || isClusterTxOnly(v) && !docstore.Contains(theirs, v)
 }
 
 // isOwnEntry reports whether e counts what this replica has written or received from outside, in
 // any epoch.
 func (r *reader) isOwnEntry(e changevector.Entry) bool {
-	tag, id := r.db.Store().Owner()
+	tag, id := r.db.Store().LastWriter()
 	return (e.Tag == tag || e.Tag == changevector.ReceivedTag) && changevector.SameReplica(e.DatabaseID, id)
 }
 
 // isClusterTxOnly reports whether v has only entries of cluster-wide transactions.
-func isDecided(v changevector.Vector) bool {
-	return len(v) > 0 && !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Tag != docstore.DecisionTag && e.Tag != docstore.OrderTag })
+func isClusterTxOnly(v changevector.Vector) bool {
+	return len(v) > 0 && !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Tag != docstore.ClusterTxTag && e.Tag != docstore.OrderTag })
 }
 
 // isHiLo reports whether a change is a HiLo document. These are relayed without delay, so a
@@ -194,15 +194,15 @@ func isHiLo(c *bundle.Change) bool {
 // false if it stopped because the batch is full.
 func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(*bundle.Change, changevector.Vector) bool) (ended bool, err error) {
 	store := r.db.Store()
-	return walk(store.Feed(tx, *at, bundle.Replicated), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
+	return appendChanges(store.Feed(tx, *at, bundle.Replicated), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
 		v, err := changevector.Parse(string(c.VectorText()))
 		if err != nil {
 			return item, false, err
 		}
-		if !wanted(c, v) && (!c.IsLate() || at == &r.at.Own) || r.hasOffered(c.Etag) || c.Etag <= r.stale && (c.IsLate() || isDecided(v)) {
+		if !wanted(c, v) && (!c.IsLate() || at == &r.at.Own) || r.isPresent(c.Etag) || c.Etag <= r.staleUpTo && (c.IsLate() || isClusterTxOnly(v)) {
 			return item, false, nil
 		}
-		if r.early && (c.Kind == bundle.Receipts || c.Kind == bundle.RemovedRevisions) {
+		if r.isOldBuild && (c.Kind == bundle.Receipts || c.Kind == bundle.RemovedRevisions) {
 			return item, false, nil
 		}
 		return store.ItemOf(tx, *c)
@@ -211,7 +211,7 @@ func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wa
 
 // appendChanges appends to b the items that toItem returns for the changes up to an etag, and
 // advances *at past each change. It returns false if it stopped because the batch is full.
-func walk(changes iter.Seq2[bundle.Change, error], b *batch, at *int64, upto int64, pick func(*bundle.Change) (bundle.Item, bool, error)) (ended bool, err error) {
+func appendChanges(changes iter.Seq2[bundle.Change, error], b *batch, at *int64, upto int64, toItem func(*bundle.Change) (bundle.Item, bool, error)) (ended bool, err error) {
 	var c bundle.Change // declared once, because toItem makes it escape to the heap
 	rows := 0
 	for c, err = range changes {
@@ -224,7 +224,7 @@ func walk(changes iter.Seq2[bundle.Change, error], b *batch, at *int64, upto int
 		if rows++; b.isFull(c.BeginsCommand(), rows) {
 			return false, nil
 		}
-		item, ok, err := pick(&c)
+		item, ok, err := toItem(&c)
 		if err != nil {
 			return false, err
 		}
@@ -243,7 +243,7 @@ func (b *batch) isFull(begins bool, rows int) bool {
 	if b.Items >= transactionItemsMax || len(b.items) >= transactionBytesMax || b.rowsMax > 0 && rows > transactionItemsMax*skippedPerItem {
 		return true
 	}
-	if !begins && !b.cutsAnywhere && (b.Items > 0 || b.rowsMax == 0) {
+	if !begins && !b.splitsTransactions && (b.Items > 0 || b.rowsMax == 0) {
 		return false
 	}
 	if b.rowsMax > 0 && rows > b.rowsMax {
@@ -258,8 +258,8 @@ func (b *batch) isFull(begins bool, rows int) bool {
 // addVectors adds to the header of b the vectors that have changed. If own is set, the batch
 // completes the local writes, so Known covers them. If all is also set, everything has been
 // relayed, so Known is this replica's whole known vector.
-func (r *reader) tell(tx *storage.ReadTx, b *batch, own, all bool) error {
-	settled, err := r.db.Store().Settled(tx)
+func (r *reader) addVectors(tx *storage.ReadTx, b *batch, own, all bool) error {
+	settled, err := r.db.Store().SettledVector(tx)
 	if err != nil {
 		return err
 	}
@@ -274,7 +274,7 @@ func (r *reader) tell(tx *storage.ReadTx, b *batch, own, all bool) error {
 	if all && r.applied != r.sentApplied {
 		r.sentApplied, b.Transactions = r.applied, r.applied
 	}
-	known, err := r.db.Store().Known(tx)
+	known, err := r.db.Store().KnownVector(tx)
 	if err != nil {
 		return err
 	}

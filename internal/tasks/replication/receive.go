@@ -20,7 +20,7 @@ import (
 func compareTags(a, b string) int { return strings.Compare(a, b) }
 
 // ReadOpenRequest reads the first message of an incoming session.
-func ReadOpen(conn *transport.Conn) (o Open, err error) {
+func ReadOpenRequest(conn *transport.Conn) (o OpenRequest, err error) {
 	kind, text, err := conn.Receive()
 	if err != nil {
 		return o, err
@@ -32,53 +32,53 @@ func ReadOpen(conn *transport.Conn) (o Open, err error) {
 }
 
 // Refuse sends the other side the reason why its request failed.
-func Refuse(conn *transport.Conn, why error) {
-	_ = conn.Send(refuseKind, []byte(why.Error())) // best effort
+func Refuse(conn *transport.Conn, reason error) {
+	_ = conn.Send(refuseKind, []byte(reason.Error())) // best effort
 }
 
 // Receive applies the changes that another replica sends, until the connection ends or ctx is
 // canceled. The returned error is suitable for sending to the other side.
-func (s *Set) Receive(ctx context.Context, clear *transport.Conn, o Open) error {
-	conn := s.wrap(clear, answering, asking, o.Nonce)
+func (s *Set) Receive(ctx context.Context, rawConn *transport.Conn, o OpenRequest) error {
+	conn := s.wrap(rawConn, serverSide, clientSide, o.Nonce)
 	defer conn.wipe()
 	err := s.receive(ctx, conn, o)
-	if err != nil && s.o.Keys != nil && !errors.Is(err, errOtherKey) && !errors.Is(err, errCounted) && !errors.Is(err, errBehind) && !errors.Is(err, io.EOF) && ctx.Err() == nil {
+	if err != nil && s.o.Keys != nil && !errors.Is(err, errKeyMismatch) && !errors.Is(err, errCensusRan) && !errors.Is(err, errNeedsCensus) && !errors.Is(err, io.EOF) && ctx.Err() == nil {
 		s.o.Logger.Warn("replication from another node interrupted", "db", s.o.DB.Name(), "node", o.Tag, "err", err)
-		return errElsewhere
+		return errRedacted
 	}
 	return err
 }
 
-func (s *Set) receive(ctx context.Context, conn *wire, o Open) error {
+func (s *Set) receive(ctx context.Context, conn *sealedConn, o OpenRequest) error {
 	s.epochs.verifySource(o.Tag, o.Received)
 	r := &receiver{set: s, source: o}
 	defer s.turn.release(r)
 	if err := r.awaitTurn(conn); err != nil {
 		return err
 	}
-	defer s.leave(o.Replica)
+	defer s.removeSource(o.Replica)
 	if err := r.accept(ctx, conn); err != nil {
 		return err
 	}
 	s.epochs.awaitHandshakes(ctx)
 	for {
-		s.turn.await(r, s.o.Now())
+		s.turn.setWaiting(r, s.o.Now())
 		kind, body, err := conn.Receive()
 		if err != nil {
 			return err
 		}
-		s.turn.await(r, time.Time{})
-		var answer ack
+		s.turn.setWaiting(r, time.Time{})
+		var response ack
 		switch kind {
 		case batchKind:
-			answer, err = r.apply(ctx, body)
+			response, err = r.apply(ctx, body)
 		case offerKind:
-			answer, err = r.answerOffer(body)
+			response, err = r.handleOffer(body)
 		default:
 			err = &bundle.ItemError{Why: "a message of another kind"}
 		}
 		if err == nil {
-			err = sendJSON(conn, ackKind, answer)
+			err = sendJSON(conn, ackKind, response)
 		}
 		if err != nil {
 			return err
@@ -88,56 +88,56 @@ func (s *Set) receive(ctx context.Context, conn *wire, o Open) error {
 
 // receiver is the receiving end of a session.
 type receiver struct {
-	set    *Set
-	source Open
-	counts int  // Set.censusCount when the source was accepted
-	feeds  bool // the source is this replica's mentor
+	set         *Set
+	source      OpenRequest
+	censusCount int  // Set.censusCount when the source was accepted
+	isMentor    bool // the source is this replica's mentor
 }
 
 // accept responds to the source's OpenRequest, and receives a census if this replica was offline
 // for too long.
-func (r *receiver) accept(ctx context.Context, conn *wire) error {
-	done := r.set.census.share()
-	r.counts = r.set.counts
-	busy := r.set.enter(r.source.Replica)
-	theirs, err := parse(r.source.Settled)
+func (r *receiver) accept(ctx context.Context, conn *sealedConn) error {
+	unlock := r.set.censusLock.rlock()
+	r.censusCount = r.set.censusCount
+	busy := r.set.addSource(r.source.Replica)
+	theirs, err := parseVector(r.source.Settled)
 	if err != nil {
-		done()
+		unlock()
 		return err
 	}
 	if r.set.epochs.awaitsFork(theirs) {
-		done()
+		unlock()
 		return errForked
 	}
 	db := r.set.o.DB
-	answer := accept{Replica: db.ID(), Nonce: r.set.drawNonce(), Feed: r.feeds, Busy: busy}
+	response := openResponse{Replica: db.ID(), Nonce: r.set.newNonce(), Feed: r.isMentor, Busy: busy}
 	err = db.View(func(tx *storage.ReadTx) error {
 		at, err := db.Store().PositionOf(tx, r.source.Replica)
 		if err != nil {
 			return err
 		}
-		here, err := standingOf(tx, db.Store())
-		answer.Position, answer.Known, answer.Settled, answer.Census = at, here.known.String(), here.settled.String(), here.isBehind(theirs)
+		local, err := vectorsOf(tx, db.Store())
+		response.Position, response.Known, response.Settled, response.Census = at, local.known.String(), local.settled.String(), local.needsCensus(theirs)
 		// this replica restarted during its initial catch-up
-		hasOnlyItself := len(here.known) > 0 && len(here.known.OfReplica(r.set.o.Tag, db.ID())) == len(here.known)
-		answer.Partial = r.feeds && (hasOnlyItself || r.set.turn.isPartial())
+		hasOnlyItself := len(local.known) > 0 && len(local.known.OfReplica(r.set.o.Tag, db.ID())) == len(local.known)
+		response.Partial = r.isMentor && (hasOnlyItself || r.set.turn.isPartial())
 		return err
 	})
-	done()
+	unlock()
 	if err != nil {
 		return err
 	}
-	text, err := json.Marshal(answer)
+	text, err := json.Marshal(response)
 	if err != nil {
 		return err
 	}
 	if err := conn.Send(acceptKind, text); err != nil {
 		return err
 	}
-	if conn.session += answer.Nonce; !answer.Census {
+	if conn.session += response.Nonce; !response.Census {
 		return nil
 	}
-	return r.takeCensus(ctx, conn, theirs)
+	return r.receiveCensus(ctx, conn, theirs)
 }
 
 // apply stores a batch. It blocks while the disk is full, which only the source notices, by the
@@ -147,18 +147,18 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	if err != nil {
 		return ack{}, err
 	}
-	if err := r.set.outside.hear(h.Destinations); err != nil {
+	if err := r.set.external.mergeRecords(h.Destinations); err != nil {
 		return ack{}, err
 	}
-	known, err := parse(h.Known)
+	known, err := parseVector(h.Known)
 	if err != nil {
 		return ack{}, err
 	}
-	settled, err := parse(h.Settled)
+	settled, err := parseVector(h.Settled)
 	if err != nil {
 		return ack{}, err
 	}
-	cmd := &database.Replicated{Source: r.source.Replica, From: h.From, To: h.To, Items: items, Known: known, Settled: settled}
+	cmd := &database.ReplicationBatch{Source: r.source.Replica, From: h.From, To: h.To, Items: items, Known: known, Settled: settled}
 	for {
 		err := r.store(ctx, cmd)
 		if _, gone := errors.AsType[*blob.MissingError](err); gone {
@@ -169,25 +169,25 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 		}
 		break
 	}
-	if err := whileFull(ctx, func() error {
+	if err := retryWhileDiskFull(ctx, func() error {
 		return r.set.learnTransactions(ctx, r.source.Replica, h.Transactions, cmd.Out)
 	}); err != nil {
 		return ack{}, err
 	}
 	r.set.countTraffic(cmd)
-	if cmd.Out.HasCrossed() {
+	if cmd.Out.HasExternalTag() {
 		r.set.o.DB.Store().SetExternal(true)
 	}
-	r.set.turn.stored(r, h.Complete)
+	r.set.turn.recordBatch(r, h.Complete)
 	if h.Complete {
-		r.set.o.Filled(Member{Tag: r.source.Tag, Replica: r.source.Replica})
+		r.set.o.OnCaughtUp(Member{Tag: r.source.Tag, Replica: r.source.Replica})
 	}
 	moreToCome := known == nil && len(items) > 0 && h.To.Own > h.From.Own
-	return ack{To: h.To, Known: cmd.Out.String(), Hold: r.set.catchUp.note(r.source.Replica, moreToCome, r.set.o.Now())}, nil
+	return ack{To: h.To, Known: cmd.Out.String(), Hold: r.set.backlogs.observe(r.source.Replica, moreToCome, r.set.o.Now())}, nil
 }
 
 // store fetches the missing contents of a batch, and stores the batch.
-func (r *receiver) store(ctx context.Context, cmd *database.Replicated) error {
+func (r *receiver) store(ctx context.Context, cmd *database.ReplicationBatch) error {
 	uploads := r.set.o.DB.NewUploads()
 	defer uploads.Close()
 	contents, lost, err := r.fetch(ctx, uploads, cmd.Items)
@@ -195,24 +195,24 @@ func (r *receiver) store(ctx context.Context, cmd *database.Replicated) error {
 		return err
 	}
 	cmd.Lost, cmd.Contents = lost, contentsIn(contents)
-	return whileFull(ctx, func() error { return r.write(ctx, cmd) })
+	return retryWhileDiskFull(ctx, func() error { return r.write(ctx, cmd) })
 }
 
 // write stores a batch whose contents are available, unless a census has run since the source was
 // accepted.
-func (r *receiver) write(ctx context.Context, cmd *database.Replicated) error {
-	defer r.set.census.share()()
-	if r.counts != r.set.counts {
-		return errCounted
+func (r *receiver) write(ctx context.Context, cmd *database.ReplicationBatch) error {
+	defer r.set.censusLock.rlock()()
+	if r.censusCount != r.set.censusCount {
+		return errCensusRan
 	}
-	if err := r.set.checkBehind(cmd.Settled); err != nil {
+	if err := r.set.checkNeedsCensus(cmd.Settled); err != nil {
 		return err
 	}
 	if err := r.set.o.DB.Do(ctx, cmd); err != nil || cmd.Known == nil {
 		return err
 	}
-	r.set.claim(r.source.Replica, cmd.Known)
-	return r.set.settle(ctx, cmd.Out)
+	r.set.recordPeerKnown(r.source.Replica, cmd.Known)
+	return r.set.advanceSettled(ctx, cmd.Out)
 }
 
 // fetch fetches the contents that this replica lacks. lost has the hashes that the source no longer
@@ -244,11 +244,11 @@ func (r *receiver) fetch(ctx context.Context, uploads *database.Uploads, items [
 			}
 		}
 	}
-	return contents, lost, uploads.Settle(ctx, slices.Collect(maps.Values(contents)))
+	return contents, lost, uploads.Flush(ctx, slices.Collect(maps.Values(contents)))
 }
 
 // ContentRequest asks another node for the content of an attachment.
-type Wanted struct {
+type ContentRequest struct {
 	Database, GroupID string
 	Hash              string // encrypted if the database is
 	Nonce             string `json:",omitempty"`
@@ -257,24 +257,24 @@ type Wanted struct {
 // fetchOne fetches a content from the source. ok is false if the source no longer has it, because
 // the document has changed since.
 func (r *receiver) fetchOne(ctx context.Context, uploads *database.Uploads, h blob.Hash) (c bundle.Content, ok bool, err error) {
-	clear, err := r.set.o.Dial(ctx, r.source.Tag, ContentService)
+	rawConn, err := r.set.o.Dial(ctx, r.source.Tag, ContentService)
 	if err != nil {
 		return c, false, err
 	}
-	defer func() { _ = clear.Close() }()
-	defer context.AfterFunc(ctx, func() { _ = clear.Close() })()
-	wanted := Wanted{Database: r.source.Database, GroupID: r.source.GroupID, Hash: r.set.nameOf(h), Nonce: r.set.drawNonce()}
-	text, err := json.Marshal(wanted)
+	defer func() { _ = rawConn.Close() }()
+	defer context.AfterFunc(ctx, func() { _ = rawConn.Close() })()
+	request := ContentRequest{Database: r.source.Database, GroupID: r.source.GroupID, Hash: r.set.encodeHash(h), Nonce: r.set.newNonce()}
+	text, err := json.Marshal(request)
 	if err != nil {
 		return c, false, err
 	}
-	if err := clear.Send(openKind, text); err != nil {
+	if err := rawConn.Send(openKind, text); err != nil {
 		return c, false, err
 	}
-	conn := r.set.wrap(clear, asking, answering, wanted.Nonce)
+	conn := r.set.wrap(rawConn, clientSide, serverSide, request.Nonce)
 	defer conn.wipe()
-	return takeContent(ctx, uploads, h, func() (kind byte, body []byte, err error) {
-		if kind, body, err = conn.Receive(); kind == refuseKind && conn.opens == nil {
+	return receiveContent(ctx, uploads, h, func() (kind byte, body []byte, err error) {
+		if kind, body, err = conn.Receive(); kind == refuseKind && conn.receiveKeys == nil {
 			kind = goneKind
 		}
 		return kind, body, err
@@ -282,7 +282,7 @@ func (r *receiver) fetchOne(ctx context.Context, uploads *database.Uploads, h bl
 }
 
 // ReadContentRequest reads a ContentRequest from another node.
-func ReadWanted(conn *transport.Conn) (w Wanted, err error) {
+func ReadContentRequest(conn *transport.Conn) (w ContentRequest, err error) {
 	kind, text, err := conn.Receive()
 	if err != nil {
 		return w, err
@@ -296,29 +296,29 @@ func ReadWanted(conn *transport.Conn) (w Wanted, err error) {
 // SendContent sends the content of an attachment. It reports the content as gone only if it really
 // is, because the receiver treats that as final. After any other error, the caller must close the
 // connection without sending a refusal, so that the receiver retries.
-func (s *Set) SendContent(clear *transport.Conn, db *database.DB, w Wanted) error {
-	h, ok := s.hashOf(w.Hash)
+func (s *Set) SendContent(rawConn *transport.Conn, db *database.DB, w ContentRequest) error {
+	h, ok := s.decodeHash(w.Hash)
 	if !ok {
 		return &bundle.ItemError{Why: "no hash, or one that was sealed with another key"}
 	}
-	conn := s.wrap(clear, answering, asking, w.Nonce)
+	conn := s.wrap(rawConn, serverSide, clientSide, w.Nonce)
 	defer conn.wipe()
 	content, err := db.OpenContent(h)
 	if _, gone := errors.AsType[*blob.MissingError](err); gone {
-		if conn.seals != nil { // a refusal is not authenticated, so it could be forged
+		if conn.sendKeys != nil { // a refusal is not authenticated, so it could be forged
 			return conn.Send(goneKind, nil)
 		}
-		Refuse(clear, err)
+		Refuse(rawConn, err)
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	defer content.Close()
-	err = sendPieces(content, conn.Send, func(n int) {
-		s.staging.piecesSent.Add(1)
-		if n == contentPieceBytes && s.isFeeding(clear.Peer.Tag) {
-			s.pace(s.ctx, clear.Peer.Tag)
+	err = sendChunks(content, conn.Send, func(n int) {
+		s.staging.chunksSent.Add(1)
+		if n == contentChunkBytes && s.isFeeding(rawConn.Peer.Tag) {
+			s.pace(s.ctx, rawConn.Peer.Tag)
 		}
 	})
 	if err != nil {

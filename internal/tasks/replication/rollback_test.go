@@ -18,28 +18,28 @@ import (
 )
 
 // snapshot returns a copy of the files of a running replica.
-func (c *copyOf) snapshot() *memfs.FS {
+func (c *testReplica) snapshot() *memfs.FS {
 	synctest.Wait()
 	return c.fs.AfterCrash(memfs.CrashModes()[0], 1)
 }
 
 // rollBack restarts a replica on a copy of a snapshot.
-func (g *group) rollBack(c *copyOf, snapshot *memfs.FS) {
+func (g *group) rollBack(c *testReplica, snapshot *memfs.FS) {
 	g.stop(c)
-	pass(time.Second)
+	advanceTime(time.Second)
 	c.fs = snapshot.AfterCrash(memfs.CrashModes()[0], 1)
 	g.start(c)
 }
 
 // putOrder writes a document and increments the counter of docs/total, in one transaction.
-func (c *copyOf) order(t *testing.T, id string) {
+func (c *testReplica) putOrder(t *testing.T, id string) {
 	t.Helper()
 	put := &database.Put{In: docstore.Put{ID: id, Data: parsed(t, `{}`)}}
 	c.do(t, &database.Batch{Commands: []database.Command{put, increment("docs/total")}})
 }
 
 // wantOrders checks the number of orders, and that the counter agrees with it.
-func (c *copyOf) wantOrders(t *testing.T, want int) {
+func (c *testReplica) wantOrders(t *testing.T, want int) {
 	t.Helper()
 	if got := c.count(t, "orders"); got != want {
 		t.Errorf("node %s has %d orders, want %d", c.tag, got, want)
@@ -67,30 +67,30 @@ func TestSet_RecoversFromRollback(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inBubble(t, 3, func(g *group) {
-				t, c := g.t, g.copies[2]
+			withGroup(t, 3, func(g *group) {
+				t, c := g.t, g.replicas[2]
 				c.put(t, "docs/total", `{}`)
-				c.order(t, "orders/")
+				c.putOrder(t, "orders/")
 				g.wantSame()
 				snapshot := c.snapshot()
 				if tt.missingFolder {
 					snapshot = memfs.New()
 				}
 				for range 20 {
-					c.order(t, "orders/") // The server generates the ID from the etag.
+					c.putOrder(t, "orders/") // The server generates the ID from the etag.
 				}
 				g.wantSame()
 				g.network.Cut("C")
 				g.rollBack(c, snapshot)
 				for range tt.writesAlone {
 					c.put(t, "docs/total", `{}`)
-					c.order(t, "orders/")
+					c.putOrder(t, "orders/")
 				}
 				g.network.Heal("C")
 				g.wantSame()
-				c.order(t, "orders/")
+				c.putOrder(t, "orders/")
 				g.wantSame()
-				for _, replica := range g.copies {
+				for _, replica := range g.replicas {
 					replica.wantOrders(t, 22+tt.writesAlone)
 				}
 			})
@@ -99,8 +99,8 @@ func TestSet_RecoversFromRollback(t *testing.T) {
 }
 
 func TestSet_KeepsBothVersionsAfterRollback(t *testing.T) {
-	inBubble(t, 2, func(g *group) {
-		t, b := g.t, g.copies[1]
+	withGroup(t, 2, func(g *group) {
+		t, b := g.t, g.replicas[1]
 		b.put(t, "docs/1", `{"v":"first"}`)
 		snapshot := b.snapshot()
 		b.put(t, "docs/1", `{"v":"lost"}`)
@@ -119,14 +119,14 @@ func TestSet_KeepsBothVersionsAfterRollback(t *testing.T) {
 // The deletes that a replica has lost take effect again, even if the others have purged their
 // tombstones.
 func TestSet_DeletesAgainAfterRollback(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
-		t, c := g.t, g.copies[2]
+	withGroup(t, 3, func(g *group) {
+		t, c := g.t, g.replicas[2]
 		c.put(t, "docs/deleted", `{}`)
 		g.wantSame()
 		snapshot := c.snapshot()
 		c.do(t, &database.Delete{ID: "docs/deleted"})
-		pass(time.Minute)
-		if n := g.forget(); n != 3 {
+		advanceTime(time.Minute)
+		if n := g.purgeTombstones(); n != 3 {
 			t.Fatalf("%d tombstones were removed, want 3", n)
 		}
 		g.network.Cut("C")
@@ -139,8 +139,8 @@ func TestSet_DeletesAgainAfterRollback(t *testing.T) {
 }
 
 func TestSet_ContinuesEpochAfterOrdinaryRestart(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
-		t, a, c := g.t, g.copies[0], g.copies[2]
+	withGroup(t, 3, func(g *group) {
+		t, a, c := g.t, g.replicas[0], g.replicas[2]
 		for i := range 3 {
 			c.put(t, "docs/1", `{}`)
 			g.stop(c)
@@ -156,8 +156,8 @@ func TestSet_ContinuesEpochAfterOrdinaryRestart(t *testing.T) {
 }
 
 func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
-	inBubble(t, 2, func(g *group) {
-		t, b := g.t, g.copies[1]
+	withGroup(t, 2, func(g *group) {
+		t, b := g.t, g.replicas[1]
 		for i := range 3 * changevector.EpochsMax {
 			g.network.Cut("B")
 			g.rollBack(b, b.snapshot())
@@ -179,8 +179,8 @@ func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
 		if d, _ := b.document(t, "docs/1"); strings.Count(d.ChangeVector, "B:") != changevector.EpochsMax {
 			t.Errorf("the change vector is %s, want %d entries", d.ChangeVector, changevector.EpochsMax)
 		}
-		pass(time.Minute)
-		if n := g.forget(); n != 2*3*changevector.EpochsMax {
+		advanceTime(time.Minute)
+		if n := g.purgeTombstones(); n != 2*3*changevector.EpochsMax {
 			t.Errorf("%d tombstones were removed, want all", n)
 		}
 	})
@@ -189,22 +189,22 @@ func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
 // A peer that got the writes of the new epoch from a third replica has not seen a second history of
 // that epoch, so the replica must not fork.
 func TestSet_DoesNotForkForRelayedWrites(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
-		t, b, victim := g.t, g.copies[1], g.copies[2]
+	withGroup(t, 3, func(g *group) {
+		t, b, victim := g.t, g.replicas[1], g.replicas[2]
 		victim.put(t, "docs/total", `{}`)
 		g.wantSame()
 		snapshot := victim.snapshot()
-		victim.order(t, "orders/lost")
+		victim.putOrder(t, "orders/lost")
 		g.wantSame()
 		g.network.CutLink("C", "B")
 		g.network.CutLink("B", "C")
 		g.rollBack(victim, snapshot)
-		victim.order(t, "orders/new")
-		pass(time.Minute)
+		victim.putOrder(t, "orders/new")
+		advanceTime(time.Minute)
 		b.wantOrders(t, 2)
 		before, _ := b.document(t, "orders/new")
 		g.network.HealAll()
-		pass(time.Minute)
+		advanceTime(time.Minute)
 		g.wantSame()
 		if after, _ := victim.document(t, "orders/new"); after.ChangeVector != before.ChangeVector {
 			t.Errorf("the document was reissued: its change vector is %s, want %s", after.ChangeVector, before.ChangeVector)
@@ -218,8 +218,8 @@ func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 	for _, skew := range []time.Duration{0, -time.Hour} {
 		for _, writesAlone := range []int{0, 1} {
 			t.Run(fmt.Sprintf("clock %v, %d writes", skew, writesAlone), func(t *testing.T) {
-				inBubble(t, 2, func(g *group) {
-					t, b := g.t, g.copies[1]
+				withGroup(t, 2, func(g *group) {
+					t, b := g.t, g.replicas[1]
 					g.network.Cut("B")
 					g.rollBack(b, b.snapshot())
 					b.put(t, "docs/first", `{}`)
@@ -232,8 +232,8 @@ func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 					}
 					g.network.Heal("B")
 					g.wantSame()
-					pass(time.Minute)
-					g.forget()
+					advanceTime(time.Minute)
+					g.purgeTombstones()
 					g.network.Cut("B")
 					b.clockSkew = skew
 					g.rollBack(b, snapshot)
@@ -256,26 +256,26 @@ func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 func TestSet_ForksAfterRevertWithMemory(t *testing.T) {
 	for _, writesAlone := range []int{0, 3, 30} {
 		t.Run(fmt.Sprint(writesAlone, " writes before the first contact"), func(t *testing.T) {
-			inBubble(t, 2, func(g *group) {
-				t, a, b := g.t, g.copies[0], g.copies[1]
+			withGroup(t, 2, func(g *group) {
+				t, a, b := g.t, g.replicas[0], g.replicas[1]
 				b.put(t, "docs/total", `{}`)
 				b.put(t, "docs/deleted", `{}`)
 				b.put(t, "docs/shared", `{"v":"first"}`)
 				g.wantSame()
 				g.network.Cut("B")
-				pass(time.Minute)
-				deliverFromTwin(t, b, a, func(twin *copyOf) {
+				advanceTime(time.Minute)
+				deliverFromTwin(t, b, a, func(twin *testReplica) {
 					for i := range 10 {
 						twin.put(t, fmt.Sprint("orders/lost-", i), `{}`)
 					}
 					twin.put(t, "docs/shared", `{"v":"lost"}`)
 				})
-				pass(time.Second)
+				advanceTime(time.Second)
 				if writesAlone > 0 {
 					b.put(t, "docs/shared", `{"v":"new"}`)
 					b.do(t, &database.Delete{ID: "docs/deleted"})
 					b.do(t, increment("docs/total"))
-					b.do(t, measure("docs/total", 1))
+					b.do(t, appendEntry("docs/total", 1))
 					must(t, b.attach(t, "docs/total", "photo", "content"))
 				}
 				for i := range writesAlone {
@@ -304,15 +304,15 @@ func TestSet_ForksAfterRevertWithMemory(t *testing.T) {
 
 // deliverFromTwin writes to a second database on a snapshot of c, and stores the changes in peer
 // as if c had sent them.
-func deliverFromTwin(t *testing.T, c, peer *copyOf, write func(twin *copyOf)) {
+func deliverFromTwin(t *testing.T, c, peer *testReplica, write func(twin *testReplica)) {
 	t.Helper()
 	db, err := database.Open(database.Options{
 		Name: "db", Dir: "db", FS: c.snapshot(), NodeTag: c.tag, DatabaseID: c.db.ID(), GroupID: c.db.GroupID(),
 		Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)),
 	})
 	must(t, err)
-	write(&copyOf{db: db})
-	batch := &database.Replicated{Source: db.ID()}
+	write(&testReplica{db: db})
+	batch := &database.ReplicationBatch{Source: db.ID()}
 	must(t, peer.db.View(func(tx *storage.ReadTx) (err error) {
 		batch.From, err = peer.db.Store().PositionOf(tx, db.ID())
 		return err
@@ -325,7 +325,7 @@ func deliverFromTwin(t *testing.T, c, peer *copyOf, write func(twin *copyOf)) {
 			batch.Items = append(batch.Items, item)
 			batch.To = bundle.Position{Own: change.Etag, Relayed: change.Etag}
 		}
-		batch.Known, err = db.Store().Known(tx)
+		batch.Known, err = db.Store().KnownVector(tx)
 		return err
 	}))
 	peer.do(t, batch)
@@ -335,40 +335,40 @@ func deliverFromTwin(t *testing.T, c, peer *copyOf, write func(twin *copyOf)) {
 // An order must survive unless the only disk that had it was rolled back.
 func TestSet_RandomRollbacks(t *testing.T) {
 	tiertest.Medium(t)
-	usual := uint64(100)
+	defaultRuns := uint64(100)
 	if testing.Short() {
-		usual = 4
+		defaultRuns = 4
 	}
-	runs, first := numberFrom("ROOKERY_REPLICATION_RUNS", usual), numberFrom("ROOKERY_REPLICATION_SEED", 1)
+	runs, first := envUint("ROOKERY_REPLICATION_RUNS", defaultRuns), envUint("ROOKERY_REPLICATION_SEED", 1)
 	for seed := first; seed < first+runs; seed++ {
 		t.Run(fmt.Sprint("ROOKERY_REPLICATION_SEED=", seed), func(t *testing.T) {
-			inBubble(t, 3, func(g *group) { playRollbacks(g, rand.New(rand.NewPCG(seed, 3))) })
+			withGroup(t, 3, func(g *group) { playRollbacks(g, rand.New(rand.NewPCG(seed, 3))) })
 		})
 	}
 }
 
 func playRollbacks(g *group, rng *rand.Rand) {
-	t, victim := g.t, g.copies[2]
+	t, victim := g.t, g.replicas[2]
 	victim.put(t, "docs/total", `{}`)
 	g.wantSame()
 	snapshot, orders := victim.snapshot(), map[string]bool{}
 	epochs, epochsInSnapshot := 0, 0 // since all replicas last converged
 	healAll := func() {
-		for _, c := range g.copies {
+		for _, c := range g.replicas {
 			g.network.Heal(c.tag)
 		}
 		g.wantSame()
 		epochs = 0
 	}
 	for step := range 80 {
-		c := g.copies[min(2, rng.IntN(5))]
+		c := g.replicas[min(2, rng.IntN(5))]
 		switch n := rng.IntN(20); {
 		case n < 2:
 			g.network.Cut(c.tag)
 		case n < 4:
 			g.network.Heal(c.tag)
 		case n < 7:
-			pass(time.Duration(rng.IntN(3000)) * time.Millisecond)
+			advanceTime(time.Duration(rng.IntN(3000)) * time.Millisecond)
 		case n < 10 && epochs == changevector.EpochsMax-1:
 			healAll()
 		case n == 7:
@@ -387,18 +387,18 @@ func playRollbacks(g *group, rng *rand.Rand) {
 			}
 		default:
 			id := fmt.Sprint("orders/", step)
-			c.order(t, id)
+			c.putOrder(t, id)
 			orders[id] = true
 		}
 	}
 	healAll()
-	for _, c := range g.copies {
+	for _, c := range g.replicas {
 		c.wantOrders(t, len(orders))
 	}
 }
 
 func (g *group) anyHas(id string) bool {
-	for _, c := range g.copies {
+	for _, c := range g.replicas {
 		if _, body := c.document(g.t, id); body != "" {
 			return true
 		}
@@ -421,9 +421,9 @@ func TestExchange_RecoversFromRollback(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, func(w *world) {
+			withWorld(t, func(w *world) {
 				t, victims, peers := w.t, w.add(1), w.add(tt.peerReplicas)
-				victim, peer := victims.copies[0], peers.copies[0]
+				victim, peer := victims.replicas[0], peers.replicas[0]
 				sink, hub := victims, peers
 				if tt.hubRollsBack {
 					sink, hub = hub, sink
@@ -436,15 +436,15 @@ func TestExchange_RecoversFromRollback(t *testing.T) {
 					snapshot = memfs.New()
 				}
 				for i := range 10 {
-					victim.order(t, fmt.Sprint("orders/lost-", i))
-					peer.order(t, fmt.Sprint("orders/peer-", i))
+					victim.putOrder(t, fmt.Sprint("orders/lost-", i))
+					peer.putOrder(t, fmt.Sprint("orders/peer-", i))
 				}
 				settle()
-				l.cut()
+				l.disconnect()
 				victims.rollBack(victim, snapshot)
 				victim.put(t, "docs/total", `{}`)
 				for i := range 30 {
-					victim.order(t, fmt.Sprint("orders/new-", i))
+					victim.putOrder(t, fmt.Sprint("orders/new-", i))
 				}
 				l.connect(0, tt.peerReplicas-1)
 				settle()
@@ -466,27 +466,27 @@ func TestExchange_RecoversFromRollback(t *testing.T) {
 func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 	for _, newWrites := range []int{0, 30} {
 		t.Run(fmt.Sprint("new writes: ", newWrites), func(t *testing.T) {
-			inWorld(t, func(w *world) {
+			withWorld(t, func(w *world) {
 				t, x, y := w.t, w.add(1), w.add(1)
-				victim := x.copies[0]
+				victim := x.replicas[0]
 				there, back := w.replicate(x, y).connect(0, 0), w.replicate(y, x).connect(0, 0)
 				victim.put(t, "docs/total", `{}`)
 				settle()
 				snapshot := victim.snapshot()
 				for i := range 10 {
-					victim.order(t, fmt.Sprint("orders/lost-", i))
+					victim.putOrder(t, fmt.Sprint("orders/lost-", i))
 				}
 				settle()
-				w.cutAll()
+				w.disconnectAll()
 				x.rollBack(victim, snapshot)
 				for i := range newWrites {
-					victim.order(t, fmt.Sprint("orders/new-", i))
+					victim.putOrder(t, fmt.Sprint("orders/new-", i))
 				}
 				there.connect(0, 0)
 				back.connect(0, 0)
 				settle()
 				victim.wantOrders(t, 10+newWrites)
-				y.copies[0].wantOrders(t, 10+newWrites)
+				y.replicas[0].wantOrders(t, 10+newWrites)
 
 				// The rollback is repaired once, and new writes have no echo.
 				sent, _ := back.rows()
@@ -503,35 +503,35 @@ func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 // The hub has lost the sink's writes too, and gets them back from another sink after the first one
 // has connected.
 func TestExchange_ReturnsLostWritesThatArriveLater(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, hub, sink, other := w.t, w.add(1), w.add(1), w.add(1)
-		victim := sink.copies[0]
+		victim := sink.replicas[0]
 		first, second := w.sink(sink, hub).connect(0, 0), w.sink(other, hub).connect(0, 0)
 		victim.put(t, "docs/total", `{}`)
 		settle()
-		ofHub, ofSink := hub.copies[0].snapshot(), victim.snapshot()
+		ofHub, ofSink := hub.replicas[0].snapshot(), victim.snapshot()
 		for i := range 10 {
-			victim.order(t, fmt.Sprint("orders/lost-", i))
+			victim.putOrder(t, fmt.Sprint("orders/lost-", i))
 		}
 		settle()
-		w.cutAll()
-		hub.rollBack(hub.copies[0], ofHub)
+		w.disconnectAll()
+		hub.rollBack(hub.replicas[0], ofHub)
 		sink.rollBack(victim, ofSink)
 		first.connect(0, 0)
 		settle()
 		second.connect(0, 0)
 		settle()
-		hub.copies[0].wantOrders(t, 10)
+		hub.replicas[0].wantOrders(t, 10)
 		victim.wantOrders(t, 10)
 	})
 }
 
 func TestExchange_ResendsToRolledBackDestination(t *testing.T) {
-	for _, forgets := range []bool{false, true} {
-		t.Run(fmt.Sprint("tombstones removed: ", forgets), func(t *testing.T) {
-			inWorld(t, func(w *world) {
+	for _, purges := range []bool{false, true} {
+		t.Run(fmt.Sprint("tombstones removed: ", purges), func(t *testing.T) {
+			withWorld(t, func(w *world) {
 				t, source, destination := w.t, w.add(1), w.add(1)
-				from, to := source.copies[0], destination.copies[0]
+				from, to := source.replicas[0], destination.replicas[0]
 				l := w.replicate(source, destination).connect(0, 0)
 				from.put(t, "docs/deleted", `{}`)
 				settle()
@@ -539,17 +539,17 @@ func TestExchange_ResendsToRolledBackDestination(t *testing.T) {
 				from.put(t, "docs/lost", `{}`)
 				from.do(t, &database.Delete{ID: "docs/deleted"})
 				settle()
-				if forgets && source.forget() != 1 {
+				if purges && source.purgeTombstones() != 1 {
 					t.Fatal("the tombstone was not removed")
 				}
-				l.cut()
+				l.disconnect()
 				destination.rollBack(to, snapshot)
 				l.connect(0, 0)
 				settle()
-				if got := l.status(0).MissedDeletes; got != forgets {
-					t.Errorf("MissedDeletes = %v, want %v", got, forgets)
+				if got := l.status(0).MissedDeletes; got != purges {
+					t.Errorf("MissedDeletes = %v, want %v", got, purges)
 				}
-				if forgets {
+				if purges {
 					destination.wantIDs("docs/deleted", "docs/lost")
 				} else {
 					destination.wantIDs("docs/lost")
@@ -560,37 +560,37 @@ func TestExchange_ResendsToRolledBackDestination(t *testing.T) {
 }
 
 func TestExchange_DeliversWritesOfRolledBackSource(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, source, destination := w.t, w.add(1), w.add(1)
-		from := source.copies[0]
+		from := source.replicas[0]
 		l := w.replicate(source, destination).connect(0, 0)
 		from.put(t, "docs/total", `{}`)
 		snapshot := from.snapshot()
 		for range 10 {
-			from.order(t, "orders/")
+			from.putOrder(t, "orders/")
 		}
 		settle()
-		l.cut()
+		l.disconnect()
 		source.rollBack(from, snapshot)
 		for range 30 {
-			from.order(t, "orders/")
+			from.putOrder(t, "orders/")
 		}
 		l.connect(0, 0)
 		settle()
-		destination.copies[0].wantOrders(t, 40)
+		destination.replicas[0].wantOrders(t, 40)
 	})
 }
 
 // A replica issues ranges under its plain tag once a peer reports that it has sent everything. That
 // must include a HiLo document which the peer has received or merged only a moment ago.
 func TestSet_RelaysHiLoDocumentsAtOnce(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
-		t, a, c := g.t, g.copies[0], g.copies[2]
+	withGroup(t, 3, func(g *group) {
+		t, a, c := g.t, g.replicas[0], g.replicas[2]
 		a.put(t, "docs/1", `{}`)
 		g.wantSame()
 		g.network.CutLink("A", "C")
 		a.do(t, &database.NextHiLo{In: docstore.HiLoRequest{Tag: "orders"}})
-		pass(100 * time.Millisecond)
+		advanceTime(100 * time.Millisecond)
 		if _, body := c.document(t, "Raven/Hilo/orders"); !strings.Contains(body, `"Max":32`) {
 			t.Errorf("got %q, want a document with Max 32", body)
 		}

@@ -18,47 +18,47 @@ import (
 
 // sealedConn is a connection whose messages are sealed if the database is encrypted. One goroutine
 // may send while another receives.
-type wire struct {
+type sealedConn struct {
 	*transport.Conn
-	seals, opens *crypt.Outside // nil if the database is not encrypted
-	session      string         // the nonces that both sides chose for the session
-	own, theirs  byte           // clientSide or serverSide
-	sent, got    uint64         // message counters
+	sendKeys, receiveKeys *crypt.ExternalKeys // nil if the database is not encrypted
+	session               string              // the nonces that both sides chose for the session
+	localSide, remoteSide byte                // clientSide or serverSide
+	sent, received        uint64              // message counters
 }
 
 // The sides of a session, as used in the associated data.
 const (
-	asking    = 'a'
-	answering = 'b'
+	clientSide = 'a'
+	serverSide = 'b'
 )
 
 // errKeyMismatch ends a session with a replica that has a different key.
-var errOtherKey = errors.New("the replicas of this encrypted database have different keys, or messages were changed on their way: store the same key on all nodes")
+var errKeyMismatch = errors.New("the replicas of this encrypted database have different keys, or messages were changed on their way: store the same key on all nodes")
 
 // errRedacted replaces the errors of an encrypted database, because refusals are sent in plaintext
 // and must not reveal details.
-var errElsewhere = errors.New("the other node cannot go on: see its log")
+var errRedacted = errors.New("the other node cannot go on: see its log")
 
 // wrap returns a sealedConn for one side of a session.
-func (s *Set) wrap(conn *transport.Conn, own, theirs byte, session string) *wire {
-	w := &wire{Conn: conn, own: own, theirs: theirs, session: session}
+func (s *Set) wrap(conn *transport.Conn, own, theirs byte, session string) *sealedConn {
+	w := &sealedConn{Conn: conn, localSide: own, remoteSide: theirs, session: session}
 	if s.o.Keys != nil {
-		w.seals, w.opens = s.o.Keys(), s.o.Keys()
+		w.sendKeys, w.receiveKeys = s.o.Keys(), s.o.Keys()
 	}
 	return w
 }
 
 // wipe erases the keys. Call it after the last message.
-func (w *wire) wipe() {
-	if w.seals != nil {
-		w.seals.Wipe()
-		w.opens.Wipe()
+func (w *sealedConn) wipe() {
+	if w.sendKeys != nil {
+		w.sendKeys.Wipe()
+		w.receiveKeys.Wipe()
 	}
 }
 
 // newNonce returns a random string that makes a session unique, or "" if the database is not
 // encrypted.
-func (s *Set) drawNonce() string {
+func (s *Set) newNonce() string {
 	if s.o.Keys == nil {
 		return ""
 	}
@@ -67,40 +67,40 @@ func (s *Set) drawNonce() string {
 
 // associatedData returns the AEAD associated data of a message. It binds the message to its
 // session, direction, kind and sequence number, so it cannot be replayed elsewhere.
-func (w *wire) associated(side, kind byte, number uint64) []byte {
+func (w *sealedConn) associatedData(side, kind byte, number uint64) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{side, kind}, number), w.session...)
 }
 
 // Send seals and sends a message.
-func (w *wire) Send(kind byte, body []byte) error {
-	if w.seals == nil {
+func (w *sealedConn) Send(kind byte, body []byte) error {
+	if w.sendKeys == nil {
 		return w.Conn.Send(kind, body)
 	}
-	var nonce [crypt.OutsideNonceBytes]byte
+	var nonce [crypt.ExternalNonceBytes]byte
 	if _, err := rand.Read(nonce[:]); err != nil {
 		return err
 	}
-	sealed := w.seals.AppendValue(nil, body, &nonce, w.associated(w.own, kind, w.sent))
+	sealed := w.sendKeys.AppendValue(nil, body, &nonce, w.associatedData(w.localSide, kind, w.sent))
 	w.sent++
 	return w.Conn.Send(kind, sealed)
 }
 
 // Receive waits for a message and opens it. Refusals are in plaintext, because the refusing node
 // may not have the key.
-func (w *wire) Receive() (kind byte, body []byte, err error) {
+func (w *sealedConn) Receive() (kind byte, body []byte, err error) {
 	kind, body, err = w.Conn.Receive()
-	if err != nil || w.opens == nil || kind == refuseKind {
+	if err != nil || w.receiveKeys == nil || kind == refuseKind {
 		return kind, body, err
 	}
-	plain, ok := w.opens.OpenValue(nil, body, w.associated(w.theirs, kind, w.got))
-	if w.got++; !ok {
-		return 0, nil, errOtherKey
+	plain, ok := w.receiveKeys.OpenValue(nil, body, w.associatedData(w.remoteSide, kind, w.received))
+	if w.received++; !ok {
+		return 0, nil, errKeyMismatch
 	}
 	return kind, plain, nil
 }
 
 // encodeHash returns h in the form used in a ContentRequest.
-func (s *Set) nameOf(h blob.Hash) string {
+func (s *Set) encodeHash(h blob.Hash) string {
 	if s.o.Keys == nil {
 		return h.String()
 	}
@@ -109,7 +109,7 @@ func (s *Set) nameOf(h blob.Hash) string {
 	return base64.StdEncoding.EncodeToString(keys.AppendName(nil, []byte(h.String())))
 }
 
-func (s *Set) hashOf(name string) (blob.Hash, bool) {
+func (s *Set) decodeHash(name string) (blob.Hash, bool) {
 	if s.o.Keys == nil {
 		return blob.ParseHash(name)
 	}

@@ -25,47 +25,47 @@ func (t *tap) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &tapped{Conn: conn, tap: t}, nil
+	return &tappedConn{Conn: conn, tap: t}, nil
 }
 
-type tapped struct {
+type tappedConn struct {
 	net.Conn
 	tap *tap
 }
 
-func (c *tapped) note(b []byte) {
+func (c *tappedConn) record(b []byte) {
 	c.tap.mu.Lock()
 	defer c.tap.mu.Unlock()
 	c.tap.seen.Write(b)
 }
 
-func (c *tapped) Write(b []byte) (int, error) {
-	c.note(b)
+func (c *tappedConn) Write(b []byte) (int, error) {
+	c.record(b)
 	return c.Conn.Write(b)
 }
 
-func (c *tapped) Read(b []byte) (int, error) {
+func (c *tappedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.note(b[:n])
+	c.record(b[:n])
 	return n, err
 }
 
-func keysOf(first byte) func() *crypt.Outside {
-	return func() *crypt.Outside { return crypt.NewOutside(&[crypt.KeyBytes]byte{first}, replicaID(100)) }
+func keysOf(first byte) func() *crypt.ExternalKeys {
+	return func() *crypt.ExternalKeys { return crypt.NewExternalKeys(&[crypt.KeyBytes]byte{first}, replicaID(100)) }
 }
 
 // Replicas of an encrypted database send no data in plaintext, and a replica with a different key
 // receives nothing.
 func TestSet_EncryptedDatabases(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
-		t, a, c := g.t, g.copies[0], g.copies[2]
-		taps := make([]*tap, len(g.copies))
+	withGroup(t, 3, func(g *group) {
+		t, a, c := g.t, g.replicas[0], g.replicas[2]
+		taps := make([]*tap, len(g.replicas))
 		g.tap = func(number int, n transport.Network) transport.Network {
 			taps[number] = &tap{Network: n}
 			return taps[number]
 		}
 		c.keys = keysOf(2)
-		for _, one := range g.copies {
+		for _, one := range g.replicas {
 			if one != c {
 				one.keys = keysOf(1)
 			}
@@ -76,10 +76,10 @@ func TestSet_EncryptedDatabases(t *testing.T) {
 		must(t, a.attach(t, "docs/1", "a", strings.Repeat("superman", 1000)))
 		c.put(t, "docs/2", `{"name":"clark-kent"}`)
 		time.Sleep(time.Minute) //nolint:forbidigo // of the bubble
-		if got, want := g.copies[1].text(t), a.text(t); got != want || !strings.Contains(got, "clark-kent") || strings.Contains(got, "docs/2") {
+		if got, want := g.replicas[1].dump(t), a.dump(t); got != want || !strings.Contains(got, "clark-kent") || strings.Contains(got, "docs/2") {
 			t.Errorf("the nodes with one key have\n%s\nand\n%s", want, got)
 		}
-		if got := c.text(t); strings.Contains(got, "docs/1") {
+		if got := c.dump(t); strings.Contains(got, "docs/1") {
 			t.Errorf("the node with another key has\n%s", got)
 		}
 		for _, state := range a.set.States() {

@@ -28,16 +28,16 @@ type Options struct {
 	Dial func(ctx context.Context, tag, service string) (*transport.Conn, error)
 	// Reachable returns a channel that is closed when the node with the given tag becomes reachable
 	// again.
-	Arrival func(tag string) <-chan struct{}
+	Reachable func(tag string) <-chan struct{}
 	// Keys returns keys derived from the database's key, which the caller must wipe. It is nil if
 	// the database is not encrypted.
-	Keys func() *crypt.Outside
+	Keys func() *crypt.ExternalKeys
 	// HeldTombstonesMax limits the tombstones retained for an offline replica. Beyond the limit,
 	// that replica needs a census when it returns.
 	HeldTombstonesMax int64
 	// OnCaughtUp is called, possibly more than once, when this replica has everything that a member
 	// of the group had.
-	Filled func(from Member)
+	OnCaughtUp func(from Member)
 	// Mentoring returns how the replica on the node with the given tag should currently be fed. It
 	// is called for each batch. If it is nil, all replicas are regular members.
 	Mentoring func(tag string) Mentoring
@@ -62,31 +62,31 @@ type Member struct {
 
 // Set replicates one database with the other members of its group. It is safe for concurrent use.
 type Set struct {
-	catchUp catchUp
-	turn    mentorTurn
-	outside outside
-	epochs  *epochGuard
-	staging staging
-	quorum  atomic.Pointer[Quorum] // never nil
-	o       Options
-	ctx     context.Context //nolint:containedctx // of the links, which Close ends
-	end     context.CancelFunc
+	backlogs backlogDetector
+	turn     mentorTurn
+	external externalState
+	epochs   *epochGuard
+	staging  staging
+	quorum   atomic.Pointer[Quorum] // never nil
+	o        Options
+	ctx      context.Context //nolint:containedctx // of the links, which Close ends
+	cancel   context.CancelFunc
 
-	census *turns // held exclusively during a census, and shared while storing a received batch
-	counts int    // number of censuses received; guarded by censusLock
+	censusLock  *rwLock // held exclusively during a census, and shared while storing a received batch
+	censusCount int     // number of censuses received; guarded by censusLock
 
 	sources map[string]int // number of incoming sessions by replica ID; guarded by mu
 
-	mu      sync.Mutex       // guards the fields below
-	links   map[string]*link // by tag
-	members []Member
-	follows bool                     // SetMembers has been called
-	ending  map[string]chan struct{} // by tag; closed when the last stopped link has exited
-	traffic Traffic
+	mu         sync.Mutex       // guards the fields below
+	links      map[string]*link // by tag
+	members    []Member
+	hasMembers bool                     // SetMembers has been called
+	stopping   map[string]chan struct{} // by tag; closed when the last stopped link has exited
+	traffic    Traffic
 	// by replica ID, the known vector that came with that replica's latest batch
-	claims map[string]changevector.Vector
+	peerKnown map[string]changevector.Vector
 	// closed and replaced when peerKnown, applied or the local known transactions change
-	bell chan struct{}
+	knownChanged chan struct{}
 
 	applied          string                         // see SetAppliedTransactions
 	sentTransactions map[string]changevector.Vector // by replica ID, the last batchHeader.Transactions received
@@ -99,17 +99,17 @@ type Set struct {
 
 // New returns a Set without members.
 func New(o Options) *Set {
-	s := &Set{o: o, links: map[string]*link{}, ending: map[string]chan struct{}{}, claims: map[string]changevector.Vector{}, sources: map[string]int{}, bell: make(chan struct{}), census: newTurns()}
+	s := &Set{o: o, links: map[string]*link{}, stopping: map[string]chan struct{}{}, peerKnown: map[string]changevector.Vector{}, sources: map[string]int{}, knownChanged: make(chan struct{}), censusLock: newRWLock()}
 	s.sentTransactions = map[string]changevector.Vector{}
-	s.ctx, s.end = context.WithCancel(context.Background())
-	s.outside.set, s.outside.wake = s, make(chan struct{}, 1)
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.external.set, s.external.wake = s, make(chan struct{}, 1)
 	s.epochs = newEpochGuard(s)
 	s.quorum.Store(&Quorum{})
 	o.DB.SetReplicas(s)
 	_ = o.DB.View(func(tx *storage.ReadTx) error { // a read error will surface again with the first batch
-		known, err := o.DB.Store().Known(tx)
-		s.outside.hasReceived = known.HasCrossed()
-		external := s.outside.hasReceived
+		known, err := o.DB.Store().KnownVector(tx)
+		s.external.hasReceived = known.HasExternalTag()
+		external := s.external.hasReceived
 		// a database that only sends also takes part in external replication
 		for range o.DB.Store().Destinations(tx) {
 			external = true
@@ -147,7 +147,7 @@ func lastEtagOf(db *database.DB) (last int64, err error) {
 // The replicas in leaving are sent nothing, but may still hand over changes that only they have.
 // Tombstones are retained for them as for offline members, so that their old changes are checked
 // against later deletes.
-func (s *Set) Follow(members []Member, leaving ...Member) {
+func (s *Set) SetMembers(members []Member, leaving ...Member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ctx.Err() != nil {
@@ -155,40 +155,40 @@ func (s *Set) Follow(members []Member, leaving ...Member) {
 	}
 	s.members = slices.Clone(members)
 	all := slices.Concat(members, leaving)
-	if !s.follows && !s.o.HandsOver {
-		s.follows = true
-		s.forgetGone(all)
+	if !s.hasMembers && !s.o.HandsOver {
+		s.hasMembers = true
+		s.removeStaleConsumersLocked(all)
 	}
 	s.o.DB.Store().SetGrouped(len(all) > 0)
 	for tag, l := range s.links {
-		if stays := slices.Contains(all, l.member); !stays || l.leaves != slices.Contains(leaving, l.member) {
+		if stays := slices.Contains(all, l.member); !stays || l.isLeaving != slices.Contains(leaving, l.member) {
 			l.stop()
 			delete(s.links, tag)
 			ended := make(chan struct{})
-			s.ending[tag] = ended
+			s.stopping[tag] = ended
 			go func() {
 				defer close(ended)
 				if <-l.done; !stays {
-					s.forget(tag)
+					s.removeConsumer(tag)
 				}
 			}()
 		}
 	}
 	for _, m := range all {
 		if s.links[m.Tag] == nil {
-			s.start(m, slices.Contains(leaving, m))
+			s.startLinkLocked(m, slices.Contains(leaving, m))
 		}
 	}
 }
 
 // startLinkLocked starts a link. The link first waits for its predecessor with the same tag to
 // exit, because both use the same consumer name. The caller must hold s.mu.
-func (s *Set) start(m Member, leaves bool) {
+func (s *Set) startLinkLocked(m Member, isLeaving bool) {
 	ctx, stop := context.WithCancel(s.ctx)
-	l := &link{set: s, member: m, leaves: leaves, stop: stop, done: make(chan struct{}), state: LinkState{Member: m, Since: s.o.Now()}}
+	l := &link{set: s, member: m, isLeaving: isLeaving, stop: stop, done: make(chan struct{}), state: LinkState{Member: m, Since: s.o.Now()}}
 	s.links[m.Tag] = l
-	before := s.ending[m.Tag]
-	delete(s.ending, m.Tag)
+	before := s.stopping[m.Tag]
+	delete(s.stopping, m.Tag)
 	go func() {
 		if before != nil {
 			<-before
@@ -198,15 +198,15 @@ func (s *Set) start(m Member, leaves bool) {
 }
 
 // removeConsumer removes the change feed consumer of a former member.
-func (s *Set) forget(tag string) {
-	if err := s.o.DB.Unfollow(s.ctx, consumerPrefix+tag); err != nil && s.ctx.Err() == nil {
+func (s *Set) removeConsumer(tag string) {
+	if err := s.o.DB.RemoveConsumer(s.ctx, consumerPrefix+tag); err != nil && s.ctx.Err() == nil {
 		s.o.Logger.Warn("failed to remove the change feed consumer of a former member", "db", s.o.DB.Name(), "node", tag, "err", err)
 	}
 }
 
 // removeStaleConsumersLocked removes the consumers of nodes that left the group while this replica
 // was closed, which would otherwise retain tombstones forever. The caller must hold s.mu.
-func (s *Set) forgetGone(all []Member) {
+func (s *Set) removeStaleConsumersLocked(all []Member) {
 	err := s.o.DB.View(func(tx *storage.ReadTx) error {
 		for c, err := range s.o.DB.Store().Consumers(tx) {
 			if err != nil {
@@ -217,10 +217,10 @@ func (s *Set) forgetGone(all []Member) {
 				continue
 			}
 			ended := make(chan struct{})
-			s.ending[tag] = ended
+			s.stopping[tag] = ended
 			go func() {
 				defer close(ended)
-				s.forget(tag)
+				s.removeConsumer(tag)
 			}()
 		}
 		return nil
@@ -237,12 +237,12 @@ func (s *Set) isFeeding(tag string) bool {
 
 // Close stops all links and sessions, and waits for them.
 func (s *Set) Close() {
-	s.outside.mu.Lock()
-	s.end() // no peerTracker or session starts after this
-	s.outside.mu.Unlock()
-	s.outside.running.Wait()
+	s.external.mu.Lock()
+	s.cancel() // no peerTracker or session starts after this
+	s.external.mu.Unlock()
+	s.external.running.Wait()
 	s.mu.Lock()
-	running := slices.Collect(maps.Values(s.ending))
+	running := slices.Collect(maps.Values(s.stopping))
 	for _, l := range s.links {
 		running = append(running, l.done)
 	}
@@ -258,15 +258,15 @@ func (s *Set) States() []LinkState {
 	defer s.mu.Unlock()
 	list := make([]LinkState, 0, len(s.links))
 	for _, l := range s.links {
-		if l.leaves {
+		if l.isLeaving {
 			continue
 		}
 		l.mu.Lock()
 		state := l.state
 		l.mu.Unlock()
-		if len(s.backlog.marks) > 0 {
-			state.Behind = s.behindLocked(state.Confirmed)
-			state.Behind.For = min(state.Behind.For, s.o.Now().Sub(state.Since))
+		if len(s.backlog.samples) > 0 {
+			state.Behind = s.lagLocked(state.Confirmed)
+			state.Behind.Duration = min(state.Behind.Duration, s.o.Now().Sub(state.Since))
 			state.Relays = s.backlog.isRelaying(&state, s.o.Now())
 		}
 		list = append(list, state)
@@ -289,7 +289,7 @@ func (s *Set) Traffic() Traffic {
 	return s.traffic
 }
 
-func (s *Set) countTraffic(cmd *database.Replicated) {
+func (s *Set) countTraffic(cmd *database.ReplicationBatch) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.traffic.Changes += len(cmd.Items)
@@ -299,23 +299,23 @@ func (s *Set) countTraffic(cmd *database.Replicated) {
 }
 
 // recordPeerKnown records the known vector that another replica sent with its latest batch.
-func (s *Set) claim(replica string, known changevector.Vector) {
+func (s *Set) recordPeerKnown(replica string, known changevector.Vector) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	merged := changevector.Merge(s.claims[replica], known)
-	if changevector.Compare(merged, s.claims[replica]) == changevector.Equal {
+	merged := changevector.Merge(s.peerKnown[replica], known)
+	if changevector.Compare(merged, s.peerKnown[replica]) == changevector.Equal {
 		return
 	}
-	s.claims[replica] = merged
-	close(s.bell)
-	s.bell = make(chan struct{})
+	s.peerKnown[replica] = merged
+	close(s.knownChanged)
+	s.knownChanged = make(chan struct{})
 }
 
 // nextKnownChange returns a channel that is closed when sessions may have new vectors to send.
-func (s *Set) claimed() <-chan struct{} {
+func (s *Set) nextKnownChange() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.bell
+	return s.knownChanged
 }
 
 // computeSettled returns the writes that all replicas except overdue ones have, given this
@@ -323,41 +323,41 @@ func (s *Set) claimed() <-chan struct{} {
 //
 // It uses the vectors that arrived with each replica's batches rather than acknowledgements. That
 // guarantees that no version older than a settled delete is still in flight; see docs/adr/0046.
-func (s *Set) settled(mine changevector.Vector) changevector.Vector {
+func (s *Set) computeSettled(known changevector.Vector) changevector.Vector {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.links {
 		if !l.isOverdue() {
-			mine = changevector.Least(mine, s.claims[l.member.Replica])
+			known = changevector.Intersect(known, s.peerKnown[l.member.Replica])
 		}
 	}
-	return mine
+	return known
 }
 
 // advanceSettled stores the settled vector if it has advanced. known is this replica's known
 // vector.
-func (s *Set) settle(ctx context.Context, mine changevector.Vector) error {
-	settled := s.settled(mine)
+func (s *Set) advanceSettled(ctx context.Context, known changevector.Vector) error {
+	settled := s.computeSettled(known)
 	var before changevector.Vector
 	err := s.o.DB.View(func(tx *storage.ReadTx) (err error) {
-		before, err = s.o.DB.Store().Settled(tx)
+		before, err = s.o.DB.Store().SettledVector(tx)
 		return err
 	})
 	if err != nil || changevector.Compare(changevector.Merge(before, settled), before) == changevector.Equal {
 		return err
 	}
-	return s.o.DB.Do(ctx, &database.Settle{Vector: settled})
+	return s.o.DB.Do(ctx, &database.AdvanceSettled{Vector: settled})
 }
 
 // refreshSettled is like advanceSettled, for use when no batch has arrived.
-func (s *Set) settleNow(ctx context.Context) error {
-	var mine changevector.Vector
+func (s *Set) refreshSettled(ctx context.Context) error {
+	var known changevector.Vector
 	err := s.o.DB.View(func(tx *storage.ReadTx) (err error) {
-		mine, err = s.o.DB.Store().Known(tx)
+		known, err = s.o.DB.Store().KnownVector(tx)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	return s.settle(ctx, mine)
+	return s.advanceSettled(ctx, known)
 }

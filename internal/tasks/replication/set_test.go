@@ -17,17 +17,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-func TestSet_CopiesBecomeEqual(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
+func TestSet_ReplicasConverge(t *testing.T) {
+	withGroup(t, 3, func(g *group) {
 		t := g.t
 		for i := range 300 {
-			c := g.copies[i%3]
+			c := g.replicas[i%3]
 			c.put(t, fmt.Sprint("docs/", i), fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Docs"}}`, i))
 		}
 		if got := strings.Count(g.wantSame(), "\n"); got != 300 {
 			t.Errorf("%d documents, want 300", got)
 		}
-		for _, c := range g.copies {
+		for _, c := range g.replicas {
 			if err := c.db.Do(t.Context(), &database.Delete{ID: "docs/" + strings.ToLower(c.tag)}); err != nil {
 				t.Fatal(err)
 			}
@@ -35,7 +35,7 @@ func TestSet_CopiesBecomeEqual(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		g.copies[0].put(t, "docs/8", `{"changed":true,"@metadata":{"@collection":"Docs"}}`)
+		g.replicas[0].put(t, "docs/8", `{"changed":true,"@metadata":{"@collection":"Docs"}}`)
 		if got := g.wantSame(); strings.Count(got, "\n") != 299 || !strings.Contains(got, "changed") {
 			t.Errorf("after a delete and a change they have\n%s", got)
 		}
@@ -44,13 +44,13 @@ func TestSet_CopiesBecomeEqual(t *testing.T) {
 
 // Both sides of a partition accept writes. Changes that cannot be sent directly are relayed by the
 // third replica.
-func TestSet_CutsAndDetours(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
+func TestSet_ConvergesAfterPartition(t *testing.T) {
+	withGroup(t, 3, func(g *group) {
 		t := g.t
-		g.copies[0].put(t, "docs/1", `{"by":"nobody"}`)
+		g.replicas[0].put(t, "docs/1", `{"by":"nobody"}`)
 		g.wantSame()
 		g.network.Cut("C")
-		for _, c := range g.copies {
+		for _, c := range g.replicas {
 			c.put(t, "docs/1", fmt.Sprintf(`{"by":%q}`, c.tag))
 			c.put(t, "docs/of-"+c.tag, `{}`)
 			time.Sleep(time.Minute) //nolint:forbidigo // in the bubble it is the time of the copies
@@ -64,23 +64,23 @@ func TestSet_CutsAndDetours(t *testing.T) {
 }
 
 // Tombstones are purged once all replicas have them, and not earlier. Idle replicas send nothing.
-func TestSet_SettlesAndRests(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
+func TestSet_SettlesTombstonesAndGoesIdle(t *testing.T) {
+	withGroup(t, 3, func(g *group) {
 		t := g.t
 		for i := range 20 {
-			g.copies[i%3].put(t, fmt.Sprint("docs/", i), `{}`)
+			g.replicas[i%3].put(t, fmt.Sprint("docs/", i), `{}`)
 		}
 		g.wantSame()
 		g.network.Cut("C")
 		for i := range 10 {
-			if err := g.copies[0].db.Do(t.Context(), &database.Delete{ID: fmt.Sprint("docs/", i)}); err != nil {
+			if err := g.replicas[0].db.Do(t.Context(), &database.Delete{ID: fmt.Sprint("docs/", i)}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		time.Sleep(time.Minute) //nolint:forbidigo // in the bubble it is the time of the copies
 		clean := func(want int) {
 			t.Helper()
-			for _, c := range g.copies {
+			for _, c := range g.replicas {
 				got, err := c.db.CleanTombstones(t.Context(), 1<<60)
 				if err != nil || got != want {
 					t.Errorf("node %s purged %d tombstones, want %d: %v", c.tag, got, want, err)
@@ -93,7 +93,7 @@ func TestSet_SettlesAndRests(t *testing.T) {
 		time.Sleep(time.Minute) //nolint:forbidigo // in the bubble it is the time of the copies
 		clean(10)
 		commits := func() (n uint64) {
-			for _, c := range g.copies {
+			for _, c := range g.replicas {
 				n += c.db.StorageStats().Commits
 			}
 			return n
@@ -108,7 +108,7 @@ func TestSet_SettlesAndRests(t *testing.T) {
 
 func (g *group) wantContents(want int64) {
 	g.t.Helper()
-	for _, c := range g.copies {
+	for _, c := range g.replicas {
 		var found int64
 		err := c.db.View(func(tx *storage.ReadTx) error {
 			stats, err := c.db.Store().AttachmentStats(tx)
@@ -123,8 +123,8 @@ func (g *group) wantContents(want int64) {
 
 // If the source temporarily cannot read a content, the receiver asks again. The document never
 // arrives without it.
-func TestSet_AttachmentsOfASourceThatCloses(t *testing.T) {
-	inBubble(t, 2, func(g *group) {
+func TestSet_RetriesUnreadableContent(t *testing.T) {
+	withGroup(t, 2, func(g *group) {
 		t := g.t
 		closed, err := database.Open(database.Options{
 			Name: "db", Dir: "db", FS: memfs.New(), NodeTag: "A", DatabaseID: replicaID(7), GroupID: replicaID(100), Now: time.Now, Rand: rand.New(rand.NewPCG(7, 7)),
@@ -136,11 +136,11 @@ func TestSet_AttachmentsOfASourceThatCloses(t *testing.T) {
 		if err := closed.Close(); err != nil {
 			t.Fatal(err)
 		}
-		g.copies[0].contents.Store(closed)
-		g.copies[0].put(t, "docs/1", `{}`)
-		must(t, g.copies[0].attach(t, "docs/1", "a", "content"))
+		g.replicas[0].contents.Store(closed)
+		g.replicas[0].put(t, "docs/1", `{}`)
+		must(t, g.replicas[0].attach(t, "docs/1", "a", "content"))
 		time.Sleep(5 * time.Second) //nolint:forbidigo // of the bubble
-		g.copies[0].contents.Store(g.copies[0].db)
+		g.replicas[0].contents.Store(g.replicas[0].db)
 		g.wantSame()
 		g.wantContents(1)
 	})
@@ -148,14 +148,14 @@ func TestSet_AttachmentsOfASourceThatCloses(t *testing.T) {
 
 // Attachments of any size are replicated with their documents, and each content is stored once.
 func TestSet_Attachments(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
+	withGroup(t, 3, func(g *group) {
 		t := g.t
 		long := strings.Repeat("long content ", 200_000)
-		g.copies[0].put(t, "docs/1", `{}`)
-		g.copies[1].put(t, "docs/2", `{}`)
-		must(t, g.copies[0].attach(t, "docs/1", "short", "short content"))
-		must(t, g.copies[0].attach(t, "docs/1", "long", long))
-		must(t, g.copies[1].attach(t, "docs/2", "same", long))
+		g.replicas[0].put(t, "docs/1", `{}`)
+		g.replicas[1].put(t, "docs/2", `{}`)
+		must(t, g.replicas[0].attach(t, "docs/1", "short", "short content"))
+		must(t, g.replicas[0].attach(t, "docs/1", "long", long))
+		must(t, g.replicas[1].attach(t, "docs/2", "same", long))
 		if got := g.wantSame(); strings.Count(got, `"Name"`) != 3 {
 			t.Errorf("they have\n%s", got)
 		}
@@ -165,12 +165,12 @@ func TestSet_Attachments(t *testing.T) {
 
 // Concurrent increments add up, and the document lists its counters on every replica.
 func TestSet_Counters(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
+	withGroup(t, 3, func(g *group) {
 		t := g.t
-		g.copies[0].put(t, "docs/1", `{}`)
+		g.replicas[0].put(t, "docs/1", `{}`)
 		g.wantSame()
 		g.network.Cut("B")
-		for i, c := range g.copies {
+		for i, c := range g.replicas {
 			for range 10 {
 				err := c.db.Do(t.Context(), &database.ChangeCounters{ID: "docs/1", Ops: []counter.Op{{Act: counter.Increment, Name: "likes", Value: int64(i + 1)}}})
 				if err != nil {
@@ -182,7 +182,7 @@ func TestSet_Counters(t *testing.T) {
 		if got := g.wantSame(); !strings.Contains(got, `["likes"]`) {
 			t.Errorf("they have\n%s", got)
 		}
-		for _, c := range g.copies {
+		for _, c := range g.replicas {
 			err := c.db.View(func(tx *storage.ReadTx) error {
 				if likes, _, err := c.db.Store().Counter(tx, "docs/1", "likes"); err != nil || likes.Total != 60 {
 					t.Errorf("node %s has %d likes, want 60: %v", c.tag, likes.Total, err)
@@ -198,29 +198,29 @@ func TestSet_Counters(t *testing.T) {
 
 // Concurrently written time series entries are merged, and the last write of an entry wins.
 func TestSet_TimeSeries(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
+	withGroup(t, 3, func(g *group) {
 		t := g.t
 		at := timeseries.InstantOf(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
-		write := func(c *copyOf, second int, value float64) {
+		write := func(c *testReplica, second int, value float64) {
 			t.Helper()
 			e := timeseries.Entry{At: at + timeseries.Instant(second)*timeseries.Instant(time.Second/time.Millisecond), Values: []float64{value}}
 			if err := c.db.Do(t.Context(), &database.ChangeSeries{In: bundle.SeriesChange{ID: "docs/1", Name: "HeartRate", Appends: []timeseries.Entry{e}}}); err != nil {
 				t.Fatal(err)
 			}
 		}
-		g.copies[0].put(t, "docs/1", `{}`)
-		write(g.copies[0], 0, 5)
+		g.replicas[0].put(t, "docs/1", `{}`)
+		write(g.replicas[0], 0, 5)
 		g.wantSame()
-		write(g.copies[0], 0, 3) // lower than the previous value
+		write(g.replicas[0], 0, 3) // lower than the previous value
 		g.network.Cut("B")
-		for i, c := range g.copies {
+		for i, c := range g.replicas {
 			write(c, i+1, float64(10*i))
 		}
 		g.network.Heal("B")
 		if got := g.wantSame(); !strings.Contains(got, `["HeartRate"]`) {
 			t.Errorf("they have\n%s", got)
 		}
-		for _, c := range g.copies {
+		for _, c := range g.replicas {
 			var got []float64
 			err := c.db.View(func(tx *storage.ReadTx) error {
 				series, _, _, err := c.db.Store().Series(tx, "docs/1", "HeartRate")

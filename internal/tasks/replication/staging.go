@@ -29,7 +29,7 @@ var errNotStaged = errors.New("the content was not staged")
 
 // staging holds the contents that other replicas have announced and that no batch has claimed.
 type staging struct {
-	piecesSent atomic.Int64 // counted by SendContent; shows that transfers are making progress
+	chunksSent atomic.Int64 // counted by SendContent; shows that transfers are making progress
 
 	mu       sync.Mutex // guards contents
 	contents map[blob.Hash]*stagedContent
@@ -56,16 +56,16 @@ func (s *Set) Stage(ctx context.Context, h blob.Hash) error {
 
 	var requests sync.WaitGroup
 	defer requests.Wait()
-	asking, cancel := context.WithCancel(ctx)
+	requestCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	results := make(chan error, len(links))
 	for _, l := range links {
-		requests.Go(func() { results <- s.requestStaging(asking, l.member.Tag, h) })
+		requests.Go(func() { results <- s.requestStaging(requestCtx, l.member.Tag, h) })
 	}
 
 	stall := time.NewTicker(stagingStallTimeout)
 	defer stall.Stop()
-	sent := s.staging.piecesSent.Load()
+	sent := s.staging.chunksSent.Load()
 	for missing, pending := q.Needed, len(links); missing > 0 && pending > 0; {
 		select {
 		case err := <-results:
@@ -75,7 +75,7 @@ func (s *Set) Stage(ctx context.Context, h blob.Hash) error {
 			}
 		case <-stall.C:
 			before := sent
-			if sent = s.staging.piecesSent.Load(); sent == before {
+			if sent = s.staging.chunksSent.Load(); sent == before {
 				return nil
 			}
 		case <-s.ctx.Done():
@@ -96,7 +96,7 @@ func (s *Set) requestStaging(ctx context.Context, tag string, h blob.Hash) error
 	}
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	text, err := json.Marshal(Wanted{Database: s.o.DB.Name(), GroupID: s.o.DB.GroupID(), Hash: s.nameOf(h)})
+	text, err := json.Marshal(ContentRequest{Database: s.o.DB.Name(), GroupID: s.o.DB.GroupID(), Hash: s.encodeHash(h)})
 	if err != nil {
 		return err
 	}
@@ -112,8 +112,8 @@ func (s *Set) requestStaging(ctx context.Context, tag string, h blob.Hash) error
 
 // ReceiveStaging serves a request of StagingService. It fetches the content, confirms that, and
 // keeps the content until a batch claims it, stagedLifetime has passed or ctx ends.
-func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, w Wanted) error {
-	h, ok := s.hashOf(w.Hash)
+func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, w ContentRequest) error {
+	h, ok := s.decodeHash(w.Hash)
 	if !ok {
 		return &bundle.ItemError{Why: "no hash, or one that was sealed with another key"}
 	}
@@ -158,8 +158,8 @@ func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, w Wanted
 }
 
 // fetchStaged fetches a content from its source and writes all of it to the disk.
-func (s *Set) fetchStaged(ctx context.Context, w Wanted, h blob.Hash, c *stagedContent) error {
-	r := &receiver{set: s, source: Open{Database: w.Database, GroupID: w.GroupID, Tag: c.source}}
+func (s *Set) fetchStaged(ctx context.Context, w ContentRequest, h blob.Hash, c *stagedContent) error {
+	r := &receiver{set: s, source: OpenRequest{Database: w.Database, GroupID: w.GroupID, Tag: c.source}}
 	content, ok, err := r.fetchOne(ctx, c.uploads, h)
 	if err != nil {
 		return err
@@ -168,7 +168,7 @@ func (s *Set) fetchStaged(ctx context.Context, w Wanted, h blob.Hash, c *stagedC
 		return errNotStaged
 	}
 	c.content = content
-	return c.uploads.Settle(ctx, []*bundle.Content{&c.content})
+	return c.uploads.Flush(ctx, []*bundle.Content{&c.content})
 }
 
 // add reports false if the content is being staged already, or too many are.

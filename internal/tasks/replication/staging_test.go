@@ -9,7 +9,7 @@ import (
 )
 
 // looseContents returns how many contents of a replica are uploads or garbage.
-func (c *copyOf) looseContents(t *testing.T) (n int64) {
+func (c *testReplica) looseContents(t *testing.T) (n int64) {
 	t.Helper()
 	must(t, c.db.View(func(tx *storage.ReadTx) error {
 		n = c.db.Store().Blobs().Stats(tx).Loose
@@ -19,8 +19,8 @@ func (c *copyOf) looseContents(t *testing.T) (n int64) {
 }
 
 func TestStage_WaitsForTheMajorityOnly(t *testing.T) {
-	inBubble(t, 3, func(g *group) {
-		t, a := g.t, g.copies[0]
+	withGroup(t, 3, func(g *group) {
+		t, a := g.t, g.replicas[0]
 		g.requireMajority()
 		a.put(t, "docs/1", `{}`)
 		g.wantSame()
@@ -37,7 +37,7 @@ func TestStage_WaitsForTheMajorityOnly(t *testing.T) {
 		}
 		g.wantSame()
 		<-time.After(11 * time.Minute)
-		for _, c := range g.copies {
+		for _, c := range g.replicas {
 			if n := c.looseContents(t); n != 0 {
 				t.Errorf("node %s keeps %d loose contents", c.tag, n)
 			}
@@ -46,8 +46,8 @@ func TestStage_WaitsForTheMajorityOnly(t *testing.T) {
 }
 
 func TestStage_ReleasesAContentThatIsNeverAttached(t *testing.T) {
-	inBubble(t, 2, func(g *group) {
-		t, a, b := g.t, g.copies[0], g.copies[1]
+	withGroup(t, 2, func(g *group) {
+		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		g.requireMajority()
 		g.wantSame()
 		if a.attach(t, "missing", "large", strings.Repeat("x", 2<<20)) == nil {

@@ -89,7 +89,7 @@ func (s *Set) tryAdmit(last int64, arrived time.Time) <-chan struct{} {
 	t.admittedAt = now
 	t.admittedEtag = max(t.admittedEtag, last)
 	for _, l := range s.links {
-		l.note(func(st *LinkState) { l.flow.admitted = st.Confirmed })
+		l.updateState(func(st *LinkState) { l.flow.admitted = st.Confirmed })
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func (s *Set) markStalled(last int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.links {
-		l.note(func(st *LinkState) {
+		l.updateState(func(st *LinkState) {
 			if max(st.Durable, l.drained) < last && now.Sub(l.flow.ackedAt) >= loadStallTimeout {
 				l.flow.stalled = true
 			}

@@ -11,12 +11,12 @@ import (
 )
 
 // While all replicas are connected, less than 1% of the received changes and bytes are duplicates.
-func TestSet_NothingCrossesTwice(t *testing.T) {
+func TestSet_RarelySendsDuplicates(t *testing.T) {
 	tiertest.Medium(t)
-	inBubble(t, 3, func(g *group) {
+	withGroup(t, 3, func(g *group) {
 		t := g.t
 		for i := range 1800 {
-			c := g.copies[i%3]
+			c := g.replicas[i%3]
 			id := fmt.Sprint("docs/", i%600)
 			switch {
 			case i%10 == 9:
@@ -30,7 +30,7 @@ func TestSet_NothingCrossesTwice(t *testing.T) {
 			time.Sleep(7 * time.Millisecond) //nolint:forbidigo // of the bubble
 		}
 		g.wantSame()
-		for _, c := range g.copies {
+		for _, c := range g.replicas {
 			got := c.set.Traffic()
 			if got.Changes < 900 || got.RepeatedChanges*100 > got.Changes || got.RepeatedBytes*100 > got.Bytes {
 				t.Errorf("node %s received %+v", c.tag, got)

@@ -14,7 +14,7 @@ import (
 )
 
 // putBatch writes n documents with an ID prefix in one transaction.
-func (c *copyOf) putTogether(t *testing.T, prefix string, n, bytes int) {
+func (c *testReplica) putBatch(t *testing.T, prefix string, n, bytes int) {
 	t.Helper()
 	batch := &database.Batch{Failed: -1}
 	for i := range n {
@@ -25,7 +25,7 @@ func (c *copyOf) putTogether(t *testing.T, prefix string, n, bytes int) {
 	must(t, c.db.Do(t.Context(), batch))
 }
 
-func (c *copyOf) count(t *testing.T, prefix string) (n int) {
+func (c *testReplica) count(t *testing.T, prefix string) (n int) {
 	t.Helper()
 	must(t, c.db.View(func(tx *storage.ReadTx) error {
 		for _, err := range c.db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix + "/"}) {
@@ -40,10 +40,10 @@ func (c *copyOf) count(t *testing.T, prefix string) (n int) {
 
 // A transaction becomes visible atomically on other replicas, even if it exceeds the normal batch
 // size. Only transactions over 16 MiB are split.
-func TestSet_TransactionsArriveWhole(t *testing.T) {
+func TestSet_AppliesTransactionsAtomically(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	inBubble(t, 2, func(g *group) {
-		t, a, b := g.t, g.copies[0], g.copies[1]
+	withGroup(t, 2, func(g *group) {
+		t, a, b := g.t, g.replicas[0], g.replicas[1]
 		g.network.Cut("B")
 		sizes := map[string]int{"few": 3, "many": 3000, "next": 10, "long": 600, "last": 3}
 		for _, prefix := range []string{"few", "many", "next", "long", "last"} {
@@ -51,9 +51,9 @@ func TestSet_TransactionsArriveWhole(t *testing.T) {
 			if prefix == "long" {
 				length = 5000
 			}
-			a.putTogether(t, prefix, sizes[prefix], length)
+			a.putBatch(t, prefix, sizes[prefix], length)
 		}
-		a.putTogether(t, "huge", 20, 1<<20)
+		a.putBatch(t, "huge", 20, 1<<20)
 		g.network.Heal("B")
 		for until := time.Now().Add(time.Minute); time.Now().Before(until); {
 			ctx, cancel := contextUntil(t, until)

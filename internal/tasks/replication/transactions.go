@@ -30,8 +30,8 @@ func (s *Set) SetAppliedTransactions(v changevector.Vector) {
 		return
 	}
 	s.applied = text
-	close(s.bell)
-	s.bell = make(chan struct{})
+	close(s.knownChanged)
+	s.knownChanged = make(chan struct{})
 }
 
 func (s *Set) appliedTransactions() string {
@@ -44,25 +44,25 @@ func (s *Set) appliedTransactions() string {
 // vector text. It then adds to the known vector the transactions for which all replicas have done
 // so. known is this replica's current known vector.
 func (s *Set) learnTransactions(ctx context.Context, replica, text string, known changevector.Vector) error {
-	sent, err := parse(text)
+	sent, err := parseVector(text)
 	if err != nil || len(sent) == 0 {
 		return err
 	}
 	s.mu.Lock()
 	s.sentTransactions[replica] = sent
 	for _, l := range s.links {
-		sent = changevector.Least(sent, s.sentTransactions[l.member.Replica])
+		sent = changevector.Intersect(sent, s.sentTransactions[l.member.Replica])
 	}
 	s.mu.Unlock()
 	if docstore.Contains(known, sent) {
 		return nil
 	}
-	if err := s.o.DB.Do(ctx, &database.Learn{Vector: sent}); err != nil {
+	if err := s.o.DB.Do(ctx, &database.AdvanceKnown{Vector: sent}); err != nil {
 		return err
 	}
 	s.mu.Lock()
-	close(s.bell) // wake the sessions, so that they send the new known vector
-	s.bell = make(chan struct{})
+	close(s.knownChanged) // wake the sessions, so that they send the new known vector
+	s.knownChanged = make(chan struct{})
 	s.mu.Unlock()
-	return s.settleNow(ctx)
+	return s.refreshSettled(ctx)
 }

@@ -10,28 +10,28 @@ import (
 )
 
 // applyClusterTxEverywhere applies a cluster-wide transaction on every replica.
-func (g *group) decideEverywhere(index int64, writes ...database.DecidedWrite) {
+func (g *group) applyClusterTxEverywhere(index int64, writes ...database.ClusterTxWrite) {
 	g.t.Helper()
-	for i := range g.copies {
-		g.decide(i, index, writes...)
+	for i := range g.replicas {
+		g.applyClusterTx(i, index, writes...)
 	}
 }
 
 // announce reports to every replica that all have applied the transactions up to index.
 func (g *group) announce(index int64) {
-	for _, c := range g.copies {
-		c.set.SetAppliedTransactions(docstore.DecisionsUpTo(replicaID(g.base+200), index))
+	for _, c := range g.replicas {
+		c.set.SetAppliedTransactions(docstore.ClusterTxsUpTo(replicaID(g.base+200), index))
 	}
 }
 
 func TestSet_RemovesTombstonesOfClusterWideWrites(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, g := w.t, w.add(3)
 		body := parsed(t, `{}`)
-		create := []database.DecidedWrite{{ID: "docs/1", Data: body}, {ID: "docs/2", Data: body}}
-		g.decideEverywhere(5, create...)
-		g.decideEverywhere(6, database.DecidedWrite{ID: "docs/1"})
-		g.copies[0].do(t, &database.Delete{ID: "docs/2"})
+		create := []database.ClusterTxWrite{{ID: "docs/1", Data: body}, {ID: "docs/2", Data: body}}
+		g.applyClusterTxEverywhere(5, create...)
+		g.applyClusterTxEverywhere(6, database.ClusterTxWrite{ID: "docs/1"})
+		g.replicas[0].do(t, &database.Delete{ID: "docs/2"})
 		settle()
 		g.wantTombstones(2)
 
@@ -48,14 +48,14 @@ func TestSet_RemovesTombstonesOfClusterWideWrites(t *testing.T) {
 
 // Replica B applies the delete before the document arrives, so it has no tombstone of its own.
 func TestSet_SendsClusterWideDeleteThatHadNoEffectElsewhere(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, g := w.t, w.add(2)
-		remove := database.DecidedWrite{ID: "docs/1"}
-		g.decide(1, 5, remove)
-		g.copies[0].put(t, "docs/1", `{}`)
+		remove := database.ClusterTxWrite{ID: "docs/1"}
+		g.applyClusterTx(1, 5, remove)
+		g.replicas[0].put(t, "docs/1", `{}`)
 		settle()
 		g.network.Cut("B")
-		g.decide(0, 5, remove)
+		g.applyClusterTx(0, 5, remove)
 		g.announce(5)
 		settle()
 		g.wantTombstonesOn(0, 1)
@@ -68,24 +68,24 @@ func TestSet_SendsClusterWideDeleteThatHadNoEffectElsewhere(t *testing.T) {
 
 func (g *group) wantTombstonesOn(number int, want int64) {
 	g.t.Helper()
-	if got := g.clean()[number]; got != want {
+	if got := g.purgeAndCount()[number]; got != want {
 		g.t.Errorf("replica %d has %d tombstones, want %d", number, got, want)
 	}
 }
 
 // One replica removes the tombstone and creates the document again while another still has it.
 func TestSet_ClusterWideTombstoneDoesNotDeleteSuccessor(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, g := w.t, w.add(3)
-		g.decideEverywhere(5, database.DecidedWrite{ID: "docs/1", Data: parsed(t, `{}`)})
-		g.decideEverywhere(6, database.DecidedWrite{ID: "docs/1"})
+		g.applyClusterTxEverywhere(5, database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, `{}`)})
+		g.applyClusterTxEverywhere(6, database.ClusterTxWrite{ID: "docs/1"})
 		g.announce(6)
 		settle()
-		removed, err := g.copies[0].db.CleanTombstones(t.Context(), 1<<62)
+		removed, err := g.replicas[0].db.CleanTombstones(t.Context(), 1<<62)
 		if must(t, err); removed != 1 {
 			t.Fatalf("removed %d tombstones, want 1", removed)
 		}
-		g.copies[0].put(t, "docs/1", `{"n":2}`)
+		g.replicas[0].put(t, "docs/1", `{"n":2}`)
 		settle()
 		g.wantIDs("docs/1")
 	})
@@ -94,15 +94,15 @@ func TestSet_ClusterWideTombstoneDoesNotDeleteSuccessor(t *testing.T) {
 // A replica whose log is replayed from an older state encounters transactions that it already
 // knows.
 func TestSet_KnownTransactionDoesNotReviveDocument(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withWorld(t, func(w *world) {
 		t, g := w.t, w.add(2)
-		create := database.DecidedWrite{ID: "docs/1", Data: parsed(t, `{}`)}
-		g.decide(0, 5, create)
-		g.copies[0].do(t, &database.Delete{ID: "docs/1"})
+		create := database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, `{}`)}
+		g.applyClusterTx(0, 5, create)
+		g.replicas[0].do(t, &database.Delete{ID: "docs/1"})
 		g.announce(5)
 		settle()
 		g.wantTombstones(0)
-		g.decide(1, 5, create)
+		g.applyClusterTx(1, 5, create)
 		settle()
 		g.wantIDs()
 	})
@@ -110,23 +110,23 @@ func TestSet_KnownTransactionDoesNotReviveDocument(t *testing.T) {
 
 // The document was restored from a cluster whose log was longer than this one's.
 func TestSet_ClusterWideWriteWinsInARestoredDatabase(t *testing.T) {
-	inBubbleWith(t, 2, storeOrigins, func(g *group) {
+	withConfiguredGroup(t, 2, storeOrigins, func(g *group) {
 		t := g.t
-		for _, c := range g.copies {
-			c.do(t, &database.Decided{
-				Decision: docstore.Decision{Index: 9000, ID: replicaID(300), At: time.Now()},
-				Writes:   []database.DecidedWrite{{ID: "docs/1", Data: parsed(t, `{"by":"original"}`)}},
+		for _, c := range g.replicas {
+			c.do(t, &database.ApplyClusterTx{
+				Tx:     docstore.ClusterTx{Index: 9000, ID: replicaID(300), At: time.Now()},
+				Writes: []database.ClusterTxWrite{{ID: "docs/1", Data: parsed(t, `{"by":"original"}`)}},
 			})
 		}
 		settle()
 		g.network.Cut("B")
-		g.decide(0, 5, database.DecidedWrite{ID: "docs/1", Data: parsed(t, `{"by":"transaction"}`)})
-		pass(time.Second)
-		g.copies[1].put(t, "docs/1", `{"by":"session"}`)
+		g.applyClusterTx(0, 5, database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, `{"by":"transaction"}`)})
+		advanceTime(time.Second)
+		g.replicas[1].put(t, "docs/1", `{"by":"session"}`)
 		g.network.Heal("B")
 		settle()
-		g.decide(1, 5, database.DecidedWrite{ID: "docs/1", Data: parsed(t, `{"by":"transaction"}`)})
-		for i, c := range g.copies {
+		g.applyClusterTx(1, 5, database.ClusterTxWrite{ID: "docs/1", Data: parsed(t, `{"by":"transaction"}`)})
+		for i, c := range g.replicas {
 			if _, body := c.document(t, "docs/1"); !strings.Contains(body, "transaction") {
 				t.Errorf("replica %d has %s, want the version of the cluster-wide transaction", i, body)
 			}

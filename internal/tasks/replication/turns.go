@@ -5,47 +5,47 @@ import "sync"
 // rwLock is a readers-writer lock for holders that wait for a disk or another node. Unlike
 // sync.RWMutex it is built on sync.Cond, so testing/synctest sees its waiters as blocked and can
 // advance virtual time.
-type turns struct {
-	mu     sync.Mutex // guards the fields below
-	moved  sync.Cond
-	shared int
-	alone  bool
-	asked  int // waiting writers take precedence over new readers
+type rwLock struct {
+	mu             sync.Mutex // guards the fields below
+	changed        sync.Cond
+	readers        int
+	hasWriter      bool
+	waitingWriters int // waiting writers take precedence over new readers
 }
 
-func newTurns() *turns {
-	t := &turns{}
-	t.moved.L = &t.mu
+func newRWLock() *rwLock {
+	t := &rwLock{}
+	t.changed.L = &t.mu
 	return t
 }
 
 // rlock acquires the lock for reading, and returns a function that releases it.
-func (t *turns) share() (done func()) {
+func (t *rwLock) rlock() (unlock func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for t.alone || t.asked > 0 {
-		t.moved.Wait()
+	for t.hasWriter || t.waitingWriters > 0 {
+		t.changed.Wait()
 	}
-	t.shared++
-	return func() { t.change(func() { t.shared-- }) }
+	t.readers++
+	return func() { t.update(func() { t.readers-- }) }
 }
 
 // lock acquires the lock exclusively, and returns a function that releases it.
-func (t *turns) take() (done func()) {
+func (t *rwLock) lock() (unlock func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.asked++
-	for t.alone || t.shared > 0 {
-		t.moved.Wait()
+	t.waitingWriters++
+	for t.hasWriter || t.readers > 0 {
+		t.changed.Wait()
 	}
-	t.asked--
-	t.alone = true
-	return func() { t.change(func() { t.alone = false }) }
+	t.waitingWriters--
+	t.hasWriter = true
+	return func() { t.update(func() { t.hasWriter = false }) }
 }
 
-func (t *turns) change(how func()) {
+func (t *rwLock) update(fn func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	how()
-	t.moved.Broadcast()
+	fn()
+	t.changed.Broadcast()
 }

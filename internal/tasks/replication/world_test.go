@@ -26,16 +26,16 @@ import (
 type world struct {
 	t      *testing.T
 	groups []*group
-	lines  []*line
+	tasks  []*externalTask
 }
 
-func inWorld(t *testing.T, test func(w *world)) {
+func withWorld(t *testing.T, test func(w *world)) {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, 1)
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t}
 		defer func() {
-			w.cutAll()
+			w.disconnectAll()
 			for _, g := range w.groups {
 				g.close()
 			}
@@ -44,9 +44,9 @@ func inWorld(t *testing.T, test func(w *world)) {
 	})
 }
 
-func (w *world) cutAll() {
-	for _, l := range w.lines {
-		l.cut()
+func (w *world) disconnectAll() {
+	for _, l := range w.tasks {
+		l.disconnect()
 	}
 }
 
@@ -62,12 +62,12 @@ func (w *world) add(n int, options ...func(*group)) *group {
 }
 
 // externalTask is a task of one group that dials another group.
-type line struct {
-	from, to      *group
-	dials, serves replication.Session
-	stop          context.CancelFunc
-	running       sync.WaitGroup
-	errs          [2]error // errors of the last session, on the client side and on the server side
+type externalTask struct {
+	from, to                     *group
+	clientSession, serverSession replication.Session
+	stop                         context.CancelFunc
+	running                      sync.WaitGroup
+	errs                         [2]error // errors of the last session, on the client side and on the server side
 }
 
 func flow(t *testing.T, paths ...string) *replication.Flow {
@@ -81,43 +81,43 @@ func flow(t *testing.T, paths ...string) *replication.Flow {
 }
 
 // replicate creates an external replication task, which is not connected yet.
-func (w *world) replicate(from, to *group) *line {
-	l := &line{from: from, to: to, dials: replication.Session{Link: fmt.Sprint(len(w.lines)), Send: flow(w.t)}, serves: replication.Session{Receive: flow(w.t)}}
-	from.link(replication.Link{Name: l.dials.Link, Sends: true})
-	w.lines = append(w.lines, l)
+func (w *world) replicate(from, to *group) *externalTask {
+	l := &externalTask{from: from, to: to, clientSession: replication.Session{Link: fmt.Sprint(len(w.tasks)), Send: flow(w.t)}, serverSession: replication.Session{Receive: flow(w.t)}}
+	from.link(replication.Link{Name: l.clientSession.Link, Sends: true})
+	w.tasks = append(w.tasks, l)
 	return l
 }
 
 // sink creates a two-way sink whose paths the hub limits.
-func (w *world) sink(sink, hub *group, paths ...string) *line {
+func (w *world) sink(sink, hub *group, paths ...string) *externalTask {
 	l := w.replicate(sink, hub)
-	l.dials.Receive = flow(w.t)
-	l.serves = replication.Session{Link: "hub", Peer: "access", Send: flow(w.t, paths...), Receive: flow(w.t, paths...)}
-	hub.link(replication.Link{Name: "hub", Sends: true, Many: true})
+	l.clientSession.Receive = flow(w.t)
+	l.serverSession = replication.Session{Link: "hub", Peer: "access", Send: flow(w.t, paths...), Receive: flow(w.t, paths...)}
+	hub.link(replication.Link{Name: "hub", Sends: true, IsHub: true})
 	return l
 }
 
 func (g *group) link(l replication.Link) {
 	g.links = append(g.links, l)
-	for _, c := range g.copies {
+	for _, c := range g.replicas {
 		c.set.SetLinks(g.links)
 	}
 }
 
 // connect starts a session between two replicas, replacing the previous session.
-func (l *line) connect(from, to int) *line {
-	l.cut()
+func (l *externalTask) connect(from, to int) *externalTask {
+	l.disconnect()
 	var ctx context.Context
 	ctx, l.stop = context.WithCancel(l.from.t.Context())
 	a, b := net.Pipe()
-	dialer, server := l.from.copies[from].set, l.to.copies[to].set
-	dials, serves := l.dials, l.serves
+	dialer, server := l.from.replicas[from].set, l.to.replicas[to].set
+	dials, serves := l.clientSession, l.serverSession
 	l.running.Go(func() { l.errs[0] = dialer.Exchange(ctx, a, dials) })
 	l.running.Go(func() { l.errs[1] = server.Exchange(ctx, b, serves) })
 	return l
 }
 
-func (l *line) cut() {
+func (l *externalTask) disconnect() {
 	if l.stop != nil {
 		l.stop()
 	}
@@ -125,9 +125,9 @@ func (l *line) cut() {
 }
 
 // status returns the peer status on a replica of the dialing group.
-func (l *line) status(number int) replication.PeerStatus {
+func (l *externalTask) status(number int) replication.PeerStatus {
 	l.from.t.Helper()
-	peers := l.from.copies[number].set.Peers(l.dials.Link)
+	peers := l.from.replicas[number].set.Peers(l.clientSession.Link)
 	if len(peers) != 1 {
 		l.from.t.Fatalf("the link has %d peers", len(peers))
 	}
@@ -135,35 +135,35 @@ func (l *line) status(number int) replication.PeerStatus {
 }
 
 // rows returns the number of rows transferred in each direction.
-func (l *line) rows() (out, back int64) {
-	for i := range l.from.copies {
+func (l *externalTask) rows() (out, back int64) {
+	for i := range l.from.replicas {
 		out, back = out+l.status(i).Sent.Rows, back+l.status(i).Received.Rows
 	}
 	return out, back
 }
 
-func (l *line) wantRows(out, back int64) {
+func (l *externalTask) wantRows(out, back int64) {
 	l.from.t.Helper()
 	if gotOut, gotBack := l.rows(); gotOut != out || gotBack != back {
-		l.from.t.Errorf("task %s has transferred %d rows out and %d back, want %d and %d", l.dials.Link, gotOut, gotBack, out, back)
+		l.from.t.Errorf("task %s has transferred %d rows out and %d back, want %d and %d", l.clientSession.Link, gotOut, gotBack, out, back)
 	}
 }
 
-func pass(d time.Duration) {
+func advanceTime(d time.Duration) {
 	time.Sleep(d) //nolint:forbidigo // of the bubble
 	synctest.Wait()
 }
 
-func settle() { pass(10 * time.Second) }
+func settle() { advanceTime(10 * time.Second) }
 
-var vectors = regexp.MustCompile(`[A-Z]+:\d+-[\w+/]{22}(, [A-Z]+:\d+-[\w+/]{22})*`)
+var vectorPattern = regexp.MustCompile(`[A-Z]+:\d+-[\w+/]{22}(, [A-Z]+:\d+-[\w+/]{22})*`)
 
 // dumpLines returns the replica's content in a form that is comparable across groups. It includes
 // only documents with the given ID prefix, and their revisions if requested.
-func (c *copyOf) lines(t *testing.T, prefix string, revisions bool) (lines []string) {
+func (c *testReplica) dumpLines(t *testing.T, prefix string, revisions bool) (lines []string) {
 	t.Helper()
 	owner := ""
-	for line := range strings.Lines(c.text(t)) {
+	for line := range strings.Lines(c.dump(t)) {
 		if strings.HasPrefix(line, " ") {
 			line = owner + line
 		}
@@ -173,7 +173,7 @@ func (c *copyOf) lines(t *testing.T, prefix string, revisions bool) (lines []str
 		if !strings.HasPrefix(owner, prefix) || !revisions && strings.Contains(line, " revision ") {
 			continue
 		}
-		lines = append(lines, vectors.ReplaceAllStringFunc(line, func(text string) string {
+		lines = append(lines, vectorPattern.ReplaceAllStringFunc(line, func(text string) string {
 			v, err := changevector.Parse(text)
 			must(t, err)
 			return strings.ReplaceAll(v.Version().String(), "00000000000000000", "")
@@ -186,10 +186,10 @@ func (c *copyOf) lines(t *testing.T, prefix string, revisions bool) (lines []str
 // wantSame checks that all replicas of the given groups have the same content.
 func (w *world) wantSame(prefix string, revisions bool, groups ...*group) []string {
 	w.t.Helper()
-	want := groups[0].copies[0].lines(w.t, prefix, revisions)
+	want := groups[0].replicas[0].dumpLines(w.t, prefix, revisions)
 	for _, g := range groups {
-		for _, c := range g.copies {
-			if got := c.lines(w.t, prefix, revisions); !slices.Equal(got, want) {
+		for _, c := range g.replicas {
+			if got := c.dumpLines(w.t, prefix, revisions); !slices.Equal(got, want) {
 				w.t.Fatalf("node A of group %d (-) and %s of %d (+) differ:\n%s", groups[0].base, c.tag, g.base, cmp.Diff(want, got))
 			}
 		}
@@ -200,7 +200,7 @@ func (w *world) wantSame(prefix string, revisions bool, groups ...*group) []stri
 // wantIDs checks that every replica of the group has exactly the given documents.
 func (g *group) wantIDs(want ...string) {
 	g.t.Helper()
-	for _, c := range g.copies {
+	for _, c := range g.replicas {
 		must(g.t, c.db.View(func(tx *storage.ReadTx) error {
 			got, _, err := c.db.Store().IDs(tx, "", 100)
 			if !slices.Equal(got, want) {
@@ -211,7 +211,7 @@ func (g *group) wantIDs(want ...string) {
 	}
 }
 
-func (c *copyOf) document(t *testing.T, id string) (d docstore.Document, body string) {
+func (c *testReplica) document(t *testing.T, id string) (d docstore.Document, body string) {
 	t.Helper()
 	must(t, c.db.View(func(tx *storage.ReadTx) (err error) {
 		var ok bool
@@ -223,16 +223,16 @@ func (c *copyOf) document(t *testing.T, id string) (d docstore.Document, body st
 	return d, body
 }
 
-func (c *copyOf) do(t *testing.T, cmd database.Command) {
+func (c *testReplica) do(t *testing.T, cmd database.Command) {
 	t.Helper()
 	must(t, c.db.Do(t.Context(), cmd))
 }
 
 // purgeAndCount purges all tombstones that may be purged, and returns the number left on each
 // replica.
-func (g *group) clean() (left []int64) {
+func (g *group) purgeAndCount() (left []int64) {
 	g.t.Helper()
-	for _, c := range g.copies {
+	for _, c := range g.replicas {
 		_, err := c.db.CleanTombstones(g.t.Context(), 1<<62)
 		must(g.t, err)
 		must(g.t, c.db.View(func(tx *storage.ReadTx) error {
@@ -246,8 +246,8 @@ func (g *group) clean() (left []int64) {
 
 func (g *group) wantTombstones(want int64) {
 	g.t.Helper()
-	pass(25 * time.Second) // links within the group advance their consumers only infrequently
-	if left := g.clean(); slices.Min(left) != want || slices.Max(left) != want {
+	advanceTime(25 * time.Second) // links within the group advance their consumers only infrequently
+	if left := g.purgeAndCount(); slices.Min(left) != want || slices.Max(left) != want {
 		g.t.Errorf("the replicas of group %d keep %v tombstones, want %d", g.base, left, want)
 	}
 }

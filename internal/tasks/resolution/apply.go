@@ -123,7 +123,7 @@ func (c *conflict) dropObsolete() {
 // resolve writes the only remaining version, or runs the script if there are several.
 func (r *Resolver) resolve(ctx context.Context, found *conflict) (resolved bool, err error) {
 	if len(found.versions) > 1 {
-		return r.byScript(ctx, found)
+		return r.resolveByScript(ctx, found)
 	}
 	err = r.write(ctx, found, found.versions[0].Data)
 	return err == nil, err
@@ -131,17 +131,17 @@ func (r *Resolver) resolve(ctx context.Context, found *conflict) (resolved bool,
 
 // resolveByScript resolves a conflict with the collection's script, if there is one. A document
 // whose versions are all deletes stays deleted.
-func (r *Resolver) byScript(ctx context.Context, found *conflict) (resolved bool, err error) {
+func (r *Resolver) resolveByScript(ctx context.Context, found *conflict) (resolved bool, err error) {
 	var data jsondoc.Doc
-	if living := slices.IndexFunc(found.versions, func(v docstore.Version) bool { return !v.Deleted }); living >= 0 {
+	if live := slices.IndexFunc(found.versions, func(v docstore.Version) bool { return !v.Deleted }); live >= 0 {
 		text := r.Config.scriptFor(found)
 		if text == "" {
 			return false, nil
 		}
-		if data, resolved, err = run(ctx, r.DB, text, found.versions); !resolved {
+		if data, resolved, err = runScript(ctx, r.DB, text, found.versions); !resolved {
 			return false, err
 		}
-		if data, err = inCollection(data, found.versions[living].Collection); err != nil {
+		if data, err = withCollection(data, found.versions[live].Collection); err != nil {
 			return false, err
 		}
 	}
@@ -150,7 +150,7 @@ func (r *Resolver) byScript(ctx context.Context, found *conflict) (resolved bool
 }
 
 // withCollection sets the collection of a script's result, unless the result already names one.
-func inCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, error) {
+func withCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, error) {
 	if data == nil || data.Root().Kind() != jsondoc.Object || collection == docstore.EmptyCollection {
 		return data, nil
 	}
@@ -177,7 +177,7 @@ func (r *Resolver) write(ctx context.Context, found *conflict, data jsondoc.Doc)
 		cmd = &database.Delete{ID: found.id, Expected: docstore.At(found.vector), Automatic: true}
 	}
 	err := r.DB.Do(ctx, cmd)
-	if _, moved := errors.AsType[*docstore.ConflictError](err); moved {
+	if _, changed := errors.AsType[*docstore.ConflictError](err); changed {
 		return nil // the conflict was resolved concurrently, or has a new version that will be examined later
 	}
 	return err
@@ -206,27 +206,27 @@ func latest(versions []docstore.Version) *docstore.Version {
 }
 
 // deleteResult is the value that a script returns to delete the document.
-const deletion = `{"@delete":true}`
+const deleteResult = `{"@delete":true}`
 
 // scriptPrelude declares the variables that scripts use. It takes exactly one line.
-const names = "const docs = args.docs, hasTombstone = args.hasTombstone, resolveToTombstone = args.resolveToTombstone;\n"
+const scriptPrelude = "const docs = args.docs, hasTombstone = args.hasTombstone, resolveToTombstone = args.resolveToTombstone;\n"
 
 func compile(engine *script.Engine, text string) (*script.Program, error) {
-	p, err := engine.Compile(names+text, script.Function)
-	return p, placed(err)
+	p, err := engine.Compile(scriptPrelude+text, script.Function)
+	return p, adjustErrorPosition(err)
 }
 
 // adjustErrorPosition removes scriptPrelude from the position and source of a script error, so that
 // they refer to the user's code.
-func placed(err error) error {
+func adjustErrorPosition(err error) error {
 	if e, ok := errors.AsType[*script.ParseError](err); ok && e.Line > 1 {
 		moved := *e
-		moved.Line, moved.Source = e.Line-1, strings.TrimPrefix(e.Source, names)
+		moved.Line, moved.Source = e.Line-1, strings.TrimPrefix(e.Source, scriptPrelude)
 		return &moved
 	}
 	if e, ok := errors.AsType[*script.ScriptError](err); ok && e.Line > 1 {
 		moved := *e
-		moved.Line, moved.Source = e.Line-1, strings.TrimPrefix(e.Source, names)
+		moved.Line, moved.Source = e.Line-1, strings.TrimPrefix(e.Source, scriptPrelude)
 		return &moved
 	}
 	return err
@@ -234,7 +234,7 @@ func placed(err error) error {
 
 // runScript runs a resolution script on the versions, and returns the resolved document, or nil
 // data for a delete. decided is false if the script returns nothing.
-func run(ctx context.Context, db Database, text string, versions []docstore.Version) (data jsondoc.Doc, decided bool, err error) {
+func runScript(ctx context.Context, db Database, text string, versions []docstore.Version) (data jsondoc.Doc, decided bool, err error) {
 	engine, limits := db.Scripts()
 	if engine == nil {
 		return nil, false, errors.New("this database was opened without an engine for scripts")
@@ -254,7 +254,7 @@ func run(ctx context.Context, db Database, text string, versions []docstore.Vers
 		}
 		args = versions[i].Document.AppendJSON(args)
 	}
-	args = fmt.Appendf(args, `],"hasTombstone":%t,"resolveToTombstone":%s}`, deleted, deletion)
+	args = fmt.Appendf(args, `],"hasTombstone":%t,"resolveToTombstone":%s}`, deleted, deleteResult)
 	given, err := jsondoc.Parse(args)
 	if err != nil {
 		return nil, false, err
@@ -262,10 +262,10 @@ func run(ctx context.Context, db Database, text string, versions []docstore.Vers
 	result, err := engine.Run(ctx, program, script.Input{Args: given, Limits: limits})
 	switch {
 	case err != nil:
-		return nil, false, placed(err)
+		return nil, false, adjustErrorPosition(err)
 	case len(result.Returned) == 0 || string(result.Returned) == "null":
 		return nil, false, nil
-	case string(result.Returned) == deletion:
+	case string(result.Returned) == deleteResult:
 		return nil, true, nil
 	}
 	data, err = jsondoc.Parse(result.Returned)

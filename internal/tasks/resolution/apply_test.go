@@ -17,7 +17,7 @@ import (
 
 // addConflict puts a document in conflict with an older version. An empty text makes that version a
 // delete.
-func conflict(t *testing.T, db *databasetest.DB, id, text string) {
+func addConflict(t *testing.T, db *databasetest.DB, id, text string) {
 	t.Helper()
 	v := docstore.Version{Document: docstore.Document{ID: id, ChangeVector: "Z:1-AAAAAAAAAAAAAAAAAAAAAA", LastModified: time.Unix(1, 0), Collection: "Carts"}, Deleted: text == ""}
 	if text != "" {
@@ -74,7 +74,7 @@ func TestApply(t *testing.T) {
 		db := databasetest.OpenWith(t, time.Unix(1e9, 0), engine)
 		defer db.MustClose()
 		db.MustPut("carts/1", `{"items":["a"],"@metadata":{"@collection":"Carts"}}`)
-		conflict(t, db, "carts/1", other)
+		addConflict(t, db, "carts/1", other)
 		c, err := resolution.Parse([]byte(configuration))
 		if err != nil {
 			t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 
 // CountConflicts counts the documents in conflict, up to limit, and returns the time since which
 // the oldest of them has been in conflict.
-func Open(db *database.DB, most int64) (count int64, since time.Time, err error) {
+func CountConflicts(db *database.DB, limit int64) (count int64, since time.Time, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		for versions, err := range db.Store().InConflict(tx, "") {
 			if err != nil {
@@ -18,7 +18,7 @@ func Open(db *database.DB, most int64) (count int64, since time.Time, err error)
 			if at := latest(versions).LastModified; count == 0 || at.Before(since) {
 				since = at
 			}
-			if count++; count == most {
+			if count++; count == limit {
 				break
 			}
 		}

@@ -14,7 +14,7 @@ import (
 
 // dueBatchMax limits the due series that are looked up before they are processed. Each takes a few
 // hundred bytes.
-const dueMax = 1024
+const dueBatchMax = 1024
 
 // Database is a *database.DB, or a wrapper that runs a check before each write.
 type Database interface {
@@ -28,25 +28,25 @@ type Database interface {
 // stops early if ctx is canceled.
 func Apply(ctx context.Context, db Database, c *timeseries.Configuration, now time.Time) (done int64, err error) {
 	at := timeseries.InstantOf(now)
-	var failed []error
+	var errs []error
 	var last *seriesstore.Record
 	for {
 		due, err := dueAfter(db, c, at, last)
 		if err != nil {
-			return done, errors.Join(append(failed, err)...)
+			return done, errors.Join(append(errs, err)...)
 		}
 		for i := range due {
 			if err := applyTo(ctx, db, c, at, &due[i]); err != nil {
-				failed = append(failed, err)
+				errs = append(errs, err)
 			} else {
 				done++
 			}
 			if ctx.Err() != nil {
-				return done, errors.Join(failed...)
+				return done, errors.Join(errs...)
 			}
 		}
-		if len(due) < dueMax {
-			return done, errors.Join(failed...)
+		if len(due) < dueBatchMax {
+			return done, errors.Join(errs...)
 		}
 		last = &due[len(due)-1]
 	}
@@ -60,7 +60,7 @@ func dueAfter(db Database, c *timeseries.Configuration, now timeseries.Instant, 
 			if err != nil {
 				return err
 			}
-			if due = append(due, r); len(due) == dueMax {
+			if due = append(due, r); len(due) == dueBatchMax {
 				return nil
 			}
 		}

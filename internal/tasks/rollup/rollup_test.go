@@ -29,7 +29,7 @@ func must(t rapid.TB, err error) {
 }
 
 // baseTime is a full hour, so that frames start at it.
-var begin = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
+var baseTime = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
 
 // node is a test database with one document and a fake clock.
 type node struct {
@@ -39,7 +39,7 @@ type node struct {
 
 func open(t rapid.TB) *node {
 	t.Helper()
-	n := &node{databasetest.Open(t, begin), t}
+	n := &node{databasetest.Open(t, baseTime), t}
 	n.MustPut("users/1", `{"@metadata":{"@collection":"Users"}}`)
 	return n
 }
@@ -93,9 +93,9 @@ func policy(name string, aggregation, retention int) string {
 	return fmt.Sprintf(`{"Name":%q,"AggregationTime":%s,"RetentionTime":%s}`, name, seconds(aggregation), seconds(retention))
 }
 
-const ever = `{"Value":2147483647,"Unit":"None"}`
+const forever = `{"Value":2147483647,"Unit":"None"}`
 
-func second(at time.Time) timeseries.Instant { return timeseries.InstantOf(at) }
+func instantOf(at time.Time) timeseries.Instant { return timeseries.InstantOf(at) }
 
 // bruteForce aggregates all entries ever written, frame by frame. It includes the frames that are
 // complete at until and do not end before from.
@@ -124,7 +124,7 @@ func TestApply_EqualsBruteForce(t *testing.T) {
 		defer n.MustClose()
 		c := configuration(t, seconds(rawKept), policy("ByTen", 10, tensKept)+","+policy("ByMinute", 60, minutesKept))
 		all := map[timeseries.Instant]float64{}
-		old := func(kept int) timeseries.Instant { return second(n.Now().Add(-time.Duration(kept) * time.Second)) }
+		old := func(kept int) timeseries.Instant { return instantOf(n.Now().Add(-time.Duration(kept) * time.Second)) }
 		up := func(at, length timeseries.Instant) timeseries.Instant { return (at + length - 1) / length * length }
 		// writable draws a time whose frames retention has not touched yet.
 		writable := func(t *rapid.T, name string) timeseries.Instant {
@@ -152,8 +152,8 @@ func TestApply_EqualsBruteForce(t *testing.T) {
 			},
 			"": func(*rapid.T) {
 				n.apply(c)
-				n.want("HR@ByTen", bruteForce(all, 10_000, old(tensKept), second(n.Now())))
-				n.want("HR@ByMinute", bruteForce(all, 60_000, old(minutesKept), second(n.Now())))
+				n.want("HR@ByTen", bruteForce(all, 10_000, old(tensKept), instantOf(n.Now())))
+				n.want("HR@ByMinute", bruteForce(all, 60_000, old(minutesKept), instantOf(n.Now())))
 				for _, e := range n.read("HR") {
 					if e.At < old(rawKept) {
 						t.Fatalf("an entry of %s is there at %s", e.At, n.Now())
@@ -165,35 +165,35 @@ func TestApply_EqualsBruteForce(t *testing.T) {
 }
 
 // If a policy is replaced by another with the same name, its rollups are recomputed.
-func TestApply_FollowsAnotherPolicyOfTheSameName(t *testing.T) {
+func TestApply_RecomputesAfterPolicyChange(t *testing.T) {
 	n := open(t)
 	defer n.MustClose()
 	all := map[timeseries.Instant]float64{}
 	var in bundle.SeriesChange
 	for i := range 600 {
-		at := second(begin) + timeseries.Instant(i)*1000
+		at := instantOf(baseTime) + timeseries.Instant(i)*1000
 		in.Appends = append(in.Appends, timeseries.Entry{At: at, Values: []float64{float64(i)}})
 		all[at] = float64(i)
 	}
 	n.change(in)
-	n.SetNow(begin.Add(601 * time.Second))
-	n.apply(configuration(t, ever, policy("Some", 10, 1e6)))
-	n.want("HR@Some", bruteForce(all, 10_000, 0, second(n.Now())))
-	n.apply(configuration(t, ever, policy("Some", 60, 1e6)))
-	n.want("HR@Some", bruteForce(all, 60_000, 0, second(n.Now())))
+	n.SetNow(baseTime.Add(601 * time.Second))
+	n.apply(configuration(t, forever, policy("Some", 10, 1e6)))
+	n.want("HR@Some", bruteForce(all, 10_000, 0, instantOf(n.Now())))
+	n.apply(configuration(t, forever, policy("Some", 60, 1e6)))
+	n.want("HR@Some", bruteForce(all, 60_000, 0, instantOf(n.Now())))
 }
 
 // Deleting a whole series also deletes its rollups, except for those of entries that retention had
 // already removed.
-func TestApply_ForgetsWhatWasDeletedWhole(t *testing.T) {
+func TestApply_RemovesRollupsOfDeletedSeries(t *testing.T) {
 	n := open(t)
 	defer n.MustClose()
 	c := configuration(t, seconds(60), policy("ByTen", 10, 1e6))
 	at := func(second int) timeseries.Entry {
-		return timeseries.Entry{At: timeseries.InstantOf(begin.Add(time.Duration(second) * time.Second)), Values: []float64{1}}
+		return timeseries.Entry{At: timeseries.InstantOf(baseTime.Add(time.Duration(second) * time.Second)), Values: []float64{1}}
 	}
 	n.change(bundle.SeriesChange{Appends: []timeseries.Entry{at(0), at(70), at(80)}})
-	n.SetNow(begin.Add(100 * time.Second))
+	n.SetNow(baseTime.Add(100 * time.Second))
 	n.apply(c)
 	if got := n.read("HR@ByTen"); len(got) != 3 {
 		t.Fatalf("got %v", got)
@@ -202,7 +202,7 @@ func TestApply_ForgetsWhatWasDeletedWhole(t *testing.T) {
 	n.apply(c)
 	n.want("HR@ByTen", []timeseries.Entry{{At: at(0).At, Values: []float64{1, 1, 1, 1, 1, 1}}})
 	must(t, n.View(func(tx *storage.ReadTx) error {
-		for r, err := range n.Store().DueSeries(tx, c, second(n.Now()), nil) {
+		for r, err := range n.Store().DueSeries(tx, c, instantOf(n.Now()), nil) {
 			t.Errorf("work is still due: %+v, %v", r, err)
 		}
 		return nil
@@ -211,15 +211,15 @@ func TestApply_ForgetsWhatWasDeletedWhole(t *testing.T) {
 
 // An imported series comes with rollups that were computed elsewhere. They track changes to the
 // series even before the first pass.
-func TestApply_ForgetsWhatWasDeletedBeforeItsFirstPass(t *testing.T) {
+func TestApply_RemovesRollupsOfSeriesDeletedBeforeFirstPass(t *testing.T) {
 	n := open(t)
 	defer n.MustClose()
 	at := func(second int, values ...float64) timeseries.Entry {
-		return timeseries.Entry{At: timeseries.InstantOf(begin.Add(time.Duration(second) * time.Second)), Values: values}
+		return timeseries.Entry{At: timeseries.InstantOf(baseTime.Add(time.Duration(second) * time.Second)), Values: values}
 	}
 	n.MustDo(&database.RestoreSeries{ID: "users/1", Name: "HR", Entries: []timeseries.Entry{at(70, 1), at(81, 1)}})
 	n.MustDo(&database.RestoreSeries{ID: "users/1", Name: "HR@ByTen", Entries: []timeseries.Entry{at(0, 1, 1, 1, 1, 1, 1), at(70, 1, 1, 1, 1, 1, 1), at(80, 1, 1, 1, 1, 1, 1)}})
-	n.SetNow(begin.Add(100 * time.Second))
+	n.SetNow(baseTime.Add(100 * time.Second))
 	n.change(bundle.SeriesChange{Deletes: []bundle.SeriesRange{{From: timeseries.InstantMin, To: timeseries.InstantMax}}})
 	n.change(bundle.SeriesChange{Appends: []timeseries.Entry{at(85, 2)}})
 	n.apply(configuration(t, seconds(60), policy("ByTen", 10, 1e6)))
@@ -227,21 +227,21 @@ func TestApply_ForgetsWhatWasDeletedBeforeItsFirstPass(t *testing.T) {
 }
 
 // All frames are rolled up, even if they need several transactions.
-func TestApply_RollsUpManyFramesInParts(t *testing.T) {
+func TestApply_RollsUpManyFramesInBatches(t *testing.T) {
 	n := open(t)
 	defer n.MustClose()
 	var in bundle.SeriesChange
 	all := map[timeseries.Instant]float64{}
 	for i := range 20_000 {
-		e := timeseries.Entry{At: second(begin) + timeseries.Instant(i)*500, Values: []float64{float64(i)}}
+		e := timeseries.Entry{At: instantOf(baseTime) + timeseries.Instant(i)*500, Values: []float64{float64(i)}}
 		in.Appends = append(in.Appends, e)
 		all[e.At] = e.Values[0]
 	}
 	n.change(in)
-	n.SetNow(begin.Add(3 * time.Hour))
+	n.SetNow(baseTime.Add(3 * time.Hour))
 	before := n.Batches().Commands
 	n.apply(configuration(t, seconds(1), policy("BySecond", 1, 1e6)))
-	n.want("HR@BySecond", bruteForce(all, 1000, 0, second(n.Now())))
+	n.want("HR@BySecond", bruteForce(all, 1000, 0, instantOf(n.Now())))
 	if got := n.Batches().Commands - before; got < 3 {
 		t.Errorf("%d commands for 10,000 frames", got)
 	}
@@ -258,7 +258,7 @@ func TestApply_RemovesManyDeadSegments(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var in bundle.SeriesChange
 	for i := range entries {
-		in.Appends = append(in.Appends, timeseries.Entry{At: second(begin) + timeseries.Instant(i)*1000, Values: []float64{random.Float64()}})
+		in.Appends = append(in.Appends, timeseries.Entry{At: instantOf(baseTime) + timeseries.Instant(i)*1000, Values: []float64{random.Float64()}})
 	}
 	n.change(in)
 	n.change(bundle.SeriesChange{Deletes: []bundle.SeriesRange{{From: timeseries.InstantMin, To: in.Appends[entries-10].At}}})

@@ -43,27 +43,27 @@ func (o *WorkerOptions) check(name string) error {
 }
 
 // admissionResult is the decision about a connecting worker.
-type verdict int
+type admissionResult int
 
 const (
-	refused verdict = iota
-	joins
-	waits
-	replaces
+	admitRefuse admissionResult = iota
+	admitJoin
+	admitWait
+	admitReplace
 )
 
 // decideAdmission decides about a new worker. incumbent is the strategy of the workers that have
 // the subscription, or empty if there are none.
-func admission(newcomer, present Strategy) verdict {
+func decideAdmission(newcomer, incumbent Strategy) admissionResult {
 	switch {
-	case present == "", newcomer == Concurrent && present == Concurrent:
-		return joins
+	case incumbent == "", newcomer == Concurrent && incumbent == Concurrent:
+		return admitJoin
 	case newcomer == WaitForFree:
-		return waits
-	case newcomer == TakeOver && (present == OpenIfFree || present == WaitForFree):
-		return replaces
+		return admitWait
+	case newcomer == TakeOver && (incumbent == OpenIfFree || incumbent == WaitForFree):
+		return admitReplace
 	}
-	return refused
+	return admitRefuse
 }
 
 // admit accepts a worker, puts it on standby, or refuses it.
@@ -71,50 +71,50 @@ func (r *run) admit(o WorkerOptions, kind workerKind) (*Worker, error) {
 	h := r.hub
 	o.Strategy, o.MaxDocs = cmp.Or(o.Strategy, OpenIfFree), min(cmp.Or(o.MaxDocs, BatchDocsDefault), BatchDocsMax)
 	if o.ID == "" {
-		o.ID = "worker-" + strconv.FormatUint(h.numbers.Add(1), 10)
+		o.ID = "worker-" + strconv.FormatUint(h.nextID.Add(1), 10)
 	}
 	w := &Worker{
-		run: r, o: o, kind: kind, connectedAt: h.o.Now(), pace: paceDocsFirst,
-		admitted: make(chan struct{}), done: make(chan struct{}), bell: make(chan struct{}, 1),
+		run: r, o: o, kind: kind, connectedAt: h.o.Now(), batchSize: pacedDocsMin,
+		admitted: make(chan struct{}), done: make(chan struct{}), wake: make(chan struct{}, 1),
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	present := r.present()
-	v := joins
-	if present != nil {
-		v = admission(o.Strategy, present.o.Strategy)
+	incumbent := r.incumbentLocked()
+	v := admitJoin
+	if incumbent != nil {
+		v = decideAdmission(o.Strategy, incumbent.o.Strategy)
 	}
 	switch {
 	case r.err != nil:
 		return nil, r.err
-	case r.def.Webhook != nil && kind != posting:
+	case r.def.Webhook != nil && kind != kindWebhook:
 		return nil, &InUseError{Name: r.def.Name, Reason: "it is delivered to a webhook"}
-	case v == refused:
-		return nil, &InUseError{Name: r.def.Name, Reason: fmt.Sprintf("%s is connected with strategy %s", present.describe(), present.o.Strategy)}
-	case kind != posting && v != replaces && h.connections >= h.o.ConnectionsMax:
+	case v == admitRefuse:
+		return nil, &InUseError{Name: r.def.Name, Reason: fmt.Sprintf("%s is connected with strategy %s", incumbent.describe(), incumbent.o.Strategy)}
+	case kind != kindWebhook && v != admitReplace && h.connections >= h.o.ConnectionsMax:
 		reason := fmt.Sprintf("the database has %d workers, which is the limit (Subscriptions.MaxNumberOfConcurrentConnections)", h.connections)
 		return nil, &ClosedError{Name: r.def.Name, Reason: reason, CanReconnect: true}
-	case kind != posting:
+	case kind != kindWebhook:
 		h.connections++
 	}
 	switch v {
-	case replaces:
-		r.line = slices.Insert(r.line, 0, w)
-		w.patience = time.AfterFunc(takeOverWait, func() { r.replace(present, w) })
-	case waits:
-		r.line = append(r.line, w)
+	case admitReplace:
+		r.standby = slices.Insert(r.standby, 0, w)
+		w.takeOverTimer = time.AfterFunc(takeOverWait, func() { r.replace(incumbent, w) })
+	case admitWait:
+		r.standby = append(r.standby, w)
 	default:
-		r.accept(w)
+		r.acceptLocked(w)
 	}
-	r.moveLine()
+	r.promoteStandbyLocked()
 	return w, nil
 }
 
 // incumbentLocked returns the worker against whose strategy new workers are checked, or nil.
-func (r *run) present() *Worker {
+func (r *run) incumbentLocked() *Worker {
 	switch {
-	case r.isTakenOver():
-		return r.line[0]
+	case r.isTakeOverPendingLocked():
+		return r.standby[0]
 	case len(r.workers) > 0:
 		return r.workers[0]
 	}
@@ -123,30 +123,32 @@ func (r *run) present() *Worker {
 
 // isTakeOverPendingLocked reports whether the current worker is about to be replaced. It then gets
 // no further batch.
-func (r *run) isTakenOver() bool { return len(r.line) > 0 && r.line[0].o.Strategy == TakeOver }
+func (r *run) isTakeOverPendingLocked() bool {
+	return len(r.standby) > 0 && r.standby[0].o.Strategy == TakeOver
+}
 
-func (r *run) accept(w *Worker) {
+func (r *run) acceptLocked(w *Worker) {
 	r.workers = append(r.workers, w)
 	close(w.admitted)
 }
 
 // promoteStandbyLocked accepts the first standby worker if the subscription is free, and ends a
 // current worker that has to make way for it.
-func (r *run) moveLine() {
-	if len(r.line) == 0 || r.err != nil {
+func (r *run) promoteStandbyLocked() {
+	if len(r.standby) == 0 || r.err != nil {
 		return
 	}
 	if len(r.workers) == 0 {
-		first := r.line[0]
-		r.line = slices.Delete(r.line, 0, 1)
-		r.accept(first)
+		first := r.standby[0]
+		r.standby = slices.Delete(r.standby, 0, 1)
+		r.acceptLocked(first)
 		return
 	}
 	switch w := r.workers[0]; {
-	case r.isTakenOver() && (w.flight == nil || w.flight.sentAt.IsZero()):
-		w.end(r.takenOverBy(r.line[0]))
+	case r.isTakeOverPendingLocked() && (w.delivery == nil || w.delivery.sentAt.IsZero()):
+		w.endLocked(r.takenOverBy(r.standby[0]))
 	case w.overdue && w.o.Strategy != Concurrent: // otherwise a hung worker would keep its standby waiting forever
-		w.end(&ClosedError{Name: r.def.Name, Reason: "the worker missed the visibility timeout, and another one was waiting", CanReconnect: true})
+		w.endLocked(&ClosedError{Name: r.def.Name, Reason: "the worker missed the visibility timeout, and another one was waiting", CanReconnect: true})
 	}
 }
 
@@ -155,7 +157,7 @@ func (r *run) replace(old, newcomer *Worker) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
 	if newcomer.err == nil {
-		old.end(r.takenOverBy(newcomer))
+		old.endLocked(r.takenOverBy(newcomer))
 	}
 }
 
@@ -165,4 +167,4 @@ func (r *run) takenOverBy(w *Worker) error {
 
 // allWorkersLocked returns the standby workers followed by the accepted ones. If they are ended in
 // this order, no standby worker is promoted in the process.
-func (r *run) everyone() []*Worker { return slices.Concat(r.line, r.workers) }
+func (r *run) allWorkersLocked() []*Worker { return slices.Concat(r.standby, r.workers) }

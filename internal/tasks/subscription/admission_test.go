@@ -12,14 +12,14 @@ import (
 )
 
 // pendingConnect is a call of Connect that may block.
-type arrival struct {
+type pendingConnect struct {
 	worker *worker
 	err    error
 	done   chan struct{}
 }
 
-func (k *task) arrive(ctx context.Context, s subscription.Strategy) *arrival {
-	a := &arrival{done: make(chan struct{})}
+func (k *fakeTask) connectAsync(ctx context.Context, s subscription.Strategy) *pendingConnect {
+	a := &pendingConnect{done: make(chan struct{})}
 	go func() {
 		defer close(a.done)
 		w, err := k.hub.Connect(ctx, k.def.Name, workerOptions{Strategy: s})
@@ -29,7 +29,7 @@ func (k *task) arrive(ctx context.Context, s subscription.Strategy) *arrival {
 	return a
 }
 
-func (a *arrival) String() string {
+func (a *pendingConnect) String() string {
 	synctest.Wait()
 	select {
 	case <-a.done:
@@ -45,7 +45,7 @@ func (a *arrival) String() string {
 	return "accepted"
 }
 
-func wantArrivals(t *testing.T, want string, arrivals ...*arrival) {
+func wantConnects(t *testing.T, want string, arrivals ...*pendingConnect) {
 	t.Helper()
 	for _, a := range arrivals {
 		if got := a.String(); got != want {
@@ -63,7 +63,7 @@ func TestConnect_FollowsTheStrategies(t *testing.T) {
 			t.Helper()
 			for i, present := range strategies {
 				old := k.connect(workerOptions{Strategy: present})
-				got := k.arrive(t.Context(), newcomer).String()
+				got := k.connectAsync(t.Context(), newcomer).String()
 				if _, replaced := errors.AsType[*subscription.InUseError](old.Err()); replaced {
 					got += " instead"
 				}
@@ -82,26 +82,26 @@ func TestConnect_FollowsTheStrategies(t *testing.T) {
 	})
 }
 
-func TestConnect_LineIsFirstComeFirstServed(t *testing.T) {
+func TestConnect_StandbysAreFirstComeFirstServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := plainNode(t)
 		n.put("a")
 		k := n.orders(options{})
 		w := k.connect(workerOptions{}).want("a")
 		impatient, giveUp := context.WithCancel(t.Context())
-		gone, first, second := k.arrive(impatient, subscription.WaitForFree), k.arrive(t.Context(), subscription.WaitForFree), k.arrive(t.Context(), subscription.WaitForFree)
+		gone, first, second := k.connectAsync(impatient, subscription.WaitForFree), k.connectAsync(t.Context(), subscription.WaitForFree), k.connectAsync(t.Context(), subscription.WaitForFree)
 		giveUp()
-		wantArrivals(t, context.Canceled.Error(), gone)
+		wantConnects(t, context.Canceled.Error(), gone)
 		if s := n.hub.Status("orders"); len(s.Workers) != 3 || s.Workers[0].Waiting || !s.Workers[1].Waiting || s.InFlight != 1 {
 			t.Errorf("got %+v", s)
 		}
 		w.Close()
-		wantArrivals(t, "accepted", first)
-		wantArrivals(t, "waits", second)
+		wantConnects(t, "accepted", first)
+		wantConnects(t, "waits", second)
 		if dropped := n.hub.Drop("orders", first.worker.want("a").ID()); dropped != 1 || wantError[*subscription.ClosedError](t, first.worker.Err(), "dropped").CanReconnect {
 			t.Errorf("%d workers were dropped: %+v", dropped, first.worker.Err())
 		}
-		wantArrivals(t, "accepted", second)
+		wantConnects(t, "accepted", second)
 		second.worker.want("a")
 	})
 }
@@ -112,18 +112,18 @@ func TestConnect_TakeOverWaitsForTheBatch(t *testing.T) {
 		n.put("a", "b")
 		k := n.orders(options{})
 		old := k.connect(workerOptions{MaxDocs: 1}).want("a")
-		next := k.arrive(t.Context(), subscription.TakeOver)
-		wantArrivals(t, "waits", next)
-		wantArrivals(t, "in use", k.arrive(t.Context(), subscription.TakeOver))
+		next := k.connectAsync(t.Context(), subscription.TakeOver)
+		wantConnects(t, "waits", next)
+		wantConnects(t, "in use", k.connectAsync(t.Context(), subscription.TakeOver))
 		old.ack()
-		wantArrivals(t, "accepted", next)
+		wantConnects(t, "accepted", next)
 		_ = wantError[*subscription.InUseError](t, old.Err(), "taken it over")
 		next.worker.Close()
 
 		k.connect(workerOptions{}).want("b") // and never acknowledges
-		next = k.arrive(t.Context(), subscription.TakeOver)
-		pass(2 * time.Second)
-		wantArrivals(t, "accepted", next)
+		next = k.connectAsync(t.Context(), subscription.TakeOver)
+		advanceTime(2 * time.Second)
+		wantConnects(t, "accepted", next)
 		next.worker.want("b")
 	})
 }
@@ -148,14 +148,14 @@ func TestConnect_WaitsForTheClaim(t *testing.T) {
 		k := n.create("orders", "from Orders", options{})
 		_, err := n.hub.Connect(t.Context(), "orders", workerOptions{})
 		_ = wantError[*subscription.ElsewhereError](t, err, "not been able to start")
-		a := k.arrive(t.Context(), subscription.OpenIfFree)
-		wantArrivals(t, "waits", a)
+		a := k.connectAsync(t.Context(), subscription.OpenIfFree)
+		wantConnects(t, "waits", a)
 		k.start()
-		wantArrivals(t, "accepted", a)
+		wantConnects(t, "accepted", a)
 	})
 }
 
-func TestRun_TellsWorkersWhyItHasEnded(t *testing.T) {
+func TestRun_EndsWorkersWithReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := plainNode(t)
 		// f returns the error that ends a worker after change, and checks that a standby worker
@@ -163,12 +163,12 @@ func TestRun_TellsWorkersWhyItHasEnded(t *testing.T) {
 		f := func(name string, change func(def state.Subscription)) error {
 			t.Helper()
 			k := n.create(name, "from Orders", options{}).start()
-			w, inLine := k.connect(workerOptions{}), k.arrive(t.Context(), subscription.WaitForFree)
+			w, standby := k.connect(workerOptions{}), k.connectAsync(t.Context(), subscription.WaitForFree)
 			change(k.def)
 			if err := k.stop(); err != nil {
 				t.Fatal(err)
 			}
-			wantArrivals(t, w.Err().Error(), inLine)
+			wantConnects(t, w.Err().Error(), standby)
 			return w.Err()
 		}
 		refusal := func(name string) error {
@@ -227,12 +227,12 @@ func TestWebhook_IsTheOnlyWorker(t *testing.T) {
 		n.put("a", "b")
 		k := n.orders(options{Retries: 1, VisibilityTimeout: time.Second, Webhook: &state.Webhook{URL: "https://example.com", MaxDocs: 2}})
 		w := &worker{Worker: <-workers, t: t}
-		wantArrivals(t, "in use", k.arrive(t.Context(), subscription.TakeOver))
+		wantConnects(t, "in use", k.connectAsync(t.Context(), subscription.TakeOver))
 
 		// An unreachable target counts against no document.
 		for range 3 {
 			w.want("a b").Report(errors.New("target is down"))
-			pass(time.Minute)
+			advanceTime(time.Minute)
 			w.Release(w.batch.ID)
 		}
 		if s := n.hub.Status("orders"); s.Trouble != "target is down" || len(s.Errors) != 1 || n.hub.Drop("orders", "") != 0 {

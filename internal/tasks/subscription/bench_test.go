@@ -58,7 +58,7 @@ func BenchmarkCommitToWorker(b *testing.B) {
 		w.want("") // leaves a request pending
 		began := time.Now()
 		n.put("a")
-		w.within(time.Minute)
+		w.nextWithin(time.Minute)
 		took = append(took, time.Since(began))
 		w.ack()
 	}

@@ -47,14 +47,14 @@ func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
 	})
 }
 
-func TestWorker_PositionPassesWhatDoesNotMatch(t *testing.T) {
+func TestWorker_PositionAdvancesOverUnmatchedDocuments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := plainNode(t)
 		k := n.create("ann", "from Orders where Customer = 'ann'", options{}).start()
 		w := k.connect(workerOptions{})
 		n.put("a:bob", "b:bob")
 		w.want("")
-		pass(time.Second)
+		advanceTime(time.Second)
 		if k.Position() == "" || k.saved != "" {
 			t.Errorf("got the position %q, and %q saved at once", k.Position(), k.saved)
 		}
@@ -120,8 +120,8 @@ func TestDeletes_AreDeliveredOnRequest(t *testing.T) {
 		}
 		// A delete that waits for a retry is delivered even after its tombstone is purged.
 		with.ack("a")
-		forget := database.Forget{Most: 10}
-		forget.Upto.Tombstones = 100
+		forget := database.PurgeTombstones{BatchMax: 10}
+		forget.Limits.Tombstones = 100
 		if n.db.MustDo(&forget); forget.Out.Tombstones != 1 {
 			t.Fatalf("got %+v", forget.Out)
 		}
@@ -165,7 +165,7 @@ func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
 		if err := errors.Join(n.hub.Extend("orders", b, time.Minute), n.hub.Extend("orders", a, 0)); err != nil {
 			t.Fatal(err)
 		}
-		pass(subscription.PollVisibilityDefault)
+		advanceTime(subscription.PollVisibilityDefault)
 		_ = wantError[*subscription.BatchExpiredError](t, n.hub.Ack(t.Context(), "orders", a, nil), a)
 		_ = wantError[*subscription.BatchExpiredError](t, n.hub.Extend("orders", a, 0), a)
 		if err := errors.Join(n.hub.Ack(t.Context(), "orders", b, nil), n.hub.Ack(t.Context(), "orders", poll("a"), nil)); err != nil {
@@ -256,7 +256,7 @@ func TestBudget_StalledWorkersDoNotStopOthers(t *testing.T) {
 		var sizes []int
 		for i := range 10 {
 			w := n.create(fmt.Sprint("s", i), "from Orders", options{}).start().connect(workerOptions{})
-			if w.within(time.Second) == "" {
+			if w.nextWithin(time.Second) == "" {
 				t.Fatalf("worker %d gets nothing", i)
 			}
 			sizes = append(sizes, len(w.batch.Items))
@@ -270,13 +270,13 @@ func TestBudget_StalledWorkersDoNotStopOthers(t *testing.T) {
 	})
 }
 
-func TestTry_MovesNothing(t *testing.T) {
+func TestTry_ReturnsMatchesWithoutAdvancing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := plainNode(t)
 		n.put("a:ann", "b:bob", "c:ann")
-		f := func(from string, ids []string, most int, want string) {
+		f := func(from string, ids []string, limit int, want string) {
 			t.Helper()
-			trial, err := n.hub.Try(t.Context(), "from Orders where Customer = 'ann'", options{}, from, ids, most)
+			trial, err := n.hub.Try(t.Context(), "from Orders where Customer = 'ann'", options{}, from, ids, limit)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -18,20 +18,20 @@ import (
 type dispatcher struct {
 	*run
 	source
-	retries
+	retrySync
 	cursor *feed.Cursor
 	queue  *queue
 	saver  *saver
 	term   uint64
 
-	hasMoved   bool      // the cursor's position may be ahead of the task's
-	advancedAt time.Time // when the dispatcher last passed the position to the task; monotonic
+	positionDirty bool      // the cursor's position may be ahead of the task's
+	advancedAt    time.Time // when the dispatcher last passed the position to the task; monotonic
 }
 
 // dispatch serves the workers of r until ctx is canceled or an error occurs.
 func (r *run) dispatch(ctx context.Context) error {
 	select {
-	case <-r.bell: // the first worker has connected
+	case <-r.wake: // the first worker has connected
 	case <-ctx.Done():
 		return nil
 	}
@@ -42,7 +42,7 @@ func (r *run) dispatch(ctx context.Context) error {
 	defer d.cursor.Close()
 	ctx, stop := context.WithCancelCause(ctx)
 	var saving sync.WaitGroup
-	saving.Go(func() { stop(d.saver.keepSaving(ctx)) })
+	saving.Go(func() { stop(d.saver.loop(ctx)) })
 	for ctx.Err() == nil {
 		if err := d.step(ctx); err != nil {
 			stop(err)
@@ -63,10 +63,10 @@ func (r *run) newDispatcher(ctx context.Context) (*dispatcher, error) {
 		return nil, &InvalidError{Name: r.def.Name, Reason: err.Error()}
 	}
 	d := &dispatcher{run: r, source: source{options: r.def.SubscriptionOptions, matcher: matcher}}
-	if d.term, err = r.hold.Term(ctx); err != nil {
+	if d.term, err = r.task.Term(ctx); err != nil {
 		return nil, fmt.Errorf("claim the subscription: %w", err)
 	}
-	d.cursor, err = feed.Open(o.DB, d.feed(), r.hold.Position(), o.Replicas)
+	d.cursor, err = feed.Open(o.DB, d.feed(), r.task.Position(), o.Replicas)
 	if _, unreadable := errors.AsType[*feed.PositionError](err); unreadable {
 		return nil, &InvalidError{Name: r.def.Name, Reason: err.Error()}
 	}
@@ -74,73 +74,73 @@ func (r *run) newDispatcher(ctx context.Context) (*dispatcher, error) {
 		return nil, err
 	}
 	first, longest := r.def.Backoff()
-	d.queue = newQueue(rules{
+	d.queue = newQueue(queueOptions{
 		revisions: matcher.Revisions(), retries: r.def.Retries, retryAfter: first, retryAfterMax: longest,
-		aheadMax: aheadMax, retryingPause: retryingPause,
+		readAheadMax: readAheadMax, pauseThreshold: retriesPauseThreshold,
 	})
-	d.retries = retries{list: deadletter.List{DB: o.DB, Task: r.def.ID}, isPartial: true}
-	d.saver = &saver{run: r, cursor: d.cursor, bell: make(chan struct{}, 1)}
+	d.retrySync = retrySync{list: deadletter.List{DB: o.DB, Task: r.def.ID}, isPartial: true}
+	d.saver = &saver{run: r, cursor: d.cursor, wake: make(chan struct{}, 1)}
 	return d, nil
 }
 
 // step applies the results of batches, and then serves the longest-waiting worker, or waits for an
 // event.
 func (d *dispatcher) step(ctx context.Context) error {
-	settled, ask := d.collect()
-	if err := d.takeIn(ctx, settled); err != nil {
+	settled, req := d.collect()
+	if err := d.applyResults(ctx, settled); err != nil {
 		return err
 	}
-	if d.hasMoved && time.Since(d.advancedAt) >= advanceEvery {
+	if d.positionDirty && time.Since(d.advancedAt) >= advanceInterval {
 		if err := d.advance(); err != nil {
 			return err
 		}
 	}
-	if ask.worker == nil {
+	if req.worker == nil {
 		return d.wait(ctx, false)
 	}
-	f, gotOn, err := d.fill(ctx, ask)
+	f, progressed, err := d.fill(ctx, req)
 	if f != nil {
 		d.assign(f)
 	}
-	if err := cmp.Or(err, d.flush(ctx)); err != nil || f != nil || gotOn {
+	if err := cmp.Or(err, d.flush(ctx)); err != nil || f != nil || progressed {
 		return err
 	}
-	if err := d.closeIdle(ask.worker); err != nil {
+	if err := d.closeIdle(req.worker); err != nil {
 		return err
 	}
 	return d.wait(ctx, true)
 }
 
 // batchRequest is a worker's request for a batch.
-type request struct {
-	worker *Worker // nil if no worker is waiting
-	size   int
-	among  int // number of workers that share the documents
+type batchRequest struct {
+	worker  *Worker // nil if no worker is waiting
+	size    int
+	workers int // number of workers that share the documents
 }
 
 // collect takes the settled deliveries, and returns the request of the longest-waiting worker.
-func (d *dispatcher) collect() (settled []*flight, ask request) {
+func (d *dispatcher) collect() (settled []*delivery, req batchRequest) {
 	d.hub.mu.Lock()
 	defer d.hub.mu.Unlock()
 	settled, d.settled = d.settled, nil
-	if len(d.asking) == 0 {
-		return settled, ask
+	if len(d.requesting) == 0 {
+		return settled, req
 	}
-	w := d.asking[0]
-	ask = request{worker: w, size: w.o.MaxDocs, among: len(d.workers)}
+	w := d.requesting[0]
+	req = batchRequest{worker: w, size: w.o.MaxDocs, workers: len(d.workers)}
 	if w.isPaced() {
-		ask.size = min(ask.size, w.pace)
+		req.size = min(req.size, w.batchSize)
 	}
-	return settled, ask
+	return settled, req
 }
 
 // isPaced reports whether the size of the worker's batches adapts to its speed. If the first
 // concurrent worker took the largest possible batch, several workers would be no faster than one.
-func (w *Worker) isPaced() bool { return w.kind == connected && w.o.Strategy == Concurrent }
+func (w *Worker) isPaced() bool { return w.kind == kindConnected && w.o.Strategy == Concurrent }
 
 // applyResults passes the results of batches to the queue, and hands the acknowledged batches to
 // the saver.
-func (d *dispatcher) takeIn(ctx context.Context, settled []*flight) error {
+func (d *dispatcher) applyResults(ctx context.Context, settled []*delivery) error {
 	now := d.hub.o.Now()
 	var acks []ack
 	for _, f := range settled {
@@ -149,7 +149,7 @@ func (d *dispatcher) takeIn(ctx context.Context, settled []*flight) error {
 			acks = append(acks, ack{flight: f, handled: handled})
 		}
 	}
-	d.queue.makeRoom(now)
+	d.queue.spillBlocked(now)
 	if err := d.flush(ctx); err != nil {
 		return err
 	}
@@ -161,24 +161,24 @@ func (d *dispatcher) takeIn(ctx context.Context, settled []*flight) error {
 // failed document only after it has been stored.
 func (d *dispatcher) flush(ctx context.Context) error {
 	e := d.queue.takeEffects()
-	if err := d.record(ctx, e.writes); err != nil {
+	if err := d.writeRecords(ctx, e.writes); err != nil {
 		return err
 	}
 	d.cursor.Done(e.done...)
 	d.cursor.Drop(e.dropped...)
-	d.hasMoved = d.hasMoved || len(e.done)+len(e.dropped) > 0
+	d.positionDirty = d.positionDirty || len(e.done)+len(e.dropped) > 0
 	return nil
 }
 
 func (d *dispatcher) advance() error {
-	d.hasMoved, d.advancedAt = false, time.Now()
+	d.positionDirty, d.advancedAt = false, time.Now()
 	return d.saver.advance()
 }
 
 // assign hands a batch to its worker, or releases it if the worker has left in the meantime.
-func (d *dispatcher) assign(f *flight) {
+func (d *dispatcher) assign(f *delivery) {
 	w := f.worker
-	f.batch.ID = fmt.Sprintf("%d-%d", d.term, d.hub.numbers.Add(1))
+	f.batch.ID = fmt.Sprintf("%d-%d", d.term, d.hub.nextID.Add(1))
 	b := f.batch
 	bytes := cap(f.buffer) + len(b.Includes) + len(b.CounterIncludes) + len(b.IncludedCounterNames) + len(b.TimeSeriesIncludes)
 	d.hub.mu.Lock()
@@ -188,12 +188,12 @@ func (d *dispatcher) assign(f *flight) {
 		return
 	}
 	if i := slices.IndexFunc(b.Items, func(item Item) bool { return item.Exception != "" }); i >= 0 {
-		d.noteError(b.Items[i].ID, b.Items[i].Exception)
+		d.recordErrorLocked(b.Items[i].ID, b.Items[i].Exception)
 	}
-	d.flights[b.ID], d.asking, d.stalled = f, without(d.asking, w), ""
-	w.flight, w.asks = f, false
-	w.hold(bytes)
-	ring(w.bell)
+	d.deliveries[b.ID], d.requesting, d.stallReason = f, without(d.requesting, w), ""
+	w.delivery, w.isRequesting = f, false
+	w.setHeldBytesLocked(bytes)
+	notify(w.wake)
 }
 
 // closeIdle ends a worker that does not want to wait for documents, after the request of first has
@@ -201,62 +201,62 @@ func (d *dispatcher) assign(f *flight) {
 func (d *dispatcher) closeIdle(first *Worker) error {
 	isDrained := d.queue.count == 0 && !d.isPartial && d.cursor.CaughtUp()
 	// so that the status shows the final position once the worker has ended
-	if isDrained && first.o.CloseWhenNoDocsLeft && d.hasMoved {
+	if isDrained && first.o.CloseWhenNoDocsLeft && d.positionDirty {
 		if err := d.advance(); err != nil {
 			return err
 		}
 	}
 	d.hub.mu.Lock()
 	defer d.hub.mu.Unlock()
-	if d.stalled = ""; d.queue.isPaused() {
-		d.stalled = fmt.Sprintf("%d documents are waiting for a retry, so no new ones are read", len(d.queue.stored))
+	if d.stallReason = ""; d.queue.isPaused() {
+		d.stallReason = fmt.Sprintf("%d documents are waiting for a retry, so no new ones are read", len(d.queue.stored))
 	}
 	// Workers queued after first may have asked after the snapshot was taken, so they need their
 	// own fill before they can be ended.
-	i := slices.IndexFunc(d.asking, func(w *Worker) bool {
-		return w.o.CloseWhenNoDocsLeft && (w.kind == polling || isDrained && len(d.flights) == 0)
+	i := slices.IndexFunc(d.requesting, func(w *Worker) bool {
+		return w.o.CloseWhenNoDocsLeft && (w.kind == kindPolling || isDrained && len(d.deliveries) == 0)
 	})
 	switch {
 	case i < 0:
-	case d.asking[i] == first:
-		first.end(&ClosedError{Name: d.def.Name, Reason: "no documents are left", NoDocsLeft: true})
+	case d.requesting[i] == first:
+		first.endLocked(&ClosedError{Name: d.def.Name, Reason: "no documents are left", NoDocsLeft: true})
 	default:
-		d.asking[0], d.asking[i] = d.asking[i], d.asking[0]
-		d.ring()
+		d.requesting[0], d.requesting[i] = d.requesting[i], d.requesting[0]
+		d.wakeDispatcher()
 	}
 	return nil
 }
 
 // wait blocks until there may be work. It watches the database only if a worker's request is
 // unserved.
-func (d *dispatcher) wait(ctx context.Context, isAsked bool) error {
+func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 	d.queue.shrink()
-	var alarm <-chan time.Time
-	if after, ok := d.nextAlarm(isAsked); ok {
+	var timeout <-chan time.Time
+	if after, ok := d.nextWakeup(hasRequest); ok {
 		timer := time.NewTimer(after)
 		defer timer.Stop()
-		alarm = timer.C
+		timeout = timer.C
 	}
 	var listWritten, sourceWritten <-chan struct{}
-	if isAsked {
+	if hasRequest {
 		listWritten = d.listWritten
 	}
-	if isAsked && d.hasRecords { // the cursor may not report deletes
+	if hasRequest && d.hasRecords { // the cursor may not report deletes
 		sourceWritten = d.sourceWritten
 	}
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
 	var watcher sync.WaitGroup
 	err := context.Canceled
-	if isAsked && d.queue.mayRead() {
+	if hasRequest && d.queue.mayRead() {
 		watcher.Go(func() {
 			defer stop()
 			err = d.cursor.Await(watching)
 		})
 	}
 	select {
-	case <-d.bell:
-	case <-alarm:
+	case <-d.wake:
+	case <-timeout:
 	case <-listWritten:
 	case <-sourceWritten:
 	case <-watching.Done():
@@ -266,22 +266,22 @@ func (d *dispatcher) wait(ctx context.Context, isAsked bool) error {
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}
-	d.hasMoved = true
+	d.positionDirty = true
 	return err
 }
 
 // nextWakeup returns how long the dispatcher may sleep. It returns false if there is no limit.
-func (d *dispatcher) nextAlarm(isAsked bool) (time.Duration, bool) {
+func (d *dispatcher) nextWakeup(hasRequest bool) (time.Duration, bool) {
 	var after []time.Duration
-	if d.hasMoved {
-		after = append(after, advanceEvery-time.Since(d.advancedAt))
+	if d.positionDirty {
+		after = append(after, advanceInterval-time.Since(d.advancedAt))
 	}
-	if isAsked {
-		if due := d.queue.nextDue(d.visitedAt); !due.IsZero() {
+	if hasRequest {
+		if due := d.queue.nextDue(d.snapshotAt); !due.IsZero() {
 			after = append(after, due.Sub(d.hub.o.Now()))
 		}
 		if d.needsRecheck || d.isPartial {
-			after = append(after, recheckEvery)
+			after = append(after, recheckInterval)
 		}
 	}
 	if len(after) == 0 {

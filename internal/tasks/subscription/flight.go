@@ -11,7 +11,7 @@ import (
 )
 
 // delivery tracks a batch from when it is filled until it is confirmed or returned to the queue.
-type flight struct {
+type delivery struct {
 	batch     *Batch
 	buffer    []byte   // backs the batch's items
 	entries   []*entry // owned by the dispatcher
@@ -28,9 +28,9 @@ type flight struct {
 // timeout returns the visibility timeout for the batches of w, or 0 if there is none.
 func (w *Worker) timeout() time.Duration {
 	switch w.kind {
-	case polling:
+	case kindPolling:
 		return cmp.Or(w.run.def.VisibilityTimeout, PollVisibilityDefault)
-	case posting:
+	case kindWebhook:
 		return 0
 	default:
 		return w.run.def.VisibilityTimeout
@@ -39,7 +39,7 @@ func (w *Worker) timeout() time.Duration {
 
 // markSent records that a batch is being sent, and starts its visibility timeout. It returns false
 // if the batch was taken back in the meantime.
-func (r *run) send(f *flight) bool {
+func (r *run) markSent(f *delivery) bool {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
 	if f.outcome != inFlight {
@@ -52,15 +52,15 @@ func (r *run) send(f *flight) bool {
 	return true
 }
 
-func (r *run) expire(f *flight) {
+func (r *run) expire(f *delivery) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
 	if f.outcome != inFlight || time.Now().Before(f.deadline) { // the deadline was extended just as the timer fired
 		return
 	}
 	w := f.worker
-	w.overdue, w.pace = true, max(len(f.batch.Items)/2, 1)
-	r.settle(f, result{outcome: timedOut, reason: w.describe() + " did not acknowledge within the visibility timeout"})
+	w.overdue, w.batchSize = true, max(len(f.batch.Items)/2, 1)
+	r.settleLocked(f, result{outcome: timedOut, reason: w.describe() + " did not acknowledge within the visibility timeout"})
 }
 
 func (r *run) extend(batchID string, by time.Duration) error {
@@ -69,7 +69,7 @@ func (r *run) extend(batchID string, by time.Duration) error {
 	}
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	f := r.flights[batchID]
+	f := r.deliveries[batchID]
 	if f == nil {
 		return &BatchExpiredError{Name: r.def.Name, Batch: batchID}
 	}
@@ -101,13 +101,13 @@ func (r *run) ack(ctx context.Context, w *Worker, batchID string, failed []Failu
 
 // acknowledge settles a batch as acknowledged, and returns the delivery whose confirmation to wait
 // for. It returns nil, nil if the batch was already confirmed.
-func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*flight, error) {
+func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*delivery, error) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	f := r.flights[batchID]
+	f := r.deliveries[batchID]
 	// Only a webhook can acknowledge its own batch: permission to acknowledge does not imply
 	// permission to affect what a webhook receives.
-	if f == nil || f.sentAt.IsZero() || f.worker != w && (w != nil || f.worker.kind == posting) {
+	if f == nil || f.sentAt.IsZero() || f.worker != w && (w != nil || f.worker.kind == kindWebhook) {
 		switch {
 		case slices.Contains(r.confirmed, batchID):
 			return nil, nil
@@ -120,7 +120,7 @@ func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*flight,
 	if err != nil {
 		return nil, err
 	}
-	r.settle(f, result{outcome: acknowledged, failed: byID})
+	r.settleLocked(f, result{outcome: acknowledged, failed: byID})
 	return f, nil
 }
 
@@ -143,76 +143,76 @@ func (r *run) failuresOf(b *Batch, failed []Failure) (map[string]Failure, error)
 		case f.RetryAfter < 0 || f.RetryAfter > retryAfterMax:
 			return nil, &InvalidError{Name: r.def.Name, Reason: fmt.Sprintf("RetryAfter of %q is %v, and must be between 0 and %v", f.ID, f.RetryAfter, retryAfterMax)}
 		}
-		f.Error = shortened(cmp.Or(f.Error, "the worker reported a failure"))
+		f.Error = truncateMessage(cmp.Or(f.Error, "the worker reported a failure"))
 		byID[id] = f
 	}
 	return byID, nil
 }
 
 // settleLocked sets the result of a batch unless it already has one, and notifies the dispatcher.
-func (r *run) settle(f *flight, how result) {
+func (r *run) settleLocked(f *delivery, res result) {
 	if f.outcome != inFlight {
 		return
 	}
-	f.result = how
+	f.result = res
 	if f.timer != nil {
 		f.timer.Stop()
 	}
 	r.settled = append(r.settled, f)
-	r.ring()
+	r.wakeDispatcher()
 	w := f.worker
-	if how.outcome != timedOut { // after a timeout, the batch may still be in transit to the worker
-		w.hold(0)
+	if res.outcome != timedOut { // after a timeout, the batch may still be in transit to the worker
+		w.setHeldBytesLocked(0)
 	}
-	if how.outcome == acknowledged {
-		w.spare, w.pace = f.buffer, nextPace(w.pace, len(f.batch.Items), time.Since(f.sentAt), w.timeout())
+	if res.outcome == acknowledged {
+		w.spare, w.batchSize = f.buffer, nextBatchSize(w.batchSize, len(f.batch.Items), time.Since(f.sentAt), w.timeout())
 		return
 	}
-	if how.reason != "" {
-		r.noteError("", fmt.Sprintf("batch %s: %s", f.batch.ID, how.reason))
+	if res.reason != "" {
+		r.recordErrorLocked("", fmt.Sprintf("batch %s: %s", f.batch.ID, res.reason))
 	}
-	r.finish(f)
+	r.finishLocked(f)
 }
 
 // confirmLocked notifies the worker of an acknowledged batch that the position has been saved.
-func (r *run) confirm(f *flight, delivered int64) {
+func (r *run) confirmLocked(f *delivery, delivered int64) {
 	r.delivered += delivered
 	r.history.delivered += delivered
 	f.worker.delivered += delivered
-	if len(r.confirmed) == confirmedKept {
+	if len(r.confirmed) == confirmedIDsMax {
 		r.confirmed = slices.Delete(r.confirmed, 0, 1)
 	}
 	r.confirmed = append(r.confirmed, f.batch.ID)
 	close(f.confirmed)
-	r.finish(f)
-	r.ring() // a worker with CloseWhenNoDocsLeft may be waiting for this batch
+	r.finishLocked(f)
+	r.wakeDispatcher() // a worker with CloseWhenNoDocsLeft may be waiting for this batch
 }
 
 // finishLocked ends a delivery, so that its worker can get the next batch.
-func (r *run) finish(f *flight) {
+func (r *run) finishLocked(f *delivery) {
 	w := f.worker
-	delete(r.flights, f.batch.ID)
-	w.flight = nil
-	ring(w.bell)
-	if w.kind == polling {
-		w.end(&ClosedError{Name: r.def.Name, Reason: "the poll has ended"})
+	delete(r.deliveries, f.batch.ID)
+	w.delivery = nil
+	notify(w.wake)
+	if w.kind == kindPolling {
+		w.endLocked(&ClosedError{Name: r.def.Name, Reason: "the poll has ended"})
 	}
-	r.moveLine()
+	r.promoteStandbyLocked()
 }
 
 // nextBatchSize returns the size of a concurrent worker's next batch, given its current size and
 // the time that it took for docs documents.
-func nextPace(pace, docs int, took, timeout time.Duration) int {
-	each := max(took/time.Duration(docs), time.Microsecond)
-	next := int(paceTarget / each)
+func nextBatchSize(size, docs int, took, timeout time.Duration) int {
+	perDoc := max(took/time.Duration(docs), time.Microsecond)
+	next := int(pacedBatchDuration / perDoc)
 	// a partial batch is a poor measure, because the round trip may dominate its time
-	if docs < pace && took < paceTarget {
-		next = max(next, pace)
+	if docs < size && took < pacedBatchDuration {
+		next = max(next, size)
 	}
 	// A handler may have a fixed cost per batch, so slowness alone never makes batches tiny.
-	next = min(max(next, paceDocsFirst), 4*pace, BatchDocsMax)
+	next = min(max(next, pacedDocsMin), 4*size, BatchDocsMax)
 	if timeout > 0 {
-		next = int(min(int64(next), max(int64(timeout/2/each), 1)))
+		next = int(min(int64(next), max(int64(timeout/2/perDoc), 1)))
 	}
 	return next
 }

@@ -19,10 +19,10 @@ type Options struct {
 	DB         *database.DB
 	DatabaseID string // the database's ID in the cluster state
 	Cluster    Cluster
-	Replicas   feed.Replicas    // nil if there are no other replicas
-	Values     query.Values     // for cmpxchg() in scripts; may be nil
-	Now        func() time.Time // defaults to time.Now
-	Logger     *slog.Logger     // nil disables logging
+	Replicas   feed.Replicas               // nil if there are no other replicas
+	Values     query.CompareExchangeValues // for cmpxchg() in scripts; may be nil
+	Now        func() time.Time            // defaults to time.Now
+	Logger     *slog.Logger                // nil disables logging
 
 	Budget *Budget // shared by all hubs of the node; if nil, this hub gets its own 64 MiB
 	// limit for the workers of all subscriptions, including standbys; 0 means ConnectionsDefault
@@ -42,12 +42,12 @@ type Cluster interface {
 }
 
 // Task is the subset of *job.Task that a subscription uses.
-type Hold interface {
+type Task interface {
 	Position() string
 	Advance(position string)
 	Count(acknowledged int64)
 	Connected()
-	Report(trouble error)
+	Report(err error)
 	Save(ctx context.Context) error
 	Confirm(ctx context.Context) error
 	Term(ctx context.Context) (uint64, error)
@@ -57,7 +57,7 @@ type Hold interface {
 // Subscription names are case-insensitive.
 type Hub struct {
 	o       Options
-	numbers atomic.Uint64 // counter for batch and worker IDs
+	nextID  atomic.Uint64 // counter for batch and worker IDs
 	running sync.WaitGroup
 
 	mu          sync.Mutex // guards the fields below, and the marked fields of run, Worker and delivery
@@ -87,12 +87,12 @@ func (h *Hub) Close() {
 	for _, r := range h.runs {
 		r.cancel()
 	}
-	h.announce()
+	h.broadcastLocked()
 	h.mu.Unlock()
 	h.running.Wait()
 }
 
-func (h *Hub) announce() {
+func (h *Hub) broadcastLocked() {
 	close(h.changed)
 	h.changed = make(chan struct{})
 }
@@ -103,7 +103,7 @@ func (h *Hub) announce() {
 // Connect returns a *MissingError, *InUseError, *ClosedError, *ElsewhereError or *InvalidError, or
 // ctx.Err().
 func (h *Hub) Connect(ctx context.Context, name string, o WorkerOptions) (*Worker, error) {
-	return h.connect(ctx, name, o, connected)
+	return h.connect(ctx, name, o, kindConnected)
 }
 
 func (h *Hub) connect(ctx context.Context, name string, o WorkerOptions, kind workerKind) (*Worker, error) {
@@ -120,7 +120,7 @@ func (h *Hub) connect(ctx context.Context, name string, o WorkerOptions, kind wo
 	}
 	select {
 	case <-w.admitted:
-		r.hold.Connected()
+		r.task.Connected()
 		return w, nil
 	case <-w.done:
 		return nil, w.Err()
@@ -138,7 +138,7 @@ func (h *Hub) connect(ctx context.Context, name string, o WorkerOptions, kind wo
 func (h *Hub) Poll(ctx context.Context, name string, o WorkerOptions) (*Batch, error) {
 	o.Strategy, o.MaxDocs = cmp.Or(o.Strategy, Concurrent), cmp.Or(o.MaxDocs, PollDocsDefault)
 	var batch *Batch
-	w, err := h.connect(ctx, name, o, polling)
+	w, err := h.connect(ctx, name, o, kindPolling)
 	if err == nil {
 		if batch, err = w.Next(ctx); err != nil {
 			w.Close()
@@ -180,9 +180,9 @@ func (h *Hub) Drop(name, workerID string) (dropped int) {
 	if r == nil {
 		return 0
 	}
-	for _, w := range r.everyone() {
-		if w.kind != posting && (workerID == "" || w.o.ID == workerID) {
-			w.end(&ClosedError{Name: def.Name, Reason: "the connection was dropped by request"})
+	for _, w := range r.allWorkersLocked() {
+		if w.kind != kindWebhook && (workerID == "" || w.o.ID == workerID) {
+			w.endLocked(&ClosedError{Name: def.Name, Reason: "the connection was dropped by request"})
 			dropped++
 		}
 	}

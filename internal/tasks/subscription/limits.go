@@ -6,7 +6,7 @@ const (
 	// BatchDocsDefault is the default batch size, the same as in the official clients.
 	BatchDocsDefault = 4096
 	// BatchDocsMax limits the batch size that a worker can request.
-	BatchDocsMax = aheadMax
+	BatchDocsMax = readAheadMax
 	// PollDocsDefault is the default size of a polled batch, which has to be processed within the
 	// visibility timeout.
 	PollDocsDefault = 100
@@ -22,13 +22,13 @@ const (
 
 	// readAheadMax limits the documents that are read past the oldest unhandled one. The position
 	// has to list the handled ones among them.
-	aheadMax = 16_384
+	readAheadMax = 16_384
 	// retriesPauseThreshold is the number of documents waiting for a retry, or blocked by one, at
 	// which no new documents are read. Each takes about 300 bytes of memory.
-	retryingPause = 10_000
+	retriesPauseThreshold = 10_000
 	// loadedRetriesMax limits the retries in memory. It is reached only if many dead letters are
 	// retried at once, which are then loaded incrementally.
-	retryingMax = retryingPause + aheadMax + 4096
+	loadedRetriesMax = retriesPauseThreshold + readAheadMax + 4096
 	// retryAfterMax limits the retry delay that a worker can request.
 	retryAfterMax = 30 * 24 * time.Hour
 
@@ -42,17 +42,17 @@ const (
 
 	// pacedDocsMin is the size of a concurrent worker's first batch. Later batches are sized to
 	// keep it busy for pacedBatchDuration.
-	paceDocsFirst = 16
-	paceTarget    = 500 * time.Millisecond
+	pacedDocsMin       = 16
+	pacedBatchDuration = 500 * time.Millisecond
 	// fillTimeMax limits the time spent reading one snapshot, and fillRowsMax the feed rows read
 	// from it. Acknowledgements wait during that time.
-	visitMax     = 200 * time.Millisecond
-	visitRowsMax = 2 * aheadMax
+	fillTimeMax = 200 * time.Millisecond
+	fillRowsMax = 2 * readAheadMax
 	// advanceInterval is how often the position advances over rows that no worker acknowledges.
-	advanceEvery = 250 * time.Millisecond
+	advanceInterval = 250 * time.Millisecond
 	// recheckInterval is the minimum time between two comparisons of the retries in memory with the
 	// database, where users can discard them.
-	recheckEvery = time.Second
+	recheckInterval = time.Second
 	// arrivalWait is how long a retry waits for a document that this replica lacks, since
 	// replication may deliver the two in either order.
 	arrivalWait = time.Minute
@@ -71,13 +71,13 @@ const (
 	leaderWait = 50 * time.Millisecond
 
 	// tryTimeout limits how long Hub.Try searches for matches.
-	tryFor = 5 * time.Second
+	tryTimeout = 5 * time.Second
 	// recentErrorsMax limits the length of Status.Errors, and errorBytesMax each message.
-	errorsKept    = 20
-	errorBytesMax = 2048
+	recentErrorsMax = 20
+	errorBytesMax   = 2048
 	// confirmedIDsMax is the number of confirmed batches that are remembered, so that a worker can
 	// repeat an acknowledgement whose response was lost.
-	confirmedKept = 64
+	confirmedIDsMax = 64
 	// workerIDBytesMax limits the ID that a worker chooses.
 	workerIDBytesMax = 256
 )

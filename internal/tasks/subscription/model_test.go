@@ -26,15 +26,15 @@ type version struct {
 	throws    bool // the script fails for it
 	handled   bool // a worker has acknowledged it
 	confirmed bool // a save has followed the acknowledgement
-	isFreed   bool // it was a dead letter, so later entries of its key may have overtaken it
+	wasDead   bool // it was a dead letter, so later entries of its key may have overtaken it
 }
 
 // queueModel simulates the database, the cursor, the dispatcher and the workers around a queue.
-type world struct {
+type queueModel struct {
 	t     *testing.T
 	seed  uint64
 	rand  *rand.Rand
-	rules rules
+	rules queueOptions
 	keys  int
 	now   time.Time
 	seen  map[string]int // how often each interesting case occurred, over all runs
@@ -46,7 +46,7 @@ type world struct {
 	q             *queue
 	at            int64          // the cursor's read position
 	closed, saved map[int64]bool // rows that the position has passed, in memory and in the cluster
-	flights       [][]*entry
+	batches       [][]*entry
 }
 
 // The model covers several workers, writes while batches are in flight, failures, lost workers, and
@@ -63,14 +63,14 @@ func TestQueue_MatchesModel(t *testing.T) {
 	seen := map[string]int{}
 	for seed := first; seed <= last; seed++ {
 		r := rand.New(rand.NewPCG(seed, 0))
-		w := &world{
+		w := &queueModel{
 			t: t, seed: seed, rand: r, keys: r.IntN(3) * 3, now: time.Unix(1e9, 0), seen: seen,
-			rules:   rules{revisions: seed%5 == 0, retries: r.IntN(4), retryAfter: time.Second, retryAfterMax: 4 * time.Second, aheadMax: 4 << r.IntN(4), retryingPause: 3 << r.IntN(4)},
+			rules:   queueOptions{revisions: seed%5 == 0, retries: r.IntN(4), retryAfter: time.Second, retryAfterMax: 4 * time.Second, readAheadMax: 4 << r.IntN(4), pauseThreshold: 3 << r.IntN(4)},
 			current: map[string]*version{}, records: map[deadletter.Key]deadletter.Entry{}, saved: map[int64]bool{},
 		}
 		w.failOver()
 		for range 300 {
-			w.act()
+			w.step()
 		}
 		w.drain()
 	}
@@ -81,21 +81,21 @@ func TestQueue_MatchesModel(t *testing.T) {
 	}
 }
 
-func (w *world) failf(format string, args ...any) {
+func (w *queueModel) failf(format string, args ...any) {
 	w.t.Helper()
 	w.t.Fatalf("-seed=%d: %s", w.seed, fmt.Sprintf(format, args...))
 }
 
-func (w *world) act() {
+func (w *queueModel) step() {
 	switch x := w.rand.IntN(100); {
 	case x < 35:
 		w.write()
-	case x < 62 && len(w.flights) < 4:
-		w.visit([]int{1, 3, 10}[w.rand.IntN(3)], 1+w.rand.IntN(4))
-	case x < 82 && len(w.flights) > 0:
-		w.settle(w.rand.IntN(len(w.flights)), acknowledged, 5)
-	case x < 89 && len(w.flights) > 0:
-		w.settle(w.rand.IntN(len(w.flights)), []outcome{released, lost, timedOut, rejected}[w.rand.IntN(4)], 0)
+	case x < 62 && len(w.batches) < 4:
+		w.fill([]int{1, 3, 10}[w.rand.IntN(3)], 1+w.rand.IntN(4))
+	case x < 82 && len(w.batches) > 0:
+		w.settle(w.rand.IntN(len(w.batches)), acknowledged, 5)
+	case x < 89 && len(w.batches) > 0:
+		w.settle(w.rand.IntN(len(w.batches)), []outcome{released, lost, timedOut, rejected}[w.rand.IntN(4)], 0)
 	case x < 92:
 		w.now = w.now.Add(time.Second)
 	case x < 97:
@@ -107,7 +107,7 @@ func (w *world) act() {
 	}
 }
 
-func (w *world) write() {
+func (w *queueModel) write() {
 	v := &version{matches: w.rand.IntN(8) > 0, throws: w.rules.retries > 0 && w.rand.IntN(25) == 0}
 	v.etag, v.id = int64(len(w.versions)+1), fmt.Sprint("d", w.rand.IntN(25))
 	v.vector = fmt.Sprint(v.etag)
@@ -117,28 +117,28 @@ func (w *world) write() {
 	w.versions, w.current[v.id] = append(w.versions, v), v
 }
 
-func (w *world) exists(v *version) bool { return w.rules.revisions || w.current[v.id] == v }
+func (w *queueModel) exists(v *version) bool { return w.rules.revisions || w.current[v.id] == v }
 
-func (w *world) recordOf(v *version) (deadletter.Entry, bool) {
+func (w *queueModel) recordOf(v *version) (deadletter.Entry, bool) {
 	record, ok := w.records[w.q.keyOf(v.id, v.vector)]
 	return record, ok && record.ChangeVector == v.vector
 }
 
-func (w *world) failOver() {
-	w.q, w.at, w.closed, w.flights = newQueue(w.rules), 0, maps.Clone(w.saved), nil
+func (w *queueModel) failOver() {
+	w.q, w.at, w.closed, w.batches = newQueue(w.rules), 0, maps.Clone(w.saved), nil
 	for _, v := range w.versions {
 		w.adopt(v)
 	}
 }
 
-func (w *world) adopt(v *version) {
+func (w *queueModel) adopt(v *version) {
 	if record, ok := w.recordOf(v); ok && !record.Dead && w.exists(v) {
-		w.q.adopt(v.row, record.Tries, record.NextTry)
+		w.q.loadRetry(v.row, record.Tries, record.NextTry)
 	}
 }
 
 // requeue marks the dead letters for retry.
-func (w *world) requeue() {
+func (w *queueModel) requeue() {
 	for _, v := range w.versions {
 		if record, ok := w.recordOf(v); ok && record.Dead {
 			record.Dead, record.Tries, record.NextTry = false, 0, w.now
@@ -149,12 +149,12 @@ func (w *world) requeue() {
 }
 
 // fill mirrors dispatcher.fill.
-func (w *world) visit(size, among int) {
+func (w *queueModel) fill(size, workers int) {
 	q := w.q
-	if q.tidy(); among > 1 {
-		w.read(nil, func() bool { return q.waitingCount() >= size*among })
+	if q.compact(); workers > 1 {
+		w.read(nil, func() bool { return q.waitingCount() >= size*workers })
 	}
-	p := q.begin(w.now, size, among)
+	p := q.newSelection(w.now, size, workers)
 	for e := range p.waiting() {
 		if v := w.versions[e.etag-1]; w.exists(v) {
 			w.take(p, e)
@@ -166,15 +166,15 @@ func (w *world) visit(size, among int) {
 	w.flush()
 	if len(p.entries) > 0 {
 		w.checkBatch(p.entries, size)
-		w.flights = append(w.flights, p.entries)
+		w.batches = append(w.batches, p.entries)
 	}
 }
 
-func (w *world) read(p *pick, enough func() bool) {
+func (w *queueModel) read(p *selection, enough func() bool) {
 	q := w.q
 	for !enough() && q.mayRead() {
 		if w.at == int64(len(w.versions)) {
-			q.reach(w.at)
+			q.markCaughtUp(w.at)
 			return
 		}
 		v := w.versions[w.at]
@@ -189,16 +189,16 @@ func (w *world) read(p *pick, enough func() bool) {
 			q.write(key, nil)
 		}
 		if !v.matches {
-			q.pass(v.etag, v.id)
+			q.addUnmatched(v.etag, v.id)
 		} else if e := q.add(v.row); p != nil && p.admits(e) {
 			w.take(p, e)
 		}
 	}
-	w.note("paused", q.isPaused())
-	w.note("far ahead", q.isFarAhead())
+	w.countCase("paused", q.isPaused())
+	w.countCase("far ahead", q.isFarAhead())
 }
 
-func (w *world) take(p *pick, e *entry) {
+func (w *queueModel) take(p *selection, e *entry) {
 	if w.versions[e.etag-1].throws {
 		p.fail(e, "boom")
 	} else {
@@ -206,7 +206,7 @@ func (w *world) take(p *pick, e *entry) {
 	}
 }
 
-func (w *world) note(what string, happened bool) {
+func (w *queueModel) countCase(what string, happened bool) {
 	if happened {
 		w.seen[what]++
 	}
@@ -214,14 +214,14 @@ func (w *world) note(what string, happened bool) {
 
 func shareGroup(a, b row) bool { return a.id == b.id || a.key != "" && a.key == b.key }
 
-func (w *world) checkBatch(batch []*entry, size int) {
+func (w *queueModel) checkBatch(batch []*entry, size int) {
 	// stale entries in flight may have been retries
-	if len(batch) > size || w.q.count-len(w.q.stored) > w.rules.aheadMax+4*10 {
+	if len(batch) > size || w.q.count-len(w.q.stored) > w.rules.readAheadMax+4*10 {
 		w.failf("%d documents for a batch of %d, and %d in the queue", len(batch), size, w.q.count)
 	}
 	for i, e := range batch {
 		v := w.versions[e.etag-1]
-		for _, other := range slices.Concat(w.flights...) {
+		for _, other := range slices.Concat(w.batches...) {
 			if shareGroup(e.row, other.row) {
 				w.failf("%v and %v are with two workers", e.row, other.row)
 			}
@@ -232,23 +232,23 @@ func (w *world) checkBatch(batch []*entry, size int) {
 		}
 		for _, older := range w.versions[:e.etag-1] {
 			isBefore := func(b *entry) bool { return b.etag == older.etag }
-			if shareGroup(older.row, v.row) && w.exists(older) && older.matches && !older.handled && !older.isFreed && !slices.ContainsFunc(batch[:i], isBefore) {
+			if shareGroup(older.row, v.row) && w.exists(older) && older.matches && !older.handled && !older.wasDead && !slices.ContainsFunc(batch[:i], isBefore) {
 				w.failf("%v overtakes %v", v.row, older.row)
 			}
 		}
-		w.note("retry", isStored)
-		w.note("split", e.limit > 0)
+		w.countCase("retry", isStored)
+		w.countCase("split", e.batchSizeMax > 0)
 	}
 }
 
 // settle ends batch i with the given outcome. Each document of an acknowledged batch fails with
 // probability 1/oneIn; 0 means never.
-func (w *world) settle(i int, how outcome, oneIn int) {
-	batch := w.flights[i]
-	w.flights = slices.Delete(w.flights, i, i+1)
+func (w *queueModel) settle(i int, how outcome, oneIn int) {
+	batch := w.batches[i]
+	w.batches = slices.Delete(w.batches, i, i+1)
 	r := result{outcome: how, failed: map[string]Failure{}, reason: "no answer"}
 	for _, e := range batch {
-		if w.note("stale", e.stale); oneIn > 0 && w.rand.IntN(oneIn) == 0 {
+		if w.countCase("stale", e.stale); oneIn > 0 && w.rand.IntN(oneIn) == 0 {
 			r.failed[e.id] = Failure{ID: e.id, Error: "no stock"}
 		}
 	}
@@ -263,11 +263,11 @@ func (w *world) settle(i int, how outcome, oneIn int) {
 	if got := w.q.settle(batch, r, w.now); got != int64(len(batch)-len(held)) {
 		w.failf("%d of %d documents count as handled, and %d are not", got, len(batch), len(held))
 	}
-	w.q.makeRoom(w.now)
+	w.q.spillBlocked(w.now)
 	w.flush()
 }
 
-func (w *world) flush() {
+func (w *queueModel) flush() {
 	e := w.q.takeEffects()
 	for key, record := range e.writes {
 		if delete(w.records, key); record == nil {
@@ -277,12 +277,12 @@ func (w *world) flush() {
 		if record.Dead != (w.rules.retries > 0 && record.Tries >= w.rules.retries) {
 			w.failf("got %+v with %d retries", record, w.rules.retries)
 		}
-		w.note("dead letter", record.Dead)
-		w.note("stored follower", record.Tries == 0)
+		w.countCase("dead letter", record.Dead)
+		w.countCase("stored follower", record.Tries == 0)
 	}
 	for _, v := range w.versions {
 		record, ok := w.recordOf(v)
-		v.isFreed = v.isFreed || ok && record.Dead
+		v.wasDead = v.wasDead || ok && record.Dead
 	}
 	for _, etag := range e.done {
 		if v := w.versions[etag-1]; v.matches && !v.handled {
@@ -294,7 +294,7 @@ func (w *world) flush() {
 	}
 }
 
-func (w *world) save() {
+func (w *queueModel) save() {
 	w.saved = maps.Clone(w.closed)
 	for _, v := range w.versions {
 		_, isStored := w.recordOf(v)
@@ -306,13 +306,13 @@ func (w *world) save() {
 }
 
 // drain makes one reliable worker handle everything that is left.
-func (w *world) drain() {
+func (w *queueModel) drain() {
 	for round := 0; w.q.count > 0 || w.at < int64(len(w.versions)); round++ {
 		if round > 1000 {
 			w.failf("%d documents are never delivered", w.q.count)
 		}
 		w.now = w.now.Add(time.Second)
-		for w.visit(10, 1); len(w.flights) > 0; {
+		for w.fill(10, 1); len(w.batches) > 0; {
 			w.settle(0, acknowledged, 0)
 		}
 	}
@@ -321,7 +321,7 @@ func (w *world) drain() {
 			w.failf("%v was missed", v.row)
 		}
 	}
-	if n := cmp.Or(len(w.q.docs), len(w.q.keys), len(w.q.stored), w.q.flying); n != 0 {
+	if n := cmp.Or(len(w.q.docs), len(w.q.keys), len(w.q.stored), w.q.inFlight); n != 0 {
 		w.failf("an empty queue has %d leftovers", n)
 	}
 }

@@ -118,7 +118,7 @@ func (n *node) putMany(count int, fields func(i int) string) {
 func numbered(i int) string { return fmt.Sprintf(`"N":%d`, i) }
 
 // fakeTask implements subscription.Task, and controls the subscription's run.
-type task struct {
+type fakeTask struct {
 	*node
 	def  state.Subscription
 	stop func() error
@@ -129,25 +129,25 @@ type task struct {
 	saveErr, fenced error
 }
 
-func (k *task) locked(f func()) {
+func (k *fakeTask) locked(f func()) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	f()
 }
 
-func (k *task) Position() (p string)                 { k.locked(func() { p = k.position }); return p }
-func (k *task) Advance(p string)                     { k.locked(func() { k.position = p }) }
-func (k *task) Count(n int64)                        { k.locked(func() { k.count += n }) }
-func (k *task) Report(error)                         {}
-func (k *task) Connected()                           {}
-func (k *task) Term(context.Context) (uint64, error) { return 7, nil }
+func (k *fakeTask) Position() (p string)                 { k.locked(func() { p = k.position }); return p }
+func (k *fakeTask) Advance(p string)                     { k.locked(func() { k.position = p }) }
+func (k *fakeTask) Count(n int64)                        { k.locked(func() { k.count += n }) }
+func (k *fakeTask) Report(error)                         {}
+func (k *fakeTask) Connected()                           {}
+func (k *fakeTask) Term(context.Context) (uint64, error) { return 7, nil }
 
-func (k *task) Confirm(context.Context) (err error) {
+func (k *fakeTask) Confirm(context.Context) (err error) {
 	k.locked(func() { err = k.fenced })
 	return err
 }
 
-func (k *task) Save(context.Context) (err error) {
+func (k *fakeTask) Save(context.Context) (err error) {
 	k.locked(func() {
 		if err = k.saveErr; err == nil {
 			k.saved = k.position
@@ -157,20 +157,20 @@ func (k *task) Save(context.Context) (err error) {
 }
 
 // create defines a subscription that this node owns, without running it.
-func (n *node) create(name, query string, o options) *task {
+func (n *node) create(name, query string, o options) *fakeTask {
 	n.t.Helper()
 	def := state.Subscription{Name: name, Query: query, SubscriptionOptions: o}
 	n.apply(state.CreateSubscription{Name: "db1", DatabaseID: databaseID, Subscription: def, Assign: state.Assignment{Mentor: "A"}})
 	s, _ := n.Changed()
 	d, _ := s.Database("db1")
 	def, _ = d.Subscription(name)
-	return &task{node: n, def: def}
+	return &fakeTask{node: n, def: def}
 }
 
 // orders creates and runs a subscription to all orders.
-func (n *node) orders(o options) *task { return n.create("orders", "from Orders", o).start() }
+func (n *node) orders(o options) *fakeTask { return n.create("orders", "from Orders", o).start() }
 
-func (k *task) start() *task {
+func (k *fakeTask) start() *fakeTask {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() {
@@ -184,7 +184,7 @@ func (k *task) start() *task {
 }
 
 // failOver restarts the run from the saved position, as a new owner would.
-func (k *task) failOver() {
+func (k *fakeTask) failOver() {
 	k.t.Helper()
 	if err := k.stop(); err != nil {
 		k.t.Fatal(err)
@@ -194,7 +194,7 @@ func (k *task) failOver() {
 }
 
 // wantRecords checks the retries and dead letters, each given as "id state tries".
-func (k *task) wantRecords(want ...string) {
+func (k *fakeTask) wantRecords(want ...string) {
 	k.t.Helper()
 	synctest.Wait()
 	var got []string
@@ -212,7 +212,7 @@ func (k *task) wantRecords(want ...string) {
 	}
 }
 
-func (k *task) list() deadletter.List { return deadletter.List{DB: k.db.DB, Task: k.def.ID} }
+func (k *fakeTask) list() deadletter.List { return deadletter.List{DB: k.db.DB, Task: k.def.ID} }
 
 // worker wraps a subscription.Worker, and fails the test on errors.
 type worker struct {
@@ -221,7 +221,7 @@ type worker struct {
 	batch *subscription.Batch
 }
 
-func (k *task) connect(o workerOptions) *worker {
+func (k *fakeTask) connect(o workerOptions) *worker {
 	k.t.Helper()
 	w, err := k.hub.Connect(k.t.Context(), k.def.Name, o)
 	if err != nil {
@@ -230,13 +230,13 @@ func (k *task) connect(o workerOptions) *worker {
 	return &worker{Worker: w, t: k.t}
 }
 
-func (k *task) concurrent(maxDocs int) *worker {
+func (k *fakeTask) concurrent(maxDocs int) *worker {
 	k.t.Helper()
 	return k.connect(workerOptions{Strategy: subscription.Concurrent, MaxDocs: maxDocs})
 }
 
 // nextWithin returns the IDs of the next batch, or "" if none arrives within d.
-func (w *worker) within(d time.Duration) string {
+func (w *worker) nextWithin(d time.Duration) string {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), d)
 	defer cancel()
@@ -254,7 +254,7 @@ func (w *worker) within(d time.Duration) string {
 // want checks the batch that is ready now. If ids is empty, there must be none.
 func (w *worker) want(ids string) *worker {
 	w.t.Helper()
-	if got := w.within(time.Microsecond); got != ids {
+	if got := w.nextWithin(time.Microsecond); got != ids {
 		w.t.Fatalf("got the batch %q, want %q", got, ids)
 	}
 	return w
@@ -264,7 +264,7 @@ func (w *worker) want(ids string) *worker {
 func (w *worker) wantAfter(d time.Duration, ids string) *worker {
 	w.t.Helper()
 	began := time.Now()
-	if got := w.within(24 * time.Hour); got != ids || time.Since(began).Round(time.Millisecond) != d {
+	if got := w.nextWithin(24 * time.Hour); got != ids || time.Since(began).Round(time.Millisecond) != d {
 		w.t.Fatalf("got the batch %q after %v, want %q after %v", got, time.Since(began), ids, d)
 	}
 	return w
@@ -299,7 +299,7 @@ func wantError[E error](t testing.TB, err error, text string) E {
 	return e
 }
 
-func pass(d time.Duration) {
+func advanceTime(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
 }

@@ -26,10 +26,10 @@ func (h *Hub) definition(name string) (state.Subscription, bool) {
 
 // lookupOwned returns the named subscription, and an error unless this node should serve it
 // according to s.
-func (h *Hub) served(s *state.State, name string) (state.Subscription, error) {
+func (h *Hub) lookupOwned(s *state.State, name string) (state.Subscription, error) {
 	d, ok := h.database(s)
 	if !ok {
-		return state.Subscription{}, closing(name)
+		return state.Subscription{}, closingError(name)
 	}
 	def, ok := d.Subscription(name)
 	if !ok {
@@ -45,36 +45,36 @@ func (h *Hub) served(s *state.State, name string) (state.Subscription, error) {
 	return def, nil
 }
 
-func closing(name string) error {
+func closingError(name string) error {
 	return &ClosedError{Name: name, Reason: "the database is closing", CanReconnect: true}
 }
 
 // awaitRun returns the run of a subscription, waiting for it if this node is about to start it.
 func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
-	patience := time.NewTimer(claimWait)
-	defer patience.Stop()
+	timeout := time.NewTimer(claimWait)
+	defer timeout.Stop()
 	var leaderless <-chan time.Time
-	for asked := false; ; {
+	for caughtUp := false; ; {
 		s, changed := h.o.Cluster.Changed()
-		def, err := h.served(s, name)
-		if _, elsewhere := errors.AsType[*ElsewhereError](err); err != nil && !elsewhere && !asked {
+		def, err := h.lookupOwned(s, name)
+		if _, elsewhere := errors.AsType[*ElsewhereError](err); err != nil && !elsewhere && !caughtUp {
 			// Workers give up permanently on this error, so catch up first: the subscription may
 			// just have been created or enabled through another node.
 			if err := h.catchUp(ctx, name); err != nil {
 				return nil, err
 			}
-			asked = true
+			caughtUp = true
 			continue
 		}
 		if err != nil {
 			return nil, err
 		}
 		h.mu.Lock()
-		r, closed, begun := h.runs[def.ID], h.closed, h.changed
+		r, closed, runStarted := h.runs[def.ID], h.closed, h.changed
 		h.mu.Unlock()
 		switch {
 		case closed:
-			return nil, closing(def.Name)
+			return nil, closingError(def.Name)
 		case r != nil && r.def.Etag == def.Etag && !isClosed(r.ending):
 			return r, nil
 		}
@@ -86,11 +86,11 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 		}
 		select {
 		case <-leaderless: // this node may be partitioned, and another may have taken over
-			return nil, h.withoutLeader(def.Name)
+			return nil, h.noLeaderError(def.Name)
 		case <-leaderChanged:
 		case <-changed:
-		case <-begun:
-		case <-patience.C:
+		case <-runStarted:
+		case <-timeout.C:
 			return nil, &ElsewhereError{Name: def.Name, Why: "node " + h.o.Cluster.Tag() + " has not been able to start it"}
 		case <-ctx.Done():
 			return nil, ctx.Err()
@@ -105,10 +105,10 @@ func (h *Hub) catchUp(ctx context.Context, name string) error {
 	if h.o.Cluster.Barrier(bounded) == nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return h.withoutLeader(name)
+	return h.noLeaderError(name)
 }
 
-func (h *Hub) withoutLeader(name string) error {
+func (h *Hub) noLeaderError(name string) error {
 	return &ElsewhereError{Name: name, Why: "node " + h.o.Cluster.Tag() + " has no contact with the leader"}
 }
 
@@ -116,7 +116,7 @@ func (h *Hub) withoutLeader(name string) error {
 // start, because a new run has no batches.
 func (h *Hub) runOfBatch(name, batchID string) (*run, error) {
 	s, _ := h.o.Cluster.Changed()
-	def, err := h.served(s, name)
+	def, err := h.lookupOwned(s, name)
 	if err != nil {
 		return nil, err
 	}
@@ -130,27 +130,27 @@ func (h *Hub) runOfBatch(name, batchID string) (*run, error) {
 
 // endError returns the error for the workers of def when its run cannot continue. cause is the
 // failure, if there was one.
-func (h *Hub) whyEnded(def state.Subscription, cause error) error {
-	again := func(reason string) error { return &ClosedError{Name: def.Name, Reason: reason, CanReconnect: true} }
+func (h *Hub) endError(def state.Subscription, cause error) error {
+	retryable := func(reason string) error { return &ClosedError{Name: def.Name, Reason: reason, CanReconnect: true} }
 	s, _ := h.o.Cluster.Changed()
-	now, err := h.served(s, def.Name)
+	current, err := h.lookupOwned(s, def.Name)
 	hasLeader, _ := h.o.Cluster.HasLeader()
 	_, invalid := errors.AsType[*InvalidError](cause)
 	switch {
-	case now.ID != 0 && now.ID != def.ID: // another subscription has taken its name
+	case current.ID != 0 && current.ID != def.ID: // another subscription has taken its name
 		return &MissingError{Name: def.Name}
 	case err != nil:
 		return err
-	case now.Etag != def.Etag:
-		return again("its definition has changed")
+	case current.Etag != def.Etag:
+		return retryable("its definition has changed")
 	case invalid:
 		return cause
 	case !hasLeader && len(s.Nodes) > 1:
-		return h.withoutLeader(def.Name)
+		return h.noLeaderError(def.Name)
 	case cause != nil:
-		return again(cause.Error())
+		return retryable(cause.Error())
 	}
-	return again("it is restarting, or its database is closing")
+	return retryable("it is restarting, or its database is closing")
 }
 
 func isClosed(c <-chan struct{}) bool {

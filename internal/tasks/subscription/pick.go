@@ -10,7 +10,7 @@ import (
 
 // selection chooses the entries of one batch: first waiting entries, oldest first, and then new
 // rows. No batch may be settled while it is in use.
-type pick struct {
+type selection struct {
 	q        *queue
 	round    int64
 	now      time.Time
@@ -22,10 +22,10 @@ type pick struct {
 // newSelection starts a batch of up to size documents, for one of the given number of workers. The
 // batch gets only its share of the ordering keys: if it took them all, the other workers would have
 // to wait for it.
-func (q *queue) begin(now time.Time, size, workers int) *pick {
-	q.tidy()
+func (q *queue) newSelection(now time.Time, size, workers int) *selection {
+	q.compact()
 	q.rounds++
-	p := &pick{q: q, round: q.rounds, now: now, size: size, keysLeft: math.MaxInt}
+	p := &selection{q: q, round: q.rounds, now: now, size: size, keysLeft: math.MaxInt}
 	if workers > 1 {
 		p.keysLeft = max(divideUp(len(q.keys), workers), 1)
 	}
@@ -33,25 +33,25 @@ func (q *queue) begin(now time.Time, size, workers int) *pick {
 }
 
 // waitingCount returns the number of entries that are not in flight.
-func (q *queue) waitingCount() int { return q.count - q.flying }
+func (q *queue) waitingCount() int { return q.count - q.inFlight }
 
 // share returns the batch size for one of the given number of workers once the feed is exhausted.
 // Batches shrink toward the end of a backlog, so that all workers finish together.
 func (q *queue) share(workers int) int {
-	return max(divideUp(q.waitingCount(), workers), min(divideUp(q.count, workers), paceDocsFirst), 1)
+	return max(divideUp(q.waitingCount(), workers), min(divideUp(q.count, workers), pacedDocsMin), 1)
 }
 
 func divideUp(n, by int) int { return (n + by - 1) / by }
 
-func (p *pick) isFull() bool { return len(p.entries) >= p.size }
+func (p *selection) isFull() bool { return len(p.entries) >= p.size }
 
 // waiting yields the entries that may be sent, until the batch is full. The caller must take,
 // complete, outdate or fail each one. If the caller stops early, it must add nothing else to the
 // batch.
-func (p *pick) waiting() iter.Seq[*entry] {
+func (p *selection) waiting() iter.Seq[*entry] {
 	return func(yield func(*entry) bool) {
 		for _, e := range p.q.entries {
-			if p.isFull() || !e.flying && !e.gone && p.admits(e) && !yield(e) {
+			if p.isFull() || !e.inFlight && !e.removed && p.admits(e) && !yield(e) {
 				return
 			}
 		}
@@ -60,14 +60,14 @@ func (p *pick) waiting() iter.Seq[*entry] {
 
 // admits reports whether e may join the batch. If it may not, later entries of its groups are
 // blocked too.
-func (p *pick) admits(e *entry) bool {
-	ok := !e.isBlocked(p.round) && (e.limit == 0 || len(p.entries) < e.limit)
+func (p *selection) admits(e *entry) bool {
+	ok := !e.isBlocked(p.round) && (e.batchSizeMax == 0 || len(p.entries) < e.batchSizeMax)
 	// A retry waits until the feed has reached its etag, because an older row with the same key may
 	// have to be redelivered first.
 	ok = ok && (!e.stored || !e.due.After(p.now) && e.etag <= p.q.readTo)
-	for i, l := range e.used() {
-		isHere := l.batch == p.round
-		ok = ok && (isHere || l.busy == 0 && (i == 0 || p.keysLeft > 0))
+	for i, l := range e.orderGroups() {
+		inThisBatch := l.sentRound == p.round
+		ok = ok && (inThisBatch || l.inFlight == 0 && (i == 0 || p.keysLeft > 0))
 	}
 	if !ok && !planted.Is(planted.ForgetWaiting) {
 		e.block(p.round)
@@ -76,24 +76,24 @@ func (p *pick) admits(e *entry) bool {
 }
 
 // take adds an admitted entry to the batch.
-func (p *pick) take(e *entry) {
-	for i, l := range e.used() {
-		if i == 1 && l.batch != p.round {
+func (p *selection) take(e *entry) {
+	for i, l := range e.orderGroups() {
+		if i == 1 && l.sentRound != p.round {
 			p.keysLeft--
 		}
-		l.busy, l.batch = l.busy+1, p.round
+		l.inFlight, l.sentRound = l.inFlight+1, p.round
 	}
-	if e.limit > 0 {
-		p.size = min(p.size, e.limit)
+	if e.batchSizeMax > 0 {
+		p.size = min(p.size, e.batchSizeMax)
 	}
-	e.flying = true
-	p.q.flying++
+	e.inFlight = true
+	p.q.inFlight++
 	p.entries = append(p.entries, e)
 }
 
 // fail records a failed delivery for an admitted entry that cannot be sent.
-func (p *pick) fail(e *entry, message string) {
-	if p.q.fail(e, p.now, Failure{Error: message}); !e.gone {
+func (p *selection) fail(e *entry, message string) {
+	if p.q.fail(e, p.now, Failure{Error: message}); !e.removed {
 		e.block(p.round)
 	}
 }

@@ -10,11 +10,11 @@ import (
 )
 
 // queueOptions holds the parts of a definition that a queue needs, and its limits.
-type rules struct {
-	revisions                 bool // a newer row of a document does not supersede an older one
-	retries                   int
-	retryAfter, retryAfterMax time.Duration
-	aheadMax, retryingPause   int
+type queueOptions struct {
+	revisions                    bool // a newer row of a document does not supersede an older one
+	retries                      int
+	retryAfter, retryAfterMax    time.Duration
+	readAheadMax, pauseThreshold int
 }
 
 // queue holds the rows that were read but are not handled yet, without their contents. It decides
@@ -25,16 +25,16 @@ type rules struct {
 // delivered in etag order and to one worker at a time. An entry holds the position back until it is
 // handled, superseded, or stored in the database as a retry or dead letter.
 type queue struct {
-	rules
+	queueOptions
 	effects
 
 	entries  []*entry // sorted by etag after compact
 	unsorted bool
-	docs     map[string]*group         // by folded ID
-	keys     map[string]*group         // by ordering key
+	docs     map[string]*orderGroup    // by folded ID
+	keys     map[string]*orderGroup    // by ordering key
 	stored   map[deadletter.Key]*entry // the entries that are stored as retries in the database
 	count    int                       // number of entries that are not removed
-	flying   int                       // number of those that are in flight
+	inFlight int                       // number of those that are in flight
 
 	added  int   // number of feed rows that have become entries
 	oldest int   // number of the oldest open entry as of the last compact, or added if there is none
@@ -53,30 +53,30 @@ type row struct {
 type entry struct {
 	row
 	number int
-	groups [2]*group // the group of its document, and that of its ordering key if it has one
+	groups [2]*orderGroup // the group of its document, and that of its ordering key if it has one
 
-	open   bool // the row is open in the cursor, and holds the position back
-	stored bool // stored as a retry in the database, so it need not hold the position back
-	flying bool
-	stale  bool // in flight, but a newer version has been read
-	gone   bool
+	open     bool // the row is open in the cursor, and holds the position back
+	stored   bool // stored as a retry in the database, so it need not hold the position back
+	inFlight bool
+	stale    bool // in flight, but a newer version has been read
+	removed  bool
 
-	due    time.Time // earliest time of the next delivery
-	tries  int       // failures attributed to this entry
-	sends  int       // number of times it was sent to a worker
-	losses int       // number of those sends that were never acknowledged
-	limit  int       // limit on the size of its batch while it is suspected; 0 means none
+	due          time.Time // earliest time of the next delivery
+	tries        int       // failures attributed to this entry
+	sends        int       // number of times it was sent to a worker
+	losses       int       // number of those sends that were never acknowledged
+	batchSizeMax int       // limit on the size of its batch while it is suspected; 0 means none
 }
 
 // orderGroup represents a document or an ordering key. Its entries are sent in order, and to one
 // worker at a time.
-type group struct {
-	name    string
-	users   int    // number of entries
-	busy    int    // number of entries in flight
-	batch   int64  // the round that selected the entries in flight
-	blocked int64  // the last round in which an entry was held back, which also holds back later ones
-	newest  *entry // for a document's group, its latest entry
+type orderGroup struct {
+	name         string
+	size         int    // number of entries
+	inFlight     int    // number of entries in flight
+	sentRound    int64  // the round that selected the entries in flight
+	blockedRound int64  // the last round in which an entry was held back, which also holds back later ones
+	newest       *entry // for a document's group, its latest entry
 }
 
 // effects accumulates the consequences of the queue's decisions until the dispatcher takes them.
@@ -88,8 +88,8 @@ type effects struct {
 	writes  map[deadletter.Key]*deadletter.Entry // a nil value deletes the record
 }
 
-func newQueue(r rules) *queue {
-	return &queue{rules: r, docs: map[string]*group{}, keys: map[string]*group{}, stored: map[deadletter.Key]*entry{}}
+func newQueue(r queueOptions) *queue {
+	return &queue{queueOptions: r, docs: map[string]*orderGroup{}, keys: map[string]*orderGroup{}, stored: map[deadletter.Key]*entry{}}
 }
 
 // takeEffects returns the accumulated effects and resets them.
@@ -110,19 +110,19 @@ func (q *queue) keyOf(id, vector string) deadletter.Key {
 // mayRead reports whether the queue accepts another row from the feed.
 func (q *queue) mayRead() bool { return !q.isFarAhead() && !q.isPaused() }
 
-func (q *queue) isFarAhead() bool { return q.added-q.oldest >= q.aheadMax }
+func (q *queue) isFarAhead() bool { return q.added-q.oldest >= q.readAheadMax }
 
 // isPaused reports whether reading is paused because too many retries are waiting. Reading
 // continues while some retries are ahead of the feed, because those cannot be sent until the feed
 // reaches them.
 func (q *queue) isPaused() bool {
-	return len(q.stored) >= q.retryingPause && !q.unsorted && q.entries[len(q.entries)-1].etag <= q.readTo
+	return len(q.stored) >= q.pauseThreshold && !q.unsorted && q.entries[len(q.entries)-1].etag <= q.readTo
 }
 
 // add queues a feed row for delivery.
 func (q *queue) add(r row) *entry {
 	q.readTo = r.etag
-	q.replace(r.id)
+	q.outdateDocument(r.id)
 	e := q.insert(r)
 	e.open, e.number = true, q.added
 	q.added++
@@ -135,8 +135,8 @@ func (q *queue) add(r row) *entry {
 // After an open entry, each done row takes space in the position, which is better spent on rows
 // that workers have handled. The row is therefore dropped in that case, which costs the next owner
 // only another look at it.
-func (q *queue) pass(etag int64, id string) {
-	if q.replace(id); q.oldest < q.added {
+func (q *queue) addUnmatched(etag int64, id string) {
+	if q.outdateDocument(id); q.oldest < q.added {
 		q.skip(etag)
 		return
 	}
@@ -151,14 +151,14 @@ func (q *queue) skip(etag int64) {
 
 // markCaughtUp records that the feed has no more rows up to etag, and reports whether a retry was
 // waiting for that.
-func (q *queue) reach(etag int64) bool {
+func (q *queue) markCaughtUp(etag int64) bool {
 	before := q.readTo
 	q.readTo = etag
 	return len(q.stored) > 0 && before < etag && slices.ContainsFunc(q.entries, func(e *entry) bool { return e.etag > before })
 }
 
 // outdateDocument outdates the queued version of a document, if there is one.
-func (q *queue) replace(id string) {
+func (q *queue) outdateDocument(id string) {
 	if q.revisions || len(q.docs) == 0 {
 		return
 	}
@@ -171,7 +171,7 @@ func (q *queue) replace(id string) {
 // marked stale.
 func (q *queue) outdate(e *entry) {
 	q.unstore(e)
-	if e.flying {
+	if e.inFlight {
 		e.stale = true
 		return
 	}
@@ -191,14 +191,14 @@ func (q *queue) complete(e *entry) {
 }
 
 // loadRetry adds a retry that is stored in the database. r is the row's current state.
-func (q *queue) adopt(r row, tries int, due time.Time) {
+func (q *queue) loadRetry(r row, tries int, due time.Time) {
 	key := q.keyOf(r.id, r.vector)
 	e := q.stored[key]
 	if l := q.docs[key.ID]; e == nil && l != nil && !q.revisions {
 		e = l.newest // the row was read before its retry was replicated here
 	}
 	if e != nil && e.vector != r.vector {
-		q.forget(e)
+		q.discardRetry(e)
 		e = nil
 	}
 	if e == nil {
@@ -211,7 +211,7 @@ func (q *queue) adopt(r row, tries int, due time.Time) {
 }
 
 // discardRetry abandons an entry whose retry record was removed or replaced by another writer.
-func (q *queue) forget(e *entry) {
+func (q *queue) discardRetry(e *entry) {
 	if e.stored {
 		delete(q.stored, q.keyOf(e.id, e.vector))
 		e.stored = false
@@ -221,10 +221,10 @@ func (q *queue) forget(e *entry) {
 
 func (q *queue) insert(r row) *entry {
 	e := &entry{row: r}
-	e.groups[0] = join(q.docs, folded(r.id))
+	e.groups[0] = joinGroup(q.docs, folded(r.id))
 	e.groups[0].newest = e
 	if r.key != "" && !planted.Is(planted.IgnoreKey) {
-		e.groups[1] = join(q.keys, r.key)
+		e.groups[1] = joinGroup(q.keys, r.key)
 	}
 	if n := len(q.entries); n > 0 && q.entries[n-1].etag > r.etag {
 		q.unsorted = true
@@ -235,35 +235,35 @@ func (q *queue) insert(r row) *entry {
 }
 
 func (q *queue) remove(e *entry) {
-	e.gone, e.open = true, false
+	e.removed, e.open = true, false
 	q.count--
 	if e.groups[0].newest == e {
 		e.groups[0].newest = nil
 	}
-	leave(q.docs, e.groups[0])
+	leaveGroup(q.docs, e.groups[0])
 	if e.groups[1] != nil {
-		leave(q.keys, e.groups[1])
+		leaveGroup(q.keys, e.groups[1])
 	}
 }
 
-func join(groups map[string]*group, name string) *group {
+func joinGroup(groups map[string]*orderGroup, name string) *orderGroup {
 	l := groups[name]
 	if l == nil {
-		l = &group{name: name}
+		l = &orderGroup{name: name}
 		groups[name] = l
 	}
-	l.users++
+	l.size++
 	return l
 }
 
-func leave(groups map[string]*group, l *group) {
-	if l.users--; l.users == 0 {
+func leaveGroup(groups map[string]*orderGroup, l *orderGroup) {
+	if l.size--; l.size == 0 {
 		delete(groups, l.name)
 	}
 }
 
 // orderGroups returns the one or two groups of e.
-func (e *entry) used() []*group {
+func (e *entry) orderGroups() []*orderGroup {
 	if e.groups[1] == nil {
 		return e.groups[:1]
 	}
@@ -272,19 +272,19 @@ func (e *entry) used() []*group {
 
 // block prevents the entries after e in its groups from being sent in the given round.
 func (e *entry) block(round int64) {
-	for _, l := range e.used() {
-		l.blocked = round
+	for _, l := range e.orderGroups() {
+		l.blockedRound = round
 	}
 }
 
 func (e *entry) isBlocked(round int64) bool {
-	return e.groups[0].blocked == round || e.groups[1] != nil && e.groups[1].blocked == round
+	return e.groups[0].blockedRound == round || e.groups[1] != nil && e.groups[1].blockedRound == round
 }
 
 // compact drops the removed entries, sorts the rest, and updates q.oldest.
-func (q *queue) tidy() {
+func (q *queue) compact() {
 	if len(q.entries) > q.count {
-		q.entries = slices.DeleteFunc(q.entries, func(e *entry) bool { return e.gone })
+		q.entries = slices.DeleteFunc(q.entries, func(e *entry) bool { return e.removed })
 	}
 	if q.unsorted {
 		slices.SortStableFunc(q.entries, func(a, b *entry) int { return cmp.Compare(a.etag, b.etag) })
@@ -298,8 +298,8 @@ func (q *queue) tidy() {
 
 // shrink releases the memory of an empty queue, which its maps would otherwise keep.
 func (q *queue) shrink() {
-	if q.count == 0 && cap(q.entries) > paceDocsFirst {
-		q.entries, q.docs, q.keys, q.stored = nil, map[string]*group{}, map[string]*group{}, map[deadletter.Key]*entry{}
+	if q.count == 0 && cap(q.entries) > pacedDocsMin {
+		q.entries, q.docs, q.keys, q.stored = nil, map[string]*orderGroup{}, map[string]*orderGroup{}, map[deadletter.Key]*entry{}
 	}
 }
 

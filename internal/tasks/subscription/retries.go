@@ -17,9 +17,9 @@ import (
 // retrySync is the dispatcher's state for keeping the queue in sync with the retries and dead
 // letters in the database. The dispatcher applies its own writes before it reads again, so any
 // difference comes from a user or a previous owner. Dead letters are not kept in memory.
-type retries struct {
+type retrySync struct {
 	list         deadletter.List
-	visitedAt    time.Time // when the last snapshot was taken
+	snapshotAt   time.Time // when the last snapshot was taken
 	syncedTo     int64     // the last etag of that snapshot
 	hasRecords   bool      // the list had records in that snapshot
 	isPartial    bool      // some stored retries are not in the queue
@@ -53,14 +53,14 @@ func (d *dispatcher) sync(tx storage.Tx) error {
 		d.needsRecheck = d.needsRecheck || changed
 		for record, err := range d.list.Since(tx, since) {
 			if err == nil {
-				err = d.adopt(tx, &record)
+				err = d.loadRecord(tx, &record)
 			}
 			if err != nil {
 				return err
 			}
 		}
 	}
-	if (d.needsRecheck || d.isPartial) && time.Since(d.checkedAt) >= recheckEvery {
+	if (d.needsRecheck || d.isPartial) && time.Since(d.checkedAt) >= recheckInterval {
 		return d.recheck(tx)
 	}
 	return nil
@@ -76,21 +76,21 @@ func (d *dispatcher) recheck(tx storage.Tx) error {
 			return err
 		}
 		if !ok {
-			d.queue.forget(e)
+			d.queue.discardRetry(e)
 		}
 	}
-	if d.needsRecheck = false; !d.isPartial || len(d.queue.stored) >= retryingPause {
+	if d.needsRecheck = false; !d.isPartial || len(d.queue.stored) >= retriesPauseThreshold {
 		return nil
 	}
 	d.isPartial = false
 	for record, err := range d.list.All(tx, deadletter.Retrying) {
 		if err == nil {
-			err = d.adopt(tx, &record)
+			err = d.loadRecord(tx, &record)
 		}
 		if err != nil {
 			return err
 		}
-		if len(d.queue.stored) >= retryingMax {
+		if len(d.queue.stored) >= loadedRetriesMax {
 			d.isPartial = true
 			break
 		}
@@ -100,7 +100,7 @@ func (d *dispatcher) recheck(tx storage.Tx) error {
 
 // loadRecord passes a record to the queue, or schedules its removal if its document was changed or
 // deleted.
-func (d *dispatcher) adopt(tx storage.Tx, record *deadletter.Entry) error {
+func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 	q := d.queue
 	key := q.keyOf(record.ID, record.ChangeVector)
 	e := q.stored[key]
@@ -112,25 +112,25 @@ func (d *dispatcher) adopt(tx storage.Tx, record *deadletter.Entry) error {
 		return nil
 	case record.Dead:
 		if e != nil {
-			q.forget(e)
+			q.discardRetry(e)
 		}
 		return nil
-	case e == nil && len(q.stored) >= retryingMax:
+	case e == nil && len(q.stored) >= loadedRetriesMax:
 		d.isPartial = true
 		return nil
 	}
 	r, ok, err := d.rowOfRecord(tx, record)
-	isRecent := d.hub.o.Replicas != nil && d.visitedAt.Sub(record.FailedAt) < arrivalWait
+	isRecent := d.hub.o.Replicas != nil && d.snapshotAt.Sub(record.FailedAt) < arrivalWait
 	switch {
 	case err != nil:
 		return err
 	case ok && r.ChangeVector == record.ChangeVector:
-		q.adopt(d.rowOf(&r), record.Tries, record.NextTry)
+		q.loadRetry(d.rowOf(&r), record.Tries, record.NextTry)
 	case ok && isOlder(r.ChangeVector, record.ChangeVector), !ok && e == nil && isRecent:
 		d.isPartial = true // its document has not been replicated here yet
 	default:
 		if e != nil {
-			q.forget(e)
+			q.discardRetry(e)
 		}
 		q.write(key, nil)
 	}
@@ -167,7 +167,7 @@ func (d *dispatcher) load(tx storage.Tx, e *entry) (r feed.Row, ok bool, err err
 	}
 	record, ok, err := d.list.Get(tx, d.queue.keyOf(e.id, e.vector))
 	if err != nil || !ok {
-		d.queue.forget(e)
+		d.queue.discardRetry(e)
 		return r, false, err
 	}
 	if r, ok, err = d.rowOfRecord(tx, &record); err == nil && (!ok || r.ChangeVector != e.vector) {
@@ -201,11 +201,11 @@ func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, e
 func (d *dispatcher) clearDeleted(tx storage.Tx) (more bool, err error) {
 	if d.hasRecords && !d.options.Deletes && !d.queue.revisions {
 		rows := 0
-		for gone, err := range d.hub.o.DB.Store().Gone(tx, d.matcher.Collection(), d.clearedTo) {
+		for gone, err := range d.hub.o.DB.Store().RemovedDocuments(tx, d.matcher.Collection(), d.clearedTo) {
 			if err == nil {
 				err = d.clearIfDeleted(tx, gone.ID)
 			}
-			if rows, d.clearedTo = rows+1, gone.Etag; err != nil || rows == visitRowsMax {
+			if rows, d.clearedTo = rows+1, gone.Etag; err != nil || rows == fillRowsMax {
 				return true, err
 			}
 		}
@@ -222,7 +222,7 @@ func (d *dispatcher) clearIfDeleted(tx storage.Tx, id string) error {
 	}
 	r, ok, err := d.cursor.GetVersion(tx, id, record.ChangeVector)
 	if err == nil && (!ok || r.Deleted) {
-		d.queue.replace(id)
+		d.queue.outdateDocument(id)
 		d.queue.write(key, nil)
 	}
 	return err
@@ -236,7 +236,7 @@ func isOlder(a, b string) bool {
 }
 
 // writeRecords applies the queue's writes of retries and dead letters to the database.
-func (d *dispatcher) record(ctx context.Context, writes map[deadletter.Key]*deadletter.Entry) error {
+func (d *dispatcher) writeRecords(ctx context.Context, writes map[deadletter.Key]*deadletter.Entry) error {
 	if len(writes) == 0 {
 		return nil
 	}
@@ -249,11 +249,11 @@ func (d *dispatcher) record(ctx context.Context, writes map[deadletter.Key]*dead
 				cmd.Remove = append(cmd.Remove, key)
 				continue
 			}
-			if cmd.Put = append(cmd.Put, *record); record.Tries > 0 && len(failed) < errorsKept {
+			if cmd.Put = append(cmd.Put, *record); record.Tries > 0 && len(failed) < recentErrorsMax {
 				failed = append(failed, record)
 			}
 		}
-		if err := d.hold.Confirm(ctx); err != nil {
+		if err := d.task.Confirm(ctx); err != nil {
 			return err
 		}
 		if err := d.hub.o.DB.Do(ctx, &cmd); err != nil {
@@ -266,7 +266,7 @@ func (d *dispatcher) record(ctx context.Context, writes map[deadletter.Key]*dead
 	d.hub.mu.Lock()
 	defer d.hub.mu.Unlock()
 	for _, record := range failed {
-		d.noteError(record.ID, record.Error)
+		d.recordErrorLocked(record.ID, record.Error)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-func (k *task) requeue() {
+func (k *fakeTask) requeue() {
 	k.t.Helper()
 	if _, err := k.list().Retry(k.t.Context(), deadletter.Selection{All: true}, time.Now()); err != nil {
 		k.t.Fatal(err)
@@ -41,7 +41,7 @@ func TestRetries_BackOffUntilTheDocumentIsDead(t *testing.T) {
 		}
 		w.ack("a")
 		k.wantRecords("a Dead 4")
-		if got := w.within(time.Hour); got != "" || n.hub.Status("orders").Errors[0].Message != "no stock" {
+		if got := w.nextWithin(time.Hour); got != "" || n.hub.Status("orders").Errors[0].Message != "no stock" {
 			t.Errorf("got %q and %+v", got, n.hub.Status("orders"))
 		}
 		k.requeue()
@@ -51,31 +51,31 @@ func TestRetries_BackOffUntilTheDocumentIsDead(t *testing.T) {
 }
 
 // fakeReplicas is a feed.Replicas whose progress the test controls.
-type replica struct {
-	copied   atomic.Int64
-	caughtUp chan struct{}
+type fakeReplicas struct {
+	replicated atomic.Int64
+	caughtUp   chan struct{}
 }
 
-func (r *replica) Copied() (int64, bool, <-chan struct{}) {
-	if etag := r.copied.Load(); etag == math.MaxInt64 {
+func (r *fakeReplicas) Replicated() (int64, bool, <-chan struct{}) {
+	if etag := r.replicated.Load(); etag == math.MaxInt64 {
 		return etag, true, nil
 	}
-	return r.copied.Load(), true, r.caughtUp
+	return r.replicated.Load(), true, r.caughtUp
 }
 
-func (r *replica) CopiedByAll() int64 { return r.copied.Load() }
+func (r *fakeReplicas) ReplicatedToAll() int64 { return r.replicated.Load() }
 
 func TestRetries_AreConfirmedWhenAnotherReplicaHasThem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		other := &replica{caughtUp: make(chan struct{})}
+		other := &fakeReplicas{caughtUp: make(chan struct{})}
 		n := newNode(t, nil, subscription.Options{Replicas: other})
 		n.put("a")
-		other.copied.Store(1)
+		other.replicated.Store(1)
 		k := n.orders(options{Retries: 1})
 		w := k.connect(workerOptions{}).want("a")
 		began := time.Now()
 		time.AfterFunc(10*time.Millisecond, func() {
-			other.copied.Store(math.MaxInt64)
+			other.replicated.Store(math.MaxInt64)
 			close(other.caughtUp)
 		})
 		w.ack("a")
@@ -86,7 +86,7 @@ func TestRetries_AreConfirmedWhenAnotherReplicaHasThem(t *testing.T) {
 	})
 }
 
-func TestRetries_WithoutTheOptionNeverEnd(t *testing.T) {
+func TestRetries_AreUnlimitedByDefault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := plainNode(t)
 		n.put("a")
@@ -102,7 +102,7 @@ func TestRetries_WithoutTheOptionNeverEnd(t *testing.T) {
 	})
 }
 
-func TestRetries_EndWhenTheDocumentChangesOrGoes(t *testing.T) {
+func TestRetries_EndWhenDocumentIsChangedOrDeleted(t *testing.T) {
 	for retries := 1; retries <= 2; retries++ { // first with dead letters, then with retries
 		synctest.Test(t, func(t *testing.T) {
 			n := plainNode(t)
@@ -117,7 +117,7 @@ func TestRetries_EndWhenTheDocumentChangesOrGoes(t *testing.T) {
 	}
 }
 
-func TestRetries_HoldTheirKey(t *testing.T) {
+func TestRetries_BlockTheirOrderingKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := plainNode(t)
 		n.put("a:x", "b:x", "c:y")
@@ -134,7 +134,7 @@ func TestRetries_HoldTheirKey(t *testing.T) {
 		if _, err := k.list().Discard(t.Context(), deadletter.Selection{IDs: []string{"b"}}); err != nil {
 			t.Fatal(err)
 		}
-		if got := w.within(2 * time.Second); got != "d" {
+		if got := w.nextWithin(2 * time.Second); got != "d" {
 			t.Errorf("got %q", got)
 		}
 	})
@@ -151,8 +151,8 @@ func TestRetries_OfOneKeyDoNotStopOthers(t *testing.T) {
 		n.putMany(docs, func(i int) string { return fmt.Sprintf(`"Key":%d`, i%100) })
 		k := n.orders(options{OrderBy: "Key", Retries: 2, RetryAfter: time.Hour})
 		w := k.connect(workerOptions{MaxDocs: 1000})
-		w.within(time.Second)
-		for w.ack("o/0"); w.within(time.Second) != ""; w.ack() {
+		w.nextWithin(time.Second)
+		for w.ack("o/0"); w.nextWithin(time.Second) != ""; w.ack() {
 			continue
 		}
 		if k.count != docs-docs/100 {
@@ -164,7 +164,7 @@ func TestRetries_OfOneKeyDoNotStopOthers(t *testing.T) {
 			want = append(want, fmt.Sprint("o/", i))
 		}
 		w = k.connect(workerOptions{})
-		if got := w.within(time.Hour); got != strings.Join(want, " ") {
+		if got := w.nextWithin(time.Hour); got != strings.Join(want, " ") {
 			t.Fatalf("got %s", got)
 		}
 		w.ack()
@@ -173,7 +173,7 @@ func TestRetries_OfOneKeyDoNotStopOthers(t *testing.T) {
 }
 
 // More dead letters are retried than fit into memory at once.
-func TestRetries_OfManyDeadLettersAreLoadedBitByBit(t *testing.T) {
+func TestRetries_OfManyDeadLettersAreLoadedIncrementally(t *testing.T) {
 	if testing.Short() {
 		t.Skip("stores 40,000 documents")
 	}
@@ -183,10 +183,10 @@ func TestRetries_OfManyDeadLettersAreLoadedBitByBit(t *testing.T) {
 		n.putMany(docs, numbered)
 		k := n.orders(options{Retries: 1})
 		w := k.connect(workerOptions{})
-		for ids := w.within(time.Second); ids != ""; ids = w.within(time.Second) {
+		for ids := w.nextWithin(time.Second); ids != ""; ids = w.nextWithin(time.Second) {
 			w.ack(strings.Fields(ids)...)
 		}
-		for k.requeue(); w.within(time.Minute) != ""; w.ack() {
+		for k.requeue(); w.nextWithin(time.Minute) != ""; w.ack() {
 			continue
 		}
 		if k.wantRecords(); k.count != docs {
@@ -202,7 +202,7 @@ func TestRetries_FindThePoisonDocumentOfLostBatches(t *testing.T) {
 		n.putMany(100, numbered)
 		k := n.orders(options{Retries: 2})
 		crashes := 0
-		for w := k.connect(workerOptions{}); w.within(time.Minute) != ""; {
+		for w := k.connect(workerOptions{}); w.nextWithin(time.Minute) != ""; {
 			if !slices.Contains(strings.Fields(idsOf(w.batch)), "o/41") {
 				w.ack()
 				continue
@@ -235,7 +235,7 @@ func TestVisibilityTimeout_GivesTheBatchToAnother(t *testing.T) {
 		slow, other := k.concurrent(0), k.concurrent(0)
 		slow.want("a")
 		other.want("b").ack()
-		pass(9 * time.Second)
+		advanceTime(9 * time.Second)
 		if err := n.hub.Extend("orders", slow.batch.ID, 0); err != nil {
 			t.Fatal(err)
 		}
@@ -247,9 +247,9 @@ func TestVisibilityTimeout_GivesTheBatchToAnother(t *testing.T) {
 		// split.
 		n.put("c", "d")
 		hung := k.connect(workerOptions{}).want("c d")
-		standby := k.arrive(t.Context(), subscription.WaitForFree)
-		pass(10 * time.Second)
-		wantArrivals(t, "accepted", standby)
+		standby := k.connectAsync(t.Context(), subscription.WaitForFree)
+		advanceTime(10 * time.Second)
+		wantConnects(t, "accepted", standby)
 		_ = wantError[*subscription.ClosedError](t, hung.Err(), "visibility timeout")
 		standby.worker.want("c d").wantAfter(10*time.Second, "c").ack().want("d")
 	})
@@ -290,7 +290,7 @@ func TestScriptErrors_AreFailuresWithRetries(t *testing.T) {
 			t.Errorf("got the exception %q", got)
 		}
 		k := n.create("retried", query, options{Retries: 2}).start()
-		k.connect(workerOptions{}).want("b").ack().within(time.Minute)
+		k.connect(workerOptions{}).want("b").ack().nextWithin(time.Minute)
 		k.wantRecords("a Dead 2")
 	})
 }

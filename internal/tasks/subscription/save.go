@@ -13,10 +13,10 @@ import (
 type saver struct {
 	run    *run
 	cursor *feed.Cursor
-	bell   chan struct{} // signals that acks is not empty; capacity 1
+	wake   chan struct{} // signals that acks is not empty; capacity 1
 
 	// held while passing a position to the task, so that an older one cannot overwrite a newer one
-	advancing sync.Mutex
+	advanceMu sync.Mutex
 
 	mu   sync.Mutex // guards acks
 	acks []ack
@@ -24,7 +24,7 @@ type saver struct {
 
 // ack is an acknowledged batch whose rows are already closed in the cursor.
 type ack struct {
-	flight  *flight
+	flight  *delivery
 	handled int64
 }
 
@@ -35,25 +35,25 @@ func (s *saver) add(acks []ack) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.acks = append(s.acks, acks...)
-	ring(s.bell)
+	notify(s.wake)
 }
 
 // advance passes the cursor's position to the task, which saves it asynchronously.
 func (s *saver) advance() error {
-	s.advancing.Lock()
-	defer s.advancing.Unlock()
+	s.advanceMu.Lock()
+	defer s.advanceMu.Unlock()
 	position, err := s.cursor.Position()
 	if err == nil {
-		s.run.hold.Advance(position)
+		s.run.task.Advance(position)
 	}
 	return err
 }
 
 // loop saves and confirms acknowledgements until ctx is canceled or a save fails.
-func (s *saver) keepSaving(ctx context.Context) error {
+func (s *saver) loop(ctx context.Context) error {
 	for {
 		select {
-		case <-s.bell:
+		case <-s.wake:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -69,7 +69,7 @@ func (s *saver) keepSaving(ctx context.Context) error {
 		}
 		s.run.hub.mu.Lock()
 		for _, a := range acks {
-			s.run.confirm(a.flight, a.handled)
+			s.run.confirmLocked(a.flight, a.handled)
 		}
 		s.run.hub.mu.Unlock()
 	}
@@ -79,7 +79,7 @@ func (s *saver) keepSaving(ctx context.Context) error {
 // have a cut to display, and pass a failed document on other replicas too. Replication has had the
 // worker's processing time to catch up, so the wait is usually short.
 func (s *saver) save(ctx context.Context, acks []ack) error {
-	if err := s.cursor.AwaitCopy(ctx); err != nil {
+	if err := s.cursor.AwaitReplication(ctx); err != nil {
 		return err
 	}
 	if err := s.advance(); err != nil {
@@ -89,6 +89,6 @@ func (s *saver) save(ctx context.Context, acks []ack) error {
 	for _, a := range acks {
 		handled += a.handled
 	}
-	s.run.hold.Count(handled)
-	return s.run.hold.Save(ctx)
+	s.run.task.Count(handled)
+	return s.run.task.Save(ctx)
 }

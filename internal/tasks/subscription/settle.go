@@ -31,15 +31,15 @@ type result struct {
 // settle applies the result of a batch, and returns the number of handled documents.
 func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) {
 	for _, e := range batch {
-		for _, l := range e.used() {
-			l.busy--
+		for _, l := range e.orderGroups() {
+			l.inFlight--
 		}
-		e.flying = false
+		e.inFlight = false
 		if r.outcome != released {
 			e.sends++
 		}
 	}
-	q.flying -= len(batch)
+	q.inFlight -= len(batch)
 	if r.outcome == acknowledged {
 		return q.acknowledge(batch, r.failed, now)
 	}
@@ -83,17 +83,17 @@ func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.
 // suspect requeues an entry of an unacknowledged batch. It is unknown which document caused the
 // failure, so the entries are sent in batches of half the size each time, until the culprit is
 // alone. The first loss does not trigger this bisection, because workers restart routinely.
-func (q *queue) suspect(e *entry, among int, r result, now time.Time) {
+func (q *queue) suspect(e *entry, batchSize int, r result, now time.Time) {
 	if r.outcome == lost && q.retries == 0 {
 		return
 	}
 	e.losses++
-	again := e.losses > 1 || e.tries > 0 || r.outcome == rejected
+	repeated := e.losses > 1 || e.tries > 0 || r.outcome == rejected
 	switch {
-	case among > 1 && again:
-		e.limit = divideUp(among, 2)
-	case among == 1 && (r.outcome == rejected || q.retries > 0 && (again || r.outcome == timedOut)):
-		e.limit = 1
+	case batchSize > 1 && repeated:
+		e.batchSizeMax = divideUp(batchSize, 2)
+	case batchSize == 1 && (r.outcome == rejected || q.retries > 0 && (repeated || r.outcome == timedOut)):
+		e.batchSizeMax = 1
 		q.fail(e, now, Failure{Error: r.reason})
 	}
 }
@@ -154,14 +154,14 @@ func (q *queue) write(key deadletter.Key, record *deadletter.Entry) {
 // spillBlocked stores the entries that are blocked by a retry, once they prevent the feed from
 // being read further. Otherwise one failing key would stall all others for the duration of its
 // backoff.
-func (q *queue) makeRoom(now time.Time) {
-	if q.tidy(); !q.isFarAhead() || len(q.stored) == 0 {
+func (q *queue) spillBlocked(now time.Time) {
+	if q.compact(); !q.isFarAhead() || len(q.stored) == 0 {
 		return
 	}
 	q.rounds++
 	for _, e := range q.entries {
 		follows := e.isBlocked(q.rounds)
-		if e.flying || !follows && (!e.stored || !e.due.After(now)) {
+		if e.inFlight || !follows && (!e.stored || !e.due.After(now)) {
 			continue
 		}
 		e.block(q.rounds)
@@ -170,5 +170,5 @@ func (q *queue) makeRoom(now time.Time) {
 			q.store(e, now, "waiting for the retry of an earlier document with the same ordering key")
 		}
 	}
-	q.tidy()
+	q.compact()
 }

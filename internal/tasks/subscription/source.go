@@ -25,9 +25,9 @@ func (s source) feed() feed.Source {
 //
 // A delayed document is skipped even if it is already due. The upcoming refresh rewrites it, and
 // that write is delivered. The document is thus delivered once, and takes no memory while it waits.
-func (s source) appendItem(dst []byte, matches *query.Matches, r *feed.Row) ([]byte, query.Match, error) {
+func (s source) appendItem(dst []byte, matches *query.MatchBatch, r *feed.Row) ([]byte, query.Match, error) {
 	switch {
-	case r.Deleted && (!s.options.Deletes || s.matcher.Collection() == "" && !s.matcher.Covers(r.Collection)), !r.Deleted && s.options.Delayed && docstore.AwaitsRefresh(r.Data):
+	case r.Deleted && (!s.options.Deletes || s.matcher.Collection() == "" && !s.matcher.CoversCollection(r.Collection)), !r.Deleted && s.options.Delayed && docstore.HasRefreshDate(r.Data):
 		return dst, query.Match{}, nil
 	case s.matcher.Revisions():
 		return matches.AppendRevision(dst, r.Previous, &r.Document)
@@ -56,22 +56,22 @@ func (s source) rowOf(r *feed.Row) row {
 
 // itemBuffer holds a batch while it is being filled. The buffer may be reallocated as it grows, so
 // Item.Data is assigned only at the end.
-type items struct {
+type itemBuffer struct {
 	buffer []byte
 	list   []Item
 	ends   []int // end offset of each item in buffer
 }
 
 // add keeps the item that was just appended to buffer.
-func (b *items) add(buffer []byte, r *feed.Row, m query.Match, try int) {
+func (b *itemBuffer) add(buffer []byte, r *feed.Row, m query.Match, try int) {
 	b.buffer, b.ends = buffer, append(b.ends, len(buffer))
 	b.list = append(b.list, Item{ID: r.ID, ChangeVector: r.ChangeVector, Exception: m.Exception, Try: try})
 }
 
 // undo discards the item that was just appended to buffer.
-func (b *items) undo(buffer []byte) { b.buffer = buffer[:len(b.buffer)] }
+func (b *itemBuffer) undo(buffer []byte) { b.buffer = buffer[:len(b.buffer)] }
 
-func (b *items) batch(in query.BatchIncludes) *Batch {
+func (b *itemBuffer) batch(in query.BatchIncludes) *Batch {
 	start := 0
 	for i, end := range b.ends {
 		b.list[i].Data, start = b.buffer[start:end:end], end

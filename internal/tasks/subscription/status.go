@@ -60,34 +60,34 @@ func (h *Hub) Status(name string) (s Status) {
 	if r == nil {
 		return s
 	}
-	s.Running, s.Trouble = true, r.stalled
-	for i, w := range slices.Concat(r.workers, r.line) {
+	s.Running, s.Trouble = true, r.stallReason
+	for i, w := range slices.Concat(r.workers, r.standby) {
 		one := WorkerStatus{
 			ID: w.o.ID, Strategy: w.o.Strategy, Protocol: w.o.Protocol, Address: w.o.Address,
 			ConnectedAt: w.connectedAt, Delivered: w.delivered, Waiting: i >= len(r.workers),
 		}
-		if w.flight != nil {
-			one.InFlight = len(w.flight.batch.Items)
+		if w.delivery != nil {
+			one.InFlight = len(w.delivery.batch.Items)
 		}
-		s.InFlight, s.Trouble, s.Workers = s.InFlight+one.InFlight, cmp.Or(w.trouble, s.Trouble), append(s.Workers, one)
+		s.InFlight, s.Trouble, s.Workers = s.InFlight+one.InFlight, cmp.Or(w.reportedError, s.Trouble), append(s.Workers, one)
 	}
 	return s
 }
 
 // recordErrorLocked adds an entry to the recent errors. A repeat of the latest error only updates
 // its time.
-func (r *run) noteError(id, message string) {
-	e := RecentError{At: r.hub.o.Now(), Node: r.hub.o.Cluster.Tag(), ID: id, Message: shortened(message)}
+func (r *run) recordErrorLocked(id, message string) {
+	e := RecentError{At: r.hub.o.Now(), Node: r.hub.o.Cluster.Tag(), ID: id, Message: truncateMessage(message)}
 	list := r.history.errors
 	if len(list) > 0 && list[0].ID == e.ID && list[0].Message == e.Message {
 		list[0] = e
 		return
 	}
-	r.history.errors = slices.Insert(list[:min(len(list), errorsKept-1)], 0, e)
+	r.history.errors = slices.Insert(list[:min(len(list), recentErrorsMax-1)], 0, e)
 }
 
 // pruneHistoriesLocked drops the histories of subscriptions that are no longer in d.
-func (h *Hub) forgetDeleted(d *state.Database) {
+func (h *Hub) pruneHistoriesLocked(d *state.Database) {
 	kept := map[uint64]*history{}
 	for i := range d.Subscriptions {
 		if id := d.Subscriptions[i].ID; h.histories[id] != nil {
@@ -97,7 +97,7 @@ func (h *Hub) forgetDeleted(d *state.Database) {
 	h.histories = kept
 }
 
-func shortened(message string) string {
+func truncateMessage(message string) string {
 	if len(message) <= errorBytesMax {
 		return message
 	}

@@ -11,19 +11,19 @@ import (
 )
 
 // DryRun is the result of Hub.Try. Its batch has no ID, and may be empty.
-type Trial struct {
+type DryRun struct {
 	Batch
 	Scanned  int64 // number of documents examined
 	Complete bool  // there were no more documents to examine
 }
 
 // dryRunner holds the state of one call of Hub.Try.
-type trying struct {
+type dryRunner struct {
 	source
-	items
+	itemBuffer
 	cursor   *feed.Cursor
-	matches  *query.Matches
-	most     int
+	matches  *query.MatchBatch
+	limit    int
 	scanned  int64
 	complete bool
 }
@@ -32,7 +32,7 @@ type trying struct {
 // or, if there are none, the feed from a starting point as accepted by feed.Start. It works on any
 // replica, changes no position, and gives up after a few seconds. It returns the errors of
 // query.NewMatcher and feed.Start.
-func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions, from string, ids []string, most int) (*Trial, error) {
+func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions, from string, ids []string, limit int) (*DryRun, error) {
 	db := h.queryDatabase()
 	matcher, err := query.NewMatcher(text, query.MatcherOptions{OrderBy: o.OrderBy, Scripts: db.Scripts})
 	if err != nil {
@@ -42,7 +42,7 @@ func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions,
 	if err != nil {
 		return nil, err
 	}
-	t := &trying{source: source{options: o, matcher: matcher}, most: min(max(most, 1), TryDocsMax)}
+	t := &dryRunner{source: source{options: o, matcher: matcher}, limit: min(max(limit, 1), TryDocsMax)}
 	if t.cursor, err = feed.Open(h.o.DB, t.feed(), position, nil); err != nil {
 		return nil, err
 	}
@@ -55,11 +55,11 @@ func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions,
 				t.matches = matcher.Begin(ctx, tx, db)
 			}
 			if t.matches.Resume(tx); byID {
-				ids, err = t.look(tx, db, ids)
+				ids, err = t.fetchByID(tx, db, ids)
 			} else {
 				err = t.scan(tx)
 			}
-			if isOver = t.complete || t.isFull() || time.Since(began) >= tryFor; isOver && err == nil {
+			if isOver = t.complete || t.isFull() || time.Since(began) >= tryTimeout; isOver && err == nil {
 				in, err = t.matches.Includes()
 			}
 			return err
@@ -71,20 +71,20 @@ func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions,
 			return nil, err
 		}
 	}
-	return &Trial{Batch: *t.batch(in), Scanned: t.scanned, Complete: t.complete}, nil
+	return &DryRun{Batch: *t.batch(in), Scanned: t.scanned, Complete: t.complete}, nil
 }
 
-func (t *trying) isFull() bool { return len(t.list) >= t.most || len(t.buffer) >= batchBytesMax }
+func (t *dryRunner) isFull() bool { return len(t.list) >= t.limit || len(t.buffer) >= batchBytesMax }
 
 // scan continues in the feed for at most fillTimeMax.
-func (t *trying) scan(tx storage.Tx) error {
+func (t *dryRunner) scan(tx storage.Tx) error {
 	began := time.Now()
 	for r, err := range t.cursor.Read(tx) {
 		if err != nil || t.isFull() {
 			return err
 		}
 		t.cursor.Drop(r.Etag) // so that the cursor does not accumulate rows
-		if err := t.offer(r); err != nil || time.Since(began) >= visitMax {
+		if err := t.addRow(r); err != nil || time.Since(began) >= fillTimeMax {
 			return err
 		}
 	}
@@ -94,15 +94,15 @@ func (t *trying) scan(tx storage.Tx) error {
 
 // fetchByID examines the documents in ids for at most fillTimeMax, and returns the remaining IDs.
 // For a revisions subscription, it uses each document's latest revision.
-func (t *trying) look(tx storage.Tx, db query.Database, ids []string) (rest []string, err error) {
-	for began := time.Now(); len(ids) > 0 && !t.isFull() && time.Since(began) < visitMax; ids = ids[1:] {
+func (t *dryRunner) fetchByID(tx storage.Tx, db query.Database, ids []string) (rest []string, err error) {
+	for began := time.Now(); len(ids) > 0 && !t.isFull() && time.Since(began) < fillTimeMax; ids = ids[1:] {
 		doc, _, err := db.Store.Get(tx, ids[0])
 		if err != nil {
 			return nil, err
 		}
 		r, ok, err := t.cursor.GetVersion(tx, ids[0], doc.ChangeVector)
 		if err == nil && ok {
-			err = t.offer(&r)
+			err = t.addRow(&r)
 		}
 		if err != nil {
 			return nil, err
@@ -112,7 +112,7 @@ func (t *trying) look(tx storage.Tx, db query.Database, ids []string) (rest []st
 	return ids, nil
 }
 
-func (t *trying) offer(r *feed.Row) error {
+func (t *dryRunner) addRow(r *feed.Row) error {
 	t.scanned++
 	buffer, m, err := t.appendItem(t.buffer, t.matches, r)
 	if err == nil && m.OK {

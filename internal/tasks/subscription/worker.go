@@ -10,9 +10,9 @@ import (
 type workerKind int
 
 const (
-	connected workerKind = iota // created by Hub.Connect
-	polling                     // created by Hub.Poll; ends after its single batch
-	posting                     // the subscription's webhook
+	kindConnected workerKind = iota // created by Hub.Connect
+	kindPolling                     // created by Hub.Poll; ends after its single batch
+	kindWebhook                     // the subscription's webhook
 )
 
 // Worker is one consumer of a subscription. Only one goroutine at a time may call Next; the other
@@ -24,19 +24,19 @@ type Worker struct {
 	connectedAt time.Time
 	admitted    chan struct{}
 	done        chan struct{} // closed when err is set
-	bell        chan struct{} // signals that delivery has changed; capacity 1
+	wake        chan struct{} // signals that delivery has changed; capacity 1
 
 	// The fields below are guarded by Hub.mu.
-	err       error
-	patience  *time.Timer // ends the previous worker after takeOverWait
-	asks      bool        // the worker is in run.requesting
-	flight    *flight     // the current batch, until it is confirmed or returned to the queue
-	overdue   bool        // the last batch timed out, and the worker has not asked for another since
-	heldBytes int         // bytes of the budget that the worker holds
-	spare     []byte      // buffer of an acknowledged batch, recycled by the next call of Next
-	pace      int         // size of the next batch, for a concurrent worker
-	delivered int64
-	trouble   string // the last error passed to Report
+	err           error
+	takeOverTimer *time.Timer // ends the previous worker after takeOverWait
+	isRequesting  bool        // the worker is in run.requesting
+	delivery      *delivery   // the current batch, until it is confirmed or returned to the queue
+	overdue       bool        // the last batch timed out, and the worker has not asked for another since
+	heldBytes     int         // bytes of the budget that the worker holds
+	spare         []byte      // buffer of an acknowledged batch, recycled by the next call of Next
+	batchSize     int         // size of the next batch, for a concurrent worker
+	delivered     int64
+	reportedError string // the last error passed to Report
 }
 
 // ID returns the worker's ID, which was generated if its options had none.
@@ -58,7 +58,7 @@ func (w *Worker) Err() error {
 // it may be called again. Any other error is the result of Err.
 func (w *Worker) Next(ctx context.Context) (*Batch, error) {
 	for {
-		f, err := w.ask()
+		f, err := w.requestBatch()
 		if err != nil {
 			return nil, err
 		}
@@ -66,13 +66,13 @@ func (w *Worker) Next(ctx context.Context) (*Batch, error) {
 			if err := w.Confirm(ctx); err != nil {
 				return nil, err
 			}
-			if w.run.send(f) {
+			if w.run.markSent(f) {
 				return f.batch, nil
 			}
 			continue
 		}
 		select {
-		case <-w.bell:
+		case <-w.wake:
 		case <-w.done:
 		case <-ctx.Done():
 			return nil, ctx.Err()
@@ -82,7 +82,7 @@ func (w *Worker) Next(ctx context.Context) (*Batch, error) {
 
 // requestBatch returns the worker's batch if one is ready to be sent. If the worker has no batch at
 // all, it requests one from the dispatcher.
-func (w *Worker) ask() (*flight, error) {
+func (w *Worker) requestBatch() (*delivery, error) {
 	r := w.run
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
@@ -91,12 +91,12 @@ func (w *Worker) ask() (*flight, error) {
 	switch {
 	case w.err != nil:
 		return nil, w.err
-	case w.flight != nil && w.flight.sentAt.IsZero():
-		return w.flight, nil
-	case w.flight == nil && !w.asks:
-		w.hold(0)
-		w.asks, r.asking = true, append(r.asking, w)
-		r.ring()
+	case w.delivery != nil && w.delivery.sentAt.IsZero():
+		return w.delivery, nil
+	case w.delivery == nil && !w.isRequesting:
+		w.setHeldBytesLocked(0)
+		w.isRequesting, r.requesting = true, append(r.requesting, w)
+		r.wakeDispatcher()
 	}
 	return nil, nil
 }
@@ -105,17 +105,17 @@ func (w *Worker) ask() (*flight, error) {
 // Next calls it for each batch. A caller that resends a batch later must call it first.
 func (w *Worker) Confirm(ctx context.Context) error {
 	r := w.run
-	asking, cancel := context.WithCancel(ctx)
+	confirmCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer r.afterEnd(cancel)() // otherwise a partitioned node would block here until the partition ends
-	err := r.hold.Confirm(asking)
+	err := r.task.Confirm(confirmCtx)
 	if err == nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	why := r.hub.whyEnded(r.def, err)
+	endErr := r.hub.endError(r.def, err)
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	w.end(why)
+	w.endLocked(endErr)
 	return w.err
 }
 
@@ -133,20 +133,20 @@ func (w *Worker) Ack(ctx context.Context, batchID string, failed []Failure) erro
 func (w *Worker) Release(batchID string) {
 	w.run.hub.mu.Lock()
 	defer w.run.hub.mu.Unlock()
-	if f := w.flight; f != nil && f.batch.ID == batchID {
-		w.run.settle(f, result{outcome: released})
+	if f := w.delivery; f != nil && f.batch.ID == batchID {
+		w.run.settleLocked(f, result{outcome: released})
 	}
 }
 
 // Report shows in the status why the worker makes no progress, for example because its target is
 // down. It counts against no document. A nil err clears the report.
 func (w *Worker) Report(err error) {
-	w.run.hold.Report(err)
+	w.run.task.Report(err)
 	w.run.hub.mu.Lock()
 	defer w.run.hub.mu.Unlock()
-	if w.trouble = ""; err != nil {
-		w.trouble = shortened(err.Error())
-		w.run.noteError("", w.trouble)
+	if w.reportedError = ""; err != nil {
+		w.reportedError = truncateMessage(err.Error())
+		w.run.recordErrorLocked("", w.reportedError)
 	}
 }
 
@@ -156,38 +156,38 @@ func (w *Worker) Close() {
 	r := w.run
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	if f := w.flight; f != nil && !f.sentAt.IsZero() && w.kind != posting {
-		r.settle(f, result{outcome: lost, reason: w.describe() + " disconnected without acknowledging"})
+	if f := w.delivery; f != nil && !f.sentAt.IsZero() && w.kind != kindWebhook {
+		r.settleLocked(f, result{outcome: lost, reason: w.describe() + " disconnected without acknowledging"})
 	}
-	w.end(&ClosedError{Name: r.def.Name, Reason: "the worker has left"})
+	w.endLocked(&ClosedError{Name: r.def.Name, Reason: "the worker has left"})
 }
 
 // endLocked removes the worker from its run, unless it has already ended. Its batch in flight is
 // released without blame.
-func (w *Worker) end(why error) {
+func (w *Worker) endLocked(err error) {
 	if w.err != nil {
 		return
 	}
 	r := w.run
-	w.err, w.asks, w.spare = why, false, nil
+	w.err, w.isRequesting, w.spare = err, false, nil
 	close(w.done)
-	if w.patience != nil {
-		w.patience.Stop()
+	if w.takeOverTimer != nil {
+		w.takeOverTimer.Stop()
 	}
-	if w.kind != posting {
+	if w.kind != kindWebhook {
 		r.hub.connections--
 	}
-	r.workers, r.line, r.asking = without(r.workers, w), without(r.line, w), without(r.asking, w)
-	if w.flight != nil {
-		r.settle(w.flight, result{outcome: released})
+	r.workers, r.standby, r.requesting = without(r.workers, w), without(r.standby, w), without(r.requesting, w)
+	if w.delivery != nil {
+		r.settleLocked(w.delivery, result{outcome: released})
 	}
-	w.hold(0)
-	r.moveLine()
-	r.ring()
+	w.setHeldBytesLocked(0)
+	r.promoteStandbyLocked()
+	r.wakeDispatcher()
 }
 
 // setHeldBytesLocked sets how much of the budget the worker holds.
-func (w *Worker) hold(bytes int) {
+func (w *Worker) setHeldBytesLocked(bytes int) {
 	w.run.hub.o.Budget.Add(bytes - w.heldBytes)
 	w.heldBytes = bytes
 }

@@ -12,26 +12,26 @@ import (
 )
 
 // Properties holds the properties of a JSON object.
-type Members map[string]json.RawMessage
+type Properties map[string]json.RawMessage
 
 // PropertiesOf decodes a definition that the cluster has already validated.
-func MembersOf(text []byte) Members {
-	var m Members
+func PropertiesOf(text []byte) Properties {
+	var m Properties
 	if json.Unmarshal(text, &m) != nil || m == nil {
-		return Members{}
+		return Properties{}
 	}
 	return m
 }
 
 // Take removes a property and decodes it into value. The name is case-insensitive, as in
 // encoding/json.
-func (m Members) Take(name string, value any) error {
+func (m Properties) Take(name string, value any) error {
 	for _, key := range slices.Sorted(maps.Keys(m)) {
 		if !strings.EqualFold(key, name) {
 			continue
 		}
-		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(m[key], value)); ok {
-			got, _, _ := strings.Cut(wrong.Value, " ") // keep only the JSON type; the rest would reveal the value
+		if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(m[key], value)); ok {
+			got, _, _ := strings.Cut(typeErr.Value, " ") // keep only the JSON type; the rest would reveal the value
 			return &state.InvalidCommandError{Field: name, Why: "cannot be this " + got}
 		}
 		delete(m, key)
@@ -40,15 +40,15 @@ func (m Members) Take(name string, value any) error {
 }
 
 // Set adds or replaces a property.
-func (m Members) Set(name string, value any) { m[name] = state.MustMarshal(value) }
+func (m Properties) Set(name string, value any) { m[name] = state.MustMarshal(value) }
 
 // ParseProperties parses a JSON object. Any error is a *state.InvalidCommandError, which does not
 // quote the input.
-func ParseMembers(text []byte) (Members, error) {
-	var m Members
+func ParseProperties(text []byte) (Properties, error) {
+	var m Properties
 	err := json.Unmarshal(text, &m)
-	if broken, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return nil, &state.InvalidCommandError{Field: "Definition", Why: fmt.Sprintf("is not valid JSON at byte %d", broken.Offset)}
+	if syntaxErr, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return nil, &state.InvalidCommandError{Field: "Definition", Why: fmt.Sprintf("is not valid JSON at byte %d", syntaxErr.Offset)}
 	}
 	if err != nil || m == nil {
 		return nil, &state.InvalidCommandError{Field: "Definition", Why: "must be a JSON object"}

@@ -12,7 +12,7 @@ import (
 
 // SecretProperties lists the properties of definitions that are stored encrypted and shown masked.
 // They occur in replication sinks.
-var SecretMembers = []string{"CertificateWithPrivateKey", "CertificatePassword"}
+var SecretProperties = []string{"CertificateWithPrivateKey", "CertificatePassword"}
 
 // Task is the parsed form of an ongoing task as a client sent it.
 type Task struct {
@@ -34,14 +34,14 @@ func Parse(kind string, text []byte) (Task, error) {
 	if !ok {
 		return Task{}, &state.InvalidCommandError{Field: "Kind", Why: fmt.Sprintf("%q is no kind of ongoing task", kind)}
 	}
-	m, err := ParseMembers(text)
+	m, err := ParseProperties(text)
 	if err != nil {
 		return Task{}, err
 	}
 	c := Task{Kind: known.Name, Secrets: map[string]string{}}
 	err = errors.Join(m.Take("TaskId", &c.ID), m.Take("Name", &c.Name), m.Take("ConnectionStringName", &c.ConnectionString), m.Take("Disabled", &c.Disabled),
 		m.Take("MentorNode", &c.Mentor), m.Take("PinToMentorNode", &c.Pinned))
-	for _, name := range SecretMembers {
+	for _, name := range SecretProperties {
 		var secret string
 		if err = errors.Join(err, m.Take(name, &secret)); secret != "" {
 			c.Secrets[name] = secret
@@ -62,7 +62,7 @@ func Parse(kind string, text []byte) (Task, error) {
 // JSON returns a task as clients see it in the database record, with its secrets masked. Parse
 // accepts the result.
 func JSON(d *state.Database, t state.OngoingTask) json.RawMessage {
-	m, task := MembersOf(t.Definition), d.Task(t.Task())
+	m, task := PropertiesOf(t.Definition), d.Task(t.Task())
 	m.SetCommon(t, task.Paused, state.Assignment{Mentor: task.Mentor, Pinned: task.Pinned})
 	if t.ConnectionString.Type != "" {
 		m.Set("ConnectionStringName", t.ConnectionString.Name)
@@ -76,7 +76,7 @@ func JSON(d *state.Database, t state.OngoingTask) json.RawMessage {
 // PastJSON returns an earlier definition of a task, without the properties that control whether and
 // where it runs.
 func PastJSON(p state.PastDefinition) json.RawMessage {
-	m := MembersOf(p.Definition)
+	m := PropertiesOf(p.Definition)
 	if m.Set("Name", p.Name); p.ConnectionString != "" {
 		m.Set("ConnectionStringName", p.ConnectionString)
 	}
@@ -84,7 +84,7 @@ func PastJSON(p state.PastDefinition) json.RawMessage {
 }
 
 // SetCommon sets the properties that identify the task and control whether and where it runs.
-func (m Members) SetCommon(t state.OngoingTask, paused bool, to state.Assignment) {
+func (m Properties) SetCommon(t state.OngoingTask, paused bool, to state.Assignment) {
 	m.Set("TaskId", t.ID)
 	m.Set("Name", t.Name)
 	m.Set("Disabled", paused)

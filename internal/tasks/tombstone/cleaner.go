@@ -20,7 +20,7 @@ type Cleaner struct {
 	// it, the next backup is a full one. The default is 1,000,000.
 	BackupHeldMax int64
 
-	before int64 // the last etag at the previous pass
+	previousEtag int64 // the last etag at the previous pass
 }
 
 // Pass removes the tombstones that existed at the previous pass and that all consumers of the
@@ -34,12 +34,12 @@ func (c *Cleaner) Pass(ctx context.Context) (removed int, err error) {
 		return 0, err
 	}
 	isOverdue := func(_ string, held int64) bool { return held > cmp.Or(c.BackupHeldMax, backupHeldMax) }
-	if err := c.DB.UnfollowAll(ctx, bundle.BackupConsumers, isOverdue); err != nil {
+	if err := c.DB.RemoveConsumers(ctx, bundle.BackupConsumerPrefix, isOverdue); err != nil {
 		return 0, err
 	}
-	if c.before > 0 {
-		removed, err = c.DB.CleanTombstones(ctx, c.before)
+	if c.previousEtag > 0 {
+		removed, err = c.DB.CleanTombstones(ctx, c.previousEtag)
 	}
-	c.before = last
+	c.previousEtag = last
 	return removed, err
 }

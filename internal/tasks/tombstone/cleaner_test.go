@@ -12,10 +12,10 @@ import (
 )
 
 // A tombstone is kept for at least one full interval.
-func TestCleaner_RemovesWhatWasThereTheTimeBefore(t *testing.T) {
+func TestCleaner_RemovesTombstonesOfPreviousPass(t *testing.T) {
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer db.MustClose()
-	if err := db.Indexes().Follow(nil, nil); err != nil {
+	if err := db.Indexes().ApplyDefinitions(nil, nil); err != nil {
 		t.Fatal(err)
 	}
 	c := tombstone.Cleaner{DB: db.DB}
@@ -40,7 +40,7 @@ func TestCleaner_RemovesWhatWasThereTheTimeBefore(t *testing.T) {
 func TestCleaner_RemovesDeletedRanges(t *testing.T) {
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer db.MustClose()
-	if err := db.Indexes().Follow(nil, nil); err != nil {
+	if err := db.Indexes().ApplyDefinitions(nil, nil); err != nil {
 		t.Fatal(err)
 	}
 	c := tombstone.Cleaner{DB: db.DB}

@@ -72,7 +72,7 @@ func (*MovedError) Error() string {
 }
 
 // backupState is the additional state of an exporter that writes a backup.
-type backup struct {
+type backupState struct {
 	after, position Position
 	header          Header
 	wasHidden       map[string]bool
@@ -87,9 +87,9 @@ func Backup(ctx context.Context, db *database.DB, c Cluster, o BackupOptions, re
 	if err != nil {
 		return Position{}, Report{}, err
 	}
-	e := newExporter(ctx, db, c, ExportOptions{Options: everything(), Form: dump.Dump, Subscriptions: o.Subscriptions}, report)
+	e := newExporter(ctx, db, c, ExportOptions{Options: allItems(), Form: dump.Dump, Subscriptions: o.Subscriptions}, report)
 	e.options.CompressionAlgorithm = o.Compression
-	b := &backup{after: o.After, wasHidden: map[string]bool{}, hidden: map[string]bool{}}
+	b := &backupState{after: o.After, wasHidden: map[string]bool{}, hidden: map[string]bool{}}
 	for _, id := range o.After.Hidden {
 		b.wasHidden[id] = true
 	}
@@ -107,40 +107,40 @@ func Backup(ctx context.Context, db *database.DB, c Cluster, o BackupOptions, re
 		return Position{}, Report{}, err
 	}
 	e.backup, e.lastEtag = b, b.header.Etag
-	told, err := e.run(w, e.backupSources())
+	result, err := e.run(w, e.backupSources())
 	if b.position.Overflow = len(b.hidden) > hiddenMax; !b.position.Overflow {
 		b.position.Hidden = slices.Sorted(maps.Keys(b.hidden))
 	}
-	return b.position, told, err
+	return b.position, result, err
 }
 
 // allItems returns options that include every item.
-func everything() dump.Options {
+func allItems() dump.Options {
 	o := dump.DefaultOptions()
 	o.OperateOnTypes, o.IncludeArtificial = dump.KindsAll, true
 	return o
 }
 
-func (b *backup) begin(tx storage.Tx, db *database.DB, decisionID string) error {
+func (b *backupState) begin(tx storage.Tx, db *database.DB, decisionID string) error {
 	store := db.Store()
 	stats, err := store.Stats(tx)
 	if err != nil {
 		return err
 	}
-	known, err := store.Known(tx)
+	known, err := store.KnownVector(tx)
 	if err != nil {
 		return err
 	}
-	made, err := changevector.Parse(stats.ChangeVector) // includes writes under earlier IDs of these files
+	authored, err := changevector.Parse(stats.ChangeVector) // includes writes under earlier IDs of these files
 	if err != nil {
 		return fmt.Errorf("change vector of the database: %w", err)
 	}
 	b.position = Position{Replica: db.ID(), Etag: stats.LastEtag, Revisions: stats.Revisions > 0}
 	b.header = Header{
-		Version: headerVersion, Replica: db.ID(), Incremental: !b.after.IsZero(), After: b.after.Etag, Etag: stats.LastEtag, Known: changevector.Merge(known, made).String(),
+		Version: headerVersion, Replica: db.ID(), Incremental: !b.after.IsZero(), After: b.after.Etag, Etag: stats.LastEtag, Known: changevector.Merge(known, authored).String(),
 		Documents: stats.Documents, Revisions: stats.Revisions, Versions: stats.Versions,
 	}
-	if b.header.Decision, err = store.LastDecision(tx, decisionID); b.header.Decision > 0 {
+	if b.header.Decision, err = store.LastClusterTx(tx, decisionID); b.header.Decision > 0 {
 		b.header.DecisionID = decisionID
 	}
 	return err
@@ -169,7 +169,7 @@ func (e *exporter) backupSources() []source {
 
 // checkSnapshot returns a *MovedError if tx differs from the snapshot that the backup began with. A
 // newer snapshot is acceptable if nothing was written in between.
-func (e *exporter) checkState(tx *storage.ReadTx) error {
+func (e *exporter) checkSnapshot(tx *storage.ReadTx) error {
 	if e.backup == nil || e.read.Moves == 0 {
 		return nil
 	}
@@ -183,7 +183,7 @@ func (e *exporter) checkState(tx *storage.ReadTx) error {
 
 // sinceEtag returns the etag after which items are exported. It is 0 except for an incremental
 // backup.
-func (e *exporter) after() int64 {
+func (e *exporter) sinceEtag() int64 {
 	if e.backup == nil {
 		return 0
 	}

@@ -32,15 +32,15 @@ type entry struct {
 	before dump.Mark // the marker at the start of the item
 
 	// The following flags apply to documents of plain files, that is, files other than dumps.
-	generated bool // id is only the prefix of an ID that the server will generate
-	repeated  bool // an earlier document of the file had the same ID
-	homeless  bool // the document has no collection
+	generated    bool // id is only the prefix of an ID that the server will generate
+	isDuplicate  bool // an earlier document of the file had the same ID
+	noCollection bool // the document has no collection
 
-	command  database.Command
-	exchange *values.ExchangeWrite
-	guard    string       // ID of a document that also needs an atomic guard
-	act      func() error // proposes commands to the cluster
-	problem  *Problem
+	command   database.Command
+	exchange  *values.ExchangeWrite
+	guard     string       // ID of a document that also needs an atomic guard
+	clusterOp func() error // proposes commands to the cluster
+	problem   *Problem
 
 	done bool // the item has been written
 }
@@ -50,13 +50,13 @@ func (b *batch) full(countMax int) bool {
 }
 
 func (b *batch) note(format string, args ...any) {
-	if len(b.notes) < ProblemsKept {
+	if len(b.notes) < ReportEntriesMax {
 		b.notes = append(b.notes, fmt.Sprintf(format, args...))
 	}
 }
 
 func (b *batch) add(e *entry) {
-	if e.command == nil && e.exchange == nil && e.guard == "" && e.act == nil && e.problem == nil {
+	if e.command == nil && e.exchange == nil && e.guard == "" && e.clusterOp == nil && e.problem == nil {
 		return
 	}
 	const entryBytes = 256 // approximate size of an entry itself
@@ -72,27 +72,27 @@ func (b *batch) add(e *entry) {
 
 // setProblem records err as the item's problem. It returns false if the item is not at fault, in
 // which case the import cannot continue.
-func (e *entry) blame(item *dump.Item, err error) bool {
-	why := err.Error()
+func (e *entry) setProblem(item *dump.Item, err error) bool {
+	message := err.Error()
 	if bad, ok := errors.AsType[*dump.ItemError](err); ok {
 		e.kind, e.at, e.item = bad.Item, bad.At, bad.Ordinal
-		why = bad.Reason()
-	} else if item.Doc == nil || !isOfItem(err) {
+		message = bad.Reason()
+	} else if item.Doc == nil || !isItemFault(err) {
 		return false
 	}
-	e.command, e.exchange, e.act = nil, nil, nil
+	e.command, e.exchange, e.clusterOp = nil, nil, nil
 	e.guard = ""
-	e.problem = e.problemOf(why)
+	e.problem = e.problemOf(message)
 	return true
 }
 
-func (e *entry) problemOf(why string) *Problem {
-	return &Problem{Line: e.at.Line, Column: e.at.Col, Byte: e.at.Off, Item: e.item, Kind: e.kind.String(), ID: e.id, Message: why}
+func (e *entry) problemOf(message string) *Problem {
+	return &Problem{Line: e.at.Line, Column: e.at.Col, Byte: e.at.Off, Item: e.item, Kind: e.kind.String(), ID: e.id, Message: message}
 }
 
 // isItemFault reports whether err is caused by one item, as opposed to a failure that would affect
 // the next item too.
-func isOfItem(err error) bool {
+func isItemFault(err error) bool {
 	switch fault.Of(err) {
 	case fault.Invalid, fault.TooLarge, fault.Conflict, fault.NotFound:
 		_, missing := errors.AsType[*state.DatabaseMissingError](err)

@@ -31,7 +31,7 @@ import (
 func eachSince[T any](
 	e *exporter, kind dump.Kind, rows func(storage.Tx, int64) iter.Seq2[T, error], etagOf func(*T) int64, each func(*storage.ReadTx, *T) (done bool, err error),
 ) error {
-	after := e.after()
+	after := e.sinceEtag()
 	var row T // declared once, because it escapes to the heap
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
 		if has, err := e.hasAny(tx, kind); err != nil || !has {
@@ -41,11 +41,11 @@ func eachSince[T any](
 			if err != nil {
 				return false, err
 			}
-			e.visit.seen++
+			e.batch.scanned++
 			if done, err := each(tx, &row); err != nil || !done {
 				return true, err
 			}
-			if after = etagOf(&row); e.visit.full() {
+			if after = etagOf(&row); e.batch.full() {
 				return true, nil
 			}
 		}
@@ -64,7 +64,7 @@ func (e *exporter) eachChanged(kind dump.Kind, each func(*storage.ReadTx, *docst
 		return err
 	}
 	return e.eachConflict(kind, func(tx *storage.ReadTx, versions []docstore.Version) error {
-		d, ok, err := e.mainOf(tx, versions)
+		d, ok, err := e.mainVersion(tx, versions)
 		if ok {
 			_, err = each(tx, &d)
 		}
@@ -82,8 +82,8 @@ func (e *exporter) eachConflict(kind dump.Kind, each func(*storage.ReadTx, []doc
 			if err != nil {
 				return false, err
 			}
-			e.visit.seen += len(versions)
-			if after = versions[0].ID; e.visit.full() {
+			e.batch.scanned += len(versions)
+			if after = versions[0].ID; e.batch.full() {
 				return true, nil
 			}
 		}
@@ -93,13 +93,13 @@ func (e *exporter) eachConflict(kind dump.Kind, each func(*storage.ReadTx, []doc
 
 // mainVersion returns the version that represents a document in conflict, with all of the
 // document's extensions. ok is false if all versions are deletes.
-func (e *exporter) mainOf(tx storage.Tx, versions []docstore.Version) (d docstore.Document, ok bool, err error) {
+func (e *exporter) mainVersion(tx storage.Tx, versions []docstore.Version) (d docstore.Document, ok bool, err error) {
 	main := docstore.MainVersion(versions)
 	if main < 0 {
 		return d, false, nil
 	}
 	d = versions[main].Document
-	if d.Extensions, err = e.db.Store().Found(tx, docstore.Folded(d.ID)); err != nil {
+	if d.Extensions, err = e.db.Store().ExistingExtensions(tx, docstore.Folded(d.ID)); err != nil {
 		return d, false, err
 	}
 	for i := range versions {
@@ -114,12 +114,12 @@ func (e *exporter) mainOf(tx storage.Tx, versions []docstore.Version) (d docstor
 
 // liveDocument returns a document as the backup contains it. If the document is deleted but still
 // has extensions, it is recorded as hidden.
-func (e *exporter) living(tx storage.Tx, id string) (d docstore.Document, ok bool, err error) {
+func (e *exporter) liveDocument(tx storage.Tx, id string) (d docstore.Document, ok bool, err error) {
 	store := e.db.Store()
 	d, ok, err = store.Get(tx, id)
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); !inConflict {
 		if err == nil && !ok {
-			err = e.noteDeleted(tx, id)
+			err = e.recordIfHidden(tx, id)
 		}
 		return d, ok, err
 	}
@@ -130,18 +130,18 @@ func (e *exporter) living(tx storage.Tx, id string) (d docstore.Document, ok boo
 		}
 		versions = append(versions, v)
 	}
-	return e.mainOf(tx, versions)
+	return e.mainVersion(tx, versions)
 }
 
-func (e *exporter) noteDeleted(tx storage.Tx, id string) error {
-	left, err := e.db.Store().Found(tx, docstore.Folded(id))
+func (e *exporter) recordIfHidden(tx storage.Tx, id string) error {
+	left, err := e.db.Store().ExistingExtensions(tx, docstore.Folded(id))
 	if left.Flags() != 0 {
 		e.backup.hide(id)
 	}
 	return err
 }
 
-func (b *backup) hide(id string) {
+func (b *backupState) hide(id string) {
 	if len(b.hidden) <= hiddenMax {
 		b.hidden[string(docstore.Folded(id))] = true
 	}
@@ -149,11 +149,11 @@ func (b *backup) hide(id string) {
 
 // eachRecreated is a walker over the documents that were hidden in the previous backup and exist
 // again.
-func (e *exporter) eachRevived(kind dump.Kind, each func(*storage.ReadTx, *docstore.Document) (bool, error)) error {
+func (e *exporter) eachRecreated(kind dump.Kind, each func(*storage.ReadTx, *docstore.Document) (bool, error)) error {
 	ids := e.backup.after.Hidden
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
-		for ; len(ids) > 0 && !e.visit.full(); ids = ids[1:] {
-			d, ok, err := e.living(tx, ids[0])
+		for ; len(ids) > 0 && !e.batch.full(); ids = ids[1:] {
+			d, ok, err := e.liveDocument(tx, ids[0])
 			done := !ok
 			if ok {
 				done, err = each(tx, &d)
@@ -169,27 +169,27 @@ func (e *exporter) eachRevived(kind dump.Kind, each func(*storage.ReadTx, *docst
 // isBackedUp reports whether an earlier backup of the chain has the content of an attachment,
 // because the document has had that attachment ever since.
 func (e *exporter) isBackedUp(tx storage.Tx, id string, a *attachment.Attachment) (bool, error) {
-	if e.after() == 0 || e.backup.wasHidden[string(docstore.Folded(id))] {
+	if e.sinceEtag() == 0 || e.backup.wasHidden[string(docstore.Folded(id))] {
 		return false, nil
 	}
-	there, ok, err := e.db.Store().Attachment(tx, id, a.Name)
-	if err != nil || !ok || there.Hash != a.Hash || there.Etag > e.after() {
+	current, ok, err := e.db.Store().Attachment(tx, id, a.Name)
+	if err != nil || !ok || current.Hash != a.Hash || current.Etag > e.sinceEtag() {
 		return false, err
 	}
 	// if the document is deleted, a restore removes the content before a revision can refer to it
-	_, ok, err = e.living(tx, id)
+	_, ok, err = e.liveDocument(tx, id)
 	return ok, err
 }
 
 func (e *exporter) changedTombstones() error {
 	add := func(t *docstore.Tombstone) {
 		e.tally.counts[dump.Tombstones].ReadCount++
-		e.visit.add(func(dst []byte) []byte { return appendTombstone(dst, t) })
+		e.batch.add(func(dst []byte) []byte { return appendTombstone(dst, t) })
 	}
 	etagOf := func(t *docstore.Tombstone) int64 { return t.Etag }
 	if err := eachSince(e, dump.Tombstones, e.db.Store().Tombstones, etagOf, func(tx *storage.ReadTx, t *docstore.Tombstone) (bool, error) {
 		add(t)
-		return true, e.noteDeleted(tx, t.ID)
+		return true, e.recordIfHidden(tx, t.ID)
 	}); err != nil {
 		return err
 	}
@@ -203,14 +203,14 @@ func (e *exporter) changedTombstones() error {
 }
 
 // recentIDs is a bounded set of recently processed IDs.
-type seen map[string]struct{}
+type recentIDs map[string]struct{}
 
 // add adds id to the set, and reports whether it was new.
-func (s seen) add(id string) bool {
+func (s recentIDs) add(id string) bool {
 	if _, ok := s[id]; ok {
 		return false
 	}
-	if len(s) == seenMax {
+	if len(s) == recentIDsMax {
 		clear(s)
 	}
 	s[id] = struct{}{}
@@ -218,21 +218,21 @@ func (s seen) add(id string) bool {
 }
 
 func (e *exporter) changedCounters() error {
-	done := seen{}
-	etagOf := func(c *counter.Changed) int64 { return c.Etag }
-	if err := eachSince(e, dump.CounterGroups, e.db.Store().CountersSince, etagOf, func(tx *storage.ReadTx, c *counter.Changed) (bool, error) {
+	done := recentIDs{}
+	etagOf := func(c *counter.ChangedDocument) int64 { return c.Etag }
+	if err := eachSince(e, dump.CounterGroups, e.db.Store().CountersSince, etagOf, func(tx *storage.ReadTx, c *counter.ChangedDocument) (bool, error) {
 		if !done.add(c.Document) {
 			return true, nil
 		}
-		d, ok, err := e.living(tx, c.Document)
+		d, ok, err := e.liveDocument(tx, c.Document)
 		if ok {
-			err = e.countersOf(tx, &d, e.after())
+			err = e.countersOf(tx, &d, e.sinceEtag())
 		}
 		return true, err
 	}); err != nil {
 		return err
 	}
-	return e.counters(e.eachRevived)
+	return e.counters(e.eachRecreated)
 }
 
 // eachSpan calls each for the time series ranges that may have changed. The series names have their
@@ -243,7 +243,7 @@ func (e *exporter) eachSpan(kind dump.Kind, each func(*storage.ReadTx, *docstore
 	etagOf := func(s *seriesstore.ChangedSpan) int64 { return s.Etag }
 	return eachSince(e, kind, store.SpansSince, etagOf, func(tx *storage.ReadTx, s *seriesstore.ChangedSpan) (bool, error) {
 		if !store.SameID(owner.ID, s.Document) {
-			d, ok, err := e.living(tx, s.Document)
+			d, ok, err := e.liveDocument(tx, s.Document)
 			if !ok {
 				return true, err
 			}
@@ -259,13 +259,13 @@ func (e *exporter) eachSpan(kind dump.Kind, each func(*storage.ReadTx, *docstore
 }
 
 func (e *exporter) changedRanges() error {
-	if e.after() == 0 {
+	if e.sinceEtag() == 0 {
 		return nil
 	}
 	return e.eachSpan(dump.TimeSeriesDeletedRanges, func(_ *storage.ReadTx, d *docstore.Document, s *seriesstore.ChangedSpan) (bool, error) {
 		gone := item.DeletedRange{Owner: ownerOf(d), Name: s.Name, From: s.From, To: s.To}
 		e.tally.counts[dump.TimeSeriesDeletedRanges].ReadCount++
-		e.visit.add(gone.Append)
+		e.batch.add(gone.Append)
 		return true, nil
 	})
 }
@@ -273,22 +273,22 @@ func (e *exporter) changedRanges() error {
 // changedSeries writes the entries in the changed ranges. A full backup writes each series
 // completely at its first segment, because entries are restored faster in time order.
 func (e *exporter) changedSeries() error {
-	var place seriesPlace
+	var pos seriesPosition
 	var etag int64 // etag of the segment that pos belongs to
 	if err := e.eachSpan(dump.TimeSeries, func(tx *storage.ReadTx, d *docstore.Document, s *seriesstore.ChangedSpan) (bool, error) {
-		if e.after() == 0 {
+		if e.sinceEtag() == 0 {
 			if s.To = timeseries.InstantMax; s.From != timeseries.InstantMin {
 				return true, nil
 			}
 		}
 		if etag != s.Etag {
-			etag, place = s.Etag, seriesPlace{name: s.Name, from: s.From, to: s.To}
+			etag, pos = s.Etag, seriesPosition{name: s.Name, from: s.From, to: s.To}
 		}
-		return e.entries(tx, d, &place)
+		return e.entries(tx, d, &pos)
 	}); err != nil {
 		return err
 	}
-	return e.series(e.eachRevived)
+	return e.series(e.eachRecreated)
 }
 
 // keptRevisions writes, for each document that has changed or lost a revision, which of its
@@ -297,7 +297,7 @@ func (e *exporter) keptRevisions() error {
 	if !e.backup.after.Revisions {
 		return nil
 	}
-	store, done := e.db.Store(), seen{}
+	store, done := e.db.Store(), recentIDs{}
 	changes := func(tx storage.Tx, after int64) iter.Seq2[bundle.Change, error] {
 		return store.Feed(tx, after, bundle.KindsOf(bundle.Documents, bundle.Tombstones, bundle.Revisions, bundle.Conflicts, bundle.RemovedRevisions))
 	}
@@ -307,15 +307,15 @@ func (e *exporter) keptRevisions() error {
 			return true, nil
 		}
 		var kept []byte
-		for vector, err := range store.RevisionVectors(tx, id, e.after()) {
+		for vector, err := range store.RevisionVectors(tx, id, e.sinceEtag()) {
 			if err != nil {
 				return false, err
 			}
-			mark := markOf(vector)
+			mark := fingerprintOf(vector)
 			kept = append(kept, mark[:]...)
 		}
 		e.tally.counts[dump.RevisionsKept].ReadCount++
-		e.visit.add(func(dst []byte) []byte {
+		e.batch.add(func(dst []byte) []byte {
 			dst = jsondoc.AppendString(append(dst, `{"Id":`...), id)
 			return append(base64.StdEncoding.AppendEncode(append(dst, `,"Kept":"`...), kept), `"}`...)
 		})
@@ -324,22 +324,22 @@ func (e *exporter) keptRevisions() error {
 }
 
 // revisionFingerprint distinguishes a revision from the other revisions of its document.
-type revisionMark [8]byte
+type revisionFingerprint [8]byte
 
-func markOf(changeVector []byte) revisionMark {
+func fingerprintOf(changeVector []byte) revisionFingerprint {
 	sum := sha256.Sum256(changeVector)
-	return revisionMark(sum[:])
+	return revisionFingerprint(sum[:])
 }
 
 // parseFingerprints decodes the list that keptRevisions writes.
-func parseMarks(text string) (map[revisionMark]bool, bool) {
+func parseFingerprints(text string) (map[revisionFingerprint]bool, bool) {
 	all, err := base64.StdEncoding.DecodeString(text)
-	if err != nil || len(all)%len(revisionMark{}) != 0 {
+	if err != nil || len(all)%len(revisionFingerprint{}) != 0 {
 		return nil, false
 	}
-	marks := map[revisionMark]bool{}
-	for mark := range slices.Chunk(all, len(revisionMark{})) {
-		marks[revisionMark(mark)] = true
+	marks := map[revisionFingerprint]bool{}
+	for mark := range slices.Chunk(all, len(revisionFingerprint{})) {
+		marks[revisionFingerprint(mark)] = true
 	}
 	return marks, true
 }

@@ -13,13 +13,13 @@ import (
 
 // importCode adds analyzers or sorters to those of the database. Like indexes, those that cannot
 // run here are skipped.
-func (m *importer) takeCode(ctx context.Context, kind state.CodeKind, members jsondoc.Value, note func(format string, args ...any)) error {
-	if members.Kind() != jsondoc.Object {
+func (m *importer) importCode(ctx context.Context, kind state.CodeKind, object jsondoc.Value, note func(format string, args ...any)) error {
+	if object.Kind() != jsondoc.Object {
 		return &dump.ShapeError{Msg: string(kind) + " of the database record are no object"}
 	}
 	put := map[string]state.Code{}
-	for name, member := range members.Fields() {
-		code := textOf(member, "Code")
+	for name, value := range object.Fields() {
+		code := stringAt(value, "Code")
 		if err := m.checkCode(ctx, kind, name, code); err != nil {
 			note("left out: %v", err)
 			continue

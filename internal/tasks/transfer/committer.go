@@ -16,12 +16,12 @@ type committer struct {
 	importer *importer
 	work     chan *batch   // unbuffered, so a batch is accepted only when the previous one is durable
 	done     chan struct{} // closed when the goroutine has exited
-	failed   error         // why the goroutine exited early; read only after done
+	err      error         // why the goroutine exited early; read only after done
 
 	// The fields below are owned by the goroutine until done is closed.
 
 	tally    tally
-	outcomes outcomes
+	outcomes outcomeCounter
 	file     fileState
 	mark     dump.Mark
 	progress dump.Progress
@@ -32,10 +32,10 @@ func startCommitter(ctx context.Context, m *importer) *committer {
 	go func() {
 		defer close(c.done)
 		for b := range c.work {
-			if c.failed = c.commit(ctx, b); c.failed != nil {
+			if c.err = c.commit(ctx, b); c.err != nil {
 				return
 			}
-			m.report(c.told("Importing."))
+			m.report(c.currentReport("Importing."))
 		}
 	}()
 	return c
@@ -45,7 +45,7 @@ func startCommitter(ctx context.Context, m *importer) *committer {
 var errStopped = errors.New("the import was stopped")
 
 // submit waits for the previous batch to be written, and hands over the next one.
-func (c *committer) take(b *batch) error {
+func (c *committer) submit(b *batch) error {
 	select {
 	case c.work <- b:
 		return nil
@@ -55,13 +55,13 @@ func (c *committer) take(b *batch) error {
 }
 
 // close waits for the last batch, and returns the error that stopped the committer, if any.
-func (c *committer) end() error {
+func (c *committer) close() error {
 	close(c.work)
 	<-c.done
-	return c.failed
+	return c.err
 }
 
-func (c *committer) told(message string) Report {
+func (c *committer) currentReport(message string) Report {
 	r := c.tally.report(message)
 	r.Mark, r.FileBytes, r.TextBytes, r.TotalBytes = c.mark.String(), c.progress.FileBytes, c.progress.TextBytes, c.progress.TotalBytes
 	r.DryRun, r.FileReport, r.Outcomes = c.importer.options.DryRun, c.file.FileReport, c.outcomes.Outcomes
@@ -81,17 +81,17 @@ func (c *committer) commit(ctx context.Context, b *batch) error {
 	c.file = b.file
 	if planted.Is(planted.MarkEarly) {
 		c.mark = b.mark
-		c.importer.report(c.told("Importing."))
+		c.importer.report(c.currentReport("Importing."))
 	}
 	entries := c.upToLastAllowed(b.entries)
 	if err := c.restoreGuards(ctx, entries); err != nil {
 		return err
 	}
-	if err := c.together(ctx, entries); err != nil && !isOfItem(err) {
+	if err := c.writeBatch(ctx, entries); err != nil && !isItemFault(err) {
 		return err
 	}
 	for i := range entries {
-		if err := c.alone(ctx, &entries[i]); err != nil {
+		if err := c.writeOne(ctx, &entries[i]); err != nil {
 			return err
 		}
 	}
@@ -138,7 +138,7 @@ func (c *committer) allows(count int64) bool {
 
 // recordProblem counts an item's problem. If that exceeds the limit, it returns a *ProblemsError
 // and sets the marker to the start of the item.
-func (c *committer) blame(e *entry) error {
+func (c *committer) recordProblem(e *entry) error {
 	c.tally.problem(e.kind, *e.problem)
 	if !c.allows(c.tally.count) {
 		c.mark = e.before
@@ -149,7 +149,7 @@ func (c *committer) blame(e *entry) error {
 
 // writeBatch writes the entries that can be written in bulk. After an error caused by an item, the
 // rest is left for writeOne.
-func (c *committer) together(ctx context.Context, entries []entry) error {
+func (c *committer) writeBatch(ctx context.Context, entries []entry) error {
 	var commands, exchanges []*entry
 	for i := range entries {
 		switch e := &entries[i]; {
@@ -163,50 +163,50 @@ func (c *committer) together(ctx context.Context, entries []entry) error {
 		if err := c.write(ctx, commands); err != nil {
 			return err
 		}
-		c.written(commands...)
+		c.markWritten(commands...)
 	}
 	for part := range slices.Chunk(exchanges, exchangesMax) {
-		if err := c.exchange(ctx, part); err != nil {
+		if err := c.writeExchanges(ctx, part); err != nil {
 			return err
 		}
-		c.written(part...)
+		c.markWritten(part...)
 	}
 	return nil
 }
 
 // writeOne finishes a single item, and records its problem if it has one.
-func (c *committer) alone(ctx context.Context, e *entry) (err error) {
+func (c *committer) writeOne(ctx context.Context, e *entry) (err error) {
 	switch {
 	case e.done:
 		return nil
 	case e.problem != nil:
-		return c.blame(e)
+		return c.recordProblem(e)
 	case e.command != nil:
 		err = c.write(ctx, []*entry{e})
 	case e.exchange != nil:
-		err = c.exchange(ctx, []*entry{e})
-	case e.act != nil && !c.importer.options.DryRun:
-		err = e.act()
+		err = c.writeExchanges(ctx, []*entry{e})
+	case e.clusterOp != nil && !c.importer.options.DryRun:
+		err = e.clusterOp()
 	}
 	if err == nil {
-		c.written(e)
+		c.markWritten(e)
 		return nil
 	}
-	if left, ok := errors.AsType[*leftOutError](err); ok {
+	if skipped, ok := errors.AsType[*skippedError](err); ok {
 		c.tally.counts[e.kind].SkippedCount++
-		c.tally.note("%v", left)
+		c.tally.note("%v", skipped)
 		return nil
 	}
-	if !isOfItem(err) {
+	if !isItemFault(err) {
 		return err
 	}
 	e.problem = e.problemOf(reasonOf(err))
-	return c.blame(e)
+	return c.recordProblem(e)
 }
 
 func (c *committer) write(ctx context.Context, entries []*entry) error {
 	if c.importer.options.DryRun {
-		return c.rehearse(entries)
+		return c.dryRunWrite(entries)
 	}
 	all := database.Batch{Commands: make([]database.Command, len(entries))}
 	for i, e := range entries {
@@ -215,7 +215,7 @@ func (c *committer) write(ctx context.Context, entries []*entry) error {
 	return c.importer.db.Do(ctx, &all)
 }
 
-func (c *committer) exchange(ctx context.Context, entries []*entry) error {
+func (c *committer) writeExchanges(ctx context.Context, entries []*entry) error {
 	if c.importer.options.DryRun {
 		return nil
 	}
@@ -227,30 +227,30 @@ func (c *committer) exchange(ctx context.Context, entries []*entry) error {
 }
 
 // markWritten counts entries as written, and notes the parts of them that were skipped.
-func (c *committer) written(entries ...*entry) {
+func (c *committer) markWritten(entries ...*entry) {
 	for _, e := range entries {
 		e.done = true
 		c.tally.counts[e.kind].WrittenCount++
 		switch cmd := e.command.(type) {
 		case *database.Restore:
 			c.outcomes.count(e, cmd)
-			c.leftOut(e, cmd.Missing)
+			c.noteMissingAttachments(e, cmd.Missing)
 		case *database.RestoreRevision:
-			c.leftOut(e, cmd.Missing)
+			c.noteMissingAttachments(e, cmd.Missing)
 		case *database.RestoreCounters:
-			c.inConflict(e, cmd.InConflict)
+			c.noteConflictSkip(e, cmd.InConflict)
 		case *database.RestoreSeries:
-			c.inConflict(e, cmd.InConflict)
+			c.noteConflictSkip(e, cmd.InConflict)
 		case *database.RestoreDeletedRange:
-			c.inConflict(e, cmd.InConflict)
+			c.noteConflictSkip(e, cmd.InConflict)
 		}
 	}
 }
 
 // noteConflictSkip counts an extension as skipped instead of written if it was left unchanged
 // because its document is in conflict.
-func (c *committer) inConflict(e *entry, is bool) {
-	if is {
+func (c *committer) noteConflictSkip(e *entry, skipped bool) {
+	if skipped {
 		c.tally.counts[e.kind].WrittenCount--
 		c.tally.counts[e.kind].SkippedCount++
 		c.tally.note("%s of %q were left out, as the document is in conflict here", e.kind, e.id)

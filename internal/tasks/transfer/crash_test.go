@@ -23,17 +23,17 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 		images = 20
 	}
 	values := emptyCluster(t)
-	file := estateFile(t, values)
+	file := sampleDump(t, values)
 	o := transfer.ImportOptions{}
-	o.WriteTogether(4)
+	o.SetBatchSize(4)
 	disk := memfs.New(memfs.Record())
 	whole := newTarget(t, disk, values)
-	type told struct {
+	type progressReport struct {
 		op   int
 		mark string
 	}
-	reports := []told{{}}
-	_, err := whole.takeWith(bytes.NewReader(file), o, func(r transfer.Report) { reports = append(reports, told{disk.OpCount(), r.Mark}) })
+	reports := []progressReport{{}}
+	_, err := whole.importWithReports(bytes.NewReader(file), o, func(r transfer.Report) { reports = append(reports, progressReport{disk.OpCount(), r.Mark}) })
 	must(t, err)
 	want := whole.contents()
 	must(t, whole.Close())
@@ -51,8 +51,8 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 			}
 		}
 		again := newTarget(t, disk.CrashAt(op, mode, seed, memfs.WithoutCrashes()), values)
-		again.decided = whole.decided // the cluster state is on another disk, and survives
-		if _, err := again.take(bytes.NewReader(file), o); err != nil {
+		again.cluster = whole.cluster // the cluster state is on another disk, and survives
+		if _, err := again.importFile(bytes.NewReader(file), o); err != nil {
 			t.Fatalf("operation %d, %v %#x, from %s: %v", op, mode, seed, o.Resume, err)
 		}
 		if diff := cmp.Diff(want, again.contents()); diff != "" {
@@ -63,7 +63,7 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 }
 
 // Rows without IDs are stored once, whether the import resumes from its last marker or starts over.
-func TestImport_DoublesNoRowAfterPowerCut(t *testing.T) {
+func TestImport_DuplicatesNoRowAfterPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	file, o := "a,b\n"+strings.Repeat("1,x\n2,y\n1,x\n", 4), optionsOf(t, "source=p.csv&collection=P")
 	disk := memfs.New(memfs.Record())
@@ -82,7 +82,7 @@ func TestImport_DoublesNoRowAfterPowerCut(t *testing.T) {
 		}
 		again := newTarget(t, disk.CrashAt(op, modes[op%len(modes)], uint64(op), memfs.WithoutCrashes()), nil)
 		for _, resume := range []string{mark, ""} {
-			again.send("source=p.csv&collection=P&resume="+resume, file)
+			again.importWithParams("source=p.csv&collection=P&resume="+resume, file)
 			if diff := cmp.Diff(want, textsOf(t, again.DB)); diff != "" || len(want) != 12 {
 				t.Errorf("operation %d, from %q (-whole +resumed)\n%s", op, resume, diff)
 			}

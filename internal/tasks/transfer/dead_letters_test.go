@@ -13,7 +13,7 @@ import (
 )
 
 // In another cluster, dead letters would be attributed to whichever subscription has the same ID.
-func TestTransfer_LeavesDeadLettersOut(t *testing.T) {
+func TestTransfer_SkipsDeadLetters(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	put(t, db, "@failed-deliveries/7/a", `{"@metadata":{"@collection":"@failed-deliveries"}}`)
 	put(t, db, "orders/1", `{"@metadata":{"@collection":"Orders"}}`)

@@ -29,15 +29,15 @@ func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d 
 			if err != nil {
 				return false, err
 			}
-			e.visit.seen++
-			if !e.ofAny.Keep(dump.Documents, d.Data) || docstore.IsBookkeeping(d.Collection) {
+			e.batch.scanned++
+			if !e.anyKind.Keep(dump.Documents, d.Data) || docstore.IsBookkeeping(d.Collection) {
 				if kind == dump.Documents {
 					e.tally.counts[kind].SkippedCount++
 				}
 			} else if done, err := each(tx, &d); err != nil || !done {
 				return true, err
 			}
-			if after = d.ID; e.visit.full() {
+			if after = d.ID; e.batch.full() {
 				return true, nil
 			}
 		}
@@ -84,13 +84,13 @@ func (e *exporter) addDocument(d *docstore.Document) {
 	if !e.filter.Kinds.Has(dump.RevisionDocuments) {
 		d.Flags &^= docstore.HasRevisions
 	}
-	e.visit.add(d.AppendJSON)
+	e.batch.add(d.AppendJSON)
 }
 
 // eachRevision is like eachDocument, for the revisions that existed when the export began, oldest
 // first. A batch never ends within a revision.
 func (e *exporter) eachRevision(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) error) error {
-	after := e.after()
+	after := e.sinceEtag()
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
 		if has, err := e.hasAny(tx, kind); err != nil || !has {
 			return false, err
@@ -102,15 +102,15 @@ func (e *exporter) eachRevision(kind dump.Kind, each func(tx *storage.ReadTx, d 
 			if d.Etag > e.lastEtag {
 				return false, nil
 			}
-			e.visit.seen++
-			if e.ofAny.Keep(dump.RevisionDocuments, d.Data) {
+			e.batch.scanned++
+			if e.anyKind.Keep(dump.RevisionDocuments, d.Data) {
 				if err := each(tx, &d); err != nil {
 					return false, err
 				}
 			} else if kind == dump.RevisionDocuments {
 				e.tally.counts[kind].SkippedCount++
 			}
-			if after = d.Etag; e.visit.full() {
+			if after = d.Etag; e.batch.full() {
 				return true, nil
 			}
 		}
@@ -136,11 +136,11 @@ func (e *exporter) tombstones() error {
 			if t.Etag > e.lastEtag {
 				return false, nil
 			}
-			e.visit.seen++
-			if text := appendTombstone(nil, &t); !docstore.IsBookkeeping(t.Collection) && e.takes(dump.Tombstones, text) {
-				e.visit.add(func(dst []byte) []byte { return append(dst, text...) })
+			e.batch.scanned++
+			if text := appendTombstone(nil, &t); !docstore.IsBookkeeping(t.Collection) && e.countAndFilter(dump.Tombstones, text) {
+				e.batch.add(func(dst []byte) []byte { return append(dst, text...) })
 			}
-			if after = t.Etag; e.visit.full() {
+			if after = t.Etag; e.batch.full() {
 				return true, nil
 			}
 		}
@@ -165,12 +165,12 @@ func (e *exporter) conflicts() error {
 				if i == main && e.filter.Kinds.Has(dump.Documents) {
 					continue
 				}
-				if text := versions[i].AppendJSON(nil); e.takes(dump.Conflicts, text) {
-					e.visit.add(func(dst []byte) []byte { return append(dst, text...) })
+				if text := versions[i].AppendJSON(nil); e.countAndFilter(dump.Conflicts, text) {
+					e.batch.add(func(dst []byte) []byte { return append(dst, text...) })
 				}
 			}
-			e.visit.seen += len(versions)
-			if after = versions[0].ID; e.visit.full() {
+			e.batch.scanned += len(versions)
+			if after = versions[0].ID; e.batch.full() {
 				return true, nil
 			}
 		}
@@ -179,7 +179,7 @@ func (e *exporter) conflicts() error {
 }
 
 // countAndFilter counts an item that is already encoded, and reports whether it passes the filter.
-func (e *exporter) takes(kind dump.Kind, text []byte) bool {
+func (e *exporter) countAndFilter(kind dump.Kind, text []byte) bool {
 	e.tally.counts[kind].ReadCount++
 	doc, err := jsondoc.Parse(text)
 	if err == nil && e.filter.Keep(kind, doc) {

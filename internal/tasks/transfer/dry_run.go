@@ -13,7 +13,7 @@ import (
 
 // dryRunWrite replaces write in a dry run. It validates the documents, and compares them with those
 // in the database.
-func (c *committer) rehearse(entries []*entry) error {
+func (c *committer) dryRunWrite(entries []*entry) error {
 	for _, e := range entries {
 		if cmd, ok := e.command.(*database.Restore); ok {
 			id := e.id
@@ -32,7 +32,7 @@ func (c *committer) rehearse(entries []*entry) error {
 	return db.View(func(tx *storage.ReadTx) error {
 		for _, e := range entries {
 			if cmd, ok := e.command.(*database.Restore); ok {
-				if err := cmd.Foresee(tx, db.Store()); err != nil {
+				if err := cmd.DryRun(tx, db.Store()); err != nil {
 					return err
 				}
 			}
@@ -50,7 +50,7 @@ func RetypedColumns(ctx context.Context, file io.Reader, o dump.ReadOptions) (co
 		return nil, ctx.Err()
 	}
 	defer func() { _ = r.Close() }() // only releases memory, and never fails
-	for r.Form() == dump.CSV && ctx.Err() == nil {
+	for r.Format() == dump.CSV && ctx.Err() == nil {
 		_, err := r.Next()
 		if _, bad := errors.AsType[*dump.ItemError](err); err != nil && !bad {
 			break

@@ -18,7 +18,7 @@ import (
 type ExportOptions struct {
 	dump.Options
 	// Form is Dump, or Lines or CSV to export only documents.
-	Form      dump.Form
+	Form      dump.Format
 	Columns   []string // CSV columns as they appear in the header; empty means all fields of the documents
 	Delimiter byte     // CSV delimiter; 0 means a comma
 	Now       time.Time
@@ -54,9 +54,9 @@ func Export(ctx context.Context, db *database.DB, c Cluster, w io.Writer, o Expo
 
 func newExporter(ctx context.Context, db *database.DB, c Cluster, o ExportOptions, report func(Report)) *exporter {
 	e := &exporter{ctx: ctx, db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report}
-	ofAny := *e.filter
-	ofAny.Kinds = dump.KindsAll
-	e.ofAny = &ofAny
+	anyKind := *e.filter
+	anyKind.Kinds = dump.KindsAll
+	e.anyKind = &anyKind
 	return e
 }
 
@@ -71,16 +71,16 @@ func (e *exporter) run(w io.Writer, sources []source) (_ Report, err error) {
 			continue
 		}
 		if err := s.export(); err != nil {
-			return e.told("The export was interrupted."), orEnded(ctx, fmt.Errorf("export %s: %w", s.kind, err))
+			return e.currentReport("The export was interrupted."), orCanceled(ctx, fmt.Errorf("export %s: %w", s.kind, err))
 		}
 	}
-	if e.empty != nil {
-		for _, name := range e.empty.Names() {
+	if e.emptyColumns != nil {
+		for _, name := range e.emptyColumns.Names() {
 			e.tally.note("column %q is empty: no exported document has this field", name)
 		}
 	}
-	err = orEnded(ctx, e.out.Close())
-	return e.told("Export completed."), err
+	err = orCanceled(ctx, e.out.Close())
+	return e.currentReport("Export completed."), err
 }
 
 // source writes all items of one kind.
@@ -115,49 +115,51 @@ func (e *exporter) sources() []source {
 
 // exporter holds the state of a running export.
 type exporter struct {
-	ctx       context.Context //nolint:containedctx // it lives as long as the call that it was given to
-	db        *database.DB
-	empty     *dump.EmptyColumns // set if the columns were chosen explicitly
-	cluster   Cluster
-	options   ExportOptions
-	filter    *dump.Filter
-	ofAny     *dump.Filter // filter without its restriction of kinds, for finding the owners of exported extensions
-	transform *transform
-	read      *database.LongRead
-	out       output
-	dump      *dump.Writer // the writer behind out, if the output is a dump
-	visit     visit
-	wanted    []attachment.Attachment // contents to write after the current batch
-	sent      map[blob.Hash]struct{}  // contents that are written or pending, and may be referenced again
-	tally     tally
-	bytes     int64
-	moved     bool  // the export has left its initial snapshot, and the report has a note about it
-	lastEtag  int64 // the database's last etag at the start, so that the export does not chase later writes
-	report    func(Report)
-	backup    *backup // nil unless this is a backup
+	ctx              context.Context //nolint:containedctx // it lives as long as the call that it was given to
+	db               *database.DB
+	emptyColumns     *dump.EmptyColumns // set if the columns were chosen explicitly
+	cluster          Cluster
+	options          ExportOptions
+	filter           *dump.Filter
+	anyKind          *dump.Filter // filter without its restriction of kinds, for finding the owners of exported extensions
+	transform        *transform
+	read             *database.LongRead
+	out              output
+	dump             *dump.Writer // the writer behind out, if the output is a dump
+	batch            exportBatch
+	pendingContents  []attachment.Attachment // contents to write after the current batch
+	exportedContents map[blob.Hash]struct{}  // contents that are written or pending, and may be referenced again
+	tally            tally
+	bytes            int64
+	changedSnapshot  bool  // the export has left its initial snapshot, and the report has a note about it
+	lastEtag         int64 // the database's last etag at the start, so that the export does not chase later writes
+	report           func(Report)
+	backup           *backupState // nil unless this is a backup
 }
 
 // exportBatch holds the encoded items from one read of the database, in order.
-type visit struct {
-	text []byte
-	ends []int
-	seen int // number of items examined
+type exportBatch struct {
+	text    []byte
+	ends    []int
+	scanned int // number of items examined
 }
 
 // add adds an item, which appendJSON encodes by appending to dst.
-func (v *visit) add(appendJSON func(dst []byte) []byte) {
+func (v *exportBatch) add(appendJSON func(dst []byte) []byte) {
 	v.text = appendJSON(v.text)
 	v.ends = append(v.ends, len(v.text))
 }
 
 // full reports whether the batch should end.
-func (v *visit) full() bool { return len(v.text) >= visitBytes || v.seen >= visitItems }
+func (v *exportBatch) full() bool {
+	return len(v.text) >= exportBatchBytes || v.scanned >= exportBatchItemsMax
+}
 
-func (v *visit) reset() {
-	if cap(v.text) > 4*visitBytes {
+func (v *exportBatch) reset() {
+	if cap(v.text) > 4*exportBatchBytes {
 		v.text = nil // do not keep the buffer of one huge item forever
 	}
-	v.text, v.ends, v.seen = v.text[:0], v.ends[:0], 0
+	v.text, v.ends, v.scanned = v.text[:0], v.ends[:0], 0
 }
 
 // walk calls next until it reports no more items, and writes the batch after each call. Under
@@ -168,9 +170,9 @@ func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool
 		if err := e.ctx.Err(); err != nil {
 			return err
 		}
-		e.visit.reset()
+		e.batch.reset()
 		if err := e.read.View(func(tx *storage.ReadTx) (err error) {
-			if err := e.checkState(tx); err != nil {
+			if err := e.checkSnapshot(tx); err != nil {
 				return err
 			}
 			more, err = next(tx)
@@ -181,7 +183,7 @@ func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool
 		if err := e.write(kind); err != nil {
 			return err
 		}
-		e.report(e.told("Exporting " + kind.String() + "."))
+		e.report(e.currentReport("Exporting " + kind.String() + "."))
 	}
 	return nil
 }
@@ -192,8 +194,8 @@ func (e *exporter) write(kind dump.Kind) error {
 		return e.writeContents()
 	}
 	start := 0
-	for _, end := range e.visit.ends {
-		text := e.visit.text[start:end]
+	for _, end := range e.batch.ends {
+		text := e.batch.text[start:end]
 		start = end
 		if (kind == dump.Documents || kind == dump.Conflicts) && e.transform != nil {
 			var err error
@@ -227,7 +229,7 @@ func (e *exporter) transformed(kind dump.Kind, text []byte) ([]byte, error) {
 			return text, err
 		}
 	}
-	id := textOf(doc.Root(), "@metadata.@id")
+	id := stringAt(doc.Root(), "@metadata.@id")
 	if doc, err = e.transform.run(e.ctx, id, doc); err != nil {
 		return nil, fmt.Errorf("transform document %q: %w", id, err)
 	}
@@ -238,9 +240,9 @@ func (e *exporter) transformed(kind dump.Kind, text []byte) ([]byte, error) {
 }
 
 // currentReport returns a report of the progress so far.
-func (e *exporter) told(message string) Report {
-	if !e.moved && e.read.Moves > 0 && e.backup == nil {
-		e.moved = true
+func (e *exporter) currentReport(message string) Report {
+	if !e.changedSnapshot && e.read.Moves > 0 && e.backup == nil {
+		e.changedSnapshot = true
 		e.tally.note("Because of many writes during the export, it continued from a newer snapshot: items later in the file may be newer.")
 	}
 	r := e.tally.report(message)

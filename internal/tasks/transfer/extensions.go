@@ -19,29 +19,29 @@ import (
 // attachments writes each attachment content of the documents once, and those of revisions if they
 // are exported.
 func (e *exporter) attachments(each walker) error {
-	e.sent = map[blob.Hash]struct{}{}
+	e.exportedContents = map[blob.Hash]struct{}{}
 	if err := each(dump.Attachments, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
-		return true, e.wantContents(tx, d)
+		return true, e.queueContents(tx, d)
 	}); err != nil || !e.filter.Kinds.Has(dump.RevisionDocuments) {
 		return err
 	}
-	return e.eachRevision(dump.Attachments, e.wantContents)
+	return e.eachRevision(dump.Attachments, e.queueContents)
 }
 
 // queueContents queues the attachment contents of a document, to be written after the current
 // batch.
-func (e *exporter) wantContents(tx *storage.ReadTx, d *docstore.Document) error {
+func (e *exporter) queueContents(tx *storage.ReadTx, d *docstore.Document) error {
 	list, err := attachment.ParseList(d.Extensions.Attachments)
 	if err != nil {
 		return err
 	}
 	for _, a := range list {
-		if _, sent := e.sent[a.Hash]; sent {
+		if _, sent := e.exportedContents[a.Hash]; sent {
 			continue
 		}
-		if known, err := e.isBackedUp(tx, d.ID, &a); err != nil {
+		if backedUp, err := e.isBackedUp(tx, d.ID, &a); err != nil {
 			return err
-		} else if known {
+		} else if backedUp {
 			continue
 		}
 		b, ok, err := e.db.Store().Blobs().Get(tx, a.Hash)
@@ -49,19 +49,19 @@ func (e *exporter) wantContents(tx *storage.ReadTx, d *docstore.Document) error 
 			return err
 		}
 		if !ok || b.References > 1 { // only shared contents can occur again
-			if len(e.sent) >= contentsMax && e.backup == nil {
+			if len(e.exportedContents) >= contentsMax && e.backup == nil {
 				return &dump.TooLargeError{What: "different attachments in one file (export some collections at a time)", Max: contentsMax}
 			}
-			e.sent[a.Hash] = struct{}{}
+			e.exportedContents[a.Hash] = struct{}{}
 		}
-		e.wanted = append(e.wanted, a)
+		e.pendingContents = append(e.pendingContents, a)
 	}
 	return nil
 }
 
 // writeContents writes the contents that the last batch has queued.
 func (e *exporter) writeContents() error {
-	for _, a := range e.wanted {
+	for _, a := range e.pendingContents {
 		if err := e.ctx.Err(); err != nil {
 			return err
 		}
@@ -70,7 +70,7 @@ func (e *exporter) writeContents() error {
 		// the export has moved to a newer snapshot
 		if missing := (*blob.MissingError)(nil); errors.As(err, &missing) {
 			if e.backup != nil {
-				return cmp.Or(e.read.View(e.checkState), err)
+				return cmp.Or(e.read.View(e.checkSnapshot), err)
 			}
 			e.tally.counts[dump.Attachments].SkippedCount++
 			e.tally.note("attachment %s was deleted during the export", a.Hash)
@@ -82,7 +82,7 @@ func (e *exporter) writeContents() error {
 		err = e.dump.AddAttachment(a.Hash.String(), a.Length, content)
 		content.Close()
 		if content.Err() != nil {
-			err = cmp.Or(e.read.View(e.checkState), err)
+			err = cmp.Or(e.read.View(e.checkSnapshot), err)
 		}
 		if err != nil {
 			return err
@@ -90,7 +90,7 @@ func (e *exporter) writeContents() error {
 		e.bytes += a.Length
 		e.tally.counts[dump.Attachments].WrittenCount++
 	}
-	e.wanted = e.wanted[:0]
+	e.pendingContents = e.pendingContents[:0]
 	return nil
 }
 
@@ -123,7 +123,7 @@ func (e *exporter) countersOf(tx *storage.ReadTx, d *docstore.Document, after in
 
 func (e *exporter) addCounters(piece *item.Counters) {
 	e.tally.counts[dump.CounterGroups].ReadCount++
-	e.visit.add(piece.Append)
+	e.batch.add(piece.Append)
 }
 
 func ownerOf(d *docstore.Document) item.Owner {
@@ -131,7 +131,7 @@ func ownerOf(d *docstore.Document) item.Owner {
 }
 
 // seriesPosition records how far the time series of one document have been written.
-type seriesPlace struct {
+type seriesPosition struct {
 	id       string // document ID
 	name     string
 	from, to timeseries.Instant
@@ -139,26 +139,26 @@ type seriesPlace struct {
 
 // series writes the entries of time series, many per item. A series may span several batches.
 func (e *exporter) series(each walker) error {
-	var place seriesPlace
+	var pos seriesPosition
 	return each(dump.TimeSeries, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
 		if d.Extensions.TimeSeries == nil {
 			return true, nil
 		}
-		if place.id != d.ID {
-			place = seriesPlace{id: d.ID, from: timeseries.InstantMin, to: timeseries.InstantMax}
+		if pos.id != d.ID {
+			pos = seriesPosition{id: d.ID, from: timeseries.InstantMin, to: timeseries.InstantMax}
 		}
 		for r, err := range e.db.Store().SeriesOf(tx, d.ID) {
 			if err != nil {
 				return false, err
 			}
-			order := strings.Compare(timeseries.Identity(r.Name), timeseries.Identity(place.name))
+			order := strings.Compare(timeseries.FoldName(r.Name), timeseries.FoldName(pos.name))
 			if order < 0 {
 				continue // written in an earlier batch
 			}
 			if order > 0 {
-				place.name, place.from = r.Name, timeseries.InstantMin
+				pos.name, pos.from = r.Name, timeseries.InstantMin
 			}
-			if done, err := e.entries(tx, d, &place); err != nil || !done {
+			if done, err := e.entries(tx, d, &pos); err != nil || !done {
 				return false, err
 			}
 		}
@@ -167,19 +167,19 @@ func (e *exporter) series(each walker) error {
 }
 
 // entries writes a series from pos on, until it ends or the batch is full.
-func (e *exporter) entries(tx *storage.ReadTx, d *docstore.Document, place *seriesPlace) (done bool, err error) {
-	view, _, ok, err := e.db.Store().Series(tx, d.ID, place.name)
+func (e *exporter) entries(tx *storage.ReadTx, d *docstore.Document, pos *seriesPosition) (done bool, err error) {
+	view, _, ok, err := e.db.Store().Series(tx, d.ID, pos.name)
 	if err != nil || !ok {
 		return true, err
 	}
-	piece := item.Series{Owner: ownerOf(d), Name: place.name}
-	for entry, err := range view.Range(place.from, place.to) {
+	piece := item.Series{Owner: ownerOf(d), Name: pos.name}
+	for entry, err := range view.Range(pos.from, pos.to) {
 		if err != nil {
 			return false, err
 		}
 		if piece.Full(entry.At) {
 			e.addEntries(&piece)
-			if place.from = entry.At; e.visit.full() {
+			if pos.from = entry.At; e.batch.full() {
 				return false, nil
 			}
 		}
@@ -188,14 +188,14 @@ func (e *exporter) entries(tx *storage.ReadTx, d *docstore.Document, place *seri
 	if piece.Len() > 0 {
 		e.addEntries(&piece)
 	}
-	place.from = timeseries.InstantMax
+	pos.from = timeseries.InstantMax
 	return true, nil
 }
 
 func (e *exporter) addEntries(piece *item.Series) {
 	e.tally.counts[dump.TimeSeries].ReadCount++
-	e.visit.seen += piece.Len() / 16
-	e.visit.add(piece.Append)
+	e.batch.scanned += piece.Len() / 16
+	e.batch.add(piece.Append)
 }
 
 // deletedRanges writes the deleted ranges of time series. They precede the entries in a dump,
@@ -214,12 +214,12 @@ func (e *exporter) deletedRanges() error {
 			if err != nil {
 				return false, err
 			}
-			gone := item.DeletedRange{Owner: owner, Name: r.Name, From: r.From, To: r.To}
-			e.visit.seen++
-			if text := gone.Append(nil); e.takes(dump.TimeSeriesDeletedRanges, text) {
-				e.visit.add(func(dst []byte) []byte { return append(dst, text...) })
+			deleted := item.DeletedRange{Owner: owner, Name: r.Name, From: r.From, To: r.To}
+			e.batch.scanned++
+			if text := deleted.Append(nil); e.countAndFilter(dump.TimeSeriesDeletedRanges, text) {
+				e.batch.add(func(dst []byte) []byte { return append(dst, text...) })
 			}
-			if after = r.Etag; e.visit.full() {
+			if after = r.Etag; e.batch.full() {
 				return true, nil
 			}
 		}

@@ -36,7 +36,7 @@ type findings struct {
 	preview      []json.RawMessage
 	previewBytes int
 	previewFull  bool
-	homeless     bool // some document of a plain file has no collection
+	noCollection bool // some document of a plain file has no collection
 
 	foreign foreignKeys
 
@@ -60,9 +60,9 @@ var (
 // checkKeyCandidates examines a document without an ID for a field that could serve as the ID. Only
 // a dry run searches for one, because following the advice after a real import would store the file
 // twice.
-func (f *findings) withoutID(doc jsondoc.Doc) {
+func (f *findings) checkKeyCandidates(doc jsondoc.Doc) {
 	if !f.dryRun {
-		f.foreign.unused(doc)
+		f.foreign.checkUnusedKey(doc)
 	}
 	if !f.dryRun || f.keysSeen == keySampleCount {
 		return
@@ -89,7 +89,7 @@ func (f *findings) withoutID(doc jsondoc.Doc) {
 }
 
 // addPreview adds a document to the preview.
-func (f *findings) show(id string, doc jsondoc.Doc) {
+func (f *findings) addPreview(id string, doc jsondoc.Doc) {
 	if !f.dryRun || f.previewFull {
 		return
 	}
@@ -113,7 +113,7 @@ type fileState struct {
 func (m *importer) fileState() fileState {
 	read, f := m.file.Report(), &m.findings
 	s := fileState{notes: slices.Clone(read.Notes), warnings: slices.Clone(read.Warnings)}
-	s.Format, s.Preview, s.Columns = m.file.Form().String(), slices.Clip(f.preview), slices.Clone(read.Columns)
+	s.Format, s.Preview, s.Columns = m.file.Format().String(), slices.Clip(f.preview), slices.Clone(read.Columns)
 	for i := range s.Columns {
 		s.Columns[i].Samples = slices.Clone(s.Columns[i].Samples)
 	}
@@ -123,14 +123,14 @@ func (m *importer) fileState() fileState {
 	if len(read.Columns) > 0 {
 		s.Table = &read.Table
 	}
-	if f.homeless {
+	if f.noCollection {
 		s.SuggestedCollection = collectionOf(m.options.Source)
 	}
 	if len(f.keys) > 0 && f.keysSeen > 1 {
 		s.SuggestedID, s.SuggestedIDPrefix = f.keys[0].name, m.options.generatedPrefix(cmp.Or(m.options.Collection, s.SuggestedCollection))
 		s.notes = append(s.notes, fmt.Sprintf("%q looks like a key (it is unique in the first %d documents): as the ID field, it lets a later import update these documents", s.SuggestedID, f.keysSeen))
 	}
-	f.foreign.tell(&s)
+	f.foreign.addNotes(&s)
 	if f.previewBytes > previewBytesMax {
 		s.notes = append(s.notes, fmt.Sprintf("the preview is limited to %d MiB", previewBytesMax>>20))
 	}

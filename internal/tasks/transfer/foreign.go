@@ -19,10 +19,10 @@ import (
 type foreignKeys struct {
 	prefix, example string // prefix and value of the first key that is unique only within its table
 	field           string // "id" or "_id", if the first document without an ID has that field
-	looked          bool
+	checked         bool
 }
 
-func (k *foreignKeys) local(prefix, key string) {
+func (k *foreignKeys) recordLocalKey(prefix, key string) {
 	if k.example == "" {
 		k.prefix, k.example = prefix, key
 	}
@@ -30,11 +30,11 @@ func (k *foreignKeys) local(prefix, key string) {
 
 // checkUnusedKey examines the first document that gets a generated ID for a key field. Plain JSON
 // does not reveal that a database wrote it, but users expect their keys to be kept.
-func (k *foreignKeys) unused(doc jsondoc.Doc) {
-	if k.looked {
+func (k *foreignKeys) checkUnusedKey(doc jsondoc.Doc) {
+	if k.checked {
 		return
 	}
-	k.looked = true
+	k.checked = true
 	for _, name := range []string{"id", "_id"} {
 		if _, err := keyOf(doc, name); err == nil {
 			k.field = name
@@ -42,7 +42,7 @@ func (k *foreignKeys) unused(doc jsondoc.Doc) {
 	}
 }
 
-func (k *foreignKeys) tell(s *fileState) {
+func (k *foreignKeys) addNotes(s *fileState) {
 	switch {
 	case k.example == "":
 	case k.prefix == "":
@@ -57,7 +57,7 @@ func (k *foreignKeys) tell(s *fileState) {
 
 // attachInline writes the attachments that are embedded in a document, ahead of the document
 // itself. Only that document refers to them, so contentsMax does not apply.
-func (m *importer) attachInline(ctx context.Context, list []dump.Attachment, in *bundle.Restored) error {
+func (m *importer) attachInline(ctx context.Context, list []dump.Attachment, in *bundle.RestoredDocument) error {
 	if len(list) == 0 {
 		return nil
 	}
@@ -85,11 +85,11 @@ func (m *importer) attachInline(ctx context.Context, list []dump.Attachment, in 
 		own[content.Hash] = &content
 		in.Attachments = append(in.Attachments, bundle.Attachment{Name: a.Name, ContentType: a.ContentType, Hash: content.Hash, Length: content.Length})
 		m.contents.inline = append(m.contents.inline, &content)
-		if err := m.waitsNow(ctx, &content); err != nil {
+		if err := m.addPending(ctx, &content); err != nil {
 			return err
 		}
 	}
-	in.SkipOthers = false
+	in.SkipAttachments = false
 	// the contents are flushed before their batch is submitted
 	in.Contents = func(h blob.Hash) (bundle.Content, bool) { return *own[h], true }
 	return nil
@@ -97,9 +97,9 @@ func (m *importer) attachInline(ctx context.Context, list []dump.Attachment, in 
 
 // translateHashes replaces the foreign hashes of attachments with the local hashes of their
 // contents.
-func (c *contents) rename(list []bundle.Attachment) {
+func (c *contentTracker) translateHashes(list []bundle.Attachment) {
 	for i := range list {
-		if h, ok := c.ours[list[i].Hash]; ok {
+		if h, ok := c.localHashes[list[i].Hash]; ok {
 			list[i].Hash = h
 		}
 	}
@@ -107,14 +107,14 @@ func (c *contents) rename(list []bundle.Attachment) {
 
 // translateHashesInJSON is translateHashes for an encoded list. It returns an invalid list
 // unchanged, for the store to reject.
-func (c *contents) renamed(text []byte) []byte {
-	if c.ours == nil {
+func (c *contentTracker) translateHashesInJSON(text []byte) []byte {
+	if c.localHashes == nil {
 		return text
 	}
 	list, err := attachment.ParseList(text)
 	if err != nil {
 		return text
 	}
-	c.rename(list)
+	c.translateHashes(list)
 	return attachment.AppendList(nil, list)
 }

@@ -124,7 +124,7 @@ func TestDryRun_RefusesKeysThatDifferInCase(t *testing.T) {
 }
 
 // Setting the type explicitly would turn each null into a string.
-func TestRetypedColumns_LeavesTextThatBeginsWithNulls(t *testing.T) {
+func TestRetypedColumns_IgnoresTextColumnWithLeadingNulls(t *testing.T) {
 	file := "a,b\n" + strings.Repeat(strings.Repeat("x", 1<<20)+",null\n", 4) + "x,word\n"
 	if columns, err := transfer.RetypedColumns(t.Context(), strings.NewReader(file), dump.ReadOptions{}); err != nil || len(columns) > 0 {
 		t.Errorf("got %+v and %v, want no column", columns, err)

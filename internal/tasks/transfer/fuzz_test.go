@@ -39,9 +39,9 @@ var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 // target is a database to import into, with a fake cluster that records the proposed commands.
 type target struct {
 	*database.DB
-	t       testing.TB
-	decided decisions
-	missed  bool // an attachment was skipped because its content was missing
+	t                testing.TB
+	cluster          fakeCluster
+	missedAttachment bool // an attachment was skipped because its content was missing
 }
 
 func newTarget(t testing.TB, fsys vfs.FS, values *cluster.Cluster) *target {
@@ -51,7 +51,7 @@ func newTarget(t testing.TB, fsys vfs.FS, values *cluster.Cluster) *target {
 		Logger: slog.New(slog.DiscardHandler), Storage: database.StorageOptions{JournalBytesMin: 64 << 10, ManualFlush: true},
 	})
 	must(t, err)
-	return &target{DB: db, t: t, decided: decisions{values: values, exchanges: map[string]string{}, identities: map[string]int64{}, record: map[string]string{}}}
+	return &target{DB: db, t: t, cluster: fakeCluster{values: values, exchanges: map[string]string{}, identities: map[string]int64{}, record: map[string]string{}}}
 }
 
 func must(t testing.TB, err error) {
@@ -62,20 +62,20 @@ func must(t testing.TB, err error) {
 }
 
 // fakeCluster is a transfer.Cluster that starts empty and records the commands proposed to it.
-type decisions struct {
+type fakeCluster struct {
 	values     *cluster.Cluster
 	exchanges  map[string]string
 	identities map[string]int64
 	record     map[string]string
 }
 
-func (d *decisions) Record() (*state.Database, error) { return &state.Database{Name: "db1"}, nil }
+func (d *fakeCluster) Record() (*state.Database, error) { return &state.Database{Name: "db1"}, nil }
 
-func (d *decisions) ViewValues(read func(*values.View) error) error {
+func (d *fakeCluster) ViewValues(read func(*values.View) error) error {
 	return d.values.ViewValues("db1", read)
 }
 
-func (d *decisions) Propose(_ context.Context, cmd state.Command) error {
+func (d *fakeCluster) Propose(_ context.Context, cmd state.Command) error {
 	switch cmd := cmd.(type) {
 	case values.Transaction:
 		for _, w := range cmd.Exchanges {
@@ -116,22 +116,22 @@ func emptyCluster(t testing.TB) *cluster.Cluster {
 }
 
 // importFile imports a file. Documents without an ID take it from their field n.
-func (g *target) take(file io.Reader, o transfer.ImportOptions) (transfer.Report, error) {
-	return g.takeWith(file, o, ignore)
+func (g *target) importFile(file io.Reader, o transfer.ImportOptions) (transfer.Report, error) {
+	return g.importWithReports(file, o, ignore)
 }
 
-func (g *target) takeWith(file io.Reader, o transfer.ImportOptions, told func(transfer.Report)) (transfer.Report, error) {
+func (g *target) importWithReports(file io.Reader, o transfer.ImportOptions, onReport func(transfer.Report)) (transfer.Report, error) {
 	o.Options, o.Now = dump.DefaultOptions(), noon
 	o.OperateOnTypes, o.IDProperty, o.IDPrefix = dump.KindsAll, "n", "made/"
-	report, err := transfer.Import(context.Background(), g.DB, &g.decided, file, o, told)
+	report, err := transfer.Import(context.Background(), g.DB, &g.cluster, file, o, onReport)
 	for _, note := range report.Notes {
-		g.missed = g.missed || strings.Contains(note, "its content did not come")
+		g.missedAttachment = g.missedAttachment || strings.Contains(note, "its content did not come")
 	}
 	return report, err
 }
 
 // vectorPattern matches change vectors, which depend on the order of the writes.
-var vectors = regexp.MustCompile(`"(@change-vector|ChangeVector)":"[^"]*"`)
+var vectorPattern = regexp.MustCompile(`"(@change-vector|ChangeVector)":"[^"]*"`)
 
 // contents checks the database's consistency, and returns all of its data: the items of an export,
 // and the cluster state.
@@ -146,18 +146,18 @@ func (g *target) contents() []string {
 	o := transfer.ExportOptions{Options: dump.DefaultOptions(), Form: dump.Dump, Now: noon}
 	o.OperateOnTypes, o.CompressionAlgorithm = dump.KindsAll, dump.Plain
 	var file bytes.Buffer
-	_, err := transfer.Export(context.Background(), g.DB, &g.decided, &file, o, ignore)
+	_, err := transfer.Export(context.Background(), g.DB, &g.cluster, &file, o, ignore)
 	must(g.t, err)
-	lines := strings.Split(vectors.ReplaceAllString(file.String(), ""), "\n")
+	lines := strings.Split(vectorPattern.ReplaceAllString(file.String(), ""), "\n")
 	for i, line := range lines {
 		lines[i] = strings.TrimSuffix(line, ",")
 	}
 	slices.Sort(lines) // tombstones are exported in etag order, which may differ
-	return append(lines, fmt.Sprint(g.decided.exchanges, g.decided.identities, g.decided.record))
+	return append(lines, fmt.Sprint(g.cluster.exchanges, g.cluster.identities, g.cluster.record))
 }
 
 // sampleDump returns an export with a few items of each type.
-func estateFile(t testing.TB, values *cluster.Cluster) []byte {
+func sampleDump(t testing.TB, values *cluster.Cluster) []byte {
 	t.Helper()
 	from := newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
 	defer func() { must(t, from.Close()) }()
@@ -178,7 +178,7 @@ func estateFile(t testing.TB, values *cluster.Cluster) []byte {
 	o := transfer.ExportOptions{Options: dump.DefaultOptions(), Form: dump.Dump, Now: noon}
 	o.OperateOnTypes, o.CompressionAlgorithm = dump.KindsAll, dump.Plain
 	var file bytes.Buffer
-	_, err := transfer.Export(t.Context(), from.DB, &from.decided, &file, o, ignore)
+	_, err := transfer.Export(t.Context(), from.DB, &from.cluster, &file, o, ignore)
 	must(t, err)
 	return bytes.Replace(file.Bytes(), []byte("\n}"), []byte(`,
 "Identities":[
@@ -194,9 +194,9 @@ var errReset = errors.New("connection reset")
 // importWithResumes imports a file whose first transfer breaks off partway, and then resumes
 // repeatedly, each time getting past one more invalid item. It returns the error of the last
 // import.
-func (g *target) takeInParts(file []byte, o transfer.ImportOptions, first int) error {
+func (g *target) importWithResumes(file []byte, o transfer.ImportOptions, first int) error {
 	g.t.Helper()
-	_, err := g.take(io.MultiReader(bytes.NewReader(file[:first]), readerFunc(func([]byte) (int, error) { return 0, errReset })), o)
+	_, err := g.importFile(io.MultiReader(bytes.NewReader(file[:first]), readerFunc(func([]byte) (int, error) { return 0, errReset })), o)
 	for again := true; again; {
 		if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
 			before := o.Resume
@@ -209,7 +209,7 @@ func (g *target) takeInParts(file []byte, o transfer.ImportOptions, first int) e
 				o.ProblemsMax = 1 // tolerate the problem at which it stopped
 			}
 		}
-		_, err = g.take(bytes.NewReader(file), o)
+		_, err = g.importFile(bytes.NewReader(file), o)
 		_, again = errors.AsType[*transfer.ProblemsError](err)
 	}
 	if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
@@ -223,7 +223,7 @@ func (g *target) takeInParts(file []byte, o transfer.ImportOptions, first int) e
 // problem, must produce the same database as an uninterrupted one.
 func FuzzImport(f *testing.F) {
 	values := emptyCluster(f)
-	file := estateFile(f, values)
+	file := sampleDump(f, values)
 	f.Add(file, uint8(0), uint16(len(file)/2), uint8(3))
 	f.Add(bytes.ReplaceAll(file, []byte(`"users/1"`), []byte(`"users/2"`)), uint8(0), uint16(700), uint8(2))
 	f.Add(bytes.ReplaceAll(file, []byte(`"Size":2`), []byte(`"Size":3`)), uint8(0), uint16(0), uint8(1))
@@ -235,27 +235,27 @@ func FuzzImport(f *testing.F) {
 	} {
 		f.Add([]byte(text), uint8(0), uint16(len(text)/2), uint8(2))
 	}
-	f.Fuzz(func(t *testing.T, file []byte, form uint8, first uint16, together uint8) {
-		o := transfer.ImportOptions{Read: dump.ReadOptions{Form: dump.Form(form % 6)}, ProblemsMax: int64(len(file))}
-		o.WriteTogether(1 + int(together)%8)
+	f.Fuzz(func(t *testing.T, file []byte, form uint8, first uint16, batchSize uint8) {
+		o := transfer.ImportOptions{Read: dump.ReadOptions{Format: dump.Format(form % 6)}, ProblemsMax: int64(len(file))}
+		o.SetBatchSize(1 + int(batchSize)%8)
 		whole, parts := newTarget(t, memfs.New(memfs.WithoutCrashes()), values), newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
 		defer func() { must(t, errors.Join(whole.Close(), parts.Close())) }()
-		report, err := whole.take(bytes.NewReader(file), o)
+		report, err := whole.importFile(bytes.NewReader(file), o)
 		wantAllAccountedFor(t, whole, file, o, &report)
 		r, openErr := dump.Open(bytes.NewReader(file), o.Read)
 		if openErr != nil {
 			return // the start of the file alone could be detected as another format
 		}
-		o.Read.Form, o.ProblemsMax = r.Form(), 0
+		o.Read.Format, o.ProblemsMax = r.Format(), 0
 		must(t, r.Close())
-		partsErr := parts.takeInParts(file, o, min(int(first), len(file)))
+		partsErr := parts.importWithResumes(file, o, min(int(first), len(file)))
 		if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
 			err = stopped.Err
 		}
 		if fmt.Sprint(err) != fmt.Sprint(partsErr) {
 			t.Errorf("uninterrupted import returns %v, resumed import %v", err, partsErr)
 		}
-		if whole.missed || parts.missed {
+		if whole.missedAttachment || parts.missedAttachment {
 			// If a document occurs twice, a content can be deleted with its only owner, while a
 			// resumed import reads it again.
 			return
@@ -292,7 +292,7 @@ func wantAllAccountedFor(t testing.TB, g *target, file []byte, o transfer.Import
 	r, err := dump.Open(bytes.NewReader(file), o.Read)
 	must(t, err)
 	defer func() { must(t, r.Close()) }()
-	there := textsOf(t, g.DB)
+	stored := textsOf(t, g.DB)
 	last := map[string]jsondoc.Doc{}
 	for {
 		item, err := r.Next()
@@ -312,10 +312,10 @@ func wantAllAccountedFor(t testing.TB, g *target, file []byte, o transfer.Import
 			delete(last, strings.ToLower(deleted.Str()))
 		}
 	}
-	for id, text := range there {
+	for id, text := range stored {
 		if found := last[strings.ToLower(id)]; found != nil {
 			delete(last, strings.ToLower(id))
-			if a, b := membersOf(found), membersOf(parse(t, text)); !slices.Equal(a, b) {
+			if a, b := propertiesOf(found), propertiesOf(parse(t, text)); !slices.Equal(a, b) {
 				t.Errorf("document %q has %q, the file %q", id, b, a)
 			}
 		}
@@ -332,12 +332,12 @@ func parse(t testing.TB, text string) jsondoc.Doc {
 	return doc
 }
 
-// membersOf returns the members of a document that are its own.
-func membersOf(doc jsondoc.Doc) (members []string) {
+// propertiesOf returns the members of a document that are its own.
+func propertiesOf(doc jsondoc.Doc) (properties []string) {
 	for name, value := range doc.Root().Fields() {
 		if name != "@metadata" {
-			members = append(members, name+":"+string(value.Raw()))
+			properties = append(properties, name+":"+string(value.Raw()))
 		}
 	}
-	return members
+	return properties
 }

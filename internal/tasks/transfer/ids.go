@@ -23,7 +23,7 @@ const (
 
 // idAssigner holds the state for assigning IDs to the documents of a plain file; see
 // docs/adr/0091-repeatable-imports.md. It is owned by the reading goroutine.
-type ids struct {
+type idAssigner struct {
 	collection string // the collection for which seed and prefix were computed
 	seed       uint64
 	prefix     string
@@ -35,10 +35,10 @@ type ids struct {
 
 // assignID gives a document of a plain file its collection and its ID. If the server is to generate
 // the ID, e.id is only its prefix.
-func (m *importer) complete(item *dump.Item, e *entry) (doc jsondoc.Doc, err error) {
+func (m *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err error) {
 	o := &m.options
 	doc = item.Doc
-	collection := textOf(doc.Root(), "@metadata.@collection")
+	collection := stringAt(doc.Root(), "@metadata.@collection")
 	if collection == "" && o.Collection != "" {
 		collection = o.Collection
 		if doc, err = jsondoc.Set(doc, []string{"@metadata", "@collection"}, jsondoc.AppendString(nil, collection)); err != nil {
@@ -54,23 +54,23 @@ func (m *importer) complete(item *dump.Item, e *entry) (doc jsondoc.Doc, err err
 		e.id = o.IDPrefix + key
 	case item.LocalID: // another table may have the same keys
 		prefix := o.generatedPrefix(collection)
-		m.findings.foreign.local(prefix, e.id)
+		m.findings.foreign.recordLocalKey(prefix, e.id)
 		e.id = prefix + e.id
 	case item.ForeignID:
 		e.id = o.IDPrefix + e.id
 	case e.id != "":
 	case o.Source != "":
-		m.findings.withoutID(doc)
+		m.findings.checkKeyCandidates(doc)
 		e.id = m.derivedID(item, collection)
 		return doc, nil
 	default:
-		m.findings.withoutID(doc)
+		m.findings.checkKeyCandidates(doc)
 		e.id, e.generated = o.generatedPrefix(o.Collection), true
 		return doc, nil
 	}
 	var otherCase bool
 	// a real import detects this in the database
-	if e.repeated, otherCase = m.ids.repeats(e.id); otherCase && item.ForeignID && o.DryRun {
+	if e.isDuplicate, otherCase = m.ids.isDuplicate(e.id); otherCase && item.ForeignID && o.DryRun {
 		return nil, &docstore.InvalidIDError{ID: e.id, Why: "IDs are case-insensitive, and an earlier one in the file differs only in case; take the IDs from another field"}
 	}
 	return doc, nil
@@ -133,7 +133,7 @@ func uncompressedName(name string) string {
 
 // isDuplicate reports whether the file has had this ID before, and whether it was in a different
 // case.
-func (d *ids) repeats(id string) (seen, otherCase bool) {
+func (d *idAssigner) isDuplicate(id string) (seen, otherCase bool) {
 	hash, exact := xxh3.HashString(strings.ToLower(id)), uint32(xxh3.HashString(id)&math.MaxUint32)
 	first, seen := d.seen[hash]
 	if !seen && len(d.seen) < idsSeenMax {

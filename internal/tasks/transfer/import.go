@@ -52,9 +52,9 @@ func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o I
 	return importFile(ctx, db, c, file, o, nil, report)
 }
 
-func importFile(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o ImportOptions, r *restore, report func(Report)) (Report, error) {
+func importFile(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o ImportOptions, r *restoreState, report func(Report)) (Report, error) {
 	if o.batchCount == 0 {
-		o.batchCount = batchCount
+		o.batchCount = batchItemsMax
 	}
 	m := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, batch: &batch{}, restore: r}
 	if o.DryRun {
@@ -69,12 +69,12 @@ func importFile(ctx context.Context, db *database.DB, c Cluster, file io.Reader,
 	}
 	o.Read.NoIDs = o.IDProperty != ""
 	if m.file, err = dump.Open(file, o.Read); err != nil {
-		return Report{}, orEnded(ctx, err)
+		return Report{}, orCanceled(ctx, err)
 	}
 	defer func() { _ = m.file.Close() }() // only releases memory, and never fails
 	m.committer = startCommitter(ctx, m)
 	err = m.run(ctx)
-	if failed := m.committer.end(); failed != nil {
+	if failed := m.committer.close(); failed != nil {
 		err = failed // the reader's error is then just errStopped
 	}
 	if err == nil {
@@ -85,17 +85,17 @@ func importFile(ctx context.Context, db *database.DB, c Cluster, file io.Reader,
 		return Report{}, fmt.Errorf("%w; import the file without a marker", err)
 	}
 	// a retry would not help either
-	if _, useless := errors.AsType[*dump.FormError](err); useless && m.file.Report().Read[dump.Documents] == 0 {
+	if _, badFormat := errors.AsType[*dump.FormatError](err); badFormat && m.file.Report().Read[dump.Documents] == 0 {
 		return Report{}, err
 	}
 	if err != nil {
-		r := m.committer.told("The import was interrupted.")
-		return r, &StoppedError{Report: r, Err: orEnded(ctx, err)}
+		r := m.committer.currentReport("The import was interrupted.")
+		return r, &StoppedError{Report: r, Err: orCanceled(ctx, err)}
 	}
 	if o.DryRun {
-		return m.committer.told("Dry run completed. Nothing was written."), nil
+		return m.committer.currentReport("Dry run completed. Nothing was written."), nil
 	}
-	return m.committer.told("Import completed."), nil
+	return m.committer.currentReport("Import completed."), nil
 }
 
 // importer holds the state of a running import. It is owned by the reading goroutine, which passes
@@ -108,14 +108,14 @@ type importer struct {
 	transform *transform
 	file      *dump.Reader
 	uploads   *database.Uploads // nil in a dry run
-	ids       ids
+	ids       idAssigner
 	findings  findings
-	contents  contents
+	contents  contentTracker
 	batch     *batch
 	committer *committer
 	report    func(Report)
 	stripper  docstore.Stripper
-	restore   *restore // nil unless this is a restore
+	restore   *restoreState // nil unless this is a restore
 
 	revisionsConfiguration []byte // applied at the end of the import
 }
@@ -135,32 +135,32 @@ func (m *importer) run(ctx context.Context) error {
 			break
 		}
 		if err == nil {
-			err = m.take(ctx, &item, &entry)
+			err = m.prepare(ctx, &item, &entry)
 		}
-		if err != nil && !entry.blame(&item, err) {
-			return errors.Join(m.handOver(ctx), err) // the items before the failure are valid, so commit them
+		if err != nil && !entry.setProblem(&item, err) {
+			return errors.Join(m.submitBatch(ctx), err) // the items before the failure are valid, so commit them
 		}
 		m.batch.add(&entry)
 		m.batch.mark = m.file.Mark()
 		if m.batch.full(m.options.batchCount) {
-			if err := m.handOver(ctx); err != nil {
+			if err := m.submitBatch(ctx); err != nil {
 				return err
 			}
 		}
 	}
 	m.noteUnknown()
-	return m.handOver(ctx)
+	return m.submitBatch(ctx)
 }
 
 // submitBatch passes the current batch to the committer, and starts a new one.
-func (m *importer) handOver(ctx context.Context) error {
-	if err := m.settle(ctx); err != nil {
+func (m *importer) submitBatch(ctx context.Context) error {
+	if err := m.flushContents(ctx); err != nil {
 		return err
 	}
 	full := m.batch
 	m.batch = &batch{mark: full.mark}
 	full.progress, full.file = m.file.Progress(), m.fileState()
-	return m.committer.take(full)
+	return m.committer.submit(full)
 }
 
 // resume skips to the marker of an earlier import. It reads again what that import kept in memory:
@@ -170,7 +170,7 @@ func (m *importer) resume(ctx context.Context) error {
 	if to.Items == 0 {
 		return nil
 	}
-	if m.file.Form() != dump.Dump {
+	if m.file.Format() != dump.Dump {
 		m.batch.mark = to
 		return m.file.SkipTo(to)
 	}
@@ -182,13 +182,13 @@ func (m *importer) resume(ctx context.Context) error {
 		if err == nil && m.filter.Kinds.Has(item.Kind) {
 			switch item.Kind {
 			case dump.Attachments:
-				err = m.takeChunk(ctx, &item)
+				err = m.importChunk(ctx, &item)
 			case dump.DatabaseRecord:
-				err = m.takeRecord(ctx, item.Doc.Root(), m.batch.note)
+				err = m.importRecord(ctx, item.Doc.Root(), m.batch.note)
 			default:
 			}
 		}
-		if err != nil && !(&entry{}).blame(&item, err) {
+		if err != nil && !(&entry{}).setProblem(&item, err) {
 			return err
 		}
 	}

@@ -21,12 +21,12 @@ func (e *exporter) indexes() error {
 	if len(text) == 0 {
 		return nil
 	}
-	members, err := jsondoc.Parse(text)
+	definitions, err := jsondoc.Parse(text)
 	if err != nil {
 		return err
 	}
-	for _, member := range members.Root().Fields() {
-		definition := member.Doc()
+	for _, value := range definitions.Root().Fields() {
+		definition := value.Doc()
 		if e.options.RemoveAnalyzers {
 			if definition, err = dump.RemoveAnalyzers(definition); err != nil {
 				return err
@@ -45,18 +45,18 @@ func (e *exporter) indexes() error {
 // locked is skipped: it can be created later, and must not block the import of documents. The check
 // is deferred until all earlier items have been applied, because the index may use an analyzer from
 // the database record.
-func (m *importer) takeIndex(ctx context.Context, definition jsondoc.Doc, e *entry) error {
+func (m *importer) prepareIndex(ctx context.Context, definition jsondoc.Doc, e *entry) error {
 	if m.options.RemoveAnalyzers {
 		var err error
 		if definition, err = dump.RemoveAnalyzers(definition); err != nil {
 			return err
 		}
 	}
-	e.id = textOf(definition.Root(), "Name")
+	e.id = stringAt(definition.Root(), "Name")
 	d, err := index.ParseDefinition(definition.Root().Raw())
-	e.act = func() error {
+	e.clusterOp = func() error {
 		if err != nil {
-			return &leftOutError{"index", e.id, err}
+			return &skippedError{"index", e.id, err}
 		}
 		return m.putIndex(ctx, d)
 	}
@@ -66,25 +66,25 @@ func (m *importer) takeIndex(ctx context.Context, definition jsondoc.Doc, e *ent
 func (m *importer) putIndex(ctx context.Context, d *index.Definition) error {
 	set := m.db.Indexes()
 	if err := set.Check(d); err != nil {
-		return &leftOutError{"index", d.Name, err}
+		return &skippedError{"index", d.Name, err}
 	}
-	changed, err := set.Changes([]*index.Definition{d})
+	changed, err := set.FilterChanged([]*index.Definition{d})
 	if err != nil {
-		return &leftOutError{"index", d.Name, err}
+		return &skippedError{"index", d.Name, err}
 	}
 	if len(changed) == 0 {
 		return nil
 	}
-	return m.cluster.Propose(ctx, state.PutIndexes{Name: m.db.Name(), Static: index.Members(changed)})
+	return m.cluster.Propose(ctx, state.PutIndexes{Name: m.db.Name(), Static: index.DefinitionsJSON(changed)})
 }
 
 // skippedError reports an index, subscription or task that cannot be created here. It does not
 // count as a problem of the file.
-type leftOutError struct {
+type skippedError struct {
 	what, name string
 	cause      error
 }
 
-func (e *leftOutError) Error() string {
+func (e *skippedError) Error() string {
 	return fmt.Sprintf("%s %q was skipped: %v", e.what, e.name, e.cause)
 }

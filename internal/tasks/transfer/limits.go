@@ -4,14 +4,14 @@ package transfer
 const (
 	// exportBatchBytes is the approximate size of one read of the database: large enough to
 	// amortize its overhead, and small enough to buffer while output is being sent.
-	visitBytes = 1 << 20
+	exportBatchBytes = 1 << 20
 	// exportBatchItemsMax limits the items examined in one read, including those that are filtered
 	// out.
-	visitItems = 10_000
+	exportBatchItemsMax = 10_000
 	// batchBytes and batchItemsMax limit one transaction of an import. Larger ones are no faster,
 	// and block other writers longer.
-	batchBytes = 4 << 20
-	batchCount = 4096
+	batchBytes    = 4 << 20
+	batchItemsMax = 4096
 	// exchangesMax limits the compare-exchange values in one Raft command.
 	exchangesMax = 1024
 	// exchangeAttemptsMax limits the retries of such a command when one of its values was written
@@ -19,8 +19,8 @@ const (
 	exchangeAttemptsMax = 8
 	// pendingContentBytes and pendingContentsMax limit the attachment contents that are buffered
 	// before they are written together.
-	settleBytes = 4 << 20
-	settleCount = 1024
+	pendingContentBytes = 4 << 20
+	pendingContentsMax  = 1024
 	// contentsMax limits the distinct attachment contents in one file. An import keeps about 200
 	// bytes for each.
 	contentsMax = 1 << 20
@@ -29,7 +29,7 @@ const (
 	hiddenMax = 1000
 	// recentIDsMax limits the IDs that a backup remembers to avoid writing an item twice, which
 	// would be harmless.
-	seenMax = 1 << 16
+	recentIDsMax = 1 << 16
 	// idsSeenMax limits the IDs of a plain file that an import remembers to detect duplicates. They
 	// take about 40 MiB. Duplicates of later IDs count as replaced.
 	idsSeenMax = 1 << 20
@@ -42,7 +42,7 @@ const (
 	keyCandidatesMax = 4
 	// ReportEntriesMax limits the problems and the notes whose text a report keeps. Further
 	// problems are only counted.
-	ProblemsKept = 1000
+	ReportEntriesMax = 1000
 	// recordBytesMax limits a part of the database record that is kept in memory until the end of
 	// an import.
 	recordBytesMax = 16 << 20

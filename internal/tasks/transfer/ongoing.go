@@ -17,11 +17,11 @@ import (
 
 // selectedKind returns the kind of the tasks in a property of the database record, if that property
 // is among the selected parts.
-func askedKind(member string, parts []string) (state.OngoingKind, bool) {
+func selectedKind(property string, parts []string) (state.OngoingKind, bool) {
 	for _, kind := range state.OngoingKinds {
 		// clients call this part QueueEtl, and older ones do not know about sinks
 		isQueue := kind.Connection == "Queue"
-		if kind.Member == member && (slices.Contains(parts, member) || isQueue && slices.Contains(parts, "QueueEtl")) {
+		if kind.Member == property && (slices.Contains(parts, property) || isQueue && slices.Contains(parts, "QueueEtl")) {
 			return kind, true
 		}
 	}
@@ -39,7 +39,7 @@ func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
 				list = append(list, taskdef.JSON(d, t))
 			}
 		}
-		if _, asked := askedKind(kind.Member, parts); asked && list != nil {
+		if _, selected := selectedKind(kind.Member, parts); selected && list != nil {
 			text = append(append(text, `,"`+kind.Member+`":`...), state.MustMarshal(list)...)
 		}
 	}
@@ -48,19 +48,19 @@ func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
 
 // importOngoing creates the tasks in list, disabled and without secrets even if the file has some.
 // It skips a task whose name is taken.
-func (m *importer) takeOngoing(ctx context.Context, kind state.OngoingKind, list jsondoc.Value, note func(format string, args ...any)) error {
+func (m *importer) importOngoing(ctx context.Context, kind state.OngoingKind, list jsondoc.Value, note func(format string, args ...any)) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: kind.Member + " of the database record are no array"}
 	}
 	for item := range list.Items() {
 		t, err := m.putOngoing(ctx, kind, item)
-		switch of := fault.Of(err); {
+		switch faultKind := fault.Of(err); {
 		case err == nil && t.ConnectionString.Name == "":
 			note("task %q was imported disabled", t.Name)
 		case err == nil:
 			note("task %q was imported disabled: create or check its connection string %q, and enable it", t.Name, t.ConnectionString.Name)
-		case of == fault.Invalid || of == fault.Conflict:
-			note("%v", &leftOutError{"task", textOf(item, "Name"), err})
+		case faultKind == fault.Invalid || faultKind == fault.Conflict:
+			note("%v", &skippedError{"task", stringAt(item, "Name"), err})
 		default:
 			return err
 		}

@@ -16,19 +16,19 @@ type Outcomes struct {
 }
 
 // outcomeCounter counts the outcomes of imported documents. It is owned by the committer.
-type outcomes struct {
+type outcomeCounter struct {
 	Outcomes
-	moved, homeless int64
-	firstDuplicate  string
-	firstMoved      string
+	moved, noCollection int64
+	firstDuplicate      string
+	firstMoved          string
 }
 
-func (o *outcomes) count(e *entry, cmd *database.Restore) {
-	if e.homeless {
-		o.homeless++
+func (o *outcomeCounter) count(e *entry, cmd *database.Restore) {
+	if e.noCollection {
+		o.noCollection++
 	}
 	switch {
-	case e.repeated:
+	case e.isDuplicate:
 		if o.DuplicateCount++; o.DuplicateCount == 1 {
 			o.firstDuplicate = fmt.Sprintf("%q in line %d", e.id, e.at.Line)
 		}
@@ -45,13 +45,13 @@ func (o *outcomes) count(e *entry, cmd *database.Restore) {
 }
 
 // warnings returns warnings about results that the user probably did not intend.
-func (o *outcomes) warnings(suggestedCollection string) (list []string) {
-	if o.homeless > 0 {
+func (o *outcomeCounter) warnings(suggestedCollection string) (list []string) {
+	if o.noCollection > 0 {
 		advice := "set a collection"
 		if suggestedCollection != "" {
 			advice += fmt.Sprintf(", such as %q", suggestedCollection)
 		}
-		list = append(list, fmt.Sprintf("documents without a collection go into @empty (%d): %s", o.homeless, advice))
+		list = append(list, fmt.Sprintf("documents without a collection go into @empty (%d): %s", o.noCollection, advice))
 	}
 	if o.DuplicateCount > 0 {
 		list = append(list, fmt.Sprintf("IDs occur more than once in the file, and only the last document with each is kept (repeats: %d, the first is %s): check the ID field", o.DuplicateCount, o.firstDuplicate))

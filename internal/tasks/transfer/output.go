@@ -25,14 +25,14 @@ func (e *exporter) newOutput(w io.Writer) (output, error) {
 			return nil, err
 		}
 		if len(e.options.Columns) > 0 {
-			e.empty = dump.NewEmptyColumns(columns)
+			e.emptyColumns = dump.NewEmptyColumns(columns)
 		}
 		if s := e.options.Spreadsheet; s != nil {
 			rows, err := dump.NewSpreadsheetWriter(w, dump.SpreadsheetOptions{Columns: columns, Delimiter: e.options.Delimiter, Decimal: s.Decimal, Compression: compression})
-			return rowsOutput{rows, e.empty}, err
+			return rowsOutput{rows, e.emptyColumns}, err
 		}
 		rows, err := dump.NewCSVWriter(w, dump.CSVOptions{Columns: columns, Delimiter: e.options.Delimiter, Compression: compression})
-		return rowsOutput{rows, e.empty}, err
+		return rowsOutput{rows, e.emptyColumns}, err
 	default:
 		e.dump = dump.NewWriter(w, dump.WriteOptions{Compression: compression})
 		return dumpOutput{e.dump}, nil
@@ -60,7 +60,7 @@ func (o rowsOutput) add(_ dump.Kind, text []byte) error {
 		return err
 	}
 	if o.empty != nil {
-		o.empty.Note(doc)
+		o.empty.Observe(doc)
 	}
 	return o.Add(doc)
 }
@@ -73,17 +73,17 @@ func (e *exporter) columns() (*dump.Columns, error) {
 		if err != nil || columns.Exact() || e.options.Spreadsheet != nil {
 			return columns, err
 		}
-		return columns, e.look(valuesOutput{columns})
+		return columns, e.prescan(valuesOutput{columns})
 	}
 	columns, err := dump.ColumnsOf("@id", "@collection") // even a table without rows has these columns
 	if err != nil {
 		return nil, err
 	}
-	return columns, e.look(columnsOutput{columns})
+	return columns, e.prescan(columnsOutput{columns})
 }
 
 // prescan passes all documents to an output that only inspects them.
-func (e *exporter) look(out output) error {
+func (e *exporter) prescan(out output) error {
 	e.out = out
 	err := e.documents(e.eachDocument)
 	e.tally, e.bytes = tally{}, 0
@@ -96,7 +96,7 @@ type valuesOutput struct{ columns *dump.Columns }
 func (o valuesOutput) add(_ dump.Kind, text []byte) error {
 	doc, err := jsondoc.Parse(text)
 	if err == nil {
-		o.columns.NoteValues(doc)
+		o.columns.ObserveValues(doc)
 	}
 	return err
 }
@@ -107,11 +107,11 @@ func (o valuesOutput) Close() error { return nil }
 type columnsOutput struct{ columns *dump.Columns }
 
 // implicitlyOmitted lists the metadata that becomes a CSV column only if it is requested by name.
-var untold = []string{"@change-vector", "@last-modified", "@flags", "@attachments", "@counters", "@timeseries"}
+var implicitlyOmitted = []string{"@change-vector", "@last-modified", "@flags", "@attachments", "@counters", "@timeseries"}
 
 func (o columnsOutput) add(_ dump.Kind, text []byte) error {
 	doc, err := jsondoc.Parse(text)
-	for _, name := range untold {
+	for _, name := range implicitlyOmitted {
 		if err == nil {
 			doc, err = jsondoc.Remove(doc, []string{"@metadata", name})
 		}
@@ -119,7 +119,7 @@ func (o columnsOutput) add(_ dump.Kind, text []byte) error {
 	if err != nil {
 		return err
 	}
-	return o.columns.Note(doc)
+	return o.columns.AddFields(doc)
 }
 
 func (o columnsOutput) Close() error { return nil }

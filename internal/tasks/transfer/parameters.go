@@ -21,9 +21,9 @@ func (e *ParameterError) Error() string {
 // parameter describes one import parameter. set returns "" on success, and otherwise a description
 // of the expected value.
 type parameter struct {
-	name string
-	many bool
-	set  func(value string) (want string)
+	name       string
+	repeatable bool
+	set        func(value string) (want string)
 }
 
 // SetParameters parses the import parameters described in docs/http.md. values returns the values
@@ -33,7 +33,7 @@ type parameter struct {
 func (o *ImportOptions) SetParameters(values func(name string) []string) (err error) {
 	for _, p := range o.parameters() {
 		for i, value := range values(p.name) {
-			if value == "" || i > 0 && !p.many {
+			if value == "" || i > 0 && !p.repeatable {
 				continue
 			}
 			if want := p.set(value); want != "" {
@@ -57,23 +57,23 @@ func (o *ImportOptions) SetParameters(values func(name string) []string) (err er
 
 func (o *ImportOptions) parameters() []parameter {
 	r := &o.Read
-	forms := map[string]dump.Form{"dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "array": dump.Array, "document": dump.Single, "csv": dump.CSV}
+	forms := map[string]dump.Format{"dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "array": dump.Array, "document": dump.Single, "csv": dump.CSV}
 	return []parameter{
 		{name: "dryRun", set: oneOf(&o.DryRun, map[string]bool{"true": true, "false": false}, "true or false")},
-		{name: "limit", set: count(&o.Limit)},
-		{name: "maxErrors", set: count(&o.ProblemsMax)},
-		{name: "size", set: count(&r.TotalBytes)},
-		{name: "source", set: text(&o.Source)},
-		{name: "collection", set: text(&o.Collection)},
-		{name: "id", set: text(&o.IDProperty)},
-		{name: "idPrefix", set: text(&o.IDPrefix)},
-		{name: "format", set: oneOf(&r.Form, forms, "dump, lines, array, document or csv")},
-		{name: "encoding", set: text(&r.Encoding)},
+		{name: "limit", set: setCount(&o.Limit)},
+		{name: "maxErrors", set: setCount(&o.ProblemsMax)},
+		{name: "size", set: setCount(&r.TotalBytes)},
+		{name: "source", set: setString(&o.Source)},
+		{name: "collection", set: setString(&o.Collection)},
+		{name: "id", set: setString(&o.IDProperty)},
+		{name: "idPrefix", set: setString(&o.IDPrefix)},
+		{name: "format", set: oneOf(&r.Format, forms, "dump, lines, array, document or csv")},
+		{name: "encoding", set: setString(&r.Encoding)},
 		{name: "decimal", set: oneOf(&r.Decimal, map[string]byte{".": '.', ",": ','}, `"." or ","`)},
 		{name: "dateOrder", set: oneOf(&r.DateOrder, map[string]string{"dmy": "dmy", "mdy": "mdy"}, "dmy or mdy")},
-		{name: "null", set: text(&r.Null)},
-		{name: "path", set: text(&r.Path)},
-		{name: "key", many: true, set: func(value string) string {
+		{name: "null", set: setString(&r.Null)},
+		{name: "path", set: setString(&r.Path)},
+		{name: "key", repeatable: true, set: func(value string) string {
 			r.Keys = append(r.Keys, value)
 			return ""
 		}},
@@ -97,13 +97,13 @@ func (o *ImportOptions) parameters() []parameter {
 			r.Origin = origin
 			return unless(err == nil, "json, mongodb, couchdb, dynamodb, elasticsearch, postgresql, postgresql-copy or ravendb")
 		}},
-		{name: "column", many: true, set: func(value string) string {
+		{name: "column", repeatable: true, set: func(value string) string {
 			header, name := cutLast(value)
 			t, err := dump.ParseColumnType(name)
 			r.Columns = append(r.Columns, dump.ColumnOption{Header: header, Type: t})
 			return unless(err == nil && header != "", "HEADER=TYPE, with the type text, number, boolean, date, json, array, mixed, skip or auto")
 		}},
-		{name: "rename", many: true, set: func(value string) string {
+		{name: "rename", repeatable: true, set: func(value string) string {
 			header, name := cutLast(value)
 			r.Columns = append(r.Columns, dump.ColumnOption{Header: header, Name: name})
 			return unless(header != "" && name != "", "HEADER=NAME")
@@ -124,14 +124,14 @@ func unless(ok bool, want string) string {
 	return want
 }
 
-func text(into *string) func(string) string {
+func setString(into *string) func(string) string {
 	return func(value string) string {
 		*into = value
 		return ""
 	}
 }
 
-func count(into *int64) func(string) string {
+func setCount(into *int64) func(string) string {
 	return func(value string) string {
 		n, err := strconv.ParseInt(value, 10, 64)
 		*into = n

@@ -24,7 +24,7 @@ func optionsOf(t testing.TB, query string) transfer.ImportOptions {
 	params, err := url.ParseQuery(query)
 	must(t, err)
 	o := transfer.ImportOptions{Options: dump.DefaultOptions(), Now: noon}
-	o.WriteTogether(2)
+	o.SetBatchSize(2)
 	must(t, o.SetParameters(func(name string) []string { return params[name] }))
 	return o
 }
@@ -38,7 +38,7 @@ func plainTarget(t *testing.T) *target {
 
 // importWithParams imports a file with the query parameters of a request. The import may stop at an
 // invalid row.
-func (g *target) send(query, file string) transfer.Report {
+func (g *target) importWithParams(query, file string) transfer.Report {
 	g.t.Helper()
 	report, err := transfer.Import(g.t.Context(), g.DB, nil, strings.NewReader(file), optionsOf(g.t, query), ignore)
 	if _, bad := errors.AsType[*transfer.ProblemsError](err); !bad {
@@ -66,25 +66,25 @@ func wantWarning(t *testing.T, r transfer.Report, part string) {
 // An import that is repeated after an upgrade must find its earlier documents.
 func TestImport_DerivesTheSameIDsInEveryRelease(t *testing.T) {
 	g := plainTarget(t)
-	g.send("source=p.csv&collection=Products", "a,b\n1,x\n1,x\n")
-	g.send("source=p.jsonl.gz", `{"a": 1,"@metadata":{"@collection":"Parts"}}`+"\n{}")
+	g.importWithParams("source=p.csv&collection=Products", "a,b\n1,x\n1,x\n")
+	g.importWithParams("source=p.jsonl.gz", `{"a": 1,"@metadata":{"@collection":"Parts"}}`+"\n{}")
 	want := []string{"h47q-0000002-cbbg0p61qj", "parts/t0ka-0000001-ar4q7pskad", "products/ybvf-0000001-8pxdcn2qft", "products/ybvf-0000002-8pxdcn2qft"}
 	if diff := cmp.Diff(want, slices.Sorted(maps.Keys(textsOf(t, g.DB)))); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 }
 
-func TestImport_AgainDoublesNothing(t *testing.T) {
+func TestImport_RepeatCreatesNoDuplicates(t *testing.T) {
 	const params = "source=p.csv&collection=P"
 	f := func(first, firstParams, second, secondParams string, documents int64, want transfer.Outcomes) {
 		t.Helper()
 		g := plainTarget(t)
 		g.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
-		g.send(firstParams, first)
-		foreseen := g.send(secondParams+"&dryRun=true", second)
-		report, stats := g.send(secondParams, second), g.stats()
-		if report.Outcomes != want || foreseen.Outcomes != want || stats.Documents != documents || stats.Revisions != documents+want.ReplacedCount {
-			t.Errorf("got %+v, dry run %+v, %+v; want %+v and %d documents", report.Outcomes, foreseen.Outcomes, stats, want, documents)
+		g.importWithParams(firstParams, first)
+		dryRun := g.importWithParams(secondParams+"&dryRun=true", second)
+		report, stats := g.importWithParams(secondParams, second), g.stats()
+		if report.Outcomes != want || dryRun.Outcomes != want || stats.Documents != documents || stats.Revisions != documents+want.ReplacedCount {
+			t.Errorf("got %+v, dry run %+v, %+v; want %+v and %d documents", report.Outcomes, dryRun.Outcomes, stats, want, documents)
 		}
 	}
 	const file, broken = "a,b\n1,x\n1,x\n2,y\n3,z\n", "a,b\n1,x\n1,x\n\"2\"2,y\n3,z\n"
@@ -106,27 +106,27 @@ func TestImport_AgainDoublesNothing(t *testing.T) {
 	f(file, params, "c,b\n1,x\n1,x\n2,y\n3,z\n", params, 4, transfer.Outcomes{ReplacedCount: 4})
 }
 
-func TestImport_TellsWhatIsOverwritten(t *testing.T) {
+func TestImport_WarnsAboutOverwrites(t *testing.T) {
 	g := plainTarget(t)
-	r := g.send("id=k&collection=A", "k,v\nx,1\ny,2\nX,3\n")
+	r := g.importWithParams("id=k&collection=A", "k,v\nx,1\ny,2\nX,3\n")
 	wantWarning(t, r, `the first is "X" in line 4`)
 	if r.Outcomes != (transfer.Outcomes{DuplicateCount: 1}) {
 		t.Errorf("got %+v", r.Outcomes)
 	}
-	wantWarning(t, g.send("id=k&collection=B", "k,v\ny,2\n"), "another collection")
-	wantWarning(t, g.send("source=order_lines-2024.csv", "k,v\ny,2\n"), `@empty (1): set a collection, such as "OrderLines"`)
+	wantWarning(t, g.importWithParams("id=k&collection=B", "k,v\ny,2\n"), "another collection")
+	wantWarning(t, g.importWithParams("source=order_lines-2024.csv", "k,v\ny,2\n"), `@empty (1): set a collection, such as "OrderLines"`)
 }
 
-func TestImport_RepeatsADumpWithoutATrace(t *testing.T) {
+func TestImport_OfDumpIsIdempotent(t *testing.T) {
 	values := emptyCluster(t)
-	file := estateFile(t, values)
+	file := sampleDump(t, values)
 	for _, kinds := range []dump.Kinds{dump.KindsAll, dump.KindsAll &^ dump.KindsOf(dump.Attachments, dump.RevisionDocuments)} {
 		g := newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
 		g.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 		take := func(query string) []string {
 			o := optionsOf(t, query)
 			o.OperateOnTypes = kinds
-			_, err := transfer.Import(t.Context(), g.DB, &g.decided, bytes.NewReader(file), o, ignore)
+			_, err := transfer.Import(t.Context(), g.DB, &g.cluster, bytes.NewReader(file), o, ignore)
 			must(t, err)
 			return g.contents()
 		}

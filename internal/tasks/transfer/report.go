@@ -97,7 +97,7 @@ func (*EndedError) Unwrap() error { return context.Canceled }
 func (*EndedError) Kind() fault.Kind { return fault.Invalid }
 
 // orCanceled returns err, or an *EndedError instead if ctx is done.
-func orEnded(ctx context.Context, err error) error {
+func orCanceled(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return &EndedError{}
 	}
@@ -128,7 +128,7 @@ type tally struct {
 }
 
 func (t *tally) note(format string, args ...any) {
-	if len(t.notes) < ProblemsKept {
+	if len(t.notes) < ReportEntriesMax {
 		t.notes = append(t.notes, fmt.Sprintf(format, args...))
 	}
 }
@@ -136,7 +136,7 @@ func (t *tally) note(format string, args ...any) {
 func (t *tally) problem(kind dump.Kind, p Problem) {
 	t.counts[kind].ErroredCount++
 	t.count++
-	if len(t.problems) < ProblemsKept {
+	if len(t.problems) < ReportEntriesMax {
 		t.problems = append(t.problems, p)
 	}
 }

@@ -31,14 +31,14 @@ type RestoreOptions struct {
 
 // ChainError reports a backup file that does not fit its chain, or does not produce the state that
 // its header describes.
-type ChainError struct{ Why string }
+type ChainError struct{ Reason string }
 
 func (*ChainError) Kind() fault.Kind { return fault.Corrupt }
 
-func (e *ChainError) Error() string { return e.Why }
+func (e *ChainError) Error() string { return e.Reason }
 
 // restoreState is the additional state of an importer that restores a backup.
-type restore struct {
+type restoreState struct {
 	RestoreOptions
 	header *Header // nil before the first item, and if the file is a plain export
 }
@@ -47,7 +47,7 @@ type restore struct {
 // the file's header. It stops at the first problem. A plain export is imported instead, and has no
 // header.
 func Restore(ctx context.Context, db *database.DB, file io.Reader, o RestoreOptions, report func(Report)) (*Header, Report, error) {
-	in := ImportOptions{Options: everything(), Read: dump.ReadOptions{Form: dump.Dump}, Subscriptions: o.Subscriptions}
+	in := ImportOptions{Options: allItems(), Read: dump.ReadOptions{Format: dump.Dump}, Subscriptions: o.Subscriptions}
 	in.SkipRevisionCreation = true
 	if o.Cluster == nil {
 		in.OperateOnTypes &^= dump.KindsOf(dump.DatabaseRecord, dump.Identities, dump.CompareExchange, dump.Indexes, dump.Subscriptions)
@@ -55,30 +55,30 @@ func Restore(ctx context.Context, db *database.DB, file io.Reader, o RestoreOpti
 	if o.SkipIndexes {
 		in.OperateOnTypes &^= dump.KindsOf(dump.Indexes)
 	}
-	r := &restore{RestoreOptions: o}
-	told, err := importFile(ctx, db, o.Cluster, file, in, r, report)
+	r := &restoreState{RestoreOptions: o}
+	result, err := importFile(ctx, db, o.Cluster, file, in, r, report)
 	if stopped, ok := errors.AsType[*StoppedError](err); ok {
 		err = stopped.Err // a restore cannot be resumed
 	}
 	switch {
 	case err != nil:
 	case r.header != nil:
-		err = db.Do(ctx, &exactly{run: r.finish})
+		err = db.Do(ctx, &verbatimCommand{run: r.finish})
 	case o.Previous != nil:
-		err = &ChainError{Why: "it is an export, not an incremental backup"}
+		err = &ChainError{Reason: "it is an export, not an incremental backup"}
 	}
-	return r.header, told, err
+	return r.header, result, err
 }
 
 // readHeader reads the backup header from the first item, and checks that it continues the chain.
-func (r *restore) takeHeader(record jsondoc.Value) error {
+func (r *restoreState) readHeader(record jsondoc.Value) error {
 	text, ok := record.Field(headerName)
 	if !ok {
 		return nil
 	}
 	var h Header
 	if err := json.Unmarshal(text.Raw(), &h); err != nil {
-		return &ChainError{Why: "its header cannot be read: " + err.Error()}
+		return &ChainError{Reason: "its header cannot be read: " + err.Error()}
 	}
 	switch p := r.Previous; {
 	case h.Version > headerVersion:
@@ -86,11 +86,11 @@ func (r *restore) takeHeader(record jsondoc.Value) error {
 			"the backup has format version %d, and this server reads versions up to %d: restore it with a newer server, or import it",
 			h.Version, headerVersion)
 	case p == nil && h.Incremental:
-		return &ChainError{Why: "it is an incremental backup, and the full backup before it is missing"}
+		return &ChainError{Reason: "it is an incremental backup, and the full backup before it is missing"}
 	case p != nil && !h.Incremental:
-		return &ChainError{Why: "it is a full backup, and another backup comes before it"}
+		return &ChainError{Reason: "it is a full backup, and another backup comes before it"}
 	case p != nil && (h.Replica != p.Replica || h.After != p.Etag):
-		return &ChainError{Why: fmt.Sprintf("it continues at etag %d of replica %s, but the backup before it ends at etag %d of replica %s", h.After, h.Replica, p.Etag, p.Replica)}
+		return &ChainError{Reason: fmt.Sprintf("it continues at etag %d of replica %s, but the backup before it ends at etag %d of replica %s", h.After, h.Replica, p.Etag, p.Replica)}
 	}
 	r.header = &h
 	return nil
@@ -98,35 +98,35 @@ func (r *restore) takeHeader(record jsondoc.Value) error {
 
 // finish verifies the item counts, and sets the database's known vector, on which new replicas and
 // subscriptions rely.
-func (r *restore) finish(tx *storage.WriteTx, store *bundle.Store) error {
+func (r *restoreState) finish(tx *storage.WriteTx, store *bundle.Store) error {
 	h := r.header
 	stats, err := store.Stats(tx)
 	if err != nil {
 		return err
 	}
 	if r.Keep == nil && (stats.Documents != h.Documents || stats.Revisions != h.Revisions || stats.Versions != h.Versions) {
-		return &ChainError{Why: fmt.Sprintf("it should give %d documents, %d revisions and %d versions in conflict, but gave %d, %d and %d",
+		return &ChainError{Reason: fmt.Sprintf("it should give %d documents, %d revisions and %d versions in conflict, but gave %d, %d and %d",
 			h.Documents, h.Revisions, h.Versions, stats.Documents, stats.Revisions, stats.Versions)}
 	}
 	known, err := changevector.Parse(h.Known)
 	if err != nil || h.Decision != 0 && len(h.DecisionID) != changevector.DatabaseIDBytes {
-		return &ChainError{Why: "its header has an invalid change vector or ID"}
+		return &ChainError{Reason: "its header has an invalid change vector or ID"}
 	}
-	if err := store.Learn(tx, known); err != nil || h.Decision == 0 {
+	if err := store.AdvanceKnown(tx, known); err != nil || h.Decision == 0 {
 		return err
 	}
-	return store.SetLastDecision(tx, docstore.Decision{ID: h.DecisionID, Index: h.Decision})
+	return store.SetLastClusterTx(tx, docstore.ClusterTx{ID: h.DecisionID, Index: h.Decision})
 }
 
 // prepareBackupItem is prepare for those items of a backup that a restore treats differently from
 // an import. handled is false for all other items.
-func (m *importer) takeOfBackup(item *dump.Item, e *entry) (taken bool, err error) {
+func (m *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool, err error) {
 	r, root := m.restore, item.Doc.Root()
 	switch {
 	case r == nil:
 		return false, nil
 	case item.Ordinal == 0 && item.Kind == dump.DatabaseRecord:
-		return false, r.takeHeader(root)
+		return false, r.readHeader(root)
 	case r.Keep != nil && !r.Keep(item):
 		return true, nil
 	case r.header == nil:
@@ -137,9 +137,9 @@ func (m *importer) takeOfBackup(item *dump.Item, e *entry) (taken bool, err erro
 		m.restoreDocument(item.Doc, e)
 		return true, nil
 	case dump.Tombstones:
-		e.id = textOf(root, "Id")
-		t := docstore.Tombstone{ID: e.id, Collection: textOf(root, "Collection"), ChangeVector: textOf(root, "ChangeVector"), DeletedAt: timeOf(root, "LastModified")}
-		e.command = &exactly{run: func(tx *storage.WriteTx, store *bundle.Store) error { return store.BuryExactly(tx, &t) }}
+		e.id = stringAt(root, "Id")
+		t := docstore.Tombstone{ID: e.id, Collection: stringAt(root, "Collection"), ChangeVector: stringAt(root, "ChangeVector"), DeletedAt: timeOf(root, "LastModified")}
+		e.command = &verbatimCommand{run: func(tx *storage.WriteTx, store *bundle.Store) error { return store.PutTombstoneVerbatim(tx, &t) }}
 		return true, nil
 	case dump.RevisionDocuments:
 		m.restoreRevision(item.Doc, e)
@@ -149,64 +149,64 @@ func (m *importer) takeOfBackup(item *dump.Item, e *entry) (taken bool, err erro
 	case dump.Conflicts:
 		return true, restoreVersion(root, e)
 	case dump.CounterGroups:
-		err = takeCounters(root, e)
+		err = prepareCounters(root, e)
 	case dump.TimeSeries:
-		err = takeSeries(root, e)
+		err = prepareSeries(root, e)
 	case dump.TimeSeriesDeletedRanges:
-		err = takeDeletedRange(root, e)
+		err = prepareDeletedRange(root, e)
 	default:
 		return false, nil
 	}
 	if err == nil {
-		e.command = &exactly{run: e.command.Run, sizeBytes: e.command.SizeBytes()}
+		e.command = &verbatimCommand{run: e.command.Run, sizeBytes: e.command.SizeBytes()}
 	}
 	return true, err
 }
 
 // verbatimCommand is a database.Command that runs a function with the store in verbatim mode, as a
 // restore requires.
-type exactly struct {
+type verbatimCommand struct {
 	run       func(*storage.WriteTx, *bundle.Store) error
 	sizeBytes int
 }
 
-func (c *exactly) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return store.Exactly(func() error { return c.run(tx, store) })
+func (c *verbatimCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.WithVerbatimWrites(func() error { return c.run(tx, store) })
 }
 
-func (c *exactly) SizeBytes() int { return c.sizeBytes }
+func (c *verbatimCommand) SizeBytes() int { return c.sizeBytes }
 
 // putVerbatim is a database.Command that restores a document with its original change vector.
-type putExactly struct {
+type putVerbatim struct {
 	docstore.Document
-	contents *contents
+	contents *contentTracker
 	isNew    bool
 }
 
-func (c *putExactly) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return store.PutExactly(tx, c.Document, c.contents.find, c.isNew)
+func (c *putVerbatim) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.PutVerbatim(tx, c.Document, c.contents.find, c.isNew)
 }
 
-func (c *putExactly) SizeBytes() int { return len(c.Data) }
+func (c *putVerbatim) SizeBytes() int { return len(c.Data) }
 
 func (m *importer) restoreDocument(doc jsondoc.Doc, e *entry) {
 	meta, _ := doc.Root().Field("@metadata")
-	e.id = textOf(meta, "@id")
+	e.id = stringAt(meta, "@id")
 	d := docstore.Document{
-		ID: e.id, ChangeVector: textOf(meta, "@change-vector"), LastModified: timeOf(meta, "@last-modified"), Flags: docstore.ParseFlags(textOf(meta, "@flags")), Data: m.stripper.Strip(doc),
+		ID: e.id, ChangeVector: stringAt(meta, "@change-vector"), LastModified: timeOf(meta, "@last-modified"), Flags: docstore.ParseFlags(stringAt(meta, "@flags")), Data: m.stripper.Strip(doc),
 	}
 	if d.Flags&docstore.HasExtensions != 0 {
 		d.Extensions = docstore.Extensions{
 			Attachments: rawOf(meta, "@attachments", jsondoc.Array), Counters: rawOf(meta, "@counters", jsondoc.Array), TimeSeries: rawOf(meta, "@timeseries", jsondoc.Array),
 		}
 	}
-	e.command = &putExactly{Document: d, contents: &m.contents, isNew: m.restore.Previous == nil}
+	e.command = &putVerbatim{Document: d, contents: &m.contents, isNew: m.restore.Previous == nil}
 }
 
 func (m *importer) restoreRevision(doc jsondoc.Doc, e *entry) {
 	cmd := m.revisionOf(doc, e)
-	cmd.In.Exact = true
-	e.command = &exactly{sizeBytes: cmd.SizeBytes(), run: func(tx *storage.WriteTx, store *bundle.Store) error {
+	cmd.In.Verbatim = true
+	e.command = &verbatimCommand{sizeBytes: cmd.SizeBytes(), run: func(tx *storage.WriteTx, store *bundle.Store) error {
 		if err := cmd.Run(tx, store); err != nil || len(cmd.Missing) == 0 {
 			return err
 		}
@@ -215,29 +215,29 @@ func (m *importer) restoreRevision(doc jsondoc.Doc, e *entry) {
 }
 
 func restoreKept(item jsondoc.Value, e *entry) error {
-	id := textOf(item, "Id")
+	id := stringAt(item, "Id")
 	text, _ := item.Field("Kept")
-	marks, ok := parseMarks(text.Str())
+	kept, ok := parseFingerprints(text.Str())
 	if e.id = id; !ok || text.Kind() != jsondoc.String {
 		return &dump.ShapeError{Msg: "the revisions that a document keeps have Id, a string, and Kept, base64 of 8 bytes for each"}
 	}
-	e.command = &exactly{sizeBytes: len(text.Raw()), run: func(tx *storage.WriteTx, store *bundle.Store) error {
-		return store.KeepRevisions(tx, id, func(vector []byte) bool { return marks[markOf(vector)] })
+	e.command = &verbatimCommand{sizeBytes: len(text.Raw()), run: func(tx *storage.WriteTx, store *bundle.Store) error {
+		return store.KeepRevisions(tx, id, func(vector []byte) bool { return kept[fingerprintOf(vector)] })
 	}}
 	return nil
 }
 
 func restoreVersion(item jsondoc.Value, e *entry) error {
-	e.id = textOf(item, "Id")
+	e.id = stringAt(item, "Id")
 	doc, err := docOf(item)
 	if err != nil {
 		return err
 	}
-	if _, err := changevector.Parse(textOf(item, "ChangeVector")); err != nil {
-		return &docstore.VectorError{ID: e.id, ChangeVector: textOf(item, "ChangeVector")}
+	if _, err := changevector.Parse(stringAt(item, "ChangeVector")); err != nil {
+		return &docstore.VectorError{ID: e.id, ChangeVector: stringAt(item, "ChangeVector")}
 	}
 	e.command = &database.AddConflict{In: docstore.Version{Deleted: doc == nil, Document: docstore.Document{
-		ID: e.id, Collection: textOf(item, "Collection"), ChangeVector: textOf(item, "ChangeVector"), LastModified: timeOf(item, "LastModified"), Data: doc,
+		ID: e.id, Collection: stringAt(item, "Collection"), ChangeVector: stringAt(item, "ChangeVector"), LastModified: timeOf(item, "LastModified"), Data: doc,
 	}}}
 	return nil
 }

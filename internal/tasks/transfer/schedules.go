@@ -36,7 +36,7 @@ func schedulesOf(d *state.Database) ([]byte, error) {
 
 // importSchedules creates the backup tasks in list. They are disabled, have no secrets even if the
 // file has some, and lack an operator's approval.
-func (m *importer) takeSchedules(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
+func (m *importer) importSchedules(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: state.RecordBackups + " of the database record are no array"}
 	}
@@ -46,7 +46,7 @@ func (m *importer) takeSchedules(ctx context.Context, list jsondoc.Value, note f
 		case err == nil:
 			note("backup task %q was imported disabled: check its targets, enter its credentials and key again if it has any, and enable it", name)
 		case kind == fault.Invalid || kind == fault.Conflict:
-			note("%v", &leftOutError{"backup task", textOf(item, "Name"), err})
+			note("%v", &skippedError{"backup task", stringAt(item, "Name"), err})
 		default:
 			return err
 		}
@@ -70,8 +70,8 @@ func (m *importer) putSchedule(ctx context.Context, item jsondoc.Value) (name st
 		// a deterministic name lets a repeated import find the task
 		name = task.FreeName(func(string) bool { return false })
 	}
-	shown, _ := task.Split()
+	masked, _ := task.Split()
 	return name, m.cluster.Propose(ctx, state.PutBackup{
-		Name: record.Name, DatabaseID: record.ID, Backup: state.Backup{Name: name, Definition: state.MustMarshal(shown)}, Paused: new(true),
+		Name: record.Name, DatabaseID: record.ID, Backup: state.Backup{Name: name, Definition: state.MustMarshal(masked)}, Paused: new(true),
 	})
 }

@@ -40,16 +40,16 @@ func (e *exporter) subscriptions() error {
 
 // prepareSubscription prepares the import of a subscription. Like an index, a subscription that
 // cannot be created here is skipped.
-func (m *importer) takeSubscription(ctx context.Context, item jsondoc.Doc, e *entry) error {
+func (m *importer) prepareSubscription(ctx context.Context, item jsondoc.Doc, e *entry) error {
 	root := jsondoc.Doc(bytes.Clone(item)).Root()
-	if e.id = textOf(root, "SubscriptionName"); e.id == "" {
+	if e.id = stringAt(root, "SubscriptionName"); e.id == "" {
 		return &dump.ShapeError{Msg: "the subscription has no SubscriptionName"}
 	}
 	name := e.id
-	e.act = func() error {
+	e.clusterOp = func() error {
 		notes, err := m.options.Subscriptions.Put(ctx, root)
 		if kind := fault.Of(err); err != nil && (kind == fault.Invalid || kind == fault.Conflict) {
-			return &leftOutError{"subscription", name, err}
+			return &skippedError{"subscription", name, err}
 		}
 		for _, note := range notes {
 			m.committer.tally.note("subscription %q %s", name, note)

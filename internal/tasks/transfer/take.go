@@ -21,17 +21,17 @@ import (
 
 // prepare fills e with the action that imports item. An error that is the item's fault affects only
 // that item.
-func (m *importer) take(ctx context.Context, item *dump.Item, e *entry) error {
+func (m *importer) prepare(ctx context.Context, item *dump.Item, e *entry) error {
 	e.kind, e.at, e.item = item.Kind, item.At, item.Ordinal
 	counts := &m.batch.counts[item.Kind]
 	if item.Kind != dump.Attachments { // attachments come in chunks, and are counted by importChunk
 		counts.ReadCount++
 	}
-	if item.LeftOut {
+	if item.Skipped {
 		counts.SkippedCount++
 		return nil
 	}
-	if taken, err := m.takeOfBackup(item, e); taken || err != nil {
+	if handled, err := m.prepareBackupItem(item, e); handled || err != nil {
 		return err
 	}
 	if !m.filter.Keep(item.Kind, item.Doc) {
@@ -39,38 +39,38 @@ func (m *importer) take(ctx context.Context, item *dump.Item, e *entry) error {
 		return nil
 	}
 	if item.Kind == dump.Subscriptions && m.options.Subscriptions != nil {
-		return m.takeSubscription(ctx, item.Doc, e)
+		return m.prepareSubscription(ctx, item.Doc, e)
 	}
 	root := item.Doc.Root()
 	switch item.Kind {
 	case dump.Documents:
-		return m.takeDocument(ctx, item, e)
+		return m.prepareDocument(ctx, item, e)
 	case dump.RevisionDocuments:
 		e.command = m.revisionOf(item.Doc, e)
 		return nil
 	case dump.Conflicts:
-		return m.takeVersion(ctx, root, e)
+		return m.prepareVersion(ctx, root, e)
 	case dump.Attachments:
-		return m.takeChunk(ctx, item)
+		return m.importChunk(ctx, item)
 	case dump.CounterGroups:
-		return takeCounters(root, e)
+		return prepareCounters(root, e)
 	case dump.TimeSeries:
-		return takeSeries(root, e)
+		return prepareSeries(root, e)
 	case dump.TimeSeriesDeletedRanges:
-		return takeDeletedRange(root, e)
+		return prepareDeletedRange(root, e)
 	case dump.Tombstones:
-		e.id = textOf(root, "Id")
+		e.id = stringAt(root, "Id")
 		e.command = &database.Delete{ID: e.id}
 		return docstore.CheckID(e.id)
 	case dump.Identities:
-		return m.takeIdentity(ctx, root, e)
+		return m.prepareIdentity(ctx, root, e)
 	case dump.CompareExchange:
-		return m.takeExchange(root, e)
+		return m.prepareExchange(root, e)
 	case dump.Indexes:
-		return m.takeIndex(ctx, item.Doc, e)
+		return m.prepareIndex(ctx, item.Doc, e)
 	case dump.DatabaseRecord:
 		record := jsondoc.Doc(bytes.Clone(item.Doc))
-		e.act = func() error { return m.takeRecord(ctx, record.Root(), m.committer.tally.note) }
+		e.clusterOp = func() error { return m.importRecord(ctx, record.Root(), m.committer.tally.note) }
 		return nil
 	default:
 		if counts.SkippedCount++; counts.SkippedCount == 1 {
@@ -82,15 +82,15 @@ func (m *importer) take(ctx context.Context, item *dump.Item, e *entry) error {
 
 // isClusterWide reports whether a cluster-wide transaction had written a document of a dump.
 func isClusterWide(doc jsondoc.Doc) bool {
-	return strings.Contains(textOf(doc.Root(), "@metadata.@change-vector"), docstore.DecisionTag+":")
+	return strings.Contains(stringAt(doc.Root(), "@metadata.@change-vector"), docstore.ClusterTxTag+":")
 }
 
 // prepareDocument prepares the import of a document in the form in which clients load it.
-func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) (err error) {
+func (m *importer) prepareDocument(ctx context.Context, item *dump.Item, e *entry) (err error) {
 	doc := item.Doc
-	e.id = textOf(doc.Root(), "@metadata.@id")
-	if m.file.Form() != dump.Dump {
-		if doc, err = m.complete(item, e); err != nil {
+	e.id = stringAt(doc.Root(), "@metadata.@id")
+	if m.file.Format() != dump.Dump {
+		if doc, err = m.assignID(item, e); err != nil {
 			return err
 		}
 	} else if e.id == "" {
@@ -106,24 +106,24 @@ func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) 
 		}
 	}
 	meta, _ := doc.Root().Field("@metadata")
-	if docstore.IsBookkeeping(textOf(meta, "@collection")) {
+	if docstore.IsBookkeeping(stringAt(meta, "@collection")) {
 		m.batch.counts[dump.Documents].SkippedCount++
 		return nil
 	}
-	if m.file.Form() == dump.Dump && m.filter.Kinds.Has(dump.CompareExchange) && isClusterWide(item.Doc) {
+	if m.file.Format() == dump.Dump && m.filter.Kinds.Has(dump.CompareExchange) && isClusterWide(item.Doc) {
 		e.guard = e.id
 	}
-	flags := docstore.ParseFlags(textOf(meta, "@flags"))
-	cmd := &database.Restore{In: bundle.Restored{
+	flags := docstore.ParseFlags(stringAt(meta, "@flags"))
+	cmd := &database.Restore{In: bundle.RestoredDocument{
 		Put: docstore.Put{
 			ID: e.id, Data: m.stripper.Strip(doc), Separator: docstore.NoSeparator,
-			Restored: docstore.Restored{
+			Restore: docstore.RestoreOptions{
 				At: timeOf(meta, "@last-modified"), SkipRevision: m.options.SkipRevisionCreation,
-				HasRevisions: flags&docstore.HasRevisions != 0 && m.file.Form() == dump.Dump && m.filter.Kinds.Has(dump.RevisionDocuments),
+				HasRevisions: flags&docstore.HasRevisions != 0 && m.file.Format() == dump.Dump && m.filter.Kinds.Has(dump.RevisionDocuments),
 			},
 		},
-		SkipOthers: m.file.Form() != dump.Dump || !m.filter.Kinds.Has(dump.Attachments),
-		Contents:   m.contents.find,
+		SkipAttachments: m.file.Format() != dump.Dump || !m.filter.Kinds.Has(dump.Attachments),
+		Contents:        m.contents.find,
 	}}
 	if err = m.attachInline(ctx, item.Attachments, &cmd.In); err != nil {
 		return err
@@ -132,16 +132,16 @@ func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) 
 		cmd.In.Put.Separator = 0 // the server generates the rest of the ID
 	}
 	if m.restore == nil {
-		cmd.Compare, cmd.KeepOthers, cmd.In.Put.SkipUnchanged = !e.generated, item.ForeignID, cmd.In.SkipOthers || len(item.Attachments) > 0
+		cmd.Compare, cmd.KeepOthers, cmd.In.Put.SkipUnchanged = !e.generated, item.ForeignID, cmd.In.SkipAttachments || len(item.Attachments) > 0
 	}
-	e.homeless = m.file.Form() != dump.Dump && textOf(meta, "@collection") == ""
-	m.findings.homeless = m.findings.homeless || e.homeless
-	m.findings.show(e.id, cmd.In.Put.Data)
-	if list, ok := meta.Field("@attachments"); ok && !cmd.In.SkipOthers && m.file.Form() == dump.Dump {
+	e.noCollection = m.file.Format() != dump.Dump && stringAt(meta, "@collection") == ""
+	m.findings.noCollection = m.findings.noCollection || e.noCollection
+	m.findings.addPreview(e.id, cmd.In.Put.Data)
+	if list, ok := meta.Field("@attachments"); ok && !cmd.In.SkipAttachments && m.file.Format() == dump.Dump {
 		if cmd.In.Attachments, err = attachment.ParseList(list.Raw()); err != nil {
 			return &dump.ShapeError{Msg: "@attachments is no list of attachments"}
 		}
-		m.contents.rename(cmd.In.Attachments)
+		m.contents.translateHashes(cmd.In.Attachments)
 	}
 	e.command = cmd
 	return nil
@@ -150,12 +150,12 @@ func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) 
 // revisionOf returns the command for a revision in the form in which clients load it.
 func (m *importer) revisionOf(doc jsondoc.Doc, e *entry) *database.RestoreRevision {
 	meta, _ := doc.Root().Field("@metadata")
-	e.id = textOf(meta, "@id")
+	e.id = stringAt(meta, "@id")
 	in := docstore.RestoredRevision{
-		ID: e.id, ChangeVector: textOf(meta, "@change-vector"), At: timeOf(meta, "@last-modified"), Flags: docstore.ParseFlags(textOf(meta, "@flags")), Data: m.stripper.Strip(doc),
+		ID: e.id, ChangeVector: stringAt(meta, "@change-vector"), At: timeOf(meta, "@last-modified"), Flags: docstore.ParseFlags(stringAt(meta, "@flags")), Data: m.stripper.Strip(doc),
 	}
 	if m.filter.Kinds.Has(dump.Attachments) {
-		in.Extensions.Attachments = m.contents.renamed(rawOf(meta, "@attachments", jsondoc.Array))
+		in.Extensions.Attachments = m.contents.translateHashesInJSON(rawOf(meta, "@attachments", jsondoc.Array))
 	}
 	in.Extensions.Counters = rawOf(meta, "@counters-snapshot", jsondoc.Object)
 	in.Extensions.TimeSeries = rawOf(meta, "@timeseries-snapshot", jsondoc.Object)
@@ -163,8 +163,8 @@ func (m *importer) revisionOf(doc jsondoc.Doc, e *entry) *database.RestoreRevisi
 }
 
 // prepareVersion prepares the import of a conflicting version of a document.
-func (m *importer) takeVersion(ctx context.Context, item jsondoc.Value, e *entry) error {
-	e.id = textOf(item, "Id")
+func (m *importer) prepareVersion(ctx context.Context, item jsondoc.Value, e *entry) error {
+	e.id = stringAt(item, "Id")
 	doc, err := docOf(item)
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func (m *importer) takeVersion(ctx context.Context, item jsondoc.Value, e *entry
 		}
 	}
 	e.command = &database.RestoreVersion{In: docstore.Version{
-		Document: docstore.Document{ID: e.id, Collection: textOf(item, "Collection"), LastModified: timeOf(item, "LastModified"), Data: doc},
+		Document: docstore.Document{ID: e.id, Collection: stringAt(item, "Collection"), LastModified: timeOf(item, "LastModified"), Data: doc},
 		Deleted:  doc == nil,
 	}}
 	return nil
@@ -197,8 +197,8 @@ func docOf(version jsondoc.Value) (jsondoc.Doc, error) {
 	return jsondoc.Parse(doc.Raw())
 }
 
-func takeCounters(item jsondoc.Value, e *entry) error {
-	e.id = textOf(item, "Id")
+func prepareCounters(item jsondoc.Value, e *entry) error {
+	e.id = stringAt(item, "Id")
 	values, _ := item.Field("Counters")
 	if e.id == "" || values.Kind() != jsondoc.Object {
 		return &dump.ShapeError{Msg: "counters have Id, a string, and Counters, an object"}
@@ -215,10 +215,10 @@ func takeCounters(item jsondoc.Value, e *entry) error {
 	return nil
 }
 
-func takeSeries(item jsondoc.Value, e *entry) error {
-	e.id = textOf(item, "Id")
+func prepareSeries(item jsondoc.Value, e *entry) error {
+	e.id = stringAt(item, "Id")
 	entries, _ := item.Field("Entries")
-	cmd := &database.RestoreSeries{ID: e.id, Name: textOf(item, "Name"), Entries: make([]timeseries.Entry, 0, entries.Len())}
+	cmd := &database.RestoreSeries{ID: e.id, Name: stringAt(item, "Name"), Entries: make([]timeseries.Entry, 0, entries.Len())}
 	if cmd.ID == "" || entries.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: "a time series has Id and Name, strings, and Entries, an array"}
 	}
@@ -233,13 +233,13 @@ func takeSeries(item jsondoc.Value, e *entry) error {
 	return nil
 }
 
-func takeDeletedRange(item jsondoc.Value, e *entry) error {
-	e.id = textOf(item, "Id")
+func prepareDeletedRange(item jsondoc.Value, e *entry) error {
+	e.id = stringAt(item, "Id")
 	from, _ := item.Field("From")
 	to, _ := item.Field("To")
 	first, ok := from.Int64()
 	last, ok2 := to.Int64()
-	cmd := &database.RestoreDeletedRange{ID: e.id, Name: textOf(item, "Name"), Range: bundle.SeriesRange{From: timeseries.Instant(first), To: timeseries.Instant(last)}}
+	cmd := &database.RestoreDeletedRange{ID: e.id, Name: stringAt(item, "Name"), Range: bundle.SeriesRange{From: timeseries.Instant(first), To: timeseries.Instant(last)}}
 	if e.id == "" || cmd.Name == "" || !ok || !ok2 {
 		return &dump.ShapeError{Msg: "a deleted range of a time series has Id and Name, strings, and From and To, times in milliseconds"}
 	}
@@ -267,8 +267,8 @@ func entryOf(v jsondoc.Value) (entry timeseries.Entry, ok bool) {
 	return entry, ok
 }
 
-func (m *importer) takeIdentity(ctx context.Context, item jsondoc.Value, e *entry) error {
-	e.id = textOf(item, "Key")
+func (m *importer) prepareIdentity(ctx context.Context, item jsondoc.Value, e *entry) error {
+	e.id = stringAt(item, "Key")
 	value, _ := item.Field("Value")
 	last, ok := value.Int64()
 	if e.id == "" || !ok {
@@ -279,12 +279,12 @@ func (m *importer) takeIdentity(ctx context.Context, item jsondoc.Value, e *entr
 	}
 	// only raises the identity, so that no number is issued twice
 	seed := values.SeedIdentity{Name: m.db.Name(), Identity: e.id, Value: last}
-	e.act = func() error { return m.cluster.Propose(ctx, seed) }
+	e.clusterOp = func() error { return m.cluster.Propose(ctx, seed) }
 	return nil
 }
 
-func (m *importer) takeExchange(item jsondoc.Value, e *entry) error {
-	e.id = textOf(item, "Key")
+func (m *importer) prepareExchange(item jsondoc.Value, e *entry) error {
+	e.id = stringAt(item, "Key")
 	value, _ := item.Field("Value")
 	object, ok := value.Field("Object")
 	if e.id == "" || !ok {
@@ -305,7 +305,7 @@ func (m *importer) takeExchange(item jsondoc.Value, e *entry) error {
 
 // noteMissingAttachments notes the attachments that were skipped because their contents were not
 // available.
-func (c *committer) leftOut(e *entry, missing []bundle.Attachment) {
+func (c *committer) noteMissingAttachments(e *entry, missing []bundle.Attachment) {
 	for _, a := range missing {
 		c.tally.counts[dump.Attachments].SkippedCount++
 		c.tally.note("%s %q: attachment %q was skipped because its content did not come before the document", e.kind, e.id, a.Name)
@@ -313,7 +313,7 @@ func (c *committer) leftOut(e *entry, missing []bundle.Attachment) {
 }
 
 // stringAt returns the string at a path, or "" if there is none.
-func textOf(v jsondoc.Value, path string) string {
+func stringAt(v jsondoc.Value, path string) string {
 	field, _ := v.Path(path)
 	return field.Str()
 }
@@ -329,7 +329,7 @@ func rawOf(v jsondoc.Value, name string, kind jsondoc.Kind) []byte {
 // timeOf returns the modification time in the named property. If that is missing or invalid, it
 // returns the zero time, which the store replaces with the current time.
 func timeOf(item jsondoc.Value, name string) time.Time {
-	at, err := time.Parse(time.RFC3339Nano, textOf(item, name))
+	at, err := time.Parse(time.RFC3339Nano, stringAt(item, name))
 	if err != nil || at.Year() < 1 || at.Year() > 9999 {
 		return time.Time{}
 	}

@@ -95,9 +95,9 @@ func TestExport_GivesWayToWrites(t *testing.T) {
 			continue
 		}
 		db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", o)
-		chance := rand.NewChaCha8([32]byte{1})
+		random := rand.NewChaCha8([32]byte{1})
 		noise := make([]byte, 15_000) // incompressible
-		_, _ = chance.Read(noise)
+		_, _ = random.Read(noise)
 		pad := base64.StdEncoding.EncodeToString(noise)
 		for i := range 300 {
 			put(t, db, fmt.Sprintf("docs/%d", i), fmt.Sprintf(`{"n":0,"pad":%q}`, pad))
@@ -129,7 +129,7 @@ func TestExport_GivesWayToWrites(t *testing.T) {
 }
 
 // Export and Import stop when their context is canceled or the file fails.
-func TestTransfer_EndsEarly(t *testing.T) {
+func TestTransfer_StopsOnCancelOrIOError(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	for i := range 3000 {
 		put(t, db, fmt.Sprintf("docs/%d", i), fmt.Sprintf(`{"pad":%q}`, strings.Repeat("p", 1000)))
@@ -158,7 +158,7 @@ func TestTransfer_EndsEarly(t *testing.T) {
 
 // Canceling an operation interrupts its connection. The resulting I/O error must not be reported as
 // the cause.
-func TestTransfer_SaysThatItWasKilled(t *testing.T) {
+func TestTransfer_ReportsCancellation(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	f := func(run func(ctx context.Context, interrupted func([]byte) (int, error)) error) {
 		t.Helper()
@@ -174,7 +174,7 @@ func TestTransfer_SaysThatItWasKilled(t *testing.T) {
 	})
 	f(func(ctx context.Context, interrupted func([]byte) (int, error)) error {
 		file := io.MultiReader(strings.NewReader("{}\n"), readerFunc(interrupted))
-		_, err := transfer.Import(ctx, db, nil, file, transfer.ImportOptions{Options: dump.DefaultOptions(), Read: dump.ReadOptions{Form: dump.Lines}, Now: time.Now()}, ignore)
+		_, err := transfer.Import(ctx, db, nil, file, transfer.ImportOptions{Options: dump.DefaultOptions(), Read: dump.ReadOptions{Format: dump.Lines}, Now: time.Now()}, ignore)
 		return err
 	})
 }

@@ -20,7 +20,7 @@ import (
 // values and parts of the database record.
 
 func (e *exporter) identities() error {
-	return e.ofCluster(dump.Identities, func(v *values.View, add func(text []byte) error) error {
+	return e.exportClusterItems(dump.Identities, func(v *values.View, add func(text []byte) error) error {
 		for identity, err := range v.Identities() {
 			if err != nil {
 				return err
@@ -38,7 +38,7 @@ func (e *exporter) identities() error {
 // exchanges writes the compare-exchange values. It omits the guards that transactions wrote, which
 // an import derives from the change vectors of their documents.
 func (e *exporter) exchanges() error {
-	return e.ofCluster(dump.CompareExchange, func(v *values.View, add func(text []byte) error) error {
+	return e.exportClusterItems(dump.CompareExchange, func(v *values.View, add func(text []byte) error) error {
 		list, after := v.List(""), uint64(0)
 		if b := e.backup; b != nil {
 			var err error
@@ -65,7 +65,7 @@ func (e *exporter) exchanges() error {
 }
 
 // exportClusterItems writes the items that read adds from a snapshot of the cluster's values.
-func (e *exporter) ofCluster(kind dump.Kind, read func(v *values.View, add func(text []byte) error) error) error {
+func (e *exporter) exportClusterItems(kind dump.Kind, read func(v *values.View, add func(text []byte) error) error) error {
 	err := e.cluster.ViewValues(func(v *values.View) error {
 		return read(v, func(text []byte) error {
 			e.tally.counts[kind].ReadCount++
@@ -74,7 +74,7 @@ func (e *exporter) ofCluster(kind dump.Kind, read func(v *values.View, add func(
 			return errors.Join(e.out.add(kind, text), e.ctx.Err())
 		})
 	})
-	e.report(e.told("Exporting " + kind.String() + "."))
+	e.report(e.currentReport("Exporting " + kind.String() + "."))
 	return err
 }
 
@@ -121,18 +121,18 @@ func (m *importer) putExchanges(ctx context.Context, writes []values.ExchangeWri
 	for attempt := 0; ; attempt++ {
 		if err := m.cluster.ViewValues(func(v *values.View) error {
 			for i := range writes {
-				there, _, err := v.Get(writes[i].Key)
+				current, _, err := v.Get(writes[i].Key)
 				if err != nil {
 					return err
 				}
-				writes[i].Index = there.Index
+				writes[i].Index = current.Index
 			}
 			return nil
 		}); err != nil {
 			return err
 		}
 		err := m.cluster.Propose(ctx, values.Transaction{Name: m.db.Name(), Exchanges: writes})
-		if _, moved := errors.AsType[*values.TransactionConflictError](err); !moved || attempt == exchangeAttemptsMax {
+		if _, conflict := errors.AsType[*values.TransactionConflictError](err); !conflict || attempt == exchangeAttemptsMax {
 			return err
 		}
 	}
@@ -141,20 +141,20 @@ func (m *importer) putExchanges(ctx context.Context, writes []values.ExchangeWri
 // importRecord applies the selected parts of a database record, except for the revisions
 // configuration. That is applied last, because otherwise each imported document would get an extra
 // revision.
-func (m *importer) takeRecord(ctx context.Context, record jsondoc.Value, note func(format string, args ...any)) error {
-	var left []string
+func (m *importer) importRecord(ctx context.Context, record jsondoc.Value, note func(format string, args ...any)) error {
+	var skipped []string
 	for name, value := range record.Fields() {
 		known := slices.Contains(recordParts, name)
-		kind, isOngoing := askedKind(name, m.options.OperateOnDatabaseRecordType)
+		kind, isOngoing := selectedKind(name, m.options.OperateOnDatabaseRecordType)
 		switch {
 		case value.IsNull() || name == "DatabaseName" || name == headerName:
 		case isOngoing:
-			if err := m.takeOngoing(ctx, kind, value, note); err != nil {
+			if err := m.importOngoing(ctx, kind, value, note); err != nil {
 				return err
 			}
 		case !known || !slices.Contains(m.options.OperateOnDatabaseRecordType, name):
 			if value.Len() > 0 || value.Kind() < jsondoc.Array { // an empty object or array is not worth a note
-				left = append(left, name)
+				skipped = append(skipped, name)
 			}
 		case name == "Revisions":
 			if len(value.Raw()) > recordBytesMax {
@@ -162,11 +162,11 @@ func (m *importer) takeRecord(ctx context.Context, record jsondoc.Value, note fu
 			}
 			m.revisionsConfiguration = slices.Clone(value.Raw())
 		case name == state.RecordBackups:
-			if err := m.takeSchedules(ctx, value, note); err != nil {
+			if err := m.importSchedules(ctx, value, note); err != nil {
 				return err
 			}
 		case name == string(state.Analyzers), name == string(state.Sorters):
-			if err := m.takeCode(ctx, state.CodeKind(name), value, note); err != nil {
+			if err := m.importCode(ctx, state.CodeKind(name), value, note); err != nil {
 				return err
 			}
 		default:
@@ -175,8 +175,8 @@ func (m *importer) takeRecord(ctx context.Context, record jsondoc.Value, note fu
 			}
 		}
 	}
-	if len(left) > 0 {
-		note("parts of the database record were left out: %s", strings.Join(left, ", "))
+	if len(skipped) > 0 {
+		note("parts of the database record were left out: %s", strings.Join(skipped, ", "))
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ const (
 	serverErrorsMax = 3
 	// recheckInterval is the pause after a local problem, such as a missing secret. It does not
 	// back off, because checking again does not burden the receiver.
-	recheckEvery = 2 * time.Second
+	recheckInterval = 2 * time.Second
 	// jitter is the fraction by which a pause may be shortened, so that subscriptions with the same
 	// receiver do not retry in lockstep.
 	jitter = 0.2

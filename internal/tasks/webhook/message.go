@@ -19,7 +19,7 @@ type message struct {
 }
 
 // newMessage builds a message from some items of a batch, and all of the batch's includes.
-func (s *sender) message(batch *subscription.Batch, items []subscription.Item) *message {
+func (s *sender) newMessage(batch *subscription.Batch, items []subscription.Item) *message {
 	// The ID depends on nothing that a failover changes. It contains no dot, because dots separate
 	// the parts of the signed content.
 	sum, size := sha256.New(), 256+len(batch.Includes)
@@ -51,10 +51,10 @@ func (m *message) subject() string {
 }
 
 // failures returns a Failure with err for each document of m.
-func (m *message) failures(why error) []subscription.Failure {
+func (m *message) failures(err error) []subscription.Failure {
 	list := make([]subscription.Failure, len(m.items))
 	for i := range list {
-		list[i] = subscription.Failure{ID: m.items[i].ID, Error: why.Error()}
+		list[i] = subscription.Failure{ID: m.items[i].ID, Error: err.Error()}
 	}
 	return list
 }

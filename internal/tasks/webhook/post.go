@@ -18,19 +18,19 @@ import (
 )
 
 // resultKind classifies the result of a request.
-type verdict uint8
+type resultKind uint8
 
 const (
-	confirmed   verdict = iota // 2xx
-	refused                    // 4xx: the documents fail
-	gone                       // 410: the receiver wants no more requests
-	broken                     // 500: the receiver ran and failed, possibly because of a document
-	unavailable                // no response, 3xx, 408, 429 or another 5xx: no document is at fault
-	unsent                     // a secret or a setting of this node prevented the request
+	resultAccepted    resultKind = iota // 2xx
+	resultRejected                      // 4xx: the documents fail
+	resultGone                          // 410: the receiver wants no more requests
+	resultServerError                   // 500: the receiver ran and failed, possibly because of a document
+	resultUnavailable                   // no response, 3xx, 408, 429 or another 5xx: no document is at fault
+	resultNotSent                       // a secret or a setting of this node prevented the request
 )
 
 type outcome struct {
-	verdict    verdict
+	kind       resultKind
 	status     int                    // 0 if there was no response
 	failed     []subscription.Failure // the failures that a 2xx response lists
 	retryAfter time.Duration          // the delay that the receiver requests
@@ -41,13 +41,13 @@ type outcome struct {
 func (s *sender) post(ctx context.Context, m *message) outcome {
 	keys, err := keysOf(s.Secrets, s.def.Webhook.SecretName, s.def.Webhook.PreviousSecretName)
 	if err != nil {
-		return outcome{verdict: unsent, err: err}
+		return outcome{kind: resultNotSent, err: err}
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, s.timeout, errTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.def.Webhook.URL, bytes.NewReader(m.body))
 	if err != nil {
-		return s.unanswered(ctx, m, err)
+		return s.classifyError(ctx, m, err)
 	}
 	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
 	request.Header = http.Header{
@@ -60,60 +60,60 @@ func (s *sender) post(ctx context.Context, m *message) outcome {
 	}
 	response, err := s.transport.RoundTrip(request) // unlike http.Client, this follows no redirects
 	if err != nil {
-		return s.unanswered(ctx, m, err)
+		return s.classifyError(ctx, m, err)
 	}
 	defer func() { _ = response.Body.Close() }() // nothing more is needed from the body
 	body, err := io.ReadAll(io.LimitReader(response.Body, responseBytesMax+1))
 	if err != nil { // the missing part may have listed failures
-		return s.unanswered(ctx, m, err)
+		return s.classifyError(ctx, m, err)
 	}
-	return s.answered(m, response, body)
+	return s.classifyResponse(m, response, body)
 }
 
 var errTimeout = errors.New("timeout")
 
-func (s *sender) unanswered(ctx context.Context, m *message, err error) outcome {
+func (s *sender) classifyError(ctx context.Context, m *message, err error) outcome {
 	if policy, ok := errors.AsType[*outgoing.RefusedError](err); ok {
-		return outcome{verdict: unsent, err: fmt.Errorf("cannot call the webhook: %w", policy)}
+		return outcome{kind: resultNotSent, err: fmt.Errorf("cannot call the webhook: %w", policy)}
 	}
-	why := err.Error()
+	reason := err.Error()
 	if errors.Is(context.Cause(ctx), errTimeout) {
-		why = fmt.Sprintf("timed out after %v (Webhook.Timeout)", s.timeout)
+		reason = fmt.Sprintf("timed out after %v (Webhook.Timeout)", s.timeout)
 	}
-	why, _, _ = strings.Cut(why, `"`) // net/http quotes URLs, and whatever a peer sent instead of HTTP
-	return outcome{verdict: unavailable, err: fmt.Errorf("no response from %s for %s: %s", s.address.Host, m.subject(), strings.TrimRight(why, ": "))}
+	reason, _, _ = strings.Cut(reason, `"`) // net/http quotes URLs, and whatever a peer sent instead of HTTP
+	return outcome{kind: resultUnavailable, err: fmt.Errorf("no response from %s for %s: %s", s.address.Host, m.subject(), strings.TrimRight(reason, ": "))}
 }
 
-func (s *sender) answered(m *message, response *http.Response, body []byte) outcome {
+func (s *sender) classifyResponse(m *message, response *http.Response, body []byte) outcome {
 	status := response.StatusCode
-	o := outcome{verdict: unavailable, status: status, retryAfter: retryAfter(response.Header.Get("Retry-After"), time.Now())}
-	why := masked(reasonIn(body), s.address)
+	o := outcome{kind: resultUnavailable, status: status, retryAfter: retryAfter(response.Header.Get("Retry-After"), time.Now())}
+	reason := maskURLSecrets(reasonIn(body), s.address)
 	switch class := status / 100; {
 	case class == 2:
 		failed, err := failuresIn(body, m.items)
 		if err == nil {
-			return outcome{verdict: confirmed, status: status, failed: failed}
+			return outcome{kind: resultAccepted, status: status, failed: failed}
 		}
-		o.verdict, why = broken, err.Error()
+		o.kind, reason = resultServerError, err.Error()
 	case class == 3:
-		why = "redirects are not followed: set Webhook.Url to the final address"
+		reason = "redirects are not followed: set Webhook.Url to the final address"
 	case status == http.StatusGone:
-		o.verdict = gone
+		o.kind = resultGone
 	case class == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests:
-		o.verdict = refused
+		o.kind = resultRejected
 	case status == http.StatusInternalServerError:
-		o.verdict = broken
+		o.kind = resultServerError
 	}
-	if why != "" {
-		why = ": " + why
+	if reason != "" {
+		reason = ": " + reason
 	}
-	o.err = fmt.Errorf("%s responded with %s for %s%s", s.address.Host, strings.TrimSpace(strconv.Itoa(status)+" "+http.StatusText(status)), m.subject(), why)
+	o.err = fmt.Errorf("%s responded with %s for %s%s", s.address.Host, strings.TrimSpace(strconv.Itoa(status)+" "+http.StatusText(status)), m.subject(), reason)
 	return o
 }
 
 // maskURLSecrets masks the parts of the URL that may be credentials in a receiver's message, and
 // truncates the message.
-func masked(text string, address *url.URL) string {
+func maskURLSecrets(text string, address *url.URL) string {
 	parts := []string{address.RawQuery, address.EscapedPath(), address.Path}
 	for _, values := range address.Query() {
 		parts = append(parts, values...)

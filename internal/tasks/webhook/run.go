@@ -32,7 +32,7 @@ type Worker interface {
 	Next(ctx context.Context) (*subscription.Batch, error)
 	Ack(ctx context.Context, batchID string, failed []subscription.Failure) error
 	Confirm(ctx context.Context) error
-	Report(trouble error)
+	Report(err error)
 }
 
 // Run posts the batches of w to the webhook of def until ctx is canceled, w ends, or the receiver

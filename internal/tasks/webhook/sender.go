@@ -28,27 +28,27 @@ type sender struct {
 // deliver posts some items of a batch until the receiver has accepted or rejected each one. It
 // returns ctx.Err(), an error of the worker, or a *GoneError.
 func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items []subscription.Item) ([]subscription.Failure, error) {
-	m, serverErrors := s.message(batch, items), 0
+	m, serverErrors := s.newMessage(batch, items), 0
 	for {
 		if err := s.worker.Confirm(ctx); err != nil { // another node may have taken over during a pause
 			return nil, err
 		}
 		o := s.post(ctx, m)
-		if o.verdict == broken {
+		if o.kind == resultServerError {
 			serverErrors++
 		}
 		switch {
-		case o.verdict == confirmed:
+		case o.kind == resultAccepted:
 			s.backoff = 0
 			s.worker.Report(nil)
 			return o.failed, nil
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
-		case o.verdict == gone:
+		case o.kind == resultGone:
 			return nil, &GoneError{Reason: o.err.Error()}
-		case o.verdict == refused, o.verdict == broken && s.suspects(items, serverErrors):
+		case o.kind == resultRejected, o.kind == resultServerError && s.blamesDocuments(items, serverErrors):
 			s.worker.Report(nil) // from here on, the error is recorded with the documents
-			if len(items) == 1 || refusesSender(o.status) {
+			if len(items) == 1 || rejectsSender(o.status) {
 				return m.failures(o.err), nil
 			}
 			return s.deliverEach(ctx, batch, items)
@@ -78,25 +78,25 @@ func (s *sender) deliverEach(ctx context.Context, batch *subscription.Batch, ite
 // backoff limits the damage: it is reset only by an accepted request, and a receiver that fails
 // everything therefore sees fewer and fewer documents. A document that has failed before is blamed
 // at once, so that it does not hold up the others again.
-func (s *sender) suspects(items []subscription.Item, serverErrors int) bool {
+func (s *sender) blamesDocuments(items []subscription.Item, serverErrors int) bool {
 	return s.def.Retries > 0 && (serverErrors >= serverErrorsMax || slices.ContainsFunc(items, func(item subscription.Item) bool { return item.Try > 1 }))
 }
 
 // rejectsSender reports whether a status rejects the sender, and so would be the same for every
 // document.
-func refusesSender(status int) bool {
+func rejectsSender(status int) bool {
 	return status == http.StatusUnauthorized || status == http.StatusMethodNotAllowed
 }
 
 // wait reports the failure to the worker, and pauses before the next request.
 func (s *sender) wait(ctx context.Context, o outcome) error {
-	length, trouble := recheckEvery, o.err
-	if o.verdict != unsent {
+	delay, reported := recheckInterval, o.err
+	if o.kind != resultNotSent {
 		first, longest := s.def.Backoff()
 		s.backoff = retry.Backoff{Min: first, Max: longest}.Next(s.backoff)
-		length = max(retry.Jitter(s.backoff, jitter*s.Jitter()), o.retryAfter)
-		trouble = fmt.Errorf("%w; next try at %s", o.err, time.Now().Add(length).UTC().Format(time.RFC3339))
+		delay = max(retry.Jitter(s.backoff, jitter*s.Jitter()), o.retryAfter)
+		reported = fmt.Errorf("%w; next try at %s", o.err, time.Now().Add(delay).UTC().Format(time.RFC3339))
 	}
-	s.worker.Report(trouble)
-	return retry.Sleep(ctx, length)
+	s.worker.Report(reported)
+	return retry.Sleep(ctx, delay)
 }

@@ -39,24 +39,24 @@ func (s secrets) Secret(name string) (hidden.Value, error) {
 
 // fixture runs a webhook with a fake worker and a fake receiver, in a synctest bubble and without a
 // network. It records the events.
-type bench struct {
-	def     state.Subscription
-	options webhook.Options
-	batches [][]string // document IDs; a trailing "!" marks a document that has failed before
-	respond func(w http.ResponseWriter, r *http.Request, ids string)
-	fenced  time.Duration // when another node takes over the subscription; 0 means never
+type fixture struct {
+	def         state.Subscription
+	options     webhook.Options
+	batches     [][]string // document IDs; a trailing "!" marks a document that has failed before
+	respond     func(w http.ResponseWriter, r *http.Request, ids string)
+	fencedAfter time.Duration // when another node takes over the subscription; 0 means never
 
 	conns    chan net.Conn
-	begun    time.Time
+	start    time.Time
 	mu       sync.Mutex // guards the fields below
-	story    []string
-	trouble  []string
+	events   []string
+	reported []string
 	requests []*http.Request
 	bodies   []string
 }
 
-func newBench(batches ...[]string) *bench {
-	b := &bench{batches: batches}
+func newFixture(batches ...[]string) *fixture {
+	b := &fixture{batches: batches}
 	b.def = state.Subscription{ID: 7, Name: `"orders"`}
 	b.def.Webhook = &state.Webhook{URL: "http://receiver.test/hooks/path-token?key=query-token", SecretName: "new"}
 	b.options = webhook.Options{
@@ -77,53 +77,53 @@ func newBench(batches ...[]string) *bench {
 }
 
 // run runs the webhook for at most an hour, and returns the recorded events.
-func (b *bench) run(t *testing.T) string {
+func (b *fixture) run(t *testing.T) string {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		b.conns, b.begun = make(chan net.Conn), time.Now()
+		b.conns, b.start = make(chan net.Conn), time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
 		receiver := &http.Server{Handler: b}
 		go func() { _ = receiver.Serve(b) }()
 		if gone, ok := errors.AsType[*webhook.GoneError](webhook.Run(ctx, b.def, b, b.options)); ok {
-			b.tell("disabled: " + gone.Reason)
+			b.record("disabled: " + gone.Reason)
 		}
 		receiver.Close()
 	})
-	all := strings.Join(append(b.trouble, b.story...), " ")
+	all := strings.Join(append(b.reported, b.events...), " ")
 	if strings.Contains(all, "-token") || strings.Contains(all, secret[len("whsec_"):]) || strings.Contains(all, "private") {
 		t.Errorf("a secret was leaked: %s", all)
 	}
-	return strings.Join(b.story, ", ")
+	return strings.Join(b.events, ", ")
 }
 
-func (b *bench) want(t *testing.T, story, trouble string) {
+func (b *fixture) want(t *testing.T, events, reported string) {
 	t.Helper()
-	if got := b.run(t); got != story {
-		t.Errorf("got  %s\nwant %s", got, story)
+	if got := b.run(t); got != events {
+		t.Errorf("got  %s\nwant %s", got, events)
 	}
-	if got := strings.Join(b.trouble, "\n"); !strings.Contains(got, trouble) || trouble == "" && got != "" {
-		t.Errorf("reported %.300q, want %q", got, trouble)
+	if got := strings.Join(b.reported, "\n"); !strings.Contains(got, reported) || reported == "" && got != "" {
+		t.Errorf("reported %.300q, want %q", got, reported)
 	}
 }
 
-func (b *bench) tell(event string) {
+func (b *fixture) record(event string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.story = append(b.story, event)
+	b.events = append(b.events, event)
 }
 
-func (b *bench) Accept() (net.Conn, error) {
+func (b *fixture) Accept() (net.Conn, error) {
 	if conn, ok := <-b.conns; ok {
 		return conn, nil
 	}
 	return nil, net.ErrClosed
 }
 
-func (b *bench) Close() error   { close(b.conns); return nil }
-func (b *bench) Addr() net.Addr { return &net.TCPAddr{} }
+func (b *fixture) Close() error   { close(b.conns); return nil }
+func (b *fixture) Addr() net.Addr { return &net.TCPAddr{} }
 
-func (b *bench) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (b *fixture) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	var message struct {
 		Data struct {
@@ -135,7 +135,7 @@ func (b *bench) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for _, entry := range message.Data.Items {
 		ids += entry.Item.Name
 	}
-	b.tell(fmt.Sprintf("%s@%v", ids, time.Since(b.begun).Seconds()))
+	b.record(fmt.Sprintf("%s@%v", ids, time.Since(b.start).Seconds()))
 	b.mu.Lock()
 	b.requests, b.bodies = append(b.requests, r), append(b.bodies, string(body))
 	b.mu.Unlock()
@@ -144,7 +144,7 @@ func (b *bench) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (b *bench) Next(context.Context) (*subscription.Batch, error) {
+func (b *fixture) Next(context.Context) (*subscription.Batch, error) {
 	if len(b.batches) == 0 {
 		return nil, io.EOF
 	}
@@ -157,32 +157,32 @@ func (b *bench) Next(context.Context) (*subscription.Batch, error) {
 	return batch, nil
 }
 
-func (b *bench) Ack(_ context.Context, _ string, failed []subscription.Failure) error {
+func (b *fixture) Ack(_ context.Context, _ string, failed []subscription.Failure) error {
 	event := "ack"
 	for _, f := range failed {
 		event += " -" + f.ID
-		b.trouble = append(b.trouble, fmt.Sprint(f.Error, " ", f.RetryAfter))
+		b.reported = append(b.reported, fmt.Sprint(f.Error, " ", f.RetryAfter))
 	}
-	b.tell(event)
+	b.record(event)
 	return nil
 }
 
-func (b *bench) Confirm(context.Context) error {
-	if b.fenced > 0 && time.Since(b.begun) >= b.fenced {
+func (b *fixture) Confirm(context.Context) error {
+	if b.fencedAfter > 0 && time.Since(b.start) >= b.fencedAfter {
 		return errors.New("fenced")
 	}
 	return nil
 }
 
-func (b *bench) Report(err error) {
+func (b *fixture) Report(err error) {
 	if err != nil {
-		b.trouble = append(b.trouble, err.Error())
+		b.reported = append(b.reported, err.Error())
 	}
 }
 
 // respondWith makes the receiver send the given responses, each as "status body", and status 200
 // afterwards.
-func (b *bench) answers(list ...string) *bench {
+func (b *fixture) respondWith(list ...string) *fixture {
 	var mu sync.Mutex
 	b.respond = func(w http.ResponseWriter, r *http.Request, _ string) {
 		mu.Lock()
@@ -213,7 +213,7 @@ func (b *bench) answers(list ...string) *bench {
 
 func ids(list ...string) []string { return list }
 
-func TestSignature_IsThatOfTheStandard(t *testing.T) {
+func TestSignature_MatchesStandardWebhooks(t *testing.T) {
 	got, err := webhook.Sign(secrets{"s": secret}, "msg_p5jXN8AQM9LWM0D4loKWxJek", "1614265330", `{"test": 2432232314}`, "s")
 	if want := "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="; got != want || err != nil {
 		t.Errorf("got %q, %v, want %q", got, err, want)
@@ -221,7 +221,7 @@ func TestSignature_IsThatOfTheStandard(t *testing.T) {
 }
 
 func TestRun_SignsEachTryUnderOneID(t *testing.T) {
-	b := newBench(ids("a"), ids("a!"), ids("b")).answers("503")
+	b := newFixture(ids("a"), ids("a!"), ids("b")).respondWith("503")
 	b.def.Webhook.PreviousSecretName = "old"
 	b.want(t, "a@0, a@1, ack, a@1, ack, b@1, ack", "503 Service Unavailable")
 	id := func(i int) string { return b.requests[i].Header.Get("Webhook-Id") }
@@ -229,7 +229,7 @@ func TestRun_SignsEachTryUnderOneID(t *testing.T) {
 		t.Errorf("IDs %s, %s, %s and %s", id(0), id(1), id(2), id(3))
 	}
 	for i, r := range b.requests {
-		timestamp := strconv.FormatInt(b.begun.Unix()+int64(min(i, 1)), 10)
+		timestamp := strconv.FormatInt(b.start.Unix()+int64(min(i, 1)), 10)
 		want, _ := webhook.Sign(b.options.Secrets, id(i), timestamp, b.bodies[i], "new", "old")
 		if got := r.Header.Get("Webhook-Signature"); got != want || strings.Count(got, "v1,") != 2 || r.Header.Get("Webhook-Timestamp") != timestamp {
 			t.Errorf("request %d has %v, want the signature %s", i, r.Header, want)
@@ -242,11 +242,11 @@ func TestRun_SignsEachTryUnderOneID(t *testing.T) {
 }
 
 func TestRun_ActsOnResponses(t *testing.T) {
-	f := func(story, trouble string, answers ...string) {
+	f := func(events, reported string, answers ...string) {
 		t.Helper()
-		b := newBench(ids("a", "b")).answers(answers...)
+		b := newFixture(ids("a", "b")).respondWith(answers...)
 		b.def.Retries = 2
-		b.want(t, story, trouble)
+		b.want(t, events, reported)
 	}
 	large := strings.Repeat(" x", 600_000)
 	f("ab@0, ack", "", "204")
@@ -271,8 +271,8 @@ func TestRun_ActsOnResponses(t *testing.T) {
 }
 
 func TestRun_GetsPastADocumentThatAlwaysGets500(t *testing.T) {
-	poisoned := func(retries int, batches ...[]string) *bench {
-		b := newBench(batches...)
+	poisoned := func(retries int, batches ...[]string) *fixture {
+		b := newFixture(batches...)
 		b.def.Retries, b.def.RetryAfterMax = retries, 20*time.Minute
 		b.respond = func(w http.ResponseWriter, _ *http.Request, ids string) {
 			if strings.Contains(ids, "x") {
@@ -295,20 +295,20 @@ func TestRun_GetsPastADocumentThatAlwaysGets500(t *testing.T) {
 	}
 }
 
-func TestRun_PausesWithJitterWhileItHoldsTheSubscription(t *testing.T) {
-	b := newBench(ids("a")).answers("503", "503", "503", "503", "503")
-	b.def.RetryAfter, b.def.RetryAfterMax, b.fenced = 10*time.Second, 20*time.Second, time.Minute
+func TestRun_BacksOffWithJitterUntilFenced(t *testing.T) {
+	b := newFixture(ids("a")).respondWith("503", "503", "503", "503", "503")
+	b.def.RetryAfter, b.def.RetryAfterMax, b.fencedAfter = 10*time.Second, 20*time.Second, time.Minute
 	b.options.Jitter = func() float64 { return 0.5 }
 	b.want(t, "a@0, a@9, a@27, a@45", "503")
 }
 
 func TestRun_SendsNothingThatItMayNot(t *testing.T) {
-	f := func(w state.Webhook, trouble string) {
+	f := func(w state.Webhook, reported string) {
 		t.Helper()
-		b := newBench(ids("a"))
+		b := newFixture(ids("a"))
 		w.URL = cmp.Or(w.URL, b.def.Webhook.URL)
-		b.def.Webhook, b.def.Retries, b.fenced = &w, 1, 10*time.Second
-		b.want(t, "", trouble)
+		b.def.Webhook, b.def.Retries, b.fencedAfter = &w, 1, 10*time.Second
+		b.want(t, "", reported)
 	}
 	f(state.Webhook{URL: "http://local.test/path-token"}, "Outgoing.AllowLoopback=true")
 	f(state.Webhook{URL: "http://link.test/path-token"}, "link-local")

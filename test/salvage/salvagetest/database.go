@@ -40,11 +40,11 @@ type Database struct {
 	// Settled holds the live documents that have not changed since the data file was last synced.
 	Settled map[string]bool
 
-	env    *storage.Env
-	store  *docstore.Store
-	packer *compression.Service // nil unless Shape.Compress is set
-	random *rand.Rand
-	now    time.Time
+	env        *storage.Env
+	store      *docstore.Store
+	compressor *compression.Service // nil unless Shape.Compress is set
+	random     *rand.Rand
+	now        time.Time
 }
 
 // Live describes a document that exists in the final state.
@@ -121,9 +121,9 @@ func BuildTorn(t testing.TB, shape Shape) *Database {
 // crash replaces d.Disk with its state after a power cut.
 func (d *Database) crash(t testing.TB, mode memfs.CrashMode, seed uint64) {
 	t.Helper()
-	left := d.Disk.AfterCrash(mode, seed, memfs.WithoutCrashes())
+	disk := d.Disk.AfterCrash(mode, seed, memfs.WithoutCrashes())
 	must(t, d.env.Close())
-	d.Disk = left
+	d.Disk = disk
 }
 
 // flush flushes to the data file, and syncs it half of the time.
@@ -170,10 +170,10 @@ func (d *Database) open(t testing.TB, shape Shape) {
 	d.env, err = storage.Open(opts)
 	must(t, err)
 	if shape.Compress {
-		d.openPacker(t)
+		d.openCompressor(t)
 	}
 	d.store = docstore.New(docstore.Options{
-		NodeTag: "A", DatabaseID: "2ZYfAzcv8Ee+U/12oFmTJQ", Now: func() time.Time { return d.now }, Rand: d.random, Compression: d.packer,
+		NodeTag: "A", DatabaseID: "2ZYfAzcv8Ee+U/12oFmTJQ", Now: func() time.Time { return d.now }, Rand: d.random, Compression: d.compressor,
 	})
 	d.store.SetCompressionPolicy(&docstore.CompressionPolicy{All: shape.Compress})
 }
@@ -195,7 +195,7 @@ func (d *Database) commit(t testing.TB, shape Shape, n int) {
 				}
 				continue
 			}
-			doc, err := jsondoc.Parse([]byte(d.body(shape)))
+			doc, err := jsondoc.Parse([]byte(d.randomBody(shape)))
 			if err != nil {
 				return err
 			}
@@ -203,14 +203,14 @@ func (d *Database) commit(t testing.TB, shape Shape, n int) {
 			if err != nil {
 				return err
 			}
-			d.remember(got)
+			d.recordVersion(got)
 			d.Changed[key(id)] = uint64(tx.ID())
 		}
 		return nil
 	}))
 }
 
-func (d *Database) openPacker(t testing.TB) {
+func (d *Database) openCompressor(t testing.TB) {
 	t.Helper()
 	opts := compression.Options{
 		Env: d.env, FS: d.Disk, Dir: Dir, Now: func() time.Time { return d.now }, Rand: rand.New(rand.NewPCG(d.random.Uint64(), 1)),
@@ -220,7 +220,7 @@ func (d *Database) openPacker(t testing.TB) {
 		opts.Sealer = sealer
 	}
 	var err error
-	d.packer, err = compression.Open(opts)
+	d.compressor, err = compression.Open(opts)
 	must(t, err)
 }
 
@@ -229,14 +229,14 @@ func (d *Database) train(t testing.TB, tx *storage.WriteTx) {
 	t.Helper()
 	if session := d.store.TakeSession(tx); session != nil {
 		session.Committed()
-		_, err := d.packer.Train()
+		_, err := d.compressor.Train()
 		must(t, err)
 	}
 }
 
 func key(id string) string { return strings.ToLower(id) }
 
-func (d *Database) remember(doc docstore.Document) {
+func (d *Database) recordVersion(doc docstore.Document) {
 	k := key(doc.ID)
 	if d.Versions[k] == nil {
 		d.Versions[k] = map[string]bool{}
@@ -246,7 +246,7 @@ func (d *Database) remember(doc docstore.Document) {
 
 // randomBody generates a document: usually of a few hundred bytes, sometimes of a few pages, and
 // rarely much larger.
-func (d *Database) body(shape Shape) string {
+func (d *Database) randomBody(shape Shape) string {
 	size := 20 + d.random.IntN(1500)
 	switch roll := d.random.IntN(1000); {
 	case roll < shape.Huge:
@@ -277,11 +277,11 @@ func (d *Database) locate(t testing.TB) {
 			must(t, err)
 			d.locateRow(t, tx, r)
 		}
-		graves, ok := tx.Sections("tombstones")
+		tombstones, ok := tx.Sections("tombstones")
 		if !ok {
 			return nil
 		}
-		for r, err := range graves.Rows() {
+		for r, err := range tombstones.Rows() {
 			must(t, err)
 			d.Deleted[idOf(t, r.Data)] = r.ID.Page()
 		}

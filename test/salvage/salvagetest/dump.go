@@ -17,9 +17,9 @@ import (
 // test.
 func Read(t testing.TB, fs vfs.FS, name string) map[string]string {
 	t.Helper()
-	packed, err := vfs.ReadFile(fs, name)
+	compressed, err := vfs.ReadFile(fs, name)
 	must(t, err)
-	zip, err := gzip.NewReader(bytes.NewReader(packed))
+	zip, err := gzip.NewReader(bytes.NewReader(compressed))
 	must(t, err)
 	text, err := io.ReadAll(zip)
 	must(t, err)

@@ -27,41 +27,41 @@ import (
 )
 
 // Fixture is a database whose documents have revisions, counters, time series and attachments.
-type Estate struct {
+type Fixture struct {
 	Disk *memfs.FS
 	// Known holds all facts that were ever true; see FactsOf.
 	Known Facts
 	// Current holds the facts that are true in the final state, each with the pages that are needed
 	// to recover it.
-	Now map[string][]page.No
+	Current map[string][]page.No
 
 	db     *database.DB
 	random *rand.Rand
 
-	clock sync.Mutex // guards now
-	now   time.Time
+	mu  sync.Mutex // guards now
+	now time.Time
 }
 
 // FixtureShape configures the database that BuildFixture creates.
-type EstateShape struct {
+type FixtureShape struct {
 	Seed                uint64
-	Acts                int
+	Ops                 int
 	Encrypted, Compress bool
 	Crash               bool // leave the files as a power cut would
 }
 
 // FixtureKey is the key of encrypted fixtures.
-var EstateKey = [32]byte{1, 2, 3}
+var FixtureKey = [32]byte{1, 2, 3}
 
 // BuildFixture creates a database on an in-memory disk. The same shape always yields the same
 // facts.
-func BuildEstate(t testing.TB, shape EstateShape) *Estate {
+func BuildFixture(t testing.TB, shape FixtureShape) *Fixture {
 	t.Helper()
-	e := &Estate{Disk: memfs.New(), Known: Facts{}, random: rand.New(rand.NewPCG(shape.Seed, 3)), now: time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC)}
+	e := &Fixture{Disk: memfs.New(), Known: Facts{}, random: rand.New(rand.NewPCG(shape.Seed, 3)), now: time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC)}
 	if !shape.Crash {
 		e.Disk = memfs.New(memfs.WithoutCrashes())
 	}
-	o := estateOptions(e.Disk, Dir)
+	o := fixtureOptions(e.Disk, Dir)
 	o.Now = e.tick
 	o.TrainAfterDocuments = 64
 	if shape.Encrypted {
@@ -73,9 +73,9 @@ func BuildEstate(t testing.TB, shape EstateShape) *Estate {
 	keep := int64(4)
 	e.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{Keep: &keep}})
 	e.db.Store().SetCompressionPolicy(&docstore.CompressionPolicy{All: shape.Compress, Revisions: shape.Compress})
-	for range shape.Acts {
+	for range shape.Ops {
 		id := fmt.Sprintf("Docs/%d-É", e.random.IntN(12))
-		e.act(t, id)
+		e.randomWrite(t, id)
 		e.Known.add(t, e.db, id)
 	}
 	e.locate(t)
@@ -83,22 +83,22 @@ func BuildEstate(t testing.TB, shape EstateShape) *Estate {
 		must(t, e.db.Close())
 		return e
 	}
-	left := e.Disk.AfterCrash(memfs.SyncedOnly, 0, memfs.WithoutCrashes())
+	disk := e.Disk.AfterCrash(memfs.SyncedOnly, 0, memfs.WithoutCrashes())
 	must(t, e.db.Close())
-	e.Disk = left
+	e.Disk = disk
 	return e
 }
 
 // tick advances the clock and returns the time. The storage engine also calls it from background
 // goroutines.
-func (e *Estate) tick() time.Time {
-	e.clock.Lock()
-	defer e.clock.Unlock()
+func (e *Fixture) tick() time.Time {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	e.now = e.now.Add(time.Millisecond)
 	return e.now
 }
 
-func estateOptions(fsys vfs.FS, dir string) database.Options {
+func fixtureOptions(fsys vfs.FS, dir string) database.Options {
 	return database.Options{
 		Name: "db1", Dir: dir, FS: fsys, NodeTag: "A", DatabaseID: "2ZYfAzcv8Ee+U/12oFmTJQ",
 		Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), Logger: slog.New(slog.DiscardHandler),
@@ -107,7 +107,7 @@ func estateOptions(fsys vfs.FS, dir string) database.Options {
 }
 
 // randomWrite applies one random write to a document or its extensions.
-func (e *Estate) act(t testing.TB, id string) {
+func (e *Fixture) randomWrite(t testing.TB, id string) {
 	t.Helper()
 	err := e.db.Do(context.Background(), e.command(t, id))
 	if err != nil && !strings.Contains(err.Error(), "does not exist") && !strings.Contains(err.Error(), "Conflict detected") {
@@ -115,7 +115,7 @@ func (e *Estate) act(t testing.TB, id string) {
 	}
 }
 
-func (e *Estate) command(t testing.TB, id string) database.Command {
+func (e *Fixture) command(t testing.TB, id string) database.Command {
 	t.Helper()
 	roll := e.random.IntN(100)
 	switch {
@@ -148,7 +148,7 @@ func (e *Estate) command(t testing.TB, id string) database.Command {
 
 // conflictCommand returns a command that adds a conflicting version, or deletion, from another
 // replica.
-func (e *Estate) conflictCommand(t testing.TB, id string) database.Command {
+func (e *Fixture) conflictCommand(t testing.TB, id string) database.Command {
 	t.Helper()
 	v := docstore.Version{Document: docstore.Document{
 		ID: id, Collection: "Docs", LastModified: e.tick(), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", e.random.IntN(1000)),
@@ -162,11 +162,11 @@ func (e *Estate) conflictCommand(t testing.TB, id string) database.Command {
 	return &database.AddConflict{In: v}
 }
 
-func (e *Estate) name() string {
+func (e *Fixture) name() string {
 	return [...]string{"a.txt", "B.png", "ß ünï", "c"}[e.random.IntN(4)]
 }
 
-func (e *Estate) noise(length int) string {
+func (e *Fixture) noise(length int) string {
 	var b strings.Builder
 	for b.Len() < length {
 		fmt.Fprintf(&b, "%x ", e.random.Uint64())
@@ -174,7 +174,7 @@ func (e *Estate) noise(length int) string {
 	return b.String()[:length]
 }
 
-func (e *Estate) countersCommand(id string) database.Command {
+func (e *Fixture) countersCommand(id string) database.Command {
 	cmd := &database.ChangeCounters{ID: id}
 	for range 1 + e.random.IntN(60) {
 		op := counter.Op{Act: counter.Increment, Name: fmt.Sprintf("Counter-%d", e.random.IntN(150)), Value: int64(e.random.IntN(100))}
@@ -186,7 +186,7 @@ func (e *Estate) countersCommand(id string) database.Command {
 	return cmd
 }
 
-func (e *Estate) seriesCommand(id string) database.Command {
+func (e *Fixture) seriesCommand(id string) database.Command {
 	in := bundle.SeriesChange{ID: id, Name: [...]string{"HeartRate", "INC:Views"}[e.random.IntN(2)]}
 	at := timeseries.Instant(1_700_000_000_000 + 1000*e.random.Int64N(3000))
 	if e.random.IntN(6) == 0 {
@@ -210,7 +210,7 @@ func Import(t testing.TB, fsys vfs.FS, name string) *database.DB {
 	t.Helper()
 	file, err := vfs.ReadFile(fsys, name)
 	must(t, err)
-	db, err := database.Open(estateOptions(memfs.New(memfs.WithoutCrashes()), "copy"))
+	db, err := database.Open(fixtureOptions(memfs.New(memfs.WithoutCrashes()), "copy"))
 	must(t, err)
 	t.Cleanup(func() { must(t, db.Close()) })
 	o := transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}
@@ -222,11 +222,11 @@ func Import(t testing.TB, fsys vfs.FS, name string) *database.DB {
 
 // BulkFixture creates a database with the given number of documents. Each has an attachment of 900
 // KB, 200 counters and a time series of 5,000 entries.
-func BulkEstate(t testing.TB, fsys vfs.FS, dir string, documents int) {
+func BulkFixture(t testing.TB, fsys vfs.FS, dir string, documents int) {
 	t.Helper()
 	var err error
-	e := &Estate{random: rand.New(rand.NewPCG(1, 2))}
-	e.db, err = database.Open(estateOptions(fsys, dir))
+	e := &Fixture{random: rand.New(rand.NewPCG(1, 2))}
+	e.db, err = database.Open(fixtureOptions(fsys, dir))
 	must(t, err)
 	for i := range documents {
 		id := fmt.Sprintf("Docs/%d", i)

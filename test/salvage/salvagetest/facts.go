@@ -40,16 +40,16 @@ func FactsOf(t testing.TB, db *database.DB) Facts {
 		}
 		for d, err := range db.Store().ByID(tx, "") {
 			must(t, err)
-			f.ofDocument(t, db, tx, &d)
+			f.addDocument(t, db, tx, &d)
 		}
 		for versions, err := range db.Store().InConflict(tx, "") {
 			must(t, err)
-			f.ofVersions(versions)
+			f.addVersions(versions)
 		}
 		newest := map[string]time.Time{}
 		for r, err := range db.Store().RevisionsSince(tx, 0) {
 			must(t, err)
-			f.revision(&r)
+			f.addRevision(&r)
 			if before := newest[key(r.ID)]; before.After(r.LastModified) {
 				t.Errorf("revisions of %s are out of order: one of %s follows one of %s", r.ID, r.LastModified, before)
 			}
@@ -69,24 +69,24 @@ func (f Facts) add(t testing.TB, db *database.DB, id string) {
 			for v, err := range db.Store().Versions(tx, id) {
 				must(t, err)
 				if !v.Deleted { // any of the versions may be the only one that survives
-					f.ofDocument(t, db, tx, &v.Document)
+					f.addDocument(t, db, tx, &v.Document)
 				}
-				f.ofVersions([]docstore.Version{v, {}})
+				f.addVersions([]docstore.Version{v, {}})
 			}
 		} else if err != nil || ok {
 			must(t, err)
-			f.ofDocument(t, db, tx, &d)
+			f.addDocument(t, db, tx, &d)
 		}
 		for r, err := range db.Store().Revisions(tx, id) {
 			must(t, err)
-			f.revision(&r)
+			f.addRevision(&r)
 		}
 		return nil
 	}))
 }
 
 // addVersions adds the facts for the versions of a document in conflict.
-func (f Facts) ofVersions(versions []docstore.Version) {
+func (f Facts) addVersions(versions []docstore.Version) {
 	if docstore.MainVersion(versions) < 0 && versions[len(versions)-1].ID != "" {
 		return // nothing remains of a document whose versions are all deletions
 	}
@@ -99,14 +99,14 @@ func (f Facts) ofVersions(versions []docstore.Version) {
 
 func versionKey(id, at string) string { return "version\x00" + key(id) + "\x00" + at }
 
-func (f Facts) revision(r *docstore.Document) {
+func (f Facts) addRevision(r *docstore.Document) {
 	text := fmt.Sprintf("revision of %s in %s at %s (%s): %s %s %s", r.ID, r.Collection, r.LastModified, r.Flags&docstore.DeleteRevision, r.Data.Text(), r.Extensions.Counters, r.Extensions.TimeSeries)
 	f[text] = revisionKey(r.ID, r.LastModified.String())
 }
 
 func revisionKey(id, at string) string { return "revision\x00" + key(id) + at }
 
-func (f Facts) ofDocument(t testing.TB, db *database.DB, tx *storage.ReadTx, d *docstore.Document) {
+func (f Facts) addDocument(t testing.TB, db *database.DB, tx *storage.ReadTx, d *docstore.Document) {
 	t.Helper()
 	store, id := db.Store(), key(d.ID)
 	f[fmt.Sprintf("document %s in %s at %s: %s", d.ID, d.Collection, d.LastModified, d.Data.Text())] = "document\x00" + id
@@ -143,9 +143,9 @@ func entryKey(id, series string, e *timeseries.Entry) string {
 }
 
 // locate records the pages that each current fact needs.
-func (e *Estate) locate(t testing.TB) {
+func (e *Fixture) locate(t testing.TB) {
 	t.Helper()
-	places := map[string][]page.No{}
+	pagesByKey := map[string][]page.No{}
 	must(t, e.db.View(func(tx *storage.ReadTx) error {
 		numbers := map[string]string{} // content hashes, by content number
 		for _, table := range []string{"documents", "conflicts", "revisions", "counters", "timeseries", "blobs", "blob-chunks"} {
@@ -159,22 +159,22 @@ func (e *Estate) locate(t testing.TB) {
 				must(t, err)
 				pages := pagesOf(t, tx, r.ID)
 				for _, k := range keysOf(t, &decoded, numbers) {
-					places[k] = append(places[k], pages...)
+					pagesByKey[k] = append(pagesByKey[k], pages...)
 				}
 			}
 		}
 		return nil
 	}))
-	e.Now = map[string][]page.No{}
+	e.Current = map[string][]page.No{}
 	for fact, k := range FactsOf(t, e.db) {
-		needs := places[k]
+		needs := pagesByKey[k]
 		if needs == nil && !strings.Contains(fact, ", 0 bytes, ") {
 			t.Fatalf("no row was found of: %.200s", fact)
 		}
 		if of, ok := ownerOf(fact); ok {
-			needs = append(slices.Clip(needs), places["document\x00"+key(of)]...)
+			needs = append(slices.Clip(needs), pagesByKey["document\x00"+key(of)]...)
 		}
-		e.Now[fact] = needs
+		e.Current[fact] = needs
 	}
 }
 
@@ -218,7 +218,7 @@ func keysOf(t testing.TB, r *row.Row, numbers map[string]string) (keys []string)
 			keys = append(keys, "counter\x00"+string(r.Field(countrow.FieldDocument))+key(string(entry.Name)))
 		}
 	case seriesrow.SegmentKind:
-		id, name, _ := seriesrow.SplitPlace(r.Field(seriesrow.FieldPlace))
+		id, name, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))
 		segment, err := timeseries.Open(r.Field(seriesrow.FieldData))
 		must(t, err)
 		for c := segment.Cursor(); c.Next(); {

@@ -29,7 +29,7 @@ func RawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 		FS: disk, Dir: Dir, Now: func() time.Time { return time.Unix(1e9, 0) }, Rand: rand.New(rand.NewPCG(1, 2)), ManualFlush: true,
 	})
 	must(t, err)
-	var gone []section.RowID
+	var toDelete []section.RowID
 	must(t, env.Update(func(tx *storage.WriteTx) error {
 		rows, err := tx.WriteSections("raw")
 		if err != nil {
@@ -41,7 +41,7 @@ func RawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 				return err
 			}
 			if i < n {
-				gone = append(gone, id)
+				toDelete = append(toDelete, id)
 			}
 		}
 		return nil
@@ -52,7 +52,7 @@ func RawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 		if err != nil {
 			return err
 		}
-		for _, id := range gone {
+		for _, id := range toDelete {
 			if err := rows.Delete(id); err != nil {
 				return err
 			}

@@ -11,31 +11,31 @@ import (
 // CorruptPages damages about the given share of the data file's pages, and at least one, chosen by
 // seed. It uses garbage, zeros, bit flips, torn writes and misplaced pages. It returns the pages
 // whose bytes have changed.
-func (d *Database) Wreck(seed uint64, share float64) map[page.No]bool {
-	return Wreck(d.Disk, seed, share)
+func (d *Database) CorruptPages(seed uint64, share float64) map[page.No]bool {
+	return CorruptPages(d.Disk, seed, share)
 }
 
 // CorruptPages is like Database.CorruptPages, for the data file on any disk.
-func Wreck(disk *memfs.FS, seed uint64, share float64) map[page.No]bool {
+func CorruptPages(disk *memfs.FS, seed uint64, share float64) map[page.No]bool {
 	random := rand.New(rand.NewPCG(seed, 2))
-	wrecked := map[page.No]bool{}
+	corrupted := map[page.No]bool{}
 	disk.Corrupt(Data, func(b []byte) []byte {
 		pages := len(b) / page.SizeBytes
 		for range max(1, int(float64(pages)*share)) {
 			no := random.IntN(pages)
 			p := b[no*page.SizeBytes:][:page.SizeBytes]
 			before := string(p)
-			wreckPage(random, p, b)
+			corruptPage(random, p, b)
 			if string(p) != before {
-				wrecked[page.No(no)] = true
+				corrupted[page.No(no)] = true
 			}
 		}
 		return b
 	})
-	return wrecked
+	return corrupted
 }
 
-func wreckPage(random *rand.Rand, p, file []byte) {
+func corruptPage(random *rand.Rand, p, file []byte) {
 	switch random.IntN(6) {
 	case 0:
 		clear(p)

@@ -119,8 +119,8 @@ func main() {
 	}
 }
 
-func fail(why any) {
-	fmt.Fprintln(os.Stderr, "repeatable:", why)
+func fail(reason any) {
+	fmt.Fprintln(os.Stderr, "repeatable:", reason)
 	os.Exit(1)
 }
 

@@ -103,7 +103,7 @@ func newAPIKeyCreateCommand() *cobra.Command {
 	return cli.Requires(access.Operate, "POST /admin/api-keys", cmd)
 }
 
-func createAPIKey(cmd *cobra.Command, server string, k apiKey, to io.Writer) error {
+func createAPIKey(cmd *cobra.Command, server string, k apiKey, w io.Writer) error {
 	text, err := k.post(cmd, apiKeysURL(server))
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ func createAPIKey(cmd *cobra.Command, server string, k apiKey, to io.Writer) err
 		return err
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "created API key %s for %s; the server cannot show it again\n", k.ID, k.Account)
-	_, err = fmt.Fprintln(to, k.Key)
+	_, err = fmt.Fprintln(w, k.Key)
 	return err
 }
 
@@ -189,12 +189,12 @@ func listAPIKeys(cmd *cobra.Command, args []string) error {
 }
 
 func getAPIKeys(cmd *cobra.Command, server string) ([]apiKey, error) {
-	var answer struct{ Results []apiKey }
+	var resp struct{ Results []apiKey }
 	text, err := cli.Call(cmd.Context(), http.MethodGet, apiKeysURL(server), "")
 	if err == nil {
-		err = json.Unmarshal(text, &answer)
+		err = json.Unmarshal(text, &resp)
 	}
-	return answer.Results, err
+	return resp.Results, err
 }
 
 func printToken(cmd *cobra.Command, args []string) error {

@@ -71,9 +71,9 @@ func auditURL(source string) string {
 // auditDir returns the audit subdirectory of dir if it has one, as a data directory does, and
 // otherwise dir itself.
 func auditDir(dir string) (string, error) {
-	inside := filepath.Join(dir, server.AuditDirName)
-	if _, err := os.Stat(inside); err == nil {
-		dir = inside
+	subdir := filepath.Join(dir, server.AuditDirName)
+	if _, err := os.Stat(subdir); err == nil {
+		dir = subdir
 	}
 	_, err := os.Stat(dir)
 	return filepath.ToSlash(dir), err
@@ -90,7 +90,7 @@ func listAudit(cmd *cobra.Command, source string, before uint64, limit int) erro
 	}
 	var rows []any
 	for len(rows) < limit {
-		page, err := auditPage(cmd.Context(), source, before, limit-len(rows))
+		page, err := fetchAuditPage(cmd.Context(), source, before, limit-len(rows))
 		if err != nil {
 			return err
 		}
@@ -107,11 +107,11 @@ func listAudit(cmd *cobra.Command, source string, before uint64, limit int) erro
 
 // fetchAuditPage returns up to size entries from a node or a directory, newest first. If before is
 // not 0, it returns only entries with lower numbers.
-func auditPage(ctx context.Context, source string, before uint64, size int) ([]audit.Entry, error) {
+func fetchAuditPage(ctx context.Context, source string, before uint64, size int) ([]audit.Entry, error) {
 	if address := auditURL(source); address != "" {
-		var answer struct{ Results []audit.Entry }
-		err := cli.GetJSON(ctx, fmt.Sprintf("%s?pageSize=%d&before=%d", address, size, before), &answer)
-		return answer.Results, err
+		var resp struct{ Results []audit.Entry }
+		err := cli.GetJSON(ctx, fmt.Sprintf("%s?pageSize=%d&before=%d", address, size, before), &resp)
+		return resp.Results, err
 	}
 	dir, err := auditDir(source)
 	if err != nil {
@@ -147,17 +147,17 @@ func verifyAudit(ctx context.Context, source, cluster, node string) (report audi
 // fetchAnchor returns the anchor that the cluster stores for a node, which is given by tag or ID.
 // It fails if several nodes have had the tag.
 func fetchAnchor(ctx context.Context, cluster, node string) (anchor audit.Anchor, err error) {
-	var answer struct {
+	var resp struct {
 		Results []struct {
 			audit.Anchor
 			NodeTag, NodeID string
 		}
 	}
-	if err := cli.GetJSON(ctx, strings.TrimRight(cluster, "/")+"/admin/audit/anchors", &answer); err != nil {
+	if err := cli.GetJSON(ctx, strings.TrimRight(cluster, "/")+"/admin/audit/anchors", &resp); err != nil {
 		return anchor, err
 	}
 	var ids []string
-	for _, a := range answer.Results {
+	for _, a := range resp.Results {
 		if a.NodeID == node || strings.EqualFold(a.NodeTag, node) {
 			anchor, ids = a.Anchor, append(ids, a.NodeID)
 		}

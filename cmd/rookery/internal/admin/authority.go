@@ -37,7 +37,7 @@ The old authority is retired when all have done so. Client certificates stay val
 }
 
 func showAuthority(cmd *cobra.Command, method, address string) error {
-	var answer struct {
+	var resp struct {
 		Authorities []struct {
 			ID, State string
 			NotAfter  time.Time
@@ -48,16 +48,16 @@ func showAuthority(cmd *cobra.Command, method, address string) error {
 			Current            bool
 		}
 	}
-	if err := cli.CallJSON(cmd.Context(), method, address, "", &answer); err != nil {
+	if err := cli.CallJSON(cmd.Context(), method, address, "", &resp); err != nil {
 		return err
 	}
 	table := tabwriter.NewWriter(cli.TerminalSafe(cmd.OutOrStdout()), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "Authority\tState\tExpires")
-	for _, a := range answer.Authorities {
+	for _, a := range resp.Authorities {
 		fmt.Fprintf(table, "%s\t%s\t%s\n", a.ID, a.State, a.NotAfter.Format(time.DateOnly))
 	}
 	fmt.Fprintln(table, "\nNode\tSigned by\tExpires")
-	for _, n := range answer.Nodes {
+	for _, n := range resp.Nodes {
 		switch {
 		case n.Authority == "":
 			fmt.Fprintf(table, "%s\tunknown\t\n", n.NodeTag)

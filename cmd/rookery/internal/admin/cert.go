@@ -106,8 +106,8 @@ func (c certificate) send(cmd *cobra.Command, method, address string) ([]byte, e
 // createCertificate has the server generate a certificate, and writes it with its private key to
 // the named file. It creates the file first, because the server returns the key only once.
 func createCertificate(cmd *cobra.Command, address, name string, c certificate) error {
-	form := strings.ToLower(filepath.Ext(name))
-	if form != ".pfx" && form != ".pem" {
+	ext := strings.ToLower(filepath.Ext(name))
+	if ext != ".pfx" && ext != ".pem" {
 		return cli.Usagef("%s: the name must end with .pfx or .pem", name)
 	}
 	days, err := cmd.Flags().GetInt("days")
@@ -121,7 +121,7 @@ func createCertificate(cmd *cobra.Command, address, name string, c certificate) 
 	}
 	archive, err := c.send(cmd, http.MethodPost, address)
 	if err == nil {
-		err = extract(file, archive, "client"+form)
+		err = extractZipFile(file, archive, "client"+ext)
 	}
 	if err := errors.Join(err, file.Close()); err != nil {
 		return errors.Join(err, os.Remove(name))
@@ -130,14 +130,14 @@ func createCertificate(cmd *cobra.Command, address, name string, c certificate) 
 	return nil
 }
 
-func extract(to io.Writer, archive []byte, name string) error {
+func extractZipFile(w io.Writer, archive []byte, name string) error {
 	files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
 	if err != nil {
 		return err
 	}
 	data, err := fs.ReadFile(files, name)
 	if err == nil {
-		_, err = to.Write(data)
+		_, err = w.Write(data)
 	}
 	return err
 }
@@ -198,10 +198,10 @@ func listCertificates(cmd *cobra.Command, args []string) error {
 }
 
 func getCertificates(cmd *cobra.Command, address string) ([]certificate, error) {
-	var answer struct{ Results []certificate }
+	var resp struct{ Results []certificate }
 	text, err := cli.Call(cmd.Context(), http.MethodGet, address+"?metadataOnly=true", "")
 	if err == nil {
-		err = json.Unmarshal(text, &answer)
+		err = json.Unmarshal(text, &resp)
 	}
-	return answer.Results, err
+	return resp.Results, err
 }

@@ -130,7 +130,7 @@ func replaceServerCertificate(cmd *cobra.Command, args []string) error {
 }
 
 func listServerCertificates(cmd *cobra.Command, args []string) error {
-	var answer struct {
+	var resp struct {
 		Results []struct {
 			Source, Thumbprint string
 			Names              []string
@@ -140,22 +140,22 @@ func listServerCertificates(cmd *cobra.Command, args []string) error {
 	}
 	text, err := cli.Call(cmd.Context(), http.MethodGet, certificatesURL(args[0])+"/server", "")
 	if err == nil {
-		err = json.Unmarshal(text, &answer)
+		err = json.Unmarshal(text, &resp)
 	}
 	if err != nil {
 		return err
 	}
 	table := tabwriter.NewWriter(cli.TerminalSafe(cmd.OutOrStdout()), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "Source\tThumbprint\tExpires\tRenewal\tNames")
-	for _, c := range answer.Results {
+	for _, c := range resp.Results {
 		renewal := "-"
 		if !c.RenewAt.IsZero() {
 			renewal = c.RenewAt.Format(time.DateOnly)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", c.Source, c.Thumbprint, c.NotAfter.Format(time.DateOnly), renewal, strings.Join(c.Names, ","))
 	}
-	if answer.AcmeError != "" {
-		fmt.Fprintln(table, "\nThe last order failed:", answer.AcmeError)
+	if resp.AcmeError != "" {
+		fmt.Fprintln(table, "\nThe last order failed:", resp.AcmeError)
 	}
 	return table.Flush()
 }

@@ -40,17 +40,17 @@ func newClusterCommand() *cobra.Command {
 			if watcher {
 				params.Set("watcher", "true")
 			}
-			return changeNodes(cmd, http.MethodPut, args[0]+"/admin/cluster/node?"+params.Encode(), "added")
+			return changeMembership(cmd, http.MethodPut, args[0]+"/admin/cluster/node?"+params.Encode(), "added")
 		},
 	}
 	add.Flags().StringVar(&tag, "tag", "", "tag of the node, 1 to 4 upper-case letters; by default the next free one")
 	add.Flags().BoolVar(&watcher, "watcher", false, "the node follows the cluster, and does not vote")
 	cmd.AddCommand(
 		cli.Requires(access.Operate, "GET /admin/cluster/status",
-			cli.WithOutput(&cobra.Command{Use: "status URL", Short: "Show the nodes with their load and problems, replication lag and recent events", Args: cobra.ExactArgs(1), RunE: clusterStatus})),
+			cli.WithOutput(&cobra.Command{Use: "status URL", Short: "Show the nodes with their load and problems, replication lag and recent events", Args: cobra.ExactArgs(1), RunE: showClusterStatus})),
 		cli.Requires(access.AdminCluster, "PUT /admin/cluster/node", add),
 		cli.Requires(access.AdminCluster, "DELETE /admin/cluster/node",
-			guardLastCopies(newNodeCommand("remove", "Remove a node, after it has handed over its writes if it is reachable", http.MethodDelete, "/admin/cluster/node", "removed"))),
+			guardLastReplicas(newNodeCommand("remove", "Remove a node, after it has handed over its writes if it is reachable", http.MethodDelete, "/admin/cluster/node", "removed"))),
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/promote",
 			newNodeCommand("promote", "Let a watcher vote", http.MethodPost, "/admin/cluster/promote", "promoted")),
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/demote",
@@ -59,7 +59,7 @@ func newClusterCommand() *cobra.Command {
 			Use: "move URL TAG NODE-URL", Short: "Change the URL of a node that cannot announce it itself", Args: cobra.ExactArgs(3),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				params := url.Values{"nodeTag": {args[1]}, "url": {args[2]}}
-				return changeNodes(cmd, http.MethodPost, args[0]+"/admin/cluster/node?"+params.Encode(), "moved")
+				return changeMembership(cmd, http.MethodPost, args[0]+"/admin/cluster/node?"+params.Encode(), "moved")
 			},
 		}),
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/reelect",
@@ -80,7 +80,7 @@ func newNodeCommand(use, short, method, path, done string) *cobra.Command {
 	return withForce(&cobra.Command{
 		Use: use + " URL TAG", Short: short, Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return changeNodes(cmd, method, args[0]+path+"?nodeTag="+url.QueryEscape(args[1])+forceParam(cmd), done)
+			return changeMembership(cmd, method, args[0]+path+"?nodeTag="+url.QueryEscape(args[1])+forceParam(cmd), done)
 		},
 	})
 }
@@ -101,7 +101,7 @@ func forceParam(cmd *cobra.Command) string {
 
 // changeMembership sends a request that changes a node of the cluster, and prints the result. The
 // argument done describes the change in the output, such as "added".
-func changeNodes(cmd *cobra.Command, method, address, done string) error {
+func changeMembership(cmd *cobra.Command, method, address, done string) error {
 	text, err := cli.Call(cmd.Context(), method, address, "")
 	if err != nil {
 		return err

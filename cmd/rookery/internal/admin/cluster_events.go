@@ -23,12 +23,12 @@ import (
 const (
 	// followPollInterval is the interval between requests for new events, and eventsRequestTimeout
 	// is the timeout of each request.
-	followEvery    = 500 * time.Millisecond
-	followPatience = 10 * time.Second
+	followPollInterval   = 500 * time.Millisecond
+	eventsRequestTimeout = 10 * time.Second
 )
 
 // eventsPage is a page of a node's event log.
-type eventsAnswer struct {
+type eventsPage struct {
 	Started time.Time
 	Last    uint64
 	Error   string
@@ -46,23 +46,23 @@ func newEventsCommand() *cobra.Command {
 		Example: `  rookery cluster events http://127.0.0.1:8080 --follow
   rookery cluster events http://127.0.0.1:8080 --kind election,observer --since 2h`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			form, err := cmd.Flags().GetString("output")
+			format, err := cmd.Flags().GetString("output")
 			if err != nil {
 				return err
 			}
 			if asJSON {
-				form = "ndjson"
+				format = "ndjson"
 			}
-			if form, err = cli.OutputFormat(form, cli.IsTerminal(cmd.OutOrStdout())); err != nil {
+			if format, err = cli.OutputFormat(format, cli.IsTerminal(cmd.OutOrStdout())); err != nil {
 				return err
 			}
 			switch {
-			case follow && form != "table" && form != "ndjson":
-				return cli.Usagef("--follow cannot write %s: use table or ndjson", form)
+			case follow && format != "table" && format != "ndjson":
+				return cli.Usagef("--follow cannot write %s: use table or ndjson", format)
 			case limit < 0 || since < 0:
 				return cli.Usagef("--limit and --since must not be negative")
 			}
-			r := eventReader{address: strings.TrimRight(args[0], "/") + "/admin/cluster/events", filters: url.Values{}, form: form, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr()}
+			r := eventReader{address: strings.TrimRight(args[0], "/") + "/admin/cluster/events", filters: url.Values{}, format: format, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr()}
 			for name, value := range filters {
 				if *value != "" {
 					r.filters.Set(name, *value)
@@ -71,7 +71,7 @@ func newEventsCommand() *cobra.Command {
 			if since > 0 {
 				r.filters.Set("since", time.Now().Add(-since).UTC().Format(time.RFC3339Nano))
 			}
-			if err := r.newest(cmd.Context(), limit); err != nil || !follow {
+			if err := r.printNewest(cmd.Context(), limit); err != nil || !follow {
 				return err
 			}
 			return r.follow(cmd.Context())
@@ -95,30 +95,30 @@ func newEventsCommand() *cobra.Command {
 type eventReader struct {
 	address    string
 	filters    url.Values
-	form       string
+	format     string
 	out, notes io.Writer
-	seen       eventsAnswer // the page that was printed last
+	lastPage   eventsPage // the page that was printed last
 }
 
-func (r *eventReader) ask(ctx context.Context, size int, after string) (answer eventsAnswer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, followPatience)
+func (r *eventReader) fetch(ctx context.Context, size int, after string) (page eventsPage, err error) {
+	ctx, cancel := context.WithTimeout(ctx, eventsRequestTimeout)
 	defer cancel()
 	params := maps.Clone(r.filters)
 	params.Set("pageSize", strconv.Itoa(size))
 	if after != "" {
 		params.Set("after", after)
 	}
-	err = cli.GetJSON(ctx, r.address+"?"+params.Encode(), &answer)
-	return answer, err
+	err = cli.GetJSON(ctx, r.address+"?"+params.Encode(), &page)
+	return page, err
 }
 
-func (r *eventReader) newest(ctx context.Context, limit int) error {
-	answer, err := r.ask(ctx, limit, "")
+func (r *eventReader) printNewest(ctx context.Context, limit int) error {
+	page, err := r.fetch(ctx, limit, "")
 	if err != nil {
 		return err
 	}
-	slices.Reverse(answer.Results)
-	return r.print(answer)
+	slices.Reverse(page.Results)
+	return r.print(page)
 }
 
 // follow prints new events until ctx is canceled. If the node is down, follow keeps polling until
@@ -126,43 +126,43 @@ func (r *eventReader) newest(ctx context.Context, limit int) error {
 func (r *eventReader) follow(ctx context.Context) error {
 	for isDown := false; ; {
 		select {
-		case <-time.After(followEvery):
+		case <-time.After(followPollInterval):
 		case <-ctx.Done():
 			return nil
 		}
-		answer, err := r.next(ctx)
+		page, err := r.next(ctx)
 		if err != nil && !isDown && ctx.Err() == nil {
 			fmt.Fprintf(r.notes, "waiting for the node: %s\n", eventlog.Printable(err.Error()))
 		}
 		if isDown = err != nil; isDown {
 			continue
 		}
-		if err := r.print(answer); err != nil {
+		if err := r.print(page); err != nil {
 			return err
 		}
 	}
 }
 
 // next returns the events that have not been printed yet.
-func (r *eventReader) next(ctx context.Context) (eventsAnswer, error) {
-	answer, err := r.ask(ctx, eventlog.EventsMax, strconv.FormatUint(r.seen.Last, 10))
-	if err != nil || answer.Started.Equal(r.seen.Started) {
-		return answer, err
+func (r *eventReader) next(ctx context.Context) (eventsPage, error) {
+	page, err := r.fetch(ctx, eventlog.EventsMax, strconv.FormatUint(r.lastPage.Last, 10))
+	if err != nil || page.Started.Equal(r.lastPage.Started) {
+		return page, err
 	}
 	// The node has restarted. After a crash it reuses the numbers of events that had not reached
 	// the disk, so fetch all events and drop the ones that were already printed.
-	answer, err = r.ask(ctx, eventlog.EventsMax, "0")
-	answer.Results = slices.DeleteFunc(answer.Results, func(e eventlog.Event) bool { return e.Number <= r.seen.Last && e.At.Before(answer.Started) })
-	return answer, err
+	page, err = r.fetch(ctx, eventlog.EventsMax, "0")
+	page.Results = slices.DeleteFunc(page.Results, func(e eventlog.Event) bool { return e.Number <= r.lastPage.Last && e.At.Before(page.Started) })
+	return page, err
 }
 
-func (r *eventReader) print(answer eventsAnswer) error {
-	if answer.Error != "" && r.seen.Error == "" {
-		cli.PrintWarnings(r.notes, []string{"new events will not survive a restart: " + eventlog.Printable(answer.Error)})
+func (r *eventReader) print(page eventsPage) error {
+	if page.Error != "" && r.lastPage.Error == "" {
+		cli.PrintWarnings(r.notes, []string{"new events will not survive a restart: " + eventlog.Printable(page.Error)})
 	}
-	r.seen = answer
-	if r.form == "table" { // Do not print a real table, which would truncate long messages.
-		for _, e := range answer.Results {
+	r.lastPage = page
+	if r.format == "table" { // Do not print a real table, which would truncate long messages.
+		for _, e := range page.Results {
 			line := fmt.Sprintf("%s  %-7s  %-10s  %s", e.At.Local().Format("2006-01-02 15:04:05.000"), e.Severity, e.Kind, eventText(e))
 			if _, err := fmt.Fprintln(r.out, eventlog.Printable(line)); err != nil {
 				return err
@@ -170,14 +170,14 @@ func (r *eventReader) print(answer eventsAnswer) error {
 		}
 		return nil
 	}
-	rows := make([]json.RawMessage, len(answer.Results))
-	for i, e := range answer.Results {
+	rows := make([]json.RawMessage, len(page.Results))
+	for i, e := range page.Results {
 		var err error
 		if rows[i], err = json.Marshal(e); err != nil {
 			return err
 		}
 	}
-	return cli.PrintRows(r.out, r.form, rows)
+	return cli.PrintRows(r.out, r.format, rows)
 }
 
 func eventText(e eventlog.Event) string {

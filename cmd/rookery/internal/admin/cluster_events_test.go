@@ -17,29 +17,29 @@ import (
 
 // A node crashes before its second event reaches the disk, and reuses that event's number after the
 // restart.
-func TestClusterEvents_FollowOverACrash(t *testing.T) {
+func TestClusterEvents_FollowsAcrossCrash(t *testing.T) {
 	t.Parallel()
 	first := eventlog.Event{Number: 1, At: time.Unix(1, 0), Text: "first\x1b[2J\u009b"}
-	before := eventsAnswer{Started: time.Unix(1, 0), Last: 2, Results: []eventlog.Event{{Number: 2, At: time.Unix(2, 0), Text: "unsaved", Count: 3}, first}}
-	after := eventsAnswer{Started: time.Unix(3, 0), Last: 2, Results: []eventlog.Event{first, {Number: 2, At: time.Unix(3, 0), Text: "restarted"}}}
+	before := eventsPage{Started: time.Unix(1, 0), Last: 2, Results: []eventlog.Event{{Number: 2, At: time.Unix(2, 0), Text: "unsaved", Count: 3}, first}}
+	after := eventsPage{Started: time.Unix(3, 0), Last: 2, Results: []eventlog.Event{first, {Number: 2, At: time.Unix(3, 0), Text: "restarted"}}}
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		answer := before
+		page := before
 		if n, err := strconv.ParseUint(r.URL.Query().Get("after"), 10, 64); err == nil {
-			answer = after
-			answer.Results = slices.DeleteFunc(slices.Clone(after.Results), func(e eventlog.Event) bool { return e.Number <= n })
+			page = after
+			page.Results = slices.DeleteFunc(slices.Clone(after.Results), func(e eventlog.Event) bool { return e.Number <= n })
 		}
-		_ = json.NewEncoder(w).Encode(answer)
+		_ = json.NewEncoder(w).Encode(page)
 	}))
 	defer node.Close()
 	var out strings.Builder
-	r := eventReader{address: node.URL, filters: url.Values{}, form: "table", out: &out, notes: &out}
-	if err := r.newest(t.Context(), 10); err != nil {
+	r := eventReader{address: node.URL, filters: url.Values{}, format: "table", out: &out, notes: &out}
+	if err := r.printNewest(t.Context(), 10); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
-		answer, err := r.next(t.Context())
+		page, err := r.next(t.Context())
 		if err == nil {
-			err = r.print(answer)
+			err = r.print(page)
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -56,45 +56,45 @@ func showDecisions(cmd *cobra.Command, address, database string) error {
 	if err != nil {
 		return err
 	}
-	var seen struct {
+	var resp struct {
 		Suspended   bool
 		ObserverLog []struct {
 			Date                                    time.Time
 			Database, Node, Action, Reason, Message string
 		}
 	}
-	if err := json.Unmarshal(text, &seen); err != nil {
+	if err := json.Unmarshal(text, &resp); err != nil {
 		return fmt.Errorf("read the decisions: %w", err)
 	}
-	if seen.Suspended {
+	if resp.Suspended {
 		fmt.Fprintln(cmd.ErrOrStderr(), suspendedText)
 	}
-	form, err := cmd.Flags().GetString("output")
+	format, err := cmd.Flags().GetString("output")
 	if err != nil {
 		return err
 	}
-	if form, err = cli.OutputFormat(form, cli.IsTerminal(cmd.OutOrStdout())); err != nil {
+	if format, err = cli.OutputFormat(format, cli.IsTerminal(cmd.OutOrStdout())); err != nil {
 		return err
 	}
-	if form == "table" { // Do not print a real table, which would truncate the reasons.
-		for _, d := range slices.Backward(seen.ObserverLog) {
+	if format == "table" { // Do not print a real table, which would truncate the reasons.
+		for _, d := range slices.Backward(resp.ObserverLog) {
 			fmt.Fprintf(cmd.OutOrStdout(), "%s  %s\n", d.Date.Local().Format(time.DateTime), cli.OneLine(d.Message))
 		}
 		return nil
 	}
 	type line struct{ Time, Database, Node, Action, Reason string }
 	var rows []any
-	for _, d := range slices.Backward(seen.ObserverLog) {
+	for _, d := range slices.Backward(resp.ObserverLog) {
 		rows = append(rows, line{d.Date.Format(time.RFC3339Nano), d.Database, d.Node, d.Action, d.Reason})
 	}
 	return cli.Show(cmd, rows)
 }
 
 // catchUpStatus describes a replica that is catching up: a promotable or a rehab.
-type seenCatchUp struct{ Node, Role, Mentor, Replaces, Status string }
+type catchUpStatus struct{ Node, Role, Mentor, Replaces, Status string }
 
 // catchUpRows returns a table row for each replica that is not a member of its database group.
-func (c *seenCluster) catchingUp() (rows []any) {
+func (c *clusterReport) catchUpRows() (rows []any) {
 	type line struct{ Database, Node, Role, Mentor, Replaces, State string }
 	states := map[string]string{
 		"Ok": "Up to date", "NotResponding": "No response", "Faulted": "Failed", "WaitingForResponse": "Starting",
@@ -109,7 +109,7 @@ func (c *seenCluster) catchingUp() (rows []any) {
 }
 
 // suspensionRows returns one table row if the observer is suspended, and otherwise nil.
-func (c *seenCluster) suspension() []any {
+func (c *clusterReport) suspensionRows() []any {
 	if !c.ObserverSuspended {
 		return nil
 	}

@@ -15,8 +15,8 @@ import (
 )
 
 // clusterReport is the response of /admin/cluster/status: one node's view of the whole cluster.
-type seenCluster struct {
-	Upgrade           seenUpgrade
+type clusterReport struct {
+	Upgrade           upgradeStatus
 	ObserverSuspended bool
 	Nodes             []struct {
 		Tag, URL, Role string
@@ -35,7 +35,7 @@ type seenCluster struct {
 	Databases []struct {
 		Name       string
 		Members    []string
-		CatchingUp []seenCatchUp
+		CatchingUp []catchUpStatus
 		Links      []struct {
 			From, To                       string
 			Connected                      bool
@@ -51,30 +51,30 @@ type seenCluster struct {
 
 // statusEventsMax is the maximum number of events that "cluster status" prints after the other
 // tables.
-const shownEvents = 10
+const statusEventsMax = 10
 
 // showClusterStatus prints the status of the cluster, which any node can report. The table format
 // shows all of it; other formats list only the nodes.
-func clusterStatus(cmd *cobra.Command, args []string) error {
+func showClusterStatus(cmd *cobra.Command, args []string) error {
 	text, err := cli.Call(cmd.Context(), http.MethodGet, args[0]+"/admin/cluster/status", "")
 	if err != nil {
 		return err
 	}
-	var seen seenCluster
-	if err := json.Unmarshal(text, &seen); err != nil {
+	var report clusterReport
+	if err := json.Unmarshal(text, &report); err != nil {
 		return fmt.Errorf("read the state of the cluster: %w", err)
 	}
-	form, err := cmd.Flags().GetString("output")
+	format, err := cmd.Flags().GetString("output")
 	if err != nil {
 		return err
 	}
-	if form, err = cli.OutputFormat(form, cli.IsTerminal(cmd.OutOrStdout())); err != nil {
+	if format, err = cli.OutputFormat(format, cli.IsTerminal(cmd.OutOrStdout())); err != nil {
 		return err
 	}
-	if form != "table" {
-		return cli.Show(cmd, seen.nodes())
+	if format != "table" {
+		return cli.Show(cmd, report.nodeRecords())
 	}
-	for _, rows := range [][]any{seen.nodeLines(time.Now()), seen.Upgrade.notice(), seen.suspension(), seen.catchingUp(), seen.singleReplicas(), seen.lags(), seen.events()} {
+	for _, rows := range [][]any{report.nodeRows(time.Now()), report.Upgrade.noticeRows(), report.suspensionRows(), report.catchUpRows(), report.singleReplicaRows(), report.lagRows(), report.eventRows()} {
 		if len(rows) == 0 {
 			continue
 		}
@@ -87,7 +87,7 @@ func clusterStatus(cmd *cobra.Command, args []string) error {
 }
 
 // nodeRecords returns a record for each node, for machine-readable output.
-func (c *seenCluster) nodes() (rows []any) {
+func (c *clusterReport) nodeRecords() (rows []any) {
 	type node struct {
 		Node, URL, Role   string
 		Leader, Connected bool
@@ -128,7 +128,7 @@ func problemText(database, text string) string {
 }
 
 // nodeRows returns a human-readable table row for each node.
-func (c *seenCluster) nodeLines(now time.Time) (rows []any) {
+func (c *clusterReport) nodeRows(now time.Time) (rows []any) {
 	type line struct {
 		Node, URL, Role, State string
 		CPU, Memory            string
@@ -168,16 +168,16 @@ func (c *seenCluster) nodeLines(now time.Time) (rows []any) {
 // lagRows returns a table row for each replication link that lags, or that is disconnected although
 // both nodes respond. If there is no such link and all nodes respond, it returns a single row that
 // reports the replicas as up to date.
-func (c *seenCluster) lags() (rows []any) {
+func (c *clusterReport) lagRows() (rows []any) {
 	type line struct{ Database, From, To, Lag, Pending, Reason string }
-	links, silent := 0, map[string]bool{}
+	links, unresponsive := 0, map[string]bool{}
 	for _, n := range c.Nodes {
-		silent[n.Tag] = !n.Responds
+		unresponsive[n.Tag] = !n.Responds
 	}
 	for _, d := range c.Databases {
 		for _, l := range d.Links {
 			links++
-			if l.Pending == 0 && (l.Connected || silent[l.From] || silent[l.To]) {
+			if l.Pending == 0 && (l.Connected || unresponsive[l.From] || unresponsive[l.To]) {
 				continue
 			}
 			row := line{
@@ -190,14 +190,14 @@ func (c *seenCluster) lags() (rows []any) {
 			rows = append(rows, row)
 		}
 	}
-	if len(rows) == 0 && links > 0 && !slices.Contains(slices.Collect(maps.Values(silent)), true) {
+	if len(rows) == 0 && links > 0 && !slices.Contains(slices.Collect(maps.Values(unresponsive)), true) {
 		rows = append(rows, struct{ Replication string }{"All replicas are up to date."})
 	}
 	return rows
 }
 
-func (c *seenCluster) events() (rows []any) {
-	for _, e := range c.Events[:min(len(c.Events), shownEvents)] {
+func (c *clusterReport) eventRows() (rows []any) {
+	for _, e := range c.Events[:min(len(c.Events), statusEventsMax)] {
 		rows = append(rows, struct{ Time, Event string }{e.At.Local().Format(time.DateTime), e.Text})
 	}
 	return rows

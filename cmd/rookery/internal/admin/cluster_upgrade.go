@@ -12,7 +12,7 @@ import (
 )
 
 // upgradeStatus is a node's report on a rolling upgrade.
-type seenUpgrade struct {
+type upgradeStatus struct {
 	State, Text string
 	Nodes       []struct {
 		Tag, Build    string
@@ -34,7 +34,7 @@ Afterwards, older builds cannot run in this cluster. Nothing changes unless ever
 		RunE: func(cmd *cobra.Command, args []string) error {
 			u, err := callUpgrade(cmd, http.MethodGet, args[0])
 			if err == nil {
-				err = cli.ShowFull(cmd, u.nodes())
+				err = cli.ShowFull(cmd, u.nodeRows())
 			}
 			if err == nil && !dryRun {
 				u, err = callUpgrade(cmd, http.MethodPost, args[0])
@@ -50,7 +50,7 @@ Afterwards, older builds cannot run in this cluster. Nothing changes unless ever
 	return cli.Requires(access.AdminCluster, "POST /admin/cluster/upgrade", cli.WithOutput(cmd))
 }
 
-func callUpgrade(cmd *cobra.Command, method, address string) (u seenUpgrade, err error) {
+func callUpgrade(cmd *cobra.Command, method, address string) (u upgradeStatus, err error) {
 	text, err := cli.Call(cmd.Context(), method, address+"/admin/cluster/upgrade", "")
 	if err != nil {
 		return u, err
@@ -61,7 +61,7 @@ func callUpgrade(cmd *cobra.Command, method, address string) (u seenUpgrade, err
 	return u, nil
 }
 
-func (u *seenUpgrade) nodes() (rows []any) {
+func (u *upgradeStatus) nodeRows() (rows []any) {
 	type node struct {
 		Node, Build   string
 		NewestVersion int
@@ -75,7 +75,7 @@ func (u *seenUpgrade) nodes() (rows []any) {
 
 // noticeRows returns a row for "cluster status" if an upgrade is unfinished, and otherwise nil.
 // Older servers report no state.
-func (u *seenUpgrade) notice() []any {
+func (u *upgradeStatus) noticeRows() []any {
 	if u.State == "" || u.State == "Done" {
 		return nil
 	}

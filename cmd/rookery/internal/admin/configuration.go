@@ -13,20 +13,20 @@ import (
 
 // newExpirationCommand returns the command that configures expiration or refresh. The two
 // configurations differ only in their names.
-func newExpiryCommand(name, short, frequency string) *cobra.Command {
+func newExpirationCommand(name, short, frequencyProperty string) *cobra.Command {
 	var every cli.DurationFlag
-	var most uint32
+	var documentsMax uint32
 	cmd := cli.Configuration{Verb: name, Short: short, Path: "/" + name + "/config", Default: cli.Object{"Disabled": true}, Change: func(cmd *cobra.Command, c cli.Object) error {
 		if cmd.Flags().Changed("every") && (every == 0 || time.Duration(every)%time.Second != 0) {
 			return cli.Usagef("--every takes whole seconds, from 1s")
 		}
 		cli.ApplyEnableFlags(cmd, c)
-		cli.SetIfChanged(cmd, "every", c, frequency, int64(time.Duration(every)/time.Second))
-		cli.SetIfChanged(cmd, "max-documents", c, "MaxItemsToProcess", cli.NullIfZero(most))
+		cli.SetIfChanged(cmd, "every", c, frequencyProperty, int64(time.Duration(every)/time.Second))
+		cli.SetIfChanged(cmd, "max-documents", c, "MaxItemsToProcess", cli.NullIfZero(documentsMax))
 		return nil
 	}}.Command("The time is in the metadata of each document.")
 	cmd.Flags().Var(&every, "every", "time between two runs (default 1m)")
-	cmd.Flags().Uint32Var(&most, "max-documents", 0, "maximum `number` of documents per run; 0 for no limit")
+	cmd.Flags().Uint32Var(&documentsMax, "max-documents", 0, "maximum `number` of documents per run; 0 for no limit")
 	cmd.Example = "  rookery database " + name + " http://127.0.0.1:8080/Northwind --enable --every 5m\n  rookery database " + name + " http://127.0.0.1:8080/Northwind"
 	return cli.WithEnableFlags(cmd, name)
 }

@@ -42,16 +42,16 @@ func newDatabaseCommand() *cobra.Command {
 		newDatabaseDeleteCommand(),
 		newDatabaseCompactCommand(),
 		cli.Requires(access.Operate, "POST /admin/databases/enable",
-			onWholeDatabase("enable", "Load a disabled database", "enabled", func(ctx context.Context, db cli.Remote) error { return toggleDatabase(ctx, db, "enable") })),
+			newDatabaseActionCommand("enable", "Load a disabled database", "enabled", func(ctx context.Context, db cli.Remote) error { return toggleDatabase(ctx, db, "enable") })),
 		cli.Requires(access.Operate, "POST /admin/databases/disable",
-			onWholeDatabase("disable", "Unload a database, and refuse requests to it", "disabled", func(ctx context.Context, db cli.Remote) error { return toggleDatabase(ctx, db, "disable") })),
+			newDatabaseActionCommand("disable", "Unload a database, and refuse requests to it", "disabled", func(ctx context.Context, db cli.Remote) error { return toggleDatabase(ctx, db, "disable") })),
 		newReloadCommand(),
 		cli.Requires(access.Operate, "POST /admin/databases/set-lock",
-			onWholeDatabase("lock", "Protect a database from being deleted", "locked: it cannot be deleted", setDatabaseLock("PreventDeletesError"))),
+			newDatabaseActionCommand("lock", "Protect a database from being deleted", "locked: it cannot be deleted", setDatabaseLock("PreventDeletesError"))),
 		cli.Requires(access.Operate, "POST /admin/databases/set-lock",
-			onWholeDatabase("unlock", "Allow deleting a database again", "unlocked", setDatabaseLock("Unlock"))),
+			newDatabaseActionCommand("unlock", "Allow deleting a database again", "unlocked", setDatabaseLock("Unlock"))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/studio/sample-data",
-			onWholeDatabase("sample-data", "Add the sample data of the demo to an empty database", "filled with sample data", func(ctx context.Context, db cli.Remote) error {
+			newDatabaseActionCommand("sample-data", "Add the sample data of the demo to an empty database", "filled with sample data", func(ctx context.Context, db cli.Remote) error {
 				return db.Exchange(ctx, http.MethodPost, "/studio/sample-data", nil, nil, nil)
 			})),
 		newDatabaseStatsCommand(),
@@ -61,9 +61,9 @@ func newDatabaseCommand() *cobra.Command {
 		newDatabaseDebugCommand(),
 		newReplicaCommand(),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/expiration/config",
-			newExpiryCommand("expiration", "Show or set the deletion of documents at their @expires time", "DeleteFrequencyInSec")),
+			newExpirationCommand("expiration", "Show or set the deletion of documents at their @expires time", "DeleteFrequencyInSec")),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/refresh/config",
-			newExpiryCommand("refresh", "Show or set the rewriting of documents at their @refresh time", "RefreshFrequencyInSec")),
+			newExpirationCommand("refresh", "Show or set the rewriting of documents at their @refresh time", "RefreshFrequencyInSec")),
 		newCompressionCommand(),
 		newConflictSolverCommand(),
 		newPolicyCommand(),
@@ -75,7 +75,7 @@ func newDatabaseCommand() *cobra.Command {
 
 // newDatabaseActionCommand returns a command that calls do for a database, and prints a
 // confirmation that ends with done.
-func onWholeDatabase(verb, short, done string, do func(context.Context, cli.Remote) error) *cobra.Command {
+func newDatabaseActionCommand(verb, short, done string, do func(context.Context, cli.Remote) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE", short, cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
 		return cli.PrintIfOK(cmd, do(cmd.Context(), db), "Database %q %s.", db.Name, done)
 	})
@@ -83,7 +83,7 @@ func onWholeDatabase(verb, short, done string, do func(context.Context, cli.Remo
 
 // databaseInfo is an entry of the list of databases. Every node can report it, even for a disabled
 // database.
-type listedDatabase struct {
+type databaseInfo struct {
 	Name, LockMode        string
 	Disabled, IsEncrypted bool
 	Backup                struct{ LastProven time.Time }
@@ -94,11 +94,11 @@ type listedDatabase struct {
 	}
 }
 
-func (d *listedDatabase) nodes() []string {
+func (d *databaseInfo) nodes() []string {
 	return slices.Concat(d.NodesTopology.Members, d.NodesTopology.Promotables, d.NodesTopology.Rehabs)
 }
 
-func (d *listedDatabase) row() any {
+func (d *databaseInfo) row() any {
 	state := "Online"
 	if d.Disabled {
 		state = "Disabled"
@@ -117,14 +117,14 @@ func (d *listedDatabase) row() any {
 // getDatabaseInfo returns the entry of d in the list of databases, or an error if d does not exist.
 // Commands also use it as an existence check, because server-level routes report success for a
 // misspelled name.
-func getListedDatabase(ctx context.Context, d cli.Remote) (*listedDatabase, error) {
-	var all struct{ Databases []*listedDatabase }
+func getDatabaseInfo(ctx context.Context, d cli.Remote) (*databaseInfo, error) {
+	var all struct{ Databases []*databaseInfo }
 	if err := d.Server().Get(ctx, "/databases", nil, &all); err != nil {
 		return nil, err
 	}
-	for _, one := range all.Databases {
-		if strings.EqualFold(one.Name, d.Name) {
-			return one, nil
+	for _, info := range all.Databases {
+		if strings.EqualFold(info.Name, d.Name) {
+			return info, nil
 		}
 	}
 	return nil, fmt.Errorf("database %q does not exist%s", d.Name, cli.MissingDatabaseHint(ctx, d.Server().BaseURL, d.Name))
@@ -137,7 +137,7 @@ func newDatabaseListCommand() *cobra.Command {
 			if err := server.Get(cmd.Context(), "/databases", nil, &all); err != nil {
 				return err
 			}
-			return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, all.Databases, "No databases. Create one with rookery database create."), (*listedDatabase).row, cli.FullTable)
+			return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, all.Databases, "No databases. Create one with rookery database create."), (*databaseInfo).row, cli.FullTable)
 		})))
 }
 
@@ -148,7 +148,7 @@ func newDatabaseCreateCommand() *cobra.Command {
 	var keyFile string
 	cmd := cli.DatabaseCommand("create URL/DATABASE", "Create a database", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
 		if ifMissing {
-			if _, err := getListedDatabase(cmd.Context(), db); err == nil {
+			if _, err := getDatabaseInfo(cmd.Context(), db); err == nil {
 				return cli.PrintIfOK(cmd, nil, "Database %q already exists.", db.Name)
 			}
 		}
@@ -160,18 +160,18 @@ func newDatabaseCreateCommand() *cobra.Command {
 		if len(nodes) > 0 {
 			record["Topology"], factor = map[string]any{"Members": nodes}, len(nodes)
 		}
-		var made struct{ Topology struct{ Members []string } }
-		err := db.Server().Exchange(cmd.Context(), http.MethodPut, "/admin/databases", cli.Params("name", db.Name, "replicationFactor", fmt.Sprint(factor)), record, &made)
+		var created struct{ Topology struct{ Members []string } }
+		err := db.Server().Exchange(cmd.Context(), http.MethodPut, "/admin/databases", cli.Params("name", db.Name, "replicationFactor", fmt.Sprint(factor)), record, &created)
 		// Another caller created the database first.
-		if failed, ok := errors.AsType[*cli.RemoteError](err); ok && failed.StatusCode == http.StatusConflict && ifMissing {
-			if _, missing := getListedDatabase(cmd.Context(), db); missing == nil {
+		if remoteErr, ok := errors.AsType[*cli.RemoteError](err); ok && remoteErr.StatusCode == http.StatusConflict && ifMissing {
+			if _, lookupErr := getDatabaseInfo(cmd.Context(), db); lookupErr == nil {
 				return cli.PrintIfOK(cmd, nil, "Database %q already exists.", db.Name)
 			}
 		}
 		if err == nil {
 			cli.WarnOfSingleReplica(cmd, db)
 		}
-		return cli.PrintIfOK(cmd, err, "Database %q created on node %s.", db.Name, strings.Join(made.Topology.Members, ", "))
+		return cli.PrintIfOK(cmd, err, "Database %q created on node %s.", db.Name, strings.Join(created.Topology.Members, ", "))
 	})
 	cmd.Flags().Uint16Var(&replicas, "replicas", 1, "`number` of nodes that keep a replica")
 	cmd.Flags().StringSliceVar(&nodes, "nodes", nil, "`tags` of the nodes that keep a replica, comma-separated (default: the cluster chooses)")
@@ -193,7 +193,7 @@ func storeEncryptionKey(cmd *cobra.Command, d cli.Remote, file string) error {
 	}
 	// The server would also reject the key, but only after it has crossed the network.
 	if !strings.HasPrefix(d.BaseURL, "https:") && !cli.IsLoopbackURL(d.BaseURL) {
-		return mistake.SecretInClear.Errorf("%s has no TLS", d.Server().BaseURL)
+		return mistake.SecretWithoutTLS.Errorf("%s has no TLS", d.Server().BaseURL)
 	}
 	key, err := cli.ReadKeyFile(cmd, file)
 	if err != nil {
@@ -203,29 +203,29 @@ func storeEncryptionKey(cmd *cobra.Command, d cli.Remote, file string) error {
 }
 
 func newDatabaseDeleteCommand() *cobra.Command {
-	var keep bool
+	var keepFiles bool
 	cmd := cli.DatabaseCommand("delete URL/DATABASE", "Delete a database on all nodes", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		found, err := getListedDatabase(cmd.Context(), db)
+		found, err := getDatabaseInfo(cmd.Context(), db)
 		if err != nil {
 			return err
 		}
 		backup := cmp.Or(cli.FormatTime(found.Backup.LastProven), "none")
-		if err := found.deletable(); err != nil {
+		if err := found.checkDeletable(); err != nil {
 			return err
 		}
 		if err := cli.Confirm(cmd, "delete the database %q on node %s (last proven backup: %s)", found.Name, strings.Join(found.nodes(), ", "), backup); err != nil {
 			return err
 		}
-		return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, nil, keep), "Database %q deleted.", found.Name)
+		return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, nil, keepFiles), "Database %q deleted.", found.Name)
 	})
-	cmd.Flags().BoolVar(&keep, "keep-files", false, "leave the files of the database on disk")
+	cmd.Flags().BoolVar(&keepFiles, "keep-files", false, "leave the files of the database on disk")
 	cmd.SuggestFor = []string{"drop", "remove"}
 	return cli.Requires(access.Operate, "DELETE /admin/databases", cli.WithConfirmation(cmd))
 }
 
 // checkDeletable returns an error if the database is locked. The command must check this itself,
 // because in the lock mode PreventDeletesIgnore the server silently ignores a delete.
-func (d *listedDatabase) deletable() error {
+func (d *databaseInfo) checkDeletable() error {
 	if d.LockMode != "Unlock" {
 		return fmt.Errorf("database %q is locked: run 'rookery database unlock' first", d.Name)
 	}
@@ -245,7 +245,7 @@ func deleteDatabase(cmd *cobra.Command, db cli.Remote, nodes []string, keepFiles
 
 // toggleDatabase enables or disables the database; verb is "enable" or "disable".
 func toggleDatabase(ctx context.Context, d cli.Remote, verb string) error {
-	if _, err := getListedDatabase(ctx, d); err != nil {
+	if _, err := getDatabaseInfo(ctx, d); err != nil {
 		return err
 	}
 	var toggled struct {
@@ -263,7 +263,7 @@ func toggleDatabase(ctx context.Context, d cli.Remote, verb string) error {
 
 func setDatabaseLock(mode string) func(context.Context, cli.Remote) error {
 	return func(ctx context.Context, db cli.Remote) error {
-		if _, err := getListedDatabase(ctx, db); err != nil {
+		if _, err := getDatabaseInfo(ctx, db); err != nil {
 			return err
 		}
 		return db.Server().Exchange(ctx, http.MethodPost, "/admin/databases/set-lock", nil, map[string]any{"DatabaseNames": []string{db.Name}, "Mode": mode}, nil)

@@ -34,58 +34,58 @@ type codeKind string
 
 type namedCode struct{ Name, Code string }
 
-func (k codeKind) word() string { return strings.ToLower(string(k)) }
+func (k codeKind) noun() string { return strings.ToLower(string(k)) }
 
-func (k codeKind) command(short, file string) *cobra.Command {
-	cmd := cli.WithLongHelp(&cobra.Command{Use: k.word(), Short: short}, "Without DATABASE, the commands are about those that all databases share.")
-	list := cli.ServerCommand("list URL[/DATABASE]", "List the "+k.word()+"s with their code", cobra.ExactArgs(1), func(cmd *cobra.Command, at cli.Remote, _ []string) error {
-		all, err := k.list(cmd, at)
+func (k codeKind) command(short, fileHelp string) *cobra.Command {
+	cmd := cli.WithLongHelp(&cobra.Command{Use: k.noun(), Short: short}, "Without DATABASE, the commands are about those that all databases share.")
+	list := cli.ServerCommand("list URL[/DATABASE]", "List the "+k.noun()+"s with their code", cobra.ExactArgs(1), func(cmd *cobra.Command, target cli.Remote, _ []string) error {
+		all, err := k.list(cmd, target)
 		if err != nil {
 			return err
 		}
-		return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, all, "No "+k.word()+"s. Create one with rookery database "+k.word()+" put."))
+		return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, all, "No "+k.noun()+"s. Create one with rookery database "+k.noun()+" put."))
 	})
-	put := cli.ServerCommand("put URL[/DATABASE] NAME FILE", "Create or replace the "+k.word()+" NAME", cli.NonEmptyArgs(3, 3), k.put)
-	remove := cli.ServerCommand("delete URL[/DATABASE] NAME", "Delete the "+k.word()+" NAME", cli.NonEmptyArgs(2, 2), k.delete)
-	route := k.word() + "s"
+	put := cli.ServerCommand("put URL[/DATABASE] NAME FILE", "Create or replace the "+k.noun()+" NAME", cli.NonEmptyArgs(3, 3), k.put)
+	remove := cli.ServerCommand("delete URL[/DATABASE] NAME", "Delete the "+k.noun()+" NAME", cli.NonEmptyArgs(2, 2), k.delete)
+	route := k.noun() + "s"
 	cmd.AddCommand(
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/"+route, cli.WithOutput(list)),
 		cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/"+route,
-			cli.WithLongHelp(put, file+` Use "-" for standard input.`)),
+			cli.WithLongHelp(put, fileHelp+` Use "-" for standard input.`)),
 		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/"+route, remove),
 	)
 	return cmd
 }
 
-func (k codeKind) list(cmd *cobra.Command, at cli.Remote) ([]namedCode, error) {
+func (k codeKind) list(cmd *cobra.Command, target cli.Remote) ([]namedCode, error) {
 	var got map[string][]namedCode
-	err := at.Get(cmd.Context(), at.ScopedPath("/"+k.word()+"s"), nil, &got)
+	err := target.Get(cmd.Context(), target.ScopedPath("/"+k.noun()+"s"), nil, &got)
 	return got[string(k)+"s"], err
 }
 
-func (k codeKind) put(cmd *cobra.Command, at cli.Remote, args []string) error {
+func (k codeKind) put(cmd *cobra.Command, target cli.Remote, args []string) error {
 	code, err := cli.ReadFileOrStdin(cmd.InOrStdin(), args[1])
 	if err != nil {
 		return err
 	}
 	body := map[string][]namedCode{string(k) + "s": {{args[0], strings.TrimSpace(string(code))}}}
-	return cli.PrintIfOK(cmd, at.Exchange(cmd.Context(), http.MethodPut, "/admin/"+k.word()+"s", nil, body, nil), "%s %q saved.", k, args[0])
+	return cli.PrintIfOK(cmd, target.Exchange(cmd.Context(), http.MethodPut, "/admin/"+k.noun()+"s", nil, body, nil), "%s %q saved.", k, args[0])
 }
 
-func (k codeKind) delete(cmd *cobra.Command, at cli.Remote, args []string) error {
-	isIt := func(c namedCode) bool { return strings.EqualFold(c.Name, args[0]) }
-	all, err := k.list(cmd, at)
+func (k codeKind) delete(cmd *cobra.Command, target cli.Remote, args []string) error {
+	hasName := func(c namedCode) bool { return strings.EqualFold(c.Name, args[0]) }
+	all, err := k.list(cmd, target)
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(all, isIt) {
-		return fmt.Errorf("%s %q does not exist", k.word(), args[0])
+	if !slices.ContainsFunc(all, hasName) {
+		return fmt.Errorf("%s %q does not exist", k.noun(), args[0])
 	}
-	if err := at.Exchange(cmd.Context(), http.MethodDelete, "/admin/"+k.word()+"s", cli.Params("name", args[0]), nil, nil); err != nil {
+	if err := target.Exchange(cmd.Context(), http.MethodDelete, "/admin/"+k.noun()+"s", cli.Params("name", args[0]), nil, nil); err != nil {
 		return err
 	}
-	if all, err = k.list(cmd, at); slices.ContainsFunc(all, isIt) {
-		return cli.PrintIfOK(cmd, nil, "Database %q now uses the %s %q that all databases share. To delete that one, leave DATABASE out of the URL.", at.Name, k.word(), args[0])
+	if all, err = k.list(cmd, target); slices.ContainsFunc(all, hasName) {
+		return cli.PrintIfOK(cmd, nil, "Database %q now uses the %s %q that all databases share. To delete that one, leave DATABASE out of the URL.", target.Name, k.noun(), args[0])
 	}
 	return cli.PrintIfOK(cmd, err, "%s %q deleted.", k, args[0])
 }

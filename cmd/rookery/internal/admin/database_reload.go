@@ -17,7 +17,7 @@ import (
 
 // unloadTimeout is how long a reload waits for the other nodes to unload the database. They learn
 // of a committed command within one heartbeat.
-const unloadWait = 5 * time.Second
+const unloadTimeout = 5 * time.Second
 
 func newReloadCommand() *cobra.Command {
 	cmd := cli.DatabaseCommand("reload URL/DATABASE", "Unload and load a database, so that new settings take effect", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
@@ -31,7 +31,7 @@ func newReloadCommand() *cobra.Command {
 // again.
 func reloadDatabase(cmd *cobra.Command, db cli.Remote) error {
 	ctx := cmd.Context()
-	found, err := getListedDatabase(ctx, db)
+	found, err := getDatabaseInfo(ctx, db)
 	if err != nil {
 		return err
 	}
@@ -52,10 +52,10 @@ func reloadDatabase(cmd *cobra.Command, db cli.Remote) error {
 	if err := toggleDatabase(ctx, db, "disable"); err != nil {
 		return err
 	}
-	waiting, cancel := context.WithTimeout(ctx, unloadWait)
+	waitCtx, cancel := context.WithTimeout(ctx, unloadTimeout)
 	defer cancel()
 	for _, tag := range found.nodes() {
-		if tag != cluster.NodeTag && !awaitDisabled(waiting, cli.Address{Server: cluster.Topology.AllNodes[tag], Database: db.Name}.Remote()) {
+		if tag != cluster.NodeTag && !waitUntilDisabled(waitCtx, cli.Address{Server: cluster.Topology.AllNodes[tag], Database: db.Name}.Remote()) {
 			cli.Notef(cmd, "warning: node %s has not confirmed the reload: it may keep the old settings until it restarts", tag)
 		}
 	}
@@ -68,11 +68,11 @@ func reloadDatabase(cmd *cobra.Command, db cli.Remote) error {
 // waitUntilDisabled polls a node until it has unloaded its replica, and reports whether it did. The
 // wait is needed because a node that learns of the disable and the enable at the same time sees no
 // change, and does not reload.
-func awaitDisabled(ctx context.Context, db cli.Remote) bool {
+func waitUntilDisabled(ctx context.Context, db cli.Remote) bool {
 	for {
 		err := db.Exchange(ctx, http.MethodGet, "/healthcheck", nil, nil, nil)
-		if failed, ok := errors.AsType[*cli.RemoteError](err); err != nil {
-			return ok && failed.IsException("DatabaseDisabled")
+		if remoteErr, ok := errors.AsType[*cli.RemoteError](err); err != nil {
+			return ok && remoteErr.IsException("DatabaseDisabled")
 		}
 		select {
 		case <-time.After(cli.OperationPollMin):

@@ -61,7 +61,7 @@ func changeDatabaseGroup(cmd *cobra.Command, d cli.Remote, method, route string,
 }
 
 func listReplicas(cmd *cobra.Command, db cli.Remote, _ []string) error {
-	found, err := getListedDatabase(cmd.Context(), db)
+	found, err := getDatabaseInfo(cmd.Context(), db)
 	if err != nil {
 		return err
 	}
@@ -77,9 +77,9 @@ func listReplicas(cmd *cobra.Command, db cli.Remote, _ []string) error {
 }
 
 func newReplicaRemoveCommand() *cobra.Command {
-	var keep bool
+	var keepFiles bool
 	cmd := cli.DatabaseCommand("remove URL/DATABASE TAG", "Delete the replica on a node, after it has sent its last writes", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, tags []string) error {
-		found, err := getListedDatabase(cmd.Context(), db)
+		found, err := getDatabaseInfo(cmd.Context(), db)
 		if err != nil {
 			return err
 		}
@@ -91,14 +91,14 @@ func newReplicaRemoveCommand() *cobra.Command {
 		case len(others) == 0:
 			return fmt.Errorf("node %s has the last complete replica of %q: add another one first, or use 'rookery database delete'", tag, found.Name)
 		}
-		if err := found.deletable(); err != nil {
+		if err := found.checkDeletable(); err != nil {
 			return err
 		}
 		if err := cli.Confirm(cmd, "delete the replica of %q on node %s (members left: %s)", found.Name, tag, strings.Join(others, ", ")); err != nil {
 			return err
 		}
-		return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, []string{tag}, keep), "Replica on node %s removed.", tag)
+		return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, []string{tag}, keepFiles), "Replica on node %s removed.", tag)
 	})
-	cmd.Flags().BoolVar(&keep, "keep-files", false, "move the files to the directory Former instead of deleting them")
+	cmd.Flags().BoolVar(&keepFiles, "keep-files", false, "move the files to the directory Former instead of deleting them")
 	return cli.Requires(access.Operate, "DELETE /admin/databases", cli.WithConfirmation(cmd))
 }

@@ -15,15 +15,15 @@ import (
 type remoteSize struct{ SizeInBytes int64 }
 
 // isTableOutput reports whether the output format of cmd is table.
-func isTable(cmd *cobra.Command) bool {
-	form, _ := cli.OutputFormat(cmd.Flag("output").Value.String(), cli.IsTerminal(cmd.OutOrStdout()))
-	return form == "table"
+func isTableOutput(cmd *cobra.Command) bool {
+	format, _ := cli.OutputFormat(cmd.Flag("output").Value.String(), cli.IsTerminal(cmd.OutOrStdout()))
+	return format == "table"
 }
 
 // sizeCell returns a size for output: formatted with a unit in a table, and as a number of bytes in
 // machine-readable formats.
-func sizeFor(cmd *cobra.Command, bytes int64) any {
-	if isTable(cmd) {
+func sizeCell(cmd *cobra.Command, bytes int64) any {
+	if isTableOutput(cmd) {
 		return cli.FormatSize(bytes)
 	}
 	return bytes
@@ -35,7 +35,7 @@ func newDatabaseStatsCommand() *cobra.Command {
 		if err := db.Get(cmd.Context(), "/stats/detailed", nil, &text); err != nil {
 			return err
 		}
-		if !isTable(cmd) {
+		if !isTableOutput(cmd) {
 			return cli.ShowObject(cmd, text)
 		}
 		var s struct {
@@ -89,7 +89,7 @@ func newCollectionsCommand() *cobra.Command {
 			for _, name := range slices.Sorted(maps.Keys(got.Collections)) {
 				c := got.Collections[name]
 				rows = append(rows, struct{ Name, Documents, Size, RevisionsSize, TombstonesSize any }{
-					name, c.CountOfDocuments, sizeFor(cmd, c.DocumentsSize.SizeInBytes), sizeFor(cmd, c.RevisionsSize.SizeInBytes), sizeFor(cmd, c.TombstonesSize.SizeInBytes),
+					name, c.CountOfDocuments, sizeCell(cmd, c.DocumentsSize.SizeInBytes), sizeCell(cmd, c.RevisionsSize.SizeInBytes), sizeCell(cmd, c.TombstonesSize.SizeInBytes),
 				})
 			}
 			return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows, "No collections. Storing a document creates its collection."))
@@ -112,8 +112,8 @@ func newStorageCommand() *cobra.Command {
 		return cli.ShowResults(cmd, got.Results, func(e *environment) any {
 			file := e.Report.DataFile
 			return struct{ Name, Type, Total, Used, Free, Journals any }{
-				e.Name, e.Type, sizeFor(cmd, e.Report.TotalBytes), sizeFor(cmd, file.UsedSpaceInBytes), sizeFor(cmd, file.FreeSpaceInBytes),
-				sizeFor(cmd, e.Report.TotalBytes-file.AllocatedSpaceInBytes),
+				e.Name, e.Type, sizeCell(cmd, e.Report.TotalBytes), sizeCell(cmd, file.UsedSpaceInBytes), sizeCell(cmd, file.FreeSpaceInBytes),
+				sizeCell(cmd, e.Report.TotalBytes-file.AllocatedSpaceInBytes),
 			}
 		}, cli.FullTable)
 	})

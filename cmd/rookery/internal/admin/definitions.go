@@ -68,53 +68,53 @@ func (p *definitionPlan) writeTo(out io.Writer) {
 
 func (p *definitionPlan) summary() string {
 	var parts []string
-	for _, what := range [][2]string{{"Create", "to create"}, {"Update", "to update"}, {"Delete", "to delete"}, {"Keep", "only in the database"}, {"Locked", "locked"}, {"Refused", "refused"}} {
-		if n := p.count(what[0]); n > 0 {
-			parts = append(parts, fmt.Sprint(n, " ", what[1]))
+	for _, action := range [][2]string{{"Create", "to create"}, {"Update", "to update"}, {"Delete", "to delete"}, {"Keep", "only in the database"}, {"Locked", "locked"}, {"Refused", "refused"}} {
+		if n := p.count(action[0]); n > 0 {
+			parts = append(parts, fmt.Sprint(n, " ", action[1]))
 		}
 	}
 	return strings.Join(parts, ", ")
 }
 
 // exitCodeError wraps an error and sets the exit code of the process.
-type codedError struct {
+type exitCodeError struct {
 	error
 	code int
 }
 
-func (e codedError) ExitCode() int { return e.code }
+func (e exitCodeError) ExitCode() int { return e.code }
 
-func (e codedError) Unwrap() error { return e.error }
+func (e exitCodeError) Unwrap() error { return e.error }
 
 // compareDefinitions reads the files in folder, has the server compare them with the database in a
 // dry run, and prints the differences.
-func compareDefinitions(cmd *cobra.Command, at cli.Remote, folder string, prune bool) (files []definitionFile, plan definitionPlan, err error) {
+func compareDefinitions(cmd *cobra.Command, db cli.Remote, folder string, prune bool) (files []definitionFile, plan definitionPlan, err error) {
 	if files, err = readDefinitionFiles(folder); err != nil {
 		return nil, plan, err
 	}
 	if prune && len(files) == 0 {
 		return nil, plan, fmt.Errorf("%s has no JSON files, so --prune would delete all definitions", folder)
 	}
-	err = at.Exchange(cmd.Context(), http.MethodPost, "/admin/definitions", cli.Params("dryRun", "true", "prune", strconv.FormatBool(prune)), definitionList{files}, &plan)
+	err = db.Exchange(cmd.Context(), http.MethodPost, "/admin/definitions", cli.Params("dryRun", "true", "prune", strconv.FormatBool(prune)), definitionList{files}, &plan)
 	plan.writeTo(cli.TerminalSafe(cmd.OutOrStdout()))
 	return files, plan, err
 }
 
-func diffDefinitions(cmd *cobra.Command, at cli.Remote, args []string) error {
-	switch _, plan, err := compareDefinitions(cmd, at, args[0], false); {
+func diffDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
+	switch _, plan, err := compareDefinitions(cmd, db, args[0], false); {
 	case err != nil:
-		return codedError{err, cli.ExitUsage}
+		return exitCodeError{err, cli.ExitUsage}
 	case plan.count("Refused") > 0:
-		return codedError{fmt.Errorf("the files cannot be applied: %s", plan.summary()), cli.ExitUsage}
+		return exitCodeError{fmt.Errorf("the files cannot be applied: %s", plan.summary()), cli.ExitUsage}
 	case len(plan.Changes) > 0:
 		return fmt.Errorf("the definitions differ: %s", plan.summary())
 	}
 	return cli.PrintIfOK(cmd, nil, "No differences.")
 }
 
-func applyDefinitions(cmd *cobra.Command, at cli.Remote, args []string) error {
+func applyDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	prune, _ := cmd.Flags().GetBool("prune")
-	files, plan, err := compareDefinitions(cmd, at, args[0], prune)
+	files, plan, err := compareDefinitions(cmd, db, args[0], prune)
 	changes := plan.count("Create", "Update", "Delete")
 	switch {
 	case err != nil:
@@ -126,9 +126,9 @@ func applyDefinitions(cmd *cobra.Command, at cli.Remote, args []string) error {
 	case changes == 0:
 		return cli.PrintIfOK(cmd, nil, "Nothing to change: %s.", plan.summary())
 	}
-	if err := cli.Confirm(cmd, "change the definitions of database %q (%s)", at.Name, plan.summary()); err != nil {
+	if err := cli.Confirm(cmd, "change the definitions of database %q (%s)", db.Name, plan.summary()); err != nil {
 		return err
 	}
-	err = at.Exchange(cmd.Context(), http.MethodPost, "/admin/definitions", cli.Params("plan", plan.Plan, "prune", strconv.FormatBool(prune)), definitionList{files}, nil)
+	err = db.Exchange(cmd.Context(), http.MethodPost, "/admin/definitions", cli.Params("plan", plan.Plan, "prune", strconv.FormatBool(prune)), definitionList{files}, nil)
 	return cli.PrintIfOK(cmd, err, "Applied: %s.", strings.NewReplacer("to create", "created", "to update", "updated", "to delete", "deleted").Replace(plan.summary()))
 }

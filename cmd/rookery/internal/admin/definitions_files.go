@@ -67,13 +67,13 @@ func readDefinitionFiles(folder string) ([]definitionFile, error) {
 
 // exportDefinitions writes the definitions of a database to a folder. A definition that already has
 // a file is written to that file, so that users can rename files.
-func exportDefinitions(cmd *cobra.Command, at cli.Remote, args []string) error {
+func exportDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	folder := args[0]
 	var got definitionList
-	if err := at.Get(cmd.Context(), "/admin/definitions", nil, &got); err != nil {
+	if err := db.Get(cmd.Context(), "/admin/definitions", nil, &got); err != nil {
 		return err
 	}
-	before, err := readDefinitionFiles(folder)
+	existing, err := readDefinitionFiles(folder)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = os.MkdirAll(folder, 0o777)
 	}
@@ -85,12 +85,12 @@ func exportDefinitions(cmd *cobra.Command, at cli.Remote, args []string) error {
 		return err
 	}
 	defer root.Close()
-	places, taken, written := map[string]string{}, map[string]bool{}, map[string]bool{}
-	for _, f := range before {
-		places[f.identity()], taken[strings.ToLower(f.File)] = f.File, true
+	pathByIdentity, taken, written := map[string]string{}, map[string]bool{}, map[string]bool{}
+	for _, f := range existing {
+		pathByIdentity[f.identity()], taken[strings.ToLower(f.File)] = f.File, true
 	}
 	for _, f := range got.Definitions {
-		name := places[f.identity()]
+		name := pathByIdentity[f.identity()]
 		for n := 1; name == ""; n++ {
 			if name = f.File; n > 1 {
 				name = fmt.Sprintf("%s-%d.json", strings.TrimSuffix(f.File, ".json"), n)
@@ -105,7 +105,7 @@ func exportDefinitions(cmd *cobra.Command, at cli.Remote, args []string) error {
 		}
 	}
 	prune, _ := cmd.Flags().GetBool("prune")
-	for _, f := range before {
+	for _, f := range existing {
 		switch {
 		case written[f.File] || !isDefinitionsFolder(path.Dir(f.File)):
 		case !prune:

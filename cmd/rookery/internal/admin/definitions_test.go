@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestReadDefinitionFiles_TakesWhatEditorsSave(t *testing.T) {
+func TestReadDefinitionFiles_HandlesEditorEncodingsAndBackupFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, text string) {

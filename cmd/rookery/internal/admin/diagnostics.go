@@ -11,8 +11,8 @@ import (
 )
 
 func newDebugPackageCommand() *cobra.Command {
-	cmd := cli.ServerCommand("debug-package URL[/DATABASE] FILE", "Save diagnostics of a server or a database as a ZIP file", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, at cli.Remote, args []string) error {
-		resp, err := at.Send(cmd.Context(), http.MethodGet, at.ScopedPath("/debug/info-package"), nil, nil, "")
+	cmd := cli.ServerCommand("debug-package URL[/DATABASE] FILE", "Save diagnostics of a server or a database as a ZIP file", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, target cli.Remote, args []string) error {
+		resp, err := target.Send(cmd.Context(), http.MethodGet, target.ScopedPath("/debug/info-package"), nil, nil, "")
 		if err != nil {
 			return err
 		}

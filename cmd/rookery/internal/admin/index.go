@@ -103,7 +103,7 @@ func newIndexPutCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		list, err := readDefinitions(text, name)
+		list, err := parseIndexDefinitions(text, name)
 		if err != nil {
 			return fmt.Errorf("read %s: %w", args[0], err)
 		}
@@ -134,7 +134,7 @@ When you change a definition, the old index keeps answering queries until the ne
 
 // parseIndexDefinitions parses one JSON index definition or an array of them. Any other text is
 // treated as the map function of an index called name.
-func readDefinitions(text []byte, name string) (list []json.RawMessage, err error) {
+func parseIndexDefinitions(text []byte, name string) (list []json.RawMessage, err error) {
 	text = bytes.TrimSpace(text)
 	switch {
 	case len(text) == 0:

@@ -102,7 +102,7 @@ func newIndexTestCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		definitions, err := readDefinitions(text, "Test")
+		definitions, err := parseIndexDefinitions(text, "Test")
 		for i := 0; err == nil && i < len(definitions); i++ {
 			var result json.RawMessage
 			if err = db.Exchange(cmd.Context(), http.MethodPost, "/indexes/test", nil, cli.Object{"Definition": definitions[i], "Documents": count}, &result); err == nil {

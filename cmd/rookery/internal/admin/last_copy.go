@@ -14,7 +14,7 @@ import (
 
 // replicaPlacement is the part of the cluster status that lists the nodes and the replicas of each
 // database.
-type seenCopies struct {
+type replicaPlacement struct {
 	Nodes []struct {
 		Tag, URL, Role string
 		Responds       bool
@@ -28,7 +28,7 @@ type seenCopies struct {
 
 // isHealthy reports whether the node with the given tag responds and reports no problem with the
 // database.
-func (c *seenCopies) isHealthy(tag, database string) bool {
+func (c *replicaPlacement) isHealthy(tag, database string) bool {
 	for _, n := range c.Nodes {
 		if n.Tag == tag {
 			return n.Responds && !slices.ContainsFunc(n.Problems, func(p struct{ Database, Kind string }) bool {
@@ -42,7 +42,7 @@ func (c *seenCopies) isHealthy(tag, database string) bool {
 
 // describeRemoval returns lines that describe the node with the given tag and the databases that it
 // hosts. It also returns those of the databases that have no member on another node.
-func (c *seenCopies) removal(tag string, proven map[string]time.Time) (lines, last []string) {
+func (c *replicaPlacement) describeRemoval(tag string, proven map[string]time.Time) (lines, lastReplicaOf []string) {
 	for _, n := range c.Nodes {
 		if strings.EqualFold(n.Tag, tag) {
 			state := map[bool]string{true: "up", false: "no response"}[n.Responds]
@@ -55,7 +55,7 @@ func (c *seenCopies) removal(tag string, proven map[string]time.Time) (lines, la
 		}
 		others := slices.DeleteFunc(slices.Clone(d.Members), func(other string) bool { return other == tag })
 		if len(others) == 0 {
-			last = append(last, d.Name)
+			lastReplicaOf = append(lastReplicaOf, d.Name)
 		}
 		healthy := slices.DeleteFunc(others, func(other string) bool { return !c.isHealthy(other, d.Name) })
 		backup := "none"
@@ -64,39 +64,39 @@ func (c *seenCopies) removal(tag string, proven map[string]time.Time) (lines, la
 		}
 		lines = append(lines, fmt.Sprintf("  %s: other healthy replicas: %s; last proven backup: %s", d.Name, cli.JoinOrNone(healthy), backup))
 	}
-	return lines, last
+	return lines, lastReplicaOf
 }
 
 // guardLastReplicas adds a safety check to a command that removes a node and whose arguments are a
 // URL and a tag. The check prints what will be removed. It fails if the node has the last complete
 // replica of a database, unless the user has named that database with --lose.
-func guardLastCopies(cmd *cobra.Command) *cobra.Command {
-	lose := cmd.Flags().StringArray("lose", nil, "go on even though the node has the last complete replica of this `database`; can be repeated")
+func guardLastReplicas(cmd *cobra.Command) *cobra.Command {
+	allowedLosses := cmd.Flags().StringArray("lose", nil, "go on even though the node has the last complete replica of this `database`; can be repeated")
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		server := strings.TrimRight(args[0], "/")
-		var copies seenCopies
-		if err := cli.CallJSON(cmd.Context(), http.MethodGet, server+"/admin/cluster/status", "", &copies); err != nil {
+		var placement replicaPlacement
+		if err := cli.CallJSON(cmd.Context(), http.MethodGet, server+"/admin/cluster/status", "", &placement); err != nil {
 			return err
 		}
-		lines, last := copies.removal(args[1], lastProven(cmd, server))
+		lines, lastReplicaOf := placement.describeRemoval(args[1], lastProvenBackups(cmd, server))
 		for _, line := range lines {
 			fmt.Fprintln(cmd.ErrOrStderr(), cli.OneLine(line))
 		}
-		last = slices.DeleteFunc(last, func(name string) bool {
-			return slices.ContainsFunc(*lose, func(named string) bool { return strings.EqualFold(named, name) })
+		lastReplicaOf = slices.DeleteFunc(lastReplicaOf, func(name string) bool {
+			return slices.ContainsFunc(*allowedLosses, func(named string) bool { return strings.EqualFold(named, name) })
 		})
-		if len(last) == 0 || len(copies.Nodes) == 1 { // The server itself refuses to remove the only node.
+		if len(lastReplicaOf) == 0 || len(placement.Nodes) == 1 { // The server itself refuses to remove the only node.
 			return nil
 		}
 		return fmt.Errorf("nothing was changed: node %s has the last complete replica of %s. Move it with 'rookery node drain --move-replicas', or give it up with --lose %s",
-			args[1], strings.Join(last, ", "), strings.Join(last, " --lose "))
+			args[1], strings.Join(lastReplicaOf, ", "), strings.Join(lastReplicaOf, " --lose "))
 	}
 	return cmd
 }
 
 // lastProvenBackups returns, for each database, the time at which a backup last passed a restore
 // drill. A time that the node cannot report is zero, which means never.
-func lastProven(cmd *cobra.Command, server string) map[string]time.Time {
+func lastProvenBackups(cmd *cobra.Command, server string) map[string]time.Time {
 	var list struct {
 		Databases []struct {
 			Name   string

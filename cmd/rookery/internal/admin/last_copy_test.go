@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-func TestRemoval_NamesOtherCopies(t *testing.T) {
-	var copies seenCopies
+func TestDescribeRemoval_ListsOtherHealthyReplicas(t *testing.T) {
+	var placement replicaPlacement
 	err := json.Unmarshal([]byte(`{"Nodes":[{"Tag":"A","Url":"http://a","Role":"Leader","Responds":true},{"Tag":"B","Responds":true,"Problems":[{"Database":"sick"},{"Database":"shop","Kind":"BackupFailed"}]},{"Tag":"C"}],
-		"Databases":[{"Name":"shop","Members":["A","B","C"]},{"Name":"sick","Members":["A","B"]},{"Name":"solo","Members":["A"],"Promotables":["B"]},{"Name":"far","Members":["B"]}]}`), &copies)
+		"Databases":[{"Name":"shop","Members":["A","B","C"]},{"Name":"sick","Members":["A","B"]},{"Name":"solo","Members":["A"],"Promotables":["B"]},{"Name":"far","Members":["B"]}]}`), &placement)
 	if err != nil {
 		t.Fatal(err)
 	}
 	proven := time.Date(2030, 5, 1, 2, 0, 0, 0, time.Local)
-	lines, last := copies.removal("a", map[string]time.Time{"shop": proven})
+	lines, last := placement.describeRemoval("a", map[string]time.Time{"shop": proven})
 	want := []string{
 		"node A at http://a: leader, up",
 		"  shop: other healthy replicas: B; last proven backup: 2030-05-01 02:00:00",

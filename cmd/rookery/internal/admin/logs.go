@@ -28,8 +28,8 @@ import (
 // These limits bound the size of a downloaded log and of one WebSocket message. A server retains
 // 4,096 log lines or requests.
 const (
-	logArchiveBytesMax = 256 << 20
-	feedMessageBytes   = 64 << 20
+	logArchiveBytesMax  = 256 << 20
+	feedMessageBytesMax = 64 << 20
 )
 
 func newLogsCommand() *cobra.Command {
@@ -75,27 +75,27 @@ func logLevel(cmd *cobra.Command, server cli.Remote, args []string) error {
 }
 
 // minLevelFlag is the value of the flag --level: the lowest level to print.
-type leastLevel struct{ slog.Level }
+type minLevelFlag struct{ slog.Level }
 
-func (l *leastLevel) Type() string { return "level" }
+func (l *minLevelFlag) Type() string { return "level" }
 
-func (l *leastLevel) String() string { return strings.ToLower(l.Level.String()) }
+func (l *minLevelFlag) String() string { return strings.ToLower(l.Level.String()) }
 
-func (l *leastLevel) Set(text string) error {
+func (l *minLevelFlag) Set(text string) error {
 	if l.UnmarshalText([]byte(text)) != nil {
 		return cli.Usagef("expected error, warn or info")
 	}
 	return nil
 }
 
-func (l *leastLevel) register(cmd *cobra.Command) *cobra.Command {
+func (l *minLevelFlag) register(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().Var(l, "level", "only messages from this level up: error, warn or info")
 	return cmd
 }
 
 // includes reports whether the level of a log line is at least l. A line without a level is always
 // included.
-func (l *leastLevel) shows(line string) bool {
+func (l *minLevelFlag) includes(line string) bool {
 	_, rest, _ := strings.Cut(line, " level=")
 	word, _, _ := strings.Cut(rest, " ")
 	var level slog.Level
@@ -103,7 +103,7 @@ func (l *leastLevel) shows(line string) bool {
 }
 
 func newRecentLogsCommand() *cobra.Command {
-	var least leastLevel
+	var minLevel minLevelFlag
 	var since cli.TimeFlag
 	var limit uint32
 	cmd := cli.ServerCommand("recent URL", "Print the latest log messages", cobra.ExactArgs(1), func(cmd *cobra.Command, server cli.Remote, _ []string) error {
@@ -113,7 +113,7 @@ func newRecentLogsCommand() *cobra.Command {
 		}
 		var lines []string
 		for line := range strings.Lines(string(text)) {
-			if least.shows(line) {
+			if minLevel.includes(line) {
 				lines = append(lines, line)
 			}
 		}
@@ -126,7 +126,7 @@ func newRecentLogsCommand() *cobra.Command {
 	})
 	cmd.Flags().Var(&since, "since", "only messages from this time on, "+cli.TimeFlagHelp)
 	cmd.Flags().Uint32Var(&limit, "limit", cli.DefaultLimit, "maximum `number` of messages; 0 for all")
-	return cli.Requires(access.Operate, "GET /admin/logs/download", least.register(cmd))
+	return cli.Requires(access.Operate, "GET /admin/logs/download", minLevel.register(cmd))
 }
 
 func getRecentLog(cmd *cobra.Command, d cli.Remote, since *cli.TimeFlag) ([]byte, error) {
@@ -135,11 +135,11 @@ func getRecentLog(cmd *cobra.Command, d cli.Remote, since *cli.TimeFlag) ([]byte
 		return nil, err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	packed, err := io.ReadAll(io.LimitReader(resp.Body, logArchiveBytesMax))
+	zipped, err := io.ReadAll(io.LimitReader(resp.Body, logArchiveBytesMax))
 	if err != nil {
 		return nil, err
 	}
-	archive, err := zip.NewReader(bytes.NewReader(packed), int64(len(packed)))
+	archive, err := zip.NewReader(bytes.NewReader(zipped), int64(len(zipped)))
 	if err != nil {
 		return nil, fmt.Errorf("read the log: %w", err)
 	}
@@ -147,12 +147,12 @@ func getRecentLog(cmd *cobra.Command, d cli.Remote, since *cli.TimeFlag) ([]byte
 }
 
 func newFollowLogsCommand() *cobra.Command {
-	var least leastLevel
+	var minLevel minLevelFlag
 	return cli.Requires(access.Operate, "GET /admin/logs/watch",
-		least.register(cli.ServerCommand("follow URL", "Print the remembered log messages, then new ones until Ctrl-C", cobra.ExactArgs(1), func(cmd *cobra.Command, server cli.Remote, _ []string) error {
-			return follow(cmd, server, "/admin/logs/watch", nil, func(news *feedMessage) (err error) {
-				for _, line := range news.Lines {
-					if least.shows(line.Text) {
+		minLevel.register(cli.ServerCommand("follow URL", "Print the remembered log messages, then new ones until Ctrl-C", cobra.ExactArgs(1), func(cmd *cobra.Command, server cli.Remote, _ []string) error {
+			return followFeed(cmd, server, "/admin/logs/watch", nil, func(msg *feedMessage) (err error) {
+				for _, line := range msg.Lines {
+					if minLevel.includes(line.Text) {
 						err = cli.PrintIfOK(cmd, err, "%s", strings.TrimSuffix(line.Text, "\n"))
 					}
 				}
@@ -162,16 +162,16 @@ func newFollowLogsCommand() *cobra.Command {
 }
 
 func newRequestsCommand() *cobra.Command {
-	var slower time.Duration
-	var failed, asJSON bool
-	cmd := cli.ServerCommand("requests URL[/DATABASE]", "Print HTTP requests as they complete, until Ctrl-C", cobra.ExactArgs(1), func(cmd *cobra.Command, at cli.Remote, _ []string) error {
-		if at.Name != "" {
-			if _, err := getListedDatabase(cmd.Context(), at); err != nil {
+	var slowerThan time.Duration
+	var failedOnly, asJSON bool
+	cmd := cli.ServerCommand("requests URL[/DATABASE]", "Print HTTP requests as they complete, until Ctrl-C", cobra.ExactArgs(1), func(cmd *cobra.Command, target cli.Remote, _ []string) error {
+		if target.Name != "" {
+			if _, err := getDatabaseInfo(cmd.Context(), target); err != nil {
 				return err
 			}
 		}
-		return follow(cmd, at.Server(), "/admin/traffic-watch", cli.Params("resourceName", at.Name), func(news *feedMessage) (err error) {
-			for _, text := range news.Requests {
+		return followFeed(cmd, target.Server(), "/admin/traffic-watch", cli.Params("resourceName", target.Name), func(msg *feedMessage) (err error) {
+			for _, text := range msg.Requests {
 				var r struct {
 					TimeStamp                                    time.Time
 					ClientIP, HTTPMethod, RequestURI, CustomInfo string
@@ -179,7 +179,7 @@ func newRequestsCommand() *cobra.Command {
 					ElapsedMilliseconds                          float64
 				}
 				switch err = cmp.Or(err, json.Unmarshal(text, &r)); {
-				case r.ElapsedMilliseconds < 1000*slower.Seconds() || failed && r.ResponseStatusCode < http.StatusBadRequest:
+				case r.ElapsedMilliseconds < 1000*slowerThan.Seconds() || failedOnly && r.ResponseStatusCode < http.StatusBadRequest:
 				case asJSON:
 					err = cli.PrintIfOK(cmd, err, "%s", text)
 				default:
@@ -189,8 +189,8 @@ func newRequestsCommand() *cobra.Command {
 			return err
 		})
 	})
-	cmd.Flags().DurationVar(&slower, "slower-than", 0, "only requests that took at least this long")
-	cmd.Flags().BoolVar(&failed, "failed", false, "only requests with a status of 400 or more")
+	cmd.Flags().DurationVar(&slowerThan, "slower-than", 0, "only requests that took at least this long")
+	cmd.Flags().BoolVar(&failedOnly, "failed", false, "only requests with a status of 400 or more")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object per line")
 	cmd.SuggestFor = []string{"traffic"}
 	return cli.Requires(access.Operate, "GET /admin/traffic-watch", cmd)
@@ -205,39 +205,39 @@ type feedMessage struct {
 
 // cliTransport sends requests through [cli.Do], so that a failed WebSocket handshake produces the
 // same error messages as any other request.
-type checkedTransport struct{}
+type cliTransport struct{}
 
-func (checkedTransport) RoundTrip(req *http.Request) (*http.Response, error) { return cli.Do(req) }
+func (cliTransport) RoundTrip(req *http.Request) (*http.Response, error) { return cli.Do(req) }
 
 // followFeed calls handle for each message of a WebSocket, until the user interrupts the command or
 // the server closes the connection.
-func follow(cmd *cobra.Command, server cli.Remote, path string, params url.Values, each func(*feedMessage) error) error {
+func followFeed(cmd *cobra.Command, server cli.Remote, path string, params url.Values, handle func(*feedMessage) error) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	//nolint:bodyclose // the connection owns the body
-	conn, _, err := websocket.Dial(ctx, server.BaseURL+path+"?"+params.Encode(), &websocket.DialOptions{HTTPClient: &http.Client{Transport: checkedTransport{}}})
+	conn, _, err := websocket.Dial(ctx, server.BaseURL+path+"?"+params.Encode(), &websocket.DialOptions{HTTPClient: &http.Client{Transport: cliTransport{}}})
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		return wrapped.Err
 	} else if err != nil {
 		return err
 	}
 	defer func() { _ = conn.CloseNow() }()
-	conn.SetReadLimit(feedMessageBytes)
+	conn.SetReadLimit(feedMessageBytesMax)
 	cli.Notef(cmd, "Connected. Stop with Ctrl-C.")
 	for {
-		var news feedMessage
+		var msg feedMessage
 		switch _, text, err := conn.Read(ctx); {
 		case ctx.Err() != nil:
 			return nil
 		case err != nil:
 			return fmt.Errorf("the connection to the server ended: %w", err)
-		case json.Unmarshal(text, &news) != nil: // a heartbeat
+		case json.Unmarshal(text, &msg) != nil: // a heartbeat
 			continue
 		}
-		if news.Lost > 0 {
-			cli.Notef(cmd, "warning: %d entries were lost, because they were read too slowly", news.Lost)
+		if msg.Lost > 0 {
+			cli.Notef(cmd, "warning: %d entries were lost, because they were read too slowly", msg.Lost)
 		}
-		if err := each(&news); err != nil {
+		if err := handle(&msg); err != nil {
 			return err
 		}
 	}

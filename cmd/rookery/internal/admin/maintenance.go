@@ -18,10 +18,10 @@ import (
 )
 
 // drainPollInterval is the interval at which "node drain" polls the progress of the drain.
-const drainPollEvery = 300 * time.Millisecond
+const drainPollInterval = 300 * time.Millisecond
 
 // newManageNodeCommand returns the command group "node".
-func newMaintenanceCommand() *cobra.Command {
+func newManageNodeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node",
 		Short: "Show the load of a node; drain, resume and replace it",
@@ -32,15 +32,17 @@ func newMaintenanceCommand() *cobra.Command {
   rookery node resume http://127.0.0.1:8080 B
   rookery node replace http://127.0.0.1:8080 C`,
 	}
-	var moves bool
+	var moveReplicas bool
 	var timeout time.Duration
 	drain := &cobra.Command{
 		Use: "drain URL TAG", Short: "Take a node out of service, and wait until it is safe to stop", Args: cobra.ExactArgs(2),
 		Long: "Take a node out of service, and wait until it is safe to stop. Leadership, tasks and clients move to other nodes.\n" +
 			"The node stays drained, also after a restart or if you interrupt this command, until you run 'rookery node resume'.",
-		RunE: func(cmd *cobra.Command, args []string) error { return drainNode(cmd, args[0], args[1], moves, timeout) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return drainNode(cmd, args[0], args[1], moveReplicas, timeout)
+		},
 	}
-	drain.Flags().BoolVar(&moves, "move-replicas", false, "also move its replicas to other nodes, and delete them here")
+	drain.Flags().BoolVar(&moveReplicas, "move-replicas", false, "also move its replicas to other nodes, and delete them here")
 	drain.Flags().DurationVar(&timeout, "timeout", 0, "fail if it is not safe to stop by then (default: wait forever)")
 	var newURL string
 	replace := &cobra.Command{
@@ -49,7 +51,7 @@ func newMaintenanceCommand() *cobra.Command {
 			"gets its tag and role, and its databases are filled from the other replicas.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			address := nodeRoute(args[0], "replace", args[1]) + "&url=" + url.QueryEscape(newURL) + forceParam(cmd)
-			return changeNodes(cmd, http.MethodPost, address, "removed; an empty node that joins from "+cmp.Or(newURL, "its URL")+" takes its place")
+			return changeMembership(cmd, http.MethodPost, address, "removed; an empty node that joins from "+cmp.Or(newURL, "its URL")+" takes its place")
 		},
 	}
 	replace.Flags().StringVar(&newURL, "new-url", "", "URL of the new node, if it differs from that of the old one")
@@ -61,26 +63,26 @@ func newMaintenanceCommand() *cobra.Command {
 	)
 	cmd.AddCommand(
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/drain", drain),
-		cli.Requires(access.AdminCluster, "POST /admin/cluster/replace", guardLastCopies(withForce(replace))),
+		cli.Requires(access.AdminCluster, "POST /admin/cluster/replace", guardLastReplicas(withForce(replace))),
 		cli.Requires(access.AdminCluster, "DELETE /admin/cluster/drain", &cobra.Command{
 			Use: "resume URL TAG", Short: "Put a drained node back into service", Args: cobra.ExactArgs(2),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				return changeNodes(cmd, http.MethodDelete, nodeRoute(args[0], "drain", args[1]), "resumed")
+				return changeMembership(cmd, http.MethodDelete, nodeRoute(args[0], "drain", args[1]), "resumed")
 			},
 		}),
 	)
 	return cmd
 }
 
-func nodeRoute(server, act, tag string) string {
-	return strings.TrimRight(server, "/") + "/admin/cluster/" + act + "?nodeTag=" + url.QueryEscape(tag)
+func nodeRoute(server, action, tag string) string {
+	return strings.TrimRight(server, "/") + "/admin/cluster/" + action + "?nodeTag=" + url.QueryEscape(tag)
 }
 
 // drainNode starts draining a node, and polls until the node is safe to stop. It prints each new
 // reason for waiting.
-func drainNode(cmd *cobra.Command, server, tag string, moves bool, timeout time.Duration) error {
-	route, out, began := nodeRoute(server, "drain", tag), cmd.OutOrStdout(), time.Now()
-	method, address := http.MethodPost, route+"&moveReplicas="+strconv.FormatBool(moves)
+func drainNode(cmd *cobra.Command, server, tag string, moveReplicas bool, timeout time.Duration) error {
+	route, out, start := nodeRoute(server, "drain", tag), cmd.OutOrStdout(), time.Now()
+	method, address := http.MethodPost, route+"&moveReplicas="+strconv.FormatBool(moveReplicas)
 	var waiting, warned []string
 	for {
 		var p struct {
@@ -93,9 +95,9 @@ func drainNode(cmd *cobra.Command, server, tag string, moves bool, timeout time.
 		if method == http.MethodPost {
 			fmt.Fprintf(out, "draining node %s\n", tag)
 		}
-		for _, why := range p.Waiting {
-			if !slices.Contains(waiting, why) {
-				fmt.Fprintln(out, "waiting:", why)
+		for _, reason := range p.Waiting {
+			if !slices.Contains(waiting, reason) {
+				fmt.Fprintln(out, "waiting:", reason)
 			}
 		}
 		p.Warnings = slices.DeleteFunc(p.Warnings, func(text string) bool { return slices.Contains(warned, text) })
@@ -107,11 +109,11 @@ func drainNode(cmd *cobra.Command, server, tag string, moves bool, timeout time.
 			return nil
 		case !p.Draining:
 			return errors.New("the node was resumed before it was safe to stop")
-		case timeout > 0 && time.Since(began) >= timeout:
+		case timeout > 0 && time.Since(start) >= timeout:
 			return fmt.Errorf("node %s is not safe to stop after %v, and keeps draining: %s", tag, timeout, strings.Join(waiting, "; "))
 		}
 		select {
-		case <-time.After(drainPollEvery):
+		case <-time.After(drainPollInterval):
 		case <-cmd.Context().Done():
 			return cmd.Context().Err()
 		}

@@ -28,15 +28,15 @@ func newOperationCommand() *cobra.Command {
 	}, `Imports, exports, backups and changes by query are operations of a database. Compactions and restores are operations of the
 server: leave DATABASE out of the URL. An operation is known only to the node that runs it.`)
 	var timeout time.Duration
-	wait := onOperation("wait", "Wait for an operation, and print its result", func(cmd *cobra.Command, o cli.Operation, id string) error {
-		return awaitOperation(cmd, o, id, timeout)
+	wait := newOperationIDCommand("wait", "Wait for an operation, and print its result", func(cmd *cobra.Command, o cli.Operation, id string) error {
+		return waitForOperation(cmd, o, id, timeout)
 	})
 	wait.Flags().DurationVar(&timeout, "timeout", 0, "fail if it has not ended by then (default: wait forever)")
 	cmd.AddCommand(
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/operations",
 			cli.WithOutput(cli.ServerCommand("list URL[/DATABASE]", "List running and recent operations", cobra.ExactArgs(1), listOperations))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/operations/state",
-			cli.WithOutput(onOperation("show", "Show the status, progress and result of an operation", func(cmd *cobra.Command, o cli.Operation, id string) error {
+			cli.WithOutput(newOperationIDCommand("show", "Show the status, progress and result of an operation", func(cmd *cobra.Command, o cli.Operation, id string) error {
 				var state json.RawMessage
 				if err := o.Remote.Get(cmd.Context(), "/operations/state", cli.Params("id", id), &state); err != nil {
 					return err
@@ -46,7 +46,7 @@ server: leave DATABASE out of the URL. An operation is known only to the node th
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/operations/state",
 			cli.WithLongHelp(wait, "Exits with 1 unless the operation completes. If you interrupt the command, the operation continues.")),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/operations/kill",
-			cli.WithLongHelp(onOperation("cancel", "Cancel an operation, and wait until it has ended", cancelOperation), "What the operation has already written stays.")),
+			cli.WithLongHelp(newOperationIDCommand("cancel", "Cancel an operation, and wait until it has ended", cancelOperation), "What the operation has already written stays.")),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/debug/queries/running",
 			cli.WithOutput(cli.ServerCommand("queries URL[/DATABASE]", "List the running queries, oldest first", cobra.ExactArgs(1), listRunningQueries))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/debug/queries/kill",
@@ -59,26 +59,26 @@ server: leave DATABASE out of the URL. An operation is known only to the node th
 
 // newOperationIDCommand returns a command that takes the ID of an operation. The command checks
 // that the operation exists, and then calls do.
-func onOperation(verb, short string, do func(cmd *cobra.Command, o cli.Operation, id string) error) *cobra.Command {
-	return cli.ServerCommand(verb+" URL[/DATABASE] ID", short, cobra.ExactArgs(2), func(cmd *cobra.Command, at cli.Remote, args []string) error {
+func newOperationIDCommand(verb, short string, do func(cmd *cobra.Command, o cli.Operation, id string) error) *cobra.Command {
+	return cli.ServerCommand(verb+" URL[/DATABASE] ID", short, cobra.ExactArgs(2), func(cmd *cobra.Command, target cli.Remote, args []string) error {
 		if _, err := strconv.ParseUint(args[0], 10, 63); err != nil {
 			return cli.Usagef("%q is not an operation ID: 'rookery operation list' shows them", args[0])
 		}
-		if err := at.Exchange(cmd.Context(), http.MethodGet, "/operations/state", cli.Params("id", args[0]), nil, nil); err != nil {
+		if err := target.Exchange(cmd.Context(), http.MethodGet, "/operations/state", cli.Params("id", args[0]), nil, nil); err != nil {
 			return cli.ReplaceNotFound(err, "operation %s does not exist here: use the URL with which 'rookery operation list' shows it", args[0])
 		}
-		return do(cmd, cli.Operation{Name: "operation", Remote: at}, args[0])
+		return do(cmd, cli.Operation{Name: "operation", Remote: target}, args[0])
 	})
 }
 
-type listedOperation struct {
+type operationInfo struct {
 	ID                 int64
 	Kind, Description  string
 	StartTime, EndTime time.Time
 	State              cli.OperationState
 }
 
-func (o *listedOperation) row() any {
+func (o *operationInfo) row() any {
 	progress := ""
 	if done, total := o.State.Progress.Counts(); o.State.Status == cli.StatusInProgress && total > 0 {
 		progress = fmt.Sprintf("%d%%", 100*done/total)
@@ -86,19 +86,19 @@ func (o *listedOperation) row() any {
 	return struct{ ID, Kind, Status, Progress, Started, Ended, Description any }{o.ID, o.Kind, o.State.Status, progress, cli.FormatTime(o.StartTime), cli.FormatTime(o.EndTime), o.Description}
 }
 
-func listOperations(cmd *cobra.Command, at cli.Remote, _ []string) error {
+func listOperations(cmd *cobra.Command, target cli.Remote, _ []string) error {
 	var got struct{ Results []json.RawMessage }
-	if err := at.Get(cmd.Context(), at.ScopedPath("/operations"), nil, &got); err != nil {
+	if err := target.Get(cmd.Context(), target.ScopedPath("/operations"), nil, &got); err != nil {
 		return err
 	}
-	none := "No operations."
-	if at.Name == "" {
-		none = "No operations of the server. For those of a database, add it to the URL."
+	emptyNote := "No operations."
+	if target.Name == "" {
+		emptyNote = "No operations of the server. For those of a database, add it to the URL."
 	}
-	return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, got.Results, none), (*listedOperation).row, cli.FullTable)
+	return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, got.Results, emptyNote), (*operationInfo).row, cli.FullTable)
 }
 
-func awaitOperation(cmd *cobra.Command, o cli.Operation, id string, timeout time.Duration) error {
+func waitForOperation(cmd *cobra.Command, o cli.Operation, id string, timeout time.Duration) error {
 	if timeout > 0 {
 		ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 		defer cancel()
@@ -127,7 +127,7 @@ func cancelOperation(cmd *cobra.Command, o cli.Operation, id string) error {
 	return cli.PrintIfOK(cmd, nil, "Operation %s had already completed.", id)
 }
 
-func listRunningQueries(cmd *cobra.Command, at cli.Remote, _ []string) error {
+func listRunningQueries(cmd *cobra.Command, target cli.Remote, _ []string) error {
 	var got struct {
 		Results []struct {
 			DatabaseName   string
@@ -138,7 +138,7 @@ func listRunningQueries(cmd *cobra.Command, at cli.Remote, _ []string) error {
 			}
 		}
 	}
-	if err := at.Get(cmd.Context(), "/debug/queries/running", nil, &got); err != nil {
+	if err := target.Get(cmd.Context(), "/debug/queries/running", nil, &got); err != nil {
 		return err
 	}
 	type line struct{ Database, ID, DurationInMs, Index, Query any }

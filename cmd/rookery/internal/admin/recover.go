@@ -42,7 +42,7 @@ run "rookery salvage" on these files and import the result into a new database.`
 			if err != nil {
 				return err
 			}
-			tellRecovery(cmd.OutOrStdout(), plan, yes)
+			printRecovery(cmd.OutOrStdout(), plan, yes)
 			return nil
 		},
 	}
@@ -52,7 +52,7 @@ run "rookery salvage" on these files and import the result into a new database.`
 
 // printRecovery prints what a cluster recovery keeps and what it loses. The argument applied is
 // false for a dry run.
-func tellRecovery(out io.Writer, p cluster.Recovery, isDone bool) {
+func printRecovery(out io.Writer, p cluster.Recovery, applied bool) {
 	lost := make([]string, len(p.Lost))
 	for i, n := range p.Lost {
 		lost[i] = strings.TrimSpace(n.Tag + " " + n.URL)
@@ -63,7 +63,7 @@ func tellRecovery(out io.Writer, p cluster.Recovery, isDone bool) {
 	fmt.Fprintf(out, "databases without a replica on this node, which are lost: %s\n", cli.JoinOrNone(p.Gone))
 	fmt.Fprintf(out, "databases whose latest documents may have been on the other nodes only: %s\n", cli.JoinOrNone(p.Shared))
 	fmt.Fprintf(out, "decisions after index %d are lost, if there were any\n", p.Index)
-	if isDone {
+	if applied {
 		fmt.Fprintf(out, "node %s is now the only node of the cluster: start its server\n", p.Node.Tag)
 		return
 	}

@@ -45,7 +45,7 @@ func newSecretCommand() *cobra.Command {
 	// The server would also reject the secret, but only after it has crossed the network.
 	set.PreRunE = func(_ *cobra.Command, args []string) error {
 		if !strings.HasPrefix(strings.ToLower(args[0]), "https://") {
-			return mistake.SecretInClear.Errorf("%s has no TLS", args[0])
+			return mistake.SecretWithoutTLS.Errorf("%s has no TLS", args[0])
 		}
 		return nil
 	}
@@ -71,12 +71,12 @@ func secretURL(server, name string) string {
 }
 
 func listSecrets(cmd *cobra.Command, args []string) error {
-	var answer struct{ Results []json.RawMessage }
-	if err := cli.GetJSON(cmd.Context(), secretsURL(args[0]), &answer); err != nil {
+	var resp struct{ Results []json.RawMessage }
+	if err := cli.GetJSON(cmd.Context(), secretsURL(args[0]), &resp); err != nil {
 		return err
 	}
-	rows := make([]any, len(answer.Results))
-	for i, r := range answer.Results {
+	rows := make([]any, len(resp.Results))
+	for i, r := range resp.Results {
 		rows[i] = r
 	}
 	return cli.Show(cmd, rows)

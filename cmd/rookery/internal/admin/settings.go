@@ -34,8 +34,8 @@ func newSettingsCommand() *cobra.Command {
 		cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/configuration/settings", set),
 		cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/configuration/settings", unset),
 		cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/configuration/settings",
-			cli.ServerCommand("get URL[/DATABASE] KEY", "Print the value of a setting", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, at cli.Remote, args []string) error {
-				s, err := getSetting(cmd, at, args[0])
+			cli.ServerCommand("get URL[/DATABASE] KEY", "Print the value of a setting", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, target cli.Remote, args []string) error {
+				s, err := getSetting(cmd, target, args[0])
 				return cli.PrintIfOK(cmd, err, "%s", s.Value)
 			})),
 	)
@@ -49,7 +49,7 @@ type remoteSetting struct {
 	Acts, OfDatabases           bool
 }
 
-func getSettings(cmd *cobra.Command, d cli.Remote) (texts []json.RawMessage, list []remoteSetting, err error) {
+func getSettings(cmd *cobra.Command, d cli.Remote) (raw []json.RawMessage, list []remoteSetting, err error) {
 	var got struct{ Settings []json.RawMessage }
 	if err := d.Get(cmd.Context(), "/admin/configuration/settings", nil, &got); err != nil {
 		return nil, nil, err
@@ -74,19 +74,19 @@ func getSetting(cmd *cobra.Command, d cli.Remote, key string) (remoteSetting, er
 
 func newSettingsListCommand() *cobra.Command {
 	var changed bool
-	cmd := cli.ServerCommand("list URL[/DATABASE] [TEXT]", "List settings with their values and sources", cobra.RangeArgs(1, 2), func(cmd *cobra.Command, at cli.Remote, args []string) error {
-		texts, all, err := getSettings(cmd, at)
+	cmd := cli.ServerCommand("list URL[/DATABASE] [TEXT]", "List settings with their values and sources", cobra.RangeArgs(1, 2), func(cmd *cobra.Command, target cli.Remote, args []string) error {
+		raw, all, err := getSettings(cmd, target)
 		if err != nil {
 			return err
 		}
-		var shown []json.RawMessage
+		var matching []json.RawMessage
 		for i, s := range all {
 			isDefault, matches := s.Source == "Default", strings.Contains(strings.ToLower(s.Key), strings.ToLower(strings.Join(args, "")))
-			if matches && (!isDefault || s.Acts && !changed) && (at.Name == "" || s.OfDatabases) {
-				shown = append(shown, texts[i])
+			if matches && (!isDefault || s.Acts && !changed) && (target.Name == "" || s.OfDatabases) {
+				matching = append(matching, raw[i])
 			}
 		}
-		return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, shown, "No settings match."), func(s *remoteSetting) any {
+		return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, matching, "No settings match."), func(s *remoteSetting) any {
 			return struct{ Key, Value, Default, Source string }{s.Key, s.Value, s.Default, s.Source}
 		}, cli.FullTable)
 	})
@@ -98,12 +98,12 @@ json and ndjson also describe each setting.`))
 
 // changeSetting overrides the setting args[0] for a database with the value args[1]. If args has no
 // value, it removes the override.
-func changeSetting(cmd *cobra.Command, at cli.Remote, args []string) error {
-	s, err := getSetting(cmd, at, args[0])
+func changeSetting(cmd *cobra.Command, target cli.Remote, args []string) error {
+	s, err := getSetting(cmd, target, args[0])
 	if err != nil {
 		return err
 	}
-	if at.Name == "" || !s.OfDatabases {
+	if target.Name == "" || !s.OfDatabases {
 		advice := fmt.Sprintf("a server reads %s when it starts: change --%[1]s, ROOKERY_%s or its settings file, and restart it", s.Key, strings.ReplaceAll(s.Key, ".", "_"))
 		if s.OfDatabases {
 			advice += ". To change it for one database, add the database to the URL"
@@ -111,24 +111,24 @@ func changeSetting(cmd *cobra.Command, at cli.Remote, args []string) error {
 		return cli.Usagef("%s", advice)
 	}
 	var record struct{ Settings cli.Object }
-	if err := at.Get(cmd.Context(), "/admin/record", nil, &record); err != nil {
+	if err := target.Get(cmd.Context(), "/admin/record", nil, &record); err != nil {
 		return err
 	}
-	own := cli.Object{}
-	maps.Copy(own, record.Settings)
-	if had := own.Remove(s.Key); len(args) == 2 {
-		own[s.Key] = args[1]
-	} else if !had {
-		return cli.PrintIfOK(cmd, nil, "Database %q does not override %s.", at.Name, s.Key)
+	overrides := cli.Object{}
+	maps.Copy(overrides, record.Settings)
+	if existed := overrides.Remove(s.Key); len(args) == 2 {
+		overrides[s.Key] = args[1]
+	} else if !existed {
+		return cli.PrintIfOK(cmd, nil, "Database %q does not override %s.", target.Name, s.Key)
 	}
-	if err := at.Exchange(cmd.Context(), http.MethodPut, "/admin/configuration/settings", nil, own, nil); err != nil {
+	if err := target.Exchange(cmd.Context(), http.MethodPut, "/admin/configuration/settings", nil, overrides, nil); err != nil {
 		return err
 	}
 	if reload, _ := cmd.Flags().GetBool("reload"); !reload {
 		return cli.PrintIfOK(cmd, nil, "Setting %s saved. It takes effect after 'rookery database reload'.", s.Key)
 	}
-	if err := reloadDatabase(cmd, at); err != nil {
+	if err := reloadDatabase(cmd, target); err != nil {
 		return fmt.Errorf("the setting was saved, but the reload failed: %w", err)
 	}
-	return cli.PrintIfOK(cmd, nil, "Setting %s saved, and database %q reloaded.", s.Key, at.Name)
+	return cli.PrintIfOK(cmd, nil, "Setting %s saved, and database %q reloaded.", s.Key, target.Name)
 }

@@ -2,7 +2,7 @@ package admin
 
 // onlyReplicasOn returns the databases whose only complete replica is on the node with the given
 // tag.
-func (c *seenCluster) onlyReplicasOn(tag string) []string {
+func (c *clusterReport) onlyReplicasOn(tag string) []string {
 	names := []string{}
 	for _, d := range c.Databases {
 		if len(d.Members) == 1 && d.Members[0] == tag {
@@ -14,7 +14,7 @@ func (c *seenCluster) onlyReplicasOn(tag string) []string {
 
 // singleReplicaRows returns a table row for each database that would not survive the loss of a
 // node.
-func (c *seenCluster) singleReplicas() (rows []any) {
+func (c *clusterReport) singleReplicaRows() (rows []any) {
 	for _, n := range c.Nodes {
 		for _, name := range c.onlyReplicasOn(n.Tag) {
 			rows = append(rows, struct{ Database, Warning string }{

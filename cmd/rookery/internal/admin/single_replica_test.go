@@ -44,10 +44,10 @@ func TestClusterStatus_ShowsDatabasesWithOneReplica(t *testing.T) {
 		"GET /admin/cluster/status": `{"Nodes":[{"Tag":"A"},{"Tag":"B"}],
 			"Databases":[{"Name":"Safe","Members":["A","B"]},{"Name":"Shop","Members":["B"],"Rehabs":["A"]}]}`,
 	})
-	for form, want := range map[string]string{"table": "would not survive the loss of node B", "ndjson": `"OnlyReplicaOf":["Shop"]`} {
-		out, _, err := program.Run(t, "", "cluster", "status", url, "--output", form)
+	for format, want := range map[string]string{"table": "would not survive the loss of node B", "ndjson": `"OnlyReplicaOf":["Shop"]`} {
+		out, _, err := program.Run(t, "", "cluster", "status", url, "--output", format)
 		if err != nil || !strings.Contains(out, want) || strings.Contains(out, "Safe") {
-			t.Errorf("%s: got %q and %v, want %q", form, out, err, want)
+			t.Errorf("%s: got %q and %v, want %q", format, out, err, want)
 		}
 	}
 }

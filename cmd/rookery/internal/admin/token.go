@@ -56,20 +56,20 @@ func newCreateTokenCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "create URL", Short: "Create a join token, and print the command for a new node", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			wanted := map[string]any{"Name": name, "MaxUses": uses, "ValidForSec": int64(validFor / time.Second)}
+			request := map[string]any{"Name": name, "MaxUses": uses, "ValidForSec": int64(validFor / time.Second)}
 			if watcher {
-				wanted["Role"] = "Watcher"
+				request["Role"] = "Watcher"
 			}
-			body, err := json.Marshal(wanted)
+			body, err := json.Marshal(request)
 			if err != nil {
 				return err
 			}
-			var made joinToken
-			if err := cli.CallJSON(cmd.Context(), http.MethodPost, tokensURL(args[0]), string(body), &made); err != nil {
+			var created joinToken
+			if err := cli.CallJSON(cmd.Context(), http.MethodPost, tokensURL(args[0]), string(body), &created); err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "Run this on the new node's machine before %s:\n", made.NotAfter.Local().Format(time.DateTime))
-			fmt.Fprintln(cmd.OutOrStdout(), made.Command)
+			fmt.Fprintf(cmd.ErrOrStderr(), "Run this on the new node's machine before %s:\n", created.NotAfter.Local().Format(time.DateTime))
+			fmt.Fprintln(cmd.OutOrStdout(), created.Command)
 			return nil
 		},
 	}
@@ -81,13 +81,13 @@ func newCreateTokenCommand() *cobra.Command {
 }
 
 func listTokens(cmd *cobra.Command, args []string) error {
-	var answer struct{ Results []joinToken }
-	if err := cli.CallJSON(cmd.Context(), http.MethodGet, tokensURL(args[0]), "", &answer); err != nil {
+	var resp struct{ Results []joinToken }
+	if err := cli.CallJSON(cmd.Context(), http.MethodGet, tokensURL(args[0]), "", &resp); err != nil {
 		return err
 	}
 	table := tabwriter.NewWriter(cli.TerminalSafe(cmd.OutOrStdout()), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "ID\tName\tRole\tExpires\tUses\tCreated by")
-	for _, t := range answer.Results {
+	for _, t := range resp.Results {
 		uses := strconv.Itoa(t.Uses)
 		if t.MaxUses > 0 {
 			uses += " of " + strconv.Itoa(t.MaxUses)

@@ -25,11 +25,11 @@ type Address struct {
 // ParseAddress parses URL and URL/DATABASE. It also accepts the URLs of Studio views and of API
 // routes. The scheme applies if text has none.
 func ParseAddress(text, scheme string) (Address, error) {
-	whole, hasScheme := text, strings.Contains(text, "://")
+	fullURL, hasScheme := text, strings.Contains(text, "://")
 	if !hasScheme {
-		whole = scheme + "://" + text
+		fullURL = scheme + "://" + text
 	}
-	u, err := url.Parse(whole)
+	u, err := url.Parse(fullURL)
 	// Require a scheme or a port. Otherwise any word, such as the name of a database or a file,
 	// would parse as a host.
 	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" || !hasScheme && u.Port() == "" {
@@ -102,15 +102,15 @@ func LooksLikeURL(text string) bool {
 		return true
 	}
 	_, err := ParseAddress(text, "http")
-	return err == nil && !exists(text)
+	return err == nil && !fileExists(text)
 }
 
 // checkURLArgument returns a usage error if the first argument is not the kind of URL that cmd
 // takes.
-func checkAddress(cmd *cobra.Command, args []string) (err error) {
-	switch form := URLArgument(cmd); {
-	case form == "" || len(args) == 0 || strings.Contains(form, "|") && !LooksLikeURL(args[0]):
-	case form == "URL/DATABASE":
+func checkURLArgument(cmd *cobra.Command, args []string) (err error) {
+	switch usage := URLArgument(cmd); {
+	case usage == "" || len(args) == 0 || strings.Contains(usage, "|") && !LooksLikeURL(args[0]):
+	case usage == "URL/DATABASE":
 		_, err = ParseDatabaseURL(args[0])
 	default:
 		_, err = ParseAddress(args[0], "http")
@@ -120,9 +120,9 @@ func checkAddress(cmd *cobra.Command, args []string) (err error) {
 
 // normalizeURLArgument rewrites args[0] in place, so that commands have to handle only canonical
 // URLs: the base URL of the server, or the API URL of a database.
-func spellOutAddress(cmd *cobra.Command, args []string) error {
-	form := URLArgument(cmd)
-	if form == "" || len(args) == 0 || strings.Contains(form, "|") && !LooksLikeURL(args[0]) {
+func normalizeURLArgument(cmd *cobra.Command, args []string) error {
+	usage := URLArgument(cmd)
+	if usage == "" || len(args) == 0 || strings.Contains(usage, "|") && !LooksLikeURL(args[0]) {
 		return nil
 	}
 	a, err := ParseAddress(args[0], DefaultScheme(cmd))
@@ -132,7 +132,7 @@ func spellOutAddress(cmd *cobra.Command, args []string) error {
 	switch route := cmd.Annotations[routeAnnotation]; {
 	case a.Path != "" && a.Database == "":
 		args[0] = a.Server + "/" + a.Path
-	case strings.Contains(form, "DATABASE") || strings.Contains(route, "{db}"):
+	case strings.Contains(usage, "DATABASE") || strings.Contains(route, "{db}"):
 		args[0] = a.Remote().BaseURL
 	case a.Path != "" && IsServedAt(cmd, a.Server+"/"+a.Path):
 		args[0] = a.Server + "/" + a.Path
@@ -176,15 +176,15 @@ func DatabaseCommand(use, short string, args cobra.PositionalArgs, do func(cmd *
 
 // ServerCommand is like [DatabaseCommand] for a first argument of URL or URL[/DATABASE]. If the
 // user names no database, target.Name is empty.
-func ServerCommand(use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, at Remote, args []string) error) *cobra.Command {
+func ServerCommand(use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, target Remote, args []string) error) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, Args: args, RunE: func(cmd *cobra.Command, args []string) (err error) {
-		at := Remote{BaseURL: args[0]}
+		target := Remote{BaseURL: args[0]}
 		if URLArgument(cmd) != "URL" {
-			if at, err = ParseServerOrDatabase(args[0]); err != nil {
+			if target, err = ParseServerOrDatabase(args[0]); err != nil {
 				return err
 			}
 		}
-		return do(cmd, at, args[1:])
+		return do(cmd, target, args[1:])
 	}}
 }
 

@@ -7,12 +7,12 @@ import (
 func TestParseAddress(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
-		at, err := ParseServerOrDatabase(text)
+		remote, err := ParseServerOrDatabase(text)
 		if err != nil {
-			at.BaseURL = ""
+			remote.BaseURL = ""
 		}
-		if at.BaseURL != want || err != nil && !IsUsageError(err) {
-			t.Errorf("%s: got %q, %v; want %q", text, at.BaseURL, err, want)
+		if remote.BaseURL != want || err != nil && !IsUsageError(err) {
+			t.Errorf("%s: got %q, %v; want %q", text, remote.BaseURL, err, want)
 		}
 	}
 	f("http://h:1/", "http://h:1")
@@ -32,13 +32,13 @@ func TestParseAddress(t *testing.T) {
 func FuzzParseAddress(f *testing.F) {
 	f.Add("h:1/studio/#/db/a%2Fb/documents")
 	f.Fuzz(func(t *testing.T, text string) {
-		at, err := ParseServerOrDatabase(text)
+		remote, err := ParseServerOrDatabase(text)
 		if err != nil {
 			return
 		}
 		// Commands parse the URL that normalizeURLArgument wrote, so parsing must be idempotent.
-		if again, err := ParseServerOrDatabase(at.BaseURL); err != nil || again != at {
-			t.Errorf("%q is %v, and then %v, %v", text, at, again, err)
+		if again, err := ParseServerOrDatabase(remote.BaseURL); err != nil || again != remote {
+			t.Errorf("%q is %v, and then %v, %v", text, remote, again, err)
 		}
 	})
 }

@@ -91,12 +91,12 @@ func Choose(word string, choices ...[2]string) (string, error) {
 
 // NonEmptyArgs is like cobra.RangeArgs, but also rejects empty arguments, because some routes treat
 // an empty name as "all".
-func NonEmptyArgs(least, most int) cobra.PositionalArgs {
+func NonEmptyArgs(minArgs, maxArgs int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if i := slices.Index(args, ""); i >= 0 {
 			return fmt.Errorf("argument %d is empty", i+1)
 		}
-		return cobra.RangeArgs(least, most)(cmd, args)
+		return cobra.RangeArgs(minArgs, maxArgs)(cmd, args)
 	}
 }
 
@@ -129,7 +129,7 @@ const KeyBytes = 32
 
 // secretBytesMax bounds how much of a secret is read. It exceeds the server's limit, so that the
 // server rejects an oversized secret with an error that states that limit.
-const secretReadMax = 1 << 20
+const secretBytesMax = 1 << 20
 
 // ReadSecret reads a secret from file, or from stdin if file is empty. It refuses a terminal, which
 // would echo the value, and strips one trailing line break from stdin.
@@ -145,7 +145,7 @@ func ReadSecret(stdin io.Reader, file string) (string, error) {
 	} else if f, ok := stdin.(*os.File); ok && IsTerminal(f) {
 		return "", Usagef("a terminal would show the value: pipe it to standard input, or use --file")
 	}
-	data, err := io.ReadAll(io.LimitReader(in, secretReadMax))
+	data, err := io.ReadAll(io.LimitReader(in, secretBytesMax))
 	if err != nil {
 		return "", fmt.Errorf("read the secret: %w", err)
 	}

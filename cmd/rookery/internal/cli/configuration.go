@@ -22,7 +22,7 @@ func (o *Object) UnmarshalJSON(text []byte) error {
 }
 
 // findKey returns the key of o that equals name ignoring case, or name if there is none.
-func (o Object) keyLike(name string) string {
+func (o Object) findKey(name string) string {
 	for key := range o {
 		if strings.EqualFold(key, name) {
 			return key
@@ -33,7 +33,7 @@ func (o Object) keyLike(name string) string {
 
 // Child returns the object under name, and adds an empty one if there is none.
 func (o Object) Child(name string) Object {
-	name = o.keyLike(name)
+	name = o.findKey(name)
 	inner, _ := o[name].(map[string]any)
 	if inner == nil {
 		inner = map[string]any{}
@@ -44,10 +44,10 @@ func (o Object) Child(name string) Object {
 
 // Remove deletes the property name, ignoring case, and reports whether it existed.
 func (o Object) Remove(name string) bool {
-	name = o.keyLike(name)
-	_, had := o[name]
+	name = o.findKey(name)
+	_, existed := o[name]
 	delete(o, name)
-	return had
+	return existed
 }
 
 // Configuration describes a part of the database record that one command both shows and changes.
@@ -81,31 +81,31 @@ func (c Configuration) Command(more string) *cobra.Command {
 }
 
 func (c Configuration) run(cmd *cobra.Command, db Remote, _ []string) error {
-	now, err := c.Read(cmd, db)
+	current, err := c.Read(cmd, db)
 	if err != nil {
 		return err
 	}
-	if now == nil {
-		now = c.Default
+	if current == nil {
+		current = c.Default
 	}
-	changes := false
-	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { changes = changes || f.Changed && f.Name != "output" })
-	if changes {
-		if err := c.Change(cmd, now); err != nil {
+	hasChanges := false
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { hasChanges = hasChanges || f.Changed && f.Name != "output" })
+	if hasChanges {
+		if err := c.Change(cmd, current); err != nil {
 			return err
 		}
-		if err := c.Write(cmd, db, now); err != nil {
+		if err := c.Write(cmd, db, current); err != nil {
 			return err
 		}
 		Notef(cmd, "Configuration saved.")
 	}
-	return ShowObject(cmd, now)
+	return ShowObject(cmd, current)
 }
 
 // WithEnableFlags adds the flags --enable and --disable to cmd.
-func WithEnableFlags(cmd *cobra.Command, what string) *cobra.Command {
-	cmd.Flags().Bool("enable", false, "turn "+what+" on")
-	cmd.Flags().Bool("disable", false, "turn "+what+" off")
+func WithEnableFlags(cmd *cobra.Command, feature string) *cobra.Command {
+	cmd.Flags().Bool("enable", false, "turn "+feature+" on")
+	cmd.Flags().Bool("disable", false, "turn "+feature+" off")
 	cmd.MarkFlagsMutuallyExclusive("enable", "disable")
 	return cmd
 }

@@ -59,7 +59,7 @@ func (c Credentials) Attach(ctx context.Context) (context.Context, error) {
 	if c == (Credentials{}) {
 		return ctx, nil
 	}
-	settings, err := c.tls()
+	settings, err := c.tlsConfig()
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (c Credentials) withKey(base http.RoundTripper) (http.RoundTripper, error) 
 	return transport, nil
 }
 
-func (c Credentials) tls() (*tls.Config, error) {
+func (c Credentials) tlsConfig() (*tls.Config, error) {
 	roots, err := x509.SystemCertPool()
 	if err != nil {
 		roots = x509.NewCertPool()
@@ -152,10 +152,10 @@ func HTTPClient(ctx context.Context) *http.Client {
 
 // ExplainConnectionError turns a dial or login error into a short message for the user.
 func ExplainConnectionError(address string, err error) error {
-	if refusal, ok := errors.AsType[*client.ServerError](err); ok && refusal.Message != "" {
-		return errors.New(refusal.Message)
+	if serverErr, ok := errors.AsType[*client.ServerError](err); ok && serverErr.Message != "" {
+		return errors.New(serverErr.Message)
 	}
-	if err = mistake.OfDial(address, err); mistake.Of(err) == mistake.Unreachable && IsLoopbackURL(address) {
+	if err = mistake.FromDialError(address, err); mistake.Of(err) == mistake.Unreachable && IsLoopbackURL(address) {
 		return fmt.Errorf("%w\n%s", err, "Start a server with 'rookery serve', or one with sample data with 'rookery demo'.")
 	}
 	return err

@@ -20,13 +20,13 @@ const (
 // ExitCode returns the exit code for a non-nil error. An error can choose its own code with an
 // ExitCode method.
 func ExitCode(err error) int {
-	var own interface {
+	var coder interface {
 		error
 		ExitCode() int
 	}
 	switch {
-	case errors.As(err, &own):
-		return own.ExitCode()
+	case errors.As(err, &coder):
+		return coder.ExitCode()
 	case IsUsageError(err):
 		return ExitUsage
 	}

@@ -25,7 +25,7 @@ func WithLongHelp(cmd *cobra.Command, more string) *cobra.Command {
 // inheritExamples gives each command that has no examples the lines of its group's examples that
 // invoke it. This lets a group have one continuous example, which tests run from the first line to
 // the last.
-func shareExamples(group *cobra.Command) {
+func inheritExamples(group *cobra.Command) {
 	for _, cmd := range group.Commands() {
 		if cmd.Example == "" {
 			lines := slices.DeleteFunc(strings.Split(group.Example, "\n"), func(line string) bool {
@@ -33,13 +33,13 @@ func shareExamples(group *cobra.Command) {
 			})
 			cmd.Example = strings.Join(lines, "\n")
 		}
-		shareExamples(cmd)
+		inheritExamples(cmd)
 	}
 }
 
 // addBuiltinCommands adds Cobra's commands "help" and "completion". Cobra would add them only at
 // execution, too late for the checks that all other commands get.
-func adoptCobraCommands(root *cobra.Command) {
+func addBuiltinCommands(root *cobra.Command) {
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	for _, cmd := range root.Commands() {
@@ -49,7 +49,7 @@ func adoptCobraCommands(root *cobra.Command) {
 			cmd.Example = "  rookery help database create"
 			cmd.Args = func(_ *cobra.Command, args []string) error {
 				if found, rest, _ := root.Find(args); len(rest) > 0 && found.HasSubCommands() {
-					return Usagef("%s", unknownCommand(found, rest[0]))
+					return Usagef("%s", unknownCommandMessage(found, rest[0]))
 				}
 				return nil
 			}
@@ -68,5 +68,5 @@ func adoptCobraCommands(root *cobra.Command) {
 // hideGroupUsage removes usage lines such as "rookery index [flags]" from the help of groups. A
 // group is runnable only so that it can reject unknown commands.
 func hideGroupUsage(root *cobra.Command) {
-	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), "{{if .Runnable}}", `{{if not (index .Annotations "`+groupMark+`")}}`, 1))
+	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), "{{if .Runnable}}", `{{if not (index .Annotations "`+groupAnnotation+`")}}`, 1))
 }

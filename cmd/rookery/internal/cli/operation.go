@@ -58,9 +58,9 @@ func (p OperationProgress) Counts() (done, total int64) {
 
 // Start starts the operation and returns its ID.
 func (o Operation) Start(ctx context.Context) (string, error) {
-	var begun struct{ OperationID json.Number }
-	err := o.Remote.Exchange(ctx, cmp.Or(o.Method, http.MethodPost), o.Path, o.Params, o.Body, &begun)
-	return begun.OperationID.String(), err
+	var started struct{ OperationID json.Number }
+	err := o.Remote.Exchange(ctx, cmp.Or(o.Method, http.MethodPost), o.Path, o.Params, o.Body, &started)
+	return started.OperationID.String(), err
 }
 
 // Run starts the operation, shows its progress, and decodes its result. An interrupt cancels the
@@ -81,14 +81,14 @@ func (o Operation) Run(cmd *cobra.Command, result any) error {
 // which may be nil, cancels the operation.
 func (o Operation) Wait(cmd *cobra.Command, operationID string, cancel <-chan struct{}, result any) error {
 	id := url.Values{"id": {operationID}}
-	shown := NewProgress(cmd.ErrOrStderr(), o.Name, time.Now)
-	defer shown.End()
-	for pause := OperationPollMin; ; pause = min(2*pause, OperationPollMax) {
-		if ended, err := o.poll(cmd.Context(), id, shown, result); ended || err != nil {
+	progress := NewProgress(cmd.ErrOrStderr(), o.Name, time.Now)
+	defer progress.End()
+	for interval := OperationPollMin; ; interval = min(2*interval, OperationPollMax) {
+		if ended, err := o.poll(cmd.Context(), id, progress, result); ended || err != nil {
 			return err
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(interval):
 		case <-cancel:
 			cancel = nil
 			if err := o.Cancel(cmd.Context(), id); err != nil {
@@ -98,23 +98,23 @@ func (o Operation) Wait(cmd *cobra.Command, operationID string, cancel <-chan st
 	}
 }
 
-func (o Operation) poll(ctx context.Context, id url.Values, shown *Progress, result any) (ended bool, err error) {
+func (o Operation) poll(ctx context.Context, id url.Values, progress *Progress, result any) (ended bool, err error) {
 	var state OperationState
 	if err := o.Remote.Get(ctx, "/operations/state", id, &state); err != nil {
 		return false, fmt.Errorf("the outcome of the %s is unknown: %w", o.Name, err)
 	}
 	switch state.Status {
 	case StatusInProgress:
-		shown.Update(state.Progress.Counts())
+		progress.Update(state.Progress.Counts())
 		return false, nil
 	case "Completed":
 		return true, json.Unmarshal(state.Result, result)
 	case "Canceled":
 		return true, fmt.Errorf("the %s was %w", o.Name, ErrCanceled)
 	}
-	var failed struct{ Message string }
-	_ = json.Unmarshal(state.Result, &failed) // The operation has failed even if the result has no message.
-	return true, fmt.Errorf("the %s failed: %s", o.Name, OneLine(failed.Message))
+	var failure struct{ Message string }
+	_ = json.Unmarshal(state.Result, &failure) // The operation has failed even if the result has no message.
+	return true, fmt.Errorf("the %s failed: %s", o.Name, OneLine(failure.Message))
 }
 
 // Cancel asks the server to cancel an operation. The query parameters id contain the operation's

@@ -25,15 +25,15 @@ func ShowObject(cmd *cobra.Command, object any) error {
 	if err != nil {
 		return err
 	}
-	switch form, err := OutputFormat(cmd.Flag("output").Value.String(), IsTerminal(cmd.OutOrStdout())); {
+	switch format, err := OutputFormat(cmd.Flag("output").Value.String(), IsTerminal(cmd.OutOrStdout())); {
 	case err != nil:
 		return err
-	case form == "json":
+	case format == "json":
 		return PrintJSON(cmd, text)
-	case form == "ndjson":
-		return PrintRows(cmd.OutOrStdout(), form, []json.RawMessage{UnescapeHTML(text)})
+	case format == "ndjson":
+		return PrintRows(cmd.OutOrStdout(), format, []json.RawMessage{UnescapeHTML(text)})
 	}
-	rows, err := propertiesOf("", UnescapeHTML(text))
+	rows, err := flattenProperties("", UnescapeHTML(text))
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ type property struct{ Property, Value string }
 
 // flattenProperties returns the properties of an object, each named by path followed by its own
 // name. Nested objects and arrays of objects are expanded into names such as "A.B" and "A[0].B".
-func propertiesOf(path string, object json.RawMessage) ([]property, error) {
+func flattenProperties(path string, object json.RawMessage) ([]property, error) {
 	r, err := ParseRow(object)
 	if err != nil {
 		return nil, err
@@ -62,11 +62,11 @@ func propertiesOf(path string, object json.RawMessage) ([]property, error) {
 			objects = []json.RawMessage{value}
 		}
 		for i, object := range objects {
-			below := path + name + "."
+			prefix := path + name + "."
 			if isList {
-				below = fmt.Sprintf("%s%s[%d].", path, name, i)
+				prefix = fmt.Sprintf("%s%s[%d].", path, name, i)
 			}
-			inner, err := propertiesOf(below, object)
+			inner, err := flattenProperties(prefix, object)
 			if err != nil {
 				return nil, err
 			}
@@ -104,31 +104,31 @@ func PageSize(cmd *cobra.Command) string {
 
 // ApplyLimit truncates list to --limit and prints a note if it did. For an empty list, it prints
 // emptyNote.
-func ApplyLimit[T any](cmd *cobra.Command, list []T, none string) []T {
+func ApplyLimit[T any](cmd *cobra.Command, list []T, emptyNote string) []T {
 	limit, _ := cmd.Flags().GetUint32("limit")
 	if int64(len(list)) <= int64(limit) {
-		return NoteIfEmpty(cmd, list, none)
+		return NoteIfEmpty(cmd, list, emptyNote)
 	}
 	Notef(cmd, "Showing the first %d. Raise --limit to see more.", limit)
 	return list[:limit]
 }
 
 // NoteIfEmpty prints emptyNote if list is empty, and returns list.
-func NoteIfEmpty[T any](cmd *cobra.Command, list []T, none string) []T {
+func NoteIfEmpty[T any](cmd *cobra.Command, list []T, emptyNote string) []T {
 	if len(list) == 0 {
-		Notef(cmd, "%s", none)
+		Notef(cmd, "%s", emptyNote)
 	}
 	return list
 }
 
 // ShowResponse prints the whole response in the formats json and ndjson, and rows in other formats.
 func ShowResponse(cmd *cobra.Command, response json.RawMessage, rows []any) error {
-	form, err := OutputFormat(cmd.Flag("output").Value.String(), IsTerminal(cmd.OutOrStdout()))
+	format, err := OutputFormat(cmd.Flag("output").Value.String(), IsTerminal(cmd.OutOrStdout()))
 	switch {
 	case err != nil:
 		return err
-	case form == "json" || form == "ndjson":
-		return PrintRows(cmd.OutOrStdout(), form, []json.RawMessage{EscapeControls(response)})
+	case format == "json" || format == "ndjson":
+		return PrintRows(cmd.OutOrStdout(), format, []json.RawMessage{EscapeControls(response)})
 	case len(rows) == 0:
 		return nil
 	}
@@ -142,23 +142,23 @@ func WithOutput(cmd *cobra.Command) *cobra.Command {
 }
 
 // Show prints rows in the format that --output selects. A table truncates long values.
-func Show(cmd *cobra.Command, rows []any) error { return showWith(cmd, rows, "table") }
+func Show(cmd *cobra.Command, rows []any) error { return showRows(cmd, rows, "table") }
 
 // ShowFull is like [Show], but does not truncate values. Use it for rows that contain messages.
-func ShowFull(cmd *cobra.Command, rows []any) error { return showWith(cmd, rows, FullTable) }
+func ShowFull(cmd *cobra.Command, rows []any) error { return showRows(cmd, rows, FullTable) }
 
 // showRows prints rows in the format that --output selects. If that is a table, it uses
 // tableFormat, which is "table" or [FullTable].
-func showWith(cmd *cobra.Command, rows []any, table string) error {
-	form, err := cmd.Flags().GetString("output")
+func showRows(cmd *cobra.Command, rows []any, tableFormat string) error {
+	format, err := cmd.Flags().GetString("output")
 	if err != nil {
 		return err
 	}
-	if form, err = OutputFormat(form, IsTerminal(cmd.OutOrStdout())); err != nil {
+	if format, err = OutputFormat(format, IsTerminal(cmd.OutOrStdout())); err != nil {
 		return err
 	}
-	if form == "table" {
-		form = table
+	if format == "table" {
+		format = tableFormat
 	}
 	texts := make([]json.RawMessage, len(rows))
 	for i, r := range rows {
@@ -167,22 +167,22 @@ func showWith(cmd *cobra.Command, rows []any, table string) error {
 		}
 		texts[i] = UnescapeHTML(texts[i])
 	}
-	return PrintRows(cmd.OutOrStdout(), form, texts)
+	return PrintRows(cmd.OutOrStdout(), format, texts)
 }
 
 // ShowResults prints results unchanged in the formats json and ndjson. For other formats, it
 // decodes each result and prints what row returns for it.
-func ShowResults[T any](cmd *cobra.Command, results []json.RawMessage, row func(*T) any, table string) error {
+func ShowResults[T any](cmd *cobra.Command, results []json.RawMessage, row func(*T) any, tableFormat string) error {
 	terminal := IsTerminal(cmd.OutOrStdout())
-	form, err := OutputFormat(cmd.Flag("output").Value.String(), terminal)
+	format, err := OutputFormat(cmd.Flag("output").Value.String(), terminal)
 	if err != nil {
 		return err
 	}
-	if form == "json" || form == "ndjson" {
+	if format == "json" || format == "ndjson" {
 		for i := 0; terminal && i < len(results); i++ {
 			results[i] = EscapeControls(results[i])
 		}
-		return PrintRows(cmd.OutOrStdout(), form, results)
+		return PrintRows(cmd.OutOrStdout(), format, results)
 	}
 	rows := make([]any, len(results))
 	for i, text := range results {
@@ -192,7 +192,7 @@ func ShowResults[T any](cmd *cobra.Command, results []json.RawMessage, row func(
 		}
 		rows[i] = row(&result)
 	}
-	return showWith(cmd, rows, table)
+	return showRows(cmd, rows, tableFormat)
 }
 
 // UnescapeHTML replaces the JSON escapes of <, > and &, which are frequent in index definitions,
@@ -205,8 +205,8 @@ func UnescapeHTML(text []byte) []byte {
 			continue
 		}
 		if i+6 <= len(text) {
-			if sign, ok := map[string]byte{`\u003c`: '<', `\u003e`: '>', `\u0026`: '&'}[string(text[i:i+6])]; ok {
-				out = append(out, sign)
+			if char, ok := map[string]byte{`\u003c`: '<', `\u003e`: '>', `\u0026`: '&'}[string(text[i:i+6])]; ok {
+				out = append(out, char)
 				i += 5
 				continue
 			}
@@ -219,23 +219,23 @@ func UnescapeHTML(text []byte) []byte {
 
 // OutputFormat validates the value of --output. The default is table on a terminal, and ndjson
 // otherwise.
-func OutputFormat(form string, terminal bool) (string, error) {
-	switch form {
+func OutputFormat(format string, terminal bool) (string, error) {
+	switch format {
 	case "table", "json", "ndjson", "csv", "spreadsheet":
-		return form, nil
+		return format, nil
 	case "":
 		if terminal {
 			return "table", nil
 		}
 		return "ndjson", nil
 	}
-	return "", Usagef("%q is not an output format: use table, json, ndjson, csv or spreadsheet", form)
+	return "", Usagef("%q is not an output format: use table, json, ndjson, csv or spreadsheet", format)
 }
 
 // PrintWarnings prints each warning on its own line.
-func PrintWarnings(to io.Writer, warnings []string) {
+func PrintWarnings(w io.Writer, warnings []string) {
 	for _, text := range warnings {
-		fmt.Fprintln(to, "warning:", text)
+		fmt.Fprintln(w, "warning:", text)
 	}
 }
 

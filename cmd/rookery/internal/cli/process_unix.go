@@ -19,8 +19,8 @@ func ProcessExists(pid int) bool {
 
 // IsBrokenPipe reports whether a write to a file failed because the read end is closed.
 func IsBrokenPipe(err error) bool {
-	failed, ok := errors.AsType[*os.PathError](err)
-	return ok && errors.Is(failed, syscall.EPIPE)
+	pathErr, ok := errors.AsType[*os.PathError](err)
+	return ok && errors.Is(pathErr, syscall.EPIPE)
 }
 
 // HasNoReader reports whether f is a pipe whose read end is closed.

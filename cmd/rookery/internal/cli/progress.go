@@ -11,30 +11,30 @@ import (
 // These constants set how often progress is shown, and the width of the bar in characters. A bar is
 // redrawn often enough to look smooth; lines are printed rarely enough not to flood a log.
 const (
-	barEvery  = 100 * time.Millisecond
-	lineEvery = 5 * time.Second
-	barCells  = 30
+	barInterval  = 100 * time.Millisecond
+	lineInterval = 5 * time.Second
+	barWidth     = 30
 )
 
 // Progress shows the progress of long work: as a bar on a terminal, and otherwise as an occasional
 // line.
 type Progress struct {
-	w     io.Writer
-	Name  string
-	now   func() time.Time
-	bar   bool
-	every time.Duration
-	next  time.Time
-	shown bool
+	w          io.Writer
+	Name       string
+	now        func() time.Time
+	bar        bool
+	interval   time.Duration
+	nextUpdate time.Time
+	shown      bool
 }
 
 // NewProgress returns a progress display that writes to w. It stays silent for short work.
 func NewProgress(w io.Writer, name string, now func() time.Time) *Progress {
-	p := &Progress{w: w, Name: name, now: now, every: lineEvery}
+	p := &Progress{w: w, Name: name, now: now, interval: lineInterval}
 	if IsTerminal(w) {
-		p.bar, p.every = true, barEvery
+		p.bar, p.interval = true, barInterval
 	}
-	p.next = now().Add(p.every) // Delay the first update, so that short work shows no progress.
+	p.nextUpdate = now().Add(p.interval) // Delay the first update, so that short work shows no progress.
 	return p
 }
 
@@ -51,20 +51,20 @@ func IsTerminal(w io.Writer) bool {
 // Update shows that done of total units are complete, unless the previous update was too recent.
 func (p *Progress) Update(done, total int64) {
 	now := p.now()
-	if now.Before(p.next) {
+	if now.Before(p.nextUpdate) {
 		return
 	}
-	p.next, p.shown = now.Add(p.every), true
-	part := 0.0
+	p.nextUpdate, p.shown = now.Add(p.interval), true
+	fraction := 0.0
 	if total > 0 {
-		part = min(1, float64(done)/float64(total))
+		fraction = min(1, float64(done)/float64(total))
 	}
 	if !p.bar {
-		fmt.Fprintf(p.w, "%s: %.0f %%\n", p.Name, part*100)
+		fmt.Fprintf(p.w, "%s: %.0f %%\n", p.Name, fraction*100)
 		return
 	}
-	full := int(part * barCells)
-	fmt.Fprintf(p.w, "\r\x1b[K%s [%s%s] %3.0f %%", p.Name, strings.Repeat("#", full), strings.Repeat("-", barCells-full), part*100)
+	filled := int(fraction * barWidth)
+	fmt.Fprintf(p.w, "\r\x1b[K%s [%s%s] %3.0f %%", p.Name, strings.Repeat("#", filled), strings.Repeat("-", barWidth-filled), fraction*100)
 }
 
 // End erases the bar, so that later output starts on an empty line.

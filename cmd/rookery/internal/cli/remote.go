@@ -40,24 +40,24 @@ func (d Remote) ReserveOperationID(ctx context.Context) (id string, err error) {
 
 // OperationError returns the error of a failed operation, or fallback if the server does not report
 // one.
-func (d Remote) OperationError(ctx context.Context, id string, otherwise error) error {
+func (d Remote) OperationError(ctx context.Context, id string, fallback error) error {
 	var state struct {
 		Status string
 		Result struct{ Message string }
 	}
 	if d.Get(ctx, "/operations/state", url.Values{"id": {id}}, &state) != nil || state.Result.Message == "" {
-		return otherwise
+		return fallback
 	}
 	return &RemoteError{Message: state.Result.Message}
 }
 
 // Get sends a GET request and decodes the response into result, which may be nil.
-func (d Remote) Get(ctx context.Context, path string, params url.Values, into any) error {
-	return d.Exchange(ctx, http.MethodGet, path, params, nil, into)
+func (d Remote) Get(ctx context.Context, path string, params url.Values, result any) error {
+	return d.Exchange(ctx, http.MethodGet, path, params, nil, result)
 }
 
 // Exchange sends body as JSON and decodes the response into result. Both may be nil.
-func (d Remote) Exchange(ctx context.Context, method, path string, params url.Values, body, into any) error {
+func (d Remote) Exchange(ctx context.Context, method, path string, params url.Values, body, result any) error {
 	var content io.Reader
 	contentType := ""
 	if body != nil {
@@ -67,32 +67,32 @@ func (d Remote) Exchange(ctx context.Context, method, path string, params url.Va
 		}
 		content, contentType = bytes.NewReader(text), "application/json"
 	}
-	return d.Upload(ctx, method, path, params, content, contentType, into)
+	return d.Upload(ctx, method, path, params, content, contentType, result)
 }
 
 // Upload sends content unchanged and decodes the response into result, which may be nil.
-func (d Remote) Upload(ctx context.Context, method, path string, params url.Values, content io.Reader, contentType string, into any) error {
+func (d Remote) Upload(ctx context.Context, method, path string, params url.Values, content io.Reader, contentType string, result any) error {
 	resp, err := d.Send(ctx, method, path, params, content, contentType)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	if into == nil {
+	if result == nil {
 		return nil
 	}
-	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
+	if err := json.NewDecoder(resp.Body).Decode(result); err != nil {
 		return fmt.Errorf("the response of %s is not that of a Rookery server, or ended early: %w", resp.Request.URL.Host, err)
 	}
 	return nil
 }
 
 // GetJSON sends a GET request and decodes the JSON response.
-func GetJSON(ctx context.Context, address string, into any) error {
+func GetJSON(ctx context.Context, address string, result any) error {
 	text, err := Call(ctx, http.MethodGet, address, "")
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(text, into)
+	return json.Unmarshal(text, result)
 }
 
 // Call sends a request and returns the body of a successful response.
@@ -110,12 +110,12 @@ func Call(ctx context.Context, method, address, body string) ([]byte, error) {
 }
 
 // CallJSON is like [Call], but decodes the JSON response.
-func CallJSON(ctx context.Context, method, address, body string, into any) error {
+func CallJSON(ctx context.Context, method, address, body string, result any) error {
 	text, err := Call(ctx, method, address, body)
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(text, into)
+	return json.Unmarshal(text, result)
 }
 
 // Server returns the server that hosts d, for routes outside of databases.

@@ -45,7 +45,7 @@ func (e *RemoteError) IsException(exception string) bool {
 // ReplaceNotFound replaces a 404 response of a Rookery server, which often has no message, with the
 // formatted error. It returns other errors unchanged.
 func ReplaceNotFound(err error, format string, args ...any) error {
-	if failed, ok := errors.AsType[*RemoteError](err); ok && failed.StatusCode == http.StatusNotFound && failed.Type != notRookery {
+	if remoteErr, ok := errors.AsType[*RemoteError](err); ok && remoteErr.StatusCode == http.StatusNotFound && remoteErr.Type != foreignResponseType {
 		return fmt.Errorf(format, args...)
 	}
 	return err
@@ -53,7 +53,7 @@ func ReplaceNotFound(err error, format string, args ...any) error {
 
 // foreignResponseType is the RemoteError.Type of a response that does not come from a Rookery
 // server.
-const notRookery = "foreign"
+const foreignResponseType = "foreign"
 
 // errorBytesMax bounds how much of an error response is read. It is far more than the report of an
 // import needs.
@@ -67,40 +67,40 @@ func Do(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	server := req.URL.Scheme + "://" + req.URL.Host
-	kind := resp.Header.Get("Content-Type")
-	isPage := strings.HasPrefix(kind, "text/html") && resp.Header.Get("Attachment-Hash") == ""
-	if resp.StatusCode < http.StatusMultipleChoices && !isPage {
+	contentType := resp.Header.Get("Content-Type")
+	isHTMLPage := strings.HasPrefix(contentType, "text/html") && resp.Header.Get("Attachment-Hash") == ""
+	if resp.StatusCode < http.StatusMultipleChoices && !isHTMLPage {
 		return resp, nil
 	}
 	defer func() { _ = resp.Body.Close() }()
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, errorBytesMax))
-	failed := &RemoteError{StatusCode: resp.StatusCode}
+	remoteErr := &RemoteError{StatusCode: resp.StatusCode}
 	switch line := strings.TrimSpace(string(text)); {
-	case json.Unmarshal(text, failed) == nil && failed.Message != "":
-		failed.Message += adviceFor(req.Context(), server, failed, resp.Header.Get("Database-Missing"))
-	case line == "" || strings.Contains(kind, "json"):
-		failed.Message = fmt.Sprintf("%s returned %s for %s", server, resp.Status, req.URL.Path)
-	case isPage || strings.ContainsAny(line, "<{\n"):
-		failed.Type, failed.Message = notRookery, fmt.Sprintf("%s returned a web page (%s): check that this is the address of a Rookery server", server, resp.Status)
+	case json.Unmarshal(text, remoteErr) == nil && remoteErr.Message != "":
+		remoteErr.Message += hintFor(req.Context(), server, remoteErr, resp.Header.Get("Database-Missing"))
+	case line == "" || strings.Contains(contentType, "json"):
+		remoteErr.Message = fmt.Sprintf("%s returned %s for %s", server, resp.Status, req.URL.Path)
+	case isHTMLPage || strings.ContainsAny(line, "<{\n"):
+		remoteErr.Type, remoteErr.Message = foreignResponseType, fmt.Sprintf("%s returned a web page (%s): check that this is the address of a Rookery server", server, resp.Status)
 	default:
-		failed.Type, failed.Message = notRookery, fmt.Sprintf("%s returned %s: %.200s", server, resp.Status, line)
+		remoteErr.Type, remoteErr.Message = foreignResponseType, fmt.Sprintf("%s returned %s: %.200s", server, resp.Status, line)
 	}
-	return nil, failed
+	return nil, remoteErr
 }
 
 // hintFor returns command-line advice to append to the server's error message, or "" if there is
 // none.
-func adviceFor(ctx context.Context, server string, failed *RemoteError, missing string) string {
+func hintFor(ctx context.Context, server string, remoteErr *RemoteError, missingDatabase string) string {
 	switch {
-	case missing != "":
-		return MissingDatabaseHint(ctx, server, missing)
-	case failed.IsException("DatabaseDisabled"):
+	case missingDatabase != "":
+		return MissingDatabaseHint(ctx, server, missingDatabase)
+	case remoteErr.IsException("DatabaseDisabled"):
 		return "\nEnable it with 'rookery database enable'."
-	case failed.IsException("DatabaseNotRelevant"):
+	case remoteErr.IsException("DatabaseNotRelevant"):
 		return fmt.Sprintf("\n'rookery cluster status %s' shows the URLs of the nodes.", server)
-	case failed.IsException("DocumentConflict"):
+	case remoteErr.IsException("DocumentConflict"):
 		return "\nSee the versions with 'rookery document conflict show'."
-	case failed.IsException("RouteNotFound"):
+	case remoteErr.IsException("RouteNotFound"):
 		return "\nCheck the URL, and that the server is not older than this program."
 	}
 	return ""

@@ -12,10 +12,10 @@ import (
 func Finish(root *cobra.Command) {
 	root.SilenceUsage = true
 	root.SilenceErrors = true
-	adoptCobraCommands(root)
-	withUsageChecks(root)
+	addBuiltinCommands(root)
+	installUsageChecks(root)
 	hideGroupUsage(root)
-	shareExamples(root)
+	inheritExamples(root)
 	addPermissionHelp(root)
 }
 

@@ -30,9 +30,9 @@ type Row struct {
 }
 
 // PrintRows writes JSON objects in the given output format.
-func PrintRows(w io.Writer, form string, rows []json.RawMessage) error {
+func PrintRows(w io.Writer, format string, rows []json.RawMessage) error {
 	w = TerminalSafe(w)
-	switch form {
+	switch format {
 	case "json":
 		var b bytes.Buffer
 		if err := json.Indent(&b, JoinArray(rows), "", "  "); err != nil {
@@ -50,17 +50,17 @@ func PrintRows(w io.Writer, form string, rows []json.RawMessage) error {
 		}
 		return nil
 	}
-	taken := make([]Row, len(rows))
+	parsed := make([]Row, len(rows))
 	for i, r := range rows {
 		var err error
-		if taken[i], err = ParseRow(r); err != nil {
+		if parsed[i], err = ParseRow(r); err != nil {
 			return err
 		}
 	}
-	if form == "csv" {
-		return printCSV(w, taken)
+	if format == "csv" {
+		return printCSV(w, parsed)
 	}
-	return printTable(w, taken, form == FullTable)
+	return printTable(w, parsed, format == FullTable)
 }
 
 // JoinArray returns the rows as one JSON array. Unlike json.Marshal, it does not escape <, > and &.
@@ -151,7 +151,7 @@ func printCSV(w io.Writer, rows []Row) error {
 	return out.Error()
 }
 
-func printTable(w io.Writer, rows []Row, whole bool) error {
+func printTable(w io.Writer, rows []Row, full bool) error {
 	names := Columns(rows)
 	if len(names) == 0 {
 		return nil
@@ -162,7 +162,7 @@ func printTable(w io.Writer, rows []Row, whole bool) error {
 		cells := make([]string, len(names))
 		for i, name := range names {
 			// A truncated ID would be useless.
-			if cells[i] = OneLine(FormatCell(r.Cells[name])); name != IDColumn && !whole {
+			if cells[i] = OneLine(FormatCell(r.Cells[name])); name != IDColumn && !full {
 				cells[i] = Truncate(cells[i])
 			}
 		}

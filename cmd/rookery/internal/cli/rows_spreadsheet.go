@@ -15,7 +15,7 @@ func printSpreadsheet(w io.Writer, rows []json.RawMessage) error {
 	for i, text := range rows {
 		var err error
 		if docs[i], err = jsondoc.Parse(text); err == nil {
-			err = seen.Note(docs[i])
+			err = seen.AddFields(docs[i])
 		}
 		if err != nil {
 			return err

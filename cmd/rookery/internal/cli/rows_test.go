@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestPrintRows_LeavesSignsReadable(t *testing.T) {
+func TestPrintRows_DoesNotEscapeHTML(t *testing.T) {
 	var out strings.Builder
 	if err := PrintRows(&out, "json", []json.RawMessage{[]byte(`{"Range":"Price < 10"}`), []byte(`{"Range":"a & b"}`)}); err != nil {
 		t.Fatal(err)
@@ -19,7 +19,7 @@ func TestPrintRows_LeavesSignsReadable(t *testing.T) {
 	}
 }
 
-func TestPrintRows_CutsCellsButNotIDs(t *testing.T) {
+func TestPrintRows_TruncatesCellsButNotIDs(t *testing.T) {
 	long := strings.Repeat("x", cellRunesMax+1)
 	row := `{"Name":"` + long + `","@metadata":{"@id":"` + long + `"}}`
 	var out strings.Builder

@@ -58,11 +58,11 @@ func Confirm(cmd *cobra.Command, format string, args ...any) error {
 	if yes, _ := cmd.Flags().GetBool("yes"); yes {
 		return nil
 	}
-	what := OneLine(fmt.Sprintf(format, args...))
+	action := OneLine(fmt.Sprintf(format, args...))
 	if in, ok := cmd.InOrStdin().(*os.File); !ok || !IsTerminal(in) || !IsTerminal(cmd.ErrOrStderr()) {
-		return Usagef("nothing was changed: this would %s. Add --yes to confirm", what)
+		return Usagef("nothing was changed: this would %s. Add --yes to confirm", action)
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "This will %s. Continue? [y/N] ", what)
+	fmt.Fprintf(cmd.ErrOrStderr(), "This will %s. Continue? [y/N] ", action)
 	line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // A read error without input counts as "no".
 	if line = strings.ToLower(strings.TrimSpace(line)); line != "y" && line != "yes" {
 		return errors.New("nothing was changed")

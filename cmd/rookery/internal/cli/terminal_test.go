@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestEscapingWriter_LetsNoControlCharacterAct(t *testing.T) {
+func TestEscapingWriter_EscapesControlCharacters(t *testing.T) {
 	const text, want = "é\x1b[2J\u009b\u202e\r\t\n", `é\u001b[2J\u009b\u202e\u000d` + "\t\n"
 	for i := range len(text) { // Split at every byte, including inside of multi-byte characters.
 		var b bytes.Buffer

@@ -79,9 +79,9 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 	if ago.Set(text) == nil {
 		return now.Add(-time.Duration(ago)), nil
 	}
-	exact := strings.ToUpper(strings.Replace(strings.TrimSpace(text), " ", "T", 1))
+	normalized := strings.ToUpper(strings.Replace(strings.TrimSpace(text), " ", "T", 1))
 	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04Z07:00", "2006-01-02T15:04", time.DateOnly} {
-		if t, err := time.ParseInLocation(layout, exact, now.Location()); err == nil {
+		if t, err := time.ParseInLocation(layout, normalized, now.Location()); err == nil {
 			return t, nil
 		}
 	}

@@ -30,42 +30,42 @@ func (e *usageError) Error() string { return e.text }
 func IsUsageError(err error) bool { return fault.Of(err) == fault.Invalid }
 
 // groupAnnotation marks a command that only holds subcommands.
-const groupMark = "group"
+const groupAnnotation = "group"
 
 // IsGroup reports whether cmd only holds subcommands. It is valid after [Finish].
-func IsGroup(cmd *cobra.Command) bool { return cmd.Annotations[groupMark] != "" }
+func IsGroup(cmd *cobra.Command) bool { return cmd.Annotations[groupAnnotation] != "" }
 
 // installUsageChecks makes cmd and all of its descendants validate the command line before any work
 // begins, and report mistakes in a uniform way.
-func withUsageChecks(cmd *cobra.Command) {
+func installUsageChecks(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
-		withUsageChecks(sub)
+		installUsageChecks(sub)
 	}
-	cmd.SetFlagErrorFunc(explainFlag)
+	cmd.SetFlagErrorFunc(explainFlagError)
 	// For a command that is not runnable, Cobra would respond to any unknown word by printing the
 	// help and exiting with 0.
 	if !cmd.Runnable() {
-		annotate(cmd, groupMark, "true")
-		cmd.Args = refuseCommand
+		annotate(cmd, groupAnnotation, "true")
+		cmd.Args = rejectUnknownCommand
 		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 		return
 	}
-	count, before := cmd.Args, cmd.PreRunE
-	cmd.Args = func(cmd *cobra.Command, args []string) error { return checkCall(cmd, count, args) }
+	validateArgs, preRun := cmd.Args, cmd.PreRunE
+	cmd.Args = func(cmd *cobra.Command, args []string) error { return checkInvocation(cmd, validateArgs, args) }
 	// RunE receives the same args slice, so it sees the normalized URL.
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
-		if err := spellOutAddress(cmd, args); err != nil || before == nil {
+		if err := normalizeURLArgument(cmd, args); err != nil || preRun == nil {
 			return err
 		}
-		return before(cmd, args)
+		return preRun(cmd, args)
 	}
 }
 
 // checkInvocation validates the arguments and flags of a runnable command.
-func checkCall(cmd *cobra.Command, count cobra.PositionalArgs, args []string) error {
-	if count != nil {
-		if err := count(cmd, args); err != nil {
-			return UsageErrorWithHelp(cmd, explainCount(cmd, args, err))
+func checkInvocation(cmd *cobra.Command, validateArgs cobra.PositionalArgs, args []string) error {
+	if validateArgs != nil {
+		if err := validateArgs(cmd, args); err != nil {
+			return UsageErrorWithHelp(cmd, explainArgCount(cmd, args, err))
 		}
 	}
 	if err := errors.Join(cmd.ValidateRequiredFlags(), cmd.ValidateFlagGroups()); err != nil {
@@ -76,25 +76,25 @@ func checkCall(cmd *cobra.Command, count cobra.PositionalArgs, args []string) er
 			return &usageError{err.Error()}
 		}
 	}
-	return checkAddress(cmd, args)
+	return checkURLArgument(cmd, args)
 }
 
 // explainArgCount returns a better message for Cobra's error about the number of arguments: it
 // names the expected arguments instead of only counting them. It does not echo excess arguments,
 // because they may be secrets.
-func explainCount(cmd *cobra.Command, args []string, err error) string {
+func explainArgCount(cmd *cobra.Command, args []string, err error) string {
 	if IsUsageError(err) || !strings.Contains(err.Error(), "arg(s)") && !strings.HasPrefix(err.Error(), "unknown command") {
 		return err.Error()
 	}
-	needed := strings.Fields(cmd.Use)[1:]
-	if i := slices.IndexFunc(needed, func(word string) bool { return word[0] == '[' || word[0] == '-' }); i >= 0 {
-		needed = needed[:i]
+	required := strings.Fields(cmd.Use)[1:]
+	if i := slices.IndexFunc(required, func(word string) bool { return word[0] == '[' || word[0] == '-' }); i >= 0 {
+		required = required[:i]
 	}
 	switch {
-	case len(args) < len(needed):
-		return "missing arguments: expected " + strings.Join(needed, " ") + fmt.Sprintf(", got %d", len(args))
-	case cmd.HasAvailableSubCommands() && !exists(args[0]):
-		return unknownCommand(cmd, args[0])
+	case len(args) < len(required):
+		return "missing arguments: expected " + strings.Join(required, " ") + fmt.Sprintf(", got %d", len(args))
+	case cmd.HasAvailableSubCommands() && !fileExists(args[0]):
+		return unknownCommandMessage(cmd, args[0])
 	case URLArgument(cmd) == "URL/DATABASE":
 		return "too many arguments: the database is part of the URL, and a text with spaces needs quotes"
 	}
@@ -112,27 +112,27 @@ func UsageErrorWithHelp(cmd *cobra.Command, text string) error {
 
 // rejectUnknownCommand validates the arguments of a group. Any argument is an error, because it did
 // not match a subcommand.
-func refuseCommand(cmd *cobra.Command, args []string) error {
+func rejectUnknownCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	err := UsageErrorWithHelp(cmd, unknownCommand(cmd, args[0]))
+	err := UsageErrorWithHelp(cmd, unknownCommandMessage(cmd, args[0]))
 	if !cmd.HasParent() {
-		return firstWordError{err}
+		return unknownRootCommandError{err}
 	}
 	return err
 }
 
 // unknownRootCommandError reports an unknown top-level command. It is the only usage error that
 // exits with 1, because test/released checks that exit code as a compatibility promise.
-type firstWordError struct{ error }
+type unknownRootCommandError struct{ error }
 
 // ExitCode returns the exit code of the process.
-func (firstWordError) ExitCode() int { return ExitFailure }
+func (unknownRootCommandError) ExitCode() int { return ExitFailure }
 
 // unknownCommandMessage returns the message for a word that is not a subcommand of cmd, with a
 // suggestion if there is one.
-func unknownCommand(cmd *cobra.Command, word string) string {
+func unknownCommandMessage(cmd *cobra.Command, word string) string {
 	var names []string
 	for _, sub := range cmd.Commands() {
 		if sub.IsAvailableCommand() {
@@ -151,29 +151,29 @@ func unknownCommand(cmd *cobra.Command, word string) string {
 // DidYouMean returns a suffix for an error message that suggests the name closest to word. It
 // returns "" if no name is close.
 func DidYouMean(word string, names []string) string {
-	if near := spelling.Nearest(word, min(len(word)/2, editsMax), names...); near != "" {
-		return fmt.Sprintf(": did you mean %q?", near)
+	if nearest := spelling.Nearest(word, min(len(word)/2, editDistanceMax), names...); nearest != "" {
+		return fmt.Sprintf(": did you mean %q?", nearest)
 	}
 	return ""
 }
 
 // editDistanceMax is the maximum edit distance between a misspelled word and a suggested name.
-const editsMax = 2
+const editDistanceMax = 2
 
 // addressFlags are the flags with which other programs take the address of a server or database.
 // Users who try one of them get a hint.
 var addressFlags = []string{"url", "server", "host", "port", "database", "db"}
 
 // explainFlagError turns an error from flag parsing into a usage error with a hint.
-func explainFlag(cmd *cobra.Command, err error) error {
+func explainFlagError(cmd *cobra.Command, err error) error {
 	// Report the unknown command instead: the flag may be valid for the command that the user
 	// meant.
 	if words := cmd.Flags().Args(); IsGroup(cmd) && len(words) > 0 {
-		return refuseCommand(cmd, words)
+		return rejectUnknownCommand(cmd, words)
 	}
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
-		return UsageErrorWithHelp(cmd, plainFlagError(err))
+		return UsageErrorWithHelp(cmd, flagValueMessage(err))
 	}
 	name := unknown.GetSpecifiedName()
 	var names []string
@@ -193,7 +193,7 @@ func explainFlag(cmd *cobra.Command, err error) error {
 
 // flagValueMessage returns the message for a flag error. For an invalid value, it states what the
 // flag expects instead of showing the error of a Go function such as strconv.ParseInt.
-func plainFlagError(err error) string {
+func flagValueMessage(err error) string {
 	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
 	if !ok {
 		return err.Error()
@@ -219,7 +219,7 @@ func plainFlagError(err error) string {
 	return fmt.Sprintf("invalid argument %q for --%s: expected %s", invalid.GetValue(), invalid.GetFlag().Name, want)
 }
 
-func exists(name string) bool {
+func fileExists(name string) bool {
 	_, err := os.Stat(name)
 	return err == nil
 }

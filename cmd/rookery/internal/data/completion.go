@@ -15,7 +15,7 @@ import (
 
 // completer provides tab completion in the shell. It caches the names of collections, indexes and
 // fields.
-type vocabulary struct {
+type completer struct {
 	db          cli.Remote
 	collections []string
 	indexes     []string
@@ -35,10 +35,10 @@ var (
 	}
 )
 
-func (v *vocabulary) load(ctx context.Context) error { return v.read(ctx, v.db) }
+func (v *completer) load(ctx context.Context) error { return v.loadFrom(ctx, v.db) }
 
 // loadFrom fetches the names of the collections and indexes of db.
-func (v *vocabulary) read(ctx context.Context, db cli.Remote) error {
+func (v *completer) loadFrom(ctx context.Context, db cli.Remote) error {
 	collections, err := collectionNames(ctx, db)
 	if err != nil {
 		return err
@@ -54,61 +54,61 @@ func (v *vocabulary) read(ctx context.Context, db cli.Remote) error {
 }
 
 var (
-	wordBehind   = regexp.MustCompile(`[\w@.\[\]]*$`)
-	sourceOf     = regexp.MustCompile(`(?i)\bfrom\s+(?:'([^']+)'|"([^"]+)"|([\w@]+))`)
-	indexOf      = regexp.MustCompile(`(?i)\bfrom\s+index\s+(?:'([^']+)'|"([^"]+)")()`)
-	behindFrom   = regexp.MustCompile(`(?i)\bfrom\s+['"]?$`)
-	aliasOf      = regexp.MustCompile(`(?i)\bfrom\s+(?:index\s+)?(?:'[^']+'|"[^"]+"|[\w@]+)\s+(?:as\s+)?(\w+)`)
-	behindSchema = regexp.MustCompile(`(?i)^\s*\.schema\s+$`)
+	lastWordPattern       = regexp.MustCompile(`[\w@.\[\]]*$`)
+	fromCollectionPattern = regexp.MustCompile(`(?i)\bfrom\s+(?:'([^']+)'|"([^"]+)"|([\w@]+))`)
+	fromIndexPattern      = regexp.MustCompile(`(?i)\bfrom\s+index\s+(?:'([^']+)'|"([^"]+)")()`)
+	afterFromPattern      = regexp.MustCompile(`(?i)\bfrom\s+['"]?$`)
+	aliasPattern          = regexp.MustCompile(`(?i)\bfrom\s+(?:index\s+)?(?:'[^']+'|"[^"]+"|[\w@]+)\s+(?:as\s+)?(\w+)`)
+	afterSchemaPattern    = regexp.MustCompile(`(?i)^\s*\.schema\s+$`)
 	// captures the partly typed name with its opening quote
-	indexName = regexp.MustCompile(`(?i)\bfrom\s+index\s+(['"][^'"]*)?$`)
+	partialIndexNamePattern = regexp.MustCompile(`(?i)\bfrom\s+index\s+(['"][^'"]*)?$`)
 )
 
 // complete returns the last word of text and the candidates that can replace it: fields first, then
 // keywords, then functions. Matching is case-insensitive.
-func (v *vocabulary) complete(ctx context.Context, text string) (word string, all []string) {
-	word = wordBehind.FindString(text)
-	switch m := indexName.FindStringSubmatch(text); {
+func (v *completer) complete(ctx context.Context, text string) (word string, candidates []string) {
+	word = lastWordPattern.FindString(text)
+	switch m := partialIndexNamePattern.FindStringSubmatch(text); {
 	case m != nil:
 		word = m[1]
 		quote := (word + "'")[:1]
 		for _, name := range v.indexes {
-			all = append(all, quote+name+quote)
+			candidates = append(candidates, quote+name+quote)
 		}
-	case behindFrom.MatchString(strings.TrimSuffix(text, word)):
-		all = slices.Concat(v.collections, []string{"index", "@all_docs"})
-	case behindSchema.MatchString(strings.TrimSuffix(text, word)):
-		all = slices.Clone(v.collections)
+	case afterFromPattern.MatchString(strings.TrimSuffix(text, word)):
+		candidates = slices.Concat(v.collections, []string{"index", "@all_docs"})
+	case afterSchemaPattern.MatchString(strings.TrimSuffix(text, word)):
+		candidates = slices.Clone(v.collections)
 	default:
 		alias := ""
-		if m := aliasOf.FindStringSubmatch(text); m != nil && strings.HasPrefix(word, m[1]+".") {
+		if m := aliasPattern.FindStringSubmatch(text); m != nil && strings.HasPrefix(word, m[1]+".") {
 			alias = m[1] + "."
 		}
 		for _, path := range v.fieldsOf(ctx, text) {
-			all = append(all, alias+path)
+			candidates = append(candidates, alias+path)
 		}
-		all = slices.Concat(all, keywords, functions)
+		candidates = slices.Concat(candidates, keywords, functions)
 	}
-	return word, slices.DeleteFunc(all, func(s string) bool { return !strings.HasPrefix(strings.ToLower(s), strings.ToLower(word)) })
+	return word, slices.DeleteFunc(candidates, func(s string) bool { return !strings.HasPrefix(strings.ToLower(s), strings.ToLower(word)) })
 }
 
 // fieldsOf returns the fields of the collection or index that the query in text reads from. It
 // returns nil if they cannot be fetched: an error would only disturb a user who is typing a query.
-func (v *vocabulary) fieldsOf(ctx context.Context, text string) []string {
-	from, read := "from index ", v.indexFields
-	m := indexOf.FindStringSubmatch(text)
+func (v *completer) fieldsOf(ctx context.Context, text string) []string {
+	from, fetchFields := "from index ", v.indexFields
+	m := fromIndexPattern.FindStringSubmatch(text)
 	if m == nil {
-		from, read = "from ", v.collectionFields
-		if m = sourceOf.FindStringSubmatch(text); m == nil {
+		from, fetchFields = "from ", v.collectionFields
+		if m = fromCollectionPattern.FindStringSubmatch(text); m == nil {
 			return nil
 		}
 	}
 	name := m[1] + m[2] + m[3]
 	key := strings.ToLower(from + "'" + name + "'")
-	if known, ok := v.fields[key]; ok || v.fields == nil {
-		return known
+	if cached, ok := v.fields[key]; ok || v.fields == nil {
+		return cached
 	}
-	paths := slices.DeleteFunc(read(ctx, name), func(path string) bool { return strings.ContainsFunc(path, cli.IsControl) })
+	paths := slices.DeleteFunc(fetchFields(ctx, name), func(path string) bool { return strings.ContainsFunc(path, cli.IsControl) })
 	if len(paths) == 0 { // Do not cache an empty result: there may be fields next time.
 		return nil
 	}
@@ -118,7 +118,7 @@ func (v *vocabulary) fieldsOf(ctx context.Context, text string) []string {
 }
 
 // collectionFields returns the field paths that occur in a sample of the collection's documents.
-func (v *vocabulary) collectionFields(ctx context.Context, name string) (paths []string) {
+func (v *completer) collectionFields(ctx context.Context, name string) (paths []string) {
 	if strings.EqualFold(name, "@all_docs") {
 		name = ""
 	}
@@ -135,11 +135,11 @@ func (v *vocabulary) collectionFields(ctx context.Context, name string) (paths [
 }
 
 // indexFields returns the fields of the first entries of an index.
-func (v *vocabulary) indexFields(ctx context.Context, name string) (paths []string) {
-	a := asker{db: v.db}
+func (v *completer) indexFields(ctx context.Context, name string) (paths []string) {
+	qr := queryRunner{db: v.db}
 	var got struct{ Results []map[string]json.RawMessage }
 	query := "from index '" + strings.ReplaceAll(name, "'", "''") + "' limit 5"
-	if a.post(ctx, "/queries", url.Values{"debug": {"entries"}}, query, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) }) != nil {
+	if qr.post(ctx, "/queries", url.Values{"debug": {"entries"}}, query, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) }) != nil {
 		return nil
 	}
 	for _, entry := range got.Results {

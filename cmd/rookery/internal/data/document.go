@@ -60,7 +60,7 @@ type metadata struct {
 }
 
 // metadataEnvelope decodes only the metadata of a document.
-type documentHead struct {
+type metadataEnvelope struct {
 	Metadata metadata `json:"@metadata"`
 }
 
@@ -81,13 +81,13 @@ func loadDocuments(cmd *cobra.Command, d cli.Remote, ids []string, params url.Va
 
 // loadMetadata returns the metadata of a document. Commands also use it as an existence check,
 // because many routes return an empty result for a misspelled ID.
-func loadDocumentHead(cmd *cobra.Command, d cli.Remote, id string) (metadata, error) {
-	var head documentHead
+func loadMetadata(cmd *cobra.Command, d cli.Remote, id string) (metadata, error) {
+	var envelope metadataEnvelope
 	found, err := loadDocuments(cmd, d, []string{id}, cli.Params("metadataOnly", "true"))
 	if err == nil {
-		err = json.Unmarshal(found[0], &head)
+		err = json.Unmarshal(found[0], &envelope)
 	}
-	return head.Metadata, err
+	return envelope.Metadata, err
 }
 
 func getDocuments(cmd *cobra.Command, db cli.Remote, ids []string) error {
@@ -120,7 +120,7 @@ func newDocumentListCommand() *cobra.Command {
 		var got struct {
 			Results []struct {
 				line
-				documentHead
+				metadataEnvelope
 			}
 		}
 		path, params := "/docs", cli.Params("startsWith", prefix, "metadataOnly", "true", "pageSize", cli.PageSize(cmd))
@@ -151,7 +151,7 @@ func newDocumentPutCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if doc, err = inCollection(doc, collection); err != nil {
+		if doc, err = setCollection(doc, collection); err != nil {
 			return err
 		}
 		var expected *string
@@ -183,7 +183,7 @@ func storeDocument(cmd *cobra.Command, d cli.Remote, id string, doc json.RawMess
 
 // setCollection returns doc with collection in its metadata. It preserves the order of fields and
 // the exact text of numbers.
-func inCollection(doc json.RawMessage, collection string) (json.RawMessage, error) {
+func setCollection(doc json.RawMessage, collection string) (json.RawMessage, error) {
 	if collection == "" {
 		return doc, nil
 	}
@@ -195,8 +195,8 @@ func inCollection(doc json.RawMessage, collection string) (json.RawMessage, erro
 	if text := all["@metadata"]; text != nil && string(text) != "null" && json.Unmarshal(text, &meta) != nil {
 		return nil, cli.Usagef("@metadata must be an object")
 	}
-	if own, _ := meta["@collection"].(string); own != "" && !strings.EqualFold(own, collection) {
-		return nil, cli.Usagef("the file has the collection %q, not %q: leave out --collection, or change the file", own, collection)
+	if existing, _ := meta["@collection"].(string); existing != "" && !strings.EqualFold(existing, collection) {
+		return nil, cli.Usagef("the file has the collection %q, not %q: leave out --collection, or change the file", existing, collection)
 	}
 	meta["@collection"] = collection
 	fields, err := cli.ParseRow(doc)

@@ -26,11 +26,11 @@ func newAttachmentCommand() *cobra.Command {
 	cmd.AddCommand(
 		cli.Requires(access.ReadDatabase, "POST /databases/{db}/docs",
 			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE ID", "List the attachments of a document", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				head, err := loadDocumentHead(cmd, db, args[0])
+				meta, err := loadMetadata(cmd, db, args[0])
 				if err != nil {
 					return err
 				}
-				return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, head.Attachments, "No attachments. Add one with rookery document attachment put."))
+				return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, meta.Attachments, "No attachments. Add one with rookery document attachment put."))
 			}))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/attachments",
 			cli.DatabaseCommand("get URL/DATABASE ID NAME [FILE]", "Write an attachment to a file or to standard output", cli.NonEmptyArgs(3, 4), getAttachment)),
@@ -47,12 +47,12 @@ func newAttachmentCommand() *cobra.Command {
 }
 
 func requireAttachment(cmd *cobra.Command, d cli.Remote, id, name string) error {
-	head, err := loadDocumentHead(cmd, d, id)
+	meta, err := loadMetadata(cmd, d, id)
 	if err != nil {
 		return err
 	}
 	var names []string
-	for _, a := range head.Attachments {
+	for _, a := range meta.Attachments {
 		if names = append(names, a.Name); strings.EqualFold(a.Name, name) {
 			return nil
 		}

@@ -87,7 +87,7 @@ func newResolveCommand() *cobra.Command {
 		case file == "":
 			return cli.Usagef("no version has the change vector %q: 'rookery document conflict show' prints them", keep)
 		default:
-			if doc, err = readMerge(cmd, file, versions); err != nil {
+			if doc, err = readMergedDocument(cmd, file, versions); err != nil {
 				return err
 			}
 		}
@@ -108,14 +108,14 @@ func newResolveCommand() *cobra.Command {
 
 // readMergedDocument reads the merged document from file. Unless the document names a collection,
 // it gets the collection of the conflicting versions.
-func readMerge(cmd *cobra.Command, file string, versions []conflictingVersion) (*json.RawMessage, error) {
+func readMergedDocument(cmd *cobra.Command, file string, versions []conflictingVersion) (*json.RawMessage, error) {
 	doc, err := cli.ReadJSON(cmd, file)
 	if err != nil {
 		return nil, err
 	}
-	var head documentHead
-	if json.Unmarshal(doc, &head) == nil && head.Metadata.Collection == "" {
-		doc, err = inCollection(doc, versions[0].Collection)
+	var envelope metadataEnvelope
+	if json.Unmarshal(doc, &envelope) == nil && envelope.Metadata.Collection == "" {
+		doc, err = setCollection(doc, versions[0].Collection)
 	}
 	return &doc, err
 }

@@ -46,7 +46,7 @@ type remoteCounter struct {
 }
 
 func getCounters(cmd *cobra.Command, d cli.Remote, id string) ([]remoteCounter, error) {
-	if _, err := loadDocumentHead(cmd, d, id); err != nil {
+	if _, err := loadMetadata(cmd, d, id); err != nil {
 		return nil, err
 	}
 	var got struct{ Counters []remoteCounter }

@@ -19,25 +19,25 @@ func withParameters(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-func parameters(cmd *cobra.Command) (map[string]json.RawMessage, error) {
+func parseParameters(cmd *cobra.Command) (map[string]json.RawMessage, error) {
 	texts, _ := cmd.Flags().GetStringArray("param")
-	a := asker{params: map[string]json.RawMessage{}}
+	qr := queryRunner{params: map[string]json.RawMessage{}}
 	for _, text := range texts {
-		if err := a.setParam(text); err != nil {
+		if err := qr.setParam(text); err != nil {
 			return nil, err
 		}
 	}
-	return a.params, nil
+	return qr.params, nil
 }
 
 // patchResult is the response to a patch of one document.
-type patched struct {
+type patchResult struct {
 	Status           string
 	ModifiedDocument json.RawMessage
 	Debug            struct{ Info []string }
 }
 
-func (p *patched) printOutput(cmd *cobra.Command) {
+func (p *patchResult) printOutput(cmd *cobra.Command) {
 	for _, line := range p.Debug.Info {
 		cli.Notef(cmd, "output: %s", line)
 	}
@@ -46,7 +46,7 @@ func (p *patched) printOutput(cmd *cobra.Command) {
 func newDocumentPatchCommand() *cobra.Command {
 	var dryRun bool
 	cmd := cli.DatabaseCommand("patch URL/DATABASE ID SCRIPT", "Change a document with a script", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		values, err := parameters(cmd)
+		values, err := parseParameters(cmd)
 		if err != nil {
 			return err
 		}
@@ -54,7 +54,7 @@ func newDocumentPatchCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var got patched
+		var got patchResult
 		params := cli.Params("id", args[0], "debug", "true", "test", strconv.FormatBool(dryRun))
 		err = db.Exchange(cmd.Context(), http.MethodPatch, "/docs", params, cli.Object{"Patch": cli.Object{"Script": script, "Values": values}}, &got)
 		switch got.printOutput(cmd); {
@@ -76,14 +76,14 @@ See docs/patching.md.`))
 }
 
 // byQueryFlags holds the flags that patch-by-query and delete-by-query share.
-type byQuery struct {
+type byQueryFlags struct {
 	dryRun, noWait, allowStale bool
 	rate                       uint32
 }
 
-func (b *byQuery) command(use, short, dryRun string, do func(cmd *cobra.Command, db cli.Remote, query cli.Object) error) *cobra.Command {
+func (b *byQueryFlags) command(use, short, dryRunHelp string, do func(cmd *cobra.Command, db cli.Remote, query cli.Object) error) *cobra.Command {
 	cmd := cli.DatabaseCommand(use+" URL/DATABASE QUERY", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		values, err := parameters(cmd)
+		values, err := parseParameters(cmd)
 		if err != nil {
 			return err
 		}
@@ -93,7 +93,7 @@ func (b *byQuery) command(use, short, dryRun string, do func(cmd *cobra.Command,
 		}
 		return do(cmd, db, cli.Object{"Query": text, "QueryParameters": values})
 	})
-	cmd.Flags().BoolVar(&b.dryRun, "dry-run", false, dryRun)
+	cmd.Flags().BoolVar(&b.dryRun, "dry-run", false, dryRunHelp)
 	cmd.Flags().BoolVar(&b.noWait, "no-wait", false, "print the ID of the operation, and let it run on the server")
 	cmd.Flags().BoolVar(&b.allowStale, "allow-stale", false, "do not wait for the index to include all current writes")
 	cmd.Flags().Uint32Var(&b.rate, "rate", 0, "maximum `number` of documents per second (default: no limit)")
@@ -103,7 +103,7 @@ read QUERY from a file, or "-" for standard input.`)
 
 // run asks the user to confirm the number of matching documents, unless --yes is set. It then
 // starts the operation, and waits for it unless --no-wait is set.
-func (b *byQuery) run(cmd *cobra.Command, o cli.Operation, count func() (int64, error), done string) error {
+func (b *byQueryFlags) run(cmd *cobra.Command, o cli.Operation, count func() (int64, error), done string) error {
 	if yes, _ := cmd.Flags().GetBool("yes"); !yes {
 		n, err := count()
 		if err != nil {
@@ -127,39 +127,39 @@ func (b *byQuery) run(cmd *cobra.Command, o cli.Operation, count func() (int64, 
 }
 
 func newPatchByQueryCommand() *cobra.Command {
-	var b byQuery
+	var b byQueryFlags
 	return cli.Requires(access.WriteDatabase, "PATCH /databases/{db}/queries",
 		b.command("patch-by-query", "Change all documents that match a query", "count the matches and print the first one as changed, without saving", func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
-			var tried struct {
+			var preview struct {
 				TotalResults int64
-				Patched      *patched
+				Patched      *patchResult
 			}
-			try := func() (int64, error) {
-				err := db.Exchange(cmd.Context(), http.MethodPatch, "/queries/test", nil, cli.Object{"Query": query}, &tried)
-				return tried.TotalResults, err
+			runPreview := func() (int64, error) {
+				err := db.Exchange(cmd.Context(), http.MethodPatch, "/queries/test", nil, cli.Object{"Query": query}, &preview)
+				return preview.TotalResults, err
 			}
 			if !b.dryRun {
-				return b.run(cmd, cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}}, try, "patched")
+				return b.run(cmd, cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}}, runPreview, "patched")
 			}
-			if _, err := try(); err != nil {
+			if _, err := runPreview(); err != nil {
 				return err
 			}
-			if cli.Notef(cmd, "Matching documents: %d. Nothing was saved.", tried.TotalResults); tried.Patched == nil {
+			if cli.Notef(cmd, "Matching documents: %d. Nothing was saved.", preview.TotalResults); preview.Patched == nil {
 				return nil
 			}
-			tried.Patched.printOutput(cmd)
-			return cli.PrintJSON(cmd, tried.Patched.ModifiedDocument)
+			preview.Patched.printOutput(cmd)
+			return cli.PrintJSON(cmd, preview.Patched.ModifiedDocument)
 		}))
 }
 
 func newDeleteByQueryCommand() *cobra.Command {
-	var b byQuery
+	var b byQueryFlags
 	return cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/queries",
 		b.command("delete-by-query", "Delete all documents that match a query", "count the matches without deleting them", func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
 			count := func() (int64, error) {
 				var got struct{ TotalResults int64 }
-				counting := cli.Object{"Query": query["Query"], "QueryParameters": query["QueryParameters"], "PageSize": 0, "WaitForNonStaleResults": !b.allowStale}
-				err := db.Exchange(cmd.Context(), http.MethodPost, "/queries", cli.Params("metadataOnly", "true"), counting, &got)
+				countQuery := cli.Object{"Query": query["Query"], "QueryParameters": query["QueryParameters"], "PageSize": 0, "WaitForNonStaleResults": !b.allowStale}
+				err := db.Exchange(cmd.Context(), http.MethodPost, "/queries", cli.Params("metadataOnly", "true"), countQuery, &got)
 				return got.TotalResults, err
 			}
 			if b.dryRun {

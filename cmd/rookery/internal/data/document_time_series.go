@@ -42,7 +42,7 @@ func (r *timeRange) register(cmd *cobra.Command) *cobra.Command {
 }
 
 func listTimeSeries(cmd *cobra.Command, db cli.Remote, args []string) error {
-	if _, err := loadDocumentHead(cmd, db, args[0]); err != nil {
+	if _, err := loadMetadata(cmd, db, args[0]); err != nil {
 		return err
 	}
 	var got struct{ TimeSeries []json.RawMessage }

@@ -64,11 +64,11 @@ or Google Sheets: codes keep their leading zeros, and no text runs as a formula.
 
 // formatFromFileName derives the format and the compression from the extensions of a file name.
 // Each is empty if the name does not determine it.
-func formOf(name string) (format, compression string) {
+func formatFromFileName(name string) (format, compression string) {
 	name = strings.ToLower(name)
-	for ending, c := range map[string]string{".gz": "gzip", ".zst": "zstd"} {
-		if cut, ok := strings.CutSuffix(name, ending); ok {
-			name, compression = cut, c
+	for ext, c := range map[string]string{".gz": "gzip", ".zst": "zstd"} {
+		if base, ok := strings.CutSuffix(name, ext); ok {
+			name, compression = base, c
 		}
 	}
 	switch {
@@ -85,7 +85,7 @@ func exportTo(cmd *cobra.Command, db cli.Remote, name string, flags *exportFlags
 	if err != nil {
 		return err
 	}
-	format, compression := formOf(name)
+	format, compression := formatFromFileName(name)
 	if flags.decimal != "" && !flags.spreadsheet {
 		return cli.Usagef("--decimal needs --spreadsheet: the exact form always has a decimal point")
 	}

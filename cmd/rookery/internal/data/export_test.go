@@ -8,18 +8,18 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
-func TestExport_NamesAColumnThatNoDocumentHas(t *testing.T) {
+func TestExport_WarnsOfUnknownColumn(t *testing.T) {
 	t.Parallel()
 	url := clitest.StartSample(t)
-	for _, form := range []string{"--format=csv", "--spreadsheet"} {
-		_, notes, err := program.Run(t, "", "export", url, form, "--only", "Herons", "--columns", "@id,Name,Wieght", "-")
+	for _, flag := range []string{"--format=csv", "--spreadsheet"} {
+		_, notes, err := program.Run(t, "", "export", url, flag, "--only", "Herons", "--columns", "@id,Name,Wieght", "-")
 		if want := "column \"Wieght\" is empty: no exported document has this field\n"; err != nil || notes != want {
-			t.Errorf("%s: got %q and %v, want %q", form, notes, err, want)
+			t.Errorf("%s: got %q and %v, want %q", flag, notes, err, want)
 		}
 	}
 }
 
-func TestExport_ForSpreadsheetsComesBack(t *testing.T) {
+func TestExport_SpreadsheetRoundTrips(t *testing.T) {
 	t.Parallel()
 	url, file := clitest.StartSample(t), filepath.Join(t.TempDir(), "cells.csv")
 	f := func(in string, args ...string) string {

@@ -22,8 +22,8 @@ import (
 // importFlags are the flags of rookery import.
 type importFlags struct {
 	transferFlags
-	texts                      map[string]*string   // values of importParameters, by parameter name
-	lists                      map[string]*[]string // likewise, for repeatable flags
+	stringParams               map[string]*string   // values of importParameters, by parameter name
+	listParams                 map[string]*[]string // likewise, for repeatable flags
 	source, resume             string
 	errorsMax                  int
 	dryRun, newIDs, singlePass bool
@@ -52,7 +52,7 @@ var importParameters = []struct {
 }
 
 func newImportCommand() *cobra.Command {
-	flags := importFlags{texts: map[string]*string{}, lists: map[string]*[]string{}}
+	flags := importFlags{stringParams: map[string]*string{}, listParams: map[string]*[]string{}}
 	cmd := &cobra.Command{
 		Use:   "import URL/DATABASE FILE…",
 		Short: "Import files into a database",
@@ -76,16 +76,16 @@ with --source for the same effect.`,
 			if err != nil {
 				return err
 			}
-			return (&importRun{cmd: cmd, db: db, address: args[0], flags: &flags}).all(args[1:])
+			return (&importRun{cmd: cmd, db: db, address: args[0], flags: &flags}).importAll(args[1:])
 		},
 	}
 	flags.register(cmd)
 	set := cmd.Flags()
 	for _, p := range importParameters {
 		if p.repeated {
-			flags.lists[p.name] = set.StringArray(flagOfParameter(p.name), nil, p.usage)
+			flags.listParams[p.name] = set.StringArray(flagName(p.name), nil, p.usage)
 		} else {
-			flags.texts[p.name] = set.String(flagOfParameter(p.name), "", p.usage)
+			flags.stringParams[p.name] = set.String(flagName(p.name), "", p.usage)
 		}
 	}
 	set.BoolVar(&flags.dryRun, "dry-run", false, "show how the file would be imported, and write nothing")
@@ -98,7 +98,7 @@ with --source for the same effect.`,
 }
 
 // flagName returns the flag for a query parameter, such as "date-order" for "dateOrder".
-func flagOfParameter(name string) string {
+func flagName(name string) string {
 	if name == "maxErrors" {
 		return "errors"
 	}
@@ -117,10 +117,10 @@ type importFile struct {
 	name string // "-" for standard input
 	// source is the name from which the server derives the IDs of rows that have none. It is empty
 	// with --new-ids.
-	source string
-	resume string
-	size   int64 // 0 unless the file can be read twice
-	stream bool  // a pipe, whose name does not identify its content
+	source   string
+	resume   string
+	size     int64 // 0 unless the file can be read twice
+	isStream bool  // a pipe, whose name does not identify its content
 
 	// retyped lists the CSV columns whose first rows suggest a different type than the whole file
 	// does.
@@ -135,7 +135,7 @@ func (f *importFlags) files(names []string) ([]importFile, error) {
 	}
 	files := make([]importFile, len(names))
 	for i, name := range names {
-		file := importFile{name: name, source: filepath.Base(name), stream: true}
+		file := importFile{name: name, source: filepath.Base(name), isStream: true}
 		if name != "-" {
 			info, err := os.Stat(name)
 			if err != nil {
@@ -145,7 +145,7 @@ func (f *importFlags) files(names []string) ([]importFile, error) {
 				return nil, fmt.Errorf("%s is a directory: name the files in it", name)
 			}
 			if info.Mode().IsRegular() && filepath.Dir(name) != "/dev" {
-				file.size, file.stream = info.Size(), false
+				file.size, file.isStream = info.Size(), false
 			}
 		}
 		switch {
@@ -153,7 +153,7 @@ func (f *importFlags) files(names []string) ([]importFile, error) {
 			file.source = ""
 		case f.source != "":
 			file.source = f.source
-		case file.stream:
+		case file.isStream:
 			file.source = "stdin-" + strings.ToLower(rand.Text()[:10])
 		case slices.ContainsFunc(files[:i], func(other importFile) bool { return other.source == file.source }):
 			// Use the whole path, because 2024/sales.csv and 2025/sales.csv may have identical
@@ -175,10 +175,10 @@ func (f *importFlags) params(file importFile) (url.Values, transfer.ImportOption
 			params.Set(name, value)
 		}
 	}
-	for name, value := range f.texts {
+	for name, value := range f.stringParams {
 		set(name, *value)
 	}
-	for name, values := range f.lists {
+	for name, values := range f.listParams {
 		params[name] = slices.Clone(*values)
 	}
 	set("format", f.format)
@@ -190,14 +190,14 @@ func (f *importFlags) params(file importFile) (url.Values, transfer.ImportOption
 	if f.dryRun {
 		set("dryRun", "true")
 	}
-	o, err := importOptionsOf(params)
+	o, err := parseImportOptions(params)
 	return params, o, err
 }
 
-func importOptionsOf(params url.Values) (o transfer.ImportOptions, err error) {
+func parseImportOptions(params url.Values) (o transfer.ImportOptions, err error) {
 	err = o.SetParameters(func(name string) []string { return params[name] })
-	if bad, ok := errors.AsType[*transfer.ParameterError](err); ok {
-		err = fmt.Errorf("--%s is %q: expected %s", flagOfParameter(bad.Name), bad.Value, bad.Want)
+	if paramErr, ok := errors.AsType[*transfer.ParameterError](err); ok {
+		err = fmt.Errorf("--%s is %q: expected %s", flagName(paramErr.Name), paramErr.Value, paramErr.Want)
 	}
 	if err != nil {
 		return o, cli.Usagef("%v", err)

@@ -15,15 +15,15 @@ import (
 const (
 	// importOutcomeTimeout is how long the command waits for the server to finish its last
 	// transaction after an interruption.
-	importOutcomeWait = 5 * time.Second
+	importOutcomeTimeout = 5 * time.Second
 	// importFailedPollsMax is the number of consecutive polls that find the server unreachable,
 	// while the upload makes no progress, after which the server is considered lost.
-	importSilentPollsMax = 4
+	importFailedPollsMax = 4
 )
 
 // importWatcher polls a running import and keeps its latest report. If the server dies, that report
 // is the only record of how far the import got.
-type importWatch struct {
+type importWatcher struct {
 	db   cli.Remote
 	id   url.Values
 	stop func() // stops the polling goroutine and waits for it
@@ -33,24 +33,24 @@ type importWatch struct {
 // watchImport starts polling the import with the given operation ID. It calls onServerLost if the
 // server becomes unreachable, which the upload request would not notice while it is blocked on
 // standard input.
-func watchImport(ctx context.Context, db cli.Remote, id string, file *progressReader, lost func(error)) *importWatch {
+func watchImport(ctx context.Context, db cli.Remote, id string, file *progressReader, onServerLost func(error)) *importWatcher {
 	ctx, cancel := context.WithCancel(ctx)
-	var watching sync.WaitGroup
-	w := &importWatch{db: db, id: url.Values{"id": {id}}, stop: func() { cancel(); watching.Wait() }}
-	watching.Go(func() {
-		for silent, sent := 0, int64(0); pause(ctx, cli.OperationPollMax); sent = file.done.Load() {
+	var wg sync.WaitGroup
+	w := &importWatcher{db: db, id: url.Values{"id": {id}}, stop: func() { cancel(); wg.Wait() }}
+	wg.Go(func() {
+		for failedPolls, sent := 0, int64(0); sleep(ctx, cli.OperationPollMax); sent = file.bytesRead.Load() {
 			_, err := w.poll(ctx)
-			if _, answered := errors.AsType[*cli.RemoteError](err); err == nil || answered || file.done.Load() != sent {
-				silent = 0
-			} else if silent++; silent == importSilentPollsMax {
-				lost(err)
+			if _, responded := errors.AsType[*cli.RemoteError](err); err == nil || responded || file.bytesRead.Load() != sent {
+				failedPolls = 0
+			} else if failedPolls++; failedPolls == importFailedPollsMax {
+				onServerLost(err)
 			}
 		}
 	})
 	return w
 }
 
-func (w *importWatch) poll(ctx context.Context) (ended bool, err error) {
+func (w *importWatcher) poll(ctx context.Context) (ended bool, err error) {
 	var state struct {
 		Status           string
 		Progress, Result importReport
@@ -69,21 +69,21 @@ func (w *importWatch) poll(ctx context.Context) (ended bool, err error) {
 // cancelAndWait cancels an import whose request has failed, waits for it to end, and returns its
 // latest report. Call it after w.stop. If final is false, the server may have written more than the
 // report shows.
-func (w *importWatch) outcome(ctx context.Context) (last *importReport, final bool) {
-	ctx, cancel := context.WithTimeout(ctx, importOutcomeWait)
+func (w *importWatcher) cancelAndWait(ctx context.Context) (last *importReport, final bool) {
+	ctx, cancel := context.WithTimeout(ctx, importOutcomeTimeout)
 	defer cancel()
 	_ = cli.Operation{Remote: w.db}.Cancel(ctx, w.id) // Ignore the error: if the server is gone, so is the import.
 	for {
-		if ended, err := w.poll(ctx); ended || err != nil || !pause(ctx, cli.OperationPollMin) {
+		if ended, err := w.poll(ctx); ended || err != nil || !sleep(ctx, cli.OperationPollMin) {
 			return &w.last, ended
 		}
 	}
 }
 
 // sleep waits for d. It returns false if ctx is canceled first.
-func pause(ctx context.Context, while time.Duration) bool {
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
-	case <-time.After(while):
+	case <-time.After(d):
 		return true
 	case <-ctx.Done():
 		return false
@@ -92,19 +92,19 @@ func pause(ctx context.Context, while time.Duration) bool {
 
 // progressReader wraps a reader, and shows how much of it has been read.
 type progressReader struct {
-	from  io.Reader
-	total int64
-	done  atomic.Int64
+	src       io.Reader
+	total     int64
+	bytesRead atomic.Int64
 
 	mu       sync.Mutex    // mu guards progress, because a request can end while its body is still being read.
 	progress *cli.Progress // nil after end has been called
 }
 
 func (r *progressReader) Read(p []byte) (int, error) {
-	n, err := r.from.Read(p)
+	n, err := r.src.Read(p)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if done := r.done.Add(int64(n)); r.total > 0 && r.progress != nil {
+	if done := r.bytesRead.Add(int64(n)); r.total > 0 && r.progress != nil {
 		r.progress.Update(done, r.total)
 	}
 	return n, err
@@ -121,7 +121,7 @@ func (r *progressReader) end() {
 
 // endProgress erases the progress bar of file, if it has one, so that a report can be printed.
 func endProgress(file io.Reader) {
-	if shown, ok := file.(*progressReader); ok {
-		shown.end()
+	if reader, ok := file.(*progressReader); ok {
+		reader.end()
 	}
 }

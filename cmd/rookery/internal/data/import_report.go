@@ -28,17 +28,17 @@ const (
 
 // printImportReport prints the outcome of an import. Warnings come last, so that the user notices
 // them.
-func tellImport(w io.Writer, file importFile, r *importReport) {
+func printImportReport(w io.Writer, file importFile, r *importReport) {
 	for _, c := range file.retyped {
 		fmt.Fprintf(w, "%s: column %q: has the type %s, because %s\n", file.name, c.Header, c.Suggested, retypedReason(c))
 	}
 	for _, note := range r.Notes {
-		fmt.Fprintf(w, "%s: %s\n", file.name, withFlags(note))
+		fmt.Fprintf(w, "%s: %s\n", file.name, appendFlagHints(note))
 	}
-	tellProblems(w, file, r, len(r.Problems))
-	tellCounts(w, r, "written")
+	printProblems(w, file, r, len(r.Problems))
+	printCounts(w, r, "written")
 	for _, warning := range r.Warnings {
-		fmt.Fprintf(w, "%s: warning: %s\n", file.name, withFlags(warning))
+		fmt.Fprintf(w, "%s: warning: %s\n", file.name, appendFlagHints(warning))
 	}
 }
 
@@ -49,29 +49,29 @@ func retypedReason(c dump.Column) string {
 	return fmt.Sprintf("cells after the first rows do not fit the type %s (%d)", c.Type, c.Misfits)
 }
 
-func tellProblems(w io.Writer, file importFile, r *importReport, most int) {
-	shown := r.Problems[:min(most, len(r.Problems))]
+func printProblems(w io.Writer, file importFile, r *importReport, limit int) {
+	shown := r.Problems[:min(limit, len(r.Problems))]
 	for _, p := range shown {
 		id := ""
 		if p.ID != "" {
 			id = " " + strconv.Quote(p.ID)
 		}
-		fmt.Fprintf(w, "%s:%d:%d: %s%s: %s\n", file.name, p.Line, p.Column, p.Kind, id, withFlags(p.Message))
+		fmt.Fprintf(w, "%s:%d:%d: %s%s: %s\n", file.name, p.Line, p.Column, p.Kind, id, appendFlagHints(p.Message))
 	}
 	if more := r.ProblemCount - int64(len(shown)); more > 0 {
 		fmt.Fprintf(w, "%s: and %d more\n", file.name, more)
 	}
 }
 
-func tellCounts(w io.Writer, r *importReport, written string) {
+func printCounts(w io.Writer, r *importReport, writtenLabel string) {
 	for _, kind := range slices.Sorted(maps.Keys(r.Items)) {
 		c := r.Items[kind]
-		fmt.Fprintf(w, "%-20s %10d %s %10d skipped %10d failed\n", kind, c.WrittenCount, written, c.SkippedCount, c.ErroredCount)
-		old := r.ReplacedCount + r.UnchangedCount + r.DuplicateCount
-		if kind != "Documents" || old == 0 {
+		fmt.Fprintf(w, "%-20s %10d %s %10d skipped %10d failed\n", kind, c.WrittenCount, writtenLabel, c.SkippedCount, c.ErroredCount)
+		notNew := r.ReplacedCount + r.UnchangedCount + r.DuplicateCount
+		if kind != "Documents" || notNew == 0 {
 			continue
 		}
-		for i, count := range []int64{c.WrittenCount - old, r.UnchangedCount, r.ReplacedCount, r.DuplicateCount} {
+		for i, count := range []int64{c.WrittenCount - notNew, r.UnchangedCount, r.ReplacedCount, r.DuplicateCount} {
 			if count > 0 || i == 0 {
 				fmt.Fprintf(w, "%31d %s\n", count, [...]string{"new", "already there, unchanged", "in place of an existing document", "with an ID that is earlier in the file"}[i])
 			}
@@ -81,7 +81,7 @@ func tellCounts(w io.Writer, r *importReport, written string) {
 
 // optionPhrases maps the phrases with which the server's messages refer to import options to the
 // corresponding flags. The messages do not name flags, because the Studio shows them too.
-var optionWords = []struct{ words, flag string }{
+var optionPhrases = []struct{ phrase, flag string }{
 	{"set a collection", "--collection"},
 	{"the ID field", "--id"},
 	{"ID prefix", "--id-prefix"},
@@ -99,10 +99,10 @@ var optionWords = []struct{ words, flag string }{
 }
 
 // appendFlagHints appends to message the flags for the options that it mentions.
-func withFlags(message string) string {
+func appendFlagHints(message string) string {
 	var flags []string
-	for _, o := range optionWords {
-		if strings.Contains(message, o.words) {
+	for _, o := range optionPhrases {
+		if strings.Contains(message, o.phrase) {
 			flags = append(flags, o.flag)
 		}
 	}
@@ -115,7 +115,7 @@ func withFlags(message string) string {
 var formatTitles = map[string]string{"dump": "dump", "lines": "JSON Lines", "array": "JSON array", "document": "one JSON document", "csv": "CSV"}
 
 // printDryRun prints how a file would be imported, and the flag that changes each setting.
-func tellDryRun(w io.Writer, file importFile, r *importReport) {
+func printDryRun(w io.Writer, file importFile, r *importReport) {
 	fmt.Fprintf(w, "Dry run of %s. Nothing is written.\n\n", file.name)
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	setting := func(name, value, flag string) {
@@ -149,15 +149,15 @@ func tellDryRun(w io.Writer, file importFile, r *importReport) {
 	// Ignore write errors, as for the other lines: if the output is closed, its reader closed it
 	// and already knows.
 	_ = table.Flush()
-	tellPreview(w, r)
+	printPreview(w, r)
 	fmt.Fprintln(w)
 	for _, note := range r.Notes {
-		fmt.Fprintf(w, "note: %s\n", withFlags(note))
+		fmt.Fprintf(w, "note: %s\n", appendFlagHints(note))
 	}
-	tellProblems(w, file, r, previewProblemsMax)
-	tellCounts(w, r, "to write")
+	printProblems(w, file, r, previewProblemsMax)
+	printCounts(w, r, "to write")
 	for _, warning := range r.Warnings {
-		fmt.Fprintf(w, "warning: %s\n", withFlags(warning))
+		fmt.Fprintf(w, "warning: %s\n", appendFlagHints(warning))
 	}
 	var advice []string
 	if r.SuggestedCollection != "" {
@@ -170,17 +170,17 @@ func tellDryRun(w io.Writer, file importFile, r *importReport) {
 		}
 	}
 	if len(advice) > 0 {
-		fmt.Fprintf(w, "\nSuggested flags: %s\n", cli.OneLine(shellLine(advice...)))
+		fmt.Fprintf(w, "\nSuggested flags: %s\n", cli.OneLine(shellJoin(advice...)))
 	}
 }
 
 // printPreview prints the first documents, with as many fields as fit. Strings keep their quotes,
 // because the purpose of the preview is to show the types.
-func tellPreview(w io.Writer, r *importReport) {
+func printPreview(w io.Writer, r *importReport) {
 	var rows []cli.Row
 	for _, doc := range r.Preview[:min(len(r.Preview), previewRowsMax)] {
-		if taken, err := cli.ParseRow(doc); err == nil {
-			rows = append(rows, taken)
+		if row, err := cli.ParseRow(doc); err == nil {
+			rows = append(rows, row)
 		}
 	}
 	if len(rows) == 0 {

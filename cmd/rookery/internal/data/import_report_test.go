@@ -4,13 +4,13 @@ import (
 	"testing"
 )
 
-func TestWithFlags_NamesEachFlagOnce(t *testing.T) {
+func TestAppendFlagHints_NamesEachFlagOnce(t *testing.T) {
 	for message, flags := range map[string]string{
 		"set the null marker":         "--null",
 		"rename the columns":          "--rename HEADER=NAME",
 		`set the origin to "mongodb"`: "--from",
 	} {
-		if got, want := withFlags(message), message+" ["+flags+"]"; got != want {
+		if got, want := appendFlagHints(message), message+" ["+flags+"]"; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

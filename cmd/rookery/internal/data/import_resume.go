@@ -18,7 +18,7 @@ import (
 
 // printResumeHint prints how far an interrupted import got, and the command that resumes it. If
 // final is false, the server may have written more than last shows.
-func (r *importRun) tellResume(w io.Writer, file importFile, after []importFile, last *importReport, final bool) {
+func (r *importRun) printResumeHint(w io.Writer, file importFile, remaining []importFile, last *importReport, final bool) {
 	mark, _ := dump.ParseMark(cmp.Or(last.Mark, file.resume)) // Without a marker, the import starts over.
 	if file.resume = ""; mark.Items > 0 {
 		file.resume = mark.String()
@@ -37,17 +37,17 @@ func (r *importRun) tellResume(w io.Writer, file importFile, after []importFile,
 		fmt.Fprintln(w, "Because of --new-ids, rows without an ID that were written after that will be stored twice.")
 	}
 	invalid := last.ProblemCount > int64(r.flags.errorsMax)
-	what := "To resume, run"
+	instruction := "To resume, run"
 	switch {
 	case invalid:
-		what = "Correct the invalid item, then run"
+		instruction = "Correct the invalid item, then run"
 	case mark.Items == 0:
-		what = "To try again, run"
+		instruction = "To try again, run"
 	}
-	if file.stream {
-		what += " this with the same input, from its beginning"
+	if file.isStream {
+		instruction += " this with the same input, from its beginning"
 	}
-	fmt.Fprintf(w, "%s:\n\n  %s\n\n", what, r.resumeCommand(file, after))
+	fmt.Fprintf(w, "%s:\n\n  %s\n\n", instruction, r.resumeCommand(file, remaining))
 	if invalid {
 		fmt.Fprint(w, "To skip invalid items instead, add --errors 100. To list them all, add --dry-run.\n\n")
 	}
@@ -55,7 +55,7 @@ func (r *importRun) tellResume(w io.Writer, file importFile, after []importFile,
 
 // resumeCommand returns the command line that imports the rest of file, and then the remaining
 // files.
-func (r *importRun) resumeCommand(file importFile, after []importFile) string {
+func (r *importRun) resumeCommand(file importFile, remaining []importFile) string {
 	common := []string{os.Args[0], "import", r.address}
 	r.cmd.Flags().Visit(func(f *pflag.Flag) {
 		list, repeated := f.Value.(pflag.SliceValue)
@@ -72,8 +72,8 @@ func (r *importRun) resumeCommand(file importFile, after []importFile) string {
 		}
 	})
 	// The flag --source takes a single file. If any file needs it, each file gets its own command.
-	files := slices.Concat([]importFile{file}, after)
-	apart := slices.ContainsFunc(files, importFile.needsSource)
+	files := slices.Concat([]importFile{file}, remaining)
+	separateCommands := slices.ContainsFunc(files, importFile.needsSource)
 	var lines []string
 	words := slices.Clone(common)
 	for i, f := range files {
@@ -86,8 +86,8 @@ func (r *importRun) resumeCommand(file importFile, after []importFile) string {
 		if f.name != "-" && strings.HasPrefix(f.name, "-") {
 			f.name = "./" + f.name
 		}
-		if words = append(words, f.name); apart || i == len(files)-1 {
-			lines, words = append(lines, shellLine(words...)), slices.Clone(common)
+		if words = append(words, f.name); separateCommands || i == len(files)-1 {
+			lines, words = append(lines, shellJoin(words...)), slices.Clone(common)
 		}
 	}
 	return strings.Join(lines, " &&\n  ")
@@ -96,23 +96,23 @@ func (r *importRun) resumeCommand(file importFile, after []importFile) string {
 // needsSource reports whether resuming f requires --source, because its source cannot be derived
 // from its base name.
 func (f importFile) needsSource() bool {
-	return f.source != "" && (f.stream || f.source != filepath.Base(f.name))
+	return f.source != "" && (f.isStream || f.source != filepath.Base(f.name))
 }
 
 // shellSafeWord matches a word that needs no quoting in any shell. The word must not begin with an
 // equals sign, which zsh would expand.
-var plainWord = regexp.MustCompile(`^[\w./:+-][\w./:+=-]*$`)
+var shellSafeWord = regexp.MustCompile(`^[\w./:+-][\w./:+=-]*$`)
 
 // shellJoin joins words into a command line, and quotes them so that a shell takes them literally.
-func shellLine(words ...string) string {
+func shellJoin(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, word := range words {
 		switch {
-		case plainWord.MatchString(word):
+		case shellSafeWord.MatchString(word):
 			quoted[i] = word
 		case runtime.GOOS != "windows":
 			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		case plainWord.MatchString(strings.ReplaceAll(word, `\`, "/")):
+		case shellSafeWord.MatchString(strings.ReplaceAll(word, `\`, "/")):
 			quoted[i] = word
 		default: // PowerShell quoting
 			quoted[i] = "'" + strings.ReplaceAll(word, "'", "''") + "'"

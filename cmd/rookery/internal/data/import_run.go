@@ -33,7 +33,7 @@ type importRun struct {
 
 // importAll imports the named files in order, and stops at the first error. A dry run continues
 // with the next file, unless it was interrupted or the error is a usage error.
-func (r *importRun) all(names []string) error {
+func (r *importRun) importAll(names []string) error {
 	files, err := r.flags.files(names)
 	if err != nil {
 		return err
@@ -45,27 +45,27 @@ func (r *importRun) all(names []string) error {
 	defer stop()
 	// Restore default signal handling, so that a second interrupt kills the process.
 	defer context.AfterFunc(ctx, stop)()
-	var failed error
+	var errs error
 	for i, file := range files {
-		if err := r.one(ctx, file, files[i+1:]); err != nil {
-			if failed = errors.Join(failed, fmt.Errorf("%s: %w", file.name, err)); !r.flags.dryRun || ctx.Err() != nil || cli.IsUsageError(err) {
+		if err := r.importOne(ctx, file, files[i+1:]); err != nil {
+			if errs = errors.Join(errs, fmt.Errorf("%s: %w", file.name, err)); !r.flags.dryRun || ctx.Err() != nil || cli.IsUsageError(err) {
 				break
 			}
 		}
 	}
-	return failed
+	return errs
 }
 
 // importOne imports a file. If the file can be read twice, a first pass determines the types of CSV
 // columns, unless --single-pass is set. The remaining files are only needed for the command that
 // resumes the import.
-func (r *importRun) one(ctx context.Context, file importFile, after []importFile) error {
+func (r *importRun) importOne(ctx context.Context, file importFile, remaining []importFile) error {
 	params, o, err := r.flags.params(file)
 	if err != nil {
 		return err
 	}
 	if file.size > 0 && !r.flags.singlePass {
-		err = r.read(file, "read", func(content *progressReader) error {
+		err = r.withFile(file, "read", func(content *progressReader) error {
 			file.retyped, err = transfer.RetypedColumns(ctx, content, o.Read)
 			for _, c := range file.retyped {
 				params.Add("column", c.Header+"="+c.Suggested.String())
@@ -76,16 +76,16 @@ func (r *importRun) one(ctx context.Context, file importFile, after []importFile
 			return orInterrupted(ctx, err)
 		}
 	}
-	return r.read(file, "import", func(content *progressReader) error {
+	return r.withFile(file, "import", func(content *progressReader) error {
 		if r.flags.dryRun {
 			return orInterrupted(ctx, r.dryRun(ctx, file, content, params))
 		}
-		return r.write(ctx, file, after, content, params)
+		return r.write(ctx, file, remaining, content, params)
 	})
 }
 
 // withFile opens file and calls fn with a reader that shows its progress, labeled with verb.
-func (r *importRun) read(file importFile, verb string, use func(*progressReader) error) error {
+func (r *importRun) withFile(file importFile, verb string, fn func(*progressReader) error) error {
 	content := r.cmd.InOrStdin()
 	if file.name != "-" {
 		f, err := os.Open(file.name)
@@ -95,9 +95,9 @@ func (r *importRun) read(file importFile, verb string, use func(*progressReader)
 		defer f.Close()
 		content = f
 	}
-	shown := &progressReader{from: content, total: file.size, progress: cli.NewProgress(r.cmd.ErrOrStderr(), verb+" "+file.name, time.Now)}
-	defer shown.end()
-	return use(shown)
+	reader := &progressReader{src: content, total: file.size, progress: cli.NewProgress(r.cmd.ErrOrStderr(), verb+" "+file.name, time.Now)}
+	defer reader.end()
+	return fn(reader)
 }
 
 // orInterrupted replaces a non-nil err with "interrupted" if ctx is canceled.
@@ -110,54 +110,54 @@ func orInterrupted(ctx context.Context, err error) error {
 
 // write uploads a file and prints what was written, whether the import succeeds, fails or is
 // interrupted.
-func (r *importRun) write(ctx context.Context, file importFile, after []importFile, content *progressReader, params url.Values) error {
+func (r *importRun) write(ctx context.Context, file importFile, remaining []importFile, content *progressReader, params url.Values) error {
 	id, err := r.db.ReserveOperationID(ctx)
 	if err != nil {
 		return orInterrupted(ctx, err)
 	}
 	params.Set("operationId", id)
-	sending, lost := context.WithCancelCause(ctx)
-	defer lost(nil)
-	watch := watchImport(r.cmd.Context(), r.db, id, content, lost)
-	report, err := r.send(sending, content, params)
-	watch.stop()
+	sendCtx, cancelSend := context.WithCancelCause(ctx)
+	defer cancelSend(nil)
+	watcher := watchImport(r.cmd.Context(), r.db, id, content, cancelSend)
+	report, err := r.send(sendCtx, content, params)
+	watcher.stop()
 	w := r.cmd.ErrOrStderr()
-	refusal, answered := errors.AsType[*cli.RemoteError](err)
+	remoteErr, responded := errors.AsType[*cli.RemoteError](err)
 	switch {
 	case err == nil:
 		if len(report.Items) == 0 && file.resume == "" {
 			fmt.Fprintf(w, "%s: no documents found; expected a dump, JSON Lines, or CSV with a header row\n", file.name)
 		}
-		tellImport(w, file, report)
+		printImportReport(w, file, report)
 		return nil
-	case answered && refusal.Import != nil:
-		tellImport(w, file, refusal.Import)
-		if refusal.StatusCode < http.StatusInternalServerError && refusal.Import.Mark == (dump.Mark{}).String() && refusal.Import.ProblemCount == 0 {
+	case responded && remoteErr.Import != nil:
+		printImportReport(w, file, remoteErr.Import)
+		if remoteErr.StatusCode < http.StatusInternalServerError && remoteErr.Import.Mark == (dump.Mark{}).String() && remoteErr.Import.ProblemCount == 0 {
 			// Print no resume hint, because the same command would fail again.
 			fmt.Fprintf(w, "%s: nothing was written\n", file.name)
 		} else {
-			r.tellResume(w, file, after, refusal.Import, true)
+			r.printResumeHint(w, file, remaining, remoteErr.Import, true)
 		}
-		return errors.New(withoutResumeAdvice(refusal.Message))
-	case answered && refusal.StatusCode < http.StatusInternalServerError:
+		return errors.New(withoutResumeAdvice(remoteErr.Message))
+	case responded && remoteErr.StatusCode < http.StatusInternalServerError:
 		return err // The server rejected the request before it wrote anything.
 	}
-	err = orInterrupted(ctx, connectionFailure(err))
-	last, final := watch.outcome(r.cmd.Context())
+	err = orInterrupted(ctx, simplifyConnectionError(err))
+	last, final := watcher.cancelAndWait(r.cmd.Context())
 	if last.Mark != "" {
-		tellImport(w, file, last)
+		printImportReport(w, file, last)
 	}
-	r.tellResume(w, file, after, last, final)
+	r.printResumeHint(w, file, remaining, last, final)
 	return err
 }
 
 // simplifyConnectionError removes the URL of the request, with its many parameters, from err.
-func connectionFailure(err error) error {
-	if failed, ok := errors.AsType[*os.PathError](err); ok {
-		return failed
+func simplifyConnectionError(err error) error {
+	if cause, ok := errors.AsType[*os.PathError](err); ok {
+		return cause
 	}
-	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return fmt.Errorf("the connection to the server was lost: %w", failed.Err)
+	if cause, ok := errors.AsType[*url.Error](err); ok {
+		return fmt.Errorf("the connection to the server was lost: %w", cause.Err)
 	}
 	return err
 }
@@ -170,12 +170,12 @@ func withoutResumeAdvice(message string) string {
 }
 
 func isMissingDatabase(err error) bool {
-	refusal, ok := errors.AsType[*cli.RemoteError](err)
-	return ok && refusal.IsException("DatabaseDoesNotExist")
+	remoteErr, ok := errors.AsType[*cli.RemoteError](err)
+	return ok && remoteErr.IsException("DatabaseDoesNotExist")
 }
 
-func (r *importRun) createCommand() string {
-	return shellLine("rookery", "database", "create", r.address)
+func (r *importRun) createDatabaseCommand() string {
+	return shellJoin("rookery", "database", "create", r.address)
 }
 
 // dryRun shows what an import of the file would do.
@@ -185,36 +185,36 @@ func (r *importRun) dryRun(ctx context.Context, file importFile, content io.Read
 	report, err := r.send(ctx, strings.NewReader("[]"), url.Values{"dryRun": {"true"}})
 	switch {
 	case isMissingDatabase(err):
-		report, err = r.dryRunHere(ctx, content, params)
+		report, err = r.dryRunLocally(ctx, content, params)
 	case err != nil:
 		return err
 	case !report.DryRun:
 		return errors.New("the server is too old for --dry-run: upgrade it")
 	default:
 		report, err = r.send(ctx, content, params)
-		if refusal, ok := errors.AsType[*cli.RemoteError](err); ok {
-			report = refusal.Import
+		if remoteErr, ok := errors.AsType[*cli.RemoteError](err); ok {
+			report = remoteErr.Import
 		}
 	}
 	if report != nil && report.Format != "" {
-		tellDryRun(r.cmd.OutOrStdout(), file, report)
+		printDryRun(r.cmd.OutOrStdout(), file, report)
 	}
 	if err == nil && report.ProblemCount > int64(r.flags.errorsMax) {
 		err = fmt.Errorf("the import would stop at an invalid item: correct the file, or skip them all with --errors %d", report.ProblemCount)
 	}
-	return connectionFailure(err)
+	return simplifyConnectionError(err)
 }
 
 // dryRunLocally performs a dry run in this process, for a database that does not exist yet.
-func (r *importRun) dryRunHere(ctx context.Context, content io.Reader, params url.Values) (*importReport, error) {
-	o, err := importOptionsOf(params)
+func (r *importRun) dryRunLocally(ctx context.Context, content io.Reader, params url.Values) (*importReport, error) {
+	o, err := parseImportOptions(params)
 	if err != nil {
 		return nil, err
 	}
 	if o.Options, err = dump.ParseOptions(r.options); err != nil {
 		return nil, err
 	}
-	warning := fmt.Sprintf("database %q does not exist yet: create it with %s", r.db.Name, r.createCommand())
+	warning := fmt.Sprintf("database %q does not exist yet: create it with %s", r.db.Name, r.createDatabaseCommand())
 	if o.TransformScript != "" {
 		return nil, errors.New("--transform needs a database, and " + warning)
 	}

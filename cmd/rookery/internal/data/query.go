@@ -58,11 +58,11 @@ A collection or field that no document has gets a hint with the nearest name.`,
 				}
 				text = string(all)
 			}
-			a, err := newAsker(cmd, db, flags)
+			qr, err := newQueryRunner(cmd, db, flags)
 			if err != nil {
 				return err
 			}
-			return a.ask(cmd.Context(), text)
+			return qr.runQuery(cmd.Context(), text)
 		},
 	}
 	flags.register(cmd)
@@ -78,42 +78,42 @@ func (f *queryFlags) register(cmd *cobra.Command) {
 }
 
 // queryRunner runs queries against one database, and prints their results in the chosen format.
-type asker struct {
-	db       cli.Remote
-	flags    queryFlags
-	params   map[string]json.RawMessage
-	out      io.Writer // receives results
-	notes    io.Writer // receives all other output
-	terminal bool      // whether out is a terminal
+type queryRunner struct {
+	db         cli.Remote
+	flags      queryFlags
+	params     map[string]json.RawMessage
+	out        io.Writer // receives results
+	notes      io.Writer // receives all other output
+	isTerminal bool      // whether out is a terminal
 }
 
-func newAsker(cmd *cobra.Command, db cli.Remote, flags queryFlags) (*asker, error) {
-	a := &asker{db: db, flags: flags, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr(), params: map[string]json.RawMessage{}}
-	a.terminal = cli.IsTerminal(a.out)
-	a.out, a.notes = cli.TerminalSafe(a.out), cli.TerminalSafe(a.notes)
-	if err := a.setOutput(flags.output); err != nil {
+func newQueryRunner(cmd *cobra.Command, db cli.Remote, flags queryFlags) (*queryRunner, error) {
+	qr := &queryRunner{db: db, flags: flags, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr(), params: map[string]json.RawMessage{}}
+	qr.isTerminal = cli.IsTerminal(qr.out)
+	qr.out, qr.notes = cli.TerminalSafe(qr.out), cli.TerminalSafe(qr.notes)
+	if err := qr.setOutput(flags.output); err != nil {
 		return nil, err
 	}
 	for _, p := range flags.params {
-		if err := a.setParam(p); err != nil {
+		if err := qr.setParam(p); err != nil {
 			return nil, err
 		}
 	}
-	return a, nil
+	return qr, nil
 }
 
 // setOutput sets the output format. An empty format selects the default.
-func (a *asker) setOutput(form string) error {
-	form, err := cli.OutputFormat(form, a.terminal)
+func (qr *queryRunner) setOutput(format string) error {
+	format, err := cli.OutputFormat(format, qr.isTerminal)
 	if err == nil {
-		a.flags.output = form
+		qr.flags.output = format
 	}
 	return err
 }
 
 // setParam sets a query parameter from text of the form name=value. A value that is not valid JSON
 // is treated as a string, so that IDs need no quotes.
-func (a *asker) setParam(text string) error {
+func (qr *queryRunner) setParam(text string) error {
 	name, value, ok := strings.Cut(strings.TrimPrefix(text, "$"), "=")
 	if !ok || name == "" {
 		return cli.Usagef("%q is not a parameter: expected name=value", text)
@@ -126,12 +126,12 @@ func (a *asker) setParam(text string) error {
 		}
 		raw = quoted
 	}
-	a.params[name] = raw
+	qr.params[name] = raw
 	return nil
 }
 
 // queryResponse is the server's response to a query.
-type answer struct {
+type queryResponse struct {
 	Results      []json.RawMessage
 	Includes     map[string]json.RawMessage
 	TotalResults int64
@@ -139,11 +139,11 @@ type answer struct {
 	IndexName    string
 	IsStale      bool
 	Timings      *timing
-	remarks
+	queryNotes
 }
 
 // queryNotes holds the warnings and hints that the server returns with a query.
-type remarks struct {
+type queryNotes struct {
 	Warnings []string
 	Hints    []struct{ Message string }
 }
@@ -155,27 +155,27 @@ type timing struct {
 }
 
 // runQuery runs a query and prints its results.
-func (a *asker) ask(ctx context.Context, text string) error {
+func (qr *queryRunner) runQuery(ctx context.Context, text string) error {
 	if strings.TrimSpace(text) == "" {
 		return cli.Usagef("the query is empty")
 	}
-	if a.flags.explain {
-		return a.explain(ctx, text)
+	if qr.flags.explain {
+		return qr.explain(ctx, text)
 	}
-	if a.flags.timings {
+	if qr.flags.timings {
 		text = withTimings(text)
 	}
-	if a.flags.output == "ndjson" && a.flags.wait == 0 && !a.flags.timings {
-		return a.stream(ctx, text)
+	if qr.flags.output == "ndjson" && qr.flags.wait == 0 && !qr.flags.timings {
+		return qr.stream(ctx, text)
 	}
-	var got answer
-	if err := a.post(ctx, "/queries", nil, text, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) }); err != nil {
+	var got queryResponse
+	if err := qr.post(ctx, "/queries", nil, text, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) }); err != nil {
 		return err
 	}
-	if err := cli.PrintRows(a.out, a.flags.output, got.Results); err != nil {
+	if err := cli.PrintRows(qr.out, qr.flags.output, got.Results); err != nil {
 		return err
 	}
-	a.conclude(&got)
+	qr.printSummary(&got)
 	return nil
 }
 
@@ -190,39 +190,39 @@ func withTimings(text string) string {
 	return q.String()
 }
 
-func (r *remarks) show(to io.Writer) {
-	cli.PrintWarnings(to, r.Warnings)
+func (r *queryNotes) print(w io.Writer) {
+	cli.PrintWarnings(w, r.Warnings)
 	for _, hint := range r.Hints {
-		fmt.Fprintln(to, "hint:", cli.OneLine(hint.Message))
+		fmt.Fprintln(w, "hint:", cli.OneLine(hint.Message))
 	}
 }
 
-func (a *asker) conclude(got *answer) {
+func (qr *queryRunner) printSummary(got *queryResponse) {
 	stale := ""
 	if got.IsStale {
 		stale = " (stale: recent writes are not indexed yet)"
 	}
-	fmt.Fprintf(a.notes, "%d of %d results in %d ms from %s%s\n", len(got.Results), got.TotalResults, got.DurationInMs, got.IndexName, stale)
+	fmt.Fprintf(qr.notes, "%d of %d results in %d ms from %s%s\n", len(got.Results), got.TotalResults, got.DurationInMs, got.IndexName, stale)
 	if len(got.Includes) > 0 {
-		fmt.Fprintf(a.notes, "%d documents included\n", len(got.Includes))
+		fmt.Fprintf(qr.notes, "%d documents included\n", len(got.Includes))
 	}
 	if got.Timings != nil {
-		got.Timings.show(a.notes, "all", 0)
+		got.Timings.print(qr.notes, "all", 0)
 	}
-	got.show(a.notes)
+	got.print(qr.notes)
 }
 
 // post sends a query with its parameters, and calls read with the body of a successful response.
-func (a *asker) post(ctx context.Context, path string, params url.Values, text string, read func(io.Reader) error) error {
-	body := map[string]any{"Query": text, "QueryParameters": a.params}
-	if a.flags.wait > 0 {
-		body["WaitForNonStaleResults"], body["WaitForNonStaleResultsTimeout"] = true, a.flags.wait.Milliseconds()
+func (qr *queryRunner) post(ctx context.Context, path string, params url.Values, text string, read func(io.Reader) error) error {
+	body := map[string]any{"Query": text, "QueryParameters": qr.params}
+	if qr.flags.wait > 0 {
+		body["WaitForNonStaleResults"], body["WaitForNonStaleResultsTimeout"] = true, qr.flags.wait.Milliseconds()
 	}
-	sent, err := json.Marshal(body)
+	encoded, err := json.Marshal(body)
 	if err != nil {
 		return err
 	}
-	resp, err := a.db.Send(ctx, http.MethodPost, path, params, bytes.NewReader(sent), "application/json")
+	resp, err := qr.db.Send(ctx, http.MethodPost, path, params, bytes.NewReader(encoded), "application/json")
 	if err != nil {
 		return err
 	}
@@ -231,14 +231,14 @@ func (a *asker) post(ctx context.Context, path string, params url.Values, text s
 }
 
 // stream runs a streaming query, and prints each result as it arrives.
-func (a *asker) stream(ctx context.Context, text string) error {
-	return a.post(ctx, "/streams/queries", url.Values{"format": {"jsonl"}}, text, func(body io.Reader) error {
-		out := bufio.NewWriter(a.out)
+func (qr *queryRunner) stream(ctx context.Context, text string) error {
+	return qr.post(ctx, "/streams/queries", url.Values{"format": {"jsonl"}}, text, func(body io.Reader) error {
+		out := bufio.NewWriter(qr.out)
 		lines := json.NewDecoder(body)
 		for {
 			var line struct {
 				Item  json.RawMessage
-				Stats remarks
+				Stats queryNotes
 			}
 			err := lines.Decode(&line)
 			if errors.Is(err, io.EOF) {
@@ -247,7 +247,7 @@ func (a *asker) stream(ctx context.Context, text string) error {
 			if err != nil {
 				return errors.Join(out.Flush(), fmt.Errorf("the response ended early: %w", err))
 			}
-			line.Stats.show(a.notes)
+			line.Stats.print(qr.notes)
 			if line.Item != nil {
 				_, _ = out.Write(line.Item)
 				if err := out.WriteByte('\n'); err != nil {
@@ -259,32 +259,32 @@ func (a *asker) stream(ctx context.Context, text string) error {
 }
 
 // indexExplanation explains why an index can or cannot serve a query.
-type reason struct{ Index, Reason string }
+type indexExplanation struct{ Index, Reason string }
 
 // explain prints which indexes could serve a query, without running it.
-func (a *asker) explain(ctx context.Context, text string) error {
+func (qr *queryRunner) explain(ctx context.Context, text string) error {
 	var got struct {
-		Results   []reason
+		Results   []indexExplanation
 		IndexName string // the index that would serve the query; empty if none exists yet
 	}
-	err := a.post(ctx, "/queries", url.Values{"debug": {"explain"}}, text, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) })
+	err := qr.post(ctx, "/queries", url.Values{"debug": {"explain"}}, text, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) })
 	if err != nil {
 		return err
 	}
 	for _, r := range got.Results {
-		fmt.Fprintf(a.out, "%s: %s\n", r.Index, r.Reason)
+		fmt.Fprintf(qr.out, "%s: %s\n", r.Index, r.Reason)
 	}
 	switch {
 	case got.IndexName == "":
-		fmt.Fprintln(a.notes, "running the query creates an auto-index for it")
-	case !slices.ContainsFunc(got.Results, func(r reason) bool { return r.Index == got.IndexName }):
-		fmt.Fprintf(a.out, "%s: answers the query, no other index is considered\n", got.IndexName)
+		fmt.Fprintln(qr.notes, "running the query creates an auto-index for it")
+	case !slices.ContainsFunc(got.Results, func(r indexExplanation) bool { return r.Index == got.IndexName }):
+		fmt.Fprintf(qr.out, "%s: answers the query, no other index is considered\n", got.IndexName)
 	}
 	return nil
 }
 
 // print writes t and its substeps as an indented tree, with the slowest substep first.
-func (t *timing) show(w io.Writer, name string, depth int) {
+func (t *timing) print(w io.Writer, name string, depth int) {
 	fmt.Fprintf(w, "%*s%-*s %8.2f ms\n", 2*depth, "", 24-2*depth, name, t.DurationInMs)
 	steps := make([]string, 0, len(t.Timings))
 	for step := range t.Timings {
@@ -294,6 +294,6 @@ func (t *timing) show(w io.Writer, name string, depth int) {
 		return cmp.Or(cmp.Compare(t.Timings[b].DurationInMs, t.Timings[a].DurationInMs), strings.Compare(a, b))
 	})
 	for _, step := range steps {
-		t.Timings[step].show(w, step, depth+1)
+		t.Timings[step].print(w, step, depth+1)
 	}
 }

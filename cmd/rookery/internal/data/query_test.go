@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
-func TestQuery_WritesRowsInEachForm(t *testing.T) {
+func TestQuery_PrintsResultsInEachFormat(t *testing.T) {
 	t.Parallel()
 	url := clitest.StartSample(t)
 	f := func(want string, args ...string) {
@@ -39,7 +39,7 @@ func TestQuery_WritesRowsInEachForm(t *testing.T) {
 	}
 }
 
-func TestQuery_TellsWhatIsWrong(t *testing.T) {
+func TestQuery_ReportsErrors(t *testing.T) {
 	t.Parallel()
 	url := clitest.StartSample(t)
 	f := func(want string, args ...string) {
@@ -59,7 +59,7 @@ func TestQuery_TellsWhatIsWrong(t *testing.T) {
 	f("missing", strings.TrimSuffix(url, "shop")+"missing", "from Herons")
 }
 
-func TestShell_RunsWhatAPipeHolds(t *testing.T) {
+func TestShell_RunsPipedInput(t *testing.T) {
 	t.Parallel()
 	url := clitest.StartSample(t)
 	out, _, err := program.Run(t, `
@@ -80,10 +80,10 @@ from Nobody reads this;
 	}
 }
 
-func TestIsWhole(t *testing.T) {
+func TestIsComplete(t *testing.T) {
 	f := func(text string, want bool) {
 		t.Helper()
-		if got := isWhole(text); got != want {
+		if got := isComplete(text); got != want {
 			t.Errorf("%q: got %t, want %t", text, got, want)
 		}
 	}
@@ -101,7 +101,7 @@ func TestIsWhole(t *testing.T) {
 }
 
 func TestComplete(t *testing.T) {
-	v := vocabulary{collections: []string{"Orders", "Others"}, indexes: []string{"Orders/ByCity"}, fields: map[string][]string{
+	v := completer{collections: []string{"Orders", "Others"}, indexes: []string{"Orders/ByCity"}, fields: map[string][]string{
 		"from 'orders'": {"Freight", "ShipTo", "ShipTo.City"}, "from index 'orders/bycity'": {"City"},
 	}}
 	f := func(text string, want ...string) {

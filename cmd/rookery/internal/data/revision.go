@@ -57,7 +57,7 @@ const revisionHelp = `REVISION is a change vector, or a number from "rookery rev
 func (m *metadata) isDelete() bool { return strings.Contains(m.Flags, "DeleteRevision") }
 
 func listRevisions(cmd *cobra.Command, db cli.Remote, args []string) error {
-	var got struct{ Results []documentHead }
+	var got struct{ Results []metadataEnvelope }
 	if err := db.Get(cmd.Context(), "/revisions", cli.Params("id", args[0], "metadataOnly", "true", "pageSize", cli.PageSize(cmd)), &got); err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func listRevisions(cmd *cobra.Command, db cli.Remote, args []string) error {
 }
 
 func listRevisionsBin(cmd *cobra.Command, db cli.Remote, _ []string) error {
-	var got struct{ Results []documentHead }
+	var got struct{ Results []metadataEnvelope }
 	if err := db.Get(cmd.Context(), "/revisions/bin", cli.Params("pageSize", cli.PageSize(cmd)), &got); err != nil {
 		return err
 	}
@@ -82,33 +82,33 @@ func listRevisionsBin(cmd *cobra.Command, db cli.Remote, _ []string) error {
 
 // getRevision returns a revision of a document, and its metadata. The argument revision is a change
 // vector, or a number where 1 is the newest revision.
-func getRevision(cmd *cobra.Command, d cli.Remote, id, which string) (json.RawMessage, metadata, error) {
-	params := cli.Params("changeVector", which)
-	if n, err := strconv.ParseUint(which, 10, 31); err == nil && n > 0 {
+func getRevision(cmd *cobra.Command, d cli.Remote, id, revision string) (json.RawMessage, metadata, error) {
+	params := cli.Params("changeVector", revision)
+	if n, err := strconv.ParseUint(revision, 10, 31); err == nil && n > 0 {
 		params = cli.Params("id", id, "start", fmt.Sprint(n-1), "pageSize", "1")
-	} else if !strings.Contains(which, ":") {
-		return nil, metadata{}, cli.Usagef("%q is not a revision: expected a number from 1, or a change vector", which)
+	} else if !strings.Contains(revision, ":") {
+		return nil, metadata{}, cli.Usagef("%q is not a revision: expected a number from 1, or a change vector", revision)
 	}
 	var got struct{ Results []json.RawMessage }
-	var head documentHead
+	var envelope metadataEnvelope
 	err := d.Get(cmd.Context(), "/revisions", params, &got)
-	if err == nil && len(got.Results) > 0 && json.Unmarshal(got.Results[0], &head) == nil && strings.EqualFold(head.Metadata.ID, id) {
-		return got.Results[0], head.Metadata, nil
+	if err == nil && len(got.Results) > 0 && json.Unmarshal(got.Results[0], &envelope) == nil && strings.EqualFold(envelope.Metadata.ID, id) {
+		return got.Results[0], envelope.Metadata, nil
 	}
-	missing := fmt.Errorf("document %q has no revision %s: 'rookery revision list' shows them", id, which)
+	missing := fmt.Errorf("document %q has no revision %s: 'rookery revision list' shows them", id, revision)
 	return nil, metadata{}, cmp.Or(cli.ReplaceNotFound(err, "%w", missing), missing)
 }
 
 func restoreRevision(cmd *cobra.Command, db cli.Remote, args []string) error {
-	_, head, err := getRevision(cmd, db, args[0], args[1])
+	_, meta, err := getRevision(cmd, db, args[0], args[1])
 	if err != nil {
 		return err
 	}
-	if head.isDelete() {
-		return fmt.Errorf("revision %s is the deletion of %q: restore the next one in 'rookery revision list'", args[1], head.ID)
+	if meta.isDelete() {
+		return fmt.Errorf("revision %s is the deletion of %q: restore the next one in 'rookery revision list'", args[1], meta.ID)
 	}
-	err = db.Exchange(cmd.Context(), http.MethodPost, "/revisions/revert/docs", nil, cli.Object{"IdToChangeVector": cli.Object{head.ID: head.ChangeVector}}, nil)
-	return cli.PrintIfOK(cmd, err, "Document %q restored to its version of %s.", head.ID, head.LastModified)
+	err = db.Exchange(cmd.Context(), http.MethodPost, "/revisions/revert/docs", nil, cli.Object{"IdToChangeVector": cli.Object{meta.ID: meta.ChangeVector}}, nil)
+	return cli.PrintIfOK(cmd, err, "Document %q restored to its version of %s.", meta.ID, meta.LastModified)
 }
 
 func newRevisionConfigureCommand() *cobra.Command {
@@ -127,17 +127,17 @@ func newRevisionConfigureCommand() *cobra.Command {
 			}
 			return nil
 		}
-		if !slices.ContainsFunc(keepFlags, cmd.Flags().Changed) {
+		if !slices.ContainsFunc(revisionConfigFlags, cmd.Flags().Changed) {
 			return cli.Usagef("--collection needs a change, such as --enable; without any flag, the command shows all collections")
 		}
-		kept := parent.Child(name)
-		if kept["Disabled"] == nil {
-			kept["Disabled"] = false
+		config := parent.Child(name)
+		if config["Disabled"] == nil {
+			config["Disabled"] = false
 		}
-		cli.ApplyEnableFlags(cmd, kept)
-		cli.SetIfChanged(cmd, "keep", kept, "MinimumRevisionsToKeep", cli.NullIfZero(count))
-		cli.SetIfChanged(cmd, "keep-for", kept, "MinimumRevisionAgeToKeep", age)
-		cli.SetIfChanged(cmd, "purge-on-delete", kept, "PurgeOnDelete", purge)
+		cli.ApplyEnableFlags(cmd, config)
+		cli.SetIfChanged(cmd, "keep", config, "MinimumRevisionsToKeep", cli.NullIfZero(count))
+		cli.SetIfChanged(cmd, "keep-for", config, "MinimumRevisionAgeToKeep", age)
+		cli.SetIfChanged(cmd, "purge-on-delete", config, "PurgeOnDelete", purge)
 		return nil
 	}}.Command(`The configuration of a collection replaces the default one. With both limits set, a revision is deleted when it exceeds both;
 with none, all are kept.`)
@@ -147,13 +147,13 @@ with none, all are kept.`)
 	cmd.Flags().BoolVar(&purge, "purge-on-delete", false, "delete the revisions of a document together with it")
 	cmd.Flags().BoolVar(&remove, "remove", false, "remove the configuration; existing revisions stay")
 	cli.WithEnableFlags(cmd, "new revisions")
-	for _, flag := range keepFlags {
+	for _, flag := range revisionConfigFlags {
 		cmd.MarkFlagsMutuallyExclusive("remove", flag)
 	}
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/revisions/config", cmd)
 }
 
-var keepFlags = []string{"enable", "disable", "keep", "keep-for", "purge-on-delete"}
+var revisionConfigFlags = []string{"enable", "disable", "keep", "keep-for", "purge-on-delete"}
 
 func withCollections(cmd *cobra.Command, names *[]string) *cobra.Command {
 	cmd.Flags().StringArrayVar(names, "collection", nil, "only this `collection`; can be repeated")

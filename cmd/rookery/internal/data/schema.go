@@ -113,8 +113,8 @@ func showSchemas(ctx context.Context, out, notes io.Writer, db cli.Remote, colle
 }
 
 func noCollectionError(name string, all []string) error {
-	if meant := spelling.Meant(name, all...); meant != "" {
-		return fmt.Errorf("the collection %q has no documents: did you mean %q?", name, meant)
+	if suggestion := spelling.Suggest(name, all...); suggestion != "" {
+		return fmt.Errorf("the collection %q has no documents: did you mean %q?", name, suggestion)
 	}
 	return fmt.Errorf("the collection %q has no documents: leave out the name to see all collections", name)
 }
@@ -142,14 +142,14 @@ func (s *collectionSchema) print(out io.Writer) error {
 		slices.SortStableFunc(types, func(a, b string) int { return f.Types[b] - f.Types[a] })
 		if len(types) > 1 {
 			for i, name := range types {
-				types[i] += " " + share(f.Types[name], f.Count)
+				types[i] += " " + formatPercent(f.Types[name], f.Count)
 			}
 		}
 		var examples []string
 		for _, text := range f.Samples {
 			examples = append(examples, string(text))
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", cli.OneLine(f.Path), strings.Join(types, ", "), share(f.Count, s.Sampled), cli.Truncate(cli.OneLine(strings.Join(examples, ", "))))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", cli.OneLine(f.Path), strings.Join(types, ", "), formatPercent(f.Count, s.Sampled), cli.Truncate(cli.OneLine(strings.Join(examples, ", "))))
 	}
 	err := table.Flush()
 	if s.Truncated {
@@ -160,11 +160,11 @@ func (s *collectionSchema) print(out io.Writer) error {
 
 // formatPercent formats part/total as a rounded percentage. It returns "100%" only if part equals
 // total, and never returns "0%".
-func share(some, all int) string {
-	switch percent := (200*some + all) / max(2*all, 1); {
+func formatPercent(part, total int) string {
+	switch percent := (200*part + total) / max(2*total, 1); {
 	case percent == 0:
 		return "<1%"
-	case percent == 100 && some < all:
+	case percent == 100 && part < total:
 		return ">99%"
 	default:
 		return strconv.Itoa(percent) + "%"

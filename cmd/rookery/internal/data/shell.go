@@ -34,15 +34,15 @@ If standard input is not a terminal, end each query with ";" at the end of a lin
 			if err != nil {
 				return err
 			}
-			a, err := newAsker(cmd, db, flags)
+			qr, err := newQueryRunner(cmd, db, flags)
 			if err != nil {
 				return err
 			}
-			s := &shell{asker: a}
+			s := &shell{queryRunner: qr}
 			if in, ok := cmd.InOrStdin().(*os.File); ok && cli.IsTerminal(in) {
-				return s.talk(cmd.Context())
+				return s.runInteractive(cmd.Context())
 			}
-			return s.runAll(cmd.Context(), cmd.InOrStdin())
+			return s.runScript(cmd.Context(), cmd.InOrStdin())
 		},
 	}
 	flags.register(cmd)
@@ -51,40 +51,40 @@ If standard input is not a terminal, end each query with ";" at the end of a lin
 
 // shell is the query shell. It runs the queries and dot commands that it reads from standard input.
 type shell struct {
-	*asker
-	known vocabulary
+	*queryRunner
+	completer completer
 }
 
 // errQuit is returned by the command .quit to end the shell.
 var errQuit = errors.New("quit")
 
 // runInteractive reads and runs input from a terminal until the user quits.
-func (s *shell) talk(ctx context.Context) error {
-	s.known = vocabulary{db: s.db, fields: map[string][]string{}}
-	if err := s.known.load(ctx); err != nil {
+func (s *shell) runInteractive(ctx context.Context) error {
+	s.completer = completer{db: s.db, fields: map[string][]string{}}
+	if err := s.completer.load(ctx); err != nil {
 		return err
 	}
-	line := readline.NewShell()
-	line.Prompt.Primary(func() string { return s.db.Name + "> " })
-	line.Prompt.Secondary(func() string { return strings.Repeat(" ", len(s.db.Name)) + "… " })
-	line.AcceptMultiline = func(text []rune) bool { return isWhole(string(text)) }
-	line.Completer = func(text []rune, cursor int) readline.Completions {
-		word, all := s.known.complete(ctx, string(text[:cursor]))
+	editor := readline.NewShell()
+	editor.Prompt.Primary(func() string { return s.db.Name + "> " })
+	editor.Prompt.Secondary(func() string { return strings.Repeat(" ", len(s.db.Name)) + "… " })
+	editor.AcceptMultiline = func(text []rune) bool { return isComplete(string(text)) }
+	editor.Completer = func(text []rune, cursor int) readline.Completions {
+		word, candidates := s.completer.complete(ctx, string(text[:cursor]))
 		// NoSort keeps the fields first. Do not use NoSpace: it removes the last letter when a
 		// space follows.
-		list := readline.CompleteValues(all...).NoSort()
+		list := readline.CompleteValues(candidates...).NoSort()
 		list.PREFIX = word
 		return list
 	}
-	if err := line.Config.Set("completion-ignore-case", true); err != nil {
+	if err := editor.Config.Set("completion-ignore-case", true); err != nil {
 		return err
 	}
 	if name, err := historyFile(); err == nil {
-		line.History.AddFromFile("queries", name)
+		editor.History.AddFromFile("queries", name)
 	}
 	fmt.Fprintln(s.notes, "Type a query, for example: from Orders limit 5. Type .help for help, Ctrl-D to exit.")
 	for {
-		text, err := line.Readline()
+		text, err := editor.Readline()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
@@ -123,7 +123,7 @@ func historyFile() (string, error) {
 }
 
 // runScript runs the queries and commands from a file or a pipe, and stops at the first error.
-func (s *shell) runAll(ctx context.Context, in io.Reader) error {
+func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, 4<<20) // the maximum query size that a server accepts
 	var text strings.Builder
@@ -131,8 +131,8 @@ func (s *shell) runAll(ctx context.Context, in io.Reader) error {
 		line := strings.TrimRight(lines.Text(), " \t\r")
 		text.WriteString(line)
 		text.WriteByte('\n')
-		command := strings.HasPrefix(strings.TrimSpace(text.String()), ".")
-		if !command && !strings.HasSuffix(line, ";") {
+		isCommand := strings.HasPrefix(strings.TrimSpace(text.String()), ".")
+		if !isCommand && !strings.HasSuffix(line, ";") {
 			continue
 		}
 		if err := s.run(ctx, text.String()); err != nil {
@@ -157,9 +157,9 @@ func (s *shell) run(ctx context.Context, text string) error {
 	}
 	if command, ok := strings.CutPrefix(text, "."); ok {
 		name, rest, _ := strings.Cut(command, " ")
-		return s.command(ctx, strings.ToLower(name), strings.TrimSpace(rest))
+		return s.runCommand(ctx, strings.ToLower(name), strings.TrimSpace(rest))
 	}
-	return s.ask(ctx, text)
+	return s.runQuery(ctx, text)
 }
 
 // shellHelp lists the dot commands.
@@ -174,7 +174,7 @@ const shellHelp = `.output FORMAT  set the output format: table, json, ndjson, c
 .quit           exit (or press Ctrl-D)
 `
 
-func (s *shell) command(ctx context.Context, name, rest string) error {
+func (s *shell) runCommand(ctx context.Context, name, rest string) error {
 	switch name {
 	case "help":
 		fmt.Fprint(s.notes, shellHelp)
@@ -195,12 +195,12 @@ func (s *shell) command(ctx context.Context, name, rest string) error {
 		s.flags.timings = !s.flags.timings
 		fmt.Fprintf(s.notes, "timings: %t\n", s.flags.timings)
 	case "collections", "indexes":
-		if err := s.known.read(ctx, s.db); err != nil {
+		if err := s.completer.loadFrom(ctx, s.db); err != nil {
 			return err
 		}
-		list := s.known.collections
+		list := s.completer.collections
 		if name == "indexes" {
-			list = s.known.indexes
+			list = s.completer.indexes
 		}
 		for _, name := range list {
 			fmt.Fprintln(s.out, name)
@@ -217,7 +217,7 @@ func (s *shell) command(ctx context.Context, name, rest string) error {
 
 // isComplete reports whether text is ready to run: no bracket or quote is open outside of comments,
 // and text does not end with a backslash.
-func isWhole(text string) bool {
+func isComplete(text string) bool {
 	if strings.HasSuffix(text, "\\") {
 		return false
 	}

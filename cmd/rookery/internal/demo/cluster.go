@@ -29,31 +29,31 @@ import (
 const (
 	// nodesMax is the maximum size of the demo cluster, which equals the maximum number of voters
 	// in a cluster.
-	demoNodesMax = 7
+	nodesMax = 7
 )
 
 // shortTimeouts are settings that make the observer act within seconds, where a real cluster waits
 // for minutes.
-var demoTimes = []string{
+var shortTimeouts = []string{
 	"--Cluster.ReceiveFromWorkerTimeoutInMs=3000", "--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=3",
 	"--Cluster.TimeBeforeMovingToRehabInSec=8", "--Cluster.TimeBeforeAddingReplicaInSec=15",
 }
 
 // demoNode is one node of the demo.
 type demoNode struct {
-	tag     string
-	cfg     config.Config
-	url     string
-	running *launch.Node // nil if the node was killed
-	faults  *demoFaults
-	ballast int // number of documents that were written to fill its disk
+	tag         string
+	cfg         config.Config
+	url         string
+	running     *launch.Node // nil if the node was killed
+	faults      *faultInjector
+	ballastDocs int // number of documents that were written to fill its disk
 }
 
 // clusterDemo is a cluster of nodes in this process.
 type clusterDemo struct {
 	version string
 	out     io.Writer
-	logs    *logbook.Book
+	logs    *logbook.Handler
 	links   transport.Switch
 	client  demoClient
 
@@ -63,9 +63,9 @@ type clusterDemo struct {
 
 // runClusterDemo starts a cluster of n nodes with a replica of the sample database on each. Unless
 // once is set, it then runs the commands on standard input.
-func demoCluster(cmd *cobra.Command, address string, n int, once bool) error {
-	if n > demoNodesMax {
-		return cli.Usagef("--nodes can be 1 to %d", demoNodesMax)
+func runClusterDemo(cmd *cobra.Command, address string, n int, once bool) error {
+	if n > nodesMax {
+		return cli.Usagef("--nodes can be 1 to %d", nodesMax)
 	}
 	dir, err := os.MkdirTemp("", "rookery-demo-")
 	if err != nil {
@@ -75,30 +75,30 @@ func demoCluster(cmd *cobra.Command, address string, n int, once bool) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	d := &clusterDemo{version: cmd.Root().Version, out: cmd.OutOrStdout()}
-	began := time.Now()
+	startTime := time.Now()
 	err = d.start(ctx, address, dir, n)
 	if err == nil {
-		ctx, err = cli.Credentials{CertFile: d.adminFile()}.Attach(ctx)
+		ctx, err = cli.Credentials{CertFile: d.adminCertFile()}.Attach(ctx)
 	}
 	if err == nil {
-		err = d.fill(ctx, began)
+		err = d.createDatabases(ctx, startTime)
 	}
 	if err == nil && !once {
-		err = d.obey(ctx, cmd.InOrStdin())
+		err = d.runConsole(ctx, cmd.InOrStdin())
 	}
 	return errors.Join(err, d.stop())
 }
 
 // start starts n nodes one after the other, and joins them into a cluster.
 func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) error {
-	var joining []string // settings with which a secured node joins by itself
+	var joinSettings []string // settings with which a secured node joins by itself
 	base, err := url.Parse(address)
 	if err != nil {
 		return cli.Usagef("%q is no URL", address)
 	}
 	for i := range n {
 		tag := string(rune('A' + i))
-		cfg, _, err := config.Parse(slices.Concat([]string{launch.ServerURLSetting(freeAddress(nextAddress(base, i))), "--DataDir=" + filepath.Join(dir, tag)}, demoTimes, joining), nil, os.ReadFile)
+		cfg, _, err := config.Parse(slices.Concat([]string{launch.ServerURLSetting(freeAddress(nextAddress(base, i))), "--DataDir=" + filepath.Join(dir, tag)}, shortTimeouts, joinSettings), nil, os.ReadFile)
 		if err != nil {
 			return err
 		}
@@ -107,8 +107,8 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 			// unreachable is the point of the demo.
 			d.logs = launch.NewLogs(io.Discard, cfg)
 		}
-		node := &demoNode{tag: tag, cfg: cfg, faults: newDemoFaults(d.links.From(tag))}
-		if err := d.run(node); err != nil {
+		node := &demoNode{tag: tag, cfg: cfg, faults: newFaultInjector(d.links.From(tag))}
+		if err := d.startNode(node); err != nil {
 			return err
 		}
 		d.nodes = append(d.nodes, node)
@@ -116,9 +116,9 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 		case i == 0 && cfg.Secured():
 			var token string
 			_, token, err = first.Security().NewJoinToken(ctx, security.JoinToken{Name: "demo"}, security.TokenLifetime)
-			joining = []string{"--Cluster.Join=" + node.url, launch.TokenSetting + token}
+			joinSettings = []string{"--Cluster.Join=" + node.url, launch.TokenSetting + token}
 		case cfg.Secured():
-			err = awaitJoined(ctx, node.running)
+			err = waitUntilJoined(ctx, node.running)
 		case i > 0:
 			_, err = first.Membership().AddNode(ctx, "", node.url, tag, false)
 		}
@@ -130,12 +130,12 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 }
 
 // waitUntilJoined waits until n has received the state of the cluster that it is joining.
-func awaitJoined(ctx context.Context, n *launch.Node) error {
+func waitUntilJoined(ctx context.Context, n *launch.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, n.Server.Config().Cluster.OperationTimeout)
 	defer cancel()
 	for {
-		now, changed := n.Server.Cluster().Changed()
-		if len(now.Nodes) > 1 {
+		current, changed := n.Server.Cluster().Changed()
+		if len(current.Nodes) > 1 {
 			return nil
 		}
 		select {
@@ -150,7 +150,7 @@ func awaitJoined(ctx context.Context, n *launch.Node) error {
 
 // adminCertFile returns the path of the administrator's certificate, or "" if the demo is not
 // secured.
-func (d *clusterDemo) adminFile() string {
+func (d *clusterDemo) adminCertFile() string {
 	if sec := d.nodes[0].running.Server.Security(); sec != nil {
 		return sec.File(security.AdminPFXFile)
 	}
@@ -159,7 +159,7 @@ func (d *clusterDemo) adminFile() string {
 
 // createDatabases creates the sample database on all nodes and, if there are enough nodes, the
 // database Sessions on two of them. It then prints how to reach the cluster.
-func (d *clusterDemo) fill(ctx context.Context, began time.Time) error {
+func (d *clusterDemo) createDatabases(ctx context.Context, startTime time.Time) error {
 	first, n := d.nodes[0].url, len(d.nodes)
 	record := fmt.Sprintf(`{"DatabaseName":%q}`, demoDatabase)
 	if _, err := cli.Call(ctx, http.MethodPut, fmt.Sprintf("%s/admin/databases?name=%s&replicationFactor=%d", first, demoDatabase, n), record); err != nil {
@@ -168,20 +168,20 @@ func (d *clusterDemo) fill(ctx context.Context, began time.Time) error {
 	if _, err := cli.Call(ctx, http.MethodPost, first+"/databases/"+demoDatabase+"/studio/sample-data", ""); err != nil {
 		return err
 	}
-	if n > demoSessionsReplicas {
+	if n > sessionsReplicas {
 		if err := createSessions(ctx, first); err != nil {
 			return err
 		}
 	}
-	fmt.Fprintf(d.out, "%d nodes hold the database %s together, after %.1f s:\n\n", n, demoDatabase, time.Since(began).Seconds())
+	fmt.Fprintf(d.out, "%d nodes hold the database %s together, after %.1f s:\n\n", n, demoDatabase, time.Since(startTime).Seconds())
 	for _, node := range d.nodes {
 		fmt.Fprintf(d.out, "  %s  %s/studio/#/db/%s/documents\n", node.tag, node.url, demoDatabase)
 	}
-	if n > demoSessionsReplicas {
-		fmt.Fprintf(d.out, "\nThe database %s is on nodes A and B only, and the cluster replaces a replica that it loses. One of its documents expires each second.\n", demoSessions)
+	if n > sessionsReplicas {
+		fmt.Fprintf(d.out, "\nThe database %s is on nodes A and B only, and the cluster replaces a replica that it loses. One of its documents expires each second.\n", sessionsDatabase)
 	}
 	fmt.Fprintf(d.out, "\nNodes and replication: %s/studio/#/cluster\n", first)
-	if pfx := d.adminFile(); pfx != "" {
+	if pfx := d.adminCertFile(); pfx != "" {
 		ca := filepath.Join(filepath.Dir(pfx), security.AuthoritiesFile)
 		fmt.Fprintf(d.out, "\nFor the Studio, import %s into your browser, and trust %s. For commands:\n\n  export ROOKERY_CERT=%[1]s\n  %[3]s cluster status %s\n", pfx, ca, os.Args[0], first)
 	}
@@ -200,8 +200,8 @@ func nextAddress(base *url.URL, i int) string {
 }
 
 // startNode starts or restarts a node.
-func (d *clusterDemo) run(node *demoNode) error {
-	running, err := launch.Start(launch.Options{Config: node.cfg, Logs: d.logs, Version: d.version, Customize: node.faults.rig})
+func (d *clusterDemo) startNode(node *demoNode) error {
+	running, err := launch.Start(launch.Options{Config: node.cfg, Logs: d.logs, Version: d.version, Customize: node.faults.install})
 	if err != nil {
 		return err
 	}
@@ -224,7 +224,7 @@ func (d *clusterDemo) stop() (err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, node := range d.nodes {
-		node.faults.end() // Clear the faults first, because closing a node waits for its disk.
+		node.faults.clearAll() // Clear the faults first, because closing a node waits for its disk.
 	}
 	for _, node := range slices.Backward(d.nodes) {
 		if node.running != nil {

@@ -26,18 +26,18 @@ type demoSession struct {
 func startDemoCluster(t *testing.T, flags ...string) *demoSession {
 	t.Helper()
 	in, commands := io.Pipe()
-	out, written := io.Pipe()
+	out, outWriter := io.Pipe()
 	cmd := NewCommand()
 	cmd.SetArgs(append(flags, "--nodes", "3", "--url", "http://127.0.0.1:0"))
 	cmd.SetIn(in)
-	cmd.SetOut(written)
+	cmd.SetOut(outWriter)
 	// The buffer keeps the demo from blocking on the test.
 	s := &demoSession{t: t, commands: commands, lines: make(chan string, 1000)}
 	go func() {
 		if err := cmd.ExecuteContext(t.Context()); err != nil {
 			t.Error(err)
 		}
-		_ = written.Close()
+		_ = outWriter.Close()
 	}()
 	go func() {
 		defer close(s.lines)
@@ -54,14 +54,14 @@ func startDemoCluster(t *testing.T, flags ...string) *demoSession {
 			t.Log(strings.Join(s.seen, "\n"))
 		}
 	})
-	s.await(" leads; the client has written")
+	s.expect(" leads; the client has written")
 	return s
 }
 
 // expect waits until each of the patterns has matched a line of output, in any order.
-func (s *demoSession) await(patterns ...string) {
+func (s *demoSession) expect(patterns ...string) {
 	s.t.Helper()
-	for stuck := time.After(time.Minute); len(patterns) > 0; {
+	for timeout := time.After(time.Minute); len(patterns) > 0; {
 		select {
 		case line, ok := <-s.lines:
 			if !ok {
@@ -69,47 +69,47 @@ func (s *demoSession) await(patterns ...string) {
 			}
 			s.seen = append(s.seen, line)
 			patterns = slices.DeleteFunc(patterns, func(p string) bool { return regexp.MustCompile(p).MatchString(line) })
-		case <-stuck:
+		case <-timeout:
 			s.t.Fatalf("timed out waiting for the demo to print %q", patterns)
 		}
 	}
 }
 
 // run enters a console command, and waits for output that matches the patterns.
-func (s *demoSession) do(command string, patterns ...string) {
+func (s *demoSession) run(command string, patterns ...string) {
 	s.t.Helper()
 	s.seen = append(s.seen, "> "+command)
 	if _, err := fmt.Fprintln(s.commands, command); err != nil {
 		s.t.Fatal(err)
 	}
-	s.await(patterns...)
+	s.expect(patterns...)
 }
 
 // While a user injects faults into the demo cluster, the client keeps writing, and each command
 // reports its effect.
-func TestDemoCluster_SaysWhatHappens(t *testing.T) {
+func TestDemoCluster_ReportsEffectOfEachCommand(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	f := func(name string, flags ...string) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := startDemoCluster(t, flags...)
-			s.do("kill A", "the client writes to node", "election: ")
-			s.do("status", " leads.*A is down")
-			s.do("kill A", "heal starts it again")
-			s.do("kill Z", "choose one of A to C")
-			s.do("slow-disk", "such as: slow-disk B")
-			s.do("resume", "pause a node first")
+			s.run("kill A", "the client writes to node", "election: ")
+			s.run("status", " leads.*A is down")
+			s.run("kill A", "heal starts it again")
+			s.run("kill Z", "choose one of A to C")
+			s.run("slow-disk", "such as: slow-disk B")
+			s.run("resume", "pause a node first")
 			for _, wrong := range []string{"cut", "cut A B C", "cut A a", "cut >", "cut A > B > C"} {
-				s.do(wrong, "such as: cut A B")
+				s.run(wrong, "such as: cut A B")
 			}
-			s.do("cut B>C", "messages from node B to node C are lost")
-			s.do("destroy A", "unknown command: destroy A")
-			s.do("heal", "node A is back")
-			s.do("status", `the nodes have: A \d+, B \d+, C \d+`)
-			s.do("pause B", "node B is paused")
-			s.do("slow-disk C", "the disk of node C hangs")
-			s.do("quit", "^the client has written") // Quitting works even with these faults in effect.
+			s.run("cut B>C", "messages from node B to node C are lost")
+			s.run("destroy A", "unknown command: destroy A")
+			s.run("heal", "node A is back")
+			s.run("status", `the nodes have: A \d+, B \d+, C \d+`)
+			s.run("pause B", "node B is paused")
+			s.run("slow-disk C", "the disk of node C hangs")
+			s.run("quit", "^the client has written") // Quitting works even with these faults in effect.
 		})
 	}
 	f("plain")
@@ -144,6 +144,6 @@ func TestDemoCluster_FollowsTheGuide(t *testing.T) {
 			line = regexp.MustCompile(`\b[A-C]\b`).ReplaceAllLiteralString(line, "[A-C]")
 			patterns = append(patterns, "^ *"+strings.ReplaceAll(line, "…", ".*")+"$")
 		}
-		s.do(lines[0], patterns...)
+		s.run(lines[0], patterns...)
 	}
 }

@@ -18,19 +18,19 @@ import (
 const (
 	// reportDelay is how long after a command the demo prints the state of the cluster. Electing a
 	// new leader takes less time than that.
-	demoReportAfter = 2 * time.Second
+	reportDelay = 2 * time.Second
 	// ballastBatchBytesMax and ballastBatchBytesMin bound the size of the batches of filler
 	// documents ("ballast") that use up a database's preallocated space on a full disk.
-	demoBallastBytesMax, demoBallastBytesMin = 1 << 20, 64
+	ballastBatchBytesMax, ballastBatchBytesMin = 1 << 20, 64
 	// ballastDocumentBytes is small enough to fit into one page, so that single free pages are used
 	// up too.
-	demoBallastDocumentBytes = 7 << 10
+	ballastDocumentBytes = 7 << 10
 	// ballastDocumentsMax bounds the number of ballast documents. Files preallocate only some
 	// megabytes.
-	demoBallastMax = 20_000
+	ballastDocumentsMax = 20_000
 )
 
-const demoHelp = `Commands:
+const consoleHelp = `Commands:
   kill B        stop node B at once, without telling the others
   pause B       freeze node B: its connections stay open, and nothing comes back
   resume        let paused nodes go on; "resume B" for one of them
@@ -46,27 +46,27 @@ Instead of a letter you can name the "leader", the "preferred" node that the cli
 
 // runConsole runs each line of in as a command, while a client writes in the background. It returns
 // when ctx is canceled or the user quits.
-func (d *clusterDemo) obey(ctx context.Context, in io.Reader) error {
+func (d *clusterDemo) runConsole(ctx context.Context, in io.Reader) error {
 	store, err := d.openStore(ctx)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(d.out, "\nA Go client writes a document every %d ms. It reports each error, and when it has to wait or to use another node.\n\n%s\n\n", demoWriteEvery.Milliseconds(), demoHelp)
+	fmt.Fprintf(d.out, "\nA Go client writes a document every %d ms. It reports each error, and when it has to wait or to use another node.\n\n%s\n\n", writeInterval.Milliseconds(), consoleHelp)
 	ctx, cancel := context.WithCancel(ctx)
-	var working sync.WaitGroup
-	working.Go(func() { d.write(ctx, store) })
-	working.Go(func() { d.narrate(ctx) })
-	defer working.Wait()
+	var wg sync.WaitGroup
+	wg.Go(func() { d.writeLoop(ctx, store) })
+	wg.Go(func() { d.printEvents(ctx) })
+	defer wg.Wait()
 	defer cancel()
 	lines := readLines(ctx, in)
-	report, healing := time.NewTimer(demoReportAfter/2), false
+	reportTimer, healing := time.NewTimer(reportDelay/2), false
 	for {
 		select {
-		case <-report.C:
-			if whole := d.report(ctx); healing && whole {
+		case <-reportTimer.C:
+			if recovered := d.printStatus(ctx); healing && recovered {
 				fmt.Fprintln(d.out, "the cluster has recovered: all replicas are up to date")
 			} else if healing {
-				report.Reset(demoReportAfter)
+				reportTimer.Reset(reportDelay)
 			}
 		case line, ok := <-lines:
 			if !ok {
@@ -79,15 +79,15 @@ func (d *clusterDemo) obey(ctx context.Context, in io.Reader) error {
 			case words[0] == "quit" || words[0] == "exit" || words[0] == "shutdown":
 				return nil
 			case words[0] == "help":
-				fmt.Fprintln(d.out, demoHelp)
+				fmt.Fprintln(d.out, consoleHelp)
 			case len(words) == 1 && words[0] == "status":
-				d.report(ctx)
+				d.printStatus(ctx)
 			default:
-				if err := d.do(ctx, words[0], words[1:]); err != nil {
+				if err := d.runCommand(ctx, words[0], words[1:]); err != nil {
 					fmt.Fprintln(d.out, err)
 					continue
 				}
-				report.Reset(demoReportAfter)
+				reportTimer.Reset(reportDelay)
 				healing = words[0] == "heal"
 			}
 		case <-ctx.Done():
@@ -114,7 +114,7 @@ func readLines(ctx context.Context, in io.Reader) <-chan string {
 }
 
 // runCommand runs a console command that injects or clears a fault.
-func (d *clusterDemo) do(ctx context.Context, command string, names []string) error {
+func (d *clusterDemo) runCommand(ctx context.Context, command string, names []string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
@@ -125,11 +125,11 @@ func (d *clusterDemo) do(ctx context.Context, command string, names []string) er
 	case command == "resume" && len(names) == 0:
 		return d.resume(d.nodes...)
 	case !slices.Contains([]string{"kill", "pause", "resume", "slow-disk", "full-disk"}, command):
-		return fmt.Errorf("unknown command: %s\n%s", strings.Join(append([]string{command}, names...), " "), demoHelp)
+		return fmt.Errorf("unknown command: %s\n%s", strings.Join(append([]string{command}, names...), " "), consoleHelp)
 	case len(names) != 1:
 		return fmt.Errorf("%s needs one node, such as: %[1]s B", command)
 	}
-	node, err := d.find(names[0])
+	node, err := d.findNode(names[0])
 	switch {
 	case err != nil:
 		return err
@@ -145,22 +145,22 @@ func (d *clusterDemo) do(ctx context.Context, command string, names []string) er
 		node.faults.pause()
 		fmt.Fprintf(d.out, "node %s is paused\n", node.tag)
 	default:
-		node.faults.hangDisk()
+		node.faults.stallDisk()
 		fmt.Fprintf(d.out, "the disk of node %s hangs\n", node.tag)
 	}
 	return nil
 }
 
 // findNode returns the node with the given tag or role. The caller must hold d.mu.
-func (d *clusterDemo) find(name string) (*demoNode, error) {
+func (d *clusterDemo) findNode(name string) (*demoNode, error) {
 	tag := name
 	switch name {
 	case "leader":
-		tag = d.look().leader
+		tag = d.viewLocked().leader
 	case "owner":
-		tag = d.look().owner
+		tag = d.viewLocked().owner
 	case "preferred":
-		tag = d.client.now().node
+		tag = d.client.snapshot().lastNode
 	}
 	if tag == "" {
 		return nil, fmt.Errorf("no node is %q at the moment: try again, or name a node by its letter", name)
@@ -187,7 +187,7 @@ func (d *clusterDemo) cut(words []string) error {
 	ends, names := [2][]*demoNode{d.nodes, d.nodes}, [2]string{"the other nodes", "the other nodes"}
 	for i, named := range [][]string{from, to} {
 		if len(named) == 1 {
-			node, err := d.find(named[0])
+			node, err := d.findNode(named[0])
 			if err != nil {
 				return err
 			}
@@ -220,7 +220,7 @@ func (d *clusterDemo) cut(words []string) error {
 func (d *clusterDemo) kill(node *demoNode) error {
 	running := node.running
 	node.running = nil
-	node.faults.end() // Clear the faults first, because closing a node waits for its disk.
+	node.faults.clearAll() // Clear the faults first, because closing a node waits for its disk.
 	fmt.Fprintf(d.out, "node %s was killed\n", node.tag)
 	return running.Kill()
 }
@@ -239,18 +239,18 @@ func (d *clusterDemo) resume(nodes ...*demoNode) error {
 // fillDisk denies the files of a node any more space. It also uses up the preallocated space of the
 // client's database, which would otherwise take the client minutes.
 func (d *clusterDemo) fillDisk(ctx context.Context, node *demoNode) error {
-	if paused, hangs, _ := node.faults.now(); paused || hangs {
+	if paused, diskStalled, _ := node.faults.active(); paused || diskStalled {
 		return fmt.Errorf("node %s takes no writes that could fill its disk: heal it first", node.tag)
 	}
 	node.faults.fillDisk()
-	for size := demoBallastBytesMax; size >= demoBallastBytesMin && node.ballast < demoBallastMax; {
-		count := max(1, size/demoBallastDocumentBytes)
+	for size := ballastBatchBytesMax; size >= ballastBatchBytesMin && node.ballastDocs < ballastDocumentsMax; {
+		count := max(1, size/ballastDocumentBytes)
 		put := `"Type":"PUT","Document":{"Text":"` + strings.Repeat("x", size/count) + `","@metadata":{"@collection":"Ballast"}}`
-		if changeBallast(ctx, node, put, node.ballast, node.ballast+count) != nil {
+		if changeBallast(ctx, node, put, node.ballastDocs, node.ballastDocs+count) != nil {
 			size /= 2
 			continue
 		}
-		node.ballast += count
+		node.ballastDocs += count
 	}
 	fmt.Fprintf(d.out, "the disk of node %s is full\n", node.tag)
 	return nil
@@ -270,8 +270,8 @@ func changeBallast(ctx context.Context, node *demoNode, command string, from, to
 func (d *clusterDemo) heal(ctx context.Context) error {
 	d.links.Heal()
 	for _, node := range d.nodes {
-		if node.faults.end(); node.running == nil {
-			if err := d.run(node); err != nil {
+		if node.faults.clearAll(); node.running == nil {
+			if err := d.startNode(node); err != nil {
 				return err
 			}
 			fmt.Fprintf(d.out, "node %s is back\n", node.tag)
@@ -280,8 +280,8 @@ func (d *clusterDemo) heal(ctx context.Context) error {
 	fmt.Fprintln(d.out, "all links and disks work")
 	for _, node := range d.nodes {
 		// If the delete fails, the next heal tries again.
-		if node.ballast > 0 && changeBallast(ctx, node, `"Type":"DELETE"`, 0, node.ballast) == nil {
-			node.ballast = 0
+		if node.ballastDocs > 0 && changeBallast(ctx, node, `"Type":"DELETE"`, 0, node.ballastDocs) == nil {
+			node.ballastDocs = 0
 		}
 	}
 	return nil

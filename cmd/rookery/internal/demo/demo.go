@@ -38,9 +38,9 @@ func NewCommand() *cobra.Command {
 				address = strings.Replace(address, "http://", "https://", 1)
 			}
 			if nodes > 1 || strings.HasPrefix(address, "https:") {
-				return demoCluster(cmd, address, max(nodes, 1), once)
+				return runClusterDemo(cmd, address, max(nodes, 1), once)
 			}
-			return demo(cmd, address, once)
+			return runSingleServerDemo(cmd, address, once)
 		},
 	}
 	cmd.Flags().StringVar(&address, "url", "http://127.0.0.1:8080", "address to listen on; falls back to a free port if it is in use")
@@ -65,7 +65,7 @@ var demoQueries = []string{
 
 // runSingleServerDemo starts a server, loads the sample data and runs the example queries. Unless
 // once is set, the server then keeps running until it is stopped.
-func demo(cmd *cobra.Command, address string, once bool) error {
+func runSingleServerDemo(cmd *cobra.Command, address string, once bool) error {
 	dir, err := os.MkdirTemp("", "rookery-demo-")
 	if err != nil {
 		return err
@@ -87,7 +87,7 @@ func demo(cmd *cobra.Command, address string, once bool) error {
 		return err
 	}
 	out := cmd.OutOrStdout()
-	if err := showDemo(cmd.Context(), out, n.URL); err != nil {
+	if err := runExamples(cmd.Context(), out, n.URL); err != nil {
 		return errors.Join(err, n.Stop())
 	}
 	fmt.Fprintf(out, "Server available on: %s\n", n.URL)
@@ -119,16 +119,16 @@ func freeAddress(address string) string {
 }
 
 // runExamples creates the sample database, and prints the example queries with their results.
-func showDemo(ctx context.Context, out io.Writer, base string) error {
+func runExamples(ctx context.Context, out io.Writer, base string) error {
 	record := fmt.Sprintf(`{"DatabaseName":%q}`, demoDatabase)
 	if _, err := cli.Call(ctx, http.MethodPut, base+"/admin/databases?name="+demoDatabase+"&replicationFactor=1", record); err != nil {
 		return err
 	}
-	root := base + "/databases/" + demoDatabase
-	if _, err := cli.Call(ctx, http.MethodPost, root+"/studio/sample-data", ""); err != nil {
+	dbURL := base + "/databases/" + demoDatabase
+	if _, err := cli.Call(ctx, http.MethodPost, dbURL+"/studio/sample-data", ""); err != nil {
 		return err
 	}
-	counts, err := cli.Call(ctx, http.MethodGet, root+"/collections/stats", "")
+	counts, err := cli.Call(ctx, http.MethodGet, dbURL+"/collections/stats", "")
 	if err != nil {
 		return err
 	}
@@ -138,21 +138,21 @@ func showDemo(ctx context.Context, out io.Writer, base string) error {
 		if err != nil {
 			return err
 		}
-		answer, err := cli.Call(ctx, http.MethodPost, root+"/queries", string(body))
+		response, err := cli.Call(ctx, http.MethodPost, dbURL+"/queries", string(body))
 		if err != nil {
 			return err
 		}
-		if err := showAnswer(out, q, answer); err != nil {
+		if err := printQueryResult(out, q, response); err != nil {
 			return err
 		}
 	}
-	return forgetIndexes(ctx, root)
+	return deleteAutoIndexes(ctx, dbURL)
 }
 
 // deleteAutoIndexes deletes the auto-indexes that the example queries created. The guides start
 // from this database, and show how a first query creates its index.
-func forgetIndexes(ctx context.Context, root string) error {
-	text, err := cli.Call(ctx, http.MethodGet, root+"/indexes?namesOnly=true", "")
+func deleteAutoIndexes(ctx context.Context, dbURL string) error {
+	text, err := cli.Call(ctx, http.MethodGet, dbURL+"/indexes?namesOnly=true", "")
 	if err != nil {
 		return err
 	}
@@ -164,7 +164,7 @@ func forgetIndexes(ctx context.Context, root string) error {
 		if !strings.HasPrefix(name, "Auto/") {
 			continue // Keep the indexes of the sample data.
 		}
-		if _, err := cli.Call(ctx, http.MethodDelete, root+"/indexes?name="+url.QueryEscape(name), ""); err != nil {
+		if _, err := cli.Call(ctx, http.MethodDelete, dbURL+"/indexes?name="+url.QueryEscape(name), ""); err != nil {
 			return err
 		}
 	}
@@ -172,17 +172,17 @@ func forgetIndexes(ctx context.Context, root string) error {
 }
 
 // printQueryResult prints a query, followed by one line for each result and included document.
-func showAnswer(out io.Writer, text string, answer []byte) error {
+func printQueryResult(out io.Writer, query string, response []byte) error {
 	var result struct {
 		Results      []json.RawMessage
 		Includes     map[string]json.RawMessage
 		TotalResults int
 		DurationInMs int
 	}
-	if err := json.Unmarshal(answer, &result); err != nil {
-		return fmt.Errorf("read answer to %q: %w", text, err)
+	if err := json.Unmarshal(response, &result); err != nil {
+		return fmt.Errorf("read answer to %q: %w", query, err)
 	}
-	fmt.Fprintf(out, "> %s\n  %d of %d results, %d ms\n", text, len(result.Results), result.TotalResults, result.DurationInMs)
+	fmt.Fprintf(out, "> %s\n  %d of %d results, %d ms\n", query, len(result.Results), result.TotalResults, result.DurationInMs)
 	for _, row := range result.Results {
 		fmt.Fprintf(out, "  %s\n", shorten(row))
 	}

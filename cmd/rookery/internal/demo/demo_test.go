@@ -11,10 +11,10 @@ import (
 )
 
 // The guides start from the demo's database, and expect that their first query has no index yet.
-func TestShowDemo_LeavesNoAutomaticIndexes(t *testing.T) {
+func TestRunExamples_LeavesNoAutoIndexes(t *testing.T) {
 	t.Parallel()
 	base := strings.TrimSuffix(clitest.StartSample(t), "/shop")
-	if err := showDemo(t.Context(), io.Discard, base); err != nil {
+	if err := runExamples(t.Context(), io.Discard, base); err != nil {
 		t.Fatal(err)
 	}
 	got, err := cli.Call(t.Context(), http.MethodGet, base+"/databases/"+demoDatabase+"/indexes?namesOnly=true", "")

@@ -13,24 +13,24 @@ import (
 
 // faultInjector sits between a demo node and its disk and network. Only the demo's console commands
 // control it: no setting, flag or route does, and a node of "rookery serve" has none.
-type demoFaults struct {
+type faultInjector struct {
 	disk    *errorfs.FS
 	network transport.Network
 
-	mu      sync.Mutex    // guards the fields below
-	resumed chan struct{} // closed when the pause ends; nil if not paused
-	unstuck chan error    // closed when the disk stall ends; nil if not stalled
-	full    bool
+	mu          sync.Mutex    // guards the fields below
+	resumed     chan struct{} // closed when the pause ends; nil if not paused
+	diskResumed chan error    // closed when the disk stall ends; nil if not stalled
+	diskFull    bool
 }
 
-func newDemoFaults(network transport.Network) *demoFaults {
-	f := &demoFaults{disk: errorfs.New(vfs.OS()), network: network}
-	f.disk.Fail(f.judge)
+func newFaultInjector(network transport.Network) *faultInjector {
+	f := &faultInjector{disk: errorfs.New(vfs.OS()), network: network}
+	f.disk.Fail(f.diskFault)
 	return f
 }
 
 // install routes the disk and network access of a node that is about to start through f.
-func (f *demoFaults) rig(o *node.Options) {
+func (f *faultInjector) install(o *node.Options) {
 	o.FS, o.Network = f.disk, f
 	for i, l := range o.Listeners {
 		o.Listeners[i] = pausableListener{l, f}
@@ -47,35 +47,35 @@ func (f *demoFaults) rig(o *node.Options) {
 
 // diskFault returns the fault to inject for a file system operation, or nil. As on a real disk,
 // space that a file has already allocated stays writable when the disk is full.
-func (f *demoFaults) judge(op errorfs.Op) error {
+func (f *faultInjector) diskFault(op errorfs.Op) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
-	case f.unstuck != nil && op.In(errorfs.Changing()...):
-		return &errorfs.WaitError{Until: f.unstuck}
-	case f.full && op.Kind == errorfs.Allocate:
+	case f.diskResumed != nil && op.In(errorfs.MutatingKinds()...):
+		return &errorfs.WaitError{Until: f.diskResumed}
+	case f.diskFull && op.Kind == errorfs.Allocate:
 		return vfs.ErrNoSpace
 	}
 	return nil
 }
 
-func (f *demoFaults) hangDisk() {
+func (f *faultInjector) stallDisk() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.unstuck == nil {
-		f.unstuck = make(chan error)
+	if f.diskResumed == nil {
+		f.diskResumed = make(chan error)
 	}
 }
 
-func (f *demoFaults) fillDisk() {
+func (f *faultInjector) fillDisk() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.full = true
+	f.diskFull = true
 }
 
 // pause freezes all connections of the node, so that it looks like a suspended process to its
 // peers.
-func (f *demoFaults) pause() {
+func (f *faultInjector) pause() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.resumed == nil {
@@ -84,7 +84,7 @@ func (f *demoFaults) pause() {
 }
 
 // resume ends a pause, and reports whether the node was paused.
-func (f *demoFaults) resume() bool {
+func (f *faultInjector) resume() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.resumed == nil {
@@ -96,25 +96,25 @@ func (f *demoFaults) resume() bool {
 }
 
 // clearAll ends all faults.
-func (f *demoFaults) end() {
+func (f *faultInjector) clearAll() {
 	f.resume()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.unstuck != nil {
-		close(f.unstuck)
+	if f.diskResumed != nil {
+		close(f.diskResumed)
 	}
-	f.unstuck, f.full = nil, false
+	f.diskResumed, f.diskFull = nil, false
 }
 
 // active reports which faults are in effect.
-func (f *demoFaults) now() (paused, hangs, full bool) {
+func (f *faultInjector) active() (paused, diskStalled, diskFull bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.resumed != nil, f.unstuck != nil, f.full
+	return f.resumed != nil, f.diskResumed != nil, f.diskFull
 }
 
 // waitWhilePaused blocks until the node is not paused or done is closed.
-func (f *demoFaults) await(done <-chan struct{}) {
+func (f *faultInjector) waitWhilePaused(done <-chan struct{}) {
 	f.mu.Lock()
 	resumed := f.resumed
 	f.mu.Unlock()
@@ -128,12 +128,12 @@ func (f *demoFaults) await(done <-chan struct{}) {
 
 // Dial connects to address once the node is not paused, and returns a connection that blocks during
 // pauses.
-func (f *demoFaults) Dial(ctx context.Context, address string) (net.Conn, error) {
-	f.await(ctx.Done())
+func (f *faultInjector) Dial(ctx context.Context, address string) (net.Conn, error) {
+	f.waitWhilePaused(ctx.Done())
 	return f.pausable(f.network.Dial(ctx, address))
 }
 
-func (f *demoFaults) pausable(conn net.Conn, err error) (net.Conn, error) {
+func (f *faultInjector) pausable(conn net.Conn, err error) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +142,7 @@ func (f *demoFaults) pausable(conn net.Conn, err error) (net.Conn, error) {
 
 type pausableListener struct {
 	net.Listener
-	faults *demoFaults
+	faults *faultInjector
 }
 
 func (l pausableListener) Accept() (net.Conn, error) { return l.faults.pausable(l.Listener.Accept()) }
@@ -150,19 +150,19 @@ func (l pausableListener) Accept() (net.Conn, error) { return l.faults.pausable(
 // pausableConn blocks reads and writes while its node is paused. No data is lost.
 type pausableConn struct {
 	net.Conn
-	faults *demoFaults
+	faults *faultInjector
 	once   sync.Once
 	closed chan struct{}
 }
 
 func (c *pausableConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.faults.await(c.closed)
+	c.faults.waitWhilePaused(c.closed)
 	return n, err
 }
 
 func (c *pausableConn) Write(b []byte) (int, error) {
-	c.faults.await(c.closed)
+	c.faults.waitWhilePaused(c.closed)
 	return c.Conn.Write(b)
 }
 

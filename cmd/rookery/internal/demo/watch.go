@@ -18,41 +18,41 @@ import (
 const (
 	// sessionsDatabase is a database that is not on all nodes, so that a lost replica can be
 	// replaced.
-	demoSessions         = "Sessions"
-	demoSessionsReplicas = 2
+	sessionsDatabase = "Sessions"
+	sessionsReplicas = 2
 	// sessionsDocuments is the number of documents in sessionsDatabase. One expires per second, so
 	// they last for an hour.
-	demoSessionsCount = 3600
+	sessionsDocuments = 3600
 	// watchInterval is the interval at which the demo checks the cluster for changes.
-	demoLookEvery = 100 * time.Millisecond
+	watchInterval = 100 * time.Millisecond
 	// statusTimeout is how long printStatus waits for a node.
-	demoAskTimeout = time.Second
+	statusTimeout = time.Second
 )
 
 // createSessions creates a database with dynamic node distribution, and with an expiration task
 // that has documents to delete.
 func createSessions(ctx context.Context, base string) error {
-	puts := make([]string, demoSessionsCount)
+	puts := make([]string, sessionsDocuments)
 	for i := range puts {
 		expires := time.Now().Add(time.Duration(i+1) * time.Second).UTC().Format(time.RFC3339)
 		puts[i] = fmt.Sprintf(`{"Type":"PUT","Id":"sessions/%d","Document":{"@metadata":{"@collection":"Sessions","@expires":%q}}}`, i+1, expires)
 	}
-	root := "/databases/" + demoSessions
+	dbPath := "/databases/" + sessionsDatabase
 	for _, r := range [][3]string{
-		{http.MethodPut, "/admin/databases?name=" + demoSessions, fmt.Sprintf(`{"DatabaseName":%q,"Topology":{"Members":["A","B"]}}`, demoSessions)},
-		{http.MethodPost, "/admin/databases/dynamic-node-distribution?enabled=true&name=" + demoSessions},
-		{http.MethodPost, root + "/bulk_docs", `{"Commands":[` + strings.Join(puts, ",") + `]}`},
-		{http.MethodPost, root + "/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":1}`},
+		{http.MethodPut, "/admin/databases?name=" + sessionsDatabase, fmt.Sprintf(`{"DatabaseName":%q,"Topology":{"Members":["A","B"]}}`, sessionsDatabase)},
+		{http.MethodPost, "/admin/databases/dynamic-node-distribution?enabled=true&name=" + sessionsDatabase},
+		{http.MethodPost, dbPath + "/bulk_docs", `{"Commands":[` + strings.Join(puts, ",") + `]}`},
+		{http.MethodPost, dbPath + "/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":1}`},
 	} {
 		if _, err := cli.Call(ctx, r[0], base+r[1], r[2]); err != nil {
-			return fmt.Errorf("create the database %s: %w", demoSessions, err)
+			return fmt.Errorf("create the database %s: %w", sessionsDatabase, err)
 		}
 	}
 	return nil
 }
 
 // clusterView is the state of the cluster as the most up-to-date nodes see it.
-type demoView struct {
+type clusterView struct {
 	state    *state.State         // nil if no node is running
 	leader   string               // tag of the leader; empty if there is none
 	election cluster.LeaderChange // the election that the leader won
@@ -61,15 +61,15 @@ type demoView struct {
 
 // viewLocked combines the views of the nodes that are running and not paused. The caller must hold
 // d.mu.
-func (d *clusterDemo) look() (v demoView) {
+func (d *clusterDemo) viewLocked() (v clusterView) {
 	term := uint64(0)
 	for _, node := range d.nodes {
-		if paused, _, _ := node.faults.now(); paused || node.running == nil {
+		if paused, _, _ := node.faults.active(); paused || node.running == nil {
 			continue
 		}
 		c := node.running.Server.Cluster()
-		if now := c.State(); v.state == nil || now.Index > v.state.Index {
-			v.state = now
+		if current := c.State(); v.state == nil || current.Index > v.state.Index {
+			v.state = current
 		}
 		if l := c.Leadership(); l.Role == raft.Leader && l.Term > term {
 			v.leader, term = node.tag, l.Term
@@ -79,7 +79,7 @@ func (d *clusterDemo) look() (v demoView) {
 	if v.state == nil {
 		return v
 	}
-	if db, ok := v.state.Database(demoSessions); ok {
+	if db, ok := v.state.Database(sessionsDatabase); ok {
 		v.owner = db.Task(state.TaskName{Kind: "Expiration", Name: "Expiration"}).Holder
 	}
 	return v
@@ -87,19 +87,19 @@ func (d *clusterDemo) look() (v demoView) {
 
 // printEvents prints elections, observer decisions and changes of the expiration task's owner,
 // until ctx is canceled.
-func (d *clusterDemo) narrate(ctx context.Context) {
-	clock := time.NewTicker(demoLookEvery)
-	defer clock.Stop()
+func (d *clusterDemo) printEvents(ctx context.Context) {
+	ticker := time.NewTicker(watchInterval)
+	defer ticker.Stop()
 	var term, index uint64
 	var owner string
 	for {
 		select {
-		case <-clock.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
 		d.mu.Lock()
-		v := d.look()
+		v := d.viewLocked()
 		d.mu.Unlock()
 		if v.election.Term > term {
 			if term > 0 {
@@ -117,7 +117,7 @@ func (d *clusterDemo) narrate(ctx context.Context) {
 		}
 		if index = v.state.Index; v.owner != "" && v.owner != owner {
 			owner = v.owner
-			fmt.Fprintf(d.out, "task: node %s deletes the expired documents of %s\n", owner, demoSessions)
+			fmt.Fprintf(d.out, "task: node %s deletes the expired documents of %s\n", owner, sessionsDatabase)
 		}
 	}
 }
@@ -125,32 +125,32 @@ func (d *clusterDemo) narrate(ctx context.Context) {
 // printStatus prints the leader, the client's statistics, the state of each node and the database
 // groups. It reports whether the cluster has fully recovered: there is a leader, every node is
 // healthy and has all of the client's documents, and every database group is complete.
-func (d *clusterDemo) report(ctx context.Context) (whole bool) {
+func (d *clusterDemo) printStatus(ctx context.Context) (recovered bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	v, tally := d.look(), d.client.now()
+	v, stats := d.viewLocked(), d.client.snapshot()
 	leader := "no node leads, so databases cannot be created or changed"
-	if whole = v.leader != ""; whole {
+	if recovered = v.leader != ""; recovered {
 		leader = "node " + v.leader + " leads"
 	}
 	counts := make([]string, len(d.nodes))
 	for i, node := range d.nodes {
-		text, count := node.condition(ctx)
-		counts[i], whole = node.tag+" "+text, whole && count >= tally.written
+		text, count := node.status(ctx)
+		counts[i], recovered = node.tag+" "+text, recovered && count >= stats.written
 	}
-	text := fmt.Sprintf("  %s; %v; the nodes have: %s\n", leader, tally, strings.Join(counts, ", "))
+	text := fmt.Sprintf("  %s; %v; the nodes have: %s\n", leader, stats, strings.Join(counts, ", "))
 	if v.state != nil {
 		for db := range v.state.Databases() {
 			t := &db.Topology
-			whole = whole && len(t.Members) == len(t.Nodes()) && len(t.Members) == t.ReplicationFactor
+			recovered = recovered && len(t.Members) == len(t.Nodes()) && len(t.Members) == t.ReplicationFactor
 			// The client is back at the preferred node.
-			whole = whole && (db.Name != demoDatabase || tally.node == t.Members[0])
+			recovered = recovered && (db.Name != demoDatabase || stats.lastNode == t.Members[0])
 			text += fmt.Sprintf("  %s: %s\n", db.Name, describeGroup(t))
 		}
-		whole = whole && !slices.ContainsFunc(v.state.Nodes, func(n state.Node) bool { return n.IsAway() })
+		recovered = recovered && !slices.ContainsFunc(v.state.Nodes, func(n state.Node) bool { return n.IsAway() })
 	}
 	fmt.Fprint(d.out, text)
-	return whole
+	return recovered
 }
 
 func describeGroup(t *state.Topology) string {
@@ -166,15 +166,15 @@ func describeGroup(t *state.Topology) string {
 
 // status describes the state of a node. The count is the number of the client's documents on the
 // node, or -1 if the node is not healthy.
-func (n *demoNode) condition(ctx context.Context) (text string, count int) {
-	paused, hangs, full := n.faults.now()
+func (n *demoNode) status(ctx context.Context) (text string, count int) {
+	paused, diskStalled, diskFull := n.faults.active()
 	switch {
 	case n.running == nil:
 		return "is down", -1
 	case paused:
 		return "is paused", -1
 	}
-	ctx, cancel := context.WithTimeout(ctx, demoAskTimeout)
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	body, err := cli.Call(ctx, http.MethodGet, n.url+"/databases/"+demoDatabase+"/collections/stats", "")
 	var stats struct{ Collections map[string]int }
@@ -182,9 +182,9 @@ func (n *demoNode) condition(ctx context.Context) (text string, count int) {
 		return "does not answer", -1
 	}
 	switch count = stats.Collections["Heartbeats"]; {
-	case hangs:
+	case diskStalled:
 		return fmt.Sprint(count, " (disk hangs)"), -1
-	case full:
+	case diskFull:
 		return fmt.Sprint(count, " (disk full)"), -1
 	case n.running.Server.Monitor().DiskProblem() != nil:
 		return fmt.Sprint(count, " (disk recovers)"), -1

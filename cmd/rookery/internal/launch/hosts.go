@@ -18,8 +18,8 @@ func certificateHosts(cfg config.Config) []string {
 		return nil
 	}
 	hosts := []string{"localhost", "127.0.0.1", "::1"}
-	machine, _ := os.Hostname() // The node is reachable even without a host name.
-	for _, name := range append(cfg.HostNames(), machine) {
+	hostname, _ := os.Hostname() // The node is reachable even without a host name.
+	for _, name := range append(cfg.HostNames(), hostname) {
 		switch addr, err := netip.ParseAddr(name); {
 		case err == nil && addr.IsUnspecified():
 			hosts = append(hosts, machineAddresses()...)

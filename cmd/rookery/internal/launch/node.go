@@ -33,7 +33,7 @@ type Node struct {
 // Options configure [Start].
 type Options struct {
 	Config config.Config
-	Logs   *logbook.Book
+	Logs   *logbook.Handler
 
 	// Version is the version that the node reports. The default is release.Version().
 	Version string
@@ -58,7 +58,7 @@ func Start(opts Options) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	url := reachableURL(cfg, listeners[0].Addr())
+	url := advertisedURL(cfg, listeners[0].Addr())
 	options := node.Options{
 		Config:      cfg,
 		Logger:      log,
@@ -66,9 +66,9 @@ func Start(opts Options) (*Node, error) {
 		Version:     cmp.Or(opts.Version, release.Version()),
 		URL:         url,
 		Listeners:   listeners,
-		Machine:     lookAtMachine(cfg, log),
+		Machine:     applyMemoryLimit(cfg, log),
 		Studio:      studio.Handler(),
-		ListenNodes: func(last string) (net.Listener, string, error) { return listenNodes(cfg, last) },
+		ListenNodes: func(last string) (net.Listener, string, error) { return listenForPeers(cfg, last) },
 		Stop:        opts.RequestStop,
 		Hosts:       certificateHosts(cfg),
 		OpenTarget:  remote.Connect,
@@ -99,8 +99,8 @@ func listenAll(cfg config.Config, log *slog.Logger) ([]net.Listener, error) {
 	var listeners []net.Listener
 	for _, e := range cfg.ServerURLs {
 		l, err := listen.TCP(e.Address())
-		if listen.IsTaken(err) {
-			err = mistake.PortTaken.Errorf("address already in use")
+		if listen.IsAddrInUse(err) {
+			err = mistake.PortInUse.Errorf("address already in use")
 		}
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("bind %s: %w", e, err), node.CloseAll(listeners))
@@ -133,7 +133,7 @@ func ServerURLSetting(address string) string {
 // the address to advertise. It uses the configured TCP URL, or else the host of the first server
 // URL. If no port is configured, it prefers the port of last, the address of the previous run, and
 // falls back to any free port.
-func listenNodes(cfg config.Config, last string) (net.Listener, string, error) {
+func listenForPeers(cfg config.Config, last string) (net.Listener, string, error) {
 	e := cfg.ServerURLs[0]
 	e.Port = 0
 	if len(cfg.TCPURLs) > 0 {
@@ -141,7 +141,7 @@ func listenNodes(cfg config.Config, last string) (net.Listener, string, error) {
 	}
 	var l net.Listener
 	var err error
-	if _, port, split := net.SplitHostPort(last); split == nil && e.Port == 0 {
+	if _, port, splitErr := net.SplitHostPort(last); splitErr == nil && e.Port == 0 {
 		l, err = listen.TCP(net.JoinHostPort(e.Host, port))
 	}
 	if l == nil || err != nil {
@@ -155,7 +155,7 @@ func listenNodes(cfg config.Config, last string) (net.Listener, string, error) {
 	}
 	host := e.Host
 	if addr, err := netip.ParseAddr(host); err == nil && addr.IsUnspecified() {
-		if u, err := url.Parse(reachableURL(cfg, l.Addr())); err == nil {
+		if u, err := url.Parse(advertisedURL(cfg, l.Addr())); err == nil {
 			host = u.Hostname()
 		}
 	}
@@ -164,7 +164,7 @@ func listenNodes(cfg config.Config, last string) (net.Listener, string, error) {
 
 // advertisedURL returns the URL that the node gives to clients: the public URL if it is set, and
 // otherwise the first server URL with the port that was actually bound.
-func reachableURL(cfg config.Config, bound net.Addr) string {
+func advertisedURL(cfg config.Config, bound net.Addr) string {
 	if cfg.PublicURL != "" {
 		return strings.TrimRight(cfg.PublicURL, "/")
 	}
@@ -174,8 +174,8 @@ func reachableURL(cfg config.Config, bound net.Addr) string {
 	}
 	if addr, err := netip.ParseAddr(e.Host); err == nil && addr.IsUnspecified() {
 		e.Host = "127.0.0.1"
-		if own := machineAddresses(); e.IsTLS() && len(own) > 0 {
-			e.Host = own[0]
+		if addrs := machineAddresses(); e.IsTLS() && len(addrs) > 0 {
+			e.Host = addrs[0]
 		}
 	}
 	return e.String()
@@ -183,7 +183,7 @@ func reachableURL(cfg config.Config, bound net.Addr) string {
 
 // NewLogs returns a log that writes text lines to w. Its level starts at Logs.Mode, and can change
 // while the node runs.
-func NewLogs(w io.Writer, cfg config.Config) *logbook.Book {
+func NewLogs(w io.Writer, cfg config.Config) *logbook.Handler {
 	level, _ := logbook.LevelOf(cfg.Logs.Mode.String()) // Package config accepts only valid modes.
 	return logbook.New(slog.NewTextHandler(w, nil), level)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node"
 )
 
-func TestListen_LocalhostAndTheDefaultAnswerOnIPv6(t *testing.T) {
+func TestListen_LocalhostAndDefaultAddressAcceptIPv6(t *testing.T) {
 	probe, err := net.Listen("tcp", "[::1]:0")
 	if err != nil {
 		t.Skipf("no IPv6 here: %v", err)
@@ -42,13 +42,13 @@ func TestListen_LocalhostAndTheDefaultAnswerOnIPv6(t *testing.T) {
 		t.Cleanup(func() { _ = node.CloseAll(listeners) })
 		connect(listeners[0], "127.0.0.1", "::1")
 
-		nodes, told, err := listenNodes(cfg, "")
+		peerListener, advertised, err := listenForPeers(cfg, "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { nodes.Close() })
-		if host, _, _ := net.SplitHostPort(told); host == "localhost" {
-			connect(nodes, "127.0.0.1", "::1")
+		t.Cleanup(func() { peerListener.Close() })
+		if host, _, _ := net.SplitHostPort(advertised); host == "localhost" {
+			connect(peerListener, "127.0.0.1", "::1")
 		}
 	}
 }

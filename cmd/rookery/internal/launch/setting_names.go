@@ -11,7 +11,7 @@ import (
 
 // foreignFlags lists flags that users know from other servers, with a hint at the Rookery
 // equivalent.
-var foreignFlags = []struct{ names, instead string }{
+var foreignFlags = []struct{ names, hint string }{
 	{"p port httpport", "the port is part of the address, as in --ServerUrl=http://127.0.0.1:9090"},
 	{
 		"host hostname bind bindip listen addr address httpaddr listenaddr ip url urls",
@@ -31,13 +31,13 @@ func ExplainSettingError(err error) error {
 	var flag string
 	if unknown, ok := errors.AsType[*config.UnknownSettingError](err); ok && unknown.Origin.Source == config.CommandLine {
 		flag = "--" + unknown.Key
-	} else if odd, ok := errors.AsType[*config.ArgumentError](err); ok && len(odd.Arg) == len("-p") {
-		flag = odd.Arg
+	} else if argErr, ok := errors.AsType[*config.ArgumentError](err); ok && len(argErr.Arg) == len("-p") {
+		flag = argErr.Arg
 	}
 	name := strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(flag))
 	for _, f := range foreignFlags {
 		if strings.HasPrefix(flag, "-") && slices.Contains(strings.Fields(f.names), name) {
-			return cli.Usagef("unknown setting %q (command line): %s", strings.TrimLeft(flag, "-"), f.instead)
+			return cli.Usagef("unknown setting %q (command line): %s", strings.TrimLeft(flag, "-"), f.hint)
 		}
 	}
 	return err

@@ -15,20 +15,20 @@ import (
 
 // parentPollInterval is the interval at which a node started by a test driver checks that the
 // driver is still running.
-const parentPollEvery = 500 * time.Millisecond
+const parentPollInterval = 500 * time.Millisecond
 
 // Stopper waits for any of the events that stop a server: a signal, "shutdown" on standard input, a
 // client's request, or the exit of the parent process.
 type Stopper struct {
-	signals chan os.Signal // capacity 1: one pending signal is enough
-	asked   <-chan struct{}
-	console chan struct{} // receives from RequestStop; also capacity 1
-	parent  int           // the node stops when this process exits; 0 for none
+	signals       chan os.Signal // capacity 1: one pending signal is enough
+	stdinShutdown <-chan struct{}
+	stopRequests  chan struct{} // receives from RequestStop; also capacity 1
+	parentPID     int           // the node stops when this process exits; 0 for none
 }
 
 // NewStopper starts to watch for signals and to read stdin. The caller must call Close.
 func NewStopper(cfg config.Config, stdin io.Reader) *Stopper {
-	s := &Stopper{signals: make(chan os.Signal, 1), asked: watchStdin(stdin), console: make(chan struct{}, 1), parent: cfg.ParentProcessID}
+	s := &Stopper{signals: make(chan os.Signal, 1), stdinShutdown: watchStdin(stdin), stopRequests: make(chan struct{}, 1), parentPID: cfg.ParentProcessID}
 	signal.Notify(s.signals, os.Interrupt, syscall.SIGTERM)
 	return s
 }
@@ -36,7 +36,7 @@ func NewStopper(cfg config.Config, stdin io.Reader) *Stopper {
 // RequestStop makes Wait return on behalf of a client. It does not block.
 func (s *Stopper) RequestStop() {
 	select {
-	case s.console <- struct{}{}:
+	case s.stopRequests <- struct{}{}:
 	default:
 	}
 }
@@ -48,8 +48,8 @@ func (s *Stopper) Close() { signal.Stop(s.signals) }
 // itself failed.
 func (s *Stopper) Wait(n *Node) (reason string, err error) {
 	var poll <-chan time.Time
-	if s.parent > 0 {
-		ticker := time.NewTicker(parentPollEvery)
+	if s.parentPID > 0 {
+		ticker := time.NewTicker(parentPollInterval)
 		defer ticker.Stop()
 		poll = ticker.C
 	}
@@ -57,16 +57,16 @@ func (s *Stopper) Wait(n *Node) (reason string, err error) {
 		select {
 		case sig := <-s.signals:
 			return sig.String(), nil
-		case <-s.asked:
+		case <-s.stdinShutdown:
 			return "standard input", nil
-		case <-s.console:
+		case <-s.stopRequests:
 			return "console script", nil
 		case err := <-n.Served():
 			return "", fmt.Errorf("serve %s: %w", n.URL, err)
 		case err := <-n.Failed():
 			return "", err
 		case <-poll:
-			if !cli.ProcessExists(s.parent) {
+			if !cli.ProcessExists(s.parentPID) {
 				return "parent process is gone", nil
 			}
 		}
@@ -77,7 +77,7 @@ func (s *Stopper) Wait(n *Node) (reason string, err error) {
 // send the word without a newline, so the input is checked after each read. The end of the input is
 // not a request to stop, because standard input is closed when a node runs in the background.
 func watchStdin(r io.Reader) <-chan struct{} {
-	asked := make(chan struct{})
+	shutdown := make(chan struct{})
 	go func() {
 		const word = "shutdown"
 		var seen string
@@ -86,7 +86,7 @@ func watchStdin(r io.Reader) <-chan struct{} {
 			n, err := r.Read(buf)
 			seen += string(buf[:n])
 			if strings.Contains(strings.ToLower(seen), word) {
-				close(asked)
+				close(shutdown)
 				return
 			}
 			seen = seen[max(0, len(seen)-len(word)):]
@@ -95,5 +95,5 @@ func watchStdin(r io.Reader) <-chan struct{} {
 			}
 		}
 	}()
-	return asked
+	return shutdown
 }

@@ -54,7 +54,7 @@ Prints one line per environment and per problem. Exits with 1 if it finds a prob
 
 // placeholderDatabaseID is passed where a database ID is required. A check writes nothing, so the
 // ID never appears in a change vector.
-const noDatabaseID = "AAAAAAAAAAAAAAAAAAAAAA"
+const placeholderDatabaseID = "AAAAAAAAAAAAAAAAAAAAAA"
 
 // check verifies all environments at or below dir, including those of indexes.
 func check(out io.Writer, fsys vfs.FS, dir string) error {
@@ -79,15 +79,15 @@ func check(out io.Writer, fsys vfs.FS, dir string) error {
 
 // checkEnvironment prints the problems of the environment in dir, and returns their number.
 func checkEnvironment(out io.Writer, fsys vfs.FS, env *storage.Env, dir string) (count int, err error) {
-	packing := compression.Options{Env: env, FS: fsys, Dir: dir, Now: time.Now, Rand: node.NewRand(), ReadOnly: true}
+	compressionOpts := compression.Options{Env: env, FS: fsys, Dir: dir, Now: time.Now, Rand: node.NewRand(), ReadOnly: true}
 	if sealer, encrypted := env.Sealer(); encrypted {
-		packing.Sealer = sealer
+		compressionOpts.Sealer = sealer
 	}
-	packer, err := compression.Open(packing)
+	compressor, err := compression.Open(compressionOpts)
 	if err != nil {
 		return 0, err
 	}
-	defer func() { err = errors.Join(err, packer.Close()) }()
+	defer func() { err = errors.Join(err, compressor.Close()) }()
 	report := func(problem error) {
 		count++
 		fmt.Fprintf(out, "%s: %v\n", dir, problem)
@@ -96,7 +96,7 @@ func checkEnvironment(out io.Writer, fsys vfs.FS, env *storage.Env, dir string) 
 		for problem := range storage.Check(tx) {
 			report(problem)
 		}
-		store := bundle.New(bundle.Options{NodeTag: "A", DatabaseID: noDatabaseID, Now: time.Now, Rand: node.NewRand(), Compression: packer})
+		store := bundle.New(bundle.Options{NodeTag: "A", DatabaseID: placeholderDatabaseID, Now: time.Now, Rand: node.NewRand(), Compression: compressor})
 		for _, problems := range []iter.Seq[error]{store.Check(tx), index.CheckContents(tx), cluster.Check(env)} {
 			reportAll(problems, report)
 		}
@@ -125,7 +125,7 @@ func reportAll(problems iter.Seq[error], report func(error)) {
 func withIndexes(fsys vfs.FS, dirs []string) ([]string, error) {
 	var all []string
 	for _, dir := range dirs {
-		indexes, err := environmentsBelow(fsys, path.Join(dir, database.IndexesDirName))
+		indexes, err := walkEnvironments(fsys, path.Join(dir, database.IndexesDirName))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
@@ -151,7 +151,7 @@ func keyDirOf(fsys vfs.FS, dir string) string {
 // forEachEnvironment opens every environment at or below dir read-only, calls fn for it, and
 // returns the sum of the counts that fn returns. An environment that cannot be opened adds to the
 // returned error; the others are still visited.
-func eachEnvironment(fsys vfs.FS, dir string, fn func(env *storage.Env, name string) (int, error)) (int, error) {
+func forEachEnvironment(fsys vfs.FS, dir string, fn func(env *storage.Env, name string) (int, error)) (int, error) {
 	dirs, err := findEnvironments(fsys, dir)
 	if err != nil {
 		return 0, err
@@ -164,7 +164,7 @@ func visitEnvironments(fsys vfs.FS, dirs []string, fn func(env *storage.Env, nam
 	total := 0
 	var failures []error
 	for _, d := range dirs {
-		env, err := openToRead(fsys, d)
+		env, err := openReadOnly(fsys, d)
 		if err != nil {
 			if storage.IsInvalidJournal(err) {
 				err = fmt.Errorf("%w; set Storage.Dangerous.IgnoreInvalidJournalErrors=true to open it without the data after the damage", err)
@@ -182,8 +182,8 @@ func visitEnvironments(fsys vfs.FS, dirs []string, fn func(env *storage.Env, nam
 }
 
 // openReadOnly opens one environment read-only, with its encryption key if it has a key file.
-func openToRead(fsys vfs.FS, dir string) (*storage.Env, error) {
-	encryption, err := encryptionOf(fsys, keyDirOf(fsys, dir))
+func openReadOnly(fsys vfs.FS, dir string) (*storage.Env, error) {
+	encryption, err := loadEncryption(fsys, keyDirOf(fsys, dir))
 	if err != nil {
 		return nil, err
 	}
@@ -192,7 +192,7 @@ func openToRead(fsys vfs.FS, dir string) (*storage.Env, error) {
 
 // loadEncryption returns the encryption options for the environment in dir, or nil if it has no key
 // file.
-func encryptionOf(fsys vfs.FS, dir string) (*storage.Encryption, error) {
+func loadEncryption(fsys vfs.FS, dir string) (*storage.Encryption, error) {
 	c, _, err := config.Parse(nil, os.Environ(), os.ReadFile)
 	if err != nil {
 		return nil, err
@@ -213,7 +213,7 @@ func encryptionOf(fsys vfs.FS, dir string) (*storage.Encryption, error) {
 
 // findEnvironments is like walkEnvironments, but fails if it finds none.
 func findEnvironments(fsys vfs.FS, dir string) ([]string, error) {
-	dirs, err := environmentsBelow(fsys, dir)
+	dirs, err := walkEnvironments(fsys, dir)
 	if err == nil && len(dirs) == 0 {
 		err = fmt.Errorf("no environment found in %s: expected a data directory, or a directory that contains %s",
 			dir, storage.DataFileName)
@@ -223,7 +223,7 @@ func findEnvironments(fsys vfs.FS, dir string) ([]string, error) {
 
 // walkEnvironments returns the directories at or below dir that hold an environment. It does not
 // descend into them, so it finds the indexes of a database only if dir is below the database.
-func environmentsBelow(fsys vfs.FS, dir string) ([]string, error) {
+func walkEnvironments(fsys vfs.FS, dir string) ([]string, error) {
 	names, err := fsys.List(dir)
 	if err != nil {
 		return nil, err
@@ -241,11 +241,11 @@ func environmentsBelow(fsys vfs.FS, dir string) ([]string, error) {
 			}
 			continue
 		}
-		below, err := environmentsBelow(fsys, full)
+		nested, err := walkEnvironments(fsys, full)
 		if err != nil {
 			return nil, err
 		}
-		found = append(found, below...)
+		found = append(found, nested...)
 	}
 	return found, nil
 }

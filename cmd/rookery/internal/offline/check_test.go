@@ -24,7 +24,7 @@ import (
 
 // createIndexedDataDir returns the data directory of a stopped server, and the directory of its
 // only index, a map-reduce index that loads other documents.
-func indexedData(t *testing.T, encrypted bool) (dataDir, indexDir string) {
+func createIndexedDataDir(t *testing.T, encrypted bool) (dataDir, indexDir string) {
 	t.Helper()
 	dataDir = filepath.ToSlash(t.TempDir())
 	args := []string{"--ServerUrl=http://127.0.0.1:0", "--DataDir=" + dataDir, "--Security.UnsecuredEncryption.Allowed=true"}
@@ -60,7 +60,7 @@ func indexedData(t *testing.T, encrypted bool) (dataDir, indexDir string) {
 // An empty key selects the first entry, and a nil value deletes the entry.
 func replaceEntry(t *testing.T, dir, name, key string, value []byte) {
 	t.Helper()
-	encryption, err := encryptionOf(vfs.OS(), keyDirOf(vfs.OS(), dir))
+	encryption, err := loadEncryption(vfs.OS(), keyDirOf(vfs.OS(), dir))
 	clitest.Must(t, err)
 	env, err := storage.Open(storage.Options{FS: vfs.OS(), Dir: dir, Now: time.Now, Rand: node.NewRand(), Encryption: encryption})
 	clitest.Must(t, err)
@@ -80,7 +80,7 @@ func replaceEntry(t *testing.T, dir, name, key string, value []byte) {
 	}))
 }
 
-func TestCheck_FindsDamageBehindValidChecksums(t *testing.T) {
+func TestCheck_FindsDamageDespiteValidChecksums(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts servers on the real disk")
 	}
@@ -88,7 +88,7 @@ func TestCheck_FindsDamageBehindValidChecksums(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		t.Run(fmt.Sprint("encrypted=", encrypted), func(t *testing.T) {
 			t.Parallel()
-			dataDir, indexDir := indexedData(t, encrypted)
+			dataDir, indexDir := createIndexedDataDir(t, encrypted)
 			for _, dir := range []string{dataDir, path.Dir(path.Dir(indexDir)), indexDir} {
 				var out strings.Builder
 				if err := check(&out, vfs.OS(), dir); err != nil || !strings.Contains(out.String(), indexDir+": transaction") {
@@ -125,7 +125,7 @@ func TestCheck_FindsDamageBehindValidChecksums(t *testing.T) {
 
 func TestCheck_SkipsAnIndexThatWasBeingRemoved(t *testing.T) {
 	t.Parallel()
-	disk := filled(t, "shop")
+	disk := newDiskWithDatabase(t, "shop")
 	clitest.Must(t, disk.MkdirAll("shop/Indexes/a.removed"))
 	clitest.Must(t, vfs.WriteFileDurable(disk, "shop/Indexes/a.removed/data", []byte("half")))
 	var out strings.Builder

@@ -44,8 +44,8 @@ Encrypted databases need their key file, as for rookery check.`,
 			if len(args) == 2 {
 				dir = server.DatabaseDir(dir, args[1])
 			}
-			ctx, release := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
-			defer release()
+			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+			defer stop()
 			return compact(ctx, cmd.OutOrStdout(), cmd.ErrOrStderr(), vfs.OS(), dir)
 		},
 	})
@@ -64,19 +64,19 @@ func (e *notDatabaseError) Error() string {
 // compact compacts the database in dir. It prints the sizes before and after to out, and its
 // progress to errOut.
 func compact(ctx context.Context, out, errOut io.Writer, fsys vfs.FS, dir string) error {
-	encryption, err := encryptionOf(fsys, dir)
+	encryption, err := loadEncryption(fsys, dir)
 	if err != nil {
 		return err
 	}
-	shown := cli.NewProgress(errOut, "compact", time.Now)
+	progress := cli.NewProgress(errOut, "compact", time.Now)
 	result, err := database.Compact(ctx, database.Options{
-		Name: path.Base(dir), Dir: dir, FS: fsys, NodeTag: "A", DatabaseID: noDatabaseID, Now: time.Now, Rand: node.NewRand(),
+		Name: path.Base(dir), Dir: dir, FS: fsys, NodeTag: "A", DatabaseID: placeholderDatabaseID, Now: time.Now, Rand: node.NewRand(),
 		Logger: slog.New(slog.NewTextHandler(errOut, nil)), Encryption: encryption,
 	}, func(p database.CompactionProgress) {
-		shown.Name = "compact: " + string(p.Stage)
-		shown.Update(int64(p.Entries), int64(p.Total))
+		progress.Name = "compact: " + string(p.Stage)
+		progress.Update(int64(p.Entries), int64(p.Total))
 	})
-	shown.End()
+	progress.End()
 	switch {
 	case errors.Is(err, context.Canceled):
 		return fmt.Errorf("stopped: the database in %s is unchanged", dir)

@@ -16,11 +16,11 @@ import (
 
 // newDiskWithDatabase returns an in-memory file system that has a database with some documents in
 // dir.
-func filled(t *testing.T, dir string) *memfs.FS {
+func newDiskWithDatabase(t *testing.T, dir string) *memfs.FS {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
 	db, err := database.Open(database.Options{
-		Name: "Shop", Dir: dir, FS: disk, NodeTag: "A", DatabaseID: noDatabaseID, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
+		Name: "Shop", Dir: dir, FS: disk, NodeTag: "A", DatabaseID: placeholderDatabaseID, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +40,7 @@ func filled(t *testing.T, dir string) *memfs.FS {
 
 func TestCompact_PrintsSizes(t *testing.T) {
 	t.Parallel()
-	disk := filled(t, "data/Databases/shop")
+	disk := newDiskWithDatabase(t, "data/Databases/shop")
 	var out, errOut strings.Builder
 	if err := compact(t.Context(), &out, &errOut, disk, "data/Databases/shop"); err != nil {
 		t.Fatal(err)
@@ -57,13 +57,13 @@ func TestCompact_PrintsSizes(t *testing.T) {
 	}
 }
 
-func TestCompact_SaysWhyItDidNot(t *testing.T) {
+func TestCompact_ReportsCancellationAndMissingDatabase(t *testing.T) {
 	t.Parallel()
-	disk := filled(t, "shop")
+	disk := newDiskWithDatabase(t, "shop")
 	var out strings.Builder
-	stopped, cancel := context.WithCancel(t.Context())
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := compact(stopped, &out, &out, disk, "shop"); err == nil || !strings.Contains(err.Error(), "unchanged") {
+	if err := compact(canceled, &out, &out, disk, "shop"); err == nil || !strings.Contains(err.Error(), "unchanged") {
 		t.Errorf("stopped: %v", err)
 	}
 	if err := check(&out, disk, "shop"); err != nil {

@@ -15,7 +15,7 @@ import (
 
 // runningServerHints maps each command that needs the files of a stopped server to advice on what
 // to do instead while the server is running.
-var whileRunning = map[string]string{
+var runningServerHints = map[string]string{
 	"check":           "To verify the data of a running server, 'rookery backup create URL/DATABASE DIR' reads all of it, and proves it with a restore.",
 	"compact":         "To compact a database of a running server, use 'rookery database compact URL/DATABASE'.",
 	"inspect":         "For a running server, use 'rookery database storage URL/DATABASE', or 'rookery document get URL/DATABASE ID'.",
@@ -33,13 +33,13 @@ func AddHints(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		AddHints(sub)
 	}
-	instead, run := whileRunning[cli.CommandPath(cmd)], cmd.RunE
-	if instead == "" {
+	hint, run := runningServerHints[cli.CommandPath(cmd)], cmd.RunE
+	if hint == "" {
 		return
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 && !strings.HasPrefix(args[0], "-") && cli.LooksLikeURL(args[0]) {
-			return cli.Usagef("this command works on the files of a stopped server, not on a URL.\n%s", instead)
+			return cli.Usagef("this command works on the files of a stopped server, not on a URL.\n%s", hint)
 		}
 		err := run(cmd, args)
 		if inUse, ok := errors.AsType[*server.DataDirInUseError](err); ok && cmd.DisableFlagParsing {
@@ -50,7 +50,7 @@ func AddHints(cmd *cobra.Command) {
 		if !isInUse(err) || len(args) == 0 || cli.ExitCode(err) != cli.ExitFailure {
 			return err
 		}
-		return errors.Join(withoutInUse(err), fmt.Errorf("a running server, or another command, uses %s: stop it, and run this command again.\n%s", args[0], instead))
+		return errors.Join(withoutInUseErrors(err), fmt.Errorf("a running server, or another command, uses %s: stop it, and run this command again.\n%s", args[0], hint))
 	}
 }
 
@@ -60,7 +60,7 @@ func isInUse(err error) bool {
 
 // withoutInUseErrors returns the errors joined in err, except for those that report files in use.
 // It returns nil if err is not a joined error.
-func withoutInUse(err error) error {
+func withoutInUseErrors(err error) error {
 	// Do not search the chain: only the outermost list has one error per environment.
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return errors.Join(slices.DeleteFunc(slices.Clone(joined.Unwrap()), isInUse)...)

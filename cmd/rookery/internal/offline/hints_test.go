@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-func TestOffline_SaysWhatToDoWhileAServerRuns(t *testing.T) {
+func TestOffline_SuggestsAlternativeWhileServerRuns(t *testing.T) {
 	t.Parallel()
 	dir := filepath.ToSlash(t.TempDir())
 	clitest.Must(t, vfs.WriteFileDurable(vfs.OS(), dir+"/data", []byte("x")))
@@ -18,6 +18,6 @@ func TestOffline_SaysWhatToDoWhileAServerRuns(t *testing.T) {
 	clitest.Must(t, err)
 	defer lock.Close()
 	for _, command := range []string{"check", "compact", "inspect", "inspect storage"} {
-		program.Expect(t, cli.ExitFailure, "stop it, and run this command again.\n"+whileRunning[command], append(strings.Fields(command), dir)...)
+		program.Expect(t, cli.ExitFailure, "stop it, and run this command again.\n"+runningServerHints[command], append(strings.Fields(command), dir)...)
 	}
 }

@@ -39,7 +39,7 @@ func newInspectCommand() *cobra.Command {
 
 // inspect calls dump for each environment at or below dir.
 func inspect(out io.Writer, fsys vfs.FS, dir string, dump func(*storage.Env, io.Writer) error) error {
-	_, err := eachEnvironment(fsys, dir, func(env *storage.Env, name string) (int, error) {
+	_, err := forEachEnvironment(fsys, dir, func(env *storage.Env, name string) (int, error) {
 		fmt.Fprintf(out, "environment %s\n", name)
 		return 0, dump(env, out)
 	})
@@ -64,7 +64,7 @@ journals. Stop the server first. For a running server, use "rookery database sto
 
 // inspectStorage prints the storage report of each environment at or below dir.
 func inspectStorage(out io.Writer, fsys vfs.FS, dir string, details bool) error {
-	_, err := eachEnvironment(fsys, dir, func(env *storage.Env, name string) (int, error) {
+	_, err := forEachEnvironment(fsys, dir, func(env *storage.Env, name string) (int, error) {
 		report, err := env.Report(details, nil)
 		if err != nil {
 			return 0, err
@@ -80,11 +80,11 @@ func inspectStorage(out io.Writer, fsys vfs.FS, dir string, details bool) error 
 // printReport writes a line for each structure and for each other use of disk space. Each column
 // ends with a tab, for a tabwriter.
 func printReport(out io.Writer, r storage.Report, details bool) {
-	title := "bytes\tbranch\tleaf\tsection\toverflow\tentries\t"
+	header := "bytes\tbranch\tleaf\tsection\toverflow\tentries\t"
 	if details {
-		title += "full\t"
+		header += "full\t"
 	}
-	fmt.Fprintln(out, title+" structure")
+	fmt.Fprintln(out, header+" structure")
 	for _, s := range r.Structures {
 		name := s.Kind + " " + strconv.Quote(s.Name)
 		if s.Name == "" {
@@ -96,13 +96,13 @@ func printReport(out io.Writer, r storage.Report, details bool) {
 		}
 		fmt.Fprintln(out, " "+name)
 	}
-	fill := "\t\t\t\t\t\t"
+	padding := "\t\t\t\t\t\t"
 	if details {
-		fill += "\t"
+		padding += "\t"
 	}
 	for _, part := range []struct {
 		bytes int64
-		what  string
+		label string
 	}{
 		{r.ReservedBytes + r.BitmapBytes, "reserved pages and free-page bitmaps"},
 		{r.FreeBytes, "free pages"},
@@ -112,6 +112,6 @@ func printReport(out io.Writer, r storage.Report, details bool) {
 		{r.HeaderBytes, "headers"},
 		{r.TotalBytes() - r.DataBytes - r.HeaderBytes, "journals and page images"},
 	} {
-		fmt.Fprintf(out, "%d%s %s\n", part.bytes, fill, part.what)
+		fmt.Fprintf(out, "%d%s %s\n", part.bytes, padding, part.label)
 	}
 }

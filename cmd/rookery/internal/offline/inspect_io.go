@@ -19,7 +19,7 @@ import (
 
 // newInspectIOCommand returns "inspect io", which draws a timeline from an export of I/O events.
 func newInspectIOCommand() *cobra.Command {
-	var picture iometrics.Picture
+	var picture iometrics.Timeline
 	cmd := &cobra.Command{
 		Use:   "io FILE|URL",
 		Short: "Draw a timeline of a database's disk I/O",
@@ -40,13 +40,13 @@ URL is the URL of a database on a running server.`,
 		cli.WithCredentials(cmd)))
 }
 
-func inspectIO(cmd *cobra.Command, source string, picture iometrics.Picture) error {
-	exported, err := openExport(cmd.Context(), source, cmd.InOrStdin())
+func inspectIO(cmd *cobra.Command, source string, picture iometrics.Timeline) error {
+	r, err := openExport(cmd.Context(), source, cmd.InOrStdin())
 	if err != nil {
 		return err
 	}
-	defer func() { _ = exported.Close() }()
-	export, err := iometrics.ReadExport(exported)
+	defer func() { _ = r.Close() }()
+	export, err := iometrics.ReadExport(r)
 	if err != nil {
 		return err
 	}
@@ -67,9 +67,9 @@ func openExport(ctx context.Context, source string, stdin io.Reader) (io.ReadClo
 		u.Path += route
 	}
 	u.RawQuery = "format=file"
-	answer, err := cli.Call(ctx, http.MethodGet, u.String(), "")
+	body, err := cli.Call(ctx, http.MethodGet, u.String(), "")
 	if err != nil {
 		return nil, err
 	}
-	return io.NopCloser(bytes.NewReader(answer)), nil
+	return io.NopCloser(bytes.NewReader(body)), nil
 }

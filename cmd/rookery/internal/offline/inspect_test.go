@@ -16,7 +16,7 @@ import (
 // The sizes in the lines above "= data file" add up to the size of the data file.
 func TestInspectStorage_AddsUp(t *testing.T) {
 	t.Parallel()
-	disk := filled(t, "data/Databases/shop")
+	disk := newDiskWithDatabase(t, "data/Databases/shop")
 	for _, details := range []bool{false, true} {
 		var out bytes.Buffer
 		if err := inspectStorage(&out, disk, "data", details); err != nil {
@@ -52,7 +52,7 @@ func TestInspectStorage_AddsUp(t *testing.T) {
 
 func TestInspect_ShowsOnePage(t *testing.T) {
 	t.Parallel()
-	disk, dir := filled(t, "data/Databases/shop"), t.TempDir()
+	disk, dir := newDiskWithDatabase(t, "data/Databases/shop"), t.TempDir()
 	for _, name := range disk.Files() {
 		content, err := vfs.ReadFile(disk, name)
 		if err != nil {

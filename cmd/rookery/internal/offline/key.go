@@ -24,7 +24,7 @@ import (
 // input is not a key.
 const keyTextBytesMax = 1024
 
-const keySettings = `
+const keySettingsHelp = `
 The data directory and the master key come from the settings, as for serve: --DataDir=DIR, --config-path FILE or the environment.
 Stop the server first.`
 
@@ -60,7 +60,7 @@ func newKeyGenerateCommand() *cobra.Command {
 }
 
 func newKeyPrintCommand() *cobra.Command {
-	return cli.UsesFiles(keyCommand(keyVerb{
+	return cli.UsesFiles(newKeyringCommand(keyringCommandSpec{
 		use:   "print DATABASE --yes-show [--Key=Value]…",
 		short: "Print a database's encryption key as base64",
 		long: `Print the encryption key of a database as base64. Anyone with this key can read the database files, so you must confirm
@@ -68,11 +68,11 @@ with --yes-show. To pass the key to salvage:
   rookery key print Shop --yes-show --DataDir=DIR | rookery salvage --key-file - DIR OUT`,
 		flags: map[string]bool{"--yes-show": false},
 		args:  1,
-		run: func(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error {
+		run: func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error {
 			if !c.has("--yes-show") {
 				return cli.Usagef("this prints the key in plain text: add --yes-show to confirm")
 			}
-			sealed, err := k.Load(cmd.Context(), server.KeyOf(c.config, c.args[0]))
+			sealed, err := k.Load(cmd.Context(), server.KeyringDatabase(c.config, c.args[0]))
 			if err != nil {
 				return err
 			}
@@ -84,7 +84,7 @@ with --yes-show. To pass the key to salvage:
 }
 
 func newKeyStoreCommand() *cobra.Command {
-	return cli.UsesFiles(keyCommand(keyVerb{
+	return cli.UsesFiles(newKeyringCommand(keyringCommandSpec{
 		use:   "store DATABASE [--replace] [--Key=Value]…",
 		short: "Store an encryption key for a new database",
 		long: `Store an encryption key from standard input (32 bytes, or 44 characters of base64) for a new encrypted database, or for a
@@ -92,7 +92,7 @@ database whose key file is lost. An existing key is only replaced with --replace
 key can no longer be read.`,
 		flags: map[string]bool{"--replace": false},
 		args:  1,
-		run: func(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error {
+		run: func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error {
 			var key [cli.KeyBytes]byte
 			defer clear(key[:])
 			if err := readKeyFrom(cmd.InOrStdin(), &key, "standard input"); err != nil {
@@ -102,13 +102,13 @@ key can no longer be read.`,
 			if c.has("--replace") {
 				store = k.Replace
 			}
-			return store(cmd.Context(), server.KeyOf(c.config, c.args[0]), &key)
+			return store(cmd.Context(), server.KeyringDatabase(c.config, c.args[0]), &key)
 		},
 	}))
 }
 
 func newKeyRotateCommand() *cobra.Command {
-	return cli.UsesFiles(keyCommand(keyVerb{
+	return cli.UsesFiles(newKeyringCommand(keyringCommandSpec{
 		use:   "rotate [--to FILE | --finish] [--Key=Value]…",
 		short: "Replace the master key; database keys stay the same",
 		long: `Replace the master key in its file with a new random key, and re-encrypt all database keys with it. You can interrupt the
@@ -119,17 +119,19 @@ If a program or the environment provides the master key, rotate it in three step
   update the master key in your program or environment
   rookery key rotate --finish    database keys now accept only the new master key`,
 		flags: map[string]bool{"--to": true, "--finish": false},
-		run:   func(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error { return rotate(cmd, k, c) },
+		run: func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error {
+			return rotateMasterKey(cmd, k, c)
+		},
 	}))
 }
 
-func rotate(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error {
+func rotateMasterKey(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error {
 	out := cmd.ErrOrStderr()
 	switch {
 	case c.has("--to") && c.has("--finish"):
 		return cli.Usagef("--to starts a rotation, --finish completes it: use only one of them")
 	case c.has("--finish"):
-		n, err := k.Settle(cmd.Context())
+		n, err := k.DropOtherMasterKeys(cmd.Context())
 		if err == nil {
 			fmt.Fprintf(out, "%d keys are now protected by the master key in the settings only\n", n)
 		}
@@ -147,7 +149,7 @@ func rotate(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error {
 	if err := readKeyFrom(file, &next, fmt.Sprintf("file %q", file.Name())); err != nil {
 		return err
 	}
-	n, err := k.Admit(cmd.Context(), &next)
+	n, err := k.AddMasterKey(cmd.Context(), &next)
 	if err == nil {
 		fmt.Fprintf(out, "%d keys are protected by both master keys; update the master key in your settings, then run rookery key rotate --finish\n", n)
 	}
@@ -155,61 +157,61 @@ func rotate(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error {
 }
 
 // keyringCommandSpec describes a command that works on a keyring.
-type keyVerb struct {
+type keyringCommandSpec struct {
 	use, short, long string
 	// flags maps the command's own flags to whether they take a value. All other flags are
 	// settings.
 	flags map[string]bool
 	args  int // the required number of arguments
-	run   func(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error
+	run   func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error
 }
 
 // keyringInvocation is the parsed command line of a keyring command.
-type keyCall struct {
+type keyringInvocation struct {
 	config config.Config
 	flags  map[string]string
 	args   []string
 }
 
-func (c keyCall) has(flag string) bool {
+func (c keyringInvocation) has(flag string) bool {
 	_, ok := c.flags[flag]
 	return ok
 }
 
 // newKeyringCommand returns a command that parses its flags and settings, opens the keyring, and
 // calls spec.run.
-func keyCommand(v keyVerb) *cobra.Command {
+func newKeyringCommand(spec keyringCommandSpec) *cobra.Command {
 	return &cobra.Command{
-		Use: v.use, Short: v.short, Long: v.long + "\n" + keySettings,
+		Use: spec.use, Short: spec.short, Long: spec.long + "\n" + keySettingsHelp,
 		DisableFlagParsing: true, // Settings are not flags: package config parses them.
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if containsHelp(args) {
 				return cmd.Help()
 			}
-			call, err := readKeyCall(v, args)
+			invocation, err := parseKeyringInvocation(spec, args)
 			if err != nil {
 				return err
 			}
-			return withKeyring(call.config, func(k *keyring.Keyring) error { return v.run(cmd, k, call) })
+			return withKeyring(invocation.config, func(k *keyring.Keyring) error { return spec.run(cmd, k, invocation) })
 		},
 	}
 }
 
 // parseKeyringInvocation separates the command's own flags and arguments in args from the rest,
 // which it parses as settings of the form --Key=Value.
-func readKeyCall(v keyVerb, args []string) (keyCall, error) {
-	c := keyCall{flags: map[string]string{}}
+func parseKeyringInvocation(spec keyringCommandSpec, args []string) (keyringInvocation, error) {
+	c := keyringInvocation{flags: map[string]string{}}
 	var settings []string
 	for i := 0; i < len(args); i++ {
 		name, value, hasValue := strings.Cut(args[i], "=")
-		takesValue, ours := v.flags[name]
+		takesValue, isOwnFlag := spec.flags[name]
 		switch {
-		case ours && takesValue && !hasValue:
+		case isOwnFlag && takesValue && !hasValue:
 			if i++; i == len(args) {
 				return c, cli.Usagef("%s needs a value", name)
 			}
 			c.flags[name] = args[i]
-		case ours:
+		case isOwnFlag:
 			c.flags[name] = value
 		case strings.HasPrefix(args[i], "-"):
 			settings = append(settings, args[i])
@@ -225,8 +227,8 @@ func readKeyCall(v keyVerb, args []string) (keyCall, error) {
 	if c.config, _, err = config.Parse(settings, os.Environ(), os.ReadFile); err != nil {
 		return c, launch.ExplainSettingError(err)
 	}
-	if len(c.args) != v.args {
-		return c, cli.Usagef("accepts %d arg(s), received %d: rookery key %s", v.args, len(c.args), v.use)
+	if len(c.args) != spec.args {
+		return c, cli.Usagef("accepts %d arg(s), received %d: rookery key %s", spec.args, len(c.args), spec.use)
 	}
 	return c, nil
 }

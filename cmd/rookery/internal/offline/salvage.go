@@ -51,12 +51,12 @@ Exits with 0 if nothing was damaged, 1 if damage was found, and 2 if the command
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir, out := filepath.ToSlash(filepath.Clean(args[0])), filepath.ToSlash(filepath.Clean(args[1]))
-			encryption, err := readKey(flags.keyFile, cmd.InOrStdin())
+			encryption, err := readSalvageKey(flags.keyFile, cmd.InOrStdin())
 			if err != nil {
-				return couldNotRun(err)
+				return salvageFailed(err)
 			}
 			s := salvager{w: cmd.ErrOrStderr(), fs: vfs.OS(), flags: flags, encryption: encryption}
-			return s.all(dir, out)
+			return s.salvageAll(dir, out)
 		},
 	}
 	cmd.Flags().BoolVar(&flags.force, "force", false, "write to OUT even if it is not empty, replacing files of an earlier run")
@@ -66,11 +66,11 @@ Exits with 0 if nothing was damaged, 1 if damage was found, and 2 if the command
 }
 
 // encryptionFunc is the type of salvage.Options.Encryption.
-type encryption func(env [16]byte) (salvage.Opener, error)
+type encryptionFunc func(env [16]byte) (salvage.Opener, error)
 
 // readSalvageKey reads the key of an encrypted database from the named file, or from stdin if name
 // is "-". It returns nil if name is empty.
-func readKey(name string, stdin io.Reader) (encryption, error) {
+func readSalvageKey(name string, stdin io.Reader) (encryptionFunc, error) {
 	if name == "" {
 		return nil, nil
 	}
@@ -110,7 +110,7 @@ func (e *salvageError) ExitCode() int { return e.code }
 
 // salvageFailed wraps err with the exit code 2, which means that salvage could not do its work. It
 // returns nil if err is nil.
-func couldNotRun(err error) error {
+func salvageFailed(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -125,37 +125,37 @@ type salvager struct {
 	w          io.Writer // receives progress and summaries
 	fs         vfs.FS
 	flags      salvageFlags
-	encryption encryption
+	encryption encryptionFunc
 }
 
 // salvageAll salvages the environment in dir, or all databases if dir is a server's data directory.
 // A database that cannot be salvaged does not stop the others.
-func (s *salvager) all(dir, out string) error {
-	places, err := findRemains(s.fs, dir)
+func (s *salvager) salvageAll(dir, out string) error {
+	subdirs, err := findDatabaseDirs(s.fs, dir)
 	if err != nil {
-		return couldNotRun(err)
+		return salvageFailed(err)
 	}
 	damaged, failed := false, 0
-	for _, place := range places {
-		report, err := s.one(path.Join(dir, place), path.Join(out, place))
-		if key, ok := errors.AsType[*salvage.KeyError](err); ok && key.Plain && place != "" {
+	for _, subdir := range subdirs {
+		report, err := s.salvageOne(path.Join(dir, subdir), path.Join(out, subdir))
+		if keyErr, ok := errors.AsType[*salvage.KeyError](err); ok && keyErr.Plain && subdir != "" {
 			plain := *s
 			plain.encryption = nil // This database is not encrypted; the key is meant for the others.
-			report, err = plain.one(path.Join(dir, place), path.Join(out, place))
+			report, err = plain.salvageOne(path.Join(dir, subdir), path.Join(out, subdir))
 		}
 		switch {
 		case err == nil:
-			damaged = damaged || report.Damage()
-		case place == "":
-			return couldNotRun(err)
+			damaged = damaged || report.HasDamage()
+		case subdir == "":
+			return salvageFailed(err)
 		default:
 			failed++
-			fmt.Fprintf(s.w, "%s\n  not salvaged: %v\n", path.Join(dir, place), errors.Unwrap(err))
+			fmt.Fprintf(s.w, "%s\n  not salvaged: %v\n", path.Join(dir, subdir), errors.Unwrap(err))
 		}
 	}
 	switch {
 	case failed > 0:
-		return couldNotRun(&notAllError{failed: failed, of: len(places)})
+		return salvageFailed(&partialSalvageError{failed: failed, total: len(subdirs)})
 	case damaged:
 		return &salvageError{err: errDamaged, code: cli.ExitFailure}
 	}
@@ -164,13 +164,13 @@ func (s *salvager) all(dir, out string) error {
 
 // partialSalvageError reports that some databases of a data directory were not salvaged. The reason
 // for each has already been printed.
-type notAllError struct{ failed, of int }
+type partialSalvageError struct{ failed, total int }
 
-func (e *notAllError) Error() string {
-	return fmt.Sprintf("%d of %d databases were not salvaged; see above", e.failed, e.of)
+func (e *partialSalvageError) Error() string {
+	return fmt.Sprintf("%d of %d databases were not salvaged; see above", e.failed, e.total)
 }
 
-func (s *salvager) one(dir, out string) (*salvage.Report, error) {
+func (s *salvager) salvageOne(dir, out string) (*salvage.Report, error) {
 	progress := cli.NewProgress(s.w, "salvage "+path.Base(dir), time.Now)
 	report, err := salvage.Run(salvage.Options{
 		FS: s.fs, Dir: dir, Out: out, Now: time.Now, Force: s.flags.force, IgnoreJournals: s.flags.ignoreJournals,
@@ -186,7 +186,7 @@ func (s *salvager) one(dir, out string) (*salvage.Report, error) {
 
 // findDatabaseDirs returns the paths, relative to dir, that contain files of a database; "" stands
 // for dir itself. It skips the cluster's own environment, which has no documents.
-func findRemains(fsys vfs.FS, dir string) ([]string, error) {
+func findDatabaseDirs(fsys vfs.FS, dir string) ([]string, error) {
 	info, err := fsys.Stat(dir)
 	if err != nil {
 		return nil, err
@@ -202,15 +202,15 @@ func findRemains(fsys vfs.FS, dir string) ([]string, error) {
 		return []string{""}, nil
 	}
 	const databases = "Databases" // the subdirectory in which a server keeps its databases
-	below, err := fsys.List(path.Join(dir, databases))
+	entries, err := fsys.List(path.Join(dir, databases))
 	if err != nil {
 		return nil, &salvage.NothingFoundError{Dir: dir}
 	}
 	var found []string
-	for _, name := range below {
-		place := path.Join(databases, name)
-		if names, err := fsys.List(path.Join(dir, place)); err == nil && salvage.IsEnvironment(names) {
-			found = append(found, place)
+	for _, name := range entries {
+		subdir := path.Join(databases, name)
+		if names, err := fsys.List(path.Join(dir, subdir)); err == nil && salvage.IsEnvironment(names) {
+			found = append(found, subdir)
 		}
 	}
 	if len(found) == 0 {

@@ -20,12 +20,12 @@ import (
 
 // A data directory holds unencrypted and encrypted databases. Each one that can be salvaged is
 // salvaged, even if others fail.
-func TestSalvage_GoesOnBehindADatabaseWithAnotherKey(t *testing.T) {
+func TestSalvage_ContinuesAfterDatabaseWithAnotherKey(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	fill := func(name string, key *[salvage.KeyBytes]byte) {
 		t.Helper()
 		o := database.Options{
-			Name: name, Dir: "data/Databases/" + name, FS: disk, NodeTag: "A", DatabaseID: noDatabaseID, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
+			Name: name, Dir: "data/Databases/" + name, FS: disk, NodeTag: "A", DatabaseID: placeholderDatabaseID, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
 		}
 		if key != nil {
 			sealed, err := secret.Seal(key, crand.Reader, secret.Options{})
@@ -49,23 +49,23 @@ func TestSalvage_GoesOnBehindADatabaseWithAnotherKey(t *testing.T) {
 	fill("b-secret", new(key)) // Pass a copy, because sealing wipes the key.
 	fill("c-plain", nil)
 	fill("d-other", &[salvage.KeyBytes]byte{8})
-	f := func(what string, encryption encryption, lost string, saved ...string) {
+	f := func(label string, encryption encryptionFunc, lost string, saved ...string) {
 		t.Helper()
-		var said strings.Builder
-		out := "out " + what
-		s := salvager{w: &said, fs: disk, encryption: encryption}
-		err := s.all("data", out)
+		var output strings.Builder
+		out := "out " + label
+		s := salvager{w: &output, fs: disk, encryption: encryption}
+		err := s.salvageAll("data", out)
 		if coded, ok := errors.AsType[*salvageError](err); !ok || coded.code != cli.ExitUsage || !strings.Contains(err.Error(), lost+" of 4") {
-			t.Errorf("%s: got %v, want that %s of 4 databases were not salvaged", what, err, lost)
+			t.Errorf("%s: got %v, want that %s of 4 databases were not salvaged", label, err, lost)
 		}
 		for _, name := range saved {
 			dump, err := vfs.ReadFile(disk, path.Join(out, "Databases", name, salvage.DocumentsName))
 			if err != nil || len(dump) == 0 {
-				t.Errorf("%s: %s was not salvaged: %v\n%s", what, name, err, said.String())
+				t.Errorf("%s: %s was not salvaged: %v\n%s", label, name, err, output.String())
 			}
 		}
-		if n := strings.Count(said.String(), "not salvaged: "); n != 4-len(saved) {
-			t.Errorf("%s: %d databases are reported as not salvaged, want %d:\n%s", what, n, 4-len(saved), said.String())
+		if n := strings.Count(output.String(), "not salvaged: "); n != 4-len(saved) {
+			t.Errorf("%s: %d databases are reported as not salvaged, want %d:\n%s", label, n, 4-len(saved), output.String())
 		}
 	}
 	f("without a key", nil, "2", "a-plain", "c-plain")

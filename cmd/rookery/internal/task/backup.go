@@ -31,7 +31,7 @@ func newBackupCommand() *cobra.Command {
   rookery backup delete http://127.0.0.1:8080/Northwind nightly`,
 	}
 	var incremental bool
-	run := onSchedule("run", "Run a schedule now, and wait for it", func(cmd *cobra.Command, db cli.Remote, id string) error {
+	run := newScheduleActionCommand("run", "Run a schedule now, and wait for it", func(cmd *cobra.Command, db cli.Remote, id string) error {
 		params := url.Values{"taskId": {id}, "isFullBackup": {strconv.FormatBool(!incremental)}}
 		return runBackup(cmd, cli.Operation{Name: "backup", Remote: db, Path: "/admin/backup/database", Params: params})
 	})
@@ -44,15 +44,15 @@ func newBackupCommand() *cobra.Command {
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/backup/database", run),
 		newServerWideCommand(),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/backups/drill",
-			onSchedule("drill", "Restore the newest backup aside, and compare it with the database", runDrill)),
+			newScheduleActionCommand("drill", "Restore the newest backup aside, and compare it with the database", runDrill)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/backups/verify",
-			onSchedule("verify", "Read all files of a schedule, and compare them with their hashes", runVerify)),
+			newScheduleActionCommand("verify", "Read all files of a schedule, and compare them with their hashes", runVerify)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/state",
-			newBackupSwitchCommand("enable", "Enable a schedule", false)),
+			newBackupToggleCommand("enable", "Enable a schedule", false)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/state",
-			newBackupSwitchCommand("disable", "Disable a schedule", true)),
+			newBackupToggleCommand("disable", "Disable a schedule", true)),
 		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks",
-			onSchedule("delete", "Delete a schedule, and keep its files", func(cmd *cobra.Command, db cli.Remote, id string) error {
+			newScheduleActionCommand("delete", "Delete a schedule, and keep its files", func(cmd *cobra.Command, db cli.Remote, id string) error {
 				if err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", url.Values{"id": {id}, "type": {"Backup"}}, nil, nil); err != nil {
 					return err
 				}
@@ -65,7 +65,7 @@ func newBackupCommand() *cobra.Command {
 
 // newScheduleActionCommand returns a command that looks up a backup schedule of a database by name,
 // and calls do with its task ID.
-func onSchedule(verb, short string, do func(cmd *cobra.Command, db cli.Remote, id string) error) *cobra.Command {
+func newScheduleActionCommand(verb, short string, do func(cmd *cobra.Command, db cli.Remote, id string) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		all, err := getBackups(cmd.Context(), db)
 		if err != nil {
@@ -79,8 +79,8 @@ func onSchedule(verb, short string, do func(cmd *cobra.Command, db cli.Remote, i
 	})
 }
 
-func newBackupSwitchCommand(verb, short string, disable bool) *cobra.Command {
-	return onSchedule(verb, short, func(cmd *cobra.Command, db cli.Remote, id string) error {
+func newBackupToggleCommand(verb, short string, disable bool) *cobra.Command {
+	return newScheduleActionCommand(verb, short, func(cmd *cobra.Command, db cli.Remote, id string) error {
 		params := url.Values{"key": {id}, "type": {"Backup"}, "disable": {strconv.FormatBool(disable)}}
 		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/tasks/state", params, nil, nil); err != nil {
 			return err
@@ -95,8 +95,8 @@ func runBackup(cmd *cobra.Command, o cli.Operation) error {
 	var result struct {
 		Kind         string
 		DurationInMs int64
-		Targets      []remoteTarget
-		Drill        *remoteDrill
+		Targets      []targetStatus
+		Drill        *drillResult
 	}
 	if err := o.Run(cmd, &result); err != nil {
 		return err
@@ -113,12 +113,12 @@ func runBackup(cmd *cobra.Command, o cli.Operation) error {
 }
 
 // drillResult is the result of a restore drill.
-type remoteDrill struct {
+type drillResult struct {
 	Ok             bool
 	Summary, Error string
 }
 
-func (d *remoteDrill) report(out io.Writer) error {
+func (d *drillResult) report(out io.Writer) error {
 	if !d.Ok {
 		return fmt.Errorf("the restore drill failed: %s", cli.OneLine(d.Error))
 	}
@@ -127,7 +127,7 @@ func (d *remoteDrill) report(out io.Writer) error {
 }
 
 func runDrill(cmd *cobra.Command, db cli.Remote, id string) error {
-	var drill remoteDrill
+	var drill drillResult
 	if err := (cli.Operation{Name: "restore drill", Remote: db, Path: "/admin/backups/drill", Params: url.Values{"taskId": {id}}}).Run(cmd, &drill); err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ type scheduleFlags struct {
 
 func newBackupScheduleCommand() *cobra.Command {
 	var f scheduleFlags
-	cmd := cli.DatabaseCommand("schedule URL/DATABASE NAME TARGET...", "Create or replace a backup schedule", cobra.MinimumNArgs(3), f.schedule)
+	cmd := cli.DatabaseCommand("schedule URL/DATABASE NAME TARGET...", "Create or replace a backup schedule", cobra.MinimumNArgs(3), f.runSchedule)
 	cmd.Long = "Create or replace a backup schedule. By default it takes a snapshot now and every night, ships the log continuously,\nand removes nothing."
 	f.register(cmd)
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/periodic-backup", cmd)
@@ -77,11 +77,11 @@ func (f *scheduleFlags) register(cmd *cobra.Command) {
 }
 
 // scheduleDefinition returns the request body that defines a backup schedule.
-func (f *scheduleFlags) scheduled(cmd *cobra.Command, at cli.Remote, name string, locations []string) (map[string]any, error) {
+func (f *scheduleFlags) scheduleDefinition(cmd *cobra.Command, remote cli.Remote, name string, locations []string) (map[string]any, error) {
 	if f.keepLog > 0 && f.keep == 0 {
 		return nil, cli.Usagef("--keep-log needs --keep")
 	}
-	body, err := f.definition(cmd, at, locations)
+	body, err := f.definition(cmd, remote, locations)
 	if err != nil {
 		return nil, err
 	}
@@ -97,8 +97,8 @@ func errScheduleExists(name string) error {
 	return fmt.Errorf("the schedule %q exists: to replace it with all its options, add --replace", name)
 }
 
-func (f *scheduleFlags) schedule(cmd *cobra.Command, db cli.Remote, args []string) error {
-	body, err := f.scheduled(cmd, db, args[0], args[1:])
+func (f *scheduleFlags) runSchedule(cmd *cobra.Command, db cli.Remote, args []string) error {
+	body, err := f.scheduleDefinition(cmd, db, args[0], args[1:])
 	if err != nil {
 		return err
 	}
@@ -106,16 +106,16 @@ func (f *scheduleFlags) schedule(cmd *cobra.Command, db cli.Remote, args []strin
 	if err != nil {
 		return err
 	}
-	did := "created"
+	outcome := "created"
 	if old := all.find(args[0]); old != nil {
 		if !f.replace { // Require --replace, because options that are omitted, such as the key, would be lost.
 			return errScheduleExists(old.Name)
 		}
-		body["TaskId"], did = old.TaskID, "replaced"
+		body["TaskId"], outcome = old.TaskID, "replaced"
 	}
 	if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/periodic-backup", nil, body, nil); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Schedule %s %s. 'rookery backup status' shows its state.\n", args[0], did)
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Schedule %s %s. 'rookery backup status' shows its state.\n", args[0], outcome)
 	return err
 }

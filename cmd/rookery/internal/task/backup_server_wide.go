@@ -27,7 +27,7 @@ func newServerWideCommand() *cobra.Command {
 	var f scheduleFlags
 	var excluded []string
 	schedule := cli.ServerCommand("schedule URL NAME TARGET...", "Create or replace a schedule for all databases", cli.NonEmptyArgs(3, cli.Unlimited), func(cmd *cobra.Command, server cli.Remote, args []string) error {
-		body, err := f.scheduled(cmd, server, args[0], args[1:])
+		body, err := f.scheduleDefinition(cmd, server, args[0], args[1:])
 		if err != nil {
 			return err
 		}
@@ -48,11 +48,11 @@ func newServerWideCommand() *cobra.Command {
 		cli.Requires(access.Operate, "GET /admin/configuration/server-wide/tasks",
 			cli.WithOutput(cli.ServerCommand("list URL", "List the server-wide schedules", cobra.ExactArgs(1), listServerWide))),
 		cli.Requires(access.Operate, "POST /admin/configuration/server-wide/state",
-			onServerWide("enable", "Enable a server-wide schedule", http.MethodPost, "/state")),
+			newServerWideActionCommand("enable", "Enable a server-wide schedule", http.MethodPost, "/state")),
 		cli.Requires(access.Operate, "POST /admin/configuration/server-wide/state",
-			onServerWide("disable", "Disable a server-wide schedule", http.MethodPost, "/state")),
+			newServerWideActionCommand("disable", "Disable a server-wide schedule", http.MethodPost, "/state")),
 		cli.Requires(access.Operate, "DELETE /admin/configuration/server-wide/task",
-			onServerWide("delete", "Delete a server-wide schedule, and keep its files", http.MethodDelete, "/task")),
+			newServerWideActionCommand("delete", "Delete a server-wide schedule, and keep its files", http.MethodDelete, "/task")),
 	)
 	return cmd
 }
@@ -68,8 +68,8 @@ func listServerWide(cmd *cobra.Command, server cli.Remote, _ []string) error {
 	if err := server.Get(cmd.Context(), serverWidePath+"/tasks", cli.Params("type", "Backup"), &got); err != nil {
 		return err
 	}
-	none := "No server-wide schedules. Create one with rookery backup server-wide schedule."
-	return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, got.Results, none), func(s *serverWideSchedule) any {
+	emptyNote := "No server-wide schedules. Create one with rookery backup server-wide schedule."
+	return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, got.Results, emptyNote), func(s *serverWideSchedule) any {
 		return struct{ Name, Type, Full, Incremental, Disabled, Excluded any }{
 			s.Name, s.BackupType, s.FullBackupFrequency, s.IncrementalBackupFrequency, s.Disabled, strings.Join(s.ExcludedDatabases, ","),
 		}
@@ -82,7 +82,7 @@ func hasServerWideBackup(cmd *cobra.Command, d cli.Remote, name string) (bool, e
 	return len(got.Results) > 0, err
 }
 
-func onServerWide(verb, short, method, route string) *cobra.Command {
+func newServerWideActionCommand(verb, short, method, route string) *cobra.Command {
 	return cli.ServerCommand(verb+" URL NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, server cli.Remote, args []string) error {
 		if exists, err := hasServerWideBackup(cmd, server, args[0]); err != nil {
 			return err

@@ -17,31 +17,31 @@ import (
 )
 
 // backupStatus is the server's report on the backups of a database.
-type remoteBackups struct {
+type backupStatus struct {
 	Warnings []struct{ Text string }
-	Tasks    []remoteSchedule
+	Tasks    []scheduleStatus
 }
 
-type remoteSchedule struct {
+type scheduleStatus struct {
 	TaskID               json.Number
 	Name, State, Owner   string
 	NextFull, LastProven time.Time
 	Running              *struct{ Kind string }
-	Targets              []remoteTarget
+	Targets              []targetStatus
 }
 
-type remoteTarget struct {
+type targetStatus struct {
 	Location, Folder          string
 	LastFull, RestorableUntil time.Time
 	UnprotectedSec            *float64
 }
 
-func getBackups(ctx context.Context, d cli.Remote) (all remoteBackups, err error) {
+func getBackups(ctx context.Context, d cli.Remote) (all backupStatus, err error) {
 	err = d.Get(ctx, "/admin/backups", nil, &all)
 	return all, err
 }
 
-func (b *remoteBackups) find(name string) *remoteSchedule {
+func (b *backupStatus) find(name string) *scheduleStatus {
 	for i := range b.Tasks {
 		if strings.EqualFold(b.Tasks[i].Name, name) {
 			return &b.Tasks[i]
@@ -50,7 +50,7 @@ func (b *remoteBackups) find(name string) *remoteSchedule {
 	return nil
 }
 
-func (b *remoteBackups) names() (list []string) {
+func (b *backupStatus) names() (list []string) {
 	for _, t := range b.Tasks {
 		list = append(list, t.Name)
 	}
@@ -58,7 +58,7 @@ func (b *remoteBackups) names() (list []string) {
 }
 
 // rows returns a table row for each target of each schedule.
-func (b *remoteBackups) rows() (rows []any) {
+func (b *backupStatus) rows() (rows []any) {
 	type line struct {
 		Schedule, State, Node, Target string
 		LastFull                      string `json:"Last full"`
@@ -90,7 +90,7 @@ func newBackupStatusCommand() *cobra.Command {
 	var check bool
 	cmd := cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE", "Show the schedules of a database, their targets and warnings", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
 		var text json.RawMessage
-		var all remoteBackups
+		var all backupStatus
 		if err := db.Get(cmd.Context(), "/admin/backups", nil, &text); err != nil {
 			return err
 		}
@@ -113,7 +113,7 @@ func newBackupStatusCommand() *cobra.Command {
 }
 
 // restorePoints lists the restore points that the server found in a target.
-type remotePoints struct {
+type restorePoints struct {
 	Location  string
 	Problems  []string
 	Databases []struct {
@@ -121,21 +121,21 @@ type remotePoints struct {
 		Backups []struct {
 			FileName, Kind, Timeline string
 			Full                     bool
-			remotePoint
+			restorePoint
 		}
 		Spans, Gaps []struct {
 			Timeline string
-			From, To remotePoint
+			From, To restorePoint
 		}
 	}
 }
 
-type remotePoint struct {
+type restorePoint struct {
 	Time        time.Time
 	Transaction uint64
 }
 
-func (p *remotePoints) rows() (rows []any) {
+func (p *restorePoints) rows() (rows []any) {
 	type line struct{ Database, Kind, From, To, Timeline, Transactions, File string }
 	for _, d := range p.Databases {
 		for _, b := range d.Backups {
@@ -164,7 +164,7 @@ func newBackupPointsCommand() *cobra.Command {
 	cmd := cli.WithOutput(&cobra.Command{
 		Use: "points URL TARGET", Short: "List the restore points in a target", Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			node, _, err := taskListAt(args[0]) // The URL may or may not name a database.
+			node, _, err := taskListRoute(args[0]) // The URL may or may not name a database.
 			if err != nil {
 				return err
 			}
@@ -173,7 +173,7 @@ func newBackupPointsCommand() *cobra.Command {
 				return err
 			}
 			var text json.RawMessage
-			var points remotePoints
+			var points restorePoints
 			if err := node.Server().Exchange(cmd.Context(), http.MethodPost, "/admin/restore/points", nil, body, &text); err != nil {
 				return err
 			}

@@ -89,11 +89,11 @@ func (f *targetFlags) definition(cmd *cobra.Command, address string, locations [
 		if err != nil {
 			return nil, err
 		}
-		member := string(d.Kind()) + "Settings"
-		if body[member] != nil {
+		property := string(d.Kind()) + "Settings"
+		if body[property] != nil {
 			return nil, cli.Usagef("two targets of the kind %s: a backup can have one of each kind", d.Kind())
 		}
-		body[member] = settingsOf(d)
+		body[property] = settingsOf(d)
 	}
 	return body, f.addKey(cmd, body)
 }

@@ -27,25 +27,25 @@ func newConnectionStringCommand() *cobra.Command {
   rookery connection-string test http://127.0.0.1:8080/Northwind dw
   rookery connection-string delete http://127.0.0.1:8080/Northwind events`,
 	}
-	test := onConnectionString("test", "Connect from the server, and report what is missing", testConnectionString)
+	test := newConnectionStringActionCommand("test", "Connect from the server, and report what is missing", testConnectionString)
 	test.Flags().String("for", "", "the `type` of task to test it for, such as Replication; by default, ETL")
 	test.Flags().Bool("allow-non-encrypted", false, "connect without TLS although the database is encrypted")
 	cmd.AddCommand(
 		cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/connection-strings",
 			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List the connection strings with the tasks that use them", cobra.ExactArgs(1), listConnectionStrings))),
 		cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/connection-strings",
-			onConnectionString("show", "Print a connection string as JSON, with *** for its secrets", showConnectionString)),
+			newConnectionStringActionCommand("show", "Print a connection string as JSON, with *** for its secrets", showConnectionString)),
 		newConnectionStringPutCommand(),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/connection-strings/test", test),
 		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/connection-strings",
-			onConnectionString("delete", "Delete a connection string that no task uses", func(cmd *cobra.Command, db cli.Remote, name, kind string) error {
+			newConnectionStringActionCommand("delete", "Delete a connection string that no task uses", func(cmd *cobra.Command, db cli.Remote, name, kind string) error {
 				return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, connectionStringsPath, cli.Params("name", name, "type", kind), nil, nil), "Connection string %q deleted.", name)
 			})),
 	)
 	return cmd
 }
 
-func onConnectionString(verb, short string, do func(cmd *cobra.Command, db cli.Remote, name, kind string) error) *cobra.Command {
+func newConnectionStringActionCommand(verb, short string, do func(cmd *cobra.Command, db cli.Remote, name, kind string) error) *cobra.Command {
 	var kind string
 	cmd := cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error { return do(cmd, db, args[0], kind) })
 	cmd.Flags().StringVar(&kind, "type", "", "Raven, Sql, Olap, ElasticSearch or Queue, if two have the name")
@@ -53,7 +53,7 @@ func onConnectionString(verb, short string, do func(cmd *cobra.Command, db cli.R
 }
 
 // connectionInfo is an entry of the server's list of connection strings.
-type remoteConnection struct {
+type connectionInfo struct {
 	Name, Type string
 	Target     struct{ Driver, Location string }
 	UsedBy     []string
@@ -67,14 +67,14 @@ func listConnectionStrings(cmd *cobra.Command, db cli.Remote, _ []string) error 
 	if len(got.Results) == 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "No connection strings. Create one with 'rookery connection-string put'.")
 	}
-	return cli.ShowResults(cmd, got.Results, func(c *remoteConnection) any {
+	return cli.ShowResults(cmd, got.Results, func(c *connectionInfo) any {
 		return struct{ Name, Type, Driver, Location, UsedBy string }{c.Name, c.Type, cmp.Or(c.Target.Driver, "none"), c.Target.Location, strings.Join(c.UsedBy, ", ")}
 	}, cli.FullTable)
 }
 
 func showConnectionString(cmd *cobra.Command, db cli.Remote, name, kind string) error {
 	var got map[string]json.RawMessage
-	var all []remoteConnection
+	var all []connectionInfo
 	if err := db.Get(cmd.Context(), connectionStringsPath, cli.Params("type", kind), &got); err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func showConnectionString(cmd *cobra.Command, db cli.Remote, name, kind string) 
 		return err
 	}
 	var names []string
-	var found remoteConnection
+	var found connectionInfo
 	for _, c := range all {
 		switch names = append(names, c.Name); {
 		case !strings.EqualFold(c.Name, name):

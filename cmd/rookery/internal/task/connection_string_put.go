@@ -35,9 +35,9 @@ type connectionFlags struct {
 // connectionSystem describes a flag that selects the kind of system that a connection string points
 // to, such as --postgres.
 type connectionSystem struct {
-	flag, usage string
-	takes       []string // the other flags that can be combined with this one
-	make        func(f *connectionFlags, cmd *cobra.Command, db cli.Remote, value string) (connection.String, error)
+	flag, usage  string
+	allowedFlags []string // the other flags that can be combined with this one
+	build        func(f *connectionFlags, cmd *cobra.Command, db cli.Remote, value string) (connection.String, error)
 }
 
 func connectionSystems() []connectionSystem {
@@ -100,24 +100,24 @@ func (f *connectionFlags) connectionString(cmd *cobra.Command, db cli.Remote) (c
 	}
 	system := chosen[0]
 	for _, other := range all {
-		for _, flag := range other.takes {
-			if cmd.Flags().Changed(flag) && !slices.Contains(system.takes, flag) {
+		for _, flag := range other.allowedFlags {
+			if cmd.Flags().Changed(flag) && !slices.Contains(system.allowedFlags, flag) {
 				return c, cli.Usagef("--%s does not go with --%s", flag, system.flag)
 			}
 		}
 	}
-	if f.password, err = secretFrom(cmd, f.passwordFile, connectionPasswordVariable); err != nil {
+	if f.password, err = readSecretOrEnv(cmd, f.passwordFile, connectionPasswordVariable); err != nil {
 		return c, err
 	}
-	if f.key, err = secretFrom(cmd, f.keyFile, connectionKeyVariable); err != nil {
+	if f.key, err = readSecretOrEnv(cmd, f.keyFile, connectionKeyVariable); err != nil {
 		return c, err
 	}
-	return system.make(f, cmd, db, cmd.Flag(system.flag).Value.String())
+	return system.build(f, cmd, db, cmd.Flag(system.flag).Value.String())
 }
 
 // readSecretOrEnv reads a secret from file, without trailing line breaks. It reads standard input
 // if file is "-", and the environment variable if file is empty.
-func secretFrom(cmd *cobra.Command, file, variable string) (secret string, err error) {
+func readSecretOrEnv(cmd *cobra.Command, file, variable string) (secret string, err error) {
 	switch file {
 	case "":
 		return os.Getenv(variable), nil
@@ -149,7 +149,7 @@ func (f *connectionFlags) optionPairs() (pairs [][2]string, err error) {
 func (f *connectionFlags) sql(text, factory, userKey string) (c connection.String, err error) {
 	var pairs [][2]string
 	if scheme, _, ok := strings.Cut(text, "://"); ok && !strings.Contains(scheme, "=") {
-		if pairs, err = f.pairsOfURL(text, factory); err != nil {
+		if pairs, err = f.pairsFromURL(text, factory); err != nil {
 			return c, err
 		}
 		text = ""
@@ -165,7 +165,7 @@ func (f *connectionFlags) sql(text, factory, userKey string) (c connection.Strin
 
 // pairsFromURL converts the URL of a SQL database to the key-value pairs of a connection string. It
 // stores the URL's user and password in f, unless f already has them.
-func (f *connectionFlags) pairsOfURL(text, factory string) ([][2]string, error) {
+func (f *connectionFlags) pairsFromURL(text, factory string) ([][2]string, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Hostname() == "" { // Do not return the parse error, which would quote the password.
 		return nil, cli.Usagef("the URL is not like postgres://USER@HOST:PORT/DATABASE")
@@ -185,24 +185,24 @@ func (f *connectionFlags) pairsOfURL(text, factory string) ([][2]string, error) 
 func (f *connectionFlags) rookery(_ *cobra.Command, _ cli.Remote, list string) (connection.String, error) {
 	c := connection.String{Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: f.key}}
 	for address := range strings.SplitSeq(list, ",") {
-		at, err := cli.ParseDatabaseURL(strings.TrimSpace(address))
+		remote, err := cli.ParseDatabaseURL(strings.TrimSpace(address))
 		if err != nil {
 			return c, err
 		}
-		if c.Database != "" && !strings.EqualFold(c.Database, at.Name) {
-			return c, cli.Usagef("--rookery names the databases %q and %q: all URLs must lead to one", c.Database, at.Name)
+		if c.Database != "" && !strings.EqualFold(c.Database, remote.Name) {
+			return c, cli.Usagef("--rookery names the databases %q and %q: all URLs must lead to one", c.Database, remote.Name)
 		}
-		c.Database, c.URLs = at.Name, append(c.URLs, at.Server().BaseURL)
+		c.Database, c.URLs = remote.Name, append(c.URLs, remote.Server().BaseURL)
 	}
-	for into, file := range map[*string]string{&c.Certificate: f.certificate, &c.Authority: f.authority} {
+	for field, file := range map[*string]string{&c.Certificate: f.certificate, &c.Authority: f.authority} {
 		if file == "" {
 			continue
 		}
 		text, err := os.ReadFile(file)
-		if *into = string(text); err != nil {
+		if *field = string(text); err != nil {
 			return c, err
 		}
-		if !strings.Contains(*into, "-----BEGIN CERTIFICATE-----") {
+		if !strings.Contains(*field, "-----BEGIN CERTIFICATE-----") {
 			return c, cli.Usagef("%s has no certificate in PEM", file)
 		}
 	}
@@ -252,8 +252,8 @@ func (f *connectionFlags) elasticsearch(_ *cobra.Command, _ cli.Remote, nodes st
 }
 
 func (f *connectionFlags) parquet(_ *cobra.Command, db cli.Remote, location string) (connection.String, error) {
-	to, err := f.targets.destination(db.BaseURL, location)
-	return connection.String{Type: connection.Olap, Settings: target.Settings{Local: to.Local, S3: to.S3, Azure: to.Azure, SFTP: to.SFTP}}, err
+	dest, err := f.targets.destination(db.BaseURL, location)
+	return connection.String{Type: connection.Olap, Settings: target.Settings{Local: dest.Local, S3: dest.S3, Azure: dest.Azure, SFTP: dest.SFTP}}, err
 }
 
 func (f *connectionFlags) file(cmd *cobra.Command, _ cli.Remote, name string) (connection.String, error) {

@@ -66,25 +66,25 @@ type etlDeadLetter struct {
 }
 
 // etlStatus is the server's report on an ETL task.
-type remoteETL struct {
+type etlStatus struct {
 	TaskName, TaskType, ConnectionStringName, Owner, Status, Reason string
 	TaskID                                                          uint64 `json:"TaskId"`
-	Transforms                                                      []remoteTransform
+	Transforms                                                      []transformStatus
 }
 
-type remoteTransform struct {
+type transformStatus struct {
 	Name, Status, Reason, NextTry, Guarantee, Note string
 	Processed, DeadLetters, HeldTombstones         int64
 	BatchSize                                      int
-	Lag                                            remoteLag
+	Lag                                            etlLag
 }
 
-type remoteLag struct {
+type etlLag struct {
 	Items int64
 	More  bool
 }
 
-func (l remoteLag) String() string {
+func (l etlLag) String() string {
 	if l.More {
 		return strconv.FormatInt(l.Items, 10) + "+"
 	}
@@ -92,11 +92,11 @@ func (l remoteLag) String() string {
 }
 
 // row returns the table row of the task, with totals over its transforms.
-func (t *remoteETL) row() any {
-	var sum remoteTransform
-	for _, each := range t.Transforms {
-		sum.Processed, sum.DeadLetters = sum.Processed+each.Processed, sum.DeadLetters+each.DeadLetters
-		sum.Lag = remoteLag{sum.Lag.Items + each.Lag.Items, sum.Lag.More || each.Lag.More}
+func (t *etlStatus) row() any {
+	var sum transformStatus
+	for _, transform := range t.Transforms {
+		sum.Processed, sum.DeadLetters = sum.Processed+transform.Processed, sum.DeadLetters+transform.DeadLetters
+		sum.Lag = etlLag{sum.Lag.Items + transform.Lag.Items, sum.Lag.More || transform.Lag.More}
 	}
 	return struct {
 		Name, Type, To, Status, Owner string
@@ -107,7 +107,7 @@ func (t *remoteETL) row() any {
 	}{t.TaskName, strings.TrimSuffix(t.TaskType, "Etl"), t.ConnectionStringName, t.Status, t.Owner, sum.Processed, sum.Lag.String(), sum.DeadLetters, t.Reason}
 }
 
-func (t *remoteTransform) row() any {
+func (t *transformStatus) row() any {
 	return struct {
 		Transform, Status           string
 		Processed                   int64
@@ -118,7 +118,7 @@ func (t *remoteTransform) row() any {
 }
 
 // getETLStats decodes the server's report on the named task into result.
-func getETLStats(ctx context.Context, d cli.Remote, name string, into any) error {
+func getETLStats(ctx context.Context, d cli.Remote, name string, result any) error {
 	var got struct{ Results []json.RawMessage }
 	if err := d.Get(ctx, "/etl/stats", url.Values{"name": {name}}, &got); err != nil {
 		return err
@@ -126,20 +126,20 @@ func getETLStats(ctx context.Context, d cli.Remote, name string, into any) error
 	if len(got.Results) != 1 {
 		return fmt.Errorf("there is no ETL task %q", name)
 	}
-	return json.Unmarshal(got.Results[0], into)
+	return json.Unmarshal(got.Results[0], result)
 }
 
 // getETLConfiguration returns the definition of a task.
-func getETLConfiguration(ctx context.Context, d cli.Remote, t remoteETL) (json.RawMessage, error) {
+func getETLConfiguration(ctx context.Context, d cli.Remote, t etlStatus) (json.RawMessage, error) {
 	var got struct{ Configuration json.RawMessage }
 	err := d.Get(ctx, "/task", url.Values{"taskName": {t.TaskName}, "type": {t.TaskType}}, &got)
 	return got.Configuration, err
 }
 
 // newETLActionCommand returns a command that looks up an ETL task by name, and calls do with it.
-func onETL(verb, short string, do func(cmd *cobra.Command, db cli.Remote, t remoteETL) error) *cobra.Command {
+func newETLActionCommand(verb, short string, do func(cmd *cobra.Command, db cli.Remote, t etlStatus) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		var t remoteETL
+		var t etlStatus
 		if err := getETLStats(cmd.Context(), db, args[0], &t); err != nil {
 			return err
 		}
@@ -154,13 +154,13 @@ func newETLListCommand() *cobra.Command {
 			if err := db.Get(cmd.Context(), "/etl/stats", nil, &got); err != nil {
 				return err
 			}
-			return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, got.Results, "No ETL tasks. Create one with rookery etl put."), (*remoteETL).row, cli.FullTable)
+			return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, got.Results, "No ETL tasks. Create one with rookery etl put."), (*etlStatus).row, cli.FullTable)
 		})))
 }
 
 func newETLShowCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/task",
-		onETL("show", "Print the definition of an ETL task, as put --file takes it", func(cmd *cobra.Command, db cli.Remote, t remoteETL) error {
+		newETLActionCommand("show", "Print the definition of an ETL task, as put --file takes it", func(cmd *cobra.Command, db cli.Remote, t etlStatus) error {
 			text, err := getETLConfiguration(cmd.Context(), db, t)
 			if err != nil {
 				return err
@@ -177,7 +177,7 @@ func newETLStatusCommand() *cobra.Command {
 				return err
 			}
 			var notes []string
-			err := cli.ShowResults(cmd, got.Transforms, func(t *remoteTransform) any {
+			err := cli.ShowResults(cmd, got.Transforms, func(t *transformStatus) any {
 				if t.Note != "" {
 					notes = append(notes, t.Name+": "+t.Note)
 				}
@@ -192,13 +192,13 @@ func newETLStatusCommand() *cobra.Command {
 
 func newETLResetCommand() *cobra.Command {
 	var transform, from string
-	cmd := onETL("reset", "Send all documents again, or go on from another point", func(cmd *cobra.Command, db cli.Remote, t remoteETL) error {
+	cmd := newETLActionCommand("reset", "Send all documents again, or go on from another point", func(cmd *cobra.Command, db cli.Remote, t etlStatus) error {
 		params := cli.Params("configurationName", t.TaskName, "transformationName", transform, "from", from)
-		what := fmt.Sprintf("ETL task %q", t.TaskName)
+		subject := fmt.Sprintf("ETL task %q", t.TaskName)
 		if transform != "" {
-			what = fmt.Sprintf("Transform %q of %s", transform, what)
+			subject = fmt.Sprintf("Transform %q of %s", transform, subject)
 		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), "RESET", "/admin/etl", params, nil, nil), "%s starts again from %s.", what, cmp.Or(from, "the beginning"))
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), "RESET", "/admin/etl", params, nil, nil), "%s starts again from %s.", subject, cmp.Or(from, "the beginning"))
 	})
 	cmd.Flags().StringVar(&transform, "transform", "", "reset only the transform with this `name`")
 	cmd.Flags().StringVar(&from, "from", "", "beginning (the default), now, a time or a change vector")
@@ -207,7 +207,7 @@ func newETLResetCommand() *cobra.Command {
 
 func newETLDeleteCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks",
-		onETL("delete", "Delete an ETL task with its dead letters; what it has sent stays", func(cmd *cobra.Command, db cli.Remote, t remoteETL) error {
+		newETLActionCommand("delete", "Delete an ETL task with its dead letters; what it has sent stays", func(cmd *cobra.Command, db cli.Remote, t etlStatus) error {
 			params := url.Values{"id": {strconv.FormatUint(t.TaskID, 10)}, "type": {t.TaskType}}
 			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil), "ETL task %q deleted.", t.TaskName)
 		}))

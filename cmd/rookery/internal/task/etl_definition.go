@@ -23,7 +23,7 @@ type etlFlags struct {
 	collections, tables                   []string
 }
 
-func (f *etlFlags) addTo(cmd *cobra.Command) *cobra.Command {
+func (f *etlFlags) register(cmd *cobra.Command) *cobra.Command {
 	cmd.Long = cmd.Short + "." + etlFlagsHelp
 	flags := cmd.Flags()
 	flags.StringVar(&f.file, "file", "", "read the whole definition from this JSON `file`, or - for standard input")
@@ -42,11 +42,11 @@ type etlObject = map[string]any
 // configuration returns the definition from --file or from the existing task, with the other flags
 // applied. It also returns the ID of the named task, or 0 if there is none.
 func (f *etlFlags) configuration(cmd *cobra.Command, db cli.Remote, name string) (def etlObject, id uint64, err error) {
-	var all struct{ Results []remoteETL }
+	var all struct{ Results []etlStatus }
 	if err := db.Get(cmd.Context(), "/etl/stats", nil, &all); err != nil {
 		return nil, 0, err
 	}
-	text, i := json.RawMessage("{}"), slices.IndexFunc(all.Results, func(t remoteETL) bool { return strings.EqualFold(t.TaskName, name) })
+	text, i := json.RawMessage("{}"), slices.IndexFunc(all.Results, func(t etlStatus) bool { return strings.EqualFold(t.TaskName, name) })
 	if i >= 0 {
 		id = all.Results[i].TaskID
 	}
@@ -61,16 +61,16 @@ func (f *etlFlags) configuration(cmd *cobra.Command, db cli.Remote, name string)
 	if err != nil {
 		return nil, 0, err
 	}
-	in := json.NewDecoder(bytes.NewReader(text))
-	if in.UseNumber(); in.Decode(&def) != nil || def == nil {
+	dec := json.NewDecoder(bytes.NewReader(text))
+	if dec.UseNumber(); dec.Decode(&def) != nil || def == nil {
 		return nil, 0, cli.Usagef("the definition must be a JSON object")
 	}
 	def["Name"] = name
 	delete(def, "TaskId")
-	return def, id, f.change(cmd, def)
+	return def, id, f.apply(cmd, def)
 }
 
-func (f *etlFlags) change(cmd *cobra.Command, def etlObject) error {
+func (f *etlFlags) apply(cmd *cobra.Command, def etlObject) error {
 	if f.to != "" {
 		def["ConnectionStringName"] = f.to
 	}
@@ -89,7 +89,7 @@ func (f *etlFlags) change(cmd *cobra.Command, def etlObject) error {
 	if len(f.collections) == 0 && !cmd.Flags().Changed("script") {
 		return nil
 	}
-	transform, err := f.chosenTransform(def)
+	transform, err := f.findOrAddTransform(def)
 	if err != nil {
 		return err
 	}
@@ -106,13 +106,13 @@ func (f *etlFlags) change(cmd *cobra.Command, def etlObject) error {
 
 // findOrAddTransform returns the transform that the flags refer to, and adds it to def if it is
 // missing.
-func (f *etlFlags) chosenTransform(def etlObject) (etlObject, error) {
+func (f *etlFlags) findOrAddTransform(def etlObject) (etlObject, error) {
 	transforms, _ := def["Transforms"].([]any)
 	if f.transform == "" && len(transforms) > 1 {
 		return nil, cli.Usagef("the task has %d transforms: name one with --transform", len(transforms))
 	}
-	for _, each := range transforms {
-		if t, ok := each.(etlObject); ok {
+	for _, item := range transforms {
+		if t, ok := item.(etlObject); ok {
 			if name, _ := t["Name"].(string); f.transform == "" || strings.EqualFold(name, f.transform) {
 				return t, nil
 			}
@@ -129,7 +129,7 @@ func (f *etlFlags) chosenTransform(def etlObject) (etlObject, error) {
 func newETLPutCommand() *cobra.Command {
 	var flags etlFlags
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/etl",
-		flags.addTo(cli.DatabaseCommand("put URL/DATABASE NAME", "Create or change an ETL task", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		flags.register(cli.DatabaseCommand("put URL/DATABASE NAME", "Create or change an ETL task", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 			def, id, err := flags.configuration(cmd, db, args[0])
 			if err != nil {
 				return err

@@ -20,9 +20,9 @@ import (
 )
 
 // etlDryRunResult describes what a transform would send.
-type remoteTrial struct {
+type etlDryRunResult struct {
 	Transform string
-	Steps     []remoteStep
+	Steps     []etlDryRunStep
 	Documents []struct {
 		ID     string
 		Rows   int
@@ -34,7 +34,7 @@ type remoteTrial struct {
 	}
 }
 
-type remoteStep struct {
+type etlDryRunStep struct {
 	Action, Target, Text string
 	Parameters           []json.RawMessage
 	Headers              map[string]string
@@ -58,22 +58,22 @@ func newETLTestCommand() *cobra.Command {
 			}
 		}
 		var text json.RawMessage
-		trial := etlObject{"Configuration": def, "Transform": flags.transform, "DocumentIds": args[1:], "Documents": documents, "Deleted": deleted}
-		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/test", nil, trial, &text); err != nil {
+		request := etlObject{"Configuration": def, "Transform": flags.transform, "DocumentIds": args[1:], "Documents": documents, "Deleted": deleted}
+		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/test", nil, request, &text); err != nil {
 			return err
 		}
-		var got struct{ Results []remoteTrial }
+		var got struct{ Results []etlDryRunResult }
 		if err := json.Unmarshal(text, &got); err != nil {
 			return err
 		}
-		var shown bytes.Buffer
+		var buf bytes.Buffer
 		failed := 0
 		for i := range got.Results {
-			failed += got.Results[i].writeTo(&shown)
+			failed += got.Results[i].writeTo(&buf)
 		}
 		if asJSON {
 			err = cli.PrintJSON(cmd, cli.EscapeControls(cli.UnescapeHTML(text)))
-		} else if _, err = shown.WriteTo(cli.TerminalSafe(cmd.OutOrStdout())); err == nil {
+		} else if _, err = buf.WriteTo(cli.TerminalSafe(cmd.OutOrStdout())); err == nil {
 			cli.Notef(cmd, "Dry run: nothing was sent.")
 		}
 		if err == nil && failed > 0 {
@@ -81,7 +81,7 @@ func newETLTestCommand() *cobra.Command {
 		}
 		return err
 	})
-	flags.addTo(cmd).Long += "\nWithout IDs it takes the first three documents. It ends with 1 if one of them fails."
+	flags.register(cmd).Long += "\nWithout IDs it takes the first three documents. It ends with 1 if one of them fails."
 	cmd.Flags().StringArrayVar(&files, "document", nil, "try the document in this JSON `file`, with @id and @collection in its @metadata; repeat for more")
 	cmd.Flags().BoolVar(&deleted, "deleted", false, "show what a delete of the documents would send")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the response of the server")
@@ -89,7 +89,7 @@ func newETLTestCommand() *cobra.Command {
 }
 
 // writeTo prints t, and returns the number of documents that failed.
-func (t *remoteTrial) writeTo(w io.Writer) (failed int) {
+func (t *etlDryRunResult) writeTo(w io.Writer) (failed int) {
 	fmt.Fprintf(w, "Transform %s\n", t.Transform)
 	if len(t.Documents) == 0 {
 		fmt.Fprintln(w, "  No documents in its collections.")
@@ -109,7 +109,7 @@ func (t *remoteTrial) writeTo(w io.Writer) (failed int) {
 			failed++
 		}
 		for _, line := range d.Output {
-			fmt.Fprintln(w, indented("log: "+line, "    "))
+			fmt.Fprintln(w, indent("log: "+line, "    "))
 		}
 	}
 	for i := range t.Steps {
@@ -119,13 +119,13 @@ func (t *remoteTrial) writeTo(w io.Writer) (failed int) {
 	return failed
 }
 
-func (s *remoteStep) writeTo(w io.Writer) {
+func (s *etlDryRunStep) writeTo(w io.Writer) {
 	fmt.Fprintf(w, "\n%s %s\n", s.Action, s.Target)
 	for _, name := range slices.Sorted(maps.Keys(s.Headers)) {
 		fmt.Fprintf(w, "  %s: %s\n", name, s.Headers[name])
 	}
 	if s.Text != "" {
-		fmt.Fprintln(w, indented(s.Text, "  "))
+		fmt.Fprintln(w, indent(s.Text, "  "))
 	}
 	for i, value := range s.Parameters {
 		fmt.Fprintf(w, "  parameter %d: %s\n", i+1, cli.UnescapeHTML(value))
@@ -144,14 +144,14 @@ func (s *remoteStep) writeTo(w io.Writer) {
 	_ = table.Flush() // The writer is an in-memory buffer, so this cannot fail.
 }
 
-func indented(text, by string) string {
-	return by + strings.ReplaceAll(strings.TrimRight(text, "\n"), "\n", "\n"+by)
+func indent(text, prefix string) string {
+	return prefix + strings.ReplaceAll(strings.TrimRight(text, "\n"), "\n", "\n"+prefix)
 }
 
 func newETLCheckCommand() *cobra.Command {
 	var flags etlFlags
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/etl/check",
-		flags.addTo(cli.DatabaseCommand("check URL/DATABASE NAME", "Check that the destination of an ETL task answers and has what the task needs", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		flags.register(cli.DatabaseCommand("check URL/DATABASE NAME", "Check that the destination of an ETL task answers and has what the task needs", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 			def, _, err := flags.configuration(cmd, db, args[0])
 			if err != nil {
 				return err
@@ -173,10 +173,10 @@ func newETLCheckCommand() *cobra.Command {
 				}
 				fmt.Fprintf(w, "Transform %s: %s answers. Guarantee: %s.\n", r.Transform, cmp.Or(r.Server, "the destination"), r.Guarantee)
 				if r.Note != "" {
-					fmt.Fprintln(w, indented(r.Note, "  "))
+					fmt.Fprintln(w, indent(r.Note, "  "))
 				}
 				for _, text := range r.Missing {
-					fmt.Fprintln(w, indented("Missing: "+text, "  "))
+					fmt.Fprintln(w, indent("Missing: "+text, "  "))
 					err = errors.New("the destination lacks something that the task needs")
 				}
 			}

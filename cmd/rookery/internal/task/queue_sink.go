@@ -59,8 +59,8 @@ type queueSinkDeadLetter struct {
 }
 
 // queueSinkStatus is the entry of a queue sink in the server's list of tasks.
-type remoteQueueSink struct {
-	remoteTask
+type queueSinkStatus struct {
+	taskStatus
 	Kind, ConnectionString string
 	TaskID                 uint64 `json:"TaskId"`
 	Target                 struct{ Driver string }
@@ -70,7 +70,7 @@ type remoteQueueSink struct {
 	}
 }
 
-func (s *remoteQueueSink) row() any {
+func (s *queueSinkStatus) row() any {
 	var lag int64
 	if s.Lag != nil {
 		lag = s.Lag.Items
@@ -90,7 +90,7 @@ func getQueueSinks(ctx context.Context, d cli.Remote, name string) (all []json.R
 		return nil, 0, err
 	}
 	for _, text := range got.Tasks {
-		var s remoteQueueSink
+		var s queueSinkStatus
 		if err := json.Unmarshal(text, &s); err != nil {
 			return nil, 0, err
 		}
@@ -117,7 +117,7 @@ func newQueueSinkListCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, all, "No queue sinks. Create one with rookery queue-sink put."), (*remoteQueueSink).row, cli.FullTable)
+			return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, all, "No queue sinks. Create one with rookery queue-sink put."), (*queueSinkStatus).row, cli.FullTable)
 		})))
 }
 

@@ -22,7 +22,7 @@ type queueSinkFlags struct {
 	queues                         []string
 }
 
-func (f *queueSinkFlags) addTo(cmd *cobra.Command) *cobra.Command {
+func (f *queueSinkFlags) register(cmd *cobra.Command) *cobra.Command {
 	cmd.Long = cmd.Short + ".\nThe definition is that of the sink with this name, if there is one, or the JSON in --file. The other flags change it."
 	flags := cmd.Flags()
 	flags.StringVar(&f.file, "file", "", "read the whole definition from this JSON `file`, or - for standard input")
@@ -49,8 +49,8 @@ func (f *queueSinkFlags) definition(cmd *cobra.Command, db cli.Remote, name stri
 	if err != nil {
 		return nil, 0, err
 	}
-	in := json.NewDecoder(bytes.NewReader(text))
-	if in.UseNumber(); in.Decode(&def) != nil || def == nil {
+	dec := json.NewDecoder(bytes.NewReader(text))
+	if dec.UseNumber(); dec.Decode(&def) != nil || def == nil {
 		return nil, 0, cli.Usagef("the definition must be a JSON object")
 	}
 	if def["Name"] = name; f.from != "" {
@@ -59,7 +59,7 @@ func (f *queueSinkFlags) definition(cmd *cobra.Command, db cli.Remote, name stri
 	if len(f.queues) == 0 && f.script == "" {
 		return def, id, nil
 	}
-	script, err := f.chosenScript(def)
+	script, err := f.findOrAddScript(def)
 	if err == nil && len(f.queues) > 0 {
 		script["Queues"] = f.queues
 	}
@@ -70,13 +70,13 @@ func (f *queueSinkFlags) definition(cmd *cobra.Command, db cli.Remote, name stri
 }
 
 // findOrAddScript returns the script that the flags refer to, and adds it to def if it is missing.
-func (f *queueSinkFlags) chosenScript(def map[string]any) (map[string]any, error) {
+func (f *queueSinkFlags) findOrAddScript(def map[string]any) (map[string]any, error) {
 	scripts, _ := def["Scripts"].([]any)
 	if f.scriptName == "" && len(scripts) > 1 {
 		return nil, cli.Usagef("the sink has %d scripts: name one with --script-name", len(scripts))
 	}
-	for _, each := range scripts {
-		if s, ok := each.(map[string]any); ok {
+	for _, item := range scripts {
+		if s, ok := item.(map[string]any); ok {
 			if name, _ := s["Name"].(string); f.scriptName == "" || strings.EqualFold(name, f.scriptName) {
 				return s, nil
 			}
@@ -104,17 +104,17 @@ func newQueueSinkPutCommand() *cobra.Command {
 		if cmd.Flags().Changed("disabled") {
 			def["Disabled"] = disabled
 		}
-		did, params := "created", url.Values{}
+		outcome, params := "created", url.Values{}
 		if id != 0 {
-			did, params["id"] = "changed", []string{strconv.FormatUint(id, 10)}
+			outcome, params["id"] = "changed", []string{strconv.FormatUint(id, 10)}
 		}
 		if def["Disabled"] == true {
-			did += ". It is paused until rookery task resume"
+			outcome += ". It is paused until rookery task resume"
 		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/queue-sink", params, def, nil), "Queue sink %q %s.", args[0], did)
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/queue-sink", params, def, nil), "Queue sink %q %s.", args[0], outcome)
 	})
 	cmd.Flags().BoolVar(&disabled, "disabled", false, "leave it paused, so that it takes no messages yet")
-	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/queue-sink", flags.addTo(cmd))
+	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/queue-sink", flags.register(cmd))
 }
 
 func newQueueSinkTestCommand() *cobra.Command {
@@ -133,14 +133,14 @@ func newQueueSinkTestCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var got queueSinkTrial
-		trial := map[string]any{"Configuration": def, "Script": flags.scriptName, "Message": message, "Id": id, "Key": key, "Headers": headers, "Tombstone": tombstone}
-		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/queue-sink/test", nil, trial, &got); err != nil {
+		var got queueSinkDryRunResult
+		request := map[string]any{"Configuration": def, "Script": flags.scriptName, "Message": message, "Id": id, "Key": key, "Headers": headers, "Tombstone": tombstone}
+		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/queue-sink/test", nil, request, &got); err != nil {
 			return err
 		}
 		return got.print(cmd)
 	})
-	flags.addTo(cmd).Long += "\nIt ends with 1 if the message would become a dead letter."
+	flags.register(cmd).Long += "\nIt ends with 1 if the message would become a dead letter."
 	cmd.Flags().StringVar(&message, "message", "", "the `text` of the message, @FILE, or - for standard input")
 	cmd.Flags().StringVar(&id, "id", "", "the `ID` of the message")
 	cmd.Flags().StringVar(&key, "key", "", "its `key` or routing key")
@@ -150,7 +150,7 @@ func newQueueSinkTestCommand() *cobra.Command {
 }
 
 // queueSinkDryRunResult describes what a script would do with a message.
-type queueSinkTrial struct {
+type queueSinkDryRunResult struct {
 	Commands []struct {
 		Type, ID string
 		Document json.RawMessage
@@ -160,7 +160,7 @@ type queueSinkTrial struct {
 	Error  *struct{ Message string }
 }
 
-func (t *queueSinkTrial) print(cmd *cobra.Command) error {
+func (t *queueSinkDryRunResult) print(cmd *cobra.Command) error {
 	out := cli.TerminalSafe(cmd.OutOrStdout())
 	for _, line := range t.Output {
 		fmt.Fprintln(out, "console.log:", line)

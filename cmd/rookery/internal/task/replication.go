@@ -55,12 +55,12 @@ func newReplicationAddCommand() *cobra.Command {
 	var delay cli.DurationFlag
 	cmd := cli.DatabaseCommand("add URL/DATABASE [TO-URL/DATABASE...]", "Send all changes to a database of another cluster", cobra.MinimumNArgs(1),
 		func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			to, err := f.other(cmd, args)
+			peer, err := f.parsePeer(cmd, args)
 			if err != nil {
 				return err
 			}
-			return f.put(cmd, db, link{
-				kind: externalType, name: "to-" + cmp.Or(to.Database, f.connectionString), to: to, path: "/admin/tasks/external-replication", member: "Watcher",
+			return f.put(cmd, db, linkTask{
+				kind: externalType, defaultName: "to-" + cmp.Or(peer.Database, f.connectionString), peer: peer, path: "/admin/tasks/external-replication", property: "Watcher",
 				definition: map[string]any{"DelayReplicationFor": delay},
 			})
 		})
@@ -73,7 +73,7 @@ func newReplicationAddCommand() *cobra.Command {
 // replicationTask is the entry of an external replication, a hub or a sink in the server's list of
 // tasks.
 type replicationTask struct {
-	remoteTask
+	taskStatus
 	Kind             string
 	TaskID           uint64 `json:"TaskId"`
 	ConnectionString string
@@ -97,7 +97,7 @@ func (t *replicationTask) row() any {
 }
 
 // getReplicationTasks returns the replication tasks of a database, both decoded and as raw JSON.
-func replicationTasks(cmd *cobra.Command, db cli.Remote) (tasks []replicationTask, texts []json.RawMessage, err error) {
+func getReplicationTasks(cmd *cobra.Command, db cli.Remote) (tasks []replicationTask, raw []json.RawMessage, err error) {
 	var got struct{ Tasks []json.RawMessage }
 	if err := db.Get(cmd.Context(), "/tasks/status", nil, &got); err != nil {
 		return nil, nil, err
@@ -108,10 +108,10 @@ func replicationTasks(cmd *cobra.Command, db cli.Remote) (tasks []replicationTas
 			return nil, nil, err
 		}
 		if replicationRoles[t.Kind] != "" {
-			tasks, texts = append(tasks, t), append(texts, text)
+			tasks, raw = append(tasks, t), append(raw, text)
 		}
 	}
-	return tasks, texts, nil
+	return tasks, raw, nil
 }
 
 var errNoReplicationTask = errors.New("does not exist")
@@ -119,7 +119,7 @@ var errNoReplicationTask = errors.New("does not exist")
 // findReplicationTask returns the named task. If there is none, the error wraps
 // errNoReplicationTask.
 func findReplicationTask(cmd *cobra.Command, db cli.Remote, name string) (replicationTask, error) {
-	tasks, _, err := replicationTasks(cmd, db)
+	tasks, _, err := getReplicationTasks(cmd, db)
 	if err != nil {
 		return replicationTask{}, err
 	}
@@ -134,14 +134,14 @@ func newReplicationListCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/tasks/status",
 		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List external replication, hubs and sinks with their status", cobra.ExactArgs(1),
 			func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-				_, texts, err := replicationTasks(cmd, db)
+				_, raw, err := getReplicationTasks(cmd, db)
 				if err != nil {
 					return err
 				}
-				if len(texts) == 0 {
+				if len(raw) == 0 {
 					fmt.Fprintln(cmd.ErrOrStderr(), "No replication with other clusters. 'rookery replication --help' shows how to add it.")
 				}
-				return cli.ShowResults(cmd, texts, (*replicationTask).row, cli.FullTable)
+				return cli.ShowResults(cmd, raw, (*replicationTask).row, cli.FullTable)
 			})))
 }
 
@@ -154,12 +154,12 @@ func newReplicationDeleteCommand() *cobra.Command {
 		if err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", url.Values{"type": {t.Kind}, "id": {strconv.FormatUint(t.TaskID, 10)}}, nil, nil); err != nil {
 			return err
 		}
-		also := ""
+		suffix := ""
 		// The server refuses to delete a connection string that another task uses.
-		if t.ConnectionString == t.Name && deleteLinkString(cmd, db, t.Name) == nil {
-			also = ", with its connection string"
+		if t.ConnectionString == t.Name && deletePeerConnection(cmd, db, t.Name) == nil {
+			suffix = ", with its connection string"
 		}
-		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s deleted%s. The documents stay on both sides.\n", t.Name, also)
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s deleted%s. The documents stay on both sides.\n", t.Name, suffix)
 		return err
 	})
 	cmd.Long = cmd.Short + ".\nThe connection string that was created with it goes too, unless another task uses it. A hub takes the access of its sinks with it."

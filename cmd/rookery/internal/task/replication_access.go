@@ -73,17 +73,17 @@ func (f *grantFlags) grant(cmd *cobra.Command, db cli.Remote, args []string) err
 	if f.certificate != "" {
 		return f.registerFile(cmd, db, hub)
 	}
-	known, err := accessesNamed(cmd, db, hub, f.Name)
+	existing, err := findAccesses(cmd, db, hub, f.Name)
 	switch {
 	case err != nil:
 		return err
-	case len(known) == 0:
-		return f.issue(cmd, db, hub, info.Definition.Mode)
+	case len(existing) == 0:
+		return f.issueCertificate(cmd, db, hub, info.Definition.Mode)
 	case f.out != "" || f.days != 0 || len(f.urls) > 0:
 		return fmt.Errorf("%s has a certificate, whose key is not stored: for a new file, grant another name, or revoke this one first", f.Name)
 	}
-	for _, old := range known {
-		if err := f.register(cmd, db, hub, old.Certificate); err != nil {
+	for _, old := range existing {
+		if err := f.registerCertificate(cmd, db, hub, old.Certificate); err != nil {
 			return err
 		}
 	}
@@ -91,7 +91,7 @@ func (f *grantFlags) grant(cmd *cobra.Command, db cli.Remote, args []string) err
 	return err
 }
 
-func (f *grantFlags) register(cmd *cobra.Command, db cli.Remote, hub, certificate string) error {
+func (f *grantFlags) registerCertificate(cmd *cobra.Command, db cli.Remote, hub, certificate string) error {
 	f.CertificateBase64 = certificate
 	return db.Exchange(cmd.Context(), http.MethodPut, hubAccessPath, url.Values{"name": {hub}}, f.hubAccess, nil)
 }
@@ -105,7 +105,7 @@ func (f *grantFlags) registerFile(cmd *cobra.Command, db cli.Remote, hub string)
 	if err != nil {
 		return err
 	}
-	if err := f.register(cmd, db, hub, base64.StdEncoding.EncodeToString(c.Raw)); err != nil {
+	if err := f.registerCertificate(cmd, db, hub, base64.StdEncoding.EncodeToString(c.Raw)); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Certificate %s registered as %s.\n", cert.Thumbprint(c), f.Name)
@@ -115,15 +115,15 @@ func (f *grantFlags) registerFile(cmd *cobra.Command, db cli.Remote, hub string)
 // issueCertificate generates a certificate, writes the file for the sink, and registers the
 // certificate. It writes the file first, so that it never registers a certificate whose key is
 // lost.
-func (f *grantFlags) issue(cmd *cobra.Command, db cli.Remote, hub, mode string) (err error) {
-	b := sinkBundle{Format: sinkBundleFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.modeWithin(mode), URLs: f.urls}
-	var made struct{ PublicKey, Certificate string }
+func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, mode string) (err error) {
+	b := sinkBundle{Format: sinkBundleFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.sinkMode(mode), URLs: f.urls}
+	var generated struct{ PublicKey, Certificate string }
 	params := url.Values{"name": {f.Name}, "validDays": {strconv.Itoa(int(f.days))}}
-	if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/pull-replication/generate-certificate", params, nil, &made); err != nil {
+	if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/pull-replication/generate-certificate", params, nil, &generated); err != nil {
 		return err
 	}
-	if b.Certificate = made.Certificate; len(b.URLs) == 0 {
-		if b.URLs, err = announcedURLs(cmd, db); err != nil {
+	if b.Certificate = generated.Certificate; len(b.URLs) == 0 {
+		if b.URLs, err = advertisedURLs(cmd, db); err != nil {
 			return err
 		}
 	}
@@ -138,7 +138,7 @@ func (f *grantFlags) issue(cmd *cobra.Command, db cli.Remote, hub, mode string) 
 	if err := b.write(out); err != nil {
 		return err
 	}
-	if err := f.register(cmd, db, hub, made.PublicKey); err != nil {
+	if err := f.registerCertificate(cmd, db, hub, generated.PublicKey); err != nil {
 		return errors.Join(err, os.Remove(out))
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Wrote %s, which has a private key and leads to %s.\nOn the sink's side, run: rookery replication sink add URL/DATABASE %[1]s\n", out, strings.Join(b.URLs, ", "))
@@ -147,19 +147,19 @@ func (f *grantFlags) issue(cmd *cobra.Command, db cli.Remote, hub, mode string) 
 
 // sinkMode returns the replication mode for the sink: the one direction that has paths, or hubMode
 // if both or neither have.
-func (f *grantFlags) modeWithin(hub string) string {
+func (f *grantFlags) sinkMode(hubMode string) string {
 	switch {
 	case len(f.HubToSink) > 0 && len(f.SinkToHub) == 0:
 		return "HubToSink"
 	case len(f.HubToSink) == 0 && len(f.SinkToHub) > 0:
 		return "SinkToHub"
 	}
-	return hub
+	return hubMode
 }
 
 // advertisedURLs returns the URLs that the nodes of a database advertise. The URL that this command
 // uses may be reachable only from this machine.
-func announcedURLs(cmd *cobra.Command, db cli.Remote) (urls []string, err error) {
+func advertisedURLs(cmd *cobra.Command, db cli.Remote) (urls []string, err error) {
 	server := cli.Remote{BaseURL: strings.TrimSuffix(db.BaseURL, "/databases/"+url.PathEscape(db.Name))}
 	var group struct {
 		Nodes []struct{ URL, ClusterTag string }
@@ -185,9 +185,9 @@ func listAccesses(cmd *cobra.Command, db cli.Remote, hub string) ([]json.RawMess
 type registeredAccess struct{ Name, Thumbprint, Certificate string }
 
 // findAccesses returns the registered certificates of a hub whose name or thumbprint is name.
-func accessesNamed(cmd *cobra.Command, db cli.Remote, hub, name string) (found []registeredAccess, err error) {
-	texts, err := listAccesses(cmd, db, hub)
-	for _, text := range texts {
+func findAccesses(cmd *cobra.Command, db cli.Remote, hub, name string) (found []registeredAccess, err error) {
+	raw, err := listAccesses(cmd, db, hub)
+	for _, text := range raw {
 		var a registeredAccess
 		if err := json.Unmarshal(text, &a); err != nil {
 			return nil, err
@@ -202,18 +202,18 @@ func accessesNamed(cmd *cobra.Command, db cli.Remote, hub, name string) (found [
 func newHubAccessCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/tasks/pull-replication/hub/access",
 		cli.WithOutput(cli.DatabaseCommand("access URL/DATABASE HUB", "List the certificates that a hub lets in", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			texts, err := listAccesses(cmd, db, args[0])
+			raw, err := listAccesses(cmd, db, args[0])
 			if err != nil {
 				return err
 			}
-			return cli.ShowResults(cmd, texts, (*hubAccess).row, cli.FullTable)
+			return cli.ShowResults(cmd, raw, (*hubAccess).row, cli.FullTable)
 		})))
 }
 
 func newHubRevokeCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks/pull-replication/hub/access",
 		cli.DatabaseCommand("revoke URL/DATABASE HUB NAME|THUMBPRINT", "Lock a sink out, and end its connection", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			found, err := accessesNamed(cmd, db, args[0], args[1])
+			found, err := findAccesses(cmd, db, args[0], args[1])
 			if err != nil {
 				return err
 			}

@@ -66,14 +66,14 @@ func newHubCreateCommand() *cobra.Command {
 		if err := db.Exchange(cmd.Context(), http.MethodPut, hubPath, nil, hub, nil); err != nil {
 			return err
 		}
-		did, next := "created", " Connect a sink with 'rookery replication sink add'."
+		outcome, nextStep := "created", " Connect a sink with 'rookery replication sink add'."
 		if isSecured(db) {
-			next = " Let a sink in with 'rookery replication hub grant'."
+			nextStep = " Let a sink in with 'rookery replication hub grant'."
 		}
 		if id != 0 {
-			did, next = "replaced", ""
+			outcome, nextStep = "replaced", ""
 		}
-		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Hub %s %s.%s\n", args[0], did, next)
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Hub %s %s.%s\n", args[0], outcome, nextStep)
 		return err
 	})
 	flags := cmd.Flags()

@@ -42,7 +42,7 @@ func (f *linkFlags) register(cmd *cobra.Command) {
 }
 
 // peerConnection is a connection string of the type Raven, which points to the peer.
-type otherDatabase struct {
+type peerConnection struct {
 	Name, Type, Database string
 	URLs                 []string `json:"TopologyDiscoveryUrls"`
 	APIKey               string   `json:"ApiKey,omitempty"`
@@ -52,9 +52,9 @@ type otherDatabase struct {
 
 // parsePeer returns the connection string for addresses, which must all name the same database. The
 // result is empty if --connection-string selects a stored one.
-func (f *linkFlags) other(cmd *cobra.Command, addresses []string) (to otherDatabase, err error) {
+func (f *linkFlags) parsePeer(cmd *cobra.Command, addresses []string) (peer peerConnection, err error) {
 	if (f.connectionString == "") == (len(addresses) == 0) {
-		return to, cli.UsageErrorWithHelp(cmd, "name the other database either by its URL or with --connection-string")
+		return peer, cli.UsageErrorWithHelp(cmd, "name the other database either by its URL or with --connection-string")
 	}
 	scheme := "http"
 	if f.certFile+f.keyFile+f.caFile != "" {
@@ -64,29 +64,29 @@ func (f *linkFlags) other(cmd *cobra.Command, addresses []string) (to otherDatab
 		a, err := cli.ParseAddress(text, scheme)
 		switch {
 		case err != nil:
-			return to, err
+			return peer, err
 		case a.Database == "":
-			return to, cli.Usagef("%q has no database name: expected a URL such as %s/shop", text, a.Server)
-		case to.Database != "" && !strings.EqualFold(to.Database, a.Database):
-			return to, cli.Usagef("the URLs name the databases %s and %s: a task has one, and several URLs are nodes of its cluster", to.Database, a.Database)
+			return peer, cli.Usagef("%q has no database name: expected a URL such as %s/shop", text, a.Server)
+		case peer.Database != "" && !strings.EqualFold(peer.Database, a.Database):
+			return peer, cli.Usagef("the URLs name the databases %s and %s: a task has one, and several URLs are nodes of its cluster", peer.Database, a.Database)
 		}
-		to.Database, to.URLs = a.Database, append(to.URLs, a.Server)
+		peer.Database, peer.URLs = a.Database, append(peer.URLs, a.Server)
 	}
-	return to, f.readCredentials(&to)
+	return peer, f.readCredentials(&peer)
 }
 
-func (f *linkFlags) readCredentials(to *otherDatabase) error {
+func (f *linkFlags) readCredentials(peer *peerConnection) error {
 	// The user passed the key itself, which the error of os.ReadFile would print.
 	if strings.HasPrefix(f.keyFile, "rk1-") {
 		return cli.Usagef("--to-key-file takes the name of a file, not the key: other users can read the arguments of a process")
 	}
-	for name, into := range map[string]*string{f.keyFile: &to.APIKey, f.caFile: &to.Authority} {
+	for name, field := range map[string]*string{f.keyFile: &peer.APIKey, f.caFile: &peer.Authority} {
 		if name != "" {
 			text, err := os.ReadFile(name)
 			if err != nil {
 				return err
 			}
-			*into = strings.TrimSpace(string(text))
+			*field = strings.TrimSpace(string(text))
 		}
 	}
 	if f.certFile == "" {
@@ -101,29 +101,29 @@ func (f *linkFlags) readCredentials(to *otherDatabase) error {
 		return err
 	}
 	text, err := pair.PEM()
-	to.Certificate = string(text)
+	peer.Certificate = string(text)
 	return err
 }
 
 // linkTask describes an external replication or sink task to create or replace.
-type link struct {
-	kind, name   string // defaultName applies without --name
-	to           otherDatabase
-	path, member string // the route, and the property of the request body that holds the definition
-	definition   map[string]any
+type linkTask struct {
+	kind, defaultName string // defaultName applies without --name
+	peer              peerConnection
+	path, property    string // the route, and the property of the request body that holds the definition
+	definition        map[string]any
 }
 
 // put stores the connection string and the task. If the server rejects the task, put deletes the
 // connection string again if it was new.
-func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, l link) error {
-	name := cmp.Or(f.name, l.name)
+func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, l linkTask) error {
+	name := cmp.Or(f.name, l.defaultName)
 	id, err := idToReplace(cmd, db, l.kind, name, f.replace)
 	if err != nil {
 		return err
 	}
 	isNew := false
 	if f.connectionString == "" {
-		if isNew, err = f.putString(cmd, db, name, l.to); err != nil {
+		if isNew, err = f.putConnectionString(cmd, db, name, l.peer); err != nil {
 			return err
 		}
 	}
@@ -131,17 +131,17 @@ func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, l link) error {
 	if f.node != "" {
 		l.definition["MentorNode"] = f.node
 	}
-	if err := db.Exchange(cmd.Context(), http.MethodPost, l.path, nil, map[string]any{l.member: l.definition}, nil); err != nil {
+	if err := db.Exchange(cmd.Context(), http.MethodPost, l.path, nil, map[string]any{l.property: l.definition}, nil); err != nil {
 		if isNew {
-			err = errors.Join(err, deleteLinkString(cmd, db, name))
+			err = errors.Join(err, deletePeerConnection(cmd, db, name))
 		}
 		return err
 	}
-	did := "created"
+	outcome := "created"
 	if id != 0 {
-		did = "replaced"
+		outcome = "replaced"
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. %s\n", name, did, f.firstOutcome(cmd, db, name, id != 0))
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. %s\n", name, outcome, f.waitForConnection(cmd, db, name, id != 0))
 	return err
 }
 
@@ -162,7 +162,7 @@ func idToReplace(cmd *cobra.Command, db cli.Remote, kind, name string, replace b
 	}
 }
 
-func (f *linkFlags) putString(cmd *cobra.Command, db cli.Remote, name string, to otherDatabase) (isNew bool, err error) {
+func (f *linkFlags) putConnectionString(cmd *cobra.Command, db cli.Remote, name string, peer peerConnection) (isNew bool, err error) {
 	var old struct{ RavenConnectionStrings map[string]any }
 	if err := db.Get(cmd.Context(), "/admin/connection-strings", url.Values{"connectionStringName": {name}, "type": {"Raven"}}, &old); err != nil {
 		return false, err
@@ -170,22 +170,22 @@ func (f *linkFlags) putString(cmd *cobra.Command, db cli.Remote, name string, to
 	if isNew = len(old.RavenConnectionStrings) == 0; !isNew && !f.replace {
 		return false, fmt.Errorf("connection string %s exists: use it with --connection-string, choose another --name, or add --replace", name)
 	}
-	to.Name, to.Type = name, "Raven"
-	return isNew, db.Exchange(cmd.Context(), http.MethodPut, "/admin/connection-strings", nil, to, nil)
+	peer.Name, peer.Type = name, "Raven"
+	return isNew, db.Exchange(cmd.Context(), http.MethodPut, "/admin/connection-strings", nil, peer, nil)
 }
 
-func deleteLinkString(cmd *cobra.Command, db cli.Remote, name string) error {
+func deletePeerConnection(cmd *cobra.Command, db cli.Remote, name string) error {
 	return db.Exchange(cmd.Context(), http.MethodDelete, "/admin/connection-strings", url.Values{"connectionString": {name}, "type": {"Raven"}}, nil, nil)
 }
 
 // waitForConnection waits up to --wait for a new task to connect or to fail, and returns a sentence
 // that describes the outcome. It does not wait for a replaced task, whose status may still belong
 // to the old definition.
-func (f *linkFlags) firstOutcome(cmd *cobra.Command, db cli.Remote, name string, replaced bool) string {
+func (f *linkFlags) waitForConnection(cmd *cobra.Command, db cli.Remote, name string, replaced bool) string {
 	const unknown = "'rookery replication list' shows its status."
 	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()
-	for until := time.Now().Add(f.wait); !replaced && time.Now().Before(until); <-ticker.C {
+	for deadline := time.Now().Add(f.wait); !replaced && time.Now().Before(deadline); <-ticker.C {
 		switch t, err := findReplicationTask(cmd, db, name); {
 		case err != nil:
 			return unknown

@@ -76,14 +76,14 @@ func newSinkCommand() *cobra.Command {
 
 func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err error) {
 	var b sinkBundle
-	var to otherDatabase
+	var peer peerConnection
 	switch {
 	case len(args) == 1 && !cli.LooksLikeURL(args[0]):
-		b, to, err = f.fromFile(args[0])
+		b, peer, err = f.fromFile(args[0])
 	case len(f.urls) > 0:
 		err = cli.Usagef("--url replaces the addresses in a file: without one, give them as arguments")
 	default:
-		to, err = f.other(cmd, args)
+		peer, err = f.parsePeer(cmd, args)
 	}
 	if err != nil {
 		return err
@@ -106,18 +106,18 @@ func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err e
 		// credentials.
 		sink["CertificateWithPrivateKey"] = nil
 	}
-	return f.put(cmd, db, link{kind: sinkType, name: "sink-of-" + hub, to: to, path: "/admin/tasks/sink-pull-replication", member: "PullReplicationAsSink", definition: sink})
+	return f.put(cmd, db, linkTask{kind: sinkType, defaultName: "sink-of-" + hub, peer: peer, path: "/admin/tasks/sink-pull-replication", property: "PullReplicationAsSink", definition: sink})
 }
 
-func (f *sinkFlags) fromFile(name string) (b sinkBundle, to otherDatabase, err error) {
+func (f *sinkFlags) fromFile(name string) (b sinkBundle, peer peerConnection, err error) {
 	if f.certFile+f.keyFile != "" {
-		return b, to, cli.Usagef("the file has the sink's certificate: leave out --to-cert and --to-key-file")
+		return b, peer, cli.Usagef("the file has the sink's certificate: leave out --to-cert and --to-key-file")
 	}
 	if b, err = readSinkBundle(name); err != nil {
-		return b, to, err
+		return b, peer, err
 	}
-	if to = (otherDatabase{Database: b.Database, URLs: b.URLs, Authority: b.Authority}); len(f.urls) > 0 {
-		to.URLs = f.urls
+	if peer = (peerConnection{Database: b.Database, URLs: b.URLs, Authority: b.Authority}); len(f.urls) > 0 {
+		peer.URLs = f.urls
 	}
-	return b, to, f.readCredentials(&to)
+	return b, peer, f.readCredentials(&peer)
 }

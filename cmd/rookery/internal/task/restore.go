@@ -19,12 +19,12 @@ type restoreFlags struct {
 	orEarlier                    bool
 	transaction                  uint64
 
-	replicas             int
-	databaseKey          string
-	plain, skipIndexes   bool
-	ids                  []string
-	collection           string
-	preview, onlyMissing bool
+	replicas                 int
+	databaseKey              string
+	unencrypted, skipIndexes bool
+	ids                      []string
+	collection               string
+	preview, onlyMissing     bool
 }
 
 func newRestoreCommand() *cobra.Command {
@@ -45,7 +45,7 @@ The new one starts with its tasks paused. With --id or --collection, documents c
 	set.StringVar(&f.source, "source", "", "name of the database that was backed up, if the target has several")
 	set.IntVar(&f.replicas, "replicas", 1, "replication factor of the new database")
 	set.StringVar(&f.databaseKey, "database-key", "", "`file` with the key that encrypts the new database")
-	set.BoolVar(&f.plain, "unencrypted", false, "do not encrypt the new database, even if the original was")
+	set.BoolVar(&f.unencrypted, "unencrypted", false, "do not encrypt the new database, even if the original was")
 	set.BoolVar(&f.skipIndexes, "skip-indexes", false, "leave out the indexes")
 	set.StringArrayVar(&f.ids, "id", nil, "restore only this document; can be repeated")
 	set.StringVar(&f.collection, "collection", "", "restore only this collection")
@@ -53,8 +53,8 @@ The new one starts with its tasks paused. With --id or --collection, documents c
 	set.BoolVar(&f.onlyMissing, "only-missing", false, "with --id or --collection: keep the documents that exist")
 	cmd.MarkFlagsMutuallyExclusive("time", "transaction", "file")
 	cmd.MarkFlagsMutuallyExclusive("database-key", "unencrypted", "id", "collection")
-	for _, whole := range []string{"replicas", "skip-indexes"} {
-		cmd.MarkFlagsMutuallyExclusive(whole, "id", "collection")
+	for _, databaseFlag := range []string{"replicas", "skip-indexes"} {
+		cmd.MarkFlagsMutuallyExclusive(databaseFlag, "id", "collection")
 	}
 	return cli.Requires(access.Operate, "POST /admin/restore/database", cmd)
 }
@@ -76,11 +76,11 @@ func (f *restoreFlags) restore(cmd *cobra.Command, db cli.Remote, args []string)
 	body["OrEarlier"] = f.orEarlier
 	switch {
 	case len(f.ids) > 0 || cmd.Flags().Changed("collection"):
-		err = f.documents(cmd, db, body)
+		err = f.restoreDocuments(cmd, db, body)
 	case f.preview || f.onlyMissing:
 		return cli.Usagef("--preview and --only-missing need --id or --collection")
 	default:
-		err = f.database(cmd, db, body)
+		err = f.restoreDatabase(cmd, db, body)
 	}
 	if err != nil && strings.Contains(err.Error(), "nearest earlier") {
 		return fmt.Errorf("%w. To restore the earlier one, add --or-earlier", err)
@@ -88,9 +88,9 @@ func (f *restoreFlags) restore(cmd *cobra.Command, db cli.Remote, args []string)
 	return err
 }
 
-func (f *restoreFlags) database(cmd *cobra.Command, db cli.Remote, body map[string]any) (err error) {
+func (f *restoreFlags) restoreDatabase(cmd *cobra.Command, db cli.Remote, body map[string]any) (err error) {
 	body["DatabaseName"], body["ReplicationFactor"], body["SkipIndexes"] = db.Name, f.replicas, f.skipIndexes
-	if f.plain {
+	if f.unencrypted {
 		body["Encrypted"] = false
 	} else if f.databaseKey != "" {
 		if body["EncryptionKey"], err = cli.ReadKeyFile(cmd, f.databaseKey); err != nil {
@@ -101,7 +101,7 @@ func (f *restoreFlags) database(cmd *cobra.Command, db cli.Remote, body map[stri
 		SourceDatabase  string
 		Documents       int64
 		TasksOff, Notes []string
-		remotePoint
+		restorePoint
 	}
 	if err := (cli.Operation{Name: "restore", Remote: db.Server(), Path: "/admin/restore/database", Body: body}).Run(cmd, &result); err != nil {
 		return err
@@ -119,7 +119,7 @@ func (f *restoreFlags) database(cmd *cobra.Command, db cli.Remote, body map[stri
 	return err
 }
 
-func (f *restoreFlags) documents(cmd *cobra.Command, db cli.Remote, body map[string]any) error {
+func (f *restoreFlags) restoreDocuments(cmd *cobra.Command, db cli.Remote, body map[string]any) error {
 	const path = "/admin/restore/documents"
 	body["Ids"], body["Collection"], body["Into"], body["Preview"], body["OnlyMissing"] = f.ids, f.collection, db.Name, f.preview, f.onlyMissing
 	if f.preview {
@@ -132,7 +132,7 @@ func (f *restoreFlags) documents(cmd *cobra.Command, db cli.Remote, body map[str
 	var result struct {
 		Restored, Unchanged, Kept, Skipped int64
 		NotFound                           []string
-		remotePoint
+		restorePoint
 	}
 	if err := (cli.Operation{Name: "restore", Remote: db.Server(), Path: path, Body: body}).Run(cmd, &result); err != nil {
 		return err

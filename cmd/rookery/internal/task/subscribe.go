@@ -26,7 +26,7 @@ const (
 	removeTimeout = 10 * time.Second
 	// outputCheckInterval is the interval at which an idle command checks whether the reader of its
 	// output has exited.
-	outputCheckEvery = 200 * time.Millisecond
+	outputCheckInterval = 200 * time.Millisecond
 )
 
 const fromUsage = "where to start: beginning, now, a time such as 2030-01-02T15:04:05Z, or a change vector"
@@ -87,9 +87,9 @@ func startPoint(text string) string {
 func (s *subscriber) run(ctx context.Context, db cli.Remote) error {
 	// While SIGPIPE is being caught, writing to a closed pipe returns an error instead of killing
 	// the process.
-	pipes := make(chan os.Signal, 1)
-	signal.Notify(pipes, syscall.SIGPIPE)
-	defer signal.Stop(pipes)
+	sigpipe := make(chan os.Signal, 1)
+	signal.Notify(sigpipe, syscall.SIGPIPE)
+	defer signal.Stop(sigpipe)
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	// Restore default signal handling, so that a second Ctrl-C does not wait for the cleanup.
@@ -99,7 +99,7 @@ func (s *subscriber) run(ctx context.Context, db cli.Remote) error {
 	address, _, _ := strings.Cut(db.BaseURL, "/databases/")
 	store, err := client.Open(ctx, client.Config{URLs: []string{address}, Database: db.Name, HTTPClient: cli.HTTPClient(ctx)})
 	if err == nil {
-		err = s.follow(ctx, store)
+		err = s.consume(ctx, store)
 		_ = store.Close(ctx) // The store has no unused IDs to return, so the error does not matter.
 	}
 	if err == nil || ctx.Err() != nil || cli.IsBrokenPipe(err) {
@@ -114,7 +114,7 @@ func watchOutput(ctx context.Context, out io.Writer, stop func()) {
 	for ok && ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
-		case <-time.After(outputCheckEvery):
+		case <-time.After(outputCheckInterval):
 			if cli.HasNoReader(file) {
 				stop()
 			}
@@ -122,14 +122,14 @@ func watchOutput(ctx context.Context, out io.Writer, stop func()) {
 	}
 }
 
-func (s *subscriber) follow(ctx context.Context, store *client.Store) error {
+func (s *subscriber) consume(ctx context.Context, store *client.Store) error {
 	var err error
 	if s.definition.Name == "" {
 		s.definition.Name = "temporary-" + strings.ToLower(rand.Text()[:12])
 		_, err = store.Subscriptions().Create(ctx, s.definition)
 		// Clean up unless the server rejected the request: an interrupted request may still have
 		// created the subscription.
-		if _, refused := errors.AsType[*client.ServerError](err); !refused {
+		if _, rejected := errors.AsType[*client.ServerError](err); !rejected {
 			defer s.remove(ctx, store)
 		}
 	} else {
@@ -143,7 +143,7 @@ func (s *subscriber) follow(ctx context.Context, store *client.Store) error {
 	return client.Consume(ctx, store, s.definition.Name, s.options, func(_ context.Context, b *client.Batch[json.RawMessage]) error {
 		// Use the command's context, not the batch's, so that a lost connection does not cut off a
 		// line.
-		return writeOrGiveUp(ctx, s.out, s.lines(b, terminal))
+		return writeCancelable(ctx, s.out, s.formatBatch(b, terminal))
 	})
 }
 
@@ -175,7 +175,7 @@ func (s *subscriber) remove(ctx context.Context, store *client.Store) {
 
 // formatBatch returns the output for a batch, one line per document. It prints script errors to
 // s.notes.
-func (s *subscriber) lines(b *client.Batch[json.RawMessage], terminal bool) []byte {
+func (s *subscriber) formatBatch(b *client.Batch[json.RawMessage], terminal bool) []byte {
 	var lines []byte
 	for _, item := range b.Items {
 		if item.Err != nil {
@@ -193,7 +193,7 @@ func (s *subscriber) lines(b *client.Batch[json.RawMessage], terminal bool) []by
 // writeCancelable writes text to out. It returns soon after ctx is canceled, even if a stalled
 // reader blocks the write. The blocked goroutine is left behind, since the process is about to
 // exit.
-func writeOrGiveUp(ctx context.Context, out io.Writer, text []byte) error {
+func writeCancelable(ctx context.Context, out io.Writer, text []byte) error {
 	done := make(chan error, 1)
 	go func() {
 		_, err := out.Write(text)
@@ -207,7 +207,7 @@ func writeOrGiveUp(ctx context.Context, out io.Writer, text []byte) error {
 	select {
 	case err := <-done: // Give the write a moment to finish, so that a batch that was printed is also acknowledged.
 		return err
-	case <-time.After(outputCheckEvery):
+	case <-time.After(outputCheckInterval):
 		return ctx.Err()
 	}
 }

@@ -38,9 +38,9 @@ func newSubscriptionCommand() *cobra.Command {
 		newSubscriptionUpdateCommand(),
 		newSubscriptionDeleteCommand(),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/state",
-			newSubscriptionSwitchCommand("enable", "Enable a disabled subscription", false)),
+			newSubscriptionToggleCommand("enable", "Enable a disabled subscription", false)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/state",
-			newSubscriptionSwitchCommand("disable", "Disable a subscription: end its workers and keep its position", true)),
+			newSubscriptionToggleCommand("disable", "Disable a subscription: end its workers and keep its position", true)),
 		newSubscriptionDropCommand(),
 	)
 	cmd.AddCommand(deadLetterCommands[subscriptionDeadLetter](deadLetterKind{
@@ -66,7 +66,7 @@ type subscriptionDeadLetter struct {
 }
 
 // subscriptionStatus is the server's report on a subscription.
-type remoteSubscription struct {
+type subscriptionStatus struct {
 	SubscriptionName, State, Owner, Reason string
 	Workers                                []json.RawMessage
 	Lag                                    struct {
@@ -78,7 +78,7 @@ type remoteSubscription struct {
 }
 
 // row returns the table row of the subscription.
-func (s *remoteSubscription) row() any {
+func (s *subscriptionStatus) row() any {
 	lag := strconv.FormatInt(s.Lag.Documents, 10)
 	if s.Lag.AtLeast {
 		lag += "+"
@@ -102,13 +102,13 @@ func newSubscriptionListCommand() *cobra.Command {
 			if len(got.Results) == 0 {
 				fmt.Fprintln(cmd.ErrOrStderr(), "No subscriptions. Create one with rookery subscription create.")
 			}
-			return cli.ShowResults(cmd, got.Results, (*remoteSubscription).row, cli.FullTable)
+			return cli.ShowResults(cmd, got.Results, (*subscriptionStatus).row, cli.FullTable)
 		})))
 }
 
 func newSubscriptionShowCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/subscriptions/status",
-		onSubscription("show", "Print the definition, workers and recent errors of a subscription", func(cmd *cobra.Command, db cli.Remote, name string) error {
+		newSubscriptionActionCommand("show", "Print the definition, workers and recent errors of a subscription", func(cmd *cobra.Command, db cli.Remote, name string) error {
 			var got struct{ Results []json.RawMessage }
 			if err := db.Get(cmd.Context(), "/subscriptions/status", url.Values{"name": {name}}, &got); err != nil {
 				return err
@@ -122,7 +122,7 @@ func newSubscriptionShowCommand() *cobra.Command {
 
 func newSubscriptionDeleteCommand() *cobra.Command {
 	return cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/subscriptions",
-		onSubscription("delete", "Delete a subscription with its dead letters", func(cmd *cobra.Command, db cli.Remote, name string) error {
+		newSubscriptionActionCommand("delete", "Delete a subscription with its dead letters", func(cmd *cobra.Command, db cli.Remote, name string) error {
 			// Check that it exists, because deleting a misspelled name would report success.
 			if err := db.Get(cmd.Context(), "/subscriptions/state", url.Values{"name": {name}}, &struct{}{}); err != nil {
 				return err
@@ -131,8 +131,8 @@ func newSubscriptionDeleteCommand() *cobra.Command {
 		}))
 }
 
-func newSubscriptionSwitchCommand(verb, short string, disable bool) *cobra.Command {
-	return onSubscription(verb, short, func(cmd *cobra.Command, db cli.Remote, name string) error {
+func newSubscriptionToggleCommand(verb, short string, disable bool) *cobra.Command {
+	return newSubscriptionActionCommand(verb, short, func(cmd *cobra.Command, db cli.Remote, name string) error {
 		params := url.Values{"type": {"Subscription"}, "taskName": {name}, "disable": {strconv.FormatBool(disable)}}
 		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/admin/tasks/state", params, nil, nil), "Subscription %q %sd.", name, verb)
 	})
@@ -140,15 +140,15 @@ func newSubscriptionSwitchCommand(verb, short string, disable bool) *cobra.Comma
 
 func newSubscriptionDropCommand() *cobra.Command {
 	var worker string
-	cmd := onSubscription("drop", "Disconnect the workers of a subscription", func(cmd *cobra.Command, db cli.Remote, name string) error {
-		params, whom := url.Values{"name": {name}}, "Workers"
+	cmd := newSubscriptionActionCommand("drop", "Disconnect the workers of a subscription", func(cmd *cobra.Command, db cli.Remote, name string) error {
+		params, subject := url.Values{"name": {name}}, "Workers"
 		if worker != "" {
 			if err := requireWorker(cmd.Context(), db, name, worker); err != nil {
 				return err
 			}
-			params["workerId"], whom = []string{worker}, fmt.Sprintf("Worker %q", worker)
+			params["workerId"], subject = []string{worker}, fmt.Sprintf("Worker %q", worker)
 		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/subscriptions/drop", params, nil, nil), "%s of subscription %q disconnected.", whom, name)
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/subscriptions/drop", params, nil, nil), "%s of subscription %q disconnected.", subject, name)
 	})
 	cmd.Flags().StringVar(&worker, "worker", "", "disconnect only the worker with this `ID`")
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/subscriptions/drop", cmd)
@@ -172,7 +172,7 @@ var errNoSubscriptionName = cli.Usagef("the name of the subscription is empty: r
 
 // newSubscriptionActionCommand returns a command whose arguments are a database and the name of a
 // subscription.
-func onSubscription(verb, short string, do func(cmd *cobra.Command, db cli.Remote, name string) error) *cobra.Command {
+func newSubscriptionActionCommand(verb, short string, do func(cmd *cobra.Command, db cli.Remote, name string) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		if args[0] == "" { // Some routes would treat an empty name as all subscriptions.
 			return errNoSubscriptionName

@@ -17,7 +17,7 @@ import (
 // subscriptionFlags lists the flags of "subscription create" and "subscription update". The type of
 // the field zero determines the type of the flag. Flags that begin with "webhook" set properties of
 // the webhook.
-var definitionFlags = []struct {
+var subscriptionFlags = []struct {
 	name, property string
 	zero           any
 	usage          string
@@ -39,8 +39,8 @@ var definitionFlags = []struct {
 	{"webhook-timeout", "Timeout", time.Duration(0), "timeout of one request"},
 }
 
-func withDefinitionFlags(cmd *cobra.Command) *cobra.Command {
-	for _, f := range definitionFlags {
+func withSubscriptionFlags(cmd *cobra.Command) *cobra.Command {
+	for _, f := range subscriptionFlags {
 		switch f.zero.(type) {
 		case bool:
 			cmd.Flags().Bool(f.name, false, f.usage)
@@ -57,24 +57,24 @@ func withDefinitionFlags(cmd *cobra.Command) *cobra.Command {
 
 // definitionFromFlags returns the properties of the subscription and of its webhook for the flags
 // that the user set.
-func givenDefinition(cmd *cobra.Command) (definition, webhook map[string]any, err error) {
+func definitionFromFlags(cmd *cobra.Command) (definition, webhook map[string]any, err error) {
 	definition, webhook = map[string]any{}, map[string]any{}
-	for _, f := range definitionFlags {
+	for _, f := range subscriptionFlags {
 		if !cmd.Flags().Changed(f.name) {
 			continue
 		}
-		into := definition
+		dest := definition
 		if strings.HasPrefix(f.name, "webhook") {
-			into = webhook
+			dest = webhook
 		}
-		if into[f.property], err = definitionValue(cmd, f.name, f.zero); err != nil {
+		if dest[f.property], err = subscriptionFlagValue(cmd, f.name, f.zero); err != nil {
 			return nil, nil, err
 		}
 	}
 	return definition, webhook, nil
 }
 
-func definitionValue(cmd *cobra.Command, name string, zero any) (any, error) {
+func subscriptionFlagValue(cmd *cobra.Command, name string, zero any) (any, error) {
 	switch zero.(type) {
 	case bool:
 		return cmd.Flags().GetBool(name)
@@ -96,8 +96,8 @@ func definitionValue(cmd *cobra.Command, name string, zero any) (any, error) {
 
 func newSubscriptionCreateCommand() *cobra.Command {
 	return cli.Requires(access.WriteDatabase, "PUT /databases/{db}/subscriptions",
-		withDefinitionFlags(cli.DatabaseCommand("create URL/DATABASE NAME QUERY", "Create a subscription", cobra.ExactArgs(3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			definition, webhook, err := givenDefinition(cmd)
+		withSubscriptionFlags(cli.DatabaseCommand("create URL/DATABASE NAME QUERY", "Create a subscription", cobra.ExactArgs(3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			definition, webhook, err := definitionFromFlags(cmd)
 			if err != nil {
 				return err
 			}
@@ -114,11 +114,11 @@ func newSubscriptionUpdateCommand() *cobra.Command {
 	cmd := cli.DatabaseCommand("update URL/DATABASE NAME [QUERY]", "Change the query, options or position of a subscription", cobra.RangeArgs(2, 3), updateSubscription)
 	cmd.Long = cmd.Short + ". What you don't pass stays as it is. Turn an option off with a value such as --retries=0 or --deletes=false."
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/subscriptions/update",
-		withDefinitionFlags(cmd))
+		withSubscriptionFlags(cmd))
 }
 
 func updateSubscription(cmd *cobra.Command, db cli.Remote, args []string) error {
-	definition, webhook, err := givenDefinition(cmd)
+	definition, webhook, err := definitionFromFlags(cmd)
 	switch {
 	case err != nil:
 		return err
@@ -132,17 +132,17 @@ func updateSubscription(cmd *cobra.Command, db cli.Remote, args []string) error 
 		definition["Webhook"] = struct{}{}
 	} else if len(webhook) > 0 {
 		// Merge with the current settings, because the server replaces a webhook as a whole.
-		var now struct{ Webhook map[string]any }
-		if err := db.Get(cmd.Context(), "/subscriptions/state", url.Values{"name": args[:1]}, &now); err != nil {
+		var current struct{ Webhook map[string]any }
+		if err := db.Get(cmd.Context(), "/subscriptions/state", url.Values{"name": args[:1]}, &current); err != nil {
 			return err
 		}
 		merged := map[string]any{}
-		maps.Copy(merged, now.Webhook)
+		maps.Copy(merged, current.Webhook)
 		maps.Copy(merged, webhook)
 		definition["Webhook"] = merged
 	}
 	err = db.Exchange(cmd.Context(), http.MethodPost, "/subscriptions/update", nil, definition, nil)
-	if refused, ok := errors.AsType[*cli.RemoteError](err); ok && refused.StatusCode == http.StatusNotModified {
+	if remoteErr, ok := errors.AsType[*cli.RemoteError](err); ok && remoteErr.StatusCode == http.StatusNotModified {
 		return cli.PrintIfOK(cmd, nil, "Subscription %q is unchanged.", args[0])
 	}
 	return cli.PrintIfOK(cmd, err, "Subscription %q updated.", args[0])

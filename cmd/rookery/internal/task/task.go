@@ -31,9 +31,9 @@ func newTaskCommand() *cobra.Command {
   rookery task history http://127.0.0.1:8080/Northwind orders
   rookery task delete http://127.0.0.1:8080/Northwind orders`,
 	}
-	restart := onTask("restart URL/DATABASE TASK", "Restart a task from the beginning or from a position", "restart", "restarted", 2)
+	restart := newTaskActionCommand("restart URL/DATABASE TASK", "Restart a task from the beginning or from a position", "restart", "restarted", 2)
 	restart.Flags().String("from", "beginning", "beginning, or a position if the task has one to go back to; for a subscription now, a time or a change vector; for a Kafka sink latest")
-	assign := onTask("assign URL/DATABASE TASK NODE", "Set the preferred node of a task", "assign", "assigned", 3)
+	assign := newTaskActionCommand("assign URL/DATABASE TASK NODE", "Set the preferred node of a task", "assign", "assigned", 3)
 	assign.Flags().Bool("pin", false, "never run the task on another node")
 	cmd.AddCommand(
 		newTaskListCommand(),
@@ -43,17 +43,17 @@ func newTaskCommand() *cobra.Command {
 		newTaskDeleteCommand(),
 		newTaskHistoryCommand(),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/pause",
-			onTask("pause URL/DATABASE TASK", "Pause a task", "pause", "paused", 2)),
+			newTaskActionCommand("pause URL/DATABASE TASK", "Pause a task", "pause", "paused", 2)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/resume",
-			onTask("resume URL/DATABASE TASK", "Resume a paused task", "resume", "resumed", 2)),
+			newTaskActionCommand("resume URL/DATABASE TASK", "Resume a paused task", "resume", "resumed", 2)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/assign",
-			onTask("unassign URL/DATABASE TASK", "Remove the preferred node of a task", "assign", "unassigned", 2)),
+			newTaskActionCommand("unassign URL/DATABASE TASK", "Remove the preferred node of a task", "assign", "unassigned", 2)),
 	)
 	return cmd
 }
 
 // taskStatus is the server's report on a task.
-type remoteTask struct {
+type taskStatus struct {
 	Database, Name, State, Owner, Why, Position string
 	Processed                                   int64
 	Lag                                         *struct {
@@ -69,7 +69,7 @@ type remoteTask struct {
 }
 
 // row returns the table row of the task.
-func (t *remoteTask) row() any {
+func (t *taskStatus) row() any {
 	lag := ""
 	if t.Lag != nil {
 		if lag = strconv.FormatInt(t.Lag.Items, 10); t.Lag.More {
@@ -89,7 +89,7 @@ func newTaskListCommand() *cobra.Command {
 		Long: "List tasks with their owners, progress and lag: of one database, which needs only read access to it, or of all.\n" +
 			"The formats json and ndjson have all properties of the API.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			from, path, err := taskListAt(args[0])
+			remote, path, err := taskListRoute(args[0])
 			if err != nil {
 				return err
 			}
@@ -98,7 +98,7 @@ func newTaskListCommand() *cobra.Command {
 				HasLeader bool
 				Tasks     []json.RawMessage
 			}
-			if err := from.Get(cmd.Context(), path, nil, &got); err != nil {
+			if err := remote.Get(cmd.Context(), path, nil, &got); err != nil {
 				return err
 			}
 			if !got.HasLeader {
@@ -107,25 +107,25 @@ func newTaskListCommand() *cobra.Command {
 			if len(got.Tasks) == 0 {
 				fmt.Fprintln(cmd.ErrOrStderr(), "No tasks. Create a subscription, a backup or an ETL task, or configure expiration, refresh, time series policies or conflict resolution to get one.")
 			}
-			return cli.ShowResults(cmd, got.Tasks, (*remoteTask).row, "table")
+			return cli.ShowResults(cmd, got.Tasks, (*taskStatus).row, "table")
 		},
 	}))
 }
 
 // taskListRoute parses a URL[/DATABASE] argument, and returns the remote and the route that list
 // its tasks.
-func taskListAt(text string) (cli.Remote, string, error) {
-	at, err := cli.ParseServerOrDatabase(text)
-	if at.Name == "" {
-		return at, "/admin/cluster/tasks", err
+func taskListRoute(text string) (cli.Remote, string, error) {
+	remote, err := cli.ParseServerOrDatabase(text)
+	if remote.Name == "" {
+		return remote, "/admin/cluster/tasks", err
 	}
-	return at, "/tasks/status", err
+	return remote, "/tasks/status", err
 }
 
 // newTaskActionCommand returns a command that posts to /admin/tasks/ followed by route. Its
 // arguments are the database, the task and, if argCount is 3, a node.
-func onTask(use, short, route, did string, arguments int) *cobra.Command {
-	return cli.DatabaseCommand(use, short, cobra.ExactArgs(arguments), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+func newTaskActionCommand(use, short, route, done string, argCount int) *cobra.Command {
+	return cli.DatabaseCommand(use, short, cobra.ExactArgs(argCount), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		params := url.Values{"name": args[:1], "node": args[1:]}
 		for _, name := range []string{"from", "pin"} {
 			if flag := cmd.Flags().Lookup(name); flag != nil {
@@ -136,11 +136,11 @@ func onTask(use, short, route, did string, arguments int) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var got struct{ Task remoteTask }
+		var got struct{ Task taskStatus }
 		if err := errors.Join(json.NewDecoder(resp.Body).Decode(&got), resp.Body.Close()); err != nil {
 			return err
 		}
-		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. Owner: %s (%s).\n", got.Task.Name, did, cmp.Or(got.Task.Owner, "none"), got.Task.Why)
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. Owner: %s (%s).\n", got.Task.Name, done, cmp.Or(got.Task.Owner, "none"), got.Task.Why)
 		return err
 	})
 }

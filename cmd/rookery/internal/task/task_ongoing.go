@@ -26,8 +26,8 @@ func newTaskDeleteCommand() *cobra.Command {
 
 // findOngoingTask finds a task by its name or by KIND/NAME. It rejects a task that comes from the
 // database's configuration, such as expiration.
-func findOngoingTask(cmd *cobra.Command, d cli.Remote, name string) (found remoteTask, err error) {
-	var got struct{ Tasks []remoteTask }
+func findOngoingTask(cmd *cobra.Command, d cli.Remote, name string) (found taskStatus, err error) {
+	var got struct{ Tasks []taskStatus }
 	if err := d.Get(cmd.Context(), "/tasks/status", nil, &got); err != nil {
 		return found, err
 	}

@@ -41,42 +41,42 @@ func transfer(do func([]byte, int64) (int, error), p []byte, off int64, err erro
 }
 
 func (h *file) Size() (int64, error) {
-	if err := h.fs.beginWhole(Op{Kind: Size, Name: h.name}); err != nil {
+	if err := h.fs.beginAtomic(Op{Kind: Size, Name: h.name}); err != nil {
 		return 0, err
 	}
 	return h.inner.Size()
 }
 
 func (h *file) Truncate(size int64) error {
-	if err := h.fs.beginWhole(Op{Kind: Truncate, Name: h.name, Bytes: size}); err != nil {
+	if err := h.fs.beginAtomic(Op{Kind: Truncate, Name: h.name, Bytes: size}); err != nil {
 		return err
 	}
 	return h.inner.Truncate(size)
 }
 
 func (h *file) Discard(off, length int64) error {
-	if err := h.fs.beginWhole(Op{Kind: Discard, Name: h.name, Off: off, Bytes: length}); err != nil {
+	if err := h.fs.beginAtomic(Op{Kind: Discard, Name: h.name, Off: off, Bytes: length}); err != nil {
 		return err
 	}
 	return h.inner.Discard(off, length)
 }
 
 func (h *file) Allocate(off, length int64) error {
-	if err := h.fs.beginWhole(Op{Kind: Allocate, Name: h.name, Off: off, Bytes: length}); err != nil {
+	if err := h.fs.beginAtomic(Op{Kind: Allocate, Name: h.name, Off: off, Bytes: length}); err != nil {
 		return err
 	}
 	return h.inner.Allocate(off, length)
 }
 
 func (h *file) Sync() error {
-	if err := h.fs.beginWhole(Op{Kind: Sync, Name: h.name}); err != nil {
+	if err := h.fs.beginAtomic(Op{Kind: Sync, Name: h.name}); err != nil {
 		return err
 	}
 	return h.inner.Sync()
 }
 
 func (h *file) Map(length int64) (vfs.Mapping, error) {
-	if err := h.fs.beginWhole(Op{Kind: Map, Name: h.name, Bytes: length}); err != nil {
+	if err := h.fs.beginAtomic(Op{Kind: Map, Name: h.name, Bytes: length}); err != nil {
 		return nil, err
 	}
 	return h.inner.Map(length)
@@ -85,6 +85,6 @@ func (h *file) Map(length int64) (vfs.Mapping, error) {
 // Close closes the underlying file even if an error is injected, because close(2) also releases the
 // descriptor when it fails.
 func (h *file) Close() error {
-	err := h.fs.beginWhole(Op{Kind: Close, Name: h.name})
+	err := h.fs.beginAtomic(Op{Kind: Close, Name: h.name})
 	return errors.Join(err, h.inner.Close())
 }

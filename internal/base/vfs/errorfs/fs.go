@@ -47,14 +47,14 @@ func (f *FS) OpCount(kinds ...Kind) int {
 // begin assigns op its sequence number and returns the error to inject, if any. It blocks if the
 // rule returns a *WaitError.
 func (f *FS) begin(op Op) error {
-	err := f.ask(op)
+	err := f.applyRule(op)
 	if wait, ok := errors.AsType[*WaitError](err); ok {
 		return <-wait.Until
 	}
 	return err
 }
 
-func (f *FS) ask(op Op) error {
+func (f *FS) applyRule(op Op) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	op.Seq = f.count
@@ -67,7 +67,7 @@ func (f *FS) ask(op Op) error {
 }
 
 // beginAtomic is like begin, for operations that cannot be partly done.
-func (f *FS) beginWhole(op Op) error {
+func (f *FS) beginAtomic(op Op) error {
 	err := f.begin(op)
 	if partial, ok := errors.AsType[*PartialError](err); ok {
 		return partial.Err
@@ -77,7 +77,7 @@ func (f *FS) beginWhole(op Op) error {
 
 // Open implements vfs.FS.
 func (f *FS) Open(name string, mode vfs.Mode) (vfs.File, error) {
-	if err := f.beginWhole(Op{Kind: Open, Name: name}); err != nil {
+	if err := f.beginAtomic(Op{Kind: Open, Name: name}); err != nil {
 		return nil, err
 	}
 	inner, err := f.inner.Open(name, mode)
@@ -89,7 +89,7 @@ func (f *FS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 
 // MkdirAll implements vfs.FS.
 func (f *FS) MkdirAll(dir string) error {
-	if err := f.beginWhole(Op{Kind: MkdirAll, Name: dir}); err != nil {
+	if err := f.beginAtomic(Op{Kind: MkdirAll, Name: dir}); err != nil {
 		return err
 	}
 	return f.inner.MkdirAll(dir)
@@ -97,7 +97,7 @@ func (f *FS) MkdirAll(dir string) error {
 
 // Remove implements vfs.FS.
 func (f *FS) Remove(name string) error {
-	if err := f.beginWhole(Op{Kind: Remove, Name: name}); err != nil {
+	if err := f.beginAtomic(Op{Kind: Remove, Name: name}); err != nil {
 		return err
 	}
 	return f.inner.Remove(name)
@@ -105,7 +105,7 @@ func (f *FS) Remove(name string) error {
 
 // RemoveAll implements vfs.FS.
 func (f *FS) RemoveAll(name string) error {
-	if err := f.beginWhole(Op{Kind: RemoveAll, Name: name}); err != nil {
+	if err := f.beginAtomic(Op{Kind: RemoveAll, Name: name}); err != nil {
 		return err
 	}
 	return f.inner.RemoveAll(name)
@@ -113,7 +113,7 @@ func (f *FS) RemoveAll(name string) error {
 
 // Rename implements vfs.FS.
 func (f *FS) Rename(oldName, newName string) error {
-	if err := f.beginWhole(Op{Kind: Rename, Name: oldName, NewName: newName}); err != nil {
+	if err := f.beginAtomic(Op{Kind: Rename, Name: oldName, NewName: newName}); err != nil {
 		return err
 	}
 	return f.inner.Rename(oldName, newName)
@@ -121,7 +121,7 @@ func (f *FS) Rename(oldName, newName string) error {
 
 // List implements vfs.FS.
 func (f *FS) List(dir string) ([]string, error) {
-	if err := f.beginWhole(Op{Kind: List, Name: dir}); err != nil {
+	if err := f.beginAtomic(Op{Kind: List, Name: dir}); err != nil {
 		return nil, err
 	}
 	return f.inner.List(dir)
@@ -129,7 +129,7 @@ func (f *FS) List(dir string) ([]string, error) {
 
 // Stat implements vfs.FS.
 func (f *FS) Stat(name string) (vfs.Info, error) {
-	if err := f.beginWhole(Op{Kind: Stat, Name: name}); err != nil {
+	if err := f.beginAtomic(Op{Kind: Stat, Name: name}); err != nil {
 		return vfs.Info{}, err
 	}
 	return f.inner.Stat(name)
@@ -137,7 +137,7 @@ func (f *FS) Stat(name string) (vfs.Info, error) {
 
 // SyncDir implements vfs.FS.
 func (f *FS) SyncDir(dir string) error {
-	if err := f.beginWhole(Op{Kind: SyncDir, Name: dir}); err != nil {
+	if err := f.beginAtomic(Op{Kind: SyncDir, Name: dir}); err != nil {
 		return err
 	}
 	return f.inner.SyncDir(dir)
@@ -145,7 +145,7 @@ func (f *FS) SyncDir(dir string) error {
 
 // Lock implements vfs.FS.
 func (f *FS) Lock(name string) (io.Closer, error) {
-	if err := f.beginWhole(Op{Kind: Lock, Name: name}); err != nil {
+	if err := f.beginAtomic(Op{Kind: Lock, Name: name}); err != nil {
 		return nil, err
 	}
 	return f.inner.Lock(name)

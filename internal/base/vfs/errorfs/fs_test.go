@@ -22,7 +22,7 @@ func open(t *testing.T, disk vfs.FS, name string) vfs.File {
 }
 
 // runAllOps runs each kind of operation and returns the errors.
-func everything(disk vfs.FS) []error {
+func runAllOps(disk vfs.FS) []error {
 	var errs []error
 	add := func(err error) { errs = append(errs, err) }
 	add(disk.MkdirAll("d/e"))
@@ -72,7 +72,7 @@ func withDirectory(t *testing.T) vfs.FS {
 
 func TestFail_EachOperationInTurn(t *testing.T) {
 	clean := errorfs.New(withDirectory(t))
-	if err := errors.Join(everything(clean)...); err != nil {
+	if err := errors.Join(runAllOps(clean)...); err != nil {
 		t.Fatal(err)
 	}
 	for n := range clean.OpCount() {
@@ -86,7 +86,7 @@ func TestFail_EachOperationInTurn(t *testing.T) {
 			}
 			return err
 		})
-		if !errors.Is(errors.Join(everything(disk)...), syscall.EIO) {
+		if !errors.Is(errors.Join(runAllOps(disk)...), syscall.EIO) {
 			t.Errorf("operation %d (%v) did not fail", n, failed.Kind)
 		}
 		if failed.Seq != n {
@@ -142,7 +142,7 @@ func TestFail_PartialWrite(t *testing.T) {
 	step(&errorfs.PartialError{Bytes: 99, Err: syscall.EIO}, 5, syscall.EIO, "bytes")
 }
 
-func TestFail_OneOperationWaitsWhileOthersGoOn(t *testing.T) {
+func TestFail_BlockedOperationDoesNotBlockOthers(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	f := open(t, disk, "f")
 	for _, want := range []error{nil, vfs.ErrNoSpace} {
@@ -176,7 +176,7 @@ func TestOpCount_ByKind(t *testing.T) {
 		}
 	}
 	_ = f.Sync()
-	got := []int{disk.OpCount(), disk.OpCount(errorfs.WriteAt), disk.OpCount(errorfs.Sync, errorfs.Open), disk.OpCount(errorfs.Changing()...)}
+	got := []int{disk.OpCount(), disk.OpCount(errorfs.WriteAt), disk.OpCount(errorfs.Sync, errorfs.Open), disk.OpCount(errorfs.MutatingKinds()...)}
 	if diff := cmp.Diff([]int{5, 3, 2, 4}, got); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
 	}

@@ -44,7 +44,7 @@ func (k Kind) String() string {
 
 // MutatingKinds returns the kinds of operations that change stored data, for tests that fail each
 // of them in turn.
-func Changing() []Kind {
+func MutatingKinds() []Kind {
 	return []Kind{MkdirAll, Remove, RemoveAll, Rename, SyncDir, WriteAt, Truncate, Allocate, Discard, Sync}
 }
 

@@ -15,7 +15,7 @@ func (c *content) share() content {
 }
 
 // unshare copies the bytes if they are shared, so that they can be modified.
-func (c *content) own() {
+func (c *content) unshare() {
 	if c.shared {
 		c.bytes = slices.Clone(c.bytes)
 		c.shared = false
@@ -42,9 +42,9 @@ func (c *content) resize(size int64) {
 
 // grownCap returns a capacity that is at least 25% larger than current, so that a file that grows
 // page by page is not copied each time.
-func grownCap(now, needed int) int {
-	if roomy := now + now/4; roomy > needed {
-		return roomy
+func grownCap(current, needed int) int {
+	if grown := current + current/4; grown > needed {
+		return grown
 	}
 	return needed
 }
@@ -54,6 +54,6 @@ func (c *content) write(data []byte, off int64) {
 	if end := off + int64(len(data)); end > int64(len(c.bytes)) {
 		c.resize(end)
 	}
-	c.own()
+	c.unshare()
 	copy(c.bytes[off:], data)
 }

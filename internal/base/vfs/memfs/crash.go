@@ -45,13 +45,13 @@ func (f *FS) AfterCrash(mode CrashMode, seed uint64, opts ...Option) *FS {
 		return f.crashAtLocked(f.opCount, mode, seed, opts)
 	}
 	invariant.Assert(!f.crashless, "AfterCrash on a disk made with WithoutCrashes")
-	return newImage(crash{disk: f.disk, inFlight: f.inFlight, mode: mode, seed: dice(seed)}, opts)
+	return newImage(crash{disk: f.disk, inFlight: f.inFlight, mode: mode, seed: seededRand(seed)}, opts)
 }
 
 func newImage(c crash, opts []Option) *FS {
 	f := configured(opts)
 	f.disk = c.image(true, !f.crashless)
-	f.start()
+	f.startRecording()
 	return f
 }
 
@@ -60,66 +60,66 @@ type crash struct {
 	disk     *disk
 	inFlight *Op // nil if the power was cut between operations
 	mode     CrashMode
-	seed     dice
+	seed     seededRand
 }
 
 // image builds the disk that survives the crash.
 func (c crash) image(readable, crashable bool) *disk {
-	left := &disk{nodes: map[int]*node{}, readable: readable, crashable: crashable}
-	left.root = c.imageDir(left, c.disk.root, c.entries())
-	return left
+	result := &disk{nodes: map[int]*node{}, readable: readable, crashable: crashable}
+	result.root = c.imageDir(result, c.disk.root, c.survivingEntries())
+	return result
 }
 
 // imageDir copies dir and everything below it. It visits entries in name order, so that node IDs
 // are deterministic.
-func (c crash) imageDir(left *disk, dir *node, entries map[*node]map[string]*node) *node {
-	image := newDirectory(left.nextID())
-	left.nodes[image.id] = image
+func (c crash) imageDir(result *disk, dir *node, entries map[*node]map[string]*node) *node {
+	image := newDirectory(result.nextID())
+	result.nodes[image.id] = image
 	names := entries[dir]
 	if names == nil {
 		names = dir.durable
 	}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		child := c.imageNode(left, names[name], entries)
+		child := c.imageNode(result, names[name], entries)
 		child.parent, child.name = image, name
 		image.names[name] = child
-		if left.crashable {
+		if result.crashable {
 			image.durable[name] = child
 		}
 	}
 	return image
 }
 
-func (c crash) imageNode(left *disk, n *node, entries map[*node]map[string]*node) *node {
+func (c crash) imageNode(result *disk, n *node, entries map[*node]map[string]*node) *node {
 	if n.isDir {
-		return c.imageDir(left, n, entries)
+		return c.imageDir(result, n, entries)
 	}
-	bytes := c.bytes(n)
-	image := &node{id: left.nextID(), size: int64(len(bytes.bytes)), now: bytes}
-	if left.crashable {
-		image.synced = image.now.share()
+	bytes := c.survivingContent(n)
+	image := &node{id: result.nextID(), size: int64(len(bytes.bytes)), current: bytes}
+	if result.crashable {
+		image.synced = image.current.share()
 	}
-	left.nodes[image.id] = image
-	left.used += image.size
+	result.nodes[image.id] = image
+	result.used += image.size
 	return image
 }
 
 // survivingEntries returns the entries, after the crash, of the directories whose pending changes
 // partly survive. For each directory, some prefix of its changes survives. A rename between two
 // directories survives in both or in neither, and if it is lost, so are all later changes to both.
-func (c crash) entries() map[*node]map[string]*node {
+func (c crash) survivingEntries() map[*node]map[string]*node {
 	pending := c.disk.pending
 	if c.inFlight != nil {
-		if o := c.disk.nameOp(c.inFlight); o.node != nil {
+		if o := c.disk.dirChangeFor(c.inFlight); o.node != nil {
 			pending = append(slices.Clip(pending), o)
 		}
 	}
-	left := map[*node]map[string]*node{}
+	result := map[*node]map[string]*node{}
 	names := func(dir *node) map[string]*node {
-		if left[dir] == nil {
-			left[dir] = maps.Clone(dir.durable)
+		if result[dir] == nil {
+			result[dir] = maps.Clone(dir.durable)
 		}
-		return left[dir]
+		return result[dir]
 	}
 	stopped := map[*node]bool{}
 	for i, o := range pending {
@@ -135,7 +135,7 @@ func (c crash) entries() map[*node]map[string]*node {
 			stopped[dir] = true
 		}
 	}
-	return left
+	return result
 }
 
 // survives reports whether the change to dir with index i, among n pending changes, may survive.
@@ -147,36 +147,36 @@ func (c crash) survives(dir *node, i, n int) bool {
 		return true
 	case RandomSubset, Torn:
 	}
-	return i < int(c.seed.roll(rollEntries, dir.id, 0)%uint64(n+1))
+	return i < int(c.seed.draw(rollEntries, dir.id, 0)%uint64(n+1))
 }
 
 // survivingContent returns the content of the file n after the crash.
-func (c crash) bytes(n *node) content {
+func (c crash) survivingContent(n *node) content {
 	writes := n.writes
-	if c.changing(n) {
+	if c.inFlightModifies(n) {
 		writes = append(slices.Clip(writes), n.change(c.inFlight))
 	}
 	if len(writes) == 0 {
 		return n.synced.share()
 	}
-	left := content{bytes: slices.Clone(n.synced.bytes)}
+	result := content{bytes: slices.Clone(n.synced.bytes)}
 	p := c.plan(n, writes)
-	for i, w := range writes[:p.hi] {
+	for i, w := range writes[:p.writesEnd] {
 		switch {
-		case w.cuts:
-			left.resize(min(w.size, int64(len(left.bytes))))
-		case w.forced:
-			left.write(w.data, w.off)
+		case w.shrinks:
+			result.resize(min(w.size, int64(len(result.bytes))))
+		case w.through:
+			result.write(w.data, w.off)
 		case w.data != nil:
-			p.writeSome(&left, w, i)
+			p.writeSurvivingUnits(&result, w, i)
 		}
 	}
-	left.resize(p.size)
-	return left
+	result.resize(p.size)
+	return result
 }
 
 // inFlightModifies reports whether the operation in flight changes the bytes or the length of n.
-func (c crash) changing(n *node) bool {
+func (c crash) inFlightModifies(n *node) bool {
 	op := c.inFlight
 	return op != nil && op.node == n.id && (op.Kind == Write || op.Kind == Truncate || op.Kind == Allocate)
 }

@@ -55,12 +55,12 @@ func dump(t failer, disk *memfs.FS) string {
 	for _, name := range disk.Files() {
 		data, err := vfs.ReadFile(disk, name)
 		must(t, err)
-		fmt.Fprintf(&b, "%s:%s\n", name, runs(data))
+		fmt.Fprintf(&b, "%s:%s\n", name, runLengthEncode(data))
 	}
 	return b.String()
 }
 
-func runs(data []byte) string {
+func runLengthEncode(data []byte) string {
 	var b strings.Builder
 	for len(data) > 0 {
 		n := 1
@@ -97,7 +97,7 @@ func wantOutcomes(t failer, disk *memfs.FS, mode memfs.CrashMode, want ...string
 func fill(b byte, n int) []byte { return bytes.Repeat([]byte{b}, n) }
 
 // newSyncedDisk returns a disk with one durable file "f", which consists of size bytes 'o'.
-func settled(t failer, size int, opts ...memfs.Option) *memfs.FS {
+func newSyncedDisk(t failer, size int, opts ...memfs.Option) *memfs.FS {
 	disk := memfs.New(opts...)
 	f := create(t, disk, "f")
 	write(t, f, fill('o', size), 0)
@@ -107,17 +107,17 @@ func settled(t failer, size int, opts ...memfs.Option) *memfs.FS {
 	return disk
 }
 
-func TestAfterCrash_SyncedStays(t *testing.T) {
+func TestAfterCrash_SyncedDataSurvives(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	disk := settled(t, 5000)
+	disk := newSyncedDisk(t, 5000)
 	for _, mode := range memfs.CrashModes() {
 		wantOutcomes(t, disk, mode, "f: 5000×\"o\"\n")
 	}
 }
 
-func TestAfterCrash_UnsyncedBlocksAreLostOrKeptEachForItself(t *testing.T) {
+func TestAfterCrash_UnsyncedBlocksSurviveIndependently(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	disk := settled(t, 8192)
+	disk := newSyncedDisk(t, 8192)
 	f := open(t, disk, "f", vfs.Write)
 	write(t, f, fill('a', 4096), 0)
 	write(t, f, fill('b', 4096), 4096)
@@ -131,7 +131,7 @@ func TestAfterCrash_UnsyncedBlocksAreLostOrKeptEachForItself(t *testing.T) {
 
 func TestAfterCrash_TornTearsAtSectors(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	disk := settled(t, 1024)
+	disk := newSyncedDisk(t, 1024)
 	write(t, open(t, disk, "f", vfs.Write), fill('n', 1024), 0)
 	wantOutcomes(t, disk, memfs.RandomSubset, "f: 1024×\"o\"\n", "f: 1024×\"n\"\n")
 	wantOutcomes(t, disk, memfs.Torn, "f: 1024×\"o\"\n", "f: 1024×\"n\"\n",
@@ -140,7 +140,7 @@ func TestAfterCrash_TornTearsAtSectors(t *testing.T) {
 
 func TestAfterCrash_BlockMayBeAtAnyStateSinceSync(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	disk := settled(t, 512)
+	disk := newSyncedDisk(t, 512)
 	f := open(t, disk, "f", vfs.Write)
 	write(t, f, fill('1', 512), 0)
 	write(t, f, fill('2', 512), 0)
@@ -151,16 +151,16 @@ func TestAfterCrash_BlockMayBeAtAnyStateSinceSync(t *testing.T) {
 
 func TestAfterCrash_UnsyncedGrowthMayBeMissing(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	disk := settled(t, 512)
+	disk := newSyncedDisk(t, 512)
 	f := open(t, disk, "f", vfs.Write)
 	must(t, f.Truncate(1024))
 	write(t, f, fill('n', 512), 512)
 	wantOutcomes(t, disk, memfs.Torn, "f: 512×\"o\"\n", "f: 512×\"o\" 512×\"\\x00\"\n", "f: 512×\"o\" 512×\"n\"\n")
 }
 
-func TestAfterCrash_CuttingHappensWholeOrNot(t *testing.T) {
+func TestAfterCrash_TruncateIsAtomic(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	disk := settled(t, 2048)
+	disk := newSyncedDisk(t, 2048)
 	f := open(t, disk, "f", vfs.Write)
 	must(t, f.Truncate(512))
 	must(t, f.Truncate(1024))
@@ -169,7 +169,7 @@ func TestAfterCrash_CuttingHappensWholeOrNot(t *testing.T) {
 
 func TestAfterCrash_WriteThroughIsDurable(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	disk := settled(t, 4096)
+	disk := newSyncedDisk(t, 4096)
 	through := open(t, disk, "f", vfs.Write|vfs.WriteThrough)
 	block := vfs.AlignedBytes(4096)
 	copy(block, fill('t', 4096))
@@ -194,7 +194,7 @@ func TestAfterCrash_WriteThroughInFlightMayBeTorn(t *testing.T) {
 		_, err := open(t, disk, "f", vfs.Write|vfs.WriteThrough).WriteAt(block, 0)
 		return err
 	}
-	disk := settled(t, 4096, memfs.DieAtOp(4))
+	disk := newSyncedDisk(t, 4096, memfs.DieAtOp(4))
 	if err := writeOne(disk); err == nil {
 		t.Fatal("the write succeeded after the power cut")
 	}
@@ -206,9 +206,9 @@ func TestAfterCrash_WriteThroughInFlightMayBeTorn(t *testing.T) {
 	}
 }
 
-func TestAfterCrash_CutBeforeWriteThroughIsDurable(t *testing.T) {
+func TestAfterCrash_TruncateBeforeWriteThroughIsDurable(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	disk := settled(t, 8192)
+	disk := newSyncedDisk(t, 8192)
 	through := open(t, disk, "f", vfs.Write|vfs.WriteThrough)
 	must(t, through.Truncate(4096))
 	block := vfs.AlignedBytes(4096)
@@ -223,7 +223,7 @@ func TestAfterCrash_CallersMayReuseTheirBytes(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	for name, opts := range map[string][]memfs.Option{"plain": nil, "recording": {memfs.Record()}, "dying": {memfs.DieAtOp(4)}} {
 		for _, mode := range []vfs.Mode{vfs.Write, vfs.Write | vfs.WriteThrough} {
-			disk := settled(t, 4096, opts...)
+			disk := newSyncedDisk(t, 4096, opts...)
 			data := vfs.AlignedBytes(4096)
 			copy(data, fill('n', 4096))
 			_, err := open(t, disk, "f", mode).WriteAt(data, 0)
@@ -255,7 +255,7 @@ func TestAfterCrash_NamesAreDurableInOrder(t *testing.T) {
 	wantOutcomes(t, disk, memfs.Torn, "a: 1×\"a\"\nb: 1×\"b\"\n", "b: 1×\"a\"\n", "")
 }
 
-func TestAfterCrash_RenameBetweenDirectoriesIsWholeOrNot(t *testing.T) {
+func TestAfterCrash_RenameBetweenDirectoriesIsAtomic(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	must(t, disk.MkdirAll("from"))
@@ -282,11 +282,11 @@ func TestAfterCrash_DirectoriesAreDurableAtOnce(t *testing.T) {
 // TestAfterCrash_EachSectorHasAPastState compares crash images with an oracle that records the
 // whole file after each operation. The length, and the content of each sector, must be one that the
 // file has had since its last sync.
-func TestAfterCrash_EachSectorIsOneOfItsPast(t *testing.T) {
+func TestAfterCrash_EachSectorHasAPastState(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	const sizeMax = 8 * 1024
 	rapid.Check(t, func(t *rapid.T) {
-		disk := settled(t, rapid.IntRange(0, sizeMax).Draw(t, "size"), memfs.Record())
+		disk := newSyncedDisk(t, rapid.IntRange(0, sizeMax).Draw(t, "size"), memfs.Record())
 		f := open(t, disk, "f", vfs.Write)
 		now := func() []byte {
 			data, err := vfs.ReadFile(disk, "f")
@@ -313,12 +313,12 @@ func TestAfterCrash_EachSectorIsOneOfItsPast(t *testing.T) {
 		for _, mode := range memfs.CrashModes() {
 			left, err := vfs.ReadFile(disk.AfterCrash(mode, seed), "f")
 			must(t, err)
-			wantOfPast(t, mode, left, past)
+			wantPastState(t, mode, left, past)
 		}
 	})
 }
 
-func wantOfPast(t *rapid.T, mode memfs.CrashMode, left []byte, past [][]byte) {
+func wantPastState(t *rapid.T, mode memfs.CrashMode, left []byte, past [][]byte) {
 	switch mode {
 	case memfs.SyncedOnly:
 		past = past[:1]
@@ -335,7 +335,7 @@ func wantOfPast(t *rapid.T, mode memfs.CrashMode, left []byte, past [][]byte) {
 	for at := 0; at < len(left); at += 512 {
 		sector := left[at:min(at+512, len(left))]
 		if !anySector(past, sector, at) {
-			t.Fatalf("%v: the sector at %d never had this content: %s", mode, at, runs(sector))
+			t.Fatalf("%v: the sector at %d never had this content: %s", mode, at, runLengthEncode(sector))
 		}
 	}
 }

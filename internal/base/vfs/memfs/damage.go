@@ -37,11 +37,11 @@ func (f *FS) Corrupt(name string, damage func([]byte) []byte) {
 	invariant.Assert(!f.recording, "corrupt %q while recording", name)
 	n, err := f.find(name)
 	invariant.Assert(err == nil && !n.isDir, "corrupt %q, which is no file", name)
-	bytes := damage(slices.Clone(n.now.bytes))
+	bytes := damage(slices.Clone(n.current.bytes))
 	f.disk.used += int64(len(bytes)) - n.size
 	n.size = int64(len(bytes))
-	n.now.resize(n.size)
-	n.now.write(bytes, 0)
+	n.current.resize(n.size)
+	n.current.write(bytes, 0)
 	if f.disk.crashable {
 		n.writes = nil
 		n.synced = content{bytes: slices.Clone(bytes)}

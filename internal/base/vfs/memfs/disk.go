@@ -15,8 +15,8 @@ type disk struct {
 	root    *node
 	nodes   map[int]*node // by ID
 	lastID  int
-	used    int64    // total size of all files
-	pending []nameOp // directory changes that are not durable yet, oldest first
+	used    int64       // total size of all files
+	pending []dirChange // directory changes that are not durable yet, oldest first
 
 	readable  bool // the current contents of files are maintained
 	crashable bool // the durable state is maintained
@@ -24,7 +24,7 @@ type disk struct {
 
 // A dirChange is one change to directory entries. A creation sets only to, a removal only from, and
 // a rename both.
-type nameOp struct {
+type dirChange struct {
 	from, to        *node
 	oldName, toName string
 	node            *node
@@ -68,10 +68,10 @@ func (d *disk) apply(op *Op) {
 func (d *disk) change(n *node, op *Op) {
 	w := n.change(op)
 	if d.readable {
-		n.applyNow(w)
+		n.applyToCurrent(w)
 	}
 	if d.crashable {
-		n.keep(w, op.Through)
+		n.addPending(w, op.Through)
 	}
 	if n.parent != nil {
 		d.used += w.size - n.size
@@ -81,49 +81,49 @@ func (d *disk) change(n *node, op *Op) {
 
 // dirChangeFor returns the directory change that op makes. If op creates a node, each call
 // allocates a new one.
-func (d *disk) nameOp(op *Op) nameOp {
+func (d *disk) dirChangeFor(op *Op) dirChange {
 	switch op.Kind {
 	case Create:
-		return nameOp{to: d.nodes[op.dir], toName: op.entry, node: &node{id: op.node}}
+		return dirChange{to: d.nodes[op.dir], toName: op.entry, node: &node{id: op.node}}
 	case Mkdir:
-		return nameOp{to: d.nodes[op.dir], toName: op.entry, node: newDirectory(op.node)}
+		return dirChange{to: d.nodes[op.dir], toName: op.entry, node: newDirectory(op.node)}
 	case Remove:
-		return nameOp{from: d.nodes[op.dir], oldName: op.entry, node: d.nodes[op.node]}
+		return dirChange{from: d.nodes[op.dir], oldName: op.entry, node: d.nodes[op.node]}
 	case Rename:
-		return nameOp{
+		return dirChange{
 			from: d.nodes[op.dir], oldName: op.entry,
 			to: d.nodes[op.newDir], toName: op.newEntry, node: d.nodes[op.node],
 		}
 	default: // op changes no directory
-		return nameOp{}
+		return dirChange{}
 	}
 }
 
 func (d *disk) link(op *Op) {
-	name := d.nameOp(op)
+	name := d.dirChangeFor(op)
 	n := name.node
 	d.nodes[n.id] = n
 	d.lastID = max(d.lastID, n.id)
 	n.parent, n.name = name.to, name.toName
-	d.rename(name)
+	d.applyDirChange(name)
 	if op.Kind == Mkdir {
 		d.syncDir(name.to)
 	}
 }
 
 func (d *disk) unlink(op *Op) {
-	name := d.nameOp(op)
+	name := d.dirChangeFor(op)
 	d.drop(name.node)
-	d.rename(name)
+	d.applyDirChange(name)
 }
 
 func (d *disk) move(op *Op) {
-	name := d.nameOp(op)
+	name := d.dirChangeFor(op)
 	if replaced := name.to.names[name.toName]; replaced != nil {
 		d.drop(replaced)
 	}
 	name.node.parent, name.node.name = name.to, name.toName
-	d.rename(name)
+	d.applyDirChange(name)
 }
 
 // drop unlinks n from the tree. Open files can continue to use it.
@@ -132,7 +132,7 @@ func (d *disk) drop(n *node) {
 	n.parent = nil
 }
 
-func (d *disk) rename(name nameOp) {
+func (d *disk) applyDirChange(name dirChange) {
 	name.apply(func(dir *node) map[string]*node { return dir.names })
 	if d.crashable {
 		d.pending = append(d.pending, name)
@@ -140,7 +140,7 @@ func (d *disk) rename(name nameOp) {
 }
 
 // apply applies the change to the entry maps that names returns for the directories.
-func (o nameOp) apply(names func(dir *node) map[string]*node) {
+func (o dirChange) apply(names func(dir *node) map[string]*node) {
 	if o.from != nil {
 		delete(names(o.from), o.oldName)
 	}
@@ -150,7 +150,7 @@ func (o nameOp) apply(names func(dir *node) map[string]*node) {
 }
 
 // dirs returns the one or two directories that o changes.
-func (o nameOp) dirs() []*node {
+func (o dirChange) dirs() []*node {
 	dirs := make([]*node, 0, 2)
 	if o.from != nil {
 		dirs = append(dirs, o.from)

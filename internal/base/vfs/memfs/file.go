@@ -25,7 +25,7 @@ func (h *file) ReadAt(p []byte, off int64) (int, error) {
 	if off >= h.node.size {
 		return 0, io.EOF
 	}
-	n := copy(p, h.node.now.bytes[off:])
+	n := copy(p, h.node.current.bytes[off:])
 	if n < len(p) {
 		return n, io.EOF
 	}
@@ -41,14 +41,14 @@ func (h *file) WriteAt(p []byte, off int64) (int, error) {
 	if err := h.checkWritable("write", off); err != nil || len(p) == 0 {
 		return 0, err
 	}
-	fits, full := h.fitting(p, off)
+	fits, full := h.fittingPrefix(p, off)
 	if len(fits) == 0 {
 		return 0, full
 	}
 	op := h.op(Write)
 	op.Off, op.Bytes, op.Through = off, int64(len(fits)), h.mode&vfs.WriteThrough != 0
 	op.data = fits
-	if h.keepsData(op.Through) {
+	if h.retainsData(op.Through) {
 		op.data = slices.Clone(fits)
 	}
 	if err := h.fs.do(op); err != nil {
@@ -59,7 +59,7 @@ func (h *file) WriteAt(p []byte, off int64) (int, error) {
 
 // fittingPrefix returns p if it fits on the disk. Otherwise it returns as many whole blocks of p as
 // fit, and an error that wraps vfs.ErrNoSpace.
-func (h *file) fitting(p []byte, off int64) ([]byte, error) {
+func (h *file) fittingPrefix(p []byte, off int64) ([]byte, error) {
 	end := off + int64(len(p))
 	if h.fs.free() >= end-h.node.size {
 		return p, nil
@@ -70,7 +70,7 @@ func (h *file) fitting(p []byte, off int64) ([]byte, error) {
 
 // retainsData reports whether the bytes of a write are needed after the write returns, in which
 // case they must be copied.
-func (h *file) keepsData(through bool) bool {
+func (h *file) retainsData(through bool) bool {
 	if h.fs.recording || h.fs.opCount == h.fs.dieAt {
 		return true
 	}
@@ -145,8 +145,8 @@ func (h *file) Map(length int64) (vfs.Mapping, error) {
 	if length < 0 || length > h.node.size {
 		return nil, &vfs.MapRangeError{Name: h.node.path(), LengthBytes: length, SizeBytes: h.node.size}
 	}
-	h.node.now.own()
-	return &mapping{bytes: h.node.now.bytes[:length:length]}, nil
+	h.node.current.unshare()
+	return &mapping{bytes: h.node.current.bytes[:length:length]}, nil
 }
 
 func (h *file) Close() error {
@@ -157,7 +157,7 @@ func (h *file) Close() error {
 	}
 	h.closed = true
 	h.node.handles--
-	h.fs.forget(h.node)
+	h.fs.releaseIfUnreachable(h.node)
 	return nil
 }
 

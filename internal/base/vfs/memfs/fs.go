@@ -35,7 +35,7 @@ type FS struct {
 func New(opts ...Option) *FS {
 	f := configured(opts)
 	f.disk = newDisk(true, !f.crashless)
-	f.start()
+	f.startRecording()
 	return f
 }
 
@@ -194,7 +194,7 @@ func (f *FS) remove(n *node) error {
 		return pathError("remove", name, errNotEmpty)
 	}
 	err := f.do(Op{Kind: Remove, Name: name, node: n.id, dir: n.parent.id, entry: n.name})
-	f.forget(n)
+	f.releaseIfUnreachable(n)
 	return err
 }
 
@@ -223,7 +223,7 @@ func (f *FS) removeTree(n *node) error {
 
 // releaseIfUnreachable frees a node that is neither linked nor open. A recording has its own nodes,
 // so it can still replay operations on the file.
-func (f *FS) forget(n *node) {
+func (f *FS) releaseIfUnreachable(n *node) {
 	if n.parent == nil && n.handles == 0 && n != f.disk.root {
 		delete(f.disk.nodes, n.id)
 	}
@@ -246,7 +246,7 @@ func (f *FS) Rename(oldName, newName string) error {
 	if replaced == n {
 		return nil
 	}
-	if err := mayMove(n, to, replaced); err != nil {
+	if err := checkRename(n, to, replaced); err != nil {
 		return pathError("rename", newName, err)
 	}
 	err = f.do(Op{
@@ -254,12 +254,12 @@ func (f *FS) Rename(oldName, newName string) error {
 		node: n.id, dir: n.parent.id, entry: n.name, newDir: to.id, newEntry: entry,
 	})
 	if replaced != nil {
-		f.forget(replaced)
+		f.releaseIfUnreachable(replaced)
 	}
 	return err
 }
 
-func mayMove(n, to, replaced *node) error {
+func checkRename(n, to, replaced *node) error {
 	if !to.isDir {
 		return errNotDirectory
 	}
@@ -348,7 +348,7 @@ func (l *lock) Close() error {
 		defer l.fs.mu.Unlock()
 		l.node.locked = false
 		l.node.handles--
-		l.fs.forget(l.node)
+		l.fs.releaseIfUnreachable(l.node)
 	})
 	return nil
 }

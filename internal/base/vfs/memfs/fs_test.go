@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
-func TestSizeBytesMax_RefusesWhatDoesNotFit(t *testing.T) {
-	disk := settled(t, 8192, memfs.SizeBytesMax(12*1024))
+func TestSizeBytesMax_RejectsGrowthBeyondCapacity(t *testing.T) {
+	disk := newSyncedDisk(t, 8192, memfs.SizeBytesMax(12*1024))
 	f := open(t, disk, "f", vfs.Write)
 	full := func(err error) {
 		t.Helper()
@@ -47,7 +47,7 @@ func TestSizeBytesMax_RefusesWhatDoesNotFit(t *testing.T) {
 }
 
 func TestCorrupt_ChangesBytesDurably(t *testing.T) {
-	disk := settled(t, 100)
+	disk := newSyncedDisk(t, 100)
 	f := open(t, disk, "f", vfs.Write)
 	m, err := f.Map(100)
 	must(t, err)
@@ -65,8 +65,8 @@ func TestCorrupt_ChangesBytesDurably(t *testing.T) {
 	}
 }
 
-func TestDieAtOp_LeavesReading(t *testing.T) {
-	disk := settled(t, 100, memfs.DieAtOp(5))
+func TestDieAtOp_AllowsReads(t *testing.T) {
+	disk := newSyncedDisk(t, 100, memfs.DieAtOp(5))
 	f := open(t, disk, "f", vfs.Write)
 	write(t, f, fill('n', 10), 0)
 	for _, err := range []error{

@@ -11,21 +11,21 @@ type node struct {
 	names   map[string]*node // current entries of a directory
 	durable map[string]*node // entries that survive a power cut
 
-	size    int64   // current length of a file
-	now     content // current bytes; empty unless the disk is readable
-	synced  content // durable bytes, not counting the elements of writes
-	writes  []write // changes that are not in synced, oldest first
-	handles int     // number of open handles; a removed node is freed at zero
+	size    int64          // current length of a file
+	current content        // current bytes; empty unless the disk is readable
+	synced  content        // durable bytes, not counting the elements of writes
+	writes  []pendingWrite // changes that are not in synced, oldest first
+	handles int            // number of open handles; a removed node is freed at zero
 	locked  bool
 }
 
 // A pendingWrite is a change to a file that is not yet part of node.synced.
-type write struct {
-	off    int64
-	data   []byte // nil if only the length changes
-	size   int64  // length of the file after the change
-	cuts   bool   // the change made the file shorter
-	forced bool   // a write-through write: durable, although earlier writes may not be
+type pendingWrite struct {
+	off     int64
+	data    []byte // nil if only the length changes
+	size    int64  // length of the file after the change
+	shrinks bool   // the change made the file shorter
+	through bool   // a write-through write: durable, although earlier writes may not be
 }
 
 func newDirectory(id int) *node {
@@ -41,37 +41,37 @@ func (n *node) path() string {
 }
 
 // change returns the effect of op on n.
-func (n *node) change(op *Op) write {
+func (n *node) change(op *Op) pendingWrite {
 	switch op.Kind {
 	case Write:
-		return write{off: op.Off, data: op.data, size: max(n.size, op.Off+op.Bytes)}
+		return pendingWrite{off: op.Off, data: op.data, size: max(n.size, op.Off+op.Bytes)}
 	case Truncate:
-		return write{size: op.Bytes, cuts: op.Bytes < n.size}
+		return pendingWrite{size: op.Bytes, shrinks: op.Bytes < n.size}
 	case Allocate:
-		return write{size: max(n.size, op.Off+op.Bytes)}
+		return pendingWrite{size: max(n.size, op.Off+op.Bytes)}
 	default:
 		panic("BUG: no file is changed by " + op.Kind.String())
 	}
 }
 
 // applyToCurrent makes w visible to readers.
-func (n *node) applyNow(w write) {
+func (n *node) applyToCurrent(w pendingWrite) {
 	if w.data != nil {
-		n.now.write(w.data, w.off)
+		n.current.write(w.data, w.off)
 	}
-	if int64(len(n.now.bytes)) != w.size {
-		n.now.resize(w.size)
+	if int64(len(n.current.bytes)) != w.size {
+		n.current.resize(w.size)
 	}
 }
 
 // addPending records w for the next sync or power cut. If no writes are pending, a write-through
 // write is applied to the durable bytes immediately.
-func (n *node) keep(w write, through bool) {
+func (n *node) addPending(w pendingWrite, through bool) {
 	if through && len(n.writes) == 0 {
 		n.synced.write(w.data, w.off)
 		return
 	}
-	w.forced = through
+	w.through = through
 	n.writes = append(n.writes, w)
 }
 
@@ -81,7 +81,7 @@ func (n *node) sync() {
 		if w.data != nil {
 			n.synced.write(w.data, w.off)
 		}
-		if w.cuts {
+		if w.shrinks {
 			n.synced.resize(w.size)
 		}
 	}

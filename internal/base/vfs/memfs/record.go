@@ -35,7 +35,7 @@ func (f *FS) crashAtLocked(at int, mode CrashMode, seed uint64, opts []Option) *
 	if at < f.opCount {
 		inFlight = &f.ops[at]
 	}
-	return newImage(crash{disk: r.disk, inFlight: inFlight, mode: mode, seed: dice(seed)}, opts)
+	return newImage(crash{disk: r.disk, inFlight: inFlight, mode: mode, seed: seededRand(seed)}, opts)
 }
 
 func (r *recording) rewind() {
@@ -46,7 +46,7 @@ func (r *recording) rewind() {
 
 // startRecording starts recording from the disk's current state, if Record was given. From then on,
 // the durable state is derived from the recording, so the disk itself no longer maintains it.
-func (f *FS) start() {
+func (f *FS) startRecording() {
 	if !f.recording {
 		return
 	}

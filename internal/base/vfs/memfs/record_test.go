@@ -65,7 +65,7 @@ func recorded(t *testing.T) *memfs.FS {
 	return disk
 }
 
-func TestCrashAt_LeavesWhatDieAtOpLeaves(t *testing.T) {
+func TestCrashAt_MatchesDieAtOp(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := recorded(t)
 	for i := range disk.OpCount() + 1 {
@@ -87,7 +87,7 @@ func TestCrashAt_LeavesWhatDieAtOpLeaves(t *testing.T) {
 	}
 }
 
-func TestCrashAt_GoesBack(t *testing.T) {
+func TestCrashAt_SupportsDescendingOrder(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := recorded(t)
 	var forward []string
@@ -119,7 +119,7 @@ func TestCrashAt_RecordsAgainAfterCrash(t *testing.T) {
 
 func TestAfterCrash_ImagesAreIndependent(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	disk := settled(t, 4096)
+	disk := newSyncedDisk(t, 4096)
 	first, second := disk.AfterCrash(memfs.SyncedOnly, 0), disk.AfterCrash(memfs.SyncedOnly, 0)
 	f := open(t, first, "f", vfs.Write)
 	m, err := f.Map(4096)
@@ -146,21 +146,21 @@ func TestAfterCrash_ImagesAreIndependent(t *testing.T) {
 // once it has returned. To validate the check itself, it must also catch writers that omit a step.
 func TestWriteFileDurable_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	if got := brokenAt(t, vfs.WriteFileDurable); got != "" {
+	if got := findCrashViolation(t, vfs.WriteFileDurable); got != "" {
 		t.Error(got)
 	}
 	for name, write := range map[string]func(vfs.FS, string, []byte) error{
-		"without syncing the file":      sloppy(false, true, true),
-		"without syncing the directory": sloppy(true, false, true),
-		"in place":                      sloppy(true, true, false),
+		"without syncing the file":      unsafeWriter(false, true, true),
+		"without syncing the directory": unsafeWriter(true, false, true),
+		"in place":                      unsafeWriter(true, true, false),
 	} {
-		if brokenAt(t, write) == "" {
+		if findCrashViolation(t, write) == "" {
 			t.Errorf("writing %s was not caught", name)
 		}
 	}
 }
 
-func brokenAt(t *testing.T, write func(vfs.FS, string, []byte) error) string {
+func findCrashViolation(t *testing.T, write func(vfs.FS, string, []byte) error) string {
 	t.Helper()
 	before, after := string(fill('a', 3000)), string(fill('b', 5000))
 	disk := memfs.New(memfs.Record())
@@ -174,7 +174,7 @@ func brokenAt(t *testing.T, write func(vfs.FS, string, []byte) error) string {
 				got, err := vfs.ReadFile(disk.CrashAt(i, mode, seed), "f")
 				ok := err == nil && (string(got) == after || i < end && string(got) == before)
 				if !ok {
-					return strings.Join([]string{"operation", opName(disk, i), mode.String(), runs(got)}, " ")
+					return strings.Join([]string{"operation", opName(disk, i), mode.String(), runLengthEncode(got)}, " ")
 				}
 			}
 		}
@@ -189,7 +189,7 @@ func opName(disk *memfs.FS, i int) string {
 	return "end"
 }
 
-func sloppy(syncFile, syncDir, rename bool) func(vfs.FS, string, []byte) error {
+func unsafeWriter(syncFile, syncDir, rename bool) func(vfs.FS, string, []byte) error {
 	return func(disk vfs.FS, name string, data []byte) error {
 		temp := name
 		if rename {

@@ -5,42 +5,42 @@ package memfs
 // Changes of length reach the disk in order, so the crash preserves some prefix of them. Shrinking
 // a file discards its blocks together with the length. If a shrink is lost, the data written before
 // it may therefore survive, but nothing written after it does.
-type plan struct {
-	hi   int   // no write with this index or a higher one survives
-	size int64 // length of the file after the crash
+type crashPlan struct {
+	writesEnd int   // no write with this index or a higher one survives
+	size      int64 // length of the file after the crash
 
 	unitBytes int64 // size of the units that survive or are lost as a whole
 	// keepChance is the probability, in 256ths, that a unit was written back after its last write.
-	keepOf256 uint64
-	all, none bool
-	seed      dice
-	node      int
+	keepChance uint64
+	all, none  bool
+	seed       seededRand
+	node       int
 }
 
-func (c crash) plan(n *node, writes []write) plan {
-	p := plan{seed: c.seed, node: n.id, all: c.mode == AllWritten, none: c.mode == SyncedOnly}
+func (c crash) plan(n *node, writes []pendingWrite) crashPlan {
+	p := crashPlan{seed: c.seed, node: n.id, all: c.mode == AllWritten, none: c.mode == SyncedOnly}
 	p.unitBytes = blockBytes
 	if c.mode == Torn {
 		p.unitBytes = sectorBytes
 	}
 	chances := [...]uint64{128, 16, 240, 64, 192, 250, 6, 128}
-	p.keepOf256 = chances[c.seed.roll(rollChance, n.id, 0)%uint64(len(chances))]
+	p.keepChance = chances[c.seed.draw(rollChance, n.id, 0)%uint64(len(chances))]
 	upTo := p.drawLength(writes)
-	p.hi = firstCut(writes, upTo)
-	p.size = sizeAfter(int64(len(n.synced.bytes)), writes, upTo, p.hi)
+	p.writesEnd = firstShrink(writes, upTo)
+	p.size = sizeAfter(int64(len(n.synced.bytes)), writes, upTo, p.writesEnd)
 	return p
 }
 
 // drawLength chooses how many of the writes have taken effect on the file's length. A write-through
 // write makes all earlier shrinks durable, because its own length is durable and changes of length
 // are journaled in order.
-func (p *plan) drawLength(writes []write) int {
+func (p *crashPlan) drawLength(writes []pendingWrite) int {
 	low, cut := 0, 0
 	for i, w := range writes {
-		if w.cuts {
+		if w.shrinks {
 			cut = i + 1
 		}
-		if w.forced {
+		if w.through {
 			low = cut
 		}
 	}
@@ -50,7 +50,7 @@ func (p *plan) drawLength(writes []write) int {
 	case p.all:
 		return len(writes)
 	}
-	roll := p.seed.roll(rollLength, p.node, 0)
+	roll := p.seed.draw(rollLength, p.node, 0)
 	if roll&1 == 0 { // favor the full length; otherwise most images of growing files would be short
 		return len(writes)
 	}
@@ -59,9 +59,9 @@ func (p *plan) drawLength(writes []write) int {
 
 // firstShrink returns the index of the first shrinking write at or after from, or len(writes) if
 // there is none.
-func firstCut(writes []write, from int) int {
+func firstShrink(writes []pendingWrite, from int) int {
 	for i := from; i < len(writes); i++ {
-		if writes[i].cuts {
+		if writes[i].shrinks {
 			return i
 		}
 	}
@@ -70,16 +70,16 @@ func firstCut(writes []write, from int) int {
 
 // sizeAfter returns the length of the file after the first upTo writes. The result covers at least
 // the write-through writes since the last shrink.
-func sizeAfter(size int64, writes []write, upTo, hi int) int64 {
+func sizeAfter(size int64, writes []pendingWrite, upTo, writesEnd int) int64 {
 	var forcedEnd int64
-	for i, w := range writes[:hi] {
+	for i, w := range writes[:writesEnd] {
 		if i < upTo {
 			size = w.size
 		}
-		if w.cuts {
+		if w.shrinks {
 			forcedEnd = 0
 		}
-		if w.forced {
+		if w.through {
 			forcedEnd = max(forcedEnd, w.off+int64(len(w.data)))
 		}
 	}
@@ -88,7 +88,7 @@ func sizeAfter(size int64, writes []write, upTo, hi int) int64 {
 
 // writeSurvivingUnits copies to left those units of w, the write with index i, that reached the
 // disk.
-func (p *plan) writeSome(left *content, w write, i int) {
+func (p *crashPlan) writeSurvivingUnits(left *content, w pendingWrite, i int) {
 	if p.none {
 		return
 	}
@@ -100,7 +100,7 @@ func (p *plan) writeSome(left *content, w write, i int) {
 	for at := w.off; at < end; {
 		unit := at / p.unitBytes
 		next := min((unit+1)*p.unitBytes, end)
-		if p.reached(unit, i) {
+		if p.unitSurvives(unit, i) {
 			left.write(w.data[at-w.off:next-w.off], at)
 		}
 		at = next
@@ -109,17 +109,17 @@ func (p *plan) writeSome(left *content, w write, i int) {
 
 // unitSurvives reports whether the unit was written back at or after write i. Each unit was last
 // written back either after the final write or just before a randomly chosen one.
-func (p *plan) reached(unit int64, i int) bool {
-	roll := p.seed.roll(rollUnit, p.node, unit)
-	if roll&255 < p.keepOf256 {
+func (p *crashPlan) unitSurvives(unit int64, i int) bool {
+	roll := p.seed.draw(rollUnit, p.node, unit)
+	if roll&255 < p.keepChance {
 		return true
 	}
-	return i < int((roll>>8)%uint64(p.hi))
+	return i < int((roll>>8)%uint64(p.writesEnd))
 }
 
 // seededRand is a stateless source of pseudorandom numbers. Each result depends only on the seed
 // and the arguments, not on the order of the calls.
-type dice uint64
+type seededRand uint64
 
 // The purposes of draws. They keep draws for different purposes independent even if the other
 // arguments are equal.
@@ -132,7 +132,7 @@ const (
 
 // draw hashes the seed and the arguments with the SplitMix64 finalizer (Steele, Lea and Flood,
 // "Fast splittable pseudorandom number generators", 2014).
-func (d dice) roll(purpose, node int, unit int64) uint64 {
+func (d seededRand) draw(purpose, node int, unit int64) uint64 {
 	x := uint64(d)
 	for _, part := range [...]uint64{uint64(purpose), uint64(node), uint64(unit)} {
 		x += 0x9E3779B97F4A7C15 + part

@@ -15,14 +15,14 @@ import (
 
 // timePerByte is the extra time that a write is allowed for each byte. It corresponds to 10 MB/s,
 // which any working disk exceeds.
-const byteTime = 100 * time.Nanosecond
+const timePerByte = 100 * time.Nanosecond
 
 // FS is a vfs.FS that wraps another one and times its operations.
 type FS struct {
 	vfs.FS
-	limit   time.Duration
-	overdue atomic.Int64              // number of running operations that have exceeded their limit
-	lateAt  atomic.Pointer[time.Time] // when the last overdue operation finished
+	limit        time.Duration
+	overdue      atomic.Int64              // number of running operations that have exceeded their limit
+	lastStallEnd atomic.Pointer[time.Time] // when the last overdue operation finished
 }
 
 // New returns an FS that wraps inner. An operation counts as stalled when it takes longer than
@@ -30,15 +30,15 @@ type FS struct {
 func New(inner vfs.FS, limit time.Duration) *FS { return &FS{FS: inner, limit: limit} }
 
 // Stalled reports whether an operation is currently stalled. It never blocks.
-func (f *FS) Hangs() bool { return f.overdue.Load() > 0 }
+func (f *FS) Stalled() bool { return f.overdue.Load() > 0 }
 
 // StalledWithin reports whether an operation is currently stalled, or was stalled less than d ago.
 // It never blocks.
-func (f *FS) HungWithin(d time.Duration) bool {
-	if f.Hangs() {
+func (f *FS) StalledWithin(d time.Duration) bool {
+	if f.Stalled() {
 		return true
 	}
-	at := f.lateAt.Load()
+	at := f.lastStallEnd.Load()
 	return at != nil && time.Since(*at) < d
 }
 
@@ -48,12 +48,12 @@ func (f *FS) FreeBytes(dir string) (int64, bool) { return vfs.FreeBytes(f.FS, di
 // begin starts the timer for an operation on the given number of bytes. The caller must pass the
 // timer to end.
 func (f *FS) begin(bytes int) *time.Timer {
-	return time.AfterFunc(f.limit+time.Duration(bytes)*byteTime, func() { f.overdue.Add(1) })
+	return time.AfterFunc(f.limit+time.Duration(bytes)*timePerByte, func() { f.overdue.Add(1) })
 }
 
-func (f *FS) end(clock *time.Timer) {
-	if !clock.Stop() {
-		f.lateAt.Store(new(time.Now()))
+func (f *FS) end(timer *time.Timer) {
+	if !timer.Stop() {
+		f.lastStallEnd.Store(new(time.Now()))
 		f.overdue.Add(-1)
 	}
 }

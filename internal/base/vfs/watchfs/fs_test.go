@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/watchfs"
 )
 
-func TestFS_TimesWhatACommitWaitsFor(t *testing.T) {
+func TestFS_DetectsStallsOfCommitOperations(t *testing.T) {
 	f := func(name string, mode vfs.Mode, op func(vfs.File) error, want bool) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
@@ -24,17 +24,17 @@ func TestFS_TimesWhatACommitWaitsFor(t *testing.T) {
 			defer file.Close()
 			gate, done := slow.Hold(func(errorfs.Op) bool { return true }), make(chan error)
 			go func() { done <- op(file) }()
-			if <-time.After(999 * time.Millisecond); disk.Hangs() {
+			if <-time.After(999 * time.Millisecond); disk.Stalled() {
 				t.Errorf("%s is reported as stalled before the limit", name)
 			}
-			if <-time.After(time.Second); disk.Hangs() != want {
+			if <-time.After(time.Second); disk.Stalled() != want {
 				t.Errorf("%s after 2 s: Stalled is %v, want %v", name, !want, want)
 			}
 			gate.Open <- nil
 			if err := <-done; err != nil {
 				t.Fatal(err)
 			}
-			if <-time.After(time.Second); disk.Hangs() || disk.HungWithin(time.Second) || disk.HungWithin(2*time.Second) != want {
+			if <-time.After(time.Second); disk.Stalled() || disk.StalledWithin(time.Second) || disk.StalledWithin(2*time.Second) != want {
 				t.Errorf("%s: wrong stall state one second after it ended", name)
 			}
 		})

@@ -63,11 +63,11 @@ func parseEntry(item jsondoc.Value) (a Attachment, ok bool) {
 	if item.Kind() != jsondoc.Object {
 		return a, false
 	}
-	name, named := item.Field("Name")
-	hash, hashed := item.Field("Hash")
-	contentType, typed := item.Field("ContentType")
-	size, sized := item.Field("Size")
-	if !named || !hashed || !typed || !sized || name.Kind() != jsondoc.String || hash.Kind() != jsondoc.String || contentType.Kind() != jsondoc.String {
+	name, hasName := item.Field("Name")
+	hash, hasHash := item.Field("Hash")
+	contentType, hasType := item.Field("ContentType")
+	size, hasSize := item.Field("Size")
+	if !hasName || !hasHash || !hasType || !hasSize || name.Kind() != jsondoc.String || hash.Kind() != jsondoc.String || contentType.Kind() != jsondoc.String {
 		return a, false
 	}
 	a.Name, a.ContentType = name.Str(), contentType.Str()

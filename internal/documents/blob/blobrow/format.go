@@ -28,13 +28,13 @@ const ChunkBytes = 32*8192 - 128
 // Chunk is one chunk of a stream. Data points into the row that it was decoded from.
 type Chunk struct {
 	Number uint64 // the stream number
-	Place  uint32 // the zero-based position in the stream
+	Index  uint32 // the zero-based position in the stream
 	Data   []byte
 }
 
 // AppendChunkKey appends the key of the chunk with the given stream number and index.
-func AppendChunkKey(dst []byte, number uint64, place uint32) []byte {
-	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(dst, number), place)
+func AppendChunkKey(dst []byte, number uint64, index uint32) []byte {
+	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(dst, number), index)
 }
 
 // DecodeChunk decodes a row of kind ChunkKind, and reports whether the row is valid.
@@ -43,7 +43,7 @@ func DecodeChunk(r *row.Row) (c Chunk, ok bool) {
 		return c, false
 	}
 	key := r.Field(FieldChunkKey)
-	c = Chunk{Number: binary.BigEndian.Uint64(key), Place: binary.BigEndian.Uint32(key[8:]), Data: r.Field(FieldChunkData)}
+	c = Chunk{Number: binary.BigEndian.Uint64(key), Index: binary.BigEndian.Uint32(key[8:]), Data: r.Field(FieldChunkData)}
 	return c, len(c.Data) > 0 && len(c.Data) <= ChunkBytes
 }
 

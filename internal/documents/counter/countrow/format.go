@@ -38,8 +38,8 @@ const (
 
 // Group is the last field of a group row. Its entries stay encoded until they are needed.
 type Group struct {
-	Copies  []string
-	Entries []byte
+	Replicas []string
+	Entries  []byte
 }
 
 // Entry is one counter in a group, with its parts still encoded.
@@ -47,25 +47,25 @@ type Entry struct{ Name, Parts []byte }
 
 // AppendGroup appends the encoding of g.
 func AppendGroup(dst []byte, g *Group) []byte {
-	dst = binary.AppendUvarint(dst, uint64(len(g.Copies)))
-	for _, id := range g.Copies {
-		dst = appendText(dst, id)
+	dst = binary.AppendUvarint(dst, uint64(len(g.Replicas)))
+	for _, id := range g.Replicas {
+		dst = appendString(dst, id)
 	}
 	return append(dst, g.Entries...)
 }
 
 // Decode decodes field into g, and reports whether the replica list is valid. g.Entries points into
 // field. A replica ID that equals internedID reuses that string, which saves an allocation.
-func (g *Group) Decode(field []byte, known string) bool {
+func (g *Group) Decode(field []byte, internedID string) bool {
 	n, field, ok := uvarint(field)
-	g.Copies = g.Copies[:0]
+	g.Replicas = g.Replicas[:0]
 	for ; ok && n > 0; n-- {
 		var id []byte
-		id, field, ok = text(field)
-		if ok && string(id) == known {
-			g.Copies = append(g.Copies, known)
+		id, field, ok = readString(field)
+		if ok && string(id) == internedID {
+			g.Replicas = append(g.Replicas, internedID)
 		} else {
-			g.Copies = append(g.Copies, string(id))
+			g.Replicas = append(g.Replicas, string(id))
 		}
 	}
 	g.Entries = field
@@ -74,19 +74,19 @@ func (g *Group) Decode(field []byte, known string) bool {
 
 // NextEntry decodes the counter at the start of src.
 func NextEntry(src []byte) (e Entry, rest []byte, ok bool) {
-	body, rest, ok := text(src)
+	body, rest, ok := readString(src)
 	if ok {
-		e.Name, e.Parts, ok = text(body)
+		e.Name, e.Parts, ok = readString(body)
 	}
 	return e, rest, ok
 }
 
 // AppendEntry appends the encoding of a counter. It adds any new replicas to g.Replicas.
 func (g *Group) AppendEntry(dst []byte, name string, parts Parts) []byte {
-	body := appendText(make([]byte, 0, len(name)+16+32*len(parts)), name)
+	body := appendString(make([]byte, 0, len(name)+16+32*len(parts)), name)
 	for i := range parts {
 		p := &parts[i]
-		body = binary.AppendUvarint(body, uint64(g.copyNumber(p.Copy)))
+		body = binary.AppendUvarint(body, uint64(g.replicaIndex(p.Copy)))
 		body = binary.AppendUvarint(body, uint64(p.First))
 		body = binary.AppendUvarint(body, uint64(p.Last-p.First))
 		body = binary.AppendVarint(body, p.Sum)
@@ -97,26 +97,26 @@ func (g *Group) AppendEntry(dst []byte, name string, parts Parts) []byte {
 		body = binary.AppendUvarint(body, uint64(p.Removed-p.First+1))
 		body = binary.AppendVarint(body, p.RemovedSum)
 	}
-	return appendText(dst, body)
+	return appendString(dst, body)
 }
 
-func (g *Group) copyNumber(id string) int {
-	for i, known := range g.Copies {
+func (g *Group) replicaIndex(id string) int {
+	for i, known := range g.Replicas {
 		if known == id {
 			return i
 		}
 	}
-	g.Copies = append(g.Copies, id)
-	return len(g.Copies) - 1
+	g.Replicas = append(g.Replicas, id)
+	return len(g.Replicas) - 1
 }
 
 // DecodeParts decodes the parts of a counter. ok is false if AppendEntry cannot have written src.
 func (g *Group) DecodeParts(src []byte) (parts Parts, ok bool) {
-	parts = make(Parts, 0, len(g.Copies))
+	parts = make(Parts, 0, len(g.Replicas))
 	for len(src) > 0 {
 		p := Part{}
 		var number, first, length, removed uint64
-		if number, src, ok = uvarint(src); !ok || number >= uint64(len(g.Copies)) {
+		if number, src, ok = uvarint(src); !ok || number >= uint64(len(g.Replicas)) {
 			return nil, false
 		}
 		if first, src, ok = uvarint(src); !ok || first > math.MaxInt64 {
@@ -131,7 +131,7 @@ func (g *Group) DecodeParts(src []byte) (parts Parts, ok bool) {
 		if removed, src, ok = uvarint(src); !ok || removed > length+1 {
 			return nil, false
 		}
-		p.Copy, p.First, p.Last = g.Copies[number], int64(first), int64(first+length)
+		p.Copy, p.First, p.Last = g.Replicas[number], int64(first), int64(first+length)
 		if removed > 0 {
 			p.Removed = p.First + int64(removed-1)
 			if p.RemovedSum, src, ok = varint(src); !ok {
@@ -143,11 +143,11 @@ func (g *Group) DecodeParts(src []byte) (parts Parts, ok bool) {
 	return parts, parts.Problem() == ""
 }
 
-func appendText[S string | []byte](dst []byte, s S) []byte {
+func appendString[S string | []byte](dst []byte, s S) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
 }
 
-func text(src []byte) (s, rest []byte, ok bool) {
+func readString(src []byte) (s, rest []byte, ok bool) {
 	n, rest, ok := uvarint(src)
 	if !ok || n > uint64(len(rest)) {
 		return nil, src, false

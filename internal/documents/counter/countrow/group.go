@@ -9,34 +9,34 @@ import (
 
 // Position is the byte range of a counter in Group.Entries, or the offset at which it would be
 // inserted.
-type Place struct {
+type Position struct {
 	Start, End int // equal if the counter does not exist
 	Entry
 }
 
 // Find returns the position of the counter with the given lower-case name. It returns false if the
 // entries are corrupt.
-func (g *Group) Find(key []byte) (Place, bool) {
+func (g *Group) Find(key []byte) (Position, bool) {
 	var buf [128]byte // longer names are allocated on the heap
 	for rest := g.Entries; len(rest) > 0; {
 		start := len(g.Entries) - len(rest)
 		e, after, ok := NextEntry(rest)
 		if !ok {
-			return Place{}, false
+			return Position{}, false
 		}
 		switch bytes.Compare(docrow.AppendFolded(buf[:0], e.Name), key) {
 		case 0:
-			return Place{Start: start, End: len(g.Entries) - len(after), Entry: e}, true
+			return Position{Start: start, End: len(g.Entries) - len(after), Entry: e}, true
 		case 1:
-			return Place{Start: start, End: start}, true
+			return Position{Start: start, End: start}, true
 		}
 		rest = after
 	}
-	return Place{Start: len(g.Entries), End: len(g.Entries)}, true
+	return Position{Start: len(g.Entries), End: len(g.Entries)}, true
 }
 
 // Put inserts or replaces a counter at the given position.
-func (g *Group) Put(at Place, name string, parts Parts) {
+func (g *Group) Put(at Position, name string, parts Parts) {
 	g.Entries = slices.Replace(g.Entries, at.Start, at.End, g.AppendEntry(nil, name, parts)...)
 }
 

@@ -23,7 +23,7 @@ type Part struct {
 }
 
 // isLive reports whether the part has an addition that no delete has seen.
-func (p *Part) lives() bool { return p.Last > p.Removed }
+func (p *Part) isLive() bool { return p.Last > p.Removed }
 
 // Parts is the state of a counter: one part for each replica, sorted by Copy. The counter exists as
 // long as any part is live.
@@ -31,7 +31,7 @@ type Parts []Part
 
 // Live reports whether the counter exists. A deleted counter keeps its parts, for merges.
 func (c Parts) Live() bool {
-	return slices.ContainsFunc(c, func(p Part) bool { return p.lives() })
+	return slices.ContainsFunc(c, func(p Part) bool { return p.isLive() })
 }
 
 // Total returns the value of the counter: the sum of all additions that were not removed. If the
@@ -46,7 +46,7 @@ func (c Parts) totalWith(delta int64) (total int64, exact bool) {
 		low += sign * (n & math.MaxUint32)
 	}
 	for i := range c {
-		if p := &c[i]; p.lives() {
+		if p := &c[i]; p.isLive() {
 			add(p.Sum, 1)
 			add(p.RemovedSum, -1)
 		}
@@ -63,23 +63,23 @@ func (c Parts) totalWith(delta int64) (total int64, exact bool) {
 
 // ByReplica yields the value of each live part with its replica ID. A value that overflows 64 bits
 // saturates.
-func (c Parts) Of(yield func(copyID string, value int64) bool) {
+func (c Parts) ByReplica(yield func(replicaID string, value int64) bool) {
 	for i := range c {
-		if value, _ := c[i : i+1].Total(); c[i].lives() && !yield(c[i].Copy, value) {
+		if value, _ := c[i : i+1].Total(); c[i].isLive() && !yield(c[i].Copy, value) {
 			return
 		}
 	}
 }
 
 // find returns the index of a replica's part, or the index at which it would be inserted.
-func (c Parts) find(copyID string) (i int, ok bool) {
-	return slices.BinarySearchFunc(c, copyID, func(p Part, id string) int { return strings.Compare(p.Copy, id) })
+func (c Parts) find(replicaID string) (i int, ok bool) {
+	return slices.BinarySearchFunc(c, replicaID, func(p Part, id string) int { return strings.Compare(p.Copy, id) })
 }
 
 // Fits reports whether a replica can add delta without overflow. If the total is already out of
 // range, a delta toward the range is allowed.
-func (c Parts) Fits(copyID string, delta int64) bool {
-	if i, ok := c.find(copyID); ok && c[i].lives() {
+func (c Parts) Fits(replicaID string, delta int64) bool {
+	if i, ok := c.find(replicaID); ok && c[i].isLive() {
 		if sum := c[i].Sum + delta; (sum > c[i].Sum) != (delta > 0) && delta != 0 {
 			return false
 		}
@@ -90,14 +90,14 @@ func (c Parts) Fits(copyID string, delta int64) bool {
 
 // Add adds delta to a replica's part, as the write with the given etag. The caller must have
 // checked delta with Fits.
-func (c Parts) Add(copyID string, delta, etag int64) Parts {
-	i, ok := c.find(copyID)
+func (c Parts) Add(replicaID string, delta, etag int64) Parts {
+	i, ok := c.find(replicaID)
 	if !ok {
-		c = slices.Insert(c, i, Part{Copy: copyID})
+		c = slices.Insert(c, i, Part{Copy: replicaID})
 	}
 	p := &c[i]
-	if !p.lives() {
-		*p = Part{Copy: copyID, First: etag}
+	if !p.isLive() {
+		*p = Part{Copy: replicaID, First: etag}
 	}
 	p.Sum += delta
 	p.Last = etag
@@ -148,8 +148,8 @@ func (c Parts) Problem() string {
 		if i > 0 && c[i-1].Copy >= c[i].Copy {
 			return "parts out of order"
 		}
-		if why := c[i].problem(); why != "" {
-			return why
+		if reason := c[i].problem(); reason != "" {
+			return reason
 		}
 	}
 	if len(c) == 0 {

@@ -22,7 +22,7 @@ func Problem(r *row.Row) string {
 		return fmt.Sprintf("a row of kind %d with %d fields is no group of counters", r.Kind(), r.Fields())
 	}
 	document := r.Field(FieldDocument)
-	if why := docrow.KeyProblem(document); why != "" || document[len(document)-1] != 0 {
+	if reason := docrow.KeyProblem(document); reason != "" || document[len(document)-1] != 0 {
 		return "no document can have its key"
 	}
 	if etag := r.Field(FieldEtag); len(etag) != 8 || int64(binary.BigEndian.Uint64(etag)) <= 0 {

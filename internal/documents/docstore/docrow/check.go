@@ -17,8 +17,8 @@ func Problem(r *row.Row) string {
 	if n := r.Fields(); n != TombstoneFields && n != DocumentFields {
 		return fmt.Sprintf("it has %d fields", n)
 	}
-	if why := LengthProblem(r); why != "" {
-		return why
+	if reason := LengthProblem(r); reason != "" {
+		return reason
 	}
 	id, collection := r.Field(FieldID), r.Field(FieldCollection)
 	key := AppendFolded(nil, id)

@@ -17,9 +17,9 @@ type Extensions struct {
 // extension describes one of the lists: its flag, and its metadata key in documents and in
 // revisions.
 type extension struct {
-	flag       Flags
-	key        string
-	inRevision string
+	flag        Flags
+	key         string
+	revisionKey string
 }
 
 // extensions describes the lists, in the order in which they are stored and rendered.
@@ -66,14 +66,14 @@ func DecodeFlags(field []byte) (f Flags, e Extensions, ok bool) {
 	if len(field) < flagsBytes {
 		return 0, Extensions{}, false
 	}
-	f = Flags(binary.BigEndian.Uint32(field)) &^ own
+	f = Flags(binary.BigEndian.Uint32(field)) &^ internalFlags
 	rest := field[flagsBytes:]
 	if f&HasExtensions != 0 {
 		if rest, ok = e.decode(f, rest); !ok {
 			return f, e, false
 		}
 	}
-	if Is(field, HasOrigin) {
+	if HasAnyFlag(field, HasOrigin) {
 		return f, e, isOrigin(rest)
 	}
 	return f, e, len(rest) == 0
@@ -81,7 +81,7 @@ func DecodeFlags(field []byte) (f Flags, e Extensions, ok bool) {
 
 // HasAnyFlag reports whether an encoded flags field has any of the given flags, which may include
 // internal ones.
-func Is(field []byte, flags Flags) bool {
+func HasAnyFlag(field []byte, flags Flags) bool {
 	return len(field) >= flagsBytes && Flags(binary.BigEndian.Uint32(field))&flags != 0
 }
 
@@ -108,7 +108,7 @@ func (e *Extensions) append(dst []byte, f Flags) []byte {
 		if *list != nil {
 			key := extensions[i].key
 			if f&Revision != 0 {
-				key = extensions[i].inRevision
+				key = extensions[i].revisionKey
 			}
 			dst = append(dst, key...)
 			dst = append(append(dst, *list...), ',')

@@ -52,7 +52,7 @@ const (
 	// tentative delete.
 	Cleanup Flags = 1 << 25
 
-	own = Dated | First | Forced | Late | Begins | HasOrigin | Cleanup
+	internalFlags = Dated | First | Forced | Late | Begins | HasOrigin | Cleanup
 )
 
 // AllFlags returns the flags of an encoded flags field, including the internal ones.

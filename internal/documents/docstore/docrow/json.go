@@ -12,7 +12,7 @@ func (d Document) AppendJSON(dst []byte) []byte { return d.AppendJSONWith(dst, n
 
 // AppendJSONWith is like AppendJSON, but adds extra after the server's metadata. extra is the JSON
 // text of further properties, each preceded by a comma.
-func (d Document) AppendJSONWith(dst, more []byte) []byte {
+func (d Document) AppendJSONWith(dst, extra []byte) []byte {
 	text := d.Data.Text()
 	meta, ok := d.Data.Root().Field(MetadataName)
 	if !ok {
@@ -21,12 +21,12 @@ func (d Document) AppendJSONWith(dst, more []byte) []byte {
 			dst = append(dst, ',')
 		}
 		dst = append(dst, `"@metadata":`...)
-		dst = d.appendMetadata(dst, meta, more)
+		dst = d.appendMetadata(dst, meta, extra)
 		return append(dst, '}')
 	}
 	start, end := meta.Span()
 	dst = append(dst, text[:start]...)
-	dst = d.appendMetadata(dst, meta, more)
+	dst = d.appendMetadata(dst, meta, extra)
 	return append(dst, text[end:]...)
 }
 
@@ -35,10 +35,10 @@ func (d Document) AppendMetadataOnly(dst []byte) []byte { return d.AppendMetadat
 
 // AppendMetadataOnlyWith is like AppendMetadataOnly, but adds extra properties as AppendJSONWith
 // does.
-func (d Document) AppendMetadataOnlyWith(dst, more []byte) []byte {
+func (d Document) AppendMetadataOnlyWith(dst, extra []byte) []byte {
 	meta, _ := d.Data.Root().Field(MetadataName)
 	dst = append(dst, `{"@metadata":`...)
-	dst = d.appendMetadata(dst, meta, more)
+	dst = d.appendMetadata(dst, meta, extra)
 	return append(dst, '}')
 }
 
@@ -46,8 +46,8 @@ func (d Document) AppendMetadataOnlyWith(dst, more []byte) []byte {
 // collection @empty. It is for scripts, queries and indexes, which compare collection names.
 func (d Document) AppendNamedMetadata(dst []byte) []byte {
 	var collection []byte
-	if own, _ := d.Data.Root().Field(MetadataName); d.Collection == EmptyCollection {
-		if _, given := own.Field(CollectionName); !given {
+	if clientMeta, _ := d.Data.Root().Field(MetadataName); d.Collection == EmptyCollection {
+		if _, given := clientMeta.Field(CollectionName); !given {
 			collection = noCollection
 		}
 	}
@@ -58,10 +58,10 @@ var noCollection = []byte(`,"` + CollectionName + `":"` + EmptyCollection + `"`)
 
 // appendMetadata appends the metadata object: the properties of clientMeta (null if there are
 // none), then the server's, then extra.
-func (d Document) appendMetadata(dst []byte, own jsondoc.Value, more []byte) []byte {
+func (d Document) appendMetadata(dst []byte, clientMeta jsondoc.Value, extra []byte) []byte {
 	dst = append(dst, '{')
-	if own.Len() > 0 {
-		raw := own.Raw()
+	if clientMeta.Len() > 0 {
+		raw := clientMeta.Raw()
 		dst = append(dst, raw[1:len(raw)-1]...)
 		dst = append(dst, ',')
 	}
@@ -76,13 +76,13 @@ func (d Document) appendMetadata(dst []byte, own jsondoc.Value, more []byte) []b
 	dst = jsondoc.AppendString(dst, d.ID)
 	dst = append(dst, `,"@last-modified":"`...)
 	dst = instant.Append(dst, d.LastModified)
-	dst = append(append(dst, '"'), more...)
+	dst = append(append(dst, '"'), extra...)
 	return append(dst, '}')
 }
 
 // JSONParts returns the output of AppendJSONWith in three parts. before and after point into the
 // document, and between is appended to buf.
-func (d Document) JSONParts(buf, more []byte) (before, between, after []byte) {
+func (d Document) JSONParts(buf, extra []byte) (before, between, after []byte) {
 	text := d.Data.Text()
 	meta, ok := d.Data.Root().Field(MetadataName)
 	if !ok {
@@ -90,8 +90,8 @@ func (d Document) JSONParts(buf, more []byte) (before, between, after []byte) {
 			buf = append(buf, ',')
 		}
 		buf = append(buf, `"@metadata":`...)
-		return text[:len(text)-1], append(d.appendMetadata(buf, meta, more), '}'), nil
+		return text[:len(text)-1], append(d.appendMetadata(buf, meta, extra), '}'), nil
 	}
 	start, end := meta.Span()
-	return text[:start], d.appendMetadata(buf, meta, more), text[end:]
+	return text[:start], d.appendMetadata(buf, meta, extra), text[end:]
 }

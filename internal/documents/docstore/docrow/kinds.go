@@ -3,7 +3,7 @@ package docrow
 // extensionKinds describes the row kinds that hold a document's extensions or its other versions.
 // They are listed in one place so that no two tables use the same number, and so that salvage can
 // report what it found.
-var belongings = map[uint8]string{
+var extensionKinds = map[uint8]string{
 	RevisionKind: "revisions",
 	4:            "chunks of attachments",
 	5:            "contents of attachments",
@@ -16,7 +16,7 @@ var belongings = map[uint8]string{
 
 // DescribeExtensionKind describes what rows of the given kind hold. ok is false for documents,
 // tombstones and unknown kinds.
-func Belonging(kind uint8) (what string, ok bool) {
-	what, ok = belongings[kind]
+func DescribeExtensionKind(kind uint8) (what string, ok bool) {
+	what, ok = extensionKinds[kind]
 	return what, ok
 }

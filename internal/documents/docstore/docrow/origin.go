@@ -65,7 +65,7 @@ func WithOrigin(field []byte, o Origin) []byte {
 
 // OriginOf returns the origin in a field that DecodeFlags accepts.
 func OriginOf(field []byte) Origin {
-	if !Is(field, HasOrigin) {
+	if !HasAnyFlag(field, HasOrigin) {
 		return Origin{}
 	}
 	var lists Extensions

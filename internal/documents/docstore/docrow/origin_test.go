@@ -27,7 +27,7 @@ func FuzzDecodeFlags(f *testing.F) {
 		if !ok {
 			return
 		}
-		if origin.IsZero() == docrow.Is(field, docrow.HasOrigin) || !bytes.HasSuffix(field, docrow.AppendOrigin(nil, origin)) {
+		if origin.IsZero() == docrow.HasAnyFlag(field, docrow.HasOrigin) || !bytes.HasSuffix(field, docrow.AppendOrigin(nil, origin)) {
 			t.Errorf("%x does not end with its origin %v", field, origin)
 		}
 	})

@@ -10,23 +10,23 @@ import (
 const arrayDepthMax = 6
 
 // arrayParser parses an array in PostgreSQL's notation, such as {1,NULL,"a b",{2,3}}.
-type array struct {
+type arrayParser struct {
 	rest     []byte
 	elements Kinds // the kind to convert the elements to; 0 only classifies them
 	out      []byte
-	met      Kinds
+	found    Kinds
 }
 
 // classifyArray returns the kinds of an array's elements, or Word if the cell is not an array.
 func classifyArray(cell []byte) Kinds {
-	a := array{rest: cell}
+	a := arrayParser{rest: cell}
 	if !a.list(1) || len(a.rest) > 0 {
 		return Word
 	}
-	if a.met&^Several == 0 { // all elements are NULL
-		return a.met | NullArray
+	if a.found&^MultiElement == 0 { // all elements are NULL
+		return a.found | NullArray
 	}
-	return a.met
+	return a.found
 }
 
 // Elements returns the common element kind of arrays with the kinds k: NumberArray, BooleanArray or
@@ -41,14 +41,14 @@ func Elements(k Kinds) Kinds {
 // AppendArray appends a PostgreSQL array as a JSON array. elements must be the result of Elements
 // for a set of kinds that includes the cell's.
 func AppendArray(dst, cell []byte, elements Kinds) (_ []byte, ok bool) {
-	a := array{rest: cell, elements: elements, out: dst}
+	a := arrayParser{rest: cell, elements: elements, out: dst}
 	if !a.list(1) || len(a.rest) > 0 {
 		return dst, false
 	}
 	return a.out, true
 }
 
-func (a *array) take(c, written byte) bool {
+func (a *arrayParser) accept(c, written byte) bool {
 	if len(a.rest) == 0 || a.rest[0] != c {
 		return false
 	}
@@ -58,11 +58,11 @@ func (a *array) take(c, written byte) bool {
 	return true
 }
 
-func (a *array) list(depth int) bool {
-	if depth > arrayDepthMax || !a.take('{', '[') {
+func (a *arrayParser) list(depth int) bool {
+	if depth > arrayDepthMax || !a.accept('{', '[') {
 		return false
 	}
-	if a.take('}', ']') {
+	if a.accept('}', ']') {
 		return true
 	}
 	for len(a.rest) > 0 {
@@ -75,19 +75,19 @@ func (a *array) list(depth int) bool {
 		default:
 			ok = a.bare()
 		}
-		if !ok || !a.take(',', ',') {
-			return ok && a.take('}', ']')
+		if !ok || !a.accept(',', ',') {
+			return ok && a.accept('}', ']')
 		}
-		a.met |= Several
+		a.found |= MultiElement
 	}
 	return false
 }
 
-func (a *array) quoted() bool {
+func (a *arrayParser) quoted() bool {
 	var text []byte
 	for i := 1; i < len(a.rest); i++ {
 		if a.rest[i] == '"' {
-			a.rest, a.met = a.rest[i+1:], a.met|TextArray
+			a.rest, a.found = a.rest[i+1:], a.found|TextArray
 			if a.elements != 0 {
 				a.out = jsondoc.AppendString(a.out, string(text))
 			}
@@ -101,7 +101,7 @@ func (a *array) quoted() bool {
 	return false
 }
 
-func (a *array) bare() bool {
+func (a *arrayParser) bare() bool {
 	n := bytes.IndexAny(a.rest, ",{}\" \\\t\r\n") // PostgreSQL quotes elements that contain any of these
 	if n <= 0 {
 		return false
@@ -112,11 +112,11 @@ func (a *array) bare() bool {
 	switch {
 	case null:
 	case string(text) == "t" || string(text) == "f":
-		a.met |= BooleanArray
+		a.found |= BooleanArray
 	case classifyJSONNumber(text).Has(Integer | Fraction | PointOrGroup):
-		a.met |= NumberArray
+		a.found |= NumberArray
 	default:
-		a.met |= TextArray
+		a.found |= TextArray
 	}
 	switch {
 	case a.elements == 0:

@@ -59,17 +59,17 @@ type scanner struct {
 	failed bool
 }
 
-func (s *scanner) number(least, most int) (value int) {
-	n := min(countDigits(s.rest), most)
+func (s *scanner) number(digitsMin, digitsMax int) (value int) {
+	n := min(countDigits(s.rest), digitsMax)
 	for _, c := range s.rest[:n] {
 		value = value*10 + int(c-'0')
 	}
-	s.rest, s.failed = s.rest[n:], s.failed || n < least
+	s.rest, s.failed = s.rest[n:], s.failed || n < digitsMin
 	return value
 }
 
 // accept consumes and returns the next byte if it is in oneOf. Otherwise it returns 0.
-func (s *scanner) take(oneOf string) byte {
+func (s *scanner) accept(oneOf string) byte {
 	if len(s.rest) == 0 || strings.IndexByte(oneOf, s.rest[0]) < 0 {
 		return 0
 	}
@@ -78,8 +78,8 @@ func (s *scanner) take(oneOf string) byte {
 	return c
 }
 
-func (s *scanner) need(oneOf string) byte {
-	c := s.take(oneOf)
+func (s *scanner) expect(oneOf string) byte {
+	c := s.accept(oneOf)
 	s.failed = s.failed || c == 0
 	return c
 }
@@ -126,17 +126,17 @@ func (s *scanner) day(d *date) {
 	switch n := countDigits(s.rest); n {
 	case 0: // Jan 31, 2024
 		d.month = monthOf(s.word())
-		s.need(" ")
+		s.expect(" ")
 		d.day = s.number(1, 2)
-		s.take(",")
-		s.need(" ")
+		s.accept(",")
+		s.expect(" ")
 		d.year = s.number(4, 4)
 	case 4: // 2024-01-31
 		before := len(s.rest)
 		d.year = s.number(4, 4)
-		mark := s.need("-/.")
+		mark := s.expect("-/.")
 		d.month = s.number(1, 2)
-		s.failed = s.need("-/.") != mark || s.failed
+		s.failed = s.expect("-/.") != mark || s.failed
 		d.day = s.number(1, 2)
 		if mark == '-' && before-len(s.rest) == len(time.DateOnly) {
 			d.kind = ISODate
@@ -148,7 +148,7 @@ func (s *scanner) day(d *date) {
 
 func (s *scanner) dayWithYearLast(d *date) {
 	d.day = s.number(1, 2)
-	mark := s.need("-/. ")
+	mark := s.expect("-/. ")
 	if countDigits(s.rest) == 0 { // 31 Jan 2024
 		d.month = monthOf(s.word())
 	} else {
@@ -159,25 +159,25 @@ func (s *scanner) dayWithYearLast(d *date) {
 			d.kind, d.day, d.month = MonthFirst, d.month, d.day
 		}
 	}
-	s.failed = s.need("-/. ") != mark || s.failed
+	s.failed = s.expect("-/. ") != mark || s.failed
 	d.year = s.number(4, 4)
 }
 
 func (s *scanner) time(d *date) {
-	s.take(",")
-	iso := s.need(" T") == 'T'
+	s.accept(",")
+	iso := s.expect(" T") == 'T'
 	d.timed, d.hour = true, s.number(1, 2)
-	s.need(":")
+	s.expect(":")
 	d.minute = s.number(2, 2)
-	seconds := s.take(":") != 0
+	seconds := s.accept(":") != 0
 	if seconds {
 		d.second = s.number(2, 2)
-		if from := s.rest; s.take(".") != 0 {
+		if from := s.rest; s.accept(".") != 0 {
 			s.number(1, 9)
 			d.fraction = from[:len(from)-len(s.rest)]
 		}
 	}
-	spaced := s.take(" ") != 0
+	spaced := s.accept(" ") != 0
 	hoursOnly := s.zone(d)
 	switch {
 	case d.kind != ISODate, iso && seconds && !spaced && !hoursOnly:
@@ -191,13 +191,13 @@ func (s *scanner) time(d *date) {
 // zone parses the time zone or AM/PM after the time of day. It reports whether that is an offset
 // without minutes.
 func (s *scanner) zone(d *date) (hoursOnly bool) {
-	if sign := s.take("+-"); sign != 0 {
+	if sign := s.accept("+-"); sign != 0 {
 		d.zoned, d.offset = true, 3600*s.number(2, 2)
 		if hoursOnly = len(s.rest) == 0; !hoursOnly {
-			s.take(":")
+			s.accept(":")
 			d.offset += 60 * s.number(2, 2)
 		}
-		if s.take(":") != 0 { // seconds occur in local mean time, which predates time zones
+		if s.accept(":") != 0 { // seconds occur in local mean time, which predates time zones
 			d.offset += s.number(2, 2)
 		}
 		if s.failed = s.failed || d.offset >= 24*3600; sign == '-' {

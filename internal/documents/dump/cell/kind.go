@@ -38,7 +38,7 @@ const (
 	ISODate      // 2024-01-31, 2024-01-31T10:00:00Z
 	SQLTime      // 2024-01-31 10:00:00
 	PostgresTime // 2024-01-31 10:00:00+02
-	EndlessTime  // infinity, -infinity
+	InfiniteTime // infinity, -infinity
 	DayFirst     // 31/01/2024
 	MonthFirst   // 01/31/2024
 	EitherFirst  // 01/02/2024
@@ -52,7 +52,7 @@ const (
 	BooleanArray // {t,f}
 	TextArray    // {a,b}
 	NullArray    // {NULL}
-	Several      // the array has a comma, so it is not a {placeholder}
+	MultiElement // the array has a comma, so it is not a {placeholder}
 
 	Bytea // \xdeadbeef
 	Null  // null
@@ -64,7 +64,7 @@ const (
 	LocalDates = DayFirst | MonthFirst | EitherFirst | SpelledDate
 	Dates      = ISODate | SQLTime | PostgresTime | LocalDates
 	Booleans   = Boolean | SheetBoolean
-	Arrays     = NumberArray | BooleanArray | TextArray | NullArray | Several
+	Arrays     = NumberArray | BooleanArray | TextArray | NullArray | MultiElement
 	// JSONNumbers are the kinds that are valid JSON numbers as they are.
 	JSONNumbers = Integer | Fraction | PointOrGroup | LongDigits | Exponent
 	// Formatted are the kinds of numbers that are formatted for display.
@@ -72,10 +72,10 @@ const (
 )
 
 // Has reports whether k and other have a kind in common.
-func (k Kinds) Has(some Kinds) bool { return k&some != 0 }
+func (k Kinds) Has(other Kinds) bool { return k&other != 0 }
 
 // Within reports whether k is a non-empty subset of other.
-func (k Kinds) Within(all Kinds) bool { return k != 0 && k&^all == 0 }
+func (k Kinds) Within(other Kinds) bool { return k != 0 && k&^other == 0 }
 
 // Classifier classifies cells, and holds reusable buffers. The zero value is ready to use.
 type Classifier struct {
@@ -133,7 +133,7 @@ func classifyWord(cell []byte) Kinds {
 	case "NaN", "Infinity", "-Infinity":
 		return NotANumber
 	case "infinity", "-infinity":
-		return EndlessTime
+		return InfiniteTime
 	}
 	if len(cell) >= len("May 1 2024") && len(cell) <= shortBytesMax && monthOf(cell[:3]) != 0 {
 		if d, ok := parseDate(cell); ok {

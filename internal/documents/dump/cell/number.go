@@ -164,7 +164,7 @@ func classifyFormatted(cell []byte) Kinds {
 // accepts a currency symbol, a plus sign, a trailing minus sign or parentheses for negative
 // numbers, an exponent, leading zeros, and a missing zero before the decimal separator.
 func AppendAmount(dst, cell []byte, decimal byte) (number []byte, ok bool) {
-	cell, negative := undress(cell)
+	cell, negative := trimSignAndCurrency(cell)
 	if len(cell) == 0 || !isDigit(cell[0]) && cell[0] != decimal {
 		return dst, false
 	}
@@ -194,7 +194,7 @@ func AppendAmount(dst, cell []byte, decimal byte) (number []byte, ok bool) {
 }
 
 // trimSignAndCurrency removes the currency symbol and one sign from around a number.
-func undress(cell []byte) (digits []byte, negative bool) {
+func trimSignAndCurrency(cell []byte) (digits []byte, negative bool) {
 	trim := func(b []byte) []byte {
 		return bytes.TrimFunc(b, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Sc, r) })
 	}

@@ -61,31 +61,31 @@ func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error
 	if cap(c.text) > keptBytesMax {
 		c.text, c.doc, c.scratch, c.parser = nil, nil, nil, jsondoc.Parser{}
 	}
-	c.text, d.ID = c.text[:0], idPart(name, false)
+	c.text, d.ID = c.text[:0], escapeID(name, false)
 	if err = c.Dialect(c, v, &d); err != nil || len(c.text) == 0 {
 		return Document{}, err
 	}
 	if d.Doc, err = c.parse(); err != nil {
 		return Document{}, err
 	}
-	if own, _ := d.Doc.Root().Path(metadata + ".@id"); c.NoIDs || own.Str() != "" {
+	if existingID, _ := d.Doc.Root().Path(metadata + ".@id"); c.NoIDs || existingID.Str() != "" {
 		d.ID = ""
 		return d, nil
 	}
 	if len(c.Keys) > 0 {
 		d.Unique = false
-		if d.ID, err = idAt(d.Doc.Root(), c.Keys); err != nil {
+		if d.ID, err = idFromPaths(d.Doc.Root(), c.Keys); err != nil {
 			return Document{}, err
 		}
 	}
-	if d.ID = closed(d.ID); d.ID != "" {
+	if d.ID = escapeTrailingSeparator(d.ID); d.ID != "" {
 		d.Doc, err = c.withID(d.Doc, d.ID)
 	}
 	return d, err
 }
 
 // usesDialectKey reports whether the dialect's own key becomes the ID.
-func (c *Converter) takesKey() bool { return !c.NoIDs && len(c.Keys) == 0 }
+func (c *Converter) usesDialectKey() bool { return !c.NoIDs && len(c.Keys) == 0 }
 
 func (c *Converter) parse() (_ jsondoc.Doc, err error) {
 	c.doc, err = c.parser.Append(c.doc[:0], c.text)
@@ -98,34 +98,34 @@ func (c *Converter) withID(doc jsondoc.Doc, id string) (jsondoc.Doc, error) {
 		return jsondoc.Set(doc, []string{metadata, "@id"}, jsondoc.AppendString(nil, id))
 	}
 	c.text = c.text[:len(c.text)-1]
-	c.separate()
+	c.appendComma()
 	c.text = append(jsondoc.AppendString(append(c.text, `"`+metadata+`":{"@id":`...), id), "}}"...)
 	return c.parse()
 }
 
 // appendComma appends a comma, unless an object or array has just been opened.
-func (c *Converter) separate() {
+func (c *Converter) appendComma() {
 	if last := c.text[len(c.text)-1]; last != '{' && last != '[' {
 		c.text = append(c.text, ',')
 	}
 }
 
 // appendName starts a property.
-func (c *Converter) name(name jsondoc.Value) {
-	c.separate()
+func (c *Converter) appendName(name jsondoc.Value) {
+	c.appendComma()
 	c.text = append(name.AppendJSON(c.text), ':')
 }
 
 // appendEach appends the object or array v, and calls convert to append each of its values.
-func (c *Converter) each(v jsondoc.Value, convert func(*Converter, jsondoc.Value) error) error {
+func (c *Converter) appendEach(v jsondoc.Value, convert func(*Converter, jsondoc.Value) error) error {
 	raw := v.Raw()
 	c.text = append(c.text, raw[0])
 	for i := range v.Len() {
 		name, value := v.Entry(i)
 		if v.Kind() == jsondoc.Object {
-			c.name(name)
+			c.appendName(name)
 		} else {
-			c.separate()
+			c.appendComma()
 		}
 		if err := convert(c, value); err != nil {
 			return err
@@ -145,7 +145,7 @@ func Plain(c *Converter, v jsondoc.Value, _ *Document) error {
 // key.
 func Postgres(c *Converter, v jsondoc.Value, d *Document) error {
 	c.text = v.AppendJSON(c.text)
-	if own, _ := v.Path(metadata + ".@id"); !c.takesKey() || own.Str() != "" {
+	if existingID, _ := v.Path(metadata + ".@id"); !c.usesDialectKey() || existingID.Str() != "" {
 		return nil
 	}
 	key, _ := v.Field("id")
@@ -154,19 +154,19 @@ func Postgres(c *Converter, v jsondoc.Value, d *Document) error {
 		c.Log.Count(Finding{`rows without a value in the column "id" that got a generated ID`, "to keep their keys, set the key to the columns of the primary key"})
 		return nil
 	}
-	d.ID, d.Unique = idPart(text, false), isUUID(text)
+	d.ID, d.Unique = escapeID(text, false), isUUID(text)
 	c.Log.Count(Finding{What: `IDs taken from the column "id"`})
 	return nil
 }
 
 // hasKind reports whether object v has the named field, with a value of the given kind.
-func has(v jsondoc.Value, name string, kind jsondoc.Kind) bool {
+func hasKind(v jsondoc.Value, name string, kind jsondoc.Kind) bool {
 	field, ok := v.Field(name)
 	return ok && field.Kind() == kind
 }
 
 // stringField returns the string in the named field, or "" if there is none.
-func textOf(v jsondoc.Value, name string) string {
+func stringField(v jsondoc.Value, name string) string {
 	field, _ := v.Field(name)
 	return field.Str()
 }

@@ -14,14 +14,14 @@ func Couch(c *Converter, v jsondoc.Value, d *Document) error {
 	}
 	doc, included := v.Field("doc")
 	switch {
-	case has(v, "error", jsondoc.String):
-		c.Log.CountNamed(Finding{"rows with an error skipped", "check the keys that you asked CouchDB for"}, textOf(v, "key"))
+	case hasKind(v, "error", jsondoc.String):
+		c.Log.CountNamed(Finding{"rows with an error skipped", "check the keys that you asked CouchDB for"}, stringField(v, "key"))
 	case isTrue(v, "deleted"), isTrue(v, "value.deleted"), included && doc.IsNull():
 		c.Log.Count(deletedDocuments)
 	case !included:
 		return &FileError{Msg: "the file lists CouchDB's IDs without their documents: export it again with _all_docs?include_docs=true&attachments=true"}
 	case doc.Kind() != jsondoc.Object:
-		return invalid("the doc of row %s is not an object", Quote(textOf(v, "id")))
+		return invalid("the doc of row %s is not an object", Quote(stringField(v, "id")))
 	default:
 		return c.couchDocument(doc, d)
 	}
@@ -33,11 +33,11 @@ var deletedDocuments = Finding{What: "deleted documents skipped"}
 func isCouchRow(v jsondoc.Value) bool {
 	_, keyed := v.Field("key")
 	_, valued := v.Field("value")
-	return keyed && (valued && has(v, "id", jsondoc.String) || has(v, "error", jsondoc.String)) || has(v, "id", jsondoc.String) && has(v, "changes", jsondoc.Array)
+	return keyed && (valued && hasKind(v, "id", jsondoc.String) || hasKind(v, "error", jsondoc.String)) || hasKind(v, "id", jsondoc.String) && hasKind(v, "changes", jsondoc.Array)
 }
 
 func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
-	id := textOf(v, "_id")
+	id := stringField(v, "_id")
 	switch {
 	case isTrue(v, "_deleted"):
 		c.Log.Count(deletedDocuments)
@@ -54,9 +54,9 @@ func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
 		name, value := v.Entry(i)
 		switch string(name.Raw()) {
 		case `"_id"`:
-			if _, own := v.Field(metadata); id != "" && c.takesKey() {
-				d.ID, d.Unique = idPart(id, false), true
-				if c.Log.Count(Finding{What: "IDs taken from _id"}); !own {
+			if _, hasMetadata := v.Field(metadata); id != "" && c.usesDialectKey() {
+				d.ID, d.Unique = escapeID(id, false), true
+				if c.Log.Count(Finding{What: "IDs taken from _id"}); !hasMetadata {
 					continue
 				}
 			}
@@ -76,7 +76,7 @@ func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
 				continue
 			}
 		}
-		c.name(name)
+		c.appendName(name)
 		c.text = value.AppendJSON(c.text)
 	}
 	c.text = append(c.text, '}')
@@ -92,10 +92,10 @@ func (c *Converter) couchAttachments(field, list jsondoc.Value, d *Document) err
 		data, _ := a.Field("data")
 		if data.Kind() != jsondoc.String {
 			if !stubs {
-				c.name(field)
+				c.appendName(field)
 				c.text, stubs = append(c.text, '{'), true
 			}
-			c.name(name)
+			c.appendName(name)
 			c.text = a.AppendJSON(c.text)
 			c.Log.CountNamed(Finding{"attachments not imported because the file has only their stubs", "export it again with attachments=true"}, name.Str())
 			continue
@@ -104,7 +104,7 @@ func (c *Converter) couchAttachments(field, list jsondoc.Value, d *Document) err
 		if err != nil {
 			return invalid("attachment %s is not valid Base64: %v", Quote(name.Str()), err)
 		}
-		d.Attachments = append(d.Attachments, Attachment{Name: name.Str(), ContentType: textOf(a, "content_type"), Data: content})
+		d.Attachments = append(d.Attachments, Attachment{Name: name.Str(), ContentType: stringField(a, "content_type"), Data: content})
 		c.Log.Count(Finding{What: "inline attachments converted to attachments"})
 	}
 	if stubs {
@@ -120,8 +120,8 @@ func IsCouch(sample []jsondoc.Value) bool {
 		if doc, ok := v.Field("doc"); ok && isCouchRow(v) {
 			v = doc
 		}
-		number, hash, _ := strings.Cut(textOf(v, "_rev"), "-")
-		if digits, rest := cutDigits(number); !v.IsNull() && (digits == "" || rest != "" || !isHex(hash) || !has(v, "_id", jsondoc.String)) {
+		number, hash, _ := strings.Cut(stringField(v, "_rev"), "-")
+		if digits, rest := cutDigits(number); !v.IsNull() && (digits == "" || rest != "" || !isHex(hash) || !hasKind(v, "_id", jsondoc.String)) {
 			return false
 		}
 	}

@@ -10,20 +10,20 @@ import (
 func Dynamo(c *Converter, v jsondoc.Value, d *Document) error {
 	if item, ok := exportedItem(v); ok {
 		v = item
-	} else if has(v, "Keys", jsondoc.Object) && has(v, "Metadata", jsondoc.Object) && !IsDynamoItem(v) {
+	} else if hasKind(v, "Keys", jsondoc.Object) && hasKind(v, "Metadata", jsondoc.Object) && !IsDynamoItem(v) {
 		return &FileError{Msg: "the file is an incremental export of DynamoDB: import a full export instead"}
 	}
 	c.text = append(c.text, '{')
 	for i := range v.Len() {
 		name, value := v.Entry(i)
-		c.name(name)
+		c.appendName(name)
 		if err := c.attribute(value); err != nil {
 			return invalid("attribute %s: %v", Quote(name.Str()), err)
 		}
 	}
 	c.text = append(c.text, '}')
 	c.Log.Count(Finding{What: "DynamoDB items converted to plain JSON"})
-	if c.takesKey() {
+	if c.usesDialectKey() {
 		c.dynamoID(v, d)
 	}
 	return nil
@@ -34,7 +34,7 @@ func Dynamo(c *Converter, v jsondoc.Value, d *Document) error {
 func (c *Converter) dynamoID(item jsondoc.Value, d *Document) {
 	for _, names := range [][2]string{{"PK", "SK"}, {"pk", "sk"}} {
 		if partition, sort := keyAttribute(item, names[0]), keyAttribute(item, names[1]); partition != "" && sort != "" {
-			d.ID = idPart(partition, true) + "/" + idPart(sort, true)
+			d.ID = escapeID(partition, true) + "/" + escapeID(sort, true)
 			c.Log.Count(Finding{What: "IDs made of the attributes " + names[0] + " and " + names[1]})
 			return
 		}
@@ -90,9 +90,9 @@ func (c *Converter) attribute(v jsondoc.Value) error {
 	}
 	switch v = v.At(0); kind {
 	case "M", "L":
-		return c.each(v, (*Converter).attribute)
+		return c.appendEach(v, (*Converter).attribute)
 	case "NS":
-		return c.each(v, (*Converter).dynamoNumber)
+		return c.appendEach(v, (*Converter).dynamoNumber)
 	case "N":
 		return c.dynamoNumber(v)
 	case "NULL":
@@ -106,7 +106,7 @@ func (c *Converter) attribute(v jsondoc.Value) error {
 }
 
 func (c *Converter) dynamoNumber(v jsondoc.Value) error {
-	if !c.number(strings.TrimSpace(v.Str())) {
+	if !c.appendNumber(strings.TrimSpace(v.Str())) {
 		return invalid("%s is not a number", Quote(v.Str()))
 	}
 	return nil
@@ -126,7 +126,7 @@ func IsDynamoItem(v jsondoc.Value) bool {
 func IsDynamo(sample []jsondoc.Value) bool {
 	for _, v := range sample {
 		item, ok := exportedItem(v)
-		if keys, _ := v.Field("Keys"); !ok && has(v, "Metadata", jsondoc.Object) {
+		if keys, _ := v.Field("Keys"); !ok && hasKind(v, "Metadata", jsondoc.Object) {
 			item, ok = keys, true // an incremental export, which Dynamo rejects
 		}
 		if !ok || !IsDynamoItem(item) {

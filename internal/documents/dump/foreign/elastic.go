@@ -6,7 +6,7 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 // _source. Other values are imported unchanged.
 func Elastic(c *Converter, v jsondoc.Value, d *Document) error {
 	if !isHit(v) {
-		if has(v, "_index", jsondoc.String) && has(v, "_id", jsondoc.String) {
+		if hasKind(v, "_index", jsondoc.String) && hasKind(v, "_id", jsondoc.String) {
 			return invalid("the hit has no _source")
 		}
 		return Plain(c, v, d)
@@ -14,22 +14,22 @@ func Elastic(c *Converter, v jsondoc.Value, d *Document) error {
 	source, _ := v.Field("_source")
 	c.text = source.AppendJSON(c.text)
 	c.Log.Count(Finding{What: "documents taken from _source"})
-	if id := textOf(v, "_id"); id != "" && c.takesKey() {
-		d.ID = idPart(id, false)
-		if index := textOf(v, "_index"); index != "" { // a file can contain several indexes
-			d.ID, d.Unique = idPart(index, true)+"/"+d.ID, true
+	if id := stringField(v, "_id"); id != "" && c.usesDialectKey() {
+		d.ID = escapeID(id, false)
+		if index := stringField(v, "_index"); index != "" { // a file can contain several indexes
+			d.ID, d.Unique = escapeID(index, true)+"/"+d.ID, true
 		}
 		c.Log.Count(Finding{What: "IDs made of _index and _id"})
 	}
 	return nil
 }
 
-func isHit(v jsondoc.Value) bool { return has(v, "_source", jsondoc.Object) }
+func isHit(v jsondoc.Value) bool { return hasKind(v, "_source", jsondoc.Object) }
 
 // IsElastic reports whether the first values of a file are search hits.
 func IsElastic(sample []jsondoc.Value) bool {
 	for _, v := range sample {
-		if !isHit(v) || !has(v, "_index", jsondoc.String) || !has(v, "_id", jsondoc.String) {
+		if !isHit(v) || !hasKind(v, "_index", jsondoc.String) || !hasKind(v, "_id", jsondoc.String) {
 			return false
 		}
 	}
@@ -45,7 +45,7 @@ func BulkAction(v jsondoc.Value) (verb string, target jsondoc.Value) {
 	name, target := v.Entry(0)
 	switch verb = name.Str(); verb {
 	case "index", "create", "update", "delete":
-		if target.Kind() == jsondoc.Object && (target.Len() == 0 || has(target, "_index", jsondoc.String) || hasAny(target, "_id")) {
+		if target.Kind() == jsondoc.Object && (target.Len() == 0 || hasKind(target, "_index", jsondoc.String) || hasField(target, "_id")) {
 			return verb, target
 		}
 	}
@@ -57,12 +57,12 @@ func BulkAction(v jsondoc.Value) (verb string, target jsondoc.Value) {
 func AppendHit(dst []byte, target jsondoc.Value, source []byte) []byte {
 	key, _ := target.Field("_id")
 	id, _ := keyText(key)
-	dst = jsondoc.AppendString(append(dst, `{"_index":`...), textOf(target, "_index"))
+	dst = jsondoc.AppendString(append(dst, `{"_index":`...), stringField(target, "_index"))
 	dst = jsondoc.AppendString(append(dst, `,"_id":`...), id)
 	return append(append(append(dst, `,"_source":`...), source...), '}')
 }
 
-func hasAny(v jsondoc.Value, name string) bool {
+func hasField(v jsondoc.Value, name string) bool {
 	_, ok := v.Field(name)
 	return ok
 }

@@ -22,8 +22,8 @@ func keyText(v jsondoc.Value) (string, bool) {
 
 // escapeID percent-encodes the characters that are invalid in an ID. For a part of a composite key
 // it also encodes slashes and percent signs, so that different keys yield different IDs.
-func idPart(text string, ofSeveral bool) string {
-	encoded := func(r rune) bool { return r < ' ' || r == 0x7f || r == '\\' || ofSeveral && (r == '/' || r == '%') }
+func escapeID(text string, composite bool) string {
+	encoded := func(r rune) bool { return r < ' ' || r == 0x7f || r == '\\' || composite && (r == '/' || r == '%') }
 	if !strings.ContainsFunc(text, encoded) {
 		return text
 	}
@@ -40,7 +40,7 @@ func idPart(text string, ofSeveral bool) string {
 
 // escapeTrailingSeparator percent-encodes a trailing / or |. An ID with such an ending asks the
 // server to generate an ID, so each save of the document would create a copy.
-func closed(id string) string {
+func escapeTrailingSeparator(id string) string {
 	if last := len(id) - 1; last >= 0 && (id[last] == '/' || id[last] == '|') {
 		return fmt.Sprintf("%s%%%02X", id[:last], id[last])
 	}
@@ -52,7 +52,7 @@ func closed(id string) string {
 func idOf(key jsondoc.Value) string {
 	if key.Kind() != jsondoc.Object && key.Kind() != jsondoc.Array {
 		text, _ := keyText(key)
-		return idPart(text, false)
+		return escapeID(text, false)
 	}
 	parts := make([]string, 0, key.Len())
 	for v := range key.Items() {
@@ -60,14 +60,14 @@ func idOf(key jsondoc.Value) string {
 		if v.Kind() != jsondoc.String {
 			text = string(v.Raw())
 		}
-		parts = append(parts, idPart(text, true))
+		parts = append(parts, escapeID(text, true))
 	}
 	return strings.Join(parts, "/")
 }
 
 // idFromPaths returns the ID formed by the values at the given paths. A field whose name contains a
 // dot takes precedence over a nested path.
-func idAt(doc jsondoc.Value, paths []string) (string, error) {
+func idFromPaths(doc jsondoc.Value, paths []string) (string, error) {
 	parts := make([]string, len(paths))
 	for i, path := range paths {
 		v, ok := doc.Field(path)
@@ -78,7 +78,7 @@ func idAt(doc jsondoc.Value, paths []string) (string, error) {
 		if !ok {
 			return "", invalid("the document has no string or number in %s, which is part of its key", Quote(path))
 		}
-		parts[i] = idPart(text, len(paths) > 1)
+		parts[i] = escapeID(text, len(paths) > 1)
 	}
 	return strings.Join(parts, "/"), nil
 }

@@ -38,7 +38,7 @@ func (l *Log) CountNamed(f Finding, name string) {
 }
 
 // Add adds a finding that has no count. Repeated calls add it only once.
-func (l *Log) Say(f Finding) { l.entry(f) }
+func (l *Log) Add(f Finding) { l.entry(f) }
 
 func (l *Log) entry(f Finding) *logEntry {
 	for i := range l.entries {
@@ -46,14 +46,14 @@ func (l *Log) entry(f Finding) *logEntry {
 			return &l.entries[i]
 		}
 	}
-	if len(l.entries) >= findingsMax && f != others {
-		return l.entry(others)
+	if len(l.entries) >= findingsMax && f != overflowFinding {
+		return l.entry(overflowFinding)
 	}
 	l.entries = append(l.entries, logEntry{Finding: f})
 	return &l.entries[len(l.entries)-1]
 }
 
-var others = Finding{"other items that were skipped", "compare the counts with the source"}
+var overflowFinding = Finding{"other items that were skipped", "compare the counts with the source"}
 
 // Append appends a message for each finding, to warnings if the finding has a Remedy, and otherwise
 // to notes.

@@ -13,12 +13,12 @@ func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 	for i := range v.Len() {
 		name, value := v.Entry(i)
 		before := len(c.text)
-		c.name(name)
+		c.appendName(name)
 		start := len(c.text)
-		if err := c.extended(value); err != nil {
+		if err := c.appendExtended(value); err != nil {
 			return invalid("field %s: %v", Quote(name.Str()), err)
 		}
-		if string(name.Raw()) != `"_id"` || !c.takesKey() {
+		if string(name.Raw()) != `"_id"` || !c.usesDialectKey() {
 			continue
 		}
 		if d.ID, d.Unique = c.mongoID(c.text[start:]); d.ID == "" {
@@ -26,7 +26,7 @@ func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 		}
 		c.Log.Count(Finding{What: "IDs taken from _id"})
 		// other keys are kept, because the ID does not preserve their type or parts
-		if _, own := v.Field(metadata); d.Unique && !own {
+		if _, hasMetadata := v.Field(metadata); d.Unique && !hasMetadata {
 			c.text = c.text[:before]
 		}
 	}
@@ -47,7 +47,7 @@ func (c *Converter) mongoID(key []byte) (id string, unique bool) {
 func isObjectID(s string) bool { return len(s) == 24 && isHex(s) }
 
 // appendExtended appends a value without its type wrappers.
-func (c *Converter) extended(v jsondoc.Value) error {
+func (c *Converter) appendExtended(v jsondoc.Value) error {
 	if !mayBeExtended(v) {
 		c.text = v.AppendJSON(c.text)
 		return nil
@@ -55,12 +55,12 @@ func (c *Converter) extended(v jsondoc.Value) error {
 	if name, ok := wrapperOf(v); ok {
 		return c.unwrap(name, v)
 	}
-	if v.Len() == 2 && has(v, "$ref", jsondoc.String) {
+	if v.Len() == 2 && hasKind(v, "$ref", jsondoc.String) {
 		if key, ok := v.Field("$id"); ok {
-			return c.reference(textOf(v, "$ref"), key)
+			return c.appendDBRef(stringField(v, "$ref"), key)
 		}
 	}
-	return c.each(v, (*Converter).extended)
+	return c.appendEach(v, (*Converter).appendExtended)
 }
 
 func mayBeExtended(v jsondoc.Value) bool {
@@ -69,9 +69,9 @@ func mayBeExtended(v jsondoc.Value) bool {
 
 // appendDBRef appends a DBRef as the ID that its target gets when it is imported into the named
 // collection.
-func (c *Converter) reference(collection string, key jsondoc.Value) error {
+func (c *Converter) appendDBRef(collection string, key jsondoc.Value) error {
 	start := len(c.text)
-	if err := c.extended(key); err != nil {
+	if err := c.appendExtended(key); err != nil {
 		return err
 	}
 	id, unique := c.mongoID(c.text[start:])
@@ -81,7 +81,7 @@ func (c *Converter) reference(collection string, key jsondoc.Value) error {
 	if !unique {
 		id = strings.ToLower(collection) + "/" + id
 	}
-	c.text = jsondoc.AppendString(c.text[:start], closed(id))
+	c.text = jsondoc.AppendString(c.text[:start], escapeTrailingSeparator(id))
 	c.Log.Count(Finding{What: "DBRefs converted to document IDs"})
 	return nil
 }
@@ -98,9 +98,9 @@ func wrapperOf(v jsondoc.Value) (name string, ok bool) {
 			"$timestamp", "$symbol", "$code", "$undefined", "$minKey", "$maxKey", "$dbPointer":
 			return name, true
 		}
-	case v.Len() == 2 && has(v, "$binary", jsondoc.String) && has(v, "$type", jsondoc.String):
+	case v.Len() == 2 && hasKind(v, "$binary", jsondoc.String) && hasKind(v, "$type", jsondoc.String):
 		return "$binary", true
-	case v.Len() == 2 && has(v, "$regex", jsondoc.String) && has(v, "$options", jsondoc.String):
+	case v.Len() == 2 && hasKind(v, "$regex", jsondoc.String) && hasKind(v, "$options", jsondoc.String):
 		return "$regex", true
 	}
 	return "", false

@@ -17,35 +17,35 @@ func (c *Converter) unwrap(name string, wrapper jsondoc.Value) error {
 	ok := false
 	switch name {
 	case "$oid":
-		ok = isObjectID(v.Str()) && c.put(v.Str(), "ObjectIds converted to strings")
+		ok = isObjectID(v.Str()) && c.appendString(v.Str(), "ObjectIds converted to strings")
 	case "$uuid":
-		ok = isUUID(v.Str()) && c.put(v.Str(), uuids)
+		ok = isUUID(v.Str()) && c.appendString(v.Str(), uuids)
 	case "$date":
-		ok = c.date(v)
+		ok = c.appendDate(v)
 	case "$numberInt", "$numberLong", "$numberDouble", "$numberDecimal":
-		ok = c.typedNumber(v)
+		ok = c.appendTypedNumber(v)
 	case "$binary":
 		if v.Kind() == jsondoc.String {
-			ok = c.binary(v.Str(), textOf(wrapper, "$type"))
+			ok = c.appendBinary(v.Str(), stringField(wrapper, "$type"))
 		} else {
-			ok = has(v, "base64", jsondoc.String) && c.binary(textOf(v, "base64"), textOf(v, "subType"))
+			ok = hasKind(v, "base64", jsondoc.String) && c.appendBinary(stringField(v, "base64"), stringField(v, "subType"))
 		}
 	case "$regularExpression":
-		ok = has(v, "pattern", jsondoc.String) && c.put("/"+textOf(v, "pattern")+"/"+textOf(v, "options"), expressions)
+		ok = hasKind(v, "pattern", jsondoc.String) && c.appendString("/"+stringField(v, "pattern")+"/"+stringField(v, "options"), expressions)
 	case "$regex":
-		ok = c.put("/"+v.Str()+"/"+textOf(wrapper, "$options"), expressions)
+		ok = c.appendString("/"+v.Str()+"/"+stringField(wrapper, "$options"), expressions)
 	case "$symbol", "$code":
-		ok = v.Kind() == jsondoc.String && c.put(v.Str(), "symbols and JavaScript code converted to strings")
+		ok = v.Kind() == jsondoc.String && c.appendString(v.Str(), "symbols and JavaScript code converted to strings")
 	case "$timestamp":
-		ok = has(v, "t", jsondoc.Number) && has(v, "i", jsondoc.Number)
+		ok = hasKind(v, "t", jsondoc.Number) && hasKind(v, "i", jsondoc.Number)
 		c.text = v.AppendJSON(c.text)
 		c.Log.Count(Finding{What: "timestamps converted to objects with t (seconds since 1970) and i"})
 	case "$undefined":
 		c.text, ok = append(c.text, "null"...), true
 		c.Log.Count(Finding{What: "undefined values converted to null"})
 	case "$dbPointer":
-		if key, _ := v.Field("$id"); has(v, "$ref", jsondoc.String) {
-			return c.reference(textOf(v, "$ref"), key)
+		if key, _ := v.Field("$id"); hasKind(v, "$ref", jsondoc.String) {
+			return c.appendDBRef(stringField(v, "$ref"), key)
 		}
 	default:
 		c.text, ok = wrapper.AppendJSON(c.text), true
@@ -64,30 +64,30 @@ const (
 
 // appendString appends a string, and counts the conversion that what describes. It always returns
 // true, so that it can follow a condition with &&.
-func (c *Converter) put(text, what string) bool {
+func (c *Converter) appendString(text, what string) bool {
 	c.text = jsondoc.AppendString(c.text, text)
 	c.Log.Count(Finding{What: what})
 	return true
 }
 
-func (c *Converter) typedNumber(v jsondoc.Value) bool {
+func (c *Converter) appendTypedNumber(v jsondoc.Value) bool {
 	text, _ := keyText(v)
 	switch text {
 	case "NaN", "-NaN", "Infinity", "+Infinity", "-Infinity":
 		text = strings.NewReplacer("+", "", "-N", "N").Replace(text)
-		return c.put(text, `NaN and infinities converted to the strings "NaN", "Infinity" and "-Infinity"`)
+		return c.appendString(text, `NaN and infinities converted to the strings "NaN", "Infinity" and "-Infinity"`)
 	}
 	c.Log.Count(Finding{What: "decimals and other typed numbers converted to JSON numbers"})
-	return c.number(text)
+	return c.appendNumber(text)
 }
 
 // appendDate converts a date given as a string, or as milliseconds since 1970 with or without a
 // wrapper. It reports whether v is a valid date.
-func (c *Converter) date(v jsondoc.Value) bool {
+func (c *Converter) appendDate(v jsondoc.Value) bool {
 	if v.Kind() == jsondoc.String {
 		for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05", time.DateOnly} {
 			if at, err := time.Parse(layout, strings.Replace(v.Str(), " ", "T", 1)); err == nil {
-				return c.instant(at)
+				return c.appendTime(at)
 			}
 		}
 		return false
@@ -97,10 +97,10 @@ func (c *Converter) date(v jsondoc.Value) bool {
 	}
 	text, _ := keyText(v)
 	ms, err := strconv.ParseInt(text, 10, 64)
-	return err == nil && c.instant(time.UnixMilli(ms))
+	return err == nil && c.appendTime(time.UnixMilli(ms))
 }
 
-func (c *Converter) instant(at time.Time) bool {
+func (c *Converter) appendTime(at time.Time) bool {
 	if year := at.UTC().Year(); year < 0 || year > 9999 {
 		c.text = strconv.AppendInt(c.text, at.UnixMilli(), 10)
 		c.Log.Count(Finding{"dates outside the years 0 to 9999 converted to milliseconds since 1970", "queries treat them as numbers"})
@@ -111,7 +111,7 @@ func (c *Converter) instant(at time.Time) bool {
 	return true
 }
 
-func (c *Converter) binary(data, subtype string) bool {
+func (c *Converter) appendBinary(data, subtype string) bool {
 	kind, err := strconv.ParseUint(subtype, 16, 8)
 	if err != nil {
 		return false
@@ -121,11 +121,11 @@ func (c *Converter) binary(data, subtype string) bool {
 	}
 	switch b := c.scratch; {
 	case kind == 4 && len(b) == 16:
-		return c.put(fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:]), uuids)
+		return c.appendString(fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:]), uuids)
 	case kind == 3:
-		return c.put(data, "legacy UUIDs (subtype 3), whose byte order depends on the driver, converted to Base64 strings")
+		return c.appendString(data, "legacy UUIDs (subtype 3), whose byte order depends on the driver, converted to Base64 strings")
 	case kind != 0:
-		return c.put(data, fmt.Sprintf("binary values of subtype %d converted to Base64 strings", kind))
+		return c.appendString(data, fmt.Sprintf("binary values of subtype %d converted to Base64 strings", kind))
 	}
-	return c.put(data, "binary values converted to Base64 strings")
+	return c.appendString(data, "binary values converted to Base64 strings")
 }

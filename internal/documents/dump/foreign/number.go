@@ -8,7 +8,7 @@ import (
 // appendNumber appends a decimal number with all of its digits, in JSON syntax: no plus sign, no
 // leading zeros, and digits on both sides of the point. For any other text it appends nothing and
 // returns false.
-func (c *Converter) number(text string) bool {
+func (c *Converter) appendNumber(text string) bool {
 	sign, rest := cutSign(text)
 	whole, rest := cutDigits(rest)
 	fraction := ""
@@ -19,7 +19,7 @@ func (c *Converter) number(text string) bool {
 		return false
 	}
 	if _, err := strconv.ParseFloat(text, 64); err != nil { // too large for a document
-		return c.put(text, "numbers beyond 1.8e308 converted to strings")
+		return c.appendString(text, "numbers beyond 1.8e308 converted to strings")
 	}
 	if whole = strings.TrimLeft(whole, "0"); whole == "" {
 		whole = "0"

@@ -18,7 +18,7 @@ func RavenIndex(c *Converter, v jsondoc.Value, d *Document) error {
 	switch {
 	case !ok:
 		return Plain(c, v, d)
-	case strings.HasPrefix(textOf(v, "Type"), "Auto"):
+	case strings.HasPrefix(stringField(v, "Type"), "Auto"):
 		c.Log.Count(Finding{What: "auto-indexes skipped (queries create them again)"})
 		return nil
 	case definition.Kind() != jsondoc.Object:
@@ -30,14 +30,14 @@ func RavenIndex(c *Converter, v jsondoc.Value, d *Document) error {
 // RavenValue converts an identity or a compare-exchange value whose Value is JSON encoded as a
 // string.
 func RavenValue(c *Converter, v jsondoc.Value, d *Document) error {
-	if !has(v, "Value", jsondoc.String) {
+	if !hasKind(v, "Value", jsondoc.String) {
 		return Plain(c, v, d)
 	}
-	value, err := jsondoc.Parse([]byte(textOf(v, "Value")))
+	value, err := jsondoc.Parse([]byte(stringField(v, "Value")))
 	if err != nil {
-		return invalid("the Value of %s is not JSON: %v", Quote(textOf(v, "Key")), err)
+		return invalid("the Value of %s is not JSON: %v", Quote(stringField(v, "Key")), err)
 	}
-	c.text = jsondoc.AppendString(append(c.text, `{"Key":`...), textOf(v, "Key"))
+	c.text = jsondoc.AppendString(append(c.text, `{"Key":`...), stringField(v, "Key"))
 	c.text = append(value.AppendJSON(append(c.text, `,"Value":`...)), '}')
 	return nil
 }
@@ -45,15 +45,15 @@ func RavenValue(c *Converter, v jsondoc.Value, d *Document) error {
 // RavenTombstone converts the tombstone of a document, and skips the tombstones of attachments and
 // revisions.
 func RavenTombstone(c *Converter, v jsondoc.Value, d *Document) error {
-	switch kind := textOf(v, "Type"); {
-	case !has(v, "Key", jsondoc.String):
+	switch kind := stringField(v, "Type"); {
+	case !hasKind(v, "Key", jsondoc.String):
 		return Plain(c, v, d)
 	case kind != "Document":
 		c.Log.CountNamed(Finding{What: "tombstones of other things than documents skipped"}, kind)
 		return nil
 	}
-	c.text = jsondoc.AppendString(append(c.text, `{"Id":`...), textOf(v, "Key"))
-	c.text = append(jsondoc.AppendString(append(c.text, `,"Collection":`...), textOf(v, "Collection")), '}')
+	c.text = jsondoc.AppendString(append(c.text, `{"Id":`...), stringField(v, "Key"))
+	c.text = append(jsondoc.AppendString(append(c.text, `,"Collection":`...), stringField(v, "Collection")), '}')
 	return nil
 }
 
@@ -61,11 +61,11 @@ func RavenTombstone(c *Converter, v jsondoc.Value, d *Document) error {
 // value and an etag per node, or a string if the counter was deleted. @names has the names in their
 // original casing.
 func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
-	if has(v, "Counters", jsondoc.Object) {
+	if hasKind(v, "Counters", jsondoc.Object) {
 		return Plain(c, v, d)
 	}
 	unreadable := Finding{"counters skipped because their format is unknown", "copy them with a client"}
-	id := ravenOwner(v)
+	id := ravenDocumentID(v)
 	values, _ := v.Path("Values.@vals")
 	names, _ := v.Path("Values.@names")
 	if id == "" || values.Kind() != jsondoc.Object {
@@ -83,10 +83,10 @@ func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
 			c.Log.CountNamed(unreadable, id)
 			continue
 		}
-		if written := textOf(names, name); written != "" {
+		if written := stringField(names, name); written != "" {
 			name = written
 		}
-		c.separate()
+		c.appendComma()
 		c.text = strconv.AppendInt(append(jsondoc.AppendString(c.text, name), ':'), total, 10)
 		c.Log.Count(Finding{What: "counters imported as the sum of their nodes' values"})
 	}
@@ -114,28 +114,28 @@ func sumOfParts(parts jsondoc.Value) (int64, bool) {
 // RavenSeries skips a time series segment, because its entries are in an undocumented binary
 // format.
 func RavenSeries(c *Converter, v jsondoc.Value, d *Document) error {
-	if has(v, "Entries", jsondoc.Array) {
+	if hasKind(v, "Entries", jsondoc.Array) {
 		return Plain(c, v, d)
 	}
 	if inner, ok := v.Field("@raven-data"); ok {
 		v = inner
 	}
-	c.Log.CountNamed(Finding{"time series segments skipped because Rookery cannot read RavenDB's binary format", "copy the time series with a client"}, strings.TrimSpace(ravenOwner(v)+" "+textOf(v, "Name")))
+	c.Log.CountNamed(Finding{"time series segments skipped because Rookery cannot read RavenDB's binary format", "copy the time series with a client"}, strings.TrimSpace(ravenDocumentID(v)+" "+stringField(v, "Name")))
 	return nil
 }
 
 // RavenDeletedRange skips a deleted range, because its time series is skipped too.
 func RavenDeletedRange(c *Converter, v jsondoc.Value, d *Document) error {
-	if has(v, "From", jsondoc.Number) {
+	if hasKind(v, "From", jsondoc.Number) {
 		return Plain(c, v, d)
 	}
 	c.Log.Count(Finding{What: "deleted ranges of time series skipped"})
 	return nil
 }
 
-func ravenOwner(v jsondoc.Value) string {
+func ravenDocumentID(v jsondoc.Value) string {
 	for _, name := range []string{"DocId", "DocumentId", "Id"} {
-		if id := textOf(v, name); id != "" {
+		if id := stringField(v, name); id != "" {
 			return id
 		}
 	}
@@ -149,7 +149,7 @@ func RavenBlob(v jsondoc.Value) (hash string, size int64, follows bool) {
 	length, follows := v.Field("@raven-blob-size")
 	if kind, _ := v.Path(metadata + ".@export-type"); kind.Str() == "Attachment" {
 		length, _ = v.Field("Size")
-		if hash, follows = textOf(v, "Hash"), true; hash == "" {
+		if hash, follows = stringField(v, "Hash"), true; hash == "" {
 			return "", -1, true
 		}
 	}

@@ -17,7 +17,7 @@ type Shape struct {
 	Finding
 	// Certain reports that the finding also applies if more documents follow. Otherwise, a list
 	// inside one of several documents is ordinary data.
-	Sure bool
+	Certain bool
 }
 
 // ShapeOf inspects the first document of a file that is not being converted. It returns false if
@@ -32,7 +32,7 @@ func ShapeOf(v jsondoc.Value) (Shape, bool) {
 	var found []string
 	var paths []string
 	size := 0
-	lists(v, "", 0, func(path string, list jsondoc.Value) {
+	findLists(v, "", 0, func(path string, list jsondoc.Value) {
 		if size += len(list.Raw()); len(paths) < examplesMax {
 			paths = append(paths, Quote(path))
 			found = append(found, fmt.Sprintf("%d in %s", list.Len(), Quote(path)))
@@ -51,7 +51,7 @@ func ShapeOf(v jsondoc.Value) (Shape, bool) {
 
 // findLists calls found for each outermost array of objects, and each outermost object whose values
 // are similar objects.
-func lists(v jsondoc.Value, path string, depth int, found func(path string, list jsondoc.Value)) {
+func findLists(v jsondoc.Value, path string, depth int, found func(path string, list jsondoc.Value)) {
 	switch {
 	case isList(v) && path == "":
 		found(RootPath, v)
@@ -62,7 +62,7 @@ func lists(v jsondoc.Value, path string, depth int, found func(path string, list
 			if name == "" || strings.ContainsAny(name, ".'[] ") {
 				name = "'" + strings.ReplaceAll(name, "'", "''") + "'"
 			}
-			lists(inner, path+"."+name, depth+1, found)
+			findLists(inner, path+"."+name, depth+1, found)
 		}
 	}
 }
@@ -80,7 +80,7 @@ func isList(v jsondoc.Value) bool {
 		return true
 	}
 	for name := range v.At(0).Fields() {
-		if hasAny(v.At(1), name) {
+		if hasField(v.At(1), name) {
 			return true
 		}
 	}
@@ -97,7 +97,7 @@ var envelopeNames = []string{
 
 // isEnvelope reports whether an object contains only a page of results and its paging information.
 func isEnvelope(v jsondoc.Value) bool {
-	if textOf(v, "type") == "FeatureCollection" {
+	if stringField(v, "type") == "FeatureCollection" {
 		return true
 	}
 	for name := range v.Fields() {

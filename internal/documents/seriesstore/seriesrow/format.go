@@ -34,11 +34,11 @@ const (
 	SegmentKind = 20
 	DeletedKind = 21
 
-	FieldPlace  = 0
-	FieldKey    = 1 // fields 1 to 4 of a segment row
-	FieldEtag   = 2
-	FieldVector = 3
-	FieldData   = 4
+	FieldSeriesKey = 0
+	FieldKey       = 1 // fields 1 to 4 of a segment row
+	FieldEtag      = 2
+	FieldVector    = 3
+	FieldData      = 4
 
 	FieldDeletedEtag   = 1
 	FieldDeletedVector = 2
@@ -55,8 +55,8 @@ const (
 func AppendDocument(dst, document []byte) []byte { return append(append(dst, document...), 0) }
 
 // AppendSeriesKey appends the key of a series.
-func AppendPlace(dst, document []byte, name string) []byte {
-	return append(append(AppendDocument(dst, document), timeseries.Identity(name)...), 0)
+func AppendSeriesKey(dst, document []byte, name string) []byte {
+	return append(append(AppendDocument(dst, document), timeseries.FoldName(name)...), 0)
 }
 
 // DecodeRange decodes the first and last time of a deleted range from FieldFrom and FieldTo.
@@ -88,8 +88,8 @@ func DecodeRound(to []byte) uint32 {
 }
 
 // SplitSeriesKey splits a series key into its parts. ok is false if the key is malformed.
-func SplitPlace(place []byte) (document, name string, ok bool) {
-	document, rest, ok := strings.Cut(string(place), "\x00")
+func SplitSeriesKey(seriesKey []byte) (document, name string, ok bool) {
+	document, rest, ok := strings.Cut(string(seriesKey), "\x00")
 	name, end, closed := strings.Cut(rest, "\x00")
 	return document, name, ok && closed && end == "" && document != "" && name != ""
 }

@@ -18,17 +18,17 @@ const nameBytesMax = 3 * (timeseries.NameBytesMax + timeseries.PolicyNameBytesMa
 // SegmentProblem validates a segment row. It returns the reason why no store could have written the
 // row, or "" if the row is valid. It does not verify the checksum.
 func SegmentProblem(r *row.Row) string {
-	if why := problem(r, SegmentKind, FieldEtag, FieldVector); why != "" {
-		return why
+	if reason := commonProblem(r, SegmentKind, FieldEtag, FieldVector); reason != "" {
+		return reason
 	}
-	_, name, _ := SplitPlace(r.Field(FieldPlace))
+	_, name, _ := SplitSeriesKey(r.Field(FieldSeriesKey))
 	key, err := timeseries.DecodeKey(r.Field(FieldKey))
 	if err != nil {
 		return err.Error()
 	}
 	segment, err := timeseries.Open(r.Field(FieldData))
 	if err == nil {
-		err = segment.CheckOf(timeseries.KindOf(name), key)
+		err = segment.CheckIncoming(timeseries.KindOf(name), key)
 	}
 	if err != nil {
 		return err.Error()
@@ -38,8 +38,8 @@ func SegmentProblem(r *row.Row) string {
 
 // DeletedProblem is like SegmentProblem, for the row of a deleted range.
 func DeletedProblem(r *row.Row) string {
-	if why := problem(r, DeletedKind, FieldDeletedEtag, FieldDeletedVector); why != "" {
-		return why
+	if reason := commonProblem(r, DeletedKind, FieldDeletedEtag, FieldDeletedVector); reason != "" {
+		return reason
 	}
 	from, to, err := DecodeRange(r.Field(FieldFrom), r.Field(FieldTo))
 	if err != nil {
@@ -51,15 +51,15 @@ func DeletedProblem(r *row.Row) string {
 	return ""
 }
 
-func problem(r *row.Row, kind uint8, etagField, vectorField int) string {
+func commonProblem(r *row.Row, kind uint8, etagField, vectorField int) string {
 	if r.Kind() != kind || r.Fields() != Fields {
 		return fmt.Sprintf("a row of kind %d with %d fields is another one", r.Kind(), r.Fields())
 	}
-	place := r.Field(FieldPlace)
-	if why := docrow.KeyProblem(place); why != "" {
-		return why
+	seriesKey := r.Field(FieldSeriesKey)
+	if reason := docrow.KeyProblem(seriesKey); reason != "" {
+		return reason
 	}
-	if _, name, ok := SplitPlace(place); !ok || len(name) > nameBytesMax || !utf8.ValidString(name) || timeseries.Identity(name) != name {
+	if _, name, ok := SplitSeriesKey(seriesKey); !ok || len(name) > nameBytesMax || !utf8.ValidString(name) || timeseries.FoldName(name) != name {
 		return "no time series can have its name"
 	}
 	if etag := r.Field(etagField); len(etag) != 8 || int64(binary.BigEndian.Uint64(etag)) <= 0 {

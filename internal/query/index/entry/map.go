@@ -19,7 +19,7 @@ type Map interface {
 	// Map returns the entries for item, which may be none. They are valid until the next call, or
 	// until item becomes invalid. An error is specific to the item: it is stored as an indexing
 	// error, and the item has no entries.
-	Map(ctx context.Context, item Item, world World) ([]Entry, error)
+	Map(ctx context.Context, item Item, mapCtx MapContext) ([]Entry, error)
 	// Close releases the resources of the map, such as a script runtime.
 	Close()
 }
@@ -57,7 +57,7 @@ type Item struct {
 // MapContext gives a map access to data other than its item, from the same snapshot. Reads are
 // tracked, including reads of missing data, so that the item is mapped again when that data
 // changes. Errors are not specific to the item, and a map must return them unchanged.
-type World interface {
+type MapContext interface {
 	// Load returns a document if it exists and is in the collection. An empty collection matches
 	// any.
 	Load(id, collection string) (Item, bool, error)

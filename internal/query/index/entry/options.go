@@ -36,7 +36,7 @@ type Spatial struct {
 
 // ParseIndexing returns the options for an indexing mode in a definition: Default, Exact, Search,
 // No or Highlighting.
-func Named(indexing string) (o Options, ok bool) {
+func ParseIndexing(indexing string) (o Options, ok bool) {
 	switch indexing {
 	case "", "Default":
 	case "Exact":

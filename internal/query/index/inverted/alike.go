@@ -12,50 +12,50 @@ import (
 )
 
 // StringDistance is a measure of how similarly two words are spelled.
-type Spelling uint8
+type StringDistance uint8
 
 // The supported measures.
 const (
-	Levenshtein Spelling = iota
+	Levenshtein StringDistance = iota
 	JaroWinkler
 	NGram
 )
 
 // FuzzyOptions configures Reader.Suggest.
-type Likeness struct {
-	Spelling Spelling
-	Least    float64 // 1 accepts only the same word, and 0 accepts anything
-	Most     int     // maximum number of terms to return; 0 means 15
-	Popular  bool    // order by frequency first, rather than by similarity
+type FuzzyOptions struct {
+	Distance      StringDistance
+	SimilarityMin float64 // 1 accepts only the same word, and 0 accepts anything
+	ResultsMax    int     // maximum number of terms to return; 0 means 15
+	ByFrequency   bool    // order by frequency first, rather than by similarity
 }
 
 // Suggest returns the terms of a field that are spelled similarly to word, best first, excluding
 // word itself. It scans all terms of the field.
-func (r *Reader) Alike(ctx context.Context, field, word string, like Likeness) ([]Term, error) {
-	s := newSearch(ctx, r, 0)
+func (r *Reader) Suggest(ctx context.Context, field, word string, opts FuzzyOptions) ([]Term, error) {
+	s := newSearcher(ctx, r, 0)
 	f, err := s.field(field)
 	if f == nil || err != nil {
 		return nil, err
 	}
-	sought := []byte(word)
+	target := []byte(word)
 	if !f.exact {
-		sought = appendFolded(nil, sought)
+		target = appendFolded(nil, target)
 	}
-	texts, err := s.textsFrom(f, nil, false)
+	texts, err := s.iterateTexts(f, nil, false)
 	if err != nil {
 		return nil, err
 	}
-	if like.Most <= 0 {
-		like.Most = 15
+	if opts.ResultsMax <= 0 {
+		opts.ResultsMax = 15
 	}
-	best := alikes{order: compareAlikes(like.Popular), most: like.Most}
-	runes := utf8.RuneCount(sought)
+	best := topSuggestions{order: suggestionOrder(opts.ByFrequency), limit: opts.ResultsMax}
+	runes := utf8.RuneCount(target)
 	for texts.next() {
-		if like.Spelling == Levenshtein && tooLong(runes, utf8.RuneCount(texts.text), like.Least) || bytes.Equal(texts.text, sought) {
+		if opts.Distance == Levenshtein && lengthsDifferTooMuch(runes, utf8.RuneCount(texts.text), opts.SimilarityMin) || bytes.Equal(texts.text, target) {
 			continue
 		}
-		if how := like.compare(sought, texts.text); how >= like.Least && how > 0 {
-			best.add(alike{Term{string(texts.text), texts.count(s.size)}, how})
+		if similarity := opts.similarity(target, texts.text); similarity >= opts.SimilarityMin && similarity > 0 {
+			best.add(suggestion{Term{string(texts.text), texts.count(s.rowLimit)}, similarity})
 		}
 	}
 	return best.terms(), texts.err()
@@ -63,56 +63,56 @@ func (r *Reader) Alike(ctx context.Context, field, word string, like Likeness) (
 
 // lengthsDifferTooMuch reports whether strings of a and b characters cannot reach the minimum
 // Levenshtein similarity.
-func tooLong(a, b int, least float64) bool {
-	return float64(max(a, b)-min(a, b)) > (1-least)*float64(min(a, b))+1e-9
+func lengthsDifferTooMuch(a, b int, similarityMin float64) bool {
+	return float64(max(a, b)-min(a, b)) > (1-similarityMin)*float64(min(a, b))+1e-9
 }
 
-func (l *Likeness) compare(a, b []byte) float64 {
-	switch l.Spelling {
+func (l *FuzzyOptions) similarity(a, b []byte) float64 {
+	switch l.Distance {
 	case JaroWinkler:
 		return text.JaroWinkler(a, b)
 	case NGram:
-		return text.SharedPairs(a, b)
+		return text.BigramSimilarity(a, b)
 	default:
 		return text.Similarity(a, b)
 	}
 }
 
-type alike struct {
+type suggestion struct {
 	Term
-	how float64
+	similarity float64
 }
 
 // topSuggestions keeps the best suggestions seen so far.
-type alikes struct {
-	order func(a, b alike) int
-	most  int
-	all   []alike
+type topSuggestions struct {
+	order func(a, b suggestion) int
+	limit int
+	all   []suggestion
 }
 
-func compareAlikes(popular bool) func(a, b alike) int {
-	return func(a, b alike) int {
-		rows, how := cmp.Compare(b.Rows, a.Rows), cmp.Compare(b.how, a.how)
-		if popular {
-			return cmp.Or(rows, how, cmp.Compare(a.Text, b.Text))
+func suggestionOrder(byFrequency bool) func(a, b suggestion) int {
+	return func(a, b suggestion) int {
+		rows, similarity := cmp.Compare(b.Rows, a.Rows), cmp.Compare(b.similarity, a.similarity)
+		if byFrequency {
+			return cmp.Or(rows, similarity, cmp.Compare(a.Text, b.Text))
 		}
-		return cmp.Or(how, rows, cmp.Compare(a.Text, b.Text))
+		return cmp.Or(similarity, rows, cmp.Compare(a.Text, b.Text))
 	}
 }
 
-func (b *alikes) add(a alike) {
-	if b.all = append(b.all, a); len(b.all) >= min(2*b.most, math.MaxInt32) && len(b.all) > 64 {
-		b.cut()
+func (b *topSuggestions) add(a suggestion) {
+	if b.all = append(b.all, a); len(b.all) >= min(2*b.limit, math.MaxInt32) && len(b.all) > 64 {
+		b.truncate()
 	}
 }
 
-func (b *alikes) cut() {
+func (b *topSuggestions) truncate() {
 	slices.SortFunc(b.all, b.order)
-	b.all = b.all[:min(len(b.all), b.most)]
+	b.all = b.all[:min(len(b.all), b.limit)]
 }
 
-func (b *alikes) terms() []Term {
-	b.cut()
+func (b *topSuggestions) terms() []Term {
+	b.truncate()
 	terms := make([]Term, len(b.all))
 	for i, a := range b.all {
 		terms[i] = a.Term

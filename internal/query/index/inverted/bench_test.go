@@ -72,7 +72,7 @@ func build(b *testing.B, env *storage.Env, w *inverted.Writer, o *orders, batch,
 	b.Helper()
 	for i := range o.ids {
 		o.put(b, w, i, fields)
-		if w.Documents() == batch || i+1 == len(o.ids) {
+		if w.DocumentCount() == batch || i+1 == len(o.ids) {
 			if err := env.Update(w.Flush); err != nil {
 				b.Fatal(err)
 			}
@@ -177,7 +177,7 @@ func BenchmarkBuildFullText(b *testing.B) {
 			if err := w.Put(fmt.Sprintf("posts/%d-A", i), []entry.Entry{{Fields: []entry.Field{field}}}); err != nil {
 				b.Fatal(err)
 			}
-			if w.Documents() == 8192 || i+1 == count {
+			if w.DocumentCount() == 8192 || i+1 == count {
 				if err := env.Update(w.Flush); err != nil {
 					b.Fatal(err)
 				}

@@ -22,14 +22,14 @@ import (
 // pruning never changes the result.
 
 // scoredRow is a row with its score.
-type fit struct {
+type scoredRow struct {
 	score float64
 	row   uint32
-	known bool
+	valid bool
 }
 
 // compare orders rows by descending score, and then by row number.
-func (a fit) compare(b fit) int {
+func (a scoredRow) compare(b scoredRow) int {
 	switch {
 	case a.score > b.score:
 		return -1
@@ -46,7 +46,7 @@ func (a fit) compare(b fit) int {
 
 // defaultTopK is the number of rows to find in the first pass if the caller gives no estimate. It
 // is small in tests, to exercise the later passes.
-func usualPage() int {
+func defaultTopK() int {
 	if invariant.Enabled {
 		return 2
 	}
@@ -55,15 +55,15 @@ func usualPage() int {
 
 // ranked yields the rows by descending score, with ties in row order. expected is the number of
 // rows that the caller will probably take, or 0 if unknown. Taking more causes further passes.
-func (c *scoring) ranked(likely int) iter.Seq2[uint32, error] {
+func (c *scorer) ranked(expected int) iter.Seq2[uint32, error] {
 	return func(yield func(uint32, error) bool) {
-		n := likely
+		n := expected
 		if n <= 0 {
-			n = usualPage()
+			n = defaultTopK()
 		}
 		for left := c.rows.count; left > 0; n *= 8 { // a caller that takes more than expected usually takes many
 			n = min(n, heapRowsMax())
-			best, err := c.bestBehind(c.last, n)
+			best, err := c.topAfter(c.last, n)
 			if err != nil {
 				yield(0, err)
 				return
@@ -82,111 +82,111 @@ func (c *scoring) ranked(likely int) iter.Seq2[uint32, error] {
 
 // topAfter returns the best n rows that rank after last, or the best n overall if last is not
 // valid.
-func (c *scoring) bestBehind(last fit, n int) ([]fit, error) {
-	best := make([]fit, 0, min(c.rows.count, 2*n))
-	hopes := c.newHopes()
+func (c *scorer) topAfter(last scoredRow, n int) ([]scoredRow, error) {
+	best := make([]scoredRow, 0, min(c.rows.count, 2*n))
+	pruner := c.newPruner()
 	for at, ok := c.rows.next(0); ok; at, ok = c.rows.next(at + 1) {
-		c.enter(at)
-		rows := c.rows.of(at)
-		hopes.keep(&rows)
+		c.moveToWindow(at)
+		rows := c.rows.window(at)
+		pruner.prune(&rows)
 		if err := c.spend(1 + countBits(rows[:])); err != nil {
 			return nil, err
 		}
 		if rows == (window{}) {
 			continue
 		}
-		if err := c.fill(&rows); err != nil {
+		if err := c.scoreWindow(&rows); err != nil {
 			return nil, err
 		}
 		for low := range rows.all() {
-			next := fit{c.scores[low], at*windowRows + low, true}
-			if next.score < hopes.least.score && hopes.least.known {
+			next := scoredRow{c.scores[low], at*windowRows + low, true}
+			if next.score < pruner.threshold.score && pruner.threshold.valid {
 				continue // the common case
 			}
-			if hopes.least.known && next.compare(hopes.least) > 0 || last.known && next.compare(last) <= 0 {
+			if pruner.threshold.valid && next.compare(pruner.threshold) > 0 || last.valid && next.compare(last) <= 0 {
 				continue
 			}
 			if best = append(best, next); len(best) == 2*n {
-				best = firstOf(best, n)
-				hopes.raise(best[n-1])
+				best = topN(best, n)
+				pruner.raiseThreshold(best[n-1])
 			}
 		}
 	}
-	return firstOf(best, n), nil
+	return topN(best, n), nil
 }
 
-func firstOf(best []fit, n int) []fit {
-	slices.SortFunc(best, fit.compare)
+func topN(best []scoredRow, n int) []scoredRow {
+	slices.SortFunc(best, scoredRow.compare)
 	return best[:min(n, len(best))]
 }
 
 // topKPruner skips rows that can no longer reach the top k results.
-type hopes struct {
-	least  fit     // the kth best row so far; not valid until enough rows were seen
-	parts  []*part // the clauses with the highest bounds; the bounds of the others sum to restMax
-	rest   float64
-	enough []uint // minimal subsets of clauses, as bit masks, whose bounds can exceed the threshold
+type topKPruner struct {
+	threshold  scoredRow       // the kth best row so far; not valid until enough rows were seen
+	clauses    []*clauseScorer // the clauses with the highest bounds; the bounds of the others sum to restMax
+	restMax    float64
+	sufficient []uint // minimal subsets of clauses, as bit masks, whose bounds can exceed the threshold
 }
 
 // prunerClausesMax limits the clauses that are tracked individually. Six clauses have at most 20
 // minimal subsets.
-const hopesParts = 6
+const prunerClausesMax = 6
 
-func (c *scoring) newHopes() *hopes {
-	h := &hopes{enough: []uint{0}}
-	for i := range c.parts {
-		h.parts = append(h.parts, &c.parts[i])
+func (c *scorer) newPruner() *topKPruner {
+	h := &topKPruner{sufficient: []uint{0}}
+	for i := range c.clauses {
+		h.clauses = append(h.clauses, &c.clauses[i])
 	}
-	slices.SortStableFunc(h.parts, func(a, b *part) int { return cmp.Compare(b.most, a.most) })
-	if len(h.parts) > hopesParts {
-		for _, p := range h.parts[hopesParts:] {
-			h.rest += p.most
+	slices.SortStableFunc(h.clauses, func(a, b *clauseScorer) int { return cmp.Compare(b.maxScore, a.maxScore) })
+	if len(h.clauses) > prunerClausesMax {
+		for _, p := range h.clauses[prunerClausesMax:] {
+			h.restMax += p.maxScore
 		}
-		h.parts = h.parts[:hopesParts]
+		h.clauses = h.clauses[:prunerClausesMax]
 	}
 	return h
 }
 
 // raiseThreshold sets a new kth best row and recomputes the minimal sufficient subsets.
-func (h *hopes) raise(least fit) {
-	h.least, h.enough = least, h.enough[:0]
-	for parts := range uint(1) << len(h.parts) {
-		smallest := h.suffice(parts)
-		for left := parts; left != 0; left &= left - 1 {
-			smallest = smallest && !h.suffice(parts&^(left&-left))
+func (h *topKPruner) raiseThreshold(threshold scoredRow) {
+	h.threshold, h.sufficient = threshold, h.sufficient[:0]
+	for subset := range uint(1) << len(h.clauses) {
+		minimal := h.canCompete(subset)
+		for left := subset; left != 0; left &= left - 1 {
+			minimal = minimal && !h.canCompete(subset&^(left&-left))
 		}
-		if smallest {
-			h.enough = append(h.enough, parts)
+		if minimal {
+			h.sufficient = append(h.sufficient, subset)
 		}
 	}
 }
 
 // canCompete reports whether a row that matches only this subset of clauses can score above the
 // threshold. An equal score is not enough, because the later row loses the tie.
-func (h *hopes) suffice(parts uint) bool {
+func (h *topKPruner) canCompete(subset uint) bool {
 	const rounding = 1 + 1e-9 // allows for rounding differences that depend on the order of addition
-	most := h.rest
-	for ; parts != 0; parts &= parts - 1 {
-		most += h.parts[bits.TrailingZeros(parts)].most
+	bound := h.restMax
+	for ; subset != 0; subset &= subset - 1 {
+		bound += h.clauses[bits.TrailingZeros(subset)].maxScore
 	}
-	return h.least.score <= 0 || math.IsNaN(h.least.score) || most*rounding > h.least.score
+	return h.threshold.score <= 0 || math.IsNaN(h.threshold.score) || bound*rounding > h.threshold.score
 }
 
 // prune removes the non-competitive rows from rows, which must belong to the current window of the
 // clauses.
-func (h *hopes) keep(rows *window) {
-	if len(h.enough) == 1 && h.enough[0] == 0 {
+func (h *topKPruner) prune(rows *window) {
+	if len(h.sufficient) == 1 && h.sufficient[0] == 0 {
 		return
 	}
 	for i := range rows {
-		some := uint64(0)
-		for _, parts := range h.enough {
+		competitive := uint64(0)
+		for _, subset := range h.sufficient {
 			all := rows[i]
-			for ; parts != 0; parts &= parts - 1 {
-				all &= h.parts[bits.TrailingZeros(parts)].here[i]
+			for ; subset != 0; subset &= subset - 1 {
+				all &= h.clauses[bits.TrailingZeros(subset)].current[i]
 			}
-			some |= all
+			competitive |= all
 		}
-		rows[i] = some
+		rows[i] = competitive
 	}
 }

@@ -14,9 +14,9 @@ import (
 
 // drawWords appends words with a Zipf distribution, as in natural language.
 func drawWords(dst []byte, seed uint64, count int) []byte {
-	often := rand.NewZipf(rand.New(rand.NewPCG(1, seed)), 1.1, 4, 30_000)
+	zipf := rand.NewZipf(rand.New(rand.NewPCG(1, seed)), 1.1, 4, 30_000)
 	for range count {
-		dst = fmt.Appendf(dst, "w%d ", often.Uint64())
+		dst = fmt.Appendf(dst, "w%d ", zipf.Uint64())
 	}
 	return dst
 }
@@ -34,7 +34,7 @@ func BenchmarkSearchBest(b *testing.B) {
 		if err := w.Put(fmt.Sprintf("posts/%d-A", i), []entry.Entry{{Fields: []entry.Field{field}}}); err != nil {
 			b.Fatal(err)
 		}
-		if w.Documents() == 8192 || i+1 == count {
+		if w.DocumentCount() == 8192 || i+1 == count {
 			if err := env.Update(w.Flush); err != nil {
 				b.Fatal(err)
 			}
@@ -46,11 +46,11 @@ func BenchmarkSearchBest(b *testing.B) {
 	for _, words := range []int{1, 2, 5} {
 		b.Run(fmt.Sprintf("words=%d", words), func(b *testing.B) {
 			b.ReportAllocs()
-			asked := uint64(0)
+			seed := uint64(0)
 			start := cpuTime()
 			for b.Loop() {
-				asked++
-				q := inverted.Request{Query: inverted.Search{Field: "text", Text: string(drawWords(nil, asked, words))}, Likely: 10}
+				seed++
+				q := inverted.Request{Query: inverted.Search{Field: "text", Text: string(drawWords(nil, seed, words))}, ExpectedHits: 10}
 				err := env.View(func(tx *storage.ReadTx) error { return takeTen(b, tx, q) })
 				if err != nil {
 					b.Fatal(err)

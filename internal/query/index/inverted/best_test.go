@@ -25,11 +25,11 @@ type ranking struct {
 }
 
 type rankedRow struct {
-	id             string
-	number         uint64
-	words          []string
-	kind           string
-	boost, ofField float64
+	id                string
+	number            uint64
+	words             []string
+	kind              string
+	boost, fieldBoost float64
 }
 
 // newRanking indexes enough rows for several windows, with both very common and rare words.
@@ -38,16 +38,16 @@ func newRanking(t *testing.T, boosted bool) *ranking {
 	r := &ranking{x: newIndex(t)}
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range 1700 {
-		row := rankedRow{id: fmt.Sprintf("d/%d", i), kind: string(rune('a' + random.IntN(3))), boost: 1, ofField: 1}
+		row := rankedRow{id: fmt.Sprintf("d/%d", i), kind: string(rune('a' + random.IntN(3))), boost: 1, fieldBoost: 1}
 		for range 1 + random.IntN(20) {
 			row.words = append(row.words, fmt.Sprintf("w%d", int(40*math.Pow(random.Float64(), 3))))
 		}
 		if boosted && i%5 == 0 {
-			row.boost, row.ofField = 0.5+random.Float64(), 3*random.Float64()
+			row.boost, row.fieldBoost = 0.5+random.Float64(), 3*random.Float64()
 		}
 		r.rows, r.words = append(r.rows, row), r.words+len(row.words)
 		fields := []entry.Field{
-			{Name: "text", Value: doc(t, strings.Join(row.words, " ")).Root(), Boost: row.ofField},
+			{Name: "text", Value: doc(t, strings.Join(row.words, " ")).Root(), Boost: row.fieldBoost},
 			{Name: "a", Value: doc(t, row.kind).Root()},
 		}
 		if err := r.x.w.Put(row.id, []entry.Entry{{Boost: row.boost, Fields: fields}}); err != nil {
@@ -94,7 +94,7 @@ func (r *ranking) holds(row *rankedRow, q inverted.Query) bool {
 }
 
 // idf returns the inverse document frequency of q.
-func (r *ranking) rarity(q inverted.Query) float64 {
+func (r *ranking) idf(q inverted.Query) float64 {
 	n := 0.0
 	for _, row := range r.rows {
 		if r.holds(&row, q) {
@@ -105,17 +105,17 @@ func (r *ranking) rarity(q inverted.Query) float64 {
 }
 
 // clauseScore returns the score that one clause gives a row.
-type worth func(row *rankedRow) float64
+type clauseScore func(row *rankedRow) float64
 
 // clauses returns the clauses of q in the order in which their scores are added.
-func (r *ranking) parts(q inverted.Query, factor float64) (all []worth) {
+func (r *ranking) clauses(q inverted.Query, factor float64) (all []clauseScore) {
 	switch q := q.(type) {
 	case inverted.Equal:
-		weight := factor * r.rarity(q)
-		return []worth{func(*rankedRow) float64 { return weight }}
+		weight := factor * r.idf(q)
+		return []clauseScore{func(*rankedRow) float64 { return weight }}
 	case inverted.Search:
 		for word := range strings.FieldsSeq(q.Text) {
-			weight := factor * r.rarity(inverted.Search{Text: word})
+			weight := factor * r.idf(inverted.Search{Text: word})
 			all = append(all, func(row *rankedRow) float64 {
 				n := 0.0
 				for _, w := range row.words {
@@ -123,18 +123,18 @@ func (r *ranking) parts(q inverted.Query, factor float64) (all []worth) {
 						n++
 					}
 				}
-				return weight * (n * 2.2 / (n + 1.2*(0.25+0.75*float64(len(row.words))/(float64(r.words)/float64(len(r.rows)))))) * row.ofField
+				return weight * (n * 2.2 / (n + 1.2*(0.25+0.75*float64(len(row.words))/(float64(r.words)/float64(len(r.rows)))))) * row.fieldBoost
 			})
 		}
 	case inverted.Boost:
-		return r.parts(q.Term, factor*q.Factor)
+		return r.clauses(q.Term, factor*q.Factor)
 	case inverted.And:
 		for _, q := range q.Terms {
-			all = append(all, r.parts(q, factor)...)
+			all = append(all, r.clauses(q, factor)...)
 		}
 	case inverted.Or:
 		for _, q := range q.Terms {
-			for _, part := range r.parts(q, factor) {
+			for _, part := range r.clauses(q, factor) {
 				all = append(all, func(row *rankedRow) float64 {
 					if !r.holds(row, q) {
 						return 0
@@ -174,7 +174,7 @@ func (r *ranking) drawQuery(t *rapid.T, depth int) inverted.Query {
 
 // However many hits are expected or taken, they come in score order, none is missing, and the
 // scores equal the formula bit for bit.
-func TestSearch_RanksByTheFormula(t *testing.T) {
+func TestSearch_RanksByBM25(t *testing.T) {
 	for _, boosted := range []bool{false, true} {
 		t.Run(fmt.Sprintf("boosted=%t", boosted), func(t *testing.T) {
 			r := newRanking(t, boosted)
@@ -186,16 +186,16 @@ func TestSearch_RanksByTheFormula(t *testing.T) {
 	}
 }
 
-func (r *ranking) wantRanked(t *rapid.T, q inverted.Query, likely, taken int) {
+func (r *ranking) wantRanked(t *rapid.T, q inverted.Query, expected, taken int) {
 	t.Helper()
 	var want []inverted.Hit
-	parts := r.parts(q, 1)
+	clauses := r.clauses(q, 1)
 	for _, row := range r.rows {
 		if !r.holds(&row, q) {
 			continue
 		}
 		score := 0.0
-		for _, part := range parts {
+		for _, part := range clauses {
 			score += part(&row)
 		}
 		want = append(want, inverted.Hit{Row: row.number, ID: row.id, Score: score * row.boost})
@@ -207,7 +207,7 @@ func (r *ranking) wantRanked(t *rapid.T, q inverted.Query, likely, taken int) {
 			t.Fatal(err)
 		}
 		order := []inverted.Order{{By: inverted.ByScore}}
-		result, err := reader.Search(t.Context(), inverted.Request{Query: q, Order: order, Likely: likely})
+		result, err := reader.Search(t.Context(), inverted.Request{Query: q, Order: order, ExpectedHits: expected})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -26,22 +26,22 @@ const (
 
 // postingChange adds a row to a posting list or removes it. Changes sort by row, with a removal
 // before an addition.
-type change uint64
+type postingChange uint64
 
-func comes(row uint32) change { return change(row)<<1 | 1 }
-func goes(row uint32) change  { return change(row) << 1 }
+func addPosting(row uint32) postingChange    { return postingChange(row)<<1 | 1 }
+func removePosting(row uint32) postingChange { return postingChange(row) << 1 }
 
-func (c change) row() uint32   { return uint32(c >> 1) }
-func (c change) comes() bool   { return c&1 != 0 }
-func (c change) block() uint32 { return c.row() >> blockBits }
-func (c change) low() uint16   { return uint16(c.row() & (blockRows - 1)) }
+func (c postingChange) row() uint32   { return uint32(c >> 1) }
+func (c postingChange) isAdd() bool   { return c&1 != 0 }
+func (c postingChange) block() uint32 { return c.row() >> blockBits }
+func (c postingChange) low() uint16   { return uint16(c.row() & (blockRows - 1)) }
 
 // appendBlock appends the block that results from applying changes to old. The changes must be
 // sorted and belong to that block. A row that is both removed and added is present afterwards.
 // Nothing is appended if the block becomes empty.
-func appendBlock(dst, old []byte, changes []change) []byte {
-	if isLarge(old) || len(old)/2+len(changes) > listRowsMax {
-		return appendLargeBlock(dst, old, changes)
+func appendBlock(dst, old []byte, changes []postingChange) []byte {
+	if isBitmapBlock(old) || len(old)/2+len(changes) > listRowsMax {
+		return appendBitmapBlock(dst, old, changes)
 	}
 	for i := 0; i < len(changes); {
 		c := changes[i]
@@ -54,7 +54,7 @@ func appendBlock(dst, old []byte, changes []change) []byte {
 		if len(old) > 0 && binary.LittleEndian.Uint16(old) == c.low() {
 			old = old[2:]
 		}
-		if c.comes() {
+		if c.isAdd() {
 			dst = binary.LittleEndian.AppendUint16(dst, c.low())
 		}
 	}
@@ -62,14 +62,14 @@ func appendBlock(dst, old []byte, changes []change) []byte {
 }
 
 // isBitmapBlock reports whether a stored block is a bitmap or a full block, rather than a list.
-func isLarge(block []byte) bool { return len(block) == bitmapBytes || len(block) == 1 }
+func isBitmapBlock(block []byte) bool { return len(block) == bitmapBytes || len(block) == 1 }
 
-func appendLargeBlock(dst, old []byte, changes []change) []byte {
+func appendBitmapBlock(dst, old []byte, changes []postingChange) []byte {
 	var rows bitmap
 	rows.add(old)
 	for i, c := range changes {
 		word, bit := c.low()/64, uint64(1)<<(c.low()%64)
-		if c.comes() {
+		if c.isAdd() {
 			rows[word] |= bit
 		} else if i+1 == len(changes) || changes[i+1].row() != c.row() {
 			rows[word] &^= bit
@@ -125,8 +125,8 @@ func (b *bitmap) appendTo(dst []byte) []byte {
 }
 
 // firstInBlock returns the first row of a stored block, relative to the start of the block.
-func lowest(block []byte) uint16 {
-	if !isLarge(block) {
+func firstInBlock(block []byte) uint16 {
+	if !isBitmapBlock(block) {
 		return binary.LittleEndian.Uint16(block)
 	}
 	var rows bitmap
@@ -142,7 +142,7 @@ func lowest(block []byte) uint16 {
 // checkBlock describes what is wrong with a stored block, or returns "" if it is valid.
 func checkBlock(block []byte) string {
 	switch {
-	case isLarge(block):
+	case isBitmapBlock(block):
 		var rows bitmap
 		rows.add(block)
 		if !bytes.Equal(rows.appendTo(nil), block) {

@@ -2,8 +2,8 @@ package inverted
 
 // boundsOf returns a range such that every row that matches q has a value of f within it, or nil if
 // no such range is known. A scan in the order of f can start and end at these bounds.
-func boundsOf(q Query, f *Field) *interval {
-	r := &interval{field: f}
+func boundsOf(q Query, f *Field) *termRange {
+	r := &termRange{field: f}
 	if f.isFullText() || !r.narrow(q) {
 		return nil
 	}
@@ -12,7 +12,7 @@ func boundsOf(q Query, f *Field) *interval {
 
 // narrow adopts the bounds that q implies, as long as they are of one kind, and reports whether r
 // has any bounds. It need not find the tightest ones.
-func (r *interval) narrow(q Query) bool {
+func (r *termRange) narrow(q Query) bool {
 	switch q := q.(type) {
 	case And:
 		for _, term := range q.Terms {
@@ -22,19 +22,19 @@ func (r *interval) narrow(q Query) bool {
 		r.narrow(q.Term)
 	case Equal:
 		if q.Field == r.field.Name && !q.Value.IsNull() {
-			term := r.field.appendSought(nil, q.Value)
-			r.take(&interval{low: term, high: term})
+			term := r.field.appendQueryTerm(nil, q.Value)
+			r.mergeBounds(&termRange{low: term, high: term})
 		}
 	case Range:
 		if q.Field == r.field.Name {
-			r.take(newInterval(r.field, &q))
+			r.mergeBounds(newTermRange(r.field, &q))
 		}
 	}
-	return !r.isOpen()
+	return !r.isUnbounded()
 }
 
-func (r *interval) take(other *interval) {
-	if !r.isOpen() && !other.isOpen() && r.hasNumbers() != other.hasNumbers() {
+func (r *termRange) mergeBounds(other *termRange) {
+	if !r.isUnbounded() && !other.isUnbounded() && r.isNumeric() != other.isNumeric() {
 		return
 	}
 	if r.low == nil {
@@ -47,18 +47,18 @@ func (r *interval) take(other *interval) {
 
 // keyRange returns the keys between which the terms of one kind in the range are stored. It
 // includes all long terms that share their key prefix with a bound.
-func (r *interval) keys(mark byte) (from, to []byte) {
-	from, to = keyOf(r.field.number, []byte{mark}), keyOf(r.field.number, []byte{mark + 1})
+func (r *termRange) keyRange(mark byte) (from, to []byte) {
+	from, to = fieldKey(r.field.number, []byte{mark}), fieldKey(r.field.number, []byte{mark + 1})
 	if r.low != nil {
-		from = keyOf(r.field.number, r.low[:min(len(r.low), termBytesMax)])
+		from = fieldKey(r.field.number, r.low[:min(len(r.low), termBytesMax)])
 		if r.lowOpen && !isLong(r.low) {
-			from = behind(from)
+			from = prefixEnd(from)
 		}
 	}
 	if r.high != nil {
-		to = keyOf(r.field.number, r.high[:min(len(r.high), termBytesMax)])
+		to = fieldKey(r.field.number, r.high[:min(len(r.high), termBytesMax)])
 		if !r.highOpen || isLong(r.high) {
-			to = behind(to)
+			to = prefixEnd(to)
 		}
 	}
 	return from, to

@@ -14,7 +14,7 @@ import (
 
 // The order is the same if the query has a range on the sort field, although the scan then starts
 // in the middle.
-func TestSearch_OrderedByTheFieldOfARange(t *testing.T) {
+func TestSearch_OrderByRangeField(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x, m := newIndex(t), model{}
 		defer func() { x.close(t) }()
@@ -41,10 +41,10 @@ func TestSearch_OrderedByTheFieldOfARange(t *testing.T) {
 				}
 			}
 			orders := []inverted.Order{{
-				By:         rapid.SampledFrom([]inverted.By{inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble}).Draw(t, "by"),
+				By:         rapid.SampledFrom([]inverted.SortType{inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble}).Draw(t, "by"),
 				Field:      "a",
 				Descending: rapid.Bool().Draw(t, "descending"),
-				Nulls:      rapid.SampledFrom([]inverted.Nulls{inverted.NullsUsual, inverted.NullsFirst, inverted.NullsLast}).Draw(t, "nulls"),
+				Nulls:      rapid.SampledFrom([]inverted.Nulls{inverted.NullsDefault, inverted.NullsFirst, inverted.NullsLast}).Draw(t, "nulls"),
 			}, {By: inverted.ByValue, Field: "b"}}
 			wantSame(t, x, m, all, orders)
 		}
@@ -53,7 +53,7 @@ func TestSearch_OrderedByTheFieldOfARange(t *testing.T) {
 
 // The first page costs no more than counting the matches, in either direction and wherever the
 // range is.
-func TestSearch_BeginsAPageAtTheRange(t *testing.T) {
+func TestSearch_OrderedScanStartsAtRange(t *testing.T) {
 	const rows = 4000
 	x := newIndex(t)
 	defer x.close(t)
@@ -61,7 +61,7 @@ func TestSearch_BeginsAPageAtTheRange(t *testing.T) {
 		x.put(t, fmt.Sprintf("d/%d", i), doc(t, map[string]any{"a": i, "text": "no", "exact": fmt.Sprintf("n%05d", i)}))
 	}
 	x.flush(t)
-	f := func(field string, low, high any, by inverted.By, descending bool) {
+	f := func(field string, low, high any, by inverted.SortType, descending bool) {
 		t.Helper()
 		q := inverted.Range{Field: field}
 		for _, bound := range []struct {
@@ -99,7 +99,7 @@ func TestSearch_BeginsAPageAtTheRange(t *testing.T) {
 		})
 	}
 	for _, descending := range []bool{false, true} {
-		for _, by := range []inverted.By{inverted.ByValue, inverted.ByLong, inverted.ByDouble} {
+		for _, by := range []inverted.SortType{inverted.ByValue, inverted.ByLong, inverted.ByDouble} {
 			f("a", rows*3/4, nil, by, descending)
 			f("a", nil, rows/4-1, by, descending)
 		}

@@ -12,7 +12,7 @@ import (
 
 // A search that is too expensive fails with a *BudgetError, and a canceled one fails with the
 // context's error.
-func TestSearch_EndsWithItsBudget(t *testing.T) {
+func TestSearch_StopsOnBudgetOrCancel(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)
 	for i := range 3000 {
@@ -49,9 +49,9 @@ func TestSearch_EndsWithItsBudget(t *testing.T) {
 				t.Errorf("%s with a budget: %v", name, err)
 			}
 			q.TermsMax = 0
-			ended, cancel := context.WithCancel(t.Context())
+			canceled, cancel := context.WithCancel(t.Context())
 			cancel()
-			if err := run(ended); !errors.Is(err, context.Canceled) {
+			if err := run(canceled); !errors.Is(err, context.Canceled) {
 				t.Errorf("%s after cancellation: %v", name, err)
 			}
 		})

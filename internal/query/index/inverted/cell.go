@@ -8,7 +8,7 @@ import (
 )
 
 // appendFieldData appends one field of a row's record to the arena; see docs/format/inverted.md.
-func (w *Writer) appendCell(f *Field, v *entry.Field) error {
+func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 	flags := uint64(0)
 	body := w.flush.scratch[:0]
 	if v.Boost != 0 && v.Boost != 1 {
@@ -30,23 +30,23 @@ func (w *Writer) appendCell(f *Field, v *entry.Field) error {
 	switch {
 	case f.Options.Indexing == entry.No:
 	case f.Options.Spatial != nil:
-		body, err = f.appendPlaces(body, v.Value)
+		body, err = f.appendSpatialTerms(body, v.Value)
 	case f.isFullText():
-		flags |= flagWords
-		w.words.read(f.analyzer, v)
-		body = binary.AppendUvarint(body, uint64(len(w.words.places)))
-		body = append(append(body, w.words.places...), w.words.terms...)
+		flags |= flagPositions
+		w.analyzed.analyze(f.analyzer, v)
+		body = binary.AppendUvarint(body, uint64(len(w.analyzed.positions)))
+		body = append(append(body, w.analyzed.positions...), w.analyzed.terms...)
 	default:
 		body = appendTerms(body, v.Value, f.exact)
 		for _, more := range v.More {
 			body = appendTerms(body, more, f.exact)
 		}
 		if len(body) == start { // an empty array: the field still exists
-			body = append(body, markWordless)
+			body = append(body, markEmpty)
 		}
 	}
 	w.flush.scratch = body
-	w.arena = binary.AppendUvarint(w.arena, uint64(f.number)<<cellFlags|flags)
+	w.arena = binary.AppendUvarint(w.arena, uint64(f.number)<<fieldFlagBits|flags)
 	w.arena = binary.AppendUvarint(w.arena, uint64(len(body)))
 	w.arena = append(w.arena, body...)
 	return err

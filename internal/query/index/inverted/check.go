@@ -16,7 +16,7 @@ import (
 // The structure of the trees themselves is checked by package storage.
 func Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
-		c := checker{yield: yield, fields: map[uint16]*Field{rowField: {}}, lengths: map[uint16]lengths{}}
+		c := checker{yield: yield, fields: map[uint16]*Field{metaField: {}}, lengths: map[uint16]lengthStats{}}
 		r, err := NewReader(tx)
 		if err != nil {
 			c.report(err)
@@ -39,9 +39,9 @@ type checker struct {
 
 	fields map[uint16]*Field
 	// Expected totals, computed from the records.
-	pairs   int                // pairs of a row and one of its terms
-	counts  int                // stored term frequencies and field lengths
-	lengths map[uint16]lengths // by full-text field
+	postings int                    // pairs of a row and one of its terms
+	counts   int                    // stored term frequencies and field lengths
+	lengths  map[uint16]lengthStats // by full-text field
 }
 
 func (c *checker) report(err error) {
@@ -50,7 +50,7 @@ func (c *checker) report(err error) {
 	}
 }
 
-func (c *checker) wrong(what, why string, args ...any) {
+func (c *checker) reportf(what, why string, args ...any) {
 	c.report(&FormatError{What: what, Why: fmt.Sprintf(why, args...)})
 }
 
@@ -59,7 +59,7 @@ func (c *checker) checkFields() {
 	c.report(err)
 	for _, f := range fields {
 		if c.fields[f.number] != nil {
-			c.wrong("field "+f.Name, "its number is not its own")
+			c.reportf("field "+f.Name, "its number is not its own")
 		}
 		c.fields[f.number] = f
 	}
@@ -71,7 +71,7 @@ func (c *checker) checkRows() {
 	cursor := c.rows.Cursor()
 	for ok := cursor.First(); ok && !c.stopped; ok = cursor.Next() {
 		if len(cursor.Key()) != 4 {
-			c.wrong("row", "its number has %d bytes", len(cursor.Key()))
+			c.reportf("row", "its number has %d bytes", len(cursor.Key()))
 			continue
 		}
 		row := binary.BigEndian.Uint32(cursor.Key())
@@ -83,67 +83,67 @@ func (c *checker) checkRows() {
 		rows, _, err := c.ids.Get(r.id)
 		c.report(err)
 		if !bytes.Contains(rows, cursor.Key()) {
-			c.wrong("row", "%d is not among those of its document %q", row, r.id)
+			c.reportf("row", "%d is not among those of its document %q", row, r.id)
 		}
-		c.expect(row, rowField, markOf(markPresent, rowField))
+		c.expectPosting(row, metaField, metaTerm(markPresent, metaField))
 		if len(rows) > 4 {
-			c.expect(row, rowField, markOf(markSeveral, rowField))
+			c.expectPosting(row, metaField, metaTerm(markMultiValued, metaField))
 		}
-		c.checkCells(row, &r)
+		c.checkRecord(row, &r)
 	}
 	c.report(cursor.Err())
 }
 
-func (c *checker) checkCells(row uint32, r *record) {
+func (c *checker) checkRecord(row uint32, r *record) {
 	boosted := r.boost != 0
 	for rest := r.fields; len(rest) > 0; {
-		cell, after, err := cutField(rest)
+		data, after, err := cutField(rest)
 		if err != nil {
 			c.report(err)
 			return
 		}
-		f := c.fields[cell.field]
+		f := c.fields[data.field]
 		if f == nil {
-			c.wrong("row", "%d has something in the unknown field %d", row, cell.field)
+			c.reportf("row", "%d has something in the unknown field %d", row, data.field)
 			return
 		}
-		if cell.boost != 0 {
+		if data.boost != 0 {
 			boosted = true
-			c.expect(row, rowField, markOf(markBoosted, cell.field))
+			c.expectPosting(row, metaField, metaTerm(markBoosted, data.field))
 		}
-		c.checkCell(row, f, &cell)
+		c.checkFieldData(row, f, &data)
 		rest = after
 	}
 	if boosted {
-		c.expect(row, rowField, markOf(markBoosted, rowField))
+		c.expectPosting(row, metaField, metaTerm(markBoosted, metaField))
 	}
 }
 
-func (c *checker) checkCell(row uint32, f *Field, cell *cell) {
+func (c *checker) checkFieldData(row uint32, f *Field, data *fieldData) {
 	seen, words := map[string]int{}, 0
-	for terms := cell.terms; len(terms) > 0; words++ {
+	for terms := data.terms; len(terms) > 0; words++ {
 		term, after, err := cutTerm(terms)
 		if err != nil {
 			c.report(err)
 			return
 		}
 		if seen[string(term)]++; seen[string(term)] == 1 && term[0] != markShape {
-			c.expect(row, cell.field, term)
+			c.expectPosting(row, data.field, term)
 		}
 		terms = after
 	}
 	if words > 0 {
-		c.expect(row, rowField, markOf(markPresent, cell.field))
+		c.expectPosting(row, metaField, metaTerm(markPresent, data.field))
 	}
 	if words > 1 {
-		c.expect(row, rowField, markOf(markSeveral, cell.field))
+		c.expectPosting(row, metaField, metaTerm(markMultiValued, data.field))
 	}
 	if !f.isFullText() || words == 0 {
 		return
 	}
 	total := c.lengths[f.number]
-	c.lengths[f.number] = lengths{total.rows + 1, total.words + int64(words)}
-	c.expectCount(row, rowField, markOf(markLength, f.number), words)
+	c.lengths[f.number] = lengthStats{total.rows + 1, total.words + int64(words)}
+	c.expectCount(row, metaField, metaTerm(markLength, f.number), words)
 	for term, n := range seen {
 		if n > 1 {
 			c.expectCount(row, f.number, []byte(term), n)
@@ -154,26 +154,26 @@ func (c *checker) checkCell(row uint32, f *Field, cell *cell) {
 // expectCount verifies the count that is stored for a row under a term.
 func (c *checker) expectCount(row uint32, field uint16, term []byte, n int) {
 	c.counts++
-	block := count{row: row}.block()
-	stored, _, err := c.terms.Get(appendBlockNumber(keyOfTerm(field, term), block|countsFlag))
+	block := countEntry{row: row}.block()
+	stored, _, err := c.terms.Get(appendBlockNumber(postingKeyPrefix(field, term), block|countsFlag))
 	c.report(err)
 	for found := range countsIn(block, stored) {
 		if found.row == row && found.n == min(n, countMax) {
 			return
 		}
 	}
-	c.wrong("row", "%d lacks its number %d in field %d at %q", row, n, field, term)
+	c.reportf("row", "%d lacks its number %d in field %d at %q", row, n, field, term)
 }
 
 // expectPosting verifies that a row is in the posting list of a term.
-func (c *checker) expect(row uint32, field uint16, term []byte) {
-	c.pairs++
-	stored, _, err := c.terms.Get(appendBlockNumber(keyOfTerm(field, term), row>>blockBits))
+func (c *checker) expectPosting(row uint32, field uint16, term []byte) {
+	c.postings++
+	stored, _, err := c.terms.Get(appendBlockNumber(postingKeyPrefix(field, term), row>>blockBits))
 	c.report(err)
 	var rows bitmap
 	rows.add(stored)
 	if low := row & (blockRows - 1); rows[low/64]&(1<<(low%64)) == 0 {
-		c.wrong("row", "%d is not found by what it has in field %d, %q", row, field, term)
+		c.reportf("row", "%d is not found by what it has in field %d, %q", row, field, term)
 	}
 }
 
@@ -186,27 +186,27 @@ func (c *checker) checkTerms() {
 		key, value := cursor.Key(), cursor.Value()
 		switch {
 		case len(key) <= fieldBytes+blockBytes:
-			c.wrong("term", "%q is none", key)
-		case key[fieldBytes] == markTotal:
+			c.reportf("term", "%q is none", key)
+		case key[fieldBytes] == markTotalLength:
 			field := binary.BigEndian.Uint16(key[fieldBytes+1:])
-			total, err := decodeLengths(value)
+			total, err := decodeLengthStats(value)
 			c.report(err)
 			if total != c.lengths[field] {
-				c.wrong("field", "%d has %+v, and the rows %+v", field, total, c.lengths[field])
+				c.reportf("field", "%d has %+v, and the rows %+v", field, total, c.lengths[field])
 			}
 			delete(c.lengths, field)
 		case blockNumber(key[len(key)-blockBytes:]) >= countsFlag:
 			counts += len(value) / countBytes
 		default:
 			if why := checkBlock(value); why != "" {
-				c.wrong("term", "%q: %s", key, why)
+				c.reportf("term", "%q: %s", key, why)
 			}
 			found += rowsIn(value)
 		}
 	}
 	c.report(cursor.Err())
-	if !c.stopped && (found != c.pairs || counts != c.counts || len(c.lengths) > 0) {
-		c.wrong("terms", "they lead to rows %d times, and rows have %d; %d rows are counted, and %d should be", found, c.pairs, counts, c.counts)
+	if !c.stopped && (found != c.postings || counts != c.counts || len(c.lengths) > 0) {
+		c.reportf("terms", "they lead to rows %d times, and rows have %d; %d rows are counted, and %d should be", found, c.postings, counts, c.counts)
 	}
 }
 
@@ -217,8 +217,8 @@ func (c *checker) checkIDs() {
 		rows += len(cursor.Value()) / 4
 	}
 	c.report(cursor.Err())
-	if rows != c.Rows() && !c.stopped {
-		c.wrong("documents", "they have %d rows, and %d are there", rows, c.Rows())
+	if rows != c.RowCount() && !c.stopped {
+		c.reportf("documents", "they have %d rows, and %d are there", rows, c.RowCount())
 	}
 }
 
@@ -230,7 +230,7 @@ func (c *checker) checkFree(tx storage.Tx) {
 		binary.BigEndian.PutUint32(key[:], uint32(cursor.Key()))
 		if _, taken, err := c.rows.Get(key[:]); taken || err != nil {
 			c.report(err)
-			c.wrong("free row", "%d is taken", cursor.Key())
+			c.reportf("free row", "%d is taken", cursor.Key())
 		}
 	}
 	c.report(cursor.Err())

@@ -15,22 +15,22 @@ const (
 )
 
 // countEntry is the count of one row.
-type count struct {
+type countEntry struct {
 	row uint32
 	n   int // 0 means that no count is stored
 }
 
-func (c count) block() uint32 { return c.row >> countBlockBits }
+func (c countEntry) block() uint32 { return c.row >> countBlockBits }
 
 // appendCounts appends the block that results from applying changes to old. The changes must be
 // sorted and belong to that block.
-func appendCounts(dst, old []byte, changes []count) []byte {
+func appendCounts(dst, old []byte, changes []countEntry) []byte {
 	for _, c := range changes {
 		low := c.row & (1<<countBlockBits - 1)
-		for len(old) >= countBytes && lowOfCount(old) < low {
+		for len(old) >= countBytes && countOffset(old) < low {
 			dst, old = append(dst, old[:countBytes]...), old[countBytes:]
 		}
-		if len(old) >= countBytes && lowOfCount(old) == low {
+		if len(old) >= countBytes && countOffset(old) == low {
 			old = old[countBytes:]
 		}
 		if c.n > 0 {
@@ -41,14 +41,14 @@ func appendCounts(dst, old []byte, changes []count) []byte {
 	return append(dst, old...)
 }
 
-func lowOfCount(b []byte) uint32 { return (uint32(b[0]) | uint32(b[1])<<8) & (1<<countBlockBits - 1) }
+func countOffset(b []byte) uint32 { return (uint32(b[0]) | uint32(b[1])<<8) & (1<<countBlockBits - 1) }
 
 // countsIn yields the counts in a stored block.
-func countsIn(block uint32, stored []byte) iter.Seq[count] {
-	return func(yield func(count) bool) {
+func countsIn(block uint32, stored []byte) iter.Seq[countEntry] {
+	return func(yield func(countEntry) bool) {
 		for ; len(stored) >= countBytes; stored = stored[countBytes:] {
 			v := uint32(stored[0]) | uint32(stored[1])<<8 | uint32(stored[2])<<16
-			if !yield(count{block<<countBlockBits | v&(1<<countBlockBits-1), int(v >> countBlockBits)}) {
+			if !yield(countEntry{block<<countBlockBits | v&(1<<countBlockBits-1), int(v >> countBlockBits)}) {
 				return
 			}
 		}
@@ -57,23 +57,23 @@ func countsIn(block uint32, stored []byte) iter.Seq[count] {
 
 // lengthStats holds the number of rows that have a full-text field, and their total length in
 // words.
-type lengths struct{ rows, words int64 }
+type lengthStats struct{ rows, words int64 }
 
-func (l lengths) mean() float64 { return float64(l.words) / float64(max(l.rows, 1)) }
+func (l lengthStats) mean() float64 { return float64(l.words) / float64(max(l.rows, 1)) }
 
-func appendLengths(dst []byte, l lengths) []byte {
+func appendLengthStats(dst []byte, l lengthStats) []byte {
 	if l.rows == 0 {
 		return dst
 	}
 	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(dst, uint64(l.rows)), uint64(l.words))
 }
 
-func decodeLengths(src []byte) (l lengths, err error) {
+func decodeLengthStats(src []byte) (l lengthStats, err error) {
 	if len(src) == 0 {
 		return l, nil
 	}
 	if len(src) != 16 {
 		return l, &FormatError{What: "number of words", Why: "a length that there is not"}
 	}
-	return lengths{int64(binary.LittleEndian.Uint64(src)), int64(binary.LittleEndian.Uint64(src[8:]))}, nil
+	return lengthStats{int64(binary.LittleEndian.Uint64(src)), int64(binary.LittleEndian.Uint64(src[8:]))}, nil
 }

@@ -12,9 +12,9 @@ import (
 // decimal point. Within a decade, numbers sort the same by text as by value. The exception is a
 // decade that is written in scientific notation, whose texts sort differently.
 type decade struct {
-	from, to float64
-	digits   int
-	odd      bool
+	from, to   float64
+	digits     int
+	scientific bool
 }
 
 // makeDecades returns all decades. Zero has its own, because its neighbor is in scientific
@@ -22,7 +22,7 @@ type decade struct {
 func makeDecades() []decade {
 	all := []decade{
 		{from: 0, to: math.SmallestNonzeroFloat64, digits: 1},
-		{from: math.SmallestNonzeroFloat64, to: exponentBelow, odd: true},
+		{from: math.SmallestNonzeroFloat64, to: exponentBelow, scientific: true},
 		{from: exponentBelow, to: 10, digits: 1},
 	}
 	from := 10.0
@@ -30,31 +30,31 @@ func makeDecades() []decade {
 		all = append(all, decade{from: from, to: from * 10, digits: digits})
 		from *= 10
 	}
-	return append(all, decade{from: exponentFrom, to: math.Inf(1), odd: true})
+	return append(all, decade{from: exponentFrom, to: math.Inf(1), scientific: true})
 }
 
 // numberRuns returns the sorted runs for the numbers of a field; see searcher.runs.
-func (s *search) numberRuns(f *Field, from []byte, back bool) ([]*run, error) {
-	least, greatest, ok, err := s.numbersOf(f)
+func (s *searcher) numberRuns(f *Field, from []byte, reverse bool) ([]*sortedRun, error) {
+	smallest, largest, ok, err := s.numberRange(f)
 	if !ok || err != nil {
 		return nil, err
 	}
-	var runs []*run
-	odd := &run{s: s, f: f, back: back, walk: &walk{}}
+	var runs []*sortedRun
+	scientific := &sortedRun{s: s, f: f, reverse: reverse, terms: &termIterator{}}
 	for _, negative := range []bool{true, false} {
-		low, high := least, greatest // bounds of the absolute values
+		low, high := smallest, largest // bounds of the absolute values
 		if negative {
-			low, high = greatest.negated(), least.negated()
+			low, high = largest.negated(), smallest.negated()
 		}
 		for _, d := range makeDecades() {
 			if negative && d.from == 0 || high.compare(floatNumber(d.from)) < 0 || low.compare(floatNumber(d.to)) >= 0 {
 				continue
 			}
-			r := &run{s: s, f: f, back: back, walk: s.walkDecade(f, d, negative, back, d.start(from, negative))}
-			if d.odd {
-				err = odd.take(r, from)
+			r := &sortedRun{s: s, f: f, reverse: reverse, terms: s.iterateDecade(f, d, negative, reverse, d.start(from, negative))}
+			if d.scientific {
+				err = scientific.bufferFrom(r, from)
 			} else {
-				err = r.skip(from)
+				err = r.skipBelow(from)
 				runs = append(runs, r)
 			}
 			if err != nil {
@@ -62,45 +62,45 @@ func (s *search) numberRuns(f *Field, from []byte, back bool) ([]*run, error) {
 			}
 		}
 	}
-	odd.sortList()
-	return append(runs, odd), nil
+	scientific.sortBuffered()
+	return append(runs, scientific), nil
 }
 
 // bufferFrom appends to r.buffered the terms of other whose text is at least from.
-func (r *run) take(other *run, from []byte) error {
+func (r *sortedRun) bufferFrom(other *sortedRun, from []byte) error {
 	for other.next() {
 		if bytes.Compare(other.text, from) >= 0 {
-			r.list = append(r.list, item{bytes.Clone(other.text), slices.Clone(other.blocks)})
+			r.buffered = append(r.buffered, bufferedTerm{bytes.Clone(other.text), slices.Clone(other.blocks)})
 		}
 	}
-	return other.walk.err
+	return other.terms.err
 }
 
 // numberRange returns the smallest and the largest number in a field. ok is false if it has no
 // numbers.
-func (s *search) numbersOf(f *Field) (least, greatest number, ok bool, err error) {
-	from, to := keyOf(f.number, []byte{markNumber}), keyOf(f.number, []byte{markNumber + 1})
-	first, last := s.walk(from, to, false), s.walk(from, to, true)
+func (s *searcher) numberRange(f *Field) (smallest, largest number, ok bool, err error) {
+	from, to := fieldKey(f.number, []byte{markNumber}), fieldKey(f.number, []byte{markNumber + 1})
+	first, last := s.iterateTerms(from, to, false), s.iterateTerms(from, to, true)
 	if !first.next() || !last.next() {
-		return least, greatest, false, errors.Join(first.err, last.err)
+		return smallest, largest, false, errors.Join(first.err, last.err)
 	}
-	least, _ = numberOfTerm(first.term)
-	greatest, ok = numberOfTerm(last.term)
-	return least, greatest, ok, nil
+	smallest, _ = numberOfTerm(first.term)
+	largest, ok = numberOfTerm(last.term)
+	return smallest, largest, ok, nil
 }
 
 // iterateDecade returns an iterator over the numbers of a decade from start on, by ascending
 // absolute value, or in reverse.
-func (s *search) walkDecade(f *Field, d decade, negative, back bool, start number) *walk {
-	key := func(n number) []byte { return keyOf(f.number, appendNumber([]byte{markNumber}, n)) }
+func (s *searcher) iterateDecade(f *Field, d decade, negative, reverse bool, start number) *termIterator {
+	key := func(n number) []byte { return fieldKey(f.number, appendNumber([]byte{markNumber}, n)) }
 	from, to := start, floatNumber(d.to)
 	if from.compare(floatNumber(d.from)) < 0 {
 		from = floatNumber(d.from)
 	}
 	if negative {
-		return s.walk(behind(key(to.negated())), behind(key(from.negated())), !back)
+		return s.iterateTerms(prefixEnd(key(to.negated())), prefixEnd(key(from.negated())), !reverse)
 	}
-	return s.walk(key(from), key(to), back)
+	return s.iterateTerms(key(from), key(to), reverse)
 }
 
 // start returns an absolute value at which to start a scan of the decade for texts that are at
@@ -117,27 +117,27 @@ func (d *decade) start(text []byte, negative bool) number {
 		text = text[1:]
 	}
 	n := 0 // length of the prefix of text that a number in the decade can start with
-	for n < len(text) && d.mayHave(n, text[n]) {
+	for n < len(text) && d.allowsByte(n, text[n]) {
 		n++
 	}
 	if n == 0 && len(text) > 0 && text[0] > '9' {
 		return floatNumber(d.to)
 	}
-	if n == 0 || d.odd {
+	if n == 0 || d.scientific {
 		return first
 	}
-	return d.padded(text[:n], n < len(text) && text[n] > d.greatestAt(n))
+	return d.padded(text[:n], n < len(text) && text[n] > d.maxByteAt(n))
 }
 
 // allowsByte reports whether byte i of an unsigned number in the decade can be c.
-func (d *decade) mayHave(i int, c byte) bool {
+func (d *decade) allowsByte(i int, c byte) bool {
 	if i == d.digits {
 		return c == '.'
 	}
 	return c-'0' <= 9
 }
 
-func (d *decade) greatestAt(i int) byte {
+func (d *decade) maxByteAt(i int) byte {
 	if i == d.digits {
 		return '.'
 	}

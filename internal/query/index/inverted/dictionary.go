@@ -11,11 +11,11 @@ import (
 // sorted. For words and frequent values, there are far fewer distinct terms than postings. The
 // bytes of the terms are in the Writer's arena.
 type dictionary struct {
-	terms []knownTerm
+	terms []dictionaryEntry
 	slots []uint32 // open-addressing hash table: a term's number plus 1, or 0 if empty
 }
 
-type knownTerm struct {
+type dictionaryEntry struct {
 	head, tail uint64 // first and last 8 bytes; they cover most terms, which avoids reading the arena
 	term       span
 	hash       uint32
@@ -26,16 +26,16 @@ type knownTerm struct {
 // them all collide. No ordering depends on the seed.
 var termSeed = maphash.MakeSeed()
 
-const slotsLeast = 64 // len(slots) is always a power of two
+const slotsMin = 64 // len(slots) is always a power of two
 
 func (d *dictionary) reset() {
-	d.terms, d.slots = d.terms[:0], d.slots[:min(len(d.slots), slotsLeast)]
+	d.terms, d.slots = d.terms[:0], d.slots[:min(len(d.slots), slotsMin)]
 	clear(d.slots)
 }
 
 // intern returns the number of a term, assigning a new one if necessary, and counts one change to
 // it.
-func (d *dictionary) number(arena []byte, at span) uint32 {
+func (d *dictionary) intern(arena []byte, at span) uint32 {
 	if 2*len(d.terms) >= len(d.slots) {
 		d.grow()
 	}
@@ -44,14 +44,14 @@ func (d *dictionary) number(arena []byte, at span) uint32 {
 	mask := uint32(len(d.slots) - 1)
 	i := hash & mask
 	for ; d.slots[i] != 0; i = (i + 1) & mask {
-		known := &d.terms[d.slots[i]-1]
-		if known.head == head && known.tail == tail && known.term.bytes == at.bytes &&
-			(at.bytes <= 16 || known.hash == hash && bytes.Equal(term, arena[known.term.off:known.term.off+known.term.bytes])) {
-			known.events++
+		existing := &d.terms[d.slots[i]-1]
+		if existing.head == head && existing.tail == tail && existing.term.bytes == at.bytes &&
+			(at.bytes <= 16 || existing.hash == hash && bytes.Equal(term, arena[existing.term.off:existing.term.off+existing.term.bytes])) {
+			existing.events++
 			return d.slots[i] - 1
 		}
 	}
-	d.terms = append(d.terms, knownTerm{head: head, tail: tail, hash: hash, term: at, events: 1})
+	d.terms = append(d.terms, dictionaryEntry{head: head, tail: tail, hash: hash, term: at, events: 1})
 	d.slots[i] = uint32(len(d.terms))
 	return d.slots[i] - 1
 }
@@ -66,7 +66,7 @@ func tailOf(term []byte) uint64 {
 
 // grow doubles the hash table.
 func (d *dictionary) grow() {
-	size := max(slotsLeast, 2*len(d.slots))
+	size := max(slotsMin, 2*len(d.slots))
 	d.slots = slices.Grow(d.slots, size-len(d.slots))[:size]
 	clear(d.slots)
 	mask := uint32(size - 1)

@@ -31,7 +31,7 @@ func TestDictionary_MatchesMap(t *testing.T) {
 			if _, known := model[term]; !known {
 				model[term] = uint32(len(model))
 			}
-			if got := d.number(arena, spans[i]); got != model[term] {
+			if got := d.intern(arena, spans[i]); got != model[term] {
 				t.Fatalf("%q has the number %d, want %d", term, got, model[term])
 			}
 		}
@@ -52,7 +52,7 @@ func TestDictionary_WithstandsACollisionFlood(t *testing.T) {
 	arena, spans := termsIn(terms)
 	var d dictionary
 	for _, at := range spans {
-		d.number(arena, at)
+		d.intern(arena, at)
 	}
 	steps := 0
 	for i, n := range d.slots {
@@ -79,7 +79,7 @@ func BenchmarkDictionary(b *testing.B) {
 		for b.Loop() {
 			d.reset()
 			for _, at := range spans {
-				d.number(arena, at)
+				d.intern(arena, at)
 			}
 		}
 	})

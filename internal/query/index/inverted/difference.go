@@ -7,46 +7,46 @@ import (
 
 // fieldChanges holds the posting changes of one field in a batch.
 type fieldChanges struct {
-	terms            dictionary
-	events           []termChange
-	present, several []change
-	boosted          []change
+	terms                dictionary
+	events               []termChange
+	present, multiValued []postingChange
+	boosted              []postingChange
 
-	lengths []count // new field lengths, for full-text fields
-	total   lengths // the change to the field's length statistics
+	lengths []countEntry // new field lengths, for full-text fields
+	total   lengthStats  // the change to the field's length statistics
 }
 
 func (c *fieldChanges) reset() {
 	c.terms.reset()
-	*c = fieldChanges{terms: c.terms, events: c.events[:0], present: c.present[:0], several: c.several[:0], boosted: c.boosted[:0], lengths: c.lengths[:0]}
+	*c = fieldChanges{terms: c.terms, events: c.events[:0], present: c.present[:0], multiValued: c.multiValued[:0], boosted: c.boosted[:0], lengths: c.lengths[:0]}
 }
 
 // hasChanges reports whether the field has any changes.
-func (c *fieldChanges) some() bool {
-	return len(c.events)+len(c.present)+len(c.boosted)+len(c.several) > 0
+func (c *fieldChanges) hasChanges() bool {
+	return len(c.events)+len(c.present)+len(c.boosted)+len(c.multiValued) > 0
 }
 
 // recordLength records that a row gains or loses a field with the given number of words.
-func (c *fieldChanges) noteLength(event change, words int) {
-	if event.comes() {
-		c.lengths = append(c.lengths, count{event.row(), words})
+func (c *fieldChanges) recordLength(event postingChange, words int) {
+	if event.isAdd() {
+		c.lengths = append(c.lengths, countEntry{event.row(), words})
 		c.total.rows, c.total.words = c.total.rows+1, c.total.words+int64(words)
 		return
 	}
-	c.lengths = append(c.lengths, count{event.row(), 0})
+	c.lengths = append(c.lengths, countEntry{event.row(), 0})
 	c.total.rows, c.total.words = c.total.rows-1, c.total.words-int64(words)
 }
 
 // termChange adds a row to the posting list of a term, or removes it.
 type termChange struct {
 	term  uint32 // the term's number in the dictionary
-	event change
+	event postingChange
 }
 
 // diffRows computes the posting changes between the stored records and the buffered ones.
-func (f *flush) compareRows() {
+func (f *flushState) diffRows() {
 	for i := range f.changed {
-		if f.changed[i].some() { // an index may have thousands of fields, most of them unchanged
+		if f.changed[i].hasChanges() { // an index may have thousands of fields, most of them unchanged
 			f.changed[i].reset()
 		}
 	}
@@ -57,19 +57,19 @@ func (f *flush) compareRows() {
 		if f.err != nil {
 			return
 		}
-		f.compareDocument(&f.docs[i])
+		f.diffDocument(&f.docs[i])
 	}
 }
 
-func (f *flush) compareDocument(doc *replacement) {
+func (f *flushState) diffDocument(doc *replacement) {
 	rows := f.numbers[doc.first : doc.first+doc.count]
 	if (len(doc.old) > 1 || len(rows) > 1) && len(doc.old) != len(rows) {
-		several := &f.changed[rowField].several
+		multiValued := &f.changed[metaField].multiValued
 		if len(doc.old) > 1 {
-			*several = appendChanges(*several, doc.old, goes)
+			*multiValued = appendChanges(*multiValued, doc.old, removePosting)
 		}
 		if len(rows) > 1 {
-			*several = appendChanges(*several, rows, comes)
+			*multiValued = appendChanges(*multiValued, rows, addPosting)
 		}
 	}
 	for i := range max(len(rows), len(doc.old)) {
@@ -80,17 +80,17 @@ func (f *flush) compareDocument(doc *replacement) {
 		if i < len(rows) {
 			record := int(doc.first) + i
 			fresh = f.w.at(f.w.records[record])
-			if f.same[record] = bytes.Equal(old, fresh); f.same[record] {
+			if f.unchanged[record] = bytes.Equal(old, fresh); f.unchanged[record] {
 				continue
 			}
-			f.compareRecords(rows[i], old, fresh, f.w.records[record].off)
+			f.diffRecords(rows[i], old, fresh, f.w.records[record].off)
 			continue
 		}
-		f.compareRecords(doc.old[i], old, nil, 0)
+		f.diffRecords(doc.old[i], old, nil, 0)
 	}
 }
 
-func appendChanges(dst []change, rows []uint32, event func(uint32) change) []change {
+func appendChanges(dst []postingChange, rows []uint32, event func(uint32) postingChange) []postingChange {
 	for _, row := range rows {
 		dst = append(dst, event(row))
 	}
@@ -98,7 +98,7 @@ func appendChanges(dst []change, rows []uint32, event func(uint32) change) []cha
 }
 
 // record returns the stored record of a row that must exist. The result points into a page.
-func (f *flush) record(row uint32) []byte {
+func (f *flushState) record(row uint32) []byte {
 	if f.err != nil {
 		return nil
 	}
@@ -112,81 +112,81 @@ func (f *flush) record(row uint32) []byte {
 
 // diffRecords records the changes to one row. old is nil for a new row, and fresh is nil for a
 // deleted one. off is the offset of fresh in the arena.
-func (f *flush) compareRecords(row uint32, old, fresh []byte, off uint32) {
+func (f *flushState) diffRecords(row uint32, old, fresh []byte, off uint32) {
 	if f.err != nil {
 		return
 	}
-	var was, is record
+	var before, after record
 	if old == nil {
-		f.changed[rowField].present = append(f.changed[rowField].present, comes(row))
-	} else if was, f.err = decodeRecord(old); f.err != nil {
+		f.changed[metaField].present = append(f.changed[metaField].present, addPosting(row))
+	} else if before, f.err = decodeRecord(old); f.err != nil {
 		return
 	}
 	if fresh == nil {
-		f.changed[rowField].present = append(f.changed[rowField].present, goes(row))
-	} else if is, f.err = decodeRecord(fresh); f.err != nil {
+		f.changed[metaField].present = append(f.changed[metaField].present, removePosting(row))
+	} else if after, f.err = decodeRecord(fresh); f.err != nil {
 		return
 	}
-	f.noteBoosts(goes(row), &was)
-	f.noteBoosts(comes(row), &is)
-	f.compareFields(row, &was, &is, off+uint32(len(fresh)-len(is.fields)))
+	f.recordBoosts(removePosting(row), &before)
+	f.recordBoosts(addPosting(row), &after)
+	f.diffFields(row, &before, &after, off+uint32(len(fresh)-len(after.fields)))
 }
 
 // recordBoosts records that a row gains or loses the boosts in r. Most rows have none.
-func (f *flush) noteBoosts(event change, r *record) {
-	some := r.boost != 0
+func (f *flushState) recordBoosts(event postingChange, r *record) {
+	boosted := r.boost != 0
 	for rest := r.fields; len(rest) > 0 && f.err == nil; {
-		var c cell
+		var c fieldData
 		if c, rest, f.err = cutField(rest); c.boost != 0 {
-			some = true
+			boosted = true
 			f.changed[c.field].boosted = append(f.changed[c.field].boosted, event)
 		}
 	}
-	if some {
-		f.changed[rowField].boosted = append(f.changed[rowField].boosted, event)
+	if boosted {
+		f.changed[metaField].boosted = append(f.changed[metaField].boosted, event)
 	}
 }
 
 // diffFields records the changes to each field of a row. off is the offset of newRecord.fields in
 // the arena.
-func (f *flush) compareFields(row uint32, was, is *record, off uint32) {
-	for rest := is.fields; len(rest) > 0; {
+func (f *flushState) diffFields(row uint32, oldRecord, newRecord *record, off uint32) {
+	for rest := newRecord.fields; len(rest) > 0; {
 		c, after, err := cutField(rest)
 		if f.err = err; err != nil {
 			return
 		}
 		end := off + uint32(len(rest)-len(after))
-		old, _, err := was.cell(c.field)
+		old, _, err := oldRecord.field(c.field)
 		if f.err = err; err != nil {
 			return
 		}
 		if !bytes.Equal(old.terms, c.terms) {
-			f.leave(row, &old)
-			f.enter(row, &c, end-uint32(len(c.terms)))
+			f.removeTerms(row, &old)
+			f.addTerms(row, &c, end-uint32(len(c.terms)))
 		}
 		rest, off = after, end
 	}
-	for rest := was.fields; len(rest) > 0; {
+	for rest := oldRecord.fields; len(rest) > 0; {
 		c, after, err := cutField(rest)
 		if f.err = err; err != nil {
 			return
 		}
-		if _, still, err := is.cell(c.field); !still {
+		if _, kept, err := newRecord.field(c.field); !kept {
 			f.err = err
-			f.leave(row, &c)
+			f.removeTerms(row, &c)
 		}
 		rest = after
 	}
 }
 
 // addTerms records that a row gains the terms of c, which are in the arena at off.
-func (f *flush) enter(row uint32, c *cell, off uint32) {
-	f.noteTerms(comes(row), c, off)
+func (f *flushState) addTerms(row uint32, c *fieldData, off uint32) {
+	f.recordTerms(addPosting(row), c, off)
 }
 
 // removeTerms records that a row loses the terms of c. They point into a page, so it copies them to
 // the arena.
-func (f *flush) leave(row uint32, c *cell) {
+func (f *flushState) removeTerms(row uint32, c *fieldData) {
 	if len(c.terms) == 0 {
 		return
 	}
@@ -196,10 +196,10 @@ func (f *flush) leave(row uint32, c *cell) {
 		return
 	}
 	f.w.arena = append(f.w.arena, c.terms...)
-	f.noteTerms(goes(row), c, uint32(off))
+	f.recordTerms(removePosting(row), c, uint32(off))
 }
 
-func (f *flush) noteTerms(event change, c *cell, off uint32) {
+func (f *flushState) recordTerms(event postingChange, c *fieldData, off uint32) {
 	changed := &f.changed[c.field]
 	count := 0
 	for rest := c.terms; len(rest) > 0; count++ {
@@ -215,20 +215,20 @@ func (f *flush) noteTerms(event change, c *cell, off uint32) {
 		}
 		if isLong(term) {
 			start := len(f.w.arena)
-			f.w.arena = appendShort(f.w.arena, term)
-			at = f.w.since(start)
+			f.w.arena = appendTruncated(f.w.arena, term)
+			at = f.w.spanFrom(start)
 		}
-		changed.events = append(changed.events, termChange{changed.terms.number(f.w.arena, at), event})
+		changed.events = append(changed.events, termChange{changed.terms.intern(f.w.arena, at), event})
 		rest = after
 	}
 	if count > 0 {
 		changed.present = append(changed.present, event)
 	}
 	if count > 1 {
-		changed.several = append(changed.several, event)
+		changed.multiValued = append(changed.multiValued, event)
 	}
 	if count > 0 && f.w.byNumber[c.field].isFullText() {
-		changed.noteLength(event, count)
+		changed.recordLength(event, count)
 	}
 }
 

@@ -10,13 +10,13 @@ import (
 func TermOf(v jsondoc.Value) []byte { return appendTerm(nil, v, false) }
 
 // DecodeRecord decodes every part of a record.
-func Walk(record []byte) error {
+func DecodeRecord(record []byte) error {
 	r, err := decodeRecord(record)
 	if err != nil {
 		return err
 	}
 	for rest := r.fields; len(rest) > 0; {
-		var c cell
+		var c fieldData
 		if c, rest, err = cutField(rest); err != nil {
 			return err
 		}
@@ -28,8 +28,8 @@ func Walk(record []byte) error {
 			textOfTerm(nil, term)
 			numberOfTerm(term)
 		}
-		if c.places != nil {
-			if _, err := placesOf(nil, &c, func([]byte) int { return 0 }); err != nil {
+		if c.positions != nil {
+			if _, err := positionsOf(nil, &c, func([]byte) int { return 0 }); err != nil {
 				return err
 			}
 		}
@@ -38,28 +38,28 @@ func Walk(record []byte) error {
 }
 
 // ChangeBlock returns old with rows removed and added.
-func ChangeBlock(old []byte, gone, come []uint32) []byte {
-	changes := appendChanges(appendChanges(nil, gone, goes), come, comes)
+func ChangeBlock(old []byte, removed, added []uint32) []byte {
+	changes := appendChanges(appendChanges(nil, removed, removePosting), added, addPosting)
 	slices.Sort(changes)
 	return appendBlock(nil, old, changes)
 }
 
 // RowsOfBlock returns the rows of block 0 and the result of checkBlock.
-func RowsOfBlock(stored []byte) (rows []uint32, wrong string) {
-	g := newGather(blockRows)
+func RowsOfBlock(stored []byte) (rows []uint32, problem string) {
+	g := newRowSetBuilder(blockRows)
 	g.addBlock(0, stored)
-	s := g.set()
+	s := g.build()
 	return slices.Collect(s.all()), checkBlock(stored)
 }
 
 // ChangeCounts returns a block of counts after setting some of them. A count of 0 removes the
 // entry.
 func ChangeCounts(old []byte, set map[uint32]int) []byte {
-	var changes []count
+	var changes []countEntry
 	for row, n := range set {
-		changes = append(changes, count{row, n})
+		changes = append(changes, countEntry{row, n})
 	}
-	slices.SortFunc(changes, func(a, b count) int { return int(a.row) - int(b.row) })
+	slices.SortFunc(changes, func(a, b countEntry) int { return int(a.row) - int(b.row) })
 	return appendCounts(nil, old, changes)
 }
 
@@ -76,11 +76,11 @@ func Counts(stored []byte) map[uint32]int {
 func EagerTotalCache() *TotalCache { return &TotalCache{eager: true} }
 
 // HasCachedTotal reports whether r has a valid cached total for q.
-func (r *Reader) KnowsTotal(q Equal) bool {
+func (r *Reader) HasCachedTotal(q Equal) bool {
 	f, err := r.Field(q.Field)
 	if f == nil || err != nil {
 		return false
 	}
-	_, ok := r.totals.find(keyOfTerm(f.number, f.appendSought(nil, q.Value)), r.at)
+	_, ok := r.totals.get(postingKeyPrefix(f.number, f.appendQueryTerm(nil, q.Value)), r.txID)
 	return ok
 }

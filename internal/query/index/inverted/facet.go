@@ -8,34 +8,34 @@ import (
 
 // Bucket summarizes the matching rows that have one value in common.
 type Bucket struct {
-	Text string // the value as the index compares it
-	Null bool   // the value is null or missing; Text is unused
-	Rows int
-	Sums []Sum // one for each requested field, in order
+	Text       string // the value as the index compares it
+	Null       bool   // the value is null or missing; Text is unused
+	Rows       int
+	Aggregates []Aggregate // one for each requested field, in order
 }
 
 // Aggregate holds statistics over the numbers of a field. Min and Max are undefined if Count is 0.
-type Sum struct {
-	Count           int
-	Total           float64
-	Least, Greatest float64
-	lost            float64 // accumulated rounding error of Total (Neumaier, 1974)
+type Aggregate struct {
+	Count        int
+	Total        float64
+	Min, Max     float64
+	compensation float64 // accumulated rounding error of Total (Neumaier, 1974)
 }
 
 // Mean returns the average, or 0 if Count is 0.
-func (s *Sum) Mean() float64 { return s.Total / float64(max(1, s.Count)) }
+func (s *Aggregate) Mean() float64 { return s.Total / float64(max(1, s.Count)) }
 
-func (s *Sum) add(x float64) {
+func (s *Aggregate) add(x float64) {
 	if s.Count == 0 {
-		s.Least, s.Greatest = x, x
+		s.Min, s.Max = x, x
 	}
-	s.Least, s.Greatest = min(s.Least, x), max(s.Greatest, x)
+	s.Min, s.Max = min(s.Min, x), max(s.Max, x)
 	s.Count++
 	total := s.Total + x
 	if math.Abs(s.Total) >= math.Abs(x) {
-		s.lost += (s.Total - total) + x
+		s.compensation += (s.Total - total) + x
 	} else {
-		s.lost += (x - total) + s.Total
+		s.compensation += (x - total) + s.Total
 	}
 	s.Total = total
 }
@@ -48,75 +48,75 @@ func (r *Result) Buckets(field string, sums ...string) ([]Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := r.all()
+	found, err := r.matchSet()
 	if err != nil {
 		return nil, err
 	}
-	if f != nil && len(sums) == 0 && r.search.isWorthWalking(found.count) {
-		return r.search.countValues(f, found)
+	if f != nil && len(sums) == 0 && r.search.prefersTermScan(found.count) {
+		return r.search.countByTerms(f, found)
 	}
-	c, err := r.search.newCounter(sums)
+	c, err := r.search.newFacetCollector(sums)
 	if err != nil {
 		return nil, err
 	}
 	if err := c.addRows(found, f); err != nil {
 		return nil, err
 	}
-	return c.all(), nil
+	return c.sortedBuckets(), nil
 }
 
 // Bucket returns one bucket, without a text, for the matching rows that also match q.
 func (r *Result) Bucket(q Query, sums ...string) (Bucket, error) {
-	c, err := r.search.newCounter(sums)
+	c, err := r.search.newFacetCollector(sums)
 	if err != nil {
 		return Bucket{}, err
 	}
-	found, err := r.all()
+	found, err := r.matchSet()
 	if err != nil {
 		return Bucket{}, err
 	}
-	rows, err := r.search.among(found, q)
+	rows, err := r.search.filterRows(found, q)
 	if err != nil || len(sums) == 0 {
 		return Bucket{Rows: rows.count}, err
 	}
 	if err := c.addRows(rows, nil); err != nil || rows.count == 0 {
-		return Bucket{Sums: make([]Sum, len(sums))}, err
+		return Bucket{Aggregates: make([]Aggregate, len(sums))}, err
 	}
-	b := c.all()[0]
+	b := c.sortedBuckets()[0]
 	b.Null = false
 	return b, nil
 }
 
 // countByTerms counts by scanning the terms of the field, which is cheaper if many rows match.
-func (s *search) countValues(f *Field, rows set) ([]Bucket, error) {
-	w := walker{search: s, rows: rows, order: ordering{{Order: Order{By: ByText}, field: f}}}
-	several, err := s.marked(markSeveral, f.number)
+func (s *searcher) countByTerms(f *Field, rows rowSet) ([]Bucket, error) {
+	w := orderedScan{searcher: s, rows: rows, order: ordering{{Order: Order{By: ByText}, field: f}}}
+	multiValued, err := s.rowsWithMeta(markMultiValued, f.number)
 	if err != nil {
 		return nil, err
 	}
-	w.several = several.and(rows)
+	w.multiValued = multiValued.and(rows)
 	none, err := w.withoutValue()
 	if err != nil {
 		return nil, err
 	}
 	// withoutValue omits rows that have null in addition to other values.
-	nulls, err := s.having(f.number, []byte{markNull})
+	nulls, err := s.rowsWithTerm(f.number, []byte{markNull})
 	if err != nil {
 		return nil, err
 	}
-	g := newGather(s.size)
+	g := newRowSetBuilder(s.rowLimit)
 	g.addSet(none)
 	g.addSet(nulls.and(rows))
 	var all []Bucket
-	if n := g.set().count; n > 0 {
+	if n := g.build().count; n > 0 {
 		all = append(all, Bucket{Null: true, Rows: n})
 	}
-	texts, err := s.textsFrom(f, nil, false)
+	texts, err := s.iterateTexts(f, nil, false)
 	if err != nil {
 		return nil, err
 	}
 	for texts.next() {
-		if n := w.common(texts.blocks).count; n > 0 {
+		if n := w.matchingRows(texts.blocks).count; n > 0 {
 			all = append(all, Bucket{Text: string(texts.text), Rows: n})
 		}
 	}
@@ -124,31 +124,31 @@ func (s *search) countValues(f *Field, rows set) ([]Bucket, error) {
 }
 
 // facetCollector assigns rows to buckets by reading the record of each row.
-type counter struct {
-	*search
-	sums    []*Field // nil for a field that no row has
-	buckets map[string]*Bucket
-	null    *Bucket
-	into    []*Bucket // buffer for the buckets of the current row
+type facetCollector struct {
+	*searcher
+	aggregated []*Field // nil for a field that no row has
+	buckets    map[string]*Bucket
+	null       *Bucket
+	into       []*Bucket // buffer for the buckets of the current row
 }
 
-func (s *search) newCounter(sums []string) (*counter, error) {
-	c := &counter{search: s, buckets: map[string]*Bucket{}}
+func (s *searcher) newFacetCollector(sums []string) (*facetCollector, error) {
+	c := &facetCollector{searcher: s, buckets: map[string]*Bucket{}}
 	for _, name := range sums {
 		f, err := s.field(name)
 		if err != nil {
 			return nil, err
 		}
-		c.sums = append(c.sums, f)
+		c.aggregated = append(c.aggregated, f)
 	}
 	return c, nil
 }
 
 // addRows adds each row to the buckets for its values in the field by. If by is nil, all rows go
 // into one bucket.
-func (c *counter) addRows(rows set, by *Field) error {
+func (c *facetCollector) addRows(rows rowSet, by *Field) error {
 	for row := range rows.all() {
-		r, err := c.look(row)
+		r, err := c.loadRecord(row)
 		if err != nil {
 			return err
 		}
@@ -164,11 +164,11 @@ func (c *counter) addRows(rows set, by *Field) error {
 }
 
 // bucketsOf returns the buckets that a row belongs to, without duplicates.
-func (c *counter) bucketsOf(r *record, by *Field) (into []*Bucket, err error) {
+func (c *facetCollector) bucketsOf(r *record, by *Field) (into []*Bucket, err error) {
 	into = c.into[:0]
 	var terms []byte
 	if by != nil {
-		cell, _, err := r.cell(by.number)
+		cell, _, err := r.field(by.number)
 		if err != nil {
 			return nil, err
 		}
@@ -192,31 +192,31 @@ func (c *counter) bucketsOf(r *record, by *Field) (into []*Bucket, err error) {
 	return into, nil
 }
 
-func (c *counter) bucket(text []byte, ok bool) *Bucket {
+func (c *facetCollector) bucket(text []byte, ok bool) *Bucket {
 	if !ok {
 		if c.null == nil {
-			c.null = &Bucket{Null: true, Sums: make([]Sum, len(c.sums))}
+			c.null = &Bucket{Null: true, Aggregates: make([]Aggregate, len(c.aggregated))}
 		}
 		return c.null
 	}
 	b := c.buckets[string(text)]
 	if b == nil {
-		b = &Bucket{Text: string(text), Sums: make([]Sum, len(c.sums))}
+		b = &Bucket{Text: string(text), Aggregates: make([]Aggregate, len(c.aggregated))}
 		c.buckets[b.Text] = b
 	}
 	return b
 }
 
 // addRow adds a row and its numbers to the given buckets.
-func (c *counter) addRow(r *record, into []*Bucket) error {
+func (c *facetCollector) addRow(r *record, into []*Bucket) error {
 	for _, b := range into {
 		b.Rows++
 	}
-	for i, f := range c.sums {
+	for i, f := range c.aggregated {
 		if f == nil {
 			continue
 		}
-		cell, _, err := r.cell(f.number)
+		cell, _, err := r.field(f.number)
 		if err != nil {
 			return err
 		}
@@ -227,7 +227,7 @@ func (c *counter) addRow(r *record, into []*Bucket) error {
 			}
 			if n, ok := numberOfTerm(term); ok {
 				for _, b := range into {
-					b.Sums[i].add(n.near)
+					b.Aggregates[i].add(n.approx)
 				}
 			}
 		}
@@ -236,7 +236,7 @@ func (c *counter) addRow(r *record, into []*Bucket) error {
 }
 
 // sortedBuckets returns the buckets in order, with the compensation applied to their totals.
-func (c *counter) all() []Bucket {
+func (c *facetCollector) sortedBuckets() []Bucket {
 	all := make([]Bucket, 0, len(c.buckets)+1)
 	if c.null != nil {
 		all = append(all, *c.null)
@@ -246,9 +246,9 @@ func (c *counter) all() []Bucket {
 	}
 	slices.SortFunc(all[len(all)-len(c.buckets):], func(a, b Bucket) int { return strings.Compare(a.Text, b.Text) })
 	for i := range all {
-		for k := range all[i].Sums {
-			sum := &all[i].Sums[k]
-			sum.Total, sum.lost = sum.Total+sum.lost, 0
+		for k := range all[i].Aggregates {
+			sum := &all[i].Aggregates[k]
+			sum.Total, sum.compensation = sum.Total+sum.compensation, 0
 		}
 	}
 	return all

@@ -26,15 +26,15 @@ func (m model) buckets(q inverted.Query, field string, sums []string) []inverted
 		into := map[string]bool{}
 		for _, v := range row.values(field) {
 			text, ok := textOf(v, isExact(field))
-			into[key(text, ok)] = true
+			into[bucketKey(text, ok)] = true
 		}
 		if len(into) == 0 {
-			into[key("", false)] = true
+			into[bucketKey("", false)] = true
 		}
 		for k := range into {
 			b := all[k]
 			if b == nil {
-				b = &inverted.Bucket{Text: strings.TrimPrefix(k, "1"), Null: k == "0", Sums: make([]inverted.Sum, len(sums))}
+				b = &inverted.Bucket{Text: strings.TrimPrefix(k, "1"), Null: k == "0", Aggregates: make([]inverted.Aggregate, len(sums))}
 				if b.Null {
 					b.Text = ""
 				}
@@ -44,7 +44,7 @@ func (m model) buckets(q inverted.Query, field string, sums []string) []inverted
 			for i, name := range sums {
 				for _, v := range row.values(name) {
 					if x, ok := v.Float64(); ok {
-						addTo(&b.Sums[i], x)
+						addTo(&b.Aggregates[i], x)
 					}
 				}
 			}
@@ -57,7 +57,7 @@ func (m model) buckets(q inverted.Query, field string, sums []string) []inverted
 	return list
 }
 
-func key(text string, ok bool) string {
+func bucketKey(text string, ok bool) string {
 	if !ok {
 		return "0"
 	}
@@ -74,17 +74,17 @@ func mapKeys(all map[string]*inverted.Bucket) func(func(string) bool) {
 	}
 }
 
-func addTo(s *inverted.Sum, x float64) {
-	if s.Count == 0 || x < s.Least {
-		s.Least = x
+func addTo(s *inverted.Aggregate, x float64) {
+	if s.Count == 0 || x < s.Min {
+		s.Min = x
 	}
-	if s.Count == 0 || x > s.Greatest {
-		s.Greatest = x
+	if s.Count == 0 || x > s.Max {
+		s.Max = x
 	}
 	s.Count, s.Total = s.Count+1, s.Total+x
 }
 
-func TestBuckets_MatchALookAtEachRow(t *testing.T) {
+func TestBuckets_MatchFullScan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x, m := newIndex(t), model{}
 		defer func() { x.close(t) }()
@@ -105,7 +105,7 @@ func TestBuckets_MatchALookAtEachRow(t *testing.T) {
 		}
 		x.flush(t)
 		field, q := rapid.SampledFrom(append(fields, "missing")).Draw(t, "field"), drawQuery(t, 1)
-		near := cmp.Options{cmpopts.EquateApprox(1e-9, 0), cmpopts.IgnoreUnexported(inverted.Sum{}), cmpopts.EquateEmpty()}
+		near := cmp.Options{cmpopts.EquateApprox(1e-9, 0), cmpopts.IgnoreUnexported(inverted.Aggregate{}), cmpopts.EquateEmpty()}
 		x.MustView(t, func(tx storage.Tx) {
 			r, err := inverted.NewReader(tx)
 			if err != nil {
@@ -132,11 +132,11 @@ func TestBuckets_MatchALookAtEachRow(t *testing.T) {
 // of addition.
 func hasHuge(buckets []inverted.Bucket) bool {
 	return slices.ContainsFunc(buckets, func(b inverted.Bucket) bool {
-		return slices.ContainsFunc(b.Sums, func(s inverted.Sum) bool { return math.Max(-s.Least, s.Greatest) > 1e15 })
+		return slices.ContainsFunc(b.Aggregates, func(s inverted.Aggregate) bool { return math.Max(-s.Min, s.Max) > 1e15 })
 	})
 }
 
-func TestBucket_OfACondition(t *testing.T) {
+func TestBucket_WithCondition(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)
 	for i, id := range []string{"a", "b", "c", "d"} {
@@ -155,10 +155,10 @@ func TestBucket_OfACondition(t *testing.T) {
 		}
 		high := doc(t, 2).Root()
 		got, err := result.Bucket(inverted.Range{Field: "a", High: &high}, "b")
-		if err != nil || got.Rows != 2 || got.Sums[0].Total != 3.2 || got.Sums[0].Least != 1.1 || got.Sums[0].Greatest != 2.1 || got.Sums[0].Mean() != 1.6 {
+		if err != nil || got.Rows != 2 || got.Aggregates[0].Total != 3.2 || got.Aggregates[0].Min != 1.1 || got.Aggregates[0].Max != 2.1 || got.Aggregates[0].Mean() != 1.6 {
 			t.Errorf("%+v, %v", got, err)
 		}
-		if got, err := result.Bucket(inverted.None{}, "b"); err != nil || got.Rows != 0 || got.Sums[0].Count != 0 {
+		if got, err := result.Bucket(inverted.None{}, "b"); err != nil || got.Rows != 0 || got.Aggregates[0].Count != 0 {
 			t.Errorf("empty bucket: %+v, %v", got, err)
 		}
 	})

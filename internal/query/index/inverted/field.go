@@ -38,7 +38,7 @@ const (
 )
 
 // isCompatible reports whether the options of v agree with those of f.
-func (f *Field) takes(v *entry.Field) bool {
+func (f *Field) isCompatible(v *entry.Field) bool {
 	a, b := &f.Options, v.Options
 	if v.Spatial != (a.Spatial != nil) || b == nil {
 		return v.Spatial == (a.Spatial != nil)
@@ -71,7 +71,7 @@ func (f *Field) prepare() error {
 
 // appendQueryTerm appends the term for a value in a query. It is encoded like an indexed value,
 // except that a string for a full-text field is taken as a single word.
-func (f *Field) appendSought(dst []byte, v jsondoc.Value) []byte {
+func (f *Field) appendQueryTerm(dst []byte, v jsondoc.Value) []byte {
 	if f.isFullText() && v.Kind() == jsondoc.String {
 		return appendPlainTerm(dst, v.Bytes(nil), f.exact)
 	}
@@ -122,9 +122,9 @@ func decodeSpatial(src []byte) *entry.Spatial {
 }
 
 func decodeField(name, src []byte) (*Field, error) {
-	wrong := &FormatError{What: "field " + string(name), Why: "its options cannot be read"}
+	errFormat := &FormatError{What: "field " + string(name), Why: "its options cannot be read"}
 	if len(src) < 4 || src[2] > byte(entry.No) {
-		return nil, wrong
+		return nil, errFormat
 	}
 	f := &Field{Name: string(name), number: binary.BigEndian.Uint16(src), Arrays: src[3]&optionArrays != 0, Options: entry.Options{
 		Indexing:    entry.Indexing(src[2]),
@@ -135,7 +135,7 @@ func decodeField(name, src []byte) (*Field, error) {
 	rest := src[4:]
 	if src[3]&optionSpatial != 0 {
 		if len(rest) < spatialBytes {
-			return nil, wrong
+			return nil, errFormat
 		}
 		f.Options.Spatial, rest = decodeSpatial(rest), rest[spatialBytes:]
 	}

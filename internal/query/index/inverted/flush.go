@@ -13,7 +13,7 @@ import (
 )
 
 // flushState holds the working memory of a Flush. The next Flush reuses it.
-type flush struct {
+type flushState struct {
 	w   *Writer
 	tx  storage.TxID
 	err error // the first error; once it is set, the remaining steps do nothing
@@ -21,26 +21,26 @@ type flush struct {
 	fields, ids, rows, terms *btree.Tree
 	freeRows                 *btree.FixedTree
 
-	docs    []replacement // sorted by ID, without duplicates
-	numbers []uint32      // row numbers; parallel to w.records
-	same    []bool        // parallel to w.records: the stored record is identical
-	old     []uint32      // backing array for the previous rows of the documents
-	gone    []uint32      // rows that this flush deletes
-	free    []uint32      // reusable numbers of rows deleted earlier; the first freeUsed are taken
-	taken   int
-	next    uint32 // the lowest row number that was never used
-	changed []fieldChanges
+	docs      []replacement // sorted by ID, without duplicates
+	numbers   []uint32      // row numbers; parallel to w.records
+	unchanged []bool        // parallel to w.records: the stored record is identical
+	old       []uint32      // backing array for the previous rows of the documents
+	deleted   []uint32      // rows that this flush deletes
+	free      []uint32      // reusable numbers of rows deleted earlier; the first freeUsed are taken
+	freeUsed  int
+	next      uint32 // the lowest row number that was never used
+	changed   []fieldChanges
 
 	scratch, value, key []byte
-	changes             []change
-	counts              []count
-	events              []change // the changes to all terms of one field
-	inOrder             []uint32 // dictionary numbers, in term order
+	changes             []postingChange
+	counts              []countEntry
+	events              []postingChange // the changes to all terms of one field
+	sortedTerms         []uint32        // dictionary numbers, in term order
 }
 
 // replacement is a document whose old rows are replaced by the buffered ones.
 type replacement struct {
-	pending
+	pendingDoc
 	old []uint32
 }
 
@@ -51,8 +51,8 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 	f.begin(w, tx)
 	f.saveFields()
 	f.sortDocuments()
-	f.placeRows()
-	f.compareRows()
+	f.assignRowNumbers()
+	f.diffRows()
 	f.writeRows()
 	f.writeTerms()
 	if f.err == nil {
@@ -60,13 +60,13 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 	}
 	w.arena, w.docs, w.records = w.arena[:0], w.docs[:0], w.records[:0]
 	err := f.err
-	if cap(w.arena) > keptBytesMax {
-		w.arena, w.docs, w.records, w.flush = nil, nil, nil, flush{}
+	if cap(w.arena) > retainedBytesMax {
+		w.arena, w.docs, w.records, w.flush = nil, nil, nil, flushState{}
 	}
 	return err
 }
 
-func (f *flush) begin(w *Writer, tx *storage.WriteTx) {
+func (f *flushState) begin(w *Writer, tx *storage.WriteTx) {
 	f.w, f.tx, f.err = w, tx.ID(), nil
 	for name, tree := range map[string]**btree.Tree{fieldsName: &f.fields, idsName: &f.ids, rowsName: &f.rows, termsName: &f.terms} {
 		if f.err == nil {
@@ -77,28 +77,28 @@ func (f *flush) begin(w *Writer, tx *storage.WriteTx) {
 		f.freeRows, f.err = tx.WriteFixedTree(freeName, 0)
 	}
 	f.numbers = slices.Grow(f.numbers[:0], len(w.records))[:len(w.records)]
-	f.same = slices.Grow(f.same[:0], len(w.records))[:len(w.records)]
-	clear(f.same)
-	f.old, f.gone = f.old[:0], f.gone[:0]
+	f.unchanged = slices.Grow(f.unchanged[:0], len(w.records))[:len(w.records)]
+	clear(f.unchanged)
+	f.old, f.deleted = f.old[:0], f.deleted[:0]
 }
 
 // saveFields writes the new fields and the changed ones.
-func (f *flush) saveFields() {
+func (f *flushState) saveFields() {
 	w := f.w
-	for _, field := range slices.Concat(w.byNumber[w.known:], w.changed) {
+	for _, field := range slices.Concat(w.byNumber[w.savedFields:], w.changed) {
 		if f.err == nil {
 			f.err = f.fields.Put([]byte(field.Name), appendField(nil, field))
 		}
 	}
-	w.known, w.changed = len(w.byNumber), nil
+	w.savedFields, w.changed = len(w.byNumber), nil
 }
 
 // sortDocuments sorts the documents by ID. Of several Puts for one document, it keeps the last.
-func (f *flush) sortDocuments() {
+func (f *flushState) sortDocuments() {
 	w := f.w
 	f.docs = f.docs[:0]
 	for _, doc := range w.docs {
-		f.docs = append(f.docs, replacement{pending: doc})
+		f.docs = append(f.docs, replacement{pendingDoc: doc})
 	}
 	slices.SortFunc(f.docs, func(a, b replacement) int {
 		return cmp.Or(bytes.Compare(w.at(a.id), w.at(b.id)), cmp.Compare(b.id.off, a.id.off))
@@ -109,39 +109,39 @@ func (f *flush) sortDocuments() {
 // assignRowNumbers gives each record a row number. The nth record of a document reuses the number
 // of its previous nth row, and otherwise gets a new one. It processes the documents in ID order and
 // updates the ids tree as it goes.
-func (f *flush) placeRows() {
+func (f *flushState) assignRowNumbers() {
 	for i := range f.numbers {
-		f.numbers[i] = dropped // until it is assigned below
+		f.numbers[i] = unassignedRow // until it is assigned below
 	}
-	f.findFree()
-	known := f.err == nil && f.ids.State().Entries > 0
+	f.loadFreeRows()
+	hasDocuments := f.err == nil && f.ids.State().Entries > 0
 	for i := range f.docs {
 		if f.err != nil {
 			return
 		}
 		doc := &f.docs[i]
 		id := f.w.at(doc.id)
-		if known {
+		if hasDocuments {
 			f.findRows(doc, id)
 		}
 		rows := f.numbers[doc.first : doc.first+doc.count]
 		kept := copy(rows, doc.old)
-		f.gone = append(f.gone, doc.old[kept:]...)
+		f.deleted = append(f.deleted, doc.old[kept:]...)
 		for k := kept; k < len(rows); k++ {
-			rows[k] = f.newNumber()
+			rows[k] = f.allocateRow()
 		}
 		if f.err == nil && len(rows) != len(doc.old) {
 			f.writeID(id, rows)
 		}
 	}
-	f.takeFree()
+	f.removeUsedFreeRows()
 }
 
 // unassignedRow is the row number of a record that a later Put in the same batch has replaced.
-const dropped = RowsMax
+const unassignedRow = RowsMax
 
 // findRows looks up the current rows of a document.
-func (f *flush) findRows(doc *replacement, id []byte) {
+func (f *flushState) findRows(doc *replacement, id []byte) {
 	stored, found, err := f.ids.Get(id)
 	if f.err = err; !found || err != nil {
 		return
@@ -152,7 +152,7 @@ func (f *flush) findRows(doc *replacement, id []byte) {
 }
 
 // writeID stores the row numbers of a document.
-func (f *flush) writeID(id []byte, rows []uint32) {
+func (f *flushState) writeID(id []byte, rows []uint32) {
 	if len(rows) == 0 {
 		_, f.err = f.ids.Delete(id)
 		return
@@ -177,8 +177,8 @@ func appendRows(dst []uint32, rows []byte) ([]uint32, error) {
 
 // loadFreeRows loads as many free row numbers as the batch may need, and finds the lowest number
 // that was never used.
-func (f *flush) findFree() {
-	f.free, f.taken, f.next = f.free[:0], 0, 0
+func (f *flushState) loadFreeRows() {
+	f.free, f.freeUsed, f.next = f.free[:0], 0, 0
 	if f.err != nil {
 		return
 	}
@@ -196,22 +196,22 @@ func (f *flush) findFree() {
 	f.err = errors.Join(rows.Err(), free.Err())
 }
 
-func (f *flush) newNumber() uint32 {
-	if f.taken < len(f.free) {
-		f.taken++
-		return f.free[f.taken-1]
+func (f *flushState) allocateRow() uint32 {
+	if f.freeUsed < len(f.free) {
+		f.freeUsed++
+		return f.free[f.freeUsed-1]
 	}
-	if f.next == dropped {
+	if f.next == unassignedRow {
 		f.err = &RowError{Why: fmt.Sprintf("the index has %d rows already", uint32(RowsMax)), TooLarge: true}
-		return dropped
+		return unassignedRow
 	}
 	f.next++
 	return f.next - 1
 }
 
 // removeUsedFreeRows removes the reused row numbers from the free tree.
-func (f *flush) takeFree() {
-	for _, row := range f.free[:f.taken] {
+func (f *flushState) removeUsedFreeRows() {
+	for _, row := range f.free[:f.freeUsed] {
 		if f.err == nil {
 			_, f.err = f.freeRows.Delete(uint64(row))
 		}
@@ -219,19 +219,19 @@ func (f *flush) takeFree() {
 }
 
 // writeRows writes the changed records in row order, and then deletes the removed rows.
-func (f *flush) writeRows() {
+func (f *flushState) writeRows() {
 	if f.err != nil {
 		return
 	}
-	order := f.order()
+	order := f.recordsToWrite()
 	for _, i := range order {
 		f.key = binary.BigEndian.AppendUint32(f.key[:0], f.numbers[i])
 		if f.err = f.rows.Put(f.key, f.w.at(f.w.records[i])); f.err != nil {
 			return
 		}
 	}
-	slices.Sort(f.gone)
-	for _, row := range f.gone {
+	slices.Sort(f.deleted)
+	for _, row := range f.deleted {
 		f.key = binary.BigEndian.AppendUint32(f.key[:0], row)
 		if _, f.err = f.rows.Delete(f.key); f.err != nil {
 			return
@@ -243,10 +243,10 @@ func (f *flush) writeRows() {
 }
 
 // recordsToWrite returns the indexes of the records that must be written, sorted by row number.
-func (f *flush) order() []uint32 {
+func (f *flushState) recordsToWrite() []uint32 {
 	order := make([]uint32, 0, len(f.numbers))
 	for i, number := range f.numbers {
-		if number != dropped && !f.same[i] {
+		if number != unassignedRow && !f.unchanged[i] {
 			order = append(order, uint32(i))
 		}
 	}

@@ -13,25 +13,25 @@ const (
 // form meta terms, which describe a whole field: the marker is followed by the field's number, and
 // the term is stored under metaField, so that the keys that every update touches are adjacent.
 const (
-	markPresent  byte = 0x01 // rows with any value in the field; for metaField, all rows
-	markSeveral  byte = 0x02 // rows with several values; for metaField, rows of documents with several rows
-	markBoosted  byte = 0x03 // rows with a boost in the field; for metaField, rows with any boost
-	markLength   byte = 0x04 // each row's length in words, in a full-text field
-	markTotal    byte = 0x05 // the total length of all rows in a full-text field
-	markNull     byte = 0x10
-	markWordless byte = 0x18 // nothing to compare: an empty array, or full text without any words
-	markNumber   byte = 0x30
-	markText     byte = 0x40
-	markPlace    byte = 0x50 // the leaf grid cell of a point, and its coordinates
-	markCell     byte = 0x51 // a grid cell that covers part of a shape
-	markShape    byte = 0x52 // a shape as WKT; stored only in records
+	markPresent     byte = 0x01 // rows with any value in the field; for metaField, all rows
+	markMultiValued byte = 0x02 // rows with several values; for metaField, rows of documents with several rows
+	markBoosted     byte = 0x03 // rows with a boost in the field; for metaField, rows with any boost
+	markLength      byte = 0x04 // each row's length in words, in a full-text field
+	markTotalLength byte = 0x05 // the total length of all rows in a full-text field
+	markNull        byte = 0x10
+	markEmpty       byte = 0x18 // nothing to compare: an empty array, or full text without any words
+	markNumber      byte = 0x30
+	markText        byte = 0x40
+	markPoint       byte = 0x50 // the leaf grid cell of a point, and its coordinates
+	markCell        byte = 0x51 // a grid cell that covers part of a shape
+	markShape       byte = 0x52 // a shape as WKT; stored only in records
 )
 
 // escapedZero follows each zero byte inside a string; see package sortkey.
 const escapedZero = 0xFF
 
 const (
-	rowField = 0 // the reserved field number for meta terms
+	metaField = 0 // the reserved field number for meta terms
 
 	fieldBytes = 2 // size of a field number in a key
 	blockBytes = 3 // size of a block number in a key

@@ -20,7 +20,7 @@ import (
 )
 
 // The example in docs/format/inverted.md matches the bytes that are written.
-func TestFormat_RecordIsAsDescribed(t *testing.T) {
+func TestFormat_RecordMatchesDocs(t *testing.T) {
 	page, err := os.ReadFile("../../../../docs/format/inverted.md")
 	if err != nil {
 		t.Fatal(err)
@@ -73,23 +73,23 @@ func TestBlock_MatchesASet(t *testing.T) {
 		var block []byte
 		want := map[uint32]bool{}
 		for range rapid.IntRange(1, 5).Draw(t, "changes") {
-			come := rapid.SliceOfN(row, 0, rapid.SampledFrom([]int{3, 100, 1200}).Draw(t, "most")).Draw(t, "come")
-			var gone []uint32
+			added := rapid.SliceOfN(row, 0, rapid.SampledFrom([]int{3, 100, 1200}).Draw(t, "most")).Draw(t, "come")
+			var removed []uint32
 			for r := range want {
-				if r%3 == uint32(len(come)%3) {
-					gone = append(gone, r)
+				if r%3 == uint32(len(added)%3) {
+					removed = append(removed, r)
 				}
 			}
-			for _, r := range gone {
+			for _, r := range removed {
 				delete(want, r)
 			}
-			for _, r := range come {
+			for _, r := range added {
 				want[r] = true
 			}
-			block = inverted.ChangeBlock(block, gone, come)
-			got, wrong := inverted.RowsOfBlock(block)
-			if len(want) == 0 != (len(block) == 0) || len(want) > 0 && wrong != "" || !slices.Equal(got, slices.Sorted(maps.Keys(want))) {
-				t.Fatalf("%s: got %v, want %v", wrong, got, slices.Sorted(maps.Keys(want)))
+			block = inverted.ChangeBlock(block, removed, added)
+			got, problem := inverted.RowsOfBlock(block)
+			if len(want) == 0 != (len(block) == 0) || len(want) > 0 && problem != "" || !slices.Equal(got, slices.Sorted(maps.Keys(want))) {
+				t.Fatalf("%s: got %v, want %v", problem, got, slices.Sorted(maps.Keys(want)))
 			}
 		}
 	})
@@ -119,12 +119,12 @@ func FuzzRecord(f *testing.F) {
 	x.MustView(f, func(tx storage.Tx) {
 		rows, _ := tx.Tree("inverted/rows")
 		record, _, err := rows.Get([]byte{0, 0, 0, 0})
-		if err != nil || inverted.Walk(record) != nil {
-			f.Fatal(err, inverted.Walk(record))
+		if err != nil || inverted.DecodeRecord(record) != nil {
+			f.Fatal(err, inverted.DecodeRecord(record))
 		}
 		f.Add(bytes.Clone(record))
 	})
-	f.Fuzz(func(_ *testing.T, record []byte) { _ = inverted.Walk(record) })
+	f.Fuzz(func(_ *testing.T, record []byte) { _ = inverted.DecodeRecord(record) })
 }
 
 // A block that contains all of its rows takes one byte and decodes to every row.
@@ -134,12 +134,12 @@ func TestBlock_Full(t *testing.T) {
 		all[i] = uint32(i)
 	}
 	block := inverted.ChangeBlock(nil, nil, all)
-	if got, wrong := inverted.RowsOfBlock(block); len(block) != 1 || wrong != "" || !slices.Equal(got, all) {
-		t.Errorf("%d bytes, %d rows, %s", len(block), len(got), wrong)
+	if got, problem := inverted.RowsOfBlock(block); len(block) != 1 || problem != "" || !slices.Equal(got, all) {
+		t.Errorf("%d bytes, %d rows, %s", len(block), len(got), problem)
 	}
 	block = inverted.ChangeBlock(block, all[7:8], nil)
-	if got, wrong := inverted.RowsOfBlock(block); wrong != "" || len(got) != 8191 || got[7] != 8 {
-		t.Errorf("%d rows without the eighth, %s", len(got), wrong)
+	if got, problem := inverted.RowsOfBlock(block); problem != "" || len(got) != 8191 || got[7] != 8 {
+		t.Errorf("%d rows without the eighth, %s", len(got), problem)
 	}
 	if block = inverted.ChangeBlock(block, nil, all[7:8]); len(block) != 1 {
 		t.Errorf("%d bytes when it is full again", len(block))

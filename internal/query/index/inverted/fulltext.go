@@ -8,29 +8,29 @@ import (
 )
 
 // searchWords returns the rows that contain any of the words, or all of them if q.AllWords is set.
-func (s *search) withWords(f *Field, q *Search) (set, error) {
+func (s *searcher) searchWords(f *Field, q *Search) (rowSet, error) {
 	if !f.isFullText() {
-		return set{}, notFullText(f)
+		return rowSet{}, notFullText(f)
 	}
-	found := newGather(s.size)
-	var rows set
+	found := newRowSetBuilder(s.rowLimit)
+	var rows rowSet
 	for i, word := range f.analyzer.Search(q.Text) {
-		some, err := s.withWord(f, &word)
+		matches, err := s.searchWord(f, &word)
 		if err != nil {
-			return set{}, err
+			return rowSet{}, err
 		}
-		if !q.Every {
-			found.addSet(some)
+		if !q.AllWords {
+			found.addSet(matches)
 			continue
 		}
-		if rows = rows.and(some); i == 0 {
-			rows = some
+		if rows = rows.and(matches); i == 0 {
+			rows = matches
 		}
 	}
-	if q.Every {
+	if q.AllWords {
 		return rows, nil
 	}
-	return found.set(), nil
+	return found.build(), nil
 }
 
 func notFullText(f *Field) error {
@@ -38,75 +38,75 @@ func notFullText(f *Field) error {
 }
 
 // searchWord returns the rows that contain a word, a wildcard match or a phrase.
-func (s *search) withWord(f *Field, w *text.Word) (set, error) {
-	g := newGather(s.size)
-	sought := w.Terms[0].Text
+func (s *searcher) searchWord(f *Field, w *text.Word) (rowSet, error) {
+	g := newRowSetBuilder(s.rowLimit)
+	term := w.Terms[0].Text
 	switch {
-	case w.Begins || w.Ends:
-		err := partOf(f, w).gather(s, g)
-		return g.set(), err
+	case w.Prefix || w.Suffix:
+		err := wildcardPattern(f, w).collect(s, g)
+		return g.build(), err
 	case len(w.Terms) == 1:
-		err := s.gatherTerm(g, f.number, appendPlainTerm(nil, sought, true))
-		return g.set(), err
+		err := s.collectTerm(g, f.number, appendPlainTerm(nil, term, true))
+		return g.build(), err
 	}
 	terms := make([][]byte, len(w.Terms))
 	for i, t := range w.Terms {
 		terms[i] = appendPlainTerm(nil, t.Text, true)
 	}
-	return s.placed(f, terms, func(places []place) bool { return hasPhrase(places, w.Terms) })
+	return s.withPositions(f, terms, func(positions []termPosition) bool { return hasPhrase(positions, w.Terms) })
 }
 
 // wildcardPattern returns the pattern for a word with * at one or both ends.
-func partOf(f *Field, w *text.Word) *pattern {
-	sought := w.Terms[0].Text
+func wildcardPattern(f *Field, w *text.Word) *pattern {
+	fragment := w.Terms[0].Text
 	switch {
-	case !w.Ends:
-		return &pattern{field: f, prefix: sought, fits: func(word []byte) bool { return bytes.HasPrefix(word, sought) }}
-	case !w.Begins:
-		return &pattern{field: f, fits: func(word []byte) bool { return bytes.HasSuffix(word, sought) }}
+	case !w.Suffix:
+		return &pattern{field: f, prefix: fragment, matchText: func(word []byte) bool { return bytes.HasPrefix(word, fragment) }}
+	case !w.Prefix:
+		return &pattern{field: f, matchText: func(word []byte) bool { return bytes.HasSuffix(word, fragment) }}
 	}
-	return &pattern{field: f, fits: func(word []byte) bool { return bytes.Contains(word, sought) }}
+	return &pattern{field: f, matchText: func(word []byte) bool { return bytes.Contains(word, fragment) }}
 }
 
 // withPositions returns the rows that contain all terms at positions that satisfy accept.
-func (s *search) placed(f *Field, terms [][]byte, fits func([]place) bool) (set, error) {
-	rows, err := s.withAll(f, terms)
+func (s *searcher) withPositions(f *Field, terms [][]byte, accept func([]termPosition) bool) (rowSet, error) {
+	rows, err := s.withAllTerms(f, terms)
 	if err != nil {
-		return set{}, err
+		return rowSet{}, err
 	}
 	wanted := func(term []byte) int {
 		return slices.IndexFunc(terms, func(t []byte) bool { return bytes.Equal(t, term) })
 	}
-	var some []uint32
-	var places []place
+	var matching []uint32
+	var positions []termPosition
 	for row := range rows.all() {
-		r, err := s.look(row)
+		r, err := s.loadRecord(row)
 		if err != nil {
-			return set{}, err
+			return rowSet{}, err
 		}
-		c, _, err := r.cell(f.number)
+		c, _, err := r.field(f.number)
 		if err != nil {
-			return set{}, err
+			return rowSet{}, err
 		}
-		if places, err = placesOf(places[:0], &c, wanted); err != nil {
-			return set{}, err
+		if positions, err = positionsOf(positions[:0], &c, wanted); err != nil {
+			return rowSet{}, err
 		}
-		if fits(places) {
-			some = append(some, row)
+		if accept(positions) {
+			matching = append(matching, row)
 		}
 	}
-	return listSet(some), nil
+	return listSet(matching), nil
 }
 
 // withAllTerms returns the rows that contain all terms.
-func (s *search) withAll(f *Field, terms [][]byte) (rows set, err error) {
+func (s *searcher) withAllTerms(f *Field, terms [][]byte) (rows rowSet, err error) {
 	for i, term := range terms {
-		some, err := s.having(f.number, term)
+		matches, err := s.rowsWithTerm(f.number, term)
 		if err != nil {
-			return set{}, err
+			return rowSet{}, err
 		}
-		if rows = rows.and(some); i == 0 {
-			rows = some
+		if rows = rows.and(matches); i == 0 {
+			rows = matches
 		}
 		if rows.count == 0 {
 			break
@@ -117,28 +117,28 @@ func (s *search) withAll(f *Field, terms [][]byte) (rows set, err error) {
 
 // hasPhrase reports whether the terms of the phrase occur in one value at the same relative
 // positions.
-func hasPhrase(places []place, phrase []text.Term) bool {
-	has := func(want place) bool { return slices.Contains(places, want) }
-	if len(places) > 16 {
-		all := make(map[place]bool, len(places))
-		for _, p := range places {
+func hasPhrase(positions []termPosition, phrase []text.Term) bool {
+	has := func(want termPosition) bool { return slices.Contains(positions, want) }
+	if len(positions) > 16 {
+		all := make(map[termPosition]bool, len(positions))
+		for _, p := range positions {
 			all[p] = true
 		}
-		has = func(want place) bool { return all[want] }
+		has = func(want termPosition) bool { return all[want] }
 	}
 	// A term that occurs twice in the phrase is identified by its first index.
 	first := func(i int) int {
 		return slices.IndexFunc(phrase, func(t text.Term) bool { return bytes.Equal(t.Text, phrase[i].Text) })
 	}
-	for _, start := range places {
-		if start.wanted != 0 {
+	for _, start := range positions {
+		if start.queryTerm != 0 {
 			continue
 		}
-		fits := true
+		matches := true
 		for i := range phrase {
-			fits = fits && has(place{start.text, start.position + phrase[i].Position, first(i)})
+			matches = matches && has(termPosition{start.value, start.position + phrase[i].Position, first(i)})
 		}
-		if fits {
+		if matches {
 			return true
 		}
 	}
@@ -147,14 +147,14 @@ func hasPhrase(places []place, phrase []text.Term) bool {
 
 // searchProximity returns the rows with a value that contains all words, with at most q.Distance
 // other words among them.
-func (s *search) near(f *Field, q *Near) (set, error) {
+func (s *searcher) searchProximity(f *Field, q *Proximity) (rowSet, error) {
 	if !f.isFullText() {
-		return set{}, notFullText(f)
+		return rowSet{}, notFullText(f)
 	}
 	var terms [][]byte
 	for _, word := range f.analyzer.Search(q.Search.Text) {
-		if word.Begins || word.Ends {
-			return set{}, &QueryError{Field: f.Name, Why: "nearness is told of whole words: leave out the *"}
+		if word.Prefix || word.Suffix {
+			return rowSet{}, &QueryError{Field: f.Name, Why: "nearness is told of whole words: leave out the *"}
 		}
 		for _, t := range word.Terms {
 			term := appendPlainTerm(nil, t.Text, true)
@@ -163,28 +163,28 @@ func (s *search) near(f *Field, q *Near) (set, error) {
 			}
 		}
 	}
-	return s.placed(f, terms, func(places []place) bool { return isNear(places, len(terms), q.Distance) })
+	return s.withPositions(f, terms, func(positions []termPosition) bool { return withinDistance(positions, len(terms), q.Distance) })
 }
 
 // withinDistance reports whether all of the words occur in one value with at most distance other
 // words between the first and the last.
-func isNear(places []place, words, distance int) bool {
-	inside, different := make([]int, words), 0 // frequency of each word in the window from start to p
+func withinDistance(positions []termPosition, words, distance int) bool {
+	freq, distinct := make([]int, words), 0 // frequency of each word in the window from start to p
 	start := 0
-	for i, p := range places {
-		if places[start].text != p.text {
-			clear(inside)
-			start, different = i, 0
+	for i, p := range positions {
+		if positions[start].value != p.value {
+			clear(freq)
+			start, distinct = i, 0
 		}
-		if inside[p.wanted]++; inside[p.wanted] == 1 {
-			different++
+		if freq[p.queryTerm]++; freq[p.queryTerm] == 1 {
+			distinct++
 		}
-		for different == words {
-			if p.position-places[start].position+1-words <= distance {
+		for distinct == words {
+			if p.position-positions[start].position+1-words <= distance {
 				return true
 			}
-			if inside[places[start].wanted]--; inside[places[start].wanted] == 0 {
-				different--
+			if freq[positions[start].queryTerm]--; freq[positions[start].queryTerm] == 0 {
+				distinct--
 			}
 			start++
 		}

@@ -27,7 +27,7 @@ func drawTexts(t *rapid.T) any {
 
 func drawTextQuery(t *rapid.T) inverted.Query {
 	if rapid.IntRange(0, 3).Draw(t, "similar") == 0 {
-		return inverted.Similar{
+		return inverted.Fuzzy{
 			Field: rapid.SampledFrom(fields).Draw(t, "field"), Text: rapid.SampledFrom([]string{"ab", "A10", "7", "12.4", "tru", ""}).Draw(t, "text"),
 			Similarity: rapid.SampledFrom([]float64{0, 0.5, 0.75, 1}).Draw(t, "similarity"),
 		}
@@ -37,35 +37,35 @@ func drawTextQuery(t *rapid.T) inverted.Query {
 	if near {
 		words = []string{"fox", "red", "hen", "the", `"red fox"`, "ox"}
 	}
-	q := inverted.Search{Field: "text", Every: rapid.Bool().Draw(t, "every"), Text: strings.Join(rapid.SliceOfN(rapid.SampledFrom(words), 0, 3).Draw(t, "sought"), " ")}
+	q := inverted.Search{Field: "text", AllWords: rapid.Bool().Draw(t, "every"), Text: strings.Join(rapid.SliceOfN(rapid.SampledFrom(words), 0, 3).Draw(t, "sought"), " ")}
 	if near {
-		return inverted.Near{Search: q, Distance: rapid.IntRange(0, 4).Draw(t, "distance")}
+		return inverted.Proximity{Search: q, Distance: rapid.IntRange(0, 4).Draw(t, "distance")}
 	}
 	return q
 }
 
 // matchesText evaluates the full-text and fuzzy queries.
-func (r modelRow) hasText(q inverted.Query) bool {
+func (r modelRow) matchesText(q inverted.Query) bool {
 	switch q := q.(type) {
-	case inverted.Similar:
+	case inverted.Fuzzy:
 		return slices.ContainsFunc(r.values(q.Field), func(v jsondoc.Value) bool {
 			have, ok := textOf(v, isExact(q.Field))
-			sought := q.Text
+			target := q.Text
 			if !isExact(q.Field) {
-				sought = strings.ToLower(sought)
+				target = strings.ToLower(target)
 			}
-			return ok && text.Similarity([]byte(have), []byte(sought)) >= q.Similarity
+			return ok && text.Similarity([]byte(have), []byte(target)) >= q.Similarity
 		})
 	case inverted.Search:
 		words := text.Default().Search(q.Text)
 		has := func(w text.Word) bool {
 			return slices.ContainsFunc(r.texts(q.Field), func(line []text.Term) bool { return hasWord(line, w) })
 		}
-		if q.Every {
+		if q.AllWords {
 			return len(words) > 0 && !slices.ContainsFunc(words, func(w text.Word) bool { return !has(w) })
 		}
 		return slices.ContainsFunc(words, has)
-	case inverted.Near:
+	case inverted.Proximity:
 		wanted := map[string]bool{}
 		for _, w := range text.Default().Search(q.Search.Text) {
 			for _, term := range w.Terms {
@@ -97,15 +97,15 @@ func (r modelRow) texts(field string) (all [][]text.Term) {
 }
 
 func hasWord(line []text.Term, w text.Word) bool {
-	sought := string(w.Terms[0].Text)
+	target := string(w.Terms[0].Text)
 	for _, term := range line {
 		have := string(term.Text)
 		switch {
-		case w.Begins && w.Ends && strings.Contains(have, sought),
-			w.Begins && !w.Ends && strings.HasPrefix(have, sought),
-			w.Ends && !w.Begins && strings.HasSuffix(have, sought):
+		case w.Prefix && w.Suffix && strings.Contains(have, target),
+			w.Prefix && !w.Suffix && strings.HasPrefix(have, target),
+			w.Suffix && !w.Prefix && strings.HasSuffix(have, target):
 			return true
-		case w.Begins || w.Ends:
+		case w.Prefix || w.Suffix:
 			continue
 		}
 		missing := slices.ContainsFunc(w.Terms, func(next text.Term) bool {

@@ -19,65 +19,65 @@ func (r *Result) Hits() iter.Seq2[Hit, error] { return r.HitsFrom(0) }
 // Records are looked up in batches, but never ahead of Request.ExpectedHits.
 func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 	return func(yield func(Hit, error) bool) {
-		g := hitGroups.Get().(*hitGroup)
-		g.result, g.start, g.rows = r, start, g.room[:0]
+		g := hitBatchPool.Get().(*hitBatch)
+		g.result, g.start, g.rows = r, start, g.buf[:0]
 		defer g.release()
-		at := -1
+		position := -1
 		for row, err := range r.rows {
 			if err != nil {
-				if g.yield(yield) {
+				if g.flush(yield) {
 					yield(Hit{}, err)
 				}
 				return
 			}
-			at++
-			several := r.several.count > 0 && r.several.has(row)
-			if at < start && !several {
+			position++
+			hasSiblings := r.multiRow.count > 0 && r.multiRow.has(row)
+			if position < start && !hasSiblings {
 				continue
 			}
-			found := foundRow{row: row, at: at, several: several, score: 1}
-			if r.scores != nil && at >= start {
-				found.score, found.err = r.scores.of(row) // cached only while this is the last ranked row
+			found := pendingHit{row: row, position: position, hasSiblings: hasSiblings, score: 1}
+			if r.scores != nil && position >= start {
+				found.score, found.err = r.scores.scoreOf(row) // cached only while this is the last ranked row
 			}
 			g.rows = append(g.rows, found)
-			if (len(g.rows) == len(g.room) || at >= r.likely-1 && r.likely > 0) && !g.yield(yield) {
+			if (len(g.rows) == len(g.buf) || position >= r.expectedHits-1 && r.expectedHits > 0) && !g.flush(yield) {
 				return
 			}
 		}
-		g.yield(yield)
+		g.flush(yield)
 	}
 }
 
 // hitBatch collects rows so that their records can be looked up together.
-type hitGroup struct {
+type hitBatch struct {
 	result *Result
 	start  int
 	seen   map[string]bool // the documents with several rows that were already seen
-	rows   []foundRow
+	rows   []pendingHit
 
-	room    [btree.LookupsMax]foundRow
+	buf     [btree.LookupsMax]pendingHit
 	records btree.Lookups
 }
 
-type foundRow struct {
-	row     uint32
-	key     [4]byte // key of the row's record
-	at      int     // position among all matching rows
-	several bool    // the row's document has other rows
-	score   float64
-	err     error // error from computing the score
+type pendingHit struct {
+	row         uint32
+	key         [4]byte // key of the row's record
+	position    int     // position among all matching rows
+	hasSiblings bool    // the row's document has other rows
+	score       float64
+	err         error // error from computing the score
 }
 
-var hitGroups = sync.Pool{New: func() any { return new(hitGroup) }}
+var hitBatchPool = sync.Pool{New: func() any { return new(hitBatch) }}
 
-func (g *hitGroup) release() {
+func (g *hitBatch) release() {
 	g.result, g.seen = nil, nil
-	hitGroups.Put(g)
+	hitBatchPool.Put(g)
 }
 
 // flush yields the hits for the collected rows and empties the batch. It returns false if the
 // consumer stopped or an error occurred.
-func (g *hitGroup) yield(yield func(Hit, error) bool) bool {
+func (g *hitBatch) flush(yield func(Hit, error) bool) bool {
 	r, rows := g.result, g.rows
 	g.rows = g.rows[:0]
 	for i := range rows {
@@ -91,7 +91,7 @@ func (g *hitGroup) yield(yield func(Hit, error) bool) bool {
 			return false
 		}
 		id := string(documentOf(record.id))
-		if rows[i].several && !g.isFirst(id, rows[i].at) {
+		if rows[i].hasSiblings && !g.isFirst(id, rows[i].position) {
 			continue
 		}
 		hit, err := r.hit(&rows[i], id, &record)
@@ -102,7 +102,7 @@ func (g *hitGroup) yield(yield func(Hit, error) bool) bool {
 	return true
 }
 
-func (g *hitGroup) record(i int, row uint32) (record, error) {
+func (g *hitBatch) record(i int, row uint32) (record, error) {
 	if stored := g.records.Values[i]; stored != nil {
 		return decodeRecord(stored)
 	}
@@ -111,23 +111,23 @@ func (g *hitGroup) record(i int, row uint32) (record, error) {
 
 // isFirst records a row of a document with several rows, and reports whether it is yielded as that
 // document's hit.
-func (g *hitGroup) isFirst(id string, at int) bool {
+func (g *hitBatch) isFirst(id string, position int) bool {
 	if g.seen == nil {
 		g.seen = map[string]bool{}
 	}
-	again := g.seen[id]
+	duplicate := g.seen[id]
 	g.seen[id] = true
-	if again && at >= g.start {
-		g.result.repeated++
+	if duplicate && position >= g.start {
+		g.result.duplicates++
 	}
-	return !again && at >= g.start
+	return !duplicate && position >= g.start
 }
 
 // hit builds the Hit for a row.
-func (r *Result) hit(found *foundRow, id string, of *record) (Hit, error) {
+func (r *Result) hit(found *pendingHit, id string, rec *record) (Hit, error) {
 	hit, err := Hit{Row: uint64(found.row), ID: id, Score: found.score}, found.err
 	if r.distance != nil && err == nil {
-		hit.Distance, err = r.distance.distance(of)
+		hit.Distance, err = r.distance.distance(rec)
 	}
 	return hit, err
 }

@@ -9,7 +9,7 @@ import (
 // searchID returns the rows that match q if q is a condition on FieldID; otherwise ok is false. An
 // ID is always compared as a lowercase string: it is never parsed as a date, and no number equals
 // it.
-func (s *search) onID(q Query) (rows set, ok bool, err error) {
+func (s *searcher) searchID(q Query) (rows rowSet, ok bool, err error) {
 	switch q := q.(type) {
 	case Exists:
 		if ok = q.Field == FieldID; ok {
@@ -21,17 +21,17 @@ func (s *search) onID(q Query) (rows set, ok bool, err error) {
 		}
 	case Range:
 		if ok = q.Field == FieldID; ok {
-			rows, err = s.idsBetween(&q)
+			rows, err = s.idsInRange(&q)
 		}
 	case Match:
 		if ok = q.Field == FieldID; ok {
-			rows, err = s.idsLike(&q)
+			rows, err = s.idsMatching(&q)
 		}
 	}
 	return rows, ok, err
 }
 
-func (s *search) idsBetween(q *Range) (set, error) {
+func (s *searcher) idsInRange(q *Range) (rowSet, error) {
 	var low, high []byte
 	for _, b := range []struct {
 		value *jsondoc.Value
@@ -41,11 +41,11 @@ func (s *search) idsBetween(q *Range) (set, error) {
 			continue
 		}
 		if b.value.Kind() != jsondoc.String {
-			return set{}, nil
+			return rowSet{}, nil
 		}
 		*b.id = appendFolded([]byte{}, []byte(b.value.Str()))
 	}
-	return s.gatherIDs(low, func(id []byte) (fits, more bool) {
+	return s.collectIDs(low, func(id []byte) (matches, more bool) {
 		if high != nil {
 			if c := bytes.Compare(id, high); c > 0 || c == 0 && q.HighOpen {
 				return false, false
@@ -55,21 +55,21 @@ func (s *search) idsBetween(q *Range) (set, error) {
 	})
 }
 
-func (s *search) idsLike(q *Match) (set, error) {
+func (s *searcher) idsMatching(q *Match) (rowSet, error) {
 	p, err := newPattern(&Field{Name: FieldID}, q)
 	if err != nil {
-		return set{}, err
+		return rowSet{}, err
 	}
-	return s.gatherIDs(p.prefix, func(id []byte) (fits, more bool) {
-		fits = p.fits(id)
-		return fits, fits || p.prefix == nil
+	return s.collectIDs(p.prefix, func(id []byte) (matches, more bool) {
+		matches = p.matchText(id)
+		return matches, matches || p.prefix == nil
 	})
 }
 
 // collectIDs scans the document IDs starting at from, and returns the rows of those that match
 // accepts. It stops when match reports that no more can follow.
-func (s *search) gatherIDs(from []byte, fits func(id []byte) (fits, more bool)) (set, error) {
-	g := newGather(s.size)
+func (s *searcher) collectIDs(from []byte, match func(id []byte) (match, more bool)) (rowSet, error) {
+	g := newRowSetBuilder(s.rowLimit)
 	var rows []uint32
 	cursor := s.ids.Cursor()
 	ok := false
@@ -80,9 +80,9 @@ func (s *search) gatherIDs(from []byte, fits func(id []byte) (fits, more bool)) 
 	}
 	for ; ok; ok = cursor.Next() {
 		if err := s.spend(1); err != nil {
-			return set{}, err
+			return rowSet{}, err
 		}
-		take, more := fits(documentOf(cursor.Key()))
+		take, more := match(documentOf(cursor.Key()))
 		if !more {
 			break
 		}
@@ -91,11 +91,11 @@ func (s *search) gatherIDs(from []byte, fits func(id []byte) (fits, more bool)) 
 		}
 		var err error
 		if rows, err = appendRows(rows[:0], cursor.Value()); err != nil {
-			return set{}, err
+			return rowSet{}, err
 		}
 		for _, row := range rows {
 			g.add(row)
 		}
 	}
-	return g.set(), cursor.Err()
+	return g.build(), cursor.Err()
 }

@@ -22,8 +22,8 @@ func options() map[string]entry.Options {
 // index is a test index in its own environment.
 type index struct {
 	*storagetest.Env
-	w     *inverted.Writer
-	parts bool // put each row as a separate extension item of its document
+	w              *inverted.Writer
+	extensionItems bool // put each row as a separate extension item of its document
 }
 
 func newIndex(t rapid.TB) *index {
@@ -75,7 +75,7 @@ func (x *index) flush(t rapid.TB) {
 func (x *index) put(t rapid.TB, id string, rows ...jsondoc.Doc) {
 	t.Helper()
 	var err error
-	if x.parts {
+	if x.extensionItems {
 		for i, row := range entriesOf(append(rows, make([]jsondoc.Doc, rowsMax-len(rows))...)) {
 			part := fmt.Sprintf("%s\x00%d", id, i)
 			if i < len(rows) {

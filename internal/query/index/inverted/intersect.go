@@ -1,24 +1,24 @@
 package inverted
 
 // intersect returns the rows of the documents that have a matching row for each query in terms.
-func (s *search) intersect(terms []Query) (rows set, err error) {
+func (s *searcher) intersect(terms []Query) (rows rowSet, err error) {
 	if len(terms) == 0 {
 		return s.rowsOf(All{})
 	}
-	several, err := s.severals()
+	multiRow, err := s.multiRowDocuments()
 	if err != nil {
-		return set{}, err
+		return rowSet{}, err
 	}
 	for i, q := range terms {
-		some, err := s.rowsOf(q)
+		matches, err := s.rowsOf(q)
 		if err == nil {
-			some, err = s.withSiblings(some, several)
+			matches, err = s.withSiblings(matches, multiRow)
 		}
 		if err != nil {
-			return set{}, err
+			return rowSet{}, err
 		}
-		if rows = rows.and(some); i == 0 {
-			rows = some
+		if rows = rows.and(matches); i == 0 {
+			rows = matches
 		}
 	}
 	return rows, nil
@@ -26,19 +26,19 @@ func (s *search) intersect(terms []Query) (rows set, err error) {
 
 // withSiblings returns rows together with all other rows of their documents. multiRow holds the
 // rows whose documents may have others.
-func (s *search) withSiblings(rows, several set) (set, error) {
-	some := rows.and(several)
-	if some.count == 0 {
+func (s *searcher) withSiblings(rows, multiRow rowSet) (rowSet, error) {
+	shared := rows.and(multiRow)
+	if shared.count == 0 {
 		return rows, nil
 	}
-	g := newGather(s.size)
+	g := newRowSetBuilder(s.rowLimit)
 	g.addSet(rows)
 	var siblings []uint32
 	seen := map[string]bool{}
-	for row := range some.all() {
-		r, err := s.look(row)
+	for row := range shared.all() {
+		r, err := s.loadRecord(row)
 		if err != nil {
-			return set{}, err
+			return rowSet{}, err
 		}
 		document := documentOf(r.id)
 		if seen[string(document)] {
@@ -46,11 +46,11 @@ func (s *search) withSiblings(rows, several set) (set, error) {
 		}
 		seen[string(document)] = true
 		if siblings, err = s.appendRowsOf(siblings[:0], document); err != nil {
-			return set{}, err
+			return rowSet{}, err
 		}
 		for _, sibling := range siblings {
 			g.add(sibling)
 		}
 	}
-	return g.set(), nil
+	return g.build(), nil
 }

@@ -8,46 +8,46 @@ import (
 )
 
 // metaTerm returns the meta term with the given marker for a field. It is stored under metaField.
-func markOf(mark byte, field uint16) []byte { return []byte{mark, byte(field >> 8), byte(field)} }
+func metaTerm(mark byte, field uint16) []byte { return []byte{mark, byte(field >> 8), byte(field)} }
 
 // rowsWithMeta returns the rows that have the meta term with the given marker for a field.
-func (s *search) marked(mark byte, field uint16) (set, error) {
-	return s.having(rowField, markOf(mark, field))
+func (s *searcher) rowsWithMeta(mark byte, field uint16) (rowSet, error) {
+	return s.rowsWithTerm(metaField, metaTerm(mark, field))
 }
 
 // postingKeyPrefix returns the prefix of the keys of a term's blocks. It truncates a long term.
-func keyOfTerm(field uint16, term []byte) []byte {
-	key := keyOf(field, term)
+func postingKeyPrefix(field uint16, term []byte) []byte {
+	key := fieldKey(field, term)
 	if isLong(term) {
-		return appendShort(key[:fieldBytes], term)
+		return appendTruncated(key[:fieldBytes], term)
 	}
 	return key
 }
 
 // collectTerm adds the rows that have a term to g.
-func (s *search) gatherTerm(g *gather, field uint16, term []byte) error {
-	return s.gatherAt(g, keyOfTerm(field, term))
+func (s *searcher) collectTerm(g *rowSetBuilder, field uint16, term []byte) error {
+	return s.collectPostings(g, postingKeyPrefix(field, term))
 }
 
 // collectPostings is like collectTerm, but takes the term's key prefix.
-func (s *search) gatherAt(g *gather, key []byte) error {
-	for b, err := range s.blocksAt(key) {
+func (s *searcher) collectPostings(g *rowSetBuilder, key []byte) error {
+	for b, err := range s.postingBlocks(key) {
 		if err != nil {
 			return err
 		}
 		g.addBlock(b.number, b.rows)
 	}
-	return s.spend(lookCost)
+	return s.spend(lookupCost)
 }
 
 // collectKeyRange adds the rows of all keys in [from, to) to g. It reads a leaf at a time, because
 // a range often covers half of the index. Keys hold only a prefix of a long term, so match decides
 // whether such a term is included.
-func (s *search) gatherKeys(g *gather, f *Field, from, to []byte, fits func(term []byte) bool) error {
+func (s *searcher) collectKeyRange(g *rowSetBuilder, f *Field, from, to []byte, match func(term []byte) bool) error {
 	cursor := s.terms.Cursor()
 	var leaf [256]btree.Pair
 	for ok := cursor.Seek(from); ok; ok = cursor.Next() {
-		n := cursor.Group(leaf[:], 1)
+		n := cursor.NextBatch(leaf[:], 1)
 		last := n == 0
 		for n > 0 && bytes.Compare(leaf[n-1].Key, to) >= 0 {
 			n, last = n-1, true
@@ -58,11 +58,11 @@ func (s *search) gatherKeys(g *gather, f *Field, from, to []byte, fits func(term
 				continue
 			}
 			if end > fieldBytes+termBytesMax {
-				whole, err := s.wholeTerm(f, e.Key[fieldBytes:end], firstRow(e.Key, e.Value))
+				full, err := s.fullTerm(f, e.Key[fieldBytes:end], firstRow(e.Key, e.Value))
 				if err != nil {
 					return err
 				}
-				if !fits(whole) {
+				if !match(full) {
 					continue
 				}
 			}
@@ -77,11 +77,11 @@ func (s *search) gatherKeys(g *gather, f *Field, from, to []byte, fits func(term
 
 // collectNumbers adds the rows that have a number whose text match accepts. It starts at the text
 // from, and ends each run when match reports that no more can follow.
-func (s *search) gatherNumbers(g *gather, f *Field, from []byte, fits func(text []byte) (fits, more bool)) error {
+func (s *searcher) collectNumbers(g *rowSetBuilder, f *Field, from []byte, match func(text []byte) (match, more bool)) error {
 	runs, err := s.numberRuns(f, from, false)
 	for _, r := range runs {
 		for err == nil && r.next() {
-			take, more := fits(r.text)
+			take, more := match(r.text)
 			if take {
 				g.addBlocks(r.blocks)
 			}
@@ -90,7 +90,7 @@ func (s *search) gatherNumbers(g *gather, f *Field, from []byte, fits func(text 
 			}
 		}
 		if err == nil {
-			err = r.walk.err
+			err = r.terms.err
 		}
 	}
 	return err
@@ -98,12 +98,12 @@ func (s *search) gatherNumbers(g *gather, f *Field, from []byte, fits func(text 
 
 // fullTerm recovers a long term from the record of a row that has it. truncated is the term's form
 // in keys.
-func (s *search) wholeTerm(f *Field, cut []byte, row uint32) ([]byte, error) {
-	record, err := s.look(row)
+func (s *searcher) fullTerm(f *Field, truncated []byte, row uint32) ([]byte, error) {
+	record, err := s.loadRecord(row)
 	if err != nil {
 		return nil, err
 	}
-	c, _, err := record.cell(f.number)
+	c, _, err := record.field(f.number)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func (s *search) wholeTerm(f *Field, cut []byte, row uint32) ([]byte, error) {
 			return nil, err
 		}
 		if isLong(term) {
-			if short = appendShort(short[:0], term); bytes.Equal(short, cut) {
+			if short = appendTruncated(short[:0], term); bytes.Equal(short, truncated) {
 				return term, nil
 			}
 		}

@@ -15,7 +15,7 @@ const (
 	// should flush long before.
 	BatchBytesMax = 1 << 30
 	// retainedBytesMax limits the memory that a Writer retains from one batch to the next.
-	keptBytesMax = 32 << 20
+	retainedBytesMax = 32 << 20
 	// arenaBytesMax limits the buffered data plus the old terms that it replaces. Offsets have 32
 	// bits, and so may int.
 	arenaBytesMax = 1<<31 - 1 - 64<<20

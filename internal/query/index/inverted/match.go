@@ -9,48 +9,48 @@ import (
 
 // pattern is a Match or Fuzzy query, prepared for its field.
 type pattern struct {
-	field  *Field
-	prefix []byte // the prefix of all matching texts; nil if there is none
-	fits   func(text []byte) bool
+	field     *Field
+	prefix    []byte // the prefix of all matching texts; nil if there is none
+	matchText func(text []byte) bool
 }
 
 // matchCost is the budget cost of testing a pattern on one term, in scanned terms.
 const matchCost = 8
 
 func newPattern(f *Field, q *Match) (*pattern, error) {
-	sought := []byte(q.Text)
+	target := []byte(q.Text)
 	if !f.exact && q.Pattern != Regex {
-		sought = appendFolded(nil, sought)
+		target = appendFolded(nil, target)
 	}
 	p := &pattern{field: f}
 	switch q.Pattern {
 	case Prefix:
-		p.prefix = sought
-		p.fits = func(text []byte) bool { return bytes.HasPrefix(text, sought) }
+		p.prefix = target
+		p.matchText = func(text []byte) bool { return bytes.HasPrefix(text, target) }
 	case Suffix:
-		p.fits = func(text []byte) bool { return bytes.HasSuffix(text, sought) }
+		p.matchText = func(text []byte) bool { return bytes.HasSuffix(text, target) }
 	case Infix:
-		p.fits = func(text []byte) bool { return bytes.Contains(text, sought) }
+		p.matchText = func(text []byte) bool { return bytes.Contains(text, target) }
 	case Regex:
-		re, err := compile(f, q.Text)
+		re, err := compileRegex(f, q.Text)
 		if err != nil {
 			return nil, err
 		}
-		p.fits = re.Match
+		p.matchText = re.Match
 	}
 	return p, nil
 }
 
 // newFuzzyPattern returns a pattern that matches texts spelled similarly to q.Text.
-func newLikeness(f *Field, q *Similar) *pattern {
-	sought := []byte(q.Text)
+func newFuzzyPattern(f *Field, q *Fuzzy) *pattern {
+	target := []byte(q.Text)
 	if !f.exact {
-		sought = appendFolded(nil, sought)
+		target = appendFolded(nil, target)
 	}
-	return &pattern{field: f, fits: func(s []byte) bool { return text.SpeltAlike(s, sought, q.Similarity) }}
+	return &pattern{field: f, matchText: func(s []byte) bool { return text.IsSimilar(s, target, q.Similarity) }}
 }
 
-func compile(f *Field, pattern string) (*regexp.Regexp, error) {
+func compileRegex(f *Field, pattern string) (*regexp.Regexp, error) {
 	if len(pattern) > PatternBytesMax {
 		return nil, &QueryError{Field: f.Name, Why: "the pattern is too long"}
 	}
@@ -65,43 +65,43 @@ func compile(f *Field, pattern string) (*regexp.Regexp, error) {
 }
 
 // matches reports whether the text of a term matches the pattern.
-func (p *pattern) has(term []byte) bool {
+func (p *pattern) matches(term []byte) bool {
 	var buf [64]byte
 	s, ok := textOfTerm(buf[:0], term)
-	return ok && p.fits(s)
+	return ok && p.matchText(s)
 }
 
 // collect adds the rows that have a matching text to g.
-func (p *pattern) gather(s *search, g *gather) error {
-	from, to := keyOf(p.field.number, []byte{markText}), keyOf(p.field.number, []byte{markText + 1})
+func (p *pattern) collect(s *searcher, g *rowSetBuilder) error {
+	from, to := fieldKey(p.field.number, []byte{markText}), fieldKey(p.field.number, []byte{markText + 1})
 	if p.prefix != nil {
 		begin := appendPlainTerm(nil, p.prefix, true)
-		from = keyOf(p.field.number, begin[:min(len(begin)-2, termBytesMax)])
-		to = behind(from)
+		from = fieldKey(p.field.number, begin[:min(len(begin)-2, termBytesMax)])
+		to = prefixEnd(from)
 	}
-	if err := p.gatherTexts(s, g, from, to); err != nil {
+	if err := p.collectStrings(s, g, from, to); err != nil {
 		return err
 	}
-	return s.gatherNumbers(g, p.field, p.prefix, func(text []byte) (fits, more bool) {
-		fits = p.fits(text)
-		return fits, fits || p.prefix == nil
+	return s.collectNumbers(g, p.field, p.prefix, func(text []byte) (matches, more bool) {
+		matches = p.matchText(text)
+		return matches, matches || p.prefix == nil
 	})
 }
 
-func (p *pattern) gatherTexts(s *search, g *gather, from, to []byte) error {
+func (p *pattern) collectStrings(s *searcher, g *rowSetBuilder, from, to []byte) error {
 	if p.prefix != nil { // the key range decides, except for long terms
-		return s.gatherKeys(g, p.field, from, to, p.has)
+		return s.collectKeyRange(g, p.field, from, to, p.matches)
 	}
-	w := s.walk(from, to, false)
+	w := s.iterateTerms(from, to, false)
 	for w.next() {
 		err, term := s.spend(matchCost), w.term
 		if err == nil && isLong(term) {
-			term, err = s.wholeTerm(p.field, term, w.firstRow())
+			term, err = s.fullTerm(p.field, term, w.firstRow())
 		}
 		if err != nil {
 			return err
 		}
-		if p.has(term) {
+		if p.matches(term) {
 			g.addBlocks(w.blocks)
 		}
 	}

@@ -55,22 +55,22 @@ func (r modelRow) values(field string) []jsondoc.Value {
 	if !ok {
 		return nil
 	}
-	return flat(nil, v)
+	return flatten(nil, v)
 }
 
-func flat(all []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
+func flatten(all []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
 	if v.Kind() != jsondoc.Array {
 		return append(all, v)
 	}
 	for item := range v.Items() {
-		all = flat(all, item)
+		all = flatten(all, item)
 	}
 	return all
 }
 
 func (r modelRow) holds(q inverted.Query) bool {
-	any := func(field string, fits func(jsondoc.Value) bool) bool {
-		return slices.ContainsFunc(r.values(field), fits)
+	any := func(field string, accept func(jsondoc.Value) bool) bool {
+		return slices.ContainsFunc(r.values(field), accept)
 	}
 	switch q := q.(type) {
 	case inverted.All:
@@ -101,9 +101,9 @@ func (r modelRow) holds(q inverted.Query) bool {
 		}
 		return any(q.Field, func(v jsondoc.Value) bool { return isInside(v, &q) })
 	case inverted.Match:
-		return any(q.Field, func(v jsondoc.Value) bool { return fits(v, &q) })
+		return any(q.Field, func(v jsondoc.Value) bool { return matchesPattern(v, &q) })
 	}
-	return r.hasText(q)
+	return r.matchesText(q)
 }
 
 // isExact reports whether a test field is case-sensitive.
@@ -123,21 +123,21 @@ func isInside(v jsondoc.Value, q *inverted.Range) bool {
 	return true
 }
 
-func fits(v jsondoc.Value, q *inverted.Match) bool {
+func matchesPattern(v jsondoc.Value, q *inverted.Match) bool {
 	text, ok := textOf(v, isExact(q.Field))
-	sought := q.Text
+	target := q.Text
 	if !isExact(q.Field) {
-		sought = strings.ToLower(sought)
+		target = strings.ToLower(target)
 	}
 	switch {
 	case !ok:
 		return false
 	case q.Pattern == inverted.Prefix:
-		return strings.HasPrefix(text, sought)
+		return strings.HasPrefix(text, target)
 	case q.Pattern == inverted.Suffix:
-		return strings.HasSuffix(text, sought)
+		return strings.HasSuffix(text, target)
 	case q.Pattern == inverted.Infix:
-		return strings.Contains(text, sought)
+		return strings.Contains(text, target)
 	}
 	pattern := q.Text
 	if !isExact(q.Field) {
@@ -236,7 +236,7 @@ func compareBy(a, b modelRow, o inverted.Order) int {
 	textA, valueA, okA := first(a)
 	textB, valueB, okB := first(b)
 	switch {
-	case okA != okB && o.Nulls != inverted.NullsUsual: // an explicit null order is not reversed by Descending
+	case okA != okB && o.Nulls != inverted.NullsDefault: // an explicit null order is not reversed by Descending
 		c := cmp.Compare(btoi(okA), btoi(okB))
 		if (o.Nulls == inverted.NullsFirst) == o.Descending {
 			c = -c

@@ -22,26 +22,26 @@ const (
 // number represents any int64 or float64 exactly, as the nearest float64 plus an integer residual.
 // The residual is between -512 and 512, and is 0 below exactBelow.
 type number struct {
-	near float64
-	rest int16
+	approx   float64
+	residual int16
 }
 
 func intNumber(i int64) number {
-	near := float64(i)
+	approx := float64(i)
 	if -exactBelow <= i && i <= exactBelow {
-		return number{near: near}
+		return number{approx: approx}
 	}
-	if near == math.MaxInt64+1 { // rounded up beyond the range of int64
-		return number{near, int16(i - math.MaxInt64 - 1)}
+	if approx == math.MaxInt64+1 { // rounded up beyond the range of int64
+		return number{approx, int16(i - math.MaxInt64 - 1)}
 	}
-	return number{near, int16(i - int64(near))}
+	return number{approx, int16(i - int64(approx))}
 }
 
 func floatNumber(f float64) number {
 	if f == 0 {
 		f = 0 // normalize -0
 	}
-	return number{near: f}
+	return number{approx: f}
 }
 
 // numberOf returns the value of a JSON number.
@@ -57,20 +57,20 @@ func numberOf(v jsondoc.Value) number {
 
 func (n number) compare(m number) int {
 	switch {
-	case n.near < m.near:
+	case n.approx < m.approx:
 		return -1
-	case n.near > m.near:
+	case n.approx > m.approx:
 		return 1
 	}
-	return int(n.rest) - int(m.rest)
+	return int(n.residual) - int(m.residual)
 }
 
-func (n number) negated() number { return number{floatNumber(-n.near).near, -n.rest} }
+func (n number) negated() number { return number{floatNumber(-n.approx).approx, -n.residual} }
 
 // truncated returns n without its fraction.
-func (n number) whole() number {
-	if math.Abs(n.near) < exactBelow {
-		return floatNumber(math.Trunc(n.near))
+func (n number) truncated() number {
+	if math.Abs(n.approx) < exactBelow {
+		return floatNumber(math.Trunc(n.approx))
 	}
 	return n
 }
@@ -78,12 +78,12 @@ func (n number) whole() number {
 // int64 returns n if it is an integer that fits in an int64.
 func (n number) int64() (int64, bool) {
 	switch {
-	case n.near == math.MaxInt64+1 && n.rest < 0:
-		return math.MaxInt64 + int64(n.rest) + 1, true
-	case n.near < math.MinInt64 || n.near >= math.MaxInt64+1 || n.near != math.Trunc(n.near):
+	case n.approx == math.MaxInt64+1 && n.residual < 0:
+		return math.MaxInt64 + int64(n.residual) + 1, true
+	case n.approx < math.MinInt64 || n.approx >= math.MaxInt64+1 || n.approx != math.Trunc(n.approx):
 		return 0, false
 	}
-	return int64(n.near) + int64(n.rest), true
+	return int64(n.approx) + int64(n.residual), true
 }
 
 // appendText appends the shortest representation of n.
@@ -91,10 +91,10 @@ func (n number) appendText(dst []byte) []byte {
 	if i, ok := n.int64(); ok {
 		return strconv.AppendInt(dst, i, 10)
 	}
-	if size := math.Abs(n.near); size >= exponentBelow && size < exponentFrom {
-		return strconv.AppendFloat(dst, n.near, 'f', -1, 64)
+	if size := math.Abs(n.approx); size >= exponentBelow && size < exponentFrom {
+		return strconv.AppendFloat(dst, n.approx, 'f', -1, 64)
 	}
-	dst = strconv.AppendFloat(dst, n.near, 'e', -1, 64)
+	dst = strconv.AppendFloat(dst, n.approx, 'e', -1, 64)
 	if end := len(dst) - 2; dst[end-1] == '-' && dst[end] == '0' {
 		dst = append(dst[:end], dst[end+1]) // e-7, not e-07
 	}
@@ -104,26 +104,26 @@ func (n number) appendText(dst []byte) []byte {
 // appendNumber appends an order-preserving encoding of n: eight bytes, plus two for the residual if
 // the magnitude is at least exactBelow.
 func appendNumber(dst []byte, n number) []byte {
-	dst = sortkey.AppendFloat64(dst, n.near)
-	if math.Abs(n.near) < exactBelow {
+	dst = sortkey.AppendFloat64(dst, n.approx)
+	if math.Abs(n.approx) < exactBelow {
 		return dst
 	}
-	return binary.BigEndian.AppendUint16(dst, uint16(int(n.rest)+restMiddle))
+	return binary.BigEndian.AppendUint16(dst, uint16(int(n.residual)+residualBias))
 }
 
 // residualBias is the encoded value of a zero residual.
-const restMiddle = 1 << 15
+const residualBias = 1 << 15
 
 // decodeNumber decodes the output of appendNumber at the start of src.
 func decodeNumber(src []byte) (n number, rest []byte, err error) {
-	near, rest, err := sortkey.DecodeFloat64(src)
-	if err != nil || math.Abs(near) < exactBelow {
-		return number{near: near}, rest, err
+	approx, rest, err := sortkey.DecodeFloat64(src)
+	if err != nil || math.Abs(approx) < exactBelow {
+		return number{approx: approx}, rest, err
 	}
 	if len(rest) < 2 {
 		return number{}, src, &FormatError{What: "number", Why: "it ends early"}
 	}
-	return number{near, int16(int(binary.BigEndian.Uint16(rest)) - restMiddle)}, rest[2:], nil
+	return number{approx, int16(int(binary.BigEndian.Uint16(rest)) - residualBias)}, rest[2:], nil
 }
 
 // parseNumber parses text as a number.

@@ -15,7 +15,7 @@ import (
 
 // searchSingleTerm runs q on the fast path. It returns nil if q is another kind of request, or if
 // scores or duplicate documents make the rows depend on each other.
-func (s *search) oneTerm(q *Request) (*Result, error) {
+func (s *searcher) searchSingleTerm(q *Request) (*Result, error) {
 	equal, ok := q.Query.(Equal)
 	if !ok || len(q.Order) > 0 || equal.Field == FieldID {
 		return nil, nil
@@ -24,51 +24,51 @@ func (s *search) oneTerm(q *Request) (*Result, error) {
 	if f == nil || err != nil {
 		return nil, err
 	}
-	term := f.appendSought(nil, equal.Value)
+	term := f.appendQueryTerm(nil, equal.Value)
 	if term[0] == markText {
-		if _, twofold := numberWrittenSo(term); twofold {
+		if _, alsoNumber := numberWithText(term); alsoNumber {
 			return nil, nil
 		}
 	}
-	if plain, err := s.rowsArePlain(q.Repeated); !plain || err != nil {
+	if plain, err := s.rowsAreIndependent(q.KeepDuplicates); !plain || err != nil {
 		return nil, err
 	}
-	key := keyOfTerm(f.number, term)
-	total, err := s.totalAt(key)
+	key := postingKeyPrefix(f.number, term)
+	total, err := s.countPostings(key)
 	if err != nil {
 		return nil, err
 	}
-	return &Result{Total: total, search: s, likely: q.Likely, term: key, rows: s.rowsAt(key)}, s.spend(lookCost)
+	return &Result{Total: total, search: s, expectedHits: q.ExpectedHits, termKey: key, rows: s.postings(key)}, s.spend(lookupCost)
 }
 
 // countPostings returns the number of rows of the term with the given key prefix.
-func (s *search) totalAt(key []byte) (int, error) {
-	rows, ok := s.totals.find(key, s.at)
+func (s *searcher) countPostings(key []byte) (int, error) {
+	rows, ok := s.totals.get(key, s.txID)
 	if ok {
 		return rows, nil
 	}
 	blocks := 0
-	for b, err := range s.blocksAt(key) {
+	for b, err := range s.postingBlocks(key) {
 		if err != nil {
 			return 0, err
 		}
-		rows, blocks = rows+countOf(b.rows), blocks+1
+		rows, blocks = rows+blockCardinality(b.rows), blocks+1
 	}
 	if blocks > 1 { // caching rare terms would evict the ones that are expensive to count
-		s.totals.keep(key, s.at, rows)
+		s.totals.put(key, s.txID, rows)
 	}
 	return rows, nil
 }
 
 // rowsAreIndependent reports whether no row is boosted and no duplicate documents have to be
 // removed.
-func (s *search) rowsArePlain(repeated bool) (bool, error) {
-	if !repeated {
-		if parts, err := s.hasParts(); parts || err != nil || s.Rows() != s.Documents() {
+func (s *searcher) rowsAreIndependent(keepDuplicates bool) (bool, error) {
+	if !keepDuplicates {
+		if extensions, err := s.hasExtensionItems(); extensions || err != nil || s.RowCount() != s.DocumentCount() {
 			return false, err
 		}
 	}
-	for _, err := range s.blocksAt(keyOf(rowField, markOf(markBoosted, rowField))) {
+	for _, err := range s.postingBlocks(fieldKey(metaField, metaTerm(markBoosted, metaField))) {
 		return false, err
 	}
 	return true, nil
@@ -76,31 +76,31 @@ func (s *search) rowsArePlain(repeated bool) (bool, error) {
 
 // postingBlocks yields the blocks of the term with the given key prefix, in order. It stops at the
 // first error.
-func (s *search) blocksAt(key []byte) iter.Seq2[block, error] {
-	return func(yield func(block, error) bool) {
+func (s *searcher) postingBlocks(key []byte) iter.Seq2[postingBlock, error] {
+	return func(yield func(postingBlock, error) bool) {
 		cursor := s.terms.Cursor()
 		var leaf [32]btree.Pair
 		for ok := cursor.Seek(key); ok; ok = cursor.Next() {
-			for _, e := range leaf[:cursor.Group(leaf[:], 1)] {
+			for _, e := range leaf[:cursor.NextBatch(leaf[:], 1)] {
 				if len(e.Key) != len(key)+blockBytes || !bytes.HasPrefix(e.Key, key) {
 					return
 				}
 				number := blockNumber(e.Key[len(key):])
-				if number >= countsFlag || !yield(block{number, e.Value}, nil) {
+				if number >= countsFlag || !yield(postingBlock{number, e.Value}, nil) {
 					return
 				}
 			}
 		}
 		if err := cursor.Err(); err != nil {
-			yield(block{}, err)
+			yield(postingBlock{}, err)
 		}
 	}
 }
 
 // postings yields the rows of the term with the given key prefix, in ascending order.
-func (s *search) rowsAt(key []byte) iter.Seq2[uint32, error] {
+func (s *searcher) postings(key []byte) iter.Seq2[uint32, error] {
 	return func(yield func(uint32, error) bool) {
-		for b, err := range s.blocksAt(key) {
+		for b, err := range s.postingBlocks(key) {
 			if err != nil {
 				yield(0, err)
 				return
@@ -113,9 +113,9 @@ func (s *search) rowsAt(key []byte) iter.Seq2[uint32, error] {
 }
 
 // each yields the rows of the block. It returns false if the consumer stopped.
-func (b block) each(yield func(uint32, error) bool) bool {
+func (b postingBlock) each(yield func(uint32, error) bool) bool {
 	base := b.number << blockBits
-	if !isLarge(b.rows) {
+	if !isBitmapBlock(b.rows) {
 		for rows := b.rows; len(rows) > 1; rows = rows[2:] {
 			if !yield(base|uint32(binary.LittleEndian.Uint16(rows)), nil) {
 				return false
@@ -136,7 +136,7 @@ func (b block) each(yield func(uint32, error) bool) bool {
 }
 
 // blockCardinality returns the number of rows in a stored block.
-func countOf(block []byte) (n int) {
+func blockCardinality(block []byte) (n int) {
 	switch len(block) {
 	case 1:
 		return blockRows
@@ -150,14 +150,14 @@ func countOf(block []byte) (n int) {
 }
 
 // matchSet returns the matching rows as a set, building it now if the search took the fast path.
-func (r *Result) all() (set, error) {
-	if r.term == nil {
-		return r.found, nil
+func (r *Result) matchSet() (rowSet, error) {
+	if r.termKey == nil {
+		return r.matches, nil
 	}
-	g := newGather(r.search.size)
-	if err := r.search.gatherAt(g, r.term); err != nil {
-		return set{}, err
+	g := newRowSetBuilder(r.search.rowLimit)
+	if err := r.search.collectPostings(g, r.termKey); err != nil {
+		return rowSet{}, err
 	}
-	r.found, r.term = g.set(), nil
-	return r.found, nil
+	r.matches, r.termKey = g.build(), nil
+	return r.matches, nil
 }

@@ -18,12 +18,12 @@ type ordering []orderKey
 
 type orderKey struct {
 	Order
-	field  *Field    // nil if no row has the field
-	scores *scoring  // for ByScore
-	bounds *interval // bounds of the field's values in the matches, if known; only for the first key
+	field  *Field     // nil if no row has the field
+	scores *scorer    // for ByScore
+	bounds *termRange // bounds of the field's values in the matches, if known; only for the first key
 }
 
-func (s *search) ordering(orders []Order) (ordering, error) {
+func (s *searcher) ordering(orders []Order) (ordering, error) {
 	all := make(ordering, len(orders))
 	for i, o := range orders {
 		all[i].Order = o
@@ -53,7 +53,7 @@ func (s *search) ordering(orders []Order) (ordering, error) {
 
 // sortRows yields rows in the order o, with ties in row order. It scans the terms of the first key
 // if many rows match, and otherwise sorts them in a heap.
-func (s *search) inOrder(rows set, o ordering) iter.Seq2[uint32, error] {
+func (s *searcher) sortRows(rows rowSet, o ordering) iter.Seq2[uint32, error] {
 	switch {
 	case len(o) == 0:
 		return func(yield func(uint32, error) bool) {
@@ -63,25 +63,25 @@ func (s *search) inOrder(rows set, o ordering) iter.Seq2[uint32, error] {
 				}
 			}
 		}
-	case s.isWorthWalking(rows.count) && o[0].canWalk():
-		return s.walked(rows, o)
+	case s.prefersTermScan(rows.count) && o[0].canScan():
+		return s.sortByScan(rows, o)
 	}
-	return s.heaped(rows, o)
+	return s.sortByHeap(rows, o)
 }
 
 // appendKey appends the row's sort key, whose bytewise order is the order o.
-func (s *search) appendKey(dst []byte, row uint32, o ordering) ([]byte, error) {
+func (s *searcher) appendKey(dst []byte, row uint32, o ordering) ([]byte, error) {
 	var r record
 	err := s.spend(1)
 	if o.needsRecord() && err == nil {
-		r, err = s.look(row)
+		r, err = s.loadRecord(row)
 	}
 	if err != nil {
 		return dst, err
 	}
 	for i := range o {
 		start := len(dst)
-		if o[i].Nulls != NullsUsual {
+		if o[i].Nulls != NullsDefault {
 			dst = append(dst, 0)
 			start++
 		}
@@ -89,7 +89,7 @@ func (s *search) appendKey(dst []byte, row uint32, o ordering) ([]byte, error) {
 		if dst, err = o[i].appendKey(dst, row, &r); err != nil {
 			return dst, err
 		}
-		if o[i].Nulls != NullsUsual && o[i].hasValue(dst[start:]) == (o[i].Nulls == NullsFirst) {
+		if o[i].Nulls != NullsDefault && o[i].hasValue(dst[start:]) == (o[i].Nulls == NullsFirst) {
 			dst[start-1] = 1
 		}
 		if o[i].Descending {
@@ -108,8 +108,8 @@ func (o ordering) needsRecord() bool {
 // The first byte of a sort key. Rows without a value sort first; rows without a location are
 // infinitely far away.
 const (
-	withoutValue = 0
-	withValue    = 1
+	keyMissing = 0
+	keyPresent = 1
 )
 
 func (o *orderKey) appendKey(dst []byte, row uint32, r *record) ([]byte, error) {
@@ -117,17 +117,17 @@ func (o *orderKey) appendKey(dst []byte, row uint32, r *record) ([]byte, error) 
 	case o.By == ByID:
 		return appendPlainTerm(dst, documentOf(r.id), true), nil
 	case o.By == ByScore:
-		score, err := o.scores.of(row)
+		score, err := o.scores.scoreOf(row)
 		return appendScore(dst, score), err
 	case o.By == ByRandom:
 		return binary.BigEndian.AppendUint64(dst, randomOf(o.Seed, row)), nil
 	case o.field == nil:
-		return append(dst, withoutValue), nil
+		return append(dst, keyMissing), nil
 	case o.By == ByDistance:
 		d, err := o.distance(r)
 		return sortkey.AppendFloat64(dst, d), err
 	}
-	c, _, err := r.cell(o.field.number)
+	c, _, err := r.field(o.field.number)
 	if err != nil {
 		return dst, err
 	}
@@ -140,7 +140,7 @@ func (o *orderKey) appendKey(dst []byte, row uint32, r *record) ([]byte, error) 
 			return to, err
 		}
 	}
-	return append(dst, withoutValue), nil
+	return append(dst, keyMissing), nil
 }
 
 // hasValue reports whether a key from appendKey belongs to a row that has a value.
@@ -152,7 +152,7 @@ func (o *orderKey) hasValue(key []byte) bool {
 	case o.By == ByID || o.By == ByScore || o.By == ByRandom:
 		return true
 	}
-	return key[0] != withoutValue
+	return key[0] != keyMissing
 }
 
 func randomOf(seed string, row uint32) uint64 {
@@ -169,19 +169,19 @@ func (o *orderKey) appendTermKey(dst, term []byte) (_ []byte, ok bool, err error
 			return dst, false, nil
 		}
 		if o.By == ByLong {
-			n = n.whole()
+			n = n.truncated()
 		}
-		return appendNumber(append(dst, withValue), n), true, nil
+		return appendNumber(append(dst, keyPresent), n), true, nil
 	}
 	if term[0] == markText && (o.By == ByText || o.By == ByValue) || term[0] == markNumber && o.By == ByValue {
-		return append(append(dst, withValue), term...), true, nil
+		return append(append(dst, keyPresent), term...), true, nil
 	}
 	var buf [64]byte
 	text, ok := textOfTerm(buf[:0], term)
 	if !ok {
 		return dst, false, nil
 	}
-	dst = append(dst, withValue)
+	dst = append(dst, keyPresent)
 	if o.By == ByAlphaNumeric {
 		return appendAlphaNumeric(dst, text), true, nil
 	}

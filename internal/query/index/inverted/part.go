@@ -14,7 +14,7 @@ func documentOf(id []byte) []byte {
 }
 
 // hasExtensionItems reports whether the rows belong to extension items.
-func (r *Reader) hasParts() (bool, error) {
+func (r *Reader) hasExtensionItems() (bool, error) {
 	c := r.ids.Cursor()
 	return c.First() && bytes.IndexByte(c.Key(), 0) >= 0, c.Err()
 }
@@ -39,15 +39,15 @@ func (r *Reader) appendRowsOf(dst []uint32, id []byte) ([]uint32, error) {
 }
 
 // multiRowDocuments returns the rows whose documents may have other rows.
-func (s *search) severals() (set, error) {
-	parts, err := s.hasParts()
+func (s *searcher) multiRowDocuments() (rowSet, error) {
+	extensions, err := s.hasExtensionItems()
 	switch {
 	case err != nil:
-		return set{}, err
-	case parts:
+		return rowSet{}, err
+	case extensions:
 		return s.rowsOf(All{})
-	case s.Rows() == s.Documents():
-		return set{}, nil
+	case s.RowCount() == s.DocumentCount():
+		return rowSet{}, nil
 	}
-	return s.marked(markSeveral, rowField)
+	return s.rowsWithMeta(markMultiValued, metaField)
 }

@@ -12,7 +12,7 @@ import (
 
 // Lengths of spatial terms.
 const (
-	placeBytes = 1 + 8 + 8 + 8
+	pointBytes = 1 + 8 + 8 + 8
 	cellBytes  = 1 + 8 + 1
 )
 
@@ -29,7 +29,7 @@ func (f *Field) grid() geo.Grid {
 
 // appendSpatialTerms appends the terms for v, which is a WKT string, a [latitude, longitude] array,
 // or an array of such values. A point with a missing coordinate has no terms.
-func (f *Field) appendPlaces(dst []byte, v jsondoc.Value) ([]byte, error) {
+func (f *Field) appendSpatialTerms(dst []byte, v jsondoc.Value) ([]byte, error) {
 	switch v.Kind() {
 	case jsondoc.Null:
 		return append(dst, markNull), nil
@@ -53,7 +53,7 @@ func (f *Field) appendPlaces(dst []byte, v jsondoc.Value) ([]byte, error) {
 		}
 		var err error
 		for item := range v.Items() {
-			if dst, err = f.appendPlaces(dst, item); err != nil {
+			if dst, err = f.appendSpatialTerms(dst, item); err != nil {
 				break
 			}
 		}
@@ -76,7 +76,7 @@ func (f *Field) appendPoint(dst []byte, p geo.Point) ([]byte, error) {
 	if !f.Options.Spatial.Cartesian && (math.Abs(p.Y) > 90 || math.Abs(p.X) > 180) {
 		return dst, fmt.Errorf("there is no latitude %v with longitude %v", p.Y, p.X)
 	}
-	dst = binary.BigEndian.AppendUint64(append(dst, markPlace), f.grid().At(p))
+	dst = binary.BigEndian.AppendUint64(append(dst, markPoint), f.grid().At(p))
 	dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(p.X))
 	return binary.BigEndian.AppendUint64(dst, math.Float64bits(p.Y)), nil
 }
@@ -87,22 +87,22 @@ func pointOf(term []byte) geo.Point {
 }
 
 func (f *Field) appendShape(dst []byte, shape *geo.Shape, text string) []byte {
-	for _, box := range f.space().Boxes(f.placed(shape, UnitOfField)) {
-		for _, c := range f.grid().Around(box) {
-			dst = appendCell(dst, c)
+	for _, box := range f.space().Boxes(f.normalizeShape(shape, UnitOfField)) {
+		for _, c := range f.grid().CellsAround(box) {
+			dst = appendCellTerm(dst, c)
 		}
 	}
 	return sortkey.AppendString(append(dst, markShape), text)
 }
 
-func appendCell(dst []byte, c geo.Cell) []byte {
+func appendCellTerm(dst []byte, c geo.Cell) []byte {
 	return append(binary.BigEndian.AppendUint64(append(dst, markCell), c.First), byte(c.Level))
 }
 
 // normalizeShape converts a shape to the space of the field. On the Earth, it splits the shape at
 // the antimeridian and converts radii to kilometers. If the field compares bounding boxes, it
 // replaces the shape with them.
-func (f *Field) placed(s *geo.Shape, unit Unit) *geo.Shape {
+func (f *Field) normalizeShape(s *geo.Shape, unit Unit) *geo.Shape {
 	o := f.Options.Spatial
 	if !o.Cartesian {
 		s = s.OnGlobe()
@@ -111,7 +111,7 @@ func (f *Field) placed(s *geo.Shape, unit Unit) *geo.Shape {
 		}
 	}
 	if _, isPoint := s.Point(); o.BoxesOnly && !isPoint {
-		return f.space().Boxed(s)
+		return f.space().BoundingShape(s)
 	}
 	return s
 }
@@ -119,8 +119,8 @@ func (f *Field) placed(s *geo.Shape, unit Unit) *geo.Shape {
 // shapeOf decodes the shape in a markPoint or markShape term. It returns nil for other terms.
 func (f *Field) shapeOf(term []byte) (*geo.Shape, error) {
 	switch term[0] {
-	case markPlace:
-		return geo.Dot(pointOf(term)), nil
+	case markPoint:
+		return geo.PointShape(pointOf(term)), nil
 	case markShape:
 		text, _, err := sortkey.DecodeString(nil, term[1:])
 		if err != nil {
@@ -130,7 +130,7 @@ func (f *Field) shapeOf(term []byte) (*geo.Shape, error) {
 		if err != nil {
 			return nil, err
 		}
-		return f.placed(shape, UnitOfField), nil
+		return f.normalizeShape(shape, UnitOfField), nil
 	default:
 		return nil, nil //nolint:nilnil // no shape is no error
 	}

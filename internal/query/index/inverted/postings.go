@@ -7,19 +7,19 @@ import (
 )
 
 // writeTerms updates the terms tree, in key order.
-func (f *flush) writeTerms() {
+func (f *flushState) writeTerms() {
 	for _, mark := range []struct {
 		mark    byte
-		changes func(*fieldChanges) []change
+		changes func(*fieldChanges) []postingChange
 	}{
-		{markPresent, func(c *fieldChanges) []change { return c.present }},
-		{markSeveral, func(c *fieldChanges) []change { return c.several }},
-		{markBoosted, func(c *fieldChanges) []change { return c.boosted }},
+		{markPresent, func(c *fieldChanges) []postingChange { return c.present }},
+		{markMultiValued, func(c *fieldChanges) []postingChange { return c.multiValued }},
+		{markBoosted, func(c *fieldChanges) []postingChange { return c.boosted }},
 	} {
 		for number := range f.changed {
 			if changes := mark.changes(&f.changed[number]); len(changes) > 0 {
 				slices.Sort(changes)
-				f.writeBlocks(keyOf(rowField, markOf(mark.mark, uint16(number))), changes)
+				f.writeBlocks(fieldKey(metaField, metaTerm(mark.mark, uint16(number))), changes)
 			}
 		}
 	}
@@ -28,17 +28,17 @@ func (f *flush) writeTerms() {
 	}
 	for number := range f.changed {
 		if c := &f.changed[number]; len(c.events) > 0 {
-			f.writeValues(keyOf(uint16(number), nil), c, f.w.byNumber[number].isFullText())
+			f.writeValues(fieldKey(uint16(number), nil), c, f.w.byNumber[number].isFullText())
 		}
 	}
 }
 
 // writeValues updates the posting lists of one field. If counts is set, it also updates the term
 // frequencies.
-func (f *flush) writeValues(prefix []byte, c *fieldChanges, counts bool) {
-	f.inOrder = c.terms.sorted(f.inOrder, f.w.arena)
+func (f *flushState) writeValues(prefix []byte, c *fieldChanges, counts bool) {
+	f.sortedTerms = c.terms.sorted(f.sortedTerms, f.w.arena)
 	next := uint32(0)
-	for _, n := range f.inOrder { // a counting sort groups the changes by term
+	for _, n := range f.sortedTerms { // a counting sort groups the changes by term
 		term := &c.terms.terms[n]
 		term.events, next = next, next+term.events
 	}
@@ -49,12 +49,12 @@ func (f *flush) writeValues(prefix []byte, c *fieldChanges, counts bool) {
 		term.events++
 	}
 	start := uint32(0)
-	for _, n := range f.inOrder {
+	for _, n := range f.sortedTerms {
 		term := &c.terms.terms[n]
 		events := f.events[start:term.events]
 		start = term.events
 		slices.Sort(events)
-		f.net(events)
+		f.netChanges(events)
 		prefix = append(prefix[:fieldBytes], f.w.at(term.term)...)
 		f.writeBlocks(prefix, f.changes)
 		if counts {
@@ -69,12 +69,12 @@ func (f *flush) writeValues(prefix []byte, c *fieldChanges, counts bool) {
 // netChanges reduces the sorted changes of one term to their net effect. It sets f.changes to the
 // postings to add or remove, and f.counts to the frequencies that change and are or were greater
 // than one.
-func (f *flush) net(events []change) {
+func (f *flushState) netChanges(events []postingChange) {
 	f.changes, f.counts = f.changes[:0], f.counts[:0]
 	for i := 0; i < len(events); {
 		row, had, has := events[i].row(), 0, 0
 		for ; i < len(events) && events[i].row() == row; i++ {
-			if events[i].comes() {
+			if events[i].isAdd() {
 				has++
 			} else {
 				had++
@@ -82,18 +82,18 @@ func (f *flush) net(events []change) {
 		}
 		switch {
 		case had == 0:
-			f.changes = append(f.changes, comes(row))
+			f.changes = append(f.changes, addPosting(row))
 		case has == 0:
-			f.changes = append(f.changes, goes(row))
+			f.changes = append(f.changes, removePosting(row))
 		}
 		if had != has && (had > 1 || has > 1) {
-			f.counts = append(f.counts, count{row, oneIsNone(has)})
+			f.counts = append(f.counts, countEntry{row, storedFrequency(has)})
 		}
 	}
 }
 
 // storedFrequency returns the count to store for a term frequency. A frequency of 1 is implicit.
-func oneIsNone(n int) int {
+func storedFrequency(n int) int {
 	if n == 1 {
 		return 0
 	}
@@ -101,55 +101,55 @@ func oneIsNone(n int) int {
 }
 
 // writeBlocks applies changes to the posting list of the term with the given key prefix.
-func (f *flush) writeBlocks(prefix []byte, changes []change) {
+func (f *flushState) writeBlocks(prefix []byte, changes []postingChange) {
 	if len(changes) > 0 {
-		f.w.totals.current().change(prefix, f.tx)
+		f.w.totals.current().invalidate(prefix, f.tx)
 	}
 	for len(changes) > 0 && f.err == nil {
 		block, n := changes[0].block(), 1
 		for n < len(changes) && changes[n].block() == block {
 			n++
 		}
-		old := f.lookUp(prefix, block)
+		old := f.loadBlock(prefix, block)
 		f.value = appendBlock(f.value[:0], old, changes[:n])
-		f.replace(old)
+		f.storeBlock(old)
 		changes = changes[n:]
 	}
 }
 
 // writeCounts applies changes to the counts of the term with the given key prefix.
-func (f *flush) writeCounts(prefix []byte, changes []count) {
+func (f *flushState) writeCounts(prefix []byte, changes []countEntry) {
 	for len(changes) > 0 && f.err == nil {
 		block, n := changes[0].block(), 1
 		for n < len(changes) && changes[n].block() == block {
 			n++
 		}
-		old := f.lookUp(prefix, block|countsFlag)
+		old := f.loadBlock(prefix, block|countsFlag)
 		f.value = appendCounts(f.value[:0], old, changes[:n])
-		f.replace(old)
+		f.storeBlock(old)
 		changes = changes[n:]
 	}
 }
 
 // writeLengths updates the row lengths and the length statistics of a full-text field.
-func (f *flush) writeLengths(number uint16, c *fieldChanges) {
+func (f *flushState) writeLengths(number uint16, c *fieldChanges) {
 	if len(c.lengths) == 0 || f.err != nil {
 		return
 	}
-	slices.SortFunc(c.lengths, func(a, b count) int { return cmp.Or(cmp.Compare(a.row, b.row), cmp.Compare(a.n, b.n)) })
-	f.writeCounts(keyOf(rowField, markOf(markLength, number)), c.lengths)
-	old := f.lookUp(keyOf(rowField, markOf(markTotal, number)), countsFlag)
-	total, err := decodeLengths(old)
+	slices.SortFunc(c.lengths, func(a, b countEntry) int { return cmp.Or(cmp.Compare(a.row, b.row), cmp.Compare(a.n, b.n)) })
+	f.writeCounts(fieldKey(metaField, metaTerm(markLength, number)), c.lengths)
+	old := f.loadBlock(fieldKey(metaField, metaTerm(markTotalLength, number)), countsFlag)
+	total, err := decodeLengthStats(old)
 	if f.err == nil {
 		f.err = err
 	}
 	total.rows, total.words = total.rows+c.total.rows, total.words+c.total.words
-	f.value = appendLengths(f.value[:0], total)
-	f.replace(old)
+	f.value = appendLengthStats(f.value[:0], total)
+	f.storeBlock(old)
 }
 
 // loadBlock returns a stored block of a term, and leaves its key in f.key for storeBlock.
-func (f *flush) lookUp(prefix []byte, block uint32) (old []byte) {
+func (f *flushState) loadBlock(prefix []byte, block uint32) (old []byte) {
 	if f.err != nil {
 		return nil
 	}
@@ -159,7 +159,7 @@ func (f *flush) lookUp(prefix []byte, block uint32) (old []byte) {
 }
 
 // storeBlock replaces old with f.value, or deletes the block if f.value is empty.
-func (f *flush) replace(old []byte) {
+func (f *flushState) storeBlock(old []byte) {
 	switch {
 	case f.err != nil:
 	case len(f.value) > 0 && !bytes.Equal(f.value, old):

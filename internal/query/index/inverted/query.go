@@ -65,21 +65,21 @@ type Match struct {
 // Search is a full-text query. It matches the rows whose Field contains the words that the field's
 // analyzer produces from Text.
 type Search struct {
-	Field string
-	Text  string
-	Every bool // require all words rather than any
+	Field    string
+	Text     string
+	AllWords bool // require all words rather than any
 }
 
 // Proximity is a Search that requires all words in one value, with at most Distance other words
 // among them.
-type Near struct {
+type Proximity struct {
 	Search   Search
 	Distance int
 }
 
 // Fuzzy matches the rows with a term in Field that is spelled similarly to Text. A Similarity of 1
 // accepts only the same text, and 0 accepts anything.
-type Similar struct {
+type Fuzzy struct {
 	Field      string
 	Text       string
 	Similarity float64
@@ -102,7 +102,7 @@ type Unit uint8
 // Units of distance. They do not apply to a Cartesian plane.
 const (
 	UnitOfField Unit = iota // kilometers, unless the field's options specify miles
-	Kilometres
+	Kilometers
 	Miles
 )
 
@@ -139,8 +139,8 @@ func (Range) query()     {}
 func (Exists) query()    {}
 func (Match) query()     {}
 func (Search) query()    {}
-func (Near) query()      {}
-func (Similar) query()   {}
+func (Proximity) query() {}
+func (Fuzzy) query()     {}
 func (Intersect) query() {}
 func (Boost) query()     {}
 func (IDs) query()       {}

@@ -3,58 +3,58 @@ package inverted
 import "bytes"
 
 // termRange is a Range query, prepared for its field: the terms between two bounds.
-type interval struct {
+type termRange struct {
 	field             *Field
 	low, high         []byte // nil if unbounded
 	lowOpen, highOpen bool
 	buf               []byte
 }
 
-func newInterval(f *Field, q *Range) *interval {
-	r := &interval{field: f, lowOpen: q.LowOpen, highOpen: q.HighOpen}
+func newTermRange(f *Field, q *Range) *termRange {
+	r := &termRange{field: f, lowOpen: q.LowOpen, highOpen: q.HighOpen}
 	if q.Low != nil && !q.Low.IsNull() {
-		r.low = f.appendSought(nil, *q.Low)
+		r.low = f.appendQueryTerm(nil, *q.Low)
 	}
 	if q.High != nil && !q.High.IsNull() {
-		r.high = f.appendSought(nil, *q.High)
+		r.high = f.appendQueryTerm(nil, *q.High)
 	}
 	return r
 }
 
 // matches reports whether a term is in the range. If the bounds are strings, a number is compared
 // by its text.
-func (r *interval) has(term []byte) bool {
+func (r *termRange) matches(term []byte) bool {
 	switch {
-	case r.isOpen():
+	case r.isUnbounded():
 		return true
-	case r.hasNumbers():
-		return term[0] == markNumber && r.hasTerm(term)
+	case r.isNumeric():
+		return term[0] == markNumber && r.containsTerm(term)
 	case term[0] == markNumber:
 		var buf [64]byte
 		text, _ := textOfTerm(buf[:0], term)
 		r.buf = appendPlainTerm(r.buf[:0], text, true)
-		return r.hasTerm(r.buf)
+		return r.containsTerm(r.buf)
 	}
-	return term[0] == markText && r.hasTerm(term)
+	return term[0] == markText && r.containsTerm(term)
 }
 
-func (r *interval) isOpen() bool { return r.low == nil && r.high == nil }
+func (r *termRange) isUnbounded() bool { return r.low == nil && r.high == nil }
 
-func (r *interval) hasNumbers() bool {
+func (r *termRange) isNumeric() bool {
 	return r.low != nil && r.low[0] == markNumber || r.high != nil && r.high[0] == markNumber
 }
 
-func (r *interval) hasTerm(term []byte) bool {
+func (r *termRange) containsTerm(term []byte) bool {
 	if r.low != nil {
 		if c := bytes.Compare(term, r.low); c < 0 || c == 0 && r.lowOpen {
 			return false
 		}
 	}
-	return r.high == nil || !r.isBehind(term)
+	return r.high == nil || !r.isAbove(term)
 }
 
 // isAbove reports whether a term is above the upper bound.
-func (r *interval) isBehind(term []byte) bool {
+func (r *termRange) isAbove(term []byte) bool {
 	if r.high == nil {
 		return false
 	}
@@ -63,28 +63,28 @@ func (r *interval) isBehind(term []byte) bool {
 }
 
 // collect adds the rows that have a value in the range to g.
-func (r *interval) gather(s *search, g *gather) error {
+func (r *termRange) collect(s *searcher, g *rowSetBuilder) error {
 	switch {
-	case r.isOpen():
-		return s.gatherTerm(g, rowField, markOf(markPresent, r.field.number))
-	case r.hasNumbers():
-		return r.gatherKind(s, g, markNumber)
+	case r.isUnbounded():
+		return s.collectTerm(g, metaField, metaTerm(markPresent, r.field.number))
+	case r.isNumeric():
+		return r.collectKind(s, g, markNumber)
 	}
-	if err := r.gatherKind(s, g, markText); err != nil {
+	if err := r.collectKind(s, g, markText); err != nil {
 		return err
 	}
 	var from []byte
 	if r.low != nil {
 		from, _ = textOfTerm(nil, r.low)
 	}
-	return s.gatherNumbers(g, r.field, from, func(text []byte) (fits, more bool) {
+	return s.collectNumbers(g, r.field, from, func(text []byte) (matches, more bool) {
 		r.buf = appendPlainTerm(r.buf[:0], text, true)
-		return r.hasTerm(r.buf), !r.isBehind(r.buf)
+		return r.containsTerm(r.buf), !r.isAbove(r.buf)
 	})
 }
 
 // collectKind adds the rows that have a term with the given marker in the range.
-func (r *interval) gatherKind(s *search, g *gather, mark byte) error {
-	from, to := r.keys(mark)
-	return s.gatherKeys(g, r.field, from, to, r.hasTerm)
+func (r *termRange) collectKind(s *searcher, g *rowSetBuilder, mark byte) error {
+	from, to := r.keyRange(mark)
+	return s.collectKeyRange(g, r.field, from, to, r.containsTerm)
 }

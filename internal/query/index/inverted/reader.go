@@ -12,10 +12,10 @@ import (
 // is safe for concurrent use.
 type Reader struct {
 	fields, ids, rows, terms btree.View
-	size                     uint32 // all row numbers are less than this
+	rowLimit                 uint32 // all row numbers are less than this
 
 	totals *totalTable // nil if totals are not cached
-	at     storage.TxID
+	txID   storage.TxID
 }
 
 // NewReader returns a Reader for the index in tx, which may be empty.
@@ -29,16 +29,16 @@ func NewReader(tx storage.Tx) (*Reader, error) {
 	}
 	last := r.rows.Cursor()
 	if last.Last() {
-		r.size = binary.BigEndian.Uint32(last.Key()) + 1
+		r.rowLimit = binary.BigEndian.Uint32(last.Key()) + 1
 	}
 	return r, last.Err()
 }
 
 // RowCount returns the number of rows.
-func (r *Reader) Rows() int { return int(r.rows.Entries()) }
+func (r *Reader) RowCount() int { return int(r.rows.Entries()) }
 
 // DocumentCount returns the number of documents that have rows.
-func (r *Reader) Documents() int { return int(r.ids.Entries()) }
+func (r *Reader) DocumentCount() int { return int(r.ids.Entries()) }
 
 // Fields returns every field that any row has or ever had, sorted by name.
 func (r *Reader) Fields() ([]*Field, error) { return readFields(r.fields) }
@@ -79,15 +79,15 @@ func (r *Reader) Stored(row uint64, field string) (v jsondoc.Value, ok bool, err
 	if field == "" || len(field) > FieldNameBytesMax {
 		return v, false, nil
 	}
-	known, ok, err := r.fields.Get([]byte(field))
-	if !ok || err != nil || len(known) < 2 {
+	encoded, ok, err := r.fields.Get([]byte(field))
+	if !ok || err != nil || len(encoded) < 2 {
 		return v, false, err
 	}
 	record, err := r.record(uint32(row))
 	if err != nil {
 		return v, false, err
 	}
-	c, ok, err := record.cell(binary.BigEndian.Uint16(known))
+	c, ok, err := record.field(binary.BigEndian.Uint16(encoded))
 	if !ok || err != nil || c.stored == nil {
 		return v, false, err
 	}

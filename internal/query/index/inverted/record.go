@@ -17,21 +17,21 @@ type record struct {
 }
 
 // fieldData is one field of a record.
-type cell struct {
-	field  uint16
-	boost  float64     // 0 means 1
-	stored jsondoc.Doc // nil if the field is not stored
-	terms  []byte      // decode with cutTerm; for full text, one term per word, in order
-	places []byte      // for full text: the positions of the terms; see analyzed_field.go
-	whole  []byte      // the complete encoding of the field
+type fieldData struct {
+	field     uint16
+	boost     float64     // 0 means 1
+	stored    jsondoc.Doc // nil if the field is not stored
+	terms     []byte      // decode with cutTerm; for full text, one term per word, in order
+	positions []byte      // for full text: the positions of the terms; see analyzed_field.go
+	raw       []byte      // the complete encoding of the field
 }
 
 // Flags of a record, and of a field. A field's flags are packed with its number.
 const (
-	flagBoost  = 1
-	flagStored = 2
-	flagWords  = 4
-	cellFlags  = 3 // number of bits for the flags
+	flagBoost     = 1
+	flagStored    = 2
+	flagPositions = 4
+	fieldFlagBits = 3 // number of bits for the flags
 )
 
 func appendRecordHead(dst, id []byte, boost float64) []byte {
@@ -83,16 +83,16 @@ func cutBoost(src []byte, flags byte) (boost float64, rest []byte, err error) {
 }
 
 // cutField decodes the first of the encoded fields of a record and returns the rest.
-func cutField(fields []byte) (c cell, rest []byte, err error) {
+func cutField(fields []byte) (c fieldData, rest []byte, err error) {
 	head, size := binary.Uvarint(fields)
-	if size <= 0 || head>>cellFlags > FieldsMax {
+	if size <= 0 || head>>fieldFlagBits > FieldsMax {
 		return c, nil, errRecord
 	}
 	body, rest, err := cutBytes(fields[size:])
 	if err != nil {
 		return c, nil, err
 	}
-	c.field, c.whole = uint16(head>>cellFlags), fields[:len(fields)-len(rest)]
+	c.field, c.raw = uint16(head>>fieldFlagBits), fields[:len(fields)-len(rest)]
 	if c.boost, body, err = cutBoost(body, byte(head)); err != nil {
 		return c, nil, err
 	}
@@ -103,8 +103,8 @@ func cutField(fields []byte) (c cell, rest []byte, err error) {
 		}
 		c.stored, body = stored, after
 	}
-	if head&flagWords != 0 {
-		if c.places, body, err = cutBytes(body); err != nil {
+	if head&flagPositions != 0 {
+		if c.positions, body, err = cutBytes(body); err != nil {
 			return c, nil, err
 		}
 	}
@@ -113,14 +113,14 @@ func cutField(fields []byte) (c cell, rest []byte, err error) {
 }
 
 // field returns the data of a field. ok is false if the record does not have it.
-func (r *record) cell(field uint16) (c cell, ok bool, err error) {
+func (r *record) field(field uint16) (c fieldData, ok bool, err error) {
 	for rest := r.fields; len(rest) > 0; {
 		if c, rest, err = cutField(rest); err != nil {
-			return cell{}, false, err
+			return fieldData{}, false, err
 		}
 		if c.field == field {
 			return c, true, nil
 		}
 	}
-	return cell{}, false, nil
+	return fieldData{}, false, nil
 }

@@ -1,12 +1,12 @@
 package inverted
 
 // SortType specifies what an Order sorts by.
-type By uint8
+type SortType uint8
 
 // Sort types.
 const (
-	ByText By = iota // by text, including the text of numbers
-	ByLong           // by number, ignoring the fraction
+	ByText SortType = iota // by text, including the text of numbers
+	ByLong                 // by number, ignoring the fraction
 	ByDouble
 	ByAlphaNumeric // by text, with runs of digits compared as numbers
 	ByScore        // by descending score
@@ -22,7 +22,7 @@ type Nulls uint8
 
 // Positions of rows without a value.
 const (
-	NullsUsual Nulls = iota // first, or last if Descending is set
+	NullsDefault Nulls = iota // first, or last if Descending is set
 	NullsFirst
 	NullsLast
 )
@@ -31,7 +31,7 @@ const (
 // whole order.
 type Order struct {
 	Nulls      Nulls
-	By         By
+	By         SortType
 	Field      string // unused for ByScore, ByRandom and ByID
 	Descending bool
 	Seed       string
@@ -39,12 +39,12 @@ type Order struct {
 	Longitude  float64
 	Miles      bool
 	RoundTo    float64 // distances are rounded down to a multiple of this before comparing; 0 disables rounding
-	Key        KeyOf
+	Key        SortKeyFunc
 }
 
 // SortKeyFunc appends to dst a key that sorts bytewise in the desired order. value is the JSON text
 // of a value as the index compares it. An error aborts the search.
-type KeyOf func(dst, value []byte) ([]byte, error)
+type SortKeyFunc func(dst, value []byte) ([]byte, error)
 
 // Request describes a search.
 type Request struct {
@@ -52,10 +52,10 @@ type Request struct {
 	Order []Order // in order of precedence; if empty, by score if Query has scores, and otherwise unspecified
 	// KeepDuplicates returns a document once for each of its matching rows, rather than only for
 	// the first.
-	Repeated bool
+	KeepDuplicates bool
 	// ExpectedHits is the number of hits that the caller will probably take, or 0 if unknown. It
 	// speeds up finding that many top hits, but does not limit the result.
-	Likely int
+	ExpectedHits int
 	// TermsMax limits the number of terms that the search scans; each lookup of a term or a row
 	// counts as 16. Zero means the constant TermsMax. A search that exceeds the limit fails with a
 	// *BudgetError.

@@ -13,15 +13,15 @@ type Result struct {
 	// several rows.
 	Total int
 
-	search   *search
-	found    set    // see matchSet
-	term     []byte // on the single-term fast path, until matches is built: the term's key prefix
-	likely   int
-	scores   *scoring  // nil if all rows have the same score
-	distance *orderKey // the first ByDistance order
-	rows     iter.Seq2[uint32, error]
-	several  set // matching rows of documents with several rows; empty with KeepDuplicates
-	repeated int
+	search       *searcher
+	matches      rowSet // see matchSet
+	termKey      []byte // on the single-term fast path, until matches is built: the term's key prefix
+	expectedHits int
+	scores       *scorer   // nil if all rows have the same score
+	distance     *orderKey // the first ByDistance order
+	rows         iter.Seq2[uint32, error]
+	multiRow     rowSet // matching rows of documents with several rows; empty with KeepDuplicates
+	duplicates   int
 }
 
 // Search finds the matching rows. They are sorted lazily as hits are taken, so ctx must stay valid
@@ -30,8 +30,8 @@ type Result struct {
 // The error is a *QueryError if the index cannot evaluate the request, or a *BudgetError if it is
 // too expensive.
 func (r *Reader) Search(ctx context.Context, q Request) (*Result, error) {
-	s := newSearch(ctx, r, q.TermsMax)
-	if result, err := s.oneTerm(&q); result != nil || err != nil {
+	s := newSearcher(ctx, r, q.TermsMax)
+	if result, err := s.searchSingleTerm(&q); result != nil || err != nil {
 		return result, err
 	}
 	order, err := s.ordering(q.Order)
@@ -42,8 +42,8 @@ func (r *Reader) Search(ctx context.Context, q Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	result := &Result{Total: rows.count, search: s, found: rows, likely: q.Likely}
-	if order, err = s.scored(result, q.Query, rows, order); err != nil {
+	result := &Result{Total: rows.count, search: s, matches: rows, expectedHits: q.ExpectedHits}
+	if order, err = s.attachScorer(result, q.Query, rows, order); err != nil {
 		return nil, err
 	}
 	if i := slices.IndexFunc(order, func(o orderKey) bool { return o.By == ByDistance }); i >= 0 {
@@ -53,26 +53,26 @@ func (r *Reader) Search(ctx context.Context, q Request) (*Result, error) {
 		order[0].bounds = boundsOf(q.Query, order[0].field)
 	}
 	if len(order) == 1 && order[0].By == ByScore && !order[0].Descending {
-		result.rows = result.scores.ranked(q.Likely)
+		result.rows = result.scores.ranked(q.ExpectedHits)
 	} else {
-		result.rows = s.inOrder(rows, order)
+		result.rows = s.sortRows(rows, order)
 	}
-	if !q.Repeated {
-		several, err := s.severals()
+	if !q.KeepDuplicates {
+		multiRow, err := s.multiRowDocuments()
 		if err != nil {
 			return nil, err
 		}
-		result.several = several.and(rows)
+		result.multiRow = multiRow.and(rows)
 	}
 	return result, nil
 }
 
 // attachScorer creates the scorer of r if scores differ between rows or are requested. It returns
 // the ordering to use, which is by score if o is empty and there are scores.
-func (s *search) scored(r *Result, q Query, rows set, o ordering) (ordering, error) {
+func (s *searcher) attachScorer(r *Result, q Query, rows rowSet, o ordering) (ordering, error) {
 	wanted := hasScores(q) || slices.ContainsFunc(o, func(o orderKey) bool { return o.By == ByScore })
 	if !wanted && len(o) == 0 {
-		boosted, err := s.marked(markBoosted, rowField)
+		boosted, err := s.rowsWithMeta(markBoosted, metaField)
 		if err != nil {
 			return nil, err
 		}
@@ -82,7 +82,7 @@ func (s *search) scored(r *Result, q Query, rows set, o ordering) (ordering, err
 		return o, nil
 	}
 	var err error
-	if r.scores, err = s.score(q, rows); err != nil {
+	if r.scores, err = s.newScorer(q, rows); err != nil {
 		return nil, err
 	}
 	if len(o) == 0 {
@@ -96,17 +96,17 @@ func (s *search) scored(r *Result, q Query, rows set, o ordering) (ordering, err
 
 // Duplicates returns the number of rows skipped so far because an earlier hit had the same
 // document.
-func (r *Result) Repeated() int { return r.repeated }
+func (r *Result) Duplicates() int { return r.duplicates }
 
 // ClauseScorer returns a function that computes the contribution of the clause q to the score of a
 // matching row. It returns nil if the result has no scores.
-func (r *Result) Part(q Query) (func(row uint64) (float64, error), error) {
+func (r *Result) ClauseScorer(q Query) (func(row uint64) (float64, error), error) {
 	if r.scores == nil {
 		return nil, nil
 	}
-	part, err := r.search.score(q, r.found)
+	clause, err := r.search.newScorer(q, r.matches)
 	if err != nil {
 		return nil, err
 	}
-	return func(row uint64) (float64, error) { return part.of(uint32(row)) }, nil
+	return func(row uint64) (float64, error) { return clause.scoreOf(uint32(row)) }, nil
 }

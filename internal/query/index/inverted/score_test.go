@@ -11,7 +11,7 @@ import (
 
 // rankedIDs returns the IDs of the matching documents in order. An ID is prefixed with + if its
 // score equals the previous one.
-func (x *index) best(t *testing.T, q inverted.Query, orders ...inverted.Order) string {
+func (x *index) rankedIDs(t *testing.T, q inverted.Query, orders ...inverted.Order) string {
 	t.Helper()
 	var ids []string
 	x.MustView(t, func(tx storage.Tx) {
@@ -54,7 +54,7 @@ func TestSearch_BestFirst(t *testing.T) {
 	search := func(words string) inverted.Query { return inverted.Search{Field: "text", Text: words} }
 	f := func(q inverted.Query, want string, orders ...inverted.Order) {
 		t.Helper()
-		if got := x.best(t, q, orders...); got != want {
+		if got := x.rankedIDs(t, q, orders...); got != want {
 			t.Errorf("%+v: got %s, want %s", q, got, want)
 		}
 	}
@@ -68,7 +68,7 @@ func TestSearch_BestFirst(t *testing.T) {
 	// The clauses of an And score only where the whole And matches.
 	f(inverted.Or{Terms: []inverted.Query{search("fox"), inverted.And{Terms: []inverted.Query{search("hen"), search("owl")}}}}, "other short twice once")
 	// Without a search, all rows have the same score unless scores are requested.
-	f(inverted.Exists{Field: "b"}, x.best(t, inverted.All{}))
+	f(inverted.Exists{Field: "b"}, x.rankedIDs(t, inverted.All{}))
 	f(search("fox"), "once twice short", inverted.Order{By: inverted.ByScore, Descending: true})
 	f(search("fox"), "short once twice", inverted.Order{By: inverted.ByLong, Field: "a"})
 }
@@ -80,9 +80,9 @@ func TestSearch_BoostedRows(t *testing.T) {
 	row := doc(t, map[string]any{"a": "x", "text": "red fox"}).Root()
 	value, _ := row.Field("a")
 	words, _ := row.Field("text")
-	put := func(id string, ofRow, ofField float64) {
+	put := func(id string, rowBoost, fieldBoost float64) {
 		t.Helper()
-		err := x.w.Put(id, []entry.Entry{{Boost: ofRow, Fields: []entry.Field{{Name: "a", Value: value}, {Name: "text", Value: words, Boost: ofField}}}})
+		err := x.w.Put(id, []entry.Entry{{Boost: rowBoost, Fields: []entry.Field{{Name: "a", Value: value}, {Name: "text", Value: words, Boost: fieldBoost}}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -92,15 +92,15 @@ func TestSearch_BoostedRows(t *testing.T) {
 	put("field", 1, 3)
 	x.flush(t)
 	equal := inverted.Equal{Field: "a", Value: value}
-	if got, want := x.best(t, equal), "row field +plain"; got != want {
+	if got, want := x.rankedIDs(t, equal), "row field +plain"; got != want {
 		t.Errorf("by value: got %s, want %s", got, want)
 	}
-	if got, want := x.best(t, inverted.Search{Field: "text", Text: "fox"}), "field row plain"; got != want {
+	if got, want := x.rankedIDs(t, inverted.Search{Field: "text", Text: "fox"}), "field row plain"; got != want {
 		t.Errorf("by word: got %s, want %s", got, want)
 	}
 	put("row", 0.5, 0)
 	x.flush(t)
-	if got, want := x.best(t, equal), "field +plain row"; got != want {
+	if got, want := x.rankedIDs(t, equal), "field +plain row"; got != want {
 		t.Errorf("after a change: got %s, want %s", got, want)
 	}
 }

@@ -10,57 +10,57 @@ import (
 )
 
 // searcher holds the state of one search.
-type search struct {
+type searcher struct {
 	*Reader
-	ctx    context.Context //nolint:containedctx // lives as long as the call that it is given to
-	left   int             // the unspent part of budget
-	budget int
+	ctx       context.Context //nolint:containedctx // lives as long as the call that it is given to
+	remaining int             // the unspent part of budget
+	budget    int
 	// scanAllowance is the number of terms that a scan may still read before a cheaper plan takes
 	// over. It is 0 if there is no such plan; see filterRows.
-	allowed int
-	fields  map[string]*Field // cache by name; nil for a field that does not exist
+	scanAllowance int
+	fields        map[string]*Field // cache by name; nil for a field that does not exist
 }
 
 // newSearcher returns a searcher with a budget of termsMax terms, or TermsMax if that is 0.
-func newSearch(ctx context.Context, r *Reader, termsMax int) *search {
+func newSearcher(ctx context.Context, r *Reader, termsMax int) *searcher {
 	if termsMax == 0 {
 		termsMax = TermsMax
 	}
-	return &search{Reader: r, ctx: ctx, left: termsMax, budget: termsMax}
+	return &searcher{Reader: r, ctx: ctx, remaining: termsMax, budget: termsMax}
 }
 
 // spend charges n terms to the budget, and periodically checks for cancellation.
-func (s *search) spend(n int) error {
-	const askEvery = 1 << 12
-	if s.allowed > 0 {
-		if s.allowed -= n; s.allowed <= 0 {
-			return errDearer
+func (s *searcher) spend(n int) error {
+	const checkEvery = 1 << 12
+	if s.scanAllowance > 0 {
+		if s.scanAllowance -= n; s.scanAllowance <= 0 {
+			return errRecordsCheaper
 		}
 	}
-	before := s.left
-	s.left -= n
-	if s.left < 0 {
+	before := s.remaining
+	s.remaining -= n
+	if s.remaining < 0 {
 		return &BudgetError{Terms: s.budget}
 	}
-	if before/askEvery != s.left/askEvery {
+	if before/checkEvery != s.remaining/checkEvery {
 		return s.ctx.Err()
 	}
 	return nil
 }
 
 // lookupCost is the budget cost of looking up a term or a record, in scanned terms.
-const lookCost = 16
+const lookupCost = 16
 
 // loadRecord returns the record of a row that must exist, and charges the lookup to the budget.
-func (s *search) look(row uint32) (record, error) {
-	if err := s.spend(lookCost); err != nil {
+func (s *searcher) loadRecord(row uint32) (record, error) {
+	if err := s.spend(lookupCost); err != nil {
 		return record{}, err
 	}
 	return s.record(row)
 }
 
 // field returns the field with the given name, or nil if no row ever had it.
-func (s *search) field(name string) (*Field, error) {
+func (s *searcher) field(name string) (*Field, error) {
 	if f, ok := s.fields[name]; ok {
 		return f, nil
 	}
@@ -79,15 +79,15 @@ func (s *search) field(name string) (*Field, error) {
 }
 
 // rowsOf returns the rows that match q.
-func (s *search) rowsOf(q Query) (set, error) {
-	if rows, ok, err := s.onID(q); ok {
+func (s *searcher) rowsOf(q Query) (rowSet, error) {
+	if rows, ok, err := s.searchID(q); ok {
 		return rows, err
 	}
 	switch q := q.(type) {
 	case nil, All:
-		return s.marked(markPresent, rowField)
+		return s.rowsWithMeta(markPresent, metaField)
 	case None:
-		return set{}, nil
+		return rowSet{}, nil
 	case And:
 		return s.and(q.Terms)
 	case Or:
@@ -101,62 +101,62 @@ func (s *search) rowsOf(q Query) (set, error) {
 	case IDs:
 		return s.withIDs(q.IDs)
 	case Exists:
-		return s.inField(q.Field, func(f *Field) (set, error) { return s.marked(markPresent, f.number) })
+		return s.inField(q.Field, func(f *Field) (rowSet, error) { return s.rowsWithMeta(markPresent, f.number) })
 	case Equal:
-		return s.inField(q.Field, func(f *Field) (set, error) { return s.equal(f, q.Value) })
+		return s.inField(q.Field, func(f *Field) (rowSet, error) { return s.equal(f, q.Value) })
 	case Spatial:
-		return s.inField(q.Field, func(f *Field) (set, error) { return s.inRegion(f, &q) })
+		return s.inField(q.Field, func(f *Field) (rowSet, error) { return s.searchSpatial(f, &q) })
 	case Search:
-		return s.inField(q.Field, func(f *Field) (set, error) { return s.withWords(f, &q) })
-	case Near:
-		return s.inField(q.Search.Field, func(f *Field) (set, error) { return s.near(f, &q) })
-	case Range, Match, Similar:
-		v, _, err := s.valuesOf(q)
+		return s.inField(q.Field, func(f *Field) (rowSet, error) { return s.searchWords(f, &q) })
+	case Proximity:
+		return s.inField(q.Search.Field, func(f *Field) (rowSet, error) { return s.searchProximity(f, &q) })
+	case Range, Match, Fuzzy:
+		v, _, err := s.termMatcherFor(q)
 		if v == nil || err != nil {
-			return set{}, err
+			return rowSet{}, err
 		}
-		g := newGather(s.size)
-		err = v.gather(s, g)
-		return g.set(), err
+		g := newRowSetBuilder(s.rowLimit)
+		err = v.collect(s, g)
+		return g.build(), err
 	}
-	return set{}, &QueryError{Why: fmt.Sprintf("an index cannot answer %T", q)}
+	return rowSet{}, &QueryError{Why: fmt.Sprintf("an index cannot answer %T", q)}
 }
 
 // inField calls find with the named field. If no row has the field, it returns the empty set.
-func (s *search) inField(name string, find func(*Field) (set, error)) (set, error) {
+func (s *searcher) inField(name string, find func(*Field) (rowSet, error)) (rowSet, error) {
 	f, err := s.field(name)
 	if f == nil || err != nil {
-		return set{}, err
+		return rowSet{}, err
 	}
 	return find(f)
 }
 
 // rowsWithTerm returns the rows that have a term.
-func (s *search) having(field uint16, term []byte) (set, error) {
-	g := newGather(s.size)
-	err := s.gatherTerm(g, field, term)
-	return g.set(), err
+func (s *searcher) rowsWithTerm(field uint16, term []byte) (rowSet, error) {
+	g := newRowSetBuilder(s.rowLimit)
+	err := s.collectTerm(g, field, term)
+	return g.build(), err
 }
 
-func (s *search) or(terms []Query) (set, error) {
-	g := newGather(s.size)
+func (s *searcher) or(terms []Query) (rowSet, error) {
+	g := newRowSetBuilder(s.rowLimit)
 	for _, q := range terms {
-		if err := s.gatherQuery(g, q); err != nil {
-			return set{}, err
+		if err := s.collectQuery(g, q); err != nil {
+			return rowSet{}, err
 		}
 	}
-	return g.set(), nil
+	return g.build(), nil
 }
 
 // collectQuery adds the rows that match q to g. Equal is by far the most common operand of Or, and
 // is collected without an intermediate set.
-func (s *search) gatherQuery(g *gather, q Query) error {
+func (s *searcher) collectQuery(g *rowSetBuilder, q Query) error {
 	if equal, ok := q.(Equal); ok && equal.Field != FieldID {
 		f, err := s.field(equal.Field)
 		if f == nil || err != nil {
 			return err
 		}
-		return s.gatherEqual(g, f, equal.Value)
+		return s.collectEqual(g, f, equal.Value)
 	}
 	rows, err := s.rowsOf(q)
 	if err != nil {
@@ -166,68 +166,68 @@ func (s *search) gatherQuery(g *gather, q Query) error {
 	return nil
 }
 
-func (s *search) not(q Not) (set, error) {
+func (s *searcher) not(q Not) (rowSet, error) {
 	if inner, ok := q.Term.(Not); ok {
 		return s.rowsOf(inner.Term)
 	}
-	const rowsATerm = 100 // rows that can be processed in the time of one term
-	if err := s.spend(int(s.size / rowsATerm)); err != nil {
-		return set{}, err
+	const rowsPerTerm = 100 // rows that can be processed in the time of one term
+	if err := s.spend(int(s.rowLimit / rowsPerTerm)); err != nil {
+		return rowSet{}, err
 	}
 	all, err := s.rowsOf(All{})
 	if err != nil {
-		return set{}, err
+		return rowSet{}, err
 	}
 	rows, err := s.rowsOf(q.Term)
 	if err != nil {
-		return set{}, err
+		return rowSet{}, err
 	}
 	return all.without(rows), nil
 }
 
-func (s *search) withIDs(ids []string) (set, error) {
-	g := newGather(s.size)
+func (s *searcher) withIDs(ids []string) (rowSet, error) {
+	g := newRowSetBuilder(s.rowLimit)
 	var rows []uint32
 	for _, id := range ids {
-		if err := s.spend(lookCost); err != nil {
-			return set{}, err
+		if err := s.spend(lookupCost); err != nil {
+			return rowSet{}, err
 		}
 		if len(id) == 0 || len(id) > IDBytesMax {
 			continue
 		}
 		var err error
 		if rows, err = s.appendRowsOf(rows[:0], appendFolded(nil, []byte(id))); err != nil {
-			return set{}, err
+			return rowSet{}, err
 		}
 		for _, row := range rows {
 			g.add(row)
 		}
 	}
-	return g.set(), nil
+	return g.build(), nil
 }
 
-func (s *search) equal(f *Field, v jsondoc.Value) (set, error) {
-	g := newGather(s.size)
-	err := s.gatherEqual(g, f, v)
-	return g.set(), err
+func (s *searcher) equal(f *Field, v jsondoc.Value) (rowSet, error) {
+	g := newRowSetBuilder(s.rowLimit)
+	err := s.collectEqual(g, f, v)
+	return g.build(), err
 }
 
 // collectEqual adds the rows that have a value equal to v. A string also equals the number that has
 // the same text.
-func (s *search) gatherEqual(g *gather, f *Field, v jsondoc.Value) error {
-	term := f.appendSought(nil, v)
-	if err := s.gatherTerm(g, f.number, term); err != nil || term[0] != markText {
+func (s *searcher) collectEqual(g *rowSetBuilder, f *Field, v jsondoc.Value) error {
+	term := f.appendQueryTerm(nil, v)
+	if err := s.collectTerm(g, f.number, term); err != nil || term[0] != markText {
 		return err
 	}
-	if number, ok := numberWrittenSo(term); ok {
-		return s.gatherTerm(g, f.number, number)
+	if number, ok := numberWithText(term); ok {
+		return s.collectTerm(g, f.number, number)
 	}
 	return nil
 }
 
 // numberWithText returns the term of the number whose text equals that of a string term, if there
 // is such a number.
-func numberWrittenSo(term []byte) (number []byte, ok bool) {
+func numberWithText(term []byte) (number []byte, ok bool) {
 	const digitsMax = 32 // more than any number needs: 23 characters, or 21 zeros and a sign
 	if len(term) > digitsMax || term[1] != '-' && term[1]-'0' > 9 {
 		return nil, false

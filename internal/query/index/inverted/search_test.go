@@ -126,20 +126,20 @@ func drawMatch(t *rapid.T, field string) inverted.Query {
 func drawOrders(t *rapid.T) []inverted.Order {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) inverted.Order {
 		return inverted.Order{
-			By:         rapid.SampledFrom([]inverted.By{inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble, inverted.ByAlphaNumeric, inverted.ByID}).Draw(t, "by"),
+			By:         rapid.SampledFrom([]inverted.SortType{inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble, inverted.ByAlphaNumeric, inverted.ByID}).Draw(t, "by"),
 			Field:      rapid.SampledFrom(append(fields, "missing")).Draw(t, "field"),
 			Descending: rapid.Bool().Draw(t, "descending"),
-			Nulls:      rapid.SampledFrom([]inverted.Nulls{inverted.NullsUsual, inverted.NullsFirst, inverted.NullsLast}).Draw(t, "nulls"),
+			Nulls:      rapid.SampledFrom([]inverted.Nulls{inverted.NullsDefault, inverted.NullsFirst, inverted.NullsLast}).Draw(t, "nulls"),
 		}
 	}), 0, 3).Draw(t, "orders")
 }
 
 // After any sequence of writes and batches, every search finds the same rows as a full scan, in the
 // right order.
-func TestSearch_MatchesALookAtEachRow(t *testing.T) {
+func TestSearch_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x, m := newIndex(t), model{}
-		x.parts = rapid.Bool().Draw(t, "parts")
+		x.extensionItems = rapid.Bool().Draw(t, "parts")
 		defer func() { x.close(t) }()
 		n := 0
 		put := func(t *rapid.T) {
@@ -198,12 +198,12 @@ func wantSame(t *rapid.T, x *index, m model, q inverted.Query, orders []inverted
 		if err != nil {
 			t.Fatal(err)
 		}
-		ids, total, repeated := hitsOf(t, r, inverted.Request{Query: q, Order: orders})
+		ids, total, duplicates := hitsOf(t, r, inverted.Request{Query: q, Order: orders})
 		slices.Sort(ids)
-		if diff := cmp.Diff(ids, wantIDs); diff != "" || total != wantRows || total != len(ids)+repeated {
-			t.Fatalf("%#v\ndocuments (- found, + wanted):\n%s%d rows, want %d; %d duplicates", q, diff, total, wantRows, repeated)
+		if diff := cmp.Diff(ids, wantIDs); diff != "" || total != wantRows || total != len(ids)+duplicates {
+			t.Fatalf("%#v\ndocuments (- found, + wanted):\n%s%d rows, want %d; %d duplicates", q, diff, total, wantRows, duplicates)
 		}
-		result, err := r.Search(t.Context(), inverted.Request{Query: q, Order: orders, Repeated: true})
+		result, err := r.Search(t.Context(), inverted.Request{Query: q, Order: orders, KeepDuplicates: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -231,7 +231,7 @@ func wantSame(t *rapid.T, x *index, m model, q inverted.Query, orders []inverted
 	})
 }
 
-func hitsOf(t *rapid.T, r *inverted.Reader, q inverted.Request) (ids []string, total, repeated int) {
+func hitsOf(t *rapid.T, r *inverted.Reader, q inverted.Request) (ids []string, total, duplicates int) {
 	t.Helper()
 	result, err := r.Search(t.Context(), q)
 	if err != nil {
@@ -243,5 +243,5 @@ func hitsOf(t *rapid.T, r *inverted.Reader, q inverted.Request) (ids []string, t
 		}
 		ids = append(ids, hit.ID)
 	}
-	return ids, result.Total, result.Repeated()
+	return ids, result.Total, result.Duplicates()
 }

@@ -10,7 +10,7 @@ import (
 
 // rowSet is an immutable set of rows. It is a sorted list while it is sparse, and otherwise a
 // bitmap over all rows.
-type set struct {
+type rowSet struct {
 	list  []uint32
 	bits  []uint64 // nil if the set is a list
 	count int
@@ -18,21 +18,23 @@ type set struct {
 
 // listDensityDivisor limits a list to 1/32 of all rows. At that density, the 32-bit numbers of a
 // list take as much memory as a bitmap.
-const listShare = 32
+const listDensityDivisor = 32
 
 // rowSetBuilder collects rows into a rowSet, like Lucene's DocIdSetBuilder.
-type gather struct {
-	size   uint32 // all row numbers are less than this
-	list   []uint32
-	sorted bool // list is strictly ascending so far
-	bits   []uint64
+type rowSetBuilder struct {
+	rowLimit uint32 // all row numbers are less than this
+	list     []uint32
+	sorted   bool // list is strictly ascending so far
+	bits     []uint64
 }
 
-func newGather(size uint32) *gather { return &gather{size: size, sorted: true} }
+func newRowSetBuilder(rowLimit uint32) *rowSetBuilder {
+	return &rowSetBuilder{rowLimit: rowLimit, sorted: true}
+}
 
 // add adds a row.
-func (g *gather) add(row uint32) {
-	if row >= g.size {
+func (g *rowSetBuilder) add(row uint32) {
+	if row >= g.rowLimit {
 		return // the posting is corrupt; Check reports it
 	}
 	if g.bits != nil {
@@ -43,20 +45,20 @@ func (g *gather) add(row uint32) {
 		g.sorted = false
 	}
 	g.list = append(g.list, row)
-	if len(g.list) > int(g.size)/listShare {
-		g.spread()
+	if len(g.list) > int(g.rowLimit)/listDensityDivisor {
+		g.toBitmap()
 	}
 }
 
 // addBlock adds the rows of a stored block.
-func (g *gather) addBlock(block uint32, rows []byte) {
+func (g *rowSetBuilder) addBlock(block uint32, rows []byte) {
 	base := block << blockBits
-	if !isLarge(rows) {
+	if !isBitmapBlock(rows) {
 		g.addList(base, rows)
 		return
 	}
 	if g.bits == nil {
-		g.spread()
+		g.toBitmap()
 	}
 	to := g.bits[min(int(base/64), len(g.bits)):]
 	if len(rows) == 1 {
@@ -71,16 +73,16 @@ func (g *gather) addBlock(block uint32, rows []byte) {
 }
 
 // addList adds the rows of a list block whose first row number is base.
-func (g *gather) addList(base uint32, rows []byte) {
+func (g *rowSetBuilder) addList(base uint32, rows []byte) {
 	if len(rows) < 2 {
 		return
 	}
 	last := base | uint32(binary.LittleEndian.Uint16(rows[len(rows)-2:]))
 	switch {
-	case last >= g.size:
+	case last >= g.rowLimit:
 		return // the posting is corrupt; Check reports it
-	case g.bits == nil && len(g.list)+len(rows)/2 > int(g.size)/listShare:
-		g.spread()
+	case g.bits == nil && len(g.list)+len(rows)/2 > int(g.rowLimit)/listDensityDivisor:
+		g.toBitmap()
 	case g.bits == nil && len(g.list) > 0 && g.list[len(g.list)-1] >= base:
 		g.sorted = false
 	}
@@ -95,9 +97,9 @@ func (g *gather) addList(base uint32, rows []byte) {
 }
 
 // addIntersection adds the rows of b that are also in s.
-func (g *gather) addCommon(b block, s *set) {
+func (g *rowSetBuilder) addIntersection(b postingBlock, s *rowSet) {
 	base := b.number << blockBits
-	if !isLarge(b.rows) {
+	if !isBitmapBlock(b.rows) {
 		for rows := b.rows; len(rows) > 1; rows = rows[2:] {
 			if row := base | uint32(binary.LittleEndian.Uint16(rows)); s.has(row) {
 				g.add(row)
@@ -119,14 +121,14 @@ func (g *gather) addCommon(b block, s *set) {
 	}
 }
 
-func (g *gather) addBlocks(blocks []block) *gather {
+func (g *rowSetBuilder) addBlocks(blocks []postingBlock) *rowSetBuilder {
 	for _, b := range blocks {
 		g.addBlock(b.number, b.rows)
 	}
 	return g
 }
 
-func (g *gather) addSet(s set) {
+func (g *rowSetBuilder) addSet(s rowSet) {
 	if s.bits == nil {
 		for _, row := range s.list {
 			g.add(row)
@@ -134,7 +136,7 @@ func (g *gather) addSet(s set) {
 		return
 	}
 	if g.bits == nil {
-		g.spread()
+		g.toBitmap()
 	}
 	for i, word := range s.bits {
 		g.bits[i] |= word
@@ -142,8 +144,8 @@ func (g *gather) addSet(s set) {
 }
 
 // toBitmap converts the list to a bitmap.
-func (g *gather) spread() {
-	g.bits = make([]uint64, (g.size+63)/64)
+func (g *rowSetBuilder) toBitmap() {
+	g.bits = make([]uint64, (g.rowLimit+63)/64)
 	for _, row := range g.list {
 		g.bits[row/64] |= 1 << (row % 64)
 	}
@@ -151,18 +153,18 @@ func (g *gather) spread() {
 }
 
 // build returns the collected set.
-func (g *gather) set() set {
-	if g.bits == nil && !g.sorted && len(g.list) > int(g.size/64)/8 {
-		g.spread() // cheaper than sorting
+func (g *rowSetBuilder) build() rowSet {
+	if g.bits == nil && !g.sorted && len(g.list) > int(g.rowLimit/64)/8 {
+		g.toBitmap() // cheaper than sorting
 	}
 	if g.bits != nil {
-		return set{bits: g.bits, count: countBits(g.bits)}
+		return rowSet{bits: g.bits, count: countBits(g.bits)}
 	}
 	if !g.sorted {
 		slices.Sort(g.list)
 		g.list = slices.Compact(g.list)
 	}
-	return set{list: g.list, count: len(g.list)}
+	return rowSet{list: g.list, count: len(g.list)}
 }
 
 func countBits(words []uint64) int {
@@ -173,9 +175,9 @@ func countBits(words []uint64) int {
 	return n
 }
 
-func listSet(rows []uint32) set { return set{list: rows, count: len(rows)} }
+func listSet(rows []uint32) rowSet { return rowSet{list: rows, count: len(rows)} }
 
-func (s *set) has(row uint32) bool {
+func (s *rowSet) has(row uint32) bool {
 	if s.bits != nil {
 		return int(row/64) < len(s.bits) && s.bits[row/64]&(1<<(row%64)) != 0
 	}
@@ -184,7 +186,7 @@ func (s *set) has(row uint32) bool {
 }
 
 // all yields the rows in ascending order.
-func (s *set) all() iter.Seq[uint32] {
+func (s *rowSet) all() iter.Seq[uint32] {
 	return func(yield func(uint32) bool) {
 		for _, row := range s.list {
 			if !yield(row) {
@@ -202,7 +204,7 @@ func (s *set) all() iter.Seq[uint32] {
 }
 
 // and returns the rows that are in both sets.
-func (s set) and(t set) set {
+func (s rowSet) and(t rowSet) rowSet {
 	if s.bits != nil && t.bits != nil {
 		return s.combine(t, func(a, b uint64) uint64 { return a & b })
 	}
@@ -210,7 +212,7 @@ func (s set) and(t set) set {
 }
 
 // without returns the rows of s that are not in t.
-func (s set) without(t set) set {
+func (s rowSet) without(t rowSet) rowSet {
 	if s.count == 0 || t.count == 0 {
 		return s
 	}
@@ -224,28 +226,28 @@ func (s set) without(t set) set {
 	for _, row := range t.list {
 		left[row/64] &^= 1 << (row % 64)
 	}
-	return set{bits: left, count: countBits(left)}
+	return rowSet{bits: left, count: countBits(left)}
 }
 
-func (s set) combine(t set, op func(a, b uint64) uint64) set {
+func (s rowSet) combine(t rowSet, op func(a, b uint64) uint64) rowSet {
 	both := make([]uint64, len(s.bits))
 	for i := range both {
 		both[i] = op(s.bits[i], t.bits[i])
 	}
-	return set{bits: both, count: countBits(both)}
+	return rowSet{bits: both, count: countBits(both)}
 }
 
 // filter returns the intersection of s and t if keepCommon is set, and otherwise the rows of s that
 // are not in t. For an intersection, one set must be a list, and filter iterates over the shorter
 // list. For a difference, s must be a list.
-func (s set) filter(t set, wanted bool) set {
-	if wanted && (s.bits != nil || t.bits == nil && len(t.list) < len(s.list)) {
+func (s rowSet) filter(t rowSet, keepCommon bool) rowSet {
+	if keepCommon && (s.bits != nil || t.bits == nil && len(t.list) < len(s.list)) {
 		s, t = t, s
 	}
 	rows := make([]uint32, 0, len(s.list))
 	if t.bits != nil {
 		for _, row := range s.list {
-			if t.has(row) == wanted {
+			if t.has(row) == keepCommon {
 				rows = append(rows, row)
 			}
 		}
@@ -254,7 +256,7 @@ func (s set) filter(t set, wanted bool) set {
 	others := t.list
 	for _, row := range s.list {
 		others = others[gallop(others, row):]
-		if (len(others) > 0 && others[0] == row) == wanted {
+		if (len(others) > 0 && others[0] == row) == keepCommon {
 			rows = append(rows, row)
 		}
 	}

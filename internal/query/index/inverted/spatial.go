@@ -8,14 +8,14 @@ import (
 )
 
 // spatialFilter is a Spatial query, prepared for its field.
-type region struct {
+type spatialFilter struct {
 	field    *Field
 	relation Relation
 	shape    *geo.Shape
 	space    geo.Space
 }
 
-func newRegion(f *Field, q *Spatial) (*region, error) {
+func newSpatialFilter(f *Field, q *Spatial) (*spatialFilter, error) {
 	if f.Options.Spatial == nil {
 		return nil, notSpatial(f)
 	}
@@ -26,7 +26,7 @@ func newRegion(f *Field, q *Spatial) (*region, error) {
 			return nil, &QueryError{Field: f.Name, Why: err.Error()}
 		}
 	}
-	return &region{field: f, relation: q.Relation, shape: f.placed(shape, q.Unit), space: f.space()}, nil
+	return &spatialFilter{field: f, relation: q.Relation, shape: f.normalizeShape(shape, q.Unit), space: f.space()}, nil
 }
 
 func notSpatial(f *Field) error {
@@ -35,57 +35,57 @@ func notSpatial(f *Field) error {
 
 // matchesShape reports whether an indexed shape has the requested relation. For Disjoint it tests
 // for intersection, and searchSpatial takes the complement.
-func (r *region) has(place *geo.Shape) bool {
+func (r *spatialFilter) matchesShape(shape *geo.Shape) bool {
 	switch r.relation {
 	case Within:
-		return r.space.Within(place, r.shape)
+		return r.space.Within(shape, r.shape)
 	case Contains:
-		return r.space.Within(r.shape, place)
+		return r.space.Within(r.shape, shape)
 	default:
-		return r.space.Intersects(place, r.shape)
+		return r.space.Intersects(shape, r.shape)
 	}
 }
 
-func (r *region) hasPoint(p geo.Point) bool {
+func (r *spatialFilter) matchesPoint(p geo.Point) bool {
 	if r.relation == Contains {
-		return r.has(geo.Dot(p))
+		return r.matchesShape(geo.PointShape(p))
 	}
-	return r.space.Has(r.shape, p)
+	return r.space.ContainsPoint(r.shape, p)
 }
 
 // searchSpatial returns the rows that match a Spatial query.
-func (s *search) inRegion(f *Field, q *Spatial) (set, error) {
-	r, err := newRegion(f, q)
+func (s *searcher) searchSpatial(f *Field, q *Spatial) (rowSet, error) {
+	r, err := newSpatialFilter(f, q)
 	if err != nil {
-		return set{}, err
+		return rowSet{}, err
 	}
-	g := newGather(s.size)
+	g := newRowSetBuilder(s.rowLimit)
 	cells := f.grid().Cover(r.space.Boxes(r.shape))
-	if err := s.gatherPoints(g, r, cells); err != nil {
-		return set{}, err
+	if err := s.collectPoints(g, r, cells); err != nil {
+		return rowSet{}, err
 	}
-	if err := s.gatherShapes(g, r, cells); err != nil || q.Relation != Disjoint {
-		return g.set(), err
+	if err := s.collectShapes(g, r, cells); err != nil || q.Relation != Disjoint {
+		return g.build(), err
 	}
-	nulls, err := s.having(f.number, []byte{markNull})
+	nulls, err := s.rowsWithTerm(f.number, []byte{markNull})
 	if err != nil {
-		return set{}, err
+		return rowSet{}, err
 	}
-	some, err := s.marked(markPresent, f.number)
-	return some.without(nulls).without(g.set()), err
+	present, err := s.rowsWithMeta(markPresent, f.number)
+	return present.without(nulls).without(g.build()), err
 }
 
 // collectPoints adds the rows with a matching point. The term of a point holds its coordinates, so
 // no record is read.
-func (s *search) gatherPoints(g *gather, r *region, cells []geo.Cell) error {
+func (s *searcher) collectPoints(g *rowSetBuilder, r *spatialFilter, cells []geo.Cell) error {
 	for _, c := range cells {
-		from, to := s.placeKey(r.field, markPlace, c.First), s.placeKey(r.field, markPlace, c.Last())
-		w := s.walk(from, behind(to), false)
+		from, to := s.cellKey(r.field, markPoint, c.First), s.cellKey(r.field, markPoint, c.Last())
+		w := s.iterateTerms(from, prefixEnd(to), false)
 		for w.next() {
 			if err := s.spend(1); err != nil {
 				return err
 			}
-			if r.hasPoint(pointOf(w.term)) {
+			if r.matchesPoint(pointOf(w.term)) {
 				g.addBlocks(w.blocks)
 			}
 		}
@@ -96,22 +96,22 @@ func (s *search) gatherPoints(g *gather, r *region, cells []geo.Cell) error {
 	return nil
 }
 
-func (s *search) placeKey(f *Field, mark byte, cell uint64) []byte {
-	key := appendCell(nil, geo.Cell{First: cell})[:cellBytes-1]
+func (s *searcher) cellKey(f *Field, mark byte, cell uint64) []byte {
+	key := appendCellTerm(nil, geo.Cell{First: cell})[:cellBytes-1]
 	key[0] = mark
-	return keyOf(f.number, key)
+	return fieldKey(f.number, key)
 }
 
 // collectShapes adds the rows with a matching shape. The candidates are the rows with a cell that
 // is inside or an ancestor of one of the query's cells. Each candidate is verified against the
 // shapes in its record.
-func (s *search) gatherShapes(g *gather, r *region, cells []geo.Cell) error {
-	if w := s.walk(keyOf(r.field.number, []byte{markCell}), keyOf(r.field.number, []byte{markCell + 1}), false); !w.next() {
+func (s *searcher) collectShapes(g *rowSetBuilder, r *spatialFilter, cells []geo.Cell) error {
+	if w := s.iterateTerms(fieldKey(r.field.number, []byte{markCell}), fieldKey(r.field.number, []byte{markCell + 1}), false); !w.next() {
 		return w.err // the common case: the field has only points
 	}
-	candidates := newGather(s.size)
+	candidates := newRowSetBuilder(s.rowLimit)
 	for _, c := range cells {
-		w := s.walk(s.placeKey(r.field, markCell, c.First), behind(s.placeKey(r.field, markCell, c.Last())), false)
+		w := s.iterateTerms(s.cellKey(r.field, markCell, c.First), prefixEnd(s.cellKey(r.field, markCell, c.Last())), false)
 		for w.next() {
 			if err := s.spend(1); err != nil {
 				return err
@@ -122,18 +122,18 @@ func (s *search) gatherShapes(g *gather, r *region, cells []geo.Cell) error {
 			return w.err
 		}
 		for level := range c.Level {
-			if err := s.gatherTerm(candidates, r.field.number, appendCell(nil, c.Parent(level))); err != nil {
+			if err := s.collectTerm(candidates, r.field.number, appendCellTerm(nil, c.Parent(level))); err != nil {
 				return err
 			}
 		}
 	}
-	rows := candidates.set()
+	rows := candidates.build()
 	for row := range rows.all() {
 		shapes, err := s.shapesOf(r.field, row)
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(shapes, r.has) {
+		if slices.ContainsFunc(shapes, r.matchesShape) {
 			g.add(row)
 		}
 	}
@@ -141,8 +141,8 @@ func (s *search) gatherShapes(g *gather, r *region, cells []geo.Cell) error {
 }
 
 // shapesOf returns the shapes of a row.
-func (s *search) shapesOf(f *Field, row uint32) (shapes []*geo.Shape, err error) {
-	record, err := s.look(row)
+func (s *searcher) shapesOf(f *Field, row uint32) (shapes []*geo.Shape, err error) {
+	record, err := s.loadRecord(row)
 	if err != nil {
 		return nil, err
 	}
@@ -150,12 +150,12 @@ func (s *search) shapesOf(f *Field, row uint32) (shapes []*geo.Shape, err error)
 }
 
 // shapesIn returns at most limit shapes that a record has in the field.
-func (f *Field) shapesIn(r *record, most int) (shapes []*geo.Shape, err error) {
-	c, _, err := r.cell(f.number)
+func (f *Field) shapesIn(r *record, limit int) (shapes []*geo.Shape, err error) {
+	c, _, err := r.field(f.number)
 	if err != nil {
 		return nil, err
 	}
-	for rest := c.terms; len(rest) > 0 && len(shapes) < most; {
+	for rest := c.terms; len(rest) > 0 && len(shapes) < limit; {
 		var term []byte
 		if term, rest, err = cutTerm(rest); err != nil {
 			return nil, err

@@ -19,19 +19,19 @@ import (
 )
 
 // putLocation buffers a document with one spatial field.
-func (x *index) putPlace(t rapid.TB, id string, place any, options *entry.Options) error {
+func (x *index) putLocation(t rapid.TB, id string, place any, options *entry.Options) error {
 	t.Helper()
 	return x.w.Put(id, []entry.Entry{{Fields: []entry.Field{{Name: "place", Value: doc(t, place).Root(), Spatial: true, Options: options}}}})
 }
 
 // A field can compare shapes by their bounding boxes, and a shape crosses the antimeridian where
 // that is shorter.
-func TestSearch_BoxesAndSeam(t *testing.T) {
-	f := func(boxes bool, place, sought string, want int) {
+func TestSearch_BoundingBoxesAndAntimeridian(t *testing.T) {
+	f := func(boxes bool, place, queryShape string, want int) {
 		t.Helper()
 		x := newIndex(t)
 		defer x.close(t)
-		if err := x.putPlace(t, "a", place, &entry.Options{Spatial: &entry.Spatial{BoxesOnly: boxes}}); err != nil {
+		if err := x.putLocation(t, "a", place, &entry.Options{Spatial: &entry.Spatial{BoxesOnly: boxes}}); err != nil {
 			t.Fatal(err)
 		}
 		x.flush(t)
@@ -40,12 +40,12 @@ func TestSearch_BoxesAndSeam(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			found, err := r.Search(t.Context(), inverted.Request{Query: inverted.Spatial{Field: "place", Relation: inverted.Intersects, WKT: sought}})
+			found, err := r.Search(t.Context(), inverted.Request{Query: inverted.Spatial{Field: "place", Relation: inverted.Intersects, WKT: queryShape}})
 			if err != nil {
 				t.Fatal(err)
 			}
 			if found.Total != want {
-				t.Errorf("%s and %s, boxes %t: got %d, want %d", place, sought, boxes, found.Total, want)
+				t.Errorf("%s and %s, boxes %t: got %d, want %d", place, queryShape, boxes, found.Total, want)
 			}
 		})
 	}
@@ -64,9 +64,9 @@ func TestSearch_BoxesAndSeam(t *testing.T) {
 }
 
 // For any set of shapes, a search finds exactly those with the requested relation, nearest first.
-func TestSearch_PlacesMatchALookAtEach(t *testing.T) {
-	coordinate := func(t *rapid.T, name string, most float64) float64 {
-		return rapid.OneOf(rapid.Float64Range(-most, most), rapid.Map(rapid.IntRange(-5, 5), func(i int) float64 { return float64(i) })).Draw(t, name)
+func TestSearch_SpatialMatchesFullScan(t *testing.T) {
+	coordinate := func(t *rapid.T, name string, limit float64) float64 {
+		return rapid.OneOf(rapid.Float64Range(-limit, limit), rapid.Map(rapid.IntRange(-5, 5), func(i int) float64 { return float64(i) })).Draw(t, name)
 	}
 	shape := rapid.Custom(func(t *rapid.T) string {
 		x, y, size := coordinate(t, "x", 179), coordinate(t, "y", 89), rapid.SampledFrom([]float64{0.001, 1, 4, 30}).Draw(t, "size")
@@ -89,7 +89,7 @@ func TestSearch_PlacesMatchALookAtEach(t *testing.T) {
 			text := shape.Draw(t, "place")
 			s, err := geo.Parse(text)
 			if err == nil {
-				err = x.putPlace(t, fmt.Sprint(i%25), text, nil)
+				err = x.putLocation(t, fmt.Sprint(i%25), text, nil)
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -101,15 +101,15 @@ func TestSearch_PlacesMatchALookAtEach(t *testing.T) {
 		}
 		x.flush(t)
 		text, relation := shape.Draw(t, "sought"), rapid.SampledFrom([]inverted.Relation{inverted.Within, inverted.Contains, inverted.Intersects, inverted.Disjoint}).Draw(t, "relation")
-		sought, err := geo.Parse(text)
+		queryShape, err := geo.Parse(text)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var want []string
 		for id, place := range places {
 			earth := geo.Space{}
-			if relation == inverted.Within && earth.Within(place, sought) || relation == inverted.Contains && earth.Within(sought, place) ||
-				relation == inverted.Intersects && earth.Intersects(place, sought) || relation == inverted.Disjoint && !earth.Intersects(place, sought) {
+			if relation == inverted.Within && earth.Within(place, queryShape) || relation == inverted.Contains && earth.Within(queryShape, place) ||
+				relation == inverted.Intersects && earth.Intersects(place, queryShape) || relation == inverted.Disjoint && !earth.Intersects(place, queryShape) {
 				want = append(want, id)
 			}
 		}
@@ -141,12 +141,12 @@ func TestSearch_PlacesMatchALookAtEach(t *testing.T) {
 	})
 }
 
-func TestSearch_PlacesInOtherUnits(t *testing.T) {
+func TestSearch_SpatialUnits(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)
 	miles := &entry.Options{Spatial: &entry.Spatial{Miles: true}}
 	for id, place := range map[string]any{"here": []float64{50, 8}, "near": []float64{50, 9}, "far": "POINT (12 50)", "none": []any{nil, 8}, "null": nil} {
-		if err := x.putPlace(t, id, place, miles); err != nil {
+		if err := x.putLocation(t, id, place, miles); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -154,34 +154,34 @@ func TestSearch_PlacesInOtherUnits(t *testing.T) {
 	f := func(radius float64, unit inverted.Unit, want string) {
 		t.Helper()
 		q := inverted.Spatial{Field: "place", Latitude: 50, Longitude: 8, Radius: radius, Unit: unit}
-		if got := x.best(t, q, inverted.Order{By: inverted.ByDistance, Field: "place", Latitude: 50, Longitude: 8}); strings.ReplaceAll(got, "+", "") != want {
+		if got := x.rankedIDs(t, q, inverted.Order{By: inverted.ByDistance, Field: "place", Latitude: 50, Longitude: 8}); strings.ReplaceAll(got, "+", "") != want {
 			t.Errorf("%v of unit %d: got %s, want %s", radius, unit, got, want)
 		}
 	}
-	f(72, inverted.Kilometres, "here near") // at this latitude, a degree of longitude is 71.5 km or 44.4 miles
-	f(71, inverted.Kilometres, "here")
+	f(72, inverted.Kilometers, "here near") // at this latitude, a degree of longitude is 71.5 km or 44.4 miles
+	f(71, inverted.Kilometers, "here")
 	f(45, inverted.UnitOfField, "here near")
 	f(44, inverted.Miles, "here")
 	rounded := []inverted.Order{{By: inverted.ByDistance, Field: "place", Latitude: 50, Longitude: 8, RoundTo: 100}, {By: inverted.ByID, Descending: true}}
-	if got, want := strings.ReplaceAll(x.best(t, inverted.All{}, rounded...), "+", ""), "near here far null none"; got != want {
+	if got, want := strings.ReplaceAll(x.rankedIDs(t, inverted.All{}, rounded...), "+", ""), "near here far null none"; got != want {
 		t.Errorf("rounded: got %s, want %s", got, want)
 	}
 }
 
-func TestWriter_RefusesWrongPlaces(t *testing.T) {
+func TestWriter_RejectsInvalidLocations(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)
 	f := func(place any, want string) {
 		t.Helper()
-		if err := x.putPlace(t, "a", place, nil); err == nil || err.Error() != want || fault.Of(err) != fault.Invalid {
+		if err := x.putLocation(t, "a", place, nil); err == nil || err.Error() != want || fault.Of(err) != fault.Invalid {
 			t.Errorf("%v: got %v, want %s", place, err, want)
 		}
 	}
-	const begin = `field "place" of document "a" cannot be indexed: `
-	f("here", begin+"shape, character 1: want a kind of shape, such as POINT or POLYGON")
-	f(7, begin+"a place is a text in WKT, or an array of latitude and longitude, not a number")
-	f([]float64{math.Pi * 100, 1}, begin+"there is no latitude 314.1592653589793 with longitude 1")
-	if x.w.Documents() != 0 {
+	const prefix = `field "place" of document "a" cannot be indexed: `
+	f("here", prefix+"shape, character 1: want a kind of shape, such as POINT or POLYGON")
+	f(7, prefix+"a place is a text in WKT, or an array of latitude and longitude, not a number")
+	f([]float64{math.Pi * 100, 1}, prefix+"there is no latitude 314.1592653589793 with longitude 1")
+	if x.w.DocumentCount() != 0 {
 		t.Error("part of a rejected document was buffered")
 	}
 }

@@ -8,15 +8,15 @@ import (
 )
 
 // TermStats is a term of one text with its frequencies.
-type Word struct {
-	Text  string
-	Times int // number of occurrences in the text
-	Rows  int // number of rows in the index that contain the term
+type TermStats struct {
+	Text     string
+	TermFreq int // number of occurrences in the text
+	DocFreq  int // number of rows in the index that contain the term
 }
 
 // DocumentTerms returns the terms that a document has in a field, sorted by text. For a field that
 // is not full-text, these are whole values.
-func (r *Reader) WordsOf(id, field string) ([]Word, error) {
+func (r *Reader) DocumentTerms(id, field string) ([]TermStats, error) {
 	f, err := r.Field(field)
 	if f == nil || err != nil || id == "" || len(id) > IDBytesMax {
 		return nil, err
@@ -25,13 +25,13 @@ func (r *Reader) WordsOf(id, field string) ([]Word, error) {
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
-	times := map[string]int{}
+	freqs := map[string]int{}
 	for _, row := range rows {
 		record, err := r.record(row)
 		if err != nil {
 			return nil, err
 		}
-		c, _, err := record.cell(f.number)
+		c, _, err := record.field(f.number)
 		if err != nil {
 			return nil, err
 		}
@@ -41,33 +41,33 @@ func (r *Reader) WordsOf(id, field string) ([]Word, error) {
 				return nil, err
 			}
 			if term[0] == markText || !f.isFullText() && term[0] == markNumber {
-				times[string(term)]++
+				freqs[string(term)]++
 			}
 		}
 	}
-	return r.words(f, times)
+	return r.termStats(f, freqs)
 }
 
 // AnalyzeText returns the terms that a full-text field would produce from s. It returns nil for
 // other fields.
-func (r *Reader) WordsIn(field, s string) ([]Word, error) {
+func (r *Reader) AnalyzeText(field, s string) ([]TermStats, error) {
 	f, err := r.Field(field)
 	if f == nil || err != nil || !f.isFullText() {
 		return nil, err
 	}
-	times := map[string]int{}
+	freqs := map[string]int{}
 	for t := range f.analyzer.Terms([]byte(s)) {
-		times[string(appendPlainTerm(nil, t.Text, true))]++
+		freqs[string(appendPlainTerm(nil, t.Text, true))]++
 	}
-	return r.words(f, times)
+	return r.termStats(f, freqs)
 }
 
 // termStats looks up the document frequency of each term.
-func (r *Reader) words(f *Field, times map[string]int) ([]Word, error) {
-	all := make([]Word, 0, len(times))
-	for term, n := range times {
-		key := keyOfTerm(f.number, []byte(term))
-		w := r.walk(key, behind(key), false)
+func (r *Reader) termStats(f *Field, freqs map[string]int) ([]TermStats, error) {
+	all := make([]TermStats, 0, len(freqs))
+	for term, n := range freqs {
+		key := postingKeyPrefix(f.number, []byte(term))
+		w := r.iterateTerms(key, prefixEnd(key), false)
 		rows := 0
 		if w.next() {
 			for _, b := range w.blocks {
@@ -78,70 +78,70 @@ func (r *Reader) words(f *Field, times map[string]int) ([]Word, error) {
 			return nil, w.err
 		}
 		s, _ := textOfTerm(nil, []byte(term))
-		all = append(all, Word{Text: string(s), Times: n, Rows: rows})
+		all = append(all, TermStats{Text: string(s), TermFreq: n, DocFreq: rows})
 	}
-	slices.SortFunc(all, func(a, b Word) int { return strings.Compare(a.Text, b.Text) })
+	slices.SortFunc(all, func(a, b TermStats) int { return strings.Compare(a.Text, b.Text) })
 	return all, nil
 }
 
 // TextRange is a range of byte offsets in a text.
-type Mark struct{ Start, End int }
+type TextRange struct{ Start, End int }
 
 // MatchOffsets returns the ranges of s that hold words which q searches for in a full-text field,
 // in order. They are the ranges to highlight. Each word of a phrase matches on its own, wherever it
 // occurs.
-func (r *Reader) Marks(field, s string, q Query) ([]Mark, error) {
+func (r *Reader) MatchOffsets(field, s string, q Query) ([]TextRange, error) {
 	f, err := r.Field(field)
 	if f == nil || err != nil || !f.isFullText() {
 		return nil, err
 	}
-	sought := soughtIn(nil, f, q)
-	var marks []Mark
+	words := appendSearchWords(nil, f, q)
+	var marks []TextRange
 	for t := range f.analyzer.Terms([]byte(s)) {
-		if !slices.ContainsFunc(sought, func(w text.Word) bool { return isOf(t.Text, &w) }) {
+		if !slices.ContainsFunc(words, func(w text.Word) bool { return matchesWord(t.Text, &w) }) {
 			continue
 		}
 		if last := len(marks) - 1; last >= 0 && t.Start < marks[last].End { // overlapping tokens of the same word
 			marks[last].End = max(marks[last].End, t.End)
 			continue
 		}
-		marks = append(marks, Mark{t.Start, t.End})
+		marks = append(marks, TextRange{t.Start, t.End})
 	}
 	return marks, nil
 }
 
 // appendSearchWords appends the words that q searches for in a field.
-func soughtIn(words []text.Word, f *Field, q Query) []text.Word {
+func appendSearchWords(words []text.Word, f *Field, q Query) []text.Word {
 	switch q := q.(type) {
 	case Search:
 		if q.Field == f.Name {
 			words = append(words, f.analyzer.Search(q.Text)...)
 		}
-	case Near:
-		words = soughtIn(words, f, q.Search)
+	case Proximity:
+		words = appendSearchWords(words, f, q.Search)
 	case Boost:
-		words = soughtIn(words, f, q.Term)
+		words = appendSearchWords(words, f, q.Term)
 	case And:
-		words = soughtInAll(words, f, q.Terms)
+		words = appendSearchWordsOfAll(words, f, q.Terms)
 	case Or:
-		words = soughtInAll(words, f, q.Terms)
+		words = appendSearchWordsOfAll(words, f, q.Terms)
 	case Intersect:
-		words = soughtInAll(words, f, q.Terms)
+		words = appendSearchWordsOfAll(words, f, q.Terms)
 	}
 	return words
 }
 
-func soughtInAll(words []text.Word, f *Field, terms []Query) []text.Word {
+func appendSearchWordsOfAll(words []text.Word, f *Field, terms []Query) []text.Word {
 	for _, q := range terms {
-		words = soughtIn(words, f, q)
+		words = appendSearchWords(words, f, q)
 	}
 	return words
 }
 
 // matchesWord reports whether a term of the text matches a search word.
-func isOf(term []byte, w *text.Word) bool {
-	if w.Begins || w.Ends {
-		return partOf(nil, w).fits(term)
+func matchesWord(term []byte, w *text.Word) bool {
+	if w.Prefix || w.Suffix {
+		return wildcardPattern(nil, w).matchText(term)
 	}
 	return slices.ContainsFunc(w.Terms, func(t text.Term) bool { return string(t.Text) == string(term) })
 }

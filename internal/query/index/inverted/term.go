@@ -62,13 +62,13 @@ func cutTerm(terms []byte) (term, rest []byte, err error) {
 		return nil, nil, errTerm
 	}
 	switch terms[0] {
-	case markNull, markWordless:
+	case markNull, markEmpty:
 		return terms[:1], terms[1:], nil
 	case markNumber:
 		_, rest, err := decodeNumber(terms[1:])
 		return terms[:len(terms)-len(rest)], rest, err
-	case markPlace, markCell:
-		n := placeBytes
+	case markPoint, markCell:
+		n := pointBytes
 		if terms[0] == markCell {
 			n = cellBytes
 		}
@@ -122,7 +122,7 @@ func isLong(term []byte) bool { return len(term) > termBytesMax }
 
 // appendTruncated appends the form of a long term in keys: its first bytes and a hash of the whole
 // term.
-func appendShort(dst, term []byte) []byte {
+func appendTruncated(dst, term []byte) []byte {
 	dst = append(dst, term[:termBytesMax]...)
 	hash := xxh3.Hash128(term).Bytes()
 	return append(dst, hash[:]...)

@@ -20,7 +20,7 @@ const NullText = "NULL_VALUE"
 // order. If after is not empty, it starts after that text. It stops at the first error.
 func (r *Reader) Terms(ctx context.Context, field, after string) iter.Seq2[Term, error] {
 	return func(yield func(Term, error) bool) {
-		s := newSearch(ctx, r, 0)
+		s := newSearcher(ctx, r, 0)
 		f, err := s.field(field)
 		if err == nil && f != nil {
 			err = s.listTerms(f, after, func(t Term) bool { return yield(t, nil) })
@@ -31,9 +31,9 @@ func (r *Reader) Terms(ctx context.Context, field, after string) iter.Seq2[Term,
 	}
 }
 
-func (s *search) listTerms(f *Field, after string, yield func(Term) bool) error {
+func (s *searcher) listTerms(f *Field, after string, yield func(Term) bool) error {
 	if after == "" {
-		null, err := s.having(f.number, []byte{markNull})
+		null, err := s.rowsWithTerm(f.number, []byte{markNull})
 		if err != nil || null.count > 0 && !yield(Term{NullText, null.count}) {
 			return err
 		}
@@ -41,7 +41,7 @@ func (s *search) listTerms(f *Field, after string, yield func(Term) bool) error 
 	if after == NullText {
 		after = ""
 	}
-	all, err := s.textsFrom(f, []byte(after), false)
+	all, err := s.iterateTexts(f, []byte(after), false)
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (s *search) listTerms(f *Field, after string, yield func(Term) bool) error 
 		if after != "" && string(all.text) == after {
 			continue
 		}
-		if !yield(Term{string(all.text), all.count(s.size)}) {
+		if !yield(Term{string(all.text), all.count(s.rowLimit)}) {
 			return nil
 		}
 	}

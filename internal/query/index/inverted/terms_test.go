@@ -74,7 +74,7 @@ func wantTerms(t *rapid.T, x *index, m model) {
 }
 
 // newSampleIndex returns an index with a few texts.
-func library(t *testing.T) *index {
+func newSampleIndex(t *testing.T) *index {
 	t.Helper()
 	x := newIndex(t)
 	for id, text := range map[string]string{
@@ -97,13 +97,13 @@ func (x *index) read(t *testing.T, fn func(*inverted.Reader)) {
 	})
 }
 
-func TestReader_Alike(t *testing.T) {
-	x := library(t)
+func TestReader_Suggest(t *testing.T) {
+	x := newSampleIndex(t)
 	defer x.close(t)
-	f := func(field, word string, like inverted.Likeness, want string) {
+	f := func(field, word string, opts inverted.FuzzyOptions, want string) {
 		t.Helper()
 		x.read(t, func(r *inverted.Reader) {
-			terms, err := r.Alike(t.Context(), field, word, like)
+			terms, err := r.Suggest(t.Context(), field, word, opts)
 			got := make([]string, len(terms))
 			for i, term := range terms {
 				got[i] = fmt.Sprint(term.Text, term.Rows)
@@ -113,42 +113,42 @@ func TestReader_Alike(t *testing.T) {
 			}
 		})
 	}
-	f("text", "fux", inverted.Likeness{Least: 0.5}, "fox2 fix1")
-	f("text", "FOX", inverted.Likeness{Least: 0.5}, "fix1") // the word itself is excluded
-	f("text", "fix", inverted.Likeness{Least: 0.5, Popular: true, Most: 1}, "fox2")
-	f("a", "hero", inverted.Likeness{Least: 0.5}, "heron1 hens1")
-	f("text", "foxe", inverted.Likeness{Spelling: inverted.JaroWinkler, Least: 0.9}, "foxes1 fox2")
-	f("text", "foxe", inverted.Likeness{Spelling: inverted.NGram, Least: 0.7}, "foxes1 fox2")
-	f("missing", "x", inverted.Likeness{}, "")
+	f("text", "fux", inverted.FuzzyOptions{SimilarityMin: 0.5}, "fox2 fix1")
+	f("text", "FOX", inverted.FuzzyOptions{SimilarityMin: 0.5}, "fix1") // the word itself is excluded
+	f("text", "fix", inverted.FuzzyOptions{SimilarityMin: 0.5, ByFrequency: true, ResultsMax: 1}, "fox2")
+	f("a", "hero", inverted.FuzzyOptions{SimilarityMin: 0.5}, "heron1 hens1")
+	f("text", "foxe", inverted.FuzzyOptions{Distance: inverted.JaroWinkler, SimilarityMin: 0.9}, "foxes1 fox2")
+	f("text", "foxe", inverted.FuzzyOptions{Distance: inverted.NGram, SimilarityMin: 0.7}, "foxes1 fox2")
+	f("missing", "x", inverted.FuzzyOptions{}, "")
 }
 
-func TestReader_Words(t *testing.T) {
-	x := library(t)
+func TestReader_TermStats(t *testing.T) {
+	x := newSampleIndex(t)
 	defer x.close(t)
 	x.read(t, func(r *inverted.Reader) {
-		f := func(got []inverted.Word, err error) func(want ...inverted.Word) {
-			return func(want ...inverted.Word) {
+		f := func(got []inverted.TermStats, err error) func(want ...inverted.TermStats) {
+			return func(want ...inverted.TermStats) {
 				t.Helper()
 				if diff := cmp.Diff(got, want); diff != "" || err != nil {
 					t.Errorf("%v\n%s", err, diff)
 				}
 			}
 		}
-		f(r.WordsOf("A", "text"))(inverted.Word{"foxes", 1, 1}, inverted.Word{"hens", 1, 1}, inverted.Word{"red", 2, 2})
-		f(r.WordsIn("text", "the fox's fox, a cow"))(inverted.Word{"cow", 1, 0}, inverted.Word{"fox", 2, 2})
-		f(r.WordsOf("a", "missing"))()
-		f(r.WordsOf("z", "text"))()
-		f(r.WordsIn("a", "fox"))()
+		f(r.DocumentTerms("A", "text"))(inverted.TermStats{"foxes", 1, 1}, inverted.TermStats{"hens", 1, 1}, inverted.TermStats{"red", 2, 2})
+		f(r.AnalyzeText("text", "the fox's fox, a cow"))(inverted.TermStats{"cow", 1, 0}, inverted.TermStats{"fox", 2, 2})
+		f(r.DocumentTerms("a", "missing"))()
+		f(r.DocumentTerms("z", "text"))()
+		f(r.AnalyzeText("a", "fox"))()
 	})
 }
 
-func TestReader_Marks(t *testing.T) {
-	x := library(t)
+func TestReader_MatchOffsets(t *testing.T) {
+	x := newSampleIndex(t)
 	defer x.close(t)
 	f := func(text string, q inverted.Query, want string) {
 		t.Helper()
 		x.read(t, func(r *inverted.Reader) {
-			marks, err := r.Marks("text", text, q)
+			marks, err := r.MatchOffsets("text", text, q)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -167,7 +167,7 @@ func TestReader_Marks(t *testing.T) {
 }
 
 // The largest int64 has no successor at which the scan could start.
-func TestReader_TermsBehindTheGreatestNumber(t *testing.T) {
+func TestReader_TermsAfterMaxInt64(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)
 	x.put(t, "d", doc(t, map[string]any{"a": []any{9223372036854775808.0, "a"}}))

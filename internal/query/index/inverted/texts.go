@@ -8,25 +8,25 @@ import (
 // textIterator merges the sorted runs of a field, to iterate over all terms that have a text in
 // ascending or descending text order. Terms with the same text, such as the number 7 and the string
 // "7", are returned together.
-type texts struct {
+type textIterator struct {
 	text   []byte // valid until the next call to next
-	blocks []block
+	blocks []postingBlock
 
-	runs []*run // the runs that are positioned on a term
-	all  []*run
+	active []*sortedRun // the runs that are positioned on a term
+	all    []*sortedRun
 }
 
 // iterateTexts returns an iterator over the texts that are at least from, or over all texts if from
 // is empty or reverse is set.
-func (s *search) textsFrom(f *Field, from []byte, back bool) (*texts, error) {
-	runs, err := s.runs(f, from, back)
+func (s *searcher) iterateTexts(f *Field, from []byte, reverse bool) (*textIterator, error) {
+	runs, err := s.runs(f, from, reverse)
 	if err != nil {
 		return nil, err
 	}
-	t := &texts{all: runs}
+	t := &textIterator{all: runs}
 	for _, r := range runs {
 		if r.next() {
-			t.runs = append(t.runs, r)
+			t.active = append(t.active, r)
 		}
 	}
 	return t, nil
@@ -34,48 +34,48 @@ func (s *search) textsFrom(f *Field, from []byte, back bool) (*texts, error) {
 
 // next advances to the next text. It returns false at the end, or after an error, which err
 // returns.
-func (t *texts) next() bool {
-	if len(t.runs) == 0 {
+func (t *textIterator) next() bool {
+	if len(t.active) == 0 {
 		return false
 	}
-	first := t.runs[0]
-	for _, r := range t.runs[1:] {
-		if c := bytes.Compare(r.text, first.text); c < 0 != first.back && c != 0 {
+	first := t.active[0]
+	for _, r := range t.active[1:] {
+		if c := bytes.Compare(r.text, first.text); c < 0 != first.reverse && c != 0 {
 			first = r
 		}
 	}
 	t.text, t.blocks = append(t.text[:0], first.text...), t.blocks[:0]
-	still := t.runs[:0]
-	for _, r := range t.runs {
+	active := t.active[:0]
+	for _, r := range t.active {
 		if bytes.Equal(r.text, t.text) {
 			t.blocks = append(t.blocks, r.blocks...)
 			if !r.next() {
 				continue
 			}
 		}
-		still = append(still, r)
+		active = append(active, r)
 	}
-	t.runs = still
+	t.active = active
 	return t.err() == nil
 }
 
 // count returns the number of rows with the current text. A row that has it both as a number and as
 // a string counts once.
-func (t *texts) count(size uint32) int {
-	g, n := newGather(size), 0
+func (t *textIterator) count(rowLimit uint32) int {
+	g, n := newRowSetBuilder(rowLimit), 0
 	for i, b := range t.blocks {
 		n += rowsIn(b.rows)
 		if i > 0 && b.number <= t.blocks[i-1].number {
-			return g.addBlocks(t.blocks).set().count
+			return g.addBlocks(t.blocks).build().count
 		}
 	}
 	return n
 }
 
-func (t *texts) err() error {
+func (t *textIterator) err() error {
 	var all error
 	for _, r := range t.all {
-		all = errors.Join(all, r.walk.err)
+		all = errors.Join(all, r.terms.err)
 	}
 	return all
 }

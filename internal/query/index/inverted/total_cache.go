@@ -30,24 +30,24 @@ type totalTable struct {
 
 type totalSlot struct {
 	changed atomic.Uint64 // the last transaction that changed a term in this slot, or is about to
-	total   atomic.Pointer[total]
+	total   atomic.Pointer[cachedTotal]
 }
 
-type total struct {
+type cachedTotal struct {
 	key  string // from postingKeyPrefix
 	rows int
-	at   storage.TxID // the snapshot in which the rows were counted
+	txID storage.TxID // the snapshot in which the rows were counted
 }
 
 // UseCache makes w invalidate entries of c. tx is the transaction that w was created from. From
 // then on, every Writer of the environment must use c.
-func (w *Writer) Cache(c *TotalCache, tx storage.Tx) {
+func (w *Writer) UseCache(c *TotalCache, tx storage.Tx) {
 	w.totals = c
 	c.open(tx)
 }
 
 // UseCache makes r use c. tx is the transaction that r was created from.
-func (r *Reader) Cache(c *TotalCache, tx *storage.ReadTx) { r.totals, r.at = c.current(), tx.ID() }
+func (r *Reader) UseCache(c *TotalCache, tx *storage.ReadTx) { r.totals, r.txID = c.current(), tx.ID() }
 
 // open allocates the table once the index is large enough. No transaction after tx may have
 // started.
@@ -70,32 +70,32 @@ func (c *TotalCache) current() *totalTable {
 func (t *totalTable) slot(key []byte) *totalSlot { return &t.slots[xxh3.Hash(key)%totalSlots] }
 
 // invalidate records that a transaction changes the rows of a term.
-func (t *totalTable) change(key []byte, by storage.TxID) {
+func (t *totalTable) invalidate(key []byte, txID storage.TxID) {
 	if t != nil {
-		t.slot(key).changed.Store(uint64(by))
+		t.slot(key).changed.Store(uint64(txID))
 	}
 }
 
 // get returns the number of rows that a term has in a snapshot, if a valid total is cached.
-func (t *totalTable) find(key []byte, at storage.TxID) (rows int, ok bool) {
+func (t *totalTable) get(key []byte, txID storage.TxID) (rows int, ok bool) {
 	if t == nil {
 		return 0, false
 	}
 	slot := t.slot(key)
-	known := slot.total.Load() // load it first, so that changed covers every change that it has seen
-	if known == nil || known.key != string(key) || !t.isUnchangedAfter(slot, min(at, known.at)) {
+	cached := slot.total.Load() // load it first, so that changed covers every change that it has seen
+	if cached == nil || cached.key != string(key) || !t.isUnchangedAfter(slot, min(txID, cached.txID)) {
 		return 0, false
 	}
-	return known.rows, true
+	return cached.rows, true
 }
 
 // put caches a total, unless it may already be outdated.
-func (t *totalTable) keep(key []byte, at storage.TxID, rows int) {
+func (t *totalTable) put(key []byte, txID storage.TxID, rows int) {
 	if t == nil {
 		return
 	}
-	if slot := t.slot(key); t.isUnchangedAfter(slot, at) {
-		slot.total.Store(&total{key: string(key), rows: rows, at: at})
+	if slot := t.slot(key); t.isUnchangedAfter(slot, txID) {
+		slot.total.Store(&cachedTotal{key: string(key), rows: rows, txID: txID})
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 
 // Rows in two blocks move between three values, through commits, detached chunks and rolled-back
 // transactions. Old and new snapshots share the cache, and each must see its own totals.
-func TestTotalCache_HoldsForEachSnapshot(t *testing.T) {
+func TestTotalCache_IsCorrectForEverySnapshot(t *testing.T) {
 	const documents, values, seed = 8300, 3, 1
 	t.Log("seed", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
@@ -19,7 +19,7 @@ func TestTotalCache_HoldsForEachSnapshot(t *testing.T) {
 	defer x.close(t)
 	newWriter := func() {
 		x.newWriter(t)
-		x.MustView(t, func(tx storage.Tx) { x.w.Cache(cache, tx) })
+		x.MustView(t, func(tx storage.Tx) { x.w.UseCache(cache, tx) })
 	}
 	newWriter()
 	var has [documents]int
@@ -40,7 +40,7 @@ func TestTotalCache_HoldsForEachSnapshot(t *testing.T) {
 			s.tx.Close()
 		}
 	}()
-	remembered := 0
+	cacheHits := 0
 	for step := range 300 {
 		i, value := random.IntN(documents), random.IntN(values)
 		put(i, value)
@@ -49,21 +49,21 @@ func TestTotalCache_HoldsForEachSnapshot(t *testing.T) {
 			x.flush(t)
 			has[i] = value
 		case 1:
-			x.MustUpdate(t, x.w.Cut(nil).Flush)
+			x.MustUpdate(t, x.w.Detach(nil).Flush)
 			has[i] = value
 		default:
-			dropFlush(t, x)
+			flushAndRollBack(t, x)
 			newWriter()
 		}
 		tx, err := x.Read()
 		if err != nil {
 			t.Fatal(err)
 		}
-		now := snapshot{tx: tx}
+		latest := snapshot{tx: tx}
 		for _, value := range has {
-			now.totals[value]++
+			latest.totals[value]++
 		}
-		if open = append(open, now); len(open) > 4 {
+		if open = append(open, latest); len(open) > 4 {
 			open[0].tx.Close()
 			open = open[1:]
 		}
@@ -73,15 +73,15 @@ func TestTotalCache_HoldsForEachSnapshot(t *testing.T) {
 			if total != s.totals[value] {
 				t.Fatalf("step %d: %d rows have %d in snapshot %d, want %d", step, total, value, s.tx.ID(), s.totals[value])
 			}
-			remembered += btoi(known)
+			cacheHits += btoi(known)
 		}
 	}
-	if remembered < 300 {
-		t.Errorf("%d of 2400 totals were cached, want at least 300", remembered)
+	if cacheHits < 300 {
+		t.Errorf("%d of 2400 totals were cached, want at least 300", cacheHits)
 	}
 }
 
-func dropFlush(t *testing.T, x *index) {
+func flushAndRollBack(t *testing.T, x *index) {
 	t.Helper()
 	tx, err := x.Write()
 	if err != nil {
@@ -100,9 +100,9 @@ func cachedTotal(t *testing.T, tx *storage.ReadTx, cache *inverted.TotalCache, v
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.Cache(cache, tx)
+	r.UseCache(cache, tx)
 	q := inverted.Equal{Field: "a", Value: doc(t, value).Root()}
-	known = r.KnowsTotal(q)
+	known = r.HasCachedTotal(q)
 	result, err := r.Search(t.Context(), inverted.Request{Query: q})
 	if err != nil {
 		t.Fatal(err)

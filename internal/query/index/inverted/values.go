@@ -2,13 +2,13 @@ package inverted
 
 // FieldTerms holds the terms of one field of a row. For a full-text field, these are its words in
 // order.
-type Values struct {
+type FieldTerms struct {
 	Field string
 	Texts []string // NullText for null
 }
 
 // RowTerms returns the terms of a row, sorted by field name.
-func (r *Reader) Values(row uint64) ([]Values, error) {
+func (r *Reader) RowTerms(row uint64) ([]FieldTerms, error) {
 	fields, err := r.Fields()
 	if err != nil {
 		return nil, err
@@ -17,16 +17,16 @@ func (r *Reader) Values(row uint64) ([]Values, error) {
 	if err != nil {
 		return nil, err
 	}
-	var all []Values
+	var all []FieldTerms
 	for _, f := range fields {
-		c, ok, err := stored.cell(f.number)
+		c, ok, err := stored.field(f.number)
 		if err != nil {
 			return nil, err
 		}
 		if !ok {
 			continue
 		}
-		v := Values{Field: f.Name}
+		v := FieldTerms{Field: f.Name}
 		for rest := c.terms; len(rest) > 0; {
 			var term []byte
 			if term, rest, err = cutTerm(rest); err != nil {

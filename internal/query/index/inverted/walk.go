@@ -9,38 +9,38 @@ import (
 
 // termIterator iterates over a range of the terms of one field, in ascending or descending order,
 // like Lucene's TermsEnum.
-type walk struct {
-	term   []byte  // in its key form; valid until the transaction ends
-	blocks []block // the term's posting blocks, in any order; valid until the next call to next
+type termIterator struct {
+	term   []byte         // in its key form; valid until the transaction ends
+	blocks []postingBlock // the term's posting blocks, in any order; valid until the next call to next
 
 	cursor   btree.Cursor
 	from, to []byte // the key range [from, to)
-	back     bool
+	reverse  bool
 	err      error
 }
 
 // postingBlock is a stored block of a posting list; see block.go.
-type block struct {
+type postingBlock struct {
 	number uint32
 	rows   []byte
 }
 
 // fieldKey returns the key prefix for a term in a field. Given a prefix of a term, it returns the
 // key at which the terms with that prefix start.
-func keyOf(field uint16, term []byte) []byte {
+func fieldKey(field uint16, term []byte) []byte {
 	key := binary.BigEndian.AppendUint16(make([]byte, 0, fieldBytes+len(term)+blockBytes), field)
 	return append(key, term...)
 }
 
 // prefixEnd returns a key that sorts after all keys that start with key. No text contains the byte
 // 0xFF, no block number consists of it, and the hash of a long term is shorter than the suffix.
-func behind(key []byte) []byte {
+func prefixEnd(key []byte) []byte {
 	return append(bytes.Clone(key), "\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF"...)
 }
 
-func (r *Reader) walk(from, to []byte, back bool) *walk {
-	w := &walk{cursor: r.terms.Cursor(), from: from, to: to, back: back}
-	if !back {
+func (r *Reader) iterateTerms(from, to []byte, reverse bool) *termIterator {
+	w := &termIterator{cursor: r.terms.Cursor(), from: from, to: to, reverse: reverse}
+	if !reverse {
 		w.cursor.Seek(from)
 		return w
 	}
@@ -51,7 +51,7 @@ func (r *Reader) walk(from, to []byte, back bool) *walk {
 
 // next advances to the next term. It returns false at the end, or after an error, which is in
 // w.err.
-func (w *walk) next() bool {
+func (w *termIterator) next() bool {
 	w.term, w.blocks = nil, w.blocks[:0]
 	for ; w.cursor.Valid(); w.step() {
 		key := w.cursor.Key()
@@ -69,23 +69,23 @@ func (w *walk) next() bool {
 			break
 		}
 		if number := blockNumber(key[end:]); number < countsFlag {
-			w.blocks = append(w.blocks, block{number, w.cursor.Value()})
+			w.blocks = append(w.blocks, postingBlock{number, w.cursor.Value()})
 		}
 	}
 	w.err = w.cursor.Err()
 	return w.err == nil && w.term != nil
 }
 
-func (w *walk) step() {
-	if w.back {
+func (w *termIterator) step() {
+	if w.reverse {
 		w.cursor.Prev()
 	} else {
 		w.cursor.Next()
 	}
 }
 
-func (w *walk) isInside(key []byte) bool {
-	if w.back {
+func (w *termIterator) isInside(key []byte) bool {
+	if w.reverse {
 		return bytes.Compare(key, w.from) >= 0
 	}
 	return bytes.Compare(key, w.to) < 0
@@ -94,11 +94,11 @@ func (w *walk) isInside(key []byte) bool {
 func blockNumber(b []byte) uint32 { return uint32(b[0])<<16 | uint32(b[1])<<8 | uint32(b[2]) }
 
 // firstRow returns some row that has the current term.
-func (w *walk) firstRow() uint32 {
-	return w.blocks[0].number<<blockBits | uint32(lowest(w.blocks[0].rows))
+func (w *termIterator) firstRow() uint32 {
+	return w.blocks[0].number<<blockBits | uint32(firstInBlock(w.blocks[0].rows))
 }
 
 // firstRow returns the first row in an entry of the terms tree.
 func firstRow(key, value []byte) uint32 {
-	return blockNumber(key[len(key)-blockBytes:])<<blockBits | uint32(lowest(value))
+	return blockNumber(key[len(key)-blockBytes:])<<blockBits | uint32(firstInBlock(value))
 }

@@ -18,7 +18,7 @@ type window [windowRows / 64]uint64
 func (w *window) has(low uint32) bool { return w[low/64]&(1<<(low%64)) != 0 }
 
 // and returns the rows that are in both w and v.
-func (w *window) both(v *window) (common window) {
+func (w *window) and(v *window) (common window) {
 	for i := range w {
 		common[i] = w[i] & v[i]
 	}
@@ -39,19 +39,19 @@ func (w *window) all() iter.Seq[uint32] {
 }
 
 // windowedSet reads a rowSet one window at a time.
-type windowed struct {
-	set
-	at int // index in list; all earlier rows precede the last requested window
+type windowedSet struct {
+	rowSet
+	pos int // index in list; all earlier rows precede the last requested window
 }
 
 // window returns the rows in window n. Ascending access is the cheapest.
-func (w *windowed) of(n uint32) (rows window) {
+func (w *windowedSet) window(n uint32) (rows window) {
 	if w.bits != nil {
 		copy(rows[:], w.bits[min(int(n)*len(rows), len(w.bits)):])
 		return rows
 	}
 	w.seek(n)
-	for i := w.at; i < len(w.list) && w.list[i]/windowRows == n; i++ {
+	for i := w.pos; i < len(w.list) && w.list[i]/windowRows == n; i++ {
 		low := w.list[i] % windowRows
 		rows[low/64] |= 1 << (low % 64)
 	}
@@ -59,7 +59,7 @@ func (w *windowed) of(n uint32) (rows window) {
 }
 
 // next returns the first window from n on that may have rows, or false if there is none.
-func (w *windowed) next(n uint32) (uint32, bool) {
+func (w *windowedSet) next(n uint32) (uint32, bool) {
 	if w.bits != nil {
 		return n, int(n)*windowRows < 64*len(w.bits)
 	}
@@ -67,21 +67,21 @@ func (w *windowed) next(n uint32) (uint32, bool) {
 		return 0, false
 	}
 	w.seek(n)
-	return w.list[w.at] / windowRows, true
+	return w.list[w.pos] / windowRows, true
 }
 
 // seek moves to the first row in list that is in or after window n.
-func (w *windowed) seek(n uint32) {
+func (w *windowedSet) seek(n uint32) {
 	first := n * windowRows
-	if w.at > 0 && w.list[w.at-1] >= first {
-		w.at = 0
+	if w.pos > 0 && w.list[w.pos-1] >= first {
+		w.pos = 0
 	}
-	w.at += gallop(w.list[w.at:], first)
+	w.pos += gallop(w.list[w.pos:], first)
 }
 
 // countReader reads the counts that are stored under a term, one window at a time.
-type numbers struct {
-	of [windowRows]uint16 // valid for the requested rows; 0 if a row has no count
+type countReader struct {
+	counts [windowRows]uint16 // valid for the requested rows; 0 if a row has no count
 
 	key    []byte // key of the last requested block; nil if no row has a count
 	window uint32 // the last requested window
@@ -91,28 +91,28 @@ type numbers struct {
 }
 
 // newCountReader returns a reader for the counts of a term.
-func (s *search) numbersAt(field uint16, term []byte) *numbers {
-	return &numbers{key: appendBlockNumber(keyOfTerm(field, term), countsFlag), cursor: s.terms.Cursor()}
+func (s *searcher) newCountReader(field uint16, term []byte) *countReader {
+	return &countReader{key: appendBlockNumber(postingKeyPrefix(field, term), countsFlag), cursor: s.terms.Cursor()}
 }
 
 // load reads the counts of the given rows of a window. Ascending access is the cheapest.
-func (n *numbers) load(number uint32, rows *window) error {
+func (n *countReader) load(number uint32, rows *window) error {
 	if n.key == nil || n.loaded && n.window == number && n.rows == *rows {
 		return nil
 	}
-	stored, err := n.find(number)
+	stored, err := n.findBlock(number)
 	n.window, n.rows, n.loaded = number, *rows, err == nil
 	const searchCost = 8 // searching for one count costs as much as decoding this many
 	if countBits(rows[:])*searchCost < len(stored)/countBytes {
 		for low := range rows.all() {
-			n.of[low] = numberIn(stored, low)
+			n.counts[low] = countIn(stored, low)
 		}
 		return err
 	}
-	clear(n.of[:])
+	clear(n.counts[:])
 	for ; len(stored) >= countBytes; stored = stored[countBytes:] {
 		v := uint32(stored[0]) | uint32(stored[1])<<8 | uint32(stored[2])<<16
-		n.of[v%windowRows] = uint16(v / windowRows)
+		n.counts[v%windowRows] = uint16(v / windowRows)
 	}
 	return err
 }
@@ -120,18 +120,18 @@ func (n *numbers) load(number uint32, rows *window) error {
 // countIn returns the count of a row in a stored block, or 0 if it has none. If all rows have a
 // count, its index equals the row's offset; each missing count can move it down by one, which
 // bounds the binary search.
-func numberIn(stored []byte, low uint32) uint16 {
+func countIn(stored []byte, low uint32) uint16 {
 	count := len(stored) / countBytes
 	from, to := max(0, int(low)-(windowRows-count)), min(int(low), count-1)
 	for from < to {
 		middle := (from + to) / 2
-		if lowOfCount(stored[middle*countBytes:]) < low {
+		if countOffset(stored[middle*countBytes:]) < low {
 			from = middle + 1
 		} else {
 			to = middle
 		}
 	}
-	if from > to || lowOfCount(stored[from*countBytes:]) != low {
+	if from > to || countOffset(stored[from*countBytes:]) != low {
 		return 0
 	}
 	return uint16(stored[from*countBytes+1])>>1 | uint16(stored[from*countBytes+2])<<7
@@ -139,13 +139,13 @@ func numberIn(stored []byte, low uint32) uint16 {
 
 // findBlock returns the stored counts of a window. They are usually in the entry after the previous
 // one, which needs no seek.
-func (n *numbers) find(window uint32) ([]byte, error) {
-	c, upwards := &n.cursor, n.loaded && n.window < window
+func (n *countReader) findBlock(window uint32) ([]byte, error) {
+	c, forward := &n.cursor, n.loaded && n.window < window
 	n.key = appendBlockNumber(n.key[:len(n.key)-blockBytes], window|countsFlag)
-	if upwards && c.Valid() && bytes.Compare(c.Key(), n.key) < 0 {
-		upwards = c.Next() && bytes.Compare(c.Key(), n.key) >= 0
+	if forward && c.Valid() && bytes.Compare(c.Key(), n.key) < 0 {
+		forward = c.Next() && bytes.Compare(c.Key(), n.key) >= 0
 	}
-	if !upwards || !c.Valid() {
+	if !forward || !c.Valid() {
 		c.Seek(n.key)
 	}
 	if !c.Valid() || !bytes.Equal(c.Key(), n.key) {

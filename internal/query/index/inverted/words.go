@@ -11,16 +11,16 @@ import (
 // analyzedField is the analyzed form of a full-text field: one term per word, in order, and their
 // positions. The terms are encoded like plain strings, so ranges, patterns and orderings see
 // individual words. Null is a term of its own.
-type words struct {
+type analyzedField struct {
 	terms []byte
 	// positions has one uvarint per term: the position increment times two, plus one for the first
 	// term of a value.
-	places []byte
+	positions []byte
 }
 
 // analyze analyzes all values of a field, flattening arrays.
-func (w *words) read(a *text.Analyzer, f *entry.Field) {
-	w.terms, w.places = w.terms[:0], w.places[:0]
+func (w *analyzedField) analyze(a *text.Analyzer, f *entry.Field) {
+	w.terms, w.positions = w.terms[:0], w.positions[:0]
 	w.add(a, f.Value)
 	for _, more := range f.More {
 		w.add(a, more)
@@ -30,7 +30,7 @@ func (w *words) read(a *text.Analyzer, f *entry.Field) {
 	}
 }
 
-func (w *words) add(a *text.Analyzer, v jsondoc.Value) {
+func (w *analyzedField) add(a *text.Analyzer, v jsondoc.Value) {
 	var buf [128]byte
 	switch v.Kind() {
 	case jsondoc.Array:
@@ -38,58 +38,58 @@ func (w *words) add(a *text.Analyzer, v jsondoc.Value) {
 			w.add(a, item)
 		}
 	case jsondoc.Null:
-		w.terms, w.places = append(w.terms, markNull), append(w.places, 1)
+		w.terms, w.positions = append(w.terms, markNull), append(w.positions, 1)
 	case jsondoc.String:
 		w.addText(a, v.Bytes(buf[:0]))
 	case jsondoc.Number:
-		w.terms, w.places = appendTerm(w.terms, v, true), append(w.places, 1)
+		w.terms, w.positions = appendTerm(w.terms, v, true), append(w.positions, 1)
 		w.addText(a, numberOf(v).appendText(buf[:0]))
 	default:
 		w.addText(a, v.Raw())
 	}
 }
 
-func (w *words) addText(a *text.Analyzer, s []byte) {
+func (w *analyzedField) addText(a *text.Analyzer, s []byte) {
 	last, first := 0, uint64(1)
 	for t := range a.Terms(s) {
 		w.terms = appendPlainTerm(w.terms, t.Text, true)
-		w.places = binary.AppendUvarint(w.places, uint64(t.Position-last)<<1|first)
+		w.positions = binary.AppendUvarint(w.positions, uint64(t.Position-last)<<1|first)
 		last, first = t.Position, 0
 	}
 	if first == 1 {
-		w.terms, w.places = append(w.terms, markWordless), append(w.places, 1)
+		w.terms, w.positions = append(w.terms, markEmpty), append(w.positions, 1)
 	}
 }
 
 // termPosition is an occurrence of a query term in a field.
-type place struct {
-	text     int // which value of the field, counting from 1
-	position int // position in that value
-	wanted   int // index of the query term
+type termPosition struct {
+	value     int // which value of the field, counting from 1
+	position  int // position in that value
+	queryTerm int // index of the query term
 }
 
 // positionsOf appends the occurrences in c of the terms for which indexOf returns a non-negative
 // index, in document order.
-func placesOf(dst []place, c *cell, wanted func(term []byte) int) ([]place, error) {
-	at := place{}
-	places := c.places
+func positionsOf(dst []termPosition, c *fieldData, indexOf func(term []byte) int) ([]termPosition, error) {
+	at := termPosition{}
+	encoded := c.positions
 	for rest := c.terms; len(rest) > 0; {
 		term, after, err := cutTerm(rest)
 		if err != nil {
 			return dst, err
 		}
-		step, size := binary.Uvarint(places)
+		delta, size := binary.Uvarint(encoded)
 		if size <= 0 {
 			return dst, errRecord
 		}
-		if step&1 != 0 {
-			at.text, at.position = at.text+1, 0
+		if delta&1 != 0 {
+			at.value, at.position = at.value+1, 0
 		}
-		at.position += int(step >> 1)
-		if at.wanted = wanted(term); at.wanted >= 0 {
+		at.position += int(delta >> 1)
+		if at.queryTerm = indexOf(term); at.queryTerm >= 0 {
 			dst = append(dst, at)
 		}
-		places, rest = places[size:], after
+		encoded, rest = encoded[size:], after
 	}
 	return dst, nil
 }

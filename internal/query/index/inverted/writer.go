@@ -16,28 +16,28 @@ import (
 // remembers which fields are stored in the trees, so the caller must create a new Writer if the
 // transaction of a Flush does not commit. It is not safe for concurrent use.
 type Writer struct {
-	declared map[string]entry.Options
-	fields   map[string]*Field
-	byNumber []*Field // the first is nil, because number 0 is metaField
-	known    int      // how many of byNumber are stored in the trees
-	changed  []*Field // stored fields that must be rewritten
+	declared    map[string]entry.Options
+	fields      map[string]*Field
+	byNumber    []*Field // the first is nil, because number 0 is metaField
+	savedFields int      // how many of byNumber are stored in the trees
+	changed     []*Field // stored fields that must be rewritten
 
-	arena   []byte    // holds the IDs and records
-	docs    []pending // in call order
+	arena   []byte       // holds the IDs and records
+	docs    []pendingDoc // in call order
 	records []span
 
 	totals *TotalCache // may be nil
 
-	parser jsondoc.Parser
-	words  words
-	flush  flush
+	parser   jsondoc.Parser
+	analyzed analyzedField
+	flush    flushState
 }
 
 // span is a range of the arena.
 type span struct{ off, bytes uint32 }
 
 // pendingDoc is a buffered document whose rows will be replaced.
-type pending struct {
+type pendingDoc struct {
 	id    span
 	first uint32 // index of its first record
 	count uint32 // number of records; 0 deletes the document
@@ -58,7 +58,7 @@ func NewWriter(tx storage.Tx, options map[string]entry.Options) (*Writer, error)
 		}
 		w.fields[f.Name], w.byNumber[f.number] = f, f
 	}
-	w.known = len(w.byNumber)
+	w.savedFields = len(w.byNumber)
 	return w, nil
 }
 
@@ -67,22 +67,22 @@ func NewWriter(tx storage.Tx, options map[string]entry.Options) (*Writer, error)
 func (w *Writer) Bytes() int { return len(w.arena) }
 
 // DocumentCount returns the number of buffered documents.
-func (w *Writer) Documents() int { return len(w.docs) }
+func (w *Writer) DocumentCount() int { return len(w.docs) }
 
 // Detach moves the buffered documents to another Writer, which can be flushed while w buffers more.
 // It must be flushed in the same transaction as w's next Flush, and before it. chunk is the flushed
 // result of the previous Detach, to be reused, or nil.
-func (w *Writer) Cut(part *Writer) *Writer {
-	if part == nil {
-		part = &Writer{}
+func (w *Writer) Detach(chunk *Writer) *Writer {
+	if chunk == nil {
+		chunk = &Writer{}
 	}
-	part.arena, w.arena = w.arena, part.arena
-	part.docs, w.docs = w.docs, part.docs
-	part.records, w.records = w.records, part.records
-	part.totals = w.totals
+	chunk.arena, w.arena = w.arena, chunk.arena
+	chunk.docs, w.docs = w.docs, chunk.docs
+	chunk.records, w.records = w.records, chunk.records
+	chunk.totals = w.totals
 	// w saves the fields, since it may still change them
-	part.byNumber, part.known = slices.Clip(w.byNumber), len(w.byNumber)
-	return part
+	chunk.byNumber, chunk.savedFields = slices.Clip(w.byNumber), len(w.byNumber)
+	return chunk
 }
 
 // Delete buffers the removal of all rows of a document.
@@ -95,45 +95,45 @@ func (w *Writer) Delete(id string) error { return w.Put(id, nil) }
 // keeps its rows.
 func (w *Writer) Put(id string, entries []entry.Entry) error {
 	arena, records := len(w.arena), len(w.records)
-	if err := w.gather(id, entries); err != nil {
+	if err := w.buffer(id, entries); err != nil {
 		w.arena, w.records = w.arena[:arena], w.records[:records]
 		return err
 	}
 	return nil
 }
 
-func (w *Writer) gather(id string, entries []entry.Entry) error {
+func (w *Writer) buffer(id string, entries []entry.Entry) error {
 	if len(id) == 0 || len(id) > IDBytesMax {
 		return &RowError{ID: id[:min(len(id), IDBytesMax)], Why: fmt.Sprintf("ids have 1 to %d bytes", IDBytesMax), TooLarge: id != ""}
 	}
 	start := len(w.arena)
 	w.arena = appendFolded(w.arena, []byte(id))
-	doc := pending{id: w.since(start), first: uint32(len(w.records)), count: uint32(len(entries))}
+	doc := pendingDoc{id: w.spanFrom(start), first: uint32(len(w.records)), count: uint32(len(entries))}
 	for i := range entries {
 		start := len(w.arena)
 		if err := w.appendRecord(doc.id, id, &entries[i]); err != nil {
 			return err
 		}
-		w.records = append(w.records, w.since(start))
+		w.records = append(w.records, w.spanFrom(start))
 	}
 	w.docs = append(w.docs, doc)
 	return nil
 }
 
-func (w *Writer) since(start int) span { return span{uint32(start), uint32(len(w.arena) - start)} }
+func (w *Writer) spanFrom(start int) span { return span{uint32(start), uint32(len(w.arena) - start)} }
 
 func (w *Writer) at(s span) []byte { return w.arena[s.off : s.off+s.bytes : s.off+s.bytes] }
 
 // appendRecord appends the record of one row; see record.go.
-func (w *Writer) appendRecord(lower span, id string, e *entry.Entry) error {
-	w.arena = appendRecordHead(w.arena, w.at(lower), e.Boost)
+func (w *Writer) appendRecord(foldedID span, id string, e *entry.Entry) error {
+	w.arena = appendRecordHead(w.arena, w.at(foldedID), e.Boost)
 	for i := range e.Fields {
 		f, err := w.field(&e.Fields[i])
 		if err != nil {
 			err.ID = id
 			return err
 		}
-		if err := w.appendCell(f, &e.Fields[i]); err != nil {
+		if err := w.appendFieldData(f, &e.Fields[i]); err != nil {
 			return &RowError{ID: id, Field: f.Name, Why: err.Error()}
 		}
 		if len(w.arena) > BatchBytesMax {
@@ -146,7 +146,7 @@ func (w *Writer) appendRecord(lower span, id string, e *entry.Entry) error {
 // field returns the Field for v, creating it if there is none with that name.
 func (w *Writer) field(v *entry.Field) (*Field, *RowError) {
 	f, ok := w.fields[v.Name]
-	if ok && (v.Options == nil && !v.Spatial || f.takes(v)) {
+	if ok && (v.Options == nil && !v.Spatial || f.isCompatible(v)) {
 		return f, nil
 	}
 	if ok {

@@ -11,7 +11,7 @@ import (
 // decimal is an exact decimal number, digits × 10^exponent. Exact arithmetic means that a sum does
 // not depend on the order of its terms, that a term can be subtracted again without error, and that
 // 0.1 + 0.2 is 0.3. The zero value is 0. One number may have several representations.
-type amount struct {
+type decimal struct {
 	digits   int64
 	exponent int32
 	wide     *big.Int // replaces digits if they overflow an int64; immutable
@@ -29,13 +29,13 @@ const (
 )
 
 // powersOfTen holds the powers of ten that fit in an int64.
-var powers = [...]int64{
+var powersOfTen = [...]int64{
 	1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18,
 }
 
 // parseDecimal parses a JSON number.
-func parseAmount(text []byte) amount {
-	var a amount
+func parseDecimal(text []byte) decimal {
+	var a decimal
 	i, digits, point := 0, 0, 0
 	if len(text) > 0 && text[0] == '-' {
 		i++
@@ -67,10 +67,10 @@ func parseAmount(text []byte) amount {
 }
 
 // parseWide is the slow path of parseDecimal, for numbers with many digits or an extreme exponent.
-func parseWide(text []byte) amount {
+func parseWide(text []byte) decimal {
 	f, _ := strconv.ParseFloat(string(text), 64) // an out-of-range number saturates
 	if f == 0 {
-		return amount{}
+		return decimal{}
 	}
 	digits := make([]byte, 0, digitsMax+1)
 	exponent, point, i := 0, 0, 0
@@ -83,51 +83,51 @@ func parseWide(text []byte) amount {
 		digits = append(digits, text[i])
 	}
 	if len(digits) > digitsMax || math.Abs(f) < 1e-300 {
-		return parseAmount(strconv.AppendFloat(nil, f, 'e', -1, 64))
+		return parseDecimal(strconv.AppendFloat(nil, f, 'e', -1, 64))
 	}
 	if i < len(text) {
 		e, _ := strconv.Atoi(string(text[i+1:]))
 		exponent += e
 	}
 	wide, _ := new(big.Int).SetString(string(digits), 10)
-	return narrow(wide, int32(exponent))
+	return decimalFromBig(wide, int32(exponent))
 }
 
 // decimalFromBig returns digits × 10^exponent, using the int64 form if possible.
-func narrow(digits *big.Int, exponent int32) amount {
+func decimalFromBig(digits *big.Int, exponent int32) decimal {
 	ten, rest := big.NewInt(10), new(big.Int)
 	for !digits.IsInt64() {
 		// each trailing decimal zero needs a factor of 2 and saves less than 4 bits
 		if digits.BitLen()-4*int(digits.TrailingZeroBits()) > 64 {
-			return amount{exponent: exponent, wide: digits}
+			return decimal{exponent: exponent, wide: digits}
 		}
 		shorter, _ := new(big.Int).QuoRem(digits, ten, rest)
 		if rest.Sign() != 0 {
-			return amount{exponent: exponent, wide: digits}
+			return decimal{exponent: exponent, wide: digits}
 		}
 		digits, exponent = shorter, exponent+1
 	}
 	if digits.Sign() == 0 {
 		exponent = 0
 	}
-	return amount{digits: digits.Int64(), exponent: exponent}
+	return decimal{digits: digits.Int64(), exponent: exponent}
 }
 
-func (a amount) negative() amount {
+func (a decimal) negate() decimal {
 	if a.wide != nil {
-		return amount{exponent: a.exponent, wide: new(big.Int).Neg(a.wide)}
+		return decimal{exponent: a.exponent, wide: new(big.Int).Neg(a.wide)}
 	}
 	if a.digits == math.MinInt64 {
-		return narrow(new(big.Int).Neg(big.NewInt(a.digits)), a.exponent)
+		return decimalFromBig(new(big.Int).Neg(big.NewInt(a.digits)), a.exponent)
 	}
 	a.digits = -a.digits
 	return a
 }
 
-func (a amount) plus(b amount) amount {
+func (a decimal) add(b decimal) decimal {
 	switch {
 	case a.wide != nil || b.wide != nil:
-		return a.plusWide(b)
+		return a.addWide(b)
 	case b.digits == 0:
 		return a
 	case a.digits == 0:
@@ -136,16 +136,16 @@ func (a amount) plus(b amount) amount {
 		a, b = b, a
 	}
 	shift := int(a.exponent - b.exponent)
-	if shift >= len(powers) {
-		return a.plusWide(b)
+	if shift >= len(powersOfTen) {
+		return a.addWide(b)
 	}
-	high, low := bits.Mul64(magnitude(a.digits), uint64(powers[shift]))
-	scaled := a.digits * powers[shift]
+	high, low := bits.Mul64(magnitude(a.digits), uint64(powersOfTen[shift]))
+	scaled := a.digits * powersOfTen[shift]
 	sum := scaled + b.digits
 	if high != 0 || low > math.MaxInt64 || (scaled^sum)&(b.digits^sum) < 0 {
-		return a.plusWide(b)
+		return a.addWide(b)
 	}
-	return amount{digits: sum, exponent: b.exponent}
+	return decimal{digits: sum, exponent: b.exponent}
 }
 
 func magnitude(x int64) uint64 {
@@ -155,16 +155,16 @@ func magnitude(x int64) uint64 {
 	return uint64(x)
 }
 
-func (a amount) plusWide(b amount) amount {
+func (a decimal) addWide(b decimal) decimal {
 	if a.exponent < b.exponent {
 		a, b = b, a
 	}
 	scale := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(a.exponent-b.exponent)), nil)
 	sum := scale.Mul(scale, a.big())
-	return narrow(sum.Add(sum, b.big()), b.exponent)
+	return decimalFromBig(sum.Add(sum, b.big()), b.exponent)
 }
 
-func (a amount) big() *big.Int {
+func (a decimal) big() *big.Int {
 	if a.wide != nil {
 		return a.wide
 	}
@@ -174,7 +174,7 @@ func (a amount) big() *big.Int {
 // appendText appends a as a JSON number. The text is the same for all representations of a. A sum
 // outside the range of float64 is clamped to it, because JSON parsers accept no more, and a number
 // with more than digitsMax digits is rounded to the nearest float64.
-func (a amount) appendText(dst []byte) []byte {
+func (a decimal) appendText(dst []byte) []byte {
 	var buf [numberBytes]byte
 	var digits []byte
 	if a.wide != nil {
@@ -192,20 +192,20 @@ func (a amount) appendText(dst []byte) []byte {
 	if len(digits) > digitsMax || len(digits)+exponent > 308 {
 		return appendRounded(dst, digits, exponent)
 	}
-	return appendDecimal(dst, digits, exponent)
+	return appendDigits(dst, digits, exponent)
 }
 
 // appendRounded appends the float64 nearest to digits × 10^exponent, in the format of appendDigits.
 func appendRounded(dst, digits []byte, exponent int) []byte {
 	f, _ := strconv.ParseFloat(string(digits)+"e"+strconv.Itoa(exponent), 64)
 	text := strconv.AppendFloat(nil, min(f, math.MaxFloat64), 'e', -1, 64)
-	a := parseAmount(text)
-	return appendDecimal(dst, strconv.AppendInt(nil, a.digits, 10), int(a.exponent))
+	a := parseDecimal(text)
+	return appendDigits(dst, strconv.AppendInt(nil, a.digits, 10), int(a.exponent))
 }
 
 // appendDigits appends digits × 10^exponent in the style of JavaScript, without an exponent if that
 // is short enough.
-func appendDecimal(dst, digits []byte, exponent int) []byte {
+func appendDigits(dst, digits []byte, exponent int) []byte {
 	point := len(digits) + exponent // position of the decimal point, relative to the first digit
 	switch {
 	case digits[0] == '0':
@@ -237,7 +237,7 @@ func appendDecimal(dst, digits []byte, exponent int) []byte {
 // varint of twice the exponent, plus one for a wide number. A narrow number continues with its
 // digits as a varint. A wide number continues with a uvarint of twice its byte length, plus one if
 // it is negative, and then its big-endian magnitude.
-func appendAmount(dst []byte, a amount) []byte {
+func appendEncodedDecimal(dst []byte, a decimal) []byte {
 	if a.wide == nil {
 		return binary.AppendVarint(binary.AppendVarint(dst, 2*int64(a.exponent)), a.digits)
 	}
@@ -250,13 +250,13 @@ func appendAmount(dst []byte, a amount) []byte {
 	return append(binary.AppendUvarint(dst, head), magnitude...)
 }
 
-func (d *decoder) amount() amount {
+func (d *decoder) decimal() decimal {
 	head := d.int()
 	if head>>1 < -exponentMax || head>>1 > exponentMax {
 		d.fail() // arithmetic on such a number could take forever
-		return amount{}
+		return decimal{}
 	}
-	a := amount{exponent: int32(head >> 1)}
+	a := decimal{exponent: int32(head >> 1)}
 	if head&1 == 0 {
 		a.digits = d.int()
 		return a
@@ -264,7 +264,7 @@ func (d *decoder) amount() amount {
 	n := d.uint()
 	if n/2 > min(uint64(len(d.src)), exponentMax) {
 		d.fail()
-		return amount{}
+		return decimal{}
 	}
 	a.wide = new(big.Int).SetBytes(d.src[:n/2])
 	d.src = d.src[n/2:]

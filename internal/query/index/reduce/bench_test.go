@@ -56,7 +56,7 @@ func flush(b *testing.B, e *storagetest.Env, w flusher) {
 func BenchmarkTotals_Build(b *testing.B) {
 	for _, batch := range []int{1, 50, 5000} {
 		b.Run(fmt.Sprintf("batch=%d", batch), func(b *testing.B) {
-			e, w, docs := storagetest.NewEnv(b), reduce.NewTotals(totalsOf([]string{"Company"}, "Freight")), orders(b, 800)
+			e, w, docs := storagetest.NewEnv(b), reduce.NewTotalsWriter(totalsOf([]string{"Company"}, "Freight")), orders(b, 800)
 			b.ReportAllocs()
 			n, start := 0, cpuTime()
 			for b.Loop() {
@@ -73,7 +73,7 @@ func BenchmarkTotals_Build(b *testing.B) {
 
 // BenchmarkRows_Build is like BenchmarkTotals_Build, with stored rows and a reduce function.
 func BenchmarkRows_Build(b *testing.B) {
-	e, w, docs, one := storagetest.NewEnv(b), reduce.NewRows(&sums{}), orders(b, 800), parse(b, "1")
+	e, w, docs, one := storagetest.NewEnv(b), reduce.NewRowWriter(&sums{}), orders(b, 800), parse(b, "1")
 	b.ReportAllocs()
 	n, start := 0, cpuTime()
 	for b.Loop() {
@@ -90,7 +90,7 @@ func BenchmarkRows_Update(b *testing.B) {
 	for _, size := range []int{10, 10_000, 1_000_000} {
 		b.Run(fmt.Sprintf("group=%d", size), func(b *testing.B) {
 			f := &sums{}
-			e, w, docs, one := storagetest.NewEnv(b), reduce.NewRows(f), orders(b, 1), parse(b, "1")
+			e, w, docs, one := storagetest.NewEnv(b), reduce.NewRowWriter(f), orders(b, 1), parse(b, "1")
 			for n := range size {
 				must(b, w.Put(b.Context(), strconv.Itoa(n), rowsOf(docs[n%len(docs)], one)))
 				if n%10_000 == 9999 {

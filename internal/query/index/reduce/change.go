@@ -8,29 +8,29 @@ import (
 
 // GroupID identifies a group for as long as it has rows. Groups that are created later have higher
 // IDs.
-type Group uint64
+type GroupID uint64
 
 // String returns the name under which an index stores the group's result: a letter that encodes the
 // number of digits, followed by the ID in decimal. Names therefore sort like IDs, so results that
 // are found consecutively are also stored next to each other.
-func (g Group) String() string {
+func (g GroupID) String() string {
 	text := strconv.AppendUint([]byte{'a'}, uint64(g), 10)
 	text[0] += byte(len(text) - 2)
 	return string(text)
 }
 
 // ParseGroupID parses the output of GroupID.String.
-func ParseGroup(s string) (Group, bool) {
+func ParseGroupID(s string) (GroupID, bool) {
 	if len(s) < 2 || int(s[0]) != 'a'+len(s)-2 {
 		return 0, false
 	}
 	n, err := strconv.ParseUint(s[1:], 10, 64)
-	return Group(n), err == nil && n != 0
+	return GroupID(n), err == nil && n != 0
 }
 
 // Change reports the new result of a group.
 type Change struct {
-	Group Group
+	Group GroupID
 	Key   []byte      // the same for this group in every index with the same definition; valid as long as Row
 	Row   jsondoc.Doc // the new result; nil if there is none
 	Err   error       // set if the group has rows but the function failed; retried when the group next changes

@@ -11,10 +11,10 @@ import (
 // reachable. It does not verify the results themselves, which would require the reduce function.
 func (v View) Check() iter.Seq[error] {
 	return func(yield func(error) bool) {
-		c := checker{view: v, yield: yield, given: map[Group]*given{}}
+		c := checker{view: v, yield: yield, expected: map[GroupID]*contributions{}}
 		c.readDocuments()
 		c.readGroups()
-		for group := range c.given {
+		for group := range c.expected {
 			c.report(documentsTree, group, "documents have rows of a group that is not there")
 		}
 		if c.entries > 0 || v.groups.Entries() > 0 {
@@ -28,22 +28,22 @@ func (v View) Check() iter.Seq[error] {
 
 // checker holds the state of one Check.
 type checker struct {
-	view    View
-	yield   func(error) bool
-	stopped bool
-	given   map[Group]*given // from documentsTree, for the groups that are not checked yet
-	entries uint64           // entries of groupsTree that were reached
+	view     View
+	yield    func(error) bool
+	stopped  bool
+	expected map[GroupID]*contributions // from documentsTree, for the groups that are not checked yet
+	entries  uint64                     // entries of groupsTree that were reached
 }
 
 // contributions sums up what the documents have contributed to one group.
-type given struct {
+type contributions struct {
 	rows   int
 	digest uint64 // order-independent hash of the document numbers
-	totals []amount
+	totals []decimal
 	count  int64
 }
 
-func (c *checker) report(tree string, group Group, why string) {
+func (c *checker) report(tree string, group GroupID, why string) {
 	c.fail(&CorruptError{Tree: tree, Group: group, Why: why})
 }
 
@@ -65,17 +65,17 @@ func (c *checker) readDocuments() {
 	cursor := c.view.documents.Cursor()
 	for ok := cursor.First(); ok && !c.stopped; ok = cursor.Next() {
 		d := decoder{src: cursor.Value()}
-		number, last := d.uint(), Group(0)
+		number, last := d.uint(), GroupID(0)
 		for d.more() {
-			group, data := Group(d.uint()), d.bytes()
+			group, data := GroupID(d.uint()), d.bytes()
 			if group <= last {
 				c.report(documentsTree, group, fmt.Sprintf("document %q has its groups out of order", cursor.Key()))
 			}
 			last = group
-			if c.given[group] == nil {
-				c.given[group] = &given{}
+			if c.expected[group] == nil {
+				c.expected[group] = &contributions{}
 			}
-			c.given[group].add(number, data)
+			c.expected[group].add(number, data)
 		}
 		c.fail(d.end(documentsTree))
 		if last == 0 {
@@ -85,7 +85,7 @@ func (c *checker) readDocuments() {
 	c.fail(cursor.Err())
 }
 
-func (g *given) add(document uint64, data []byte) {
+func (g *contributions) add(document uint64, data []byte) {
 	g.rows++
 	g.digest += mix(document)
 	if len(data) == 0 {
@@ -95,9 +95,9 @@ func (g *given) add(document uint64, data []byte) {
 	g.count += int64(d.uint())
 	for i := 0; d.more(); i++ {
 		if i == len(g.totals) {
-			g.totals = append(g.totals, amount{})
+			g.totals = append(g.totals, decimal{})
 		}
-		g.totals[i] = g.totals[i].plus(d.amount())
+		g.totals[i] = g.totals[i].add(d.decimal())
 	}
 }
 
@@ -109,21 +109,21 @@ func (c *checker) readGroups() {
 		}
 		groups++
 		c.entries++
-		value, ok, err := c.view.keys.Get(findable(nil, r.key))
+		value, ok, err := c.view.keys.Get(lookupKey(nil, r.key))
 		c.fail(err)
 		if g, _ := decodeGroup(value); err == nil && (!ok || g != r.group) {
 			c.report(keysTree, r.group, "its key does not lead to it")
 		}
-		want := c.given[r.group]
-		delete(c.given, r.group)
+		want := c.expected[r.group]
+		delete(c.expected, r.group)
 		if want == nil {
 			c.report(groupsTree, r.group, "no document has rows of it")
 			continue
 		}
 		if want.count > 0 {
-			c.compareTotals(r, want)
+			c.checkTotals(r, want)
 		} else {
-			c.compareRows(r, want)
+			c.checkRows(r, want)
 		}
 	}
 	if entries := int(c.view.keys.Entries()); entries != groups {
@@ -131,19 +131,19 @@ func (c *checker) readGroups() {
 	}
 }
 
-func (c *checker) compareTotals(r numbered, want *given) {
+func (c *checker) checkTotals(r groupRecord, want *contributions) {
 	d := decoder{src: r.state}
 	same := int64(d.uint()) == want.count
 	for _, w := range want.totals {
-		same = same && bytes.Equal(d.amount().appendText(nil), w.appendText(nil))
+		same = same && bytes.Equal(d.decimal().appendText(nil), w.appendText(nil))
 	}
 	if !same || d.bad || d.more() {
 		c.report(groupsTree, r.group, "its totals are not those of its documents")
 	}
 }
 
-func (c *checker) compareRows(r numbered, want *given) {
-	found := given{}
+func (c *checker) checkRows(r groupRecord, want *contributions) {
+	found := contributions{}
 	if len(r.state) == 0 {
 		c.report(groupsTree, r.group, "it has no root")
 		return
@@ -156,7 +156,7 @@ func (c *checker) compareRows(r numbered, want *given) {
 
 // readNode adds the rows under a node to found, and returns the highest document number in it. last
 // is the highest number before the node.
-func (c *checker) readNode(group Group, level uint8, src []byte, found *given, last uint64) uint64 {
+func (c *checker) readNode(group GroupID, level uint8, src []byte, found *contributions, last uint64) uint64 {
 	items, err := decodeItems(level, src)
 	if c.fail(err); err != nil || c.stopped {
 		return last

@@ -10,7 +10,7 @@ import (
 // rebuilt.
 type CorruptError struct {
 	Tree  string
-	Group Group // 0 if the error concerns no particular group
+	Group GroupID // 0 if the error concerns no particular group
 	Why   string
 }
 

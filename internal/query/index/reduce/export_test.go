@@ -5,8 +5,8 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 // Canonical round-trips a JSON number through its stored form, and returns it as a sum would be
 // written.
 func Canonical(number []byte) string {
-	d := decoder{src: appendAmount(nil, parseAmount(number))}
-	a := d.amount()
+	d := decoder{src: appendEncodedDecimal(nil, parseDecimal(number))}
+	a := d.decimal()
 	if d.bad || d.more() {
 		panic("a stored decimal does not round-trip")
 	}
@@ -15,8 +15,8 @@ func Canonical(number []byte) string {
 
 // Added returns a + b + c - c.
 func Added(a, b, c []byte) string {
-	x := parseAmount(c)
-	return string(parseAmount(a).plus(x).plus(parseAmount(b)).plus(x.negative()).appendText(nil))
+	x := parseDecimal(c)
+	return string(parseDecimal(a).add(x).add(parseDecimal(b)).add(x.negate()).appendText(nil))
 }
 
 // KeyOf returns the group key for v.
@@ -30,6 +30,6 @@ func DecodeAll(b []byte) {
 	_, _ = decodeRecord(b)
 	_, _ = decodeItems(0, b)
 	_, _ = decodeItems(1, b)
-	_, _ = decodeNumbers(b)
-	new(given).add(1, b)
+	_, _ = decodeIDCounters(b)
+	new(contributions).add(1, b)
 }

@@ -12,17 +12,17 @@ import (
 func (w *Writer) finishGroups(ctx context.Context, changed func(Change) error) error {
 	order := make([]int, 0, len(w.groups.all))
 	for i, g := range w.groups.all {
-		if g.number != 0 {
+		if g.id != 0 {
 			order = append(order, i)
 		}
 	}
-	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(w.groups.all[a].number, w.groups.all[b].number) })
+	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(w.groups.all[a].id, w.groups.all[b].id) })
 	for _, i := range order {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		change, told, err := w.finishGroup(ctx, i)
-		if err == nil && told {
+		change, notify, err := w.finishGroup(ctx, i)
+		if err == nil && notify {
 			err = changed(change)
 		}
 		if err != nil {
@@ -34,9 +34,9 @@ func (w *Writer) finishGroups(ctx context.Context, changed func(Change) error) e
 
 // finishGroup updates one group. It returns the group's new state and reports whether the caller
 // must be notified of it.
-func (w *Writer) finishGroup(ctx context.Context, i int) (c Change, news bool, err error) {
+func (w *Writer) finishGroup(ctx context.Context, i int) (c Change, changed bool, err error) {
 	g := &w.groups.all[i]
-	key := appendGroup(w.scratch.key[:0], g.number)
+	key := appendGroup(w.scratch.key[:0], g.id)
 	w.scratch.key = key
 	stored, found, err := w.store.groups.Get(key)
 	if err != nil {
@@ -51,30 +51,30 @@ func (w *Writer) finishGroup(ctx context.Context, i int) (c Change, news bool, e
 		}
 	}
 	before := r.result
-	alive, failed, err := w.keeper.finish(ctx, &w.store, i, g.number, &r)
+	alive, reduceErr, err := w.aggregator.finish(ctx, &w.store, i, g.id, &r)
 	if err != nil {
 		return c, false, err
 	}
-	c = Change{Group: g.number, Key: r.key, Err: failed}
+	c = Change{Group: g.id, Key: r.key, Err: reduceErr}
 	if !alive {
-		return c, len(before) > 0, w.forget(key, r.key)
+		return c, len(before) > 0, w.deleteGroup(key, r.key)
 	}
 	value := appendRecord(w.scratch.value[:0], r)
 	w.scratch.value = value
 	if !found || !bytes.Equal(value, stored) {
 		err = w.store.groups.Put(key, value)
 	}
-	if failed == nil {
+	if reduceErr == nil {
 		c.Row = r.result
 	}
-	return c, failed != nil || !bytes.Equal(before, r.result), err
+	return c, reduceErr != nil || !bytes.Equal(before, r.result), err
 }
 
 // deleteGroup deletes a group that has no rows left.
-func (w *Writer) forget(number, key []byte) error {
-	if _, err := w.store.groups.Delete(number); err != nil {
+func (w *Writer) deleteGroup(groupKey, key []byte) error {
+	if _, err := w.store.groups.Delete(groupKey); err != nil {
 		return err
 	}
-	_, err := w.store.keys.Delete(findable(nil, key))
+	_, err := w.store.keys.Delete(lookupKey(nil, key))
 	return err
 }

@@ -47,10 +47,10 @@ const (
 )
 
 // appendGroup appends the key of a group in groupsTree.
-func appendGroup(dst []byte, g Group) []byte { return binary.BigEndian.AppendUint64(dst, uint64(g)) }
+func appendGroup(dst []byte, g GroupID) []byte { return binary.BigEndian.AppendUint64(dst, uint64(g)) }
 
 // appendNode appends the key of a node in groupsTree.
-func appendNode(dst []byte, g Group, node uint64) []byte {
+func appendNode(dst []byte, g GroupID, node uint64) []byte {
 	return binary.BigEndian.AppendUint64(appendGroup(dst, g), node)
 }
 
@@ -132,14 +132,14 @@ func (d *decoder) end(tree string) error {
 func appendUint(dst []byte, x uint64) []byte { return binary.AppendUvarint(dst, x) }
 
 // idCounters holds the last assigned document number, group ID and node ID.
-type numbers struct{ document, group, node uint64 }
+type idCounters struct{ document, group, node uint64 }
 
-func appendNumbers(dst []byte, n numbers) []byte {
+func appendIDCounters(dst []byte, n idCounters) []byte {
 	return appendUint(appendUint(appendUint(dst, n.document), n.group), n.node)
 }
 
-func decodeNumbers(src []byte) (numbers, error) {
+func decodeIDCounters(src []byte) (idCounters, error) {
 	d := decoder{src: src}
-	n := numbers{document: d.uint(), group: d.uint(), node: d.uint()}
+	n := idCounters{document: d.uint(), group: d.uint(), node: d.uint()}
 	return n, d.end(groupsTree)
 }

@@ -7,59 +7,59 @@ import (
 
 // groupTable holds the groups that a batch touches. They are looked up by key while documents are
 // put, and by ID when the previous rows of documents are removed.
-type groups struct {
-	all      []group
-	byKey    map[string]int
-	byNumber map[Group]int
-	keys     arena
+type groupTable struct {
+	all   []group
+	byKey map[string]int
+	byID  map[GroupID]int
+	keys  arena
 }
 
 // group is an entry of a groupTable.
 type group struct {
-	key    []byte // nil if only the ID is known
-	number Group  // 0 until it has been looked up
-	used   bool   // a row of the batch belongs to the group
+	key  []byte  // nil if only the ID is known
+	id   GroupID // 0 until it has been looked up
+	used bool    // a row of the batch belongs to the group
 }
 
 // indexByKey returns the index of the group with the given key, adding the group if necessary.
-func (g *groups) keyed(key []byte) int {
+func (g *groupTable) indexByKey(key []byte) int {
 	if i, ok := g.byKey[string(key)]; ok {
 		return i
 	}
-	key = g.keys.keep(key)
+	key = g.keys.copy(key)
 	g.all = append(g.all, group{key: key})
 	g.byKey[string(key)] = len(g.all) - 1
 	return len(g.all) - 1
 }
 
 // indexByID returns the index of the group with the given ID, adding the group if necessary.
-func (g *groups) numbered(n Group) int {
-	if i, ok := g.byNumber[n]; ok {
+func (g *groupTable) indexByID(n GroupID) int {
+	if i, ok := g.byID[n]; ok {
 		return i
 	}
-	g.all = append(g.all, group{number: n})
-	g.byNumber[n] = len(g.all) - 1
+	g.all = append(g.all, group{id: n})
+	g.byID[n] = len(g.all) - 1
 	return len(g.all) - 1
 }
 
-func (g *groups) reset() {
-	g.all = emptied(g.all)
-	g.byKey, g.byNumber = map[string]int{}, map[Group]int{}
+func (g *groupTable) reset() {
+	g.all = resetSlice(g.all)
+	g.byKey, g.byID = map[string]int{}, map[GroupID]int{}
 	g.keys.reset()
 }
 
-func decodeGroup(src []byte) (Group, bool) {
+func decodeGroup(src []byte) (GroupID, bool) {
 	if len(src) != groupBytes {
 		return 0, false
 	}
-	return Group(binary.BigEndian.Uint64(src)), true
+	return GroupID(binary.BigEndian.Uint64(src)), true
 }
 
 // resetSlice empties s for reuse, which benefits frequent small batches. It releases the memory of
 // a large slice.
-func emptied[T any](s []T) []T {
-	const most = 4096
-	if cap(s) > most {
+func resetSlice[T any](s []T) []T {
+	const retainedMax = 4096
+	if cap(s) > retainedMax {
 		return nil
 	}
 	clear(s)
@@ -75,14 +75,14 @@ type arena struct {
 // arenaBytes is the size of an arena block.
 const arenaBytes = 64 << 10
 
-func (a *arena) keep(b []byte) []byte {
-	dst := a.room(len(b))
-	return a.take(append(dst, b...))
+func (a *arena) copy(b []byte) []byte {
+	dst := a.reserve(len(b))
+	return a.commit(append(dst, b...))
 }
 
 // reserve returns an empty slice with a capacity of at least n. The caller appends to it and must
 // pass the result to commit before calling reserve again.
-func (a *arena) room(n int) []byte {
+func (a *arena) reserve(n int) []byte {
 	if cap(a.block)-len(a.block) < n {
 		a.block = make([]byte, 0, max(n, arenaBytes))
 		if a.first == nil {
@@ -94,7 +94,7 @@ func (a *arena) room(n int) []byte {
 
 // commit makes b permanent. b is the slice from reserve after appending, whether or not that has
 // reallocated it.
-func (a *arena) take(b []byte) []byte {
+func (a *arena) commit(b []byte) []byte {
 	free := a.block[len(a.block):cap(a.block)]
 	if len(b) > 0 && len(free) > 0 && &free[0] == &b[0] {
 		a.block = a.block[:len(a.block)+len(b)]

@@ -28,7 +28,7 @@ func AppendKey(dst []byte, v jsondoc.Value) []byte {
 		return sortkey.AppendBool(dst, b)
 	case jsondoc.Number:
 		var text [numberBytes]byte
-		n := parseAmount(v.Raw())
+		n := parseDecimal(v.Raw())
 		return sortkey.AppendString(sortkey.AppendKind(dst, sortkey.Number), n.appendText(text[:0]))
 	case jsondoc.String:
 		var buf [64]byte
@@ -96,7 +96,7 @@ func appendArrayText(dst, key []byte) (text, rest []byte, err error) {
 }
 
 // lookupKey returns the form of key in keysTree. It may append to buf[:0].
-func findable(buf, key []byte) []byte {
+func lookupKey(buf, key []byte) []byte {
 	if len(key) <= keyBytesMax {
 		return key
 	}

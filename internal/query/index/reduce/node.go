@@ -15,7 +15,7 @@ type item struct {
 // itemBytes is the approximate size of an item without its data.
 const itemBytes = 8
 
-func size(items []item) int {
+func itemsSize(items []item) int {
 	n := itemBytes * len(items)
 	for _, it := range items {
 		n += len(it.data)
@@ -23,7 +23,7 @@ func size(items []item) int {
 	return n
 }
 
-func same(a, b []item) bool {
+func itemsEqual(a, b []item) bool {
 	return slices.EqualFunc(a, b, func(a, b item) bool {
 		return a.number == b.number && a.node == b.node && bytes.Equal(a.data, b.data)
 	})
@@ -64,25 +64,25 @@ type child struct {
 
 // mergeSmall merges children that have shrunk below nodeBytesMin with a neighbor, so that small
 // nodes do not accumulate.
-func (t *trees) joinSmall(level uint8, children []child) ([]child, error) {
+func (t *treeAggregator) mergeSmall(level uint8, children []child) ([]child, error) {
 	for i := 0; i < len(children) && len(children) > 1; {
-		if c := children[i]; !c.shrunk || size(c.items) >= nodeBytesMin {
+		if c := children[i]; !c.shrunk || itemsSize(c.items) >= nodeBytesMin {
 			i++
 			continue
 		}
 		i = min(i, len(children)-2)
-		joined, err := t.join(level, children[i], children[i+1])
+		merged, err := t.merge(level, children[i], children[i+1])
 		if err != nil {
 			return nil, err
 		}
-		children[i] = joined
+		children[i] = merged
 		children = slices.Delete(children, i+1, i+2)
 	}
 	return children, nil
 }
 
 // merge returns one node with the items of two adjacent nodes, and deletes the second.
-func (t *trees) join(level uint8, a, b child) (child, error) {
+func (t *treeAggregator) merge(level uint8, a, b child) (child, error) {
 	for _, c := range [...]*child{&a, &b} {
 		if !c.loaded {
 			var err error
@@ -93,12 +93,12 @@ func (t *trees) join(level uint8, a, b child) (child, error) {
 	}
 	a.items = slices.Concat(a.items, b.items)
 	a.loaded, a.shrunk = true, a.shrunk || b.shrunk
-	return a, t.drop(b.node)
+	return a, t.deleteNode(b.node)
 }
 
 // writeChildren writes the changed children, splitting them into nodes of the right size, and
 // returns the new items of their parent. It deletes children without items.
-func (t *trees) keep(level uint8, children []child) ([]item, error) {
+func (t *treeAggregator) writeChildren(level uint8, children []child) ([]item, error) {
 	items := make([]item, 0, len(children)+1)
 	for i, c := range children {
 		if !c.loaded {
@@ -106,14 +106,14 @@ func (t *trees) keep(level uint8, children []child) ([]item, error) {
 			continue
 		}
 		if len(c.items) == 0 {
-			if err := t.drop(c.node); err != nil {
+			if err := t.deleteNode(c.node); err != nil {
 				return nil, err
 			}
 		}
 		// New documents have the highest numbers, so the last child is split into full nodes. Other
 		// children are split evenly.
 		for rest, node, n := c.items, c.node, 0; len(rest) > 0; rest, node = rest[n:], 0 {
-			n = cut(rest, i == len(children)-1)
+			n = splitPoint(rest, i == len(children)-1)
 			it, err := t.write(level, node, rest[:n])
 			if err != nil {
 				return nil, err
@@ -125,17 +125,17 @@ func (t *trees) keep(level uint8, children []child) ([]item, error) {
 }
 
 // splitPoint returns the number of items that go into the next node.
-func cut(items []item, fill bool) int {
-	all, room := size(items), nodeBytesMax
-	if all <= nodeBytesMax {
+func splitPoint(items []item, fill bool) int {
+	total, capacity := itemsSize(items), nodeBytesMax
+	if total <= nodeBytesMax {
 		return len(items)
 	}
 	if !fill {
-		room = all / (all/nodeBytesMax + 1)
+		capacity = total / (total/nodeBytesMax + 1)
 	}
 	taken := 0
 	for n, it := range items {
-		if taken += itemBytes + len(it.data); taken > room && n >= nodeItemsMin {
+		if taken += itemBytes + len(it.data); taken > capacity && n >= nodeItemsMin {
 			return n
 		}
 	}
@@ -144,20 +144,20 @@ func cut(items []item, fill bool) int {
 
 // fitRoot adds levels while the root is larger than capacity, and removes levels that are no longer
 // needed.
-func (t *trees) fitRoot(level uint8, items []item, room int) (uint8, []item, error) {
-	for size(items) > room && len(items) > nodeItemsMin {
+func (t *treeAggregator) fitRoot(level uint8, items []item, capacity int) (uint8, []item, error) {
+	for itemsSize(items) > capacity && len(items) > nodeItemsMin {
 		var err error
-		if items, err = t.keep(level, []child{{items: items, loaded: true}}); err != nil {
+		if items, err = t.writeChildren(level, []child{{items: items, loaded: true}}); err != nil {
 			return 0, nil, err
 		}
 		level++
 	}
 	for level > 0 && len(items) == 1 {
 		below, err := t.load(level-1, items[0].node)
-		if err != nil || size(below) > room && len(below) > nodeItemsMin {
+		if err != nil || itemsSize(below) > capacity && len(below) > nodeItemsMin {
 			return level, items, err
 		}
-		if err := t.drop(items[0].node); err != nil {
+		if err := t.deleteNode(items[0].node); err != nil {
 			return 0, nil, err
 		}
 		level, items = level-1, below
@@ -166,7 +166,7 @@ func (t *trees) fitRoot(level uint8, items []item, room int) (uint8, []item, err
 }
 
 // load returns the items of a node. Their data is in t.memory.
-func (t *trees) load(level uint8, node uint64) ([]item, error) {
+func (t *treeAggregator) load(level uint8, node uint64) ([]item, error) {
 	t.key = appendNode(t.key[:0], t.group, node)
 	value, ok, err := t.tree.Get(t.key)
 	if err != nil {
@@ -175,14 +175,14 @@ func (t *trees) load(level uint8, node uint64) ([]item, error) {
 	if !ok {
 		return nil, &CorruptError{Tree: groupsTree, Group: t.group, Why: "a node that is not there"}
 	}
-	return decodeItems(level, t.memory.keep(value))
+	return decodeItems(level, t.memory.copy(value))
 }
 
 // write writes a node, allocating an ID if node is 0, and returns the item for its parent.
-func (t *trees) write(level uint8, node uint64, items []item) (item, error) {
+func (t *treeAggregator) write(level uint8, node uint64, items []item) (item, error) {
 	if node == 0 {
-		t.last.node++
-		node = t.last.node
+		t.counters.node++
+		node = t.counters.node
 	}
 	result, err := t.reduceItems(level, items)
 	if err != nil {
@@ -193,7 +193,7 @@ func (t *trees) write(level uint8, node uint64, items []item) (item, error) {
 	return item{number: items[0].number, node: node, data: result}, t.tree.Put(t.key, t.value)
 }
 
-func (t *trees) drop(node uint64) error {
+func (t *treeAggregator) deleteNode(node uint64) error {
 	t.key = appendNode(t.key[:0], t.group, node)
 	_, err := t.tree.Delete(t.key)
 	return err

@@ -23,7 +23,7 @@ import (
 // with a field named Bad.
 type sums struct {
 	calls, rows int
-	tired       func(rows []jsondoc.Value) bool
+	failIf      func(rows []jsondoc.Value) bool
 }
 
 var errBad = errors.New("a bad row")
@@ -36,11 +36,11 @@ func (*sums) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value,
 func (s *sums) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
 	s.calls++
 	s.rows += len(rows)
-	if s.tired != nil && s.tired(rows) {
+	if s.failIf != nil && s.failIf(rows) {
 		return nil, errBad
 	}
 	var key jsondoc.Value
-	var count, sum, most int64
+	var count, sum, largest int64
 	for i, r := range rows {
 		if _, bad := r.Field("Bad"); bad {
 			return nil, errBad
@@ -48,12 +48,12 @@ func (s *sums) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]by
 		key, _ = r.Field("K")
 		count += number(r, "Count")
 		sum += number(r, "Sum")
-		if m := number(r, "Max"); i == 0 || m > most {
-			most = m
+		if m := number(r, "Max"); i == 0 || m > largest {
+			largest = m
 		}
 	}
 	var p jsondoc.Parser
-	return p.Append(dst, fmt.Appendf(nil, `{"K":%s,"Count":%d,"Sum":%d,"Max":%d}`, key.Raw(), count, sum, most))
+	return p.Append(dst, fmt.Appendf(nil, `{"K":%s,"Count":%d,"Sum":%d,"Max":%d}`, key.Raw(), count, sum, largest))
 }
 
 func number(r jsondoc.Value, name string) int64 {
@@ -63,13 +63,13 @@ func number(r jsondoc.Value, name string) int64 {
 }
 
 // testDocument has one row for each item, with a group key and a number.
-type thing []struct {
+type testDocument []struct {
 	key string
 	n   int
 	bad bool
 }
 
-func (th thing) rows() (rows []entry.Entry) {
+func (th testDocument) rows() (rows []entry.Entry) {
 	for _, it := range th {
 		text := fmt.Sprintf(`{"K":%q,"Count":1,"Sum":%d,"Max":%d}`, it.key, it.n, it.n)
 		doc, _ := jsondoc.Parse([]byte(text))
@@ -103,11 +103,11 @@ type flusher interface {
 }
 
 // resultTracker applies the reported changes to a copy of the results, as an index does.
-type follower map[reduce.Group]string
+type resultTracker map[reduce.GroupID]string
 
-func (f follower) flush(t rapid.TB, e *storagetest.Env, w flusher) {
+func (f resultTracker) flush(t rapid.TB, e *storagetest.Env, w flusher) {
 	t.Helper()
-	last := reduce.Group(0)
+	last := reduce.GroupID(0)
 	must(t, e.Update(func(tx *storage.WriteTx) error {
 		return w.Flush(context.Background(), tx, func(c reduce.Change) error {
 			if c.Group <= last {
@@ -128,14 +128,14 @@ func (f follower) flush(t rapid.TB, e *storagetest.Env, w flusher) {
 }
 
 // check compares the reported results with the stored ones and with want, and runs View.Check.
-func (f follower) check(t rapid.TB, e *storagetest.Env, want []string) {
+func (f resultTracker) check(t rapid.TB, e *storagetest.Env, want []string) {
 	t.Helper()
 	must(t, e.View(func(tx *storage.ReadTx) error {
 		v := reduce.NewView(tx)
 		for err := range v.Check() {
 			t.Errorf("check: %v", err)
 		}
-		stored := follower{}
+		stored := resultTracker{}
 		for c, err := range v.Results(0) {
 			must(t, err)
 			if c.Row != nil {
@@ -155,9 +155,9 @@ func (f follower) check(t rapid.TB, e *storagetest.Env, want []string) {
 }
 
 // fromScratch reduces all rows of all documents at once.
-func fromScratch(things map[string]thing) (results []string) {
+func fromScratch(docs map[string]testDocument) (results []string) {
 	byKey := map[string][]jsondoc.Value{}
-	for _, th := range things {
+	for _, th := range docs {
 		for i, r := range th.rows() {
 			text := []byte("{")
 			for _, f := range r.Fields {
@@ -185,43 +185,43 @@ func TestRows_EqualRecomputation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e := storagetest.NewEnv(t)
 		defer e.MustClose(t)
-		w, told, things := reduce.NewRows(&sums{}), follower{}, map[string]thing{}
+		w, tracker, docs := reduce.NewRowWriter(&sums{}), resultTracker{}, map[string]testDocument{}
 		spread := rapid.SampledFrom([]int{1, 3, 50}).Draw(t, "groups")
 		rowsMax := rapid.SampledFrom([]int{3, 3, 30}).Draw(t, "rows")
-		badness := rapid.SampledFrom([]int{0, 0, 300}).Draw(t, "bad")
+		badOneIn := rapid.SampledFrom([]int{0, 0, 300}).Draw(t, "bad")
 		random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
 		t.Repeat(map[string]func(*rapid.T){
 			"put": func(t *rapid.T) {
 				for range rapid.SampledFrom([]int{1, 10, 300}).Draw(t, "documents") {
 					id := "things/" + strconv.Itoa(random.IntN(2000))
-					th := make(thing, random.IntN(rowsMax))
+					th := make(testDocument, random.IntN(rowsMax))
 					for i := range th {
 						th[i].key, th[i].n = strconv.Itoa(random.IntN(spread)), random.IntN(1000)
-						th[i].bad = badness > 0 && random.IntN(badness) == 0
+						th[i].bad = badOneIn > 0 && random.IntN(badOneIn) == 0
 					}
 					err := w.Put(t.Context(), id, th.rows())
 					if err == nil {
-						things[id] = th
+						docs[id] = th
 					}
 				}
 			},
 			"delete": func(t *rapid.T) {
 				part := rapid.SampledFrom([]int{1, 2, 50}).Draw(t, "part")
-				for _, id := range slices.Sorted(maps.Keys(things)) {
+				for _, id := range slices.Sorted(maps.Keys(docs)) {
 					if random.IntN(part) == 0 {
-						delete(things, id)
+						delete(docs, id)
 						w.Delete(id)
 					}
 				}
 			},
 			"restart": func(t *rapid.T) {
-				told.flush(t, e, w)
+				tracker.flush(t, e, w)
 				e.Reopen(t)
-				w = reduce.NewRows(&sums{})
+				w = reduce.NewRowWriter(&sums{})
 			},
 			"": func(t *rapid.T) {
-				told.flush(t, e, w)
-				told.check(t, e, fromScratch(things))
+				tracker.flush(t, e, w)
+				tracker.check(t, e, fromScratch(docs))
 			},
 		})
 	})
@@ -229,31 +229,31 @@ func TestRows_EqualRecomputation(t *testing.T) {
 
 // A transient failure of the function for some rows, such as a timeout, leaves no permanent gap:
 // the next change to the group retries the failed node.
-func TestRows_TriesAgain(t *testing.T) {
+func TestRows_RetriesFailedNodes(t *testing.T) {
 	f := &sums{}
-	e, w, told := storagetest.NewEnv(t), reduce.NewRows(f), follower{}
+	e, w, tracker := storagetest.NewEnv(t), reduce.NewRowWriter(f), resultTracker{}
 	defer e.MustClose(t)
-	things := map[string]thing{}
+	docs := map[string]testDocument{}
 	put := func(i, n int) {
 		id := fmt.Sprintf("%04d", i)
-		things[id] = thing{{key: "k", n: n}}
-		must(t, w.Put(t.Context(), id, things[id].rows()))
+		docs[id] = testDocument{{key: "k", n: n}}
+		must(t, w.Put(t.Context(), id, docs[id].rows()))
 	}
 	for i := range 2000 {
 		put(i, 1)
 	}
-	told.flush(t, e, w)
-	told.check(t, e, fromScratch(things))
+	tracker.flush(t, e, w)
+	tracker.check(t, e, fromScratch(docs))
 
-	f.tired = func(rows []jsondoc.Value) bool { return number(rows[0], "Sum") == 2 }
+	f.failIf = func(rows []jsondoc.Value) bool { return number(rows[0], "Sum") == 2 }
 	put(0, 2)
-	told.flush(t, e, w)
-	told.check(t, e, nil)
+	tracker.flush(t, e, w)
+	tracker.check(t, e, nil)
 
-	f.tired = nil
+	f.failIf = nil
 	put(1999, 3)
-	told.flush(t, e, w)
-	told.check(t, e, fromScratch(things))
+	tracker.flush(t, e, w)
+	tracker.check(t, e, fromScratch(docs))
 }
 
 // averages is a naive average, as users often write it. It is wrong when applied to its own
@@ -273,12 +273,12 @@ func (*averages) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]
 
 // The function receives all rows of a small group at once, from however many documents, and never
 // receives the result for one document alone.
-func TestRows_OfSmallGroupsAreReducedOnce(t *testing.T) {
-	e, w, told := storagetest.NewEnv(t), reduce.NewRows(&averages{}), follower{}
+func TestRows_SmallGroupsAreReducedOnce(t *testing.T) {
+	e, w, tracker := storagetest.NewEnv(t), reduce.NewRowWriter(&averages{}), resultTracker{}
 	defer e.MustClose(t)
-	document := func(key string, from, to int) (th thing) {
+	document := func(key string, from, to int) (th testDocument) {
 		for n := from; n < to; n++ {
-			th = append(th, thing{{key: key, n: n}}...)
+			th = append(th, testDocument{{key: key, n: n}}...)
 		}
 		return th
 	}
@@ -286,25 +286,25 @@ func TestRows_OfSmallGroupsAreReducedOnce(t *testing.T) {
 	must(t, w.Put(t.Context(), "b", document("few", 185, 191).rows()))
 	must(t, w.Put(t.Context(), "c", document("few", 191, 192).rows()))
 	must(t, w.Put(t.Context(), "d", document("many of one", 1000, 3001).rows()))
-	told.flush(t, e, w)
-	told.check(t, e, []string{`{"K":"few","Count":12,"Sum":185}`, `{"K":"many of one","Count":2001,"Sum":2000}`})
+	tracker.flush(t, e, w)
+	tracker.check(t, e, []string{`{"K":"few","Count":12,"Sum":185}`, `{"K":"many of one","Count":2001,"Sum":2000}`})
 	must(t, w.Put(t.Context(), "b", document("few", 185, 190).rows()))
 	w.Delete("c")
-	told.flush(t, e, w)
-	told.check(t, e, []string{`{"K":"few","Count":10,"Sum":184}`, `{"K":"many of one","Count":2001,"Sum":2000}`})
+	tracker.flush(t, e, w)
+	tracker.check(t, e, []string{`{"K":"few","Count":10,"Sum":184}`, `{"K":"many of one","Count":2001,"Sum":2000}`})
 }
 
-func TestGroup_NamesAreInOrder(t *testing.T) {
+func TestGroupID_NamesSortLikeIDs(t *testing.T) {
 	last := ""
-	for _, g := range []reduce.Group{1, 9, 10, 11, 99, 100, 1 << 40, 1<<64 - 1} {
+	for _, g := range []reduce.GroupID{1, 9, 10, 11, 99, 100, 1 << 40, 1<<64 - 1} {
 		name := g.String()
-		if got, ok := reduce.ParseGroup(name); got != g || !ok || name <= last {
+		if got, ok := reduce.ParseGroupID(name); got != g || !ok || name <= last {
 			t.Errorf("%d is %s, after %s; that is %d, %t", g, name, last, got, ok)
 		}
 		last = name
 	}
 	for _, name := range []string{"", "a", "1", "a12", "b1", "a0", "a-", "orders/1"} {
-		if _, ok := reduce.ParseGroup(name); ok {
+		if _, ok := reduce.ParseGroupID(name); ok {
 			t.Errorf("%q is the name of a group", name)
 		}
 	}

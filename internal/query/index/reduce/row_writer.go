@@ -12,16 +12,16 @@ import (
 // group.
 type RowWriter struct {
 	Writer
-	trees trees
+	trees treeAggregator
 	key   []jsondoc.Value
 	bytes []byte
 	text  []byte
 }
 
 // NewRowWriter returns a RowWriter that reduces with f.
-func NewRows(f Function) *RowWriter {
-	w := &RowWriter{trees: trees{function: f}}
-	w.keeper = &w.trees
+func NewRowWriter(f Function) *RowWriter {
+	w := &RowWriter{trees: treeAggregator{function: f}}
+	w.aggregator = &w.trees
 	w.groups.reset()
 	return w
 }
@@ -35,7 +35,7 @@ func (w *RowWriter) Put(ctx context.Context, id string, rows []entry.Entry) erro
 	from := len(w.rows)
 	err := w.putRows(rows)
 	if err == nil && len(w.rows) > from+1 {
-		err = w.joinRows(ctx, from)
+		err = w.combineRows(ctx, from)
 	}
 	if err != nil {
 		w.rows = w.rows[:from]
@@ -58,7 +58,7 @@ func (w *RowWriter) putRows(rows []entry.Entry) error {
 		for _, v := range w.key {
 			w.bytes = AppendKey(w.bytes, v)
 		}
-		w.rows = append(w.rows, row{group: w.groups.keyed(w.bytes), data: data})
+		w.rows = append(w.rows, row{group: w.groups.indexByKey(w.bytes), data: data})
 		w.Writer.bytes += len(data) + 32
 	}
 	return nil
@@ -76,12 +76,12 @@ func (w *RowWriter) document(e entry.Entry) (jsondoc.Doc, error) {
 	}
 	text = append(text, '}')
 	w.text = text
-	doc, err := w.trees.parser.Append(w.data.room(2*len(text)), text)
-	return w.data.take(doc), err
+	doc, err := w.trees.parser.Append(w.data.reserve(2*len(text)), text)
+	return w.data.commit(doc), err
 }
 
 // combineRows combines the rows that a document has for the same group into one; see multi_row.go.
-func (w *RowWriter) joinRows(ctx context.Context, from int) error {
+func (w *RowWriter) combineRows(ctx context.Context, from int) error {
 	rows := w.rows[from:]
 	slices.SortStableFunc(rows, func(a, b row) int { return a.group - b.group })
 	kept := rows[:0]
@@ -101,7 +101,7 @@ func (w *RowWriter) joinRows(ctx context.Context, from int) error {
 			if err != nil {
 				return err
 			}
-			one.data = w.data.take(appendSeveral(w.data.room(len(result)+nodeBytesMax), result, rows[:n]))
+			one.data = w.data.commit(appendMultiRow(w.data.reserve(len(result)+nodeBytesMax), result, rows[:n]))
 			w.Writer.bytes += len(one.data)
 		}
 		kept, rows = append(kept, one), rows[n:]

@@ -10,12 +10,12 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
 // multiRowMark is the first byte of an item that holds several rows. An item with one row is just
 // that row, which starts like any jsondoc.Doc.
-const severalMark = 0x01
+const multiRowMark = 0x01
 
 // appendMultiRow appends a result with the rows that it was reduced from. It omits the rows if they
 // are too large to store.
-func appendSeveral(dst []byte, result jsondoc.Doc, rows []row) []byte {
-	dst = appendBytes(append(dst, severalMark), result)
+func appendMultiRow(dst []byte, result jsondoc.Doc, rows []row) []byte {
+	dst = appendBytes(append(dst, multiRowMark), result)
 	length := len(result)
 	for _, r := range rows {
 		length += len(r.data)
@@ -31,8 +31,8 @@ func appendSeveral(dst []byte, result jsondoc.Doc, rows []row) []byte {
 
 // splitMultiRow splits the data of an item. one is the single row or, if isResult is set, the
 // result of several rows. rows then holds those rows, if they are stored.
-func several(data []byte) (one jsondoc.Doc, rows decoder, isResult bool) {
-	if len(data) == 0 || data[0] != severalMark {
+func splitMultiRow(data []byte) (one jsondoc.Doc, rows decoder, isResult bool) {
+	if len(data) == 0 || data[0] != multiRowMark {
 		return data, decoder{}, false
 	}
 	rows = decoder{src: data[1:]}
@@ -42,9 +42,9 @@ func several(data []byte) (one jsondoc.Doc, rows decoder, isResult bool) {
 
 // stripRows removes the original rows from multi-row items, leaving their results. It modifies
 // items in place.
-func leaveResults(items []item) {
+func stripRows(items []item) {
 	for i, it := range items {
-		if _, rows, _ := several(it.data); rows.more() {
+		if _, rows, _ := splitMultiRow(it.data); rows.more() {
 			items[i].data = it.data[:len(it.data)-len(rows.src)]
 		}
 	}

@@ -34,26 +34,26 @@ type Sum struct{ Name, Path string }
 // contribution of a document has the same encoding.
 
 // totalsAggregator is the aggregator for groups that store only totals.
-type totals struct {
+type totalsAggregator struct {
 	def    Totals
-	counts []int64  // by group index
-	sums   []amount // len(def.Sums) for each group
+	counts []int64   // by group index
+	sums   []decimal // len(def.Sums) for each group
 	parser jsondoc.Parser
 	text   []byte
 	result []byte
 	state  []byte
 }
 
-func (*totals) recalls() bool { return true }
+func (*totalsAggregator) needsOldData() bool { return true }
 
-func (t *totals) reset() {
-	t.counts, t.sums = emptied(t.counts), emptied(t.sums)
+func (t *totalsAggregator) reset() {
+	t.counts, t.sums = resetSlice(t.counts), resetSlice(t.sums)
 }
 
-func (t *totals) replace(group int, _ uint64, old, data []byte) error {
+func (t *totalsAggregator) replace(group int, _ uint64, old, data []byte) error {
 	for group >= len(t.counts) {
 		t.counts = append(t.counts, 0)
-		t.sums = append(t.sums, make([]amount, len(t.def.Sums))...)
+		t.sums = append(t.sums, make([]decimal, len(t.def.Sums))...)
 	}
 	for i, b := range [...][]byte{old, data} {
 		if len(b) == 0 {
@@ -69,23 +69,23 @@ func (t *totals) replace(group int, _ uint64, old, data []byte) error {
 }
 
 // add adds the totals in d to the pending totals of a group, or subtracts them.
-func (t *totals) add(group int, d *decoder, away bool) {
+func (t *totalsAggregator) add(group int, d *decoder, subtract bool) {
 	n := int64(d.uint())
-	if away {
+	if subtract {
 		n = -n
 	}
 	t.counts[group] += n
 	sums := t.sums[group*len(t.def.Sums):][:len(t.def.Sums)]
 	for i := range sums {
-		a := d.amount()
-		if away {
-			a = a.negative()
+		a := d.decimal()
+		if subtract {
+			a = a.negate()
 		}
-		sums[i] = sums[i].plus(a)
+		sums[i] = sums[i].add(a)
 	}
 }
 
-func (t *totals) finish(_ context.Context, _ *store, group int, _ Group, r *record) (alive bool, failed, err error) {
+func (t *totalsAggregator) finish(_ context.Context, _ *store, group int, _ GroupID, r *record) (alive bool, reduceErr, err error) {
 	if len(r.state) > 0 {
 		d := decoder{src: r.state}
 		if t.add(group, &d, false); d.bad {
@@ -105,16 +105,16 @@ func (t *totals) finish(_ context.Context, _ *store, group int, _ Group, r *reco
 	return true, nil, err
 }
 
-func appendTotals(dst []byte, count int64, sums []amount) []byte {
+func appendTotals(dst []byte, count int64, sums []decimal) []byte {
 	dst = appendUint(dst, uint64(count))
 	for _, a := range sums {
-		dst = appendAmount(dst, a)
+		dst = appendEncodedDecimal(dst, a)
 	}
 	return dst
 }
 
 // render builds the result of a group. The result is valid until the next call.
-func (t *totals) render(key []byte, count int64, sums []amount) (jsondoc.Doc, error) {
+func (t *totalsAggregator) render(key []byte, count int64, sums []decimal) (jsondoc.Doc, error) {
 	text, separator := t.text[:0], byte('{')
 	name := func(s string) {
 		text = append(jsondoc.AppendString(append(text, separator), s), ':')

@@ -40,14 +40,14 @@ func parse(t testing.TB, text string) jsondoc.Value {
 func TestTotals(t *testing.T) {
 	f := func(def reduce.Totals, documents []string, want ...string) {
 		t.Helper()
-		e, told, w := storagetest.NewEnv(t), follower{}, reduce.NewTotals(def)
+		e, tracker, w := storagetest.NewEnv(t), resultTracker{}, reduce.NewTotalsWriter(def)
 		defer e.MustClose(t)
 		for i, d := range documents {
 			_, err := w.Put(strconv.Itoa(i), parse(t, d), jsondoc.Value{})
 			must(t, err)
 		}
-		told.flush(t, e, w)
-		told.check(t, e, want)
+		tracker.flush(t, e, w)
+		tracker.check(t, e, want)
 	}
 
 	// Numbers group by value regardless of notation, strings are case-sensitive, and a missing
@@ -88,7 +88,7 @@ func TestTotals_EqualRecomputation(t *testing.T) {
 		e := storagetest.NewEnv(t)
 		defer e.MustClose(t)
 		def := totalsOf([]string{"Items.K"}, "Items.N", "N")
-		w, told, things := reduce.NewTotals(def), follower{}, map[string]jsondoc.Value{}
+		w, tracker, docs := reduce.NewTotalsWriter(def), resultTracker{}, map[string]jsondoc.Value{}
 		random := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
 		spread := rapid.SampledFrom([]int{1, 30}).Draw(t, "groups")
 		number := func() string { return numbers[random.IntN(len(numbers))] }
@@ -105,50 +105,50 @@ func TestTotals_EqualRecomputation(t *testing.T) {
 					doc, err := jsondoc.Parse([]byte(text + "]}"))
 					must(t, err)
 					id := "things/" + strconv.Itoa(random.IntN(300))
-					things[id] = doc.Root()
+					docs[id] = doc.Root()
 					_, err = w.Put(id, doc.Root(), jsondoc.Value{})
 					must(t, err)
 				}
 			},
 			"delete": func(t *rapid.T) {
-				for _, id := range slices.Sorted(maps.Keys(things)) {
+				for _, id := range slices.Sorted(maps.Keys(docs)) {
 					if random.IntN(2) == 0 {
-						delete(things, id)
+						delete(docs, id)
 						w.Delete(id)
 					}
 				}
 			},
 			"restart": func(t *rapid.T) {
-				told.flush(t, e, w)
+				tracker.flush(t, e, w)
 				e.Reopen(t)
-				w = reduce.NewTotals(def)
+				w = reduce.NewTotalsWriter(def)
 			},
 			"": func(t *rapid.T) {
-				told.flush(t, e, w)
+				tracker.flush(t, e, w)
 				var got []string
-				for _, result := range told {
+				for _, result := range tracker {
 					got = append(got, rounded(t, result))
 				}
-				want := totalsFromScratch(things)
+				want := totalsFromScratch(docs)
 				slices.Sort(got)
 				slices.Sort(want)
 				if !slices.Equal(got, want) {
 					t.Errorf("got  %q\nwant %q", got, want)
 				}
-				told.check(t, e, slices.Collect(maps.Values(told)))
+				tracker.check(t, e, slices.Collect(maps.Values(tracker)))
 			},
 		})
 	})
 }
 
 // totalsFromScratch recomputes all totals with exact fractions.
-func totalsFromScratch(things map[string]jsondoc.Value) (results []string) {
+func totalsFromScratch(docs map[string]jsondoc.Value) (results []string) {
 	type group struct {
 		count        int
 		items, whole big.Rat
 	}
 	groups := map[string]*group{}
-	for _, th := range things {
+	for _, th := range docs {
 		items, _ := th.Field("Items")
 		for i := range max(items.Len(), 1) {
 			item, key := jsondoc.Value{}, "null"

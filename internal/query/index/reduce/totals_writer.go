@@ -11,12 +11,12 @@ import (
 // TotalsWriter maintains Totals over documents.
 type TotalsWriter struct {
 	Writer
-	totals totals
+	totals totalsAggregator
 	steps  []step          // the path segments of all keys, parents first
-	at     []jsondoc.Value // the document, followed by the current value of each step
+	bound  []jsondoc.Value // the document, followed by the current value of each step
 	meta   jsondoc.Value
-	keys   []place
-	sums   []place
+	keys   []valueSource
+	sums   []valueSource
 	key    []byte
 }
 
@@ -28,7 +28,7 @@ type step struct {
 
 // valueSource locates values: a path relative to an element of bound. For a key that is not Whole,
 // the path is empty.
-type place struct {
+type valueSource struct {
 	from int
 	path string
 }
@@ -37,22 +37,22 @@ type place struct {
 const metadataName = "@metadata"
 
 // NewTotalsWriter returns a TotalsWriter for def.
-func NewTotals(def Totals) *TotalsWriter {
-	w := &TotalsWriter{totals: totals{def: def}}
-	w.keeper = &w.totals
+func NewTotalsWriter(def Totals) *TotalsWriter {
+	w := &TotalsWriter{totals: totalsAggregator{def: def}}
+	w.aggregator = &w.totals
 	w.groups.reset()
 	for _, k := range def.Keys {
-		at := w.begin(k.Path)
-		for name := ""; at.path != "" && !k.Whole; {
-			name, at.path = jsondoc.CutPath(at.path)
-			at.from = w.step(at.from, name)
+		source := w.pathRoot(k.Path)
+		for name := ""; source.path != "" && !k.Whole; {
+			name, source.path = jsondoc.CutPath(source.path)
+			source.from = w.step(source.from, name)
 		}
-		w.keys = append(w.keys, at)
+		w.keys = append(w.keys, source)
 	}
 	for _, s := range def.Sums {
-		w.sums = append(w.sums, w.alongKeys(w.begin(s.Path)))
+		w.sums = append(w.sums, w.followKeySteps(w.pathRoot(s.Path)))
 	}
-	w.at = make([]jsondoc.Value, len(w.steps)+1)
+	w.bound = make([]jsondoc.Value, len(w.steps)+1)
 	return w
 }
 
@@ -67,15 +67,15 @@ func (w *TotalsWriter) step(parent int, name string) int {
 }
 
 // pathRoot returns the start of a path: the document or its metadata.
-func (w *TotalsWriter) begin(path string) place {
+func (w *TotalsWriter) pathRoot(path string) valueSource {
 	if name, rest := jsondoc.CutPath(path); name == metadataName {
-		return place{from: w.step(0, name), path: rest}
+		return valueSource{from: w.step(0, name), path: rest}
 	}
-	return place{path: path}
+	return valueSource{path: path}
 }
 
 // followKeySteps advances p along its path for as long as it shares steps with the keys.
-func (w *TotalsWriter) alongKeys(p place) place {
+func (w *TotalsWriter) followKeySteps(p valueSource) valueSource {
 	for p.path != "" {
 		name, rest := jsondoc.CutPath(p.path)
 		i := slices.Index(w.steps, step{p.from, name})
@@ -94,13 +94,13 @@ func (w *TotalsWriter) alongKeys(p place) place {
 // fault.TooLarge when the arrays of the document make too many rows: then it is as it was before.
 func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err error) {
 	from := len(w.rows)
-	w.at[0], w.meta = doc, meta
-	if err := w.follow(0, from); err != nil {
+	w.bound[0], w.meta = doc, meta
+	if err := w.expand(0, from); err != nil {
 		w.rows = w.rows[:from]
 		return 0, err
 	}
 	if rows = len(w.rows) - from; rows > 1 {
-		w.joinRows(from)
+		w.combineRows(from)
 	}
 	w.add(id, from)
 	return rows, nil
@@ -108,59 +108,59 @@ func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err er
 
 // expand emits the rows for every combination of values of the steps from i on, with the earlier
 // steps bound. The rows of the document start at index from.
-func (w *TotalsWriter) follow(i, from int) error {
+func (w *TotalsWriter) expand(i, from int) error {
 	if i == len(w.steps) {
-		return w.row(from)
+		return w.emitRow(from)
 	}
 	s := &w.steps[i]
 	field := w.meta
 	if s.parent != 0 || s.name != metadataName || field.IsNull() {
-		field, _ = w.at[s.parent].Member(s.name)
+		field, _ = w.bound[s.parent].Member(s.name)
 	}
-	some, err := w.each(i, field, from)
-	if err != nil || some {
+	found, err := w.bindEach(i, field, from)
+	if err != nil || found {
 		return err
 	}
-	w.at[i+1] = jsondoc.Value{}
-	return w.follow(i+1, from)
+	w.bound[i+1] = jsondoc.Value{}
+	return w.expand(i+1, from)
 }
 
 // bindEach binds step i to v, or to each of its items in turn, and expands the remaining steps. It
 // reports whether there was any value.
-func (w *TotalsWriter) each(i int, v jsondoc.Value, from int) (some bool, err error) {
+func (w *TotalsWriter) bindEach(i int, v jsondoc.Value, from int) (found bool, err error) {
 	if v.Kind() != jsondoc.Array {
-		w.at[i+1] = v
-		return true, w.follow(i+1, from)
+		w.bound[i+1] = v
+		return true, w.expand(i+1, from)
 	}
 	for item := range v.Items() {
-		here, err := w.each(i, item, from)
+		itemFound, err := w.bindEach(i, item, from)
 		if err != nil {
 			return true, err
 		}
-		some = some || here
+		found = found || itemFound
 	}
-	return some, nil
+	return found, nil
 }
 
 // emitRow adds a row for the current values of the steps.
-func (w *TotalsWriter) row(from int) error {
+func (w *TotalsWriter) emitRow(from int) error {
 	if len(w.rows)-from == rowsMax {
 		return fault.Errorf(fault.TooLarge, "more than %d rows of one document", rowsMax)
 	}
 	w.key = w.key[:0]
 	for i, k := range w.totals.def.Keys {
 		if k.Whole {
-			w.key = appendWhole(w.key, w.at[w.keys[i].from], w.keys[i].path)
+			w.key = appendWhole(w.key, w.bound[w.keys[i].from], w.keys[i].path)
 		} else {
-			w.key = AppendKey(w.key, w.at[w.keys[i].from])
+			w.key = AppendKey(w.key, w.bound[w.keys[i].from])
 		}
 	}
-	data := appendUint(w.data.room(16*(len(w.sums)+1)), 1)
+	data := appendUint(w.data.reserve(16*(len(w.sums)+1)), 1)
 	for _, s := range w.sums {
-		data = appendAmount(data, sum(w.at[s.from], s.path))
+		data = appendEncodedDecimal(data, sum(w.bound[s.from], s.path))
 	}
 	w.bytes += len(data) + 32
-	w.rows = append(w.rows, row{group: w.groups.keyed(w.key), data: w.data.take(data)})
+	w.rows = append(w.rows, row{group: w.groups.indexByKey(w.key), data: w.data.commit(data)})
 	return nil
 }
 
@@ -176,10 +176,10 @@ func appendWhole(dst []byte, doc jsondoc.Value, path string) []byte {
 	return dst
 }
 
-func sum(v jsondoc.Value, path string) (total amount) {
+func sum(v jsondoc.Value, path string) (total decimal) {
 	v.Walk(path, func(v jsondoc.Value) bool {
 		if v.Kind() == jsondoc.Number {
-			total = total.plus(parseAmount(v.Raw()))
+			total = total.add(parseDecimal(v.Raw()))
 		}
 		return true
 	})
@@ -187,7 +187,7 @@ func sum(v jsondoc.Value, path string) (total amount) {
 }
 
 // combineRows sums the rows that a document has for the same group into one.
-func (w *TotalsWriter) joinRows(from int) {
+func (w *TotalsWriter) combineRows(from int) {
 	rows := w.rows[from:]
 	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(a.group, b.group) })
 	kept := rows[:1]
@@ -198,11 +198,11 @@ func (w *TotalsWriter) joinRows(from int) {
 			continue
 		}
 		a, b := decoder{src: last.data}, decoder{src: r.data}
-		data := appendUint(w.data.room(16*(len(w.sums)+1)), a.uint()+b.uint())
+		data := appendUint(w.data.reserve(16*(len(w.sums)+1)), a.uint()+b.uint())
 		for range w.sums {
-			data = appendAmount(data, a.amount().plus(b.amount()))
+			data = appendEncodedDecimal(data, a.decimal().add(b.decimal()))
 		}
-		last.data = w.data.take(data)
+		last.data = w.data.commit(data)
 	}
 	w.rows = w.rows[:from+len(kept)]
 }

@@ -21,7 +21,7 @@ const (
 	// large items would add levels forever.
 	nodeItemsMin = 4
 	// resultBytesHint is enough for most results. A longer one is reallocated once.
-	resultBytesUsual = 512
+	resultBytesHint = 512
 )
 
 // treeAggregator is the aggregator for groups that store their rows, each group in a tree of nodes.
@@ -30,62 +30,62 @@ const (
 // of its children, and the result of the root is the result of the group. A change therefore costs
 // one call of the function per level. All changes of a batch descend the tree together, and
 // propagation stops at a node whose result is unchanged.
-type trees struct {
+type treeAggregator struct {
 	function Function
-	changes  []change
-	ordered  bool
+	changes  []rowChange
+	sorted   bool
 	parser   jsondoc.Parser
 	values   []jsondoc.Value
 	state    []byte
 	calls    int // number of calls of the function, for measurements
 
 	// The following fields belong to the group that is being finished.
-	tree   *btree.Tree
-	last   *numbers
-	ctx    context.Context //nolint:containedctx // of one call of finish
-	group  Group
-	key    []byte
-	value  []byte
-	memory arena // holds copies of items, because their pages may change
-	failed error // the first error of the function
+	tree      *btree.Tree
+	counters  *idCounters
+	ctx       context.Context //nolint:containedctx // of one call of finish
+	group     GroupID
+	key       []byte
+	value     []byte
+	memory    arena // holds copies of items, because their pages may change
+	reduceErr error // the first error of the function
 }
 
 // rowChange replaces the row of one document in a group.
-type change struct {
+type rowChange struct {
 	group    int
 	document uint64
 	row      jsondoc.Doc // nil deletes the row
 }
 
-func (*trees) recalls() bool { return false }
+func (*treeAggregator) needsOldData() bool { return false }
 
-func (t *trees) reset() {
-	t.changes, t.ordered, t.state, t.value = emptied(t.changes), false, emptied(t.state), emptied(t.value)
-	t.tree, t.last, t.ctx, t.failed = nil, nil, nil, nil
+func (t *treeAggregator) reset() {
+	t.changes, t.sorted, t.state, t.value = resetSlice(t.changes), false, resetSlice(t.state), resetSlice(t.value)
+	t.tree, t.counters, t.ctx, t.reduceErr = nil, nil, nil, nil
 	t.memory.reset()
 }
 
-func (t *trees) replace(group int, document uint64, _, data []byte) error {
-	t.changes = append(t.changes, change{group: group, document: document, row: data})
+func (t *treeAggregator) replace(group int, document uint64, _, data []byte) error {
+	t.changes = append(t.changes, rowChange{group: group, document: document, row: data})
 	return nil
 }
 
 // changesOf returns the changes to a group, ordered by document number.
-func (t *trees) of(group int) []change {
-	byGroup := func(c change, group int) int { return cmp.Compare(c.group, group) }
-	if !t.ordered {
-		slices.SortFunc(t.changes, func(a, b change) int {
+func (t *treeAggregator) changesOf(group int) []rowChange {
+	byGroup := func(c rowChange, group int) int { return cmp.Compare(c.group, group) }
+	if !t.sorted {
+		slices.SortFunc(t.changes, func(a, b rowChange) int {
 			return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.document, b.document))
 		})
-		t.ordered = true
+		t.sorted = true
 	}
 	from, _ := slices.BinarySearchFunc(t.changes, group, byGroup)
 	to, _ := slices.BinarySearchFunc(t.changes, group+1, byGroup)
 	return t.changes[from:to]
 }
 
-func (t *trees) finish(ctx context.Context, s *store, group int, number Group, r *record) (alive bool, failed, err error) {
-	t.tree, t.last, t.ctx, t.group, t.failed = s.groups, &s.last, ctx, number, nil
+func (t *treeAggregator) finish(ctx context.Context, s *store, group int, number GroupID, r *record) (alive bool, reduceErr, err error) {
+	t.tree, t.counters, t.ctx, t.group, t.reduceErr = s.groups, &s.counters, ctx, number, nil
 	t.memory.reset()
 	level, before := uint8(0), []item(nil)
 	if len(r.state) > 0 {
@@ -94,29 +94,29 @@ func (t *trees) finish(ctx context.Context, s *store, group int, number Group, r
 			return false, nil, err
 		}
 	}
-	items, err := t.change(level, before, t.of(group))
+	items, err := t.apply(level, before, t.changesOf(group))
 	if err != nil {
 		return false, nil, err
 	}
 	// The root shares its value with the key and the result, which must also fit.
-	room := max(nodeBytesMax-len(r.key)-len(r.result), nodeBytesMin)
-	if level == 0 && size(items) > room {
-		leaveResults(items)
+	capacity := max(nodeBytesMax-len(r.key)-len(r.result), nodeBytesMin)
+	if level == 0 && itemsSize(items) > capacity {
+		stripRows(items)
 	}
-	if same(before, items) && len(r.result) > 0 {
+	if itemsEqual(before, items) && len(r.result) > 0 {
 		return true, nil, nil
 	}
-	if level, items, err = t.fitRoot(level, items, room); err != nil || len(items) == 0 {
+	if level, items, err = t.fitRoot(level, items, capacity); err != nil || len(items) == 0 {
 		return false, nil, err
 	}
 	t.state = appendItems(append(t.state[:0], level), level, items)
 	r.state = t.state
 	r.result, err = t.reduceItems(level, items)
-	return true, t.failed, err
+	return true, t.reduceErr, err
 }
 
 // apply returns the items of a node at the given level after applying changes.
-func (t *trees) change(level uint8, items []item, changes []change) ([]item, error) {
+func (t *treeAggregator) apply(level uint8, items []item, changes []rowChange) ([]item, error) {
 	if level == 0 {
 		return mergeRows(items, changes), nil
 	}
@@ -124,23 +124,23 @@ func (t *trees) change(level uint8, items []item, changes []change) ([]item, err
 	for i, it := range items {
 		n := len(changes)
 		if i+1 < len(items) {
-			n, _ = slices.BinarySearchFunc(changes, items[i+1].number, func(c change, low uint64) int { return cmp.Compare(c.document, low) })
+			n, _ = slices.BinarySearchFunc(changes, items[i+1].number, func(c rowChange, low uint64) int { return cmp.Compare(c.document, low) })
 		}
-		c, err := t.changeChild(level-1, it, changes[:n])
+		c, err := t.applyToChild(level-1, it, changes[:n])
 		if err != nil {
 			return nil, err
 		}
 		children, changes = append(children, c), changes[n:]
 	}
-	children, err := t.joinSmall(level-1, children)
+	children, err := t.mergeSmall(level-1, children)
 	if err != nil {
 		return nil, err
 	}
-	return t.keep(level-1, children)
+	return t.writeChildren(level-1, children)
 }
 
 // applyToChild descends into a child if it has changes, or if the function failed for it last time.
-func (t *trees) changeChild(level uint8, it item, changes []change) (child, error) {
+func (t *treeAggregator) applyToChild(level uint8, it item, changes []rowChange) (child, error) {
 	if len(changes) == 0 && len(it.data) > 0 {
 		return child{item: it}, nil
 	}
@@ -148,18 +148,18 @@ func (t *trees) changeChild(level uint8, it item, changes []change) (child, erro
 	if err != nil {
 		return child{}, err
 	}
-	items, err := t.change(level, before, changes)
+	items, err := t.apply(level, before, changes)
 	if level == 0 {
-		leaveResults(items)
+		stripRows(items)
 	}
-	if err != nil || same(before, items) && len(it.data) > 0 {
+	if err != nil || itemsEqual(before, items) && len(it.data) > 0 {
 		return child{item: it}, err
 	}
-	return child{item: it, items: items, loaded: true, shrunk: size(items) < size(before)}, nil
+	return child{item: it, items: items, loaded: true, shrunk: itemsSize(items) < itemsSize(before)}, nil
 }
 
 // mergeRows applies changes to rows. Both must be ordered by document number.
-func mergeRows(rows []item, changes []change) []item {
+func mergeRows(rows []item, changes []rowChange) []item {
 	merged := make([]item, 0, len(rows)+len(changes))
 	for _, c := range changes {
 		n := 0
@@ -180,13 +180,13 @@ func mergeRows(rows []item, changes []change) []item {
 // reduceItems returns the result of a node, or nil if the function fails for it or has failed for
 // one of its children. If the only item is already a result, it is returned as is. The result is in
 // t.memory or aliases items.
-func (t *trees) reduceItems(level uint8, items []item) (jsondoc.Doc, error) {
+func (t *treeAggregator) reduceItems(level uint8, items []item) (jsondoc.Doc, error) {
 	t.values = t.values[:0]
 	for _, it := range items {
 		if len(it.data) == 0 {
 			return nil, nil
 		}
-		one, rows, isResult := several(it.data)
+		one, rows, isResult := splitMultiRow(it.data)
 		if len(items) == 1 && (isResult || level > 0) {
 			return one, nil
 		}
@@ -201,16 +201,16 @@ func (t *trees) reduceItems(level uint8, items []item) (jsondoc.Doc, error) {
 	if err != nil && t.ctx.Err() != nil {
 		return nil, t.ctx.Err()
 	}
-	if err != nil && t.failed == nil {
-		t.failed = err
+	if err != nil && t.reduceErr == nil {
+		t.reduceErr = err
 	}
 	return result, nil
 }
 
 // reduce calls the function on t.values.
-func (t *trees) reduce(ctx context.Context, memory *arena) (jsondoc.Doc, error) {
+func (t *treeAggregator) reduce(ctx context.Context, memory *arena) (jsondoc.Doc, error) {
 	t.calls++
-	result, err := t.function.Reduce(ctx, memory.room(resultBytesUsual), t.values)
+	result, err := t.function.Reduce(ctx, memory.reserve(resultBytesHint), t.values)
 	clear(t.values)
 	switch {
 	case err != nil:
@@ -218,5 +218,5 @@ func (t *trees) reduce(ctx context.Context, memory *arena) (jsondoc.Doc, error) 
 	case len(result) > resultBytesMax:
 		return nil, fault.Errorf(fault.TooLarge, "more than %d bytes in the result of a group", resultBytesMax)
 	}
-	return memory.take(result), nil
+	return memory.commit(result), nil
 }

@@ -23,14 +23,14 @@ func NewView(tx storage.Tx) View {
 }
 
 // GroupCount returns the number of groups, including those for which the function failed.
-func (v View) Groups() int { return int(v.keys.Entries()) }
+func (v View) GroupCount() int { return int(v.keys.Entries()) }
 
 // DocumentCount returns the number of documents that have rows.
-func (v View) Documents() int { return int(v.documents.Entries()) }
+func (v View) DocumentCount() int { return int(v.documents.Entries()) }
 
 // Result returns the result of a group, or false if there is none. The error is a *CorruptError or
 // a storage error.
-func (v View) Result(g Group) (jsondoc.Doc, bool, error) {
+func (v View) Result(g GroupID) (jsondoc.Doc, bool, error) {
 	var key [groupBytes]byte
 	value, ok, err := v.groups.Get(appendGroup(key[:0], g))
 	if err != nil || !ok || g == 0 {
@@ -42,10 +42,10 @@ func (v View) Result(g Group) (jsondoc.Doc, bool, error) {
 
 // Finder returns a function that is equivalent to Result, but faster if groups are requested in ID
 // order. The function is not safe for concurrent use.
-func (v View) Finder() func(Group) (jsondoc.Doc, bool, error) {
+func (v View) Finder() func(GroupID) (jsondoc.Doc, bool, error) {
 	cursor := v.groups.Cursor()
 	var key [groupBytes]byte
-	return func(g Group) (jsondoc.Doc, bool, error) {
+	return func(g GroupID) (jsondoc.Doc, bool, error) {
 		want := appendGroup(key[:0], g)
 		if !cursor.Valid() || !cursor.Next() || !bytes.Equal(cursor.Key(), want) {
 			if !cursor.Seek(want) || !bytes.Equal(cursor.Key(), want) {
@@ -59,7 +59,7 @@ func (v View) Finder() func(Group) (jsondoc.Doc, bool, error) {
 
 // Results yields the groups with IDs greater than after, in ID order. Change.Row is nil if the
 // function failed. It stops at the first error.
-func (v View) Results(after Group) iter.Seq2[Change, error] {
+func (v View) Results(after GroupID) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		for r, err := range v.records(after) {
 			if !yield(Change{Group: r.group, Row: r.result}, err) {
@@ -70,29 +70,29 @@ func (v View) Results(after Group) iter.Seq2[Change, error] {
 }
 
 // groupRecord is a record with the ID of its group.
-type numbered struct {
+type groupRecord struct {
 	record
-	group Group
+	group GroupID
 }
 
-func (v View) records(after Group) iter.Seq2[numbered, error] {
-	return func(yield func(numbered, error) bool) {
+func (v View) records(after GroupID) iter.Seq2[groupRecord, error] {
+	return func(yield func(groupRecord, error) bool) {
 		cursor := v.groups.Cursor()
 		var key [groupBytes]byte
 		for cursor.Seek(appendGroup(key[:0], after+1)) {
 			group, ok := decodeGroup(cursor.Key())
 			if !ok {
-				yield(numbered{}, &CorruptError{Tree: groupsTree, Group: after + 1, Why: "nodes of a group that is not there"})
+				yield(groupRecord{}, &CorruptError{Tree: groupsTree, Group: after + 1, Why: "nodes of a group that is not there"})
 				return
 			}
 			r, err := decodeRecord(cursor.Value())
-			if !yield(numbered{record: r, group: group}, err) || err != nil {
+			if !yield(groupRecord{record: r, group: group}, err) || err != nil {
 				return
 			}
 			after = group
 		}
 		if err := cursor.Err(); err != nil {
-			yield(numbered{}, err)
+			yield(groupRecord{}, err)
 		}
 	}
 }

@@ -9,11 +9,11 @@ import (
 
 // TreePath shows how the result of a group derives from its rows, for debugging. Its data points
 // into pages and is valid until the transaction ends.
-type Way struct {
-	Key    []byte      // the group key as a JSON array
-	Result jsondoc.Doc // nil if the function failed
-	Given  []byte      // the row of the requested document as JSON; nil if no document was requested
-	Nodes  []Node      // from the root down; empty if only totals are stored
+type TreePath struct {
+	Key       []byte      // the group key as a JSON array
+	Result    jsondoc.Doc // nil if the function failed
+	MapResult []byte      // the row of the requested document as JSON; nil if no document was requested
+	Nodes     []Node      // from the root down; empty if only totals are stored
 
 	key []byte
 }
@@ -34,43 +34,43 @@ type NodeItem struct {
 }
 
 // Inspector computes TreePaths. It is meant to be short-lived and is not safe for concurrent use.
-type Guide struct {
+type Inspector struct {
 	View   View
 	Totals *Totals // set if the groups store only totals
 
-	counted int
-	rows    map[uint64][]*NodeItem // items whose document IDs are still needed, by document number
+	nodesRead  int
+	unresolved map[uint64][]*NodeItem // items whose document IDs are still needed, by document number
 }
 
 const (
 	// countedNodesMax limits the nodes that one Inspector reads to count rows, which takes a few
 	// milliseconds.
-	countedMax = 2000
+	countedNodesMax = 2000
 	// scannedDocumentsMax limits the documents that are scanned to find the IDs of rows. IDs map to
 	// document numbers, but there is no reverse mapping.
-	namedMax = 200_000
+	scannedDocumentsMax = 200_000
 )
 
 // PathsFromDocument returns the paths from a document to the results that it contributes to, at
 // most pathsMax. id must be lowercase.
-func (g *Guide) From(id string) (ways []Way, err error) {
+func (g *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) {
 	c := g.View.documents.Cursor()
 	// the document, or each of its extension items
 	for ok := c.Seek([]byte(id)); ok && documentOf(c.Key()) == id; ok = c.Next() {
 		d := decoder{src: c.Value()}
-		for number := d.uint(); d.more() && len(ways) < waysMax; {
-			group, data := Group(d.uint()), d.bytes()
-			w, ok, err := g.way(group, number)
+		for number := d.uint(); d.more() && len(paths) < pathsMax; {
+			group, data := GroupID(d.uint()), d.bytes()
+			w, ok, err := g.path(group, number)
 			if err == nil && !ok {
 				err = &CorruptError{Tree: groupsTree, Group: group, Why: "a document has rows of a group that is not there"}
 			}
 			if err == nil {
-				err = g.give(&w, number, data)
+				err = g.setMapResult(&w, number, data)
 			}
 			if err != nil {
 				return nil, err
 			}
-			ways = append(ways, w)
+			paths = append(paths, w)
 		}
 		if err := d.end(documentsTree); err != nil {
 			return nil, err
@@ -79,7 +79,7 @@ func (g *Guide) From(id string) (ways []Way, err error) {
 	if err := c.Err(); err != nil {
 		return nil, err
 	}
-	return ways, g.name()
+	return paths, g.resolveDocumentIDs()
 }
 
 // documentOf returns the document ID in a key. For an extension item, a zero byte and a hash follow
@@ -91,12 +91,12 @@ func documentOf(key []byte) string {
 
 // pathsMax limits the paths that PathsFromDocument returns. A document can have rows in a million
 // groups.
-const waysMax = 64
+const pathsMax = 64
 
 // setMapResult sets w.MapResult to the contribution of the document with the given number.
-func (g *Guide) give(w *Way, number uint64, data []byte) (err error) {
+func (g *Inspector) setMapResult(w *TreePath, number uint64, data []byte) (err error) {
 	if g.Totals != nil {
-		w.Given, err = g.Totals.row(w.key, data)
+		w.MapResult, err = g.Totals.contributionJSON(w.key, data)
 		return err
 	}
 	leaf := w.Nodes[len(w.Nodes)-1]
@@ -104,31 +104,31 @@ func (g *Guide) give(w *Way, number uint64, data []byte) (err error) {
 	if i < 0 {
 		return &CorruptError{Tree: groupsTree, Why: "a row that is not where it should be"}
 	}
-	w.Given = leaf.Items[i].Value.AppendJSON(nil)
+	w.MapResult = leaf.Items[i].Value.AppendJSON(nil)
 	return nil
 }
 
 // PathToGroup returns the path to the result of the group with the given key, or false if there is
 // no such group. If through is the Number of an item, the path leads through that item; if it is 0,
 // the path has only the root.
-func (g *Guide) To(key []jsondoc.Value, through uint64) (w Way, ok bool, err error) {
+func (g *Inspector) PathToGroup(key []jsondoc.Value, through uint64) (w TreePath, ok bool, err error) {
 	var k []byte
 	for _, v := range key {
 		k = AppendKey(k, v)
 	}
-	value, ok, err := g.View.keys.Get(findable(nil, k))
+	value, ok, err := g.View.keys.Get(lookupKey(nil, k))
 	if err != nil || !ok {
 		return w, false, err
 	}
 	group, _ := decodeGroup(value)
-	if w, ok, err = g.way(group, through); err == nil {
-		err = g.name()
+	if w, ok, err = g.path(group, through); err == nil {
+		err = g.resolveDocumentIDs()
 	}
 	return w, ok, err
 }
 
 // FirstGroups returns the keys and results of the first count groups, without nodes.
-func (g *Guide) First(count int) (ways []Way, err error) {
+func (g *Inspector) FirstGroups(count int) (paths []TreePath, err error) {
 	if count == 0 {
 		return nil, nil
 	}
@@ -140,11 +140,11 @@ func (g *Guide) First(count int) (ways []Way, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if ways = append(ways, Way{Key: key, Result: r.result}); len(ways) == count {
+		if paths = append(paths, TreePath{Key: key, Result: r.result}); len(paths) == count {
 			break
 		}
 	}
-	return ways, nil
+	return paths, nil
 }
 
 // keyText returns the components of a key as a JSON array.
@@ -163,7 +163,7 @@ func keyText(key []byte) (text []byte, err error) {
 
 // path returns the path from the root of a group to the leaf for the document number through, or
 // only the root if through is 0.
-func (g *Guide) way(group Group, through uint64) (w Way, ok bool, err error) {
+func (g *Inspector) path(group GroupID, through uint64) (w TreePath, ok bool, err error) {
 	value, ok, err := g.View.groups.Get(appendGroup(nil, group))
 	if err != nil || !ok {
 		return w, false, err
@@ -202,7 +202,7 @@ func (g *Guide) way(group Group, through uint64) (w Way, ok bool, err error) {
 	}
 }
 
-func (g *Guide) load(group Group, node uint64) ([]byte, error) {
+func (g *Inspector) load(group GroupID, node uint64) ([]byte, error) {
 	value, ok, err := g.View.groups.Get(appendNode(nil, group, node))
 	if err == nil && !ok {
 		err = &CorruptError{Tree: groupsTree, Group: group, Why: "a node that is not there"}
@@ -210,32 +210,32 @@ func (g *Guide) load(group Group, node uint64) ([]byte, error) {
 	return value, err
 }
 
-func (g *Guide) node(group Group, level uint8, items []item) (Node, error) {
+func (g *Inspector) node(group GroupID, level uint8, items []item) (Node, error) {
 	n := Node{Level: int(level), Chosen: -1, Items: make([]NodeItem, len(items))}
 	for i, it := range items {
 		n.Items[i] = NodeItem{Number: it.number, Rows: 1}
 		if len(it.data) > 0 {
-			n.Items[i].Value, _, _ = several(it.data)
+			n.Items[i].Value, _, _ = splitMultiRow(it.data)
 		}
 		if level > 0 {
-			rows, err := g.count(group, level-1, it.node)
+			rows, err := g.countRows(group, level-1, it.node)
 			if err != nil {
 				return n, err
 			}
 			n.Items[i].Rows = rows
 			continue
 		}
-		if g.rows == nil {
-			g.rows = map[uint64][]*NodeItem{}
+		if g.unresolved == nil {
+			g.unresolved = map[uint64][]*NodeItem{}
 		}
-		g.rows[it.number] = append(g.rows[it.number], &n.Items[i])
+		g.unresolved[it.number] = append(g.unresolved[it.number], &n.Items[i])
 	}
 	return n, nil
 }
 
 // countRows returns the number of rows under a node, or 0 if counting would exceed countedNodesMax.
-func (g *Guide) count(group Group, level uint8, node uint64) (rows int, err error) {
-	if g.counted++; g.counted > countedMax {
+func (g *Inspector) countRows(group GroupID, level uint8, node uint64) (rows int, err error) {
+	if g.nodesRead++; g.nodesRead > countedNodesMax {
 		return 0, nil
 	}
 	state, err := g.load(group, node)
@@ -247,7 +247,7 @@ func (g *Guide) count(group Group, level uint8, node uint64) (rows int, err erro
 		return len(items), err
 	}
 	for _, it := range items {
-		below, err := g.count(group, level-1, it.node)
+		below, err := g.countRows(group, level-1, it.node)
 		if err != nil || below == 0 {
 			return 0, err
 		}
@@ -257,35 +257,35 @@ func (g *Guide) count(group Group, level uint8, node uint64) (rows int, err erro
 }
 
 // resolveDocumentIDs fills in the document IDs of the items in g.unresolved.
-func (g *Guide) name() error {
+func (g *Inspector) resolveDocumentIDs() error {
 	c := g.View.documents.Cursor()
-	looked := 0
-	for ok := c.First(); ok && len(g.rows) > 0 && looked < namedMax; ok = c.Next() {
-		looked++
+	scanned := 0
+	for ok := c.First(); ok && len(g.unresolved) > 0 && scanned < scannedDocumentsMax; ok = c.Next() {
+		scanned++
 		d := decoder{src: c.Value()}
 		number := d.uint()
-		for _, row := range g.rows[number] {
+		for _, row := range g.unresolved[number] {
 			row.Document = documentOf(c.Key())
 		}
-		delete(g.rows, number)
+		delete(g.unresolved, number)
 	}
-	clear(g.rows)
+	clear(g.unresolved)
 	return c.Err()
 }
 
 // contributionJSON returns a document's contribution to a group with these totals, in the form of a
 // result.
-func (t *Totals) row(key, data []byte) ([]byte, error) {
+func (t *Totals) contributionJSON(key, data []byte) ([]byte, error) {
 	d := decoder{src: data}
-	count, sums := int64(d.uint()), make([]amount, len(t.Sums))
+	count, sums := int64(d.uint()), make([]decimal, len(t.Sums))
 	for i := range sums {
-		sums[i] = d.amount()
+		sums[i] = d.decimal()
 	}
 	if err := d.end(documentsTree); err != nil {
 		return nil, err
 	}
-	keeper := totals{def: *t}
-	row, err := keeper.render(key, count, sums)
+	aggregator := totalsAggregator{def: *t}
+	row, err := aggregator.render(key, count, sums)
 	if err != nil {
 		return nil, err
 	}

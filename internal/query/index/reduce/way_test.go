@@ -11,54 +11,54 @@ import (
 )
 
 // On every path, each result equals the reduce of the items below it, and the row counts match.
-func TestGuide_ExplainsResults(t *testing.T) {
-	e, told, w := storagetest.NewEnv(t), follower{}, reduce.NewRows(&sums{})
+func TestInspector_ExplainsResults(t *testing.T) {
+	e, tracker, w := storagetest.NewEnv(t), resultTracker{}, reduce.NewRowWriter(&sums{})
 	defer e.MustClose(t)
 	const documents = 3000
 	for i := range documents {
-		th := thing{{key: "many", n: i}}
+		th := testDocument{{key: "many", n: i}}
 		if i%1000 == 0 {
-			th = append(th, thing{{key: "few", n: 1}}...)
+			th = append(th, testDocument{{key: "few", n: 1}}...)
 		}
 		must(t, w.Put(t.Context(), fmt.Sprintf("things/%d", i), th.rows()))
 	}
-	told.flush(t, e, w)
+	tracker.flush(t, e, w)
 	must(t, e.View(func(tx *storage.ReadTx) error {
-		g := reduce.Guide{View: reduce.NewView(tx)}
-		ways, err := g.From("things/1000")
+		g := reduce.Inspector{View: reduce.NewView(tx)}
+		paths, err := g.PathsFromDocument("things/1000")
 		must(t, err)
-		if len(ways) != 2 {
-			t.Fatalf("got %d paths", len(ways))
+		if len(paths) != 2 {
+			t.Fatalf("got %d paths", len(paths))
 		}
-		for _, way := range ways {
-			checkWay(t, &way, "things/1000")
+		for _, path := range paths {
+			checkPath(t, &path, "things/1000")
 		}
-		if many := ways[1]; string(many.Key) != `["many"]` || len(many.Nodes) < 2 || string(many.Given) != `{"K":"many","Count":1,"Sum":1000,"Max":1000}` {
-			t.Errorf("got a path of %d nodes to %s, from %s", len(many.Nodes), many.Key, many.Given)
+		if many := paths[1]; string(many.Key) != `["many"]` || len(many.Nodes) < 2 || string(many.MapResult) != `{"K":"many","Count":1,"Sum":1000,"Max":1000}` {
+			t.Errorf("got a path of %d nodes to %s, from %s", len(many.Nodes), many.Key, many.MapResult)
 		}
 
 		key, err := jsondoc.Parse([]byte(`["many"]`))
 		must(t, err)
-		root, ok, err := g.To([]jsondoc.Value{key.Root().At(0)}, 0)
+		root, ok, err := g.PathToGroup([]jsondoc.Value{key.Root().At(0)}, 0)
 		must(t, err)
 		if !ok || len(root.Nodes) != 1 || root.Nodes[0].Chosen != -1 {
 			t.Fatalf("got %+v", root)
 		}
 		last := root.Nodes[0].Items[len(root.Nodes[0].Items)-1]
-		through, _, err := g.To([]jsondoc.Value{key.Root().At(0)}, last.Number)
+		through, _, err := g.PathToGroup([]jsondoc.Value{key.Root().At(0)}, last.Number)
 		must(t, err)
-		checkWay(t, &through, through.Nodes[len(through.Nodes)-1].Items[0].Document)
+		checkPath(t, &through, through.Nodes[len(through.Nodes)-1].Items[0].Document)
 		if through.Nodes[0].Chosen != len(root.Nodes[0].Items)-1 {
 			t.Errorf("the path to the last item goes through %d", through.Nodes[0].Chosen)
 		}
-		if _, ok, err := g.To([]jsondoc.Value{key.Root()}, 0); ok || err != nil {
+		if _, ok, err := g.PathToGroup([]jsondoc.Value{key.Root()}, 0); ok || err != nil {
 			t.Errorf("found a group that is not there: %v", err)
 		}
-		if first, err := g.First(1); err != nil || len(first) != 1 || string(first[0].Key) != `["few"]` {
+		if first, err := g.FirstGroups(1); err != nil || len(first) != 1 || string(first[0].Key) != `["few"]` {
 			t.Errorf("the first groups are %+v, %v", first, err)
 		}
-		if ways, err := g.From("things"); err != nil || len(ways) > 0 {
-			t.Errorf("a document that is not there has %+v, %v", ways, err)
+		if paths, err := g.PathsFromDocument("things"); err != nil || len(paths) > 0 {
+			t.Errorf("a document that is not there has %+v, %v", paths, err)
 		}
 		return nil
 	}))
@@ -66,10 +66,10 @@ func TestGuide_ExplainsResults(t *testing.T) {
 
 // checkPath compares each result on a path with the items below it. The last node must have a row
 // of document.
-func checkWay(t *testing.T, way *reduce.Way, document string) {
+func checkPath(t *testing.T, path *reduce.TreePath, document string) {
 	t.Helper()
-	above := way.Result
-	for i, n := range way.Nodes {
+	above := path.Result
+	for i, n := range path.Nodes {
 		var count, sum int64
 		rows, named := 0, false
 		for _, it := range n.Items {
@@ -79,7 +79,7 @@ func checkWay(t *testing.T, way *reduce.Way, document string) {
 		if want := above.Root(); count != number(want, "Count") || sum != number(want, "Sum") || rows != int(count) {
 			t.Errorf("level %d: %d rows with a count of %d and a sum of %d make %s", n.Level, rows, count, sum, want.Raw())
 		}
-		if n.Level != len(way.Nodes)-1-i || named != (n.Level == 0) {
+		if n.Level != len(path.Nodes)-1-i || named != (n.Level == 0) {
 			t.Errorf("node %d is of level %d, and has the document: %v", i, n.Level, named)
 		}
 		if n.Chosen >= 0 {
@@ -88,21 +88,21 @@ func checkWay(t *testing.T, way *reduce.Way, document string) {
 	}
 }
 
-func TestGuide_ExplainsTotals(t *testing.T) {
+func TestInspector_ExplainsTotals(t *testing.T) {
 	def := totalsOf([]string{"K"}, "N")
-	e, told, w := storagetest.NewEnv(t), follower{}, reduce.NewTotals(def)
+	e, tracker, w := storagetest.NewEnv(t), resultTracker{}, reduce.NewTotalsWriter(def)
 	defer e.MustClose(t)
 	for id, text := range map[string]string{"a": `{"K":1,"N":2.5}`, "b": `{"K":1,"N":4}`} {
 		_, err := w.Put(id, parse(t, text), jsondoc.Value{})
 		must(t, err)
 	}
-	told.flush(t, e, w)
+	tracker.flush(t, e, w)
 	must(t, e.View(func(tx *storage.ReadTx) error {
-		g := reduce.Guide{View: reduce.NewView(tx), Totals: &def}
-		ways, err := g.From("a")
+		g := reduce.Inspector{View: reduce.NewView(tx), Totals: &def}
+		paths, err := g.PathsFromDocument("a")
 		must(t, err)
-		if len(ways) != 1 || string(ways[0].Given) != `{"K":1,"Count":1,"sum(N)":2.5}` || string(ways[0].Result.Text()) != `{"K":1,"Count":2,"sum(N)":6.5}` {
-			t.Errorf("got %+v", ways)
+		if len(paths) != 1 || string(paths[0].MapResult) != `{"K":1,"Count":1,"sum(N)":2.5}` || string(paths[0].Result.Text()) != `{"K":1,"Count":2,"sum(N)":6.5}` {
+			t.Errorf("got %+v", paths)
 		}
 		return nil
 	}))

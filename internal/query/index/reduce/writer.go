@@ -14,30 +14,30 @@ import (
 // Writer is the common part of RowWriter and TotalsWriter. It buffers the contributions of
 // documents to groups and writes them in batches. It is not safe for concurrent use.
 type Writer struct {
-	keeper    keeper
-	documents []document
-	rows      []row
-	data      arena
-	groups    groups
-	bytes     int
-	store     store // valid during Flush
-	scratch   struct{ key, value, groups []byte }
+	aggregator aggregator
+	documents  []document
+	rows       []row
+	data       arena
+	groups     groupTable
+	bytes      int
+	store      store // valid during Flush
+	scratch    struct{ key, value, groups []byte }
 }
 
 // aggregator is the strategy by which the state of groups is maintained. It identifies a group by
 // its index in Writer.groups.
-type keeper interface {
+type aggregator interface {
 	// replace records that a document contributes data to a group instead of old. Either may be nil
 	// for no contribution.
 	replace(group int, document uint64, old, data []byte) error
 	// finish applies the recorded changes to r, the record of a group, and reports whether the
 	// group still has rows. reduceErr is an error of the reduce function, which leaves the group
 	// without a result.
-	finish(ctx context.Context, s *store, group int, number Group, r *record) (alive bool, failed, err error)
+	finish(ctx context.Context, s *store, group int, number GroupID, r *record) (alive bool, failed, err error)
 	// reset discards all recorded changes.
 	reset()
 	// needsOldData reports whether replace needs old, which must then be stored with the document.
-	recalls() bool
+	needsOldData() bool
 }
 
 // document is a buffered put or delete. Its rows are rows[from:to], each in a different group.
@@ -55,7 +55,7 @@ type row struct {
 // store holds the trees and counters that a Writer updates in one transaction.
 type store struct {
 	documents, keys, groups *btree.Tree
-	last                    numbers
+	counters                idCounters
 }
 
 // Delete removes all contributions of a document. id must be lowercase, as for Put.
@@ -76,17 +76,17 @@ func (w *Writer) Flush(ctx context.Context, tx *storage.WriteTx, changed func(Ch
 		return err
 	}
 	w.sortDocuments()
-	before := w.store.last
-	if err := w.numberGroups(); err != nil {
+	before := w.store.counters
+	if err := w.assignGroupIDs(); err != nil {
 		return err
 	}
 	if err := w.replaceRows(ctx); err != nil {
 		return err
 	}
-	if err := w.finishGroups(ctx, changed); err != nil || w.store.last == before {
+	if err := w.finishGroups(ctx, changed); err != nil || w.store.counters == before {
 		return err
 	}
-	return w.store.groups.Put(lastNumbers[:], appendNumbers(nil, w.store.last))
+	return w.store.groups.Put(idCountersKey[:], appendIDCounters(nil, w.store.counters))
 }
 
 // add buffers a document whose rows start at index from.
@@ -96,11 +96,11 @@ func (w *Writer) add(id string, from int) {
 }
 
 func (w *Writer) reset() {
-	w.documents, w.rows, w.bytes = emptied(w.documents), emptied(w.rows), 0
-	w.scratch.key, w.scratch.value, w.scratch.groups = emptied(w.scratch.key), emptied(w.scratch.value), emptied(w.scratch.groups)
+	w.documents, w.rows, w.bytes = resetSlice(w.documents), resetSlice(w.rows), 0
+	w.scratch.key, w.scratch.value, w.scratch.groups = resetSlice(w.scratch.key), resetSlice(w.scratch.value), resetSlice(w.scratch.groups)
 	w.data.reset()
 	w.groups.reset()
-	w.keeper.reset()
+	w.aggregator.reset()
 	w.store = store{}
 }
 
@@ -114,15 +114,15 @@ func (w *Writer) open(tx *storage.WriteTx) (err error) {
 	if w.store.groups, err = tx.WriteTree(groupsTree); err != nil {
 		return err
 	}
-	value, ok, err := w.store.groups.Get(lastNumbers[:])
+	value, ok, err := w.store.groups.Get(idCountersKey[:])
 	if err == nil && ok {
-		w.store.last, err = decodeNumbers(value)
+		w.store.counters, err = decodeIDCounters(value)
 	}
 	return err
 }
 
 // idCountersKey is the key of the idCounters in groupsTree.
-var lastNumbers [groupBytes]byte
+var idCountersKey [groupBytes]byte
 
 // sortDocuments sorts the buffered documents by ID, and keeps only the last of each.
 func (w *Writer) sortDocuments() {
@@ -138,7 +138,7 @@ func (w *Writer) sortDocuments() {
 
 // assignGroupIDs looks up the groups of the buffered rows in key order, and assigns IDs to new
 // groups.
-func (w *Writer) numberGroups() error {
+func (w *Writer) assignGroupIDs() error {
 	used := make([]int, 0, len(w.groups.all))
 	for _, d := range w.documents {
 		for _, r := range w.rows[d.from:d.to] {
@@ -150,32 +150,32 @@ func (w *Writer) numberGroups() error {
 	}
 	slices.SortFunc(used, func(a, b int) int { return bytes.Compare(w.groups.all[a].key, w.groups.all[b].key) })
 	for _, i := range used {
-		if err := w.numberGroup(i); err != nil {
+		if err := w.assignGroupID(i); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (w *Writer) numberGroup(i int) error {
+func (w *Writer) assignGroupID(i int) error {
 	g := &w.groups.all[i]
-	key := findable(w.scratch.key, g.key)
+	key := lookupKey(w.scratch.key, g.key)
 	value, ok, err := w.store.keys.Get(key)
 	if err != nil {
 		return err
 	}
 	if ok {
-		if g.number, ok = decodeGroup(value); !ok {
+		if g.id, ok = decodeGroup(value); !ok {
 			return &CorruptError{Tree: keysTree, Why: "a key without the number of its group"}
 		}
 	} else {
-		w.store.last.group++
-		g.number = Group(w.store.last.group)
-		if err := w.store.keys.Put(key, appendGroup(nil, g.number)); err != nil {
+		w.store.counters.group++
+		g.id = GroupID(w.store.counters.group)
+		if err := w.store.keys.Put(key, appendGroup(nil, g.id)); err != nil {
 			return err
 		}
 	}
-	w.groups.byNumber[g.number] = i
+	w.groups.byID[g.id] = i
 	return nil
 }
 
@@ -202,17 +202,17 @@ func (w *Writer) replaceDocument(d document) error {
 	}
 	rows := w.rows[d.from:d.to]
 	if len(rows) > 1 {
-		slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(w.groups.all[a.group].number, w.groups.all[b.group].number) })
+		slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(w.groups.all[a.group].id, w.groups.all[b.group].id) })
 	}
 	old := decoder{src: stored}
 	number := uint64(0)
 	if found {
 		number = old.uint()
-	} else if !w.keeper.recalls() {
-		w.store.last.document++
-		number = w.store.last.document
+	} else if !w.aggregator.needsOldData() {
+		w.store.counters.document++
+		number = w.store.counters.document
 	}
-	value, err := w.replaceAll(number, &old, rows)
+	value, err := w.diffRows(number, &old, rows)
 	switch {
 	case err != nil:
 		return err
@@ -227,36 +227,36 @@ func (w *Writer) replaceDocument(d document) error {
 
 // diffRows merges the old and the new rows of a document, both ordered by group ID, and passes the
 // differences to the aggregator. It returns the new value for documentsTree.
-func (w *Writer) replaceAll(document uint64, old *decoder, rows []row) ([]byte, error) {
+func (w *Writer) diffRows(document uint64, old *decoder, rows []row) ([]byte, error) {
 	value := appendUint(w.scratch.value[:0], document)
-	recalls := w.keeper.recalls()
+	keepData := w.aggregator.needsOldData()
 	for _, r := range rows {
-		number := w.groups.all[r.group].number
-		before, err := w.passOld(document, old, number)
+		number := w.groups.all[r.group].id
+		before, err := w.removeOldRows(document, old, number)
 		if err != nil {
 			return nil, err
 		}
-		if err := w.keeper.replace(r.group, document, before, r.data); err != nil {
+		if err := w.aggregator.replace(r.group, document, before, r.data); err != nil {
 			return nil, err
 		}
 		value = appendUint(value, uint64(number))
-		if recalls {
+		if keepData {
 			value = appendBytes(value, r.data)
 		} else {
 			value = appendBytes(value, nil)
 		}
 	}
 	w.scratch.value = value
-	_, err := w.passOld(document, old, 0)
+	_, err := w.removeOldRows(document, old, 0)
 	return value, err
 }
 
 // removeOldRows removes a document's old rows from the groups before to, and returns its old
 // contribution to the group to. If to is 0, it removes all remaining rows.
-func (w *Writer) passOld(document uint64, old *decoder, to Group) ([]byte, error) {
+func (w *Writer) removeOldRows(document uint64, old *decoder, to GroupID) ([]byte, error) {
 	for old.more() {
 		rest := old.src
-		number, data := Group(old.uint()), old.bytes()
+		number, data := GroupID(old.uint()), old.bytes()
 		switch {
 		case old.bad:
 			return nil, old.end(documentsTree)
@@ -266,7 +266,7 @@ func (w *Writer) passOld(document uint64, old *decoder, to Group) ([]byte, error
 			old.src = rest
 			return nil, nil
 		}
-		if err := w.keeper.replace(w.groups.numbered(number), document, data, nil); err != nil {
+		if err := w.aggregator.replace(w.groups.indexByID(number), document, data, nil); err != nil {
 			return nil, err
 		}
 	}

@@ -11,7 +11,7 @@ const (
 	ScaleMax = 28
 	// float64Digits is the number of digits that identify a float64 exactly. A rounded result with
 	// fewer significant digits is rejected.
-	digitsOfFloat = 17
+	float64Digits = 17
 )
 
 // Decimal is a decimal number. high and low form a 96-bit coefficient, and scale is the number of
@@ -45,12 +45,12 @@ func FromParts(low uint64, high uint32, scale uint8, negative bool) Decimal {
 	return Decimal{low, high, scale, negative}
 }
 
-func (d Decimal) words() words { return words{low: d.low, mid: uint64(d.high)} }
+func (d Decimal) coefficient() uint192 { return uint192{low: d.low, mid: uint64(d.high)} }
 
 // aligned returns the coefficients of d and e, converted to a common scale.
-func aligned(d, e Decimal) (x, y words, scale int) {
-	x, y, scale = d.words(), e.words(), int(max(d.scale, e.scale))
-	return x.shifted(scale - int(d.scale)), y.shifted(scale - int(e.scale)), scale
+func aligned(d, e Decimal) (x, y uint192, scale int) {
+	x, y, scale = d.coefficient(), e.coefficient(), int(max(d.scale, e.scale))
+	return x.mulPow10(scale - int(d.scale)), y.mulPow10(scale - int(e.scale)), scale
 }
 
 // Neg returns -d.
@@ -79,21 +79,21 @@ func (d Decimal) Add(e Decimal) (sum Decimal, ok bool) {
 	x, y, scale := aligned(d, e)
 	switch {
 	case d.negative == e.negative:
-		return fit(x.plus(y), scale, d.negative, false)
+		return fit(x.add(y), scale, d.negative, false)
 	case x.compare(y) < 0:
-		return fit(y.minus(x), scale, e.negative, false)
+		return fit(y.sub(x), scale, e.negative, false)
 	}
-	return fit(x.minus(y), scale, d.negative, false)
+	return fit(x.sub(y), scale, d.negative, false)
 }
 
 // Mul returns d * e. ok is false on overflow, or if the product is so small that a float64 would be
 // more precise.
 func (d Decimal) Mul(e Decimal) (product Decimal, ok bool) {
-	x := d.words()
-	p := x.times(e.low)
+	x := d.coefficient()
+	p := x.mul(e.low)
 	if e.high != 0 {
-		q := x.times(uint64(e.high))
-		p = p.plus(words{mid: q.low, high: q.mid})
+		q := x.mul(uint64(e.high))
+		p = p.add(uint192{mid: q.low, high: q.mid})
 	}
 	return fit(p, int(d.scale)+int(e.scale), d.negative != e.negative, false)
 }
@@ -101,41 +101,41 @@ func (d Decimal) Mul(e Decimal) (product Decimal, ok bool) {
 // Quo returns d / e; e must not be 0. ok is false on overflow, or if the quotient is so small that
 // a float64 would be more precise.
 func (d Decimal) Quo(e Decimal) (quotient Decimal, ok bool) {
-	x, y := d.words(), e.words()
+	x, y := d.coefficient(), e.coefficient()
 	scale, negative := int(d.scale)-int(e.scale), d.negative != e.negative
 	if y.mid != 0 {
 		return quoWide(x, y, scale, negative)
 	}
-	q, rest := x.quo(y.low)
+	q, rem := x.quo(y.low)
 	// Compute 19 more digits at a time, until there is a spare digit to round by.
-	for rest != 0 && q.bits() <= bitsMax {
-		high, low := bits.Mul64(rest, powers[chunk])
-		var more uint64
-		more, rest = bits.Div64(high, low, y.low)
-		q, scale = q.shifted(chunk).plus(words{low: more}), scale+chunk
+	for rem != 0 && q.bitLen() <= bitsMax {
+		high, low := bits.Mul64(rem, powersOfTen[chunkDigits])
+		var nextDigits uint64
+		nextDigits, rem = bits.Div64(high, low, y.low)
+		q, scale = q.mulPow10(chunkDigits).add(uint192{low: nextDigits}), scale+chunkDigits
 	}
-	return fit(q, scale, negative, rest != 0)
+	return fit(q, scale, negative, rem != 0)
 }
 
 // quoWide implements Quo for divisors wider than 64 bits.
-func quoWide(x, y words, scale int, negative bool) (Decimal, bool) {
+func quoWide(x, y uint192, scale int, negative bool) (Decimal, bool) {
 	// Scale x by enough digits to make the quotient wider than 96 bits. 30103/100000 approximates
 	// log10(2).
-	shift := max(0, y.bits()-x.bits()+bitsMax+2)*30103/100000 + 1
+	shift := max(0, y.bitLen()-x.bitLen()+bitsMax+2)*30103/100000 + 1
 	n := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(shift)), nil)
-	rest := new(big.Int)
-	n.QuoRem(n.Mul(n, x.big()), y.big(), rest)
-	return fit(wordsOf(n), scale+shift, negative, rest.Sign() != 0)
+	rem := new(big.Int)
+	n.QuoRem(n.Mul(n, x.big()), y.big(), rem)
+	return fit(uint192FromBig(n), scale+shift, negative, rem.Sign() != 0)
 }
 
 // Rem returns the remainder of the truncated division d / e; e must not be 0. The result has the
 // sign of d.
 func (d Decimal) Rem(e Decimal) Decimal {
 	x, y, scale := aligned(d, e)
-	rest := new(big.Int).Rem(x.big(), y.big())
+	rem := new(big.Int).Rem(x.big(), y.big())
 	// This cannot fail: the remainder is no larger than either operand and has the scale of one of
 	// them.
-	r, _ := fit(wordsOf(rest), scale, d.negative, false)
+	r, _ := fit(uint192FromBig(rem), scale, d.negative, false)
 	return r
 }
 

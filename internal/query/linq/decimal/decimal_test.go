@@ -79,7 +79,7 @@ func TestDecimal_Rounds(t *testing.T) {
 	f("7", 2, "7", "7", "7", "7", "7")
 }
 
-func TestParse_TakesWhatFits(t *testing.T) {
+func TestParse_AcceptsRepresentableNumbers(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
 		got := "refused"

@@ -17,52 +17,52 @@ const (
 
 // discarded classifies the digits that truncation removed, relative to half a unit of the last
 // remaining digit.
-type side uint8
+type discarded uint8
 
 const (
-	exact side = iota
-	below      // greater than zero, less than half
-	middle
-	above
+	exact     discarded = iota
+	belowHalf           // greater than zero, less than half
+	half
+	aboveHalf
 )
 
 // truncate removes the given number of trailing digits from w, and classifies them. sticky is true
 // if nonzero digits after those of w have been discarded already.
-func (w words) cut(digits int, more bool) (words, side) {
-	at := exact
-	if more {
-		at = below
+func (w uint192) truncate(digits int, sticky bool) (uint192, discarded) {
+	dropped := exact
+	if sticky {
+		dropped = belowHalf
 	}
 	for digits > 0 {
-		n := min(digits, chunk)
-		var rest uint64
-		w, rest = w.quo(powers[n])
-		half := powers[n] / 2
+		n := min(digits, chunkDigits)
+		var rem uint64
+		w, rem = w.quo(powersOfTen[n])
+		midpoint := powersOfTen[n] / 2
 		switch {
-		case rest > half, rest == half && at != exact:
-			at = above
-		case rest == half:
-			at = middle
-		case rest != 0 || at != exact:
-			at = below
+		case rem > midpoint, rem == midpoint && dropped != exact:
+			dropped = aboveHalf
+		case rem == midpoint:
+			dropped = half
+		case rem != 0 || dropped != exact:
+			dropped = belowHalf
 		}
 		digits -= n
 	}
-	return w, at
+	return w, dropped
 }
 
 // roundsAway reports whether mode r rounds a number away from zero, given its truncated coefficient
 // w and the digits that were dropped.
-func (r Rounding) raises(w words, at side, negative bool) bool {
+func (r Rounding) roundsAway(w uint192, dropped discarded, negative bool) bool {
 	switch r {
 	case ToEven:
-		return at == above || at == middle && w.low&1 == 1
+		return dropped == aboveHalf || dropped == half && w.low&1 == 1
 	case AwayFromZero:
-		return at >= middle
+		return dropped >= half
 	case Down:
-		return at != exact && negative
+		return dropped != exact && negative
 	case Up:
-		return at != exact && !negative
+		return dropped != exact && !negative
 	default:
 		return false
 	}
@@ -71,57 +71,57 @@ func (r Rounding) raises(w words, at side, negative bool) bool {
 // fit returns w / 10^scale, rounded half to even to the precision of a Decimal. sticky is true if
 // the exact value has further nonzero digits after those of w. fit returns false on overflow, or if
 // rounding leaves fewer than float64Digits digits.
-func fit(w words, scale int, negative, more bool) (Decimal, bool) {
+func fit(w uint192, scale int, negative, sticky bool) (Decimal, bool) {
 	if scale < 0 {
-		if w.bits()-scale*4 > 192 && w != (words{}) {
+		if w.bitLen()-scale*4 > 192 && w != (uint192{}) {
 			return Decimal{}, false
 		}
-		w, scale = w.shifted(-scale), 0
+		w, scale = w.mulPow10(-scale), 0
 	}
 	drop := max(0, scale-ScaleMax)
-	if over := w.bits() - bitsMax; over > 0 {
+	if over := w.bitLen() - bitsMax; over > 0 {
 		drop = max(drop, (over-1)*30103/100000+1) // a lower bound; one more digit may be needed
 	}
-	kept, at := w, exact
+	kept, dropped := w, exact
 	for drop > 0 {
-		if kept, at = w.cut(drop, more); ToEven.raises(kept, at, false) {
-			kept = kept.plus(words{low: 1})
+		if kept, dropped = w.truncate(drop, sticky); ToEven.roundsAway(kept, dropped, false) {
+			kept = kept.add(uint192{low: 1})
 		}
-		if kept.bits() <= bitsMax {
+		if kept.bitLen() <= bitsMax {
 			break
 		}
 		drop++
 	}
-	if scale -= drop; scale < 0 || at != exact && kept.compare(words{low: powers[digitsOfFloat-1]}) < 0 {
+	if scale -= drop; scale < 0 || dropped != exact && kept.compare(uint192{low: powersOfTen[float64Digits-1]}) < 0 {
 		return Decimal{}, false
 	}
-	return tidy(kept, scale, negative), true
+	return normalize(kept, scale, negative), true
 }
 
 // normalize returns w / 10^scale with the trailing zeros of the fraction removed.
-func tidy(w words, scale int, negative bool) Decimal {
+func normalize(w uint192, scale int, negative bool) Decimal {
 	for scale > 0 && w.low&1 == 0 {
-		shorter, rest := w.quo(10)
-		if rest != 0 {
+		shorter, rem := w.quo(10)
+		if rem != 0 {
 			break
 		}
 		w, scale = shorter, scale-1
 	}
-	if w == (words{}) {
+	if w == (uint192{}) {
 		return Decimal{}
 	}
 	return Decimal{low: w.low, high: uint32(w.mid), scale: uint8(scale), negative: negative}
 }
 
 // Round returns d rounded to at most the given number of decimal places.
-func (d Decimal) Round(places int, how Rounding) (Decimal, bool) {
+func (d Decimal) Round(places int, mode Rounding) (Decimal, bool) {
 	drop := int(d.scale) - places
 	if drop <= 0 {
 		return d, true
 	}
-	w, at := d.words().cut(drop, false)
-	if how.raises(w, at, d.negative) {
-		w = w.plus(words{low: 1})
+	w, dropped := d.coefficient().truncate(drop, false)
+	if mode.roundsAway(w, dropped, d.negative) {
+		w = w.add(uint192{low: 1})
 	}
 	return fit(w, places, d.negative, false)
 }

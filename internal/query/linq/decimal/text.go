@@ -7,12 +7,12 @@ func (d Decimal) Append(dst []byte) []byte {
 	if d.negative {
 		dst = append(dst, '-')
 	}
-	high, low := d.words().quo(powers[chunk])
+	high, low := d.coefficient().quo(powersOfTen[chunkDigits])
 	var buf [40]byte
 	digits := buf[:0]
 	if high.low != 0 {
 		digits = strconv.AppendUint(digits, high.low, 10)
-		digits = appendPadded(digits, low, chunk)
+		digits = appendPadded(digits, low, chunkDigits)
 	} else {
 		digits = strconv.AppendUint(digits, low, 10)
 	}
@@ -33,7 +33,7 @@ func (d Decimal) Append(dst []byte) []byte {
 
 // appendPadded appends n, padded with leading zeros to the given number of digits.
 func appendPadded(dst []byte, n uint64, digits int) []byte {
-	for digits--; digits > 0 && n < powers[digits]; digits-- {
+	for digits--; digits > 0 && n < powersOfTen[digits]; digits-- {
 		dst = append(dst, '0')
 	}
 	return strconv.AppendUint(dst, n, 10)
@@ -44,46 +44,46 @@ func (d Decimal) String() string { return string(d.Append(nil)) }
 // Parse parses a number in JSON syntax. ok is false if s is not a number, is too large, or is so
 // small that a float64 would be more precise.
 func Parse(s string) (d Decimal, ok bool) {
-	var w words
-	i, scale, point, more, any := 0, 0, false, false, false
+	var w uint192
+	i, scale, sawPoint, sticky, sawDigit := 0, 0, false, false, false
 	negative := len(s) > 0 && s[0] == '-'
 	if negative {
 		i++
 	}
 	for ; i < len(s); i++ {
 		c := s[i]
-		if c == '.' && !point {
-			point = true
+		if c == '.' && !sawPoint {
+			sawPoint = true
 			continue
 		}
 		if c < '0' || c > '9' {
 			break
 		}
-		any = true
-		if w.bits() > 128 { // w already has more digits than a Decimal keeps.
-			more = more || c != '0'
-			if !point {
+		sawDigit = true
+		if w.bitLen() > 128 { // w already has more digits than a Decimal keeps.
+			sticky = sticky || c != '0'
+			if !sawPoint {
 				scale--
 			}
 			continue
 		}
-		w = w.shifted(1).plus(words{low: uint64(c - '0')})
-		if point {
+		w = w.mulPow10(1).add(uint192{low: uint64(c - '0')})
+		if sawPoint {
 			scale++
 		}
 	}
 	if i < len(s) && s[i]|0x20 == 'e' {
 		e, err := strconv.Atoi(s[i+1:])
 		if err != nil || e < -400 || e > 400 {
-			return Decimal{}, any && err == nil && w == (words{})
+			return Decimal{}, sawDigit && err == nil && w == (uint192{})
 		}
 		scale, i = scale-e, len(s)
 	}
-	if !any || i < len(s) {
+	if !sawDigit || i < len(s) {
 		return Decimal{}, false
 	}
-	if w == (words{}) {
+	if w == (uint192{}) {
 		return Decimal{}, true
 	}
-	return fit(w, scale, negative, more)
+	return fit(w, scale, negative, sticky)
 }

@@ -23,7 +23,7 @@ import (
 
 // hookScript is the DNS hook. It appends each request to a log file, renames its fields for the
 // test DNS server, and forwards it there.
-const hook = `#!/bin/sh
+const hookScript = `#!/bin/sh
 read -r request
 echo "$request" >>"$0.log"
 case $request in *SetTxt*) verb=set ;; *) verb=clear ;; esac
@@ -50,19 +50,19 @@ func Start(tb testing.TB) *Pebble {
 	if os.Getenv("ROOKERY_PEBBLE") == "" {
 		tb.Skip("needs Pebble: run make acme")
 	}
-	at := freeAddresses(tb, 6)
-	p := &Pebble{tb: tb, dir: tb.TempDir(), Directory: "https://" + at[0] + "/dir", admin: "https://" + at[1], Resolver: at[2], dnsAPI: "http://" + at[3], HTTPAddress: at[4]}
-	p.Hook = program.Program{Path: p.write("hook", []byte(hook)), Arguments: p.dnsAPI, Timeout: time.Minute}
+	addrs := freeAddresses(tb, 6)
+	p := &Pebble{tb: tb, dir: tb.TempDir(), Directory: "https://" + addrs[0] + "/dir", admin: "https://" + addrs[1], Resolver: addrs[2], dnsAPI: "http://" + addrs[3], HTTPAddress: addrs[4]}
+	p.Hook = program.Program{Path: p.writeFile("hook", []byte(hookScript)), Arguments: p.dnsAPI, Timeout: time.Minute}
 	ca, err := cert.NewAuthority(time.Now())
 	must(tb, err)
-	own := &cert.Pair{}
-	own.Key, err = cert.NewKey()
+	serverCert := &cert.Pair{}
+	serverCert.Key, err = cert.NewKey()
 	must(tb, err)
-	own.Leaf, err = ca.IssueNode(cert.Node{ClusterID: "pebble", Hosts: []string{"127.0.0.1"}}, own.Key.Public(), time.Now())
+	serverCert.Leaf, err = ca.IssueNode(cert.Node{ClusterID: "pebble", Hosts: []string{"127.0.0.1"}}, serverCert.Key.Public(), time.Now())
 	must(tb, err)
-	text, err := own.PEM()
+	text, err := serverCert.PEM()
 	must(tb, err)
-	p.CAPath = p.write("ca.pem", cert.PEM(ca.Leaf))
+	p.CAPath = p.writeFile("ca.pem", cert.PEM(ca.Leaf))
 	roots := x509.NewCertPool()
 	roots.AddCert(ca.Leaf)
 	p.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true}}
@@ -70,10 +70,10 @@ func Start(tb testing.TB) *Pebble {
 	port := func(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
 	settings := fmt.Sprintf(`{"pebble":{"listenAddress":%q,"managementListenAddress":%q,"certificate":%[3]q,"privateKey":%[3]q,"httpPort":%s,"tlsPort":%s,"keyAlgorithm":"ecdsa",
 		"caaIdentities":["pebble.test"],"domainBlocklist":["blocked.test"],"profiles":{"6":{"validityPeriod":518400},"45":{"validityPeriod":3888000},"90":{"validityPeriod":7776000}}}}`,
-		at[0], at[1], p.write("own.pem", text), port(at[4]), port(at[5]))
-	p.run("pebble-challtestsrv", "-management", at[3], "-dnsserver", at[2], "-http01", "", "-https01", "", "-tlsalpn01", "", "-doh", "", "-defaultIPv6", "")
-	p.run("pebble", "-strict", "-config", p.write("pebble.json", []byte(settings)), "-dnsserver", at[2])
-	for _, address := range at[:4] {
+		addrs[0], addrs[1], p.writeFile("own.pem", text), port(addrs[4]), port(addrs[5]))
+	p.run("pebble-challtestsrv", "-management", addrs[3], "-dnsserver", addrs[2], "-http01", "", "-https01", "", "-tlsalpn01", "", "-doh", "", "-defaultIPv6", "")
+	p.run("pebble", "-strict", "-config", p.writeFile("pebble.json", []byte(settings)), "-dnsserver", addrs[2])
+	for _, address := range addrs[:4] {
 		Await(tb, address, func() bool {
 			conn, err := new(net.Dialer).DialContext(tb.Context(), "tcp", address)
 			return err == nil && conn.Close() == nil
@@ -159,7 +159,7 @@ func (p *Pebble) run(name string, args ...string) {
 	p.tb.Cleanup(func() { _, _ = cmd.Wait(), log.Close() })
 }
 
-func (p *Pebble) write(name string, data []byte) string {
+func (p *Pebble) writeFile(name string, data []byte) string {
 	file := filepath.Join(p.dir, name)
 	must(p.tb, os.WriteFile(file, data, 0o700))
 	return file

@@ -38,17 +38,17 @@ type RoundTrip struct {
 // Contract checks requests and responses against the OpenAPI document. A request may have
 // undescribed fields, which the server ignores, and enum values in any case. A response may not.
 type Contract struct {
-	mu       sync.Mutex
-	doc      map[string]any
-	requests *jsonschema.Compiler
-	answers  *jsonschema.Compiler
-	seen     map[string]bool // routes that have returned a successful response
+	mu        sync.Mutex
+	doc       map[string]any
+	requests  *jsonschema.Compiler
+	responses *jsonschema.Compiler
+	seen      map[string]bool // routes that have returned a successful response
 }
 
 // NewContract returns the contract of all routes.
 func NewContract() (*Contract, error) {
-	surface := api.Describe(api.Routes(), "test")
-	text, err := openapi.Document(surface)
+	spec := api.Describe(api.Routes(), "test")
+	text, err := openapi.Document(spec)
 	if err != nil {
 		return nil, err
 	}
@@ -56,25 +56,25 @@ func NewContract() (*Contract, error) {
 	if err := json.Unmarshal(text, &c.doc); err != nil {
 		return nil, err
 	}
-	if c.requests, err = compiler(text, false); err != nil {
+	if c.requests, err = newCompiler(text, false); err != nil {
 		return nil, err
 	}
-	c.answers, err = compiler(text, true)
+	c.responses, err = newCompiler(text, true)
 	return c, err
 }
 
 // newCompiler returns a schema compiler for the OpenAPI document in text. If strict is set, objects
 // may have only the properties that their schema lists. Otherwise, enum values match
 // case-insensitively.
-func compiler(text []byte, closed bool) (*jsonschema.Compiler, error) {
+func newCompiler(text []byte, strict bool) (*jsonschema.Compiler, error) {
 	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
 	if err != nil {
 		return nil, err
 	}
-	if closed {
+	if strict {
 		closeObjects(doc)
 	} else {
-		foldLists(doc)
+		foldEnumCase(doc)
 	}
 	c := jsonschema.NewCompiler()
 	c.AssertFormat()
@@ -100,25 +100,25 @@ func closeObjects(v any) {
 }
 
 // foldEnumCase replaces every enum in v with a case-insensitive pattern of its string values.
-func foldLists(v any) {
+func foldEnumCase(v any) {
 	switch v := v.(type) {
 	case []any:
 		for _, item := range v {
-			foldLists(item)
+			foldEnumCase(item)
 		}
 	case map[string]any:
 		if values, ok := v["enum"].([]any); ok {
-			var texts []string
+			var alternatives []string
 			for _, value := range values {
 				if text, ok := value.(string); ok {
-					texts = append(texts, regexp.QuoteMeta(text))
+					alternatives = append(alternatives, regexp.QuoteMeta(text))
 				}
 			}
 			delete(v, "enum")
-			v["pattern"] = "^(?i:" + strings.Join(texts, "|") + ")$"
+			v["pattern"] = "^(?i:" + strings.Join(alternatives, "|") + ")$"
 		}
 		for _, item := range v {
-			foldLists(item)
+			foldEnumCase(item)
 		}
 	}
 }
@@ -129,32 +129,32 @@ func (c *Contract) Check(x *RoundTrip) (problems []string) {
 	defer c.mu.Unlock()
 	path, query, _ := strings.Cut(x.Target, "?")
 	path, _ = url.PathUnescape(path)
-	at := FindRoute(x.Method, path)
-	if at == "" {
+	route := FindRoute(x.Method, path)
+	if route == "" {
 		if x.Status < http.StatusBadRequest {
 			problems = append(problems, "no route is described")
 		}
 		return problems
 	}
-	method, template, _ := strings.Cut(at, " ")
-	op, ok := lookup(c.doc, "paths", template, openapi.MethodMember(method)).(map[string]any)
+	method, template, _ := strings.Cut(route, " ")
+	op, ok := lookup(c.doc, "paths", template, openapi.OperationKey(method)).(map[string]any)
 	if !ok {
 		return []string{"the route is not in the document"}
 	}
-	pointer := "/paths/" + escapePointer(template) + "/" + openapi.MethodMember(method)
+	pointer := "/paths/" + escapePointer(template) + "/" + openapi.OperationKey(method)
 	if x.Status < http.StatusBadRequest {
-		c.seen[at] = true
+		c.seen[route] = true
 		problems = append(problems, c.checkQuery(op, query)...)
 		problems = append(problems, c.checkBody(op, pointer, x)...)
 	}
-	return append(problems, c.checkAnswer(op, pointer, x)...)
+	return append(problems, c.checkResponse(op, pointer, x)...)
 }
 
 func (c *Contract) checkQuery(op map[string]any, query string) (problems []string) {
-	given := map[string][]string{}
+	received := map[string][]string{}
 	for _, p := range web.ParseParams(query) {
 		name := strings.ToLower(p.Name)
-		given[name] = append(given[name], p.Value)
+		received[name] = append(received[name], p.Value)
 	}
 	params, _ := op["parameters"].([]any)
 	for i := range params {
@@ -163,8 +163,8 @@ func (c *Contract) checkQuery(op map[string]any, query string) (problems []strin
 			continue
 		}
 		name, _ := p["name"].(string)
-		values, sent := given[strings.ToLower(name)]
-		delete(given, strings.ToLower(name))
+		values, sent := received[strings.ToLower(name)]
+		delete(received, strings.ToLower(name))
 		if !sent && p["required"] == true {
 			problems = append(problems, fmt.Sprintf("parameter %s is missing, but the request succeeded", name))
 		}
@@ -173,19 +173,19 @@ func (c *Contract) checkQuery(op map[string]any, query string) (problems []strin
 			s, _ = s["items"].(map[string]any)
 		}
 		for _, v := range values {
-			if v != "" && !fits(s, v) {
+			if v != "" && !matchesSchema(s, v) {
 				problems = append(problems, fmt.Sprintf("parameter %s is %q, which does not match %v", name, v, s))
 			}
 		}
 	}
-	for name := range given {
+	for name := range received {
 		problems = append(problems, fmt.Sprintf("parameter %s is not described", name))
 	}
 	return problems
 }
 
 // matchesSchema reports whether the query parameter value v has the type that schema s requires.
-func fits(s map[string]any, v string) bool {
+func matchesSchema(s map[string]any, v string) bool {
 	switch s["type"] {
 	case "integer":
 		_, err := strconv.ParseInt(v, 10, 64)
@@ -209,9 +209,9 @@ func (c *Contract) checkBody(op map[string]any, pointer string, x *RoundTrip) []
 	return validate(c.requests, "the request body", content, pointer+"/requestBody/content", x.Type, x.Body)
 }
 
-func (c *Contract) checkAnswer(op map[string]any, pointer string, x *RoundTrip) []string {
+func (c *Contract) checkResponse(op map[string]any, pointer string, x *RoundTrip) []string {
 	status := strconv.Itoa(x.Status)
-	answer, ok := lookup(op, "responses", status).(map[string]any)
+	response, ok := lookup(op, "responses", status).(map[string]any)
 	if !ok && x.Status < http.StatusBadRequest {
 		return []string{"status " + status + " is not described"}
 	}
@@ -220,29 +220,29 @@ func (c *Contract) checkAnswer(op map[string]any, pointer string, x *RoundTrip) 
 	}
 	if !ok || x.Status >= http.StatusBadRequest && strings.Contains(x.Answer, `"Type":`) {
 		status = "default"
-		answer, _ = lookup(op, "responses", status).(map[string]any)
+		response, _ = lookup(op, "responses", status).(map[string]any)
 	}
-	content, _ := answer["content"].(map[string]any)
-	return validate(c.answers, "the response", content, pointer+"/responses/"+status+"/content", x.AnswerType, x.Answer)
+	content, _ := response["content"].(map[string]any)
+	return validate(c.responses, "the response", content, pointer+"/responses/"+status+"/content", x.AnswerType, x.Answer)
 }
 
 // validate checks a body against the schema of its media type, if there is one.
 func validate(c *jsonschema.Compiler, what string, content map[string]any, pointer, contentType, body string) []string {
 	media, _, _ := mime.ParseMediaType(contentType)
-	known, ok := content[media].(map[string]any)
+	mediaSpec, ok := content[media].(map[string]any)
 	if !ok && content["*/*"] != nil {
 		return nil
 	}
 	if !ok { // Clients do not always send the right Content-Type.
 		media = "application/json"
-		if known, ok = content[media].(map[string]any); !ok && contentType == "" && len(content) > 0 {
+		if mediaSpec, ok = content[media].(map[string]any); !ok && contentType == "" && len(content) > 0 {
 			return nil
 		}
 	}
 	if !ok {
 		return []string{fmt.Sprintf("%s is %q, which is not described", what, contentType)}
 	}
-	if known["schema"] == nil || media != "application/json" {
+	if mediaSpec["schema"] == nil || media != "application/json" {
 		return nil
 	}
 	schema, err := c.Compile("openapi.json#" + pointer + "/" + escapePointer(media) + "/schema")

@@ -105,12 +105,12 @@ func (n *Node) HoldQuery() <-chan Response {
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users where Name = 'Ada'","WaitForNonStaleResults":true}`)
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/stop", "")
 	n.Want(http.StatusCreated, "PUT", DocsPath+"?id=users/2", `{"Name":"Grace","@metadata":{"@collection":"Users"}}`)
-	answered := make(chan Response, 1)
+	response := make(chan Response, 1)
 	go func() {
-		answered <- n.Do("POST", "/databases/db1/queries",
+		response <- n.Do("POST", "/databases/db1/queries",
 			`{"Query":"from Users where Name = $name","QueryParameters":{"name":"Ada"},"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"01:00:00"}`)
 	}()
-	return answered
+	return response
 }
 
 // OpenSocket opens a WebSocket, and returns a function that reads its next JSON message. That

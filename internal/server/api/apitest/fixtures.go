@@ -145,9 +145,9 @@ func StartWithShops(t *testing.T) *Node {
 
 // AwaitStarted is like AwaitOperation for an operation of db1. started is the response that
 // contains its ID.
-func (n *Node) AwaitStarted(begun Response) Response {
+func (n *Node) AwaitStarted(started Response) Response {
 	n.T.Helper()
-	id, _ := begun.Get(n.T, "OperationId").(float64)
+	id, _ := started.Get(n.T, "OperationId").(float64)
 	for {
 		a := n.Want(http.StatusOK, "GET", fmt.Sprintf("/databases/db1/operations/state?id=%.0f", id), "")
 		if a.Get(n.T, "Status") != "InProgress" {

@@ -24,9 +24,9 @@ func Main(m *testing.M, routes []web.Route, exempt ...string) int {
 		return 1
 	}
 	for _, rt := range routes {
-		at := rt.Method + " " + rt.Path
-		if !c.seen[at] && !slices.Contains(exempt, at) {
-			fmt.Fprintf(os.Stderr, "no test of this package gets a successful response from %s: add one\n", at)
+		pattern := rt.Method + " " + rt.Path
+		if !c.seen[pattern] && !slices.Contains(exempt, pattern) {
+			fmt.Fprintf(os.Stderr, "no test of this package gets a successful response from %s: add one\n", pattern)
 			code = 1
 		}
 	}

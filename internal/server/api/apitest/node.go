@@ -52,8 +52,8 @@ func StartOn(t testing.TB, disk vfs.FS) *Node {
 func StartWith(t testing.TB, disk vfs.FS, newHandler func(api.Options) *api.Handler, settings ...string) *Node {
 	t.Helper()
 	// These are the host names that tests send on raw connections.
-	given := append([]string{"--DataDir=data", "--Security.AllowedHosts=h;node;other"}, settings...)
-	cfg, _, err := config.Parse(given, nil, nil)
+	args := append([]string{"--DataDir=data", "--Security.AllowedHosts=h;node;other"}, settings...)
+	cfg, _, err := config.Parse(args, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,9 +75,9 @@ func StartWithOptions(t testing.TB, newHandler func(api.Options) *api.Handler, o
 	if err != nil {
 		t.Fatal(err)
 	}
-	book := logbook.New(slog.DiscardHandler, slog.LevelWarn)
-	n.Log = slog.New(book)
-	handler := newHandler(api.Options{Server: s, Now: now, Logger: n.Log, Logs: book})
+	logBuffer := logbook.New(slog.DiscardHandler, slog.LevelWarn)
+	n.Log = slog.New(logBuffer)
+	handler := newHandler(api.Options{Server: s, Now: now, Logger: n.Log, Logs: logBuffer})
 	listener.Config.Handler = handler
 	listener.Start()
 	n.URL, n.Handler, n.Server = listener.URL, handler, s

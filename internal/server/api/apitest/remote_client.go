@@ -93,7 +93,7 @@ func (v RemoteClient) Want(status int, method, path, body string) Response {
 
 // WantRefused checks that a request is refused with the error code m and the exception class, from
 // which clients decide whether to log in again.
-func (v RemoteClient) WantRefused(class string, m *mistake.Mistake, method, path, body string) Response {
+func (v RemoteClient) WantRefused(class string, m *mistake.Descriptor, method, path, body string) Response {
 	v.t.Helper()
 	a := v.Want(http.StatusForbidden, method, path, body)
 	a.WantError(v.t, class+"Exception", "["+m.Code+"]")
@@ -101,7 +101,7 @@ func (v RemoteClient) WantRefused(class string, m *mistake.Mistake, method, path
 }
 
 // WantUnauthenticated checks that authentication fails with the error code m.
-func (v RemoteClient) WantUnknown(m *mistake.Mistake) {
+func (v RemoteClient) WantUnauthenticated(m *mistake.Descriptor) {
 	v.t.Helper()
 	v.WantRefused("Authentication", m, "GET", WhoAmIPath, "")
 }
@@ -126,7 +126,7 @@ func (v RemoteClient) Token(key string) string {
 }
 
 // WantLoginFailure checks that a login with key fails with the error code m.
-func (v RemoteClient) WantLoginFailure(m *mistake.Mistake, key string) Response {
+func (v RemoteClient) WantLoginFailure(m *mistake.Descriptor, key string) Response {
 	v.t.Helper()
 	path, body, _ := v.LoginRequest(key)
 	return v.WantRefused("Authentication", m, "POST", path, body)
@@ -145,8 +145,8 @@ func (v RemoteClient) SignIn(key string) (studio RemoteClient, cookie *http.Cook
 
 // CreateAPIKey creates an API key. properties holds additional JSON properties for the request
 // body.
-func (n *Node) CreateAPIKey(members string) (id, key string) {
-	a := n.Want(http.StatusCreated, "POST", APIKeysPath, `{"Account":"shop",`+members+`}`)
+func (n *Node) CreateAPIKey(properties string) (id, key string) {
+	a := n.Want(http.StatusCreated, "POST", APIKeysPath, `{"Account":"shop",`+properties+`}`)
 	return a.Get(n.T, "Id").(string), a.Get(n.T, "Key").(string)
 }
 

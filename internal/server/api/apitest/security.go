@@ -35,7 +35,7 @@ func (n *Node) CallerKinds(t *testing.T) []CallerKind {
 	token := n.NewRemoteClient(t).Token(key)
 	return []CallerKind{
 		{"none", "anyone", func(*http.Request) {}},
-		{"unknown", "anyone", WithCertificate(nodetest.Stranger(n.T, time.Now()).Leaf)},
+		{"unknown", "anyone", WithCertificate(nodetest.ForeignCertificate(n.T, time.Now()).Leaf)},
 		{"expired", "anyone", WithCertificate(n.RegisterCertificate(-2*time.Hour, "ClusterAdmin", ""))},
 		{"not yet valid", "anyone", WithCertificate(n.RegisterCertificate(time.Hour, "ClusterAdmin", ""))},
 		{"revoked", "anyone", WithCertificate(revoked)},
@@ -83,17 +83,17 @@ func CertificateBody(c *x509.Certificate, clearance, permissions string) string 
 // RegisterCertificate registers a new certificate that becomes valid after the given duration, for
 // one hour.
 func (n *Node) RegisterCertificate(after time.Duration, clearance, permissions string) *x509.Certificate {
-	c := nodetest.Stranger(n.T, time.Now().Add(after)).Leaf
+	c := nodetest.ForeignCertificate(n.T, time.Now().Add(after)).Leaf
 	n.Want(http.StatusNoContent, "PUT", CertificatesPath, CertificateBody(c, clearance, permissions))
 	return c
 }
 
 // StatusWithCertificate sends a request as if it came over TLS with a certificate, which may be
 // nil.
-func (n *Node) StatusWithCertificate(h http.Handler, who *x509.Certificate, method, path, body string) int {
+func (n *Node) StatusWithCertificate(h http.Handler, clientCert *x509.Certificate, method, path, body string) int {
 	req, w := httptest.NewRequestWithContext(n.T.Context(), method, path, strings.NewReader(body)), httptest.NewRecorder()
-	if req.TLS = new(tls.ConnectionState); who != nil {
-		req.TLS.PeerCertificates = []*x509.Certificate{who}
+	if req.TLS = new(tls.ConnectionState); clientCert != nil {
+		req.TLS.PeerCertificates = []*x509.Certificate{clientCert}
 	}
 	h.ServeHTTP(w, req)
 	return w.Code

@@ -15,13 +15,13 @@ func (h *handler) getClusterTopology(r *web.Request) error {
 	r.Str(`{"Topology":{"TopologyId":`)
 	r.Quote(st.ClusterID)
 	r.Str(`,"AllNodes":`)
-	h.nodeMap(r, st, func(state.Role) bool { return true })
-	for _, of := range []struct {
+	h.writeNodeMap(r, st, func(state.Role) bool { return true })
+	for _, group := range []struct {
 		name string
 		role state.Role
 	}{{`,"Members":`, state.Member}, {`,"Promotables":`, state.Promotable}, {`,"Watchers":`, state.Watcher}} {
-		r.Str(of.name)
-		h.nodeMap(r, st, func(role state.Role) bool { return role == of.role })
+		r.Str(group.name)
+		h.writeNodeMap(r, st, func(role state.Role) bool { return role == group.role })
 	}
 	r.Str(`,"LastNodeId":`)
 	r.Quote(st.Nodes[len(st.Nodes)-1].Tag)
@@ -74,11 +74,11 @@ func writePeerStatus(r *web.Response, i int, p cluster.Peer) {
 
 // writeNodeMap writes a JSON object that maps tags to URLs, for the nodes whose role satisfies
 // include.
-func (h *handler) nodeMap(r *web.Request, st *state.State, has func(state.Role) bool) {
+func (h *handler) writeNodeMap(r *web.Request, st *state.State, include func(state.Role) bool) {
 	r.Str(`{`)
 	first := true
 	for _, n := range st.Nodes {
-		if !has(n.Role) {
+		if !include(n.Role) {
 			continue
 		}
 		if !first {
@@ -126,7 +126,7 @@ func (h *handler) putNode(r *web.Request) error {
 		return err
 	}
 	result, err := h.membership.AddNode(r.HTTP.Context(), r.RaftRequestID(), nodeURL, r.Params.Get("tag"), watcher)
-	return h.memberResult(r, result, err)
+	return h.writeMemberResult(r, result, err)
 }
 
 // moveNode changes the URL of a node.
@@ -136,7 +136,7 @@ func (h *handler) moveNode(r *web.Request) error {
 		return &web.InvalidError{What: "parameters nodeTag and url", Want: "the tag of a node and the new URL of its HTTP API"}
 	}
 	result, err := h.membership.MoveNode(r.HTTP.Context(), r.RaftRequestID(), tag, nodeURL)
-	return h.memberResult(r, result, err)
+	return h.writeMemberResult(r, result, err)
 }
 
 func (h *handler) deleteNode(r *web.Request) error {
@@ -145,7 +145,7 @@ func (h *handler) deleteNode(r *web.Request) error {
 		return err
 	}
 	result, warnings, err := h.membership.RemoveNode(r.HTTP.Context(), removal)
-	return h.memberResult(r, result, err, warnings...)
+	return h.writeMemberResult(r, result, err, warnings...)
 }
 
 // readRemoval reads the parameters of a route that removes a node.
@@ -173,7 +173,7 @@ func (h *handler) changeRole(r *web.Request, role state.Role) error {
 	}
 	change := cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: role}, Request: r.RaftRequestID(), Force: force}
 	result, err := h.membership.ChangeMembers(r.HTTP.Context(), change)
-	return h.memberResult(r, result, err)
+	return h.writeMemberResult(r, result, err)
 }
 
 func nodeTagParam(r *web.Request) (string, error) {
@@ -186,15 +186,15 @@ func nodeTagParam(r *web.Request) (string, error) {
 
 // expectsEmptyResponse reports whether the request comes from an official client. On routes where
 // these clients expect an empty response, they fail if it has a body.
-func wantsNoAnswer(r *web.Request) bool { return r.Header["Raven-Client-Version"] != nil }
+func expectsEmptyResponse(r *web.Request) bool { return r.Header["Raven-Client-Version"] != nil }
 
 // writeMemberResult writes the result of a membership change, including the databases that left the
 // cluster with a removed node. If err is not nil, it returns err instead.
-func (h *handler) memberResult(r *web.Request, result cluster.MemberResult, err error, warnings ...string) error {
+func (h *handler) writeMemberResult(r *web.Request, result cluster.MemberResult, err error, warnings ...string) error {
 	if err != nil {
 		return err
 	}
-	if wantsNoAnswer(r) {
+	if expectsEmptyResponse(r) {
 		r.NoContent()
 		return nil
 	}
@@ -282,7 +282,7 @@ func (h *handler) reorderMembers(r *web.Request) error {
 		fixed, err := web.BoolField(body, "Fixed")
 		return state.ReorderMembers{Name: name, Order: order, Fixed: fixed}, err
 	})
-	if err == nil && wantsNoAnswer(r) {
+	if err == nil && expectsEmptyResponse(r) {
 		r.Reset()
 		r.NoContent()
 	}
@@ -309,7 +309,7 @@ func (h *handler) modifyTopology(r *web.Request) error {
 		if err != nil {
 			return err
 		}
-		tags, err := texts(list, role)
+		tags, err := stringItems(list, role)
 		if err != nil {
 			return err
 		}
@@ -339,5 +339,5 @@ func (h *handler) changeGroup(r *web.Request, command func(name string) (state.C
 	if err != nil {
 		return err
 	}
-	return h.putResult(r, name, result)
+	return h.writeDatabaseResult(r, name, result)
 }

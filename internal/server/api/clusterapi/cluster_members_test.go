@@ -41,11 +41,11 @@ func startMember(t *testing.T, seed uint64) *apitest.Node {
 }
 
 // waitForState waits until the cluster state on n satisfies done. what describes the condition.
-func until(n *apitest.Node, what string, is func(*state.State) bool) {
+func waitForState(n *apitest.Node, what string, done func(*state.State) bool) {
 	n.T.Helper()
 	for {
-		now, changed := n.Server.Cluster().Changed()
-		if is(now) {
+		st, changed := n.Server.Cluster().Changed()
+		if done(st) {
 			return
 		}
 		select {
@@ -62,7 +62,7 @@ func TestCluster_Members(t *testing.T) {
 	t.Parallel()
 	a, b := startMember(t, 1), startMember(t, 2)
 	b.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
-	until(b, "b is empty", func(s *state.State) bool { return s.DatabaseCount() == 0 })
+	waitForState(b, "b is empty", func(s *state.State) bool { return s.DatabaseCount() == 0 })
 	role := func(want state.Role) func(*state.State) bool {
 		return func(s *state.State) bool { n, _ := s.Node("B"); return n.Role == want }
 	}
@@ -75,19 +75,19 @@ func TestCluster_Members(t *testing.T) {
 
 	a.Want(http.StatusBadRequest, "PUT", "/admin/cluster/node?tag=FRGN&url="+b.URL, "")
 	a.Want(http.StatusOK, "PUT", "/admin/cluster/node?url="+b.URL, "").WantField(t, "B", "NodeTag")
-	until(a, "B votes", role(state.Member))
+	waitForState(a, "B votes", role(state.Member))
 	a.Want(http.StatusOK, "POST", "/admin/cluster/demote?nodeTag=B", "")
-	until(a, "B is a watcher", role(state.Watcher))
+	waitForState(a, "B is a watcher", role(state.Watcher))
 	a.Want(http.StatusOK, "POST", "/admin/cluster/promote?nodeTag=B", "")
-	until(a, "B votes again", role(state.Member))
+	waitForState(a, "B votes again", role(state.Member))
 	a.Want(http.StatusBadRequest, "POST", "/admin/cluster/node?nodeTag=B&url="+a.URL, "")
 	a.Want(http.StatusOK, "POST", "/admin/cluster/node?nodeTag=B&url="+b.URL, "").WantField(t, "B", "NodeTag")
 
 	a.Want(http.StatusCreated, "PUT", "/admin/databases/node?name=db1&node=B", "")
 	a.Want(http.StatusCreated, "POST", "/admin/databases/promote?name=db1&node=B", "")
-	until(a, "B has db1", members(2))
+	waitForState(a, "B has db1", members(2))
 	a.Want(http.StatusCreated, "POST", "/admin/databases/reorder?name=db1", `{"MembersOrder":["B","A"]}`)
-	until(a, "B comes first", func(s *state.State) bool { d, _ := s.Database("db1"); return d.Topology.Members[0] == "B" })
+	waitForState(a, "B comes first", func(s *state.State) bool { d, _ := s.Database("db1"); return d.Topology.Members[0] == "B" })
 	for i := range 20 { // A write that waits for replication is on both nodes when the response arrives.
 		a.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?waitForReplicasTimeout=00:00:30&numberOfReplicasToWaitFor="+[]string{"1", "majority"}[i%2], fmt.Sprintf(`{"Commands":[{"Type":"PUT","Id":"both/%d","Document":{}}]}`, i))
 		b.Want(http.StatusOK, "GET", fmt.Sprintf("%s?id=both/%d", apitest.DocsPath, i), "")
@@ -109,5 +109,5 @@ func TestCluster_Members(t *testing.T) {
 	a.Want(http.StatusNoContent, "POST", "/admin/cluster/reelect", "")
 	a.Want(http.StatusNoContent, "POST", "/admin/cluster/timeout", "")
 	a.Want(http.StatusOK, "DELETE", "/admin/cluster/node?nodeTag=B", "")
-	until(a, "A is alone", func(s *state.State) bool { return len(s.Nodes) == 1 })
+	waitForState(a, "A is alone", func(s *state.State) bool { return len(s.Nodes) == 1 })
 }

@@ -59,7 +59,7 @@ type clusterDatabase struct {
 	ReplicationFactor        int
 	DynamicNodesDistribution bool
 	SurvivesNodeLoss         bool
-	CatchingUp               []catchingUp
+	CatchingUp               []catchUpStatus
 	Replicas                 []clusterReplica
 	Links                    []clusterLink
 }
@@ -81,49 +81,49 @@ type clusterLink struct {
 
 // peerStatusTimeout limits the time spent finding out why a node does not respond. That requires a
 // call into the Raft loop, which may be blocked on the disk.
-const reasonTimeout = 500 * time.Millisecond
+const peerStatusTimeout = 500 * time.Millisecond
 
 // getClusterStatus returns the status of all nodes and databases, and recent events.
 func (h *handler) getClusterStatus(r *web.Request) error {
 	o := h.monitor.ClusterOverview()
-	told := clusterMetrics{NodeTag: h.server.NodeTag(), Leader: web.NilIfEmpty(o.Leader), Term: o.Term, Nodes: []clusterNode{}, Databases: []clusterDatabase{}}
-	told.Events, _ = h.monitor.Events(eventlog.Query{Limit: statusEvents})
-	told.Upgrade = h.server.Cluster().Upgrade()
+	metrics := clusterMetrics{NodeTag: h.server.NodeTag(), Leader: web.NilIfEmpty(o.Leader), Term: o.Term, Nodes: []clusterNode{}, Databases: []clusterDatabase{}}
+	metrics.Events, _ = h.monitor.Events(eventlog.Query{Limit: statusEventsMax})
+	metrics.Upgrade = h.server.Cluster().Upgrade()
 	for _, n := range o.Nodes {
-		one := clusterNode{
-			Tag: n.Tag, URL: h.nodeURL(r, o.State, n.Tag), Role: roleName(o.State, n.Tag), Responds: n.Responds, LastHeard: web.NilIfZero(n.Heard),
+		node := clusterNode{
+			Tag: n.Tag, URL: h.nodeURL(r, o.State, n.Tag), Role: roleName(o.State, n.Tag), Responds: n.Responsive, LastHeard: web.NilIfZero(n.LastReport),
 			Started: web.NilIfZero(n.Record.Started), Version: n.Record.Version, Problems: append([]peers.Problem{}, n.Record.Problems...),
 			Load: nodeLoad{
 				CPU: n.Record.Load.CPU, MachineCPU: n.Record.Load.MachineCPU, Memory: n.Record.Load.MemoryBytes, AvailableMemory: n.Record.Load.AvailableBytes,
 				RequestsPerSecond: n.Record.Load.RequestsPerSecond, PendingWrites: n.Record.Load.PendingWrites,
 			},
 		}
-		one.Unreached = append([]string{}, n.Record.Unreached...)
-		decided, _ := o.State.Node(n.Tag)
-		one.AwaySince, one.Draining = web.NilIfZero(decided.AwaySince), decided.Draining
+		node.Unreached = append([]string{}, n.Record.Unreached...)
+		member, _ := o.State.Node(n.Tag)
+		node.AwaySince, node.Draining = web.NilIfZero(member.AwaySince), member.Draining
 		if n.Tag == o.Leader {
-			one.Role = "Leader"
+			node.Role = "Leader"
 		}
 		if n.Err != nil {
-			one.Error = web.NilIfEmpty(n.Err.Error())
+			node.Error = web.NilIfEmpty(n.Err.Error())
 		}
-		told.Nodes = append(told.Nodes, one)
+		metrics.Nodes = append(metrics.Nodes, node)
 	}
-	told.ObserverSuspended = o.State.ObserverSuspended()
-	h.explainSilence(r.HTTP.Context(), told.Nodes)
+	metrics.ObserverSuspended = o.State.ObserverSuspended()
+	h.addConnectionErrors(r.HTTP.Context(), metrics.Nodes)
 	for d := range o.State.Databases() {
-		told.Databases = append(told.Databases, databaseIn(&o, d))
+		metrics.Databases = append(metrics.Databases, databaseStatus(&o, d))
 	}
-	return r.JSON(told)
+	return r.JSON(metrics)
 }
 
 // addConnectionErrors sets the Error of each unresponsive node to the reason why this node cannot
 // connect to it, if that is known.
-func (h *handler) explainSilence(ctx context.Context, nodes []clusterNode) {
+func (h *handler) addConnectionErrors(ctx context.Context, nodes []clusterNode) {
 	if !slices.ContainsFunc(nodes, func(n clusterNode) bool { return !n.Responds }) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, reasonTimeout)
+	ctx, cancel := context.WithTimeout(ctx, peerStatusTimeout)
 	defer cancel()
 	for _, p := range h.server.Cluster().Peers(ctx) {
 		for i := range nodes {
@@ -136,11 +136,11 @@ func (h *handler) explainSilence(ctx context.Context, nodes []clusterNode) {
 
 // databaseStatus combines the topology of d with the status that its nodes report for their
 // replicas.
-func databaseIn(o *monitor.ClusterOverview, d *state.Database) clusterDatabase {
-	told := clusterDatabase{
+func databaseStatus(o *monitor.ClusterOverview, d *state.Database) clusterDatabase {
+	status := clusterDatabase{
 		Name: d.Name, Disabled: d.Disabled, Members: append([]string{}, d.Topology.Members...), Promotables: append([]string{}, d.Topology.Promotables...),
 		Replicas: []clusterReplica{}, Links: []clusterLink{},
-		Rehabs: append([]string{}, d.Topology.Rehabs...), Leaving: append([]string{}, o.State.Deleting(d.Name)...), CatchingUp: catchingUpIn(o, d),
+		Rehabs: append([]string{}, d.Topology.Rehabs...), Leaving: append([]string{}, o.State.DeletingNodes(d.Name)...), CatchingUp: catchUpStatuses(o, d),
 		ReplicationFactor: d.Topology.ReplicationFactor, DynamicNodesDistribution: d.Topology.Dynamic,
 		SurvivesNodeLoss: survivesNodeLoss(d),
 	}
@@ -151,32 +151,32 @@ func databaseIn(o *monitor.ClusterOverview, d *state.Database) clusterDatabase {
 			continue // The node has not reported, or does not have the database open.
 		}
 		replica := n.Record.Databases[i]
-		told.Replicas = append(told.Replicas, clusterReplica{Node: tag, LastEtag: replica.Etag, Documents: replica.Documents})
+		status.Replicas = append(status.Replicas, clusterReplica{Node: tag, LastEtag: replica.Etag, Documents: replica.Documents})
 		for _, l := range replica.Links {
 			if d.Topology.Has(l.To) {
-				told.Links = append(told.Links, clusterLink{
-					From: tag, To: l.To, Connected: !l.IsDown && n.Responds, Pending: l.Items, PendingBytes: l.Bytes, LagInMs: l.Lag.Milliseconds(), Reason: web.NilIfEmpty(reasonOf(o, d, n, l)),
+				status.Links = append(status.Links, clusterLink{
+					From: tag, To: l.To, Connected: !l.IsDown && n.Responsive, Pending: l.Items, PendingBytes: l.Bytes, LagInMs: l.Lag.Milliseconds(), Reason: web.NilIfEmpty(lagReason(o, d, n, l)),
 				})
 			}
 		}
 	}
-	return told
+	return status
 }
 
 // lagReason explains why the target of link l lags behind the replica on node from. It returns ""
 // if the target is up to date or is only waiting for its turn.
-func reasonOf(o *monitor.ClusterOverview, d *state.Database, from monitor.NodeOverview, l peers.Link) string {
+func lagReason(o *monitor.ClusterOverview, d *state.Database, from monitor.NodeOverview, l peers.Link) string {
 	to, _ := o.Node(l.To)
 	switch {
-	case !from.Responds:
+	case !from.Responsive:
 		return fmt.Sprintf("Node %s does not respond.", from.Tag)
-	case !to.Responds:
+	case !to.Responsive:
 		return fmt.Sprintf("Node %s does not respond.", to.Tag)
 	case l.Items == 0 && !l.IsDown:
 		return ""
 	}
 	for _, p := range to.Record.Problems {
-		if p.Database == d.Name && !p.IsOfBackups() || p.Database == "" && p.Kind == peers.SlowDisk {
+		if p.Database == d.Name && !p.IsBackupProblem() || p.Database == "" && p.Kind == peers.SlowDisk {
 			return fmt.Sprintf("Node %s: %s", to.Tag, p.Text)
 		}
 	}

@@ -24,7 +24,7 @@ func (h *handler) withBuilds(u cluster.Upgrade) cluster.Upgrade {
 	o := h.monitor.ClusterOverview()
 	for i := range u.Nodes {
 		b := &u.Nodes[i]
-		if n, _ := o.Node(b.Tag); b.Build == "" && n.Responds && b.NewestVersion > 0 {
+		if n, _ := o.Node(b.Tag); b.Build == "" && n.Responsive && b.NewestVersion > 0 {
 			b.Build = n.Record.Version
 		}
 	}

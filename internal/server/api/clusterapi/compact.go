@@ -19,7 +19,7 @@ func (h *handler) postCompact(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	c, err := readCompaction(body)
+	c, err := readCompactionRequest(body)
 	if err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (h *handler) postCompact(r *web.Request) error {
 		if err != nil {
 			return err
 		}
-		if _, err := db.Indexes().Named(c.indexes); err != nil {
+		if _, err := db.Indexes().ByNames(c.indexes); err != nil {
 			return dbdef.MapMissingIndex(err)
 		}
 	}
@@ -50,13 +50,13 @@ func (h *handler) postCompact(r *web.Request) error {
 
 // compactionRequest specifies what to compact in a database: its documents, some of its indexes, or
 // both.
-type compaction struct {
+type compactionRequest struct {
 	database  string
 	documents bool
 	indexes   []string
 }
 
-func readCompaction(body jsondoc.Value) (c compaction, err error) {
+func readCompactionRequest(body jsondoc.Value) (c compactionRequest, err error) {
 	if c.database, err = web.StringField(body, "DatabaseName"); err != nil {
 		return c, err
 	}
@@ -91,8 +91,8 @@ type compactionResult struct {
 	BytesBefore, BytesAfter                           int64
 }
 
-func (h *handler) compact(ctx context.Context, c compaction, report func(any)) (any, error) {
-	var told compactionResult
+func (h *handler) compact(ctx context.Context, c compactionRequest, report func(any)) (any, error) {
+	var summary compactionResult
 	if c.documents {
 		result, err := h.server.Compact(ctx, c.database, func(p database.CompactionProgress) {
 			report(compactionProgress{
@@ -103,31 +103,31 @@ func (h *handler) compact(ctx context.Context, c compaction, report func(any)) (
 		if err != nil {
 			return nil, err
 		}
-		told = compactionResult{
+		summary = compactionResult{
 			Message:                  fmt.Sprintf("database %q now takes %d bytes, before it took %d", c.database, result.BytesAfter, result.BytesBefore),
 			SizeBeforeCompactionInMb: result.BytesBefore >> 20, SizeAfterCompactionInMb: result.BytesAfter >> 20,
 			BytesBefore: result.BytesBefore, BytesAfter: result.BytesAfter,
 		}
 	}
 	if len(c.indexes) == 0 {
-		return told, nil
+		return summary, nil
 	}
-	if told.Message != "" {
-		told.Message += "; "
+	if summary.Message != "" {
+		summary.Message += "; "
 	}
-	told.Message += "indexes being rebuilt: " + strings.Join(c.indexes, ", ")
-	return told, h.compactIndexes(ctx, c)
+	summary.Message += "indexes being rebuilt: " + strings.Join(c.indexes, ", ")
+	return summary, h.compactIndexes(ctx, c)
 }
 
 // compactIndexes starts rebuilding the indexes side by side, in new files. The old indexes keep
 // serving queries until the new ones have caught up.
-func (h *handler) compactIndexes(ctx context.Context, c compaction) error {
+func (h *handler) compactIndexes(ctx context.Context, c compactionRequest) error {
 	db, err := h.server.Database(ctx, c.database)
 	if err != nil {
 		return err
 	}
 	for _, name := range c.indexes {
-		if err := db.Indexes().ResetBeside(name); err != nil {
+		if err := db.Indexes().ResetSideBySide(name); err != nil {
 			return dbdef.MapMissingIndex(err)
 		}
 	}

@@ -18,26 +18,26 @@ const ConsolePath = "/admin/console"
 
 // consoleStatement is a statement that the console supports.
 type consoleStatement struct {
-	shape string
-	do    func(h *handler, r *web.Request, args []string) error
+	pattern string
+	run     func(h *handler, r *web.Request, args []string) error
 	// result is the JSON value that a "return" statement produces.
 	result string
 }
 
 var consoleStatements = []consoleStatement{
-	{shape: `server.ServerStore.EnsureNotPassiveAsync(null, VALUE).Wait()`, do: (*handler).consoleBootstrap},
-	{shape: `server.ServerStore.ValidateFixedPort = false`, do: doNothing}, // Nodes never require fixed ports.
-	{shape: `server.ServerStore.AddNodeToClusterAsync(VALUE, VALUE, BOOL, BOOL, server.ServerStore.ServerShutdown).Wait()`, do: (*handler).consoleAddNode},
-	{shape: `server.ServerStore.WaitForTopology(VALUE, server.ServerStore.ServerShutdown).Wait()`, do: (*handler).consoleAwaitTopology},
-	{shape: `server.ServerStore.Cluster.WaitForIndexNotification(VALUE).Wait()`, do: (*handler).consoleAwaitIndex},
+	{pattern: `server.ServerStore.EnsureNotPassiveAsync(null, VALUE).Wait()`, run: (*handler).consoleBootstrap},
+	{pattern: `server.ServerStore.ValidateFixedPort = false`, run: doNothing}, // Nodes never require fixed ports.
+	{pattern: `server.ServerStore.AddNodeToClusterAsync(VALUE, VALUE, BOOL, BOOL, server.ServerStore.ServerShutdown).Wait()`, run: (*handler).consoleAddNode},
+	{pattern: `server.ServerStore.WaitForTopology(VALUE, server.ServerStore.ServerShutdown).Wait()`, run: (*handler).consoleAwaitTopology},
+	{pattern: `server.ServerStore.Cluster.WaitForIndexNotification(VALUE).Wait()`, run: (*handler).consoleAwaitIndex},
 	// There are no licenses.
-	{shape: `return server.ServerStore.LicenseManager.LicenseStatus.Type !== 'Invalid'`, do: doNothing, result: "true"},
-	{shape: `server.Dispose()`, do: (*handler).consoleStop},
+	{pattern: `return server.ServerStore.LicenseManager.LicenseStatus.Type !== 'Invalid'`, run: doNothing, result: "true"},
+	{pattern: `server.Dispose()`, run: (*handler).consoleStop},
 	// Drivers send this together with the next statement.
-	{shape: `server.ServerStore.InitializationCompleted.Reset(true)`, do: doNothing},
-	{shape: `server.ServerStore.Initialized = false`, do: (*handler).consoleSilence},
-	{shape: `var leader = server.ServerStore.Engine.CurrentLeader`, do: doNothing},
-	{shape: `if (leader) leader.StepDown()`, do: (*handler).consoleStepDown},
+	{pattern: `server.ServerStore.InitializationCompleted.Reset(true)`, run: doNothing},
+	{pattern: `server.ServerStore.Initialized = false`, run: (*handler).consoleSilence},
+	{pattern: `var leader = server.ServerStore.Engine.CurrentLeader`, run: doNothing},
+	{pattern: `if (leader) leader.StepDown()`, run: (*handler).consoleStepDown},
 }
 
 func doNothing(*handler, *web.Request, []string) error { return nil }
@@ -45,11 +45,11 @@ func doNothing(*handler, *web.Request, []string) error { return nil }
 // postConsole emulates a script. It matches all statements before it runs any, so a script with an
 // unsupported statement has no effect.
 func (h *handler) postConsole(r *web.Request) error {
-	ofServer, err := r.BoolParam("serverScript")
+	isServerScript, err := r.BoolParam("serverScript")
 	if err != nil {
 		return err
 	}
-	if !ofServer {
+	if !isServerScript {
 		return &web.InvalidError{What: "parameter serverScript", Want: "true; there are no scripts for databases"}
 	}
 	body, err := r.ReadObject()
@@ -73,17 +73,17 @@ func (h *handler) postConsole(r *web.Request) error {
 	}
 	calls := make([]call, len(statements))
 	for i, s := range statements {
-		at, args := matchStatement(s.words)
-		if at < 0 {
+		index, args := matchStatement(s.tokens)
+		if index < 0 {
 			return &web.UnsupportedError{
 				What: "the statement " + web.Truncate(s.text), Hint: "the console runs no code; it knows what test drivers send to form a cluster",
 			}
 		}
-		calls[i] = call{&consoleStatements[at], args}
+		calls[i] = call{&consoleStatements[index], args}
 	}
 	result := "null"
 	for _, c := range calls {
-		if err := c.do(h, r, c.args); err != nil {
+		if err := c.run(h, r, c.args); err != nil {
 			return err
 		}
 		if c.result != "" {
@@ -99,8 +99,8 @@ func (h *handler) postConsole(r *web.Request) error {
 // consoleBootstrap emulates bootstrapping a cluster. A node is already node A of its own cluster
 // from its first start, so this only checks the requested tag.
 func (h *handler) consoleBootstrap(_ *web.Request, args []string) error {
-	if own := h.server.NodeTag(); args[0] != own && len(h.server.Cluster().State().Nodes) == 1 {
-		return &web.InvalidError{What: "the tag of the first node", Value: args[0], Want: own + ", as which it has started"}
+	if ownTag := h.server.NodeTag(); args[0] != ownTag && len(h.server.Cluster().State().Nodes) == 1 {
+		return &web.InvalidError{What: "the tag of the first node", Value: args[0], Want: ownTag + ", as which it has started"}
 	}
 	return nil
 }

@@ -14,9 +14,9 @@ import (
 // patterns in consoleStatements, so whitespace, the style of quotes and the arguments may vary.
 
 // token is a lexical token of a script.
-type word struct {
-	text  string
-	value bool // the token is a string or a number; text excludes the quotes
+type token struct {
+	text    string
+	literal bool // the token is a string or a number; text excludes the quotes
 }
 
 // Placeholders for arguments in a statement pattern.
@@ -27,42 +27,42 @@ const (
 
 // statement is a tokenized statement with its source text.
 type statement struct {
-	words []word
-	text  string
+	tokens []token
+	text   string
 }
 
 // readStatements splits a script into statements at semicolons, and tokenizes each statement.
 func readStatements(script string) (list []statement, err error) {
-	var words []word
+	var tokens []token
 	begin, rest := script, script
 	for {
 		rest = strings.TrimSpace(rest)
 		if rest == "" || rest[0] == ';' {
-			if words != nil {
-				list = append(list, statement{words, strings.TrimSpace(begin[:len(begin)-len(rest)])})
+			if tokens != nil {
+				list = append(list, statement{tokens, strings.TrimSpace(begin[:len(begin)-len(rest)])})
 			}
 			if rest == "" {
 				return list, nil
 			}
-			rest, words = rest[1:], nil
+			rest, tokens = rest[1:], nil
 			begin = rest
 			continue
 		}
-		var w word
-		if w, rest, err = nextWord(rest); err != nil {
+		var tok token
+		if tok, rest, err = nextToken(rest); err != nil {
 			return nil, err
 		}
-		words = append(words, w)
+		tokens = append(tokens, tok)
 	}
 }
 
-func nextWord(text string) (w word, rest string, err error) {
+func nextToken(text string) (tok token, rest string, err error) {
 	if quote := text[0]; quote == '"' || quote == '\'' {
-		value, rest, ended := strings.Cut(text[1:], text[:1])
-		if !ended || strings.Contains(value, `\`) {
-			return w, "", &web.InvalidError{What: "a string in the script", Value: web.Truncate(text), Want: "one that ends, without a backslash"}
+		value, rest, terminated := strings.Cut(text[1:], text[:1])
+		if !terminated || strings.Contains(value, `\`) {
+			return tok, "", &web.InvalidError{What: "a string in the script", Value: web.Truncate(text), Want: "one that ends, without a backslash"}
 		}
-		return word{text: value, value: true}, rest, nil
+		return token{text: value, literal: true}, rest, nil
 	}
 	end := strings.IndexFunc(text, func(c rune) bool { return c != '_' && c != '$' && !unicode.IsLetter(c) && !unicode.IsDigit(c) })
 	switch {
@@ -71,34 +71,34 @@ func nextWord(text string) (w word, rest string, err error) {
 	case end == 0:
 		end = 1 // punctuation
 	}
-	return word{text: text[:end], value: text[0] >= '0' && text[0] <= '9'}, text[end:], nil
+	return token{text: text[:end], literal: text[0] >= '0' && text[0] <= '9'}, text[end:], nil
 }
 
 // patternTokens returns the tokenized pattern of each entry in consoleStatements.
-var scriptWords = sync.OnceValue(func() [][]word {
-	shapes := make([][]word, len(consoleStatements))
+var patternTokens = sync.OnceValue(func() [][]token {
+	patterns := make([][]token, len(consoleStatements))
 	for i, s := range consoleStatements {
-		list, err := readStatements(s.shape)
+		list, err := readStatements(s.pattern)
 		if err != nil || len(list) != 1 {
-			panic(fmt.Sprintf("BUG: %q is not one statement: %v", s.shape, err))
+			panic(fmt.Sprintf("BUG: %q is not one statement: %v", s.pattern, err))
 		}
-		shapes[i] = list[0].words
+		patterns[i] = list[0].tokens
 	}
-	return shapes
+	return patterns
 })
 
 // matchStatement returns the index of the entry in consoleStatements that matches tokens, and the
 // statement's arguments. The index is -1 if no entry matches.
-func matchStatement(words []word) (at int, args []string) {
-	at = slices.IndexFunc(scriptWords(), func(shape []word) bool {
+func matchStatement(tokens []token) (index int, args []string) {
+	index = slices.IndexFunc(patternTokens(), func(pattern []token) bool {
 		args = args[:0]
-		return slices.EqualFunc(words, shape, func(w, want word) bool {
-			isArgument := want.text == anyValue && w.value || want.text == anyBool && !w.value && (w.text == "true" || w.text == "false")
+		return slices.EqualFunc(tokens, pattern, func(tok, want token) bool {
+			isArgument := want.text == anyValue && tok.literal || want.text == anyBool && !tok.literal && (tok.text == "true" || tok.text == "false")
 			if isArgument {
-				args = append(args, w.text)
+				args = append(args, tok.text)
 			}
-			return isArgument || w == want
+			return isArgument || tok == want
 		})
 	})
-	return at, args
+	return index, args
 }

@@ -10,17 +10,17 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-const console = "/admin/console?serverScript=true"
+const consolePath = "/admin/console?serverScript=true"
 
 func scriptBody(script string) string { return `{"Script":` + strconv.Quote(script) + `}` }
 
 // Test drivers form clusters with these scripts. test/e2e covers their effect on several nodes.
-func TestConsole_KnowsTheScriptsOfTestDrivers(t *testing.T) {
+func TestConsole_AcceptsTestDriverScripts(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(script string, result any) {
 		t.Helper()
-		n.Want(http.StatusOK, "POST", console, scriptBody(script)).WantField(t, result, "Result")
+		n.Want(http.StatusOK, "POST", consolePath, scriptBody(script)).WantField(t, result, "Result")
 	}
 	f(`server.ServerStore.EnsureNotPassiveAsync(null, "A").Wait();`, nil)
 	f(` server . ServerStore.EnsureNotPassiveAsync( null,'A' )
@@ -32,13 +32,13 @@ func TestConsole_KnowsTheScriptsOfTestDrivers(t *testing.T) {
 }
 
 // A script with one unsupported statement has no effect at all.
-func TestConsole_RefusesOtherScripts(t *testing.T) {
+func TestConsole_RejectsOtherScripts(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	f := func(status int, script, why string) {
+	f := func(status int, script, wantMessage string) {
 		t.Helper()
 		class := map[int]string{http.StatusBadRequest: "BadRequestException", http.StatusNotImplemented: "NotSupportedException"}
-		n.Want(status, "POST", console, scriptBody(script)).WantError(t, class[status], why)
+		n.Want(status, "POST", consolePath, scriptBody(script)).WantError(t, class[status], wantMessage)
 	}
 	const silence = `server.ServerStore.Initialized = false; `
 	f(http.StatusNotImplemented, silence+`server.ServerStore.DatabasesLandlord.UnloadAll()`, "server.ServerStore.DatabasesLandlord.UnloadAll()")
@@ -57,7 +57,7 @@ func TestConsole_RefusesOtherScripts(t *testing.T) {
 func TestConsole_SilencesANode(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	n.Want(http.StatusOK, "POST", console, scriptBody(`server.ServerStore.InitializationCompleted.Reset(true); server.ServerStore.Initialized = false;
+	n.Want(http.StatusOK, "POST", consolePath, scriptBody(`server.ServerStore.InitializationCompleted.Reset(true); server.ServerStore.Initialized = false;
 		var leader = server.ServerStore.Engine.CurrentLeader; if (leader) leader.StepDown();`))
 	for _, path := range []string{"/databases/db1/stats", "/topology?name=db1", "/databases/nope/stats"} {
 		a := n.Want(http.StatusServiceUnavailable, "GET", path, "")
@@ -75,7 +75,7 @@ func TestConsole_StopsTheProcess(t *testing.T) {
 		o.Stop = func() { stopped++ }
 		return apitest.NewHandler(o)
 	})
-	n.Want(http.StatusOK, "POST", console, scriptBody(`server.Dispose()`))
+	n.Want(http.StatusOK, "POST", consolePath, scriptBody(`server.Dispose()`))
 	if stopped != 1 {
 		t.Errorf("Stop was called %d times, want 1", stopped)
 	}

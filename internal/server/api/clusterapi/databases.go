@@ -39,8 +39,8 @@ func (h *handler) getDatabases(r *web.Request) error {
 	}
 	r.Str(`{"Databases":[`)
 	i, written := 0, 0
-	now := h.server.Cluster().State()
-	for db := range now.Databases() {
+	st := h.server.Cluster().State()
+	for db := range st.Databases() {
 		if !r.Caller.May(access.ReadDatabase, db.Name) {
 			continue
 		}
@@ -57,7 +57,7 @@ func (h *handler) getDatabases(r *web.Request) error {
 		if namesOnly {
 			r.Quote(db.Name)
 		} else {
-			writeDatabaseEntry(r.Response, db, h.summaryOfBackups(now, db))
+			writeDatabaseEntry(r.Response, db, h.backupSummaryJSON(st, db))
 		}
 	}
 	r.Str(`]}`)
@@ -104,7 +104,7 @@ func (h *handler) getDatabaseRecord(r *web.Request) error {
 func writeDatabaseRecord(r *web.Response, db *state.Database) {
 	indexes := db.Field("Indexes")
 	if indexes != nil {
-		indexes = index.ShownMembers(indexes)
+		indexes = index.ClientDefinitionsJSON(indexes)
 	}
 	r.Buf = server.WithRedactedTasks(db).AppendRecord(r.Buf, indexes)
 }
@@ -152,7 +152,7 @@ func (h *handler) putDatabase(r *web.Request) error {
 		return err
 	}
 	h.logIgnored(name, checked.Warnings)
-	return h.putResult(r, name, result, checked.Warnings...)
+	return h.writeDatabaseResult(r, name, result, checked.Warnings...)
 }
 
 // checkRecord validates a database record with dbrecord.Check. It first adds to check the server's
@@ -173,13 +173,13 @@ func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.
 			// The cluster will reject the update, unless it is a retry of one that was applied.
 			return dbrecord.Result{}, nil
 		}
-		check.Stored, check.Shown = stored, server.WithRedactedTasks(stored)
-		check.ShownIndexes = index.ShownMembers(stored.Field("Indexes"))
+		check.Stored, check.ClientView = stored, server.WithRedactedTasks(stored)
+		check.ClientIndexes = index.ClientDefinitionsJSON(stored.Field("Indexes"))
 	}
 	check.Config = h.server.Config()
 	check.CheckPolicy = func(property string, value []byte) error {
-		for file, member := range dbdef.PolicyFields {
-			if member == property {
+		for file, field := range dbdef.PolicyFields {
+			if field == property {
 				_, err := dbdef.CheckPolicy(h.env, file, value)
 				return err
 			}
@@ -195,16 +195,16 @@ func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.
 func (h *handler) definitionChecker(ctx context.Context, record []byte) func(property, name string, value []byte) error {
 	// Indexes can use the server-wide analyzers and those of the record. Malformed ones are left
 	// out.
-	var own struct{ Analyzers map[string]state.Code }
+	var inRecord struct{ Analyzers map[string]state.Code }
 	analyzers := map[string]state.Code{}
-	_ = json.Unmarshal(record, &own)
+	_ = json.Unmarshal(record, &inRecord)
 	_ = json.Unmarshal(h.server.Cluster().State().Code(nil, state.Analyzers), &analyzers)
-	maps.Copy(analyzers, own.Analyzers)
+	maps.Copy(analyzers, inRecord.Analyzers)
 
 	return func(property, name string, value []byte) error {
 		switch property {
 		case "AutoIndexes":
-			_, err := index.ParseAutomatic(value)
+			_, err := index.ParseAutoDefinition(value)
 			return err
 		case "Indexes":
 			d, err := index.ParseDefinition(value)
@@ -236,7 +236,7 @@ func (h *handler) logIgnored(database string, warnings []string) {
 }
 
 // writeDatabaseResult writes the response for a database that was created or changed.
-func (h *handler) putResult(r *web.Request, name string, result cluster.Result, warnings ...string) error {
+func (h *handler) writeDatabaseResult(r *web.Request, name string, result cluster.Result, warnings ...string) error {
 	st := h.server.Cluster().State()
 	db, ok := st.Database(name)
 	if !ok {
@@ -310,7 +310,7 @@ func (h *handler) deleteDatabases(r *web.Request) error {
 // value is a time span or a number of milliseconds. One client sends nanoseconds, so a number that
 // is implausibly large for milliseconds is read as nanoseconds.
 func confirmationWait(v jsondoc.Value) time.Duration {
-	const nanosecondsFrom = 100_000_000
+	const nanosecondsThreshold = 100_000_000
 	f, ok := v.Field("TimeToWaitForConfirmation")
 	if !ok {
 		return 0
@@ -323,7 +323,7 @@ func confirmationWait(v jsondoc.Value) time.Duration {
 	switch {
 	case !ok || n <= 0:
 		return 0
-	case n >= nanosecondsFrom:
+	case n >= nanosecondsThreshold:
 		return timespan.Of(n, time.Nanosecond)
 	}
 	return time.Duration(n) * time.Millisecond
@@ -338,7 +338,7 @@ func namesField(v jsondoc.Value, name string) ([]string, error) {
 	if f.Len() == 0 {
 		return nil, web.FieldError(name, f, "at least one name")
 	}
-	return texts(f, name)
+	return stringItems(f, name)
 }
 
 // nodesField reads FromNodes, which clients send as null, one tag, or an array of tags.
@@ -350,13 +350,13 @@ func nodesField(v jsondoc.Value) ([]string, error) {
 	case f.Kind() == jsondoc.String:
 		return []string{f.Str()}, nil
 	case f.Kind() == jsondoc.Array:
-		return texts(f, "FromNodes")
+		return stringItems(f, "FromNodes")
 	}
 	return nil, &web.InvalidError{What: "property FromNodes of the body", JSON: web.Truncate(string(f.Raw())), Want: "node tags"}
 }
 
 // stringItems returns the items of list, which must all be strings. name is used in errors.
-func texts(list jsondoc.Value, name string) ([]string, error) {
+func stringItems(list jsondoc.Value, name string) ([]string, error) {
 	out := make([]string, 0, list.Len())
 	for item := range list.Items() {
 		if item.Kind() != jsondoc.String {
@@ -437,19 +437,19 @@ func (h *handler) putSettings(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	own, err := state.ParseSettings(settings)
+	parsed, err := state.ParseSettings(settings)
 	if err != nil {
 		return &web.InvalidError{What: "the body", Want: "an object of texts: " + err.Error()}
 	}
-	if _, err := h.server.Config().OfDatabase(own); err != nil {
+	if _, err := h.server.Config().ForDatabase(parsed); err != nil {
 		return err
 	}
 	if _, err := h.server.PutSettings(r.HTTP.Context(), r.RaftRequestID(), state.PutSettings{Name: r.DBName, Settings: settings}); err != nil {
 		return err
 	}
-	if warnings := config.IgnoredInDatabase(own); len(warnings) > 0 {
+	if warnings := config.IgnoredInDatabase(parsed); len(warnings) > 0 {
 		h.logIgnored(r.DBName, warnings)
-		r.SetHeader("Rookery-Warning", strings.Map(web.SanitizeHeaderRune, clipWarnings(warnings)))
+		r.SetHeader("Rookery-Warning", strings.Map(web.SanitizeHeaderRune, joinWarnings(warnings)))
 	}
 	r.NoContent()
 	return nil
@@ -457,7 +457,7 @@ func (h *handler) putSettings(r *web.Request) error {
 
 // joinWarnings joins warnings into a header value. It truncates the result, because proxies limit
 // headers to a few KiB.
-func clipWarnings(warnings []string) string {
+func joinWarnings(warnings []string) string {
 	const bytesMax = 2 << 10
 	text := strings.Join(warnings, "; ")
 	if len(text) > bytesMax {
@@ -489,8 +489,8 @@ type backupSummary struct {
 	Warning     *string
 }
 
-func (h *handler) summaryOfBackups(now *state.State, d *state.Database) []byte {
-	all := h.backups.SavedStatus(now, d)
+func (h *handler) backupSummaryJSON(st *state.State, d *state.Database) []byte {
+	all := h.backups.SavedStatus(st, d)
 	summary := backupSummary{HasSchedule: all.HasSchedule, LastProven: web.NilIfZero(all.LastProven)}
 	if len(all.Warnings) > 0 {
 		summary.Warning = &all.Warnings[0].Text

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestDatabases_LockedOnesStay(t *testing.T) {
+func TestDatabases_LockPreventsDeletion(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusNoContent, "POST", "/admin/databases/set-lock", `{"DatabaseNames":["db1"],"Mode":"PreventDeletesError"}`)

@@ -14,7 +14,7 @@ import (
 const (
 	eventsPageSize = 100
 	// statusEventsMax is the maximum number of events included in the cluster status.
-	statusEvents = 200
+	statusEventsMax = 200
 )
 
 // eventPage is one page of this node's event log.
@@ -62,7 +62,7 @@ func eventQuery(r *web.Request) (eventlog.Query, error) {
 	var err error
 	if kinds := r.Params.Get("kind"); kinds != "" {
 		for text := range strings.SplitSeq(kinds, ",") {
-			kind, err := wordAmong("kind", text, eventlog.Kinds())
+			kind, err := parseEnum("kind", text, eventlog.Kinds())
 			if err != nil {
 				return q, err
 			}
@@ -72,7 +72,7 @@ func eventQuery(r *web.Request) (eventlog.Query, error) {
 		}
 	}
 	if text := r.Params.Get("severity"); text != "" {
-		if q.Severity, err = wordAmong("severity", text, []eventlog.Severity{eventlog.Info, eventlog.Good, eventlog.Warning}); err != nil {
+		if q.Severity, err = parseEnum("severity", text, []eventlog.Severity{eventlog.Info, eventlog.Good, eventlog.Warning}); err != nil {
 			return q, err
 		}
 	}
@@ -86,9 +86,9 @@ func eventQuery(r *web.Request) (eventlog.Query, error) {
 
 // parseEnum returns the element of values that equals text, ignoring case. param names the query
 // parameter in errors.
-func wordAmong[W ~string](param, text string, words []W) (W, error) {
-	names := make([]string, len(words))
-	for i, w := range words {
+func parseEnum[W ~string](param, text string, values []W) (W, error) {
+	names := make([]string, len(values))
+	for i, w := range values {
 		if names[i] = string(w); strings.EqualFold(text, names[i]) {
 			return w, nil
 		}

@@ -17,7 +17,7 @@ import (
 // getInfoTCP returns the TCP address at which workers and other nodes can reach this node. Clients
 // also use it as a health check.
 func (h *handler) getInfoTCP(r *web.Request) error {
-	h.tellPort(r, h.subscriptions.OwnWorkerPort(localAddr(r)))
+	h.writeWorkerPort(r, h.subscriptions.OwnWorkerPort(localAddr(r)))
 	return nil
 }
 
@@ -43,13 +43,13 @@ func (h *handler) getRemoteTaskTCP(r *web.Request) error {
 	if port.Address == "" {
 		return &web.UnsupportedError{What: "a TCP worker on a node without a TCP port, such as an embedded one,", Hint: "use HTTP streaming (POST /databases/{db}/subscriptions/stream)"}
 	}
-	h.tellPort(r, port)
+	h.writeWorkerPort(r, port)
 	return nil
 }
 
 // writeWorkerPort writes the connection details of p. It leaves Urls empty, because clients try
 // those addresses first and swallow their errors.
-func (h *handler) tellPort(r *web.Request, p subscriptions.WorkerPort) {
+func (h *handler) writeWorkerPort(r *web.Request, p subscriptions.WorkerPort) {
 	r.Str(`{"Url":`)
 	if p.Address == "" {
 		r.Str(`null`)
@@ -85,8 +85,8 @@ func (h *handler) addressFor(r *web.Request, p subscriptions.WorkerPort) string 
 		}
 	}
 	host, port, _ := net.SplitHostPort(p.Address)
-	if asked := web.HostOf(r.HTTP.Host); security.IsLoopback(host) && !security.IsLoopback(asked) && !strings.HasSuffix(asked, ".localhost") {
-		return net.JoinHostPort(asked, port)
+	if requestHost := web.HostOf(r.HTTP.Host); security.IsLoopback(host) && !security.IsLoopback(requestHost) && !strings.HasSuffix(requestHost, ".localhost") {
+		return net.JoinHostPort(requestHost, port)
 	}
 	return p.Address
 }

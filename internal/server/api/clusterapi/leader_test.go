@@ -22,7 +22,7 @@ import (
 func TestCluster_WithoutALeader(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
-	clustertest.Found(t, disk, "data/System", "A", state.Node{Tag: "A"}, state.Node{Tag: "B"}, state.Node{Tag: "C"})
+	clustertest.Bootstrap(t, disk, "data/System", "A", state.Node{Tag: "A"}, state.Node{Tag: "B"}, state.Node{Tag: "C"})
 	cfg, _, err := config.Parse([]string{"--DataDir=data", "--Cluster.OperationTimeoutInSec=1"}, nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -32,8 +32,8 @@ func TestCluster_WithoutALeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = s.Close() }()
-	book := logbook.New(slog.DiscardHandler, slog.LevelWarn)
-	handler, got := apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: slog.New(book), Logs: book}), httptest.NewRecorder()
+	logBuffer := logbook.New(slog.DiscardHandler, slog.LevelWarn)
+	handler, got := apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: slog.New(logBuffer), Logs: logBuffer}), httptest.NewRecorder()
 	handler.ServeHTTP(got, httptest.NewRequest(http.MethodPut, "/admin/databases?name=db", strings.NewReader(`{"DatabaseName":"db"}`)))
 	if got.Code != http.StatusServiceUnavailable || !strings.Contains(got.Body.String(), "Cluster.NoLeaderException") {
 		t.Errorf("got %d %s", got.Code, got.Body)

@@ -8,11 +8,11 @@ func (h *handler) drainNode(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	moves, err := r.BoolParam("moveReplicas")
+	moveReplicas, err := r.BoolParam("moveReplicas")
 	if err != nil {
 		return err
 	}
-	if err := h.membership.Drain(r.HTTP.Context(), r.RaftRequestID(), tag, moves); err != nil {
+	if err := h.membership.Drain(r.HTTP.Context(), r.RaftRequestID(), tag, moveReplicas); err != nil {
 		return err
 	}
 	return h.getDrain(r)
@@ -51,5 +51,5 @@ func (h *handler) replaceNode(r *web.Request) error {
 		return err
 	}
 	result, warnings, err := h.membership.ReplaceNode(r.HTTP.Context(), removal, r.Params.Get("url"))
-	return h.memberResult(r, result, err, warnings...)
+	return h.writeMemberResult(r, result, err, warnings...)
 }

@@ -8,16 +8,16 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
-const eventShape = `{Number: int, At: time, Kind: string, Severity: 'Info' | 'Good' | 'Warning', Node?: string, Database?: string, Term?: int, Count?: int, Text: string}`
+const eventSchema = `{Number: int, At: time, Kind: string, Severity: 'Info' | 'Good' | 'Warning', Node?: string, Database?: string, Term?: int, Count?: int, Text: string}`
 
 // withUpdateReasonParams appends to params the query parameters with which clients indicate why
 // they request a topology.
-func updateReasons(before ...openapi.Param) []openapi.Param {
+func withUpdateReasonParams(params ...openapi.Param) []openapi.Param {
 	for reason := range strings.FieldsSeq(`first-topology-update refresh-topology-header timer-callback
 		handle-server-not-responsive handle-unsuccessful-response watch-topology-change topology-change-notification`) {
-		before = append(before, openapi.Param{reason, "string", "accepted and ignored"})
+		params = append(params, openapi.Param{reason, "string", "accepted and ignored"})
 	}
-	return before
+	return params
 }
 
 func (h *handler) nodeRoutes() []web.Route {
@@ -59,7 +59,7 @@ func (h *handler) nodeRoutes() []web.Route {
 			Method: "GET", Path: "/topology", Permission: access.AnyUser,
 			Handler: h.getDatabaseTopology,
 			Summary: "Returns the topology of a database.",
-			Query: updateReasons(web.DatabaseNameParam,
+			Query: withUpdateReasonParams(web.DatabaseNameParam,
 				openapi.Param{"applicationIdentifier", "string", "who asks; means nothing to the server"},
 				openapi.Param{"private", "bool", "accepted and ignored"},
 			),
@@ -69,7 +69,7 @@ func (h *handler) nodeRoutes() []web.Route {
 			Method: "GET", Path: "/cluster/topology", Permission: access.AnyUser,
 			Handler: h.getClusterTopology,
 			Summary: "Returns the cluster topology.",
-			Query:   updateReasons(openapi.Param{"tag", "string", "accepted and ignored"}),
+			Query:   withUpdateReasonParams(openapi.Param{"tag", "string", "accepted and ignored"}),
 			Responses: []string{`200 {Topology: {TopologyId: string, AllNodes: {[tag]: string}, Members: {[tag]: string}, Promotables: {[tag]: string}, Watchers: {[tag]: string},
 				LastNodeId: string, Etag: int}, Etag: int, Leader: string | null, NodeTag: string, CurrentState: string, CurrentTerm: int, Status: object, ...}`},
 		},
@@ -98,7 +98,7 @@ func (h *handler) nodeRoutes() []web.Route {
 				Rehabs: string[], Leaving: string[], ReplicationFactor: int, DynamicNodesDistribution: bool, SurvivesNodeLoss: bool,
 				CatchingUp: {Node: string, Role: 'Promotable' | 'Rehab', Mentor: string | null, Replaces: string | null, Status: ReplicaStatus, Reason: string | null}[],
 				Links: {From: string, To: string, Connected: bool, Pending: int, PendingBytes: int, LagInMs: int, Reason: string | null}[]}[],
-				Events: ` + eventShape + `[]}`},
+				Events: ` + eventSchema + `[]}`},
 		},
 		{
 			Method: "GET", Path: "/admin/cluster/events", Permission: access.Operate,
@@ -115,7 +115,7 @@ func (h *handler) nodeRoutes() []web.Route {
 				{"database", "string", "only events about this database"},
 				{"text", "string", "only events that contain this text, case-insensitive"},
 			},
-			Responses: []string{`200 {NodeTag: string, Started: time, Last: int, Saved: int, Error: string | null, More: bool, Results: ` + eventShape + `[]}`},
+			Responses: []string{`200 {NodeTag: string, Started: time, Last: int, Saved: int, Error: string | null, More: bool, Results: ` + eventSchema + `[]}`},
 		},
 		{
 			Method: "GET", Path: "/admin/cluster/log", Permission: access.Operate,

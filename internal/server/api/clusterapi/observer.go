@@ -20,10 +20,10 @@ func (h *handler) getDecisions(r *web.Request) error {
 		Database, Node  *string
 		Reason, Message string
 	}
-	now, lead, only := h.server.Cluster().State(), h.server.Cluster().Leadership(), r.Params.Get("database")
+	st, lead, database := h.server.Cluster().State(), h.server.Cluster().Leadership(), r.Params.Get("database")
 	list := []decision{}
-	for _, d := range slices.Backward(now.Decisions()) {
-		if only == "" || state.Key(only) == state.Key(d.Database) {
+	for _, d := range slices.Backward(st.Decisions()) {
+		if database == "" || state.Key(database) == state.Key(d.Database) {
 			list = append(list, decision{
 				Index: d.Index, Term: d.Term, Date: d.At, Action: d.Action, Database: web.NilIfEmpty(d.Database), Node: web.NilIfEmpty(d.Node), Reason: d.Reason, Message: d.Text(),
 			})
@@ -34,12 +34,12 @@ func (h *handler) getDecisions(r *web.Request) error {
 		Term        uint64
 		Suspended   bool
 		ObserverLog []decision
-	}{web.NilIfEmpty(lead.Leader), lead.Term, now.ObserverSuspended(), list})
+	}{web.NilIfEmpty(lead.Leader), lead.Term, st.ObserverSuspended(), list})
 }
 
 // suspendObserver suspends or resumes the observer's changes to database groups.
 func (h *handler) suspendObserver(r *web.Request) error {
-	suspended, err := switchParam(r, "value")
+	suspended, err := requiredBoolParam(r, "value")
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (h *handler) setDynamicDistribution(r *web.Request) error {
 	if !r.Params.Has(param) && r.Params.Has("enable") { // Clients differ in the name of the parameter.
 		param = "enable"
 	}
-	enabled, err := switchParam(r, param)
+	enabled, err := requiredBoolParam(r, param)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (h *handler) setDynamicDistribution(r *web.Request) error {
 }
 
 // requiredBoolParam is like Request.BoolParam, but returns an error if the parameter is missing.
-func switchParam(r *web.Request, name string) (bool, error) {
+func requiredBoolParam(r *web.Request, name string) (bool, error) {
 	if r.Params.Get(name) == "" {
 		return false, &web.InvalidError{What: "parameter " + name, Want: "true or false"}
 	}
@@ -92,14 +92,14 @@ func (h *handler) getMaintenanceStats(r *web.Request) error {
 		ReportedAt *time.Time
 		Databases  map[string]replica
 	}
-	o, told := h.monitor.ClusterOverview(), map[string]node{}
+	o, stats := h.monitor.ClusterOverview(), map[string]node{}
 	for i, n := range o.Nodes {
-		one := node{Status: "Ok", ReportedAt: web.NilIfZero(n.Heard), Databases: map[string]replica{}}
+		entry := node{Status: "Ok", ReportedAt: web.NilIfZero(n.LastReport), Databases: map[string]replica{}}
 		switch {
 		case o.State.Nodes[i].IsAway():
-			one.Status = "Away"
+			entry.Status = "Away"
 		case h.monitor.IsSuspect(n):
-			one.Status = "Suspect"
+			entry.Status = "Suspect"
 		}
 		for d := range o.State.Databases() {
 			if !d.Topology.Has(n.Tag) {
@@ -107,14 +107,14 @@ func (h *handler) getMaintenanceStats(r *web.Request) error {
 			}
 			status, problem := replicaStatus(&o, d, n.Tag)
 			rep := replica{Role: replicaRole(d, n.Tag), Status: status, Error: web.NilIfEmpty(problem)}
-			if j := slices.IndexFunc(n.Record.Databases, func(said peers.Database) bool { return said.Name == d.Name }); j >= 0 {
+			if j := slices.IndexFunc(n.Record.Databases, func(reported peers.Database) bool { return reported.Name == d.Name }); j >= 0 {
 				rep.LastEtag, rep.Documents = n.Record.Databases[j].Etag, n.Record.Databases[j].Documents
 			}
-			one.Databases[d.Name] = rep
+			entry.Databases[d.Name] = rep
 		}
-		told[n.Tag] = one
+		stats[n.Tag] = entry
 	}
-	return r.JSON(told)
+	return r.JSON(stats)
 }
 
 func replicaRole(d *state.Database, tag string) string {
@@ -128,27 +128,27 @@ func replicaRole(d *state.Database, tag string) string {
 }
 
 func replicaStatus(o *monitor.ClusterOverview, d *state.Database, tag string) (status state.ReplicaStatus, problem string) {
-	decided, _ := o.State.Node(tag)
+	member, _ := o.State.Node(tag)
 	n, _ := o.Node(tag)
-	if !n.Responds || decided.IsAway() && !n.Heard.After(decided.AwaySince) {
+	if !n.Responsive || member.IsAway() && !n.LastReport.After(member.AwaySince) {
 		return state.StatusNotResponding, ""
 	}
 	return observer.StatusOf(d, tag, &n.Record)
 }
 
 // catchUpStatus describes a promotable or rehab replica in the cluster status.
-type catchingUp struct {
+type catchUpStatus struct {
 	Node, Role       string
 	Mentor, Replaces *string
 	Status           state.ReplicaStatus
 	Reason           *string // why the replica was demoted
 }
 
-func catchingUpIn(o *monitor.ClusterOverview, d *state.Database) []catchingUp {
-	list := []catchingUp{}
+func catchUpStatuses(o *monitor.ClusterOverview, d *state.Database) []catchUpStatus {
+	list := []catchUpStatus{}
 	for _, tag := range slices.Concat(d.Topology.Promotables, d.Topology.Rehabs) {
 		status, _ := replicaStatus(o, d, tag)
-		list = append(list, catchingUp{
+		list = append(list, catchUpStatus{
 			Node: tag, Role: replicaRole(d, tag), Mentor: web.NilIfEmpty(o.State.Mentor(d, tag)), Replaces: web.NilIfEmpty(d.Topology.Replacements[tag]),
 			Status: status, Reason: web.NilIfEmpty(d.Topology.Demotions[tag].Reason),
 		})

@@ -12,7 +12,7 @@ import (
 
 // requestedOperation returns the operation that the id parameter selects. An operation that the
 // caller may not see is reported as missing.
-func (h *handler) namedOperation(r *web.Request) (operation.Status, error) {
+func (h *handler) requestedOperation(r *web.Request) (operation.Status, error) {
 	id, err := r.OperationID()
 	if err != nil {
 		return operation.Status{}, err
@@ -36,7 +36,7 @@ func (h *handler) getNextOperationID(r *web.Request) error {
 
 // getOperationState returns the progress or the outcome of an operation.
 func (h *handler) getOperationState(r *web.Request) error {
-	s, err := h.namedOperation(r)
+	s, err := h.requestedOperation(r)
 	if err != nil {
 		s, err = h.backupOperation(r, err, false)
 	}
@@ -54,7 +54,7 @@ func (h *handler) getOperations(r *web.Request) error {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		if err := h.operationEntry(r, s); err != nil {
+		if err := h.writeOperationEntry(r, s); err != nil {
 			return err
 		}
 	}
@@ -62,7 +62,7 @@ func (h *handler) getOperations(r *web.Request) error {
 	return nil
 }
 
-func (h *handler) operationEntry(r *web.Request, s operation.Status) error {
+func (h *handler) writeOperationEntry(r *web.Request, s operation.Status) error {
 	r.IntField(`{"Id":`, int64(s.ID))
 	r.Str(`,"Kind":`)
 	r.Quote(s.Kind)
@@ -89,7 +89,7 @@ func (h *handler) operationEntry(r *web.Request, s operation.Status) error {
 // killOperation requests the cancellation of an operation. The operation's state shows whether it
 // took effect.
 func (h *handler) killOperation(r *web.Request) error {
-	s, err := h.namedOperation(r)
+	s, err := h.requestedOperation(r)
 	if err == nil {
 		err = h.server.Operations().Kill(r.OperationScope(), s.ID)
 	} else {
@@ -106,10 +106,10 @@ func (h *handler) killOperation(r *web.Request) error {
 // that is missing on this node may be a backup on the node that owns the backup task, so it looks
 // there, and cancels the operation if cancel is set. It returns lookupErr if that is another kind
 // of error, or if the caller is not an administrator of the request's database.
-func (h *handler) backupOperation(r *web.Request, missing error, cancels bool) (operation.Status, error) {
-	if r.DB == nil || !web.IsError[*operation.MissingError](missing) || !r.Caller.May(access.AdminDatabase, r.DBName) {
-		return operation.Status{}, missing
+func (h *handler) backupOperation(r *web.Request, lookupErr error, cancel bool) (operation.Status, error) {
+	if r.DB == nil || !web.IsError[*operation.MissingError](lookupErr) || !r.Caller.May(access.AdminDatabase, r.DBName) {
+		return operation.Status{}, lookupErr
 	}
 	id, _ := r.OperationID() // requestedOperation has already validated the ID
-	return h.backups.Operation(r.HTTP.Context(), r.DBName, id, cancels)
+	return h.backups.Operation(r.HTTP.Context(), r.DBName, id, cancel)
 }

@@ -16,7 +16,7 @@ import (
 
 // startOperation starts an operation of database, or of the server if database is empty, and
 // returns its ID.
-func start(n *apitest.Node, database string, work operation.Work) string {
+func startOperation(n *apitest.Node, database string, work operation.Work) string {
 	n.T.Helper()
 	id, err := n.Server.Operations().Start(operation.Spec{Database: database, Kind: "Test", Description: "of a test"}, work)
 	if err != nil {
@@ -37,8 +37,8 @@ func TestCompact_ThroughTheAPI(t *testing.T) {
 	s := n.AwaitOperation("/operations", a.Get(t, "OperationId"))
 	s.WantField(t, "Completed", "Status")
 	got, _ := s.Get(t, "Result", "BytesAfter").(float64)
-	if had, _ := s.Get(t, "Result", "BytesBefore").(float64); got <= 0 || got >= had {
-		t.Errorf("sizes %v and %v in %s", had, got, s.Body)
+	if sizeBefore, _ := s.Get(t, "Result", "BytesBefore").(float64); got <= 0 || got >= sizeBefore {
+		t.Errorf("sizes %v and %v in %s", sizeBefore, got, s.Body)
 	}
 	s.WantField(t, "putting the copy in place", "Progress", "Message")
 	if after := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/7", ""); after.Body != before.Body || after.Header.Get("ETag") != before.Header.Get("ETag") {
@@ -55,7 +55,7 @@ func TestCompact_ThroughTheAPI(t *testing.T) {
 	n.Want(http.StatusServiceUnavailable, "POST", "/admin/compact", `{"DatabaseName":"nope","Documents":true}`).WantError(t, "DatabaseDoesNotExistException", "nope")
 }
 
-func TestCompact_BuildsIndexesInNewFiles(t *testing.T) {
+func TestCompact_RebuildsIndexesSideBySide(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"pad":"x"}`)
@@ -70,7 +70,7 @@ func TestCompact_BuildsIndexesInNewFiles(t *testing.T) {
 }
 
 // Requests during a compaction are rejected with a Retry-After header.
-func TestCompact_RequestsMeanwhileAreToldToComeBack(t *testing.T) {
+func TestCompact_ConcurrentRequestsGetRetryAfter(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
@@ -93,30 +93,30 @@ func TestCompact_RequestsMeanwhileAreToldToComeBack(t *testing.T) {
 // on outcome.
 func holdCompaction(n *apitest.Node, name string) (release chan struct{}, outcome chan error) {
 	release, outcome = make(chan struct{}), make(chan error, 1)
-	begun := make(chan struct{})
+	started := make(chan struct{})
 	var once sync.Once
 	go func() {
 		_, err := n.Server.Compact(context.Background(), name, func(database.CompactionProgress) {
-			once.Do(func() { close(begun); <-release })
+			once.Do(func() { close(started); <-release })
 		})
 		outcome <- err
 	}()
-	<-begun
+	<-started
 	return release, outcome
 }
 
-func TestOperations_EndsAsClientsReadThem(t *testing.T) {
+func TestOperations_ReportFinalStatesInClientFormat(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const path = "/databases/db1/operations"
-	broken := start(n, "db1", func(context.Context, func(any)) (any, error) { return nil, errors.New("why") })
-	wantEnd(n, path, broken, "Faulted")
+	broken := startOperation(n, "db1", func(context.Context, func(any)) (any, error) { return nil, errors.New("why") })
+	wantFinalStatus(n, path, broken, "Faulted")
 	a := n.Want(http.StatusOK, "GET", path+"/state?id="+broken, "")
 	a.WantField(t, 500.0, "Result", "StatusCode")
 	a.WantField(t, "Raven.Client.Exceptions.RavenException: why", "Result", "Error")
 	a.WantField(t, "Raven.Client.Documents.Operations.OperationExceptionResult, Raven.Client", "Result", "$type")
 
-	endless := start(n, "db1", func(ctx context.Context, report func(any)) (any, error) {
+	endless := startOperation(n, "db1", func(ctx context.Context, report func(any)) (any, error) {
 		report(map[string]int{"Processed": 3, "Total": 10})
 		<-ctx.Done()
 		return nil, ctx.Err()
@@ -124,7 +124,7 @@ func TestOperations_EndsAsClientsReadThem(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", "/operations/state?id="+endless, "")
 	n.Want(http.StatusNotFound, "POST", "/admin/operations/kill?id="+endless, "")
 	n.Want(http.StatusNoContent, "POST", path+"/kill?id="+endless, "")
-	wantEnd(n, path, endless, "Canceled")
+	wantFinalStatus(n, path, endless, "Canceled")
 	n.Want(http.StatusOK, "GET", path+"/state?id="+endless, "", "Raven-Client-Version", "4.2.103").WantField(t, "Cancelled", "Status")
 	n.Want(http.StatusOK, "GET", path+"/state?id="+endless, "", "Raven-Client-Version", "5.4.3").WantField(t, 3.0, "Progress", "Processed")
 
@@ -141,7 +141,7 @@ func TestOperations_EndsAsClientsReadThem(t *testing.T) {
 }
 
 // wantFinalStatus waits for an operation to end, and checks that its status is want.
-func wantEnd(n *apitest.Node, path, id, want string) {
+func wantFinalStatus(n *apitest.Node, path, id, want string) {
 	n.T.Helper()
 	for {
 		a := n.Want(http.StatusOK, "GET", path+"/state?id="+id, "")

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestPutDatabase_RefusesWhatItWouldIgnore(t *testing.T) {
+func TestPutDatabase_RejectsUnsupportedAndInvalidProperties(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(record string, status int, want string) {
@@ -80,7 +80,7 @@ func TestPutDatabase_AcceptsDefaultsAndWarns(t *testing.T) {
 	}
 }
 
-func TestPutDatabase_WarnsAboutPartsWithoutEffect(t *testing.T) {
+func TestPutDatabase_WarnsAboutIgnoredProperties(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	count := 0
@@ -108,7 +108,7 @@ func TestPutDatabase_WarnsAboutPartsWithoutEffect(t *testing.T) {
 	f(`"TruncatedClusterTransactionIndex":7`, "property TruncatedClusterTransactionIndex")
 }
 
-func TestPutDatabase_KeepsWhatAnEarlierReleaseStored(t *testing.T) {
+func TestPutDatabase_AcceptsUnchangedLegacyProperties(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const old = `{"Disabled":true,"DataArchival":{"Disabled":false,"ArchiveFrequencyInSec":60},"Sharding":{"Shards":{"0":{}}},

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestDescriptions_OfASecuredCluster(t *testing.T) {
+func TestDescriptions_MatchSecuredClusterResponses(t *testing.T) {
 	t.Parallel()
 	a := apitest.StartFullNode(t)
 	apitest.WantAsAdmin(t, a, http.StatusCreated, "PUT", "/admin/databases?name=db1", `{}`)

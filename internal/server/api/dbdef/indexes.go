@@ -14,26 +14,26 @@ import (
 
 // SaveIndexes validates index definitions and saves those that changed in the database record. It
 // returns the Raft index of the change, or the current index if nothing changed.
-func SaveIndexes(env *web.Env, r *web.Request, list []*index.Definition) (decided uint64, err error) {
+func SaveIndexes(env *web.Env, r *web.Request, list []*index.Definition) (raftIndex uint64, err error) {
 	set := r.DB.Indexes()
 	for _, d := range list {
 		if err := set.Check(d); err != nil {
 			return 0, &CompileError{Name: d.Name, Cause: err}
 		}
 	}
-	decided = env.Server.Cluster().State().Index
-	changed, err := set.Changes(list)
+	raftIndex = env.Server.Cluster().State().Index
+	changed, err := set.FilterChanged(list)
 	if err != nil {
 		return 0, err
 	}
 	if len(changed) > 0 {
-		result, err := ProposeIndexes(env, r, state.PutIndexes{Static: index.Members(changed)})
+		result, err := ProposeIndexes(env, r, state.PutIndexes{Static: index.DefinitionsJSON(changed)})
 		if err != nil {
 			return 0, err
 		}
-		decided = result.Index
+		raftIndex = result.Index
 	}
-	return decided, nil
+	return raftIndex, nil
 }
 
 // ParseIndexes parses a body of the form {"Indexes":[...]}.

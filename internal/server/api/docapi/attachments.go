@@ -14,8 +14,8 @@ import (
 )
 
 // attachmentParams reads the document ID and the attachment name from the query string.
-func attachmentName(r *web.Request) (id, name string, err error) {
-	if id, err = needID(r); err != nil {
+func attachmentParams(r *web.Request) (id, name string, err error) {
+	if id, err = requiredID(r); err != nil {
 		return "", "", err
 	}
 	if name = r.Params.Get("name"); name == "" {
@@ -26,7 +26,7 @@ func attachmentName(r *web.Request) (id, name string, err error) {
 
 // putAttachment stores the request body, of any length, as an attachment of a document.
 func (h *handler) putAttachment(r *web.Request) error {
-	id, name, err := attachmentName(r)
+	id, name, err := attachmentParams(r)
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func writeAttachmentDetails(r *web.Response, documentID string, a *bundle.Attach
 
 // deleteAttachment deletes an attachment. It succeeds even if the attachment does not exist.
 func (h *handler) deleteAttachment(r *web.Request) error {
-	id, name, err := attachmentName(r)
+	id, name, err := attachmentParams(r)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (h *handler) deleteAttachment(r *web.Request) error {
 
 // getAttachment responds with the content of an attachment, or a range of it.
 func (h *handler) getAttachment(r *web.Request) error {
-	id, name, err := attachmentName(r)
+	id, name, err := attachmentParams(r)
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (h *handler) getAttachment(r *web.Request) error {
 
 // postAttachment is like getAttachment, but the body can select the attachment of a revision.
 func (h *handler) postAttachment(r *web.Request) error {
-	id, name, err := attachmentName(r)
+	id, name, err := attachmentParams(r)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (h *handler) postAttachment(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	ref, err := attachmentRefOf(body, id, name)
+	ref, err := parseAttachmentRef(body, id, name)
 	if err != nil {
 		return err
 	}
@@ -108,14 +108,14 @@ func (h *handler) postAttachment(r *web.Request) error {
 
 // attachmentRef identifies an attachment of a document or of one of its revisions.
 type attachmentRef struct {
-	id, name   string
-	ofRevision bool
-	vector     string // identifies the revision, if ofRevision is set
+	id, name     string
+	ofRevision   bool
+	changeVector string // identifies the revision, if ofRevision is set
 }
 
 // parseAttachmentRef reads the properties Type and ChangeVector of v, which select the document or
 // one of its revisions.
-func attachmentRefOf(v jsondoc.Value, id, name string) (attachmentRef, error) {
+func parseAttachmentRef(v jsondoc.Value, id, name string) (attachmentRef, error) {
 	ref := attachmentRef{id: id, name: name}
 	typ, err := web.StringField(v, "Type")
 	if err != nil {
@@ -126,7 +126,7 @@ func attachmentRefOf(v jsondoc.Value, id, name string) (attachmentRef, error) {
 		return ref, nil
 	case "Revision":
 		ref.ofRevision = true
-		ref.vector, err = web.StringField(v, "ChangeVector")
+		ref.changeVector, err = web.StringField(v, "ChangeVector")
 		return ref, err
 	}
 	return ref, &web.InvalidError{What: "property Type", Value: typ, Want: "Document or Revision"}
@@ -135,7 +135,7 @@ func attachmentRefOf(v jsondoc.Value, id, name string) (attachmentRef, error) {
 // find looks up the attachment. ok is false if it does not exist.
 func (ref *attachmentRef) find(tx *storage.ReadTx, store *bundle.Store) (a bundle.Attachment, ok bool, err error) {
 	if ref.ofRevision {
-		return store.AttachmentOfRevision(tx, ref.id, ref.name, ref.vector)
+		return store.AttachmentOfRevision(tx, ref.id, ref.name, ref.changeVector)
 	}
 	return store.Attachment(tx, ref.id, ref.name)
 }
@@ -184,16 +184,16 @@ func sendAttachment(r *web.Request, ref attachmentRef) error {
 	if a.ContentType != "" {
 		header["Content-Type"] = []string{a.ContentType}
 	}
-	wanted := r.HTTP.Header.Get("Range")
-	if !strings.HasPrefix(wanted, "bytes=") { // A range in an unknown unit is ignored (RFC 9110, section 14.2).
+	rangeHeader := r.HTTP.Header.Get("Range")
+	if !strings.HasPrefix(rangeHeader, "bytes=") { // A range in an unknown unit is ignored (RFC 9110, section 14.2).
 		r.HTTP.Header.Del("Range")
 	}
 	r.HeadersSent = true
 	w := rangeWriter{ResponseWriter: r.Writer}
 	http.ServeContent(&w, r.HTTP, "", time.Time{}, content)
-	if w.refused {
+	if w.unsatisfiable {
 		r.HeadersSent = false
-		return &RangeError{wanted: wanted, length: a.Length}
+		return &RangeError{header: rangeHeader, length: a.Length}
 	}
 	return content.Err()
 }
@@ -202,17 +202,17 @@ func sendAttachment(r *web.Request, ref attachmentRef) error {
 // so that the caller can return a JSON error instead.
 type rangeWriter struct {
 	http.ResponseWriter
-	refused bool
+	unsatisfiable bool
 }
 
 func (w *rangeWriter) WriteHeader(status int) {
-	if w.refused = status == http.StatusRequestedRangeNotSatisfiable; !w.refused {
+	if w.unsatisfiable = status == http.StatusRequestedRangeNotSatisfiable; !w.unsatisfiable {
 		w.ResponseWriter.WriteHeader(status)
 	}
 }
 
 func (w *rangeWriter) Write(b []byte) (int, error) {
-	if w.refused {
+	if w.unsatisfiable {
 		return len(b), nil
 	}
 	return w.ResponseWriter.Write(b)

@@ -102,7 +102,7 @@ func readAttachmentRefs(r *web.Request) ([]attachmentRef, error) {
 		if id == "" || name == "" {
 			return nil, &web.InvalidError{What: "an entry of Attachments", JSON: web.Truncate(string(item.Raw())), Want: "an object with DocumentId and Name"}
 		}
-		ref, err := attachmentRefOf(item, id, name)
+		ref, err := parseAttachmentRef(item, id, name)
 		if err != nil {
 			return nil, err
 		}

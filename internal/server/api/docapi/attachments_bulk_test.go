@@ -10,7 +10,7 @@ import (
 
 // A bulk request returns one stream: the metadata of each attachment, then the contents of those
 // that exist.
-func TestAttachments_ManyAtOnce(t *testing.T) {
+func TestAttachments_BulkReturnsMetadataThenContents(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const path = "/databases/db1/attachments"
@@ -19,14 +19,14 @@ func TestAttachments_ManyAtOnce(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", path+"?id=a&name=two", "second content")
 	a := n.Want(http.StatusOK, "POST", path+"/bulk",
 		`{"Attachments":[{"DocumentId":"a","Name":"two"},{"DocumentId":"a","Name":"none"},{"DocumentId":"a","Name":"one"}]}`)
-	at := 0
+	offset := 0
 	for _, part := range []string{`"Name":"two"`, `,null,`, `"Name":"one"`, "second content", "first content"} {
-		i := strings.Index(a.Body[at:], part)
+		i := strings.Index(a.Body[offset:], part)
 		if i < 0 {
-			t.Fatalf("no %q after byte %d of %s", part, at, a.Body)
+			t.Fatalf("no %q after byte %d of %s", part, offset, a.Body)
 		}
-		at += i
+		offset += i
 	}
-	on, _ := n.LeaseSnapshot()
-	n.Want(http.StatusBadRequest, "GET", path+"?id=a&name=one", "", on...).WantError(t, "BadRequestException", "Rookery-Snapshot")
+	snapshotHeader, _ := n.LeaseSnapshot()
+	n.Want(http.StatusBadRequest, "GET", path+"?id=a&name=one", "", snapshotHeader...).WantError(t, "BadRequestException", "Rookery-Snapshot")
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-const attachments = "/databases/db1/attachments"
+const attachmentsPath = "/databases/db1/attachments"
 
 // multipartBatch builds a multipart body with the commands, followed by the attachment contents.
-func form(commands string, contents ...string) (body, contentType string) {
+func multipartBatch(commands string, contents ...string) (body, contentType string) {
 	var b bytes.Buffer
 	w := multipart.NewWriter(&b)
 	_ = w.WriteField("main", `{"Commands":[`+commands+`]}`) // writes to a bytes.Buffer cannot fail
@@ -28,7 +28,7 @@ func form(commands string, contents ...string) (body, contentType string) {
 }
 
 // A malformed form stores nothing, and the error gives the reason.
-func TestBulkDocs_RefusesOddForms(t *testing.T) {
+func TestBulkDocs_RejectsMalformedForms(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	defer n.CheckStorage()
@@ -40,53 +40,53 @@ func TestBulkDocs_RefusesOddForms(t *testing.T) {
 		n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "CountOfUniqueAttachments")
 	}
 	const bad = "BadRequestException"
-	body, contentType := form(commands)
+	body, contentType := multipartBatch(commands)
 	f(400, bad, "contents for 0 of 1", body, contentType)
-	body, contentType = form(commands, "x", "y")
+	body, contentType = multipartBatch(commands, "x", "y")
 	f(400, bad, "more parts than its 1", body, contentType)
-	body, contentType = form(commands, strings.Repeat("long", 300_000))
+	body, contentType = multipartBatch(commands, strings.Repeat("long", 300_000))
 	f(400, bad, "read request body", body[:len(body)-90], contentType) // truncated in the content
 	f(400, bad, "form-data", body[:20], contentType)                   // truncated in the first part's header
 	f(400, bad, "no boundary", body, "multipart/form-data")
 	f(400, bad, "no first part", body, "multipart/form-data; boundary=other")
 	f(400, bad, "not main", strings.Replace(body, `"main"`, `"other"`, 1), contentType)
 	f(400, bad, "a part of a multipart/form-data body", `{"Commands":[`+commands+`]}`, "text/json")
-	body, contentType = form(commands+`,{"Type":"AttachmentPUT","Id":"nobody","Name":"x"}`, "x", "y")
+	body, contentType = multipartBatch(commands+`,{"Type":"AttachmentPUT","Id":"nobody","Name":"x"}`, "x", "y")
 	f(500, "DocumentDoesNotExistException", "nobody", body, contentType)
 }
 
 // A copy cannot overwrite an existing attachment, and the error says so.
-func TestBulkDocs_CopiesOntoNothing(t *testing.T) {
+func TestBulkDocs_CopyRejectsExistingAttachmentName(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	body, contentType := form(`{"Type":"PUT","Id":"a","Document":{}},{"Type":"AttachmentPUT","Id":"a","Name":"x"}`, "content")
+	body, contentType := multipartBatch(`{"Type":"PUT","Id":"a","Document":{}},{"Type":"AttachmentPUT","Id":"a","Name":"x"}`, "content")
 	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, body, "Content-Type", contentType)
 	n.Want(http.StatusConflict, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"AttachmentCOPY","Id":"a","Name":"x","DestinationId":"a","DestinationName":"X"}]}`).
 		WantError(t, "ConcurrencyException", "but was expected not to be there")
 }
 
 // An attachment can refer to a document of the same batch whose ID the server completes.
-func TestBulkDocs_AttachesToCompletedIDs(t *testing.T) {
+func TestBulkDocs_AttachesToServerGeneratedIDs(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	defer n.CheckStorage()
-	body, contentType := form(`{"Type":"PUT","Id":"users/","Document":{}},{"Type":"AttachmentPUT","Id":"users/","Name":"x"}`, "content")
+	body, contentType := multipartBatch(`{"Type":"PUT","Id":"users/","Document":{}},{"Type":"AttachmentPUT","Id":"users/","Name":"x"}`, "content")
 	a := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, body, "Content-Type", contentType)
 	id, _ := a.Get(t, "Results", 0, "@id").(string)
 	a.WantField(t, id, "Results", 1, "Id")
-	if got := n.Want(http.StatusOK, "GET", attachments+"?name=X&id="+id, ""); got.Body != "content" || got.Header["Content-Type"] != nil {
+	if got := n.Want(http.StatusOK, "GET", attachmentsPath+"?name=X&id="+id, ""); got.Body != "content" || got.Header["Content-Type"] != nil {
 		t.Errorf("got %q, %v", got.Body, got.Header)
 	}
 }
 
 // An attachment uploaded by another user may be a page with scripts.
-func TestAttachments_RunNothingInABrowser(t *testing.T) {
+func TestAttachments_BlockScriptsInBrowsers(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	defer n.CheckStorage()
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
-	n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=x.html&contentType=text/html", "<script>1</script>")
-	got := n.Want(http.StatusOK, "GET", attachments+"?id=a&name=x.html", "").Header
+	n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=x.html&contentType=text/html", "<script>1</script>")
+	got := n.Want(http.StatusOK, "GET", attachmentsPath+"?id=a&name=x.html", "").Header
 	if policy := got.Get("Content-Security-Policy"); !strings.Contains(policy, "script-src 'none'") || got.Get("X-Content-Type-Options") != "nosniff" {
 		t.Errorf("got %v", got)
 	}
@@ -97,14 +97,14 @@ func TestAttachments_Ranges(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
-	n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=x", `0123456789`)
-	f := func(status int, wanted, body string) {
+	n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=x", `0123456789`)
+	f := func(status int, rangeHeader, body string) {
 		t.Helper()
-		a := n.Want(status, "GET", attachments+"?id=a&name=x", "", "Range", wanted)
+		a := n.Want(status, "GET", attachmentsPath+"?id=a&name=x", "", "Range", rangeHeader)
 		if status == http.StatusRequestedRangeNotSatisfiable {
 			a.WantError(t, "BadRequestException", body)
 		} else if a.Body != body {
-			t.Errorf("%s: got %q, want %q", wanted, a.Body, body)
+			t.Errorf("%s: got %q, want %q", rangeHeader, a.Body, body)
 		}
 	}
 	f(206, "bytes=2-4", "234")
@@ -116,14 +116,14 @@ func TestAttachments_Ranges(t *testing.T) {
 }
 
 // A bulk response has one part with the metadata, and one part for each attachment that exists.
-func TestAttachments_ComeTogether(t *testing.T) {
+func TestAttachments_BulkResponseIsMultipart(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
-	n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=x&contentType=text/x", `first`)
-	n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=y", ``)
-	a := n.Want(http.StatusOK, "POST", attachments+"/bulk", `{"Attachments":[{"DocumentId":"a","Name":"x"},{"DocumentId":"a","Name":"z"},{"DocumentId":"a","Name":"y"}]}`)
-	n.Want(http.StatusBadRequest, "POST", attachments+"/bulk", `{"Attachments":[{"DocumentId":"a"}]}`).WantError(t, "BadRequestException", "DocumentId and Name")
+	n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=x&contentType=text/x", `first`)
+	n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=y", ``)
+	a := n.Want(http.StatusOK, "POST", attachmentsPath+"/bulk", `{"Attachments":[{"DocumentId":"a","Name":"x"},{"DocumentId":"a","Name":"z"},{"DocumentId":"a","Name":"y"}]}`)
+	n.Want(http.StatusBadRequest, "POST", attachmentsPath+"/bulk", `{"Attachments":[{"DocumentId":"a"}]}`).WantError(t, "BadRequestException", "DocumentId and Name")
 	_, params, err := mime.ParseMediaType(a.Header.Get("Content-Type"))
 	if err != nil {
 		t.Fatal(err)

@@ -11,21 +11,21 @@ import (
 // This file decodes the attachment commands of a batch.
 
 // attachmentFields reads the properties that all attachment commands share.
-func attachmentMembers(v jsondoc.Value) (id, name string, expected docstore.Expected, err error) {
-	if id, err = neededMember(v, "Id", "the document ID"); err != nil {
+func attachmentFields(v jsondoc.Value) (id, name string, expected docstore.Expected, err error) {
+	if id, err = requiredStringField(v, "Id", "the document ID"); err != nil {
 		return
 	}
-	if name, err = neededMember(v, "Name", "the attachment's name"); err != nil {
+	if name, err = requiredStringField(v, "Name", "the attachment's name"); err != nil {
 		return
 	}
-	expected, err = expectedMember(v)
+	expected, err = expectedField(v)
 	return
 }
 
 // decodePutAttachment decodes an AttachmentPUT. Its content is in a later part of the multipart
 // body, which readContents reads.
-func (b *bulk) decodePutAttachment(v jsondoc.Value) (bulkCommand, error) {
-	id, name, expected, err := attachmentMembers(v)
+func (b *bulkRequest) decodePutAttachment(v jsondoc.Value) (bulkCommand, error) {
+	id, name, expected, err := attachmentFields(v)
 	if err != nil {
 		return bulkCommand{}, err
 	}
@@ -37,15 +37,15 @@ func (b *bulk) decodePutAttachment(v jsondoc.Value) (bulkCommand, error) {
 		return bulkCommand{}, &web.InvalidError{What: "the content of attachment " + name, Want: "a part of a multipart/form-data body, behind the one with the commands"}
 	}
 	c := &database.PutAttachment{
-		In: bundle.PutAttachment{DocumentID: id, Name: name, ContentType: contentType, Expected: expected}, Of: b.completed[id],
+		In: bundle.PutAttachment{DocumentID: id, Name: name, ContentType: contentType, Expected: expected}, DocumentPut: b.generatedPuts[id],
 	}
 	b.contents = append(b.contents, &c.In.Content)
 	return bulkCommand{c, func(r *web.Response) { writeAttachedResult(r, "AttachmentPUT", &c.Out) }}, nil
 }
 
 // decodeDeleteAttachment decodes an AttachmentDELETE.
-func (*bulk) decodeDeleteAttachment(v jsondoc.Value) (bulkCommand, error) {
-	id, name, expected, err := attachmentMembers(v)
+func (*bulkRequest) decodeDeleteAttachment(v jsondoc.Value) (bulkCommand, error) {
+	id, name, expected, err := attachmentFields(v)
 	c := &database.DeleteAttachment{DocumentID: id, Name: name, Expected: expected}
 	return bulkCommand{c, func(r *web.Response) {
 		r.Str(`{"Type":"AttachmentDELETE","@id":`)
@@ -61,27 +61,27 @@ func (*bulk) decodeDeleteAttachment(v jsondoc.Value) (bulkCommand, error) {
 }
 
 // copyMoveFields reads the source and the destination of an attachment copy or move.
-func takeMembers(v jsondoc.Value) (in bundle.TakeAttachment, err error) {
-	if in.DocumentID, in.Name, in.Expected, err = attachmentMembers(v); err != nil {
+func copyMoveFields(v jsondoc.Value) (in bundle.AttachmentTransfer, err error) {
+	if in.DocumentID, in.Name, in.Expected, err = attachmentFields(v); err != nil {
 		return in, err
 	}
-	if in.ToID, err = neededMember(v, "DestinationId", "the ID of the target document"); err != nil {
+	if in.ToID, err = requiredStringField(v, "DestinationId", "the ID of the target document"); err != nil {
 		return in, err
 	}
-	in.ToName, err = neededMember(v, "DestinationName", "the name of the new attachment")
+	in.ToName, err = requiredStringField(v, "DestinationName", "the name of the new attachment")
 	return in, err
 }
 
 // decodeCopyAttachment decodes an AttachmentCOPY.
-func (*bulk) decodeCopyAttachment(v jsondoc.Value) (bulkCommand, error) {
-	in, err := takeMembers(v)
+func (*bulkRequest) decodeCopyAttachment(v jsondoc.Value) (bulkCommand, error) {
+	in, err := copyMoveFields(v)
 	c := &database.CopyAttachment{In: in}
 	return bulkCommand{c, func(r *web.Response) { writeAttachedResult(r, "AttachmentCOPY", &c.Out) }}, err
 }
 
 // decodeMoveAttachment decodes an AttachmentMOVE.
-func (*bulk) decodeMoveAttachment(v jsondoc.Value) (bulkCommand, error) {
-	in, err := takeMembers(v)
+func (*bulkRequest) decodeMoveAttachment(v jsondoc.Value) (bulkCommand, error) {
+	in, err := copyMoveFields(v)
 	c := &database.MoveAttachment{In: in}
 	return bulkCommand{c, func(r *web.Response) {
 		r.Str(`{"Type":"AttachmentMOVE","Id":`)
@@ -92,24 +92,24 @@ func (*bulk) decodeMoveAttachment(v jsondoc.Value) (bulkCommand, error) {
 		r.Quote(c.Out.DocumentID)
 		r.Str(`,"DestinationName":`)
 		r.Quote(c.Out.Name)
-		writeAttached(r, &c.Out)
+		writeAttachedFields(r, &c.Out)
 	}}, err
 }
 
 // writeAttachedResult writes the result of a put or a copy, which describes the new attachment.
-func writeAttachedResult(r *web.Response, typ string, a *bundle.Attached) {
+func writeAttachedResult(r *web.Response, typ string, a *bundle.AttachResult) {
 	r.Str(`{"Type":`)
 	r.Quote(typ)
 	r.Str(`,"Id":`)
 	r.Quote(a.DocumentID)
 	r.Str(`,"Name":`)
 	r.Quote(a.Name)
-	writeAttached(r, a)
+	writeAttachedFields(r, a)
 }
 
 // writeAttachedFields appends the properties that the results of put, copy and move share, and
 // closes the JSON object.
-func writeAttached(r *web.Response, a *bundle.Attached) {
+func writeAttachedFields(r *web.Response, a *bundle.AttachResult) {
 	r.Str(`,"ChangeVector":`)
 	r.Quote(a.ChangeVector)
 	r.Str(`,"Hash":`)

@@ -15,19 +15,19 @@ import (
 // bulkCommand is a decoded entry of a batch's Commands: the database command, and a function that
 // writes its result after it has run.
 type bulkCommand struct {
-	run    database.Command
-	answer func(r *web.Response)
+	cmd         database.Command
+	writeResult func(r *web.Response)
 }
 
 // bulkRequest holds the state of one bulk_docs request while its commands are decoded and run.
-type bulk struct {
-	h      *handler
-	r      *web.Request
-	memory *bulkMemory
+type bulkRequest struct {
+	h       *handler
+	r       *web.Request
+	buffers *bulkBuffers
 
 	// generatedPuts maps an ID that the server completes, such as "users/", to the last put with
 	// that ID. A later command that uses the same ID refers to that put's document.
-	completed map[string]*database.Put
+	generatedPuts map[string]*database.Put
 
 	form     *multipart.Reader // positioned after the commands; nil if the body is plain JSON
 	contents []*bundle.Content // contents of the AttachmentPUT commands, in the order of the form's parts
@@ -37,33 +37,33 @@ type bulk struct {
 // bulkKind is a type of batch command, with its case-insensitive name and its decoder.
 type bulkKind struct {
 	name   string
-	decode func(b *bulk, v jsondoc.Value) (bulkCommand, error)
+	decode func(b *bulkRequest, v jsondoc.Value) (bulkCommand, error)
 }
 
 // newBulkKinds returns the types of commands that a batch can contain.
 func newBulkKinds() []bulkKind {
 	return []bulkKind{
-		{"PUT", (*bulk).decodePut},
-		{"DELETE", (*bulk).decodeDelete},
-		{"ForceRevisionCreation", (*bulk).decodeSaveRevision},
-		{"PATCH", (*bulk).decodePatch},
-		{"BatchPATCH", (*bulk).decodeBatchPatch},
-		{"JsonPatch", (*bulk).decodeJSONPatch},
-		{"TimeSeries", (*bulk).decodeSeries},
-		{"TimeSeriesWithIncrements", (*bulk).decodeSeries},
-		{"TimeSeriesCopy", (*bulk).decodeSeriesCopy},
-		{"AttachmentPUT", (*bulk).decodePutAttachment},
-		{"AttachmentDELETE", (*bulk).decodeDeleteAttachment},
-		{"AttachmentCOPY", (*bulk).decodeCopyAttachment},
-		{"AttachmentMOVE", (*bulk).decodeMoveAttachment},
-		{"Counters", (*bulk).decodeCounters},
+		{"PUT", (*bulkRequest).decodePut},
+		{"DELETE", (*bulkRequest).decodeDelete},
+		{"ForceRevisionCreation", (*bulkRequest).decodeSaveRevision},
+		{"PATCH", (*bulkRequest).decodePatch},
+		{"BatchPATCH", (*bulkRequest).decodeBatchPatch},
+		{"JsonPatch", (*bulkRequest).decodeJSONPatch},
+		{"TimeSeries", (*bulkRequest).decodeSeries},
+		{"TimeSeriesWithIncrements", (*bulkRequest).decodeSeries},
+		{"TimeSeriesCopy", (*bulkRequest).decodeSeriesCopy},
+		{"AttachmentPUT", (*bulkRequest).decodePutAttachment},
+		{"AttachmentDELETE", (*bulkRequest).decodeDeleteAttachment},
+		{"AttachmentCOPY", (*bulkRequest).decodeCopyAttachment},
+		{"AttachmentMOVE", (*bulkRequest).decodeMoveAttachment},
+		{"Counters", (*bulkRequest).decodeCounters},
 	}
 }
 
 // postBulkDocs runs a batch of commands atomically, in one transaction.
 func (h *handler) postBulkDocs(r *web.Request) error {
-	memory, _ := bulkMemories.Get().(*bulkMemory)
-	b := &bulk{h: h, r: r, memory: memory, completed: map[string]*database.Put{}, uploads: r.DB.NewUploads()}
+	buffers, _ := bulkBufferPool.Get().(*bulkBuffers)
+	b := &bulkRequest{h: h, r: r, buffers: buffers, generatedPuts: map[string]*database.Put{}, uploads: r.DB.NewUploads()}
 	defer b.uploads.Close()
 	body, err := b.readBody()
 	if err != nil {
@@ -73,15 +73,15 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	waiting, err := h.checkWaiting(r)
+	wait, err := h.readBatchWait(r)
 	if err != nil {
 		return err
 	}
-	reads, hasRead, err := decodeReadSet(r, body)
+	reads, hasReadSet, err := decodeReadSet(r, body)
 	if err != nil {
 		return err
 	}
-	if err := maySave(r, hasRead); err != nil {
+	if err := checkSnapshotWrite(r, hasReadSet); err != nil {
 		return err
 	}
 	switch {
@@ -90,13 +90,13 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 		return &web.InvalidError{What: "property TransactionMode", Value: mode, Want: "SingleNode or ClusterWide"}
 	case r.Header[web.WriteIDHeader] != nil:
 		return &web.UnsupportedError{What: "the header " + web.WriteIDHeader + " in a cluster-wide transaction", Hint: "use the parameter raft-request-id"}
-	case hasRead:
+	case hasReadSet:
 		return &web.UnsupportedError{What: "a ReadSet in a cluster-wide transaction", Hint: "atomic guards check the documents that it writes"}
 	default:
 		if err := h.postClusterWide(r, body); err != nil {
 			return err
 		}
-		return waiting.await(r, nil)
+		return wait.await(r, nil)
 	}
 	commands, err := b.decodeCommands(body)
 	if err != nil {
@@ -105,43 +105,43 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	if err := b.readContents(); err != nil {
 		return err
 	}
-	if err := b.run(commands, reads, hasRead, &waiting); err != nil {
+	if err := b.run(commands, reads, hasReadSet, &wait); err != nil {
 		return err
 	}
 	// Only on success: after an error, such as a client disconnect, the write may still be using
 	// the buffers.
-	b.memory.release()
+	b.buffers.release()
 	return nil
 }
 
 // run commits commands, waits for the replicas and indexes that the client requested, and writes
 // the response.
-func (b *bulk) run(commands []bulkCommand, reads database.ReadSet, hasRead bool, waiting *batchWait) error {
+func (b *bulkRequest) run(commands []bulkCommand, reads database.ReadSet, hasReadSet bool, wait *batchWait) error {
 	r := b.r
-	once, err := readOnce(r, func(kept *web.Response) { writeBatchResults(kept, commands) })
+	once, err := readIdempotency(r, func(stored *web.Response) { writeBatchResults(stored, commands) })
 	if err != nil {
 		return err
 	}
-	batch := database.Batch{Reads: reads, Once: once, Commands: make([]database.Command, len(commands))}
+	batch := database.Batch{Reads: reads, Idempotency: once, Commands: make([]database.Command, len(commands))}
 	for i, c := range commands {
-		batch.Commands[i] = c.run
+		batch.Commands[i] = c.cmd
 	}
-	if len(commands) > 0 || hasRead || once != nil {
+	if len(commands) > 0 || hasReadSet || once != nil {
 		if err := b.h.executor.Do(r.HTTP.Context(), r.DB, &batch); err != nil {
 			return err
 		}
-		collections := writtenIn(batch.Commands)
+		collections := writtenCollections(batch.Commands)
 		if once != nil && once.Replayed {
 			collections = nil
 		}
-		waiting.replicas.position = r.DB.PositionOf(&batch)
-		if err := waiting.await(r, collections); err != nil {
+		wait.replicas.position = r.DB.PositionOf(&batch)
+		if err := wait.await(r, collections); err != nil {
 			return err
 		}
 	}
 	r.Status = http.StatusCreated
 	if once != nil {
-		return respondOnce(r, once)
+		return respondWithReceipt(r, once)
 	}
 	writeBatchResults(r.Response, commands)
 	return nil
@@ -153,13 +153,13 @@ func writeBatchResults(r *web.Response, commands []bulkCommand) {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		c.answer(r)
+		c.writeResult(r)
 	}
 	r.Str(`]}`)
 }
 
 // decodeCommands decodes the entries of the property Commands.
-func (b *bulk) decodeCommands(body jsondoc.Value) ([]bulkCommand, error) {
+func (b *bulkRequest) decodeCommands(body jsondoc.Value) ([]bulkCommand, error) {
 	list, err := web.ArrayField(body, "Commands", "commands")
 	if err != nil {
 		return nil, err
@@ -176,7 +176,7 @@ func (b *bulk) decodeCommands(body jsondoc.Value) ([]bulkCommand, error) {
 }
 
 // decodeCommand decodes one entry of Commands.
-func (b *bulk) decodeCommand(v jsondoc.Value) (bulkCommand, error) {
+func (b *bulkRequest) decodeCommand(v jsondoc.Value) (bulkCommand, error) {
 	if v.Kind() != jsondoc.Object {
 		return bulkCommand{}, &web.InvalidError{What: "a command", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object"}
 	}

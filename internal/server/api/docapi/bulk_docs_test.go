@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestBulkDocs_AnswersInTheShapeOfClients(t *testing.T) {
+func TestBulkDocs_RespondsInClientFormat(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	a := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?", `{"Commands":[
@@ -62,7 +62,7 @@ func TestBulkDocs_DeletesByPrefix(t *testing.T) {
 
 // When one of many concurrent batches is rejected, the others that were merged into the same
 // transaction are still stored.
-func TestBulkDocs_GuiltyCommandFailsAlone(t *testing.T) {
+func TestBulkDocs_RejectedBatchDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=taken", `{}`)

@@ -13,7 +13,7 @@ import (
 // This file decodes the document commands of a batch.
 
 // decodePut decodes a PUT.
-func (b *bulk) decodePut(v jsondoc.Value) (bulkCommand, error) {
+func (b *bulkRequest) decodePut(v jsondoc.Value) (bulkCommand, error) {
 	strategy, err := web.StringField(v, "ForceRevisionCreationStrategy")
 	if err != nil {
 		return bulkCommand{}, err
@@ -25,7 +25,7 @@ func (b *bulk) decodePut(v jsondoc.Value) (bulkCommand, error) {
 	if err != nil {
 		return bulkCommand{}, err
 	}
-	expected, err := expectedMember(v)
+	expected, err := expectedField(v)
 	if err != nil {
 		return bulkCommand{}, err
 	}
@@ -36,15 +36,15 @@ func (b *bulk) decodePut(v jsondoc.Value) (bulkCommand, error) {
 	if doc.Kind() != jsondoc.Object {
 		return bulkCommand{}, web.FieldError("Document", doc, "a JSON object")
 	}
-	c := &database.Put{In: docstore.Put{ID: id, Expected: expected, Data: b.memory.document(doc), SaveBefore: strategy == "Before"}}
+	c := &database.Put{In: docstore.Put{ID: id, Expected: expected, Data: b.buffers.document(doc), SaveBefore: strategy == "Before"}}
 	if strings.HasSuffix(id, "/") || strings.HasSuffix(id, "|") {
-		b.completed[id] = c
+		b.generatedPuts[id] = c
 	}
 	return bulkCommand{c, func(r *web.Response) { writePutResult(r, c) }}, nil
 }
 
 // decodeDelete decodes a DELETE of one document, or of all documents with an ID prefix.
-func (*bulk) decodeDelete(v jsondoc.Value) (bulkCommand, error) {
+func (*bulkRequest) decodeDelete(v jsondoc.Value) (bulkCommand, error) {
 	id, err := web.StringField(v, "Id")
 	if err != nil {
 		return bulkCommand{}, err
@@ -52,7 +52,7 @@ func (*bulk) decodeDelete(v jsondoc.Value) (bulkCommand, error) {
 	if id == "" {
 		return bulkCommand{}, &web.InvalidError{What: "property Id of a DELETE", Want: "the document ID"}
 	}
-	expected, err := expectedMember(v)
+	expected, err := expectedField(v)
 	if err != nil {
 		return bulkCommand{}, err
 	}
@@ -71,7 +71,7 @@ func (*bulk) decodeDelete(v jsondoc.Value) (bulkCommand, error) {
 }
 
 // decodeSaveRevision decodes a ForceRevisionCreation.
-func (*bulk) decodeSaveRevision(v jsondoc.Value) (bulkCommand, error) {
+func (*bulkRequest) decodeSaveRevision(v jsondoc.Value) (bulkCommand, error) {
 	id, err := web.StringField(v, "Id")
 	if err == nil && id == "" {
 		err = &web.InvalidError{What: "property Id of a ForceRevisionCreation", Want: "the document ID"}
@@ -82,9 +82,9 @@ func (*bulk) decodeSaveRevision(v jsondoc.Value) (bulkCommand, error) {
 
 // expectedField reads the property ChangeVector as a concurrency check. If it is null or absent,
 // there is no check.
-func expectedMember(v jsondoc.Value) (docstore.Expected, error) {
-	cv, given, err := web.LookupStringField(v, "ChangeVector")
-	return expectedOf(cv, given), err
+func expectedField(v jsondoc.Value) (docstore.Expected, error) {
+	cv, present, err := web.LookupStringField(v, "ChangeVector")
+	return expectedFromChangeVector(cv, present), err
 }
 
 // writePutResult writes the result of a PUT. Do not add properties to it: clients would send them
@@ -121,7 +121,7 @@ func writeDeleteResult(r *web.Response, id string, existed bool, changeVector st
 }
 
 // writeVersion appends the change vector, modification time and flags of a written document.
-func writeVersion(r *web.Response, w *database.Written) {
+func writeVersion(r *web.Response, w *database.PutResult) {
 	r.Str(`,"@change-vector":`)
 	r.Quote(w.ChangeVector)
 	r.Str(`,"@last-modified":"`)

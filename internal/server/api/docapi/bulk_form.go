@@ -17,12 +17,12 @@ import (
 
 // readBody parses the JSON object that holds the commands: the whole body, or the first part of a
 // form.
-func (b *bulk) readBody() (jsondoc.Value, error) {
+func (b *bulkRequest) readBody() (jsondoc.Value, error) {
 	mediaType, params, err := mime.ParseMediaType(web.FirstValue(b.r.Header["Content-Type"]))
 	if err != nil || mediaType != "multipart/form-data" {
 		var v jsondoc.Value
 		err := b.r.ParseBody(func(text []byte) (err error) {
-			v, err = b.memory.parseObject(text)
+			v, err = b.buffers.parseObject(text)
 			return err
 		})
 		return v, err
@@ -43,8 +43,8 @@ func (b *bulk) readBody() (jsondoc.Value, error) {
 		return jsondoc.Value{}, &web.FormError{Reason: fmt.Sprintf("its first part is called %q, not main", web.Truncate(part.FormName()))}
 	}
 	text, err := b.r.ReadAll(part, nil)
-	if read, ok := errors.AsType[*web.BodyReadError](err); ok {
-		return jsondoc.Value{}, web.WrapFormError("its part main", read.Cause)
+	if readErr, ok := errors.AsType[*web.BodyReadError](err); ok {
+		return jsondoc.Value{}, web.WrapFormError("its part main", readErr.Cause)
 	}
 	if err != nil {
 		return jsondoc.Value{}, err
@@ -52,12 +52,12 @@ func (b *bulk) readBody() (jsondoc.Value, error) {
 	if err := b.r.ReserveParseMemory(len(text)); err != nil {
 		return jsondoc.Value{}, err
 	}
-	return b.memory.parseObject(text)
+	return b.buffers.parseObject(text)
 }
 
 // readContents streams the remaining parts of the form, which may have any length, into the
 // database as attachment contents.
-func (b *bulk) readContents() error {
+func (b *bulkRequest) readContents() error {
 	if b.form == nil {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // An invalid command is rejected with its position in the batch, and nothing is written.
-func TestBulkDocs_RefusesOddCommands(t *testing.T) {
+func TestBulkDocs_RejectsInvalidCommands(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(status int, class, part, commands string) {
@@ -49,21 +49,21 @@ func TestBulkDocs_RefusesOddCommands(t *testing.T) {
 	f(400, bad, "property Ids is 5", `{"Type":"BatchPATCH","Patch":{"Script":"this.a = 1"},"Ids":[5]}`)
 	f(400, bad, "TransactionMode ClusterWide", `{"Type":"CompareExchangePUT","Id":"x","Index":0,"Document":{"Object":1}}`)
 	f(400, bad, "TransactionMode ClusterWide", `{"Type":"CompareExchangeDELETE","Id":"x","Index":7}`)
-	whole := func(status int, class, part, body string) {
+	wantBodyError := func(status int, class, part, body string) {
 		t.Helper()
 		n.Want(status, "POST", apitest.BulkDocsPath, body).WantError(t, class, part)
 	}
 	const parse = "Documents.DocumentParseException"
-	whole(400, parse, "empty", ``)
-	whole(400, bad, "a JSON object", `[]`)
-	whole(400, bad, "property Commands is missing", `{"Commands":null}`)
-	whole(400, bad, `property Commands is {}`, `{"Commands":{}}`)
-	whole(400, bad, "property TransactionMode", `{"Commands":[],"TransactionMode":1}`)
-	whole(400, parse, `line 1, column 16: property "Commands" appears twice`, `{"Commands":[],"Commands":[]}`)
-	whole(400, parse, "line 2, column 3", "{\"Commands\":\n[ }")
+	wantBodyError(400, parse, "empty", ``)
+	wantBodyError(400, bad, "a JSON object", `[]`)
+	wantBodyError(400, bad, "property Commands is missing", `{"Commands":null}`)
+	wantBodyError(400, bad, `property Commands is {}`, `{"Commands":{}}`)
+	wantBodyError(400, bad, "property TransactionMode", `{"Commands":[],"TransactionMode":1}`)
+	wantBodyError(400, parse, `line 1, column 16: property "Commands" appears twice`, `{"Commands":[],"Commands":[]}`)
+	wantBodyError(400, parse, "line 2, column 3", "{\"Commands\":\n[ }")
 }
 
-func TestBulkDocs_TakesWhatClientsSend(t *testing.T) {
+func TestBulkDocs_AcceptsClientVariations(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(results int, body string) apitest.Response {
@@ -87,12 +87,12 @@ func TestBulkDocs_TakesWhatClientsSend(t *testing.T) {
 	n.Want(http.StatusInternalServerError, "POST", apitest.BulkDocsPath+"?&waitForReplicasTimeout=00:00:30&numberOfReplicasToWaitFor=2", `{"Commands":[]}`).
 		WantError(t, "RavenTimeoutException", "no replicas")
 	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?waitForReplicasTimeout=1.00:00:00&numberOfReplicasToWaitFor=2&throwOnTimeoutInWaitForReplicas=false", `{"Commands":[]}`)
-	for _, wrong := range []string{
+	for _, invalid := range []string{
 		"numberOfReplicasToWaitFor=most", "numberOfReplicasToWaitFor=-1", "waitForReplicasTimeout=soon", "throwOnTimeoutInWaitForReplicas=1",
 		"waitForIndexesTimeout=-00:00:03", "waitForIndexesTimeout=3", "waitForIndexThrow=perhaps",
 	} {
-		name, _, _ := strings.Cut(wrong, "=")
-		n.Want(http.StatusBadRequest, "POST", apitest.BulkDocsPath+"?"+wrong, `{"Commands":[{"Type":"PUT","Id":"waiting","Document":{}}]}`).WantError(t, "BadRequestException", name)
+		name, _, _ := strings.Cut(invalid, "=")
+		n.Want(http.StatusBadRequest, "POST", apitest.BulkDocsPath+"?"+invalid, `{"Commands":[{"Type":"PUT","Id":"waiting","Document":{}}]}`).WantError(t, "BadRequestException", name)
 	}
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=waiting", "")
 }

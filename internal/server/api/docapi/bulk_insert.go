@@ -21,22 +21,22 @@ import (
 // waiting for the end of the body, because clients finish their request only after they receive the
 // response.
 func (h *handler) postBulkInsert(r *web.Request) error {
-	b, err := h.bulkInsert(r)
+	b, err := h.runBulkInsert(r)
 	if err != nil {
 		h.env.Dispatcher.Fail(r, err)
 	} else {
 		r.NoContent()
 	}
 	r.RespondEarly()
-	b.end()
+	b.cleanup()
 	return nil
 }
 
 // runBulkInsert runs a bulk insert to its end. It returns the bulkInsert even on error; the caller
 // must call cleanup after it has responded.
-func (h *handler) bulkInsert(r *web.Request) (*bulkInsert, error) {
+func (h *handler) runBulkInsert(r *web.Request) (*bulkInsert, error) {
 	b := &bulkInsert{
-		h: h, r: r, db: r.DB, full: make(chan *insertBatch), waiting: make(chan *insertBatch, 1), free: make(chan *insertBatch, 2),
+		h: h, r: r, db: r.DB, full: make(chan *insertBatch), partial: make(chan *insertBatch, 1), free: make(chan *insertBatch, 2),
 		stopped: make(chan struct{}), separator: h.executor.Separator(r.DB),
 	}
 	var err error
@@ -62,9 +62,9 @@ func (h *handler) bulkInsert(r *web.Request) (*bulkInsert, error) {
 
 // cleanup waits for the reader, discards whatever the client still sends, and releases the
 // resources of all batches.
-func (b *bulkInsert) end() {
+func (b *bulkInsert) cleanup() {
 	b.r.ExtendReadDeadline()
-	b.reading.Wait()
+	b.reader.Wait()
 	b.r.DrainBody()
 	for _, batch := range b.batches {
 		batch.reset()
@@ -90,16 +90,16 @@ type bulkInsert struct {
 
 	full chan *insertBatch // batches that are ready to be stored; closed at the end of the stream
 	// the current batch while the reader waits for the client; capacity 1, as there is one reader
-	waiting chan *insertBatch
+	partial chan *insertBatch
 	free    chan *insertBatch // batches for reuse; capacity 2, for the one being applied and the one being written
 	stopped chan struct{}     // closed when no more batches will be stored
-	reading sync.WaitGroup    // waits for the reader goroutine
+	reader  sync.WaitGroup    // waits for the reader goroutine
 
 	filling *insertBatch   // the batch being filled; owned by the reader, except while it is in partial
 	batches []*insertBatch // all allocated batches, at most four
 	readErr error          // the error that ended the stream; valid once full is closed
 
-	done insertProgress
+	progress insertProgress
 }
 
 // insertProgress is the progress report and the final result of a bulk insert.
@@ -115,118 +115,118 @@ type insertProgress struct {
 
 // run is the body of the operation. Batches that were stored are not rolled back if it fails later.
 func (b *bulkInsert) run(ctx context.Context, report func(any)) (any, error) {
-	report(b.done)
-	b.reading.Go(b.read)
+	report(b.progress)
+	b.reader.Go(b.read)
 	err := b.storeAll(ctx, report)
 	close(b.stopped)
 	if err != nil {
-		return nil, &BulkInsertError{stored: b.done.Total, err: err}
+		return nil, &BulkInsertError{stored: b.progress.Total, err: err}
 	}
-	return b.done, nil
+	return b.progress, nil
 }
 
 // storeAll stores batches until the stream ends, a batch fails, the database closes or ctx is
 // canceled.
 func (b *bulkInsert) storeAll(ctx context.Context, report func(any)) error {
-	look := time.NewTicker(insertWaitMax)
-	defer look.Stop()
-	var last *storing // submitted, but not yet counted
+	ticker := time.NewTicker(insertWaitMax)
+	defer ticker.Stop()
+	var prev *inflightBatch // submitted, but not yet counted
 	for {
 		var batch *insertBatch
 		select {
 		case next, more := <-b.full:
 			if !more {
-				return cmp.Or(b.finish(ctx, last, report), b.readErr)
+				return cmp.Or(b.finish(ctx, prev, report), b.readErr)
 			}
 			batch = next
-		case <-look.C:
+		case <-ticker.C:
 			select {
-			case batch = <-b.waiting:
+			case batch = <-b.partial:
 			default:
 				continue
 			}
-		case <-last.done():
+		case <-prev.done():
 		case <-b.db.Closing():
-			return cmp.Or[error](b.finish(ctx, last, report), &database.ClosedError{Name: b.db.Name()})
+			return cmp.Or[error](b.finish(ctx, prev, report), &database.ClosedError{Name: b.db.Name()})
 		case <-ctx.Done():
-			return cmp.Or(b.finish(ctx, last, report), ctx.Err())
+			return cmp.Or(b.finish(ctx, prev, report), ctx.Err())
 		}
-		next := b.begin(ctx, batch, last)
-		if err := b.finish(ctx, last, report); err != nil {
+		next := b.submit(ctx, batch, prev)
+		if err := b.finish(ctx, prev, report); err != nil {
 			if next != nil {
-				_ = next.begun.Wait() // fails because prev failed
+				_ = next.pending.Wait() // fails because prev failed
 			}
 			return err
 		}
-		last = next
+		prev = next
 	}
 }
 
 // inflightBatch is a batch that has been submitted to the database as one transaction.
-type storing struct {
-	batch *insertBatch
-	all   database.Batch
-	begun *database.Begun
+type inflightBatch struct {
+	batch   *insertBatch
+	dbBatch database.Batch
+	pending *database.PendingBatch
 }
 
 // done returns a channel that is closed when the batch has committed or failed. If s is nil, it
 // returns a nil channel, which blocks forever.
-func (s *storing) done() <-chan struct{} {
+func (s *inflightBatch) done() <-chan struct{} {
 	if s == nil {
 		return nil
 	}
-	return s.begun.Done()
+	return s.pending.Done()
 }
 
 // submit starts storing batch without waiting for it. The batch can be applied while prev is being
 // written, but is stored only if prev succeeds. submit returns nil if batch is nil or empty.
-func (b *bulkInsert) begin(ctx context.Context, batch *insertBatch, last *storing) *storing {
+func (b *bulkInsert) submit(ctx context.Context, batch *insertBatch, prev *inflightBatch) *inflightBatch {
 	if batch == nil {
 		return nil
 	}
 	if len(batch.commands) == 0 {
-		b.giveBack(batch)
+		b.recycle(batch)
 		return nil
 	}
-	var after *database.Begun
-	if last != nil {
-		after = last.begun
+	var after *database.PendingBatch
+	if prev != nil {
+		after = prev.pending
 	}
-	s := &storing{batch: batch, all: database.Batch{Commands: batch.commands, Failed: -1}}
-	s.begun = b.db.Begin(ctx, &s.all, after)
+	s := &inflightBatch{batch: batch, dbBatch: database.Batch{Commands: batch.commands, Failed: -1}}
+	s.pending = b.db.Begin(ctx, &s.dbBatch, after)
 	return s
 }
 
 // finish waits for s, which may be nil, and adds it to the progress. If one of its commands is
 // rejected, finish stores the commands before it in a new transaction, so that the client can rely
 // on everything up to the failed command being stored.
-func (b *bulkInsert) finish(ctx context.Context, s *storing, report func(any)) error {
+func (b *bulkInsert) finish(ctx context.Context, s *inflightBatch, report func(any)) error {
 	if s == nil {
 		return nil
 	}
-	batch, err := s.batch, s.begun.Wait()
+	batch, err := s.batch, s.pending.Wait()
 	if err == nil {
-		b.done.add(batch, len(batch.commands))
-		b.giveBack(batch)
-		report(b.done)
+		b.progress.add(batch, len(batch.commands))
+		b.recycle(batch)
+		report(b.progress)
 		return nil
 	}
-	failed := s.all.Failed
+	failed := s.dbBatch.Failed
 	if failed < 0 || ctx.Err() != nil {
 		return err
 	}
-	before := database.Batch{Commands: batch.commands[:failed]}
-	if len(before.Commands) > 0 {
-		if err := b.db.Do(ctx, &before); err != nil {
+	prefix := database.Batch{Commands: batch.commands[:failed]}
+	if len(prefix.Commands) > 0 {
+		if err := b.db.Do(ctx, &prefix); err != nil {
 			return err
 		}
-		b.done.add(batch, failed)
+		b.progress.add(batch, failed)
 	}
-	return batch.places[failed].wrap(err)
+	return batch.positions[failed].wrap(err)
 }
 
 // recycle resets a batch and makes it available to the reader.
-func (b *bulkInsert) giveBack(batch *insertBatch) {
+func (b *bulkInsert) recycle(batch *insertBatch) {
 	batch.reset()
 	select {
 	case b.free <- batch:
@@ -238,10 +238,10 @@ func (b *bulkInsert) giveBack(batch *insertBatch) {
 func (p *insertProgress) add(batch *insertBatch, n int) {
 	p.BatchCount++
 	p.Total += int64(n)
-	for _, place := range batch.places[:n] {
-		*place.kind.count(p)++
+	for _, pos := range batch.positions[:n] {
+		*pos.kind.counter(p)++
 	}
-	p.LastProcessedID = batch.places[n-1].id
+	p.LastProcessedID = batch.positions[n-1].id
 }
 
 // BulkInsertError reports why a bulk insert failed, and how many commands were stored.
@@ -272,7 +272,7 @@ func (b *bulkInsert) read() {
 	defer close(b.full)
 	b.filling = b.nextBatch()
 	in := bulkinsert.NewReader(b)
-	in.Bound(b.r.BodyBytesMax())
+	in.SetCommandBytesMax(b.r.BodyBytesMax())
 	for {
 		c, err := in.Next()
 		if err == nil {
@@ -299,10 +299,10 @@ func (b *bulkInsert) read() {
 // Read reads from the request body. While it blocks, the current batch is offered on b.partial so
 // that it can be stored. b.filling may therefore be a different batch when Read returns.
 func (b *bulkInsert) Read(p []byte) (int, error) {
-	b.waiting <- b.filling
+	b.partial <- b.filling
 	n, err := b.body.Read(p)
 	select {
-	case b.filling = <-b.waiting:
+	case b.filling = <-b.partial:
 	default:
 		b.filling = b.nextBatch()
 	}

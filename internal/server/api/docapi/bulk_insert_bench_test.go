@@ -24,7 +24,7 @@ func BenchmarkBulkInsert(b *testing.B) {
 				"[,"[min(i, 1)], next, line)
 		}
 		stream.WriteString("]")
-		n.Want(http.StatusNoContent, "POST", insert, stream.String())
+		n.Want(http.StatusNoContent, "POST", bulkInsertPath, stream.String())
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(next), "ns/document")
 }

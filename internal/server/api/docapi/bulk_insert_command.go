@@ -16,8 +16,8 @@ import (
 // insertBatch holds the commands of a bulk insert that are stored in one transaction. Its buffers
 // are reused.
 type insertBatch struct {
-	commands []database.Command
-	places   []insertPlace // parallel to commands
+	commands  []database.Command
+	positions []insertPosition // parallel to commands
 	// backing array for the puts in commands; never reallocated, because commands point into it
 	puts    []database.Put
 	data    []byte // backing buffer for the documents of puts
@@ -27,14 +27,14 @@ type insertBatch struct {
 }
 
 // insertPosition identifies a command within its stream, for errors and progress reports.
-type insertPlace struct {
+type insertPosition struct {
 	no   int
 	off  int64
 	id   string
 	kind insertKind
 }
 
-func (p *insertPlace) wrap(err error) error {
+func (p *insertPosition) wrap(err error) error {
 	return fmt.Errorf("command %d of the stream (%s of %q, byte %d): %w", p.no, p.kind, p.id, p.off, err)
 }
 
@@ -42,10 +42,10 @@ func (p *insertPlace) wrap(err error) error {
 type insertKind uint8
 
 const (
-	insertsDocument insertKind = iota
-	insertsCounters
-	insertsTimeSeries
-	insertsAttachment
+	insertDocument insertKind = iota
+	insertCounters
+	insertTimeSeries
+	insertAttachment
 )
 
 // String returns the name that commands of this kind have in their Type property.
@@ -54,7 +54,7 @@ func (k insertKind) String() string {
 }
 
 // counter returns the field of p that counts commands of this kind.
-func (k insertKind) count(p *insertProgress) *int64 {
+func (k insertKind) counter(p *insertProgress) *int64 {
 	return [...]*int64{&p.DocumentsProcessed, &p.CountersProcessed, &p.TimeSeriesProcessed, &p.AttachmentsProcessed}[k]
 }
 
@@ -76,18 +76,18 @@ func (b *insertBatch) reset() {
 	clear(b.uploads)
 	b.uploads, b.bytes = b.uploads[:0], 0
 	clear(b.commands)
-	clear(b.places)
+	clear(b.positions)
 	clear(b.puts)
-	b.commands, b.places, b.puts, b.data = b.commands[:0], b.places[:0], b.puts[:0], b.data[:0]
+	b.commands, b.positions, b.puts, b.data = b.commands[:0], b.positions[:0], b.puts[:0], b.data[:0]
 	if cap(b.data) > 2*insertBytesMax {
 		b.data = make([]byte, 0, insertBytesMax+insertBytesMax/4)
 	}
 }
 
-func (b *insertBatch) add(c bulkinsert.Command, kind insertKind, id string, run database.Command) {
-	b.commands = append(b.commands, run)
-	b.bytes += run.SizeBytes()
-	b.places = append(b.places, insertPlace{no: c.No, off: c.Off, id: id, kind: kind})
+func (b *insertBatch) add(c bulkinsert.Command, kind insertKind, id string, cmd database.Command) {
+	b.commands = append(b.commands, cmd)
+	b.bytes += cmd.SizeBytes()
+	b.positions = append(b.positions, insertPosition{no: c.No, off: c.Off, id: id, kind: kind})
 }
 
 // decode decodes c and adds it to the current batch. It first tries the fast path for puts.
@@ -147,20 +147,20 @@ func (b *bulkInsert) put(c bulkinsert.Command, id string, document []byte) error
 	batch.puts = append(batch.puts, database.Put{In: docstore.Put{
 		ID: id, Expected: docstore.Any(), Data: data[start:len(data):len(data)], SkipUnchanged: b.skipUnchanged, Separator: b.separator,
 	}})
-	batch.add(c, insertsDocument, id, &batch.puts[len(batch.puts)-1])
+	batch.add(c, insertDocument, id, &batch.puts[len(batch.puts)-1])
 	return nil
 }
 
 // Clients serialize a PUT as putPrefix, the ID, putInfix, the document and a closing brace.
 var (
-	putBegins = []byte(`{"Id":"`)
-	putGoesOn = []byte(`","Type":"PUT","Document":`)
+	putPrefix = []byte(`{"Id":"`)
+	putInfix  = []byte(`","Type":"PUT","Document":`)
 )
 
 // cutPut extracts the ID and the document from a PUT without parsing it, if the command has the
 // exact layout that clients use. It does not validate the document.
 func cutPut(text []byte) (id, document []byte, ok bool) {
-	rest, ok := bytes.CutPrefix(text, putBegins)
+	rest, ok := bytes.CutPrefix(text, putPrefix)
 	if !ok {
 		return nil, nil, false
 	}
@@ -168,7 +168,7 @@ func cutPut(text []byte) (id, document []byte, ok bool) {
 	if n < 0 || bytes.IndexByte(rest[:n], '\\') >= 0 || !utf8.Valid(rest[:n]) {
 		return nil, nil, false
 	}
-	document, ok = bytes.CutPrefix(rest[n:], putGoesOn)
+	document, ok = bytes.CutPrefix(rest[n:], putInfix)
 	return rest[:n], document[:max(0, len(document)-1)], ok
 }
 
@@ -180,8 +180,8 @@ func parseLenient(text []byte) (jsondoc.Doc, error) {
 	if err == nil {
 		return doc, nil
 	}
-	if mended, mendErr := jsondoc.Parse(escapeStrings(text)); mendErr == nil {
-		return mended, nil
+	if repaired, repairErr := jsondoc.Parse(escapeStrings(text)); repairErr == nil {
+		return repaired, nil
 	}
 	return nil, err
 }

@@ -19,9 +19,9 @@ func (b *bulkInsert) putCounters(c bulkinsert.Command, id string, v jsondoc.Valu
 	if !ok {
 		return &web.InvalidError{What: "property Counters", Want: "an object with DocumentId and Operations"}
 	}
-	run, err := decodeCounterOps(counters)
+	cmd, err := decodeCounterOps(counters)
 	if err == nil {
-		b.filling.add(c, insertsCounters, id, run)
+		b.filling.add(c, insertCounters, id, cmd)
 	}
 	return err
 }
@@ -40,27 +40,27 @@ func (b *bulkInsert) putSeries(c bulkinsert.Command, id string, v jsondoc.Value)
 	if format != "" && format != "UnixTimeInMs" {
 		return &web.UnsupportedError{What: "time format " + format, Hint: "UnixTimeInMs is there"}
 	}
-	run := &database.ChangeSeries{In: bundle.SeriesChange{ID: id}}
-	if run.In.Name, err = neededMember(series, "Name", "the name of the time series"); err != nil {
+	cmd := &database.ChangeSeries{In: bundle.SeriesChange{ID: id}}
+	if cmd.In.Name, err = requiredStringField(series, "Name", "the name of the time series"); err != nil {
 		return err
 	}
 	list, err := web.ArrayField(series, "Appends", "arrays")
 	if err != nil {
 		return err
 	}
-	run.In.Appends = make([]timeseries.Entry, 0, list.Len())
+	cmd.In.Appends = make([]timeseries.Entry, 0, list.Len())
 	for item := range list.Items() {
-		e, ok := decodeShortEntry(item)
+		e, ok := decodeCompactEntry(item)
 		if !ok {
 			return &web.InvalidError{What: "an entry of Appends", JSON: web.Truncate(string(item.Raw())), Want: "[milliseconds, number of values, values …, tag]"}
 		}
-		run.In.Appends = append(run.In.Appends, e)
+		cmd.In.Appends = append(cmd.In.Appends, e)
 	}
-	b.filling.add(c, insertsTimeSeries, id, run)
+	b.filling.add(c, insertTimeSeries, id, cmd)
 	return nil
 }
 
-func decodeShortEntry(v jsondoc.Value) (e timeseries.Entry, ok bool) {
+func decodeCompactEntry(v jsondoc.Value) (e timeseries.Entry, ok bool) {
 	if v.Kind() != jsondoc.Array || v.Len() < 3 {
 		return e, false
 	}
@@ -72,7 +72,7 @@ func decodeShortEntry(v jsondoc.Value) (e timeseries.Entry, ok bool) {
 	}
 	e.At, e.Values = timeseries.Instant(at), make([]float64, n)
 	for i := range e.Values {
-		if e.Values[i], ok = seriesNumber(v.At(2 + i)); !ok {
+		if e.Values[i], ok = decodeSeriesValue(v.At(2 + i)); !ok {
 			return e, false
 		}
 	}
@@ -87,7 +87,7 @@ func decodeShortEntry(v jsondoc.Value) (e timeseries.Entry, ok bool) {
 // putAttachment adds an attachment whose content follows the command in the stream as raw bytes.
 // Long content is written to the database as it arrives.
 func (b *bulkInsert) putAttachment(in *bulkinsert.Reader, c bulkinsert.Command, id string, v jsondoc.Value) error {
-	name, err := neededMember(v, "Name", "the attachment's name")
+	name, err := requiredStringField(v, "Name", "the attachment's name")
 	if err != nil {
 		return err
 	}
@@ -99,8 +99,8 @@ func (b *bulkInsert) putAttachment(in *bulkinsert.Reader, c bulkinsert.Command, 
 		return &web.UnsupportedError{What: "an attachment that is kept elsewhere", Hint: "leave out RemoteParameters"}
 	}
 	length, ok := v.Field("ContentLength")
-	n, isWhole := length.Int64()
-	if !ok || !isWhole || n < 0 {
+	n, isInt := length.Int64()
+	if !ok || !isInt || n < 0 {
 		return &web.InvalidError{What: "property ContentLength", JSON: web.Truncate(string(length.Raw())), Want: "the number of bytes behind the command"}
 	}
 	uploads := b.db.NewUploads()
@@ -110,7 +110,7 @@ func (b *bulkInsert) putAttachment(in *bulkinsert.Reader, c bulkinsert.Command, 
 		return err
 	}
 	b.filling.uploads = append(b.filling.uploads, uploads) // Reading the content may have replaced b.filling.
-	b.filling.add(c, insertsAttachment, id, &database.PutAttachment{In: bundle.PutAttachment{
+	b.filling.add(c, insertAttachment, id, &database.PutAttachment{In: bundle.PutAttachment{
 		DocumentID: id, Name: name, ContentType: contentType, Expected: docstore.Any(), Content: content,
 	}})
 	return nil

@@ -16,10 +16,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-const insert = "/databases/db1/bulk_insert"
+const bulkInsertPath = "/databases/db1/bulk_insert"
 
 // allDocumentIDs returns the IDs of all documents, sorted.
-func ids(n *apitest.Node) []string {
+func allDocumentIDs(n *apitest.Node) []string {
 	n.T.Helper()
 	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?startsWith=&pageSize=100000&metadataOnly=true", "")
 	list, _ := a.Get(n.T, "Results").([]any)
@@ -39,12 +39,12 @@ func TestBulkInsert_StoresDocuments(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	id := n.NextOperationID()
-	a := n.Want(http.StatusNoContent, "POST", insert+"?id="+id, "["+insertPut("a")+insertPut("b")+`,{"Type":"HeartBeat"},`+
+	a := n.Want(http.StatusNoContent, "POST", bulkInsertPath+"?id="+id, "["+insertPut("a")+insertPut("b")+`,{"Type":"HeartBeat"},`+
 		` { "Type" : "put", "Document":{"x" : [1, 2]}, "Id": "c"} ]`)
 	if a.Body != "" {
 		t.Errorf("a body: %s", a.Body)
 	}
-	if diff := cmp.Diff([]string{"a", "b", "c"}, ids(n)); diff != "" {
+	if diff := cmp.Diff([]string{"a", "b", "c"}, allDocumentIDs(n)); diff != "" {
 		t.Error(diff)
 	}
 	s := n.Want(http.StatusOK, "GET", "/databases/db1/operations/state?id="+id, "")
@@ -56,18 +56,18 @@ func TestBulkInsert_StoresDocuments(t *testing.T) {
 
 // The commands before a rejected one are stored. Both the response and the operation's state
 // identify the rejected command.
-func TestBulkInsert_ErrorsTellWhere(t *testing.T) {
+func TestBulkInsert_ErrorIdentifiesCommand(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(status int, class, body, want string, stored ...string) {
 		t.Helper()
 		id := n.NextOperationID()
-		a := n.Want(status, "POST", insert+"?id="+id, body)
+		a := n.Want(status, "POST", bulkInsertPath+"?id="+id, body)
 		a.WantError(t, class, want)
 		s := n.Want(http.StatusOK, "GET", "/databases/db1/operations/state?id="+id, "")
 		s.WantField(t, "Faulted", "Status")
 		s.WantField(t, a.Get(t, "Error"), "Result", "Error")
-		if diff := cmp.Diff(stored, ids(n)); diff != "" {
+		if diff := cmp.Diff(stored, allDocumentIDs(n)); diff != "" {
 			t.Errorf("%s: %s", body, diff)
 		}
 		for _, id := range stored {
@@ -85,28 +85,28 @@ func TestBulkInsert_ErrorsTellWhere(t *testing.T) {
 }
 
 // The response is sent when the array ends, even though the client keeps its request open.
-func TestBulkInsert_AnswersAtTheEndOfTheArray(t *testing.T) {
+func TestBulkInsert_RespondsAtEndOfArray(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(status int, body string) *apitest.RawConn {
 		t.Helper()
 		c := n.Dial(t)
-		c.Send("POST " + insert + "?id=" + n.NextOperationID() + " HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n")
+		c.Send("POST " + bulkInsertPath + "?id=" + n.NextOperationID() + " HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n")
 		c.Send(fmt.Sprintf("%x\r\n%s\r\n", len(body), body))
 		c.Want(status, "POST")
 		return c
 	}
-	silent := f(204, "["+insertPut("a")+"]")
+	idle := f(204, "["+insertPut("a")+"]")
 	f(400, "["+insertPut("a")+",7")
 	f(400, "["+insertPut("b")+`,{"Id":"b","Type":"PUT","Document":{"@metadata":{"@collection":"Others"}}}`+strings.Repeat(" ", 1000))
-	if _, err := silent.Reader.ReadByte(); err != io.EOF { // blocks until the server closes the idle connection
+	if _, err := idle.Reader.ReadByte(); err != io.EOF { // blocks until the server closes the idle connection
 		t.Errorf("the connection of an idle client was not closed: %v", err)
 	}
 }
 
 // A client that keeps sending after the response is not blocked, and can reuse the connection.
-func TestBulkInsert_ReadsWhatComesAfterTheAnswer(t *testing.T) {
+func TestBulkInsert_DrainsBodyAfterResponse(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	c, _ := openInsert(n, t, "")
@@ -126,7 +126,7 @@ func TestBulkInsert_ReadsWhatComesAfterTheAnswer(t *testing.T) {
 func openInsert(n *apitest.Node, t *testing.T, query string) (c *apitest.RawConn, id string) {
 	t.Helper()
 	c, id = n.Dial(t), n.NextOperationID()
-	c.Send("POST " + insert + "?id=" + id + query + " HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n")
+	c.Send("POST " + bulkInsertPath + "?id=" + id + query + " HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n")
 	return c, id
 }
 
@@ -142,7 +142,7 @@ func awaitDocument(n *apitest.Node, id string) {
 
 // If the connection breaks at any byte, all complete commands are stored, and nothing of the
 // incomplete one.
-func TestBulkInsert_CutAnywhereLeavesWholeCommands(t *testing.T) {
+func TestBulkInsert_TruncatedStreamKeepsCompleteCommands(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.Start(t)
@@ -166,7 +166,7 @@ func TestBulkInsert_CutAnywhereLeavesWholeCommands(t *testing.T) {
 				want = append(want, id)
 			}
 		}
-		if diff := cmp.Diff(want, ids(n)); diff != "" {
+		if diff := cmp.Diff(want, allDocumentIDs(n)); diff != "" {
 			t.Fatalf("cut at byte %d: -want +got:\n%s", cut, diff)
 		}
 		for _, id := range want {
@@ -187,7 +187,7 @@ func mustFloat(t *testing.T, text string) float64 {
 
 // Received commands are stored even if the client then goes idle. Canceling the operation sends the
 // response immediately.
-func TestBulkInsert_KillEndsASilentOne(t *testing.T) {
+func TestBulkInsert_CancelEndsIdleStream(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	c, id := openInsert(n, t, "")
@@ -198,13 +198,13 @@ func TestBulkInsert_KillEndsASilentOne(t *testing.T) {
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/operations/kill?id="+id, "")
 	c.Want(http.StatusInternalServerError, "POST").WantError(t, "BulkInsertAbortedException", "commands stored: 1")
 	n.Want(http.StatusOK, "GET", "/databases/db1/operations/state?id="+id, "").WantField(t, "Canceled", "Status")
-	if diff := cmp.Diff([]string{"a"}, ids(n)); diff != "" {
+	if diff := cmp.Diff([]string{"a"}, allDocumentIDs(n)); diff != "" {
 		t.Error(diff)
 	}
 }
 
 // Closing a database does not wait for a client that could keep its stream open forever.
-func TestBulkInsert_EndsWithItsDatabase(t *testing.T) {
+func TestBulkInsert_EndsWhenDatabaseCloses(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	c, _ := openInsert(n, t, "")
@@ -214,12 +214,12 @@ func TestBulkInsert_EndsWithItsDatabase(t *testing.T) {
 	c.Want(http.StatusServiceUnavailable, "POST").WantError(t, "DatabaseLoadFailureException", "closed")
 }
 
-func TestBulkInsert_SkipsWhatIsThere(t *testing.T) {
+func TestBulkInsert_SkipsUnchangedDocuments(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(query string, etag float64) {
 		t.Helper()
-		n.Want(http.StatusNoContent, "POST", insert+"?id="+n.NextOperationID()+query, "["+insertPut("a")+","+insertPut("b")+"]")
+		n.Want(http.StatusNoContent, "POST", bulkInsertPath+"?id="+n.NextOperationID()+query, "["+insertPut("a")+","+insertPut("b")+"]")
 		n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, etag, "LastDocEtag")
 	}
 	f("&skipOverwriteIfUnchanged=true", 2)
@@ -239,22 +239,22 @@ func TestBulkInsert_Compressed(t *testing.T) {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	n.Want(http.StatusNoContent, "POST", insert, body.String(), "Content-Encoding", "gzip")
-	n.Want(http.StatusBadRequest, "POST", insert, "[]", "Content-Encoding", "gzip")
-	n.Want(http.StatusNotImplemented, "POST", insert, "[]", "Content-Encoding", "br").WantError(t, "NotSupportedException", "encoding br")
-	n.Want(http.StatusConflict, "POST", insert+"?id=7", "[]")
-	if diff := cmp.Diff([]string{"a"}, ids(n)); diff != "" {
+	n.Want(http.StatusNoContent, "POST", bulkInsertPath, body.String(), "Content-Encoding", "gzip")
+	n.Want(http.StatusBadRequest, "POST", bulkInsertPath, "[]", "Content-Encoding", "gzip")
+	n.Want(http.StatusNotImplemented, "POST", bulkInsertPath, "[]", "Content-Encoding", "br").WantError(t, "NotSupportedException", "encoding br")
+	n.Want(http.StatusConflict, "POST", bulkInsertPath+"?id=7", "[]")
+	if diff := cmp.Diff([]string{"a"}, allDocumentIDs(n)); diff != "" {
 		t.Error(diff)
 	}
 }
 
 // Document extensions can be sent in the same stream. Attachment contents follow their command as
 // raw bytes, and commas are optional where clients omit them.
-func TestBulkInsert_StoresWhatBelongsToDocuments(t *testing.T) {
+func TestBulkInsert_StoresDocumentExtensions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	long := strings.Repeat(`]},{"`, 100_000)
-	n.Want(http.StatusNoContent, "POST", insert, "["+insertPut("a")+","+
+	n.Want(http.StatusNoContent, "POST", bulkInsertPath, "["+insertPut("a")+","+
 		`{"Id":"a","Type":"AttachmentPUT","Name":"short","ContentType":"text/plain","ContentLength":5}]},{[`+
 		fmt.Sprintf(`{"Id":"a","Type":"AttachmentPUT","Name":"long","ContentLength":%d}%s`, len(long), long)+
 		`{"Id":"a","Type":"TimeSeriesBulkInsert","TimeSeries":{"Name":"HR","TimeFormat":"UnixTimeInMs","Appends":[[0,2,1,2,"tag"],[1000,1,5]]}}`+
@@ -272,12 +272,12 @@ func TestBulkInsert_StoresWhatBelongsToDocuments(t *testing.T) {
 	s.WantField(t, "tag", "Entries", 0, "Tag")
 	s.WantField(t, 5.0, "Entries", 1, "Values", 0)
 	n.CheckStorage()
-	n.Want(http.StatusBadRequest, "POST", insert, `[{"Id":"a","Type":"AttachmentPUT","Name":"x","ContentLength":9}abc]`).
+	n.Want(http.StatusBadRequest, "POST", bulkInsertPath, `[{"Id":"a","Type":"AttachmentPUT","Name":"x","ContentLength":9}abc]`).
 		WantError(t, "BadRequestException", `command 1 of the stream ("a", byte 1): the stream ends in the content behind the command, of which 5 bytes are missing`)
-	for _, wrong := range []string{
+	for _, invalid := range []string{
 		`{"Id":"a","Type":"AttachmentPUT","Name":"x","ContentLength":-1}`,
 		`{"Id":"a","Type":"TimeSeriesBulkInsert","TimeSeries":{"Name":"HR","Appends":[[0,2,1]]}}`, `{"Id":"a","Type":"Counters"}`,
 	} {
-		n.Want(http.StatusBadRequest, "POST", insert, "["+wrong+"]").WantError(t, "BadRequestException", "command 1 of the stream")
+		n.Want(http.StatusBadRequest, "POST", bulkInsertPath, "["+invalid+"]").WantError(t, "BadRequestException", "command 1 of the stream")
 	}
 }

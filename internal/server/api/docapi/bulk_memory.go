@@ -10,16 +10,16 @@ import (
 
 // bulkBuffers holds the parsed request and the documents of one batch until it is stored. It is
 // pooled, because allocating new buffers for each batch would cost as much as parsing it.
-type bulkMemory struct {
+type bulkBuffers struct {
 	parser    jsondoc.Parser
 	body      []byte // the parsed request body
 	documents []byte // the documents of the PUT commands
 }
 
-var bulkMemories = sync.Pool{New: func() any { return new(bulkMemory) }}
+var bulkBufferPool = sync.Pool{New: func() any { return new(bulkBuffers) }}
 
 // parseObject parses text, which must be a JSON object, into m.body.
-func (m *bulkMemory) parseObject(text []byte) (jsondoc.Value, error) {
+func (m *bulkBuffers) parseObject(text []byte) (jsondoc.Value, error) {
 	body, err := m.parser.Append(m.body[:0], text)
 	if err != nil {
 		return jsondoc.Value{}, err
@@ -29,7 +29,7 @@ func (m *bulkMemory) parseObject(text []byte) (jsondoc.Value, error) {
 }
 
 // document copies v, a value in the request body, into m.documents and returns it as a document.
-func (m *bulkMemory) document(v jsondoc.Value) jsondoc.Doc {
+func (m *bulkBuffers) document(v jsondoc.Value) jsondoc.Doc {
 	start := len(m.documents)
 	// Growing step by step would copy a large batch several times.
 	if start == 0 && len(m.body) > web.PooledBytesMax {
@@ -42,7 +42,7 @@ func (m *bulkMemory) document(v jsondoc.Value) jsondoc.Doc {
 
 // release returns m to the pool, unless its buffers are too large. Nothing parsed from the request
 // may be used afterwards.
-func (m *bulkMemory) release() {
+func (m *bulkBuffers) release() {
 	if cap(m.body) > web.PooledBytesMax || cap(m.documents) > web.PooledBytesMax {
 		return
 	}
@@ -51,5 +51,5 @@ func (m *bulkMemory) release() {
 		clear(m.documents)
 	}
 	m.documents = m.documents[:0]
-	bulkMemories.Put(m)
+	bulkBufferPool.Put(m)
 }

@@ -14,10 +14,10 @@ import (
 
 // replicaWait specifies how many other nodes must have a batch before the response is sent.
 type replicaWait struct {
-	membership *membership.Service
-	nodes      int
-	most       time.Duration
-	throws     bool // a timeout is an error
+	membership    *membership.Service
+	nodes         int
+	timeout       time.Duration
+	failOnTimeout bool // a timeout is an error
 
 	position changevector.Entry // position of the batch; zero means everything that this replica has
 }
@@ -25,16 +25,16 @@ type replicaWait struct {
 // readReplicaWait reads the parameters that make a batch wait for replication. Requesting more
 // nodes than the database has is an error, unless the client has turned off timeout errors.
 func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
-	most, err1 := r.TimeSpanParam("waitForReplicasTimeout")
-	throws, err2 := r.BoolParam("throwOnTimeoutInWaitForReplicas")
+	timeout, err1 := r.TimeSpanParam("waitForReplicasTimeout")
+	failOnTimeout, err2 := r.BoolParam("throwOnTimeoutInWaitForReplicas")
 	if err := cmp.Or(err1, err2); err != nil {
 		return w, err
 	}
 	wanted := r.Params.Get("numberOfReplicasToWaitFor")
-	if wanted == "" && most == 0 {
+	if wanted == "" && timeout == 0 {
 		return w, nil
 	}
-	w = replicaWait{membership: h.membership, most: cmp.Or(most, replicasWaitDefault), throws: throws || !r.Params.Has("throwOnTimeoutInWaitForReplicas")}
+	w = replicaWait{membership: h.membership, timeout: cmp.Or(timeout, replicasWaitDefault), failOnTimeout: failOnTimeout || !r.Params.Has("throwOnTimeoutInWaitForReplicas")}
 	others, err := h.membership.OtherMembers(r.HTTP.Context(), r.DB.Name())
 	if err != nil {
 		return w, err
@@ -47,8 +47,8 @@ func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 		return w, &web.InvalidError{What: "parameter numberOfReplicasToWaitFor", Value: wanted, Want: `a non-negative integer, or "majority"`}
 	}
 	if w.nodes > others {
-		if w.throws && wanted != "" {
-			return w, &replicasError{wanted: w.nodes, others: others}
+		if w.failOnTimeout && wanted != "" {
+			return w, &tooFewReplicasError{wanted: w.nodes, others: others}
 		}
 		w.nodes = others
 	}
@@ -60,13 +60,13 @@ func (w *replicaWait) await(r *web.Request) error {
 	if w.nodes == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(r.HTTP.Context(), w.most)
+	ctx, cancel := context.WithTimeout(r.HTTP.Context(), w.timeout)
 	defer cancel()
-	have, err := w.membership.AwaitMembers(ctx, r.DB.Name(), w.position, w.nodes)
-	if err == nil || !w.throws {
+	confirmed, err := w.membership.AwaitMembers(ctx, r.DB.Name(), w.position, w.nodes)
+	if err == nil || !w.failOnTimeout {
 		return nil
 	}
 	// Report a timeout even if the database was closed. The 503 for that error would make the
 	// client send the committed batch again to another node.
-	return &replicasLateError{wanted: w.nodes, have: have, most: w.most}
+	return &replicationTimeoutError{wanted: w.nodes, confirmed: confirmed, timeout: w.timeout}
 }

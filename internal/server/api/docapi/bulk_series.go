@@ -10,8 +10,8 @@ import (
 // This file decodes the time series commands of a batch.
 
 // decodeSeries decodes a TimeSeries or TimeSeriesWithIncrements command.
-func (*bulk) decodeSeries(v jsondoc.Value) (bulkCommand, error) {
-	id, err := neededMember(v, "Id", "the document ID")
+func (*bulkRequest) decodeSeries(v jsondoc.Value) (bulkCommand, error) {
+	id, err := requiredStringField(v, "Id", "the document ID")
 	if err != nil {
 		return bulkCommand{}, err
 	}
@@ -27,13 +27,13 @@ func (*bulk) decodeSeries(v jsondoc.Value) (bulkCommand, error) {
 }
 
 // decodeSeriesCopy decodes a TimeSeriesCopy.
-func (*bulk) decodeSeriesCopy(v jsondoc.Value) (bulkCommand, error) {
+func (*bulkRequest) decodeSeriesCopy(v jsondoc.Value) (bulkCommand, error) {
 	c := &database.CopySeries{}
-	for name, member := range map[string]*string{
+	for name, field := range map[string]*string{
 		"Id": &c.In.ID, "Name": &c.In.Name, "DestinationId": &c.In.TargetID, "DestinationName": &c.In.TargetName,
 	} {
 		var err error
-		if *member, err = neededMember(v, name, "a string"); err != nil {
+		if *field, err = requiredStringField(v, name, "a string"); err != nil {
 			return bulkCommand{}, err
 		}
 	}
@@ -44,7 +44,7 @@ func (*bulk) decodeSeriesCopy(v jsondoc.Value) (bulkCommand, error) {
 
 // requiredStringField reads a string property that must not be empty. want describes the expected
 // value in the error.
-func neededMember(v jsondoc.Value, name, want string) (string, error) {
+func requiredStringField(v jsondoc.Value, name, want string) (string, error) {
 	text, err := web.StringField(v, name)
 	if err == nil && text == "" {
 		err = &web.InvalidError{What: "property " + name, Want: want}
@@ -52,7 +52,7 @@ func neededMember(v jsondoc.Value, name, want string) (string, error) {
 	return text, err
 }
 
-func writeSeriesResult(r *web.Response, typ, id string, out bundle.SeriesChanged) {
+func writeSeriesResult(r *web.Response, typ, id string, out bundle.SeriesResult) {
 	r.Str(`{"Type":`)
 	r.Quote(typ)
 	r.Str(`,"Id":`)
@@ -62,7 +62,7 @@ func writeSeriesResult(r *web.Response, typ, id string, out bundle.SeriesChanged
 		r.Quote(out.ChangeVector)
 	}
 	if out.DocumentChangeVector != "" {
-		writeDocumentMoved(r, out.Previous, out.DocumentChangeVector)
+		writeDocumentChangeVectors(r, out.Previous, out.DocumentChangeVector)
 	}
 	r.Str(`}`)
 }
@@ -71,9 +71,9 @@ func writeSeriesResult(r *web.Response, typ, id string, out bundle.SeriesChanged
 // command created a new version, the change vector before it. previous is empty otherwise. A client
 // that holds the previous version can adopt the new change vector without missing another client's
 // write.
-func writeDocumentMoved(r *web.Response, previous, now string) {
+func writeDocumentChangeVectors(r *web.Response, previous, current string) {
 	r.Str(`,"DocumentChangeVector":`)
-	r.Quote(now)
+	r.Quote(current)
 	if previous != "" {
 		r.Str(`,"PreviousDocumentChangeVector":`)
 		r.Quote(previous)

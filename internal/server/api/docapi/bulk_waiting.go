@@ -32,24 +32,24 @@ func (w *batchWait) await(r *web.Request, collections []string) error {
 
 // indexWait specifies which indexes must catch up with a batch before the response is sent.
 type indexWait struct {
-	most   time.Duration  // 0 means do not wait
-	throws bool           // a timeout is an error
-	named  []*index.Index // nil means the indexes that cover the written collections
+	timeout       time.Duration  // 0 means do not wait
+	failOnTimeout bool           // a timeout is an error
+	named         []*index.Index // nil means the indexes that cover the written collections
 }
 
 // readBatchWait reads the parameters that make a batch wait for replicas and indexes. It runs
 // before anything is written, so that invalid values and impossible requests, such as more replicas
 // than exist, are rejected up front.
-func (h *handler) checkWaiting(r *web.Request) (w batchWait, err error) {
-	most, err1 := r.TimeSpanParam("waitForIndexesTimeout")
-	throws, err2 := r.BoolParam("waitForIndexThrow")
+func (h *handler) readBatchWait(r *web.Request) (w batchWait, err error) {
+	timeout, err1 := r.TimeSpanParam("waitForIndexesTimeout")
+	failOnTimeout, err2 := r.BoolParam("waitForIndexThrow")
 	if err := cmp.Or(err1, err2); err != nil {
 		return w, err
 	}
 	if w.replicas, err = h.readReplicaWait(r); err != nil {
 		return w, err
 	}
-	w.indexes = indexWait{most: most, throws: throws || !r.Params.Has("waitForIndexThrow")}
+	w.indexes = indexWait{timeout: timeout, failOnTimeout: failOnTimeout || !r.Params.Has("waitForIndexThrow")}
 	for _, name := range r.Params.All("waitForSpecificIndex") {
 		if name == "" {
 			continue
@@ -66,31 +66,31 @@ func (h *handler) checkWaiting(r *web.Request) (w batchWait, err error) {
 // await waits until the indexes have processed the writes to collections; nil means all
 // collections.
 func (w indexWait) await(r *web.Request, collections []string) error {
-	if w.most == 0 {
+	if w.timeout == 0 {
 		return nil
 	}
 	list := w.named
 	if list == nil {
-		list = r.DB.Indexes().Following(collections)
+		list = r.DB.Indexes().ForCollections(collections)
 	}
-	ctx, cancel := context.WithTimeout(r.HTTP.Context(), w.most)
+	ctx, cancel := context.WithTimeout(r.HTTP.Context(), w.timeout)
 	defer cancel()
-	var late []string
+	var stale []string
 	for _, x := range list {
 		// An index that has failed or was removed does not count as stale.
 		if x.Wait(ctx) != nil && ctx.Err() != nil {
-			late = append(late, x.Name())
+			stale = append(stale, x.Name())
 		}
 	}
-	if len(late) > 0 && w.throws {
-		return &indexWaitError{names: late, most: w.most}
+	if len(stale) > 0 && w.failOnTimeout {
+		return &indexWaitError{names: stale, timeout: w.timeout}
 	}
 	return nil
 }
 
 // writtenCollections returns the collections that commands wrote to. It returns nil, meaning
 // unknown, if any command is not a put.
-func writtenIn(commands []database.Command) []string {
+func writtenCollections(commands []database.Command) []string {
 	collections := []string{}
 	for _, cmd := range commands {
 		put, ok := cmd.(*database.Put)
@@ -106,13 +106,13 @@ func writtenIn(commands []database.Command) []string {
 
 // indexWaitError reports that a batch was committed, but some indexes did not catch up in time.
 type indexWaitError struct {
-	names []string
-	most  time.Duration
+	names   []string
+	timeout time.Duration
 }
 
 func (e *indexWaitError) Kind() fault.Kind { return fault.Timeout }
 
 func (e *indexWaitError) Error() string {
 	// Client programs match the phrase "could not verify that".
-	return fmt.Sprintf("the batch was written, but could not verify that all indexes were updated within %v; stale indexes: %s", e.most, strings.Join(e.names, ", "))
+	return fmt.Sprintf("the batch was written, but could not verify that all indexes were updated within %v; stale indexes: %s", e.timeout, strings.Join(e.names, ", "))
 }

@@ -16,7 +16,7 @@ import (
 func (h *handler) getChanges(r *web.Request) error {
 	f := changesFeed{
 		handler: h,
-		db:      r.DB, operations: h.server.Operations(), pace: h.env.FeedTiming, subscription: changes.NewSubscription(),
+		db:      r.DB, operations: h.server.Operations(), timing: h.env.FeedTiming, subscription: changes.NewSubscription(),
 		message: web.Request{Response: &web.Response{}, Header: r.Header, Caller: r.Caller},
 	}
 	return h.env.ServeWebSocket(r, f.listen, f.run)
@@ -28,7 +28,7 @@ type changesFeed struct {
 	handler      *handler
 	db           *database.DB
 	operations   *operation.Registry
-	pace         web.FeedTiming
+	timing       web.FeedTiming
 	subscription *changes.Subscription
 	list         []changes.Change // reused buffer
 	// message is reused for every outgoing message. Its response buffer holds the text; its headers
@@ -38,26 +38,26 @@ type changesFeed struct {
 
 // capabilitiesMessage is the first message on the socket. Clients wait for it before they enable
 // aggressive caching, and use the features that it lists.
-const greeting = `[{"TopologyChange":true,"AggressiveCachingChange":true}]`
+const capabilitiesMessage = `[{"TopologyChange":true,"AggressiveCachingChange":true}]`
 
 // run sends notifications until the client disconnects or falls too far behind, or the database
 // closes. No watch command is confirmed before the subscription has joined, so the client misses no
 // change after a confirmation.
 func (f *changesFeed) run(ctx context.Context, conn *websocket.Conn) {
-	if web.WriteMessage(ctx, conn, []byte(greeting), f.pace) != nil {
+	if web.WriteMessage(ctx, conn, []byte(capabilitiesMessage), f.timing) != nil {
 		return // the client has disconnected
 	}
 	f.db.Changes().Join(f.subscription)
 	defer f.db.Changes().Leave(f.subscription)
 	leave := f.operations.Join(f.db.Name(), f.subscription)
 	defer leave()
-	told := web.Feed{Poll: f.sendNew, Ready: f.subscription.Ready(), Tick: f.sendProgress, Done: f.db.Closing(), CloseReason: web.DatabaseClosing}
-	told.Run(ctx, conn, f.pace)
+	feed := web.Feed{Poll: f.sendPending, Ready: f.subscription.Ready(), Tick: f.sendProgress, Done: f.db.Closing(), CloseReason: web.DatabaseClosing}
+	feed.Run(ctx, conn, f.timing)
 }
 
 // sendPending sends all queued changes. If the client was too slow and changes were lost, it
 // returns an error that closes the socket with that reason.
-func (f *changesFeed) sendNew(tell web.SendFunc) error {
+func (f *changesFeed) sendPending(send web.SendFunc) error {
 	for {
 		list, err := f.subscription.Take(f.list)
 		if err != nil {
@@ -67,41 +67,41 @@ func (f *changesFeed) sendNew(tell web.SendFunc) error {
 		if len(list) == 0 {
 			return nil
 		}
-		if err := f.send(tell, list); err != nil {
+		if err := f.sendChanges(send, list); err != nil {
 			return err
 		}
 	}
 }
 
 // sendChanges sends list, split into messages of about changesMessageBytes.
-func (f *changesFeed) send(tell web.SendFunc, list []changes.Change) error {
+func (f *changesFeed) sendChanges(send web.SendFunc, list []changes.Change) error {
 	f.message.Reset()
 	for _, c := range list {
-		if err := f.append(c); err != nil {
+		if err := f.appendChange(c); err != nil {
 			return err
 		}
-		if len(f.message.Buf) >= changesBytes {
-			if err := f.flush(tell); err != nil {
+		if len(f.message.Buf) >= changesMessageBytes {
+			if err := f.flush(send); err != nil {
 				return err
 			}
 		}
 	}
-	return f.flush(tell)
+	return f.flush(send)
 }
 
 // flush sends the current message, unless it is empty.
-func (f *changesFeed) flush(tell web.SendFunc) error {
+func (f *changesFeed) flush(send web.SendFunc) error {
 	if len(f.message.Buf) == 0 {
 		return nil
 	}
 	f.message.Str(`]`)
-	err := tell(f.message.Buf)
+	err := send(f.message.Buf)
 	f.message.Reset()
 	return err
 }
 
 // sendProgress sends the state of each running operation that the client watches.
-func (f *changesFeed) sendProgress(tell web.SendFunc) error {
+func (f *changesFeed) sendProgress(send web.SendFunc) error {
 	if !f.subscription.WatchesOperations() {
 		return nil
 	}
@@ -114,5 +114,5 @@ func (f *changesFeed) sendProgress(tell web.SendFunc) error {
 			return err
 		}
 	}
-	return f.flush(tell)
+	return f.flush(send)
 }

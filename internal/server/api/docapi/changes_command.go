@@ -45,23 +45,23 @@ func readCommand(text []byte) (changes.Command, error) {
 	if root.Kind() != jsondoc.Object {
 		return changes.Command{}, &web.InvalidError{What: "the command", JSON: web.Truncate(string(doc.Text())), Want: "a JSON object"}
 	}
-	number, err := commandID(root)
+	id, err := commandID(root)
 	if err != nil {
 		return changes.Command{}, err
 	}
-	word, err := web.StringField(root, "Command")
+	name, err := web.StringField(root, "Command")
 	if err != nil {
 		return changes.Command{}, err
 	}
-	param, err := paramMember(root)
+	param, err := paramField(root)
 	if err != nil {
 		return changes.Command{}, err
 	}
-	params, err := paramsMember(root)
+	params, err := paramsField(root)
 	if err != nil {
 		return changes.Command{}, err
 	}
-	return changes.ParseCommand(number, word, param, params)
+	return changes.ParseCommand(id, name, param, params)
 }
 
 func commandID(root jsondoc.Value) (int64, error) {
@@ -77,7 +77,7 @@ func commandID(root jsondoc.Value) (int64, error) {
 }
 
 // paramField reads the property Param, which is a string or a numeric operation ID.
-func paramMember(root jsondoc.Value) (string, error) {
+func paramField(root jsondoc.Value) (string, error) {
 	if f, ok := root.Field("Param"); ok {
 		if n, ok := f.Int64(); ok {
 			return strconv.FormatInt(n, 10), nil
@@ -87,7 +87,7 @@ func paramMember(root jsondoc.Value) (string, error) {
 }
 
 // paramsField reads the property Params, an optional array of strings.
-func paramsMember(root jsondoc.Value) ([]string, error) {
+func paramsField(root jsondoc.Value) ([]string, error) {
 	f, ok := root.Field("Params")
 	if !ok || f.Kind() == jsondoc.Null {
 		return nil, nil

@@ -8,17 +8,17 @@ import (
 )
 
 // Index events are reported from creation to deletion, including changes of priority and lock mode.
-func TestChanges_TellWhatBecomesOfAnIndex(t *testing.T) {
+func TestChanges_ReportIndexLifecycle(t *testing.T) {
 	t.Parallel()
-	n := startPatientNode(t)
+	n := startWithLongFeedTimeouts(t)
 	apitest.PutUsers(n, "Ada")
 	w := newWatcher(n)
 	w.do("watch-index", "users/byname")
-	f := func(status int, method, path, body string, told ...string) {
+	f := func(status int, method, path, body string, events ...string) {
 		t.Helper()
 		n.Want(status, method, "/databases/db1/"+path, body)
-		w.until(told[len(told)-1])
-		w.want(told...)
+		w.readUntil(events[len(events)-1])
+		w.want(events...)
 	}
 	f(http.StatusCreated, "PUT", "indexes", `{"Indexes":[`+apitest.UsersByName+`]}`, "IndexAdded Users/ByName", "BatchCompleted Users/ByName")
 	f(http.StatusNoContent, "POST", "indexes/set-priority", `{"IndexNames":["Users/ByName"],"Priority":"High"}`, "PriorityChanged Users/ByName")
@@ -32,9 +32,9 @@ func TestChanges_TellWhatBecomesOfAnIndex(t *testing.T) {
 
 // A client that caches aggressively gets one notification for each transaction, without details of
 // what changed.
-func TestChanges_TellWhoCachesAnswers(t *testing.T) {
+func TestChanges_InvalidateAggressiveCache(t *testing.T) {
 	t.Parallel()
-	n := startPatientNode(t)
+	n := startWithLongFeedTimeouts(t)
 	w := newWatcher(n)
 	w.do("watch-aggressive-caching")
 	n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[{"Type":"PUT","Id":"a/1","Document":{}},{"Type":"PUT","Id":"a/2","Document":{}}]}`)

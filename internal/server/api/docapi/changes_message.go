@@ -11,7 +11,7 @@ import (
 
 // appendChange appends one change to the current message. A message is a JSON array, which flush
 // closes.
-func (f *changesFeed) append(c changes.Change) error {
+func (f *changesFeed) appendChange(c changes.Change) error {
 	switch c := c.(type) {
 	case changes.Document:
 		f.appendDocument(c)
@@ -20,9 +20,9 @@ func (f *changesFeed) append(c changes.Change) error {
 	case changes.TimeSeries:
 		f.appendTimeSeries(c)
 	case changes.Index:
-		f.begin(`{"Type":"IndexChange","Value":{"Type":`)
-		f.message.Quote(string(c.Act))
-		f.member(`,"Name":`, c.Name)
+		f.beginElement(`{"Type":"IndexChange","Value":{"Type":`)
+		f.message.Quote(string(c.Type))
+		f.appendStringField(`,"Name":`, c.Name)
 		f.message.Str(`}}`)
 	case changes.Operation:
 		s, err := f.operations.Status(f.db.Name(), operation.ID(c.ID))
@@ -30,10 +30,10 @@ func (f *changesFeed) append(c changes.Change) error {
 			return nil // The operation is unknown, ended long ago, or has only had its ID reserved.
 		}
 		return f.appendOperation(s)
-	case changes.Outdated:
-		f.begin(`{"Type":"AggressiveCacheChange","Value":{}}`)
+	case changes.CacheInvalidation:
+		f.beginElement(`{"Type":"AggressiveCacheChange","Value":{}}`)
 	case changes.Confirmation:
-		f.begin(`{"Type":"Confirm","CommandId":`)
+		f.beginElement(`{"Type":"Confirm","CommandId":`)
 		f.message.Int(c.CommandID)
 		f.message.Str(`}`)
 	}
@@ -41,7 +41,7 @@ func (f *changesFeed) append(c changes.Change) error {
 }
 
 // beginElement starts a new array element with text.
-func (f *changesFeed) begin(text string) {
+func (f *changesFeed) beginElement(text string) {
 	if len(f.message.Buf) == 0 {
 		f.message.Str(`[`)
 	} else {
@@ -50,45 +50,45 @@ func (f *changesFeed) begin(text string) {
 	f.message.Str(text)
 }
 
-func (f *changesFeed) member(name, value string) {
+func (f *changesFeed) appendStringField(name, value string) {
 	f.message.Str(name)
 	f.message.Quote(value)
 }
 
 func (f *changesFeed) appendDocument(c changes.Document) {
-	f.begin(`{"Type":"DocumentChange","Value":{"Type":`)
-	f.message.Quote(string(c.Act))
-	f.member(`,"Id":`, c.ID)
-	f.member(`,"CollectionName":`, c.Collection)
-	f.member(`,"ChangeVector":`, c.ChangeVector)
+	f.beginElement(`{"Type":"DocumentChange","Value":{"Type":`)
+	f.message.Quote(string(c.Type))
+	f.appendStringField(`,"Id":`, c.ID)
+	f.appendStringField(`,"CollectionName":`, c.Collection)
+	f.appendStringField(`,"ChangeVector":`, c.ChangeVector)
 	f.message.Str(`}}`)
 }
 
 func (f *changesFeed) appendCounter(c changes.Counter) {
-	f.begin(`{"Type":"CounterChange","Value":{"Type":`)
-	f.message.Quote(string(c.Act))
-	f.member(`,"Name":`, c.Name)
+	f.beginElement(`{"Type":"CounterChange","Value":{"Type":`)
+	f.message.Quote(string(c.Type))
+	f.appendStringField(`,"Name":`, c.Name)
 	f.message.IntField(`,"Value":`, c.Value)
-	f.appendOwner(c.DocumentID, c.Collection, c.ChangeVector)
+	f.appendDocumentFields(c.DocumentID, c.Collection, c.ChangeVector)
 }
 
 func (f *changesFeed) appendTimeSeries(c changes.TimeSeries) {
-	f.begin(`{"Type":"TimeSeriesChange","Value":{"Type":`)
-	f.message.Quote(string(c.Act))
-	f.member(`,"Name":`, c.Name)
+	f.beginElement(`{"Type":"TimeSeriesChange","Value":{"Type":`)
+	f.message.Quote(string(c.Type))
+	f.appendStringField(`,"Name":`, c.Name)
 	f.message.Str(`,"From":`)
 	f.appendBound(c.From)
 	f.message.Str(`,"To":`)
 	f.appendBound(c.To)
-	f.appendOwner(c.DocumentID, c.Collection, c.ChangeVector)
+	f.appendDocumentFields(c.DocumentID, c.Collection, c.ChangeVector)
 }
 
 // appendDocumentFields appends the properties that identify the document of a counter or time
 // series change, and closes the element.
-func (f *changesFeed) appendOwner(id, collection, changeVector string) {
-	f.member(`,"DocumentId":`, id)
-	f.member(`,"CollectionName":`, collection)
-	f.member(`,"ChangeVector":`, changeVector)
+func (f *changesFeed) appendDocumentFields(id, collection, changeVector string) {
+	f.appendStringField(`,"DocumentId":`, id)
+	f.appendStringField(`,"CollectionName":`, collection)
+	f.appendStringField(`,"ChangeVector":`, changeVector)
 	f.message.Str(`}}`)
 }
 
@@ -108,7 +108,7 @@ func (f *changesFeed) appendOperation(s operation.Status) error {
 	if !f.message.CanSeeOperation(s) {
 		return nil
 	}
-	f.begin(`{"Type":"OperationStatusChange","Value":{"OperationId":`)
+	f.beginElement(`{"Type":"OperationStatusChange","Value":{"OperationId":`)
 	f.message.Int(int64(s.ID))
 	f.message.Str(`,"State":`)
 	if err := render.OperationState(f.handler.env, &f.message, s); err != nil {

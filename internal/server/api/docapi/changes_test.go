@@ -27,10 +27,10 @@ const changesPath = "/databases/db1/changes"
 
 // watcher is a client of the changes API.
 type watcher struct {
-	t    testing.TB
-	conn *websocket.Conn
-	last int // ID of the last command sent
-	got  []string
+	t             testing.TB
+	conn          *websocket.Conn
+	lastCommandID int // ID of the last command sent
+	got           []string
 }
 
 func newWatcher(n *apitest.Node) *watcher {
@@ -61,16 +61,16 @@ func (w *watcher) send(text string) {
 // do sends a command and reads until it is confirmed.
 func (w *watcher) do(command string, names ...string) {
 	w.t.Helper()
-	w.last++
-	text := fmt.Sprintf(`{"CommandId":%d,"Command":%q,"Param":null}`, w.last, command)
+	w.lastCommandID++
+	text := fmt.Sprintf(`{"CommandId":%d,"Command":%q,"Param":null}`, w.lastCommandID, command)
 	switch len(names) {
 	case 1:
-		text = fmt.Sprintf(`{"CommandId":%d,"Command":%q,"Param":%q}`+"\n", w.last, command, names[0])
+		text = fmt.Sprintf(`{"CommandId":%d,"Command":%q,"Param":%q}`+"\n", w.lastCommandID, command, names[0])
 	case 2:
-		text = fmt.Sprintf(`{"CommandId":%d,"Command":%q,"Param":null,"Params":[%q,%q]}`, w.last, command, names[0], names[1])
+		text = fmt.Sprintf(`{"CommandId":%d,"Command":%q,"Param":null,"Params":[%q,%q]}`, w.lastCommandID, command, names[0], names[1])
 	}
 	w.send(text)
-	w.until(fmt.Sprintf("Confirm %d", w.last))
+	w.readUntil(fmt.Sprintf("Confirm %d", w.lastCommandID))
 }
 
 // message is one element of the JSON arrays that the server sends.
@@ -119,7 +119,7 @@ func (w *watcher) read(ctx context.Context) error {
 }
 
 // readUntil reads messages until element has been received.
-func (w *watcher) until(element string) {
+func (w *watcher) readUntil(element string) {
 	w.t.Helper()
 	for !slices.Contains(w.got, element) {
 		if err := w.read(w.t.Context()); err != nil {
@@ -147,7 +147,7 @@ func (w *watcher) want(want ...string) {
 
 // readUntilClosed reads until the server closes the connection, and returns the close status and
 // reason.
-func (w *watcher) end() (status websocket.StatusCode, reason string) {
+func (w *watcher) readUntilClosed() (status websocket.StatusCode, reason string) {
 	w.t.Helper()
 	for {
 		err := w.read(w.t.Context())
@@ -161,9 +161,9 @@ func (w *watcher) end() (status websocket.StatusCode, reason string) {
 }
 
 // This covers a put, a delete, a batch, a failed batch, a delete by prefix and a HiLo request.
-func TestChanges_EveryRoadOfAWriteIsTold(t *testing.T) {
+func TestChanges_ReportEveryKindOfWrite(t *testing.T) {
 	t.Parallel()
-	n := startPatientNode(t)
+	n := startWithLongFeedTimeouts(t)
 	n.Put("users/0", "Users") // completes before the watch starts, so it is not reported
 	w := newWatcher(n)
 	w.do("watch-docs")
@@ -187,9 +187,9 @@ func TestChanges_EveryRoadOfAWriteIsTold(t *testing.T) {
 
 // Watches by ID, prefix and collection are case-insensitive. A change that matches several watches
 // is reported once, and nothing is reported for a watch that has ended.
-func TestChanges_ToldWhatIsWatched(t *testing.T) {
+func TestChanges_FilterByWatch(t *testing.T) {
 	t.Parallel()
-	n := startPatientNode(t)
+	n := startWithLongFeedTimeouts(t)
 	w, other := newWatcher(n), newWatcher(n)
 	w.do("watch-doc", "Users/1")
 	w.do("watch-prefix", "USERS/1")
@@ -231,9 +231,9 @@ func TestChanges_ToldWhatIsWatched(t *testing.T) {
 
 // With many concurrent writers whose batches overtake each other, every watcher sees the changes in
 // commit order.
-func TestChanges_InTheOrderOfCommits(t *testing.T) {
+func TestChanges_ArriveInCommitOrder(t *testing.T) {
 	t.Parallel()
-	n := startPatientNode(t)
+	n := startWithLongFeedTimeouts(t)
 	const writers, each = 8, 40
 	watching := []*watcher{newWatcher(n), newWatcher(n)}
 	watching[0].do("watch-docs")
@@ -265,15 +265,15 @@ func TestChanges_InTheOrderOfCommits(t *testing.T) {
 
 // One client watches one of three operations while it runs; another watches all operations of the
 // database.
-func TestChanges_OperationsShowTheirProgress(t *testing.T) {
+func TestChanges_ReportOperationProgress(t *testing.T) {
 	t.Parallel()
-	n := startPatientNode(t)
+	n := startWithLongFeedTimeouts(t)
 	all, one := newWatcher(n), newWatcher(n)
 	all.do("watch-operations")
-	goOn := make(chan struct{})
+	resume := make(chan struct{})
 	work := func(_ context.Context, report func(any)) (any, error) {
 		report("half")
-		<-goOn
+		<-resume
 		return "whole", nil
 	}
 	start := func(database string) operation.ID {
@@ -290,15 +290,15 @@ func TestChanges_OperationsShowTheirProgress(t *testing.T) {
 	one.do("watch-operation", fmt.Sprint(id))
 	for range 3 { // progress is sent repeatedly while the operation runs
 		one.got = nil
-		one.until("operation InProgress half <nil>")
+		one.readUntil("operation InProgress half <nil>")
 	}
-	close(goOn)
-	one.until("operation Completed half whole")
-	all.until("operation Completed half whole")
+	close(resume)
+	one.readUntil("operation Completed half whole")
+	all.readUntil("operation Completed half whole")
 	one.got = nil
 	one.do("unwatch-operation", fmt.Sprint(id))
 	one.do("watch-operation", fmt.Sprint(id)) // a late watcher gets the final state
-	one.until("operation Completed half whole")
+	one.readUntil("operation Completed half whole")
 	one.got = nil
 	one.do("watch-operation", "1")
 	one.do("watch-operation", fmt.Sprint(n.Server.Operations().Reserve("db1")))
@@ -307,14 +307,14 @@ func TestChanges_OperationsShowTheirProgress(t *testing.T) {
 
 // An invalid command closes the connection with a status and a reason, and without a message of
 // type Error.
-func TestChanges_WhatIsNoCommandEndsTheConnection(t *testing.T) {
+func TestChanges_InvalidCommandClosesConnection(t *testing.T) {
 	t.Parallel()
-	n := startPatientNode(t)
+	n := startWithLongFeedTimeouts(t)
 	f := func(text string, status websocket.StatusCode, part string) {
 		t.Helper()
 		w := newWatcher(n)
 		w.send(text)
-		got, reason := w.end()
+		got, reason := w.readUntilClosed()
 		if got != status || !strings.Contains(reason, part) || len(w.got) > 0 {
 			t.Errorf("%.80s: closed with %v %q after %q", text, got, reason, w.got)
 		}
@@ -337,37 +337,37 @@ func TestChanges_WhatIsNoCommandEndsTheConnection(t *testing.T) {
 	if err := w.conn.Write(t.Context(), websocket.MessageBinary, []byte(`{"CommandId":1,"Command":"watch-docs"}`)); err != nil {
 		t.Fatal(err)
 	}
-	if status, _ := w.end(); status != websocket.StatusUnsupportedData {
+	if status, _ := w.readUntilClosed(); status != websocket.StatusUnsupportedData {
 		t.Errorf("a binary command: closed with %v", status)
 	}
 	n.WantSockets(0)
 }
 
 // A connection can have 4096 watches; one more closes it.
-func TestChanges_WatchesHaveABound(t *testing.T) {
+func TestChanges_LimitNumberOfWatches(t *testing.T) {
 	t.Parallel()
-	n := startPatientNode(t)
+	n := startWithLongFeedTimeouts(t)
 	w := newWatcher(n)
 	for i := range 4096 {
 		w.send(fmt.Sprintf(`{"CommandId":%d,"Command":"watch-doc","Param":"users/%d"}`, i+1, i))
 		if i%256 == 255 {
-			w.until(fmt.Sprintf("Confirm %d", i+1))
+			w.readUntil(fmt.Sprintf("Confirm %d", i+1))
 		}
 	}
-	w.until("Confirm 4096")
+	w.readUntil("Confirm 4096")
 	w.send(`{"CommandId":4097,"Command":"watch-doc","Param":"users/1"}`) // a duplicate does not count
-	w.until("Confirm 4097")
+	w.readUntil("Confirm 4097")
 	w.send(`{"CommandId":4098,"Command":"watch-doc","Param":"users/x"}`)
-	if status, reason := w.end(); status != websocket.StatusPolicyViolation || !strings.Contains(reason, "4096 watches") {
+	if status, reason := w.readUntilClosed(); status != websocket.StatusPolicyViolation || !strings.Contains(reason, "4096 watches") {
 		t.Errorf("closed with %v %q", status, reason)
 	}
 }
 
 // A client that does not read blocks no writes. It is disconnected with a reason that says it has
 // missed changes.
-func TestChanges_WhoIsTooSlowIsTold(t *testing.T) {
+func TestChanges_DisconnectSlowClient(t *testing.T) {
 	t.Parallel()
-	n := startPatientNode(t)
+	n := startWithLongFeedTimeouts(t)
 	quick, slow := newWatcher(n), newWatcher(n)
 	slow.do("watch-docs")
 	quick.do("watch-doc", "a")
@@ -375,13 +375,13 @@ func TestChanges_WhoIsTooSlowIsTold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	long := changes.Document{Act: changes.Put, ID: strings.Repeat("x", 1<<20)}
+	long := changes.Document{Type: changes.Put, ID: strings.Repeat("x", 1<<20)}
 	for range 64 { // more than the socket buffers, one message and the queue can hold
 		db.Changes().Publish([]changes.Change{long})
 	}
 	n.Put("a", "")
 	quick.want("Put a of @empty at A:1")
-	if status, reason := slow.end(); status != websocket.StatusTryAgainLater || !strings.Contains(reason, "read again") {
+	if status, reason := slow.readUntilClosed(); status != websocket.StatusTryAgainLater || !strings.Contains(reason, "read again") {
 		t.Errorf("closed with %v %q", status, reason)
 	}
 	for _, m := range slow.got {
@@ -393,7 +393,7 @@ func TestChanges_WhoIsTooSlowIsTold(t *testing.T) {
 }
 
 // A client that does not respond to pings is soon dropped.
-func TestChanges_WhoIsGoneIsDropped(t *testing.T) {
+func TestChanges_DropUnresponsiveClient(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
@@ -404,7 +404,7 @@ func TestChanges_WhoIsGoneIsDropped(t *testing.T) {
 
 // startWithLongFeedTimeouts is like apitest.StartWithFastFeeds, but tolerates clients that do not
 // read for a while, and therefore do not respond to pings.
-func startPatientNode(t testing.TB) *apitest.Node {
+func startWithLongFeedTimeouts(t testing.TB) *apitest.Node {
 	t.Helper()
 	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), func(o apitest.Options) *apitest.Handler {
 		return apitest.NewWithFeedTiming(o, 5*time.Millisecond, time.Minute, time.Minute)
@@ -413,13 +413,13 @@ func startPatientNode(t testing.TB) *apitest.Node {
 
 // Disabling or deleting a database closes its watchers with a reason, and new connections are
 // rejected.
-func TestChanges_EndWithTheDatabase(t *testing.T) {
+func TestChanges_EndWhenDatabaseCloses(t *testing.T) {
 	t.Parallel()
-	n := startPatientNode(t)
+	n := startWithLongFeedTimeouts(t)
 	w := newWatcher(n)
 	w.do("watch-docs")
 	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)
-	if status, reason := w.end(); status != websocket.StatusGoingAway || !strings.Contains(reason, "closed") {
+	if status, reason := w.readUntilClosed(); status != websocket.StatusGoingAway || !strings.Contains(reason, "closed") {
 		t.Errorf("closed with %v %q", status, reason)
 	}
 	n.Want(http.StatusServiceUnavailable, "GET", changesPath, "", apitest.WebSocketHeaders...).WantError(t, "DatabaseDisabledException", "db1")
@@ -429,7 +429,7 @@ func TestChanges_EndWithTheDatabase(t *testing.T) {
 	n.Put("a", "")
 	again.want("Put a of @empty at A:1")
 	n.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
-	if status, _ := again.end(); status != websocket.StatusGoingAway {
+	if status, _ := again.readUntilClosed(); status != websocket.StatusGoingAway {
 		t.Errorf("closed with %v", status)
 	}
 	a := n.Want(http.StatusServiceUnavailable, "GET", changesPath, "", apitest.WebSocketHeaders...)
@@ -442,9 +442,9 @@ func TestChanges_EndWithTheDatabase(t *testing.T) {
 
 // The changes route rejects invalid handshakes like every other WebSocket route, and counts toward
 // the limit on open WebSockets.
-func TestChanges_RefusesOtherHandshakes(t *testing.T) {
+func TestChanges_RejectInvalidAndExcessHandshakes(t *testing.T) {
 	t.Parallel()
-	n := startPatientNode(t)
+	n := startWithLongFeedTimeouts(t)
 	n.Want(http.StatusBadRequest, "GET", changesPath, "").WantError(t, "BadRequestException", "websocket")
 	n.Want(http.StatusForbidden, "GET", changesPath, "", append(apitest.WebSocketHeaders, "Origin", "http://evil.example")...)
 	for range web.SocketsMax {

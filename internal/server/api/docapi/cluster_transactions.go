@@ -20,20 +20,20 @@ import (
 // clusterBatch is a batch with the transaction mode ClusterWide. It is committed as one Raft
 // command.
 type clusterBatch struct {
-	separator byte // separator for IDs that the server completes
-	cmd       values.Transaction
-	seen      []string // for each document in cmd, the change vector that the client loaded; empty if none
-	answers   []func(*clusterOutcome) error
+	separator       byte // separator for IDs that the server completes
+	cmd             values.Transaction
+	originalVectors []string // for each document in cmd, the change vector that the client loaded; empty if none
+	resultWriters   []func(*clusterOutcome) error
 }
 
 // clusterOutcome holds what is needed to write the results of a committed cluster-wide batch.
 type clusterOutcome struct {
 	*web.Response
-	index  uint64
-	vector string // change vector of a document that only this transaction has written
-	at     time.Time
-	tx     *storage.ReadTx
-	store  *docstore.Store
+	index        uint64
+	changeVector string // change vector of a document that only this transaction has written
+	at           time.Time
+	tx           *storage.ReadTx
+	store        *docstore.Store
 }
 
 // clusterKind is a type of command in a cluster-wide batch, with its decoder.
@@ -58,21 +58,21 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 	if err := b.decode(body); err != nil {
 		return err
 	}
-	result, db, err := h.clusterTx.Transact(r.HTTP.Context(), r.RaftRequestID(), b.cmd, b.seen)
+	result, db, err := h.clusterTx.Transact(r.HTTP.Context(), r.RaftRequestID(), b.cmd, b.originalVectors)
 	if err != nil {
 		return err
 	}
 	r.DB, r.Status = db, http.StatusCreated
 	return r.View(func(tx *storage.ReadTx) error {
 		o := clusterOutcome{
-			Response: r.Response, index: result.Index, vector: h.decisionVector(r, result.Index), at: h.now(), tx: tx, store: r.DB.Store().Documents(),
+			Response: r.Response, index: result.Index, changeVector: h.transactionChangeVector(r, result.Index), at: h.now(), tx: tx, store: r.DB.Store().Documents(),
 		}
 		o.Str(`{"Results":[`)
-		for i, answer := range b.answers {
+		for i, writeResult := range b.resultWriters {
 			if i > 0 {
 				o.Str(`,`)
 			}
-			if err := answer(&o); err != nil {
+			if err := writeResult(&o); err != nil {
 				return err
 			}
 		}
@@ -84,8 +84,8 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 
 // transactionChangeVector returns the change vector of a write by the cluster-wide transaction at
 // the given Raft index.
-func (h *handler) decisionVector(r *web.Request, index uint64) string {
-	return docstore.DecisionTag + ":" + strconv.FormatUint(index, 10) + "-" + render.CompareExchangeVector(h.env, r)
+func (h *handler) transactionChangeVector(r *web.Request, index uint64) string {
+	return docstore.ClusterTxTag + ":" + strconv.FormatUint(index, 10) + "-" + render.CompareExchangeVector(h.env, r)
 }
 
 func (b *clusterBatch) decode(body jsondoc.Value) error {
@@ -123,7 +123,7 @@ func (b *clusterBatch) decodeCommand(v jsondoc.Value) error {
 
 // readID reads the ID of a document or the key of a compare-exchange value. It rejects IDs that the
 // server would have to complete, because another node could generate a different number.
-func (b *clusterBatch) id(v jsondoc.Value) (string, error) {
+func (b *clusterBatch) readID(v jsondoc.Value) (string, error) {
 	id, err := web.StringField(v, "Id")
 	if err != nil {
 		return "", err
@@ -140,8 +140,8 @@ func (b *clusterBatch) id(v jsondoc.Value) (string, error) {
 // readOriginalChangeVector reads the property OriginalChangeVector. It rejects ChangeVector, which
 // cluster-wide transactions do not check, so that a client cannot rely on a check that never
 // happens.
-func (b *clusterBatch) seenVector(v jsondoc.Value) (string, error) {
-	if _, given, err := web.LookupStringField(v, "ChangeVector"); given || err != nil {
+func (b *clusterBatch) readOriginalChangeVector(v jsondoc.Value) (string, error) {
+	if _, present, err := web.LookupStringField(v, "ChangeVector"); present || err != nil {
 		if err == nil {
 			err = &web.InvalidError{What: "property ChangeVector", JSON: "set", Want: "none in a cluster-wide transaction, whose documents have atomic guards"}
 		}
@@ -151,25 +151,25 @@ func (b *clusterBatch) seenVector(v jsondoc.Value) (string, error) {
 }
 
 func (b *clusterBatch) decodePut(v jsondoc.Value) error {
-	id, err := b.id(v)
+	id, err := b.readID(v)
 	if err != nil {
 		return err
 	}
-	seen, err := b.seenVector(v)
+	original, err := b.readOriginalChangeVector(v)
 	if err != nil {
 		return err
 	}
 	// Not pooled: the Raft log may reference the document after the request has ended.
-	own := bulk{memory: new(bulkMemory), completed: map[string]*database.Put{}}
-	put, err := own.decodePut(v)
+	scratch := bulkRequest{buffers: new(bulkBuffers), generatedPuts: map[string]*database.Put{}}
+	put, err := scratch.decodePut(v)
 	if err != nil {
 		return err
 	}
-	in := put.run.(*database.Put).In //nolint:forcetypeassert // it is what decodePut makes
+	in := put.cmd.(*database.Put).In //nolint:forcetypeassert // it is what decodePut makes
 	if err := docstore.CheckPut(id, in.Data); err != nil {
 		return err
 	}
-	b.add(values.DocumentWrite{ID: id, Document: in.Data.Text(), SaveBefore: in.SaveBefore}, seen, func(o *clusterOutcome) error {
+	b.add(values.DocumentWrite{ID: id, Document: in.Data.Text(), SaveBefore: in.SaveBefore}, original, func(o *clusterOutcome) error {
 		w, err := o.written(id)
 		writePutResult(o.Response, &database.Put{Out: w})
 		return err
@@ -178,20 +178,20 @@ func (b *clusterBatch) decodePut(v jsondoc.Value) error {
 }
 
 func (b *clusterBatch) decodeDelete(v jsondoc.Value) error {
-	id, err := b.id(v)
+	id, err := b.readID(v)
 	if err != nil {
 		return err
 	}
-	seen, err := b.seenVector(v)
+	original, err := b.readOriginalChangeVector(v)
 	if err == nil {
 		err = docstore.CheckID(id)
 	}
 	if err != nil {
 		return err
 	}
-	b.add(values.DocumentWrite{ID: id}, seen, func(o *clusterOutcome) error {
+	b.add(values.DocumentWrite{ID: id}, original, func(o *clusterOutcome) error {
 		t, ok, err := o.store.Tombstone(o.tx, id)
-		ok = ok && o.isOurs(t.ChangeVector)
+		ok = ok && o.includesTransaction(t.ChangeVector)
 		if !ok {
 			t.ChangeVector = ""
 		}
@@ -201,10 +201,10 @@ func (b *clusterBatch) decodeDelete(v jsondoc.Value) error {
 	return nil
 }
 
-func (b *clusterBatch) add(d values.DocumentWrite, seen string, answer func(*clusterOutcome) error) {
+func (b *clusterBatch) add(d values.DocumentWrite, original string, writeResult func(*clusterOutcome) error) {
 	b.cmd.Documents = append(b.cmd.Documents, d)
-	b.seen = append(b.seen, seen)
-	b.answers = append(b.answers, answer)
+	b.originalVectors = append(b.originalVectors, original)
+	b.resultWriters = append(b.resultWriters, writeResult)
 }
 
 func (b *clusterBatch) decodeExchangePut(v jsondoc.Value) error {
@@ -216,7 +216,7 @@ func (b *clusterBatch) decodeExchangePut(v jsondoc.Value) error {
 	if !ok || value.Kind() != jsondoc.Object {
 		return &web.InvalidError{What: "property Document of a CompareExchangePUT", Want: `an object with the value in "Object"`}
 	}
-	object, metadata, err := exchangeValue(value)
+	object, metadata, err := splitExchangeValue(value)
 	if err != nil {
 		return err
 	}
@@ -232,7 +232,7 @@ func (b *clusterBatch) decodeExchangeDelete(v jsondoc.Value) error {
 }
 
 func (b *clusterBatch) exchangeKey(v jsondoc.Value) (key string, index uint64, err error) {
-	if key, err = b.id(v); err != nil {
+	if key, err = b.readID(v); err != nil {
 		return "", 0, err
 	}
 	n, err := web.IntField(v, "Index", 0)
@@ -241,7 +241,7 @@ func (b *clusterBatch) exchangeKey(v jsondoc.Value) (key string, index uint64, e
 
 func (b *clusterBatch) addExchange(typ string, x values.ExchangeWrite) {
 	b.cmd.Exchanges = append(b.cmd.Exchanges, x)
-	b.answers = append(b.answers, func(o *clusterOutcome) error {
+	b.resultWriters = append(b.resultWriters, func(o *clusterOutcome) error {
 		o.Str(`{"Type":"` + typ + `","Key":`)
 		o.Quote(x.Key)
 		o.IntField(`,"Index":`, int64(o.index))
@@ -253,15 +253,15 @@ func (b *clusterBatch) addExchange(typ string, x values.ExchangeWrite) {
 // written returns the version of a document that the transaction wrote. If another write has
 // replaced it since, the result has an older change vector than that write, so a client that relies
 // on it will detect the other write.
-func (o *clusterOutcome) written(id string) (database.Written, error) {
+func (o *clusterOutcome) written(id string) (database.PutResult, error) {
 	doc, ok, err := o.store.Get(o.tx, id)
-	w := database.Written{
-		ID: id, Collection: docstore.EmptyCollection, ChangeVector: o.vector, LastModified: o.at, Flags: docstore.FromClusterTransaction,
+	w := database.PutResult{
+		ID: id, Collection: docstore.EmptyCollection, ChangeVector: o.changeVector, LastModified: o.at, Flags: docstore.FromClusterTransaction,
 	}
 	if ok {
 		w.ID, w.Collection = doc.ID, doc.Collection
 	}
-	if ok && doc.Flags&docstore.FromClusterTransaction != 0 && o.isOurs(doc.ChangeVector) {
+	if ok && doc.Flags&docstore.FromClusterTransaction != 0 && o.includesTransaction(doc.ChangeVector) {
 		w.ChangeVector, w.LastModified, w.Flags = doc.ChangeVector, doc.LastModified, doc.Flags
 	}
 	return w, err
@@ -269,8 +269,8 @@ func (o *clusterOutcome) written(id string) (database.Written, error) {
 
 // includesTransaction reports whether changeVector belongs to this transaction or to a later write
 // on top of it.
-func (o *clusterOutcome) isOurs(changeVector string) bool {
-	return strings.Contains(changeVector, o.vector)
+func (o *clusterOutcome) includesTransaction(changeVector string) bool {
+	return strings.Contains(changeVector, o.changeVector)
 }
 
 // LoadGuards holds the atomic guards of the documents that a cluster-wide session loads.
@@ -295,31 +295,31 @@ func ViewWithGuards(env *web.Env, r *web.Request, ids []string, clusterWide bool
 }
 
 // orphanedGuard is the atomic guard of a document that does not exist.
-type leftGuard struct {
-	id     string // as spelled in the request
-	index  uint64
-	vector string
+type orphanedGuard struct {
+	id           string // as spelled in the request
+	index        uint64
+	changeVector string
 }
 
 // orphaned returns the guards that remain for those of ids that were not found. The session needs
 // them to create these documents again. g may be nil.
-func (g *LoadGuards) ofMissing(found []render.LoadedDocument, ids []string) (left []leftGuard) {
+func (g *LoadGuards) orphaned(found []render.LoadedDocument, ids []string) (guards []orphanedGuard) {
 	if g == nil {
 		return nil
 	}
 	for i, id := range ids {
-		if index, vector, ok := g.OfMissing(id); ok && !found[i].Found {
-			left = append(left, leftGuard{id: id, index: index, vector: vector})
+		if index, vector, ok := g.ForMissing(id); ok && !found[i].Found {
+			guards = append(guards, orphanedGuard{id: id, index: index, changeVector: vector})
 		}
 	}
-	return left
+	return guards
 }
 
 // writeGuardIncludes appends guards as properties of the included compare-exchange values. The key
 // is the guard prefix followed by the ID as the client spelled it, because clients look it up that
 // way.
-func writeGuardIncludes(r *web.Response, left []leftGuard) {
-	for i, g := range left {
+func writeGuardIncludes(r *web.Response, guards []orphanedGuard) {
+	for i, g := range guards {
 		if i > 0 {
 			r.Str(`,`)
 		}
@@ -328,7 +328,7 @@ func writeGuardIncludes(r *web.Response, left []leftGuard) {
 		r.Quote(values.GuardPrefix + g.id)
 		r.IntField(`,"Index":`, int64(g.index))
 		r.Str(`,"ChangeVector":`)
-		r.Quote(g.vector)
+		r.Quote(g.changeVector)
 		r.Str(`,"Value":{"Object":null}}`)
 	}
 }

@@ -64,7 +64,7 @@ func (h *handler) getSchema(r *web.Request) error {
 // getCollectionFields returns the fields of the documents in a collection, or of all documents, for
 // autocompletion. It uses a small sample, because the user is waiting while typing.
 func (h *handler) getCollectionFields(r *web.Request) error {
-	d, err := describeCollection(r, r.Params.Get("collection"), schema.Options{Sample: sampledDocuments, Metadata: true})
+	d, err := describeCollection(r, r.Params.Get("collection"), schema.Options{Sample: completionSampleSize, Metadata: true})
 	if err != nil {
 		return err
 	}

@@ -31,30 +31,30 @@ func (h *handler) getCompareExchange(r *web.Request) error {
 		list := v.List(r.Params.Get("startsWith"))
 		if r.Params.Has("key") {
 			keys := r.Params.All("key")
-			missing := len(keys) > 1 && !strings.HasPrefix(web.FirstValue(r.Header["Raven-Client-Version"]), "4.")
-			list, start, size = exchangeOf(v, keys, missing), 0, int(web.MaxInt)
+			includeMissing := len(keys) > 1 && !strings.HasPrefix(web.FirstValue(r.Header["Raven-Client-Version"]), "4.")
+			list, start, size = lookupExchanges(v, keys, includeMissing), 0, int(web.MaxInt)
 		}
-		return h.exchangeListing(r, list, start, size)
+		return h.writeExchangeList(r, list, start, size)
 	})
 }
 
 // lookupExchanges yields the values of the keys that exist. If includeMissing is set, it also
 // yields an entry without a Value for each other key.
-func exchangeOf(v *values.View, keys []string, missing bool) iter.Seq2[values.CompareExchange, error] {
+func lookupExchanges(v *values.View, keys []string, includeMissing bool) iter.Seq2[values.CompareExchange, error] {
 	return func(yield func(values.CompareExchange, error) bool) {
 		for _, key := range keys {
 			value, ok, err := v.Get(key)
 			if !ok && err == nil {
 				value = values.CompareExchange{Key: key}
 			}
-			if (ok || missing || err != nil) && !yield(value, err) {
+			if (ok || includeMissing || err != nil) && !yield(value, err) {
 				return
 			}
 		}
 	}
 }
 
-func (h *handler) exchangeListing(r *web.Request, list iter.Seq2[values.CompareExchange, error], start, size int) error {
+func (h *handler) writeExchangeList(r *web.Request, list iter.Seq2[values.CompareExchange, error], start, size int) error {
 	vector := render.CompareExchangeVector(h.env, r)
 	r.Str(`{"Results":[`)
 	n := 0
@@ -83,7 +83,7 @@ func (h *handler) exchangeListing(r *web.Request, list iter.Seq2[values.CompareE
 // putCompareExchange stores a value if the current one has the given index; index 0 means that none
 // may exist. If the comparison fails, the response contains the current value.
 func (h *handler) putCompareExchange(r *web.Request) error {
-	key, index, err := exchangeKey(r)
+	key, index, err := exchangeParams(r)
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (h *handler) putCompareExchange(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	object, metadata, err := exchangeValue(body)
+	object, metadata, err := splitExchangeValue(body)
 	if err != nil {
 		return err
 	}
@@ -99,16 +99,16 @@ func (h *handler) putCompareExchange(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	return h.changeExchange(r, cmd)
+	return h.proposeExchange(r, cmd)
 }
 
 // splitExchangeValue returns the properties Object and @metadata of a compare-exchange value.
 // object is JSON null if it is absent. metadata is nil if it is absent, null or empty.
-func exchangeValue(v jsondoc.Value) (object, metadata json.RawMessage, err error) {
+func splitExchangeValue(v jsondoc.Value) (object, metadata json.RawMessage, err error) {
 	object = json.RawMessage(`null`)
 	if f, ok := v.Field("Object"); ok {
 		object = json.RawMessage(f.Raw())
-	} else if err := onlyMetadata(v); err != nil {
+	} else if err := checkOnlyMetadata(v); err != nil {
 		return nil, nil, err
 	}
 	f, ok := v.Field("@metadata")
@@ -125,7 +125,7 @@ func exchangeValue(v jsondoc.Value) (object, metadata json.RawMessage, err error
 
 // checkOnlyMetadata returns an error if v has any property other than @metadata. It catches a value
 // that was sent without the "Object" wrapper, which would otherwise be lost silently.
-func onlyMetadata(v jsondoc.Value) error {
+func checkOnlyMetadata(v jsondoc.Value) error {
 	for name := range v.Fields() {
 		if name != "@metadata" {
 			return &web.InvalidError{What: "property Object", Want: `the value in it, as {"Object":` + web.Truncate(string(v.Raw())) + `}`}
@@ -136,15 +136,15 @@ func onlyMetadata(v jsondoc.Value) error {
 
 // deleteCompareExchange deletes a value if it has the given index.
 func (h *handler) deleteCompareExchange(r *web.Request) error {
-	key, index, err := exchangeKey(r)
+	key, index, err := exchangeParams(r)
 	if err != nil {
 		return err
 	}
-	return h.changeExchange(r, values.DeleteCompareExchange{Name: r.DBName, Key: key, Index: index})
+	return h.proposeExchange(r, values.DeleteCompareExchange{Name: r.DBName, Key: key, Index: index})
 }
 
 // exchangeParams reads the query parameters key and index.
-func exchangeKey(r *web.Request) (key string, index uint64, err error) {
+func exchangeParams(r *web.Request) (key string, index uint64, err error) {
 	if key = r.Params.Get("key"); key == "" {
 		return "", 0, &web.InvalidError{What: "parameter key", Want: "the key of a compare-exchange value"}
 	}
@@ -157,7 +157,7 @@ func exchangeKey(r *web.Request) (key string, index uint64, err error) {
 
 // proposeExchange proposes cmd to the cluster and writes its outcome. Value is an object even if
 // there is no value, because clients read it as one.
-func (h *handler) changeExchange(r *web.Request, cmd state.Command) error {
+func (h *handler) proposeExchange(r *web.Request, cmd state.Command) error {
 	result, err := h.server.ProposeValues(r.HTTP.Context(), r.RaftRequestID(), cmd)
 	if err != nil {
 		return err
@@ -185,10 +185,10 @@ func (h *handler) changeExchange(r *web.Request, cmd state.Command) error {
 //
 // A missing key is written with the index -1, so that clients need not request it again. Atomic
 // guards are omitted, because clients treat one among the included values as an error.
-func (h *handler) exchangeIncludes(r *web.Request, found []render.LoadedDocument, paths []string, first bool) error {
+func (h *handler) writeExchangeIncludes(r *web.Request, found []render.LoadedDocument, paths []string, first bool) error {
 	vector, seen := render.CompareExchangeVector(h.env, r), map[string]bool{}
 	return h.clusterTx.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {
-		for key := range textsAt(found, paths) {
+		for key := range stringsAt(found, paths) {
 			folded := strings.ToLower(key)
 			if seen[folded] || values.IsGuardKey(key) {
 				continue
@@ -214,7 +214,7 @@ func (h *handler) exchangeIncludes(r *web.Request, found []render.LoadedDocument
 }
 
 // stringsAt yields the strings at paths in the found documents.
-func textsAt(found []render.LoadedDocument, paths []string) iter.Seq[string] {
+func stringsAt(found []render.LoadedDocument, paths []string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for i := range found {
 			if !found[i].Found {

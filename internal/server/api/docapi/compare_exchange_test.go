@@ -9,64 +9,64 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-const exchange = "/databases/db1/cmpxchg"
+const cmpxchgPath = "/databases/db1/cmpxchg"
 
 func TestCompareExchange_PutGetDelete(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	a := n.Want(http.StatusOK, "PUT", exchange+"?key=emails%2Fa+b&index=0&raft-request-id=r1", ` {"Object": {"n": 1.50, "s":"<&>"}, "@metadata":{"x":[1]}} `)
+	a := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0&raft-request-id=r1", ` {"Object": {"n": 1.50, "s":"<&>"}, "@metadata":{"x":[1]}} `)
 	a.WantField(t, true, "Successful")
 	index, _ := a.Get(t, "Index").(float64)
 	if want := fmt.Sprintf(`{"Index":%v,"Value":{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}},"Successful":true}`, index); a.Body != want {
 		t.Errorf("got  %s\nwant %s", a.Body, want)
 	}
-	if again := n.Want(http.StatusOK, "PUT", exchange+"?key=emails%2Fa+b&index=0&raft-request-id=r1", `{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}}`); again.Body != a.Body {
+	if again := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0&raft-request-id=r1", `{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}}`); again.Body != a.Body {
 		t.Errorf("repeated: %s", again.Body)
 	}
-	clash := n.Want(http.StatusOK, "PUT", exchange+"?key=emails%2Fa+b&index=0", `{"Object":null}`)
-	clash.WantField(t, false, "Successful")
-	clash.WantField(t, index, "Index")
-	clash.WantField(t, 1.5, "Value", "Object", "n")
+	conflict := n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=emails%2Fa+b&index=0", `{"Object":null}`)
+	conflict.WantField(t, false, "Successful")
+	conflict.WantField(t, index, "Index")
+	conflict.WantField(t, 1.5, "Value", "Object", "n")
 
 	for _, object := range []string{`null`, `7`, `"x"`, `[1]`, `false`} {
-		key := exchange + "?key=" + strings.NewReplacer(`"`, "q", "[", "l", "]", "l").Replace(object)
+		key := cmpxchgPath + "?key=" + strings.NewReplacer(`"`, "q", "[", "l", "]", "l").Replace(object)
 		n.Want(http.StatusOK, "PUT", key+"&index=0", `{"Object":`+object+`}`).WantField(t, true, "Successful")
 		if a := n.Want(http.StatusOK, "GET", key, ""); !strings.Contains(a.Body, `"Value":{"Object":`+object+`}`) {
 			t.Errorf("%s came back as %s", object, a.Body)
 		}
 	}
-	n.Want(http.StatusOK, "PUT", exchange+"?key=none&index=0", `{}`).WantField(t, nil, "Value", "Object")
+	n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key=none&index=0", `{}`).WantField(t, nil, "Value", "Object")
 
-	got := n.Want(http.StatusOK, "GET", exchange+"?&key=nope&key=EMAILS%2Fa%20b", "")
+	got := n.Want(http.StatusOK, "GET", cmpxchgPath+"?&key=nope&key=EMAILS%2Fa%20b", "")
 	got.WantField(t, "emails/a b", "Results", 1, "Key")
 	got.WantField(t, index, "Results", 1, "Index")
 	if cv, _ := got.Get(t, "Results", 1, "ChangeVector").(string); !strings.HasPrefix(cv, fmt.Sprintf("RAFT:%v-", index)) {
 		t.Errorf("change vector %q", cv)
 	}
-	if a := n.Want(http.StatusOK, "GET", exchange+"?key=nope", ""); a.Body != `{"Results":[]}` {
+	if a := n.Want(http.StatusOK, "GET", cmpxchgPath+"?key=nope", ""); a.Body != `{"Results":[]}` {
 		t.Errorf("a missing key: %s", a.Body)
 	}
-	missing := n.Want(http.StatusOK, "DELETE", exchange+"?key=nope&index=0", "")
+	missing := n.Want(http.StatusOK, "DELETE", cmpxchgPath+"?key=nope&index=0", "")
 	missing.WantField(t, false, "Successful")
 	if i, _ := missing.Get(t, "Index").(float64); i <= index {
 		t.Errorf("index of an attempt = %v", i)
 	}
 	missing.WantField(t, nil, "Value", "Object")
-	n.Want(http.StatusOK, "DELETE", exchange+"?key=emails%2Fa+b&index=1", "").WantField(t, false, "Successful")
-	gone := n.Want(http.StatusOK, "DELETE", fmt.Sprintf("%s?key=emails%%2Fa+b&index=%v", exchange, index), "")
-	gone.WantField(t, true, "Successful")
-	gone.WantField(t, 1.5, "Value", "Object", "n")
+	n.Want(http.StatusOK, "DELETE", cmpxchgPath+"?key=emails%2Fa+b&index=1", "").WantField(t, false, "Successful")
+	deleted := n.Want(http.StatusOK, "DELETE", fmt.Sprintf("%s?key=emails%%2Fa+b&index=%v", cmpxchgPath, index), "")
+	deleted.WantField(t, true, "Successful")
+	deleted.WantField(t, 1.5, "Value", "Object", "n")
 }
 
 func TestCompareExchange_Lists(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, key := range []string{"b/3", "b/1", "a", "B/2", "c"} {
-		n.Want(http.StatusOK, "PUT", exchange+"?key="+key, `{"Object":1}`)
+		n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key="+key, `{"Object":1}`)
 	}
 	f := func(query, want string) {
 		t.Helper()
-		a := n.Want(http.StatusOK, "GET", exchange+query, "")
+		a := n.Want(http.StatusOK, "GET", cmpxchgPath+query, "")
 		list, _ := a.Get(t, "Results").([]any)
 		var keys []string
 		for i := range list {
@@ -86,7 +86,7 @@ func TestCompareExchange_Lists(t *testing.T) {
 	f("?key=c&key=a&key=c", "c a c")
 	f("?key=c&key=none", "c none")
 	f("?key=none", "")
-	const some = exchange + "?key=c&key=none"
+	const some = cmpxchgPath + "?key=c&key=none"
 	if a := n.Want(http.StatusOK, "GET", some, ""); !strings.HasSuffix(a.Body, `,{"Key":"none","Index":-1,"ChangeVector":null,"Value":null}]}`) {
 		t.Errorf("got %s", a.Body)
 	}
@@ -98,12 +98,12 @@ func TestCompareExchange_Lists(t *testing.T) {
 		WantField(t, "a", "Results", 0, "Result", "Results", 0, "Key")
 }
 
-func TestCompareExchange_Refuses(t *testing.T) {
+func TestCompareExchange_RejectsInvalidRequests(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(status int, class, part, query, body string) {
 		t.Helper()
-		n.Want(status, "PUT", exchange+query, body).WantError(t, class, part)
+		n.Want(status, "PUT", cmpxchgPath+query, body).WantError(t, class, part)
 	}
 	f(400, "BadRequestException", "key", "", `{"Object":1}`)
 	f(400, "BadRequestException", "index", "?key=k&index=x", `{"Object":1}`)
@@ -116,7 +116,7 @@ func TestCompareExchange_Refuses(t *testing.T) {
 	f(400, "DocumentParseException", "", "?key=k", `{"Object":`)
 	f(400, "CompareExchangeKeyTooBigException", "512", "?key="+strings.Repeat("k", 513), `{"Object":1}`)
 	f(413, "BadRequestException", "16777216", "?key=k", `{"Object":"`+strings.Repeat("x", 16<<20)+`"}`)
-	if a := n.Want(http.StatusOK, "GET", exchange, ""); a.Body != `{"Results":[]}` {
+	if a := n.Want(http.StatusOK, "GET", cmpxchgPath, ""); a.Body != `{"Results":[]}` {
 		t.Errorf("something was stored: %s", a.Body)
 	}
 }
@@ -125,7 +125,7 @@ func TestCompareExchange_IncludedWithDocuments(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, key := range []string{"emails/a", "emails/b", "rvn-atomic/x"} {
-		n.Want(http.StatusOK, "PUT", exchange+"?key="+key, `{"Object":1}`)
+		n.Want(http.StatusOK, "PUT", cmpxchgPath+"?key="+key, `{"Object":1}`)
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=u", `{"email":"EMAILS/a","all":["emails/a","emails/b","nope",7,"rvn-atomic/x"]}`)
 	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=u&cmpxchg=email&cmpxchg=all[]", "")
@@ -142,21 +142,21 @@ func TestCompareExchange_IncludedWithDocuments(t *testing.T) {
 func TestIdentities_NextSeedList(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	const at = "/databases/db1/identity/"
-	n.Want(http.StatusOK, "POST", at+"next?name=users%7C&raft-request-id=i1", "").WantField(t, 1.0, "NewIdentityValue")
-	n.Want(http.StatusOK, "POST", at+"next?name=users%7C&raft-request-id=i1", "").WantField(t, 1.0, "NewIdentityValue")
-	n.Want(http.StatusOK, "POST", at+"next?name=USERS", "").WantField(t, 2.0, "NewIdentityValue")
-	n.Want(http.StatusOK, "POST", at+"seed?name=users%7C&value=1990", "").WantField(t, 1990.0, "NewSeedValue")
-	n.Want(http.StatusOK, "POST", at+"seed?name=users%7C&value=5", "").WantField(t, 1990.0, "NewSeedValue")
-	n.Want(http.StatusOK, "POST", at+"seed?name=users%7C&value=5&force=true", "").WantField(t, 5.0, "NewSeedValue")
+	const identityPath = "/databases/db1/identity/"
+	n.Want(http.StatusOK, "POST", identityPath+"next?name=users%7C&raft-request-id=i1", "").WantField(t, 1.0, "NewIdentityValue")
+	n.Want(http.StatusOK, "POST", identityPath+"next?name=users%7C&raft-request-id=i1", "").WantField(t, 1.0, "NewIdentityValue")
+	n.Want(http.StatusOK, "POST", identityPath+"next?name=USERS", "").WantField(t, 2.0, "NewIdentityValue")
+	n.Want(http.StatusOK, "POST", identityPath+"seed?name=users%7C&value=1990", "").WantField(t, 1990.0, "NewSeedValue")
+	n.Want(http.StatusOK, "POST", identityPath+"seed?name=users%7C&value=5", "").WantField(t, 1990.0, "NewSeedValue")
+	n.Want(http.StatusOK, "POST", identityPath+"seed?name=users%7C&value=5&force=true", "").WantField(t, 5.0, "NewSeedValue")
 	if a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/identities", ""); a.Body != `{"users|":5}` {
 		t.Errorf("identities: %s", a.Body)
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats/detailed", "").WantField(t, 1.0, "CountOfIdentities")
-	n.Want(http.StatusBadRequest, "POST", at+"next", "").WantError(t, "BadRequestException", "name")
-	n.Want(http.StatusBadRequest, "POST", at+"next?name=%7C", "").WantError(t, "BadRequestException", "empty")
-	n.Want(http.StatusBadRequest, "POST", at+"seed?name=u", "").WantError(t, "BadRequestException", "value")
-	n.Want(http.StatusBadRequest, "POST", at+"seed?name=u&value=-1", "").WantError(t, "BadRequestException", "below 0")
+	n.Want(http.StatusBadRequest, "POST", identityPath+"next", "").WantError(t, "BadRequestException", "name")
+	n.Want(http.StatusBadRequest, "POST", identityPath+"next?name=%7C", "").WantError(t, "BadRequestException", "empty")
+	n.Want(http.StatusBadRequest, "POST", identityPath+"seed?name=u", "").WantError(t, "BadRequestException", "value")
+	n.Want(http.StatusBadRequest, "POST", identityPath+"seed?name=u&value=-1", "").WantError(t, "BadRequestException", "below 0")
 }
 
 func TestIdentities_CompleteIDs(t *testing.T) {

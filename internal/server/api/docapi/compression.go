@@ -7,7 +7,7 @@ import (
 
 // getCompressionConfiguration returns the compression configuration as it was stored.
 func (h *handler) getCompressionConfiguration(r *web.Request) error {
-	return h.recordField(r, "DocumentsCompression")
+	return h.writeRecordField(r, "DocumentsCompression")
 }
 
 // postCompressionConfiguration replaces the configuration that selects documents for dictionary

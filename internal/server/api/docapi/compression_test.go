@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestCompression_HoldsFromTheAnswerOn(t *testing.T) {
+func TestCompression_AppliesToSubsequentWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const config = "/databases/db1/documents-compression/config"

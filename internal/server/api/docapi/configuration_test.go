@@ -8,11 +8,11 @@ import (
 )
 
 // Each configuration is null at first, and can be read back after it is stored.
-func TestConfigurations_ComeBack(t *testing.T) {
+func TestConfigurations_RoundTrip(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const db = "/databases/db1"
-	for _, x := range []struct{ get, post, body, member string }{
+	for _, x := range []struct{ get, post, body, property string }{
 		{"/expiration/config", "/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":100}`, "DeleteFrequencyInSec"},
 		{"/refresh/config", "/admin/refresh/config", `{"Disabled":true,"RefreshFrequencyInSec":100}`, "RefreshFrequencyInSec"},
 		{"/timeseries/config", "/admin/timeseries/config", `{"Collections":{"Users":{"RawPolicy":{"RetentionTime":{"Value":12,"Unit":"Month"}}}}}`, "Collections"},
@@ -21,8 +21,8 @@ func TestConfigurations_ComeBack(t *testing.T) {
 			t.Errorf("%s = %s before it was put", x.get, got)
 		}
 		n.Want(http.StatusOK, "POST", db+x.post, x.body)
-		if got := n.Want(http.StatusOK, "GET", db+x.get, "").Get(t, x.member); got == nil {
-			t.Errorf("%s has no %s after it was put", x.get, x.member)
+		if got := n.Want(http.StatusOK, "GET", db+x.get, "").Get(t, x.property); got == nil {
+			t.Errorf("%s has no %s after it was put", x.get, x.property)
 		}
 	}
 	policy := `{"Name":"ByHour","AggregationTime":{"Value":3600,"Unit":"Second"},"RetentionTime":{"Value":60,"Unit":"Month"}}`
@@ -34,15 +34,15 @@ func TestConfigurations_ComeBack(t *testing.T) {
 	n.Want(http.StatusOK, "GET", db+"/admin/record", "").WantField(t, "1", "Settings", "Odd")
 }
 
-func TestAttachments_ReadByPostAndRemoved(t *testing.T) {
+func TestAttachments_ReadByPostAndDelete(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	const at = "/databases/db1/attachments?id=a&name=n"
+	const path = "/databases/db1/attachments?id=a&name=n"
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
-	n.Want(http.StatusCreated, "PUT", at, "content")
-	if got := n.Want(http.StatusOK, "POST", at, `{"Type":"Document","ChangeVector":null}`).Body; got != "content" {
+	n.Want(http.StatusCreated, "PUT", path, "content")
+	if got := n.Want(http.StatusOK, "POST", path, `{"Type":"Document","ChangeVector":null}`).Body; got != "content" {
 		t.Errorf("attachment = %q", got)
 	}
-	n.Want(http.StatusNoContent, "DELETE", at, "")
-	n.Want(http.StatusNotFound, "GET", at, "")
+	n.Want(http.StatusNoContent, "DELETE", path, "")
+	n.Want(http.StatusNotFound, "GET", path, "")
 }

@@ -94,7 +94,7 @@ func (h *handler) postConflictSolver(r *web.Request) error {
 // getConflictRevisionsConfiguration returns the revisions configuration for conflicts as it was
 // stored.
 func (h *handler) getConflictRevisionsConfiguration(r *web.Request) error {
-	return h.recordField(r, "RevisionsForConflicts")
+	return h.writeRecordField(r, "RevisionsForConflicts")
 }
 
 // postConflictRevisionsConfiguration replaces the configuration that decides which conflicting

@@ -8,7 +8,7 @@ import (
 )
 
 // Conflicts can be inspected and resolved with plain HTTP requests.
-func TestConflicts_AreSeenAndDecided(t *testing.T) {
+func TestConflicts_CanBeListedAndResolved(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":1}`)
@@ -25,7 +25,7 @@ func TestConflicts_AreSeenAndDecided(t *testing.T) {
 	n.Want(http.StatusConflict, "PATCH", apitest.DocsPath+"?id=users/1", `{"Patch":{"Script":"this.v = 3"}}`).WantError(t, "DocumentConflictException", "")
 	included := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/2&include=friend", "")
 	included.WantField(t, true, "Includes", "users/1", "@metadata", "@conflict")
-	ofAll, _ := included.Get(t, "Includes", "users/1", "@metadata", "@change-vector").(string)
+	mergedVector, _ := included.Get(t, "Includes", "users/1", "@metadata", "@change-vector").(string)
 	list := n.Want(http.StatusOK, "GET", conflicts+"?docId=users/1", "")
 	list.WantField(t, 1.0, "Results", 0, "Doc", "v")
 	list.WantField(t, apitest.ForeignVector, "Results", 1, "ChangeVector")
@@ -33,11 +33,11 @@ func TestConflicts_AreSeenAndDecided(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "CountOfDocumentsConflicts")
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "CountOfDocuments")
 
-	n.Want(http.StatusConflict, "PUT", apitest.DocsPath+"?id=users/1", `{"v":3}`, "If-Match", `"`+apitest.ForeignVector+`"`).WantError(t, "ConcurrencyException", ofAll)
-	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":3}`, "If-Match", `"`+ofAll+`"`)
+	n.Want(http.StatusConflict, "PUT", apitest.DocsPath+"?id=users/1", `{"v":3}`, "If-Match", `"`+apitest.ForeignVector+`"`).WantError(t, "ConcurrencyException", mergedVector)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":3}`, "If-Match", `"`+mergedVector+`"`)
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "").WantField(t, "HasRevisions, Resolved", "Results", 0, "@metadata", "@flags")
 	n.Want(http.StatusOK, "GET", conflicts+"?docId=users/1", "").WantField(t, 0.0, "LargestEtag")
-	n.Want(http.StatusOK, "GET", revisions+"/count?id=users/1", "").WantField(t, 2.0, "RevisionsCount")
+	n.Want(http.StatusOK, "GET", revisionsPath+"/count?id=users/1", "").WantField(t, 2.0, "RevisionsCount")
 }
 
 // Resolving a conflict keeps revisions as configured. TestConflicts_CanBeListedAndResolved covers
@@ -53,5 +53,5 @@ func TestConflicts_LeaveRevisionsAsConfigured(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":1}`)
 	n.AddConflict(t, "users/1")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":3}`)
-	n.Want(http.StatusOK, "GET", revisions+"/count?id=users/1", "").WantField(t, 0.0, "RevisionsCount")
+	n.Want(http.StatusOK, "GET", revisionsPath+"/count?id=users/1", "").WantField(t, 0.0, "RevisionsCount")
 }

@@ -40,7 +40,7 @@ func TestPutDocument_KeepsContent(t *testing.T) {
 
 // An invalid document is rejected with the position and the reason, and the stored document is
 // unchanged.
-func TestPutDocument_RefusesBadContent(t *testing.T) {
+func TestPutDocument_RejectsInvalidContent(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
@@ -93,8 +93,8 @@ func TestPutDocument_Metadata(t *testing.T) {
 		t.Errorf("metadata came back as %s", a.Body)
 	}
 	a.WantField(t, "a", "Results", 0, "@metadata", "@id")
-	for _, gone := range []string{"@flags", "@attachments", "@counters", "@timeseries", "@index-score", "@projection"} {
-		a.WantField(t, nil, "Results", 0, "@metadata", gone)
+	for _, dropped := range []string{"@flags", "@attachments", "@counters", "@timeseries", "@index-score", "@projection"} {
+		a.WantField(t, nil, "Results", 0, "@metadata", dropped)
 	}
 	for _, body := range []string{`{}`, `{"@metadata":{}}`, `{"@metadata":{"@collection":null}}`, `{"@metadata":{"@collection":""}}`, `{"@metadata":{"@collection":"@empty"}}`} {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", body)

@@ -42,7 +42,7 @@ func includeCounters(tx storage.Tx, store *bundle.Store, found []render.LoadedDo
 		text.Quote(id)
 		text.Str(`:[`)
 		list := counterList{Response: &text}
-		if err := list.find(tx, store, id, names); err != nil {
+		if err := list.appendStored(tx, store, id, names); err != nil {
 			return nil, err
 		}
 		text.Str(`]`)
@@ -52,7 +52,7 @@ func includeCounters(tx storage.Tx, store *bundle.Store, found []render.LoadedDo
 }
 
 // etagSuffix returns a hash of text to append to an ETag, or "" if text is empty.
-func textEtag(text []byte) string {
+func etagSuffix(text []byte) string {
 	if len(text) == 0 {
 		return ""
 	}

@@ -26,14 +26,14 @@ func (h *handler) getCounters(r *web.Request) error {
 	return r.View(func(tx *storage.ReadTx) error {
 		list := counterList{Response: r.Response, full: full}
 		r.Str(`{"Counters":[`)
-		err := list.find(tx, r.DB.Store(), id, names)
+		err := list.appendStored(tx, r.DB.Store(), id, names)
 		r.Str(`]}`)
 		return err
 	})
 }
 
 // counterOpKinds maps the lower-case operation types that clients send to counter operations.
-var counterActs = map[string]counter.Act{"get": counter.Get, "increment": counter.Increment, "put": counter.Put, "delete": counter.Delete}
+var counterOpKinds = map[string]counter.OpKind{"get": counter.Get, "increment": counter.Increment, "put": counter.Put, "delete": counter.Delete}
 
 // postCounters runs counter operations on any number of documents in one transaction. A request
 // with only Get operations bypasses the write queue; clients send one when the counter names do not
@@ -69,7 +69,7 @@ func (h *handler) postCounters(r *web.Request) error {
 		r.Str(`{"Counters":[`)
 		for _, cmd := range batch.Commands {
 			if c, ok := cmd.(*database.ChangeCounters); ok {
-				list.outcomes(c)
+				list.appendOutcomes(c)
 			}
 		}
 		r.Str(`]}`)
@@ -80,7 +80,7 @@ func (h *handler) postCounters(r *web.Request) error {
 		for _, cmd := range batch.Commands {
 			c, _ := cmd.(*database.ChangeCounters)
 			for _, op := range c.Ops {
-				if err := list.find(tx, r.DB.Store(), c.ID, []string{op.Name}); err != nil {
+				if err := list.appendStored(tx, r.DB.Store(), c.ID, []string{op.Name}); err != nil {
 					return err
 				}
 			}
@@ -135,17 +135,17 @@ func decodeCounterOp(v jsondoc.Value) (op counter.Op, err error) {
 		return op, err
 	}
 	var ok bool
-	if op.Act, ok = counterActs[strings.ToLower(typ)]; !ok {
+	if op.Act, ok = counterOpKinds[strings.ToLower(typ)]; !ok {
 		return op, &web.InvalidError{What: "property Type of an operation on a counter", Value: typ, Want: "Increment, Put, Delete or Get"}
 	}
 	if op.Name, err = web.StringField(v, "CounterName"); err != nil {
 		return op, err
 	}
-	delta, given := v.Field("Delta")
+	delta, present := v.Field("Delta")
 	switch {
 	case op.Act == counter.Get || op.Act == counter.Delete:
 		return op, nil
-	case !given || delta.Kind() == jsondoc.Null:
+	case !present || delta.Kind() == jsondoc.Null:
 		op.Value = 1
 	default:
 		if op.Value, ok = delta.Int64(); !ok {
@@ -158,31 +158,31 @@ func decodeCounterOp(v jsondoc.Value) (op counter.Op, err error) {
 // counterList appends counters to a JSON array in the response.
 type counterList struct {
 	*web.Response
-	full bool // include the value of each replica
-	some bool // the array already has an element
+	full     bool // include the value of each replica
+	nonEmpty bool // the array already has an element
 }
 
 func (l *counterList) comma() {
-	if l.some {
+	if l.nonEmpty {
 		l.Str(`,`)
 	}
-	l.some = true
+	l.nonEmpty = true
 }
 
 // appendStored appends the stored counters with these names, with null for a missing one. If names
 // is empty, it appends all counters of the document.
-func (l *counterList) find(tx storage.Tx, store *bundle.Store, id string, names []string) (err error) {
-	before, some := len(l.Buf), l.some
+func (l *counterList) appendStored(tx storage.Tx, store *bundle.Store, id string, names []string) (err error) {
+	before, wasNonEmpty := len(l.Buf), l.nonEmpty
 	l.comma()
 	start := len(l.Buf)
 	if l.Buf, err = store.AppendCounters(l.Buf, tx, id, names, l.full); len(l.Buf) == start {
-		l.Buf, l.some = l.Buf[:before], some
+		l.Buf, l.nonEmpty = l.Buf[:before], wasNonEmpty
 	}
 	return err
 }
 
 // appendOutcomes appends the result of each operation of c, in order. Deletes have no result.
-func (l *counterList) outcomes(c *database.ChangeCounters) {
+func (l *counterList) appendOutcomes(c *database.ChangeCounters) {
 	for i, op := range c.Ops {
 		out := &c.Out.Outcomes[i]
 		switch {
@@ -191,26 +191,26 @@ func (l *counterList) outcomes(c *database.ChangeCounters) {
 			l.comma()
 			l.Str(`null`)
 		default:
-			l.outcome(c, i)
+			l.appendOutcome(c, i)
 		}
 	}
 }
 
 // appendOutcome appends the counter that operation i of c affected, with the name spelled as in the
 // operation.
-func (l *counterList) outcome(c *database.ChangeCounters, i int) {
+func (l *counterList) appendOutcome(c *database.ChangeCounters, i int) {
 	named := c.Out.Outcomes[i].Counter
 	named.Name = c.Ops[i].Name
-	l.counter(c.Out.ID, &named)
+	l.appendCounter(c.Out.ID, &named)
 }
 
-func (l *counterList) counter(id string, c *counter.Counter) {
+func (l *counterList) appendCounter(id string, c *counter.Counter) {
 	l.comma()
 	l.Buf = bundle.AppendCounter(l.Buf, id, c, l.full)
 }
 
 // decodeCounters decodes a Counters command of a batch.
-func (*bulk) decodeCounters(v jsondoc.Value) (bulkCommand, error) {
+func (*bulkRequest) decodeCounters(v jsondoc.Value) (bulkCommand, error) {
 	counters, ok := v.Field("Counters")
 	if !ok {
 		return bulkCommand{}, &web.InvalidError{What: "property Counters", Want: "an object with DocumentId and Operations"}
@@ -232,10 +232,10 @@ func writeCountersResult(r *web.Response, c *database.ChangeCounters) {
 	list := counterList{Response: r}
 	for i := range c.Ops {
 		if c.Out.Outcomes[i].Exists && last[strings.ToLower(c.Ops[i].Name)] == i {
-			list.outcome(c, i)
+			list.appendOutcome(c, i)
 		}
 	}
 	r.Str(`]}`)
-	writeDocumentMoved(r, c.Out.Previous, c.Out.ChangeVector)
+	writeDocumentChangeVectors(r, c.Out.Previous, c.Out.ChangeVector)
 	r.Str(`}`)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestCounters_AnswerInOrder(t *testing.T) {
+func TestCounters_ResultsFollowRequestOrder(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{}`)
@@ -32,14 +32,14 @@ func TestCounters_AnswerInOrder(t *testing.T) {
 		t.Errorf("got %s", none.Body)
 	}
 	// A POST that only reads is not a write, and does not require the document to exist.
-	asked := n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/9", `{"Type":"Get","CounterName":"likes"}`))
-	if asked.Body != `{"Counters":[null]}` {
-		t.Errorf("got %s", asked.Body)
+	posted := n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/9", `{"Type":"Get","CounterName":"likes"}`))
+	if posted.Body != `{"Counters":[null]}` {
+		t.Errorf("got %s", posted.Body)
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "CountOfCounterEntries")
 }
 
-func TestCounters_RefuseWhatMakesNoSense(t *testing.T) {
+func TestCounters_RejectInvalidOperations(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
@@ -62,8 +62,8 @@ func TestCounters_RefuseWhatMakesNoSense(t *testing.T) {
 	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Put","CounterName":"x","Delta":-9223372036854775808}`))
 	f(400, "CounterOverflowException", "64 bits", apitest.CounterOps("a", `{"Type":"Increment","CounterName":"y"},{"Type":"Increment","CounterName":"x","Delta":-1}`))
 	n.Want(http.StatusBadRequest, "GET", apitest.CountersPath, "").WantError(t, bad, "parameter docId")
-	if left := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=a", ""); strings.Contains(left.Body, `"y"`) {
-		t.Errorf("a rejected batch changed a counter: %s", left.Body)
+	if after := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=a", ""); strings.Contains(after.Body, `"y"`) {
+		t.Errorf("a rejected batch changed a counter: %s", after.Body)
 	}
 }
 

@@ -101,15 +101,15 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 		if err != nil {
 			return err
 		}
-		counted, err := includeCounters(tx, r.DB.Store(), found, counters)
+		counterIncludes, err := includeCounters(tx, r.DB.Store(), found, counters)
 		if err != nil {
 			return err
 		}
-		if len(exchanges)+len(series) == 0 && guards == nil && r.NotModified(etagOf(found, related, states(revisions))+textEtag(counted)) {
+		if len(exchanges)+len(series) == 0 && guards == nil && r.NotModified(combinedEtag(found, related, revisionDocuments(revisions))+etagSuffix(counterIncludes)) {
 			return nil
 		}
-		missing := guards.ofMissing(found, ids)
-		if len(ids) == 1 && !found[0].Found && len(missing) == 0 {
+		orphanedGuards := guards.orphaned(found, ids)
+		if len(ids) == 1 && !found[0].Found && len(orphanedGuards) == 0 {
 			r.Status, r.ETag = http.StatusNotFound, ""
 		}
 		r.Str(`{"Results":[`)
@@ -137,12 +137,12 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 		}
 		if len(counters) > 0 {
 			r.Str(`,"CounterIncludes":`)
-			r.Raw(counted)
+			r.Raw(counterIncludes)
 		}
-		if len(exchanges)+len(missing) > 0 {
+		if len(exchanges)+len(orphanedGuards) > 0 {
 			r.Str(`,"CompareExchangeValueIncludes":{`)
-			writeGuardIncludes(r.Response, missing)
-			if err := h.exchangeIncludes(r, found, exchanges, len(missing) == 0); err != nil {
+			writeGuardIncludes(r.Response, orphanedGuards)
+			if err := h.writeExchangeIncludes(r, found, exchanges, len(orphanedGuards) == 0); err != nil {
 				return err
 			}
 			r.Str(`}`)
@@ -216,14 +216,14 @@ func (h *handler) listNewest(r *web.Request) error {
 		return err
 	}
 	return r.View(func(tx *storage.ReadTx) error {
-		return writeListing(r, tx, render.SkipTake(r.DB.Store().NewestPast(tx, "", start), 0, size), metadataOnly)
+		return writeListing(r, tx, render.SkipTake(r.DB.Store().NewestSkipping(tx, "", start), 0, size), metadataOnly)
 	})
 }
 
 // headDocument responds with a status that shows whether a document exists, and with its change
 // vector as the ETag.
 func (h *handler) headDocument(r *web.Request) error {
-	id, err := needID(r)
+	id, err := requiredID(r)
 	if err != nil {
 		return err
 	}
@@ -258,7 +258,7 @@ func (h *handler) putDocument(r *web.Request) error {
 
 // deleteDocument deletes one document. It succeeds even if the document does not exist.
 func (h *handler) deleteDocument(r *web.Request) error {
-	id, err := needID(r)
+	id, err := requiredID(r)
 	if err != nil {
 		return err
 	}
@@ -271,7 +271,7 @@ func (h *handler) deleteDocument(r *web.Request) error {
 }
 
 // requiredID returns the query parameter id, which must not be empty.
-func needID(r *web.Request) (string, error) {
+func requiredID(r *web.Request) (string, error) {
 	id := r.Params.Get("id")
 	if id == "" {
 		return "", &web.InvalidError{What: "parameter id", Want: "the document ID"}
@@ -290,14 +290,14 @@ func readExpected(r *web.Request) docstore.Expected {
 	case !ok && web.FirstValue(r.Header["If-None-Match"]) == "*":
 		return docstore.Missing()
 	}
-	return expectedOf(cv, ok)
+	return expectedFromChangeVector(cv, ok)
 }
 
 // expectedFromChangeVector returns the precondition that clients mean by cv. If no change vector is
 // present, there is no check; an empty one requires that the document does not exist.
-func expectedOf(cv string, given bool) docstore.Expected {
+func expectedFromChangeVector(cv string, present bool) docstore.Expected {
 	switch {
-	case !given:
+	case !present:
 		return docstore.Any()
 	case strings.TrimSpace(cv) == "":
 		return docstore.Missing()

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestPutDocument_ComesBackAsWritten(t *testing.T) {
+func TestPutDocument_RoundTrips(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	put := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users%2F1", `{"name":"Ada","n":1.50,"big":12345678901234567890,"@metadata":{"@collection":"Users","x":null}}`)
@@ -30,7 +30,7 @@ func TestPutDocument_ComesBackAsWritten(t *testing.T) {
 	}
 }
 
-func TestGetDocuments_AnswersByConditionAndOrder(t *testing.T) {
+func TestGetDocuments_ByID(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
@@ -137,7 +137,7 @@ func TestPutDocument_CompletesIDs(t *testing.T) {
 	}
 }
 
-func TestPutDocument_RefusesBadInput(t *testing.T) {
+func TestPutDocument_RejectsInvalidInput(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(id, body string, status int, class, part string) {

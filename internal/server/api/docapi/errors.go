@@ -21,11 +21,11 @@ func (e *IncompleteIDError) Error() string {
 }
 
 // tooFewReplicasError reports a write that is required to reach more nodes than host the database.
-type replicasError struct{ wanted, others int }
+type tooFewReplicasError struct{ wanted, others int }
 
-func (e *replicasError) Kind() fault.Kind { return fault.Timeout }
+func (e *tooFewReplicasError) Kind() fault.Kind { return fault.Timeout }
 
-func (e *replicasError) Error() string {
+func (e *tooFewReplicasError) Error() string {
 	if e.others == 0 {
 		return fmt.Sprintf("the batch must be replicated to %s, but this database has no replicas: nothing was written", otherNodes(e.wanted))
 	}
@@ -34,15 +34,15 @@ func (e *replicasError) Error() string {
 
 // replicationTimeoutError reports that a batch was committed on this node, but too few other nodes
 // confirmed it in time.
-type replicasLateError struct {
-	wanted, have int
-	most         time.Duration
+type replicationTimeoutError struct {
+	wanted, confirmed int
+	timeout           time.Duration
 }
 
-func (e *replicasLateError) Kind() fault.Kind { return fault.Timeout }
+func (e *replicationTimeoutError) Kind() fault.Kind { return fault.Timeout }
 
-func (e *replicasLateError) Error() string {
-	return fmt.Sprintf("the batch was written, but could not verify that it was replicated to %s within %v: %d confirmed it; the others receive it when they can be reached", otherNodes(e.wanted), e.most, e.have)
+func (e *replicationTimeoutError) Error() string {
+	return fmt.Sprintf("the batch was written, but could not verify that it was replicated to %s within %v: %d confirmed it; the others receive it when they can be reached", otherNodes(e.wanted), e.timeout, e.confirmed)
 }
 
 func otherNodes(n int) string {
@@ -64,12 +64,12 @@ func (e *noAttachmentError) Error() string {
 
 // RangeError reports a Range header that is malformed or outside the attachment.
 type RangeError struct {
-	wanted string
+	header string
 	length int64
 }
 
 func (e *RangeError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RangeError) Error() string {
-	return fmt.Sprintf("header Range is %q, which is outside the attachment's %d bytes: expected a range such as bytes=0-99", e.wanted, e.length)
+	return fmt.Sprintf("header Range is %q, which is outside the attachment's %d bytes: expected a range such as bytes=0-99", e.header, e.length)
 }

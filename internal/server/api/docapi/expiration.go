@@ -8,7 +8,7 @@ import (
 
 // getExpirationConfiguration returns the expiration configuration as it was stored.
 func (h *handler) getExpirationConfiguration(r *web.Request) error {
-	return h.recordField(r, "Expiration")
+	return h.writeRecordField(r, "Expiration")
 }
 
 // postExpirationConfiguration replaces the configuration for deleting documents whose @expires time
@@ -18,7 +18,9 @@ func (h *handler) postExpirationConfiguration(r *web.Request) error {
 }
 
 // getRefreshConfiguration returns the refresh configuration as it was stored.
-func (h *handler) getRefreshConfiguration(r *web.Request) error { return h.recordField(r, "Refresh") }
+func (h *handler) getRefreshConfiguration(r *web.Request) error {
+	return h.writeRecordField(r, "Refresh")
+}
 
 // postRefreshConfiguration replaces the configuration for rewriting documents whose @refresh time
 // has passed.
@@ -26,12 +28,12 @@ func (h *handler) postRefreshConfiguration(r *web.Request) error {
 	return h.putSchedule(r, docstore.Refresh, "Refresh")
 }
 
-func (h *handler) putSchedule(r *web.Request, on docstore.Schedule, field string) error {
+func (h *handler) putSchedule(r *web.Request, schedule docstore.Schedule, field string) error {
 	text, err := r.ReadRawObject()
 	if err != nil {
 		return err
 	}
-	if _, err := expiry.ParseConfiguration(on, text); err != nil {
+	if _, err := expiry.ParseConfiguration(schedule, text); err != nil {
 		return err
 	}
 	return h.putRecordField(r, field, text)

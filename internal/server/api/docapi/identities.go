@@ -15,7 +15,7 @@ func (h *handler) postNextIdentity(r *web.Request) error {
 		return err
 	}
 	result, err := h.server.ProposeValues(r.HTTP.Context(), r.RaftRequestID(), values.NextIdentities{
-		Name: r.DBName, Takes: []values.IdentityTake{{Identity: name, Count: 1}},
+		Name: r.DBName, Takes: []values.IdentityRequest{{Identity: name, Count: 1}},
 	})
 	if err != nil {
 		return err

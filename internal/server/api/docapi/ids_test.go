@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestIDs_AsWritten(t *testing.T) {
+func TestIDs_RoundTrip(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, id := range []string{
@@ -20,14 +20,14 @@ func TestIDs_AsWritten(t *testing.T) {
 		if strings.HasSuffix(id, "/") {
 			continue // completed by the server
 		}
-		at := apitest.DocsPath + "?&id=" + url.QueryEscape(id)
-		n.Want(http.StatusCreated, "PUT", at, `{"v":1}`).WantField(t, id, "Id")
-		n.Want(http.StatusOK, "GET", at, "").WantField(t, id, "Results", 0, "@metadata", "@id")
+		path := apitest.DocsPath + "?&id=" + url.QueryEscape(id)
+		n.Want(http.StatusCreated, "PUT", path, `{"v":1}`).WantField(t, id, "Id")
+		n.Want(http.StatusOK, "GET", path, "").WantField(t, id, "Results", 0, "@metadata", "@id")
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+url.QueryEscape(strings.ToUpper(id)), "").WantField(t, id, "Results", 0, "@metadata", "@id")
-		n.Want(http.StatusOK, "HEAD", at, "")
+		n.Want(http.StatusOK, "HEAD", path, "")
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?startsWith="+url.QueryEscape(id), "").WantField(t, id, "Results", 0, "@metadata", "@id")
-		n.Want(http.StatusNoContent, "DELETE", at, "")
-		n.Want(http.StatusNotFound, "HEAD", at, "")
+		n.Want(http.StatusNoContent, "DELETE", path, "")
+		n.Want(http.StatusNotFound, "HEAD", path, "")
 	}
 }
 
@@ -46,20 +46,20 @@ func TestIDs_CompletedByTheServer(t *testing.T) {
 }
 
 // An invalid ID is rejected by a put, and treated as a missing document by reads.
-func TestIDs_Unfit(t *testing.T) {
+func TestIDs_Invalid(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(status int, part, id string) {
 		t.Helper()
-		at := apitest.DocsPath + "?id=" + id
-		n.Want(status, "PUT", at, `{}`).WantError(t, "BadRequestException", part)
-		n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":`+quoted(id)+`,"Document":{}}]}`).WantError(t, "BadRequestException", part)
-		n.Want(http.StatusNotFound, "GET", at, "")
-		n.Want(http.StatusNotFound, "HEAD", at, "")
+		path := apitest.DocsPath + "?id=" + id
+		n.Want(status, "PUT", path, `{}`).WantError(t, "BadRequestException", part)
+		n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":`+jsonStringFromQuery(id)+`,"Document":{}}]}`).WantError(t, "BadRequestException", part)
+		n.Want(http.StatusNotFound, "GET", path, "")
+		n.Want(http.StatusNotFound, "HEAD", path, "")
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=x&id="+id, "").WantField(t, nil, "Results", 1)
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?startsWith="+id+"&startAfter="+id, "")
-		n.Want(http.StatusNoContent, "DELETE", at, "")
-		n.Want(http.StatusConflict, "DELETE", at, "", "If-Match", `"A:1-x"`)
+		n.Want(http.StatusNoContent, "DELETE", path, "")
+		n.Want(http.StatusConflict, "DELETE", path, "", "If-Match", `"A:1-x"`)
 	}
 	f(http.StatusRequestEntityTooLarge, "512 bytes", strings.Repeat("x", 513))
 	f(http.StatusRequestEntityTooLarge, "512 bytes", strings.Repeat("x", 5000))
@@ -74,7 +74,7 @@ func TestIDs_Unfit(t *testing.T) {
 }
 
 // jsonStringFromQuery converts a URL-escaped ID to a JSON string.
-func quoted(id string) string {
+func jsonStringFromQuery(id string) string {
 	text, err := url.QueryUnescape(id)
 	if err != nil {
 		panic(err)

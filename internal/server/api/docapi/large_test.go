@@ -13,7 +13,7 @@ import (
 
 // The server does not hold a copy of a large document for each slow client, and every client still
 // receives all of it.
-func TestLargeDocuments_TakeNoMemoryForSlowClients(t *testing.T) {
+func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 	// Not parallel: it measures the heap.
 	if testing.Short() {
 		t.Skip("sends a document of 16 MiB nine times")
@@ -32,24 +32,24 @@ func TestLargeDocuments_TakeNoMemoryForSlowClients(t *testing.T) {
 	f := func(path string) {
 		t.Helper()
 		before := heap()
-		var answers []*http.Response
+		var responses []*http.Response
 		for range clients {
 			resp, err := n.Client.Get(n.URL + path)
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer func() { _ = resp.Body.Close() }()
-			answers = append(answers, resp) //nolint:bodyclose // it is, above
+			responses = append(responses, resp) //nolint:bodyclose // it is, above
 		}
-		now := heap()
+		current := heap()
 		// Retry until the server has filled the socket buffers and blocks.
-		for tries := 0; now > before+size && tries < 300; tries++ {
-			now = heap()
+		for tries := 0; current > before+size && tries < 300; tries++ {
+			current = heap()
 		}
-		if now > before+size {
-			t.Errorf("%s: %d slow clients hold %d bytes, the document has %d", path, clients, now-before, size)
+		if current > before+size {
+			t.Errorf("%s: %d slow clients hold %d bytes, the document has %d", path, clients, current-before, size)
 		}
-		for _, resp := range answers {
+		for _, resp := range responses {
 			got, err := io.ReadAll(resp.Body)
 			if err != nil || !strings.Contains(string(got), `{"Text":"`+text+`","@metadata":{"Mine":1,`) || !strings.HasSuffix(string(got), "}") {
 				t.Errorf("%s: %d bytes, which are not the document: %v", path, len(got), err)

@@ -26,23 +26,23 @@ const (
 	commandBytesMax = 8 << 10
 	// changesMessageBytes is the approximate maximum size of a message on the changes WebSocket.
 	// Further changes go into the next message.
-	changesBytes = 64 << 10
+	changesMessageBytes = 64 << 10
 	// previewColumnsMax is the maximum number of columns in a preview, and previewBytesMax is the
 	// maximum size of each value, which is more than a table cell can show.
 	previewColumnsMax = 128
 	previewBytesMax   = 256
 	// completionSampleSize is the number of documents that are sampled to autocomplete field names.
-	sampledDocuments = 64
+	completionSampleSize = 64
 )
 
 // Limits and defaults for reverting documents and deleting revisions.
 const (
 	// revertDocumentsMax is the maximum number of documents that one request can revert, or whose
 	// revisions it can delete.
-	revertedMax = 1024
+	revertDocumentsMax = 1024
 	// revertWindowDefault is the default for how far before its target time a revert keeps scanning
 	// revisions.
-	revertWindow = 96 * time.Hour
+	revertWindowDefault = 96 * time.Hour
 	// revertWindowSecondsMax caps the window that a request can set, at 100 years.
-	windowSecondsMax = 100 * 366 * 24 * 60 * 60
+	revertWindowSecondsMax = 100 * 366 * 24 * 60 * 60
 )

@@ -13,7 +13,7 @@ import (
 )
 
 // Scripts that try to exhaust the node must not stall other clients' reads and writes.
-func TestPatch_HostileScriptsHoldUpNobody(t *testing.T) {
+func TestPatch_HostileScriptsDoNotBlockOtherClients(t *testing.T) {
 	tiertest.Medium(t)
 	// Not parallel: it loads all cores and measures response times.
 	n := apitest.Start(t)
@@ -34,7 +34,7 @@ func TestPatch_HostileScriptsHoldUpNobody(t *testing.T) {
 				// A lone patch runs before it enters the write queue. After a put in the same
 				// batch, the writer itself has to run it.
 				n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=victim", `{"Patch":{"Script":"`+script+`"}}`)
-				n.Want(http.StatusInternalServerError, "POST", bulkDocs, fmt.Sprintf(
+				n.Want(http.StatusInternalServerError, "POST", bulkDocsPath, fmt.Sprintf(
 					`{"Commands":[{"Type":"PUT","Id":"new/%d","Document":{}},{"Type":"PATCH","Id":"new/%d","Patch":{"Script":"%s"}}]}`, i, i, script))
 			}
 		})
@@ -63,7 +63,7 @@ func TestPatch_HostileScriptsHoldUpNobody(t *testing.T) {
 	close(done)
 	clients.Wait()
 	for i, d := range longest {
-		if d > patience {
+		if d > latencyMax {
 			t.Errorf("client %d waited %s for a write and a read", i, d)
 		}
 	}
@@ -76,7 +76,7 @@ func TestPatch_HostileScriptsHoldUpNobody(t *testing.T) {
 
 // latencyMax is far longer than a write takes alongside these scripts, and far shorter than the
 // scripts would run without limits.
-const patience = 5 * time.Second
+const latencyMax = 5 * time.Second
 
 // BenchmarkPatch runs b.N patches on 1 KB documents over HTTP, 100 per request, from 8 clients.
 func BenchmarkPatch(b *testing.B) {
@@ -90,7 +90,7 @@ func BenchmarkPatch(b *testing.B) {
 				for i := range batch {
 					puts = append(puts, fmt.Sprintf(`{"Type":"PUT","Id":"d/%d/%d","Document":{"value":0%s}}`, c, i, uniqueNames(filler)))
 				}
-				n.Want(http.StatusCreated, "POST", bulkDocs, `{"Commands":[`+strings.Join(puts, ",")+`]}`)
+				n.Want(http.StatusCreated, "POST", bulkDocsPath, `{"Commands":[`+strings.Join(puts, ",")+`]}`)
 			}
 			b.ResetTimer()
 			var all sync.WaitGroup
@@ -101,7 +101,7 @@ func BenchmarkPatch(b *testing.B) {
 						for i := range batch {
 							patches = append(patches, fmt.Sprintf(`{"Type":"PATCH","Id":"d/%d/%d","Patch":{"Script":"%s","Values":{"v":%d}}}`, c, i, script, round))
 						}
-						n.Want(http.StatusCreated, "POST", bulkDocs, `{"Commands":[`+strings.Join(patches, ",")+`]}`)
+						n.Want(http.StatusCreated, "POST", bulkDocsPath, `{"Commands":[`+strings.Join(patches, ",")+`]}`)
 					}
 				})
 			}

@@ -12,7 +12,7 @@ import (
 // patchDocument applies a script or a JSON Patch to one document. With test=true it only reports
 // what the patch would do.
 func (h *handler) patchDocument(r *web.Request) error {
-	id, err := needID(r)
+	id, err := requiredID(r)
 	if err != nil {
 		return err
 	}
@@ -35,21 +35,21 @@ func (h *handler) patchDocument(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	respond := func(to *web.Response) {
-		to.Str(`{"Status":`)
-		render.PatchResponse(to, &c.Out, debug || test)
+	respond := func(resp *web.Response) {
+		resp.Str(`{"Status":`)
+		render.PatchResponse(resp, &c.Out, debug || test)
 	}
-	once, err := readOnce(r, respond)
+	once, err := readIdempotency(r, respond)
 	switch {
 	case err != nil:
 	case test:
 		c.In.Show.Original = true
-		err = r.DB.Test(r.HTTP.Context(), &c)
+		err = r.DB.DryRunPatch(r.HTTP.Context(), &c)
 	case once != nil:
-		if err := r.DB.Do(r.HTTP.Context(), &database.Batch{Commands: []database.Command{&c}, Once: once}); err != nil {
+		if err := r.DB.Do(r.HTTP.Context(), &database.Batch{Commands: []database.Command{&c}, Idempotency: once}); err != nil {
 			return err
 		}
-		return respondOnce(r, once)
+		return respondWithReceipt(r, once)
 	default:
 		err = r.DB.Do(r.HTTP.Context(), &c)
 	}
@@ -62,7 +62,7 @@ func (h *handler) patchDocument(r *web.Request) error {
 
 // readPatch reads the scripts or the JSON Patch from v, a request body or a batch command, into p.
 func (h *handler) readPatch(r *web.Request, v jsondoc.Value, p *patch.Request) (err error) {
-	if p.Change, err = changeMember(v, "Patch"); err != nil {
+	if p.Change, err = scriptField(v, "Patch"); err != nil {
 		return err
 	}
 	if f, ok := v.Field("JsonPatch"); ok && p.Change.Script == "" {
@@ -71,7 +71,7 @@ func (h *handler) readPatch(r *web.Request, v jsondoc.Value, p *patch.Request) (
 	if p.Change.Script == "" {
 		return &web.InvalidError{What: "property Patch", Want: `an object with a "Script"`}
 	}
-	p.IfMissing, err = changeMember(v, "PatchIfMissing")
+	p.IfMissing, err = scriptField(v, "PatchIfMissing")
 	p.Values = h.executor.Values(r.DB)
 	return err
 }
@@ -88,7 +88,7 @@ func readJSONPatch(v jsondoc.Value, c *patch.Change) (err error) {
 
 // scriptField reads a property of the form {"Script":…,"Values":{…}}. It returns the zero value if
 // the property is absent or null.
-func changeMember(v jsondoc.Value, name string) (c patch.Change, err error) {
+func scriptField(v jsondoc.Value, name string) (c patch.Change, err error) {
 	f, ok := v.Field(name)
 	switch {
 	case !ok || f.IsNull():
@@ -111,8 +111,8 @@ func changeMember(v jsondoc.Value, name string) (c patch.Change, err error) {
 }
 
 // decodeJSONPatch decodes a JsonPatch command of a batch.
-func (*bulk) decodeJSONPatch(v jsondoc.Value) (bulkCommand, error) {
-	c, err := patchCommand(v)
+func (*bulkRequest) decodeJSONPatch(v jsondoc.Value) (bulkCommand, error) {
+	c, err := newPatchCommand(v)
 	if err != nil {
 		return bulkCommand{}, err
 	}
@@ -124,8 +124,8 @@ func (*bulk) decodeJSONPatch(v jsondoc.Value) (bulkCommand, error) {
 }
 
 // decodePatch decodes a PATCH command of a batch.
-func (b *bulk) decodePatch(v jsondoc.Value) (bulkCommand, error) {
-	c, err := patchCommand(v)
+func (b *bulkRequest) decodePatch(v jsondoc.Value) (bulkCommand, error) {
+	c, err := newPatchCommand(v)
 	if err == nil {
 		err = b.h.readPatch(b.r, v, &c.In)
 	}
@@ -143,7 +143,7 @@ func (b *bulk) decodePatch(v jsondoc.Value) (bulkCommand, error) {
 
 // newPatchCommand returns a patch command with the properties that all single-document patches
 // share: Id, ChangeVector and ReturnDocument.
-func patchCommand(v jsondoc.Value) (*database.Patch, error) {
+func newPatchCommand(v jsondoc.Value) (*database.Patch, error) {
 	id, err := web.StringField(v, "Id")
 	if err != nil {
 		return nil, err
@@ -152,7 +152,7 @@ func patchCommand(v jsondoc.Value) (*database.Patch, error) {
 		return nil, &web.InvalidError{What: "property Id of a patch", Want: "the document ID"}
 	}
 	c := &database.Patch{In: patch.Request{ID: id}}
-	if c.In.Expected, err = expectedMember(v); err != nil {
+	if c.In.Expected, err = expectedField(v); err != nil {
 		return nil, err
 	}
 	c.In.Show.Modified, err = web.BoolField(v, "ReturnDocument")
@@ -160,9 +160,9 @@ func patchCommand(v jsondoc.Value) (*database.Patch, error) {
 }
 
 // decodeBatchPatch decodes a BatchPATCH, which runs one script on many documents.
-func (b *bulk) decodeBatchPatch(v jsondoc.Value) (bulkCommand, error) {
-	var all patch.Request
-	if err := b.h.readPatch(b.r, v, &all); err != nil {
+func (b *bulkRequest) decodeBatchPatch(v jsondoc.Value) (bulkCommand, error) {
+	var shared patch.Request
+	if err := b.h.readPatch(b.r, v, &shared); err != nil {
 		return bulkCommand{}, err
 	}
 	list, err := web.ArrayField(v, "Ids", `objects with an "Id"`)
@@ -174,11 +174,11 @@ func (b *bulk) decodeBatchPatch(v jsondoc.Value) (bulkCommand, error) {
 		if item.Kind() != jsondoc.Object {
 			return bulkCommand{}, web.FieldError("Ids", item, `objects with an "Id"`)
 		}
-		c, err := patchCommand(item)
+		c, err := newPatchCommand(item)
 		if err != nil {
 			return bulkCommand{}, err
 		}
-		c.In.Change, c.In.IfMissing, c.In.Values = all.Change, all.IfMissing, all.Values
+		c.In.Change, c.In.IfMissing, c.In.Values = shared.Change, shared.IfMissing, shared.Values
 		batch.Commands = append(batch.Commands, c)
 	}
 	return bulkCommand{batch, func(r *web.Response) { r.Str(`{"Type":"BatchPATCH"}`) }}, nil

@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-const bulkDocs = "/databases/db1/bulk_docs"
+const bulkDocsPath = "/databases/db1/bulk_docs"
 
-func TestPatch_TellsWhatBecameOfTheDocument(t *testing.T) {
+func TestPatch_ReportsStatusAndModifiedDocument(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=Users/1", `{"n":9007199254740993,"x":1.50,"@metadata":{"@collection":"Users"}}`)
@@ -39,7 +39,7 @@ func TestPatch_TellsWhatBecameOfTheDocument(t *testing.T) {
 	n.CheckStorage()
 }
 
-func TestPatch_IsTestedWithoutWriting(t *testing.T) {
+func TestPatch_TestModeDoesNotWrite(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
@@ -54,7 +54,7 @@ func TestPatch_IsTestedWithoutWriting(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
 }
 
-func TestPatch_SaysWhatIsWrongWithTheScript(t *testing.T) {
+func TestPatch_ReportsScriptErrors(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
@@ -78,10 +78,10 @@ func TestPatch_SaysWhatIsWrongWithTheScript(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
 }
 
-func TestBulk_PatchesSeeWhatWasBefore(t *testing.T) {
+func TestBulk_PatchesSeeEarlierCommands(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	a := n.Want(http.StatusCreated, "POST", bulkDocs, `{"Commands":[
+	a := n.Want(http.StatusCreated, "POST", bulkDocsPath, `{"Commands":[
 		{"Type":"PUT","Id":"c/1","Document":{"v":1,"@metadata":{"@collection":"C"}}},
 		{"Type":"PATCH","Id":"c/1","Patch":{"Script":"this.v++\nthis.w = args.w","Values":{"w":"x"}},"ReturnDocument":true},
 		{"Type":"PATCH","Id":"c/1","Patch":{"Script":"this.v++"}},
@@ -104,7 +104,7 @@ func TestBulk_PatchesSeeWhatWasBefore(t *testing.T) {
 
 	// If one change vector does not match, no document is patched.
 	cv, _ := got.Get(t, "Results", 0, "@metadata", "@change-vector").(string)
-	n.Want(http.StatusConflict, "POST", bulkDocs, `{"Commands":[{"Type":"BatchPATCH","Patch":{"Script":"this.v = 0"},
+	n.Want(http.StatusConflict, "POST", bulkDocsPath, `{"Commands":[{"Type":"BatchPATCH","Patch":{"Script":"this.v = 0"},
 		"Ids":[{"Id":"c/1","ChangeVector":"`+cv+`"},{"Id":"c/2","ChangeVector":"`+cv+`"}]}]}`).WantError(t, "ConcurrencyException", "c/2")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=c/1", "").WantField(t, 13.0, "Results", 0, "v")
 	n.CheckStorage()
@@ -130,8 +130,8 @@ func TestPatch_ReadsAndWritesOtherDocuments(t *testing.T) {
 	if want := `"again":1,"second":true,"gone":[true,null,false],"meta":["a","As","number","b"],"exchange":[3,null]`; !strings.Contains(a.Body, want) {
 		t.Errorf("got %s, want %s", a.Body, want)
 	}
-	made, _ := a.Get(t, "Results", 0, "made").(string)
-	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+made, "").WantField(t, 1.0, "Results", 0, "w")
+	createdID, _ := a.Get(t, "Results", 0, "made").(string)
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+createdID, "").WantField(t, 1.0, "Results", 0, "w")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
 	n.CheckStorage()
 }
@@ -140,7 +140,7 @@ func TestJSONPatch(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":9007199254740993,"l":[1]}`)
-	a := n.Want(http.StatusCreated, "POST", bulkDocs, `{"Commands":[
+	a := n.Want(http.StatusCreated, "POST", bulkDocsPath, `{"Commands":[
 		{"Type":"JsonPatch","Id":"a","ReturnDocument":true,"JsonPatch":{"Operations":[{"op":"add","path":"/l/0","value":0},{"op":"copy","from":"/v","path":"/w"}]}},
 		{"Type":"JsonPatch","Id":"none","JsonPatch":{"Operations":[{"op":"remove","path":"/a"}]}}]}`)
 	a.WantField(t, "Patched", "Results", 0, "PatchStatus")
@@ -158,7 +158,7 @@ func TestJSONPatch(t *testing.T) {
 	n.Want(http.StatusBadRequest, "PATCH", apitest.DocsPath+"?id=a", `{"JsonPatch":5}`)
 }
 
-func TestPatch_ChangesWhatBelongsToDocuments(t *testing.T) {
+func TestPatch_ChangesDocumentExtensions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	run := func(status int, id, script string) apitest.Response {

@@ -30,21 +30,21 @@ func (h *handler) getPreview(r *web.Request) error {
 		if err != nil || r.NotModified(strconv.FormatInt(stats.LastEtag, 10)+"-"+r.DB.ID()) {
 			return err
 		}
-		total, err := countIn(tx, r.DB.Store().Documents(), collection)
+		total, err := countDocuments(tx, r.DB.Store().Documents(), collection)
 		if err != nil {
 			return err
 		}
 		r.IntField(`{"TotalResults":`, total)
 		r.Str(`,"Results":[`)
-		table := preview{columns: columns}
+		table := previewTable{columns: columns}
 		n := 0
-		for doc, err := range render.SkipTake(r.DB.Store().NewestPast(tx, collection, start), 0, size) {
+		for doc, err := range render.SkipTake(r.DB.Store().NewestSkipping(tx, collection, start), 0, size) {
 			if err != nil {
 				return err
 			}
 			r.Comma(n)
 			n++
-			table.row(r.Response, &doc)
+			table.writeRow(r.Response, &doc)
 			if err := r.FlushIfFull(); err != nil {
 				return err
 			}
@@ -61,7 +61,7 @@ func (h *handler) getPreview(r *web.Request) error {
 
 // countDocuments returns the number of documents in a collection, whose name is case-insensitive.
 // If collection is empty, it counts all documents.
-func countIn(tx storage.Tx, store *docstore.Store, collection string) (int64, error) {
+func countDocuments(tx storage.Tx, store *docstore.Store, collection string) (int64, error) {
 	if collection == "" {
 		stats, err := store.Stats(tx)
 		return stats.Documents, err
@@ -79,14 +79,14 @@ func countIn(tx storage.Tx, store *docstore.Store, collection string) (int64, er
 }
 
 // previewTable holds the state of a preview while its rows are written.
-type preview struct {
+type previewTable struct {
 	columns   []string // requested field paths; if empty, each document's own fields are shown
 	available []string // paths of the fields seen so far, in order of first appearance
-	cut       []string // paths of the truncated values in the current row; reused
+	truncated []string // paths of the truncated values in the current row; reused
 }
 
 // writeRow appends the row for doc.
-func (p *preview) row(r *web.Response, doc *docstore.Document) {
+func (p *previewTable) writeRow(r *web.Response, doc *docstore.Document) {
 	r.Str(`{"Id":`)
 	r.Quote(doc.ID)
 	r.Str(`,"Collection":`)
@@ -96,7 +96,7 @@ func (p *preview) row(r *web.Response, doc *docstore.Document) {
 	r.TimeField(`,"LastModified":`, doc.LastModified)
 	r.IntField(`,"Size":`, int64(len(doc.Data.Text())))
 	r.Str(`,"Values":{`)
-	p.cut = p.cut[:0]
+	p.truncated = p.truncated[:0]
 	n := 0
 	root := doc.Data.Root()
 	for name, value := range root.Fields() {
@@ -108,18 +108,18 @@ func (p *preview) row(r *web.Response, doc *docstore.Document) {
 			p.available = append(p.available, path)
 		}
 		if len(p.columns) == 0 && n < previewColumnsMax {
-			p.cell(r, n, path, value)
+			p.writeCell(r, n, path, value)
 			n++
 		}
 	}
 	for _, path := range p.columns {
 		if value, ok := root.Path(path); ok {
-			p.cell(r, n, path, value)
+			p.writeCell(r, n, path, value)
 			n++
 		}
 	}
 	r.Str(`},"Cut":[`)
-	for i, path := range p.cut {
+	for i, path := range p.truncated {
 		r.Comma(i)
 		r.Quote(path)
 	}
@@ -128,7 +128,7 @@ func (p *preview) row(r *web.Response, doc *docstore.Document) {
 
 // writeCell appends one value. A long string is truncated, and a long object or array is replaced
 // with null.
-func (p *preview) cell(r *web.Response, i int, path string, value jsondoc.Value) {
+func (p *previewTable) writeCell(r *web.Response, i int, path string, value jsondoc.Value) {
 	r.Comma(i)
 	r.Quote(path)
 	r.Str(`:`)
@@ -142,5 +142,5 @@ func (p *preview) cell(r *web.Response, i int, path string, value jsondoc.Value)
 	default:
 		r.Str(`null`)
 	}
-	p.cut = append(p.cut, path)
+	p.truncated = append(p.truncated, path)
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-const studio = "/databases/db1/studio/collections/"
+const studioPath = "/databases/db1/studio/collections/"
 
-func TestSchema_TellsTypesAndExamples(t *testing.T) {
+func TestSchema_ReportsTypesAndSamples(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const schema = "/databases/db1/collections/schema"
@@ -46,7 +46,7 @@ func TestPreview_IsATableOfDocuments(t *testing.T) {
 	long := strings.Repeat("é", 200)
 	put("users/long", `{"Text":"`+long+`","List":["`+long+`"],"a.b":1,"@metadata":{"@collection":"Users"}}`)
 
-	a := n.Want(http.StatusOK, "GET", studio+"preview", "")
+	a := n.Want(http.StatusOK, "GET", studioPath+"preview", "")
 	a.WantField(t, 61.0, "TotalResults")
 	a.WantField(t, "users/long", "Results", 0, "Id")
 	a.WantField(t, strings.Repeat("é", 128), "Results", 0, "Values", "Text")
@@ -54,11 +54,11 @@ func TestPreview_IsATableOfDocuments(t *testing.T) {
 	a.WantField(t, "List", "Results", 0, "Cut", 1)
 	a.WantField(t, "'a.b'", "AvailableColumns", 2)
 	a.WantField(t, "orders/29", "Results", 1, "Id")
-	if again := n.Want(http.StatusNotModified, "GET", studio+"preview", "", "If-None-Match", a.Header.Get("ETag")); again.Body != "" {
+	if again := n.Want(http.StatusNotModified, "GET", studioPath+"preview", "", "If-None-Match", a.Header.Get("ETag")); again.Body != "" {
 		t.Errorf("304 with a body: %s", again.Body)
 	}
 
-	a = n.Want(http.StatusOK, "GET", studio+"preview?collection=uSERS&start=11&pageSize=2&column=Address.City&column=None&column='a.b'", "")
+	a = n.Want(http.StatusOK, "GET", studioPath+"preview?collection=uSERS&start=11&pageSize=2&column=Address.City&column=None&column='a.b'", "")
 	a.WantField(t, 31.0, "TotalResults")
 	a.WantField(t, "users/19", "Results", 0, "Id")
 	a.WantField(t, "Users", "Results", 0, "Collection")
@@ -67,17 +67,17 @@ func TestPreview_IsATableOfDocuments(t *testing.T) {
 		t.Errorf("want two rows with one value each: %s", a.Body)
 	}
 	for _, beyond := range []string{"collection=Users&start=31", "collection=None", "start=9223372036854775807", "pageSize=0"} {
-		if a := n.Want(http.StatusOK, "GET", studio+"preview?"+beyond, ""); len(a.Get(t, "Results").([]any)) != 0 {
+		if a := n.Want(http.StatusOK, "GET", studioPath+"preview?"+beyond, ""); len(a.Get(t, "Results").([]any)) != 0 {
 			t.Errorf("%s: %s", beyond, a.Body)
 		}
 	}
-	n.Want(http.StatusBadRequest, "GET", studio+"preview?"+strings.Repeat("column=a&", 129), "").WantError(t, "BadRequestException", "at most 128")
+	n.Want(http.StatusBadRequest, "GET", studioPath+"preview?"+strings.Repeat("column=a&", 129), "").WantError(t, "BadRequestException", "at most 128")
 }
 
-func TestFields_TellsWhatDocumentsHave(t *testing.T) {
+func TestFields_ListsSampledFields(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	if got := n.Want(http.StatusOK, "GET", studio+"fields", "").Body; got != `{"DocumentsSampled":0,"Fields":[],"IsCut":false}` {
+	if got := n.Want(http.StatusOK, "GET", studioPath+"fields", "").Body; got != `{"DocumentsSampled":0,"Fields":[],"IsCut":false}` {
 		t.Errorf("fields of an empty database: %s", got)
 	}
 	for i := range 200 { // The oldest and the newest document each have fields that no other has.
@@ -92,7 +92,7 @@ func TestFields_TellsWhatDocumentsHave(t *testing.T) {
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=orders/1", `{"Total":1,"@metadata":{"@collection":"Orders"}}`)
 	got := map[string]string{}
-	a := n.Want(http.StatusOK, "GET", studio+"fields?collection=users", "")
+	a := n.Want(http.StatusOK, "GET", studioPath+"fields?collection=users", "")
 	a.WantField(t, 64.0, "DocumentsSampled")
 	for _, f := range a.Get(t, "Fields").([]any) {
 		f := f.(map[string]any)
@@ -105,12 +105,12 @@ func TestFields_TellsWhatDocumentsHave(t *testing.T) {
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got  %v\nwant %v", got, want)
 	}
-	n.Want(http.StatusOK, "GET", studio+"fields?collection=orders", "").WantField(t, 1.0, "DocumentsSampled")
+	n.Want(http.StatusOK, "GET", studioPath+"fields?collection=orders", "").WantField(t, 1.0, "DocumentsSampled")
 }
 
 // An object whose property names are data, such as IDs, must not make the response grow without
 // limit.
-func TestFields_HasABound(t *testing.T) {
+func TestFields_TruncatesLongList(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	text := &strings.Builder{}
@@ -120,7 +120,7 @@ func TestFields_HasABound(t *testing.T) {
 	deep := strings.Repeat(`{"a":`, 100) + "1" + strings.Repeat("}", 100)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=1", `{`+text.String()+`"last":1}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=2", deep)
-	a := n.Want(http.StatusOK, "GET", studio+"fields", "")
+	a := n.Want(http.StatusOK, "GET", studioPath+"fields", "")
 	a.WantField(t, true, "IsCut")
 	if fields := len(a.Get(t, "Fields").([]any)); fields < 128 || fields > 2048 {
 		t.Errorf("%d fields", fields)

@@ -13,7 +13,7 @@ import (
 
 // decodeReadSet decodes the property ReadSet of a batch, which lists what the client read before
 // writing. present is false if there is none.
-func decodeReadSet(r *web.Request, body jsondoc.Value) (reads database.ReadSet, given bool, err error) {
+func decodeReadSet(r *web.Request, body jsondoc.Value) (reads database.ReadSet, present bool, err error) {
 	v, ok := body.Field("ReadSet")
 	if !ok || v.Kind() == jsondoc.Null {
 		return reads, false, nil
@@ -21,7 +21,7 @@ func decodeReadSet(r *web.Request, body jsondoc.Value) (reads database.ReadSet, 
 	if v.Kind() != jsondoc.Object {
 		return reads, true, web.FieldError("ReadSet", v, "an object")
 	}
-	if reads.Documents, err = readDocuments(v); err != nil {
+	if reads.Documents, err = decodeReadSetDocuments(v); err != nil {
 		return reads, true, err
 	}
 	if reads.Prefixes, err = web.StringsField(v, "Prefixes"); err != nil {
@@ -34,14 +34,14 @@ func decodeReadSet(r *web.Request, body jsondoc.Value) (reads database.ReadSet, 
 		return reads, true, &web.InvalidError{What: "the length of ReadSet", Value: strconv.Itoa(n), Want: "at most " + strconv.Itoa(database.ReadSetMax)}
 	}
 	if len(reads.Prefixes)+len(reads.Collections) > 0 {
-		reads.Since, err = stateMember(r, v)
+		reads.Since, err = decodeStateEtag(r, v)
 	}
 	return reads, true, err
 }
 
 // checkSnapshotWrite rejects a write that names a snapshot but has no read set, because it would
 // look safe while checking nothing. It also checks that the snapshot is still open.
-func maySave(r *web.Request, hasReadSet bool) error {
+func checkSnapshotWrite(r *web.Request, hasReadSet bool) error {
 	switch {
 	case r.SnapshotToken == "":
 		return nil
@@ -53,7 +53,7 @@ func maySave(r *web.Request, hasReadSet bool) error {
 
 // decodeReadSetDocuments decodes the documents of a read set. An entry without a change vector
 // means that the client found the document missing.
-func readDocuments(v jsondoc.Value) ([]database.ReadDocument, error) {
+func decodeReadSetDocuments(v jsondoc.Value) ([]database.ReadDocument, error) {
 	list, err := web.OptionalArrayField(v, "Documents")
 	if err != nil {
 		return nil, err
@@ -67,21 +67,21 @@ func readDocuments(v jsondoc.Value) ([]database.ReadDocument, error) {
 		if err != nil {
 			return nil, err
 		}
-		seen, err := web.StringField(item, "ChangeVector")
+		changeVector, err := web.StringField(item, "ChangeVector")
 		if err != nil {
 			return nil, err
 		}
 		if id == "" {
 			return nil, &web.InvalidError{What: "property Id of ReadSet.Documents", Want: "a document ID"}
 		}
-		documents = append(documents, database.ReadDocument{ID: id, Seen: expectedOf(seen, true)})
+		documents = append(documents, database.ReadDocument{ID: id, Seen: expectedFromChangeVector(changeVector, true)})
 	}
 	return documents, nil
 }
 
 // decodeStateEtag returns the etag in the property State of a read set. Etags of another replica
 // are meaningless here, so such a state is reported as a snapshot that has ended.
-func stateMember(r *web.Request, v jsondoc.Value) (etag int64, err error) {
+func decodeStateEtag(r *web.Request, v jsondoc.Value) (etag int64, err error) {
 	name, err := web.StringField(v, "State")
 	if err != nil {
 		return 0, err
@@ -98,12 +98,12 @@ func stateMember(r *web.Request, v jsondoc.Value) (etag int64, err error) {
 }
 
 // WriteReadSetConflict appends to an error body the parts of a read set that have changed.
-func WriteMoved(r *web.Request, e *database.MovedError) {
+func WriteReadSetConflict(r *web.Request, e *database.MovedError) {
 	// Repeat the first document at the top level, for clients that only understand a conflict on a
 	// single document.
 	if len(e.Documents) > 0 {
 		first := e.Documents[0]
-		movedDocument(r, `,`, first)
+		writeChangedDocument(r, `,`, first)
 	}
 	r.Str(`,"Moved":{"Documents":[`)
 	for i, d := range e.Documents {
@@ -111,7 +111,7 @@ func WriteMoved(r *web.Request, e *database.MovedError) {
 			r.Str(`,`)
 		}
 		r.Str(`{`)
-		movedDocument(r, ``, d)
+		writeChangedDocument(r, ``, d)
 		r.Str(`}`)
 	}
 	r.Str(`],"Prefixes":`)
@@ -121,8 +121,8 @@ func WriteMoved(r *web.Request, e *database.MovedError) {
 	r.Str(`}`)
 }
 
-func movedDocument(r *web.Request, before string, d database.MovedDocument) {
-	r.Str(before + `"Id":`)
+func writeChangedDocument(r *web.Request, prefix string, d database.MovedDocument) {
+	r.Str(prefix + `"Id":`)
 	r.Quote(d.ID)
 	r.Str(`,"ExpectedChangeVector":`)
 	r.Quote(d.Seen)

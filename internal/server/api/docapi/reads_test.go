@@ -42,16 +42,16 @@ func TestGetDocuments_Pages(t *testing.T) {
 	f("?startsWith=", 25)
 	f("?startsWith=q&startsWith=p/", 0) // the first value wins
 	f("?STARTSWITH=p/&PageSize=3", 3)
-	refuse := func(query, part string) {
+	wantRejected := func(query, part string) {
 		t.Helper()
 		n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+query, "").WantError(t, "BadRequestException", part)
 	}
-	refuse("?start=-1", "parameter start")
-	refuse("?pageSize=-1", "parameter pageSize")
-	refuse("?startsWith=p&pageSize=1.5", "parameter pageSize")
-	refuse("?pageSize=99999999999999999999", "parameter pageSize")
-	refuse("?pageSize=%zz", `"%zz"`)
-	refuse("?id=a&metadataOnly=yes", "parameter metadataOnly")
+	wantRejected("?start=-1", "parameter start")
+	wantRejected("?pageSize=-1", "parameter pageSize")
+	wantRejected("?startsWith=p&pageSize=1.5", "parameter pageSize")
+	wantRejected("?pageSize=99999999999999999999", "parameter pageSize")
+	wantRejected("?pageSize=%zz", `"%zz"`)
+	wantRejected("?id=a&metadataOnly=yes", "parameter metadataOnly")
 	n.Want(http.StatusNotImplemented, "GET", apitest.DocsPath+"?startsWith=a&counter=x", "").WantError(t, "NotSupportedException", "not supported in this version")
 	n.Want(http.StatusNotImplemented, "GET", apitest.DocsPath+"?startsWith=a&cmpxchg=x", "").WantError(t, "NotSupportedException", "not supported in this version")
 
@@ -108,12 +108,12 @@ func TestConditions(t *testing.T) {
 	n := apitest.Start(t)
 	put := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
 	cv, _ := put.Get(t, "ChangeVector").(string)
-	for _, known := range []string{cv, `"` + cv + `"`, `W/"` + cv + `"`, "*", `"x", "` + cv + `"`, `W/"x,y",W/"` + cv + `", "z"`} {
-		n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=a", "", "If-None-Match", known)
-		n.Want(http.StatusNotModified, "HEAD", apitest.DocsPath+"?id=a", "", "If-None-Match", known)
+	for _, matching := range []string{cv, `"` + cv + `"`, `W/"` + cv + `"`, "*", `"x", "` + cv + `"`, `W/"x,y",W/"` + cv + `", "z"`} {
+		n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=a", "", "If-None-Match", matching)
+		n.Want(http.StatusNotModified, "HEAD", apitest.DocsPath+"?id=a", "", "If-None-Match", matching)
 	}
-	for _, unknown := range []string{"", `""`, `"`, `"A:9-x"`, "404 response", strings.ToLower(cv), `"x", "y"`, `"x", "` + cv} {
-		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "", "If-None-Match", unknown)
+	for _, nonMatching := range []string{"", `""`, `"`, `"A:9-x"`, "404 response", strings.ToLower(cv), `"x", "y"`, `"x", "` + cv} {
+		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "", "If-None-Match", nonMatching)
 	}
 	f := func(status int, method, header, value string) {
 		t.Helper()

@@ -50,7 +50,7 @@ func resolveIncludes(tx storage.Tx, store *docstore.Store, found []render.Loaded
 		}
 	}
 	var related []render.LoadedDocument
-	var failed error
+	var loadErr error
 	for i := range found {
 		if !found[i].Found {
 			continue
@@ -65,12 +65,12 @@ func resolveIncludes(tx storage.Tx, store *docstore.Store, found []render.Loaded
 				}
 				seen[key] = true
 				var f render.LoadedDocument
-				failed = f.Load(tx, store, id)
-				if c, ok := errors.AsType[*docstore.InConflictError](failed); ok {
+				loadErr = f.Load(tx, store, id)
+				if c, ok := errors.AsType[*docstore.InConflictError](loadErr); ok {
 					f = render.LoadedDocument{Doc: docstore.Document{ID: c.ID, ChangeVector: c.ChangeVector}, Found: true, Conflicted: true}
-					failed = nil
+					loadErr = nil
 				}
-				if failed != nil {
+				if loadErr != nil {
 					return false
 				}
 				if f.Found {
@@ -78,8 +78,8 @@ func resolveIncludes(tx storage.Tx, store *docstore.Store, found []render.Loaded
 				}
 				return true
 			})
-			if failed != nil {
-				return nil, failed
+			if loadErr != nil {
+				return nil, loadErr
 			}
 		}
 	}
@@ -88,7 +88,7 @@ func resolveIncludes(tx storage.Tx, store *docstore.Store, found []render.Loaded
 
 // combinedEtag returns a hash of the IDs and change vectors of all returned documents. Missing
 // documents also affect the hash.
-func etagOf(groups ...[]render.LoadedDocument) string {
+func combinedEtag(groups ...[]render.LoadedDocument) string {
 	h := xxh3.New()
 	for _, group := range groups {
 		for i := range group {

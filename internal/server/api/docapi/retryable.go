@@ -15,7 +15,7 @@ import (
 // readIdempotency reads the write ID that makes a request safe to retry, and returns nil if there
 // is none. After the write has run, respond is called to render the response that is stored in its
 // receipt.
-func readOnce(r *web.Request, respond func(*web.Response)) (*database.Once, error) {
+func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Idempotency, error) {
 	if r.Header[web.WriteIDHeader] == nil {
 		return nil, nil
 	}
@@ -27,7 +27,7 @@ func readOnce(r *web.Request, respond func(*web.Response)) (*database.Once, erro
 	}
 	ctx := r.HTTP.Context()
 	conn, _ := ctx.Value(web.ConnKey{}).(net.Conn)
-	return &database.Once{
+	return &database.Idempotency{
 		ID:    receipt.ID{Writer: writer, Number: number},
 		Tried: strings.FieldsFunc(strings.ToUpper(strings.Join(r.Header[web.TriedHeader], ",")), func(c rune) bool { return c == ',' || c == ' ' }),
 		Respond: func() ([]byte, error) {
@@ -37,15 +37,15 @@ func readOnce(r *web.Request, respond func(*web.Response)) (*database.Once, erro
 			if ctx.Err() != nil || web.PeerClosed(conn) {
 				return nil, &abandonedError{}
 			}
-			var kept web.Response
-			respond(&kept)
-			return kept.Buf, nil
+			var stored web.Response
+			respond(&stored)
+			return stored.Buf, nil
 		},
 	}, nil
 }
 
 // respondWithReceipt responds to a write with the response stored in its receipt.
-func respondOnce(r *web.Request, o *database.Once) error {
+func respondWithReceipt(r *web.Request, o *database.Idempotency) error {
 	if o.Out.Response == nil {
 		return &responseLostError{id: o.ID}
 	}

@@ -16,55 +16,55 @@ import (
 )
 
 const (
-	writeID  = "Rookery-Write-Id"
-	addOne   = `{"Commands":[{"Type":"PATCH","Id":"a","Patch":{"Script":"this.N++"},"ReturnDocument":true}]}`
-	numbered = apitest.DocsPath + "?id=a"
+	writeIDHeader  = "Rookery-Write-Id"
+	incrementBatch = `{"Commands":[{"Type":"PATCH","Id":"a","Patch":{"Script":"this.N++"},"ReturnDocument":true}]}`
+	counterDocPath = apitest.DocsPath + "?id=a"
 )
 
 func TestWriteID_AppliesAWriteOnce(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	n.Want(http.StatusCreated, "PUT", numbered, `{"N":0}`)
-	first := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, addOne, writeID, "w/1")
-	if again := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, addOne, writeID, "w/1"); again.Body != first.Body {
+	n.Want(http.StatusCreated, "PUT", counterDocPath, `{"N":0}`)
+	first := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1")
+	if again := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1"); again.Body != first.Body {
 		t.Errorf("the retry got %s, want %s", again.Body, first.Body)
 	}
-	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, addOne, writeID, "w/2")
-	n.Want(http.StatusBadRequest, "POST", apitest.BulkDocsPath, addOne, writeID, "w/1").WantError(t, "BadRequestException", "older than write 2")
-	n.Want(http.StatusOK, "GET", numbered, "", "Rookery-After", first.Header.Get("Rookery-Position")).WantField(t, 2.0, "Results", 0, "N")
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/2")
+	n.Want(http.StatusBadRequest, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1").WantError(t, "BadRequestException", "older than write 2")
+	n.Want(http.StatusOK, "GET", counterDocPath, "", "Rookery-After", first.Header.Get("Rookery-Position")).WantField(t, 2.0, "Results", 0, "N")
 	n.CheckStorage()
 
 	db, err := n.Server.Database(t.Context(), "db1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for want, ahead := range []time.Duration{receipt.Retention / 2, 2 * receipt.Retention} {
-		n.ClockOffset.Store(int64(ahead))
+	for want, clockOffset := range []time.Duration{receipt.Retention / 2, 2 * receipt.Retention} {
+		n.ClockOffset.Store(int64(clockOffset))
 		if removed, err := db.CleanReceipts(t.Context()); removed != want || err != nil {
-			t.Errorf("after %v, %d receipts were removed, want %d; %v", ahead, removed, want, err)
+			t.Errorf("after %v, %d receipts were removed, want %d; %v", clockOffset, removed, want, err)
 		}
 	}
 	n.CheckStorage()
 }
 
-func TestWriteID_Refusals(t *testing.T) {
+func TestWriteID_Errors(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, id := range []string{"", "w", "w/x", "/1", strings.Repeat("w", receipt.WriterBytesMax+1) + "/1"} {
-		n.Want(http.StatusBadRequest, "POST", apitest.BulkDocsPath, addOne, writeID, id).WantError(t, "BadRequestException", "a slash and a number")
+		n.Want(http.StatusBadRequest, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, id).WantError(t, "BadRequestException", "a slash and a number")
 	}
-	n.Want(http.StatusBadRequest, "GET", numbered, "", "Rookery-After", "soon").WantError(t, "BadRequestException", "Rookery-Position")
-	n.Want(http.StatusNotImplemented, "PUT", numbered, `{}`, writeID, "w/1").WantError(t, "NotSupportedException", "bulk_docs")
-	n.Want(http.StatusNotImplemented, "POST", apitest.BulkDocsPath, `{"Commands":[],"TransactionMode":"ClusterWide"}`, writeID, "w/1").WantError(t, "NotSupportedException", "raft-request-id")
+	n.Want(http.StatusBadRequest, "GET", counterDocPath, "", "Rookery-After", "soon").WantError(t, "BadRequestException", "Rookery-Position")
+	n.Want(http.StatusNotImplemented, "PUT", counterDocPath, `{}`, writeIDHeader, "w/1").WantError(t, "NotSupportedException", "bulk_docs")
+	n.Want(http.StatusNotImplemented, "POST", apitest.BulkDocsPath, `{"Commands":[],"TransactionMode":"ClusterWide"}`, writeIDHeader, "w/1").WantError(t, "NotSupportedException", "raft-request-id")
 	for _, id := range []string{"", "users/", "users|"} {
 		put := `{"Commands":[{"Type":"PUT","Id":"` + id + `","Document":{}}]}`
-		n.Want(http.StatusTooEarly, "POST", apitest.BulkDocsPath, put, writeID, "w/1", "Rookery-Tried-Nodes", "a, b").WantError(t, "ReplicaBehindException", "node B, and it generates a document ID")
+		n.Want(http.StatusTooEarly, "POST", apitest.BulkDocsPath, put, writeIDHeader, "w/1", "Rookery-Tried-Nodes", "a, b").WantError(t, "ReplicaBehindException", "node B, and it generates a document ID")
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "CountOfDocuments")
 
-	n.Want(http.StatusCreated, "PUT", numbered, `{"N":0,"Text":"`+strings.Repeat("x", receipt.ResponseBytesMax)+`"}`)
-	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, addOne, writeID, "w/1").WantField(t, 1.0, "Results", 0, "ModifiedDocument", "N")
-	n.Want(http.StatusRequestEntityTooLarge, "POST", apitest.BulkDocsPath, addOne, writeID, "w/1").WantError(t, "BadRequestException", "was applied earlier")
+	n.Want(http.StatusCreated, "PUT", counterDocPath, `{"N":0,"Text":"`+strings.Repeat("x", receipt.ResponseBytesMax)+`"}`)
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1").WantField(t, 1.0, "Results", 0, "ModifiedDocument", "N")
+	n.Want(http.StatusRequestEntityTooLarge, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1").WantError(t, "BadRequestException", "was applied earlier")
 }
 
 // This simulates a node that resumes after a pause, and reads a request whose client has long since
@@ -75,14 +75,14 @@ func TestWriteID_AnAbandonedWriteIsRolledBack(t *testing.T) {
 		t.Skip("closed connections are detected only on Linux")
 	}
 	n := apitest.Start(t)
-	n.Want(http.StatusCreated, "PUT", numbered, `{"N":0}`)
-	req := httptest.NewRequestWithContext(withClosedConn(t), "POST", n.URL+apitest.BulkDocsPath, strings.NewReader(addOne))
-	req.Header.Set(writeID, "w/1")
+	n.Want(http.StatusCreated, "PUT", counterDocPath, `{"N":0}`)
+	req := httptest.NewRequestWithContext(withClosedConn(t), "POST", n.URL+apitest.BulkDocsPath, strings.NewReader(incrementBatch))
+	req.Header.Set(writeIDHeader, "w/1")
 	w := httptest.NewRecorder()
 	if n.Handler.ServeHTTP(w, req); w.Code != http.StatusServiceUnavailable {
 		t.Errorf("got %d %s, want 503", w.Code, w.Body)
 	}
-	n.Want(http.StatusOK, "GET", numbered, "").WantField(t, 0.0, "Results", 0, "N")
+	n.Want(http.StatusOK, "GET", counterDocPath, "").WantField(t, 0.0, "Results", 0, "N")
 }
 
 // withClosedConn returns a request context whose connection the peer has closed.

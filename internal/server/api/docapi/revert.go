@@ -18,12 +18,12 @@ func (h *handler) postRevertDocuments(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	states, ok := body.Field("IdToChangeVector")
-	if !ok || states.Kind() != jsondoc.Object || states.Len() == 0 || states.Len() > revertedMax {
+	targets, ok := body.Field("IdToChangeVector")
+	if !ok || targets.Kind() != jsondoc.Object || targets.Len() == 0 || targets.Len() > revertDocumentsMax {
 		return &web.InvalidError{What: "property IdToChangeVector", Want: "an object that maps 1 to 1024 document IDs to change vectors"}
 	}
 	batch := database.Batch{}
-	for id, vector := range states.Fields() {
+	for id, vector := range targets.Fields() {
 		if vector.Kind() != jsondoc.String {
 			return web.FieldError(id, vector, "a change vector")
 		}
@@ -42,7 +42,7 @@ type revertProgress struct {
 	Warnings                                              map[string]string
 }
 
-func progressOfRevert(d history.Reverted) revertProgress {
+func newRevertProgress(d history.RevertProgress) revertProgress {
 	return revertProgress{ScannedRevisions: d.Revisions, ScannedDocuments: d.Documents, RevertedDocuments: d.Changed, Warnings: map[string]string{}}
 }
 
@@ -53,25 +53,25 @@ func (h *handler) postRevert(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	in := history.Revert{}
-	if in.To, err = dateMember(body, "Time", time.Time{}); err != nil {
+	in := history.RevertOptions{}
+	if in.To, err = dateField(body, "Time", time.Time{}); err != nil {
 		return err
 	}
 	if in.To.IsZero() {
 		return &web.InvalidError{What: "property Time", Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
 	}
-	seconds, err := web.IntField(body, "WindowInSec", int(revertWindow/time.Second))
+	seconds, err := web.IntField(body, "WindowInSec", int(revertWindowDefault/time.Second))
 	if err != nil {
 		return err
 	}
-	in.Window = time.Duration(min(int64(seconds), windowSecondsMax)) * time.Second
+	in.Window = time.Duration(min(int64(seconds), revertWindowSecondsMax)) * time.Second
 	if in.Collections, err = web.StringsField(body, "Collections"); err != nil {
 		return err
 	}
 	db := r.DB
 	return h.env.StartOperation(r, "DatabaseRevert", "Revert to "+in.To.UTC().Format(time.RFC3339), func(ctx context.Context, report func(any)) (any, error) {
-		done, err := history.RevertTo(ctx, db, in, func(d history.Reverted) { report(progressOfRevert(d)) })
-		return progressOfRevert(done), err
+		done, err := history.RevertTo(ctx, db, in, func(d history.RevertProgress) { report(newRevertProgress(d)) })
+		return newRevertProgress(done), err
 	})
 }
 
@@ -89,19 +89,19 @@ func (h *handler) postEnforceRevisions(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	var in docstore.Enforce
+	var in docstore.EnforceOptions
 	if in.Collections, err = web.StringsField(body, "Collections"); err != nil {
 		return err
 	}
-	if in.Forced, err = web.BoolField(body, "IncludeForceCreated"); err != nil {
+	if in.IncludeForced, err = web.BoolField(body, "IncludeForceCreated"); err != nil {
 		return err
 	}
-	progress := func(d history.Removed) any {
+	progress := func(d history.RemoveProgress) any {
 		return removalProgress{ScannedDocuments: d.Documents, RemovedRevisions: d.Revisions, Warnings: map[string]string{}}
 	}
 	db := r.DB
 	return h.env.StartOperation(r, "EnforceRevisionConfiguration", "Enforce revisions configuration", func(ctx context.Context, report func(any)) (any, error) {
-		done, err := history.Enforce(ctx, db, in, func(d history.Removed) { report(progress(d)) })
+		done, err := history.Enforce(ctx, db, in, func(d history.RemoveProgress) { report(progress(d)) })
 		return progress(done), err
 	})
 }
@@ -113,24 +113,24 @@ func (h *handler) deleteRevisions(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	var states docstore.States
-	if states.ChangeVectors, err = web.StringsField(body, "RevisionsChangeVectors"); err != nil {
+	var filter docstore.RevisionFilter
+	if filter.ChangeVectors, err = web.StringsField(body, "RevisionsChangeVectors"); err != nil {
 		return err
 	}
 	ids, err := web.StringsField(body, "DocumentIds")
 	if err != nil {
 		return err
 	}
-	if len(ids) == 0 || len(ids) > revertedMax {
+	if len(ids) == 0 || len(ids) > revertDocumentsMax {
 		return &web.InvalidError{What: "property DocumentIds", Want: "1 to 1024 document IDs"}
 	}
-	if states.From, err = dateMember(body, "From", time.Time{}); err != nil {
+	if filter.From, err = dateField(body, "From", time.Time{}); err != nil {
 		return err
 	}
-	if states.To, err = dateMember(body, "To", time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)); err != nil {
+	if filter.To, err = dateField(body, "To", time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)); err != nil {
 		return err
 	}
-	n, err := history.Delete(r.HTTP.Context(), r.DB, ids, states)
+	n, err := history.Delete(r.HTTP.Context(), r.DB, ids, filter)
 	if err == nil {
 		// Apply the write concern even if an earlier attempt left nothing to delete.
 		err = r.DB.TrackCommitted(r.HTTP.Context())
@@ -144,7 +144,7 @@ func (h *handler) deleteRevisions(r *web.Request) error {
 }
 
 // dateField reads a date property. It returns fallback if the property is absent or empty.
-func dateMember(v jsondoc.Value, name string, fallback time.Time) (time.Time, error) {
+func dateField(v jsondoc.Value, name string, fallback time.Time) (time.Time, error) {
 	text, err := web.StringField(v, name)
 	if err != nil || text == "" {
 		return fallback, err

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestHistory_BringsDocumentsBackAndForgets(t *testing.T) {
+func TestHistory_RevertsDocumentsAndDeletesRevisions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const db = "/databases/db1"

@@ -21,7 +21,7 @@ func includeRevisions(tx storage.Tx, store *docstore.Store, found []render.Loade
 	}
 	var list []render.IncludedRevision
 	seen := map[string]bool{}
-	var failed error
+	var loadErr error
 	for i := range found {
 		if !found[i].Found {
 			continue
@@ -33,21 +33,21 @@ func includeRevisions(tx storage.Tx, store *docstore.Store, found []render.Loade
 				}
 				seen[v.Str()] = true
 				var r render.IncludedRevision
-				if r.Found.Doc, r.Found.Found, failed = store.RevisionAt(tx, v.Str()); r.Found.Found {
+				if r.Found.Doc, r.Found.Found, loadErr = store.RevisionAt(tx, v.Str()); r.Found.Found {
 					list = append(list, r)
 				}
-				return failed == nil
+				return loadErr == nil
 			})
-			if failed != nil {
-				return nil, failed
+			if loadErr != nil {
+				return nil, loadErr
 			}
 		}
 	}
-	dated, err := revisionsInForce(tx, store, found, p.Get("revisionsBefore"))
+	dated, err := revisionsAsOf(tx, store, found, p.Get("revisionsBefore"))
 	return append(list, dated...), err
 }
 
-func revisionsInForce(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, before string) ([]render.IncludedRevision, error) {
+func revisionsAsOf(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, before string) ([]render.IncludedRevision, error) {
 	if before == "" {
 		return nil, nil
 	}
@@ -72,7 +72,7 @@ func revisionsInForce(tx storage.Tx, store *docstore.Store, found []render.Loade
 }
 
 // revisionDocuments returns the included revisions as documents, for computing the ETag.
-func states(list []render.IncludedRevision) []render.LoadedDocument {
+func revisionDocuments(list []render.IncludedRevision) []render.LoadedDocument {
 	found := make([]render.LoadedDocument, len(list))
 	for i := range list {
 		found[i] = list[i].Found

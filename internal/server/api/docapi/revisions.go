@@ -25,43 +25,43 @@ func (h *handler) getRevisions(r *web.Request) error {
 		return &web.UnsupportedError{What: "include with revisions", Hint: "load the referenced documents by their IDs"}
 	}
 	if vectors := r.Params.All("changeVector"); len(vectors) > 0 {
-		return revisionsAt(r, vectors, metadataOnly)
+		return loadRevisionsByChangeVector(r, vectors, metadataOnly)
 	}
-	id, err := needID(r)
+	id, err := requiredID(r)
 	if err != nil {
 		return err
 	}
 	if before := r.Params.Get("before"); before != "" {
-		return revisionBefore(r, id, before, metadataOnly)
+		return loadRevisionBefore(r, id, before, metadataOnly)
 	}
-	return revisionsOf(r, id, metadataOnly)
+	return listRevisions(r, id, metadataOnly)
 }
 
 // loadRevisionsByChangeVector responds with one entry for each change vector, in the order
 // requested, with null if there is no such revision.
-func revisionsAt(r *web.Request, vectors []string, metadataOnly bool) error {
+func loadRevisionsByChangeVector(r *web.Request, vectors []string, metadataOnly bool) error {
 	return r.View(func(tx *storage.ReadTx) error {
 		store := r.DB.Store()
 		found := make([]render.LoadedDocument, len(vectors))
-		any := false
+		anyFound := false
 		for i, v := range vectors {
 			var err error
 			if found[i].Doc, found[i].Found, err = store.RevisionAt(tx, v); err != nil {
 				return err
 			}
-			any = any || found[i].Found
+			anyFound = anyFound || found[i].Found
 		}
-		if len(vectors) == 1 && !any {
+		if len(vectors) == 1 && !anyFound {
 			r.Status = http.StatusNotFound
-		} else if r.NotModified(etagOf(found, nil)) {
+		} else if r.NotModified(combinedEtag(found, nil)) {
 			return nil
 		}
-		return revisionResults(r, found, metadataOnly, -1)
+		return writeRevisions(r, found, metadataOnly, -1)
 	})
 }
 
 // loadRevisionBefore responds with the newest revision that was written at or before a date.
-func revisionBefore(r *web.Request, id, before string, metadataOnly bool) error {
+func loadRevisionBefore(r *web.Request, id, before string, metadataOnly bool) error {
 	at, err := instant.ParseDate(before)
 	if err != nil {
 		return &web.InvalidError{What: "parameter before", Value: before, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
@@ -72,18 +72,18 @@ func revisionBefore(r *web.Request, id, before string, metadataOnly bool) error 
 			return err
 		}
 		found := []render.LoadedDocument{{Doc: doc, Found: ok}}
-		if r.NotModified(etagOf(found, nil)) {
+		if r.NotModified(combinedEtag(found, nil)) {
 			return nil
 		}
 		if !ok {
 			found = nil
 		}
-		return revisionResults(r, found, metadataOnly, -1)
+		return writeRevisions(r, found, metadataOnly, -1)
 	})
 }
 
 // listRevisions responds with a page of a document's revisions and their total number.
-func revisionsOf(r *web.Request, id string, metadataOnly bool) error {
+func listRevisions(r *web.Request, id string, metadataOnly bool) error {
 	start, size, err := r.Page()
 	if err != nil {
 		return err
@@ -94,11 +94,11 @@ func revisionsOf(r *web.Request, id string, metadataOnly bool) error {
 		if err != nil {
 			return err
 		}
-		found, err := collect(render.SkipTake(store.Revisions(tx, id), start, size))
+		found, err := collectDocuments(render.SkipTake(store.Revisions(tx, id), start, size))
 		if err != nil {
 			return err
 		}
-		return revisionResults(r, found, metadataOnly, total)
+		return writeRevisions(r, found, metadataOnly, total)
 	})
 }
 
@@ -119,17 +119,17 @@ func (h *handler) getRevisionsBin(r *web.Request) error {
 		etag = math.MaxInt64
 	}
 	return r.View(func(tx *storage.ReadTx) error {
-		found, err := collect(render.SkipTake(r.DB.Store().Deleted(tx, etag), start, size))
-		if err != nil || r.NotModified(etagOf(found, nil)) {
+		found, err := collectDocuments(render.SkipTake(r.DB.Store().DeletedDocuments(tx, etag), start, size))
+		if err != nil || r.NotModified(combinedEtag(found, nil)) {
 			return err
 		}
-		return revisionResults(r, found, false, -1)
+		return writeRevisions(r, found, false, -1)
 	})
 }
 
 // getRevisionCount returns the number of revisions of a document.
 func (h *handler) getRevisionCount(r *web.Request) error {
-	id, err := needID(r)
+	id, err := requiredID(r)
 	if err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func (h *handler) getRevisionCount(r *web.Request) error {
 }
 
 // writeRevisions writes the response body for found. TotalResults is omitted if total is negative.
-func revisionResults(r *web.Request, found []render.LoadedDocument, metadataOnly bool, total int64) error {
+func writeRevisions(r *web.Request, found []render.LoadedDocument, metadataOnly bool, total int64) error {
 	r.Str(`{"Results":[`)
 	for i := range found {
 		if i > 0 {
@@ -162,7 +162,7 @@ func revisionResults(r *web.Request, found []render.LoadedDocument, metadataOnly
 
 // collectDocuments reads docs into a slice. The documents point into the snapshot, and are valid
 // until its transaction ends.
-func collect(docs func(yield func(docstore.Document, error) bool)) ([]render.LoadedDocument, error) {
+func collectDocuments(docs func(yield func(docstore.Document, error) bool)) ([]render.LoadedDocument, error) {
 	var found []render.LoadedDocument
 	for d, err := range docs {
 		if err != nil {
@@ -175,7 +175,7 @@ func collect(docs func(yield func(docstore.Document, error) bool)) ([]render.Loa
 
 // getRevisionsConfiguration returns the revisions configuration as it was stored.
 func (h *handler) getRevisionsConfiguration(r *web.Request) error {
-	return h.recordField(r, "Revisions")
+	return h.writeRecordField(r, "Revisions")
 }
 
 // postRevisionsConfiguration replaces the revisions configuration. It applies to all writes that
@@ -192,7 +192,7 @@ func (h *handler) postRevisionsConfiguration(r *web.Request) error {
 }
 
 // writeRecordField responds with a property of the database record, or with null if it is not set.
-func (h *handler) recordField(r *web.Request, name string) error {
+func (h *handler) writeRecordField(r *web.Request, name string) error {
 	record, ok := h.server.Cluster().State().Database(r.DBName)
 	if !ok {
 		return &state.DatabaseMissingError{Name: r.DBName}

@@ -22,8 +22,8 @@ func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 			n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"this.v = 2"}}`)
 		},
 		"delete":        func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=a", "") },
-		"attach":        func(n *apitest.Node) { n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=x", "new") },
-		"detach":        func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", attachments+"?id=a&name=x", "") },
+		"attach":        func(n *apitest.Node) { n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=x", "new") },
+		"detach":        func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", attachmentsPath+"?id=a&name=x", "") },
 		"append":        func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", other) },
 		"delete series": func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", all) },
 		"increment counter": func(n *apitest.Node) {
@@ -36,25 +36,25 @@ func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := apitest.Start(t)
 			n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
-			n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=x", "old")
+			n.Want(http.StatusCreated, "PUT", attachmentsPath+"?id=a&name=x", "old")
 			n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Increment","CounterName":"likes","Delta":3}`))
 			n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", hr)
 			before := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
-			n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{"MinimumRevisionsToKeep":5}}`)
+			n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Default":{"MinimumRevisionsToKeep":5}}`)
 			change(n)
 
-			list := n.Want(http.StatusOK, "GET", revisions+"?id=a", "")
+			list := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a", "")
 			list.WantField(t, 2.0, "TotalResults")
 			list.WantField(t, 1.0, "Results", 1, "v")
-			for _, own := range []string{"@change-vector", "@last-modified"} {
-				list.WantField(t, before.Get(t, "Results", 0, "@metadata", own), "Results", 1, "@metadata", own)
+			for _, property := range []string{"@change-vector", "@last-modified"} {
+				list.WantField(t, before.Get(t, "Results", 0, "@metadata", property), "Results", 1, "@metadata", property)
 			}
 			list.WantField(t, 3.0, "Results", 1, "@metadata", "@counters-snapshot", "likes")
 			list.WantField(t, nil, "Results", 1, "@metadata", "@counters-snapshot", "new")
 			list.WantField(t, 1.0, "Results", 1, "@metadata", "@timeseries-snapshot", "HR", "Count")
 			list.WantField(t, nil, "Results", 1, "@metadata", "@timeseries-snapshot", "BP")
 			vector, _ := before.Get(t, "Results", 0, "@metadata", "@change-vector").(string)
-			if x := n.Want(http.StatusOK, "POST", attachments+"?id=a&name=x", `{"Type":"Revision","ChangeVector":"`+vector+`"}`); x.Body != "old" {
+			if x := n.Want(http.StatusOK, "POST", attachmentsPath+"?id=a&name=x", `{"Type":"Revision","ChangeVector":"`+vector+`"}`); x.Body != "old" {
 				t.Errorf("the attachment was %q", x.Body)
 			}
 		})
@@ -63,7 +63,7 @@ func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 
 // The same applies after revisions were disabled for a while. A version that already has a revision
 // does not get a second one.
-func TestRevisions_KeepWhatChangedWhileTheyWereOff(t *testing.T) {
+func TestRevisions_KeepLastVersionWrittenWhileDisabled(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	set := func(on bool, v string) {
@@ -72,7 +72,7 @@ func TestRevisions_KeepWhatChangedWhileTheyWereOff(t *testing.T) {
 		if on {
 			config = `{"Default":{}}`
 		}
-		n.Want(http.StatusOK, "POST", keepUsers, config)
+		n.Want(http.StatusOK, "POST", revisionsConfigPath, config)
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":`+v+`}`)
 	}
 	set(true, "1")
@@ -80,25 +80,25 @@ func TestRevisions_KeepWhatChangedWhileTheyWereOff(t *testing.T) {
 	set(false, "3")
 	set(false, "4")
 	set(true, "5")
-	list := n.Want(http.StatusOK, "GET", revisions+"?id=a", "")
+	list := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a", "")
 	list.WantField(t, 4.0, "TotalResults")
 	for i, v := range []float64{5, 4, 2, 1} {
 		list.WantField(t, v, "Results", i, "v")
 	}
-	n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{"MinimumRevisionsToKeep":0}}`)
+	n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Default":{"MinimumRevisionsToKeep":0}}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":6}`)
-	n.Want(http.StatusOK, "GET", revisions+"/count?id=a", "").WantField(t, 0.0, "RevisionsCount")
+	n.Want(http.StatusOK, "GET", revisionsPath+"/count?id=a", "").WantField(t, 0.0, "RevisionsCount")
 }
 
-func TestRevisions_KeepWhatARevertReplaces(t *testing.T) {
+func TestRevisions_KeepVersionReplacedByRevert(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{}}`)
+	n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Default":{}}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
 	first, _ := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").Get(t, "Results", 0, "@metadata", "@change-vector").(string)
-	n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{"Disabled":true}}`)
+	n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Default":{"Disabled":true}}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
-	n.Want(http.StatusNoContent, "POST", revisions+"/revert/docs", `{"IdToChangeVector":{"a":"`+first+`"}}`)
+	n.Want(http.StatusNoContent, "POST", revisionsPath+"/revert/docs", `{"IdToChangeVector":{"a":"`+first+`"}}`)
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
-	n.Want(http.StatusOK, "GET", revisions+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
+	n.Want(http.StatusOK, "GET", revisionsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
 }

@@ -9,22 +9,22 @@ import (
 )
 
 const (
-	revisions = "/databases/db1/revisions"
-	keepUsers = "/databases/db1/admin/revisions/config"
+	revisionsPath       = "/databases/db1/revisions"
+	revisionsConfigPath = "/databases/db1/admin/revisions/config"
 )
 
-func TestRevisions_AreKeptFromTheAnswerOn(t *testing.T) {
+func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	if none := n.Want(http.StatusOK, "GET", revisions+"/config", ""); none.Body != "null" {
+	if none := n.Want(http.StatusOK, "GET", revisionsPath+"/config", ""); none.Body != "null" {
 		t.Errorf("got %s", none.Body)
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":0,"@metadata":{"@collection":"Users"}}`)
-	set := n.Want(http.StatusOK, "POST", keepUsers, `{"Collections":{"uSErs":{"MinimumRevisionsToKeep":3}}}`)
+	set := n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Collections":{"uSErs":{"MinimumRevisionsToKeep":3}}}`)
 	if index, _ := set.Get(t, "RaftCommandIndex").(float64); index < 1 {
 		t.Errorf("got %s", set.Body)
 	}
-	n.Want(http.StatusOK, "GET", revisions+"/config", "").WantField(t, 3.0, "Collections", "uSErs", "MinimumRevisionsToKeep")
+	n.Want(http.StatusOK, "GET", revisionsPath+"/config", "").WantField(t, 3.0, "Collections", "uSErs", "MinimumRevisionsToKeep")
 	var vectors []string
 	for _, v := range []string{"1", "2", "3", "4"} {
 		a := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":`+v+`,"@metadata":{"@collection":"Users"}}`)
@@ -34,26 +34,26 @@ func TestRevisions_AreKeptFromTheAnswerOn(t *testing.T) {
 	}
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "").WantField(t, "HasRevisions", "Results", 0, "@metadata", "@flags")
 
-	list := n.Want(http.StatusOK, "GET", revisions+"?id=USERS/1", "")
+	list := n.Want(http.StatusOK, "GET", revisionsPath+"?id=USERS/1", "")
 	list.WantField(t, 3.0, "TotalResults")
 	for i, v := range []float64{4, 3, 2} {
 		list.WantField(t, v, "Results", i, "v")
 		list.WantField(t, vectors[int(v)-1], "Results", i, "@metadata", "@change-vector")
 		list.WantField(t, "HasRevisions, Revision", "Results", i, "@metadata", "@flags")
 	}
-	page := n.Want(http.StatusOK, "GET", revisions+"?id=users/1&start=1&pageSize=1&metadataOnly=true", "")
+	page := n.Want(http.StatusOK, "GET", revisionsPath+"?id=users/1&start=1&pageSize=1&metadataOnly=true", "")
 	page.WantField(t, vectors[2], "Results", 0, "@metadata", "@change-vector")
 	page.WantField(t, 3.0, "TotalResults")
-	n.Want(http.StatusOK, "GET", revisions+"/count?id=users/1", "").WantField(t, 3.0, "RevisionsCount")
-	n.Want(http.StatusOK, "GET", revisions+"/count?id=other/1", "").WantField(t, 0.0, "RevisionsCount")
+	n.Want(http.StatusOK, "GET", revisionsPath+"/count?id=users/1", "").WantField(t, 3.0, "RevisionsCount")
+	n.Want(http.StatusOK, "GET", revisionsPath+"/count?id=other/1", "").WantField(t, 0.0, "RevisionsCount")
 
-	some := n.Want(http.StatusOK, "GET", revisions+"?changeVector="+escapeAll(vectors[3])+"&changeVector=A:99&changeVector="+escapeAll(vectors[1]), "")
+	some := n.Want(http.StatusOK, "GET", revisionsPath+"?changeVector="+escapeAll(vectors[3])+"&changeVector=A:99&changeVector="+escapeAll(vectors[1]), "")
 	some.WantField(t, 4.0, "Results", 0, "v")
 	some.WantField(t, nil, "Results", 1)
 	some.WantField(t, 2.0, "Results", 2, "v")
-	n.Want(http.StatusNotFound, "GET", revisions+"?changeVector=invalid", "")
+	n.Want(http.StatusNotFound, "GET", revisionsPath+"?changeVector=invalid", "")
 	for _, some := range []string{"?id=users/1", "?changeVector=" + escapeAll(vectors[3])} {
-		if a := n.Want(http.StatusNotImplemented, "GET", revisions+some+"&include=Company", ""); !strings.Contains(a.Body, "include with revisions") {
+		if a := n.Want(http.StatusNotImplemented, "GET", revisionsPath+some+"&include=Company", ""); !strings.Contains(a.Body, "include with revisions") {
 			t.Errorf("%s", a.Body)
 		}
 	}
@@ -62,47 +62,47 @@ func TestRevisions_AreKeptFromTheAnswerOn(t *testing.T) {
 	stats.WantField(t, 3.0, "CountOfRevisionDocuments")
 }
 
-func TestRevisions_OfADateAndOfWhatWasDeleted(t *testing.T) {
+func TestRevisions_ByDateAndInBin(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{}}`)
+	n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Default":{}}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
 	first := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").Get(t, "Results", 0, "@metadata", "@last-modified").(string)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
-	at := n.Want(http.StatusOK, "GET", revisions+"?id=a&before="+first, "")
+	at := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a&before="+first, "")
 	at.WantField(t, 1.0, "Results", 0, "v")
-	none := n.Want(http.StatusOK, "GET", revisions+"?id=a&before=2001-01-01T00:00:00", "")
+	none := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a&before=2001-01-01T00:00:00", "")
 	if none.Body != `{"Results":[]}` {
 		t.Errorf("got %s", none.Body)
 	}
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=a", "")
-	bin := n.Want(http.StatusOK, "GET", revisions+"/bin?pageSize=5", "")
+	bin := n.Want(http.StatusOK, "GET", revisionsPath+"/bin?pageSize=5", "")
 	bin.WantField(t, "a", "Results", 0, "@metadata", "@id")
 	bin.WantField(t, "HasRevisions, Revision, DeleteRevision", "Results", 0, "@metadata", "@flags")
-	n.Want(http.StatusOK, "GET", revisions+"/bin?etag=0&pageSize=20", "").WantField(t, "a", "Results", 0, "@metadata", "@id")
-	if older := n.Want(http.StatusOK, "GET", revisions+"/bin?etag=1", ""); older.Body != `{"Results":[]}` {
+	n.Want(http.StatusOK, "GET", revisionsPath+"/bin?etag=0&pageSize=20", "").WantField(t, "a", "Results", 0, "@metadata", "@id")
+	if older := n.Want(http.StatusOK, "GET", revisionsPath+"/bin?etag=1", ""); older.Body != `{"Results":[]}` {
 		t.Errorf("the bin up to etag 1 is not empty: %s", older.Body)
 	}
-	n.Want(http.StatusOK, "GET", revisions+"?id=a", "").WantField(t, 3.0, "TotalResults")
+	n.Want(http.StatusOK, "GET", revisionsPath+"?id=a", "").WantField(t, 3.0, "TotalResults")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":3}`)
-	if bin := n.Want(http.StatusOK, "GET", revisions+"/bin", ""); bin.Body != `{"Results":[]}` {
+	if bin := n.Want(http.StatusOK, "GET", revisionsPath+"/bin", ""); bin.Body != `{"Results":[]}` {
 		t.Errorf("the document was created again, but the bin has %s", bin.Body)
 	}
-	n.Want(http.StatusBadRequest, "GET", revisions, "").WantError(t, "BadRequestException", "parameter id")
-	n.Want(http.StatusBadRequest, "GET", revisions+"?id=a&before=yesterday", "").WantError(t, "BadRequestException", "parameter before")
+	n.Want(http.StatusBadRequest, "GET", revisionsPath, "").WantError(t, "BadRequestException", "parameter id")
+	n.Want(http.StatusBadRequest, "GET", revisionsPath+"?id=a&before=yesterday", "").WantError(t, "BadRequestException", "parameter before")
 }
 
-func TestRevisions_RefusesConfigurationsThatContradict(t *testing.T) {
+func TestRevisions_RejectsInvalidConfigurations(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(part, body string) {
 		t.Helper()
-		a := n.Want(http.StatusBadRequest, "POST", keepUsers, body)
+		a := n.Want(http.StatusBadRequest, "POST", revisionsConfigPath, body)
 		a.WantField(t, "System.InvalidOperationException", "Type")
 		if !strings.Contains(a.Body, part) {
 			t.Errorf("got %s, want %q in it", a.Body, part)
 		}
-		if none := n.Want(http.StatusOK, "GET", revisions+"/config", ""); none.Body != "null" {
+		if none := n.Want(http.StatusOK, "GET", revisionsPath+"/config", ""); none.Body != "null" {
 			t.Errorf("%s: the rejected configuration was stored: %s", body, none.Body)
 		}
 	}
@@ -118,9 +118,9 @@ func TestRevisions_HugeAgeKeepsAll(t *testing.T) {
 	n := apitest.Start(t)
 	// As a 64-bit count of nanoseconds, the first age would overflow to 84 ns.
 	for i, age := range []string{"213503.23:34:33.7095517", "365000.00:00:00", "10675199.02:48:05.4775807"} {
-		n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{"MinimumRevisionAgeToKeep":"`+age+`"}}`)
+		n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Default":{"MinimumRevisionAgeToKeep":"`+age+`"}}`)
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"age":"`+age+`"}`)
-		n.Want(http.StatusOK, "GET", revisions+"/count?id=a", "").WantField(t, float64(i+1), "RevisionsCount")
+		n.Want(http.StatusOK, "GET", revisionsPath+"/count?id=a", "").WantField(t, float64(i+1), "RevisionsCount")
 	}
 }
 
@@ -136,7 +136,7 @@ func TestBulkDocs_SavesRevisions(t *testing.T) {
 	f(false, `{"Type":"ForceRevisionCreation","Id":"a"}`)
 	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"a","Document":{"v":2}}]}`)
 	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"a","Document":{"v":3},"ForceRevisionCreationStrategy":"Before"}]}`)
-	list := n.Want(http.StatusOK, "GET", revisions+"?id=a", "")
+	list := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a", "")
 	list.WantField(t, 2.0, "Results", 0, "v")
 	list.WantField(t, 1.0, "Results", 1, "v")
 	list.WantField(t, 2.0, "TotalResults")
@@ -145,7 +145,7 @@ func TestBulkDocs_SavesRevisions(t *testing.T) {
 func TestGetDocuments_IncludesRevisions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{}}`)
+	n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Default":{}}`)
 	first := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`).Get(t, "ChangeVector").(string)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", `{"old":{"cv":["`+first+`","none","`+first+`"]}}`)
@@ -170,7 +170,7 @@ func TestGetDocuments_IncludesRevisions(t *testing.T) {
 func TestQueries_IncludeRevisionsByPath(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{}}`)
+	n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Default":{}}`)
 	first := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1,"@metadata":{"@collection":"Us"}}`).Get(t, "ChangeVector").(string)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2,"old":{"cv":["`+first+`"]},"@metadata":{"@collection":"Us"}}`)
 	for _, include := range []string{"old.cv", "u.old.cv", "'old.cv'", "'u.old.cv'", "$path", "$vector"} {

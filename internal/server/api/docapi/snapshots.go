@@ -13,11 +13,11 @@ import (
 
 // postSnapshot opens a leased snapshot of the latest committed state.
 func (h *handler) postSnapshot(r *web.Request) error {
-	length, err := leaseLength(r)
+	duration, err := leaseDuration(r)
 	if err != nil {
 		return err
 	}
-	lease, err := r.DB.BeginLease(length)
+	lease, err := r.DB.BeginLease(duration)
 	if err != nil {
 		return err
 	}
@@ -28,11 +28,11 @@ func (h *handler) postSnapshot(r *web.Request) error {
 
 // putSnapshot extends the lease of a snapshot.
 func (h *handler) putSnapshot(r *web.Request) error {
-	length, err := leaseLength(r)
-	if err := cmp.Or(err, needSnapshot(r)); err != nil {
+	duration, err := leaseDuration(r)
+	if err := cmp.Or(err, requireSnapshot(r)); err != nil {
 		return err
 	}
-	lease, err := r.DB.RenewLease(r.SnapshotToken, length)
+	lease, err := r.DB.RenewLease(r.SnapshotToken, duration)
 	if err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (h *handler) putSnapshot(r *web.Request) error {
 
 // deleteSnapshot closes a snapshot.
 func (h *handler) deleteSnapshot(r *web.Request) error {
-	if err := needSnapshot(r); err != nil {
+	if err := requireSnapshot(r); err != nil {
 		return err
 	}
 	if err := r.DB.EndLease(r.SnapshotToken); err != nil {
@@ -53,7 +53,7 @@ func (h *handler) deleteSnapshot(r *web.Request) error {
 }
 
 // requireSnapshot returns an error if the request has no snapshot header.
-func needSnapshot(r *web.Request) error {
+func requireSnapshot(r *web.Request) error {
 	if r.SnapshotToken == "" {
 		return &web.InvalidError{What: "header " + web.SnapshotHeader, Want: "the token of a snapshot"}
 	}
@@ -61,11 +61,11 @@ func needSnapshot(r *web.Request) error {
 }
 
 // leaseDuration reads the requested lifetime of a snapshot.
-func leaseLength(r *web.Request) (time.Duration, error) {
-	most := int(database.LeaseMax / time.Second)
+func leaseDuration(r *web.Request) (time.Duration, error) {
+	secondsMax := int(database.LeaseMax / time.Second)
 	seconds, err := r.IntParam("seconds", leaseSecondsDefault)
-	if err == nil && (seconds < 1 || seconds > most) {
-		err = &web.InvalidError{What: "parameter seconds", Value: strconv.Itoa(seconds), Want: "1 to " + strconv.Itoa(most)}
+	if err == nil && (seconds < 1 || seconds > secondsMax) {
+		err = &web.InvalidError{What: "parameter seconds", Value: strconv.Itoa(seconds), Want: "1 to " + strconv.Itoa(secondsMax)}
 	}
 	return time.Duration(seconds) * time.Second, err
 }
@@ -76,7 +76,7 @@ func writeSnapshot(r *web.Request, l database.Lease) {
 	r.Str(`,"Expires":"`)
 	r.Buf = instant.Append(r.Buf, l.Expires)
 	r.Str(`","State":`)
-	r.Quote(stateName(r.DB, l.State.Etag))
+	r.Quote(formatState(r.DB, l.State.Etag))
 	r.Str(`,"ChangeVector":`)
 	r.Quote(l.State.ChangeVector)
 	r.Str(`}`)
@@ -84,6 +84,6 @@ func writeSnapshot(r *web.Request, l database.Lease) {
 
 // formatState returns the string that identifies a committed state to clients. Etags are local to a
 // replica, so it includes the replica's database ID.
-func stateName(db *database.DB, etag int64) string {
+func formatState(db *database.DB, etag int64) string {
 	return strconv.FormatInt(etag, 10) + "-" + db.ID()
 }

@@ -16,13 +16,13 @@ func TestSnapshot_EveryReadSeesIt(t *testing.T) {
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":1,"@metadata":{"@collection":"Users"}}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/2", `{"v":1,"@metadata":{"@collection":"Users"}}`)
-	measure := func(day string) {
+	appendEntry := func(day string) {
 		t.Helper()
 		n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR","Appends":[{"Timestamp":"2024-01-`+day+`T00:00:00Z","Values":[1]}]}`)
 	}
-	measure("01")
-	on, _ := n.LeaseSnapshot()
-	measure("02")
+	appendEntry("01")
+	snapshotHeader, _ := n.LeaseSnapshot()
+	appendEntry("02")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":2,"@metadata":{"@collection":"Users"}}`)
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=users/2", "")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/3", `{"v":2,"@metadata":{"@collection":"Users"}}`)
@@ -31,7 +31,7 @@ func TestSnapshot_EveryReadSeesIt(t *testing.T) {
 	for _, old := range []bool{true, false} {
 		headers, v, count := []string(nil), 2.0, 2.0
 		if old {
-			headers, v = on, 1.0
+			headers, v = snapshotHeader, 1.0
 		}
 		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "", headers...).WantField(t, v, "Results", 0, "v")
 		n.Want(http.StatusOK, "POST", apitest.DocsPath, `{"Ids":["users/1"]}`, headers...).WantField(t, v, "Results", 0, "v")
@@ -55,13 +55,13 @@ func TestSnapshot_EveryReadSeesIt(t *testing.T) {
 
 // A token of an unknown, closed or expired snapshot is an error on every route, and never falls
 // back to the latest state.
-func TestSnapshot_OverIsAnError(t *testing.T) {
+func TestSnapshot_ExpiredTokenIsAnError(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
-	over := func(headers []string) {
+	wantSnapshotOver := func(headers []string) {
 		t.Helper()
-		for _, ask := range [][3]string{
+		for _, req := range [][3]string{
 			{"GET", apitest.DocsPath + "?id=a", ""},
 			{"GET", apitest.DocsPath + "?id=none", ""},
 			{"GET", apitest.DocsPath + "?startsWith=a", ""},
@@ -72,15 +72,15 @@ func TestSnapshot_OverIsAnError(t *testing.T) {
 			{"POST", "/databases/db1/multi_get", `{"Requests":[]}`},
 			{"POST", apitest.BulkDocsPath, `{"Commands":[],"ReadSet":{}}`},
 		} {
-			n.Want(http.StatusPreconditionFailed, ask[0], ask[1], ask[2], headers...).WantError(t, "SnapshotOverException", "open a new snapshot")
+			n.Want(http.StatusPreconditionFailed, req[0], req[1], req[2], headers...).WantError(t, "SnapshotOverException", "open a new snapshot")
 		}
 	}
-	over([]string{"Rookery-Snapshot", "guessed"})
+	wantSnapshotOver([]string{"Rookery-Snapshot", "guessed"})
 	n.Want(http.StatusBadRequest, "PUT", apitest.SnapshotsPath, "").WantError(t, "BadRequestException", "header Rookery-Snapshot is missing")
 	n.Want(http.StatusBadRequest, "DELETE", apitest.SnapshotsPath, "").WantError(t, "BadRequestException", "header Rookery-Snapshot is missing")
 	ended, _ := n.LeaseSnapshot()
 	n.Want(http.StatusNoContent, "DELETE", apitest.SnapshotsPath, "", ended...)
-	over(ended)
+	wantSnapshotOver(ended)
 
 	expired, _ := n.LeaseSnapshot()
 	n.ClockOffset.Add(int64(9 * time.Second))
@@ -90,20 +90,20 @@ func TestSnapshot_OverIsAnError(t *testing.T) {
 	// capped at 30 s after the snapshot was opened
 	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expired...)
 	n.ClockOffset.Add(int64(time.Second))
-	over(expired)
+	wantSnapshotOver(expired)
 
 	closed, _ := n.LeaseSnapshot()
 	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)
 	n.Want(http.StatusOK, "POST", "/admin/databases/enable", `{"DatabaseNames":["db1"]}`)
-	over(closed)
+	wantSnapshotOver(closed)
 }
 
 // Routes that cannot read from a snapshot reject the header.
-func TestSnapshot_RefusedWhereItMeansNothing(t *testing.T) {
+func TestSnapshot_RejectedOnUnsupportedRoutes(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	on, _ := n.LeaseSnapshot()
-	for _, ask := range [][3]string{
+	snapshotHeader, _ := n.LeaseSnapshot()
+	for _, req := range [][3]string{
 		{"PUT", apitest.DocsPath + "?id=a", `{}`},
 		{"DELETE", apitest.DocsPath + "?id=a", ""},
 		{"POST", apitest.BulkDocsPath, `{"Commands":[]}`},
@@ -113,14 +113,14 @@ func TestSnapshot_RefusedWhereItMeansNothing(t *testing.T) {
 		{"GET", "/databases/db1/hilo/next?tag=users", ""},
 		{"GET", "/databases/db1/cmpxchg", ""},
 	} {
-		n.Want(http.StatusBadRequest, ask[0], ask[1], ask[2], on...).WantError(t, "BadRequestException", "Rookery-Snapshot")
+		n.Want(http.StatusBadRequest, req[0], req[1], req[2], snapshotHeader...).WantError(t, "BadRequestException", "Rookery-Snapshot")
 	}
-	n.Want(http.StatusNotImplemented, "GET", apitest.DocsPath+"?id=a&cmpxchg=x", "", on...)
-	n.Want(http.StatusNotImplemented, "GET", apitest.DocsPath+"?id=a&txMode=ClusterWide", "", on...)
+	n.Want(http.StatusNotImplemented, "GET", apitest.DocsPath+"?id=a&cmpxchg=x", "", snapshotHeader...)
+	n.Want(http.StatusNotImplemented, "GET", apitest.DocsPath+"?id=a&txMode=ClusterWide", "", snapshotHeader...)
 	n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+"?id=a", "", "Rookery-Snapshot", "")
 	n.Want(http.StatusBadRequest, "POST", apitest.SnapshotsPath+"?seconds=31", "")
 	n.Want(http.StatusBadRequest, "POST", apitest.SnapshotsPath+"?seconds=0", "")
-	a := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/stats"}]}`, on...)
+	a := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/stats"}]}`, snapshotHeader...)
 	a.WantField(t, 400.0, "Results", 0, "StatusCode")
 	a = n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/docs","Headers":{"Rookery-Snapshot":"x"}}]}`)
 	a.WantField(t, 400.0, "Results", 0, "StatusCode")
@@ -170,9 +170,9 @@ func TestBulkDocs_ReadSet(t *testing.T) {
 	// None of the rejected batches wrote anything.
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=out", "")
 
-	_, copied, _ := strings.Cut(state, "-")
+	_, databaseID, _ := strings.Cut(state, "-")
 	// as if the replica's files had been replaced by an older copy since the read
-	a = save(http.StatusConflict, `{"State":"999-`+copied+`","Prefixes":["y/"],"Collections":["none"]}`)
+	a = save(http.StatusConflict, `{"State":"999-`+databaseID+`","Prefixes":["y/"],"Collections":["none"]}`)
 	a.WantField(t, "y/", "Moved", "Prefixes", 0)
 	a.WantField(t, "none", "Moved", "Collections", 0)
 
@@ -184,17 +184,17 @@ func TestBulkDocs_ReadSet(t *testing.T) {
 		save(http.StatusBadRequest, bad)
 	}
 	save(http.StatusPreconditionFailed, `{"Collections":["x"],"State":"1-0123456789012345678901"}`)
-	on, _ := n.LeaseSnapshot()
-	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[],"ReadSet":{"Documents":[{"Id":"none"}]}}`, on...)
+	snapshotHeader, _ := n.LeaseSnapshot()
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[],"ReadSet":{"Documents":[{"Id":"none"}]}}`, snapshotHeader...)
 	n.CheckStorage()
 }
 
 // Snapshots behave the same when pages are read into memory instead of being mapped.
-func TestSnapshot_WithoutMapping(t *testing.T) {
+func TestSnapshot_WithoutMmap(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Storage.ForceUsing32BitsPager=true")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
-	on, _ := n.LeaseSnapshot()
+	snapshotHeader, _ := n.LeaseSnapshot()
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
-	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "", on...).WantField(t, 1.0, "Results", 0, "v")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "", snapshotHeader...).WantField(t, 1.0, "Results", 0, "v")
 }

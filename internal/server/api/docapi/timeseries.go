@@ -19,15 +19,15 @@ func (h *handler) getTimeSeries(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	want, err := wantedRange(r.Params.Get("name"), r.Params.Get("from"), r.Params.Get("to"))
+	rng, err := parseRange(r.Params.Get("name"), r.Params.Get("from"), r.Params.Get("to"))
 	if err != nil {
 		return err
 	}
-	if want.name == "" {
+	if rng.name == "" {
 		return &web.InvalidError{What: "parameter name", Want: "the name of a time series"}
 	}
 	return r.View(func(tx *storage.ReadTx) error {
-		_, _, ok, err := r.DB.Store().Series(tx, q.id, want.name)
+		_, _, ok, err := r.DB.Store().Series(tx, q.id, rng.name)
 		if err != nil {
 			return err
 		}
@@ -35,7 +35,7 @@ func (h *handler) getTimeSeries(r *web.Request) error {
 			r.Status = http.StatusNotFound
 			return nil
 		}
-		return seriesRange(r, tx, &q, want)
+		return writeSeriesRange(r, tx, &q, rng)
 	})
 }
 
@@ -46,7 +46,7 @@ func (h *handler) getTimeSeriesRanges(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	groups, err := wantedRanges(r.Params)
+	groups, err := parseRanges(r.Params)
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (h *handler) getTimeSeriesRanges(r *web.Request) error {
 		r.Str(`{"Id":`)
 		r.Quote(doc.ID)
 		r.Str(`,"Values":`)
-		err = seriesGroups(r, tx, &q, groups)
+		err = writeSeriesGroups(r, tx, &q, groups)
 		r.Str(`}`)
 		return err
 	})
@@ -71,7 +71,7 @@ func (h *handler) getTimeSeriesRanges(r *web.Request) error {
 // getTimeSeriesStats returns the number of entries and the first and last timestamp of each time
 // series of a document.
 func (h *handler) getTimeSeriesStats(r *web.Request) error {
-	id, err := needDocument(r)
+	id, err := requiredDocID(r)
 	if err != nil {
 		return err
 	}
@@ -88,14 +88,14 @@ func (h *handler) getTimeSeriesStats(r *web.Request) error {
 				r.Str(`,`)
 			}
 			first = false
-			writeSeriesMetrics(r.Response, &s)
+			writeSeriesStats(r.Response, &s)
 		}
 		r.Str(`]}`)
 		return nil
 	})
 }
 
-func writeSeriesMetrics(r *web.Response, s *seriesstore.Record) {
+func writeSeriesStats(r *web.Response, s *seriesstore.Record) {
 	r.Str(`{"Name":`)
 	r.Quote(s.Name)
 	r.IntField(`,"NumberOfEntries":`, int64(s.Entries))
@@ -106,7 +106,7 @@ func writeSeriesMetrics(r *web.Response, s *seriesstore.Record) {
 
 // postTimeSeries appends, increments or deletes entries of one series.
 func (h *handler) postTimeSeries(r *web.Request) error {
-	id, err := needDocument(r)
+	id, err := requiredDocID(r)
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (h *handler) postTimeSeries(r *web.Request) error {
 }
 
 // requiredDocID returns the query parameter docId, which must not be empty.
-func needDocument(r *web.Request) (string, error) {
+func requiredDocID(r *web.Request) (string, error) {
 	id := r.Params.Get("docId")
 	if id == "" {
 		return "", &web.InvalidError{What: "parameter docId", Want: "the document ID"}
@@ -137,23 +137,23 @@ func needDocument(r *web.Request) (string, error) {
 // seriesQuery holds the parameters that all time series reads share.
 type seriesQuery struct {
 	id                     string
-	start, left            int // entries still to skip and still to return; reduced as ranges are written
+	start, remaining       int // entries still to skip and still to return; reduced as ranges are written
 	paged                  bool
 	full                   bool // include each node's contribution to an incremental series
 	withDocument, withTags bool
 }
 
 func readSeriesQuery(r *web.Request) (q seriesQuery, err error) {
-	if q.id, err = needDocument(r); err != nil {
+	if q.id, err = requiredDocID(r); err != nil {
 		return q, err
 	}
 	if q.start, err = r.IntParam("start", 0); err != nil {
 		return q, err
 	}
-	if q.left, err = r.IntParam("pageSize", math.MaxInt32); err != nil {
+	if q.remaining, err = r.IntParam("pageSize", math.MaxInt32); err != nil {
 		return q, err
 	}
-	q.paged = q.start > 0 || q.left < math.MaxInt32
+	q.paged = q.start > 0 || q.remaining < math.MaxInt32
 	for name, flag := range map[string]*bool{"full": &q.full, "includeDocument": &q.withDocument, "includeTags": &q.withTags} {
 		if *flag, err = r.BoolParam(name); err != nil {
 			return q, err
@@ -164,22 +164,22 @@ func readSeriesQuery(r *web.Request) (q seriesQuery, err error) {
 
 // requestedRange is a time range of one series. An open end is represented by timeseries.InstantMin
 // or timeseries.InstantMax.
-type seriesWant struct {
+type requestedRange struct {
 	name     string
 	from, to timeseries.Instant
 }
 
-func wantedRange(name, from, to string) (w seriesWant, err error) {
-	w = seriesWant{name: name}
+func parseRange(name, from, to string) (w requestedRange, err error) {
+	w = requestedRange{name: name}
 	if w.from, err = parseInstant("parameter from", from, timeseries.InstantMin); err == nil {
 		w.to, err = parseInstant("parameter to", to, timeseries.InstantMax)
 	}
 	return w, err
 }
 
-func parseInstant(what, text string, open timeseries.Instant) (timeseries.Instant, error) {
+func parseInstant(what, text string, fallback timeseries.Instant) (timeseries.Instant, error) {
 	if text == "" {
-		return open, nil
+		return fallback, nil
 	}
 	// Some clients do not escape the "+" of a UTC offset.
 	at, err := instant.ParseDate(strings.ReplaceAll(text, " ", "+"))
@@ -191,8 +191,8 @@ func parseInstant(what, text string, open timeseries.Instant) (timeseries.Instan
 
 // parseRanges reads the repeated parameters name, from and to. It groups the ranges by series, in
 // order of first appearance.
-func wantedRanges(p web.Params) ([][]seriesWant, error) {
-	var list []seriesWant
+func parseRanges(p web.Params) ([][]requestedRange, error) {
+	var list []requestedRange
 	for i, q := range p {
 		if !strings.EqualFold(q.Name, "name") {
 			continue
@@ -201,7 +201,7 @@ func wantedRanges(p web.Params) ([][]seriesWant, error) {
 		for end < len(p) && !strings.EqualFold(p[end].Name, "name") {
 			end++
 		}
-		w, err := wantedRange(q.Value, p[i+1:end].Get("from"), p[i+1:end].Get("to"))
+		w, err := parseRange(q.Value, p[i+1:end].Get("from"), p[i+1:end].Get("to"))
 		if err != nil {
 			return nil, err
 		}

@@ -12,7 +12,7 @@ import (
 // getTimeSeriesConfiguration returns the time series configuration, with the policies in the order
 // in which they are applied.
 func (h *handler) getTimeSeriesConfiguration(r *web.Request) error {
-	return h.recordField(r, "TimeSeries")
+	return h.writeRecordField(r, "TimeSeries")
 }
 
 // postTimeSeriesConfiguration replaces the time series configuration.
@@ -43,7 +43,7 @@ func (h *handler) putTimeSeriesPolicy(r *web.Request) error {
 	if err := json.Unmarshal(text, &p); err != nil {
 		return &web.InvalidError{What: "the request body", JSON: web.Truncate(string(text)), Want: "a policy with Name, RetentionTime and AggregationTime: " + err.Error()}
 	}
-	return h.changeCollection(r, func(c *timeseries.CollectionConfiguration) error {
+	return h.updateCollectionPolicies(r, func(c *timeseries.CollectionConfiguration) error {
 		if strings.EqualFold(p.Name, timeseries.RawPolicyName) {
 			return c.SetRawPolicy(timeseries.RawPolicy{Name: timeseries.RawPolicyName, RetentionTime: p.RetentionTime})
 		}
@@ -57,7 +57,7 @@ func (h *handler) deleteTimeSeriesPolicy(r *web.Request) error {
 	if name == "" {
 		return &web.InvalidError{What: "parameter name", Want: "the name of a policy"}
 	}
-	return h.changeCollection(r, func(c *timeseries.CollectionConfiguration) error {
+	return h.updateCollectionPolicies(r, func(c *timeseries.CollectionConfiguration) error {
 		_, err := c.RemovePolicy(name)
 		return err
 	})
@@ -77,18 +77,18 @@ func (h *handler) postTimeSeriesNames(r *web.Request) error {
 	if err := json.Unmarshal(text, &in); err != nil || in.Collection == "" || in.TimeSeries == "" {
 		return &web.InvalidError{What: "the request body", JSON: web.Truncate(string(text)), Want: "an object with Collection, TimeSeries and ValueNames"}
 	}
-	return h.changeSeriesConfiguration(r, func(c *timeseries.Configuration) error {
+	return h.updateSeriesConfiguration(r, func(c *timeseries.Configuration) error {
 		return c.NameValues(in.Collection, in.TimeSeries, in.ValueNames, in.Update)
 	})
 }
 
 // updateCollectionPolicies applies change to the policies of the collection named in the URL.
-func (h *handler) changeCollection(r *web.Request, change func(*timeseries.CollectionConfiguration) error) error {
+func (h *handler) updateCollectionPolicies(r *web.Request, change func(*timeseries.CollectionConfiguration) error) error {
 	name := r.Params.Get("collection")
 	if name == "" {
 		return &web.InvalidError{What: "parameter collection", Want: "the name of a collection"}
 	}
-	return h.changeSeriesConfiguration(r, func(c *timeseries.Configuration) error {
+	return h.updateSeriesConfiguration(r, func(c *timeseries.Configuration) error {
 		collection := c.Collection(name)
 		if collection == nil {
 			collection = &timeseries.CollectionConfiguration{}
@@ -103,7 +103,7 @@ func (h *handler) changeCollection(r *web.Request, change func(*timeseries.Colle
 
 // updateSeriesConfiguration applies change to the current configuration and saves it. A lock
 // serializes this read-modify-write among the requests on this node.
-func (h *handler) changeSeriesConfiguration(r *web.Request, change func(*timeseries.Configuration) error) error {
+func (h *handler) updateSeriesConfiguration(r *web.Request, change func(*timeseries.Configuration) error) error {
 	if err := h.env.LockConfiguration(r); err != nil {
 		return err
 	}

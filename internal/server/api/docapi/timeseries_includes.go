@@ -17,7 +17,7 @@ const allSeries = "@all_timeseries"
 // seriesInclude selects the part of a time series to include with each loaded document: a time
 // range, the most recent period, or the most recent entries.
 type seriesInclude struct {
-	seriesWant
+	requestedRange
 	last  timeseries.TimeValue // length of the most recent period; zero if unused
 	count int                  // number of most recent entries; zero if unused
 }
@@ -47,13 +47,13 @@ func parseSeriesIncludes(p web.Params) (list []seriesInclude, err error) {
 }
 
 func decodeRangeInclude(name string, rest web.Params) (seriesInclude, error) {
-	want, err := wantedRange(name, rest.Get("from"), rest.Get("to"))
-	return seriesInclude{seriesWant: want}, err
+	rng, err := parseRange(name, rest.Get("from"), rest.Get("to"))
+	return seriesInclude{requestedRange: rng}, err
 }
 
 func decodeTimeInclude(name string, rest web.Params) (seriesInclude, error) {
-	n, err := lastOf(rest, "timeType", "timeValue")
-	include := seriesInclude{seriesWant: seriesWant{name: name}, last: timeseries.TimeValue{Value: int32(n)}}
+	n, err := parseLastCount(rest, "timeType", "timeValue")
+	include := seriesInclude{requestedRange: requestedRange{name: name}, last: timeseries.TimeValue{Value: int32(n)}}
 	if err == nil {
 		err = include.last.Unit.UnmarshalText([]byte(rest.Get("timeUnit")))
 	}
@@ -64,19 +64,19 @@ func decodeTimeInclude(name string, rest web.Params) (seriesInclude, error) {
 }
 
 func decodeCountInclude(name string, rest web.Params) (seriesInclude, error) {
-	n, err := lastOf(rest, "countType", "countValue")
-	return seriesInclude{seriesWant: seriesWant{name: name}, count: n}, err
+	n, err := parseLastCount(rest, "countType", "countValue")
+	return seriesInclude{requestedRange: requestedRange{name: name}, count: n}, err
 }
 
 // parseLastCount checks that the parameter typeParam is "Last", and returns the positive integer in
 // the parameter valueParam.
-func lastOf(rest web.Params, typ, value string) (int, error) {
-	if t := rest.Get(typ); !strings.EqualFold(t, "Last") {
-		return 0, &web.InvalidError{What: "parameter " + typ, Value: t, Want: "Last"}
+func parseLastCount(rest web.Params, typeParam, valueParam string) (int, error) {
+	if t := rest.Get(typeParam); !strings.EqualFold(t, "Last") {
+		return 0, &web.InvalidError{What: "parameter " + typeParam, Value: t, Want: "Last"}
 	}
-	n, err := strconv.ParseInt(rest.Get(value), 10, 32)
+	n, err := strconv.ParseInt(rest.Get(valueParam), 10, 32)
 	if err != nil || n < 1 {
-		return 0, &web.InvalidError{What: "parameter " + value, Value: rest.Get(value), Want: "a positive integer"}
+		return 0, &web.InvalidError{What: "parameter " + valueParam, Value: rest.Get(valueParam), Want: "a positive integer"}
 	}
 	return int(n), nil
 }
@@ -94,13 +94,13 @@ func writeSeriesIncludes(r *web.Request, tx *storage.ReadTx, found []render.Load
 			r.Str(`,`)
 		}
 		first = false
-		groups, err := seriesOfIncludes(r, tx, found[i].Doc.ID, includes)
+		groups, err := resolveSeriesIncludes(r, tx, found[i].Doc.ID, includes)
 		if err != nil {
 			return err
 		}
 		r.Quote(found[i].Doc.ID)
 		r.Str(`:`)
-		if err := seriesGroups(r, tx, &seriesQuery{id: found[i].Doc.ID, left: math.MaxInt}, groups); err != nil {
+		if err := writeSeriesGroups(r, tx, &seriesQuery{id: found[i].Doc.ID, remaining: math.MaxInt}, groups); err != nil {
 			return err
 		}
 	}
@@ -109,8 +109,8 @@ func writeSeriesIncludes(r *web.Request, tx *storage.ReadTx, found []render.Load
 }
 
 // resolveSeriesIncludes converts includes to time ranges for one document, grouped by series.
-func seriesOfIncludes(r *web.Request, tx *storage.ReadTx, id string, includes []seriesInclude) ([][]seriesWant, error) {
-	var list []seriesWant
+func resolveSeriesIncludes(r *web.Request, tx *storage.ReadTx, id string, includes []seriesInclude) ([][]requestedRange, error) {
+	var list []requestedRange
 	for _, include := range includes {
 		names := []string{include.name}
 		if include.name == allSeries {
@@ -123,11 +123,11 @@ func seriesOfIncludes(r *web.Request, tx *storage.ReadTx, id string, includes []
 			}
 		}
 		for _, name := range names {
-			want, err := lastPart(r, tx, id, name, include)
+			rng, err := resolveRange(r, tx, id, name, include)
 			if err != nil {
 				return nil, err
 			}
-			list = append(list, want)
+			list = append(list, rng)
 		}
 	}
 	return groupByName(list), nil
@@ -135,36 +135,36 @@ func seriesOfIncludes(r *web.Request, tx *storage.ReadTx, id string, includes []
 
 // resolveRange returns the time range that include selects in one series. For the most recent
 // period or entries, it looks up where they begin.
-func lastPart(r *web.Request, tx *storage.ReadTx, id, name string, include seriesInclude) (seriesWant, error) {
-	want := include.seriesWant
-	want.name = name
+func resolveRange(r *web.Request, tx *storage.ReadTx, id, name string, include seriesInclude) (requestedRange, error) {
+	rng := include.requestedRange
+	rng.name = name
 	if include.count == 0 && include.last == (timeseries.TimeValue{}) {
-		return want, nil
+		return rng, nil
 	}
-	want.from, want.to = timeseries.InstantMin, timeseries.InstantMax
+	rng.from, rng.to = timeseries.InstantMin, timeseries.InstantMax
 	view, record, ok, err := r.DB.Store().Series(tx, id, name)
 	if err != nil || !ok {
-		return want, err
+		return rng, err
 	}
 	if include.count > 0 {
-		want.from, _, err = view.SinceLast(include.count)
+		rng.from, _, err = view.StartOfLastN(include.count)
 	} else {
-		want.from = include.last.Before(record.End)
+		rng.from = include.last.Before(record.End)
 	}
-	return want, err
+	return rng, err
 }
 
 // groupByName groups ranges by series, in order of first appearance.
-func groupByName(list []seriesWant) (groups [][]seriesWant) {
-	place := map[string]int{}
+func groupByName(list []requestedRange) (groups [][]requestedRange) {
+	groupIndex := map[string]int{}
 	for _, w := range list {
-		key := timeseries.Identity(w.name)
-		at, there := place[key]
-		if !there {
-			at = len(groups)
-			place[key], groups = at, append(groups, nil)
+		key := timeseries.FoldName(w.name)
+		i, ok := groupIndex[key]
+		if !ok {
+			i = len(groups)
+			groupIndex[key], groups = i, append(groups, nil)
 		}
-		groups[at] = append(groups[at], w)
+		groups[i] = append(groups[i], w)
 	}
 	return groups
 }

@@ -13,10 +13,10 @@ import (
 
 // writeSeriesGroups appends an object that maps series names to ranges. It stops when the page is
 // full, because nothing is known about the ranges that were not read.
-func seriesGroups(r *web.Request, tx *storage.ReadTx, q *seriesQuery, groups [][]seriesWant) error {
+func writeSeriesGroups(r *web.Request, tx *storage.ReadTx, q *seriesQuery, groups [][]requestedRange) error {
 	r.Str(`{`)
 	for i, group := range groups {
-		if q.left == 0 {
+		if q.remaining == 0 {
 			break
 		}
 		if i > 0 {
@@ -24,14 +24,14 @@ func seriesGroups(r *web.Request, tx *storage.ReadTx, q *seriesQuery, groups [][
 		}
 		r.Quote(group[0].name)
 		r.Str(`:[`)
-		for j, want := range group {
-			if q.left == 0 {
+		for j, rng := range group {
+			if q.remaining == 0 {
 				break
 			}
 			if j > 0 {
 				r.Str(`,`)
 			}
-			if err := seriesRange(r, tx, q, want); err != nil {
+			if err := writeSeriesRange(r, tx, q, rng); err != nil {
 				return err
 			}
 		}
@@ -43,35 +43,35 @@ func seriesGroups(r *web.Request, tx *storage.ReadTx, q *seriesQuery, groups [][
 
 // writeSeriesRange appends the entries of one range that fall within the page, and advances the
 // paging state in q.
-func seriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, want seriesWant) error {
-	view, _, ok, err := r.DB.Store().Series(tx, q.id, want.name)
+func writeSeriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, rng requestedRange) error {
+	view, _, ok, err := r.DB.Store().Series(tx, q.id, rng.name)
 	if err != nil {
 		return err
 	}
-	w := seriesWriter{Request: r, q: q, isRollup: timeseries.IsRollup(want.name), tags: map[string]bool{}}
+	w := seriesWriter{Request: r, q: q, isRollup: timeseries.IsRollup(rng.name), tags: map[string]bool{}}
 	r.Str(`{"Entries":[`)
 	if ok {
-		if err := w.entries(view, want); err != nil {
+		if err := w.writeEntries(view, rng); err != nil {
 			return err
 		}
 	}
 	r.Str(`]`)
 	total := w.count
 	if ok && q.paged {
-		if total, err = view.Count(want.from, want.to); err != nil {
+		if total, err = view.Count(rng.from, rng.to); err != nil {
 			return err
 		}
 	}
 	skipped := min(q.start, total)
-	if want, err = w.known(view, want, skipped, total); err != nil {
+	if rng, err = w.coveredRange(view, rng, skipped, total); err != nil {
 		return err
 	}
 	q.start -= skipped
-	q.left -= w.count
-	r.Buf = bundle.AppendSeriesRange(r.Buf, want.from, want.to, total)
+	q.remaining -= w.count
+	r.Buf = bundle.AppendSeriesRange(r.Buf, rng.from, rng.to, total)
 	if q.withDocument || q.withTags {
 		r.Str(`,"Includes":`)
-		if err := w.includes(tx); err != nil {
+		if err := w.writeIncludes(tx); err != nil {
 			return err
 		}
 	}
@@ -82,27 +82,27 @@ func seriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, want series
 // coveredRange returns the part of rng for which the written entries are complete. Clients cache
 // the entries and do not request that part again, so it must exclude any entry that paging left
 // out. For an empty page, it is the gap between the neighboring entries.
-func (w *seriesWriter) known(view timeseries.View, want seriesWant, skipped, total int) (seriesWant, error) {
-	part := want
+func (w *seriesWriter) coveredRange(view timeseries.View, rng requestedRange, skipped, total int) (requestedRange, error) {
+	covered := rng
 	var err error
 	if skipped > 0 {
-		if part.from = w.first; w.count == 0 {
-			part.from, err = timeOfEntry(view, want, skipped-1)
-			part.from++
+		if covered.from = w.first; w.count == 0 {
+			covered.from, err = timeOfEntry(view, rng, skipped-1)
+			covered.from++
 		}
 	}
 	if skipped+w.count < total && err == nil {
-		if part.to = w.last; w.count == 0 {
-			part.to, err = timeOfEntry(view, want, skipped)
-			part.to--
+		if covered.to = w.last; w.count == 0 {
+			covered.to, err = timeOfEntry(view, rng, skipped)
+			covered.to--
 		}
 	}
-	return part, err
+	return covered, err
 }
 
 // timeOfEntry returns the timestamp of the entry at offset within rng. That entry must exist.
-func timeOfEntry(view timeseries.View, want seriesWant, place int) (at timeseries.Instant, err error) {
-	for e, err := range view.Page(want.from, want.to, place, 1) {
+func timeOfEntry(view timeseries.View, rng requestedRange, offset int) (at timeseries.Instant, err error) {
+	for e, err := range view.Page(rng.from, rng.to, offset, 1) {
 		return e.At, err
 	}
 	return 0, nil
@@ -118,15 +118,15 @@ type seriesWriter struct {
 	tags        map[string]bool
 }
 
-func (w *seriesWriter) entries(view timeseries.View, want seriesWant) error {
-	if timeseries.KindOf(want.name) == timeseries.Incremental && w.q.full {
-		return w.sums(view, want)
+func (w *seriesWriter) writeEntries(view timeseries.View, rng requestedRange) error {
+	if timeseries.KindOf(rng.name) == timeseries.Incremental && w.q.full {
+		return w.writeSums(view, rng)
 	}
-	for e, err := range view.Page(want.from, want.to, w.q.start, w.q.left) {
+	for e, err := range view.Page(rng.from, rng.to, w.q.start, w.q.remaining) {
 		if err != nil {
 			return err
 		}
-		w.entry(e, nil)
+		w.writeEntry(e, nil)
 		if err := w.FlushIfFull(); err != nil {
 			return err
 		}
@@ -135,19 +135,19 @@ func (w *seriesWriter) entries(view timeseries.View, want seriesWant) error {
 }
 
 // writeSums appends the entries of an incremental series, with each node's contribution.
-func (w *seriesWriter) sums(view timeseries.View, want seriesWant) error {
-	place := 0
-	for sum, err := range view.Sums(want.from, want.to) {
+func (w *seriesWriter) writeSums(view timeseries.View, rng requestedRange) error {
+	seen := 0
+	for sum, err := range view.Sums(rng.from, rng.to) {
 		if err != nil {
 			return err
 		}
-		if place++; place <= w.q.start {
+		if seen++; seen <= w.q.start {
 			continue
 		}
-		if w.count == w.q.left {
+		if w.count == w.q.remaining {
 			return nil
 		}
-		w.entry(sum.Entry, sum.Nodes)
+		w.writeEntry(sum.Entry, sum.Nodes)
 		if err := w.FlushIfFull(); err != nil {
 			return err
 		}
@@ -155,7 +155,7 @@ func (w *seriesWriter) sums(view timeseries.View, want seriesWant) error {
 	return nil
 }
 
-func (w *seriesWriter) entry(e timeseries.Entry, nodes map[string][]float64) {
+func (w *seriesWriter) writeEntry(e timeseries.Entry, nodes map[string][]float64) {
 	if w.count > 0 {
 		w.Str(`,`)
 	} else {
@@ -169,12 +169,12 @@ func (w *seriesWriter) entry(e timeseries.Entry, nodes map[string][]float64) {
 	w.Str(`{`)
 	w.Buf = bundle.AppendSeriesEntry(w.Buf, e, w.isRollup)
 	if nodes != nil {
-		w.nodeValues(nodes)
+		w.writeNodeValues(nodes)
 	}
 	w.Str(`}`)
 }
 
-func (w *seriesWriter) nodeValues(nodes map[string][]float64) {
+func (w *seriesWriter) writeNodeValues(nodes map[string][]float64) {
 	w.Str(`,"NodeValues":{`)
 	first := true
 	for node, values := range nodes {
@@ -191,7 +191,7 @@ func (w *seriesWriter) nodeValues(nodes map[string][]float64) {
 
 // writeIncludes appends the series' own document and the documents whose IDs appear as tags, as
 // requested. Missing documents are skipped.
-func (w *seriesWriter) includes(tx *storage.ReadTx) error {
+func (w *seriesWriter) writeIncludes(tx *storage.ReadTx) error {
 	ids := make([]string, 0, len(w.tags)+1)
 	if w.q.withDocument {
 		ids = append(ids, w.q.id)
@@ -296,7 +296,7 @@ func decodeSeriesEntry(v jsondoc.Value) (e timeseries.Entry, err error) {
 	}
 	e.Values = make([]float64, 0, values.Len())
 	for item := range values.Items() {
-		f, ok := seriesNumber(item)
+		f, ok := decodeSeriesValue(item)
 		if !ok {
 			return e, web.FieldError("Values", item, "a number")
 		}
@@ -307,7 +307,7 @@ func decodeSeriesEntry(v jsondoc.Value) (e timeseries.Entry, err error) {
 
 // decodeSeriesValue decodes one value of an entry: a number, null (which clients send for NaN), or
 // the string for NaN or an infinity.
-func seriesNumber(v jsondoc.Value) (float64, bool) {
+func decodeSeriesValue(v jsondoc.Value) (float64, bool) {
 	switch v.Kind() {
 	case jsondoc.Null:
 		return math.NaN(), true

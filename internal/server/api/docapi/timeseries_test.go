@@ -43,7 +43,7 @@ func TestTimeSeries_AppendReadDelete(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats/detailed", "").WantField(t, 1.0, "CountOfTimeSeriesDeletedRanges")
 }
 
-func TestTimeSeries_RangesPageOverAll(t *testing.T) {
+func TestTimeSeries_PagingSpansRanges(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=watches/1", `{"brand":"x"}`)
@@ -73,7 +73,7 @@ func TestTimeSeries_RangesPageOverAll(t *testing.T) {
 
 // Clients cache the entries that they read, and treat From and To as the range that their cache
 // covers.
-func TestTimeSeries_PagesTellWhichPartTheyAre(t *testing.T) {
+func TestTimeSeries_PagesReportCoveredRange(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{}`)
@@ -104,7 +104,7 @@ func TestTimeSeries_PagesTellWhichPartTheyAre(t *testing.T) {
 }
 
 // Clients can also append to and delete from rollup series.
-func TestTimeSeries_TakesWhatClientsRolledUp(t *testing.T) {
+func TestTimeSeries_AcceptsWritesToRollups(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{}`)
@@ -117,7 +117,7 @@ func TestTimeSeries_TakesWhatClientsRolledUp(t *testing.T) {
 	got.WantField(t, 1.0, "TotalResults")
 }
 
-func TestTimeSeries_RefusesWhatIsNone(t *testing.T) {
+func TestTimeSeries_RejectsInvalidInput(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{}`)

@@ -16,11 +16,11 @@ import (
 
 // infoFile describes a file in a debug package: its name, a description of its contents, and the
 // route whose response it holds.
-type infoFile struct{ name, holds, route string }
+type infoFile struct{ name, description, route string }
 
 // nodeInfoFiles and databaseInfoFiles must expose no documents and no secrets. That is why the
 // database record, which may hold passwords, is not included.
-var infoOfNode = []infoFile{
+var nodeInfoFiles = []infoFile{
 	{"version.json", "server version", "/build/version"},
 	{"node.json", "node, operating system and CPU", "/cluster/node-info"},
 	{"cluster.json", "cluster topology", "/cluster/topology"},
@@ -32,7 +32,7 @@ var infoOfNode = []infoFile{
 	{"databases.json", "database names", "/databases?namesOnly=true"},
 }
 
-var infoOfDatabase = []infoFile{
+var databaseInfoFiles = []infoFile{
 	{"stats.json", "database statistics", "/stats/detailed"},
 	{"collections.json", "collection sizes", "/collections/stats/detailed"},
 	{"settings.json", "database settings, without secrets", "/admin/configuration/settings"},
@@ -63,21 +63,21 @@ func (h *handler) getInfoPackage(r *web.Request) error {
 			names = append(names, db.Name())
 		}
 	}
-	return h.infoPackage(r, "node", func(p *infoPackage) {
-		p.answers("", "", infoOfNode)
-		p.file("log.txt", "recent log messages", func(w io.Writer) error { return h.writeLog(w, time.Time{}, h.now().Add(time.Hour)) })
-		p.file("queries.json", "running queries, without parameter values", func(w io.Writer) error { return json.NewEncoder(w).Encode(h.queriesWithoutValues()) })
-		p.file("goroutines.txt", "stack traces of all goroutines", func(w io.Writer) error { return pprof.Lookup("goroutine").WriteTo(w, 1) })
-		p.file("heap.pprof", "heap profile", func(w io.Writer) error { return pprof.Lookup("heap").WriteTo(w, 0) })
+	return h.serveInfoPackage(r, "node", func(p *infoPackage) {
+		p.addRoutes("", "", nodeInfoFiles)
+		p.addFile("log.txt", "recent log messages", func(w io.Writer) error { return h.writeLog(w, time.Time{}, h.now().Add(time.Hour)) })
+		p.addFile("queries.json", "running queries, without parameter values", func(w io.Writer) error { return json.NewEncoder(w).Encode(h.queriesWithoutValues()) })
+		p.addFile("goroutines.txt", "stack traces of all goroutines", func(w io.Writer) error { return pprof.Lookup("goroutine").WriteTo(w, 1) })
+		p.addFile("heap.pprof", "heap profile", func(w io.Writer) error { return pprof.Lookup("heap").WriteTo(w, 0) })
 		for _, name := range names {
-			p.answers("databases/"+url.PathEscape(name)+"/", "/databases/"+url.PathEscape(name), infoOfDatabase)
+			p.addRoutes("databases/"+url.PathEscape(name)+"/", "/databases/"+url.PathEscape(name), databaseInfoFiles)
 		}
 	})
 }
 
 // getDatabaseInfoPackage returns the debug package of only the database in the path.
 func (h *handler) getDatabaseInfoPackage(r *web.Request) error {
-	return h.infoPackage(r, r.DB.Name(), func(p *infoPackage) { p.answers("", "/databases/"+url.PathEscape(r.DB.Name()), infoOfDatabase) })
+	return h.serveInfoPackage(r, r.DB.Name(), func(p *infoPackage) { p.addRoutes("", "/databases/"+url.PathEscape(r.DB.Name()), databaseInfoFiles) })
 }
 
 // queriesWithoutValues returns the running queries without their parameter values.
@@ -93,17 +93,17 @@ func (h *handler) queriesWithoutValues() []render.DatabaseQueries {
 
 // serveInfoPackage responds with the archive that fill builds, or with only a list of its files if
 // the parameter list is set. subject becomes part of the file name.
-func (h *handler) infoPackage(r *web.Request, of string, fill func(*infoPackage)) error {
+func (h *handler) serveInfoPackage(r *web.Request, subject string, fill func(*infoPackage)) error {
 	p := infoPackage{handler: h, outer: r}
-	listed, err := r.BoolParam("list")
+	listOnly, err := r.BoolParam("list")
 	if err != nil {
 		return err
 	}
-	if listed {
+	if listOnly {
 		fill(&p)
 		return r.JSON(struct{ Files []listedFile }{p.listed})
 	}
-	setAttachment(r.Response, "application/zip", "rookery-info-"+url.PathEscape(of)+"-"+h.now().UTC().Format("2006-01-02-15-04-05")+".zip")
+	setDownloadHeaders(r.Response, "application/zip", "rookery-info-"+url.PathEscape(subject)+"-"+h.now().UTC().Format("2006-01-02-15-04-05")+".zip")
 	p.archive = zip.NewWriter(web.BodyWriter{Response: r.Response})
 	fill(&p)
 	if p.err != nil {
@@ -126,10 +126,10 @@ type listedFile struct{ Name, Holds string }
 
 // addRoutes adds a file below dir for each entry of list, with the response of the route at
 // pathPrefix + route.
-func (p *infoPackage) answers(dir, below string, list []infoFile) {
+func (p *infoPackage) addRoutes(dir, pathPrefix string, list []infoFile) {
 	for _, file := range list {
-		p.file(dir+file.name, file.holds, func(w io.Writer) error {
-			text, err := p.handler.askInside(p.outer, below+file.route)
+		p.addFile(dir+file.name, file.description, func(w io.Writer) error {
+			text, err := p.handler.dispatchGet(p.outer, pathPrefix+file.route)
 			if err == nil {
 				_, err = w.Write(text)
 			}
@@ -138,9 +138,9 @@ func (p *infoPackage) answers(dir, below string, list []infoFile) {
 	}
 }
 
-func (p *infoPackage) file(name, holds string, write func(io.Writer) error) {
+func (p *infoPackage) addFile(name, description string, write func(io.Writer) error) {
 	if p.archive == nil {
-		p.listed = append(p.listed, listedFile{name, holds})
+		p.listed = append(p.listed, listedFile{name, description})
 		return
 	}
 	if p.err == nil {
@@ -161,7 +161,7 @@ func (p *infoPackage) file(name, holds string, write func(io.Writer) error) {
 
 // dispatchGet runs an internal GET request for target with the credentials of outer, and returns
 // the response body.
-func (h *handler) askInside(outer *web.Request, target string) ([]byte, error) {
+func (h *handler) dispatchGet(outer *web.Request, target string) ([]byte, error) {
 	path, query, _ := strings.Cut(target, "?")
 	path, err := url.PathUnescape(path)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // reports how many events it missed.
 func (h *handler) getLiveIOMetrics(r *web.Request) error {
 	f := ioFeed{db: r.DB, seen: map[*iometrics.Recorder]uint64{}}
-	return h.env.ServeFeed(r, &web.Feed{Poll: f.sendNew, KeepAlive: f.signOfLife, Done: r.DB.Closing(), CloseReason: web.DatabaseClosing})
+	return h.env.ServeFeed(r, &web.Feed{Poll: f.sendNew, KeepAlive: f.keepAlive, Done: r.DB.Closing(), CloseReason: web.DatabaseClosing})
 }
 
 // ioFeed tracks which I/O events one client has received.
@@ -25,9 +25,9 @@ type ioFeed struct {
 }
 
 // sendNew sends all events that the client has not received yet, in as many messages as needed.
-func (f *ioFeed) sendNew(tell web.SendFunc) error {
+func (f *ioFeed) sendNew(send web.SendFunc) error {
 	for f.collect(false) {
-		if err := tell(f.message.Buf); err != nil {
+		if err := send(f.message.Buf); err != nil {
 			return err
 		}
 	}
@@ -37,24 +37,24 @@ func (f *ioFeed) sendNew(tell web.SendFunc) error {
 // collect builds a message from the next events, and reports whether there were any. If includeIdle
 // is set, it also lists environments without new events, because an operation that hangs produces
 // no event.
-func (f *ioFeed) collect(quiet bool) (some bool) {
+func (f *ioFeed) collect(includeIdle bool) (hasEvents bool) {
 	// A new map drops the environments that no longer exist.
 	seen := make(map[*iometrics.Recorder]uint64, len(f.seen))
 	f.message.Reset()
 	f.message.Str(`{"Environments":[`)
-	count, room := 0, feedEventsMax
+	count, remaining := 0, feedEventsMax
 	for _, env := range f.db.Environments() {
 		after := f.seen[env.IO]
 		seen[env.IO] = after
-		if room == 0 {
+		if remaining == 0 {
 			continue // its events go into the next message
 		}
-		events, lost := env.IO.Since(after, room, f.events[:0])
+		events, lost := env.IO.Since(after, remaining, f.events[:0])
 		f.events = events
-		room -= len(events)
+		remaining -= len(events)
 		seen[env.IO] += lost + uint64(len(events))
-		some = some || len(events) > 0
-		if len(events) == 0 && !quiet {
+		hasEvents = hasEvents || len(events) > 0
+		if len(events) == 0 && !includeIdle {
 			continue
 		}
 		f.message.Comma(count)
@@ -68,12 +68,12 @@ func (f *ioFeed) collect(quiet bool) (some bool) {
 	}
 	f.message.Str(`]}`)
 	f.seen = seen
-	return some
+	return hasEvents
 }
 
 // keepAlive sends a message even if there are no new events, so that the client sees the operations
 // in progress.
-func (f *ioFeed) signOfLife(tell web.SendFunc) error {
+func (f *ioFeed) keepAlive(send web.SendFunc) error {
 	f.collect(true)
-	return tell(f.message.Buf)
+	return send(f.message.Buf)
 }

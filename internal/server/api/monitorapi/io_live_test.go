@@ -36,16 +36,16 @@ type liveMessage struct {
 }
 
 // liveClient reads the live I/O feed and checks that no event is missing or duplicated.
-type viewer struct {
-	conn  *websocket.Conn
-	last  uint64
-	lost  uint64
-	bytes int64 // total size of the journal writes seen
-	quiet int   // consecutive messages without events
-	hangs string
+type liveClient struct {
+	conn          *websocket.Conn
+	last          uint64
+	lost          uint64
+	journalBytes  int64 // total size of the journal writes seen
+	emptyMessages int   // consecutive messages without events
+	runningOp     string
 }
 
-func view(n *apitest.Node) *viewer {
+func dialLive(n *apitest.Node) *liveClient {
 	n.T.Helper()
 	conn, resp, err := websocket.Dial(n.T.Context(), n.URL+livePath, &websocket.DialOptions{HTTPClient: n.Client})
 	if err != nil {
@@ -56,11 +56,11 @@ func view(n *apitest.Node) *viewer {
 	}
 	conn.SetReadLimit(4 << 20)
 	n.T.Cleanup(func() { _ = conn.CloseNow() })
-	return &viewer{conn: conn}
+	return &liveClient{conn: conn}
 }
 
 // next reads one message.
-func (v *viewer) next(ctx context.Context) error {
+func (v *liveClient) next(ctx context.Context) error {
 	_, text, err := v.conn.Read(ctx)
 	if err != nil {
 		return err
@@ -69,21 +69,21 @@ func (v *viewer) next(ctx context.Context) error {
 	if err := json.Unmarshal(text, &m); err != nil {
 		return fmt.Errorf("%w: %s", err, text)
 	}
-	v.quiet++
+	v.emptyMessages++
 	for _, env := range m.Environments {
 		v.last += env.Lost
 		v.lost += env.Lost
 		for _, op := range env.Running {
-			v.hangs = op.Type
+			v.runningOp = op.Type
 		}
 		for _, e := range env.Events {
-			v.quiet = 0
+			v.emptyMessages = 0
 			v.last++
 			if e.Sequence != v.last || env.Name != "documents" {
 				return fmt.Errorf("got event %d of %s, want event %d", e.Sequence, env.Name, v.last)
 			}
 			if e.Type == "JournalWrite" {
-				v.bytes += e.Size
+				v.journalBytes += e.Size
 			}
 		}
 	}
@@ -93,7 +93,7 @@ func (v *viewer) next(ctx context.Context) error {
 // watch reads in a goroutine until it has seen the event with sequence number last. The test may
 // set last later; 0 means not set yet. Keep-alive messages make the goroutine check last again when
 // no more events arrive.
-func (v *viewer) watch(ctx context.Context, last *atomic.Uint64) <-chan error {
+func (v *liveClient) watch(ctx context.Context, last *atomic.Uint64) <-chan error {
 	done := make(chan error, 1)
 	go func() {
 		var err error
@@ -112,15 +112,15 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
 	var last atomic.Uint64
-	var viewers []*viewer
-	var watching []<-chan error
+	var clients []*liveClient
+	var results []<-chan error
 	join := func() {
-		v := view(n)
-		viewers, watching = append(viewers, v), append(watching, v.watch(t.Context(), &last))
+		v := dialLive(n)
+		clients, results = append(clients, v), append(results, v.watch(t.Context(), &last))
 	}
 	join()
 	join()
-	deaf := n.OpenStalledSocket(livePath)
+	stalled := n.OpenStalledSocket(livePath)
 	var writers sync.WaitGroup
 	for w := range 4 {
 		writers.Go(func() {
@@ -141,19 +141,19 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, v := range viewers {
-		if err := <-watching[i]; err != nil {
+	for i, v := range clients {
+		if err := <-results[i]; err != nil {
 			t.Fatalf("client %d: %v", i, err)
 		}
-		if v.bytes != stats.Storage.JournaledBytes || v.lost != 0 {
-			t.Errorf("client %d saw %d bytes of journal writes and lost %d events, want %d and none", i, v.bytes, v.lost, stats.Storage.JournaledBytes)
+		if v.journalBytes != stats.Storage.JournaledBytes || v.lost != 0 {
+			t.Errorf("client %d saw %d bytes of journal writes and lost %d events, want %d and none", i, v.journalBytes, v.lost, stats.Storage.JournaledBytes)
 		}
 		_ = v.conn.CloseNow()
 	}
 	// The stalled client does not answer pings, so the server drops it. The client notices that
 	// once it reads.
 	n.WantSockets(0)
-	if _, err := io.Copy(io.Discard, deaf); err != nil && !strings.Contains(err.Error(), "reset") {
+	if _, err := io.Copy(io.Discard, stalled); err != nil && !strings.Contains(err.Error(), "reset") {
 		t.Errorf("the connection was not closed: %v", err)
 	}
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=after", `{}`)
@@ -161,13 +161,13 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 
 // TestLive_ReportsStalledOperation checks that keep-alive messages list an operation that never
 // finishes, and so produces no event.
-func TestLive_ShowsWhatHangs(t *testing.T) {
+func TestLive_ReportsStalledOperation(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	v := view(n)
+	v := dialLive(n)
 	op := recorder(n).Begin(iometrics.Sync, "data", 0)
 	defer op.Done(nil)
-	for v.hangs != "Sync" {
+	for v.runningOp != "Sync" {
 		if err := v.next(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -175,10 +175,10 @@ func TestLive_ShowsWhatHangs(t *testing.T) {
 }
 
 // TestLive_EndsWhenDatabaseCloses checks that the client is notified when the database closes.
-func TestLive_EndsWithTheDatabase(t *testing.T) {
+func TestLive_EndsWhenDatabaseCloses(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	v := view(n)
+	v := dialLive(n)
 	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)
 	var err error
 	for err == nil {
@@ -192,10 +192,10 @@ func TestLive_EndsWithTheDatabase(t *testing.T) {
 
 // TestLive_RejectsClientMessages checks that the server closes the feed if the client sends a
 // message.
-func TestLive_IsOneWay(t *testing.T) {
+func TestLive_RejectsClientMessages(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	v := view(n)
+	v := dialLive(n)
 	if err := v.conn.Write(t.Context(), websocket.MessageText, []byte("hello")); err != nil {
 		t.Fatal(err)
 	}
@@ -211,7 +211,7 @@ func TestLive_IsOneWay(t *testing.T) {
 
 // TestLive_RejectsInvalidHandshakes covers requests that are not WebSocket handshakes, and
 // handshakes from a page of another origin.
-func TestLive_RefusesOtherHandshakes(t *testing.T) {
+func TestLive_RejectsInvalidHandshakes(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
 	n.Want(http.StatusBadRequest, "GET", livePath, "").WantError(t, "BadRequestException", "websocket")
@@ -222,7 +222,7 @@ func TestLive_RefusesOtherHandshakes(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", livePath, "", append(apitest.WebSocketHeaders, "Sec-WebSocket-Version", "12")...)
 	a := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"`+livePath+`"}]}`)
 	a.WantField(t, 501.0, "Results", 0, "StatusCode")
-	own, resp, err := websocket.Dial(t.Context(), n.URL+livePath, &websocket.DialOptions{HTTPClient: n.Client, HTTPHeader: http.Header{"Origin": {n.URL}}})
+	sameOrigin, resp, err := websocket.Dial(t.Context(), n.URL+livePath, &websocket.DialOptions{HTTPClient: n.Client, HTTPHeader: http.Header{"Origin": {n.URL}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -232,26 +232,26 @@ func TestLive_RefusesOtherHandshakes(t *testing.T) {
 	if resp.Body != nil {
 		_ = resp.Body.Close()
 	}
-	_ = own.CloseNow()
+	_ = sameOrigin.CloseNow()
 	n.WantSockets(0)
 }
 
 // TestLive_LimitsOpenSockets checks that a client over the limit gets a clear error, and that
 // clients are accepted again after others have disconnected.
-func TestLive_HasABound(t *testing.T) {
+func TestLive_LimitsOpenSockets(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	viewers := make([]*viewer, web.SocketsMax)
-	for i := range viewers {
-		viewers[i] = view(n)
+	clients := make([]*liveClient, web.SocketsMax)
+	for i := range clients {
+		clients[i] = dialLive(n)
 	}
 	n.Want(http.StatusServiceUnavailable, "GET", livePath, "", "Connection", "Upgrade", "Upgrade", "websocket",
 		"Sec-WebSocket-Version", "13", "Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ==").WantError(t, "DatabaseLoadFailureException", "WebSockets are open")
-	for _, v := range viewers {
+	for _, v := range clients {
 		_ = v.conn.CloseNow()
 	}
 	n.WantSockets(0)
-	if err := view(n).next(t.Context()); err != nil {
+	if err := dialLive(n).next(t.Context()); err != nil {
 		t.Error(err)
 	}
 }

@@ -16,7 +16,7 @@ import (
 func (h *handler) getIOMetrics(r *web.Request) error {
 	switch format := r.Params.Get("format"); strings.ToLower(format) {
 	case "", "json":
-		return h.ioMetrics(r)
+		return h.writeIOMetrics(r)
 	case "file":
 		return h.exportIOMetrics(r)
 	default:
@@ -24,7 +24,7 @@ func (h *handler) getIOMetrics(r *web.Request) error {
 	}
 }
 
-func (h *handler) ioMetrics(r *web.Request) error {
+func (h *handler) writeIOMetrics(r *web.Request) error {
 	limit, err := r.IntParam("pageSize", iometrics.EventsMax)
 	if err != nil {
 		return err
@@ -36,7 +36,7 @@ func (h *handler) ioMetrics(r *web.Request) error {
 	r.Str(`,"Environments":[`)
 	for i, env := range r.DB.Environments() {
 		r.Comma(i)
-		if err := environmentIO(r, env, limit); err != nil {
+		if err := writeEnvironmentIO(r, env, limit); err != nil {
 			return err
 		}
 	}
@@ -46,7 +46,7 @@ func (h *handler) ioMetrics(r *web.Request) error {
 
 // writeEnvironmentIO appends the I/O metrics of one environment, with at most limit of its most
 // recent events.
-func environmentIO(r *web.Request, env database.Environment, limit int) error {
+func writeEnvironmentIO(r *web.Request, env database.Environment, limit int) error {
 	last := env.IO.Last()
 	events, _ := env.IO.Since(last-min(last, uint64(limit)), limit, nil)
 	writeEnvironmentHead(r.Response, env)
@@ -61,7 +61,7 @@ func environmentIO(r *web.Request, env database.Environment, limit int) error {
 	r.Str(`,"Slow":`)
 	writeIOEvents(r.Response, env.IO.Slow())
 	r.Str(`,"Files":[`)
-	for i, file := range byFile(events) {
+	for i, file := range groupByFile(events) {
 		r.Comma(i)
 		r.Str(`{"File":`)
 		r.Quote(file[0].File)
@@ -85,14 +85,14 @@ func writeEnvironmentHead(r *web.Response, env database.Environment) {
 }
 
 // groupByFile groups events by file, in order of each file's first event.
-func byFile(events []iometrics.Event) [][]iometrics.Event {
-	place := map[string]int{}
+func groupByFile(events []iometrics.Event) [][]iometrics.Event {
+	fileIndex := map[string]int{}
 	var files [][]iometrics.Event
 	for _, e := range events {
-		i, known := place[e.File]
-		if !known {
+		i, ok := fileIndex[e.File]
+		if !ok {
 			i = len(files)
-			place[e.File] = i
+			fileIndex[e.File] = i
 			files = append(files, nil)
 		}
 		files[i] = append(files[i], e)
@@ -145,7 +145,7 @@ func writeHistogram(r *web.Response, h *iometrics.Histogram) {
 			r.Str(`,`)
 		}
 		first = false
-		writeDuration(r, `{"Below":`, iometrics.UpTo(i))
+		writeDuration(r, `{"Below":`, iometrics.BucketBound(i))
 		r.IntField(`,"Count":`, int64(n))
 		r.Str(`}`)
 	}

@@ -26,7 +26,7 @@ func recorder(n *apitest.Node) *iometrics.Recorder {
 
 // TestIOMetrics_MatchRecorder checks that a put appears as a journal write, both in the totals and
 // in the events of the journal file.
-func TestIOMetrics_AreThoseOfTheRecorder(t *testing.T) {
+func TestIOMetrics_MatchRecorder(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
@@ -55,9 +55,9 @@ func TestIOMetrics_AreThoseOfTheRecorder(t *testing.T) {
 	if listed < int(last) || last < 20 || journal != "JournalWrite" {
 		t.Errorf("%d of %v events are listed, the journal's event has type %v: %s", listed, last, journal, a.Body)
 	}
-	few := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?pageSize=1", "")
-	if got, _ := few.Get(t, "Environments", 0, "Files", 0, "Recent", 0, "Sequence").(float64); got < last || len(few.Body) > len(a.Body)-1000 {
-		t.Errorf("the newest event is %v, want at least %v and a shorter response: %s", got, last, few.Body)
+	firstPage := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?pageSize=1", "")
+	if got, _ := firstPage.Get(t, "Environments", 0, "Files", 0, "Recent", 0, "Sequence").(float64); got < last || len(firstPage.Body) > len(a.Body)-1000 {
+		t.Errorf("the newest event is %v, want at least %v and a shorter response: %s", got, last, firstPage.Body)
 	}
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/debug/io-metrics?format=png", "").WantError(t, "BadRequestException", "json or file")
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/debug/io-metrics?pageSize=x", "")
@@ -66,7 +66,7 @@ func TestIOMetrics_AreThoseOfTheRecorder(t *testing.T) {
 
 // TestIOMetrics_ExportRoundTrips checks that an export contains exactly the recorder's events, with
 // nanosecond precision.
-func TestIOMetrics_FileComesBackAsItWas(t *testing.T) {
+func TestIOMetrics_ExportRoundTrips(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for range 2000 { // enough to exceed the response buffer, so the response is streamed
@@ -111,7 +111,7 @@ func TestPerfMetrics_CountTransactionsAndBatches(t *testing.T) {
 
 // TestTransactionInfo_ListsOpenTransactions checks that an open read transaction is listed with the
 // ID of its snapshot.
-func TestTransactionInfo_ListsWhatIsOpen(t *testing.T) {
+func TestTransactionInfo_ListsOpenTransactions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusOK, "GET", "/databases/db1/debug/txinfo", "").WantField(t, "documents", "Environments", 0, "Name")
@@ -140,7 +140,7 @@ func TestTransactionInfo_ListsWhatIsOpen(t *testing.T) {
 
 // TestPerformanceHints_ReportSlowIO checks that there are no hints at first, and that a slow I/O
 // operation produces a hint and is counted in the statistics.
-func TestPerformanceHints_TellOfASlowDisk(t *testing.T) {
+func TestPerformanceHints_ReportSlowIO(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusOK, "GET", "/databases/db1/debug/performance-hints", "").WantField(t, 0.0, "TotalResults")

@@ -17,7 +17,7 @@ func (h *handler) getJobs(r *web.Request) error {
 		r.Str(`{"Name":`)
 		r.Quote(s.Name)
 		r.Str(`,"RunsOn":`)
-		r.Quote(string(s.Place))
+		r.Quote(string(s.Placement))
 		r.Str(`,"Enabled":`)
 		r.Bool(s.Enabled)
 		r.TimeField(`,"NextRun":`, s.Next)

@@ -21,7 +21,7 @@ import (
 
 // TestJobs_ReportRuns runs in a synctest bubble, without a network, so that the time of each run is
 // deterministic.
-func TestJobs_TellTheirRuns(t *testing.T) {
+func TestJobs_ReportRuns(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
@@ -39,7 +39,7 @@ func TestJobs_TellTheirRuns(t *testing.T) {
 			}
 		}()
 		h := apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: quiet, Logs: logbook.New(slog.DiscardHandler, slog.LevelWarn)})
-		ask := func(method, path, body string) string {
+		do := func(method, path, body string) string {
 			t.Helper()
 			w := httptest.NewRecorder()
 			h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), method, path, strings.NewReader(body)))
@@ -48,12 +48,12 @@ func TestJobs_TellTheirRuns(t *testing.T) {
 			}
 			return w.Body.String()
 		}
-		ask("PUT", "/admin/databases?name=db1", `{"DatabaseName":"db1"}`)
-		ask("PUT", "/databases/db1/docs?id=a", `{"@metadata":{"@expires":"2000-01-01T00:00:00Z"}}`)
+		do("PUT", "/admin/databases?name=db1", `{"DatabaseName":"db1"}`)
+		do("PUT", "/databases/db1/docs?id=a", `{"@metadata":{"@expires":"2000-01-01T00:00:00Z"}}`)
 		time.Sleep(time.Second) //nolint:forbidigo // of the bubble: no time passes
-		ask("POST", "/databases/db1/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":100}`)
+		do("POST", "/databases/db1/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":100}`)
 		synctest.Wait()
-		_, jobs, _ := strings.Cut(ask("GET", "/databases/db1/debug/jobs", ""), `{"Name":"Expiration"`)
+		_, jobs, _ := strings.Cut(do("GET", "/databases/db1/debug/jobs", ""), `{"Name":"Expiration"`)
 		jobs, _, _ = strings.Cut(jobs, `,{"Name":"TombstoneCleanup"`)
 		want := `,"RunsOn":"OneNode","Enabled":true,"NextRun":"2000-01-01T00:01:41.0000000Z","LastRun":{"Start":"2000-01-01T00:00:01.0000000Z","Duration":0,"Processed":1},"LastFailure":null},` +
 			`{"Name":"Refresh","RunsOn":"OneNode","Enabled":false,"NextRun":null,"LastRun":null,"LastFailure":null}`

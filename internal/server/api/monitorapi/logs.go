@@ -26,8 +26,8 @@ type logConfiguration struct {
 // getLogConfiguration returns the log configuration.
 func (h *handler) getLogConfiguration(r *web.Request) error {
 	var c logConfiguration
-	if said := h.logging.Load(); said != nil {
-		c = *said
+	if stored := h.logging.Load(); stored != nil {
+		c = *stored
 	}
 	for _, mode := range logbook.Modes() {
 		if h.logs.Level() <= mode.Level {
@@ -60,11 +60,11 @@ func (h *handler) postLogConfiguration(r *web.Request) error {
 	if !ok {
 		return &web.InvalidError{What: "property Mode", Value: in.Mode, Want: "None, Operations or Information"}
 	}
-	said := &logConfiguration{RetentionSize: in.RetentionSize, Compress: in.Compress}
+	stored := &logConfiguration{RetentionSize: in.RetentionSize, Compress: in.Compress}
 	if in.RetentionTime != nil {
-		said.RetentionTime = *in.RetentionTime
+		stored.RetentionTime = *in.RetentionTime
 	}
-	h.logging.Store(said)
+	h.logging.Store(stored)
 	h.logs.SetLevel(level)
 	r.NoContent()
 	return nil
@@ -82,7 +82,7 @@ type logLine struct {
 func (h *handler) getLogWatch(r *web.Request) error {
 	_, seen := h.logs.Lines().Since(0, 0, nil) // Start at the oldest buffered line.
 	var list []logbook.Line
-	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(tell web.SendFunc) error {
+	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(send web.SendFunc) error {
 		for {
 			var lost uint64
 			list, lost = h.logs.Lines().Since(seen, watchedBatch, list[:0])
@@ -90,14 +90,14 @@ func (h *handler) getLogWatch(r *web.Request) error {
 				return nil
 			}
 			seen += lost + uint64(len(list))
-			told := make([]logLine, len(list))
+			lines := make([]logLine, len(list))
 			for i, l := range list {
-				told[i] = logLine{At: l.At, Level: l.Level.String(), Text: l.Text}
+				lines[i] = logLine{At: l.At, Level: l.Level.String(), Text: l.Text}
 			}
-			if err := sendJSON(tell, struct {
+			if err := sendJSON(send, struct {
 				Lost  uint64
 				Lines []logLine
-			}{lost, told}); err != nil {
+			}{lost, lines}); err != nil {
 				return err
 			}
 		}
@@ -114,7 +114,7 @@ func (h *handler) getLogDownload(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	setAttachment(r.Response, "application/zip", "rookery-log.zip")
+	setDownloadHeaders(r.Response, "application/zip", "rookery-log.zip")
 	archive := zip.NewWriter(web.BodyWriter{Response: r.Response})
 	file, err := archive.CreateHeader(&zip.FileHeader{Name: "log.txt", Method: zip.Deflate, Modified: h.now().UTC()})
 	if err == nil {
@@ -140,7 +140,7 @@ func (h *handler) writeLog(w io.Writer, from, to time.Time) error {
 }
 
 // setDownloadHeaders marks the response as a download with the given content type and file name.
-func setAttachment(r *web.Response, contentType, name string) {
+func setDownloadHeaders(r *web.Response, contentType, name string) {
 	r.ContentType = contentType
 	r.SetHeader("Content-Disposition", `attachment; filename="`+name+`"`)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-func TestMemoryStats_TellWhereMemoryIs(t *testing.T) {
+func TestMemoryStats_ReportBreakdown(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	a := n.Want(http.StatusOK, "GET", "/admin/debug/memory/stats", "")
@@ -44,13 +44,13 @@ func TestMemoryStats_TellWhereMemoryIs(t *testing.T) {
 	}
 }
 
-func TestStatsHistory_TellsHowTheProcessStood(t *testing.T) {
+func TestStatsHistory_ReportsProcessSamples(t *testing.T) {
 	t.Parallel()
 	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	machine := memory.Look(os.DirFS("/"))
+	machine := memory.Detect(os.DirFS("/"))
 	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Machine: &machine})
 	a := n.Want(http.StatusOK, "GET", "/admin/stats/history", "")
 	a.WantField(t, nil, "Results", 0, "Process") // CPU usage is relative to the previous sample, and there is none

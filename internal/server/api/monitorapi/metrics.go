@@ -89,13 +89,13 @@ type databaseMetrics struct {
 // metricsCache holds the latest sample of nodeMetrics. All clients share it, so many watchers cost
 // no more than one.
 type metricsCache struct {
-	mu      sync.Mutex // guards the fields below, and is held while a sample is taken
-	at      time.Time
-	text    []byte
-	number  uint64 // number of samples taken
-	before  requestTotals
-	times   monitor.CPUTimes
-	volumes map[iometrics.Kind]iometrics.Totals
+	mu           sync.Mutex // guards the fields below, and is held while a sample is taken
+	sampledAt    time.Time
+	text         []byte
+	seq          uint64 // number of samples taken
+	prevRequests requestTotals
+	prevCPU      monitor.CPUTimes
+	prevIO       map[iometrics.Kind]iometrics.Totals
 }
 
 // getNodeMetrics returns the current metrics of the node.
@@ -107,58 +107,58 @@ func (h *handler) getNodeMetrics(r *web.Request) error {
 
 // getLiveNodeMetrics streams the metrics of the node over a WebSocket.
 func (h *handler) getLiveNodeMetrics(r *web.Request) error {
-	var told uint64
-	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(tell web.SendFunc) error {
-		text, number, err := h.readMetrics()
-		if err != nil || number == told {
+	var lastSeq uint64
+	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(send web.SendFunc) error {
+		text, seq, err := h.readMetrics()
+		if err != nil || seq == lastSeq {
 			return err
 		}
-		told = number
-		return tell(text)
+		lastSeq = seq
+		return send(text)
 	}})
 }
 
 // readMetrics returns the latest sample as JSON, with its sequence number. It takes a new sample if
 // the cached one is older than the feeds' batch interval. The caller must not modify text.
-func (h *handler) readMetrics() (text []byte, number uint64, err error) {
+func (h *handler) readMetrics() (text []byte, seq uint64, err error) {
 	f := &h.metrics
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := time.Now()
-	if f.text != nil && now.Sub(f.at) < h.env.FeedTiming.BatchInterval {
-		return f.text, f.number, nil
+	if f.text != nil && now.Sub(f.sampledAt) < h.env.FeedTiming.BatchInterval {
+		return f.text, f.seq, nil
 	}
-	begun := f.at
+	since := f.sampledAt
 	if f.text == nil {
-		begun = h.startedAt
+		since = h.startedAt
 	}
-	told := nodeMetrics{Time: now.UTC(), Interval: web.Milliseconds(now.Sub(begun))}
-	seconds := max(now.Sub(begun), time.Microsecond).Seconds()
-	f.processor(&told, h.monitor)
-	told.Memory = memoryNow(h.monitor)
-	told.Runtime = runtimeOf(memory.ReadNow(os.DirFS("/")))
-	f.requests(&told.Requests, h.traffic, seconds)
+	metrics := nodeMetrics{Time: now.UTC(), Interval: web.Milliseconds(now.Sub(since))}
+	seconds := max(now.Sub(since), time.Microsecond).Seconds()
+	f.sampleCPU(&metrics, h.monitor)
+	metrics.Memory = sampleMemory(h.monitor)
+	metrics.Runtime = newRuntimeMetrics(memory.ReadNow(os.DirFS("/")))
+	f.sampleRequests(&metrics.Requests, h.traffic, seconds)
 	open := h.server.OpenDatabases()
-	f.io(&told, open, seconds)
-	if told.Databases, err = h.databaseMetrics(open); err != nil {
+	f.sampleIO(&metrics, open, seconds)
+	if metrics.Databases, err = h.databaseMetrics(open); err != nil {
 		return nil, 0, err
 	}
-	if f.text, err = json.Marshal(told); err != nil {
+	if f.text, err = json.Marshal(metrics); err != nil {
 		return nil, 0, err
 	}
-	f.at = now
-	f.number++
-	return f.text, f.number, nil
+	f.sampledAt = now
+	f.seq++
+	return f.text, f.seq, nil
 }
 
-func (f *metricsCache) processor(told *nodeMetrics, s *monitor.Service) {
+func (f *metricsCache) sampleCPU(metrics *nodeMetrics, s *monitor.Service) {
 	times, _ := s.CPUTimes()
-	told.Processor.Cores = runtime.NumCPU()
-	told.Processor.Process, told.Processor.Machine = times.SharesSince(f.times)
-	f.times = times
+	metrics.Processor.Cores = runtime.NumCPU()
+	metrics.Processor.Process, metrics.Processor.Machine = times.SharesSince(f.prevCPU)
+	f.prevCPU = times
 }
 
-func runtimeOf(r memory.Reading) runtimeMetrics {
+func newRuntimeMetrics(r memory.Reading) runtimeMetrics {
 	return runtimeMetrics{Goroutines: r.Goroutines, Heap: r.HeapBytes, Collections: r.Collections, Paused: web.Milliseconds(r.Paused)}
 }
 
@@ -172,20 +172,20 @@ type sampleMetrics struct {
 
 // getStatsHistory returns the CPU and memory usage of the process over the last 30 minutes.
 func (h *handler) getStatsHistory(r *web.Request) error {
-	told := struct{ Results []sampleMetrics }{[]sampleMetrics{}}
-	var before monitor.CPUTimes
+	history := struct{ Results []sampleMetrics }{[]sampleMetrics{}}
+	var prev monitor.CPUTimes
 	for i, m := range h.monitor.ProcessSamples() {
-		one := sampleMetrics{Time: m.At, Resident: m.ResidentBytes, Available: m.AvailableBytes, runtimeMetrics: runtimeOf(m.Reading)}
+		sample := sampleMetrics{Time: m.At, Resident: m.ResidentBytes, Available: m.AvailableBytes, runtimeMetrics: newRuntimeMetrics(m.Reading)}
 		if i > 0 {
-			one.Process, one.Machine = m.Processor.SharesSince(before)
+			sample.Process, sample.Machine = m.CPU.SharesSince(prev)
 		}
-		before = m.Processor
-		told.Results = append(told.Results, one)
+		prev = m.CPU
+		history.Results = append(history.Results, sample)
 	}
-	return r.JSON(told)
+	return r.JSON(history)
 }
 
-func memoryNow(s *monitor.Service) memoryMetrics {
+func sampleMemory(s *monitor.Service) memoryMetrics {
 	report, status := s.MemoryReport(), s.MemoryStatus()
 	m := memoryMetrics{
 		Resident: report.ResidentBytes, Limit: s.MemoryLimit().Bytes, Available: status.AvailableBytes, Severity: status.Severity.String(), Parts: []partMetrics{},
@@ -198,49 +198,49 @@ func memoryNow(s *monitor.Service) memoryMetrics {
 	return m
 }
 
-func (f *metricsCache) requests(told *requestMetrics, t *Traffic, seconds float64) {
-	now, was := t.now(), f.before
-	f.before = now
-	told.Running, told.Total, told.Unsecured = t.running.Load(), now.count, t.Unsecured.Load()
-	told.PerSecond, told.FailedPerSecond = float64(now.count-was.count)/seconds, float64(now.failed-was.failed)/seconds
-	told.ReceivedPerSecond, told.SentPerSecond = float64(now.received-was.received)/seconds, float64(now.sent-was.sent)/seconds
+func (f *metricsCache) sampleRequests(metrics *requestMetrics, t *Traffic, seconds float64) {
+	cur, prev := t.currentTotals(), f.prevRequests
+	f.prevRequests = cur
+	metrics.Running, metrics.Total, metrics.Unsecured = t.running.Load(), cur.count, t.Unsecured.Load()
+	metrics.PerSecond, metrics.FailedPerSecond = float64(cur.count-prev.count)/seconds, float64(cur.failed-prev.failed)/seconds
+	metrics.ReceivedPerSecond, metrics.SentPerSecond = float64(cur.received-prev.received)/seconds, float64(cur.sent-prev.sent)/seconds
 	var n uint64
-	for i := range now.histogram {
-		now.histogram[i] -= was.histogram[i]
-		n += now.histogram[i]
+	for i := range cur.histogram {
+		cur.histogram[i] -= prev.histogram[i]
+		n += cur.histogram[i]
 	}
 	if n > 0 {
-		told.AverageDuration = web.Milliseconds(now.time-was.time) / float64(n)
+		metrics.AverageDuration = web.Milliseconds(cur.time-prev.time) / float64(n)
 	}
-	told.P50, told.P95, told.P99 = web.Milliseconds(now.histogram.Below(0.5)), web.Milliseconds(now.histogram.Below(0.95)), web.Milliseconds(now.histogram.Below(0.99))
+	metrics.P50, metrics.P95, metrics.P99 = web.Milliseconds(cur.histogram.Quantile(0.5)), web.Milliseconds(cur.histogram.Quantile(0.95)), web.Milliseconds(cur.histogram.Quantile(0.99))
 }
 
 // sampleIO computes the disk I/O rates of the open databases since the previous sample. The I/O of
 // a database that was closed in the meantime is omitted.
-func (f *metricsCache) io(told *nodeMetrics, open []*database.DB, seconds float64) {
-	now := map[iometrics.Kind]iometrics.Totals{}
+func (f *metricsCache) sampleIO(metrics *nodeMetrics, open []*database.DB, seconds float64) {
+	cur := map[iometrics.Kind]iometrics.Totals{}
 	for _, db := range open {
 		for _, env := range db.Environments() {
 			for _, t := range env.IO.Totals() {
-				sum := now[t.Kind]
+				sum := cur[t.Kind]
 				sum.Count, sum.Bytes, sum.Time = sum.Count+t.Count, sum.Bytes+t.Bytes, sum.Time+t.Time
-				now[t.Kind] = sum
+				cur[t.Kind] = sum
 			}
 		}
 	}
-	told.IO = []ioMetricsSummary{}
-	for kind, t := range now {
-		was := f.volumes[kind]
-		if t.Count <= was.Count {
+	metrics.IO = []ioMetricsSummary{}
+	for kind, t := range cur {
+		prev := f.prevIO[kind]
+		if t.Count <= prev.Count {
 			continue
 		}
-		n := float64(t.Count - was.Count)
-		told.IO = append(told.IO, ioMetricsSummary{
-			Type: kind.String(), PerSecond: n / seconds, BytesPerSecond: max(0, float64(t.Bytes-was.Bytes)/seconds), AverageDuration: max(0, web.Milliseconds(t.Time-was.Time)/n),
+		n := float64(t.Count - prev.Count)
+		metrics.IO = append(metrics.IO, ioMetricsSummary{
+			Type: kind.String(), PerSecond: n / seconds, BytesPerSecond: max(0, float64(t.Bytes-prev.Bytes)/seconds), AverageDuration: max(0, web.Milliseconds(t.Time-prev.Time)/n),
 		})
 	}
-	slices.SortFunc(told.IO, func(a, b ioMetricsSummary) int { return strings.Compare(a.Type, b.Type) })
-	f.volumes = now
+	slices.SortFunc(metrics.IO, func(a, b ioMetricsSummary) int { return strings.Compare(a.Type, b.Type) })
+	f.prevIO = cur
 }
 
 func (h *handler) databaseMetrics(open []*database.DB) ([]databaseMetrics, error) {
@@ -260,7 +260,7 @@ func (h *handler) databaseMetrics(open []*database.DB) ([]databaseMetrics, error
 		for _, x := range db.Indexes().All() {
 			d.Indexes++
 			if s, err := x.Stats(); err == nil {
-				d.IndexErrors += s.Listed
+				d.IndexErrors += s.StoredFailures
 				if s.Stale {
 					d.StaleIndexes++
 				}
@@ -299,21 +299,21 @@ type indexProgress struct {
 func (h *handler) getLiveStats(r *web.Request) error {
 	db := r.DB
 	var last []byte
-	return h.env.ServeFeed(r, &web.Feed{Done: db.Closing(), CloseReason: web.DatabaseClosing, Poll: func(tell web.SendFunc) error {
-		told, err := progressOf(db)
+	return h.env.ServeFeed(r, &web.Feed{Done: db.Closing(), CloseReason: web.DatabaseClosing, Poll: func(send web.SendFunc) error {
+		progress, err := databaseProgress(db)
 		if err != nil {
 			return err
 		}
-		text, err := json.Marshal(told)
+		text, err := json.Marshal(progress)
 		if err != nil || bytes.Equal(text, last) {
 			return err
 		}
 		last = text
-		return tell(text)
+		return send(text)
 	}})
 }
 
-func progressOf(db *database.DB) (progressMetrics, error) {
+func databaseProgress(db *database.DB) (progressMetrics, error) {
 	s, err := db.Stats()
 	if err != nil {
 		return progressMetrics{}, err
@@ -323,31 +323,31 @@ func progressOf(db *database.DB) (progressMetrics, error) {
 	}
 	for _, x := range db.Indexes().All() {
 		s, err := x.DetailedStats()
-		told := indexProgress{
-			Name: s.Name, State: string(s.State), Paused: s.Paused, Stale: s.Stale, Entries: s.Entries, Errors: s.Listed, MappedPerSecond: s.MappedPerSecond,
+		entry := indexProgress{
+			Name: s.Name, State: string(s.State), Paused: s.Paused, Stale: s.Stale, Entries: s.Entries, Errors: s.StoredFailures, MappedPerSecond: s.MappedPerSecond,
 		}
 		if s.Err != nil {
 			err = s.Err
 		}
 		if err != nil {
-			told.Failure = err.Error()
+			entry.Failure = err.Error()
 		}
 		for _, c := range s.Collections {
-			told.Waiting += c.WrittenLag + c.GoneLag
+			entry.Waiting += c.DocumentLag + c.TombstoneLag
 		}
-		p.Indexes = append(p.Indexes, told)
+		p.Indexes = append(p.Indexes, entry)
 	}
 	return p, nil
 }
 
 // addBackupMetrics fills in LastProvenRestore and UnprotectedSec, if the database has backup tasks.
-func (h *handler) addBackupMetrics(to *databaseMetrics) {
-	now := h.server.Cluster().State()
-	if d, ok := now.Database(to.Name); ok && len(d.Backups) > 0 {
-		all := h.backups.SavedStatus(now, d)
-		if to.LastProvenRestore = web.NilIfZero(all.LastProven); !all.Unknown {
-			if span, ok := all.Unprotected(); ok {
-				to.UnprotectedSec = new(span.Seconds())
+func (h *handler) addBackupMetrics(metrics *databaseMetrics) {
+	st := h.server.Cluster().State()
+	if d, ok := st.Database(metrics.Name); ok && len(d.Backups) > 0 {
+		status := h.backups.SavedStatus(st, d)
+		if metrics.LastProvenRestore = web.NilIfZero(status.LastProven); !status.Unknown {
+			if span, ok := status.Unprotected(); ok {
+				metrics.UnprotectedSec = new(span.Seconds())
 			}
 		}
 	}

@@ -11,13 +11,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestTrafficWatch_TellsEveryRequest(t *testing.T) {
+func TestTrafficWatch_ReportsEveryRequest(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
 	next, other := n.OpenSocket("/admin/traffic-watch"), n.OpenSocket("/admin/traffic-watch?resourceName=other")
-	deaf := n.OpenStalledSocket("/admin/traffic-watch")
-	defer func() { _ = deaf.Close() }()
-	wantWatchers(n, 3)
+	stalled := n.OpenStalledSocket("/admin/traffic-watch")
+	defer func() { _ = stalled.Close() }()
+	waitForWatchers(n, 3)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"a":1}`)
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users"}`)
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=none", "")
@@ -44,7 +44,7 @@ func TestTrafficWatch_TellsEveryRequest(t *testing.T) {
 }
 
 // waitForWatchers waits until the traffic watch has want clients.
-func wantWatchers(n *apitest.Node, want int64) {
+func waitForWatchers(n *apitest.Node, want int64) {
 	n.T.Helper()
 	for n.Handler.TrafficWatchers() != want {
 		if n.T.Context().Err() != nil {
@@ -81,7 +81,7 @@ func TestLogs_AreWatchedAndConfigured(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", "/admin/logs/download?from=yesterday", "").WantError(t, "BadRequestException", "yesterday")
 }
 
-func TestFigures_TellHowANodeDoes(t *testing.T) {
+func TestMetrics_ReportNodeActivity(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
 	next := n.OpenSocket("/admin/stats/live")
@@ -110,14 +110,14 @@ func TestLiveStats_FollowIndexes(t *testing.T) {
 	if got := next(); got != `{"CountOfDocuments":0,"LastEtag":0,"Indexed":0,"WritesQueued":0,"Indexes":[]}` {
 		t.Errorf("statistics of an empty database: %s", got)
 	}
-	answered := n.HoldQuery()
+	response := n.HoldQuery()
 	apitest.ReadUntil(next, `"Name":"Auto/Users/ByName","State":"Normal","Paused":true,"Stale":true,"Entries":1,"Errors":0`)
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/start", "")
 	apitest.ReadUntil(next, `"Paused":false,"Stale":false,"Entries":2`)
-	<-answered
+	<-response
 }
 
-func TestSettings_TellWhereTheyComeFrom(t *testing.T) {
+func TestSettings_ReportSource(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Cluster.OperationTimeoutInSec=7")
 	find := func(path, key string) string {
@@ -141,44 +141,44 @@ func TestSettings_TellWhereTheyComeFrom(t *testing.T) {
 			t.Errorf("%s of %s: got %q, want %q", key, path, got, want)
 		}
 	}
-	const ofNode, ofDatabase = "/admin/configuration/settings", "/databases/db1/admin/configuration/settings"
-	f(ofNode, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
-	f(ofNode, "RunInMemory", "false false Default")
-	n.Want(http.StatusNoContent, "PUT", ofDatabase, `{"Indexing.MapTimeoutInSec":"9","Etl.Sql.Password":"hidden"}`)
-	f(ofDatabase, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
-	f(ofDatabase, "Etl.Sql.Password", "***  DatabaseRecord")
-	if got := find(ofDatabase, "Indexing.MapTimeoutInSec"); !strings.HasPrefix(got, "9 ") || !strings.HasSuffix(got, "DatabaseRecord") {
+	const nodePath, databasePath = "/admin/configuration/settings", "/databases/db1/admin/configuration/settings"
+	f(nodePath, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
+	f(nodePath, "RunInMemory", "false false Default")
+	n.Want(http.StatusNoContent, "PUT", databasePath, `{"Indexing.MapTimeoutInSec":"9","Etl.Sql.Password":"hidden"}`)
+	f(databasePath, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
+	f(databasePath, "Etl.Sql.Password", "***  DatabaseRecord")
+	if got := find(databasePath, "Indexing.MapTimeoutInSec"); !strings.HasPrefix(got, "9 ") || !strings.HasSuffix(got, "DatabaseRecord") {
 		t.Errorf("setting from the database record: %q", got)
 	}
 }
 
 // Settings that a database overrides take effect the next time that it is loaded.
-func TestSettings_OfADatabaseAct(t *testing.T) {
+func TestSettings_DatabaseOverridesApplyAfterReload(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const settings = "/databases/db1/admin/configuration/settings"
-	const twenty = `{"Patch":{"Script":"for (let i = 0; i < 20; i++);"}}`
+	const twentySteps = `{"Patch":{"Script":"for (let i = 0; i < 20; i++);"}}`
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
 	n.Want(http.StatusBadRequest, "PUT", settings, `{"patching.maxstepsforscript":"many"}`).WantError(t, "BadRequestException", "Patching.MaxStepsForScript")
 	n.Want(http.StatusNoContent, "PUT", settings, `{"patching.maxstepsforscript":"10","DataDir":"elsewhere"}`)
-	told := n.Want(http.StatusOK, "GET", settings, "").Body
+	body := n.Want(http.StatusOK, "GET", settings, "").Body
 	for _, want := range []string{
 		`{"Key":"Patching.MaxStepsForScript","Value":"10","Default":"10000","Source":"DatabaseRecord",`,
 		`{"Key":"DataDir","Value":"elsewhere","Default":"rookery-data","Source":"DatabaseRecord",`,
 	} {
-		if !strings.Contains(told, want) {
-			t.Errorf("%s is missing in %s", want, told)
+		if !strings.Contains(body, want) {
+			t.Errorf("%s is missing in %s", want, body)
 		}
 	}
-	n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a", twenty)
-	for _, act := range []string{"disable", "enable"} {
-		n.Want(http.StatusOK, "POST", "/admin/databases/"+act, `{"DatabaseNames":["db1"]}`)
+	n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a", twentySteps)
+	for _, action := range []string{"disable", "enable"} {
+		n.Want(http.StatusOK, "POST", "/admin/databases/"+action, `{"DatabaseNames":["db1"]}`)
 	}
-	n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=a", twenty).WantError(t, "JavaScriptException", "10 steps")
+	n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=a", twentySteps).WantError(t, "JavaScriptException", "10 steps")
 }
 
 // The debug package must contain every file that it lists, and no document or secret.
-func TestInfoPackage_HasAllButDocumentsAndSecrets(t *testing.T) {
+func TestInfoPackage_OmitsDocumentsAndSecrets(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"Name":"Confidential","@metadata":{"@collection":"Users"}}`)

@@ -18,7 +18,7 @@ import (
 // Options holds the sources that the routes report on.
 type Options struct {
 	Traffic        *Traffic
-	Logs           *logbook.Book
+	Logs           *logbook.Handler
 	ProcessorTimes monitor.CPUTimes // the baseline for the first reading of CPU usage
 }
 
@@ -34,7 +34,7 @@ type handler struct {
 	traffic   *Traffic
 	metrics   metricsCache
 	startedAt time.Time
-	logs      *logbook.Book
+	logs      *logbook.Handler
 	logging   atomic.Pointer[logConfiguration] // nil until a client sets it
 }
 
@@ -48,7 +48,7 @@ func Routes(env *web.Env, o Options) []web.Route {
 		executor:  env.Executor,
 		now:       env.Now,
 		traffic:   o.Traffic,
-		metrics:   metricsCache{times: o.ProcessorTimes},
+		metrics:   metricsCache{prevCPU: o.ProcessorTimes},
 		startedAt: time.Now(),
 		logs:      o.Logs,
 	}

@@ -35,7 +35,7 @@ func (h *handler) getDatabaseSettings(r *web.Request) error {
 		return &state.DatabaseMissingError{Name: r.DBName}
 	}
 	// An invalid value is ignored, and is reported below as having no effect.
-	c, _ := h.server.Config().OfDatabase(record.Settings)
+	c, _ := h.server.Config().ForDatabase(record.Settings)
 	list := effectiveSettings(c)
 	for key, value := range record.Settings {
 		if value == "" {
@@ -48,7 +48,7 @@ func (h *handler) getDatabaseSettings(r *web.Request) error {
 		}
 		if list[i].Source != sourceRecord {
 			// the node's value applies instead
-			list[i].Value, list[i].Source, list[i].Name, list[i].Acts = config.Shown(key, value), sourceRecord, "", false
+			list[i].Value, list[i].Source, list[i].Name, list[i].Acts = config.Redact(key, value), sourceRecord, "", false
 		}
 	}
 	slices.SortFunc(list, func(a, b effectiveSetting) int { return strings.Compare(a.Key, b.Key) })
@@ -59,13 +59,13 @@ const sourceRecord = "DatabaseRecord"
 
 func effectiveSettings(c config.Config) []effectiveSetting {
 	sources := [...]string{
-		config.Default: "Default", config.Environment: "Environment", config.File: "File", config.CommandLine: "CommandLine", config.Record: sourceRecord,
-		config.Program: "CommandLine", // set by the embedding program, which starts the node
+		config.Default: "Default", config.Environment: "Environment", config.File: "File", config.CommandLine: "CommandLine", config.DatabaseRecord: sourceRecord,
+		config.EmbeddingProgram: "CommandLine", // set by the embedding program, which starts the node
 	}
 	var list []effectiveSetting
 	for e := range c.Entries() {
 		list = append(list, effectiveSetting{
-			Key: e.Key, Value: config.Shown(e.Key, e.Value), Default: e.Default, Source: sources[e.Origin.Source], Name: e.Origin.Name, Description: e.Doc, Acts: e.Effect == config.Acts, OfDatabases: e.OfDatabases,
+			Key: e.Key, Value: config.Redact(e.Key, e.Value), Default: e.Default, Source: sources[e.Origin.Source], Name: e.Origin.Name, Description: e.Doc, Acts: e.Effect == config.Active, OfDatabases: e.PerDatabase,
 			Class: e.Class.String(),
 		})
 	}

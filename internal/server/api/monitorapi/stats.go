@@ -113,7 +113,7 @@ func (h *handler) getDetailedCollectionStats(r *web.Request) error {
 
 // writeCollections appends the total counts and an object with a property for each collection that
 // has documents. It calls writeValue to append the value of that property.
-func writeCollections(r *web.Request, one func(docstore.CollectionStats)) error {
+func writeCollections(r *web.Request, writeValue func(docstore.CollectionStats)) error {
 	return r.View(func(tx *storage.ReadTx) error {
 		list, err := r.DB.Store().Collections(tx)
 		if err != nil {
@@ -141,7 +141,7 @@ func writeCollections(r *web.Request, one func(docstore.CollectionStats)) error 
 			first = false
 			r.Quote(c.Name)
 			r.Str(`:`)
-			one(c)
+			writeValue(c)
 		}
 		r.Str(`}}`)
 		return nil
@@ -149,7 +149,7 @@ func writeCollections(r *web.Request, one func(docstore.CollectionStats)) error 
 }
 
 // formatSize formats n bytes for people to read, for example "72 MBytes".
-func humane(n int64) string {
+func formatSize(n int64) string {
 	units := [...]string{"Bytes", "KBytes", "MBytes", "GBytes", "TBytes"}
 	f, i := float64(n), 0
 	for f >= 1024 && i < len(units)-1 {
@@ -165,6 +165,6 @@ func writeSize(r *web.Response, n int64) {
 	r.Str(`{"SizeInBytes":`)
 	r.Int(n)
 	r.Str(`,"HumaneSize":`)
-	r.Quote(humane(n))
+	r.Quote(formatSize(n))
 	r.Str(`}`)
 }

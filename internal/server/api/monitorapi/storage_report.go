@@ -66,14 +66,14 @@ func (h *handler) getStorageReport(r *web.Request) error {
 		return err
 	}
 	name := r.Params.Get("name")
-	told := struct {
+	resp := struct {
 		Results []environmentReport
 		// The conflict revisions are part of the revisions table.
 		ConflictRevisions struct{ Count, SizeInBytes int64 } `json:",omitzero"`
 		HeldTombstones    []heldTombstones                   `json:",omitempty"`
 	}{Results: []environmentReport{}}
 	if err := r.View(func(tx *storage.ReadTx) (err error) {
-		told.ConflictRevisions.Count, told.ConflictRevisions.SizeInBytes, err = r.DB.Store().ConflictRevisions(tx, r.HTTP.Context().Err)
+		resp.ConflictRevisions.Count, resp.ConflictRevisions.SizeInBytes, err = r.DB.Store().ConflictRevisions(tx, r.HTTP.Context().Err)
 		return err
 	}); err != nil {
 		return err
@@ -84,7 +84,7 @@ func (h *handler) getStorageReport(r *web.Request) error {
 	}
 	for _, c := range consumers {
 		if c.HeldBack > 0 {
-			told.HeldTombstones = append(told.HeldTombstones, heldTombstones{For: c.Name, Count: c.HeldBack})
+			resp.HeldTombstones = append(resp.HeldTombstones, heldTombstones{For: c.Name, Count: c.HeldBack})
 		}
 	}
 	for _, env := range r.DB.Environments() {
@@ -92,15 +92,15 @@ func (h *handler) getStorageReport(r *web.Request) error {
 			continue
 		}
 		report, err := env.Report(details, r.HTTP.Context().Err)
-		if _, gone := errors.AsType[*storage.ClosedError](err); gone && env.Type == "Index" {
+		if _, closed := errors.AsType[*storage.ClosedError](err); closed && env.Type == "Index" {
 			continue // the index was deleted or replaced concurrently
 		}
 		if err != nil {
 			return fmt.Errorf("report of %s: %w", env.Name, err)
 		}
-		told.Results = append(told.Results, environmentReport{env.Name, env.Type, toldReport(report, details)})
+		resp.Results = append(resp.Results, environmentReport{env.Name, env.Type, newStorageReport(report, details)})
 	}
-	return r.JSON(told)
+	return r.JSON(resp)
 }
 
 // heldTombstones counts the tombstones that cannot be purged because of one consumer.
@@ -109,7 +109,7 @@ type heldTombstones struct {
 	Count int64
 }
 
-func toldReport(in storage.Report, details bool) storageReport {
+func newStorageReport(in storage.Report, details bool) storageReport {
 	out := storageReport{
 		DataFile: dataFileReport{
 			AllocatedSpaceInBytes: in.DataBytes, FreeSpaceInBytes: in.FreeBytes, PreallocatedSpaceInBytes: in.PreallocatedBytes,
@@ -126,12 +126,12 @@ func toldReport(in storage.Report, details bool) storageReport {
 		out.TempFiles = append(out.TempFiles, fileReport{Name: f.Name, AllocatedSpaceInBytes: f.Bytes})
 	}
 	for _, s := range in.Structures {
-		out.Structures = append(out.Structures, toldStructure(s, details))
+		out.Structures = append(out.Structures, newStructureReport(s, details))
 	}
 	return out
 }
 
-func toldStructure(in storage.StructureReport, details bool) structureReport {
+func newStructureReport(in storage.StructureReport, details bool) structureReport {
 	out := structureReport{
 		Name: in.Name, Type: in.Kind, NumberOfEntries: in.Entries, Depth: in.Depth,
 		BranchPages: in.BranchPages, LeafPages: in.LeafPages, SectionPages: in.SectionPages, OverflowPages: in.OverflowPages,
@@ -139,7 +139,7 @@ func toldStructure(in storage.StructureReport, details bool) structureReport {
 		AllocatedSpaceInBytes: in.Bytes,
 	}
 	if out.Name == "" {
-		out.Name = catalogTitle
+		out.Name = catalogDisplayName
 	}
 	if details {
 		out.UsedSpaceInBytes, out.Density = &in.UsedBytes, &in.Density
@@ -153,4 +153,4 @@ func toldStructure(in storage.StructureReport, details bool) structureReport {
 
 // catalogDisplayName is the name shown for the catalog, the tree that lists all other structures.
 // The catalog itself has no name.
-const catalogTitle = "@catalog"
+const catalogDisplayName = "@catalog"

@@ -25,8 +25,8 @@ func TestStorageReport(t *testing.T) {
 			return v
 		}
 		parts := number("UsedSpaceInBytes") + number("FreeSpaceInBytes") + number("PreallocatedSpaceInBytes")
-		if whole := number("AllocatedSpaceInBytes") + number("BeyondFileInBytes"); parts != whole || whole == 0 {
-			t.Errorf("the parts have %v bytes of %v: %s", parts, whole, a.Body)
+		if total := number("AllocatedSpaceInBytes") + number("BeyondFileInBytes"); parts != total || total == 0 {
+			t.Errorf("the parts have %v bytes of %v: %s", parts, total, a.Body)
 		}
 		if strings.Contains(a.Body, "Density") {
 			t.Errorf("got details without requesting them: %s", a.Body)
@@ -43,7 +43,7 @@ func TestStorageReport(t *testing.T) {
 
 // Each index has its own storage environment. It appears wherever environments are listed, and its
 // report can be requested by name.
-func TestEnvironments_AreThoseOfIndexesToo(t *testing.T) {
+func TestEnvironments_IncludeIndexes(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
 	next := n.OpenSocket(livePath)
@@ -57,12 +57,12 @@ func TestEnvironments_AreThoseOfIndexesToo(t *testing.T) {
 	all.WantField(t, "documents", "Results", 0, "Name")
 	all.WantField(t, "Index", "Results", 1, "Type")
 	stats := n.Want(http.StatusOK, "GET", "/databases/db1/stats", "")
-	figure := func(path ...any) float64 {
+	stat := func(path ...any) float64 {
 		v, _ := stats.Get(t, path...).(float64)
 		return v
 	}
-	if whole, documents := figure("SizeOnDisk", "SizeInBytes"), figure("Storage", "DataFileBytes")+figure("Storage", "JournalFileBytes"); whole <= documents || documents == 0 {
-		t.Errorf("%v bytes on disk with the index, %v without", whole, documents)
+	if total, documents := stat("SizeOnDisk", "SizeInBytes"), stat("Storage", "DataFileBytes")+stat("Storage", "JournalFileBytes"); total <= documents || documents == 0 {
+		t.Errorf("%v bytes on disk with the index, %v without", total, documents)
 	}
 	one := n.Want(http.StatusOK, "GET", report+"?name=users/byname&details=true", "")
 	one.WantField(t, "Users/ByName", "Results", 0, "Name")

@@ -21,11 +21,11 @@ type Traffic struct {
 	running   atomic.Int64
 	watchers  atomic.Int64
 	Unsecured atomic.Uint64 // requests that reached a secured node without TLS
-	watched   *tail.Log[exchange]
+	recent    *tail.Log[requestRecord]
 
-	mu      sync.Mutex // guards the fields below
-	totals  requestTotals
-	seconds requestHistory
+	mu        sync.Mutex // guards the fields below
+	totals    requestTotals
+	perSecond requestHistory
 }
 
 // requestTotals holds the cumulative statistics of finished requests.
@@ -38,7 +38,7 @@ type requestTotals struct {
 
 // requestRecord describes a finished request and its response. The JSON properties have the names
 // that existing tools for this protocol expect.
-type exchange struct {
+type requestRecord struct {
 	TimeStamp           time.Time
 	RequestID           uint64 `json:"RequestId"`
 	HTTPMethod          string `json:"HttpMethod"`
@@ -55,7 +55,7 @@ type exchange struct {
 
 // NewTraffic returns a Traffic with all counters at zero.
 func NewTraffic() *Traffic {
-	return &Traffic{watched: tail.New[exchange](watchedRequestsMax), seconds: newRequestHistory()}
+	return &Traffic{recent: tail.New[requestRecord](watchedRequestsMax), perSecond: newRequestHistory()}
 }
 
 // Watchers returns the number of clients that are watching requests.
@@ -68,20 +68,20 @@ func (t *Traffic) Begin() time.Time {
 }
 
 // End records a finished request. completed is false if its response was aborted.
-func (t *Traffic) End(r *web.Request, begun time.Time, whole bool) {
-	took := time.Since(begun)
+func (t *Traffic) End(r *web.Request, start time.Time, completed bool) {
+	elapsed := time.Since(start)
 	t.running.Add(-1)
-	id := t.count(r, begun.Add(took), took, whole)
+	id := t.count(r, start.Add(elapsed), elapsed, completed)
 	if t.watchers.Load() == 0 {
 		return
 	}
 	uri := r.Path
 	if r.RawQuery != "" {
-		uri += "?" + withoutSecrets(r.RawQuery)
+		uri += "?" + redactQuery(r.RawQuery)
 	}
-	t.watched.Add(exchange{
-		TimeStamp: begun.UTC(), RequestID: id, HTTPMethod: r.Method, ElapsedMilliseconds: float64(took) / float64(time.Millisecond), ResponseStatusCode: r.SentStatus(),
-		RequestURI: clipTo(uri, watchedTextBytes), DatabaseName: r.DBName, CustomInfo: clipTo(r.QueryText, watchedTextBytes), ClientIP: r.ClientIP(),
+	t.recent.Add(requestRecord{
+		TimeStamp: start.UTC(), RequestID: id, HTTPMethod: r.Method, ElapsedMilliseconds: float64(elapsed) / float64(time.Millisecond), ResponseStatusCode: r.SentStatus(),
+		RequestURI: truncateUTF8(uri, watchedTextBytes), DatabaseName: r.DBName, CustomInfo: truncateUTF8(r.QueryText, watchedTextBytes), ClientIP: r.ClientIP(),
 		IsCut:              max(len(uri), len(r.QueryText)) > watchedTextBytes,
 		RequestSizeInBytes: max(0, r.ContentLength), ResponseSizeInBytes: r.SentBytes,
 	})
@@ -90,11 +90,11 @@ func (t *Traffic) End(r *web.Request, begun time.Time, whole bool) {
 // redactQuery masks the secrets in a query string: parameters whose names mark them as secret, and
 // export options that contain an encryption key. No route accepts such parameters, but clients send
 // them anyway.
-func withoutSecrets(query string) string {
+func redactQuery(query string) string {
 	parts := strings.Split(query, "&")
 	for i, part := range parts {
 		name, value, _ := strings.Cut(part, "=")
-		if config.Shown(web.Unescape(name), value) != value || name == "options" && strings.Contains(value, "EncryptionKey") {
+		if config.Redact(web.Unescape(name), value) != value || name == "options" && strings.Contains(value, "EncryptionKey") {
 			parts[i] = name + "=" + hidden.Mask
 		}
 	}
@@ -103,68 +103,68 @@ func withoutSecrets(query string) string {
 
 // count adds a finished request to the totals and to the per-second history, and returns the ID of
 // the request.
-func (t *Traffic) count(r *web.Request, ended time.Time, took time.Duration, whole bool) (id uint64) {
+func (t *Traffic) count(r *web.Request, ended time.Time, elapsed time.Duration, completed bool) (id uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.seconds.add(r, ended, took)
+	t.perSecond.add(r, ended, elapsed)
 	t.totals.count++
-	if !whole || r.SentStatus() >= http.StatusInternalServerError {
+	if !completed || r.SentStatus() >= http.StatusInternalServerError {
 		t.totals.failed++
 	}
 	t.totals.received += max(0, r.ContentLength)
 	t.totals.sent += r.SentBytes
 	if !r.Hijacked { // a WebSocket's lifetime is up to the client and is not a latency
-		t.totals.time += took
-		t.totals.histogram.Add(took)
+		t.totals.time += elapsed
+		t.totals.histogram.Add(elapsed)
 	}
 	return t.totals.count
 }
 
 // currentTotals returns a copy of the totals.
-func (t *Traffic) now() requestTotals {
+func (t *Traffic) currentTotals() requestTotals {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.totals
 }
 
 // truncateUTF8 returns at most the first maxBytes bytes of s, cut at a character boundary.
-func clipTo(s string, most int) string {
-	if len(s) <= most {
+func truncateUTF8(s string, maxBytes int) string {
+	if len(s) <= maxBytes {
 		return s
 	}
-	return strings.ToValidUTF8(s[:most], "")
+	return strings.ToValidUTF8(s[:maxBytes], "")
 }
 
 // getTrafficWatch streams a record of every request that finishes from now on over a WebSocket. The
 // parameter "resourceName" restricts the stream to one database.
 func (h *handler) getTrafficWatch(r *web.Request) error {
-	only := r.Params.Get("resourceName")
+	dbName := r.Params.Get("resourceName")
 	t := h.traffic
-	seen := t.watched.Last()
+	lastSeen := t.recent.Last()
 	t.watchers.Add(1)
 	defer t.watchers.Add(-1)
-	var list []exchange
-	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(tell web.SendFunc) error {
+	var list []requestRecord
+	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(send web.SendFunc) error {
 		for {
 			var lost uint64
-			list, lost = t.watched.Since(seen, watchedBatch, list[:0])
+			list, lost = t.recent.Since(lastSeen, watchedBatch, list[:0])
 			if len(list) == 0 {
 				return nil
 			}
-			seen += lost + uint64(len(list))
-			told := make([]*exchange, 0, len(list))
+			lastSeen += lost + uint64(len(list))
+			matching := make([]*requestRecord, 0, len(list))
 			for i := range list {
-				if only == "" || strings.EqualFold(only, list[i].DatabaseName) {
-					told = append(told, &list[i])
+				if dbName == "" || strings.EqualFold(dbName, list[i].DatabaseName) {
+					matching = append(matching, &list[i])
 				}
 			}
-			if len(told) == 0 && lost == 0 {
+			if len(matching) == 0 && lost == 0 {
 				continue
 			}
-			if err := sendJSON(tell, struct {
+			if err := sendJSON(send, struct {
 				Lost     uint64
-				Requests []*exchange
-			}{lost, told}); err != nil {
+				Requests []*requestRecord
+			}{lost, matching}); err != nil {
 				return err
 			}
 		}
@@ -172,10 +172,10 @@ func (h *handler) getTrafficWatch(r *web.Request) error {
 }
 
 // sendJSON sends the JSON encoding of value as one message.
-func sendJSON(tell web.SendFunc, value any) error {
+func sendJSON(send web.SendFunc, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
-	return tell(text)
+	return send(text)
 }

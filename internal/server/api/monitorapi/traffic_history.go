@@ -27,18 +27,18 @@ type requestSum struct {
 // requestHistory holds the sums of the most recent seconds in which requests finished. It is not
 // safe for concurrent use; Traffic.mu guards it.
 type requestHistory struct {
-	second  int64
-	current []requestSum         // sums of the current second
-	places  map[requestGroup]int // index into current
-	past    *tail.Log[requestSum]
+	second       int64
+	current      []requestSum         // sums of the current second
+	indexByGroup map[requestGroup]int // index into current
+	past         *tail.Log[requestSum]
 }
 
 func newRequestHistory() requestHistory {
-	return requestHistory{places: map[requestGroup]int{}, past: tail.New[requestSum](requestSumsMax)}
+	return requestHistory{indexByGroup: map[requestGroup]int{}, past: tail.New[requestSum](requestSumsMax)}
 }
 
 // add counts a finished request.
-func (h *requestHistory) add(r *web.Request, ended time.Time, took time.Duration) {
+func (h *requestHistory) add(r *web.Request, ended time.Time, elapsed time.Duration) {
 	// A request may acquire the lock after a request that finished in the next second, and is then
 	// counted in that later second. A larger step backward means that the clock was set back.
 	if second := ended.Unix(); second > h.second || second < h.second-1 {
@@ -46,48 +46,48 @@ func (h *requestHistory) add(r *web.Request, ended time.Time, took time.Duration
 			h.past.Add(sum)
 		}
 		h.second, h.current = second, h.current[:0]
-		clear(h.places)
+		clear(h.indexByGroup)
 	}
 	group := requestGroup{route: r.Route, status: r.SentStatus()}
 	if r.DB != nil {
 		group.database = r.DB.Name()
 	}
-	i, ok := h.places[group]
+	i, ok := h.indexByGroup[group]
 	if !ok {
 		i = len(h.current)
-		h.places[group], h.current = i, append(h.current, requestSum{requestGroup: group, second: h.second})
+		h.indexByGroup[group], h.current = i, append(h.current, requestSum{requestGroup: group, second: h.second})
 	}
 	sum := &h.current[i]
 	sum.count++
 	sum.received += max(0, r.ContentLength)
 	sum.sent += r.SentBytes
 	if !r.Hijacked {
-		sum.time += took
+		sum.time += elapsed
 	}
 }
 
 // sums returns all retained sums, oldest first. completeFrom is the first second from which no sums
 // have been dropped, or 0 if none have been dropped at all.
-func (h *requestHistory) sums() (list []requestSum, whole int64) {
+func (h *requestHistory) sums() (list []requestSum, completeFrom int64) {
 	list, lost := h.past.Since(0, requestSumsMax, nil)
 	if lost > 0 {
-		whole = list[0].second + 1
+		completeFrom = list[0].second + 1
 	}
-	return append(list, h.current...), whole
+	return append(list, h.current...), completeFrom
 }
 
 // history returns the results of requestHistory.sums, and the ID of the last request that the sums
 // include.
-func (t *Traffic) history() (list []requestSum, whole int64, last uint64) {
+func (t *Traffic) history() (list []requestSum, completeFrom int64, lastID uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	list, whole = t.seconds.sums()
-	return list, whole, t.totals.count
+	list, completeFrom = t.perSecond.sums()
+	return list, completeFrom, t.totals.count
 }
 
 // requestSumResponse is the JSON form of a requestSum. The properties that it shares with
 // requestRecord have the same names.
-type toldSum struct {
+type requestSumResponse struct {
 	Time                time.Time
 	DatabaseName        string
 	HTTPMethod          string `json:"HttpMethod"`
@@ -106,26 +106,26 @@ func (h *handler) getTrafficHistory(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	only, now := r.Params.Get("resourceName"), time.Now()
-	list, whole, last := h.traffic.history()
-	from := max(whole, h.startedAt.Unix(), now.Unix()-int64(min(seconds, requestHistorySeconds)))
-	results := []toldSum{}
+	dbName, now := r.Params.Get("resourceName"), time.Now()
+	list, completeFrom, lastID := h.traffic.history()
+	from := max(completeFrom, h.startedAt.Unix(), now.Unix()-int64(min(seconds, requestHistorySeconds)))
+	results := []requestSumResponse{}
 	for _, s := range list {
-		if s.second < from || only != "" && !strings.EqualFold(only, s.database) {
+		if s.second < from || dbName != "" && !strings.EqualFold(dbName, s.database) {
 			continue
 		}
-		told := toldSum{
+		result := requestSumResponse{
 			Time: time.Unix(s.second, 0).UTC(), DatabaseName: s.database, ResponseStatusCode: s.status,
 			Count: s.count, RequestSizeInBytes: s.received, ResponseSizeInBytes: s.sent, ElapsedMilliseconds: web.Milliseconds(s.time),
 		}
 		if s.route != nil {
-			told.HTTPMethod, told.Route = s.route.Method, s.route.Path
+			result.HTTPMethod, result.Route = s.route.Method, s.route.Path
 		}
-		results = append(results, told)
+		results = append(results, result)
 	}
 	return r.JSON(struct {
 		From, To      time.Time
 		LastRequestID uint64 `json:"LastRequestId"`
-		Results       []toldSum
-	}{time.Unix(from, 0).UTC(), now.UTC(), last, results})
+		Results       []requestSumResponse
+	}{time.Unix(from, 0).UTC(), now.UTC(), lastID, results})
 }

@@ -11,23 +11,23 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestTrafficHistory_AddsUpRequests(t *testing.T) {
+func TestTrafficHistory_AggregatesRequests(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(query string, want map[string]int) {
 		t.Helper()
-		var told struct {
+		var resp struct {
 			Results []struct {
 				DatabaseName, Route       string
 				Method                    string `json:"HttpMethod"`
 				ResponseStatusCode, Count int
 			}
 		}
-		if err := json.Unmarshal([]byte(n.Want(http.StatusOK, "GET", "/admin/traffic-history"+query, "").Body), &told); err != nil {
+		if err := json.Unmarshal([]byte(n.Want(http.StatusOK, "GET", "/admin/traffic-history"+query, "").Body), &resp); err != nil {
 			t.Fatal(err)
 		}
 		got := map[string]int{}
-		for _, s := range told.Results {
+		for _, s := range resp.Results {
 			if s.Route != "/admin/databases" && s.Route != "/admin/traffic-history" {
 				got[fmt.Sprintf("%s %s %s %d", s.DatabaseName, s.Method, s.Route, s.ResponseStatusCode)] += s.Count
 			}

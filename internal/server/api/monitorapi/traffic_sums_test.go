@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-func TestRequestHistory_SaysWhatItHasDropped(t *testing.T) {
+func TestRequestHistory_ReportsDroppedSums(t *testing.T) {
 	t.Parallel()
 	h := newRequestHistory()
 	add := func(second int64, statuses ...int) {
@@ -17,16 +17,16 @@ func TestRequestHistory_SaysWhatItHasDropped(t *testing.T) {
 	}
 	add(100, 200, 200)
 	add(99, 200) // a request that acquired the lock late
-	if list, whole := h.sums(); len(list) != 1 || list[0].count != 3 || list[0].second != 100 || whole != 0 {
-		t.Errorf("one second: %+v, complete from %d", list, whole)
+	if list, completeFrom := h.sums(); len(list) != 1 || list[0].count != 3 || list[0].second != 100 || completeFrom != 0 {
+		t.Errorf("one second: %+v, complete from %d", list, completeFrom)
 	}
 	const last = 100 + requestSumsMax
 	for second := int64(101); second <= last; second++ {
 		add(second, 200, 404, 500)
 	}
-	list, whole := h.sums()
-	if want := int64(last - requestSumsMax/3); len(list) != requestSumsMax+3 || whole != want {
-		t.Errorf("%d sums, complete from %d; want %d, from %d", len(list), whole, requestSumsMax+3, want)
+	list, completeFrom := h.sums()
+	if want := int64(last - requestSumsMax/3); len(list) != requestSumsMax+3 || completeFrom != want {
+		t.Errorf("%d sums, complete from %d; want %d, from %d", len(list), completeFrom, requestSumsMax+3, want)
 	}
 }
 

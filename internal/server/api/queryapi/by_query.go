@@ -12,15 +12,15 @@ import (
 )
 
 // byQueryResult is the result of a completed patch or delete by query.
-type changedByQuery struct {
+type byQueryResult struct {
 	Total         int64
 	ShouldPersist bool
-	Details       []changedDocument `json:",omitempty"`
-	Hints         []schema.Hint     `json:",omitempty"`
+	Details       []documentResult `json:",omitempty"`
+	Hints         []schema.Hint    `json:",omitempty"`
 }
 
 // documentResult is the outcome for one document.
-type changedDocument struct {
+type documentResult struct {
 	ID           string `json:"Id"`
 	ChangeVector string
 	Status       string
@@ -65,7 +65,7 @@ func (h *handler) testByQuery(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	t, err := u.Test(r.HTTP.Context(), r.Params.Get("id"))
+	t, err := u.DryRun(r.HTTP.Context(), r.Params.Get("id"))
 	if err != nil {
 		return err
 	}
@@ -111,18 +111,18 @@ func (h *handler) startByQuery(r *web.Request, c *executor.Change, kind string) 
 	if err != nil {
 		return err
 	}
-	if c.PerSecond, err = r.IntParam("maxOpsPerSec", 0); err != nil {
+	if c.DocumentsPerSecond, err = r.IntParam("maxOpsPerSec", 0); err != nil {
 		return err
 	}
 	if text := r.Params.Get("staleTimeout"); text != "" {
-		if c.Within, err = spanText("staleTimeout", text); err != nil {
+		if c.StaleTimeout, err = parseTimeout("staleTimeout", text); err != nil {
 			return err
 		}
 	}
 	return h.env.StartOperation(r, kind, r.QueryText, func(ctx context.Context, report func(any)) (any, error) {
-		var done changedByQuery
+		var result byQueryResult
 		if details {
-			c.Tell = func(d executor.Changed) { done.Details = append(done.Details, changedDocument(d)) }
+			c.OnChanged = func(d executor.ChangeResult) { result.Details = append(result.Details, documentResult(d)) }
 		}
 		total, err := c.Run(ctx, func(p executor.Progress) { report(p) })
 		if stale, ok := errors.AsType[*executor.StaleError](err); ok {
@@ -131,8 +131,8 @@ func (h *handler) startByQuery(r *web.Request, c *executor.Change, kind string) 
 		if err != nil {
 			return nil, err
 		}
-		done.Total, done.Hints = total, c.Hints
-		return done, nil
+		result.Total, result.Hints = total, c.Hints
+		return result, nil
 	})
 }
 

@@ -37,19 +37,19 @@ func (h *handler) getCode(r *web.Request, kind state.CodeKind) error {
 	if err != nil {
 		return err
 	}
-	var own map[string]bool
+	var databaseLevel map[string]bool
 	if d, ok := h.server.Cluster().State().Database(r.DBName); ok {
-		own = d.OwnCode(kind)
+		databaseLevel = d.OwnCode(kind)
 	}
 	type code struct {
 		state.Code
 		ServerWide bool
 	}
-	told := make([]code, len(list))
+	results := make([]code, len(list))
 	for i, c := range list {
-		told[i] = code{c, !own[state.Key(c.Name)]}
+		results[i] = code{c, !databaseLevel[state.Key(c.Name)]}
 	}
-	return r.JSON(map[state.CodeKind][]code{kind: told})
+	return r.JSON(map[state.CodeKind][]code{kind: results})
 }
 
 // postAnalyzerTest returns the terms that an analyzer's code produces for a text.
@@ -64,14 +64,14 @@ func (h *handler) postAnalyzerTest(r *web.Request) error {
 	if len(in.Text) > analyzedBytesMax {
 		return &web.InvalidError{What: "property Text", Value: web.Truncate(in.Text), Want: fmt.Sprintf("at most %d KiB", analyzedBytesMax>>10)}
 	}
-	terms, more, err := index.TryAnalyzer(in.Name, in.Code, in.Text, analyzedTermsMax)
+	terms, truncated, err := index.DryRunAnalyzer(in.Name, in.Code, in.Text, analyzedTermsMax)
 	if err != nil {
 		return err
 	}
 	return r.JSON(struct {
 		Terms     []string
 		Truncated bool
-	}{terms, more})
+	}{terms, truncated})
 }
 
 // putCode stores the analyzers or sorters in the body. If check rejects any of them, it stores

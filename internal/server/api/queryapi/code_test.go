@@ -15,48 +15,48 @@ func TestSorters(t *testing.T) {
 	for i, size := range []string{`"L"`, `"s"`, `"M"`, `"S"`, `null`} {
 		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("%s?id=shirts/%d", apitest.DocsPath, i), `{"Size":`+size+`,"@metadata":{"@collection":"Shirts"}}`)
 	}
-	order := func(want ...string) {
+	wantOrder := func(want ...string) {
 		t.Helper()
 		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shirts order by custom(Size, 'sizes') desc, id()"}`)
 		for i, id := range want {
 			a.WantField(t, id, "Results", i, "@metadata", "@id")
 		}
 	}
-	missing := func() {
+	wantMissing := func() {
 		t.Helper()
 		n.Want(http.StatusInternalServerError, "POST", apitest.QueriesPath, `{"Query":"from Shirts order by custom(Size, 'Sizes')"}`).
 			WantError(t, "SorterDoesNotExistException", "line 1, column 35: sorter 'Sizes' does not exist")
 	}
-	missing()
+	wantMissing()
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/sorters", apitest.SizesSorter)
-	order("shirts/0", "shirts/2", "shirts/1", "shirts/3", "shirts/4")
+	wantOrder("shirts/0", "shirts/2", "shirts/1", "shirts/3", "shirts/4")
 	// Replacing the sorter changes the order, and invalidates the response that clients have
 	// cached.
-	const again = `{"Query":"from Shirts order by custom(Size, 'Sizes')"}`
-	etag := n.Want(http.StatusOK, "POST", apitest.QueriesPath, again).Header.Get("ETag")
-	n.Want(http.StatusNotModified, "POST", apitest.QueriesPath, again, "If-None-Match", etag)
+	const cachedQuery = `{"Query":"from Shirts order by custom(Size, 'Sizes')"}`
+	etag := n.Want(http.StatusOK, "POST", apitest.QueriesPath, cachedQuery).Header.Get("ETag")
+	n.Want(http.StatusNotModified, "POST", apitest.QueriesPath, cachedQuery, "If-None-Match", etag)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/sorters", `{"Sorters":[{"Name":"sizes","Code":"(s) => s === 'm' ? [1, 'x'] : null"}]}`)
-	n.Want(http.StatusOK, "POST", apitest.QueriesPath, again, "If-None-Match", etag)
-	order("shirts/2", "shirts/0")
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath, cachedQuery, "If-None-Match", etag)
+	wantOrder("shirts/2", "shirts/0")
 	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/admin/sorters?name=Sizes", "")
-	missing()
+	wantMissing()
 	// Server-wide sorters work too.
 	n.Want(http.StatusCreated, "PUT", "/admin/sorters", apitest.SizesSorter)
-	order("shirts/0", "shirts/2", "shirts/1", "shirts/3", "shirts/4")
+	wantOrder("shirts/0", "shirts/2", "shirts/1", "shirts/3", "shirts/4")
 	n.Want(http.StatusOK, "GET", "/databases/db1/sorters", "").WantField(t, "Sizes", "Sorters", 0, "Name")
 	n.Want(http.StatusNoContent, "DELETE", "/admin/sorters?name=SIZES", "")
 	if got := n.Want(http.StatusOK, "GET", "/admin/sorters", "").Body; got != `{"Sorters":[]}` {
 		t.Errorf("server-wide sorters after deleting the last one: %s", got)
 	}
 
-	refused := func(code, part string) {
+	wantRejected := func(code, part string) {
 		t.Helper()
 		n.Want(http.StatusInternalServerError, "PUT", "/databases/db1/admin/sorters", fmt.Sprintf(`{"Sorters":[{"Name":"X","Code":%q}]}`, code)).
 			WantError(t, "SorterCompilationException", part)
 	}
-	refused("using Lucene.Net.Search;\npublic class X : FieldComparator { }", "a sorter is a JavaScript function")
-	refused("x => {\n  return (x;\n}", "line 2")
-	refused("5", "this is not a function")
+	wantRejected("using Lucene.Net.Search;\npublic class X : FieldComparator { }", "a sorter is a JavaScript function")
+	wantRejected("x => {\n  return (x;\n}", "line 2")
+	wantRejected("5", "this is not a function")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/sorters", `{"Sorters":[{"Name":"X","Code":"x => x.a.b"},{"Name":"Y","Code":"x => ({})"}]}`)
 	n.Want(http.StatusInternalServerError, "POST", apitest.QueriesPath, `{"Query":"from Shirts order by custom(Size, 'X')"}`).WantError(t, "SorterCompilationException", "script, line 1, column 9")
 	n.Want(http.StatusInternalServerError, "POST", apitest.QueriesPath, `{"Query":"from Shirts order by custom(Size, 'Y')"}`).WantError(t, "SorterCompilationException", "it returned an object")
@@ -68,7 +68,7 @@ func TestAnalyzers(t *testing.T) {
 	const class = `using Lucene.Net.Analysis;\npublic class Folded : Analyzer {\n  public override TokenStream TokenStream(string field, TextReader reader) {\n` +
 		`    return new ASCIIFoldingFilter(new LowerCaseFilter(new WhitespaceTokenizer(reader)));\n  }\n}`
 	const put = `{"Indexes":[{"Name":"I","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"Search","Analyzer":"Folded"}}}]}`
-	finds := func(want float64, words string) {
+	wantMatches := func(want float64, words string) {
 		t.Helper()
 		n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from index 'I' where search(name, '`+words+`')","WaitForNonStaleResults":true}`).WantField(t, want, "TotalResults")
 	}
@@ -76,17 +76,17 @@ func TestAnalyzers(t *testing.T) {
 	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/indexes", put).WantError(t, "IndexCompilationException", "Cannot find analyzer type 'Folded' for field: name")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+class+`"}]}`)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", put)
-	finds(2, "ZOE")
-	finds(1, "angst*")
+	wantMatches(2, "ZOE")
+	wantMatches(1, "angst*")
 	// The index is rebuilt when its analyzer is replaced.
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"folded","Code":"{\"Tokenizer\":\"Whitespace\",\"Filters\":[\"LowerCase\"]}"}]}`)
-	settled(n)
-	finds(1, "ZOE")
+	waitForReplacement(n)
+	wantMatches(1, "ZOE")
 	n.Want(http.StatusOK, "GET", "/databases/db1/analyzers", "").WantField(t, "folded", "Analyzers", 0, "Name")
 
 	// After the analyzer is deleted, the index keeps working until it is reset.
 	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/admin/analyzers?name=Folded", "")
-	finds(1, "zoe")
+	wantMatches(1, "zoe")
 	n.Want(http.StatusOK, "RESET", "/databases/db1/indexes?name=I", "")
 	n.Want(http.StatusOK, "GET", "/databases/db1/indexes/stats?name=I", "").WantField(t, "Error", "Results", 0, "State")
 	errors := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/errors?name=I", "")
@@ -95,28 +95,28 @@ func TestAnalyzers(t *testing.T) {
 	}
 	// A server-wide analyzer with that name makes the index work again.
 	n.Want(http.StatusCreated, "PUT", "/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+class+`"}]}`)
-	settled(n)
-	finds(2, "zoe")
+	waitForReplacement(n)
+	wantMatches(2, "zoe")
 	n.Want(http.StatusOK, "GET", "/admin/analyzers", "").WantField(t, "Folded", "Analyzers", 0, "Name")
 	n.Want(http.StatusNoContent, "DELETE", "/admin/analyzers?name=folded", "")
-	if left := n.Want(http.StatusOK, "GET", "/admin/analyzers", ""); !strings.Contains(left.Body, `"Analyzers":[]`) {
-		t.Errorf("analyzers remain: %s", left.Body)
+	if remaining := n.Want(http.StatusOK, "GET", "/admin/analyzers", ""); !strings.Contains(remaining.Body, `"Analyzers":[]`) {
+		t.Errorf("analyzers remain: %s", remaining.Body)
 	}
 
-	refused := func(code, part string) {
+	wantRejected := func(code, part string) {
 		t.Helper()
 		n.Want(http.StatusInternalServerError, "PUT", "/databases/db1/admin/analyzers", fmt.Sprintf(`{"Analyzers":[{"Name":"X","Code":%q}]}`, code)).
 			WantError(t, "AnalyzerCompilationException", part)
 	}
-	refused(`{"Tokenizer":"Words"}`, "there is no tokenizer")
-	refused("class X : Analyzer {\n TokenStream TokenStream(string f, TextReader r) { return new MyFilter(r); } }", "line 2, column")
+	wantRejected(`{"Tokenizer":"Words"}`, "there is no tokenizer")
+	wantRejected("class X : Analyzer {\n TokenStream TokenStream(string f, TextReader r) { return new MyFilter(r); } }", "line 2, column")
 	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"X"}]}`)
 	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/analyzers", `{}`)
 	n.Want(http.StatusBadRequest, "DELETE", "/databases/db1/admin/analyzers", ``)
 }
 
 // waitForReplacement waits until no side-by-side index is left to replace the only index.
-func settled(n *apitest.Node) {
+func waitForReplacement(n *apitest.Node) {
 	n.T.Helper()
 	for {
 		a := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/stats", "")
@@ -126,7 +126,7 @@ func settled(n *apitest.Node) {
 	}
 }
 
-func TestAnalyzers_TellWhoseTheyAre(t *testing.T) {
+func TestAnalyzers_ReportServerWide(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const recipe = `"Code":"{\"Tokenizer\":\"Letter\"}"`
@@ -138,7 +138,7 @@ func TestAnalyzers_TellWhoseTheyAre(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/admin/analyzers", "").WantField(t, true, "Analyzers", 1, "ServerWide")
 }
 
-func TestAnalyzers_AreTestedOnAText(t *testing.T) {
+func TestAnalyzers_DryRunReturnsTerms(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	try := func(status int, code, text string) apitest.Response {

@@ -28,7 +28,7 @@ func runQuery(n *apitest.Node, text string, headers ...string) apitest.Response 
 }
 
 //nolint:misspell // they are its subject
-func TestHints_NameWhatWasMeant(t *testing.T) {
+func TestHints_SuggestCorrections(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=shops/4",
@@ -85,7 +85,7 @@ func TestHints_NameWhatWasMeant(t *testing.T) {
 	n.Do("POST", apitest.QueriesPath, `{"Query":"from index 'Shops/ByCity' where city = 1"}`).WantError(t, "InvalidQueryException", "did you mean City?")
 }
 
-func TestHints_FollowTheDocuments(t *testing.T) {
+func TestHints_TrackDocumentChanges(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	path := apitest.QueriesPath + "?query=" + url.QueryEscape("from Invoice")

@@ -15,7 +15,7 @@ import (
 
 // Every query terminates, either with results or with an error that names the limit that it
 // exceeded. Other queries are served in the meantime.
-func TestQueries_HostileOnesEndWhileOthersAreAnswered(t *testing.T) {
+func TestQueries_HostileQueriesTerminateWithoutBlockingOthers(t *testing.T) {
 	tiertest.Medium(t)
 	// Not parallel: it loads all cores and measures response times.
 	n := apitest.Start(t)
@@ -38,11 +38,11 @@ func TestQueries_HostileOnesEndWhileOthersAreAnswered(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		began := time.Now()
+		start := time.Now()
 		a := n.Do("POST", apitest.QueriesPath, string(body))
-		t.Logf("%-26s %6d ms, status %d", q.name, time.Since(began).Milliseconds(), a.Status)
-		if want := max(q.status, http.StatusOK); a.Status != want || want != http.StatusOK && !strings.Contains(a.Body, q.says) {
-			t.Errorf("%s: got status %d, want %d and %q: %.300s", q.name, a.Status, want, q.says, a.Body)
+		t.Logf("%-26s %6d ms, status %d", q.name, time.Since(start).Milliseconds(), a.Status)
+		if want := max(q.status, http.StatusOK); a.Status != want || want != http.StatusOK && !strings.Contains(a.Body, q.wantError) {
+			t.Errorf("%s: got status %d, want %d and %q: %.300s", q.name, a.Status, want, q.wantError, a.Body)
 		}
 	}
 	ended.Store(true)
@@ -70,7 +70,7 @@ type hostileQuery struct {
 	params     map[string]any
 	start      int
 	status     int    // expected status; 0 means 200
-	says       string // expected substring of the error
+	wantError  string // expected substring of the error
 }
 
 // hostileQueries returns queries that are expensive, or would be without limits. A hundred thousand
@@ -81,12 +81,12 @@ func hostileQueries() []hostileQuery {
 	for i := range texts {
 		texts[i], numbers[i] = fmt.Sprint("x", i), i+2000
 	}
-	chain := func(n int, term, joint string) string {
+	chain := func(n int, term, sep string) string {
 		terms := make([]string, n)
 		for i := range terms {
 			terms[i] = strings.ReplaceAll(term, "%", fmt.Sprint(i))
 		}
-		return strings.Join(terms, joint)
+		return strings.Join(terms, sep)
 	}
 	words := chain(100_000, "w%", " ")
 	return []hostileQuery{
@@ -101,18 +101,18 @@ func hostileQueries() []hostileQuery {
 		{name: "string suffixes", text: "from Words where endsWith(Name, '1') or endsWith(Name, '2') or regex(Name, '3$')"},
 		{name: "nested repetition", text: "from Words where regex(Name, '^(a+a+)+(a+)+b$')"},
 		{name: "counted repetition", text: "from Words where regex(Name, '(a{1,30}){1,30}b')"},
-		{name: "nested counts", text: "from Words where regex(Name, '((a{1,100}){1,100}){1,100}')", status: http.StatusBadRequest, says: "invalid pattern"},
+		{name: "nested counts", text: "from Words where regex(Name, '((a{1,100}){1,100}){1,100}')", status: http.StatusBadRequest, wantError: "invalid pattern"},
 		{name: "a hundred thousand words", text: "from Words where search(Notes, $p)", params: map[string]any{"p": words}},
 		{name: "all of these words", text: "from Words where search(Notes, $p, and)", params: map[string]any{"p": words}},
 		{name: "a long phrase", text: "from Words where search(Notes, $p)", params: map[string]any{"p": `"` + strings.Repeat("a ", 100_000) + `"`}},
-		{name: "words near each other", text: "from Words where proximity(search(Notes, $p), 1000000)", params: map[string]any{"p": words}, status: http.StatusBadRequest, says: "it can have 1000"},
-		{name: "fuzzy match of a long string", text: "from Words where fuzzy(Name = $p, 0.01)", params: map[string]any{"p": strings.Repeat("a", 1_000_000)}, status: http.StatusBadRequest, says: "it can have 255"},
+		{name: "words near each other", text: "from Words where proximity(search(Notes, $p), 1000000)", params: map[string]any{"p": words}, status: http.StatusBadRequest, wantError: "it can have 1000"},
+		{name: "fuzzy match of a long string", text: "from Words where fuzzy(Name = $p, 0.01)", params: map[string]any{"p": strings.Repeat("a", 1_000_000)}, status: http.StatusBadRequest, wantError: "it can have 255"},
 		{name: "a long chain", text: "from Words where " + chain(100_000, "N=%", " or ")},
 		{name: "a deep page", text: "from Words where N >= 0 order by Name desc, N as long", start: 2_000_000_000},
 		{name: "deep nesting", text: "from Words where " + strings.Repeat("not (", 120) + "N = 1" + strings.Repeat(")", 120)},
-		{name: "deeper nesting", text: "from Words where " + strings.Repeat("(", 100_000) + "N = 1", status: http.StatusRequestEntityTooLarge, says: "nesting exceeds the limit of 128"},
-		{name: "thousands of fields", text: "from Words where " + chain(5000, "F%=1", " or "), status: http.StatusRequestEntityTooLarge, says: "more than 200 fields"},
+		{name: "deeper nesting", text: "from Words where " + strings.Repeat("(", 100_000) + "N = 1", status: http.StatusRequestEntityTooLarge, wantError: "nesting exceeds the limit of 128"},
+		{name: "thousands of fields", text: "from Words where " + chain(5000, "F%=1", " or "), status: http.StatusRequestEntityTooLarge, wantError: "more than 200 fields"},
 		{name: "thousands of orderings", text: "from Words order by " + chain(5000, "N as long", ", ")},
-		{name: "a long field", text: "from Words where " + strings.Repeat("F", 10_000) + " = 1", status: http.StatusRequestEntityTooLarge, says: "a field whose name has 10000 bytes"},
+		{name: "a long field", text: "from Words where " + strings.Repeat("F", 10_000) + " = 1", status: http.StatusRequestEntityTooLarge, wantError: "a field whose name has 10000 bytes"},
 	}
 }

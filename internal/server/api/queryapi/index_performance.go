@@ -40,30 +40,30 @@ type stepPerformance struct {
 // entry with sequence number after.
 func performanceAfter(x index.Listed, after uint64, limit int) indexPerformance {
 	list, lost := x.Batches(after, limit, nil)
-	told := indexPerformance{Name: x.Definition().Name, Lost: lost, Performance: []batchPerformance{}}
+	perf := indexPerformance{Name: x.Definition().Name, Lost: lost, Performance: []batchPerformance{}}
 	for i := range list {
-		told.Performance = append(told.Performance, performanceOf(after+lost+uint64(i)+1, &list[i]))
+		perf.Performance = append(perf.Performance, newBatchPerformance(after+lost+uint64(i)+1, &list[i]))
 	}
-	return told
+	return perf
 }
 
-func performanceOf(id uint64, s *index.BatchStats) batchPerformance {
-	took := web.Milliseconds(s.Ended.Sub(s.Began))
-	told := batchPerformance{
-		ID: id, Batches: s.Batches, Started: s.Began.UTC(), Completed: s.Ended.UTC(), DurationInMs: took, InputCount: s.Mapped, SuccessCount: s.Mapped - s.Failed, FailedCount: s.Failed + s.FailedGroups,
-		OutputCount: s.Rows, RemovedCount: s.Removed, ChangedResults: s.Groups, Size: s.Bytes, EndedBy: s.End.String(),
-		Details: stepPerformance{Name: "Indexing", DurationInMs: took, Operations: []stepPerformance{}},
+func newBatchPerformance(id uint64, s *index.BatchStats) batchPerformance {
+	elapsed := web.Milliseconds(s.Ended.Sub(s.Started))
+	perf := batchPerformance{
+		ID: id, Batches: s.Batches, Started: s.Started.UTC(), Completed: s.Ended.UTC(), DurationInMs: elapsed, InputCount: s.Mapped, SuccessCount: s.Mapped - s.Failed, FailedCount: s.Failed + s.FailedGroups,
+		OutputCount: s.Entries, RemovedCount: s.Removed, ChangedResults: s.Groups, Size: s.Bytes, EndedBy: s.End.String(),
+		Details: stepPerformance{Name: "Indexing", DurationInMs: elapsed, Operations: []stepPerformance{}},
 	}
 	if s.Err != nil {
 		text := s.Err.Error()
-		told.Error = &text
+		perf.Error = &text
 	}
-	for step, took := range s.Steps {
-		if took > 0 {
-			told.Details.Operations = append(told.Details.Operations, stepPerformance{index.Step(step).String(), web.Milliseconds(took), []stepPerformance{}})
+	for step, elapsed := range s.Steps {
+		if elapsed > 0 {
+			perf.Details.Operations = append(perf.Details.Operations, stepPerformance{index.Step(step).String(), web.Milliseconds(elapsed), []stepPerformance{}})
 		}
 	}
-	return told
+	return perf
 }
 
 // getIndexPerformance returns the statistics of the most recent batches of the requested indexes.
@@ -87,28 +87,28 @@ func (h *handler) getIndexPerformance(r *web.Request) error {
 // then each new batch. It includes indexes that are created later.
 func (h *handler) getLiveIndexPerformance(r *web.Request) error {
 	names := slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" })
-	told := map[*index.Index]uint64{}
-	return h.env.ServeFeed(r, &web.Feed{Done: r.DB.Closing(), CloseReason: web.DatabaseClosing, Poll: func(tell web.SendFunc) error {
-		seen := make(map[*index.Index]uint64, len(told)) // rebuilt on each poll, to drop deleted indexes
-		news := []indexPerformance{}
+	lastSent := map[*index.Index]uint64{}
+	return h.env.ServeFeed(r, &web.Feed{Done: r.DB.Closing(), CloseReason: web.DatabaseClosing, Poll: func(send web.SendFunc) error {
+		seen := make(map[*index.Index]uint64, len(lastSent)) // rebuilt on each poll, to drop deleted indexes
+		updates := []indexPerformance{}
 		for _, x := range r.DB.Indexes().All() {
 			if len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, x.Definition().Name) }) {
 				continue
 			}
-			p := performanceAfter(x, told[x.Index], index.HistoryMax)
-			seen[x.Index] = told[x.Index] + p.Lost + uint64(len(p.Performance))
+			p := performanceAfter(x, lastSent[x.Index], index.HistoryMax)
+			seen[x.Index] = lastSent[x.Index] + p.Lost + uint64(len(p.Performance))
 			if len(p.Performance) > 0 {
-				news = append(news, p)
+				updates = append(updates, p)
 			}
 		}
-		told = seen
-		if len(news) == 0 {
+		lastSent = seen
+		if len(updates) == 0 {
 			return nil
 		}
-		text, err := json.Marshal(struct{ Results []indexPerformance }{news})
+		text, err := json.Marshal(struct{ Results []indexPerformance }{updates})
 		if err != nil {
 			return err
 		}
-		return tell(text)
+		return send(text)
 	}})
 }

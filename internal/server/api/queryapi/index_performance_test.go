@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestIndexPerformance_IsToldAndFollowed(t *testing.T) {
+func TestIndexPerformance_IsReportedAndStreamed(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
 	next := n.OpenSocket("/databases/db1/indexes/performance/live?name=users/byname")
@@ -17,20 +17,20 @@ func TestIndexPerformance_IsToldAndFollowed(t *testing.T) {
 	apitest.WaitForIndex(n, "Users/ByName")
 	rows := 0.0
 	for rows < 2 {
-		var told struct {
+		var msg struct {
 			Results []struct {
 				Name        string
 				Performance []struct{ OutputCount float64 }
 			}
 		}
-		if err := json.Unmarshal([]byte(next()), &told); err != nil {
+		if err := json.Unmarshal([]byte(next()), &msg); err != nil {
 			t.Fatal(err)
 		}
-		for _, b := range told.Results[0].Performance {
+		for _, b := range msg.Results[0].Performance {
 			rows += b.OutputCount
 		}
-		if len(told.Results) != 1 || told.Results[0].Name != "Users/ByName" || rows > 2 {
-			t.Fatalf("got %+v", told)
+		if len(msg.Results) != 1 || msg.Results[0].Name != "Users/ByName" || rows > 2 {
+			t.Fatalf("got %+v", msg)
 		}
 	}
 	a := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/performance?name=Users/ByName", "")

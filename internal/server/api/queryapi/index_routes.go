@@ -8,33 +8,33 @@ import (
 
 func (h *handler) indexRoutes() []web.Route {
 	name := openapi.Param{"name!", "string", "the name of an index, in any case"}
-	one := openapi.Param{"name", "string", "index name (default: all)"}
-	some := openapi.Param{"name", "string[]", "index names (default: all)"}
-	wide := openapi.Param{"clusterWide", "bool", "accepted: what is decided holds for all nodes"}
-	put := []string{"{Indexes: IndexDefinition[]}"}
-	made := []string{"201 {Results: {Index: string, RaftCommandIndex: int}[]}"}
+	optionalName := openapi.Param{"name", "string", "index name (default: all)"}
+	names := openapi.Param{"name", "string[]", "index names (default: all)"}
+	clusterWide := openapi.Param{"clusterWide", "bool", "accepted: what is decided holds for all nodes"}
+	putBodies := []string{"{Indexes: IndexDefinition[]}"}
+	putResponses := []string{"201 {Results: {Index: string, RaftCommandIndex: int}[]}"}
 	return web.InGroup("Indexes", []web.Route{
 		{
 			Method: "PUT", Path: "/databases/{db}/indexes", Permission: access.WriteDatabase,
 			Handler:   h.putIndexes,
 			Summary:   "Creates or updates indexes.",
 			Query:     []openapi.Param{web.RequestIDParam},
-			Bodies:    put,
-			Responses: made,
+			Bodies:    putBodies,
+			Responses: putResponses,
 		},
 		{
 			Method: "PUT", Path: "/databases/{db}/admin/indexes", Permission: access.AdminDatabase,
 			Handler:   h.putIndexes,
 			Summary:   "Creates or updates indexes. Requires the permission that C# definitions need in RavenDB.",
 			Query:     []openapi.Param{web.RequestIDParam},
-			Bodies:    put,
-			Responses: made,
+			Bodies:    putBodies,
+			Responses: putResponses,
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/indexes", Permission: access.ReadDatabase,
 			Handler:   h.getIndexes,
 			Summary:   "Returns one index definition or all of them.",
-			Query:     []openapi.Param{one, web.StartParam, web.PageSizeParam, {"namesOnly", "bool", "answer with names alone"}},
+			Query:     []openapi.Param{optionalName, web.StartParam, web.PageSizeParam, {"namesOnly", "bool", "answer with names alone"}},
 			Responses: []string{"200 {Results: (IndexDefinition | string)[]}", "404"},
 		},
 		{
@@ -85,28 +85,28 @@ func (h *handler) indexRoutes() []web.Route {
 			Method: "POST", Path: "/databases/{db}/admin/indexes/stop", Permission: access.AdminDatabase,
 			Handler:   h.postStopIndexes,
 			Summary:   "Pauses one index or all indexes until the database reloads.",
-			Query:     []openapi.Param{one},
+			Query:     []openapi.Param{optionalName},
 			Responses: []string{"204"},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/indexes/start", Permission: access.AdminDatabase,
 			Handler:   h.postStartIndexes,
 			Summary:   "Resumes one index or all indexes.",
-			Query:     []openapi.Param{one},
+			Query:     []openapi.Param{optionalName},
 			Responses: []string{"204"},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/indexes/disable", Permission: access.AdminDatabase,
 			Handler:   h.postDisableIndex,
 			Summary:   "Disables an index.",
-			Query:     []openapi.Param{name, wide, web.RequestIDParam},
+			Query:     []openapi.Param{name, clusterWide, web.RequestIDParam},
 			Responses: []string{"204"},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/indexes/enable", Permission: access.AdminDatabase,
 			Handler:   h.postEnableIndex,
 			Summary:   "Enables an index.",
-			Query:     []openapi.Param{name, wide, web.RequestIDParam},
+			Query:     []openapi.Param{name, clusterWide, web.RequestIDParam},
 			Responses: []string{"204"},
 		},
 		{
@@ -119,35 +119,35 @@ func (h *handler) indexRoutes() []web.Route {
 			Method: "GET", Path: "/databases/{db}/indexes/stats", Permission: access.ReadDatabase,
 			Handler:   h.getIndexStats,
 			Summary:   "Returns statistics of one index or of all indexes.",
-			Query:     []openapi.Param{some},
+			Query:     []openapi.Param{names},
 			Responses: []string{"200 {Results: IndexStats[]}", "404"},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/indexes/errors", Permission: access.ReadDatabase,
 			Handler:   h.getIndexErrors,
 			Summary:   "Lists recent indexing errors.",
-			Query:     []openapi.Param{some},
+			Query:     []openapi.Param{names},
 			Responses: []string{`200 {Results: {Name: string, Errors: IndexError[]}[]}`, "404"},
 		},
 		{
 			Method: "DELETE", Path: "/databases/{db}/indexes/errors", Permission: access.WriteDatabase,
 			Handler:   h.deleteIndexErrors,
 			Summary:   "Clears the indexing errors.",
-			Query:     []openapi.Param{some},
+			Query:     []openapi.Param{names},
 			Responses: []string{"204"},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/indexes/performance", Permission: access.ReadDatabase,
 			Handler:   h.getIndexPerformance,
 			Summary:   "Returns performance data of recent indexing batches.",
-			Query:     []openapi.Param{some},
+			Query:     []openapi.Param{names},
 			Responses: []string{"200 {Results: IndexPerformance[]}", "404"},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/indexes/performance/live", Permission: access.ReadDatabase,
 			Handler:   h.getLiveIndexPerformance,
 			Summary:   "The same on a WebSocket, as it comes.",
-			Query:     []openapi.Param{some},
+			Query:     []openapi.Param{names},
 			Responses: []string{"101", "400 text/plain string"},
 		},
 		{

@@ -11,16 +11,16 @@ import (
 )
 
 // dryRunRequest is a request to test an index definition on a sample of documents.
-type trialRequest struct {
+type dryRunRequest struct {
 	definition *index.Definition
-	of         index.Sample
+	sample     index.Sample
 	query      *executor.Query // nil if the request has no query
 }
 
 // postIndexTest builds a temporary index from a sample of documents and returns its contents.
 // Nothing is stored.
 func (h *handler) postIndexTest(r *web.Request) error {
-	in, err := h.trialInBody(r)
+	in, err := h.readDryRunRequest(r)
 	if err != nil {
 		return err
 	}
@@ -28,13 +28,13 @@ func (h *handler) postIndexTest(r *web.Request) error {
 	if err := set.Check(in.definition); err != nil {
 		return &dbdef.CompileError{Name: in.definition.Name, Cause: err}
 	}
-	return set.Try(r.HTTP.Context(), in.definition, in.of, func(t *index.Trial) error {
-		if err := writeTrial(r, t); err != nil || in.query == nil {
+	return set.DryRun(r.HTTP.Context(), in.definition, in.sample, func(t *index.DryRun) error {
+		if err := writeDryRun(r, t); err != nil || in.query == nil {
 			r.Str(`,"QueryResults":null}`)
 			return err
 		}
 		r.Str(`,"QueryResults":`)
-		if err := h.queryTrial(r, t, in.query); err != nil {
+		if err := h.queryDryRun(r, t, in.query); err != nil {
 			return err
 		}
 		r.Str(`}`)
@@ -42,7 +42,7 @@ func (h *handler) postIndexTest(r *web.Request) error {
 	})
 }
 
-func (h *handler) trialInBody(r *web.Request) (in trialRequest, err error) {
+func (h *handler) readDryRunRequest(r *web.Request) (in dryRunRequest, err error) {
 	body, err := r.ReadObject()
 	if err != nil {
 		return in, err
@@ -54,33 +54,33 @@ func (h *handler) trialInBody(r *web.Request) (in trialRequest, err error) {
 	if in.definition, err = index.ParseDefinition(definition.AppendJSON(nil)); err != nil {
 		return in, err
 	}
-	if in.of.Count, err = web.IntField(body, "Documents", trialDocuments); err != nil {
+	if in.sample.Count, err = web.IntField(body, "Documents", dryRunDocumentsDefault); err != nil {
 		return in, err
 	}
-	if in.of.IDs, err = web.StringsField(body, "Ids"); err != nil {
+	if in.sample.IDs, err = web.StringsField(body, "Ids"); err != nil {
 		return in, err
 	}
-	if asked, err := web.StringField(body, "Query"); asked == "" || err != nil {
+	if req, err := web.StringField(body, "Query"); req == "" || err != nil {
 		return in, err
 	}
-	asked, err := readQuery(body)
+	req, err := readQuery(body)
 	if err != nil {
 		return in, err
 	}
-	if in.query, err = PlanQuery(h.env, r, asked); err == nil && !strings.EqualFold(in.query.Plan.Index(), in.definition.Name) {
-		err = &web.InvalidError{What: "property Query", Value: asked.Text, Want: "a query of the index that is tested: from index '" + in.definition.Name + "'"}
+	if in.query, err = PlanQuery(h.env, r, req); err == nil && !strings.EqualFold(in.query.Plan.Index(), in.definition.Name) {
+		err = &web.InvalidError{What: "property Query", Value: req.Text, Want: "a query of the index that is tested: from index '" + in.definition.Name + "'"}
 	}
 	return in, err
 }
 
 // writeDryRun appends the results of the maps and the reduce as a JSON object, without the closing
 // brace.
-func writeTrial(r *web.Request, t *index.Trial) error {
+func writeDryRun(r *web.Request, t *index.DryRun) error {
 	r.IntField(`{"Documents":`, int64(t.Documents))
 	r.Str(`,"EndedBy":`)
 	r.Quote(t.End.String())
 	r.Str(`,"Fields":`)
-	if err := r.JSON(t.Names); err != nil {
+	if err := r.JSON(t.FieldNames); err != nil {
 		return err
 	}
 	r.Str(`,"MapResults":[`)
@@ -89,24 +89,24 @@ func writeTrial(r *web.Request, t *index.Trial) error {
 		r.Str(`{"Document":`)
 		r.Quote(d.ID)
 		r.Str(`,"Rows":`)
-		writeList(r.Response, d.Rows)
+		writeRawArray(r.Response, d.Entries)
 		r.Str(`}`)
 	}
 	r.Str(`],"ReduceResults":`)
-	if t.HasGroups() {
-		writeList(r.Response, t.Reduced)
+	if t.IsMapReduce() {
+		writeRawArray(r.Response, t.Reduced)
 	} else {
 		r.Str(`null`)
 	}
 	r.Str(`,"AllReduceResults":`)
-	r.Bool(t.AllShown)
+	r.Bool(t.AllReduced)
 	r.Str(`,"Errors":`)
 	writeFailures(r.Response, t.Failures)
 	return nil
 }
 
 // writeRawArray appends a JSON array of already encoded values.
-func writeList(r *web.Response, texts [][]byte) {
+func writeRawArray(r *web.Response, texts [][]byte) {
 	r.Str(`[`)
 	for i, text := range texts {
 		r.Comma(i)
@@ -117,18 +117,18 @@ func writeList(r *web.Response, texts [][]byte) {
 
 // queryDryRun runs the query of a dryRunRequest against the temporary index, and appends its
 // result.
-func (h *handler) queryTrial(r *web.Request, t *index.Trial, q *executor.Query) error {
-	begun := h.now()
-	q.Source.Index = executor.Given(t.Reading)
-	return viewQueried(r, q, func(v executor.View) error {
+func (h *handler) queryDryRun(r *web.Request, t *index.DryRun, q *executor.Query) error {
+	start := h.now()
+	q.Source.Index = executor.BorrowIndexSnapshot(t.Snapshot)
+	return withQueryView(r, q, func(v executor.View) error {
 		result, err := v.Run()
 		if err != nil {
 			return err
 		}
-		if err := h.queryResult(r, v.Tx, result, false, begun); err != nil {
+		if err := h.writeQueryResult(r, v.Tx, result, false, start); err != nil {
 			return err
 		}
-		r.Buf = result.AppendTold(r.Buf)
+		r.Buf = result.AppendSearchExtras(r.Buf)
 		r.Str(`}`)
 		return nil
 	})

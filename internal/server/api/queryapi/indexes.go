@@ -18,7 +18,7 @@ func (h *handler) putIndexes(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	decided, err := dbdef.SaveIndexes(h.env, r, list)
+	raftIndex, err := dbdef.SaveIndexes(h.env, r, list)
 	if err != nil {
 		return err
 	}
@@ -30,7 +30,7 @@ func (h *handler) putIndexes(r *web.Request) error {
 		}
 		r.Str(`{"Index":`)
 		r.Quote(d.Name)
-		r.IntField(`,"RaftCommandIndex":`, int64(decided))
+		r.IntField(`,"RaftCommandIndex":`, int64(raftIndex))
 		r.Str(`}`)
 	}
 	r.Str(`]}`)
@@ -55,7 +55,7 @@ func (h *handler) getIndexes(r *web.Request) error {
 	list := r.DB.Indexes().All()
 	if name := r.Params.Get("name"); name != "" {
 		var err error
-		if list, err = r.DB.Indexes().Named([]string{name}); err != nil {
+		if list, err = r.DB.Indexes().ByNames([]string{name}); err != nil {
 			return err
 		}
 	}
@@ -72,7 +72,7 @@ func (h *handler) getIndexes(r *web.Request) error {
 		if d := x.Definition(); namesOnly {
 			r.Quote(d.Name)
 		} else {
-			r.Raw(d.Shown())
+			r.Raw(d.ClientJSON())
 		}
 	}
 	r.Str(`]}`)
@@ -114,7 +114,7 @@ func (h *handler) resetIndex(r *web.Request) error {
 	switch mode := r.Params.Get("mode"); strings.ToLower(mode) {
 	case "", "inplace":
 	case "sidebyside":
-		reset = r.DB.Indexes().ResetBeside
+		reset = r.DB.Indexes().ResetSideBySide
 	default:
 		return &web.InvalidError{What: "parameter mode", Value: mode, Want: "InPlace or SideBySide"}
 	}
@@ -138,9 +138,9 @@ func (h *handler) postIndexChanged(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	have, _, err := r.DB.Indexes().Wanted(d.Name)
+	existing, _, err := r.DB.Indexes().DesiredDefinition(d.Name)
 	r.Str(`{"Changed":`)
-	r.Bool(err != nil || have == nil || !have.Equal(d))
+	r.Bool(err != nil || existing == nil || !existing.Equal(d))
 	r.Str(`}`)
 	return nil
 }

@@ -19,7 +19,7 @@ func (h *handler) postIndexLock(r *web.Request) error {
 	if err := r.DecodeBody(&in, "an object with IndexNames and Mode"); err != nil {
 		return err
 	}
-	return h.changeDefinitions(r, in.IndexNames, func(d *index.Definition) { d.LockMode = in.Mode }, func(a *index.Automatic) error {
+	return h.changeDefinitions(r, in.IndexNames, func(d *index.Definition) { d.LockMode = in.Mode }, func(a *index.AutoDefinition) error {
 		return &web.InvalidError{What: "property IndexNames", Value: a.Name, Want: "names of indexes other than auto-indexes"}
 	})
 }
@@ -33,7 +33,7 @@ func (h *handler) postIndexPriority(r *web.Request) error {
 	if err := r.DecodeBody(&in, "an object with IndexNames and Priority"); err != nil {
 		return err
 	}
-	return h.changeDefinitions(r, in.IndexNames, func(d *index.Definition) { d.Priority = in.Priority }, func(a *index.Automatic) error {
+	return h.changeDefinitions(r, in.IndexNames, func(d *index.Definition) { d.Priority = in.Priority }, func(a *index.AutoDefinition) error {
 		a.Priority = in.Priority
 		return nil
 	})
@@ -55,7 +55,7 @@ func (h *handler) setIndexState(r *web.Request, state index.State) error {
 	if _, err := r.BoolParam("clusterWide"); err != nil { // only validated: the change is always cluster-wide
 		return err
 	}
-	return h.changeDefinitions(r, []string{name}, func(d *index.Definition) { d.State = state }, func(a *index.Automatic) error {
+	return h.changeDefinitions(r, []string{name}, func(d *index.Definition) { d.State = state }, func(a *index.AutoDefinition) error {
 		a.State = state
 		return nil
 	})
@@ -64,7 +64,7 @@ func (h *handler) setIndexState(r *web.Request, state index.State) error {
 // changeDefinitions modifies the definitions of the named indexes in one cluster command. It calls
 // change for static indexes and changeAutomatic for auto-indexes. The configuration lock serializes
 // such requests on this node.
-func (h *handler) changeDefinitions(r *web.Request, names []string, change func(*index.Definition), changeAutomatic func(*index.Automatic) error) error {
+func (h *handler) changeDefinitions(r *web.Request, names []string, change func(*index.Definition), changeAutomatic func(*index.AutoDefinition) error) error {
 	if len(names) == 0 {
 		return &web.InvalidError{What: "property IndexNames", Want: "at least one name"}
 	}
@@ -75,7 +75,7 @@ func (h *handler) changeDefinitions(r *web.Request, names []string, change func(
 	var static []*index.Definition
 	automatic := map[string]json.RawMessage{}
 	for _, name := range names {
-		d, a, err := r.DB.Indexes().Wanted(name)
+		d, a, err := r.DB.Indexes().DesiredDefinition(name)
 		if err != nil {
 			return dbdef.MapMissingIndex(err)
 		}
@@ -89,17 +89,17 @@ func (h *handler) changeDefinitions(r *web.Request, names []string, change func(
 		}
 		changed := *d
 		change(&changed)
-		again, err := index.ParseDefinition(changed.JSON()) // rejects an unknown lock mode or priority
+		parsed, err := index.ParseDefinition(changed.JSON()) // rejects an unknown lock mode or priority
 		if err != nil {
 			return err
 		}
-		static = append(static, again)
+		static = append(static, parsed)
 	}
 	text, err := json.Marshal(automatic)
 	if err != nil {
 		return err
 	}
-	if _, err := dbdef.ProposeIndexes(h.env, r, state.PutIndexes{Static: index.Members(static), Automatic: text}); err != nil {
+	if _, err := dbdef.ProposeIndexes(h.env, r, state.PutIndexes{Static: index.DefinitionsJSON(static), Automatic: text}); err != nil {
 		return err
 	}
 	r.NoContent()
@@ -108,17 +108,17 @@ func (h *handler) changeDefinitions(r *web.Request, names []string, change func(
 
 // postStopIndexes pauses one index, or all, on this node.
 func (h *handler) postStopIndexes(r *web.Request) error {
-	return pauseIndexes(r, (*index.Index).Pause, (*index.Set).Pause)
+	return applyToIndexes(r, (*index.Index).Pause, (*index.Set).Pause)
 }
 
 // postStartIndexes resumes one index, or all, on this node.
 func (h *handler) postStartIndexes(r *web.Request) error {
-	return pauseIndexes(r, (*index.Index).Resume, (*index.Set).Resume)
+	return applyToIndexes(r, (*index.Index).Resume, (*index.Set).Resume)
 }
 
 // applyToIndexes calls one with the index in the parameter "name", or all with the database's index
 // set if the parameter is absent.
-func pauseIndexes(r *web.Request, one func(*index.Index), all func(*index.Set)) error {
+func applyToIndexes(r *web.Request, one func(*index.Index), all func(*index.Set)) error {
 	name := r.Params.Get("name")
 	if name == "" {
 		all(r.DB.Indexes())

@@ -34,7 +34,7 @@ func (h *handler) getIndexStatus(r *web.Request) error {
 
 // namedIndexes returns the indexes in the "name" parameters, or all indexes if there are none.
 func namedIndexes(r *web.Request) ([]index.Listed, error) {
-	return r.DB.Indexes().Named(slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" }))
+	return r.DB.Indexes().ByNames(slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" }))
 }
 
 // getIndexStats returns the statistics of the requested indexes, by default of all.
@@ -67,39 +67,39 @@ func writeIndexStats(r *web.Response, s *index.Stats, status string) {
 	r.IntField(`,"MapErrors":`, s.Failures)
 	r.Str(`,"MapReferenceAttempts":null,"MapReferenceSuccesses":null,"MapReferenceErrors":null`)
 	if s.Type.Reduces() {
-		r.IntField(`,"ReduceAttempts":`, s.Reduced)
-		r.IntField(`,"ReduceSuccesses":`, s.Reduced-s.Unreduced)
-		r.IntField(`,"ReduceErrors":`, s.Unreduced)
+		r.IntField(`,"ReduceAttempts":`, s.ReduceAttempts)
+		r.IntField(`,"ReduceSuccesses":`, s.ReduceAttempts-s.ReduceFailures)
+		r.IntField(`,"ReduceErrors":`, s.ReduceFailures)
 	} else {
 		r.Str(`,"ReduceAttempts":null,"ReduceSuccesses":null,"ReduceErrors":null`)
 	}
-	writeTextOrNull(r, `,"ReduceOutputCollection":`, d.OutputReduceToCollection)
-	writeTextOrNull(r, `,"ReduceOutputReferencePattern":`, d.PatternForOutputReduceToCollectionReferences)
-	writeTextOrNull(r, `,"PatternReferencesCollectionName":`, d.PatternReferencesCollectionName)
+	writeStringOrNull(r, `,"ReduceOutputCollection":`, d.OutputReduceToCollection)
+	writeStringOrNull(r, `,"ReduceOutputReferencePattern":`, d.PatternForOutputReduceToCollectionReferences)
+	writeStringOrNull(r, `,"PatternReferencesCollectionName":`, d.PatternReferencesCollectionName)
 	r.Str(`,"MappedPerSecondRate":`)
 	r.Buf = strconv.AppendFloat(r.Buf, s.MappedPerSecond, 'f', 2, 64)
 	r.Str(`,"ReducedPerSecondRate":0`)
-	r.IntField(`,"MaxNumberOfOutputsPerDocument":`, s.RowsPerDocument)
+	r.IntField(`,"MaxNumberOfOutputsPerDocument":`, s.MaxEntriesPerDocument)
 	r.Str(`,"Collections":{`)
 	for i, c := range s.Collections {
 		if i > 0 {
 			r.Str(`,`)
 		}
 		r.Quote(c.Name)
-		r.IntField(`:{"LastProcessedDocumentEtag":`, c.Written)
-		r.IntField(`,"LastProcessedTombstoneEtag":`, c.Gone)
-		r.IntField(`,"DocumentLag":`, c.WrittenLag)
-		r.IntField(`,"TombstoneLag":`, c.GoneLag)
+		r.IntField(`:{"LastProcessedDocumentEtag":`, c.DocumentEtag)
+		r.IntField(`,"LastProcessedTombstoneEtag":`, c.TombstoneEtag)
+		r.IntField(`,"DocumentLag":`, c.DocumentLag)
+		r.IntField(`,"TombstoneLag":`, c.TombstoneLag)
 		r.Str(`}`)
 	}
 	r.Str(`}`)
 	r.TimeField(`,"LastQueryingTime":`, s.QueriedAt)
 	render.IndexState(r, s)
-	r.TimeField(`,"CreatedTimestamp":`, s.Begun)
+	r.TimeField(`,"CreatedTimestamp":`, s.CreatedAt)
 	r.Str(`,"SearchEngineType":"Corax","Status":`)
 	r.Quote(status)
 	r.IntField(`,"EntriesCount":`, int64(s.Entries))
-	r.IntField(`,"ErrorsCount":`, int64(s.Listed))
+	r.IntField(`,"ErrorsCount":`, int64(s.StoredFailures))
 	r.Str(`,"IsTestIndex":false,"Stale":`)
 	r.Bool(s.Stale)
 	r.Str(`}`)
@@ -107,7 +107,7 @@ func writeIndexStats(r *web.Response, s *index.Stats, status string) {
 
 // writeStringOrNull appends name, which includes its JSON punctuation, and value. It appends null
 // for an empty value.
-func writeTextOrNull(r *web.Response, name, value string) {
+func writeStringOrNull(r *web.Response, name, value string) {
 	r.Str(name)
 	if value == "" {
 		r.Str(`null`)
@@ -146,7 +146,7 @@ func writeFailures(r *web.Response, list []index.Failure) {
 	for i, f := range list {
 		r.Comma(i)
 		r.TimeField(`{"Timestamp":`, f.Timestamp)
-		writeTextOrNull(r, `,"Document":`, f.Document)
+		writeStringOrNull(r, `,"Document":`, f.Document)
 		r.Str(`,"Action":`)
 		r.Quote(f.Action)
 		r.Str(`,"Error":`)
@@ -163,7 +163,7 @@ func (h *handler) deleteIndexErrors(r *web.Request) error {
 		return dbdef.MapMissingIndex(err)
 	}
 	for _, x := range list {
-		if err := x.ForgetFailures(); err != nil {
+		if err := x.ClearFailures(); err != nil {
 			return err
 		}
 	}
@@ -189,36 +189,36 @@ func (h *handler) getIndexTerms(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	reading, err := x.Read()
+	snapshot, err := x.OpenSnapshot()
 	if err != nil {
 		return err
 	}
-	defer reading.Close()
+	defer snapshot.Close()
 	r.Str(`{"Terms":[`)
-	if err := writeTerms(r, reading.Rows, field, min(size, termsMax)); err != nil {
+	if err := writeTerms(r, snapshot.Reader, field, min(size, termsMax)); err != nil {
 		return err
 	}
-	r.IntField(`],"ResultEtag":`, reading.Etag)
+	r.IntField(`],"ResultEtag":`, snapshot.Etag)
 	r.Str(`,"IndexName":`)
-	r.Quote(reading.Name)
+	r.Quote(snapshot.Name)
 	r.Str(`}`)
 	return nil
 }
 
 // isArraySuffix ends the name of a pseudo-field that clients know: "X_IsArray" has the term "true"
 // if field X contains arrays.
-const arraysMarker = "_IsArray"
+const isArraySuffix = "_IsArray"
 
 // writeTerms appends at most limit terms of field, separated by commas.
-func writeTerms(r *web.Request, rows *inverted.Reader, field string, most int) error {
+func writeTerms(r *web.Request, rows *inverted.Reader, field string, limit int) error {
 	n := 0
-	if most == 0 {
+	if limit == 0 {
 		return nil
 	}
-	if of, ok := strings.CutSuffix(field, arraysMarker); ok {
-		known, err := rows.Field(field)
-		if err == nil && known == nil {
-			if known, err = rows.Field(of); known != nil && known.Arrays && r.Params.Get("fromValue") == "" {
+	if baseField, ok := strings.CutSuffix(field, isArraySuffix); ok {
+		info, err := rows.Field(field)
+		if err == nil && info == nil {
+			if info, err = rows.Field(baseField); info != nil && info.Arrays && r.Params.Get("fromValue") == "" {
 				r.Str(`"true"`)
 			}
 			return err
@@ -232,7 +232,7 @@ func writeTerms(r *web.Request, rows *inverted.Reader, field string, most int) e
 			r.Str(`,`)
 		}
 		r.Quote(term.Text)
-		if n == most {
+		if n == limit {
 			break
 		}
 	}

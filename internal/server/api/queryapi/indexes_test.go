@@ -49,63 +49,63 @@ func TestIndexes_PutReadAndDelete(t *testing.T) {
 
 // A query on a field that the index cannot have fails, even before the index has entries. Dynamic
 // fields, whose names come from documents, cannot be checked in advance.
-func TestIndexes_FieldsThatAreNotThere(t *testing.T) {
+func TestIndexes_RejectQueriesOnUnknownFields(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	open := `{"Name":"Open","Maps":["from u in docs.Users select new { u.name, _ = CreateField(u.kind, 1) }"]}`
-	kept := `{"Name":"Kept","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"No","Storage":"Yes"}}}`
-	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`,`+open+`,`+kept+`]}`)
-	refused := func(query, want string) {
+	dynamic := `{"Name":"Open","Maps":["from u in docs.Users select new { u.name, _ = CreateField(u.kind, 1) }"]}`
+	storedOnly := `{"Name":"Kept","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"No","Storage":"Yes"}}}`
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`,`+dynamic+`,`+storedOnly+`]}`)
+	wantRejected := func(query, want string) {
 		t.Helper()
 		if got := n.Want(http.StatusBadRequest, "POST", "/databases/db1/queries", fmt.Sprintf(`{"Query":%q}`, query)); !strings.Contains(got.Body, want) {
 			t.Errorf("%s: got %s, want an error with %q", query, got.Body, want)
 		}
 	}
-	answered := func(query string) {
+	wantOK := func(query string) {
 		t.Helper()
 		n.Want(http.StatusOK, "POST", "/databases/db1/queries", fmt.Sprintf(`{"Query":%q}`, query))
 	}
 	for range 2 {
-		refused("from index 'Users/ByName' where title = 'Ada'", "line 1, column 33: index Users/ByName has no field title")
-		refused("from index 'Users/ByName' order by age", "^\\navailable fields: name, Double")
-		answered("from index 'Users/ByName' as u where u.name = 'Ada' and id() != 'x' order by Double as long, id()")
-		answered("from index 'Users/ByName' select facet(name, sum(count)), facet(count < 5), facet(count)")
-		answered("from index 'Open' where Anything = 1")
+		wantRejected("from index 'Users/ByName' where title = 'Ada'", "line 1, column 33: index Users/ByName has no field title")
+		wantRejected("from index 'Users/ByName' order by age", "^\\navailable fields: name, Double")
+		wantOK("from index 'Users/ByName' as u where u.name = 'Ada' and id() != 'x' order by Double as long, id()")
+		wantOK("from index 'Users/ByName' select facet(name, sum(count)), facet(count < 5), facet(count)")
+		wantOK("from index 'Open' where Anything = 1")
 		apitest.PutUsers(n, "Ada")
 		apitest.WaitForIndex(n, "Users/ByName")
 	}
 	apitest.WaitForIndex(n, "Kept")
-	refused("from index 'Kept' where name = 'Ada'", "line 1, column 25: index Kept only stores field name")
-	answered("from index 'Kept' select name")
+	wantRejected("from index 'Kept' where name = 'Ada'", "line 1, column 25: index Kept only stores field name")
+	wantOK("from index 'Kept' select name")
 }
 
 func TestIndexes_States(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`,`+strings.Replace(apitest.UsersByName, "ByName", "Other", 1)+`]}`)
-	status := func(all, byName, other string) {
+	wantStatus := func(all, byName, other string) {
 		t.Helper()
 		a := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/status", "")
 		a.WantField(t, all, "Status")
 		a.WantField(t, byName, "Indexes", 0, "Status")
 		a.WantField(t, other, "Indexes", 1, "Status")
 	}
-	act := func(what string) {
+	post := func(action string) {
 		t.Helper()
-		n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/"+what, "")
+		n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/"+action, "")
 	}
-	status("Running", "Running", "Running")
-	act("stop")
-	status("Paused", "Paused", "Paused")
-	act("start")
-	act("stop?name=Users/Other")
-	status("Running", "Running", "Paused")
-	act("start?name=Users/Other")
-	act("disable?name=Users/ByName&clusterWide=true")
-	status("Running", "Disabled", "Running")
+	wantStatus("Running", "Running", "Running")
+	post("stop")
+	wantStatus("Paused", "Paused", "Paused")
+	post("start")
+	post("stop?name=Users/Other")
+	wantStatus("Running", "Running", "Paused")
+	post("start?name=Users/Other")
+	post("disable?name=Users/ByName&clusterWide=true")
+	wantStatus("Running", "Disabled", "Running")
 	apitest.PutUsers(n, "Ada")
 	n.Want(http.StatusOK, "GET", "/databases/db1/indexes/stats?name=Users/ByName", "").WantField(t, true, "Results", 0, "Stale")
-	act("enable?name=Users/ByName")
+	post("enable?name=Users/ByName")
 	apitest.WaitForIndex(n, "Users/ByName")
 
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/indexes/set-priority", `{"IndexNames":["Users/ByName"],"Priority":"High"}`)
@@ -125,7 +125,7 @@ func TestIndexes_States(t *testing.T) {
 		WantField(t, "Raven.Client.Exceptions.Documents.Indexes.IndexDoesNotExistException", "Type")
 }
 
-func TestIndexes_ChangedDefinitionTakesThePlaceOfTheOld(t *testing.T) {
+func TestIndexes_ChangedDefinitionReplacesOldIndex(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	apitest.PutUsers(n, "Ada", "Bob")
@@ -139,7 +139,7 @@ func TestIndexes_ChangedDefinitionTakesThePlaceOfTheOld(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/indexes/terms?name=Users/ByName&field=Double", "").WantField(t, "3", "Terms", 1)
 }
 
-func TestIndexes_BatchesWaitForThem(t *testing.T) {
+func TestIndexes_BatchWaitsForIndexing(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
@@ -179,7 +179,7 @@ func TestIndexes_ErrorsAreListed(t *testing.T) {
 	}
 }
 
-func TestIndexes_RefuseWhatCannotRun(t *testing.T) {
+func TestIndexes_RejectInvalidDefinitions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(definition, want string) {

@@ -10,13 +10,13 @@ const (
 
 // dryRunDocumentsDefault is the number of documents on which an index definition is tested, unless
 // the request specifies one.
-const trialDocuments = 100
+const dryRunDocumentsDefault = 100
 
 // mapReduceResultsMax limits the reduce results in one response, and mapReduceBytesMax limits the
 // size of each value shown. Both are small because the output is for people to read.
 const (
-	mapReduceResults  = 100
-	mapReduceBytesMax = 4 << 10
+	mapReduceResultsMax = 100
+	mapReduceBytesMax   = 4 << 10
 )
 
 // termsMax limits the terms of a field in one response.

@@ -20,30 +20,30 @@ func (h *handler) getMapReduce(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	reading, err := x.Read()
+	snapshot, err := x.OpenSnapshot()
 	if err != nil {
 		return err
 	}
-	defer reading.Close()
-	if !reading.HasGroups() {
+	defer snapshot.Close()
+	if !snapshot.IsMapReduce() {
 		return &web.InvalidError{What: "parameter name", Value: name, Want: "a map-reduce index"}
 	}
-	ways, err := writeTreePaths(r, reading.Guide())
+	paths, err := findTreePaths(r, snapshot.Inspector())
 	if err != nil {
 		return err
 	}
-	if err := r.View(func(tx *storage.ReadTx) error { return restoreCasing(tx, r.DB.Store().Documents(), ways) }); err != nil {
+	if err := r.View(func(tx *storage.ReadTx) error { return restoreCasing(tx, r.DB.Store().Documents(), paths) }); err != nil {
 		return err
 	}
-	groups, documents := reading.Groups()
+	groups, documents := snapshot.GroupCounts()
 	r.Str(`{"Name":`)
-	r.Quote(reading.Name)
+	r.Quote(snapshot.Name)
 	r.IntField(`,"CountOfResults":`, int64(groups))
 	r.IntField(`,"CountOfDocuments":`, int64(documents))
 	r.Str(`,"Results":[`)
-	for i := range ways {
+	for i := range paths {
 		r.Comma(i)
-		writeTreePath(r.Response, &ways[i])
+		writeTreePath(r.Response, &paths[i])
 	}
 	r.Str(`]}`)
 	return nil
@@ -51,17 +51,17 @@ func (h *handler) getMapReduce(r *web.Request) error {
 
 // findTreePaths returns the paths in the reduce tree that the parameter "docId" or "key" selects.
 // Without either, it returns the first results.
-func writeTreePaths(r *web.Request, g *reduce.Guide) ([]reduce.Way, error) {
+func findTreePaths(r *web.Request, inspector *reduce.Inspector) ([]reduce.TreePath, error) {
 	if id := r.Params.Get("docId"); id != "" {
-		return g.From(string(docstore.Folded(id)))
+		return inspector.PathsFromDocument(string(docstore.Folded(id)))
 	}
 	text := r.Params.Get("key")
 	if text == "" {
-		size, err := r.IntParam("pageSize", mapReduceResults)
+		size, err := r.IntParam("pageSize", mapReduceResultsMax)
 		if err != nil {
 			return nil, err
 		}
-		return g.First(min(size, mapReduceResults))
+		return inspector.FirstGroups(min(size, mapReduceResultsMax))
 	}
 	through, err := r.IntParam("through", 0)
 	if err != nil {
@@ -79,18 +79,18 @@ func writeTreePaths(r *web.Request, g *reduce.Guide) ([]reduce.Way, error) {
 			parts = append(parts, part)
 		}
 	}
-	way, ok, err := g.To(parts, uint64(through))
+	path, ok, err := inspector.PathToGroup(parts, uint64(through))
 	if err != nil || !ok {
 		return nil, err
 	}
-	return []reduce.Way{way}, nil
+	return []reduce.TreePath{path}, nil
 }
 
 // restoreCasing replaces the document IDs in paths with the IDs as stored, because the index has
 // them only in lower case.
-func restoreCasing(tx storage.Tx, store *docstore.Store, ways []reduce.Way) (err error) {
-	for _, w := range ways {
-		for _, n := range w.Nodes {
+func restoreCasing(tx storage.Tx, store *docstore.Store, paths []reduce.TreePath) (err error) {
+	for _, path := range paths {
+		for _, n := range path.Nodes {
 			for i := range n.Items {
 				if it := &n.Items[i]; it.Document != "" {
 					if it.Document, err = store.StoredID(tx, it.Document); err != nil {
@@ -103,13 +103,13 @@ func restoreCasing(tx storage.Tx, store *docstore.Store, ways []reduce.Way) (err
 	return nil
 }
 
-func writeTreePath(r *web.Response, w *reduce.Way) {
+func writeTreePath(r *web.Response, path *reduce.TreePath) {
 	r.Str(`{"Key":`)
-	r.Raw(w.Key)
-	writeShown(r, `,"Result":`, w.Result.Text())
-	writeShown(r, `,"Row":`, w.Given)
+	r.Raw(path.Key)
+	writeValueOrNull(r, `,"Result":`, path.Result.Text())
+	writeValueOrNull(r, `,"Row":`, path.MapResult)
 	r.Str(`,"Nodes":[`)
-	for i, n := range w.Nodes {
+	for i, n := range path.Nodes {
 		r.Comma(i)
 		r.IntField(`{"Level":`, int64(n.Level))
 		r.IntField(`,"Chosen":`, int64(n.Chosen))
@@ -117,9 +117,9 @@ func writeTreePath(r *web.Response, w *reduce.Way) {
 		for i, it := range n.Items {
 			r.Comma(i)
 			r.IntField(`{"Number":`, int64(it.Number))
-			writeTextOrNull(r, `,"Document":`, it.Document)
+			writeStringOrNull(r, `,"Document":`, it.Document)
 			r.IntField(`,"Rows":`, int64(it.Rows))
-			writeShown(r, `,"Value":`, it.Value.Text())
+			writeValueOrNull(r, `,"Value":`, it.Value.Text())
 			r.IntField(`,"Size":`, int64(len(it.Value.Text())))
 			r.Str(`}`)
 		}
@@ -130,7 +130,7 @@ func writeTreePath(r *web.Response, w *reduce.Way) {
 
 // writeValueOrNull appends name, which includes its JSON punctuation, and row. It appends null if
 // row is empty or longer than mapReduceBytesMax.
-func writeShown(r *web.Response, name string, row []byte) {
+func writeValueOrNull(r *web.Response, name string, row []byte) {
 	r.Str(name)
 	if len(row) == 0 || len(row) > mapReduceBytesMax {
 		r.Str(`null`)

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestMapReduce_TellsHowResultsComeAbout(t *testing.T) {
+func TestMapReduce_ReturnsReduceTreePaths(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	apitest.PutUsers(n, "Ada", "Bob", "Ada")
@@ -31,8 +31,8 @@ func TestMapReduce_TellsHowResultsComeAbout(t *testing.T) {
 	// IDs are returned in their original case.
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+url.QueryEscape("Users/Ärger-A"), `{"name":"Cy","@metadata":{"@collection":"Users"}}`)
 	apitest.WaitForIndex(n, "Names")
-	for _, asked := range []string{"&docId=" + url.QueryEscape("users/ärger-a"), "&through=1&key=" + url.QueryEscape(`["Cy"]`)} {
-		n.Want(http.StatusOK, "GET", path+"Names"+asked, "").WantField(t, "Users/Ärger-A", "Results", 0, "Nodes", 0, "Items", 0, "Document")
+	for _, params := range []string{"&docId=" + url.QueryEscape("users/ärger-a"), "&through=1&key=" + url.QueryEscape(`["Cy"]`)} {
+		n.Want(http.StatusOK, "GET", path+"Names"+params, "").WantField(t, "Users/Ärger-A", "Results", 0, "Nodes", 0, "Items", 0, "Document")
 	}
 
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users group by name select name, count()","WaitForNonStaleResults":true}`)

@@ -24,7 +24,7 @@ func (h *handler) postQuery(r *web.Request) error {
 }
 
 // ReadQueryFromBody reads the query of a POST request.
-func ReadQueryFromBody(r *web.Request) (in executor.Question, err error) {
+func ReadQueryFromBody(r *web.Request) (in executor.Request, err error) {
 	body, err := r.ReadObject()
 	if err != nil {
 		return in, err
@@ -33,12 +33,12 @@ func ReadQueryFromBody(r *web.Request) (in executor.Question, err error) {
 }
 
 // readQuery reads the query text, its parameters and its options from a request body.
-func readQuery(body jsondoc.Value) (in executor.Question, err error) {
+func readQuery(body jsondoc.Value) (in executor.Request, err error) {
 	text, err := web.StringField(body, "Query")
 	if err != nil {
 		return in, err
 	}
-	if in = executor.Ask(text, nil); text == "" {
+	if in = executor.NewRequest(text, nil); text == "" {
 		return in, &web.InvalidError{What: "property Query of the body", Want: "a query text"}
 	}
 	if v, ok := body.Field("QueryParameters"); ok && v.Kind() != jsondoc.Null {
@@ -53,10 +53,10 @@ func readQuery(body jsondoc.Value) (in executor.Question, err error) {
 	if in.Page.Size, err = web.IntField(body, "PageSize", in.Page.Size); err != nil {
 		return in, err
 	}
-	if in.Page.Repeated, err = web.BoolField(body, "SkipDuplicateChecking"); err != nil {
+	if in.Page.KeepDuplicates, err = web.BoolField(body, "SkipDuplicateChecking"); err != nil {
 		return in, err
 	}
-	if in.Fresh, err = freshnessMember(body); err != nil {
+	if in.Freshness, err = readFreshness(body); err != nil {
 		return in, err
 	}
 	behavior, err := web.StringField(body, "ProjectionBehavior")
@@ -76,8 +76,8 @@ func (h *handler) getQuery(r *web.Request) error {
 }
 
 // ReadQueryFromURL reads the query of a GET request.
-func ReadQueryFromURL(r *web.Request) (in executor.Question, err error) {
-	if in = executor.Ask(r.Params.Get("query"), nil); in.Text == "" {
+func ReadQueryFromURL(r *web.Request) (in executor.Request, err error) {
+	if in = executor.NewRequest(r.Params.Get("query"), nil); in.Text == "" {
 		return in, &web.InvalidError{What: "parameter query", Want: "a query text"}
 	}
 	if text := r.Params.Get("parameters"); text != "" {
@@ -93,19 +93,19 @@ func ReadQueryFromURL(r *web.Request) (in executor.Question, err error) {
 }
 
 // querySource returns the database, snapshot and index from which the queries of r read.
-func reads(r *web.Request) executor.Source {
+func querySource(r *web.Request) executor.Source {
 	return executor.Source{DB: r.DB, View: r.View, Past: r.SnapshotToken != "", Index: r.QueryIndex}
 }
 
 // PlanQuery parses a query and plans its execution.
-func PlanQuery(env *web.Env, r *web.Request, in executor.Question) (*executor.Query, error) {
+func PlanQuery(env *web.Env, r *web.Request, in executor.Request) (*executor.Query, error) {
 	r.QueryText = in.Text
-	return env.Executor.Query(reads(r), in)
+	return env.Executor.Query(querySource(r), in)
 }
 
 // withQueryView calls fn with the snapshots that q reads. fn may stream results to the client.
 // Killing the query interrupts a write that is blocked on the client.
-func viewQueried(r *web.Request, q *executor.Query, fn func(executor.View) error) error {
+func withQueryView(r *web.Request, q *executor.Query, fn func(executor.View) error) error {
 	q.Unblock = r.Interrupt
 	err := q.View(r.HTTP.Context(), func(v executor.View) error {
 		r.RunningQuery, r.Reread = v.Running, web.RereadFrom(v.Tx, r.DB.Store().Documents())
@@ -119,30 +119,30 @@ func viewQueried(r *web.Request, q *executor.Query, fn func(executor.View) error
 }
 
 // runQuery parses and plans a query, runs it on one snapshot, and writes the response.
-func (h *handler) runQuery(r *web.Request, in executor.Question) error {
+func (h *handler) runQuery(r *web.Request, in executor.Request) error {
 	metadataOnly, err := r.BoolParam("metadataOnly")
 	if err != nil {
 		return err
 	}
-	begun := h.now()
+	start := h.now()
 	q, err := PlanQuery(h.env, r, in)
 	if err != nil {
 		return err
 	}
-	switch form := r.Params.Get("debug"); form {
+	switch debug := r.Params.Get("debug"); debug {
 	case "":
 	case "explain":
 		return writeExplanation(r, q)
 	case "entries":
 		if !q.Plan.NeedsIndex() {
-			return &web.InvalidError{What: "parameter debug", Value: form, Want: "a query that uses an index; this one reads the documents directly"}
+			return &web.InvalidError{What: "parameter debug", Value: debug, Want: "a query that uses an index; this one reads the documents directly"}
 		}
-		q.Page.Entries, q.Page.Repeated = true, true
+		q.Page.Entries, q.Page.KeepDuplicates = true, true
 	default:
-		return &web.UnsupportedError{What: "a query with debug=" + form}
+		return &web.UnsupportedError{What: "a query with debug=" + debug}
 	}
-	times := queryTimes{begun: begun, planned: h.now()}
-	return viewQueried(r, q, func(v executor.View) error {
+	times := queryTimes{started: start, planned: h.now()}
+	return withQueryView(r, q, func(v executor.View) error {
 		times.opened = h.now()
 		result, err := v.Run()
 		if err != nil {
@@ -152,13 +152,13 @@ func (h *handler) runQuery(r *web.Request, in executor.Question) error {
 			return nil
 		}
 		times.searched = h.now()
-		if err := h.queryResult(r, v.Tx, result, metadataOnly, begun); err != nil {
+		if err := h.writeQueryResult(r, v.Tx, result, metadataOnly, start); err != nil {
 			return err
 		}
-		r.Buf = result.AppendTold(r.Buf)
+		r.Buf = result.AppendSearchExtras(r.Buf)
 		r.Warnings(v.Warnings())
 		writeHints(r.Response, result.Hints)
-		if q.Plan.Timed() {
+		if q.Plan.WantsTimings() {
 			times.ended = h.now()
 			writeTimings(r, &times)
 		}
@@ -172,9 +172,9 @@ func writeHints(r *web.Response, list []schema.Hint) {
 	if len(list) == 0 {
 		return
 	}
-	before := `,"Hints":[{"Kind":`
+	prefix := `,"Hints":[{"Kind":`
 	for _, hint := range list {
-		r.Str(before)
+		r.Str(prefix)
 		r.Quote(hint.Kind)
 		r.Str(`,"Name":`)
 		r.Quote(hint.Name)
@@ -184,39 +184,39 @@ func writeHints(r *web.Response, list []schema.Hint) {
 		}
 		r.Str(`,"Message":`)
 		r.Quote(hint.Message)
-		before = `},{"Kind":`
+		prefix = `},{"Kind":`
 	}
 	r.Str(`}]`)
 }
 
 // queryTimes holds the start time of a query and the times at which its steps ended.
-type queryTimes struct{ begun, planned, opened, searched, ended time.Time }
+type queryTimes struct{ started, planned, opened, searched, ended time.Time }
 
 // writeTimings appends the property Timings, a tree with the duration of each step.
 func writeTimings(r *web.Request, t *queryTimes) {
-	took := func(name string, from, to time.Time) {
+	writeStep := func(name string, from, to time.Time) {
 		r.Quote(name)
 		r.IntField(`:{"DurationInMs":`, to.Sub(from).Milliseconds())
 	}
 	// clients treat 0 as missing
-	r.IntField(`,"Timings":{"DurationInMs":`, max(1, t.ended.Sub(t.begun).Milliseconds()))
+	r.IntField(`,"Timings":{"DurationInMs":`, max(1, t.ended.Sub(t.started).Milliseconds()))
 	r.Str(`,"Timings":{`)
-	took("Optimizer", t.begun, t.planned)
+	writeStep("Optimizer", t.started, t.planned)
 	r.Str(`,"Timings":null},`)
-	took("Staleness", t.planned, t.opened) // includes the wait for the index
+	writeStep("Staleness", t.planned, t.opened) // includes the wait for the index
 	r.Str(`,"Timings":null},`)
-	took("Query", t.opened, t.ended)
+	writeStep("Query", t.opened, t.ended)
 	r.Str(`,"Timings":{`)
-	took("Index", t.opened, t.searched)
+	writeStep("Index", t.opened, t.searched)
 	r.Str(`,"Timings":null},`)
-	took("Retriever", t.searched, t.ended)
+	writeStep("Retriever", t.searched, t.ended)
 	r.Str(`,"Timings":null}}}}}`)
 }
 
 // writeExplanation writes which index would serve the query, and for each auto-index the reason why
 // it would or would not.
 func writeExplanation(r *web.Request, q *executor.Query) error {
-	answers, list, err := q.Explain(r.HTTP.Context())
+	indexName, list, err := q.Explain(r.HTTP.Context())
 	if err != nil {
 		return err
 	}
@@ -225,10 +225,10 @@ func writeExplanation(r *web.Request, q *executor.Query) error {
 		return err
 	}
 	r.Str(`,"IndexName":`)
-	if answers == "" {
+	if indexName == "" {
 		r.Str(`null`)
 	} else {
-		r.Quote(answers)
+		r.Quote(indexName)
 	}
 	r.Str(`}`)
 	return nil
@@ -236,7 +236,7 @@ func writeExplanation(r *web.Request, q *executor.Query) error {
 
 // writeQueryResult appends a query result as a JSON object, without the closing brace. The results
 // come first, so that they can be streamed; the totals and includes follow.
-func (h *handler) queryResult(r *web.Request, tx *storage.ReadTx, result *query.Result, metadataOnly bool, begun time.Time) error {
+func (h *handler) writeQueryResult(r *web.Request, tx *storage.ReadTx, result *query.Result, metadataOnly bool, start time.Time) error {
 	r.Str(`{"Results":[`)
 	if err := writeRows(r.Response, result, metadataOnly); err != nil {
 		return err
@@ -247,7 +247,7 @@ func (h *handler) queryResult(r *web.Request, tx *storage.ReadTx, result *query.
 		r.IntField(`,"ScannedResults":`, result.Scanned)
 	}
 	r.IntField(`,"SkippedResults":`, result.Skipped)
-	r.IntField(`,"DurationInMs":`, h.now().Sub(begun).Milliseconds())
+	r.IntField(`,"DurationInMs":`, h.now().Sub(start).Milliseconds())
 	r.Str(`,"IncludedPaths":null,"IndexName":`)
 	r.Quote(result.IndexName)
 	r.Str(`,"IndexTimestamp":`)
@@ -256,7 +256,7 @@ func (h *handler) queryResult(r *web.Request, tx *storage.ReadTx, result *query.
 	if result.IndexedAt.IsZero() {
 		writeIndexTime(r.Response, time.Time{})
 	} else {
-		writeIndexTime(r.Response, begun)
+		writeIndexTime(r.Response, start)
 	}
 	r.Str(`,"IsStale":`)
 	r.Bool(result.Stale)
@@ -271,7 +271,7 @@ func (h *handler) queryResult(r *web.Request, tx *storage.ReadTx, result *query.
 		r.Quote(name)
 	}
 	r.Str(`],`)
-	return h.queryIncludes(r, result)
+	return h.writeIncludes(r, result)
 }
 
 // writeIndexTime appends t in the format that clients expect for index timestamps: UTC, without a

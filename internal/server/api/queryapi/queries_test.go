@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestQueries_MakeTheirIndexes(t *testing.T) {
+func TestQueries_CreateAutoIndexes(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops where City = $c order by Size as long include Owner","QueryParameters":{"c":"ULM"}}`)
@@ -38,7 +38,7 @@ func TestQueries_MakeTheirIndexes(t *testing.T) {
 }
 
 // An auto-index returns the same results when a query names it explicitly.
-func TestQueries_NameTheIndexThatWasMade(t *testing.T) {
+func TestQueries_AutoIndexByName(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	for where, want := range map[string]float64{
@@ -54,28 +54,28 @@ func TestQueries_NameTheIndexThatWasMade(t *testing.T) {
 	n.Want(http.StatusOK, "POST", apitest.QueriesPath, grouped).WantField(t, 2.0, "TotalResults")
 }
 
-func TestQueries_ExplainWithoutMakingAnIndex(t *testing.T) {
+func TestQueries_ExplainCreatesNoIndex(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	const explain = apitest.QueriesPath + "?debug=explain"
-	none := func(query, answers string) {
+	wantNoCandidates := func(query, wantIndex string) {
 		t.Helper()
-		if got := n.Want(http.StatusOK, "POST", explain, `{"Query":"`+query+`"}`).Body; got != `{"Results":[],"IndexName":`+answers+`}` {
+		if got := n.Want(http.StatusOK, "POST", explain, `{"Query":"`+query+`"}`).Body; got != `{"Results":[],"IndexName":`+wantIndex+`}` {
 			t.Errorf("got %s", got)
 		}
 	}
-	none("from Shops where City = 'x'", `null`)
+	wantNoCandidates("from Shops where City = 'x'", `null`)
 	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops where City = 'x'"}`)
 	a := n.Want(http.StatusOK, "POST", explain, `{"Query":"from Shops where City = 'x' and Size = 1"}`)
 	a.WantField(t, "Auto/Shops/ByCity", "Results", 0, "Index")
 	a.WantField(t, "it does not index Size", "Results", 0, "Reason")
 	a.WantField(t, nil, "IndexName")
 	n.Want(http.StatusOK, "POST", explain, `{"Query":"from Shops where City = 'y'"}`).WantField(t, "Auto/Shops/ByCity", "IndexName")
-	f := func(query, answers, reason string) {
+	f := func(query, wantIndex, reason string) {
 		t.Helper()
 		a := n.Want(http.StatusOK, "POST", explain, `{"Query":"`+query+`"}`)
-		a.WantField(t, answers, "IndexName")
-		a.WantField(t, answers, "Results", 0, "Index")
+		a.WantField(t, wantIndex, "IndexName")
+		a.WantField(t, wantIndex, "Results", 0, "Index")
 		a.WantField(t, reason, "Results", 0, "Reason")
 	}
 	f("from Shops", "collection/Shops", "the query needs no index: it reads the documents themselves")
@@ -83,7 +83,7 @@ func TestQueries_ExplainWithoutMakingAnIndex(t *testing.T) {
 	f("from index 'Auto/Shops/ByCity'", "Auto/Shops/ByCity", "the query names it")
 	f("from Others where City = 'x'", "collection/Others", "the query needs no index: there are no documents")
 	n.Want(http.StatusOK, "POST", explain, `{"Query":"from Shops where City = 'y' and Absent = 1"}`).WantField(t, "Auto/Shops/ByCity", "IndexName")
-	none("from People where Name = 'x'", `null`) // indexes of other collections are not candidates
+	wantNoCandidates("from People where Name = 'x'", `null`) // indexes of other collections are not candidates
 
 	entries := n.Want(http.StatusOK, "POST", apitest.QueriesPath+"?debug=entries", `{"Query":"from Shops where City = 'Ulm' and Tags = 'a'"}`)
 	entries.WantField(t, "ulm", "Results", 0, "City")
@@ -108,7 +108,7 @@ func TestQueries_NearestFirst(t *testing.T) {
 	}
 }
 
-func TestQueries_WhatIndexesCannotAnswer(t *testing.T) {
+func TestQueries_IndexQueryErrors(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	f := func(status int, query, class, part string) {
@@ -134,7 +134,7 @@ func TestQueries_WhatIndexesCannotAnswer(t *testing.T) {
 
 // Changes that the index has not processed yet do not affect which documents match. But each
 // document is returned in its current version, and the response is marked as stale.
-func TestQueries_OfAStaleIndex(t *testing.T) {
+func TestQueries_StaleIndex(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	const small = `{"Query":"from Shops where Size < 20"}`
@@ -153,7 +153,7 @@ func TestQueries_OfAStaleIndex(t *testing.T) {
 
 // A query on a leased snapshot returns the results as of that snapshot, regardless of later writes.
 // This holds inside a multi_get too.
-func TestQueries_OfASnapshot(t *testing.T) {
+func TestQueries_LeasedSnapshot(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	token, _ := n.Want(http.StatusCreated, "POST", "/databases/db1/snapshots", "").Get(t, "Token").(string)
@@ -162,10 +162,10 @@ func TestQueries_OfASnapshot(t *testing.T) {
 		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"`+query+`"}`, "Rookery-Snapshot", token)
 		a.WantField(t, float64(len(want)), "TotalResults")
 		a.WantField(t, false, "IsStale")
-		bundled := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"`+query+`"}}]}`, "Rookery-Snapshot", token)
+		multiGet := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"`+query+`"}}]}`, "Rookery-Snapshot", token)
 		for i, id := range want {
 			a.WantField(t, id, "Results", i, "@metadata", "@id")
-			bundled.WantField(t, id, "Results", 0, "Result", "Results", i, "@metadata", "@id")
+			multiGet.WantField(t, id, "Results", 0, "Result", "Results", i, "@metadata", "@id")
 		}
 	}
 	f("from Shops where Size = 7", "shops/1")
@@ -179,7 +179,7 @@ func TestQueries_OfASnapshot(t *testing.T) {
 
 // TestQueries_EtagIsStableWithoutWrites checks that the result etag stays the same even if the
 // index commits something other than entries, such as its progress or the clearing of its errors.
-func TestQueries_EtagStaysWhenNothingWasWritten(t *testing.T) {
+func TestQueries_EtagIsStableWithoutWrites(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[{"Name":"I","Maps":["map('Shops', s => { if (s.Size > 19) throw 'large'; return {Size: s.Size}; })"]}]}`)
@@ -190,16 +190,16 @@ func TestQueries_EtagStaysWhenNothingWasWritten(t *testing.T) {
 		put(size)
 	}
 	apitest.WaitForIndex(n, "I")
-	ask := func(status int, etag string) string {
+	runWithETag := func(status int, etag string) string {
 		t.Helper()
 		return n.Want(status, "POST", apitest.QueriesPath, `{"Query":"from index 'I' where Size > 1"}`, "If-None-Match", etag).Header.Get("ETag")
 	}
-	first := ask(http.StatusOK, "")
+	first := runWithETag(http.StatusOK, "")
 	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/indexes/errors?name=I", "")
-	ask(http.StatusNotModified, first)
+	runWithETag(http.StatusNotModified, first)
 	put(5)
 	apitest.WaitForIndex(n, "I")
-	ask(http.StatusNotModified, ask(http.StatusOK, first))
+	runWithETag(http.StatusNotModified, runWithETag(http.StatusOK, first))
 }
 
 func TestPatchByQuery(t *testing.T) {
@@ -238,7 +238,7 @@ func TestPatchByQuery(t *testing.T) {
 
 // A document that changes between the search and its patch is patched anyway. The script sees its
 // current version, so no update is lost.
-func TestPatchByQuery_OfWhatMatchesNoMore(t *testing.T) {
+func TestPatchByQuery_PatchesDocumentsThatNoLongerMatch(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":
@@ -253,7 +253,7 @@ func TestPatchByQuery_OfWhatMatchesNoMore(t *testing.T) {
 	}
 }
 
-func TestPatchByQuery_IsTestedWithoutWriting(t *testing.T) {
+func TestPatchByQuery_DryRunWritesNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	const test = apitest.QueriesPath + "/test"
@@ -285,7 +285,7 @@ func TestPatchByQuery_IsTestedWithoutWriting(t *testing.T) {
 
 // TestPatchByQuery_LimitsTransactionSize patches documents that are too large to be written
 // together.
-func TestPatchByQuery_BoundsItsTransactions(t *testing.T) {
+func TestPatchByQuery_LimitsTransactionSize(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for i := range 4 {
@@ -330,7 +330,7 @@ func TestDeleteByQuery(t *testing.T) {
 	f.WantField(t, "Raven.Client.Exceptions.Documents.Indexes.IndexDoesNotExistException", "Result", "Type")
 }
 
-func TestQueries_Broken(t *testing.T) {
+func TestQueries_RejectMalformedRequests(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(status int, class, part, body string) {

@@ -9,7 +9,7 @@ import (
 
 // writeIncludes appends everything that a query includes, as JSON properties. The first is
 // Includes, with no comma before it. The caller must have read all results of the query.
-func (h *handler) queryIncludes(r *web.Request, result *query.Result) error {
+func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
 	related, err := result.Includes()
 	if err != nil {
 		return err
@@ -24,7 +24,7 @@ func (h *handler) queryIncludes(r *web.Request, result *query.Result) error {
 	}
 	in := result.Included()
 	if in.Counters != nil {
-		if err := queriedCounters(r, result); err != nil {
+		if err := writeCounterIncludes(r, result); err != nil {
 			return err
 		}
 	}
@@ -44,14 +44,14 @@ func (h *handler) queryIncludes(r *web.Request, result *query.Result) error {
 		}
 	}
 	if in.Keys != nil {
-		return h.queriedValues(r, in.Keys)
+		return h.writeCompareExchangeIncludes(r, in.Keys)
 	}
 	return nil
 }
 
 // writeCounterIncludes appends the included counters by document, and the counter names that were
 // requested.
-func queriedCounters(r *web.Request, result *query.Result) (err error) {
+func writeCounterIncludes(r *web.Request, result *query.Result) (err error) {
 	r.Str(`,"CounterIncludes":`)
 	if r.Buf, err = result.AppendCounters(r.Buf, r.FlushBuf); err != nil {
 		return err
@@ -63,7 +63,7 @@ func queriedCounters(r *web.Request, result *query.Result) (err error) {
 
 // writeCompareExchangeIncludes appends the included compare-exchange values by key. A missing key
 // is listed with a null value, so that clients know that it does not exist.
-func (h *handler) queriedValues(r *web.Request, keys []string) error {
+func (h *handler) writeCompareExchangeIncludes(r *web.Request, keys []string) error {
 	vector := render.CompareExchangeVector(h.env, r)
 	r.Str(`,"CompareExchangeValueIncludes":{`)
 	err := h.server.Cluster().ViewValues(r.DBName, func(v *values.View) error {

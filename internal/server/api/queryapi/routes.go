@@ -97,7 +97,7 @@ func (h *handler) queryRoutes() []web.Route {
 		{"maxOpsPerSec", "int", "maximum number of documents per second"},
 		{"details", "bool", "include details for each document in the result"},
 	}
-	anySteps := openapi.Param{"ignoreMaxStepsForScript", "bool", "ignore the maximum number of script steps"}
+	ignoreMaxSteps := openapi.Param{"ignoreMaxStepsForScript", "bool", "ignore the maximum number of script steps"}
 	return web.InGroup("Queries", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/queries", Permission: access.ReadDatabase,
@@ -120,7 +120,7 @@ func (h *handler) queryRoutes() []web.Route {
 			Method: "PATCH", Path: "/databases/{db}/queries", Permission: access.WriteDatabase,
 			Handler:   h.patchByQuery,
 			Summary:   "Starts an operation that patches all documents matching a query.",
-			Query:     append(byQuery[:4:4], anySteps),
+			Query:     append(byQuery[:4:4], ignoreMaxSteps),
 			Bodies:    []string{"{Query: Query}"},
 			Responses: []string{"202 Begun"},
 		},
@@ -128,7 +128,7 @@ func (h *handler) queryRoutes() []web.Route {
 			Method: "PATCH", Path: "/databases/{db}/queries/test", Permission: access.WriteDatabase,
 			Handler:   h.testByQuery,
 			Summary:   "Tests a patch by query on one document, without saving anything.",
-			Query:     []openapi.Param{{"id", "string", "ID of the document to test on (default: the first match)"}, anySteps},
+			Query:     []openapi.Param{{"id", "string", "ID of the document to test on (default: the first match)"}, ignoreMaxSteps},
 			Bodies:    []string{"{Query: Query}"},
 			Responses: []string{"200 {TotalResults: int, IndexName: string, IsStale: bool, Hints?: Hint[], Id: string | null, Patched: Patched | null}"},
 		},

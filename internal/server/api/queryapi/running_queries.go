@@ -22,18 +22,18 @@ func (h *handler) getLiveRunningQueries(r *web.Request) error {
 	if r.DB != nil {
 		f.Done, f.CloseReason = r.DB.Closing(), web.DatabaseClosing
 	}
-	quiet := false
-	f.Poll = func(tell web.SendFunc) error {
+	sentEmpty := false
+	f.Poll = func(send web.SendFunc) error {
 		list := render.ListRunningQueries(h.env, scope)
-		if len(list) == 0 && quiet {
+		if len(list) == 0 && sentEmpty {
 			return nil
 		}
-		quiet = len(list) == 0
+		sentEmpty = len(list) == 0
 		text, err := json.Marshal(struct{ Results []render.DatabaseQueries }{list})
 		if err != nil {
 			return err
 		}
-		return tell(text)
+		return send(text)
 	}
 	return h.env.ServeFeed(r, &f)
 }

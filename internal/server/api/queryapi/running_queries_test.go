@@ -19,7 +19,7 @@ const runningPath = "/databases/db1/debug/queries/running"
 
 // waitForRunning waits until want queries are running in db1, and returns the response that lists
 // them.
-func wantRunning(n *apitest.Node, want int) apitest.Response {
+func waitForRunning(n *apitest.Node, want int) apitest.Response {
 	n.T.Helper()
 	deadline := time.Now().Add(20 * time.Second)
 	for {
@@ -34,83 +34,83 @@ func wantRunning(n *apitest.Node, want int) apitest.Response {
 	}
 }
 
-func TestRunningQueries_AreToldAndKilled(t *testing.T) {
+func TestRunningQueries_ListAndKill(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	if got := wantRunning(n, 0).Body; got != `{"Results":[]}` {
+	if got := waitForRunning(n, 0).Body; got != `{"Results":[]}` {
 		t.Errorf("no query is running, but got %s", got)
 	}
-	answered := n.HoldQuery()
-	told := wantRunning(n, 1)
-	told.WantField(t, "db1", "Results", 0, "DatabaseName")
-	told.WantField(t, "from Users where Name = $name", "Results", 0, "RunningQueries", 0, "QueryInfo", "Query")
-	told.WantField(t, "Ada", "Results", 0, "RunningQueries", 0, "QueryInfo", "QueryParameters", "name")
+	response := n.HoldQuery()
+	listed := waitForRunning(n, 1)
+	listed.WantField(t, "db1", "Results", 0, "DatabaseName")
+	listed.WantField(t, "from Users where Name = $name", "Results", 0, "RunningQueries", 0, "QueryInfo", "Query")
+	listed.WantField(t, "Ada", "Results", 0, "RunningQueries", 0, "QueryInfo", "QueryParameters", "name")
 	n.Want(http.StatusOK, "GET", "/debug/queries/running", "").WantField(t, "db1", "Results", 0, "DatabaseName")
-	id := fmt.Sprint(told.Get(t, "Results", 0, "RunningQueries", 0, "QueryId"))
+	id := fmt.Sprint(listed.Get(t, "Results", 0, "RunningQueries", 0, "QueryId"))
 
 	const kill = "/databases/db1/debug/queries/kill?id="
 	n.Want(http.StatusBadRequest, "POST", kill, "").WantError(t, "BadRequestException", "QueryId")
 	n.Want(http.StatusNotFound, "POST", kill+"999", "").WantError(t, "RavenException", "query 999")
 	n.Want(http.StatusNotFound, "POST", kill+id+"&indexName=Other", "")
 	n.Want(http.StatusNoContent, "POST", kill+id, "")
-	a := <-answered
+	a := <-response
 	if a.Status != http.StatusInternalServerError {
 		t.Errorf("the killed query returned status %d: %s", a.Status, a.Body)
 	}
 	a.WantError(t, "RavenException", "query "+id+" was killed")
-	wantRunning(n, 0)
+	waitForRunning(n, 0)
 }
 
 // stalledClient is an http.ResponseWriter for a client that never reads. Write blocks until the
 // write deadline is set to a time in the past.
-type stuckClient struct {
-	header  http.Header
-	waits   chan struct{} // closed when the first write blocks
-	over    chan struct{} // closed when the deadline is in the past
-	waiting sync.Once
-	ending  sync.Once
+type stalledClient struct {
+	header     http.Header
+	blocked    chan struct{} // closed when the first write blocks
+	expired    chan struct{} // closed when the deadline is in the past
+	blockOnce  sync.Once
+	expireOnce sync.Once
 }
 
-func (c *stuckClient) Header() http.Header { return c.header }
-func (c *stuckClient) WriteHeader(int)     {}
+func (c *stalledClient) Header() http.Header { return c.header }
+func (c *stalledClient) WriteHeader(int)     {}
 
-func (c *stuckClient) Write([]byte) (int, error) {
-	c.waiting.Do(func() { close(c.waits) })
-	<-c.over
+func (c *stalledClient) Write([]byte) (int, error) {
+	c.blockOnce.Do(func() { close(c.blocked) })
+	<-c.expired
 	return 0, os.ErrDeadlineExceeded
 }
 
-func (c *stuckClient) SetWriteDeadline(t time.Time) error {
+func (c *stalledClient) SetWriteDeadline(t time.Time) error {
 	if t.Before(time.Now()) {
-		c.ending.Do(func() { close(c.over) })
+		c.expireOnce.Do(func() { close(c.expired) })
 	}
 	return nil
 }
 
 // A client that does not read must not keep a killed query and its snapshot alive.
-func TestRunningQueries_KillOneWhoseClientDoesNotRead(t *testing.T) {
+func TestRunningQueries_KillWithStalledClient(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=big", `{"Text":"`+strings.Repeat("x", 1<<20)+`","@metadata":{"@collection":"Big"}}`)
 	req := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/databases/db1/streams/queries?query=from+Big", nil)
-	client := &stuckClient{header: http.Header{}, waits: make(chan struct{}), over: make(chan struct{})}
+	client := &stalledClient{header: http.Header{}, blocked: make(chan struct{}), expired: make(chan struct{})}
 	ended := make(chan any, 1)
 	go func() {
 		defer func() { ended <- recover() }()
 		n.Handler.ServeHTTP(client, req)
 	}()
-	<-client.waits
-	told := wantRunning(n, 1)
-	told.WantField(t, true, "Results", 0, "RunningQueries", 0, "IsStreaming")
-	told.WantField(t, "collection/Big", "Results", 0, "RunningQueries", 0, "IndexName")
-	n.Want(http.StatusNoContent, "POST", "/databases/db1/debug/queries/kill?id="+fmt.Sprint(told.Get(t, "Results", 0, "RunningQueries", 0, "QueryId")), "")
-	if how, _ := (<-ended).(error); !errors.Is(how, http.ErrAbortHandler) {
-		t.Errorf("the handler ended with %v, want ErrAbortHandler", how)
+	<-client.blocked
+	listed := waitForRunning(n, 1)
+	listed.WantField(t, true, "Results", 0, "RunningQueries", 0, "IsStreaming")
+	listed.WantField(t, "collection/Big", "Results", 0, "RunningQueries", 0, "IndexName")
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/debug/queries/kill?id="+fmt.Sprint(listed.Get(t, "Results", 0, "RunningQueries", 0, "QueryId")), "")
+	if abortErr, _ := (<-ended).(error); !errors.Is(abortErr, http.ErrAbortHandler) {
+		t.Errorf("the handler ended with %v, want ErrAbortHandler", abortErr)
 	}
-	wantRunning(n, 0)
+	waitForRunning(n, 0)
 }
 
-func TestRunningQueries_AreToldLive(t *testing.T) {
+func TestRunningQueries_LiveFeed(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
 	next := n.OpenSocket("/debug/queries/running/live")
@@ -120,9 +120,9 @@ func TestRunningQueries_AreToldLive(t *testing.T) {
 	if got := n.OpenSocket(runningPath + "/live")(); got != `{"Results":[]}` {
 		t.Errorf("no query is running in db1, but got %s", got)
 	}
-	answered := n.HoldQuery()
+	response := n.HoldQuery()
 	apitest.ReadUntil(next, `"Query":"from Users where Name = $name"`)
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/start", "")
-	(<-answered).WantField(t, 1.0, "TotalResults")
+	(<-response).WantField(t, 1.0, "TotalResults")
 	apitest.ReadUntil(next, `{"Results":[]}`)
 }

@@ -33,34 +33,34 @@ func TestSameAnswer_Shops(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	t.Parallel()
 	disk := memfs.New()
-	n, stop := serveShops(t, disk)
+	n, stop := openShopNode(t, disk)
 	defer func() { stop() }()
-	databases, asked, cuts := 0, 0, 0
-	defer func() { t.Logf("%d queries on %d databases, %d power cuts", asked, databases, cuts) }()
+	databases, queries, cuts := 0, 0, 0
+	defer func() { t.Logf("%d queries on %d databases, %d power cuts", queries, databases, cuts) }()
 	rapid.Check(t, func(t *rapid.T) {
 		databases++
-		s := openShop(t, n, fmt.Sprintf("shop%d", databases))
+		s := createShop(t, n, fmt.Sprintf("shop%d", databases))
 		// otherwise each query may widen the index, which is slow
 		if rapid.IntRange(0, 4).Draw(t, "index by index") < 4 {
-			s.answer(t, &shoptest.Question{Text: shoptest.Everything, Params: "{}", Size: 1})
+			s.runQuery(t, &shoptest.Query{Text: shoptest.AllFieldsQuery, Params: "{}", Size: 1})
 		}
 		for range rapid.IntRange(1, 4).Draw(t, "rounds") {
-			s.round(t)
+			s.mutate(t)
 			switch rapid.IntRange(0, 15).Draw(t, "what happens") {
 			case 13, 14:
 				s.reopen(t)
 			case 15:
-				left := disk.AfterCrash(rapid.SampledFrom(memfs.CrashModes()).Draw(t, "power cut"), rapid.Uint64().Draw(t, "seed"))
+				crashed := disk.AfterCrash(rapid.SampledFrom(memfs.CrashModes()).Draw(t, "power cut"), rapid.Uint64().Draw(t, "seed"))
 				stop()
-				disk = left
-				n, stop = serveShops(t, disk)
+				disk = crashed
+				n, stop = openShopNode(t, disk)
 				s.node = n
 				cuts++
 			}
 			for range 30 {
-				q := s.should.Question(t)
-				q.Check(t, s.answer(t, &q))
-				asked++
+				q := s.model.DrawQuery(t)
+				q.Check(t, s.runQuery(t, &q))
+				queries++
 			}
 		}
 		s.want(t, http.StatusOK, "DELETE", "/admin/databases", fmt.Sprintf(`{"DatabaseNames":[%q],"HardDelete":true}`, s.name))
@@ -68,7 +68,7 @@ func TestSameAnswer_Shops(t *testing.T) {
 }
 
 // openShopNode opens a node without a listener.
-func serveShops(t rapid.TB, disk vfs.FS) (n *apitest.Node, stop func()) {
+func openShopNode(t rapid.TB, disk vfs.FS) (n *apitest.Node, stop func()) {
 	t.Helper()
 	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
 	if err != nil {
@@ -87,29 +87,29 @@ func serveShops(t rapid.TB, disk vfs.FS) (n *apitest.Node, stop func()) {
 }
 
 // shopDatabase is a database together with the model that predicts its query results.
-type shop struct {
-	library
-	should shoptest.Shop
+type shopDatabase struct {
+	modelDatabase
+	model shoptest.Shop
 }
 
-func openShop(t rapid.TB, n *apitest.Node, name string) *shop {
+func createShop(t rapid.TB, n *apitest.Node, name string) *shopDatabase {
 	t.Helper()
-	s := &shop{library: library{node: n, name: name}}
+	s := &shopDatabase{modelDatabase: modelDatabase{node: n, name: name}}
 	s.want(t, http.StatusCreated, "PUT", "/admin/databases?name="+name, fmt.Sprintf(`{"DatabaseName":%q}`, name))
 	return s
 }
 
 // mutate changes documents, and sometimes defines an index.
-func (s *shop) round(t *rapid.T) {
+func (s *shopDatabase) mutate(t *rapid.T) {
 	t.Helper()
-	s.write(t, s.should.Change(t))
+	s.write(t, s.model.DrawWrites(t))
 	if rapid.Bool().Draw(t, "define") {
-		s.define(t, s.should.Define(t))
+		s.putIndex(t, s.model.DrawDefinition(t))
 	}
 }
 
 // write stores and deletes documents in one transaction.
-func (s *shop) write(t rapid.TB, writes []shoptest.Write) {
+func (s *shopDatabase) write(t rapid.TB, writes []shoptest.Write) {
 	t.Helper()
 	commands := make([]string, len(writes))
 	for i, w := range writes {
@@ -123,7 +123,7 @@ func (s *shop) write(t rapid.TB, writes []shoptest.Write) {
 }
 
 // putIndex creates or updates an index.
-func (s *shop) define(t rapid.TB, d shoptest.Definition) {
+func (s *shopDatabase) putIndex(t rapid.TB, d shoptest.Definition) {
 	t.Helper()
 	fields := map[string]any{}
 	for _, name := range d.Stored {
@@ -137,7 +137,7 @@ func (s *shop) define(t rapid.TB, d shoptest.Definition) {
 }
 
 // runQuery runs q against the database and returns its results.
-func (s *shop) answer(t rapid.TB, q *shoptest.Question) shoptest.Got {
+func (s *shopDatabase) runQuery(t rapid.TB, q *shoptest.Query) shoptest.Got {
 	t.Helper()
 	size := q.Size
 	if size < 0 {
@@ -145,26 +145,26 @@ func (s *shop) answer(t rapid.TB, q *shoptest.Question) shoptest.Got {
 	}
 	text, err := json.Marshal(map[string]any{
 		"Query": q.Text, "QueryParameters": json.RawMessage(q.Params), "Start": q.Start, "PageSize": size, "WaitForNonStaleResults": true,
-		"SkipDuplicateChecking": q.Repeated,
+		"SkipDuplicateChecking": q.KeepDuplicates,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	var answer struct {
+	var resp struct {
 		Results      []json.RawMessage
 		Includes     map[string]json.RawMessage
 		TotalResults int
 		IsStale      bool
 	}
 	body := s.want(t, http.StatusOK, "POST", "/databases/"+s.name+"/queries", string(text))
-	if err := json.Unmarshal([]byte(body), &answer); err != nil {
+	if err := json.Unmarshal([]byte(body), &resp); err != nil {
 		t.Fatalf("%s: %v: %s", text, err, body)
 	}
-	if answer.IsStale {
+	if resp.IsStale {
 		t.Fatalf("%s: the results are stale", text)
 	}
-	got := shoptest.Got{Rows: answer.Results, Total: answer.TotalResults}
-	for id := range maps.Keys(answer.Includes) {
+	got := shoptest.Got{Rows: resp.Results, Total: resp.TotalResults}
+	for id := range maps.Keys(resp.Includes) {
 		got.Included = append(got.Included, strings.ToLower(id))
 	}
 	slices.Sort(got.Included)

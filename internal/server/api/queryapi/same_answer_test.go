@@ -25,26 +25,26 @@ func TestSameAnswer_WholeDatabases(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	t.Parallel()
 	n := apitest.Start(t)
-	databases, asked := 0, 0
-	defer func() { t.Logf("%d queries on %d databases", asked, databases) }()
+	databases, queries := 0, 0
+	defer func() { t.Logf("%d queries on %d databases", queries, databases) }()
 	rapid.Check(t, func(t *rapid.T) {
 		databases++
-		l := &library{node: n, name: fmt.Sprintf("library%d", databases), shelf: querytest.Shelf{}}
+		l := &modelDatabase{node: n, name: fmt.Sprintf("library%d", databases), model: querytest.Model{}}
 		body := fmt.Sprintf(`{"DatabaseName":%q}`, l.name)
 		l.want(t, http.StatusCreated, "PUT", "/admin/databases?name="+l.name, body)
-		l.ask(t, l.shelf.Question(t)) // the collection does not exist yet
+		l.checkQuery(t, l.model.DrawQuery(t)) // the collection does not exist yet
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
-			l.change(t)
+			l.mutateDocuments(t)
 			if rapid.IntRange(0, 2).Draw(t, "reopen") == 2 {
 				l.reopen(t)
 			}
-			questions := l.hinted[:min(len(l.hinted), 3)]
-			for l.hinted = nil; len(questions) < 8; {
-				questions = append(questions, l.shelf.Question(t))
+			batch := l.hinted[:min(len(l.hinted), 3)]
+			for l.hinted = nil; len(batch) < 8; {
+				batch = append(batch, l.model.DrawQuery(t))
 			}
-			for _, q := range questions {
-				l.ask(t, q)
-				asked++
+			for _, q := range batch {
+				l.checkQuery(t, q)
+				queries++
 			}
 		}
 		l.want(t, http.StatusOK, "DELETE", "/admin/databases", fmt.Sprintf(`{"DatabaseNames":[%q],"HardDelete":true}`, l.name))
@@ -52,17 +52,17 @@ func TestSameAnswer_WholeDatabases(t *testing.T) {
 }
 
 // modelDatabase is a database together with a model of its documents.
-type library struct {
+type modelDatabase struct {
 	node  *apitest.Node
 	name  string
-	shelf querytest.Shelf
+	model querytest.Model
 	// hinted holds the queries that have received hints since the last change.
-	hinted []querytest.Question
+	hinted []querytest.Query
 }
 
 // want calls the node's handler directly and returns the response body. It fails the current run
 // unless the response has the given status.
-func (l *library) want(t rapid.TB, status int, method, path, body string) string {
+func (l *modelDatabase) want(t rapid.TB, status int, method, path, body string) string {
 	t.Helper()
 	recorder := httptest.NewRecorder()
 	l.node.Handler.ServeHTTP(recorder, httptest.NewRequest(method, path, strings.NewReader(body)))
@@ -73,7 +73,7 @@ func (l *library) want(t rapid.TB, status int, method, path, body string) string
 }
 
 // reopen closes the database and opens it again.
-func (l *library) reopen(t rapid.TB) {
+func (l *modelDatabase) reopen(t rapid.TB) {
 	t.Helper()
 	for _, verb := range []string{"disable", "enable"} {
 		l.want(t, http.StatusOK, "POST", "/admin/databases/"+verb, fmt.Sprintf(`{"DatabaseNames":[%q]}`, l.name))
@@ -81,7 +81,7 @@ func (l *library) reopen(t rapid.TB) {
 }
 
 // mutateDocuments writes and deletes some documents in one transaction.
-func (l *library) change(t *rapid.T) {
+func (l *modelDatabase) mutateDocuments(t *rapid.T) {
 	t.Helper()
 	var commands []string
 	written := map[string]bool{} // each document appears only once per transaction
@@ -91,13 +91,13 @@ func (l *library) change(t *rapid.T) {
 			continue
 		}
 		written[id] = true
-		if _, ok := l.shelf[id]; ok && rapid.IntRange(0, 3).Draw(t, "delete") == 3 {
-			delete(l.shelf, id)
+		if _, ok := l.model[id]; ok && rapid.IntRange(0, 3).Draw(t, "delete") == 3 {
+			delete(l.model, id)
 			commands = append(commands, fmt.Sprintf(`{"Id":%q,"ChangeVector":null,"Type":"DELETE"}`, id))
 			continue
 		}
-		l.shelf[id] = querytest.Document(t)
-		commands = append(commands, fmt.Sprintf(`{"Id":%q,"ChangeVector":null,"Type":"PUT","Document":%s}`, id, l.shelf[id].Text()))
+		l.model[id] = querytest.DrawDocument(t)
+		commands = append(commands, fmt.Sprintf(`{"Id":%q,"ChangeVector":null,"Type":"PUT","Document":%s}`, id, l.model[id].Text()))
 	}
 	l.want(t, http.StatusCreated, "POST", "/databases/"+l.name+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
 }
@@ -107,7 +107,7 @@ func (l *library) change(t *rapid.T) {
 // It starts over if a page comes from a different index, which can happen after a query has widened
 // one: results that tie on all sort keys are ordered differently by each index. A replacement index
 // with the same name is recognized by its IndexTimestamp.
-func (l *library) ask(t *rapid.T, q querytest.Question) {
+func (l *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 	t.Helper()
 	size := rapid.SampledFrom([]int{1000, 1, 3}).Draw(t, "page size")
 	ids, index := []string{}, ""
@@ -133,12 +133,12 @@ func (l *library) ask(t *rapid.T, q querytest.Question) {
 		if err := json.Unmarshal([]byte(body), &page); err != nil {
 			t.Fatal(err)
 		}
-		answered := page.IndexName + " of " + page.IndexTimestamp
-		if answered != index && start > 0 {
-			ids, start, index = ids[:0], 0, answered
+		pageIndex := page.IndexName + " of " + page.IndexTimestamp
+		if pageIndex != index && start > 0 {
+			ids, start, index = ids[:0], 0, pageIndex
 			continue
 		}
-		index = answered
+		index = pageIndex
 		for _, r := range page.Results {
 			ids = append(ids, strings.ToLower(r.Metadata.ID))
 		}
@@ -153,18 +153,18 @@ func (l *library) ask(t *rapid.T, q querytest.Question) {
 			break
 		}
 	}
-	l.shelf.Check(t, q, ids)
+	l.model.Check(t, q, ids)
 }
 
 // checkHints fails the test if a hint is wrong, or if the index covers the field "Gone", which no
 // document ever has.
-func (l *library) checkHints(t *rapid.T, q querytest.Question, hints []schema.Hint, index string) {
+func (l *modelDatabase) checkHints(t *rapid.T, q querytest.Query, hints []schema.Hint, index string) {
 	t.Helper()
 	if strings.Contains(index, "Gone") {
 		t.Fatalf("%s: answered by %s", q.Text, index)
 	}
 	for _, h := range hints {
-		for id, doc := range l.shelf {
+		for id, doc := range l.model {
 			if h.Kind == schema.UnknownCollection || doc.Root().Has(h.Name) {
 				t.Fatalf("%s: %s But there is %s: %s", q.Text, h.Message, id, doc.Text())
 			}

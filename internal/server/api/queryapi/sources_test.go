@@ -10,7 +10,7 @@ import (
 
 // An index of counters or time series returns its own entries, because no document corresponds to
 // them. A patch by such a query still changes documents.
-func TestQueries_OfCountersAndTimeSeriesFindTheirRows(t *testing.T) {
+func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=cats/1", `{"x":1,"@metadata":{"@collection":"Cats"}}`)
@@ -35,7 +35,7 @@ func TestQueries_OfCountersAndTimeSeriesFindTheirRows(t *testing.T) {
 			row, _ := row.(map[string]any)
 			metadata, _ := row["@metadata"].(map[string]any)
 			delete(row, "@metadata")
-			if got := textOf(t, row); got != want[i] || metadata["@projection"] != true || metadata["@id"] == nil {
+			if got := toJSON(t, row); got != want[i] || metadata["@projection"] != true || metadata["@id"] == nil {
 				t.Errorf("%s: row %d is %s, want %s, with %v", query, i, got, want[i], metadata)
 			}
 		}
@@ -49,14 +49,14 @@ func TestQueries_OfCountersAndTimeSeriesFindTheirRows(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=cats/1", "").WantField(t, 1.0, "Results", 0, "seen")
 }
 
-func TestIndexTerms_TellOfArrays(t *testing.T) {
+func TestIndexTerms_ReportArrayFields(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[{"Name":"I","Maps":["map('Cats', c => ({names: c.names, one: c.one, few: c.few}))"]}]}`)
 	f := func(field, want string) {
 		t.Helper()
 		apitest.WaitForIndex(n, "I")
-		if got := textOf(t, n.Want(http.StatusOK, "GET", "/databases/db1/indexes/terms?name=I&field="+field, "").Get(t, "Terms")); got != want {
+		if got := toJSON(t, n.Want(http.StatusOK, "GET", "/databases/db1/indexes/terms?name=I&field="+field, "").Get(t, "Terms")); got != want {
 			t.Errorf("terms of %s: %s, want %s", field, got, want)
 		}
 	}
@@ -70,7 +70,7 @@ func TestIndexTerms_TellOfArrays(t *testing.T) {
 	f("none_IsArray", `[]`)
 }
 
-func textOf(t *testing.T, v any) string {
+func toJSON(t *testing.T, v any) string {
 	t.Helper()
 	text, err := json.Marshal(v)
 	if err != nil {

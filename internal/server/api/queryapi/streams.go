@@ -20,11 +20,11 @@ import (
 type streamFormat uint8
 
 const (
-	streamJSON  streamFormat = iota // one object, with the results last, in the property Results
-	streamLines                     // one object per line: the statistics, then each result as the property Item
-	streamCSV                       // CSV with a header row
-	streamArray                     // a bare array of results, for saving to a file
-	streamPlain                     // one bare result per line, for saving to a file
+	streamJSON      streamFormat = iota // one object, with the results last, in the property Results
+	streamLines                         // one object per line: the statistics, then each result as the property Item
+	streamCSV                           // CSV with a header row
+	streamArray                         // a bare array of results, for saving to a file
+	streamBareLines                     // one bare result per line, for saving to a file
 )
 
 // readStreamFormat reads the parameter "format" and sets the matching content type.
@@ -38,7 +38,7 @@ func readStreamFormat(r *web.Request) (streamFormat, error) {
 		return streamLines, nil
 	case "lines":
 		r.ContentType = "application/x-ndjson"
-		return streamPlain, nil
+		return streamBareLines, nil
 	case "array":
 		return streamArray, nil
 	case "csv":
@@ -74,10 +74,10 @@ func (h *handler) getDocumentStream(r *web.Request) error {
 			docs = render.SkipTake(store.Since(tx, int64(after), 0), q.Start, size)
 		}
 		if format == streamCSV {
-			return writeCSV(r, func(take func(row []byte) error) error {
+			return writeCSV(r, func(emit func(row []byte) error) error {
 				for doc, err := range docs {
 					if err == nil {
-						err = take(doc.AppendJSON(nil))
+						err = emit(doc.AppendJSON(nil))
 					}
 					if err != nil {
 						return err
@@ -86,18 +86,18 @@ func (h *handler) getDocumentStream(r *web.Request) error {
 				return nil
 			})
 		}
-		if format == streamLines || format == streamPlain {
-			return writeLines(r.Response, docs, web.RereadFrom(tx, r.DB.Store().Documents()))
+		if format == streamLines || format == streamBareLines {
+			return writeDocumentLines(r.Response, docs, web.RereadFrom(tx, r.DB.Store().Documents()))
 		}
-		begin, end := `{"Results":[`, `]}`
+		prefix, suffix := `{"Results":[`, `]}`
 		if format == streamArray {
-			begin, end = `[`, `]`
+			prefix, suffix = `[`, `]`
 		}
-		r.Str(begin)
+		r.Str(prefix)
 		if err := render.Documents(r.Response, docs, false, web.RereadFrom(tx, r.DB.Store().Documents())); err != nil {
 			return err
 		}
-		r.Str(end)
+		r.Str(suffix)
 		return nil
 	})
 }
@@ -120,7 +120,7 @@ func (h *handler) getQueryStream(r *web.Request) error {
 	return h.streamQuery(r, in)
 }
 
-func (h *handler) streamQuery(r *web.Request, in executor.Question) error {
+func (h *handler) streamQuery(r *web.Request, in executor.Request) error {
 	format, err := readStreamFormat(r)
 	if err != nil {
 		return err
@@ -130,25 +130,25 @@ func (h *handler) streamQuery(r *web.Request, in executor.Question) error {
 		return err
 	}
 	q.Stream = true
-	begun := h.now()
-	return viewQueried(r, q, func(v executor.View) error {
+	start := h.now()
+	return withQueryView(r, q, func(v executor.View) error {
 		if format == streamCSV {
-			return writeCSV(r, func(take func(row []byte) error) error { return runRows(v, take) })
+			return writeCSV(r, func(emit func(row []byte) error) error { return forEachRow(v, emit) })
 		}
 		result, err := v.Run()
 		if err != nil {
 			return err
 		}
 		switch format {
-		case streamPlain:
+		case streamBareLines:
 			return writeRowLines(r.Response, result, "", "\n")
 		case streamArray:
 			return writeRowArray(r.Response, result)
 		case streamLines:
-			return h.describedLines(r, v, result, h.now().Sub(begun))
+			return h.writeResultLines(r, v, result, h.now().Sub(start))
 		case streamJSON, streamCSV:
 		}
-		return h.describedRows(r, v, result)
+		return h.writeResultObject(r, v, result)
 	})
 }
 
@@ -162,15 +162,15 @@ func writeRowArray(r *web.Response, result *query.Result) error {
 
 // writeResultObject appends the statistics, the results and the includes of a query as one JSON
 // object.
-func (h *handler) describedRows(r *web.Request, v executor.View, result *query.Result) error {
-	streamStats(r, `{`, result)
+func (h *handler) writeResultObject(r *web.Request, v executor.View, result *query.Result) error {
+	writeStreamStats(r, `{`, result)
 	r.Str(`,"Results":`)
 	if err := writeRowArray(r.Response, result); err != nil {
 		return err
 	}
 	if result.HasIncludes() { // clients that request no includes accept nothing after the results
 		r.Str(`,`)
-		if err := h.queryIncludes(r, result); err != nil {
+		if err := h.writeIncludes(r, result); err != nil {
 			return err
 		}
 	}
@@ -180,9 +180,9 @@ func (h *handler) describedRows(r *web.Request, v executor.View, result *query.R
 
 // writeResultLines is like writeResultObject, but writes the statistics, each result and the
 // includes on separate lines.
-func (h *handler) describedLines(r *web.Request, v executor.View, result *query.Result, took time.Duration) error {
-	streamStats(r, `{"Stats":{`, result)
-	r.IntField(`,"DurationInMs":`, took.Milliseconds())
+func (h *handler) writeResultLines(r *web.Request, v executor.View, result *query.Result, elapsed time.Duration) error {
+	writeStreamStats(r, `{"Stats":{`, result)
+	r.IntField(`,"DurationInMs":`, elapsed.Milliseconds())
 	r.Warnings(v.Warnings())
 	writeHints(r.Response, result.Hints)
 	r.Str("}}\n")
@@ -190,15 +190,15 @@ func (h *handler) describedLines(r *web.Request, v executor.View, result *query.
 		return err
 	}
 	r.Str(`{`)
-	err := h.queryIncludes(r, result)
+	err := h.writeIncludes(r, result)
 	r.Str("}\n")
 	return err
 }
 
 // writeStreamStats appends prefix and the statistics that precede the results of a stream, in the
 // order in which clients read them.
-func streamStats(r *web.Request, begin string, result *query.Result) {
-	r.Str(begin)
+func writeStreamStats(r *web.Request, prefix string, result *query.Result) {
+	r.Str(prefix)
 	r.IntField(`"ResultEtag":`, result.Etag)
 	r.Str(`,"IsStale":`)
 	r.Bool(result.Stale)
@@ -210,12 +210,12 @@ func streamStats(r *web.Request, begin string, result *query.Result) {
 }
 
 // writeDocumentLines appends one line for each document.
-func writeLines(r *web.Response, docs iter.Seq2[docstore.Document, error], again web.RereadFunc) error {
+func writeDocumentLines(r *web.Response, docs iter.Seq2[docstore.Document, error], reread web.RereadFunc) error {
 	for doc, err := range docs {
 		if err != nil {
 			return err
 		}
-		if err := r.AppendDocument(doc, again); err != nil {
+		if err := r.AppendDocument(doc, reread); err != nil {
 			return err
 		}
 		r.Str("\n")
@@ -228,16 +228,16 @@ func writeLines(r *web.Response, docs iter.Seq2[docstore.Document, error], again
 
 // writeRowLines appends each result of a query between prefix and suffix. The suffix must end the
 // line.
-func writeRowLines(r *web.Response, result *query.Result, begin, end string) error {
+func writeRowLines(r *web.Response, result *query.Result, prefix, suffix string) error {
 	for row, err := range result.Rows() {
 		if err != nil {
 			return err
 		}
-		r.Str(begin)
+		r.Str(prefix)
 		if err := r.AppendRow(result, &row, r.Reread); err != nil {
 			return err
 		}
-		r.Str(end)
+		r.Str(suffix)
 		if err := r.FlushIfFull(); err != nil {
 			return err
 		}

@@ -14,7 +14,7 @@ import (
 // forEach may be called twice. The header precedes the rows, but the columns are not known until
 // all rows have been seen, so a first pass collects them. This way, memory use does not depend on
 // the number of rows. The "field" parameters can name the columns instead.
-func writeCSV(r *web.Request, each func(take func(row []byte) error) error) error {
+func writeCSV(r *web.Request, forEach func(emit func(row []byte) error) error) error {
 	columns, err := dump.ColumnsOf(r.Params.All("field")...)
 	if err != nil {
 		return err
@@ -24,17 +24,17 @@ func writeCSV(r *web.Request, each func(take func(row []byte) error) error) erro
 		return err
 	}
 	var parser jsondoc.Parser
-	var memory []byte
-	parsed := func(use func(jsondoc.Doc) error) func(row []byte) error {
+	var buf []byte
+	withParsed := func(fn func(jsondoc.Doc) error) func(row []byte) error {
 		return func(row []byte) error {
-			if memory, err = parser.Append(memory[:0], row); err != nil {
+			if buf, err = parser.Append(buf[:0], row); err != nil {
 				return err
 			}
-			return use(jsondoc.Doc(memory))
+			return fn(jsondoc.Doc(buf))
 		}
 	}
 	if len(columns.Names()) == 0 {
-		if err := each(parsed(columns.Note)); err != nil {
+		if err := forEach(withParsed(columns.AddFields)); err != nil {
 			return err
 		}
 		names := dump.WithoutMetadata(columns.Names())
@@ -42,7 +42,7 @@ func writeCSV(r *web.Request, each func(take func(row []byte) error) error) erro
 			return err
 		}
 	} else if spreadsheet == nil { // whether strings need quotes to keep their type depends on all values
-		if err := each(parsed(func(doc jsondoc.Doc) error { columns.NoteValues(doc); return nil })); err != nil {
+		if err := forEach(withParsed(func(doc jsondoc.Doc) error { columns.ObserveValues(doc); return nil })); err != nil {
 			return err
 		}
 	}
@@ -56,14 +56,14 @@ func writeCSV(r *web.Request, each func(take func(row []byte) error) error) erro
 	if err != nil {
 		return err
 	}
-	if err := each(parsed(out.Add)); err != nil {
+	if err := forEach(withParsed(out.Add)); err != nil {
 		return err
 	}
 	return out.Close()
 }
 
 // forEachRow runs the query and calls emit with the JSON text of each result.
-func runRows(v executor.View, take func(row []byte) error) error {
+func forEachRow(v executor.View, emit func(row []byte) error) error {
 	result, err := v.Run()
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func runRows(v executor.View, take func(row []byte) error) error {
 			text, err = result.AppendRow(text[:0], &row)
 		}
 		if err == nil {
-			err = take(text)
+			err = emit(text)
 		}
 		if err != nil {
 			return err

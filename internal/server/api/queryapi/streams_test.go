@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-const streamed = "/databases/db1/streams"
+const streamsPath = "/databases/db1/streams"
 
 // lineIDs returns the document IDs in a JSON Lines response. If item is not empty, each document is
 // in the property with that name.
@@ -34,7 +34,7 @@ func lineIDs(a apitest.Response, t *testing.T, item string) (ids []string) {
 	return ids
 }
 
-func TestStreams_OfDocuments(t *testing.T) {
+func TestStreams_Documents(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, id := range []string{"users/2", "users/1", "orders/1", "users/3"} {
@@ -42,7 +42,7 @@ func TestStreams_OfDocuments(t *testing.T) {
 	}
 	f := func(query string, want ...string) {
 		t.Helper()
-		a := n.Want(http.StatusOK, "GET", streamed+"/docs?format=jsonl&"+query, "")
+		a := n.Want(http.StatusOK, "GET", streamsPath+"/docs?format=jsonl&"+query, "")
 		if diff := cmp.Diff(want, lineIDs(a, t, "")); diff != "" {
 			t.Errorf("%s: %s", query, diff)
 		}
@@ -54,21 +54,21 @@ func TestStreams_OfDocuments(t *testing.T) {
 	f("startsWith=users/&matches=4")
 	f("", "orders/1", "users/1", "users/2", "users/3")
 	f("fromEtag=1", "users/1", "orders/1", "users/3")
-	a := n.Want(http.StatusOK, "GET", streamed+"/docs?startsWith=users/", "")
+	a := n.Want(http.StatusOK, "GET", streamsPath+"/docs?startsWith=users/", "")
 	a.WantField(t, "users/3", "Results", 2, "@metadata", "@id")
 	if !strings.HasPrefix(a.Body, `{"Results":[{`) || !strings.HasSuffix(a.Body, `}]}`) {
 		t.Errorf("some clients expect the brackets at fixed positions: %s", a.Body)
 	}
-	if got, want := n.Want(http.StatusOK, "GET", streamed+"/docs?format=csv&startsWith=users/&pageSize=2", "").Body, "@id,@collection\nusers/1,Any\nusers/2,Any\n"; got != want {
+	if got, want := n.Want(http.StatusOK, "GET", streamsPath+"/docs?format=csv&startsWith=users/&pageSize=2", "").Body, "@id,@collection\nusers/1,Any\nusers/2,Any\n"; got != want {
 		t.Errorf("as CSV: got %q, want %q", got, want)
 	}
-	if got, want := n.Want(http.StatusOK, "GET", streamed+"/docs?format=array&startsWith=users/", "").Body, strings.TrimSuffix(strings.TrimPrefix(a.Body, `{"Results":`), `}`); got != want {
+	if got, want := n.Want(http.StatusOK, "GET", streamsPath+"/docs?format=array&startsWith=users/", "").Body, strings.TrimSuffix(strings.TrimPrefix(a.Body, `{"Results":`), `}`); got != want {
 		t.Errorf("as an array: got %s, want %s", got, want)
 	}
-	n.Want(http.StatusBadRequest, "GET", streamed+"/docs?format=xml", "").WantError(t, "BadRequestException", "jsonl")
+	n.Want(http.StatusBadRequest, "GET", streamsPath+"/docs?format=xml", "").WantError(t, "BadRequestException", "jsonl")
 }
 
-func TestStreams_AsTables(t *testing.T) {
+func TestStreams_CSV(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for id, body := range map[string]string{"a": `"Name":"Ann, the first","Of":{"City":"Bern"}`, "b": `"Name":"Bob","Age":7`} {
@@ -76,7 +76,7 @@ func TestStreams_AsTables(t *testing.T) {
 	}
 	f := func(query, want string) {
 		t.Helper()
-		got := n.Want(http.StatusOK, "GET", streamed+"/queries?format=csv&query="+url.QueryEscape(query), "").Body
+		got := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=csv&query="+url.QueryEscape(query), "").Body
 		if got != want {
 			t.Errorf("%s: got %q, want %q", query, got, want)
 		}
@@ -84,32 +84,32 @@ func TestStreams_AsTables(t *testing.T) {
 	f("from Users order by Name", "@id,@collection,Name,Of.City,Age\nusers/a,Users,\"Ann, the first\",Bern,\nusers/b,Users,Bob,,7\n")
 	f("from Users order by Name desc select Name as Who limit 1", "@id,@collection,Who\nusers/b,Users,Bob\n")
 	f("from Nobody", "")
-	if got := n.Want(http.StatusOK, "GET", streamed+"/queries?format=csv&field=Of.City&field=Name&query="+url.QueryEscape("from Users order by Name"), "").Body; got != "Of.City,Name\nBern,\"Ann, the first\"\n,Bob\n" {
+	if got := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=csv&field=Of.City&field=Name&query="+url.QueryEscape("from Users order by Name"), "").Body; got != "Of.City,Name\nBern,\"Ann, the first\"\n,Bob\n" {
 		t.Errorf("chosen columns: got %q", got)
 	}
-	if got := n.Want(http.StatusOK, "GET", streamed+"/queries?format=csv&spreadsheet=true&field=@id&field=Of&query="+url.QueryEscape("from Users order by Name limit 1"), "").Body; !strings.HasPrefix(got, "\ufeff'@id,Of\r\nusers/a,\"{\"\"City") {
+	if got := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=csv&spreadsheet=true&field=@id&field=Of&query="+url.QueryEscape("from Users order by Name limit 1"), "").Body; !strings.HasPrefix(got, "\ufeff'@id,Of\r\nusers/a,\"{\"\"City") {
 		t.Errorf("for a spreadsheet: got %q", got)
 	}
 	// Without quotes around the strings, 7 would be imported as a string, like the other cell of
 	// its column.
-	if got := n.Want(http.StatusOK, "GET", streamed+"/queries?format=csv&field=V&query="+url.QueryEscape("from Users as u order by u.Name select { V: u.Name == 'Bob' ? 7 : 'x' }"), "").Body; got != "\"V\"\n\"x\"\n7\n" {
+	if got := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=csv&field=V&query="+url.QueryEscape("from Users as u order by u.Name select { V: u.Name == 'Bob' ? 7 : 'x' }"), "").Body; got != "\"V\"\n\"x\"\n7\n" {
 		t.Errorf("a column of two types: got %q", got)
 	}
-	n.Want(http.StatusBadRequest, "GET", streamed+"/queries?format=csv&query="+url.QueryEscape("from Users where"), "")
-	given := streamed + "/queries?format=csv&query=" + url.QueryEscape("from Users where Name in ($names) select Name") + "&parameters="
-	if got := n.Want(http.StatusOK, "GET", given+url.QueryEscape(`{"names":["bob","Cy"]}`), "").Body; got != "@id,@collection,Name\nusers/b,Users,Bob\n" {
+	n.Want(http.StatusBadRequest, "GET", streamsPath+"/queries?format=csv&query="+url.QueryEscape("from Users where"), "")
+	withParameters := streamsPath + "/queries?format=csv&query=" + url.QueryEscape("from Users where Name in ($names) select Name") + "&parameters="
+	if got := n.Want(http.StatusOK, "GET", withParameters+url.QueryEscape(`{"names":["bob","Cy"]}`), "").Body; got != "@id,@collection,Name\nusers/b,Users,Bob\n" {
 		t.Errorf("with parameters: got %q", got)
 	}
-	n.Want(http.StatusBadRequest, "GET", given+"[1]", "").WantError(t, "BadRequestException", `parameter parameters is "[1]": expected a JSON object`)
+	n.Want(http.StatusBadRequest, "GET", withParameters+"[1]", "").WantError(t, "BadRequestException", `parameter parameters is "[1]": expected a JSON object`)
 }
 
-func TestStreams_OfQueries(t *testing.T) {
+func TestStreams_Queries(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	for _, id := range []string{"users/2", "users/1"} {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"@metadata":{"@collection":"Users"}}`)
 	}
-	a := n.Want(http.StatusOK, "POST", streamed+"/queries?format=jsonl", `{"Query":"from 'Users'","PageSize":2147483647,"QueryParameters":{}}`)
+	a := n.Want(http.StatusOK, "POST", streamsPath+"/queries?format=jsonl", `{"Query":"from 'Users'","PageSize":2147483647,"QueryParameters":{}}`)
 	if diff := cmp.Diff([]string{"users/2", "users/1"}, lineIDs(a, t, "Item")); diff != "" {
 		t.Error(diff)
 	}
@@ -117,24 +117,24 @@ func TestStreams_OfQueries(t *testing.T) {
 		t.Errorf("no stats: %s", a.Body)
 	}
 	// The formats for files have no envelope around the results.
-	lines, array := n.Want(http.StatusOK, "GET", streamed+"/queries?format=lines&query=from+Users", ""), n.Want(http.StatusOK, "GET", streamed+"/queries?format=array&query=from+Users", "")
+	lines, array := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=lines&query=from+Users", ""), n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=array&query=from+Users", "")
 	if diff := cmp.Diff([]string{"users/2", "users/1"}, lineIDs(lines, t, "")); diff != "" {
 		t.Error(diff)
 	}
 	if want := "[" + strings.ReplaceAll(strings.TrimSpace(lines.Body), "\n", ",") + "]"; array.Body != want {
 		t.Errorf("as an array: got %s, want %s", array.Body, want)
 	}
-	a = n.Want(http.StatusOK, "GET", streamed+"/queries?query=from+Users&pageSize=1", "")
+	a = n.Want(http.StatusOK, "GET", streamsPath+"/queries?query=from+Users&pageSize=1", "")
 	a.WantField(t, 2.0, "TotalResults")
 	a.WantField(t, "users/2", "Results", 0, "@metadata", "@id")
-	n.Want(http.StatusBadRequest, "POST", streamed+"/queries?format=jsonl", `{"Query":"from"}`).WantError(t, "InvalidQueryException", "line 1")
+	n.Want(http.StatusBadRequest, "POST", streamsPath+"/queries?format=jsonl", `{"Query":"from"}`).WantError(t, "InvalidQueryException", "line 1")
 	// The includes come last, when all results are known.
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/3", `{"boss":"users/1","@metadata":{"@collection":"Users"}}`)
 	const included = `{"Query":"from Users where id() = 'users/3' select boss include boss"}`
-	a = n.Want(http.StatusOK, "POST", streamed+"/queries?format=jsonl", included)
+	a = n.Want(http.StatusOK, "POST", streamsPath+"/queries?format=jsonl", included)
 	rows := strings.Split(strings.TrimSpace(a.Body), "\n")
 	if last := rows[len(rows)-1]; !strings.HasPrefix(last, `{"Includes":{"users/1":{"@metadata":`) {
 		t.Errorf("the last line is %s", last)
 	}
-	n.Want(http.StatusOK, "POST", streamed+"/queries", included).WantField(t, "users/1", "Includes", "users/1", "@metadata", "@id")
+	n.Want(http.StatusOK, "POST", streamsPath+"/queries", included).WantField(t, "users/1", "Includes", "users/1", "@metadata", "@id")
 }

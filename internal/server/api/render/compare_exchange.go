@@ -18,7 +18,7 @@ func CompareExchange(r *web.Response, value values.CompareExchange, vector strin
 	}
 	r.IntField(`,"Index":`, int64(value.Index))
 	r.Str(`,"ChangeVector":`)
-	r.Quote(docstore.DecisionTag + ":" + strconv.FormatUint(value.Index, 10) + "-" + vector)
+	r.Quote(docstore.ClusterTxTag + ":" + strconv.FormatUint(value.Index, 10) + "-" + vector)
 	r.Str(`,"Value":`)
 	r.Raw(value.Value)
 	r.Str(`}`)

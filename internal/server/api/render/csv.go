@@ -15,19 +15,19 @@ var (
 // ReadCSVOptions reads the options for writing CSV for a spreadsheet. It returns nil if the request
 // does not ask for the spreadsheet form. isCSV is true if the requested format is CSV.
 func ReadCSVOptions(r *web.Request, isCSV bool) (*dump.SpreadsheetOptions, error) {
-	wanted, err := r.BoolParam("spreadsheet")
-	mark := r.Params.Get("decimal")
+	forSpreadsheet, err := r.BoolParam("spreadsheet")
+	separator := r.Params.Get("decimal")
 	switch {
 	case err != nil:
 		return nil, err
-	case !wanted:
+	case !forSpreadsheet:
 		return nil, nil
 	case !isCSV:
 		return nil, &web.InvalidError{What: "parameter format", Value: r.Params.Get("format"), Want: "csv, as the file is for a spreadsheet"}
-	case mark == "":
+	case separator == "":
 		return &dump.SpreadsheetOptions{}, nil
-	case mark != "." && mark != ",":
-		return nil, &web.InvalidError{What: "parameter decimal", Value: mark, Want: `"." or ","`}
+	case separator != "." && separator != ",":
+		return nil, &web.InvalidError{What: "parameter decimal", Value: separator, Want: `"." or ","`}
 	}
-	return &dump.SpreadsheetOptions{Decimal: mark[0]}, nil
+	return &dump.SpreadsheetOptions{Decimal: separator[0]}, nil
 }

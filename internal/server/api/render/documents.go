@@ -75,15 +75,15 @@ func Document(r *web.Response, f *LoadedDocument, metadataOnly bool) error {
 }
 
 // Includes appends the included documents as an object that maps IDs to documents.
-func Includes(r *web.Response, related []LoadedDocument) error {
+func Includes(r *web.Response, included []LoadedDocument) error {
 	r.Str(`{`)
-	for i := range related {
+	for i := range included {
 		if i > 0 {
 			r.Str(`,`)
 		}
-		r.Quote(related[i].Doc.ID)
+		r.Quote(included[i].Doc.ID)
 		r.Str(`:`)
-		if err := Document(r, &related[i], false); err != nil {
+		if err := Document(r, &included[i], false); err != nil {
 			return err
 		}
 	}
@@ -92,7 +92,7 @@ func Includes(r *web.Response, related []LoadedDocument) error {
 }
 
 // Documents appends documents separated by commas, and flushes the response as it fills.
-func Documents(r *web.Response, docs iter.Seq2[docstore.Document, error], metadataOnly bool, again web.RereadFunc) error {
+func Documents(r *web.Response, docs iter.Seq2[docstore.Document, error], metadataOnly bool, reread web.RereadFunc) error {
 	first := true
 	for doc, err := range docs {
 		if err != nil {
@@ -104,7 +104,7 @@ func Documents(r *web.Response, docs iter.Seq2[docstore.Document, error], metada
 		first = false
 		if metadataOnly {
 			r.Buf = doc.AppendMetadataOnly(r.Buf)
-		} else if err := r.AppendDocument(doc, again); err != nil {
+		} else if err := r.AppendDocument(doc, reread); err != nil {
 			return err
 		}
 		if err := r.FlushIfFull(); err != nil {

@@ -12,15 +12,15 @@ import (
 func IndexState(r *web.Response, s *index.Stats) {
 	r.Str(`,"IsStale":`)
 	r.Bool(s.Stale)
-	for _, word := range [...][2]string{
+	for _, field := range [...][2]string{
 		{`,"State":`, string(s.State)},
 		{`,"LockMode":`, string(s.Definition.LockMode)},
 		{`,"Priority":`, string(s.Definition.Priority)},
 		{`,"Type":`, string(s.Type)},
 		{`,"SourceType":`, string(s.Definition.SourceType)},
 	} {
-		r.Str(word[0])
-		r.Quote(word[1])
+		r.Str(field[0])
+		r.Quote(field[1])
 	}
 	r.TimeField(`,"LastIndexingTime":`, s.IndexedAt)
 }

@@ -13,7 +13,7 @@ func OperationState(env *web.Env, r *web.Request, s operation.Status) error {
 	r.Quote(stateName(r, s.State))
 	r.Str(`,"Result":`)
 	if s.State == operation.Faulted {
-		operationFault(env, r, s.Err)
+		writeOperationError(env, r, s.Err)
 	} else if err := r.JSON(s.Result); err != nil {
 		return err
 	}
@@ -35,15 +35,15 @@ func stateName(r *web.Request, s operation.State) string {
 }
 
 // writeOperationError appends err as the result of a failed operation.
-func operationFault(env *web.Env, r *web.Request, err error) {
-	a := env.Dispatcher.StatusFor(err)
+func writeOperationError(env *web.Env, r *web.Request, err error) {
+	status := env.Dispatcher.StatusFor(err)
 	message := err.Error()
 	r.Str(`{"$type":"Raven.Client.Documents.Operations.OperationExceptionResult, Raven.Client","Type":`)
-	r.Quote(a.Type)
+	r.Quote(status.Type)
 	r.Str(`,"Message":`)
 	r.Quote(message)
 	r.Str(`,"Error":`)
-	r.Quote(a.Type + ": " + message)
-	r.IntField(`,"StatusCode":`, int64(a.Code))
+	r.Quote(status.Type + ": " + message)
+	r.IntField(`,"StatusCode":`, int64(status.Code))
 	r.Str(`}`)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // shownQueryBytesMax limits the text and the parameters that are shown for a running query.
-const queryShownBytes = 16 << 10
+const shownQueryBytesMax = 16 << 10
 
 // DatabaseQueries is the JSON form of the queries that are running in one database.
 type DatabaseQueries struct {
@@ -37,32 +37,32 @@ type queryInfo struct {
 // empty. It omits databases without any.
 func ListRunningQueries(env *web.Env, database string) []DatabaseQueries {
 	all := []DatabaseQueries{}
-	at := map[string]int{}
+	indexByName := map[string]int{}
 	now := env.Now()
 	for _, q := range env.Executor.Running().List(database) {
-		i, known := at[q.Database]
+		i, known := indexByName[q.Database]
 		if !known {
-			i, at[q.Database] = len(all), len(all)
+			i, indexByName[q.Database] = len(all), len(all)
 			all = append(all, DatabaseQueries{DatabaseName: q.Database})
 		}
-		all[i].RunningQueries = append(all[i].RunningQueries, runningQueryOf(&q, now))
+		all[i].RunningQueries = append(all[i].RunningQueries, newRunningQuery(&q, now))
 	}
 	return all
 }
 
-func runningQueryOf(q *running.Status, now time.Time) runningQuery {
-	told := runningQuery{
+func newRunningQuery(q *running.Status, now time.Time) runningQuery {
+	result := runningQuery{
 		QueryID: q.ID, StartTime: q.StartedAt.UTC(), DurationInMs: max(0, now.Sub(q.StartedAt).Milliseconds()), IsStreaming: q.Stream,
 		QueryInfo: queryInfo{Query: q.Text, QueryParameters: q.Parameters},
 	}
 	if q.Index != "" {
-		told.IndexName = &q.Index
+		result.IndexName = &q.Index
 	}
-	if len(q.Text) > queryShownBytes {
-		told.QueryInfo.Query, told.QueryInfo.IsCut = strings.ToValidUTF8(q.Text[:queryShownBytes], ""), true
+	if len(q.Text) > shownQueryBytesMax {
+		result.QueryInfo.Query, result.QueryInfo.IsCut = strings.ToValidUTF8(q.Text[:shownQueryBytesMax], ""), true
 	}
-	if len(q.Parameters) > queryShownBytes {
-		told.QueryInfo.QueryParameters, told.QueryInfo.IsCut = nil, true
+	if len(q.Parameters) > shownQueryBytesMax {
+		result.QueryInfo.QueryParameters, result.QueryInfo.IsCut = nil, true
 	}
-	return told
+	return result
 }

@@ -34,7 +34,7 @@ type apiKeyDefinition struct {
 	CreatedAt, NotAfter, LastUsed *string
 }
 
-func defineAPIKey(k security.APIKey, text string) apiKeyDefinition {
+func newAPIKeyDefinition(k security.APIKey, text string) apiKeyDefinition {
 	orNull := func(t time.Time) *string {
 		if t.IsZero() {
 			return nil
@@ -49,7 +49,7 @@ func defineAPIKey(k security.APIKey, text string) apiKeyDefinition {
 
 // apiKeys returns the API key registry, acting on behalf of the caller of r.
 func (h *handler) apiKeys(r *web.Request) (*security.Keys, error) {
-	if err := h.checkHasKeys(); err != nil {
+	if err := h.checkKeysSupported(); err != nil {
 		return nil, err
 	}
 	return h.server.Security().Keys(r.Caller, r.RaftRequestID()), nil
@@ -61,10 +61,10 @@ func readAPIKeyRequest(r *web.Request) (k apiKeyRequest, err error) {
 		return k, err
 	}
 	if err := json.Unmarshal(body.Raw(), &k); err != nil {
-		return k, &security.RequestError{Why: "the body does not describe an API key: " + err.Error()}
+		return k, &security.RequestError{Reason: "the body does not describe an API key: " + err.Error()}
 	}
 	if k.Key != "" {
-		return k, &security.RequestError{Why: "you cannot choose an API key: leave out the property Key, and the server generates one"}
+		return k, &security.RequestError{Reason: "you cannot choose an API key: leave out the property Key, and the server generates one"}
 	}
 	return k, nil
 }
@@ -77,20 +77,20 @@ func (h *handler) postAPIKey(r *web.Request) error {
 		return err
 	}
 	if r.HTTP.TLS == nil && r.Caller.Via != access.ViaUnsecured {
-		return &security.RequestError{Why: "anyone on the network could read the new API key: create it at the server's https address"}
+		return &security.RequestError{Reason: "anyone on the network could read the new API key: create it at the server's https address"}
 	}
-	until, err := time.Parse(time.RFC3339, in.NotAfter)
+	notAfter, err := time.Parse(time.RFC3339, in.NotAfter)
 	// zero would mean no expiry; JSON cannot encode later years
-	if in.NotAfter != "" && (err != nil || until.IsZero() || until.UTC().Year() > 9999) {
+	if in.NotAfter != "" && (err != nil || notAfter.IsZero() || notAfter.UTC().Year() > 9999) {
 		return &web.InvalidError{What: "property NotAfter", Value: web.Truncate(in.NotAfter), Want: "a time such as 2030-01-31T00:00:00Z"}
 	}
-	created, text, err := keys.Create(r.HTTP.Context(), security.APIKey{Grant: in.grant(), Account: in.Account, Name: in.Name, NotAfter: until.UTC()})
+	created, text, err := keys.Create(r.HTTP.Context(), security.APIKey{Grant: in.grant(), Account: in.Account, Name: in.Name, NotAfter: notAfter.UTC()})
 	if err != nil {
 		return err
 	}
 	r.Status = http.StatusCreated
 	r.SetHeader("Cache-Control", "no-store")
-	return r.JSON(defineAPIKey(created, text))
+	return r.JSON(newAPIKeyDefinition(created, text))
 }
 
 func (h *handler) getAPIKeys(r *web.Request) error {
@@ -100,7 +100,7 @@ func (h *handler) getAPIKeys(r *web.Request) error {
 	}
 	results := []apiKeyDefinition{}
 	for _, k := range keys.List() {
-		results = append(results, defineAPIKey(k, ""))
+		results = append(results, newAPIKeyDefinition(k, ""))
 	}
 	return r.JSON(map[string]any{"Results": results})
 }

@@ -20,7 +20,7 @@ import (
 )
 
 // forgeKey returns a well-formed key that has the given ID but a different secret.
-func forged(id string) string {
+func forgeKey(id string) string {
 	key := login.NewKey()
 	key.ID, _ = login.ParseID(id)
 	return key.Text()
@@ -31,8 +31,8 @@ func TestAPIKeys(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)
 	for name, test := range map[string]func(*testing.T, *apitest.Node){
-		"life cycle": keysLifeCycle, "expiry": keysExpire, "refusals": keysAreRefusedAlike, "management": keysDoNotRise,
-		"sessions": keysBecomeSessions, "plain HTTP": keysNeedTLS, "throttling": keysAreThrottled, "streams": keysEndStreams,
+		"life cycle": testKeyLifeCycle, "expiry": testKeyExpiry, "refusals": testUniformRejection, "management": testNoPrivilegeEscalation,
+		"sessions": testStudioSessions, "plain HTTP": testKeysRequireTLS, "throttling": testFailuresAreThrottled, "streams": testRevocationEndsStreams,
 	} {
 		t.Run(name, func(t *testing.T) {
 			outer := n.T
@@ -44,7 +44,7 @@ func TestAPIKeys(t *testing.T) {
 	}
 }
 
-func keysLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	id, key := n.CreateAPIKey(`"Name":"old",` + apitest.ReaderGrant)
 	_, second := n.CreateAPIKey(`"Name":"new",` + apitest.ReaderGrant)
 	lastUsed := func() any {
@@ -58,8 +58,8 @@ func keysLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	if got := lastUsed(); got != nil {
 		t.Errorf("a new key was last used at %v", got)
 	}
-	v := n.NewRemoteClient(t)
-	app, other := v.WithToken(v.Token(key)), v.WithToken(v.Token(second))
+	client := n.NewRemoteClient(t)
+	app, other := client.WithToken(client.Token(key)), client.WithToken(client.Token(second))
 	me := app.Want(200, "GET", apitest.WhoAmIPath, "")
 	me.WantField(t, "shop/old", "Name")
 	me.WantField(t, "key", "Via")
@@ -68,7 +68,7 @@ func keysLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	app.Want(201, "PUT", apitest.DocsPath+"?id=a", "{}")
 
 	stored := func() bool {
-		if err := n.Server.Security().ShareKeyUse(t.Context()); err != nil {
+		if err := n.Server.Security().PublishKeyUse(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		uses := n.Server.Cluster().State().Security("api-key-use")
@@ -81,87 +81,87 @@ func keysLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 		t.Error("the state has the secret")
 	}
 	n.Want(204, "DELETE", apitest.APIKeysPath+"?id="+id, "")
-	app.WantUnknown(mistake.BearerRefused)
-	v.WantLoginFailure(mistake.KeyRefused, key)
+	app.WantUnauthenticated(mistake.BearerRefused)
+	client.WantLoginFailure(mistake.KeyRefused, key)
 	other.Want(200, "GET", apitest.DocsPath+"?id=a", "")
 	if stored() {
 		t.Error("the record of the key's use remains after the key was deleted")
 	}
 }
 
-func keysExpire(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testKeyExpiry(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant + `,"NotAfter":"` + time.Now().Add(45*time.Minute).Format(time.RFC3339) + `"`)
-	v := n.NewRemoteClient(t)
-	first := v.WithToken(v.Token(key))
+	client := n.NewRemoteClient(t)
+	first := client.WithToken(client.Token(key))
 	n.AdvanceClock(25 * time.Minute)
-	second := v.WithToken(v.Token(key))
+	second := client.WithToken(client.Token(key))
 	first.Want(200, "GET", apitest.WhoAmIPath, "")
 	n.AdvanceClock(5 * time.Minute)
-	first.WantUnknown(mistake.BearerExpired)
+	first.WantUnauthenticated(mistake.BearerExpired)
 	second.Want(200, "GET", apitest.WhoAmIPath, "")
 	n.AdvanceClock(16 * time.Minute)
-	second.WantUnknown(mistake.KeyExpired)
-	v.WantLoginFailure(mistake.KeyExpired, key)
+	second.WantUnauthenticated(mistake.KeyExpired)
+	client.WantLoginFailure(mistake.KeyExpired, key)
 	// only a caller with the real key learns that it has expired
-	v.WantLoginFailure(mistake.KeyRefused, forged(strings.Split(key, "-")[1]))
+	client.WantLoginFailure(mistake.KeyRefused, forgeKey(strings.Split(key, "-")[1]))
 
-	path, body, _ := v.LoginRequest(key)
+	path, body, _ := client.LoginRequest(key)
 	n.AdvanceClock(24 * time.Hour)
-	v.Want(421, "POST", path, body).WantField(t, v.Want(200, "GET", apitest.LoginKeyPath, "").Get(t, "PublicKey"), "PublicKey")
+	client.Want(421, "POST", path, body).WantField(t, client.Want(200, "GET", apitest.LoginKeyPath, "").Get(t, "PublicKey"), "PublicKey")
 }
 
-func keysAreRefusedAlike(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	id, key := n.CreateAPIKey(apitest.ReaderGrant)
-	v := n.NewRemoteClient(t)
-	path, body, open := v.LoginRequest(key)
-	token := open([]byte(v.Want(200, "POST", path, body).Body))
-	replayed := v.WantRefused("Authentication", mistake.KeyRefused, "POST", path, body)
-	for _, a := range []apitest.Response{v.WantLoginFailure(mistake.KeyRefused, forged(id)), v.WantLoginFailure(mistake.KeyRefused, login.NewKey().Text()), v.Want(403, "POST", path, "short")} {
+	client := n.NewRemoteClient(t)
+	path, body, open := client.LoginRequest(key)
+	token := open([]byte(client.Want(200, "POST", path, body).Body))
+	replayed := client.WantRefused("Authentication", mistake.KeyRefused, "POST", path, body)
+	for _, a := range []apitest.Response{client.WantLoginFailure(mistake.KeyRefused, forgeKey(id)), client.WantLoginFailure(mistake.KeyRefused, login.NewKey().Text()), client.Want(403, "POST", path, "short")} {
 		if a.Body != replayed.Body {
 			t.Errorf("refusals differ:\n%s\n%s", a.Body, replayed.Body)
 		}
 	}
-	v = n.NewRemoteClient(t)
+	client = n.NewRemoteClient(t)
 	keyID, _ := login.ParseID(id)
 	for _, bad := range []string{"", token[1:], login.NewToken(login.Bearer, keyID, time.Now().Add(time.Hour), nil).Text()} {
-		v.WithToken(bad).WantUnknown(mistake.BearerRefused)
+		client.WithToken(bad).WantUnauthenticated(mistake.BearerRefused)
 	}
-	v.WithToken(key).WantUnknown(mistake.KeyAsToken)
-	v.WithToken("bad").Want(200, "GET", "/build/version", "")
-	v.Origin = "https://relay.example"
-	path, body, _ = v.LoginRequest(key)
-	v.WantRefused("Authorization", mistake.KeyRelayed, "POST", path, body)
+	client.WithToken(key).WantUnauthenticated(mistake.KeyAsToken)
+	client.WithToken("bad").Want(200, "GET", "/build/version", "")
+	client.Origin = "https://relay.example"
+	path, body, _ = client.LoginRequest(key)
+	client.WantRefused("Authorization", mistake.KeyWrongHost, "POST", path, body)
 }
 
-func keysDoNotRise(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testNoPrivilegeEscalation(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	own, key := n.CreateAPIKey(apitest.OperatorGrant)
 	admin, adminKey := n.CreateAPIKey(`"SecurityClearance":"ClusterAdmin"`)
-	v := n.NewRemoteClient(t)
-	v = v.WithToken(v.Token(key))
-	v.Want(403, "POST", apitest.APIKeysPath, `{"Account":"me","SecurityClearance":"ClusterAdmin"}`)
-	v.Want(403, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+own+`","SecurityClearance":"ClusterAdmin"}`)
-	v.Want(403, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+admin+`",`+apitest.ReaderGrant+`}`)
-	v.Want(403, "DELETE", apitest.APIKeysPath+"?id="+admin, "")
+	client := n.NewRemoteClient(t)
+	client = client.WithToken(client.Token(key))
+	client.Want(403, "POST", apitest.APIKeysPath, `{"Account":"me","SecurityClearance":"ClusterAdmin"}`)
+	client.Want(403, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+own+`","SecurityClearance":"ClusterAdmin"}`)
+	client.Want(403, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+admin+`",`+apitest.ReaderGrant+`}`)
+	client.Want(403, "DELETE", apitest.APIKeysPath+"?id="+admin, "")
 	for _, id := range []string{own, "", strings.Repeat("0", 32)} {
-		v.Want(400, "DELETE", apitest.APIKeysPath+"?id="+id, "")
+		client.Want(400, "DELETE", apitest.APIKeysPath+"?id="+id, "")
 	}
-	if a := v.Want(400, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+adminKey+`",`+apitest.ReaderGrant+`}`); strings.Contains(a.Body, admin) {
+	if a := client.Want(400, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+adminKey+`",`+apitest.ReaderGrant+`}`); strings.Contains(a.Body, admin) {
 		t.Error("the error repeats a key")
 	}
 	for _, bad := range []string{
 		`"Account":""`, `"Name":"a\nb"`, `"Key":"chosen"`, `"SecurityClearance":"ClusterNode"`, `"Permissions":{"db1":"All"}`, `"Permissions":1`,
 		`"NotAfter":"soon"`, `"NotAfter":"2001-01-01T00:00:00Z"`, `"NotAfter":"0001-01-01T00:00:00Z"`, `"NotAfter":"9999-12-31T23:59:59-01:00"`,
 	} {
-		v.Want(400, "POST", apitest.APIKeysPath, `{"Account":"me",`+apitest.OperatorGrant+`,`+bad+`}`)
+		client.Want(400, "POST", apitest.APIKeysPath, `{"Account":"me",`+apitest.OperatorGrant+`,`+bad+`}`)
 	}
-	v.Want(201, "POST", apitest.APIKeysPath, `{"Account":"me",`+apitest.OperatorGrant+`,"NotAfter":null}`).WantField(t, "me", "Name")
-	v.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "http://127.0.0.1:0", "UnsecuredUrls", 0)
+	client.Want(201, "POST", apitest.APIKeysPath, `{"Account":"me",`+apitest.OperatorGrant+`,"NotAfter":null}`).WantField(t, "me", "Name")
+	client.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "http://127.0.0.1:0", "UnsecuredUrls", 0)
 }
 
-func keysBecomeSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	id, key := n.CreateAPIKey(apitest.ReaderGrant)
-	v := n.NewRemoteClient(t)
-	studio, cookie := v.SignIn(key)
+	client := n.NewRemoteClient(t)
+	studio, cookie := client.SignIn(key)
 	if !cookie.Secure || !cookie.HttpOnly || cookie.SameSite != http.SameSiteStrictMode || !strings.HasPrefix(cookie.Name, "__Host-") || cookie.Path != "/" {
 		t.Errorf("the cookie is %s", cookie)
 	}
@@ -176,62 +176,64 @@ func keysBecomeSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // a t
 			page.Want(403, "POST", "/studio-session", `{"Key":"`+key+`"}`)
 		}
 	}
-	v.WithToken(cookie.Value).WantUnknown(mistake.BearerRefused)
-	studio.WithHeaders("Cookie", cookie.Name+"="+v.Token(key)).WantUnknown(mistake.SessionOver)
-	v.WantRefused("Authentication", mistake.KeyFormat, "POST", "/studio-session", `{"Key":"`+key[:100]+`"}`)
-	v.WantRefused("Authentication", mistake.KeyRefused, "POST", "/studio-session", `{"Key":"`+forged(id)+`"}`)
+	client.WithToken(cookie.Value).WantUnauthenticated(mistake.BearerRefused)
+	studio.WithHeaders("Cookie", cookie.Name+"="+client.Token(key)).WantUnauthenticated(mistake.SessionEnded)
+	client.WantRefused("Authentication", mistake.KeyFormat, "POST", "/studio-session", `{"Key":"`+key[:100]+`"}`)
+	client.WantRefused("Authentication", mistake.KeyRefused, "POST", "/studio-session", `{"Key":"`+forgeKey(id)+`"}`)
 
-	colleague, _ := v.SignIn(key)
+	colleague, _ := client.SignIn(key)
 	if got := studio.Want(204, "DELETE", "/studio-session", "").Header.Get("Set-Cookie"); !strings.Contains(got, "Max-Age=0") {
 		t.Errorf("signing out sets %q", got)
 	}
-	studio.WantUnknown(mistake.SessionOver)
+	studio.WantUnauthenticated(mistake.SessionEnded)
 	colleague.Want(200, "GET", apitest.WhoAmIPath, "")
 	studio.Cert = n.RegisterCertificate(0, "Operator", "")
 	studio.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "certificate", "Via")
 	studio.Cert = nil
 	for range 70 { // more sign-outs than the server records for one key
 		n.AdvanceClock(time.Second)
-		other, _ := v.SignIn(key)
+		other, _ := client.SignIn(key)
 		other.Want(204, "DELETE", "/studio-session", "")
 	}
-	studio.WantUnknown(mistake.SessionOver)
+	studio.WantUnauthenticated(mistake.SessionEnded)
 
-	studio, _ = v.SignIn(key)
+	studio, _ = client.SignIn(key)
 	n.AdvanceClock(11 * time.Hour)
 	studio.Want(200, "GET", apitest.WhoAmIPath, "")
 	n.AdvanceClock(time.Hour)
-	studio.WantUnknown(mistake.SessionOver)
+	studio.WantUnauthenticated(mistake.SessionEnded)
 }
 
 // The node's http address is unsecured, and does not accept API keys.
-func keysNeedTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testKeysRequireTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant)
 	token := n.NewRemoteClient(t).Token(key)
 	plain := n.NewRemoteClient(t, "X-Forwarded-Proto", "https", "Forwarded", "proto=https")
 	plain.Origin = "http://node"
-	plain.WithToken(token).WantRefused("Authorization", mistake.KeyInClear, "GET", apitest.WhoAmIPath, "")
-	plain.WantRefused("Authorization", mistake.KeyInClear, "GET", apitest.LoginKeyPath, "")
-	plain.WantRefused("Authorization", mistake.KeyInClear, "POST", "/login?origin="+apitest.OwnOrigin, "")
+	plain.WithToken(token).WantRefused("Authorization", mistake.KeyOverHTTP, "GET", apitest.WhoAmIPath, "")
+	plain.WantRefused("Authorization", mistake.KeyOverHTTP, "GET", apitest.LoginKeyPath, "")
+	plain.WantRefused("Authorization", mistake.KeyOverHTTP, "POST", "/login?origin="+apitest.OwnOrigin, "")
 	plain.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "unsecured", "Via")
 }
 
 // A flood of requests fills the queue of delayed callers, so one of them gets 429. This shows that
 // failures are delayed without measuring time.
-func keysAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant)
-	stranger := nodetest.Stranger(t, time.Now()).Leaf
-	for name, fail := range map[string]func(v apitest.RemoteClient){
-		"login":       func(v apitest.RemoteClient) { v.Do("POST", "/login?origin="+apitest.OwnOrigin, "x") },
-		"sign-in":     func(v apitest.RemoteClient) { v.Do("POST", "/studio-session", `{"Key":"`+login.NewKey().Text()+`"}`) },
-		"token":       func(v apitest.RemoteClient) { v.WithToken("bad").Do("GET", apitest.WhoAmIPath, "") },
-		"certificate": func(v apitest.RemoteClient) { v.Cert = stranger; v.Do("GET", apitest.WhoAmIPath, "") },
+	unknownCert := nodetest.ForeignCertificate(t, time.Now()).Leaf
+	for name, fail := range map[string]func(client apitest.RemoteClient){
+		"login": func(client apitest.RemoteClient) { client.Do("POST", "/login?origin="+apitest.OwnOrigin, "x") },
+		"sign-in": func(client apitest.RemoteClient) {
+			client.Do("POST", "/studio-session", `{"Key":"`+login.NewKey().Text()+`"}`)
+		},
+		"token":       func(client apitest.RemoteClient) { client.WithToken("bad").Do("GET", apitest.WhoAmIPath, "") },
+		"certificate": func(client apitest.RemoteClient) { client.Cert = unknownCert; client.Do("GET", apitest.WhoAmIPath, "") },
 	} {
-		v := n.NewRemoteClient(t)
+		client := n.NewRemoteClient(t)
 		for i := range 12 {
-			hasty := v.WithHeaders("X-Forwarded-For", fmt.Sprint("192.0.2.", i), "X-Real-Ip", fmt.Sprint("192.0.2.", i))
-			hasty.Disconnected = true
-			fail(hasty)
+			impatient := client.WithHeaders("X-Forwarded-For", fmt.Sprint("192.0.2.", i), "X-Real-Ip", fmt.Sprint("192.0.2.", i))
+			impatient.Disconnected = true
+			fail(impatient)
 		}
 		ctx, hangUp := context.WithCancel(t.Context())
 		const flood = 17
@@ -239,7 +241,7 @@ func keysAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // a tes
 		for range flood {
 			go func() {
 				req, w := httptest.NewRequestWithContext(ctx, "POST", apitest.OwnOrigin+"/studio-session", nil), httptest.NewRecorder()
-				req.RemoteAddr = v.RemoteAddr
+				req.RemoteAddr = client.RemoteAddr
 				n.Handler.ServeHTTP(w, req)
 				statuses <- w.Code
 			}()
@@ -248,7 +250,7 @@ func keysAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // a tes
 			t.Errorf("%s: the first response to a flood is %d", name, got)
 		}
 		// a valid key from the same address still works
-		v.WithToken(v.Token(key)).Want(200, "GET", apitest.WhoAmIPath, "")
+		client.WithToken(client.Token(key)).Want(200, "GET", apitest.WhoAmIPath, "")
 		hangUp()
 		for range flood - 1 {
 			<-statuses
@@ -256,7 +258,7 @@ func keysAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // a tes
 	}
 }
 
-func keysEndStreams(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	if testing.Short() {
 		t.Skip("it waits for the server's checks")
 	}
@@ -266,9 +268,9 @@ func keysEndStreams(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	defer listener.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	dial := func(v apitest.RemoteClient) *websocket.Conn {
+	dial := func(client apitest.RemoteClient) *websocket.Conn {
 		header := http.Header{}
-		for pair := range slices.Chunk(v.Headers, 2) {
+		for pair := range slices.Chunk(client.Headers, 2) {
 			header.Set(pair[0], pair[1])
 		}
 		feed, _, err := websocket.Dial(ctx, listener.URL+"/databases/db1/changes", &websocket.DialOptions{HTTPClient: listener.Client(), HTTPHeader: header}) //nolint:bodyclose // the socket has it
@@ -277,25 +279,25 @@ func keysEndStreams(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 		}
 		return feed
 	}
-	awaitEnd := func(feed *websocket.Conn, why string) {
+	awaitEnd := func(feed *websocket.Conn, credential string) {
 		for err := error(nil); err == nil; {
 			_, _, err = feed.Read(ctx)
 		}
 		if ctx.Err() != nil {
-			t.Fatalf("the feed outlives %s", why)
+			t.Fatalf("the feed outlives %s", credential)
 		}
 	}
 	id, key := n.CreateAPIKey(apitest.ReaderGrant)
-	v := n.NewRemoteClient(t)
-	app := v.WithToken(v.Token(key))
+	client := n.NewRemoteClient(t)
+	app := client.WithToken(client.Token(key))
 	feed := dial(app)
 	n.AdvanceClock(time.Hour)
-	app.WantUnknown(mistake.BearerExpired)
+	app.WantUnauthenticated(mistake.BearerExpired)
 	for range 2 { // Once the second feed has ended, a complete recheck has run since the token expired.
-		studio, _ := v.SignIn(key)
-		younger := dial(studio)
+		studio, _ := client.SignIn(key)
+		sessionFeed := dial(studio)
 		studio.Want(204, "DELETE", "/studio-session", "")
-		awaitEnd(younger, "its session")
+		awaitEnd(sessionFeed, "its session")
 	}
 	err := feed.Write(ctx, websocket.MessageText, []byte(`{"CommandId":1,"Command":"watch-docs"}`))
 	for text := []byte(nil); err == nil && !strings.Contains(string(text), "Confirm"); {

@@ -47,7 +47,7 @@ type certificateDefinition struct {
 
 // certificates returns the certificate registry, acting on behalf of the caller of r.
 func (h *handler) certificates(r *web.Request, requestID string) (*security.Registry, error) {
-	sec, err := h.securityFor("client certificates")
+	sec, err := h.requireSecurity("client certificates")
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (h *handler) certificates(r *web.Request, requestID string) (*security.Regi
 
 // requireSecurity returns the node's security service. On an unsecured server it returns an error
 // that names the feature that needs security.
-func (h *handler) securityFor(feature string) (*security.Service, error) {
+func (h *handler) requireSecurity(feature string) (*security.Service, error) {
 	if h.server.Security() == nil {
 		return nil, &web.UnsupportedError{What: "the use of " + feature + " on an unsecured server", Hint: "start the server with --secure"}
 	}
@@ -69,7 +69,7 @@ func readCertificateRequest(r *web.Request) (c certificateRequest, err error) {
 		return c, err
 	}
 	if err := json.Unmarshal(body.Raw(), &c); err != nil {
-		return c, &security.RequestError{Why: "the body does not describe a certificate: " + err.Error()}
+		return c, &security.RequestError{Reason: "the body does not describe a certificate: " + err.Error()}
 	}
 	if c.TwoFactorAuthenticationKey != "" {
 		return c, &web.UnsupportedError{What: "two-factor authentication", Hint: "leave out TwoFactorAuthenticationKey"}
@@ -86,11 +86,11 @@ func (h *handler) postCertificate(r *web.Request) error {
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
-	until, err := time.Parse(time.RFC3339, in.NotAfter)
+	notAfter, err := time.Parse(time.RFC3339, in.NotAfter)
 	if err != nil && in.NotAfter != "" {
 		return &web.InvalidError{What: "property NotAfter", Value: web.Truncate(in.NotAfter), Want: "a time such as 2030-01-31T00:00:00Z"}
 	}
-	pair, err := registry.Issue(in.Name, in.grant(), until)
+	pair, err := registry.Issue(in.Name, in.grant(), notAfter)
 	if err != nil {
 		return err
 	}
@@ -109,13 +109,13 @@ func (h *handler) postCertificate(r *web.Request) error {
 func certificateArchive(pair *cert.Pair, password string) ([]byte, error) {
 	pfx, err := pair.PFX(password)
 	if err != nil {
-		return nil, &security.RequestError{Why: "a PFX file cannot have this password: " + err.Error()}
+		return nil, &security.RequestError{Reason: "a PFX file cannot have this password: " + err.Error()}
 	}
 	key, err1 := cert.KeyPEM(pair.Key)
-	whole, err2 := pair.PEM()
+	combined, err2 := pair.PEM()
 	var out bytes.Buffer
 	archive := zip.NewWriter(&out)
-	files := map[string][]byte{"client.pfx": pfx, "client.crt": cert.PEM(pair.Leaf), "client.key": key, "client.pem": whole}
+	files := map[string][]byte{"client.pfx": pfx, "client.crt": cert.PEM(pair.Leaf), "client.key": key, "client.pem": combined}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		header := &zip.FileHeader{Name: name, Method: zip.Deflate, Modified: pair.Leaf.NotBefore}
 		header.SetMode(0o600)
@@ -210,16 +210,16 @@ func permissionsOf(g access.Grant) map[string]access.Level {
 // getWhoAmI returns the caller's identity and permissions. For operators, it also lists the URLs at
 // which the node requires no credentials.
 func (h *handler) getWhoAmI(r *web.Request) error {
-	c, open := &r.Caller, []string{}
-	if settings := h.server.Config(); c.May(access.Operate, "") && settings.PlainIsOpen() && !settings.Embedded {
+	c, unsecuredURLs := &r.Caller, []string{}
+	if settings := h.server.Config(); c.May(access.Operate, "") && settings.PlainHTTPIsOpen() && !settings.Embedded {
 		for _, e := range settings.ServerURLs {
 			if !e.IsTLS() {
-				open = append(open, e.String())
+				unsecuredURLs = append(unsecuredURLs, e.String())
 			}
 		}
 	}
 	return r.JSON(map[string]any{
-		"Name": c.Name, "Thumbprint": c.ID, "SecurityClearance": c.Clearance, "Permissions": permissionsOf(c.Grant), "Via": c.Via, "UnsecuredUrls": open,
+		"Name": c.Name, "Thumbprint": c.ID, "SecurityClearance": c.Clearance, "Permissions": permissionsOf(c.Grant), "Via": c.Via, "UnsecuredUrls": unsecuredURLs,
 		"Secured": h.server.Security() != nil,
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 )
 
-func TestCertificates_AnOperatorCannotRise(t *testing.T) {
+func TestCertificates_OperatorCannotEscalatePrivileges(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.StartSecured(t)

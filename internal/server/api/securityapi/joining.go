@@ -28,7 +28,7 @@ func describeToken(t security.JoinToken) map[string]any {
 }
 
 func (h *handler) postJoinToken(r *web.Request) error {
-	sec, err1 := h.securityFor("join tokens")
+	sec, err1 := h.requireSecurity("join tokens")
 	body, err2 := r.ReadObject()
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
@@ -39,27 +39,27 @@ func (h *handler) postJoinToken(r *web.Request) error {
 		MaxUses     int
 	}{Role: memberRole, ValidForSec: int32(security.TokenLifetime / time.Second)}
 	if err := json.Unmarshal(body.Raw(), &in); err != nil {
-		return &security.RequestError{Why: "the body does not describe a join token: " + err.Error()}
+		return &security.RequestError{Reason: "the body does not describe a join token: " + err.Error()}
 	}
 	if in.Role != memberRole && in.Role != watcherRole {
 		return &web.InvalidError{What: "property Role", Value: web.Truncate(in.Role), Want: "Member or Watcher"}
 	}
-	wanted := security.JoinToken{Name: in.Name, CreatedBy: r.Caller.Name, Watcher: in.Role == watcherRole, MaxUses: in.MaxUses}
-	made, token, err := sec.NewJoinToken(r.HTTP.Context(), wanted, time.Duration(in.ValidForSec)*time.Second)
+	spec := security.JoinToken{Name: in.Name, CreatedBy: r.Caller.Name, Watcher: in.Role == watcherRole, MaxUses: in.MaxUses}
+	created, token, err := sec.NewJoinToken(r.HTTP.Context(), spec, time.Duration(in.ValidForSec)*time.Second)
 	if err != nil {
 		return err
 	}
 	// The join command needs the node's cluster URL; the caller may have used localhost.
 	self, _ := h.server.Cluster().State().Node(h.server.NodeTag())
-	out := describeToken(made)
-	out["Token"], out["Command"] = token, security.JoinCommand(self.URL, token)
+	resp := describeToken(created)
+	resp["Token"], resp["Command"] = token, security.JoinCommand(self.URL, token)
 	r.Status = http.StatusCreated
 	r.SetHeader("Cache-Control", "no-store")
-	return r.JSON(out)
+	return r.JSON(resp)
 }
 
 func (h *handler) getJoinTokens(r *web.Request) error {
-	sec, err := h.securityFor("join tokens")
+	sec, err := h.requireSecurity("join tokens")
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (h *handler) getJoinTokens(r *web.Request) error {
 }
 
 func (h *handler) deleteJoinToken(r *web.Request) error {
-	sec, err := h.securityFor("join tokens")
+	sec, err := h.requireSecurity("join tokens")
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (h *handler) deleteJoinToken(r *web.Request) error {
 // getAuthority lists the cluster's certificate authorities and the certificate of each node, which
 // shows the progress of a rotation.
 func (h *handler) getAuthority(r *web.Request) error {
-	sec, err := h.securityFor("a certificate authority")
+	sec, err := h.requireSecurity("a certificate authority")
 	if err != nil {
 		return err
 	}
@@ -101,13 +101,13 @@ func (h *handler) getAuthority(r *web.Request) error {
 }
 
 func (h *handler) rotateAuthority(r *web.Request) error {
-	sec, err1 := h.securityFor("a certificate authority")
-	now, err2 := r.BoolParam("now")
+	sec, err1 := h.requireSecurity("a certificate authority")
+	immediately, err2 := r.BoolParam("now")
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
 	rotate := sec.Rotate
-	if now {
+	if immediately {
 		rotate = sec.RotateNow
 	}
 	if err := rotate(r.HTTP.Context()); err != nil {

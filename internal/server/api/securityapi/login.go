@@ -13,15 +13,15 @@ import (
 const credentialBytesMax = 1 << 10
 
 // checkKeysSupported returns an error on an unsecured server, which has no API keys.
-func (h *handler) checkHasKeys() error {
+func (h *handler) checkKeysSupported() error {
 	if h.server.Security() == nil {
 		return &web.UnsupportedError{What: "the use of API keys on an unsecured server", Hint: "start the server with --secure, or connect without a key"}
 	}
 	return nil
 }
 
-func (h *handler) checkMayLogIn(r *web.Request) error {
-	if err := h.checkHasKeys(); err != nil {
+func (h *handler) checkLoginAllowed(r *web.Request) error {
+	if err := h.checkKeysSupported(); err != nil {
 		return err
 	}
 	return h.env.CheckKeysAllowed(r.HTTP)
@@ -29,7 +29,7 @@ func (h *handler) checkMayLogIn(r *web.Request) error {
 
 // getLoginKey returns the public key with which clients encrypt their login messages.
 func (h *handler) getLoginKey(r *web.Request) error {
-	if err := h.checkMayLogIn(r); err != nil {
+	if err := h.checkLoginAllowed(r); err != nil {
 		return err
 	}
 	public, err := h.server.Security().LoginKey()
@@ -42,7 +42,7 @@ func (h *handler) getLoginKey(r *web.Request) error {
 
 // postLogin exchanges proof of possession of an API key for a bearer token.
 func (h *handler) postLogin(r *web.Request) error {
-	if err := h.checkMayLogIn(r); err != nil {
+	if err := h.checkLoginAllowed(r); err != nil {
 		return err
 	}
 	message, err := readCredential(r)

@@ -38,7 +38,7 @@ func (h *handler) certificateRoutes() []web.Route {
 	const grant = "Name: string, SecurityClearance: string, Permissions?: object | null"
 	const token = "Id: string, Name: string, Role: string, CreatedBy: string, NotAfter: string, MaxUses: int, Uses: int"
 	const authority = "200 {Authorities: {Id: string, State: string, NotAfter: string, Certificate: string}[], Nodes: {NodeTag: string, Authority: string, NotAfter: string | null, Current: bool}[]}"
-	once := []openapi.Param{web.RequestIDParam}
+	requestID := []openapi.Param{web.RequestIDParam}
 	return web.InGroup("Certificates", []web.Route{
 		{
 			Method: "GET", Path: "/admin/certificates", Permission: access.Operate,
@@ -57,7 +57,7 @@ func (h *handler) certificateRoutes() []web.Route {
 			Method: "POST", Path: "/admin/certificates", Permission: access.Operate,
 			Handler:   h.postCertificate,
 			Summary:   "Creates and registers a client certificate.",
-			Query:     once,
+			Query:     requestID,
 			Bodies:    []string{"{" + grant + ", Password?: string | null, NotAfter?: string}"},
 			Responses: []string{"201 application/zip"},
 		},
@@ -65,7 +65,7 @@ func (h *handler) certificateRoutes() []web.Route {
 			Method: "PUT", Path: "/admin/certificates", Permission: access.Operate,
 			Handler:   h.putCertificate,
 			Summary:   "Registers an existing certificate.",
-			Query:     once,
+			Query:     requestID,
 			Bodies:    []string{"{" + grant + ", Certificate: string, Password?: string | null, ...}"},
 			Responses: []string{"204"},
 		},
@@ -80,7 +80,7 @@ func (h *handler) certificateRoutes() []web.Route {
 			Method: "POST", Path: "/admin/certificates/edit", Permission: access.Operate,
 			Handler:   h.editCertificate,
 			Summary:   "Replaces the name and the permissions of a certificate.",
-			Query:     once,
+			Query:     requestID,
 			Bodies:    []string{"{" + grant + ", Thumbprint: string}"},
 			Responses: []string{"204"},
 		},
@@ -157,7 +157,7 @@ func (h *handler) apiKeyRoutes() []web.Route {
 		listed   = "Id: string, Account: string, Name: string, SecurityClearance: string, Permissions: object, CreatedAt: string, NotAfter: string | null, LastUsed: string | null"
 		loginKey = "{PublicKey: string}"
 	)
-	once := []openapi.Param{web.RequestIDParam}
+	requestID := []openapi.Param{web.RequestIDParam}
 	return web.InGroup("API keys", []web.Route{
 		{
 			Method: "GET", Path: "/admin/api-keys", Permission: access.Operate,
@@ -183,7 +183,7 @@ func (h *handler) apiKeyRoutes() []web.Route {
 			Method: "POST", Path: "/admin/api-keys/edit", Permission: access.Operate,
 			Handler:   h.editAPIKey,
 			Summary:   "Replaces the name and the permissions of an API key.",
-			Query:     once,
+			Query:     requestID,
 			Bodies:    []string{"{Id: string, " + grant + "}"},
 			Responses: []string{"204"},
 		},

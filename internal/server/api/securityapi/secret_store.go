@@ -16,7 +16,7 @@ func (h *handler) putStoredSecret(r *web.Request) error {
 		return err
 	}
 	if r.HTTP.TLS == nil {
-		return mistake.SecretInClear.Errorf("the secret store takes secrets only over TLS")
+		return mistake.SecretWithoutTLS.Errorf("the secret store takes secrets only over TLS")
 	}
 	value, err := r.ReadBody()
 	defer clear(value)

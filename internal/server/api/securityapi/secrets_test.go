@@ -11,37 +11,37 @@ import (
 )
 
 // startWithEncryption starts a node that allows encrypted databases without TLS.
-func startEncrypting(t *testing.T) *apitest.Node {
+func startWithEncryption(t *testing.T) *apitest.Node {
 	t.Helper()
 	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler,
 		"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
 }
 
-func TestSecrets_MakeAnEncryptedDatabase(t *testing.T) {
+func TestSecrets_CreateEncryptedDatabase(t *testing.T) {
 	t.Parallel()
-	n := startEncrypting(t)
-	made := n.Want(http.StatusOK, "GET", "/admin/secrets/generate", "")
-	if key, err := base64.StdEncoding.DecodeString(made.Body); err != nil || len(key) != 32 {
-		t.Fatalf("%q: %v", made.Body, err)
+	n := startWithEncryption(t)
+	generated := n.Want(http.StatusOK, "GET", "/admin/secrets/generate", "")
+	if key, err := base64.StdEncoding.DecodeString(generated.Body); err != nil || len(key) != 32 {
+		t.Fatalf("%q: %v", generated.Body, err)
 	}
-	if got := made.Header.Get("Content-Type") + "|" + made.Header.Get("Cache-Control"); got != "text/plain; charset=utf-8|no-store" {
+	if got := generated.Header.Get("Content-Type") + "|" + generated.Header.Get("Cache-Control"); got != "text/plain; charset=utf-8|no-store" {
 		t.Error(got)
 	}
-	if again := n.Want(http.StatusOK, "GET", "/admin/secrets/generate", ""); again.Body == made.Body {
+	if again := n.Want(http.StatusOK, "GET", "/admin/secrets/generate", ""); again.Body == generated.Body {
 		t.Error("the same key twice")
 	}
-	n.Want(http.StatusCreated, "POST", "/admin/secrets?name=Secret&node=A", made.Body)
-	n.Want(http.StatusConflict, "POST", "/admin/secrets?name=SECRET", made.Body).WantError(t, "ConcurrencyException", "already has a key")
+	n.Want(http.StatusCreated, "POST", "/admin/secrets?name=Secret&node=A", generated.Body)
+	n.Want(http.StatusConflict, "POST", "/admin/secrets?name=SECRET", generated.Body).WantError(t, "ConcurrencyException", "already has a key")
 
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Secret", `{"DatabaseName":"Secret","Encrypted":true}`)
 	n.Want(http.StatusCreated, "PUT", "/databases/Secret/docs?id=a", `{"Name":"Ada"}`)
 	n.Want(http.StatusOK, "GET", "/databases/Secret/docs?id=a", "").WantField(t, "Ada", "Results", 0, "Name")
 	record := n.Want(http.StatusOK, "GET", "/admin/databases?name=Secret", "")
 	record.WantField(t, true, "Encrypted")
-	if strings.Contains(record.Body, made.Body) {
+	if strings.Contains(record.Body, generated.Body) {
 		t.Error("the record shows the key")
 	}
-	n.Want(http.StatusConflict, "POST", "/admin/secrets?name=Secret", made.Body).WantError(t, "ConcurrencyException", "exists")
+	n.Want(http.StatusConflict, "POST", "/admin/secrets?name=Secret", generated.Body).WantError(t, "ConcurrencyException", "exists")
 	// The record can be written back with Encrypted unchanged, but encryption cannot be turned off.
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Secret", `{"Encrypted":true}`, "ETag", record.RecordETag(t))
 	n.Want(http.StatusBadRequest, "PUT", "/admin/databases?name=Secret", `{"Encrypted":false}`, "ETag",
@@ -52,9 +52,9 @@ func TestSecrets_MakeAnEncryptedDatabase(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/admin/databases?name=Plain", "").WantField(t, false, "Encrypted")
 }
 
-func TestSecrets_RefuseWhatIsNoKey(t *testing.T) {
+func TestSecrets_RejectInvalidKeys(t *testing.T) {
 	t.Parallel()
-	n := startEncrypting(t)
+	n := startWithEncryption(t)
 	good := base64.StdEncoding.EncodeToString(make([]byte, 32))
 	n.Want(http.StatusBadRequest, "POST", "/admin/secrets", good).WantError(t, "BadRequestException", "name")
 	n.Want(http.StatusBadRequest, "POST", "/admin/secrets?name=a%2Fb", good)
@@ -71,7 +71,7 @@ func TestSecrets_RefuseWhatIsNoKey(t *testing.T) {
 
 // TestSecrets_RequireTLSByDefault checks that a server without TLS neither returns nor accepts
 // encryption keys unless a setting allows it.
-func TestSecrets_NotInTheClear(t *testing.T) {
+func TestSecrets_RequireTLSByDefault(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const setting = "Security.UnsecuredEncryption.Allowed"

@@ -12,7 +12,7 @@ import (
 
 // requireTLS returns the node's security service, or an error if the server is unsecured and so has
 // no server certificate.
-func (h *handler) securedForCertificates() (*security.Service, error) {
+func (h *handler) requireTLS() (*security.Service, error) {
 	if sec := h.server.Security(); sec != nil {
 		return sec, nil
 	}
@@ -20,7 +20,7 @@ func (h *handler) securedForCertificates() (*security.Service, error) {
 }
 
 func (h *handler) replaceServerCertificate(r *web.Request) error {
-	sec, err1 := h.securedForCertificates()
+	sec, err1 := h.requireTLS()
 	in, err2 := readCertificateRequest(r)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
@@ -30,28 +30,28 @@ func (h *handler) replaceServerCertificate(r *web.Request) error {
 }
 
 func (h *handler) refreshServerCertificate(r *web.Request) error {
-	sec, err := h.securedForCertificates()
+	sec, err := h.requireTLS()
 	if err != nil {
 		return err
 	}
 	if !h.server.Config().Certificates.Configured() {
-		return &security.RequestError{Why: "there is nothing to reload: set Security.Certificate.Path or Security.Certificate.Load.Exec"}
+		return &security.RequestError{Reason: "there is nothing to reload: set Security.Certificate.Path or Security.Certificate.Load.Exec"}
 	}
 	if err := sec.Refresh(r.HTTP.Context()); err != nil {
 		// A request error even if the program failed, because a 503 would send clients to another
 		// node.
-		return &security.RequestError{Why: err.Error()}
+		return &security.RequestError{Reason: err.Error()}
 	}
 	r.NoContent()
 	return nil
 }
 
 func (h *handler) getServerCertificates(r *web.Request) error {
-	sec, err := h.securedForCertificates()
+	sec, err := h.requireTLS()
 	if err != nil {
 		return err
 	}
-	at := func(t time.Time) any {
+	timeOrNull := func(t time.Time) any {
 		if t.IsZero() {
 			return nil
 		}
@@ -65,7 +65,7 @@ func (h *handler) getServerCertificates(r *web.Request) error {
 		}
 		results = append(results, map[string]any{
 			"Source": c.Source, "Thumbprint": cert.Thumbprint(c.Leaf), "Names": names, "Issuer": c.Leaf.Issuer.String(),
-			"NotBefore": at(c.Leaf.NotBefore), "NotAfter": at(c.Leaf.NotAfter), "RenewAt": at(c.RenewAt),
+			"NotBefore": timeOrNull(c.Leaf.NotBefore), "NotAfter": timeOrNull(c.Leaf.NotAfter), "RenewAt": timeOrNull(c.RenewAt),
 		})
 	}
 	var failure any

@@ -11,11 +11,11 @@ import (
 // postStudioSession exchanges an API key for a session cookie. The body contains the key itself, so
 // TLS is required regardless of the settings.
 func (h *handler) postStudioSession(r *web.Request) error {
-	if err := h.checkHasKeys(); err != nil {
+	if err := h.checkKeysSupported(); err != nil {
 		return err
 	}
 	if r.HTTP.TLS == nil {
-		return mistake.KeyInClear.Errorf("signing in to the Studio requires TLS")
+		return mistake.KeyOverHTTP.Errorf("signing in to the Studio requires TLS")
 	}
 	if origin := web.FirstValue(r.Header["Origin"]); origin != "" && !web.IsSameOrigin(r.HTTP) {
 		return &web.OriginError{What: "sign in to", Origin: origin, Host: r.HTTP.Host}

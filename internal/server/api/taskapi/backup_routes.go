@@ -7,7 +7,7 @@ import (
 )
 
 // backupSourceProperties describes the properties that identify a backup and a restore point in it.
-const backupSourceMembers = `Type?: 'Local' | 'S3' | 'Azure' | 'Sftp' | null, BackupLocation?: string | null, Settings?: object | null,
+const backupSourceProperties = `Type?: 'Local' | 'S3' | 'Azure' | 'Sftp' | null, BackupLocation?: string | null, Settings?: object | null,
 	FromTask?: {Database: string, TaskId: int, Target?: string | null} | null, BackupEncryptionSettings?: {Key?: string | null, EncryptionMode?: string | null} | null,
 	SourceDatabase?: string | null, PointInTime?: string | null, Transaction?: int | null, Timeline?: string | null, LastFileNameToRestore?: string | null, OrEarlier?: bool | null`
 
@@ -49,7 +49,7 @@ func (h *handler) backupRoutes() []web.Route {
 	task, database := openapi.Param{"taskId!", "int", "the ID of the backup task"}, openapi.Param{"name!", "string", "the name of the database"}
 	kind, name := openapi.Param{"type", "string", "Backup (the default) or Replication"}, openapi.Param{"name!", "string", "the name of the server-wide task"}
 	const changed = "{Name: string, TaskId: int, RaftCommandIndex: int}"
-	defined, started := []string{"BackupDefinition"}, []string{"200 {ResponsibleNode: string, OperationNodeTag: string, OperationId: int}"}
+	definitionBody, started := []string{"BackupDefinition"}, []string{"200 {ResponsibleNode: string, OperationNodeTag: string, OperationId: int}"}
 	return web.InGroup("Backups", []web.Route{
 		{
 			// Using a folder, a program or a secret of the server needs a higher permission.
@@ -57,7 +57,7 @@ func (h *handler) backupRoutes() []web.Route {
 			Handler:   h.putBackupTask,
 			Summary:   "Creates a backup task, or replaces the one with the TaskId.",
 			Query:     []openapi.Param{web.RequestIDParam},
-			Bodies:    defined,
+			Bodies:    definitionBody,
 			Responses: []string{"201 " + changed},
 		},
 		{
@@ -74,9 +74,9 @@ func (h *handler) backupRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/backups/test", Permission: access.AdminDatabase,
-			Handler:   h.tryBackup,
+			Handler:   h.testBackup,
 			Summary:   "Tests the targets of a definition, and returns the next times of its schedule.",
-			Bodies:    defined,
+			Bodies:    definitionBody,
 			Responses: []string{"200 BackupTest"},
 		},
 		{
@@ -105,7 +105,7 @@ func (h *handler) backupRoutes() []web.Route {
 			Handler:   h.backUpOnce,
 			Summary:   "Makes one full backup on this node, without a task.",
 			Query:     []openapi.Param{{"operationId", "int", "a reserved ID for the operation"}},
-			Bodies:    defined,
+			Bodies:    definitionBody,
 			Responses: started,
 		},
 		{
@@ -137,9 +137,9 @@ func (h *handler) backupRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/admin/backups/test", Permission: access.Operate,
-			Handler:   h.tryBackup,
+			Handler:   h.testBackup,
 			Summary:   "Tests a server-wide definition.",
-			Bodies:    defined,
+			Bodies:    definitionBody,
 			Responses: []string{"200 BackupTest"},
 		},
 		{
@@ -147,7 +147,7 @@ func (h *handler) backupRoutes() []web.Route {
 			Handler:   h.putServerWideBackup,
 			Summary:   "Creates a backup task for all databases, or replaces the one with the TaskId or Name.",
 			Query:     []openapi.Param{web.RequestIDParam},
-			Bodies:    defined,
+			Bodies:    definitionBody,
 			Responses: []string{"200 " + changed},
 		},
 		{
@@ -173,7 +173,7 @@ func (h *handler) backupRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/admin/configuration/server-wide/state", Permission: access.Operate,
-			Handler:   h.switchServerWideTask,
+			Handler:   h.toggleServerWideTask,
 			Summary:   "Disables or enables a server-wide task.",
 			Query:     []openapi.Param{kind, name, {"disable!", "bool", "false enables it"}, web.RequestIDParam},
 			Responses: []string{"204"},

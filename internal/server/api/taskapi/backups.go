@@ -37,19 +37,19 @@ func readBackupTask(r *web.Request) (definition.Task, error) {
 	}
 	task, err := definition.Parse(text)
 	if err == nil && r.Audit != nil {
-		for _, to := range task.Enabled() { // the audit log must show where the data goes
-			r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Target=" + strconv.Quote(web.Truncate(to.Location())))
+		for _, dest := range task.Enabled() { // the audit log must show where the data goes
+			r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Target=" + strconv.Quote(web.Truncate(dest.Location())))
 		}
 	}
 	return task, err
 }
 
-func backupChange(r *web.Request) backups.ChangeOptions {
+func newBackupChange(r *web.Request) backups.ChangeOptions {
 	return backups.ChangeOptions{RequestID: r.RaftRequestID(), ByOperator: r.Caller.May(access.Operate, "")}
 }
 
 // readBackupRef reads the parameter "taskId".
-func backupID(r *web.Request) (taskconfig.Ref, error) {
+func readBackupRef(r *web.Request) (taskconfig.Ref, error) {
 	text := r.Params.Get("taskId")
 	id, err := strconv.ParseUint(text, 10, 63)
 	if err != nil || id == 0 {
@@ -60,12 +60,12 @@ func backupID(r *web.Request) (taskconfig.Ref, error) {
 
 // namedDatabase reads a database name from the parameter param, for routes that have none in their
 // path. It returns an error if the caller lacks the permission on that database.
-func namedDatabase(r *web.Request, param string, needs access.Permission) (string, error) {
+func namedDatabase(r *web.Request, param string, permission access.Permission) (string, error) {
 	name := r.Params.Get(param)
 	if name == "" {
 		return "", &web.InvalidError{What: "parameter " + param, Want: "the database's name"}
 	}
-	return name, r.Caller.Check(needs, name)
+	return name, r.Caller.Check(permission, name)
 }
 
 // putBackupTask creates or replaces a backup task.
@@ -74,20 +74,20 @@ func (h *handler) putBackupTask(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	done, err := h.backups.Put(r.HTTP.Context(), r.DBName, task, backupChange(r))
+	changed, err := h.backups.Put(r.HTTP.Context(), r.DBName, task, newBackupChange(r))
 	if err != nil {
 		return err
 	}
 	r.Status = http.StatusCreated
-	return changedBackup(r, done)
+	return writeChangedBackup(r, changed)
 }
 
-func changedBackup(r *web.Request, done taskconfig.Result) error {
+func writeChangedBackup(r *web.Request, changed taskconfig.Result) error {
 	return r.JSON(struct {
 		Name             string
 		TaskID           uint64 `json:"TaskId"`
 		RaftCommandIndex uint64
-	}{done.Name, done.ID, done.Index})
+	}{changed.Name, changed.ID, changed.Index})
 }
 
 // getBackupTask returns the definition of a backup task, with its secrets redacted.
@@ -101,12 +101,12 @@ func (h *handler) getBackupTask(r *web.Request) error {
 
 // namedBackup returns the task that the parameters "name" (the database) and "taskId" identify,
 // along with all backups of that database.
-func (h *handler) namedBackup(r *web.Request, needs access.Permission) (all backups.Status, task backups.Task, err error) {
-	name, err := namedDatabase(r, "name", needs)
+func (h *handler) namedBackup(r *web.Request, permission access.Permission) (all backups.Status, task backups.Task, err error) {
+	name, err := namedDatabase(r, "name", permission)
 	if err != nil {
 		return all, task, err
 	}
-	ref, err := backupID(r)
+	ref, err := readBackupRef(r)
 	if err == nil {
 		all, err = h.backups.Status(r.HTTP.Context(), name)
 	}
@@ -144,7 +144,7 @@ func (h *handler) startVerification(r *web.Request) error {
 }
 
 func (h *handler) startBackupRun(r *web.Request, kind schedule.Kind) error {
-	ref, err := backupID(r)
+	ref, err := readBackupRef(r)
 	if err != nil {
 		return err
 	}
@@ -152,10 +152,10 @@ func (h *handler) startBackupRun(r *web.Request, kind schedule.Kind) error {
 	if err != nil {
 		return err
 	}
-	return backupStarted(r, owner, id)
+	return writeBackupStarted(r, owner, id)
 }
 
-func backupStarted(r *web.Request, node string, id operation.ID) error {
+func writeBackupStarted(r *web.Request, node string, id operation.ID) error {
 	return r.JSON(struct {
 		ResponsibleNode, OperationNodeTag string
 		OperationID                       operation.ID `json:"OperationId"`
@@ -173,11 +173,11 @@ func (h *handler) backUpOnce(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	id, err := h.backups.StartOnce(r.HTTP.Context(), r.DBName, task.Definition, backupChange(r).ByOperator, operation.ID(reserved))
+	id, err := h.backups.StartOnce(r.HTTP.Context(), r.DBName, task.Definition, newBackupChange(r).ByOperator, operation.ID(reserved))
 	if err != nil {
 		return err
 	}
-	return backupStarted(r, h.server.NodeTag(), id)
+	return writeBackupStarted(r, h.server.NodeTag(), id)
 }
 
 // delayBackup postpones the running backup of a task.
@@ -186,16 +186,16 @@ func (h *handler) delayBackup(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	ref, err := backupID(r)
+	ref, err := readBackupRef(r)
 	if err != nil {
 		return err
 	}
 	text := r.Params.Get("duration")
-	by, err := timespan.ParseSpan(text)
-	if err != nil || by == 0 {
+	delay, err := timespan.ParseSpan(text)
+	if err != nil || delay == 0 {
 		return &web.InvalidError{What: "parameter duration", Value: text, Want: "a time span such as 01:00:00"}
 	}
-	if err := h.backups.Delay(r.HTTP.Context(), name, ref.ID, by.Duration()); err != nil {
+	if err := h.backups.Delay(r.HTTP.Context(), name, ref.ID, delay.Duration()); err != nil {
 		return err
 	}
 	r.NoContent()
@@ -203,16 +203,16 @@ func (h *handler) delayBackup(r *web.Request) error {
 }
 
 // testBackup tests a backup definition, either for one database or server-wide.
-func (h *handler) tryBackup(r *web.Request) error {
+func (h *handler) testBackup(r *web.Request) error {
 	task, err := readBackupTask(r)
 	if err != nil {
 		return err
 	}
-	trial, err := h.backups.Test(r.HTTP.Context(), r.DBName, task, backupChange(r).ByOperator)
+	result, err := h.backups.Test(r.HTTP.Context(), r.DBName, task, newBackupChange(r).ByOperator)
 	if err != nil {
 		return err
 	}
-	return r.JSON(trial)
+	return r.JSON(result)
 }
 
 func (h *handler) putServerWideBackup(r *web.Request) error {
@@ -220,15 +220,15 @@ func (h *handler) putServerWideBackup(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	done, err := h.backups.PutServerWide(r.HTTP.Context(), task, backupChange(r))
+	changed, err := h.backups.PutServerWide(r.HTTP.Context(), task, newBackupChange(r))
 	if err != nil {
 		return err
 	}
-	return changedBackup(r, done)
+	return writeChangedBackup(r, changed)
 }
 
 func checkServerWideType(r *web.Request) error {
-	if kind := r.Params.Get("type"); kind != "" && !isAboutBackup(r) && !isAboutReplication(r) {
+	if kind := r.Params.Get("type"); kind != "" && !isBackupRequest(r) && !isReplicationRequest(r) {
 		return &web.InvalidError{What: "parameter type", Value: kind, Want: state.BackupKind + " or " + state.ReplicationKind}
 	}
 	return nil
@@ -246,14 +246,14 @@ func (h *handler) getServerWideBackups(r *web.Request) error {
 	if err := checkServerWideType(r); err != nil {
 		return err
 	}
-	told := struct{ Results []definition.Task }{[]definition.Task{}}
+	resp := struct{ Results []definition.Task }{[]definition.Task{}}
 	for _, b := range h.backups.ListServerWide(r.HTTP.Context(), taskconfig.Ref{Name: r.Params.Get("name")}) {
-		told.Results = append(told.Results, backups.RedactedServerWideBackup(b))
+		resp.Results = append(resp.Results, backups.RedactedServerWideBackup(b))
 	}
-	return r.JSON(told)
+	return r.JSON(resp)
 }
 
-func (h *handler) switchServerWideBackup(r *web.Request) error {
+func (h *handler) toggleServerWideBackup(r *web.Request) error {
 	name, err := serverWideName(r)
 	if err != nil {
 		return err
@@ -262,7 +262,7 @@ func (h *handler) switchServerWideBackup(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := h.backups.SetServerWideDisabled(r.HTTP.Context(), name, disable, backupChange(r)); err != nil {
+	if _, err := h.backups.SetServerWideDisabled(r.HTTP.Context(), name, disable, newBackupChange(r)); err != nil {
 		return err
 	}
 	r.NoContent() // some clients fail if the response has a body
@@ -274,9 +274,9 @@ func (h *handler) deleteServerWideBackup(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	done, err := h.backups.DeleteServerWide(r.HTTP.Context(), name, backupChange(r))
+	changed, err := h.backups.DeleteServerWide(r.HTTP.Context(), name, newBackupChange(r))
 	if err != nil {
 		return err
 	}
-	return changedBackup(r, done)
+	return writeChangedBackup(r, changed)
 }

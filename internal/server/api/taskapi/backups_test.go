@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	putBackup  = "/databases/db1/admin/periodic-backup"
-	getBackups = "/databases/db1/admin/backups"
-	backupKey  = "Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2E="
+	putBackupPath = "/databases/db1/admin/periodic-backup"
+	backupsPath   = "/databases/db1/admin/backups"
+	backupKey     = "Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2E="
 	// rareSchedule runs only when February 29 is a Sunday, so that no test triggers it.
-	rarely = `"FullBackupFrequency":"0 0 29 2 */7","LocalSettings":{"FolderPath":"backups"}`
+	rareSchedule = `"FullBackupFrequency":"0 0 29 2 */7","LocalSettings":{"FolderPath":"backups"}`
 )
 
 func startBackupNode(t *testing.T) *apitest.Node {
@@ -26,7 +26,7 @@ func startBackupNode(t *testing.T) *apitest.Node {
 }
 
 // runBackup sends a request that starts an operation, and waits for the operation to complete.
-func backedUp(n *apitest.Node, path, body string) apitest.Response {
+func runBackup(n *apitest.Node, path, body string) apitest.Response {
 	n.T.Helper()
 	id := n.Want(http.StatusOK, "POST", path, body).Get(n.T, "OperationId")
 	done := n.AwaitOperation("/databases/db1/operations", id)
@@ -44,11 +44,11 @@ func wantNoTasks(n *apitest.Node, path string) {
 func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
-	n.Want(http.StatusOK, "GET", getBackups, "").WantField(t, "NoSchedule", "Warnings", 0, "Kind")
-	id := n.Want(http.StatusCreated, "POST", putBackup, `{"Name":"<b> 😀/%",`+rarely+`,"BackupType":"Snapshot","SkipDrill":true,"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`).Get(t, "TaskId")
+	n.Want(http.StatusOK, "GET", backupsPath, "").WantField(t, "NoSchedule", "Warnings", 0, "Kind")
+	id := n.Want(http.StatusCreated, "POST", putBackupPath, `{"Name":"<b> 😀/%",`+rareSchedule+`,"BackupType":"Snapshot","SkipDrill":true,"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`).Get(t, "TaskId")
 	task, status := fmt.Sprint("taskId=", id), fmt.Sprint("/periodic-backup/status?name=db1&taskId=", id)
 	n.Want(http.StatusOK, "GET", status, "").WantField(t, nil, "Status")
-	backedUp(n, "/databases/db1/admin/backup/database?isFullBackup=true&"+task, "").WantField(t, "Full", "Result", "Kind")
+	runBackup(n, "/databases/db1/admin/backup/database?isFullBackup=true&"+task, "").WantField(t, "Full", "Result", "Kind")
 	n.Want(http.StatusOK, "GET", status, "").WantField(t, true, "Status", "IsEncrypted")
 	n.Want(http.StatusConflict, "POST", "/admin/backup-task/delay?database=db1&duration=01:00:00&"+task, "")
 
@@ -60,13 +60,13 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 	if list := record.Get(t, "PeriodicBackups").([]any); len(list) != 1 {
 		t.Errorf("the record has %v", list)
 	}
-	shown := n.Want(http.StatusOK, "GET", "/periodic-backup?name=db1&"+task, "").Body
-	n.Want(http.StatusCreated, "POST", putBackup, strings.Replace(shown, `😀/%`, "new", 1)).WantField(t, id, "TaskId")
+	redacted := n.Want(http.StatusOK, "GET", "/periodic-backup?name=db1&"+task, "").Body
+	n.Want(http.StatusCreated, "POST", putBackupPath, strings.Replace(redacted, `😀/%`, "new", 1)).WantField(t, id, "TaskId")
 	// an incremental backup shows that the key is unchanged
-	backedUp(n, "/databases/db1/admin/backup/database?isFullBackup=false&"+task, "").WantField(t, "Incremental", "Result", "Kind")
+	runBackup(n, "/databases/db1/admin/backup/database?isFullBackup=false&"+task, "").WantField(t, "Incremental", "Result", "Kind")
 
 	for _, path := range []string{
-		getBackups, status, "/databases", "/admin/stats", "/databases/db1/tasks", "/databases/db1/tasks/status", "/databases/db1/admin/record", "/databases/db1/admin/periodic-backup/config",
+		backupsPath, status, "/databases", "/admin/stats", "/databases/db1/tasks", "/databases/db1/tasks/status", "/databases/db1/admin/record", "/databases/db1/admin/periodic-backup/config",
 		fmt.Sprint("/databases/db1/task?type=Backup&key=", id),
 	} {
 		if a := n.Want(http.StatusOK, "GET", path, ""); strings.Contains(a.Body, backupKey) {
@@ -88,31 +88,31 @@ func TestBackups_RefuseBadDefinitions(t *testing.T) {
 	n := startBackupNode(t)
 	for body, want := range map[string]string{
 		`{"FullBackupFrequency":"0 25 * * *"}`:                                                                 "at position 3",
-		`{` + rarely + `,"MentorNode":"Z"}`:                                                                    "Z",
+		`{` + rareSchedule + `,"MentorNode":"Z"}`:                                                              "Z",
 		`{"FullBackupFrequency":"@daily","LocalSettings":{"FolderPath":"../x"}}`:                               "outside Backup.LocalRootPath",
 		`{"FullBackupFrequency":"@daily","LocalSettings":{"GetBackupConfigurationScript":{"Exec":"missing"}}}`: "Backup.AllowedPrograms",
-		`{` + rarely + `,"BackupEncryptionSettings":{"EncryptionMode":"UseDatabaseKey"}}`:                      "needs one encrypted database",
-		`{` + rarely + `,"BackupEncryptionSettings":{"Key":"***"}}`:                                            "send the key itself",
+		`{` + rareSchedule + `,"BackupEncryptionSettings":{"EncryptionMode":"UseDatabaseKey"}}`:                "needs one encrypted database",
+		`{` + rareSchedule + `,"BackupEncryptionSettings":{"Key":"***"}}`:                                      "send the key itself",
 	} {
-		n.Want(http.StatusBadRequest, "POST", putBackup, body).WantError(t, "BadRequestException", want)
+		n.Want(http.StatusBadRequest, "POST", putBackupPath, body).WantError(t, "BadRequestException", want)
 	}
-	n.Want(http.StatusNotFound, "POST", putBackup, `{"TaskId":99,`+rarely+`}`)
+	n.Want(http.StatusNotFound, "POST", putBackupPath, `{"TaskId":99,`+rareSchedule+`}`)
 	if version := n.Server.Cluster().State().ClusterVersion(); version != 1 {
 		t.Errorf("rejected requests raised the cluster version to %d", version)
 	}
-	tried := n.Want(http.StatusOK, "POST", getBackups+"/test", `{`+rarely+`,"IncrementalBackupFrequency":"x","TimeZone":"Europe/Berlin"}`)
-	tried.WantField(t, nil, "Targets", 0, "Error")
-	if tried.Get(t, "Incremental", "Error") == nil || !strings.Contains(tried.Get(t, "Full", "Next", 0).(string), "-02-28T23:00:00Z") {
-		t.Errorf("unexpected test result: %s", tried.Body)
+	tested := n.Want(http.StatusOK, "POST", backupsPath+"/test", `{`+rareSchedule+`,"IncrementalBackupFrequency":"x","TimeZone":"Europe/Berlin"}`)
+	tested.WantField(t, nil, "Targets", 0, "Error")
+	if tested.Get(t, "Incremental", "Error") == nil || !strings.Contains(tested.Get(t, "Full", "Next", 0).(string), "-02-28T23:00:00Z") {
+		t.Errorf("unexpected test result: %s", tested.Body)
 	}
-	backedUp(n, "/databases/db1/admin/backup", `{"SkipDrill":true,`+rarely+`}`).WantField(t, "Local", "Result", "Targets", 0, "Target")
+	runBackup(n, "/databases/db1/admin/backup", `{"SkipDrill":true,`+rareSchedule+`}`).WantField(t, "Local", "Result", "Targets", 0, "Target")
 }
 
 // Earlier releases stored the property PeriodicBackups in the record without acting on it.
-func TestBackups_InARecordAreKeptAndDoNotRun(t *testing.T) {
+func TestBackups_LegacyRecordEntriesAreKeptButNotRun(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
-	const old = `{"TaskId":5,"Name":"old",` + rarely + `}`
+	const old = `{"TaskId":5,"Name":"old",` + rareSchedule + `}`
 	stored := state.CreateDatabase{Name: "db2", Record: []byte(`{"PeriodicBackups":[` + old + `]}`)}
 	if _, err := n.Server.CreateDatabase(t.Context(), "", stored); err != nil {
 		t.Fatal(err)
@@ -128,27 +128,27 @@ func TestBackups_InARecordAreKeptAndDoNotRun(t *testing.T) {
 
 func TestBackups_ServerWide(t *testing.T) {
 	t.Parallel()
-	const wide = "/admin/configuration/server-wide/"
+	const serverWide = "/admin/configuration/server-wide/"
 	n := startBackupNode(t)
-	n.Want(http.StatusOK, "PUT", wide+"backup", `{"Disabled":true}`).WantField(t, "Backup w/o destinations", "Name")
-	n.Want(http.StatusOK, "PUT", wide+"backup", `{"Disabled":true,"FtpSettings":{"Disabled":true}}`).WantField(t, "Backup w/o destinations #2", "Name")
-	n.Want(http.StatusBadRequest, "POST", wide+"state?type=Backup&disable=false&name=Backup+w/o+destinations", "")
-	n.Want(http.StatusOK, "DELETE", wide+"task?type=Backup&name=Backup+w/o+destinations", "")
-	n.Want(http.StatusOK, "DELETE", wide+"backup?name=Backup+w/o+destinations+%232", "")
-	id := n.Want(http.StatusOK, "PUT", wide+"backup", `{"Name":"all",`+rarely+`,"S3Settings":{"Disabled":true,"AwsAccessKey":"canary","AwsSecretKey":"canary"}}`).Get(t, "TaskId")
+	n.Want(http.StatusOK, "PUT", serverWide+"backup", `{"Disabled":true}`).WantField(t, "Backup w/o destinations", "Name")
+	n.Want(http.StatusOK, "PUT", serverWide+"backup", `{"Disabled":true,"FtpSettings":{"Disabled":true}}`).WantField(t, "Backup w/o destinations #2", "Name")
+	n.Want(http.StatusBadRequest, "POST", serverWide+"state?type=Backup&disable=false&name=Backup+w/o+destinations", "")
+	n.Want(http.StatusOK, "DELETE", serverWide+"task?type=Backup&name=Backup+w/o+destinations", "")
+	n.Want(http.StatusOK, "DELETE", serverWide+"backup?name=Backup+w/o+destinations+%232", "")
+	id := n.Want(http.StatusOK, "PUT", serverWide+"backup", `{"Name":"all",`+rareSchedule+`,"S3Settings":{"Disabled":true,"AwsAccessKey":"canary","AwsSecretKey":"canary"}}`).Get(t, "TaskId")
 	n.Want(http.StatusOK, "POST", "/admin/backups/test", fmt.Sprintf(`{"TaskId":%v,"S3Settings":{"Disabled":true,"AwsSecretKey":"***"}}`, id))
-	told := n.Want(http.StatusOK, "GET", getBackups, "")
-	told.WantField(t, "backups/db1", "Tasks", 0, "Definition", "LocalSettings", "FolderPath")
-	if strings.Contains(told.Body, "canary") {
-		t.Errorf("the administrator of a database sees %s", told.Body)
+	resp := n.Want(http.StatusOK, "GET", backupsPath, "")
+	resp.WantField(t, "backups/db1", "Tasks", 0, "Definition", "LocalSettings", "FolderPath")
+	if strings.Contains(resp.Body, "canary") {
+		t.Errorf("the administrator of a database sees %s", resp.Body)
 	}
-	n.Want(http.StatusConflict, "POST", putBackup, fmt.Sprintf(`{"TaskId":%v,%s}`, id, rarely))
+	n.Want(http.StatusConflict, "POST", putBackupPath, fmt.Sprintf(`{"TaskId":%v,%s}`, id, rareSchedule))
 	n.Want(http.StatusConflict, "DELETE", fmt.Sprint("/databases/db1/admin/tasks?type=Backup&id=", id), "")
-	n.Want(http.StatusNoContent, "POST", wide+"state?type=Backup&disable=true&name=ALL", "")
-	def := n.Want(http.StatusOK, "GET", wide+"tasks?type=Backup&name=all", "").Get(t, "Results", 0).(map[string]any)
+	n.Want(http.StatusNoContent, "POST", serverWide+"state?type=Backup&disable=true&name=ALL", "")
+	def := n.Want(http.StatusOK, "GET", serverWide+"tasks?type=Backup&name=all", "").Get(t, "Results", 0).(map[string]any)
 	def["ExcludedDatabases"] = []string{"DB1"}
 	text, _ := json.Marshal(def)
-	n.Want(http.StatusOK, "PUT", wide+"backup", string(text)).WantField(t, id, "TaskId")
-	wantNoTasks(n, getBackups)
-	n.Want(http.StatusBadRequest, "GET", wide+"tasks?type=RavenEtl", "")
+	n.Want(http.StatusOK, "PUT", serverWide+"backup", string(text)).WantField(t, id, "TaskId")
+	wantNoTasks(n, backupsPath)
+	n.Want(http.StatusBadRequest, "GET", serverWide+"tasks?type=RavenEtl", "")
 }

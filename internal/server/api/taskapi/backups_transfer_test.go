@@ -10,7 +10,7 @@ func TestBackups_AreExportedWithoutSecretsAndImportedDisabled(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
-	n.Want(http.StatusCreated, "POST", putBackup, `{"Name":"nightly",`+rarely+`,"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`)
+	n.Want(http.StatusCreated, "POST", putBackupPath, `{"Name":"nightly",`+rareSchedule+`,"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`)
 	file := n.Want(http.StatusOK, "GET", "/databases/db1/smuggler/export?compression=none", "").Body
 	if strings.Contains(file, backupKey) || !strings.Contains(file, `"Key":"***"`) {
 		t.Errorf("the export is %s", file)
@@ -29,6 +29,6 @@ func TestBackups_AreExportedWithoutSecretsAndImportedDisabled(t *testing.T) {
 	got.WantField(t, "***", "Tasks", 0, "Definition", "BackupEncryptionSettings", "Key")
 
 	f("db1", file, "was skipped")
-	n.Want(http.StatusOK, "GET", getBackups, "").WantField(t, false, "Tasks", 0, "Disabled")
+	n.Want(http.StatusOK, "GET", backupsPath, "").WantField(t, false, "Tasks", 0, "Disabled")
 	f("db2", `{"BuildVersion":1,"DatabaseRecord":{"PeriodicBackups":[{"Name":"x","FullBackupFrequency":"never"}]}}`, "was skipped")
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-const connectionTypesWanted = "Raven, Sql, Olap, ElasticSearch or Queue"
+const validConnectionTypes = "Raven, Sql, Olap, ElasticSearch or Queue"
 
 // readConnectionString reads the connection string in the body. It returns nil if the body is
 // empty. Its errors never quote the body, which contains credentials.
@@ -37,11 +37,11 @@ func readConnectionString(r *web.Request) (*connection.String, error) {
 // connectionType reads the parameter "type". It returns "" if the parameter is absent.
 func connectionType(r *web.Request) (string, error) {
 	text := r.Params.Get("type")
-	of, ok := connection.ParseType(text)
+	typ, ok := connection.ParseType(text)
 	if !ok && text != "" && !strings.EqualFold(text, "None") {
-		return "", &web.InvalidError{What: "parameter type", Value: text, Want: connectionTypesWanted}
+		return "", &web.InvalidError{What: "parameter type", Value: text, Want: validConnectionTypes}
 	}
-	return string(of), nil
+	return string(typ), nil
 }
 
 // namedConnection returns the name and type of the stored connection string that the request refers
@@ -89,7 +89,7 @@ func (h *handler) putConnectionString(r *web.Request) error {
 
 // connectionUsage holds the information about a connection string that Rookery returns in addition
 // to its definition.
-type connectionUse struct {
+type connectionUsage struct {
 	Name, Type string
 	Target     taskTarget
 	UsedBy     []string
@@ -97,7 +97,7 @@ type connectionUse struct {
 }
 
 func (h *handler) getConnectionStrings(r *web.Request) error {
-	wanted, err := connectionType(r)
+	typeFilter, err := connectionType(r)
 	if err != nil {
 		return err
 	}
@@ -106,24 +106,24 @@ func (h *handler) getConnectionStrings(r *web.Request) error {
 		return err
 	}
 	name := cmp.Or(r.Params.Get("connectionStringName"), r.Params.Get("name"))
-	isOther := func(of, called string) bool {
-		return wanted != "" && of != wanted || name != "" && !strings.EqualFold(name, called)
+	excluded := func(typ, candidate string) bool {
+		return typeFilter != "" && typ != typeFilter || name != "" && !strings.EqualFold(name, candidate)
 	}
-	told, uses := map[string]any{}, []connectionUse{}
-	for _, of := range state.ConnectionTypes {
-		named := ongoing.RedactedConnections(d, of)
-		maps.DeleteFunc(named, func(called string, _ json.RawMessage) bool { return isOther(of, called) })
-		told[state.RecordConnections(of)] = named
+	resp, uses := map[string]any{}, []connectionUsage{}
+	for _, typ := range state.ConnectionTypes {
+		byName := ongoing.RedactedConnections(d, typ)
+		maps.DeleteFunc(byName, func(candidate string, _ json.RawMessage) bool { return excluded(typ, candidate) })
+		resp[state.RecordConnections(typ)] = byName
 	}
 	for _, c := range d.ConnectionStrings {
-		if !isOther(c.Type, c.Name) {
-			shown := ongoing.RedactedConnection(d, c)
-			driver, _ := shown.Driver() // it is stored, and so listed, even without a known driver
-			uses = append(uses, connectionUse{c.Name, c.Type, taskTarget{web.NilIfEmpty(driver), shown.Location()}, append([]string{}, d.UsersOf(c.ConnectionName)...), c.ServerWide})
+		if !excluded(c.Type, c.Name) {
+			redacted := ongoing.RedactedConnection(d, c)
+			driver, _ := redacted.Driver() // it is stored, and so listed, even without a known driver
+			uses = append(uses, connectionUsage{c.Name, c.Type, taskTarget{web.NilIfEmpty(driver), redacted.Location()}, append([]string{}, d.UsersOf(c.ConnectionName)...), c.ServerWide})
 		}
 	}
-	told["Results"] = uses
-	return r.JSON(told)
+	resp["Results"] = uses
+	return r.JSON(resp)
 }
 
 func (h *handler) deleteConnectionString(r *web.Request) error {

@@ -17,43 +17,43 @@ import (
 )
 
 const (
-	connectionStrings = "/databases/db1/admin/connection-strings"
-	warehouse         = `{"Name":"dw","Type":"Sql","FactoryName":"Npgsql","ConnectionString":"Host=db;Database=dw;Password=hunter2"}`
-	warehouseTask     = `{"Name":"orders","EtlType":"Sql","ConnectionStringName":"dw","Novel":{"a":1},"SqlTables":[{"TableName":"Orders","DocumentIdColumn":"Id"}],
+	connectionStringsPath = "/databases/db1/admin/connection-strings"
+	warehouse             = `{"Name":"dw","Type":"Sql","FactoryName":"Npgsql","ConnectionString":"Host=db;Database=dw;Password=hunter2"}`
+	warehouseTask         = `{"Name":"orders","EtlType":"Sql","ConnectionStringName":"dw","Novel":{"a":1},"SqlTables":[{"TableName":"Orders","DocumentIdColumn":"Id"}],
 		"Transforms":[{"Name":"t","Collections":["Orders"],"Script":"loadToOrders({})"}]}`
 )
 
 // leakyDestination is an ETL destination that connects to nothing, and includes its secret in every
 // error and report.
-type telltale struct {
+type leakyDestination struct {
 	load.Destination
-	o     load.Options
-	begun chan<- string
+	o        load.Options
+	attempts chan<- string
 }
 
-func (d telltale) Check(context.Context) load.Report {
+func (d leakyDestination) Check(context.Context) load.Report {
 	text := d.o.Connection.ConnectionString
 	return load.Report{Reachable: strings.HasSuffix(text, "=hunter2"), Error: text, Missing: []string{text}, Note: fmt.Sprint("own certificate ", d.o.Certificate != nil, ", TLS ", d.o.RequireTLS)}
 }
 
-func (d telltale) Begin(context.Context, uint64) (load.Resume, error) {
+func (d leakyDestination) Begin(context.Context, uint64) (load.Resume, error) {
 	select {
-	case d.begun <- d.o.Connection.ConnectionString:
+	case d.attempts <- d.o.Connection.ConnectionString:
 	default:
 	}
 	return load.Resume{}, errors.New("cannot connect to " + d.o.Connection.ConnectionString)
 }
 
-func (telltale) Close() {}
+func (leakyDestination) Close() {}
 
-func startWithTelltale(t *testing.T, settings ...string) (n *apitest.Node, begun <-chan string) {
+func startWithLeakyDestination(t *testing.T, settings ...string) (n *apitest.Node, attempts <-chan string) {
 	t.Helper()
 	cfg, _, err := config.Parse(append(settings, "--DataDir=data"), nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	texts := make(chan string, 64) // more than the number of attempts in any test
-	driver := func(o load.Options) (load.Destination, error) { return telltale{o: o, begun: texts}, nil }
+	driver := func(o load.Options) (load.Destination, error) { return leakyDestination{o: o, attempts: texts}, nil }
 	o := server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Drivers: load.Drivers{load.PostgreSQL: driver, load.Rookery: driver}}
 	return apitest.StartWithOptions(t, apitest.NewHandler, o), texts
 }
@@ -66,46 +66,46 @@ func wantNoSecret(a apitest.Response, t *testing.T) apitest.Response {
 	return a
 }
 
-func TestConnectionStrings_KeepTheirSecrets(t *testing.T) {
+func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	t.Parallel()
-	n, _ := startWithTelltale(t)
-	n.Want(http.StatusBadRequest, "DELETE", connectionStrings+"?connectionString=dw&type=Sql", "")
-	wantNoSecret(n.Want(http.StatusBadRequest, "PUT", connectionStrings, strings.Replace(warehouse, "=hunter2", "=a;hunter2", 1)), t).WantError(t, "BadRequestException", "at byte 32")
+	n, _ := startWithLeakyDestination(t)
+	n.Want(http.StatusBadRequest, "DELETE", connectionStringsPath+"?connectionString=dw&type=Sql", "")
+	wantNoSecret(n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, strings.Replace(warehouse, "=hunter2", "=a;hunter2", 1)), t).WantError(t, "BadRequestException", "at byte 32")
 	if v := n.Server.Cluster().State().ClusterVersion(); v != state.FirstVersion {
 		t.Errorf("rejected requests raised the cluster version to %d", v)
 	}
-	n.Want(http.StatusOK, "PUT", connectionStrings, warehouse)
-	n.Want(http.StatusOK, "GET", connectionStrings+"?connectionStringName=dw&type=Sql", "").WantField(t, "Host=db;Database=dw;Password=***", "SqlConnectionStrings", "dw", "ConnectionString")
-	n.Want(http.StatusOK, "GET", connectionStrings+"?connectionStringName=dw&type=Raven", "").WantField(t, nil, "SqlConnectionStrings", "dw")
+	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouse)
+	n.Want(http.StatusOK, "GET", connectionStringsPath+"?connectionStringName=dw&type=Sql", "").WantField(t, "Host=db;Database=dw;Password=***", "SqlConnectionStrings", "dw", "ConnectionString")
+	n.Want(http.StatusOK, "GET", connectionStringsPath+"?connectionStringName=dw&type=Raven", "").WantField(t, nil, "SqlConnectionStrings", "dw")
 
 	masked := strings.Replace(warehouse, "hunter2", "***", 1)
-	n.Want(http.StatusOK, "PUT", connectionStrings, strings.Replace(masked, "=dw", "=other", 1))
-	wantNoSecret(n.Want(http.StatusOK, "POST", connectionStrings+"/test?name=dw", ""), t).WantField(t, true, "Reachable")
-	wantNoSecret(n.Want(http.StatusOK, "POST", connectionStrings+"/test", masked), t).WantField(t, true, "Reachable")
+	n.Want(http.StatusOK, "PUT", connectionStringsPath, strings.Replace(masked, "=dw", "=other", 1))
+	wantNoSecret(n.Want(http.StatusOK, "POST", connectionStringsPath+"/test?name=dw", ""), t).WantField(t, true, "Reachable")
+	wantNoSecret(n.Want(http.StatusOK, "POST", connectionStringsPath+"/test", masked), t).WantField(t, true, "Reachable")
 	elsewhere := strings.Replace(masked, "=db", "=elsewhere", 1)
-	n.Want(http.StatusBadRequest, "PUT", connectionStrings, elsewhere).WantError(t, "BadRequestException", "send the secret itself")
-	n.Want(http.StatusBadRequest, "POST", connectionStrings+"/test", elsewhere)
-	n.Want(http.StatusBadRequest, "POST", connectionStrings+"/test", strings.Replace(warehouse, "Npgsql", "System.Data.SqlClient", 1)).WantError(t, "BadRequestException", "does not include")
-	n.Want(http.StatusBadRequest, "POST", connectionStrings+"/test?name=d&type=Sql", "").WantError(t, "BadRequestException", `no connection string "d" of type Sql; there is "dw"`)
-	n.Want(http.StatusOK, "DELETE", connectionStrings+"?connectionString=dw", "")
+	n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, elsewhere).WantError(t, "BadRequestException", "send the secret itself")
+	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test", elsewhere)
+	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test", strings.Replace(warehouse, "Npgsql", "System.Data.SqlClient", 1)).WantError(t, "BadRequestException", "does not include")
+	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test?name=d&type=Sql", "").WantError(t, "BadRequestException", `no connection string "d" of type Sql; there is "dw"`)
+	n.Want(http.StatusOK, "DELETE", connectionStringsPath+"?connectionString=dw", "")
 }
 
 func TestOngoingTasks_LifeCycle(t *testing.T) {
 	t.Parallel()
 	const db = "/databases/db1"
-	n, begun := startWithTelltale(t)
+	n, attempts := startWithLeakyDestination(t)
 	n.Want(http.StatusBadRequest, "PUT", db+"/admin/etl", warehouseTask).WantError(t, "BadRequestException", `no connection string "dw"`)
-	n.Want(http.StatusOK, "PUT", connectionStrings, warehouse)
+	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouse)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=o", `{"@metadata":{"@collection":"Orders"}}`)
 	first := n.Do("PUT", db+"/admin/etl", warehouseTask).Get(t, "TaskId")
-	<-begun
-	n.Want(http.StatusOK, "PUT", connectionStrings, strings.Replace(warehouse, "hunter2", "hunter3", 1))
-	for text := range begun { // the task restarts with the new password
+	<-attempts
+	n.Want(http.StatusOK, "PUT", connectionStringsPath, strings.Replace(warehouse, "hunter2", "hunter3", 1))
+	for text := range attempts { // the task restarts with the new password
 		if strings.HasSuffix(text, "hunter3") {
 			break
 		}
 	}
-	n.Want(http.StatusConflict, "DELETE", connectionStrings+"?connectionString=dw&type=Sql", "").WantError(t, "ConcurrencyException", `is used by "orders"`)
+	n.Want(http.StatusConflict, "DELETE", connectionStringsPath+"?connectionString=dw&type=Sql", "").WantError(t, "ConcurrencyException", `is used by "orders"`)
 
 	update, renamed := fmt.Sprint(db, "/admin/etl?raft-request-id=r1&id=", first), strings.Replace(warehouseTask, `"orders"`, `"sales"`, 1)
 	id := n.Do("PUT", update, renamed).Get(t, "TaskId")
@@ -132,12 +132,12 @@ func TestOngoingTasks_LifeCycle(t *testing.T) {
 	n.Want(http.StatusBadRequest, "DELETE", remove, "")
 }
 
-func TestRecord_ShowsOngoingTasksAndTakesThemBack(t *testing.T) {
+func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 	t.Parallel()
 	const record = "/admin/databases?name=db1"
-	n, _ := startWithTelltale(t)
-	kept := state.PutRecordFields{Name: "db1", Fields: []byte(`{"SqlEtls":[{"Name":"old"}],"SqlConnectionStrings":{"old":{"FactoryName":"Npgsql","ConnectionString":"Password=of old"}}}`)}
-	if _, err := n.Server.PutRecordFields(t.Context(), "", kept); err != nil { // as an earlier release stored them
+	n, _ := startWithLeakyDestination(t)
+	legacy := state.PutRecordFields{Name: "db1", Fields: []byte(`{"SqlEtls":[{"Name":"old"}],"SqlConnectionStrings":{"old":{"FactoryName":"Npgsql","ConnectionString":"Password=of old"}}}`)}
+	if _, err := n.Server.PutRecordFields(t.Context(), "", legacy); err != nil { // as an earlier release stored them
 		t.Fatal(err)
 	}
 	putBack := func(status int, from, to string) (stored *state.Database) {
@@ -174,10 +174,10 @@ func TestRecord_ShowsOngoingTasksAndTakesThemBack(t *testing.T) {
 	n.Want(http.StatusOK, "POST", "/databases/db2/admin/connection-strings/test?name=dw", "").WantField(t, true, "Reachable")
 }
 
-func TestTransfer_BringsOngoingTasksDisabled(t *testing.T) {
+func TestTransfer_ImportsOngoingTasksDisabled(t *testing.T) {
 	t.Parallel()
-	n, _ := startWithTelltale(t)
-	n.Want(http.StatusOK, "PUT", connectionStrings, warehouse)
+	n, _ := startWithLeakyDestination(t)
+	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouse)
 	n.Do("PUT", "/databases/db1/admin/etl", warehouseTask)
 	file := wantNoSecret(n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", ""), t).Body
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
@@ -188,37 +188,37 @@ func TestTransfer_BringsOngoingTasksDisabled(t *testing.T) {
 	}
 	info := n.Want(http.StatusOK, "GET", "/databases/db2/task?type=SqlEtl&taskName=orders", "")
 	info.WantField(t, "Disabled", "TaskState")
-	if why, _ := info.Get(t, "Error").(string); !strings.HasPrefix(why, `no connection string "dw" of type Sql`) {
-		t.Errorf("the task's error is %q", why)
+	if message, _ := info.Get(t, "Error").(string); !strings.HasPrefix(message, `no connection string "dw" of type Sql`) {
+		t.Errorf("the task's error is %q", message)
 	}
 }
 
-func TestConnectionStrings_NeedAnOperatorToActAsTheNode(t *testing.T) {
+func TestConnectionStrings_UsingNodeResourcesRequiresOperator(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("securing a node takes long")
 	}
-	n, _ := startWithTelltale(t, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.UnsecuredAccessAllowed=Local", "--Security.AllowedHosts=h;node;other",
+	n, _ := startWithLeakyDestination(t, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.UnsecuredAccessAllowed=Local", "--Security.AllowedHosts=h;node;other",
 		"--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
 	callers := map[string]func(*http.Request){}
 	for _, c := range n.CallerKinds(t) {
 		callers[c.Name] = c.Sign
 	}
-	as := func(who string, status int, method, path, body string) apitest.Response {
+	as := func(caller string, status int, method, path, body string) apitest.Response {
 		t.Helper()
-		a := n.DoTLS(n.Handler, callers[who], method, path, body)
+		a := n.DoTLS(n.Handler, callers[caller], method, path, body)
 		if a.Status != status {
-			t.Fatalf("%s: %s %s: status %d, want %d: %s", who, method, path, a.Status, status, a.Body)
+			t.Fatalf("%s: %s %s: status %d, want %d: %s", caller, method, path, a.Status, status, a.Body)
 		}
 		return a
 	}
 	const raven, lake = `{"Name":"b","Type":"Raven","Database":"db2","TopologyDiscoveryUrls":["https://b"]}`, `{"Name":"lake","Type":"Olap","LocalSettings":{"FolderPath":"/lake"}}`
-	f := func(who, body string, asNode bool) {
+	f := func(caller, body string, asNode bool) {
 		t.Helper()
 		want := fmt.Sprint("own certificate ", asNode, ", TLS false")
-		as(who, 200, "POST", connectionStrings+"/test", body).WantField(t, want, "Note")
-		as(who, 200, "PUT", connectionStrings, body)
-		as("admin", 200, "POST", connectionStrings+"/test?name=b", "").WantField(t, want, "Note")
+		as(caller, 200, "POST", connectionStringsPath+"/test", body).WantField(t, want, "Note")
+		as(caller, 200, "PUT", connectionStringsPath, body)
+		as("admin", 200, "POST", connectionStringsPath+"/test?name=b", "").WantField(t, want, "Note")
 	}
 	f("admin", raven, false)
 	f("operator", raven, true)
@@ -226,10 +226,10 @@ func TestConnectionStrings_NeedAnOperatorToActAsTheNode(t *testing.T) {
 	f("admin", strings.Replace(raven, "db2", "db3", 1), false)
 	f("admin", raven, false)
 
-	as("admin", 403, "PUT", connectionStrings, lake)
-	as("admin", 403, "POST", connectionStrings+"/test", lake)
-	as("admin", 403, "PUT", connectionStrings, strings.Replace(warehouse, "Host=db", "Host=/run/postgresql", 1))
-	as("admin", 200, "PUT", connectionStrings, warehouse)
+	as("admin", 403, "PUT", connectionStringsPath, lake)
+	as("admin", 403, "POST", connectionStringsPath+"/test", lake)
+	as("admin", 403, "PUT", connectionStringsPath, strings.Replace(warehouse, "Host=db", "Host=/run/postgresql", 1))
+	as("admin", 200, "PUT", connectionStringsPath, warehouse)
 	if d, _ := n.Server.Cluster().State().Database("db1"); strings.Contains(string(d.ConnectionStrings[1].Secrets), "hunter") {
 		t.Error("the cluster's state has the password in clear")
 	}

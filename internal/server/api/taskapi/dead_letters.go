@@ -100,8 +100,8 @@ func readSelection(r *web.Request) (s deadletter.Selection, err error) {
 	if s.All, err = web.BoolField(body, "All"); err != nil {
 		return s, err
 	}
-	ids, given := body.Field("Ids")
-	if given = given && !ids.IsNull(); given == s.All {
+	ids, hasIDs := body.Field("Ids")
+	if hasIDs = hasIDs && !ids.IsNull(); hasIDs == s.All {
 		return s, &web.InvalidError{What: "the request body", JSON: web.Truncate(string(body.Raw())), Want: want}
 	}
 	if s.All {
@@ -167,7 +167,7 @@ func deadLetterStateParam(r *web.Request) (deadletter.State, error) {
 }
 
 // writeSubscriptionDeadLetters writes a page in the format of the subscription routes.
-func writeSubscriptionLetters(r *web.Request, page []deadletter.Entry, total int) error {
+func writeSubscriptionDeadLetters(r *web.Request, page []deadletter.Entry, total int) error {
 	r.IntField(`{"TotalResults":`, int64(total))
 	r.Str(`,"Results":[`)
 	for i := range page {
@@ -194,7 +194,7 @@ func writeDeadLetter(r *web.Response, e *deadletter.Entry) {
 }
 
 // scriptDeadLetter is the JSON form of a dead letter of an ETL task or a queue sink.
-type scriptLetter struct {
+type scriptDeadLetter struct {
 	ID                      string `json:"Id"`
 	Transform, ChangeVector string
 	Deleted, Retrying       bool
@@ -205,10 +205,10 @@ type scriptLetter struct {
 }
 
 // writeScriptDeadLetters writes a page in the format of the ETL and queue sink routes.
-func writeScriptLetters(r *web.Request, page []deadletter.Entry, total int) error {
-	results := make([]scriptLetter, len(page))
+func writeScriptDeadLetters(r *web.Request, page []deadletter.Entry, total int) error {
+	results := make([]scriptDeadLetter, len(page))
 	for i, e := range page {
-		results[i] = scriptLetter{
+		results[i] = scriptDeadLetter{
 			ID: e.ID, Transform: e.Script, ChangeVector: e.ChangeVector,
 			Deleted: e.Deleted, Retrying: !e.Dead,
 			Step: e.Step, Error: e.Error, Input: web.NilIfEmpty(e.Input), FailedAt: e.FailedAt,
@@ -218,7 +218,7 @@ func writeScriptLetters(r *web.Request, page []deadletter.Entry, total int) erro
 		}
 	}
 	return r.JSON(struct {
-		Results      []scriptLetter
+		Results      []scriptDeadLetter
 		TotalResults int
 	}{results, total})
 }

@@ -75,8 +75,8 @@ func (h *handler) postDefinitions(r *web.Request) error {
 	if approved := r.Params.Get("plan"); approved != "" && approved != plan.ID() {
 		return &deploy.OutdatedError{}
 	}
-	applies := !dryRun && !plan.IsRefused()
-	if applies {
+	apply := !dryRun && !plan.IsRefused()
+	if apply {
 		auditPlan(r, plan)
 		if err := plan.Apply(); err != nil {
 			return err
@@ -86,7 +86,7 @@ func (h *handler) postDefinitions(r *web.Request) error {
 		Changes deploy.Plan
 		Plan    string
 		Applied bool
-	}{plan, plan.ID(), applies})
+	}{plan, plan.ID(), apply})
 }
 
 // auditPlan adds the changes of plan to the audit entry, as the routes for the individual
@@ -95,11 +95,11 @@ func auditPlan(r *web.Request, plan deploy.Plan) {
 	if r.Audit == nil {
 		return
 	}
-	var told strings.Builder
+	var summary strings.Builder
 	for _, c := range plan {
 		if c.Action != deploy.Keep && c.Action != deploy.Locked {
-			fmt.Fprintf(&told, " %s%s=%q", c.Action, c.Kind, web.Truncate(c.Name))
+			fmt.Fprintf(&summary, " %s%s=%q", c.Action, c.Kind, web.Truncate(c.Name))
 		}
 	}
-	r.Audit.Target += told.String()
+	r.Audit.Target += summary.String()
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestDefinitions_OngoingTasksArriveAsTheyLeft(t *testing.T) {
+func TestDefinitions_OngoingTasksRoundTrip(t *testing.T) {
 	t.Parallel()
 	from, to := startBackupNode(t), startBackupNode(t)
 	for _, n := range []*apitest.Node{from, to} {
@@ -18,7 +18,7 @@ func TestDefinitions_OngoingTasksArriveAsTheyLeft(t *testing.T) {
 		n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings", `{"Name":"mq","Type":"Queue","BrokerType":"Kafka","KafkaConnectionSettings":{"BootstrapServers":"k.invalid"}}`)
 	}
 	const orders = `"Transforms":[{"Collections":["Orders"],"Script":null}]`
-	files := filesOf(
+	files := definitionsBody(
 		"etl/a.json", `{"Name":"a","Disabled":true,"ConnectionStringName":"far",`+orders+`}`,
 		"etl/b.json", `{"Name":"b","Disabled":true,"ConnectionStringName":"mq",`+orders+`}`,
 		"queue-sinks/c.json", `{"Name":"c","Disabled":true,"ConnectionStringName":"mq","Scripts":[{"Queues":["Orders"],"Script":"put('a', this)"}]}`,

@@ -20,14 +20,14 @@ func (d deployment) policies() *deploy.Kind {
 	return &deploy.Kind{
 		Name: "Setting", Folder: "settings", NamedByFile: true,
 		List: func() (list []deploy.Stored, _ error) {
-			for name, member := range dbdef.PolicyFields {
-				if text := d.record.Field(member); len(text) > 0 && text[0] == '{' {
+			for name, field := range dbdef.PolicyFields {
+				if text := d.record.Field(field); len(text) > 0 && text[0] == '{' {
 					list = append(list, deploy.Stored{Name: name, Text: text})
 				}
 			}
 			return list, nil
 		},
-		Normal: d.normalPolicy,
+		Normalize: d.normalizePolicy,
 		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
 			if dbdef.PolicyFields[c.Name] == "ConflictSolverConfig" {
 				return d.r.Caller.Check(access.Operate, "")
@@ -37,7 +37,7 @@ func (d deployment) policies() *deploy.Kind {
 		Apply: func(c *deploy.Change) (err error) {
 			text := []byte("null")
 			if c.Action != deploy.Delete {
-				if text, err = d.normalPolicy(c.Name, c.Text(), nil); err != nil {
+				if text, err = d.normalizePolicy(c.Name, c.Text(), nil); err != nil {
 					return err
 				}
 			}
@@ -48,7 +48,7 @@ func (d deployment) policies() *deploy.Kind {
 	}
 }
 
-func (d deployment) normalPolicy(name string, text []byte, _ *deploy.Stored) ([]byte, error) {
+func (d deployment) normalizePolicy(name string, text []byte, _ *deploy.Stored) ([]byte, error) {
 	return dbdef.CheckPolicy(d.handler.env, name, text)
 }
 
@@ -75,15 +75,15 @@ func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *dep
 		Name: strings.TrimSuffix(string(kind), "s"), Folder: strings.ToLower(string(kind)),
 		List: func() (list []deploy.Stored, _ error) {
 			all, err := d.executor.Code(d.record.Name, kind)
-			own := d.record.OwnCode(kind)
+			databaseLevel := d.record.OwnCode(kind)
 			for _, c := range all {
-				if own[state.Key(c.Name)] {
+				if databaseLevel[state.Key(c.Name)] {
 					list = append(list, deploy.Stored{Name: c.Name, Text: state.MustMarshal(c)})
 				}
 			}
 			return list, err
 		},
-		Normal: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
+		Normalize: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
 			c, err := read(text)
 			if err == nil {
 				err = check(c)
@@ -108,7 +108,7 @@ func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *dep
 func (d deployment) indexes() *deploy.Kind {
 	set := d.r.DB.Indexes()
 	return &deploy.Kind{
-		Name: "Index", Folder: "indexes", Terse: true, Local: []string{"LockMode", "State", "Type", "SourceType"}, Initial: []string{"LockMode"},
+		Name: "Index", Folder: "indexes", OmitZero: true, Local: []string{"LockMode", "State", "Type", "SourceType"}, Initial: []string{"LockMode"},
 		Defaults: map[string]string{"Priority": string(index.PriorityNormal), "DeploymentMode": string(index.DeployParallel)},
 		List: func() (list []deploy.Stored, _ error) {
 			var all map[string]json.RawMessage
@@ -116,17 +116,17 @@ func (d deployment) indexes() *deploy.Kind {
 			_ = json.Unmarshal(d.record.Field("Indexes"), &all)
 			for _, text := range all {
 				if def, err := index.ParseDefinition(text); err == nil {
-					list = append(list, deploy.Stored{Name: def.Name, Text: def.Shown()})
+					list = append(list, deploy.Stored{Name: def.Name, Text: def.ClientJSON()})
 				}
 			}
 			return list, nil
 		},
-		Normal: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
+		Normalize: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
 			def, err := index.ParseDefinition(text)
 			if err != nil {
 				return nil, err
 			}
-			return def.Shown(), nil
+			return def.ClientJSON(), nil
 		},
 		Prepare: d.prepareIndex,
 		Apply: func(c *deploy.Change) error {
@@ -136,7 +136,7 @@ func (d deployment) indexes() *deploy.Kind {
 				if err := set.Check(def); err != nil {
 					return &dbdef.CompileError{Name: def.Name, Cause: err}
 				}
-				cmd.Static, cmd.Remove = index.Members([]*index.Definition{def}), nil
+				cmd.Static, cmd.Remove = index.DefinitionsJSON([]*index.Definition{def}), nil
 			}
 			_, err := d.server.PutIndexes(d.r.HTTP.Context(), "", cmd)
 			return err
@@ -161,7 +161,7 @@ func (d deployment) prepareIndex(c *deploy.Change, all []*deploy.Change) error {
 		return nil
 	}
 	def, _ := index.ParseDefinition(c.Text()) // Normal has already parsed this text
-	if old != nil && !old.SameRows(def) {
+	if old != nil && !old.SameEntries(def) {
 		c.Note = "it is built side by side; the old index answers until the new one has caught up"
 	}
 	// An analyzer that the same plan creates does not exist yet, so validate with a built-in one.

@@ -21,8 +21,8 @@ import (
 var (
 	// taskLocalProperties and taskInitialProperties are the values of deploy.Kind.Local and
 	// deploy.Kind.Initial for tasks.
-	localOfTasks   = []string{"TaskId", "Disabled", "MentorNode", "PinToMentorNode", "CreatedAt"}
-	initialOfTasks = []string{"Disabled"}
+	taskLocalProperties   = []string{"TaskId", "Disabled", "MentorNode", "PinToMentorNode", "CreatedAt"}
+	taskInitialProperties = []string{"Disabled"}
 )
 
 // startDisabled disables a task that c creates. It is for tasks whose definition contains their
@@ -44,8 +44,8 @@ type subscriptionFile struct {
 	Webhook                                      *webhookState
 }
 
-func (d deployment) subscriptionText(def state.Subscription) []byte {
-	s := stateOf(d.r, subscriptions.Subscription{Subscription: def})
+func (d deployment) encodeSubscription(def state.Subscription) []byte {
+	s := newSubscriptionState(d.r, subscriptions.Subscription{Subscription: def})
 	return state.MustMarshal(subscriptionFile{
 		Name: def.Name, Query: s.Query, Deletes: s.Deletes, Delayed: s.Delayed, OrderBy: s.OrderBy, Retries: s.Retries,
 		VisibilityTimeout: s.VisibilityTimeout, RetryAfter: s.RetryAfter, RetryAfterMax: s.RetryAfterMax, Webhook: s.Webhook,
@@ -55,24 +55,24 @@ func (d deployment) subscriptionText(def state.Subscription) []byte {
 // redactWebhook hides the path of a webhook's URL in exported files, unless the webhook is signed
 // and the URL has neither a query nor user info. In all other cases the URL may be the only
 // credential that the receiver requires.
-func hideWebhook(o deploy.Object) {
+func redactWebhook(o deploy.Object) {
 	hook, _ := o["Webhook"].(deploy.Object)
 	address, _ := hook["Url"].(string)
 	if u, err := url.Parse(address); address != "" && (err != nil || hook["SecretName"] == nil || u.RawQuery != "" || u.User != nil) {
-		hook["Url"] = web.OriginOfWebhook(address) + hiddenPath
+		hook["Url"] = web.OriginOfWebhook(address) + redactedPath
 	}
 }
 
 // parseSubscription parses the definition file of a subscription. A redacted webhook URL is
 // replaced with the URL of the existing subscription, provided that both have the same origin.
-func (d deployment) subscriptionIn(name string, text []byte) (state.Subscription, error) {
+func (d deployment) parseSubscription(name string, text []byte) (state.Subscription, error) {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
 		return state.Subscription{}, err
 	}
 	old, exists := d.record.Subscription(name)
-	if address, _ := doc.Root().Path("Webhook.Url"); strings.HasSuffix(address.Str(), hiddenPath) {
-		if old.Webhook == nil || web.OriginOfWebhook(old.Webhook.URL)+hiddenPath != address.Str() {
+	if address, _ := doc.Root().Path("Webhook.Url"); strings.HasSuffix(address.Str(), redactedPath) {
+		if old.Webhook == nil || web.OriginOfWebhook(old.Webhook.URL)+redactedPath != address.Str() {
 			return old, &state.InvalidCommandError{Field: "Webhook.Url", Why: "has *** in the place of its path, which may be a credential: create the subscription here once, with the whole address"}
 		}
 		if doc, err = jsondoc.Set(doc, []string{"Webhook", "Url"}, jsondoc.AppendString(nil, old.Webhook.URL)); err != nil {
@@ -82,28 +82,28 @@ func (d deployment) subscriptionIn(name string, text []byte) (state.Subscription
 	if exists {
 		name = old.Name
 	}
-	return defineSubscription(doc.Root(), state.Subscription{Name: name})
+	return mergeSubscription(doc.Root(), state.Subscription{Name: name})
 }
 
 func (d deployment) subscriptionKind() *deploy.Kind {
 	ctx := d.r.HTTP.Context()
 	return &deploy.Kind{
-		Name: "Subscription", Folder: "subscriptions", Terse: true, Local: localOfTasks, Initial: initialOfTasks, Hide: hideWebhook,
+		Name: "Subscription", Folder: "subscriptions", OmitZero: true, Local: taskLocalProperties, Initial: taskInitialProperties, Redact: redactWebhook,
 		List: func() (list []deploy.Stored, _ error) {
 			for _, def := range d.record.Subscriptions {
-				list = append(list, deploy.Stored{Name: def.Name, Text: d.subscriptionText(def)})
+				list = append(list, deploy.Stored{Name: def.Name, Text: d.encodeSubscription(def)})
 			}
 			return list, nil
 		},
-		Normal: func(name string, text []byte, _ *deploy.Stored) ([]byte, error) {
-			def, err := d.subscriptionIn(name, text)
-			return d.subscriptionText(def), err
+		Normalize: func(name string, text []byte, _ *deploy.Stored) ([]byte, error) {
+			def, err := d.parseSubscription(name, text)
+			return d.encodeSubscription(def), err
 		},
 		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
 			if c.Action == deploy.Delete {
 				return nil
 			}
-			def, _ := d.subscriptionIn(c.Name, c.Text()) // Normal has already parsed this text
+			def, _ := d.parseSubscription(c.Name, c.Text()) // Normal has already parsed this text
 			if def.Webhook != nil {
 				startDisabled(c, "the address and the secret of its webhook")
 			}
@@ -115,7 +115,7 @@ func (d deployment) subscriptionKind() *deploy.Kind {
 				_, err = d.subscriptions.Delete(ctx, "", d.record.Name, change.Ref, func(state.Subscription) error { return nil })
 				return err
 			}
-			def, _ := d.subscriptionIn(c.Name, c.Text())
+			def, _ := d.parseSubscription(c.Name, c.Text())
 			change.Define = func(old state.Subscription) (state.Subscription, error) {
 				def.ID, def.Etag = old.ID, old.Etag
 				return def, nil
@@ -143,7 +143,7 @@ func (d deployment) backupKind() *deploy.Kind {
 		return err
 	}
 	return &deploy.Kind{
-		Name: "Backup", Folder: "backups", Terse: true, Local: localOfTasks,
+		Name: "Backup", Folder: "backups", OmitZero: true, Local: taskLocalProperties,
 		List: func() (list []deploy.Stored, _ error) {
 			for _, b := range d.record.Backups {
 				if !b.ServerWide {
@@ -152,7 +152,7 @@ func (d deployment) backupKind() *deploy.Kind {
 			}
 			return list, nil
 		},
-		Normal: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
+		Normalize: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
 			task, err := definition.Parse(text)
 			if err != nil {
 				return nil, err
@@ -189,7 +189,7 @@ func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Ki
 		return ongoing.Parse(kind, text)
 	}
 	return &deploy.Kind{
-		Name: name, Folder: folder, Local: localOfTasks, Initial: initialOfTasks,
+		Name: name, Folder: folder, Local: taskLocalProperties, Initial: taskInitialProperties,
 		List: func() (list []deploy.Stored, _ error) {
 			for _, t := range d.record.Ongoing {
 				if slices.Contains(types, t.Kind) && !t.ServerWide {
@@ -198,7 +198,7 @@ func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Ki
 			}
 			return list, nil
 		},
-		Normal: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
+		Normalize: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
 			c, err := read(text)
 			if err != nil {
 				return nil, err

@@ -16,7 +16,7 @@ const definitionsPath = "/databases/db1/admin/definitions"
 
 // definitionsBody returns a request body with definition files, which are given as alternating
 // paths and contents.
-func filesOf(pairs ...string) string {
+func definitionsBody(pairs ...string) string {
 	var files []string
 	for i := 0; i < len(pairs); i += 2 {
 		files = append(files, fmt.Sprintf(`{"File":%q,"Definition":%s}`, pairs[i], pairs[i+1]))
@@ -28,38 +28,38 @@ func filesOf(pairs ...string) string {
 // with the corresponding element of want. It returns the ID of the plan.
 func deploy(n *apitest.Node, params, body string, applied bool, want ...string) string {
 	n.T.Helper()
-	var told struct {
+	var resp struct {
 		Changes []struct{ Action, File, Note string }
 		Plan    string
 		Applied bool
 	}
-	if err := json.Unmarshal([]byte(n.Want(http.StatusOK, "POST", definitionsPath+params, body).Body), &told); err != nil {
+	if err := json.Unmarshal([]byte(n.Want(http.StatusOK, "POST", definitionsPath+params, body).Body), &resp); err != nil {
 		n.T.Fatal(err)
 	}
 	var got []string
-	for i, c := range told.Changes {
+	for i, c := range resp.Changes {
 		if got = append(got, c.Action+" "+c.File+" "+c.Note); i < len(want) && strings.HasPrefix(got[i], want[i]) {
 			got[i] = want[i]
 		}
 	}
-	if diff := cmp.Diff(want, got); diff != "" || told.Applied != applied {
-		n.T.Fatalf("applied: %v\n%s", told.Applied, diff)
+	if diff := cmp.Diff(want, got); diff != "" || resp.Applied != applied {
+		n.T.Fatalf("applied: %v\n%s", resp.Applied, diff)
 	}
-	return told.Plan
+	return resp.Plan
 }
 
 const ordersIndex = `{"Name":"Orders/ByName","Maps":["from o in docs.Orders select new { o.Name }"]}`
 
-func TestDefinitions_ArriveAsTheyLeft(t *testing.T) {
+func TestDefinitions_RoundTrip(t *testing.T) {
 	t.Parallel()
 	from, to := startBackupNode(t), startBackupNode(t)
-	files := filesOf(
+	files := definitionsBody(
 		"indexes/a.json", `{"Name":"Orders/ByName","Maps":["from o in docs.Orders select new { o.Name }"],"Fields":{"Name":{"Indexing":"Search","Analyzer":"Folded"}}}`,
 		"analyzers/b.json", `{"Name":"Folded","Code":"{\"Tokenizer\":\"Standard\",\"Filters\":[\"LowerCase\"]}"}`,
 		"sorters/c.json", `{"Name":"Sizes","Code":"size => size.length"}`,
 		"subscriptions/d.json", `{"Name":"new","Query":"from Orders","Retries":3,"RetryAfter":"00:00:05"}`,
 		"subscriptions/e.json", `{"Name":"hook","Query":"from Orders","Webhook":{"Url":"https://example.invalid/orders","SecretName":"hook"}}`,
-		"backups/f.json", `{"Name":"rare",`+rarely+`}`,
+		"backups/f.json", `{"Name":"rare",`+rareSchedule+`}`,
 		"settings/Revisions.json", `{"Collections":{"Orders":{}}}`,
 		"settings/conflict-resolution.json", `{"ResolveToLatest":false}`,
 		"settings/time-series.json", `{"Collections":{"Orders":{"RawPolicy":{"RetentionTime":{"Value":60,"Unit":"Second"}}}}}`,
@@ -77,49 +77,49 @@ func TestDefinitions_ArriveAsTheyLeft(t *testing.T) {
 		to.Want(http.StatusOK, "GET", "/databases/db1/task?type="+task, "").WantField(t, state, "TaskState")
 	}
 
-	deploy(to, "?prune=true", filesOf("settings/expiration.json", `{}`), true, "Create settings/expiration", "Delete backups/rare", "Delete subscriptions/hook", "Delete subscriptions/new",
+	deploy(to, "?prune=true", definitionsBody("settings/expiration.json", `{}`), true, "Create settings/expiration", "Delete backups/rare", "Delete subscriptions/hook", "Delete subscriptions/new",
 		"Delete indexes/Orders_ByName.json", "Delete sorters/Sizes", "Delete analyzers/Folded", "Delete settings/conflict", "Delete settings/revisions", "Delete settings/time")
-	deploy(to, "", filesOf("settings/expiration.json", `{}`), true)
-	to.Want(http.StatusBadRequest, "POST", definitionsPath+"?prune=true", filesOf())
+	deploy(to, "", definitionsBody("settings/expiration.json", `{}`), true)
+	to.Want(http.StatusBadRequest, "POST", definitionsPath+"?prune=true", definitionsBody())
 }
 
-func TestDefinitions_OneWrongFileChangesNothing(t *testing.T) {
+func TestDefinitions_OneInvalidFileChangesNothing(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
-	deploy(n, "", filesOf(
+	deploy(n, "", definitionsBody(
 		"settings/expiry.json", `{}`, "indexes/good.json", ordersIndex, "indexes/map.json", `{"Name":"a","Maps":["from"]}`, "indexes/typo.json", `{"Name":"b","Maps":["from o in docs.Orders select new { o.A }"],"Feilds":{"A":{}}}`,
 		"subscriptions/query.json", `{"Name":"a","Query":"form Orders"}`, "backups/key.json", `{"Name":"a","BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`,
 		"etl/string.json", `{"Name":"a","EtlType":"Raven","ConnectionStringName":"dw","Transforms":[{"Name":"t","Collections":["Orders"]}]}`,
 	), false, "Refused settings/expiry.json there is no such setting", "Create indexes/good", "Refused indexes/map", `Refused indexes/typo.json the property "Feilds" is unknown`,
 		"Refused subscriptions/query", "Refused backups/key.json BackupEncryptionSettings.Key is a secret", `Refused etl/string.json no connection string "dw"`)
-	deploy(n, "", filesOf(), true)
+	deploy(n, "", definitionsBody(), true)
 }
 
-func TestDefinitions_RespectLocksAndWhatWasShown(t *testing.T) {
+func TestDefinitions_RespectLocksAndApprovedPlan(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
-	changed := filesOf("indexes/a.json", strings.Replace(ordersIndex, "o.Name", "o.Name, o.City", 1))
-	shown := deploy(n, "?dryRun=true", changed, false, "Create")
-	deploy(n, "", filesOf("indexes/a.json", ordersIndex), true, "Create")
-	n.Want(http.StatusConflict, "POST", definitionsPath+"?plan="+shown, changed)
+	changed := definitionsBody("indexes/a.json", strings.Replace(ordersIndex, "o.Name", "o.Name, o.City", 1))
+	planID := deploy(n, "?dryRun=true", changed, false, "Create")
+	deploy(n, "", definitionsBody("indexes/a.json", ordersIndex), true, "Create")
+	n.Want(http.StatusConflict, "POST", definitionsPath+"?plan="+planID, changed)
 
 	lock := func(mode string) {
 		n.Want(http.StatusNoContent, "POST", "/databases/db1/indexes/set-lock", `{"IndexNames":["Orders/ByName"],"Mode":"`+mode+`"}`)
 	}
 	lock("LockedError")
-	deploy(n, "", filesOf("indexes/a.json", ordersIndex), true)
+	deploy(n, "", definitionsBody("indexes/a.json", ordersIndex), true)
 	deploy(n, "", changed, false, "Refused")
 	lock("LockedIgnore")
 	deploy(n, "", changed, true, "Locked")
-	deploy(n, "?prune=true", filesOf("settings/refresh.json", `{}`), true, "Create", "Locked")
+	deploy(n, "?prune=true", definitionsBody("settings/refresh.json", `{}`), true, "Create", "Locked")
 	lock("Unlock")
 	deploy(n, "", changed, true, "Update indexes/a.json it is built side by side", "Keep settings/refresh")
 }
 
-func TestDefinitions_SecretsStayWhereTheyAre(t *testing.T) {
+func TestDefinitions_SecretsAreNeitherExportedNorLost(t *testing.T) {
 	t.Parallel()
 	n, other := startBackupNode(t), startBackupNode(t)
-	n.Want(http.StatusCreated, "POST", putBackup, `{"Name":"rare",`+rarely+`,"BackupEncryptionSettings":{"EncryptionMode":"UseProvidedKey","Key":"`+backupKey+`"}}`)
+	n.Want(http.StatusCreated, "POST", putBackupPath, `{"Name":"rare",`+rareSchedule+`,"BackupEncryptionSettings":{"EncryptionMode":"UseProvidedKey","Key":"`+backupKey+`"}}`)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"hook","Query":"from Orders","Disabled":true,"Webhook":{"Url":"https://example.invalid/canary"}}`)
 	exported := n.Want(http.StatusOK, "GET", definitionsPath, "").Body
 	if strings.Contains(exported, "canary") || strings.Contains(exported, backupKey) {

@@ -3,8 +3,8 @@ package taskapi
 import "github.com/rookerydb/rookery/internal/base/fault"
 
 // taskNotFoundError reports that a requested task does not exist. Clients return null in that case.
-type noTaskError struct{ why string }
+type taskNotFoundError struct{ message string }
 
-func (e *noTaskError) Kind() fault.Kind { return fault.NotFound }
+func (e *taskNotFoundError) Kind() fault.Kind { return fault.NotFound }
 
-func (e *noTaskError) Error() string { return e.why }
+func (e *taskNotFoundError) Error() string { return e.message }

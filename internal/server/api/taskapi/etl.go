@@ -23,11 +23,11 @@ func (h *handler) putETL(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	done, err := h.ongoing.PutETL(r.HTTP.Context(), r.RaftRequestID(), r.DBName, id, text)
+	changed, err := h.ongoing.PutETL(r.HTTP.Context(), r.RaftRequestID(), r.DBName, id, text)
 	if err != nil {
 		return err
 	}
-	return h.tellChangedTask(r, done.ID, done.Index)
+	return h.writeChangedTask(r, changed.ID, changed.Index)
 }
 
 func (h *handler) resetETL(r *web.Request) error {
@@ -42,7 +42,7 @@ func (h *handler) resetETL(r *web.Request) error {
 	return r.JSON(struct{ RaftCommandIndex uint64 }{result.Index})
 }
 
-func (h *handler) tryETL(r *web.Request) error {
+func (h *handler) dryRunETL(r *web.Request) error {
 	const want = `{"Configuration":{the task},"DocumentIds":["orders/1"]}`
 	var body struct {
 		Configuration json.RawMessage
@@ -65,11 +65,11 @@ func (h *handler) tryETL(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	results, err := runner.Try(r.HTTP.Context(), task, etl.Trial{Transform: body.Transform, IDs: body.DocumentIDs, Documents: body.Documents, Deleted: body.Deleted})
+	results, err := runner.DryRun(r.HTTP.Context(), task, etl.DryRun{Transform: body.Transform, IDs: body.DocumentIDs, Documents: body.Documents, Deleted: body.Deleted})
 	if err != nil {
 		return err
 	}
-	return r.JSON(struct{ Results []etl.TrialResult }{results})
+	return r.JSON(struct{ Results []etl.DryRunResult }{results})
 }
 
 func (h *handler) checkETL(r *web.Request) (err error) {
@@ -133,7 +133,7 @@ func (h *handler) getETLStats(r *web.Request) error {
 	results := make([]etlMetrics, len(list))
 	for i, t := range list {
 		results[i] = etlMetrics{
-			TaskName: t.Name, TaskID: t.ID, TaskType: t.Kind, ConnectionStringName: t.ConnectionString.Name, Owner: web.NilIfEmpty(t.Owner), Status: t.Sum.State, Reason: web.NilIfEmpty(t.Sum.Reason),
+			TaskName: t.Name, TaskID: t.ID, TaskType: t.Kind, ConnectionStringName: t.ConnectionString.Name, Owner: web.NilIfEmpty(t.Owner), Status: t.Aggregate.State, Reason: web.NilIfEmpty(t.Aggregate.Reason),
 			Transforms: []transformMetrics{},
 		}
 		for _, s := range t.Transforms {
@@ -144,20 +144,20 @@ func (h *handler) getETLStats(r *web.Request) error {
 }
 
 func newTransformMetrics(s etl.Status) transformMetrics {
-	told := transformMetrics{
+	m := transformMetrics{
 		Name: s.Name, Status: s.State, Reason: web.NilIfEmpty(s.Reason), NextTry: web.NilIfZero(s.NextTry), Processed: s.Processed,
 		Lag: taskLag{Items: s.Lag.Documents, More: s.Lag.AtLeast, Since: web.NilIfZero(s.Lag.Oldest)}, DeadLetters: s.DeadLetters, HeldTombstones: s.HeldTombstones,
 		Guarantee: web.NilIfEmpty(string(s.Guarantee)), Note: web.NilIfEmpty(s.Note), Batches: []batchMetrics{},
 	}
 	if s.BatchSize > 0 {
-		told.BatchSize = &s.BatchSize
+		m.BatchSize = &s.BatchSize
 	}
 	if s.LastError.Message != "" {
-		told.LastError = &s.LastError
+		m.LastError = &s.LastError
 	}
 	ms := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 	for _, b := range s.Batches {
-		told.Batches = append(told.Batches, batchMetrics{b.Start, b.Documents, b.Rows, b.Bytes, b.Failed, ms(b.Transform), ms(b.Load)})
+		m.Batches = append(m.Batches, batchMetrics{b.Start, b.Documents, b.Rows, b.Bytes, b.Failed, ms(b.Transform), ms(b.Load)})
 	}
-	return told
+	return m
 }

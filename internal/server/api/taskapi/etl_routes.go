@@ -7,7 +7,7 @@ import (
 )
 
 func (h *handler) connectionStringRoutes() []web.Route {
-	kind := openapi.Param{"type", "string", connectionTypesWanted}
+	kind := openapi.Param{"type", "string", validConnectionTypes}
 	changed := []string{"200 {RaftCommandIndex: int}"}
 	return web.InGroup("Connection strings", []web.Route{
 		{
@@ -52,11 +52,11 @@ func (h *handler) connectionStringRoutes() []web.Route {
 }
 
 func (h *handler) etlRoutes() []web.Route {
-	const which, missing = "{Ids?: string[] | null, All?: bool | null}", "404 Failure"
+	const selection, missing = "{Ids?: string[] | null, All?: bool | null}", "404 Failure"
 	name := openapi.Param{"name!", "string", "the name of the task"}
 	stored := openapi.Param{"name", "string", "the name of a stored task, in the place of a definition"}
 	transform := openapi.Param{"transform", "string", "only those of this transform"}
-	letters := deadLetterHandler{find: h.etlDeadLetters, write: writeScriptLetters, now: h.now}
+	deadLetters := deadLetterHandler{find: h.etlDeadLetters, write: writeScriptDeadLetters, now: h.now}
 	return web.InGroup("ETL", []web.Route{
 		{
 			Method: "PUT", Path: "/databases/{db}/admin/etl", Permission: access.AdminDatabase,
@@ -81,7 +81,7 @@ func (h *handler) etlRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/etl/test", Permission: access.AdminDatabase,
-			Handler:   h.tryETL,
+			Handler:   h.dryRunETL,
 			Summary:   "Shows what an ETL task would send for some documents, and sends nothing.",
 			Query:     []openapi.Param{stored},
 			Bodies:    []string{"{Configuration?: EtlDefinition | null, Transform?: string | null, DocumentIds?: string[] | null, Documents?: object[] | null, Deleted?: bool | null}"},
@@ -104,25 +104,25 @@ func (h *handler) etlRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/etl/dead-letters", Permission: access.ReadDatabase,
-			Handler:   letters.list,
+			Handler:   deadLetters.list,
 			Summary:   "Lists the documents that an ETL task could not send, newest first.",
 			Query:     []openapi.Param{name, transform, {"start", "int", "how many to skip"}, {"pageSize", "int", "how many to list"}},
 			Responses: []string{"200 {Results: EtlDeadLetter[], TotalResults: int}", missing},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/etl/dead-letters/retry", Permission: access.AdminDatabase,
-			Handler:   letters.retry,
+			Handler:   deadLetters.retry,
 			Summary:   "Sends dead letters again.",
 			Query:     []openapi.Param{name, transform},
-			Bodies:    []string{which},
+			Bodies:    []string{selection},
 			Responses: []string{"200 {Count: int}", missing},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/etl/dead-letters/discard", Permission: access.AdminDatabase,
-			Handler:   letters.discard,
+			Handler:   deadLetters.discard,
 			Summary:   "Discards dead letters. The documents stay.",
 			Query:     []openapi.Param{name, transform},
-			Bodies:    []string{which},
+			Bodies:    []string{selection},
 			Responses: []string{"200 {Count: int}", missing},
 		},
 	})
@@ -130,14 +130,14 @@ func (h *handler) etlRoutes() []web.Route {
 
 func (h *handler) queueSinkRoutes() []web.Route {
 	const (
-		which, missing = "{Ids?: string[] | null, All?: bool | null}", "404 Failure"
+		selection, missing = "{Ids?: string[] | null, All?: bool | null}", "404 Failure"
 
 		sink = "{Name?: string | null, BrokerType?: string | null, ConnectionStringName: string, Disabled?: bool | null, MentorNode?: string | null, DeduplicationWindow?: string | null, " +
 			"Scripts: {Name?: string | null, Queues: string[], Script: string, Disabled?: bool | null, Tombstones?: bool | null, ...}[], ...}"
 	)
 	name := openapi.Param{"name!", "string", "the name of the sink"}
 	script := openapi.Param{"script", "string", "only those of this script"}
-	letters := deadLetterHandler{find: h.queueSinkDeadLetters, write: writeScriptLetters, now: h.now}
+	deadLetters := deadLetterHandler{find: h.queueSinkDeadLetters, write: writeScriptDeadLetters, now: h.now}
 	return web.InGroup("Queue sinks", []web.Route{
 		{
 			Method: "PUT", Path: "/databases/{db}/admin/queue-sink", Permission: access.AdminDatabase,
@@ -149,7 +149,7 @@ func (h *handler) queueSinkRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/queue-sink/test", Permission: access.AdminDatabase,
-			Handler:   h.tryQueueSink,
+			Handler:   h.dryRunQueueSink,
 			Summary:   "Shows what a script of a queue sink would write for a message, and writes nothing.",
 			Query:     []openapi.Param{{"name", "string", "the name of a stored sink, in the place of a Configuration"}},
 			Bodies:    []string{"{Configuration?: object | null, Script?: string | null, Message?: any, Queue?: string, Id?: string, Key?: string, Headers?: object | null, Tombstone?: bool}"},
@@ -157,25 +157,25 @@ func (h *handler) queueSinkRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/queue-sink/dead-letters", Permission: access.ReadDatabase,
-			Handler:   letters.list,
+			Handler:   deadLetters.list,
 			Summary:   "Lists the messages that a queue sink could not store, newest first.",
 			Query:     []openapi.Param{name, script, {"start", "int", "how many to skip"}, {"pageSize", "int", "how many to list"}},
 			Responses: []string{"200 {Results: EtlDeadLetter[], TotalResults: int}", missing},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/queue-sink/dead-letters/retry", Permission: access.AdminDatabase,
-			Handler:   letters.retry,
+			Handler:   deadLetters.retry,
 			Summary:   "Runs the script again for dead letters.",
 			Query:     []openapi.Param{name, script},
-			Bodies:    []string{which},
+			Bodies:    []string{selection},
 			Responses: []string{"200 {Count: int}", missing},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/queue-sink/dead-letters/discard", Permission: access.AdminDatabase,
-			Handler:   letters.discard,
+			Handler:   deadLetters.discard,
 			Summary:   "Discards dead letters, and so their messages.",
 			Query:     []openapi.Param{name, script},
-			Bodies:    []string{which},
+			Bodies:    []string{selection},
 			Responses: []string{"200 {Count: int}", missing},
 		},
 	})

@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	etlPath     = "/databases/db1/admin/etl"
-	etlStats    = "/databases/db1/etl/stats?name=sales"
-	etlLetters  = "/databases/db1/etl/dead-letters?name=sales"
-	pickyScript = `\nif (this.Bad) throw new Error('bad order');\nloadToOrders(this);`
+	etlPath            = "/databases/db1/admin/etl"
+	etlStatsPath       = "/databases/db1/etl/stats?name=sales"
+	etlDeadLettersPath = "/databases/db1/etl/dead-letters?name=sales"
+	rejectBadOrders    = `\nif (this.Bad) throw new Error('bad order');\nloadToOrders(this);`
 )
 
 func salesTask(script, more string) string {
@@ -46,7 +46,7 @@ func putOrderForETL(n *apitest.Node, number int, bad bool) {
 // awaitETL polls path, and returns the first response that contains all parts.
 func awaitETL(n *apitest.Node, path string, parts ...string) apitest.Response {
 	n.T.Helper()
-	for patience := time.After(time.Minute); ; {
+	for timeout := time.After(time.Minute); ; {
 		a, has := n.Want(http.StatusOK, "GET", path, ""), true
 		for _, part := range parts {
 			has = has && strings.Contains(a.Body, part)
@@ -56,7 +56,7 @@ func awaitETL(n *apitest.Node, path string, parts ...string) apitest.Response {
 		}
 		select {
 		case <-time.After(5 * time.Millisecond):
-		case <-patience:
+		case <-timeout:
 			n.T.Fatalf("timed out waiting for %s to contain %q: %s", path, parts, a.Body)
 		}
 	}
@@ -68,14 +68,14 @@ func TestETL_SendsListsRetriesAndResets(t *testing.T) {
 	putOrderForETL(n, 1, false)
 	putOrderForETL(n, 2, true)
 	putOrderForETL(n, 3, true)
-	tried := n.Want(http.StatusOK, "POST", etlPath+"/test", `{"Configuration":`+salesTask(pickyScript, "")+`,"DocumentIds":["orders/1","orders/2"]}`)
-	tried.WantField(t, "PUT", "Results", 0, "Steps", 0, "Action")
-	tried.WantField(t, 2.0, "Results", 0, "Documents", 1, "Error", "Line")
+	dryRun := n.Want(http.StatusOK, "POST", etlPath+"/test", `{"Configuration":`+salesTask(rejectBadOrders, "")+`,"DocumentIds":["orders/1","orders/2"]}`)
+	dryRun.WantField(t, "PUT", "Results", 0, "Steps", 0, "Action")
+	dryRun.WantField(t, 2.0, "Results", 0, "Documents", 1, "Error", "Line")
 	n.Want(http.StatusOK, "POST", etlPath+"/check", salesTask("", "")).WantField(t, true, "Results", 0, "Reachable")
 
-	id := n.Want(http.StatusOK, "PUT", etlPath, salesTask(pickyScript, "")).Get(t, "TaskId")
-	awaitETL(n, etlStats, `"Processed":1`, `"DeadLetters":2`, `"Status":"Idle"`, `"Guarantee":"AtLeastOnce"`)
-	letters := n.Want(http.StatusOK, "GET", etlLetters+"&transform=MAIN&pageSize=1", "")
+	id := n.Want(http.StatusOK, "PUT", etlPath, salesTask(rejectBadOrders, "")).Get(t, "TaskId")
+	awaitETL(n, etlStatsPath, `"Processed":1`, `"DeadLetters":2`, `"Status":"Idle"`, `"Guarantee":"AtLeastOnce"`)
+	letters := n.Want(http.StatusOK, "GET", etlDeadLettersPath+"&transform=MAIN&pageSize=1", "")
 	letters.WantField(t, 2.0, "TotalResults")
 	letters.WantField(t, 2.0, "Results", 0, "Line")
 	n.Want(http.StatusOK, "GET", "/databases/db1/tasks/status", "").WantField(t, 2.0, "Tasks", 0, "Details", "DeadLetters")
@@ -83,7 +83,7 @@ func TestETL_SendsListsRetriesAndResets(t *testing.T) {
 	n.Want(http.StatusOK, "PUT", fmt.Sprint(etlPath, "?id=", id), salesTask("", ""))
 	n.Want(http.StatusOK, "POST", etlPath+"/dead-letters/discard?name=sales", `{"Ids":["orders/3"]}`).WantField(t, 1.0, "Count")
 	n.Want(http.StatusOK, "RESET", etlPath+"?configurationName=sales&transformationName=main", `{}`)
-	awaitETL(n, etlStats, `"Processed":3`, `"DeadLetters":0`)
+	awaitETL(n, etlStatsPath, `"Processed":3`, `"DeadLetters":0`)
 	n.Want(http.StatusOK, "POST", etlPath+"/dead-letters/retry?name=sales", `{"All":true}`).WantField(t, 0.0, "Count")
 	if got := len(store.Record().Deliveries); got != 4 {
 		t.Errorf("%d deliveries", got)
@@ -92,24 +92,24 @@ func TestETL_SendsListsRetriesAndResets(t *testing.T) {
 	n.Want(http.StatusOK, "POST", "/databases/db1/admin/tasks/pause?name=sales", "")
 	awaitETL(n, "/databases/db1/tasks/status", `"Holder":null`)
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=orders/1", "")
-	awaitETL(n, etlStats, `"HeldTombstones":1`, `"Status":"Paused"`)
+	awaitETL(n, etlStatsPath, `"HeldTombstones":1`, `"Status":"Paused"`)
 }
 
-func TestETL_GoesOnWithAnotherScriptAfterItHasPaused(t *testing.T) {
+func TestETL_NewScriptResumesSelfPausedTask(t *testing.T) {
 	t.Parallel()
 	n, _ := startETLNode(t)
 	for i := range 20 {
 		putOrderForETL(n, i, true)
 	}
-	id := n.Want(http.StatusOK, "PUT", etlPath, salesTask(pickyScript, "")).Get(t, "TaskId")
-	awaitETL(n, etlStats, `"Status":"Paused"`, "20 of the last 20 documents failed")
+	id := n.Want(http.StatusOK, "PUT", etlPath, salesTask(rejectBadOrders, "")).Get(t, "TaskId")
+	awaitETL(n, etlStatsPath, `"Status":"Paused"`, "20 of the last 20 documents failed")
 	awaitETL(n, "/admin/cluster/events", "ETL task sales paused itself")
 	// a client sends back the Disabled that it has read
 	n.Want(http.StatusOK, "PUT", fmt.Sprint(etlPath, "?id=", id), salesTask("", `,"Disabled":true`))
-	awaitETL(n, etlStats, `"Processed":20`, `"DeadLetters":0`)
+	awaitETL(n, etlStatsPath, `"Processed":20`, `"DeadLetters":0`)
 }
 
-func TestETL_RefusesMistakes(t *testing.T) {
+func TestETL_RejectsInvalidRequests(t *testing.T) {
 	t.Parallel()
 	n, _ := startETLNode(t)
 	n.Want(http.StatusOK, "PUT", etlPath, salesTask("", ""))

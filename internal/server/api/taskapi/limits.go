@@ -6,10 +6,10 @@ import "time"
 const (
 	// heartbeatInterval is the time between two heartbeats (empty lines) in a worker's stream.
 	// Clients rely on it.
-	heartbeatEvery = time.Second
+	heartbeatInterval = time.Second
 	// streamCloseTimeout is how long a worker may take to read the remaining data after its stream
 	// has ended.
-	lastLineWait = time.Second
+	streamCloseTimeout = time.Second
 	// pollWaitMax limits how long a poll for a batch waits, because the server cannot detect during
 	// the wait that the worker's host has disappeared.
 	pollWaitMax = 5 * time.Minute
@@ -18,13 +18,13 @@ const (
 	// canceledImportGrace is how long a read from the client may still block after an import was
 	// canceled. A client that keeps sending gets the error response. Interrupting the read at once
 	// would prevent that: nothing can be read after an interrupted read, so the connection breaks.
-	silenceMax = time.Second
+	canceledImportGrace = time.Second
 	// drainTimeMax limits how long the rest of the body is read after an import has failed.
 	drainTimeMax = 30 * time.Second
 )
 
 // The default and the maximum number of items that a dry run of a subscription returns.
 const (
-	trialItemsDefault = 10
-	trialItemsMax     = 1024
+	dryRunItemsDefault = 10
+	dryRunItemsMax     = 1024
 )

@@ -40,55 +40,55 @@ type taskDetails struct {
 
 func newOngoingMetrics(t ongoing.Status) *ongoingMetrics {
 	d := t.Details
-	told := &ongoingMetrics{TaskID: t.ID, ConnectionString: web.NilIfEmpty(t.ConnectionString.Name), Details: taskDetails{
+	m := &ongoingMetrics{TaskID: t.ID, ConnectionString: web.NilIfEmpty(t.ConnectionString.Name), Details: taskDetails{
 		Status: d.Status, Reason: web.NilIfEmpty(d.Reason), NextTry: web.NilIfZero(d.NextTry), Guarantee: web.NilIfEmpty(string(d.Guarantee)), Note: web.NilIfEmpty(d.Note),
 		DeadLetters: d.DeadLetters, HeldTombstones: d.HeldTombstones,
 	}}
 	if t.Driver != "" || t.Location != "" {
-		told.Target = &taskTarget{Driver: web.NilIfEmpty(t.Driver), Location: t.Location}
+		m.Target = &taskTarget{Driver: web.NilIfEmpty(t.Driver), Location: t.Location}
 	}
-	return told
+	return m
 }
 
 // ongoingInfo returns an ongoing task in the format of the official clients.
 func (h *handler) ongoingInfo(r *web.Request, d *state.Database, def state.OngoingTask) map[string]any {
-	now := h.server.Cluster().State()
-	t := h.ongoing.Status(now, d, def)
-	owner, _ := now.Node(t.Status.Owner.Tag)
+	clusterState := h.server.Cluster().State()
+	t := h.ongoing.Status(clusterState, d, def)
+	owner, _ := clusterState.Node(t.Status.Owner.Tag)
 	configuration := ongoing.TaskJSON(d, def)
 	// Official clients derive EtlType from the task type, and the Node.js client throws if it is
 	// present.
 	if r.Header["Raven-Client-Version"] != nil {
-		m := taskdef.MembersOf(configuration)
+		m := taskdef.PropertiesOf(configuration)
 		delete(m, "EtlType")
 		configuration = state.MustMarshal(m)
 	}
-	told := map[string]any{
+	info := map[string]any{
 		"TaskId": t.ID, "TaskType": t.Kind, "TaskName": t.Name, "TaskState": "Enabled", "TaskConnectionStatus": "Active",
 		"ResponsibleNode": responsibleNode{NodeTag: web.NilIfEmpty(owner.Tag), NodeURL: web.NilIfEmpty(owner.URL), ResponsibleNode: web.NilIfEmpty(owner.Tag)},
 		"MentorNode":      web.NilIfEmpty(t.Status.Task.Mentor), "PinToMentorNode": t.Status.Task.Pinned, "Error": web.NilIfEmpty(t.Details.Reason), "Configuration": configuration,
 	}
 	switch {
 	case t.Status.Task.Paused:
-		told["TaskState"], told["TaskConnectionStatus"] = "Disabled", "NotActive"
+		info["TaskState"], info["TaskConnectionStatus"] = "Disabled", "NotActive"
 	case owner.Tag == "":
-		told["TaskConnectionStatus"] = "None"
+		info["TaskConnectionStatus"] = "None"
 	case owner.Tag != h.server.NodeTag():
-		told["TaskConnectionStatus"] = "NotOnThisNode"
+		info["TaskConnectionStatus"] = "NotOnThisNode"
 	case t.Details.Status == ongoing.Retrying:
-		told["TaskConnectionStatus"] = "Reconnect"
+		info["TaskConnectionStatus"] = "Reconnect"
 	}
 	if !t.Status.Task.Paused {
-		told["TaskState"] = stateOfScripts(configuration)
+		info["TaskState"] = taskStateFromScripts(configuration)
 	}
-	addDestination(told, d, def)
-	h.ongoing.AddProperties(d, t, told)
-	return told
+	addDestination(info, d, def)
+	h.ongoing.AddProperties(d, t, info)
+	return info
 }
 
 // taskStateFromScripts returns the TaskState of an enabled task, which depends on whether none,
 // some or all of its scripts are disabled.
-func stateOfScripts(configuration []byte) string {
+func taskStateFromScripts(configuration []byte) string {
 	type script struct{ Disabled bool }
 	var def struct{ Transforms, Scripts []script }
 	_ = json.Unmarshal(configuration, &def) // other kinds of tasks have no scripts
@@ -103,28 +103,28 @@ func stateOfScripts(configuration []byte) string {
 
 // addDestination adds the properties in which clients expect the destination of a task's connection
 // string.
-func addDestination(told map[string]any, d *state.Database, def state.OngoingTask) {
+func addDestination(info map[string]any, d *state.Database, def state.OngoingTask) {
 	if def.ConnectionString.Type == "" {
 		return
 	}
 	stored, defined := d.ConnectionString(def.ConnectionString)
-	to := ongoing.RedactedConnection(d, stored)
-	told["ConnectionStringName"], told["ConnectionStringDefined"] = def.ConnectionString.Name, defined
+	conn := ongoing.RedactedConnection(d, stored)
+	info["ConnectionStringName"], info["ConnectionStringDefined"] = def.ConnectionString.Name, defined
 	switch connection.Type(def.ConnectionString.Type) {
 	case connection.Raven:
-		told["DestinationUrl"], told["DestinationDatabase"], told["TopologyDiscoveryUrls"] = nil, web.NilIfEmpty(to.Database), append([]string{}, to.URLs...)
+		info["DestinationUrl"], info["DestinationDatabase"], info["TopologyDiscoveryUrls"] = nil, web.NilIfEmpty(conn.Database), append([]string{}, conn.URLs...)
 	case connection.SQL:
-		host, database := to.Location(), ""
+		host, database := conn.Location(), ""
 		if i := strings.LastIndexByte(host, '/'); i > 0 {
 			host, database = host[:i], host[i+1:]
 		}
-		told["DestinationServer"], told["DestinationDatabase"] = web.NilIfEmpty(host), web.NilIfEmpty(database)
+		info["DestinationServer"], info["DestinationDatabase"] = web.NilIfEmpty(host), web.NilIfEmpty(database)
 	case connection.Olap:
-		told["Destination"] = web.NilIfEmpty(to.Location())
+		info["Destination"] = web.NilIfEmpty(conn.Location())
 	case connection.ElasticSearch:
-		told["NodesUrls"] = append([]string{}, to.Nodes...)
+		info["NodesUrls"] = append([]string{}, conn.Nodes...)
 	case connection.Queue:
-		told["BrokerType"], told["Url"] = web.NilIfEmpty(string(to.BrokerType)), web.NilIfEmpty(to.Location())
+		info["BrokerType"], info["Url"] = web.NilIfEmpty(string(conn.BrokerType)), web.NilIfEmpty(conn.Location())
 	}
 }
 
@@ -138,14 +138,14 @@ func (h *handler) getTaskHistory(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	type past struct {
+	type version struct {
 		Etag       uint64
 		At         time.Time
 		Definition json.RawMessage
 	}
-	results := []past{}
+	results := []version{}
 	for _, p := range t.Definitions() {
-		results = append(results, past{p.Etag, p.At.UTC(), taskdef.PastJSON(p)})
+		results = append(results, version{p.Etag, p.At.UTC(), taskdef.PastJSON(p)})
 	}
-	return r.JSON(struct{ Results []past }{results})
+	return r.JSON(struct{ Results []version }{results})
 }

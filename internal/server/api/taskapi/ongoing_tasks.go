@@ -17,12 +17,12 @@ import (
 // (state.OngoingTask).
 
 // unsupportedTaskTypes are the task types that clients know and this version does not have.
-var otherTaskTypes = []string{"SnowflakeEtl", "EmbeddingsGeneration", "GenAi"}
+var unsupportedTaskTypes = []string{"SnowflakeEtl", "EmbeddingsGeneration", "GenAi"}
 
-const taskTypesWanted = "Subscription, Backup, RavenEtl, SqlEtl, OlapEtl, ElasticSearchEtl, QueueEtl, QueueSink, Replication, PullReplicationAsHub or PullReplicationAsSink"
+const validTaskTypes = "Subscription, Backup, RavenEtl, SqlEtl, OlapEtl, ElasticSearchEtl, QueueEtl, QueueSink, Replication, PullReplicationAsHub or PullReplicationAsSink"
 
 // subscriptionTask is the JSON form of a subscription in the ongoing task routes.
-type ongoingTask struct {
+type subscriptionTask struct {
 	TaskID                                              uint64 `json:"TaskId"`
 	TaskType, TaskName, TaskState, TaskConnectionStatus string
 	ResponsibleNode                                     responsibleNode
@@ -39,12 +39,12 @@ type responsibleNode struct {
 // readTaskRef reads the ID or name of the task that a request refers to. An invalid ID is ignored,
 // because clients that refer to a task by name also send the ID parameter, empty or with the value
 // "undefined".
-func taskRef(r *web.Request, idParam string) (ref taskconfig.Ref, err error) {
+func readTaskRef(r *web.Request, idParam string) (ref taskconfig.Ref, err error) {
 	switch kind := r.Params.Get("type"); {
-	case web.ContainsFold(otherTaskTypes, kind):
+	case web.ContainsFold(unsupportedTaskTypes, kind):
 		return ref, &web.MissingFeatureError{Feature: "tasks of the type " + kind, Method: r.Method, Path: r.Path + " with type=" + kind}
-	case !strings.EqualFold(kind, state.SubscriptionKind) && !isAboutBackup(r) && !isAboutOngoing(r):
-		return ref, &web.InvalidError{What: "parameter type", Value: kind, Want: taskTypesWanted}
+	case !strings.EqualFold(kind, state.SubscriptionKind) && !isBackupRequest(r) && !isOngoingRequest(r):
+		return ref, &web.InvalidError{What: "parameter type", Value: kind, Want: validTaskTypes}
 	}
 	text := r.Params.Get(idParam)
 	ref.Name = r.Params.Get("taskName")
@@ -57,11 +57,11 @@ func taskRef(r *web.Request, idParam string) (ref taskconfig.Ref, err error) {
 	return ref, nil
 }
 
-func isAboutBackup(r *web.Request) bool {
+func isBackupRequest(r *web.Request) bool {
 	return strings.EqualFold(r.Params.Get("type"), state.BackupKind)
 }
 
-func isAboutOngoing(r *web.Request) bool {
+func isOngoingRequest(r *web.Request) bool {
 	_, ok := state.FindOngoingKind(r.Params.Get("type"))
 	return ok
 }
@@ -78,29 +78,29 @@ func (h *handler) getOngoingBackup(r *web.Request, ref taskconfig.Ref) error {
 	}
 	task, err := all.Find(ref)
 	if err != nil {
-		return &noTaskError{why: err.Error()}
+		return &taskNotFoundError{message: err.Error()}
 	}
-	return r.JSON(h.ongoingBackup(all.Record, task))
+	return r.JSON(h.backupAsOngoingTask(all.Record, task))
 }
 
 func (h *handler) getOngoingTask(r *web.Request) error {
-	ref, err := taskRef(r, "key")
+	ref, err := readTaskRef(r, "key")
 	if err != nil {
 		return err
 	}
-	if isAboutBackup(r) {
+	if isBackupRequest(r) {
 		return h.getOngoingBackup(r, ref)
 	}
-	if isAboutOngoing(r) {
+	if isOngoingRequest(r) {
 		d, def, err := h.ongoing.Find(r.HTTP.Context(), r.DBName, ongoingRef(r, ref))
 		if err != nil {
 			return err
 		}
 		return r.JSON(h.ongoingInfo(r, d, def))
 	}
-	tasks, err := h.ongoingTasks(r, ref)
+	tasks, err := h.subscriptionTasks(r, ref)
 	if web.IsError[*state.SubscriptionMissingError](err) {
-		return &noTaskError{why: err.Error()}
+		return &taskNotFoundError{message: err.Error()}
 	}
 	if err != nil {
 		return err
@@ -109,7 +109,7 @@ func (h *handler) getOngoingTask(r *web.Request) error {
 }
 
 func (h *handler) getOngoingTasks(r *web.Request) error {
-	subscriptions, err := h.ongoingTasks(r, taskconfig.Ref{})
+	subscriptions, err := h.subscriptionTasks(r, taskconfig.Ref{})
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (h *handler) getOngoingTasks(r *web.Request) error {
 		tasks = append(tasks, t)
 	}
 	for _, t := range backups.Tasks {
-		tasks = append(tasks, h.ongoingBackup(backups.Record, t))
+		tasks = append(tasks, h.backupAsOngoingTask(backups.Record, t))
 	}
 	hubs := []json.RawMessage{}
 	for _, def := range backups.Record.Ongoing {
@@ -137,7 +137,7 @@ func (h *handler) getOngoingTasks(r *web.Request) error {
 	}{tasks, tasks, len(subscriptions), hubs})
 }
 
-func (h *handler) ongoingTasks(r *web.Request, ref taskconfig.Ref) ([]ongoingTask, error) {
+func (h *handler) subscriptionTasks(r *web.Request, ref taskconfig.Ref) ([]subscriptionTask, error) {
 	list, err := h.subscriptions.Find(r.HTTP.Context(), r.DBName, ref)
 	if err != nil {
 		return nil, err
@@ -146,11 +146,11 @@ func (h *handler) ongoingTasks(r *web.Request, ref taskconfig.Ref) ([]ongoingTas
 	if err != nil {
 		return nil, err
 	}
-	now, tasks := h.server.Cluster().State(), make([]ongoingTask, len(list))
+	clusterState, tasks := h.server.Cluster().State(), make([]subscriptionTask, len(list))
 	for i, s := range list {
-		owner, _ := now.Node(s.Status.Owner.Tag)
-		t := ongoingTask{
-			TaskID: s.ID, TaskType: state.SubscriptionKind, TaskName: s.Name, TaskState: "Enabled", TaskConnectionStatus: "NotActive", subscriptionState: stateOf(r, s),
+		owner, _ := clusterState.Node(s.Status.Owner.Tag)
+		t := subscriptionTask{
+			TaskID: s.ID, TaskType: state.SubscriptionKind, TaskName: s.Name, TaskState: "Enabled", TaskConnectionStatus: "NotActive", subscriptionState: newSubscriptionState(r, s),
 			ResponsibleNode: responsibleNode{NodeTag: web.NilIfEmpty(owner.Tag), NodeURL: web.NilIfEmpty(owner.URL), ResponsibleNode: web.NilIfEmpty(owner.Tag)},
 		}
 		switch {
@@ -172,8 +172,8 @@ func (h *handler) ongoingTasks(r *web.Request, ref taskconfig.Ref) ([]ongoingTas
 }
 
 // toggleOngoingTask enables or disables a task.
-func (h *handler) switchOngoingTask(r *web.Request) error {
-	ref, err := taskRef(r, "key")
+func (h *handler) toggleOngoingTask(r *web.Request) error {
+	ref, err := readTaskRef(r, "key")
 	if err != nil {
 		return err
 	}
@@ -181,29 +181,29 @@ func (h *handler) switchOngoingTask(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if isAboutBackup(r) {
-		done, err := h.backups.SetDisabled(r.HTTP.Context(), r.DBName, ref, disable, backupChange(r))
+	if isBackupRequest(r) {
+		changed, err := h.backups.SetDisabled(r.HTTP.Context(), r.DBName, ref, disable, newBackupChange(r))
 		if err != nil {
 			return err
 		}
-		return h.tellChangedTask(r, done.ID, done.Index)
+		return h.writeChangedTask(r, changed.ID, changed.Index)
 	}
-	if isAboutOngoing(r) {
-		done, err := h.ongoing.SetDisabled(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ongoingRef(r, ref), disable)
+	if isOngoingRequest(r) {
+		changed, err := h.ongoing.SetDisabled(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ongoingRef(r, ref), disable)
 		if err != nil {
 			return err
 		}
-		return h.tellChangedTask(r, done.ID, done.Index)
+		return h.writeChangedTask(r, changed.ID, changed.Index)
 	}
 	if ref.ID != 0 {
 		ref.Name = "" // together with an ID, a name would rename the subscription
 	}
-	keep := func(old state.Subscription) (state.Subscription, error) { return old, nil }
-	done, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, subscriptions.Change{Ref: ref, Define: keep, Disabled: &disable}, false)
+	unchanged := func(old state.Subscription) (state.Subscription, error) { return old, nil }
+	changed, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, subscriptions.Change{Ref: ref, Define: unchanged, Disabled: &disable}, false)
 	if err != nil {
 		return err
 	}
-	return h.tellChangedTask(r, done.ID, done.Index)
+	return h.writeChangedTask(r, changed.ID, changed.Index)
 }
 
 func disableParam(r *web.Request) (bool, error) {
@@ -214,42 +214,42 @@ func disableParam(r *web.Request) (bool, error) {
 }
 
 func (h *handler) deleteOngoingTask(r *web.Request) error {
-	ref, err := taskRef(r, "id")
+	ref, err := readTaskRef(r, "id")
 	if err != nil {
 		return err
 	}
-	if isAboutBackup(r) {
-		done, err := h.backups.Delete(r.HTTP.Context(), r.DBName, ref, backupChange(r))
+	if isBackupRequest(r) {
+		changed, err := h.backups.Delete(r.HTTP.Context(), r.DBName, ref, newBackupChange(r))
 		if err != nil {
 			return err
 		}
-		return h.tellChangedTask(r, done.ID, done.Index)
+		return h.writeChangedTask(r, changed.ID, changed.Index)
 	}
-	if isAboutOngoing(r) {
-		done, err := h.ongoing.Delete(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ongoingRef(r, ref))
+	if isOngoingRequest(r) {
+		changed, err := h.ongoing.Delete(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ongoingRef(r, ref))
 		if err != nil {
 			return err
 		}
-		return h.tellChangedTask(r, done.ID, done.Index)
+		return h.writeChangedTask(r, changed.ID, changed.Index)
 	}
-	done, err := h.subscriptions.Delete(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ref, func(state.Subscription) error { return nil })
+	changed, err := h.subscriptions.Delete(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ref, func(state.Subscription) error { return nil })
 	if err != nil {
 		return err
 	}
-	return h.tellChangedTask(r, done.ID, done.Index)
+	return h.writeChangedTask(r, changed.ID, changed.Index)
 }
 
 // writeChangedTask writes the response to a change of a task: its ID, the Raft index of the change,
 // and the node that owns the task, if any.
-func (h *handler) tellChangedTask(r *web.Request, id, index uint64) error {
-	now, owner := h.server.Cluster().State(), ""
-	if d, ok := now.Database(r.DBName); ok {
+func (h *handler) writeChangedTask(r *web.Request, id, index uint64) error {
+	clusterState, owner := h.server.Cluster().State(), ""
+	if d, ok := clusterState.Database(r.DBName); ok {
 		if def, ok := d.SubscriptionByID(id); ok {
-			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
+			owner = clusterState.TaskOwner(d, d.Task(def.Task())).Tag
 		} else if def, ok := d.BackupByID(id); ok {
-			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
+			owner = clusterState.TaskOwner(d, d.Task(def.Task())).Tag
 		} else if def, err := (taskconfig.Ref{ID: id}).FindOngoing(d); err == nil {
-			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
+			owner = clusterState.TaskOwner(d, d.Task(def.Task())).Tag
 		}
 	}
 	return r.JSON(struct {

@@ -29,14 +29,14 @@ func (h *handler) putQueueSink(r *web.Request) error {
 			return &web.InvalidError{What: "parameter id", Value: id, Want: "the TaskId of the sink to replace"}
 		}
 	}
-	done, err := h.ongoing.Put(r.HTTP.Context(), r.DBName, change)
+	changed, err := h.ongoing.Put(r.HTTP.Context(), r.DBName, change)
 	if err != nil {
 		return err
 	}
-	return h.tellChangedTask(r, done.ID, done.Index)
+	return h.writeChangedTask(r, changed.ID, changed.Index)
 }
 
-func (h *handler) tryQueueSink(r *web.Request) error {
+func (h *handler) dryRunQueueSink(r *web.Request) error {
 	const want = `{"Configuration":{the sink},"Message":"the text of a message"}`
 	var body struct {
 		Configuration, Message json.RawMessage
@@ -64,11 +64,11 @@ func (h *handler) tryQueueSink(r *web.Request) error {
 	if text := ""; json.Unmarshal(body.Message, &text) == nil {
 		m.Body = []byte(text)
 	}
-	trial, err := h.ongoing.TestQueueSink(r.HTTP.Context(), r.DBName, queuesink.Options{DB: r.DB, Definition: def}, body.Script, m)
+	result, err := h.ongoing.TestQueueSink(r.HTTP.Context(), r.DBName, queuesink.Options{DB: r.DB, Definition: def}, body.Script, m)
 	if err != nil {
 		return err
 	}
-	return r.JSON(trial)
+	return r.JSON(result)
 }
 
 func (h *handler) namedQueueSink(r *web.Request, want string) (state.OngoingTask, error) {

@@ -14,15 +14,15 @@ import (
 )
 
 // fakeBroker delivers the messages that a test sends on its channel to a queue sink.
-type handedBroker struct {
+type fakeBroker struct {
 	messages chan string
 	acks     chan struct{}
 }
 
-func (handedBroker) Open(context.Context, map[string]consume.Offsets) error { return nil }
-func (handedBroker) Close()                                                 {}
+func (fakeBroker) Open(context.Context, map[string]consume.Offsets) error { return nil }
+func (fakeBroker) Close()                                                 {}
 
-func (b handedBroker) Receive(ctx context.Context) (consume.Batch, error) {
+func (b fakeBroker) Receive(ctx context.Context) (consume.Batch, error) {
 	select {
 	case text := <-b.messages:
 		return consume.Batch{Messages: []consume.Message{{Queue: "q", Body: []byte(text)}}}, nil
@@ -31,15 +31,15 @@ func (b handedBroker) Receive(ctx context.Context) (consume.Batch, error) {
 	}
 }
 
-func (b handedBroker) Acknowledge(context.Context) error {
+func (b fakeBroker) Acknowledge(context.Context) error {
 	b.acks <- struct{}{}
 	return nil
 }
 
 func TestQueueSink_Routes(t *testing.T) {
 	t.Parallel()
-	const at = "/databases/db1/admin/queue-sink"
-	broker := handedBroker{messages: make(chan string), acks: make(chan struct{}, 1)}
+	const sinkPath = "/databases/db1/admin/queue-sink"
+	broker := fakeBroker{messages: make(chan string), acks: make(chan struct{}, 1)}
 	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -50,19 +50,19 @@ func TestQueueSink_Routes(t *testing.T) {
 	sink := func(more string) string {
 		return `{"Name":"in","ConnectionStringName":"mq",` + more + `"Scripts":[{"Queues":["q"],"Script":"put('users/' + this.N, this)"}]}`
 	}
-	n.Want(http.StatusBadRequest, "PUT", at, sink("")).WantError(t, "BadRequestException", `"mq"`)
+	n.Want(http.StatusBadRequest, "PUT", sinkPath, sink("")).WantError(t, "BadRequestException", `"mq"`)
 	n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings", `{"Name":"mq","Type":"Queue","BrokerType":"RabbitMq","RabbitMqConnectionSettings":{"ConnectionString":"amqp://u:p@mq/"}}`)
-	n.Want(http.StatusBadRequest, "PUT", at, sink(`"BrokerType":"Kafka",`)).WantError(t, "BadRequestException", "is for RabbitMq")
-	id := n.Want(http.StatusOK, "PUT", at, sink(`"MentorName":"A",`)).Get(t, "TaskId")
+	n.Want(http.StatusBadRequest, "PUT", sinkPath, sink(`"BrokerType":"Kafka",`)).WantError(t, "BadRequestException", "is for RabbitMq")
+	id := n.Want(http.StatusOK, "PUT", sinkPath, sink(`"MentorName":"A",`)).Get(t, "TaskId")
 	info := n.Want(http.StatusOK, "GET", "/databases/db1/task?type=QueueSink&taskName=in", "")
 	info.WantField(t, "RabbitMq", "Configuration", "BrokerType")
 	info.WantField(t, "A", "MentorNode")
 
 	for _, message := range []string{`"{\"N\":7}"`, `{"N":7}`} {
-		n.Want(http.StatusOK, "POST", at+"/test?name=in", `{"Message":`+message+`}`).WantField(t, "users/7", "Commands", 0, "Id")
+		n.Want(http.StatusOK, "POST", sinkPath+"/test?name=in", `{"Message":`+message+`}`).WantField(t, "users/7", "Commands", 0, "Id")
 	}
-	n.Want(http.StatusOK, "POST", at+"/test", `{"Configuration":`+sink("")+`,"Message":"{"}`).WantField(t, 0.0, "Error", "Line")
-	n.Want(http.StatusBadRequest, "POST", at+"/test?name=in", `{"Script":"other","Message":"{}"}`)
+	n.Want(http.StatusOK, "POST", sinkPath+"/test", `{"Configuration":`+sink("")+`,"Message":"{"}`).WantField(t, 0.0, "Error", "Line")
+	n.Want(http.StatusBadRequest, "POST", sinkPath+"/test?name=in", `{"Script":"other","Message":"{}"}`)
 	n.Want(http.StatusNotFound, "GET", "/databases/db1/docs?id=users/7", "")
 
 	for _, text := range []string{`{"N":1}`, "broken"} {
@@ -71,9 +71,9 @@ func TestQueueSink_Routes(t *testing.T) {
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/docs?id=users/1", "")
 	n.Want(http.StatusBadRequest, "POST", "/databases/db1/admin/tasks/restart?name=in", "").WantError(t, "BadRequestException", "RabbitMQ keeps no message")
-	n.Want(http.StatusOK, "PUT", fmt.Sprint(at, "?id=", id), sink(`"Disabled":true,`)).WantField(t, id, "TaskId")
+	n.Want(http.StatusOK, "PUT", fmt.Sprint(sinkPath, "?id=", id), sink(`"Disabled":true,`)).WantField(t, id, "TaskId")
 	n.Want(http.StatusOK, "GET", "/databases/db1/queue-sink/dead-letters?name=in", "").WantField(t, "broken", "Results", 0, "Input")
-	n.Want(http.StatusOK, "POST", at+"/dead-letters/discard?name=in", `{"All":true}`).WantField(t, 1.0, "Count")
-	n.Want(http.StatusOK, "POST", at+"/dead-letters/retry?name=in", `{"All":true}`).WantField(t, 0.0, "Count")
+	n.Want(http.StatusOK, "POST", sinkPath+"/dead-letters/discard?name=in", `{"All":true}`).WantField(t, 1.0, "Count")
+	n.Want(http.StatusOK, "POST", sinkPath+"/dead-letters/retry?name=in", `{"All":true}`).WantField(t, 0.0, "Count")
 	n.Want(http.StatusNotFound, "GET", "/databases/db1/queue-sink/dead-letters?name=other", "")
 }

@@ -47,34 +47,34 @@ func (h *handler) postReplay(r *web.Request) error {
 	if _, err := r.Int64Param("operationId"); err != nil {
 		return err
 	}
-	content, err := recordingName(r)
+	content, err := openRecording(r)
 	if err != nil {
 		return err
 	}
-	var done database.Replayed
+	var replayed database.ReplayResult
 	err = r.DB.RunLoad(r.HTTP.Context(), func(ctx context.Context) (err error) {
-		done, err = r.DB.Replay(ctx, bufio.NewReaderSize(content, replayBufferBytes))
+		replayed, err = r.DB.Replay(ctx, bufio.NewReaderSize(content, replayBufferBytes))
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	r.IntField(`{"ExecutedCommands":`, int64(done.Commands))
-	r.IntField(`,"Transactions":`, int64(done.Transactions))
-	r.IntField(`,"SkippedCommands":`, int64(done.Skipped))
+	r.IntField(`{"ExecutedCommands":`, int64(replayed.Commands))
+	r.IntField(`,"Transactions":`, int64(replayed.Transactions))
+	r.IntField(`,"SkippedCommands":`, int64(replayed.Skipped))
 	r.Str(`,"CutShort":`)
-	r.Bool(done.CutShort)
+	r.Bool(replayed.CutShort)
 	r.Str(`}`)
 	return nil
 }
 
 // openRecording returns a reader of the recording in the request.
-func recordingName(r *web.Request) (io.Reader, error) {
+func openRecording(r *web.Request) (io.Reader, error) {
 	if r.Body == nil {
 		return nil, &web.InvalidError{What: "the request body", Want: "a recording"}
 	}
-	kind, params, err := mime.ParseMediaType(web.FirstValue(r.Header["Content-Type"]))
-	if err != nil || kind != "multipart/form-data" {
+	mediaType, params, err := mime.ParseMediaType(web.FirstValue(r.Header["Content-Type"]))
+	if err != nil || mediaType != "multipart/form-data" {
 		return bodyReader{r.Body}, nil
 	}
 	parts := multipart.NewReader(bodyReader{r.Body}, params["boundary"])

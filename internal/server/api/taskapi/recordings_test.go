@@ -13,20 +13,20 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-const transactions = "/databases/db1/admin/transactions"
+const transactionsPath = "/databases/db1/admin/transactions"
 
 // TestRecordings_ReplayIntoAnotherDatabase checks that replaying a recording produces the same
 // documents in another database, whether it is sent as the body or in a multipart form.
-func TestRecordings_AreReplayedElsewhere(t *testing.T) {
+func TestRecordings_ReplayIntoAnotherDatabase(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
 	n := apitest.StartOn(t, disk)
-	n.Want(http.StatusNoContent, "POST", transactions+"/start-recording", `{"File":"monday.rec"}`)
+	n.Want(http.StatusNoContent, "POST", transactionsPath+"/start-recording", `{"File":"monday.rec"}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
 	n.Want(http.StatusConflict, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`, "If-Match", `"A:99-x"`)
 	n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs",
 		`{"Commands":[{"Id":"b","Type":"PUT","Document":{"v":2}},{"Id":"a","Type":"DELETE"}]}`)
-	n.Want(http.StatusNoContent, "POST", transactions+"/stop-recording", "")
+	n.Want(http.StatusNoContent, "POST", transactionsPath+"/stop-recording", "")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=c", `{}`)
 	file, err := vfs.ReadFile(disk, "data/Databases/db1/recordings/monday.rec")
 	if err != nil {
@@ -55,20 +55,20 @@ func TestRecordings_AreReplayedElsewhere(t *testing.T) {
 	}
 }
 
-func TestRecordings_RefuseWhatIsWrong(t *testing.T) {
+func TestRecordings_RejectInvalidRequests(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	refused := func(path, body, why string, header ...string) {
+	wantRejected := func(path, body, message string, header ...string) {
 		t.Helper()
-		n.Want(http.StatusBadRequest, "POST", path, body, header...).WantError(t, "BadRequestException", why)
+		n.Want(http.StatusBadRequest, "POST", path, body, header...).WantError(t, "BadRequestException", message)
 	}
-	refused(transactions+"/stop-recording", "", "nothing is being recorded")
-	refused(transactions+"/start-recording", `{}`, "file name")
-	refused(transactions+"/start-recording", `{"File":"../../System/data"}`, "file name")
-	n.Want(http.StatusNoContent, "POST", transactions+"/start-recording", `{"File":"a"}`)
-	refused(transactions+"/start-recording", `{"File":"b"}`, "another recording")
-	refused("/databases/db1/transactions/replay", "", "shorter than the header")
-	refused("/databases/db1/transactions/replay", strings.Repeat("x", 100), "does not begin")
-	refused("/databases/db1/transactions/replay", "--x--\r\n", "with a file", "Content-Type", "multipart/form-data; boundary=x")
-	refused("/databases/db1/transactions/replay?operationId=x", "", "operationId")
+	wantRejected(transactionsPath+"/stop-recording", "", "nothing is being recorded")
+	wantRejected(transactionsPath+"/start-recording", `{}`, "file name")
+	wantRejected(transactionsPath+"/start-recording", `{"File":"../../System/data"}`, "file name")
+	n.Want(http.StatusNoContent, "POST", transactionsPath+"/start-recording", `{"File":"a"}`)
+	wantRejected(transactionsPath+"/start-recording", `{"File":"b"}`, "another recording")
+	wantRejected("/databases/db1/transactions/replay", "", "shorter than the header")
+	wantRejected("/databases/db1/transactions/replay", strings.Repeat("x", 100), "does not begin")
+	wantRejected("/databases/db1/transactions/replay", "--x--\r\n", "with a file", "Content-Type", "multipart/form-data; boundary=x")
+	wantRejected("/databases/db1/transactions/replay?operationId=x", "", "operationId")
 }

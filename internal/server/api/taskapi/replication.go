@@ -19,7 +19,7 @@ func (h *handler) getReplication(r *web.Request) error {
 		r.IntField(`,"ConfirmedEtag":`, l.Confirmed)
 		r.IntField(`,"Pending":`, l.Behind.Items)
 		r.IntField(`,"PendingBytes":`, l.Behind.Bytes)
-		r.IntField(`,"LagInMs":`, l.Behind.For.Milliseconds())
+		r.IntField(`,"LagInMs":`, l.Behind.Duration.Milliseconds())
 		r.IntField(`,"TombstonesHeldBack":`, l.HeldBack)
 		r.Str(`,"Overdue":`)
 		r.Bool(l.Overdue)

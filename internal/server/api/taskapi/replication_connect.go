@@ -22,21 +22,21 @@ func (h *handler) connectReplication(r *web.Request) error {
 	if err := web.CheckSocketRequest(r); err != nil {
 		return err
 	}
-	applicant, err := h.applicantOf(r)
+	peer, err := h.readInboundPeer(r)
 	if err != nil {
 		return err
 	}
-	admission, err := h.ongoing.Admit(r.HTTP.Context(), applicant)
+	admission, err := h.ongoing.Admit(r.HTTP.Context(), peer)
 	if err != nil {
 		return err
 	}
 	r.Caller = admission.Caller
-	if answer := admission.Answer; answer.Why != "" {
+	if handshake := admission.Response; handshake.Why != "" {
 		r.Status = http.StatusMisdirectedRequest
-		r.SetHeader(dial.AnswerHeader, answer.Header())
-		return r.JSON(map[string]any{"Message": answer.Why, "Urls": answer.URLs})
+		r.SetHeader(dial.ResponseHeader, handshake.Header())
+		return r.JSON(map[string]any{"Message": handshake.Why, "Urls": handshake.URLs})
 	}
-	r.Writer.Header().Set(dial.AnswerHeader, admission.Answer.Header())
+	r.Writer.Header().Set(dial.ResponseHeader, admission.Response.Header())
 	r.Hijacked = true // Accept writes the response if it rejects the handshake
 	socket, err := websocket.Accept(r.Writer, r.HTTP, &websocket.AcceptOptions{CompressionMode: websocket.CompressionDisabled})
 	if err != nil {
@@ -53,40 +53,40 @@ func (h *handler) connectReplication(r *web.Request) error {
 	return nil
 }
 
-func (h *handler) applicantOf(r *web.Request) (a ongoing.InboundPeer, err error) {
-	a = ongoing.InboundPeer{Database: r.Params.Get("database"), DatabaseID: r.Params.Get("databaseId"), Hub: r.Params.Get("hub"), Address: r.ClientIP(), TLS: r.HTTP.TLS != nil}
-	if a.Database == "" {
-		return a, &web.InvalidError{What: "parameter database", Want: "the database's name"}
+func (h *handler) readInboundPeer(r *web.Request) (peer ongoing.InboundPeer, err error) {
+	peer = ongoing.InboundPeer{Database: r.Params.Get("database"), DatabaseID: r.Params.Get("databaseId"), Hub: r.Params.Get("hub"), Address: r.ClientIP(), TLS: r.HTTP.TLS != nil}
+	if peer.Database == "" {
+		return peer, &web.InvalidError{What: "parameter database", Want: "the database's name"}
 	}
-	if a.Here, err = r.BoolParam("here"); err != nil {
-		return a, err
+	if peer.IgnorePreferred, err = r.BoolParam("here"); err != nil {
+		return peer, err
 	}
-	if a.Hub != "" {
-		if a.Mode, err = definition.ParseMode(r.Params.Get("mode")); err != nil {
-			return a, err
+	if peer.Hub != "" {
+		if peer.Mode, err = definition.ParseMode(r.Params.Get("mode")); err != nil {
+			return peer, err
 		}
 	}
-	if a.TLS {
-		a.Chain = r.HTTP.TLS.PeerCertificates
+	if peer.TLS {
+		peer.Chain = r.HTTP.TLS.PeerCertificates
 	}
-	a.Caller = h.callerOfStream(r)
-	return a, nil
+	peer.Caller = h.streamAuthenticator(r)
+	return peer, nil
 }
 
 // streamAuthenticator returns a function that authenticates the sender of r. Each call checks the
 // credentials against their current state.
-func (h *handler) callerOfStream(r *web.Request) func() (access.Caller, error) {
-	asked := r.HTTP
-	if h.env.IsUnsecured(asked) {
+func (h *handler) streamAuthenticator(r *web.Request) func() (access.Caller, error) {
+	req := r.HTTP
+	if h.env.IsUnsecured(req) {
 		return func() (access.Caller, error) { return access.Unsecured(), nil }
 	}
 	via, id := access.ViaCertificate, ""
-	if _, hasToken := web.BearerToken(asked); hasToken || asked.TLS == nil {
-		caller, err := h.env.Identify(asked, access.ReadDatabase)
+	if _, hasToken := web.BearerToken(req); hasToken || req.TLS == nil {
+		caller, err := h.env.Identify(req, access.ReadDatabase)
 		if err != nil {
 			return func() (access.Caller, error) { return caller, err }
 		}
 		r.Caller, via, id = caller, caller.Via, caller.ID
 	}
-	return func() (access.Caller, error) { return h.env.Reidentify(asked, via, id) }
+	return func() (access.Caller, error) { return h.env.Reidentify(req, via, id) }
 }

@@ -18,14 +18,14 @@ func startWithLoopback(t *testing.T) *apitest.Node {
 }
 
 // awaitResponse polls path until the response contains part.
-func awaitAnswer(n *apitest.Node, path, part string) apitest.Response {
+func awaitResponse(n *apitest.Node, path, part string) apitest.Response {
 	n.T.Helper()
-	for limit := time.Now().Add(time.Minute); ; <-time.After(2 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); ; <-time.After(2 * time.Millisecond) {
 		a := n.Do("GET", path, "")
 		if strings.Contains(a.Body, part) {
 			return a
 		}
-		if time.Now().After(limit) {
+		if time.Now().After(deadline) {
 			n.T.Fatalf("timed out waiting for GET %s to contain %s: %s", path, part, a.Body)
 		}
 	}
@@ -34,14 +34,14 @@ func awaitAnswer(n *apitest.Node, path, part string) apitest.Response {
 func TestExternalReplication_WaitsForItsDestination(t *testing.T) {
 	t.Parallel()
 	n := startWithLoopback(t)
-	putRavenString(n, "db1", "other", n.URL, "db2")
+	putRavenConnectionString(n, "db1", "other", n.URL, "db2")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
-	n.Want(http.StatusOK, "POST", externalTasks, `{"Watcher":{"Name":"ext","ConnectionStringName":"other"}}`)
+	n.Want(http.StatusOK, "POST", externalReplicationPath, `{"Watcher":{"Name":"ext","ConnectionStringName":"other"}}`)
 	const info = "/databases/db1/task?type=Replication&taskName=ext"
-	awaitAnswer(n, info, "does not exist").WantField(t, nil, "DestinationUrl")
+	awaitResponse(n, info, "does not exist").WantField(t, nil, "DestinationUrl")
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2&replicationFactor=1", `{"DatabaseName":"db2"}`)
-	awaitAnswer(n, "/databases/db2/docs?id=a", `"@id":"a"`)
-	a := awaitAnswer(n, info, `"TaskConnectionStatus":"Active"`)
+	awaitResponse(n, "/databases/db2/docs?id=a", `"@id":"a"`)
+	a := awaitResponse(n, info, `"TaskConnectionStatus":"Active"`)
 	a.WantField(t, n.URL, "DestinationUrl")
 	a.WantField(t, "00:00:00", "DelayReplicationFor")
 }
@@ -50,17 +50,17 @@ func TestHub_EndsItsConnectionsWhenDisabled(t *testing.T) {
 	t.Parallel()
 	n := startWithLoopback(t)
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2&replicationFactor=1", `{"DatabaseName":"db2"}`)
-	n.Want(http.StatusOK, "PUT", hubTasks, `{"Name":"h"}`)
-	putRavenString(n, "db2", "hub", n.URL, "db1")
+	n.Want(http.StatusOK, "PUT", hubTaskPath, `{"Name":"h"}`)
+	putRavenConnectionString(n, "db2", "hub", n.URL, "db1")
 	n.Want(http.StatusOK, "POST", "/databases/db2/admin/tasks/sink-pull-replication", `{"PullReplicationAsSink":{"ConnectionStringName":"hub","HubName":"h","Mode":"HubToSink,SinkToHub"}}`)
 	const hub = "/databases/db1/tasks/pull-replication/hub?name=h"
-	awaitAnswer(n, hub, `"DestinationDatabase":"db2"`).WantField(t, "HubToSink", "OngoingTasks", 0, "Mode")
-	awaitAnswer(n, "/databases/db2/tasks/status", "The hub allows only HubToSink")
+	awaitResponse(n, hub, `"DestinationDatabase":"db2"`).WantField(t, "HubToSink", "OngoingTasks", 0, "Mode")
+	awaitResponse(n, "/databases/db2/tasks/status", "The hub allows only HubToSink")
 
 	n.Want(http.StatusOK, "POST", "/databases/db1/admin/tasks/state?type=PullReplicationAsHub&taskName=h&disable=true", "")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
-	awaitAnswer(n, "/databases/db2/tasks/status", `is disabled`)
+	awaitResponse(n, "/databases/db2/tasks/status", `is disabled`)
 	n.Want(http.StatusNotFound, "GET", "/databases/db2/docs?id=a", "")
-	n.Want(http.StatusOK, "PUT", hubTasks, `{"Name":"h"}`)
-	awaitAnswer(n, "/databases/db2/docs?id=a", `"@id":"a"`)
+	n.Want(http.StatusOK, "PUT", hubTaskPath, `{"Name":"h"}`)
+	awaitResponse(n, "/databases/db2/docs?id=a", `"@id":"a"`)
 }

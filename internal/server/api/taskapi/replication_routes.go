@@ -7,15 +7,15 @@ import (
 )
 
 func (h *handler) replicationRoutes() []web.Route {
-	changed, id := []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null}", "404 Failure"}, []openapi.Param{web.RequestIDParam}
-	hub, done := openapi.Param{"name!", "string", "the name of the hub"}, []string{"204"}
+	changed, requestID := []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null}", "404 Failure"}, []openapi.Param{web.RequestIDParam}
+	hub, noContent := openapi.Param{"name!", "string", "the name of the hub"}, []string{"204"}
 	const paths = "AllowedHubToSinkPaths?: string[] | null, AllowedSinkToHubPaths?: string[] | null"
 	return web.InGroup("Replication between clusters", []web.Route{
 		{
 			Method: "PUT", Path: "/admin/configuration/server-wide/external-replication", Permission: access.Operate,
 			Handler:   h.putServerWideReplication,
 			Summary:   "Creates an external replication for all databases, or replaces the one with the TaskId or Name.",
-			Query:     id,
+			Query:     requestID,
 			Bodies:    []string{"ServerWideReplication"},
 			Responses: []string{"200 {Name: string, TaskId: int, RaftCommandIndex: int}", "404 Failure"},
 		},
@@ -23,7 +23,7 @@ func (h *handler) replicationRoutes() []web.Route {
 			Method: "POST", Path: "/databases/{db}/admin/tasks/external-replication", Permission: access.AdminDatabase,
 			Handler:   h.putExternalReplication,
 			Summary:   "Creates an external replication, or replaces the one with the TaskId.",
-			Query:     id,
+			Query:     requestID,
 			Bodies:    []string{"{Watcher: ExternalReplication}"},
 			Responses: changed,
 		},
@@ -31,7 +31,7 @@ func (h *handler) replicationRoutes() []web.Route {
 			Method: "PUT", Path: "/databases/{db}/admin/tasks/pull-replication/hub", Permission: access.AdminDatabase,
 			Handler:   h.putHub,
 			Summary:   "Creates a hub, or replaces the one with the TaskId or Name.",
-			Query:     id,
+			Query:     requestID,
 			Bodies:    []string{"ReplicationHub"},
 			Responses: changed,
 		},
@@ -57,14 +57,14 @@ func (h *handler) replicationRoutes() []web.Route {
 			Summary:   "Registers a certificate for one hub, or changes its name and paths.",
 			Query:     []openapi.Param{hub, web.RequestIDParam},
 			Bodies:    []string{"{Name: string, CertificateBase64: string, " + paths + "}"},
-			Responses: done,
+			Responses: noContent,
 		},
 		{
 			Method: "DELETE", Path: "/databases/{db}/admin/tasks/pull-replication/hub/access", Permission: access.AdminDatabase,
 			Handler:   h.deleteHubAccess,
 			Summary:   "Revokes the access of a certificate, and ends its connections.",
 			Query:     []openapi.Param{hub, {"thumbprint!", "string", "of the certificate"}, web.RequestIDParam},
-			Responses: done,
+			Responses: noContent,
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/pull-replication/generate-certificate", Permission: access.AdminDatabase,
@@ -77,7 +77,7 @@ func (h *handler) replicationRoutes() []web.Route {
 			Method: "POST", Path: "/databases/{db}/admin/tasks/sink-pull-replication", Permission: access.AdminDatabase,
 			Handler:   h.putSink,
 			Summary:   "Creates a sink, or replaces the one with the TaskId.",
-			Query:     id,
+			Query:     requestID,
 			Bodies:    []string{"{PullReplicationAsSink: ReplicationSink}"},
 			Responses: changed,
 		},

@@ -31,15 +31,15 @@ func (h *handler) putSink(r *web.Request) error {
 // putReplicationTask creates or replaces a replication task. The definition is in the named
 // property of the body, or is the whole body if property is empty. Errors never quote the body,
 // which may contain a private key.
-func (h *handler) putReplicationTask(r *web.Request, kind, member string) error {
+func (h *handler) putReplicationTask(r *web.Request, kind, property string) error {
 	text, err := r.ReadBody()
 	defer clear(text)
 	if err != nil {
 		return err
 	}
-	if member != "" {
-		if text = memberOf(text, member); len(text) == 0 {
-			return &web.InvalidError{What: "the request body", Want: `an object with the definition in "` + member + `"`}
+	if property != "" {
+		if text = jsonProperty(text, property); len(text) == 0 {
+			return &web.InvalidError{What: "the request body", Want: `an object with the definition in "` + property + `"`}
 		}
 		r.AuditBody(text)
 	}
@@ -47,22 +47,22 @@ func (h *handler) putReplicationTask(r *web.Request, kind, member string) error 
 	if err != nil {
 		return err
 	}
-	if sent := memberOf(text, ongoing.SinkCertificateProperty); sent != nil && change.Secrets[ongoing.SinkCertificateProperty] == "" {
+	if sent := jsonProperty(text, ongoing.SinkCertificateProperty); sent != nil && change.Secrets[ongoing.SinkCertificateProperty] == "" {
 		// null removes the certificate; omitting the property keeps it
 		change.Secrets[ongoing.SinkCertificateProperty] = ""
 	}
 	auditReplicationTarget(r, h.server.Cluster().State(), change.ConnectionString)
 	change.RequestID = r.RaftRequestID()
-	done, err := h.ongoing.Put(r.HTTP.Context(), r.DBName, change)
+	changed, err := h.ongoing.Put(r.HTTP.Context(), r.DBName, change)
 	if err != nil {
 		return err
 	}
-	return h.tellChangedTask(r, done.ID, done.Index)
+	return h.writeChangedTask(r, changed.ID, changed.Index)
 }
 
 // jsonProperty returns the value of a property of a JSON object, or nil if there is none. Names
 // match case-insensitively, and an exact match takes precedence.
-func memberOf(text []byte, name string) json.RawMessage {
+func jsonProperty(text []byte, name string) json.RawMessage {
 	var all map[string]json.RawMessage
 	_ = json.Unmarshal(text, &all) // a value that is not an object has no properties
 	for key, value := range all {
@@ -74,8 +74,8 @@ func memberOf(text []byte, name string) json.RawMessage {
 }
 
 // auditReplicationTarget adds the destination of the connection string to the audit entry.
-func auditReplicationTarget(r *web.Request, now *state.State, connectionString string) {
-	if d, ok := now.Database(r.DBName); ok && r.Audit != nil {
+func auditReplicationTarget(r *web.Request, clusterState *state.State, connectionString string) {
+	if d, ok := clusterState.Database(r.DBName); ok && r.Audit != nil {
 		if stored, ok := d.ConnectionString(state.ConnectionName{Type: "Raven", Name: connectionString}); ok {
 			r.Audit.Target += " Target=" + strconv.Quote(web.Truncate(ongoing.RedactedConnection(d, stored).Location()))
 		}
@@ -110,9 +110,9 @@ func (h *handler) getHub(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	now, sinks := h.server.Cluster().State(), []connectedSink{}
+	clusterState, sinks := h.server.Cluster().State(), []connectedSink{}
 	for _, s := range h.ongoing.ConnectedSinks(r.HTTP.Context(), d, def) {
-		node, _ := now.Node(s.Node)
+		node, _ := clusterState.Node(s.Node)
 		sinks = append(sinks, connectedSink{
 			TaskID: def.ID, TaskType: def.Kind, TaskName: def.Name, TaskState: "Enabled", TaskConnectionStatus: "Active",
 			ResponsibleNode: responsibleNode{NodeTag: web.NilIfEmpty(s.Node), NodeURL: web.NilIfEmpty(node.URL), ResponsibleNode: web.NilIfEmpty(s.Node)},
@@ -132,36 +132,36 @@ func (h *handler) putServerWideReplication(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	done, err := h.ongoing.PutServerWide(r.HTTP.Context(), r.RaftRequestID(), text)
+	changed, err := h.ongoing.PutServerWide(r.HTTP.Context(), r.RaftRequestID(), text)
 	if err != nil {
 		return err
 	}
 	if r.Audit != nil { // the URLs have been validated and contain no credentials
-		r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Target=" + web.Truncate(string(memberOf(text, "TopologyDiscoveryUrls"))))
+		r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Target=" + web.Truncate(string(jsonProperty(text, "TopologyDiscoveryUrls"))))
 	}
-	return changedBackup(r, done)
+	return writeChangedBackup(r, changed)
 }
 
 // isReplicationRequest reports whether a request for a server-wide task refers to a replication.
 // Otherwise, or if it has no type, it refers to a backup.
-func isAboutReplication(r *web.Request) bool {
+func isReplicationRequest(r *web.Request) bool {
 	return strings.EqualFold(r.Params.Get("type"), state.ReplicationKind)
 }
 
 func (h *handler) getServerWideTasks(r *web.Request) error {
-	if !isAboutReplication(r) {
+	if !isReplicationRequest(r) {
 		return h.getServerWideBackups(r)
 	}
 	results := []json.RawMessage{}
-	for _, one := range h.ongoing.ListServerWide(r.HTTP.Context(), r.Params.Get("name")) {
-		results = append(results, ongoing.RedactedServerWideReplication(one))
+	for _, task := range h.ongoing.ListServerWide(r.HTTP.Context(), r.Params.Get("name")) {
+		results = append(results, ongoing.RedactedServerWideReplication(task))
 	}
 	return r.JSON(map[string]any{"Results": results})
 }
 
-func (h *handler) switchServerWideTask(r *web.Request) error {
-	if !isAboutReplication(r) {
-		return h.switchServerWideBackup(r)
+func (h *handler) toggleServerWideTask(r *web.Request) error {
+	if !isReplicationRequest(r) {
+		return h.toggleServerWideBackup(r)
 	}
 	name, err1 := serverWideName(r)
 	disable, err2 := disableParam(r)
@@ -174,16 +174,16 @@ func (h *handler) switchServerWideTask(r *web.Request) error {
 }
 
 func (h *handler) deleteServerWideTask(r *web.Request) error {
-	if !isAboutReplication(r) {
+	if !isReplicationRequest(r) {
 		return h.deleteServerWideBackup(r)
 	}
 	name, err := serverWideName(r)
 	if err != nil {
 		return err
 	}
-	done, err := h.ongoing.DeleteServerWide(r.HTTP.Context(), r.RaftRequestID(), name)
+	changed, err := h.ongoing.DeleteServerWide(r.HTTP.Context(), r.RaftRequestID(), name)
 	if err != nil {
 		return err
 	}
-	return changedBackup(r, done)
+	return writeChangedBackup(r, changed)
 }

@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	externalTasks = "/databases/db1/admin/tasks/external-replication"
-	hubTasks      = "/databases/db1/admin/tasks/pull-replication/hub"
-	hubAccesses   = hubTasks + "/access"
-	sinkTasks     = "/databases/db1/admin/tasks/sink-pull-replication"
+	externalReplicationPath = "/databases/db1/admin/tasks/external-replication"
+	hubTaskPath             = "/databases/db1/admin/tasks/pull-replication/hub"
+	hubAccessPath           = hubTaskPath + "/access"
+	sinkTaskPath            = "/databases/db1/admin/tasks/sink-pull-replication"
 )
 
-func putRavenString(n *apitest.Node, database, name, url, other string) {
+func putRavenConnectionString(n *apitest.Node, database, name, url, other string) {
 	n.T.Helper()
 	body := fmt.Sprintf(`{"Name":%q,"Type":"Raven","Database":%q,"TopologyDiscoveryUrls":[%q]}`, name, other, url)
 	if a := n.Do("PUT", "/databases/"+database+"/admin/connection-strings", body); a.Status >= 300 {
@@ -29,48 +29,48 @@ func putRavenString(n *apitest.Node, database, name, url, other string) {
 	}
 }
 
-func TestReplicationTasks_RefuseWhatCannotWork(t *testing.T) {
+func TestReplicationTasks_RejectInvalidDefinitions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	putRavenString(n, "db1", "other", n.URL, "db2")
+	putRavenConnectionString(n, "db1", "other", n.URL, "db2")
 	f := func(method, path, body, part string) {
 		t.Helper()
 		if a := n.DoTLS(n.Handler, func(*http.Request) {}, method, path, body); a.Status < 400 || a.Status >= 500 || !strings.Contains(a.Body, part) || strings.Contains(a.Body, "c2VjcmV0") {
 			t.Errorf("%s: status %d, want a refusal with %q: %s", body, a.Status, part, a.Body)
 		}
 	}
-	sink := func(members string) string {
-		return `{"PullReplicationAsSink":{"ConnectionStringName":"other",` + members + `}}`
+	sink := func(properties string) string {
+		return `{"PullReplicationAsSink":{"ConnectionStringName":"other",` + properties + `}}`
 	}
-	f("POST", externalTasks, `{"ConnectionStringName":"other"}`, "Watcher")
-	f("POST", externalTasks, `{"Watcher":{"ConnectionStringName":"typo"}}`, "typo")
-	f("POST", externalTasks, `{"Watcher":{"ConnectionStringName":"other","DelayReplicationFor":"1h"}}`, "hh:mm:ss")
-	f("PUT", hubTasks, `{}`, "Name")
-	f("PUT", hubTasks, `{"Name":"h","Mode":"Both"}`, "HubToSink,SinkToHub")
-	f("PUT", hubTasks, `{"Name":"h","WithFiltering":true}`, "secured server")
-	f("PUT", hubTasks, `{"Name":"h","PreventDeletionsMode":"Yes"}`, "PreventSinkToHubDeletions")
-	f("POST", sinkTasks, sink(`"Mode":"HubToSink"`), "HubName")
-	f("POST", sinkTasks, sink(`"HubName":"h","Mode":"None"`), "nothing would be replicated")
-	f("POST", sinkTasks, sink(`"HubName":"h","AllowedHubToSinkPaths":["a*/b"]`), "last character")
-	f("POST", sinkTasks, sink(`"HubName":"h","CertificateWithPrivateKey":"c2VjcmV0"`), "cannot read CertificateWithPrivateKey")
-	f("GET", hubAccesses+"?name=h", "", "has no hub")
+	f("POST", externalReplicationPath, `{"ConnectionStringName":"other"}`, "Watcher")
+	f("POST", externalReplicationPath, `{"Watcher":{"ConnectionStringName":"typo"}}`, "typo")
+	f("POST", externalReplicationPath, `{"Watcher":{"ConnectionStringName":"other","DelayReplicationFor":"1h"}}`, "hh:mm:ss")
+	f("PUT", hubTaskPath, `{}`, "Name")
+	f("PUT", hubTaskPath, `{"Name":"h","Mode":"Both"}`, "HubToSink,SinkToHub")
+	f("PUT", hubTaskPath, `{"Name":"h","WithFiltering":true}`, "secured server")
+	f("PUT", hubTaskPath, `{"Name":"h","PreventDeletionsMode":"Yes"}`, "PreventSinkToHubDeletions")
+	f("POST", sinkTaskPath, sink(`"Mode":"HubToSink"`), "HubName")
+	f("POST", sinkTaskPath, sink(`"HubName":"h","Mode":"None"`), "nothing would be replicated")
+	f("POST", sinkTaskPath, sink(`"HubName":"h","AllowedHubToSinkPaths":["a*/b"]`), "last character")
+	f("POST", sinkTaskPath, sink(`"HubName":"h","CertificateWithPrivateKey":"c2VjcmV0"`), "cannot read CertificateWithPrivateKey")
+	f("GET", hubAccessPath+"?name=h", "", "has no hub")
 }
 
 func TestSink_KeepsItsKeyAndNeverShowsIt(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	putRavenString(n, "db1", "other", n.URL, "db2")
-	pair := nodetest.Stranger(t, time.Now())
+	putRavenConnectionString(n, "db1", "other", n.URL, "db2")
+	pair := nodetest.ForeignCertificate(t, time.Now())
 	pfx, err := pair.PFX("sesame")
 	if err != nil {
 		t.Fatal(err)
 	}
 	key, public := base64.StdEncoding.EncodeToString(pfx), base64.StdEncoding.EncodeToString(pair.Leaf.Raw)
 	var id any = 0
-	f := func(members string, want any) {
+	f := func(properties string, want any) {
 		t.Helper()
-		body := fmt.Sprintf(`{"PullReplicationAsSink":{"TaskId":%v,"Name":"s","Disabled":true,"ConnectionStringName":"other","HubDefinitionName":"h"%s}}`, id, members)
-		id = n.Want(http.StatusOK, "POST", sinkTasks, body).Get(t, "TaskId")
+		body := fmt.Sprintf(`{"PullReplicationAsSink":{"TaskId":%v,"Name":"s","Disabled":true,"ConnectionStringName":"other","HubDefinitionName":"h"%s}}`, id, properties)
+		id = n.Want(http.StatusOK, "POST", sinkTaskPath, body).Get(t, "TaskId")
 		info := n.Want(http.StatusOK, "GET", "/databases/db1/task?type=PullReplicationAsSink&taskName=s", "")
 		info.WantField(t, want, "CertificatePublicKey")
 		info.WantField(t, "h", "HubName")
@@ -88,22 +88,22 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)
 	for _, hub := range []string{`"Name":"stores","Mode":"HubToSink, SinkToHub","WithFiltering":true`, `"Name":"open","Mode":"HubToSink,SinkToHub"`} {
-		n.Want(http.StatusOK, "PUT", hubTasks, "{"+hub+"}")
+		n.Want(http.StatusOK, "PUT", hubTaskPath, "{"+hub+"}")
 	}
-	made := n.Want(http.StatusOK, "POST", "/databases/db1/admin/pull-replication/generate-certificate", "")
-	der, _ := base64.StdEncoding.DecodeString(made.Get(t, "PublicKey").(string))
+	generated := n.Want(http.StatusOK, "POST", "/databases/db1/admin/pull-replication/generate-certificate", "")
+	der, _ := base64.StdEncoding.DecodeString(generated.Get(t, "PublicKey").(string))
 	sink, err := x509.ParseCertificate(der)
 	if err != nil {
 		t.Fatal(err)
 	}
 	grant := func(c *x509.Certificate) {
 		t.Helper()
-		n.Want(http.StatusNoContent, "PUT", hubAccesses+"?name=stores", fmt.Sprintf(`{"Name":"one","CertificateBase64":%q,"AllowedHubToSinkPaths":["a/*"]}`, base64.StdEncoding.EncodeToString(c.Raw)))
+		n.Want(http.StatusNoContent, "PUT", hubAccessPath+"?name=stores", fmt.Sprintf(`{"Name":"one","CertificateBase64":%q,"AllowedHubToSinkPaths":["a/*"]}`, base64.StdEncoding.EncodeToString(c.Raw)))
 	}
 	// An admitted request still fails in the next step, because it has no WebSocket key.
-	f := func(who *x509.Certificate, query, refusal string) {
+	f := func(clientCert *x509.Certificate, query, refusal string) {
 		t.Helper()
-		a := n.DoTLS(n.Handler, apitest.WithCertificate(who), "GET", "/replication/connect?"+query, "", "Upgrade", "websocket")
+		a := n.DoTLS(n.Handler, apitest.WithCertificate(clientCert), "GET", "/replication/connect?"+query, "", "Upgrade", "websocket")
 		if admitted := a.Header.Get("Rookery-Replication") != ""; admitted != (refusal == "") || !strings.Contains(a.Body, refusal) {
 			t.Errorf("%s: admitted is %v, want the refusal %q: %s", query, admitted, refusal, a.Body)
 		}
@@ -134,35 +134,35 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 	// Registering a user's certificate at a hub, or revoking it there, does not affect the user's
 	// other permissions.
 	grant(admin)
-	n.Want(http.StatusOK, "GET", hubAccesses+"?name=stores&pageSize=1", "").WantField(t, 2.0, "TotalResults")
+	n.Want(http.StatusOK, "GET", hubAccessPath+"?name=stores&pageSize=1", "").WantField(t, 2.0, "TotalResults")
 	for _, c := range []*x509.Certificate{sink, admin} {
-		n.Want(http.StatusNoContent, "DELETE", hubAccesses+"?name=stores&thumbprint="+cert.Thumbprint(c), "")
+		n.Want(http.StatusNoContent, "DELETE", hubAccessPath+"?name=stores&thumbprint="+cert.Thumbprint(c), "")
 	}
 	if status := n.StatusWithCertificate(n.Handler, admin, "GET", "/admin/certificates", ""); status != http.StatusOK {
 		t.Errorf("the administrator gets %d", status)
 	}
 	f(sink, stores+"HubToSink", "refuses these credentials")
 
-	expired := nodetest.Stranger(t, time.Now().Add(-2*time.Hour)).Leaf
+	expired := nodetest.ForeignCertificate(t, time.Now().Add(-2*time.Hour)).Leaf
 	grant(expired)
 	f(expired, stores+"HubToSink", "certificate-expired")
 
 	grant(sink) // a new hub with the same name does not inherit the access
 	n.Want(http.StatusOK, "DELETE", "/databases/db1/admin/tasks?type=PullReplicationAsHub&taskName=stores", "")
-	n.Want(http.StatusOK, "PUT", hubTasks, `{"Name":"stores"}`)
+	n.Want(http.StatusOK, "PUT", hubTaskPath, `{"Name":"stores"}`)
 	f(sink, stores+"HubToSink", "refuses these credentials")
 }
 
 func TestServerWideReplication_ReachesEachDatabase(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	const wide, which = "/admin/configuration/server-wide/", "?type=Replication&name=all"
-	n.Want(http.StatusOK, "PUT", wide+"external-replication", `{"Name":"all","Disabled":true,"DelayReplicationFor":"00:03:00","TopologyDiscoveryUrls":["`+n.URL+`"]}`).WantField(t, "all", "Name")
+	const serverWide, selector = "/admin/configuration/server-wide/", "?type=Replication&name=all"
+	n.Want(http.StatusOK, "PUT", serverWide+"external-replication", `{"Name":"all","Disabled":true,"DelayReplicationFor":"00:03:00","TopologyDiscoveryUrls":["`+n.URL+`"]}`).WantField(t, "all", "Name")
 	n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").WantField(t, "00:03:00", "ExternalReplications", 0, "DelayReplicationFor")
-	n.Want(http.StatusNoContent, "POST", wide+"state"+which+"&disable=false", "")
-	n.Want(http.StatusOK, "GET", wide+"tasks"+which, "").WantField(t, false, "Results", 0, "Disabled")
-	n.Want(http.StatusOK, "DELETE", wide+"task"+which, "")
-	if a := n.Want(http.StatusOK, "GET", wide+"tasks"+which, ""); a.Body != `{"Results":[]}` {
+	n.Want(http.StatusNoContent, "POST", serverWide+"state"+selector+"&disable=false", "")
+	n.Want(http.StatusOK, "GET", serverWide+"tasks"+selector, "").WantField(t, false, "Results", 0, "Disabled")
+	n.Want(http.StatusOK, "DELETE", serverWide+"task"+selector, "")
+	if a := n.Want(http.StatusOK, "GET", serverWide+"tasks"+selector, ""); a.Body != `{"Results":[]}` {
 		t.Errorf("got %s", a.Body)
 	}
 }

@@ -13,9 +13,9 @@ func TestDescriptions_OfBackupChecks(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"Name":"Ada"}`)
-	task := fmt.Sprint("taskId=", n.Want(http.StatusCreated, "POST", putBackup, `{"Name":"quick","BackupType":"Snapshot","SkipDrill":true,`+rarely+`}`).Get(t, "TaskId"))
-	for _, path := range []string{"/databases/db1/admin/backup/database?isFullBackup=true&", getBackups + "/verify?", getBackups + "/drill?"} {
-		backedUp(n, path+task, "")
+	task := fmt.Sprint("taskId=", n.Want(http.StatusCreated, "POST", putBackupPath, `{"Name":"quick","BackupType":"Snapshot","SkipDrill":true,`+rareSchedule+`}`).Get(t, "TaskId"))
+	for _, path := range []string{"/databases/db1/admin/backup/database?isFullBackup=true&", backupsPath + "/verify?", backupsPath + "/drill?"} {
+		runBackup(n, path+task, "")
 	}
 	n.Want(http.StatusOK, "POST", "/admin/restore/documents", `{"BackupLocation":"backups","Ids":["users/1"],"Preview":true}`).WantField(t, "Ada", "Documents", 0, "Backup", "Name")
 }
@@ -23,9 +23,9 @@ func TestDescriptions_OfBackupChecks(t *testing.T) {
 func TestDescriptions_OfADelayedBackup(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)
-	slow := fmt.Sprint("taskId=", n.Want(http.StatusCreated, "POST", putBackup, `{"Name":"slow","BackupType":"Snapshot","MaxBytesPerSec":1,`+rarely+`}`).Get(t, "TaskId"))
+	slow := fmt.Sprint("taskId=", n.Want(http.StatusCreated, "POST", putBackupPath, `{"Name":"slow","BackupType":"Snapshot","MaxBytesPerSec":1,`+rareSchedule+`}`).Get(t, "TaskId"))
 	id := n.Want(http.StatusOK, "POST", "/databases/db1/admin/backup/database?isFullBackup=true&"+slow, "").Get(t, "OperationId")
-	awaitAnswer(n, getBackups, `"Running":{`)
+	awaitResponse(n, backupsPath, `"Running":{`)
 	n.Want(http.StatusNoContent, "POST", "/admin/backup-task/delay?database=db1&duration=01:00:00&"+slow, "")
 	n.AwaitOperation("/databases/db1/operations", id).WantField(t, "Canceled", "Status")
 }
@@ -34,13 +34,13 @@ func TestDescriptions_OfWorkers(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"@metadata":{"@collection":"Orders"}}`)
-	n.Want(http.StatusOK, "POST", ofWorkers+"try", `{"Query":"from Orders"}`).WantField(t, "a", "Results", 0, "@metadata", "@id")
+	n.Want(http.StatusOK, "POST", workersPath+"try", `{"Query":"from Orders"}`).WantField(t, "a", "Results", 0, "@metadata", "@id")
 	n.Want(http.StatusCreated, "PUT", apitest.SubscriptionsPath, `{"Name":"feed","Query":"from Orders"}`)
-	n.Want(http.StatusOK, "GET", ofWorkers+"connection-details?name=feed", "").WantField(t, "None", "SubscriptionMode")
-	if a := n.Want(http.StatusOK, "POST", ofWorkers+"stream?name=feed&closeWhenNoDocsLeft=true", ""); !strings.Contains(a.Body, `"@id":"a"`) {
+	n.Want(http.StatusOK, "GET", workersPath+"connection-details?name=feed", "").WantField(t, "None", "SubscriptionMode")
+	if a := n.Want(http.StatusOK, "POST", workersPath+"stream?name=feed&closeWhenNoDocsLeft=true", ""); !strings.Contains(a.Body, `"@id":"a"`) {
 		t.Errorf("the stream has %s", a.Body)
 	}
-	n.Want(http.StatusNoContent, "POST", ofWorkers+"drop?name=feed", "")
+	n.Want(http.StatusNoContent, "POST", workersPath+"drop?name=feed", "")
 }
 
 func TestDescriptions_OfTheReplicationSocket(t *testing.T) {

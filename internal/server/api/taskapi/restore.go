@@ -14,7 +14,7 @@ import (
 
 // postRestorePoints lists the restore points in a backup location.
 func (h *handler) postRestorePoints(r *web.Request) error {
-	source, err := pointsSource(r)
+	source, err := readPointsSource(r)
 	if err != nil {
 		return err
 	}
@@ -28,7 +28,7 @@ func (h *handler) postRestorePoints(r *web.Request) error {
 
 // readPointsSource reads the backup location of a request for restore points. It accepts Rookery's
 // format, and RavenDB's, which has a parameter "type" and the settings of a target as its body.
-func pointsSource(r *web.Request) (s restore.Source, err error) {
+func readPointsSource(r *web.Request) (s restore.Source, err error) {
 	if s.Type = r.Params.Get("type"); s.Type == "" {
 		err = readRestoreRequest(r, &s)
 		return s, err
@@ -45,11 +45,11 @@ func pointsSource(r *web.Request) (s restore.Source, err error) {
 
 // postRestore starts an operation that restores a database on this node.
 func (h *handler) postRestore(r *web.Request) error {
-	var wanted backups.RestoreRequest
-	if err := readRestoreRequest(r, &wanted); err != nil {
+	var req backups.RestoreRequest
+	if err := readRestoreRequest(r, &req); err != nil {
 		return err
 	}
-	id, err := h.backups.StartRestore(r.HTTP.Context(), wanted)
+	id, err := h.backups.StartRestore(r.HTTP.Context(), req)
 	if err != nil {
 		return err
 	}
@@ -84,27 +84,27 @@ func readRestoreRequest(r *web.Request, into any) error {
 	if err != nil {
 		return err
 	}
-	var members map[string]json.RawMessage
-	if err := json.Unmarshal(text, &members); err != nil {
-		return restore.Invalidf("the request body must be a JSON object: %s", docstore.Misfit(err))
+	var properties map[string]json.RawMessage
+	if err := json.Unmarshal(text, &properties); err != nil {
+		return restore.Invalidf("the request body must be a JSON object: %s", docstore.DescribeJSONError(err))
 	}
-	for name, value := range members {
+	for name, value := range properties {
 		if string(value) == "null" || string(value) == `""` || strings.HasPrefix(name, "$") {
-			delete(members, name)
+			delete(properties, name)
 		}
 	}
-	given, err := json.Marshal(members)
-	defer clear(given)
+	filtered, err := json.Marshal(properties)
+	defer clear(filtered)
 	if err != nil {
 		return err
 	}
-	d := json.NewDecoder(bytes.NewReader(given))
+	d := json.NewDecoder(bytes.NewReader(filtered))
 	d.DisallowUnknownFields()
 	if err := d.Decode(into); err != nil {
 		if name, unknown := strings.CutPrefix(err.Error(), "json: unknown field "); unknown {
 			return restore.Invalidf("property %s is not supported: check its spelling, or leave it out", web.Truncate(name))
 		}
-		return restore.Invalidf("property %s", strings.TrimPrefix(docstore.Misfit(err), "Source."))
+		return restore.Invalidf("property %s", strings.TrimPrefix(docstore.DescribeJSONError(err), "Source."))
 	}
 	return nil
 }

@@ -12,20 +12,20 @@ import (
 )
 
 // previewDocumentsMax limits the documents of a collection that a preview shows.
-const previewedMax = 25
+const previewDocumentsMax = 25
 
 // postRestoreDocuments previews documents in a backup, or starts an operation that restores them.
 func (h *handler) postRestoreDocuments(r *web.Request) error {
-	var wanted backups.DocumentsRequest
-	if err := readRestoreRequest(r, &wanted); err != nil {
+	var req backups.DocumentsRequest
+	if err := readRestoreRequest(r, &req); err != nil {
 		return err
 	}
-	if wanted.Preview {
-		return h.backups.PreviewDocuments(r.HTTP.Context(), wanted, func(backup, current *database.DB, at backups.DocumentsPoint) error {
-			return writePreview(r, &wanted, backup, current, at)
+	if req.Preview {
+		return h.backups.PreviewDocuments(r.HTTP.Context(), req, func(backup, current *database.DB, point backups.DocumentsPoint) error {
+			return writePreview(r, &req, backup, current, point)
 		})
 	}
-	id, err := h.backups.StartDocumentsRestore(r.HTTP.Context(), wanted)
+	id, err := h.backups.StartDocumentsRestore(r.HTTP.Context(), req)
 	if err != nil {
 		return err
 	}
@@ -33,15 +33,15 @@ func (h *handler) postRestoreDocuments(r *web.Request) error {
 	return nil
 }
 
-func writePreview(r *web.Request, wanted *backups.DocumentsRequest, backup, current *database.DB, at backups.DocumentsPoint) error {
-	ids, total, err := previewedIDs(wanted, backup)
+func writePreview(r *web.Request, req *backups.DocumentsRequest, backup, current *database.DB, point backups.DocumentsPoint) error {
+	ids, total, err := previewIDs(req, backup)
 	if err != nil {
 		return err
 	}
 	head, err := json.Marshal(struct {
 		backups.DocumentsPoint
 		Total int64
-	}{at, total})
+	}{point, total})
 	if err != nil {
 		return err
 	}
@@ -78,9 +78,9 @@ func isConflict(err error) bool { return web.IsError[*docstore.InConflictError](
 // previewIDs returns the IDs of the documents to show, and the number of requested documents that
 // the backup contains. It reads the documents, so they have been fetched from the backup before the
 // response begins.
-func previewedIDs(wanted *backups.DocumentsRequest, backup *database.DB) (ids []string, total int64, err error) {
+func previewIDs(req *backups.DocumentsRequest, backup *database.DB) (ids []string, total int64, err error) {
 	store := backup.Store()
-	for _, id := range wanted.IDs {
+	for _, id := range req.IDs {
 		if err := backup.View(func(tx *storage.ReadTx) error {
 			_, found, err := store.Get(tx, id)
 			if found {
@@ -91,19 +91,19 @@ func previewedIDs(wanted *backups.DocumentsRequest, backup *database.DB) (ids []
 			return nil, 0, err
 		}
 	}
-	if wanted.Collection == "" {
-		return wanted.IDs, total, nil
+	if req.Collection == "" {
+		return req.IDs, total, nil
 	}
 	err = backup.View(func(tx *storage.ReadTx) (err error) {
-		for d, err := range store.InCollection(tx, wanted.Collection, 0) {
+		for d, err := range store.InCollection(tx, req.Collection, 0) {
 			if ids = append(ids, d.ID); err != nil {
 				return err
 			}
-			if len(ids) == previewedMax {
+			if len(ids) == previewDocumentsMax {
 				break
 			}
 		}
-		total, _, err = store.CollectionState(tx, wanted.Collection)
+		total, _, err = store.CollectionState(tx, req.Collection)
 		return err
 	})
 	return ids, total, err

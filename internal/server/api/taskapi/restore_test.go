@@ -16,7 +16,7 @@ func TestRestore_ListsPointsRestoresAndResumes(t *testing.T) {
 	const source = `"BackupLocation":"backups","BackupEncryptionSettings":{"Key":"` + backupKey + `"}`
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"Name":"Ada"}`)
 	n.Want(http.StatusOK, "POST", "/databases/db1/admin/expiration/config", `{}`)
-	backedUp(n, "/databases/db1/admin/backup", `{"BackupType":"Snapshot","SkipDrill":true,"LocalSettings":{"FolderPath":"backups"},"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`)
+	runBackup(n, "/databases/db1/admin/backup", `{"BackupType":"Snapshot","SkipDrill":true,"LocalSettings":{"FolderPath":"backups"},"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`)
 	n.Want(http.StatusOK, "POST", "/admin/restore/points", `{"BackupLocation":"backups"}`).WantField(t, true, "NeedsKey")
 	point := n.Want(http.StatusOK, "POST", "/admin/restore/points", `{`+source+`}`).Get(t, "Databases", 0, "Spans", 0, "To", "Transaction")
 

@@ -111,7 +111,7 @@ func (h *handler) taskRoutes() []web.Route {
 }
 
 func (h *handler) ongoingTaskRoutes() []web.Route {
-	kind, name := openapi.Param{"type!", "string", taskTypesWanted}, openapi.Param{"taskName", "string", "the name of the task"}
+	kind, name := openapi.Param{"type!", "string", validTaskTypes}, openapi.Param{"taskName", "string", "the name of the task"}
 	key := openapi.Param{"key", "string", "its ID, in place of the name"}
 	changed := []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null}"}
 	return web.InGroup("Tasks", []web.Route{
@@ -130,7 +130,7 @@ func (h *handler) ongoingTaskRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/admin/tasks/state", Permission: access.AdminDatabase,
-			Handler:   h.switchOngoingTask,
+			Handler:   h.toggleOngoingTask,
 			Summary:   "Disables or enables an ongoing task.",
 			Query:     []openapi.Param{kind, name, key, {"disable!", "bool", "false enables it"}, web.RequestIDParam},
 			Responses: changed,

@@ -38,9 +38,9 @@ func (h *handler) getSubscriptionHistory(r *web.Request) error {
 
 // lagAt returns the JSON form of lag, with its age measured at the given time.
 func lagAt(lag job.Lag, at time.Time) *subscriptionLag {
-	told := &subscriptionLag{Documents: lag.Items, AtLeast: lag.More}
+	result := &subscriptionLag{Documents: lag.Items, AtLeast: lag.More}
 	if !lag.Since.IsZero() {
-		told.Seconds = float64(max(0, at.Sub(lag.Since)).Milliseconds()) / 1000
+		result.Seconds = float64(max(0, at.Sub(lag.Since)).Milliseconds()) / 1000
 	}
-	return told
+	return result
 }

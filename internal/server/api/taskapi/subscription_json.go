@@ -40,26 +40,26 @@ type webhookState struct {
 
 // newSubscriptionState returns the JSON form of s. It redacts the webhook URL unless the caller is
 // a database administrator.
-func stateOf(r *web.Request, s subscriptions.Subscription) subscriptionState {
+func newSubscriptionState(r *web.Request, s subscriptions.Subscription) subscriptionState {
 	t, p := s.Status.Task, s.Status.Progress
-	told := subscriptionState{
-		SubscriptionID: s.ID, SubscriptionName: s.Name, Query: s.Query, ChangeVectorForNextBatchStartingPoint: web.NilIfEmpty(s.Status.ShownPosition()),
+	result := subscriptionState{
+		SubscriptionID: s.ID, SubscriptionName: s.Name, Query: s.Query, ChangeVectorForNextBatchStartingPoint: web.NilIfEmpty(s.Status.DisplayPosition()),
 		MentorNode: web.NilIfEmpty(t.Mentor), NodeTag: web.NilIfEmpty(s.Status.Owner.Tag), PinToMentorNode: t.Pinned, Disabled: t.Paused,
 		LastBatchAckTime: clientTime(p.At), LastClientConnectionTime: clientTime(p.ConnectedAt), RaftCommandIndex: s.Etag,
 		Deletes: s.Deletes, Delayed: s.Delayed, OrderBy: web.NilIfEmpty(s.OrderBy), Retries: s.Retries,
 		VisibilityTimeout: clientSpan(s.VisibilityTimeout), RetryAfter: clientSpan(s.RetryAfter), RetryAfterMax: clientSpan(s.RetryAfterMax),
 	}
 	if w := s.Webhook; w != nil {
-		told.Webhook = &webhookState{URL: w.URL, SecretName: web.NilIfEmpty(w.SecretName), PreviousSecretName: web.NilIfEmpty(w.PreviousSecretName), MaxDocs: w.MaxDocs, Timeout: clientSpan(w.Timeout)}
+		result.Webhook = &webhookState{URL: w.URL, SecretName: web.NilIfEmpty(w.SecretName), PreviousSecretName: web.NilIfEmpty(w.PreviousSecretName), MaxDocs: w.MaxDocs, Timeout: clientSpan(w.Timeout)}
 		if !r.Caller.May(access.AdminDatabase, r.DBName) {
-			told.Webhook.URL = web.OriginOfWebhook(w.URL) + hiddenPath
+			result.Webhook.URL = web.OriginOfWebhook(w.URL) + redactedPath
 		}
 	}
-	return told
+	return result
 }
 
 // redactedPath replaces the path and query of a webhook URL, which often contain a credential.
-const hiddenPath = "/***"
+const redactedPath = "/***"
 
 // clientTime formats a time in the one format that all official clients can parse. It returns nil
 // for the zero time.
@@ -81,7 +81,7 @@ func clientSpan(d time.Duration) *string {
 // propertyReader reads the properties of a JSON object into existing variables. A property that is
 // absent or null leaves its variable unchanged. The first error is kept in err, and later reads do
 // nothing.
-type givenMembers struct {
+type propertyReader struct {
 	object jsondoc.Value
 	prefix string // prepended to property names in errors
 	err    error
@@ -89,68 +89,68 @@ type givenMembers struct {
 
 // lookup returns a property, and reports whether it is present and not null. It returns false after
 // an error.
-func (m *givenMembers) find(name string) (jsondoc.Value, bool) {
-	v, ok := m.object.Field(name)
-	return v, ok && !v.IsNull() && m.err == nil
+func (props *propertyReader) lookup(name string) (jsondoc.Value, bool) {
+	v, ok := props.object.Field(name)
+	return v, ok && !v.IsNull() && props.err == nil
 }
 
-func (m *givenMembers) check(ok bool, name string, v jsondoc.Value, want string) bool {
+func (props *propertyReader) check(ok bool, name string, v jsondoc.Value, want string) bool {
 	if !ok {
-		m.err = web.FieldError(m.prefix+name, v, want)
+		props.err = web.FieldError(props.prefix+name, v, want)
 	}
 	return ok
 }
 
-func (m *givenMembers) text(name string, into *string) (given bool) {
-	v, given := m.find(name)
-	if given && m.check(v.Kind() == jsondoc.String, name, v, "a string or null") {
-		*into = v.Str()
+func (props *propertyReader) readString(name string, dst *string) (present bool) {
+	v, present := props.lookup(name)
+	if present && props.check(v.Kind() == jsondoc.String, name, v, "a string or null") {
+		*dst = v.Str()
 	}
-	return given
+	return present
 }
 
-func (m *givenMembers) flag(name string, into *bool) (given bool) {
-	v, given := m.find(name)
-	if value, ok := v.Bool(); given && m.check(ok, name, v, "true or false") {
-		*into = value
+func (props *propertyReader) readBool(name string, dst *bool) (present bool) {
+	v, present := props.lookup(name)
+	if value, ok := v.Bool(); present && props.check(ok, name, v, "true or false") {
+		*dst = value
 	}
-	return given
+	return present
 }
 
-func (m *givenMembers) count(name string, into *int) {
-	v, given := m.find(name)
-	if n, ok := v.Int64(); given && m.check(ok && n >= 0, name, v, "a non-negative integer") {
-		*into = int(min(n, web.MaxInt))
+func (props *propertyReader) readInt(name string, dst *int) {
+	v, present := props.lookup(name)
+	if n, ok := v.Int64(); present && props.check(ok && n >= 0, name, v, "a non-negative integer") {
+		*dst = int(min(n, web.MaxInt))
 	}
 }
 
-func (m *givenMembers) span(name string, into *time.Duration) {
-	v, given := m.find(name)
-	if !given {
+func (props *propertyReader) readDuration(name string, dst *time.Duration) {
+	v, present := props.lookup(name)
+	if !present {
 		return
 	}
 	span, ok := web.ParseOptionalSpan(v.Str())
-	if m.check(v.Kind() == jsondoc.String && ok, name, v, "a time span such as 00:00:30") {
-		*into = span.Round(time.Microsecond)
+	if props.check(v.Kind() == jsondoc.String && ok, name, v, "a time span such as 00:00:30") {
+		*dst = span.Round(time.Microsecond)
 	}
 }
 
 // mergeSubscription returns def with the query and the options that body sets. The other fields are
 // unchanged.
-func defineSubscription(body jsondoc.Value, def state.Subscription) (state.Subscription, error) {
-	m := givenMembers{object: body}
-	m.text("Query", &def.Query)
-	m.flag("Deletes", &def.Deletes)
-	m.flag("Delayed", &def.Delayed)
-	m.text("OrderBy", &def.OrderBy)
-	m.count("Retries", &def.Retries)
-	m.span("VisibilityTimeout", &def.VisibilityTimeout)
-	m.span("RetryAfter", &def.RetryAfter)
-	m.span("RetryAfterMax", &def.RetryAfterMax)
-	if v, given := m.find("Webhook"); given {
-		def.Webhook, m.err = readWebhook(v)
+func mergeSubscription(body jsondoc.Value, def state.Subscription) (state.Subscription, error) {
+	props := propertyReader{object: body}
+	props.readString("Query", &def.Query)
+	props.readBool("Deletes", &def.Deletes)
+	props.readBool("Delayed", &def.Delayed)
+	props.readString("OrderBy", &def.OrderBy)
+	props.readInt("Retries", &def.Retries)
+	props.readDuration("VisibilityTimeout", &def.VisibilityTimeout)
+	props.readDuration("RetryAfter", &def.RetryAfter)
+	props.readDuration("RetryAfterMax", &def.RetryAfterMax)
+	if v, present := props.lookup("Webhook"); present {
+		def.Webhook, props.err = readWebhook(v)
 	}
-	return def, m.err
+	return def, props.err
 }
 
 // readWebhook reads a complete webhook definition. It returns nil for an empty object.
@@ -159,61 +159,61 @@ func readWebhook(v jsondoc.Value) (*state.Webhook, error) {
 		return nil, &state.InvalidCommandError{Field: "Webhook", Why: `is not an object such as {"Url": "https://example.com/hook"}`}
 	}
 	var w state.Webhook
-	m, members := givenMembers{object: v, prefix: "Webhook."}, 0
-	m.text("Url", &w.URL)
-	m.text("SecretName", &w.SecretName)
-	m.text("PreviousSecretName", &w.PreviousSecretName)
-	m.count("MaxDocs", &w.MaxDocs)
-	m.span("Timeout", &w.Timeout)
+	props, fieldCount := propertyReader{object: v, prefix: "Webhook."}, 0
+	props.readString("Url", &w.URL)
+	props.readString("SecretName", &w.SecretName)
+	props.readString("PreviousSecretName", &w.PreviousSecretName)
+	props.readInt("MaxDocs", &w.MaxDocs)
+	props.readDuration("Timeout", &w.Timeout)
 	for range v.Fields() {
-		members++
+		fieldCount++
 	}
 	switch {
-	case m.err != nil || members == 0:
-		return nil, m.err
-	case strings.HasSuffix(w.URL, hiddenPath):
+	case props.err != nil || fieldCount == 0:
+		return nil, props.err
+	case strings.HasSuffix(w.URL, redactedPath):
 		return nil, &state.InvalidCommandError{Field: "Webhook.Url", Why: "has *** in the place of its path: only database administrators see and export the whole address"}
 	}
 	return &w, nil
 }
 
 // parseSubscriptionChange parses the body of a request that creates or updates a subscription.
-func subscriptionChange(r *web.Request, body jsondoc.Value) (subscriptions.Change, error) {
+func parseSubscriptionChange(r *web.Request, body jsondoc.Value) (subscriptions.Change, error) {
 	c := subscriptions.Change{Define: func(old state.Subscription) (state.Subscription, error) {
-		def, err := defineSubscription(body, old)
+		def, err := mergeSubscription(body, old)
 		if err == nil {
-			err = mayChange(r, old, def)
+			err = checkWebhookPermission(r, old, def)
 		}
 		return def, err
 	}}
 	var from, mentor string
 	var disabled, pinned bool
-	m := givenMembers{object: body}
-	m.text("Name", &c.Name)
-	if m.text("ChangeVector", &from) && from != "DoNotChange" {
+	props := propertyReader{object: body}
+	props.readString("Name", &c.Name)
+	if props.readString("ChangeVector", &from) && from != "DoNotChange" {
 		c.From = &from
 	}
-	if m.text("MentorNode", &mentor) {
+	if props.readString("MentorNode", &mentor) {
 		c.Mentor = new(strings.ToUpper(mentor))
 	}
-	if m.flag("Disabled", &disabled) {
+	if props.readBool("Disabled", &disabled) {
 		c.Disabled = &disabled
 	}
-	if m.flag("PinToMentorNode", &pinned) {
+	if props.readBool("PinToMentorNode", &pinned) {
 		c.Pinned = &pinned
 	}
-	if v, given := m.find("Id"); given {
+	if v, present := props.lookup("Id"); present {
 		id, ok := v.Int64()
-		m.check(ok && id >= 0, "Id", v, "the SubscriptionId of a subscription")
+		props.check(ok && id >= 0, "Id", v, "the SubscriptionId of a subscription")
 		c.ID = uint64(max(0, id))
 	}
-	return c, m.err
+	return c, props.err
 }
 
 // checkWebhookPermission returns an error if any of the definitions has a webhook and the caller is
 // not a database administrator. A webhook makes the server sign documents and send them to an
 // arbitrary address.
-func mayChange(r *web.Request, definitions ...state.Subscription) error {
+func checkWebhookPermission(r *web.Request, definitions ...state.Subscription) error {
 	for _, def := range definitions {
 		if def.Webhook == nil {
 			continue

@@ -81,7 +81,7 @@ func (h *handler) subscriptionRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/try", Permission: access.WriteDatabase,
-			Handler:   h.trySubscription,
+			Handler:   h.dryRunSubscription,
 			Summary:   "Returns what a query would deliver, without creating a subscription.",
 			Query:     []openapi.Param{{"pageSize", "int", "how many items to return: 10 by default, at most 1,024"}},
 			Bodies:    []string{"{Query: string, ChangeVector?: string | null, Deletes?: bool | null, Ids?: string[] | null, ...}"},
@@ -92,9 +92,9 @@ func (h *handler) subscriptionRoutes() []web.Route {
 
 func (h *handler) workerRoutes() []web.Route {
 	const (
-		at     = "POST /databases/{db}/subscriptions/"
-		failed = "{Failed?: {Id: string, Error?: string, RetryAfter?: string}[]}"
-		which  = "{Ids?: string[], All?: bool}"
+		at        = "POST /databases/{db}/subscriptions/"
+		failed    = "{Failed?: {Id: string, Error?: string, RetryAfter?: string}[]}"
+		selection = "{Ids?: string[], All?: bool}"
 	)
 	var (
 		name     = openapi.Param{"name!", "string", "the name of the subscription"}
@@ -102,8 +102,8 @@ func (h *handler) workerRoutes() []web.Route {
 		maxDocs  = openapi.Param{"maxDocs", "int", "the most documents in a batch"}
 		workerID = openapi.Param{"workerId", "string", "the worker's name in the status"}
 	)
-	refusals := func(gives ...string) []string { return append(gives, "307 Failure", "409 Failure") }
-	letters := deadLetterHandler{find: h.subscriptionDeadLetters, state: deadLetterStateParam, write: writeSubscriptionLetters, now: h.now}
+	withRefusals := func(responses ...string) []string { return append(responses, "307 Failure", "409 Failure") }
+	deadLetters := deadLetterHandler{find: h.subscriptionDeadLetters, state: deadLetterStateParam, write: writeSubscriptionDeadLetters, now: h.now}
 	return web.InGroup("Subscriptions", []web.Route{
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/stream", Permission: access.WriteDatabase,
@@ -115,7 +115,7 @@ func (h *handler) workerRoutes() []web.Route {
 				{"ack", "'sent' | 'explicit'", "sent (the default) acknowledges a batch once it is written to the connection; explicit waits for the ack route"},
 				{"closeWhenNoDocsLeft", "bool", "end the stream when the worker has caught up"},
 			},
-			Responses: refusals("200 application/x-ndjson"),
+			Responses: withRefusals("200 application/x-ndjson"),
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/next", Permission: access.WriteDatabase,
@@ -127,7 +127,7 @@ func (h *handler) workerRoutes() []web.Route {
 				{"wait", "string", "how long to wait for documents: seconds, or a time span such as 00:00:30; no wait by default"},
 			},
 			Bodies:    []string{failed},
-			Responses: refusals("200 {Batch: string, Items: {Item: object, Try: int, Exception?: string}[], Includes?: object, CounterIncludes?: object, IncludedCounterNames?: object, TimeSeriesIncludes?: object}", "204"),
+			Responses: withRefusals("200 {Batch: string, Items: {Item: object, Try: int, Exception?: string}[], Includes?: object, CounterIncludes?: object, IncludedCounterNames?: object, TimeSeriesIncludes?: object}", "204"),
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/ack", Permission: access.WriteDatabase,
@@ -135,18 +135,18 @@ func (h *handler) workerRoutes() []web.Route {
 			Summary:   "Acknowledges a batch, except for the documents that failed.",
 			Query:     []openapi.Param{name, batch},
 			Bodies:    []string{failed},
-			Responses: refusals("204"),
+			Responses: withRefusals("204"),
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/extend", Permission: access.WriteDatabase,
 			Handler:   h.extendBatch,
 			Summary:   "Extends the visibility timeout of a batch.",
 			Query:     []openapi.Param{name, batch, {"by", "string", "how long from now: seconds, or a time span such as 00:00:30; the visibility timeout by default"}},
-			Responses: refusals("204"),
+			Responses: withRefusals("204"),
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/subscriptions/dead-letters", Permission: access.ReadDatabase,
-			Handler: letters.list,
+			Handler: deadLetters.list,
 			Summary: "Lists the dead letters of a subscription, or the documents that wait for a retry, newest first.",
 			Query:   []openapi.Param{name, {"state", "'Dead' | 'Retrying'", "Dead by default"}, {"start", "int", "how many to skip"}, {"pageSize", "int", "how many to return, at most 10,000"}},
 			Responses: []string{
@@ -155,18 +155,18 @@ func (h *handler) workerRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/dead-letters/retry", Permission: access.WriteDatabase,
-			Handler:   letters.retry,
+			Handler:   deadLetters.retry,
 			Summary:   "Delivers dead letters again.",
 			Query:     []openapi.Param{name},
-			Bodies:    []string{which},
+			Bodies:    []string{selection},
 			Responses: []string{"200 {Count: int}"},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/subscriptions/dead-letters/discard", Permission: access.WriteDatabase,
-			Handler:   letters.discard,
+			Handler:   deadLetters.discard,
 			Summary:   "Discards dead letters. The documents stay.",
 			Query:     []openapi.Param{name},
-			Bodies:    []string{which},
+			Bodies:    []string{selection},
 			Responses: []string{"200 {Count: int}"},
 		},
 	})

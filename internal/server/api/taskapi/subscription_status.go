@@ -56,37 +56,37 @@ func (h *handler) getSubscriptionStatus(r *web.Request) error {
 	}
 	now, results := h.now(), make([]subscriptionStatus, len(list))
 	for i := range list {
-		results[i] = statusOf(r, &list[i], now)
+		results[i] = newSubscriptionStatus(r, &list[i], now)
 	}
 	return r.JSON(struct{ Results []subscriptionStatus }{results})
 }
 
-func statusOf(r *web.Request, s *subscriptions.LiveStatus, now time.Time) subscriptionStatus {
-	told := subscriptionStatus{
-		subscriptionState: stateOf(r, s.Subscription), Owner: web.NilIfEmpty(s.Status.Owner.Tag), OwnerReason: s.Status.Owner.Why, Delivered: s.Status.Progress.Processed,
-		InFlight: s.Served.InFlight, Retrying: s.Failed.Retrying, DeadLetters: s.Failed.Dead, Workers: []workerStatus{}, Errors: []subscriptionFailure{},
+func newSubscriptionStatus(r *web.Request, s *subscriptions.LiveStatus, now time.Time) subscriptionStatus {
+	status := subscriptionStatus{
+		subscriptionState: newSubscriptionState(r, s.Subscription), Owner: web.NilIfEmpty(s.Status.Owner.Tag), OwnerReason: s.Status.Owner.Why, Delivered: s.Status.Progress.Processed,
+		InFlight: s.OwnerStatus.InFlight, Retrying: s.Failures.Retrying, DeadLetters: s.Failures.Dead, Workers: []workerStatus{}, Errors: []subscriptionFailure{},
 	}
-	told.State, told.Reason = summaryOf(s)
+	status.State, status.Reason = summarizeState(s)
 	if lag := s.Status.Lag; lag != nil {
-		told.Lag = lagAt(*lag, now)
+		status.Lag = lagAt(*lag, now)
 	}
-	for _, w := range s.Served.Workers {
-		told.Workers = append(told.Workers, workerStatus{w.ID, w.Strategy, w.Protocol, w.Address, w.ConnectedAt.UTC(), w.InFlight, w.Delivered, w.Waiting})
+	for _, w := range s.OwnerStatus.Workers {
+		status.Workers = append(status.Workers, workerStatus{w.ID, w.Strategy, w.Protocol, w.Address, w.ConnectedAt.UTC(), w.InFlight, w.Delivered, w.Waiting})
 	}
-	for _, e := range s.Served.Errors {
-		told.Errors = append(told.Errors, subscriptionFailure{e.At.UTC(), e.Node, e.ID, e.Message})
+	for _, e := range s.OwnerStatus.Errors {
+		status.Errors = append(status.Errors, subscriptionFailure{e.At.UTC(), e.Node, e.ID, e.Message})
 	}
 	// Include the saved error, which outlives the node that reported it.
-	if last := s.Status.Progress.LastError; last.Message != "" && !slices.ContainsFunc(told.Errors, func(e subscriptionFailure) bool { return e.Message == last.Message }) {
-		told.Errors = append(told.Errors, subscriptionFailure{At: last.At, Node: last.Node, Message: last.Message})
-		slices.SortStableFunc(told.Errors, func(a, b subscriptionFailure) int { return b.At.Compare(a.At) })
+	if last := s.Status.Progress.LastError; last.Message != "" && !slices.ContainsFunc(status.Errors, func(e subscriptionFailure) bool { return e.Message == last.Message }) {
+		status.Errors = append(status.Errors, subscriptionFailure{At: last.At, Node: last.Node, Message: last.Message})
+		slices.SortStableFunc(status.Errors, func(a, b subscriptionFailure) int { return b.At.Compare(a.At) })
 	}
-	return told
+	return status
 }
 
 // summarizeState returns a one-word state of a subscription, and the reason for that state unless
 // it is obvious.
-func summaryOf(s *subscriptions.LiveStatus) (state, reason string) {
+func summarizeState(s *subscriptions.LiveStatus) (state, reason string) {
 	owner, p := s.Status.Owner, s.Status.Progress
 	switch {
 	case s.Status.Task.Paused && p.Failing:
@@ -95,19 +95,19 @@ func summaryOf(s *subscriptions.LiveStatus) (state, reason string) {
 		return "Disabled", ""
 	case owner.Tag == "":
 		return "Stopped", owner.Why
-	case s.Unreached != nil:
-		return "Stopped", s.Unreached.Error()
-	case !s.Served.Running && p.Failing:
+	case s.OwnerErr != nil:
+		return "Stopped", s.OwnerErr.Error()
+	case !s.OwnerStatus.Running && p.Failing:
 		return "Retrying", p.LastError.Message
-	case !s.Served.Running && s.Status.State == job.Moving:
+	case !s.OwnerStatus.Running && s.Status.State == job.Moving:
 		return "Stopped", "it is moving from node " + s.Status.Task.Holder + " to node " + owner.Tag
-	case !s.Served.Running:
+	case !s.OwnerStatus.Running:
 		return "Stopped", "node " + owner.Tag + " has not started it yet"
-	case s.Served.Trouble != "":
-		return "Retrying", s.Served.Trouble
-	case len(s.Served.Workers) == 0:
+	case s.OwnerStatus.Trouble != "":
+		return "Retrying", s.OwnerStatus.Trouble
+	case len(s.OwnerStatus.Workers) == 0:
 		return "NoWorker", ""
-	case s.Served.InFlight > 0 || s.Status.Lag != nil && s.Status.Lag.Items > 0:
+	case s.OwnerStatus.InFlight > 0 || s.Status.Lag != nil && s.Status.Lag.Items > 0:
 		return "Running", ""
 	}
 	return "Idle", ""
@@ -122,7 +122,7 @@ func (h *handler) getSubscriptionConnections(r *web.Request) error {
 	}
 	list, err := h.subscriptions.Status(r.HTTP.Context(), r.DBName, ref)
 	if err == nil {
-		err = list[0].Unreached
+		err = list[0].OwnerErr
 	}
 	if err != nil {
 		return err
@@ -133,7 +133,7 @@ func (h *handler) getSubscriptionConnections(r *web.Request) error {
 		Strategy  subscription.Strategy
 	}
 	connections, mode := []connection{}, "None"
-	for _, w := range list[0].Served.Workers {
+	for _, w := range list[0].OwnerStatus.Workers {
 		if w.Waiting {
 			continue
 		}

@@ -14,13 +14,13 @@ import (
 
 // subscriptionTransfer exports and imports subscriptions with the permissions of a request's
 // caller. It implements transfer.Subscriptions.
-type transferredSubscriptions struct {
+type subscriptionTransfer struct {
 	service *subscriptions.Service
 	request *web.Request
 }
 
 // All yields the JSON form of each subscription of the database.
-func (t transferredSubscriptions) All(ctx context.Context) iter.Seq2[[]byte, error] {
+func (t subscriptionTransfer) All(ctx context.Context) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		list, err := t.service.Find(ctx, t.request.DBName, taskconfig.Ref{})
 		if err != nil {
@@ -28,7 +28,7 @@ func (t transferredSubscriptions) All(ctx context.Context) iter.Seq2[[]byte, err
 			return
 		}
 		for _, s := range list {
-			if !yield(json.Marshal(stateOf(t.request, s))) {
+			if !yield(json.Marshal(newSubscriptionState(t.request, s))) {
 				return
 			}
 		}
@@ -37,17 +37,17 @@ func (t transferredSubscriptions) All(ctx context.Context) iter.Seq2[[]byte, err
 
 // Put imports one subscription. An existing subscription gets the new definition and keeps its
 // position. The preferred node is ignored, because it refers to another cluster.
-func (t transferredSubscriptions) Put(ctx context.Context, item jsondoc.Value) (notes []string, err error) {
+func (t subscriptionTransfer) Put(ctx context.Context, item jsondoc.Value) (notes []string, err error) {
 	var name, from string
 	var disabled bool
-	m := givenMembers{object: item}
-	m.text("SubscriptionName", &name)
-	m.text("ChangeVectorForNextBatchStartingPoint", &from)
-	m.flag("Disabled", &disabled)
-	if m.err != nil {
-		return nil, m.err
+	props := propertyReader{object: item}
+	props.readString("SubscriptionName", &name)
+	props.readString("ChangeVectorForNextBatchStartingPoint", &from)
+	props.readBool("Disabled", &disabled)
+	if props.err != nil {
+		return nil, props.err
 	}
-	def, err := defineSubscription(item, state.Subscription{})
+	def, err := mergeSubscription(item, state.Subscription{})
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (t transferredSubscriptions) Put(ctx context.Context, item jsondoc.Value) (
 	c := subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Disabled: &disabled}
 	c.Define = func(old state.Subscription) (state.Subscription, error) {
 		def.ID, def.Etag, def.Name = old.ID, old.Etag, old.Name
-		return def, mayChange(t.request, old, def)
+		return def, checkWebhookPermission(t.request, old, def)
 	}
 	if _, err = t.service.Update(ctx, "", t.request.DBName, c, false); web.IsError[*state.SubscriptionMissingError](err) {
 		if subscriptions.HasWritesOf(t.request.DB, from) {

@@ -24,19 +24,19 @@ func (h *handler) putSubscription(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	var done subscriptions.Result
+	var changed subscriptions.Result
 	if c.ID = ref.ID; c.ID != 0 {
-		done, err = h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c, true)
+		changed, err = h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c, true)
 	} else {
-		done, err = h.subscriptions.Create(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c)
+		changed, err = h.subscriptions.Create(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c)
 	}
 	if err != nil {
 		return err
 	}
-	if done.Modified {
+	if changed.Modified {
 		r.Status = http.StatusCreated
 	}
-	return changedSubscription(r, done)
+	return writeChangedSubscription(r, changed)
 }
 
 func (h *handler) updateSubscription(r *web.Request) error {
@@ -51,15 +51,15 @@ func (h *handler) updateSubscription(r *web.Request) error {
 	if c.Ref == (taskconfig.Ref{}) {
 		return &web.InvalidError{What: "property Name", Want: "the name of a subscription, or its ID in the property Id"}
 	}
-	done, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c, createNew)
+	changed, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c, createNew)
 	if err != nil {
 		return err
 	}
-	if !done.Modified {
+	if !changed.Modified {
 		r.Status = http.StatusNotModified
 		return nil
 	}
-	return changedSubscription(r, done)
+	return writeChangedSubscription(r, changed)
 }
 
 func readSubscriptionChange(r *web.Request) (subscriptions.Change, jsondoc.Value, error) {
@@ -67,16 +67,16 @@ func readSubscriptionChange(r *web.Request) (subscriptions.Change, jsondoc.Value
 	if err != nil {
 		return subscriptions.Change{}, body, err
 	}
-	c, err := subscriptionChange(r, body)
+	c, err := parseSubscriptionChange(r, body)
 	return c, body, err
 }
 
-func changedSubscription(r *web.Request, done subscriptions.Result) error {
+func writeChangedSubscription(r *web.Request, changed subscriptions.Result) error {
 	return r.JSON(struct {
 		Name             string
 		SubscriptionID   uint64 `json:"SubscriptionId"`
 		RaftCommandIndex uint64
-	}{done.Name, done.ID, done.Index})
+	}{changed.Name, changed.ID, changed.Index})
 }
 
 // deleteSubscription deletes a subscription. It succeeds even if the subscription does not exist,
@@ -86,7 +86,7 @@ func (h *handler) deleteSubscription(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	_, err = h.subscriptions.Delete(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ref, func(def state.Subscription) error { return mayChange(r, def) })
+	_, err = h.subscriptions.Delete(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ref, func(def state.Subscription) error { return checkWebhookPermission(r, def) })
 	if err != nil && !web.IsError[*state.SubscriptionMissingError](err) {
 		return err
 	}
@@ -123,7 +123,7 @@ func (h *handler) getSubscriptionState(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	return r.JSON(stateOf(r, list[0]))
+	return r.JSON(newSubscriptionState(r, list[0]))
 }
 
 // getSubscriptions lists subscriptions, sorted by name.
@@ -146,7 +146,7 @@ func (h *handler) getSubscriptions(r *web.Request) error {
 	list = list[min(start, len(list)):]
 	results := make([]subscriptionState, min(size, len(list)))
 	for i := range results {
-		results[i] = stateOf(r, list[i])
+		results[i] = newSubscriptionState(r, list[i])
 	}
 	return r.JSON(struct{ Results []subscriptionState }{results})
 }
@@ -154,7 +154,7 @@ func (h *handler) getSubscriptions(r *web.Request) error {
 func (h *handler) subscriptionsWithWorkers(ctx context.Context, database string, ref taskconfig.Ref) (list []subscriptions.Subscription, err error) {
 	all, err := h.subscriptions.Status(ctx, database, ref)
 	for _, s := range all {
-		if len(s.Served.Workers) > 0 {
+		if len(s.OwnerStatus.Workers) > 0 {
 			list = append(list, s.Subscription)
 		}
 	}
@@ -174,8 +174,8 @@ func (h *handler) dropSubscriptionWorkers(r *web.Request) error {
 }
 
 // dryRunSubscription returns the items that a subscription would deliver. It changes no position.
-func (h *handler) trySubscription(r *web.Request) error {
-	size, err := r.IntParam("pageSize", trialItemsDefault)
+func (h *handler) dryRunSubscription(r *web.Request) error {
+	size, err := r.IntParam("pageSize", dryRunItemsDefault)
 	if err != nil {
 		return err
 	}
@@ -183,9 +183,9 @@ func (h *handler) trySubscription(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	def, defErr := defineSubscription(body, state.Subscription{})
+	def, defErr := mergeSubscription(body, state.Subscription{})
 	from, fromErr := web.StringField(body, "ChangeVector")
-	ids, idsErr := trialIDs(body)
+	ids, idsErr := readDryRunIDs(body)
 	if err := cmp.Or(defErr, fromErr, idsErr, def.Check()); err != nil {
 		return err
 	}
@@ -193,15 +193,15 @@ func (h *handler) trySubscription(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	trial, err := hub.Try(r.HTTP.Context(), def.Query, def.SubscriptionOptions, from, ids, min(size, trialItemsMax))
+	result, err := hub.Try(r.HTTP.Context(), def.Query, def.SubscriptionOptions, from, ids, min(size, dryRunItemsMax))
 	if err != nil {
 		return err
 	}
-	subscriptionTrial(r, trial)
+	writeSubscriptionDryRun(r, result)
 	return nil
 }
 
-func trialIDs(body jsondoc.Value) (ids []string, err error) {
+func readDryRunIDs(body jsondoc.Value) (ids []string, err error) {
 	list, ok := body.Field("Ids")
 	if !ok || list.IsNull() {
 		return nil, nil
@@ -210,15 +210,15 @@ func trialIDs(body jsondoc.Value) (ids []string, err error) {
 		return nil, err
 	}
 	for id := range list.Items() {
-		if id.Kind() != jsondoc.String || len(ids) == trialItemsMax {
-			return nil, web.FieldError("Ids", list, "an array of at most "+strconv.Itoa(trialItemsMax)+" document IDs")
+		if id.Kind() != jsondoc.String || len(ids) == dryRunItemsMax {
+			return nil, web.FieldError("Ids", list, "an array of at most "+strconv.Itoa(dryRunItemsMax)+" document IDs")
 		}
 		ids = append(ids, id.Str())
 	}
 	return ids, nil
 }
 
-func subscriptionTrial(r *web.Request, t *subscription.Trial) {
+func writeSubscriptionDryRun(r *web.Request, t *subscription.DryRun) {
 	r.Str(`{"Results":[`)
 	for i, item := range t.Items {
 		if i > 0 {

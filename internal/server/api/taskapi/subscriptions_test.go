@@ -20,20 +20,20 @@ func subscriptionState(n *apitest.Node, name string) apitest.Response {
 func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	refused := func(body, class, part string) {
+	wantRejected := func(body, class, part string) {
 		t.Helper()
 		n.Want(http.StatusBadRequest, "PUT", apitest.SubscriptionsPath, body).WantError(t, class, part)
 	}
-	refused(`{"Name":"a"}`, "BadRequestException", "Query: is empty")
-	refused(`{"Query":"from Orders order by Total"}`, "SubscriptionException", "order by")
-	refused(`{"Query":"from Orders","ChangeVector":"yesterday"}`, "SubscriptionException", "yesterday")
-	refused(`{"Query":"from Orders","MentorNode":"Z"}`, "BadRequestException", `no replica on node "Z"`)
-	refused(`{"Query":"from Orders","PinToMentorNode":true}`, "BadRequestException", "needs a MentorNode")
-	refused(`{"Query":"from Orders","VisibilityTimeout":30}`, "BadRequestException", "a time span such as")
-	refused(`{"Query":"from Orders","RetryAfter":"-00:00:01"}`, "BadRequestException", "a time span such as")
-	refused(`{"Query":"from Orders","Retries":1001}`, "BadRequestException", "between 0 and 1000")
-	refused(`{"Query":"from Orders","Webhook":{"Address":"http://127.0.0.1:1"}}`, "BadRequestException", "Webhook.Url: is empty")
-	refused(`{"Query":"from Orders","Webhook":{"Url":"ftp://127.0.0.1"}}`, "BadRequestException", "not an http or https URL")
+	wantRejected(`{"Name":"a"}`, "BadRequestException", "Query: is empty")
+	wantRejected(`{"Query":"from Orders order by Total"}`, "SubscriptionException", "order by")
+	wantRejected(`{"Query":"from Orders","ChangeVector":"yesterday"}`, "SubscriptionException", "yesterday")
+	wantRejected(`{"Query":"from Orders","MentorNode":"Z"}`, "BadRequestException", `no replica on node "Z"`)
+	wantRejected(`{"Query":"from Orders","PinToMentorNode":true}`, "BadRequestException", "needs a MentorNode")
+	wantRejected(`{"Query":"from Orders","VisibilityTimeout":30}`, "BadRequestException", "a time span such as")
+	wantRejected(`{"Query":"from Orders","RetryAfter":"-00:00:01"}`, "BadRequestException", "a time span such as")
+	wantRejected(`{"Query":"from Orders","Retries":1001}`, "BadRequestException", "between 0 and 1000")
+	wantRejected(`{"Query":"from Orders","Webhook":{"Address":"http://127.0.0.1:1"}}`, "BadRequestException", "Webhook.Url: is empty")
+	wantRejected(`{"Query":"from Orders","Webhook":{"Url":"ftp://127.0.0.1"}}`, "BadRequestException", "not an http or https URL")
 	if got := n.Server.Cluster().State().ClusterVersion(); got != state.FirstVersion {
 		t.Errorf("rejected requests raised the cluster version to %d", got)
 	}
@@ -42,22 +42,22 @@ func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 	body := fmt.Sprintf(`{"Name":%q,"Query":"from  Orders\r\nwhere Total > 1","Retries":3,"VisibilityTimeout":"00:00:00.1","RetryAfterMax":"1.02:03:04"}`, name)
 	id := n.Want(http.StatusCreated, "PUT", apitest.SubscriptionsPath, body).Get(t, "SubscriptionId")
 	n.Want(http.StatusOK, "PUT", apitest.SubscriptionsPath, body).WantField(t, id, "SubscriptionId")
-	refused(fmt.Sprintf(`{"Name":%q,"Query":"from Users"}`, strings.ToUpper(name)), "SubscriptionException", "already exists")
+	wantRejected(fmt.Sprintf(`{"Name":%q,"Query":"from Users"}`, strings.ToUpper(name)), "SubscriptionException", "already exists")
 	got := subscriptionState(n, strings.ToLower(name))
-	for member, want := range map[string]any{
+	for property, want := range map[string]any{
 		"SubscriptionName": name, "SubscriptionId": id, "Query": "from  Orders\r\nwhere Total > 1", "ChangeVectorForNextBatchStartingPoint": nil, "NodeTag": "A", "Disabled": false,
 		"LastBatchAckTime": nil, "Retries": 3.0, "VisibilityTimeout": "00:00:00.1000000", "RetryAfter": nil, "RetryAfterMax": "1.02:03:04", "Webhook": nil,
 	} {
-		got.WantField(t, want, member)
+		got.WantField(t, want, property)
 	}
 	unnamed := n.Want(http.StatusCreated, "PUT", apitest.SubscriptionsPath, `{"Name":null,"Query":"from Users"}`)
 	unnamed.WantField(t, fmt.Sprint(unnamed.Get(t, "SubscriptionId")), "Name")
 
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db1", `{}`, "ETag", n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").RecordETag(t))
 	n.Want(http.StatusOK, "GET", apitest.SubscriptionsPath+"?start=1&pageSize=1", "").WantField(t, name, "Results", 0, "SubscriptionName")
-	for _, none := range []string{"start=3", "pageSize=0", "name=other", "running=true"} {
-		if a := n.Want(http.StatusOK, "GET", apitest.SubscriptionsPath+"?"+none, ""); a.Body != `{"Results":[]}` {
-			t.Errorf("%s: %s", none, a.Body)
+	for _, query := range []string{"start=3", "pageSize=0", "name=other", "running=true"} {
+		if a := n.Want(http.StatusOK, "GET", apitest.SubscriptionsPath+"?"+query, ""); a.Body != `{"Results":[]}` {
+			t.Errorf("%s: %s", query, a.Body)
 		}
 	}
 	for range 2 {
@@ -88,8 +88,8 @@ func TestSubscriptions_AreUpdated(t *testing.T) {
 
 	update(http.StatusOK, `{"Id":%v,"Name":"b","Retries":2,"MentorNode":"a","PinToMentorNode":true}`, id).WantField(t, "b", "Name")
 	got := subscriptionState(n, "b")
-	for member, want := range map[string]any{"SubscriptionId": id, "Query": "from Orders", "Deletes": true, "Retries": 2.0, "MentorNode": "A", "PinToMentorNode": true} {
-		got.WantField(t, want, member)
+	for property, want := range map[string]any{"SubscriptionId": id, "Query": "from Orders", "Deletes": true, "Retries": 2.0, "MentorNode": "A", "PinToMentorNode": true} {
+		got.WantField(t, want, property)
 	}
 	wantLag("b", 1)
 	update(http.StatusOK, `{"Name":"b","ChangeVector":"","MentorNode":""}`)
@@ -108,22 +108,22 @@ func TestSubscriptions_AreUpdated(t *testing.T) {
 }
 
 // Concurrent updates of different options all take effect.
-func TestSubscriptions_LoseNoUpdate(t *testing.T) {
+func TestSubscriptions_ConcurrentUpdatesAreNotLost(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	var updates sync.WaitGroup
 	want := map[string]any{"Deletes": true, "Delayed": true, "Retries": 4.0, "OrderBy": "Key"}
-	for member, value := range want {
+	for property, value := range want {
 		updates.Go(func() {
-			body := fmt.Sprintf(`{"Name":"a","Query":"from Orders","CreateNew":true,%q:%#v}`, member, value)
+			body := fmt.Sprintf(`{"Name":"a","Query":"from Orders","CreateNew":true,%q:%#v}`, property, value)
 			if a := n.Do("POST", apitest.SubscriptionsPath+"/update", body); a.Status != http.StatusOK {
 				t.Errorf("%s: status %d: %s", body, a.Status, a.Body)
 			}
 		})
 	}
 	updates.Wait()
-	for member, value := range want {
-		subscriptionState(n, "a").WantField(t, value, member)
+	for property, value := range want {
+		subscriptionState(n, "a").WantField(t, value, property)
 	}
 }
 

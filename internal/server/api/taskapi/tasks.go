@@ -40,46 +40,46 @@ type taskLag struct {
 
 func (h *handler) taskMetrics(d *state.Database, s job.TaskStatus) taskMetrics {
 	t, p := s.Task, s.Progress
-	told := taskMetrics{
+	m := taskMetrics{
 		Database: d.Name, Name: t.Name, Kind: t.Kind, Key: t.Key(), State: s.State, Owner: web.NilIfEmpty(s.Owner.Tag), Why: s.Owner.Why, Holder: web.NilIfEmpty(t.Holder), Term: t.Term,
-		PreferredNode: web.NilIfEmpty(t.Mentor), Pinned: t.Pinned, Paused: t.Paused, Position: web.NilIfEmpty(s.ShownPosition()), Seekable: s.Seekable, Processed: p.Processed, LastProgress: web.NilIfZero(p.At),
+		PreferredNode: web.NilIfEmpty(t.Mentor), Pinned: t.Pinned, Paused: t.Paused, Position: web.NilIfEmpty(s.DisplayPosition()), Seekable: s.Seekable, Processed: p.Processed, LastProgress: web.NilIfZero(p.At),
 	}
 	if s.Lag != nil {
-		told.Lag = &taskLag{Items: s.Lag.Items, More: s.Lag.More, Since: web.NilIfZero(s.Lag.Since)}
+		m.Lag = &taskLag{Items: s.Lag.Items, More: s.Lag.More, Since: web.NilIfZero(s.Lag.Since)}
 	}
 	if p.LastError.Message != "" {
-		told.LastError = &p.LastError
+		m.LastError = &p.LastError
 	}
 	if t.IsOngoing() {
-		told.Position = nil // set below if the task's kind can display its position
+		m.Position = nil // set below if the task's kind can display its position
 	}
 	if def, _ := d.OngoingByName(t.Name); def.Task() == t.TaskName {
 		ongoing := h.ongoing.Describe(d, def, s)
-		told.ongoingMetrics, told.Position, told.Seekable = newOngoingMetrics(ongoing), web.NilIfEmpty(ongoing.Position), ongoing.Status.Seekable
+		m.ongoingMetrics, m.Position, m.Seekable = newOngoingMetrics(ongoing), web.NilIfEmpty(ongoing.Position), ongoing.Status.Seekable
 	}
-	return told
+	return m
 }
 
 // getClusterTasks lists the tasks of all databases.
 func (h *handler) getClusterTasks(r *web.Request) error {
-	now := h.server.Cluster().State()
-	return h.listTasks(r, now, slices.Collect(now.Databases())...)
+	clusterState := h.server.Cluster().State()
+	return h.listTasks(r, clusterState, slices.Collect(clusterState.Databases())...)
 }
 
 // getTasks lists the tasks of one database.
 func (h *handler) getTasks(r *web.Request) error {
-	now := h.server.Cluster().State()
-	d, err := now.Find(r.DBName)
+	clusterState := h.server.Cluster().State()
+	d, err := clusterState.Find(r.DBName)
 	if err != nil {
 		return err
 	}
-	return h.listTasks(r, now, d)
+	return h.listTasks(r, clusterState, d)
 }
 
-func (h *handler) listTasks(r *web.Request, now *state.State, databases ...*state.Database) error {
+func (h *handler) listTasks(r *web.Request, clusterState *state.State, databases ...*state.Database) error {
 	tasks := []taskMetrics{}
 	for _, d := range databases {
-		for _, s := range h.server.Tasks(now, d) {
+		for _, s := range h.server.Tasks(clusterState, d) {
 			tasks = append(tasks, h.taskMetrics(d, s))
 		}
 	}

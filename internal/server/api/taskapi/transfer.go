@@ -48,17 +48,17 @@ func (h *handler) export(r *web.Request, options []byte) (err error) {
 	if r.Writer == nil {
 		return &web.UnsupportedError{What: "an export inside multi_get"}
 	}
-	o := transfer.ExportOptions{Now: h.now(), Subscriptions: transferredSubscriptions{h.subscriptions, r}}
+	o := transfer.ExportOptions{Now: h.now(), Subscriptions: subscriptionTransfer{h.subscriptions, r}}
 	if o.Options, err = transferOptions(r, options); err != nil {
 		return err
 	}
 	if !r.Caller.May(access.AdminDatabase, r.DBName) {
 		o.OperateOnDatabaseRecordType = slices.DeleteFunc(o.OperateOnDatabaseRecordType, func(part string) bool { return !slices.Contains(readableRecordParts, part) })
 	}
-	if o.Form, o.Delimiter, err = fileForm(r); err != nil {
+	if o.Form, o.Delimiter, err = readFileFormat(r); err != nil {
 		return err
 	}
-	if o.Form == dump.AnyForm {
+	if o.Form == dump.AnyFormat {
 		o.Form = dump.Dump
 	}
 	if o.Spreadsheet, err = render.ReadCSVOptions(r, o.Form == dump.CSV); err != nil {
@@ -71,9 +71,9 @@ func (h *handler) export(r *web.Request, options []byte) (err error) {
 		return err
 	}
 	out := &exportWriter{request: r, form: o.Form}
-	_, err = h.transfer(r, "DatabaseExport", func(ctx context.Context, report func(transfer.Report)) (transfer.Report, error) {
-		defer interrupt(ctx, r.Conn.SetDeadline, 0)()
-		result, err := transfer.Export(ctx, r.DB, h.executor.InCluster(r.DB), out, o, report)
+	_, err = h.runTransfer(r, "DatabaseExport", func(ctx context.Context, report func(transfer.Report)) (transfer.Report, error) {
+		defer interruptOnCancel(ctx, r.Conn.SetDeadline, 0)()
+		result, err := transfer.Export(ctx, r.DB, h.executor.ClusterAccess(r.DB), out, o, report)
 		if err == nil {
 			// the operation must not complete before the whole file has been sent
 			err = http.NewResponseController(r.Writer).Flush()
@@ -87,20 +87,20 @@ func (h *handler) export(r *web.Request, options []byte) (err error) {
 // still be sent instead.
 type exportWriter struct {
 	request *web.Request
-	form    dump.Form
+	form    dump.Format
 }
 
 func (e *exportWriter) Write(p []byte) (int, error) {
 	if r := e.request; !r.HeadersSent {
-		ending := "ravendbdump"
+		extension := "ravendbdump"
 		switch r.ContentType = "application/octet-stream"; e.form {
 		case dump.CSV:
-			r.ContentType, ending = "text/csv; charset=utf-8", "csv"
+			r.ContentType, extension = "text/csv; charset=utf-8", "csv"
 		case dump.Lines:
-			r.ContentType, ending = "application/x-ndjson", "jsonl"
+			r.ContentType, extension = "application/x-ndjson", "jsonl"
 		default:
 		}
-		r.SetHeader("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": r.DB.Name() + "." + ending}))
+		r.SetHeader("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": r.DB.Name() + "." + extension}))
 		r.WriteHeader(-1)
 		r.HeadersSent = true
 	}
@@ -113,7 +113,7 @@ func (h *handler) postImport(r *web.Request) error {
 	if r.Writer == nil {
 		return &web.UnsupportedError{What: "an import inside multi_get"}
 	}
-	file, options, err := importForm(r)
+	file, options, err := openImportFile(r)
 	if err != nil {
 		return err
 	}
@@ -122,8 +122,8 @@ func (h *handler) postImport(r *web.Request) error {
 		return err
 	}
 	work := func(ctx context.Context, report func(transfer.Report)) (transfer.Report, error) {
-		defer interrupt(ctx, http.NewResponseController(r.Writer).SetReadDeadline, silenceMax)()
-		return transfer.Import(ctx, r.DB, h.executor.InCluster(r.DB), file, o, report)
+		defer interruptOnCancel(ctx, http.NewResponseController(r.Writer).SetReadDeadline, canceledImportGrace)()
+		return transfer.Import(ctx, r.DB, h.executor.ClusterAccess(r.DB), file, o, report)
 	}
 	if !o.DryRun {
 		work = web.AsLoad(r.DB, work)
@@ -133,7 +133,7 @@ func (h *handler) postImport(r *web.Request) error {
 	if o.DryRun && !r.Params.Has("operationId") {
 		result, err = work(r.HTTP.Context(), func(transfer.Report) {})
 	} else {
-		result, err = h.transfer(r, "DatabaseImport", work)
+		result, err = h.runTransfer(r, "DatabaseImport", work)
 	}
 	if err != nil || o.Limit > 0 {
 		drainImport(r)
@@ -156,7 +156,7 @@ func drainImport(r *web.Request) {
 
 // openImportFile returns a reader of the file in the request, and the JSON text of the import
 // options, if any.
-func importForm(r *web.Request) (file io.Reader, options []byte, err error) {
+func openImportFile(r *web.Request) (file io.Reader, options []byte, err error) {
 	body, err := r.BodyStream()
 	if err != nil {
 		return nil, nil, err
@@ -188,26 +188,26 @@ func importForm(r *web.Request) (file io.Reader, options []byte, err error) {
 type formFile struct {
 	file io.Reader
 	form *multipart.Reader
-	end  error
+	err  error
 }
 
 func (f *formFile) Read(p []byte) (n int, err error) {
-	if f.end != nil {
-		return 0, f.end
+	if f.err != nil {
+		return 0, f.err
 	}
 	if n, err = f.file.Read(p); !errors.Is(err, io.EOF) {
 		return n, err
 	}
-	f.end = io.EOF
+	f.err = io.EOF
 	if part, err := f.form.NextRawPart(); err == nil {
-		f.end = &web.FormError{Reason: fmt.Sprintf("part %q comes after the file: send importOptions first, and each file in its own request", part.FormName())}
+		f.err = &web.FormError{Reason: fmt.Sprintf("part %q comes after the file: send importOptions first, and each file in its own request", part.FormName())}
 	}
-	return n, f.end
+	return n, f.err
 }
 
 // importOptions combines the options from the form with the URL parameters.
 func (h *handler) importOptions(r *web.Request, text []byte) (o transfer.ImportOptions, err error) {
-	o.Now, o.Subscriptions = h.now(), transferredSubscriptions{h.subscriptions, r}
+	o.Now, o.Subscriptions = h.now(), subscriptionTransfer{h.subscriptions, r}
 	if o.Options, err = transferOptions(r, text); err != nil {
 		return o, err
 	}
@@ -241,8 +241,8 @@ func transferOptions(r *web.Request, text []byte) (o dump.Options, err error) {
 }
 
 // readFileFormat reads the parameters "format" and "delimiter".
-func fileForm(r *web.Request) (form dump.Form, delimiter byte, err error) {
-	forms := map[string]dump.Form{"": dump.AnyForm, "dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "csv": dump.CSV}
+func readFileFormat(r *web.Request) (form dump.Format, delimiter byte, err error) {
+	forms := map[string]dump.Format{"": dump.AnyFormat, "dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "csv": dump.CSV}
 	name := r.Params.Get("format")
 	form, ok := forms[strings.ToLower(name)]
 	if !ok {
@@ -262,10 +262,10 @@ func fileForm(r *web.Request) (form dump.Form, delimiter byte, err error) {
 
 // readCompression reads the parameter "compression". It returns fallback if the parameter is
 // absent.
-func readCompression(r *web.Request, otherwise dump.Compression) (dump.Compression, error) {
+func readCompression(r *web.Request, fallback dump.Compression) (dump.Compression, error) {
 	switch name := r.Params.Get("compression"); strings.ToLower(name) {
 	case "":
-		return otherwise, nil
+		return fallback, nil
 	case "none":
 		return dump.Plain, nil
 	case "gzip":
@@ -279,7 +279,7 @@ func readCompression(r *web.Request, otherwise dump.Compression) (dump.Compressi
 
 // runTransfer runs work as an operation and waits for it. It uses the operation ID that the client
 // has reserved, or reserves one itself. The operation is canceled if the client disconnects.
-func (h *handler) transfer(r *web.Request, kind string, work func(context.Context, func(transfer.Report)) (transfer.Report, error)) (result any, err error) {
+func (h *handler) runTransfer(r *web.Request, kind string, work func(context.Context, func(transfer.Report)) (transfer.Report, error)) (result any, err error) {
 	operations, spec := h.server.Operations(), r.OperationSpec(kind, r.DB.Name())
 	id, err := r.Int64Param("operationId")
 	if err != nil {
@@ -289,18 +289,18 @@ func (h *handler) transfer(r *web.Request, kind string, work func(context.Contex
 		id = int64(operations.Reserve(spec.Database))
 	}
 	return operations.Run(r.HTTP.Context(), operation.ID(id), spec, func(ctx context.Context, report func(any)) (any, error) {
-		done, err := work(ctx, func(p transfer.Report) { report(p) })
+		final, err := work(ctx, func(p transfer.Report) { report(p) })
 		if err != nil {
-			report(done) // the report contains the marker from which to resume
+			report(final) // the report contains the marker from which to resume
 		}
-		return done, err
+		return final, err
 	})
 }
 
 // interruptOnCancel arranges for blocked reads or writes of the connection to fail once ctx has
 // been done for the grace period, by calling setDeadline. Calling stop undoes the arrangement.
-func interrupt(ctx context.Context, setDeadline func(time.Time) error, while time.Duration) (stop func()) {
+func interruptOnCancel(ctx context.Context, setDeadline func(time.Time) error, grace time.Duration) (stop func()) {
 	// fails only for connections without deadlines, which end on their own
-	ended := context.AfterFunc(ctx, func() { _ = setDeadline(time.Now().Add(while)) })
-	return func() { ended() }
+	unregister := context.AfterFunc(ctx, func() { _ = setDeadline(time.Now().Add(grace)) })
+	return func() { unregister() }
 }

@@ -21,7 +21,7 @@ import (
 
 // describeDatabase returns the entire content of a database, one line per item. It omits etags and
 // change vectors, which differ in a copy.
-func picture(n *apitest.Node, name string) []string {
+func describeDatabase(n *apitest.Node, name string) []string {
 	n.T.Helper()
 	db, err := n.Server.Database(n.T.Context(), name)
 	if err != nil {
@@ -79,7 +79,7 @@ func picture(n *apitest.Node, name string) []string {
 				add("revision %s current=%v %v", r.AppendJSON(nil), current, err)
 			}
 		}
-		for r, err := range store.Deleted(tx, 1<<60) {
+		for r, err := range store.DeletedDocuments(tx, 1<<60) {
 			r.ChangeVector = ""
 			add("deleted %s %v", r.AppendJSON(nil), err)
 		}
@@ -110,7 +110,7 @@ func picture(n *apitest.Node, name string) []string {
 }
 
 // fillDatabase adds items of every type to db1.
-func fill(n *apitest.Node) {
+func fillDatabase(n *apitest.Node) {
 	n.T.Helper()
 	const db = "/databases/db1"
 	put := func(id, text string) { n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, text) }
@@ -151,7 +151,7 @@ func fill(n *apitest.Node) {
 		{"Name":"Users/Count","Maps":["map('Users', u => ({ Name: u.Name, Count: 1 }))"],"Reduce":"groupBy(x => x.Name).aggregate(g => ({ Name: g.key, Count: g.values.length }))"}]}`)
 }
 
-func newDatabase(n *apitest.Node, name string) {
+func createDatabase(n *apitest.Node, name string) {
 	n.T.Helper()
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name="+name+"&replicationFactor=1", `{"DatabaseName":"`+name+`"}`)
 }
@@ -159,12 +159,12 @@ func newDatabase(n *apitest.Node, name string) {
 func TestTransfer_CopiesEverything(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	fill(n)
-	newDatabase(n, "db2")
+	fillDatabase(n)
+	createDatabase(n, "db2")
 	file := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", "")
 	done := n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import", file.Body)
-	want := picture(n, "db1")
-	if diff := cmp.Diff(want, picture(n, "db2")); diff != "" {
+	want := describeDatabase(n, "db1")
+	if diff := cmp.Diff(want, describeDatabase(n, "db2")); diff != "" {
 		t.Errorf("the copy differs (-want +got):\n%s\nreport: %s", diff, done.Body)
 	}
 	done.WantField(t, 0.0, "ProblemCount")
@@ -172,10 +172,10 @@ func TestTransfer_CopiesEverything(t *testing.T) {
 	done.WantField(t, 2.0, "Items", "Conflicts", "WrittenCount")
 
 	// Importing the same file again changes nothing, whether from the start or from the marker.
-	mark, _ := done.Get(t, "Mark").(string)
-	for _, from := range []string{"", mark} {
+	marker, _ := done.Get(t, "Mark").(string)
+	for _, from := range []string{"", marker} {
 		n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import?resume="+from, file.Body)
-		if diff := cmp.Diff(want, picture(n, "db2")); diff != "" {
+		if diff := cmp.Diff(want, describeDatabase(n, "db2")); diff != "" {
 			t.Errorf("the copy differs after an import from %q (-want +got):\n%s", from, diff)
 		}
 	}
@@ -184,7 +184,7 @@ func TestTransfer_CopiesEverything(t *testing.T) {
 	}
 }
 
-func TestExport_TakesItsOptionsFromTheURL(t *testing.T) {
+func TestExport_ReadsOptionsFromURL(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
 	a := n.Want(http.StatusOK, "GET", "/databases/db1/smuggler/export?format=lines&collections=Shops&options="+
@@ -204,33 +204,33 @@ func TestExport_TakesItsOptionsFromTheURL(t *testing.T) {
 func TestTransfer_SurvivesBrokenFiles(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	fillLittle(n)
+	fillMinimal(n)
 	file := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", "").Body
-	newDatabase(n, "db2")
+	createDatabase(n, "db2")
 	step := 1
 	if testing.Short() {
 		step = 13
 	}
 	for i := 0; i < len(file); i += step {
-		cut := n.Do("POST", "/databases/db2/smuggler/import", file[:i])
-		if cut.Status != http.StatusBadRequest && !(cut.Status == http.StatusOK && strings.TrimSpace(file[i:]) == "") {
-			t.Fatalf("cut at byte %d: status %d: %s", i, cut.Status, cut.Body)
+		truncated := n.Do("POST", "/databases/db2/smuggler/import", file[:i])
+		if truncated.Status != http.StatusBadRequest && !(truncated.Status == http.StatusOK && strings.TrimSpace(file[i:]) == "") {
+			t.Fatalf("cut at byte %d: status %d: %s", i, truncated.Status, truncated.Body)
 		}
-		bad := n.Do("POST", "/databases/db2/smuggler/import?maxErrors=9", file[:i]+string(rune(file[i]^1))+file[i+1:])
-		if bad.Status != http.StatusOK && bad.Status != http.StatusBadRequest && bad.Status != http.StatusRequestEntityTooLarge {
-			t.Fatalf("corrupted byte %d: status %d: %s", i, bad.Status, bad.Body)
+		corrupted := n.Do("POST", "/databases/db2/smuggler/import?maxErrors=9", file[:i]+string(rune(file[i]^1))+file[i+1:])
+		if corrupted.Status != http.StatusOK && corrupted.Status != http.StatusBadRequest && corrupted.Status != http.StatusRequestEntityTooLarge {
+			t.Fatalf("corrupted byte %d: status %d: %s", i, corrupted.Status, corrupted.Body)
 		}
 	}
-	picture(n, "db2") // checks the store's consistency
-	newDatabase(n, "db3")
+	describeDatabase(n, "db2") // checks the store's consistency
+	createDatabase(n, "db3")
 	n.Want(http.StatusOK, "POST", "/databases/db3/smuggler/import", file)
-	if diff := cmp.Diff(picture(n, "db1"), picture(n, "db3")); diff != "" {
+	if diff := cmp.Diff(describeDatabase(n, "db1"), describeDatabase(n, "db3")); diff != "" {
 		t.Errorf("importing the intact file gives a different database:\n%s", diff)
 	}
 }
 
 // fillMinimal adds one item of each type to db1, so that its export is short.
-func fillLittle(n *apitest.Node) {
+func fillMinimal(n *apitest.Node) {
 	n.T.Helper()
 	n.Want(http.StatusOK, "POST", "/databases/db1/admin/revisions/config", `{"Default":{}}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
@@ -244,33 +244,33 @@ func fillLittle(n *apitest.Node) {
 
 // The import is made to fail at each item in turn and is resumed from its marker. The final
 // database equals the original.
-func TestTransfer_GoesOnWhereItStopped(t *testing.T) {
+func TestTransfer_ResumesWhereItStopped(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.Start(t)
-	fill(n)
+	fillDatabase(n)
 	file := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", "").Body
-	newDatabase(n, "db2")
-	lines, mark, stops := strings.SplitAfter(file, "\n"), "", 0
+	createDatabase(n, "db2")
+	lines, marker, stops := strings.SplitAfter(file, "\n"), "", 0
 	for i, line := range lines {
 		if !strings.HasPrefix(line, "{") || i == 0 {
 			continue
 		}
 		broken := strings.Join(lines[:i], "") + "{,}" + strings.Repeat(" ", len(line)-4) + "\n" + strings.Join(lines[i+1:], "")
-		a := n.Want(http.StatusBadRequest, "POST", "/databases/db2/smuggler/import?resume="+mark, broken)
+		a := n.Want(http.StatusBadRequest, "POST", "/databases/db2/smuggler/import?resume="+marker, broken)
 		a.WantField(t, 1.0, "Import", "ProblemCount")
 		a.WantField(t, float64(i+1), "Import", "Problems", 0, "Line")
-		mark, _ = a.Get(t, "Import", "Mark").(string)
+		marker, _ = a.Get(t, "Import", "Mark").(string)
 		stops++
 	}
-	n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import?resume="+mark, file)
-	if diff := cmp.Diff(picture(n, "db1"), picture(n, "db2")); diff != "" || stops < 20 {
+	n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import?resume="+marker, file)
+	if diff := cmp.Diff(describeDatabase(n, "db1"), describeDatabase(n, "db2")); diff != "" || stops < 20 {
 		t.Errorf("%d stops, and the copy differs (-want +got):\n%s", stops, diff)
 	}
 	n.Want(http.StatusBadRequest, "POST", "/databases/db2/smuggler/import?resume=3:77", file).WantError(t, "BadRequestException", "does not match this file")
 }
 
-func TestTransfer_RefusesWhatMakesNoSense(t *testing.T) {
+func TestTransfer_RejectsInvalidInput(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(status int, part, path, body string, headers ...string) {
@@ -314,7 +314,7 @@ func TestTransfer_RefusesWhatMakesNoSense(t *testing.T) {
 
 // The database record is in the format that other servers export. Analyzers and sorters that can
 // run here are added to the existing ones, and the report names the rest.
-func TestTransfer_TakesAnalyzersAndSorters(t *testing.T) {
+func TestTransfer_ImportsAnalyzersAndSorters(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const file = `{"BuildVersion":54200,"DatabaseRecord":{"DatabaseName":"other","LockMode":"Unlock","RavenEtls":[],"SqlConnectionStrings":{"x":{}},
@@ -364,7 +364,7 @@ func TestTransfer_TakesAnalyzersAndSorters(t *testing.T) {
 
 // A client that is still sending when its import is canceled can finish sending, and then receives
 // the reason.
-func TestImport_AnswersWhoSendsOnWhenItIsKilled(t *testing.T) {
+func TestImport_CancelRespondsToClientStillSending(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	c, id := n.Dial(t), n.NextOperationID()
@@ -385,7 +385,7 @@ func TestImport_AnswersWhoSendsOnWhenItIsKilled(t *testing.T) {
 
 // If the file lacks the content of an attachment, as files from salvage do, the document is
 // imported without the attachment and the report has a note.
-func TestTransfer_LeavesOutWhatDidNotCome(t *testing.T) {
+func TestTransfer_SkipsAttachmentsWithoutContent(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const hash = "LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ="
@@ -404,10 +404,10 @@ func TestTransfer_LeavesOutWhatDidNotCome(t *testing.T) {
 
 // TestTransfer_IncludesDeletedRanges checks that deleted time series ranges are transferred before
 // the entries, so that entries written after the deletion survive.
-func TestTransfer_TellsOfDeletedRanges(t *testing.T) {
+func TestTransfer_IncludesDeletedRanges(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	newDatabase(n, "db2")
+	createDatabase(n, "db2")
 	entry := func(minute int) string {
 		return fmt.Sprintf(`{"Timestamp":"2024-01-01T00:%02d:00.0000000Z","Values":[%d]}`, minute, minute)
 	}
@@ -424,7 +424,7 @@ func TestTransfer_TellsOfDeletedRanges(t *testing.T) {
 	}
 	n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import?"+kinds, file).WantField(t, 0.0, "ProblemCount")
 	entries := func(db string) (lines []string) {
-		for _, line := range picture(n, db) {
+		for _, line := range describeDatabase(n, db) {
 			if strings.HasPrefix(line, "entry") {
 				lines = append(lines, line)
 			}
@@ -434,7 +434,7 @@ func TestTransfer_TellsOfDeletedRanges(t *testing.T) {
 	if diff := cmp.Diff(entries("db1"), entries("db2")); diff != "" || len(entries("db1")) != 2 {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	newDatabase(n, "db3") // a database with nothing to delete
+	createDatabase(n, "db3") // a database with nothing to delete
 	n.Want(http.StatusOK, "POST", "/databases/db3/smuggler/import?"+kinds, file).WantField(t, 0.0, "ProblemCount")
 	n.Want(http.StatusBadRequest, "POST", "/databases/db3/smuggler/import?"+kinds, `{"BuildVersion":1,"TimeSeriesDeletedRanges":[{"Id":"a","Name":"x"}]}`).WantError(t, "BadRequestException", "From and To")
 }

@@ -28,31 +28,31 @@ func (h *handler) streamSubscription(r *web.Request) error {
 	if _, err := r.ReadBody(); err != nil {
 		return err
 	}
-	return h.atOwner(r, func(ctx context.Context, hub *subscription.Hub, name string) error {
+	return h.withHubUntilShutdown(r, func(ctx context.Context, hub *subscription.Hub, name string) error {
 		w, err := hub.Connect(ctx, name, options)
 		if err != nil {
 			return err
 		}
-		s := workerStream{r: r, worker: w, explicit: explicit, control: http.NewResponseController(r.Writer), writing: make(chan struct{}, 1)}
+		s := workerStream{r: r, worker: w, explicitAck: explicit, control: http.NewResponseController(r.Writer), writeLock: make(chan struct{}, 1)}
 		s.conn, _ = ctx.Value(web.ConnKey{}).(net.Conn)
-		h.lastLine(r, h.withOwner(r, s.run(ctx)))
+		h.writeCloseLine(r, h.redirectToOwner(r, s.run(ctx)))
 		return nil
 	})
 }
 
 // workerStream sends the batches of one worker as JSON Lines.
 type workerStream struct {
-	r         *web.Request
-	worker    *subscription.Worker
-	explicit  bool // if false, a batch is acknowledged as soon as it is written
-	control   *http.ResponseController
-	conn      net.Conn // may be nil
-	lastBatch string
+	r           *web.Request
+	worker      *subscription.Worker
+	explicitAck bool // if false, a batch is acknowledged as soon as it is written
+	control     *http.ResponseController
+	conn        net.Conn // may be nil
+	lastBatch   string
 
 	// writeLock holds an element while lines are being written, so that a heartbeat cannot land in
 	// the middle of one. It is a channel rather than a mutex because a write may block for a long
 	// time.
-	writing chan struct{}
+	writeLock chan struct{}
 }
 
 // run delivers batches until the stream ends, and returns the reason. It closes the worker before
@@ -65,20 +65,20 @@ func (s *workerStream) run(ctx context.Context) error {
 	s.r.SetHeader("X-Accel-Buffering", "no")
 	s.r.BeginStream(-1)
 
-	ctx, end := context.WithCancelCause(ctx)
-	var watching, beating sync.WaitGroup
-	written := make(chan struct{})
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watchGroup, heartbeatGroup sync.WaitGroup
+	writesDone := make(chan struct{})
 	defer func() {
-		end(nil)
-		beating.Wait()
-		close(written)
-		watching.Wait()
+		cancel(nil)
+		heartbeatGroup.Wait()
+		close(writesDone)
+		watchGroup.Wait()
 	}()
-	watching.Go(func() { s.watch(ctx, end, written) })
+	watchGroup.Go(func() { s.watch(ctx, cancel, writesDone) })
 	err := s.heartbeat()
-	beating.Go(func() { s.beat(ctx, end) })
+	heartbeatGroup.Go(func() { s.sendHeartbeats(ctx, cancel) })
 	for err == nil {
-		err = s.step(ctx)
+		err = s.deliverBatch(ctx)
 	}
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
@@ -89,13 +89,13 @@ func (s *workerStream) run(ctx context.Context) error {
 	return err
 }
 
-func (s *workerStream) step(ctx context.Context) error {
+func (s *workerStream) deliverBatch(ctx context.Context) error {
 	batch, err := s.worker.Next(ctx) // waits until the previous batch is acknowledged
 	if err != nil {
 		return err
 	}
 	s.lastBatch = batch.ID
-	if err := s.send(batch); err != nil || s.explicit {
+	if err := s.send(batch); err != nil || s.explicitAck {
 		return err
 	}
 	if web.PeerClosed(s.conn) { // the first write to a closed connection still succeeds
@@ -111,8 +111,8 @@ var errWorkerGone = errors.New("the worker's connection is lost")
 
 // send writes a batch, in several writes if it is large, and flushes once at the end.
 func (s *workerStream) send(batch *subscription.Batch) error {
-	s.writing <- struct{}{}
-	defer func() { <-s.writing }()
+	s.writeLock <- struct{}{}
+	defer func() { <-s.writeLock }()
 	r := s.r
 	r.Str(`{"Batch":`)
 	r.Quote(batch.ID)
@@ -142,9 +142,9 @@ func (s *workerStream) send(batch *subscription.Batch) error {
 
 // writeLine appends a line with an object of one property, unless value is nil. prefix opens the
 // object and names the property.
-func writeLine(r *web.Response, begin string, value []byte) {
+func writeLine(r *web.Response, prefix string, value []byte) {
 	if value != nil {
-		r.Str(begin)
+		r.Str(prefix)
 		r.Raw(value)
 		r.Str("}\n")
 	}
@@ -171,8 +171,8 @@ func (s *workerStream) flush() error {
 }
 
 func (s *workerStream) heartbeat() error {
-	s.writing <- struct{}{}
-	defer func() { <-s.writing }()
+	s.writeLock <- struct{}{}
+	defer func() { <-s.writeLock }()
 	s.r.Str("\n")
 	return s.flush()
 }
@@ -180,8 +180,8 @@ func (s *workerStream) heartbeat() error {
 // sendHeartbeats writes an empty line every heartbeatInterval. The lines show the worker that the
 // node is alive. They also reveal a host that has disappeared, because it leaves them
 // unacknowledged.
-func (s *workerStream) beat(ctx context.Context, end context.CancelCauseFunc) {
-	ticker := time.NewTicker(heartbeatEvery)
+func (s *workerStream) sendHeartbeats(ctx context.Context, cancel context.CancelCauseFunc) {
+	ticker := time.NewTicker(heartbeatInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -189,7 +189,7 @@ func (s *workerStream) beat(ctx context.Context, end context.CancelCauseFunc) {
 			return
 		case <-ticker.C:
 			if err := s.heartbeat(); err != nil {
-				end(err)
+				cancel(err)
 			}
 		}
 	}
@@ -198,24 +198,24 @@ func (s *workerStream) beat(ctx context.Context, end context.CancelCauseFunc) {
 // watch ends the stream if the worker's host stops responding. After the stream has ended for
 // another reason, watch interrupts any blocked write, unless writesDone is closed within
 // streamCloseTimeout. It never writes itself, because a write may block.
-func (s *workerStream) watch(ctx context.Context, end context.CancelCauseFunc, written <-chan struct{}) {
-	ticker := time.NewTicker(heartbeatEvery / 2)
+func (s *workerStream) watch(ctx context.Context, cancel context.CancelCauseFunc, writesDone <-chan struct{}) {
+	ticker := time.NewTicker(heartbeatInterval / 2)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ticker.C:
-			if !silence.Is(s.conn) {
+			if !silence.Detect(s.conn) {
 				continue
 			}
-			end(errWorkerGone)
+			cancel(errWorkerGone)
 			s.r.Interrupt()
 			return
 		case <-ctx.Done():
 		case <-s.worker.Done():
 		}
 		select {
-		case <-written:
-		case <-time.After(lastLineWait):
+		case <-writesDone:
+		case <-time.After(streamCloseTimeout):
 			s.r.Interrupt()
 		}
 		return
@@ -224,23 +224,23 @@ func (s *workerStream) watch(ctx context.Context, end context.CancelCauseFunc, w
 
 // writeCloseLine appends a final line with the reason why the stream ended, unless the worker has
 // already disconnected.
-func (h *handler) lastLine(r *web.Request, why error) {
-	if errors.Is(why, errWorkerGone) || r.HTTP.Context().Err() != nil {
+func (h *handler) writeCloseLine(r *web.Request, reason error) {
+	if errors.Is(reason, errWorkerGone) || r.HTTP.Context().Err() != nil {
 		return
 	}
 	// fails only for writers without deadlines, which never block
-	_ = r.Conn.SetDeadline(time.Now().Add(lastLineWait))
-	closed, isClosed := errors.AsType[*subscription.ClosedError](why)
+	_ = r.Conn.SetDeadline(time.Now().Add(streamCloseTimeout))
+	closed, isClosed := errors.AsType[*subscription.ClosedError](reason)
 	r.Str(`{"Closed":`)
-	r.Quote(why.Error())
+	r.Quote(reason.Error())
 	r.Str(`,"Type":`)
-	r.Quote(h.env.Dispatcher.StatusFor(why).Type)
-	if moved, ok := errors.AsType[*RedirectError](why); ok {
+	r.Quote(h.env.Dispatcher.StatusFor(reason).Type)
+	if redirect, ok := errors.AsType[*RedirectError](reason); ok {
 		r.Str(`,"Url":`)
-		r.Quote(moved.node)
+		r.Quote(redirect.nodeURL)
 	}
 	r.Str(`,"CanReconnect":`)
-	r.Bool(!web.IsError[*subscription.MissingError](why) && !web.IsError[*subscription.InUseError](why) && !web.IsError[*subscription.InvalidError](why) && (!isClosed || closed.CanReconnect))
+	r.Bool(!web.IsError[*subscription.MissingError](reason) && !web.IsError[*subscription.InUseError](reason) && !web.IsError[*subscription.InvalidError](reason) && (!isClosed || closed.CanReconnect))
 	if isClosed && closed.NoDocsLeft {
 		r.Str(`,"NoDocsLeft":true`)
 	}

@@ -32,14 +32,14 @@ func (h *handler) nextBatch(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	last := r.Params.Get("ack")
-	if last == "" && len(failed) > 0 {
+	previous := r.Params.Get("ack")
+	if previous == "" && len(failed) > 0 {
 		return &web.InvalidError{What: "parameter ack", Want: "the ID of the batch whose documents have failed"}
 	}
 	options.CloseWhenNoDocsLeft = wait == 0
-	return h.atOwner(r, func(ctx context.Context, hub *subscription.Hub, name string) error {
-		if last != "" {
-			if err := hub.Ack(r.HTTP.Context(), name, last, failed); err != nil {
+	return h.withHubUntilShutdown(r, func(ctx context.Context, hub *subscription.Hub, name string) error {
+		if previous != "" {
+			if err := hub.Ack(r.HTTP.Context(), name, previous, failed); err != nil {
 				return err
 			}
 		}
@@ -92,32 +92,32 @@ func (h *handler) extendBatch(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	by, err := secondsParam(r, "by")
+	extension, err := secondsParam(r, "by")
 	if err != nil {
 		return err
 	}
 	r.NoContent()
-	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Extend(name, batch, by) })
+	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Extend(name, batch, extension) })
 }
 
 // withHub calls fn for the subscription that the request names. It redirects the client if another
 // node serves the subscription.
-func (h *handler) withHub(r *web.Request, do func(hub *subscription.Hub, name string) error) error {
+func (h *handler) withHub(r *web.Request, fn func(hub *subscription.Hub, name string) error) error {
 	name, err := subscriptionName(r)
 	if err != nil {
 		return err
 	}
 	hub, err := h.subscriptions.Hub(r.HTTP.Context(), r.DBName)
 	if err == nil {
-		err = do(hub, name)
+		err = fn(hub, name)
 	}
-	return h.withOwner(r, err)
+	return h.redirectToOwner(r, err)
 }
 
 // withHubUntilShutdown is like withHub, for calls that may block for a long time. The context
 // passed to fn is also canceled when the server begins to shut down, with a
 // *subscription.ClosedError as the cause.
-func (h *handler) atOwner(r *web.Request, do func(ctx context.Context, hub *subscription.Hub, name string) error) error {
+func (h *handler) withHubUntilShutdown(r *web.Request, fn func(ctx context.Context, hub *subscription.Hub, name string) error) error {
 	return h.withHub(r, func(hub *subscription.Hub, name string) error {
 		ctx, cancel := context.WithCancelCause(r.HTTP.Context())
 		defer cancel(nil)
@@ -128,7 +128,7 @@ func (h *handler) atOwner(r *web.Request, do func(ctx context.Context, hub *subs
 			case <-ctx.Done():
 			}
 		}()
-		err := do(ctx, hub, name)
+		err := fn(ctx, hub, name)
 		if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -139,7 +139,7 @@ func (h *handler) atOwner(r *web.Request, do func(ctx context.Context, hub *subs
 // RedirectError reports that a worker must connect to another node, whose address is known.
 type RedirectError struct {
 	error
-	node     string // base URL of that node
+	nodeURL  string // base URL of that node
 	Location string // URL of the same request on that node
 }
 
@@ -147,16 +147,16 @@ func (e *RedirectError) Unwrap() error { return e.error }
 
 // redirectToOwner wraps err in a *RedirectError if err names another node as the owner and that
 // node's URL is known. Otherwise it returns err.
-func (h *handler) withOwner(r *web.Request, err error) error {
-	elsewhere, ok := errors.AsType[*subscription.ElsewhereError](err)
+func (h *handler) redirectToOwner(r *web.Request, err error) error {
+	notOwner, ok := errors.AsType[*subscription.ElsewhereError](err)
 	if !ok {
 		return err
 	}
-	owner, ok := h.server.Cluster().State().Node(elsewhere.Tag)
+	owner, ok := h.server.Cluster().State().Node(notOwner.Tag)
 	if !ok || owner.URL == "" {
 		return err
 	}
-	return &RedirectError{error: err, node: owner.URL, Location: strings.TrimSuffix(owner.URL, "/") + r.HTTP.URL.RequestURI()}
+	return &RedirectError{error: err, nodeURL: owner.URL, Location: strings.TrimSuffix(owner.URL, "/") + r.HTTP.URL.RequestURI()}
 }
 
 func workerOptions(r *web.Request) (o subscription.WorkerOptions, err error) {
@@ -238,11 +238,11 @@ func readFailures(r *web.Request) (failed []subscription.Failure, err error) {
 				return web.FieldError(name, list, "an array of failed documents")
 			}
 			for item := range list.Items() {
-				one, err := readFailure(item)
+				failure, err := readFailure(item)
 				if err != nil {
 					return fmt.Errorf("entry %d of Failed: %w", len(failed), err)
 				}
-				failed = append(failed, one)
+				failed = append(failed, failure)
 			}
 		}
 		return nil

@@ -12,7 +12,7 @@ import (
 
 // Behavior that depends on time is tested in package node, with synctest.
 
-const ofWorkers = "/databases/db1/subscriptions/"
+const workersPath = "/databases/db1/subscriptions/"
 
 func TestWorkers_FailRetryAndDiscard(t *testing.T) {
 	t.Parallel()
@@ -22,19 +22,19 @@ func TestWorkers_FailRetryAndDiscard(t *testing.T) {
 	for _, id := range []string{"a", "b", "c"} {
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"@metadata":{"@collection":"Orders"}}`)
 	}
-	batch, _ := n.Want(http.StatusOK, "POST", ofWorkers+"next"+name+"&wait=60", "").Get(t, "Batch").(string)
-	n.Want(http.StatusNoContent, "POST", ofWorkers+"extend"+name+"&by=600&batch="+batch, "")
-	n.Want(http.StatusNoContent, "POST", ofWorkers+"ack"+name+"&batch="+batch, `{"Failed":[{"Id":"a","Error":"<no>"},{"Id":"B"}]}`)
-	page := n.Want(http.StatusOK, "GET", ofWorkers+"dead-letters"+name+"&start=1&pageSize=1", "")
+	batch, _ := n.Want(http.StatusOK, "POST", workersPath+"next"+name+"&wait=60", "").Get(t, "Batch").(string)
+	n.Want(http.StatusNoContent, "POST", workersPath+"extend"+name+"&by=600&batch="+batch, "")
+	n.Want(http.StatusNoContent, "POST", workersPath+"ack"+name+"&batch="+batch, `{"Failed":[{"Id":"a","Error":"<no>"},{"Id":"B"}]}`)
+	page := n.Want(http.StatusOK, "GET", workersPath+"dead-letters"+name+"&start=1&pageSize=1", "")
 	page.WantField(t, 2.0, "TotalResults")
 	page.WantField(t, "<no>", "Results", 0, "Error")
-	n.Want(http.StatusOK, "POST", ofWorkers+"dead-letters/discard"+name, `{"Ids":["a","c"]}`).WantField(t, 1.0, "Count")
-	n.Want(http.StatusOK, "POST", ofWorkers+"dead-letters/retry"+name, `{"All":true}`).WantField(t, 1.0, "Count")
-	n.Want(http.StatusOK, "POST", ofWorkers+"next"+name+"&wait=60", "").WantField(t, "b", "Items", 0, "Item", "@metadata", "@id")
+	n.Want(http.StatusOK, "POST", workersPath+"dead-letters/discard"+name, `{"Ids":["a","c"]}`).WantField(t, 1.0, "Count")
+	n.Want(http.StatusOK, "POST", workersPath+"dead-letters/retry"+name, `{"All":true}`).WantField(t, 1.0, "Count")
+	n.Want(http.StatusOK, "POST", workersPath+"next"+name+"&wait=60", "").WantField(t, "b", "Items", 0, "Item", "@metadata", "@id")
 
 	f := func(method, path, body, want string) {
 		t.Helper()
-		n.Want(http.StatusBadRequest, method, ofWorkers+path, body).WantError(t, "BadRequestException", want)
+		n.Want(http.StatusBadRequest, method, workersPath+path, body).WantError(t, "BadRequestException", want)
 	}
 	f("POST", "stream", "", "parameter name is missing")
 	f("POST", "stream"+name+"&ack=never", "", "sent or explicit")
@@ -52,19 +52,19 @@ func TestWorkers_FailRetryAndDiscard(t *testing.T) {
 		f("POST", "dead-letters/discard"+name, body, `{"All":true}`)
 	}
 	f("POST", "dead-letters/retry"+name, `{"Ids":[1]}`, "document IDs")
-	n.Want(http.StatusBadRequest, "GET", ofWorkers+"dead-letters?name=none", "").WantError(t, "SubscriptionDoesNotExistException", "none")
+	n.Want(http.StatusBadRequest, "GET", workersPath+"dead-letters?name=none", "").WantError(t, "SubscriptionDoesNotExistException", "none")
 }
 
 func TestWebhook_IsDisabledByItsReceiver(t *testing.T) {
 	t.Parallel()
 	var requests atomic.Int64
-	again := make(chan struct{})
+	secondRequest := make(chan struct{})
 	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		switch requests.Add(1) {
 		case 1:
 			w.WriteHeader(http.StatusGone)
 		case 2:
-			close(again)
+			close(secondRequest)
 		}
 	}))
 	defer receiver.Close()
@@ -74,12 +74,12 @@ func TestWebhook_IsDisabledByItsReceiver(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"@metadata":{"@collection":"Orders"}}`)
 	for {
 		_, changed := n.Server.Cluster().Changed()
-		if status := n.Want(http.StatusOK, "GET", ofWorkers+"status", ""); status.Get(t, "Results", 0, "State") == "Disabled" {
+		if status := n.Want(http.StatusOK, "GET", workersPath+"status", ""); status.Get(t, "Results", 0, "State") == "Disabled" {
 			status.WantField(t, receiver.Listener.Addr().String()+` responded with 410 Gone for document "a"`, "Results", 0, "Reason")
 			break
 		}
 		<-changed
 	}
 	n.Want(http.StatusOK, "POST", "/databases/db1/admin/tasks/resume?name=s", "")
-	<-again
+	<-secondRequest
 }

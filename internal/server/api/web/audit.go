@@ -16,8 +16,8 @@ import (
 // The URL parameters and body properties that identify the target of a request. Other values may be
 // secrets, and are kept out of the audit log.
 var (
-	targetParams  = strings.Fields("name configurationName transformationName thumbprint database collection collections node nodeTag moveReplicas tag watcher now mentor enabled enable taskName workerId connectionString disable taskId duration hub")
-	targetMembers = strings.Fields("DatabaseName DatabaseNames FromNodes HardDelete Name Names IndexNames Thumbprint Id Account SecurityClearance Permissions Role Mode All Into Collection Preview OnlyMissing TaskId ConnectionStringName ExcludedDatabases WithFiltering HubName")
+	targetParams     = strings.Fields("name configurationName transformationName thumbprint database collection collections node nodeTag moveReplicas tag watcher now mentor enabled enable taskName workerId connectionString disable taskId duration hub")
+	targetProperties = strings.Fields("DatabaseName DatabaseNames FromNodes HardDelete Name Names IndexNames Thumbprint Id Account SecurityClearance Permissions Role Mode All Into Collection Preview OnlyMissing TaskId ConnectionStringName ExcludedDatabases WithFiltering HubName")
 )
 
 // auditedBodyBytesMax limits the bodies that are parsed a second time to find their target.
@@ -29,18 +29,18 @@ func (r *Request) AuditEntry() audit.Entry {
 	if r.Route != nil {
 		e.Action = r.Route.Method + " " + r.Route.Path
 	}
-	database, _, ofDatabase := SplitDatabase(r.Path)
+	database, _, isDatabaseRoute := SplitDatabase(r.Path)
 	var target []string
-	if ofDatabase {
+	if isDatabaseRoute {
 		target = append(target, "database="+database)
 	}
 	for _, p := range r.Params {
 		switch name := strings.ToLower(p.Name); {
 		case p.Value == "":
-		case ContainsFold(targetParams, name), name == "id" && !ofDatabase:
+		case ContainsFold(targetParams, name), name == "id" && !isDatabaseRoute:
 			// document IDs are omitted because the database may be encrypted
 			target = append(target, p.Name+"="+p.Value)
-		case (name == "id" || name == "key") && r.Route != nil && isAboutTasks(r.Route.Path):
+		case (name == "id" || name == "key") && r.Route != nil && isTaskRoute(r.Route.Path):
 			target = append(target, p.Name+"="+p.Value)
 		case name == "url":
 			if u, err := url.Parse(p.Value); err == nil {
@@ -54,7 +54,7 @@ func (r *Request) AuditEntry() audit.Entry {
 
 // isTaskRoute reports whether the IDs in the parameters of a route identify tasks or subscriptions,
 // rather than documents.
-func isAboutTasks(path string) bool {
+func isTaskRoute(path string) bool {
 	return strings.HasPrefix(path, "/databases/{db}/admin/tasks") || path == "/databases/{db}/subscriptions" || path == "/databases/{db}/subscriptions/drop"
 }
 
@@ -75,17 +75,17 @@ func (r *Request) AuditBody(text []byte) {
 		return
 	}
 	if strings.HasPrefix(r.Route.Path, "/admin/restore/") {
-		add(auditedSource(text))
+		add(describeRestoreSource(text))
 	}
 	for name, value := range doc.Root().Fields() {
 		switch {
 		case len(r.Audit.Target) > audit.TargetBytesMax:
 			return
 		case value.Kind() == jsondoc.Null:
-		case ContainsFold(targetMembers, name):
+		case ContainsFold(targetProperties, name):
 			add(name + "=" + string(value.Raw()))
 		case strings.EqualFold(name, "Indexes") && value.Kind() == jsondoc.Array:
-			add("Indexes=" + namesIn(value))
+			add("Indexes=" + listNames(value))
 		case name == "Webhook" && value.Kind() == jsondoc.Object:
 			if address, ok := value.Field("Url"); ok {
 				add("Webhook=" + OriginOfWebhook(address.Str()))
@@ -95,7 +95,7 @@ func (r *Request) AuditBody(text []byte) {
 }
 
 // listNames returns the Name properties of the objects in list, as a JSON array.
-func namesIn(list jsondoc.Value) string {
+func listNames(list jsondoc.Value) string {
 	var names []string
 	for item := range list.Items() {
 		if item.Kind() != jsondoc.Object {
@@ -118,7 +118,7 @@ func (r *Request) ClientIP() string {
 }
 
 // describeRestoreSource describes the backup that a restore request reads, without its secrets.
-func auditedSource(body []byte) string {
+func describeRestoreSource(body []byte) string {
 	var s restore.Source
 	_ = json.Unmarshal(body, &s) // the handler rejects an invalid body
 	if s.FromTask != nil {

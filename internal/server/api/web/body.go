@@ -37,31 +37,31 @@ func (r *Request) parseBodyIn(buf *[]byte, parse func(text []byte) error) error 
 }
 
 // readBodyInto is like ReadBody, but reuses the memory of buf if it is large enough.
-func (r *Request) readBodyInto(room []byte) ([]byte, error) {
-	text, err := r.receiveBody(room)
+func (r *Request) readBodyInto(buf []byte) ([]byte, error) {
+	text, err := r.receiveBody(buf)
 	if err == nil {
 		r.AuditBody(text)
 	}
 	return text, err
 }
 
-func (r *Request) receiveBody(room []byte) ([]byte, error) {
+func (r *Request) receiveBody(buf []byte) ([]byte, error) {
 	if r.Body == nil || r.ContentLength == 0 {
 		return nil, nil
 	}
 	r.BodyReader = r.WithIdleTimeout(r.Body)
-	body, packed, err := r.plainBody(&r.BodyReader)
+	body, compressed, err := r.decompressBody(&r.BodyReader)
 	if err != nil {
 		return nil, err
 	}
 	defer r.BodyReader.Done()
-	if packed || r.ContentLength < 0 {
-		return r.ReadAll(body, room)
+	if compressed || r.ContentLength < 0 {
+		return r.ReadAll(body, buf)
 	}
-	if most := r.BodyBytesMax(); r.ContentLength > most {
-		return nil, &bodyTooLargeError{bytes: r.ContentLength, most: most}
+	if limit := r.BodyBytesMax(); r.ContentLength > limit {
+		return nil, &bodyTooLargeError{bytes: r.ContentLength, limit: limit}
 	}
-	return r.readSized(body, room)
+	return r.readSized(body, buf)
 }
 
 // BodyStream returns a reader of the body that has no size limit.
@@ -69,7 +69,7 @@ func (r *Request) BodyStream() (io.Reader, error) {
 	if r.Body == nil {
 		return strings.NewReader(""), nil
 	}
-	body, _, err := r.plainBody(r.Body)
+	body, _, err := r.decompressBody(r.Body)
 	return ClientReader{body}, err
 }
 
@@ -88,11 +88,11 @@ func (s ClientReader) Read(p []byte) (int, error) {
 // readSized reads a body with a known Content-Length. Memory for a large body is allocated as the
 // data arrives, up to eight times the amount received so far. This keeps copying cheap, and a
 // client cannot claim much memory by announcing a false length.
-func (r *Request) readSized(in io.Reader, room []byte) ([]byte, error) {
+func (r *Request) readSized(in io.Reader, buf []byte) ([]byte, error) {
 	length := int(r.ContentLength)
-	b := room[:0:min(length, cap(room))]
-	if cap(b) < min(length, bodyBytesAhead) {
-		b = make([]byte, 0, min(length, bodyBytesAhead))
+	b := buf[:0:min(length, cap(buf))]
+	if cap(b) < min(length, bodyPreallocBytes) {
+		b = make([]byte, 0, min(length, bodyPreallocBytes))
 	}
 	for {
 		n, err := io.ReadFull(in, b[len(b):cap(b)])
@@ -113,17 +113,17 @@ func (r *Request) readSized(in io.Reader, room []byte) ([]byte, error) {
 }
 
 // ReadAll reads in, which is the body or a part of it, to its end. It reuses the memory of buf.
-func (r *Request) ReadAll(in io.Reader, room []byte) ([]byte, error) {
-	b, most := room[:0], r.BodyBytesMax()
-	if cap(b) < bodyBytesUnknown {
-		b = make([]byte, 0, bodyBytesUnknown)
+func (r *Request) ReadAll(in io.Reader, buf []byte) ([]byte, error) {
+	b, limit := buf[:0], r.BodyBytesMax()
+	if cap(b) < bodyInitialBytes {
+		b = make([]byte, 0, bodyInitialBytes)
 	}
 	for {
 		n, err := in.Read(b[len(b):cap(b)])
 		b = b[:len(b)+n]
 		switch {
-		case int64(len(b)) > most:
-			return nil, &bodyTooLargeError{bytes: int64(len(b)), most: most}
+		case int64(len(b)) > limit:
+			return nil, &bodyTooLargeError{bytes: int64(len(b)), limit: limit}
 		case errors.Is(err, io.EOF):
 			return b, nil
 		case err != nil:
@@ -139,7 +139,7 @@ func (r *Request) ReadAll(in io.Reader, room []byte) ([]byte, error) {
 // grow returns a copy of b with capacity size. It first acquires the memory from the receive budget
 // that all requests share.
 func (r *Request) grow(b []byte, size int) ([]byte, error) {
-	if err := r.holdText(int64(size)); err != nil {
+	if err := r.reserveReceiveMemory(int64(size)); err != nil {
 		return nil, err
 	}
 	return append(make([]byte, 0, size), b...), nil
@@ -183,7 +183,7 @@ func StringField(v jsondoc.Value, name string) (string, error) {
 }
 
 // LookupStringField is like StringField, but also reports whether the field was sent.
-func LookupStringField(v jsondoc.Value, name string) (text string, given bool, err error) {
+func LookupStringField(v jsondoc.Value, name string) (text string, present bool, err error) {
 	f, ok := v.Field(name)
 	switch {
 	case !ok || f.Kind() == jsondoc.Null:
@@ -239,11 +239,11 @@ func FieldError(name string, f jsondoc.Value, want string) error {
 
 // Truncate shortens s for an error message, at a character boundary.
 func Truncate(s string) string {
-	const clipBytes = 60
-	if len(s) <= clipBytes {
+	const maxBytes = 60
+	if len(s) <= maxBytes {
 		return s
 	}
-	return strings.ToValidUTF8(s[:clipBytes], "") + "…"
+	return strings.ToValidUTF8(s[:maxBytes], "") + "…"
 }
 
 // WrapFormError returns the error for a failure to read a multipart body, and names the part.

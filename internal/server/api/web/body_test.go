@@ -8,13 +8,13 @@ import (
 )
 
 // The buffer for a body is reused for responses, so a short request must not reduce its capacity.
-func TestParseBody_LeavesAllTheRoom(t *testing.T) {
+func TestParseBody_PreservesBufferCapacity(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ room, body, want int }{{100, 10, 100}, {100, 100, 100}, {10, 100, 100}, {100, 0, 100}} {
+	for _, c := range []struct{ capacity, body, want int }{{100, 10, 100}, {100, 100, 100}, {10, 100, 100}, {100, 0, 100}} {
 		body := strings.Repeat("x", c.body)
-		left, text, err := web.ParseBodyIn(make([]byte, 0, c.room), body)
-		if err != nil || text != body || cap(left) != c.want {
-			t.Errorf("%d bytes into %d: got %q, capacity %d, %v, want capacity %d", c.body, c.room, text, cap(left), err, c.want)
+		buf, text, err := web.ParseBodyIn(make([]byte, 0, c.capacity), body)
+		if err != nil || text != body || cap(buf) != c.want {
+			t.Errorf("%d bytes into %d: got %q, capacity %d, %v, want capacity %d", c.body, c.capacity, text, cap(buf), err, c.want)
 		}
 	}
 }

@@ -12,39 +12,39 @@ import (
 // RequestBudget limits the memory that request bodies use together. A request that finds too little
 // memory waits until other requests end. Smaller requests may overtake larger ones.
 type RequestBudget struct {
-	all int64
+	capacity int64
 
-	mu      sync.Mutex // guards the fields below
-	taken   int64
-	waiting int
-	more    chan struct{} // closed and replaced whenever memory is released
+	mu       sync.Mutex // guards the fields below
+	used     int64
+	waiting  int
+	released chan struct{} // closed and replaced whenever memory is released
 }
 
 // NewParseBudget returns the budget for large bodies, which take many times their length in memory
 // while they are parsed and written. A request acquires it only after its body has arrived, so a
 // slow client delays no other.
 func NewParseBudget(memoryBytes int64) *RequestBudget {
-	return &RequestBudget{all: max(memoryBytes/bodyRoomShare, LargeBodyBytes), more: make(chan struct{})}
+	return &RequestBudget{capacity: max(memoryBytes/parseMemoryShare, LargeBodyBytes), released: make(chan struct{})}
 }
 
 // Acquire waits until n bytes are free, and returns the number of bytes acquired. If n exceeds the
 // budget, it acquires the whole budget.
 func (b *RequestBudget) Acquire(ctx context.Context, n int64) (int64, error) {
-	n = min(n, b.all)
+	n = min(n, b.capacity)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for b.taken+n > b.all {
+	for b.used+n > b.capacity {
 		if err := b.waitLocked(ctx); err != nil {
 			return 0, err
 		}
 	}
-	b.taken += n
+	b.used += n
 	return n, nil
 }
 
 // waitLocked waits until some memory is released. It unlocks b.mu while it waits.
 func (b *RequestBudget) waitLocked(ctx context.Context) error {
-	more := b.more
+	released := b.released
 	b.waiting++
 	b.mu.Unlock()
 	defer func() {
@@ -52,7 +52,7 @@ func (b *RequestBudget) waitLocked(ctx context.Context) error {
 		b.waiting--
 	}()
 	select {
-	case <-more:
+	case <-released:
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)
@@ -73,9 +73,9 @@ func (b *RequestBudget) Release(n int64) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.taken -= n
-	close(b.more)
-	b.more = make(chan struct{})
+	b.used -= n
+	close(b.released)
+	b.released = make(chan struct{})
 }
 
 // ReserveParseMemory waits until a body of n bytes may be parsed. The memory is released when the
@@ -98,41 +98,41 @@ func (r *Request) BodyBytesMax() int64 {
 	if r.ReceiveBudget == nil {
 		return BodyBytesMax
 	}
-	return r.ReceiveBudget.all / bodiesAtOnce
+	return r.ReceiveBudget.capacity / concurrentLargestBodies
 }
 
 // NewReceiveBudget returns the budget for bodies that are being received. A memoryBytes of 0 means
 // a machine with ample memory.
 func NewReceiveBudget(memoryBytes int64) *RequestBudget {
-	one := int64(BodyBytesMax)
+	bodyMax := int64(BodyBytesMax)
 	if memoryBytes > 0 {
-		one = min(one, max(memoryBytes/bodyMemoryShare, 2*LargeBodyBytes))
+		bodyMax = min(bodyMax, max(memoryBytes/bodyMemoryShare, 2*LargeBodyBytes))
 	}
-	return &RequestBudget{all: one * bodiesAtOnce, more: make(chan struct{})}
+	return &RequestBudget{capacity: bodyMax * concurrentLargestBodies, released: make(chan struct{})}
 }
 
 // reserveReceiveMemory acquires memory from the receive budget for a body that has grown to n
 // bytes. The memory is released when the request ends.
-func (r *Request) holdText(n int64) error {
+func (r *Request) reserveReceiveMemory(n int64) error {
 	if r.ReceiveBudget == nil || n <= r.ReceiveBytes {
 		return nil
 	}
-	ctx, cancel := context.WithTimeoutCause(r.HTTP.Context(), textWaitMax, &BodyMemoryError{all: r.ReceiveBudget.all})
+	ctx, cancel := context.WithTimeoutCause(r.HTTP.Context(), receiveWaitMax, &BodyMemoryError{capacity: r.ReceiveBudget.capacity})
 	defer cancel()
-	taken, err := r.ReceiveBudget.Acquire(ctx, n-r.ReceiveBytes)
-	r.ReceiveBytes += taken
+	acquired, err := r.ReceiveBudget.Acquire(ctx, n-r.ReceiveBytes)
+	r.ReceiveBytes += acquired
 	return err
 }
 
 // receiveWaitMax limits how long a body waits for the receive budget. The client is stalled in the
 // meantime.
-const textWaitMax = 10 * time.Second
+const receiveWaitMax = 10 * time.Second
 
 // BodyMemoryError reports that the bodies of other requests left no memory for this one.
-type BodyMemoryError struct{ all int64 }
+type BodyMemoryError struct{ capacity int64 }
 
 func (e *BodyMemoryError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *BodyMemoryError) Error() string {
-	return fmt.Sprintf("the request bodies that are being received take %d bytes of memory, which is the limit: try again later, or send less at a time", e.all)
+	return fmt.Sprintf("the request bodies that are being received take %d bytes of memory, which is the limit: try again later, or send less at a time", e.capacity)
 }

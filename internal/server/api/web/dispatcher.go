@@ -21,11 +21,11 @@ type ErrorStatus struct {
 
 // CallWithRecover calls handle and turns a panic into a *PanicError, so that the client gets a
 // response and the log gets the stack.
-func CallWithRecover(r *Request, answer func(*Request) error) (err error) {
+func CallWithRecover(r *Request, handle func(*Request) error) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = &PanicError{value: v, Stack: debug.Stack()}
 		}
 	}()
-	return answer(r)
+	return handle(r)
 }

@@ -24,7 +24,7 @@ func (r *Request) RespondEarly() {
 // ExtendReadDeadline gives the client drainIdleTimeout to send more. It returns false if there is
 // no connection.
 func (r *Request) ExtendReadDeadline() bool {
-	return http.NewResponseController(r.Writer).SetReadDeadline(time.Now().Add(answerReadMax)) == nil
+	return http.NewResponseController(r.Writer).SetReadDeadline(time.Now().Add(drainIdleTimeout)) == nil
 }
 
 // DrainBody discards the rest of the body, so that the connection can be reused. It closes the

@@ -68,28 +68,28 @@ func (r *Request) encodings() (list []string, err error) {
 
 // decompressBody returns a reader of the decompressed data of in. If compressed is true, the length
 // of that data is not the Content-Length.
-func (r *Request) plainBody(in io.Reader) (body io.Reader, packed bool, err error) {
+func (r *Request) decompressBody(in io.Reader) (body io.Reader, compressed bool, err error) {
 	body = in
 	if len(r.Header["Content-Encoding"]) == 0 {
 		return body, false, nil
 	}
 	list, err := r.encodings()
 	for _, encoding := range slices.Backward(list) {
-		body = &compressedBody{in: body, encoding: encoding}
+		body = &decompressingReader{in: body, encoding: encoding}
 	}
 	return body, len(list) > 0, err
 }
 
 // decompressingReader decompresses the data of in. It does not read from in before the first call
 // to Read.
-type compressedBody struct {
+type decompressingReader struct {
 	in       io.Reader
 	encoding string
 	out      io.Reader
 	err      error
 }
 
-func (c *compressedBody) Read(p []byte) (n int, err error) {
+func (c *decompressingReader) Read(p []byte) (n int, err error) {
 	if c.out == nil && c.err == nil {
 		if c.out, c.err = decompressors[c.encoding](c.in); errors.Is(c.err, io.EOF) {
 			c.err = io.ErrUnexpectedEOF // empty input is not valid compressed data

@@ -37,8 +37,8 @@ type Env struct {
 	// Silenced makes the node refuse every route but the console. A console script sets it.
 	Silenced atomic.Bool
 
-	configuring chan struct{} // holds an element while LockConfiguration's lock is held
-	sockets     chan struct{} // holds an element for each open WebSocket
+	configLock chan struct{} // holds an element while LockConfiguration's lock is held
+	sockets    chan struct{} // holds an element for each open WebSocket
 }
 
 // NewEnv returns the environment for s. The caller must set Dispatcher.
@@ -55,7 +55,7 @@ func NewEnv(s *server.Server, now func() time.Time, log *slog.Logger) *Env {
 		Now:           now,
 		Log:           log,
 		FeedTiming:    DefaultFeedTiming,
-		configuring:   make(chan struct{}, 1),
+		configLock:    make(chan struct{}, 1),
 		sockets:       make(chan struct{}, SocketsMax),
 	}
 }
@@ -67,7 +67,7 @@ func (env *Env) OpenSockets() int { return len(env.sockets) }
 // configuration. That request may be waiting for a quorum, so the wait ends if the client gives up.
 func (env *Env) LockConfiguration(r *Request) error {
 	select {
-	case env.configuring <- struct{}{}:
+	case env.configLock <- struct{}{}:
 		return nil
 	case <-r.HTTP.Context().Done():
 		return r.HTTP.Context().Err()
@@ -75,7 +75,7 @@ func (env *Env) LockConfiguration(r *Request) error {
 }
 
 // UnlockConfiguration releases the lock that LockConfiguration took.
-func (env *Env) UnlockConfiguration() { <-env.configuring }
+func (env *Env) UnlockConfiguration() { <-env.configLock }
 
 // WaitIndex waits until this node has applied the Raft log up to index, for at most
 // raftIndexWaitMax.

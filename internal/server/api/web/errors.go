@@ -50,13 +50,13 @@ func (e *UnsupportedError) Error() string {
 }
 
 // bodyTooLargeError reports a request body that exceeds the size limit.
-type bodyTooLargeError struct{ bytes, most int64 }
+type bodyTooLargeError struct{ bytes, limit int64 }
 
 func (e *bodyTooLargeError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *bodyTooLargeError) Error() string {
-	text := fmt.Sprintf("the request body has %d bytes or more, the limit is %d", e.bytes, e.most)
-	if e.most < BodyBytesMax {
+	text := fmt.Sprintf("the request body has %d bytes or more, the limit is %d", e.bytes, e.limit)
+	if e.limit < BodyBytesMax {
 		text += ", an eighth of the server's memory (Memory.LimitInMb)"
 	}
 	return text

@@ -42,22 +42,22 @@ type Feed struct {
 }
 
 // Run sends messages until the client disconnects or is too slow, or the feed ends.
-func (f *Feed) Run(ctx context.Context, conn *websocket.Conn, p FeedTiming) {
-	err := f.talk(ctx, conn, p)
-	if end, ok := errors.AsType[*CloseError](err); ok {
-		closeWith(conn, end.Status, end.Reason)
+func (f *Feed) Run(ctx context.Context, conn *websocket.Conn, timing FeedTiming) {
+	err := f.loop(ctx, conn, timing)
+	if closeErr, ok := errors.AsType[*CloseError](err); ok {
+		closeWith(conn, closeErr.Status, closeErr.Reason)
 	}
 }
 
-func (f *Feed) talk(ctx context.Context, conn *websocket.Conn, p FeedTiming) error {
-	ticks, pings := time.NewTicker(p.BatchInterval), time.NewTicker(p.PingInterval)
+func (f *Feed) loop(ctx context.Context, conn *websocket.Conn, timing FeedTiming) error {
+	ticks, pings := time.NewTicker(timing.BatchInterval), time.NewTicker(timing.PingInterval)
 	defer ticks.Stop()
 	defer pings.Stop()
 	tick := f.Tick
 	if tick == nil {
 		tick = f.Poll
 	}
-	send := func(text []byte) error { return WriteMessage(ctx, conn, text, p) }
+	send := func(text []byte) error { return WriteMessage(ctx, conn, text, timing) }
 	err := f.Poll(send)
 	for err == nil {
 		select {
@@ -70,7 +70,7 @@ func (f *Feed) talk(ctx context.Context, conn *websocket.Conn, p FeedTiming) err
 				err = f.KeepAlive(send)
 			}
 			if err == nil {
-				err = ping(ctx, conn, p)
+				err = ping(ctx, conn, timing)
 			}
 		case <-f.Done:
 			if err = f.Poll(send); err == nil {
@@ -85,20 +85,20 @@ func (f *Feed) talk(ctx context.Context, conn *websocket.Conn, p FeedTiming) err
 
 // ServeFeed upgrades r to a WebSocket and runs f on it. The client must not send messages.
 func (env *Env) ServeFeed(r *Request, f *Feed) error {
-	return env.ServeWebSocket(r, listenForEnd, func(ctx context.Context, conn *websocket.Conn) { f.Run(ctx, conn, env.FeedTiming) })
+	return env.ServeWebSocket(r, waitForDisconnect, func(ctx context.Context, conn *websocket.Conn) { f.Run(ctx, conn, env.FeedTiming) })
 }
 
 // ping checks that the client is still responding.
-func ping(ctx context.Context, conn *websocket.Conn, p FeedTiming) error {
-	ctx, cancel := context.WithTimeout(ctx, p.WriteTimeout)
+func ping(ctx context.Context, conn *websocket.Conn, timing FeedTiming) error {
+	ctx, cancel := context.WithTimeout(ctx, timing.WriteTimeout)
 	defer cancel()
 	return conn.Ping(ctx)
 }
 
 // WriteMessage sends one message, even if ctx ends meanwhile. An aborted write would close the
 // connection before the client learns the reason.
-func WriteMessage(ctx context.Context, conn *websocket.Conn, text []byte, p FeedTiming) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.WriteTimeout)
+func WriteMessage(ctx context.Context, conn *websocket.Conn, text []byte, timing FeedTiming) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timing.WriteTimeout)
 	defer cancel()
 	return conn.Write(ctx, websocket.MessageText, text)
 }

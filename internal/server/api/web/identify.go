@@ -21,14 +21,14 @@ func (env *Env) IsUnsecured(r *http.Request) bool {
 		return false
 	}
 	_, hasToken := BearerToken(r)
-	return !hasToken && env.Server.Config().PlainIsOpen()
+	return !hasToken && env.Server.Config().PlainHTTPIsOpen()
 }
 
 // Identify authenticates a request to a secured node by its bearer token, its Studio session or its
 // certificate, in that order. A route that is open to anyone checks no token and is never delayed.
-func (env *Env) Identify(r *http.Request, needs access.Permission) (access.Caller, error) {
+func (env *Env) Identify(r *http.Request, permission access.Permission) (access.Caller, error) {
 	sec := env.Server.Security()
-	if token, ok := BearerToken(r); ok && needs != access.Anyone {
+	if token, ok := BearerToken(r); ok && permission != access.Anyone {
 		if err := env.CheckKeysAllowed(r); err != nil {
 			return access.Caller{}, err
 		}
@@ -45,7 +45,7 @@ func (env *Env) Identify(r *http.Request, needs access.Permission) (access.Calle
 	}
 	caller, err := sec.Identify(r.TLS.PeerCertificates)
 	switch {
-	case err == nil || needs == access.Anyone: // an expired cookie must not lock out a valid certificate
+	case err == nil || permission == access.Anyone: // an expired cookie must not lock out a valid certificate
 	case hasCookie:
 		return sec.IdentifySession(r.Context(), r.RemoteAddr, cookie)
 	case mistake.Of(err) == mistake.Unregistered && r.Context().Value(http.LocalAddrContextKey) != nil:
@@ -71,7 +71,7 @@ func (env *Env) Reidentify(r *http.Request, via access.Via, id string) (access.C
 // CheckKeysAllowed refuses logins and tokens without TLS, unless the settings allow them.
 func (env *Env) CheckKeysAllowed(r *http.Request) error {
 	if r.TLS == nil && !env.Server.Config().Security.KeysOverHTTP {
-		return mistake.KeyInClear.Errorf("this server does not accept API keys without TLS")
+		return mistake.KeyOverHTTP.Errorf("this server does not accept API keys without TLS")
 	}
 	return nil
 }

@@ -22,9 +22,9 @@ import (
 // IdleTimeoutWriter writes a response, and fails if the client reads nothing for Timeout.
 type IdleTimeoutWriter struct {
 	http.ResponseWriter
-	Request *http.Request
-	Timeout time.Duration // longest time without progress
-	stopped atomic.Bool   // SetDeadline has set a deadline that must not be extended
+	Request       *http.Request
+	Timeout       time.Duration // longest time without progress
+	deadlineFixed atomic.Bool   // SetDeadline has set a deadline that must not be extended
 }
 
 // Unwrap returns the underlying writer, for http.ResponseController.
@@ -38,26 +38,26 @@ func (w *IdleTimeoutWriter) conn() net.Conn {
 
 // Write sends p. It fails if the client reads nothing for Timeout.
 func (w *IdleTimeoutWriter) Write(p []byte) (n int, err error) {
-	if w.stopped.Load() {
+	if w.deadlineFixed.Load() {
 		return w.ResponseWriter.Write(p)
 	}
-	control, step := http.NewResponseController(w.ResponseWriter), writeStepBytes
+	control, step := http.NewResponseController(w.ResponseWriter), writeChunkBytes
 	conn := w.conn()
-	watched := showsQueue(conn)
-	if !watched {
-		step = blindStepBytes
+	canWatch := canInspectSendQueue(conn)
+	if !canWatch {
+		step = unwatchedChunkBytes
 	}
 	for {
 		part := p[n:min(len(p), n+step)]
-		w.extend(control)
+		w.extendDeadline(control)
 		stop := func() {}
-		if watched {
-			stop = w.watch(control, conn)
+		if canWatch {
+			stop = w.watchProgress(control, conn)
 		}
 		m, err := w.ResponseWriter.Write(part)
 		stop()
-		if n += m; err != nil && errors.Is(err, os.ErrDeadlineExceeded) && !w.stopped.Load() {
-			err = &stalledError{what: "took nothing of the response", most: w.Timeout}
+		if n += m; err != nil && errors.Is(err, os.ErrDeadlineExceeded) && !w.deadlineFixed.Load() {
+			err = &stalledError{action: "took nothing of the response", timeout: w.Timeout}
 		}
 		if err != nil || n == len(p) {
 			return n, err
@@ -68,39 +68,39 @@ func (w *IdleTimeoutWriter) Write(p []byte) (n int, err error) {
 // watchProgress extends the write deadline whenever the client has read something, until stop is
 // called. It polls the kernel's send queue: the queue holds megabytes, so a write can stay blocked
 // for a long time while a slow client is still reading.
-func (w *IdleTimeoutWriter) watch(control *http.ResponseController, conn net.Conn) (stop func()) {
-	left, _ := queued(conn)
+func (w *IdleTimeoutWriter) watchProgress(control *http.ResponseController, conn net.Conn) (stop func()) {
+	lastQueued, _ := sendQueueBytes(conn)
 	var mu sync.Mutex // guards timer, stopped and lastQueued
 	var timer *time.Timer
-	ended, every := false, w.Timeout/4
+	stopped, interval := false, w.Timeout/4
 	mu.Lock()
 	defer mu.Unlock()
-	timer = time.AfterFunc(every, func() {
+	timer = time.AfterFunc(interval, func() {
 		mu.Lock()
 		defer mu.Unlock()
-		if ended {
+		if stopped {
 			return
 		}
-		if now, _ := queued(conn); now != left {
-			left = now
-			w.extend(control)
+		if queuedNow, _ := sendQueueBytes(conn); queuedNow != lastQueued {
+			lastQueued = queuedNow
+			w.extendDeadline(control)
 		}
-		timer.Reset(every)
+		timer.Reset(interval)
 	})
 	return func() {
 		mu.Lock()
 		defer mu.Unlock()
-		ended = true
+		stopped = true
 		timer.Stop()
 	}
 }
 
 // extendDeadline restarts the idle timeout. If SetDeadline was called concurrently to end the
 // write, it expires the deadline instead.
-func (w *IdleTimeoutWriter) extend(control *http.ResponseController) {
+func (w *IdleTimeoutWriter) extendDeadline(control *http.ResponseController) {
 	// fails only for writers without deadlines, which never block
 	_ = control.SetWriteDeadline(time.Now().Add(w.Timeout))
-	if w.stopped.Load() {
+	if w.deadlineFixed.Load() {
 		_ = control.SetWriteDeadline(time.Unix(1, 0))
 	}
 }
@@ -108,13 +108,13 @@ func (w *IdleTimeoutWriter) extend(control *http.ResponseController) {
 // SetDeadline sets a write deadline that later writes do not extend. It may be called while another
 // goroutine writes.
 func (w *IdleTimeoutWriter) SetDeadline(at time.Time) error {
-	w.stopped.Store(true)
+	w.deadlineFixed.Store(true)
 	return http.NewResponseController(w.ResponseWriter).SetWriteDeadline(at)
 }
 
 // resume undoes SetDeadline, so that later writes can succeed.
 func (w *IdleTimeoutWriter) resume() {
-	w.stopped.Store(false)
+	w.deadlineFixed.Store(false)
 	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Time{}) // as in extendDeadline
 }
 
@@ -132,10 +132,10 @@ func WithConn(ctx context.Context, conn net.Conn) context.Context {
 
 // IdleTimeoutReader reads a request body, and fails if the client sends nothing for timeout.
 type IdleTimeoutReader struct {
-	in      io.Reader
-	w       http.ResponseWriter // nil if there is no connection
-	timeout time.Duration       // longest time without progress
-	set     bool                // Done must clear the read deadline
+	in          io.Reader
+	w           http.ResponseWriter // nil if there is no connection
+	timeout     time.Duration       // longest time without progress
+	deadlineSet bool                // Done must clear the read deadline
 }
 
 // WithIdleTimeout wraps in, which is the body of r or a part of it. The caller must call Done on
@@ -151,12 +151,12 @@ func (r *Request) WithIdleTimeout(in io.Reader) IdleTimeoutReader {
 func (p *IdleTimeoutReader) Read(b []byte) (int, error) {
 	if p.w != nil {
 		// fails only for readers without deadlines, which never block
-		p.set = http.NewResponseController(p.w).SetReadDeadline(time.Now().Add(p.timeout)) == nil
+		p.deadlineSet = http.NewResponseController(p.w).SetReadDeadline(time.Now().Add(p.timeout)) == nil
 	}
 	n, err := p.in.Read(b)
 	if err != nil && errors.Is(err, os.ErrDeadlineExceeded) {
-		err = &stalledError{what: "sent nothing of the request body", most: p.timeout}
-		p.set = false // keep the expired deadline, so that the server does not wait for the rest of the body
+		err = &stalledError{action: "sent nothing of the request body", timeout: p.timeout}
+		p.deadlineSet = false // keep the expired deadline, so that the server does not wait for the rest of the body
 	}
 	return n, err
 }
@@ -164,19 +164,19 @@ func (p *IdleTimeoutReader) Read(b []byte) (int, error) {
 // Done clears the read deadline, because net/http keeps reading the connection to detect its end
 // while the handler runs.
 func (p *IdleTimeoutReader) Done() {
-	if p.set {
+	if p.deadlineSet {
 		_ = http.NewResponseController(p.w).SetReadDeadline(time.Time{}) // setting it succeeded before
 	}
 }
 
 // stalledError reports a client that made no progress within the idle timeout.
 type stalledError struct {
-	what string
-	most time.Duration
+	action  string
+	timeout time.Duration
 }
 
 func (e *stalledError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *stalledError) Error() string {
-	return fmt.Sprintf("the client %s for %v, which is the limit (Http.StalledClientTimeoutInSec)", e.what, e.most)
+	return fmt.Sprintf("the client %s for %v, which is the limit (Http.StalledClientTimeoutInSec)", e.action, e.timeout)
 }

@@ -16,13 +16,13 @@ import (
 )
 
 // singleConnListener is a listener that accepts a single connection.
-type oneConn struct {
+type singleConnListener struct {
 	conn   chan net.Conn
 	closed chan struct{}
 	close  func()
 }
 
-func (l *oneConn) Accept() (net.Conn, error) {
+func (l *singleConnListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-l.conn:
 		return c, nil
@@ -31,43 +31,43 @@ func (l *oneConn) Accept() (net.Conn, error) {
 	}
 }
 
-func (l *oneConn) Close() error {
+func (l *singleConnListener) Close() error {
 	l.close()
 	return nil
 }
 
-func (l *oneConn) Addr() net.Addr { return &net.UnixAddr{} }
+func (l *singleConnListener) Addr() net.Addr { return &net.UnixAddr{} }
 
 // runWithIdleTimeout calls client with a connection to a server that has an idle timeout of two
 // minutes, in a synctest bubble. The channel served receives the result of serve.
-func talkPatiently(t *testing.T, serve func(w io.Writer, body io.Reader) error, talk func(conn net.Conn, served <-chan error)) {
+func runWithIdleTimeout(t *testing.T, serve func(w io.Writer, body io.Reader) error, client func(conn net.Conn, served <-chan error)) {
 	t.Helper()
 	synctest.Test(t, func(*testing.T) {
-		ours, theirs := net.Pipe()
-		l := &oneConn{conn: make(chan net.Conn, 1), closed: make(chan struct{})}
+		clientConn, serverConn := net.Pipe()
+		l := &singleConnListener{conn: make(chan net.Conn, 1), closed: make(chan struct{})}
 		l.close = sync.OnceFunc(func() { close(l.closed) })
-		l.conn <- theirs
+		l.conn <- serverConn
 		served := make(chan error, 1)
 		server := &http.Server{Handler: web.ServeWithIdleTimeout(2*time.Minute, func(w io.Writer, body io.Reader) { served <- serve(w, body) })} //nolint:gosec // nobody else comes
 		go func() { _ = server.Serve(l) }()
 		defer func() {
-			_ = ours.Close()
+			_ = clientConn.Close()
 			_ = server.Close()
 		}()
-		talk(ours, served)
+		client(clientConn, served)
 	})
 }
 
 // A client that reads a little from time to time receives all of a large response. A client that
 // stops reading is disconnected.
-func TestClients_MayBeSlowButNotStandStill(t *testing.T) {
+func TestIdleTimeout_AllowsSlowReaderButNotStalled(t *testing.T) {
 	t.Parallel()
 	const size = 100_000
 	serve := func(w io.Writer, _ io.Reader) error {
 		_, err := w.Write(make([]byte, size))
 		return err
 	}
-	ask := func(conn net.Conn) io.Reader {
+	get := func(conn net.Conn) io.Reader {
 		if _, err := io.WriteString(conn, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
 			t.Error(err)
 		}
@@ -77,8 +77,8 @@ func TestClients_MayBeSlowButNotStandStill(t *testing.T) {
 		}
 		return resp.Body
 	}
-	talkPatiently(t, serve, func(conn net.Conn, served <-chan error) {
-		body, got := ask(conn), 0
+	runWithIdleTimeout(t, serve, func(conn net.Conn, served <-chan error) {
+		body, got := get(conn), 0
 		for buf := make([]byte, 10_000); got < size; {
 			time.Sleep(50 * time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
 			n, err := io.ReadFull(body, buf)
@@ -90,17 +90,17 @@ func TestClients_MayBeSlowButNotStandStill(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	talkPatiently(t, serve, func(conn net.Conn, served <-chan error) {
-		ask(conn)
-		begun := time.Now()
-		if err := <-served; err == nil || !strings.Contains(err.Error(), "Http.StalledClientTimeoutInSec") || time.Since(begun) != 2*time.Minute {
-			t.Errorf("after %v: %v, want a stalled client to be disconnected after 2m", time.Since(begun), err)
+	runWithIdleTimeout(t, serve, func(conn net.Conn, served <-chan error) {
+		get(conn)
+		start := time.Now()
+		if err := <-served; err == nil || !strings.Contains(err.Error(), "Http.StalledClientTimeoutInSec") || time.Since(start) != 2*time.Minute {
+			t.Errorf("after %v: %v, want a stalled client to be disconnected after 2m", time.Since(start), err)
 		}
 	})
 }
 
 // A client that sends its body slowly is served. A client that stops sending gets an error.
-func TestClients_MaySendSlowly(t *testing.T) {
+func TestIdleTimeout_AllowsSlowSenderButNotStalled(t *testing.T) {
 	t.Parallel()
 	serve := func(_ io.Writer, body io.Reader) error {
 		text, err := io.ReadAll(body)
@@ -119,14 +119,14 @@ func TestClients_MaySendSlowly(t *testing.T) {
 			time.Sleep(time.Minute) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
 		}
 	}
-	talkPatiently(t, serve, func(conn net.Conn, served <-chan error) {
+	runWithIdleTimeout(t, serve, func(conn net.Conn, served <-chan error) {
 		go func() { _, _ = io.Copy(io.Discard, conn) }()
 		send(conn, 10)
 		if err := <-served; err != nil {
 			t.Error(err)
 		}
 	})
-	talkPatiently(t, serve, func(conn net.Conn, served <-chan error) {
+	runWithIdleTimeout(t, serve, func(conn net.Conn, served <-chan error) {
 		go func() { _, _ = io.Copy(io.Discard, conn) }()
 		send(conn, 9)
 		if err := <-served; err == nil || !strings.Contains(err.Error(), "Http.StalledClientTimeoutInSec") {

@@ -72,11 +72,11 @@ func (r *Response) Warnings(list []string) {
 	if len(list) == 0 {
 		return
 	}
-	before := `,"Warnings":[`
+	prefix := `,"Warnings":[`
 	for _, text := range list {
-		r.Str(before)
+		r.Str(prefix)
 		r.Quote(text)
-		before = `,`
+		prefix = `,`
 	}
 	r.Str(`]`)
 }

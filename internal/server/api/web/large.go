@@ -16,16 +16,16 @@ import (
 
 // ResponseBudget counts the memory of large responses that clients have not read yet.
 type ResponseBudget struct {
-	all   int64
-	taken atomic.Int64
+	capacity int64
+	used     atomic.Int64
 }
 
 // NewResponseBudget returns the budget for a node with memoryBytes of memory; 0 means ample memory.
 func NewResponseBudget(memoryBytes int64) *ResponseBudget {
 	if memoryBytes == 0 {
-		return &ResponseBudget{all: BodyBytesMax}
+		return &ResponseBudget{capacity: BodyBytesMax}
 	}
-	return &ResponseBudget{all: memoryBytes / answerMemoryShare}
+	return &ResponseBudget{capacity: memoryBytes / responseMemoryShare}
 }
 
 // LargeText is the JSON text of a large document, in three parts.
@@ -59,16 +59,16 @@ func (t *LargeText) appendFrom(dst []byte, off, n int) []byte {
 
 // RereadFunc reads the document id again from the response's snapshot, and adds the fields in
 // extraMetadata to its metadata.
-type RereadFunc func(id string, more []byte) (*LargeText, error)
+type RereadFunc func(id string, extraMetadata []byte) (*LargeText, error)
 
 // RereadFrom returns a RereadFunc that reads from store in tx.
 func RereadFrom(tx *storage.ReadTx, store *docstore.Store) RereadFunc {
-	return func(id string, more []byte) (*LargeText, error) {
+	return func(id string, extraMetadata []byte) (*LargeText, error) {
 		d, _, err := store.Get(tx, id)
 		if err != nil {
 			return nil, err
 		}
-		return NewLargeText(d.JSONParts(nil, more)), nil
+		return NewLargeText(d.JSONParts(nil, extraMetadata)), nil
 	}
 }
 
@@ -79,40 +79,40 @@ func (r *Response) IsLarge(d docstore.Document) bool {
 
 // AppendDocument appends the stored document d, or streams it if it is large. The caller must not
 // use d afterwards.
-func (r *Response) AppendDocument(d docstore.Document, again RereadFunc) error {
+func (r *Response) AppendDocument(d docstore.Document, reread RereadFunc) error {
 	if !r.IsLarge(d) {
 		r.Buf = d.AppendJSON(r.Buf)
 		return nil
 	}
-	return r.StreamLarge(NewLargeText(d.JSONParts(nil, nil)), d.ID, nil, again)
+	return r.StreamLarge(NewLargeText(d.JSONParts(nil, nil)), d.ID, nil, reread)
 }
 
 // AppendRow appends a query row, or streams it if it is a large document. The caller must not use
 // row afterwards.
-func (r *Response) AppendRow(result *query.Result, row *query.Row, again RereadFunc) (err error) {
-	if !r.IsLarge(row.Document) || !result.IsWhole(row) {
+func (r *Response) AppendRow(result *query.Result, row *query.Row, reread RereadFunc) (err error) {
+	if !r.IsLarge(row.Document) || !result.IsWholeDocument(row) {
 		r.Buf, err = result.AppendRow(r.Buf, row)
 		return err
 	}
-	more, id := row.AppendSearch(nil), row.Document.ID
-	text := NewLargeText(row.Document.JSONParts(nil, more))
+	extraMetadata, id := row.AppendSearchMetadata(nil), row.Document.ID
+	text := NewLargeText(row.Document.JSONParts(nil, extraMetadata))
 	*row = query.Row{}
-	return r.StreamLarge(text, id, more, again)
+	return r.StreamLarge(text, id, extraMetadata, reread)
 }
 
 // StreamLarge sends the buffer and then text, in pieces. Most large documents are stored
 // compressed, so text has its own memory. StreamLarge holds it through a weak pointer: the garbage
 // collector may free it while a slow client reads a piece, and reread then restores it.
-func (r *Response) StreamLarge(text *LargeText, id string, more []byte, again RereadFunc) error {
-	all, kept := text.Len(), weak.Make(text)
+func (r *Response) StreamLarge(text *LargeText, id string, extraMetadata []byte, reread RereadFunc) error {
+	total, weakText := text.Len(), weak.Make(text)
 	text = nil
-	for off := 0; off < all; off += FlushBytes {
+	for off := 0; off < total; off += FlushBytes {
 		var err error
-		if r.Buf, err = appendPiece(r.Buf, &kept, off, all, func() (*LargeText, error) { return again(id, more) }); err != nil {
+		if r.Buf, err = appendPiece(r.Buf, &weakText, off, total, func() (*LargeText, error) { return reread(id, extraMetadata) }); err != nil {
 			return err
 		}
 		r.BeginStream(-1)
-		if err := r.flow(); err != nil {
+		if err := r.flushBuffer(); err != nil {
 			return err
 		}
 	}
@@ -122,17 +122,17 @@ func (r *Response) StreamLarge(text *LargeText, id string, more []byte, again Re
 // appendPiece appends the piece of the text that starts at off, rereading the text if it was
 // collected. It is a separate function so that no strong reference to the text remains after it
 // returns.
-func appendPiece(dst []byte, kept *weak.Pointer[LargeText], off, all int, again func() (*LargeText, error)) ([]byte, error) {
-	text := kept.Value()
+func appendPiece(dst []byte, weakText *weak.Pointer[LargeText], off, total int, reread func() (*LargeText, error)) ([]byte, error) {
+	text := weakText.Value()
 	if text == nil {
 		var err error
-		if text, err = again(); err != nil {
+		if text, err = reread(); err != nil {
 			return dst, err
 		}
-		if text.Len() != all {
-			return dst, fmt.Errorf("a document has %d bytes in a snapshot where it had %d", text.Len(), all)
+		if text.Len() != total {
+			return dst, fmt.Errorf("a document has %d bytes in a snapshot where it had %d", text.Len(), total)
 		}
-		*kept = weak.Make(text)
+		*weakText = weak.Make(text)
 	}
 	return text.appendFrom(dst, off, FlushBytes), nil
 }
@@ -148,20 +148,20 @@ func (r *Response) BeginStream(length int) {
 
 // trackMemory counts n bytes of this response against the budget until release is called. Small
 // amounts are not counted.
-func (r *Response) hold(n int) (let func()) {
-	if n < heldBytesMin || r.Budget == nil {
+func (r *Response) trackMemory(n int) (release func()) {
+	if n < trackedBytesMin || r.Budget == nil {
 		return func() {}
 	}
-	r.held += int64(n)
-	r.Budget.taken.Add(int64(n))
+	r.trackedBytes += int64(n)
+	r.Budget.used.Add(int64(n))
 	return func() {
-		r.held -= int64(n)
-		r.Budget.taken.Add(-int64(n))
+		r.trackedBytes -= int64(n)
+		r.Budget.used.Add(-int64(n))
 	}
 }
 
 // underMemoryPressure reports whether other requests need what this response retains: its snapshot
 // or its buffer memory.
-func (r *Response) isInTheWay() bool {
-	return r.Source != nil && r.Source.MemoryIsTight() || r.held > 0 && r.Budget.taken.Load() > r.Budget.all
+func (r *Response) underMemoryPressure() bool {
+	return r.Source != nil && r.Source.MemoryIsTight() || r.trackedBytes > 0 && r.Budget.used.Load() > r.Budget.capacity
 }

@@ -10,31 +10,31 @@ const (
 	// LargeBodyBytes is the size from which a body needs the parse budget, which is
 	// 1/parseMemoryShare of the server's memory. A body of many small values takes 13 times its
 	// size when parsed, so all such bodies together leave more than half of the memory.
-	LargeBodyBytes = 16 << 20
-	bodyRoomShare  = 32
+	LargeBodyBytes   = 16 << 20
+	parseMemoryShare = 32
 	// bodyPreallocBytes is the most memory that is allocated for a body based on its Content-Length
 	// alone. The rest is allocated as the data arrives.
-	bodyBytesAhead = 1 << 20
+	bodyPreallocBytes = 1 << 20
 	// bodyInitialBytes is the initial buffer size for a body of unknown length.
-	bodyBytesUnknown = 4 << 10
+	bodyInitialBytes = 4 << 10
 	// The raw text of one body may take 1/bodyMemoryShare of the server's memory; parsing and
 	// writing it take more on top of that. All bodies that are being received share a budget of
 	// concurrentLargestBodies times that amount.
-	bodyMemoryShare = 8
-	bodiesAtOnce    = 2
+	bodyMemoryShare         = 8
+	concurrentLargestBodies = 2
 	// encodingsMax limits how many times a body may be compressed, because each encoding needs its
 	// own decoder.
 	encodingsMax = 2
 	// writeChunkBytes is the amount of a response that is written at a time. unwatchedChunkBytes
 	// replaces it if the send queue cannot be inspected, so that a completed write is the only sign
 	// of the client's progress.
-	writeStepBytes = 256 << 10
-	blindStepBytes = 16 << 10
+	writeChunkBytes     = 256 << 10
+	unwatchedChunkBytes = 16 << 10
 	// trackedBytesMin is the size from which a buffered response counts against the response
 	// budget. Once such responses take more than 1/responseMemoryShare of the server's memory, slow
 	// clients are disconnected.
-	heldBytesMin      = 1 << 20
-	answerMemoryShare = 8
+	trackedBytesMin     = 1 << 20
+	responseMemoryShare = 8
 	// raftIndexWaitMax limits how long a request waits for the node to apply a Raft index that the
 	// client has seen. The node may never reach that index, for example because its data was
 	// replaced, and the client must still get a response.
@@ -44,8 +44,8 @@ const (
 	SocketsMax = 256
 	// slowReaderWaitMax limits the total time that a large response may wait for its client when
 	// memory for page versions or responses is low.
-	flowWaitTight = 5 * time.Second
+	slowReaderWaitMax = 5 * time.Second
 	// drainIdleTimeout is how long a client that has received its response may keep the request
 	// open without sending anything.
-	answerReadMax = 5 * time.Second
+	drainIdleTimeout = 5 * time.Second
 )

@@ -32,14 +32,14 @@ func (r *Request) OperationScope() string {
 
 // OperationSpec describes an operation that r starts.
 func (r *Request) OperationSpec(kind, description string) operation.Spec {
-	return operation.Spec{Database: r.OperationScope(), Kind: kind, Description: description, Needs: r.Route.Permission}
+	return operation.Spec{Database: r.OperationScope(), Kind: kind, Description: description, Permission: r.Route.Permission}
 }
 
 // CanSeeOperation reports whether the caller could have started an operation, and so may see and
 // kill it. It does not check who started it, because a program may change its credentials while it
 // waits. An ID that is only reserved is visible to all.
 func (r *Request) CanSeeOperation(s operation.Status) bool {
-	return s.Kind == "" || r.Caller.May(cmp.Or(s.Needs, access.Operate), s.Database)
+	return s.Kind == "" || r.Caller.May(cmp.Or(s.Permission, access.Operate), s.Database)
 }
 
 // OperationID reads the parameter "id".

@@ -7,14 +7,14 @@ import (
 )
 
 // canInspectSendQueue reports whether sendQueueBytes works for conn.
-func showsQueue(conn net.Conn) bool {
+func canInspectSendQueue(conn net.Conn) bool {
 	_, isTCP := conn.(*net.TCPConn)
 	return isTCP
 }
 
 // sendQueueBytes returns the number of bytes in the kernel's send queue for conn that the peer has
 // not acknowledged. ok is false if the number is unavailable.
-func queued(conn net.Conn) (n int, ok bool) {
+func sendQueueBytes(conn net.Conn) (n int, ok bool) {
 	tcp, isTCP := conn.(*net.TCPConn)
 	if !isTCP {
 		return 0, false
@@ -24,9 +24,9 @@ func queued(conn net.Conn) (n int, ok bool) {
 		return 0, false
 	}
 	err = raw.Control(func(fd uintptr) {
-		var failed error
-		n, failed = unix.IoctlGetInt(int(fd), unix.SIOCOUTQ)
-		ok = failed == nil
+		var ioctlErr error
+		n, ioctlErr = unix.IoctlGetInt(int(fd), unix.SIOCOUTQ)
+		ok = ioctlErr == nil
 	})
 	return n, ok && err == nil
 }

@@ -4,8 +4,8 @@ package web
 
 import "net"
 
-func showsQueue(net.Conn) bool { return false }
+func canInspectSendQueue(net.Conn) bool { return false }
 
 // sendQueueBytes always returns false, because the kernel's send queue cannot be inspected on this
 // platform.
-func queued(net.Conn) (n int, ok bool) { return 0, false }
+func sendQueueBytes(net.Conn) (n int, ok bool) { return 0, false }

@@ -42,16 +42,16 @@ type Request struct {
 	DBName    string
 	QueryText string // the RQL text, for the traffic watch; empty if the request is not a query
 
-	SnapshotToken string           // the leased snapshot to read; empty for the newest state
-	Tx            *storage.ReadTx  // the transaction that inner requests share; otherwise nil
-	QueryIndex    *executor.Opened // the index opened for an inner query; otherwise nil
+	SnapshotToken string                  // the leased snapshot to read; empty for the newest state
+	Tx            *storage.ReadTx         // the transaction that inner requests share; otherwise nil
+	QueryIndex    *executor.IndexSnapshot // the index opened for an inner query; otherwise nil
 }
 
 // NotModified sets the ETag of the response. If the client already has that version, it also sets
 // status 304 and returns true.
 func (r *Request) NotModified(etag string) bool {
 	r.ETag = etag
-	if etag == "" || !hasTag(r.Header["If-None-Match"], etag) {
+	if etag == "" || !matchesETag(r.Header["If-None-Match"], etag) {
 		return false
 	}
 	r.Status = http.StatusNotModified
@@ -60,7 +60,7 @@ func (r *Request) NotModified(etag string) bool {
 
 // matchesETag reports whether an If-None-Match header matches etag. The header may contain the tag
 // alone, with or without quotes, or in a list, or it may be "*".
-func hasTag(header []string, etag string) bool {
+func matchesETag(header []string, etag string) bool {
 	for _, value := range header {
 		// proxies that compress a response make its tag weak
 		if value == "*" || Unquote(strings.TrimPrefix(value, "W/")) == etag {
@@ -130,5 +130,5 @@ func (r *Request) View(fn func(tx *storage.ReadTx) error) error {
 	case r.Tx != nil:
 		return fn(r.Tx)
 	}
-	return r.DB.ViewBy(&r.Holding, r.SnapshotToken, fn)
+	return r.DB.ViewHeld(&r.Holding, r.SnapshotToken, fn)
 }

@@ -17,7 +17,7 @@ const FlushBytes = 256 << 10
 
 // nonBlockingWriteBytes is the amount of a response that the kernel buffers for any client, so that
 // writing it never blocks.
-const quickBytes = 16 << 10
+const nonBlockingWriteBytes = 16 << 10
 
 // corkBytes is the size from which net/http sends a response in at least two writes, and leaves
 // none of it in its own buffer.
@@ -43,22 +43,22 @@ type Response struct {
 	StartedAt   time.Time     // when the request arrived
 	waited      time.Duration // total time spent waiting for the client to read
 
-	Budget       *ResponseBudget  // nil for inner requests
-	held         int64            // bytes counted in Budget
-	Source       *database.DB     // the database that the response is read from, or nil
-	Holding      database.Holding // tracks the snapshot that the response is read from
-	Reread       RereadFunc       // rereads large documents among the rows of a query
-	RunningQuery *running.Query   // the query that produces the response while it runs, or nil
+	Budget       *ResponseBudget       // nil for inner requests
+	trackedBytes int64                 // bytes counted in Budget
+	Source       *database.DB          // the database that the response is read from, or nil
+	Holding      database.SnapshotHold // tracks the snapshot that the response is read from
+	Reread       RereadFunc            // rereads large documents among the rows of a query
+	RunningQuery *running.Query        // the query that produces the response while it runs, or nil
 }
 
-var bodies = sync.Pool{New: func() any {
+var bufferPool = sync.Pool{New: func() any {
 	b := make([]byte, 0, 4096)
 	return &b
 }}
 
 // GetBuffer returns an empty response buffer from a pool.
 func GetBuffer() *[]byte {
-	buf, ok := bodies.Get().(*[]byte)
+	buf, ok := bufferPool.Get().(*[]byte)
 	if !ok {
 		buf = new([]byte)
 	}
@@ -72,7 +72,7 @@ func PutBuffer(buf *[]byte, body []byte) {
 		return
 	}
 	*buf = body
-	bodies.Put(buf)
+	bufferPool.Put(buf)
 }
 
 // Str appends s verbatim.
@@ -112,7 +112,7 @@ func (r *Response) FlushIfFull() error {
 		return nil
 	}
 	r.BeginStream(-1)
-	return r.flow()
+	return r.flushBuffer()
 }
 
 // flushBuffer writes Buf to the client and empties it.
@@ -120,41 +120,41 @@ func (r *Response) FlushIfFull() error {
 // The response is read from a snapshot, which retains memory and disk space while the write blocks.
 // Therefore a client is disconnected if it reads nothing, or if it has kept the snapshot waiting
 // for a long time and other requests need the memory.
-func (r *Response) flow() error {
-	defer r.hold(len(r.Buf))()
-	r.showHolding()
-	err := r.flowing(r.Buf)
+func (r *Response) flushBuffer() error {
+	defer r.trackMemory(len(r.Buf))()
+	r.registerSnapshotHolder()
+	err := r.writeChunks(r.Buf)
 	r.Buf = r.Buf[:0]
 	return err
 }
 
 // registerSnapshotHolder adds the request to the database's list of snapshot holders, because from
 // now on it keeps its snapshot open while it waits for the client.
-func (r *Response) showHolding() {
-	if asked := r.Conn.Request; asked != nil && !r.Holding.IsShown() {
-		r.Holding.Show(asked.Method+" "+asked.URL.Path+" from "+asked.RemoteAddr, r.StartedAt, r.Interrupt)
+func (r *Response) registerSnapshotHolder() {
+	if req := r.Conn.Request; req != nil && !r.Holding.IsRegistered() {
+		r.Holding.Register(req.Method+" "+req.URL.Path+" from "+req.RemoteAddr, r.StartedAt, r.Interrupt)
 	}
 }
 
 // writeChunks writes data to the client in chunks, and checks after each one whether the response
 // must be aborted. The headers must have been written.
-func (r *Response) flowing(part []byte) error {
-	for len(part) > 0 {
-		begun := time.Now()
+func (r *Response) writeChunks(data []byte) error {
+	for len(data) > 0 {
+		start := time.Now()
 		if r.RunningQuery != nil && r.RunningQuery.Killed() {
 			return context.Canceled
 		}
-		n, err := r.Writer.Write(part[:min(len(part), FlushBytes)])
-		part = part[n:]
+		n, err := r.Writer.Write(data[:min(len(data), FlushBytes)])
+		data = data[n:]
 		r.SentBytes += int64(n)
-		r.waited += time.Since(begun)
-		if ended := r.Holding.Err(); ended != nil {
-			return ended
+		r.waited += time.Since(start)
+		if abortErr := r.Holding.Err(); abortErr != nil {
+			return abortErr
 		}
 		if err != nil {
 			return err
 		}
-		if r.waited > flowWaitTight && r.isInTheWay() {
+		if r.waited > slowReaderWaitMax && r.underMemoryPressure() {
 			return &slowReaderError{waited: r.waited}
 		}
 	}
@@ -194,8 +194,8 @@ func (r *Response) Send(head bool) {
 		cork(conn, true)
 		defer cork(conn, false)
 	}
-	if r.HeadersSent || len(r.Buf) >= quickBytes {
-		_ = r.flow()
+	if r.HeadersSent || len(r.Buf) >= nonBlockingWriteBytes {
+		_ = r.flushBuffer()
 		return
 	}
 	n, _ := r.Conn.ResponseWriter.Write(r.Buf) // does not block, so it needs no deadline

@@ -20,7 +20,7 @@ import (
 //
 // The handler returns the result of ServeWebSocket. An error before the upgrade gets the usual
 // error response; after it, the connection is closed.
-func (env *Env) ServeWebSocket(r *Request, listen func(context.Context, *websocket.Conn) error, talk func(context.Context, *websocket.Conn)) error {
+func (env *Env) ServeWebSocket(r *Request, read func(context.Context, *websocket.Conn) error, write func(context.Context, *websocket.Conn)) error {
 	if err := CheckSocketRequest(r); err != nil {
 		return err
 	}
@@ -36,14 +36,14 @@ func (env *Env) ServeWebSocket(r *Request, listen func(context.Context, *websock
 	if err != nil {
 		return nil
 	}
-	ctx, gone := context.WithCancelCause(r.HTTP.Context())
-	var listening sync.WaitGroup
-	listening.Go(func() { gone(listen(ctx, conn)) })
-	defer listening.Wait()
+	ctx, cancel := context.WithCancelCause(r.HTTP.Context())
+	var reader sync.WaitGroup
+	reader.Go(func() { cancel(read(ctx, conn)) })
+	defer reader.Wait()
 	defer func() { _ = conn.CloseNow() }()
-	talk(ctx, conn)
-	if end, ok := errors.AsType[*CloseError](context.Cause(ctx)); ok {
-		closeWith(conn, end.Status, end.Reason)
+	write(ctx, conn)
+	if closeErr, ok := errors.AsType[*CloseError](context.Cause(ctx)); ok {
+		closeWith(conn, closeErr.Status, closeErr.Reason)
 	}
 	return nil
 }
@@ -58,18 +58,18 @@ func (e *CloseError) Error() string { return e.Reason }
 
 // closeWith closes conn with a status and a reason. It truncates the reason to the 123 bytes that
 // fit in a close frame.
-func closeWith(conn *websocket.Conn, status websocket.StatusCode, why string) {
-	const whyBytesMax = 123
-	if len(why) > whyBytesMax {
-		why = strings.ToValidUTF8(why[:whyBytesMax], "")
+func closeWith(conn *websocket.Conn, status websocket.StatusCode, reason string) {
+	const reasonBytesMax = 123
+	if len(reason) > reasonBytesMax {
+		reason = strings.ToValidUTF8(reason[:reasonBytesMax], "")
 	}
-	_ = conn.Close(status, why) // the error does not matter if the client has already gone
+	_ = conn.Close(status, reason) // the error does not matter if the client has already gone
 }
 
 // waitForDisconnect reads from conn, which answers pings, until the client disconnects, and returns
 // the reason. It is for WebSockets on which only the server sends, so a message from the client
 // results in a *CloseError.
-func listenForEnd(ctx context.Context, conn *websocket.Conn) error {
+func waitForDisconnect(ctx context.Context, conn *websocket.Conn) error {
 	_, _, err := conn.Read(ctx) // the default read limit is 32 KiB
 	if err == nil {
 		return &CloseError{Status: websocket.StatusPolicyViolation, Reason: "this route only sends"}

@@ -25,15 +25,15 @@ func Request(tb testing.TB, key string, server []byte, origin string) (message [
 	must(tb, err)
 	seed, err := hex.DecodeString(parts[2])
 	must(tb, err)
-	own, err := hpke.DHKEM(ecdh.X25519()).GenerateKey()
+	ephemeral, err := hpke.DHKEM(ecdh.X25519()).GenerateKey()
 	must(tb, err)
 	derive := hmac.New(sha256.New, seed)
 	derive.Write([]byte("rookery key 1 sign"))
-	fields := slices.Concat(id, own.PublicKey().Bytes())
+	fields := slices.Concat(id, ephemeral.PublicKey().Bytes())
 	signature := ed25519.Sign(ed25519.NewKeyFromSeed(derive.Sum(nil)), slices.Concat([]byte(label), server, fields, []byte(origin)))
 	return Seal(tb, server, slices.Concat(fields, signature)), func(response []byte) string {
 		tb.Helper()
-		plain, err := hpke.Open(own, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte("rookery login 1 response"), response)
+		plain, err := hpke.Open(ephemeral, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte("rookery login 1 response"), response)
 		must(tb, err)
 		return "rkt1." + base64.RawURLEncoding.EncodeToString(plain[:72])
 	}

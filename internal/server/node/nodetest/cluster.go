@@ -11,14 +11,14 @@ import (
 // Token creates a join token, with body as the request body.
 func (n *Node) Token(body string) string {
 	n.tb.Helper()
-	var made struct{ Token string }
-	must(n.tb, json.Unmarshal([]byte(n.Want(n.Admin, http.StatusCreated, "POST", "/admin/join-tokens", body)), &made))
-	return made.Token
+	var created struct{ Token string }
+	must(n.tb, json.Unmarshal([]byte(n.Want(n.Admin, http.StatusCreated, "POST", "/admin/join-tokens", body)), &created))
+	return created.Token
 }
 
 // StartJoining starts a node in dir that joins the cluster of n with token. It does not wait for
 // the join to finish. If change is not nil, it modifies the node's options.
-func (n *Node) Invite(dir, token string, change func(*node.Options), settings ...string) *Node {
+func (n *Node) StartJoining(dir, token string, change func(*node.Options), settings ...string) *Node {
 	n.tb.Helper()
 	other, err := TryStart(n.tb, dir, change, append(settings, "--Cluster.Join="+n.URL, "--Cluster.Token="+token)...)
 	must(n.tb, err)
@@ -28,11 +28,11 @@ func (n *Node) Invite(dir, token string, change func(*node.Options), settings ..
 
 // Grow adds count nodes to the cluster of n, and returns n and the new nodes. It waits until each
 // of them knows that all are voters and have reported their certificates.
-func (n *Node) Grow(more int) []*Node {
+func (n *Node) Grow(count int) []*Node {
 	n.tb.Helper()
 	nodes, token := []*Node{n}, n.Token("{}")
-	for range more {
-		nodes = append(nodes, n.Invite(n.tb.TempDir(), token, nil))
+	for range count {
+		nodes = append(nodes, n.StartJoining(n.tb.TempDir(), token, nil))
 	}
 	for _, one := range nodes {
 		one.AwaitVoters(len(nodes))
@@ -55,11 +55,11 @@ func (n *Node) AwaitVoters(count int) {
 }
 
 // Await waits until cond returns true. It only reevaluates cond when the cluster state changes.
-func (n *Node) Await(what string, isTrue func() bool) {
+func (n *Node) Await(what string, cond func() bool) {
 	n.tb.Helper()
 	for limit := time.After(30 * time.Second); ; {
 		_, changed := n.Server.Cluster().Changed()
-		if isTrue() {
+		if cond() {
 			return
 		}
 		select {

@@ -50,7 +50,7 @@ func TryStart(tb testing.TB, dir string, change func(*node.Options), settings ..
 	}
 	l, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", cfg.ServerURLs[0].Address())
 	must(tb, err)
-	n := &Node{URL: "https://" + l.Addr().String(), Dir: dir, Log: &Log{grown: make(chan struct{})}, tb: tb}
+	n := &Node{URL: "https://" + l.Addr().String(), Dir: dir, Log: &Log{changed: make(chan struct{})}, tb: tb}
 	o := node.Options{
 		Config: cfg, Logger: slog.New(slog.NewTextHandler(n.Log, nil)), Version: "test", URL: n.URL, Hosts: []string{"127.0.0.1"}, Listeners: []net.Listener{l},
 		ListenNodes: func(string) (net.Listener, string, error) {
@@ -76,7 +76,7 @@ func TryStart(tb testing.TB, dir string, change func(*node.Options), settings ..
 
 // ForeignCertificate returns a client certificate from an unrelated CA, valid for one hour starting
 // at from.
-func Stranger(tb testing.TB, from time.Time) *cert.Pair {
+func ForeignCertificate(tb testing.TB, from time.Time) *cert.Pair {
 	tb.Helper()
 	ca, err := cert.NewAuthority(from)
 	must(tb, err)
@@ -88,33 +88,33 @@ func Stranger(tb testing.TB, from time.Time) *cert.Pair {
 }
 
 // Register registers a client certificate with the grant g, and returns the certificate.
-func (n *Node) Register(who *cert.Pair, g access.Grant) *cert.Pair {
+func (n *Node) Register(client *cert.Pair, g access.Grant) *cert.Pair {
 	n.tb.Helper()
-	must(n.tb, n.Server.Security().Registry(access.Unsecured(), "").Put(n.tb.Context(), "user", who.Leaf, g))
-	return who
+	must(n.tb, n.Server.Security().Registry(access.Unsecured(), "").Put(n.tb.Context(), "user", client.Leaf, g))
+	return client
 }
 
 // TLS returns the configuration of a client that trusts the node. If client is nil, it sends no
 // certificate.
-func (n *Node) TLS(who *cert.Pair) *tls.Config {
+func (n *Node) TLS(client *cert.Pair) *tls.Config {
 	c := &tls.Config{RootCAs: x509.NewCertPool()}
 	c.RootCAs.AddCert(n.Admin.Issuers[0])
-	if who != nil {
-		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return who.TLS(), nil }
+	if client != nil {
+		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return client.TLS(), nil }
 	}
 	return c
 }
 
 // Want sends a request on a new connection, checks the status, and returns the body. The headers
 // are alternating names and values.
-func (n *Node) Want(who *cert.Pair, status int, method, path, body string, headers ...string) string {
+func (n *Node) Want(client *cert.Pair, status int, method, path, body string, headers ...string) string {
 	n.tb.Helper()
 	req, err := http.NewRequestWithContext(n.tb.Context(), method, n.URL+path, strings.NewReader(body))
 	must(n.tb, err)
 	for i := 0; i+1 < len(headers); i += 2 {
 		req.Header.Set(headers[i], headers[i+1])
 	}
-	resp, err := (&http.Transport{TLSClientConfig: n.TLS(who), DisableKeepAlives: true}).RoundTrip(req)
+	resp, err := (&http.Transport{TLSClientConfig: n.TLS(client), DisableKeepAlives: true}).RoundTrip(req)
 	must(n.tb, err)
 	defer func() { _ = resp.Body.Close() }()
 	text, err := io.ReadAll(resp.Body)
@@ -126,16 +126,16 @@ func (n *Node) Want(who *cert.Pair, status int, method, path, body string, heade
 
 // Log captures the log output of a node.
 type Log struct {
-	mu    sync.Mutex // guards the fields below
-	text  strings.Builder
-	grown chan struct{}
+	mu      sync.Mutex // guards the fields below
+	text    strings.Builder
+	changed chan struct{}
 }
 
 func (l *Log) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	close(l.grown)
-	l.grown = make(chan struct{})
+	close(l.changed)
+	l.changed = make(chan struct{})
 	return l.text.Write(line)
 }
 
@@ -144,13 +144,13 @@ func (l *Log) Await(tb testing.TB, part string) string {
 	tb.Helper()
 	for limit := time.After(time.Minute); ; {
 		l.mu.Lock()
-		text, grown := l.text.String(), l.grown
+		text, changed := l.text.String(), l.changed
 		l.mu.Unlock()
 		if strings.Contains(text, part) {
 			return text
 		}
 		select {
-		case <-grown:
+		case <-changed:
 		case <-limit:
 			tb.Fatalf("the log lacks %q:\n%s", part, text)
 		}

@@ -12,12 +12,12 @@ import (
 type Orders struct {
 	random *rand.Rand
 	Era    int
-	spelt  map[[2]int]string // cache, keyed by era and word number
+	words  map[[2]int]string // cache, keyed by era and word number
 }
 
 // NewOrders returns a generator that starts in the first era. Equal seeds produce equal orders.
 func NewOrders(seed uint64) *Orders {
-	return &Orders{random: rand.New(rand.NewPCG(seed, 20260101)), spelt: map[[2]int]string{}}
+	return &Orders{random: rand.New(rand.NewPCG(seed, 20260101)), words: map[[2]int]string{}}
 }
 
 // Next returns a new order in a newly allocated slice.
@@ -41,14 +41,14 @@ func (o *Orders) Next() []byte {
 }
 
 // word returns one of the era's 64 words at random.
-func (o *Orders) word() string { return o.spell(100+o.random.IntN(64), 2) }
+func (o *Orders) word() string { return o.makeWord(100+o.random.IntN(64), 2) }
 
 // field returns the era's nth field name.
-func (o *Orders) field(n int) string { return o.spell(n, 3) }
+func (o *Orders) field(n int) string { return o.makeWord(n, 3) }
 
 // makeWord returns a word with the given number of syllables that depends only on the era and n.
-func (o *Orders) spell(n, syllables int) string {
-	if word, known := o.spelt[[2]int{o.Era, n}]; known {
+func (o *Orders) makeWord(n, syllables int) string {
+	if word, known := o.words[[2]int{o.Era, n}]; known {
 		return word
 	}
 	const consonants, vowels = "bcdfghjklmnprstvwz", "aeiou"
@@ -57,7 +57,7 @@ func (o *Orders) spell(n, syllables int) string {
 	for range syllables {
 		b = append(b, consonants[r.IntN(len(consonants))], vowels[r.IntN(len(vowels))], consonants[r.IntN(len(consonants))])
 	}
-	o.spelt[[2]int{o.Era, n}] = string(b)
+	o.words[[2]int{o.Era, n}] = string(b)
 	return string(b)
 }
 

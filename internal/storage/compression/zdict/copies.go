@@ -12,9 +12,9 @@ import (
 // not encrypted, and must be the same for Seal and Unseal. Both methods append to dst, and must be
 // safe for concurrent use.
 type Sealer interface {
-	Seal(dst, plain, bound []byte) ([]byte, error)
+	Seal(dst, plain, associated []byte) ([]byte, error)
 	// Unseal returns an error if sealed or associated has changed.
-	Unseal(dst, sealed, bound []byte) ([]byte, error)
+	Unseal(dst, sealed, associated []byte) ([]byte, error)
 }
 
 // Copies is the decoded contents of a file of dictionary copies.
@@ -45,16 +45,16 @@ func AppendCopies(dst []byte, c Copies, sealer Sealer) ([]byte, error) {
 		dst = append(dst, body...)
 	} else {
 		binary.LittleEndian.PutUint32(head[copiesFlagsOff:], flagSealed)
-		bound := slices.Clone(head[:copiesBoundBytes])
+		associated := slices.Clone(head[:copiesAssociatedBytes])
 		var err error
-		if dst, err = sealer.Seal(dst, body, bound); err != nil {
+		if dst, err = sealer.Seal(dst, body, associated); err != nil {
 			return dst[:start], err
 		}
 		clear(body)
 	}
 	file := dst[start:]
 	binary.LittleEndian.PutUint64(file[copiesBodyOff:], uint64(len(file)-copiesHeaderBytes))
-	binary.LittleEndian.PutUint64(file[copiesCheckOff:], checksum(file, copiesCheckOff))
+	binary.LittleEndian.PutUint64(file[copiesChecksumOff:], checksum(file, copiesChecksumOff))
 	invariant.Assert(len(file) <= CopiesBytesMax, "copies of dictionaries have %d bytes", len(file))
 	return dst, nil
 }
@@ -67,7 +67,7 @@ func DecodeCopies(file []byte, sealer Sealer) (Copies, error) {
 	if len(file) < copiesHeaderBytes || string(file[:len(copiesMagic)]) != copiesMagic {
 		return Copies{}, badCopies("they do not begin as they must")
 	}
-	if binary.LittleEndian.Uint64(file[copiesCheckOff:]) != checksum(file, copiesCheckOff) {
+	if binary.LittleEndian.Uint64(file[copiesChecksumOff:]) != checksum(file, copiesChecksumOff) {
 		return Copies{}, badCopies("the checksum does not agree")
 	}
 	flags := binary.LittleEndian.Uint32(file[copiesFlagsOff:])
@@ -85,7 +85,7 @@ func DecodeCopies(file []byte, sealer Sealer) (Copies, error) {
 	case sealer == nil:
 		return decodeBody(slices.Clone(body))
 	}
-	plain, err := sealer.Unseal(nil, body, file[:copiesBoundBytes])
+	plain, err := sealer.Unseal(nil, body, file[:copiesAssociatedBytes])
 	if err != nil {
 		return Copies{}, badCopies("they cannot be decrypted: " + err.Error())
 	}
@@ -134,6 +134,6 @@ func MergeCopies(a, b Copies) Copies {
 	return merged
 }
 
-func badCopies(why string) error {
-	return &CorruptError{What: "file with copies of dictionaries", Why: why}
+func badCopies(reason string) error {
+	return &CorruptError{What: "file with copies of dictionaries", Reason: reason}
 }

@@ -39,21 +39,21 @@ func coverContent(samples [][]byte, size, segmentBytes int) []byte {
 	partBytes := max(len(c.text)/parts, 10*segmentBytes)
 	parts = max(1, len(c.text)/partBytes)
 	content := make([]byte, size)
-	room := size
-	for part, barren := 0, 0; room > 0 && barren < parts; part = (part + 1) % parts {
+	remaining := size
+	for part, emptyParts := 0, 0; remaining > 0 && emptyParts < parts; part = (part + 1) % parts {
 		from := part * partBytes
-		segment := c.best(from, min(len(c.text), from+partBytes), segmentBytes)
+		segment := c.bestSegment(from, min(len(c.text), from+partBytes), segmentBytes)
 		if len(segment) == 0 {
-			barren++
+			emptyParts++
 			continue
 		}
-		barren = 0
-		segment = segment[:min(len(segment), room)]
-		room -= len(segment)
-		copy(content[room:], segment)
+		emptyParts = 0
+		segment = segment[:min(len(segment), remaining)]
+		remaining -= len(segment)
+		copy(content[remaining:], segment)
 	}
 	clear(c.text) // the text is a copy of the values
-	return content[room:]
+	return content[remaining:]
 }
 
 func newCover(samples [][]byte) *cover {
@@ -78,8 +78,8 @@ func newCover(samples [][]byte) *cover {
 
 // bestSegment returns the highest-scoring segment of text[from:to], and zeroes the counts of its
 // substrings. It returns nil if no segment has a positive score.
-func (c *cover) best(from, to, segmentBytes int) []byte {
-	wide := segmentBytes - coverStringBytes + 1 // number of substrings in a segment
+func (c *cover) bestSegment(from, to, segmentBytes int) []byte {
+	windowLen := segmentBytes - coverStringBytes + 1 // number of substrings in a segment
 	begin, score := from, uint64(0)
 	bestBegin, bestEnd, bestScore := from, from, uint64(0)
 	for at := from; at+hashReadBytes <= to; at++ {
@@ -88,8 +88,8 @@ func (c *cover) best(from, to, segmentBytes int) []byte {
 			score += uint64(c.counts[h])
 		}
 		c.window[h]++
-		if at-begin == wide {
-			score -= c.leave(begin)
+		if at-begin == windowLen {
+			score -= c.evictFromWindow(begin)
 			begin++
 		}
 		if score > bestScore {
@@ -97,7 +97,7 @@ func (c *cover) best(from, to, segmentBytes int) []byte {
 		}
 	}
 	for ; begin+hashReadBytes <= to; begin++ {
-		c.leave(begin)
+		c.evictFromWindow(begin)
 	}
 	if bestScore == 0 {
 		return nil
@@ -107,7 +107,7 @@ func (c *cover) best(from, to, segmentBytes int) []byte {
 
 // evictFromWindow removes the substring that starts at at from the window, and returns the score
 // that the window loses.
-func (c *cover) leave(at int) uint64 {
+func (c *cover) evictFromWindow(at int) uint64 {
 	h := coverHash(c.text[at:])
 	if c.window[h]--; c.window[h] == 0 {
 		return uint64(c.counts[h])

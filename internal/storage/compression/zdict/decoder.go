@@ -15,13 +15,13 @@ import (
 type Decoder struct {
 	id    uint32
 	bytes []byte // the dictionary, or nil for none
-	idle  chan *unit
+	idle  chan *decoderState
 	wipe  bool
 	scrub scrubFrames
 }
 
 // decoderState holds the resources for one call at a time.
-type unit struct {
+type decoderState struct {
 	z       *zstd.Decoder
 	frame   []byte // the value, rebuilt as a full zstd frame
 	longest int    // length of the longest value since the last scrub
@@ -44,14 +44,14 @@ func NewDecoder(d *Dictionary, opts DecoderOptions) (*Decoder, error) {
 	if opts.IdleMax <= 0 {
 		opts.IdleMax = 4
 	}
-	dec := &Decoder{wipe: opts.Wipe, idle: make(chan *unit, opts.IdleMax)}
+	dec := &Decoder{wipe: opts.Wipe, idle: make(chan *decoderState, opts.IdleMax)}
 	if d != nil {
 		if err := checkID(d); err != nil {
 			return nil, err
 		}
 		dec.id, dec.bytes = d.ID, slices.Clone(d.Bytes)
 	}
-	u, err := dec.newUnit()
+	u, err := dec.newState()
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func NewDecoder(d *Dictionary, opts DecoderOptions) (*Decoder, error) {
 	return dec, nil
 }
 
-func (d *Decoder) newUnit() (*unit, error) {
+func (d *Decoder) newState() (*decoderState, error) {
 	options := []zstd.DOption{zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderLowmem(true)}
 	if d.bytes != nil {
 		options = append(options, zstd.WithDecoderDicts(d.bytes))
@@ -68,7 +68,7 @@ func (d *Decoder) newUnit() (*unit, error) {
 	if err != nil {
 		return nil, badDictionary(err.Error())
 	}
-	return &unit{z: z}, nil
+	return &decoderState{z: z}, nil
 }
 
 // ID returns the dictionary's ID, or 0 for none.
@@ -101,16 +101,16 @@ func (d *Decoder) Append(dst, stored []byte) ([]byte, error) {
 	return u.append(dst, h, body)
 }
 
-func (d *Decoder) take() (*unit, error) {
+func (d *Decoder) take() (*decoderState, error) {
 	select {
 	case u := <-d.idle:
 		return u, nil
 	default:
-		return d.newUnit()
+		return d.newState()
 	}
 }
 
-func (d *Decoder) put(u *unit) {
+func (d *Decoder) put(u *decoderState) {
 	if d.wipe {
 		u.scrub(&d.scrub)
 	}
@@ -128,7 +128,7 @@ const (
 	frameDictionary = 0b11
 )
 
-func (u *unit) append(dst []byte, h Header, body []byte) ([]byte, error) {
+func (u *decoderState) append(dst []byte, h Header, body []byte) ([]byte, error) {
 	frame := binary.LittleEndian.AppendUint32(u.frame[:0], frameMagic)
 	if h.Dictionary == 0 {
 		frame = append(frame, frameHeader)
@@ -138,7 +138,7 @@ func (u *unit) append(dst []byte, h Header, body []byte) ([]byte, error) {
 	}
 	frame = binary.LittleEndian.AppendUint32(frame, uint32(h.RawBytes))
 	frame = append(frame, body...)
-	if u.frame = frame; cap(frame) > frameBytesKept {
+	if u.frame = frame; cap(frame) > frameBufferBytesMax {
 		u.frame = nil
 	}
 	start := len(dst)

@@ -34,7 +34,7 @@ func AppendDictionary(dst []byte, d Dictionary) []byte {
 	dst = append(dst, d.Name...)
 	dst = append(dst, d.Bytes...)
 	record := dst[start:]
-	binary.LittleEndian.PutUint64(record[recordCheckOff:], checksum(record, recordCheckOff))
+	binary.LittleEndian.PutUint64(record[recordChecksumOff:], checksum(record, recordChecksumOff))
 	return dst
 }
 
@@ -44,7 +44,7 @@ func DecodeDictionary(src []byte) (Dictionary, error) {
 	if len(src) < recordHeaderBytes {
 		return Dictionary{}, badDictionary("it is shorter than its header")
 	}
-	if checksum(src, recordCheckOff) == binary.LittleEndian.Uint64(src[recordCheckOff:]) && src[recordVersionOff] > recordVersion {
+	if checksum(src, recordChecksumOff) == binary.LittleEndian.Uint64(src[recordChecksumOff:]) && src[recordVersionOff] > recordVersion {
 		return Dictionary{}, &NewerFormatError{What: "dictionary", Found: uint32(src[recordVersionOff]), Readable: recordVersion}
 	}
 	if src[recordVersionOff] != recordVersion || src[recordZeroOff]|src[recordZeroOff+1]|src[recordZeroOff+2] != 0 {
@@ -55,7 +55,7 @@ func DecodeDictionary(src []byte) (Dictionary, error) {
 	if name > NameBytesMax || bytes > DictionaryBytesMax || recordHeaderBytes+name+bytes != uint64(len(src)) {
 		return Dictionary{}, badDictionary("its lengths do not agree")
 	}
-	if binary.LittleEndian.Uint64(src[recordCheckOff:]) != checksum(src, recordCheckOff) {
+	if binary.LittleEndian.Uint64(src[recordChecksumOff:]) != checksum(src, recordChecksumOff) {
 		return Dictionary{}, badDictionary("its checksum does not agree")
 	}
 	d := Dictionary{
@@ -80,4 +80,4 @@ func checksum(b []byte, off int) uint64 {
 	return h.Sum64()
 }
 
-func badDictionary(why string) error { return &CorruptError{What: "dictionary", Why: why} }
+func badDictionary(reason string) error { return &CorruptError{What: "dictionary", Reason: reason} }

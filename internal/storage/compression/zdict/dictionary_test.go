@@ -37,7 +37,7 @@ func TestDictionary_FindsEveryFlippedBit(t *testing.T) {
 	}
 }
 
-func TestCopies_KeepEverything(t *testing.T) {
+func TestCopies_RoundTrip(t *testing.T) {
 	want := zdict.Copies{Next: 9, Dictionaries: []zdict.Dictionary{trained(t, 1), trained(t, 8)}}
 	f := func(sealer zdict.Sealer) {
 		t.Helper()
@@ -65,19 +65,19 @@ func TestCopies_AreSealed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	clear, err := zdict.AppendCopies(nil, c, nil)
+	plaintext, err := zdict.AppendCopies(nil, c, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	const piece = `"companies/`
-	if !contains(clear, piece) || contains(sealed, piece) {
-		t.Errorf("%q is in the clear file: %v, in the sealed one: %v", piece, contains(clear, piece), contains(sealed, piece))
+	if !contains(plaintext, piece) || contains(sealed, piece) {
+		t.Errorf("%q is in the clear file: %v, in the sealed one: %v", piece, contains(plaintext, piece), contains(sealed, piece))
 	}
 	var refused *zdict.SealedError
 	if _, err := zdict.DecodeCopies(sealed, nil); !errors.As(err, &refused) || !refused.Sealed || fault.Of(err) != fault.Forbidden {
 		t.Errorf("sealed file without key: got %v", err)
 	}
-	if _, err := zdict.DecodeCopies(clear, xorSealer{key: 0x5a}); !errors.As(err, &refused) || refused.Sealed {
+	if _, err := zdict.DecodeCopies(plaintext, xorSealer{key: 0x5a}); !errors.As(err, &refused) || refused.Sealed {
 		t.Errorf("clear file where a sealed one must be: got %v", err)
 	}
 	if _, err := zdict.DecodeCopies(sealed, xorSealer{key: 0x5b}); fault.Of(err) != fault.Corrupt {
@@ -103,7 +103,7 @@ func contains(b []byte, piece string) bool {
 	return false
 }
 
-func TestMergeCopies_BelievesTheOneFurtherOn(t *testing.T) {
+func TestMergeCopies_PrefersNewerFile(t *testing.T) {
 	d := func(id uint32, name string) zdict.Dictionary { return zdict.Dictionary{ID: id, Name: name} }
 	older := zdict.Copies{Next: 3, Dictionaries: []zdict.Dictionary{d(1, "a"), d(2, "older")}}
 	newer := zdict.Copies{Next: 4, Dictionaries: []zdict.Dictionary{d(2, "newer"), d(3, "c")}}
@@ -126,7 +126,7 @@ func FuzzDecodeCopies(f *testing.F) {
 	}
 	f.Add(file)
 	f.Fuzz(func(t *testing.T, b []byte) {
-		zdict.MendChecksum(b)
+		zdict.FixChecksum(b)
 		c, err := zdict.DecodeCopies(b, nil)
 		if err != nil {
 			return
@@ -144,7 +144,7 @@ func FuzzDecodeDictionary(f *testing.F) {
 	d.Bytes = d.Bytes[:64]
 	f.Add(zdict.AppendDictionary(nil, d))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		zdict.MendRecordChecksum(b)
+		zdict.FixRecordChecksum(b)
 		d, err := zdict.DecodeDictionary(b)
 		if err != nil {
 			return

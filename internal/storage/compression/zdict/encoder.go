@@ -48,12 +48,12 @@ func NewEncoder(d *Dictionary) (*Encoder, error) {
 // checkID rejects a dictionary whose embedded ID differs from d.ID, because zstd uses the embedded
 // one.
 func checkID(d *Dictionary) error {
-	known, err := zstd.InspectDictionary(d.Bytes)
+	info, err := zstd.InspectDictionary(d.Bytes)
 	if err != nil {
 		return badDictionary(err.Error())
 	}
-	if known.ID() != d.ID || d.ID == 0 {
-		return badDictionary(fmt.Sprintf("it is number %d and calls itself %d", d.ID, known.ID()))
+	if info.ID() != d.ID || d.ID == 0 {
+		return badDictionary(fmt.Sprintf("it is number %d and calls itself %d", d.ID, info.ID()))
 	}
 	return nil
 }
@@ -64,19 +64,19 @@ func (e *Encoder) ID() uint32 { return e.id }
 // Append appends the stored form of value to dst. It is compressed if that saves at least an
 // eighth, and plain otherwise. The output is deterministic. value must not overlap dst.
 func (e *Encoder) Append(dst, value []byte) []byte {
-	if len(value) < WorthBytesMin || len(value) > RawBytesMax {
+	if len(value) < CompressBytesMin || len(value) > RawBytesMax {
 		return AppendPlain(dst, value)
 	}
 	e.longest = max(e.longest, len(value))
 	start := len(dst)
-	dst = e.z.EncodeAll(value, slices.Grow(dst, len(value)+growBytes))
+	dst = e.z.EncodeAll(value, slices.Grow(dst, len(value)+encodeOverheadBytes))
 	body := frameBody(dst[start:], e.id, len(value))
 	// The stored header is never longer than zstd's frame header, so the blocks can be moved down
 	// in place.
 	head := appendHeader(dst[:start], e.id, len(value))
 	invariant.Assert(len(head)-start+len(body) <= len(dst)-start, "header of a compressed value has %d bytes", len(head)-start)
 	dst = append(head, body...)
-	if len(dst)-start > len(value)-len(value)/worthSavedPart {
+	if len(dst)-start > len(value)-len(value)/savingsDivisor {
 		return AppendPlain(dst[:start], value)
 	}
 	return dst

@@ -43,16 +43,16 @@ func newDecoder(t testing.TB, d *zdict.Dictionary) *zdict.Decoder {
 // xorSealer is a fake Sealer. It changes every byte, and detects changes to the associated data.
 type xorSealer struct{ key byte }
 
-func (s xorSealer) Seal(dst, plain, bound []byte) ([]byte, error) {
-	dst = append(dst, s.sum(bound))
+func (s xorSealer) Seal(dst, plain, associated []byte) ([]byte, error) {
+	dst = append(dst, s.sum(associated))
 	for _, b := range plain {
 		dst = append(dst, b^s.key)
 	}
 	return dst, nil
 }
 
-func (s xorSealer) Unseal(dst, sealed, bound []byte) ([]byte, error) {
-	if len(sealed) == 0 || sealed[0] != s.sum(bound) {
+func (s xorSealer) Unseal(dst, sealed, associated []byte) ([]byte, error) {
+	if len(sealed) == 0 || sealed[0] != s.sum(associated) {
 		return nil, errors.New("not what was sealed")
 	}
 	for _, b := range sealed[1:] {
@@ -61,9 +61,9 @@ func (s xorSealer) Unseal(dst, sealed, bound []byte) ([]byte, error) {
 	return dst, nil
 }
 
-func (s xorSealer) sum(bound []byte) byte {
+func (s xorSealer) sum(associated []byte) byte {
 	sum := s.key
-	for _, b := range bound {
+	for _, b := range associated {
 		sum = sum*31 + b
 	}
 	return sum

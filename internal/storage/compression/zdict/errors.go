@@ -8,13 +8,13 @@ import (
 
 // CorruptError reports bytes that are not a valid encoding.
 type CorruptError struct {
-	What string // the affected object: a value, a dictionary or a file of copies
-	Why  string
+	What   string // the affected object: a value, a dictionary or a file of copies
+	Reason string
 }
 
 func (*CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
-func (e *CorruptError) Error() string { return fmt.Sprintf("%s is corrupt: %s", e.What, e.Why) }
+func (e *CorruptError) Error() string { return fmt.Sprintf("%s is corrupt: %s", e.What, e.Reason) }
 
 // UnknownDictionaryError reports a value that cannot be read because its dictionary is missing.
 type UnknownDictionaryError struct{ ID uint32 }

@@ -3,15 +3,15 @@ package zdict
 import "encoding/binary"
 
 // FixChecksum recomputes the checksum of a file of copies, so that fuzzed inputs get past it.
-func MendChecksum(file []byte) {
+func FixChecksum(file []byte) {
 	if len(file) >= copiesHeaderBytes {
-		binary.LittleEndian.PutUint64(file[copiesCheckOff:], checksum(file, copiesCheckOff))
+		binary.LittleEndian.PutUint64(file[copiesChecksumOff:], checksum(file, copiesChecksumOff))
 	}
 }
 
 // FixRecordChecksum does the same for a dictionary record.
-func MendRecordChecksum(record []byte) {
+func FixRecordChecksum(record []byte) {
 	if len(record) >= recordHeaderBytes {
-		binary.LittleEndian.PutUint64(record[recordCheckOff:], checksum(record, recordCheckOff))
+		binary.LittleEndian.PutUint64(record[recordChecksumOff:], checksum(record, recordChecksumOff))
 	}
 }

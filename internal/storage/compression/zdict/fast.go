@@ -12,13 +12,13 @@ import (
 // EncodeFast uses no dictionary, takes about a fifth of the time of an Encoder, and saves about
 // half as much. It is meant for long values for which compression was not explicitly requested.
 func EncodeFast(dst, value []byte) []byte {
-	if len(value) < WorthBytesMin || len(value) > RawBytesMax {
+	if len(value) < CompressBytesMin || len(value) > RawBytesMax {
 		return AppendPlain(dst, value)
 	}
 	start := len(dst)
 	dst = append(slices.Grow(dst, 1+s2.MaxEncodedLen(len(value))), kindFast)
 	block := s2.Encode(dst[start+1:cap(dst)], value)
-	if 1+len(block) > len(value)-len(value)/worthSavedPart {
+	if 1+len(block) > len(value)-len(value)/savingsDivisor {
 		return AppendPlain(dst[:start], value)
 	}
 	return dst[:start+1+len(block)]
@@ -40,12 +40,12 @@ func DecodeFast(dst, stored []byte) ([]byte, error) {
 	return appendFast(dst, h, body)
 }
 
-func decodeFast(block []byte) (h Header, rest []byte, err error) {
+func decodeFastHeader(block []byte) (h Header, rest []byte, err error) {
 	raw, err := s2.DecodedLen(block)
 	if err != nil || raw == 0 || raw > RawBytesMax {
 		return h, nil, badValue("its length is malformed")
 	}
-	if raw/fastBytesMax > len(block) {
+	if raw/fastExpansionMax > len(block) {
 		return h, nil, badValue("it could not become as long as it says")
 	}
 	return Header{Compressed: true, Fast: true, RawBytes: raw}, block, nil

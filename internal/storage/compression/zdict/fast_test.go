@@ -32,7 +32,7 @@ func TestEncodeFast_MatchesRawValues(t *testing.T) {
 	})
 }
 
-func TestDecodeFast_KnowsNoDictionary(t *testing.T) {
+func TestDecodeFast_RejectsDictionaryAndMalformedValues(t *testing.T) {
 	d := trained(t, 7)
 	got, err := zdict.DecodeFast([]byte("before"), newEncoder(t, &d).Append(nil, compressiontest.NewOrders(2).Next()))
 	var unknown *zdict.UnknownDictionaryError

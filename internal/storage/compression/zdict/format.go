@@ -51,7 +51,7 @@ const (
 	recordRatioOff     = 20
 	recordNameBytesOff = 24
 	recordDictBytesOff = 28
-	recordCheckOff     = 32
+	recordChecksumOff  = 32
 	recordHeaderBytes  = 40
 )
 
@@ -74,13 +74,13 @@ const (
 
 	flagSealed = 1
 
-	copiesMagicOff    = 0
-	copiesVersionOff  = 8
-	copiesFlagsOff    = 12
-	copiesBodyOff     = 16
-	copiesCheckOff    = 24
-	copiesHeaderBytes = 32
-	copiesBoundBytes  = 16
+	copiesMagicOff        = 0
+	copiesVersionOff      = 8
+	copiesFlagsOff        = 12
+	copiesBodyOff         = 16
+	copiesChecksumOff     = 24
+	copiesHeaderBytes     = 32
+	copiesAssociatedBytes = 16
 
 	bodyNextOff     = 0
 	bodyCountOff    = 4

@@ -26,28 +26,28 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 		{
 			row(recordVersionOff, 1, "version"), row(recordZeroOff, 3, "zero"), row(recordIDOff, 4, "id"), row(recordTrainedOff, 8, "time"),
 			row(recordSamplesOff, 4, "samples"), row(recordRatioOff, 4, "ratio"), row(recordNameBytesOff, 4, "name"),
-			row(recordDictBytesOff, 4, "dictionary"), row(recordCheckOff, 8, "checksum"), fmt.Sprintf("%d … name", recordHeaderBytes),
+			row(recordDictBytesOff, 4, "dictionary"), row(recordChecksumOff, 8, "checksum"), fmt.Sprintf("%d … name", recordHeaderBytes),
 		},
 		{
 			row(copiesMagicOff, 8, "magic"), row(copiesVersionOff, 4, "version"), row(copiesFlagsOff, 4, "flags"),
-			row(copiesBodyOff, 8, "body"), row(copiesCheckOff, 8, "checksum"), fmt.Sprintf("%d … body", copiesHeaderBytes),
+			row(copiesBodyOff, 8, "body"), row(copiesChecksumOff, 8, "checksum"), fmt.Sprintf("%d … body", copiesHeaderBytes),
 		},
 		{row(bodyNextOff, 4, "next"), row(bodyCountOff, 4, "number"), fmt.Sprintf("%d … records", bodyHeaderBytes)},
 	}
-	if diff := cmp.Diff(want, documented(string(text))); diff != "" {
+	if diff := cmp.Diff(want, documentedTables(string(text))); diff != "" {
 		t.Errorf("code (-) and document (+) differ:\n%s", diff)
 	}
-	for _, says := range []string{
+	for _, phrase := range []string{
 		fmt.Sprintf("kind: 0x%X", kindPlain), fmt.Sprintf("kind: 0x%X", kindCompressed), fmt.Sprintf("kind: 0x%X", kindFast), fmt.Sprintf("magic: %q", copiesMagic),
 		fmt.Sprintf("version: %d", recordVersion), fmt.Sprintf("version: %d", copiesVersion), fmt.Sprintf("%d = the body is encrypted", flagSealed),
-		fmt.Sprintf("bytes 0 to %d", copiesBoundBytes-1), CopyNames()[0], CopyNames()[1],
+		fmt.Sprintf("bytes 0 to %d", copiesAssociatedBytes-1), CopyNames()[0], CopyNames()[1],
 		fmt.Sprintf("at most %d |", NameBytesMax), "at most " + thousands(DictionaryBytesMax), "1 to " + thousands(RawBytesMax),
 	} {
-		if !strings.Contains(string(text), says) {
-			t.Errorf("the document does not say %q", says)
+		if !strings.Contains(string(text), phrase) {
+			t.Errorf("the document does not say %q", phrase)
 		}
 	}
-	if got, want := example(t, string(text)), exampleValue(t); !bytes.Equal(got, want) {
+	if got, want := documentedExample(t, string(text)), exampleValue(t); !bytes.Equal(got, want) {
 		t.Errorf("the example is % x, want % x", got, want)
 	}
 }
@@ -63,7 +63,7 @@ func exampleValue(t *testing.T) []byte {
 
 // documentedTables returns the rows of each table whose first column is an offset. Each row has the
 // offset, the size, and the first word of the field's description.
-func documented(text string) (tables [][]string) {
+func documentedTables(text string) (tables [][]string) {
 	inside := false
 	for line := range strings.Lines(text) {
 		cells := strings.Split(strings.Trim(line, "| \n"), " | ")
@@ -82,7 +82,7 @@ func documented(text string) (tables [][]string) {
 }
 
 // documentedExample returns the bytes of the example in the document.
-func example(t *testing.T, text string) []byte {
+func documentedExample(t *testing.T, text string) []byte {
 	t.Helper()
 	_, text, _ = strings.Cut(text, "<!-- example -->\n```text\n")
 	text, _, _ = strings.Cut(text, "```")

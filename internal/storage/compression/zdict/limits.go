@@ -6,7 +6,7 @@ import "github.com/klauspost/compress/zstd"
 const (
 	// CompressBytesMin is the shortest value that is compressed. Below it, the header and the call
 	// cost more than they can save.
-	WorthBytesMin = 64
+	CompressBytesMin = 64
 	// DictionaryValueBytesMax is the longest value that is compressed with a dictionary. Longer
 	// values have enough internal redundancy, and the encoder would have to clear all its tables
 	// after each one.
@@ -35,27 +35,27 @@ const (
 
 	// savingsDivisor sets the minimum saving, one eighth of the value, that justifies decompressing
 	// it on every read.
-	worthSavedPart = 8
+	savingsDivisor = 8
 	// blockBytesMax is the maximum decompressed size of a zstd block (RFC 8878, section 3.1.1.2.4),
 	// and blockStoredBytesMin its minimum stored size.
 	blockBytesMax       = 128 << 10
 	blockStoredBytesMin = 4
 	// fastExpansionMax is an upper bound on the output per byte of an S2 block: five bytes can
 	// encode a repeat of just over 2^24 bytes.
-	fastBytesMax = 4 << 20
+	fastExpansionMax = 4 << 20
 	// windowBytes is the window size of the encoder without a dictionary. It limits the encoder's
 	// memory to about twice that.
 	windowBytes = 1 << 20
 	// dictionaryWindowBytes covers a dictionary and a value of DictionaryValueBytesMax.
 	dictionaryWindowBytes = 128 << 10
 	// frameBufferBytesMax limits the scratch buffer that a decoder keeps between values.
-	frameBytesKept = 64 << 10
+	frameBufferBytesMax = 64 << 10
 	// decodeSlackBytes is how far the decoder's fast loop may write past the end of the value.
 	decodeSlackBytes = 16
 
 	// encodeOverheadBytes is the space that the encoder may need beyond the value's length, for the
 	// frame and block headers.
-	growBytes = 32
+	encodeOverheadBytes = 32
 
 	// level is the encoder level. With a dictionary, the fastest level also gave smaller output,
 	// with a third of the memory.

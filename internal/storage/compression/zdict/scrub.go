@@ -22,11 +22,11 @@ func (e *Encoder) Scrub() {
 }
 
 // scrub overwrites the remains of values in the decoder's buffers.
-func (u *unit) scrub(frames *scrubFrames) {
+func (u *decoderState) scrub(frames *scrubFrames) {
 	if u.longest == 0 {
 		return
 	}
-	text, frame := frames.of(u.longest)
+	text, frame := frames.frameFor(u.longest)
 	u.scratch = slices.Grow(u.scratch[:0], text+decodeSlackBytes)
 	if _, err := u.z.DecodeAll(frame, u.scratch); err != nil {
 		invariant.Assert(false, "decode our own frame: %v", err)
@@ -64,7 +64,7 @@ type scrubFrames struct {
 
 // frameFor returns the dummy frame for values of n bytes, and its decompressed length. A decoder's
 // buffers hold at most one block, so n is capped at that size.
-func (s *scrubFrames) of(n int) (textBytes int, frame []byte) {
+func (s *scrubFrames) frameFor(n int) (textBytes int, frame []byte) {
 	class := bits.Len(uint(min(n, blockBytesMax) - 1))
 	text := max(1<<10, 2<<class)
 	s.mu.Lock()

@@ -135,7 +135,7 @@ func (w *walker) walkSlice(v reflect.Value, path string) {
 		}
 		return
 	}
-	if !plain(v.Type().Elem()) {
+	if !isScalar(v.Type().Elem()) {
 		for i := range whole.Len() {
 			w.walk(whole.Index(i), path+"[]")
 		}
@@ -143,7 +143,7 @@ func (w *walker) walkSlice(v reflect.Value, path string) {
 }
 
 func (w *walker) walkArray(v reflect.Value, path string) {
-	if !plain(v.Type().Elem()) {
+	if !isScalar(v.Type().Elem()) {
 		for i := range v.Len() {
 			w.walk(v.Index(i), path+"[]")
 		}
@@ -169,7 +169,7 @@ func (w *walker) walkChan(v reflect.Value, path string) {
 }
 
 // isScalar reports whether values of type t contain no other values to walk.
-func plain(t reflect.Type) bool {
+func isScalar(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Interface, reflect.Struct, reflect.Slice, reflect.Array, reflect.Map, reflect.Chan, reflect.Func:
 		return false

@@ -8,7 +8,7 @@ import (
 
 // TrainResult holds a newly trained dictionary and its evaluation. The sizes are measured on the
 // held-out samples: every eighth sample, which is excluded from training.
-type Trained struct {
+type TrainResult struct {
 	Bytes   []byte
 	Samples int // number of samples used for training
 	// size uncompressed, with this dictionary, and with the current one or none
@@ -16,7 +16,7 @@ type Trained struct {
 }
 
 // Ratio returns the compression ratio on the held-out samples.
-func (t Trained) Ratio() float64 { return float64(t.RawBytes) / float64(max(1, t.StoredBytes)) }
+func (t TrainResult) Ratio() float64 { return float64(t.RawBytes) / float64(max(1, t.StoredBytes)) }
 
 // holdOutEvery is the number of samples per held-out sample.
 const holdOutEvery = 8
@@ -28,22 +28,22 @@ const holdOutEvery = 8
 // Training takes about 20 ms and 4 MiB per 500 KiB of samples. Train returns an *UntrainableError
 // if the samples have nothing in common or are fewer than SamplesMin, and a *CorruptError if
 // current is corrupt.
-func Train(id uint32, samples [][]byte, current *Dictionary) (Trained, error) {
+func Train(id uint32, samples [][]byte, current *Dictionary) (TrainResult, error) {
 	if len(samples) < SamplesMin {
-		return Trained{}, &UntrainableError{Err: fmt.Errorf("%d of them, want %d or more", len(samples), SamplesMin)}
+		return TrainResult{}, &UntrainableError{Err: fmt.Errorf("%d of them, want %d or more", len(samples), SamplesMin)}
 	}
-	train, heldOut := divide(samples)
-	before, err := NewEncoder(current)
+	train, heldOut := splitSamples(samples)
+	currentEncoder, err := NewEncoder(current)
 	if err != nil {
-		return Trained{}, err
+		return TrainResult{}, err
 	}
-	raw, currentBytes := measure(before, heldOut)
-	var best Trained
+	raw, currentBytes := measure(currentEncoder, heldOut)
+	var best TrainResult
 	// Short segments suit varied values, and long segments suit uniform ones, so try both.
 	for _, segmentBytes := range []int{256, 1024} {
 		t, err := trainWith(id, train, heldOut, segmentBytes)
 		if err != nil {
-			return Trained{}, err
+			return TrainResult{}, err
 		}
 		if best.Bytes == nil || t.StoredBytes < best.StoredBytes {
 			best = t
@@ -54,7 +54,7 @@ func Train(id uint32, samples [][]byte, current *Dictionary) (Trained, error) {
 }
 
 // splitSamples truncates the samples and holds out every eighth one.
-func divide(samples [][]byte) (train, heldOut [][]byte) {
+func splitSamples(samples [][]byte) (train, heldOut [][]byte) {
 	for i, s := range samples {
 		s = s[:min(len(s), SampleBytesMax)]
 		if i%holdOutEvery == 0 {
@@ -66,20 +66,20 @@ func divide(samples [][]byte) (train, heldOut [][]byte) {
 	return train, heldOut
 }
 
-func trainWith(id uint32, train, heldOut [][]byte, segmentBytes int) (Trained, error) {
+func trainWith(id uint32, train, heldOut [][]byte, segmentBytes int) (TrainResult, error) {
 	content := coverContent(train, DictionaryBytes, segmentBytes)
 	bytes, err := zstd.BuildDict(zstd.BuildDictOptions{
 		ID: id, Contents: train, History: content, Offsets: [3]int{1, 4, 8}, Level: level,
 	})
 	if err != nil {
-		return Trained{}, &UntrainableError{Err: err}
+		return TrainResult{}, &UntrainableError{Err: err}
 	}
 	e, err := NewEncoder(&Dictionary{ID: id, Bytes: bytes})
 	if err != nil {
-		return Trained{}, &UntrainableError{Err: err}
+		return TrainResult{}, &UntrainableError{Err: err}
 	}
 	_, stored := measure(e, heldOut)
-	return Trained{Bytes: bytes, Samples: len(train), StoredBytes: stored}, nil
+	return TrainResult{Bytes: bytes, Samples: len(train), StoredBytes: stored}, nil
 }
 
 // measure returns the total size of the values before and after e compresses them.

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-func TestTrain_MakesOrdersASmallerPart(t *testing.T) {
+func TestTrain_ImprovesCompressionRatio(t *testing.T) {
 	d := trained(t, 1)
 	ratio := func(e *zdict.Encoder, orders *compressiontest.Orders) float64 {
 		raw, stored := 0, 0
@@ -36,7 +36,7 @@ func TestTrain_MakesOrdersASmallerPart(t *testing.T) {
 	}
 }
 
-func TestTrain_MakesTheSameOfTheSame(t *testing.T) {
+func TestTrain_SameSamplesGiveSameDictionary(t *testing.T) {
 	if !bytes.Equal(trained(t, 5).Bytes, trained(t, 5).Bytes) {
 		t.Error("equal samples made different dictionaries")
 	}

@@ -36,7 +36,7 @@ func DecodeHeader(stored []byte) (h Header, body []byte, err error) {
 	case kindCompressed:
 		return decodeCompressed(body)
 	case kindFast:
-		return decodeFast(body)
+		return decodeFastHeader(body)
 	default:
 		return h, nil, badValue("it is of an unknown kind")
 	}
@@ -66,4 +66,4 @@ func appendHeader(dst []byte, id uint32, rawBytes int) []byte {
 	return binary.AppendUvarint(dst, uint64(rawBytes))
 }
 
-func badValue(why string) error { return &CorruptError{What: "compressed value", Why: why} }
+func badValue(reason string) error { return &CorruptError{What: "compressed value", Reason: reason} }

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-func TestValue_IsReadAsItWasWritten(t *testing.T) {
+func TestValue_RoundTrips(t *testing.T) {
 	d := trained(t, 300)
 	orders := compressiontest.NewOrders(2)
 	pairs := []struct {
@@ -56,8 +56,8 @@ func TestValue_IsReadAsItWasWritten(t *testing.T) {
 	f("order", order, true)
 	f("nothing", nil, false)
 	f("one byte", []byte{7}, false)
-	f("too short to be worth it", bytes.Repeat([]byte("a"), zdict.WorthBytesMin-1), false)
-	f("just long enough", bytes.Repeat([]byte("a"), zdict.WorthBytesMin), true)
+	f("too short to be worth it", bytes.Repeat([]byte("a"), zdict.CompressBytesMin-1), false)
+	f("just long enough", bytes.Repeat([]byte("a"), zdict.CompressBytesMin), true)
 	f("noise", orders.Noise(5000), false)
 	f("noise longer than a block", orders.Noise(300_000), false)
 	f("long, across blocks", bytes.Repeat(order, 1000), true)
@@ -108,7 +108,7 @@ func TestDecoder_MatchesRawValues(t *testing.T) {
 	})
 }
 
-func TestDecoder_ServesManyAtOnce(t *testing.T) {
+func TestDecoder_IsSafeForConcurrentUse(t *testing.T) {
 	d := trained(t, 1)
 	dec := newDecoder(t, &d)
 	values := compressiontest.NewOrders(4).Many(64)
@@ -134,7 +134,7 @@ func TestDecoder_ServesManyAtOnce(t *testing.T) {
 	running.Wait()
 }
 
-func TestDecoder_RefusesWhatIsNotItsOwn(t *testing.T) {
+func TestDecoder_RejectsWrongDictionary(t *testing.T) {
 	one, two := trained(t, 1), trained(t, 2)
 	stored := newEncoder(t, &one).Append(nil, compressiontest.NewOrders(5).Next())
 	var unknown *zdict.UnknownDictionaryError
@@ -169,9 +169,9 @@ func TestDecoder_AllocatesNoMoreThanTheHeaderAllows(t *testing.T) {
 		}
 		return body
 	}(bomb)
-	f := func(what string, says uint64, body []byte, mostBytes uint64) {
+	f := func(what string, declared uint64, body []byte, allocMax uint64) {
 		t.Helper()
-		stored := binary.AppendUvarint([]byte{0xC1, 0}, says)
+		stored := binary.AppendUvarint([]byte{0xC1, 0}, declared)
 		stored = append(stored, body...)
 		dec := newDecoder(t, nil)
 		var before, after runtime.MemStats
@@ -181,8 +181,8 @@ func TestDecoder_AllocatesNoMoreThanTheHeaderAllows(t *testing.T) {
 		if fault.Of(err) != fault.Corrupt {
 			t.Errorf("%s: got %v, want corrupt", what, err)
 		}
-		if got := after.TotalAlloc - before.TotalAlloc; got > mostBytes {
-			t.Errorf("%s: %d bytes were allocated, want at most %d", what, got, mostBytes)
+		if got := after.TotalAlloc - before.TotalAlloc; got > allocMax {
+			t.Errorf("%s: %d bytes were allocated, want at most %d", what, got, allocMax)
 		}
 	}
 	const fixed = 1 << 20 // the decoder's own memory

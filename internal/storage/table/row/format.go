@@ -30,4 +30,4 @@ const (
 const HeaderBytes = 16
 
 // Magic is the string with which every row begins. Tools search for it to find rows.
-const Mark = "RKRW"
+const Magic = "RKRW"

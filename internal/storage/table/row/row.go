@@ -61,8 +61,8 @@ func Append(dst []byte, kind uint8, fields ...[]byte) []byte {
 // the part of src after the row. Decode never panics, and allocates only for its error, which is a
 // *CorruptError.
 func Decode(src []byte) (r Row, rest []byte, err error) {
-	if why := r.Parse(src); why != "" {
-		return Row{}, src, &CorruptError{Why: why}
+	if reason := r.Parse(src); reason != "" {
+		return Row{}, src, &CorruptError{Reason: reason}
 	}
 	if err := r.Verify(); err != nil {
 		return Row{}, src, err
@@ -77,14 +77,14 @@ func (r *Row) Checksum() uint64 { return binary.LittleEndian.Uint64(r.bytes[offC
 // Verify returns a *CorruptError if the row's bytes do not match the checksum in its header.
 func (r *Row) Verify() error {
 	if want, got := r.Checksum(), checksum(r.bytes); got != want {
-		return &CorruptError{Why: fmt.Sprintf("checksum is %016x, header says %016x", got, want)}
+		return &CorruptError{Reason: fmt.Sprintf("checksum is %016x, header says %016x", got, want)}
 	}
 	return nil
 }
 
 // Parse sets r to the row at the start of src, without verifying its checksum. It returns the
 // reason if the row is malformed, and "" otherwise.
-func (r *Row) Parse(src []byte) (why string) {
+func (r *Row) Parse(src []byte) (reason string) {
 	if len(src) < HeaderBytes {
 		return "shorter than a row's header"
 	}

@@ -42,7 +42,7 @@ func TestRow_RoundTrips(t *testing.T) {
 	})
 }
 
-func TestDecode_FindsEveryFlippedBit(t *testing.T) {
+func TestDecode_DetectsEveryFlippedBit(t *testing.T) {
 	b := row.Append(nil, 7, []byte("users/1"), nil, []byte("some body"))
 	for i := range len(b) * 8 {
 		broken := bytes.Clone(b)
@@ -55,7 +55,7 @@ func TestDecode_FindsEveryFlippedBit(t *testing.T) {
 	}
 }
 
-func TestDecode_RefusesEveryCutRow(t *testing.T) {
+func TestDecode_RejectsTruncatedRow(t *testing.T) {
 	b := row.Append(nil, 7, []byte("users/1"), bytes.Repeat([]byte("x"), 300))
 	for n := range len(b) {
 		if _, _, err := row.Decode(b[:n]); err == nil {
@@ -65,7 +65,7 @@ func TestDecode_RefusesEveryCutRow(t *testing.T) {
 }
 
 // The example in docs/format/table.md must match what Append writes.
-func TestRow_IsAsItsPageSays(t *testing.T) {
+func TestRow_MatchesDocumentedFormat(t *testing.T) {
 	page, err := os.ReadFile("../../../../docs/format/table.md")
 	if err != nil {
 		t.Fatal(err)

@@ -78,32 +78,32 @@ func packLog(p Packing, first, last storage.TxID) (LogFile, []byte) {
 // sample is a target with one of each kind of file.
 type sample struct {
 	*targettest.Memory
-	packing        Packing
-	line           Timeline
-	full, next, ex Manifest
+	packing                    Packing
+	timeline                   Timeline
+	full, incremental, logical Manifest
 }
 
 func newSample(t testing.TB, p Packing) *sample {
 	t.Helper()
 	s := &sample{Memory: targettest.New(), packing: p}
-	s.line = Timeline{Owner: shop, Database: "Shop / 🛒", Node: "A", Encrypted: p.Key != nil}
-	s.line.Start(noon, nil)
-	ok(t, s.line.Put(t.Context(), s, p.Key, time.Time{}))
-	s.full = Manifest{Kind: Snapshot, Owner: shop, Database: s.line.Database, Node: "A", Timeline: s.line.Name(), Time: noon, Encrypted: p.Key != nil, Continuous: true}
-	s.next, s.ex = s.full, s.full
+	s.timeline = Timeline{Owner: shop, Database: "Shop / 🛒", Node: "A", Encrypted: p.Key != nil}
+	s.timeline.Start(noon, nil)
+	ok(t, s.timeline.Put(t.Context(), s, p.Key, time.Time{}))
+	s.full = Manifest{Kind: Snapshot, Owner: shop, Database: s.timeline.Database, Node: "A", Timeline: s.timeline.Name(), Time: noon, Encrypted: p.Key != nil, Continuous: true}
+	s.incremental, s.logical = s.full, s.full
 	s.full.StartChain(noon, nil)
 	s.full.Documents, s.full.Indexes = s.environment(t, &s.full, "", 0, 3), []Environment{*s.environment(t, &s.full, "orders.1f", 0, 1)}
 	s.full.Cluster = s.stream(t, func(f Stream) string { return s.full.ClusterName(f) })
 	ok(t, s.full.Put(t.Context(), s, p.Key))
-	s.next.Follow(&s.full, noon, nil)
-	s.next.Documents = s.environment(t, &s.next, "", 3, 6)
-	ok(t, s.next.Put(t.Context(), s, p.Key))
-	s.ex.Kind, s.ex.Timeline = Logical, ""
-	s.ex.StartChain(noon.Add(time.Second), nil)
-	s.ex.Export = s.stream(t, func(Stream) string { return s.ex.ExportName() })
-	ok(t, s.ex.Put(t.Context(), s, p.Key))
+	s.incremental.Follow(&s.full, noon, nil)
+	s.incremental.Documents = s.environment(t, &s.incremental, "", 3, 6)
+	ok(t, s.incremental.Put(t.Context(), s, p.Key))
+	s.logical.Kind, s.logical.Timeline = Logical, ""
+	s.logical.StartChain(noon.Add(time.Second), nil)
+	s.logical.Export = s.stream(t, func(Stream) string { return s.logical.ExportName() })
+	ok(t, s.logical.Put(t.Context(), s, p.Key))
 	s.ship(t, 4, 9)
-	f, b, err := s.line.PackCluster(ClusterFile{Index: 12, Time: noon, Tx: 9}, []byte(secretText), p)
+	f, b, err := s.timeline.PackCluster(ClusterFile{Index: 12, Time: noon, Tx: 9}, []byte(secretText), p)
 	ok(t, err)
 	ok(t, PutBytes(t.Context(), s, f.Object, b, time.Time{}))
 	return s
@@ -112,7 +112,7 @@ func newSample(t testing.TB, p Packing) *sample {
 func (s *sample) ship(t testing.TB, first, last storage.TxID) LogFile {
 	t.Helper()
 	f, b := packLog(s.packing, first, last)
-	f.Name = s.line.LogName(f)
+	f.Name = s.timeline.LogName(f)
 	ok(t, PutBytes(t.Context(), s, f.Object, b, time.Time{}))
 	return f
 }
@@ -141,7 +141,7 @@ func (s *sample) environment(t testing.TB, m *Manifest, name string, since, star
 	return &Environment{Name: name, Header: []byte("header"), Since: since, Start: record(start).LogPoint, End: record(start + 2).LogPoint, Parts: []Part{part}, Tail: []LogFile{tail}}
 }
 
-func TestPart_GivesBackItsPages(t *testing.T) {
+func TestPart_RoundTrip(t *testing.T) {
 	for seed, packing := range packings {
 		rng, m := rand.New(rand.NewPCG(uint64(seed), 0)), targettest.New()
 		w, reader := NewPartWriter(packing), PartReader{}
@@ -166,8 +166,8 @@ func TestPart_GivesBackItsPages(t *testing.T) {
 			x := must(OpenPart(t.Context(), m, packing.Key, part))
 			frames := append(must(x.ReadFrames(t.Context(), m, 0, 1)), must(x.ReadFrames(t.Context(), m, 1, 99))...)
 			for no := range storage.PageNo(230) {
-				frame, off, there := x.Locate(no)
-				if got[no] != want[no] || there != (want[no] != "") || there && string(frames[frame][off:][:PageBytes]) != want[no] {
+				frame, off, found := x.Locate(no)
+				if got[no] != want[no] || found != (want[no] != "") || found && string(frames[frame][off:][:PageBytes]) != want[no] {
 					t.Fatalf("packing %d, part %d: page %d differs", seed, round, no)
 				}
 			}
@@ -176,7 +176,7 @@ func TestPart_GivesBackItsPages(t *testing.T) {
 }
 
 // A range read cannot check the part's SHA-256, so every byte must be covered by another checksum.
-func TestPart_RangesNoticeEachChangedByte(t *testing.T) {
+func TestPart_RangeReadsDetectEachChangedByte(t *testing.T) {
 	for _, packing := range []Packing{{}, {Zstd, goodKey}} {
 		w, m := NewPartWriter(packing), targettest.New()
 		ok(t, w.Add(5, make([]byte, PageBytes)))
@@ -202,7 +202,7 @@ func TestStages_KeepOverlappingPartsApart(t *testing.T) {
 	}
 }
 
-func TestStream_GivesBackItsBytesOrFails(t *testing.T) {
+func TestStream_RoundTripsAndDetectsDamage(t *testing.T) {
 	for _, packing := range packings {
 		for _, size := range []int{0, 1, FrameBytes, 2*FrameBytes + 5} {
 			want, m := somePages(1, 17)[:size], targettest.New()
@@ -275,18 +275,18 @@ func TestList_FindsAllAndFetchesOnlyManifests(t *testing.T) {
 		for tx := range storage.TxID(50) {
 			s.ship(t, 10+tx, 10+tx)
 		}
-		ok(t, s.line.Put(t.Context(), s, packing.Key, time.Time{})) // a second Put writes nothing
+		ok(t, s.timeline.Put(t.Context(), s, packing.Key, time.Time{})) // a second Put writes nothing
 		s.SetFile("notes.txt", []byte("a user's"))
 		before := len(s.Calls())
 		c := must(List(t.Context(), s, packing.Key))
 		if calls := len(s.Calls()) - before; calls != 5 {
 			t.Errorf("%d calls for a listing, three manifests and a timeline", calls)
 		}
-		if diff := cmp.Diff([]Manifest{s.full, s.next, s.ex}, []Manifest{c.Backups[0].Manifest, c.Backups[1].Manifest, c.Backups[2].Manifest}); diff != "" {
+		if diff := cmp.Diff([]Manifest{s.full, s.incremental, s.logical}, []Manifest{c.Backups[0].Manifest, c.Backups[1].Manifest, c.Backups[2].Manifest}); diff != "" {
 			t.Error(diff)
 		}
-		log := c.Log(s.line.Name())
-		if len(c.Unreadable)+len(c.Loose)+len(log.Faults) > 0 || len(log.Files) != 51 || len(c.Other) != 3 || !cmp.Equal(*log.Timeline, s.line) {
+		log := c.Log(s.timeline.Name())
+		if len(c.Unreadable)+len(c.Loose)+len(log.Faults) > 0 || len(log.Files) != 51 || len(c.Other) != 3 || !cmp.Equal(*log.Timeline, s.timeline) {
 			t.Errorf("got %+v", c)
 		}
 		if data := must(ReadClusterFile(t.Context(), s, packing.Key, log.Cluster[0])); string(data) != secretText {
@@ -305,7 +305,7 @@ func TestList_FindsAllAndFetchesOnlyManifests(t *testing.T) {
 	}
 }
 
-func TestList_TakesAChainThatWasMoved(t *testing.T) {
+func TestList_AcceptsMovedChain(t *testing.T) {
 	s := newSample(t, Packing{Key: goodKey})
 	for _, folder := range []string{"", "old/renamed/"} {
 		moved := targettest.New()
@@ -324,7 +324,7 @@ func TestList_TakesAChainThatWasMoved(t *testing.T) {
 	}
 }
 
-func TestList_AsksBeforeItCallsAFileMissing(t *testing.T) {
+func TestList_ConfirmsMissingFilesByName(t *testing.T) {
 	s := newSample(t, Packing{})
 	name := s.full.Documents.Parts[0].Name
 	b := s.File(name)
@@ -343,7 +343,7 @@ func TestList_AsksBeforeItCallsAFileMissing(t *testing.T) {
 	}
 }
 
-func TestPutVerified_NoticesWhatTheTargetDid(t *testing.T) {
+func TestPutVerified_DetectsLostAndChangedFiles(t *testing.T) {
 	for _, f := range []targettest.Fault{targettest.Lose, targettest.Shorten, targettest.Flip} {
 		m, b := targettest.New(), []byte(secretText)
 		m.SetFaults(targettest.At(0, f))
@@ -351,7 +351,7 @@ func TestPutVerified_NoticesWhatTheTargetDid(t *testing.T) {
 	}
 }
 
-func TestKey_WrongOrMissingIsSaid(t *testing.T) {
+func TestKey_ReportsWrongOrMissingKey(t *testing.T) {
 	s := newSample(t, Packing{NoCompression, goodKey})
 	for _, name := range s.Names() {
 		if b := s.File(name); bytes.Contains(b, []byte(secretText)) || bytes.Contains(b, []byte(shop.DatabaseID)) {
@@ -383,7 +383,7 @@ func resealed(name string, b []byte, old, with string) []byte {
 	return append([]byte(documentStart+documentSum(name, rest)), rest...)
 }
 
-func TestManifest_RefusesWhatIsNotItsOwn(t *testing.T) {
+func TestManifest_RejectsForeignNamesAndDamage(t *testing.T) {
 	s := newSample(t, Packing{})
 	name := s.full.Name()
 	b, id := s.File(name), string(s.full.ID)
@@ -409,8 +409,8 @@ func TestManifest_RefusesWhatIsNotItsOwn(t *testing.T) {
 		_, err := DecodeManifest(name, resealed(name, b, edit[0], edit[1]), nil)
 		wantDamage(t, err, name)
 	}
-	_, err := DecodeManifest(s.next.Name(), b, nil)
-	wantDamage(t, err, s.next.Name())
+	_, err := DecodeManifest(s.incremental.Name(), b, nil)
+	wantDamage(t, err, s.incremental.Name())
 	for i := 0; i < len(b); i += 1 + i/100 {
 		changed := slices.Clone(b)
 		changed[i] ^= 2
@@ -433,7 +433,7 @@ func TestID_NeverCollidesAndSortsAfterItsParent(t *testing.T) {
 		parent.StartChain(noon, random)
 		child := parent
 		child.Follow(&parent, noon.Add(-time.Duration(i)*time.Hour), random)
-		if seen[parent.Folder] || child.FileName() <= parent.FileName() || !isElement(parent.Folder) || !parent.ID.Time().Equal(noon) || path.Ext(child.FileName()) != ".ravendb-incremental-backup" {
+		if seen[parent.Folder] || child.FileName() <= parent.FileName() || !isSafeElement(parent.Folder) || !parent.ID.Time().Equal(noon) || path.Ext(child.FileName()) != ".ravendb-incremental-backup" {
 			t.Fatalf("%s, then %s", parent.ExportName(), child.ExportName())
 		}
 		seen[parent.Folder] = true

@@ -49,7 +49,7 @@ func BenchmarkList(b *testing.B) {
 	s := newSample(b, Packing{})
 	for tx := range storage.TxID(7 * 24 * 720) {
 		at := noon.Add(time.Duration(tx) * 5 * time.Second)
-		s.SetFile(s.line.LogName(LogFile{Object: Describe("", []byte{1}), First: 10 + tx, Last: 10 + tx, Earliest: at, Time: at}), []byte{1})
+		s.SetFile(s.timeline.LogName(LogFile{Object: Describe("", []byte{1}), First: 10 + tx, Last: 10 + tx, Earliest: at, Time: at}), []byte{1})
 	}
 	for b.Loop() {
 		_ = must(List(b.Context(), s, nil))

@@ -126,7 +126,7 @@ func list(ctx context.Context, t target.Target, key *Key, wanted func(name strin
 func (l *lister) add(o target.Object) {
 	folder, base := folderOf(o.Name), path.Base(o.Name)
 	if id, ending, ok := cutID(base); ok {
-		if !isManifestEnding(ending) {
+		if !isManifestSuffix(ending) {
 			l.addLoose(id, folder, o)
 		} else {
 			l.documents = append(l.documents, listedDocument{id: id, name: o.Name})
@@ -142,7 +142,7 @@ func (l *lister) add(o target.Object) {
 	if log := l.logFolder(folderOf(folder)); log != nil && log.add(o, base) {
 		return
 	}
-	if id, ending, ok := cutID(path.Base(folder)); ok && (ending == pagesEnding || ending == tailEnding) {
+	if id, ending, ok := cutID(path.Base(folder)); ok && (ending == pagesSuffix || ending == tailSuffix) {
 		l.addLoose(id, folderOf(folder), o)
 		return
 	}
@@ -164,7 +164,7 @@ func (l *lister) logFolder(folder string) *LogFolder {
 		return log
 	}
 	var log *LogFolder
-	if id, ending, ok := cutID(path.Base(folder)); ok && strings.HasSuffix(ending, timelineEnding) {
+	if id, ending, ok := cutID(path.Base(folder)); ok && strings.HasSuffix(ending, timelineSuffix) {
 		log = &LogFolder{ID: id, Folder: folder}
 		l.Logs = append(l.Logs, log)
 	}
@@ -235,11 +235,11 @@ func (d *listedDocument) read(ctx context.Context, t target.Target, key *Key) er
 func fetchDocument(ctx context.Context, t target.Target, name string) ([]byte, error) {
 	r, err := t.Get(ctx, name, 0, -1)
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", fileWords(name), err)
+		return nil, fmt.Errorf("read %s: %w", describeFile(name), err)
 	}
 	b, err := io.ReadAll(io.LimitReader(r, ManifestBytesMax+1))
 	if err = errors.Join(err, r.Close()); err != nil {
-		return nil, fmt.Errorf("read %s: %w", fileWords(name), err)
+		return nil, fmt.Errorf("read %s: %w", describeFile(name), err)
 	}
 	return b, nil
 }
@@ -263,11 +263,11 @@ func (l *lister) claim(ctx context.Context, t target.Target, b *Backup) error {
 			continue
 		}
 		if len(b.Faults) < probesMax { // the listing can be older than the manifest
-			there, err := Exists(ctx, t, o.Name)
+			exists, err := Exists(ctx, t, o.Name)
 			if err != nil {
 				return err
 			}
-			if there {
+			if exists {
 				continue
 			}
 		}
@@ -284,7 +284,7 @@ func Exists(ctx context.Context, t target.Target, name string) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, missing(name, err)
+		return false, readError(name, err)
 	}
 	return true, r.Close()
 }
@@ -332,18 +332,18 @@ func ReadmeName(folder string) string { return join(folder, readmeFile) }
 
 // WithFaults returns a copy of the catalog that has the given faults instead of its own.
 func (c *Catalog) WithFaults(faults ...*DamagedError) *Catalog {
-	with := *c
-	with.Backups, with.Logs = nil, nil
+	result := *c
+	result.Backups, result.Logs = nil, nil
 	within := func(prefix string) []*DamagedError {
 		return slices.DeleteFunc(slices.Clone(faults), func(f *DamagedError) bool { return !strings.HasPrefix(f.Name, prefix) })
 	}
 	for _, b := range c.Backups {
-		with.Backups = append(with.Backups, &Backup{Manifest: b.Manifest, File: b.File, Faults: within(b.name("."))})
+		result.Backups = append(result.Backups, &Backup{Manifest: b.Manifest, File: b.File, Faults: within(b.name("."))})
 	}
 	for _, log := range c.Logs {
 		copied := *log
 		copied.Faults = within(log.Folder + "/")
-		with.Logs = append(with.Logs, &copied)
+		result.Logs = append(result.Logs, &copied)
 	}
-	return &with
+	return &result
 }

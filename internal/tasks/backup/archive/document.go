@@ -35,17 +35,17 @@ func documentSum(name string, rest []byte) string {
 }
 
 func encodeDocument(name string, v any, key *Key) (Object, []byte, error) {
-	inside, err := json.MarshalIndent(v, "", " ")
+	body, err := json.MarshalIndent(v, "", " ")
 	if err != nil {
-		return Object{}, nil, fmt.Errorf("encode %s: %w", fileWords(name), err)
+		return Object{}, nil, fmt.Errorf("encode %s: %w", describeFile(name), err)
 	}
 	property := "Content"
 	if key != nil {
 		property = "Encrypted"
 		// encoding a byte slice cannot fail
-		inside, _ = json.Marshal(pack(append([]byte(path.Base(name)+"\n"), inside...), Packing{Key: key}, documentContent))
+		body, _ = json.Marshal(pack(append([]byte(path.Base(name)+"\n"), body...), Packing{Key: key}, documentContent))
 	}
-	rest := fmt.Appendf(nil, "%s%d,%q:%s}\n", documentFormat, Version, property, inside)
+	rest := fmt.Appendf(nil, "%s%d,%q:%s}\n", documentFormat, Version, property, body)
 	b := append([]byte(documentStart+documentSum(name, rest)), rest...)
 	if len(b) > ManifestBytesMax {
 		return Object{}, nil, &TooLargeError{What: "bytes in a manifest", Max: ManifestBytesMax}

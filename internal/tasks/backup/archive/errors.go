@@ -26,7 +26,7 @@ type DamagedError struct {
 func (*DamagedError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *DamagedError) Error() string {
-	text := fmt.Sprintf("%s is %s", fileWords(e.Name), e.Damage)
+	text := fmt.Sprintf("%s is %s", describeFile(e.Name), e.Damage)
 	if e.Detail != "" {
 		text += ": " + e.Detail
 	}
@@ -47,9 +47,9 @@ func (*KeyError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *KeyError) Error() string {
 	if e.Given == "" {
-		return fmt.Sprintf("%s is encrypted, and no key was given: provide the backup's key (key ID %s)", fileWords(e.Name), e.Needed)
+		return fmt.Sprintf("%s is encrypted, and no key was given: provide the backup's key (key ID %s)", describeFile(e.Name), e.Needed)
 	}
-	return fmt.Sprintf("wrong key: %s was encrypted with key ID %s, but the given key has ID %s", fileWords(e.Name), e.Needed, e.Given)
+	return fmt.Sprintf("wrong key: %s was encrypted with key ID %s, but the given key has ID %s", describeFile(e.Name), e.Needed, e.Given)
 }
 
 // NewerFormatError reports a file that was written by a later version.
@@ -62,7 +62,7 @@ func (*NewerFormatError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *NewerFormatError) Error() string {
 	return fmt.Sprintf("%s has format %d, and this version reads up to %d: use the version of Rookery that wrote it, or a later one",
-		fileWords(e.Name), e.Found, Version)
+		describeFile(e.Name), e.Found, Version)
 }
 
 // TooLargeError reports that a limit in limits.go was exceeded.
@@ -77,7 +77,7 @@ func (e *TooLargeError) Error() string {
 	return fmt.Sprintf("too many %s: the limit is %d", e.What, e.Max)
 }
 
-func fileWords(name string) string {
+func describeFile(name string) string {
 	if name == "" {
 		return "the backup file"
 	}

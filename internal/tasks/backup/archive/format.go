@@ -31,10 +31,10 @@ const (
 
 // contentType identifies what a packed file holds, so that one kind of file is not mistaken for
 // another.
-type content uint8
+type contentType uint8
 
 const (
-	pagesContent content = iota + 1
+	pagesContent contentType = iota + 1
 	logContent
 	streamContent
 	documentContent // the payload of an encrypted manifest or timeline file

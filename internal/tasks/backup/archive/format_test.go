@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestFormat_IsAsItsPageSays(t *testing.T) {
+func TestFormat_MatchesDocumentation(t *testing.T) {
 	page := string(must(os.ReadFile("../../../../docs/format/backup.md")))
 	for _, field := range []struct {
 		from, to int

@@ -56,7 +56,7 @@ type packer struct {
 }
 
 // start begins a file, and appends its header.
-func (p *packer) start(dst []byte, packing Packing, c content) []byte {
+func (p *packer) start(dst []byte, packing Packing, c contentType) []byte {
 	*p = packer{compression: packing.Compression}
 	var h [headerBytes]byte
 	copy(h[:], magic)
@@ -65,7 +65,7 @@ func (p *packer) start(dst []byte, packing Packing, c content) []byte {
 	if k := packing.Key; k != nil {
 		h[cipherOff] = byte(crypt.Preferred())
 		copy(h[keyIDOff:], k.id[:])
-		fill(nil, h[saltOff:headSumOff]) // never from a seeded source: a repeated salt would reveal the contents
+		fillRandom(nil, h[saltOff:headSumOff]) // never from a seeded source: a repeated salt would reveal the contents
 		p.aead = k.cipherFor(crypt.Preferred(), h[:headSumOff])
 	}
 	le.PutUint64(h[headSumOff:], xxh3.Hash(h[:headSumOff]))
@@ -122,7 +122,7 @@ type unpacker struct {
 	aead cipher.AEAD
 }
 
-func newUnpacker(name string, h []byte, key *Key, c content) (unpacker, error) {
+func newUnpacker(name string, h []byte, key *Key, c contentType) (unpacker, error) {
 	u := unpacker{name: name}
 	switch {
 	case len(h) < headerBytes:
@@ -131,7 +131,7 @@ func newUnpacker(name string, h []byte, key *Key, c content) (unpacker, error) {
 		return u, damaged(name, "its header is invalid")
 	case le.Uint16(h[versionOff:]) > Version:
 		return u, &NewerFormatError{Name: name, Found: int(le.Uint16(h[versionOff:]))}
-	case content(h[contentOff]) != c:
+	case contentType(h[contentOff]) != c:
 		return u, damaged(name, "it is another kind of file")
 	}
 	a := crypt.Algorithm(h[cipherOff])
@@ -165,13 +165,13 @@ func (u unpacker) shortened() error {
 }
 
 // frameBuffers holds reusable buffers for decoding frames.
-type frameRoom struct {
-	clear, raw []byte
-	nonce      [crypt.NonceBytes]byte
+type frameBuffers struct {
+	decrypted, raw []byte
+	nonce          [crypt.NonceBytes]byte
 }
 
 // open decodes frame number n, which is at the start of src. raw points into src or bufs.
-func (u unpacker) open(room *frameRoom, src []byte, n uint64) (raw, rest []byte, last bool, err error) {
+func (u unpacker) open(bufs *frameBuffers, src []byte, n uint64) (raw, rest []byte, last bool, err error) {
 	length, err := u.frameLength(src)
 	if err != nil {
 		return nil, nil, false, err
@@ -184,20 +184,20 @@ func (u unpacker) open(room *frameRoom, src []byte, n uint64) (raw, rest []byte,
 	}
 	stored := src[frameHeadBytes:length]
 	if u.aead != nil {
-		le.PutUint64(room.nonce[:], n)
-		if room.clear, err = u.aead.Open(room.clear[:0], room.nonce[:], stored, src[storedOff:frameHeadBytes]); err != nil {
+		le.PutUint64(bufs.nonce[:], n)
+		if bufs.decrypted, err = u.aead.Open(bufs.decrypted[:0], bufs.nonce[:], stored, src[storedOff:frameHeadBytes]); err != nil {
 			return nil, nil, false, damaged(u.name, "frame %d was changed after it was encrypted", n)
 		}
-		stored = room.clear
+		stored = bufs.decrypted
 	}
-	raw, ok := room.decompress(stored, src[codecOff], int(le.Uint32(src[rawOff:])))
+	raw, ok := bufs.decompress(stored, src[codecOff], int(le.Uint32(src[rawOff:])))
 	if !ok {
 		return nil, nil, false, damaged(u.name, "frame %d cannot be decompressed", n)
 	}
 	return raw, src[length:], src[flagsOff]&lastFrame != 0, nil
 }
 
-func (r *frameRoom) decompress(stored []byte, codec byte, length int) ([]byte, bool) {
+func (r *frameBuffers) decompress(stored []byte, codec byte, length int) ([]byte, bool) {
 	if codec == storedCodec {
 		return stored, len(stored) == length
 	}
@@ -227,10 +227,10 @@ func (p *packer) appendFrames(dst, raw []byte) []byte {
 // openFrames returns the decoded contents of src, which holds the frames from number n to the end
 // of a file.
 func (u unpacker) openFrames(src []byte, n uint64, bytesMax int) ([]byte, error) {
-	var room frameRoom
+	var bufs frameBuffers
 	var all []byte
 	for ; ; n++ {
-		raw, rest, last, err := u.open(&room, src, n)
+		raw, rest, last, err := u.open(&bufs, src, n)
 		if err != nil {
 			return nil, err
 		}
@@ -251,7 +251,7 @@ func (u unpacker) openFrames(src []byte, n uint64, bytesMax int) ([]byte, error)
 }
 
 // pack encodes raw as a complete packed file.
-func pack(raw []byte, packing Packing, c content) []byte {
+func pack(raw []byte, packing Packing, c contentType) []byte {
 	var p packer
 	return p.appendFrames(p.start(nil, packing, c), raw)
 }
@@ -264,7 +264,7 @@ type framer struct {
 	out     []byte
 }
 
-func (f *framer) reset(packing Packing, c content) {
+func (f *framer) reset(packing Packing, c contentType) {
 	f.out, f.pending = f.start(f.out[:0], packing, c), f.pending[:0]
 }
 

@@ -85,7 +85,7 @@ func FuzzStream(f *testing.F) {
 
 func FuzzDocument(f *testing.F) {
 	s := newSample(f, Packing{})
-	for _, name := range []string{s.full.Name(), s.ex.Name(), s.line.FileName()} {
+	for _, name := range []string{s.full.Name(), s.logical.Name(), s.timeline.FileName()} {
 		f.Add(name, s.File(name)[documentHashed:])
 	}
 	f.Fuzz(func(t *testing.T, name string, rest []byte) {

@@ -72,7 +72,7 @@ func (k *Key) Format(f fmt.State, _ rune) { fmt.Fprint(f, "key ", k.ID()) }
 // Wrap returns a database's key, encrypted for Manifest.DatabaseKey.
 func (k *Key) Wrap(databaseKey *[KeyBytes]byte) []byte {
 	var nonce [crypt.WrapNonceBytes]byte
-	fill(nil, nonce[:])
+	fillRandom(nil, nonce[:])
 	return crypt.AppendWrapped(append([]byte(nil), nonce[:]...), &k.root, databaseKey, &nonce, []byte(wrapInfo))
 }
 
@@ -110,7 +110,7 @@ func derive(from *[KeyBytes]byte, salt []byte, info string) []byte {
 }
 
 // fillRandom fills b from random, or from crypto/rand if random is nil or fails.
-func fill(random io.Reader, b []byte) {
+func fillRandom(random io.Reader, b []byte) {
 	if random != nil {
 		if _, err := io.ReadFull(random, b); err == nil {
 			return

@@ -24,11 +24,11 @@ const (
 	// months.
 	FilesMax = 5_000_000
 
-	partPagesMax     = FileBytesMax / PageBytes * 3 / 4
-	framePages       = FrameBytes / PageBytes
-	pageNoMax        = 1 << 48 // so that offsets in a data file cannot overflow
-	nameBytesMax     = 255     // limit of most file systems for one path element
-	databaseBytesMax = 64      // length of a database name within a folder name
-	listFetchers     = 8       // manifests that are fetched concurrently
-	probesMax        = 8       // missing files of one backup that are checked by name before the listing is trusted
+	partPagesMax         = FileBytesMax / PageBytes * 3 / 4
+	framePages           = FrameBytes / PageBytes
+	pageNoMax            = 1 << 48 // so that offsets in a data file cannot overflow
+	nameBytesMax         = 255     // limit of most file systems for one path element
+	databaseNameBytesMax = 64      // length of a database name within a folder name
+	listFetchers         = 8       // manifests that are fetched concurrently
+	probesMax            = 8       // missing files of one backup that are checked by name before the listing is trusted
 )

@@ -28,7 +28,7 @@ type LogFile struct {
 
 func (f LogFile) baseName() string {
 	return fmt.Sprintf("%016d-%016d-%d-%d-%d-%d-%s%s",
-		f.First, f.Last, digit(f.AfterGap), nanoseconds(f.Earliest), nanoseconds(f.Time), f.Size, f.SHA256[:sumDigits], logEnding)
+		f.First, f.Last, digit(f.AfterGap), nanoseconds(f.Earliest), nanoseconds(f.Time), f.Size, f.SHA256[:sumDigits], logSuffix)
 }
 
 func digit(b bool) int {
@@ -40,15 +40,15 @@ func digit(b bool) int {
 
 func parseLogName(name, base string) (LogFile, bool) {
 	var n [6]int64
-	sum, ok := parseNumbers(n[:], base, logEnding)
+	sum, ok := parseNumbers(n[:], base, logSuffix)
 	f := LogFile{Object{name, n[5], sum}, storage.TxID(n[0]), storage.TxID(n[1]), timeOf(n[3]), timeOf(n[4]), n[2] == 1}
 	return f, ok && f.First > 0 && f.First <= f.Last
 }
 
 // parseNumbers parses a name that consists of numbers and a SHA-256 prefix, separated by dashes and
 // followed by suffix.
-func parseNumbers(numbers []int64, base, ending string) (sum string, ok bool) {
-	if base, ok = strings.CutSuffix(base, ending); !ok {
+func parseNumbers(numbers []int64, base, suffix string) (sum string, ok bool) {
+	if base, ok = strings.CutSuffix(base, suffix); !ok {
 		return "", false
 	}
 	for i := range numbers {
@@ -133,7 +133,7 @@ func ReadLogFile(ctx context.Context, t target.Target, key *Key, f LogFile) ([]s
 
 // unpackUnlisted decodes a complete file that no manifest lists. If key is not nil, the file must
 // be encrypted.
-func unpackUnlisted(name string, b []byte, key *Key, c content) ([]byte, error) {
+func unpackUnlisted(name string, b []byte, key *Key, c contentType) ([]byte, error) {
 	u, err := newUnpacker(name, b, key, c)
 	if err != nil {
 		return nil, err

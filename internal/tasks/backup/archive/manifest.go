@@ -83,19 +83,19 @@ type Environment struct {
 
 // StartChain makes m a full backup in a new folder. If random is nil, it uses crypto/rand.
 func (m *Manifest) StartChain(now time.Time, random io.Reader) {
-	ending := snapshotsEnding
+	suffix := snapshotsSuffix
 	if m.Kind == Logical {
-		ending = exportsEnding
+		suffix = exportsSuffix
 	}
 	m.ID, m.Parent = NewID(m.Owner, now, random), ""
-	m.Folder = folderName(m.ID, m.Database, m.Node, ending)
+	m.Folder = folderName(m.ID, m.Database, m.Node, suffix)
 }
 
 // Follow makes m an incremental backup on parent. Its ID sorts after the parent's, even if the
 // clock went back.
 func (m *Manifest) Follow(parent *Manifest, now time.Time, random io.Reader) {
-	if least := parent.ID.Time().Add(time.Millisecond); now.Before(least) {
-		now = least
+	if earliest := parent.ID.Time().Add(time.Millisecond); now.Before(earliest) {
+		now = earliest
 	}
 	m.ID, m.Parent, m.Folder = NewID(m.Owner, now, random), parent.ID, parent.Folder
 }
@@ -106,15 +106,15 @@ func (m *Manifest) Full() bool { return m.Parent == "" }
 // Name returns the name of the manifest's own file.
 func (m *Manifest) Name() string {
 	if m.Kind == Logical {
-		return m.name(logicalManifestEnding)
+		return m.name(logicalManifestSuffix)
 	}
-	return m.name(officialEnding(m.Kind, m.Full(), m.Encrypted))
+	return m.name(officialSuffix(m.Kind, m.Full(), m.Encrypted))
 }
 
 // FileName returns the name by which users and official clients know the backup, without its
 // folder: the name of a snapshot's manifest, or of a logical backup's export.
 func (m *Manifest) FileName() string {
-	return string(m.ID) + officialEnding(m.Kind, m.Full(), m.Encrypted)
+	return string(m.ID) + officialSuffix(m.Kind, m.Full(), m.Encrypted)
 }
 
 // ExportName returns the file name for m.Export.
@@ -122,21 +122,21 @@ func (m *Manifest) ExportName() string { return join(m.Folder, m.FileName()) }
 
 // PartName returns the name for a part of any environment of this backup.
 func (m *Manifest) PartName(p Part) string {
-	return m.name(fmt.Sprintf("%s/%08d-%08d-%s.part", pagesEnding, p.First, p.Last, p.SHA256[:sumDigits]))
+	return m.name(fmt.Sprintf("%s/%08d-%08d-%s.part", pagesSuffix, p.First, p.Last, p.SHA256[:sumDigits]))
 }
 
 // TailName returns the name for a file of any environment's Tail.
 func (m *Manifest) TailName(f LogFile) string {
-	return m.name(fmt.Sprintf("%s/%d-%d-%s%s", tailEnding, f.First, f.Last, f.SHA256[:sumDigits], logEnding))
+	return m.name(fmt.Sprintf("%s/%d-%d-%s%s", tailSuffix, f.First, f.Last, f.SHA256[:sumDigits], logSuffix))
 }
 
 // ClusterName returns the file name for m.Cluster. The name includes the file's hash, so that a
 // resumed backup can store newer data.
 func (m *Manifest) ClusterName(s Stream) string {
-	return m.name("." + s.SHA256[:sumDigits] + clusterEnding)
+	return m.name("." + s.SHA256[:sumDigits] + clusterSuffix)
 }
 
-func (m *Manifest) name(ending string) string { return join(m.Folder, string(m.ID)+ending) }
+func (m *Manifest) name(suffix string) string { return join(m.Folder, string(m.ID)+suffix) }
 
 // Objects returns all files of this backup except the manifest.
 func (m *Manifest) Objects() []Object {
@@ -247,13 +247,13 @@ func (m *Manifest) check(encrypted bool) error {
 	}
 	var err error
 	m.eachObject(func(o *Object) {
-		if err == nil && (!m.mayName(o.Name) || o.Size < 0 || len(o.SHA256) != 64 || !isHex(o.SHA256)) {
+		if err == nil && (!m.ownsName(o.Name) || o.Size < 0 || len(o.SHA256) != 64 || !isHex(o.SHA256)) {
 			err = fmt.Errorf("file %q is not one of this backup, or has no size or SHA-256", o.Name)
 		}
 	})
 	names := map[string]bool{}
 	for i, e := range m.environments() {
-		if i > 0 && (!isElement(e.Name) || names[e.Name]) {
+		if i > 0 && (!isSafeElement(e.Name) || names[e.Name]) {
 			return fmt.Errorf("%q is not a name for an index's folder", e.Name)
 		}
 		names[e.Name] = true
@@ -266,9 +266,9 @@ func (m *Manifest) check(encrypted bool) error {
 
 // ownsName reports whether name is a valid name for a file of this backup. The check ensures that a
 // manifest cannot make a restore read, or retention delete, any other file.
-func (m *Manifest) mayName(name string) bool {
+func (m *Manifest) ownsName(name string) bool {
 	first, second, nested := strings.Cut(name, "/")
-	return strings.HasPrefix(first, string(m.ID)+".") && isElement(first) && (!nested || isElement(second))
+	return strings.HasPrefix(first, string(m.ID)+".") && isSafeElement(first) && (!nested || isSafeElement(second))
 }
 
 func (e *Environment) check(full bool) error {
@@ -301,27 +301,27 @@ func (e *Environment) TailLog(encrypted bool) Log {
 // Merge returns the environments of the last backup in a chain of snapshots, which must begin with
 // the full backup. In each environment, the parts of the earlier backups precede those of the last.
 func Merge(chain []*Backup) (documents Environment, indexes []Environment, err error) {
-	var before map[string]Environment
+	var previous map[string]Environment
 	for _, b := range chain {
-		now := map[string]Environment{}
+		current := map[string]Environment{}
 		indexes = indexes[:0]
 		for i, e := range b.environments() {
 			merged := *e
 			merged.Parts = slices.Clone(e.Parts)
 			if e.Since != 0 {
-				parent, ok := before[e.Name]
+				parent, ok := previous[e.Name]
 				if !ok || parent.Start.Tx < e.Since {
 					return Environment{}, nil, damaged(b.Name(), "it builds on pages that the backup before it does not have")
 				}
 				merged.Since, merged.Parts = 0, append(parent.Parts, e.Parts...)
 			}
-			if now[e.Name] = merged; i > 0 {
+			if current[e.Name] = merged; i > 0 {
 				indexes = append(indexes, merged)
 			}
 		}
-		before = now
+		previous = current
 	}
-	return before[""], indexes, nil
+	return previous[""], indexes, nil
 }
 
 func (m *Manifest) readme(key *Key) []byte {

@@ -38,7 +38,7 @@ var tagEncoding = base32.NewEncoding(alphabet).WithPadding(base32.NoPadding)
 // NewID returns a unique ID. If random is nil, it uses crypto/rand.
 func NewID(o Owner, now time.Time, random io.Reader) ID {
 	var b [5]byte
-	fill(random, b[:])
+	fillRandom(random, b[:])
 	stamp := strings.Replace(now.UTC().Format(stampLayout), ".", "-", 1)
 	return ID(stamp + "-" + o.Tag() + "-" + tagEncoding.EncodeToString(b[:]))
 }
@@ -87,61 +87,61 @@ func cutID(element string) (id ID, rest string, ok bool) {
 
 // Suffixes that follow an ID in names. Official clients recognize the names that contain "ravendb".
 const (
-	logicalManifestEnding = ".manifest"
-	pagesEnding           = ".pages"
-	tailEnding            = ".tail"
-	clusterEnding         = ".cluster"
-	logEnding             = ".log"
-	snapshotsEnding       = "-snapshot"
-	exportsEnding         = "-backup"
-	timelineEnding        = "-log"
+	logicalManifestSuffix = ".manifest"
+	pagesSuffix           = ".pages"
+	tailSuffix            = ".tail"
+	clusterSuffix         = ".cluster"
+	logSuffix             = ".log"
+	snapshotsSuffix       = "-snapshot"
+	exportsSuffix         = "-backup"
+	timelineSuffix        = "-log"
 	timelineFile          = "timeline.json"
 	readmeFile            = "README.txt"
 )
 
 // folderName returns the name of a chain's folder, in the form that official clients know. A
 // timeline's folder is named the same way.
-func folderName(id ID, database, node, ending string) string {
-	return fmt.Sprintf("%s.ravendb-%s-%s%s", id, plainName(database), plainName(node), ending)
+func folderName(id ID, database, node, suffix string) string {
+	return fmt.Sprintf("%s.ravendb-%s-%s%s", id, sanitizeName(database), sanitizeName(node), suffix)
 }
 
 // isFolderOf reports whether folder has a name that o could have generated.
 func isFolderOf(o Owner, folder string) bool {
 	id, rest, ok := cutID(folder)
-	return ok && id.IsOf(o) && (strings.HasSuffix(rest, snapshotsEnding) || strings.HasSuffix(rest, exportsEnding) || strings.HasSuffix(rest, timelineEnding))
+	return ok && id.IsOf(o) && (strings.HasSuffix(rest, snapshotsSuffix) || strings.HasSuffix(rest, exportsSuffix) || strings.HasSuffix(rest, timelineSuffix))
 }
 
 // sanitizeName replaces the characters that some file system or URL does not accept, and truncates
 // the name. The result is only a label: the ID makes a folder unique.
-func plainName(name string) string {
+func sanitizeName(name string) string {
 	name = strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '.' {
 			return r
 		}
 		return '_'
 	}, name)
-	return name[:min(len(name), databaseBytesMax)]
+	return name[:min(len(name), databaseNameBytesMax)]
 }
 
-func officialEnding(kind Kind, full, encrypted bool) string {
-	ending := ".ravendb-"
+func officialSuffix(kind Kind, full, encrypted bool) string {
+	suffix := ".ravendb-"
 	if encrypted {
-		ending += "encrypted-"
+		suffix += "encrypted-"
 	}
 	switch {
 	case kind == Snapshot && full:
-		return ending + "snapshot"
+		return suffix + "snapshot"
 	case kind == Snapshot:
-		return ending + "incremental-snapshot"
+		return suffix + "incremental-snapshot"
 	case full:
-		return ending + "full-backup"
+		return suffix + "full-backup"
 	}
-	return ending + "incremental-backup"
+	return suffix + "incremental-backup"
 }
 
-func isManifestEnding(ending string) bool {
-	switch ending {
-	case logicalManifestEnding, ".ravendb-snapshot", ".ravendb-incremental-snapshot", ".ravendb-encrypted-snapshot", ".ravendb-encrypted-incremental-snapshot":
+func isManifestSuffix(suffix string) bool {
+	switch suffix {
+	case logicalManifestSuffix, ".ravendb-snapshot", ".ravendb-incremental-snapshot", ".ravendb-encrypted-snapshot", ".ravendb-encrypted-incremental-snapshot":
 		return true
 	}
 	return false
@@ -149,7 +149,7 @@ func isManifestEnding(ending string) bool {
 
 // isSafeElement reports whether name is a single path element on every operating system, and cannot
 // refer to another directory.
-func isElement(name string) bool {
+func isSafeElement(name string) bool {
 	return name != "" && len(name) <= nameBytesMax && strings.Trim(name, ". ") != "" &&
 		!strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r == '/' || r == '\\' || r == ':' })
 }

@@ -68,7 +68,7 @@ func Check(ctx context.Context, t target.Target, o Object) error {
 // enough.
 func Fetch(ctx context.Context, t target.Target, o Object, buf []byte) ([]byte, error) {
 	if o.Size < 0 || o.Size > FileBytesMax {
-		return nil, &TooLargeError{What: "bytes in " + fileWords(o.Name), Max: FileBytesMax}
+		return nil, &TooLargeError{What: "bytes in " + describeFile(o.Name), Max: FileBytesMax}
 	}
 	r, err := Open(ctx, t, o)
 	if err != nil {
@@ -106,18 +106,18 @@ func readAll(r io.Reader, buf []byte, expected int) ([]byte, error) {
 func Open(ctx context.Context, t target.Target, o Object) (io.ReadCloser, error) {
 	r, err := t.Get(ctx, o.Name, 0, -1)
 	if err != nil {
-		return nil, missing(o.Name, err)
+		return nil, readError(o.Name, err)
 	}
 	return &checkedReader{ReadCloser: r, want: o, hash: sha256.New()}, nil
 }
 
 // readError converts a target's error for a missing file into a *DamagedError, and adds the file
 // name to other errors.
-func missing(name string, err error) error {
+func readError(name string, err error) error {
 	if isMissing(err) {
 		return &DamagedError{Name: name, Damage: Missing}
 	}
-	return fmt.Errorf("read %s: %w", fileWords(name), err)
+	return fmt.Errorf("read %s: %w", describeFile(name), err)
 }
 
 func isMissing(err error) bool {
@@ -142,7 +142,7 @@ func (r *checkedReader) Read(b []byte) (int, error) {
 	case err == nil:
 		return n, nil
 	case err != io.EOF:
-		return n, missing(r.want.Name, err)
+		return n, readError(r.want.Name, err)
 	case r.read < r.want.Size:
 		return n, r.want.sizeFault(r.read)
 	case len(r.want.SHA256) < sumDigits || !strings.HasPrefix(hex.EncodeToString(r.hash.Sum(nil)), r.want.SHA256):
@@ -163,11 +163,11 @@ func (o Object) sizeFault(found int64) *DamagedError {
 func fetchRange(ctx context.Context, t target.Target, name string, from, length int64) ([]byte, error) {
 	r, err := t.Get(ctx, name, from, length)
 	if err != nil {
-		return nil, missing(name, err)
+		return nil, readError(name, err)
 	}
 	b, err := readAll(io.LimitReader(r, length), nil, int(length))
 	if err = errors.Join(err, r.Close()); err != nil {
-		return nil, missing(name, err)
+		return nil, readError(name, err)
 	}
 	if int64(len(b)) < length {
 		return nil, &DamagedError{Name: name, Damage: Shortened, Detail: fmt.Sprintf("it ends before byte %d", from+length)}

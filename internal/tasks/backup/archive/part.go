@@ -141,9 +141,9 @@ func decodeIndex(p Part, header, frames []byte, key *Key) (*PartIndex, error) {
 		return nil, err
 	}
 	ok := true
-	next := func(least, most uint64) uint64 {
+	next := func(lo, hi uint64) uint64 {
 		v, n := binary.Uvarint(b)
-		if ok = ok && n > 0 && v >= least && v <= most; !ok {
+		if ok = ok && n > 0 && v >= lo && v <= hi; !ok {
 			return 0
 		}
 		b = b[n:]
@@ -194,15 +194,15 @@ func (x *PartIndex) ReadFrames(ctx context.Context, t target.Target, first, coun
 	}
 	frames := make([][]byte, end-first)
 	for i := range frames {
-		if frames[i], b, err = x.openPages(&frameRoom{}, b, first+i); err != nil {
+		if frames[i], b, err = x.openPages(&frameBuffers{}, b, first+i); err != nil {
 			return nil, err
 		}
 	}
 	return frames, nil
 }
 
-func (x *PartIndex) openPages(room *frameRoom, b []byte, frame int) (pages, rest []byte, err error) {
-	pages, rest, _, err = x.open(room, b, uint64(frame))
+func (x *PartIndex) openPages(bufs *frameBuffers, b []byte, frame int) (pages, rest []byte, err error) {
+	pages, rest, _, err = x.open(bufs, b, uint64(frame))
 	if err == nil && len(pages) != min(framePages, x.part.Pages-frame*framePages)*PageBytes {
 		err = damaged(x.name, "frame %d has the wrong number of pages", frame)
 	}
@@ -213,7 +213,7 @@ func (x *PartIndex) openPages(room *frameRoom, b []byte, frame int) (pages, rest
 // use.
 type PartReader struct {
 	file, pages []byte
-	room        frameRoom
+	bufs        frameBuffers
 }
 
 // Read fetches a part, verifies its SHA-256, and then passes all its pages to write in the order in
@@ -268,8 +268,8 @@ func (r *PartReader) unpack(b []byte, key *Key, p Part, write func(storage.PageN
 func (r *PartReader) openBatch(x *PartIndex, b []byte, frame int) (pages, rest []byte, err error) {
 	at := 0
 	for ; at < len(r.pages) && frame < x.Frames(); frame++ {
-		r.room.raw = r.pages[at : at : at+FrameBytes]
-		if pages, b, err = x.openPages(&r.room, b, frame); err != nil {
+		r.bufs.raw = r.pages[at : at : at+FrameBytes]
+		if pages, b, err = x.openPages(&r.bufs, b, frame); err != nil {
 			return nil, nil, err
 		}
 		if &pages[0] != &r.pages[at] { // an uncompressed frame is not decoded in place

@@ -99,10 +99,10 @@ func OpenStream(ctx context.Context, t target.Target, key *Key, s Stream) (io.Re
 type streamReader struct {
 	r io.Reader
 	unpacker
-	room        frameRoom
-	frame, left []byte
-	frames      uint64
-	err         error
+	bufs          frameBuffers
+	frame, unread []byte
+	frames        uint64
+	err           error
 }
 
 func newStreamReader(name string, r io.Reader, key *Key) (*streamReader, error) {
@@ -115,14 +115,14 @@ func newStreamReader(name string, r io.Reader, key *Key) (*streamReader, error) 
 }
 
 func (s *streamReader) Read(b []byte) (int, error) {
-	for len(s.left) == 0 && s.err == nil {
+	for len(s.unread) == 0 && s.err == nil {
 		s.err = s.next()
 	}
-	if len(s.left) == 0 {
+	if len(s.unread) == 0 {
 		return 0, s.err
 	}
-	n := copy(b, s.left)
-	s.left = s.left[n:]
+	n := copy(b, s.unread)
+	s.unread = s.unread[n:]
 	return n, nil
 }
 
@@ -139,7 +139,7 @@ func (s *streamReader) next() error {
 	if err := s.fill(s.frame[frameHeadBytes:]); err != nil {
 		return err
 	}
-	raw, _, last, err := s.open(&s.room, s.frame, s.frames)
+	raw, _, last, err := s.open(&s.bufs, s.frame, s.frames)
 	if err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func (s *streamReader) next() error {
 			return err
 		}
 	}
-	s.left = raw
+	s.unread = raw
 	return err
 }
 

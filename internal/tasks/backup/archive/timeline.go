@@ -38,33 +38,33 @@ type Branch struct {
 }
 
 // Start gives the timeline a new ID and its folder. If random is nil, it uses crypto/rand.
-func (l *Timeline) Start(now time.Time, random io.Reader) {
-	l.ID = NewID(l.Owner, now, random)
-	l.Folder = folderName(l.ID, l.Database, l.Node, timelineEnding)
+func (tl *Timeline) Start(now time.Time, random io.Reader) {
+	tl.ID = NewID(tl.Owner, now, random)
+	tl.Folder = folderName(tl.ID, tl.Database, tl.Node, timelineSuffix)
 }
 
 // Name returns the name by which users and manifests refer to the timeline.
-func (l *Timeline) Name() string { return l.ID.Short() }
+func (tl *Timeline) Name() string { return tl.ID.Short() }
 
 // FileName returns the name of the file that Put stores.
-func (l *Timeline) FileName() string { return join(l.Folder, timelineFile) }
+func (tl *Timeline) FileName() string { return join(tl.Folder, timelineFile) }
 
 // Put stores the timeline file and reads it back. If the file already exists, Put only checks that
 // it can be decoded.
-func (l *Timeline) Put(ctx context.Context, t target.Target, key *Key, keepUntil time.Time) error {
-	if !l.ID.valid() || l.Encrypted != (key != nil) {
-		return fmt.Errorf("BUG: timeline %q is not started, or is wrong about its encryption", l.ID)
+func (tl *Timeline) Put(ctx context.Context, t target.Target, key *Key, keepUntil time.Time) error {
+	if !tl.ID.valid() || tl.Encrypted != (key != nil) {
+		return fmt.Errorf("BUG: timeline %q is not started, or is wrong about its encryption", tl.ID)
 	}
 	// Encrypting the file again would yield different bytes, which the target would reject.
-	if b, err := fetchDocument(ctx, t, l.FileName()); err == nil {
-		_, err = DecodeTimeline(l.FileName(), b, key)
+	if b, err := fetchDocument(ctx, t, tl.FileName()); err == nil {
+		_, err = DecodeTimeline(tl.FileName(), b, key)
 		return err
 	} else if !isMissing(err) {
 		return err
 	}
-	stored := *l
+	stored := *tl
 	stored.Folder = ""
-	o, b, err := encodeDocument(l.FileName(), &stored, key)
+	o, b, err := encodeDocument(tl.FileName(), &stored, key)
 	if err != nil {
 		return err
 	}
@@ -74,22 +74,22 @@ func (l *Timeline) Put(ctx context.Context, t target.Target, key *Key, keepUntil
 // DecodeTimeline decodes b, the contents of the named timeline file. Errors are *DamagedError,
 // *KeyError and *NewerFormatError.
 func DecodeTimeline(name string, b []byte, key *Key) (*Timeline, error) {
-	l := &Timeline{}
-	encrypted, err := decodeDocument(name, b, key, l)
+	tl := &Timeline{}
+	encrypted, err := decodeDocument(name, b, key, tl)
 	if err != nil {
 		return nil, err
 	}
-	l.Folder = folderOf(name)
-	if id, _, ok := cutID(path.Base(l.Folder)); !ok || id != l.ID || !id.IsOf(l.Owner) || l.Encrypted != encrypted {
+	tl.Folder = folderOf(name)
+	if id, _, ok := cutID(path.Base(tl.Folder)); !ok || id != tl.ID || !id.IsOf(tl.Owner) || tl.Encrypted != encrypted {
 		return nil, damaged(name, "it describes another timeline")
 	}
-	return l, nil
+	return tl, nil
 }
 
 // LogName returns the name for a log file. Each day has its own folder, so that no folder gets too
 // many files.
-func (l *Timeline) LogName(f LogFile) string {
-	return join(l.Folder, f.Time.UTC().Format(time.DateOnly)+"/"+f.baseName())
+func (tl *Timeline) LogName(f LogFile) string {
+	return join(tl.Folder, f.Time.UTC().Format(time.DateOnly)+"/"+f.baseName())
 }
 
 // ClusterFile describes a file of cluster data that is shipped with the log. All its fields are
@@ -105,13 +105,13 @@ type ClusterFile struct {
 
 // PackCluster packs data as the file that f describes. It returns f with its Object filled in, and
 // the file's bytes.
-func (l *Timeline) PackCluster(f ClusterFile, data []byte, p Packing) (ClusterFile, []byte, error) {
+func (tl *Timeline) PackCluster(f ClusterFile, data []byte, p Packing) (ClusterFile, []byte, error) {
 	if len(data) > FileBytesMax*3/4 {
 		return f, nil, &TooLargeError{What: "bytes of cluster data", Max: FileBytesMax * 3 / 4}
 	}
 	b := pack(append([]byte(f.label()), data...), p, streamContent)
 	f.Object = Describe("", b)
-	f.Name = join(l.Folder, fmt.Sprintf("cluster/%s%d-%s%s", f.label(), f.Size, f.SHA256[:sumDigits], clusterEnding))
+	f.Name = join(tl.Folder, fmt.Sprintf("cluster/%s%d-%s%s", f.label(), f.Size, f.SHA256[:sumDigits], clusterSuffix))
 	return f, b, nil
 }
 
@@ -123,7 +123,7 @@ func (f ClusterFile) label() string {
 
 func parseClusterName(name, base string) (ClusterFile, bool) {
 	var n [6]int64
-	sum, ok := parseNumbers(n[:], base, clusterEnding)
+	sum, ok := parseNumbers(n[:], base, clusterSuffix)
 	f := ClusterFile{Object{name, n[5], sum}, uint64(n[0]), uint64(n[1]), n[2] == 1, timeOf(n[4]), storage.TxID(n[3])}
 	return f, ok && n[2] <= 1 && f.Previous < f.Index
 }

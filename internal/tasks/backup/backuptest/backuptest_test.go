@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 )
 
-func TestFill_MakesEveryKind(t *testing.T) {
+func TestFill_CreatesEveryKindOfContent(t *testing.T) {
 	db, r := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "shop"), rand.New(rand.NewPCG(1, 1))
 	backuptest.AddIndexes(t, db)
 	backuptest.Fill(t, db, r)

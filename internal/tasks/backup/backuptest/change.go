@@ -44,7 +44,7 @@ func Configure(t testing.TB, db *database.DB) {
 func Fill(t testing.TB, db *database.DB, r *rand.Rand) {
 	t.Helper()
 	Configure(t, db)
-	a := author{Rand: r}
+	a := generator{Rand: r}
 	var all database.Batch
 	for _, id := range ids {
 		all.Commands = append(all.Commands, a.putOf(id))
@@ -65,7 +65,7 @@ func Change(t testing.TB, db *database.DB, r *rand.Rand, n int) {
 // not an error if the change does not apply to the current data, such as a counter of a deleted
 // document.
 func ChangeOnce(ctx context.Context, db *database.DB, r *rand.Rand) error {
-	a := author{Rand: r, uploads: db.NewUploads()}
+	a := generator{Rand: r, uploads: db.NewUploads()}
 	defer a.uploads.Close()
 	cmd, err := a.command(ctx)
 	if err != nil {
@@ -90,14 +90,14 @@ var ids = []string{
 }
 
 // generator generates random changes.
-type author struct {
+type generator struct {
 	*rand.Rand
 	uploads *database.Uploads
 }
 
-func pick[T any](a *author, list ...T) T { return list[a.IntN(len(list))] }
+func pick[T any](a *generator, list ...T) T { return list[a.IntN(len(list))] }
 
-func (a *author) command(ctx context.Context) (database.Command, error) {
+func (a *generator) command(ctx context.Context) (database.Command, error) {
 	id := pick(a, ids...)
 	switch n := a.IntN(100); {
 	case n < 22:
@@ -111,11 +111,11 @@ func (a *author) command(ctx context.Context) (database.Command, error) {
 	case n < 45:
 		return &database.DeleteAttachment{DocumentID: id, Name: a.attachmentName()}, nil
 	case n < 48:
-		return &database.MoveAttachment{In: bundle.TakeAttachment{DocumentID: id, Name: a.attachmentName(), ToID: pick(a, ids...), ToName: a.attachmentName()}}, nil
+		return &database.MoveAttachment{In: bundle.AttachmentTransfer{DocumentID: id, Name: a.attachmentName(), ToID: pick(a, ids...), ToName: a.attachmentName()}}, nil
 	case n < 62:
-		return a.count(id), nil
+		return a.changeCounters(id), nil
 	case n < 84:
-		return a.measure(id), nil
+		return a.changeSeries(id), nil
 	case n < 88:
 		return a.rollUp(id)
 	case n < 94:
@@ -123,12 +123,12 @@ func (a *author) command(ctx context.Context) (database.Command, error) {
 	case n < 97:
 		return &database.SaveRevision{ID: id}, nil
 	default:
-		return &database.RemoveRevisions{IDs: []string{id}, States: docstore.States{To: time.Date(9000, 1, 1, 0, 0, 0, 0, time.UTC)}, Most: 1 + a.IntN(3)}, nil
+		return &database.RemoveRevisions{IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Date(9000, 1, 1, 0, 0, 0, 0, time.UTC)}, Limit: 1 + a.IntN(3)}, nil
 	}
 }
 
 // collection returns the collection that matches the ID's prefix, or occasionally "Things".
-func (a *author) collection(id string) string {
+func (a *generator) collection(id string) string {
 	if a.IntN(20) == 0 {
 		return "Things"
 	}
@@ -136,7 +136,7 @@ func (a *author) collection(id string) string {
 	return map[string]string{"users": "Users", "orders": "Orders", "notes": "Notes", "things": "Things"}[strings.ToLower(prefix)]
 }
 
-func (a *author) body(collection string) jsondoc.Doc {
+func (a *generator) body(collection string) jsondoc.Doc {
 	text := fmt.Sprintf(`{"Name":"%s","N":%d,"City":"%s","Price":1.50,"Tags":[null,true,{}],"Text":"%s"`,
 		pick(a, "Ada", "Grace", `\"Zoë\"\n`, "🐦"), a.IntN(1000), pick(a, "Oslo", "Lima", "Pune"), strings.Repeat("to be kept ", pick(a, 0, 3, 30, 30, 1200)))
 	switch {
@@ -153,7 +153,7 @@ func (a *author) body(collection string) jsondoc.Doc {
 	return doc
 }
 
-func (a *author) putOf(id string) database.Command {
+func (a *generator) putOf(id string) database.Command {
 	collection := a.collection(id)
 	put := &database.Put{In: docstore.Put{ID: id, Data: a.body(collection)}}
 	if collection == "Things" && !strings.HasPrefix(id, "things/") {
@@ -162,11 +162,11 @@ func (a *author) putOf(id string) database.Command {
 	return put
 }
 
-func (a *author) attachmentName() string { return pick(a, "a.txt", "Photo 1%.png") }
+func (a *generator) attachmentName() string { return pick(a, "a.txt", "Photo 1%.png") }
 
 // attach uploads one of a few contents, so that documents share them. Occasionally the content is
 // longer than a chunk of the store and a piece of an export.
-func (a *author) attach(ctx context.Context, id string) (database.Command, error) {
+func (a *generator) attach(ctx context.Context, id string) (database.Command, error) {
 	size := pick[int64](a, 0, 1, 100, 100, 3000, 3000, 20_000)
 	if a.IntN(16) == 0 {
 		size = bundle.ChunkBytes + 200_000
@@ -177,7 +177,7 @@ func (a *author) attach(ctx context.Context, id string) (database.Command, error
 	return &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: a.attachmentName(), ContentType: pick(a, "", "image/png"), Content: content}}, err
 }
 
-func (a *author) count(id string) database.Command {
+func (a *generator) changeCounters(id string) database.Command {
 	cmd := &database.ChangeCounters{ID: id}
 	for range 1 + a.IntN(3) {
 		cmd.Ops = append(cmd.Ops, counter.Op{
@@ -194,13 +194,13 @@ const (
 	minutes    = 1500
 )
 
-func (a *author) instant() timeseries.Instant {
+func (a *generator) instant() timeseries.Instant {
 	return firstEntry + timeseries.Instant(a.IntN(minutes))*minute
 }
 
 // changeSeries writes or deletes time series entries. The values do not compress, so that a series
 // gets several segments.
-func (a *author) measure(id string) database.Command {
+func (a *generator) changeSeries(id string) database.Command {
 	in := bundle.SeriesChange{ID: id, Name: pick(a, "Pulse", "Pulse", "pulse", "INC:Hits")}
 	from := a.instant()
 	if a.IntN(3) == 0 {
@@ -224,7 +224,7 @@ func (a *author) measure(id string) database.Command {
 }
 
 // rollUp applies a policy, which deletes old entries without leaving a deleted range.
-func (a *author) rollUp(id string) (database.Command, error) {
+func (a *generator) rollUp(id string) (database.Command, error) {
 	const policy = `{"RawPolicy":{"Name":"rawpolicy","RetentionTime":{"Value":14400,"Unit":"Second"}},` +
 		`"Policies":[{"Name":"ByHour","AggregationTime":{"Value":3600,"Unit":"Second"},"RetentionTime":{"Value":36000,"Unit":"Second"}}]}`
 	c, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Users":` + policy + `,"Orders":` + policy + `}}`))
@@ -232,7 +232,7 @@ func (a *author) rollUp(id string) (database.Command, error) {
 }
 
 // conflict simulates a write or a deletion of the document by another replica.
-func (a *author) conflict(id string) database.Command {
+func (a *generator) conflict(id string) database.Command {
 	tag, collection := pick(a, "X", "Y"), a.collection(id)
 	v := docstore.Version{Deleted: a.IntN(4) == 0, Document: docstore.Document{
 		ID: id, Collection: collection, ChangeVector: fmt.Sprintf("%s:%d-%s", tag, 1+a.Int64N(1<<40), idOf("replica "+tag)), LastModified: a.instant().Time(),

@@ -44,22 +44,22 @@ func Propose(t testing.TB, c *cluster.Cluster, cmd state.Command) cluster.Result
 // ChangeCluster makes n random changes to the compare-exchange values and identities of a database.
 func ChangeCluster(t testing.TB, c *cluster.Cluster, name string, r *rand.Rand, n int) {
 	t.Helper()
-	a := &author{Rand: r}
+	a := &generator{Rand: r}
 	for range n {
 		key := pick(a, "locks/", "Locks/", "emails/ü %/") + fmt.Sprint(a.IntN(6))
-		var there values.CompareExchange
+		var current values.CompareExchange
 		must(t, c.ViewValues(name, func(v *values.View) (err error) {
-			there, _, err = v.Get(key)
+			current, _, err = v.Get(key)
 			return err
 		}))
 		switch a.IntN(5) {
 		case 0:
-			Propose(t, c, values.NextIdentities{Name: name, Takes: []values.IdentityTake{{Identity: pick(a, "users|", "Orders|"), Count: 1 + a.Int64N(9)}}})
+			Propose(t, c, values.NextIdentities{Name: name, Takes: []values.IdentityRequest{{Identity: pick(a, "users|", "Orders|"), Count: 1 + a.Int64N(9)}}})
 		case 1:
-			Propose(t, c, values.DeleteCompareExchange{Name: name, Key: key, Index: there.Index})
+			Propose(t, c, values.DeleteCompareExchange{Name: name, Key: key, Index: current.Index})
 		default:
 			metadata := pick(a, "", `{"Note":"<&>"}`, `{"@expires":"2199-01-01T00:00:00.0000000Z"}`)
-			put, err := values.NewPutCompareExchange(name, key, there.Index, fmt.Appendf(nil, `{"N":%d}`, a.IntN(1000)), json.RawMessage(metadata))
+			put, err := values.NewPutCompareExchange(name, key, current.Index, fmt.Appendf(nil, `{"N":%d}`, a.IntN(1000)), json.RawMessage(metadata))
 			must(t, err)
 			Propose(t, c, put)
 		}

@@ -33,9 +33,9 @@ func (got Contents) Diff(want Contents) string {
 	maps.Copy(all, got)
 	var lines []string
 	for _, key := range slices.Sorted(maps.Keys(all)) {
-		g, isThere := got[key]
+		g, found := got[key]
 		switch w, isWanted := want[key]; {
-		case !isThere:
+		case !found:
 			lines = append(lines, fmt.Sprintf("%s is missing: %s", key, w))
 		case !isWanted:
 			lines = append(lines, fmt.Sprintf("%s should not be there: %s", key, g))
@@ -87,22 +87,22 @@ func digest(t testing.TB, db *database.DB, exact bool) (c Contents) {
 // DigestOf computes Digest or ExactDigest within tx, without checking the database.
 func DigestOf(t testing.TB, store *bundle.Store, tx storage.Tx, exact bool) Contents {
 	t.Helper()
-	s := survey{t: t, store: store, tx: tx, exact: exact, found: Contents{}, contents: map[blob.Hash]string{}}
+	s := digester{t: t, store: store, tx: tx, exact: exact, found: Contents{}, contents: map[blob.Hash]string{}}
 	for d, err := range store.Since(tx, 0, 0) {
 		must(t, err)
-		s.found["document "+d.ID] = s.state(&d) + fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
-		s.parts(d.ID, d.Extensions.Attachments)
+		s.found["document "+d.ID] = s.describe(&d) + fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
+		s.extensions(d.ID, d.Extensions.Attachments)
 	}
 	s.revisions()
 	s.conflicts()
 	if exact {
-		s.traces()
+		s.tombstones()
 	}
 	return s.found
 }
 
 // digester accumulates a digest.
-type survey struct {
+type digester struct {
 	t        testing.TB
 	store    *bundle.Store
 	tx       storage.Tx
@@ -111,7 +111,7 @@ type survey struct {
 	contents map[blob.Hash]string
 }
 
-func (s *survey) state(d *docstore.Document) string {
+func (s *digester) describe(d *docstore.Document) string {
 	body := string(d.Data.Text())
 	if len(body) > 120 {
 		body = fmt.Sprintf("%.60s… %.8x", body, sha256.Sum256([]byte(body)))
@@ -123,7 +123,7 @@ func (s *survey) state(d *docstore.Document) string {
 	return text
 }
 
-func (s *survey) revisions() {
+func (s *digester) revisions() {
 	counts := map[string]int{}
 	for d, err := range s.store.RevisionsSince(s.tx, 0) {
 		must(s.t, err)
@@ -132,30 +132,30 @@ func (s *survey) revisions() {
 			d.Collection = "its body's" // a version that lost a conflict is stored under the winner's collection
 		}
 		key := fmt.Sprintf("revision %d of %s", counts[id], id)
-		s.found[key] = s.state(&d) + fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
+		s.found[key] = s.describe(&d) + fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
 		s.attachments(key, d.Extensions.Attachments)
 	}
 }
 
-func (s *survey) conflicts() {
+func (s *digester) conflicts() {
 	for versions, err := range s.store.InConflict(s.tx, "") {
 		must(s.t, err)
 		id, isAlive := strings.ToLower(versions[0].ID), false
 		var attachments []byte
 		for i := range versions {
 			v := &versions[i]
-			s.found["version "+v.ChangeVector+" of "+id] = s.state(&v.Document)
+			s.found["version "+v.ChangeVector+" of "+id] = s.describe(&v.Document)
 			if isAlive = isAlive || !v.Deleted; v.Extensions.Attachments != nil {
 				attachments = v.Extensions.Attachments
 			}
 		}
 		if isAlive || s.exact {
-			s.parts(id, attachments)
+			s.extensions(id, attachments)
 		}
 	}
 }
 
-func (s *survey) parts(id string, attachments []byte) {
+func (s *digester) extensions(id string, attachments []byte) {
 	s.attachments(id, attachments)
 	for c, err := range s.store.Counters(s.tx, id) {
 		must(s.t, err)
@@ -182,7 +182,7 @@ func (s *survey) parts(id string, attachments []byte) {
 
 // attachments reads and hashes the contents, because the stored hashes do not prove that the
 // contents are intact.
-func (s *survey) attachments(owner string, text []byte) {
+func (s *digester) attachments(owner string, text []byte) {
 	list, err := attachment.ParseList(text)
 	must(s.t, err)
 	for _, a := range list {
@@ -190,8 +190,8 @@ func (s *survey) attachments(owner string, text []byte) {
 			b, ok, err := s.store.Blobs().Get(s.tx, a.Hash)
 			must(s.t, err)
 			h := sha256.New()
-			for place := int64(0); ok && place*blob.ChunkBytes < b.Length; place++ {
-				chunk, err := s.store.Blobs().Chunk(s.tx, b, place)
+			for chunkNo := int64(0); ok && chunkNo*blob.ChunkBytes < b.Length; chunkNo++ {
+				chunk, err := s.store.Blobs().Chunk(s.tx, b, chunkNo)
 				must(s.t, err)
 				h.Write(chunk)
 			}
@@ -201,7 +201,7 @@ func (s *survey) attachments(owner string, text []byte) {
 	}
 }
 
-func (s *survey) traces() {
+func (s *digester) tombstones() {
 	for gone, err := range s.store.Tombstones(s.tx, 0) {
 		must(s.t, err)
 		s.found["tombstone "+gone.ID] = fmt.Sprintf("%+v", gone)

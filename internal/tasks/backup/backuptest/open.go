@@ -48,7 +48,7 @@ const Indexes = `{"Users/ByName":{"Name":"Users/ByName","Maps":["from u in docs.
 // opens them if they exist.
 func AddIndexes(t testing.TB, db *database.DB) {
 	t.Helper()
-	must(t, db.Indexes().Follow([]byte(Indexes), nil))
+	must(t, db.Indexes().ApplyDefinitions([]byte(Indexes), nil))
 }
 
 // IndexDigest waits for the indexes of AddIndexes, and returns how many entries each has.

@@ -82,7 +82,7 @@ func newest(t *testing.T, from *targettest.Memory, encryption *storage.Encryptio
 	t.Helper()
 	c, err := archive.List(t.Context(), from, nil)
 	must(t, err)
-	p, err := plan.Find(c, plan.Want{})
+	p, err := plan.Find(c, plan.Request{})
 	must(t, err)
 	o := browse.Options{Target: from, Path: p, Database: backuptest.Options(memfs.New(memfs.WithoutCrashes()), "scratch")}
 	o.Database.Encryption = encryption
@@ -186,7 +186,7 @@ func recoverAll(t *testing.T, b *browse.Backup, into *database.DB, onlyMissing b
 	return sum
 }
 
-func TestRecover_BringsEverythingBackOnce(t *testing.T) {
+func TestRecover_RecoversEverythingAndIsIdempotent(t *testing.T) {
 	eachSeed(t, func(t *testing.T, db *database.DB, rng *rand.Rand, b *browse.Backup) {
 		t.Helper()
 		want := contents(t, b.DB, all)
@@ -238,7 +238,7 @@ func users(t *testing.T, count int) (*database.DB, *targettest.Memory) {
 	return db, to
 }
 
-func TestRecover_ByIDKeepsWhatItReplaces(t *testing.T) {
+func TestRecover_ByIDSavesReplacedVersionAsRevision(t *testing.T) {
 	db, from := users(t, 3)
 	b := open(t, newest(t, from, nil))
 	must(t, errors.Join(db.Do(t.Context(), put(t, "users/0", "later")), db.Do(t.Context(), &database.Delete{ID: "users/1"})))
@@ -257,7 +257,7 @@ func TestRecover_ByIDKeepsWhatItReplaces(t *testing.T) {
 	}
 }
 
-func TestOpen_FetchesLittleAndNamesDamage(t *testing.T) {
+func TestOpen_FetchesLittleAndReportsDamage(t *testing.T) {
 	db, from := users(t, 1600)
 	o := newest(t, from, nil)
 	recoverOne := func(in browse.Selection) error {

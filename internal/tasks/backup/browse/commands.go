@@ -18,18 +18,18 @@ import (
 
 // recoverCommand is the command that resets a document to the body, attachments and counters that
 // it has in a backup.
-type putBack struct {
-	*saved
+type recoverCommand struct {
+	*backupDocument
 	onlyMissing bool
-	contents    bundle.Contents
+	contents    bundle.ContentLookup
 
 	kept, changed bool
 }
 
 // Run writes the backup's version unless the live document is to be kept or is already equal. It
 // saves the replaced version as a revision.
-func (c *putBack) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	there, exists, err := store.Get(tx, c.ID)
+func (c *recoverCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	live, exists, err := store.Get(tx, c.ID)
 	inConflict := isConflict(err)
 	if err != nil && !inConflict {
 		return err
@@ -42,10 +42,10 @@ func (c *putBack) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		return err
 	}
 	if exists {
-		if same, err := c.equals(&there); err != nil || same && len(ops) == 0 {
+		if same, err := c.equals(&live); err != nil || same && len(ops) == 0 {
 			return err
 		}
-		if err := store.SaveState(tx, c.ID, true); err != nil {
+		if err := store.EnsureRevision(tx, c.ID, true); err != nil {
 			return err
 		}
 	}
@@ -53,9 +53,9 @@ func (c *putBack) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return c.write(tx, store)
 }
 
-func (c *putBack) write(tx *storage.WriteTx, store *bundle.Store) error {
+func (c *recoverCommand) write(tx *storage.WriteTx, store *bundle.Store) error {
 	put := docstore.Put{ID: c.ID, Expected: docstore.Any(), Data: c.Data, Separator: docstore.NoSeparator}
-	missing, err := store.Restore(tx, bundle.Restored{Put: put, Attachments: c.attachments, Contents: c.contents})
+	missing, err := store.Restore(tx, bundle.RestoredDocument{Put: put, Attachments: c.attachments, Contents: c.contents})
 	if err != nil {
 		return fmt.Errorf("restore document %q: %w", c.ID, err)
 	}
@@ -73,27 +73,27 @@ func (c *putBack) write(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 // equals reports whether live has the same body and attachments as the backup's version.
-func (c *putBack) equals(there *docstore.Document) (bool, error) {
-	attached, err := attachment.ParseList(there.Extensions.Attachments)
-	return bytes.Equal(there.Data.Text(), c.Data.Text()) && slices.EqualFunc(attached, c.attachments, func(a, b bundle.Attachment) bool {
+func (c *recoverCommand) equals(live *docstore.Document) (bool, error) {
+	attached, err := attachment.ParseList(live.Extensions.Attachments)
+	return bytes.Equal(live.Data.Text(), c.Data.Text()) && slices.EqualFunc(attached, c.attachments, func(a, b bundle.Attachment) bool {
 		return a.Name == b.Name && a.Hash == b.Hash && a.ContentType == b.ContentType
 	}), err
 }
 
 // counterOps returns the operations that make the document's counters match the backup.
-func (c *putBack) counterOps(tx storage.Tx, store *bundle.Store) (ops []counter.Op, err error) {
+func (c *recoverCommand) counterOps(tx storage.Tx, store *bundle.Store) (ops []counter.Op, err error) {
 	wanted := make(map[string]int64, len(c.counters))
 	for _, op := range c.counters {
 		wanted[string(docstore.Folded(op.Name))] = op.Value
 	}
-	for there, err := range store.Counters(tx, c.ID) {
+	for live, err := range store.Counters(tx, c.ID) {
 		if err != nil {
 			return nil, err
 		}
-		name := string(docstore.Folded(there.Name))
+		name := string(docstore.Folded(live.Name))
 		if value, ok := wanted[name]; !ok {
-			ops = append(ops, counter.Op{Act: counter.Delete, Name: there.Name})
-		} else if value == there.Total {
+			ops = append(ops, counter.Op{Act: counter.Delete, Name: live.Name})
+		} else if value == live.Total {
 			delete(wanted, name)
 		}
 	}
@@ -106,12 +106,12 @@ func (c *putBack) counterOps(tx storage.Tx, store *bundle.Store) (ops []counter.
 }
 
 // SizeBytes returns the size of the document's body.
-func (c *putBack) SizeBytes() int { return len(c.Data) }
+func (c *recoverCommand) SizeBytes() int { return len(c.Data) }
 
 // putEntries is the command that writes entries of a time series. It runs after the recoverCommand
 // of its document.
 type putEntries struct {
-	document *putBack
+	document *recoverCommand
 	name     string
 	entries  []timeseries.Entry
 }
@@ -126,7 +126,7 @@ func (c *putEntries) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		return err
 	}
 	c.document.changed = true
-	err = store.Quietly(func() error {
+	err = store.WithRestoreMode(func() error {
 		if timeseries.KindOf(c.name) != timeseries.Incremental {
 			return store.RestoreSeries(tx, c.document.ID, c.name, entries)
 		}
@@ -147,17 +147,17 @@ func (c *putEntries) differences(tx storage.Tx, store *bundle.Store) (list []tim
 	if len(c.entries) == 0 {
 		return nil, nil
 	}
-	there := map[timeseries.Instant]timeseries.Entry{}
+	live := map[timeseries.Instant]timeseries.Entry{}
 	for e, err := range entriesOf(tx, store, c.document.ID, c.name, c.entries[0].At, c.entries[len(c.entries)-1].At) {
 		if err != nil {
 			return nil, err
 		}
 		if _, wanted := slices.BinarySearchFunc(c.entries, e.At, func(w timeseries.Entry, at timeseries.Instant) int { return cmp.Compare(w.At, at) }); wanted {
-			there[e.At] = e.Clone()
+			live[e.At] = e.Clone()
 		}
 	}
 	for _, e := range c.entries {
-		old, found := there[e.At]
+		old, found := live[e.At]
 		if found && old.Tag == e.Tag && slices.EqualFunc(old.Values, e.Values, func(a, b float64) bool { return cmp.Compare(a, b) == 0 }) {
 			continue
 		}

@@ -9,8 +9,8 @@ const (
 	// readAheadFramesMin frames are fetched to read one page, because the overhead of a request
 	// exceeds the cost of 256 KiB. While pages are read sequentially, the count doubles with each
 	// request, up to readAheadFramesMax.
-	aheadFramesMin = 4
-	aheadFramesMax = 64
+	readAheadFramesMin = 4
+	readAheadFramesMax = 64
 	// batchBytesMax and batchDocumentsMax limit how much is read at once and written in one
 	// transaction.
 	batchBytesMax     = 4 << 20

@@ -69,13 +69,13 @@ func (b *Backup) openSnapshot(ctx context.Context, o *Options) error {
 	options.Storage.NoMapping = true
 	options.FS = &remoteFS{
 		FS: options.FS, dataName: path.Join(options.Dir, storage.DataFileName),
-		backup: newPages(ctx, o.Target, o.Key, documents.Parts), written: map[storage.PageNo]int64{},
+		backup: newPageReader(ctx, o.Target, o.Key, documents.Parts), written: map[storage.PageNo]int64{},
 	}
 	files, err := storage.NewAssembly(options.FS, options.Dir)
 	if err != nil {
 		return err
 	}
-	defer files.Abandon()
+	defer files.Abort()
 	for record, err := range o.Path.Log.Records(ctx, o.Target, o.Key) {
 		if err == nil {
 			err = files.AddRecord(record.Bytes)
@@ -100,8 +100,8 @@ func (b *Backup) openSnapshot(ctx context.Context, o *Options) error {
 
 func (b *Backup) openLogical(ctx context.Context, o *Options) (err error) {
 	var files []logical.File
-	for _, link := range o.Path.Backups {
-		files = append(files, func() (io.ReadCloser, error) { return archive.OpenStream(ctx, o.Target, o.Key, *link.Export) })
+	for _, backup := range o.Path.Backups {
+		files = append(files, func() (io.ReadCloser, error) { return archive.OpenStream(ctx, o.Target, o.Key, *backup.Export) })
 	}
 	if b.DB, err = database.Open(o.Database); err != nil {
 		return err

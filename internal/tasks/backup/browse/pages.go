@@ -13,22 +13,22 @@ import (
 
 // pageReader reads the newest version of a page from the parts of a chain, and caches frames. It is
 // safe for concurrent use.
-type pages struct {
+type pageReader struct {
 	ctx    context.Context //nolint:containedctx // the storage engine reads without one
 	target target.Target
 	key    *archive.Key
 	parts  []archive.Part // a page in a later part replaces the same page in an earlier one
 
-	mu      sync.Mutex // guards the fields below; held during a request, so that no frame is fetched twice
-	opened  map[int]*openPart
-	frames  map[frameID]*list.Element // elements of lru
-	recency list.List                 // holds *frame values, most recently used first
+	mu     sync.Mutex // guards the fields below; held during a request, so that no frame is fetched twice
+	opened map[int]*openPart
+	frames map[frameID]*list.Element // elements of lru
+	lru    list.List                 // holds *frame values, most recently used first
 }
 
 // openPart is a part whose index was fetched.
 type openPart struct {
 	*archive.PartIndex
-	next, ahead int // the frame after the last request, and the read-ahead of that request
+	next, readAhead int // the frame after the last request, and the read-ahead of that request
 }
 
 type frameID struct{ part, number int }
@@ -38,12 +38,12 @@ type frame struct {
 	bytes []byte
 }
 
-func newPages(ctx context.Context, t target.Target, key *archive.Key, parts []archive.Part) *pages {
-	return &pages{ctx: ctx, target: t, key: key, parts: parts, opened: map[int]*openPart{}, frames: map[frameID]*list.Element{}}
+func newPageReader(ctx context.Context, t target.Target, key *archive.Key, parts []archive.Part) *pageReader {
+	return &pageReader{ctx: ctx, target: t, key: key, parts: parts, opened: map[int]*openPart{}, frames: map[frameID]*list.Element{}}
 }
 
 // read fills p with page no. A page that no part contains was free, and reads as zeros.
-func (s *pages) read(p []byte, no storage.PageNo) error {
+func (s *pageReader) read(p []byte, no storage.PageNo) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i := range slices.Backward(s.parts) {
@@ -66,7 +66,7 @@ func (s *pages) read(p []byte, no storage.PageNo) error {
 	return nil
 }
 
-func (s *pages) open(i int) (*openPart, error) {
+func (s *pageReader) open(i int) (*openPart, error) {
 	if s.opened[i] == nil {
 		index, err := archive.OpenPart(s.ctx, s.target, s.key, s.parts[i])
 		if err != nil {
@@ -79,17 +79,17 @@ func (s *pages) open(i int) (*openPart, error) {
 
 // frame returns the pages of a frame. On a cache miss it fetches the frame together with some that
 // follow.
-func (s *pages) frame(part *openPart, id frameID) ([]byte, error) {
+func (s *pageReader) frame(part *openPart, id frameID) ([]byte, error) {
 	if e := s.frames[id]; e != nil {
-		s.recency.MoveToFront(e)
+		s.lru.MoveToFront(e)
 		return e.Value.(*frame).bytes, nil
 	}
 	if id.number != part.next {
-		part.ahead = 0
+		part.readAhead = 0
 	}
-	part.ahead = min(max(2*part.ahead, aheadFramesMin), aheadFramesMax)
+	part.readAhead = min(max(2*part.readAhead, readAheadFramesMin), readAheadFramesMax)
 	count := 1
-	for count < part.ahead && s.frames[frameID{id.part, id.number + count}] == nil {
+	for count < part.readAhead && s.frames[frameID{id.part, id.number + count}] == nil {
 		count++
 	}
 	fetched, err := part.ReadFrames(s.ctx, s.target, id.number, count)
@@ -99,10 +99,10 @@ func (s *pages) frame(part *openPart, id frameID) ([]byte, error) {
 	part.next = id.number + len(fetched)
 	for i, b := range fetched {
 		f := &frame{frameID{id.part, id.number + i}, b}
-		s.frames[f.id] = s.recency.PushFront(f)
+		s.frames[f.id] = s.lru.PushFront(f)
 	}
-	for s.recency.Len() > cachedFramesMax {
-		delete(s.frames, s.recency.Remove(s.recency.Back()).(*frame).id)
+	for s.lru.Len() > cachedFramesMax {
+		delete(s.frames, s.lru.Remove(s.lru.Back()).(*frame).id)
 	}
 	return fetched[0], nil
 }

@@ -17,7 +17,7 @@ import (
 
 // backupDocument is a document of the backup in memory. It has everything except the contents of
 // attachments and the entries of time series.
-type saved struct {
+type backupDocument struct {
 	docstore.Document
 	attachments []bundle.Attachment
 	counters    []counter.Op // operations that set the counters
@@ -27,17 +27,17 @@ type saved struct {
 
 // reader reads the documents of a selection in batches.
 type reader struct {
-	db   *database.DB
-	left Selection // its IDs are the ones not read yet
-	etag int64     // etag of the last document read from the collection
-	done bool
+	db        *database.DB
+	remaining Selection // its IDs are the ones not read yet
+	etag      int64     // etag of the last document read from the collection
+	done      bool
 
 	notFound   []string
 	inConflict int64
 }
 
 // next returns the next batch of documents. A batch may be empty before the reader is done.
-func (r *reader) next() (list []*saved, err error) {
+func (r *reader) next() (list []*backupDocument, err error) {
 	err = r.db.View(func(tx *storage.ReadTx) error {
 		var size int
 		take := func(d docstore.Document) (more bool, err error) {
@@ -45,7 +45,7 @@ func (r *reader) next() (list []*saved, err error) {
 			list, size = append(list, s), size+len(d.Data)
 			return err == nil && len(list) < batchDocumentsMax && max(int64(size), tx.HeldBytes()) < batchBytesMax, err
 		}
-		if r.left.Collection != "" {
+		if r.remaining.Collection != "" {
 			return r.fromCollection(tx, take)
 		}
 		return r.byIDs(tx, take)
@@ -54,7 +54,7 @@ func (r *reader) next() (list []*saved, err error) {
 }
 
 func (r *reader) fromCollection(tx *storage.ReadTx, take func(docstore.Document) (bool, error)) error {
-	for d, err := range r.db.Store().InCollection(tx, r.left.Collection, r.etag) {
+	for d, err := range r.db.Store().InCollection(tx, r.remaining.Collection, r.etag) {
 		if err != nil {
 			return err
 		}
@@ -68,9 +68,9 @@ func (r *reader) fromCollection(tx *storage.ReadTx, take func(docstore.Document)
 }
 
 func (r *reader) byIDs(tx *storage.ReadTx, take func(docstore.Document) (bool, error)) error {
-	for len(r.left.IDs) > 0 {
-		id := r.left.IDs[0]
-		r.left.IDs = r.left.IDs[1:]
+	for len(r.remaining.IDs) > 0 {
+		id := r.remaining.IDs[0]
+		r.remaining.IDs = r.remaining.IDs[1:]
 		d, found, err := r.db.Store().Get(tx, id)
 		switch {
 		case isConflict(err):
@@ -94,9 +94,9 @@ func isConflict(err error) bool {
 	return is
 }
 
-func (r *reader) load(tx *storage.ReadTx, d docstore.Document) (s *saved, err error) {
-	s = &saved{Document: docstore.Document{ID: strings.Clone(d.ID), Collection: strings.Clone(d.Collection), Flags: d.Flags, Data: bytes.Clone(d.Data)}}
-	s.clusterWide = strings.Contains(d.ChangeVector, docstore.DecisionTag+":")
+func (r *reader) load(tx *storage.ReadTx, d docstore.Document) (s *backupDocument, err error) {
+	s = &backupDocument{Document: docstore.Document{ID: strings.Clone(d.ID), Collection: strings.Clone(d.Collection), Flags: d.Flags, Data: bytes.Clone(d.Data)}}
+	s.clusterWide = strings.Contains(d.ChangeVector, docstore.ClusterTxTag+":")
 	if s.attachments, err = attachment.ParseList(bytes.Clone(d.Extensions.Attachments)); err != nil {
 		return nil, err
 	}

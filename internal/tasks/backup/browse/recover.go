@@ -53,8 +53,8 @@ func Recover(ctx context.Context, from, into *database.DB, in Recovery) (Result,
 	r := &recovery{Recovery: in, from: from, into: into, uploads: into.NewUploads(), contents: map[blob.Hash]*bundle.Content{}}
 	defer func() { r.uploads.Close() }()
 	err := r.count()
-	for documents := (&reader{db: from, left: in.Selection}); err == nil && !documents.done; {
-		var list []*saved
+	for documents := (&reader{db: from, remaining: in.Selection}); err == nil && !documents.done; {
+		var list []*backupDocument
 		list, err = documents.next()
 		r.result.NotFound, r.result.Skipped, documents.inConflict = documents.notFound, r.result.Skipped+documents.inConflict, 0
 		for i := 0; i < len(list) && err == nil; i++ {
@@ -76,8 +76,8 @@ type recovery struct {
 	// The contents of the next transaction.
 	batch    database.Batch
 	bytes    int
-	guarded  []string   // IDs for Recovery.Guard
-	complete []*putBack // documents whose last command is in batch
+	guarded  []string          // IDs for Recovery.Guard
+	complete []*recoverCommand // documents whose last command is in batch
 	uploads  *database.Uploads
 	contents map[blob.Hash]*bundle.Content
 }
@@ -93,12 +93,12 @@ func (r *recovery) count() error {
 }
 
 // add queues the commands of a document.
-func (r *recovery) add(ctx context.Context, d *saved) error {
+func (r *recovery) add(ctx context.Context, d *backupDocument) error {
 	if d.Flags&docstore.Artificial != 0 {
 		r.result.Skipped++
 		return nil
 	}
-	put := &putBack{saved: d, onlyMissing: r.OnlyMissing || d.Collection == docstore.HiLoCollection, contents: r.content}
+	put := &recoverCommand{backupDocument: d, onlyMissing: r.OnlyMissing || d.Collection == docstore.HiLoCollection, contents: r.content}
 	exists, attached, err := r.current(d.ID)
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func (r *recovery) add(ctx context.Context, d *saved) error {
 		return nil
 	}
 	for _, a := range d.attachments {
-		if !slices.ContainsFunc(attached, func(there bundle.Attachment) bool { return there.Hash == a.Hash }) {
+		if !slices.ContainsFunc(attached, func(live bundle.Attachment) bool { return live.Hash == a.Hash }) {
 			if err := r.upload(ctx, a.Hash); err != nil {
 				return fmt.Errorf("attachment %q of document %q: %w", a.Name, d.ID, err)
 			}
@@ -161,7 +161,7 @@ func (r *recovery) upload(ctx context.Context, h blob.Hash) error {
 	return err
 }
 
-// content returns the uploaded content with hash h. It serves as a bundle.Contents.
+// content returns the uploaded content with hash h. It serves as a bundle.ContentLookup.
 func (r *recovery) content(h blob.Hash) (bundle.Content, bool) {
 	if c := r.contents[h]; c != nil && c.Hash == h {
 		return *c, true
@@ -169,7 +169,7 @@ func (r *recovery) content(h blob.Hash) (bundle.Content, bool) {
 	return bundle.Content{}, false
 }
 
-func (r *recovery) addSeries(ctx context.Context, put *putBack, name string) error {
+func (r *recovery) addSeries(ctx context.Context, put *recoverCommand, name string) error {
 	for from, more := timeseries.InstantMin, true; more; {
 		c := &putEntries{document: put, name: name}
 		err := r.from.View(func(tx *storage.ReadTx) error {
@@ -206,7 +206,7 @@ func (r *recovery) commit(ctx context.Context) error {
 	for _, c := range r.contents {
 		contents = append(contents, c)
 	}
-	err := r.uploads.Settle(ctx, contents)
+	err := r.uploads.Flush(ctx, contents)
 	if err == nil && len(r.guarded) > 0 {
 		err = r.Guard(r.guarded)
 		r.guarded = nil

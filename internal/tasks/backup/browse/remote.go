@@ -20,7 +20,7 @@ const pageBytes = archive.PageBytes
 type remoteFS struct {
 	vfs.FS
 	dataName string
-	backup   *pages
+	backup   *pageReader
 
 	mu      sync.RWMutex // guards the fields below
 	size    int64

@@ -29,12 +29,12 @@ const (
 
 // ApplyOptions describes the database that is being restored. The database has its documents and an
 // empty record, and none of its tasks is running.
-type Into struct {
+type ApplyOptions struct {
 	Cluster Cluster
 	DB      *database.DB
 	// Keys returns the keys that encrypt the progress of tasks, for a single use, and Random
 	// supplies their nonces. Keys is nil if the database is not encrypted.
-	Keys   func() *crypt.Outside
+	Keys   func() *crypt.ExternalKeys
 	Random io.Reader
 	// State supplies this cluster's server-wide analyzers and sorters; nil means none. Any that the
 	// original cluster had and this one lacks are added to the database itself.
@@ -49,12 +49,12 @@ type Into struct {
 // Apply writes the data to a restored database. Tasks that were paused stay paused, and backup
 // schedules are always paused; pausing the other tasks is up to the caller. notes describe for the
 // user how the result differs from the original. After an error the database is unusable.
-func (d *Data) Apply(ctx context.Context, into Into) (notes []string, err error) {
+func (d *Data) Apply(ctx context.Context, into ApplyOptions) (notes []string, err error) {
 	record, err := into.Cluster.Record()
 	if err != nil {
 		return nil, err
 	}
-	a := &applier{Data: d, Into: into, name: record.Name, id: record.ID, numbers: map[uint64]uint64{}}
+	a := &applier{Data: d, ApplyOptions: into, name: record.Name, id: record.ID, newTaskIDs: map[uint64]uint64{}}
 	for _, step := range [...]struct {
 		what string
 		do   func(context.Context) error
@@ -71,7 +71,7 @@ func (d *Data) Apply(ctx context.Context, into Into) (notes []string, err error)
 		{"server-wide analyzers and sorters", a.code},
 		{"subscriptions", a.subscriptions},
 		{"ETL, queue sinks and replication", a.ongoing},
-		{"dead letters", func(ctx context.Context) error { return deadletter.Renumber(ctx, a.DB, a.numbers) }},
+		{"dead letters", func(ctx context.Context) error { return deadletter.Renumber(ctx, a.DB, a.newTaskIDs) }},
 		{"tasks", a.tasks},
 		{"lock mode", a.lock},
 	} {
@@ -84,12 +84,12 @@ func (d *Data) Apply(ctx context.Context, into Into) (notes []string, err error)
 
 type applier struct {
 	*Data
-	Into
-	name, id string
-	notes    []string
-	found    inventory
+	ApplyOptions
+	name, id  string
+	notes     []string
+	inventory inventory
 	// maps the old ID of each subscription, and the old Key of each ongoing task, to the new one
-	numbers map[uint64]uint64
+	newTaskIDs map[uint64]uint64
 }
 
 func (a *applier) note(format string, args ...any) {
@@ -99,7 +99,7 @@ func (a *applier) note(format string, args ...any) {
 // transactions writes the documents of the cluster-wide transactions whose values are in the
 // backup. The database skips transactions that it has already applied.
 func (a *applier) transactions(ctx context.Context) error {
-	list := a.of(transactionKind)
+	list := a.entriesOf(transactionKind)
 	// keys are decimal numbers, so shorter ones sort first
 	slices.SortStableFunc(list, func(a, b entry) int { return cmp.Compare(len(a.Key), len(b.Key)) })
 	for i := range list {
@@ -108,11 +108,11 @@ func (a *applier) transactions(ctx context.Context) error {
 			return err
 		}
 		if len(a.head.DecisionID) != changevector.DatabaseIDBytes {
-			return &DamagedError{Why: "its transactions have no ID"}
+			return &DamagedError{Reason: "its transactions have no ID"}
 		}
-		cmd := &database.Decided{Decision: docstore.Decision{Index: int64(t.Index), ID: a.head.DecisionID, At: t.At}}
+		cmd := &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: int64(t.Index), ID: a.head.DecisionID, At: t.At}}
 		for _, w := range t.Documents {
-			write := database.DecidedWrite{ID: w.ID, SaveBefore: w.SaveBefore}
+			write := database.ClusterTxWrite{ID: w.ID, SaveBefore: w.SaveBefore}
 			if w.Document != nil {
 				if write.Data, err = jsondoc.Parse(w.Document); err != nil {
 					return err
@@ -130,11 +130,11 @@ func (a *applier) transactions(ctx context.Context) error {
 // releaseHolds releases the tombstones that a snapshot retains for the logical backups of the
 // original database.
 func (a *applier) releaseHolds(ctx context.Context) error {
-	return a.DB.UnfollowAll(ctx, bundle.BackupConsumers, func(string, int64) bool { return true })
+	return a.DB.RemoveConsumers(ctx, bundle.BackupConsumerPrefix, func(string, int64) bool { return true })
 }
 
 func (a *applier) values(ctx context.Context) error {
-	list := a.of(valueKind)
+	list := a.entriesOf(valueKind)
 	for len(list) > 0 {
 		cmd, size := values.Transaction{Name: a.name}, 0
 		for ; len(list) > 0 && len(cmd.Exchanges) < valuesCountMax && (size == 0 || size+len(list[0].Value) <= valuesBytesMax); list = list[1:] {
@@ -152,7 +152,7 @@ func (a *applier) values(ctx context.Context) error {
 }
 
 func (a *applier) identities(ctx context.Context) error {
-	for _, e := range a.of(identityKind) {
+	for _, e := range a.entriesOf(identityKind) {
 		last, err := decode[int64](&e)
 		if err == nil {
 			err = a.Cluster.Propose(ctx, values.SeedIdentity{Name: a.name, Identity: e.Key, Value: last})
@@ -166,14 +166,14 @@ func (a *applier) identities(ctx context.Context) error {
 
 // RecordField returns a property of the original's record, such as Revisions, or nil if it had
 // none.
-func (d *Data) Member(member string) json.RawMessage { return d.get(memberKind, member) }
+func (d *Data) RecordField(name string) json.RawMessage { return d.get(recordFieldKind, name) }
 
 func (a *applier) record(ctx context.Context) error {
 	var commands []state.Command
 	fields := map[string]json.RawMessage{}
-	for _, e := range a.of(memberKind) {
+	for _, e := range a.entriesOf(recordFieldKind) {
 		switch {
-		case e.Key == "LockMode" || leftOut[e.Key] != "" || a.SkipIndexes && slices.Contains(indexMembers, e.Key):
+		case e.Key == "LockMode" || excludedFields[e.Key] != "" || a.SkipIndexes && slices.Contains(indexFields, e.Key):
 		case e.Key == "Settings":
 			commands = append(commands, state.PutSettings{Name: a.name, Settings: e.Value})
 		case e.Key == "Client":
@@ -187,23 +187,23 @@ func (a *applier) record(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, e := range a.of(omittedKind) {
+	for _, e := range a.entriesOf(omittedKind) {
 		a.note("%s of the database record was not restored: it may contain credentials, so only encrypted backups have it.", e.Key)
 	}
 	return nil
 }
 
 func (a *applier) code(ctx context.Context) error {
-	for _, e := range a.of(codeKind) {
+	for _, e := range a.entriesOf(codeKind) {
 		needed, err := decode[map[string]json.RawMessage](&e)
 		if err != nil {
 			return err
 		}
-		there := []json.RawMessage{a.Member(e.Key)}
+		available := []json.RawMessage{a.RecordField(e.Key)}
 		if a.State != nil {
-			there = append(there, a.State.Code(nil, state.CodeKind(e.Key)))
+			available = append(available, a.State.Code(nil, state.CodeKind(e.Key)))
 		}
-		for _, text := range there {
+		for _, text := range available {
 			var have map[string]json.RawMessage
 			_ = json.Unmarshal(text, &have) // a value that is not an object has no entries
 			for known := range have {
@@ -224,7 +224,7 @@ func (a *applier) code(ctx context.Context) error {
 // subscriptions recreates the subscriptions at their saved positions. Positions consist of change
 // vectors, which every restore preserves.
 func (a *applier) subscriptions(ctx context.Context) error {
-	for _, e := range a.of(subscriptionKind) {
+	for _, e := range a.entriesOf(subscriptionKind) {
 		def, err := decode[state.Subscription](&e)
 		if err != nil {
 			return err
@@ -242,11 +242,11 @@ func (a *applier) subscriptions(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		made, ok := record.Subscription(def.Name)
+		created, ok := record.Subscription(def.Name)
 		if !ok {
 			return &state.SubscriptionMissingError{Name: def.Name}
 		}
-		a.numbers[old] = made.ID
+		a.newTaskIDs[old] = created.ID
 	}
 	return nil
 }
@@ -254,7 +254,7 @@ func (a *applier) subscriptions(ctx context.Context) error {
 // ongoing recreates the ongoing tasks. Like subscriptions, they resume at their saved positions,
 // once the user has recreated their connection strings.
 func (a *applier) ongoing(ctx context.Context) error {
-	for _, e := range a.of(ongoingKind) {
+	for _, e := range a.entriesOf(ongoingKind) {
 		old, err := decode[ongoingTask](&e)
 		if err != nil {
 			return err
@@ -271,11 +271,11 @@ func (a *applier) ongoing(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		made, ok := record.OngoingByName(def.Name)
+		created, ok := record.OngoingByName(def.Name)
 		if !ok {
 			return &state.OngoingMissingError{TaskName: def.Task()}
 		}
-		if a.numbers[old.Key] = made.Key; def.ConnectionString.Name != "" {
+		if a.newTaskIDs[old.Key] = created.Key; def.ConnectionString.Name != "" {
 			a.note("Task %q needs the connection string %q of type %s, which backups do not contain: create it before you resume the task.", def.Name, def.ConnectionString.Name, def.ConnectionString.Type)
 		}
 	}
@@ -286,7 +286,7 @@ func (a *applier) seal(task state.TaskName, progress []byte) ([]byte, error) {
 	if a.Keys == nil || len(progress) == 0 {
 		return progress, nil
 	}
-	var nonce [crypt.OutsideNonceBytes]byte
+	var nonce [crypt.ExternalNonceBytes]byte
 	if _, err := io.ReadFull(a.Random, nonce[:]); err != nil {
 		return nil, err
 	}
@@ -296,7 +296,7 @@ func (a *applier) seal(task state.TaskName, progress []byte) ([]byte, error) {
 }
 
 func (a *applier) tasks(ctx context.Context) error {
-	for _, e := range a.of(pausedKind) {
+	for _, e := range a.entriesOf(pausedKind) {
 		task, err := decode[state.TaskName](&e)
 		if err == nil {
 			err = a.Cluster.Propose(ctx, state.ChangeTask{Name: a.name, DatabaseID: a.id, Task: task, Paused: new(true)})
@@ -305,7 +305,7 @@ func (a *applier) tasks(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, e := range a.of(backupKind) {
+	for _, e := range a.entriesOf(backupKind) {
 		if err := a.Cluster.Propose(ctx, state.PutBackup{Name: a.name, DatabaseID: a.id, Backup: state.Backup{Name: e.Key, Definition: e.Value}, Paused: new(true)}); err != nil {
 			return err
 		}
@@ -315,7 +315,7 @@ func (a *applier) tasks(ctx context.Context) error {
 }
 
 func (a *applier) lock(ctx context.Context) error {
-	e := entry{Kind: memberKind, Value: a.Member("LockMode")}
+	e := entry{Kind: recordFieldKind, Value: a.RecordField("LockMode")}
 	if e.Value == nil {
 		return nil
 	}

@@ -24,7 +24,7 @@ type Source struct {
 	Database string
 	// Keys returns the keys that decrypt the progress of tasks, for a single use. It is nil if the
 	// database is not encrypted.
-	Keys func() *crypt.Outside
+	Keys func() *crypt.ExternalKeys
 	// Encrypted is set if the backup is encrypted. The capture then includes the record properties
 	// that may hold credentials. It never includes the credentials of backup tasks.
 	Encrypted bool
@@ -53,7 +53,7 @@ func (m *Mark) Index() uint64 { return m.index + m.stateIndex }
 func (m *Mark) ValuesIndex() uint64 { return m.index }
 
 // versions maps each entry to a number that changes when the entry does.
-type versions map[name]uint64
+type versions map[entryID]uint64
 
 // Capture writes the cluster data of a database to w: all of it if since is nil, otherwise the
 // difference from that capture. It omits transactions up to lastClusterTx, which the backup's
@@ -62,23 +62,23 @@ type versions map[name]uint64
 // replicas have applied it.
 //
 // Errors are *ClearTextError, *state.DatabaseMissingError, and those of w.
-func Capture(src Source, since *Mark, lastDecision uint64, w io.Writer) (*Mark, error) {
+func Capture(src Source, since *Mark, lastClusterTx uint64, w io.Writer) (*Mark, error) {
 	c := capture{Source: src, out: newEncoder(w), mark: &Mark{}}
-	err := src.view(func(now *state.State, d *state.Database, v *values.View) (err error) {
+	err := src.view(func(current *state.State, d *state.Database, v *values.View) (err error) {
 		if d.Encrypted && !src.Encrypted && !src.ClearText {
 			return &ClearTextError{Database: d.Name}
 		}
 		if since == nil || since.id != d.ID {
 			since = &Mark{}
 		}
-		c.mark.id, c.mark.stateIndex = d.ID, now.Index
+		c.mark.id, c.mark.stateIndex = d.ID, current.Index
 		if c.mark.index, err = v.Index(); err != nil {
 			return err
 		}
 		if err := c.begin(d, v, since); err != nil {
 			return err
 		}
-		small, err := src.smallEntries(now, d, v)
+		small, err := src.smallEntries(current, d, v)
 		if err != nil {
 			return err
 		}
@@ -86,7 +86,7 @@ func Capture(src Source, since *Mark, lastDecision uint64, w io.Writer) (*Mark, 
 		if err := c.values(v, since); err != nil {
 			return err
 		}
-		return c.transactions(v, lastDecision, since)
+		return c.transactions(v, lastClusterTx, since)
 	})
 	if err == nil {
 		c.mark.sum, err = c.out.end()
@@ -99,14 +99,14 @@ func Capture(src Source, since *Mark, lastDecision uint64, w io.Writer) (*Mark, 
 
 // Changed reports whether a new capture may differ from since. It reads no compare-exchange values.
 func Changed(src Source, since *Mark) (changed bool, err error) {
-	err = src.view(func(now *state.State, d *state.Database, v *values.View) error {
+	err = src.view(func(current *state.State, d *state.Database, v *values.View) error {
 		if changed = since == nil || since.id != d.ID || src.Cluster.ValuesChanged(d.ID) > since.index; changed {
 			return nil
 		}
 		if changed = src.Changes != nil && src.Changes.HasChanges(); changed {
 			return nil
 		}
-		small, err := src.smallEntries(now, d, v)
+		small, err := src.smallEntries(current, d, v)
 		changed = !maps.Equal(versionsOf(small), since.small)
 		return err
 	})
@@ -121,23 +121,23 @@ func (s *Source) view(read func(*state.State, *state.Database, *values.View) err
 		return err
 	}
 	return s.Cluster.ViewValues(s.Database, func(v *values.View) error {
-		now := s.Cluster.State()
-		d, ok := now.Database(s.Database)
+		current := s.Cluster.State()
+		d, ok := current.Database(s.Database)
 		if !ok || d.ID != before.ID {
 			return &state.DatabaseMissingError{Name: s.Database}
 		}
-		return read(now, d, v)
+		return read(current, d, v)
 	})
 }
 
 // smallEntries returns all entries except compare-exchange values and transactions.
-func (s *Source) smallEntries(now *state.State, d *state.Database, v *values.View) ([]entry, error) {
+func (s *Source) smallEntries(current *state.State, d *state.Database, v *values.View) ([]entry, error) {
 	list, err := recordEntries(d, s.Encrypted)
 	if err != nil {
 		return nil, err
 	}
 	for _, k := range [...]state.CodeKind{state.Analyzers, state.Sorters} {
-		if code := now.Code(nil, k); !isEmpty(code) {
+		if code := current.Code(nil, k); !isEmpty(code) {
 			list = append(list, entry{Kind: codeKind, Key: string(k), Value: code})
 		}
 	}
@@ -211,7 +211,7 @@ func versionsOf(list []entry) versions {
 	all := make(versions, len(list))
 	for i := range list {
 		sum := sha256.Sum256(list[i].Value)
-		all[list[i].name()] = binary.BigEndian.Uint64(sum[:])
+		all[list[i].id()] = binary.BigEndian.Uint64(sum[:])
 	}
 	return all
 }
@@ -249,26 +249,26 @@ func (c *capture) begin(d *state.Database, v *values.View, since *Mark) error {
 // write writes the entries of list that differ from before, and removals for the ones that no
 // longer exist. It returns the versions of list.
 func (c *capture) write(list []entry, before versions) versions {
-	now := versionsOf(list)
+	current := versionsOf(list)
 	for i := range list {
-		if n := list[i].name(); before[n] != now[n] {
+		if n := list[i].id(); before[n] != current[n] {
 			c.out.add(&list[i])
 		}
 	}
-	c.writeGone(before, now)
-	return now
+	c.writeRemoved(before, current)
+	return current
 }
 
-func (c *capture) writeGone(before, now versions) {
-	var gone []string
+func (c *capture) writeRemoved(before, current versions) {
+	var removed []string
 	for n := range before {
-		if _, ok := now[n]; !ok {
-			gone = append(gone, hex.EncodeToString(n[:]))
+		if _, ok := current[n]; !ok {
+			removed = append(removed, hex.EncodeToString(n[:]))
 		}
 	}
-	slices.Sort(gone)
-	for _, key := range gone {
-		c.out.add(&entry{Kind: goneKind, Key: key, Value: null})
+	slices.Sort(removed)
+	for _, key := range removed {
+		c.out.add(&entry{Kind: removedKind, Key: key, Value: null})
 	}
 }
 
@@ -283,8 +283,8 @@ func (c *capture) values(v *values.View, since *Mark) error {
 		if err != nil {
 			return err
 		}
-		e := valueName(value.Key)
-		n, revision := e.name(), value.Index
+		e := valueKeyEntry(value.Key)
+		n, revision := e.id(), value.Index
 		if e.Kind == guardKind {
 			revision = 1 // a restore needs to know only that the guard exists
 		}
@@ -294,7 +294,7 @@ func (c *capture) values(v *values.View, since *Mark) error {
 		e = valueEntry(&value)
 		c.out.add(&e)
 	}
-	c.writeGone(since.values, c.mark.values)
+	c.writeRemoved(since.values, c.mark.values)
 	return nil
 }
 
@@ -305,12 +305,12 @@ func (c *capture) transactions(v *values.View, after uint64, since *Mark) error 
 			return err
 		}
 		e := entry{Kind: transactionKind, Key: strconv.FormatUint(t.Index, 10)}
-		n := e.name()
+		n := e.id()
 		if c.mark.transactions[n] = t.Index; since.transactions[n] == 0 {
 			e.Value = state.MustMarshal(t)
 			c.out.add(&e)
 		}
 	}
-	c.writeGone(since.transactions, c.mark.transactions)
+	c.writeRemoved(since.transactions, c.mark.transactions)
 	return nil
 }

@@ -20,23 +20,23 @@ type Cluster interface {
 }
 
 // ForDatabase returns the Cluster for one database of c.
-func In(c *cluster.Cluster, database string) Cluster { return inCluster{c, database} }
+func ForDatabase(c *cluster.Cluster, database string) Cluster { return databaseCluster{c, database} }
 
-type inCluster struct {
+type databaseCluster struct {
 	cluster  *cluster.Cluster
 	database string
 }
 
 // Record returns the database's record from the current cluster state.
-func (c inCluster) Record() (*state.Database, error) { return c.cluster.State().Find(c.database) }
+func (c databaseCluster) Record() (*state.Database, error) { return c.cluster.State().Find(c.database) }
 
 // ViewValues calls read with a snapshot of the database's values.
-func (c inCluster) ViewValues(read func(*values.View) error) error {
+func (c databaseCluster) ViewValues(read func(*values.View) error) error {
 	return c.cluster.ViewValues(c.database, read)
 }
 
 // Propose commits cmd, and discards its result.
-func (c inCluster) Propose(ctx context.Context, cmd state.Command) error {
+func (c databaseCluster) Propose(ctx context.Context, cmd state.Command) error {
 	_, err := c.cluster.Propose(ctx, cluster.Proposal{Command: cmd})
 	return err
 }

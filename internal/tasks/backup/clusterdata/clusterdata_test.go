@@ -83,13 +83,13 @@ func read(files ...[]byte) (*clusterdata.Data, error) {
 }
 
 // restore applies all captures to a database named "copy" in a new cluster.
-func (s *shop) restore(into clusterdata.Into) (*cluster.Cluster, []string) {
+func (s *shop) restore(into clusterdata.ApplyOptions) (*cluster.Cluster, []string) {
 	s.t.Helper()
 	data, err := read(s.files...)
 	must(s.t, err)
 	c := backuptest.Cluster(s.t)
 	backuptest.Propose(s.t, c, state.CreateDatabase{Name: "copy"})
-	if into.Cluster = clusterdata.In(c, "copy"); into.DB == nil {
+	if into.Cluster = clusterdata.ForDatabase(c, "copy"); into.DB == nil {
 		into.DB = openCopy(s.t)
 	}
 	notes, err := data.Apply(s.t.Context(), into)
@@ -102,7 +102,7 @@ func openCopy(t testing.TB) *database.DB {
 	return backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "copy")
 }
 
-func TestCapture_DeltasAddUpToTheWhole(t *testing.T) {
+func TestCapture_DeltasEqualFullCapture(t *testing.T) {
 	s, r := newShop(t), rand.New(rand.NewPCG(1, 2))
 	for round := range 12 {
 		backuptest.ChangeCluster(t, s.Cluster, "shop", r, 6)
@@ -113,15 +113,15 @@ func TestCapture_DeltasAddUpToTheWhole(t *testing.T) {
 		if s.capture(); s.changed() {
 			t.Fatal("nothing has changed")
 		}
-		whole := &shop{t: t, Source: s.Source}
-		whole.capture()
+		full := &shop{t: t, Source: s.Source}
+		full.capture()
 		got, err := read(s.files...)
 		must(t, err)
-		if want, err := read(whole.files...); err != nil || got.Digest() != want.Digest() {
+		if want, err := read(full.files...); err != nil || got.Digest() != want.Digest() {
 			t.Fatalf("round %d: the deltas give other data: %v", round, err)
 		}
 	}
-	c, _ := s.restore(clusterdata.Into{})
+	c, _ := s.restore(clusterdata.ApplyOptions{})
 	backuptest.Equal(t, backuptest.ClusterDigest(t, c, "copy"), backuptest.ClusterDigest(t, s.Cluster, "shop"))
 }
 
@@ -141,25 +141,25 @@ func TestCapture_DeltaHasOnlyWhatChanged(t *testing.T) {
 		t.Error("an identity has changed")
 	}
 	s.capture()
-	c, _ := s.restore(clusterdata.Into{})
+	c, _ := s.restore(clusterdata.ApplyOptions{})
 	backuptest.Equal(t, backuptest.ClusterDigest(t, c, "copy"), backuptest.ClusterDigest(t, s.Cluster, "shop"))
 }
 
 // This test fails when a field is added to the cluster's data for a database, until it is decided
 // whether backups include the field.
-func TestRecord_EachMemberIsCarriedOrLeftOutOnPurpose(t *testing.T) {
+func TestRecord_EachFieldIsIncludedOrExcludedExplicitly(t *testing.T) {
 	var members map[string]any
 	must(t, json.Unmarshal((&state.Database{Restore: &state.Restore{}}).AppendRecord(nil, nil), &members))
 	for member := range members {
-		lists := []bool{slices.Contains(clusterdata.Carried, member), slices.Contains(clusterdata.Secret, member), clusterdata.LeftOut[member] != ""}
+		lists := []bool{slices.Contains(clusterdata.IncludedFields, member), slices.Contains(clusterdata.SecretFields, member), clusterdata.ExcludedFields[member] != ""}
 		if len(slices.DeleteFunc(lists, func(in bool) bool { return !in })) != 1 {
 			t.Errorf("%s of the record must be in exactly one list of record.go", member)
 		}
 	}
-	f := func(of reflect.Type, carried, leftOut string) {
+	f := func(of reflect.Type, included, excluded string) {
 		t.Helper()
 		for field := range of.Fields() {
-			if !slices.Contains(strings.Fields(carried+" "+leftOut), field.Name) {
+			if !slices.Contains(strings.Fields(included+" "+excluded), field.Name) {
 				t.Errorf("%s.%s is neither captured nor explicitly excluded", of, field.Name)
 			}
 		}
@@ -185,7 +185,7 @@ func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {
 	if file := s.capture(); strings.Contains(file, "hunter") || strings.Contains(file, "aHVudGVy") {
 		t.Errorf("an unencrypted backup has credentials:\n%s", file)
 	}
-	c, notes := s.restore(clusterdata.Into{})
+	c, notes := s.restore(clusterdata.ApplyOptions{})
 	got, want := recordOf(t, c, "copy"), recordOf(t, s.Cluster, "shop")
 	for _, member := range []string{"Refresh", "Revisions", "DocumentsCompression", "Indexes"} {
 		if !bytes.Equal(got.Field(member), want.Field(member)) {
@@ -201,7 +201,7 @@ func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {
 	if file := s.capture(); strings.Count(file, "hunter1") != 2 || strings.Contains(file, "hunter2") {
 		t.Errorf("an encrypted backup has connection strings, but no credentials of backups:\n%s", file)
 	}
-	if c, _ = s.restore(clusterdata.Into{SkipIndexes: true}); recordOf(t, c, "copy").Field("Novel") == nil || recordOf(t, c, "copy").Field("Indexes") != nil {
+	if c, _ = s.restore(clusterdata.ApplyOptions{SkipIndexes: true}); recordOf(t, c, "copy").Field("Novel") == nil || recordOf(t, c, "copy").Field("Indexes") != nil {
 		t.Errorf("got %s", recordOf(t, c, "copy").AppendRecord(nil, nil))
 	}
 }
@@ -212,7 +212,7 @@ func TestApply_WritesPendingTransactions(t *testing.T) {
 		s.propose(values.Transaction{Name: "shop", Documents: []values.DocumentWrite{{ID: "users/1", Document: fmt.Appendf(nil, `{"N":%d}`, i), AnyGuard: true}}})
 	}
 	s.capture()
-	c, _ := s.restore(clusterdata.Into{DB: db})
+	c, _ := s.restore(clusterdata.ApplyOptions{DB: db})
 	if got := backuptest.Digest(t, db)["document users/1"]; !strings.Contains(got, `:11}`) || len(backuptest.ClusterDigest(t, c, "copy")) > 0 {
 		t.Errorf("got %s", got)
 	}
@@ -220,21 +220,21 @@ func TestApply_WritesPendingTransactions(t *testing.T) {
 
 // Some of the subscriptions' new IDs are the old IDs of other subscriptions.
 func TestApply_KeepsPositionsAndDeadLetters(t *testing.T) {
-	keysOf := func(id string) func() *crypt.Outside {
-		return func() *crypt.Outside { return crypt.NewOutside(&[crypt.KeyBytes]byte{1}, id) }
+	keysOf := func(id string) func() *crypt.ExternalKeys {
+		return func() *crypt.ExternalKeys { return crypt.NewExternalKeys(&[crypt.KeyBytes]byte{1}, id) }
 	}
 	s, db := newShop(t), openCopy(t)
 	s.Keys = keysOf("shop")
 	names := strings.Fields("f e d c b a")
 	for _, name := range names {
 		def := state.Subscription{Name: name, Query: "from Users"}
-		progress := s.Keys().AppendValue(nil, []byte(`{"Position":"at `+name+`"}`), new([crypt.OutsideNonceBytes]byte), def.Task().SealedFor())
+		progress := s.Keys().AppendValue(nil, []byte(`{"Position":"at `+name+`"}`), new([crypt.ExternalNonceBytes]byte), def.Task().SealedFor())
 		cmd := state.CreateSubscription{Name: "shop", DatabaseID: recordOf(t, s.Cluster, "shop").ID, Subscription: def, Progress: progress, Paused: name == "c"}
 		must(t, db.Do(t.Context(), &deadletter.Record{Task: backuptest.Propose(t, s.Cluster, cmd).Index, Put: []deadletter.Entry{{ID: "users/1", Error: name, Dead: true}}}))
 	}
 	must(t, db.Do(t.Context(), &deadletter.Record{Task: 999, Put: []deadletter.Entry{{ID: "users/1", Dead: true}}}))
 	s.capture()
-	c, _ := s.restore(clusterdata.Into{DB: db, Keys: keysOf("copy"), Random: rand.NewChaCha8([32]byte{})})
+	c, _ := s.restore(clusterdata.ApplyOptions{DB: db, Keys: keysOf("copy"), Random: rand.NewChaCha8([32]byte{})})
 	d := recordOf(t, c, "copy")
 	for _, name := range names {
 		def, _ := d.Subscription(name)
@@ -266,7 +266,7 @@ func TestApply_RestoresOngoingTasksWithoutConnectionStrings(t *testing.T) {
 	if file := s.capture(); strings.Contains(file, "hunter") || strings.Contains(file, "aHVudGVy") {
 		t.Errorf("the backup has credentials:\n%s", file)
 	}
-	c, notes := s.restore(clusterdata.Into{DB: db})
+	c, notes := s.restore(clusterdata.ApplyOptions{DB: db})
 	d := recordOf(t, c, "copy")
 	got, _ := d.OngoingByName("etl")
 	if task := d.Task(got.Task()); string(got.Definition) != `{"a":1}` || got.ConnectionString != dw || !task.Paused || string(task.Progress) != `{"Position":"p"}` ||
@@ -288,25 +288,25 @@ func TestRead_FindsDamage(t *testing.T) {
 		backuptest.ChangeCluster(t, s.Cluster, "shop", rand.New(rand.NewPCG(1, 2)), 3)
 		s.capture()
 	}
-	whole := s.files[0]
-	want, err := read(whole)
+	full := s.files[0]
+	want, err := read(full)
 	must(t, err)
-	for _, files := range [][][]byte{{s.files[1]}, {whole, s.files[2]}, {whole[:len(whole)-2]}, {nil}, {slices.Concat(whole, whole)}} {
+	for _, files := range [][][]byte{{s.files[1]}, {full, s.files[2]}, {full[:len(full)-2]}, {nil}, {slices.Concat(full, full)}} {
 		if _, err := read(files...); !errors.As(err, new(*clusterdata.DamagedError)) {
 			t.Errorf("got %v", err)
 		}
 	}
-	for i := range whole {
+	for i := range full {
 		if testing.Short() && i%16 != 0 {
 			continue
 		}
-		changed := bytes.Clone(whole)
+		changed := bytes.Clone(full)
 		changed[i] ^= 1
 		if got, err := read(changed); err == nil && got.Digest() != want.Digest() {
 			t.Fatalf("a change of byte %d was not detected", i)
 		}
 	}
-	if _, err := read(bytes.Replace(whole, []byte(`"Version":1`), []byte(`"Version":2`), 1)); !errors.As(err, new(*clusterdata.NewerError)) {
+	if _, err := read(bytes.Replace(full, []byte(`"Version":1`), []byte(`"Version":2`), 1)); !errors.As(err, new(*clusterdata.NewerFormatError)) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -314,8 +314,8 @@ func TestRead_FindsDamage(t *testing.T) {
 func FuzzRead(f *testing.F) {
 	s := newShop(f)
 	f.Add([]byte(s.capture()), []byte(s.capture()))
-	f.Fuzz(func(_ *testing.T, whole, delta []byte) {
-		if data, err := read(whole, delta); err == nil {
+	f.Fuzz(func(_ *testing.T, full, delta []byte) {
+		if data, err := read(full, delta); err == nil {
 			data.Digest()
 		}
 	})

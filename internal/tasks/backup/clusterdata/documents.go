@@ -29,7 +29,7 @@ func scanDocuments(ctx context.Context, db *database.DB, visit func(id string, v
 				return true, nil
 			}
 			after = c.Etag
-			if !bytes.Contains(c.VectorText(), []byte(docstore.DecisionTag+":")) {
+			if !bytes.Contains(c.VectorText(), []byte(docstore.ClusterTxTag+":")) {
 				continue
 			}
 			v, err := changevector.Parse(string(c.VectorText()))
@@ -93,14 +93,14 @@ type writtenDocument struct {
 func (a *applier) takeInventory(ctx context.Context) error {
 	return scanDocuments(ctx, a.DB, func(id string, v changevector.Vector) {
 		for _, e := range v {
-			if e.Tag != docstore.DecisionTag {
+			if e.Tag != docstore.ClusterTxTag {
 				continue
 			}
-			if e.Etag > a.found.newest.Etag(e.Tag, e.DatabaseID) {
-				a.found.newest = changevector.Merge(a.found.newest, docstore.DecisionsUpTo(e.DatabaseID, e.Etag))
+			if e.Etag > a.inventory.newest.Etag(e.Tag, e.DatabaseID) {
+				a.inventory.newest = changevector.Merge(a.inventory.newest, docstore.ClusterTxsUpTo(e.DatabaseID, e.Etag))
 			}
 			if e.DatabaseID == a.head.DecisionID && uint64(e.Etag) > a.head.Index {
-				a.found.ahead = append(a.found.ahead, writtenDocument{id: id, index: uint64(e.Etag)})
+				a.inventory.ahead = append(a.inventory.ahead, writtenDocument{id: id, index: uint64(e.Etag)})
 			}
 		}
 	})
@@ -112,7 +112,7 @@ func (a *applier) guards(ctx context.Context) error {
 		return GuardDocuments(ctx, a.Cluster, a.DB)
 	}
 	var guards []values.MissingGuard
-	for _, e := range a.of(guardKind) {
+	for _, e := range a.entriesOf(guardKind) {
 		guards = append(guards, values.MissingGuard{ID: e.Key})
 	}
 	return values.RestoreGuards(ctx, a.name, guards, a.Cluster.Propose)
@@ -125,13 +125,13 @@ func (a *applier) learnTransactions(ctx context.Context) error {
 	if a.OlderNodes {
 		return nil
 	}
-	known := a.found.newest
-	last, err := a.DB.LastDecision(a.head.DecisionID)
+	known := a.inventory.newest
+	last, err := a.DB.LastClusterTx(a.head.DecisionID)
 	if last > 0 {
-		known = changevector.Merge(known, docstore.DecisionsUpTo(a.head.DecisionID, last))
+		known = changevector.Merge(known, docstore.ClusterTxsUpTo(a.head.DecisionID, last))
 	}
 	if err != nil || len(known) == 0 {
 		return err
 	}
-	return a.DB.Do(ctx, &database.Learn{Vector: known})
+	return a.DB.Do(ctx, &database.AdvanceKnown{Vector: known})
 }

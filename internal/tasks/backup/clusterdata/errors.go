@@ -8,18 +8,20 @@ import (
 
 // DamagedError reports cluster data that differs from what was written, or does not follow the
 // capture read before it.
-type DamagedError struct{ Why string }
+type DamagedError struct{ Reason string }
 
 func (*DamagedError) Kind() fault.Kind { return fault.Corrupt }
 
-func (e *DamagedError) Error() string { return "the cluster data of the backup is damaged: " + e.Why }
+func (e *DamagedError) Error() string {
+	return "the cluster data of the backup is damaged: " + e.Reason
+}
 
 // NewerFormatError reports cluster data that was written by a later version.
-type NewerError struct{ Version int }
+type NewerFormatError struct{ Version int }
 
-func (*NewerError) Kind() fault.Kind { return fault.Invalid }
+func (*NewerFormatError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *NewerError) Error() string {
+func (e *NewerFormatError) Error() string {
 	return fmt.Sprintf("the cluster data of the backup has format version %d, and this server reads versions up to %d: restore it with a newer server", e.Version, version)
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // The lists of database record properties.
-var Carried, Secret, LeftOut = carried, secret, leftOut
+var IncludedFields, SecretFields, ExcludedFields = includedFields, secretFields, excludedFields
 
 // CaptureWithoutGuards returns an empty capture at index, with the head that older versions wrote.
 func CaptureWithoutGuards(decisionID string, index uint64) []byte {

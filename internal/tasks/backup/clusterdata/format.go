@@ -24,11 +24,11 @@ const version = 1
 type kind string
 
 const (
-	headKind kind = "Head" // the first entry; its value is a head
-	endKind  kind = "End"  // the last entry; its key is the checksum of all entries before it
-	goneKind kind = "Gone" // its key is the entryID of an entry that was removed
+	headKind    kind = "Head" // the first entry; its value is a head
+	endKind     kind = "End"  // the last entry; its key is the checksum of all entries before it
+	removedKind kind = "Gone" // its key is the entryID of an entry that was removed
 
-	memberKind kind = "Record" // a property of the database record
+	recordFieldKind kind = "Record" // a property of the database record
 	// a record property that was omitted because it may hold credentials
 	omittedKind         kind = "Omitted"
 	codeKind            kind = "Code"            // the server-wide analyzers or sorters
@@ -89,7 +89,7 @@ type exchange struct {
 
 // valueKeyEntry returns an entry with the kind and key of a compare-exchange value or a guard, but
 // without the value.
-func valueName(key string) entry {
+func valueKeyEntry(key string) entry {
 	if values.IsGuardKey(key) {
 		return guardEntry(key[len(values.GuardPrefix):])
 	}
@@ -98,7 +98,7 @@ func valueName(key string) entry {
 
 // valueEntry returns the entry of a compare-exchange value or a guard.
 func valueEntry(x *values.CompareExchange) entry {
-	e := valueName(x.Key)
+	e := valueKeyEntry(x.Key)
 	if e.Kind == guardKind {
 		return e
 	}
@@ -147,15 +147,15 @@ func decodeChange(e *entry) (values.Change, error) {
 
 // entryID is a hash that identifies an entry. A Mark stores these instead of keys, which may be
 // long.
-type name [16]byte
+type entryID [16]byte
 
-func (e *entry) name() name {
+func (e *entry) id() entryID {
 	key := e.Key
 	if e.Kind == valueKind {
 		key = strings.ToLower(key)
 	}
 	sum := sha256.Sum256([]byte(string(e.Kind) + "/" + key))
-	return name(sum[:])
+	return entryID(sum[:])
 }
 
 // addTo adds the entry to a checksum.

@@ -19,13 +19,13 @@ import (
 type Data struct {
 	head    head
 	sum     string
-	entries map[name]entry
+	entries map[entryID]entry
 	later   []*Data // see AddLater
 
 	// A later capture is read by itself, without the captures that it builds on.
 	isLater bool
 	changes []values.Change
-	gone    map[name]bool
+	removed map[entryID]bool
 }
 
 // Read reads a full capture and the deltas that follow it, in order. It returns the same errors as
@@ -47,22 +47,22 @@ func (d *Data) Add(r io.Reader) error {
 	for line := 1; ; line++ {
 		var e entry
 		if err := in.Decode(&e); err != nil {
-			return explain(line, err)
+			return decodeError(line, err)
 		}
 		if (line == 1) != (e.Kind == headKind) {
-			return &DamagedError{Why: fmt.Sprintf("entry %d is out of place", line)}
+			return &DamagedError{Reason: fmt.Sprintf("entry %d is out of place", line)}
 		}
 		if e.Kind == endKind {
 			if d.sum = hex.EncodeToString(sum.Sum(nil)); d.sum != e.Key {
-				return &DamagedError{Why: "its checksum differs"}
+				return &DamagedError{Reason: "its checksum differs"}
 			}
 			if _, err := in.Token(); !errors.Is(err, io.EOF) {
-				return explain(line+1, cmp.Or[error](err, &DamagedError{Why: "something follows its end"}))
+				return decodeError(line+1, cmp.Or[error](err, &DamagedError{Reason: "something follows its end"}))
 			}
 			return nil
 		}
 		e.addTo(sum)
-		if err := d.take(&e); err != nil {
+		if err := d.addEntry(&e); err != nil {
 			return err
 		}
 	}
@@ -70,43 +70,43 @@ func (d *Data) Add(r io.Reader) error {
 
 // decodeError converts a JSON error to a *DamagedError. It never quotes the input, which may come
 // from an encrypted database.
-func explain(line int, err error) error {
+func decodeError(line int, err error) error {
 	_, isSyntax := errors.AsType[*json.SyntaxError](err)
 	_, isType := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
 	case isSyntax || isType:
-		return &DamagedError{Why: fmt.Sprintf("entry %d cannot be read", line)}
+		return &DamagedError{Reason: fmt.Sprintf("entry %d cannot be read", line)}
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
-		return &DamagedError{Why: fmt.Sprintf("it ends in entry %d", line)}
+		return &DamagedError{Reason: fmt.Sprintf("it ends in entry %d", line)}
 	}
 	return err
 }
 
-func (d *Data) take(e *entry) error {
+func (d *Data) addEntry(e *entry) error {
 	switch e.Kind {
 	case headKind:
 		var h head
 		switch err := json.Unmarshal(e.Value, &h); {
 		case h.Version > version:
-			return &NewerError{Version: h.Version}
+			return &NewerFormatError{Version: h.Version}
 		case err != nil:
-			return &DamagedError{Why: "its head cannot be read"}
+			return &DamagedError{Reason: "its head cannot be read"}
 		case d.isLater:
-			d.entries, d.gone = map[name]entry{}, map[name]bool{}
+			d.entries, d.removed = map[entryID]entry{}, map[entryID]bool{}
 		case h.Base == "":
-			d.entries = map[name]entry{}
+			d.entries = map[entryID]entry{}
 		case h.Base != d.sum:
-			return &DamagedError{Why: "the part before it is missing"}
+			return &DamagedError{Reason: "the part before it is missing"}
 		}
 		d.head = h
-	case goneKind:
+	case removedKind:
 		n, err := hex.DecodeString(e.Key)
-		if err != nil || len(n) != len(name{}) {
-			return &DamagedError{Why: "a removed entry has no name"}
+		if err != nil || len(n) != len(entryID{}) {
+			return &DamagedError{Reason: "a removed entry has no name"}
 		}
-		delete(d.entries, name(n))
+		delete(d.entries, entryID(n))
 		if d.isLater {
-			d.gone[name(n)] = true
+			d.removed[entryID(n)] = true
 		}
 	case changeKind:
 		if !d.isLater {
@@ -121,7 +121,7 @@ func (d *Data) take(e *entry) error {
 	return nil
 }
 
-func (d *Data) put(e entry) { d.entries[e.name()] = e }
+func (d *Data) put(e entry) { d.entries[e.id()] = e }
 
 // Counts returns how many compare-exchange values, identities and subscriptions there are.
 func (d *Data) Counts() (values, identities, subscriptions int) {
@@ -135,7 +135,7 @@ func (d *Data) Counts() (values, identities, subscriptions int) {
 func compare(a, b entry) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key)) }
 
 // entriesOf returns the entries of a kind, sorted by key.
-func (d *Data) of(k kind) (list []entry) {
+func (d *Data) entriesOf(k kind) (list []entry) {
 	for _, e := range d.entries {
 		if e.Kind == k {
 			list = append(list, e)
@@ -147,13 +147,13 @@ func (d *Data) of(k kind) (list []entry) {
 
 // get returns the value of an entry, or nil if there is none.
 func (d *Data) get(k kind, key string) json.RawMessage {
-	return d.entries[(&entry{Kind: k, Key: key}).name()].Value
+	return d.entries[(&entry{Kind: k, Key: key}).id()].Value
 }
 
 // decode unmarshals the value of an entry.
 func decode[T any](e *entry) (value T, err error) {
 	if json.Unmarshal(e.Value, &value) != nil {
-		return value, &DamagedError{Why: fmt.Sprintf("an entry of kind %s cannot be read", e.Kind)}
+		return value, &DamagedError{Reason: fmt.Sprintf("an entry of kind %s cannot be read", e.Kind)}
 	}
 	return value, nil
 }

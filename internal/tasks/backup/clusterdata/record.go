@@ -11,23 +11,23 @@ import (
 )
 
 // includedFields lists the properties of a database record that every backup includes.
-var carried = slices.Concat(indexMembers, []string{
+var includedFields = slices.Concat(indexFields, []string{
 	"LockMode", "Settings", "Client", "Studio", "ConflictSolverConfig", "DocumentsCompression", "Sorters", "Analyzers",
 	"Revisions", "RevisionsForConflicts", "TimeSeries", "Expiration", "Refresh",
 	"ExternalReplications", "HubPullReplications", "RavenEtls", "SqlEtls", "OlapEtls", "ElasticSearchEtls", "QueueEtls", "QueueSinks",
 })
 
-var indexMembers = []string{"Indexes", "AutoIndexes", "IndexesHistory"}
+var indexFields = []string{"Indexes", "AutoIndexes", "IndexesHistory"}
 
 // secretFields lists the properties that hold passwords or private keys. Only encrypted backups
 // include them. The same applies to properties that this version does not know.
-var secret = []string{
+var secretFields = []string{
 	"Integrations", "SinkPullReplications",
 	"RavenConnectionStrings", "SqlConnectionStrings", "OlapConnectionStrings", "ElasticSearchConnectionStrings", "QueueConnectionStrings",
 }
 
 // excludedFields maps the properties that no backup includes to the reason.
-var leftOut = map[string]string{
+var excludedFields = map[string]string{
 	"DatabaseName":                     "the restore chooses it",
 	"Encrypted":                        "the restore chooses it",
 	"Topology":                         "the restore chooses it",
@@ -46,20 +46,20 @@ var leftOut = map[string]string{
 // recordEntries returns the entries for the record's properties, skipping those that are empty by
 // default.
 func recordEntries(d *state.Database, withSecrets bool) (list []entry, err error) {
-	var members map[string]json.RawMessage
-	if err := json.Unmarshal(d.AppendRecord(nil, nil), &members); err != nil {
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(d.AppendRecord(nil, nil), &fields); err != nil {
 		return nil, err
 	}
 	settings := maps.Clone(d.Settings)
-	maps.DeleteFunc(settings, func(key, _ string) bool { return isPlace(key) })
-	members["Settings"] = state.MustMarshal(settings)
-	for _, member := range slices.Sorted(maps.Keys(members)) {
-		switch value := members[member]; {
-		case leftOut[member] != "" || isEmpty(value) && !bytes.Equal(value, d.Field(member)):
-		case withSecrets || slices.Contains(carried, member):
-			list = append(list, entry{Kind: memberKind, Key: member, Value: value})
+	maps.DeleteFunc(settings, func(key, _ string) bool { return isPathSetting(key) })
+	fields["Settings"] = state.MustMarshal(settings)
+	for _, field := range slices.Sorted(maps.Keys(fields)) {
+		switch value := fields[field]; {
+		case excludedFields[field] != "" || isEmpty(value) && !bytes.Equal(value, d.Field(field)):
+		case withSecrets || slices.Contains(includedFields, field):
+			list = append(list, entry{Kind: recordFieldKind, Key: field, Value: value})
 		case !isEmpty(value):
-			list = append(list, entry{Kind: omittedKind, Key: member, Value: null})
+			list = append(list, entry{Kind: omittedKind, Key: field, Value: null})
 		}
 	}
 	return list, nil
@@ -68,7 +68,7 @@ func recordEntries(d *state.Database, withSecrets bool) (list []entry, err error
 func isEmpty(value []byte) bool { return slices.Contains([]string{"null", "{}", "[]"}, string(value)) }
 
 // isPathSetting reports whether a setting specifies where the original's files are stored.
-func isPlace(setting string) bool {
+func isPathSetting(setting string) bool {
 	setting = strings.ToLower(setting)
 	return setting == "datadir" || setting == "runinmemory" || strings.HasSuffix(setting, "path")
 }

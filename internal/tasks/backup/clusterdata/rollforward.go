@@ -29,7 +29,7 @@ type Point struct {
 	Time     time.Time    // and no later than this time; zero means any time
 }
 
-func (p Point) includes(m values.Moment) bool {
+func (p Point) includes(m values.CommitPoint) bool {
 	return m.Tx < p.BeforeTx && (p.Time.IsZero() || !m.Time.After(p.Time))
 }
 
@@ -56,11 +56,11 @@ func (d *Data) changesAfter() uint64 {
 
 // rollForward advances the data to the restore point.
 func (a *applier) rollForward(context.Context) error {
-	last, err := a.DB.LastDecision(a.head.DecisionID)
+	last, err := a.DB.LastClusterTx(a.head.DecisionID)
 	if err != nil {
 		return err
 	}
-	end := uint64(max(last, a.found.newest.Etag(docstore.DecisionTag, a.head.DecisionID)))
+	end := uint64(max(last, a.inventory.newest.Etag(docstore.ClusterTxTag, a.head.DecisionID)))
 	for _, next := range a.later {
 		for i := range next.changes {
 			if a.Point.includes(next.changes[i].Applied) {
@@ -82,14 +82,14 @@ func (a *applier) rollForward(context.Context) error {
 		}
 		at = max(at, next.head.Index)
 	}
-	a.reportUnlisted(slices.DeleteFunc(a.found.ahead, func(d writtenDocument) bool { return replayed[d.index] }))
+	a.reportUnlisted(slices.DeleteFunc(a.inventory.ahead, func(d writtenDocument) bool { return replayed[d.index] }))
 	return nil
 }
 
 func (d *Data) replay(c *values.Change) {
 	for i := range c.Values {
 		if e := valueEntry(&c.Values[i]); c.Values[i].Value == nil {
-			delete(d.entries, e.name())
+			delete(d.entries, e.id())
 		} else {
 			d.put(e)
 		}
@@ -107,11 +107,11 @@ func (d *Data) replay(c *values.Change) {
 // captured, or was deleted in a gap that reaches beyond end.
 func (d *Data) bridgeGap(next *Data, end uint64) {
 	gapEnd := next.changesAfter()
-	changedLater := map[name]bool{}
+	changedLater := map[entryID]bool{}
 	for i := range next.changes {
 		for j := range next.changes[i].Values {
 			e := valueEntry(&next.changes[i].Values[j])
-			changedLater[e.name()] = true
+			changedLater[e.id()] = true
 		}
 	}
 	for n, e := range next.entries {
@@ -130,9 +130,9 @@ func (d *Data) bridgeGap(next *Data, end uint64) {
 	if gapEnd > end {
 		return
 	}
-	maps.DeleteFunc(d.entries, func(n name, e entry) bool {
+	maps.DeleteFunc(d.entries, func(n entryID, e entry) bool {
 		_, present := next.entries[n]
-		deleted := next.gone[n] || next.head.Base == "" && !present
+		deleted := next.removed[n] || next.head.Base == "" && !present
 		return deleted && !changedLater[n] && (e.Kind == valueKind || e.Kind == guardKind)
 	})
 }

@@ -21,9 +21,9 @@ import (
 // record makes the following captures list changes. The nth change is applied after commit n.
 func (s *shop) record() {
 	var tx storage.TxID
-	s.Changes = s.Cluster.RecordValues(recordOf(s.t, s.Cluster, "shop").ID, func() values.Moment {
+	s.Changes = s.Cluster.RecordValues(recordOf(s.t, s.Cluster, "shop").ID, func() values.CommitPoint {
 		tx++
-		return values.Moment{Tx: tx, Time: time.Unix(int64(tx), 0).UTC()}
+		return values.CommitPoint{Tx: tx, Time: time.Unix(int64(tx), 0).UTC()}
 	})
 	s.t.Cleanup(s.Changes.Close)
 }
@@ -47,14 +47,14 @@ func (s *shop) withUser(n int, index uint64) *database.DB {
 	db := openCopy(s.t)
 	data, err := jsondoc.Parse([]byte(`{}`))
 	must(s.t, err)
-	at := docstore.Decision{Index: int64(index), ID: recordOf(s.t, s.Cluster, "shop").Topology.ClusterTransactionID}
-	must(s.t, db.Do(s.t.Context(), &database.Put{In: docstore.Put{ID: fmt.Sprint("users/", n), Data: data, Decision: at}}))
+	at := docstore.ClusterTx{Index: int64(index), ID: recordOf(s.t, s.Cluster, "shop").Topology.ClusterTransactionID}
+	must(s.t, db.Do(s.t.Context(), &database.Put{In: docstore.Put{ID: fmt.Sprint("users/", n), Data: data, ClusterTx: at}}))
 	return db
 }
 
 // restoreFirst restores the first capture, rolled forward with the others. It returns the keys of
 // all values and guards.
-func (s *shop) restoreFirst(into clusterdata.Into) (keys string, notes []string) {
+func (s *shop) restoreFirst(into clusterdata.ApplyOptions) (keys string, notes []string) {
 	s.t.Helper()
 	data, err := read(s.files[0])
 	must(s.t, err)
@@ -63,7 +63,7 @@ func (s *shop) restoreFirst(into clusterdata.Into) (keys string, notes []string)
 	}
 	c := backuptest.Cluster(s.t)
 	backuptest.Propose(s.t, c, state.CreateDatabase{Name: "copy"})
-	into.Cluster = clusterdata.In(c, "copy")
+	into.Cluster = clusterdata.ForDatabase(c, "copy")
 	notes, err = data.Apply(s.t.Context(), into)
 	must(s.t, err)
 	must(s.t, c.ViewValues("copy", func(v *values.View) error {
@@ -87,7 +87,7 @@ func TestApply_RollsForwardToThePoint(t *testing.T) {
 	f := func(point clusterdata.Point, want string, wantDocuments int) {
 		t.Helper()
 		db := openCopy(t)
-		got, _ := s.restoreFirst(clusterdata.Into{DB: db, Point: point})
+		got, _ := s.restoreFirst(clusterdata.ApplyOptions{DB: db, Point: point})
 		if documents := backuptest.Digest(t, db); got != want || len(documents) != wantDocuments {
 			t.Errorf("%+v: got %q and %v, want %q and %d documents", point, got, documents, want, wantDocuments)
 		}
@@ -105,7 +105,7 @@ func TestApply_CompletesTransactionThatReplicationDeliveredEarly(t *testing.T) {
 	db := s.withUser(1, s.signUp(1))
 	s.signUp(2)
 	s.capture()
-	got, notes := s.restoreFirst(clusterdata.Into{DB: db})
+	got, notes := s.restoreFirst(clusterdata.ApplyOptions{DB: db})
 	if want := "emails/1 rvn-atomic/orders/1 rvn-atomic/users/1"; got != want || len(notes) > 0 {
 		t.Errorf("got %q with notes %q, want %q", got, notes, want)
 	}
@@ -123,7 +123,7 @@ func TestApply_BridgesAndReportsUnlistedChanges(t *testing.T) {
 	s.mark = nil
 	s.record()
 	s.capture()
-	got, notes := s.restoreFirst(clusterdata.Into{DB: db})
+	got, notes := s.restoreFirst(clusterdata.ApplyOptions{DB: db})
 	if want := "emails/1 rvn-atomic/users/1"; got != want || !strings.Contains(fmt.Sprint(notes), "may be missing") {
 		t.Errorf("got %q with notes %q, want %q and a warning", got, notes, want)
 	}
@@ -132,7 +132,7 @@ func TestApply_BridgesAndReportsUnlistedChanges(t *testing.T) {
 func TestApply_DerivesGuardsThatAnOlderBackupLacks(t *testing.T) {
 	s := newShop(t)
 	s.files = [][]byte{clusterdata.CaptureWithoutGuards(recordOf(t, s.Cluster, "shop").Topology.ClusterTransactionID, 20)}
-	if got, notes := s.restoreFirst(clusterdata.Into{DB: s.withUser(1, 10)}); got != "rvn-atomic/users/1" || len(notes) > 0 {
+	if got, notes := s.restoreFirst(clusterdata.ApplyOptions{DB: s.withUser(1, 10)}); got != "rvn-atomic/users/1" || len(notes) > 0 {
 		t.Errorf("got %q with notes %q", got, notes)
 	}
 }

@@ -70,7 +70,7 @@ func TestNext_RunsOnceADay(t *testing.T) {
 	}
 }
 
-func TestParse_SaysWhereAndHow(t *testing.T) {
+func TestParse_ReportsPositionAndHint(t *testing.T) {
 	for text, want := range map[string]string{
 		"":              `position 1: the minute is missing; use minute, hour`,
 		"0 2 * *":       `position 8: the day of week is missing`,

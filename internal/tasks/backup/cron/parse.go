@@ -16,16 +16,16 @@ const textBytesMax = 512
 
 // Schedule is a parsed expression. The zero value matches no time.
 type Schedule struct {
-	minutes, hours, days, months, weekdays set
+	minutes, hours, days, months, weekdays bitset
 	// eitherDay is set if both the day of month and the day of week are restricted. As in
 	// crontab(5), a day then needs to match only one of them.
 	eitherDay bool
 }
 
 // bitset has one bit for each value of a field.
-type set uint64
+type bitset uint64
 
-func (s set) has(value int) bool { return s&(1<<value) != 0 }
+func (s bitset) has(value int) bool { return s&(1<<value) != 0 }
 
 // field describes the values that one field of an expression accepts.
 type field struct {
@@ -46,7 +46,7 @@ var shortcuts = map[string]string{
 	"@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0", "@monthly": "0 0 1 * *", "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *",
 }
 
-const fiveFields = `use minute, hour, day of month, month and day of week, such as "0 2 * * *" for 02:00 every day`
+const fiveFieldsHint = `use minute, hour, day of month, month and day of week, such as "0 2 * * *" for 02:00 every day`
 
 // SyntaxError reports an invalid expression.
 type SyntaxError struct {
@@ -62,25 +62,25 @@ func (e *SyntaxError) Error() string {
 }
 
 // token is a part of an expression, with its byte offset.
-type word struct {
-	text string
-	at   int
+type token struct {
+	text   string
+	offset int
 }
 
-func (w word) cut(separator string) (before, after word, found bool) {
+func (w token) cut(separator string) (before, after token, found bool) {
 	left, right, found := strings.Cut(w.text, separator)
-	return word{left, w.at}, word{right, w.at + len(left) + len(separator)}, found
+	return token{left, w.offset}, token{right, w.offset + len(left) + len(separator)}, found
 }
 
-func (w word) refuse(what, hint string) *SyntaxError {
-	return &SyntaxError{Position: w.at, What: what, Hint: hint}
+func (w token) syntaxError(what, hint string) *SyntaxError {
+	return &SyntaxError{Position: w.offset, What: what, Hint: hint}
 }
 
 // Parse parses five fields, or a shortcut such as @daily. It also rejects an expression that
 // matches no day of any year. The error is a *SyntaxError.
 func Parse(text string) (Schedule, error) {
 	if len(text) > textBytesMax {
-		return Schedule{}, &SyntaxError{Text: text[:32] + "…", Position: 1, What: fmt.Sprintf("it is longer than %d bytes", textBytesMax), Hint: fiveFields}
+		return Schedule{}, &SyntaxError{Text: text[:32] + "…", Position: 1, What: fmt.Sprintf("it is longer than %d bytes", textBytesMax), Hint: fiveFieldsHint}
 	}
 	s, err := parse(text)
 	if err != nil {
@@ -91,42 +91,42 @@ func Parse(text string) (Schedule, error) {
 }
 
 func parse(text string) (s Schedule, err *SyntaxError) {
-	var words []word
+	var tokens []token
 	at := 0
 	for one := range strings.FieldsSeq(text) {
 		at += strings.Index(text[at:], one)
-		words = append(words, word{one, at})
+		tokens = append(tokens, token{one, at})
 		at += len(one)
 	}
 	switch {
-	case len(words) == 1 && words[0].text[0] == '@':
-		if long, ok := shortcuts[strings.ToLower(words[0].text)]; ok {
+	case len(tokens) == 1 && tokens[0].text[0] == '@':
+		if long, ok := shortcuts[strings.ToLower(tokens[0].text)]; ok {
 			return parse(long)
 		}
-		return s, words[0].refuse("unknown shortcut", "use @hourly, @daily, @weekly, @monthly or @yearly")
-	case len(words) < len(fields):
-		return s, word{at: len(text)}.refuse("the "+fields[len(words)].name+" is missing", fiveFields)
-	case len(words) > len(fields):
-		return s, words[len(fields)].refuse(fmt.Sprintf("it has %d fields, and there are none for seconds or years", len(words)), fiveFields)
+		return s, tokens[0].syntaxError("unknown shortcut", "use @hourly, @daily, @weekly, @monthly or @yearly")
+	case len(tokens) < len(fields):
+		return s, token{offset: len(text)}.syntaxError("the "+fields[len(tokens)].name+" is missing", fiveFieldsHint)
+	case len(tokens) > len(fields):
+		return s, tokens[len(fields)].syntaxError(fmt.Sprintf("it has %d fields, and there are none for seconds or years", len(tokens)), fiveFieldsHint)
 	}
-	for i, into := range []*set{&s.minutes, &s.hours, &s.days, &s.months, &s.weekdays} {
-		if *into, err = fields[i].parseList(words[i]); err != nil {
+	for i, into := range []*bitset{&s.minutes, &s.hours, &s.days, &s.months, &s.weekdays} {
+		if *into, err = fields[i].parseList(tokens[i]); err != nil {
 			return s, err
 		}
 	}
 	if s.weekdays.has(7) {
 		s.weekdays |= 1 << time.Sunday
 	}
-	s.eitherDay = !strings.ContainsAny(words[2].text[:1]+words[4].text[:1], "*?")
+	s.eitherDay = !strings.ContainsAny(tokens[2].text[:1]+tokens[4].text[:1], "*?")
 	if _, ok := s.nextWall(time.Unix(0, 0).UTC()); !ok {
-		return s, words[2].refuse("none of these months has such a day", "choose an earlier day, or more months")
+		return s, tokens[2].syntaxError("none of these months has such a day", "choose an earlier day, or more months")
 	}
 	return s, nil
 }
 
-func (f *field) parseList(list word) (all set, err *SyntaxError) {
+func (f *field) parseList(list token) (all bitset, err *SyntaxError) {
 	for more := true; more; {
-		var item word
+		var item token
 		item, list, more = list.cut(",")
 		one, err := f.parseItem(item)
 		if err != nil {
@@ -139,8 +139,8 @@ func (f *field) parseList(list word) (all set, err *SyntaxError) {
 
 // parseItem parses *, a value or a range, with an optional step. A single value with a step extends
 // to the field's maximum.
-func (f *field) parseItem(item word) (values set, err *SyntaxError) {
-	span, stepWord, hasStep := item.cut("/")
+func (f *field) parseItem(item token) (values bitset, err *SyntaxError) {
+	span, stepToken, hasStep := item.cut("/")
 	low, high, step := f.low, f.high, 1
 	if span.text != "*" && span.text != "?" {
 		if low, high, err = f.parseRange(span, hasStep); err != nil {
@@ -148,9 +148,9 @@ func (f *field) parseItem(item word) (values set, err *SyntaxError) {
 		}
 	}
 	if hasStep {
-		n, err := strconv.ParseUint(stepWord.text, 10, 8)
+		n, err := strconv.ParseUint(stepToken.text, 10, 8)
 		if step = int(n); err != nil || step == 0 || step > f.high-f.low+1 {
-			return 0, stepWord.refuse(fmt.Sprintf("%q is not a step for the %s", stepWord.text, f.name), fmt.Sprintf("use 1 to %d", f.high-f.low+1))
+			return 0, stepToken.syntaxError(fmt.Sprintf("%q is not a step for the %s", stepToken.text, f.name), fmt.Sprintf("use 1 to %d", f.high-f.low+1))
 		}
 	}
 	for value := low; value <= high; value += step {
@@ -159,7 +159,7 @@ func (f *field) parseItem(item word) (values set, err *SyntaxError) {
 	return values, nil
 }
 
-func (f *field) parseRange(span word, hasStep bool) (low, high int, err *SyntaxError) {
+func (f *field) parseRange(span token, hasStep bool) (low, high int, err *SyntaxError) {
 	from, to, isRange := span.cut("-")
 	switch low, err = f.parseValue(from); {
 	case err != nil:
@@ -176,12 +176,12 @@ func (f *field) parseRange(span word, hasStep bool) (low, high int, err *SyntaxE
 		high = 7
 	}
 	if high < low {
-		return 0, 0, span.refuse("the range runs backward", fmt.Sprintf("write %d-%d,%d-%d", low, f.high, f.low, high))
+		return 0, 0, span.syntaxError("the range runs backward", fmt.Sprintf("write %d-%d,%d-%d", low, f.high, f.low, high))
 	}
 	return low, high, nil
 }
 
-func (f *field) parseValue(w word) (int, *SyntaxError) {
+func (f *field) parseValue(w token) (int, *SyntaxError) {
 	if i := slices.Index(f.names, strings.ToUpper(w.text)); i >= 0 {
 		return f.low + i, nil
 	}
@@ -192,5 +192,5 @@ func (f *field) parseValue(w word) (int, *SyntaxError) {
 	if f.names != nil {
 		hint += fmt.Sprintf(", or %s to %s", f.names[0], f.names[len(f.names)-1])
 	}
-	return 0, w.refuse(fmt.Sprintf("%q is not a valid %s", w.text, f.name), hint)
+	return 0, w.syntaxError(fmt.Sprintf("%q is not a valid %s", w.text, f.name), hint)
 }

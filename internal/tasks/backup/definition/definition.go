@@ -87,32 +87,32 @@ type Encryption struct {
 }
 
 // InvalidError reports an invalid definition. It never quotes a secret.
-type InvalidError struct{ Why string }
+type InvalidError struct{ Reason string }
 
 func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *InvalidError) Error() string { return "invalid backup definition: " + e.Why }
+func (e *InvalidError) Error() string { return "invalid backup definition: " + e.Reason }
 
 func invalid(format string, args ...any) error {
-	return &InvalidError{Why: fmt.Sprintf(format, args...)}
+	return &InvalidError{Reason: fmt.Sprintf(format, args...)}
 }
 
 // Parse parses a task. It ignores unknown properties, because newer clients send some. The error is
 // an *InvalidError.
 func Parse(text []byte) (t Task, err error) {
 	err = json.Unmarshal(text, &t)
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		got, _, _ := strings.Cut(wrong.Value, " ") // drop the value itself, which may be a secret
-		if wrong.Field == "" {
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		got, _, _ := strings.Cut(typeErr.Value, " ") // drop the value itself, which may be a secret
+		if typeErr.Field == "" {
 			return t, invalid("it must be a JSON object, not a JSON %s", got)
 		}
-		return t, invalid("%s cannot be this %s (at byte %d)", strings.TrimPrefix(strings.TrimPrefix(wrong.Field, "Definition."), "Settings."), got, wrong.Offset)
+		return t, invalid("%s cannot be this %s (at byte %d)", strings.TrimPrefix(strings.TrimPrefix(typeErr.Field, "Definition."), "Settings."), got, typeErr.Offset)
 	}
 	if _, ok := errors.AsType[*timespan.SyntaxError](err); ok {
 		return t, invalid("%v", err)
 	}
-	if broken, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return t, invalid("it is not valid JSON at byte %d", broken.Offset)
+	if syntaxErr, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return t, invalid("it is not valid JSON at byte %d", syntaxErr.Offset)
 	}
 	if err != nil {
 		return t, err
@@ -123,10 +123,10 @@ func Parse(text []byte) (t Task, err error) {
 // normalize sets defaults, and converts each enumerated value to its canonical spelling.
 func (d *Definition) normalize() error {
 	d.BackupType = cmp.Or(d.BackupType, Logical)
-	err := choose("BackupType", &d.BackupType, Logical, Snapshot)
+	err := normalizeEnum("BackupType", &d.BackupType, Logical, Snapshot)
 	if s := d.SnapshotSettings; s != nil {
-		err = cmp.Or(err, choose("SnapshotSettings.CompressionAlgorithm", &s.CompressionAlgorithm, "Zstd", "S2", "Deflate", "Gzip"),
-			choose("SnapshotSettings.CompressionLevel", &s.CompressionLevel, "Optimal", "Fastest", "SmallestSize", "NoCompression"))
+		err = cmp.Or(err, normalizeEnum("SnapshotSettings.CompressionAlgorithm", &s.CompressionAlgorithm, "Zstd", "S2", "Deflate", "Gzip"),
+			normalizeEnum("SnapshotSettings.CompressionLevel", &s.CompressionLevel, "Optimal", "Fastest", "SmallestSize", "NoCompression"))
 	}
 	switch e := d.BackupEncryptionSettings; {
 	case e == nil:
@@ -134,12 +134,12 @@ func (d *Definition) normalize() error {
 		d.BackupEncryptionSettings = nil
 	default:
 		e.EncryptionMode = cmp.Or(e.EncryptionMode, UseProvidedKey)
-		err = cmp.Or(err, choose("BackupEncryptionSettings.EncryptionMode", &e.EncryptionMode, NoEncryption, UseDatabaseKey, UseProvidedKey))
+		err = cmp.Or(err, normalizeEnum("BackupEncryptionSettings.EncryptionMode", &e.EncryptionMode, NoEncryption, UseDatabaseKey, UseProvidedKey))
 	}
 	return err
 }
 
-func choose(property string, value *string, choices ...string) error {
+func normalizeEnum(property string, value *string, choices ...string) error {
 	if i := slices.IndexFunc(choices, func(c string) bool { return strings.EqualFold(c, *value) }); i >= 0 {
 		*value = choices[i]
 	} else if *value != "" {
@@ -150,11 +150,11 @@ func choose(property string, value *string, choices ...string) error {
 
 // Validate performs the checks that apply even to a disabled task.
 func (d *Definition) Validate() error {
-	_, badTimes := d.Timetable()
-	_, badKey := d.ProvidedKey()
+	_, timesErr := d.Timetable()
+	_, keyErr := d.ProvidedKey()
 	switch r := d.RetentionPolicy; {
-	case badTimes != nil || badKey != nil:
-		return cmp.Or(badTimes, badKey)
+	case timesErr != nil || keyErr != nil:
+		return cmp.Or(timesErr, keyErr)
 	case d.Continuous && d.BackupType != Snapshot:
 		return invalid("Continuous needs the BackupType Snapshot")
 	case d.MaxBytesPerSec < 0:
@@ -218,8 +218,8 @@ func (d *Definition) ProvidedKey() (*[KeyBytes]byte, error) {
 // TargetKinds returns the kinds of the enabled targets.
 func (d *Definition) TargetKinds() []string {
 	kinds := []string{}
-	for _, to := range d.Enabled() {
-		kinds = append(kinds, string(to.Kind()))
+	for _, dest := range d.Enabled() {
+		kinds = append(kinds, string(dest.Kind()))
 	}
 	return kinds
 }

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	key   = "Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2E="
-	daily = `"FullBackupFrequency":"@daily","LocalSettings":{"FolderPath":"/b"}`
-	whole = `{"BackupType":"snapshot",` + daily + `,"BackupEncryptionSettings":{"Key":"` + key + `"},"RetentionPolicy":{"MinimumBackupAgeToKeep":"1.01:00:00"},` +
+	key      = "Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2E="
+	daily    = `"FullBackupFrequency":"@daily","LocalSettings":{"FolderPath":"/b"}`
+	complete = `{"BackupType":"snapshot",` + daily + `,"BackupEncryptionSettings":{"Key":"` + key + `"},"RetentionPolicy":{"MinimumBackupAgeToKeep":"1.01:00:00"},` +
 		`"S3Settings":{"BucketName":"bucket","AwsAccessKey":"id","AwsSecretKey":"canary"},"FtpSettings":{"Disabled":true,"Password":"canary"}}`
 )
 
@@ -35,8 +35,8 @@ func asJSON(t *testing.T, v any) string {
 	return string(text)
 }
 
-func TestDefinition_IsRefusedWithAHint(t *testing.T) {
-	for members, want := range map[string]string{
+func TestDefinition_RejectsInvalidWithHint(t *testing.T) {
+	for properties, want := range map[string]string{
 		`"Name":"x"`:                     "it would never run",
 		`"FullBackupFrequency":"@daily"`: "no enabled target",
 		daily + `,"IncrementalBackupFrequency":"61 * * * *"`:                           "IncrementalBackupFrequency: invalid cron expression",
@@ -51,37 +51,37 @@ func TestDefinition_IsRefusedWithAHint(t *testing.T) {
 		daily + `,"BackupEncryptionSettings":{"Key":"canary",}`:                        "not valid JSON at byte",
 		daily + `,"BackupEncryptionSettings":{"EncryptionMode":"None","Key":"canary"}`: "set that to UseProvidedKey",
 	} {
-		task, err := definition.Parse([]byte("{" + members + "}"))
+		task, err := definition.Parse([]byte("{" + properties + "}"))
 		if err == nil {
 			err = task.ValidateSchedule()
 		}
 		if fault.Of(err) != fault.Invalid || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "canary") {
-			t.Errorf("%s: got %v, want %s", members, err, want)
+			t.Errorf("%s: got %v, want %s", properties, err, want)
 		}
 	}
 }
 
 func TestDefinition_KeepsItsSecretsWhenSentBack(t *testing.T) {
-	d := parse(t, whole)
-	shown, secrets := d.Split()
-	text := asJSON(t, shown)
+	d := parse(t, complete)
+	redacted, secrets := d.Split()
+	text := asJSON(t, redacted)
 	if strings.Contains(text, "canary") || strings.Contains(text, key) || !strings.Contains(text, `"1.01:00:00"`) {
 		t.Fatalf("shown as %s", text)
 	}
 	joined, err := parse(t, text).Join(secrets)
-	back, backErr := parse(t, text).WithSecretsOf(shown, secrets)
+	back, backErr := parse(t, text).WithSecretsOf(redacted, secrets)
 	if err != nil || backErr != nil || asJSON(t, joined) != asJSON(t, d) || asJSON(t, back) != asJSON(t, d) || back.ValidateSchedule() != nil {
 		t.Errorf("got %s, %v and %s, %v", asJSON(t, joined), err, asJSON(t, back), backErr)
 	}
-	if _, err := shown.Join(nil); err == nil {
+	if _, err := redacted.Join(nil); err == nil {
 		t.Error("the mask was accepted as a secret")
 	}
-	if _, err := shown.WithSecretsOf(shown, nil); err == nil {
+	if _, err := redacted.WithSecretsOf(redacted, nil); err == nil {
 		t.Error("the mask is stored as a secret")
 	}
 }
 
-func TestDefinition_IsInClearOnlyIfItSaysSo(t *testing.T) {
+func TestDefinition_IsUnencryptedOnlyIfExplicit(t *testing.T) {
 	for settings, want := range map[string]string{"null": "UseDatabaseKey", "{}": "UseDatabaseKey", `{"EncryptionMode":"none"}`: "None", `{"Key":"k"}`: "UseProvidedKey"} {
 		if d := parse(t, `{"BackupEncryptionSettings":`+settings+`}`); d.EncryptionMode(true) != want {
 			t.Errorf("%s means %s for an encrypted database, want %s", settings, d.EncryptionMode(true), want)
@@ -89,7 +89,7 @@ func TestDefinition_IsInClearOnlyIfItSaysSo(t *testing.T) {
 	}
 }
 
-func TestPrivileges_AreThoseThatAreNew(t *testing.T) {
+func TestPrivileges_ListsOnlyChangedTargets(t *testing.T) {
 	const sftp = `"SftpSettings":{"SecretName":"backup/x","GetBackupConfigurationScript":{"Exec":"p"},"Host":`
 	old := parse(t, `{"LocalSettings":{"FolderPath":"/a"},`+sftp+`"a"}}`)
 	for text, want := range map[string]int{
@@ -104,17 +104,17 @@ func TestPrivileges_AreThoseThatAreNew(t *testing.T) {
 	}
 }
 
-func TestLongestPause(t *testing.T) {
+func TestLongestInterval(t *testing.T) {
 	for text, days := range map[string]time.Duration{"* * * * *": 1, "0 2 * * MON,TUE": 6, "@monthly": 31} {
 		times, err := definition.ParseTimes("", &text, time.UTC)
-		if got := times.LongestPause(time.Unix(1_900_000_000, 0)); err != nil || got < days*24*time.Hour || got > (days+1)*24*time.Hour {
+		if got := times.LongestInterval(time.Unix(1_900_000_000, 0)); err != nil || got < days*24*time.Hour || got > (days+1)*24*time.Hour {
 			t.Errorf("%s pauses for %v, want %d days or one more; %v", text, got, days, err)
 		}
 	}
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add(whole)
+	f.Add(complete)
 	f.Add(`{"ObjectLockFor":"10675199.02:48:05.4775807","TaskId":1,"ExcludedDatabases":["a"]}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		task, err := definition.Parse([]byte(text))
@@ -125,8 +125,8 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		_ = task.ValidateSchedule()
-		shown, secrets := task.Split()
-		if again, err := parse(t, asJSON(t, shown)).Join(secrets); err != nil || asJSON(t, again) != asJSON(t, task.Definition) {
+		redacted, secrets := task.Split()
+		if again, err := parse(t, asJSON(t, redacted)).Join(secrets); err != nil || asJSON(t, again) != asJSON(t, task.Definition) {
 			t.Fatalf("it comes back as %s, %v", asJSON(t, again), err)
 		}
 	})

@@ -16,11 +16,11 @@ type Secrets map[string]string
 // Split returns a copy of d in which each secret is replaced by hidden.Mask, and the secrets.
 func (d Definition) Split() (Definition, Secrets) {
 	secrets := Secrets{}
-	shown, _ := d.mapSecrets(func(property, value string) (string, error) {
+	redacted, _ := d.mapSecrets(func(property, value string) (string, error) {
 		secrets[property] = value
 		return hidden.Mask, nil
 	})
-	return shown, secrets
+	return redacted, secrets
 }
 
 // Join is the inverse of Split. It returns an *InvalidError if a secret is missing, as is the case

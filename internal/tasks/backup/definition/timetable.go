@@ -24,9 +24,9 @@ func (d *Definition) Timetable() (Timetable, error) {
 	if err != nil {
 		return Timetable{}, fmt.Errorf("TimeZone: %w", err)
 	}
-	full, badFull := ParseTimes("FullBackupFrequency", d.FullBackupFrequency, zone)
-	incremental, badIncremental := ParseTimes("IncrementalBackupFrequency", d.IncrementalBackupFrequency, zone)
-	return Timetable{Full: full, Incremental: incremental}, cmp.Or(badFull, badIncremental)
+	full, fullErr := ParseTimes("FullBackupFrequency", d.FullBackupFrequency, zone)
+	incremental, incrementalErr := ParseTimes("IncrementalBackupFrequency", d.IncrementalBackupFrequency, zone)
+	return Timetable{Full: full, Incremental: incremental}, cmp.Or(fullErr, incrementalErr)
 }
 
 // ParseTimes parses the cron expression of a property. It returns nil if the property is null or
@@ -54,7 +54,7 @@ const day = 24 * time.Hour
 
 // LongestInterval returns the longest time between two runs in the 14 months after from,
 // overestimated by up to a day. It returns 0 if there are no runs.
-func (t *Times) LongestPause(from time.Time) (longest time.Duration) {
+func (t *Times) LongestInterval(from time.Time) (longest time.Duration) {
 	for at, end := from, from.AddDate(1, 2, 0); t != nil && at.Before(end); {
 		next := t.Next(at)
 		longest = max(longest, next.Sub(at)+day)

@@ -19,7 +19,7 @@ import (
 
 const benchDocuments = 100_000
 
-func onDisk(b *testing.B, name string) *database.DB {
+func openOnDisk(b *testing.B, name string) *database.DB {
 	b.Helper()
 	return backuptest.Open(b, vfs.OS(), name, func(o *database.Options) { o.Dir, o.Storage = filepath.ToSlash(b.TempDir()), database.StorageOptions{} })
 }
@@ -35,7 +35,7 @@ func BenchmarkLogical(b *testing.B) {
 		}
 		fmt.Fprintf(&lines, `{}],"@metadata":{"@id":"orders/%d","@collection":"Orders"}}`+"\n", i)
 	}
-	src := logical.Source{DB: onDisk(b, "shop"), Cluster: backuptest.Cluster(b, "shop")}
+	src := logical.Source{DB: openOnDisk(b, "shop"), Cluster: backuptest.Cluster(b, "shop")}
 	_, err := transfer.Import(b.Context(), src.DB, nil, &lines, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, func(transfer.Report) {})
 	must(b, err)
 	rate := func(b *testing.B) {
@@ -62,7 +62,7 @@ func BenchmarkLogical(b *testing.B) {
 		b.Run("restore/"+name, func(b *testing.B) {
 			write(b)
 			for b.Loop() {
-				db := onDisk(b, "copy")
+				db := openOnDisk(b, "copy")
 				must(b, logical.Restore(b.Context(), db, logical.RestoreOptions{}, func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(file.Bytes())), nil }))
 				must(b, db.Close())
 			}

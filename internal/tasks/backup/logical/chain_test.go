@@ -43,7 +43,7 @@ func put(id, text string) database.Command {
 	return &database.Put{In: docstore.Put{ID: id, Data: doc}}
 }
 
-func measure(id string, from, count int) database.Command {
+func appendEntries(id string, from, count int) database.Command {
 	in := bundle.SeriesChange{ID: id, Name: "Pulse"}
 	for i := from; i < from+count; i++ {
 		in.Appends = append(in.Appends, timeseries.Entry{At: timeseries.Instant(i) * 1000, Values: []float64{math.Sqrt(float64(i))}})
@@ -67,16 +67,16 @@ func (c *chain) wantRestored() {
 
 const user = `{"@metadata":{"@collection":"Users"}}`
 
-func TestWrite_IncrementCostsWhatHasChanged(t *testing.T) {
+func TestWrite_IncrementalHasOnlyChanges(t *testing.T) {
 	c := newChain(t)
 	backuptest.Configure(t, c.src.DB)
-	c.do(put("users/1", user), measure("users/1", 0, 10_000))
+	c.do(put("users/1", user), appendEntries("users/1", 0, 10_000))
 	c.attach("users/1", 500_000)
 	c.backUp()
 	if r := c.backUp(); !r.Unchanged {
 		t.Errorf("nothing has changed, but got %+v", r)
 	}
-	c.do(put("users/1", `{"N":2,"@metadata":{"@collection":"Users"}}`), measure("users/1", 10_000, 1))
+	c.do(put("users/1", `{"N":2,"@metadata":{"@collection":"Users"}}`), appendEntries("users/1", 10_000, 1))
 	if r := c.backUp(); r.Unchanged || r.TextBytes > 20_000 {
 		t.Errorf("a new revision and one entry give %+v", r)
 	}
@@ -101,10 +101,10 @@ func (c deleteElsewhere) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 func (deleteElsewhere) SizeBytes() int { return 0 }
 
-func TestRestore_HasWhatComesBackWithADocument(t *testing.T) {
+func TestRestore_KeepsExtensionsOfRecreatedDocument(t *testing.T) {
 	for _, fullAfter := range []bool{false, true} {
 		c := newChain(t)
-		c.do(put("users/1", user), measure("users/1", 0, 3), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Act: counter.Put, Name: "Likes", Value: 7}}})
+		c.do(put("users/1", user), appendEntries("users/1", 0, 3), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Act: counter.Put, Name: "Likes", Value: 7}}})
 		if !fullAfter {
 			c.backUp()
 		}
@@ -120,17 +120,17 @@ func TestRestore_HasWhatComesBackWithADocument(t *testing.T) {
 	}
 }
 
-func TestWrite_AsksForAFullBackup(t *testing.T) {
-	f := func(why string, spoil func(c *chain)) {
+func TestWrite_RequiresFullBackup(t *testing.T) {
+	f := func(reason string, disrupt func(c *chain)) {
 		t.Helper()
 		c := newChain(t)
 		c.do(put("users/1", user), put("users/2", user), put("users/3", user))
 		c.backUp()
 		c.do(&database.Delete{ID: "users/1"}, &database.Delete{ID: "users/2"})
-		spoil(c)
+		disrupt(c)
 		_, err := c.try()
-		if wantError[*logical.FullNeededError](t, err); !strings.Contains(err.Error(), why) {
-			t.Errorf("got %v, want %q", err, why)
+		if wantError[*logical.FullNeededError](t, err); !strings.Contains(err.Error(), reason) {
+			t.Errorf("got %v, want %q", err, reason)
 		}
 		c.point, c.files = logical.Point{}, nil
 		c.backUp()
@@ -156,7 +156,7 @@ func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
 // While the file is being written, other writes use up the memory for page versions. None of them
 // is rejected, and the backup starts over from a scratch copy.
-func TestWrite_ReadsAScratchCopyWhenItHasToGiveWay(t *testing.T) {
+func TestWrite_UsesScratchCopyUnderMemoryPressure(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes 20 MB")
 	}
@@ -165,20 +165,20 @@ func TestWrite_ReadsAScratchCopyWhenItHasToGiveWay(t *testing.T) {
 		backuptest.Fill(t, c.src.DB, rand.New(rand.NewPCG(1, 2)))
 		noise := make([]byte, 15_000) // so that nothing can be compressed
 		_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
-		turn := 0
+		writes := 0
 		write := func() {
 			for range 20 {
-				if turn++; turn > 6000 {
+				if writes++; writes > 6000 {
 					t.Fatal("the backup did not finish within 6000 writes")
 				}
-				c.do(put(fmt.Sprint("pads/", turn%200), fmt.Sprintf(`{"N":%d,"Pad":%q}`, turn, base64.StdEncoding.EncodeToString(noise))))
+				c.do(put(fmt.Sprint("pads/", writes%200), fmt.Sprintf(`{"N":%d,"Pad":%q}`, writes, base64.StdEncoding.EncodeToString(noise))))
 			}
 		}
 		var want backuptest.Contents
-		begun := 0
+		attempts := 0
 		c.writer = func(file io.Writer) io.Writer {
 			want = backuptest.Digest(t, c.src.DB)
-			if begun++; begun%2 == 0 { // reading from the copy: these writes must not be in the backup
+			if attempts++; attempts%2 == 0 { // reading from the copy: these writes must not be in the backup
 				write()
 				return file
 			}
@@ -189,7 +189,7 @@ func TestWrite_ReadsAScratchCopyWhenItHasToGiveWay(t *testing.T) {
 				write()
 			}
 			if r := c.backUp(); !r.Scratch {
-				t.Fatalf("after %d writes the backup did not use a scratch copy", turn)
+				t.Fatalf("after %d writes the backup did not use a scratch copy", writes)
 			}
 			backuptest.Equal(t, c.restored(len(c.files)), want)
 		}
@@ -199,7 +199,7 @@ func TestWrite_ReadsAScratchCopyWhenItHasToGiveWay(t *testing.T) {
 	}
 }
 
-func TestRestore_TakesSomeDocuments(t *testing.T) {
+func TestRestore_SelectsDocuments(t *testing.T) {
 	eachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
 		t.Helper()
 		c := newChain(t)
@@ -228,7 +228,7 @@ func TestRestore_TakesSomeDocuments(t *testing.T) {
 	})
 }
 
-func TestRestore_RefusesWhatIsNotTheChain(t *testing.T) {
+func TestRestore_RejectsInvalidChain(t *testing.T) {
 	c := newChain(t)
 	c.do(put("users/1", user))
 	c.attach("users/1", 10)
@@ -262,7 +262,7 @@ func TestWrite_IsAnExport(t *testing.T) {
 	result := c.backUp()
 	db, cluster := open(t, "copy"), backuptest.Cluster(t, "copy")
 	o := transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}
-	report, err := transfer.Import(t.Context(), db, clusterdata.In(cluster, "copy"), bytes.NewReader(c.files[0]), o, func(transfer.Report) {})
+	report, err := transfer.Import(t.Context(), db, clusterdata.ForDatabase(cluster, "copy"), bytes.NewReader(c.files[0]), o, func(transfer.Report) {})
 	must(t, err)
 	stats, err := db.Stats()
 	if got := stats.Documents; err != nil || len(report.Notes) > 0 || (logical.Counts{Documents: got.Documents, Revisions: got.Revisions, Versions: got.Versions}) != result.Counts {
@@ -275,10 +275,10 @@ func TestWrite_IsAnExport(t *testing.T) {
 func FuzzRestore(f *testing.F) {
 	c := newChain(f)
 	backuptest.Configure(f, c.src.DB)
-	c.do(put("users/1", user), put("users/2", user), measure("users/1", 0, 3), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Act: counter.Put, Name: "Likes", Value: 7}}})
+	c.do(put("users/1", user), put("users/2", user), appendEntries("users/1", 0, 3), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Act: counter.Put, Name: "Likes", Value: 7}}})
 	c.attach("users/1", 10)
 	c.backUp()
-	c.do(&database.Delete{ID: "users/2"}, put("users/1", user), measure("users/1", 2, 3))
+	c.do(&database.Delete{ID: "users/2"}, put("users/1", user), appendEntries("users/1", 2, 3))
 	c.backUp()
 	f.Add(c.files[0], c.files[1])
 	f.Fuzz(func(t *testing.T, full, increment []byte) {

@@ -28,12 +28,12 @@ func Advance(ctx context.Context, db *database.DB, hold string, to Point) error 
 	if to.Replica != db.ID() {
 		return nil
 	}
-	return unlessDiskIsFull(db.Do(ctx, &advance{name: bundle.BackupConsumers + hold, upto: to.Etag}))
+	return ignoreDiskFull(db.Do(ctx, &advanceCommand{name: bundle.BackupConsumerPrefix + hold, etag: to.Etag}))
 }
 
 // ignoreDiskFull lets a backup succeed on a full disk, when it is needed most. The next backup is
 // then a full one.
-func unlessDiskIsFull(err error) error {
+func ignoreDiskFull(err error) error {
 	if _, full := errors.AsType[*storage.DiskFullError](err); full {
 		return nil
 	}
@@ -41,8 +41,10 @@ func unlessDiskIsFull(err error) error {
 }
 
 // Release drops the holds for which shouldRelease returns true.
-func Release(ctx context.Context, db *database.DB, goes func(hold string) bool) error {
-	return db.UnfollowAll(ctx, bundle.BackupConsumers, func(name string, _ int64) bool { return goes(strings.TrimPrefix(name, bundle.BackupConsumers)) })
+func Release(ctx context.Context, db *database.DB, shouldRelease func(hold string) bool) error {
+	return db.RemoveConsumers(ctx, bundle.BackupConsumerPrefix, func(name string, _ int64) bool {
+		return shouldRelease(strings.TrimPrefix(name, bundle.BackupConsumerPrefix))
+	})
 }
 
 // register creates the holds that do not exist yet. A new hold retains all tombstones until its
@@ -59,9 +61,9 @@ func register(ctx context.Context, db *database.DB, holds []string) error {
 		if _, ok := at[hold]; ok {
 			continue
 		}
-		c, err := db.Follow(ctx, bundle.BackupConsumers+hold)
+		c, err := db.OpenConsumer(ctx, bundle.BackupConsumerPrefix+hold)
 		if err != nil {
-			return unlessDiskIsFull(err)
+			return ignoreDiskFull(err)
 		}
 		c.Close()
 	}
@@ -74,7 +76,7 @@ func positions(tx storage.Tx, store *bundle.Store) (map[string]int64, error) {
 		if err != nil {
 			return nil, err
 		}
-		if hold, ok := strings.CutPrefix(c.Name, bundle.BackupConsumers); ok {
+		if hold, ok := strings.CutPrefix(c.Name, bundle.BackupConsumerPrefix); ok {
 			at[hold] = c.Position
 		}
 	}
@@ -83,7 +85,7 @@ func positions(tx storage.Tx, store *bundle.Store) (map[string]int64, error) {
 
 // checkIncremental returns a *FullNeededError unless the state in tx records all changes since
 // after.
-func checkFollows(tx storage.Tx, db *database.DB, holds []string, after *Point) error {
+func checkIncremental(tx storage.Tx, db *database.DB, holds []string, after *Point) error {
 	switch {
 	case after.IsZero():
 		return nil
@@ -98,12 +100,12 @@ func checkFollows(tx storage.Tx, db *database.DB, holds []string, after *Point) 
 	if err != nil {
 		return err
 	}
-	forgotten, err := db.Store().Documents().Forgotten(tx)
+	purgedUpTo, err := db.Store().Documents().PurgedEtag(tx)
 	if err != nil {
 		return err
 	}
 	for _, hold := range holds {
-		if etag, ok := at[hold]; !ok || forgotten > after.Etag {
+		if etag, ok := at[hold]; !ok || purgedUpTo > after.Etag {
 			return &FullNeededError{Why: "the deletes since the last backup are no longer known"}
 		} else if etag != after.Etag {
 			return &FullNeededError{Why: "the database does not know the last backup in the target"}
@@ -113,14 +115,14 @@ func checkFollows(tx storage.Tx, db *database.DB, holds []string, after *Point) 
 }
 
 // advanceCommand is the database command behind Advance.
-type advance struct {
+type advanceCommand struct {
 	name string
-	upto int64
+	etag int64
 }
 
 // Run moves the hold, and does nothing if it was released.
-func (c *advance) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	_, err := store.TakeIn(tx, c.name, c.upto)
+func (c *advanceCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	_, err := store.AdvanceConsumer(tx, c.name, c.etag)
 	if _, released := errors.AsType[*bundle.MissingConsumerError](err); released {
 		return nil
 	}
@@ -128,4 +130,4 @@ func (c *advance) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 // SizeBytes returns the length of the hold's name.
-func (c *advance) SizeBytes() int { return len(c.name) }
+func (c *advanceCommand) SizeBytes() int { return len(c.name) }

@@ -37,7 +37,7 @@ func wantError[E error](t *testing.T, err error) {
 func open(t testing.TB, name string, change ...func(*database.Options)) *database.DB {
 	t.Helper()
 	db := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), name, change...)
-	must(t, db.Indexes().Follow(nil, nil)) // all tombstones are retained until the indexes are known
+	must(t, db.Indexes().ApplyDefinitions(nil, nil)) // all tombstones are retained until the indexes are known
 	return db
 }
 
@@ -125,29 +125,29 @@ func TestRestore_EqualsRandomDatabase(t *testing.T) {
 		}
 		backuptest.Fill(t, c.src.DB, r)
 		middle := len(c.files) + 1 + r.IntN(4)
-		var then backuptest.Contents
+		var wantMiddle backuptest.Contents
 		for len(c.files) < 6 {
 			if c.backUp(); len(c.files) == middle {
-				then = backuptest.Digest(t, c.src.DB)
+				wantMiddle = backuptest.Digest(t, c.src.DB)
 			}
 			backuptest.Change(t, c.src.DB, r, []int{0, 1, 10, 30, 60}[r.IntN(5)])
 		}
 		c.backUp()
-		backuptest.Equal(t, c.restored(middle), then)
+		backuptest.Equal(t, c.restored(middle), wantMiddle)
 		backuptest.Equal(t, c.restored(len(c.files)), backuptest.Digest(t, c.src.DB))
 	})
 }
 
 // A writer records the digest after each of its changes, by etag. Each backup must equal one of
 // those states.
-func TestWrite_IsOneStateUnderLoad(t *testing.T) {
+func TestWrite_IsConsistentUnderLoad(t *testing.T) {
 	eachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
 		t.Helper()
 		c := newChain(t)
 		db := c.src.DB
 		backuptest.Fill(t, db, r)
 		states := map[int64]backuptest.Contents{}
-		keep := func() error {
+		recordState := func() error {
 			return db.View(func(tx *storage.ReadTx) error {
 				etag, err := db.Store().LastEtag(tx)
 				states[etag] = backuptest.DigestOf(t, db.Store(), tx, false)
@@ -155,12 +155,12 @@ func TestWrite_IsOneStateUnderLoad(t *testing.T) {
 			})
 		}
 		etags := []int64{c.backUp().Point.Etag}
-		must(t, keep())
+		must(t, recordState())
 		var writer sync.WaitGroup
 		turns := make(chan struct{}, 8)
 		writer.Go(func() {
 			for range turns {
-				if err := errors.Join(backuptest.ChangeOnce(t.Context(), db, r), keep()); err != nil {
+				if err := errors.Join(backuptest.ChangeOnce(t.Context(), db, r), recordState()); err != nil {
 					t.Error(err)
 				}
 			}

@@ -53,27 +53,27 @@ func (e *FileError) Error() string { return fmt.Sprintf("file %d of the backup: 
 //
 // Errors are *FileError. After an error the database is unusable.
 func Restore(ctx context.Context, into *database.DB, o RestoreOptions, files ...File) error {
-	each := transfer.RestoreOptions{Cluster: o.Cluster, Subscriptions: o.Subscriptions, SkipIndexes: o.SkipIndexes}
+	fileOptions := transfer.RestoreOptions{Cluster: o.Cluster, Subscriptions: o.Subscriptions, SkipIndexes: o.SkipIndexes}
 	if len(o.IDs) > 0 || o.Collection != "" {
 		s := newSelection(o.IDs, o.Collection)
-		if err := eachFile(files, func(r io.Reader) error { return s.survey(ctx, r) }); err != nil {
+		if err := eachFile(files, func(r io.Reader) error { return s.scan(ctx, r) }); err != nil {
 			return err
 		}
-		each.Keep = s.keeper()
+		fileOptions.Keep = s.filter()
 	}
 	note := o.Note
 	if note == nil {
 		note = func(string) {}
 	}
 	err := eachFile(files, func(r io.Reader) error {
-		header, report, err := transfer.Restore(ctx, into, r, each, told(o.Progress))
+		header, report, err := transfer.Restore(ctx, into, r, fileOptions, adaptProgress(o.Progress))
 		for _, text := range report.Notes {
 			note(text)
 		}
-		each.Previous = header
+		fileOptions.Previous = header
 		return err
 	})
-	if err == nil && o.Cluster != nil && len(files) > 1 && each.Previous != nil {
+	if err == nil && o.Cluster != nil && len(files) > 1 && fileOptions.Previous != nil {
 		note("The backup has no cluster data, so compare-exchange values, indexes and configuration that were deleted after the full backup are back.")
 	}
 	return err

@@ -18,12 +18,12 @@ const copyBytes = 1 << 20
 // writeFromScratch copies the database's files the way a snapshot does, which does not require the
 // database to retain old pages in memory, and then exports that copy. The copy of an encrypted
 // database is encrypted.
-func (s *Source) writeFromScratch(ctx context.Context, decisionID string, after Point, begin Begin) (r Result, err error) {
+func (s *Source) writeFromScratch(ctx context.Context, clusterTxID string, after Point, begin BeginFunc) (r Result, err error) {
 	dir := path.Join(s.TempDir, "logical-"+rand.Text())
 	defer func() { err = errors.Join(err, s.FS.RemoveAll(dir)) }()
 	var w io.Writer
-	if err := s.copyTo(ctx, dir, decisionID, func(lastDecision uint64) (err error) {
-		w, err = begin(lastDecision)
+	if err := s.copyTo(ctx, dir, clusterTxID, func(lastClusterTx uint64) (err error) {
+		w, err = begin(lastClusterTx)
 		return err
 	}); err != nil {
 		return Result{}, fmt.Errorf("copy the database to %s, as it changes too fast to be read in place: %w", s.TempDir, err)
@@ -40,7 +40,7 @@ func (s *Source) writeFromScratch(ctx context.Context, decisionID string, after 
 
 // copyTo copies the database's files to dir. It calls onEnd once the last commit of the copy is
 // known.
-func (s *Source) copyTo(ctx context.Context, dir, decisionID string, fixed func(lastDecision uint64) error) error {
+func (s *Source) copyTo(ctx context.Context, dir, clusterTxID string, onEnd func(lastClusterTx uint64) error) error {
 	x, err := s.DB.Env().Export()
 	if err != nil {
 		return err
@@ -50,11 +50,11 @@ func (s *Source) copyTo(ctx context.Context, dir, decisionID string, fixed func(
 	if err != nil {
 		return err
 	}
-	defer a.Abandon()
+	defer a.Abort()
 	if err := s.copyPages(ctx, x, a); err != nil {
 		return err
 	}
-	lastDecision, err := s.DB.LastDecision(decisionID)
+	lastClusterTx, err := s.DB.LastClusterTx(clusterTxID)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (s *Source) copyTo(ctx context.Context, dir, decisionID string, fixed func(
 			return err
 		}
 	}
-	if err := fixed(uint64(lastDecision)); err != nil {
+	if err := onEnd(uint64(lastClusterTx)); err != nil {
 		return err
 	}
 	return a.Finish(x.Header())

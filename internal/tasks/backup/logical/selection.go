@@ -31,8 +31,8 @@ func newSelection(ids []string, collection string) *selection {
 
 // scan reads one file to find the documents of the collection, and the attachment contents that
 // documents need.
-func (s *selection) survey(ctx context.Context, r io.Reader) error {
-	file, err := dump.Open(r, dump.ReadOptions{Form: dump.Dump, Kinds: dump.KindsOf(dump.Documents, dump.RevisionDocuments, dump.Conflicts, dump.Tombstones)})
+func (s *selection) scan(ctx context.Context, r io.Reader) error {
+	file, err := dump.Open(r, dump.ReadOptions{Format: dump.Dump, Kinds: dump.KindsOf(dump.Documents, dump.RevisionDocuments, dump.Conflicts, dump.Tombstones)})
 	if err != nil {
 		return err
 	}
@@ -51,13 +51,13 @@ func (s *selection) survey(ctx context.Context, r io.Reader) error {
 			s.ids[id] = true
 		}
 		if list, ok := item.Doc.Root().Path("@metadata.@attachments"); ok && list.Kind() == jsondoc.Array && (s.ids[id] || s.collection != "") {
-			s.need(id, list)
+			s.addAttachments(id, list)
 		}
 	}
 	return ctx.Err()
 }
 
-func (s *selection) need(id string, attachments jsondoc.Value) {
+func (s *selection) addAttachments(id string, attachments jsondoc.Value) {
 	if s.contents[id] == nil {
 		s.contents[id] = map[string]bool{}
 	}
@@ -68,7 +68,7 @@ func (s *selection) need(id string, attachments jsondoc.Value) {
 }
 
 // filter returns a function that reports whether an item belongs to the selection.
-func (s *selection) keeper() func(*dump.Item) bool {
+func (s *selection) filter() func(*dump.Item) bool {
 	needed := map[string]bool{}
 	for id, hashes := range s.contents {
 		if s.ids[id] {

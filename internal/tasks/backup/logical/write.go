@@ -59,15 +59,15 @@ type Result struct {
 // is chosen, with the last cluster-wide transaction that this state is known to include. That is
 // the time to capture cluster data. If it is called a second time, everything written so far must
 // be discarded.
-type Begin func(lastDecision uint64) (io.Writer, error)
+type BeginFunc func(lastClusterTx uint64) (io.Writer, error)
 
 // Write exports one state of a database: all of it, or the changes after a point. It never blocks
 // the database, nor causes it to reject writes.
 //
 // Errors are *FullNeededError, *clusterdata.ClearTextError, and those of begin and its writer.
-func Write(ctx context.Context, src Source, after Point, begin Begin) (Result, error) {
-	in := clusterdata.In(src.Cluster, src.DB.Name())
-	record, err := in.Record()
+func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Result, error) {
+	dbCluster := clusterdata.ForDatabase(src.Cluster, src.DB.Name())
+	record, err := dbCluster.Record()
 	if err != nil {
 		return Result{}, err
 	}
@@ -82,9 +82,9 @@ func Write(ctx context.Context, src Source, after Point, begin Begin) (Result, e
 	// The cluster must keep the transactions that the chosen state lacks until begin has read them.
 	release := src.Cluster.HoldTransactions(record.ID)
 	defer func() { release() }()
-	beginAndRelease := func(lastDecision uint64) (io.Writer, error) {
+	beginAndRelease := func(lastClusterTx uint64) (io.Writer, error) {
 		defer release()
-		return begin(lastDecision)
+		return begin(lastClusterTx)
 	}
 	result, err := src.write(ctx, src.DB, after, beginAndRelease)
 	if _, moved := errors.AsType[*transfer.MovedError](err); moved {
@@ -96,17 +96,17 @@ func Write(ctx context.Context, src Source, after Point, begin Begin) (Result, e
 }
 
 // write exports db, which is the database or its scratch copy.
-func (s *Source) write(ctx context.Context, db *database.DB, after Point, begin Begin) (r Result, err error) {
-	in := clusterdata.In(s.Cluster, s.DB.Name())
-	o := transfer.BackupOptions{After: after, Compression: s.Compression, Subscriptions: subscriptions{in}}
+func (s *Source) write(ctx context.Context, db *database.DB, after Point, begin BeginFunc) (r Result, err error) {
+	dbCluster := clusterdata.ForDatabase(s.Cluster, s.DB.Name())
+	o := transfer.BackupOptions{After: after, Compression: s.Compression, Subscriptions: subscriptions{dbCluster}}
 	o.Begin = func(tx *storage.ReadTx, h *transfer.Header) (io.Writer, error) {
-		if err := checkFollows(tx, db, s.Holds, &after); err != nil {
+		if err := checkIncremental(tx, db, s.Holds, &after); err != nil {
 			return nil, err
 		}
 		r.Counts, r.Unchanged = Counts{Documents: h.Documents, Revisions: h.Revisions, Versions: h.Versions}, h.Incremental && h.Etag == h.After
 		return begin(uint64(h.Decision))
 	}
-	point, report, err := transfer.Backup(ctx, db, in, o, told(s.Progress))
+	point, report, err := transfer.Backup(ctx, db, dbCluster, o, adaptProgress(s.Progress))
 	if err != nil {
 		return Result{}, err
 	}
@@ -114,7 +114,7 @@ func (s *Source) write(ctx context.Context, db *database.DB, after Point, begin 
 	return r, nil
 }
 
-func told(progress func(Progress)) func(transfer.Report) {
+func adaptProgress(progress func(Progress)) func(transfer.Report) {
 	return func(r transfer.Report) {
 		if progress != nil {
 			progress(Progress{Message: r.Message, Items: r.Total(), Bytes: r.TextBytes})

@@ -12,7 +12,7 @@ import (
 
 // Request specifies the point to restore. The zero value requests the newest point of the only
 // database.
-type Want struct {
+type Request struct {
 	Database string // name or ID; required if the location has several databases
 	Chain    string // consider only backups in this folder
 	Timeline string // consider only this timeline
@@ -46,7 +46,7 @@ type Path struct {
 	// LaterCluster holds the files of cluster data that follow, which list the changes up to the
 	// point. They are optional, so Objects omits them.
 	LaterCluster []archive.ClusterFile
-	Want         Want     // the request for which the path was found
+	Request      Request  // the request for which the path was found
 	Notes        []string // for the user
 }
 
@@ -83,33 +83,33 @@ func (p Path) Objects() []archive.Object {
 // Find returns the files for a restore. It refuses with a *NoPointError, an *AmbiguousError, an
 // error of kind fault.Invalid, or the error of a manifest that cannot be read. It knows only what
 // the catalog does: a file of the right size can still turn out to be damaged.
-func Find(c *archive.Catalog, w Want) (Path, error) {
+func Find(c *archive.Catalog, w Request) (Path, error) {
 	if w.Tx != 0 && !w.Time.IsZero() || w.LastFileName != "" && (w.Tx != 0 || !w.Time.IsZero()) {
 		return Path{}, fault.Errorf(fault.Invalid,
 			"a restore point is a time, a transaction or a file name: give only one of them")
 	}
-	c, err := choose(c, w)
+	c, err := filterCatalog(c, w)
 	if err != nil {
 		return Path{}, err
 	}
-	f := finder{view: newView(c), catalog: c, want: w}
-	var at aim
-	var refusal *NoPointError
+	f := finder{view: newView(c), catalog: c, request: w}
+	var at route
+	var noPoint *NoPointError
 	switch {
 	case w.LastFileName != "":
-		at, refusal = f.byName()
+		at, noPoint = f.byName()
 	case w.Tx != 0:
-		at, refusal = f.byTx()
+		at, noPoint = f.byTx()
 	case !w.Time.IsZero():
-		at, refusal = f.byTime()
+		at, noPoint = f.byTime()
 	default:
-		at, refusal = f.newest()
+		at, noPoint = f.newest()
 	}
-	if refusal != nil {
-		if !w.OrEarlier || refusal.Before == nil {
-			return Path{}, refusal
+	if noPoint != nil {
+		if !w.OrEarlier || noPoint.Before == nil {
+			return Path{}, noPoint
 		}
-		at, f.notes = f.aimAt(*refusal.Before), append(f.notes, refusal.Error()+". That earlier point was taken.")
+		at, f.notes = f.routeToPoint(*noPoint.Before), append(f.notes, noPoint.Error()+". That earlier point was taken.")
 	}
 	return f.path(at)
 }
@@ -117,57 +117,57 @@ func Find(c *archive.Catalog, w Want) (Path, error) {
 type finder struct {
 	*view
 	catalog *archive.Catalog
-	want    Want
+	request Request
 	notes   []string
 }
 
 // route is a restore point, with the backup and the log files that lead to it.
-type aim struct {
-	link     *link
-	timeline *timeline // nil if only the backup is restored, without a log
-	point    Point
-	files    []archive.LogFile
-	cut      bool // the point is inside the last of files, at Request.Time
+type route struct {
+	link       *link
+	timeline   *timeline // nil if only the backup is restored, without a log
+	point      Point
+	files      []archive.LogFile
+	endsInFile bool // the point is inside the last of files, at Request.Time
 }
 
-func (f *finder) byName() (aim, *NoPointError) {
+func (f *finder) byName() (route, *NoPointError) {
 	// filterCatalog has checked that it exists
-	l := f.links[slices.IndexFunc(f.links, func(l *link) bool { return f.want.names(l.ID) })]
+	l := f.links[slices.IndexFunc(f.links, func(l *link) bool { return f.request.namesBackup(l.ID) })]
 	if l.broken != nil {
-		return aim{}, f.around(l.point().Time, &NoPointError{Reason: "backup " + l.FileName() + " cannot be restored", Cause: l.broken})
+		return route{}, f.withNearest(l.point().Time, &NoPointError{Reason: "backup " + l.FileName() + " cannot be restored", Cause: l.broken})
 	}
-	return aim{link: l, point: l.point()}, nil
+	return route{link: l, point: l.point()}, nil
 }
 
-func (f *finder) byTx() (aim, *NoPointError) {
+func (f *finder) byTx() (route, *NoPointError) {
 	if len(f.timelines) == 0 {
-		return aim{}, &NoPointError{Reason: "these are logical backups, which cannot be restored to a transaction: choose one by its file name"}
+		return route{}, &NoPointError{Reason: "these are logical backups, which cannot be restored to a transaction: choose one by its file name"}
 	}
-	t, tx := f.timelines[len(f.timelines)-1], f.want.Tx
-	if at, ok := t.aimAt(tx); ok {
+	t, tx := f.timelines[len(f.timelines)-1], f.request.Tx
+	if at, ok := t.routeToTx(tx); ok {
 		return at, nil
 	}
-	refusal := &NoPointError{Reason: fmt.Sprintf("transaction %d of timeline %s cannot be restored", tx, t.name)}
+	noPoint := &NoPointError{Reason: fmt.Sprintf("transaction %d of timeline %s cannot be restored", tx, t.name)}
 	if len(f.timelines) > 1 {
-		refusal.Reason += " (that is the newest timeline; name another if you mean that)"
+		noPoint.Reason += " (that is the newest timeline; name another if you mean that)"
 	}
 	for _, s := range t.spans() {
 		if s.To.Tx < tx {
-			refusal.Before = &s.To
-		} else if refusal.After == nil {
-			refusal.After = &s.From
+			noPoint.Before = &s.To
+		} else if noPoint.After == nil {
+			noPoint.After = &s.From
 		}
 	}
-	refusal.Cause = f.obstacle(t, refusal.Before, tx)
-	return aim{}, refusal
+	noPoint.Cause = f.blockingFault(t, noPoint.Before, tx)
+	return route{}, noPoint
 }
 
-func (t *timeline) aimAt(tx storage.TxID) (aim, bool) {
-	i := t.base(tx)
+func (t *timeline) routeToTx(tx storage.TxID) (route, bool) {
+	i := t.baseIndex(tx)
 	if i < 0 {
-		return aim{}, false
+		return route{}, false
 	}
-	at := aim{link: t.usable[i], timeline: t, point: t.usable[i].point()}
+	at := route{link: t.usable[i], timeline: t, point: t.usable[i].point()}
 	var ok bool
 	if at.files, ok = t.files(at.link.end(), tx); len(at.files) > 0 {
 		at.point = Point{Timeline: t.name, Tx: tx}
@@ -179,20 +179,20 @@ func (t *timeline) aimAt(tx storage.TxID) (aim, bool) {
 }
 
 // routeToPoint returns the route to a point that is known to be restorable.
-func (f *finder) aimAt(p Point) aim {
+func (f *finder) routeToPoint(p Point) route {
 	for _, t := range f.timelines {
 		if t.name == p.Timeline {
-			at, _ := t.aimAt(p.Tx)
+			at, _ := t.routeToTx(p.Tx)
 			return at
 		}
 	}
 	l := f.links[slices.IndexFunc(f.links, func(l *link) bool { return l.broken == nil && l.FileName() == p.FileName })]
-	return aim{link: l, point: p}
+	return route{link: l, point: p}
 }
 
 // blockingFault returns the error of a damaged file between the restorable point before and tx, or
 // nil if none is known.
-func (f *finder) obstacle(t *timeline, before *Point, tx storage.TxID) error {
+func (f *finder) blockingFault(t *timeline, before *Point, tx storage.TxID) error {
 	var after storage.TxID
 	if before != nil {
 		after = before.Tx
@@ -213,31 +213,31 @@ func (f *finder) obstacle(t *timeline, before *Point, tx storage.TxID) error {
 	return nil
 }
 
-func (f *finder) byTime() (aim, *NoPointError) {
-	when := f.want.Time
+func (f *finder) byTime() (route, *NoPointError) {
+	when := f.request.Time
 	for _, t := range slices.Backward(f.timelines) {
-		if at, ok := t.aimAtTime(when); ok {
+		if at, ok := t.routeToTime(when); ok {
 			return at, nil
 		}
 	}
 	for _, l := range slices.Backward(f.links) {
 		if l.broken == nil && l.point().Time.Equal(when) {
-			return aim{link: l, point: l.point()}, nil
+			return route{link: l, point: l.point()}, nil
 		}
 	}
-	refusal := f.around(when, &NoPointError{Reason: fmt.Sprintf("the backups do not have the database's state at %s", timeWords(when))})
-	if refusal.After == nil && refusal.Before != nil {
-		refusal.Reason = fmt.Sprintf("the backups end before %s, and cannot tell whether anything was written in between", timeWords(when))
+	noPoint := f.withNearest(when, &NoPointError{Reason: fmt.Sprintf("the backups do not have the database's state at %s", formatTime(when))})
+	if noPoint.After == nil && noPoint.Before != nil {
+		noPoint.Reason = fmt.Sprintf("the backups end before %s, and cannot tell whether anything was written in between", formatTime(when))
 	}
 	for _, t := range f.timelines {
-		if refusal.Before == nil || refusal.Before.Timeline == t.name {
-			refusal.Cause = f.obstacle(t, refusal.Before, t.lastNotAfter(when))
+		if noPoint.Before == nil || noPoint.Before.Timeline == t.name {
+			noPoint.Cause = f.blockingFault(t, noPoint.Before, t.lastNotAfter(when))
 		}
 		if last := t.links[len(t.links)-1]; last.Continuous && last.Folder == "" {
-			refusal.Reason += " (this is the folder of one chain; the log is in its parent folder)"
+			noPoint.Reason += " (this is the folder of one chain; the log is in its parent folder)"
 		}
 	}
-	return aim{}, refusal
+	return route{}, noPoint
 }
 
 // fileAt returns the log file that has the last transaction at or before when, or a zero LogFile if
@@ -256,7 +256,7 @@ func (t *timeline) fileAt(when time.Time) archive.LogFile {
 func (t *timeline) lastNotAfter(when time.Time) storage.TxID {
 	tx := t.fileAt(when).Last
 	for _, l := range t.links {
-		if !l.since().After(when) {
+		if !l.stateTime().After(when) {
 			tx = max(tx, l.end())
 		}
 	}
@@ -265,17 +265,17 @@ func (t *timeline) lastNotAfter(when time.Time) storage.TxID {
 
 // routeToTime returns the route to the state at when. It succeeds only if the files prove that no
 // transaction committed between the point and when.
-func (t *timeline) aimAtTime(when time.Time) (aim, bool) {
+func (t *timeline) routeToTime(when time.Time) (route, bool) {
 	tx, file := t.lastNotAfter(when), t.fileAt(when)
-	exact := slices.ContainsFunc(t.links, func(l *link) bool { return l.end() == tx && !l.since().After(when) })
+	exact := slices.ContainsFunc(t.links, func(l *link) bool { return l.end() == tx && !l.stateTime().After(when) })
 	if !exact && file.Last == 0 {
-		return aim{}, false
+		return route{}, false
 	}
 	if !exact && file.Time.After(when) {
-		return t.aimInto(file, when)
+		return t.routeIntoFile(file, when)
 	}
-	at, ok := t.aimAt(tx)
-	proven := !t.quiet[tx].Before(when) || file.Last == tx && file.Time.Equal(when) ||
+	at, ok := t.routeToTx(tx)
+	proven := !t.idleUntil[tx].Before(when) || file.Last == tx && file.Time.Equal(when) ||
 		slices.ContainsFunc(t.log.Files, func(f archive.LogFile) bool { return f.First <= tx+1 && tx < f.Last }) ||
 		slices.ContainsFunc(t.links, func(l *link) bool { return l.end() == tx+1 && l.Documents.End.Time.After(when) })
 	return at, ok && proven
@@ -283,27 +283,27 @@ func (t *timeline) aimAtTime(when time.Time) (aim, bool) {
 
 // routeIntoFile returns the route to the state at when, which is inside a log file. The exact
 // transaction is known only once the file is read.
-func (t *timeline) aimInto(file archive.LogFile, when time.Time) (aim, bool) {
-	if !slices.ContainsFunc(t.whole, func(f archive.LogFile) bool { return f.Name == file.Name }) {
-		return aim{}, false
+func (t *timeline) routeIntoFile(file archive.LogFile, when time.Time) (route, bool) {
+	if !slices.ContainsFunc(t.intact, func(f archive.LogFile) bool { return f.Name == file.Name }) {
+		return route{}, false
 	}
 	for _, l := range slices.Backward(t.usable) {
-		if l.end() <= file.First || l.end() < file.Last && !l.since().After(when) {
+		if l.end() <= file.First || l.end() < file.Last && !l.stateTime().After(when) {
 			files, ok := t.files(l.end(), file.First-1)
-			return aim{link: l, timeline: t, point: Point{Timeline: t.name, Tx: file.Last - 1, Time: when}, files: append(files, file), cut: true}, ok
+			return route{link: l, timeline: t, point: Point{Timeline: t.name, Tx: file.Last - 1, Time: when}, files: append(files, file), endsInFile: true}, ok
 		}
 	}
-	return aim{}, false
+	return route{}, false
 }
 
 // withNearest adds the restore points nearest to when to noPoint, and returns it.
-func (f *finder) around(when time.Time, refusal *NoPointError) *NoPointError {
+func (f *finder) withNearest(when time.Time, noPoint *NoPointError) *NoPointError {
 	consider := func(p Point) {
-		if !p.Time.After(when) && (refusal.Before == nil || !p.Time.Before(refusal.Before.Time)) {
-			refusal.Before = &p
+		if !p.Time.After(when) && (noPoint.Before == nil || !p.Time.Before(noPoint.Before.Time)) {
+			noPoint.Before = &p
 		}
-		if p.Time.After(when) && (refusal.After == nil || p.Time.Before(refusal.After.Time)) {
-			refusal.After = &p
+		if p.Time.After(when) && (noPoint.After == nil || p.Time.Before(noPoint.After.Time)) {
+			noPoint.After = &p
 		}
 	}
 	for _, l := range f.links {
@@ -317,7 +317,7 @@ func (f *finder) around(when time.Time, refusal *NoPointError) *NoPointError {
 			consider(s.To)
 		}
 	}
-	return refusal
+	return noPoint
 }
 
 // newestPoint returns the latest restorable point, or nil if there is none. Within a timeline it
@@ -329,39 +329,39 @@ func (v *view) newestPoint() *Point {
 			best = &p
 		}
 	}
-	hasHeir := map[*link]bool{}
+	hasUsableChild := map[*link]bool{}
 	for _, l := range v.links {
-		hasHeir[l.parent] = hasHeir[l.parent] || l.broken == nil
+		hasUsableChild[l.parent] = hasUsableChild[l.parent] || l.broken == nil
 	}
 	for _, l := range v.links {
-		if l.Kind == archive.Logical && l.broken == nil && !hasHeir[l] {
+		if l.Kind == archive.Logical && l.broken == nil && !hasUsableChild[l] {
 			consider(l.point())
 		}
 	}
 	for _, t := range v.timelines {
 		if len(t.usable) > 0 {
-			consider(t.reach(t.usable[len(t.usable)-1]))
+			consider(t.furthestPoint(t.usable[len(t.usable)-1]))
 		}
 	}
 	return best
 }
 
-func (f *finder) newest() (aim, *NoPointError) {
+func (f *finder) newest() (route, *NoPointError) {
 	best := f.newestPoint()
 	if best == nil {
-		return aim{}, &NoPointError{Reason: "no backup can be restored", Cause: f.links[len(f.links)-1].broken}
+		return route{}, &NoPointError{Reason: "no backup can be restored", Cause: f.links[len(f.links)-1].broken}
 	}
-	at := f.aimAt(*best)
+	at := f.routeToPoint(*best)
 	at.point.Time = later(at.point.Time, best.Time)
-	refuse := func(reason string, cause error) (aim, *NoPointError) {
-		return aim{}, &NoPointError{Reason: reason, Cause: cause, Before: best}
+	refuse := func(reason string, cause error) (route, *NoPointError) {
+		return route{}, &NoPointError{Reason: reason, Cause: cause, Before: best}
 	}
 	const newestBroken = "the newest backup cannot be restored"
 	for _, t := range f.timelines {
 		if end := t.last(); t == at.timeline && end > best.Tx {
-			return refuse(fmt.Sprintf("the newest transaction, %d, cannot be restored, because backups or log files before it are damaged or missing", end), f.obstacle(t, best, end))
+			return refuse(fmt.Sprintf("the newest transaction, %d, cannot be restored, because backups or log files before it are damaged or missing", end), f.blockingFault(t, best, end))
 		} else if n := len(t.log.Files); t != at.timeline && n > 0 && t.log.Files[n-1].Time.After(best.Time) && !t.reaches(end) {
-			return refuse(fmt.Sprintf("the newest transactions, in timeline %s, cannot be restored", t.name), f.obstacle(t, nil, end))
+			return refuse(fmt.Sprintf("the newest transactions, in timeline %s, cannot be restored", t.name), f.blockingFault(t, nil, end))
 		}
 	}
 	for _, l := range slices.Backward(f.links) {
@@ -379,13 +379,13 @@ func (f *finder) newest() (aim, *NoPointError) {
 }
 
 func (t *timeline) reaches(tx storage.TxID) bool {
-	i := t.base(tx)
-	return i >= 0 && t.reach(t.usable[i]).Tx >= tx
+	i := t.baseIndex(tx)
+	return i >= 0 && t.furthestPoint(t.usable[i]).Tx >= tx
 }
 
 // noteUnfinished adds notes about files that are later than the newest point, but apparently never
 // formed a restore point.
-func (f *finder) noteUnfinished(at aim) {
+func (f *finder) noteUnfinished(at route) {
 	for _, loose := range f.catalog.Loose {
 		if loose.ID > at.link.ID && !slices.ContainsFunc(f.links, func(l *link) bool { return l.ID == loose.ID }) {
 			f.notes = append(f.notes, fmt.Sprintf("A later backup, %s, has no manifest: it is not finished, or its manifest was deleted.", loose.ID))
@@ -393,9 +393,9 @@ func (f *finder) noteUnfinished(at aim) {
 	}
 	for _, log := range f.catalog.Logs {
 		n := len(log.Files)
-		if n > 0 && !f.want.isNarrow() && log.ID.IsOfDatabase(at.link.DatabaseID) && log.Files[n-1].Time.After(at.point.Time) &&
+		if n > 0 && !f.request.isNarrow() && log.ID.IsOfDatabase(at.link.DatabaseID) && log.Files[n-1].Time.After(at.point.Time) &&
 			!slices.ContainsFunc(f.timelines, func(t *timeline) bool { return t.name == log.ID.Short() }) {
-			f.notes = append(f.notes, fmt.Sprintf("Timeline %s has later transactions, up to %s, but no finished snapshot to apply them to.", log.ID.Short(), timeWords(log.Files[n-1].Time)))
+			f.notes = append(f.notes, fmt.Sprintf("Timeline %s has later transactions, up to %s, but no finished snapshot to apply them to.", log.ID.Short(), formatTime(log.Files[n-1].Time)))
 		}
 	}
 	if at.link.Continuous && at.link.Folder == "" {
@@ -403,4 +403,4 @@ func (f *finder) noteUnfinished(at aim) {
 	}
 }
 
-func (w Want) isNarrow() bool { return w.Chain != "" || w.Timeline != "" }
+func (w Request) isNarrow() bool { return w.Chain != "" || w.Timeline != "" }

@@ -26,16 +26,16 @@ var (
 // the catalog that a listing would return.
 type history struct {
 	archive.Catalog
-	rng     *rand.Rand
-	random  *rand.ChaCha8
-	now     time.Time
-	owner   archive.Owner
-	commits map[string][]time.Time // commit times by timeline and transaction
-	line    archive.Timeline
-	shipped storage.TxID
-	last    map[archive.Kind]*archive.Backup
-	index   uint64 // index of the last cluster data
-	files   int
+	rng      *rand.Rand
+	random   *rand.ChaCha8
+	now      time.Time
+	owner    archive.Owner
+	commits  map[string][]time.Time // commit times by timeline and transaction
+	timeline archive.Timeline
+	shipped  storage.TxID
+	last     map[archive.Kind]*archive.Backup
+	index    uint64 // index of the last cluster data
+	files    int
 }
 
 func newHistory(seed uint64) *history {
@@ -67,10 +67,10 @@ func eachSeed(t *testing.T, short int, run func(t *testing.T, seed uint64)) {
 	}
 }
 
-func (h *history) tx() storage.TxID { return storage.TxID(len(h.commits[h.line.Name()]) - 1) }
+func (h *history) tx() storage.TxID { return storage.TxID(len(h.commits[h.timeline.Name()]) - 1) }
 
 func (h *history) at(tx storage.TxID) storage.LogPoint {
-	return storage.LogPoint{Tx: tx, Time: h.commits[h.line.Name()][tx]}
+	return storage.LogPoint{Tx: tx, Time: h.commits[h.timeline.Name()][tx]}
 }
 
 func (h *history) wait(d time.Duration) { h.now = h.now.Add(d) }
@@ -78,15 +78,15 @@ func (h *history) wait(d time.Duration) { h.now = h.now.Add(d) }
 func (h *history) commit(n int) {
 	for range n {
 		h.wait(time.Second)
-		h.commits[h.line.Name()] = append(h.commits[h.line.Name()], h.now)
+		h.commits[h.timeline.Name()] = append(h.commits[h.timeline.Name()], h.now)
 	}
 }
 
 func (h *history) branch() {
 	h.wait(time.Second)
-	h.line = archive.Timeline{Owner: h.owner, Database: "Shop", Node: "A"}
-	h.line.Start(h.now, h.random)
-	h.commits[h.line.Name()] = []time.Time{h.now}
+	h.timeline = archive.Timeline{Owner: h.owner, Database: "Shop", Node: "A"}
+	h.timeline.Start(h.now, h.random)
+	h.commits[h.timeline.Name()] = []time.Time{h.now}
 	h.commit(1)
 	h.shipped, h.last[archive.Snapshot], h.index = h.tx(), nil, 0
 }
@@ -97,22 +97,22 @@ func (h *history) object(folder string, id archive.ID) archive.Object {
 }
 
 func (h *history) log() *archive.LogFolder {
-	if h.Log(h.line.Name()) == nil {
-		line := h.line
+	if h.Log(h.timeline.Name()) == nil {
+		line := h.timeline
 		h.Logs = append(h.Logs, &archive.LogFolder{ID: line.ID, Folder: line.Folder, Timeline: &line, File: archive.Object{Name: line.FileName()}})
 	}
-	return h.Log(h.line.Name())
+	return h.Log(h.timeline.Name())
 }
 
 func (h *history) logFile(o archive.Object, first, last storage.TxID) archive.LogFile {
-	times := h.commits[h.line.Name()][first : last+1]
+	times := h.commits[h.timeline.Name()][first : last+1]
 	return archive.LogFile{Object: o, First: first, Last: last, Earliest: slices.MinFunc(times, time.Time.Compare), Time: times[len(times)-1]}
 }
 
 // ship adds a log file with the new transactions, and up to overlap transactions that were already
 // shipped.
-func (h *history) ship(again storage.TxID) {
-	if first := h.shipped + 1 - min(again, h.shipped); h.shipped < h.tx() {
+func (h *history) ship(overlap storage.TxID) {
+	if first := h.shipped + 1 - min(overlap, h.shipped); h.shipped < h.tx() {
 		log := h.log()
 		log.Files = append(log.Files, h.logFile(h.object(log.Folder, ""), first, h.tx()))
 		slices.SortFunc(log.Files, func(a, b archive.LogFile) int {
@@ -147,7 +147,7 @@ func (h *history) backup(kind archive.Kind, full bool, during int) *archive.Back
 	if kind == archive.Logical {
 		b.Export = &archive.Stream{Object: h.object(b.Folder, b.ID)}
 	} else {
-		b.Timeline = h.line.Name()
+		b.Timeline = h.timeline.Name()
 		b.Documents = &archive.Environment{Start: h.at(first), End: h.at(h.tx()), Parts: []archive.Part{{Object: h.object(b.Folder, b.ID)}}}
 		if during > 0 {
 			b.Documents.Tail = []archive.LogFile{h.logFile(h.object(b.Folder, b.ID), first+1, h.tx())}
@@ -163,13 +163,13 @@ func (h *history) backup(kind archive.Kind, full bool, during int) *archive.Back
 
 func (h *history) lose(names ...string) { h.Catalog = *without(&h.Catalog, names) }
 
-func (h *history) garble(b *archive.Backup) {
+func (h *history) corruptManifest(b *archive.Backup) {
 	h.lose(b.Name())
 	h.Unreadable = append(h.Unreadable, archive.Unreadable{ID: b.ID, Name: b.Name(), Err: &archive.DamagedError{Name: b.Name(), Damage: archive.Changed}})
 }
 
 // step performs a random action. Damage and clocks that go back occur only if faulty is set.
-func (h *history) step(rough bool) {
+func (h *history) step(faulty bool) {
 	switch n := h.rng.IntN(40); {
 	case n < 14:
 		h.commit(1 + h.rng.IntN(3))
@@ -193,11 +193,11 @@ func (h *history) step(rough bool) {
 		before := h.last[archive.Snapshot]
 		h.lose(h.backup(archive.Snapshot, h.rng.IntN(2) == 0, 1).Name())
 		h.last[archive.Snapshot] = before
-	case !rough:
+	case !faulty:
 	case n == 36:
 		h.wait(-time.Duration(h.rng.Int64N(int64(2 * day))))
 	case n == 37 && len(h.Backups) > 0:
-		h.garble(h.Backups[h.rng.IntN(len(h.Backups))])
+		h.corruptManifest(h.Backups[h.rng.IntN(len(h.Backups))])
 	default:
 		all := slices.DeleteFunc(namesOf(&h.Catalog), h.isClusterFile)
 		if len(all) > 0 {
@@ -255,7 +255,7 @@ func present(b *archive.Backup) (files []target.Object) {
 // without returns the catalog that a listing would return after the named files are deleted.
 func without(c *archive.Catalog, names []string) *archive.Catalog {
 	gone := func(o target.Object) bool { return slices.Contains(names, o.Name) }
-	left := &archive.Catalog{Unreadable: slices.Clone(c.Unreadable), Other: slices.DeleteFunc(slices.Clone(c.Other), gone)}
+	remaining := &archive.Catalog{Unreadable: slices.Clone(c.Unreadable), Other: slices.DeleteFunc(slices.Clone(c.Other), gone)}
 	all := slices.Clone(c.Loose)
 	for _, b := range c.Backups {
 		if slices.Contains(names, b.Name()) {
@@ -268,11 +268,11 @@ func without(c *archive.Catalog, names []string) *archive.Catalog {
 				after.Faults = append(slices.Clone(after.Faults), &archive.DamagedError{Name: o.Name, Damage: archive.Missing})
 			}
 		}
-		left.Backups = append(left.Backups, &after)
+		remaining.Backups = append(remaining.Backups, &after)
 	}
 	for _, loose := range all {
 		if loose.Files = slices.DeleteFunc(slices.Clone(loose.Files), gone); len(loose.Files) > 0 {
-			left.Loose = append(left.Loose, loose)
+			remaining.Loose = append(remaining.Loose, loose)
 		}
 	}
 	for _, log := range c.Logs {
@@ -283,15 +283,15 @@ func without(c *archive.Catalog, names []string) *archive.Catalog {
 			after.Timeline, after.File = nil, archive.Object{}
 		}
 		if len(after.Files)+len(after.Cluster) > 0 || after.Timeline != nil {
-			left.Logs = append(left.Logs, &after)
+			remaining.Logs = append(remaining.Logs, &after)
 		}
 	}
-	return left
+	return remaining
 }
 
 // bruteForceRestorable is the reference planner: it combines every snapshot with every log file
 // until it finds no more restorable transactions.
-func slowlyRestorable(c *archive.Catalog, timeline string) map[storage.TxID]bool {
+func bruteForceRestorable(c *archive.Catalog, timeline string) map[storage.TxID]bool {
 	can := map[storage.TxID]bool{}
 	for _, b := range c.Backups {
 		if b.Timeline == timeline && len(b.Faults) == 0 && hasAllPages(c, b) {

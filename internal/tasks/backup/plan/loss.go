@@ -23,17 +23,17 @@ type Range struct {
 
 // String describes the loss, or returns "" if nothing is lost.
 func (l Loss) String() string {
-	var words []string
+	var parts []string
 	switch n := len(l.Backups); {
 	case n == 1:
-		words = append(words, "backup "+l.Backups[0])
+		parts = append(parts, "backup "+l.Backups[0])
 	case n > 1:
-		words = append(words, fmt.Sprintf("the %d backups from %s to %s", n, l.Backups[0], l.Backups[n-1]))
+		parts = append(parts, fmt.Sprintf("the %d backups from %s to %s", n, l.Backups[0], l.Backups[n-1]))
 	}
 	for _, r := range l.Transactions {
-		words = append(words, fmt.Sprintf("transactions %d to %d of timeline %s", r.First, r.Last, r.Timeline))
+		parts = append(parts, fmt.Sprintf("transactions %d to %d of timeline %s", r.First, r.Last, r.Timeline))
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(parts, ", ")
 }
 
 // LossOf returns the restore points that the damage f makes unrestorable, assuming that no other
@@ -48,14 +48,14 @@ func LossOf(c *archive.Catalog, f *archive.DamagedError) Loss {
 	}
 	for _, s := range before.Spans {
 		r := Range{s.From.Timeline, s.From.Tx, s.To.Tx}
-		for _, left := range after.Spans {
-			if left.From.Timeline != r.Timeline || left.To.Tx < r.First || left.From.Tx > r.Last {
+		for _, remaining := range after.Spans {
+			if remaining.From.Timeline != r.Timeline || remaining.To.Tx < r.First || remaining.From.Tx > r.Last {
 				continue
 			}
-			if left.From.Tx > r.First {
-				loss.Transactions = append(loss.Transactions, Range{r.Timeline, r.First, left.From.Tx - 1})
+			if remaining.From.Tx > r.First {
+				loss.Transactions = append(loss.Transactions, Range{r.Timeline, r.First, remaining.From.Tx - 1})
 			}
-			r.First = left.To.Tx + 1
+			r.First = remaining.To.Tx + 1
 		}
 		if r.First <= r.Last {
 			loss.Transactions = append(loss.Transactions, r)

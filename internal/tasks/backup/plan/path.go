@@ -9,8 +9,8 @@ import (
 )
 
 // path returns the Path with all files that a route needs.
-func (f *finder) path(at aim) (Path, error) {
-	p := Path{Backups: at.link.chain(), Point: at.point, Want: f.want, Notes: f.notes}
+func (f *finder) path(at route) (Path, error) {
+	p := Path{Backups: at.link.chain(), Point: at.point, Request: f.request, Notes: f.notes}
 	for _, u := range f.catalog.Unreadable {
 		p.Notes = append(p.Notes, fmt.Sprintf("Not used: %v.", u.Err))
 	}
@@ -31,14 +31,14 @@ func (f *finder) path(at aim) (Path, error) {
 	}
 	p.Log = documents.TailLog(at.link.Encrypted)
 	p.Log.Files, p.Log.UpTo = slices.Concat(documents.Tail, at.files), at.point.Tx
-	if at.cut {
-		p.Log.NotAfter = f.want.Time
+	if at.endsInFile {
+		p.Log.NotAfter = f.request.Time
 	}
 	if at.timeline == nil {
 		return p, nil
 	}
 	if p.Cluster, err = f.clusterFiles(at); err != nil {
-		if !f.want.OrEarlier {
+		if !f.request.OrEarlier {
 			own := at.link.point()
 			return Path{}, &NoPointError{Reason: "the cluster data of this point cannot be restored (backup " + own.FileName + " has its own)", Cause: err, Before: &own}
 		}
@@ -51,7 +51,7 @@ func (f *finder) path(at aim) (Path, error) {
 // laterClusterFiles returns the two files that follow the cluster data of p. The first was read
 // after the point. The second is needed because replication can deliver a document just after the
 // first has waited for the cluster's log.
-func (f *finder) laterClusterFiles(at aim, p *Path) (files []archive.ClusterFile) {
+func (f *finder) laterClusterFiles(at route, p *Path) (files []archive.ClusterFile) {
 	const filesMax = 2
 	after := at.link.ClusterIndex
 	if n := len(p.Cluster); n > 0 {
@@ -68,8 +68,8 @@ func (f *finder) laterClusterFiles(at aim, p *Path) (files []archive.ClusterFile
 // clusterFiles returns the files of the newest cluster data that was captured before the
 // transaction that follows the point, so that no value refers to a document that the restored
 // database lacks. It returns no files if the backup's own cluster data is the newest.
-func (f *finder) clusterFiles(at aim) ([]archive.ClusterFile, error) {
-	all, when := at.timeline.log.Cluster, f.want.Time
+func (f *finder) clusterFiles(at route) ([]archive.ClusterFile, error) {
+	all, when := at.timeline.log.Cluster, f.request.Time
 	i := len(all) - 1
 	for i >= 0 && (all[i].Tx > at.point.Tx || !when.IsZero() && all[i].Time.After(when)) {
 		i--

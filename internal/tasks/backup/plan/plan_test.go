@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 )
 
-func wantRefusal(t *testing.T, h *history, w plan.Want, phrases ...string) {
+func wantFindError(t *testing.T, h *history, w plan.Request, phrases ...string) {
 	t.Helper()
 	_, err := plan.Find(&h.Catalog, w)
 	for _, phrase := range phrases {
@@ -20,7 +20,7 @@ func wantRefusal(t *testing.T, h *history, w plan.Want, phrases ...string) {
 	}
 }
 
-func TestFind_NamesTheGapAndItsNeighbors(t *testing.T) {
+func TestFind_ReportsGapAndNearestPoints(t *testing.T) {
 	h := newHistory(1)
 	h.backup(archive.Snapshot, true, 0)
 	for range 3 {
@@ -28,16 +28,16 @@ func TestFind_NamesTheGapAndItsNeighbors(t *testing.T) {
 		h.ship(0)
 	}
 	h.lose(h.Logs[0].Files[1].Name)
-	before := "earlier restore point is transaction 3 of timeline " + h.line.Name() + " at 2026-12-01T00:00:06Z"
-	wantRefusal(t, h, plan.Want{}, "the newest transaction, 7, cannot be restored", before)
+	before := "earlier restore point is transaction 3 of timeline " + h.timeline.Name() + " at 2026-12-01T00:00:06Z"
+	wantFindError(t, h, plan.Request{}, "the newest transaction, 7, cannot be restored", before)
 	if gaps := plan.Points(&h.Catalog).Gaps; len(gaps) != 1 || !gaps[0].Open {
 		t.Errorf("got %+v", gaps)
 	}
 	h.backup(archive.Snapshot, false, 0)
-	wantRefusal(t, h, plan.Want{Tx: 6}, before, "later restore point is transaction 7")
-	wantRefusal(t, h, plan.Want{Time: h.at(4).Time}, before, "later restore point is transaction 7")
-	wantRefusal(t, h, plan.Want{Time: h.now.Add(time.Hour)}, "the backups end before", "earlier restore point is transaction 7")
-	wantRefusal(t, h, plan.Want{Time: h.now, Tx: 3}, "only one of them")
+	wantFindError(t, h, plan.Request{Tx: 6}, before, "later restore point is transaction 7")
+	wantFindError(t, h, plan.Request{Time: h.at(4).Time}, before, "later restore point is transaction 7")
+	wantFindError(t, h, plan.Request{Time: h.now.Add(time.Hour)}, "the backups end before", "earlier restore point is transaction 7")
+	wantFindError(t, h, plan.Request{Time: h.now, Tx: 3}, "only one of them")
 	if gaps := plan.Points(&h.Catalog).Gaps; len(gaps) != 1 || gaps[0].Open || gaps[0].From.Time != h.at(3).Time || gaps[0].To.Time != h.at(7).Time {
 		t.Errorf("got %+v", gaps)
 	}
@@ -50,11 +50,11 @@ func TestFind_NeverSkipsADamagedBackup(t *testing.T) {
 			first := h.backup(kind, true, 0)
 			second := h.backup(kind, full, 1)
 			h.lose(second.Objects()[0].Name)
-			wantRefusal(t, h, plan.Want{}, second.Objects()[0].Name, "earlier restore point")
-			h.garble(second)
-			wantRefusal(t, h, plan.Want{}, second.Name(), "earlier restore point")
-			wantRefusal(t, h, plan.Want{LastFileName: second.FileName()}, second.Name())
-			if p, err := plan.Find(&h.Catalog, plan.Want{LastFileName: `C:\backups\` + first.FileName()}); err != nil || !strings.Contains(p.Notes[0], second.Name()) {
+			wantFindError(t, h, plan.Request{}, second.Objects()[0].Name, "earlier restore point")
+			h.corruptManifest(second)
+			wantFindError(t, h, plan.Request{}, second.Name(), "earlier restore point")
+			wantFindError(t, h, plan.Request{LastFileName: second.FileName()}, second.Name())
+			if p, err := plan.Find(&h.Catalog, plan.Request{LastFileName: `C:\backups\` + first.FileName()}); err != nil || !strings.Contains(p.Notes[0], second.Name()) {
 				t.Errorf("got %q, %v", p.Notes, err)
 			}
 		}
@@ -68,31 +68,31 @@ func TestFind_RebuildsADamagedIndexButRefusesDamagedClusterData(t *testing.T) {
 	h.lose(b.Indexes[0].Parts[0].Name)
 	h.shipCluster(false)
 	h.shipCluster(true)
-	if p, err := plan.Find(&h.Catalog, plan.Want{}); err != nil || len(p.Indexes) != 1 || len(p.Notes) != 1 || len(p.Cluster) != 2 {
+	if p, err := plan.Find(&h.Catalog, plan.Request{}); err != nil || len(p.Indexes) != 1 || len(p.Notes) != 1 || len(p.Cluster) != 2 {
 		t.Errorf("got %+v, %v", p, err)
 	}
 	h.lose(h.Logs[0].Cluster[0].Name)
-	wantRefusal(t, h, plan.Want{}, "cluster data", "is missing", b.FileName())
+	wantFindError(t, h, plan.Request{}, "cluster data", "is missing", b.FileName())
 }
 
-func TestFind_WantsOneDatabase(t *testing.T) {
+func TestFind_RequiresOneDatabase(t *testing.T) {
 	h := newHistory(1)
-	wantRefusal(t, h, plan.Want{}, "has no backups")
+	wantFindError(t, h, plan.Request{}, "has no backups")
 	first := h.backup(archive.Logical, true, 0)
 	h.owner.DatabaseID = "other-id"
 	second := h.backup(archive.Logical, true, 0)
-	wantRefusal(t, h, plan.Want{Database: "shop"}, "several databases", "shop-id", "other-id")
-	wantRefusal(t, h, plan.Want{Database: "shoq"}, `no backup with database "shoq"`)
-	for _, w := range []plan.Want{{Database: "shop-id"}, {Chain: first.Folder}, {LastFileName: first.FileName()}} {
+	wantFindError(t, h, plan.Request{Database: "shop"}, "several databases", "shop-id", "other-id")
+	wantFindError(t, h, plan.Request{Database: "shoq"}, `no backup with database "shoq"`)
+	for _, w := range []plan.Request{{Database: "shop-id"}, {Chain: first.Folder}, {LastFileName: first.FileName()}} {
 		if p, err := plan.Find(&h.Catalog, w); err != nil || p.Last().ID != first.ID {
 			t.Errorf("%+v: %v", w, err)
 		}
 	}
-	h.garble(second)
-	wantRefusal(t, h, plan.Want{}, "several databases", second.Name())
+	h.corruptManifest(second)
+	wantFindError(t, h, plan.Request{}, "several databases", second.Name())
 }
 
-func TestRetain_LetsGoOfWhatTheRuleDoesNotNeed(t *testing.T) {
+func TestRetain_RemovesFilesOutsideTheRule(t *testing.T) {
 	h := newHistory(1)
 	for i := range 30 { // a full backup each week, an incremental one each day
 		h.backup(archive.Snapshot, i%7 == 0, 0)
@@ -104,14 +104,14 @@ func TestRetain_LetsGoOfWhatTheRuleDoesNotNeed(t *testing.T) {
 	locked := h.Backups[0]
 	locked.KeepUntil = h.now.Add(time.Hour)
 	rule := plan.Rule{MinAge: 10 * day, PointInTimeFor: 3*day + time.Hour}
-	h.lose(plan.Retain(&h.Catalog, rule, plan.Own{Owner: shop, Timeline: h.line.Name()}, h.now).Files()...)
+	h.lose(plan.Retain(&h.Catalog, rule, plan.TaskInfo{Owner: shop, Timeline: h.timeline.Name()}, h.now).Files()...)
 	if len(h.Backups) != 7+9 || h.Backups[0].ID != locked.ID || len(h.Logs[0].Files) != 3 || len(h.Logs[0].Cluster) != 4 || len(plan.Points(&h.Catalog).Gaps) > 0 {
 		t.Errorf("%d backups, %d log files and %d of cluster data are left", len(h.Backups), len(h.Logs[0].Files), len(h.Logs[0].Cluster))
 	}
 	h.branch()
 	last := h.backup(archive.Snapshot, true, 0)
 	h.wait(99 * day)
-	h.lose(plan.Retain(&h.Catalog, rule, plan.Own{Owner: shop, Timeline: h.line.Name()}, h.now).Files()...)
+	h.lose(plan.Retain(&h.Catalog, rule, plan.TaskInfo{Owner: shop, Timeline: h.timeline.Name()}, h.now).Files()...)
 	if names := namesOf(&h.Catalog); slices.ContainsFunc(names, func(name string) bool { return !strings.HasPrefix(name, last.Folder) }) {
 		t.Errorf("left: %q", names)
 	}
@@ -128,10 +128,10 @@ func BenchmarkPlan(b *testing.B) {
 		h.log().Files = append(h.log().Files, h.logFile(h.object("log", ""), h.tx()-4, h.tx()))
 	}
 	for b.Loop() {
-		if _, err := plan.Find(&h.Catalog, plan.Want{Time: start.Add(3 * day)}); err != nil {
+		if _, err := plan.Find(&h.Catalog, plan.Request{Time: start.Add(3 * day)}); err != nil {
 			b.Fatal(err)
 		}
 		plan.Points(&h.Catalog)
-		plan.Retain(&h.Catalog, plan.Rule{MinAge: 2 * day, PointInTimeFor: day}, plan.Own{Owner: shop}, h.now)
+		plan.Retain(&h.Catalog, plan.Rule{MinAge: 2 * day, PointInTimeFor: day}, plan.TaskInfo{Owner: shop}, h.now)
 	}
 }

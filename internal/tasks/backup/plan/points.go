@@ -23,7 +23,7 @@ type Point struct {
 func (p Point) String() string {
 	at := ""
 	if !p.Time.IsZero() {
-		at = " at " + timeWords(p.Time)
+		at = " at " + formatTime(p.Time)
 	}
 	if p.Timeline == "" {
 		return fmt.Sprintf("backup %s%s", p.FileName, at)
@@ -31,7 +31,7 @@ func (p Point) String() string {
 	return fmt.Sprintf("transaction %d of timeline %s%s", p.Tx, p.Timeline, at)
 }
 
-func timeWords(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
 // Span is a range of transactions of one timeline, from From to To, each of which can be restored.
 // A snapshot without a log is a span of one transaction.
@@ -94,12 +94,12 @@ func Points(c *archive.Catalog) Overview {
 	}
 	for _, t := range v.timelines {
 		first := t.links[0]
-		line := Timeline{Name: t.name, Owner: first.Owner, Database: first.Database, Node: first.Node}
+		info := Timeline{Name: t.name, Owner: first.Owner, Database: first.Database, Node: first.Node}
 		if t.log.Timeline != nil {
-			line.Parent = t.log.Timeline.Parent
+			info.Parent = t.log.Timeline.Parent
 		}
 		spans := t.spans()
-		o.Timelines, o.Spans, o.Gaps = append(o.Timelines, line), append(o.Spans, spans...), append(o.Gaps, t.gaps(spans)...)
+		o.Timelines, o.Spans, o.Gaps = append(o.Timelines, info), append(o.Spans, spans...), append(o.Gaps, t.gaps(spans)...)
 	}
 	return o
 }
@@ -107,7 +107,7 @@ func Points(c *archive.Catalog) Overview {
 func (t *timeline) spans() []Span {
 	var spans []Span
 	for _, l := range t.usable {
-		to := t.reach(l)
+		to := t.furthestPoint(l)
 		if n := len(spans); n > 0 && l.end() <= spans[n-1].To.Tx {
 			if to.Tx >= spans[n-1].To.Tx {
 				spans[n-1].To = to
@@ -115,7 +115,7 @@ func (t *timeline) spans() []Span {
 			continue
 		}
 		from := l.point()
-		from.Time = l.since()
+		from.Time = l.stateTime()
 		spans = append(spans, Span{DatabaseID: l.DatabaseID, From: from, To: to})
 	}
 	return spans

@@ -50,17 +50,17 @@ func (h *history) replay(t *testing.T, names []string, p plan.Path) storage.TxID
 	return end
 }
 
-func wantOf(p plan.Point) plan.Want {
+func requestFor(p plan.Point) plan.Request {
 	if p.Timeline == "" {
-		return plan.Want{LastFileName: p.FileName}
+		return plan.Request{LastFileName: p.FileName}
 	}
-	return plan.Want{Timeline: p.Timeline, Tx: p.Tx}
+	return plan.Request{Timeline: p.Timeline, Tx: p.Tx}
 }
 
 func (h *history) mustFind(t *testing.T, c *archive.Catalog, names []string, points ...plan.Point) {
 	t.Helper()
 	for _, point := range points {
-		p, err := plan.Find(c, wantOf(point))
+		p, err := plan.Find(c, requestFor(point))
 		if err != nil || h.replay(t, names, p) != point.Tx {
 			t.Fatalf("%v: got %v, %v", point, p.Point, err)
 		}
@@ -69,8 +69,8 @@ func (h *history) mustFind(t *testing.T, c *archive.Catalog, names []string, poi
 
 func (h *history) mustOfferGoodPoints(t *testing.T, names []string, err error) {
 	t.Helper()
-	if refusal, ok := errors.AsType[*plan.NoPointError](err); ok {
-		for _, p := range []*plan.Point{refusal.Before, refusal.After} {
+	if noPoint, ok := errors.AsType[*plan.NoPointError](err); ok {
+		for _, p := range []*plan.Point{noPoint.Before, noPoint.After} {
 			if p != nil {
 				h.mustFind(t, &h.Catalog, names, *p)
 			}
@@ -79,7 +79,7 @@ func (h *history) mustOfferGoodPoints(t *testing.T, names []string, err error) {
 }
 
 // listedPoints returns every point that Points lists as restorable.
-func promised(c *archive.Catalog) []plan.Point {
+func listedPoints(c *archive.Catalog) []plan.Point {
 	var all []plan.Point
 	o := plan.Points(c)
 	for _, s := range o.Spans {
@@ -95,18 +95,18 @@ func promised(c *archive.Catalog) []plan.Point {
 	return all
 }
 
-func TestFind_AgreesWithPointsAndWithASlowPlanner(t *testing.T) {
+func TestFind_AgreesWithPointsAndBruteForce(t *testing.T) {
 	eachSeed(t, 15, func(t *testing.T, seed uint64) {
 		t.Helper()
 		h := newHistory(seed)
 		for range 50 {
 			h.step(true)
 		}
-		names, points := namesOf(&h.Catalog), promised(&h.Catalog)
+		names, points := namesOf(&h.Catalog), listedPoints(&h.Catalog)
 		for timeline, commits := range h.commits {
-			can := slowlyRestorable(&h.Catalog, timeline)
+			can := bruteForceRestorable(&h.Catalog, timeline)
 			for tx := storage.TxID(1); int(tx) <= len(commits); tx++ {
-				p, err := plan.Find(&h.Catalog, plan.Want{Timeline: timeline, Tx: tx})
+				p, err := plan.Find(&h.Catalog, plan.Request{Timeline: timeline, Tx: tx})
 				if listed := slices.Contains(points, plan.Point{Timeline: timeline, Tx: tx}); can[tx] != (err == nil) || can[tx] != listed {
 					t.Fatalf("transaction %d: restorable %t, listed %t, Find says %v", tx, can[tx], listed, err)
 				}
@@ -123,25 +123,25 @@ func TestFind_GivesTheStateAtATimeOrRefuses(t *testing.T) {
 	found, refused := 0, 0
 	eachSeed(t, 10, func(t *testing.T, seed uint64) {
 		t.Helper()
-		h, rough := newHistory(seed), seed%2 == 1
+		h, faulty := newHistory(seed), seed%2 == 1
 		for range 50 {
-			h.step(rough)
+			h.step(faulty)
 		}
 		names, spans := namesOf(&h.Catalog), plan.Points(&h.Catalog).Spans
 		for _, commit := range slices.Concat(slices.Collect(maps.Values(h.commits))...) {
 			for _, when := range []time.Time{commit.Add(-1), commit, commit.Add(time.Hour)} {
-				p, err := plan.Find(&h.Catalog, plan.Want{Time: when})
+				p, err := plan.Find(&h.Catalog, plan.Request{Time: when})
 				if err != nil {
 					refused++
 					h.mustOfferGoodPoints(t, names, err)
-					if !rough && slices.ContainsFunc(spans, func(s plan.Span) bool { return !when.Before(s.From.Time) && !when.After(s.To.Time) }) {
+					if !faulty && slices.ContainsFunc(spans, func(s plan.Span) bool { return !when.Before(s.From.Time) && !when.After(s.To.Time) }) {
 						t.Fatalf("a span has %v, but: %v", when, err)
 					}
 					continue
 				}
 				found++
 				tx, commits := h.replay(t, names, p), h.commits[p.Point.Timeline]
-				if commits != nil && (commits[tx].After(when) || !rough && int(tx)+1 < len(commits) && !commits[tx+1].After(when)) {
+				if commits != nil && (commits[tx].After(when) || !faulty && int(tx)+1 < len(commits) && !commits[tx+1].After(when)) {
 					t.Fatalf("%v: got transaction %d of %v", when, tx, commits)
 				}
 			}
@@ -160,9 +160,9 @@ func TestFind_NewestIsNeverSilentlyOlder(t *testing.T) {
 			h.step(true)
 		}
 		names := namesOf(&h.Catalog)
-		p, err := plan.Find(&h.Catalog, plan.Want{})
+		p, err := plan.Find(&h.Catalog, plan.Request{})
 		h.mustOfferGoodPoints(t, names, err)
-		if earlier, err2 := plan.Find(&h.Catalog, plan.Want{OrEarlier: true}); (err2 == nil) != (len(promised(&h.Catalog)) > 0) || err != nil && err2 == nil && len(earlier.Notes) == 0 {
+		if earlier, err2 := plan.Find(&h.Catalog, plan.Request{OrEarlier: true}); (err2 == nil) != (len(listedPoints(&h.Catalog)) > 0) || err != nil && err2 == nil && len(earlier.Notes) == 0 {
 			t.Fatalf("refused with %v; with OrEarlier %v and %v", err, earlier.Notes, err2)
 		}
 		if err != nil || p.Last().Kind == archive.Logical {
@@ -176,7 +176,7 @@ func TestFind_NewestIsNeverSilentlyOlder(t *testing.T) {
 	})
 }
 
-func TestRetain_KeepsWhatItPromises(t *testing.T) {
+func TestRetain_KeepsRequiredPoints(t *testing.T) {
 	removed := 0
 	eachSeed(t, 6, func(t *testing.T, seed uint64) {
 		t.Helper()
@@ -186,17 +186,17 @@ func TestRetain_KeepsWhatItPromises(t *testing.T) {
 			for range 15 {
 				h.step(seed%2 == 1)
 			}
-			own := plan.Own{Owner: shop, Timeline: h.line.Name()}
+			task := plan.TaskInfo{Owner: shop, Timeline: h.timeline.Name()}
 			if len(h.Backups) > 0 {
-				own.Keep = []archive.ID{h.Backups[h.rng.IntN(len(h.Backups))].ID}
+				task.Keep = []archive.ID{h.Backups[h.rng.IntN(len(h.Backups))].ID}
 			}
-			files := plan.Retain(&h.Catalog, rule, own, h.now).Files()
-			left := without(&h.Catalog, files)
-			h.mustKeep(t, left, rule, own)
-			if again := plan.Retain(left, rule, own, h.now).Files(); len(again) > 0 {
+			files := plan.Retain(&h.Catalog, rule, task, h.now).Files()
+			remaining := without(&h.Catalog, files)
+			h.mustKeep(t, remaining, rule, task)
+			if again := plan.Retain(remaining, rule, task, h.now).Files(); len(again) > 0 {
 				t.Fatalf("a second pass deletes %q", again)
 			}
-			points, problems := promised(left), len(plan.Points(&h.Catalog).Problems)
+			points, problems := listedPoints(remaining), len(plan.Points(&h.Catalog).Problems)
 			for n := range len(files) {
 				c := without(&h.Catalog, files[:n+1])
 				h.mustFind(t, c, namesOf(c), points...)
@@ -204,12 +204,12 @@ func TestRetain_KeepsWhatItPromises(t *testing.T) {
 					t.Fatalf("after %s: %v", files[n], now)
 				}
 			}
-			other := own
+			other := task
 			other.Task++
 			if foreign := plan.Retain(&h.Catalog, rule, other, h.now.Add(99*day)).Files(); len(foreign) > 0 {
 				t.Fatalf("another task deletes %q", foreign)
 			}
-			h.Catalog, removed = *left, removed+len(files)
+			h.Catalog, removed = *remaining, removed+len(files)
 		}
 	})
 	if removed == 0 {
@@ -218,22 +218,22 @@ func TestRetain_KeepsWhatItPromises(t *testing.T) {
 }
 
 // mustKeep checks that the remaining files satisfy the rule.
-func (h *history) mustKeep(t *testing.T, left *archive.Catalog, rule plan.Rule, own plan.Own) {
+func (h *history) mustKeep(t *testing.T, remaining *archive.Catalog, rule plan.Rule, task plan.TaskInfo) {
 	t.Helper()
-	names := namesOf(left)
-	for _, p := range promised(&h.Catalog) {
+	names := namesOf(remaining)
+	for _, p := range listedPoints(&h.Catalog) {
 		log := h.Log(p.Timeline)
 		if log != nil && slices.ContainsFunc(log.Files, func(f archive.LogFile) bool {
 			return f.First <= p.Tx && p.Tx <= f.Last && h.now.Sub(f.Time) < rule.PointInTimeFor && rule.PointInTimeFor > 0
 		}) {
-			h.mustFind(t, left, names, p)
+			h.mustFind(t, remaining, names, p)
 		}
 	}
 	chains, chainsLeft := 0, 0
 	for _, b := range plan.Points(&h.Catalog).Backups {
 		kept := slices.Contains(names, b.Name())
 		young := rule.MinAge > 0 && h.now.Sub(b.Time) < rule.MinAge
-		if !kept && (young || slices.Contains(own.Keep, b.ID) || rule.MinAge == 0 && rule.MinimumChains == 0) {
+		if !kept && (young || slices.Contains(task.Keep, b.ID) || rule.MinAge == 0 && rule.MinimumChains == 0) {
 			t.Fatalf("%s is deleted", b.Name())
 		}
 		if b.Problem == nil && b.Full() {
@@ -245,8 +245,8 @@ func (h *history) mustKeep(t *testing.T, left *archive.Catalog, rule plan.Rule, 
 	if chainsLeft < min(chains, max(rule.MinimumChains, 1)) {
 		t.Fatalf("%d of %d chains are left", chainsLeft, chains)
 	}
-	if newest, err := plan.Find(&h.Catalog, plan.Want{OrEarlier: true}); err == nil {
-		h.mustFind(t, left, names, newest.Point)
+	if newest, err := plan.Find(&h.Catalog, plan.Request{OrEarlier: true}); err == nil {
+		h.mustFind(t, remaining, names, newest.Point)
 	}
 	for _, u := range h.Unreadable {
 		for _, name := range namesOf(&h.Catalog) {

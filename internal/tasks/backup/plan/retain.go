@@ -14,7 +14,7 @@ import (
 
 // UnfinishedAgeMax is how long retention keeps files without a manifest, and a log without a
 // snapshot.
-const UnfinishedFor = 7 * 24 * time.Hour
+const UnfinishedAgeMax = 7 * 24 * time.Hour
 
 // Rule is a retention policy. If neither MinAge nor MinimumChains is set, every chain is kept.
 type Rule struct {
@@ -29,7 +29,7 @@ type Rule struct {
 
 // TaskInfo identifies the task that applies retention, and has the facts that the catalog does not
 // show.
-type Own struct {
+type TaskInfo struct {
 	archive.Owner
 	// the current timeline; its newest point is kept, and so is its log, even without a snapshot
 	Timeline string
@@ -38,7 +38,7 @@ type Own struct {
 	Keep []archive.ID
 	// backups that restores are reading; they are kept with their chains and the log that follows
 	// them
-	Read []archive.ID
+	Pinned []archive.ID
 }
 
 // Removal is a group of files that are deleted together: a chain, an unfinished backup, or the
@@ -70,7 +70,7 @@ type retainer struct {
 	Retention
 	catalog *archive.Catalog
 	rule    Rule
-	own     Own
+	task    TaskInfo
 	now     time.Time
 	chains  map[string]*chain
 }
@@ -78,15 +78,15 @@ type retainer struct {
 // Retain returns the files of one task that the rule allows to be deleted. A chain is deleted as a
 // whole. A chain with an unreadable manifest is never touched, and a damaged chain does not count
 // toward MinimumChains.
-func Retain(c *archive.Catalog, rule Rule, own Own, now time.Time) Retention {
-	c = ownPart(c, own.Owner)
-	r := retainer{view: newView(c), catalog: c, rule: rule, own: own, now: now, chains: map[string]*chain{}}
+func Retain(c *archive.Catalog, rule Rule, task TaskInfo, now time.Time) Retention {
+	c = filterByOwner(c, task.Owner)
+	r := retainer{view: newView(c), catalog: c, rule: rule, task: task, now: now, chains: map[string]*chain{}}
 	chains := r.collectChains()
 	r.keepByRule(chains)
 	newest := r.newestPoint()
 	needed := map[string]*link{}
 	for _, t := range r.timelines {
-		needed[t.name] = r.keepForLog(t, t.name == own.Timeline || newest != nil && newest.Timeline == t.name)
+		needed[t.name] = r.keepForLog(t, t.name == task.Timeline || newest != nil && newest.Timeline == t.name)
 	}
 	for _, l := range r.links {
 		if newest != nil && l.FileName() == newest.FileName {
@@ -105,7 +105,7 @@ func Retain(c *archive.Catalog, rule Rule, own Own, now time.Time) Retention {
 	return r.Retention
 }
 
-func ownPart(c *archive.Catalog, o archive.Owner) *archive.Catalog {
+func filterByOwner(c *archive.Catalog, o archive.Owner) *archive.Catalog {
 	return &archive.Catalog{
 		Backups: slices.DeleteFunc(slices.Clone(c.Backups), func(b *archive.Backup) bool { return b.Owner != o }),
 		Logs: slices.DeleteFunc(slices.Clone(c.Logs), func(l *archive.LogFolder) bool {
@@ -144,14 +144,14 @@ func (r *retainer) keepByRule(chains []*chain) {
 	for _, ch := range slices.Backward(chains) {
 		// Until enough undamaged chains are found, keep damaged ones too: they may be all there is.
 		ch.kept = ch.kept || all || wanted > 0 || slices.ContainsFunc(ch.links, func(l *link) bool {
-			return r.rule.MinAge > 0 && r.now.Sub(l.Time) < r.rule.MinAge || l.KeepUntil.After(r.now) || slices.Contains(r.own.Keep, l.ID) || r.isRead(l)
+			return r.rule.MinAge > 0 && r.now.Sub(l.Time) < r.rule.MinAge || l.KeepUntil.After(r.now) || slices.Contains(r.task.Keep, l.ID) || r.isPinned(l)
 		})
 		if !ch.unreadable && !slices.ContainsFunc(ch.links, func(l *link) bool { return l.broken != nil }) {
 			wanted--
 		}
 	}
 	for _, loose := range r.catalog.Loose {
-		if ch := r.chains[loose.Folder]; ch != nil && slices.Contains(r.own.Keep, loose.ID) {
+		if ch := r.chains[loose.Folder]; ch != nil && slices.Contains(r.task.Keep, loose.ID) {
 			ch.kept = true
 		}
 	}
@@ -165,10 +165,10 @@ func (r *retainer) keepForLog(t *timeline, withNewest bool) *link {
 	if withNewest {
 		from = max(from-1, 0)
 	}
-	if i := slices.IndexFunc(t.log.Files, r.isPromised); i >= 0 {
-		from = min(from, max(t.base(t.log.Files[i].First-1), 0))
+	if i := slices.IndexFunc(t.log.Files, r.inRecoveryWindow); i >= 0 {
+		from = min(from, max(t.baseIndex(t.log.Files[i].First-1), 0))
 	}
-	if i := slices.IndexFunc(t.usable, r.isRead); i >= 0 {
+	if i := slices.IndexFunc(t.usable, r.isPinned); i >= 0 {
 		from = min(from, i)
 	}
 	for _, l := range t.usable[from:] {
@@ -185,9 +185,9 @@ func (r *retainer) keepForLog(t *timeline, withNewest bool) *link {
 	return t.usable[from]
 }
 
-func (r *retainer) isRead(l *link) bool { return slices.Contains(r.own.Read, l.ID) }
+func (r *retainer) isPinned(l *link) bool { return slices.Contains(r.task.Pinned, l.ID) }
 
-func (r *retainer) isPromised(f archive.LogFile) bool {
+func (r *retainer) inRecoveryWindow(f archive.LogFile) bool {
 	return r.rule.PointInTimeFor > 0 && r.now.Sub(f.Time) < r.rule.PointInTimeFor
 }
 
@@ -209,14 +209,14 @@ func (r *retainer) removeChain(ch *chain) {
 // removeUnfinished plans the removal of files left by interrupted backups and interrupted
 // deletions.
 func (r *retainer) removeUnfinished() {
-	staying := map[string]bool{}
+	keptFolders := map[string]bool{}
 	for _, loose := range r.catalog.Loose {
 		ch := r.chains[loose.Folder]
 		// Keep the files of a backup that has lost its manifest if a later backup builds on it: an
 		// operator may put the manifest back.
 		orphaned := ch != nil && ch.kept && (ch.unreadable || slices.ContainsFunc(ch.links, func(l *link) bool { return l.Parent == loose.ID && l.parent == nil }))
-		if orphaned || slices.Contains(r.own.Keep, loose.ID) || (ch == nil || ch.kept) && r.now.Sub(loose.ID.Time()) < UnfinishedFor {
-			staying[loose.Folder] = true
+		if orphaned || slices.Contains(r.task.Keep, loose.ID) || (ch == nil || ch.kept) && r.now.Sub(loose.ID.Time()) < UnfinishedAgeMax {
+			keptFolders[loose.Folder] = true
 			continue
 		}
 		removal := Removal{What: "the unfinished backup " + string(loose.ID)}
@@ -228,7 +228,7 @@ func (r *retainer) removeUnfinished() {
 	for _, o := range r.catalog.Other {
 		folder := path.Dir(o.Name)
 		id := archive.FolderID(folder)
-		if o.Name == archive.ReadmeName(folder) && id.IsOf(r.own.Owner) && r.chains[folder] == nil && !staying[folder] && r.now.Sub(id.Time()) >= UnfinishedFor {
+		if o.Name == archive.ReadmeName(folder) && id.IsOf(r.task.Owner) && r.chains[folder] == nil && !keptFolders[folder] && r.now.Sub(id.Time()) >= UnfinishedAgeMax {
 			r.Remove = append(r.Remove, Removal{What: "the empty chain " + folder, Files: []string{o.Name}})
 		}
 	}
@@ -237,7 +237,7 @@ func (r *retainer) removeUnfinished() {
 // trimLog plans the removal of the start of a log, up to the snapshot from, or of the whole log if
 // from is nil.
 func (r *retainer) trimLog(log *archive.LogFolder, from *link) {
-	if r.mustStayWhole(log, from) {
+	if r.mustKeepWholeLog(log, from) {
 		return
 	}
 	upTo := ^storage.TxID(0)
@@ -246,7 +246,7 @@ func (r *retainer) trimLog(log *archive.LogFolder, from *link) {
 	}
 	removal := Removal{What: "the start of the log " + log.Folder}
 	for _, f := range log.Files {
-		if f.Last > upTo || r.isPromised(f) {
+		if f.Last > upTo || r.inRecoveryWindow(f) {
 			break
 		}
 		removal.Files = append(removal.Files, f.Name)
@@ -260,7 +260,7 @@ func (r *retainer) trimLog(log *archive.LogFolder, from *link) {
 	}
 }
 
-func (r *retainer) mustStayWhole(log *archive.LogFolder, from *link) bool {
+func (r *retainer) mustKeepWholeLog(log *archive.LogFolder, from *link) bool {
 	for _, u := range r.catalog.Unreadable {
 		// An unreadable manifest may be the one that the log builds on. An unreadable timeline file
 		// may have a later format.
@@ -272,13 +272,13 @@ func (r *retainer) mustStayWhole(log *archive.LogFolder, from *link) bool {
 		return false
 	}
 	name := log.ID.Short()
-	if name == r.own.Timeline || slices.ContainsFunc(log.Files, r.isPromised) {
+	if name == r.task.Timeline || slices.ContainsFunc(log.Files, r.inRecoveryWindow) {
 		return true
 	}
 	if slices.ContainsFunc(r.timelines, func(t *timeline) bool { return t.name == name }) {
 		return r.rule.PointInTimeFor <= 0 && r.hasKeptChain(name) // the kept chain is damaged, but may be repaired
 	}
-	return r.now.Sub(log.ID.Time()) < UnfinishedFor
+	return r.now.Sub(log.ID.Time()) < UnfinishedAgeMax
 }
 
 // mayBuildOn reports whether transactions that must stay restorable could need the backup with the
@@ -287,13 +287,13 @@ func (r *retainer) mayBuildOn(log *archive.LogFolder, from *link, u archive.Unre
 	if from != nil && u.ID > from.ID {
 		return false
 	}
-	if _, locked := errors.AsType[*archive.KeyError](u.Err); locked && log.Timeline != nil && u.ID < log.ID {
+	if _, isKeyError := errors.AsType[*archive.KeyError](u.Err); isKeyError && log.Timeline != nil && u.ID < log.ID {
 		return false // the backup uses an earlier key, and a timeline has only one key
 	}
 	if r.rule.PointInTimeFor <= 0 {
 		return true
 	}
-	i := slices.IndexFunc(log.Files, r.isPromised)
+	i := slices.IndexFunc(log.Files, r.inRecoveryWindow)
 	return i >= 0 && (from == nil || from.end() >= log.Files[i].First)
 }
 
@@ -307,7 +307,7 @@ func (r *retainer) trimCluster(log *archive.LogFolder, from *link) {
 	files := log.Cluster
 	if from != nil {
 		n := len(files) - 1
-		for n > 0 && (files[n].Delta || r.fault(files[n].Name) != nil || files[n].Tx > from.end() || files[n].Time.After(r.promisedSince(from))) {
+		for n > 0 && (files[n].Delta || r.fault(files[n].Name) != nil || files[n].Tx > from.end() || files[n].Time.After(r.recoveryWindowStart(from))) {
 			n--
 		}
 		files = files[:max(n, 0)]
@@ -325,8 +325,8 @@ func (r *retainer) trimCluster(log *archive.LogFolder, from *link) {
 	}
 }
 
-func (r *retainer) promisedSince(from *link) time.Time {
-	if r.rule.PointInTimeFor <= 0 || r.isRead(from) {
+func (r *retainer) recoveryWindowStart(from *link) time.Time {
+	if r.rule.PointInTimeFor <= 0 || r.isPinned(from) {
 		return from.Time
 	}
 	return r.now.Add(-r.rule.PointInTimeFor)

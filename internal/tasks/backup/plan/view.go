@@ -20,24 +20,24 @@ type view struct {
 // link is a backup within its chain.
 type link struct {
 	*archive.Backup
-	parent *link
-	broken error // why the backup cannot be restored; nil if it can
-	heirs  error // why no incremental backup that builds on this one can be restored
+	parent   *link
+	broken   error // why the backup cannot be restored; nil if it can
+	chainErr error // why no incremental backup that builds on this one can be restored
 }
 
 // timeline holds the snapshots and the log of one timeline.
 type timeline struct {
-	name   string
-	links  []*link // sorted by their last transaction
-	usable []*link // the links that can be restored
-	log    *archive.LogFolder
-	whole  []archive.LogFile // the log files that have the right size
-	runs   []run
-	quiet  map[storage.TxID]time.Time // for a transaction, the time until which it is known to have been the latest
+	name      string
+	links     []*link // sorted by their last transaction
+	usable    []*link // the links that can be restored
+	log       *archive.LogFolder
+	intact    []archive.LogFile // the log files that have the right size
+	runs      []logRun
+	idleUntil map[storage.TxID]time.Time // for a transaction, the time until which it is known to have been the latest
 }
 
 // logRun is a sequence of log files without a hole.
-type run struct {
+type logRun struct {
 	first storage.TxID
 	last  archive.LogFile
 }
@@ -45,22 +45,22 @@ type run struct {
 func newView(c *archive.Catalog) *view {
 	v := &view{faults: map[string]*archive.DamagedError{}}
 	for _, log := range c.Logs {
-		v.note(log.Faults)
+		v.addFaults(log.Faults)
 	}
-	type place struct {
+	type key struct {
 		folder string
 		id     archive.ID
 	}
-	links, unreadable := map[place]*link{}, map[archive.ID]error{}
+	links, unreadable := map[key]*link{}, map[archive.ID]error{}
 	for _, u := range c.Unreadable {
 		unreadable[u.ID] = u.Err
 	}
 	timelines := map[string]*timeline{}
 	for _, b := range c.Backups { // a parent's ID sorts before its child's
-		v.note(b.Faults)
-		l := &link{Backup: b, parent: links[place{b.Folder, b.Parent}]}
-		v.judge(l, unreadable[b.Parent])
-		links[place{b.Folder, b.ID}], v.links = l, append(v.links, l)
+		v.addFaults(b.Faults)
+		l := &link{Backup: b, parent: links[key{b.Folder, b.Parent}]}
+		v.checkLink(l, unreadable[b.Parent])
+		links[key{b.Folder, b.ID}], v.links = l, append(v.links, l)
 		if b.Kind != archive.Snapshot {
 			continue
 		}
@@ -71,12 +71,12 @@ func newView(c *archive.Catalog) *view {
 		timelines[b.Timeline].links = append(timelines[b.Timeline].links, l)
 	}
 	for _, t := range v.timelines {
-		t.order(v.faults)
+		t.buildIndex(v.faults)
 	}
 	return v
 }
 
-func (v *view) note(faults []*archive.DamagedError) {
+func (v *view) addFaults(faults []*archive.DamagedError) {
 	for _, f := range faults {
 		v.faults[f.Name] = f
 	}
@@ -84,25 +84,25 @@ func (v *view) note(faults []*archive.DamagedError) {
 
 // checkLink sets the errors that prevent a backup from being restored. An incremental backup needs
 // only the pages or the export of its parent. Indexes are ignored, because they can be rebuilt.
-func (v *view) judge(l *link, parentUnreadable error) {
+func (v *view) checkLink(l *link, parentUnreadable error) {
 	switch {
 	case l.Full():
 	case l.parent == nil || l.parent.Kind != l.Kind:
-		l.heirs = cmp.Or(parentUnreadable, error(archive.MissingManifest(l.Folder, l.Parent)))
+		l.chainErr = cmp.Or(parentUnreadable, error(archive.MissingManifest(l.Folder, l.Parent)))
 	default:
-		l.heirs = l.parent.heirs
+		l.chainErr = l.parent.chainErr
 	}
 	if l.Export != nil {
-		l.heirs = cmp.Or(l.heirs, v.fault(l.Export.Name))
+		l.chainErr = cmp.Or(l.chainErr, v.fault(l.Export.Name))
 	}
 	if l.Documents != nil && len(l.Faults) > 0 {
-		l.heirs = cmp.Or(l.heirs, v.partsFault(l.Documents))
+		l.chainErr = cmp.Or(l.chainErr, v.partsFault(l.Documents))
 		l.broken = v.tailFault(l.Documents)
 	}
 	if l.Cluster != nil {
 		l.broken = cmp.Or(l.broken, v.fault(l.Cluster.Name))
 	}
-	l.broken = cmp.Or(l.heirs, l.broken)
+	l.broken = cmp.Or(l.chainErr, l.broken)
 }
 
 func (v *view) fault(name string) error {
@@ -130,25 +130,25 @@ func (v *view) tailFault(e *archive.Environment) error {
 	return nil
 }
 
-func (t *timeline) order(faults map[string]*archive.DamagedError) {
+func (t *timeline) buildIndex(faults map[string]*archive.DamagedError) {
 	slices.SortStableFunc(t.links, func(a, b *link) int { return cmp.Compare(a.end(), b.end()) })
-	t.quiet = map[storage.TxID]time.Time{}
+	t.idleUntil = map[storage.TxID]time.Time{}
 	for _, l := range t.links {
-		t.quiet[l.end()] = later(t.quiet[l.end()], l.Time)
+		t.idleUntil[l.end()] = later(t.idleUntil[l.end()], l.Time)
 		if l.broken == nil {
 			t.usable = append(t.usable, l)
 		}
 	}
 	for _, f := range t.log.Cluster {
-		t.quiet[f.Tx] = later(t.quiet[f.Tx], f.Time)
+		t.idleUntil[f.Tx] = later(t.idleUntil[f.Tx], f.Time)
 	}
-	t.whole = t.log.Files
+	t.intact = t.log.Files
 	if len(t.log.Faults) > 0 {
-		t.whole = slices.DeleteFunc(slices.Clone(t.whole), func(f archive.LogFile) bool { return faults[f.Name] != nil })
+		t.intact = slices.DeleteFunc(slices.Clone(t.intact), func(f archive.LogFile) bool { return faults[f.Name] != nil })
 	}
-	for _, f := range t.whole {
+	for _, f := range t.intact {
 		if n := len(t.runs); n == 0 || f.First > t.runs[n-1].last.Last+1 {
-			t.runs = append(t.runs, run{f.First, f})
+			t.runs = append(t.runs, logRun{f.First, f})
 		} else if f.Last > t.runs[n-1].last.Last {
 			t.runs[n-1].last = f
 		}
@@ -166,7 +166,7 @@ func later(a, b time.Time) time.Time {
 func (l *link) end() storage.TxID { return l.Documents.End.Tx }
 
 // stateTime returns when the database reached the state of the backup, as far as that is known.
-func (l *link) since() time.Time {
+func (l *link) stateTime() time.Time {
 	if l.Documents == nil || l.Documents.End.Time.IsZero() {
 		return l.Time
 	}
@@ -176,7 +176,7 @@ func (l *link) since() time.Time {
 func (l *link) point() Point {
 	p := Point{Time: l.Time, FileName: l.FileName()}
 	if l.Documents != nil {
-		p.Timeline, p.Tx, p.Time = l.Timeline, l.end(), later(l.Time, l.since())
+		p.Timeline, p.Tx, p.Time = l.Timeline, l.end(), later(l.Time, l.stateTime())
 	}
 	return p
 }
@@ -193,18 +193,18 @@ func (l *link) chain() []*archive.Backup {
 
 // baseIndex returns the index in usable of the best snapshot from which to restore tx, or -1 if all
 // are later. If the log leads to tx from any snapshot, it does from this one.
-func (t *timeline) base(tx storage.TxID) int {
+func (t *timeline) baseIndex(tx storage.TxID) int {
 	return sort.Search(len(t.usable), func(i int) bool { return t.usable[i].end() > tx }) - 1
 }
 
 // furthestPoint returns the last point to which the log leads from a snapshot.
-func (t *timeline) reach(l *link) Point {
+func (t *timeline) furthestPoint(l *link) Point {
 	p := l.point()
 	i := sort.Search(len(t.runs), func(i int) bool { return t.runs[i].last.Last > p.Tx })
 	if i < len(t.runs) && t.runs[i].first <= p.Tx+1 {
 		p = Point{Timeline: t.name, Tx: t.runs[i].last.Last, Time: t.runs[i].last.Time}
 	}
-	p.Time = later(p.Time, t.quiet[p.Tx])
+	p.Time = later(p.Time, t.idleUntil[p.Tx])
 	return p
 }
 
@@ -213,9 +213,9 @@ func (t *timeline) reach(l *link) Point {
 func (t *timeline) files(after, upTo storage.TxID) (files []archive.LogFile, ok bool) {
 	for i := 0; after < upTo; {
 		best := archive.LogFile{Last: after}
-		for ; i < len(t.whole) && t.whole[i].First <= after+1; i++ {
-			if t.whole[i].Last > best.Last {
-				best = t.whole[i]
+		for ; i < len(t.intact) && t.intact[i].First <= after+1; i++ {
+			if t.intact[i].Last > best.Last {
+				best = t.intact[i]
 			}
 		}
 		if best.Last == after {

@@ -89,7 +89,7 @@ func (b *Backup) Find() (plan.Path, error) {
 	if err != nil {
 		return plan.Path{}, err
 	}
-	p, err := plan.Find(b.Catalog, plan.Want{
+	p, err := plan.Find(b.Catalog, plan.Request{
 		Database: b.source.SourceDatabase, Timeline: b.source.Timeline, Time: at, Tx: storage.TxID(b.source.Transaction), LastFileName: b.lastFile(),
 		OrEarlier: b.source.OrEarlier,
 	})
@@ -124,11 +124,11 @@ func (b *Backup) DatabaseKey(p plan.Path, key *[archive.KeyBytes]byte) error {
 }
 
 // ParseKey parses the key in the named property of a request. Its error never quotes the text.
-func ParseKey(key *[archive.KeyBytes]byte, text, member string) error {
+func ParseKey(key *[archive.KeyBytes]byte, text, property string) error {
 	raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
 	defer clear(raw)
 	if err != nil || len(raw) != len(key) {
-		return Invalidf("%s must be 32 bytes in base64 (44 characters)", member)
+		return Invalidf("%s must be 32 bytes in base64 (44 characters)", property)
 	}
 	copy(key[:], raw)
 	return nil
@@ -152,7 +152,7 @@ func (b *Backup) ClusterData(ctx context.Context, p plan.Path, add func(io.Reade
 		if err != nil {
 			return err
 		}
-		return errors.Join(Explain(r, add(r)), r.Close())
+		return errors.Join(DrainAndCheck(r, add(r)), r.Close())
 	}
 	return nil
 }
@@ -176,22 +176,22 @@ func (b *Backup) LaterClusterData(ctx context.Context, p plan.Path, add func(io.
 // operation that read from r and returned err. A file's hash is verified only at its end, and an
 // error that names the damaged file is more useful than the error that the damage caused in the
 // reader.
-func Explain(r io.Reader, err error) error {
-	_, rest := io.Copy(io.Discard, r)
-	if _, damaged := errors.AsType[*archive.DamagedError](rest); damaged || err == nil {
-		return rest
+func DrainAndCheck(r io.Reader, err error) error {
+	_, drainErr := io.Copy(io.Discard, r)
+	if _, damaged := errors.AsType[*archive.DamagedError](drainErr); damaged || err == nil {
+		return drainErr
 	}
 	return err
 }
 
 // OpenExport opens the export of one of a path's logical backups. The reader ends with an
 // *archive.DamagedError if the file differs from what was written.
-func (b *Backup) OpenExport(ctx context.Context, of *archive.Backup) (io.ReadCloser, error) {
-	return archive.OpenStream(ctx, b.Target, b.keyOf(of), *of.Export)
+func (b *Backup) OpenExport(ctx context.Context, backup *archive.Backup) (io.ReadCloser, error) {
+	return archive.OpenStream(ctx, b.Target, b.keyOf(backup), *backup.Export)
 }
 
-func (b *Backup) keyOf(of *archive.Backup) *archive.Key {
-	if !of.Encrypted {
+func (b *Backup) keyOf(backup *archive.Backup) *archive.Key {
+	if !backup.Encrypted {
 		return nil
 	}
 	return b.Key

@@ -13,7 +13,7 @@ func Invalidf(format string, args ...any) error {
 }
 
 // joinNames joins up to namedMax names for an error message.
-func listed(names []string) string {
+func joinNames(names []string) string {
 	text := strings.Join(names[:min(len(names), namedMax)], ", ")
 	if more := len(names) - namedMax; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)

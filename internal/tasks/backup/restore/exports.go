@@ -17,7 +17,7 @@ type Export struct {
 	Database, Node string    // from the name of its folder; may be empty
 	Time           time.Time // from its name, interpreted as UTC; may be zero
 	Full           bool
-	ending         string
+	suffix         string
 }
 
 // Folder returns the file's folder within the location, which is empty at the root.
@@ -28,7 +28,7 @@ func (e *Export) Folder() string {
 
 // Problem returns the reason why the file cannot be restored, or nil if none is known.
 func (e *Export) Problem() error {
-	if e.ending == fullExport || e.ending == incrementalExport {
+	if e.suffix == fullExport || e.suffix == incrementalExport {
 		return nil
 	}
 	return Invalidf("%q cannot be restored: without a manifest of Rookery, only logical backups that are not encrypted can be read", e.Name)
@@ -46,14 +46,14 @@ func (b *Backup) Exports() []Export {
 		}
 	}
 	for _, o := range files {
-		ending := backupEnding(o.Name)
-		if ending == "" {
+		suffix := backupSuffix(o.Name)
+		if suffix == "" {
 			continue
 		}
 		const stamp = "2006-01-02-15-04-05"
-		e, base := Export{Object: o, Full: !strings.Contains(ending, "incremental"), ending: ending}, path.Base(o.Name)
+		e, base := Export{Object: o, Full: !strings.Contains(suffix, "incremental"), suffix: suffix}, path.Base(o.Name)
 		e.Time, _ = time.Parse(stamp, base[:min(len(base), len(stamp))]) // zero if the name has no timestamp
-		e.Database, e.Node = namesOf(path.Base(cmp.Or(e.Folder(), b.Target.Location())))
+		e.Database, e.Node = parseFolderName(path.Base(cmp.Or(e.Folder(), b.Target.Location())))
 		all = append(all, e)
 	}
 	slices.SortFunc(all, func(x, y Export) int { return cmp.Or(cmp.Compare(x.stem(), y.stem()), cmp.Compare(x.Name, y.Name)) })
@@ -65,7 +65,7 @@ func (b *Backup) Exports() []Export {
 func (e *Export) stem() string { return strings.TrimSuffix(path.Base(e.Name), path.Ext(e.Name)) }
 
 // parseFolderName parses the name of a chain's folder: "2024-05-01-10-00-00.ravendb-Shop-A-backup".
-func namesOf(folder string) (database, node string) {
+func parseFolderName(folder string) (database, node string) {
 	_, rest, _ := strings.Cut(folder, ".ravendb-")
 	words := strings.Split(rest, "-")
 	if len(words) < 3 {
@@ -103,7 +103,7 @@ func (b *Backup) FindExports() ([]Export, error) {
 		}
 	}
 	if len(databases) > 1 {
-		return nil, Invalidf("this location has backups of several databases: %s. Choose one with SourceDatabase, or give the folder of one backup", listed(databases))
+		return nil, Invalidf("this location has backups of several databases: %s. Choose one with SourceDatabase, or give the folder of one backup", joinNames(databases))
 	}
 	return chainOf(all[:last+1])
 }

@@ -61,16 +61,16 @@ func (c Copy) Run(ctx context.Context, p plan.Path) (Result, error) {
 	if !p.Last().Encrypted {
 		c.Key = nil
 	}
-	run := &copying{Copy: c}
-	run.expect(p.Documents.Parts, p.Log.Files)
+	run := &copier{Copy: c}
+	run.addToTotal(p.Documents.Parts, p.Log.Files)
 	for _, e := range p.Indexes {
-		run.expect(e.Parts, e.Tail)
+		run.addToTotal(e.Parts, e.Tail)
 	}
 	var notes []string
 	// indexes first, so that the documents' data file is the last file to get its final name
 	for _, e := range p.Indexes {
 		dir := database.IndexDir(c.Dir, e.Name)
-		_, err := run.environment(ctx, dir, e, e.TailLog(p.Last().Encrypted))
+		_, err := run.writeEnvironment(ctx, dir, e, e.TailLog(p.Last().Encrypted))
 		if _, damaged := errors.AsType[*archive.DamagedError](err); damaged && c.DropDamagedIndexes {
 			notes, err = append(notes, fmt.Sprintf("An index will be rebuilt, because %v.", err)), c.FS.RemoveAll(dir)
 		}
@@ -78,7 +78,7 @@ func (c Copy) Run(ctx context.Context, p plan.Path) (Result, error) {
 			return Result{}, err
 		}
 	}
-	point, err := run.environment(ctx, c.Dir, p.Documents, p.Log)
+	point, err := run.writeEnvironment(ctx, c.Dir, p.Documents, p.Log)
 	if err != nil {
 		return Result{}, err
 	}
@@ -97,7 +97,7 @@ func CheckFormat(p plan.Path) error {
 
 // RequiredBytes returns the minimum disk space that a restore of p needs. For a logical backup,
 // only the compressed size is known.
-func Room(p plan.Path) (bytes int64) {
+func RequiredBytes(p plan.Path) (bytes int64) {
 	for _, b := range p.Backups {
 		if b.Export != nil && b.Full() {
 			bytes += b.Export.Size
@@ -113,7 +113,7 @@ func Room(p plan.Path) (bytes int64) {
 }
 
 // copier holds the state of one call to Copy.Run.
-type copying struct {
+type copier struct {
 	Copy
 	readers [fetchers]archive.PartReader
 
@@ -121,7 +121,7 @@ type copying struct {
 	done Progress
 }
 
-func (c *copying) expect(parts []archive.Part, log []archive.LogFile) {
+func (c *copier) addToTotal(parts []archive.Part, log []archive.LogFile) {
 	c.done.TotalFiles += len(parts) + len(log)
 	for _, p := range parts {
 		c.done.TotalBytes += p.Size
@@ -131,7 +131,7 @@ func (c *copying) expect(parts []archive.Part, log []archive.LogFile) {
 	}
 }
 
-func (c *copying) count(o archive.Object) {
+func (c *copier) addDone(o archive.Object) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.done.Files++
@@ -142,23 +142,23 @@ func (c *copying) count(o archive.Object) {
 }
 
 // writeEnvironment assembles one environment, and returns its last transaction.
-func (c *copying) environment(ctx context.Context, dir string, e archive.Environment, log archive.Log) (last storage.LogPoint, err error) {
+func (c *copier) writeEnvironment(ctx context.Context, dir string, e archive.Environment, log archive.Log) (last storage.LogPoint, err error) {
 	a, err := storage.NewAssembly(c.FS, dir)
 	if err != nil {
 		return last, err
 	}
-	defer a.Abandon()
+	defer a.Abort()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var records sync.WaitGroup
 	records.Go(func() {
 		var err error
-		if last, err = c.records(ctx, a, log); err != nil {
+		if last, err = c.writeRecords(ctx, a, log); err != nil {
 			fail(err)
 		}
 	})
 	for _, parts := range archive.Stages(e.Parts) {
-		c.pages(ctx, fail, a, parts)
+		c.writePages(ctx, fail, a, parts)
 	}
 	records.Wait()
 	if err := context.Cause(ctx); err != nil { // the first error; later ones only report the cancellation
@@ -168,16 +168,16 @@ func (c *copying) environment(ctx context.Context, dir string, e archive.Environ
 }
 
 // writePages concurrently writes parts that have no page in common.
-func (c *copying) pages(ctx context.Context, fail func(error), a *storage.Assembly, parts []archive.Part) {
-	waiting := make(chan archive.Part, len(parts)) // filled before the workers start
+func (c *copier) writePages(ctx context.Context, fail func(error), a *storage.Assembly, parts []archive.Part) {
+	queue := make(chan archive.Part, len(parts)) // filled before the workers start
 	for _, p := range parts {
-		waiting <- p
+		queue <- p
 	}
-	close(waiting)
+	close(queue)
 	var workers sync.WaitGroup
 	for i := range min(fetchers, len(parts)) {
 		workers.Go(func() {
-			for p := range waiting {
+			for p := range queue {
 				err := ctx.Err()
 				if err == nil {
 					err = c.readers[i].Read(ctx, c.Target, c.Key, p, a.WritePages)
@@ -186,14 +186,14 @@ func (c *copying) pages(ctx context.Context, fail func(error), a *storage.Assemb
 					fail(err)
 					return
 				}
-				c.count(p.Object)
+				c.addDone(p.Object)
 			}
 		})
 	}
 	workers.Wait()
 }
 
-func (c *copying) records(ctx context.Context, a *storage.Assembly, log archive.Log) (storage.LogPoint, error) {
+func (c *copier) writeRecords(ctx context.Context, a *storage.Assembly, log archive.Log) (storage.LogPoint, error) {
 	last, left := log.After, log.Files
 	for r, err := range log.Records(ctx, c.Target, c.Key) {
 		if err == nil {
@@ -203,11 +203,11 @@ func (c *copying) records(ctx context.Context, a *storage.Assembly, log archive.
 			return last, err
 		}
 		for last = r.LogPoint; len(left) > 0 && left[0].Last <= last.Tx; left = left[1:] {
-			c.count(left[0].Object)
+			c.addDone(left[0].Object)
 		}
 	}
 	for _, f := range left { // the point is inside this file
-		c.count(f.Object)
+		c.addDone(f.Object)
 	}
 	return last, nil
 }

@@ -76,7 +76,7 @@ func newest(t testing.TB, from target.Target) plan.Path {
 	t.Helper()
 	c, err := archive.List(t.Context(), from, nil)
 	must(t, err)
-	p, err := plan.Find(c, plan.Want{})
+	p, err := plan.Find(c, plan.Request{})
 	must(t, err)
 	return p
 }
@@ -100,7 +100,7 @@ func wantNoDatabase(t *testing.T, disk vfs.FS) {
 	}
 }
 
-func TestFiles_GiveTheDatabase(t *testing.T) {
+func TestFiles_RestoresTheDatabase(t *testing.T) {
 	db, from, p := chain(t)
 	disk := memfs.New()
 	var last restore.Progress
@@ -113,10 +113,10 @@ func TestFiles_GiveTheDatabase(t *testing.T) {
 	backuptest.Equal(t, backuptest.ExactDigest(t, restored), backuptest.ExactDigest(t, db))
 }
 
-func TestFiles_NameWhatIsDamaged(t *testing.T) {
-	_, whole, p := chain(t)
+func TestFiles_NamesTheDamagedFile(t *testing.T) {
+	_, intact, p := chain(t)
 	for i, o := range p.Objects() {
-		from, disk := whole.Clone(), memfs.New(memfs.WithoutCrashes())
+		from, disk := intact.Clone(), memfs.New(memfs.WithoutCrashes())
 		switch b := append([]byte(nil), from.File(o.Name)...); i % 3 {
 		case 0:
 			b[len(b)/2] ^= 1
@@ -134,7 +134,7 @@ func TestFiles_NameWhatIsDamaged(t *testing.T) {
 	}
 }
 
-func TestFiles_StopWhenCanceled(t *testing.T) {
+func TestFiles_StopsWhenCanceled(t *testing.T) {
 	_, from, p := chain(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	ctx, cancel := context.WithCancel(t.Context())
@@ -145,7 +145,7 @@ func TestFiles_StopWhenCanceled(t *testing.T) {
 	wantNoDatabase(t, disk)
 }
 
-func TestFiles_RefuseANewerFormatBeforeTheFirstByte(t *testing.T) {
+func TestFiles_RejectsNewerFormatBeforeWriting(t *testing.T) {
 	_, _, p := chain(t)
 	p.Documents.Identity.Format = storage.FormatVersion + 1
 	disk := memfs.New()

@@ -48,12 +48,12 @@ type BackupPoint struct {
 // Span is the range of transactions of a timeline between two points.
 type Span struct {
 	Timeline string
-	From, To Moment
+	From, To SpanBound
 	Open     bool `json:",omitempty"` // for a gap: no backup has closed it, so To cannot be restored
 }
 
 // SpanBound is one end of a Span: a transaction, and a time at which it was the latest.
-type Moment struct {
+type SpanBound struct {
 	Transaction uint64
 	Time        time.Time
 }
@@ -85,21 +85,21 @@ func (b *Backup) Points() *Points {
 	p := &Points{Location: b.Target.Location(), Databases: []*DatabasePoints{}, Problems: []string{}, List: []OfficialPoint{}}
 	all := plan.Points(b.Catalog)
 	for _, err := range all.Problems {
-		_, locked := errors.AsType[*archive.KeyError](err)
-		p.Problems, p.NeedsKey = append(p.Problems, err.Error()), p.NeedsKey || locked
+		_, isKeyError := errors.AsType[*archive.KeyError](err)
+		p.Problems, p.NeedsKey = append(p.Problems, err.Error()), p.NeedsKey || isKeyError
 	}
 	for _, one := range all.Backups {
 		d := p.database(one.DatabaseID, one.Database)
 		d.Encrypted, d.Backups = one.DatabaseEncrypted, append(d.Backups, BackupPoint{
 			Chain: one.Folder, FileName: one.FileName(), Kind: one.Kind, Full: one.Full(), Encrypted: one.Encrypted, Time: one.Point.Time, Timeline: one.Timeline,
-			Transaction: uint64(one.Point.Tx), NodeTag: one.Node, TaskID: one.Task, Bytes: one.Bytes(), Problem: textOf(one.Problem),
+			Transaction: uint64(one.Point.Tx), NodeTag: one.Node, TaskID: one.Task, Bytes: one.Bytes(), Problem: errorText(one.Problem),
 		})
 	}
 	p.addTimelines(all)
 	for _, e := range b.Exports() {
 		d := p.database("", e.Database)
 		d.Backups = append(d.Backups, BackupPoint{
-			Chain: e.Folder(), FileName: path.Base(e.Name), Kind: archive.Logical, Full: e.Full, Time: e.Time, NodeTag: e.Node, Bytes: e.Size, Problem: textOf(e.Problem()),
+			Chain: e.Folder(), FileName: path.Base(e.Name), Kind: archive.Logical, Full: e.Full, Time: e.Time, NodeTag: e.Node, Bytes: e.Size, Problem: errorText(e.Problem()),
 		})
 	}
 	if wanted := b.source.SourceDatabase; wanted != "" {
@@ -132,12 +132,12 @@ func (p *Points) addTimelines(all plan.Overview) {
 		d.Gaps = append(d.Gaps, spanOf(g.From, g.To, g.Open))
 	}
 	for _, t := range all.Timelines {
-		line := Timeline{ID: t.Name, NodeTag: t.Node}
+		timeline := Timeline{ID: t.Name, NodeTag: t.Node}
 		if from := t.Parent; from != nil {
-			line.Parent = &Branch{DatabaseID: from.DatabaseID, Timeline: from.Timeline, Transaction: uint64(from.Point.Tx)}
+			timeline.Parent = &Branch{DatabaseID: from.DatabaseID, Timeline: from.Timeline, Transaction: uint64(from.Point.Tx)}
 		}
 		d := p.database(t.DatabaseID, "")
-		d.Timelines = append(d.Timelines, line)
+		d.Timelines = append(d.Timelines, timeline)
 	}
 }
 
@@ -160,10 +160,10 @@ func (p *Points) addOfficial() {
 }
 
 func spanOf(from, to plan.Point, open bool) Span {
-	return Span{Timeline: from.Timeline, From: Moment{uint64(from.Tx), from.Time}, To: Moment{uint64(to.Tx), to.Time}, Open: open}
+	return Span{Timeline: from.Timeline, From: SpanBound{uint64(from.Tx), from.Time}, To: SpanBound{uint64(to.Tx), to.Time}, Open: open}
 }
 
-func textOf(err error) string {
+func errorText(err error) string {
 	if err == nil {
 		return ""
 	}

@@ -76,7 +76,7 @@ func (s *Source) Destination() (d target.Destination, file string, err error) {
 		return d, "", Invalidf("Type %s needs Settings, which name the folder, and no BackupLocation", s.Type)
 	}
 	if err := json.Unmarshal(s.Settings, settings); err != nil {
-		return d, "", Invalidf("Settings: %s", docstore.Misfit(err))
+		return d, "", Invalidf("Settings: %s", docstore.DescribeJSONError(err))
 	}
 	file = cutFile(folder, "")
 	return d, file, nil
@@ -86,13 +86,13 @@ func (s *Source) hasSettings() bool { return len(s.Settings) > 0 && string(s.Set
 
 // cutFile removes the name of a backup file from the end of a location, and returns it. If the
 // location has no folder part, it becomes defaultFolder.
-func cutFile(location *string, here string) (file string) {
+func cutFile(location *string, defaultFolder string) (file string) {
 	i := strings.LastIndexByte(*location, '/')
-	if file = (*location)[i+1:]; backupEnding(file) == "" {
+	if file = (*location)[i+1:]; backupSuffix(file) == "" {
 		return ""
 	}
 	if i < 0 {
-		*location = here
+		*location = defaultFolder
 	} else {
 		*location = (*location)[:max(i, 1)]
 	}
@@ -108,12 +108,12 @@ const (
 
 // backupSuffix returns the part after ".ravendb-" in the name of a backup file. It returns "" for
 // any other name, including the name of a chain's folder.
-func backupEnding(name string) string {
-	ending, ok := strings.CutPrefix(filepath.Ext(name), ".ravendb-")
-	switch strings.TrimPrefix(ending, "encrypted-") {
+func backupSuffix(name string) string {
+	suffix, ok := strings.CutPrefix(filepath.Ext(name), ".ravendb-")
+	switch strings.TrimPrefix(suffix, "encrypted-") {
 	case fullExport, incrementalExport, fullSnapshot, "incremental-snapshot":
 		if ok {
-			return ending
+			return suffix
 		}
 	}
 	return ""

@@ -57,10 +57,10 @@ func TestFindExports(t *testing.T) {
 	} {
 		folder.SetFile(name, []byte("x"))
 	}
-	f := func(members, want string) {
+	f := func(properties, want string) {
 		t.Helper()
 		open := func(context.Context, target.Destination) (target.Target, error) { return folder, nil }
-		b, err := restore.Open(t.Context(), restore.Options{Open: open}, sourceOf(t, `{"BackupLocation":"/b"`+members+`}`))
+		b, err := restore.Open(t.Context(), restore.Options{Open: open}, sourceOf(t, `{"BackupLocation":"/b"`+properties+`}`))
 		var chain []restore.Export
 		if err == nil {
 			chain, err = b.FindExports()
@@ -73,7 +73,7 @@ func TestFindExports(t *testing.T) {
 			got = err.Error()
 		}
 		if !strings.Contains(got, want) {
-			t.Errorf("%s: got %q, want %q", members, got, want)
+			t.Errorf("%s: got %q, want %q", properties, got, want)
 		}
 	}
 	f(``, "several databases: My-Shop, Lost, Other")

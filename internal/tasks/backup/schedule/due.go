@@ -10,7 +10,7 @@ import (
 
 // Resume returns the status with which schedule b continues at now. If the definition has changed,
 // a failed backup is retried immediately.
-func (s Status) Follow(b state.Backup, now time.Time) Status {
+func (s Status) Resume(b state.Backup, now time.Time) Status {
 	if s.Etag != b.Etag {
 		s.Etag, s.Failures = b.Etag, 0
 		if s.Owed != "" {
@@ -22,13 +22,13 @@ func (s Status) Follow(b state.Backup, now time.Time) Status {
 			*t = b.CreatedAt
 		}
 	}
-	s.mindClock(now)
+	s.resetFutureTimes(now)
 	return s
 }
 
 // resetFutureTimes resets times that are more than futureMax ahead to now. Otherwise a clock that
 // was once years ahead would stop all backups until then.
-func (s *Status) mindClock(now time.Time) {
+func (s *Status) resetFutureTimes(now time.Time) {
 	for _, t := range []*time.Time{&s.FullUntil, &s.IncrementalUntil, &s.RetryAt} {
 		if t.Sub(now) > futureMax {
 			*t = now
@@ -64,7 +64,7 @@ func (s *Status) Next(times definition.Timetable, now time.Time) (kind Kind, at 
 
 // markDone records that a backup started at began, which covers all backups of its kind that were
 // due until then. A full backup also covers the incremental ones.
-func (s *Status) serve(kind Kind, began time.Time) {
+func (s *Status) markDone(kind Kind, began time.Time) {
 	s.IncrementalUntil = later(s.IncrementalUntil, began)
 	if kind == Full {
 		s.FullUntil = later(s.FullUntil, began)
@@ -79,7 +79,7 @@ func (s *Status) serve(kind Kind, began time.Time) {
 
 // scheduleRetry records that a backup must be retried at the given time. A pending full backup is
 // not downgraded.
-func (s *Status) owe(kind Kind, at time.Time) {
+func (s *Status) scheduleRetry(kind Kind, at time.Time) {
 	if s.Owed != Full {
 		s.Owed = kind
 	}
@@ -87,7 +87,7 @@ func (s *Status) owe(kind Kind, at time.Time) {
 }
 
 // retryDelay returns the exponential backoff for the consecutive failures so far.
-func (s *Status) pause() time.Duration {
+func (s *Status) retryDelay() time.Duration {
 	return retry.Backoff{Min: retryMin, Max: retryMax}.Delay(s.Failures)
 }
 
@@ -95,7 +95,7 @@ func (s *Status) pause() time.Duration {
 // compute the backup that follows.
 func (s Status) AfterRunning() *Status {
 	if s.Running != nil && s.Running.Kind.isBackup() {
-		s.serve(s.Running.Kind, s.Running.Started)
+		s.markDone(s.Running.Kind, s.Running.Started)
 	}
 	return &s
 }

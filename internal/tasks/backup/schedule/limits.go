@@ -21,7 +21,7 @@ const (
 	// unprotectedMax is how far the continuous log may lag without a warning.
 	unprotectedMax = 10 * time.Second
 	// gapWarningPeriod is how long a gap is still reported as a warning after it was closed.
-	gapShownFor = 24 * time.Hour
+	gapWarningPeriod = 24 * time.Hour
 
 	// These limits keep a status with four targets well below state.TaskProgressBytesMax.
 	drillsMax    = 5

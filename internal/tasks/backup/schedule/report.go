@@ -73,9 +73,9 @@ func (t *Target) LocalFile() *LocalFile {
 	return &LocalFile{BackupDirectory: path.Join(t.Location, last.Folder), FileName: last.File}
 }
 
-func resultOf(made backup.Result, s Status) Result {
-	r := Result{Kind: Incremental, DurationInMs: made.Duration.Milliseconds(), Targets: s.Report(), Drill: newestDrill(s, made.Started)}
-	if made.Full {
+func resultOf(result backup.Result, s Status) Result {
+	r := Result{Kind: Incremental, DurationInMs: result.Duration.Milliseconds(), Targets: s.Report(), Drill: newestDrill(s, result.Started)}
+	if result.Full {
 		r.Kind = Full
 	}
 	if len(s.Targets) > 0 { // a local folder is always the first target

@@ -18,7 +18,7 @@ type Runner interface {
 	Verify(ctx context.Context, budgetBytes int64) (backup.Verification, error)
 	// RunBackground does the work that needs no schedule, log shipping and periodic checks, until
 	// ctx is done.
-	Beside(ctx context.Context)
+	RunBackground(ctx context.Context)
 	Status() backup.Status
 	Close()
 }
@@ -35,7 +35,7 @@ func ConfigOf(d definition.Definition, now time.Time) backup.Config {
 		c.Kind = archive.Snapshot
 	}
 	if c.LockFor > 0 {
-		c.FullEvery = times.Full.LongestPause(now)
+		c.FullEvery = times.Full.LongestInterval(now)
 	}
 	if r := d.RetentionPolicy; r != nil && !r.Disabled {
 		c.Retention = plan.Rule{MinAge: r.MinimumBackupAgeToKeep.Duration(), MinimumChains: r.MinimumChains, PointInTimeFor: r.PointInTimeFor.Duration()}
@@ -64,7 +64,7 @@ type runner struct {
 }
 
 func (r *runner) Backup(ctx context.Context, full bool, progress func(backup.Progress)) (backup.Result, error) {
-	done, err := r.o.Turn(ctx)
+	done, err := r.o.AcquireSlot(ctx)
 	if err != nil {
 		return backup.Result{}, err
 	}
@@ -73,7 +73,7 @@ func (r *runner) Backup(ctx context.Context, full bool, progress func(backup.Pro
 }
 
 func (r *runner) Drill(ctx context.Context) error {
-	done, err := r.o.Turn(ctx)
+	done, err := r.o.AcquireSlot(ctx)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (r *runner) Drill(ctx context.Context) error {
 	return r.Runner.Drill(ctx)
 }
 
-func (r *runner) Beside(ctx context.Context) {
+func (r *runner) RunBackground(ctx context.Context) {
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	watching.Go(func() { r.Watch(ctx) })

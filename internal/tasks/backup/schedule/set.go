@@ -43,7 +43,7 @@ type Operations interface {
 }
 
 // Ownership is this node's ownership of a task. *job.Task implements it.
-type Hold interface {
+type Ownership interface {
 	Position() string
 	Advance(position string)
 	Count(n int64)
@@ -59,16 +59,16 @@ type Set struct {
 	close   context.CancelFunc
 	running sync.WaitGroup // one-time backups and sweeps
 
-	mu      sync.Mutex // guards the fields below
-	held    map[uint64]*task
-	changed chan struct{} // closed and replaced when owned or sweeping changes
-	busy    bool          // a sweep is running, and no task may start
-	swept   []uint64      // the IDs that the last sweep kept; nil if a task has started since
+	mu       sync.Mutex // guards the fields below
+	owned    map[uint64]*task
+	changed  chan struct{} // closed and replaced when owned or sweeping changes
+	sweeping bool          // a sweep is running, and no task may start
+	lastKept []uint64      // the IDs that the last sweep kept; nil if a task has started since
 }
 
 // New returns a Set with no running tasks.
 func New(o Options) *Set {
-	s := &Set{o: o, held: map[uint64]*task{}, changed: make(chan struct{})}
+	s := &Set{o: o, owned: map[uint64]*task{}, changed: make(chan struct{})}
 	s.closing, s.close = context.WithCancel(context.Background())
 	return s
 }
@@ -83,14 +83,14 @@ func (s *Set) Close() {
 
 // Run runs a schedule until ctx is done. It first waits for any earlier Run with the same ID to
 // return, which can still be running after a task was renamed.
-func (s *Set) Run(ctx context.Context, b state.Backup, hold Hold) error {
-	t := newTask(&s.o, b, hold)
+func (s *Set) Run(ctx context.Context, b state.Backup, ownership Ownership) error {
+	t := newTask(&s.o, b, ownership)
 	err := s.await(ctx, func() bool {
-		if s.busy || s.held[b.ID] != nil {
+		if s.sweeping || s.owned[b.ID] != nil {
 			return false
 		}
-		s.held[b.ID], s.swept = t, nil
-		s.ring()
+		s.owned[b.ID], s.lastKept = t, nil
+		s.notifyLocked()
 		return true
 	})
 	if err != nil {
@@ -99,12 +99,12 @@ func (s *Set) Run(ctx context.Context, b state.Backup, hold Hold) error {
 	t.run(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.held, b.ID)
-	s.ring()
+	delete(s.owned, b.ID)
+	s.notifyLocked()
 	return nil
 }
 
-func (s *Set) ring() {
+func (s *Set) notifyLocked() {
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
@@ -133,10 +133,10 @@ func (s *Set) await(ctx context.Context, isDone func() bool) error {
 // opened.
 func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, error) {
 	var t *task
-	for ended := t; ; ended = t {
+	for previous := t; ; previous = t {
 		err := s.await(ctx, func() bool {
-			t = s.held[id]
-			return t != nil && t != ended && t.def.Etag >= etag
+			t = s.owned[id]
+			return t != nil && t != previous && t.def.Etag >= etag
 		})
 		if err == nil {
 			select {
@@ -148,7 +148,7 @@ func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, err
 		if err != nil {
 			return 0, &NotHeldError{Node: s.o.NodeTag}
 		}
-		if operation, err := t.request(kind); operation != 0 || err != nil {
+		if operation, err := t.enqueue(kind); operation != 0 || err != nil {
 			return operation, err
 		}
 	}
@@ -156,14 +156,14 @@ func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, err
 
 // IsPending reports whether an operation that Start returned is still queued, or is the last one
 // that a task took from its queue.
-func (s *Set) IsInLine(operation int64) bool {
+func (s *Set) IsPending(operation int64) bool {
 	s.mu.Lock()
-	held := slices.Collect(maps.Values(s.held))
+	owned := slices.Collect(maps.Values(s.owned))
 	s.mu.Unlock()
-	return slices.ContainsFunc(held, func(t *task) bool {
+	return slices.ContainsFunc(owned, func(t *task) bool {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		return t.taken == operation || slices.ContainsFunc(t.requests, func(r request) bool { return r.operation == operation })
+		return t.lastDequeued == operation || slices.ContainsFunc(t.requests, func(r request) bool { return r.operation == operation })
 	})
 }
 
@@ -178,7 +178,7 @@ func (s *Set) Delay(id uint64, by time.Duration) bool {
 // has changed significantly.
 func (s *Set) Status(id uint64) (Status, bool) {
 	if t := s.find(id); t != nil {
-		return t.change(func(*Status) {}), true
+		return t.updateStatus(func(*Status) {}), true
 	}
 	return Status{}, false
 }
@@ -186,21 +186,21 @@ func (s *Set) Status(id uint64) (Status, bool) {
 func (s *Set) find(id uint64) *task {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.held[id]
+	return s.owned[id]
 }
 
 // ReleaseExcept releases the journals and tombstones held for all tasks except the running ones and
 // those in ids. It works in the background, and does nothing while the set of kept tasks is
 // unchanged.
-func (s *Set) Keep(ids []uint64) {
+func (s *Set) ReleaseExcept(ids []uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	keep := slices.AppendSeq(append([]uint64{0}, ids...), maps.Keys(s.held)) // one-time backups have the ID 0
+	keep := slices.AppendSeq(append([]uint64{0}, ids...), maps.Keys(s.owned)) // one-time backups have the ID 0
 	slices.Sort(keep)
-	if keep = slices.Compact(keep); s.busy || slices.Equal(keep, s.swept) || s.closing.Err() != nil {
+	if keep = slices.Compact(keep); s.sweeping || slices.Equal(keep, s.lastKept) || s.closing.Err() != nil {
 		return
 	}
-	s.busy = true
+	s.sweeping = true
 	s.running.Go(func() {
 		err := s.o.Sweep(s.closing, func(id uint64) bool { return slices.Contains(keep, id) })
 		if err != nil {
@@ -208,16 +208,16 @@ func (s *Set) Keep(ids []uint64) {
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.busy = false; err == nil {
-			s.swept = keep
+		if s.sweeping = false; err == nil {
+			s.lastKept = keep
 		}
-		s.ring()
+		s.notifyLocked()
 	})
 }
 
 // RunOnce starts a one-time full backup in the background, as the operation with a reserved ID. It
 // closes the Runner.
-func (s *Set) Once(operation int64, r Runner) {
+func (s *Set) RunOnce(operation int64, r Runner) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closing.Err() != nil {
@@ -228,7 +228,7 @@ func (s *Set) Once(operation int64, r Runner) {
 	s.running.Go(func() {
 		defer r.Close()
 		err := s.o.Operations.Run(s.closing, operation, Full, "one-time backup", func(ctx context.Context, report func(any)) (any, error) {
-			report(Progress{Phase: waiting})
+			report(Progress{Phase: phaseWaiting})
 			result, err := r.Backup(ctx, true, func(p backup.Progress) { report(progressOf(p)) })
 			var status Status
 			status.observe(r.Status(), s.o.Now())

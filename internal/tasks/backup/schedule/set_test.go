@@ -18,39 +18,39 @@ import (
 
 // fixture fakes a task's dependencies in virtual time, which starts at midnight: its ownership, the
 // node's operations, and a Runner whose backups take a minute.
-type world struct {
+type fixture struct {
 	t   *testing.T
 	def state.Backup
 	set *Set
 
-	mu              sync.Mutex
-	position        string
-	advances        int
-	runs            []string // the backups that have started
-	failures        int      // number of upcoming backups that fail
-	partly, closing bool
-	fenced          bool
-	unopened        error
-	log             backup.LogStatus
-	last            int64
-	reserved        map[int64]bool
-	cancels         map[int64]context.CancelFunc
-	kept            []string
+	mu                      sync.Mutex
+	position                string
+	advances                int
+	runs                    []string // the backups that have started
+	failures                int      // number of upcoming backups that fail
+	partialFailure, closing bool
+	fenced                  bool
+	openErr                 error
+	log                     backup.LogStatus
+	last                    int64
+	reserved                map[int64]bool
+	cancels                 map[int64]context.CancelFunc
+	kept                    []string
 }
 
-func inWorld(t *testing.T, frequencies string, story func(w *world)) {
+func withFixture(t *testing.T, frequencies string, test func(w *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, reserved: map[int64]bool{}, cancels: map[int64]context.CancelFunc{}}
+		w := &fixture{t: t, reserved: map[int64]bool{}, cancels: map[int64]context.CancelFunc{}}
 		w.def = state.Backup{ID: 7, Etag: 7, Name: "b", CreatedAt: time.Now(), Definition: []byte("{" + frequencies + "}")}
 		w.set = New(Options{Database: "db", NodeTag: "A", Now: time.Now, Logger: slog.New(slog.DiscardHandler), Operations: w, Open: w.open, Sweep: w.sweep})
 		defer w.set.Close()
-		story(w)
+		test(w)
 	})
 }
 
 // own runs the task until the returned function is called.
-func (w *world) own() (stop func()) {
+func (w *fixture) own() (stop func()) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { _ = w.set.Run(ctx, w.def, w) })
@@ -59,15 +59,15 @@ func (w *world) own() (stop func()) {
 }
 
 // sleepUntil waits until the given time on the first day.
-func (w *world) until(clock string) {
+func (w *fixture) sleepUntil(clock string) {
 	at, _ := time.Parse(time.DateTime, "2000-01-01 "+clock)
 	<-time.After(time.Until(at))
 	synctest.Wait()
 }
 
-func (w *world) want(runs string) {
+func (w *fixture) wantRuns(runs string) {
 	w.t.Helper()
-	w.with(func() {
+	w.withLock(func() {
 		w.t.Helper()
 		if got := strings.Join(w.runs, ", "); got != runs {
 			w.t.Errorf("at %s the runs were:\n got %s\nwant %s", time.Now().UTC().Format(time.TimeOnly), got, runs)
@@ -76,19 +76,19 @@ func (w *world) want(runs string) {
 	})
 }
 
-func (w *world) with(do func()) {
+func (w *fixture) withLock(do func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	do()
 }
 
-func (w *world) status() Status {
+func (w *fixture) status() Status {
 	s, _ := w.set.Status(w.def.ID)
 	return s
 }
 
-func (w *world) open(b state.Backup, _ func(context.Context) error, _ func(backup.Result, error)) (r Runner, times definition.Timetable, err error) {
-	if w.with(func() { err = w.unopened }); err != nil {
+func (w *fixture) open(b state.Backup, _ func(context.Context) error, _ func(backup.Result, error)) (r Runner, times definition.Timetable, err error) {
+	if w.withLock(func() { err = w.openErr }); err != nil {
 		return nil, times, err
 	}
 	task, _ := definition.Parse(b.Definition)
@@ -96,19 +96,19 @@ func (w *world) open(b state.Backup, _ func(context.Context) error, _ func(backu
 	return fakeRunner{w: w}, times, err
 }
 
-func (w *world) sweep(_ context.Context, keep func(uint64) bool) error {
-	w.with(func() { w.kept = append(w.kept, fmt.Sprint(keep(w.def.ID))) })
+func (w *fixture) sweep(_ context.Context, keep func(uint64) bool) error {
+	w.withLock(func() { w.kept = append(w.kept, fmt.Sprint(keep(w.def.ID))) })
 	return nil
 }
 
-func (w *world) Position() (p string)     { w.with(func() { p = w.position }); return p }
-func (w *world) Advance(p string)         { w.with(func() { w.position, w.advances = p, w.advances+1 }) }
-func (*world) Count(int64)                {}
-func (*world) Report(error)               {}
-func (*world) Save(context.Context) error { return nil }
+func (w *fixture) Position() (p string)     { w.withLock(func() { p = w.position }); return p }
+func (w *fixture) Advance(p string)         { w.withLock(func() { w.position, w.advances = p, w.advances+1 }) }
+func (*fixture) Count(int64)                {}
+func (*fixture) Report(error)               {}
+func (*fixture) Save(context.Context) error { return nil }
 
-func (w *world) Confirm(context.Context) (err error) {
-	w.with(func() {
+func (w *fixture) Confirm(context.Context) (err error) {
+	w.withLock(func() {
 		if w.fenced {
 			err = errors.New("fenced")
 		}
@@ -116,69 +116,72 @@ func (w *world) Confirm(context.Context) (err error) {
 	return err
 }
 
-func (w *world) Reserve() (id int64) {
-	w.with(func() { w.last++; id, w.reserved[w.last] = w.last, true })
+func (w *fixture) Reserve() (id int64) {
+	w.withLock(func() { w.last++; id, w.reserved[w.last] = w.last, true })
 	return id
 }
 
-func (w *world) Run(ctx context.Context, id int64, _ Kind, _ string, work func(context.Context, func(any)) (any, error)) error {
+func (w *fixture) Run(ctx context.Context, id int64, _ Kind, _ string, work func(context.Context, func(any)) (any, error)) error {
 	if !w.IsWaiting(id) {
 		return errors.New("canceled")
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	w.with(func() { w.reserved[id], w.cancels[id] = false, cancel })
+	w.withLock(func() { w.reserved[id], w.cancels[id] = false, cancel })
 	_, err := work(ctx, func(any) {})
 	return err
 }
 
-func (w *world) Cancel(id int64) {
-	w.with(func() {
+func (w *fixture) Cancel(id int64) {
+	w.withLock(func() {
 		if w.reserved[id] = false; w.cancels[id] != nil {
 			w.cancels[id]()
 		}
 	})
 }
 
-func (w *world) IsWaiting(id int64) (is bool) { w.with(func() { is = w.reserved[id] }); return is }
-func (w *world) IsClosing() (is bool)         { w.with(func() { is = w.closing }); return is }
+func (w *fixture) IsWaiting(id int64) (is bool) {
+	w.withLock(func() { is = w.reserved[id] })
+	return is
+}
+func (w *fixture) IsClosing() (is bool) { w.withLock(func() { is = w.closing }); return is }
 
 type fakeRunner struct {
 	Runner
-	w *world
+	w *fixture
 }
 
-func (r fakeRunner) Backup(ctx context.Context, full bool, _ func(backup.Progress)) (made backup.Result, err error) {
-	made = backup.Result{Full: full, Started: time.Now()}
-	r.w.with(func() {
+func (r fakeRunner) Backup(ctx context.Context, full bool, _ func(backup.Progress)) (result backup.Result, err error) {
+	result = backup.Result{Full: full, Started: time.Now()}
+	r.w.withLock(func() {
 		r.w.runs = append(r.w.runs, map[bool]string{true: "full ", false: "incremental "}[full]+time.Now().UTC().Format(time.TimeOnly))
 		if r.w.failures > 0 {
 			r.w.failures, err = r.w.failures-1, errors.New("no room")
 		}
-		if r.w.partly {
-			made.Targets = []backup.TargetResult{{Summary: backup.Summary{Method: backup.MethodFull}}, {Error: "no room"}}
+		if r.w.partialFailure {
+			result.Targets = []backup.TargetResult{{Summary: backup.Summary{Method: backup.MethodFull}}, {Error: "no room"}}
 		}
 	})
 	if err != nil {
-		return made, err
+		return result, err
 	}
 	select {
 	case <-time.After(time.Minute):
 	case <-ctx.Done():
 	}
-	return made, ctx.Err()
+	return result, ctx.Err()
 }
 
 func (r fakeRunner) Status() (s backup.Status) {
-	r.w.with(func() { s.Targets = []backup.TargetStatus{{Target: "Local", Location: "/b", Log: new(r.w.log)}} })
+	r.w.withLock(func() { s.Targets = []backup.TargetStatus{{Target: "Local", Location: "/b", Log: new(r.w.log)}} })
 	if log := s.Targets[0].Log; log.Time.IsZero() { // Unless a test says otherwise, all commits are shipped.
 		log.Time = time.Now()
 	}
 	return s
 }
 
-func (fakeRunner) Beside(context.Context) {}
-func (fakeRunner) Close()                 {}
+func (fakeRunner) RunBackground(context.Context) {}
+func (fakeRunner) Close()                        {}
 
 const (
 	twoHourly = `"FullBackupFrequency":"0 */2 * * *"`
@@ -186,111 +189,111 @@ const (
 )
 
 func TestTask_RunsOnceForEachDueTime(t *testing.T) {
-	inWorld(t, both, func(w *world) {
+	withFixture(t, both, func(w *fixture) {
 		stop := w.own()
-		w.until("02:01:00")
+		w.sleepUntil("02:01:00")
 		stop()
 		stop = w.own() // the next owner
-		w.until("04:00:30")
-		w.want("incremental 01:00:00, full 02:00:00, incremental 03:00:00, full 04:00:00")
+		w.sleepUntil("04:00:30")
+		w.wantRuns("incremental 01:00:00, full 02:00:00, incremental 03:00:00, full 04:00:00")
 		stop() // in the middle of the backup
 		stop = w.own()
-		w.until("04:30:00")
-		w.want("full 04:00:30")
+		w.sleepUntil("04:30:00")
+		w.wantRuns("full 04:00:30")
 		stop()
-		w.until("11:30:00")
+		w.sleepUntil("11:30:00")
 		defer w.own()()
-		w.until("12:30:00")
-		w.want("full 11:30:00, full 12:00:00")
-		w.with(func() { w.fenced = true })
-		w.until("13:01:00")
-		w.want("")
+		w.sleepUntil("12:30:00")
+		w.wantRuns("full 11:30:00, full 12:00:00")
+		w.withLock(func() { w.fenced = true })
+		w.sleepUntil("13:01:00")
+		w.wantRuns("")
 	})
 }
 
 func TestTask_RetriesWithBackoff(t *testing.T) {
-	inWorld(t, twoHourly, func(w *world) {
+	withFixture(t, twoHourly, func(w *fixture) {
 		w.failures = 10
 		stop := w.own()
-		w.until("02:03:00")
-		w.want("full 02:00:00, full 02:00:10, full 02:00:30, full 02:01:10, full 02:02:30")
+		w.sleepUntil("02:03:00")
+		w.wantRuns("full 02:00:00, full 02:00:10, full 02:00:30, full 02:01:10, full 02:02:30")
 		s := w.status()
 		if got := s.Warnings("b", time.Now()); len(got) != 1 || got[0].Text != `Backup task "b": the last backup failed: no room.` {
 			t.Errorf("warnings are %v", got)
 		}
 		stop()
 		stop = w.own()
-		w.until("03:30:00")
-		w.want("full 02:05:10, full 02:10:30, full 02:21:10, full 02:42:30, full 03:12:30")
+		w.sleepUntil("03:30:00")
+		w.wantRuns("full 02:05:10, full 02:10:30, full 02:21:10, full 02:42:30, full 03:12:30")
 		stop()
 		w.def.Etag++ // a user has fixed the definition
 		defer w.own()()
-		w.until("03:59:00")
-		if w.want("full 03:30:00"); w.status().Error != nil {
+		w.sleepUntil("03:59:00")
+		if w.wantRuns("full 03:30:00"); w.status().Error != nil {
 			t.Errorf("the error stays: %v", w.status().Error)
 		}
-		w.with(func() { w.failures, w.partly = 1, true })
-		w.until("05:00:00")
-		w.want("full 04:00:00, incremental 04:00:10")
+		w.withLock(func() { w.failures, w.partialFailure = 1, true })
+		w.sleepUntil("05:00:00")
+		w.wantRuns("full 04:00:00, incremental 04:00:10")
 	})
 }
 
 func TestTask_IsCanceledDelayedAndRunNow(t *testing.T) {
-	inWorld(t, both, func(w *world) {
+	withFixture(t, both, func(w *fixture) {
 		stop := w.own()
-		w.until("01:00:30")
+		w.sleepUntil("01:00:30")
 		w.Cancel(w.status().Running.OperationID)
-		w.until("02:00:30")
+		w.sleepUntil("02:00:30")
 		if !w.set.Delay(w.def.ID, 90*time.Minute) {
 			t.Error("nothing was delayed")
 		}
-		w.until("03:40:00")
-		w.want("incremental 01:00:00, full 02:00:00, full 03:30:30")
+		w.sleepUntil("03:40:00")
+		w.wantRuns("incremental 01:00:00, full 02:00:00, full 03:30:30")
 		var ids [3]int64
 		for i := range ids {
 			ids[i], _ = w.set.Start(w.t.Context(), w.def.ID, w.def.Etag, Full)
 			synctest.Wait()
 		}
-		if ids[0] == ids[1] || ids[1] != ids[2] || !w.set.IsInLine(ids[1]) {
+		if ids[0] == ids[1] || ids[1] != ids[2] || !w.set.IsPending(ids[1]) {
 			t.Errorf("the operations are %v, want one that runs and one that waits", ids)
 		}
-		w.until("04:00:30")
-		w.want("full 03:40:00, full 03:41:00, full 04:00:00")
-		w.with(func() { w.closing = true })
-		w.with(func() { w.fenced = true })
+		w.sleepUntil("04:00:30")
+		w.wantRuns("full 03:40:00, full 03:41:00, full 04:00:00")
+		w.withLock(func() { w.closing = true })
+		w.withLock(func() { w.fenced = true })
 		w.Cancel(w.status().Running.OperationID)
 		synctest.Wait()
 		stop()
-		w.with(func() { w.closing, w.fenced = false, false })
+		w.withLock(func() { w.closing, w.fenced = false, false })
 		defer w.own()()
-		w.want("full 04:00:30") // a shutdown does not skip the backup
+		w.wantRuns("full 04:00:30") // a shutdown does not skip the backup
 	})
 }
 
-func TestTask_OutlastsWhatKeepsItFromOpening(t *testing.T) {
-	inWorld(t, twoHourly, func(w *world) {
-		w.unopened = errors.New("no key")
+func TestTask_RetriesOpenUntilItSucceeds(t *testing.T) {
+	withFixture(t, twoHourly, func(w *fixture) {
+		w.openErr = errors.New("no key")
 		defer w.own()()
-		w.until("02:10:30")
+		w.sleepUntil("02:10:30")
 		if _, err := w.set.Start(w.t.Context(), w.def.ID, w.def.Etag, Full); err == nil || w.status().Error.Message != "no key" {
 			t.Errorf("got %v and %+v", err, w.status())
 		}
-		w.with(func() { w.unopened = nil })
-		w.until("02:30:00")
-		w.want("full 02:11:00")
+		w.withLock(func() { w.openErr = nil })
+		w.sleepUntil("02:30:00")
+		w.wantRuns("full 02:11:00")
 	})
 }
 
-func TestTask_SavesOnlyNews(t *testing.T) {
-	inWorld(t, `"Continuous":true`, func(w *world) {
+func TestTask_SavesOnlySignificantChanges(t *testing.T) {
+	withFixture(t, `"Continuous":true`, func(w *fixture) {
 		defer w.own()()
-		for behind := range 30 {
-			w.with(func() {
-				w.log = backup.LogStatus{Time: time.Now(), UnprotectedFor: time.Duration(behind) * time.Second}
+		for lag := range 30 {
+			w.withLock(func() {
+				w.log = backup.LogStatus{Time: time.Now(), UnprotectedFor: time.Duration(lag) * time.Second}
 			})
 			s := w.status()
-			if warned := len(s.Warnings("b", time.Now())) > 0; warned != (behind >= 10) {
-				t.Errorf("%d s behind, the warnings are %v", behind, s.Warnings("b", time.Now()))
+			if warned := len(s.Warnings("b", time.Now())) > 0; warned != (lag >= 10) {
+				t.Errorf("%d s behind, the warnings are %v", lag, s.Warnings("b", time.Now()))
 			}
 			<-time.After(time.Second)
 		}
@@ -300,10 +303,10 @@ func TestTask_SavesOnlyNews(t *testing.T) {
 	})
 }
 
-func TestSet_ReleasesWhatNoTaskNeeds(t *testing.T) {
-	inWorld(t, twoHourly, func(w *world) {
+func TestSet_ReleasesHoldsOfRemovedTasks(t *testing.T) {
+	withFixture(t, twoHourly, func(w *fixture) {
 		keep := func(ids ...uint64) {
-			w.set.Keep(ids)
+			w.set.ReleaseExcept(ids)
 			synctest.Wait()
 		}
 		stop := w.own()
@@ -318,11 +321,11 @@ func TestSet_ReleasesWhatNoTaskNeeds(t *testing.T) {
 	})
 }
 
-func TestStatus_ForgivesAClockThatWasAhead(t *testing.T) {
+func TestStatus_RecoversFromClockThatWasAhead(t *testing.T) {
 	now := time.Date(2030, 1, 1, 0, 30, 0, 0, time.UTC)
 	task, _ := definition.Parse([]byte("{" + twoHourly + "}"))
 	times, _ := task.Timetable()
-	s := Status{FullUntil: now.AddDate(9, 0, 0)}.Follow(state.Backup{CreatedAt: now}, now)
+	s := Status{FullUntil: now.AddDate(9, 0, 0)}.Resume(state.Backup{CreatedAt: now}, now)
 	if _, at := s.Next(times, now); at.Sub(now) != 90*time.Minute {
 		t.Errorf("the next backup is at %v", at)
 	}

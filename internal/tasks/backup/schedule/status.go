@@ -94,7 +94,7 @@ type Target struct {
 	UnprotectedSince time.Time `json:",omitzero"`
 	// runnerCaughtUp is set once the current Runner's knowledge is at least as recent as
 	// UnprotectedSince.
-	runnerKnows bool
+	runnerCaughtUp bool
 }
 
 // DrillResult is the outcome of a restore drill in one target.
@@ -132,7 +132,7 @@ func (s *Status) position() string {
 
 // fingerprint is like position, but omits the metrics that change constantly. A status is saved
 // immediately when its fingerprint changes.
-func (s Status) news() string {
+func (s Status) fingerprint() string {
 	if s.Running != nil {
 		s.Running = &Run{OperationID: s.Running.OperationID}
 	}
@@ -148,7 +148,7 @@ func (s Status) news() string {
 // Extrapolate returns a saved status as of now, for use where no Runner keeps it current. Unless
 // the owner is still saving the status, the log cannot be assumed to be shipped, even if it was up
 // to date when it was saved. isStopped is set if the task is known not to be running.
-func (s Status) Unattended(now time.Time, isStopped bool) Status {
+func (s Status) Extrapolate(now time.Time, isStopped bool) Status {
 	s.Targets = slices.Clone(s.Targets)
 	for i := range s.Targets {
 		t := &s.Targets[i]
@@ -198,8 +198,8 @@ func (s *Status) unprotectedSinceOfRemoved(current []backup.TargetStatus) (earli
 	return earliest
 }
 
-func (t *Target) matches(is backup.TargetStatus) bool {
-	return t.Target == is.Target && t.Location == clip(is.Location)
+func (t *Target) matches(reported backup.TargetStatus) bool {
+	return t.Target == reported.Target && t.Location == truncate(reported.Location)
 }
 
 // LastProven returns when a drill last passed in one of the task's targets.
@@ -217,9 +217,9 @@ func (s *Status) LastIncremental() time.Time {
 	return s.newest(func(t *Target) time.Time { return TimeOf(t.LastIncremental) })
 }
 
-func (s *Status) newest(of func(*Target) time.Time) (newest time.Time) {
+func (s *Status) newest(timeOf func(*Target) time.Time) (newest time.Time) {
 	for i := range s.Targets {
-		newest = later(newest, of(&s.Targets[i]))
+		newest = later(newest, timeOf(&s.Targets[i]))
 	}
 	return newest
 }
@@ -242,24 +242,24 @@ func (t *Target) Newest() *backup.Summary {
 
 // observe merges a Runner's status into s. A Runner knows only what its own node did, so the
 // results of earlier owners for the same target are kept.
-func (s *Status) observe(now backup.Status, at time.Time) {
-	targets := make([]Target, len(now.Targets))
-	for i, is := range now.Targets {
+func (s *Status) observe(runnerStatus backup.Status, at time.Time) {
+	targets := make([]Target, len(runnerStatus.Targets))
+	for i, reported := range runnerStatus.Targets {
 		t := &targets[i]
-		if j := slices.IndexFunc(s.Targets, func(t Target) bool { return t.matches(is) }); j >= 0 {
+		if j := slices.IndexFunc(s.Targets, func(t Target) bool { return t.matches(reported) }); j >= 0 {
 			*t = s.Targets[j]
 		} else {
-			t.UnprotectedSince = s.unprotectedSinceOfRemoved(now.Targets)
+			t.UnprotectedSince = s.unprotectedSinceOfRemoved(runnerStatus.Targets)
 		}
-		t.observe(is)
-		t.observeProtection(is.Log, at)
-		if v := is.LastVerification; v != nil {
-			if t.VerifyError = clip(v.Error); s.Verification == nil || v.Time.After(s.Verification.At) {
+		t.observe(reported)
+		t.observeProtection(reported.Log, at)
+		if v := reported.LastVerification; v != nil {
+			if t.VerifyError = truncate(v.Error); s.Verification == nil || v.Time.After(s.Verification.At) {
 				s.Verification = new(verificationOf(v))
 			}
 		}
-		if d := is.LastDrill; d != nil && d.Time.After(t.LastDrill.At) {
-			t.LastDrill = drillResultOf(is.Target, d)
+		if d := reported.LastDrill; d != nil && d.Time.After(t.LastDrill.At) {
+			t.LastDrill = drillResultOf(reported.Target, d)
 			s.Drills = append([]DrillResult{t.LastDrill}, s.Drills[:min(len(s.Drills), drillsMax-1)]...)
 		}
 	}
@@ -267,29 +267,29 @@ func (s *Status) observe(now backup.Status, at time.Time) {
 	s.LastBackup = later(s.LastFull(), s.LastIncremental())
 }
 
-func (t *Target) observe(is backup.TargetStatus) {
-	t.Target, t.Location, t.SentBytes, t.LastProven = is.Target, clip(is.Location), is.SentBytes, later(t.LastProven, is.LastProven)
-	if !TimeOf(is.LastFull).Before(TimeOf(t.LastFull)) {
-		t.LastFull = is.LastFull
+func (t *Target) observe(reported backup.TargetStatus) {
+	t.Target, t.Location, t.SentBytes, t.LastProven = reported.Target, truncate(reported.Location), reported.SentBytes, later(t.LastProven, reported.LastProven)
+	if !TimeOf(reported.LastFull).Before(TimeOf(t.LastFull)) {
+		t.LastFull = reported.LastFull
 	}
-	if !TimeOf(is.LastIncremental).Before(TimeOf(t.LastIncremental)) {
-		t.LastIncremental = is.LastIncremental
+	if !TimeOf(reported.LastIncremental).Before(TimeOf(t.LastIncremental)) {
+		t.LastIncremental = reported.LastIncremental
 	}
-	t.RestorableUntil, t.Damaged = later(t.RestorableUntil, TimeOf(t.Newest())), firstNames(is.Damaged)
-	t.Continuous, t.Gaps, t.Error, t.LogFailsSince = is.Log != nil, nil, "", time.Time{}
-	failure := is.Error
-	if log := is.Log; log != nil {
+	t.RestorableUntil, t.Damaged = later(t.RestorableUntil, TimeOf(t.Newest())), firstNames(reported.Damaged)
+	t.Continuous, t.Gaps, t.Error, t.LogFailsSince = reported.Log != nil, nil, "", time.Time{}
+	failure := reported.Error
+	if log := reported.Log; log != nil {
 		t.RestorableUntil, failure = later(t.RestorableUntil, log.Time), cmp.Or(failure, log.Error)
 		if log.Error != nil {
 			t.LogFailsSince = log.Error.Since
 		}
 		t.Gaps = slices.Clone(log.Gaps[max(0, len(log.Gaps)-gapsMax):])
 		for i := range t.Gaps {
-			t.Gaps[i].Reason = clip(t.Gaps[i].Reason)
+			t.Gaps[i].Reason = truncate(t.Gaps[i].Reason)
 		}
 	}
 	if failure != nil {
-		t.Error = clip(failure.Message)
+		t.Error = truncate(failure.Message)
 	}
 }
 
@@ -307,9 +307,9 @@ func (t *Target) observeProtection(log *backup.LogStatus, now time.Time) {
 	}
 	inherited := t.unprotectedSince()
 	if !log.Time.IsZero() && (log.UnprotectedFor == 0 || !log.Time.Before(inherited)) {
-		t.runnerKnows = true
+		t.runnerCaughtUp = true
 	}
-	if t.runnerKnows || inherited.IsZero() {
+	if t.runnerCaughtUp || inherited.IsZero() {
 		t.UnprotectedFor, t.UnprotectedSince = log.UnprotectedFor, now.Add(-log.UnprotectedFor)
 		return
 	}
@@ -320,25 +320,25 @@ func (t *Target) observeProtection(log *backup.LogStatus, now time.Time) {
 }
 
 func drillResultOf(target string, d *backup.Drill) DrillResult {
-	r := DrillResult{At: d.Time, Target: target, Ok: d.Error == "", Summary: clip(d.Summary), DurationInMs: d.Duration.Milliseconds()}
+	r := DrillResult{At: d.Time, Target: target, Ok: d.Error == "", Summary: truncate(d.Summary), DurationInMs: d.Duration.Milliseconds()}
 	if !r.Ok {
-		r.Error = new(clip(d.Error))
+		r.Error = new(truncate(d.Error))
 	}
 	return r
 }
 
 func verificationOf(v *backup.Verification) Verification {
-	return Verification{At: v.Time, Ok: v.Error == "", Files: int64(v.Files), Bytes: v.Bytes, Damaged: append([]string{}, firstNames(v.Damaged)...), Error: orNil(clip(v.Error))}
+	return Verification{At: v.Time, Ok: v.Error == "", Files: int64(v.Files), Bytes: v.Bytes, Damaged: append([]string{}, firstNames(v.Damaged)...), Error: orNil(truncate(v.Error))}
 }
 
 func firstNames(names []string) (first []string) {
 	for _, name := range names[:min(len(names), damagedMax)] {
-		first = append(first, clip(name))
+		first = append(first, truncate(name))
 	}
 	return first
 }
 
-func clip(text string) string {
+func truncate(text string) string {
 	if len(text) <= textBytesMax {
 		return text
 	}

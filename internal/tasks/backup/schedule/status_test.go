@@ -68,11 +68,11 @@ func TestStatus_UnprotectedTimeContinuesFromAnOlderBuild(t *testing.T) {
 func TestStatus_SavedUnprotectedTimeGrows(t *testing.T) {
 	var s Status
 	reportLog(&s, "/a", 10, 0, false)
-	wantUnprotected(t, "between two saves", s.Unattended(minute(11), false), 11)
-	if got := s.Unattended(minute(11), false).Targets[0].Error; got != "" {
+	wantUnprotected(t, "between two saves", s.Extrapolate(minute(11), false), 11)
+	if got := s.Extrapolate(minute(11), false).Targets[0].Error; got != "" {
 		t.Errorf("got the error %q for a status that was just saved", got)
 	}
-	wantUnprotected(t, "after the owner was lost", s.Unattended(minute(30), true), 30)
+	wantUnprotected(t, "after the owner was lost", s.Extrapolate(minute(30), true), 30)
 	reportLog(&s, "/a", 40, 40, true)
-	wantUnprotected(t, "while the log is shipped", s.Unattended(minute(41), false), 0)
+	wantUnprotected(t, "while the log is shipped", s.Extrapolate(minute(41), false), 0)
 }

@@ -13,26 +13,26 @@ import (
 )
 
 // phaseWaiting is the phase of a run that is waiting for a backup slot on the node.
-const waiting = "Waiting"
+const phaseWaiting = "Waiting"
 
 // task is one schedule while this node owns it.
 type task struct {
-	o      *Options
-	def    state.Backup
-	hold   Hold
-	opened chan struct{} // closed after the first attempt to open the task
-	wake   chan struct{} // capacity 1
+	o         *Options
+	def       state.Backup
+	ownership Ownership
+	opened    chan struct{} // closed after the first attempt to open the task
+	wake      chan struct{} // capacity 1
 
-	mu       sync.Mutex // guards the fields below
-	runner   Runner     // nil until the task is open, and after it has ended
-	broken   error      // why the task could not be opened
-	status   Status
-	told     string // fingerprint of the status last passed to ownership.Advance
-	toldAt   time.Time
-	ownSince time.Time // when the Runner was last seen without a running backup
-	requests []request
-	taken    int64         // operation of the last request taken from the queue
-	delayBy  time.Duration // the delay for which the running backup was canceled
+	mu               sync.Mutex // guards the fields below
+	runner           Runner     // nil until the task is open, and after it has ended
+	openErr          error      // why the task could not be opened
+	status           Status
+	savedFingerprint string // fingerprint of the status last passed to ownership.Advance
+	savedAt          time.Time
+	runnerIdleAt     time.Time // when the Runner was last seen without a running backup
+	requests         []request
+	lastDequeued     int64         // operation of the last request taken from the queue
+	delayBy          time.Duration // the delay for which the running backup was canceled
 }
 
 // request is a run that is waiting to start.
@@ -42,9 +42,9 @@ type request struct {
 	scheduled bool
 }
 
-func newTask(o *Options, b state.Backup, hold Hold) *task {
-	t := &task{o: o, def: b, hold: hold, opened: make(chan struct{}), wake: make(chan struct{}, 1)}
-	t.status = ParseStatus(hold.Position(), b.ID).Follow(b, t.now())
+func newTask(o *Options, b state.Backup, ownership Ownership) *task {
+	t := &task{o: o, def: b, ownership: ownership, opened: make(chan struct{}), wake: make(chan struct{}, 1)}
+	t.status = ParseStatus(ownership.Position(), b.ID).Resume(b, t.now())
 	// a run in progress died with the previous owner, and is still due
 	t.status.Node, t.status.Running = o.NodeTag, nil
 	return t
@@ -58,21 +58,21 @@ func (t *task) run(ctx context.Context) {
 	if runner == nil {
 		return
 	}
-	var beside sync.WaitGroup
-	beside.Go(func() { runner.Beside(ctx) })
+	var background sync.WaitGroup
+	background.Go(func() { runner.RunBackground(ctx) })
 	for ctx.Err() == nil {
 		if r, at := t.next(times); r.kind == "" {
 			t.sleep(ctx, at)
-		} else if !t.do(ctx, runner, r) {
+		} else if !t.execute(ctx, runner, r) {
 			t.sleep(ctx, t.now().Add(time.Second))
 		}
 	}
-	beside.Wait()
-	t.change(func(*Status) {
+	background.Wait()
+	t.updateStatus(func(*Status) {
 		for _, r := range t.requests {
 			t.o.Operations.Cancel(r.operation)
 		}
-		t.requests, t.runner, t.toldAt = nil, nil, time.Time{}
+		t.requests, t.runner, t.savedAt = nil, nil, time.Time{}
 	})
 	runner.Close()
 }
@@ -80,19 +80,19 @@ func (t *task) run(ctx context.Context) {
 // open opens the task, and retries until it succeeds, since only a key or a setting may be missing.
 // It returns a nil Runner if ctx is done first.
 func (t *task) open(ctx context.Context) (Runner, definition.Timetable) {
-	tell := sync.OnceFunc(func() { close(t.opened) })
-	defer tell()
+	markOpened := sync.OnceFunc(func() { close(t.opened) })
+	defer markOpened()
 	for ctx.Err() == nil {
-		runner, times, err := t.o.Open(t.def, t.hold.Confirm, t.madeByRunner)
-		t.change(func(s *Status) {
-			if t.runner, t.broken = runner, err; err != nil {
+		runner, times, err := t.o.Open(t.def, t.ownership.Confirm, t.onRunnerBackup)
+		t.updateStatus(func(s *Status) {
+			if t.runner, t.openErr = runner, err; err != nil {
 				t.fail(s, err)
 			} else if s.Unopened {
 				s.Error = nil
 			}
 			s.Unopened = err != nil
 		})
-		if tell(); err == nil {
+		if markOpened(); err == nil {
 			return runner, times
 		}
 		t.sleep(ctx, time.Time{})
@@ -107,11 +107,11 @@ func (t *task) next(times definition.Timetable) (r request, at time.Time) {
 	defer t.mu.Unlock()
 	if len(t.requests) > 0 {
 		r, t.requests = t.requests[0], t.requests[1:]
-		t.taken = r.operation
+		t.lastDequeued = r.operation
 		return r, at
 	}
 	now := t.now()
-	t.status.mindClock(now)
+	t.status.resetFutureTimes(now)
 	kind, at := t.status.Next(times, now)
 	if at.IsZero() || at.After(now) {
 		return r, at
@@ -137,80 +137,80 @@ func (t *task) sleep(ctx context.Context, until time.Time) {
 
 // execute runs one request. It returns false if a scheduled backup could not start, in which case
 // the backup remains due.
-func (t *task) do(held context.Context, runner Runner, r request) (begun bool) {
+func (t *task) execute(ownerCtx context.Context, runner Runner, r request) (started bool) {
 	// Confirm ownership first: a process that was frozen may not know that another node has already
 	// taken this backup.
-	if t.hold.Confirm(held) == nil {
+	if t.ownership.Confirm(ownerCtx) == nil {
 		// the operation records the error
-		_ = t.o.Operations.Run(held, r.operation, r.kind, t.def.Name, func(ctx context.Context, report func(any)) (any, error) {
-			begun = true
-			return t.work(ctx, held, runner, r, report)
+		_ = t.o.Operations.Run(ownerCtx, r.operation, r.kind, t.def.Name, func(ctx context.Context, report func(any)) (any, error) {
+			started = true
+			return t.work(ctx, ownerCtx, runner, r, report)
 		})
 	}
-	if !begun {
+	if !started {
 		t.o.Operations.Cancel(r.operation)
 	}
-	return begun || !r.scheduled
+	return started || !r.scheduled
 }
 
 // work is the body of an operation. It returns after the outcome is saved in the cluster, so that a
 // client that waited for the operation sees the outcome on any node.
-func (t *task) work(ctx, held context.Context, runner Runner, r request, report func(any)) (result any, err error) {
+func (t *task) work(ctx, ownerCtx context.Context, runner Runner, r request, report func(any)) (result any, err error) {
 	run := Run{Kind: r.kind, OperationID: r.operation, Node: t.o.NodeTag, Started: t.now()}
-	tell := func(p Progress) {
+	setProgress := func(p Progress) {
 		report(p)
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		running := run
 		running.Progress, t.status.Running = p, &running
 	}
-	tell(Progress{Phase: waiting})
-	t.change(func(*Status) {})
+	setProgress(Progress{Phase: phaseWaiting})
+	t.updateStatus(func(*Status) {})
 	defer func() {
-		t.change(func(s *Status) { s.Running, t.delayBy = nil, 0 })
-		if err := t.hold.Save(held); err != nil && held.Err() == nil {
+		t.updateStatus(func(s *Status) { s.Running, t.delayBy = nil, 0 })
+		if err := t.ownership.Save(ownerCtx); err != nil && ownerCtx.Err() == nil {
 			t.o.Logger.Debug("failed to save the status of a backup task", "db", t.o.Database, "task", t.def.Name, "err", err)
 		}
 	}()
 	switch r.kind {
 	case Drill:
-		tell(Progress{Phase: string(backup.StageDrill)})
+		setProgress(Progress{Phase: string(backup.StageDrill)})
 		err := runner.Drill(ctx)
-		return newestDrill(t.change(func(*Status) {}), run.Started), err
+		return newestDrill(t.updateStatus(func(*Status) {}), run.Started), err
 	case Verify:
-		tell(Progress{Phase: string(Verify)})
+		setProgress(Progress{Phase: string(Verify)})
 		return t.verify(ctx, runner)
 	default:
 	}
-	made, err := runner.Backup(ctx, r.kind == Full, func(p backup.Progress) { tell(progressOf(p)) })
-	status := t.change(func(s *Status) {
-		switch outcome := outcomeOf(made, err); {
+	backupResult, err := runner.Backup(ctx, r.kind == Full, func(p backup.Progress) { setProgress(progressOf(p)) })
+	status := t.updateStatus(func(s *Status) {
+		switch outcome := outcomeOf(backupResult, err); {
 		case outcome == complete || ctx.Err() == nil:
-			t.settle(s, r, run, made, err)
+			t.recordBackup(s, r, run, backupResult, err)
 		case t.delayBy > 0:
 			s.DelayUntil, s.DelayedFrom = t.now().Add(t.delayBy), run.Started
-			s.owe(r.kind, t.now())
-		case held.Err() == nil && !t.o.Operations.IsClosing() && r.scheduled:
+			s.scheduleRetry(r.kind, t.now())
+		case ownerCtx.Err() == nil && !t.o.Operations.IsClosing() && r.scheduled:
 			// a user canceled the backup, so do not start it again
-			s.serve(r.kind, t.now())
+			s.markDone(r.kind, t.now())
 		}
 	})
 	if err != nil && ctx.Err() != nil {
 		err = ctx.Err()
 	}
-	return resultOf(made, status), err
+	return resultOf(backupResult, status), err
 }
 
 func (t *task) verify(ctx context.Context, runner Runner) (Verification, error) {
-	found, err := runner.Verify(ctx, 0)
+	verification, err := runner.Verify(ctx, 0)
 	if ctx.Err() != nil {
 		return Verification{}, ctx.Err()
 	}
-	if found.Time = t.now(); err != nil {
-		found.Error = err.Error()
+	if verification.Time = t.now(); err != nil {
+		verification.Error = err.Error()
 	}
-	v := verificationOf(&found)
-	t.change(func(s *Status) { s.Verification = &v })
+	v := verificationOf(&verification)
+	t.updateStatus(func(s *Status) { s.Verification = &v })
 	return v, err
 }
 
@@ -218,7 +218,7 @@ func (t *task) verify(ctx context.Context, runner Runner) (Verification, error) 
 type outcome int
 
 const (
-	nowhere outcome = iota
+	failedEverywhere outcome = iota
 	partial
 	complete // even if the drill failed: another backup would not help, and drills have their own warning
 )
@@ -227,59 +227,59 @@ func outcomeOf(r backup.Result, err error) outcome {
 	switch {
 	case err == nil:
 		return complete
-	case !slices.ContainsFunc(r.Targets, isMade):
-		return nowhere
-	case slices.ContainsFunc(r.Targets, func(t backup.TargetResult) bool { return !isMade(t) }):
+	case !slices.ContainsFunc(r.Targets, succeeded):
+		return failedEverywhere
+	case slices.ContainsFunc(r.Targets, func(t backup.TargetResult) bool { return !succeeded(t) }):
 		return partial
 	}
 	return complete
 }
 
-func isMade(t backup.TargetResult) bool { return t.Error == "" && t.Method != "" }
+func succeeded(t backup.TargetResult) bool { return t.Error == "" && t.Method != "" }
 
 // recordBackup updates s for a finished backup, and schedules a retry if a scheduled one failed.
-func (t *task) settle(s *Status, r request, run Run, made backup.Result, err error) {
-	began, outcome := later(run.Started, made.Started), outcomeOf(made, err)
-	if run.Duration = made.Duration; made.Full {
+func (t *task) recordBackup(s *Status, r request, run Run, backupResult backup.Result, err error) {
+	began, outcome := later(run.Started, backupResult.Started), outcomeOf(backupResult, err)
+	if run.Duration = backupResult.Duration; backupResult.Full {
 		run.Kind = Full
 	}
 	s.Last = &run
 	if outcome == complete {
-		s.serve(r.kind, began)
+		s.markDone(r.kind, began)
 		s.Error, s.Failures = nil, 0
-		t.hold.Count(1)
+		t.ownership.Count(1)
 		return
 	}
 	if t.fail(s, err); !r.scheduled { // the requester gets the error, and there is no retry
 		return
 	}
-	s.serve(r.kind, began)
+	s.markDone(r.kind, began)
 	s.Failures++
 	// Retry incrementally, so that the healthy targets do not get a full backup each time. A target
 	// without a chain gets a full one anyway.
 	if outcome == partial {
 		r.kind = Incremental
 	}
-	s.owe(r.kind, t.now().Add(s.pause()))
+	s.scheduleRetry(r.kind, t.now().Add(s.retryDelay()))
 }
 
 // onRunnerBackup records a backup that the Runner took for the continuous log. The Runner retries
 // those by itself.
-func (t *task) madeByRunner(made backup.Result, err error) {
-	if errors.Is(err, context.Canceled) || err == nil && len(made.Targets) == 0 {
+func (t *task) onRunnerBackup(backupResult backup.Result, err error) {
+	if errors.Is(err, context.Canceled) || err == nil && len(backupResult.Targets) == 0 {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	kind := Incremental
-	if made.Full && !slices.ContainsFunc(made.Targets, func(t backup.TargetResult) bool { return t.Method != backup.MethodFull }) {
+	if backupResult.Full && !slices.ContainsFunc(backupResult.Targets, func(t backup.TargetResult) bool { return t.Method != backup.MethodFull }) {
 		kind = Full
 	}
-	t.settle(&t.status, request{kind: kind}, Run{Kind: kind, Node: t.o.NodeTag, Started: made.Started}, made, err)
+	t.recordBackup(&t.status, request{kind: kind}, Run{Kind: kind, Node: t.o.NodeTag, Started: backupResult.Started}, backupResult, err)
 }
 
 func (t *task) fail(s *Status, err error) {
-	if text := clip(err.Error()); s.Error == nil || s.Error.Message != text || !s.Unopened {
+	if text := truncate(err.Error()); s.Error == nil || s.Error.Message != text || !s.Unopened {
 		s.Error = &Failure{At: t.now(), Node: t.o.NodeTag, Message: text}
 	}
 }
@@ -287,48 +287,48 @@ func (t *task) fail(s *Status, err error) {
 // updateStatus merges the Runner's status into t.status and calls update, with t.mu held. It passes
 // the result to the ownership if it has changed significantly or saveEvery has passed, and returns
 // the status to show.
-func (t *task) change(to func(*Status)) Status {
+func (t *task) updateStatus(update func(*Status)) Status {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := &t.status
-	var own *backup.Progress // set during a backup that the Runner started by itself
+	var runnerProgress *backup.Progress // set during a backup that the Runner started by itself
 	if t.runner != nil {
 		now := t.runner.Status()
 		s.observe(now, t.now())
-		own = now.Running
+		runnerProgress = now.Running
 	}
-	to(s)
-	if news, now := s.news(), t.now(); news != t.told || now.Sub(t.toldAt).Abs() >= saveEvery {
-		t.told, t.toldAt = news, now
-		t.hold.Advance(s.position())
+	update(s)
+	if fingerprint, now := s.fingerprint(), t.now(); fingerprint != t.savedFingerprint || now.Sub(t.savedAt).Abs() >= saveEvery {
+		t.savedFingerprint, t.savedAt = fingerprint, now
+		t.ownership.Advance(s.position())
 	}
 	var failure error
 	if f := s.Failure(t.now()); f != nil {
 		failure = errors.New(f.Message)
 	}
-	t.hold.Report(failure) // cheap while the failure is unchanged
-	shown := *s
+	t.ownership.Report(failure) // cheap while the failure is unchanged
+	reported := *s
 	if s.Unopened {
-		shown = s.Unattended(t.now(), true)
+		reported = s.Extrapolate(t.now(), true)
 	}
-	if own == nil || t.ownSince.IsZero() {
-		t.ownSince = t.now()
+	if runnerProgress == nil || t.runnerIdleAt.IsZero() {
+		t.runnerIdleAt = t.now()
 	}
-	if shown.Running == nil && own != nil {
-		shown.Running = &Run{Kind: Incremental, Node: t.o.NodeTag, Started: t.ownSince, Progress: progressOf(*own)}
-		if own.Full {
-			shown.Running.Kind = Full
+	if reported.Running == nil && runnerProgress != nil {
+		reported.Running = &Run{Kind: Incremental, Node: t.o.NodeTag, Started: t.runnerIdleAt, Progress: progressOf(*runnerProgress)}
+		if runnerProgress.Full {
+			reported.Running.Kind = Full
 		}
 	}
-	return shown
+	return reported
 }
 
 // enqueue queues a run, and returns its operation ID, or 0 if the task has ended or is not open.
-func (t *task) request(kind Kind) (operation int64, err error) {
+func (t *task) enqueue(kind Kind) (operation int64, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.runner == nil {
-		return 0, t.broken
+		return 0, t.openErr
 	}
 	if i := slices.IndexFunc(t.requests, func(r request) bool { return r.kind == kind }); i >= 0 {
 		if t.o.Operations.IsWaiting(t.requests[i].operation) {

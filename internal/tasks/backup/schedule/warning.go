@@ -64,14 +64,14 @@ func (s *Status) Warnings(name string, now time.Time) (list []Warning) {
 			add(VerifyFailed, "the verification of %s failed: %s", t.Location, t.VerifyError)
 		}
 		if t.UnprotectedFor >= unprotectedMax {
-			add(Unprotected, "the writes of the last %v are not in %s yet. %s", t.UnprotectedFor.Round(time.Second), t.Location, cmp.Or(t.Error, s.whyBehind()))
+			add(Unprotected, "the writes of the last %v are not in %s yet. %s", t.UnprotectedFor.Round(time.Second), t.Location, cmp.Or(t.Error, s.lagHint()))
 		}
 		switch n := len(t.Gaps); {
 		case n == 0:
 		case t.Gaps[n-1].To.IsZero():
-			add(Gap, "the log in %s has a gap since %s: %s", t.Location, clock(t.Gaps[n-1].From), t.Gaps[n-1].Reason)
-		case now.Sub(t.Gaps[n-1].To) < gapShownFor:
-			add(Gap, "the log in %s has a gap from %s to %s: %s", t.Location, clock(t.Gaps[n-1].From), clock(t.Gaps[n-1].To), t.Gaps[n-1].Reason)
+			add(Gap, "the log in %s has a gap since %s: %s", t.Location, formatTime(t.Gaps[n-1].From), t.Gaps[n-1].Reason)
+		case now.Sub(t.Gaps[n-1].To) < gapWarningPeriod:
+			add(Gap, "the log in %s has a gap from %s to %s: %s", t.Location, formatTime(t.Gaps[n-1].From), formatTime(t.Gaps[n-1].To), t.Gaps[n-1].Reason)
 		}
 	}
 	SortWarnings(list)
@@ -92,11 +92,11 @@ func (s *Status) Failure(now time.Time) *Failure {
 	return nil
 }
 
-func (s *Status) whyBehind() string {
+func (s *Status) lagHint() string {
 	if s.Running != nil && s.Running.Kind.isBackup() {
 		return "A backup is running"
 	}
 	return "Check the speed of the target"
 }
 
-func clock(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -50,14 +50,14 @@ func (f *Folder) Put(ctx context.Context, name string, c Content, _ time.Time) e
 		err = fs.ErrExist
 	}
 	if errors.Is(err, fs.ErrExist) {
-		if err = Compare(ctx, f, name, c); err != nil {
+		if err = CompareExisting(ctx, f, name, c); err != nil {
 			return err
 		}
 	}
 	if err == nil { // also for an existing file, whose writer may have crashed before this step
 		err = f.fs.SyncDir(f.parent(name))
 	}
-	return f.explain(ctx, "write", name, err)
+	return f.convertError(ctx, "write", name, err)
 }
 
 func (f *Folder) parent(name string) string {
@@ -73,7 +73,7 @@ func (f *Folder) write(ctx context.Context, name string, c Content) error {
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(fill(ctx, file, c), file.Close()); err == nil {
+	if err = errors.Join(writeContent(ctx, file, c), file.Close()); err == nil {
 		err = f.publish(temp, f.root+name)
 	}
 	if err != nil {
@@ -85,7 +85,7 @@ func (f *Folder) write(ctx context.Context, name string, c Content) error {
 func (f *Folder) create(dir, name string) (vfs.File, error) {
 	f.namesMu.Lock()
 	defer f.namesMu.Unlock()
-	for again := 3; ; again-- {
+	for retries := 3; ; retries-- {
 		err := f.fs.MkdirAll(dir)
 		var file vfs.File
 		if err == nil {
@@ -96,13 +96,13 @@ func (f *Folder) create(dir, name string) (vfs.File, error) {
 			return nil, fmt.Errorf("%s is not a directory", dir)
 		}
 		// retry if another task that shares the folder has pruned the directory
-		if again == 0 || !errors.Is(err, fs.ErrNotExist) {
+		if retries == 0 || !errors.Is(err, fs.ErrNotExist) {
 			return file, err
 		}
 	}
 }
 
-func fill(ctx context.Context, file vfs.File, c Content) error {
+func writeContent(ctx context.Context, file vfs.File, c Content) error {
 	buf := make([]byte, min(c.Size, copyBytes))
 	for off := int64(0); off < c.Size; off += copyBytes {
 		if err := ctx.Err(); err != nil {
@@ -150,7 +150,7 @@ func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.R
 	case errors.Is(err, fs.ErrNotExist), info.IsDir:
 		return nil, &MissingError{Location: f.location, Name: name}
 	case err != nil:
-		return nil, f.explain(ctx, "read", name, err)
+		return nil, f.convertError(ctx, "read", name, err)
 	}
 	if rest := max(info.SizeBytes-from, 0); length < 0 || length > rest {
 		length = rest
@@ -164,13 +164,13 @@ func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.R
 		if errors.Is(err, io.EOF) {
 			return n, io.EOF
 		}
-		return n, f.explain(ctx, "read", name, err)
+		return n, f.convertError(ctx, "read", name, err)
 	}, file.Close), nil
 }
 
 // List yields the files under prefix, omitting temporary ones.
 func (f *Folder) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
-	return Finished(f.walk(ctx, prefix))
+	return SkipTemporary(f.walk(ctx, prefix))
 }
 
 func (f *Folder) walk(ctx context.Context, prefix string) iter.Seq2[Object, error] {
@@ -185,10 +185,10 @@ func (f *Folder) walk(ctx context.Context, prefix string) iter.Seq2[Object, erro
 			case err == nil:
 				entries = append(entries, Entry{Name: name, Size: info.SizeBytes, IsDir: info.IsDir})
 			case !errors.Is(err, fs.ErrNotExist):
-				return nil, f.explain(ctx, "list", dir+name, err)
+				return nil, f.convertError(ctx, "list", dir+name, err)
 			}
 		}
-		return entries, f.explain(ctx, "list", dir, err)
+		return entries, f.convertError(ctx, "list", dir, err)
 	})
 }
 
@@ -197,7 +197,7 @@ func (f *Folder) Remove(ctx context.Context, name string) error {
 	if err := errors.Join(CheckName(name), ctx.Err()); err != nil {
 		return err
 	}
-	return f.explain(ctx, "delete", name, f.remove(name))
+	return f.convertError(ctx, "delete", name, f.remove(name))
 }
 
 func (f *Folder) remove(name string) error {
@@ -226,7 +226,7 @@ func (f *Folder) remove(name string) error {
 func (f *Folder) Sweep(ctx context.Context, before time.Time) error {
 	for o, err := range f.walk(ctx, "") {
 		if err == nil && IsAbandoned(o.Name, before) {
-			err = f.explain(ctx, "delete", o.Name, f.remove(o.Name))
+			err = f.convertError(ctx, "delete", o.Name, f.remove(o.Name))
 		}
 		if err != nil {
 			return err
@@ -240,7 +240,7 @@ func (f *Folder) Location() string { return f.location }
 
 func (*Folder) Close() error { return nil }
 
-func (f *Folder) explain(ctx context.Context, action, name string, err error) error {
+func (f *Folder) convertError(ctx context.Context, action, name string, err error) error {
 	switch {
 	case err == nil:
 		return nil

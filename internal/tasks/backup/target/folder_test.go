@@ -19,28 +19,28 @@ import (
 )
 
 var (
-	storyNames = []string{"chain/pages/1", "chain/pages/2", "chain/manifest", "readme"}
-	storyBytes = target.Bytes(targettest.Random(1, 9000))
+	workloadNames   = []string{"chain/pages/1", "chain/pages/2", "chain/manifest", "readme"}
+	workloadContent = target.Bytes(targettest.Random(1, 9000))
 )
 
 // runWorkload puts each file and then removes the first. It returns how many of these steps
 // succeeded.
-func story(t *testing.T, disk vfs.FS) (int, error) {
+func runWorkload(t *testing.T, disk vfs.FS) (int, error) {
 	t.Helper()
 	folder := target.NewFolder(disk, "/backups")
-	for i, name := range storyNames {
-		if err := folder.Put(t.Context(), name, storyBytes, time.Time{}); err != nil {
+	for i, name := range workloadNames {
+		if err := folder.Put(t.Context(), name, workloadContent, time.Time{}); err != nil {
 			return i, err
 		}
 	}
-	if err := folder.Remove(t.Context(), storyNames[0]); err != nil {
-		return len(storyNames), err
+	if err := folder.Remove(t.Context(), workloadNames[0]); err != nil {
+		return len(workloadNames), err
 	}
-	return len(storyNames) + 1, nil
+	return len(workloadNames) + 1, nil
 }
 
 // wantWorkload checks that all files are complete, and that all confirmed steps are durable.
-func wantStory(t *testing.T, disk vfs.FS, confirmed int) {
+func wantWorkload(t *testing.T, disk vfs.FS, confirmed int) {
 	t.Helper()
 	folder := target.NewFolder(disk, "/backups")
 	var names []string
@@ -51,9 +51,9 @@ func wantStory(t *testing.T, disk vfs.FS, confirmed int) {
 		}
 		names = append(names, o.Name)
 	}
-	for i, name := range storyNames[:min(confirmed, len(storyNames))] {
-		removing := i == 0 && confirmed == len(storyNames)
-		if want := i > 0 || confirmed < len(storyNames); !removing && slices.Contains(names, name) != want {
+	for i, name := range workloadNames[:min(confirmed, len(workloadNames))] {
+		removing := i == 0 && confirmed == len(workloadNames)
+		if want := i > 0 || confirmed < len(workloadNames); !removing && slices.Contains(names, name) != want {
 			t.Fatalf("after %d confirmed steps the folder has %q", confirmed, names)
 		}
 	}
@@ -63,13 +63,13 @@ func TestFolder_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	for op := 0; ; op++ {
 		disk := memfs.New(memfs.DieAtOp(op))
-		confirmed, err := story(t, disk)
+		confirmed, err := runWorkload(t, disk)
 		for _, mode := range memfs.CrashModes() {
 			after := disk.AfterCrash(mode, uint64(op))
-			wantStory(t, after, confirmed)
+			wantWorkload(t, after, confirmed)
 
 			// The same uploads succeed afterwards, and a sweep leaves no other files.
-			if _, err := story(t, after); err != nil {
+			if _, err := runWorkload(t, after); err != nil {
 				t.Fatalf("cut at %d, %v: %v", op, mode, err)
 			}
 			must(t, target.NewFolder(after, "/backups").Sweep(t.Context(), time.Now().Add(time.Hour)))
@@ -85,24 +85,24 @@ func TestFolder_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-func TestFolder_IsDurableWhenAFailedPutIsRepeated(t *testing.T) {
+func TestFolder_IsDurableWhenAFailedPutIsRetried(t *testing.T) {
 	counting := errorfs.New(memfs.New())
-	_, err := story(t, counting)
+	_, err := runWorkload(t, counting)
 	must(t, err)
 	for op := range counting.OpCount() {
 		disk := memfs.New()
 		failing := errorfs.New(disk)
 		failing.Fail(errorfs.Nth(op, vfs.ErrNoSpace))
-		confirmed, err := story(t, failing)
+		confirmed, err := runWorkload(t, failing)
 		if err != nil && (fault.Of(err) != fault.Unavailable || !strings.Contains(err.Error(), "Free some space")) {
 			t.Fatalf("failure at %d: %v", op, err)
 		}
-		if confirmed < len(storyNames) {
-			must(t, target.NewFolder(disk, "/backups").Put(t.Context(), storyNames[confirmed], storyBytes, time.Time{}))
+		if confirmed < len(workloadNames) {
+			must(t, target.NewFolder(disk, "/backups").Put(t.Context(), workloadNames[confirmed], workloadContent, time.Time{}))
 			confirmed++
 		}
 		for _, mode := range memfs.CrashModes() {
-			wantStory(t, disk.AfterCrash(mode, uint64(op)), confirmed)
+			wantWorkload(t, disk.AfterCrash(mode, uint64(op)), confirmed)
 		}
 	}
 }
@@ -120,9 +120,9 @@ func TestFolder_SweepsOnlyItsOwnOldFiles(t *testing.T) {
 	}
 }
 
-func TestFolder_SaysThatPermissionIsMissing(t *testing.T) {
+func TestFolder_ReportsMissingPermission(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	disk.Fail(errorfs.From(0, fs.ErrPermission))
-	_, err := story(t, disk)
+	_, err := runWorkload(t, disk)
 	wantError[*target.RefusedError](t, err, "/backups", "Give the user")
 }

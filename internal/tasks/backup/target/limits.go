@@ -7,7 +7,7 @@ const (
 	// bytes that S3 and Azure allow.
 	NameBytesMax = 768
 	// StallTimeoutDefault is how long a connection may transfer nothing while a call waits for it.
-	StallDefault = time.Minute
+	StallTimeoutDefault = time.Minute
 	// PartBytesDefault is the size of the parts in which large files are uploaded, and therefore
 	// the most that a lost connection costs.
 	PartBytesDefault = 16 << 20
@@ -16,7 +16,7 @@ const (
 	partsMax = 10000
 	// concurrentParts is enough to saturate a link with a long round trip. Parts are streamed, so
 	// they take no memory.
-	partsAtOnce     = 4
+	concurrentParts = 4
 	attemptsDefault = 6
 
 	// depthMax limits the depth of a listing, in case folders link to each other.
@@ -32,5 +32,5 @@ const (
 	credentialsAgeMax = 10 * time.Minute
 	// renewalIntervalMin keeps a target that always refuses some request, such as every Remove,
 	// from running the credentials program on each call.
-	renewalPause = 10 * time.Second
+	renewalIntervalMin = 10 * time.Second
 )

@@ -19,43 +19,43 @@ import (
 
 // Session holds what the client of a remote target needs: the destination, the connection and retry
 // settings, and the current credentials, which it renews.
-type Link struct {
+type Session struct {
 	// Destination is the location of the files, with Subfolder joined to RemoteFolderName. Use the
 	// credentials that Do passes, not the ones in here.
-	Destination Destination
-	Policy      outgoing.Policy
-	RootCAs     *x509.CertPool
-	Backoff     Backoff
-	Stall       time.Duration
-	PartBytes   int64
+	Destination  Destination
+	Policy       outgoing.Policy
+	RootCAs      *x509.CertPool
+	Backoff      Backoff
+	StallTimeout time.Duration
+	PartBytes    int64
 
-	defined Destination
-	secrets hidden.Source
+	configured Destination
+	secrets    hidden.Source
 
-	turn    chan struct{} // guards the fields below; unlike with a mutex, a waiter can give up while a program runs
-	current credentials
-	refused time.Time // when a refusal last caused a renewal
+	sem         chan struct{} // guards the fields below; unlike with a mutex, a waiter can give up while a program runs
+	current     credentials
+	lastRefusal time.Time // when a refusal last caused a renewal
 }
 
 type credentials struct {
 	Destination
-	serial        int
-	renewAt, ends time.Time
+	serial           int
+	renewAt, expires time.Time
 }
 
-func newLink(ctx context.Context, o Options, d Destination) (*Link, error) {
-	l := &Link{Policy: o.Policy, RootCAs: o.RootCAs, Backoff: o.Backoff, defined: d, secrets: o.Secrets, turn: make(chan struct{}, 1)}
-	l.Stall, l.PartBytes = cmp.Or(o.Stall, StallDefault), cmp.Or(o.PartBytes, PartBytesDefault)
+func newSession(ctx context.Context, o Options, d Destination) (*Session, error) {
+	sess := &Session{Policy: o.Policy, RootCAs: o.RootCAs, Backoff: o.Backoff, configured: d, secrets: o.Secrets, sem: make(chan struct{}, 1)}
+	sess.StallTimeout, sess.PartBytes = cmp.Or(o.StallTimeout, StallTimeoutDefault), cmp.Or(o.PartBytes, PartBytesDefault)
 	var err error
-	l.current, err = l.fetch(ctx)
-	l.Destination = l.current.Destination
-	return l, err
+	sess.current, err = sess.fetch(ctx)
+	sess.Destination = sess.current.Destination
+	return sess, err
 }
 
 // Do calls request with the current credentials. If that returns a *RefusedError and the
 // credentials can be renewed, Do renews them and calls request once more.
-func (l *Link) Do(ctx context.Context, request func(Destination) error) error {
-	used, err := l.credentials(ctx, -1)
+func (sess *Session) Do(ctx context.Context, request func(Destination) error) error {
+	used, err := sess.credentials(ctx, -1)
 	if err != nil {
 		return err
 	}
@@ -63,53 +63,53 @@ func (l *Link) Do(ctx context.Context, request func(Destination) error) error {
 	if _, refused := errors.AsType[*RefusedError](err); !refused {
 		return err
 	}
-	fresh, renewal := l.credentials(ctx, used.serial)
-	if renewal != nil || fresh.serial == used.serial {
-		return errors.Join(err, renewal)
+	fresh, renewErr := sess.credentials(ctx, used.serial)
+	if renewErr != nil || fresh.serial == used.serial {
+		return errors.Join(err, renewErr)
 	}
 	return request(fresh.Destination)
 }
 
 // credentials returns the current credentials. It renews them first if they are due for renewal, or
 // if their serial number is refusedSerial; pass -1 if none were refused.
-func (l *Link) credentials(ctx context.Context, refused int) (credentials, error) {
-	if l.defined.script() == nil && l.defined.secretName() == "" {
-		return l.current, ctx.Err()
+func (sess *Session) credentials(ctx context.Context, refusedSerial int) (credentials, error) {
+	if sess.configured.script() == nil && sess.configured.secretName() == "" {
+		return sess.current, ctx.Err()
 	}
 	select {
-	case l.turn <- struct{}{}:
-		defer func() { <-l.turn }()
+	case sess.sem <- struct{}{}:
+		defer func() { <-sess.sem }()
 	case <-ctx.Done():
 		return credentials{}, ctx.Err()
 	}
 	now := time.Now()
-	if refused == l.current.serial && now.Sub(l.refused) >= renewalPause {
-		l.refused = now
-	} else if now.Before(l.current.renewAt) {
-		return l.current, nil
+	if refusedSerial == sess.current.serial && now.Sub(sess.lastRefusal) >= renewalIntervalMin {
+		sess.lastRefusal = now
+	} else if now.Before(sess.current.renewAt) {
+		return sess.current, nil
 	}
-	fresh, err := l.fetch(ctx)
+	fresh, err := sess.fetch(ctx)
 	switch {
-	case err != nil && refused < 0 && now.Before(l.current.ends):
+	case err != nil && refusedSerial < 0 && now.Before(sess.current.expires):
 		// the old credentials are still valid, and the program may recover before they expire
-		l.current.renewAt = now.Add(renewalPause)
+		sess.current.renewAt = now.Add(renewalIntervalMin)
 	case err != nil:
 		return credentials{}, err
-	case fresh.Location() != l.Destination.Location():
-		return credentials{}, Invalidf("GetBackupConfigurationScript now names %s instead of %s: disable and enable the task to move it", fresh.Destination, l.Destination)
+	case fresh.Location() != sess.Destination.Location():
+		return credentials{}, Invalidf("GetBackupConfigurationScript now names %s instead of %s: disable and enable the task to move it", fresh.Destination, sess.Destination)
 	default:
-		fresh.serial = l.current.serial + 1
-		l.current = fresh
+		fresh.serial = sess.current.serial + 1
+		sess.current = fresh
 	}
-	return l.current, nil
+	return sess.current, nil
 }
 
 // fetch builds credentials from the configured settings, their secret and the output of their
 // script.
-func (l *Link) fetch(ctx context.Context) (credentials, error) {
-	d := l.defined
+func (sess *Session) fetch(ctx context.Context) (credentials, error) {
+	d := sess.configured
 	c := credentials{Destination: Destination{Local: clone(d.Local), S3: clone(d.S3), Azure: clone(d.Azure), SFTP: clone(d.SFTP)}}
-	if err := c.addSecret(l.secrets); err != nil {
+	if err := c.addSecret(sess.secrets); err != nil {
 		return c, err
 	}
 	if script := d.script(); script != nil {
@@ -117,15 +117,15 @@ func (l *Link) fetch(ctx context.Context) (credentials, error) {
 			return c, err
 		}
 	}
-	c.finish()
+	c.resolve()
 	if err := c.validate(); err != nil {
 		return c, fmt.Errorf("with what its secret or script provides, %w", err)
 	}
-	c.descend(d.Subfolder)
+	c.appendSubfolder(d.Subfolder)
 	now := time.Now()
 	c.renewAt = now.Add(credentialsAgeMax)
-	if !c.ends.IsZero() {
-		c.renewAt = now.Add(max(min(c.ends.Sub(now)/2, credentialsAgeMax), time.Second))
+	if !c.expires.IsZero() {
+		c.renewAt = now.Add(max(min(c.expires.Sub(now)/2, credentialsAgeMax), time.Second))
 	}
 	return c, nil
 }
@@ -163,7 +163,7 @@ func (c *credentials) addSecret(secrets hidden.Source) error {
 
 func (c *credentials) addOutput(ctx context.Context, s *Script) error {
 	p := program.Program{Path: s.Exec, Arguments: s.Arguments, Timeout: cmp.Or(time.Duration(s.TimeoutInMs)*time.Millisecond, programTimeoutDefault)}
-	output, err := p.Ask(ctx, program.Request{Operation: "GetBackupConfiguration", Name: string(c.Kind())}, programOutputBytesMax)
+	output, err := p.Call(ctx, program.Request{Operation: "GetBackupConfiguration", Name: string(c.Kind())}, programOutputBytesMax)
 	if err != nil {
 		return &UnavailableError{Location: cmp.Or(c.Location(), "the folder"), Err: fmt.Errorf("GetBackupConfigurationScript: %w", err)}
 	}
@@ -177,32 +177,32 @@ func (c *credentials) addOutput(ctx context.Context, s *Script) error {
 // addJSON overrides the settings with the properties in text. It returns no error, because the
 // decoder's error may quote a secret.
 func (c *credentials) addJSON(text []byte) (ok bool) {
-	var more struct { // the output format of a credential_process for the AWS tools
+	var aws struct { // the output format of a credential_process for the AWS tools
 		AccessKeyID, SecretAccessKey, SessionToken string
 		Expiration                                 time.Time
 	}
-	c.finish() // clear Script first, so that text cannot modify the definition's Script through the pointer
+	c.resolve() // clear Script first, so that text cannot modify the definition's Script through the pointer
 	settings := map[Kind]any{Local: c.Local, S3: c.S3, Azure: c.Azure, SFTP: c.SFTP}[c.Kind()]
-	if json.Unmarshal(text, &more) != nil || json.Unmarshal(text, settings) != nil {
+	if json.Unmarshal(text, &aws) != nil || json.Unmarshal(text, settings) != nil {
 		return false
 	}
-	if c.ends = more.Expiration; c.S3 != nil && more.AccessKeyID != "" {
-		c.S3.AwsAccessKey, c.S3.AwsSecretKey, c.S3.AwsSessionToken = more.AccessKeyID, more.SecretAccessKey, more.SessionToken
+	if c.expires = aws.Expiration; c.S3 != nil && aws.AccessKeyID != "" {
+		c.S3.AwsAccessKey, c.S3.AwsSecretKey, c.S3.AwsSessionToken = aws.AccessKeyID, aws.SecretAccessKey, aws.SessionToken
 	}
 	return true
 }
 
 // resolve makes the settings self-contained by clearing Script and SecretName. It also takes the
 // expiration time from an Azure SAS token.
-func (c *credentials) finish() {
+func (c *credentials) resolve() {
 	switch {
 	case c.S3 != nil:
 		c.S3.Script, c.S3.SecretName = nil, ""
 	case c.Azure != nil:
 		c.Azure.Script, c.Azure.SecretName = nil, ""
 		token, _ := url.ParseQuery(strings.TrimPrefix(c.Azure.SasToken, "?"))
-		if ends, err := time.Parse(time.RFC3339, token.Get("se")); err == nil && c.ends.IsZero() {
-			c.ends = ends
+		if expires, err := time.Parse(time.RFC3339, token.Get("se")); err == nil && c.expires.IsZero() {
+			c.expires = expires
 		}
 	case c.SFTP != nil:
 		c.SFTP.Script, c.SFTP.SecretName = nil, ""
@@ -211,7 +211,7 @@ func (c *credentials) finish() {
 	}
 }
 
-func (c *credentials) descend(dir string) {
+func (c *credentials) appendSubfolder(dir string) {
 	join := func(folder *string) {
 		if *folder == "" {
 			*folder = dir

@@ -16,14 +16,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
 )
 
-func linkOf(t *testing.T, o target.Options, d target.Destination) (link *target.Link, err error) {
+func sessionOf(t *testing.T, o target.Options, d target.Destination) (session *target.Session, err error) {
 	t.Helper()
-	o.Connect = func(_ context.Context, l *target.Link) (target.Target, error) {
-		link = l
+	o.Connect = func(_ context.Context, l *target.Session) (target.Target, error) {
+		session = l
 		return targettest.New(), nil
 	}
 	_, err = o.Open(t.Context(), d)
-	return link, err
+	return session, err
 }
 
 // issuer issues numbered credentials that are valid for ten minutes.
@@ -40,20 +40,20 @@ func (i *issuer) Secret(string) (hidden.Value, error) {
 	return hidden.New(fmt.Sprintf(`{"AwsAccessKey":"%d","AwsSecretKey":"hunter2","Expiration":%q}`, i.count, time.Now().Add(10*time.Minute).Format(time.RFC3339))), nil
 }
 
-func TestLink_RenewsCredentials(t *testing.T) {
+func TestSession_RenewsCredentials(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := &issuer{}
-		link, err := linkOf(t, target.Options{Secrets: source}, target.Destination{S3: &target.S3Settings{BucketName: "bucket", SecretName: "backup/s3"}}.Sub("shop"))
-		if must(t, err); link.Destination.S3.RemoteFolderName != "shop" {
-			t.Errorf("the folder is %q", link.Destination.S3.RemoteFolderName)
+		session, err := sessionOf(t, target.Options{Secrets: source}, target.Destination{S3: &target.S3Settings{BucketName: "bucket", SecretName: "backup/s3"}}.Sub("shop"))
+		if must(t, err); session.Destination.S3.RemoteFolderName != "shop" {
+			t.Errorf("the folder is %q", session.Destination.S3.RemoteFolderName)
 		}
-		f := func(after time.Duration, answer error, want string) {
+		f := func(after time.Duration, response error, want string) {
 			t.Helper()
 			<-time.After(after)
 			used := ""
-			_ = link.Do(t.Context(), func(d target.Destination) error {
+			_ = session.Do(t.Context(), func(d target.Destination) error {
 				used += d.S3.AwsAccessKey
-				return answer
+				return response
 			})
 			if used != want {
 				t.Fatalf("requests were made with %q, want %q", used, want)
@@ -81,17 +81,17 @@ func TestOpen_RunsOnlyAllowedPrograms(t *testing.T) {
 	script := &target.Script{Exec: "echo", TimeoutInMs: 120000}
 	d, o := target.Destination{S3: &target.S3Settings{BucketName: "bucket", Script: script}}, target.Options{Programs: []string{"echo"}, LocalRoot: "/backups"}
 	wantError[*target.InvalidError](t, target.Options{}.Check(d), "Backup.AllowedPrograms")
-	_, err := linkOf(t, target.Options{Programs: []string{"/other/echo"}}, d)
+	_, err := sessionOf(t, target.Options{Programs: []string{"/other/echo"}}, d)
 	wantError[*target.InvalidError](t, err, "Backup.AllowedPrograms")
 
 	script.Arguments = `'{"AccessKeyId":"a","SecretAccessKey":"hunter2","SessionToken":"t","GetBackupConfigurationScript":{"Exec":"other"}}'`
-	link, err := linkOf(t, o, d)
-	if must(t, err); link.Destination.S3.AwsSessionToken != "t" || script.Exec != "echo" || d.S3.AwsAccessKey != "" {
-		t.Errorf("the definition %+v with %+v became %+v", *d.S3, *script, *link.Destination.S3)
+	session, err := sessionOf(t, o, d)
+	if must(t, err); session.Destination.S3.AwsSessionToken != "t" || script.Exec != "echo" || d.S3.AwsAccessKey != "" {
+		t.Errorf("the definition %+v with %+v became %+v", *d.S3, *script, *session.Destination.S3)
 	}
 	for output, want := range map[string]string{`hunter2`: "one JSON object", `'{"Expiration":"hunter2"}'`: "RFC 3339", `{}`: "AwsAccessKey is required"} {
 		script.Arguments = output
-		_, err = linkOf(t, o, d)
+		_, err = sessionOf(t, o, d)
 		wantError[*target.InvalidError](t, err, want)
 	}
 

@@ -14,20 +14,20 @@ import (
 )
 
 // Connector opens a remote target. Programs use remote.Connect.
-type Connector func(ctx context.Context, link *Link) (Target, error)
+type Connector func(ctx context.Context, session *Session) (Target, error)
 
 // Options holds a node's restrictions and resources for targets. The zero value opens any local
 // folder.
 type Options struct {
-	FS        vfs.FS          // for local folders; nil means the operating system's
-	LocalRoot string          // if set, folders must be inside it, and relative paths start there
-	Programs  []string        // allowed values of GetBackupConfigurationScript.Exec
-	Secrets   hidden.Source   // resolves SecretName; may be nil
-	Connect   Connector       // if nil, only local folders can be opened
-	Policy    outgoing.Policy // applies to all connections
-	RootCAs   *x509.CertPool  // nil means the system's
-	Backoff   Backoff         // for remote targets
-	Stall     time.Duration   // 0 means StallTimeoutDefault
+	FS           vfs.FS          // for local folders; nil means the operating system's
+	LocalRoot    string          // if set, folders must be inside it, and relative paths start there
+	Programs     []string        // allowed values of GetBackupConfigurationScript.Exec
+	Secrets      hidden.Source   // resolves SecretName; may be nil
+	Connect      Connector       // if nil, only local folders can be opened
+	Policy       outgoing.Policy // applies to all connections
+	RootCAs      *x509.CertPool  // nil means the system's
+	Backoff      Backoff         // for remote targets
+	StallTimeout time.Duration   // 0 means StallTimeoutDefault
 	// part size of large uploads; 0 means PartBytesDefault, and S3 requires at least 5 MiB
 	PartBytes int64
 }
@@ -70,13 +70,13 @@ func (o Options) Open(ctx context.Context, d Destination) (Target, error) {
 	if err := cmp.Or(d.validate(), o.allow(d)); err != nil {
 		return nil, err
 	}
-	link, err := newLink(ctx, o, d)
+	session, err := newSession(ctx, o, d)
 	if err != nil {
 		return nil, err
 	}
 	switch {
 	case d.Kind() == Local:
-		dir, err := o.folder(link.Destination.Local.FolderPath)
+		dir, err := o.folder(session.Destination.Local.FolderPath)
 		if err != nil {
 			return nil, err
 		}
@@ -84,7 +84,7 @@ func (o Options) Open(ctx context.Context, d Destination) (Target, error) {
 	case o.Connect == nil:
 		return nil, Invalidf("%s cannot be opened: this program was built without remote backup targets", d)
 	}
-	t, err := o.Connect(ctx, link)
+	t, err := o.Connect(ctx, session)
 	if err != nil {
 		return nil, err
 	}

@@ -52,17 +52,17 @@ func ContentError(err error) error {
 
 // SendParts calls send for each part, several at a time, and retries parts that fail. It stops at
 // the first part that fails permanently.
-func (l *Link) SendParts(ctx context.Context, parts []Part, send func(ctx context.Context, p Part, md5 []byte) error) error {
+func (sess *Session) SendParts(ctx context.Context, parts []Part, send func(ctx context.Context, p Part, md5 []byte) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var next atomic.Int64
 	var group sync.WaitGroup
-	for range partsAtOnce {
+	for range concurrentParts {
 		group.Go(func() {
 			for i := next.Add(1) - 1; i < int64(len(parts)) && ctx.Err() == nil; i = next.Add(1) - 1 {
 				sum, err := parts[i].MD5()
 				if err == nil {
-					err = l.Backoff.Patient().Do(ctx, l.Destination.Location(), func() error { return send(ctx, parts[i], sum) })
+					err = sess.Backoff.Extended().Do(ctx, sess.Destination.Location(), func() error { return send(ctx, parts[i], sum) })
 				}
 				if err != nil {
 					cancel(err)

@@ -24,7 +24,7 @@ type Backoff struct {
 // returns an *UnavailableError.
 func (b Backoff) Do(ctx context.Context, location string, try func() error) error {
 	for attempt := 1; ; attempt++ {
-		if err := b.after(ctx, location, attempt, try()); !errors.Is(err, errAgain) {
+		if err := b.afterAttempt(ctx, location, attempt, try()); !errors.Is(err, errRetry) {
 			return err
 		}
 	}
@@ -32,35 +32,35 @@ func (b Backoff) Do(ctx context.Context, location string, try func() error) erro
 
 // Extended returns a Backoff with twice the attempts, which last about three minutes by default. It
 // is for the parts of a large upload, where giving up wastes a lot of work.
-func (b Backoff) Patient() Backoff {
+func (b Backoff) Extended() Backoff {
 	b.Attempts = 2 * cmp.Or(b.Attempts, attemptsDefault)
 	return b
 }
 
-var errAgain = errors.New("try again")
+var errRetry = errors.New("try again")
 
 // afterAttempt handles an attempt that returned err. If the call should be retried, it sleeps and
 // returns errRetry.
-func (b Backoff) after(ctx context.Context, location string, attempt int, err error) error {
+func (b Backoff) afterAttempt(ctx context.Context, location string, attempt int, err error) error {
 	switch {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case !passes(err):
+	case !isTransient(err):
 		return err
 	case attempt >= cmp.Or(b.Attempts, attemptsDefault):
 		return &UnavailableError{Location: location, Attempts: attempt, Err: err}
 	}
 	longest := cmp.Or(b.First, 500*time.Millisecond) << min(attempt-1, 6)
-	return cmp.Or(retry.Sleep(ctx, longest-rand.N(longest/4+1)), errAgain)
+	return cmp.Or(retry.Sleep(ctx, longest-rand.N(longest/4+1)), errRetry)
 }
 
 // isTransient reports whether a retry may succeed after err.
-func passes(err error) bool {
-	_, repeated := errors.AsType[*UnavailableError](err)
+func isTransient(err error) bool {
+	_, retried := errors.AsType[*UnavailableError](err)
 	kind := fault.Of(err)
-	return !repeated && (kind == fault.Internal || kind == fault.Timeout || kind == fault.Unavailable)
+	return !retried && (kind == fault.Internal || kind == fault.Timeout || kind == fault.Unavailable)
 }
 
 // Retry returns a target that retries the failed calls of t. An interrupted download or listing
@@ -110,7 +110,7 @@ func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.
 		}
 		return err
 	}
-	shut := func() error {
+	closeBody := func() error {
 		if body != nil {
 			_ = body.Close() // nothing was written
 		}
@@ -137,7 +137,7 @@ func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.
 				length -= int64(n)
 			}
 			if ended = err == io.EOF || length == 0; err != nil { //nolint:errorlint // a wrapped EOF is a lost connection
-				_ = shut()
+				_ = closeBody()
 			}
 			if ended || n > 0 {
 				return nil
@@ -148,5 +148,5 @@ func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.
 			err = io.EOF
 		}
 		return n, err
-	}, shut), nil
+	}, closeBody), nil
 }

@@ -38,7 +38,7 @@ func TestRetry_GivesUp(t *testing.T) {
 	})
 }
 
-func TestRetry_GoesOnWithADownload(t *testing.T) {
+func TestRetry_ResumesDownload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, b := targettest.New(), targettest.Random(1, 1<<16)
 		m.SetFile("a", b)

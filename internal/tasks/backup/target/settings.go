@@ -148,29 +148,29 @@ func (s Settings) WithSecretsOf(old Settings) (Settings, error) {
 		old.SFTP = nil
 	}
 	known := map[string]string{}
-	_, _ = old.MapSecrets(func(member, value string) (string, error) {
-		known[member] = value
+	_, _ = old.MapSecrets(func(property, value string) (string, error) {
+		known[property] = value
 		return value, nil
 	})
-	return s.MapSecrets(func(member, value string) (string, error) {
+	return s.MapSecrets(func(property, value string) (string, error) {
 		switch {
 		case value != hidden.Mask:
 			return value, nil
-		case known[member] == "":
-			return "", Invalidf("%s is %s, which only stands for a secret that is stored for the same server: send the secret itself", member, hidden.Mask)
+		case known[property] == "":
+			return "", Invalidf("%s is %s, which only stands for a secret that is stored for the same server: send the secret itself", property, hidden.Mask)
 		}
-		return known[member], nil
+		return known[property], nil
 	})
 }
 
 // MapSecrets returns a copy in which each non-empty secret is replaced by the result of f. property
 // has the form "S3Settings.AwsSecretKey".
-func (s Settings) MapSecrets(f func(member, value string) (string, error)) (Settings, error) {
+func (s Settings) MapSecrets(f func(property, value string) (string, error)) (Settings, error) {
 	var first error
-	visit := func(member string, value *string) {
+	visit := func(property string, value *string) {
 		if *value != "" {
 			var err error
-			*value, err = f(member, *value)
+			*value, err = f(property, *value)
 			first = cmp.Or(first, err)
 		}
 	}
@@ -187,11 +187,11 @@ func (s Settings) MapSecrets(f func(member, value string) (string, error)) (Sett
 		visit("SftpSettings.PrivateKey", &s.SFTP.PrivateKey)
 		visit("SftpSettings.PrivateKeyPassphrase", &s.SFTP.PrivateKeyPassphrase)
 	}
-	raw := func(kind string, u Unsupported, members ...string) Unsupported {
+	raw := func(kind string, u Unsupported, properties ...string) Unsupported {
 		u = maps.Clone(u)
 		for key, text := range u {
 			var value string
-			secret := slices.ContainsFunc(members, func(m string) bool { return strings.EqualFold(m, key) })
+			secret := slices.ContainsFunc(properties, func(m string) bool { return strings.EqualFold(m, key) })
 			if secret && json.Unmarshal(text, &value) == nil && value != "" {
 				visit(kind+"."+key, &value)
 				u[key], _ = json.Marshal(value) // encoding a string cannot fail

@@ -25,9 +25,9 @@ const (
 )
 
 func TestSettings_Validate(t *testing.T) {
-	f := func(members, want string) {
+	f := func(properties, want string) {
 		t.Helper()
-		if err := settingsOf(t, "{"+members+"}}").Validate(); want != "" {
+		if err := settingsOf(t, "{"+properties+"}}").Validate(); want != "" {
 			wantError[*target.InvalidError](t, err, want)
 		} else if err != nil {
 			t.Error(err)
@@ -61,16 +61,16 @@ func TestSettings_Validate(t *testing.T) {
 	f(pinned+`,"Host":"h:22"`, "without a user, a port")
 }
 
-func TestSettings_HideTheirSecrets(t *testing.T) {
+func TestSettings_RedactsSecrets(t *testing.T) {
 	text := "{" + bucket + `,"AwsSessionToken":"hunter2"},` + container + `,"AccountKey":"hunter2","SasToken":"hunter2"},` +
 		host + `,"PrivateKey":"hunter2","PrivateKeyPassphrase":"hunter2"},"FtpSettings":{"password":"hunter2","Port":21},` +
 		`"GlacierSettings":{"AwsSecretKey":"hunter2"},"GoogleCloudSettings":{"GoogleCredentialsJson":"hunter2"}}`
 	s := settingsOf(t, text)
-	shown, err := json.Marshal(s.Redacted())
-	if all := fmt.Sprintf("%s %+v", shown, s.Enabled()); err != nil || strings.Contains(all, "hunter2") {
+	redacted, err := json.Marshal(s.Redacted())
+	if all := fmt.Sprintf("%s %+v", redacted, s.Enabled()); err != nil || strings.Contains(all, "hunter2") {
 		t.Fatalf("%s, %v", all, err)
 	}
-	back, err := settingsOf(t, string(shown)).WithSecretsOf(s)
+	back, err := settingsOf(t, string(redacted)).WithSecretsOf(s)
 	if diff := cmp.Diff(back, settingsOf(t, text)); err != nil || diff != "" {
 		t.Errorf("%v (-got +want):\n%s", err, diff)
 	}

@@ -81,7 +81,7 @@ func ReadAll(ctx context.Context, t Target, name string) ([]byte, error) {
 
 // CompareExisting finishes a Put that found its name in use. It returns nil if the file holds c,
 // and otherwise an *ExistsError or the read error.
-func Compare(ctx context.Context, t Target, name string, c Content) error {
+func CompareExisting(ctx context.Context, t Target, name string, c Content) error {
 	r, err := t.Get(ctx, name, 0, c.Size+1)
 	if _, missing := errors.AsType[*MissingError](err); missing { // return an error that is retried
 		return fmt.Errorf("the upload of %q was disturbed: somebody else has deleted the file or its parts", name)
@@ -102,22 +102,22 @@ func Compare(ctx context.Context, t Target, name string, c Content) error {
 // CheckName rejects a name that would escape its target, or that some kind of target cannot store.
 // Names may come from an untrusted manifest.
 func CheckName(name string) error {
-	why := ""
+	reason := ""
 	switch {
 	case len(name) > NameBytesMax:
-		why = fmt.Sprintf("it is longer than %d bytes", NameBytesMax)
+		reason = fmt.Sprintf("it is longer than %d bytes", NameBytesMax)
 	case !utf8.ValidString(name), strings.ContainsFunc(name, unicode.IsControl), strings.Contains(name, `\`):
-		why = "it has a backslash, a control character or invalid UTF-8"
-	case strings.HasSuffix(name, inProgress):
-		why = "it ends in " + inProgress
+		reason = "it has a backslash, a control character or invalid UTF-8"
+	case strings.HasSuffix(name, inProgressSuffix):
+		reason = "it ends in " + inProgressSuffix
 	}
 	for part := range strings.SplitSeq(name, "/") {
 		if part == "" || part == "." || part == ".." {
-			why = `a part of it is empty, "." or ".."`
+			reason = `a part of it is empty, "." or ".."`
 		}
 	}
-	if why != "" {
-		return Invalidf("%q cannot be the name of a backup file or folder: %s", name, why)
+	if reason != "" {
+		return Invalidf("%q cannot be the name of a backup file or folder: %s", name, reason)
 	}
 	return nil
 }
@@ -139,6 +139,6 @@ func CheckRange(name string, from, length int64) error {
 }
 
 // FailedListing returns a listing that yields only err.
-func Failed(err error) iter.Seq2[Object, error] {
+func FailedListing(err error) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) { yield(Object{}, err) }
 }

@@ -9,16 +9,16 @@ import (
 )
 
 // inProgressSuffix marks a file that is still being written to a local folder or an SFTP server.
-const inProgress = ".in-progress"
+const inProgressSuffix = ".in-progress"
 
 // TemporaryName returns a name for a file that is being written. The name includes the time, since
 // not every file system reports the age of a file.
 func TemporaryName(now time.Time) string {
-	return fmt.Sprintf("rookery-%d-%s%s", now.Unix(), rand.Text()[:12], inProgress)
+	return fmt.Sprintf("rookery-%d-%s%s", now.Unix(), rand.Text()[:12], inProgressSuffix)
 }
 
 // IsTemporary reports whether name is a temporary file, which List hides.
-func IsTemporary(name string) bool { return strings.HasSuffix(name, inProgress) }
+func IsTemporary(name string) bool { return strings.HasSuffix(name, inProgressSuffix) }
 
 // IsAbandoned reports whether the last element of name is a TemporaryName from before the given
 // time.

@@ -11,35 +11,35 @@ import (
 
 // Limiter is a bandwidth limit that any number of targets can share. Uploads and downloads each get
 // the full rate, as on a full-duplex link. A nil Limiter imposes no limit.
-type Limiter struct{ up, down pace }
+type Limiter struct{ up, down rateLimiter }
 
 // NewLimiter returns a limiter, or nil if bytesPerSecond is not positive.
 func NewLimiter(bytesPerSecond int64) *Limiter {
 	if bytesPerSecond <= 0 {
 		return nil
 	}
-	return &Limiter{up: pace{bytesPerSecond: bytesPerSecond}, down: pace{bytesPerSecond: bytesPerSecond}}
+	return &Limiter{up: rateLimiter{bytesPerSecond: bytesPerSecond}, down: rateLimiter{bytesPerSecond: bytesPerSecond}}
 }
 
 // burst is how far a transfer may run ahead of its rate. It avoids a timer for each small read, and
 // compensates for timers that fire late.
 const burst = 50 * time.Millisecond
 
-type pace struct {
+type rateLimiter struct {
 	bytesPerSecond int64
 
-	mu   sync.Mutex
-	paid time.Time // when all bytes so far would have been transferred at the configured rate
+	mu        sync.Mutex
+	busyUntil time.Time // when all bytes so far would have been transferred at the configured rate
 }
 
-func (p *pace) wait(ctx context.Context, n int) error {
+func (p *rateLimiter) wait(ctx context.Context, n int) error {
 	p.mu.Lock()
 	now := time.Now()
-	if p.paid.Before(now) {
-		p.paid = now
+	if p.busyUntil.Before(now) {
+		p.busyUntil = now
 	}
-	p.paid = p.paid.Add(time.Duration(float64(n) / float64(p.bytesPerSecond) * float64(time.Second)))
-	ahead := p.paid.Sub(now)
+	p.busyUntil = p.busyUntil.Add(time.Duration(float64(n) / float64(p.bytesPerSecond) * float64(time.Second)))
+	ahead := p.busyUntil.Sub(now)
 	p.mu.Unlock()
 	return retry.Sleep(ctx, ahead-burst)
 }
@@ -59,7 +59,7 @@ type throttled struct {
 }
 
 func (t throttled) Put(ctx context.Context, name string, c Content, keepUntil time.Time) error {
-	c.ReaderAt = pacedContent{from: c.ReaderAt, wait: func(n int) error { return t.limiter.up.wait(ctx, n) }}
+	c.ReaderAt = throttledContent{from: c.ReaderAt, wait: func(n int) error { return t.limiter.up.wait(ctx, n) }}
 	return t.Target.Put(ctx, name, c, keepUntil)
 }
 
@@ -77,12 +77,12 @@ func (t throttled) Get(ctx context.Context, name string, from, length int64) (io
 	}, r.Close), nil
 }
 
-type pacedContent struct {
+type throttledContent struct {
 	from io.ReaderAt
 	wait func(n int) error
 }
 
-func (c pacedContent) ReadAt(p []byte, off int64) (int, error) {
+func (c throttledContent) ReadAt(p []byte, off int64) (int, error) {
 	if err := c.wait(len(p)); err != nil {
 		return 0, err
 	}
@@ -93,20 +93,20 @@ func (c pacedContent) ReadAt(p []byte, off int64) (int, error) {
 // computing a checksum.
 func (c Content) Unthrottled() Content {
 	for {
-		paced, ok := c.ReaderAt.(pacedContent)
+		throttledReader, ok := c.ReaderAt.(throttledContent)
 		if !ok {
 			return c
 		}
-		c.ReaderAt = paced.from
+		c.ReaderAt = throttledReader.from
 	}
 }
 
 // Wrap returns the content with its underlying reader wrapped by wrap. Rate limits stay outside the
 // wrapper, so it never sees their waits.
-func (c Content) Through(wrap func(io.ReaderAt) io.ReaderAt) Content {
-	if paced, ok := c.ReaderAt.(pacedContent); ok {
-		paced.from = Content{ReaderAt: paced.from}.Through(wrap).ReaderAt
-		c.ReaderAt = paced
+func (c Content) Wrap(wrap func(io.ReaderAt) io.ReaderAt) Content {
+	if throttledReader, ok := c.ReaderAt.(throttledContent); ok {
+		throttledReader.from = Content{ReaderAt: throttledReader.from}.Wrap(wrap).ReaderAt
+		c.ReaderAt = throttledReader
 	} else {
 		c.ReaderAt = wrap(c.ReaderAt)
 	}

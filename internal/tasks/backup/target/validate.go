@@ -10,7 +10,7 @@ import (
 
 // secretPrefix is the required prefix of the secrets that targets may use. A password is sent to
 // whichever server the definition names, so other secrets must be out of reach.
-const secretsFolder = "backup/"
+const secretPrefix = "backup/"
 
 // Validate rejects invalid settings. Settings that a script may supply are checked when the target
 // is opened.
@@ -30,8 +30,8 @@ func (d Destination) validate() error {
 	switch script, secret := d.script(), d.secretName(); {
 	case d.Subfolder != "" && CheckName(d.Subfolder) != nil:
 		return CheckName(d.Subfolder)
-	case secret != "" && !strings.HasPrefix(secret, secretsFolder):
-		problem = "SecretName must start with " + secretsFolder + ", because other secrets are not sent to backup targets"
+	case secret != "" && !strings.HasPrefix(secret, secretPrefix):
+		problem = "SecretName must start with " + secretPrefix + ", because other secrets are not sent to backup targets"
 	case script != nil && (script.TimeoutInMs < 0 || script.TimeoutInMs > int64(programTimeoutMax/time.Millisecond)):
 		problem = "GetBackupConfigurationScript.TimeoutInMs must be between 0 and 300000"
 	case script != nil:
@@ -88,15 +88,15 @@ const lowerAndDigits = "abcdefghijklmnopqrstuvwxyz0123456789"
 
 // consistsOf reports whether text has between minLen and maxLen bytes, all in allowed. The check
 // matters for names that become part of a host name.
-func madeOf(text, allowed string, least, most int) bool {
-	return len(text) >= least && len(text) <= most && strings.Trim(text, allowed) == ""
+func consistsOf(text, allowed string, minLen, maxLen int) bool {
+	return len(text) >= minLen && len(text) <= maxLen && strings.Trim(text, allowed) == ""
 }
 
 func (s *S3Settings) problem() string {
 	switch {
-	case !madeOf(strings.ToLower(s.BucketName), lowerAndDigits+".-_", 3, 63):
+	case !consistsOf(strings.ToLower(s.BucketName), lowerAndDigits+".-_", 3, 63):
 		return "BucketName must have 3 to 63 letters, digits, dots or hyphens. A folder in the bucket goes into RemoteFolderName"
-	case !madeOf(strings.ToLower(s.AwsRegionName), lowerAndDigits+"-_", 0, 63):
+	case !consistsOf(strings.ToLower(s.AwsRegionName), lowerAndDigits+"-_", 0, 63):
 		return "AwsRegionName must be a name such as us-east-1"
 	case s.AwsAccessKey == "" && s.SecretName == "":
 		return "AwsAccessKey is required. The credentials of the machine are never used: to get temporary ones, set GetBackupConfigurationScript"
@@ -114,20 +114,20 @@ func (s *S3Settings) problem() string {
 }
 
 func (s *AzureSettings) problem() string {
-	_, badKey := base64.StdEncoding.DecodeString(s.AccountKey)
-	token, badToken := url.ParseQuery(strings.TrimPrefix(s.SasToken, "?"))
+	_, keyErr := base64.StdEncoding.DecodeString(s.AccountKey)
+	token, tokenErr := url.ParseQuery(strings.TrimPrefix(s.SasToken, "?"))
 	switch {
-	case !madeOf(s.AccountName, lowerAndDigits, 3, 24):
+	case !consistsOf(s.AccountName, lowerAndDigits, 3, 24):
 		return "AccountName must have 3 to 24 lowercase letters or digits"
-	case !madeOf(s.StorageContainer, lowerAndDigits+"-", 3, 63):
+	case !consistsOf(s.StorageContainer, lowerAndDigits+"-", 3, 63):
 		return "StorageContainer must have 3 to 63 lowercase letters, digits or hyphens. A folder in the container goes into RemoteFolderName"
 	case s.AccountKey == "" && s.SasToken == "" && s.SecretName == "":
 		return "AccountKey, SasToken or SecretName is required"
 	case s.AccountKey != "" && s.SasToken != "":
 		return "AccountKey and SasToken are both set: remove one"
-	case badKey != nil:
+	case keyErr != nil:
 		return "AccountKey is not Base64: copy it again from the storage account's access keys"
-	case s.SasToken != "" && (badToken != nil || !token.Has("sig") || strings.Contains(s.SasToken, "://")):
+	case s.SasToken != "" && (tokenErr != nil || !token.Has("sig") || strings.Contains(s.SasToken, "://")):
 		return "SasToken must be the part of a SAS URL after the question mark, such as sv=...&sig=..."
 	}
 	return cmp.Or(urlProblem(s.CustomServerURL), folderProblem(s.RemoteFolderName))
@@ -135,7 +135,7 @@ func (s *AzureSettings) problem() string {
 
 func (s *SFTPSettings) problem() string {
 	switch {
-	case !madeOf(strings.ToLower(s.Host), lowerAndDigits+".-_:", 1, 253), strings.Count(s.Host, ":") == 1:
+	case !consistsOf(strings.ToLower(s.Host), lowerAndDigits+".-_:", 1, 253), strings.Count(s.Host, ":") == 1:
 		return "Host must be a host name or an IP address, without a user, a port or a path"
 	case s.Port < 0 || s.Port > 65535:
 		return "Port must be between 1 and 65535"

@@ -19,7 +19,7 @@ type Entry struct {
 // receives "" or a name that ends in "/".
 func Walk(ctx context.Context, prefix string, readDir func(dir string) ([]Entry, error)) iter.Seq2[Object, error] {
 	if err := CheckPrefix(prefix); err != nil {
-		return Failed(err)
+		return FailedListing(err)
 	}
 	return func(yield func(Object, error) bool) {
 		for dirs := []string{prefix[:strings.LastIndexByte(prefix, '/')+1]}; len(dirs) > 0; {
@@ -49,7 +49,7 @@ func Walk(ctx context.Context, prefix string, readDir func(dir string) ([]Entry,
 }
 
 // SkipTemporary filters temporary files out of a listing.
-func Finished(all iter.Seq2[Object, error]) iter.Seq2[Object, error] {
+func SkipTemporary(all iter.Seq2[Object, error]) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
 		for o, err := range all {
 			if !IsTemporary(o.Name) && !yield(o, err) {

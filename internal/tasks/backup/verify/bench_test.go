@@ -35,7 +35,7 @@ func BenchmarkDrill(b *testing.B) {
 			b.Run(fmt.Sprintf("kind=%s/encrypted=%t", kind, encrypted), func(b *testing.B) {
 				b.SetBytes(size)
 				for b.Loop() {
-					if r, _ := f.drill(func(o *verify.DrillOptions) { o.Want.LastFileName = name }); r.Compared.Documents != documents {
+					if r, _ := f.drill(func(o *verify.DrillOptions) { o.Request.LastFileName = name }); r.Compared.Documents != documents {
 						b.Fatal(r.Summary)
 					}
 				}

@@ -14,7 +14,7 @@ import (
 
 // appendAttachmentList appends the attachment list of a document, revision or conflicting version,
 // if it has one.
-func appendList(lists [][]byte, c *bundle.Change) [][]byte {
+func appendAttachmentList(lists [][]byte, c *bundle.Change) [][]byte {
 	if c.Kind != bundle.Documents && c.Kind != bundle.Revisions && c.Kind != bundle.Conflicts {
 		return lists
 	}
@@ -63,13 +63,13 @@ func (d *drill) verifyContent(ctx context.Context, tx *storage.ReadTx, hash blob
 		})
 	}
 	h := sha256.New()
-	for place := range int64(b.Chunks()) {
-		chunk, err := blobs.Chunk(tx, b, place)
+	for chunkNo := range int64(b.Chunks()) {
+		chunk, err := blobs.Chunk(tx, b, chunkNo)
 		if err != nil {
 			return err
 		}
 		h.Write(chunk)
-		tx.Forget()
+		tx.ReleasePages()
 		if err := ctx.Err(); err != nil {
 			return err
 		}

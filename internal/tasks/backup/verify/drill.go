@@ -24,10 +24,10 @@ import (
 
 // DrillOptions specifies what a drill restores, and where.
 type DrillOptions struct {
-	Target target.Target
-	Key    *archive.Key
-	Owner  archive.Owner
-	Want   plan.Want // the zero value selects the newest point
+	Target  target.Target
+	Key     *archive.Key
+	Owner   archive.Owner
+	Request plan.Request // the zero value selects the newest point
 
 	DB      *database.DB       // the running database; the copy is encrypted with its key, if it has one
 	Cluster clusterdata.Source // if its Cluster is nil, cluster data is read but not compared
@@ -79,12 +79,12 @@ type DrillResult struct {
 type drill struct {
 	DrillOptions
 	DrillResult
-	path     plan.Path
-	scratch  database.Options
-	limiter  *target.Limiter
-	restored *database.DB
-	verified map[[32]byte]bool // hashes of the attachment contents verified so far
-	unproven string            // why nothing could be compared
+	path           plan.Path
+	scratch        database.Options
+	limiter        *target.Limiter
+	restored       *database.DB
+	verified       map[[32]byte]bool // hashes of the attachment contents verified so far
+	unprovenReason string            // why nothing could be compared
 }
 
 // Drill restores a point to a scratch directory, checks it, and compares it with the running
@@ -122,27 +122,27 @@ func (d *drill) run(ctx context.Context) (err error) {
 		}
 		err = errors.Join(err, s.close())
 	}()
-	d.scratch = d.DB.CopyOptions(pacedFS{d.FS, func(n int) error { return d.limiter.Wait(ctx, n) }}, s.copyDir())
+	d.scratch = d.DB.CopyOptions(throttledFS{d.FS, func(n int) error { return d.limiter.Wait(ctx, n) }}, s.copyDir())
 	d.scratch.Storage.NoMapping, d.scratch.Storage.IgnoreInvalidJournal, d.scratch.Storage.SlowIOAfter = true, false, time.Hour
 	if err := d.chooseSample(s.dir); err != nil {
 		return err
 	}
-	d.tell("Restoring")
+	d.reportStage("Restoring")
 	if err := d.restore(ctx); err != nil {
 		return err
 	}
-	d.tell("Checking")
+	d.reportStage("Checking")
 	if err := d.check(); err != nil {
 		return err
 	}
-	d.tell("Comparing")
+	d.reportStage("Comparing")
 	if err := d.compareCluster(ctx); err != nil {
 		return err
 	}
 	return d.compare(ctx)
 }
 
-func (d *drill) tell(stage string) {
+func (d *drill) reportStage(stage string) {
 	if d.Progress != nil {
 		d.Progress(stage)
 	}
@@ -153,7 +153,7 @@ func (d *drill) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if d.path, err = plan.Find(c, d.Want); err != nil {
+	if d.path, err = plan.Find(c, d.Request); err != nil {
 		return err
 	}
 	last := d.path.Last()
@@ -172,7 +172,7 @@ func (d *drill) plan(ctx context.Context) error {
 func (d *drill) chooseSample(dir string) error {
 	free, known := vfs.FreeBytes(d.FS, dir)
 	withReserve := func(n int64) int64 { return n + n/10 + reserveBytes }
-	needed := restore.Room(d.path)
+	needed := restore.RequiredBytes(d.path)
 	if d.path.Last().Kind == archive.Logical {
 		needed = max(needed, d.DB.DiskBytes())
 	} else if d.path.Documents.DataBytes > cmp.Or(d.SampleAboveBytes, SampleAboveBytes) || known && free < withReserve(needed) {
@@ -182,7 +182,7 @@ func (d *drill) chooseSample(dir string) error {
 		}
 	}
 	if known && free < withReserve(needed) {
-		return &NoRoomError{Dir: d.TempDir, Needed: withReserve(needed), Free: free}
+		return &NoSpaceError{Dir: d.TempDir, Needed: withReserve(needed), Free: free}
 	}
 	return nil
 }
@@ -303,14 +303,14 @@ func (d *drill) compare(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("find the last etag of %s: %w", d.FileName, err)
 	}
-	now, err := lastEtag(d.DB)
+	current, err := lastEtag(d.DB)
 	switch {
 	case err != nil:
 		return err
 	case at.Replica != d.DB.ID():
-		d.unproven = "another replica made the backup, so it cannot be compared with this one"
-	case now < at.Etag:
-		d.unproven = "the backup is ahead of the database, so they cannot be compared"
+		d.unprovenReason = "another replica made the backup, so it cannot be compared with this one"
+	case current < at.Etag:
+		d.unprovenReason = "the backup is ahead of the database, so they cannot be compared"
 	case last.Kind == archive.Logical:
 		return d.compareItems(ctx, at.Etag)
 	default:
@@ -329,18 +329,18 @@ func lastEtag(db *database.DB) (etag int64, err error) {
 
 func (d *drill) conclude(err error) {
 	c := d.Compared
-	if d.unproven == "" && c.Documents+c.Other == 0 && (d.Sampled || d.ChangedSince > 0 && c.Values == 0) {
-		d.unproven = "all that was read of it has changed since, so nothing could be compared"
+	if d.unprovenReason == "" && c.Documents+c.Other == 0 && (d.Sampled || d.ChangedSince > 0 && c.Values == 0) {
+		d.unprovenReason = "all that was read of it has changed since, so nothing could be compared"
 	}
 	switch {
 	case err != nil:
 		d.Summary = "Failed: " + err.Error()
-	case d.unproven != "":
-		d.Summary = fmt.Sprintf("Restored %s, but %s.", d.Point, d.unproven)
+	case d.unprovenReason != "":
+		d.Summary = fmt.Sprintf("Restored %s, but %s.", d.Point, d.unprovenReason)
 	default:
 		what := "Restored and checked"
 		if d.Sampled {
-			what = fmt.Sprintf("Read a sample, 1/%d, of", samplePart)
+			what = fmt.Sprintf("Read a sample, 1/%d, of", sampleFraction)
 		}
 		d.Proven = true
 		d.Summary = fmt.Sprintf("%s %s. Equal to the database: %d documents, %d other items, %d attachment contents, %d compare-exchange values. Changed since, and not compared: %d.",

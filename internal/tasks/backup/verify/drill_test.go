@@ -53,8 +53,8 @@ func wantError[E error](t *testing.T, err error, phrase string) {
 	}
 }
 
-func TestDrill_RaisesNoFalseAlarm(t *testing.T) {
-	for seed := range uint64(count("ROOKERY_DRILL_SEEDS", 2, 12)) {
+func TestDrill_ReportsNoFalseMismatch(t *testing.T) {
+	for seed := range uint64(iterations("ROOKERY_DRILL_SEEDS", 2, 12)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			kind := [...]archive.Kind{archive.Snapshot, archive.Logical}[seed%2]
 			f := newFixture(t, seed, seed%3 == 0)
@@ -69,20 +69,20 @@ func TestDrill_RaisesNoFalseAlarm(t *testing.T) {
 			f.store("stays", `{}`)
 			f.backup(kind, true)
 			stats := must(f.db.Stats())
-			if r := f.proven(); r.Compared.Documents != stats.Documents.Documents || r.ChangedSince != 0 || r.Compared.Other == 0 || r.Sampled {
+			if r := f.mustProve(); r.Compared.Documents != stats.Documents.Documents || r.ChangedSince != 0 || r.Compared.Other == 0 || r.Sampled {
 				t.Fatalf("of %d documents: %+v", stats.Documents.Documents, r)
 			}
 			f.change(20)
 			f.backup(kind, false)
 			backuptest.ChangeCluster(t, f.cluster, "shop", f.rng, 5)
-			for range count("", 1, 4) {
+			for range iterations("", 1, 4) {
 				f.change(20)
 				stop := f.keepWriting()
 				_, err := f.drill()
 				stop()
 				ok(t, err)
 			}
-			if r := f.proven(); r.ChangedSince == 0 {
+			if r := f.mustProve(); r.ChangedSince == 0 {
 				t.Error(r.Summary)
 			}
 		})
@@ -95,11 +95,11 @@ func (f *fixture) keepWriting() (stop func()) {
 	rng := rand.New(rand.NewPCG(f.rng.Uint64(), 0))
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		for i := 0; i < count("", 10, 200) && ctx.Err() == nil; i++ {
+		for i := 0; i < iterations("", 10, 200) && ctx.Err() == nil; i++ {
 			err := backuptest.ChangeOnce(f.t.Context(), f.db, rng)
 			if err == nil && i%10 == 0 {
 				err = f.db.Do(f.t.Context(), command(func(tx *storage.WriteTx, s *bundle.Store) error {
-					_, err := s.Forget(tx, bundle.UptoEtag(1<<60), 1000)
+					_, err := s.PurgeTombstones(tx, bundle.PurgeLimitsAt(1<<60), 1000)
 					return err
 				}))
 			}
@@ -111,7 +111,7 @@ func (f *fixture) keepWriting() (stop func()) {
 	return func() { cancel(); wg.Wait() }
 }
 
-func TestDrill_TakesASplitGroupOfCounters(t *testing.T) {
+func TestDrill_AcceptsSplitCounterGroup(t *testing.T) {
 	f := newFixture(t, 1, false)
 	f.store("a", `{}`)
 	add := func(from, to int) {
@@ -128,13 +128,13 @@ func TestDrill_TakesASplitGroupOfCounters(t *testing.T) {
 		f.snapshot(true)
 		add(i, i+1)
 	}
-	if r := f.proven(); r.Compared.Documents != 1 || r.Compared.Other != 1 {
+	if r := f.mustProve(); r.Compared.Documents != 1 || r.Compared.Other != 1 {
 		t.Error(r.Summary)
 	}
 }
 
 // The backup is taken of a twin database that has the same replica ID, and differs in one write.
-func TestDrill_FindsWhatDiffers(t *testing.T) {
+func TestDrill_FindsDifferences(t *testing.T) {
 	increment := func(by int64) func(*fixture) {
 		return func(f *fixture) {
 			f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
@@ -152,7 +152,7 @@ func TestDrill_FindsWhatDiffers(t *testing.T) {
 	}
 	skip := func(f *fixture) {
 		f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
-			_, _, err := s.TakeEtag(tx)
+			_, _, err := s.AllocateEtag(tx)
 			return err
 		})
 	}
@@ -189,11 +189,11 @@ func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 	f.change(20)
 	backuptest.AddIndexes(t, f.db)
 	backuptest.IndexDigest(t, f.db)
-	f.follow()
+	f.startLog()
 	m := f.snapshot(true)
 	f.change(5)
 	log := f.ship()
-	if r := f.proven(); r.Point.Tx != log.Last || r.Backup != m.ID {
+	if r := f.mustProve(); r.Point.Tx != log.Last || r.Backup != m.ID {
 		t.Errorf("got %+v", r)
 	}
 	for _, name := range []string{m.Documents.Parts[0].Name, m.Indexes[0].Parts[0].Name, log.Name, m.Name()} {
@@ -215,7 +215,7 @@ func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 func TestDrill_ProvesOnlyWhatItCompared(t *testing.T) {
 	f := newFixture(t, 1, false)
 	f.snapshot(true)
-	f.proven() // an empty database cannot differ
+	f.mustProve() // an empty database cannot differ
 	f.store("a", `{}`)
 	f.snapshot(true)
 	other := backuptest.Open(t, f.temp, "other")
@@ -233,9 +233,9 @@ func TestDrill_SixteenSamplesCoverEverything(t *testing.T) {
 	for i := range 20 {
 		f.store(fmt.Sprint(i), `{}`)
 	}
-	f.change(count("", 5, 60))
+	f.change(iterations("", 5, 60))
 	f.snapshot(true)
-	whole := f.proven().Compared
+	whole := f.mustProve().Compared
 	var sum verify.Compared
 	for round := range 16 {
 		r, err := f.drill(func(o *verify.DrillOptions) { o.SampleAboveBytes, o.Round = 1, round })
@@ -249,7 +249,7 @@ func TestDrill_SixteenSamplesCoverEverything(t *testing.T) {
 	}
 }
 
-func TestDrill_EndsWhenItIsCanceledOrTheTargetFails(t *testing.T) {
+func TestDrill_StopsOnCancelOrTargetFailure(t *testing.T) {
 	f := newFixture(t, 4, false)
 	f.change(10)
 	f.snapshot(true)
@@ -303,7 +303,7 @@ func (f watchedFile) WriteAt(b []byte, off int64) (int, error) {
 	return f.File.WriteAt(b, off)
 }
 
-func TestDrill_LooksForRoomAndWritesNoClearText(t *testing.T) {
+func TestDrill_ChecksFreeSpaceAndWritesNoClearText(t *testing.T) {
 	const text = "the clear text of a document"
 	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
 		f := newFixture(t, 1, true)
@@ -316,13 +316,13 @@ func TestDrill_LooksForRoomAndWritesNoClearText(t *testing.T) {
 			}
 		}}
 		onDisk := func(o *verify.DrillOptions) { o.FS = disk }
-		f.proven(onDisk)
-		if disk.free = 256<<20 + 1; kind == archive.Snapshot && !f.proven(onDisk).Sampled {
+		f.mustProve(onDisk)
+		if disk.free = 256<<20 + 1; kind == archive.Snapshot && !f.mustProve(onDisk).Sampled {
 			t.Error("the drill did not fall back to a sample although the copy does not fit")
 		}
 		disk.free = 1 << 20
 		_, err := f.drill(onDisk)
-		wantError[*verify.NoRoomError](t, err, "only 1 MiB are free")
+		wantError[*verify.NoSpaceError](t, err, "only 1 MiB are free")
 	}
 }
 
@@ -332,7 +332,7 @@ func TestDrill_ComparesClusterValues(t *testing.T) {
 	backuptest.ChangeCluster(t, f.cluster, "shop", f.rng, 30)
 	backuptest.ChangeCluster(t, twin, "shop", f.rng, 45)
 	f.snapshot(true)
-	if r := f.proven(); r.Compared.Values == 0 {
+	if r := f.mustProve(); r.Compared.Values == 0 {
 		t.Error(r.Summary)
 	}
 	_, err := f.drill(func(o *verify.DrillOptions) { o.Cluster.Cluster = twin })

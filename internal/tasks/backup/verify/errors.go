@@ -32,13 +32,13 @@ func (e *MismatchError) Error() string { return "the restored copy is wrong: " +
 func mismatchf(format string, args ...any) error { return &MismatchError{fmt.Sprintf(format, args...)} }
 
 // NoSpaceError reports that the disk has too little free space for the restored copy.
-type NoRoomError struct {
+type NoSpaceError struct {
 	Dir          string
 	Needed, Free int64
 }
 
-func (*NoRoomError) Kind() fault.Kind { return fault.Unavailable }
+func (*NoSpaceError) Kind() fault.Kind { return fault.Unavailable }
 
-func (e *NoRoomError) Error() string {
+func (e *NoSpaceError) Error() string {
 	return fmt.Sprintf("a restore drill needs %d MiB in %s, but only %d MiB are free: free some space, or set Backup.TempPath to another disk", e.Needed>>20, e.Dir, e.Free>>20)
 }

@@ -78,7 +78,7 @@ func Files(ctx context.Context, t target.Target, key *archive.Key, o Options) (R
 	if err != nil {
 		return r, err
 	}
-	found, err := o.Expect.survey(ctx, t, c)
+	found, err := o.Expect.checkCatalog(ctx, t, c)
 	if err != nil {
 		return r, err
 	}
@@ -92,11 +92,11 @@ func Files(ctx context.Context, t target.Target, key *archive.Key, o Options) (R
 		if c, err = o.list(ctx, t, key); err != nil {
 			return r, err
 		}
-		again, err := o.Expect.survey(ctx, t, c)
+		second, err := o.Expect.checkCatalog(ctx, t, c)
 		if err != nil {
 			return r, err
 		}
-		r.add(c, confirmed(c, found, again, read))
+		r.add(c, confirmed(c, found, second, read))
 	}
 	return r, r.warn(c)
 }
@@ -149,11 +149,11 @@ func (r *Report) read(ctx context.Context, t target.Target, c *archive.Catalog, 
 			break
 		}
 		err := archive.Check(ctx, t, file)
-		if _, is := errors.AsType[*archive.DamagedError](err); is { // retry, in case the download was at fault
+		if _, ok := errors.AsType[*archive.DamagedError](err); ok { // retry, in case the download was at fault
 			err = archive.Check(ctx, t, file)
 		}
-		if damage, is := errors.AsType[*archive.DamagedError](err); is {
-			found = append(found, ofFile(damage))
+		if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
+			found = append(found, fileFinding(damage))
 		} else if err != nil {
 			return nil, err
 		}
@@ -167,10 +167,10 @@ func (r *Report) read(ctx context.Context, t target.Target, c *archive.Catalog, 
 // confirmed returns the findings that both listings show, and the files that failed to read and are
 // still needed.
 func confirmed(c *archive.Catalog, first, second, read []finding) []finding {
-	before, now, needed := namesOf(first), namesOf(second), objects(c)
-	all := slices.DeleteFunc(second, func(f finding) bool { return !before[f.Name] })
+	inFirst, inSecond, needed := namesOf(first), namesOf(second), objects(c)
+	all := slices.DeleteFunc(second, func(f finding) bool { return !inFirst[f.Name] })
 	for _, f := range read {
-		if _, is := slices.BinarySearchFunc(needed, f.Name, func(o archive.Object, name string) int { return cmp.Compare(o.Name, name) }); is || now[f.Name] {
+		if _, ok := slices.BinarySearchFunc(needed, f.Name, func(o archive.Object, name string) int { return cmp.Compare(o.Name, name) }); ok || inSecond[f.Name] {
 			all = append(all, f)
 		}
 	}
@@ -193,7 +193,7 @@ func (r *Report) warn(c *archive.Catalog) error {
 	unreadable := map[archive.ID]bool{}
 	for _, u := range c.Unreadable {
 		unreadable[u.ID] = true
-		if _, is := errors.AsType[*archive.DamagedError](u.Err); is {
+		if _, ok := errors.AsType[*archive.DamagedError](u.Err); ok {
 			continue
 		}
 		if len(c.Backups) == 0 {

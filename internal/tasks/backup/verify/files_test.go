@@ -17,12 +17,12 @@ import (
 )
 
 // newFullFixture returns a fixture whose target has every kind of file.
-func everything(t *testing.T, encrypted bool) *fixture {
+func newFullFixture(t *testing.T, encrypted bool) *fixture {
 	t.Helper()
 	f := newFixture(t, 1, encrypted)
 	f.cluster, f.expect.LogSince = backuptest.Cluster(t, "shop"), time.Now()
 	f.change(0)
-	f.follow()
+	f.startLog()
 	for i := range 4 {
 		f.snapshot(i%3 == 0)
 		if i < 2 {
@@ -44,7 +44,7 @@ func (f *fixture) verify() verify.Report {
 }
 
 // corrupt returns the bytes of a file after a random fault, or nil if the fault deletes it.
-func (f *fixture) spoil(b []byte, names []string) []byte {
+func (f *fixture) corrupt(b []byte, names []string) []byte {
 	switch at := f.rng.IntN(len(b)); f.rng.IntN(8) {
 	case 0, 1:
 		return nil
@@ -64,15 +64,15 @@ func (f *fixture) spoil(b []byte, names []string) []byte {
 
 func TestFiles_FindsEachFault(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
-		f := everything(t, encrypted)
+		f := newFullFixture(t, encrypted)
 		if r := f.verify(); r.Err() != nil || len(r.Warnings) > 0 || r.Files != r.TotalFiles || r.Files == 0 {
 			t.Fatalf("without a fault: %+v", r)
 		}
 		names := slices.DeleteFunc(f.target.Names(), func(name string) bool { return path.Base(name) == "README.txt" })
-		for n := count("ROOKERY_VERIFY_FAULTS", 30, 5000) / 2; n > 0; {
+		for n := iterations("ROOKERY_VERIFY_FAULTS", 30, 5000) / 2; n > 0; {
 			name := names[f.rng.IntN(len(names))]
 			before := f.target.File(name)
-			after := f.spoil(slices.Clone(before), names)
+			after := f.corrupt(slices.Clone(before), names)
 			if slices.Equal(after, before) {
 				continue
 			}
@@ -88,13 +88,13 @@ func TestFiles_FindsEachFault(t *testing.T) {
 	}
 }
 
-func TestFiles_SaysWhatDependsOnAFile(t *testing.T) {
-	f := everything(t, false)
+func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
+	f := newFullFixture(t, false)
 	c := must(archive.List(t.Context(), f.target, nil))
 	snapshots := slices.DeleteFunc(c.Backups, func(b *archive.Backup) bool { return b.Kind != archive.Snapshot })
 	log, end := c.Logs[0].Files, func(i int) uint64 { return uint64(snapshots[i].Documents.End.Tx) }
 	span := func(first, last uint64) string {
-		return fmt.Sprintf("transactions %d to %d of timeline %s", first, last, f.line.Name())
+		return fmt.Sprintf("transactions %d to %d of timeline %s", first, last, f.timeline.Name())
 	}
 	for _, c := range []struct{ name, want string }{
 		{snapshots[0].Documents.Parts[0].Name, fmt.Sprintf("the 3 backups from %s to %s, %s", snapshots[0].FileName(), snapshots[2].FileName(), span(end(0), end(3)-1))},
@@ -138,7 +138,7 @@ func TestFiles_SaysWhatDependsOnAFile(t *testing.T) {
 
 	t.Run("concurrent retention is not damage", func(t *testing.T) {
 		now := time.Now().Add(time.Hour)
-		files := plan.Retain(must(archive.List(t.Context(), f.target, nil)), plan.Rule{MinimumChains: 1, PointInTimeFor: time.Second}, plan.Own{Owner: owner, Timeline: f.line.Name()}, now).Files()
+		files := plan.Retain(must(archive.List(t.Context(), f.target, nil)), plan.Rule{MinimumChains: 1, PointInTimeFor: time.Second}, plan.TaskInfo{Owner: owner, Timeline: f.timeline.Name()}, now).Files()
 		for no := 0; no < 45; no += 4 {
 			m := f.target.Clone()
 			m.SetFaults(func(c targettest.Call) targettest.Fault {
@@ -154,13 +154,13 @@ func TestFiles_SaysWhatDependsOnAFile(t *testing.T) {
 	})
 }
 
-func TestFiles_TellsAGapFromALostFileAndNeedsTheKey(t *testing.T) {
+func TestFiles_AcceptsGapsAndRequiresKey(t *testing.T) {
 	f := newFixture(t, 1, true)
-	f.follow()
+	f.startLog()
 	f.snapshot(true)
 	for range 2 {
 		f.change(3)
-		f.follow() // the log up to here is never shipped
+		f.startLog() // the log up to here is never shipped
 		f.change(3)
 		f.ship()
 	}

@@ -44,31 +44,31 @@ func ok(t testing.TB, err error) {
 
 // iterations returns the value of the environment variable if it is set, and otherwise short under
 // -short, or normal.
-func count(variable string, short, whole int) int {
+func iterations(variable string, short, normal int) int {
 	if n, err := strconv.Atoi(os.Getenv(variable)); err == nil {
 		return n
 	}
 	if testing.Short() {
 		return short
 	}
-	return whole
+	return normal
 }
 
 // fixture is a database with a minimal backup writer into which a test can inject errors.
 type fixture struct {
-	t       testing.TB
-	rng     *mathrand.Rand
-	db      *database.DB
-	cluster *cluster.Cluster // may be nil
-	target  *targettest.Memory
-	key     *archive.Key
-	temp    vfs.FS
-	line    archive.Timeline
-	hold    *storage.LogHold
-	mark    *clusterdata.Mark
-	index   uint64
-	last    map[archive.Kind]*archive.Manifest
-	expect  verify.Expect
+	t        testing.TB
+	rng      *mathrand.Rand
+	db       *database.DB
+	cluster  *cluster.Cluster // may be nil
+	target   *targettest.Memory
+	key      *archive.Key
+	temp     vfs.FS
+	timeline archive.Timeline
+	hold     *storage.LogHold
+	mark     *clusterdata.Mark
+	index    uint64
+	last     map[archive.Kind]*archive.Manifest
+	expect   verify.Expect
 	// skip selects pages to omit from a snapshot.
 	skip func(storage.PageNo) bool
 }
@@ -82,8 +82,8 @@ func newFixture(t testing.TB, seed uint64, encrypted bool, change ...func(*datab
 			o.Encryption = &storage.Encryption{Key: must(secret.Seal(&[secret.KeyBytes]byte{1}, rand.Reader, secret.Options{})), Memory: secret.NewArena(secret.Options{}), Random: rand.Reader}
 		}
 	})...)
-	f.line = archive.Timeline{Owner: owner, Database: "shop", Node: "A", Encrypted: encrypted}
-	f.line.Start(time.Now(), nil)
+	f.timeline = archive.Timeline{Owner: owner, Database: "shop", Node: "A", Encrypted: encrypted}
+	f.timeline.Start(time.Now(), nil)
 	return f
 }
 
@@ -98,7 +98,7 @@ func (f *fixture) source() clusterdata.Source {
 func (f *fixture) begin(kind archive.Kind, full bool) *archive.Manifest {
 	m := &archive.Manifest{Kind: kind, Owner: owner, Database: "shop", Node: "A", ReplicaID: f.db.ID(), Encrypted: f.key != nil}
 	// keeps the IDs in order, however fast the test runs
-	now := f.line.ID.Time().Add(time.Duration(len(f.expect.Backups)) * time.Millisecond)
+	now := f.timeline.ID.Time().Add(time.Duration(len(f.expect.Backups)) * time.Millisecond)
 	if full {
 		m.StartChain(now, nil)
 	} else {
@@ -134,7 +134,7 @@ func (f *fixture) snapshot(full bool) *archive.Manifest {
 			m.Indexes = append(m.Indexes, *index)
 		}
 	}
-	m.Timeline, m.Documents = f.line.Name(), f.export(m, f.db.Env(), since)
+	m.Timeline, m.Documents = f.timeline.Name(), f.export(m, f.db.Env(), since)
 	return f.finish(m)
 }
 
@@ -187,9 +187,9 @@ func (f *fixture) logical(full bool) *archive.Manifest {
 }
 
 // startLog starts log shipping at the last commit.
-func (f *fixture) follow() {
+func (f *fixture) startLog() {
 	f.hold = must(f.db.Env().HoldLog("test", f.db.Env().LastCommit()))
-	ok(f.t, f.line.Put(f.t.Context(), f.target, f.key, time.Time{}))
+	ok(f.t, f.timeline.Put(f.t.Context(), f.target, f.key, time.Time{}))
 }
 
 func (f *fixture) ship() archive.LogFile {
@@ -204,10 +204,10 @@ func (f *fixture) ship() archive.LogFile {
 	}
 	file, b := w.Finish()
 	file.AfterGap = f.expect.Tx+1 != file.First
-	file.Name = f.line.LogName(file)
+	file.Name = f.timeline.LogName(file)
 	f.put(file.Object, b)
 	ok(f.t, f.hold.Advance(at))
-	f.expect.Timeline, f.expect.Tx = f.line.Name(), at.Tx
+	f.expect.Timeline, f.expect.Tx = f.timeline.Name(), at.Tx
 	return file
 }
 
@@ -217,7 +217,7 @@ func (f *fixture) shipCluster() {
 	if f.mark = must(clusterdata.Capture(f.source(), f.mark, 0, &data)); f.mark.Index() == f.index {
 		f.t.Fatal("the cluster has not changed")
 	}
-	file, b, err := f.line.PackCluster(archive.ClusterFile{Index: f.mark.Index(), Previous: f.index, Delta: delta, Time: time.Now(), Tx: f.db.Env().LastCommit().Tx}, data.Bytes(), archive.Packing{Key: f.key})
+	file, b, err := f.timeline.PackCluster(archive.ClusterFile{Index: f.mark.Index(), Previous: f.index, Delta: delta, Time: time.Now(), Tx: f.db.Env().LastCommit().Tx}, data.Bytes(), archive.Packing{Key: f.key})
 	ok(f.t, err)
 	f.put(file.Object, b)
 	f.index, f.expect.ClusterIndex = file.Index, file.Index
@@ -237,7 +237,7 @@ func (f *fixture) drill(change ...func(*verify.DrillOptions)) (verify.DrillResul
 	return r, err
 }
 
-func (f *fixture) proven(change ...func(*verify.DrillOptions)) verify.DrillResult {
+func (f *fixture) mustProve(change ...func(*verify.DrillOptions)) verify.DrillResult {
 	f.t.Helper()
 	r, _ := f.drill(change...)
 	if !r.Proven {

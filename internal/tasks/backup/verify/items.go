@@ -22,7 +22,7 @@ import (
 // item is a piece of data in the running database that a logical backup must contain. The restored
 // copy has different rows and etags, so an item is looked up by name.
 type item struct {
-	rowPlace
+	rowID
 	id       string
 	name     string // name of a counter or time series, or change vector of a revision or conflicting version
 	from, to timeseries.Instant
@@ -39,12 +39,12 @@ func (d *drill) compareItems(ctx context.Context, last int64) error {
 		var lists [][]byte
 		var err error
 		after, err = visit(d.DB, after, last, kinds, func(tx *storage.ReadTx, c *bundle.Change) (err error) {
-			lists = appendList(lists, c)
+			lists = appendAttachmentList(lists, c)
 			items, err = appendItems(items, d.DB.Store(), tx, c, last)
 			return err
 		})
 		for i := 0; err == nil && i < len(items); i++ {
-			err = d.find(&items[i], last)
+			err = d.compareItem(&items[i], last)
 		}
 		if err == nil {
 			err = d.verifyContents(ctx, lists)
@@ -59,7 +59,7 @@ func (d *drill) compareItems(ctx context.Context, last int64) error {
 }
 
 func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change, last int64) ([]item, error) {
-	it := item{rowPlace: rowPlace{c.Etag, c.Kind}}
+	it := item{rowID: rowID{c.Etag, c.Kind}}
 	if c.Kind != bundle.Counters && c.Kind != bundle.TimeSeries {
 		doc, err := s.DocumentOfRow(tx, &c.Row)
 		it.id, it.name, it.sum = doc.ID, doc.ChangeVector, sumOfDocument(c.Kind, &doc)
@@ -82,7 +82,7 @@ func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change,
 		if err != nil {
 			return nil, err
 		}
-		_, name, _ := seriesrow.SplitPlace(c.Row.Field(seriesrow.FieldPlace))
+		_, name, _ := seriesrow.SplitSeriesKey(c.Row.Field(seriesrow.FieldSeriesKey))
 		names, it.from, it.to = []string{name}, segment.Start(), segment.End()
 	} else if group := new(countrow.Group); group.Decode(c.Row.Field(countrow.FieldCounters), "") {
 		for e, rest, ok := countrow.NextEntry(group.Entries); ok; e, rest, ok = countrow.NextEntry(rest) {
@@ -99,7 +99,7 @@ func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change,
 }
 
 // compareItem compares an item with its counterpart in the restored copy.
-func (d *drill) find(it *item, last int64) error {
+func (d *drill) compareItem(it *item, last int64) error {
 	var sum xxh3.Uint128
 	err := d.restored.View(func(tx *storage.ReadTx) (err error) {
 		sum, err = it.sumIn(d.restored.Store(), tx)
@@ -117,7 +117,7 @@ func (d *drill) find(it *item, last int64) error {
 			return err
 		}
 	}
-	return mismatchf("the database's %s with etag %d is missing in it, or differs", kindWords[it.kind], it.etag)
+	return mismatchf("the database's %s with etag %d is missing in it, or differs", kindNames[it.kind], it.etag)
 }
 
 // seriesChanged reports whether a time series has a segment that was written after the given etag.
@@ -127,7 +127,7 @@ func (d *drill) seriesChanged(it *item, after int64) (changed bool, err error) {
 	upTo, err := lastEtag(d.DB)
 	for err == nil && !changed && after < upTo {
 		after, err = visit(d.DB, after, upTo, bundle.KindsOf(bundle.TimeSeries, bundle.DeletedRanges), func(_ *storage.ReadTx, c *bundle.Change) error {
-			id, name, _ := seriesrow.SplitPlace(c.Row.Field(seriesrow.FieldPlace))
+			id, name, _ := seriesrow.SplitSeriesKey(c.Row.Field(seriesrow.FieldSeriesKey))
 			changed = changed || id == it.id && name == it.name
 			return nil
 		})

@@ -14,7 +14,7 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-var kindWords = map[bundle.Kind]string{
+var kindNames = map[bundle.Kind]string{
 	bundle.Documents: "document", bundle.Tombstones: "tombstone", bundle.Revisions: "revision", bundle.Conflicts: "conflicting version",
 	bundle.Attachments: "attachment", bundle.Counters: "counter group", bundle.TimeSeries: "time series segment",
 	bundle.DeletedRanges: "deleted time series range", bundle.RemovedRevisions: "revision tombstone", bundle.Receipts: "receipt",
@@ -30,7 +30,7 @@ func visit(db *database.DB, after, upTo int64, kinds bundle.Kinds, read func(*st
 			if err != nil || c.Etag > upTo {
 				return err
 			}
-			if rows > 0 && c.Etag > last && (rows >= visitRows || size >= visitBytes || tx.HeldBytes() >= visitBytes) {
+			if rows > 0 && c.Etag > last && (rows >= visitRowsMax || size >= visitBytesMax || tx.HeldBytes() >= visitBytesMax) {
 				reached = last
 				return nil
 			}
@@ -45,14 +45,14 @@ func visit(db *database.DB, after, upTo int64, kinds bundle.Kinds, read func(*st
 }
 
 // rowID identifies a row within a database.
-type rowPlace struct {
+type rowID struct {
 	etag int64
 	kind bundle.Kind
 }
 
 // rowDigest summarizes a row, so that it can be compared after its transaction has ended.
 type rowDigest struct {
-	rowPlace
+	rowID
 	sum      xxh3.Uint128
 	id       string          // lower-case document ID; set only for documents of the copy
 	counters *countrow.Group // compared separately from sum
@@ -62,7 +62,7 @@ type rowDigest struct {
 // without a new etag: the flag that marks a document's expiration as tracked, the attachments of a
 // conflicting version, and the counters that move out of a group when it is split.
 func digestOf(h *xxh3.Hasher, c *bundle.Change) rowDigest {
-	d := rowDigest{rowPlace: rowPlace{c.Etag, c.Kind}}
+	d := rowDigest{rowID: rowID{c.Etag, c.Kind}}
 	h.Reset()
 	for i := range c.Row.Fields() {
 		field := c.Row.Field(i)
@@ -88,12 +88,12 @@ func digestOf(h *xxh3.Hasher, c *bundle.Change) rowDigest {
 }
 
 // matches reports whether d, a row of the running database, matches the row of the copy.
-func (d rowDigest) isIn(copied rowDigest) bool {
-	now, then := d.counters, copied.counters
-	if now == nil || then == nil {
-		return d.sum == copied.sum && now == then
+func (d rowDigest) matches(copied rowDigest) bool {
+	live, old := d.counters, copied.counters
+	if live == nil || old == nil {
+		return d.sum == copied.sum && live == old
 	}
-	return d.sum == copied.sum && bytes.Contains(then.Entries, now.Entries) && len(then.Copies) <= len(now.Copies) && slices.Equal(then.Copies, now.Copies[:len(then.Copies)])
+	return d.sum == copied.sum && bytes.Contains(old.Entries, live.Entries) && len(old.Replicas) <= len(live.Replicas) && slices.Equal(old.Replicas, live.Replicas[:len(old.Replicas)])
 }
 
 // compareRows compares the database with a restored snapshot that ends at etag last.
@@ -101,8 +101,8 @@ func (d *drill) compareRows(ctx context.Context, last int64) error {
 	if !d.Sampled {
 		return d.compareWindow(ctx, 0, last, last)
 	}
-	window := min(max(last/(16*samplePart), 1), windowEtags)
-	for after := int64(uint(d.Round)%samplePart) * window; after < last; after += samplePart * window {
+	window := min(max(last/(16*sampleFraction), 1), windowEtagsMax)
+	for after := int64(uint(d.Round)%sampleFraction) * window; after < last; after += sampleFraction * window {
 		if err := d.compareWindow(ctx, after, min(after+window, last), last); err != nil {
 			return err
 		}
@@ -113,7 +113,7 @@ func (d *drill) compareRows(ctx context.Context, last int64) error {
 // compareWindow compares the rows with etags in (after, upTo]. It reads the copy first, and never
 // during a transaction on the running database, because the copy is throttled and may be remote.
 func (d *drill) compareWindow(ctx context.Context, after, upTo, last int64) error {
-	h, copied := xxh3.New(), map[rowPlace]rowDigest{}
+	h, copied := xxh3.New(), map[rowID]rowDigest{}
 	for after < upTo {
 		clear(copied)
 		var lists [][]byte
@@ -122,14 +122,14 @@ func (d *drill) compareWindow(ctx context.Context, after, upTo, last int64) erro
 			if c.Kind == bundle.Documents {
 				row.id = string(c.Row.Field(docrow.FieldKey))
 			}
-			copied[row.rowPlace], lists = row, appendList(lists, c)
+			copied[row.rowID], lists = row, appendAttachmentList(lists, c)
 			return nil
 		})
 		for err == nil && after < reached {
-			after, err = visit(d.DB, after, reached, bundle.AllKinds, func(_ *storage.ReadTx, c *bundle.Change) error { return d.take(copied, digestOf(h, c)) })
+			after, err = visit(d.DB, after, reached, bundle.AllKinds, func(_ *storage.ReadTx, c *bundle.Change) error { return d.matchRow(copied, digestOf(h, c)) })
 		}
 		if err == nil {
-			err = d.explain(copied, last)
+			err = d.checkUnmatched(copied, last)
 		}
 		if err == nil {
 			err = d.verifyContents(ctx, lists)
@@ -143,15 +143,15 @@ func (d *drill) compareWindow(ctx context.Context, after, upTo, last int64) erro
 
 // matchRow finds a row of the running database among the rows of the copy, and removes it from
 // copied.
-func (d *drill) take(copied map[rowPlace]rowDigest, row rowDigest) error {
-	then, ok := copied[row.rowPlace]
+func (d *drill) matchRow(copied map[rowID]rowDigest, row rowDigest) error {
+	copiedRow, ok := copied[row.rowID]
 	if !ok {
-		return mismatchf("it lacks the %s with etag %d", kindWords[row.kind], row.etag)
+		return mismatchf("it lacks the %s with etag %d", kindNames[row.kind], row.etag)
 	}
-	if !row.isIn(then) {
-		return mismatchf("its %s with etag %d differs from the database's", kindWords[row.kind], row.etag)
+	if !row.matches(copiedRow) {
+		return mismatchf("its %s with etag %d differs from the database's", kindNames[row.kind], row.etag)
 	}
-	delete(copied, row.rowPlace)
+	delete(copied, row.rowID)
 	d.count(row.kind)
 	return nil
 }
@@ -167,12 +167,12 @@ func (d *drill) count(kind bundle.Kind) {
 // checkUnmatched checks the rows that only the copy has. A document must have been written or
 // deleted since. Other rows can disappear without a tombstone, as purged revisions do, but not
 // without a commit.
-func (d *drill) explain(left map[rowPlace]rowDigest, last int64) error {
-	d.ChangedSince += int64(len(left))
+func (d *drill) checkUnmatched(unmatched map[rowID]rowDigest, last int64) error {
+	d.ChangedSince += int64(len(unmatched))
 	commit := d.restored.Env().LastCommit()
-	for _, row := range left {
-		if now := d.DB.Env().LastCommit(); now.Tx == commit.Tx && now.Hash == commit.Hash {
-			return mismatchf("it has a %s with etag %d that the database does not have", kindWords[row.kind], row.etag)
+	for _, row := range unmatched {
+		if live := d.DB.Env().LastCommit(); live.Tx == commit.Tx && live.Hash == commit.Hash {
+			return mismatchf("it has a %s with etag %d that the database does not have", kindNames[row.kind], row.etag)
 		}
 		if row.kind != bundle.Documents {
 			continue
@@ -199,9 +199,9 @@ func writtenAfter(s *bundle.Store, tx storage.Tx, id string, etag int64) (bool, 
 	if doc, ok, err := s.Get(tx, id); ok || err != nil {
 		return doc.Etag > etag, err
 	}
-	if gone, ok, err := s.Tombstone(tx, id); ok || err != nil {
-		return gone.Etag > etag, err
+	if tombstone, ok, err := s.Tombstone(tx, id); ok || err != nil {
+		return tombstone.Etag > etag, err
 	}
-	forgotten, err := s.Documents().Forgotten(tx)
-	return forgotten > etag, err
+	purgedUpTo, err := s.Documents().PurgedEtag(tx)
+	return purgedUpTo > etag, err
 }

@@ -31,7 +31,7 @@ func TestDigest_IgnoresOnlyFlagsThatChangeWithoutAnEtag(t *testing.T) {
 		{bundle.Revisions, docrow.Dated, false},
 		{bundle.Conflicts, docrow.HasRevisions, true},
 	} {
-		if got := digest(c.kind, c.flags).isIn(digest(c.kind, 0)); got != c.same {
+		if got := digest(c.kind, c.flags).matches(digest(c.kind, 0)); got != c.same {
 			t.Errorf("%+v: got %t", c, got)
 		}
 	}

@@ -47,32 +47,32 @@ func (s *scratch) close() error {
 
 // throttledFS calls wait before each read and write. All I/O of a drill goes through it, so an
 // error from wait also cancels code that takes no context, such as storage.Check.
-type pacedFS struct {
+type throttledFS struct {
 	vfs.FS
 	wait func(bytes int) error
 }
 
-func (p pacedFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
+func (p throttledFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	f, err := p.FS.Open(name, mode)
 	if err != nil {
 		return nil, err
 	}
-	return pacedFile{File: f, wait: p.wait}, nil
+	return throttledFile{File: f, wait: p.wait}, nil
 }
 
-type pacedFile struct {
+type throttledFile struct {
 	vfs.File
 	wait func(bytes int) error
 }
 
-func (f pacedFile) ReadAt(b []byte, off int64) (int, error) {
+func (f throttledFile) ReadAt(b []byte, off int64) (int, error) {
 	if err := f.wait(len(b)); err != nil {
 		return 0, err
 	}
 	return f.File.ReadAt(b, off)
 }
 
-func (f pacedFile) WriteAt(b []byte, off int64) (int, error) {
+func (f throttledFile) WriteAt(b []byte, off int64) (int, error) {
 	if err := f.wait(len(b)); err != nil {
 		return 0, err
 	}
@@ -81,4 +81,4 @@ func (f pacedFile) WriteAt(b []byte, off int64) (int, error) {
 
 // Sync does nothing: the copy is not needed after a crash, and a large sync would delay the commits
 // of a database on the same disk.
-func (pacedFile) Sync() error { return nil }
+func (throttledFile) Sync() error { return nil }

@@ -19,68 +19,68 @@ type finding struct {
 	loss func(*archive.Catalog) plan.Loss
 }
 
-func ofFile(d *archive.DamagedError) finding {
+func fileFinding(d *archive.DamagedError) finding {
 	return finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOf(c, d) }}
 }
 
-func ofManifest(d *archive.DamagedError, id archive.ID) finding {
+func manifestFinding(d *archive.DamagedError, id archive.ID) finding {
 	return finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOfManifest(c, id) }}
 }
 
 // findingWithoutLoss returns the finding for a file whose loss affects no backup or transaction, or
 // none that can be named.
-func harmless(d *archive.DamagedError) finding {
+func findingWithoutLoss(d *archive.DamagedError) finding {
 	return finding{d, func(*archive.Catalog) plan.Loss { return plan.Loss{} }}
 }
 
 // checkCatalog returns the damage that can be detected from the catalog, without reading any files.
-func (e Expect) survey(ctx context.Context, t target.Target, c *archive.Catalog) ([]finding, error) {
+func (e Expect) checkCatalog(ctx context.Context, t target.Target, c *archive.Catalog) ([]finding, error) {
 	var found []finding
 	known := map[archive.ID]bool{}
 	for _, u := range c.Unreadable {
 		known[u.ID] = true
-		if d, is := errors.AsType[*archive.DamagedError](u.Err); is && u.Timeline {
-			found = append(found, harmless(d))
-		} else if is {
-			found = append(found, ofManifest(d, u.ID))
+		if d, ok := errors.AsType[*archive.DamagedError](u.Err); ok && u.Timeline {
+			found = append(found, findingWithoutLoss(d))
+		} else if ok {
+			found = append(found, manifestFinding(d, u.ID))
 		}
 	}
 	for _, name := range e.Backups {
 		if slices.ContainsFunc(c.Backups, func(b *archive.Backup) bool { return b.File.Name == name }) {
 			continue
 		}
-		if there, err := archive.Exists(ctx, t, name); err != nil {
+		if exists, err := archive.Exists(ctx, t, name); err != nil {
 			return nil, err
-		} else if id := archive.FolderID(path.Base(name)); !there {
-			found, known[id] = append(found, ofManifest(&archive.DamagedError{Name: name, Damage: archive.Missing}, id)), true
+		} else if id := archive.FolderID(path.Base(name)); !exists {
+			found, known[id] = append(found, manifestFinding(&archive.DamagedError{Name: name, Damage: archive.Missing}, id)), true
 		}
 	}
 	for _, b := range c.Backups {
 		if !b.Full() && !known[b.Parent] {
-			found = append(found, ofManifest(archive.MissingManifest(b.Folder, b.Parent), b.Parent))
+			found = append(found, manifestFinding(archive.MissingManifest(b.Folder, b.Parent), b.Parent))
 		}
 		known[b.ID] = true
 		for _, f := range b.Faults {
-			found = append(found, ofFile(f))
+			found = append(found, fileFinding(f))
 		}
 	}
 	for _, log := range c.Logs {
-		found = slices.Concat(found, e.surveyLog(c, log), e.surveyCluster(log))
+		found = slices.Concat(found, e.checkLog(c, log), e.checkClusterFiles(log))
 	}
 	if e.Tx > 0 && c.Log(e.Timeline) == nil {
-		found = append(found, harmless(&archive.DamagedError{Name: "*-" + e.Timeline + ".*", Damage: archive.Missing, Detail: "it is the whole log of timeline " + e.Timeline}))
+		found = append(found, findingWithoutLoss(&archive.DamagedError{Name: "*-" + e.Timeline + ".*", Damage: archive.Missing, Detail: "it is the whole log of timeline " + e.Timeline}))
 	}
 	return found, nil
 }
 
-func (e Expect) surveyLog(c *archive.Catalog, log *archive.LogFolder) []finding {
+func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 	var found []finding
 	for _, f := range log.Faults {
-		found = append(found, ofFile(f))
+		found = append(found, fileFinding(f))
 	}
 	if log.File.Name == "" {
-		line := archive.Timeline{Folder: log.Folder}
-		found = append(found, harmless(&archive.DamagedError{Name: line.FileName(), Damage: archive.Missing}))
+		timeline := archive.Timeline{Folder: log.Folder}
+		found = append(found, findingWithoutLoss(&archive.DamagedError{Name: timeline.FileName(), Damage: archive.Missing}))
 	}
 	hole := func(first, last storage.TxID) {
 		d := &archive.DamagedError{Name: fmt.Sprintf("%s/*/%016d-*", log.Folder, first), Damage: archive.Missing, Detail: fmt.Sprintf("no file has transactions %d to %d", first, last)}
@@ -118,17 +118,17 @@ func (e Expect) surveyLog(c *archive.Catalog, log *archive.LogFolder) []finding 
 	return found
 }
 
-func (e Expect) surveyCluster(log *archive.LogFolder) []finding {
+func (e Expect) checkClusterFiles(log *archive.LogFolder) []finding {
 	var found []finding
-	there := map[uint64]bool{0: true}
+	present := map[uint64]bool{0: true}
 	for i, f := range log.Cluster {
-		if !there[f.Previous] && (f.Delta || i > 0) {
-			found = append(found, harmless(plan.MissingCluster(log, f)))
+		if !present[f.Previous] && (f.Delta || i > 0) {
+			found = append(found, findingWithoutLoss(plan.MissingCluster(log, f)))
 		}
-		there[f.Index] = true
+		present[f.Index] = true
 	}
 	if n := len(log.Cluster); log.ID.Short() == e.Timeline && e.ClusterIndex > 0 && (n == 0 || log.Cluster[n-1].Index < e.ClusterIndex) {
-		found = append(found, harmless(plan.MissingCluster(log, archive.ClusterFile{Previous: e.ClusterIndex})))
+		found = append(found, findingWithoutLoss(plan.MissingCluster(log, archive.ClusterFile{Previous: e.ClusterIndex})))
 	}
 	return found
 }

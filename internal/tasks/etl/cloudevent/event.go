@@ -35,16 +35,16 @@ type Event struct {
 }
 
 // Builder builds the events of one transform.
-type Maker struct {
-	source  string
-	suffix  string             // distinguishes this transform's event IDs from those of the task's other transforms
-	deletes []definition.Queue // the queues that receive deletes
-	plain   bool               // there is no script, so a document goes to the queue named after its collection
+type Builder struct {
+	source   string
+	suffix   string             // distinguishes this transform's event IDs from those of the task's other transforms
+	deletes  []definition.Queue // the queues that receive deletes
+	noScript bool               // there is no script, so a document goes to the queue named after its collection
 }
 
-// NewMaker returns the maker for a destination. The error is of kind fault.Invalid.
-func NewMaker(o load.Options) (*Maker, error) {
-	m := &Maker{source: o.Source, plain: strings.TrimSpace(o.Transform.Script) == ""}
+// NewBuilder returns the maker for a destination. The error is of kind fault.Invalid.
+func NewBuilder(o load.Options) (*Builder, error) {
+	m := &Builder{source: o.Source, noScript: strings.TrimSpace(o.Transform.Script) == ""}
 	if all := o.Definition.Transforms; len(all) > 0 && all[0].Name != o.Transform.Name {
 		m.suffix = "/" + url.PathEscape(o.Transform.Name)
 	}
@@ -66,7 +66,7 @@ func NewMaker(o load.Options) (*Maker, error) {
 
 // Events returns the events of a batch in order. It is deterministic. check returns the reason why
 // the broker would reject an event. The error is a *load.RefusedError.
-func (m *Maker) Events(b *load.Batch, check func(*Event) error) ([]Event, error) {
+func (m *Builder) Events(b *load.Batch, check func(*Event) error) ([]Event, error) {
 	events, refused := make([]Event, 0, len(b.Changes)), Refusals{}
 	for i := range b.Changes {
 		c, first := &b.Changes[i], len(events)
@@ -88,9 +88,9 @@ func (m *Maker) Events(b *load.Batch, check func(*Event) error) ([]Event, error)
 	return events, refused.Err(false)
 }
 
-func (m *Maker) appendDeletes(events []Event, c *load.Change) []Event {
+func (m *Builder) appendDeletes(events []Event, c *load.Change) []Event {
 	for _, q := range m.deletes {
-		if m.plain {
+		if m.noScript {
 			if !strings.EqualFold(q.Name, c.Collection) {
 				continue
 			}
@@ -104,7 +104,7 @@ func (m *Maker) appendDeletes(events []Event, c *load.Change) []Event {
 }
 
 // complete fills in the attributes that the script has not set, for the nth event of a change.
-func (m *Maker) complete(e *Event, c *load.Change, nth int) {
+func (m *Builder) complete(e *Event, c *load.Change, nth int) {
 	id := c.ChangeVector + m.suffix
 	if nth > 0 {
 		id += "#" + strconv.Itoa(nth)

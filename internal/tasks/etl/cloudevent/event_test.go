@@ -22,7 +22,7 @@ func TestEvents(t *testing.T) {
 	}}
 	f := func(o load.Options, want ...string) {
 		t.Helper()
-		m, err := cloudevent.NewMaker(o)
+		m, err := cloudevent.NewBuilder(o)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +46,7 @@ func TestEvents(t *testing.T) {
 	f(load.Options{Definition: def, Transform: first, Targets: []string{"a", "b"}}, append(puts, "a A:2 orders/2 delete")...)
 	f(load.Options{Definition: def, Transform: definition.Transform{Name: "first"}, AnyTarget: true}, append(puts, "Orders A:2 orders/2 delete")...)
 
-	m, _ := cloudevent.NewMaker(load.Options{})
+	m, _ := cloudevent.NewBuilder(load.Options{})
 	batch.Changes[0].Rows[1].Attributes.Subject = strings.Repeat("x", 1<<16)
 	_, err := m.Events(batch, func(*cloudevent.Event) error { return nil })
 	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 1 || refused.Changes[0] == nil {

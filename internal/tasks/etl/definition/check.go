@@ -15,14 +15,14 @@ import (
 // cluster validates.
 func (d *Definition) Check() error {
 	if d.ConnectionStringName == "" {
-		return refuse("ConnectionStringName", "name the connection string of the destination")
+		return invalid("ConnectionStringName", "name the connection string of the destination")
 	}
 	return cmp.Or(d.checkTransforms(), d.checkTargets(), d.checkOptions())
 }
 
 func (d *Definition) checkTransforms() error {
 	if len(d.Transforms) == 0 {
-		return refuse("Transforms", `add at least one, such as {"Collections":["Orders"],"Script":"loadToOrders(this)"}`)
+		return invalid("Transforms", `add at least one, such as {"Collections":["Orders"],"Script":"loadToOrders(this)"}`)
 	}
 	if err := checkNames("Transforms[%d].Name", d.Transforms, TransformsMax, func(t Transform) string { return t.Name }); err != nil {
 		return err
@@ -38,13 +38,13 @@ func (d *Definition) checkTransforms() error {
 func (t *Transform) check(at string) error {
 	switch {
 	case len(t.Name) > NameBytesMax:
-		return refuse(at+".Name", "it is longer than %d bytes", NameBytesMax)
+		return invalid(at+".Name", "it is longer than %d bytes", NameBytesMax)
 	case t.ApplyToAllDocuments && len(t.Collections) > 0:
-		return refuse(at, "use either Collections or ApplyToAllDocuments")
+		return invalid(at, "use either Collections or ApplyToAllDocuments")
 	case !t.ApplyToAllDocuments && len(t.Collections) == 0:
-		return refuse(at+".Collections", "name at least one collection, or set ApplyToAllDocuments")
+		return invalid(at+".Collections", "name at least one collection, or set ApplyToAllDocuments")
 	case slices.ContainsFunc(t.Collections, func(c string) bool { return strings.EqualFold(c, "@failed-deliveries") }):
-		return refuse(at+".Collections", "@failed-deliveries cannot be a source, as the task itself writes to it")
+		return invalid(at+".Collections", "@failed-deliveries cannot be a source, as the task itself writes to it")
 	}
 	return checkNames(at+".Collections[%d]", t.Collections, CollectionsMax, func(c string) string { return c })
 }
@@ -61,7 +61,7 @@ func (d *Definition) checkTargets() error {
 		return err
 	}
 	if len(d.Tables) == 0 {
-		return refuse("SqlTables", `declare each table that the scripts load to, such as {"TableName":"orders","DocumentIdColumn":"id"}`)
+		return invalid("SqlTables", `declare each table that the scripts load to, such as {"TableName":"orders","DocumentIdColumn":"id"}`)
 	}
 	for i, t := range d.Tables {
 		if err := checkName(fmt.Sprintf("SqlTables[%d].DocumentIdColumn", i), t.DocumentIDColumn); err != nil {
@@ -79,47 +79,47 @@ func (d *Definition) checkOptions() error {
 		return nil
 	}
 	if d.Format != "" && !strings.EqualFold(d.Format, "Parquet") {
-		return refuse("Format", "%.64q is not supported: use Parquet", d.Format)
+		return invalid("Format", "%.64q is not supported: use Parquet", d.Format)
 	}
 	if _, err := cron.Parse(d.Schedule()); err != nil {
-		return refuse("RunFrequency", "%v", err)
+		return invalid("RunFrequency", "%v", err)
 	}
 	return nil
 }
 
-func checkSeconds(member string, seconds *int) error {
+func checkSeconds(property string, seconds *int) error {
 	if seconds != nil && (*seconds < 0 || *seconds > timeoutSecondsMax) {
-		return refuse(member, "use 0 to %d seconds, not %d", timeoutSecondsMax, *seconds)
+		return invalid(property, "use 0 to %d seconds, not %d", timeoutSecondsMax, *seconds)
 	}
 	return nil
 }
 
 // checkNames checks that list has at most limit items, and that each has a valid name that is
 // unique, ignoring case. property contains a %d for the index.
-func checkNames[T any](member string, list []T, most int, nameOf func(T) string) error {
-	if len(list) > most {
-		return refuse(member[:strings.LastIndex(member, "[")], "there are %d, and the limit is %d", len(list), most)
+func checkNames[T any](property string, list []T, limit int, nameOf func(T) string) error {
+	if len(list) > limit {
+		return invalid(property[:strings.LastIndex(property, "[")], "there are %d, and the limit is %d", len(list), limit)
 	}
 	for i, item := range list {
-		at, name := fmt.Sprintf(member, i), nameOf(item)
+		at, name := fmt.Sprintf(property, i), nameOf(item)
 		if err := checkName(at, name); err != nil {
 			return err
 		}
 		if slices.ContainsFunc(list[:i], func(other T) bool { return strings.EqualFold(nameOf(other), name) }) {
-			return refuse(at, "%q is there twice; names are case-insensitive", name)
+			return invalid(at, "%q is there twice; names are case-insensitive", name)
 		}
 	}
 	return nil
 }
 
-func checkName(member, name string) error {
+func checkName(property, name string) error {
 	switch {
 	case strings.TrimSpace(name) == "":
-		return refuse(member, "it must not be empty")
+		return invalid(property, "it must not be empty")
 	case len(name) > TargetBytesMax:
-		return refuse(member, "it is longer than %d bytes", TargetBytesMax)
+		return invalid(property, "it is longer than %d bytes", TargetBytesMax)
 	case strings.ContainsFunc(name, unicode.IsControl):
-		return refuse(member, "%q has a control character", name)
+		return invalid(property, "%q has a control character", name)
 	}
 	return nil
 }

@@ -10,15 +10,15 @@ import (
 
 const plain = `"ConnectionStringName":"dw","Transforms":[{"Collections":["Orders"]}]`
 
-func TestCheck_NamesTheMistake(t *testing.T) {
-	f := func(members, want string) {
+func TestCheck_NamesTheInvalidProperty(t *testing.T) {
+	f := func(properties, want string) {
 		t.Helper()
-		d, err := definition.Parse([]byte("{" + members + "}"))
+		d, err := definition.Parse([]byte("{" + properties + "}"))
 		if err == nil {
 			err = d.Check()
 		}
 		if want == "" && err != nil || want != "" && (fault.Of(err) != fault.Invalid || !strings.Contains(err.Error(), want)) {
-			t.Errorf("%s: got %v, want %q", members, err, want)
+			t.Errorf("%s: got %v, want %q", properties, err, want)
 		}
 	}
 	transforms := func(list string) string { return `"ConnectionStringName":"dw","Transforms":[` + list + `]` }

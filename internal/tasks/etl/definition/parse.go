@@ -15,20 +15,20 @@ import (
 // Error reports an invalid definition.
 type Error struct {
 	Member string // the property, such as Transforms[0].Collections; empty for the whole definition
-	Why    string
+	Reason string
 }
 
 func (e *Error) Kind() fault.Kind { return fault.Invalid }
 
 func (e *Error) Error() string {
 	if e.Member == "" {
-		return "invalid ETL task: " + e.Why
+		return "invalid ETL task: " + e.Reason
 	}
-	return fmt.Sprintf("invalid ETL task: %s: %s", e.Member, e.Why)
+	return fmt.Sprintf("invalid ETL task: %s: %s", e.Member, e.Reason)
 }
 
-func refuse(member, format string, args ...any) error {
-	return &Error{Member: member, Why: fmt.Sprintf(format, args...)}
+func invalid(property, format string, args ...any) error {
+	return &Error{Member: property, Reason: fmt.Sprintf(format, args...)}
 }
 
 // Types returns the values of EtlType.
@@ -41,15 +41,15 @@ func Types() []connection.Type {
 func Parse(text []byte) (Definition, error) {
 	d := Definition{QuoteTables: true, ParameterizeDeletes: true}
 	if err := json.Unmarshal(text, &d); err != nil {
-		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-			return d, refuse(wrong.Field, "use %s, not %s", wordFor(wrong.Type.Kind().String()), wrong.Value)
+		if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+			return d, invalid(typeErr.Field, "use %s, not %s", describeKind(typeErr.Type.Kind().String()), typeErr.Value)
 		}
-		return d, refuse("", "%v", err)
+		return d, invalid("", "%v", err)
 	}
 	if d.EtlType != "" {
 		i := slices.IndexFunc(Types(), func(t connection.Type) bool { return strings.EqualFold(string(t), string(d.EtlType)) })
 		if i < 0 {
-			return d, refuse("EtlType", "%.64q is not supported: use Raven, Sql, Olap, ElasticSearch or Queue", d.EtlType)
+			return d, invalid("EtlType", "%.64q is not supported: use Raven, Sql, Olap, ElasticSearch or Queue", d.EtlType)
 		}
 		d.EtlType = Types()[i]
 	}
@@ -59,7 +59,7 @@ func Parse(text []byte) (Definition, error) {
 	return d, nil
 }
 
-func wordFor(kind string) string {
+func describeKind(kind string) string {
 	words := map[string]string{"string": "a string", "bool": "true or false", "int": "a whole number", "slice": "an array"}
 	return cmp.Or(words[kind], "an object")
 }

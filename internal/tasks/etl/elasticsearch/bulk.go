@@ -63,21 +63,21 @@ func (d *destination) send(ctx context.Context, x index, entries []entry, refuse
 }
 
 func (d *destination) bulk(ctx context.Context, x index, body []byte, entries []entry, refused map[int]error) error {
-	var told struct {
+	var response struct {
 		Items []map[string]struct {
 			Status int
-			Error  *failure
+			Error  *serverError
 		}
 	}
-	switch err := d.client.do(ctx, http.MethodPost, x.path("/_bulk?filter_path=items.*.status,items.*.error"), body, &told); {
+	switch err := d.client.do(ctx, http.MethodPost, x.path("/_bulk?filter_path=items.*.status,items.*.error"), body, &response); {
 	case statusOf(err) == http.StatusRequestEntityTooLarge:
 		return &load.RefusedError{Err: err}
 	case err != nil:
 		return err
-	case len(told.Items) != len(entries):
+	case len(response.Items) != len(entries):
 		return notElasticsearch(d.client.nodes[d.client.current])
 	}
-	for i, item := range told.Items {
+	for i, item := range response.Items {
 		for _, result := range item {
 			switch {
 			case result.Error == nil:
@@ -120,11 +120,11 @@ func (d *destination) remove(ctx context.Context, x index, query object) error {
 		if err := d.client.do(ctx, http.MethodPost, x.path("/_search?allow_partial_search_results=false&filter_path=hits.hits._id"), search, &found); err != nil {
 			return err
 		}
-		gone := make([]entry, len(found.Hits.Hits))
+		deletes := make([]entry, len(found.Hits.Hits))
 		for i, hit := range found.Hits.Hits {
-			gone[i].id = hit.ID
+			deletes[i].id = hit.ID
 		}
-		if err := d.send(ctx, x, gone, nil); err != nil || len(gone) < hitsMax {
+		if err := d.send(ctx, x, deletes, nil); err != nil || len(deletes) < hitsMax {
 			return err
 		}
 	}

@@ -38,14 +38,14 @@ func invalidf(format string, args ...any) error {
 
 // serverError is the server's error for a request, or for one item of a bulk request. No other part
 // of a response is quoted, because the address may belong to another service.
-type failure struct {
+type serverError struct {
 	Status   int `json:"-"`
 	Type     string
 	Reason   string
-	CausedBy *failure `json:"caused_by"`
+	CausedBy *serverError `json:"caused_by"`
 }
 
-func (f *failure) Error() string {
+func (f *serverError) Error() string {
 	if f.Type == "" {
 		return fmt.Sprintf("Elasticsearch answered %d %s", f.Status, http.StatusText(f.Status))
 	}
@@ -58,7 +58,7 @@ func (f *failure) Error() string {
 
 // statusOf returns the HTTP status of a server error, or 0 for any other error.
 func statusOf(err error) int {
-	if f, ok := errors.AsType[*failure](err); ok {
+	if f, ok := errors.AsType[*serverError](err); ok {
 		return f.Status
 	}
 	return 0
@@ -79,40 +79,40 @@ func newClient(settings connection.ElasticSettings, node connection.Node) (*clie
 	if len(c.nodes) == 0 {
 		return nil, invalidf("Nodes is empty: add a URL such as https://search.example.com:9200")
 	}
-	secured, login := &tls.Config{RootCAs: node.RootCAs, MinVersion: tls.VersionTLS12}, cmp.Or(settings.Authentication, &connection.ElasticAuthentication{})
+	tlsConfig, auth := &tls.Config{RootCAs: node.RootCAs, MinVersion: tls.VersionTLS12}, cmp.Or(settings.Authentication, &connection.ElasticAuthentication{})
 	encode := func(a, b string) string { return base64.StdEncoding.EncodeToString([]byte(a + ":" + b)) }
-	switch key := login.APIKey; {
+	switch key := auth.APIKey; {
 	case key != nil && key.Encoded+key.Key != "":
 		c.authorization = "ApiKey " + cmp.Or(key.Encoded, encode(key.ID, key.Key))
-	case login.Basic != nil && login.Basic.Username != "":
-		c.authorization = "Basic " + encode(login.Basic.Username, login.Basic.Password)
+	case auth.Basic != nil && auth.Basic.Username != "":
+		c.authorization = "Basic " + encode(auth.Basic.Username, auth.Basic.Password)
 	}
-	if login.Certificate != nil {
-		if err := addCertificates(secured, login.Certificate.CertificatesBase64); err != nil {
+	if auth.Certificate != nil {
+		if err := addCertificates(tlsConfig, auth.Certificate.CertificatesBase64); err != nil {
 			return nil, err
 		}
 	}
-	c.http = &http.Client{Transport: node.Policy.Transport(secured), Timeout: requestTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	c.http = &http.Client{Transport: node.Policy.Transport(tlsConfig), Timeout: requestTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	return c, nil
 }
 
 // addCertificates adds the certificates that have a private key as client certificates. If there
 // are others, they replace the trusted authorities.
-func addCertificates(to *tls.Config, list []string) error {
+func addCertificates(config *tls.Config, list []string) error {
 	trusted := x509.NewCertPool()
 	for i, text := range list {
 		raw, _ := base64.StdEncoding.DecodeString(text) // invalid base64 is rejected below
 		if authority, err := x509.ParseCertificate(raw); err == nil {
 			trusted.AddCert(authority)
-			to.RootCAs = trusted
+			config.RootCAs = trusted
 		} else if trusted.AppendCertsFromPEM(raw) {
-			to.RootCAs = trusted
+			config.RootCAs = trusted
 		} else if key, leaf, chain, err := pkcs12.DecodeChain(raw, ""); err == nil {
-			own := tls.Certificate{PrivateKey: key, Certificate: [][]byte{leaf.Raw}}
+			clientCert := tls.Certificate{PrivateKey: key, Certificate: [][]byte{leaf.Raw}}
 			for _, c := range chain {
-				own.Certificate = append(own.Certificate, c.Raw)
+				clientCert.Certificate = append(clientCert.Certificate, c.Raw)
 			}
-			to.Certificates = append(to.Certificates, own)
+			config.Certificates = append(config.Certificates, clientCert)
 		} else {
 			return invalidf("CertificatesBase64[%d] is neither a certificate nor a PKCS #12 file without a password, in base64", i)
 		}
@@ -152,14 +152,14 @@ func (c *client) try(ctx context.Context, node *url.URL, method, path string, bo
 	case err != nil:
 		return fmt.Errorf("%s broke off its response: %w", node.Host, err)
 	case response.StatusCode >= http.StatusMultipleChoices:
-		var told struct{ Error failure }
-		_ = json.Unmarshal(text, &told) // a proxy's error page is not JSON
-		told.Error.Status = response.StatusCode
+		var errorBody struct{ Error serverError }
+		_ = json.Unmarshal(text, &errorBody) // a proxy's error page is not JSON
+		errorBody.Error.Status = response.StatusCode
 		if response.StatusCode == http.StatusTooManyRequests {
 			seconds, _ := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 16)
-			return &load.BusyError{RetryAfter: time.Duration(seconds) * time.Second, Err: &told.Error}
+			return &load.BusyError{RetryAfter: time.Duration(seconds) * time.Second, Err: &errorBody.Error}
 		}
-		return &told.Error
+		return &errorBody.Error
 	case result != nil && json.Unmarshal(text, result) != nil:
 		return notElasticsearch(node)
 	}

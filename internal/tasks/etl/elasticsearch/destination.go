@@ -101,11 +101,11 @@ func (d *destination) missingPrivileges(ctx context.Context, x index, isNew bool
 	if isNew {
 		needed = append(needed, "create_index")
 	}
-	var told struct{ Index map[string]map[string]bool }
-	if d.client.do(ctx, http.MethodPost, "/_security/user/_has_privileges", marshal(object{"index": []object{{"names": []string{x.name}, "privileges": needed}}}), &told) != nil {
+	var response struct{ Index map[string]map[string]bool }
+	if d.client.do(ctx, http.MethodPost, "/_security/user/_has_privileges", marshal(object{"index": []object{{"names": []string{x.name}, "privileges": needed}}}), &response) != nil {
 		return nil
 	}
-	return slices.DeleteFunc(needed, func(name string) bool { return told.Index[x.name][name] })
+	return slices.DeleteFunc(needed, func(name string) bool { return response.Index[x.name][name] })
 }
 
 func (d *destination) Close() { d.client.http.CloseIdleConnections() }

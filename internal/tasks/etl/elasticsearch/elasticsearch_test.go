@@ -45,14 +45,14 @@ func order(id string, targets ...string) load.Change {
 
 // serve starts a server that responds to each path that ends in a key of responses with that
 // entry's status and body.
-func serve(t *testing.T, answers map[string]string) string {
+func serve(t *testing.T, responses map[string]string) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		status, body := http.StatusOK, `{"version":{"number":"8.1.0"}}`
-		if answer, ok := answers[r.URL.Path[strings.LastIndex(r.URL.Path, "/"):]]; ok {
-			_, _ = fmt.Sscan(answer, &status)
-			body = answer[4:]
+		if response, ok := responses[r.URL.Path[strings.LastIndex(r.URL.Path, "/"):]]; ok {
+			_, _ = fmt.Sscan(response, &status)
+			body = response[4:]
 		}
 		if r.Header.Get("Authorization") != "ApiKey aWQ6a2V5" {
 			status, body = http.StatusUnauthorized, "a page of another service"
@@ -107,7 +107,7 @@ func TestRender_KeepsEachSearchWithinTheServersLimit(t *testing.T) {
 	}
 }
 
-func TestNew_RefusesWhatCannotWork(t *testing.T) {
+func TestNew_RejectsInvalidOptions(t *testing.T) {
 	for want, change := range map[string]func(*load.Options){
 		"Nodes is empty":                 func(o *load.Options) { o.Connection.Nodes = nil },
 		"Nodes[0] is not a URL":          func(o *load.Options) { o.Connection.Nodes = []string{"search.invalid:9200"} },
@@ -122,11 +122,11 @@ func TestNew_RefusesWhatCannotWork(t *testing.T) {
 	}
 }
 
-func TestLoad_SaysWhoseFaultItIs(t *testing.T) {
+func TestLoad_ClassifiesErrors(t *testing.T) {
 	items := func(status int, kind string) string {
 		return fmt.Sprintf(`200 {"items":[{"index":{"status":201}},{"index":{"status":%d,"error":{"type":%q,"reason":"no"}}}]}`, status, kind)
 	}
-	for answer, want := range map[string]string{
+	for response, want := range map[string]string{
 		items(400, "mapper_parsing_exception"):          "refused map[1:mapper_parsing_exception: no], loaded true",
 		items(400, "index_closed_exception"):            "index orders: index_closed_exception: no",
 		items(429, "es_rejected_execution_exception"):   "busy for 0s",
@@ -136,7 +136,7 @@ func TestLoad_SaysWhoseFaultItIs(t *testing.T) {
 		"200 {}":                      "does not answer as Elasticsearch does",
 		"500 what is nobody's to see": "Elasticsearch answered 500 Internal Server Error",
 	} {
-		d := open(t, serve(t, map[string]string{"/": "503 ", "/_field_caps": "503 "}), serve(t, map[string]string{"/_bulk": answer}))
+		d := open(t, serve(t, map[string]string{"/": "503 ", "/_field_caps": "503 "}), serve(t, map[string]string{"/_bulk": response}))
 		must(d.Begin(t.Context(), 1))
 		err := d.Load(t.Context(), must(d.Render(&load.Batch{Changes: []load.Change{order("orders/1", "Orders"), order("orders/2", "Orders")}})), load.Checkpoint{})
 		got := fmt.Sprint(err)
@@ -146,7 +146,7 @@ func TestLoad_SaysWhoseFaultItIs(t *testing.T) {
 			got = fmt.Sprint("busy for ", busy.RetryAfter)
 		}
 		if !strings.Contains(got, want) {
-			t.Errorf("%s: got %q, want %q", answer, got, want)
+			t.Errorf("%s: got %q, want %q", response, got, want)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func (d *destination) prepare(ctx context.Context, x index) (string, error) {
 	case statusOf(err) == http.StatusNotFound:
 		err = d.client.do(ctx, http.MethodPut, x.path(""), marshal(object{"mappings": mapping}), nil)
 		// another transform has just created it
-		if f, ok := errors.AsType[*failure](err); ok && f.Type == "resource_already_exists_exception" {
+		if f, ok := errors.AsType[*serverError](err); ok && f.Type == "resource_already_exists_exception" {
 			field, err = d.findField(ctx, x)
 		}
 	case err == nil && field == "":
@@ -63,20 +63,20 @@ func (d *destination) prepare(ctx context.Context, x index) (string, error) {
 // findField returns the ID property or its subfield, whichever is a keyword. It returns "" if the
 // index does not have the property yet.
 func (d *destination) findField(ctx context.Context, x index) (string, error) {
-	var told struct {
+	var response struct {
 		Fields map[string]map[string]struct{}
 	}
 	subfield := x.idProperty + ".keyword"
-	if err := d.client.do(ctx, http.MethodGet, x.path("/_field_caps?fields="+url.QueryEscape(x.idProperty+","+subfield)), nil, &told); err != nil {
+	if err := d.client.do(ctx, http.MethodGet, x.path("/_field_caps?fields="+url.QueryEscape(x.idProperty+","+subfield)), nil, &response); err != nil {
 		return "", err
 	}
 	for _, field := range []string{x.idProperty, subfield} {
-		if _, ok := told.Fields[field]["keyword"]; ok {
+		if _, ok := response.Fields[field]["keyword"]; ok {
 			return field, nil
 		}
 	}
 	switch {
-	case len(told.Fields[x.idProperty]) == 0:
+	case len(response.Fields[x.idProperty]) == 0:
 		return "", nil
 	case x.insertOnly: // entries are never looked up
 		return x.idProperty, nil

@@ -12,9 +12,9 @@ import (
 )
 
 // rendered holds the operations of a batch, by index name.
-type rendered map[string]*work
+type rendered map[string]*indexOps
 
-type work struct {
+type indexOps struct {
 	index
 	entries  []entry
 	replaced map[int]string // IDs of the documents whose other entries are deleted, by index in the batch
@@ -44,9 +44,9 @@ func refusal(changes map[int]error, loaded bool) error {
 	return &load.RefusedError{Changes: changes, Loaded: loaded, Err: changes[slices.Min(slices.Collect(maps.Keys(changes)))]}
 }
 
-func (r rendered) of(x index) *work {
+func (r rendered) of(x index) *indexOps {
 	if r[x.name] == nil {
-		r[x.name] = &work{index: x, replaced: map[int]string{}}
+		r[x.name] = &indexOps{index: x, replaced: map[int]string{}}
 	}
 	return r[x.name]
 }
@@ -108,28 +108,28 @@ func entryID(document, version string, n int) string {
 
 // outdated returns queries for the entries that documents produced earlier but no longer produce,
 // skipping refused changes. A document is never split across queries.
-func (w *work) outdated(field string, but map[int]error) (queries []object) {
-	made := map[int][]string{}
+func (w *indexOps) outdated(field string, refused map[int]error) (queries []object) {
+	entryIDs := map[int][]string{}
 	for _, e := range w.entries {
-		made[e.change] = append(made[e.change], e.id)
+		entryIDs[e.change] = append(entryIDs[e.change], e.id)
 	}
 	documents, kept := []string{}, []string{}
-	end := func() {
+	flush := func() {
 		if len(documents) > 0 {
 			queries = append(queries, object{"bool": object{"filter": object{"terms": object{field: documents}}, "must_not": object{"ids": object{"values": kept}}}})
 		}
 		documents, kept = []string{}, []string{}
 	}
 	for _, i := range slices.Sorted(maps.Keys(w.replaced)) {
-		if but[i] != nil {
+		if refused[i] != nil {
 			continue
 		}
-		if len(documents) == hitsMax || len(kept)+len(made[i]) > hitsMax {
-			end()
+		if len(documents) == hitsMax || len(kept)+len(entryIDs[i]) > hitsMax {
+			flush()
 		}
-		documents, kept = append(documents, w.replaced[i]), append(kept, made[i]...)
+		documents, kept = append(documents, w.replaced[i]), append(kept, entryIDs[i]...)
 	}
-	end()
+	flush()
 	return queries
 }
 

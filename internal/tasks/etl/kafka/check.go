@@ -37,13 +37,13 @@ func (d *destination) Check(ctx context.Context) load.Report {
 }
 
 func (d *destination) missingFor(t *kmsg.MetadataResponseTopic) string {
-	told := t.AuthorizedOperations > 0 // older brokers do not report them
+	reportsOps := t.AuthorizedOperations > 0 // older brokers do not report them
 	switch err := kerr.ErrorForCode(t.ErrorCode); {
 	case errors.Is(err, kerr.UnknownTopicOrPartition) && d.createsTopics():
 		return fmt.Sprintf("Topic %q does not exist: create it, unless the brokers have auto.create.topics.enable.", nameOf(t))
 	case errors.Is(err, kerr.UnknownTopicOrPartition):
 		return fmt.Sprintf("Topic %q does not exist: create it.", nameOf(t))
-	case errors.Is(err, kerr.TopicAuthorizationFailed), err == nil && told && t.AuthorizedOperations&(1<<kmsg.ACLOperationWrite) == 0:
+	case errors.Is(err, kerr.TopicAuthorizationFailed), err == nil && reportsOps && t.AuthorizedOperations&(1<<kmsg.ACLOperationWrite) == 0:
 		return fmt.Sprintf("The account may not write to topic %q: grant it Write and Describe.", nameOf(t))
 	}
 	return ""

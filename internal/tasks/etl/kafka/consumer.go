@@ -18,16 +18,16 @@ type consumer struct {
 	*settings
 	o consume.Options
 
-	reader   *kgo.Client
-	topics   map[string]*topic
-	markers  []consume.Message // start positions of partitions without a stored offset, not yet returned
-	lookedAt time.Time
-	warned   bool // a failed commit has been logged
+	reader      *kgo.Client
+	topics      map[string]*topic
+	markers     []consume.Message // start positions of partitions without a stored offset, not yet returned
+	refreshedAt time.Time
+	warned      bool // a failed commit has been logged
 }
 
 // topic is the consumer's progress in one topic.
 type topic struct {
-	log        string
+	logID      string
 	partitions map[int32]*partition
 }
 
@@ -38,7 +38,7 @@ type partition struct {
 
 // NewConsumer is the consume.Driver for Kafka.
 func NewConsumer(o consume.Options) (consume.Consumer, error) {
-	s, err := readSettings(o.Connection.Kafka, o.Node)
+	s, err := parseSettings(o.Connection.Kafka, o.Node)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,9 @@ func NewConsumer(o consume.Options) (consume.Consumer, error) {
 	return &consumer{settings: s, o: o}, nil
 }
 
-func (c *consumer) readsCommitted() bool { return c.chosen["isolation.level"] != "read_uncommitted" }
+func (c *consumer) readsCommitted() bool {
+	return c.parsedOptions["isolation.level"] != "read_uncommitted"
+}
 
 // Open connects, and starts reading each partition from its stored offset.
 func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) (err error) {
@@ -73,14 +75,14 @@ func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) 
 		return err
 	}
 	c.topics, c.markers = map[string]*topic{}, nil
-	return c.look(ctx, stored)
+	return c.refreshPartitions(ctx, stored)
 }
 
 // Receive returns the next batch of messages, which may be empty. It also checks for new partitions
 // every refreshEvery.
 func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
-	if time.Since(c.lookedAt) >= lookEvery {
-		if err := c.look(ctx, nil); err != nil {
+	if time.Since(c.refreshedAt) >= refreshEvery {
+		if err := c.refreshPartitions(ctx, nil); err != nil {
 			return consume.Batch{}, err
 		}
 	}
@@ -89,11 +91,11 @@ func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 		c.markers = c.markers[n:]
 		return consume.Batch{Messages: markers, Backlog: c.backlog()}, nil
 	}
-	patience, cancel := context.WithDeadline(ctx, c.lookedAt.Add(lookEvery))
+	pollCtx, cancel := context.WithDeadline(ctx, c.refreshedAt.Add(refreshEvery))
 	defer cancel()
-	fetches := c.reader.PollRecords(patience, consume.BatchMax)
+	fetches := c.reader.PollRecords(pollCtx, consume.BatchMax)
 	for _, failed := range fetches.Errors() {
-		if !errors.Is(failed.Err, patience.Err()) {
+		if !errors.Is(failed.Err, pollCtx.Err()) {
 			return consume.Batch{}, cmp.Or(ctx.Err(), topicError(failed.Topic, "Read", failed.Err))
 		}
 	}
@@ -103,7 +105,7 @@ func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 			t := c.topics[r.Topic]
 			p := t.partitions[r.Partition]
 			p.next, p.end = r.Offset+1, f.HighWatermark
-			b.Messages = append(b.Messages, messageOf(r, t.log))
+			b.Messages = append(b.Messages, messageOf(r, t.logID))
 		}
 	})
 	b.Backlog = c.backlog()
@@ -119,8 +121,8 @@ func (c *consumer) backlog() (n int64) {
 	return n
 }
 
-func messageOf(r *kgo.Record, log string) consume.Message {
-	m := consume.Message{Queue: r.Topic, Place: &consume.Place{Log: log, Partition: r.Partition, Offset: r.Offset}, Marker: r.Attrs.IsControl()}
+func messageOf(r *kgo.Record, logID string) consume.Message {
+	m := consume.Message{Queue: r.Topic, Place: &consume.Position{Log: logID, Partition: r.Partition, Offset: r.Offset}, Marker: r.Attrs.IsControl()}
 	if m.Marker {
 		return m
 	}

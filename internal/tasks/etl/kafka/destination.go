@@ -20,13 +20,13 @@ import (
 type destination struct {
 	*settings
 	o        load.Options
-	maker    *cloudevent.Maker
+	builder  *cloudevent.Builder
 	producer *kgo.Client // nil before Begin, and after a failure
 }
 
 // NewDestination is the load.Driver for Kafka.
 func NewDestination(o load.Options) (load.Destination, error) {
-	s, err := readSettings(o.Connection.Kafka, o.Node)
+	s, err := parseSettings(o.Connection.Kafka, o.Node)
 	if err != nil {
 		return nil, err
 	}
@@ -35,18 +35,18 @@ func NewDestination(o load.Options) (load.Destination, error) {
 			return nil, err
 		}
 	}
-	maker, err := cloudevent.NewMaker(o)
+	builder, err := cloudevent.NewBuilder(o)
 	if err != nil {
 		return nil, err
 	}
-	return &destination{settings: s, o: o, maker: maker}, nil
+	return &destination{settings: s, o: o, builder: builder}, nil
 }
 
 // transactionalID returns the producer's transactional ID. It is the same on all nodes, so that the
 // broker fences the previous producer. The transactional.id option is only a prefix, because tasks
 // that share a connection string must not fence each other.
 func (d *destination) transactionalID() string {
-	return cmp.Or(d.chosen["transactional.id"], "rookery") + "-" + d.o.Task
+	return cmp.Or(d.parsedOptions["transactional.id"], "rookery") + "-" + d.o.Task
 }
 
 func (d *destination) messageBytes() int { return d.number("message.max.bytes", messageBytesDefault) }
@@ -56,7 +56,7 @@ func (d *destination) timeout() time.Duration {
 }
 
 func (d *destination) createsTopics() bool {
-	return !d.o.Definition.SkipAutomaticQueueDeclaration && d.chosen["allow.auto.create.topics"] != "false"
+	return !d.o.Definition.SkipAutomaticQueueDeclaration && d.parsedOptions["allow.auto.create.topics"] != "false"
 }
 
 var codecs = map[string]kgo.CompressionCodec{
@@ -65,12 +65,12 @@ var codecs = map[string]kgo.CompressionCodec{
 
 func (d *destination) producerOptions() []kgo.Opt {
 	var hasher kgo.PartitionerHasher // nil means murmur2, as in Java's producer
-	if d.chosen["partitioner"] == "consistent_random" {
+	if d.parsedOptions["partitioner"] == "consistent_random" {
 		hasher = func(key []byte, partitions int) int { return int(crc32.ChecksumIEEE(key) % uint32(partitions)) }
 	}
 	all := []kgo.Opt{
 		kgo.TransactionalID(d.transactionalID()), kgo.TransactionTimeout(d.timeout()),
-		kgo.ProducerBatchMaxBytes(int32(d.messageBytes())), kgo.ProducerBatchCompression(codecs[d.chosen["compression.type"]]),
+		kgo.ProducerBatchMaxBytes(int32(d.messageBytes())), kgo.ProducerBatchCompression(codecs[d.parsedOptions["compression.type"]]),
 		kgo.ProducerLinger(time.Duration(d.number("linger.ms", 5)) * time.Millisecond), kgo.RecordPartitioner(kgo.StickyKeyPartitioner(hasher)),
 		kgo.MetadataMinAge(250 * time.Millisecond), // so that a newly created topic is found quickly
 	}
@@ -90,21 +90,21 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) 
 	}
 	d.producer = producer
 	if _, err = describe(ctx, producer, nil); err == nil {
-		err = d.within(ctx, func(ctx context.Context) error {
+		err = d.withTimeout(ctx, func(ctx context.Context) error {
 			_, _, err := producer.ProducerID(ctx)
 			return err
 		})
 	}
 	if err != nil {
 		d.Close()
-		return load.Resume{}, d.explain(err)
+		return load.Resume{}, d.addHint(err)
 	}
 	return load.Resume{Guarantee: load.AtLeastOnce}, nil
 }
 
 // withTimeout runs work with the transaction timeout. When that expires it closes the producer,
 // because records in flight ignore the context.
-func (d *destination) within(ctx context.Context, work func(context.Context) error) error {
+func (d *destination) withTimeout(ctx context.Context, work func(context.Context) error) error {
 	limited, cancel := context.WithTimeout(ctx, d.timeout())
 	defer cancel()
 	producer, closed := d.producer, make(chan struct{})
@@ -129,11 +129,11 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 			return err
 		}
 	}
-	err := d.within(ctx, func(ctx context.Context) error { return d.transact(ctx, events) })
+	err := d.withTimeout(ctx, func(ctx context.Context) error { return d.transact(ctx, events) })
 	if err != nil {
 		d.Close() // a new producer is the only recovery that works after every kind of failure
 	}
-	return d.explain(err)
+	return d.addHint(err)
 }
 
 func (d *destination) transact(ctx context.Context, events rendered) error {
@@ -153,12 +153,12 @@ func (d *destination) transact(ctx context.Context, events rendered) error {
 	defer cancel()
 	// so that consumers need not wait; if this fails, the next producer aborts it
 	_ = d.producer.EndTransaction(ctx, kgo.TryAbort)
-	return d.blame(results, changes)
+	return d.classifyFailures(results, changes)
 }
 
 // classifyFailures returns the error for failed records: a *load.RefusedError if documents are at
 // fault, and otherwise the first other error. changes maps each record to the index of its change.
-func (d *destination) blame(results kgo.ProduceResults, changes map[*kgo.Record]int) error {
+func (d *destination) classifyFailures(results kgo.ProduceResults, changes map[*kgo.Record]int) error {
 	refused := cloudevent.Refusals{}
 	var other error
 	for _, r := range results {
@@ -186,7 +186,7 @@ func (d *destination) isComputed(topic string) bool {
 
 // addHint adds advice to an error. A fenced producer is not reported as load.ErrFenced, because the
 // other producer may belong to a former owner, which the next Begin fences.
-func (d *destination) explain(err error) error {
+func (d *destination) addHint(err error) error {
 	switch {
 	case errors.Is(err, kerr.ProducerFenced), errors.Is(err, kerr.InvalidProducerEpoch):
 		return fmt.Errorf("another producer has used the transactional ID %q, or the transaction has timed out: %w", d.transactionalID(), err)

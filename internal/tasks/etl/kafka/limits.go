@@ -31,5 +31,5 @@ const (
 	commitTimeout = 2 * time.Second
 	// refreshEvery is how often a consumer checks for new partitions, which also detects
 	// unreachable brokers.
-	lookEvery = 10 * time.Second
+	refreshEvery = 10 * time.Second
 )

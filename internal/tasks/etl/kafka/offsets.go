@@ -16,7 +16,7 @@ import (
 )
 
 // topicPartition identifies a partition.
-type place struct {
+type topicPartition struct {
 	topic     string
 	partition int32
 }
@@ -29,31 +29,31 @@ const (
 
 // refreshPartitions starts reading the partitions that are new to the consumer. stored is nil
 // except on the first call.
-func (c *consumer) look(ctx context.Context, stored map[string]consume.Offsets) error {
+func (c *consumer) refreshPartitions(ctx context.Context, stored map[string]consume.Offsets) error {
 	cluster, err := describe(ctx, c.reader, c.o.Queues)
 	if err != nil {
 		return err
 	}
-	c.lookedAt = time.Now()
-	var added []place
+	c.refreshedAt = time.Now()
+	var added []topicPartition
 	unread := map[string]bool{} // topics without stored offsets
 	for i := range cluster.Topics {
 		described := &cluster.Topics[i]
-		name, log := nameOf(described), logOf(cluster, described)
+		name, logID := nameOf(described), logIDOf(cluster, described)
 		if err := kerr.ErrorForCode(described.ErrorCode); err != nil {
 			return topicError(name, "Read", err)
 		}
 		t := c.topics[name]
 		if t == nil {
-			t = &topic{log: log, partitions: map[int32]*partition{}}
+			t = &topic{logID: logID, partitions: map[int32]*partition{}}
 			c.topics[name], unread[name] = t, stored[name].Log == ""
 		}
-		if t.log != log {
+		if t.logID != logID {
 			return fmt.Errorf("topic %q was deleted and created again: the sink reads it from its beginning", name)
 		}
 		for _, p := range described.Partitions {
 			if t.partitions[p.Partition] == nil {
-				added = append(added, place{name, p.Partition})
+				added = append(added, topicPartition{name, p.Partition})
 			}
 		}
 	}
@@ -65,7 +65,7 @@ func (c *consumer) look(ctx context.Context, stored map[string]consume.Offsets) 
 
 // logIDOf returns an ID that distinguishes a topic from others of the same name: its topic ID, or
 // the cluster ID if the brokers are too old to have topic IDs.
-func logOf(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string {
+func logIDOf(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string {
 	switch {
 	case t.TopicID != [16]byte{}:
 		return hex.EncodeToString(t.TopicID[:])
@@ -77,44 +77,44 @@ func logOf(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string
 
 // assign chooses the start offsets of partitions, and starts reading them. A partition that is
 // added to a topic later is read from its beginning.
-func (c *consumer) assign(ctx context.Context, places []place, stored map[string]consume.Offsets, unread map[string]bool) error {
+func (c *consumer) assign(ctx context.Context, partitions []topicPartition, stored map[string]consume.Offsets, unread map[string]bool) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	first, err := c.listOffsets(ctx, places, earliest)
+	first, err := c.listOffsets(ctx, partitions, earliest)
 	if err != nil {
 		return err
 	}
-	end, err := c.listOffsets(ctx, places, latest)
+	end, err := c.listOffsets(ctx, partitions, latest)
 	if err != nil {
 		return err
 	}
-	ofGroup, err := c.groupOffsets(ctx, slices.DeleteFunc(slices.Clone(places), func(at place) bool { return !unread[at.topic] || stored[at.topic].Start != consume.Configured }))
+	groupOffsets, err := c.groupOffsets(ctx, slices.DeleteFunc(slices.Clone(partitions), func(tp topicPartition) bool { return !unread[tp.topic] || stored[tp.topic].Start != consume.Configured }))
 	if err != nil {
 		return err
 	}
 	from := map[string]map[int32]kgo.Offset{}
-	for _, at := range places {
-		t := c.topics[at.topic]
-		next, isStored := stored[at.topic].Next[at.partition]
-		if isStored = isStored && stored[at.topic].Log == t.log; !isStored {
+	for _, tp := range partitions {
+		t := c.topics[tp.topic]
+		next, isStored := stored[tp.topic].Next[tp.partition]
+		if isStored = isStored && stored[tp.topic].Log == t.logID; !isStored {
 			var inGroup bool
-			if next, inGroup = ofGroup[at]; !inGroup && unread[at.topic] && c.skipsBacklog(stored[at.topic].Start) {
-				next = end[at]
+			if next, inGroup = groupOffsets[tp]; !inGroup && unread[tp.topic] && c.skipsBacklog(stored[tp.topic].Start) {
+				next = end[tp]
 			}
-			next = min(max(next, first[at]), end[at])
-			c.markers = append(c.markers, consume.Message{Queue: at.topic, Marker: true, Place: &consume.Place{Log: t.log, Partition: at.partition, Offset: next - 1}})
+			next = min(max(next, first[tp]), end[tp])
+			c.markers = append(c.markers, consume.Message{Queue: tp.topic, Marker: true, Place: &consume.Position{Log: t.logID, Partition: tp.partition, Offset: next - 1}})
 		}
-		if next > end[at] {
-			return fmt.Errorf("partition %d of topic %q ends at offset %d, but the sink has stored it up to %d, so Kafka has lost records: restart the task from beginning or latest", at.partition, at.topic, end[at], next)
+		if next > end[tp] {
+			return fmt.Errorf("partition %d of topic %q ends at offset %d, but the sink has stored it up to %d, so Kafka has lost records: restart the task from beginning or latest", tp.partition, tp.topic, end[tp], next)
 		}
-		if next < first[at] {
-			c.node.Logger.Warn("records deleted by Kafka before the sink read them", "topic", at.topic, "partition", at.partition, "count", first[at]-next)
-			next = first[at]
+		if next < first[tp] {
+			c.node.Logger.Warn("records deleted by Kafka before the sink read them", "topic", tp.topic, "partition", tp.partition, "count", first[tp]-next)
+			next = first[tp]
 		}
-		if from[at.topic] == nil {
-			from[at.topic] = map[int32]kgo.Offset{}
+		if from[tp.topic] == nil {
+			from[tp.topic] = map[int32]kgo.Offset{}
 		}
-		from[at.topic][at.partition], t.partitions[at.partition] = kgo.NewOffset().At(next), &partition{next: next, end: end[at], committed: -1}
+		from[tp.topic][tp.partition], t.partitions[tp.partition] = kgo.NewOffset().At(next), &partition{next: next, end: end[tp], committed: -1}
 	}
 	c.reader.AddConsumePartitions(from)
 	return nil
@@ -124,30 +124,30 @@ func (c *consumer) skipsBacklog(start consume.Start) bool {
 	if start != consume.Configured {
 		return start == consume.Latest
 	}
-	return slices.Contains([]string{"latest", "largest", "end"}, c.chosen["auto.offset.reset"])
+	return slices.Contains([]string{"latest", "largest", "end"}, c.parsedOptions["auto.offset.reset"])
 }
 
-func (c *consumer) listOffsets(ctx context.Context, places []place, when int64) (map[place]int64, error) {
+func (c *consumer) listOffsets(ctx context.Context, partitions []topicPartition, when int64) (map[topicPartition]int64, error) {
 	request := kmsg.NewPtrListOffsetsRequest()
-	for _, at := range places {
-		if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != at.topic {
-			request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: at.topic})
+	for _, tp := range partitions {
+		if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != tp.topic {
+			request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: tp.topic})
 		}
 		p, t := kmsg.NewListOffsetsRequestTopicPartition(), &request.Topics[len(request.Topics)-1]
-		p.Partition, p.Timestamp = at.partition, when
+		p.Partition, p.Timestamp = tp.partition, when
 		t.Partitions = append(t.Partitions, p)
 	}
 	response, err := request.RequestWith(ctx, c.reader)
 	if err != nil {
 		return nil, fmt.Errorf("list offsets: %w", err)
 	}
-	offsets := map[place]int64{}
+	offsets := map[topicPartition]int64{}
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 				return nil, topicError(t.Topic, "Read", err)
 			}
-			offsets[place{t.Topic, p.Partition}] = p.Offset
+			offsets[topicPartition{t.Topic, p.Partition}] = p.Offset
 		}
 	}
 	return offsets, nil
@@ -156,19 +156,19 @@ func (c *consumer) listOffsets(ctx context.Context, places []place, when int64) 
 // groupOffsets returns the committed offsets of the connection string's consumer group, so that a
 // sink can take over from another consumer. It never reads the default group, because a sink of the
 // same name in another cluster commits there too.
-func (c *consumer) groupOffsets(ctx context.Context, places []place) (map[place]int64, error) {
-	offsets := map[place]int64{}
-	if len(places) == 0 || c.chosen["group.id"] == "" {
+func (c *consumer) groupOffsets(ctx context.Context, partitions []topicPartition) (map[topicPartition]int64, error) {
+	offsets := map[topicPartition]int64{}
+	if len(partitions) == 0 || c.parsedOptions["group.id"] == "" {
 		return offsets, nil
 	}
 	request := kmsg.NewPtrOffsetFetchRequest()
 	request.Group = c.group()
-	for _, at := range places {
-		if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != at.topic {
-			request.Topics = append(request.Topics, kmsg.OffsetFetchRequestTopic{Topic: at.topic})
+	for _, tp := range partitions {
+		if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != tp.topic {
+			request.Topics = append(request.Topics, kmsg.OffsetFetchRequestTopic{Topic: tp.topic})
 		}
 		t := &request.Topics[len(request.Topics)-1]
-		t.Partitions = append(t.Partitions, at.partition)
+		t.Partitions = append(t.Partitions, tp.partition)
 	}
 	response, err := request.RequestWith(ctx, c.reader)
 	if err == nil && response.ErrorCode != kerr.GroupIDNotFound.Code {
@@ -180,14 +180,14 @@ func (c *consumer) groupOffsets(ctx context.Context, places []place) (map[place]
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
 			if p.ErrorCode == 0 && p.Offset >= 0 {
-				offsets[place{t.Topic, p.Partition}] = p.Offset
+				offsets[topicPartition{t.Topic, p.Partition}] = p.Offset
 			}
 		}
 	}
 	return offsets, nil
 }
 
-func (c *consumer) group() string { return cmp.Or(c.chosen["group.id"], c.o.Name) }
+func (c *consumer) group() string { return cmp.Or(c.parsedOptions["group.id"], c.o.Name) }
 
 // Acknowledge commits the current offsets to the consumer group. The sink does not depend on those
 // offsets, so a failed commit is only logged.

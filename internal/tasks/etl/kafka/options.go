@@ -12,46 +12,46 @@ import (
 
 // optionSpec describes the valid values of one of the ConnectionOptions: one of a list, a number in
 // a range, or else any string.
-type option struct {
-	words    []string
+type optionSpec struct {
+	values   []string
 	from, to int
 }
 
 var (
-	boolean      = option{words: []string{"true", "false"}}
-	size         = option{from: bytesMin, to: bytesMax}
-	milliseconds = option{from: 1000, to: 900_000}
+	boolean      = optionSpec{values: []string{"true", "false"}}
+	size         = optionSpec{from: bytesMin, to: bytesMax}
+	milliseconds = optionSpec{from: 1000, to: 900_000}
 )
 
 // optionSpecs lists the supported options. A connection string serves both producers and consumers,
 // and each ignores the other's options.
-var options = map[string]option{
+var optionSpecs = map[string]optionSpec{
 	"client.id":           {},
-	"security.protocol":   {words: []string{"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"}},
-	"sasl.mechanism":      {words: []string{"plain", "scram-sha-256", "scram-sha-512"}},
+	"security.protocol":   {values: []string{"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"}},
+	"sasl.mechanism":      {values: []string{"plain", "scram-sha-256", "scram-sha-512"}},
 	"sasl.username":       {},
 	"sasl.password":       {},
 	"ssl.ca.pem":          {},
 	"ssl.certificate.pem": {},
 	"ssl.key.pem":         {},
 
-	"enable.ssl.certificate.verification":   {words: []string{"true"}},
-	"ssl.endpoint.identification.algorithm": {words: []string{"https"}},
+	"enable.ssl.certificate.verification":   {values: []string{"true"}},
+	"ssl.endpoint.identification.algorithm": {values: []string{"https"}},
 
-	"acks":                     {words: []string{"all", "-1"}},
-	"enable.idempotence":       {words: []string{"true"}},
+	"acks":                     {values: []string{"all", "-1"}},
+	"enable.idempotence":       {values: []string{"true"}},
 	"allow.auto.create.topics": boolean,
-	"compression.type":         {words: []string{"none", "gzip", "snappy", "lz4", "zstd"}},
-	"partitioner":              {words: []string{"murmur2_random", "consistent_random"}},
+	"compression.type":         {values: []string{"none", "gzip", "snappy", "lz4", "zstd"}},
+	"partitioner":              {values: []string{"murmur2_random", "consistent_random"}},
 	"message.max.bytes":        size,
 	"linger.ms":                {to: 1000},
 	"transaction.timeout.ms":   milliseconds,
 	"transactional.id":         {},
 
 	"group.id":                  {},
-	"auto.offset.reset":         {words: []string{"earliest", "smallest", "beginning", "latest", "largest", "end"}},
-	"enable.auto.commit":        {words: []string{"false"}},
-	"isolation.level":           {words: []string{"read_committed", "read_uncommitted"}},
+	"auto.offset.reset":         {values: []string{"earliest", "smallest", "beginning", "latest", "largest", "end"}},
+	"enable.auto.commit":        {values: []string{"false"}},
+	"isolation.level":           {values: []string{"read_committed", "read_uncommitted"}},
 	"fetch.max.bytes":           size,
 	"max.partition.fetch.bytes": size,
 }
@@ -77,32 +77,32 @@ var hints = map[string]string{
 }
 
 // parsedOptions holds validated options by canonical name. Enumerated values are in lower case.
-type chosen map[string]string
+type parsedOptions map[string]string
 
 // parseOptions validates options. Its errors quote no values, since any of them may be a secret.
-func choose(given map[string]string) (chosen, error) {
-	c := chosen{}
+func parseOptions(given map[string]string) (parsedOptions, error) {
+	c := parsedOptions{}
 	for _, spelled := range slices.Sorted(maps.Keys(given)) {
 		name, value := strings.ToLower(spelled), given[spelled]
-		if main, ok := aliases[name]; ok {
-			name = main
+		if canonical, ok := aliases[name]; ok {
+			name = canonical
 		}
-		o, ok := options[name]
+		o, ok := optionSpecs[name]
 		if !ok {
 			return nil, cloudevent.Invalidf("ConnectionOptions: %.80q is not supported: %s", spelled, hint(name))
 		}
 		if _, twice := c[name]; twice {
 			return nil, cloudevent.Invalidf("ConnectionOptions: %s is set twice", name)
 		}
-		if o.words != nil {
+		if o.values != nil {
 			plain := strings.NewReplacer("_", "", "-", "") // Confluent's clients write SaslSsl and ScramSha256
-			at := slices.IndexFunc(o.words, func(w string) bool {
+			at := slices.IndexFunc(o.values, func(w string) bool {
 				return strings.EqualFold(w, value) || w[0] != '-' && strings.EqualFold(plain.Replace(w), value)
 			})
 			if at < 0 {
-				return nil, cloudevent.Invalidf("ConnectionOptions: %s must be %s", name, strings.Join(o.words, " or "))
+				return nil, cloudevent.Invalidf("ConnectionOptions: %s must be %s", name, strings.Join(o.values, " or "))
 			}
-			value = o.words[at]
+			value = o.values[at]
 		}
 		if n, err := strconv.Atoi(value); o.to > 0 && (err != nil || n < o.from || n > o.to) {
 			return nil, cloudevent.Invalidf("ConnectionOptions: %s must be a number from %d to %d", name, o.from, o.to)
@@ -119,7 +119,7 @@ func hint(name string) string {
 	if strings.HasSuffix(name, ".location") || strings.HasSuffix(name, ".paths") || strings.HasSuffix(name, ".keytab") {
 		return "it names a file of the node, which a connection string may not read"
 	}
-	names := slices.Sorted(maps.Keys(options))
+	names := slices.Sorted(maps.Keys(optionSpecs))
 	if near := spelling.Nearest(name, 2, names...); near != "" {
 		return "did you mean " + near + "?"
 	}
@@ -127,9 +127,9 @@ func hint(name string) string {
 }
 
 // number returns the value of a numeric option, or fallback if it is not set.
-func (c chosen) number(name string, otherwise int) int {
+func (c parsedOptions) number(name string, fallback int) int {
 	if n, err := strconv.Atoi(c[name]); err == nil {
 		return n
 	}
-	return otherwise
+	return fallback
 }

@@ -20,9 +20,9 @@ type rendered []cloudevent.Event
 // Render converts a batch to events, and refuses messages that are too large or have an invalid
 // topic.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
-	events, err := d.maker.Events(b, func(e *cloudevent.Event) error {
-		if n, most := sizeOf(recordOf(e)), d.messageBytes(); n > most {
-			return fmt.Errorf("the message for topic %q has %d bytes, and the limit is %d: send less, or raise message.max.bytes in ConnectionOptions and max.message.bytes of the topic", e.Target, n, most)
+	events, err := d.builder.Events(b, func(e *cloudevent.Event) error {
+		if n, limit := sizeOf(recordOf(e)), d.messageBytes(); n > limit {
+			return fmt.Errorf("the message for topic %q has %d bytes, and the limit is %d: send less, or raise message.max.bytes in ConnectionOptions and max.message.bytes of the topic", e.Target, n, limit)
 		}
 		return checkTopic(e.Target)
 	})

@@ -22,14 +22,14 @@ import (
 
 // settings is a validated connection string.
 type settings struct {
-	chosen
+	parsedOptions
 	node  connection.Node
 	seeds []string
 	tls   *tls.Config    // nil for plain text
 	sasl  sasl.Mechanism // nil for no authentication
 }
 
-func readSettings(k *connection.KafkaSettings, node connection.Node) (s *settings, err error) {
+func parseSettings(k *connection.KafkaSettings, node connection.Node) (s *settings, err error) {
 	if k == nil {
 		k = &connection.KafkaSettings{}
 	}
@@ -37,7 +37,7 @@ func readSettings(k *connection.KafkaSettings, node connection.Node) (s *setting
 	if s.seeds, err = seedsOf(k.BootstrapServers); err != nil {
 		return nil, err
 	}
-	if s.chosen, err = choose(k.ConnectionOptions); err != nil {
+	if s.parsedOptions, err = parseOptions(k.ConnectionOptions); err != nil {
 		return nil, err
 	}
 	return s, cmp.Or(s.readTLS(k.UseRavenCertificate), s.readSASL())
@@ -50,7 +50,7 @@ func seedsOf(servers string) ([]string, error) {
 			seeds[i] += ":9092"
 		}
 		host, port, err := net.SplitHostPort(seeds[i])
-		if _, badPort := strconv.ParseUint(port, 10, 16); err != nil || badPort != nil || host == "" || strings.ContainsAny(host, "/@") {
+		if _, portErr := strconv.ParseUint(port, 10, 16); err != nil || portErr != nil || host == "" || strings.ContainsAny(host, "/@") {
 			return nil, cloudevent.Invalidf("BootstrapServers: server %d is not host:port; the protocol and the login belong in ConnectionOptions", i+1)
 		}
 	}
@@ -61,8 +61,8 @@ func seedsOf(servers string) ([]string, error) {
 }
 
 func (s *settings) readTLS(ownCertificate bool) error {
-	authority, certificate, key := s.chosen["ssl.ca.pem"], s.chosen["ssl.certificate.pem"], s.chosen["ssl.key.pem"]
-	if protocol := s.chosen["security.protocol"]; !strings.HasSuffix(protocol, "ssl") && (protocol != "" || !ownCertificate) {
+	authority, certificate, key := s.parsedOptions["ssl.ca.pem"], s.parsedOptions["ssl.certificate.pem"], s.parsedOptions["ssl.key.pem"]
+	if protocol := s.parsedOptions["security.protocol"]; !strings.HasSuffix(protocol, "ssl") && (protocol != "" || !ownCertificate) {
 		switch {
 		case ownCertificate || authority+certificate+key != "":
 			return cloudevent.Invalidf("ConnectionOptions: certificates need security.protocol SSL or SASL_SSL")
@@ -102,8 +102,8 @@ func (s *settings) ownCertificate(*tls.CertificateRequestInfo) (*tls.Certificate
 }
 
 func (s *settings) readSASL() error {
-	mechanism, user, password := s.chosen["sasl.mechanism"], s.chosen["sasl.username"], s.chosen["sasl.password"]
-	switch wanted := strings.HasPrefix(s.chosen["security.protocol"], "sasl"); {
+	mechanism, user, password := s.parsedOptions["sasl.mechanism"], s.parsedOptions["sasl.username"], s.parsedOptions["sasl.password"]
+	switch wanted := strings.HasPrefix(s.parsedOptions["security.protocol"], "sasl"); {
 	case !wanted && mechanism+user+password != "":
 		return cloudevent.Invalidf("ConnectionOptions: a login needs security.protocol SASL_SSL or SASL_PLAINTEXT")
 	case !wanted:
@@ -121,7 +121,7 @@ func (s *settings) readSASL() error {
 
 // client creates a client, which connects on first use.
 func (s *settings) client(more ...kgo.Opt) (*kgo.Client, error) {
-	all := []kgo.Opt{kgo.SeedBrokers(s.seeds...), kgo.Dialer(s.dial), kgo.ClientID(cmp.Or(s.chosen["client.id"], "rookery")), kgo.DisableClientMetrics(), kgo.RequestRetries(3)}
+	all := []kgo.Opt{kgo.SeedBrokers(s.seeds...), kgo.Dialer(s.dial), kgo.ClientID(cmp.Or(s.parsedOptions["client.id"], "rookery")), kgo.DisableClientMetrics(), kgo.RequestRetries(3)}
 	if s.sasl != nil {
 		all = append(all, kgo.SASL(s.sasl))
 	}
@@ -138,10 +138,10 @@ func (s *settings) dial(ctx context.Context, network, address string) (net.Conn,
 	}
 	config := s.tls.Clone()
 	config.ServerName, _, _ = net.SplitHostPort(address) // Dial has validated the address
-	secured := tls.Client(conn, config)
-	if err := secured.HandshakeContext(ctx); err != nil {
+	tlsConn := tls.Client(conn, config)
+	if err := tlsConn.HandshakeContext(ctx); err != nil {
 		_ = conn.Close() // the connection has already failed
 		return nil, err
 	}
-	return secured, nil
+	return tlsConn, nil
 }

@@ -49,12 +49,12 @@ func nameOf(t *kmsg.MetadataResponseTopic) string {
 }
 
 // topicError adds advice to an error for a topic on which the account needs the given permission.
-func topicError(topic, right string, err error) error {
+func topicError(topic, permission string, err error) error {
 	switch {
 	case errors.Is(err, kerr.UnknownTopicOrPartition):
 		return fmt.Errorf("topic %q does not exist: create it in Kafka (%w)", topic, err)
 	case errors.Is(err, kerr.TopicAuthorizationFailed):
-		return fmt.Errorf("the account lacks a right on topic %q: grant it %s and Describe (%w)", topic, right, err)
+		return fmt.Errorf("the account lacks a right on topic %q: grant it %s and Describe (%w)", topic, permission, err)
 	}
 	return fmt.Errorf("topic %q: %w", topic, err)
 }

@@ -20,7 +20,7 @@ const createPosition = "CREATE TABLE " + sql.PositionTable + " (task varchar(128
 
 // sessionSetup makes the server reject values that it would otherwise truncate or replace. Its
 // wait_timeout disconnects an owner that has stalled while holding the lock on its position row.
-const setup = "SET NAMES utf8mb4, SESSION sql_mode = 'STRICT_ALL_TABLES,NO_ZERO_DATE,NO_ZERO_IN_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION', " +
+const sessionSetup = "SET NAMES utf8mb4, SESSION sql_mode = 'STRICT_ALL_TABLES,NO_ZERO_DATE,NO_ZERO_IN_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION', " +
 	"SESSION time_zone = '+00:00', SESSION wait_timeout = 40, SESSION autocommit = 1"
 
 // New is the load.Driver for MySQL and MariaDB.
@@ -46,7 +46,7 @@ func New(o load.Options) (load.Destination, error) {
 		Connect: func(ctx context.Context, address sql.Address) (sql.Session, error) {
 			return connect(ctx, o.Policy, settings, address)
 		},
-		Columns: columns, Indexed: indexed, WithoutTransactions: withoutTransactions, Cause: cause,
+		Columns: readColumns, HasIDIndex: hasIDIndex, NonTransactionalEngine: nonTransactionalEngine, ClassifyError: classifyError,
 	}, settings, o)
 }
 
@@ -63,7 +63,7 @@ func deleteRows(t *sql.Table, ids []string) (string, []any) {
 }
 
 func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
-	session, config := &sql.Standard{Policy: policy, Advice: "raise max_allowed_packet"}, driver.NewConfig()
+	session, config := &sql.DriverSession{Policy: policy, ValueLimitHint: "raise max_allowed_packet"}, driver.NewConfig()
 	config.Net, config.Addr, config.DialFunc = "tcp", address.String(), session.DialContext
 	config.User, config.Passwd, config.DBName = s.User, s.Password, s.Database
 	config.TLS, config.AllowFallbackToPlaintext = s.TLSConfig(address.Host), s.TLS == sql.Prefer
@@ -73,7 +73,7 @@ func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, addre
 	if err != nil {
 		return nil, err
 	}
-	if err := session.Open(ctx, connector, setup); err != nil {
+	if err := session.Open(ctx, connector, sessionSetup); err != nil {
 		return nil, err
 	}
 	rows, err := session.Query(ctx, "SELECT @@max_allowed_packet")
@@ -94,9 +94,9 @@ var kinds = map[string]sql.Kind{
 	"binary": sql.Binary, "varbinary": sql.Binary, "tinyblob": sql.Binary, "blob": sql.Binary, "mediumblob": sql.Binary, "longblob": sql.Binary,
 }
 
-func columns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
+func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
 	rows, err := s.Query(ctx, "SHOW COLUMNS FROM "+t.Quoted)
-	if n := number(err); n == 1146 || n == 1049 || cause(err) == sql.Denied { // no such table, no such database
+	if n := errorNumber(err); n == 1146 || n == 1049 || classifyError(err) == sql.Denied { // no such table, no such database
 		return nil, nil
 	}
 	for _, row := range rows {
@@ -113,22 +113,22 @@ func columns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column
 
 // tableCondition returns a WHERE condition, with its arguments, that selects t in
 // information_schema.
-func named(t *sql.Table) (string, []any) {
+func tableCondition(t *sql.Table) (string, []any) {
 	if len(t.Parts) == 1 {
 		return "t.table_schema = DATABASE() AND t.table_name = ?", []any{t.Parts[0]}
 	}
 	return "t.table_schema = ? AND t.table_name = ?", []any{t.Parts[0], t.Parts[1]}
 }
 
-func indexed(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
-	condition, args := named(t)
+func hasIDIndex(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
+	condition, args := tableCondition(t)
 	rows, err := s.Query(ctx, "SELECT 1 FROM information_schema.statistics t WHERE "+condition+" AND t.seq_in_index = 1 AND t.column_name = ? "+
 		"UNION ALL SELECT 1 FROM information_schema.tables t WHERE "+condition+" AND t.table_type = 'VIEW'", slices.Concat(args, []any{t.IDColumn}, args)...)
 	return len(rows) > 0, err
 }
 
-func withoutTransactions(ctx context.Context, s sql.Session, t *sql.Table) (string, error) {
-	condition, args := named(t)
+func nonTransactionalEngine(ctx context.Context, s sql.Session, t *sql.Table) (string, error) {
+	condition, args := tableCondition(t)
 	rows, err := s.Query(ctx, "SELECT t.engine FROM information_schema.tables t JOIN information_schema.engines e ON e.engine = t.engine WHERE "+condition+
 		" AND e.transactions <> 'YES'", args...)
 	if len(rows) == 0 {
@@ -137,7 +137,7 @@ func withoutTransactions(ctx context.Context, s sql.Session, t *sql.Table) (stri
 	return rows[0][0], err
 }
 
-func number(err error) uint16 {
+func errorNumber(err error) uint16 {
 	if e, ok := errors.AsType[*driver.MySQLError](err); ok {
 		return e.Number
 	}
@@ -146,7 +146,7 @@ func number(err error) uint16 {
 
 // classifyError classifies err by its SQLSTATE, or by its error number where the SQLSTATE is not
 // specific enough.
-func cause(err error) sql.Cause {
+func classifyError(err error) sql.Cause {
 	e, ok := errors.AsType[*driver.MySQLError](err)
 	if !ok {
 		return sql.Unavailable

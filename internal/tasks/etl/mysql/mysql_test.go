@@ -9,9 +9,11 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the goldens")
 
-const account = "Server=db;Database=dw;User ID=u;"
+const baseConnectionString = "Server=db;Database=dw;User ID=u;"
 
-func TestRender_Shop(t *testing.T) { sqltest.WantGolden(t, New, sqltest.Options(account), *update) }
+func TestRender_Shop(t *testing.T) {
+	sqltest.WantGolden(t, New, sqltest.Options(baseConnectionString), *update)
+}
 
 func TestSyntax(t *testing.T) {
 	f := func(text, want string) {
@@ -21,7 +23,7 @@ func TestSyntax(t *testing.T) {
 	f("Data Source=db;Initial Catalog=dw;Uid=etl;Pwd=p;SslMode=None;CharSet=utf8;AllowLoadLocalInfile=false", "[db:3306] dw etl p disable")
 	f("mariadb://etl:p@db:3307/dw?ssl-mode=VERIFY_IDENTITY", "[db:3307] dw etl p verify-full")
 	f("Server=db;User=u", "has no Database")
-	f(account+"Protocol=Unix", "sockets and pipes")
-	f(account+"AllowLoadLocalInfile=true", "not supported")
-	f(account+"ServerRsaPublicKeyFile=key.pem", "cannot use files")
+	f(baseConnectionString+"Protocol=Unix", "sockets and pipes")
+	f(baseConnectionString+"AllowLoadLocalInfile=true", "not supported")
+	f(baseConnectionString+"ServerRsaPublicKeyFile=key.pem", "cannot use files")
 }

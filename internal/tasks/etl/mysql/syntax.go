@@ -13,12 +13,12 @@ var syntax = sql.Syntax{
 	Schemes: []string{"mysql", "mariadb"},
 	Port:    3306, NeedsDatabase: true,
 	Keys: map[sql.Key]string{
-		protocol: "protocol connectionprotocol", sql.SSLMode: "sslmode", sql.Authority: "sslca cacertificatefile",
+		protocol: "protocol connectionprotocol", sql.SSLMode: "sslmode", sql.RootCertificate: "sslca cacertificatefile",
 		sql.File: "certificatefile certificatepassword certificatestorelocation certificatethumbprint sslcert sslkey serverrsapublickeyfile pipe pipename socket",
 		sql.Ignored: `charset characterset allowpublickeyretrieval allowuservariables allowzerodatetime convertzerodatetime treattinyasboolean oldguids guidformat
 			datetimekind useaffectedrows usecompression compress usexatransactions autoenlist ignorecommandtransaction ignoreprepare interactive interactivesession
 			loadbalance nobackslashescapes pipelining`,
-		sql.Foreign: "allowloadlocalinfile allowloadlocalinfileinpath allowallfiles tlsversion tlsciphersuites",
+		sql.Unsupported: "allowloadlocalinfile allowloadlocalinfileinpath allowallfiles tlsversion tlsciphersuites",
 	},
 	Finish: func(s *sql.Settings, _ *load.Options) (err error) {
 		if _, err := sql.Choose(s, protocol, "TCP, as sockets and pipes of the node are not supported", map[string]bool{"": true, "tcp": true, "socket": true, "sockets": true}); err != nil {

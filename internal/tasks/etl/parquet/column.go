@@ -15,14 +15,14 @@ import (
 type kind uint8
 
 const (
-	nothing kind = iota // the column has had only nulls so far
-	boolean
-	integer
-	double
-	timestamp
-	text
-	nested // an object or an array
-	binary
+	kindNull kind = iota // the column has had only nulls so far
+	kindBoolean
+	kindInt64
+	kindDouble
+	kindTimestamp
+	kindString
+	kindJSON // an object or an array
+	kindBinary
 )
 
 // kindNames are the names of the kinds in a task definition.
@@ -30,17 +30,17 @@ var kindNames = [...]string{"null", "boolean", "int64", "double", "timestamp", "
 
 func (k kind) node() pq.Node {
 	switch k {
-	case boolean:
+	case kindBoolean:
 		return pq.Leaf(pq.BooleanType)
-	case integer:
+	case kindInt64:
 		return pq.Int(64)
-	case double:
+	case kindDouble:
 		return pq.Leaf(pq.DoubleType)
-	case timestamp:
+	case kindTimestamp:
 		return pq.Timestamp(pq.Microsecond)
-	case nested:
+	case kindJSON:
 		return pq.JSON()
-	case binary:
+	case kindBinary:
 		return pq.Leaf(pq.ByteArrayType)
 	default:
 		return pq.String()
@@ -50,27 +50,27 @@ func (k kind) node() pq.Node {
 func kindOf(v jsondoc.Value) kind {
 	switch v.Kind() {
 	case jsondoc.Null:
-		return nothing
+		return kindNull
 	case jsondoc.Bool:
-		return boolean
+		return kindBoolean
 	case jsondoc.Number:
 		if _, ok := v.Int64(); ok {
-			return integer
+			return kindInt64
 		}
-		return double
+		return kindDouble
 	case jsondoc.String:
-		if _, ok := timeOf(v); ok {
-			return timestamp
+		if _, ok := parseTimestamp(v); ok {
+			return kindTimestamp
 		}
-		return text
+		return kindString
 	default:
-		return nested
+		return kindJSON
 	}
 }
 
 // parseTimestamp parses a JSON string that has a date, a time and a zone. Without a zone the value
 // does not denote an instant, and remains a string.
-func timeOf(v jsondoc.Value) (time.Time, bool) {
+func parseTimestamp(v jsondoc.Value) (time.Time, bool) {
 	raw := v.Raw()
 	if len(raw) < len(`"2006-01-02T15:04:05Z"`) || raw[11] != 'T' {
 		return time.Time{}, false
@@ -109,27 +109,27 @@ type column struct {
 
 // observe widens the column's type to hold a value of kind k. A declared type is never widened:
 // observe returns an error if the value does not fit it.
-func (c *column) note(k kind, isExact bool) error {
-	isNumber := func(k kind) bool { return k == integer || k == double }
+func (c *column) observe(k kind, isExact bool) error {
+	isNumber := func(k kind) bool { return k == kindInt64 || k == kindDouble }
 	if c.declared {
-		if k == c.kind || c.kind == double && k == integer || (c.kind == text || c.kind == nested) && k != binary {
+		if k == c.kind || c.kind == kindDouble && k == kindInt64 || (c.kind == kindString || c.kind == kindJSON) && k != kindBinary {
 			return nil
 		}
 		return fmt.Errorf("column %s is declared as %s, and the value is of the type %s", c.name, kindNames[c.kind], kindNames[k])
 	}
 	c.inexact = c.inexact || isNumber(k) && !isExact
 	switch {
-	case c.kind == nothing || c.kind == k:
+	case c.kind == kindNull || c.kind == k:
 		c.kind = k
-	case c.kind == binary || k == binary:
-		c.kind = binary
+	case c.kind == kindBinary || k == kindBinary:
+		c.kind = kindBinary
 	case isNumber(c.kind) && isNumber(k):
-		c.kind = double
+		c.kind = kindDouble
 	default:
-		c.kind = text
+		c.kind = kindString
 	}
-	if c.kind == double && c.inexact {
-		c.kind = text
+	if c.kind == kindDouble && c.inexact {
+		c.kind = kindString
 	}
 	return nil
 }
@@ -137,20 +137,20 @@ func (c *column) note(k kind, isExact bool) error {
 // value converts v, which must not be null, to the column's type.
 func (c *column) value(v jsondoc.Value) pq.Value {
 	switch c.kind {
-	case boolean:
+	case kindBoolean:
 		b, _ := v.Bool()
 		return pq.BooleanValue(b)
-	case integer:
+	case kindInt64:
 		n, _ := v.Int64()
 		return pq.Int64Value(n)
-	case double:
+	case kindDouble:
 		f, _ := v.Float64()
 		return pq.DoubleValue(f)
-	case timestamp:
-		t, _ := timeOf(v)
+	case kindTimestamp:
+		t, _ := parseTimestamp(v)
 		return pq.Int64Value(t.UnixMicro())
 	default:
-		if v.Kind() == jsondoc.String && c.kind != nested {
+		if v.Kind() == jsondoc.String && c.kind != kindJSON {
 			return pq.ByteArrayValue(v.Bytes(nil))
 		}
 		return pq.ByteArrayValue(v.Raw())

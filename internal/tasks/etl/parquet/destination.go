@@ -14,12 +14,12 @@ import (
 
 // probeFileName is the file that Check writes to test a target. Parquet readers skip names that
 // start with an underscore.
-const probe = "_rookery-check"
+const probeFileName = "_rookery-check"
 
 type destination struct {
 	o       load.Options
-	tables  map[string]layout // the tables of the definition, by lower-case name
-	targets []target.Target   // opened by Begin
+	tables  map[string]tableOptions // the tables of the definition, by lower-case name
+	targets []target.Target         // opened by Begin
 }
 
 // New is the load.Driver for Parquet files.
@@ -34,17 +34,17 @@ func New(o load.Options) (load.Destination, error) {
 	if len(settings.Enabled()) == 0 {
 		return nil, target.Invalidf("connection string %q has no place for files: set LocalSettings, S3Settings, AzureSettings or SftpSettings", o.Connection.Name)
 	}
-	for _, place := range settings.Enabled() {
-		if err := o.Files.Check(place); err != nil {
+	for _, config := range settings.Enabled() {
+		if err := o.Files.Check(config); err != nil {
 			return nil, err
 		}
-		if o.RequireTLS && isPlainHTTP(place) {
-			return nil, target.Invalidf("%s is reached without TLS, and the database is encrypted: use https, or set AllowEtlOnNonEncryptedChannel", place)
+		if o.RequireTLS && isPlainHTTP(config) {
+			return nil, target.Invalidf("%s is reached without TLS, and the database is encrypted: use https, or set AllowEtlOnNonEncryptedChannel", config)
 		}
 	}
-	d := &destination{o: o, tables: map[string]layout{}}
+	d := &destination{o: o, tables: map[string]tableOptions{}}
 	for _, t := range o.Definition.OlapTables {
-		l, err := newLayout(t)
+		l, err := newTableOptions(t)
 		if err != nil {
 			return nil, err
 		}
@@ -53,21 +53,21 @@ func New(o load.Options) (load.Destination, error) {
 	return d, nil
 }
 
-func isPlainHTTP(place target.Destination) bool {
+func isPlainHTTP(config target.Destination) bool {
 	var url string
 	switch {
-	case place.S3 != nil:
-		url = place.S3.CustomServerURL
-	case place.Azure != nil:
-		url = place.Azure.CustomServerURL
+	case config.S3 != nil:
+		url = config.S3.CustomServerURL
+	case config.Azure != nil:
+		url = config.Azure.CustomServerURL
 	}
 	return strings.HasPrefix(strings.ToLower(url), "http://")
 }
 
 func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) {
 	d.Close()
-	for _, place := range d.o.Connection.Enabled() {
-		t, err := d.o.Files.Open(ctx, place)
+	for _, config := range d.o.Connection.Enabled() {
+		t, err := d.o.Files.Open(ctx, config)
 		if err != nil {
 			return load.Resume{}, err
 		}
@@ -78,15 +78,15 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) 
 
 func (d *destination) Check(ctx context.Context) load.Report {
 	report := load.Report{Guarantee: load.AtLeastOnce}
-	once := d.o.Files
-	once.Backoff = target.Backoff{Attempts: 1} // a user is waiting for the result
-	var places []string
-	for _, place := range d.o.Connection.Enabled() {
-		t, err := once.Open(ctx, place)
+	noRetry := d.o.Files
+	noRetry.Backoff = target.Backoff{Attempts: 1} // a user is waiting for the result
+	var locations []string
+	for _, config := range d.o.Connection.Enabled() {
+		t, err := noRetry.Open(ctx, config)
 		if err == nil {
-			places = append(places, t.Location())
-			if err = t.Put(ctx, probe, target.Bytes([]byte("Rookery can write here.\n")), time.Time{}); err == nil && t.Remove(ctx, probe) != nil {
-				report.Note = fmt.Sprintf("The file %s stays in %s, as it could not be deleted. The task deletes nothing.", probe, t.Location())
+			locations = append(locations, t.Location())
+			if err = t.Put(ctx, probeFileName, target.Bytes([]byte("Rookery can write here.\n")), time.Time{}); err == nil && t.Remove(ctx, probeFileName) != nil {
+				report.Note = fmt.Sprintf("The file %s stays in %s, as it could not be deleted. The task deletes nothing.", probeFileName, t.Location())
 			}
 			_ = t.Close()
 		}
@@ -97,7 +97,7 @@ func (d *destination) Check(ctx context.Context) load.Report {
 			return report
 		}
 	}
-	report.Reachable, report.Server = true, strings.Join(places, ", ")
+	report.Reachable, report.Server = true, strings.Join(locations, ", ")
 	return report
 }
 

@@ -41,19 +41,19 @@ func newFile(folder, idColumn string, columns []column, rows []row) (*file, erro
 }
 
 func (f *file) write(out io.Writer) error {
-	group := pq.Group{f.idColumn: pq.String(), secondsColumn: pq.Int(64), timeColumn: timestamp.node()}
+	group := pq.Group{f.idColumn: pq.String(), secondsColumn: pq.Int(64), timeColumn: kindTimestamp.node()}
 	for _, c := range f.columns {
 		group[c.name] = pq.Optional(c.kind.node())
 	}
 	schema := pq.NewSchema("row", group)
-	places := map[string]int{}
+	columnIndexes := map[string]int{}
 	for i, field := range schema.Fields() {
-		places[field.Name()] = i
+		columnIndexes[field.Name()] = i
 	}
 	w := pq.NewWriter(out, schema, pq.Compression(&pq.Snappy)) // every reader supports Snappy
 	values := []pq.Row{make(pq.Row, len(group))}
 	put := func(name string, v pq.Value, definitionLevel int) {
-		i := places[name]
+		i := columnIndexes[name]
 		values[0][i] = v.Level(0, definitionLevel, i)
 	}
 	for _, r := range f.rows {
@@ -63,7 +63,7 @@ func (f *file) write(out io.Writer) error {
 		for i := range f.columns {
 			c := &f.columns[i]
 			if blob, ok := r.Blobs[c.name]; ok {
-				content, err := read(blob)
+				content, err := readAttachment(blob)
 				if err != nil {
 					return err
 				}
@@ -81,7 +81,7 @@ func (f *file) write(out io.Writer) error {
 	return w.Close()
 }
 
-func read(blob load.Attachment) ([]byte, error) {
+func readAttachment(blob load.Attachment) ([]byte, error) {
 	r, err := blob.Open()
 	if err != nil {
 		return nil, err
@@ -103,19 +103,19 @@ func (all files) Steps() []load.Step {
 			step.Text += ", " + c.name + " " + kindNames[c.kind]
 		}
 		for _, r := range f.rows {
-			step.Rows = append(step.Rows, f.show(r))
+			step.Rows = append(step.Rows, f.previewRow(r))
 		}
 		steps[i] = step
 	}
 	return steps
 }
 
-func (f *file) show(r row) []json.RawMessage {
+func (f *file) previewRow(r row) []json.RawMessage {
 	quoted := func(s string) json.RawMessage { return jsondoc.AppendString(nil, s) }
 	instant := func(t time.Time) json.RawMessage {
 		return quoted(t.UTC().Truncate(time.Microsecond).Format(time.RFC3339Nano))
 	}
-	shown := []json.RawMessage{quoted(r.change.ID), strconv.AppendInt(nil, r.change.LastModified.Unix(), 10), instant(r.change.LastModified)}
+	values := []json.RawMessage{quoted(r.change.ID), strconv.AppendInt(nil, r.change.LastModified.Unix(), 10), instant(r.change.LastModified)}
 	for _, c := range f.columns {
 		v, _ := r.Body.Root().Field(c.name)
 		value := json.RawMessage(v.AppendJSON(nil))
@@ -123,13 +123,13 @@ func (f *file) show(r row) []json.RawMessage {
 		case isBlob:
 			value = quoted(fmt.Sprintf("(attachment %s, %d bytes)", blob.Name, blob.Size))
 		case v.IsNull():
-		case c.kind == timestamp:
-			t, _ := timeOf(v)
+		case c.kind == kindTimestamp:
+			t, _ := parseTimestamp(v)
 			value = instant(t)
-		case c.kind == text && v.Kind() != jsondoc.String:
+		case c.kind == kindString && v.Kind() != jsondoc.String:
 			value = quoted(string(value))
 		}
-		shown = append(shown, value)
+		values = append(values, value)
 	}
-	return shown
+	return values
 }

@@ -45,7 +45,7 @@ func open(t *testing.T, tables ...definition.Table) (d load.Destination, dir str
 	return d, dir
 }
 
-func sales(bodies ...string) *load.Batch {
+func salesBatch(bodies ...string) *load.Batch {
 	var b load.Batch
 	for i, body := range bodies {
 		b.Changes = append(b.Changes, load.Change{ID: fmt.Sprint("orders/", i), LastModified: modified, Replaces: true, Rows: []load.Row{{Target: "Sales", Body: must(jsondoc.Parse([]byte(body)))}}})
@@ -62,7 +62,7 @@ func send(t *testing.T, d load.Destination, b *load.Batch) {
 
 // readColumn returns the type and the values of a column in the files under dir, keyed by
 // directory.
-func column(dir, name string) map[string]string {
+func readColumn(dir, name string) map[string]string {
 	found := map[string]string{}
 	_ = fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, _ error) error {
 		if e.IsDir() {
@@ -76,11 +76,11 @@ func column(dir, name string) map[string]string {
 		}
 		rows := make([]pq.Row, file.NumRows())
 		_, _ = file.RowGroups()[0].Rows().ReadRows(rows)
-		told := leaf.Node.Type().String()
+		summary := leaf.Node.Type().String()
 		for _, row := range rows {
-			told += " " + row[leaf.ColumnIndex].String()
+			summary += " " + row[leaf.ColumnIndex].String()
 		}
-		found[filepath.ToSlash(filepath.Dir(path))] += told
+		found[filepath.ToSlash(filepath.Dir(path))] += summary
 		return nil
 	})
 	return found
@@ -107,21 +107,21 @@ func TestColumns_WidenWithoutLoss(t *testing.T) {
 			bodies = append(bodies, `{"V":`+value+`}`)
 		}
 		d, dir := open(t)
-		send(t, d, sales(bodies...))
-		if got := column(dir, "V")["Sales"]; got != want {
+		send(t, d, salesBatch(bodies...))
+		if got := readColumn(dir, "V")["Sales"]; got != want {
 			t.Errorf("%s became %q, want %q", values, got, want)
 		}
 	}
 }
 
-func TestDeclaredColumns_KeepTheirTypeAndRefuseOthers(t *testing.T) {
+func TestDeclaredColumns_KeepTypeAndRejectMismatches(t *testing.T) {
 	d, dir := open(t, definition.Table{TableName: "sales", DocumentIDColumn: "Order", Columns: map[string]string{"Total": "double", "Note": "String"}})
-	send(t, d, sales(`{"Total":1,"Order":"from the script"}`))
-	got := []string{column(dir, "Total")["Sales"], column(dir, "Note")["Sales"], column(dir, "Order")["Sales"]}
+	send(t, d, salesBatch(`{"Total":1,"Order":"from the script"}`))
+	got := []string{readColumn(dir, "Total")["Sales"], readColumn(dir, "Note")["Sales"], readColumn(dir, "Order")["Sales"]}
 	if diff := cmp.Diff([]string{"DOUBLE 1", "STRING <null>", "STRING orders/0"}, got); diff != "" {
 		t.Error(diff)
 	}
-	_, err := d.Render(sales(`{"Total":1}`, `{"Total":"much"}`))
+	_, err := d.Render(salesBatch(`{"Total":1}`, `{"Total":"much"}`))
 	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 1 || !strings.Contains(fmt.Sprint(refused.Changes[1]), "Total is declared as double") {
 		t.Errorf("got %v, want the second document refused", err)
 	}
@@ -132,7 +132,7 @@ func TestDeclaredColumns_KeepTheirTypeAndRefuseOthers(t *testing.T) {
 
 func TestPartitions_StayInTheirFolder(t *testing.T) {
 	d, dir := open(t)
-	b := sales(`{}`, `{}`, `{}`, `{}`)
+	b := salesBatch(`{}`, `{}`, `{}`, `{}`)
 	for i, value := range []string{"2026", "../../x", "", "2026"} {
 		b.Changes[i].Rows[0].Partitions = []load.Partition{{Name: "year", Value: value}}
 	}
@@ -143,7 +143,7 @@ func TestPartitions_StayInTheirFolder(t *testing.T) {
 		"Sales/year=2026": "STRING orders/0 orders/3", "Sales/year=%2E.%2F..%2Fx": "STRING orders/1", "Sales/year=__HIVE_DEFAULT_PARTITION__": "STRING orders/2",
 		"_deleted/Sales": "STRING orders/gone",
 	}
-	if diff := cmp.Diff(want, column(dir, "_id")); diff != "" {
+	if diff := cmp.Diff(want, readColumn(dir, "_id")); diff != "" {
 		t.Error(diff)
 	}
 
@@ -155,14 +155,14 @@ func TestPartitions_StayInTheirFolder(t *testing.T) {
 
 func TestSteps_ShowWhatIsWritten(t *testing.T) {
 	d, dir := open(t)
-	b := sales(`{"Total":1,"Logo":null}`, `{"Total":"none"}`)
+	b := salesBatch(`{"Total":1,"Logo":null}`, `{"Total":"none"}`)
 	b.Changes[0].Rows[0].Blobs = map[string]load.Attachment{"Logo": {Name: "logo", Size: 3, Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("PNG")), nil }}}
 	step := must(d.Render(b)).Steps()[0]
 	send(t, d, b)
 	if _, err := os.Stat(filepath.Join(dir, step.Target)); err != nil {
 		t.Error(err)
 	}
-	got := []string{step.Text, fmt.Sprintf("%s", step.Rows[0]), column(dir, "Logo")["Sales"]}
+	got := []string{step.Text, fmt.Sprintf("%s", step.Rows[0]), readColumn(dir, "Logo")["Sales"]}
 	want := []string{
 		"_id string, _lastModifiedTime int64, _lastModified timestamp, Logo binary, Total string",
 		`["orders/0" 1777629600 "2026-05-01T10:00:00.123456Z" "(attachment logo, 3 bytes)" "1"]`, "BYTE_ARRAY PNG <null>",
@@ -172,7 +172,7 @@ func TestSteps_ShowWhatIsWritten(t *testing.T) {
 	}
 }
 
-func TestCheck_LeavesNothing(t *testing.T) {
+func TestCheck_LeavesNoFiles(t *testing.T) {
 	d, dir := open(t)
 	if report := d.Check(t.Context()); !report.Reachable || len(must(os.ReadDir(dir))) > 0 {
 		t.Errorf("got %+v and %v, want a reachable and empty folder", report, must(os.ReadDir(dir)))

@@ -25,19 +25,19 @@ const (
 const deletesFolder = "_deleted"
 
 // tableOptions holds the settings of one table from the task definition.
-type layout struct {
+type tableOptions struct {
 	idColumn string
 	declared map[string]kind
 }
 
-func newLayout(t definition.Table) (layout, error) {
-	l := layout{idColumn: t.DocumentIDColumn, declared: map[string]kind{}}
+func newTableOptions(t definition.Table) (tableOptions, error) {
+	l := tableOptions{idColumn: t.DocumentIDColumn, declared: map[string]kind{}}
 	if l.idColumn == secondsColumn || l.idColumn == timeColumn {
 		return l, target.Invalidf("table %s: DocumentIdColumn cannot be %s, which has the time", t.TableName, l.idColumn)
 	}
 	for name, typeName := range t.Columns {
 		k := slices.IndexFunc(kindNames[:], func(known string) bool { return strings.EqualFold(known, typeName) })
-		if k <= int(nothing) {
+		if k <= int(kindNull) {
 			return l, target.Invalidf("table %s: column %s has the unknown type %q: use one of %s", t.TableName, name, typeName, strings.Join(kindNames[1:], ", "))
 		}
 		l.declared[name] = kind(k)
@@ -47,7 +47,7 @@ func newLayout(t definition.Table) (layout, error) {
 
 // table holds the rows of a batch that share one schema.
 type table struct {
-	layout
+	tableOptions
 	columns    map[string]*column
 	partitions map[string][]row // by folder
 }
@@ -71,11 +71,11 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 		c := &b.Changes[i]
 		var err error
 		for j := range c.Rows {
-			err = cmp.Or(err, add(escape(c.Rows[j].Target), row{c, &c.Rows[j]}))
+			err = cmp.Or(err, add(escapePathSegment(c.Rows[j].Target), row{c, &c.Rows[j]}))
 		}
 		if c.Deleted && c.Replaces {
 			for _, name := range d.tablesOf(c) {
-				err = cmp.Or(err, add(deletesFolder+"/"+escape(name), row{c, &load.Row{Target: name}}))
+				err = cmp.Or(err, add(deletesFolder+"/"+escapePathSegment(name), row{c, &load.Row{Target: name}}))
 			}
 		}
 		if err != nil {
@@ -118,11 +118,11 @@ func (d *destination) tablesOf(c *load.Change) []string {
 	return slices.Compact(names)
 }
 
-func (d *destination) newTable(name string, hasMembers bool) *table {
-	t := &table{layout: d.tables[strings.ToLower(name)], columns: map[string]*column{}, partitions: map[string][]row{}}
+func (d *destination) newTable(name string, hasBody bool) *table {
+	t := &table{tableOptions: d.tables[strings.ToLower(name)], columns: map[string]*column{}, partitions: map[string][]row{}}
 	t.idColumn = cmp.Or(t.idColumn, defaultIDColumn)
 	for name, k := range t.declared {
-		if hasMembers && !t.isOwn(name) {
+		if hasBody && !t.isReserved(name) {
 			t.columns[name] = &column{name: name, kind: k, declared: true}
 		}
 	}
@@ -131,7 +131,7 @@ func (d *destination) newTable(name string, hasMembers bool) *table {
 
 // isReserved reports whether the destination fills the column itself, ignoring any value from the
 // script.
-func (t *table) isOwn(name string) bool {
+func (t *table) isReserved(name string) bool {
 	return name == t.idColumn || name == secondsColumn || name == timeColumn
 }
 
@@ -140,7 +140,7 @@ func (t *table) add(folder string, r row) error {
 		return fmt.Errorf("a table cannot be called %s: that folder has the deleted documents", deletesFolder)
 	}
 	for _, p := range r.Partitions {
-		folder += "/" + escape(p.Name) + "=" + cmp.Or(escape(p.Value), "__HIVE_DEFAULT_PARTITION__")
+		folder += "/" + escapePathSegment(p.Name) + "=" + cmp.Or(escapePathSegment(p.Value), "__HIVE_DEFAULT_PARTITION__")
 	}
 	if len(t.partitions[folder]) == 0 && target.CheckName(folder+"/"+strings.Repeat("x", fileNameBytes)) != nil {
 		return fmt.Errorf("%.100q cannot be a folder: a name is empty, or the path of a file would have more than %d bytes", folder, target.NameBytesMax)
@@ -150,7 +150,7 @@ func (t *table) add(folder string, r row) error {
 	}
 	if r.Body != nil {
 		for name, value := range r.Body.Root().Fields() {
-			if err := t.note(name, r, kindOf(value), isExactDouble(value)); err != nil {
+			if err := t.observe(name, r, kindOf(value), isExactDouble(value)); err != nil {
 				return err
 			}
 		}
@@ -159,14 +159,14 @@ func (t *table) add(folder string, r row) error {
 	return nil
 }
 
-func (t *table) note(name string, r row, k kind, isExact bool) error {
+func (t *table) observe(name string, r row, k kind, isExact bool) error {
 	if blob, ok := r.Blobs[name]; ok {
-		if k = binary; blob.Size > blobBytesMax {
+		if k = kindBinary; blob.Size > blobBytesMax {
 			return fmt.Errorf("attachment %q has %d bytes, and a column takes %d at most", blob.Name, blob.Size, blobBytesMax)
 		}
 	}
 	switch {
-	case k == nothing || t.isOwn(name):
+	case k == kindNull || t.isReserved(name):
 		return nil
 	case name == "":
 		return errors.New("a member has an empty name, which a column cannot have")
@@ -174,7 +174,7 @@ func (t *table) note(name string, r row, k kind, isExact bool) error {
 		name = strings.Clone(name)
 		t.columns[name] = &column{name: name}
 	}
-	return t.columns[name].note(k, isExact)
+	return t.columns[name].observe(k, isExact)
 }
 
 // finalColumns returns the columns from the script, sorted by name.
@@ -188,7 +188,7 @@ func (t *table) finalColumns() []column {
 
 // escapePathSegment escapes text for use in a directory name, as Hive does. Readers decode it to
 // the original text, and it cannot refer to another directory.
-func escape(text string) string {
+func escapePathSegment(text string) string {
 	var name strings.Builder
 	for i := range len(text) {
 		if c := text[i]; c < ' ' || c == 0x7f || strings.IndexByte(`"#%'*/:<=>?[\]^{|}`, c) >= 0 || (c == '.' || c == ' ') && (i == 0 || i == len(text)-1) {

@@ -20,7 +20,7 @@ func BenchmarkCopy(b *testing.B) {
 	for i := range 1000 {
 		batch.Changes = append(batch.Changes, sqltest.Change(b, fmt.Sprint("orders/", i), row))
 	}
-	d, err := New(sqltest.Options(account))
+	d, err := New(sqltest.Options(baseConnectionString))
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func BenchmarkCopy(b *testing.B) {
 	for b.Loop() {
 		r, _ := d.Render(batch)
 		statements, _ := r.(sql.Statements)
-		if err := (&lines{w: io.Discard}).write(statements[len(statements)-1], columns); err != nil {
+		if err := (&copyEncoder{w: io.Discard}).write(statements[len(statements)-1], columns); err != nil {
 			b.Fatal(err)
 		}
 	}

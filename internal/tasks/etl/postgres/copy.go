@@ -24,33 +24,33 @@ var copyLine = regexp.MustCompile(`(?m)^COPY [^\n]*?, line (\d+)(?:, column ([^\
 
 // Insert streams the rows of st to the server with COPY, encoding them while the server reads.
 func (s session) Insert(ctx context.Context, st *sql.Statement, columns []sql.Column) error {
-	from, to := io.Pipe()
+	pr, pw := io.Pipe()
 	written := make(chan error, 1)
 	go func() {
-		err := (&lines{w: to}).write(st, columns)
-		to.CloseWithError(err)
+		err := (&copyEncoder{w: pw}).write(st, columns)
+		pw.CloseWithError(err)
 		written <- err
 	}()
-	_, err := s.conn.CopyFrom(ctx, opaque{from}, st.Text)
-	_ = from.Close() // never fails
-	if own := <-written; own != nil && !errors.Is(own, io.ErrClosedPipe) {
-		return own
+	_, err := s.conn.CopyFrom(ctx, errorHidingReader{pr}, st.Text)
+	_ = pr.Close() // never fails
+	if encodeErr := <-written; encodeErr != nil && !errors.Is(encodeErr, io.ErrClosedPipe) {
+		return encodeErr
 	}
-	if e, ok := errors.AsType[*pgconn.PgError](err); ok && cause(err) == sql.BadRow {
-		if found := copyLine.FindStringSubmatch(e.Where); found != nil {
-			if line, _ := strconv.Atoi(found[1]); line >= 1 && line <= len(st.Rows) {
-				return &sql.RowError{Row: line - 1, Err: explain(err)}
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && classifyError(err) == sql.BadRow {
+		if match := copyLine.FindStringSubmatch(e.Where); match != nil {
+			if line, _ := strconv.Atoi(match[1]); line >= 1 && line <= len(st.Rows) {
+				return &sql.RowError{Row: line - 1, Err: addErrorDetail(err)}
 			}
 		}
 	}
-	return explain(err)
+	return addErrorDetail(err)
 }
 
 // errorHidingReader replaces read errors with a fixed one, because pgconn sends the text of such an
 // error to the server.
-type opaque struct{ io.Reader }
+type errorHidingReader struct{ io.Reader }
 
-func (o opaque) Read(b []byte) (int, error) {
+func (o errorHidingReader) Read(b []byte) (int, error) {
 	n, err := o.Reader.Read(b)
 	if err != nil && err != io.EOF { //nolint:errorlint // an attachment that ends early wraps it
 		err = errors.New("the sender has given up")
@@ -59,17 +59,17 @@ func (o opaque) Read(b []byte) (int, error) {
 }
 
 // copyEncoder writes rows in the text format of COPY.
-type lines struct {
+type copyEncoder struct {
 	w            io.Writer
 	buf, scratch []byte
 }
 
-func (l *lines) write(s *sql.Statement, columns []sql.Column) error {
+func (l *copyEncoder) write(s *sql.Statement, columns []sql.Column) error {
 	for row := range s.Rows {
 		l.buf = appendEscaped(l.buf, s.Rows[row].ID)
 		for i := 1; i < len(columns); i++ {
 			l.buf = append(l.buf, '\t')
-			if err := l.value(row, columns[i], s.Value(row, i)); err != nil {
+			if err := l.appendValue(row, columns[i], s.Value(row, i)); err != nil {
 				return err
 			}
 		}
@@ -81,8 +81,8 @@ func (l *lines) write(s *sql.Statement, columns []sql.Column) error {
 	return l.flush(1)
 }
 
-func (l *lines) flush(atLeast int) error {
-	if len(l.buf) < atLeast {
+func (l *copyEncoder) flush(minBytes int) error {
+	if len(l.buf) < minBytes {
 		return nil
 	}
 	_, err := l.w.Write(l.buf)
@@ -91,12 +91,12 @@ func (l *lines) flush(atLeast int) error {
 }
 
 // Write appends b in hexadecimal, as part of a bytea value.
-func (l *lines) Write(b []byte) (int, error) {
+func (l *copyEncoder) Write(b []byte) (int, error) {
 	l.buf = hex.AppendEncode(l.buf, b)
 	return len(b), l.flush(chunkBytes)
 }
 
-func (l *lines) value(row int, c sql.Column, v sql.Value) (err error) {
+func (l *copyEncoder) appendValue(row int, c sql.Column, v sql.Value) (err error) {
 	switch {
 	case v.Blob != nil:
 		l.buf = append(l.buf, `\\x`...)

@@ -23,7 +23,7 @@ const createPosition = "CREATE TABLE " + sql.PositionTable + " (task varchar(128
 //     that it would compile it.
 //   - synchronous_commit must not be off, because an unflushed commit could be lost after the
 //     cluster has recorded its position.
-const begin = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL idle_in_transaction_session_timeout = '60s';
+const beginTransaction = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL idle_in_transaction_session_timeout = '60s';
 SELECT set_config('synchronous_commit', 'local', true) WHERE current_setting('synchronous_commit') = 'off'`
 
 // New is the load.Driver for PostgreSQL.
@@ -41,7 +41,7 @@ func New(o load.Options) (load.Destination, error) {
 		},
 		IDsMax: 16384,
 		Insert: func(s *sql.Statement) string { return "COPY " + s.Into() + " FROM STDIN" },
-		Begin:  begin, Commit: "COMMIT", Rollback: "ROLLBACK",
+		Begin:  beginTransaction, Commit: "COMMIT", Rollback: "ROLLBACK",
 		CreatePosition: createPosition, TryCreatePosition: createPosition,
 		AddPosition: "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) VALUES ($1, 0, 0, '') ON CONFLICT DO NOTHING",
 		// No timeout ends a COPY whose client has gone silent. xmax identifies the transaction that
@@ -52,7 +52,7 @@ func New(o load.Options) (load.Destination, error) {
 		Connect: func(ctx context.Context, address sql.Address) (sql.Session, error) {
 			return connect(ctx, o.Policy, settings, address)
 		},
-		Columns: columns, Indexed: indexed, Cause: cause,
+		Columns: readColumns, HasIDIndex: hasIDIndex, ClassifyError: classifyError,
 	}, settings, o)
 }
 
@@ -61,11 +61,11 @@ var kinds = map[string]sql.Kind{
 	"int2": sql.Integer, "int4": sql.Integer, "int8": sql.Integer, "numeric": sql.Decimal, "date": sql.Date, "timestamp": sql.Timestamp, "bytea": sql.Binary,
 }
 
-func columns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
+func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
 	rows, err := s.Query(ctx, `SELECT a.attname, coalesce(b.typname, t.typname), t.typcategory, a.atttypmod
 FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid LEFT JOIN pg_catalog.pg_type b ON b.oid = t.typbasetype
 WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`, t.Quoted)
-	if cause(err) == sql.Denied { // no USAGE privilege on the schema
+	if classifyError(err) == sql.Denied { // no USAGE privilege on the schema
 		return nil, nil
 	}
 	for _, row := range rows {
@@ -81,7 +81,7 @@ WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped ORDER
 	return all, err
 }
 
-func indexed(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
+func hasIDIndex(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
 	rows, err := s.Query(ctx, `SELECT 1 FROM pg_catalog.pg_class c WHERE c.oid = to_regclass($1) AND (c.relkind NOT IN ('r', 'p') OR EXISTS (
 SELECT FROM pg_catalog.pg_index i JOIN pg_catalog.pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[0]
 WHERE i.indrelid = c.oid AND i.indisvalid AND i.indpred IS NULL AND a.attname = $2))`, t.Quoted, t.IDColumn)
@@ -89,7 +89,7 @@ WHERE i.indrelid = c.oid AND i.indisvalid AND i.indpred IS NULL AND a.attname = 
 }
 
 // classifyError classifies err by its SQLSTATE. See Appendix A of the PostgreSQL manual.
-func cause(err error) sql.Cause {
+func classifyError(err error) sql.Cause {
 	e, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok || len(e.Code) != 5 {
 		return sql.Unavailable

@@ -12,11 +12,13 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the goldens")
 
-const account = "Host=db;Username=u;"
+const baseConnectionString = "Host=db;Username=u;"
 
-func TestRender_Shop(t *testing.T) { sqltest.WantGolden(t, New, sqltest.Options(account), *update) }
+func TestRender_Shop(t *testing.T) {
+	sqltest.WantGolden(t, New, sqltest.Options(baseConnectionString), *update)
+}
 
-func TestRender_FindsTablesAndRefusesRows(t *testing.T) {
+func TestRender_ResolvesTablesAndRejectsBadRows(t *testing.T) {
 	var o load.Options
 	f := func(want string, rows ...string) {
 		t.Helper()
@@ -24,9 +26,9 @@ func TestRender_FindsTablesAndRefusesRows(t *testing.T) {
 		if !strings.HasPrefix(got, want) {
 			t.Errorf("%s: got %q, want %q", rows, got, want)
 		}
-		o = sqltest.Options(account)
+		o = sqltest.Options(baseConnectionString)
 	}
-	o = sqltest.Options(account)
+	o = sqltest.Options(baseConnectionString)
 	f(`the table "Order" is not in SqlTables: did you mean "Orders"?`, `Order {}`)
 	f(`table Orders: column "a": the text has the character U+0000`, `Orders {"a":"\u0000"}`)
 	f(`table Orders: column "a": the text has half of a surrogate pair`, `Orders {"a":"\ud83d"}`)
@@ -69,22 +71,22 @@ func TestSyntax(t *testing.T) {
 	f("postgres://u:secret@%2Fvar%2Frun/dw", "sockets")
 	f("Host=/var/run/postgresql;Username=u", "sockets")
 	f("Host=db", "has no Username")
-	f(account+"Port=secret", "from 1 to 65535")
-	f(account+"SSL Mode=secret", "use Disable, Prefer")
-	f(account+"Pasword=secret", `did you mean "password"?`)
-	f(account+"Password=a;secret=b", "after the password")
-	f(account+"Integrated Security=true", "does not log in as itself")
-	f(account+"Root Certificate=/etc/ssl/ca.pem", "cannot name a file")
+	f(baseConnectionString+"Port=secret", "from 1 to 65535")
+	f(baseConnectionString+"SSL Mode=secret", "use Disable, Prefer")
+	f(baseConnectionString+"Pasword=secret", `did you mean "password"?`)
+	f(baseConnectionString+"Password=a;secret=b", "after the password")
+	f(baseConnectionString+"Integrated Security=true", "does not log in as itself")
+	f(baseConnectionString+"Root Certificate=/etc/ssl/ca.pem", "cannot name a file")
 	for _, key := range []string{"Passfile", "service", "SSL Key", "sslcert"} {
-		f(account+key+"=x", "cannot use files")
+		f(baseConnectionString+key+"=x", "cannot use files")
 	}
 	requireTLS = true
-	f(account, "[db:5432]  u  require")
-	f(account+"SSL Mode=Disable", "AllowEtlOnNonEncryptedChannel")
+	f(baseConnectionString, "[db:5432]  u  require")
+	f(baseConnectionString+"SSL Mode=Disable", "AllowEtlOnNonEncryptedChannel")
 }
 
 func FuzzSyntax(f *testing.F) {
-	f.Add(account + "Password='a''b';Timeout=3")
+	f.Add(baseConnectionString + "Password='a''b';Timeout=3")
 	f.Add("postgres://u:p@[::1]:5,b/d?sslmode=require")
 	f.Fuzz(func(t *testing.T, text string) {
 		s, err := syntax.Parse(sqltest.Options(text))

@@ -17,7 +17,7 @@ import (
 // baseConfig sets every option, so that none comes from the node's environment. pgconn accepts only
 // a configuration that it has parsed itself, and fills in missing options from PG* variables and
 // files.
-const blank = `host=host port=5432 user=user password=password dbname=database connect_timeout=0 target_session_attrs=any require_auth=''
+const baseConfig = `host=host port=5432 user=user password=password dbname=database connect_timeout=0 target_session_attrs=any require_auth=''
 sslmode=disable sslrootcert='' sslcert='' sslkey='' sslcertmode=disable sslnegotiation=postgres channel_binding=prefer min_protocol_version=3.0 max_protocol_version=3.0`
 
 const (
@@ -30,7 +30,7 @@ const (
 type session struct{ conn *pgconn.PgConn }
 
 func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
-	config, err := pgconn.ParseConfig(blank)
+	config, err := pgconn.ParseConfig(baseConfig)
 	if err != nil {
 		return nil, errors.New("the node's environment has a PGSERVICE that cannot be read: unset it")
 	}
@@ -47,23 +47,23 @@ func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, addre
 	if len(s.Hosts) > 1 {
 		config.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
 	}
-	config.ChannelBinding = s.Others[channelBinding]
+	config.ChannelBinding = s.Values[channelBinding]
 	config.RuntimeParams = map[string]string{"client_encoding": "UTF8", "TimeZone": "UTC", "application_name": s.Application}
 	for _, name := range []sql.Key{searchPath, timeZone, options} {
-		if value := s.Others[name]; value != "" {
+		if value := s.Values[name]; value != "" {
 			config.RuntimeParams[string(name)] = value
 		}
 	}
 	conn, err := pgconn.ConnectConfig(ctx, config)
 	if err != nil {
-		return nil, lastAttempt(err)
+		return nil, lastAttemptError(err)
 	}
 	return session{conn}, nil
 }
 
 // lastAttemptError returns the error of the last connection attempt. It omits the error that the
 // server has no TLS when a connection without TLS was tried as well.
-func lastAttempt(err error) error {
+func lastAttemptError(err error) error {
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return e
 	}
@@ -84,14 +84,14 @@ func (s session) Close() {
 
 func (s session) Exec(ctx context.Context, text string, args ...any) (int64, error) {
 	if len(args) == 0 {
-		return 0, explain(s.conn.Exec(ctx, text).Close()) // text may contain several statements
+		return 0, addErrorDetail(s.conn.Exec(ctx, text).Close()) // text may contain several statements
 	}
-	tag, err := s.conn.ExecParams(ctx, text, parameters(args), nil, nil, nil).Close()
-	return tag.RowsAffected(), explain(err)
+	tag, err := s.conn.ExecParams(ctx, text, encodeParameters(args), nil, nil, nil).Close()
+	return tag.RowsAffected(), addErrorDetail(err)
 }
 
 func (s session) Query(ctx context.Context, text string, args ...any) (rows [][]string, _ error) {
-	result := s.conn.ExecParams(ctx, text, parameters(args), nil, nil, nil).Read()
+	result := s.conn.ExecParams(ctx, text, encodeParameters(args), nil, nil, nil).Read()
 	for _, values := range result.Rows {
 		row := make([]string, len(values))
 		for i, value := range values {
@@ -102,7 +102,7 @@ func (s session) Query(ctx context.Context, text string, args ...any) (rows [][]
 	return rows, result.Err
 }
 
-func parameters(args []any) [][]byte {
+func encodeParameters(args []any) [][]byte {
 	texts := make([][]byte, len(args))
 	for i, arg := range args {
 		switch arg := arg.(type) {
@@ -121,13 +121,13 @@ func parameters(args []any) [][]byte {
 
 // addErrorDetail adds the details that the server sends in addition to its message, such as the
 // column or the key.
-func explain(err error) error {
+func addErrorDetail(err error) error {
 	e, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok {
 		return err
 	}
-	if found := copyLine.FindStringSubmatch(e.Where); found != nil && found[2] != "" {
-		err = fmt.Errorf("column %q: %w", found[2], err)
+	if match := copyLine.FindStringSubmatch(e.Where); match != nil && match[2] != "" {
+		err = fmt.Errorf("column %q: %w", match[2], err)
 	}
 	if e.Detail != "" {
 		err = fmt.Errorf("%w: %.200s", err, e.Detail)

@@ -20,15 +20,15 @@ var syntax = sql.Syntax{
 	Port:    5432,
 	Keys: map[sql.Key]string{
 		searchPath: "searchpath", timeZone: "timezone", options: "options", channelBinding: "channelbinding",
-		sql.SSLMode: "sslmode", sql.Authority: "rootcertificate sslrootcert",
+		sql.SSLMode: "sslmode", sql.RootCertificate: "rootcertificate sslrootcert",
 		sql.File: "passfile service servicefile sslcertificate sslcert sslkey sslpassword sslcrl",
 		sql.Ignored: `trustservercertificate clientencoding encoding includeerrordetail includeerrordetails logparameters connectionpruninginterval tcpkeepalive
 			tcpkeepalivetime tcpkeepaliveinterval readbuffersize writebuffersize socketreceivebuffersize socketsendbuffersize maxautoprepare autoprepareminusages
 			noresetonclose multiplexing targetsessionattributes targetsessionattrs loadbalancehosts hostrecheckseconds servercompatibilitymode loadtablecomposites`,
-		sql.Foreign: "checkcertificaterevocation",
+		sql.Unsupported: "checkcertificaterevocation",
 	},
 	Finish: func(s *sql.Settings, _ *load.Options) (err error) {
-		s.Others[channelBinding], err = sql.Choose(s, channelBinding, "Disable, Prefer or Require", map[string]string{
+		s.Values[channelBinding], err = sql.Choose(s, channelBinding, "Disable, Prefer or Require", map[string]string{
 			"": "prefer", "disable": "disable", "prefer": "prefer", "require": "require",
 		})
 		if err != nil {
@@ -37,7 +37,7 @@ var syntax = sql.Syntax{
 		s.TLS, err = sql.Choose(s, sql.SSLMode, "Disable, Prefer, Require, VerifyCA or VerifyFull", map[string]sql.TLSMode{
 			"": sql.Prefer, "disable": sql.Disable, "allow": sql.Prefer, "prefer": sql.Prefer, "require": sql.Require, "verifyca": sql.VerifyCA, "verifyfull": sql.VerifyFull,
 		})
-		if s.TLS == sql.Require && s.Others[sql.Authority] != "" {
+		if s.TLS == sql.Require && s.Values[sql.RootCertificate] != "" {
 			s.TLS = sql.VerifyCA // as libpq does
 		}
 		return err

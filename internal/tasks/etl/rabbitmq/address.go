@@ -24,19 +24,19 @@ type address struct {
 
 // parseAddress parses and validates a connection string. Its errors quote no part of the URL except
 // parameter names, because an unescaped password can end up anywhere in it.
-func readAddress(settings *connection.RabbitMQSettings, node connection.Node) (*address, error) {
+func parseAddress(settings *connection.RabbitMQSettings, node connection.Node) (*address, error) {
 	if settings == nil {
 		settings = &connection.RabbitMQSettings{}
 	}
 	uri, err := amqp.ParseURI(settings.ConnectionString)
-	parsed, unparsed := url.Parse(settings.ConnectionString)
-	if err != nil || unparsed != nil || parsed.Hostname() == "" {
+	parsed, urlErr := url.Parse(settings.ConnectionString)
+	if err != nil || urlErr != nil || parsed.Hostname() == "" {
 		return nil, cloudevent.Invalidf("RabbitMqConnectionSettings.ConnectionString: write amqp://user:password@host:5672/vhost, or amqps:// for TLS, and percent-encode special characters")
 	}
 	if node.RequireTLS && uri.Scheme != "amqps" {
 		return nil, cloudevent.Invalidf("the database is encrypted, and this connection is not: use amqps://, or set AllowEtlOnNonEncryptedChannel in the task")
 	}
-	a, query := &address{URI: uri, node: node, heartbeat: heartbeatDefault}, parsed.Query()
+	a, query := &address{URI: uri, node: node, heartbeat: defaultHeartbeat}, parsed.Query()
 	for _, name := range slices.Sorted(maps.Keys(query)) {
 		switch value := query.Get(name); name {
 		case "heartbeat":

@@ -18,7 +18,7 @@ func destinationAt(url string, requireTLS bool) (load.Destination, error) {
 	return rabbitmq.NewDestination(o)
 }
 
-func TestNewDestination_ChecksTheURL(t *testing.T) {
+func TestNewDestination_ValidatesURL(t *testing.T) {
 	f := func(url string, requireTLS bool, want string) {
 		t.Helper()
 		_, err := destinationAt(url, requireTLS)
@@ -35,7 +35,7 @@ func TestNewDestination_ChecksTheURL(t *testing.T) {
 	f("amqp://mq/?auth_mechanism=external", false, "must be plain")
 }
 
-func TestRender_KeepsToTheLimitsOfAMQP(t *testing.T) {
+func TestRender_EnforcesAMQPLimits(t *testing.T) {
 	d, _ := destinationAt("amqp://mq/", false)
 	body, _ := jsondoc.Parse([]byte(`{}`))
 	long := strings.Repeat("x", 256)

@@ -29,15 +29,15 @@ type consumer struct {
 	channels   []*amqp.Channel // one for each subscription
 	active     int             // subscriptions whose end Receive has not seen yet
 	failure    error           // non-nil while draining
-	arrived    chan arrival
+	events     chan queueEvent
 	stop       chan struct{}
 	forwarders sync.WaitGroup
 
 	// for each queue, the last delivery that Receive returned and that is not yet acknowledged
-	newest     map[string]amqp.Delivery
-	hadBacklog bool
-	backlog    int64
-	countedAt  time.Time
+	lastUnacked map[string]amqp.Delivery
+	hadBacklog  bool
+	backlog     int64
+	countedAt   time.Time
 }
 
 var _ consume.Redeliverer = (*consumer)(nil)
@@ -46,7 +46,7 @@ var _ consume.Redeliverer = (*consumer)(nil)
 const consumerTag = "rookery"
 
 // queueEvent is either a message from a queue or the error that ended the subscription.
-type arrival struct {
+type queueEvent struct {
 	queue    string
 	delivery amqp.Delivery
 	err      error
@@ -55,7 +55,7 @@ type arrival struct {
 
 // NewConsumer is the consume.Driver for RabbitMQ.
 func NewConsumer(o consume.Options) (consume.Consumer, error) {
-	a, err := readAddress(o.Connection.RabbitMQ, o.Node)
+	a, err := parseAddress(o.Connection.RabbitMQ, o.Node)
 	if err != nil {
 		return nil, err
 	}
@@ -72,14 +72,14 @@ func (c *consumer) Open(ctx context.Context, _ map[string]consume.Offsets) (err 
 	if c.session, err = c.connect(ctx, c.o.Name); err != nil {
 		return err
 	}
-	c.arrived, c.stop, c.newest = make(chan arrival), make(chan struct{}), map[string]amqp.Delivery{}
+	c.events, c.stop, c.lastUnacked = make(chan queueEvent), make(chan struct{}), map[string]amqp.Delivery{}
 	c.channels, c.active, c.failure, c.hadBacklog = nil, 0, nil, false
-	waiting, err := c.count(ctx)
+	waiting, err := c.countMessages(ctx)
 	if err != nil {
 		return err
 	}
 	for _, queue := range c.o.Queues {
-		if err := c.session.within(ctx, requestTimeout, func() error { return c.subscribe(queue) }); err != nil {
+		if err := c.session.withTimeout(ctx, requestTimeout, func() error { return c.subscribe(queue) }); err != nil {
 			if c.active == 0 {
 				return c.queueError(queue, err)
 			}
@@ -97,11 +97,11 @@ func (c *consumer) HadBacklog() bool { return c.hadBacklog }
 // queueError converts err to an error that explains why the queue cannot be read.
 func (c *consumer) queueError(queue string, err error) error {
 	switch {
-	case isCode(err, amqp.NotFound):
+	case hasReplyCode(err, amqp.NotFound):
 		return fmt.Errorf("queue %q does not exist in the virtual host %q: declare it in RabbitMQ", queue, c.Vhost)
-	case isCode(err, amqp.AccessRefused):
+	case hasReplyCode(err, amqp.AccessRefused):
 		return fmt.Errorf("the account may not read queue %q: give it the read permission (%w)", queue, err)
-	case isCode(err, amqp.PreconditionFailed) && strings.Contains(err.Error(), "rabbit_stream_queue"):
+	case hasReplyCode(err, amqp.PreconditionFailed) && strings.Contains(err.Error(), "rabbit_stream_queue"):
 		return fmt.Errorf("queue %q is a stream, which a queue sink cannot read without skipping messages: "+
 			"bind a quorum or classic queue to the exchange, and read that", queue)
 	}
@@ -126,16 +126,16 @@ func (c *consumer) subscribe(queue string) error {
 	c.channels = append(c.channels, ch)
 	c.active++
 	c.forwarders.Go(func() {
-		for a := (arrival{queue: queue}); a.err == nil; {
+		for event := (queueEvent{queue: queue}); event.err == nil; {
 			var open bool
-			if a.delivery, open = <-deliveries; !open {
-				a.err = fmt.Errorf("queue %q was deleted, or its node has failed", queue)
-				if a.closed = ch.IsClosed(); a.closed {
-					a.err = fmt.Errorf("the connection to RabbitMQ has ended: %w", reasonOf(closed, amqp.ErrClosed))
+			if event.delivery, open = <-deliveries; !open {
+				event.err = fmt.Errorf("queue %q was deleted, or its node has failed", queue)
+				if event.closed = ch.IsClosed(); event.closed {
+					event.err = fmt.Errorf("the connection to RabbitMQ has ended: %w", closeReason(closed, amqp.ErrClosed))
 				}
 			}
 			select {
-			case c.arrived <- a:
+			case c.events <- event:
 			case <-c.stop: // Discard the remaining deliveries until the library closes their channel.
 			}
 		}
@@ -152,7 +152,7 @@ func (c *consumer) drain(ctx context.Context, failure error) {
 	c.failure = failure
 	// A cancellation fails only if the channel or the connection closes, which also ends the
 	// subscription.
-	_ = c.session.within(ctx, requestTimeout, func() error {
+	_ = c.session.withTimeout(ctx, requestTimeout, func() error {
 		for _, ch := range c.channels {
 			_ = ch.Cancel(consumerTag, false)
 		}
@@ -172,28 +172,28 @@ func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 
 // collect waits for one batch, which may be empty.
 func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
-	patience := time.NewTimer(countEvery)
-	defer patience.Stop()
-	for waits := true; waits && c.active > 0 && len(b.Messages) < consume.BatchMax; {
+	timer := time.NewTimer(countInterval)
+	defer timer.Stop()
+	for collecting := true; collecting && c.active > 0 && len(b.Messages) < consume.BatchMax; {
 		select {
-		case a := <-c.arrived:
-			if a.err != nil {
-				c.endSubscription(ctx, &a, &b)
+		case event := <-c.events:
+			if event.err != nil {
+				c.endSubscription(ctx, &event, &b)
 				continue
 			}
 			if len(b.Messages) == 0 {
-				patience.Reset(gatherTime)
+				timer.Reset(batchLinger)
 			}
-			b.Messages, c.newest[a.queue] = append(b.Messages, messageOf(a.queue, &a.delivery)), a.delivery
-			b.Redelivered = b.Redelivered || a.delivery.Redelivered
-		case <-patience.C:
-			waits = false
+			b.Messages, c.lastUnacked[event.queue] = append(b.Messages, messageOf(event.queue, &event.delivery)), event.delivery
+			b.Redelivered = b.Redelivered || event.delivery.Redelivered
+		case <-timer.C:
+			collecting = false
 		case <-ctx.Done():
 			return consume.Batch{}, ctx.Err()
 		}
 	}
-	if c.failure == nil && time.Since(c.countedAt) >= countEvery {
-		if _, err := c.count(ctx); err != nil {
+	if c.failure == nil && time.Since(c.countedAt) >= countInterval {
+		if _, err := c.countMessages(ctx); err != nil {
 			c.drain(ctx, err)
 		}
 	}
@@ -205,18 +205,18 @@ func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
 }
 
 // endSubscription handles the last event of a queue while b is being collected.
-func (c *consumer) endSubscription(ctx context.Context, last *arrival, b *consume.Batch) {
+func (c *consumer) endSubscription(ctx context.Context, last *queueEvent, b *consume.Batch) {
 	c.active--
 	c.drain(ctx, last.err)
 	if last.closed {
 		b.Messages = slices.DeleteFunc(b.Messages, func(m consume.Message) bool { return m.Queue == last.queue })
-		delete(c.newest, last.queue)
+		delete(c.lastUnacked, last.queue)
 	}
 }
 
 // countMessages returns the number of messages waiting in each queue, and updates the backlog. It
 // consumes no messages.
-func (c *consumer) count(ctx context.Context) (waiting map[string]int, err error) {
+func (c *consumer) countMessages(ctx context.Context) (waiting map[string]int, err error) {
 	c.backlog, c.countedAt = 0, time.Now()
 	waiting = map[string]int{}
 	declare := func(ch *amqp.Channel) error {
@@ -230,18 +230,18 @@ func (c *consumer) count(ctx context.Context) (waiting map[string]int, err error
 		}
 		return nil
 	}
-	err = c.session.within(ctx, requestTimeout, func() error { return c.session.aside(declare) })
+	err = c.session.withTimeout(ctx, requestTimeout, func() error { return c.session.withTempChannel(declare) })
 	return waiting, err
 }
 
 func messageOf(queue string, d *amqp.Delivery) consume.Message {
-	m := consume.Message{Queue: queue, ID: d.MessageId, Key: d.RoutingKey, Headers: textsOf(d.Headers), Time: d.Timestamp, Body: d.Body}
+	m := consume.Message{Queue: queue, ID: d.MessageId, Key: d.RoutingKey, Headers: headerStrings(d.Headers), Time: d.Timestamp, Body: d.Body}
 	for name, value := range map[string]string{"content-type": d.ContentType, "correlation-id": d.CorrelationId, "type": d.Type} {
 		if value != "" {
 			m.Headers[name] = cmp.Or(m.Headers[name], value)
 		}
 	}
-	for _, prefix := range []string{olderPrefix, headerPrefix} {
+	for _, prefix := range []string{legacyHeaderPrefix, headerPrefix} {
 		if id := m.Headers[prefix+"id"]; id != "" {
 			m.ID, m.Source = id, m.Headers[prefix+"source"]
 		}
@@ -251,31 +251,31 @@ func messageOf(queue string, d *amqp.Delivery) consume.Message {
 }
 
 // headerStrings converts header values to strings. Numbers, arrays and tables are written as JSON.
-func textsOf(headers amqp.Table) map[string]string {
-	texts := make(map[string]string, len(headers))
+func headerStrings(headers amqp.Table) map[string]string {
+	result := make(map[string]string, len(headers))
 	for name, value := range headers {
 		switch value := value.(type) {
 		case string:
-			texts[name] = value
+			result[name] = value
 		case []byte:
-			texts[name] = string(value)
+			result[name] = string(value)
 		case time.Time:
-			texts[name] = value.UTC().Format(time.RFC3339)
+			result[name] = value.UTC().Format(time.RFC3339)
 		default:
 			text, err := json.Marshal(value)
-			if texts[name] = string(text); err != nil { // for example, NaN
-				texts[name] = fmt.Sprint(value)
+			if result[name] = string(text); err != nil { // for example, NaN
+				result[name] = fmt.Sprint(value)
 			}
 		}
 	}
-	return texts
+	return result
 }
 
 // Acknowledge acknowledges all messages that Receive has returned so far.
 func (c *consumer) Acknowledge(ctx context.Context) error {
-	defer clear(c.newest)
-	return c.session.within(ctx, requestTimeout, func() error {
-		for queue, d := range c.newest {
+	defer clear(c.lastUnacked)
+	return c.session.withTimeout(ctx, requestTimeout, func() error {
+		for queue, d := range c.lastUnacked {
 			if err := d.Ack(true); err != nil { // also acknowledges all earlier deliveries on the channel
 				return fmt.Errorf("acknowledge the messages of queue %q: %w", queue, err)
 			}

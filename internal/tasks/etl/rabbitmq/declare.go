@@ -30,8 +30,8 @@ func (r route) String() string {
 }
 
 // checkExists returns an error if r does not exist. It requires no permission.
-func (s *session) find(r route) error {
-	return s.aside(func(ch *amqp.Channel) (err error) {
+func (s *session) checkExists(r route) error {
+	return s.withTempChannel(func(ch *amqp.Channel) (err error) {
 		if r.exchange != "" {
 			return ch.ExchangeDeclarePassive(r.exchange, amqp.ExchangeFanout, true, false, false, false, nil)
 		}
@@ -43,7 +43,7 @@ func (s *session) find(r route) error {
 // declare creates a durable queue, or a durable fanout exchange bound to a queue of the same name.
 // Existing queues and exchanges are left unchanged.
 func (s *session) declare(r route) error {
-	if err := s.find(r); !isCode(err, amqp.NotFound) {
+	if err := s.checkExists(r); !hasReplyCode(err, amqp.NotFound) {
 		return err
 	}
 	if r.exchange != "" {
@@ -51,7 +51,7 @@ func (s *session) declare(r route) error {
 			return err
 		}
 	}
-	return s.aside(func(ch *amqp.Channel) (err error) {
+	return s.withTempChannel(func(ch *amqp.Channel) (err error) {
 		if r.exchange == "" {
 			_, err = ch.QueueDeclare(r.queue, true, false, false, false, nil)
 			return err
@@ -75,28 +75,28 @@ func (d *destination) declareAll(ctx context.Context, events rendered) error {
 	}
 	prepare, refused := d.session.declare, cloudevent.Refusals{}
 	if d.o.Definition.SkipAutomaticQueueDeclaration {
-		prepare = d.session.find
+		prepare = d.session.checkExists
 	}
 	for i := range events {
 		r := routeOf(&events[i])
 		err, known := d.declared[r]
 		if !known {
-			err = d.session.within(ctx, requestTimeout, func() error { return prepare(r) })
+			err = d.session.withTimeout(ctx, requestTimeout, func() error { return prepare(r) })
 			d.declared[r] = err
 		}
 		if err == nil {
 			continue
 		}
-		isNamed := r.exchange != "" && (slices.Contains(d.o.Targets, r.exchange) || slices.Contains(d.o.Transform.Collections, r.exchange))
+		inDefinition := r.exchange != "" && (slices.Contains(d.o.Targets, r.exchange) || slices.Contains(d.o.Transform.Collections, r.exchange))
 		switch {
-		case isCode(err, amqp.NotFound):
+		case hasReplyCode(err, amqp.NotFound):
 			err = fmt.Errorf("%s does not exist: declare it, or turn off SkipAutomaticQueueDeclaration", r)
-		case isCode(err, amqp.AccessRefused):
+		case hasReplyCode(err, amqp.AccessRefused):
 			err = fmt.Errorf("%s does not exist, and the account may not declare it: %w", r, err)
 		default:
 			return fmt.Errorf("declare %s: %w", r, err)
 		}
-		if isNamed {
+		if inDefinition {
 			return err
 		}
 		refused[events[i].Change] = err
@@ -115,8 +115,8 @@ func (d *destination) Check(ctx context.Context) load.Report {
 	report := load.Report{Reachable: true, Server: fmt.Sprint(s.conn.Properties["product"], " ", s.conn.Properties["version"]), Guarantee: load.AtLeastOnce}
 	for _, exchange := range d.o.Targets {
 		var missing string
-		err := s.within(ctx, requestTimeout, func() (err error) {
-			missing, err = d.missingFor(s, exchange)
+		err := s.withTimeout(ctx, requestTimeout, func() (err error) {
+			missing, err = d.checkExchangeAccess(s, exchange)
 			return err
 		})
 		if err != nil {
@@ -131,12 +131,12 @@ func (d *destination) Check(ctx context.Context) load.Report {
 
 // checkExchangeAccess tests the permissions on an exchange without changing anything at the broker.
 // It returns a description of what is missing, or "" if nothing is.
-func (d *destination) missingFor(s *session, exchange string) (string, error) {
+func (d *destination) checkExchangeAccess(s *session, exchange string) (string, error) {
 	var err error
 	if exchange != "" {
-		err = s.find(route{exchange: exchange})
+		err = s.checkExists(route{exchange: exchange})
 	}
-	exists := !isCode(err, amqp.NotFound)
+	exists := !hasReplyCode(err, amqp.NotFound)
 	switch {
 	case exists && err != nil:
 		return "", err
@@ -144,7 +144,7 @@ func (d *destination) missingFor(s *session, exchange string) (string, error) {
 		return fmt.Sprintf("Exchange %q does not exist: declare it, or turn off SkipAutomaticQueueDeclaration.", exchange), nil
 	}
 	// The broker checks the permission at once, but routes only on commit, which is never sent.
-	err = s.aside(func(ch *amqp.Channel) error {
+	err = s.withTempChannel(func(ch *amqp.Channel) error {
 		closed := ch.NotifyClose(make(chan *amqp.Error, 1))
 		if err := ch.Tx(); err != nil {
 			return err
@@ -153,14 +153,14 @@ func (d *destination) missingFor(s *session, exchange string) (string, error) {
 			return err
 		}
 		if err := ch.TxRollback(); err != nil {
-			return reasonOf(closed, err)
+			return closeReason(closed, err)
 		}
 		return nil
 	})
 	switch {
-	case isCode(err, amqp.AccessRefused):
+	case hasReplyCode(err, amqp.AccessRefused):
 		return fmt.Sprintf("The account may not publish to exchange %q: give it the write permission with rabbitmqctl set_permissions.", exchange), nil
-	case isCode(err, amqp.NotFound): // the task will declare it
+	case hasReplyCode(err, amqp.NotFound): // the task will declare it
 		return "", nil
 	}
 	return "", err

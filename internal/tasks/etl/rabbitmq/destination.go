@@ -17,8 +17,8 @@ import (
 // destination publishes persistent messages and waits for the publisher confirms.
 type destination struct {
 	*address
-	o     load.Options
-	maker *cloudevent.Maker
+	o       load.Options
+	builder *cloudevent.Builder
 
 	session  *session // nil before Begin and after a failure
 	channel  *amqp.Channel
@@ -29,7 +29,7 @@ type destination struct {
 
 // NewDestination is the load.Driver for RabbitMQ.
 func NewDestination(o load.Options) (load.Destination, error) {
-	a, err := readAddress(o.Connection.RabbitMQ, o.Node)
+	a, err := parseAddress(o.Connection.RabbitMQ, o.Node)
 	if err != nil {
 		return nil, err
 	}
@@ -38,11 +38,11 @@ func NewDestination(o load.Options) (load.Destination, error) {
 			return nil, err
 		}
 	}
-	maker, err := cloudevent.NewMaker(o)
+	builder, err := cloudevent.NewBuilder(o)
 	if err != nil {
 		return nil, err
 	}
-	return &destination{address: a, o: o, maker: maker}, nil
+	return &destination{address: a, o: o, builder: builder}, nil
 }
 
 // Begin connects and opens a channel in confirm mode. RabbitMQ offers no way to fence a previous
@@ -52,7 +52,7 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (_ load.Resume, err e
 	if d.session, err = d.connect(ctx, d.o.Source); err != nil {
 		return load.Resume{}, err
 	}
-	err = d.session.within(ctx, requestTimeout, func() (err error) {
+	err = d.session.withTimeout(ctx, requestTimeout, func() (err error) {
 		if d.channel, err = d.session.conn.Channel(); err != nil {
 			return err
 		}
@@ -84,12 +84,12 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 		return err
 	}
 	unroutable := cloudevent.Refusals{}
-	for some := range slices.Chunk(events, unconfirmedMax) {
-		if err := d.session.within(ctx, confirmTimeout, func() error { return d.publish(some) }); err != nil {
+	for chunk := range slices.Chunk(events, unconfirmedMax) {
+		if err := d.session.withTimeout(ctx, confirmTimeout, func() error { return d.publish(chunk) }); err != nil {
 			d.Close()
-			return d.explain(err, events)
+			return d.convertError(err, events)
 		}
-		d.noteReturned(some, unroutable)
+		d.collectReturned(chunk, unroutable)
 	}
 	if len(unroutable) > 0 {
 		clear(d.declared) // a queue may have been deleted
@@ -106,7 +106,7 @@ func (d *destination) publish(events rendered) (err error) {
 		e := &events[i]
 		const mandatory = true // the broker returns a message that reaches no queue
 		if confirms[i], err = d.channel.PublishWithDeferredConfirm(e.Target, e.RoutingKey, mandatory, false, publishingOf(e)); err != nil {
-			return reasonOf(d.closed, err)
+			return closeReason(d.closed, err)
 		}
 	}
 	for _, confirm := range confirms {
@@ -115,24 +115,24 @@ func (d *destination) publish(events rendered) (err error) {
 		}
 	}
 	if err != nil && d.channel.IsClosed() {
-		return reasonOf(d.closed, amqp.ErrClosed)
+		return closeReason(d.closed, amqp.ErrClosed)
 	}
 	return err
 }
 
 // collectReturned adds the events that reached no queue to unroutable. The broker returns such a
 // message before it confirms it.
-func (d *destination) noteReturned(events rendered, unroutable cloudevent.Refusals) {
+func (d *destination) collectReturned(events rendered, unroutable cloudevent.Refusals) {
 	if len(d.returned) == 0 {
 		return
 	}
-	back := map[[3]string]bool{}
+	returned := map[[3]string]bool{}
 	for len(d.returned) > 0 {
 		r := <-d.returned
-		back[[3]string{r.Exchange, r.RoutingKey, r.MessageId}] = true
+		returned[[3]string{r.Exchange, r.RoutingKey, r.MessageId}] = true
 	}
 	for i := range events {
-		if e := &events[i]; back[[3]string{e.Target, e.RoutingKey, messageID(e)}] {
+		if e := &events[i]; returned[[3]string{e.Target, e.RoutingKey, messageID(e)}] {
 			unroutable[e.Change] = fmt.Errorf("exchange %q has no queue for the routing key %q: bind one, and retry the dead letter", e.Target, e.RoutingKey)
 		}
 	}
@@ -142,20 +142,20 @@ var sizeLimit = regexp.MustCompile(`message size \d+ is larger than (?:configure
 
 // convertError classifies a publishing error: the broker is busy, it refused some of the events, or
 // publishing failed for another reason.
-func (d *destination) explain(err error, events rendered) error {
+func (d *destination) convertError(err error, events rendered) error {
 	switch {
 	case errors.Is(err, errRejected):
 		return &load.BusyError{Err: err}
-	case errors.Is(err, errSilent):
+	case errors.Is(err, errNoResponse):
 		return &load.BusyError{Err: fmt.Errorf("%w: it blocks publishers while it is low on memory or disk", err)}
-	case !isCode(err, amqp.PreconditionFailed):
+	case !hasReplyCode(err, amqp.PreconditionFailed):
 		return fmt.Errorf("publish: %w", err)
 	}
 	refused := cloudevent.Refusals{}
-	if told := sizeLimit.FindStringSubmatch(err.Error()); told != nil {
-		most, _ := strconv.Atoi(told[1]) // the pattern matches only digits
+	if match := sizeLimit.FindStringSubmatch(err.Error()); match != nil {
+		limit, _ := strconv.Atoi(match[1]) // the pattern matches only digits
 		for i := range events {
-			if err := checkSize(&events[i], most); err != nil {
+			if err := checkSize(&events[i], limit); err != nil {
 				refused[events[i].Change] = err
 			}
 		}

@@ -28,10 +28,10 @@ const (
 	// closeTimeout limits the wait for the broker to confirm a close.
 	closeTimeout = time.Second
 	// defaultHeartbeat lets both sides detect a dead connection within about 30 seconds.
-	heartbeatDefault = 10 * time.Second
+	defaultHeartbeat = 10 * time.Second
 	// countInterval is how often a consumer queries the number of waiting messages.
-	countEvery = 5 * time.Second
+	countInterval = 5 * time.Second
 	// batchLinger is how long a consumer waits for more messages after the first message of a
 	// batch.
-	gatherTime = 5 * time.Millisecond
+	batchLinger = 5 * time.Millisecond
 )

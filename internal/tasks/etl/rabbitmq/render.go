@@ -15,8 +15,8 @@ import (
 // headerPrefix precedes the names of CloudEvents attributes, as the AMQP binding specifies. Older
 // producers use legacyHeaderPrefix.
 const (
-	headerPrefix = "cloudEvents_"
-	olderPrefix  = "cloudEvents:"
+	headerPrefix       = "cloudEvents_"
+	legacyHeaderPrefix = "cloudEvents:"
 )
 
 // rendered is a batch converted to events. Their targets are exchanges. The empty target is the
@@ -25,7 +25,7 @@ type rendered []cloudevent.Event
 
 // Render converts b to events, and refuses the changes that exceed the limits of AMQP.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
-	events, err := d.maker.Events(b, func(e *cloudevent.Event) error {
+	events, err := d.builder.Events(b, func(e *cloudevent.Event) error {
 		if e.Target == "" && e.RoutingKey == "" {
 			return cloudevent.Invalidf("the default exchange needs the name of a queue as the routing key: loadTo('', message, 'orders')")
 		}
@@ -37,9 +37,9 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	return rendered(events), nil
 }
 
-func checkSize(e *cloudevent.Event, most int) error {
-	if len(e.Body) > most {
-		return fmt.Errorf("the message has %d bytes, and RabbitMQ takes %d: send less, or raise its max_message_size", len(e.Body), most)
+func checkSize(e *cloudevent.Event, limit int) error {
+	if len(e.Body) > limit {
+		return fmt.Errorf("the message has %d bytes, and RabbitMQ takes %d: send less, or raise its max_message_size", len(e.Body), limit)
 	}
 	return nil
 }
@@ -67,7 +67,7 @@ func (events rendered) Steps() []load.Step {
 	steps := make([]load.Step, len(events))
 	for i := range events {
 		p := publishingOf(&events[i])
-		headers := textsOf(p.Headers)
+		headers := headerStrings(p.Headers)
 		headers["routing-key"], headers["message-id"], headers["content-type"], headers["delivery-mode"] = events[i].RoutingKey, p.MessageId, p.ContentType, "persistent"
 		steps[i] = load.Step{Action: "publish", Target: events[i].Target, Text: string(p.Body), Headers: headers}
 	}

@@ -11,7 +11,7 @@ import (
 
 // BenchmarkLoad renders and loads batches of 4,096 new documents of 1 KB.
 func BenchmarkLoad(b *testing.B) {
-	s := newSite(b, nodetest.Start(b, b.TempDir()), 1)
+	s := newTestDatabase(b, nodetest.Start(b, b.TempDir()), 1)
 	o := s.owner(s.options("", "Orders"), 1)
 	o.begin()
 	line := `{"Product":"products/11-A","Name":"Queso Cabrales","Price":14.5,"Quantity":12}`

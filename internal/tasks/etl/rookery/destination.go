@@ -16,27 +16,27 @@ import (
 type destination struct {
 	o      load.Options
 	client *remote.Client
-	ids    naming
+	ids    idScheme
 
-	nodes  []string // URLs of the database's nodes, in topology order
-	node   string   // the node in use; empty before Begin
-	vector string   // change vector of the position document on node
+	nodes          []string // URLs of the database's nodes, in topology order
+	node           string   // the node in use; empty before Begin
+	positionVector string   // change vector of the position document on node
 }
 
 // New is the load.Driver for Rookery and RavenDB databases.
 func New(o load.Options) (load.Destination, error) {
-	to := o.Connection.RavenSettings
-	if to.Database == "" || len(to.URLs) == 0 {
-		return nil, &remote.SettingsError{Why: "the connection string needs a Database, and at least one address in TopologyDiscoveryUrls"}
+	settings := o.Connection.RavenSettings
+	if settings.Database == "" || len(settings.URLs) == 0 {
+		return nil, &remote.SettingsError{Reason: "the connection string needs a Database, and at least one address in TopologyDiscoveryUrls"}
 	}
 	if postfix := o.Transform.DocumentIDPostfix; idProblem("a"+postfix) != "" {
-		return nil, &remote.SettingsError{Why: fmt.Sprintf("with the DocumentIdPostfix %.100q an ID %s", postfix, idProblem("a"+postfix))}
+		return nil, &remote.SettingsError{Reason: fmt.Sprintf("with the DocumentIdPostfix %.100q an ID %s", postfix, idProblem("a"+postfix))}
 	}
-	client, err := remote.New(to, o.Node)
+	client, err := remote.New(settings, o.Node)
 	if err != nil {
 		return nil, err
 	}
-	return &destination{o: o, client: client, ids: namingOf(&o)}, nil
+	return &destination{o: o, client: client, ids: newIDScheme(&o)}, nil
 }
 
 // Close closes the HTTP client.
@@ -49,7 +49,7 @@ func (d *destination) Begin(ctx context.Context, term uint64) (load.Resume, erro
 	if err := d.discover(ctx); err != nil {
 		return load.Resume{}, err
 	}
-	if err := d.refuseLoop(ctx); err != nil {
+	if err := d.checkNoLoop(ctx); err != nil {
 		return load.Resume{}, err
 	}
 	var failures []error
@@ -81,23 +81,23 @@ func (d *destination) Check(ctx context.Context) (report load.Report) {
 	err := d.discover(ctx)
 	refused, isRefused := errors.AsType[*remote.RefusedError](err)
 	switch {
-	case isRefused && isOfType(refused, "DatabaseDoesNotExistException"):
+	case isRefused && hasErrorType(refused, "DatabaseDoesNotExistException"):
 		return load.Report{Reachable: true, Missing: []string{fmt.Sprintf("There is no database %q at the destination: create it there.", d.o.Connection.Database)}}
 	case err != nil:
 		return load.Report{Error: err.Error()}
 	}
 	for _, node := range d.nodes {
-		err = d.ask(ctx, http.MethodPost, d.url(node, "/bulk_docs"), []byte(`{"Commands":[]}`), nil)
+		err = d.requestJSON(ctx, http.MethodPost, d.url(node, "/bulk_docs"), []byte(`{"Commands":[]}`), nil)
 		refused, isRefused := errors.AsType[*remote.RefusedError](err)
 		if isRefused && refused.Status == http.StatusForbidden {
 			report.Missing = append(report.Missing, fmt.Sprintf("The key or certificate may not write to %q: give it ReadWrite access at the destination.", d.o.Connection.Database))
 		} else if err != nil {
 			continue
 		}
-		if err := d.refuseLoop(ctx); err != nil {
+		if err := d.checkNoLoop(ctx); err != nil {
 			report.Missing = append(report.Missing, err.Error())
 		}
-		report.Reachable, report.Server = true, d.product(ctx, node)
+		report.Reachable, report.Server = true, d.serverVersion(ctx, node)
 		report.Guarantee, report.Note = d.guarantee()
 		return report
 	}
@@ -106,9 +106,9 @@ func (d *destination) Check(ctx context.Context) (report load.Report) {
 
 // serverVersion returns the product name and version of a node, or "" if the node does not report
 // them.
-func (d *destination) product(ctx context.Context, node string) string {
+func (d *destination) serverVersion(ctx context.Context, node string) string {
 	var build struct{ RookeryVersion, FullVersion string }
-	switch err := d.ask(ctx, http.MethodGet, node+"/build/version", nil, &build); {
+	switch err := d.requestJSON(ctx, http.MethodGet, node+"/build/version", nil, &build); {
 	case err == nil && build.RookeryVersion != "":
 		return fmt.Sprintf("Rookery %.50s", build.RookeryVersion)
 	case err == nil && build.FullVersion != "":
@@ -119,16 +119,16 @@ func (d *destination) product(ctx context.Context, node string) string {
 
 // checkNoLoop returns an error if the destination is the source database itself and the transform
 // would read the documents that it writes.
-func (d *destination) refuseLoop(ctx context.Context) error {
-	if d.o.SourceID == "" || !d.ids.mayKeep() || !strings.HasPrefix(strings.ToLower(d.o.Source), strings.ToLower("/databases/"+d.o.Connection.Database+"/")) {
+func (d *destination) checkNoLoop(ctx context.Context) error {
+	if d.o.SourceID == "" || !d.ids.mayKeepIDs() || !strings.HasPrefix(strings.ToLower(d.o.Source), strings.ToLower("/databases/"+d.o.Connection.Database+"/")) {
 		return nil
 	}
 	isSource := func(node string) bool {
-		s, err := d.stats(ctx, node)
+		s, err := d.fetchStats(ctx, node)
 		return err == nil && s.DatabaseID == d.o.SourceID
 	}
 	if slices.ContainsFunc(d.nodes, isSource) {
-		return &remote.SettingsError{Why: fmt.Sprintf("the destination is the source database itself, and the transform %q would read what it writes: "+
+		return &remote.SettingsError{Reason: fmt.Sprintf("the destination is the source database itself, and the transform %q would read what it writes: "+
 			"name its collections and load to others, or choose another database", d.o.Transform.Name)}
 	}
 	return nil

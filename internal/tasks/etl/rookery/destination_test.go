@@ -17,15 +17,15 @@ import (
 // The cases share one node, and each uses its own databases.
 func TestDestination(t *testing.T) {
 	n := nodetest.Start(t, t.TempDir())
-	for name, test := range map[string]func(*site){
+	for name, test := range map[string]func(*testDatabase){
 		"repeat": testRepeat, "fence": testFence, "refused": testRefused, "lost response": testLostResponse, "moved": testMoved, "check": testCheck,
 		"copy": testCopy, "script": testScript,
 	} {
-		t.Run(name, func(t *testing.T) { test(newSite(t, n, 1)) })
+		t.Run(name, func(t *testing.T) { test(newTestDatabase(t, n, 1)) })
 	}
 }
 
-func testRepeat(s *site) {
+func testRepeat(s *testDatabase) {
 	t := s.t
 	options := s.options("script", "Orders", "Lines")
 	options.Transform.DocumentIDPostfix = "/eu"
@@ -38,10 +38,10 @@ func testRepeat(s *site) {
 	first.Rows[1].Series = []load.Series{{Name: "INC:views", Entries: []load.Entry{{At: time.Unix(1, 0), Values: []float64{2}}}}}
 	for range 2 {
 		must(t, o.send("1", first, order("o/10", `{}`, "Lines")))
-		s.has(`o/1/eu Orders{"n":1.50} likes=5 INC:views[{[2]}]`, `o/1/eu/lines/1 Lines{"n":1.50}`, `o/1/eu/lines/2 Lines{"n":1.50}`, `o/10/eu/lines/1 Lines{}`)
+		s.wantContents(`o/1/eu Orders{"n":1.50} likes=5 INC:views[{[2]}]`, `o/1/eu/lines/1 Lines{"n":1.50}`, `o/1/eu/lines/2 Lines{"n":1.50}`, `o/10/eu/lines/1 Lines{}`)
 	}
 	must(t, o.send("2", order("o/1", `{"n":2}`, "Lines")))
-	s.has(`o/1/eu/lines/1 Lines{"n":2}`, `o/10/eu/lines/1 Lines{}`)
+	s.wantContents(`o/1/eu/lines/1 Lines{"n":2}`, `o/10/eu/lines/1 Lines{}`)
 
 	kept := order("o/10", `{"n":3}`, "Lines")
 	kept.Replaces = false
@@ -53,7 +53,7 @@ func testRepeat(s *site) {
 	}
 }
 
-func testFence(s *site) {
+func testFence(s *testDatabase) {
 	t := s.t
 	old, next := s.owner(s.options("", "Orders"), 1), s.owner(s.options("", "Orders"), 2)
 	old.begin()
@@ -67,7 +67,7 @@ func testFence(s *site) {
 	if _, err := old.Begin(t.Context(), 1); !errors.Is(err, load.ErrFenced) {
 		t.Errorf("Begin() of the old owner = %v", err)
 	}
-	s.has(`o Orders{"n":1}`)
+	s.wantContents(`o Orders{"n":1}`)
 
 	s.want(204, "DELETE", "/docs?id=@etl/task", "")
 	if err := next.send("three"); err == nil || errors.Is(err, load.ErrFenced) || next.begin().Position != "" {
@@ -76,7 +76,7 @@ func testFence(s *site) {
 	must(t, next.send("three"))
 }
 
-func testRefused(s *site) {
+func testRefused(s *testDatabase) {
 	t := s.t
 	o := s.owner(s.options("script", "Orders", "Lines"), 1)
 	o.begin()
@@ -99,43 +99,43 @@ func testRefused(s *site) {
 	if err := o.send("moved", changed); !errors.Is(err, load.ErrChanged) {
 		t.Errorf("Load() with a deleted attachment: %v", err)
 	}
-	if s.has(); o.begin().Position != "" {
+	if s.wantContents(); o.begin().Position != "" {
 		t.Error("the position has moved")
 	}
 }
 
-func testLostResponse(s *site) {
+func testLostResponse(s *testDatabase) {
 	t := s.t
 	p, options := s.proxy(), s.options("", "Orders")
 	options.Connection.URLs = []string{p.url + "/nothing", p.url}
 	o := s.owner(options, 1)
 	o.begin()
-	p.once(func(_ http.ResponseWriter, pass func(http.ResponseWriter)) {
-		pass(httptest.NewRecorder())
+	p.interceptNext(func(_ http.ResponseWriter, forward func(http.ResponseWriter)) {
+		forward(httptest.NewRecorder())
 		panic(http.ErrAbortHandler)
 	})
 	if err := o.send("one", order("o", `{}`, "Orders")); err == nil || o.begin().Position != "one" {
 		t.Errorf("after a lost response, and %v, the batch's position was not stored", err)
 	}
-	p.once(func(w http.ResponseWriter, _ func(http.ResponseWriter)) {
+	p.interceptNext(func(w http.ResponseWriter, _ func(http.ResponseWriter)) {
 		w.Header().Set("Retry-After", "7")
 		w.WriteHeader(http.StatusTooManyRequests)
 	})
 	if busy, ok := errors.AsType[*load.BusyError](o.send("two")); !ok || busy.RetryAfter != 7*time.Second {
 		t.Errorf("429 is %+v", busy)
 	}
-	p.once(func(w http.ResponseWriter, _ func(http.ResponseWriter)) {
+	p.interceptNext(func(w http.ResponseWriter, _ func(http.ResponseWriter)) {
 		http.Error(w, "private", http.StatusBadRequest)
 	})
 	err := o.send("two", order("o", `{}`, "Orders"))
-	if _, blamed := errors.AsType[*load.RefusedError](err); blamed || err == nil || strings.Contains(err.Error(), "private") {
+	if _, refused := errors.AsType[*load.RefusedError](err); refused || err == nil || strings.Contains(err.Error(), "private") {
 		t.Errorf("400 of a proxy is %v", err)
 	}
-	s.has(`o Orders{}`)
+	s.wantContents(`o Orders{}`)
 }
 
 // A large batch is sent without a lookup, and hits a document that is in another collection.
-func testMoved(s *site) {
+func testMoved(s *testDatabase) {
 	t := s.t
 	s.commands(`{"Type":"PUT","Id":"o/7","Document":{"@metadata":{"@collection":"Quotes"}}},{"Type":"PUT","Id":"other","Document":{"@metadata":{"@collection":"Quotes"}}}`)
 	o := s.owner(s.options("", "Orders"), 1)
@@ -150,7 +150,7 @@ func testMoved(s *site) {
 	}
 }
 
-func testCheck(s *site) {
+func testCheck(s *testDatabase) {
 	t := s.t
 	f := func(change func(*load.Options), want string) {
 		t.Helper()
@@ -184,12 +184,12 @@ func testCheck(s *site) {
 	}
 }
 
-func TestDestination_GoesToAnotherNode(t *testing.T) {
+func TestDestination_FailsOverToAnotherNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts three nodes")
 	}
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
-	s := newSite(t, nodes[0], 3)
+	s := newTestDatabase(t, nodes[0], 3)
 	o := s.owner(s.options("", "Orders"), 1)
 	if resume := o.begin(); resume.Guarantee != load.Idempotent {
 		t.Errorf("Begin() = %+v", resume)

@@ -13,22 +13,22 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
-const mismatch = "DocumentCollectionMismatchException"
+const collectionMismatch = "DocumentCollectionMismatchException"
 
 // hasErrorType reports whether the type of e is one of names. Like the official clients, it
 // compares only the last segment of the type name.
-func isOfType(e *remote.RefusedError, names ...string) bool {
+func hasErrorType(e *remote.RefusedError, names ...string) bool {
 	return slices.Contains(names, e.Type[strings.LastIndexByte(e.Type, '.')+1:])
 }
 
 // isServerError reports whether err is an error response with one of the given types.
-func isRefusal(err error, names ...string) bool {
+func isServerError(err error, names ...string) bool {
 	refused, ok := errors.AsType[*remote.RefusedError](err)
-	return ok && isOfType(refused, names...)
+	return ok && hasErrorType(refused, names...)
 }
 
-func busyOr(e *remote.RefusedError, retryAfter string) error {
-	if e.Status != http.StatusTooManyRequests && e.Status != http.StatusServiceUnavailable || isOfType(e, "DatabaseDoesNotExistException", "DatabaseDisabledException") {
+func wrapIfBusy(e *remote.RefusedError, retryAfter string) error {
+	if e.Status != http.StatusTooManyRequests && e.Status != http.StatusServiceUnavailable || hasErrorType(e, "DatabaseDoesNotExistException", "DatabaseDisabledException") {
 		return e
 	}
 	seconds, _ := strconv.ParseUint(retryAfter, 10, 16)
@@ -37,9 +37,9 @@ func busyOr(e *remote.RefusedError, retryAfter string) error {
 
 // isContentError reports whether e was caused by the content of the batch, so that a retry would
 // fail again. RavenDB responds to many such errors with status 500.
-func isOfContent(e *remote.RefusedError) bool {
-	return e.Status == http.StatusRequestEntityTooLarge || e.Status == http.StatusBadRequest && e.Type != "" && !isOfType(e, "RouteNotFoundException") ||
-		isOfType(e, mismatch, "CounterOverflowException", "ArgumentException", "ArgumentOutOfRangeException", "InvalidDataException", "NotSupportedException")
+func isContentError(e *remote.RefusedError) bool {
+	return e.Status == http.StatusRequestEntityTooLarge || e.Status == http.StatusBadRequest && e.Type != "" && !hasErrorType(e, "RouteNotFoundException") ||
+		hasErrorType(e, collectionMismatch, "CounterOverflowException", "ArgumentException", "ArgumentOutOfRangeException", "InvalidDataException", "NotSupportedException")
 }
 
 var entryNumber = regexp.MustCompile(`^entry (\d+) of Commands: `)
@@ -47,7 +47,7 @@ var entryNumber = regexp.MustCompile(`^entry (\d+) of Commands: `)
 // refusedError converts e to a *load.RefusedError. It identifies the change if the server's message
 // has the number of its command. The first command of the request writes the position, and is not
 // in c.list.
-func (c *commands) refusal(e *remote.RefusedError) error {
+func (c *commands) refusedError(e *remote.RefusedError) error {
 	refused := &load.RefusedError{Err: e}
 	if m := entryNumber.FindStringSubmatch(e.Message); m != nil {
 		if n, _ := strconv.Atoi(m[1]); n >= 1 && n <= len(c.list) {

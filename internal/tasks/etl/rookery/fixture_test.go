@@ -32,40 +32,40 @@ func must(t testing.TB, err error) {
 }
 
 // testDatabase is a database on a real node.
-type site struct {
+type testDatabase struct {
 	t    testing.TB
 	node *nodetest.Node
 	name string
 }
 
-var sites atomic.Int64
+var databaseCount atomic.Int64
 
-func newSite(t testing.TB, n *nodetest.Node, replicas int) *site {
+func newTestDatabase(t testing.TB, n *nodetest.Node, replicas int) *testDatabase {
 	t.Helper()
-	s := &site{t: t, node: n, name: fmt.Sprint("db", sites.Add(1))}
+	s := &testDatabase{t: t, node: n, name: fmt.Sprint("db", databaseCount.Add(1))}
 	n.Want(n.Admin, 201, "PUT", fmt.Sprintf("/admin/databases?name=%s&replicationFactor=%d", s.name, replicas), `{"DatabaseName":"`+s.name+`"}`)
 	return s
 }
 
-func (s *site) want(status int, method, path, body string) string {
+func (s *testDatabase) want(status int, method, path, body string) string {
 	s.t.Helper()
 	return s.node.Want(s.node.Admin, status, method, "/databases/"+s.name+path, body)
 }
 
-func (s *site) commands(list string) {
+func (s *testDatabase) commands(list string) {
 	s.t.Helper()
 	s.want(201, "POST", "/bulk_docs", `{"Commands":[`+list+`]}`)
 }
 
 // options returns the options for a transform that reads Orders and loads into s.
-func (s *site) options(source string, targets ...string) load.Options {
+func (s *testDatabase) options(script string, targets ...string) load.Options {
 	pair, err := s.node.Admin.PEM()
 	must(s.t, err)
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.node.Admin.Issuers[0].Raw})
 	to := connection.RavenSettings{Database: s.name, URLs: []string{s.node.URL}, Certificate: string(pair), Authority: string(authority)}
 	return load.Options{
 		Connection: connection.String{Type: connection.Raven, RavenSettings: to}, Definition: definition.Definition{EtlType: connection.Raven},
-		Transform: definition.Transform{Name: "t", Collections: []string{"Orders"}, Script: source}, Targets: targets,
+		Transform: definition.Transform{Name: "t", Collections: []string{"Orders"}, Script: script}, Targets: targets,
 		Task: "task", Source: "/databases/Shop/etl/copy", Node: connection.Node{Policy: outgoing.Policy{AllowLoopback: true}, Now: time.Now},
 	}
 }
@@ -77,7 +77,7 @@ type owner struct {
 	at load.Checkpoint
 }
 
-func (s *site) owner(o load.Options, term uint64) *owner {
+func (s *testDatabase) owner(o load.Options, term uint64) *owner {
 	s.t.Helper()
 	d, err := rookery.New(o)
 	must(s.t, err)
@@ -113,14 +113,14 @@ func order(id, body string, targets ...string) load.Change {
 
 // wantContents checks all documents, with their attachments, counters and time series. Each element
 // of want describes one document.
-func (s *site) has(want ...string) {
+func (s *testDatabase) wantContents(want ...string) {
 	s.t.Helper()
 	if got, want := s.contents(), strings.Join(want, "\n"); got != want {
 		s.t.Errorf("%s has\n%s\nwant\n%s", s.name, got, want)
 	}
 }
 
-func (s *site) contents() string {
+func (s *testDatabase) contents() string {
 	s.t.Helper()
 	var all struct{ Results []map[string]json.RawMessage }
 	must(s.t, json.Unmarshal([]byte(s.want(200, "GET", "/docs?pageSize=1000", "")), &all))
@@ -161,24 +161,24 @@ func (s *site) contents() string {
 // proxy is a reverse proxy in front of a testDatabase. A test can intercept the next batch.
 type proxy struct {
 	url  string
-	next atomic.Pointer[func(w http.ResponseWriter, pass func(w http.ResponseWriter))]
+	next atomic.Pointer[func(w http.ResponseWriter, forward func(w http.ResponseWriter))]
 }
 
-func (s *site) proxy() *proxy {
+func (s *testDatabase) proxy() *proxy {
 	to, err := url.Parse(s.node.URL)
 	must(s.t, err)
 	transport := &http.Transport{TLSClientConfig: s.node.TLS(s.node.Admin)}
 	reverse := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(to) }, Transport: transport}
 	p := &proxy{}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		pass := func(w http.ResponseWriter) { reverse.ServeHTTP(w, r) }
+		forward := func(w http.ResponseWriter) { reverse.ServeHTTP(w, r) }
 		if strings.HasSuffix(r.URL.Path, "/bulk_docs") {
-			if treat := p.next.Swap(nil); treat != nil {
-				(*treat)(w, pass)
+			if intercept := p.next.Swap(nil); intercept != nil {
+				(*intercept)(w, forward)
 				return
 			}
 		}
-		pass(w)
+		forward(w)
 	}))
 	s.t.Cleanup(server.Close)
 	s.t.Cleanup(transport.CloseIdleConnections)
@@ -186,6 +186,6 @@ func (s *site) proxy() *proxy {
 	return p
 }
 
-func (p *proxy) once(treat func(w http.ResponseWriter, pass func(w http.ResponseWriter))) {
-	p.next.Store(&treat)
+func (p *proxy) interceptNext(intercept func(w http.ResponseWriter, forward func(w http.ResponseWriter))) {
+	p.next.Store(&intercept)
 }

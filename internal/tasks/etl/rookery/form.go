@@ -13,39 +13,39 @@ import (
 
 // multipartBody is the request body of a batch with attachments: the commands, followed by the
 // content of each attachment. The contents are read while the request is being sent.
-type form struct {
+type multipartBody struct {
 	reader      *io.PipeReader
 	contentType string
-	written     chan error
+	done        chan error
 }
 
-func startForm(commands io.Reader, contents []load.Attachment) *form {
+func startMultipartBody(commands io.Reader, contents []load.Attachment) *multipartBody {
 	reader, writer := io.Pipe()
 	buffered := bufio.NewWriterSize(writer, 64<<10)
 	parts := multipart.NewWriter(buffered)
-	f := &form{reader: reader, contentType: parts.FormDataContentType(), written: make(chan error, 1)}
+	f := &multipartBody{reader: reader, contentType: parts.FormDataContentType(), done: make(chan error, 1)}
 	go func() {
-		err := writeForm(parts, commands, contents)
+		err := writeMultipart(parts, commands, contents)
 		if err == nil {
 			err = buffered.Flush()
 		}
 		_ = writer.CloseWithError(err) // never fails
-		f.written <- err
+		f.done <- err
 	}()
 	return f
 }
 
 // wait stops the writing goroutine and waits for it. It returns the error from reading an
 // attachment, if there was one.
-func (f *form) end() error {
+func (f *multipartBody) wait() error {
 	_ = f.reader.Close()
-	if err := <-f.written; !errors.Is(err, io.ErrClosedPipe) {
+	if err := <-f.done; !errors.Is(err, io.ErrClosedPipe) {
 		return err
 	}
 	return nil
 }
 
-func writeForm(parts *multipart.Writer, commands io.Reader, contents []load.Attachment) error {
+func writeMultipart(parts *multipart.Writer, commands io.Reader, contents []load.Attachment) error {
 	if err := writePart(parts, "main", textproto.MIMEHeader{"Content-Type": {"application/json"}}, commands); err != nil {
 		return err
 	}

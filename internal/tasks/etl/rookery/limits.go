@@ -4,24 +4,24 @@ import "time"
 
 const (
 	// defaultLoadTimeout is the default of LoadRequestTimeoutInSec.
-	loadTimeout = 300 * time.Second
+	defaultLoadTimeout = 300 * time.Second
 	// nodeTimeout is how long a node may take to respond to a small request before the next node is
 	// tried.
 	nodeTimeout = 10 * time.Second
 	// waitForReplicasTimeout is how long a batch waits for a majority of the destination's nodes,
 	// in the time span format of the clients.
-	replicasWait = "00:00:02"
+	waitForReplicasTimeout = "00:00:02"
 	// nodesMax limits how many nodes of a topology are tried.
 	nodesMax = 32
 	// claimAttemptsMax limits the attempts of Begin to write the position while a previous owner is
 	// still writing it.
-	claimsMax = 8
+	claimAttemptsMax = 8
 
 	// unconditionalLookupMax is the largest number of documents that are looked up without first
 	// checking the destination's statistics for attachments, counters and time series.
-	lookAlwaysMax = 128
+	unconditionalLookupMax = 128
 	// lookupIDsMax limits the documents that one request looks up.
-	lookIDsMax = 2048
+	lookupIDsMax = 2048
 	// responseBytesMax limits the size of a response that is read into memory.
 	responseBytesMax = 64 << 20
 	// commandBytesMax limits the size of a batch's commands, which grows when time series that the

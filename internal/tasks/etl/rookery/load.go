@@ -21,60 +21,60 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 	if !ok || d.node == "" {
 		return errors.New("the destination was not begun, or has not rendered the batch")
 	}
-	timeout := loadTimeout
+	timeout := defaultLoadTimeout
 	if seconds := d.o.Definition.LoadRequestTimeoutInSec; seconds != nil && *seconds > 0 {
 		timeout = time.Duration(*seconds) * time.Second
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	sent, err := d.try(ctx, rendered, at, false)
-	if isRefusal(err, mismatch) { // A document has moved to another collection.
-		sent, err = d.try(ctx, rendered, at, true)
+	sent, err := d.tryLoad(ctx, rendered, at, false)
+	if isServerError(err, collectionMismatch) { // A document has moved to another collection.
+		sent, err = d.tryLoad(ctx, rendered, at, true)
 	}
 	refused, isRefused := errors.AsType[*remote.RefusedError](err)
 	switch {
 	case !isRefused || sent == nil:
 		return err
-	case isOfType(refused, "ConcurrencyException"):
-		return d.explainConflict(ctx, at.Term, err)
-	case isOfContent(refused) && len(sent.list) > 0:
-		return sent.refusal(refused)
+	case hasErrorType(refused, "ConcurrencyException"):
+		return d.conflictError(ctx, at.Term, err)
+	case isContentError(refused) && len(sent.list) > 0:
+		return sent.refusedError(refused)
 	}
 	return err
 }
 
 // tryLoad adapts the commands to the documents at the destination, and sends them. It returns the
 // commands that it sent, or nil if it failed before sending.
-func (d *destination) try(ctx context.Context, c *commands, at load.Checkpoint, lookAtAll bool) (*commands, error) {
-	has, err := d.look(ctx, c, lookAtAll)
-	if err == nil && has != nil {
-		c, err = d.render(c.batch, has)
+func (d *destination) tryLoad(ctx context.Context, c *commands, at load.Checkpoint, lookUpAll bool) (*commands, error) {
+	existing, err := d.lookUpExisting(ctx, c, lookUpAll)
+	if err == nil && existing != nil {
+		c, err = d.render(c.batch, existing)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return c, d.post(ctx, d.node, d.opening(at, &d.vector), c)
+	return c, d.postBatch(ctx, d.node, d.batchPrefix(at, &d.positionVector), c)
 }
 
 // postBatch sends a batch, and records the new change vector of the position document.
-func (d *destination) post(ctx context.Context, node string, opening []byte, c *commands) error {
+func (d *destination) postBatch(ctx context.Context, node string, prefix []byte, c *commands) error {
 	address := d.url(node, "/bulk_docs")
 	if len(d.nodes) > 1 { // Wait for replicas, so that the node that takes over has the batch.
-		address += "?numberOfReplicasToWaitFor=majority&throwOnTimeoutInWaitForReplicas=false&waitForReplicasTimeout=" + replicasWait
+		address += "?numberOfReplicasToWaitFor=majority&throwOnTimeoutInWaitForReplicas=false&waitForReplicasTimeout=" + waitForReplicasTimeout
 	}
-	body := io.MultiReader(bytes.NewReader(opening), bytes.NewReader(c.text), strings.NewReader(closing))
+	body := io.MultiReader(bytes.NewReader(prefix), bytes.NewReader(c.text), strings.NewReader(batchSuffix))
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, body)
 	if err != nil {
 		return err
 	}
 	if len(c.contents) == 0 {
-		req.ContentLength = int64(len(opening) + len(c.text) + len(closing))
+		req.ContentLength = int64(len(prefix) + len(c.text) + len(batchSuffix))
 		return d.commit(req, "application/json")
 	}
-	form := startForm(body, c.contents)
-	req.Body = form.reader
-	err = d.commit(req, form.contentType)
-	return cmp.Or(form.end(), err)
+	multi := startMultipartBody(body, c.contents)
+	req.Body = multi.reader
+	err = d.commit(req, multi.contentType)
+	return cmp.Or(multi.wait(), err)
 }
 
 func (d *destination) commit(req *http.Request, contentType string) error {
@@ -83,9 +83,9 @@ func (d *destination) commit(req *http.Request, contentType string) error {
 		return err
 	}
 	defer resp.Body.Close() //nolint:errcheck // it was only read
-	vector, err := firstVector(resp.Body)
+	vector, err := readFirstChangeVector(resp.Body)
 	if err == nil {
-		d.vector = vector
+		d.positionVector = vector
 		// drain the body, so that the connection can be reused
 		_, _ = io.CopyN(io.Discard, resp.Body, responseBytesMax)
 	}

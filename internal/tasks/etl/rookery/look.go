@@ -18,67 +18,67 @@ import (
 
 // existingDocument describes what the destination stores under an ID. The map keys are lower-case
 // names.
-type document struct {
+type existingDocument struct {
 	exists      bool
 	collection  string
-	attachments map[string]content
+	attachments map[string]attachmentInfo
 	counters    map[string]bool
 	series      map[string]bool
 }
 
-type content struct{ hash, contentType string }
+type attachmentInfo struct{ hash, contentType string }
 
 // existingDocuments holds the documents that were looked up, by lower-case ID.
-type documents map[string]*document
+type existingDocuments map[string]*existingDocument
 
 func fold(name string) string { return string(docstore.Folded(name)) }
 
 // lookUpExisting looks up the documents on which the commands may depend. It returns nil if the
 // commands are correct as they are. If all is true, it looks up the IDs in c.optionalLookups
 // regardless of the destination's statistics.
-func (d *destination) look(ctx context.Context, c *commands, atAll bool) (documents, error) {
-	if atAll = atAll || len(c.plain) <= lookAlwaysMax; !atAll {
-		s, err := d.stats(ctx, d.node)
+func (d *destination) lookUpExisting(ctx context.Context, c *commands, all bool) (existingDocuments, error) {
+	if all = all || len(c.optionalLookups) <= unconditionalLookupMax; !all {
+		s, err := d.fetchStats(ctx, d.node)
 		if err != nil {
 			return nil, err
 		}
-		atAll = s.CountOfAttachments+s.CountOfCounterEntries+s.CountOfTimeSeriesSegments > 0
+		all = s.CountOfAttachments+s.CountOfCounterEntries+s.CountOfTimeSeriesSegments > 0
 	}
-	ids := c.doubtful
-	if atAll {
-		ids = slices.Concat(ids, c.plain)
+	ids := c.requiredLookups
+	if all {
+		ids = slices.Concat(ids, c.optionalLookups)
 	}
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	has := make(documents, len(ids))
+	existing := make(existingDocuments, len(ids))
 	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
 		key := fold(id)
-		_, twice := has[key]
-		has[key] = nil
-		return twice
+		_, duplicate := existing[key]
+		existing[key] = nil
+		return duplicate
 	})
-	for some := range slices.Chunk(ids, lookIDsMax) {
-		if err := d.lookUp(ctx, some, has); err != nil {
+	for chunk := range slices.Chunk(ids, lookupIDsMax) {
+		if err := d.lookUp(ctx, chunk, existing); err != nil {
 			return nil, err
 		}
 	}
-	return has, nil
+	return existing, nil
 }
 
 // lookUp adds the documents with the given IDs to existing. A document that is in conflict stays
 // unknown; writing it resolves the conflict.
-func (d *destination) lookUp(ctx context.Context, ids []string, has documents) error {
+func (d *destination) lookUp(ctx context.Context, ids []string, existing existingDocuments) error {
 	body := []byte(`{"Ids":[`)
 	for _, id := range ids {
 		body = append(jsondoc.AppendString(body, id), ',')
 	}
-	text, err := d.fetch(ctx, http.MethodPost, d.url(d.node, "/docs?metadataOnly=true"), append(body[:len(body)-1], closing...))
+	text, err := d.fetch(ctx, http.MethodPost, d.url(d.node, "/docs?metadataOnly=true"), append(body[:len(body)-1], batchSuffix...))
 	switch refused, _ := errors.AsType[*remote.RefusedError](err); {
 	case refused != nil && refused.Status == http.StatusNotFound:
 		text = []byte(`{"Results":[]}`)
 	case refused != nil && refused.Status == http.StatusConflict && len(ids) > 1:
-		return errors.Join(d.lookUp(ctx, ids[:len(ids)/2], has), d.lookUp(ctx, ids[len(ids)/2:], has))
+		return errors.Join(d.lookUp(ctx, ids[:len(ids)/2], existing), d.lookUp(ctx, ids[len(ids)/2:], existing))
 	case refused != nil && refused.Status == http.StatusConflict:
 		return nil
 	case err != nil:
@@ -90,39 +90,39 @@ func (d *destination) lookUp(ctx context.Context, ids []string, has documents) e
 		return errNoDatabaseServer
 	}
 	for _, id := range ids {
-		has[fold(id)] = &document{}
+		existing[fold(id)] = &existingDocument{}
 	}
 	for result := range results.Items() {
 		metadata, _ := result.Field("@metadata")
 		if id, ok := metadata.Field("@id"); ok {
-			has[fold(id.Str())] = documentOf(metadata)
+			existing[fold(id.Str())] = parseMetadata(metadata)
 		}
 	}
 	return nil
 }
 
-func documentOf(metadata jsondoc.Value) *document {
-	member := func(of jsondoc.Value, name string) jsondoc.Value {
-		v, _ := of.Field(name)
+func parseMetadata(metadata jsondoc.Value) *existingDocument {
+	property := func(object jsondoc.Value, name string) jsondoc.Value {
+		v, _ := object.Field(name)
 		return v
 	}
-	doc := &document{exists: true, collection: member(metadata, "@collection").Str()}
+	doc := &existingDocument{exists: true, collection: property(metadata, "@collection").Str()}
 	if doc.collection == "" {
 		doc.collection = noCollection
 	}
-	for a := range member(metadata, "@attachments").Items() {
-		set(&doc.attachments, member(a, "Name").Str(), content{member(a, "Hash").Str(), member(a, "ContentType").Str()})
+	for a := range property(metadata, "@attachments").Items() {
+		setFolded(&doc.attachments, property(a, "Name").Str(), attachmentInfo{property(a, "Hash").Str(), property(a, "ContentType").Str()})
 	}
-	for name := range member(metadata, "@counters").Items() {
-		set(&doc.counters, name.Str(), true)
+	for name := range property(metadata, "@counters").Items() {
+		setFolded(&doc.counters, name.Str(), true)
 	}
-	for name := range member(metadata, "@timeseries").Items() {
-		set(&doc.series, name.Str(), true)
+	for name := range property(metadata, "@timeseries").Items() {
+		setFolded(&doc.series, name.Str(), true)
 	}
 	return doc
 }
 
-func set[V any](names *map[string]V, name string, v V) {
+func setFolded[V any](names *map[string]V, name string, v V) {
 	if *names == nil {
 		*names = map[string]V{}
 	}

@@ -16,24 +16,24 @@ const noCollection = docrow.EmptyCollection
 
 // idScheme describes the IDs that a transform can produce. A document that is loaded to its own
 // collection keeps its ID. Documents in other collections get IDs derived from it.
-type naming struct {
-	keepsAll bool     // IDs may be kept in any collection
-	keeps    []string // otherwise, the collections in which IDs may be kept
+type idScheme struct {
+	keepsAll        bool     // IDs may be kept in any collection
+	keptCollections []string // otherwise, the collections in which IDs may be kept
 	// for each collection, the text between the source ID and the number of a derived document,
 	// such as "/lines/"
-	derives []string
+	derivedInfixes []string
 }
 
-func namingOf(o *load.Options) naming {
-	n := naming{keepsAll: o.AnyTarget}
+func newIDScheme(o *load.Options) idScheme {
+	n := idScheme{keepsAll: o.AnyTarget}
 	for _, target := range o.Targets {
-		if o.Transform.ApplyToAllDocuments || hasName(o.Transform.Collections, target) {
-			n.keeps = append(n.keeps, target)
+		if o.Transform.ApplyToAllDocuments || containsFold(o.Transform.Collections, target) {
+			n.keptCollections = append(n.keptCollections, target)
 		}
 		isOther := func(collection string) bool { return !strings.EqualFold(collection, target) }
 		derives := strings.TrimSpace(o.Transform.Script) != "" && (o.Transform.ApplyToAllDocuments || slices.ContainsFunc(o.Transform.Collections, isOther))
-		if derives && !slices.Contains(n.derives, infix(target)) {
-			n.derives = append(n.derives, infix(target))
+		if derives && !slices.Contains(n.derivedInfixes, infix(target)) {
+			n.derivedInfixes = append(n.derivedInfixes, infix(target))
 		}
 	}
 	return n
@@ -41,13 +41,15 @@ func namingOf(o *load.Options) naming {
 
 func infix(collection string) string { return "/" + fold(collection) + "/" }
 
-func hasName(names []string, name string) bool {
+func containsFold(names []string, name string) bool {
 	return slices.ContainsFunc(names, func(each string) bool { return strings.EqualFold(each, name) })
 }
 
-func (n *naming) mayKeep() bool { return n.keepsAll || len(n.keeps) > 0 }
+func (n *idScheme) mayKeepIDs() bool { return n.keepsAll || len(n.keptCollections) > 0 }
 
-func (n *naming) keepsIn(collection string) bool { return n.keepsAll || hasName(n.keeps, collection) }
+func (n *idScheme) keepsIDsIn(collection string) bool {
+	return n.keepsAll || containsFold(n.keptCollections, collection)
+}
 
 // derivedID returns the ID of the number-th document that a change produces in another collection.
 // If the change does not replace earlier versions, the ID includes a hash of the change vector, so

@@ -41,17 +41,17 @@ func (d *destination) discover(ctx context.Context) error {
 // topology returns the nodes of the database, members first. Every owner of a task uses the first
 // node that responds, so that they all read and write the same copy of the position.
 func (d *destination) topology(ctx context.Context, address string) (nodes []string, err error) {
-	var told struct {
+	var response struct {
 		Nodes []struct{ URL, ServerRole string }
 	}
-	if err := d.ask(ctx, http.MethodGet, address+"/topology?name="+url.QueryEscape(d.o.Connection.Database), nil, &told); err != nil {
+	if err := d.requestJSON(ctx, http.MethodGet, address+"/topology?name="+url.QueryEscape(d.o.Connection.Database), nil, &response); err != nil {
 		return nil, err
 	}
-	if len(told.Nodes) == 0 {
+	if len(response.Nodes) == 0 {
 		return nil, errNoDatabaseServer
 	}
 	for _, members := range []bool{true, false} {
-		for _, n := range told.Nodes {
+		for _, n := range response.Nodes {
 			u, err := url.Parse(n.URL)
 			isSafe := err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http" && !strings.HasPrefix(strings.ToLower(address), "https:"))
 			if isSafe && (n.ServerRole == "Member") == members && len(nodes) < nodesMax {
@@ -60,19 +60,19 @@ func (d *destination) topology(ctx context.Context, address string) (nodes []str
 		}
 	}
 	// Behind a tunnel or a proxy, the server may not know the address at which it is reached.
-	if len(told.Nodes) == 1 || len(nodes) == 0 {
-		return d.onlyNode(ctx, address, nodes), nil
+	if len(response.Nodes) == 1 || len(nodes) == 0 {
+		return d.singleNode(ctx, address, nodes), nil
 	}
 	return nodes, nil
 }
 
 // singleNode chooses the address for a database with one node. It prefers address, which returned
 // the topology, provided that the database is hosted there.
-func (d *destination) onlyNode(ctx context.Context, address string, nodes []string) []string {
+func (d *destination) singleNode(ctx context.Context, address string, nodes []string) []string {
 	if len(nodes) == 0 || nodes[0] == address {
 		return []string{address}
 	}
-	if _, err := d.stats(ctx, address); err == nil {
+	if _, err := d.fetchStats(ctx, address); err == nil {
 		return []string{address}
 	}
 	return nodes
@@ -83,17 +83,17 @@ func (d *destination) url(node, path string) string {
 }
 
 // databaseStats is the part of a replica's statistics that the destination needs.
-type stats struct {
+type databaseStats struct {
 	DatabaseID                                                           string `json:"DatabaseId"`
 	CountOfAttachments, CountOfCounterEntries, CountOfTimeSeriesSegments int64
 }
 
-func (d *destination) stats(ctx context.Context, node string) (s stats, err error) {
-	return s, d.ask(ctx, http.MethodGet, d.url(node, "/stats"), nil, &s)
+func (d *destination) fetchStats(ctx context.Context, node string) (s databaseStats, err error) {
+	return s, d.requestJSON(ctx, http.MethodGet, d.url(node, "/stats"), nil, &s)
 }
 
 // requestJSON makes a small request, and decodes the response into result, which may be nil.
-func (d *destination) ask(ctx context.Context, method, address string, body []byte, result any) error {
+func (d *destination) requestJSON(ctx context.Context, method, address string, body []byte, result any) error {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	text, err := d.fetch(ctx, method, address, body)
@@ -129,5 +129,5 @@ func (d *destination) send(req *http.Request, contentType string) (*http.Respons
 	if err != nil || resp.StatusCode/100 == 2 {
 		return resp, err
 	}
-	return nil, busyOr(remote.Refusal(resp), resp.Header.Get("Retry-After"))
+	return nil, wrapIfBusy(remote.Refusal(resp), resp.Header.Get("Retry-After"))
 }

@@ -12,36 +12,36 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-var always = load.Range{From: timeseries.InstantMin.Time(), To: timeseries.InstantMax.Time()}
+var allTime = load.Range{From: timeseries.InstantMin.Time(), To: timeseries.InstantMax.Time()}
 
 // deleteStaleParts deletes the attachments, counters and time series that the existing document has
 // and the row does not. For a revision it deletes only attachments, because a revision carries no
 // information about counters and time series.
-func (r *renderer) clear(id string, c *load.Change, row *load.Row, there *document) {
-	for _, name := range others(there.attachments, row.Attachments, func(a *load.Attachment) string { return a.Name }) {
-		r.begin("AttachmentDELETE", c.Collection, id)
+func (r *renderer) deleteStaleParts(id string, c *load.Change, row *load.Row, existing *existingDocument) {
+	for _, name := range namesNotIn(existing.attachments, row.Attachments, func(a *load.Attachment) string { return a.Name }) {
+		r.beginCommand("AttachmentDELETE", c.Collection, id)
 		r.text = append(jsondoc.AppendString(append(r.text, `,"Name":`...), name), '}')
-		delete(there.attachments, name)
+		delete(existing.attachments, name)
 	}
 	if c.Revision {
 		return
 	}
-	var gone []load.Counter
-	for _, name := range others(there.counters, row.Counters, func(c *load.Counter) string { return c.Name }) {
-		gone = append(gone, load.Counter{Name: name, Deleted: true})
+	var deleted []load.Counter
+	for _, name := range namesNotIn(existing.counters, row.Counters, func(c *load.Counter) string { return c.Name }) {
+		deleted = append(deleted, load.Counter{Name: name, Deleted: true})
 	}
-	r.counters(id, c.Collection, gone, there)
-	for _, name := range others(there.series, row.Series, func(s *load.Series) string { return s.Name }) {
+	r.writeCounters(id, c.Collection, deleted, existing)
+	for _, name := range namesNotIn(existing.series, row.Series, func(s *load.Series) string { return s.Name }) {
 		// Keep the rollups of a series that the row has: the destination created them.
 		if raw, _, isRollup := timeseries.SplitRollup(name); !isRollup || !slices.ContainsFunc(row.Series, func(s load.Series) bool { return fold(s.Name) == raw }) {
-			r.series(id, c.Collection, &load.Series{Name: name, Deleted: []load.Range{always}})
-			delete(there.series, name)
+			r.writeSeries(id, c.Collection, &load.Series{Name: name, Deleted: []load.Range{allTime}})
+			delete(existing.series, name)
 		}
 	}
 }
 
 // namesNotIn returns, sorted, the keys of names that are not the name of any element of list.
-func others[V, T any](names map[string]V, list []T, nameOf func(*T) string) []string {
+func namesNotIn[V, T any](names map[string]V, list []T, nameOf func(*T) string) []string {
 	if len(names) == 0 {
 		return nil
 	}
@@ -53,15 +53,15 @@ func others[V, T any](names map[string]V, list []T, nameOf func(*T) string) []st
 }
 
 // putAttachments writes commands for the attachments that the destination does not already have.
-func (r *renderer) attachments(id, collection string, all []load.Attachment, there *document) {
+func (r *renderer) putAttachments(id, collection string, all []load.Attachment, existing *existingDocument) {
 	for _, a := range all {
-		if there != nil {
-			if there.attachments[fold(a.Name)] == (content{a.Hash, a.ContentType}) && a.Hash != "" {
+		if existing != nil {
+			if existing.attachments[fold(a.Name)] == (attachmentInfo{a.Hash, a.ContentType}) && a.Hash != "" {
 				continue
 			}
-			set(&there.attachments, a.Name, content{a.Hash, a.ContentType})
+			setFolded(&existing.attachments, a.Name, attachmentInfo{a.Hash, a.ContentType})
 		}
-		r.begin("AttachmentPUT", collection, id)
+		r.beginCommand("AttachmentPUT", collection, id)
 		r.text = jsondoc.AppendString(append(r.text, `,"Name":`...), a.Name)
 		r.text = append(jsondoc.AppendString(append(r.text, `,"ContentType":`...), a.ContentType), '}')
 		r.contents = append(r.contents, a)
@@ -70,10 +70,10 @@ func (r *renderer) attachments(id, collection string, all []load.Attachment, the
 
 // putCountersAndSeries writes the commands for counters and time series. A series that the
 // destination lacks is sent whole.
-func (r *renderer) parts(id, collection string, counters []load.Counter, series []load.Series, there *document) error {
-	r.counters(id, collection, counters, there)
+func (r *renderer) putCountersAndSeries(id, collection string, counters []load.Counter, series []load.Series, existing *existingDocument) error {
+	r.writeCounters(id, collection, counters, existing)
 	for _, s := range series {
-		if there != nil && !there.series[fold(s.Name)] {
+		if existing != nil && !existing.series[fold(s.Name)] {
 			if s.Deleted = nil; s.Missed != nil {
 				all, err := s.Missed()
 				if err != nil {
@@ -83,18 +83,18 @@ func (r *renderer) parts(id, collection string, counters []load.Counter, series 
 					s.Entries = all
 				}
 			}
-			set(&there.series, s.Name, len(s.Entries) > 0)
+			setFolded(&existing.series, s.Name, len(s.Entries) > 0)
 		}
-		r.series(id, collection, &s)
+		r.writeSeries(id, collection, &s)
 	}
 	return nil
 }
 
-func (r *renderer) counters(id, collection string, all []load.Counter, there *document) {
+func (r *renderer) writeCounters(id, collection string, all []load.Counter, existing *existingDocument) {
 	if len(all) == 0 {
 		return
 	}
-	r.begin("Counters", collection, id)
+	r.beginCommand("Counters", collection, id)
 	r.text = append(jsondoc.AppendString(append(r.text, `,"FromEtl":true,"Counters":{"DocumentId":`...), id), `,"Operations":[`...)
 	for _, c := range all {
 		r.text = jsondoc.AppendString(append(r.text, `{"CounterName":`...), c.Name)
@@ -103,10 +103,10 @@ func (r *renderer) counters(id, collection string, all []load.Counter, there *do
 		} else {
 			r.text = append(strconv.AppendInt(append(r.text, `,"Type":"Put","Delta":`...), c.Value, 10), "},"...)
 		}
-		if there != nil && c.Deleted {
-			delete(there.counters, fold(c.Name))
-		} else if there != nil {
-			set(&there.counters, c.Name, true)
+		if existing != nil && c.Deleted {
+			delete(existing.counters, fold(c.Name))
+		} else if existing != nil {
+			setFolded(&existing.counters, c.Name, true)
 		}
 	}
 	r.text = append(r.text[:len(r.text)-1], "]}}"...)
@@ -114,23 +114,23 @@ func (r *renderer) counters(id, collection string, all []load.Counter, there *do
 
 // writeSeries writes the command for a change to a time series. An incremental series only supports
 // increments, so the range of the entries is deleted first.
-func (r *renderer) series(id, collection string, s *load.Series) {
+func (r *renderer) writeSeries(id, collection string, s *load.Series) {
 	if len(s.Deleted)+len(s.Entries) == 0 {
 		return
 	}
-	deleted, member := s.Deleted, `],"Appends":[`
+	deleted, property := s.Deleted, `],"Appends":[`
 	if timeseries.KindOf(s.Name) != timeseries.Plain && len(s.Entries) > 0 {
-		deleted, member = append(slices.Clip(deleted), load.Range{From: s.Entries[0].At, To: s.Entries[len(s.Entries)-1].At}), `],"Increments":[`
+		deleted, property = append(slices.Clip(deleted), load.Range{From: s.Entries[0].At, To: s.Entries[len(s.Entries)-1].At}), `],"Increments":[`
 	}
-	r.begin("TimeSeries", collection, id)
+	r.beginCommand("TimeSeries", collection, id)
 	text := append(jsondoc.AppendString(append(r.text, `,"TimeSeries":{"Name":`...), s.Name), `,"Deletes":[`...)
 	for i, span := range deleted {
-		text = appendTime(append(comma(text, i), `{"From":`...), span.From)
+		text = appendTime(append(appendComma(text, i), `{"From":`...), span.From)
 		text = append(appendTime(append(text, `,"To":`...), span.To), '}')
 	}
-	text = append(text, member...)
+	text = append(text, property...)
 	for i, e := range s.Entries {
-		if text = appendTime(append(comma(text, i), `{"Timestamp":`...), e.At); e.Tag != "" {
+		if text = appendTime(append(appendComma(text, i), `{"Timestamp":`...), e.At); e.Tag != "" {
 			text = jsondoc.AppendString(append(text, `,"Tag":`...), e.Tag)
 		}
 		text = append(bundle.AppendSeriesValues(append(text, `,"Values":`...), e.Values), '}')
@@ -139,7 +139,7 @@ func (r *renderer) series(id, collection string, s *load.Series) {
 }
 
 // appendComma appends a comma unless i is the index of the first element.
-func comma(dst []byte, i int) []byte {
+func appendComma(dst []byte, i int) []byte {
 	if i > 0 {
 		return append(dst, ',')
 	}

@@ -35,7 +35,7 @@ func (d *destination) positionID() string { return docstore.EtlCollection + "/" 
 // none.
 func (d *destination) readPosition(ctx context.Context, node string) (position, error) {
 	var found struct{ Results []position }
-	err := d.ask(ctx, http.MethodGet, d.url(node, "/docs?id="+url.QueryEscape(d.positionID())), nil, &found)
+	err := d.requestJSON(ctx, http.MethodGet, d.url(node, "/docs?id="+url.QueryEscape(d.positionID())), nil, &found)
 	if refused, ok := errors.AsType[*remote.RefusedError](err); ok && refused.Status == http.StatusNotFound || err == nil && len(found.Results) == 0 {
 		return position{}, nil
 	} else if err != nil {
@@ -46,7 +46,7 @@ func (d *destination) readPosition(ctx context.Context, node string) (position, 
 
 // batchPrefix returns the start of a request body, up to and including the command that writes the
 // position. That command fails unless the document has the expected change vector; nil matches any.
-func (d *destination) opening(at load.Checkpoint, expected *string) []byte {
+func (d *destination) batchPrefix(at load.Checkpoint, expected *string) []byte {
 	p := position{Source: d.o.Source, Transform: d.o.Transform.Name, Term: at.Term, Batch: at.Number, Position: at.Position}
 	p.Metadata.Collection = docstore.EtlCollection
 	text, _ := json.Marshal(struct { // cannot fail for strings and numbers
@@ -58,18 +58,18 @@ func (d *destination) opening(at load.Checkpoint, expected *string) []byte {
 	return slices.Concat([]byte(`{"Commands":[`), text)
 }
 
-const closing = `]}`
+const batchSuffix = `]}`
 
 // claim writes term into the position document on node, which fences previous owners: any batch
 // that they still send to that node fails. It returns the position that was stored before.
 func (d *destination) claim(ctx context.Context, node string, term uint64) (at position, err error) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
-	for range claimsMax {
+	for range claimAttemptsMax {
 		at, err = d.readPosition(ctx, node)
 		expected := &at.Metadata.ChangeVector
 		switch {
-		case isRefusal(err, "DocumentConflictException"):
+		case isServerError(err, "DocumentConflictException"):
 			// Two nodes were written to, and the database keeps conflicts.
 			expected = nil
 		case err != nil:
@@ -77,8 +77,8 @@ func (d *destination) claim(ctx context.Context, node string, term uint64) (at p
 		case at.Term > term:
 			return at, load.ErrFenced
 		}
-		err = d.post(ctx, node, d.opening(load.Checkpoint{Term: term, Position: at.Position}, expected), &commands{})
-		if !isRefusal(err, "ConcurrencyException") {
+		err = d.postBatch(ctx, node, d.batchPrefix(load.Checkpoint{Term: term, Position: at.Position}, expected), &commands{})
+		if !isServerError(err, "ConcurrencyException") {
 			break
 		}
 	}
@@ -87,7 +87,7 @@ func (d *destination) claim(ctx context.Context, node string, term uint64) (at p
 
 // conflictError returns the error for a position that did not have the expected change vector:
 // load.ErrFenced if a later term has claimed it.
-func (d *destination) explainConflict(ctx context.Context, term uint64, conflict error) error {
+func (d *destination) conflictError(ctx context.Context, term uint64, conflict error) error {
 	if at, err := d.readPosition(ctx, d.node); err == nil && at.Term > term {
 		return load.ErrFenced
 	}
@@ -96,17 +96,17 @@ func (d *destination) explainConflict(ctx context.Context, term uint64, conflict
 
 // readFirstChangeVector returns the change vector of the first result in a bulk_docs response,
 // without decoding the rest.
-func firstVector(response io.Reader) (string, error) {
+func readFirstChangeVector(response io.Reader) (string, error) {
 	decoder := json.NewDecoder(io.LimitReader(response, responseBytesMax))
-	for before := json.Token(nil); ; {
+	for previous := json.Token(nil); ; {
 		token, err := decoder.Token()
 		if err != nil {
 			return "", fmt.Errorf("reading the response of the destination: %w", err)
 		}
-		if before == "Results" && token == json.Delim('[') {
+		if previous == "Results" && token == json.Delim('[') {
 			break
 		}
-		before = token
+		previous = token
 	}
 	var first struct {
 		ChangeVector string `json:"@change-vector"`

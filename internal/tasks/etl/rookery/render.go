@@ -19,10 +19,10 @@ type commands struct {
 	list     []command
 	contents []load.Attachment // attachments to send, in the order of their commands
 
-	doubtful []string // IDs whose commands depend on what the destination has
+	requiredLookups []string // IDs whose commands depend on what the destination has
 	// IDs whose commands depend on the destination only if the document there has attachments,
 	// counters or time series, or is in another collection
-	plain []string
+	optionalLookups []string
 }
 
 // command locates one command in commands.text.
@@ -50,8 +50,8 @@ type renderer struct {
 	*commands
 	d *destination
 	// known state of the destination, updated as commands are written; nil if nothing was looked up
-	has    documents
-	change int
+	existing existingDocuments
+	change   int
 }
 
 // Render builds the commands of b without contacting the destination. Load renders them again if
@@ -64,14 +64,14 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	return c, nil
 }
 
-func (d *destination) render(b *load.Batch, has documents) (*commands, error) {
+func (d *destination) render(b *load.Batch, existing existingDocuments) (*commands, error) {
 	size := 0
 	for i := range b.Changes {
 		for k := range b.Changes[i].Rows {
 			size += len(b.Changes[i].Rows[k].Body.Text()) + len(b.Changes[i].ID) + 96
 		}
 	}
-	r := renderer{commands: &commands{batch: b, text: make([]byte, 0, size), list: make([]command, 0, len(b.Changes))}, d: d, has: has}
+	r := renderer{commands: &commands{batch: b, text: make([]byte, 0, size), list: make([]command, 0, len(b.Changes))}, d: d, existing: existing}
 	refused := &load.RefusedError{Changes: map[int]error{}}
 	for r.change = range b.Changes {
 		if err := r.add(&b.Changes[r.change]); err != nil && fault.Of(err) == fault.Invalid {
@@ -92,9 +92,9 @@ func (d *destination) render(b *load.Batch, has documents) (*commands, error) {
 func (r *renderer) add(c *load.Change) error {
 	id := c.ID + r.d.o.Transform.DocumentIDPostfix
 	if c.Replaces {
-		for _, between := range r.d.ids.derives {
-			if len(id)+len(between) < idBytesMax { // otherwise no derived ID can exist
-				r.begin("DELETE", strings.Trim(between, "/"), id+between)
+		for _, separator := range r.d.ids.derivedInfixes {
+			if len(id)+len(separator) < idBytesMax { // otherwise no derived ID can exist
+				r.beginCommand("DELETE", strings.Trim(separator, "/"), id+separator)
 				r.text = append(r.text, `,"IdPrefixed":true}`...)
 			}
 		}
@@ -106,94 +106,94 @@ func (r *renderer) add(c *load.Change) error {
 			hasOwn, err = true, r.putOwn(id, c, row)
 		} else {
 			numbers[fold(row.Target)]++
-			err = r.put(derivedID(id, c, row.Target, numbers[fold(row.Target)]), row.Target, row, &document{})
+			err = r.put(derivedID(id, c, row.Target, numbers[fold(row.Target)]), row.Target, row, &existingDocument{})
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if c.Replaces && !hasOwn && r.d.ids.mayKeep() && idProblem(id) == "" {
+	if c.Replaces && !hasOwn && r.d.ids.mayKeepIDs() && idProblem(id) == "" {
 		r.deleteOwn(id, c)
 	}
 	if len(c.Counters)+len(c.Series) == 0 || idProblem(id) != "" {
 		return nil
 	}
-	r.doubtful = append(r.doubtful, id)
-	there := r.known(id)
+	r.requiredLookups = append(r.requiredLookups, id)
+	existing := r.existingFor(id)
 	// The script has filtered the document out.
-	if there != nil && !(there.exists && strings.EqualFold(there.collection, c.Collection)) {
+	if existing != nil && !(existing.exists && strings.EqualFold(existing.collection, c.Collection)) {
 		return nil
 	}
-	return r.parts(id, c.Collection, c.Counters, c.Series, there)
+	return r.putCountersAndSeries(id, c.Collection, c.Counters, c.Series, existing)
 }
 
 // existingFor returns the destination's document with the given ID, or nil if the ID was not looked
 // up.
-func (r *renderer) known(id string) *document {
-	if r.has == nil {
+func (r *renderer) existingFor(id string) *existingDocument {
+	if r.existing == nil {
 		return nil
 	}
-	return r.has[fold(id)]
+	return r.existing[fold(id)]
 }
 
 // beginCommand writes the start of a command, up to and including its ID.
-func (r *renderer) begin(kind, target, id string) {
+func (r *renderer) beginCommand(kind, target, id string) {
 	r.list = append(r.list, command{kind: kind, target: target, start: len(r.text), change: r.change})
 	r.text = jsondoc.AppendString(append(append(append(r.text, `,{"Type":"`...), kind...), `","Id":`...), id)
 }
 
-func (r *renderer) delete(id, collection string, there *document) {
-	r.begin("DELETE", collection, id)
-	if r.text = append(r.text, '}'); there != nil {
-		*there = document{}
+func (r *renderer) delete(id, collection string, existing *existingDocument) {
+	r.beginCommand("DELETE", collection, id)
+	if r.text = append(r.text, '}'); existing != nil {
+		*existing = existingDocument{}
 	}
 }
 
 // deleteOwn deletes the document that has the source's ID. It leaves a document in a collection
 // that the transform does not write, because that belongs to another writer.
 func (r *renderer) deleteOwn(id string, c *load.Change) {
-	r.doubtful = append(r.doubtful, id)
-	collection, there := c.Collection, r.known(id)
-	if there != nil && there.exists {
-		collection = there.collection
+	r.requiredLookups = append(r.requiredLookups, id)
+	collection, existing := c.Collection, r.existingFor(id)
+	if existing != nil && existing.exists {
+		collection = existing.collection
 	}
-	if r.d.ids.keepsIn(collection) {
-		r.delete(id, collection, there)
+	if r.d.ids.keepsIDsIn(collection) {
+		r.delete(id, collection, existing)
 	}
 }
 
 // putOwn writes the document that keeps the source's ID.
 func (r *renderer) putOwn(id string, c *load.Change, row *load.Row) error {
 	if len(row.Attachments)+len(row.Series) > 0 {
-		r.doubtful = append(r.doubtful, id)
+		r.requiredLookups = append(r.requiredLookups, id)
 	} else {
-		r.plain = append(r.plain, id)
+		r.optionalLookups = append(r.optionalLookups, id)
 	}
-	there := r.known(id)
-	if there != nil && there.exists && !strings.EqualFold(there.collection, c.Collection) {
-		r.delete(id, there.collection, there)
+	existing := r.existingFor(id)
+	if existing != nil && existing.exists && !strings.EqualFold(existing.collection, c.Collection) {
+		r.delete(id, existing.collection, existing)
 	}
-	if there != nil && c.Replaces {
-		r.clear(id, c, row, there)
+	if existing != nil && c.Replaces {
+		r.deleteStaleParts(id, c, row, existing)
 	}
-	return r.put(id, c.Collection, row, there)
+	return r.put(id, c.Collection, row, existing)
 }
 
-func (r *renderer) put(id, collection string, row *load.Row, there *document) error {
+func (r *renderer) put(id, collection string, row *load.Row, existing *existingDocument) error {
 	if problem := idProblem(id); problem != "" {
 		return &load.RefusedError{Err: fmt.Errorf("the ID %s at the destination %s", strconv.Quote(id[:min(len(id), 100)]), problem)}
 	}
-	r.begin("PUT", collection, id)
-	if r.text = append(appendDocument(append(r.text, `,"Document":`...), row.Body, collection), '}'); there != nil {
-		there.exists, there.collection = true, collection
+	r.beginCommand("PUT", collection, id)
+	if r.text = append(appendDocument(append(r.text, `,"Document":`...), row.Body, collection), '}'); existing != nil {
+		existing.exists, existing.collection = true, collection
 	}
-	r.attachments(id, collection, row.Attachments, there)
-	return r.parts(id, collection, row.Counters, row.Series, there)
+	r.putAttachments(id, collection, row.Attachments, existing)
+	return r.putCountersAndSeries(id, collection, row.Counters, row.Series, existing)
 }
 
 // serverMetadata lists the metadata properties that describe a document in the source database.
 // They are not copied.
-var ofServer = []string{`"@collection"`, `"@id"`, `"@change-vector"`, `"@last-modified"`, `"@flags"`, `"@attachments"`, `"@counters"`, `"@timeseries"`}
+var serverMetadata = []string{`"@collection"`, `"@id"`, `"@change-vector"`, `"@last-modified"`, `"@flags"`, `"@attachments"`, `"@counters"`, `"@timeseries"`}
 
 // appendDocument appends body to dst, with the given collection in its metadata.
 func appendDocument(dst []byte, body jsondoc.Doc, collection string) []byte {
@@ -216,7 +216,7 @@ func appendDocument(dst []byte, body jsondoc.Doc, collection string) []byte {
 	}
 	for i := 0; i < metadata.Len() && metadata.Kind() == jsondoc.Object; i++ {
 		name, v := metadata.Entry(i)
-		if slices.ContainsFunc(ofServer, func(own string) bool { return own == string(name.Raw()) }) {
+		if slices.ContainsFunc(serverMetadata, func(reserved string) bool { return reserved == string(name.Raw()) }) {
 			continue
 		}
 		if len(dst) > first {

@@ -42,17 +42,17 @@ func (c *checker) run(ctx context.Context) error {
 		return fmt.Errorf("ask for the version: %w", cmp.Or(err, errors.New("the answer has another form")))
 	}
 	c.report.Reachable, c.report.Server, c.account = true, rows[0][0], rows[0][1]
-	positioned, err := c.positionTable(ctx)
+	hasPositionTable, err := c.checkPositionTable(ctx)
 	if err != nil {
 		return err
 	}
 	var note string
-	if c.report.Guarantee, note, err = c.guarantee(ctx, positioned); err != nil {
+	if c.report.Guarantee, note, err = c.guarantee(ctx, hasPositionTable); err != nil {
 		return err
 	}
 	c.notes = append(c.notes, note)
 	for _, t := range c.catalog.used {
-		if err := c.table(ctx, t); err != nil {
+		if err := c.checkTable(ctx, t); err != nil {
 			return err
 		}
 	}
@@ -61,25 +61,25 @@ func (c *checker) run(ctx context.Context) error {
 
 // checkPositionTable reports whether the task will have a position table: either it exists, or the
 // account may create it.
-func (c *checker) positionTable(ctx context.Context) (bool, error) {
-	has, err := c.hasPositions(ctx)
+func (c *checker) checkPositionTable(ctx context.Context) (bool, error) {
+	exists, err := c.positionTableExists(ctx)
 	if err != nil {
 		return false, err
 	}
-	if !has {
-		return c.may(ctx, c.dialect.TryCreatePosition)
+	if !exists {
+		return c.isAllowed(ctx, c.dialect.TryCreatePosition)
 	}
-	return true, c.needs(ctx, c.dialect.positions(), []privilege{
+	return true, c.checkPrivileges(ctx, c.dialect.positionTable(), []privilege{
 		{"SELECT", "SELECT term, position FROM " + PositionTable + " WHERE 1 = 0"},
 		{"INSERT", "INSERT INTO " + PositionTable + " (task, term, batch, position) SELECT '', 0, 0, '' " + c.dialect.NoRows},
 		{"UPDATE", "UPDATE " + PositionTable + " SET term = 0, batch = 0, position = '' WHERE 1 = 0"},
 	})
 }
 
-func (c *checker) table(ctx context.Context, t *Table) error {
+func (c *checker) checkTable(ctx context.Context, t *Table) error {
 	_, err := c.describe(ctx, t)
 	if missing, ok := errors.AsType[*missingError](err); ok {
-		c.report.Missing = append(c.report.Missing, strings.ToUpper(missing.sentence[:1])+missing.sentence[1:])
+		c.report.Missing = append(c.report.Missing, strings.ToUpper(missing.message[:1])+missing.message[1:])
 		return nil
 	}
 	if err != nil {
@@ -87,16 +87,16 @@ func (c *checker) table(ctx context.Context, t *Table) error {
 	}
 	needed := []privilege{{"INSERT", fmt.Sprintf("INSERT INTO %s (%s) SELECT NULL %s", t.Quoted, t.QuotedID, c.dialect.NoRows)}}
 	if t.InsertOnly {
-		return c.needs(ctx, t, needed)
+		return c.checkPrivileges(ctx, t, needed)
 	}
 	needed = append(needed,
 		privilege{"DELETE", fmt.Sprintf("DELETE FROM %s WHERE 1 = 0", t.Quoted)},
 		// the WHERE clause of a DELETE reads the ID column
 		privilege{"SELECT", fmt.Sprintf("SELECT %s FROM %s WHERE 1 = 0", t.QuotedID, t.Quoted)})
-	if err := c.needs(ctx, t, needed); err != nil {
+	if err := c.checkPrivileges(ctx, t, needed); err != nil {
 		return err
 	}
-	indexed, err := c.dialect.Indexed(ctx, c.session, t)
+	indexed, err := c.dialect.HasIDIndex(ctx, c.session, t)
 	if err == nil && !indexed {
 		c.notes = append(c.notes, fmt.Sprintf("Each batch scans the table %s, as its ID column has no index: CREATE INDEX %s ON %[1]s (%[3]s);",
 			t.Quoted, c.dialect.Quote(t.Parts[len(t.Parts)-1]+"_document"), t.QuotedID))
@@ -106,28 +106,28 @@ func (c *checker) table(ctx context.Context, t *Table) error {
 
 type privilege struct{ name, statement string }
 
-func (c *checker) needs(ctx context.Context, t *Table, privileges []privilege) error {
+func (c *checker) checkPrivileges(ctx context.Context, t *Table, privileges []privilege) error {
 	for _, p := range privileges {
-		may, err := c.may(ctx, p.statement)
+		allowed, err := c.isAllowed(ctx, p.statement)
 		if err != nil {
 			return fmt.Errorf("try %s on %s: %w", p.name, t.Quoted, err)
 		}
-		if !may {
+		if !allowed {
 			c.report.Missing = append(c.report.Missing, fmt.Sprintf("The account lacks the %s privilege on %s: GRANT %[1]s ON %[2]s TO %[3]s;", p.name, t.Quoted, c.account))
 		}
 	}
 	return nil
 }
 
-var errTried = errors.New("tried")
+var errRollBack = errors.New("tried")
 
 // isAllowed reports whether the account may run statement. It runs the statement and rolls it back.
-func (c *checker) may(ctx context.Context, statement string) (bool, error) {
+func (c *checker) isAllowed(ctx context.Context, statement string) (bool, error) {
 	err := c.transact(ctx, func() error {
 		_, err := c.session.Exec(ctx, statement)
-		return cmp.Or(err, errTried)
+		return cmp.Or(err, errRollBack)
 	})
-	if cause := c.dialect.Cause(err); cause != Unavailable || errors.Is(err, errTried) {
+	if cause := c.dialect.ClassifyError(err); cause != Unavailable || errors.Is(err, errRollBack) {
 		return cause != Denied, nil
 	}
 	return false, err

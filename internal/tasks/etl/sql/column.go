@@ -40,7 +40,7 @@ func (c Column) Append(dst []byte, v jsondoc.Value) ([]byte, error) {
 		return append(dst, v.Bytes(nil)...), nil
 	case c.Kind != Integer && c.Kind != Decimal:
 	case kind == jsondoc.Bool:
-		if is, _ := v.Bool(); is {
+		if b, _ := v.Bool(); b {
 			return append(dst, '1'), nil
 		}
 		return append(dst, '0'), nil
@@ -78,9 +78,9 @@ func (c Column) appendNumber(dst, number []byte) ([]byte, error) {
 	if !bytes.ContainsAny(number, "eE") && (c.Kind == Decimal || bytes.IndexByte(number, '.') < 0) {
 		return append(dst, number...), nil
 	}
-	mantissa, power, has := strings.Cut(strings.ToLower(string(number)), "e")
+	mantissa, power, hasExponent := strings.Cut(strings.ToLower(string(number)), "e")
 	exponent, err := strconv.Atoi(power)
-	if has && (err != nil || exponent > exponentMax || exponent < -exponentMax) {
+	if hasExponent && (err != nil || exponent > exponentMax || exponent < -exponentMax) {
 		return nil, fmt.Errorf("column %q: %.40s is out of range", c.Name, number)
 	}
 	mantissa, negative := strings.CutPrefix(mantissa, "-")

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
 
-func TestColumn_WritesWhatItsTypeReads(t *testing.T) {
+func TestColumn_FormatsValuesForItsType(t *testing.T) {
 	f := func(c sql.Column, value, want string) {
 		t.Helper()
 		doc, _ := jsondoc.Parse([]byte(value))

@@ -17,9 +17,9 @@ type destination struct {
 	settings *Settings
 
 	// Render does not use the following fields.
-	session    Session // nil if not connected
-	positioned bool    // Begin has found or created PositionTable
-	position   string  // the position that PositionTable is expected to have
+	session          Session // nil if not connected
+	hasPositionTable bool    // Begin has found or created PositionTable
+	position         string  // the position that PositionTable is expected to have
 }
 
 // New returns a destination for the server that settings describe. It does not connect.
@@ -47,13 +47,13 @@ func (d *destination) connect(ctx context.Context) error {
 	d.Close()
 	var errs []error
 	for _, address := range d.settings.Hosts {
-		within, cancel := context.WithTimeout(ctx, d.settings.ConnectTimeout)
-		s, err := d.dialect.Connect(within, address)
-		if err != nil && within.Err() != nil && ctx.Err() == nil {
+		connectCtx, cancel := context.WithTimeout(ctx, d.settings.ConnectTimeout)
+		s, err := d.dialect.Connect(connectCtx, address)
+		if err != nil && connectCtx.Err() != nil && ctx.Err() == nil {
 			err = fmt.Errorf("no answer within %v", d.settings.ConnectTimeout)
 		}
 		if cancel(); err == nil {
-			d.session = timed{s, d.settings.CommandTimeout}
+			d.session = timeoutSession{s, d.settings.CommandTimeout}
 			return nil
 		}
 		errs = append(errs, fmt.Errorf("connect to %s: %w", address, err))
@@ -65,7 +65,7 @@ func (d *destination) connect(ctx context.Context) error {
 func (d *destination) transact(ctx context.Context, work func() error) error {
 	_, err := d.session.Exec(ctx, d.dialect.Begin)
 	if err != nil {
-		err = &ownError{fmt.Errorf("begin a transaction: %w", err)}
+		err = &bookkeepingError{fmt.Errorf("begin a transaction: %w", err)}
 	} else {
 		err = work()
 	}
@@ -73,9 +73,9 @@ func (d *destination) transact(ctx context.Context, work func() error) error {
 		_, err = d.session.Exec(ctx, d.dialect.Commit)
 	}
 	if err != nil {
-		within, cancel := context.WithTimeout(ctx, rollbackTimeout)
+		rollbackCtx, cancel := context.WithTimeout(ctx, rollbackTimeout)
 		defer cancel()
-		if _, err := d.session.Exec(within, d.dialect.Rollback); err != nil {
+		if _, err := d.session.Exec(rollbackCtx, d.dialect.Rollback); err != nil {
 			d.session.Close() // Closing also rolls back, and makes all later statements fail.
 		}
 	}
@@ -83,40 +83,40 @@ func (d *destination) transact(ctx context.Context, work func() error) error {
 }
 
 // timeoutSession applies a timeout to each statement of a session.
-type timed struct {
+type timeoutSession struct {
 	Session
-	limit time.Duration // 0 means no timeout
+	timeout time.Duration // 0 means no timeout
 }
 
-func (t timed) within(ctx context.Context, run func(context.Context) error) error {
-	if t.limit == 0 {
+func (t timeoutSession) withTimeout(ctx context.Context, run func(context.Context) error) error {
+	if t.timeout == 0 {
 		return run(ctx)
 	}
-	limited, cancel := context.WithTimeout(ctx, t.limit)
+	timeoutCtx, cancel := context.WithTimeout(ctx, t.timeout)
 	defer cancel()
-	err := run(limited)
-	if err != nil && limited.Err() != nil && ctx.Err() == nil {
-		return &load.BusyError{Err: fmt.Errorf("no answer within the CommandTimeout of %v: look for locks, and for an index on the ID column", t.limit)}
+	err := run(timeoutCtx)
+	if err != nil && timeoutCtx.Err() != nil && ctx.Err() == nil {
+		return &load.BusyError{Err: fmt.Errorf("no answer within the CommandTimeout of %v: look for locks, and for an index on the ID column", t.timeout)}
 	}
 	return err
 }
 
-func (t timed) Exec(ctx context.Context, text string, args ...any) (n int64, _ error) {
-	err := t.within(ctx, func(ctx context.Context) (err error) {
+func (t timeoutSession) Exec(ctx context.Context, text string, args ...any) (n int64, _ error) {
+	err := t.withTimeout(ctx, func(ctx context.Context) (err error) {
 		n, err = t.Session.Exec(ctx, text, args...)
 		return err
 	})
 	return n, err
 }
 
-func (t timed) Query(ctx context.Context, text string, args ...any) (rows [][]string, _ error) {
-	err := t.within(ctx, func(ctx context.Context) (err error) {
+func (t timeoutSession) Query(ctx context.Context, text string, args ...any) (rows [][]string, _ error) {
+	err := t.withTimeout(ctx, func(ctx context.Context) (err error) {
 		rows, err = t.Session.Query(ctx, text, args...)
 		return err
 	})
 	return rows, err
 }
 
-func (t timed) Insert(ctx context.Context, s *Statement, columns []Column) error {
-	return t.within(ctx, func(ctx context.Context) error { return t.Session.Insert(ctx, s, columns) })
+func (t timeoutSession) Insert(ctx context.Context, s *Statement, columns []Column) error {
+	return t.withTimeout(ctx, func(ctx context.Context) error { return t.Session.Insert(ctx, s, columns) })
 }

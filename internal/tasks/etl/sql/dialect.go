@@ -43,11 +43,11 @@ type Dialect struct {
 	Columns func(ctx context.Context, s Session, t *Table) ([]Column, error)
 	// HasIDIndex reports whether the table has an index that starts with the ID column. It returns
 	// true if that cannot be determined, as for a view.
-	Indexed func(ctx context.Context, s Session, t *Table) (bool, error)
+	HasIDIndex func(ctx context.Context, s Session, t *Table) (bool, error)
 	// NonTransactionalEngine, which is optional, returns the name of the table's storage engine if
 	// that engine cannot roll back.
-	WithoutTransactions func(ctx context.Context, s Session, t *Table) (engine string, err error)
-	Cause               func(err error) Cause
+	NonTransactionalEngine func(ctx context.Context, s Session, t *Table) (engine string, err error)
+	ClassifyError          func(err error) Cause
 }
 
 // Session is one connection to a server. Its methods return soon after their context ends.

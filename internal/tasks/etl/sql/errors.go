@@ -54,9 +54,9 @@ func (r *refusals) orNil() error {
 
 // suggestName returns a "did you mean" suffix with the element of names that resembles name, or
 // fallback if there is none.
-func hint(name string, names []string, otherwise string) string {
-	if meant := spelling.Meant(name, names...); meant != "" {
-		return fmt.Sprintf(": did you mean %q?", meant)
+func suggestName(name string, names []string, fallback string) string {
+	if suggestion := spelling.Suggest(name, names...); suggestion != "" {
+		return fmt.Sprintf(": did you mean %q?", suggestion)
 	}
-	return otherwise
+	return fallback
 }

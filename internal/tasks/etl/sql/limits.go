@@ -21,8 +21,8 @@ const (
 	StatementBytesMax = 1 << 20
 
 	// Defaults for the timeouts that a connection string can set.
-	connectTimeout = 15 * time.Second
-	commandTimeout = 2 * time.Minute
+	defaultConnectTimeout = 15 * time.Second
+	defaultCommandTimeout = 2 * time.Minute
 	// rollbackTimeout is how long a rollback may take before the connection is closed instead.
 	rollbackTimeout = 10 * time.Second
 )

@@ -14,19 +14,19 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 		return errors.New("not connected to the destination")
 	}
 	statements, _ := r.(Statements)
-	if len(statements) == 0 && !d.positioned {
+	if len(statements) == 0 && !d.hasPositionTable {
 		return nil
 	}
-	if err := d.revive(ctx); err != nil {
+	if err := d.reconnectIfDropped(ctx); err != nil {
 		return err
 	}
-	columns, err := d.match(ctx, statements)
+	columns, err := d.resolveColumns(ctx, statements)
 	if err != nil {
 		return err
 	}
 	var failed *Statement
 	err = d.transact(ctx, func() error {
-		err := d.advance(ctx, at)
+		err := d.savePosition(ctx, at)
 		for i := 0; err == nil && i < len(statements); i++ {
 			if failed = statements[i]; failed.Rows == nil {
 				_, err = d.session.Exec(ctx, failed.Text, failed.args...)
@@ -42,20 +42,20 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 	if err == nil {
 		d.position = at.Position
 	}
-	return d.blame(err, failed)
+	return d.convertError(err, failed)
 }
 
 // reconnectIfDropped replaces a connection that a server or a firewall dropped while it was idle.
 // That does not count as a failure of the task.
-func (d *destination) revive(ctx context.Context) error {
+func (d *destination) reconnectIfDropped(ctx context.Context) error {
 	_, err := d.session.Exec(ctx, "SELECT 1")
 	if _, busy := errors.AsType[*load.BusyError](err); busy || err == nil {
 		return err
 	}
-	if err := d.connect(ctx); err != nil || !d.positioned {
+	if err := d.connect(ctx); err != nil || !d.hasPositionTable {
 		return err
 	}
-	position, err := d.stored(ctx, "position")
+	position, err := d.readPositionColumn(ctx, "position")
 	// For example, the new server is a standby that lacks the last commits.
 	if err == nil && position != d.position {
 		err = fmt.Errorf("the position in %s has changed since the last batch", PositionTable)
@@ -68,8 +68,8 @@ func (d *destination) revive(ctx context.Context) error {
 
 // convertError returns a *load.RefusedError if err was caused by the content of documents. s is the
 // statement that failed, or nil if the position update or the commit failed.
-func (d *destination) blame(err error, s *Statement) error {
-	if _, own := errors.AsType[*ownError](err); own || err == nil || errors.Is(err, load.ErrFenced) {
+func (d *destination) convertError(err error, s *Statement) error {
+	if _, own := errors.AsType[*bookkeepingError](err); own || err == nil || errors.Is(err, load.ErrFenced) {
 		return err
 	}
 	switch {
@@ -83,24 +83,24 @@ func (d *destination) blame(err error, s *Statement) error {
 	if row, ok := errors.AsType[*RowError](err); ok && s != nil {
 		return &load.RefusedError{Changes: map[int]error{s.Rows[row.Row].change: err}, Err: err}
 	}
-	if d.dialect.Cause(err) == BadRow {
+	if d.dialect.ClassifyError(err) == BadRow {
 		return &load.RefusedError{Err: err}
 	}
 	return err
 }
 
 // tableSchema holds the columns of a table.
-type description struct {
+type tableSchema struct {
 	byKey map[string]Column
 	names []string
 }
 
 // missingError describes a table or column that has to be added to the database.
-type missingError struct{ sentence string }
+type missingError struct{ message string }
 
-func (e *missingError) Error() string { return e.sentence }
+func (e *missingError) Error() string { return e.message }
 
-func (d *destination) describe(ctx context.Context, t *Table) (*description, error) {
+func (d *destination) describe(ctx context.Context, t *Table) (*tableSchema, error) {
 	columns, err := d.dialect.Columns(ctx, d.session, t)
 	if err != nil {
 		return nil, fmt.Errorf("describe the table %s: %w", t.Quoted, err)
@@ -109,15 +109,15 @@ func (d *destination) describe(ctx context.Context, t *Table) (*description, err
 		return nil, &missingError{fmt.Sprintf("the table %s does not exist, or the account cannot see it: create it with a column %s for the document ID%s",
 			t.Quoted, t.QuotedID, d.caseHint(t.Quoted))}
 	}
-	found := &description{byKey: map[string]Column{}}
+	schema := &tableSchema{byKey: map[string]Column{}}
 	for _, c := range columns {
-		found.byKey[d.dialect.key(c.Name)], found.names = c, append(found.names, c.Name)
+		schema.byKey[d.dialect.columnKey(c.Name)], schema.names = c, append(schema.names, c.Name)
 	}
-	if _, ok := found.byKey[d.dialect.key(t.IDColumn)]; !ok {
+	if _, ok := schema.byKey[d.dialect.columnKey(t.IDColumn)]; !ok {
 		return nil, &missingError{fmt.Sprintf("the table %s has no column %s for the document ID%s",
-			t.Quoted, t.QuotedID, hint(t.IDColumn, found.names, ": add it, or correct DocumentIdColumn"))}
+			t.Quoted, t.QuotedID, suggestName(t.IDColumn, schema.names, ": add it, or correct DocumentIdColumn"))}
 	}
-	return found, nil
+	return schema, nil
 }
 
 func (d *destination) caseHint(name string) string {
@@ -130,19 +130,19 @@ func (d *destination) caseHint(name string) string {
 // resolveColumns returns the columns of each insert statement. It refuses all documents that use a
 // column which their table lacks. It queries the schema for every batch, because tables can be
 // altered at any time.
-func (d *destination) match(ctx context.Context, statements []*Statement) (_ [][]Column, err error) {
-	all, described := make([][]Column, len(statements)), map[*Table]*description{}
+func (d *destination) resolveColumns(ctx context.Context, statements []*Statement) (_ [][]Column, err error) {
+	all, schemas := make([][]Column, len(statements)), map[*Table]*tableSchema{}
 	var refused refusals
 	for i, s := range statements {
 		if s.Rows == nil {
 			continue
 		}
-		if described[s.Table] == nil {
-			if described[s.Table], err = d.describe(ctx, s.Table); err != nil {
+		if schemas[s.Table] == nil {
+			if schemas[s.Table], err = d.describe(ctx, s.Table); err != nil {
 				return nil, err
 			}
 		}
-		if all[i], err = d.columnsOf(s, described[s.Table]); err != nil {
+		if all[i], err = d.columnsOf(s, schemas[s.Table]); err != nil {
 			for _, row := range s.Rows {
 				refused.add(row.change, err)
 			}
@@ -151,14 +151,14 @@ func (d *destination) match(ctx context.Context, statements []*Statement) (_ [][
 	return all, refused.orNil()
 }
 
-func (d *destination) columnsOf(s *Statement, table *description) ([]Column, error) {
+func (d *destination) columnsOf(s *Statement, table *tableSchema) ([]Column, error) {
 	columns := make([]Column, len(s.Columns))
 	for i, name := range s.Columns {
 		var ok bool
-		if columns[i], ok = table.byKey[d.dialect.key(name)]; ok {
+		if columns[i], ok = table.byKey[d.dialect.columnKey(name)]; ok {
 			continue
 		}
-		advice := hint(name, table.names, ": add it, or leave it out in the script")
+		advice := suggestName(name, table.names, ": add it, or leave it out in the script")
 		if _, lower := table.byKey[d.dialect.fold(name)]; lower {
 			advice += d.caseHint(name)
 		}

@@ -40,7 +40,7 @@ func (d *Dialect) fold(name string) string {
 }
 
 // columnKey returns a key that is equal for all names that refer to the same column.
-func (d *Dialect) key(column string) string {
+func (d *Dialect) columnKey(column string) string {
 	if d.CaseSensitive {
 		return column
 	}
@@ -52,10 +52,10 @@ func validName(name string) bool {
 }
 
 // splitName parses a qualified name such as sales.Orders or "my.schema"."Orders".
-func (d *Dialect) split(name string, keepCase bool) (parts []string, ok bool) {
+func (d *Dialect) splitName(name string, keepCase bool) (parts []string, ok bool) {
 	for rest := name; ; {
 		var part string
-		if quoted, is := strings.CutPrefix(rest, d.Quotes[:1]); is {
+		if quoted, isQuoted := strings.CutPrefix(rest, d.Quotes[:1]); isQuoted {
 			if part, rest, ok = cutQuoted(quoted, d.Quotes[1:]); !ok {
 				return nil, false
 			}
@@ -86,12 +86,12 @@ func cutQuoted(text, quote string) (inside, rest string, ok bool) {
 	}
 }
 
-func (d *Dialect) table(t definition.Table, keepCase bool) (*Table, error) {
-	parts, ok := d.split(t.TableName, keepCase)
+func (d *Dialect) parseTable(t definition.Table, keepCase bool) (*Table, error) {
+	parts, ok := d.splitName(t.TableName, keepCase)
 	if !ok || len(parts) > 2 {
 		return nil, Invalidf("SqlTables: %q is not the name of a table: use table or schema.table, with %s around a part that has a dot", t.TableName, d.Quotes)
 	}
-	id, ok := d.split(t.DocumentIDColumn, keepCase)
+	id, ok := d.splitName(t.DocumentIDColumn, keepCase)
 	if !ok || len(id) > 1 {
 		return nil, Invalidf("SqlTables: %q is not the name of a column: put %s around one that has a dot", t.DocumentIDColumn, d.Quotes)
 	}
@@ -115,7 +115,7 @@ func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 	c := &catalog{byTarget: map[string]*Table{}}
 	for _, declared := range o.Definition.Tables {
 		declared.InsertOnlyMode = declared.InsertOnlyMode || o.Transform.Revisions // each revision has its own rows
-		t, err := d.table(declared, o.Definition.QuoteTables)
+		t, err := d.parseTable(declared, o.Definition.QuoteTables)
 		if err != nil {
 			return nil, err
 		}
@@ -165,5 +165,5 @@ func (c *catalog) find(target string) (*Table, error) {
 	for _, t := range c.declared {
 		names = append(names, t.Declared)
 	}
-	return nil, Invalidf("the table %.100q is not in SqlTables%s", target, hint(target, names, ": add it there"))
+	return nil, Invalidf("the table %.100q is not in SqlTables%s", target, suggestName(target, names, ": add it there"))
 }

@@ -20,7 +20,7 @@ const PositionTable = "rookery_position"
 // evictAfter is how long a new owner waits for the previous owner to finish its batch.
 const evictAfter = 5 * time.Second
 
-func (d *Dialect) positions() *Table {
+func (d *Dialect) positionTable() *Table {
 	return &Table{Declared: PositionTable, Parts: []string{PositionTable}, Quoted: d.Quote(PositionTable)}
 }
 
@@ -45,10 +45,10 @@ func (d *destination) Begin(ctx context.Context, term uint64) (resume load.Resum
 			return resume, err
 		}
 	}
-	if d.positioned, err = d.makePositions(ctx); err != nil {
+	if d.hasPositionTable, err = d.ensurePositionTable(ctx); err != nil {
 		return resume, fmt.Errorf("create %s: %w", PositionTable, err)
 	}
-	if resume.Guarantee, resume.Note, err = d.guarantee(ctx, d.positioned); err != nil || !d.positioned {
+	if resume.Guarantee, resume.Note, err = d.guarantee(ctx, d.hasPositionTable); err != nil || !d.hasPositionTable {
 		return resume, err
 	}
 	if resume.Position, err = d.claimOrEvict(ctx, term); err != nil && !errors.Is(err, load.ErrFenced) {
@@ -58,22 +58,22 @@ func (d *destination) Begin(ctx context.Context, term uint64) (resume load.Resum
 	return resume, err
 }
 
-func (d *destination) hasPositions(ctx context.Context) (bool, error) {
-	columns, err := d.dialect.Columns(ctx, d.session, d.dialect.positions())
+func (d *destination) positionTableExists(ctx context.Context) (bool, error) {
+	columns, err := d.dialect.Columns(ctx, d.session, d.dialect.positionTable())
 	return len(columns) > 0, err
 }
 
 // ensurePositionTable creates PositionTable if necessary, and reports whether it exists. It returns
 // false without an error if the account may not create it.
-func (d *destination) makePositions(ctx context.Context) (bool, error) {
-	if has, err := d.hasPositions(ctx); has || err != nil {
-		return has, err
+func (d *destination) ensurePositionTable(ctx context.Context) (bool, error) {
+	if exists, err := d.positionTableExists(ctx); exists || err != nil {
+		return exists, err
 	}
 	_, err := d.session.Exec(ctx, d.dialect.CreatePosition)
-	if err == nil || d.dialect.Cause(err) == Denied {
+	if err == nil || d.dialect.ClassifyError(err) == Denied {
 		return err == nil, nil
 	}
-	if has, _ := d.hasPositions(ctx); has { // Another task created it first.
+	if exists, _ := d.positionTableExists(ctx); exists { // Another task created it first.
 		return true, nil
 	}
 	return false, err
@@ -85,9 +85,9 @@ func (d *destination) claimOrEvict(ctx context.Context, term uint64) (string, er
 	if d.dialect.Evict == "" {
 		return d.claim(ctx, term)
 	}
-	patient, cancel := context.WithTimeout(ctx, evictAfter)
+	claimCtx, cancel := context.WithTimeout(ctx, evictAfter)
 	defer cancel()
-	if position, err := d.claim(patient, term); err == nil || patient.Err() == nil || ctx.Err() != nil {
+	if position, err := d.claim(claimCtx, term); err == nil || claimCtx.Err() == nil || ctx.Err() != nil {
 		return position, err
 	}
 	if err := d.connect(ctx); err != nil {
@@ -112,14 +112,14 @@ func (d *destination) claim(ctx context.Context, term uint64) (position string, 
 		if n == 0 {
 			return load.ErrFenced
 		}
-		position, err = d.stored(ctx, "position")
+		position, err = d.readPositionColumn(ctx, "position")
 		return err
 	})
 	return position, err
 }
 
 // readPositionColumn returns one column of the task's row in PositionTable.
-func (d *destination) stored(ctx context.Context, column string) (string, error) {
+func (d *destination) readPositionColumn(ctx context.Context, column string) (string, error) {
 	rows, err := d.session.Query(ctx, d.dialect.bind("SELECT "+column+" FROM "+PositionTable+" WHERE task = ?"), d.task)
 	if len(rows) == 0 {
 		return "", err
@@ -129,8 +129,8 @@ func (d *destination) stored(ctx context.Context, column string) (string, error)
 
 // savePosition updates the task's row. It is the first statement of each batch, and returns
 // load.ErrFenced if a later term has claimed the row.
-func (d *destination) advance(ctx context.Context, at load.Checkpoint) error {
-	if !d.positioned {
+func (d *destination) savePosition(ctx context.Context, at load.Checkpoint) error {
+	if !d.hasPositionTable {
 		return nil
 	}
 	n, err := d.session.Exec(ctx, d.dialect.bind("UPDATE "+PositionTable+" SET batch = ?, position = ? WHERE task = ? AND term = ? AND batch < ?"),
@@ -140,7 +140,7 @@ func (d *destination) advance(ctx context.Context, at load.Checkpoint) error {
 	}
 	if err == nil {
 		var text string
-		text, err = d.stored(ctx, "term")
+		text, err = d.readPositionColumn(ctx, "term")
 		if term, _ := strconv.ParseUint(text, 10, 64); term > at.Term {
 			return load.ErrFenced
 		}
@@ -148,33 +148,33 @@ func (d *destination) advance(ctx context.Context, at load.Checkpoint) error {
 	if err == nil {
 		err = errors.New("the task's row is not as the last batch left it")
 	}
-	return &ownError{fmt.Errorf("save the position in %s: %w", PositionTable, err)}
+	return &bookkeepingError{fmt.Errorf("save the position in %s: %w", PositionTable, err)}
 }
 
 // bookkeepingError is a failure of one of the destination's own statements. It is never attributed
 // to a document, whatever error code the server returned.
-type ownError struct{ error }
+type bookkeepingError struct{ error }
 
-func (e *ownError) Unwrap() error { return e.error }
+func (e *bookkeepingError) Unwrap() error { return e.error }
 
 // guarantee returns the delivery guarantee, which depends on what a repeated batch does to the
 // tables. The note explains how to strengthen it.
-func (d *destination) guarantee(ctx context.Context, positioned bool) (_ load.Guarantee, note string, _ error) {
+func (d *destination) guarantee(ctx context.Context, hasPositionTable bool) (_ load.Guarantee, note string, _ error) {
 	var notes []string
-	var exposed []*Table // tables that keep the rows of a batch that is sent again
-	if !positioned {
-		exposed = slices.Clone(d.catalog.used)
+	var unprotected []*Table // tables that keep the rows of a batch that is sent again
+	if !hasPositionTable {
+		unprotected = slices.Clone(d.catalog.used)
 		notes = append(notes, "The account may not create the table "+PositionTable+", so a batch can be sent twice and a former owner is not shut out. "+
 			"Create it, grant SELECT, INSERT and UPDATE on it, then pause and resume the task: "+d.dialect.CreatePosition+";")
 	}
-	if d.dialect.WithoutTransactions != nil {
+	if d.dialect.NonTransactionalEngine != nil {
 		for _, t := range d.catalog.used {
-			engine, err := d.dialect.WithoutTransactions(ctx, d.session, t)
+			engine, err := d.dialect.NonTransactionalEngine(ctx, d.session, t)
 			if err != nil {
 				return "", "", fmt.Errorf("describe the table %s: %w", t.Quoted, err)
 			}
 			if engine != "" {
-				exposed = append(exposed, t)
+				unprotected = append(unprotected, t)
 				notes = append(notes, fmt.Sprintf("The engine %s cannot roll back a failed batch: ALTER TABLE %s ENGINE = InnoDB;", engine, t.Quoted))
 			}
 		}
@@ -183,7 +183,7 @@ func (d *destination) guarantee(ctx context.Context, positioned bool) (_ load.Gu
 	switch {
 	case note == "":
 		return load.ExactlyOnce, "", nil
-	case slices.ContainsFunc(exposed, func(t *Table) bool { return t.InsertOnly }):
+	case slices.ContainsFunc(unprotected, func(t *Table) bool { return t.InsertOnly }):
 		return load.AtLeastOnce, note, nil
 	}
 	return load.Idempotent, note, nil

@@ -17,7 +17,7 @@ import (
 // declared earlier.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	var ids []string
-	r := renderer{d: d, tables: map[*Table]*inserts{}}
+	r := renderer{d: d, tables: map[*Table]*tableInserts{}}
 	var refused refusals
 	for i := range b.Changes {
 		c := &b.Changes[i]
@@ -41,8 +41,8 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 		if t.InsertOnly {
 			continue
 		}
-		for some := range slices.Chunk(ids, d.dialect.IDsMax) {
-			text, args := d.dialect.Delete(t, some)
+		for chunk := range slices.Chunk(ids, d.dialect.IDsMax) {
+			text, args := d.dialect.Delete(t, chunk)
 			all = append(all, &Statement{Table: t, Text: text, args: args})
 		}
 	}
@@ -59,21 +59,21 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 
 type renderer struct {
 	d      *destination
-	tables map[*Table]*inserts
-	names  []byte // concatenated property names of the current row
+	tables map[*Table]*tableInserts
+	shape  []byte // concatenated property names of the current row
 
 	target string // target of the previous row; table caches its lookup
 	table  *Table
 }
 
 // tableInserts holds the insert statements for one table.
-type inserts struct {
+type tableInserts struct {
 	statements []*Statement
-	open       map[string]*group // by shape (see renderer.shape)
+	open       map[string]*openInsert // by shape (see renderer.shape)
 }
 
 // openInsert is the statement that further rows of the same shape are added to.
-type group struct {
+type openInsert struct {
 	*Statement
 	bytes int64
 }
@@ -87,31 +87,31 @@ func (r *renderer) add(row Row, ordered bool) (err error) {
 		}
 		r.target = row.row.Target
 	}
-	size, err := r.inspect(row.row)
+	size, err := r.validateRow(row.row)
 	if err != nil {
 		return fmt.Errorf("table %s: %w", r.table.Declared, err)
 	}
 	in := r.tables[r.table]
 	if in == nil {
-		in = &inserts{open: map[string]*group{}}
+		in = &tableInserts{open: map[string]*openInsert{}}
 		r.tables[r.table] = in
 	}
-	g := in.open[string(r.names)]
-	if g == nil || r.full(g, size) || ordered && g.Statement != in.statements[len(in.statements)-1] {
-		s, err := r.begin(row.row.Body.Root())
+	g := in.open[string(r.shape)]
+	if g == nil || r.isFull(g, size) || ordered && g.Statement != in.statements[len(in.statements)-1] {
+		s, err := r.newInsert(row.row.Body.Root())
 		if err != nil {
 			return fmt.Errorf("table %s: %w", r.table.Declared, err)
 		}
-		g = &group{Statement: s}
-		in.open[string(r.names)], in.statements = g, append(in.statements, s)
+		g = &openInsert{Statement: s}
+		in.open[string(r.shape)], in.statements = g, append(in.statements, s)
 	}
 	g.Rows, g.bytes = append(g.Rows, row), g.bytes+size+int64(len(row.ID))
 	return nil
 }
 
-func (r *renderer) full(g *group, more int64) bool {
+func (r *renderer) isFull(g *openInsert, rowBytes int64) bool {
 	d, rows := r.d.dialect, len(g.Rows)+1
-	return d.RowsMax > 0 && (rows > d.RowsMax || rows*len(g.Columns) > d.ParametersMax || g.bytes+more > StatementBytesMax)
+	return d.RowsMax > 0 && (rows > d.RowsMax || rows*len(g.Columns) > d.ParametersMax || g.bytes+rowBytes > StatementBytesMax)
 }
 
 var (
@@ -121,7 +121,7 @@ var (
 
 // validateRow records the shape of a row and returns its size. It returns an error for a row that
 // no table could store.
-func (r *renderer) inspect(row *load.Row) (int64, error) {
+func (r *renderer) validateRow(row *load.Row) (int64, error) {
 	body, size := row.Body.Root(), int64(len(row.Body.Text()))
 	for _, blob := range row.Blobs {
 		size += blob.Size
@@ -134,12 +134,12 @@ func (r *renderer) inspect(row *load.Row) (int64, error) {
 	case body.Len() >= ColumnsMax:
 		return 0, fmt.Errorf("the row has %d columns, and the limit is %d", body.Len()+1, ColumnsMax)
 	}
-	r.names = r.names[:0]
+	r.shape = r.shape[:0]
 	// A document stores both NUL and lone surrogates as escapes.
-	suspect := bytes.Contains(row.Body.Text(), []byte(`\u`))
+	hasEscapes := bytes.Contains(row.Body.Text(), []byte(`\u`))
 	for i := range body.Len() {
 		name, v := body.Entry(i)
-		if r.names = append(r.names, name.Raw()...); !suspect {
+		if r.shape = append(r.shape, name.Raw()...); !hasEscapes {
 			continue
 		}
 		switch text := v.Bytes(nil); {
@@ -153,18 +153,18 @@ func (r *renderer) inspect(row *load.Row) (int64, error) {
 }
 
 // newInsert returns an empty insert statement for rows with the same properties as body.
-func (r *renderer) begin(body jsondoc.Value) (*Statement, error) {
+func (r *renderer) newInsert(body jsondoc.Value) (*Statement, error) {
 	d, t := r.d.dialect, r.table
 	s := &Statement{Table: t, Columns: []string{t.IDColumn}}
 	quoted, seen := []string{t.QuotedID}, map[string]bool{}
 	for i := range body.Len() {
-		member, _ := body.Entry(i)
-		name := member.Str()
+		property, _ := body.Entry(i)
+		name := property.Str()
 		if !r.d.keepCase {
 			name = d.fold(name)
 		}
-		switch key := d.key(name); {
-		case key == d.key(t.IDColumn), name == "@metadata":
+		switch key := d.columnKey(name); {
+		case key == d.columnKey(t.IDColumn), name == "@metadata":
 			continue
 		case !validName(name):
 			return nil, fmt.Errorf("%.100q cannot be the name of a column", name)
@@ -173,8 +173,8 @@ func (r *renderer) begin(body jsondoc.Value) (*Statement, error) {
 		default:
 			seen[key] = true
 		}
-		s.Columns, s.members, quoted = append(s.Columns, name), append(s.members, i), append(quoted, d.Quote(name))
+		s.Columns, s.propertyIndexes, quoted = append(s.Columns, name), append(s.propertyIndexes, i), append(quoted, d.Quote(name))
 	}
-	s.quoted = strings.Join(quoted, ", ")
+	s.quotedColumns = strings.Join(quoted, ", ")
 	return s, nil
 }

@@ -29,7 +29,7 @@ type Settings struct {
 	ServerName                     string // name in the server's certificate, if it differs from the host
 	roots                          *x509.CertPool
 
-	Others map[Key]string // the values of all keys, including provider-specific ones
+	Values map[Key]string // the values of all keys, including provider-specific ones
 }
 
 // Address is the network address of a server.
@@ -52,28 +52,28 @@ type Key string
 
 // The keys that all providers share.
 const (
-	Host           Key = "Host"
-	Port           Key = "Port"
-	Database       Key = "Database"
-	User           Key = "Username"
-	Password       Key = "Password"
-	Application    Key = "Application Name"
-	ConnectTimeout Key = "Connect Timeout"
-	CommandTimeout Key = "Command Timeout"
-	SSLMode        Key = "SSL Mode"
-	Authority      Key = "Root Certificate"
+	Host            Key = "Host"
+	Port            Key = "Port"
+	Database        Key = "Database"
+	User            Key = "Username"
+	Password        Key = "Password"
+	Application     Key = "Application Name"
+	ConnectTimeout  Key = "Connect Timeout"
+	CommandTimeout  Key = "Command Timeout"
+	SSLMode         Key = "SSL Mode"
+	RootCertificate Key = "Root Certificate"
 
-	Ignored  Key = "ignored"     // tunes a feature that tasks do not use, such as pooling
-	File     Key = "file"        // refers to a file on the node; rejected
-	OwnLogin Key = "own login"   // rejected unless its value is false
-	Foreign  Key = "unsupported" // rejected unless its value is false
+	Ignored         Key = "ignored"     // tunes a feature that tasks do not use, such as pooling
+	File            Key = "file"        // refers to a file on the node; rejected
+	IntegratedLogin Key = "own login"   // rejected unless its value is false
+	Unsupported     Key = "unsupported" // rejected unless its value is false
 )
 
 var commonKeys = map[Key]string{
 	Host: "host server datasource address addr networkaddress", Port: "port", Database: "database db dbname initialcatalog",
 	User: "username userid user uid", Password: "password pwd psw", Application: "applicationname app appname",
 	ConnectTimeout: "timeout connecttimeout connectiontimeout", CommandTimeout: "commandtimeout defaultcommandtimeout",
-	OwnLogin: "integratedsecurity trustedconnection",
+	IntegratedLogin: "integratedsecurity trustedconnection",
 	Ignored: `pooling minpoolsize maxpoolsize minimumpoolsize maximumpoolsize connectionlifetime connectionidlelifetime connectionidletimeout connectionreset
 		keepalive enlist persistsecurityinfo cancellationtimeout`,
 }
@@ -96,25 +96,25 @@ type Syntax struct {
 // Parse reads the connection string of o. Errors are of kind fault.Invalid, and quote no value: a
 // password may have ended up anywhere.
 func (x *Syntax) Parse(o load.Options) (*Settings, error) {
-	pairs, err := x.pairs(strings.TrimSpace(o.Connection.ConnectionString))
+	pairs, err := x.parsePairs(strings.TrimSpace(o.Connection.ConnectionString))
 	if err != nil {
 		return nil, err
 	}
-	v, err := x.values(pairs)
+	v, err := x.resolveKeys(pairs)
 	if err != nil {
 		return nil, err
 	}
-	s := &Settings{Database: v[Database], User: v[User], Password: v[Password], Application: cmp.Or(v[Application], "Rookery ETL"), roots: o.RootCAs, Others: v}
+	s := &Settings{Database: v[Database], User: v[User], Password: v[Password], Application: cmp.Or(v[Application], "Rookery ETL"), roots: o.RootCAs, Values: v}
 	for _, key := range []Key{Host, User, Database} {
 		if v[key] == "" && (key != Database || x.NeedsDatabase) {
 			return nil, connection.Invalidf("ConnectionString has no %s: write it like %s", key, x.Example)
 		}
 	}
-	if err := cmp.Or(s.readTimeouts(), s.readAuthority(), x.Finish(s, &o)); err != nil {
+	if err := cmp.Or(s.parseTimeouts(), s.parseRootCertificate(), x.Finish(s, &o)); err != nil {
 		return nil, err
 	}
 	if s.Hosts == nil {
-		if s.Hosts, err = x.hosts(v[Host], v[Port]); err != nil {
+		if s.Hosts, err = x.parseHosts(v[Host], v[Port]); err != nil {
 			return nil, err
 		}
 	}
@@ -131,7 +131,7 @@ func (x *Syntax) Parse(o load.Options) (*Settings, error) {
 // in the clear.
 var ErrNeedsTLS = connection.Invalidf("ConnectionString turns TLS off, but the database is encrypted: turn it on, or set AllowEtlOnNonEncryptedChannel for the task")
 
-func (x *Syntax) pairs(text string) ([]connection.Pair, error) {
+func (x *Syntax) parsePairs(text string) ([]connection.Pair, error) {
 	scheme, rest, isURL := strings.Cut(text, "://")
 	if !isURL || strings.ContainsAny(scheme, "=;") {
 		return connection.Pairs(text)
@@ -158,29 +158,29 @@ func (x *Syntax) pairs(text string) ([]connection.Pair, error) {
 	return pairs, nil
 }
 
-func (x *Syntax) values(pairs []connection.Pair) (map[Key]string, error) {
-	meanings, values := map[string]Key{}, map[Key]string{}
+func (x *Syntax) resolveKeys(pairs []connection.Pair) (map[Key]string, error) {
+	keysByName, values := map[string]Key{}, map[Key]string{}
 	for _, keys := range []map[Key]string{commonKeys, x.Keys} {
 		for key, names := range keys {
 			for name := range strings.FieldsSeq(names) {
-				meanings[name] = key
+				keysByName[name] = key
 			}
 		}
 	}
 	for i, p := range pairs {
-		switch key := meanings[p.Name()]; {
+		switch key := keysByName[p.Name()]; {
 		case key == "":
-			if meant := spelling.Meant(p.Name(), slices.Sorted(maps.Keys(meanings))...); meant != "" {
-				return nil, connection.Invalidf("ConnectionString has the unknown key %q: did you mean %q?", p.Key, meant)
+			if suggestion := spelling.Suggest(p.Name(), slices.Sorted(maps.Keys(keysByName))...); suggestion != "" {
+				return nil, connection.Invalidf("ConnectionString has the unknown key %q: did you mean %q?", p.Key, suggestion)
 			}
-			return nil, unknownKey(pairs, i, meanings)
+			return nil, unknownKeyError(pairs, i, keysByName)
 		case strings.Contains(p.Value, "\x00"):
 			return nil, connection.Invalidf("%s has a NUL character", p.Key)
 		case key == File && p.Value != "":
 			return nil, connection.Invalidf("%s is not supported: a connection string cannot use files, sockets or client certificates of the node", p.Key)
-		case key == OwnLogin && !IsFalse(p.Value):
+		case key == IntegratedLogin && !IsFalse(p.Value):
 			return nil, connection.Invalidf("%s is not supported: the node does not log in as itself; give a user name and a password", p.Key)
-		case key == Foreign && !IsFalse(p.Value):
+		case key == Unsupported && !IsFalse(p.Value):
 			return nil, connection.Invalidf("%s is not supported: remove it", p.Key)
 		default:
 			values[key] = p.Value
@@ -191,8 +191,8 @@ func (x *Syntax) values(pairs []connection.Pair) (map[Key]string, error) {
 
 // unknownKeyError returns the error for the unknown key pairs[i]. It does not quote a key that
 // follows the password, because that may be the rest of a password with a semicolon.
-func unknownKey(pairs []connection.Pair, i int, meanings map[string]Key) error {
-	if i > 0 && meanings[pairs[i-1].Name()] == Password {
+func unknownKeyError(pairs []connection.Pair, i int, keysByName map[string]Key) error {
+	if i > 0 && keysByName[pairs[i-1].Name()] == Password {
 		return connection.Invalidf("ConnectionString has an unknown key after the password: remove it, or put quotes around a password that has a semicolon")
 	}
 	return connection.Invalidf("ConnectionString has the unknown key %.64q: remove it", pairs[i].Key)
@@ -206,18 +206,18 @@ func IsFalse(value string) bool {
 // Choose looks up the value of key in choices, ignoring case, "-" and "_". The entry "" is the
 // default. advice lists the valid values for the error message.
 func Choose[T any](s *Settings, key Key, advice string, choices map[string]T) (T, error) {
-	choice, ok := choices[connection.Pair{Key: s.Others[key]}.Name()]
+	choice, ok := choices[connection.Pair{Key: s.Values[key]}.Name()]
 	if !ok {
 		return choice, connection.Invalidf("%s has an unknown value: use %s", key, advice)
 	}
 	return choice, nil
 }
 
-func (s *Settings) readTimeouts() error {
-	s.ConnectTimeout, s.CommandTimeout = connectTimeout, commandTimeout
+func (s *Settings) parseTimeouts() error {
+	s.ConnectTimeout, s.CommandTimeout = defaultConnectTimeout, defaultCommandTimeout
 	for _, key := range []Key{ConnectTimeout, CommandTimeout} {
-		switch seconds, err := strconv.ParseUint(s.Others[key], 10, 16); {
-		case s.Others[key] == "":
+		switch seconds, err := strconv.ParseUint(s.Values[key], 10, 16); {
+		case s.Values[key] == "":
 		case err != nil:
 			return connection.Invalidf("%s must be a number of seconds, 65535 at most", key)
 		case key == CommandTimeout:
@@ -229,18 +229,18 @@ func (s *Settings) readTimeouts() error {
 	return nil
 }
 
-func (s *Settings) readAuthority() error {
-	if s.Others[Authority] == "" || s.Others[Authority] == "system" {
+func (s *Settings) parseRootCertificate() error {
+	if s.Values[RootCertificate] == "" || s.Values[RootCertificate] == "system" {
 		return nil
 	}
-	if s.roots = x509.NewCertPool(); !s.roots.AppendCertsFromPEM([]byte(s.Others[Authority])) {
-		return connection.Invalidf("%s cannot name a file of the node: give the certificate itself, from -----BEGIN CERTIFICATE----- on", Authority)
+	if s.roots = x509.NewCertPool(); !s.roots.AppendCertsFromPEM([]byte(s.Values[RootCertificate])) {
+		return connection.Invalidf("%s cannot name a file of the node: give the certificate itself, from -----BEGIN CERTIFICATE----- on", RootCertificate)
 	}
 	return nil
 }
 
 // parseHosts parses a list such as "db1,db2:5433,[::1]".
-func (x *Syntax) hosts(list, port string) (all []Address, _ error) {
+func (x *Syntax) parseHosts(list, port string) (all []Address, _ error) {
 	for text := range strings.SplitSeq(list, ",") {
 		a, err := ParseAddress(text, cmp.Or(port, strconv.Itoa(int(x.Port))))
 		if err != nil {

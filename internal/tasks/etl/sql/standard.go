@@ -15,12 +15,12 @@ import (
 
 // DriverSession is a Session on top of a database/sql driver. Its Insert expects statements built
 // by Statement.InsertValues.
-type Standard struct {
+type DriverSession struct {
 	Policy outgoing.Policy
 	// ValueBytesMax is the server's limit for the size of one parameter, or 0 if there is none.
 	// ValueLimitHint explains to the user how to raise it.
-	ValueBytesMax int
-	Advice        string
+	ValueBytesMax  int
+	ValueLimitHint string
 
 	db   *stdsql.DB
 	conn *stdsql.Conn
@@ -32,7 +32,7 @@ type Standard struct {
 
 // DialContext is the driver's dial function. It applies Policy, and records the socket so that the
 // session can close it.
-func (s *Standard) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+func (s *DriverSession) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	socket, err := s.Policy.Dial(ctx, network, address)
 	if err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ func (s *Standard) DialContext(ctx context.Context, network, address string) (ne
 
 // closeSockets interrupts any call that is waiting for the server. Some drivers ignore the context
 // in some steps.
-func (s *Standard) hangUp() {
+func (s *DriverSession) closeSockets() {
 	s.socketsMu.Lock()
 	defer s.socketsMu.Unlock()
 	for _, socket := range s.sockets {
@@ -59,8 +59,8 @@ func (s *Standard) hangUp() {
 }
 
 // Open connects, and runs the statement setup to configure the session.
-func (s *Standard) Open(ctx context.Context, connector driver.Connector, setup string) (err error) {
-	defer context.AfterFunc(ctx, s.hangUp)()
+func (s *DriverSession) Open(ctx context.Context, connector driver.Connector, setup string) (err error) {
+	defer context.AfterFunc(ctx, s.closeSockets)()
 	s.db = stdsql.OpenDB(connector)
 	if s.conn, err = s.db.Conn(ctx); err == nil {
 		_, err = s.conn.ExecContext(ctx, setup)
@@ -72,17 +72,17 @@ func (s *Standard) Open(ctx context.Context, connector driver.Connector, setup s
 }
 
 // Close closes the connection and its sockets.
-func (s *Standard) Close() {
+func (s *DriverSession) Close() {
 	if s.conn != nil {
 		_ = s.conn.Close() // the connection is unusable either way
 	}
 	_ = s.db.Close() // the same applies to the pool
-	s.hangUp()
+	s.closeSockets()
 }
 
 // Exec runs a statement, and returns the number of rows that the driver reports as affected.
-func (s *Standard) Exec(ctx context.Context, text string, args ...any) (int64, error) {
-	defer context.AfterFunc(ctx, s.hangUp)()
+func (s *DriverSession) Exec(ctx context.Context, text string, args ...any) (int64, error) {
+	defer context.AfterFunc(ctx, s.closeSockets)()
 	result, err := s.conn.ExecContext(ctx, text, args...)
 	if err != nil {
 		return 0, err
@@ -91,8 +91,8 @@ func (s *Standard) Exec(ctx context.Context, text string, args ...any) (int64, e
 }
 
 // Query runs a query, and returns all values as strings.
-func (s *Standard) Query(ctx context.Context, text string, args ...any) (all [][]string, _ error) {
-	defer context.AfterFunc(ctx, s.hangUp)()
+func (s *DriverSession) Query(ctx context.Context, text string, args ...any) (all [][]string, _ error) {
+	defer context.AfterFunc(ctx, s.closeSockets)()
 	rows, err := s.conn.QueryContext(ctx, text, args...)
 	if err != nil {
 		return nil, err
@@ -102,12 +102,12 @@ func (s *Standard) Query(ctx context.Context, text string, args ...any) (all [][
 	if err != nil {
 		return nil, err
 	}
-	values, into := make([]stdsql.NullString, len(names)), make([]any, len(names))
+	values, dest := make([]stdsql.NullString, len(names)), make([]any, len(names))
 	for i := range values {
-		into[i] = &values[i]
+		dest[i] = &values[i]
 	}
 	for rows.Next() {
-		if err := rows.Scan(into...); err != nil {
+		if err := rows.Scan(dest...); err != nil {
 			return nil, err
 		}
 		row := make([]string, len(names))
@@ -120,7 +120,7 @@ func (s *Standard) Query(ctx context.Context, text string, args ...any) (all [][
 }
 
 // Insert runs st with one parameter for each value that is not null.
-func (s *Standard) Insert(ctx context.Context, st *Statement, columns []Column) error {
+func (s *DriverSession) Insert(ctx context.Context, st *Statement, columns []Column) error {
 	args := make([]any, 0, len(st.Rows)*len(columns))
 	for row := range st.Rows {
 		args = append(args, st.Rows[row].ID)
@@ -140,7 +140,7 @@ func (s *Standard) Insert(ctx context.Context, st *Statement, columns []Column) 
 
 // argument converts v to a parameter. The Go type depends on the column's type rather than on the
 // value, because SQL Server would convert all rows of a statement to the type of one of them.
-func (s *Standard) argument(row int, c Column, v Value) (_ any, err error) {
+func (s *DriverSession) argument(row int, c Column, v Value) (_ any, err error) {
 	var text []byte
 	if v.Blob != nil {
 		content := bytes.NewBuffer(make([]byte, 0, v.Blob.Size+bytes.MinRead))
@@ -153,7 +153,7 @@ func (s *Standard) argument(row int, c Column, v Value) (_ any, err error) {
 	}
 	switch {
 	case s.ValueBytesMax > 0 && len(text) > s.ValueBytesMax:
-		return nil, &RowError{row, fmt.Errorf("column %q: the value has %d bytes, and the server takes %d: %s", c.Name, len(text), s.ValueBytesMax, s.Advice)}
+		return nil, &RowError{row, fmt.Errorf("column %q: the value has %d bytes, and the server takes %d: %s", c.Name, len(text), s.ValueBytesMax, s.ValueLimitHint)}
 	case c.Kind == Binary:
 		return text, nil
 	case c.Kind == Integer: // Given a string, a MySQL BIT column would store its bytes.

@@ -16,10 +16,10 @@ type Statement struct {
 
 	args []any // parameters of a delete
 
-	Columns []string // columns of an insert; the first is the ID column
-	Rows    []Row
-	quoted  string // Columns, quoted and separated by commas
-	members []int  // for each of Columns[1:], the index of its property in the body of a row
+	Columns         []string // columns of an insert; the first is the ID column
+	Rows            []Row
+	quotedColumns   string // Columns, quoted and separated by commas
+	propertyIndexes []int  // for each of Columns[1:], the index of its property in the body of a row
 }
 
 // Row is a row to insert, with the document that produced it.
@@ -38,7 +38,7 @@ type Value struct {
 // Value returns the value of Columns[column] in a row. column must be at least 1.
 func (s *Statement) Value(row, column int) Value {
 	r := s.Rows[row].row
-	name, v := r.Body.Root().Entry(s.members[column-1])
+	name, v := r.Body.Root().Entry(s.propertyIndexes[column-1])
 	if len(r.Blobs) > 0 {
 		if blob, ok := r.Blobs[name.Str()]; ok {
 			return Value{Blob: &blob}
@@ -51,7 +51,7 @@ func (s *Statement) Value(row, column int) Value {
 func (v Value) IsNull() bool { return v.Blob == nil && v.Value.IsNull() }
 
 // Into returns the quoted table name followed by the column list.
-func (s *Statement) Into() string { return s.Table.Quoted + " (" + s.quoted + ")" }
+func (s *Statement) Into() string { return s.Table.Quoted + " (" + s.quotedColumns + ")" }
 
 // InsertValues returns a multi-row INSERT. Nulls are written as literals: a parameter would need a
 // type, and no type fits all columns in SQL Server.
@@ -93,13 +93,13 @@ func (r Statements) Steps() []load.Step {
 			steps[i].Parameters = append(steps[i].Parameters, text)
 		}
 		for row := range s.Rows {
-			steps[i].Rows = append(steps[i].Rows, s.shown(row))
+			steps[i].Rows = append(steps[i].Rows, s.previewRow(row))
 		}
 	}
 	return steps
 }
 
-func (s *Statement) shown(row int) []json.RawMessage {
+func (s *Statement) previewRow(row int) []json.RawMessage {
 	values := []json.RawMessage{jsondoc.AppendString(nil, s.Rows[row].ID)}
 	for column := 1; column < len(s.Columns); column++ {
 		if v := s.Value(row, column); v.Blob != nil {

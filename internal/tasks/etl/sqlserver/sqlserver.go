@@ -21,7 +21,7 @@ const createPosition = "CREATE TABLE " + sql.PositionTable + " (task nvarchar(12
 
 // sessionSetup makes the server report row counts, which fencing needs, reject values that it would
 // otherwise truncate, and roll back at the first error.
-const setup = "SET NOCOUNT OFF; SET ANSI_WARNINGS ON; SET XACT_ABORT ON; SET IMPLICIT_TRANSACTIONS OFF; SET TEXTSIZE 2147483647"
+const sessionSetup = "SET NOCOUNT OFF; SET ANSI_WARNINGS ON; SET XACT_ABORT ON; SET IMPLICIT_TRANSACTIONS OFF; SET TEXTSIZE 2147483647"
 
 func placeholder(n int) string { return "@p" + strconv.Itoa(n) }
 
@@ -49,7 +49,7 @@ func New(o load.Options) (load.Destination, error) {
 		Connect: func(ctx context.Context, address sql.Address) (sql.Session, error) {
 			return connect(ctx, o.Policy, settings, address)
 		},
-		Columns: columns, Indexed: indexed, Cause: cause,
+		Columns: readColumns, HasIDIndex: hasIDIndex, ClassifyError: classifyError,
 	}, settings, o)
 }
 
@@ -67,7 +67,7 @@ func deleteRows(t *sql.Table, ids []string, recompile bool) (string, []any) {
 
 // dialer has a HostName method, which makes the driver leave name resolution to the dialer.
 type dialer struct {
-	*sql.Standard
+	*sql.DriverSession
 	host string
 }
 
@@ -80,16 +80,16 @@ func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, addre
 		TLSConfig: s.TLSConfig(address.Host), HostInCertificateProvided: s.ServerName != "", Encryption: msdsn.EncryptionRequired,
 	}
 	switch {
-	case s.Others[encrypt] == strict:
+	case s.Values[encrypt] == strict:
 		config.Encryption = msdsn.EncryptionStrict
 	case s.TLS == sql.Disable:
 		config.Encryption = msdsn.EncryptionDisabled
 	case s.TLS == sql.Prefer:
 		config.Encryption = msdsn.EncryptionOff // Encrypt only the login, unless the server requires more.
 	}
-	session, connector := &sql.Standard{Policy: policy}, mssql.NewConnectorConfig(config)
+	session, connector := &sql.DriverSession{Policy: policy}, mssql.NewConnectorConfig(config)
 	connector.Dialer = dialer{session, address.Host}
-	if err := session.Open(ctx, connector, setup); err != nil {
+	if err := session.Open(ctx, connector, sessionSetup); err != nil {
 		return nil, err
 	}
 	return session, nil
@@ -102,7 +102,7 @@ var kinds = map[string]sql.Kind{
 	"binary": sql.Binary, "varbinary": sql.Binary, "image": sql.Binary,
 }
 
-func columns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
+func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
 	rows, err := s.Query(ctx, "SELECT name, TYPE_NAME(system_type_id), scale FROM sys.columns WHERE object_id = OBJECT_ID(@p1) ORDER BY column_id", t.Quoted)
 	for _, row := range rows {
 		if len(row) < 3 {
@@ -117,7 +117,7 @@ func columns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column
 	return all, err
 }
 
-func indexed(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
+func hasIDIndex(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
 	rows, err := s.Query(ctx, "SELECT 1 WHERE OBJECTPROPERTY(OBJECT_ID(@p1), 'IsView') = 1 OR EXISTS (SELECT 1 FROM sys.index_columns "+
 		"WHERE object_id = OBJECT_ID(@p1) AND key_ordinal = 1 AND COL_NAME(object_id, column_id) = @p2)", t.Quoted, t.IDColumn)
 	return len(rows) > 0, err
@@ -125,8 +125,8 @@ func indexed(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
 
 // Error numbers, as listed in sys.messages.
 var (
-	denied  = []int32{229, 230, 262, 2760}
-	badRows = []int32{
+	deniedErrors = []int32{229, 230, 262, 2760}
+	badRowErrors = []int32{
 		// conversions and overflows
 		206, 220, 232, 235, 241, 242, 244, 245, 248, 257, 293, 295, 296, 8114, 8115, 8169, 13609,
 		233, 515, // null not allowed
@@ -140,16 +140,16 @@ var (
 // firstUserError is the first error number for THROW and RAISERROR.
 const firstUserError = 50000
 
-func cause(err error) sql.Cause {
+func classifyError(err error) sql.Cause {
 	e, ok := errors.AsType[mssql.Error](err)
 	if !ok {
 		return sql.Unavailable
 	}
-	for _, one := range append([]mssql.Error{e}, e.All...) {
+	for _, serverErr := range append([]mssql.Error{e}, e.All...) {
 		switch {
-		case slices.Contains(denied, one.Number):
+		case slices.Contains(deniedErrors, serverErr.Number):
 			return sql.Denied
-		case slices.Contains(badRows, one.Number), one.Number >= firstUserError, one.Number >= 9400 && one.Number < 9500:
+		case slices.Contains(badRowErrors, serverErr.Number), serverErr.Number >= firstUserError, serverErr.Number >= 9400 && serverErr.Number < 9500:
 			// 9400 to 9499 are XML errors.
 			return sql.BadRow
 		}

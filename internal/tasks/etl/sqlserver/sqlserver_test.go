@@ -21,18 +21,20 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the goldens")
 
-const account = "Server=db;User ID=u;"
+const baseConnectionString = "Server=db;User ID=u;"
 
-func TestRender_Shop(t *testing.T) { sqltest.WantGolden(t, New, sqltest.Options(account), *update) }
+func TestRender_Shop(t *testing.T) {
+	sqltest.WantGolden(t, New, sqltest.Options(baseConnectionString), *update)
+}
 
-func TestRender_StaysWithinTheServersLimits(t *testing.T) {
+func TestRender_RespectsServerLimits(t *testing.T) {
 	f := func(row string, count, want int) {
 		t.Helper()
 		b := &load.Batch{}
 		for i := range count {
 			b.Changes = append(b.Changes, sqltest.Change(t, fmt.Sprint(i), row))
 		}
-		text := sqltest.Steps(t, New, sqltest.Options(account), b)
+		text := sqltest.Steps(t, New, sqltest.Options(baseConnectionString), b)
 		if got := strings.Count(text, "INSERT"); got != want || strings.Count(text, "(@p") != count+strings.Count(text, "DELETE") || strings.Contains(text, "@p2001") {
 			t.Errorf("%d rows %.30s make %d inserts, want %d", count, row, got, want)
 		}
@@ -52,35 +54,35 @@ func TestSyntax(t *testing.T) {
 	f("Server=tcp:db,1444;Initial Catalog=dw;User ID=etl;Password=p;MultipleActiveResultSets=False;Connection Timeout=30", "[db:1444] dw etl p verify-full")
 	f(`Data Source=.\SQLEXPRESS;Failover Partner=b;UID=u;TrustServerCertificate=True`, `[localhost\SQLEXPRESS b:1433]  u  require`)
 	f("sqlserver://u:p@db:1444?database=dw&encrypt=false", "[db:1444] dw u p prefer")
-	f(account+"Encrypt=Strict;TrustServerCertificate=True", "[db:1433]  u  verify-full")
+	f(baseConnectionString+"Encrypt=Strict;TrustServerCertificate=True", "[db:1433]  u  verify-full")
 	f("Server=db;Trusted_Connection=True", "does not log in as itself")
-	f(account+"Authentication=Active Directory Managed Identity", "Entra ID is not supported")
-	f(account+`Server=np:\\.\pipe\sql`, "another protocol")
-	f(account+`Server=(localdb)\v11`, "sockets and pipes")
-	f(account+"AttachDbFilename=a.mdf", "cannot use files")
+	f(baseConnectionString+"Authentication=Active Directory Managed Identity", "Entra ID is not supported")
+	f(baseConnectionString+`Server=np:\\.\pipe\sql`, "another protocol")
+	f(baseConnectionString+`Server=(localdb)\v11`, "sockets and pipes")
+	f(baseConnectionString+"AttachDbFilename=a.mdf", "cannot use files")
 	o.Connection.FactoryName = "System.Data.SqlClient"
-	f(account, "[db:1433]  u  prefer")
+	f(baseConnectionString, "[db:1433]  u  prefer")
 	o.RequireTLS = true
-	f(account, "[db:1433]  u  verify-full")
-	f(account+"Encrypt=False", "AllowEtlOnNonEncryptedChannel")
+	f(baseConnectionString, "[db:1433]  u  verify-full")
+	f(baseConnectionString+"Encrypt=False", "AllowEtlOnNonEncryptedChannel")
 }
 
 // fakeServer records statements, and replies to them based on their prefix. It opens no socket.
-type standIn struct {
+type fakeServer struct {
 	mu      sync.Mutex
 	replies map[string]reply
 	seen    []string
 }
 
-func newStandIn(t *testing.T, more string) (*standIn, load.Destination) {
+func newFakeServer(t *testing.T, extraSettings string) (*fakeServer, load.Destination) {
 	t.Helper()
-	s := &standIn{replies: map[string]reply{
+	s := &fakeServer{replies: map[string]reply{
 		"SELECT name":     {rows: [][]string{{"Id", "nvarchar", "0"}, {"At", "datetime", "3"}, {"Paid", "bit", "0"}, {"Total", "decimal", "2"}, {"File", "varbinary", "0"}}},
 		"SELECT position": {rows: [][]string{{"stored"}}},
 		"SELECT term":     {rows: [][]string{{"8"}}},
 		"SELECT N'SQL":    {rows: [][]string{{"SQL Server 16.0", "[etl]"}}},
 	}}
-	o := sqltest.Options(account + more)
+	o := sqltest.Options(baseConnectionString + extraSettings)
 	o.Definition.Tables = o.Definition.Tables[:1]
 	o.Policy = outgoing.Policy{
 		Resolve: func(context.Context, string) ([]netip.Addr, error) {
@@ -88,7 +90,7 @@ func newStandIn(t *testing.T, more string) (*standIn, load.Destination) {
 		},
 		Connect: func(context.Context, string, string) (net.Conn, error) {
 			client, server := net.Pipe()
-			go serve(server, s.answer)
+			go serve(server, s.respond)
 			return client, nil
 		},
 	}
@@ -100,12 +102,12 @@ func newStandIn(t *testing.T, more string) (*standIn, load.Destination) {
 	return s, d
 }
 
-func (s *standIn) answer(statement string) reply {
+func (s *fakeServer) respond(statement string) reply {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.seen = append(s.seen, statement)
-	for start, r := range s.replies {
-		if strings.HasPrefix(statement, start) {
+	for prefix, r := range s.replies {
+		if strings.HasPrefix(statement, prefix) {
 			return r
 		}
 	}
@@ -114,29 +116,29 @@ func (s *standIn) answer(statement string) reply {
 
 // setReply sets the reply for a prefix, and returns the statements received since the previous
 // call.
-func (s *standIn) next(start string, r reply) (seen []string) {
+func (s *fakeServer) setReply(prefix string, r reply) (seen []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.replies[start], seen, s.seen = r, s.seen, nil
+	s.replies[prefix], seen, s.seen = r, s.seen, nil
 	return seen
 }
 
 func TestLoad_OverTheWire(t *testing.T) {
-	s, d := newStandIn(t, "Encrypt=False")
+	s, d := newFakeServer(t, "Encrypt=False")
 	if resume, err := d.Begin(t.Context(), 7); err != nil || resume != (load.Resume{Position: "stored", Guarantee: load.ExactlyOnce}) {
 		t.Fatalf("begin: %+v, %v", resume, err)
 	}
 	c := sqltest.Change(t, "é/1", `Orders {"At":"2024-02-29T23:30:00.1234567Z","Paid":true,"Total":1e21,"File":null}`, `Orders {"At":null,"Paid":false,"Total":0.10,"File":null}`)
 	c.Rows[0].Blobs = map[string]load.Attachment{"File": {Size: 2, Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("\x00\xff")), nil }}}
 	r, _ := d.Render(&load.Batch{Changes: []load.Change{c}})
-	send := func(start string, answer reply) error {
-		s.next(start, answer)
+	send := func(prefix string, answer reply) error {
+		s.setReply(prefix, answer)
 		return d.Load(t.Context(), r, load.Checkpoint{Term: 7, Number: 1, Position: "p"})
 	}
 	if err := send("INSERT", reply{count: 2}); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(s.next("INSERT", reply{})[2:], []string{
+	if diff := cmp.Diff(s.setReply("INSERT", reply{})[2:], []string{
 		"BEGIN TRANSACTION",
 		"UPDATE rookery_position SET batch = @p1, position = @p2 WHERE task = @p3 AND term = @p4 AND batch < @p5 <- 1 'p' 'task' 7 1",
 		"DELETE FROM [Orders] WHERE [Id] IN (@p1) <- 'é/1'",
@@ -147,10 +149,10 @@ func TestLoad_OverTheWire(t *testing.T) {
 		t.Errorf("statements (-got +want):\n%s", diff)
 	}
 	for number, refused := range map[int32]bool{2628: true, 515: true, 50000: true, 1205: false, 208: false, 229: false} {
-		if err := send("INSERT", reply{number: number}); err == nil || errors.As(err, new(*load.RefusedError)) != refused {
+		if err := send("INSERT", reply{errorNumber: number}); err == nil || errors.As(err, new(*load.RefusedError)) != refused {
 			t.Errorf("error %d: got %T %v", number, err, err)
 		}
-		if seen := s.next("INSERT", reply{}); !strings.Contains(seen[len(seen)-1], "ROLLBACK") {
+		if seen := s.setReply("INSERT", reply{}); !strings.Contains(seen[len(seen)-1], "ROLLBACK") {
 			t.Errorf("error %d is followed by %q", number, seen[len(seen)-1])
 		}
 	}
@@ -160,13 +162,13 @@ func TestLoad_OverTheWire(t *testing.T) {
 }
 
 func TestCheck_OverTheWire(t *testing.T) {
-	s, d := newStandIn(t, "Encrypt=False")
-	s.next("DELETE", reply{number: 229})
+	s, d := newFakeServer(t, "Encrypt=False")
+	s.setReply("DELETE", reply{errorNumber: 229})
 	r := d.Check(t.Context())
 	if r.Server != "SQL Server 16.0" || len(r.Missing) != 1 || !strings.Contains(r.Missing[0], "GRANT DELETE ON [Orders] TO [etl]") || !strings.Contains(r.Note, "CREATE INDEX") {
 		t.Errorf("got %+v", r)
 	}
-	if _, d := newStandIn(t, ""); !strings.Contains(d.Check(t.Context()).Error, "does not support encryption") {
+	if _, d := newFakeServer(t, ""); !strings.Contains(d.Check(t.Context()).Error, "does not support encryption") {
 		t.Error("logged in without TLS by default")
 	}
 }

@@ -11,16 +11,16 @@ import (
 
 // reply is the fake server's response to a statement.
 type reply struct {
-	count  uint64
-	rows   [][]string
-	number int32 // 0 for success
+	count       uint64
+	rows        [][]string
+	errorNumber int32 // 0 for success
 }
 
 var le = binary.LittleEndian
 
 // serve implements enough of TDS 7.4 ([MS-TDS]) for a login without TLS, SQL batches, and calls of
 // sp_executesql. It runs no SQL: it passes each statement, with its parameters, to respond.
-func serve(c net.Conn, answer func(statement string) reply) {
+func serve(c net.Conn, respond func(statement string) reply) {
 	defer c.Close()
 	for {
 		var message []byte
@@ -42,10 +42,10 @@ func serve(c net.Conn, answer func(statement string) reply) {
 		case 16: // LOGIN7
 			out = reply{}.append([]byte{0xad, 12, 0, 1, 0x74, 0, 0, 4, 1, 'x', 0, 16, 0, 0, 0})
 		case 1: // SQL batch; skip its headers
-			out = answer(decode(message[le.Uint32(message):])).append(nil)
+			out = respond(decodeUTF16(message[le.Uint32(message):])).append(nil)
 		case 3: // RPC: headers, procedure number, flags, then the statement, its declarations and its parameters
-			values := parameters(message[le.Uint32(message)+6:])
-			out = answer(values[0] + " <- " + strings.Join(values[2:], " ")).append(nil)
+			values := decodeParameters(message[le.Uint32(message)+6:])
+			out = respond(values[0] + " <- " + strings.Join(values[2:], " ")).append(nil)
 		}
 		if _, err := c.Write(append(binary.BigEndian.AppendUint16([]byte{4, 1}, uint16(8+len(out))), append([]byte{0, 0, 1, 0}, out...)...)); err != nil {
 			return
@@ -53,7 +53,7 @@ func serve(c net.Conn, answer func(statement string) reply) {
 	}
 }
 
-func parameters(b []byte) (values []string) {
+func decodeParameters(b []byte) (values []string) {
 	take := func(n int) []byte {
 		taken := b[:n]
 		b = b[n:]
@@ -83,9 +83,9 @@ func parameters(b []byte) (values []string) {
 		case kind != 0xe7:
 			values = append(values, fmt.Sprintf("0x%x", content))
 		case len(values) == 0:
-			values = append(values, decode(content))
+			values = append(values, decodeUTF16(content))
 		default:
-			values = append(values, "'"+decode(content)+"'")
+			values = append(values, "'"+decodeUTF16(content)+"'")
 		}
 	}
 	return values
@@ -101,25 +101,25 @@ func (r reply) append(out []byte) []byte {
 	for _, row := range r.rows {
 		out = append(out, 0xd1)
 		for _, value := range row {
-			out = append(le.AppendUint16(out, uint16(len(encode(value)))), encode(value)...)
+			out = append(le.AppendUint16(out, uint16(len(encodeUTF16(value)))), encodeUTF16(value)...)
 		}
 	}
 	status := byte(0x10) // the row count is valid
-	if r.number != 0 {
-		token := append(le.AppendUint32(nil, uint32(r.number)), 1, 16, 2, 0, 'n', 0, 'o', 0, 0, 0, 1, 0, 0, 0)
+	if r.errorNumber != 0 {
+		token := append(le.AppendUint32(nil, uint32(r.errorNumber)), 1, 16, 2, 0, 'n', 0, 'o', 0, 0, 0, 1, 0, 0, 0)
 		out, status = append(le.AppendUint16(append(out, 0xaa), uint16(len(token))), token...), 0x02
 	}
 	return le.AppendUint64(append(out, 0xfd, status, 0, 0xc3, 0), r.count)
 }
 
-func encode(text string) (b []byte) {
+func encodeUTF16(text string) (b []byte) {
 	for _, unit := range utf16.Encode([]rune(text)) {
 		b = le.AppendUint16(b, unit)
 	}
 	return b
 }
 
-func decode(b []byte) string {
+func decodeUTF16(b []byte) string {
 	units := make([]uint16, len(b)/2)
 	for i := range units {
 		units[i] = le.Uint16(b[2*i:])

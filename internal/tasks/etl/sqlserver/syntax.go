@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	encrypt        sql.Key = "Encrypt"
-	trust          sql.Key = "TrustServerCertificate"
-	serverName     sql.Key = "HostNameInCertificate"
-	partner        sql.Key = "Failover Partner"
-	authentication sql.Key = "Authentication"
+	encrypt                sql.Key = "Encrypt"
+	trustServerCertificate sql.Key = "TrustServerCertificate"
+	serverName             sql.Key = "HostNameInCertificate"
+	failoverPartner        sql.Key = "Failover Partner"
+	authentication         sql.Key = "Authentication"
 
 	strict = "strict" // value of Encrypt: use TLS from the first byte
 )
@@ -25,25 +25,25 @@ var syntax = sql.Syntax{
 	Schemes: []string{"sqlserver", "mssql"},
 	Port:    1433,
 	Keys: map[sql.Key]string{
-		encrypt: "encrypt", trust: "trustservercertificate", serverName: "hostnameincertificate", partner: "failoverpartner", authentication: "authentication",
-		sql.Authority: "rootcertificate certificate",
-		sql.File:      "attachdbfilename extendedproperties initialfilename servercertificate",
+		encrypt: "encrypt", trustServerCertificate: "trustservercertificate", serverName: "hostnameincertificate", failoverPartner: "failoverpartner", authentication: "authentication",
+		sql.RootCertificate: "rootcertificate certificate",
+		sql.File:            "attachdbfilename extendedproperties initialfilename servercertificate",
 		sql.Ignored: `multipleactiveresultsets multisubnetfailover applicationintent connectretrycount connectretryinterval loadbalancetimeout packetsize
 			workstationid wsid poolblockingperiod transactionbinding typesystemversion transparentnetworkipresolution ipaddresspreference asynchronousprocessing`,
-		sql.Foreign: "userinstance replication contextconnection columnencryptionsetting",
+		sql.Unsupported: "userinstance replication contextconnection columnencryptionsetting",
 	},
 	Finish: func(s *sql.Settings, o *load.Options) error {
 		_, err := sql.Choose(s, authentication, "Sql Password, as Microsoft Entra ID is not supported", map[string]bool{"": true, "sqlpassword": true})
-		return cmp.Or(err, readHosts(s), readTLS(s, o))
+		return cmp.Or(err, parseHosts(s), parseTLS(s, o))
 	},
 }
 
-func readHosts(s *sql.Settings) error {
-	for _, key := range []sql.Key{sql.Host, partner} {
-		if s.Others[key] == "" {
+func parseHosts(s *sql.Settings) error {
+	for _, key := range []sql.Key{sql.Host, failoverPartner} {
+		if s.Values[key] == "" {
 			continue
 		}
-		a, err := dataSource(s.Others[key], s.Others[sql.Port])
+		a, err := parseDataSource(s.Values[key], s.Values[sql.Port])
 		if err != nil {
 			return err
 		}
@@ -53,43 +53,43 @@ func readHosts(s *sql.Settings) error {
 }
 
 // parseDataSource parses [tcp:]host[\instance][,port].
-func dataSource(text, port string) (sql.Address, error) {
+func parseDataSource(text, port string) (sql.Address, error) {
 	switch protocol, rest, _ := strings.Cut(text, ":"); strings.ToLower(protocol) {
 	case "tcp":
 		text = rest
 	case "np", "lpc", "admin":
 		return sql.Address{}, connection.Invalidf("Server asks for another protocol than TCP, which is not supported")
 	}
-	text, own, _ := strings.Cut(text, ",")
+	text, explicitPort, _ := strings.Cut(text, ",")
 	host, instance, _ := strings.Cut(text, `\`)
 	if host == "." || strings.EqualFold(host, "(local)") {
 		host = "localhost"
 	}
-	a, err := sql.ParseAddress(host, cmp.Or(own, port, "1433"))
-	if instance != "" && own == "" && port == "" {
+	a, err := sql.ParseAddress(host, cmp.Or(explicitPort, port, "1433"))
+	if instance != "" && explicitPort == "" && port == "" {
 		a.Port, a.Instance = 0, instance
 	}
 	return a, err
 }
 
-func readTLS(s *sql.Settings, o *load.Options) (err error) {
-	byDefault := sql.VerifyFull
+func parseTLS(s *sql.Settings, o *load.Options) (err error) {
+	defaultMode := sql.VerifyFull
 	if strings.EqualFold(o.Connection.FactoryName, "System.Data.SqlClient") && !o.RequireTLS {
-		byDefault = sql.Prefer // the default of that provider
+		defaultMode = sql.Prefer // the default of that provider
 	}
 	s.TLS, err = sql.Choose(s, encrypt, "True, False or Strict", map[string]sql.TLSMode{
-		"": byDefault, "true": sql.VerifyFull, "yes": sql.VerifyFull, "mandatory": sql.VerifyFull, strict: sql.VerifyFull,
+		"": defaultMode, "true": sql.VerifyFull, "yes": sql.VerifyFull, "mandatory": sql.VerifyFull, strict: sql.VerifyFull,
 		"false": sql.Prefer, "no": sql.Prefer, "optional": sql.Prefer, "disable": sql.Disable,
 	})
 	if err != nil {
 		return err
 	}
-	trusted, err := sql.Choose(s, trust, "True or False", map[string]bool{"": false, "false": false, "no": false, "true": true, "yes": true})
-	s.Others[encrypt], s.ServerName = strings.ToLower(s.Others[encrypt]), s.Others[serverName]
+	trusted, err := sql.Choose(s, trustServerCertificate, "True or False", map[string]bool{"": false, "false": false, "no": false, "true": true, "yes": true})
+	s.Values[encrypt], s.ServerName = strings.ToLower(s.Values[encrypt]), s.Values[serverName]
 	switch {
 	case s.TLS < sql.Require && o.RequireTLS:
 		return sql.ErrNeedsTLS
-	case s.TLS == sql.VerifyFull && trusted && s.Others[encrypt] != strict:
+	case s.TLS == sql.VerifyFull && trusted && s.Values[encrypt] != strict:
 		s.TLS = sql.Require
 	}
 	return err

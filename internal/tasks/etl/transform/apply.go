@@ -32,12 +32,12 @@ type run struct {
 	tx  storage.Tx
 	row *feed.Row
 
-	out       Result
-	isAsking  bool     // a behavior function is running
-	computed  []string // numbered after Transformer.targets
-	loaded    []loaded
-	bodyBytes int
-	entries   int // number of time series entries that the script has loaded
+	out             Result
+	inBehavior      bool     // a behavior function is running
+	computedTargets []string // numbered after Transformer.targets
+	loadedParts     []loadedPart
+	bodyBytes       int
+	loadedEntries   int // number of time series entries that the script has loaded
 
 	scratch
 }
@@ -63,17 +63,17 @@ func (t *Transformer) Apply(ctx context.Context, db *database.DB, tx storage.Tx,
 	var err error
 	switch {
 	case row.Deleted:
-		err = r.delete()
+		err = r.applyDelete()
 	case row.Part != nil:
-		err = r.part()
+		err = r.applyPart()
 	default:
-		err = r.document()
+		err = r.applyDocument()
 	}
 	out := r.out
 	if out.Bytes += len(row.ID) + len(row.ChangeVector) + r.bodyBytes; err != nil {
 		out = Result{Change: change, Output: out.Output}
 	}
-	if clear(r.rows); cap(r.parsed)+cap(r.text) <= keptBytesMax && cap(r.rows) <= 1024 {
+	if clear(r.rows); cap(r.parsed)+cap(r.text) <= scratchBytesMax && cap(r.rows) <= 1024 {
 		r.rows = r.rows[:0]
 		*r = run{scratch: r.scratch}
 		t.runs.Put(r)
@@ -87,10 +87,10 @@ func (t *Transformer) Apply(ctx context.Context, db *database.DB, tx storage.Tx,
 func (t *Transformer) ApplyDocument(ctx context.Context, db *database.DB, tx storage.Tx, text []byte, deleted bool) (Result, error) {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
-		return Result{}, failf("the document is not JSON: %v", err)
+		return Result{}, errorf("the document is not JSON: %v", err)
 	}
 	if doc.Root().Kind() != jsondoc.Object {
-		return Result{}, failf("a document is a JSON object")
+		return Result{}, errorf("a document is a JSON object")
 	}
 	metadata, _ := doc.Root().Field(docrow.MetadataName)
 	id, _ := metadata.Field("@id")
@@ -107,8 +107,8 @@ func (t *Transformer) ApplyDocument(ctx context.Context, db *database.DB, tx sto
 		return Result{Change: load.Change{ID: row.ID, Collection: row.Collection}, Skip: true}, nil
 	}
 	if !deleted {
-		if row.Data, err = asStored(doc, row.Collection); err != nil {
-			return Result{}, failf("the metadata of the document: %v", err)
+		if row.Data, err = toStoredForm(doc, row.Collection); err != nil {
+			return Result{}, errorf("the metadata of the document: %v", err)
 		}
 	}
 	return t.Apply(ctx, db, tx, &row)
@@ -116,7 +116,7 @@ func (t *Transformer) ApplyDocument(ctx context.Context, db *database.DB, tx sto
 
 // toStoredForm returns doc as it would be stored in collection, without the metadata properties
 // that the server adds.
-func asStored(doc jsondoc.Doc, collection string) (_ jsondoc.Doc, err error) {
+func toStoredForm(doc jsondoc.Doc, collection string) (_ jsondoc.Doc, err error) {
 	for _, name := range []string{"@id", "@change-vector", "@last-modified", "@flags", "@attachments", "@counters", "@timeseries"} {
 		if doc, err = jsondoc.Remove(doc, []string{docrow.MetadataName, name}); err != nil {
 			return nil, err
@@ -125,7 +125,7 @@ func asStored(doc jsondoc.Doc, collection string) (_ jsondoc.Doc, err error) {
 	return jsondoc.Set(doc, []string{docrow.MetadataName, docrow.CollectionName}, jsondoc.AppendString(nil, collection))
 }
 
-func (r *run) delete() (err error) {
+func (r *run) applyDelete() (err error) {
 	if r.t.sendsDeletes() {
 		r.out.Change.Replaces, err = r.wantsDelete()
 	}
@@ -133,7 +133,7 @@ func (r *run) delete() (err error) {
 	return err
 }
 
-func (r *run) document() (err error) {
+func (r *run) applyDocument() (err error) {
 	change := &r.out.Change
 	// Queue and OLAP destinations only append.
 	if kind := r.t.def.EtlType; r.t.sendsDeletes() && kind != connection.Queue && kind != connection.Olap {
@@ -141,7 +141,7 @@ func (r *run) document() (err error) {
 			return err
 		}
 	}
-	if err := r.load(); err != nil {
+	if err := r.buildRows(); err != nil {
 		return err
 	}
 	if r.t.isRaven() {
@@ -152,24 +152,24 @@ func (r *run) document() (err error) {
 }
 
 // buildRows fills r.rows from the document.
-func (r *run) load() error {
+func (r *run) buildRows() error {
 	if r.t.program == nil {
 		return r.addRow(r.row.Collection, r.row.Data)
 	}
-	if r.t.quick != nil && r.quick() {
+	if r.t.fastPath != nil && r.runFastPath() {
 		return nil
 	}
-	_, err := r.script(script.Input{})
+	_, err := r.runScript(script.Input{})
 	return err
 }
 
 // runScript runs the program on the document, and returns the program's return value.
-func (r *run) script(in script.Input) ([]byte, error) {
+func (r *run) runScript(in script.Input) ([]byte, error) {
 	in.Document, in.ID, in.Host, in.Limits, in.Background = r.row.Data, r.row.ID, r, scriptLimits, true
-	in.Nulls, in.Spelled, in.Seed = r.t.hasNulls(), true, uint64(r.row.LastModified.UnixNano())^uint64(r.row.Etag)
+	in.UndefinedAsNull, in.PreserveNumberText, in.Seed = r.t.undefinedIsNull(), true, uint64(r.row.LastModified.UnixNano())^uint64(r.row.Etag)
 	result, err := r.t.engine.Run(r.ctx, r.t.program, in)
 	if err != nil {
-		result.Output, err = r.t.failure(err)
+		result.Output, err = r.t.convertError(err)
 	}
 	r.out.Output = append(r.out.Output, result.Output...)
 	return result.Returned, err

@@ -14,14 +14,14 @@ func TestApply_Rows(t *testing.T) {
 	s := newSource(t)
 	s.put("companies/1", "Companies", `"Name":"Acme"`)
 	s.put("Orders/1", "Orders", `"Company":"companies/1","Big":12345678901234567890.10,"Price":1.50,"Lines":[{"n":1},{"n":2}]`)
-	const members = `"Company":"companies/1","Big":12345678901234567890.10,"Price":1.50,"Lines":[{"n":1},{"n":2}]`
+	const properties = `"Company":"companies/1","Big":12345678901234567890.10,"Price":1.50,"Lines":[{"n":1},{"n":2}]`
 	f := func(def definition.Definition, source, want string) {
 		t.Helper()
-		s.task(def, ofOrders(source)).want(want)
+		s.task(def, ordersTransform(source)).want(want)
 	}
-	f(raven, "", `=Orders/1 Orders{`+members+`,"@metadata":{"@collection":"Orders"}}`)
-	f(sql, "", `=Orders/1 Orders{`+members+`}`)
-	f(kafka, "loadToOrders(this)", `+Orders/1 Orders{`+members+`}`)
+	f(raven, "", `=Orders/1 Orders{`+properties+`,"@metadata":{"@collection":"Orders"}}`)
+	f(sql, "", `=Orders/1 Orders{`+properties+`}`)
+	f(kafka, "loadToOrders(this)", `+Orders/1 Orders{`+properties+`}`)
 	f(sql, "loadToOrders({id: id(this), big: this.Big, twice: 2 * this.Price, none: this.No.Such, company: load(this.Company).Name, of: getMetadata(this)['@collection']})",
 		`=Orders/1 Orders{"id":"Orders/1","big":12345678901234567890.10,"twice":3,"none":null,"company":"Acme","of":"Orders"}`)
 	f(sql, "const row = {}; for (const l of this.Lines) { row.n = l.n; loadToLines(row) }", `=Orders/1 Lines{"n":1} Lines{"n":2}`)
@@ -41,7 +41,7 @@ func TestApply_Rows(t *testing.T) {
 	f(kafka, "loadToA({}, {Key: 1})", failed+`script, line 1, column 8: a message has no attribute "Key": there are Id, Type, Source, PartitionKey, DataSchema, Subject, Time`)
 	f(raven, "loadToOrders({}); loadToorders({})", failed+"script, line 1, column 31: the document is loaded to its own collection orders twice, and both would have its ID: load the others to another collection")
 
-	k := s.task(sql, ofOrders("console.log('at', this.Lines[0]); loadToOrders()"))
+	k := s.task(sql, ordersTransform("console.log('at', this.Lines[0]); loadToOrders()"))
 	if k.want(failed + "script, line 1, column 47: loadTo() takes an object, not undefined"); !slices.Equal(k.last.Output, []string{`at {"n":1}`}) {
 		t.Errorf("the output is %q", k.last.Output)
 	}
@@ -52,7 +52,7 @@ func TestApply_Deletes(t *testing.T) {
 	both := definition.Transform{Collections: []string{"Orders", "Quotes", "orders"}, Script: `loadToOrders({});
 		function deleteDocumentsBehavior(id, collection, deleted) { return collection === 'Quotes' && deleted }
 		function deleteDocumentsOfOrdersBehavior(id, deleted) { return id !== 'kept' }`}
-	k, messages, all := s.task(sql, both), s.task(kafka, ofOrders("")), s.task(elastic, definition.Transform{ApplyToAllDocuments: true})
+	k, messages, all := s.task(sql, both), s.task(kafka, ordersTransform("")), s.task(elastic, definition.Transform{ApplyToAllDocuments: true})
 	s.put("o", "Orders", `"a":1`)
 	s.put("kept", "Orders", `"a":1`)
 	s.put("q", "Quotes", `"a":1`)
@@ -74,7 +74,7 @@ func TestApply_Revisions(t *testing.T) {
 	s.put("o", "Orders", `"a":1`)
 	s.put("o", "Orders", `"a":2`)
 	s.do(&database.Delete{ID: "o"})
-	revisions := ofOrders("loadToOrders({a: this.a})")
+	revisions := ordersTransform("loadToOrders({a: this.a})")
 	revisions.Revisions = true
 	s.task(sql, revisions).want(`+o Orders{"a":1}`, `+o Orders{"a":2}`)
 	s.task(raven, revisions).want(`=o Orders{"a":1}`, `=o Orders{"a":2}`, "-o")
@@ -82,7 +82,7 @@ func TestApply_Revisions(t *testing.T) {
 
 func TestApplyDocument(t *testing.T) {
 	s := newSource(t)
-	k := s.task(sql, ofOrders("loadToOrders({a: this.a, id: getMetadata(this)['@id'], file: loadAttachment('x')})"))
+	k := s.task(sql, ordersTransform("loadToOrders({a: this.a, id: getMetadata(this)['@id'], file: loadAttachment('x')})"))
 	f := func(text string, deleted bool, want string) {
 		t.Helper()
 		must(t, s.View(func(tx *storage.ReadTx) error {

@@ -38,24 +38,24 @@ func (r *run) attachment(name string) (*load.Attachment, error) {
 
 func openContent(db *database.DB, hash blob.Hash) (io.ReadCloser, error) {
 	c, err := db.OpenContent(hash)
-	if _, isGone := errors.AsType[*blob.MissingError](err); isGone {
+	if _, isMissing := errors.AsType[*blob.MissingError](err); isMissing {
 		return nil, load.ErrChanged
 	} else if err != nil {
 		return nil, err
 	}
-	return &content{Content: c}, nil
+	return &attachmentReader{ContentReader: c}, nil
 }
 
-// attachmentReader wraps a database.Content so that Close is idempotent.
-type content struct {
-	*database.Content
+// attachmentReader wraps a database.ContentReader so that Close is idempotent.
+type attachmentReader struct {
+	*database.ContentReader
 	isClosed bool
 }
 
-func (c *content) Close() error {
+func (c *attachmentReader) Close() error {
 	if !c.isClosed {
 		c.isClosed = true
-		c.Content.Close()
+		c.ContentReader.Close()
 	}
 	return nil
 }

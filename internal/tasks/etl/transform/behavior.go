@@ -16,89 +16,89 @@ import (
 // The kinds of behavior functions. A script declares such a function, and the task calls it to
 // decide whether to send a delete, a counter or a time series.
 const (
-	ofDeletes  = "deleteDocuments"
-	ofCounters = "loadCounters"
-	ofSeries   = "loadTimeSeries"
+	deleteBehavior  = "deleteDocuments"
+	counterBehavior = "loadCounters"
+	seriesBehavior  = "loadTimeSeries"
 )
 
-var behaviorName = regexp.MustCompile(`^(` + ofDeletes + `|` + ofCounters + `|` + ofSeries + `)(?:Of(.+))?Behavior$`)
+var behaviorName = regexp.MustCompile(`^(` + deleteBehavior + `|` + counterBehavior + `|` + seriesBehavior + `)(?:Of(.+))?Behavior$`)
 
 // behavior is a behavior function of the script. It is identified by its index in
 // Transformer.behaviors.
 type behavior struct {
-	of         string
+	kind       string
 	collection string // empty for all collections
 }
 
-func (t *Transformer) takeBehaviors(found *scan) error {
-	for _, f := range found.functions {
+func (t *Transformer) resolveBehaviors(info *scriptInfo) error {
+	for _, f := range info.functions {
 		m := behaviorName.FindStringSubmatch(f.Text)
-		if lower := strings.ToLower(f.Text); m == nil && found.uses[f.Text] == 1 && (strings.HasSuffix(lower, "behavior") || strings.HasSuffix(lower, "behaviour")) {
-			return t.refuse(f, "nothing calls %s. Behavior functions are named deleteDocumentsBehavior, deleteDocumentsOf<Collection>Behavior, "+
+		if lower := strings.ToLower(f.Text); m == nil && info.uses[f.Text] == 1 && (strings.HasSuffix(lower, "behavior") || strings.HasSuffix(lower, "behaviour")) {
+			return t.errorAt(f, "nothing calls %s. Behavior functions are named deleteDocumentsBehavior, deleteDocumentsOf<Collection>Behavior, "+
 				"loadCountersOf<Collection>Behavior and loadTimeSeriesOf<Collection>Behavior", f.Text)
 		}
 		if m == nil {
 			continue
 		}
-		b := behavior{of: m[1], collection: m[2]}
+		b := behavior{kind: m[1], collection: m[2]}
 		if err := t.checkBehavior(f, b); err != nil {
 			return err
 		}
-		t.behaviors, found.behaviors = append(t.behaviors, b), append(found.behaviors, f)
+		t.behaviors, info.behaviors = append(t.behaviors, b), append(info.behaviors, f)
 	}
-	for name, at := range found.first {
-		if behaviorName.MatchString(name) && !slices.ContainsFunc(found.behaviors, func(f javascript.Token) bool { return f.Text == name }) {
-			return t.refuse(at, "declare it outside of all brackets, as: function %s(id, ...) { ... }", name)
+	for name, at := range info.first {
+		if behaviorName.MatchString(name) && !slices.ContainsFunc(info.behaviors, func(f javascript.Token) bool { return f.Text == name }) {
+			return t.errorAt(at, "declare it outside of all brackets, as: function %s(id, ...) { ... }", name)
 		}
 	}
 	return nil
 }
 
 func (t *Transformer) checkBehavior(f javascript.Token, b behavior) error {
-	isIt := func(name string) bool { return strings.EqualFold(name, b.collection) }
+	isCollection := func(name string) bool { return strings.EqualFold(name, b.collection) }
 	switch {
-	case b.collection != "" && !t.transform.ApplyToAllDocuments && !slices.ContainsFunc(t.transform.Collections, isIt):
-		return t.refuse(f, "the transform does not read the collection %s%s", b.collection, didYouMean(b.collection, t.transform.Collections...))
-	case b.of == ofDeletes && !t.sendsDeletes():
-		return t.refuse(f, "%s has no use: this task sends no deletes", f.Text)
-	case b.of == ofDeletes:
+	case b.collection != "" && !t.transform.ApplyToAllDocuments && !slices.ContainsFunc(t.transform.Collections, isCollection):
+		return t.errorAt(f, "the transform does not read the collection %s%s", b.collection, didYouMean(b.collection, t.transform.Collections...))
+	case b.kind == deleteBehavior && !t.sendsDeletes():
+		return t.errorAt(f, "%s has no use: this task sends no deletes", f.Text)
+	case b.kind == deleteBehavior:
 	case !t.isRaven():
-		return t.refuse(f, "%s belongs to ETL of the type %s. Here, loadCounter() and loadTimeSeries() read values when the document changes", f.Text, connection.Raven)
+		return t.errorAt(f, "%s belongs to ETL of the type %s. Here, loadCounter() and loadTimeSeries() read values when the document changes", f.Text, connection.Raven)
 	case t.transform.Revisions:
-		return t.refuse(f, "%s does not go with Revisions", f.Text)
-	case b.collection != "" && !slices.ContainsFunc(t.targets, isIt):
-		return t.refuse(f, "%s needs a call of loadTo%s: it is for documents that keep their ID. For others, use addCounter() and addTimeSeries()", f.Text, b.collection)
+		return t.errorAt(f, "%s does not go with Revisions", f.Text)
+	case b.collection != "" && !slices.ContainsFunc(t.targets, isCollection):
+		return t.errorAt(f, "%s needs a call of loadTo%s: it is for documents that keep their ID. For others, use addCounter() and addTimeSeries()", f.Text, b.collection)
 	}
 	return nil
 }
 
 // findBehavior returns the index of the behavior function of a kind for a collection, or -1. A
 // function for that collection takes precedence over one for all collections.
-func (t *Transformer) behaviorOf(of, collection string) int {
+func (t *Transformer) findBehavior(kind, collection string) int {
 	found := -1
 	for i, b := range t.behaviors {
-		if b.of == of && strings.EqualFold(b.collection, collection) {
+		if b.kind == kind && strings.EqualFold(b.collection, collection) {
 			return i
-		} else if b.of == of && b.collection == "" {
+		} else if b.kind == kind && b.collection == "" {
 			found = i
 		}
 	}
 	return found
 }
 
-func (t *Transformer) hasBehavior(of string) bool {
-	return slices.ContainsFunc(t.behaviors, func(b behavior) bool { return b.of == of })
+func (t *Transformer) hasBehavior(kind string) bool {
+	return slices.ContainsFunc(t.behaviors, func(b behavior) bool { return b.kind == kind })
 }
 
-var yes, _ = jsondoc.Parse([]byte("true"))
+var trueDoc, _ = jsondoc.Parse([]byte("true"))
 
 // callBehavior calls a behavior function. The arguments are the document ID, the collection if the
 // function is for all collections, and lastArg, which is JSON. If the script has no such function,
 // it returns true if defaultResult is set, and null otherwise.
-func (r *run) ask(of string, last []byte, byDefault bool) (jsondoc.Value, error) {
-	f := r.t.behaviorOf(of, r.row.Collection)
-	if f < 0 && byDefault {
-		return yes.Root(), nil
+func (r *run) callBehavior(kind string, lastArg []byte, defaultResult bool) (jsondoc.Value, error) {
+	f := r.t.findBehavior(kind, r.row.Collection)
+	if f < 0 && defaultResult {
+		return trueDoc.Root(), nil
 	} else if f < 0 {
 		return jsondoc.Value{}, nil
 	}
@@ -106,17 +106,17 @@ func (r *run) ask(of string, last []byte, byDefault bool) (jsondoc.Value, error)
 	if text = append(jsondoc.AppendString(text, r.row.ID), ','); r.t.behaviors[f].collection == "" {
 		text = append(jsondoc.AppendString(text, r.row.Collection), ',')
 	}
-	args, err := jsondoc.Parse(append(append(text, last...), "]}"...))
+	args, err := jsondoc.Parse(append(append(text, lastArg...), "]}"...))
 	if err != nil {
 		return jsondoc.Value{}, err
 	}
-	r.isAsking = true
-	returned, err := r.script(script.Input{Args: args})
-	if r.isAsking = false; err != nil || returned == nil {
+	r.inBehavior = true
+	returned, err := r.runScript(script.Input{Args: args})
+	if r.inBehavior = false; err != nil || returned == nil {
 		return jsondoc.Value{}, err
 	}
-	answer, err := jsondoc.Parse(returned)
-	return answer.Root(), err
+	result, err := jsondoc.Parse(returned)
+	return result.Root(), err
 }
 
 // isTruthy reports whether JavaScript treats v as true in a condition.
@@ -129,39 +129,39 @@ func (r *run) wantsDelete() (bool, error) {
 	if len(r.t.behaviors) == 0 {
 		return true, nil
 	}
-	answer, err := r.ask(ofDeletes, strconv.AppendBool(nil, r.row.Deleted), true)
-	return isTruthy(answer), err
+	result, err := r.callBehavior(deleteBehavior, strconv.AppendBool(nil, r.row.Deleted), true)
+	return isTruthy(result), err
 }
 
 func (r *run) wantsCounter(name string) (bool, error) {
-	answer, err := r.ask(ofCounters, jsondoc.AppendString(nil, name), r.t.program == nil)
-	return isTruthy(answer), err
+	result, err := r.callBehavior(counterBehavior, jsondoc.AppendString(nil, name), r.t.program == nil)
+	return isTruthy(result), err
 }
 
 // wantedSeriesRange returns the time range of a series to send. ok is false if the series is not
 // sent.
-func (r *run) wantedOfSeries(name string) (wanted span, ok bool, err error) {
-	answer, err := r.ask(ofSeries, jsondoc.AppendString(nil, name), r.t.program == nil)
-	if err != nil || !isTruthy(answer) {
+func (r *run) wantedSeriesRange(name string) (wanted timeRange, ok bool, err error) {
+	result, err := r.callBehavior(seriesBehavior, jsondoc.AppendString(nil, name), r.t.program == nil)
+	if err != nil || !isTruthy(result) {
 		return wanted, false, err
 	}
-	from, _ := answer.Field("from")
-	to, _ := answer.Field("to")
-	wanted, err = spanOf(from, to)
+	from, _ := result.Field("from")
+	to, _ := result.Field("to")
+	wanted, err = parseTimeRange(from, to)
 	return wanted, err == nil, err
 }
 
 // timeRange is a range of time that includes both ends.
-type span struct{ from, to timeseries.Instant }
+type timeRange struct{ from, to timeseries.Instant }
 
-var always = span{timeseries.InstantMin, timeseries.InstantMax}
+var allTime = timeRange{timeseries.InstantMin, timeseries.InstantMax}
 
 // parseTimeRange parses two dates. A null date leaves that end of the range open.
-func spanOf(from, to jsondoc.Value) (span, error) {
-	s := always
+func parseTimeRange(from, to jsondoc.Value) (timeRange, error) {
+	s := allTime
 	for i, end := range []*timeseries.Instant{&s.from, &s.to} {
 		if v := []jsondoc.Value{from, to}[i]; !v.IsNull() {
-			at, err := timeOf(v)
+			at, err := parseTime(v)
 			if err != nil {
 				return s, err
 			}

@@ -13,7 +13,7 @@ func BenchmarkApply(b *testing.B) {
 			s := newSource(b)
 			s.put("orders/1", "Orders", `"Company":"companies/85-A","Employee":"employees/5-A","Freight":32.38,"OrderedAt":"1996-07-04T00:00:00.0000000",`+
 				`"ShipTo":{"City":"Reims","Country":"France"},"Lines":[{"Product":"products/11-A","Price":14.5,"Quantity":12},{"Product":"products/42-A","Price":9.8,"Quantity":10}]`)
-			k := s.task(def, ofOrders(source))
+			k := s.task(def, ordersTransform(source))
 			b.ReportAllocs()
 			must(b, s.View(func(tx *storage.ReadTx) error {
 				row, _, err := k.cursor.Get(tx, "orders/1", 0)

@@ -30,29 +30,29 @@ var (
 	patchFunctions = strings.Fields("put del cmpxchg include incrementCounter deleteCounter counterRaw timeseries attachments attachmentContent")
 	// callLikeKeywords are the JavaScript keywords that can precede a parenthesis, and so look like
 	// calls.
-	beforeBrackets = strings.Fields("if for while switch catch function return typeof void delete throw new in of instanceof do else case await yield async super import with default extends")
+	callLikeKeywords = strings.Fields("if for while switch catch function return typeof void delete throw new in of instanceof do else case await yield async super import with default extends")
 )
 
 // errorAt returns a *script.ParseError for a token of the script.
-func (t *Transformer) refuse(at javascript.Token, format string, args ...any) error {
+func (t *Transformer) errorAt(at javascript.Token, format string, args ...any) error {
 	before := t.transform.Script[:at.Off]
 	column := utf8.RuneCountInString(before[strings.LastIndexByte(before, '\n')+1:]) + 1
 	return &script.ParseError{Line: strings.Count(before, "\n") + 1, Col: column, Msg: fmt.Sprintf(format, args...), Source: t.transform.Script}
 }
 
 func didYouMean(word string, candidates ...string) string {
-	if meant := spelling.Meant(word, candidates...); meant != "" {
-		return "; did you mean " + meant + "?"
+	if suggestion := spelling.Suggest(word, candidates...); suggestion != "" {
+		return "; did you mean " + suggestion + "?"
 	}
 	return ""
 }
 
 // checkFunctions rejects calls to functions that do not exist or are not available to this task.
-func (t *Transformer) checkFunctions(found *scan) error {
+func (t *Transformer) checkFunctions(info *scriptInfo) error {
 	for _, name := range slices.Sorted(maps.Keys(typeFunctions)) {
-		isCalled := slices.ContainsFunc(found.calls, func(c javascript.Token) bool { return c.Text == name }) || name[0] == '$' || slices.Contains(addFunctions, name) && !found.own[name]
-		if of := typeFunctions[name]; found.mentions(name) && isCalled && of != t.def.EtlType && (!found.own[name] || name[0] == '$') {
-			return t.refuse(found.first[name], "%s belongs to ETL of the type %s, and this task is of the type %s", name, of, t.def.EtlType)
+		isCalled := slices.ContainsFunc(info.calls, func(c javascript.Token) bool { return c.Text == name }) || name[0] == '$' || slices.Contains(addFunctions, name) && !info.maybeDefined[name]
+		if etlType := typeFunctions[name]; info.mentions(name) && isCalled && etlType != t.def.EtlType && (!info.maybeDefined[name] || name[0] == '$') {
+			return t.errorAt(info.first[name], "%s belongs to ETL of the type %s, and this task is of the type %s", name, etlType, t.def.EtlType)
 		}
 	}
 	known, err := t.globals()
@@ -60,22 +60,22 @@ func (t *Transformer) checkFunctions(found *scan) error {
 		return err
 	}
 	known = slices.Concat(readFunctions, []string{loadPrefix, "varchar", "nvarchar", "partitionBy", "noPartition"}, known)
-	for _, call := range found.calls {
+	for _, call := range info.calls {
 		name := call.Text
 		switch {
-		case found.own[name] || strings.HasPrefix(name, loadPrefix) || slices.Contains(beforeBrackets, name):
+		case info.maybeDefined[name] || strings.HasPrefix(name, loadPrefix) || slices.Contains(callLikeKeywords, name):
 		case slices.Contains(patchFunctions, name):
-			return t.refuse(call, "%s() belongs to patches: an ETL script reads its document, and sends by loadTo", name)
+			return t.errorAt(call, "%s() belongs to patches: an ETL script reads its document, and sends by loadTo", name)
 		case slices.Contains(addFunctions, name):
-			return t.refuse(call, "%s() is a method of what loadTo returns: loadToOrders(this).%[1]s(...)", name)
+			return t.errorAt(call, "%s() is a method of what loadTo returns: loadToOrders(this).%[1]s(...)", name)
 		case !slices.Contains(known, name):
 			if n := len(loadPrefix); len(name) > n && spelling.Distance(name[:n], loadPrefix) <= 1 {
 				known = append(known, loadPrefix+name[n:])
 			}
-			for _, f := range found.functions {
+			for _, f := range info.functions {
 				known = append(known, f.Text)
 			}
-			return t.refuse(call, "there is no function %s%s", name, didYouMean(name, known...))
+			return t.errorAt(call, "there is no function %s%s", name, didYouMean(name, known...))
 		}
 	}
 	return nil
@@ -95,16 +95,16 @@ func (t *Transformer) globals() (names []string, err error) {
 }
 
 // resolveTargets validates and records the targets that the script loads to.
-func (t *Transformer) takeTargets(found *scan) error {
-	if t.anyTarget = found.computed != nil; t.anyTarget && t.isRaven() {
-		return t.refuse(*found.computed, "the collection must be written out, as in loadTo('Orders', ...): the task has to know where to delete what a document has made")
+func (t *Transformer) resolveTargets(info *scriptInfo) error {
+	if t.anyTarget = info.computedTarget != nil; t.anyTarget && t.isRaven() {
+		return t.errorAt(*info.computedTarget, "the collection must be written out, as in loadTo('Orders', ...): the task has to know where to delete what a document has made")
 	}
-	if len(found.targets) == 0 && !t.anyTarget {
-		return t.refuse(javascript.Token{}, "the script never calls loadTo, so nothing would be sent: add a call such as %s, or leave the script empty to send documents as they are", t.example())
+	if len(info.targets) == 0 && !t.anyTarget {
+		return t.errorAt(javascript.Token{}, "the script never calls loadTo, so nothing would be sent: add a call such as %s, or leave the script empty to send documents as they are", t.exampleCall())
 	}
-	for _, target := range found.targets {
+	for _, target := range info.targets {
 		if err := t.checkTarget(target.name); err != nil {
-			return t.refuse(target.at, "%v", err)
+			return t.errorAt(target.at, "%v", err)
 		}
 		if !slices.Contains(t.targets, target.name) {
 			t.targets = append(t.targets, target.name)
@@ -113,9 +113,9 @@ func (t *Transformer) takeTargets(found *scan) error {
 	return nil
 }
 
-func (t *Transformer) example() string {
+func (t *Transformer) exampleCall() string {
 	name := "Orders"
-	if declared, _ := t.declared(); len(declared) > 0 {
+	if declared, _ := t.declaredTargets(); len(declared) > 0 {
 		name = declared[0]
 	} else if len(t.transform.Collections) > 0 {
 		name = t.transform.Collections[0]
@@ -125,7 +125,7 @@ func (t *Transformer) example() string {
 
 // declaredTargets returns the targets that the definition lists, and the name of the property that
 // lists them. property is empty if any target is allowed.
-func (t *Transformer) declared() (names []string, member string) {
+func (t *Transformer) declaredTargets() (names []string, property string) {
 	switch {
 	case t.def.EtlType == connection.SQL:
 		for _, table := range t.def.Tables {
@@ -146,21 +146,21 @@ func (t *Transformer) checkTarget(name string) error {
 	isDefaultExchange := t.def.EtlType == connection.Queue && t.def.BrokerType == connection.RabbitMQ
 	switch {
 	case name == "" && !isDefaultExchange:
-		return failf("the name of the target is empty")
+		return errorf("the name of the target is empty")
 	case len(name) > targetBytesMax || strings.ContainsFunc(name, unicode.IsControl):
-		return failf("the name of a target has at most %d bytes, and no control characters", targetBytesMax)
+		return errorf("the name of a target has at most %d bytes, and no control characters", targetBytesMax)
 	}
-	names, member := t.declared()
-	isIt := func(declared string) bool { // A table name may be quoted and qualified with a schema.
+	names, property := t.declaredTargets()
+	matches := func(declared string) bool { // A table name may be quoted and qualified with a schema.
 		short := strings.Trim(declared[strings.LastIndexByte(declared, '.')+1:], "\"`[]")
 		return strings.EqualFold(declared, name) || t.def.EtlType == connection.SQL && strings.EqualFold(short, name)
 	}
-	if member == "" || slices.ContainsFunc(names, isIt) {
+	if property == "" || slices.ContainsFunc(names, matches) {
 		return nil
 	}
 	hint := didYouMean(name, names...)
 	if hint == "" {
 		hint = ": add it there"
 	}
-	return failf("%s has no %q%s", member, name, hint)
+	return errorf("%s has no %q%s", property, name, hint)
 }

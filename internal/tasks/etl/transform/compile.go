@@ -15,7 +15,7 @@ import (
 
 // allPositionsBytes is the space that the positions of all transforms of a task may use together.
 // The rest of the task's progress record is for the status of each transform.
-const progressBytes = 40 << 10
+const allPositionsBytes = 40 << 10
 
 // Transformer is a compiled transform.
 type Transformer struct {
@@ -23,13 +23,13 @@ type Transformer struct {
 	def       definition.Definition
 	transform definition.Transform
 
-	program   *script.Program // nil if there is no script and documents are sent unchanged
-	quick     []quickLoad     // the script's statements, if they can run without the engine
-	text      script.Mended
-	targets   []string
-	anyTarget bool
-	behaviors []behavior
-	hasMarks  bool // rows may contain marker objects
+	program    *script.Program // nil if there is no script and documents are sent unchanged
+	fastPath   []fastLoad      // the script's statements, if they can run without the engine
+	rewritten  script.RewrittenSource
+	targets    []string
+	anyTarget  bool
+	behaviors  []behavior
+	hasMarkers bool // rows may contain marker objects
 
 	runs sync.Pool // pool of *run
 }
@@ -40,7 +40,7 @@ func Compile(engine *script.Engine, def definition.Definition, transform definit
 	t := &Transformer{engine: engine, def: def, transform: transform}
 	t.transform.Collections = nil
 	for _, name := range transform.Collections {
-		if !transform.ApplyToAllDocuments && !t.names(name) {
+		if !transform.ApplyToAllDocuments && !t.listsCollection(name) {
 			t.transform.Collections = append(t.transform.Collections, name)
 		}
 	}
@@ -51,33 +51,33 @@ func Compile(engine *script.Engine, def definition.Definition, transform definit
 }
 
 func (t *Transformer) prepare() error {
-	if !t.transform.ApplyToAllDocuments && (len(t.transform.Collections) == 0 || t.names("")) {
-		return failf("name its collections, or set ApplyToAllDocuments")
+	if !t.transform.ApplyToAllDocuments && (len(t.transform.Collections) == 0 || t.listsCollection("")) {
+		return errorf("name its collections, or set ApplyToAllDocuments")
 	}
 	if strings.TrimSpace(t.transform.Script) == "" {
-		return t.prepareEmpty()
+		return t.prepareWithoutScript()
 	}
 	// Compile the script alone first, so that it cannot close the braces of the wrapper.
 	if _, err := t.engine.Compile(t.transform.Script, script.Function); err != nil {
 		return err
 	}
-	found := scanOf(t.transform.Script)
-	t.hasMarks = found.mentions("varchar", "nvarchar", "loadAttachment", "loadCounter", "loadTimeSeries")
-	for _, step := range []func(*scan) error{t.checkFunctions, t.takeTargets, t.takeBehaviors, t.wrap} {
-		if err := step(found); err != nil {
+	info := scanScript(t.transform.Script)
+	t.hasMarkers = info.mentions("varchar", "nvarchar", "loadAttachment", "loadCounter", "loadTimeSeries")
+	for _, step := range []func(*scriptInfo) error{t.checkFunctions, t.resolveTargets, t.resolveBehaviors, t.wrap} {
+		if err := step(info); err != nil {
 			return err
 		}
 	}
-	t.quick = quickLoads(t.transform.Script)
+	t.fastPath = parseFastPath(t.transform.Script)
 	return nil
 }
 
 // prepareWithoutScript sets up a transform that sends each document to the target named after its
 // collection.
-func (t *Transformer) prepareEmpty() error {
+func (t *Transformer) prepareWithoutScript() error {
 	t.targets, t.anyTarget = t.transform.Collections, t.transform.ApplyToAllDocuments
-	if _, member := t.declared(); member != "" && t.anyTarget {
-		return failf("without a script each collection needs its entry in %s: name the collections in the place of ApplyToAllDocuments", member)
+	if _, property := t.declaredTargets(); property != "" && t.anyTarget {
+		return errorf("without a script each collection needs its entry in %s: name the collections in the place of ApplyToAllDocuments", property)
 	}
 	for _, name := range t.targets {
 		if err := t.checkTarget(name); err != nil {
@@ -89,7 +89,7 @@ func (t *Transformer) prepareEmpty() error {
 
 func (t *Transformer) isRaven() bool { return t.def.EtlType == connection.Raven }
 
-func (t *Transformer) names(collection string) bool {
+func (t *Transformer) listsCollection(collection string) bool {
 	return slices.ContainsFunc(t.transform.Collections, func(name string) bool { return strings.EqualFold(name, collection) })
 }
 
@@ -107,17 +107,17 @@ func (t *Transformer) sendsDeletes() bool {
 func (t *Transformer) Source() feed.Source {
 	s := feed.Source{
 		Collections: t.transform.Collections, NoSystem: t.transform.ApplyToAllDocuments, Revisions: t.transform.Revisions,
-		Deletes: t.sendsDeletes() && !t.transform.Revisions, PositionBytes: progressBytes / max(1, len(t.def.Transforms)),
+		Deletes: t.sendsDeletes() && !t.transform.Revisions, PositionBytes: allPositionsBytes / max(1, len(t.def.Transforms)),
 	}
 	if t.isRaven() && !t.transform.Revisions {
-		s.Counters, s.TimeSeries = t.program == nil || t.hasBehavior(ofCounters), t.program == nil || t.hasBehavior(ofSeries)
+		s.Counters, s.TimeSeries = t.program == nil || t.hasBehavior(counterBehavior), t.program == nil || t.hasBehavior(seriesBehavior)
 	}
 	return s
 }
 
 // Reads reports whether Source includes the documents of a collection.
 func (t *Transformer) Reads(collection string) bool {
-	return t.names(collection) || t.transform.ApplyToAllDocuments && (!strings.HasPrefix(collection, "@") || collection == docrow.EmptyCollection)
+	return t.listsCollection(collection) || t.transform.ApplyToAllDocuments && (!strings.HasPrefix(collection, "@") || collection == docrow.EmptyCollection)
 }
 
 // Targets returns the targets that are known before the script runs. isAny reports whether there

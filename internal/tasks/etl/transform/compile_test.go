@@ -10,10 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/transform"
 )
 
-func TestCompile_Refuses(t *testing.T) {
+func TestCompile_RejectsInvalidScripts(t *testing.T) {
 	f := func(def definition.Definition, source, want string) {
 		t.Helper()
-		if _, err := transform.Compile(engine, def, ofOrders(source)); err == nil || !strings.Contains(err.Error(), want) || fault.Of(err) != fault.Invalid {
+		if _, err := transform.Compile(engine, def, ordersTransform(source)); err == nil || !strings.Contains(err.Error(), want) || fault.Of(err) != fault.Invalid {
 			t.Errorf("%s:\n got %v\nwant %s", source, err, want)
 		}
 	}
@@ -43,7 +43,7 @@ func TestCompile_Refuses(t *testing.T) {
 func TestCompile_Targets(t *testing.T) {
 	f := func(def definition.Definition, source, want string) {
 		t.Helper()
-		compiled, err := transform.Compile(engine, def, ofOrders(source))
+		compiled, err := transform.Compile(engine, def, ordersTransform(source))
 		must(t, err)
 		if got := fmt.Sprint(compiled.Targets()); got != want {
 			t.Errorf("%s: got %s, want %s", source, got, want)
@@ -62,7 +62,7 @@ func FuzzCompile(f *testing.F) {
 	f.Add("loadToOrders({a: varchar(this.a)}); function deleteDocumentsBehavior(id) { return `${id}` }")
 	f.Add("loadTo('")
 	f.Fuzz(func(t *testing.T, source string) {
-		if _, err := transform.Compile(engine, sql, ofOrders(source)); err != nil && fault.Of(err) != fault.Invalid && fault.Of(err) != fault.TooLarge {
+		if _, err := transform.Compile(engine, sql, ordersTransform(source)); err != nil && fault.Of(err) != fault.Invalid && fault.Of(err) != fault.TooLarge {
 			t.Error(err)
 		}
 	})

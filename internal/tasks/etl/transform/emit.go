@@ -27,59 +27,59 @@ const nullPartition = "__HIVE_DEFAULT_PARTITION__"
 // Emit receives the output of loadTo. number is either the index of a target, in which case text is
 // a new row, or one of the emit constants.
 func (r *run) Emit(number int, text []byte) (err error) {
-	if r.isAsking {
-		return failf("a behavior function cannot call loadTo")
+	if r.inBehavior {
+		return errorf("a behavior function cannot call loadTo")
 	}
 	if text == nil {
-		return failf("loadTo() takes an object, not undefined")
+		return errorf("loadTo() takes an object, not undefined")
 	}
 	if r.parsed, err = r.parser.Append(r.parsed[:0], text); err != nil {
-		return failf("loadTo(): %v", err)
+		return errorf("loadTo(): %v", err)
 	}
 	doc, known := jsondoc.Doc(r.parsed), len(r.t.targets)
 	switch {
 	case number >= 0 && number < known:
 		return r.addRow(r.t.targets[number], doc)
-	case number >= known && number-known < len(r.computed):
-		return r.addRow(r.computed[number-known], doc)
+	case number >= known && number-known < len(r.computedTargets):
+		return r.addRow(r.computedTargets[number-known], doc)
 	case len(r.rows) == 0:
 	case number == emitPartitions:
 		return setPartitions(&r.rows[len(r.rows)-1], doc.Root())
 	case number == emitRoutingKey && r.t.def.BrokerType != connection.RabbitMQ:
-		return failf("only RabbitMQ has routing keys: give {PartitionKey: ...} to choose a partition")
+		return errorf("only RabbitMQ has routing keys: give {PartitionKey: ...} to choose a partition")
 	case number == emitRoutingKey:
 		r.rows[len(r.rows)-1].RoutingKey = doc.Root().Str()
 		return nil
 	case number == emitAttributes:
 		return setAttributes(&r.rows[len(r.rows)-1].Attributes, doc.Root())
 	}
-	return failf("$emit() is not for scripts")
+	return errorf("$emit() is not for scripts")
 }
 
 // addRow adds a row with a copy of body.
 func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 	if kind := body.Root().Kind(); kind != jsondoc.Object {
-		return failf("loadTo() takes an object, not %s", withArticle(kind))
+		return errorf("loadTo() takes an object, not %s", withArticle(kind))
 	}
 	if len(r.rows) == rowsMax {
-		return failf("a document can become at most %d rows", rowsMax)
+		return errorf("a document can become at most %d rows", rowsMax)
 	}
 	if r.t.isRaven() && strings.EqualFold(target, r.row.Collection) && r.ownRow() != nil {
-		return failf("the document is loaded to its own collection %s twice, and both would have its ID: load the others to another collection", target)
+		return errorf("the document is loaded to its own collection %s twice, and both would have its ID: load the others to another collection", target)
 	}
 	row := load.Row{Target: target}
 	_, hasMetadata := body.Root().Field(docrow.MetadataName)
-	if hasMarks := r.t.hasMarks && bytes.Contains(body.Text(), []byte(marker)); hasMarks || hasMetadata && !r.t.isRaven() {
-		if r.text, err = r.rewrite(r.text[:0], body.Root(), &row, hasMarks); err != nil {
+	if hasMarkers := r.t.hasMarkers && bytes.Contains(body.Text(), []byte(marker)); hasMarkers || hasMetadata && !r.t.isRaven() {
+		if r.text, err = r.rewriteBody(r.text[:0], body.Root(), &row, hasMarkers); err != nil {
 			return err
 		}
 		if r.parsed, err = r.parser.Append(r.parsed[:0], r.text); err != nil {
-			return failf("loadTo(): %v", err)
+			return errorf("loadTo(): %v", err)
 		}
 		body = r.parsed
 	}
 	if r.bodyBytes += len(body.Text()); r.bodyBytes > rowBytesMax && r.t.program != nil {
-		return failf("a document can become at most %d MiB of JSON", rowBytesMax>>20)
+		return errorf("a document can become at most %d MiB of JSON", rowBytesMax>>20)
 	}
 	row.Body = slices.Clone(body)
 	r.rows = append(r.rows, row)
@@ -108,7 +108,7 @@ func withArticle(kind jsondoc.Kind) string {
 }
 
 // scalarString converts a JSON string, number or boolean to a string.
-func scalarText(v jsondoc.Value) (text string, ok bool) {
+func scalarString(v jsondoc.Value) (text string, ok bool) {
 	switch v.Kind() {
 	case jsondoc.String:
 		return v.Str(), true
@@ -122,13 +122,13 @@ func scalarText(v jsondoc.Value) (text string, ok bool) {
 func setPartitions(row *load.Row, levels jsondoc.Value) error {
 	for level := range levels.Items() {
 		if level.Len() != 2 {
-			return failf("a partition is a name and a value")
+			return errorf("a partition is a name and a value")
 		}
 		p := load.Partition{Name: level.At(0).Str(), Value: nullPartition}
-		if text, ok := scalarText(level.At(1)); ok {
+		if text, ok := scalarString(level.At(1)); ok {
 			p.Value = text
 		} else if !level.At(1).IsNull() {
-			return failf("the partition %q takes a string, a number or a date, not %s", p.Name, withArticle(level.At(1).Kind()))
+			return errorf("the partition %q takes a string, a number or a date, not %s", p.Name, withArticle(level.At(1).Kind()))
 		}
 		row.Partitions = append(row.Partitions, p)
 	}
@@ -137,34 +137,34 @@ func setPartitions(row *load.Row, levels jsondoc.Value) error {
 
 var attributeNames = []string{"Id", "Type", "Source", "PartitionKey", "DataSchema", "Subject", "Time"}
 
-func setAttributes(a *load.Attributes, given jsondoc.Value) (err error) {
-	if given.Kind() != jsondoc.Object {
-		return failf("the attributes of a message are an object, not %s", withArticle(given.Kind()))
+func setAttributes(a *load.Attributes, attributes jsondoc.Value) (err error) {
+	if attributes.Kind() != jsondoc.Object {
+		return errorf("the attributes of a message are an object, not %s", withArticle(attributes.Kind()))
 	}
-	texts := []*string{&a.ID, &a.Type, &a.Source, &a.PartitionKey, &a.DataSchema, &a.Subject}
-	for name, v := range given.Fields() {
-		text, isScalar := scalarText(v)
+	fields := []*string{&a.ID, &a.Type, &a.Source, &a.PartitionKey, &a.DataSchema, &a.Subject}
+	for name, v := range attributes.Fields() {
+		text, isScalar := scalarString(v)
 		switch i := slices.IndexFunc(attributeNames, func(known string) bool { return strings.EqualFold(known, name) }); {
 		case i < 0:
-			return failf("a message has no attribute %q: there are %s", name, strings.Join(attributeNames, ", "))
+			return errorf("a message has no attribute %q: there are %s", name, strings.Join(attributeNames, ", "))
 		case v.IsNull():
-		case i == len(texts):
-			if a.Time, err = timeOf(v); err != nil {
+		case i == len(fields):
+			if a.Time, err = parseTime(v); err != nil {
 				return err
 			}
 		case !isScalar:
-			return failf("the attribute %s takes a string, not %s", name, withArticle(v.Kind()))
+			return errorf("the attribute %s takes a string, not %s", name, withArticle(v.Kind()))
 		default:
-			*texts[i] = text
+			*fields[i] = text
 		}
 	}
 	return nil
 }
 
-func timeOf(v jsondoc.Value) (time.Time, error) {
+func parseTime(v jsondoc.Value) (time.Time, error) {
 	at, err := instant.ParseDate(v.Str())
 	if err != nil {
-		return at, failf("%.100s is not a time: give a Date, or a string such as 2026-01-31T12:00:00Z", v.Raw())
+		return at, errorf("%.100s is not a time: give a Date, or a string such as 2026-01-31T12:00:00Z", v.Raw())
 	}
 	return at, nil
 }

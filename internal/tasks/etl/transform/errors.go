@@ -21,4 +21,4 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("script, line %d, column %d: %s", e.Line, e.Column, e.Message)
 }
 
-func failf(format string, args ...any) error { return &Error{Message: fmt.Sprintf(format, args...)} }
+func errorf(format string, args ...any) error { return &Error{Message: fmt.Sprintf(format, args...)} }

@@ -1,4 +1,4 @@
 package transform
 
 // HasFastPath reports whether the script can run without the engine.
-func (t *Transformer) IsQuick() bool { return t.quick != nil }
+func (t *Transformer) HasFastPath() bool { return t.fastPath != nil }

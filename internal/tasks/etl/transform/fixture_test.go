@@ -46,7 +46,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func ofOrders(source string) definition.Transform {
+func ordersTransform(source string) definition.Transform {
 	return definition.Transform{Name: "t", Collections: []string{"Orders"}, Script: source}
 }
 
@@ -72,9 +72,9 @@ func (s source) do(cmd database.Command) {
 }
 
 // put stores a document. properties is its JSON without the enclosing braces.
-func (s source) put(id, collection, members string) {
+func (s source) put(id, collection, properties string) {
 	s.t.Helper()
-	doc, err := jsondoc.Parse(fmt.Appendf(nil, `{%s,"@metadata":{"@collection":%q}}`, members, collection))
+	doc, err := jsondoc.Parse(fmt.Appendf(nil, `{%s,"@metadata":{"@collection":%q}}`, properties, collection))
 	must(s.t, err)
 	s.do(&database.Put{In: docstore.Put{ID: id, Data: doc}})
 }
@@ -130,8 +130,8 @@ func describe(c *load.Change) string {
 			text += fmt.Sprintf(" blob %s=%s", name, a.Name)
 		}
 		for _, extra := range []any{row.Types, row.Partitions, row.RoutingKey} {
-			if shown := fmt.Sprint(extra); !strings.HasSuffix(shown, "[]") && shown != "" {
-				text += " " + shown
+			if formatted := fmt.Sprint(extra); !strings.HasSuffix(formatted, "[]") && formatted != "" {
+				text += " " + formatted
 			}
 		}
 		if a := row.Attributes; a != (load.Attributes{}) {

@@ -14,69 +14,69 @@ import (
 )
 
 // hostCall is a call from the script to a host function.
-type call struct {
+type hostCall struct {
 	name string
 	args []script.Value
 }
 
 // arg returns the i-th argument, or null if it is missing.
-func (c call) arg(i int) jsondoc.Value {
+func (c hostCall) arg(i int) jsondoc.Value {
 	if i >= len(c.args) || c.args[i].Doc == nil {
 		return jsondoc.Value{}
 	}
 	return c.args[i].Doc.Root()
 }
 
-func (c call) text(i int) (string, error) {
+func (c hostCall) stringArg(i int) (string, error) {
 	if v := c.arg(i); v.Kind() != jsondoc.String {
-		return "", failf("%s() takes a name, not %s", c.name, withArticle(v.Kind()))
+		return "", errorf("%s() takes a name, not %s", c.name, withArticle(v.Kind()))
 	}
 	return c.arg(i).Str(), nil
 }
 
-func value(text []byte) (script.Value, error) {
+func jsonValue(text []byte) (script.Value, error) {
 	doc, err := jsondoc.Parse(text)
 	return script.Value{Doc: doc}, err
 }
 
-func number(n int64) (script.Value, error) { return value(strconv.AppendInt(nil, n, 10)) }
+func numberValue(n int64) (script.Value, error) { return jsonValue(strconv.AppendInt(nil, n, 10)) }
 
 var nullDoc, _ = jsondoc.Parse([]byte("null"))
 
 // nullValue returns JSON null together with err, which may be nil.
-func null(err error) (script.Value, error) { return script.Value{Doc: nullDoc}, err }
+func nullValue(err error) (script.Value, error) { return script.Value{Doc: nullDoc}, err }
 
 // Call runs a host function for the script.
 func (r *run) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
-	c := call{name, args}
+	c := hostCall{name, args}
 	switch name {
 	case "load", "noTracking.load", "getMetadata", "lastModified", "counter":
-		return r.ofDocument(c)
+		return r.callDocumentFunction(c)
 	case "target":
-		return r.target(c.arg(0).Str())
+		return r.computedTarget(c.arg(0).Str())
 	case "lastRow":
-		return number(int64(len(r.rows) - 1))
+		return numberValue(int64(len(r.rows) - 1))
 	case "getAttachments":
-		return list(r.row.Extensions.Attachments)
+		return metadataList(r.row.Extensions.Attachments)
 	case "getCounters":
-		return list(r.row.Extensions.Counters)
+		return metadataList(r.row.Extensions.Counters)
 	case "getTimeSeries":
-		return list(r.row.Extensions.TimeSeries)
+		return metadataList(r.row.Extensions.TimeSeries)
 	case "hasAttachment", "loadAttachment", "hasCounter", "loadCounter", "hasTimeSeries", "loadTimeSeries":
-		return r.ofPart(c)
+		return r.callPartFunction(c)
 	case "addAttachment", "addCounter", "addTimeSeries":
-		return script.Value{}, r.add(c)
+		return script.Value{}, r.callAddFunction(c)
 	}
-	return script.Value{}, &script.NotOfferedError{Name: name}
+	return script.Value{}, &script.UnavailableFunctionError{Name: name}
 }
 
 // metadataList returns an array from the document's metadata. A revision may store an object
 // instead of an array; in that case metadataList returns the property names.
-func list(text []byte) (script.Value, error) {
+func metadataList(text []byte) (script.Value, error) {
 	if len(text) == 0 {
-		return value([]byte("[]"))
+		return jsonValue([]byte("[]"))
 	}
-	v, err := value(text)
+	v, err := jsonValue(text)
 	if err != nil || text[0] == '[' {
 		return v, err
 	}
@@ -87,48 +87,48 @@ func list(text []byte) (script.Value, error) {
 		}
 		names = jsondoc.AppendString(names, name)
 	}
-	return value(append(names, ']'))
+	return jsonValue(append(names, ']'))
 }
 
 // computedTarget returns the number of a target whose name the script computed at run time.
-func (r *run) target(name string) (script.Value, error) {
-	i := slices.Index(r.computed, name)
+func (r *run) computedTarget(name string) (script.Value, error) {
+	i := slices.Index(r.computedTargets, name)
 	if i < 0 {
 		if !r.t.anyTarget {
-			return null(failf("the target %q is not written out in the script", name))
+			return nullValue(errorf("the target %q is not written out in the script", name))
 		}
 		if err := r.t.checkTarget(name); err != nil {
-			return null(err)
+			return nullValue(err)
 		}
-		i, r.computed = len(r.computed), append(r.computed, name)
+		i, r.computedTargets = len(r.computedTargets), append(r.computedTargets, name)
 	}
-	return number(int64(len(r.t.targets) + i))
+	return numberValue(int64(len(r.t.targets) + i))
 }
 
 // callDocumentFunction implements the functions that take any document ID. For the document being
 // transformed they use the version in the row, except load, which always reads the database.
-func (r *run) ofDocument(c call) (_ script.Value, err error) {
+func (r *run) callDocumentFunction(c hostCall) (_ script.Value, err error) {
 	id, store := c.arg(0).Str(), r.db.Store()
 	doc, ok, isLoad := r.row.Document, !r.row.Deleted, strings.HasSuffix(c.name, "load")
 	if id == "" {
-		return null(nil)
+		return nullValue(nil)
 	}
 	if isLoad || !store.SameID(id, doc.ID) {
 		doc, ok, err = store.Get(r.tx, id)
 	}
 	switch {
 	case err != nil || !ok:
-		return null(err)
+		return nullValue(err)
 	case isLoad:
 		return script.Value{Doc: doc.Data, ID: doc.ID}, nil
 	case c.name == "lastModified":
-		return number(doc.LastModified.UnixMilli())
+		return numberValue(doc.LastModified.UnixMilli())
 	case c.name == "counter":
 		found, ok, err := store.Counter(r.tx, id, c.arg(1).Str())
 		if err != nil || !ok {
-			return null(err)
+			return nullValue(err)
 		}
-		return number(found.Total)
+		return numberValue(found.Total)
 	}
 	return metadataOf(&doc)
 }
@@ -141,60 +141,60 @@ func metadataOf(doc *docstore.Document) (script.Value, error) {
 
 // callPartFunction implements the functions that take the name of an attachment, a counter or a
 // time series.
-func (r *run) ofPart(c call) (script.Value, error) {
-	name, err := c.text(0)
+func (r *run) callPartFunction(c hostCall) (script.Value, error) {
+	name, err := c.stringArg(0)
 	if err != nil {
-		return null(err)
+		return nullValue(err)
 	}
-	var l loaded
+	var l loadedPart
 	switch c.name {
 	case "hasAttachment", "loadAttachment":
 		l.attachment, err = r.attachment(name)
 	case "hasCounter", "loadCounter":
 		l.counter, err = r.counter(name)
 	case "hasTimeSeries":
-		l.series, err = r.series(name, span{from: 1})
+		l.series, err = r.series(name, timeRange{from: 1})
 	default:
-		var within span
-		if within, err = spanOf(c.arg(1), c.arg(2)); err == nil {
-			l.series, err = r.series(name, within)
+		var bounds timeRange
+		if bounds, err = parseTimeRange(c.arg(1), c.arg(2)); err == nil {
+			l.series, err = r.series(name, bounds)
 		}
 	}
 	switch {
 	case err != nil:
-		return null(err)
+		return nullValue(err)
 	case strings.HasPrefix(c.name, "has"):
-		return value(strconv.AppendBool(nil, l != loaded{}))
-	case l == loaded{}:
-		return null(nil)
+		return jsonValue(strconv.AppendBool(nil, l != loadedPart{}))
+	case l == loadedPart{}:
+		return nullValue(nil)
 	case l.counter != nil && !r.t.isRaven():
-		return number(l.counter.Value)
+		return numberValue(l.counter.Value)
 	case l.series != nil && !r.t.isRaven():
-		return value(appendEntries(nil, l.series.Entries))
+		return jsonValue(appendEntries(nil, l.series.Entries))
 	}
-	return r.mark(l)
+	return r.newMarker(l)
 }
 
 // callAddFunction implements addAttachment, addCounter and addTimeSeries. The arguments are the
 // index of the row, an optional new name, and the loaded part or null.
-func (r *run) add(c call) (err error) {
+func (r *run) callAddFunction(c hostCall) (err error) {
 	i, ok := c.arg(0).Int64()
 	if !ok || i < 0 || i >= int64(len(r.rows)) || len(c.args) < 2 || len(c.args) > 3 {
-		return failf("%s() takes what load%s() returns, and before that another name if you like", c.name, c.name[len("add"):])
+		return errorf("%s() takes what load%s() returns, and before that another name if you like", c.name, c.name[len("add"):])
 	}
-	row, given, name := &r.rows[i], c.arg(len(c.args)-1), ""
+	row, arg, name := &r.rows[i], c.arg(len(c.args)-1), ""
 	if len(c.args) == 3 {
-		if name, err = c.text(1); err != nil {
+		if name, err = c.stringArg(1); err != nil {
 			return err
 		}
 	}
-	rename := func(own *string) {
+	rename := func(partName *string) {
 		if name != "" {
-			*own = name
+			*partName = name
 		}
 	}
-	switch l := r.loadedOf(given); {
-	case given.IsNull():
+	switch l := r.resolveMarker(arg); {
+	case arg.IsNull():
 	case c.name == "addAttachment" && l.attachment != nil:
 		row.Attachments = append(row.Attachments, *l.attachment)
 		rename(&row.Attachments[len(row.Attachments)-1].Name)
@@ -204,11 +204,11 @@ func (r *run) add(c call) (err error) {
 	case c.name == "addTimeSeries" && l.series != nil:
 		added := *l.series
 		if rename(&added.Name); r.out.Change.Replaces && !slices.ContainsFunc(row.Series, func(s load.Series) bool { return strings.EqualFold(s.Name, added.Name) }) {
-			added.Deleted = []load.Range{always.times()}
+			added.Deleted = []load.Range{allTime.toRange()}
 		}
 		row.Series = append(row.Series, added)
 	default:
-		return failf("%s() takes what load%s() returns", c.name, c.name[len("add"):])
+		return errorf("%s() takes what load%s() returns", c.name, c.name[len("add"):])
 	}
 	return nil
 }

@@ -15,33 +15,33 @@ import (
 
 // loadedPart is the result of loadAttachment, loadCounter or loadTimeSeries. Exactly one field is
 // set. The script holds a marker object, whose marker property is an index into run.loadedParts.
-type loaded struct {
+type loadedPart struct {
 	attachment *load.Attachment
 	counter    *load.Counter
 	series     *load.Series
 }
 
 // newMarker records l, and returns the marker object that represents it in the script.
-func (r *run) mark(l loaded) (script.Value, error) {
-	r.loaded = append(r.loaded, l)
-	return value(append(strconv.AppendInt([]byte(`{"`+marker+`":`), int64(len(r.loaded)-1), 10), '}'))
+func (r *run) newMarker(l loadedPart) (script.Value, error) {
+	r.loadedParts = append(r.loadedParts, l)
+	return jsonValue(append(strconv.AppendInt([]byte(`{"`+marker+`":`), int64(len(r.loadedParts)-1), 10), '}'))
 }
 
 // resolveMarker returns the part that v represents, or the zero value if v is not the marker of a
 // loaded part.
-func (r *run) loadedOf(v jsondoc.Value) loaded {
+func (r *run) resolveMarker(v jsondoc.Value) loadedPart {
 	mark, _ := v.Field(marker)
-	if i, ok := mark.Int64(); ok && i >= 0 && i < int64(len(r.loaded)) {
-		return r.loaded[i]
+	if i, ok := mark.Int64(); ok && i >= 0 && i < int64(len(r.loadedParts)) {
+		return r.loadedParts[i]
 	}
-	return loaded{}
+	return loadedPart{}
 }
 
 // rewriteBody appends body in the form that is sent to the destination. It resolves markers, and
 // drops the metadata unless the destination is a document database.
-func (r *run) rewrite(dst []byte, body jsondoc.Value, row *load.Row, hasMarks bool) (_ []byte, err error) {
+func (r *run) rewriteBody(dst []byte, body jsondoc.Value, row *load.Row, hasMarkers bool) (_ []byte, err error) {
 	if _, ok := body.Field(marker); ok {
-		return dst, failf("loadTo() takes an object with members: write {Name: ...} around this")
+		return dst, errorf("loadTo() takes an object with members: write {Name: ...} around this")
 	}
 	dst = append(dst, '{')
 	start := len(dst)
@@ -53,7 +53,7 @@ func (r *run) rewrite(dst []byte, body jsondoc.Value, row *load.Row, hasMarks bo
 		if len(dst) > start {
 			dst = append(dst, ',')
 		}
-		if dst = append(append(dst, name.Raw()...), ':'); !hasMarks {
+		if dst = append(append(dst, name.Raw()...), ':'); !hasMarkers {
 			dst = v.AppendJSON(dst)
 		} else if dst, err = r.appendColumn(dst, name, v, row); err != nil {
 			return dst, err
@@ -67,7 +67,7 @@ func (r *run) rewrite(dst []byte, body jsondoc.Value, row *load.Row, hasMarks bo
 func (r *run) appendColumn(dst []byte, name, v jsondoc.Value, row *load.Row) ([]byte, error) {
 	mark, _ := v.Field(marker)
 	hasBlobs := r.t.def.EtlType == connection.SQL || r.t.def.EtlType == connection.Olap
-	if a := r.loadedOf(v).attachment; a != nil && hasBlobs {
+	if a := r.resolveMarker(v).attachment; a != nil && hasBlobs {
 		if row.Blobs == nil {
 			row.Blobs = map[string]load.Attachment{}
 		}
@@ -76,10 +76,10 @@ func (r *run) appendColumn(dst []byte, name, v jsondoc.Value, row *load.Row) ([]
 		return append(dst, "null"...), nil
 	}
 	if kind := mark.Str(); kind == "varchar" || kind == "nvarchar" {
-		given, _ := v.Field("Size")
-		size, ok := given.Int64()
+		sizeValue, _ := v.Field("Size")
+		size, ok := sizeValue.Int64()
 		if !ok || size == 0 || size < -1 || size > 1<<30 {
-			return dst, failf("the size of %s() for %s is a whole number above 0, or -1 for no limit", kind, name.Raw())
+			return dst, errorf("the size of %s() for %s is a whole number above 0, or -1 for no limit", kind, name.Raw())
 		}
 		if row.Types == nil {
 			row.Types = map[string]load.ColumnType{}
@@ -95,7 +95,7 @@ func (r *run) appendResolved(dst []byte, v jsondoc.Value) (_ []byte, err error) 
 		return v.AppendJSON(dst), nil
 	}
 	if _, ok := v.Field(marker); ok {
-		return r.appendMarked(dst, v)
+		return r.appendMarker(dst, v)
 	}
 	raw := v.Raw()
 	dst = append(dst, raw[0])
@@ -114,11 +114,11 @@ func (r *run) appendResolved(dst []byte, v jsondoc.Value) (_ []byte, err error) 
 	return append(dst, raw[len(raw)-1]), nil
 }
 
-func (r *run) appendMarked(dst []byte, v jsondoc.Value) ([]byte, error) {
+func (r *run) appendMarker(dst []byte, v jsondoc.Value) ([]byte, error) {
 	if len(dst) > rowBytesMax {
-		return dst, failf("a document can become at most %d MiB of JSON", rowBytesMax>>20)
+		return dst, errorf("a document can become at most %d MiB of JSON", rowBytesMax>>20)
 	}
-	switch l := r.loadedOf(v); {
+	switch l := r.resolveMarker(v); {
 	case l.attachment != nil:
 		return appendBase64(dst, l.attachment)
 	case l.counter != nil:
@@ -135,7 +135,7 @@ func (r *run) appendMarked(dst []byte, v jsondoc.Value) ([]byte, error) {
 
 func appendBase64(dst []byte, a *load.Attachment) ([]byte, error) {
 	if int64(len(dst))+a.Size/3*4 > rowBytesMax {
-		return dst, failf("the attachment %q has %d bytes, and a document can become at most %d MiB of JSON", a.Name, a.Size, rowBytesMax>>20)
+		return dst, errorf("the attachment %q has %d bytes, and a document can become at most %d MiB of JSON", a.Name, a.Size, rowBytesMax>>20)
 	}
 	content, err := a.Open()
 	if err != nil {

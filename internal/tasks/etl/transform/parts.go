@@ -33,12 +33,12 @@ func (r *run) addParts() (err error) {
 		for _, a := range r.rows[i].Attachments {
 			r.out.Bytes += int(a.Size)
 		}
-		r.count(r.rows[i].Counters, r.rows[i].Series)
+		r.addPartBytes(r.rows[i].Counters, r.rows[i].Series)
 	}
 	return err
 }
 
-func (r *run) count(counters []load.Counter, series []load.Series) {
+func (r *run) addPartBytes(counters []load.Counter, series []load.Series) {
 	r.out.Bytes += entryBytes * len(counters)
 	for i := range series {
 		r.out.Bytes += entryBytes * (1 + len(series[i].Entries))
@@ -70,17 +70,17 @@ func (r *run) addSeries(own *load.Row) error {
 		if err != nil {
 			return err
 		}
-		wanted, ok, err := r.wantedOfSeries(record.Name)
+		wanted, ok, err := r.wantedSeriesRange(record.Name)
 		if err != nil {
 			return err
 		}
 		if !ok {
 			continue
 		}
-		s := load.Series{Name: record.Name, Missed: missed(r.db, r.row.ID, record.Name, wanted, r.row.Etag)}
-		if r.row.Again {
-			s.Deleted, s.Missed = []load.Range{wanted.times()}, nil
-			if s.Entries, err = entries(r.tx, r.db.Store(), r.row.ID, s.Name, wanted); err != nil {
+		s := load.Series{Name: record.Name, Missed: backfillFunc(r.db, r.row.ID, record.Name, wanted, r.row.Etag)}
+		if r.row.Refetched {
+			s.Deleted, s.Missed = []load.Range{wanted.toRange()}, nil
+			if s.Entries, err = readEntries(r.tx, r.db.Store(), r.row.ID, s.Name, wanted); err != nil {
 				return err
 			}
 		}
@@ -91,7 +91,7 @@ func (r *run) addSeries(own *load.Row) error {
 
 // applyPart builds the change for counters or a time series that changed independently of their
 // document.
-func (r *run) part() error {
+func (r *run) applyPart() error {
 	change, part := &r.out.Change, r.row.Part
 	r.out.Skip = true
 	if r.t.program != nil && !slices.ContainsFunc(r.t.targets, func(name string) bool { return strings.EqualFold(name, r.row.Collection) }) {
@@ -106,7 +106,7 @@ func (r *run) part() error {
 		}
 	}
 	if part.Series != "" {
-		if err := r.changedSeries(); err != nil {
+		if err := r.addChangedSeries(); err != nil {
 			return err
 		}
 	}
@@ -114,7 +114,7 @@ func (r *run) part() error {
 		return nil
 	}
 	if part.Early {
-		err := r.load()
+		err := r.buildRows()
 		own := r.ownRow()
 		if err != nil || own == nil {
 			return err
@@ -122,28 +122,28 @@ func (r *run) part() error {
 		change.Rows = []load.Row{{Target: own.Target, Body: own.Body}}
 	}
 	r.out.Skip = false
-	r.count(change.Counters, change.Series)
+	r.addPartBytes(change.Counters, change.Series)
 	return nil
 }
 
-func (r *run) changedSeries() error {
+func (r *run) addChangedSeries() error {
 	part, store := r.row.Part, r.db.Store()
 	s := load.Series{Name: part.Series}
-	if _, spelled, ok, err := store.StoredSeries(r.tx, r.row.ID, s.Name); err != nil {
+	if _, storedName, ok, err := store.StoredSeries(r.tx, r.row.ID, s.Name); err != nil {
 		return err
 	} else if ok {
-		s.Name = spelled
+		s.Name = storedName
 	}
-	wanted, ok, err := r.wantedOfSeries(s.Name)
-	changed := span{max(wanted.from, part.From), min(wanted.to, part.To)}
+	wanted, ok, err := r.wantedSeriesRange(s.Name)
+	changed := timeRange{max(wanted.from, part.From), min(wanted.to, part.To)}
 	if err != nil || !ok || changed.from > changed.to {
 		return err
 	}
 	if part.Cleared {
-		s.Deleted = []load.Range{changed.times()}
+		s.Deleted = []load.Range{changed.toRange()}
 	}
-	s.Entries, err = entries(r.tx, store, r.row.ID, s.Name, changed)
-	s.Missed = missed(r.db, r.row.ID, s.Name, wanted, r.row.Etag)
+	s.Entries, err = readEntries(r.tx, store, r.row.ID, s.Name, changed)
+	s.Missed = backfillFunc(r.db, r.row.ID, s.Name, wanted, r.row.Etag)
 	r.out.Change.Series = []load.Series{s}
 	return err
 }
@@ -151,12 +151,12 @@ func (r *run) changedSeries() error {
 // backfillFunc returns the load.Series.Missed function for a row with the given etag. The function
 // returns no entries unless part of the series was written before etag, because later writes still
 // arrive as changes.
-func missed(db *database.DB, id, name string, wanted span, etag int64) func() ([]load.Entry, error) {
+func backfillFunc(db *database.DB, id, name string, wanted timeRange, etag int64) func() ([]load.Entry, error) {
 	return func() (all []load.Entry, err error) {
 		err = db.View(func(tx *storage.ReadTx) error {
-			isPassed, err := db.Store().SeriesWrittenBefore(tx, id, name, etag)
-			if isPassed {
-				all, err = entries(tx, db.Store(), id, name, wanted)
+			hasEarlierWrites, err := db.Store().SeriesWrittenBefore(tx, id, name, etag)
+			if hasEarlierWrites {
+				all, err = readEntries(tx, db.Store(), id, name, wanted)
 			}
 			return err
 		})
@@ -164,18 +164,18 @@ func missed(db *database.DB, id, name string, wanted span, etag int64) func() ([
 	}
 }
 
-func (s span) times() load.Range { return load.Range{From: s.from.Time(), To: s.to.Time()} }
+func (s timeRange) toRange() load.Range { return load.Range{From: s.from.Time(), To: s.to.Time()} }
 
 // counter returns the row's counter with the given name, or nil if there is none. For a revision it
 // returns the value stored in the revision.
 func (r *run) counter(name string) (*load.Counter, error) {
-	if kept := r.row.Extensions.Counters; len(kept) == 0 {
+	if stored := r.row.Extensions.Counters; len(stored) == 0 {
 		return nil, nil
-	} else if kept[0] == '{' {
-		values, err := jsondoc.Parse(kept)
-		for each, v := range values.Root().Fields() {
-			if total, _ := v.Int64(); strings.EqualFold(each, name) {
-				return &load.Counter{Name: each, Value: total}, nil
+	} else if stored[0] == '{' {
+		values, err := jsondoc.Parse(stored)
+		for counterName, v := range values.Root().Fields() {
+			if total, _ := v.Int64(); strings.EqualFold(counterName, name) {
+				return &load.Counter{Name: counterName, Value: total}, nil
 			}
 		}
 		return nil, err
@@ -189,37 +189,37 @@ func (r *run) counter(name string) (*load.Counter, error) {
 
 // series returns the entries within bounds of the row's time series with the given name, or nil if
 // there is no such series.
-func (r *run) series(name string, within span) (*load.Series, error) {
+func (r *run) series(name string, bounds timeRange) (*load.Series, error) {
 	_, record, ok, err := r.db.Store().Series(r.tx, r.row.ID, name)
 	if err != nil || !ok {
 		return nil, err
 	}
 	s := &load.Series{Name: record.Name}
-	s.Entries, err = entries(r.tx, r.db.Store(), r.row.ID, name, within)
-	if r.entries += len(s.Entries); err == nil && r.entries > entriesMax {
-		return nil, failf("a script can load at most %d entries of time series for a document", entriesMax)
+	s.Entries, err = readEntries(r.tx, r.db.Store(), r.row.ID, name, bounds)
+	if r.loadedEntries += len(s.Entries); err == nil && r.loadedEntries > entriesMax {
+		return nil, errorf("a script can load at most %d entries of time series for a document", entriesMax)
 	}
 	return s, err
 }
 
 // readEntries reads the entries of a series within bounds. For an incremental series it returns the
 // sums.
-func entries(tx storage.Tx, store *bundle.Store, id, name string, within span) (all []load.Entry, err error) {
+func readEntries(tx storage.Tx, store *bundle.Store, id, name string, bounds timeRange) (all []load.Entry, err error) {
 	view, _, ok, err := store.StoredSeries(tx, id, name)
-	if err != nil || !ok || within.from > within.to {
+	if err != nil || !ok || bounds.from > bounds.to {
 		return nil, err
 	}
 	add := func(e timeseries.Entry, failure error) bool {
 		if err = failure; err == nil && len(all) == entriesMax {
-			err = failf("the time series %q has more than %d entries to send at once: choose a range of time", name, entriesMax)
+			err = errorf("the time series %q has more than %d entries to send at once: choose a range of time", name, entriesMax)
 		}
 		all = append(all, load.Entry{At: e.At.Time(), Tag: e.Tag, Values: slices.Clone(e.Values)})
 		return err == nil
 	}
 	if timeseries.KindOf(name) == timeseries.Plain {
-		view.Range(within.from, within.to)(add)
+		view.Range(bounds.from, bounds.to)(add)
 	} else {
-		view.Sums(within.from, within.to)(func(s timeseries.Sum, err error) bool { return add(timeseries.Entry{At: s.At, Values: s.Values}, err) })
+		view.Sums(bounds.from, bounds.to)(func(s timeseries.Sum, err error) bool { return add(timeseries.Entry{At: s.At, Values: s.Values}, err) })
 	}
 	return all, err
 }

@@ -14,7 +14,7 @@ import (
 
 func TestApply_Parts(t *testing.T) {
 	s := newSource(t)
-	count := func(act counter.Act) {
+	count := func(act counter.OpKind) {
 		s.do(&database.ChangeCounters{ID: "o", Ops: []counter.Op{{Act: act, Name: "Likes", Value: 2}}})
 	}
 	s.put("o", "Orders", `"a":1`)
@@ -28,8 +28,8 @@ func TestApply_Parts(t *testing.T) {
 
 	const reads = "loadToOrders({f: loadAttachment('file'), c: loadCounter('likes') + 1, s: loadTimeSeries('heat', null, new Date(0)), has: [hasAttachment('x'), hasCounter('LIKES'), getAttachments()[0].Size]})"
 	const rest = `"c":3,"s":[{"Timestamp":"1970-01-01T00:00:00.0000000Z","Tag":"t","Values":[1]}],"has":[false,true,3]}`
-	s.task(kafka, ofOrders(reads)).want(`+o Orders{"f":"b25l",` + rest)
-	table := s.task(sql, ofOrders(reads))
+	s.task(kafka, ordersTransform(reads)).want(`+o Orders{"f":"b25l",` + rest)
+	table := s.task(sql, ordersTransform(reads))
 	table.want(`=o Orders{"f":null,` + rest + " blob f=File")
 	opened, err := table.last.Change.Rows[0].Blobs["f"].Open()
 	must(t, err)
@@ -38,13 +38,13 @@ func TestApply_Parts(t *testing.T) {
 	}
 
 	const body = `Orders{"a":1,"@metadata":{"@collection":"Orders"}}`
-	whole := s.task(raven, ofOrders(""))
+	whole := s.task(raven, ordersTransform(""))
 	whole.want("+o "+body+" Likes=2", "+o "+body+" Heat([1][2])", "=o "+body+" file File:3 Likes=2 Heat()")
 	must(t, s.View(func(tx *storage.ReadTx) error {
 		row, _, err := whole.cursor.Get(tx, "o", 0)
 		must(t, err)
-		again, err := whole.Apply(t.Context(), s.DB, tx, &row)
-		if got := describe(&again.Change); !strings.HasSuffix(got, "Heat(cleared[1][2])") {
+		retried, err := whole.Apply(t.Context(), s.DB, tx, &row)
+		if got := describe(&retried.Change); !strings.HasSuffix(got, "Heat(cleared[1][2])") {
 			t.Errorf("a retry has %s", got)
 		}
 		return err

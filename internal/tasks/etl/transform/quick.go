@@ -14,24 +14,24 @@ import (
 // whenever the output is identical byte for byte. TestApply_FastPathMatchesEngine compares the two.
 
 // fastLoad is one loadTo statement.
-type quickLoad struct {
+type fastLoad struct {
 	target  string
-	columns []quickColumn // nil if the statement loads the whole document
+	columns []fastColumn // nil if the statement loads the whole document
 }
 
-type quickColumn struct {
+type fastColumn struct {
 	name []byte   // JSON-encoded, including the colon
 	path []string // property path from this; nil for the document ID
 }
 
 // inheritedProperties are the properties that every JavaScript object has.
-var inherited = strings.Fields("constructor toString toLocaleString valueOf hasOwnProperty isPrototypeOf propertyIsEnumerable __proto__")
+var inheritedProperties = strings.Fields("constructor toString toLocaleString valueOf hasOwnProperty isPrototypeOf propertyIsEnumerable __proto__")
 
 // tokenStream holds the tokens of a script that have not been parsed yet.
-type tokens []javascript.Token
+type tokenStream []javascript.Token
 
 // accept consumes the given tokens if the stream starts with them, and reports whether it did.
-func (ts *tokens) take(texts ...string) bool {
+func (ts *tokenStream) accept(texts ...string) bool {
 	if len(*ts) < len(texts) || !slices.EqualFunc((*ts)[:len(texts)], texts, func(t javascript.Token, text string) bool { return t.Text == text }) {
 		return false
 	}
@@ -41,7 +41,7 @@ func (ts *tokens) take(texts ...string) bool {
 
 // acceptText consumes a token of the given kind that has no escapes, and returns its text without
 // quotes.
-func (ts *tokens) word(kind javascript.Kind) (text string, ok bool) {
+func (ts *tokenStream) acceptText(kind javascript.Kind) (text string, ok bool) {
 	if len(*ts) == 0 || (*ts)[0].Kind != kind || strings.Contains((*ts)[0].Text, `\`) {
 		return "", false
 	}
@@ -53,9 +53,9 @@ func (ts *tokens) word(kind javascript.Kind) (text string, ok bool) {
 
 // parseFastPath returns the statements of a script if all of them qualify for the fast path, and
 // nil otherwise. The script must already have compiled.
-func quickLoads(source string) (loads []quickLoad) {
-	for ts := tokens(javascript.Tokens(source)); len(ts) > 0; ts.take(";") {
-		next, ok := ts.load()
+func parseFastPath(source string) (loads []fastLoad) {
+	for ts := tokenStream(javascript.Tokens(source)); len(ts) > 0; ts.accept(";") {
+		next, ok := ts.parseLoad()
 		if !ok {
 			return nil
 		}
@@ -64,59 +64,59 @@ func quickLoads(source string) (loads []quickLoad) {
 	return loads
 }
 
-func (ts *tokens) load() (l quickLoad, ok bool) {
-	name, _ := ts.word(javascript.Name)
-	if l.target, ok = strings.CutPrefix(name, loadPrefix); !ok || !ts.take("(") {
+func (ts *tokenStream) parseLoad() (l fastLoad, ok bool) {
+	name, _ := ts.acceptText(javascript.Name)
+	if l.target, ok = strings.CutPrefix(name, loadPrefix); !ok || !ts.accept("(") {
 		return l, false
 	}
 	if l.target == "" {
-		if l.target, ok = ts.word(javascript.String); !ok || !ts.take(",") {
+		if l.target, ok = ts.acceptText(javascript.String); !ok || !ts.accept(",") {
 			return l, false
 		}
 	}
-	if ts.take("this", ")") {
+	if ts.accept("this", ")") {
 		return l, true
 	}
-	for ok = ts.take("{"); ok; ok = ts.take(",") {
-		if len(l.columns) > 0 && ts.take("}", ")") {
+	for ok = ts.accept("{"); ok; ok = ts.accept(",") {
+		if len(l.columns) > 0 && ts.accept("}", ")") {
 			return l, true
 		}
-		c, ok := ts.column()
-		if !ok || slices.ContainsFunc(l.columns, func(other quickColumn) bool { return slices.Equal(other.name, c.name) }) {
+		c, ok := ts.parseColumn()
+		if !ok || slices.ContainsFunc(l.columns, func(other fastColumn) bool { return slices.Equal(other.name, c.name) }) {
 			return l, false
 		}
 		l.columns = append(l.columns, c)
 	}
-	return l, len(l.columns) > 0 && ts.take("}", ")")
+	return l, len(l.columns) > 0 && ts.accept("}", ")")
 }
 
-func (ts *tokens) column() (c quickColumn, ok bool) {
-	name, ok := ts.word(javascript.Name)
+func (ts *tokenStream) parseColumn() (c fastColumn, ok bool) {
+	name, ok := ts.acceptText(javascript.Name)
 	if !ok {
-		name, _ = ts.word(javascript.String)
+		name, _ = ts.acceptText(javascript.String)
 	}
 	// JavaScript orders numeric keys first.
-	if name == "" || name[0]-'0' <= 9 || slices.Contains(inherited, name) || !ts.take(":") {
+	if name == "" || name[0]-'0' <= 9 || slices.Contains(inheritedProperties, name) || !ts.accept(":") {
 		return c, false
 	}
-	if c.name = append(jsondoc.AppendString(nil, name), ':'); ts.take("id", "(", "this", ")") {
+	if c.name = append(jsondoc.AppendString(nil, name), ':'); ts.accept("id", "(", "this", ")") {
 		return c, true
 	}
-	for ok = ts.take("this"); ok && (ts.take(".") || ts.take("?.")); {
-		name, ok = ts.word(javascript.Name)
-		ok, c.path = ok && !slices.Contains(inherited, name), append(c.path, name)
+	for ok = ts.accept("this"); ok && (ts.accept(".") || ts.accept("?.")); {
+		name, ok = ts.acceptText(javascript.Name)
+		ok, c.path = ok && !slices.Contains(inheritedProperties, name), append(c.path, name)
 	}
 	return c, ok && len(c.path) > 0
 }
 
 // runFastPath fills r.rows without the engine. It returns false, and adds no rows, if the engine
 // has to run instead. That includes errors, because only the engine can report their position.
-func (r *run) quick() bool {
-	for i := range r.t.quick {
-		l := &r.t.quick[i]
+func (r *run) runFastPath() bool {
+	for i := range r.t.fastPath {
+		l := &r.t.fastPath[i]
 		body, ok := r.row.Data, true
 		if l.columns != nil {
-			body, ok = r.choose(l.columns)
+			body, ok = r.project(l.columns)
 		}
 		if !ok || r.addRow(l.target, body) != nil {
 			clear(r.rows)
@@ -128,7 +128,7 @@ func (r *run) quick() bool {
 }
 
 // project builds an object with the given columns. The result points into scratch memory.
-func (r *run) choose(columns []quickColumn) (_ jsondoc.Doc, ok bool) {
+func (r *run) project(columns []fastColumn) (_ jsondoc.Doc, ok bool) {
 	text, root := append(r.text[:0], '{'), r.row.Data.Root()
 	for i := range columns {
 		c := &columns[i]
@@ -140,7 +140,7 @@ func (r *run) choose(columns []quickColumn) (_ jsondoc.Doc, ok bool) {
 			}
 			v, exists = v.Field(name)
 		}
-		if !exists && !r.t.hasNulls() {
+		if !exists && !r.t.undefinedIsNull() {
 			continue
 		}
 		if len(text) > 1 {
@@ -163,6 +163,6 @@ func (r *run) choose(columns []quickColumn) (_ jsondoc.Doc, ok bool) {
 
 // undefinedIsNull reports whether undefined properties are written as null, so that all rows of a
 // table have the same columns.
-func (t *Transformer) hasNulls() bool {
+func (t *Transformer) undefinedIsNull() bool {
 	return t.def.EtlType == connection.SQL || t.def.EtlType == connection.Olap
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
 )
 
-func TestApply_QuickIsTheSame(t *testing.T) {
+func TestApply_FastPathMatchesEngine(t *testing.T) {
 	if strconv.IntSize < 64 {
 		t.Skip("the engine reformats short numbers on 32-bit platforms")
 	}
@@ -18,7 +18,7 @@ func TestApply_QuickIsTheSame(t *testing.T) {
 	for i, v := range values {
 		s.put(fmt.Sprint("o/", i), "Orders", `"a":`+v)
 	}
-	for source, isQuick := range map[string]bool{
+	for source, wantFastPath := range map[string]bool{
 		"loadToOrders(this)": true,
 		"loadTo('Orders', {Id: id(this), 'a b': this.a, none: this.none.more,});\nloadToLines({b: this?.a.b}) // done": true,
 		"loadToOrders({n: this.a.length, y: this.a.Year})":                                                             true,
@@ -31,14 +31,14 @@ func TestApply_QuickIsTheSame(t *testing.T) {
 		"loadToOrders({a: this.a})\n(1)":                                                                               false,
 	} {
 		for _, def := range []definition.Definition{raven, sql, kafka} {
-			quick, slow := s.task(def, ofOrders(source)), s.task(def, ofOrders(source+"\n;;void 0"))
-			if quick.IsQuick() != isQuick || slow.IsQuick() {
-				t.Fatalf("%s: HasFastPath() = %t", source, quick.IsQuick())
+			fast, slow := s.task(def, ordersTransform(source)), s.task(def, ordersTransform(source+"\n;;void 0"))
+			if fast.HasFastPath() != wantFastPath || slow.HasFastPath() {
+				t.Fatalf("%s: HasFastPath() = %t", source, fast.HasFastPath())
 			}
 			must(t, s.View(func(tx *storage.ReadTx) error {
-				for row, err := range quick.cursor.Read(tx) {
+				for row, err := range fast.cursor.Read(tx) {
 					must(t, err)
-					a, errA := quick.Apply(t.Context(), s.DB, tx, row)
+					a, errA := fast.Apply(t.Context(), s.DB, tx, row)
 					b, errB := slow.Apply(t.Context(), s.DB, tx, row)
 					if a, b := fmt.Sprint(describe(&a.Change), a.Bytes, errA), fmt.Sprint(describe(&b.Change), b.Bytes, errB); a != b {
 						t.Errorf("%s for %s:\n%s\nbut the engine returns\n%s", source, def.EtlType, a, b)

@@ -11,17 +11,17 @@ const loadPrefix = "loadTo"
 
 // scriptInfo describes the names that a script uses, based only on its tokens. It ignores scopes: a
 // name that is defined anywhere counts as defined everywhere.
-type scan struct {
+type scriptInfo struct {
 	first map[string]javascript.Token // first occurrence of each name, including property names
 	uses  map[string]int              // number of occurrences of each name
 	// names that occur other than as the callee of a call, so the script may define them
-	own       map[string]bool
-	calls     []javascript.Token // function calls, excluding method calls
-	loaders   []string           // names such as loadToOrders
-	targets   []target
-	computed  *javascript.Token  // a loadTo whose target is not a literal
-	functions []javascript.Token // names of the functions that the script declares at the top level
-	behaviors []javascript.Token // the subset of functions that are behavior functions
+	maybeDefined   map[string]bool
+	calls          []javascript.Token // function calls, excluding method calls
+	loaders        []string           // names such as loadToOrders
+	targets        []target
+	computedTarget *javascript.Token  // a loadTo whose target is not a literal
+	functions      []javascript.Token // names of the functions that the script declares at the top level
+	behaviors      []javascript.Token // the subset of functions that are behavior functions
 }
 
 // target is the name of a loadTo target, with its position in the script.
@@ -30,8 +30,8 @@ type target struct {
 	at   javascript.Token
 }
 
-func scanOf(source string) *scan {
-	s := &scan{first: map[string]javascript.Token{}, uses: map[string]int{}, own: map[string]bool{}}
+func scanScript(source string) *scriptInfo {
+	s := &scriptInfo{first: map[string]javascript.Token{}, uses: map[string]int{}, maybeDefined: map[string]bool{}}
 	tokens := javascript.Tokens(source)
 	at := func(i int) (t javascript.Token) {
 		if i >= 0 && i < len(tokens) {
@@ -39,7 +39,7 @@ func scanOf(source string) *scan {
 		}
 		return t
 	}
-	closers, depths := brackets(tokens)
+	closers, depths := matchBrackets(tokens)
 	declared := map[string]bool{}
 	var loads []int
 	for i, t := range tokens {
@@ -54,14 +54,14 @@ func scanOf(source string) *scan {
 		case before.Is(".") || before.Is("?."):
 			continue
 		case slices.Contains([]string{"function", "const", "let", "var", "class"}, before.Text):
-			s.own[t.Text], declared[t.Text] = true, true
+			s.maybeDefined[t.Text], declared[t.Text] = true, true
 			if before.Text == "function" && depths[i] == 0 {
 				s.functions = append(s.functions, t)
 			}
 		case at(i+1).Is("(") && !at(closers[i+1]+1).Is("{"): // If a brace follows, this is a method definition.
 			s.calls = append(s.calls, t)
 		default:
-			s.own[t.Text] = true
+			s.maybeDefined[t.Text] = true
 		}
 		isKey := at(i+1).Is(":") && (before.Is("{") || before.Is(","))
 		if strings.HasPrefix(t.Text, loadPrefix) && !isKey {
@@ -78,7 +78,7 @@ func scanOf(source string) *scan {
 
 // matchBrackets returns two values for each token: the index of the matching closing bracket if the
 // token is an opening bracket, and the number of brackets that are open before the token.
-func brackets(tokens []javascript.Token) (closers, depths []int) {
+func matchBrackets(tokens []javascript.Token) (closers, depths []int) {
 	closers, depths = make([]int, len(tokens)), make([]int, len(tokens))
 	var open []int
 	for i, t := range tokens {
@@ -94,7 +94,7 @@ func brackets(tokens []javascript.Token) (closers, depths []int) {
 
 // addLoad records the name t, which starts with loadTo. The other arguments are the three tokens
 // that follow it.
-func (s *scan) addLoad(t, open, argument, after javascript.Token) {
+func (s *scriptInfo) addLoad(t, open, argument, after javascript.Token) {
 	isQuoted := argument.Kind == javascript.String || argument.Kind == javascript.Template && argument.EndsValue
 	switch {
 	case t.Text != loadPrefix:
@@ -103,11 +103,11 @@ func (s *scan) addLoad(t, open, argument, after javascript.Token) {
 		}
 	case open.Is("(") && isQuoted && after.Is(",") && !strings.Contains(argument.Text, `\`):
 		s.targets = append(s.targets, target{argument.Text[1 : len(argument.Text)-1], argument})
-	case s.computed == nil:
-		s.computed = &t
+	case s.computedTarget == nil:
+		s.computedTarget = &t
 	}
 }
 
-func (s *scan) mentions(names ...string) bool {
+func (s *scriptInfo) mentions(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return s.uses[name] > 0 })
 }

@@ -24,17 +24,17 @@ var marker = "$" + rand.Text()
 // prologue returns the single line that precedes the script. It makes the script the body of a
 // function. If the function's argument selects a behavior function, it calls that instead of
 // running the script.
-func (t *Transformer) head(found *scan) string {
+func (t *Transformer) prologue(info *scriptInfo) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "const $type=%q,$marker=%q,$adds=%t,$customPartitionValue=", t.def.EtlType, marker, found.mentions(addFunctions...))
+	fmt.Fprintf(&b, "const $type=%q,$marker=%q,$adds=%t,$customPartitionValue=", t.def.EtlType, marker, info.mentions(addFunctions...))
 	if t.def.CustomPartitionValue == "" {
 		b.WriteString("undefined")
 	} else {
-		b.WriteString(literal(t.def.CustomPartitionValue))
+		b.WriteString(stringLiteral(t.def.CustomPartitionValue))
 	}
 	b.WriteString(",$targets=new Map([")
 	for i, name := range t.targets {
-		fmt.Fprintf(&b, "[%s,%d],", literal(name), i)
+		fmt.Fprintf(&b, "[%s,%d],", stringLiteral(name), i)
 	}
 	b.WriteString("]);")
 	for line := range strings.Lines(functionsSource) {
@@ -42,29 +42,29 @@ func (t *Transformer) head(found *scan) string {
 			b.WriteString(strings.TrimSpace(line) + " ")
 		}
 	}
-	for _, name := range found.loaders {
-		fmt.Fprintf(&b, "const %s=$loader($targetOf(%s));", name, literal(strings.TrimPrefix(name, loadPrefix)))
+	for _, name := range info.loaders {
+		fmt.Fprintf(&b, "const %s=$loader($targetOf(%s));", name, stringLiteral(strings.TrimPrefix(name, loadPrefix)))
 	}
 	b.WriteString("return function($call){")
-	for i, f := range found.behaviors {
+	for i, f := range info.behaviors {
 		fmt.Fprintf(&b, "if($call.f===%d)return %s(...$call.a);", i, f.Text)
 	}
 	return b.String()
 }
 
 // stringLiteral returns text as a single-line JavaScript string literal.
-func literal(text string) string {
+func stringLiteral(text string) string {
 	return strings.NewReplacer("\u2028", `\u2028`, "\u2029", `\u2029`).Replace(string(jsondoc.AppendString(nil, text)))
 }
 
 // wrap compiles the script together with the ETL functions. As in patches, reading a property of a
 // missing value yields undefined.
-func (t *Transformer) wrap(found *scan) (err error) {
-	head := t.head(found) + "\n"
-	t.text = script.Mended{Original: t.transform.Script, Inserted: script.OptionalChains(t.transform.Script)}
-	if t.program, err = t.engine.Compile(head+t.text.Text()+"\n}", script.Maker); err != nil {
-		t.text.Inserted = nil
-		t.program, err = t.engine.Compile(head+t.text.Text()+"\n}", script.Maker)
+func (t *Transformer) wrap(info *scriptInfo) (err error) {
+	prologue := t.prologue(info) + "\n"
+	t.rewritten = script.RewrittenSource{Original: t.transform.Script, Insertions: script.OptionalChains(t.transform.Script)}
+	if t.program, err = t.engine.Compile(prologue+t.rewritten.Text()+"\n}", script.Factory); err != nil {
+		t.rewritten.Insertions = nil
+		t.program, err = t.engine.Compile(prologue+t.rewritten.Text()+"\n}", script.Factory)
 	}
 	if parse, ok := errors.AsType[*script.ParseError](err); ok {
 		return &script.ParseError{Line: max(1, parse.Line-1), Col: parse.Col, Msg: parse.Msg, Source: t.transform.Script}
@@ -72,20 +72,20 @@ func (t *Transformer) wrap(found *scan) (err error) {
 	return err
 }
 
-var framePlace = regexp.MustCompile(`script:(\d+):(\d+)`)
+var framePosition = regexp.MustCompile(`script:(\d+):(\d+)`)
 
 // convertError converts the error of a run to an *Error if the script or the document caused it. It
 // also returns the script's output up to the failure.
-func (t *Transformer) failure(err error) (output []string, _ error) {
+func (t *Transformer) convertError(err error) (output []string, _ error) {
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok {
 		e := &Error{Message: thrown.Msg}
 		if thrown.Name != "" && thrown.Name != "Error" {
 			e.Message = thrown.Name + ": " + thrown.Msg
 		}
-		for _, m := range framePlace.FindAllStringSubmatch(thrown.Stack, -1) {
+		for _, m := range framePosition.FindAllStringSubmatch(thrown.Stack, -1) {
 			line, _ := strconv.Atoi(m[1])
 			if column, _ := strconv.Atoi(m[2]); line > 1 {
-				e.Line, e.Column = line-1, t.text.Column(line-1, column)
+				e.Line, e.Column = line-1, t.rewritten.OriginalColumn(line-1, column)
 				break
 			}
 		}

@@ -59,14 +59,14 @@ type Message struct {
 	// Tombstone marks a Kafka record without a value.
 	Tombstone bool `json:",omitempty"`
 
-	Place *Place `json:",omitempty"` // nil if the broker has no offsets
+	Place *Position `json:",omitempty"` // nil if the broker has no offsets
 	// Marker marks an entry that is not a real message and only advances the offset: the end of a
 	// Kafka transaction, or the position before the first message to read.
 	Marker bool `json:"-"`
 }
 
 // Position locates a message in its topic.
-type Place struct {
+type Position struct {
 	Log       string // distinguishes the topic from others with the same name, past or present
 	Partition int32
 	Offset    int64

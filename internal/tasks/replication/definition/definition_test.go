@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
 )
 
-func TestGrant_IsWhatAllAllow(t *testing.T) {
+func TestGrant_IntersectsModes(t *testing.T) {
 	const down, up, both = definition.HubToSink, definition.SinkToHub, definition.HubToSink | definition.SinkToHub
 	f := func(hub definition.Hub, registered definition.Paths, wanted, want definition.Mode) {
 		t.Helper()

@@ -30,9 +30,9 @@ func (p Paths) Check() error {
 	return cmp.Or(checkPaths("AllowedHubToSinkPaths", p.HubToSink), checkPaths("AllowedSinkToHubPaths", p.SinkToHub))
 }
 
-func checkPaths(member string, list []string) error {
+func checkPaths(field string, list []string) error {
 	if _, err := replication.ParsePaths(list); err != nil {
-		return invalid("%s: %v", member, err)
+		return invalid("%s: %v", field, err)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 
 // Topology is what the other cluster has reported about itself. The task's owner saves it, so that
 // the next owner can connect even if the nodes in the connection string are unavailable.
-type Known struct {
+type Topology struct {
 	DatabaseID string   `json:",omitempty"`
 	URLs       []string `json:",omitempty"`
 	Last       string   `json:",omitempty"` // the last address that worked
@@ -27,7 +27,7 @@ type Known struct {
 
 // Dialer connects to one database. It is not safe for concurrent use.
 type Dialer struct {
-	Known Known
+	Known Topology
 
 	to        connection.RavenSettings
 	client    *remote.Client
@@ -37,7 +37,7 @@ type Dialer struct {
 // Connection is a byte stream to a node. The caller must close it.
 type Connection struct {
 	net.Conn
-	Answer
+	Response
 	URL string
 }
 
@@ -64,8 +64,8 @@ func (d *Dialer) Close() {
 
 // attempt is one connection attempt.
 type attempt struct {
-	url  string
-	here bool // ask the node to serve even though it prefers another
+	url   string
+	force bool // ask the node to serve even though it prefers another
 }
 
 // Connect tries each address once, in this order: the last one that worked, those in the connection
@@ -88,10 +88,10 @@ func (d *Dialer) Connect(ctx context.Context, query url.Values) (*Connection, er
 		tried[next] = true
 		conn, err := d.try(ctx, next, query)
 		if err == nil {
-			d.Known = Known{DatabaseID: conn.DatabaseID, URLs: conn.URLs, Last: conn.URL}
+			d.Known = Topology{DatabaseID: conn.DatabaseID, URLs: conn.URLs, Last: conn.URL}
 			return conn, nil
 		}
-		if other, ok := errors.AsType[*elsewhereError](err); ok {
+		if other, ok := errors.AsType[*misdirectedError](err); ok {
 			d.Known.DatabaseID, d.Known.URLs = other.DatabaseID, other.URLs
 			if queue = append(other.attempts(next.url), queue...); other.Otherwise {
 				continue
@@ -106,25 +106,25 @@ func (d *Dialer) Connect(ctx context.Context, query url.Values) (*Connection, er
 }
 
 func (d *Dialer) try(ctx context.Context, a attempt, query url.Values) (*Connection, error) {
-	q, patience := url.Values{"database": {d.to.Database}}, attemptTimeout
+	q, timeout := url.Values{"database": {d.to.Database}}, attemptTimeout
 	maps.Copy(q, query)
-	if a.here {
+	if a.force {
 		q.Set("here", "true")
 	}
 	learned := !slices.Contains(d.to.URLs, a.url)
 	if learned { // Behind a tunnel, a learned address may lead to an unrelated local database with the same name.
 		q.Set("databaseId", d.Known.DatabaseID)
-		patience = learnedTimeout
+		timeout = learnedTimeout
 	}
-	limited, cancel := context.WithTimeout(ctx, patience)
+	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	up := &upgrade{client: d.client}
+	up := &upgradeTransport{client: d.client}
 	socket, _, err := websocket.Dial(limited, a.url+Path+"?"+q.Encode(), &websocket.DialOptions{HTTPClient: &http.Client{Transport: up}}) //nolint:bodyclose // it is the socket
 	switch {
 	case err == nil:
-		return &Connection{Conn: Stream(ctx, socket), Answer: up.answer, URL: a.url}, nil
+		return &Connection{Conn: Stream(ctx, socket), Response: up.response, URL: a.url}, nil
 	case limited.Err() != nil:
-		return nil, fmt.Errorf("no response within %v: check the firewall", patience)
+		return nil, fmt.Errorf("no response within %v: check the firewall", timeout)
 	case up.err == nil:
 		return nil, errors.New("the response does not open a WebSocket: let the proxy pass the headers Upgrade and Connection")
 	}
@@ -136,24 +136,24 @@ func (d *Dialer) try(ctx context.Context, a attempt, query url.Values) (*Connect
 
 // upgradeTransport sends one WebSocket upgrade request. It turns every unexpected response into an
 // error, so redirects are not followed.
-type upgrade struct {
-	client *remote.Client
-	answer Answer
-	err    error
+type upgradeTransport struct {
+	client   *remote.Client
+	response Response
+	err      error
 }
 
-func (u *upgrade) RoundTrip(req *http.Request) (*http.Response, error) {
+func (u *upgradeTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := u.client.RoundTrip(req)
 	if u.err = err; err != nil {
 		return nil, err
 	}
-	answer, ok := parseAnswer(resp.Header.Get(AnswerHeader), req.URL.Scheme)
+	answer, ok := parseResponse(resp.Header.Get(ResponseHeader), req.URL.Scheme)
 	switch {
 	case ok && resp.StatusCode == http.StatusSwitchingProtocols:
-		u.answer = answer
+		u.response = answer
 		return resp, nil
 	case ok && resp.StatusCode == http.StatusMisdirectedRequest:
-		u.err = &elsewhereError{answer}
+		u.err = &misdirectedError{answer}
 	case resp.StatusCode == http.StatusSwitchingProtocols: // do not read the body, which never ends
 		u.err = &remote.RefusedError{Status: resp.StatusCode}
 	default:

@@ -16,21 +16,21 @@ import (
 )
 
 // fakeNode is a node of the other cluster.
-type fake struct {
+type fakeNode struct {
 	*httptest.Server
-	answer Answer
+	response Response
 }
 
-func startFake(t *testing.T, databaseID string) *fake {
+func startFake(t *testing.T, databaseID string) *fakeNode {
 	t.Helper()
-	f := &fake{answer: Answer{DatabaseID: databaseID}}
+	f := &fakeNode{response: Response{DatabaseID: databaseID}}
 	f.Server = serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if id := r.FormValue("databaseId"); id != "" && id != databaseID {
 			http.Error(w, `{"Type":"DatabaseDoesNotExistException","Message":"no such database"}`, http.StatusServiceUnavailable)
 			return
 		}
-		w.Header().Set(AnswerHeader, f.answer.Header())
-		if f.answer.Why != "" && (!f.answer.Otherwise || r.FormValue("here") == "") {
+		w.Header().Set(ResponseHeader, f.response.Header())
+		if f.response.Why != "" && (!f.response.Otherwise || r.FormValue("here") == "") {
 			w.WriteHeader(http.StatusMisdirectedRequest)
 		} else if socket, err := websocket.Accept(w, r, nil); err == nil {
 			_ = socket.CloseNow()
@@ -46,7 +46,7 @@ func serve(t *testing.T, handle http.HandlerFunc) *httptest.Server {
 	return s
 }
 
-func onlyHere() connection.Node {
+func loopbackOnly() connection.Node {
 	here, _ := outgoing.ParseRule("127.0.0.1")
 	return connection.Node{Policy: outgoing.Policy{AllowLoopback: true, Allowed: []outgoing.Rule{here}}}
 }
@@ -63,7 +63,7 @@ func newDialer(t *testing.T, node connection.Node, urls ...string) *Dialer {
 
 // wantConnect connects and checks the outcome, which is either the address that is reached or a
 // substring of the error.
-func want(t *testing.T, d *Dialer, outcome string) {
+func wantConnect(t *testing.T, d *Dialer, outcome string) {
 	t.Helper()
 	conn, err := d.Connect(t.Context(), nil)
 	if err == nil {
@@ -74,29 +74,29 @@ func want(t *testing.T, d *Dialer, outcome string) {
 	}
 }
 
-func TestConnect_FailsOverToWhatTheClusterHasTold(t *testing.T) {
+func TestConnect_FailsOverToLearnedAddresses(t *testing.T) {
 	a, b, stranger := startFake(t, "one"), startFake(t, "one"), startFake(t, "another")
-	a.answer.URLs = []string{stranger.URL, b.URL}
-	d := newDialer(t, onlyHere(), a.URL+"/")
-	want(t, d, a.URL)
+	a.response.URLs = []string{stranger.URL, b.URL}
+	d := newDialer(t, loopbackOnly(), a.URL+"/")
+	wantConnect(t, d, a.URL)
 	a.Close()
-	want(t, d, b.URL)
+	wantConnect(t, d, b.URL)
 	b.Close()
-	want(t, d, "connection refused")
+	wantConnect(t, d, "connection refused")
 }
 
-func TestConnect_GoesToThePreferredNodeIfItCan(t *testing.T) {
+func TestConnect_UsesPreferredNodeIfReachable(t *testing.T) {
 	tunnel, preferred := startFake(t, "one"), startFake(t, "one")
-	tunnel.answer.URLs, tunnel.answer.Why, tunnel.answer.Otherwise = []string{preferred.URL}, "the hub prefers B", true
-	d := newDialer(t, onlyHere(), tunnel.URL)
-	want(t, d, preferred.URL)
+	tunnel.response.URLs, tunnel.response.Why, tunnel.response.Otherwise = []string{preferred.URL}, "the hub prefers B", true
+	d := newDialer(t, loopbackOnly(), tunnel.URL)
+	wantConnect(t, d, preferred.URL)
 	preferred.Close()
-	want(t, d, tunnel.URL)
-	tunnel.answer.Otherwise = false
-	want(t, d, "the hub prefers B")
+	wantConnect(t, d, tunnel.URL)
+	tunnel.response.Otherwise = false
+	wantConnect(t, d, "the hub prefers B")
 }
 
-func TestConnect_SaysWhatTheOtherSideIs(t *testing.T) {
+func TestConnect_ExplainsIncompatibleServer(t *testing.T) {
 	f := func(version string, status int, body, outcome string) {
 		t.Helper()
 		s := serve(t, func(w http.ResponseWriter, r *http.Request) {
@@ -107,7 +107,7 @@ func TestConnect_SaysWhatTheOtherSideIs(t *testing.T) {
 			w.Header().Set("Location", "/build/version")
 			http.Error(w, body, status)
 		})
-		want(t, newDialer(t, onlyHere(), s.URL), outcome)
+		wantConnect(t, newDialer(t, loopbackOnly(), s.URL), outcome)
 	}
 	const noRoute = `{"Type":"Raven.Client.Exceptions.Routing.RouteNotFoundException","Message":"no handler"}`
 	f(`{"FullVersion":"7.1.0"}`, 400, noRoute, "use an ETL task")
@@ -116,26 +116,26 @@ func TestConnect_SaysWhatTheOtherSideIs(t *testing.T) {
 	f(``, 302, ``, "302 Found")
 }
 
-func TestConnect_KeepsToThePolicyAndToTLS(t *testing.T) {
+func TestConnect_EnforcesPolicyAndTLS(t *testing.T) {
 	a := startFake(t, "one")
-	want(t, newDialer(t, connection.Node{}, a.URL), "Outgoing.AllowLoopback")
-	encrypted := onlyHere()
+	wantConnect(t, newDialer(t, connection.Node{}, a.URL), "Outgoing.AllowLoopback")
+	encrypted := loopbackOnly()
 	encrypted.RequireTLS = true
-	want(t, newDialer(t, encrypted, a.URL), "does not use TLS")
+	wantConnect(t, newDialer(t, encrypted, a.URL), "does not use TLS")
 }
 
-func TestParseAnswer_TakesNoWeakerAddress(t *testing.T) {
-	told := Answer{DatabaseID: "one", URLs: []string{"http://a", "https://b", "https://u:p@c", "https://d/?x", "https:///e"}}
-	if got, _ := parseAnswer(told.Header(), "https"); !slices.Equal(got.URLs, []string{"https://b"}) {
+func TestParseResponse_DropsUnsafeAddresses(t *testing.T) {
+	response := Response{DatabaseID: "one", URLs: []string{"http://a", "https://b", "https://u:p@c", "https://d/?x", "https:///e"}}
+	if got, _ := parseResponse(response.Header(), "https"); !slices.Equal(got.URLs, []string{"https://b"}) {
 		t.Errorf("got %q", got.URLs)
 	}
 }
 
 func FuzzParseAnswer(f *testing.F) {
-	f.Add(Answer{DatabaseID: "one", URLs: []string{"https://a"}, Mode: 3}.Header())
+	f.Add(Response{DatabaseID: "one", URLs: []string{"https://a"}, Mode: 3}.Header())
 	f.Fuzz(func(t *testing.T, header string) {
-		a, ok := parseAnswer(header, "https")
-		if again, _ := parseAnswer(a.Header(), "https"); ok && (len(a.URLs) > LearnedMax || fmt.Sprint(again) != fmt.Sprint(a)) {
+		a, ok := parseResponse(header, "https")
+		if again, _ := parseResponse(a.Header(), "https"); ok && (len(a.URLs) > LearnedMax || fmt.Sprint(again) != fmt.Sprint(a)) {
 			t.Errorf("%+v reads again as %+v", a, again)
 		}
 	})

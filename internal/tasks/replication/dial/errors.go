@@ -43,17 +43,17 @@ func (e *UnreachableError) add(address string, configured bool, err error) {
 }
 
 // misdirectedError is the response of a node that refers the caller to other nodes.
-type elsewhereError struct{ Answer }
+type misdirectedError struct{ Response }
 
-func (e *elsewhereError) Error() string { return e.Why }
+func (e *misdirectedError) Error() string { return e.Why }
 
 // attempts returns the attempts to make after the node at the address from has sent this response.
-func (e *elsewhereError) attempts(from string) (list []attempt) {
+func (e *misdirectedError) attempts(from string) (list []attempt) {
 	if e.Otherwise {
 		if len(e.URLs) > 0 {
 			list = append(list, attempt{url: e.URLs[0]})
 		}
-		return append(list, attempt{url: from, here: true})
+		return append(list, attempt{url: from, force: true})
 	}
 	for _, address := range e.URLs {
 		list = append(list, attempt{url: address})
@@ -62,30 +62,30 @@ func (e *elsewhereError) attempts(from string) (list []attempt) {
 }
 
 var (
-	errRavenDB = errors.New("the server is RavenDB, whose replication protocol is private: use an ETL task to send documents there")
-	errOlder   = errors.New("the server is a release of Rookery without replication between clusters: upgrade it, or use an ETL task")
+	errRavenDB    = errors.New("the server is RavenDB, whose replication protocol is private: use an ETL task to send documents there")
+	errOldRelease = errors.New("the server is a release of Rookery without replication between clusters: upgrade it, or use an ETL task")
 )
 
 // explain asks a server that has refused the connection for its product and version, and returns a
 // more helpful error if they are the cause.
-func (d *Dialer) explain(ctx context.Context, address string, refusal *remote.RefusedError, otherwise error) error {
+func (d *Dialer) explain(ctx context.Context, address string, refusal *remote.RefusedError, fallback error) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address+"/build/version", nil)
 	if err != nil {
-		return otherwise
+		return fallback
 	}
 	resp, err := d.anonymous.RoundTrip(req)
 	if err != nil {
-		return otherwise
+		return fallback
 	}
 	defer func() { _ = resp.Body.Close() }()
 	var version struct{ Product, FullVersion string }
 	switch err := json.NewDecoder(io.LimitReader(resp.Body, versionBytesMax)).Decode(&version); {
 	case err != nil || version.FullVersion == "":
-		return otherwise
+		return fallback
 	case version.Product != "Rookery":
 		return errRavenDB
 	case strings.HasSuffix(refusal.Type, ".RouteNotFoundException"):
-		return errOlder
+		return errOldRelease
 	}
-	return otherwise
+	return fallback
 }

@@ -17,11 +17,11 @@ const (
 	// Path is the route that is upgraded to a replication connection.
 	Path = "/replication/connect"
 	// ResponseHeader carries the Response, both in the upgrade response and with status 421.
-	AnswerHeader = "Rookery-Replication"
+	ResponseHeader = "Rookery-Replication"
 )
 
 // Response is the handshake information that a node sends to an authorized caller.
-type Answer struct {
+type Response struct {
 	DatabaseID string
 	NodeTag    string
 	URLs       []string        // the nodes that serve this connection, the preferred one first
@@ -34,17 +34,17 @@ type Answer struct {
 }
 
 // Header encodes a as the value of ResponseHeader.
-func (a Answer) Header() string {
+func (a Response) Header() string {
 	text, _ := json.Marshal(a) // cannot fail for these field types
 	return base64.RawURLEncoding.EncodeToString(text)
 }
 
 // parseResponse decodes the value of ResponseHeader. It drops malformed addresses and those whose
 // scheme differs from that of the request, so that a response cannot downgrade the connection.
-func parseAnswer(header, scheme string) (a Answer, ok bool) {
+func parseResponse(header, scheme string) (a Response, ok bool) {
 	text, err := base64.RawURLEncoding.DecodeString(header)
 	if err != nil || json.Unmarshal(text, &a) != nil || a.DatabaseID == "" || max(len(a.DatabaseID), len(a.NodeTag), len(a.Why)/2) > textBytesMax {
-		return Answer{}, false
+		return Response{}, false
 	}
 	a.URLs = slices.DeleteFunc(a.URLs[:min(len(a.URLs), LearnedMax)], func(address string) bool {
 		u, err := url.Parse(address)

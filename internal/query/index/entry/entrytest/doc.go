@@ -1,5 +1,5 @@
 // Package entrytest runs data-driven tests against compiled maps of any language, and provides a
-// fake entry.World for them.
+// fake entry.MapContext for them.
 //
 // A script is a text file of cases. Each case has a definition, the items to map and, below "----",
 // the expected entries.

@@ -9,10 +9,10 @@ import (
 )
 
 // RunMap runs m on the items of a case and returns the entries as text.
-func Answer(t testing.TB, m entry.Map, c Case) string {
+func RunMap(t testing.TB, m entry.Map, c Case) string {
 	t.Helper()
-	w := &World{}
-	for _, d := range append(c.World, c.Items...) {
+	w := &MapContext{}
+	for _, d := range append(c.Loadable, c.Items...) {
 		w.Add(t, d[0], d[1])
 	}
 	var b strings.Builder

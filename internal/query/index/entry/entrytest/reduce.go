@@ -24,7 +24,7 @@ type group struct {
 // RunReduce passes the items of a case to d as map results, and returns the keys and reduce results
 // as text. It also reports if a result changes when the group is first reduced in two halves, or
 // when the result is reduced again on its own.
-func AnswerReduce(t testing.TB, d Reducer, c Case) string {
+func RunReduce(t testing.TB, d Reducer, c Case) string {
 	t.Helper()
 	var groups []*group
 	for _, item := range c.Items {
@@ -33,7 +33,7 @@ func AnswerReduce(t testing.TB, d Reducer, c Case) string {
 		if err != nil {
 			return fmt.Sprintf("%s: error: %v", item[0], err)
 		}
-		groups = add(groups, key, row)
+		groups = addToGroup(groups, key, row)
 	}
 	var b strings.Builder
 	for _, g := range groups {
@@ -45,7 +45,7 @@ func AnswerReduce(t testing.TB, d Reducer, c Case) string {
 		fmt.Fprintf(&b, "%s: %s\n", g.key, jsondoc.Doc(all).Text())
 		half := len(g.rows) / 2
 		for _, parts := range [][][]jsondoc.Value{{g.rows}, {g.rows[:half], g.rows[half:]}} {
-			if again := inParts(t, d, parts); again != string(jsondoc.Doc(all).Text()) {
+			if again := rereduce(t, d, parts); again != string(jsondoc.Doc(all).Text()) {
 				fmt.Fprintf(&b, "%s: in %d parts %s\n", g.key, len(parts), again)
 			}
 		}
@@ -69,7 +69,7 @@ func keyOf(d Reducer, row jsondoc.Value) (string, error) {
 	return strings.Join(parts, " "), err
 }
 
-func add(groups []*group, key string, row jsondoc.Value) []*group {
+func addToGroup(groups []*group, key string, row jsondoc.Value) []*group {
 	for _, g := range groups {
 		if g.key == key {
 			g.rows = append(g.rows, row)
@@ -80,7 +80,7 @@ func add(groups []*group, key string, row jsondoc.Value) []*group {
 }
 
 // rereduce reduces each part, and then reduces their results.
-func inParts(t testing.TB, d Reducer, parts [][]jsondoc.Value) string {
+func rereduce(t testing.TB, d Reducer, parts [][]jsondoc.Value) string {
 	t.Helper()
 	var results []jsondoc.Value
 	for _, rows := range parts {

@@ -14,7 +14,7 @@ import (
 type Case struct {
 	Comment    string
 	Definition string
-	World      [][2]string // ID and JSON of the documents that the map can load
+	Loadable   [][2]string // ID and JSON of the documents that the map can load
 	Items      [][2]string // ID and JSON of the items to map
 	input      string      // the fields above, as written in the file
 	want       string
@@ -22,7 +22,7 @@ type Case struct {
 
 // Run runs eval on each case of the scripts that match pattern, and compares its result with the
 // expected output.
-func Run(t *testing.T, pattern string, answer func(t testing.TB, c Case) string) {
+func Run(t *testing.T, pattern string, eval func(t testing.TB, c Case) string) {
 	t.Helper()
 	names, err := filepath.Glob(pattern)
 	if err != nil || len(names) == 0 {
@@ -32,7 +32,7 @@ func Run(t *testing.T, pattern string, answer func(t testing.TB, c Case) string)
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			var blocks []string
 			for _, c := range Read(t, name) {
-				got := answer(t, c)
+				got := eval(t, c)
 				if got != "" && !strings.HasSuffix(got, "\n") {
 					got += "\n"
 				}
@@ -84,7 +84,7 @@ func (c *Case) add(line string) {
 	case strings.HasPrefix(line, "# ") && c.Definition == "":
 		c.Comment += line
 	case strings.HasPrefix(line, "+ "):
-		c.World = append(c.World, [2]string{id, text})
+		c.Loadable = append(c.Loadable, [2]string{id, text})
 	case strings.HasPrefix(line, "> "):
 		c.Items = append(c.Items, [2]string{id, text})
 	default:

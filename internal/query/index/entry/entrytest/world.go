@@ -8,19 +8,19 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// MapContext is a fake entry.World that holds a few documents by lowercase ID.
+// MapContext is a fake entry.MapContext that holds a few documents by lowercase ID.
 //
 // An ID with the prefix "cmpxchg/" holds a compare-exchange value, and an ID with the prefix
 // "attachment/" holds the content of an attachment as a string.
-type World struct {
+type MapContext struct {
 	Documents map[string]jsondoc.Doc
 	Loads     []string // the tracked reads, in order
 }
 
-var _ entry.World = (*World)(nil)
+var _ entry.MapContext = (*MapContext)(nil)
 
 // Add adds a document.
-func (w *World) Add(t testing.TB, id, text string) {
+func (w *MapContext) Add(t testing.TB, id, text string) {
 	t.Helper()
 	if w.Documents == nil {
 		w.Documents = map[string]jsondoc.Doc{}
@@ -39,13 +39,13 @@ func Parse(t testing.TB, text string) jsondoc.Doc {
 }
 
 // Load returns a document and records the read.
-func (w *World) Load(id, collection string) (entry.Item, bool, error) {
+func (w *MapContext) Load(id, collection string) (entry.Item, bool, error) {
 	w.Loads = append(w.Loads, id)
 	return w.Peek(id, collection)
 }
 
 // Peek returns a document if it is in the collection or has no collection.
-func (w *World) Peek(id, collection string) (entry.Item, bool, error) {
+func (w *MapContext) Peek(id, collection string) (entry.Item, bool, error) {
 	d, ok := w.Documents[strings.ToLower(id)]
 	in, has := d.Root().Path("@metadata.@collection")
 	if !ok || has && collection != "" && !strings.EqualFold(in.Str(), collection) {
@@ -55,20 +55,20 @@ func (w *World) Peek(id, collection string) (entry.Item, bool, error) {
 }
 
 // CompareExchange returns the document cmpxchg/<key>.
-func (w *World) CompareExchange(key string) (jsondoc.Value, bool, error) {
+func (w *MapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	w.Loads = append(w.Loads, "cmpxchg/"+key)
 	d, ok := w.Documents[strings.ToLower("cmpxchg/"+key)]
 	return d.Root(), ok, nil
 }
 
 // Metadata returns the @metadata property of a document.
-func (w *World) Metadata(id string) (jsondoc.Value, error) {
+func (w *MapContext) Metadata(id string) (jsondoc.Value, error) {
 	v, _ := w.Documents[strings.ToLower(id)].Root().Field("@metadata")
 	return v, nil
 }
 
 // Attachment returns the string stored as attachment/<id>/<name>.
-func (w *World) Attachment(id, name string) ([]byte, bool, error) {
+func (w *MapContext) Attachment(id, name string) ([]byte, bool, error) {
 	d, ok := w.Documents[strings.ToLower("attachment/"+id+"/"+name)]
 	return []byte(d.Root().Str()), ok, nil
 }

@@ -22,7 +22,7 @@ import (
 
 // Container is a target in a folder of an Azure container.
 type Container struct {
-	link      *target.Link
+	session   *target.Session
 	transport *transport.Transport
 	prefix    string
 
@@ -32,8 +32,8 @@ type Container struct {
 }
 
 // New returns the target without connecting to it.
-func New(link *target.Link) *Container {
-	return &Container{link: link, transport: transport.New(link), prefix: target.Prefix(link.Destination.Azure.RemoteFolderName)}
+func New(session *target.Session) *Container {
+	return &Container{session: session, transport: transport.New(session), prefix: target.Prefix(session.Destination.Azure.RemoteFolderName)}
 }
 
 // sender sends requests without an http.Client, which would follow redirects and put the URL, with
@@ -64,7 +64,7 @@ func (c *Container) clientFor(s target.AzureSettings) (*container.Client, error)
 }
 
 func (c *Container) do(ctx context.Context, action, name string, request func(*container.Client) error) error {
-	return c.link.Do(ctx, func(d target.Destination) error {
+	return c.session.Do(ctx, func(d target.Destination) error {
 		client, err := c.clientFor(*d.Azure)
 		if err != nil {
 			return err
@@ -72,7 +72,7 @@ func (c *Container) do(ctx context.Context, action, name string, request func(*c
 		if err = request(client); err == nil {
 			return nil
 		}
-		return cmp.Or(ctx.Err(), c.explain(action, name, err))
+		return cmp.Or(ctx.Err(), c.convertError(action, name, err))
 	})
 }
 
@@ -97,9 +97,9 @@ func (c *Container) Get(ctx context.Context, name string, from, length int64) (i
 	if length >= 0 {
 		options.Range.Count = max(length, 1) // a Count of 0 would mean the whole blob
 	}
-	var answer blob.DownloadStreamResponse
+	var resp blob.DownloadStreamResponse
 	err := c.doBlob(ctx, "read", name, func(b *blockblob.Client) (err error) {
-		answer, err = b.DownloadStream(ctx, options)
+		resp, err = b.DownloadStream(ctx, options)
 		return err
 	})
 	switch {
@@ -107,16 +107,16 @@ func (c *Container) Get(ctx context.Context, name string, from, length int64) (i
 		return http.NoBody, nil
 	case err != nil:
 		return nil, err
-	case answer.Body == nil:
+	case resp.Body == nil:
 		return nil, errors.New("the answer has no content")
 	}
-	return transport.Range(answer.Body, valueOf(answer.ContentRange), from, length)
+	return transport.RangeReader(resp.Body, valueOf(resp.ContentRange), from, length)
 }
 
 // List yields the blobs under prefix, fetching them page by page.
 func (c *Container) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
 	if err := target.CheckPrefix(prefix); err != nil {
-		return target.Failed(err)
+		return target.FailedListing(err)
 	}
 	return func(yield func(target.Object, error) bool) {
 		options := &container.ListBlobsFlatOptions{Prefix: new(c.prefix + prefix)}
@@ -172,7 +172,7 @@ func (c *Container) Remove(ctx context.Context, name string) error {
 func (*Container) Sweep(ctx context.Context, _ time.Time) error { return ctx.Err() }
 
 // Location returns the azure:// URL of the folder.
-func (c *Container) Location() string { return c.link.Destination.Location() }
+func (c *Container) Location() string { return c.session.Destination.Location() }
 
 func (c *Container) Close() error { return c.transport.Close() }
 

@@ -14,36 +14,36 @@ import (
 
 // These errors do not leave the package. Their kind is one that is not retried.
 var (
-	errTaken     = target.Invalidf("the name is taken")
+	errNameTaken = target.Invalidf("the name is taken")
 	errBeyondEnd = target.Invalidf("the range starts beyond the end of the file")
 )
 
 // convertError converts an SDK error to an error of package objstore. It keeps only the status and
 // code of a response, because the rest may echo the token.
-func (c *Container) explain(action, name string, err error) error {
-	answer, ok := errors.AsType[*azcore.ResponseError](err)
+func (c *Container) convertError(action, name string, err error) error {
+	respErr, ok := errors.AsType[*azcore.ResponseError](err)
 	if !ok {
-		return transport.Explain(err)
+		return transport.ConvertError(err)
 	}
-	code := answer.ErrorCode
-	said := strings.TrimSpace(fmt.Sprintf("HTTP status %d %.60s", answer.StatusCode, code))
+	code := respErr.ErrorCode
+	summary := strings.TrimSpace(fmt.Sprintf("HTTP status %d %.60s", respErr.StatusCode, code))
 	switch {
 	case code == "BlobNotFound":
 		return &target.MissingError{Location: c.Location(), Name: name}
 	case action == "write" && (code == "BlobAlreadyExists" || code == "ConditionNotMet" || code == "UnauthorizedBlobOverwrite" || code == "BlobImmutableDueToPolicy"):
-		return errTaken
+		return errNameTaken
 	case code == "InvalidBlockList": // a concurrent writer's commit has dropped our blocks
-		return errTaken
-	case answer.StatusCode == http.StatusRequestedRangeNotSatisfiable:
+		return errNameTaken
+	case respErr.StatusCode == http.StatusRequestedRangeNotSatisfiable:
 		return errBeyondEnd
-	case transport.Passes(answer.StatusCode), code == "Md5Mismatch":
-		return errors.New(said)
+	case transport.IsRetryableStatus(respErr.StatusCode), code == "Md5Mismatch":
+		return errors.New(summary)
 	}
-	return &target.RefusedError{Location: c.Location(), Action: action, Name: name, Why: said + ". " + advice(action, answer)}
+	return &target.RefusedError{Location: c.Location(), Action: action, Name: name, Why: summary + ". " + advice(action, respErr)}
 }
 
-func advice(action string, answer *azcore.ResponseError) string {
-	switch code := answer.ErrorCode; {
+func advice(action string, respErr *azcore.ResponseError) string {
+	switch code := respErr.ErrorCode; {
 	case code == "ContainerNotFound":
 		return "Create the container, or correct StorageContainer"
 	case code == "BlobArchived":
@@ -59,7 +59,7 @@ func advice(action string, answer *azcore.ResponseError) string {
 			"list":   "the permission list",
 			"delete": "the permission delete. Or let a lifecycle rule of the account delete old backups",
 		}[action]
-	case answer.StatusCode == http.StatusForbidden, answer.StatusCode == http.StatusUnauthorized:
+	case respErr.StatusCode == http.StatusForbidden, respErr.StatusCode == http.StatusUnauthorized:
 		return "Check AccountKey, or the expiry and the permissions of SasToken, and the firewall of the account and the clock of this machine"
 	}
 	return "Check AccountName, StorageContainer and CustomServerUrl"

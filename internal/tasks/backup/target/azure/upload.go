@@ -32,17 +32,17 @@ func (c *Container) Put(ctx context.Context, name string, content target.Content
 		options.ImmutabilityPolicyMode = new(blob.ImmutabilityPolicySettingLocked)
 		options.ImmutabilityPolicyExpiryTime = new(keepUntil.Add(time.Second - 1).Truncate(time.Second).In(time.FixedZone("GMT", 0)))
 	}
-	switch parts := content.Parts(c.link.PartBytes); {
+	switch parts := content.Parts(c.session.PartBytes); {
 	case err == nil:
-		err = errTaken
+		err = errNameTaken
 	case !missing && !refused:
 	case len(parts) == 1:
 		err = c.putWhole(ctx, name, parts[0], options)
 	default:
 		err = c.putBlocks(ctx, name, content, options)
 	}
-	if errors.Is(err, errTaken) {
-		return target.Compare(ctx, c, name, content)
+	if errors.Is(err, errNameTaken) {
+		return target.CompareExisting(ctx, c, name, content)
 	}
 	return err
 }
@@ -62,12 +62,12 @@ func (c *Container) putWhole(ctx context.Context, name string, whole target.Part
 }
 
 func (c *Container) putBlocks(ctx context.Context, name string, content target.Content, options blockblob.CommitBlockListOptions) error {
-	parts := content.Parts(c.link.PartBytes)
+	parts := content.Parts(c.session.PartBytes)
 	ids := make([]string, len(parts))
 	for i := range ids { // all uploads to a name share its blocks, so different content needs different block IDs
 		ids[i] = base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%x-%05d-%05d", content.SHA256[:12], len(parts), i))
 	}
-	err := c.link.SendParts(ctx, parts, func(ctx context.Context, p target.Part, md5 []byte) error {
+	err := c.session.SendParts(ctx, parts, func(ctx context.Context, p target.Part, md5 []byte) error {
 		return c.doBlob(ctx, "write", name, func(b *blockblob.Client) error {
 			_, err := b.StageBlock(ctx, ids[p.No], streaming.NopCloser(p.Reader()), &blockblob.StageBlockOptions{TransactionalValidation: blob.TransferValidationTypeMD5(md5)})
 			return err
@@ -76,7 +76,7 @@ func (c *Container) putBlocks(ctx context.Context, name string, content target.C
 	if err != nil {
 		return err
 	}
-	return c.link.Backoff.Patient().Do(ctx, c.Location(), func() error {
+	return c.session.Backoff.Extended().Do(ctx, c.Location(), func() error {
 		return c.doBlob(ctx, "write", name, func(b *blockblob.Client) error {
 			_, err := b.CommitBlockList(ctx, ids, &options)
 			return err

@@ -10,15 +10,15 @@ import (
 )
 
 // Connect returns the S3, Azure or SFTP target for a session. It is a target.Connector.
-func Connect(_ context.Context, link *target.Link) (target.Target, error) {
-	switch link.Destination.Kind() {
+func Connect(_ context.Context, session *target.Session) (target.Target, error) {
+	switch session.Destination.Kind() {
 	case target.S3:
-		return s3.New(link), nil
+		return s3.New(session), nil
 	case target.Azure:
-		return azure.New(link), nil
+		return azure.New(session), nil
 	case target.SFTP:
-		return sftp.New(link), nil
+		return sftp.New(session), nil
 	default:
-		return nil, target.Invalidf("%s is not a remote target", link.Destination)
+		return nil, target.Invalidf("%s is not a remote target", session.Destination)
 	}
 }

@@ -23,7 +23,7 @@ import (
 
 // Bucket is a target in a folder of an S3 bucket.
 type Bucket struct {
-	link         *target.Link
+	session      *target.Session
 	transport    *transport.Transport
 	name, prefix string
 	// unconditional is set once the server has reported that it does not support If-None-Match.
@@ -35,9 +35,9 @@ type Bucket struct {
 }
 
 // New returns the target without connecting to it.
-func New(link *target.Link) *Bucket {
-	s := link.Destination.S3
-	return &Bucket{link: link, transport: transport.New(link), name: s.BucketName, prefix: target.Prefix(s.RemoteFolderName)}
+func New(session *target.Session) *Bucket {
+	s := session.Destination.S3
+	return &Bucket{session: session, transport: transport.New(session), name: s.BucketName, prefix: target.Prefix(s.RemoteFolderName)}
 }
 
 func (b *Bucket) clientFor(s target.S3Settings) (*minio.Core, error) {
@@ -66,7 +66,7 @@ func (b *Bucket) clientFor(s target.S3Settings) (*minio.Core, error) {
 
 // do makes a request for a file, or for the bucket if name is empty.
 func (b *Bucket) do(ctx context.Context, action, name string, request func(*minio.Core) error) error {
-	return b.link.Do(ctx, func(d target.Destination) error {
+	return b.session.Do(ctx, func(d target.Destination) error {
 		client, err := b.clientFor(*d.S3)
 		if err != nil {
 			return err
@@ -74,7 +74,7 @@ func (b *Bucket) do(ctx context.Context, action, name string, request func(*mini
 		if err = request(client); err == nil {
 			return nil
 		}
-		return cmp.Or(ctx.Err(), b.explain(action, name, err))
+		return cmp.Or(ctx.Err(), b.convertError(action, name, err))
 	})
 }
 
@@ -108,13 +108,13 @@ func (b *Bucket) Get(ctx context.Context, name string, from, length int64) (io.R
 	} else if err != nil {
 		return nil, err
 	}
-	return transport.Range(body, header.Get("Content-Range"), from, length)
+	return transport.RangeReader(body, header.Get("Content-Range"), from, length)
 }
 
 // List yields the objects under prefix.
 func (b *Bucket) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
 	if err := target.CheckPrefix(prefix); err != nil {
-		return target.Failed(err)
+		return target.FailedListing(err)
 	}
 	return func(yield func(target.Object, error) bool) {
 		options := minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true, FetchOwner: new(false)}
@@ -160,6 +160,6 @@ func (b *Bucket) Remove(ctx context.Context, name string) error {
 }
 
 // Location returns the s3:// URL of the folder.
-func (b *Bucket) Location() string { return b.link.Destination.Location() }
+func (b *Bucket) Location() string { return b.session.Destination.Location() }
 
 func (b *Bucket) Close() error { return b.transport.Close() }

@@ -14,42 +14,42 @@ import (
 
 // These errors do not leave the package. Their kind is one that is not retried.
 var (
-	errTaken     = target.Invalidf("the name is taken, or the upload is over")
+	errNameTaken = target.Invalidf("the name is taken, or the upload is over")
 	errBeyondEnd = target.Invalidf("the range starts beyond the end of the file")
 )
 
 // convertError converts a minio-go error to an error of package objstore.
-func (b *Bucket) explain(action, name string, err error) error {
-	answer, ok := errors.AsType[minio.ErrorResponse](err)
+func (b *Bucket) convertError(action, name string, err error) error {
+	respErr, ok := errors.AsType[minio.ErrorResponse](err)
 	if !ok {
-		return transport.Explain(err)
+		return transport.ConvertError(err)
 	}
-	said := fmt.Sprintf("%s (%.200s)", answer.Code, strings.TrimSuffix(strings.Join(strings.Fields(answer.Message), " "), "."))
+	summary := fmt.Sprintf("%s (%.200s)", respErr.Code, strings.TrimSuffix(strings.Join(strings.Fields(respErr.Message), " "), "."))
 	// not an S3 error response, so the message is an arbitrary error page
-	if answer.Code == "" || strings.Contains(answer.Code, " ") {
-		said = fmt.Sprintf("HTTP status %d", answer.StatusCode)
+	if respErr.Code == "" || strings.Contains(respErr.Code, " ") {
+		summary = fmt.Sprintf("HTTP status %d", respErr.StatusCode)
 	}
-	switch answer.Code {
+	switch respErr.Code {
 	case "NoSuchKey", "NoSuchVersion":
 		if name != "" {
 			return &target.MissingError{Location: b.Location(), Name: name}
 		}
 	case "PreconditionFailed", "NoSuchUpload":
 		// NoSuchUpload also occurs after a completion whose response was lost
-		return errTaken
+		return errNameTaken
 	case "InvalidRange":
 		return errBeyondEnd
 	case "RequestTimeout", "IncompleteBody", "BadDigest", "ConditionalRequestConflict", "OperationAborted", "InternalError", "SlowDown":
-		return errors.New(said)
+		return errors.New(summary)
 	}
-	if transport.Passes(answer.StatusCode) {
-		return errors.New(said)
+	if transport.IsRetryableStatus(respErr.StatusCode) {
+		return errors.New(summary)
 	}
-	return &target.RefusedError{Location: b.Location(), Action: action, Name: name, Why: said + ". " + advice(action, answer)}
+	return &target.RefusedError{Location: b.Location(), Action: action, Name: name, Why: summary + ". " + advice(action, respErr)}
 }
 
-func advice(action string, answer minio.ErrorResponse) string {
-	switch answer.Code {
+func advice(action string, respErr minio.ErrorResponse) string {
+	switch respErr.Code {
 	case "NoSuchBucket":
 		return "Create the bucket, or correct BucketName"
 	case "InvalidAccessKeyId":
@@ -65,13 +65,13 @@ func advice(action string, answer minio.ErrorResponse) string {
 	case "InvalidObjectState":
 		return "The file is in an archive storage class: restore it in the bucket first"
 	}
-	message := strings.ToLower(answer.Message)
+	message := strings.ToLower(respErr.Message)
 	switch {
 	case action == "write" && strings.Contains(strings.ReplaceAll(message, " ", ""), "objectlock"):
 		return "Enable Object Lock on the bucket, or remove ObjectLockFor from the task"
 	case action == "delete" && (strings.Contains(message, "worm") || strings.Contains(message, "object lock")):
 		return "It can be deleted when its lock ends"
-	case answer.StatusCode != http.StatusForbidden:
+	case respErr.StatusCode != http.StatusForbidden:
 		return "Check CustomServerUrl, AwsRegionName, ForcePathStyle and the credentials"
 	}
 	return "Check the credentials, and allow them " + map[string]string{

@@ -30,20 +30,20 @@ func (b *Bucket) Put(ctx context.Context, name string, c target.Content, keepUnt
 	_, refused := errors.AsType[*target.RefusedError](err)
 	options := minio.PutObjectOptions{DisableContentSha256: true}
 	if time.Until(keepUntil) > 0 {
-		options.Mode = minio.RetentionMode(strings.ToUpper(cmp.Or(b.link.Destination.S3.ObjectLockMode, "Compliance")))
+		options.Mode = minio.RetentionMode(strings.ToUpper(cmp.Or(b.session.Destination.S3.ObjectLockMode, "Compliance")))
 		options.RetainUntilDate = keepUntil.Add(time.Second - 1).Truncate(time.Second)
 	}
-	switch parts := c.Parts(b.link.PartBytes); {
+	switch parts := c.Parts(b.session.PartBytes); {
 	case err == nil:
-		err = errTaken
+		err = errNameTaken
 	case !missing && !refused:
 	case len(parts) == 1:
 		err = b.putWhole(ctx, name, c, options)
 	default:
 		err = b.putParts(ctx, name, parts, options)
 	}
-	if errors.Is(err, errTaken) {
-		return target.Compare(ctx, b, name, c)
+	if errors.Is(err, errNameTaken) {
+		return target.CompareExisting(ctx, b, name, c)
 	}
 	return err
 }
@@ -88,7 +88,7 @@ func (b *Bucket) putParts(ctx context.Context, name string, parts []target.Part,
 		return err
 	}
 	sent := make([]minio.CompletePart, len(parts))
-	err = b.link.SendParts(ctx, parts, func(ctx context.Context, p target.Part, md5 []byte) error {
+	err = b.session.SendParts(ctx, parts, func(ctx context.Context, p target.Part, md5 []byte) error {
 		return b.do(ctx, "write", name, func(c *minio.Core) error {
 			options := minio.PutObjectPartOptions{Md5Base64: base64.StdEncoding.EncodeToString(md5), DisableContentSha256: true}
 			part, err := c.PutObjectPart(ctx, b.name, key, id, p.No+1, p.Reader(), p.Size, options)
@@ -97,7 +97,7 @@ func (b *Bucket) putParts(ctx context.Context, name string, parts []target.Part,
 		})
 	})
 	if err == nil {
-		err = b.link.Backoff.Patient().Do(ctx, b.Location(), func() error {
+		err = b.session.Backoff.Extended().Do(ctx, b.Location(), func() error {
 			return b.create(ctx, name, minio.PutObjectOptions{}, func(c *minio.Core, options minio.PutObjectOptions) error {
 				_, err := c.CompleteMultipartUpload(ctx, b.name, key, id, sent, options)
 				return err
@@ -107,14 +107,14 @@ func (b *Bucket) putParts(ctx context.Context, name string, parts []target.Part,
 	if err != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
 		defer cancel()
-		_ = b.link.Backoff.Do(ctx, b.Location(), func() error { return b.abort(ctx, name, id) })
+		_ = b.session.Backoff.Do(ctx, b.Location(), func() error { return b.abort(ctx, name, id) })
 	}
 	return err
 }
 
 func (b *Bucket) abort(ctx context.Context, name, id string) error {
 	err := b.do(ctx, "clean up", name, func(c *minio.Core) error { return c.AbortMultipartUpload(ctx, b.name, b.prefix+name, id) })
-	if errors.Is(err, errTaken) {
+	if errors.Is(err, errNameTaken) {
 		return nil
 	}
 	return err
@@ -129,7 +129,7 @@ func (b *Bucket) Sweep(ctx context.Context, before time.Time) error {
 			page, err = c.ListMultipartUploads(ctx, b.name, b.prefix, key, id, "", 1000)
 			return err
 		})
-		if errors.Is(err, errTaken) { // some servers report an empty list this way
+		if errors.Is(err, errNameTaken) { // some servers report an empty list this way
 			return nil
 		} else if err != nil {
 			return err

@@ -23,30 +23,30 @@ const chunkBytes = 1 << 20
 
 // Folder is a target in a folder on an SSH server.
 type Folder struct {
-	link *target.Link
-	root string
+	remote *target.Session
+	root   string
 	// renameSem is held from checking that a name is free until the rename, for servers whose
 	// rename replaces files although SFTP forbids it.
-	renaming chan struct{}
+	renameSem chan struct{}
 
 	// guards the fields below; unlike with a mutex, a waiter can give up while another call signs
 	// in
-	turn        chan struct{}
+	sem         chan struct{}
 	current     *session
 	hostKeyType int // index in hostKeyTypes of the type to try first
 }
 
 // New returns the target without connecting to it.
-func New(link *target.Link) *Folder {
-	return &Folder{link: link, root: cmp.Or(link.Destination.SFTP.RemoteFolderName, "."), renaming: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
+func New(remote *target.Session) *Folder {
+	return &Folder{remote: remote, root: cmp.Or(remote.Destination.SFTP.RemoteFolderName, "."), renameSem: make(chan struct{}, 1), sem: make(chan struct{}, 1)}
 }
 
 func (f *Folder) path(name string) string { return path.Join(f.root, name) }
 
 func (f *Folder) session(ctx context.Context) (*session, error) {
 	select {
-	case f.turn <- struct{}{}:
-		defer func() { <-f.turn }()
+	case f.sem <- struct{}{}:
+		defer func() { <-f.sem }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -57,7 +57,7 @@ func (f *Folder) session(ctx context.Context) (*session, error) {
 		f.current.close()
 		f.current = nil
 	}
-	err := f.link.Do(ctx, func(d target.Destination) (err error) {
+	err := f.remote.Do(ctx, func(d target.Destination) (err error) {
 		f.current, err = f.login(ctx, d.SFTP)
 		return err
 	})
@@ -65,17 +65,17 @@ func (f *Folder) session(ctx context.Context) (*session, error) {
 }
 
 // withClient runs a few requests on the current connection, connecting first if necessary.
-func (f *Folder) step(ctx context.Context, requests func(*sftp.Client) error) error {
+func (f *Folder) withClient(ctx context.Context, requests func(*sftp.Client) error) error {
 	s, err := f.session(ctx)
 	if err != nil {
 		return err
 	}
-	return s.step(ctx, requests)
+	return s.withClient(ctx, requests)
 }
 
 // stat returns information about a file, or nil if there is no such file.
 func (f *Folder) stat(ctx context.Context, name string) (info fs.FileInfo, err error) {
-	err = f.step(ctx, func(c *sftp.Client) (err error) {
+	err = f.withClient(ctx, func(c *sftp.Client) (err error) {
 		info, err = c.Stat(f.path(name))
 		return err
 	})
@@ -94,7 +94,7 @@ func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.R
 	var file *sftp.File
 	var info fs.FileInfo
 	if err == nil {
-		err = s.step(ctx, func(c *sftp.Client) (err error) {
+		err = s.withClient(ctx, func(c *sftp.Client) (err error) {
 			if info, err = c.Stat(f.path(name)); err == nil && info.IsDir() {
 				return fs.ErrNotExist
 			} else if err == nil {
@@ -106,7 +106,7 @@ func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.R
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, &target.MissingError{Location: f.Location(), Name: name}
 	} else if err != nil {
-		return nil, f.explain(ctx, "read", name, err)
+		return nil, f.convertError(ctx, "read", name, err)
 	}
 	if rest := max(info.Size()-from, 0); length < 0 || length > rest {
 		length = rest
@@ -118,8 +118,8 @@ func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.R
 			return 0, io.EOF
 		} else if len(unread) == 0 {
 			chunk := buf[:min(length, chunkBytes)]
-			if err := s.step(ctx, func(*sftp.Client) error { return readFull(file, chunk, from) }); err != nil {
-				return 0, f.explain(ctx, "read", name, err)
+			if err := s.withClient(ctx, func(*sftp.Client) error { return readFull(file, chunk, from) }); err != nil {
+				return 0, f.convertError(ctx, "read", name, err)
 			}
 			unread, from, length = chunk, from+int64(len(chunk)), length-int64(len(chunk))
 		}
@@ -127,7 +127,7 @@ func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.R
 		unread = unread[n:]
 		return n, nil
 	}, func() error {
-		s.release(ctx, file)
+		s.closeFile(ctx, file)
 		return nil
 	}), nil
 }
@@ -141,12 +141,12 @@ func readFull(from io.ReaderAt, p []byte, off int64) error {
 
 // List yields the files under prefix, omitting temporary ones.
 func (f *Folder) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
-	return target.Finished(f.walk(ctx, prefix))
+	return target.SkipTemporary(f.walk(ctx, prefix))
 }
 
 func (f *Folder) walk(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
 	return target.Walk(ctx, prefix, func(dir string) (entries []target.Entry, err error) {
-		err = f.step(ctx, func(c *sftp.Client) error {
+		err = f.withClient(ctx, func(c *sftp.Client) error {
 			infos, err := c.ReadDir(f.path(dir))
 			for _, info := range infos {
 				name := info.Name()
@@ -159,7 +159,7 @@ func (f *Folder) walk(ctx context.Context, prefix string) iter.Seq2[target.Objec
 			}
 			return err
 		})
-		return entries, f.explain(ctx, "list", dir, err)
+		return entries, f.convertError(ctx, "list", dir, err)
 	})
 }
 
@@ -168,14 +168,14 @@ func (f *Folder) Remove(ctx context.Context, name string) error {
 	if err := target.CheckName(name); err != nil {
 		return err
 	}
-	return f.explain(ctx, "delete", name, f.remove(ctx, name))
+	return f.convertError(ctx, "delete", name, f.remove(ctx, name))
 }
 
 func (f *Folder) remove(ctx context.Context, name string) error {
 	if info, err := f.stat(ctx, name); info == nil || err != nil {
 		return err
 	}
-	return f.step(ctx, func(c *sftp.Client) error {
+	return f.withClient(ctx, func(c *sftp.Client) error {
 		if err := c.Remove(f.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -191,7 +191,7 @@ func (f *Folder) remove(ctx context.Context, name string) error {
 func (f *Folder) Sweep(ctx context.Context, before time.Time) error {
 	for o, err := range f.walk(ctx, "") {
 		if err == nil && target.IsAbandoned(o.Name, before) {
-			err = f.explain(ctx, "delete", o.Name, f.remove(ctx, o.Name))
+			err = f.convertError(ctx, "delete", o.Name, f.remove(ctx, o.Name))
 		}
 		if err != nil {
 			return err
@@ -201,11 +201,11 @@ func (f *Folder) Sweep(ctx context.Context, before time.Time) error {
 }
 
 // Location returns the sftp:// URL of the folder.
-func (f *Folder) Location() string { return f.link.Destination.Location() }
+func (f *Folder) Location() string { return f.remote.Destination.Location() }
 
 func (f *Folder) Close() error {
-	f.turn <- struct{}{}
-	defer func() { <-f.turn }()
+	f.sem <- struct{}{}
+	defer func() { <-f.sem }()
 	if f.current != nil {
 		f.current.close()
 		f.current = nil
@@ -213,7 +213,7 @@ func (f *Folder) Close() error {
 	return nil
 }
 
-func (f *Folder) explain(ctx context.Context, action, name string, err error) error {
+func (f *Folder) convertError(ctx context.Context, action, name string, err error) error {
 	status, _ := errors.AsType[*sftp.StatusError](err)
 	_, network := errors.AsType[*net.OpError](err)
 	switch {

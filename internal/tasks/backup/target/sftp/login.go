@@ -22,7 +22,7 @@ var hostKeyTypes = [][]string{
 	{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256},
 }
 
-var errOtherKey = errors.New("another host key")
+var errUnknownHostKey = errors.New("another host key")
 
 func (f *Folder) login(ctx context.Context, s *target.SFTPSettings) (*session, error) {
 	methods, err := authMethods(s)
@@ -35,7 +35,7 @@ func (f *Folder) login(ctx context.Context, s *target.SFTPSettings) (*session, e
 			return nil
 		}
 		seen = append(seen, fmt.Sprintf("%s (%s)", ssh.FingerprintSHA256(key), key.Type()))
-		return errOtherKey
+		return errUnknownHostKey
 	}}
 	for range hostKeyTypes {
 		config.HostKeyAlgorithms = hostKeyTypes[f.hostKeyType]
@@ -44,7 +44,7 @@ func (f *Folder) login(ctx context.Context, s *target.SFTPSettings) (*session, e
 		switch {
 		case err == nil:
 			return opened, nil
-		case errors.Is(err, errOtherKey), mismatch != nil && mismatch.What == "host key":
+		case errors.Is(err, errUnknownHostKey), mismatch != nil && mismatch.What == "host key":
 			f.hostKeyType = (f.hostKeyType + 1) % len(hostKeyTypes)
 		case mismatch != nil:
 			return nil, target.Invalidf("%s offers no current algorithm for %s: update the SSH server", f.Location(), mismatch.What)
@@ -71,7 +71,7 @@ func (f *Folder) hostKeyError(s *target.SFTPSettings, seen string) error {
 func authMethods(s *target.SFTPSettings) (methods []ssh.AuthMethod, err error) {
 	if s.PrivateKey != "" {
 		signer, err := ssh.ParsePrivateKey([]byte(s.PrivateKey))
-		if _, locked := errors.AsType[*ssh.PassphraseMissingError](err); locked {
+		if _, encrypted := errors.AsType[*ssh.PassphraseMissingError](err); encrypted {
 			if signer, err = ssh.ParsePrivateKeyWithPassphrase([]byte(s.PrivateKey), []byte(s.PrivateKeyPassphrase)); err != nil {
 				return nil, target.Invalidf("SftpSettings.PrivateKey is encrypted, and PrivateKeyPassphrase does not open it")
 			}
@@ -91,12 +91,12 @@ func authMethods(s *target.SFTPSettings) (methods []ssh.AuthMethod, err error) {
 }
 
 func (f *Folder) connect(ctx context.Context, address string, config ssh.ClientConfig) (*session, error) {
-	conn, err := f.link.Policy.Dial(ctx, "tcp", address)
+	conn, err := f.remote.Policy.Dial(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	s := &session{conn: conn, stall: f.link.Stall}
-	s.timer = time.AfterFunc(s.stall, func() { s.end(fmt.Errorf("the connection stalled for %v", s.stall)) })
+	s := &session{conn: conn, stallTimeout: f.remote.StallTimeout}
+	s.timer = time.AfterFunc(s.stallTimeout, func() { s.end(fmt.Errorf("the connection stalled for %v", s.stallTimeout)) })
 	defer s.timer.Stop()
 	defer context.AfterFunc(ctx, func() { s.end(ctx.Err()) })()
 	if err := s.start(address, &config); err != nil {

@@ -24,15 +24,15 @@ var errLost = errors.New("the connection was lost")
 // session is one SFTP connection. Its stall timer runs while any call waits, and restarts with each
 // response.
 type session struct {
-	conn   net.Conn
-	ssh    *ssh.Client
-	client *sftp.Client
-	stall  time.Duration
-	timer  *time.Timer
+	conn         net.Conn
+	ssh          *ssh.Client
+	client       *sftp.Client
+	stallTimeout time.Duration
+	timer        *time.Timer
 
 	mu      sync.Mutex
 	waiting int
-	why     error // why the session ended; nil while it is open
+	err     error // why the session ended; nil while it is open
 }
 
 func (s *session) start(address string, config *ssh.ClientConfig) error {
@@ -51,8 +51,8 @@ func (s *session) start(address string, config *ssh.ClientConfig) error {
 	} else if !ok {
 		return target.Invalidf("the SSH server at %s does not offer SFTP: enable its sftp subsystem", address)
 	}
-	answers := target.ReadCloser(func(p []byte) (int, error) { return s.receive(channel, p) }, channel.Close)
-	s.client, err = sftp.NewClientPipe(answers, channel, sftp.UseConcurrentWrites(true))
+	responses := target.ReadCloser(func(p []byte) (int, error) { return s.receive(channel, p) }, channel.Close)
+	s.client, err = sftp.NewClientPipe(responses, channel, sftp.UseConcurrentWrites(true))
 	return err
 }
 
@@ -64,13 +64,13 @@ func (s *session) receive(from io.Reader, p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.waiting > 0 {
-		s.timer.Reset(s.stall)
+		s.timer.Reset(s.stallTimeout)
 	}
 	return n, err
 }
 
 // withClient runs a few requests. Any error other than a status from the server ends the session.
-func (s *session) step(ctx context.Context, requests func(*sftp.Client) error) error {
+func (s *session) withClient(ctx context.Context, requests func(*sftp.Client) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -87,37 +87,37 @@ func (s *session) run(ctx context.Context, requests func(*sftp.Client) error) er
 			s.end(errLost)
 		}
 	})()
-	s.wait(1)
+	s.addWaiting(1)
 	err := requests(s.client)
-	s.wait(-1)
-	if _, answer := errors.AsType[*sftp.StatusError](err); err != nil && !answer && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
+	s.addWaiting(-1)
+	if _, isStatus := errors.AsType[*sftp.StatusError](err); err != nil && !isStatus && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
 		s.end(err)
 	}
 	// even if err is nil: the library mistakes some errors for the end of a listing
-	if why := s.ended(); why != nil {
-		return why
+	if cause := s.ended(); cause != nil {
+		return cause
 	}
 	return err
 }
 
-func (s *session) wait(more int) {
+func (s *session) addWaiting(delta int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.waiting == 0 {
-		s.timer.Reset(s.stall)
+		s.timer.Reset(s.stallTimeout)
 	}
-	if s.waiting += more; s.waiting == 0 {
+	if s.waiting += delta; s.waiting == 0 {
 		s.timer.Stop()
 	}
 }
 
-func (s *session) end(why error) {
-	if errors.Is(why, io.EOF) || errors.Is(why, io.ErrUnexpectedEOF) { // must not be mistaken for the end of a file
-		why = errLost
+func (s *session) end(cause error) {
+	if errors.Is(cause, io.EOF) || errors.Is(cause, io.ErrUnexpectedEOF) { // must not be mistaken for the end of a file
+		cause = errLost
 	}
 	s.mu.Lock()
-	if s.why == nil {
-		s.why = why
+	if s.err == nil {
+		s.err = cause
 	}
 	s.mu.Unlock()
 	_ = s.conn.Close() // may already be closed
@@ -126,7 +126,7 @@ func (s *session) end(why error) {
 func (s *session) ended() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.why
+	return s.err
 }
 
 // close ends the session and waits for the libraries' goroutines. It ignores their errors, which
@@ -142,6 +142,6 @@ func (s *session) close() {
 }
 
 // closeFile closes a file and ignores errors. It runs even if ctx is canceled.
-func (s *session) release(ctx context.Context, file *sftp.File) {
+func (s *session) closeFile(ctx context.Context, file *sftp.File) {
 	_ = s.run(ctx, func(*sftp.Client) error { return file.Close() })
 }

@@ -24,15 +24,15 @@ func (f *Folder) Put(ctx context.Context, name string, c target.Content, _ time.
 	}
 	info, err := f.stat(ctx, name)
 	if err != nil {
-		return f.explain(ctx, "write", name, err)
+		return f.convertError(ctx, "write", name, err)
 	} else if info != nil {
-		return target.Compare(ctx, f, name, c)
+		return target.CompareExisting(ctx, f, name, c)
 	}
 	temp, taken := path.Join(path.Dir(name), target.TemporaryName(time.Now())), false
 	if err = f.upload(ctx, name, temp, c); err == nil {
-		err = f.link.Backoff.Patient().Do(ctx, f.Location(), func() (err error) {
+		err = f.remote.Backoff.Extended().Do(ctx, f.Location(), func() (err error) {
 			taken, err = f.publish(ctx, temp, name)
-			return f.explain(ctx, "write", name, err)
+			return f.convertError(ctx, "write", name, err)
 		})
 	}
 	if err != nil || taken {
@@ -41,7 +41,7 @@ func (f *Folder) Put(ctx context.Context, name string, c target.Content, _ time.
 		_ = f.remove(ctx, temp)
 	}
 	if taken && err == nil {
-		return target.Compare(ctx, f, name, c)
+		return target.CompareExisting(ctx, f, name, c)
 	}
 	return err
 }
@@ -49,13 +49,13 @@ func (f *Folder) Put(ctx context.Context, name string, c target.Content, _ time.
 // upload writes c to temp in parts. After a lost connection it resumes with the part that was not
 // synced yet.
 func (f *Folder) upload(ctx context.Context, name, temp string, c target.Content) error {
-	buf, off, backoff := make([]byte, min(c.Size, chunkBytes)), int64(0), f.link.Backoff
-	for _, p := range c.Parts(f.link.PartBytes) {
-		err := backoff.Do(ctx, f.Location(), func() error { return f.explain(ctx, "write", name, f.writePart(ctx, f.path(temp), p, off, buf)) })
+	buf, off, backoff := make([]byte, min(c.Size, chunkBytes)), int64(0), f.remote.Backoff
+	for _, p := range c.Parts(f.remote.PartBytes) {
+		err := backoff.Do(ctx, f.Location(), func() error { return f.convertError(ctx, "write", name, f.writePart(ctx, f.path(temp), p, off, buf)) })
 		if err != nil {
 			return err
 		}
-		off, backoff = off+p.Size, f.link.Backoff.Patient()
+		off, backoff = off+p.Size, f.remote.Backoff.Extended()
 	}
 	return nil
 }
@@ -66,7 +66,7 @@ func (f *Folder) writePart(ctx context.Context, name string, p target.Part, off 
 		return err
 	}
 	var file *sftp.File
-	err = s.step(ctx, func(c *sftp.Client) (err error) {
+	err = s.withClient(ctx, func(c *sftp.Client) (err error) {
 		if p.No > 0 {
 			file, err = c.OpenFile(name, os.O_WRONLY)
 		} else {
@@ -83,15 +83,15 @@ func (f *Folder) writePart(ctx context.Context, name string, p target.Part, off 
 			err = target.ContentError(err)
 			break
 		}
-		err = s.step(ctx, func(*sftp.Client) error {
+		err = s.withClient(ctx, func(*sftp.Client) error {
 			_, err := file.WriteAt(chunk, off+done)
 			return err
 		})
 	}
 	if err == nil {
-		err = s.step(ctx, func(c *sftp.Client) error { return errors.Join(syncFile(c, file), file.Close()) })
+		err = s.withClient(ctx, func(c *sftp.Client) error { return errors.Join(syncFile(c, file), file.Close()) })
 	} else {
-		s.release(ctx, file)
+		s.closeFile(ctx, file)
 	}
 	return err
 }
@@ -124,7 +124,7 @@ func (f *Folder) publish(ctx context.Context, temp, name string) (taken bool, er
 	if taken, err = f.rename(ctx, temp, name); err != nil {
 		return false, err
 	}
-	return taken, f.step(ctx, func(c *sftp.Client) error {
+	return taken, f.withClient(ctx, func(c *sftp.Client) error {
 		// only some servers can open a directory to sync it
 		if dir, err := c.Open(f.path(path.Dir(name))); err == nil {
 			_, _ = syncFile(c, dir), dir.Close()
@@ -135,13 +135,13 @@ func (f *Folder) publish(ctx context.Context, temp, name string) (taken bool, er
 
 func (f *Folder) rename(ctx context.Context, temp, name string) (taken bool, err error) {
 	select {
-	case f.renaming <- struct{}{}:
-		defer func() { <-f.renaming }()
+	case f.renameSem <- struct{}{}:
+		defer func() { <-f.renameSem }()
 	case <-ctx.Done():
 		return false, ctx.Err()
 	}
 	if info, err := f.stat(ctx, name); info != nil || err != nil {
 		return err == nil, err
 	}
-	return false, f.step(ctx, func(c *sftp.Client) error { return c.Rename(f.path(temp), f.path(name)) })
+	return false, f.withClient(ctx, func(c *sftp.Client) error { return c.Rename(f.path(temp), f.path(name)) })
 }

@@ -25,7 +25,7 @@ func Run(t *testing.T, open func(t *testing.T) target.Target) {
 	}{
 		{"ranges", suite.ranges},
 		{"never overwrites", suite.neverOverwrites},
-		{"one concurrent put wins", suite.rivals},
+		{"one concurrent put wins", suite.concurrentPuts},
 		{"special characters in names", suite.names},
 		{"lists by prefix", suite.lists},
 		{"removes", suite.removes},
@@ -134,7 +134,7 @@ func (s suite) neverOverwrites() {
 	s.want("file", 0, -1, []byte("first"))
 }
 
-func (s suite) rivals() {
+func (s suite) concurrentPuts() {
 	errs := make([]error, 4)
 	var group sync.WaitGroup
 	for i := range errs {

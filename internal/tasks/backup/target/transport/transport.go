@@ -22,15 +22,15 @@ const idleConnectionsMax = 16
 // Transport is an http.RoundTripper with a stall timeout. It has no timeout for a whole request,
 // which may be large and throttled.
 type Transport struct {
-	next  *http.Transport
-	stall time.Duration
+	next         *http.Transport
+	stallTimeout time.Duration
 }
 
 // New returns the transport for a target.
-func New(link *target.Link) *Transport {
-	next := link.Policy.Transport(&tls.Config{RootCAs: link.RootCAs, MinVersion: tls.VersionTLS12})
+func New(session *target.Session) *Transport {
+	next := session.Policy.Transport(&tls.Config{RootCAs: session.RootCAs, MinVersion: tls.VersionTLS12})
 	next.DisableCompression, next.MaxIdleConnsPerHost = true, idleConnectionsMax
-	return &Transport{next: next, stall: link.Stall}
+	return &Transport{next: next, stallTimeout: session.StallTimeout}
 }
 
 // Close closes the idle connections.
@@ -42,15 +42,15 @@ func (t *Transport) Close() error {
 // RoundTrip sends a request, and cancels it if the network makes no progress for the stall timeout.
 func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(req.Context())
-	x := &exchange{stall: t.stall, cancel: cancel}
-	x.timer = time.AfterFunc(t.stall, func() { cancel(fmt.Errorf("the connection stalled for %v", t.stall)) })
+	x := &exchange{stallTimeout: t.stallTimeout, cancel: cancel}
+	x.timer = time.AfterFunc(t.stallTimeout, func() { cancel(fmt.Errorf("the connection stalled for %v", t.stallTimeout)) })
 	req = req.WithContext(ctx)
 	if req.Body != nil && req.Body != http.NoBody {
 		body := req.Body
 		req.Body, req.GetBody = target.ReadCloser(func(p []byte) (int, error) { return x.send(body, p) }, body.Close), nil
 	}
 	resp, err := t.next.RoundTrip(req)
-	x.answered()
+	x.markResponded()
 	if err != nil {
 		cancel(nil)
 		return nil, err
@@ -65,47 +65,47 @@ func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 
 // exchange is one request and its response. Its timer runs only while it waits for the network.
 type exchange struct {
-	stall  time.Duration
-	timer  *time.Timer
-	cancel context.CancelCauseFunc
+	stallTimeout time.Duration
+	timer        *time.Timer
+	cancel       context.CancelCauseFunc
 
 	// sendMu is held while the request body is read. After an early response, net/http may keep
 	// sending, although the body belongs to the caller again.
-	sendMu sync.Mutex
-	over   bool
+	sendMu    sync.Mutex
+	responded bool
 }
 
 func (x *exchange) send(body io.Reader, p []byte) (int, error) {
 	x.sendMu.Lock()
 	defer x.sendMu.Unlock()
-	if x.over {
+	if x.responded {
 		return 0, io.EOF
 	}
 	x.timer.Stop()
-	defer x.timer.Reset(x.stall)
+	defer x.timer.Reset(x.stallTimeout)
 	return body.Read(p)
 }
 
-func (x *exchange) answered() {
+func (x *exchange) markResponded() {
 	x.sendMu.Lock()
 	defer x.sendMu.Unlock()
-	x.over = true
+	x.responded = true
 	x.timer.Stop()
 }
 
 func (x *exchange) receive(body io.Reader, p []byte) (int, error) {
-	x.timer.Reset(x.stall)
+	x.timer.Reset(x.stallTimeout)
 	defer x.timer.Stop()
 	n, err := body.Read(p)
 	if err != nil && err != io.EOF { //nolint:errorlint // only this very value is the end
-		err = Explain(err)
+		err = ConvertError(err)
 	}
 	return n, err
 }
 
 // ConvertError converts a network or TLS error, as opposed to a response of the server, into a
 // message for the user.
-func Explain(err error) error {
+func ConvertError(err error) error {
 	if refused, ok := errors.AsType[*outgoing.RefusedError](err); ok {
 		return refused
 	}
@@ -125,13 +125,13 @@ func Explain(err error) error {
 }
 
 // IsRetryableStatus reports whether a request that failed with an HTTP status should be retried.
-func Passes(status int) bool {
+func IsRetryableStatus(status int) bool {
 	return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= 500 && status != http.StatusNotImplemented
 }
 
 // RangeReader returns the reader for the response body of a Get. It checks the Content-Range
 // header, so that a proxy that ignores ranges does not make an intact file look damaged.
-func Range(body io.ReadCloser, contentRange string, from, length int64) (io.ReadCloser, error) {
+func RangeReader(body io.ReadCloser, contentRange string, from, length int64) (io.ReadCloser, error) {
 	if from > 0 && !strings.HasPrefix(contentRange, fmt.Sprintf("bytes %d-", from)) {
 		_ = body.Close() // nothing was written
 		return nil, target.Invalidf("the backup target ignored a request for a range of a file: check the proxies in front of it")

@@ -18,7 +18,7 @@ type Fault int
 
 // The faults.
 const (
-	Works      Fault = iota
+	NoFault    Fault = iota
 	Down             // the call fails immediately
 	Busy             // the call returns a *load.BusyError with RetryAfter
 	Hangs            // the call blocks until its context is done
@@ -43,8 +43,8 @@ type Behavior struct {
 	// Refuses reports whether the store refuses a change. With IdentifiesRefused, the error says
 	// which changes were refused. With LoadsOthers, the store then also accepts the other changes.
 	// With StopsAtFirst, it stops at the first refused change.
-	Refuses                  func(c *load.Change) bool
-	Names, Partly, OnlyFirst bool
+	Refuses                                      func(c *load.Change) bool
+	IdentifiesRefused, LoadsOthers, StopsAtFirst bool
 }
 
 // Delivery is a change that the store has accepted.
@@ -64,12 +64,12 @@ type Store struct {
 	sizes      []int
 	begins     int
 	open       int
-	complaints []string
+	violations []string
 }
 
 // Configure calls change with the store's lock held, to modify the behavior or any state that its
 // functions read.
-func (s *Store) Behave(change func(*Behavior)) {
+func (s *Store) Configure(change func(*Behavior)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	change(&s.behavior)
@@ -81,14 +81,14 @@ type Record struct {
 	Sizes      []int // batch sizes of all calls to Load
 	Begins     int
 	Open       int      // number of destinations that are not closed
-	Complaints []string // violations of the load.Destination contract
+	Violations []string // violations of the load.Destination contract
 }
 
 // Record returns the history so far.
 func (s *Store) Record() Record {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return Record{Deliveries: slices.Clone(s.deliveries), Sizes: slices.Clone(s.sizes), Begins: s.begins, Open: s.open, Complaints: slices.Clone(s.complaints)}
+	return Record{Deliveries: slices.Clone(s.deliveries), Sizes: slices.Clone(s.sizes), Begins: s.begins, Open: s.open, Violations: slices.Clone(s.violations)}
 }
 
 // Latest returns a transform's last delivery of each document, by lower-case ID. It omits documents
@@ -147,7 +147,7 @@ var errDown = errors.New("the destination is down")
 
 // injectFault records a call and chooses its fault. It returns an error if the fault prevents the
 // call from taking effect.
-func (s *Store) suffer(ctx context.Context, b *load.Batch) (fault Fault, err error) {
+func (s *Store) injectFault(ctx context.Context, b *load.Batch) (fault Fault, err error) {
 	s.mu.Lock()
 	if b == nil {
 		s.begins++
@@ -170,14 +170,14 @@ func (s *Store) suffer(ctx context.Context, b *load.Batch) (fault Fault, err err
 		<-time.After(LateBy)
 	case Panics:
 		panic("the driver has a bug")
-	case Works, LostCommit:
+	case NoFault, LostCommit:
 	}
 	return fault, err
 }
 
 func (d *destination) Begin(ctx context.Context, term uint64) (load.Resume, error) {
 	s := d.store
-	if _, err := s.suffer(ctx, nil); err != nil {
+	if _, err := s.injectFault(ctx, nil); err != nil {
 		return load.Resume{}, err
 	}
 	s.mu.Lock()
@@ -200,7 +200,7 @@ func (d *destination) Begin(ctx context.Context, term uint64) (load.Resume, erro
 
 func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
 	s, b := d.store, &r.(*rendered).Batch
-	fault, err := s.suffer(ctx, b)
+	fault, err := s.injectFault(ctx, b)
 	if err != nil {
 		return err
 	}
@@ -211,8 +211,8 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 		return load.ErrFenced
 	}
 	s.check(b, last, at, fault)
-	taken, refused := s.refuse(b)
-	for _, c := range taken {
+	accepted, refused := s.refuse(b)
+	for _, c := range accepted {
 		s.deliveries = append(s.deliveries, Delivery{Change: c, Transform: d.o.Transform.Name, At: at})
 	}
 	if refused != nil {
@@ -229,45 +229,45 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 
 func (s *Store) check(b *load.Batch, last, at load.Checkpoint, fault Fault) {
 	if at.Term == last.Term && at.Number <= last.Number && fault != Late {
-		s.complaints = append(s.complaints, fmt.Sprintf("load %d comes after load %d in term %d", at.Number, last.Number, at.Term))
+		s.violations = append(s.violations, fmt.Sprintf("load %d comes after load %d in term %d", at.Number, last.Number, at.Term))
 	}
-	has := map[string]bool{}
+	seen := map[string]bool{}
 	for _, c := range b.Changes {
 		if id := strings.ToLower(c.ID); !c.Revision && len(c.Counters)+len(c.Series) == 0 {
-			if has[id] {
-				s.complaints = append(s.complaints, c.ID+" is twice in a batch")
+			if seen[id] {
+				s.violations = append(s.violations, c.ID+" is twice in a batch")
 			}
-			has[id] = true
+			seen[id] = true
 		}
 	}
 }
 
-func (s *Store) refuse(b *load.Batch) (taken []load.Change, refused *load.RefusedError) {
+func (s *Store) refuse(b *load.Batch) (accepted []load.Change, refused *load.RefusedError) {
 	reasons := map[int]error{}
 	for i := range b.Changes {
-		if c := &b.Changes[i]; s.behavior.Refuses != nil && s.behavior.Refuses(c) && (!s.behavior.OnlyFirst || len(reasons) == 0) {
+		if c := &b.Changes[i]; s.behavior.Refuses != nil && s.behavior.Refuses(c) && (!s.behavior.StopsAtFirst || len(reasons) == 0) {
 			reasons[i] = errors.New("a value is too long")
 		} else {
-			taken = append(taken, *c)
+			accepted = append(accepted, *c)
 		}
 	}
 	if len(reasons) == 0 {
-		return taken, nil
+		return accepted, nil
 	}
 	refused = &load.RefusedError{Err: errors.New("a value is too long")}
-	if s.behavior.Names {
-		refused.Changes, refused.Loaded = reasons, s.behavior.Partly
+	if s.behavior.IdentifiesRefused {
+		refused.Changes, refused.Loaded = reasons, s.behavior.LoadsOthers
 	}
 	if !refused.Loaded {
-		taken = nil
+		accepted = nil
 	}
-	return taken, refused
+	return accepted, refused
 }
 
 // Snapshot returns a function that rolls the store back to its current state.
-func (s *Store) Backup() (restore func()) {
+func (s *Store) Snapshot() (restore func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	tasks, deliveries := maps.Clone(s.tasks), slices.Clone(s.deliveries)
-	return func() { s.Behave(func(*Behavior) { s.tasks, s.deliveries = tasks, deliveries }) }
+	return func() { s.Configure(func(*Behavior) { s.tasks, s.deliveries = tasks, deliveries }) }
 }
